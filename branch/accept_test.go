@@ -13,45 +13,45 @@ import (
 	"aergo/repo/store"
 )
 
-// parcel is an object as it comes over a wire.
-type parcel struct {
+// wireObject is an object as a peer sends it.
+type wireObject struct {
 	kind       object.Kind
 	data, seal []byte
 }
 
-// recorder keeps a copy of everything but state nodes that passes it.
-type recorder struct {
+// recordingWriter keeps a copy of every object that is written through it, except state nodes.
+type recordingWriter struct {
 	store.Writer
-	parcels []parcel
+	objects []wireObject
 }
 
-func (r *recorder) Put(kind object.Kind, h object.Hash, data []byte) error {
+func (r *recordingWriter) Put(kind object.Kind, h object.Hash, data []byte) error {
 	return r.PutSealed(kind, h, data, nil)
 }
 
-func (r *recorder) PutSealed(kind object.Kind, h object.Hash, data, seal []byte) error {
+func (r *recordingWriter) PutSealed(kind object.Kind, h object.Hash, data, seal []byte) error {
 	if kind != object.KindStateNode {
-		r.parcels = append(r.parcels, parcel{kind, append([]byte(nil), data...), append([]byte(nil), seal...)})
+		r.objects = append(r.objects, wireObject{kind, append([]byte(nil), data...), append([]byte(nil), seal...)})
 	}
 	return r.Writer.PutSealed(kind, h, data, seal)
 }
 
-// TestAcceptAll gives a ledger that has a chain's first block, and none of the states after
-// it, the blocks that follow.
+// TestAcceptAll gives the later blocks of a chain to a ledger that has only the first block and its state.
+// The blocks must be accepted in order, up to the first one with a forged seal.
 func TestAcceptAll(t *testing.T) {
 	author := newTestLedger(t, 2)
 	rng := random.New(t)
-	people := &crowd{rng: rng, rows: 40, hot: 2}
+	people := &txGenerator{rng: rng, rows: 40, hotTenths: 2}
 	base := author.commit(author.root, put("first", num("n", 1)))
 	fork := store.NewMemory()
 	copyObjects(t, author.mem, fork)
 
-	var parcels []parcel
+	var objects []wireObject
 	var chain []Block
 	head := base
 	for range 9 {
 		author.write(func(inner store.Writer) {
-			w := &recorder{Writer: inner}
+			w := &recordingWriter{Writer: inner}
 			p := NewPendingBatch(head)
 			people.fill(author, w, p, head, 1+rng.IntN(60))
 			must.Do(t, p.CloseChunk(w, true))
@@ -63,7 +63,7 @@ func TestAcceptAll(t *testing.T) {
 			must.Do(t, x.Propose(t.Context(), []Span{{Batch: batch, Count: batch.Count}}))
 			head, err = author.Seal(t.Context(), w, Draft{Branch: author.branch, Run: x}, author.ada)
 			must.Do(t, err)
-			parcels = append(parcels, w.parcels...)
+			objects = append(objects, w.objects...)
 		})
 		chain = append(chain, head)
 	}
@@ -74,7 +74,7 @@ func TestAcceptAll(t *testing.T) {
 			copyObjects(t, fork, host)
 			w, err := host.Begin(t.Context())
 			must.Do(t, err)
-			for _, p := range parcels {
+			for _, p := range objects {
 				id := object.Sum(p.data)
 				if bad >= 0 && id == chain[bad].ID {
 					p.seal[7] ^= 1
@@ -139,7 +139,7 @@ func copyObjects(t *testing.T, from, to store.Store) {
 	must.Do(t, w.Commit(t.Context()))
 }
 
-// The error of each is that of the lowest number, and nothing is left out before it.
+// parallel.Each returns an error if any call fails, and skips no index below the first that fails.
 func TestEach(t *testing.T) {
 	rng := random.New(t)
 	for range 200 {

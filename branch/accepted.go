@@ -8,7 +8,7 @@ import (
 	"aergo/repo/store"
 )
 
-// AcceptedBatch is a submitted batch with its chunks, its signature and the receipt that was given for it.
+// AcceptedBatch is a submitted batch with its chunks, its signature and the receipt that was issued for it.
 type AcceptedBatch struct {
 	Batch   Batch
 	Record  []byte // the batch, encoded

@@ -8,18 +8,19 @@ import (
 	"aergo/repo/state"
 )
 
-// Adoption is a Merger's finding that the transactions of a merge would do on the target exactly what they
-// have done on the source. They all apply, each to another row, and these rows lie in a span of keys that the
-// target has left alone.
+// Adoption is a Merger's finding that the transactions of a merge would have the same effects on the target
+// as they had on the source. They all apply, each to a different row, and these rows lie in a span of keys
+// that the target has not changed.
 type Adoption struct {
-	Base, Source object.Hash // states, which differ only within Span
+	Base, Source object.Hash // state roots, which differ only within Span
 	Span         state.Span
 	Receipts     object.Receipts
 	HasDeltas    bool // some transaction adds to a number
 }
 
-// Adopt gives the result of Propose for the spans of a merge, without running them: it takes the source's
-// rows as whole subtrees. It must be the executor's first step. Validators run the transactions as always.
+// Adopt produces the same result as Propose for the spans of a merge, without running them: it grafts the
+// source's rows as whole subtrees. It must be the executor's first step. Validators still run the
+// transactions.
 func (x *Executor) Adopt(ctx context.Context, spans []Span, a *Adoption) (err error) {
 	if err := x.loadConflicts(ctx); err != nil {
 		return err

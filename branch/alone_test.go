@@ -15,12 +15,12 @@ import (
 	"aergo/table/value"
 )
 
-// wanderer runs calls besides operations: a call names a row, whose field "next" names
-// another, and so on; it adds one to the field "n" of the last. Which rows these are shows
-// only when it runs.
-type wanderer struct{ Runtime }
+// linkRuntime runs calls as well as operations. A call names a row, whose field "next" names another row, and
+// so on; the call adds one to the field "n" of the last row. So the rows that it touches are known only when
+// it runs.
+type linkRuntime struct{ Runtime }
 
-func (w wanderer) Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access)) {
+func (w linkRuntime) Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access)) {
 	if tx.Kind == object.TransactionCall {
 		add(execution.Access{Part: execution.PartAll})
 		return
@@ -28,9 +28,9 @@ func (w wanderer) Declare(tx *object.Transaction, dict any, resolver execution.R
 	w.Runtime.Declare(tx, dict, resolver, add)
 }
 
-func (w wanderer) Declarer(execution.View) execution.Declarer { return statelessDeclarer{w} }
+func (w linkRuntime) Declarer(execution.View) execution.Declarer { return statelessDeclarer{w} }
 
-func (w wanderer) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
+func (w linkRuntime) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
 	if tx.Kind != object.TransactionCall {
 		return w.Runtime.Run(tx, dict, view, m, out)
 	}
@@ -58,29 +58,29 @@ func (w wanderer) Run(tx *object.Transaction, dict any, view execution.View, m *
 	return nil
 }
 
-// A transaction that finds out what it touches while it runs comes to what it would come to
-// one after another, whatever runs before and behind it.
+// A transaction that discovers its rows while it runs must give the same result as in serial execution,
+// whichever transactions come before and after it.
 func TestTransactionsThatDeclareNothingRunAlone(t *testing.T) {
 	rng := random.New(t)
 	for _, calls := range []int{1, 10, 100} {
-		b, head := seeded(t, rng)
-		b.Runtime = wanderer{table.NewRuntime()}
+		b, head := newSeededLedger(t, rng)
+		b.Runtime = linkRuntime{table.NewRuntime()}
 		p := NewPendingBatch(head)
 		b.write(func(w store.Writer) {
-			people := &crowd{rng: rng, rows: 60, hot: 2}
+			people := &txGenerator{rng: rng, rows: 60, hotTenths: 2}
 			for range calls {
 				people.fill(b, w, p, head, rng.IntN(400/calls))
 				author := table.NewAuthor(p.Open)
 				from, to := fmt.Sprintf("row%d", rng.IntN(60)), fmt.Sprintf("row%d", rng.IntN(90))
 				payload, err := author.AppendPayload(nil, NewOverlay(t.Context(), b.Runtime, b.State(head)),
-					one(table.Put, from, table.Force, text("next", to)))
+					singleOp(table.Put, from, table.Force, text("next", to)))
 				must.Do(t, err)
 				p.Open.Add(&object.Transaction{Payload: payload})
 				p.Open.Add(&object.Transaction{Kind: object.TransactionCall, Payload: []byte(from)})
 			}
 			must.Do(t, p.CloseChunk(w, true))
 		})
-		batch := b.sign(b.ada, head, p, nil)
+		batch := b.signPending(b.ada, head, p, nil)
 		spans := []Span{{Batch: batch, Count: batch.Count}}
 
 		overlay := NewOverlay(t.Context(), b.Runtime, b.State(head))
@@ -106,7 +106,7 @@ func TestTransactionsThatDeclareNothingRunAlone(t *testing.T) {
 			for _, stage := range []int{40, StageTransactions} {
 				x := b.executor(head, workers)
 				x.stageTransactions, x.cutTransactions, x.options.MinLeaf = stage, 8, 2
-				must.Do(t, x.Propose(t.Context(), cut(rng, spans)))
+				must.Do(t, x.Propose(t.Context(), splitSpans(rng, spans)))
 				if !resultOf(x).equal(resultOf(serial)) {
 					t.Errorf("%d calls, %d workers, stages of %d: another result", calls, workers, stage)
 				}
@@ -116,13 +116,13 @@ func TestTransactionsThatDeclareNothingRunAlone(t *testing.T) {
 			}
 		}
 		for i, tree := range trees {
-			x, err := b.followed(head, spans, tree, 1+i)
+			x, err := b.runByTree(head, spans, tree, 1+i)
 			must.Do(t, err)
 			if !resultOf(x).equal(resultOf(serial)) {
 				t.Errorf("%d calls: tree %d comes to another result", calls, i)
 			}
 		}
-		if _, err := b.followed(head, spans, dtt.Even(int(batch.Count), 2), 2); err == nil {
+		if _, err := b.runByTree(head, spans, dtt.Even(int(batch.Count), 2), 2); err == nil {
 			t.Errorf("%d calls: one of them runs beside others", calls)
 		}
 	}

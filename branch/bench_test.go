@@ -12,7 +12,8 @@ import (
 	"aergo/table"
 )
 
-// newBenchLedger returns a book with a table of rows, and a batch on it.
+// newBenchLedger returns a ledger with a table of the given number of rows, its head, and the span of a batch
+// of n transactions on that head.
 func newBenchLedger(b *testing.B, rows, n int, tx func(i int) []table.Spec) (*testLedger, Block, []Span) {
 	b.Helper()
 	bk := newTestLedger(b, 1)
@@ -34,17 +35,17 @@ func newBenchLedger(b *testing.B, rows, n int, tx func(i int) []table.Spec) (*te
 			must.Do(b, p.CloseChunk(w, false))
 		}
 	})
-	batch := bk.sign(bk.ada, head, p, nil)
+	batch := bk.signPending(bk.ada, head, p, nil)
 	return bk, head, []Span{{Batch: batch, Count: batch.Count}}
 }
 
-func perTransaction(b *testing.B, n int) {
+func reportPerTransaction(b *testing.B, n int) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(n)/float64(b.N), "ns/tx")
 	b.ReportMetric(0, "ns/op")
 }
 
-// BenchmarkExecute is all that a block takes: decoding, declaring, reading, ordering,
-// running and writing the new state, into memory.
+// BenchmarkExecute measures the whole execution of a block: decoding, declaring, reading, ordering, running,
+// and writing the new state to memory.
 func BenchmarkExecute(b *testing.B) {
 	const rows, n = 50_000, 20_000
 	for name, tx := range map[string]func(i int) []table.Spec{
@@ -52,9 +53,9 @@ func BenchmarkExecute(b *testing.B) {
 		"new rows": func(i int) []table.Spec {
 			return put(fmt.Sprintf("new %07d", i), num("n", uint64(i)), text("word", "some text"))
 		},
-		"hot puts":                func(i int) []table.Spec { return one(table.Put, "row 0000001", table.Force, num("n", uint64(i))) },
-		"hot increments":          func(i int) []table.Spec { return one(table.Incr, "row 0000001", 0, num("n", 1)) },
-		"increments of a hundred": func(i int) []table.Spec { return one(table.Incr, fmt.Sprintf("row %07d", i%100), 0, num("n", 1)) },
+		"hot puts":                func(i int) []table.Spec { return singleOp(table.Put, "row 0000001", table.Force, num("n", uint64(i))) },
+		"hot increments":          func(i int) []table.Spec { return singleOp(table.Incr, "row 0000001", 0, num("n", 1)) },
+		"increments of a hundred": func(i int) []table.Spec { return singleOp(table.Incr, fmt.Sprintf("row %07d", i%100), 0, num("n", 1)) },
 	} {
 		bk, head, spans := newBenchLedger(b, rows, n, tx)
 		for _, workers := range []int{1, 2} {
@@ -67,14 +68,14 @@ func BenchmarkExecute(b *testing.B) {
 					x := l.NewExecutor(bk.scratch(), After(head, 0))
 					must.Do(b, x.Propose(b.Context(), spans))
 				}
-				perTransaction(b, n)
+				reportPerTransaction(b, n)
 			})
 			pool.Close()
 		}
 	}
 }
 
-// BenchmarkStage is the parts of it that are this package's own.
+// BenchmarkStage measures separately each step of execution that this package implements.
 func BenchmarkStage(b *testing.B) {
 	const rows, n = 50_000, 20_000
 	bk, head, spans := newBenchLedger(b, rows, n, func(i int) []table.Spec {
@@ -112,12 +113,12 @@ func BenchmarkStage(b *testing.B) {
 			for b.Loop() {
 				part.run()
 			}
-			perTransaction(b, n)
+			reportPerTransaction(b, n)
 		})
 	}
 }
 
-// BenchmarkIngest is an import: 200,000 transactions, executed as they come.
+// BenchmarkIngest measures an import of 200,000 transactions, which are executed as they arrive.
 func BenchmarkIngest(b *testing.B) {
 	const n = 200_000
 	bk := newTestLedger(b, 2)
@@ -127,8 +128,8 @@ func BenchmarkIngest(b *testing.B) {
 		p := NewPendingBatch(head)
 		in, err := bk.NewIngest(b.Context(), s, p, head)
 		must.Do(b, err)
-		bk.feed(in, n)
+		bk.ingestImport(in, n)
 		must.Do(b, in.Finish(b.Context()))
 	}
-	perTransaction(b, n)
+	reportPerTransaction(b, n)
 }

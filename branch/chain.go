@@ -25,12 +25,14 @@ type (
 	BatchVerdicts = chain.BatchVerdicts
 )
 
-// EachMissing is chain.EachMissing.
+// EachMissing calls fn for every batch with transactions that have a verdict in source but not in target. See
+// chain.EachMissing.
 func EachMissing(ctx context.Context, target, source VerdictTree, fn func(BatchVerdicts) error) error {
 	return chain.EachMissing(ctx, target, source, fn)
 }
 
-// EachDecidedInBoth is chain.EachDecidedInBoth.
+// EachDecidedInBoth calls fn for every range of a batch's transactions for which both trees have verdicts,
+// unless the verdicts are identical. See chain.EachDecidedInBoth.
 func EachDecidedInBoth(
 	ctx context.Context, a, b VerdictTree, fn func(markHeight uint64, batch object.Hash, inA, inB []object.Run) error,
 ) error {

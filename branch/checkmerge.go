@@ -61,7 +61,8 @@ func (p *preparedBlock) reconcileAndCheck(ctx context.Context, l *Ledger, m Side
 	return all, nil
 }
 
-// replaySpans returns the transactions that o replays. A merge order names none.
+// replaySpans returns the transactions that the order o replays. If o is a merge, it lists no transactions,
+// and the result is empty.
 func (l *Ledger) replaySpans(ctx context.Context, o *object.Order) ([]Span, error) {
 	spans := make([]Span, len(o.Items))
 	for i, item := range o.Items {
@@ -87,9 +88,9 @@ func transactionsOf(spans []Span) iter.Seq[TxID] {
 	}
 }
 
-// checkSameTransactions checks that taken has exactly the transactions of wanted, in the same order.
-func checkSameTransactions(wanted, taken []Span) error {
-	want, got := slices.Collect(transactionsOf(wanted)), slices.Collect(transactionsOf(taken))
+// checkSameTransactions checks that actual has exactly the transactions of wanted, in the same order.
+func checkSameTransactions(wanted, actual []Span) error {
+	want, got := slices.Collect(transactionsOf(wanted)), slices.Collect(transactionsOf(actual))
 	if slices.Equal(want, got) {
 		return nil
 	}
@@ -134,7 +135,7 @@ func IsOpaque(b Block) bool {
 	return has
 }
 
-// checkOpaque checks that b has the opaque extension if and only if want is set.
+// checkOpaque checks that b's header has object.ExtensionOpaque (see IsOpaque) if and only if want is set.
 func checkOpaque(b Block, want bool) error {
 	if data, has := object.FindExtension(b.Extensions, object.ExtensionOpaque); has != want || len(data) > 0 {
 		return fmt.Errorf("%w: its flag for added, deleted or resolved rows is wrong", FaultExtensionForm)

@@ -19,20 +19,21 @@ func (m fixedMerger) Reconcile(context.Context, *Ledger, Sides) (*Reconciliation
 	return &answer, nil
 }
 
-// mergerCase is a block, the merger's answer for it, and the fault and words with which it is refused.
+// mergerCase describes a block, the merger's answer for it, and the fault and message with which validation
+// must refuse it.
 type mergerCase struct {
-	name   string
-	plan   plan
-	answer fixedMerger
-	fault  Fault
-	says   string
+	name    string
+	plan    blockPlan
+	answer  fixedMerger
+	fault   Fault
+	message string
 }
 
 func (b *testLedger) validateMerges(t *testing.T, cases []mergerCase) {
 	t.Helper()
 	for _, c := range cases {
 		b.Mergers = func(uint64) Merger { return c.answer }
-		wantFault(t, c.name, b.Validate(t.Context(), b.make(c.plan)), c.fault, c.says)
+		wantFault(t, c.name, b.Validate(t.Context(), b.makeBlock(c.plan)), c.fault, c.message)
 	}
 }
 
@@ -43,10 +44,12 @@ func TestMergesOfEdition2FollowTheMerger(t *testing.T) {
 	source, theirs := b.commitOn(object.Hash{1}, b.root, b.ada, put("b", num("n", 1)), put("c", num("n", 1)))
 	first := Span{Batch: theirs, Order: 1, Count: 1, Merged: true}
 	second := Span{Batch: theirs, Order: 1, First: 1, Count: 1, Merged: true}
-	direct := Span{Batch: b.stranded(b.ada, target, nil, put("d", num("n", 1))), Count: 1}
-	order := b.order(target, object.OrderMerge, b.ada, from(source))
-	merge := func(spans ...Span) plan { return plan{parent: &target, orders: []object.Hash{order}, spans: spans} }
-	replay := b.order(target, object.OrderReplay, b.ada, items(object.Selection{Batch: theirs.ID, Count: 1}))
+	direct := Span{Batch: b.newBatch(b.ada, target, nil, put("d", num("n", 1))), Count: 1}
+	order := b.signOrder(target, object.OrderMerge, b.ada, withSource(source))
+	merge := func(spans ...Span) blockPlan {
+		return blockPlan{parent: &target, orders: []object.Hash{order}, spans: spans}
+	}
+	replay := b.signOrder(target, object.OrderReplay, b.ada, withItems(object.Selection{Batch: theirs.ID, Count: 1}))
 	withReplay := merge(first, second)
 	withReplay.orders = append(withReplay.orders, replay)
 
@@ -63,22 +66,23 @@ func TestMergesOfEdition2FollowTheMerger(t *testing.T) {
 	})
 
 	b.Mergers = nil
-	err := b.Validate(t.Context(), b.make(merge(first, second)))
+	err := b.Validate(t.Context(), b.makeBlock(merge(first, second)))
 	if err == nil || !strings.Contains(err.Error(), "no merger of edition 2") {
 		t.Errorf("without a merger: error is %v", err)
 	}
 }
 
 func TestMergesOfEdition1RetryWhatTheMergerNames(t *testing.T) {
-	w := newWorld(t)
+	w := newSampleHistory(t)
 	w.Edition = editions.Edition1
 	retry := []Span{{Batch: w.theirsBatch, Order: 1, First: 1, Count: 1, Merged: true}}
 
-	// The first merge excluded this transaction, since it expects a to be 1.
+	// The first merge excluded this transaction because it expects row a to be 1. Setting a to 1 lets a retry
+	// succeed.
 	target := w.commit(w.merged, put("a", num("n", 1)))
-	order := w.order(target, object.OrderMerge, w.ada, from(w.dropped))
-	merge := func(spans []Span) plan {
-		return plan{parent: &target, orders: []object.Hash{order}, spans: slices.Clone(spans)}
+	order := w.signOrder(target, object.OrderMerge, w.ada, withSource(w.dropped))
+	merge := func(spans []Span) blockPlan {
+		return blockPlan{parent: &target, orders: []object.Hash{order}, spans: slices.Clone(spans)}
 	}
 	w.validateMerges(t, []mergerCase{
 		{"named and retried", merge(retry), fixedMerger{Again: retry}, "", ""},

@@ -9,8 +9,9 @@ import (
 	"aergo/table/execution"
 )
 
-// collector fills an executor's stage from a feed, and runs the stage whenever it is full. It decides which
-// transactions are declared, and which take the short path (see plain.go).
+// collector fills an executor's stage, the group of transactions that are scheduled together, from a feed,
+// and runs the stage whenever it is full. It decides which transactions get their accesses declared, and
+// which are simple enough to run without declarations (see plain.go).
 type collector struct {
 	x        *Executor
 	in       *feed
@@ -18,7 +19,7 @@ type collector struct {
 	stages   int                                // number of stages that have run
 	left     int                                // expected number of transactions that have not been collected
 	portions int                                // number of portions that were completed since the last flush
-	// checksUnseen is set if declarations may depend on rows that a stored result has changed; see
+	// checksUnseen is set if declarations may depend on rows that a stored PendingResult has changed; see
 	// dependencies.go.
 	checksUnseen bool
 	parts        []portion // reused by declareTail
@@ -54,20 +55,24 @@ func (c *collector) collectAll(ctx context.Context) error {
 	}
 }
 
-// canFlushEarly reports whether to run the stage now, beside the author of a stream. If the keys ascend, the
-// following transactions touch other nodes, so nothing is gained by waiting for them.
+// canFlushEarly reports whether to run the stage before it is full, while the author is still adding
+// transactions. If the keys ascend, later transactions touch other state nodes, so nothing is gained by
+// waiting for them.
 func (c *collector) canFlushEarly() bool {
 	s := c.x.stage
 	return c.in.isStream && c.portions >= ingestChunks && (c.x.isSorted || len(s.txs) == 0 && s.tail.isAscending())
 }
 
-// expected returns the number of transactions to allocate for from p on, in a stage that has so many already.
-func (c *collector) expected(p *portion, has int) int {
-	return max(len(p.txs), min(c.left, c.x.stageTransactions-has))
+// expected returns how many transactions to allocate space for, from p on, in a stage that already holds
+// inStage.
+func (c *collector) expected(p *portion, inStage int) int {
+	return max(len(p.txs), min(c.left, c.x.stageTransactions-inStage))
 }
 
-// addPlain appends transactions of p to the tail for as long as they qualify, and returns their number. Once
-// a plain transaction has failed to qualify, more are likely to, so the feed declares all that follow.
+// addPlain appends transactions of p to the stage's tail, where they run without declarations (see plain.go),
+// and returns how many it appended. It stops at the first transaction that repeats a row of the tail, or
+// whose table may have gained rules. More such transactions are then likely, so the feed declares the
+// accesses of all later transactions.
 func (c *collector) addPlain(ctx context.Context, p *portion) (taken int, err error) {
 	if !p.isPlain || c.in.plain == nil {
 		return 0, nil
@@ -98,8 +103,8 @@ func (c *collector) addPlain(ctx context.Context, p *portion) (taken int, err er
 	return len(p.txs), nil
 }
 
-// addSchema adds the schema with state key k to the tail. It returns nil if the block may have given rules to
-// the table, whose transactions are then no longer plain.
+// addSchema adds the schema with state key k to the tail. It returns nil if the block may have added rules to
+// the table, whose transactions are then not plain.
 func (c *collector) addSchema(ctx context.Context, k []byte) (*schemaRow, error) {
 	if c.checksUnseen {
 		read := execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Read, Premise: execution.DependsOnRules}
@@ -124,7 +129,7 @@ func (c *collector) addDeclared(ctx context.Context, p *portion, from int) error
 			return err
 		}
 	}
-	if c.in.plain == nil || len(s.txs) > 0 { // often only the first portion is declared, as it defines a table
+	if c.in.plain == nil || len(s.txs) > 0 { // often only the first portion, which defines a table, is declared
 		s.reserve(c.expected(p, len(s.txs)), p)
 	}
 	if err := c.declareTail(ctx, len(s.tail.txs)); err != nil {
@@ -148,8 +153,9 @@ func (c *collector) addDeclared(ctx context.Context, p *portion, from int) error
 	return nil
 }
 
-// declareTail moves the first n transactions of the tail to the declared transactions. They neither change a
-// dependency nor have a stale one, so there is none to track.
+// declareTail computes the declarations of the first n transactions of the stage's tail (see plain.go), and
+// moves them among the declared transactions. Transactions of the tail change no row that declarations depend
+// on, and their own declarations cannot be stale, so trackDependencies is not needed here.
 func (c *collector) declareTail(ctx context.Context, n int) error {
 	s, workers := c.x.stage, c.x.pool.Workers()
 	for txs := range slices.Chunk(s.tail.txs[:n], workers*portionTransactions) {
@@ -211,9 +217,10 @@ func (c *collector) flush(ctx context.Context) error {
 	return err
 }
 
-// separateTail declares as much of the tail as cannot run after the other transactions. given is the stage's
-// published tree, or nil. If there is one, the results are its parts for the declared transactions and for
-// the tail.
+// separateTail makes sure that the stage's tail (see plain.go) can run on its own after the declared
+// transactions, by moving some or all of the tail among the declared transactions if necessary. given is the
+// stage's published transaction tree, or nil. The results are the parts of given for the declared
+// transactions and for the tail; they are nil if given is nil.
 func (c *collector) separateTail(ctx context.Context, given *dtt.Tree) (declared, tail *dtt.Tree, err error) {
 	s := c.x.stage
 	if len(s.tail.txs) == 0 || given != nil && given.Len() != len(s.txs)+len(s.tail.txs) {

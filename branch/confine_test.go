@@ -16,24 +16,26 @@ import (
 	"aergo/table/value"
 )
 
-// trespasser is a runtime that, beside what the transaction says, does something more with
-// what it declares and what it does.
-type trespasser struct {
+// extraAccessRuntime adds to every transaction: it declares the accesses in declare as well, and calls run
+// after the transaction has run.
+type extraAccessRuntime struct {
 	Runtime
 	declare []execution.Access
 	run     func(view execution.View, out *execution.Outcome) error
 }
 
-func (r *trespasser) Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access)) {
+func (r *extraAccessRuntime) Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access)) {
 	r.Runtime.Declare(tx, dict, resolver, add)
 	for _, a := range r.declare {
 		add(a)
 	}
 }
 
-func (r *trespasser) Declarer(execution.View) execution.Declarer { return statelessDeclarer{r} }
+func (r *extraAccessRuntime) Declarer(execution.View) execution.Declarer { return statelessDeclarer{r} }
 
-func (r *trespasser) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
+func (r *extraAccessRuntime) Run(
+	tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome,
+) error {
 	if err := r.Runtime.Run(tx, dict, view, m, out); err != nil {
 		return err
 	}
@@ -47,8 +49,8 @@ func rowKey(t testing.TB, k string) []byte {
 	return id
 }
 
-// A transaction reaches what it declared and nothing else, and what goes beyond stops the
-// block before any of it is seen.
+// A transaction can access only the rows and fields that it has declared. Any other access fails the block
+// before any of its effects are visible.
 func TestTransactionsAreConfinedToWhatTheyDeclare(t *testing.T) {
 	b := newTestLedger(t, 2)
 	head := b.commit(b.root, put("mine", num("a", 1), num("b", 1)), put("other", num("a", 1)))
@@ -84,8 +86,8 @@ func TestTransactionsAreConfinedToWhatTheyDeclare(t *testing.T) {
 	access := func(k []byte, p execution.Part, name string, m execution.Mode) execution.Access {
 		return execution.Access{Key: k, Part: p, Field: name, Mode: m}
 	}
-	// The transaction puts a in mine: it declares Write of the field, Delta of the row and
-	// Read of existence.
+	// The transaction sets the field a of the row "mine". It declares a Write of the field, a Delta of the
+	// row and a Read of the row's existence.
 	for _, test := range []struct {
 		name    string
 		declare []execution.Access
@@ -144,14 +146,14 @@ func TestTransactionsAreConfinedToWhatTheyDeclare(t *testing.T) {
 		{"sets a field of another row", nil, effect(other, execution.EffectFields, false, set("a")), false},
 		{"deletes a row that nobody names", nil, effect([]byte("nobody"), execution.EffectDelete, false), false},
 	} {
-		for _, many := range []int{0, 20} { // so that both ways of looking an access up are met
+		for _, many := range []int{0, 20} { // covers both ways of looking up an access
 			t.Run(fmt.Sprintf("%s/%d", test.name, many), func(t *testing.T) {
-				batch := b.stranded(b.ada, head, nil, put("mine", num("a", 2)))
+				batch := b.newBatch(b.ada, head, nil, put("mine", num("a", 2)))
 				x := b.executor(head, 2)
 				for i := range many {
 					test.declare = append(test.declare, access(mine, execution.PartField, fmt.Sprintf("z%02d", i), execution.Read))
 				}
-				rt := &trespasser{Runtime: b.Runtime, declare: test.declare, run: test.run}
+				rt := &extraAccessRuntime{Runtime: b.Runtime, declare: test.declare, run: test.run}
 				x.runtime, x.stage = rt, newStage(rt, 2)
 				err := x.Follow(t.Context(), []Span{{Batch: batch, Count: 1}}, dtt.Serial(1))
 				if test.allowed {
@@ -169,7 +171,8 @@ func TestTransactionsAreConfinedToWhatTheyDeclare(t *testing.T) {
 	}
 }
 
-// failingRuntime fails as a whole from one transaction on.
+// failingRuntime fails to execute any transaction with an empty payload: it returns an error instead of a
+// verdict.
 type failingRuntime struct {
 	Runtime
 	why error
@@ -191,10 +194,10 @@ func TestFailureToExecuteIsNoVerdict(t *testing.T) {
 	for i := range 300 {
 		txs = append(txs, put(fmt.Sprint(i), num("a", 1)))
 	}
-	b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(b.root)), txs...)
+	b.addTransactions(p, NewOverlay(t.Context(), b.Runtime, b.State(b.root)), txs...)
 	p.Open.Add(&object.Transaction{})
 	p.Open.Add(&object.Transaction{})
-	batch := b.sign(b.ada, b.root, p, nil)
+	batch := b.signPending(b.ada, b.root, p, nil)
 	broken := errors.New("disk on fire")
 	for _, tree := range []dtt.Tree{dtt.Serial(302), dtt.Even(302, 40)} {
 		x := b.executor(b.root, 4)

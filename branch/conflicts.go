@@ -24,13 +24,13 @@ func (x *Executor) SetReconciliation(r *Reconciliation) { x.reconciliation = r }
 
 // loadConflicts applies the edits of a pending reconciliation, and opens the conflict records.
 func (x *Executor) loadConflicts(ctx context.Context) (err error) {
-	found := x.reconciliation
+	reconciliation := x.reconciliation
 	x.reconciliation = nil
 	if !editions.Of(x.edition).RecordsConflicts {
 		return nil
 	}
-	if found != nil {
-		if err := x.applyEdits(ctx, found.Edits); err != nil {
+	if reconciliation != nil {
+		if err := x.applyEdits(ctx, reconciliation.Edits); err != nil {
 			return err
 		}
 	}
@@ -39,8 +39,8 @@ func (x *Executor) loadConflicts(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if found != nil {
-		found.applyDisputes(x.disputes)
+	if reconciliation != nil {
+		reconciliation.applyDisputes(x.disputes)
 	}
 	switch {
 	case x.conflicts != nil: // the context of an earlier run may have ended
@@ -51,12 +51,13 @@ func (x *Executor) loadConflicts(ctx context.Context) (err error) {
 	return err
 }
 
-// countConflicts updates the number of listed transactions, and adds or removes the index of waiting
-// transactions, after the last transaction of a block. It reads states, so the result does not depend on who
-// has written the records, nor in how many runs.
+// countConflicts runs after the last transaction of a block. It updates the recorded number of transactions
+// that have values in open conflicts, and adds or removes the index of waiting transactions. It compares the
+// states before and after the block, so the result does not depend on which code wrote the conflict records,
+// or in how many runs.
 //
-// A block that changes nothing leaves the state as it is, even if an earlier edition has left it without the
-// number. A protected branch accepts the empty block of an upgrade only on that condition.
+// A block that changes nothing leaves the state as it is, even if the state is from an earlier edition and
+// lacks the number. Otherwise a protected branch would not accept the empty block that upgrades its edition.
 func (x *Executor) countConflicts(ctx context.Context) error {
 	if !editions.Of(x.edition).CountsConflicts || x.next.Parent == nil {
 		return nil
@@ -101,7 +102,8 @@ func (x *Executor) applyEdits(ctx context.Context, edits []state.Edit) (err erro
 	return err
 }
 
-// watchedEffects returns deep copies of the effects on rows that the conflict set watches.
+// watchedEffects returns deep copies of the effects for which set may have to update its conflict records:
+// see conflicts.Set.Watches.
 func watchedEffects(set *conflicts.Set, effects []execution.Effect) (out []execution.Effect) {
 	if set == nil || !set.IsWatching() {
 		return nil

@@ -14,8 +14,8 @@ import (
 
 // Contention finds the rows at which the transactions of b conflict, from their declarations and access
 // lists. It executes nothing and checks no signature. Only transactions of one stage count as conflicting,
-// since different stages never run in parallel. The result has the top rows for each node of tree, and
-// contention.RootRows for the whole block.
+// since different stages never run in parallel. The result lists up to top rows for each node of tree, and up
+// to contention.RootRows for the whole block.
 func (l *Ledger) Contention(ctx context.Context, b Block, tree dtt.Tree, top int) (*contention.Report, error) {
 	spans, err := l.spansOf(ctx, b)
 	if err != nil {

@@ -19,16 +19,17 @@ import (
 	"aergo/table/execution"
 )
 
-// meetings returns, for each transaction of spans, the keys of the rows at which it meets any
-// other of its stage, and the fields: found pair by pair.
-func (b *testLedger) meetings(spans []Span, stageTransactions int) (rows []map[string]bool, fields map[string]map[string]bool) {
+// pairwiseContention compares every pair of transactions within a stage. It returns, for each transaction of
+// spans, the keys of the rows on which it conflicts with another transaction, and for each such row the
+// fields in conflict.
+func (b *testLedger) pairwiseContention(spans []Span, stageTransactions int) (rows []map[string]bool, fields map[string]map[string]bool) {
 	b.t.Helper()
 	type unitName struct {
 		key, field string
 		part       execution.Part
 	}
 	var modes []map[unitName]execution.Mode
-	growth := map[string]*execution.Growth{} // of the rows of each stage
+	growth := map[string]*execution.Growth{} // by stage and row key
 	at := func(tx int, key string) string { return fmt.Sprint(tx/stageTransactions, key) }
 	for _, s := range spans {
 		must.Do(b.t, b.Transactions(b.t.Context(), s.Batch, s.First, s.Count, func(_ uint64, tx *object.Transaction, chunk *object.Chunk) error {
@@ -83,15 +84,18 @@ func (b *testLedger) meetings(spans []Span, stageTransactions int) (rows []map[s
 	return rows, fields
 }
 
-// TestHotRowsAreWhereTransactionsMeet compares with what every pair of transactions says.
+// TestHotRowsAreWhereTransactionsMeet compares the contention report with the result of checking every pair
+// of transactions.
 func TestHotRowsAreWhereTransactionsMeet(t *testing.T) {
 	rng := random.New(t)
 	for range 6 {
-		b, head := seeded(t, rng)
+		b, head := newSeededLedger(t, rng)
 		p := NewPendingBatch(head)
-		c := &crowd{rng: rng, rows: 20 + rng.IntN(200), hot: rng.IntN(10), wild: rng.IntN(2) == 0, line: rng.IntN(3) == 0}
+		c := &txGenerator{
+			rng: rng, rows: 20 + rng.IntN(200), hotTenths: rng.IntN(10), changesSchema: rng.IntN(2) == 0, oneFieldOnly: rng.IntN(3) == 0,
+		}
 		b.write(func(w store.Writer) { c.fill(b, w, p, head, 50+rng.IntN(150)) })
-		batch := b.sign(b.ada, head, p, nil)
+		batch := b.signPending(b.ada, head, p, nil)
 		spans := []Span{{Batch: batch, Count: batch.Count}}
 		for _, stage := range []int{1 << 17, 40} {
 			x := b.executor(head, 2)
@@ -100,7 +104,7 @@ func TestHotRowsAreWhereTransactionsMeet(t *testing.T) {
 			tree := x.Tree()
 			h, err := countContention(t.Context(), b.feedOf(spans), tree, 4, stage)
 			must.Do(t, err)
-			rows, fields := b.meetings(spans, stage)
+			rows, fields := b.pairwiseContention(spans, stage)
 			meeting := 0
 			for _, m := range rows {
 				meeting += min(len(m), 1)
@@ -132,8 +136,8 @@ func TestHotRowsAreWhereTransactionsMeet(t *testing.T) {
 	}
 }
 
-// checkHot checks the counts of a node by the rows at which each of its transactions meets
-// others.
+// checkHot checks the counts of one tree node against rows, which holds the contended rows of each of the
+// node's transactions.
 func checkHot(t *testing.T, h *contention.Report, got []contention.HotCount, top int, rows []map[string]bool) {
 	t.Helper()
 	want := map[string]int{}
@@ -149,15 +153,15 @@ func checkHot(t *testing.T, h *contention.Report, got []contention.HotCount, top
 		return
 	}
 	for i, c := range got {
-		// Which of equals come first is not promised.
+		// The order of rows with equal counts is unspecified.
 		if c.Transactions != counts[i] || want[string(h.Rows[c.Row].Key)] != c.Transactions {
 			t.Errorf("row %d is %q with %d, want %d and %d", i, h.Rows[c.Row].Key, c.Transactions, counts[i], want[string(h.Rows[c.Row].Key)])
 		}
 	}
 }
 
-// TestHotNamesTheClaimedRows compares the rows that cuts claim with the rows that their values
-// are of: in these blocks each row is of a table, and no two are alike.
+// TestHotNamesTheClaimedRows checks that the report names the rows that each cut of the tree claims, and
+// names none for other nodes. In this block every claimed row is a hot row.
 func TestHotNamesTheClaimedRows(t *testing.T) {
 	b, _, spans, tree := cutBlock(t)
 	h, err := countContention(t.Context(), b.feedOf(spans), tree, 2, StageTransactions)
@@ -202,11 +206,12 @@ func TestHotNamesTheClaimedRows(t *testing.T) {
 	}
 }
 
-// What the source of a merge decided does not run: it meets nobody.
+// A transaction that the source of a merge has already decided does not run, so it contends with no other
+// transaction.
 func TestHotLeavesOutWhatIsDecided(t *testing.T) {
 	b := newTestLedger(t, 1)
 	first := b.commit(b.root, put("a", num("n", 1)))
-	batch := b.stranded(b.ada, first, nil, put("a", num("n", 2)), put("a", num("n", 3)), put("a", num("n", 4)), put("a", num("n", 5)))
+	batch := b.newBatch(b.ada, first, nil, put("a", num("n", 2)), put("a", num("n", 3)), put("a", num("n", 4)), put("a", num("n", 5)))
 	spans := entrySpans(batch, &object.Entry{
 		Runs: []object.Run{
 			{First: 0, Count: 1}, {First: 1, Count: 2, Verdict: object.VerdictExcluded}, {First: 3, Count: 1, Verdict: object.VerdictDropped},
@@ -230,14 +235,15 @@ func TestHotLeavesOutWhatIsDecided(t *testing.T) {
 	}
 }
 
-// A transaction that runs alone meets everybody, at the whole state.
+// A transaction that must run alone contends with all the others, and the report attributes that to the whole
+// state instead of a row.
 func TestHotCountsWhatRunsAlone(t *testing.T) {
 	b := newTestLedger(t, 1)
-	b.Runtime = wanderer{table.NewRuntime()}
+	b.Runtime = linkRuntime{table.NewRuntime()}
 	p := NewPendingBatch(b.root)
-	b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(b.root)), put("a", num("n", 1)), put("b", num("n", 1)))
+	b.addTransactions(p, NewOverlay(t.Context(), b.Runtime, b.State(b.root)), put("a", num("n", 1)), put("b", num("n", 1)))
 	p.Open.Add(&object.Transaction{Kind: object.TransactionCall, Payload: []byte("a")})
-	batch := b.sign(b.ada, b.root, p, nil)
+	batch := b.signPending(b.ada, b.root, p, nil)
 	h, err := countContention(t.Context(), b.feedOf([]Span{{Batch: batch, Count: 3}}), dtt.Serial(3), 3, StageTransactions)
 	must.Do(t, err)
 	if h.Meeting != 3 || len(h.Counts[0]) != 1 || h.Counts[0][0].Transactions != 1 || h.Rows[h.Counts[0][0].Row].Key != nil {
@@ -250,7 +256,7 @@ func BenchmarkHot(bench *testing.B) {
 	var transactions [][]table.Spec
 	rng := random.New(bench)
 	for i := range 20_000 {
-		transactions = append(transactions, put((&crowd{rng: rng, rows: 40_000, hot: 1}).key(), num("n", uint64(i))))
+		transactions = append(transactions, put((&txGenerator{rng: rng, rows: 40_000, hotTenths: 1}).key(), num("n", uint64(i))))
 	}
 	block := b.commit(b.root, transactions...)
 	tree, err := b.Tree(bench.Context(), block)

@@ -2,14 +2,17 @@ package branch
 
 import "aergo/table/execution"
 
-// The planner balances a tree by the costs of its transactions. If all cost the same, a hundred long calls
-// share one leaf, and so one core. Validators accept any tree without conflicts, so costs are no part of an
-// edition. They depend only on the state and the transactions, so that equal inputs give equal blocks.
+// The planner balances a tree by the costs of its transactions. If all transactions cost the same, a hundred
+// long calls would share one leaf, and so one core. Validators accept any tree without conflicts, so costs
+// are not part of an edition. They depend only on the state and the transactions, so that equal inputs give
+// equal blocks.
 
-// stepsPerCost is the number of steps that count as one more transaction: about those of a token transfer.
+// stepsPerCost is the number of contract steps that count as one unit of cost: about the steps of a token
+// transfer.
 const stepsPerCost = 256
 
-// declareTx calls take for the accesses of a transaction, and notes the steps that are predicted for a call.
+// declareTx calls take for each access of a transaction. For a call it also records the predicted number of
+// steps.
 func (f *feed) declareTx(it *stageTx, span *Span, take func(execution.Access)) (err error) {
 	if predictor, ok := f.declarer.(execution.CallDeclarer); ok && it.runsCall(span) {
 		it.steps, err = predictor.DeclareCall(it.tx, it.dict, take)

@@ -25,13 +25,13 @@ func (l *Ledger) SignPending(w store.Writer, p *PendingBatch, c CommitRequest, s
 	if err := p.checkSigner(c.Author); err != nil {
 		return Batch{}, err
 	}
-	unnamed, open := p.unsignedBatch()
-	if open != nil {
-		if err := w.Put(object.KindChunk, unnamed.Chunks[len(unnamed.Chunks)-1].Hash, open); err != nil {
+	unsigned, openChunk := p.unsignedBatch()
+	if openChunk != nil {
+		if err := w.Put(object.KindChunk, unsigned.Chunks[len(unsigned.Chunks)-1].Hash, openChunk); err != nil {
 			return Batch{}, err
 		}
 	}
-	record := unnamed.Batch
+	record := unsigned.Batch
 	record.Lineage = l.Directory.Lineage
 	record.Message = c.Message
 	record.TimeMillis = c.Authored
@@ -85,11 +85,11 @@ func (l *Ledger) CheckDirectory(ctx context.Context, w store.Writer, head Block,
 }
 
 func (l *Ledger) newDirectoryBuilder(ctx context.Context, w store.Writer, head Block) *directoryBuilder {
-	here := *l
-	here.Chain = Chain{Objects: w}
+	ledger := *l
+	ledger.Chain = Chain{Objects: w}
 	return &directoryBuilder{
-		Ledger:    &here,
-		rehearsal: here.Rehearse(ctx, object.Hash{}, head),
+		Ledger:    &ledger,
+		rehearsal: ledger.Rehearse(ctx, object.Hash{}, head),
 		writer:    w,
 		root:      head.Header.State,
 		taken:     map[object.Hash]bool{},

@@ -8,15 +8,16 @@ import (
 	"aergo/table/execution"
 )
 
-// Schema dependencies. A transaction's declaration is derived from some rows of the state before the block,
-// such as a table's rules or a contract's source. Once a transaction may have changed such a row, the
-// declarations that depend on it may be wrong, so later transactions with these declarations run alone.
+// Schema dependencies. A transaction's declaration, the list of its accesses, is derived from some rows of
+// the state before the block, such as a table's rules or a contract's source. Once a transaction may have
+// changed such a row, the declarations that depend on the row may be wrong, so later transactions with these
+// declarations run alone.
 //
 // A validator sees the whole block and tracks all dependencies. An executor that resumes from a stored
 // PendingResult has not seen the earlier transactions, and could run transactions in parallel that the
-// validator would not. So when a declaration depends on a row that differs from the parent's state, it reads
-// the earlier transactions again. Comparing the rows suffices because no result is stored in which a
-// dependency may have been changed and has its old value (see findRevertedDependency).
+// validator would not. So when a declaration depends on a row that differs from the parent's state, the
+// executor reads the earlier transactions again. Comparing the rows would miss a row that was changed and
+// then changed back, so no PendingResult is stored if that may have happened (see findRevertedDependency).
 
 // trackDependencies makes a transaction run alone if its declaration depends on a row that an earlier
 // transaction of the block may have changed, and records the dependencies that it may change itself.
@@ -38,7 +39,7 @@ func (x *Executor) trackDependencies(it *stageTx, declared []execution.Access) {
 // resumeState is the dependency tracking of an executor that resumes from a PendingResult.
 type resumeState struct {
 	parent, stored state.Tree      // states before the block, and after the transactions of the stored result
-	unseen         Span            // these transactions; empty once their dependencies are tracked
+	unseen         Span            // transactions of the stored result; empty once their dependencies are tracked
 	unchanged      map[string]bool // dependencies that are equal in both states
 	// isReverted is set if a dependency that a transaction may have changed has the same value as before the
 	// block.
@@ -78,7 +79,8 @@ func (x *Executor) trackUnseen(ctx context.Context) error {
 	})
 }
 
-// findRevertedDependency sets x.resumed.isReverted.
+// findRevertedDependency sets x.resumed.isReverted if a tracked dependency has the same value as before the
+// block.
 func (x *Executor) findRevertedDependency(ctx context.Context) (err error) {
 	if x.resumed == nil {
 		return nil

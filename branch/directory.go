@@ -76,8 +76,9 @@ func (l *Ledger) FollowDirectory(ctx context.Context, w store.Writer, head, sour
 	return l.Seal(ctx, w, Draft{Run: x, next: l.Directory.Owner}, owner)
 }
 
-// isBranchOnly reports whether e is forbidden in a Directory block. Such a block names its edition, and has
-// the opaque extension (see IsOpaque) if it removes a grant or a setting.
+// isBranchOnly reports whether the header extension e is forbidden in a Directory block. A Directory block
+// may have only two extensions: its edition and, if it removes a grant or a setting, the opaque extension
+// (see IsOpaque).
 func isBranchOnly(e object.Extension) bool {
 	return e.ID != object.ExtensionEdition && e.ID != object.ExtensionOpaque
 }
@@ -102,8 +103,9 @@ func (p *preparedBlock) checkDirectory(ctx context.Context, after state.Tree) er
 	return nil
 }
 
-// checkNoneExcluded fails if a Directory block excludes a transaction. The signer relies on the permissions
-// that it sets, so it must either take effect or stay undecided and be signed again.
+// checkNoneExcluded fails if a Directory block excludes a transaction. The signer of a transaction relies on
+// the permissions that the transaction sets. So the transaction must either take effect, or stay out of the
+// block and be signed again.
 func checkNoneExcluded(entries []object.Entry) error {
 	for _, e := range entries {
 		if len(e.Excluded) > 0 {

@@ -68,9 +68,9 @@ func (it *stageTx) runsCall(span *Span) bool {
 	return it.tx.Kind == object.TransactionCall && !span.Decided
 }
 
-// hasDisputes reports whether conflicts of edition 1 are open. A transaction resolves these through the
-// accesses that it declares, so an access list must not replace its declaration: the state would depend on a
-// list that the producer is free to pad.
+// hasDisputes reports whether conflicts of edition 1 are open. Which of these conflicts a transaction
+// resolves depends on the accesses that it declares. So a published access list must not replace the
+// declaration: the state would depend on a list to which the producer is free to add rows.
 func (x *Executor) hasDisputes() bool { return x.disputes != nil && x.disputes.Count() > 0 }
 
 // isWorthDiscovery reports whether the stage should be run by discover.
@@ -187,8 +187,8 @@ func (s *stage) checkTouched(i int, t *accesslist.Accesses) error {
 	return nil
 }
 
-// buildTree returns a tree for a stage that has already run. The tree has no cuts, since their claims can
-// only be recorded by running it.
+// buildTree returns a transaction tree for a stage that has already run. The tree has no cuts (see
+// spaces.go), since a cut states intermediate row values, which can only be recorded by running the tree.
 func (x *Executor) buildTree(ctx context.Context) (dtt.Tree, error) {
 	s := x.stage
 	// The earlier size of a row matters only if transactions could change the row in parallel.

@@ -22,33 +22,36 @@ import (
 	"aergo/table/value"
 )
 
-// rambler runs calls besides operations. A call is a random program, of which each step follows from all that
-// it has read so far: it looks up rows, scans ranges, pays, inserts and deletes. Its payload is its seed.
-type rambler struct {
+// randomCallRuntime runs calls as well as operations. A call is a random program, seeded by its payload, that
+// looks up rows, scans ranges, adds to fields, inserts and deletes. Each step depends on everything that the
+// call has read so far.
+type randomCallRuntime struct {
 	Runtime
-	rows int // of table t, which operations change too; table o has as many, in groups of five
+	rows int // rows in table t (also changed by operations) and in table o (in groups of five)
 }
 
-func (r rambler) Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access)) {
-	wanderer{r.Runtime}.Declare(tx, dict, resolver, add)
+func (r randomCallRuntime) Declare(tx *object.Transaction, dict any, resolver execution.Resolver, add func(execution.Access)) {
+	linkRuntime{r.Runtime}.Declare(tx, dict, resolver, add)
 }
 
-func (r rambler) Declarer(execution.View) execution.Declarer { return statelessDeclarer{r} }
+func (r randomCallRuntime) Declarer(execution.View) execution.Declarer { return statelessDeclarer{r} }
 
-// ramble is a call of a rambler under way.
-type ramble struct {
-	rambler
-	view execution.View
-	out  *execution.Outcome
-	seen []byte // a hash of all that it has read
+// randomCall is a running call of a randomCallRuntime.
+type randomCall struct {
+	randomCallRuntime
+	view     execution.View
+	out      *execution.Outcome
+	readHash []byte // a hash of everything that the call has read
 }
 
-func (r rambler) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
+func (r randomCallRuntime) Run(
+	tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome,
+) error {
 	if tx.Kind != object.TransactionCall {
 		return r.Runtime.Run(tx, dict, view, m, out)
 	}
 	out.Reset()
-	c := &ramble{rambler: r, view: view, out: out, seen: tx.Payload}
+	c := &randomCall{randomCallRuntime: r, view: view, out: out, readHash: tx.Payload}
 	for steps := 1 + c.pick(5); steps > 0; steps-- {
 		if err := c.step(); err != nil {
 			return err
@@ -61,20 +64,21 @@ func (r rambler) Run(tx *object.Transaction, dict any, view execution.View, m *e
 	return nil
 }
 
-func (c *ramble) see(parts ...[]byte) {
+func (c *randomCall) recordRead(parts ...[]byte) {
 	h := fnv.New64a()
-	for _, part := range append(parts, c.seen) {
+	for _, part := range append(parts, c.readHash) {
 		_, _ = h.Write(part)
 	}
-	c.seen = h.Sum(nil)
+	c.readHash = h.Sum(nil)
 }
 
-func (c *ramble) pick(n int) int {
-	c.see()
-	return int(binary.BigEndian.Uint64(c.seen) >> 24 % uint64(n))
+func (c *randomCall) pick(n int) int {
+	c.recordRead()
+	return int(binary.BigEndian.Uint64(c.readHash) >> 24 % uint64(n))
 }
 
-// keyIn returns the key of a row of table o, or of table t, or a prefix of such keys.
+// keyIn returns the key of a row of the named table, or a key prefix if parts has only some of the key's
+// components.
 func keyIn(name string, parts ...string) []byte {
 	var components []rowkey.Component
 	for _, p := range parts {
@@ -87,33 +91,33 @@ func keyIn(name string, parts ...string) []byte {
 	return k
 }
 
-func (c *ramble) group() string { return fmt.Sprint(c.pick(1 + c.rows/5)) }
+func (c *randomCall) group() string { return fmt.Sprint(c.pick(1 + c.rows/5)) }
 
-func (c *ramble) key() []byte {
+func (c *randomCall) key() []byte {
 	if c.pick(2) == 0 {
 		return keyIn("t", fmt.Sprintf("row%d", c.pick(c.rows)))
 	}
 	return keyIn("o", c.group(), fmt.Sprint(c.pick(5)))
 }
 
-func (c *ramble) read(k []byte) error {
+func (c *randomCall) read(k []byte) error {
 	row, _, err := c.view.Row(k)
-	c.see(row)
+	c.recordRead(row)
 	return err
 }
 
-func (c *ramble) scan(prefix []byte) error {
+func (c *randomCall) scan(prefix []byte) error {
 	left := 1 + c.pick(6)
 	return c.view.Rows(prefix, func(k, row []byte) (bool, error) {
-		c.see(k, row)
+		c.recordRead(k, row)
 		left--
 		return left > 0, c.read(c.key())
 	})
 }
 
-func (c *ramble) step() (err error) {
+func (c *randomCall) step() (err error) {
 	switch n := c.pick(400); {
-	case n == 0: // more than a list holds
+	case n == 0: // read more rows than an access list can hold
 		for i := 0; i <= object.MaxAccessList && err == nil; i++ {
 			err = c.read(keyIn("t", fmt.Sprintf("row%d", i)))
 		}
@@ -143,15 +147,15 @@ func (c *ramble) step() (err error) {
 	return err
 }
 
-// rambling returns a book of edition 2 with some rows, its head, and a pool of so many calls among
-// operations.
-func rambling(t *testing.T, rng *rand.Rand, rows, calls int) (*testLedger, Block, *PendingBatch) {
+// newRandomCallLedger returns a ledger of edition 2 with some rows, its head, and a pending batch that has
+// the given number of calls, mixed with operations.
+func newRandomCallLedger(t *testing.T, rng *rand.Rand, rows, calls int) (*testLedger, Block, *PendingBatch) {
 	t.Helper()
-	b, head := seeded(t, rng)
-	b.Edition, b.Runtime = editions.Edition2, rambler{table.RuntimeOf(editions.Edition2), rows}
+	b, head := newSeededLedger(t, rng)
+	b.Edition, b.Runtime = editions.Edition2, randomCallRuntime{table.RuntimeOf(editions.Edition2), rows}
 	p := NewPendingBatch(head)
 	b.write(func(w store.Writer) {
-		people := &crowd{rng: rng, rows: rows, hot: 1}
+		people := &txGenerator{rng: rng, rows: rows, hotTenths: 1}
 		for range calls {
 			if rng.IntN(20) == 0 {
 				people.fill(b, w, p, head, rng.IntN(20))
@@ -162,44 +166,43 @@ func rambling(t *testing.T, rng *rand.Rand, rows, calls int) (*testLedger, Block
 	return b, head, p
 }
 
-// witness is a view that notes what is read, each key once.
-type witness struct {
+// recordingView is a view that records each key and prefix that is read, without duplicates.
+type recordingView struct {
 	*Overlay
-	read, below []string
+	read, prefixes []string
 }
 
-func once(keys []string, k []byte) []string {
+func appendUnique(keys []string, k []byte) []string {
 	if slices.Contains(keys, string(k)) {
 		return keys
 	}
 	return append(keys, string(k))
 }
 
-func (w *witness) Row(k []byte) ([]byte, bool, error) {
-	w.read = once(w.read, k)
+func (w *recordingView) Row(k []byte) ([]byte, bool, error) {
+	w.read = appendUnique(w.read, k)
 	return w.Overlay.Row(k)
 }
 
-func (w *witness) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
-	w.below = once(w.below, prefix)
+func (w *recordingView) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
+	w.prefixes = appendUnique(w.prefixes, prefix)
 	return w.Overlay.Rows(prefix, fn)
 }
 
-// listsInTurn runs a batch on an overlay, one transaction after another, and writes down the lists of its
-// calls.
-func (b *testLedger) listsInTurn(head Block, batch Batch) (lists []string) {
+// serialAccessLists runs a batch serially on an overlay, and returns the access lists of its calls as text.
+func (b *testLedger) serialAccessLists(head Block, batch Batch) (lists []string) {
 	b.t.Helper()
 	overlay := NewOverlay(b.t.Context(), b.Runtime, b.State(head))
 	must.Do(b.t, b.Transactions(b.t.Context(), batch, 0, batch.Count, func(place uint64, tx *object.Transaction, chunk *object.Chunk) error {
 		if tx.Kind == object.TransactionCall {
-			w, out, written := &witness{Overlay: overlay}, &execution.Outcome{}, []string(nil)
+			w, out, written := &recordingView{Overlay: overlay}, &execution.Outcome{}, []string(nil)
 			must.Do(b.t, b.Runtime.Run(tx, nil, w, nil, out))
 			for _, e := range out.Effects {
-				written = once(written, e.Key)
+				written = appendUnique(written, e.Key)
 			}
 			w.read = slices.DeleteFunc(w.read, func(k string) bool { return slices.Contains(written, k) })
-			if len(w.read)+len(written)+len(w.below) <= object.MaxAccessList {
-				lists = append(lists, fmt.Sprintf("%d %q %q %q", place, w.read, written, w.below))
+			if len(w.read)+len(written)+len(w.prefixes) <= object.MaxAccessList {
+				lists = append(lists, fmt.Sprintf("%d %q %q %q", place, w.read, written, w.prefixes))
 			}
 		}
 		_, _, err := overlay.Decide(tx, b.Runtime.Prepare(chunk.Names))
@@ -208,8 +211,8 @@ func (b *testLedger) listsInTurn(head Block, batch Batch) (lists []string) {
 	return lists
 }
 
-// written writes down a record as listsInTurn does.
-func written(a *object.Access) (lists []string) {
+// formatAccessLists formats the access lists of a block in the same way as serialAccessLists.
+func formatAccessLists(a *object.Access) (lists []string) {
 	keys := func(indices []uint64) (all []string) {
 		for _, i := range indices {
 			all = append(all, string(a.Keys[i]))
@@ -222,11 +225,12 @@ func written(a *object.Access) (lists []string) {
 	return lists
 }
 
-// checkDiscovery holds discovery with some numbers of workers, and who follows it, to running alone.
+// checkDiscovery checks, for each number of workers, that a producer that discovers access lists and a
+// validator that follows them both get the same result as serial execution.
 func checkDiscovery(t *testing.T, rng *rand.Rand, rows, calls int, workers ...int) {
 	t.Helper()
-	b, head, p := rambling(t, rng, rows, calls)
-	batch := b.sign(b.ada, head, p, nil)
+	b, head, p := newRandomCallLedger(t, rng, rows, calls)
+	batch := b.signPending(b.ada, head, p, nil)
 	spans := []Span{{Batch: batch, Count: batch.Count}}
 
 	alone := b.executor(head, 1)
@@ -235,20 +239,20 @@ func checkDiscovery(t *testing.T, rng *rand.Rand, rows, calls int, workers ...in
 	if alone.Access() != nil {
 		t.Fatal("too few calls have lists")
 	}
-	want := b.listsInTurn(head, batch)
+	want := b.serialAccessLists(head, batch)
 
 	for i, n := range workers {
 		x := b.executor(head, n)
 		x.discoveryCalls, x.options.MinLeaf = 1, 2
 		parts := spans
 		if i%2 == 1 {
-			x.stageTransactions, parts = 300, cut(rng, spans)
+			x.stageTransactions, parts = 300, splitSpans(rng, spans)
 		}
 		must.Do(t, x.Propose(t.Context(), parts))
 		if !resultOf(x).equal(resultOf(alone)) {
 			t.Fatalf("%d rows, %d workers: another result than alone", rows, n)
 		}
-		if got := written(x.Access()); i%2 == 0 && !slices.Equal(got, want) {
+		if got := formatAccessLists(x.Access()); i%2 == 0 && !slices.Equal(got, want) {
 			t.Fatalf("%d rows, %d workers: %d other lists than the %d of one after another", rows, n, len(got), len(want))
 		}
 		if tree := x.Tree(); rows > 1000 && int(tree.CriticalPath(nil)) == tree.Len() {
@@ -265,8 +269,8 @@ func checkDiscovery(t *testing.T, rng *rand.Rand, rows, calls int, workers ...in
 	}
 }
 
-// Calls that find what they touch by running come to the state, the verdicts and the lists of one after
-// another.
+// Calls whose rows are discovered by running them must give the same state, verdicts and access lists as
+// serial execution.
 func TestDiscoveryIsOneAfterAnother(t *testing.T) {
 	rng := random.New(t)
 	for _, rows := range []int{10, 100, 5000} {
@@ -274,89 +278,90 @@ func TestDiscoveryIsOneAfterAnother(t *testing.T) {
 	}
 }
 
-// discovered returns a book, and a valid block with access lists.
-func discovered(t *testing.T) (*testLedger, Block) {
+// blockWithAccessLists returns a ledger, and a valid block that has access lists.
+func blockWithAccessLists(t *testing.T) (*testLedger, Block) {
 	t.Helper()
-	b, head, p := rambling(t, random.New(t), 5000, 2*discoveryCalls)
-	batch := b.sign(b.ada, head, p, nil)
-	block := b.make(plan{parent: &head, spans: []Span{{Batch: batch, Count: batch.Count}}})
+	b, head, p := newRandomCallLedger(t, random.New(t), 5000, 2*discoveryCalls)
+	batch := b.signPending(b.ada, head, p, nil)
+	block := b.makeBlock(blockPlan{parent: &head, spans: []Span{{Batch: batch, Count: batch.Count}}})
 	must.Do(t, b.Validate(t.Context(), block))
 	return b, block
 }
 
 func TestListsThatLie(t *testing.T) {
-	b, block := discovered(t)
+	b, block := blockWithAccessLists(t)
 	first := func(a *object.Access, has func(*object.AccessList) bool) *object.AccessList {
 		return &a.Lists[slices.IndexFunc(a.Lists, func(l object.AccessList) bool { return has(&l) })]
 	}
 	writes := func(l *object.AccessList) bool { return len(l.Written) > 0 }
-	count := b.open(block).tree.Len()
+	count := b.splitBlock(block).tree.Len()
 
 	for _, test := range []struct {
 		name  string
 		fault Fault
-		lie   func(a *object.Access, d *draft)
+		lie   func(a *object.Access, d *blockParts)
 	}{
-		{"a row too many", "", func(a *object.Access, _ *draft) {
+		{"a row too many", "", func(a *object.Access, _ *blockParts) {
 			a.Keys = append(a.Keys, keyIn("nobody", "has it"))
 			a.Lists[0].Written = append(a.Lists[0].Written, uint64(len(a.Keys)-1))
 		}},
-		{"without a row that is read", FaultAccessOutside, func(a *object.Access, _ *draft) {
+		{"without a row that is read", FaultAccessOutside, func(a *object.Access, _ *blockParts) {
 			first(a, func(l *object.AccessList) bool { return len(l.Read) > 0 && len(l.Below) == 0 }).Read = nil
 		}},
-		{"without a row that is written", FaultAccessOutside, func(a *object.Access, _ *draft) { first(a, writes).Written = nil }},
-		{"a written row as read", FaultAccessOutside, func(a *object.Access, _ *draft) {
+		{"without a row that is written", FaultAccessOutside, func(a *object.Access, _ *blockParts) { first(a, writes).Written = nil }},
+		{"a written row as read", FaultAccessOutside, func(a *object.Access, _ *blockParts) {
 			l := first(a, writes)
 			l.Read, l.Written = append(l.Read, l.Written...), nil
 		}},
-		{"without a range", FaultAccessOutside, func(a *object.Access, _ *draft) {
+		{"without a range", FaultAccessOutside, func(a *object.Access, _ *blockParts) {
 			first(a, func(l *object.AccessList) bool { return len(l.Below) > 0 }).Below = nil
 		}},
-		{"a conflict that the tree hides", FaultTreeConflict, func(a *object.Access, d *draft) {
+		{"a conflict that the tree hides", FaultTreeConflict, func(a *object.Access, d *blockParts) {
 			last := &a.Lists[len(a.Lists)-1]
 			last.Read, d.tree = append(last.Read, first(a, writes).Written[0]), dtt.Even(count, 2)
 		}},
-		{"a call without its list", FaultTreeConflict, func(a *object.Access, d *draft) {
+		{"a call without its list", FaultTreeConflict, func(a *object.Access, d *blockParts) {
 			a.Lists, d.tree = a.Lists[:1], dtt.Even(count, 2)
 		}},
-		{"a list of an operation", FaultAccess, func(a *object.Access, _ *draft) {
+		{"a list of an operation", FaultAccess, func(a *object.Access, _ *blockParts) {
 			a.Lists = nil
 			for place := range count {
 				a.Lists = append(a.Lists, object.AccessList{Place: uint64(place)})
 			}
 		}},
-		{"a list behind the block", FaultAccess, func(a *object.Access, _ *draft) {
+		{"a list behind the block", FaultAccess, func(a *object.Access, _ *blockParts) {
 			a.Lists = append(a.Lists, object.AccessList{Place: uint64(count)})
 		}},
-		{"no list", FaultAccess, func(a *object.Access, d *draft) { a.Lists, d.tree = nil, dtt.Serial(count) }},
-		{"no key", FaultAccessRecord, func(a *object.Access, _ *draft) { a.Keys = nil }},
-		{"edition 1", FaultReserved, func(_ *object.Access, d *draft) { d.header.Extensions = withEdition(nil, 1) }},
+		{"no list", FaultAccess, func(a *object.Access, d *blockParts) { a.Lists, d.tree = nil, dtt.Serial(count) }},
+		{"no key", FaultAccessRecord, func(a *object.Access, _ *blockParts) { a.Keys = nil }},
+		{"edition 1", FaultReserved, func(_ *object.Access, d *blockParts) { d.header.Extensions = withEdition(nil, 1) }},
 	} {
 		lists, err := b.Access(t.Context(), block)
 		must.Do(t, err)
-		d := b.open(block)
+		d := b.splitBlock(block)
 		test.lie(lists, d)
 		b.write(func(w store.Writer) {
 			d.header.Access, err = putLarge(w, object.KindAccess, lists.Encode())
 			must.Do(t, err)
 		})
-		if err := b.Validate(t.Context(), b.seal(d, b.ada)); FaultOf(err) != test.fault || test.fault == "" && err != nil {
+		if err := b.Validate(t.Context(), b.sealParts(d, b.ada)); FaultOf(err) != test.fault || test.fault == "" && err != nil {
 			t.Errorf("%s: fault %q, want %q: %v", test.name, string(FaultOf(err)), string(test.fault), err)
 		}
 	}
 }
 
-// Blocks of earlier editions have no lists, nor do those with few such calls.
+// A block has no access lists before edition 2, or if it has fewer than discoveryCalls calls that cannot
+// declare their rows.
 func TestWhoGetsLists(t *testing.T) {
 	for _, test := range []struct {
 		edition uint64
 		calls   int
 		has     bool
 	}{{editions.Edition2, discoveryCalls, true}, {editions.Edition2, discoveryCalls - 1, false}, {1, discoveryCalls, false}} {
-		b, head, p := rambling(t, random.New(t), 100, test.calls)
+		b, head, p := newRandomCallLedger(t, random.New(t), 100, test.calls)
 		b.Edition = test.edition
-		batch := b.sign(b.ada, head, p, nil)
-		block := b.make(plan{parent: &head, spans: []Span{{Batch: batch, Count: batch.Count}}})
+		batch := b.signPending(b.ada, head, p, nil)
+		block := b.makeBlock(blockPlan{parent: &head, spans: []Span{{Batch: batch, Count: batch.Count}}})
 		must.Do(t, b.Validate(t.Context(), block))
 		if block.Header.Access.IsZero() == test.has {
 			t.Errorf("edition %d, %d calls: access lists %q", test.edition, test.calls, block.Header.Access.Short())
@@ -364,16 +369,17 @@ func TestWhoGetsLists(t *testing.T) {
 	}
 }
 
-// A list does not say how long its call makes a row, so additions behind the call keep their order.
+// An access list does not say how much its call enlarges a row, so later operations that grow the same row
+// must run in block order.
 func TestRowsThatAListedCallWritesGrowInBlockOrder(t *testing.T) {
-	b, head, _ := rambling(t, random.New(t), 100, 0)
+	b, head, _ := newRandomCallLedger(t, random.New(t), 100, 0)
 	call := func() Span {
 		p := NewPendingBatch(head)
 		p.Open.Add(&object.Transaction{Kind: object.TransactionCall})
-		return Span{Batch: b.sign(b.ada, head, p, nil), Count: 1}
+		return Span{Batch: b.signPending(b.ada, head, p, nil), Count: 1}
 	}
 	head = b.commit(head, put("r", num("a", 1)))
-	spans := []Span{call(), {Batch: b.growing(head, 2, 10), Count: 2}, call()}
+	spans := []Span{call(), {Batch: b.growRowBatch(head, 2, 10), Count: 2}, call()}
 	tree := dtt.Par(dtt.Seq(dtt.Serial(1), dtt.Even(2, 2)), dtt.Serial(1))
 
 	x := b.executor(head, 2)
@@ -383,18 +389,19 @@ func TestRowsThatAListedCallWritesGrowInBlockOrder(t *testing.T) {
 	}
 }
 
-// What transactions declare decides disputes of edition 1, so no list stands in its place while one is open.
+// In edition 1, the accesses that transactions declare decide disputes. So a block may not replace
+// declarations with access lists while a dispute is open.
 func TestNoListsBesideDisputes(t *testing.T) {
-	b, head, calls := rambling(t, random.New(t), 100, discoveryCalls)
+	b, head, calls := newRandomCallLedger(t, random.New(t), 100, discoveryCalls)
 	b.Edition = 1
-	disputed := b.stranded(b.ada, head, nil, put("disputed", num("a", 1)))
+	disputed := b.newBatch(b.ada, head, nil, put("disputed", num("a", 1)))
 	head = b.commit(head, put("disputed", num("a", 2)))
-	head = b.make(plan{parent: &head, spans: []Span{{Batch: disputed, Count: 1}}})
+	head = b.makeBlock(blockPlan{parent: &head, spans: []Span{{Batch: disputed, Count: 1}}})
 
 	b.Edition = editions.Edition2
-	batch := b.sign(b.ada, head, calls, nil)
+	batch := b.signPending(b.ada, head, calls, nil)
 	spans := []Span{{Batch: batch, Count: batch.Count}}
-	if block := b.make(plan{parent: &head, spans: spans}); !block.Header.Access.IsZero() {
+	if block := b.makeBlock(blockPlan{parent: &head, spans: spans}); !block.Header.Access.IsZero() {
 		t.Error("the block has lists")
 	}
 
@@ -405,7 +412,7 @@ func TestNoListsBesideDisputes(t *testing.T) {
 		}
 		return nil
 	}))
-	b.Runtime = idler{b.Runtime}
+	b.Runtime = noopRuntime{b.Runtime}
 	x := b.executor(head, 2)
 	x.SetAccessLists(&object.Access{Lists: []object.AccessList{{Place: place}}})
 	if err := x.Follow(t.Context(), spans, dtt.Serial(int(batch.Count))); FaultOf(err) != FaultAccess {
@@ -413,17 +420,19 @@ func TestNoListsBesideDisputes(t *testing.T) {
 	}
 }
 
-// idler runs transactions that touch nothing.
-type idler struct{ Runtime }
+// noopRuntime runs every transaction without touching any row.
+type noopRuntime struct{ Runtime }
 
-func (idler) Run(*object.Transaction, any, execution.View, *execution.MergeContext, *execution.Outcome) error {
+func (noopRuntime) Run(*object.Transaction, any, execution.View, *execution.MergeContext, *execution.Outcome) error {
 	return nil
 }
 
-// stray runs operations that read a row which they do not declare.
-type stray struct{ Runtime }
+// undeclaredReadRuntime makes every operation read a row that it has not declared.
+type undeclaredReadRuntime struct{ Runtime }
 
-func (s stray) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
+func (s undeclaredReadRuntime) Run(
+	tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome,
+) error {
 	if tx.Kind != object.TransactionCall {
 		if _, _, err := view.Row(keyIn("elsewhere", "row")); err != nil {
 			return err
@@ -432,12 +441,13 @@ func (s stray) Run(tx *object.Transaction, dict any, view execution.View, m *exe
 	return s.Runtime.Run(tx, dict, view, m, out)
 }
 
-// Discovery confines nothing, and still makes no block of a transaction that reaches beyond its declaration.
+// Discovery does not confine transactions to their declared rows, but it must still refuse to make a block if
+// a transaction accesses an undeclared row.
 func TestDiscoveryFindsWhatIsUndeclared(t *testing.T) {
-	b, head, p := rambling(t, random.New(t), 100, discoveryCalls)
-	b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(head)), put("last", num("a", 1)))
-	batch := b.sign(b.ada, head, p, nil)
-	b.Runtime = stray{b.Runtime}
+	b, head, p := newRandomCallLedger(t, random.New(t), 100, discoveryCalls)
+	b.addTransactions(p, NewOverlay(t.Context(), b.Runtime, b.State(head)), put("last", num("a", 1)))
+	batch := b.signPending(b.ada, head, p, nil)
+	b.Runtime = undeclaredReadRuntime{b.Runtime}
 	err := b.executor(head, 2).Propose(t.Context(), []Span{{Batch: batch, Count: batch.Count}})
 	if !errors.Is(err, execution.ErrUndeclared) || errors.Is(err, ErrInvalid) {
 		t.Errorf("error is %v", err)

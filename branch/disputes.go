@@ -50,8 +50,9 @@ func (s *stage) recordDisputes(disputes *conflictsv1.Set, span *Span, i int) {
 	}
 }
 
-// conflictCells returns the cells to decide once transaction i is excluded with x. If it adds a rule that an
-// existing row breaks, that is the rule's cell in the schema, not the row.
+// conflictCells returns the cells that need a decision once transaction i is excluded with x. If the
+// transaction adds a rule that an existing row breaks, the result is the rule's cell in the schema, not the
+// row.
 func (s *stage) conflictCells(i int, x *object.Exclusion) []conflictsv1.Cell {
 	at := conflictsv1.Cell{Key: string(x.Key), Field: x.Field}
 	if x.Reason != object.ReasonRule {

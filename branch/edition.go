@@ -55,21 +55,21 @@ func (l *Ledger) EditionFor(parent, absorbed *Block) (uint64, error) {
 		if b == nil {
 			continue
 		}
-		theirs, err := EditionOf(*b)
+		blockEdition, err := EditionOf(*b)
 		if err != nil {
 			return 0, atBlock(*b, err)
 		}
-		if b == absorbed && theirs > max(edition, l.Directory.Edition()) {
+		if b == absorbed && blockEdition > max(edition, l.Directory.Edition()) {
 			err := fmt.Errorf("%w: it uses edition %d, but the delegates support up to edition %d",
-				object.ErrLater, theirs, l.Directory.Edition())
+				object.ErrLater, blockEdition, l.Directory.Edition())
 			return 0, hint.With(atBlock(*b, FaultLater.Of(err)),
 				"every delegate must install a newer version of aergo and run aergo upgrade; then try again")
 		}
-		if theirs > max(l.Edition, directory.AutomaticEdition) {
+		if blockEdition > max(l.Edition, directory.AutomaticEdition) {
 			return 0, fmt.Errorf("commit %s uses edition %d, but this repository uses edition %d: %w",
-				b.ID.Short(), theirs, l.Edition, ErrUpgrade)
+				b.ID.Short(), blockEdition, l.Edition, ErrUpgrade)
 		}
-		edition = max(edition, theirs)
+		edition = max(edition, blockEdition)
 	}
 	return edition, nil
 }
@@ -103,8 +103,8 @@ func withEdition(extensions []object.Extension, edition uint64) []object.Extensi
 	if !editions.Of(edition).NamedInHeader {
 		return extensions
 	}
-	said := object.Extension{ID: object.ExtensionEdition, Critical: true, Data: object.AppendUint(nil, edition)}
-	all := append(slices.Clone(extensions), said)
+	ext := object.Extension{ID: object.ExtensionEdition, Critical: true, Data: object.AppendUint(nil, edition)}
+	all := append(slices.Clone(extensions), ext)
 	slices.SortFunc(all, func(a, b object.Extension) int { return cmp.Compare(a.ID, b.ID) })
 	return all
 }

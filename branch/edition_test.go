@@ -11,11 +11,11 @@ import (
 	"aergo/repo/store"
 )
 
-func edition(data ...byte) []object.Extension {
+func editionExtension(data ...byte) []object.Extension {
 	return []object.Extension{{ID: object.ExtensionEdition, Critical: true, Data: data}}
 }
 
-// A new block says its edition, which is never earlier than that of a block before it.
+// A new block records its edition, which is never lower than that of an earlier block.
 func TestBlocksSayTheirEdition(t *testing.T) {
 	b := newTestLedger(t, 1)
 	old := b.commit(b.root, put("a", num("n", 1)))
@@ -42,27 +42,28 @@ func TestBlocksSayTheirEdition(t *testing.T) {
 	}
 }
 
-// What a header says of its edition is checked, and a later one is never taken for damage.
+// The edition in a header is validated. An edition newer than this version is never reported as an invalid
+// block.
 func TestEditionsThatAreRefused(t *testing.T) {
-	w := newWorld(t)
-	later := append(edition(Edition+1), object.Extension{ID: 99, Critical: true})
+	w := newSampleHistory(t)
+	later := append(editionExtension(Edition+1), object.Extension{ID: 99, Critical: true})
 	for _, test := range []struct {
 		name  string
 		fault Fault
 		says  string
 		exts  []object.Extension
 	}{
-		{"edition 1", "", "", edition(1)},
-		{"no number", FaultEdition, "edition", edition()},
-		{"longer than it need be", FaultEdition, "edition", edition(0x18, 1)},
-		{"with something behind it", FaultEdition, "edition", edition(1, 1)},
-		{"edition 0", FaultEdition, "names edition 0", edition(0)},
+		{"edition 1", "", "", editionExtension(1)},
+		{"no number", FaultEdition, "edition", editionExtension()},
+		{"longer than it need be", FaultEdition, "edition", editionExtension(0x18, 1)},
+		{"with something behind it", FaultEdition, "edition", editionExtension(1, 1)},
+		{"edition 0", FaultEdition, "names edition 0", editionExtension(0)},
 		{"not critical", FaultExtensionForm, "not critical", []object.Extension{{ID: object.ExtensionEdition, Data: []byte{1}}}},
-		{"later", FaultLater, "created by a newer version", edition(Edition + 1)},
+		{"later", FaultLater, "created by a newer version", editionExtension(Edition + 1)},
 		{"later, with what it brings", FaultLater, "created by a newer version", later},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			d := w.open(w.ours)
+			d := w.splitBlock(w.ours)
 			d.header.Extensions = test.exts
 			var block Block
 			w.write(func(sw store.Writer) { block = w.sealHeader(sw, &d.header, w.ada) })
@@ -81,7 +82,7 @@ func TestEditionsThatAreRefused(t *testing.T) {
 	}
 }
 
-// A block of an earlier edition does not go on from a later one.
+// A block may not have a lower edition than its parent.
 func TestEditionsOnlyRise(t *testing.T) {
 	b := newTestLedger(t, 1)
 	b.Edition = Edition
@@ -100,8 +101,8 @@ func TestEditionsOnlyRise(t *testing.T) {
 	}
 }
 
-// A network takes no block by rules that one of its delegates does not know, nor one that would have
-// to merge such a block.
+// A network accepts no block of an edition that one of its delegates does not support, and no block that
+// would merge such a block.
 func TestNetworksUnderstandTheirBlocks(t *testing.T) {
 	w, _ := newNetwork(t)
 	w.Edition = 1
@@ -113,13 +114,14 @@ func TestNetworksUnderstandTheirBlocks(t *testing.T) {
 	if _, err := w.EditionFor(&w.root, &early); FaultOf(err) != FaultLater || !errors.Is(err, object.ErrLater) {
 		t.Errorf("error is %v, want %s", err, FaultLater)
 	}
-	w.change(directory.KnownEdition("ada", 1))
+	w.commitChanges(directory.KnownEdition("ada", 1))
 	w.Edition = 1
 	next := w.commit(w.root, put("a", num("n", 2)))
 	must.Do(t, w.Validate(t.Context(), next))
-	// Ben does not know it. What has begun goes on, and nothing else begins.
+	// Ben, who does not support edition 1, is elected. A branch that already uses edition 1 may continue, but
+	// no other branch may adopt it.
 	w.Edition = 0
-	w.change(directory.Change{Vote: &directory.Vote{Name: "ben", Stake: 5, For: "ben"}})
+	w.commitChanges(directory.Change{Vote: &directory.Vote{Name: "ben", Stake: 5, For: "ben"}})
 	must.Do(t, w.Validate(t.Context(), w.commit(next, put("a", num("n", 3)))))
 	w.Edition = 1
 	if err := w.Validate(t.Context(), w.commit(w.root, put("a", num("n", 4)))); FaultOf(err) != FaultEdition {
@@ -127,17 +129,18 @@ func TestNetworksUnderstandTheirBlocks(t *testing.T) {
 	}
 }
 
-// Edition 2 needs the votes of all, and then stays: also for a branch that has no block of it yet.
+// A network moves to edition 2 only if all candidates support it. It then keeps that edition, even for a
+// branch that has no block of it yet.
 func TestNetworksKeepTheEditionThatTheyHaveChosen(t *testing.T) {
 	w, _ := newNetwork(t)
-	w.change(directory.KnownEdition("ada", 1))
+	w.commitChanges(directory.KnownEdition("ada", 1))
 	w.Edition = Edition
 	if err := w.Validate(t.Context(), w.commit(w.root, put("a", num("n", 1)))); FaultOf(err) != FaultEdition {
 		t.Errorf("error is %v, want %s", err, FaultEdition)
 	}
 	w.Edition = 1
-	w.change(directory.KnownEdition("ada", Edition))
+	w.commitChanges(directory.KnownEdition("ada", Edition))
 	w.Edition = Edition
-	w.change(directory.Change{Vote: &directory.Vote{Name: "ben", Stake: 5, For: "ben"}})
+	w.commitChanges(directory.Change{Vote: &directory.Vote{Name: "ben", Stake: 5, For: "ben"}})
 	must.Do(t, w.Validate(t.Context(), w.commit(w.root, put("a", num("n", 2)))))
 }

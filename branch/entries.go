@@ -18,8 +18,8 @@ import (
 type admission struct {
 	*Ledger
 	*preparedBlock
-	verdicts   VerdictTree                    // at the parent
-	admitted   []admittedBatch                // parallel to preparedBlock.batches
+	verdicts   VerdictTree                    // verdicts at the parent
+	admitted   []admittedBatch                // one element for each of preparedBlock.batches
 	orderRuns  []map[object.Hash][]object.Run // per order, the transactions that it names by batch; nil for a merge
 	exclusions map[object.Hash]map[TxID]object.Reason
 	spans      []Span
@@ -31,10 +31,10 @@ type TxID = cellmerge.Tx
 // admittedBatch is the admission state of one batch of the block.
 type admittedBatch struct {
 	Batch
-	have   []object.Run // verdicts before the block
-	taken  []object.Run // transactions in the entries checked so far
-	source []object.Run // verdicts on the source, if the block is a merge
-	direct bool         // checkDirect has passed
+	decided  []object.Run // verdicts before the block
+	included []object.Run // transactions in the entries checked so far
+	source   []object.Run // verdicts on the source, if the block is a merge
+	direct   bool         // checkDirect has passed
 }
 
 // batchesOf returns the distinct batches of a body, and for each entry the index of its batch in ids.
@@ -108,7 +108,7 @@ func (a *admission) load(ctx context.Context) error {
 		if err := CheckBatchScope(batch, a.scope(), a.Height); err != nil {
 			return err
 		}
-		a.admitted[i] = admittedBatch{Batch: batch, have: have[i]}
+		a.admitted[i] = admittedBatch{Batch: batch, decided: have[i]}
 	}
 
 	for _, order := range a.orders {
@@ -159,16 +159,16 @@ func (a *admission) admitEntry(ctx context.Context, batch *admittedBatch, e *obj
 	}
 
 	both := runs
-	if len(batch.taken) > 0 {
-		both = runset.Sorted(slices.Concat(runs, batch.taken))
+	if len(batch.included) > 0 {
+		both = runset.Sorted(slices.Concat(runs, batch.included))
 	}
 	if index, twice := runset.Overlap(both); twice {
 		return fmt.Errorf("%w: transaction %d is included twice", FaultTwice, index)
 	}
 
-	batch.taken = both
+	batch.included = both
 	if len(both) > 1 {
-		batch.taken = runset.Union(both)
+		batch.included = runset.Union(both)
 	}
 	if batch.IsSystem() {
 		if err := a.checkSystemEntry(e); err != nil {
@@ -189,11 +189,11 @@ func (a *admission) admitEntry(ctx context.Context, batch *admittedBatch, e *obj
 	case object.OrderMerge:
 		return a.admitMerged(ctx, batch, e, order, allows)
 	case object.OrderPick:
-		if err := checkUndecided(runs, batch.have); err != nil {
+		if err := checkUndecided(runs, batch.decided); err != nil {
 			return err
 		}
 	default:
-		if err := checkExcluded(runs, batch.have); err != nil {
+		if err := checkExcluded(runs, batch.decided); err != nil {
 			return err
 		}
 	}
@@ -210,7 +210,7 @@ func (a *admission) coveredByOrder(batch *admittedBatch, number uint64) []object
 	return a.orderRuns[number-1][batch.ID]
 }
 
-// checkUndecided fails if a transaction of runs has a verdict in have. Both must be ascending.
+// checkUndecided fails if a transaction of runs already has a verdict in have. Both lists must be ascending.
 func checkUndecided(runs, have []object.Run) error {
 	open := runset.SubtractSorted(runs, have)
 	if runset.Count(open) != runset.Count(runs) {
@@ -221,7 +221,8 @@ func checkUndecided(runs, have []object.Run) error {
 	return nil
 }
 
-// checkExcluded fails unless have excludes every transaction of runs. Both must be ascending.
+// checkExcluded fails unless every transaction of runs has the verdict excluded in have. Both lists must be
+// ascending.
 func checkExcluded(runs, have []object.Run) error {
 	left := runset.SubtractSorted(runs, runset.Only(have, object.VerdictExcluded))
 	if len(left) > 0 {
@@ -230,7 +231,8 @@ func checkExcluded(runs, have []object.Run) error {
 	return nil
 }
 
-// admitDirect adds the spans of an entry that has no order and enters by its author's permission.
+// admitDirect adds the spans of an entry that is authorized by its author's own write permission, and not by
+// an object.Order such as a merge.
 func (a *admission) admitDirect(ctx context.Context, batch *admittedBatch, e *object.Entry, runs []object.Run) error {
 	if !batch.direct && !batch.IsSystem() {
 		if err := a.checkDirect(ctx, a.preparedBlock, batch.Batch); err != nil {
@@ -238,14 +240,14 @@ func (a *admission) admitDirect(ctx context.Context, batch *admittedBatch, e *ob
 		}
 		batch.direct = true
 	}
-	if err := checkUndecided(runs, batch.have); err != nil {
+	if err := checkUndecided(runs, batch.decided); err != nil {
 		return err
 	}
 	return a.admitUnmerged(batch, e, nil)
 }
 
-// admitUnmerged adds the spans of an entry that does not come by a merge: it has no order, or its order is a
-// pick, replay or drop.
+// admitUnmerged adds the spans of an entry that does not come from a merge. order is nil if the author's own
+// permission authorizes the entry, and is otherwise a signed pick, replay or drop.
 func (a *admission) admitUnmerged(batch *admittedBatch, e *object.Entry, order *object.Order) error {
 	span := Span{Batch: batch.Batch, Order: e.Order}
 	drops := order != nil && order.Kind == object.OrderDrop
@@ -285,8 +287,8 @@ func (a *admission) admitUnmerged(batch *admittedBatch, e *object.Entry, order *
 func (a *admission) admitMerged(
 	ctx context.Context, batch *admittedBatch, e *object.Entry, order *object.Order, source []object.Run,
 ) error {
-	have := batch.have
-	if editions.Of(a.edition).CellMerge { // the merger says which are decided again; see reconcileAndCheck
+	have := batch.decided
+	if editions.Of(a.edition).CellMerge { // the Merger chooses the transactions to decide again; see reconcileAndCheck
 		have = nil
 	} else if editions.Of(a.edition).RevisitsExclusions { // excluded transactions may be decided again; see checkRetried
 		have = runset.Subtract(have, slices.Concat(runset.Only(have, object.VerdictExcluded), runset.Only(have, object.VerdictPartial)))
@@ -301,30 +303,30 @@ func (a *admission) admitMerged(
 		if run.Verdict.Explained() {
 			reasons, excluded = excluded[:run.Count], excluded[run.Count:]
 		}
-		for _, there := range runset.Split(runset.Clip(source, run), batch.have) {
-			_, again := runset.VerdictOf(batch.have, there.First)
+		for _, part := range runset.Split(runset.Clip(source, run), batch.decided) {
+			_, again := runset.VerdictOf(batch.decided, part.First)
 			span := Span{
-				Batch: batch.Batch, Order: e.Order, First: there.First, Count: there.Count, Mode: order.Mode, Merged: true,
-				Partly: there.Verdict != object.VerdictApplied, Again: again,
+				Batch: batch.Batch, Order: e.Order, First: part.First, Count: part.Count, Mode: order.Mode, Merged: true,
+				Partly: part.Verdict != object.VerdictApplied, Again: again,
 			}
 			var err error
 			switch {
 			case editions.Of(a.edition).CellMerge:
 				a.add(span)
-			case there.Verdict == object.VerdictExcluded && run.Verdict == there.Verdict:
-				from := there.First - run.First
-				err = a.admitInherited(ctx, span, reasons[from:from+there.Count])
-			case there.Verdict == object.VerdictDropped && run.Verdict == there.Verdict:
-				span.Decided, span.Verdict = true, there.Verdict
+			case part.Verdict == object.VerdictExcluded && run.Verdict == part.Verdict:
+				from := part.First - run.First
+				err = a.admitInherited(ctx, span, reasons[from:from+part.Count])
+			case part.Verdict == object.VerdictDropped && run.Verdict == part.Verdict:
+				span.Decided, span.Verdict = true, part.Verdict
 				a.add(span)
-			case there.Verdict.Applied() && a.isRevoked(batch):
-				from := there.First - run.First
+			case part.Verdict.Applied() && a.isRevoked(batch):
+				from := part.First - run.First
 				err = a.admitRevokedRun(span, run, reasons, from)
-			case there.Verdict.Applied() && run.Verdict != object.VerdictDropped:
+			case part.Verdict.Applied() && run.Verdict != object.VerdictDropped:
 				a.add(span)
 			default:
 				err = fmt.Errorf("%w: transaction %d is %s, but %s on the source",
-					FaultVerdictSource, there.First, run.Verdict, there.Verdict)
+					FaultVerdictSource, part.First, run.Verdict, part.Verdict)
 			}
 			if err != nil {
 				return err
@@ -361,8 +363,8 @@ func (a *admission) admitInherited(ctx context.Context, span Span, reasons []obj
 	return nil
 }
 
-// isRevoked reports whether the key of the batch's author is revoked. No order can then apply further
-// transactions of the batch; transactions that were applied earlier stay.
+// isRevoked reports whether the key of the batch's author is revoked. No merge, pick or replay can then apply
+// further transactions of the batch; transactions that were applied earlier stay.
 func (a *admission) isRevoked(batch *admittedBatch) bool {
 	return a.cited.KeyState(batch.Actor()) == directory.Revoked
 }
@@ -442,7 +444,7 @@ func (s *Span) IsContinuedBy(next *Span) bool {
 }
 
 // CountTransactions returns the number of transactions in spans. The counts are not verified, so the result
-// is only fit for sizing buffers.
+// is only suitable for sizing buffers.
 func CountTransactions(spans []Span) int {
 	n := uint64(0)
 	for i := range spans {

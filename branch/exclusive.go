@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// exclusiveView is the unconfined view of a transaction that runs alone. It adds slots for undeclared rows on
-// first use, which is safe because no other transaction is running.
+// exclusiveView is the view of a transaction that runs alone, and so may access any row. It loads undeclared
+// rows into the stage on first use, which is safe because no other transaction is running.
 type exclusiveView struct {
 	ctx   context.Context
 	stage *stage

@@ -18,19 +18,21 @@ import (
 	"aergo/table/execution"
 )
 
-// StageTransactions is the number of transactions that an Executor holds in memory and schedules together.
-// Larger blocks run stage after stage. The value is part of the block format: the transaction tree of such a
-// block must be a series in which no child crosses a multiple of StageTransactions.
+// StageTransactions is the number of transactions that an Executor holds in memory and schedules together, as
+// one stage. Larger blocks run stage after stage. The value is part of the block format: the root of such a
+// block's transaction tree must run its children one after another, and no child may cross a multiple of
+// StageTransactions.
 const StageTransactions = 1 << 17
 
 // Span is a range of consecutive transactions of one batch that enter a block in the same way.
 type Span struct {
 	Batch Batch
-	Order uint64 // 1 + index of the order that admits them; 0 if they enter by their author's permission
+	Order uint64 // 1 + index of the admitting order; 0 if the author's permission admits the span
 	First uint64
 	Count uint64
 	Mode  object.Mode // how the order handles conflicts
-	// Merged is set if the order is a merge. Reconciled or Settled then applies.
+	// Merged is set if the span enters the block by a merge. The field Reconciled, or in edition 0 Settled,
+	// then applies.
 	Merged bool
 	// Partly is set if the source of the merge did not apply the transactions in full.
 	Partly bool
@@ -46,8 +48,8 @@ type Span struct {
 	Decided bool
 	Verdict object.Verdict
 	Block   object.Hash
-	// Reconciled is the merge's comparison of its two sides, and Settled the counterpart in edition 0.
-	// Resolving is set if merge logic decides conflicts. Each may be nil.
+	// Reconciled is the result of comparing the merge's two sides. Edition 0 uses Settled instead. Resolving
+	// is set if merge logic decides conflicts. Each may be nil.
 	Reconciled *Reconciliation
 	Settled    *execution.Settlement
 	Resolving  *ResolverSession
@@ -145,9 +147,10 @@ func (x *Executor) cacheWrites(w store.Writer, erased *erasure.Set) {
 	}
 }
 
-// erasedNodeWriter keeps a root that an erasure has replaced out of the cache. A block that enters an erased
-// value again can recreate such a root. The store then serves the replacement, so a cache with the original
-// would make a later merge depend on whether that block was executed by the same process.
+// erasedNodeWriter writes state nodes, but does not cache a root that an erasure has replaced. A block that
+// writes an erased value again can recreate such a root. The store then returns the replacement for that
+// root, while the cache would return the original. A later merge would thus depend on whether the same
+// process had executed that block.
 type erasedNodeWriter struct {
 	cached, uncached state.NodeWriter
 	erased           *erasure.Set
@@ -203,7 +206,7 @@ func (x *Executor) Propose(ctx context.Context, spans []Span) error {
 	return x.run(ctx, spans, nil, ownTree)
 }
 
-// ownTree is the treeFor argument of run that makes the executor plan every stage.
+// ownTree is the value for run's treeFor parameter that makes the executor plan every stage itself.
 func ownTree(int) (*dtt.Tree, error) { return nil, nil }
 
 // run executes the transactions of spans. It is the loop behind both Propose and Follow.
@@ -306,7 +309,7 @@ func (x *Executor) runStage(ctx context.Context, spans []Span, given *dtt.Tree) 
 	return x.finishStage(ctx, spans, tree, s.edits())
 }
 
-// finishStage records the results of the transactions that have run by tree, and applies their edits.
+// finishStage records the results of the transactions that tree has run, and applies their edits.
 func (x *Executor) finishStage(ctx context.Context, spans []Span, tree dtt.Tree, edits []state.Edit) (err error) {
 	if err := x.recordResults(spans, tree); err != nil {
 		return err
@@ -318,16 +321,17 @@ func (x *Executor) finishStage(ctx context.Context, spans []Span, tree dtt.Tree,
 	return err
 }
 
-// cutTransactions is the length of the shortest chain of dependent transactions that is worth cutting; see
-// spaces.go.
+// cutTransactions is the length of the shortest chain of dependent transactions that is worth splitting, so
+// that validators can run the parts in parallel; see spaces.go.
 const cutTransactions = 128
 
-// claimedRowBytes is the size of the largest row that a cut claims. Each claim stores a copy of the row in
-// the block.
+// claimedRowBytes is the size of the largest row whose intermediate value a block may publish in order to
+// split a chain of dependent transactions (see spaces.go). Each such value is a copy of the row in the block.
 const claimedRowBytes = 4 << 10
 
-// planAndRun builds a tree for the stage, runs it, and returns it in its published form. If a long chain of
-// dependent transactions dominates the stage, it adds cuts, so that validators can run the chain in parallel.
+// planAndRun builds a transaction tree for the stage, runs it, and returns it in its published form. If a
+// long chain of dependent transactions dominates the stage, it splits the chain by recording intermediate row
+// values in the tree (see spaces.go), so that validators can run the parts in parallel.
 func (x *Executor) planAndRun(ctx context.Context, spans []Span, lists *dtt.Lists) (dtt.Tree, error) {
 	s := x.stage
 	costs := s.costs()
@@ -359,8 +363,9 @@ func (x *Executor) planAndRun(ctx context.Context, spans []Span, lists *dtt.List
 	return recorded.Rename(func(u dtt.Unit) (dtt.Unit, error) { return s.nameOfUnit(u, offset) })
 }
 
-// runTree runs a tree whose first transaction has index from in the stage. The tree's claims must refer to
-// units by number, not by published name.
+// runTree runs a transaction tree whose first transaction has index from in the stage. If the tree states
+// intermediate row values (see spaces.go), it must identify them by the stage's unit numbers, not by the
+// names that a block publishes: see resolveClaims.
 func (x *Executor) runTree(ctx context.Context, spans []Span, tree dtt.Tree, from int) error {
 	if tree.Cuts() > 0 {
 		err := x.pool.RunCheckpoints(ctx, tree, x.stage.newCheckpointer(spans, tree, from))

@@ -17,7 +17,7 @@ import (
 	"aergo/table"
 )
 
-// result is everything that an execution comes to.
+// result is the complete outcome of executing a block.
 type result struct {
 	root              object.Hash
 	entries, receipts []byte
@@ -42,7 +42,7 @@ func verdicts(entries []object.Entry) []object.Verdict {
 	return out
 }
 
-// executor returns an executor on the state of head, of a pool of its own.
+// executor returns an executor on the state of head, with a worker pool of its own.
 func (b *testLedger) executor(head Block, workers int) *Executor {
 	b.t.Helper()
 	pool := dtt.NewPool(workers)
@@ -52,8 +52,8 @@ func (b *testLedger) executor(head Block, workers int) *Executor {
 	return l.NewExecutor(b.scratch(), After(head, 0))
 }
 
-// followed runs spans by a tree.
-func (b *testLedger) followed(head Block, spans []Span, tree dtt.Tree, workers int) (*Executor, error) {
+// runByTree executes spans by the given transaction tree, as a validator does.
+func (b *testLedger) runByTree(head Block, spans []Span, tree dtt.Tree, workers int) (*Executor, error) {
 	x := b.executor(head, workers)
 	return x, x.Follow(b.t.Context(), spans, tree)
 }
@@ -74,7 +74,7 @@ func (b *testLedger) fill(s *stage, spans []Span) {
 	}
 }
 
-// listsOf returns the access lists of a stage of spans.
+// listsOf returns the access lists of spans when they form a single stage.
 func (b *testLedger) listsOf(head Block, spans []Span) *dtt.Lists {
 	b.t.Helper()
 	s := newStage(b.Runtime, 1)
@@ -85,7 +85,8 @@ func (b *testLedger) listsOf(head Block, spans []Span) *dtt.Lists {
 	return lists
 }
 
-// randomTree returns a tree of the transactions first to first+n-1 that hides no conflict.
+// randomTree returns a random tree of the transactions first to first+n-1 that never runs conflicting
+// transactions in parallel.
 func randomTree(t testing.TB, rng *rand.Rand, lists *dtt.Lists, first, n, levels int) dtt.Tree {
 	if n <= 1 || levels == 0 || rng.IntN(8) == 0 {
 		return dtt.Serial(n)
@@ -104,8 +105,8 @@ func randomTree(t testing.TB, rng *rand.Rand, lists *dtt.Lists, first, n, levels
 	return dtt.Seq(parts...)
 }
 
-// seeded returns a book with some rows, and its head.
-func seeded(t testing.TB, rng *rand.Rand) (*testLedger, Block) {
+// newSeededLedger returns a ledger with some random rows, and its head.
+func newSeededLedger(t testing.TB, rng *rand.Rand) (*testLedger, Block) {
 	b := newTestLedger(t, 2)
 	var txs [][]table.Spec
 	for i := range 60 {
@@ -117,8 +118,8 @@ func seeded(t testing.TB, rng *rand.Rand) (*testLedger, Block) {
 	return b, b.commit(b.root, txs...)
 }
 
-// A block has one result, whatever valid tree it runs by and with however many workers;
-// and it is what running one by one on an overlay gives.
+// A block has the same result with every valid tree and any number of workers, and its verdicts are the same
+// as in serial execution on an overlay.
 func TestEveryTreeAndNumberOfWorkersGivesTheSameBlock(t *testing.T) {
 	for _, test := range []struct {
 		name      string
@@ -139,12 +140,12 @@ func TestEveryTreeAndNumberOfWorkersGivesTheSameBlock(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			rng := random.New(t)
-			b, head := seeded(t, rng)
+			b, head := newSeededLedger(t, rng)
 			p := NewPendingBatch(head)
-			c := crowd{rng: rng, rows: test.rows, hot: test.hot, wild: test.wild, line: test.line}
+			c := txGenerator{rng: rng, rows: test.rows, hotTenths: test.hot, changesSchema: test.wild, oneFieldOnly: test.line}
 			var want []object.Verdict
 			b.write(func(w store.Writer) { want = c.fill(b, w, p, head, test.n) })
-			batch := b.sign(b.ada, head, p, nil)
+			batch := b.signPending(b.ada, head, p, nil)
 			spans := []Span{{Batch: batch, Count: batch.Count}}
 			serial := b.executor(head, 1)
 			serial.stageTransactions = test.stage
@@ -158,7 +159,7 @@ func TestEveryTreeAndNumberOfWorkersGivesTheSameBlock(t *testing.T) {
 			for workers := 1; workers <= 16; workers *= 2 {
 				x := b.executor(head, workers)
 				x.stageTransactions, x.cutTransactions, x.options = test.stage, 8, dtt.Options{MinLeaf: uint64(workers), Workers: 1 + workers}
-				must.Do(t, x.Propose(t.Context(), cut(rng, spans)))
+				must.Do(t, x.Propose(t.Context(), splitSpans(rng, spans)))
 				if !resultOf(x).equal(first) {
 					t.Errorf("%d workers come to another result", workers)
 				}
@@ -187,8 +188,8 @@ func TestEveryTreeAndNumberOfWorkersGivesTheSameBlock(t *testing.T) {
 	}
 }
 
-// cut returns the same transactions in more spans.
-func cut(rng *rand.Rand, spans []Span) []Span {
+// splitSpans returns the same transactions, split at random into more spans.
+func splitSpans(rng *rand.Rand, spans []Span) []Span {
 	var out []Span
 	for _, s := range spans {
 		for s.Count > 0 {
@@ -203,20 +204,20 @@ func cut(rng *rand.Rand, spans []Span) []Span {
 
 func TestProposingInPartsIsProposingAtOnce(t *testing.T) {
 	rng := random.New(t)
-	b, head := seeded(t, rng)
+	b, head := newSeededLedger(t, rng)
 	p := NewPendingBatch(head)
 	b.write(func(w store.Writer) {
-		(&crowd{rng: rng, rows: 100, hot: 2}).fill(b, w, p, head, 400)
-		(&crowd{rng: rng, rows: 100, hot: 9, line: true}).fill(b, w, p, head, 400)
+		(&txGenerator{rng: rng, rows: 100, hotTenths: 2}).fill(b, w, p, head, 400)
+		(&txGenerator{rng: rng, rows: 100, hotTenths: 9, oneFieldOnly: true}).fill(b, w, p, head, 400)
 	})
-	batch := b.sign(b.ada, head, p, nil)
+	batch := b.signPending(b.ada, head, p, nil)
 	whole := []Span{{Batch: batch, Count: batch.Count}}
 	for _, stage := range []int{16, 100, StageTransactions} {
 		once, parts := b.executor(head, 3), b.executor(head, 3)
 		once.stageTransactions, parts.stageTransactions = stage, stage
 		parts.cutTransactions, parts.options.MinLeaf = 8, 4
 		must.Do(t, once.Propose(t.Context(), whole))
-		for _, span := range cut(rng, whole) {
+		for _, span := range splitSpans(rng, whole) {
 			must.Do(t, parts.Propose(t.Context(), []Span{span}))
 		}
 		if !resultOf(once).equal(resultOf(parts)) {
@@ -237,11 +238,11 @@ func TestFreeTransactionsRunByAnyTree(t *testing.T) {
 	for i := range 200 {
 		txs = append(txs, put(fmt.Sprintf("row%d", i), num("a", 1)))
 	}
-	batch := b.stranded(b.ada, b.root, nil, txs...)
+	batch := b.newBatch(b.ada, b.root, nil, txs...)
 	spans := []Span{{Batch: batch, Count: batch.Count}}
 	var first result
 	for leaves := 1; leaves <= 200; leaves *= 3 {
-		x, err := b.followed(b.root, spans, dtt.Even(200, leaves), 5)
+		x, err := b.runByTree(b.root, spans, dtt.Even(200, leaves), 5)
 		must.Do(t, err)
 		if leaves == 1 {
 			first = resultOf(x)
@@ -254,7 +255,7 @@ func TestFreeTransactionsRunByAnyTree(t *testing.T) {
 
 func TestTreesThatDoNotFitAreRefused(t *testing.T) {
 	b := newTestLedger(t, 2)
-	batch := b.stranded(b.ada, b.root, nil, put("x", num("a", 1)), put("y", num("a", 1)), put("x", num("a", 2)), put("z", num("a", 1)))
+	batch := b.newBatch(b.ada, b.root, nil, put("x", num("a", 1)), put("y", num("a", 1)), put("x", num("a", 2)), put("z", num("a", 1)))
 	spans := []Span{{Batch: batch, Count: 4}}
 	seq, par, leaf := dtt.Seq, dtt.Par, dtt.Serial
 	for _, test := range []struct {

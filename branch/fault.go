@@ -81,7 +81,7 @@ const (
 	FaultRevoked         Fault = "revoked"
 )
 
-// Faults of orders.
+// Faults of orders (object.Order), the signed records that authorize a merge, pick, replay or drop.
 const (
 	FaultOrderTwice     Fault = "order-twice"
 	FaultOrderSource    Fault = "order-second-source"

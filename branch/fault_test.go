@@ -21,7 +21,8 @@ import (
 	"aergo/repo/store"
 )
 
-// faultWords returns the words of fault.go, by their names.
+// faultWords returns the string value of each fault constant in fault.go and chain/fault.go, by the
+// constant's name.
 func faultWords(t *testing.T) map[string]string {
 	t.Helper()
 	words := map[string]string{}
@@ -45,7 +46,7 @@ func faultWords(t *testing.T) map[string]string {
 	return words
 }
 
-// Each word stands for one rule, is short enough for the wire, and is documented.
+// The string of each fault must be unique, short enough for the wire, and documented.
 func TestFaultsAreDocumented(t *testing.T) {
 	page, err := os.ReadFile("../docs/spec/invalid-blocks.md")
 	must.Do(t, err)
@@ -114,7 +115,8 @@ func TestFaultOf(t *testing.T) {
 	}
 }
 
-// Package chain cannot name the faults that are declared here, so it spells them out.
+// Package chain cannot refer to the faults that are declared here, so it repeats their strings. Each of these
+// strings must be a fault.
 func TestExplainedFaultsExist(t *testing.T) {
 	source, err := os.ReadFile("chain/explain.go")
 	must.Do(t, err)

@@ -19,15 +19,16 @@ type feed struct {
 	runtime   Runtime
 	declarer  execution.Declarer
 	plain     execution.PlainDeclarer // if not nil, portions of plain transactions are left undeclared
-	lists     *accesslist.Lists       // replace the declarations of calls
-	assigned  int                     // index in the block of the first transaction that no portion has
+	lists     *accesslist.Lists       // access lists, which replace the declarations of calls
+	assigned  int                     // index in the block of the first transaction not yet in a portion
 	spans     []Span
 	nextRange func() (chunkRange, bool, error)
 	ahead     []*portion
 	last      *portion   // returned by the last call of next
-	free      []*portion // for reuse
+	free      []*portion // finished portions, for reuse
 	workers   int
-	// isStream is set if an author is still adding the chunks. Each is then a portion, to bound memory.
+	// isStream is set if an author is still adding the chunks. Each chunk is then a portion of its own, to
+	// bound memory.
 	isStream bool
 }
 
@@ -48,11 +49,12 @@ type portion struct {
 	txs      []stageTx
 	ends     []uint32 // end of each transaction's accesses
 	accesses []execution.Access
-	keys     arena // for the keys of accesses and rows
+	keys     arena // backs the keys in accesses and rows
 	err      error
 	done     chan struct{}
 
-	// isPlain is set if all transactions are plain. They then have rows instead of accesses.
+	// isPlain is set if each transaction is a single operation on a table without rules (see plain.go). The
+	// field rows is then filled in instead of accesses.
 	isPlain bool
 	rows    []namedRow
 }
@@ -67,11 +69,11 @@ const portionTransactions = 512
 // usualAccesses is the number of accesses that a transaction of one or two operations declares.
 const usualAccesses = 8
 
-func newFeed(chain Chain, runtime Runtime, touches execution.Declarer, spans []Span, workers int) *feed {
+func newFeed(chain Chain, runtime Runtime, declarer execution.Declarer, spans []Span, workers int) *feed {
 	return &feed{
 		chain:     chain,
 		runtime:   runtime,
-		declarer:  touches,
+		declarer:  declarer,
 		lists:     &accesslist.Lists{},
 		spans:     spans,
 		nextRange: chunkRanges(spans),
@@ -126,7 +128,7 @@ func (f *feed) next(ctx context.Context) (*portion, error) {
 			break
 		}
 		f.ahead = append(f.ahead, p)
-		if f.workers > 1 && (len(f.ahead) > 1 || f.isStream) { // the first is often the only one
+		if f.workers > 1 && (len(f.ahead) > 1 || f.isStream) { // read the first portion inline: it is often the only one
 			p.done = make(chan struct{})
 			go func(plain execution.PlainDeclarer) {
 				defer close(p.done)
@@ -193,8 +195,8 @@ func (f *feed) newPortion() (*portion, error) {
 	return p, nil
 }
 
-// read decodes the portion's chunks and declares its transactions, unless plain, which may be nil, finds that
-// they are all plain.
+// read decodes the portion's chunks and declares its transactions. It skips the declarations if plain is not
+// nil and finds that all transactions are plain.
 func (p *portion) read(ctx context.Context, f *feed, plain execution.PlainDeclarer) error {
 	if err := p.readChunks(ctx, f); err != nil {
 		return err
@@ -207,7 +209,7 @@ func (p *portion) read(ctx context.Context, f *feed, plain execution.PlainDeclar
 	return p.declare(f)
 }
 
-// readChunks fills p.txs.
+// readChunks decodes the portion's chunks into p.txs.
 func (p *portion) readChunks(ctx context.Context, f *feed) (err error) {
 	var chunk *object.Chunk
 	var last object.Hash
@@ -241,8 +243,9 @@ func (p *portion) readChunks(ctx context.Context, f *feed) (err error) {
 	return nil
 }
 
-// findRows reports whether all transactions are plain, and if so fills p.rows. A merge's ruling does not
-// matter, since it changes only rows that its transaction names.
+// findRows reports whether each transaction is a single operation on a table without rules (see plain.go),
+// and if so fills p.rows. The effects that a merge has precomputed for a transaction do not matter here,
+// since they change only rows that the transaction names.
 func (p *portion) findRows(f *feed, plain execution.PlainDeclarer) bool {
 	var k, plainSchema []byte
 	p.rows = slices.Grow(p.rows[:0], len(p.txs))
@@ -263,7 +266,7 @@ func (p *portion) findRows(f *feed, plain execution.PlainDeclarer) bool {
 	return true
 }
 
-// declare fills p.accesses and p.ends.
+// declare computes the accesses of the portion's transactions into p.accesses and p.ends.
 func (p *portion) declare(f *feed) error {
 	p.keys.reset()
 	p.ends = slices.Grow(p.ends[:0], len(p.txs))

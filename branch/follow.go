@@ -52,9 +52,10 @@ func (x *Executor) followStages(ctx context.Context, spans []Span, stages []dtt.
 	})
 }
 
-// splitClosing splits the tree of a block of one stage before the system batch that ends the block. The
-// producer has run that batch apart, too. In one stage with its calls, the other transactions could not take
-// the short path. The results are nil if there is no such batch, or the tree is no series there.
+// splitClosing splits the tree of a single-stage block before the system batch (the network's calls to its
+// governor) that ends the block. The producer has also run that batch separately. If the batch shared a stage
+// with the other transactions, they could not run without declarations (see plain.go). The results are nil if
+// there is no such batch, or if the tree does not run the batch strictly after the other transactions.
 func splitClosing(spans []Span, stages []dtt.Tree) (before, closing []dtt.Tree) {
 	last := len(spans) - 1
 	if len(stages) != 1 || last < 1 || spans[last].Order != 0 || !spans[last].Batch.IsSystem() {
@@ -92,12 +93,12 @@ func cutStages(t dtt.Tree, stageTransactions int) ([]dtt.Tree, error) {
 	return append(stages, dtt.Seq(part...)), nil
 }
 
-// runPublishedTree checks a published tree against the stage's access lists and runs it.
+// runPublishedTree checks a published transaction tree against the stage's access lists and runs it.
 //
 // Whether parallel changes can make a row too large depends on the row's size when they begin. A producer
-// that ran the stage in several calls of Propose judged each call by the sizes at its start. So if any row
-// may overflow, the children of the tree's root series are checked and run one by one: each child begins when
-// the earlier children are done, and none spans two calls.
+// that ran the stage in several calls of Propose used the row sizes at the start of each call. So if any row
+// may overflow, the consecutive children of the tree's root are checked and run one by one, with the sizes at
+// their start. That matches the producer's checks, since no child spans two calls.
 func (x *Executor) runPublishedTree(ctx context.Context, spans []Span, lists *dtt.Lists, tree dtt.Tree) error {
 	tree, err := x.stage.resolveClaims(tree)
 	if err != nil {

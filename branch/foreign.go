@@ -90,7 +90,8 @@ func (l *Ledger) loadWithForkDirectory(ctx context.Context, id object.Hash) (Blo
 	return b, home, nil
 }
 
-// checkFork validates the block id and its parents, back to the first that is native or already validated.
+// checkFork validates the block id and its ancestors, back to the first block that is native or already
+// validated.
 func (l *Ledger) checkFork(ctx context.Context, id object.Hash, foreign map[object.Hash]bool) error {
 	var chain []Block
 	for !id.IsZero() && !l.Executed.has(id) {
@@ -121,9 +122,9 @@ func (l *Ledger) checkForeignBlock(ctx context.Context, b Block) error {
 	if err != nil {
 		return err
 	}
-	there := *l
-	there.Directory = home
-	if err := there.Validate(ctx, b); err != nil && !errors.Is(err, store.ErrNotFound) && !l.IsVouchedFor(ctx, b) {
+	forkLedger := *l
+	forkLedger.Directory = home
+	if err := forkLedger.Validate(ctx, b); err != nil && !errors.Is(err, store.ErrNotFound) && !l.IsVouchedFor(ctx, b) {
 		return fmt.Errorf("%w: a block of the source is invalid according to its own Directory: %w", FaultSource, err)
 	}
 	l.Executed.Add(b.ID)

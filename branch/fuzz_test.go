@@ -9,7 +9,7 @@ import (
 	"aergo/repo/store"
 )
 
-// part says which record of a block a fuzzer changes.
+// part identifies the record of a block that the fuzzer changes.
 type part byte
 
 const (
@@ -23,11 +23,11 @@ const (
 	partCount
 )
 
-// relink changes bytes of one record of a merge block and links everything that names it
-// anew, each record signed by whom it says. It returns nil if no block can be made of it.
-func (w *world) relink(t *testing.T, s *store.Scratch, which part, data []byte) *Block {
+// relink replaces one record of the merge block with data, updates every record that refers to it, and signs
+// the changed records again. It returns the resulting block.
+func (w *sampleHistory) relink(t *testing.T, s *store.Scratch, which part, data []byte) *Block {
 	t.Helper()
-	d := w.open(w.merged)
+	d := w.splitBlock(w.merged)
 	put := func(kind object.Kind, data []byte) object.Hash {
 		h := object.Sum(data)
 		must.Do(t, s.Put(kind, h, data))
@@ -72,10 +72,10 @@ func (w *world) relink(t *testing.T, s *store.Scratch, which part, data []byte) 
 	return &Block{ID: id, Header: &d.header}
 }
 
-// record returns the bytes of a part of the merge block.
-func (w *world) record(t testing.TB, which part) []byte {
+// record returns the bytes of one record of the merge block.
+func (w *sampleHistory) record(t testing.TB, which part) []byte {
 	t.Helper()
-	d := w.open(w.merged)
+	d := w.splitBlock(w.merged)
 	h := map[part]object.Hash{
 		partBody: w.merged.Entries, partTree: w.merged.Tree, partReceipts: w.merged.Receipts, partState: w.merged.Header.State,
 		partOrder: d.body.Orders[0], partBatch: w.theirsBatch.ID, partChunk: w.theirsBatch.Chunks[0].Hash,
@@ -85,10 +85,10 @@ func (w *world) record(t testing.TB, which part) []byte {
 	return data
 }
 
-// Validate takes anything under the sun without a panic, and what it takes is a block
-// with the very verdicts, state and account: another body, batch or chunk never is one.
+// Validate must not panic on any input, and may accept only a block with the original verdicts, state and
+// verdict tree. A block with another body, batch or chunk is never valid.
 func FuzzValidate(f *testing.F) {
-	w := newWorld(f)
+	w := newSampleHistory(f)
 	for which := range partCount {
 		data := w.record(f, which)
 		f.Add(byte(which), data)
@@ -120,7 +120,7 @@ func FuzzValidate(f *testing.F) {
 			t.Errorf("another record of part %d is accepted", p)
 		case err == nil && p == partTree:
 			tree, err := dtt.Decode(data)
-			if err != nil || tree.Len() != len(verdicts(w.open(w.merged).body.Entries)) {
+			if err != nil || tree.Len() != len(verdicts(w.splitBlock(w.merged).body.Entries)) {
 				t.Errorf("a tree that cannot be is accepted: %v", err)
 			}
 		}

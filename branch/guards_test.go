@@ -21,7 +21,8 @@ import (
 	"aergo/table/value"
 )
 
-// wantFault checks that err has the given fault and words. The empty fault stands for no error.
+// wantFault checks that err has the given fault, and that its message contains says. The empty fault means
+// that err must be nil.
 func wantFault(t *testing.T, name string, err error, fault Fault, says string) {
 	t.Helper()
 	switch {
@@ -32,30 +33,31 @@ func wantFault(t *testing.T, name string, err error, fault Fault, says string) {
 	}
 }
 
-// faultCase is a block, and the fault and words with which it is refused.
+// faultCase describes a block, and the fault and message with which validation must refuse it.
 type faultCase struct {
-	name  string
-	block Block
-	fault Fault
-	says  string
+	name    string
+	block   Block
+	fault   Fault
+	message string
 }
 
 func (b *testLedger) validateCases(t *testing.T, cases []faultCase) {
 	t.Helper()
 	for _, c := range cases {
-		wantFault(t, c.name, b.Validate(t.Context(), c.block), c.fault, c.says)
+		wantFault(t, c.name, b.Validate(t.Context(), c.block), c.fault, c.message)
 	}
 }
 
 // altered returns a changed copy of a block, sealed by ada.
-func (b *testLedger) altered(block Block, change func(*draft)) Block {
+func (b *testLedger) altered(block Block, change func(*blockParts)) Block {
 	b.t.Helper()
-	d := b.open(block)
+	d := b.splitBlock(block)
 	change(d)
-	return b.seal(d, b.ada)
+	return b.sealParts(d, b.ada)
 }
 
-// newDirectory writes the genesis of a Directory. It forks upstream, or begins a lineage if that is nil.
+// newDirectory writes the genesis of a Directory that forks upstream. If upstream is nil, the Directory
+// begins a new lineage.
 func (b *testLedger) newDirectory(owner Signer, upstream *directory.Directory) (genesis Block, d *directory.Directory) {
 	b.t.Helper()
 	b.write(func(w store.Writer) {
@@ -69,28 +71,28 @@ func (b *testLedger) newDirectory(owner Signer, upstream *directory.Directory) (
 }
 
 func TestBranchesAndDirectoriesDoNotMix(t *testing.T) {
-	w := newTown(t)
+	w := newDirectoryLedger(t)
 	genesis := w.head
-	change := w.change(w.add(w.ben))
-	order := w.order(genesis, object.OrderMerge, w.ada, func(o *object.Order) { o.Source, o.Branch = w.root.ID, object.Hash{} })
+	change := w.commitChanges(w.add(w.ben))
+	order := w.signOrder(genesis, object.OrderMerge, w.ada, func(o *object.Order) { o.Source, o.Branch = w.root.ID, object.Hash{} })
 	stranger, _ := w.newDirectory(w.ada, nil)
 	work := w.commit(w.root, put("a", num("n", 1)))
 
 	w.validateCases(t, []faultCase{
 		{"block of a branch", work, "", ""},
 		{"block of the Directory", change, "", ""},
-		{"branch absorbs the Directory", w.altered(work, func(d *draft) { d.header.Absorbed = genesis.ID }), FaultAbsorbedDirectory, ""},
-		{"branch follows the Directory", w.altered(work, func(d *draft) { d.header.Parent = genesis.ID }), FaultParent, ""},
-		{"Directory with an order", w.altered(change, func(d *draft) { d.body.Orders = []object.Hash{order} }), FaultOrderDirectory, ""},
-		{"Directory names other delegates", w.altered(change, func(d *draft) { d.header.Delegates = object.Hash{9} }), FaultDelegates, ""},
-		{"Directory of another lineage", w.altered(change, func(d *draft) {
+		{"branch absorbs the Directory", w.altered(work, func(d *blockParts) { d.header.Absorbed = genesis.ID }), FaultAbsorbedDirectory, ""},
+		{"branch follows the Directory", w.altered(work, func(d *blockParts) { d.header.Parent = genesis.ID }), FaultParent, ""},
+		{"Directory with an order", w.altered(change, func(d *blockParts) { d.body.Orders = []object.Hash{order} }), FaultOrderDirectory, ""},
+		{"Directory names other delegates", w.altered(change, func(d *blockParts) { d.header.Delegates = object.Hash{9} }), FaultDelegates, ""},
+		{"Directory of another lineage", w.altered(change, func(d *blockParts) {
 			d.header.Parent, d.header.Directory = stranger.ID, stranger.ID
 		}), FaultLineage, "its Directory has lineage"},
 	})
 }
 
 func TestOnlyAClonesDirectoryFollowsItsUpstream(t *testing.T) {
-	w := newTown(t)
+	w := newDirectoryLedger(t)
 	upstream := w.head
 	sibling, _ := w.newDirectory(w.ben, w.Directory)
 	w.head, w.Directory = w.newDirectory(w.ada, w.Directory)
@@ -116,17 +118,17 @@ func TestSizeOfADirectoryBlockIsCheckedEarly(t *testing.T) {
 	scoped := func(b *object.Batch) { b.Scope = w.Directory.Genesis }
 	specs, err := w.Directory.Specs(directory.Change{Vote: &directory.Vote{Name: "cleo", Stake: 5, For: "ben"}})
 	must.Do(t, err)
-	vote := w.stranded(cleo, w.head, scoped, specs...)
+	vote := w.newBatch(cleo, w.head, scoped, specs...)
 	wantFault(t, "one vote", w.CheckDirectory(t.Context(), w.scratch(), w.head, vote, w.tick()), "", "")
 
 	// The chunks do not hold this many transactions, so the batch must be refused before they are read.
-	long := w.stranded(cleo, w.head, func(b *object.Batch) {
+	long := w.newBatch(cleo, w.head, func(b *object.Batch) {
 		scoped(b)
 		b.Count, b.Chunks[0].Count = MaxDirectoryTransactions+1, MaxDirectoryTransactions+1
 	}, specs...)
 	wantFault(t, "submitted", w.CheckDirectory(t.Context(), w.scratch(), w.head, long, w.tick()), FaultDirectorySize, "the block is full")
 
-	block := w.altered(w.blockOf(vote), func(d *draft) { d.body.Entries[0].Batch = long.ID })
+	block := w.altered(w.blockOf(vote), func(d *blockParts) { d.body.Entries[0].Batch = long.ID })
 	wantFault(t, "in a block", w.Validate(t.Context(), block), FaultDirectorySize, "it has 1025 transactions")
 }
 
@@ -146,7 +148,7 @@ func TestBatchesAreCheckedWithoutABlock(t *testing.T) {
 		{"mark of another height", func(r *object.Batch) { r.Mark.Height++ }, FaultBatchMark},
 		{"mark in another lineage", func(r *object.Batch) { r.Mark = stranger.Mark() }, FaultBatchMark},
 	} {
-		batch := b.stranded(b.ada, head, test.change, put("b", num("n", 1)))
+		batch := b.newBatch(b.ada, head, test.change, put("b", num("n", 1)))
 		_, err := b.CheckBatches(t.Context(), []object.Hash{batch.ID})
 		wantFault(t, test.name, err, test.fault, "")
 	}
@@ -154,9 +156,9 @@ func TestBatchesAreCheckedWithoutABlock(t *testing.T) {
 
 func TestSubmittedBatchesComeWithTheirChunks(t *testing.T) {
 	b := newTestLedger(t, 1)
-	valid := b.accepted(b.stranded(b.ada, b.root, nil, put("a", num("n", 1))))
-	other := b.accepted(b.stranded(b.ada, b.root, nil, put("b", num("n", 1))))
-	miscounted := b.stranded(b.ada, b.root, func(r *object.Batch) { r.Count, r.Chunks[0].Count = 2, 2 }, put("a", num("n", 1)))
+	valid := b.readAccepted(b.newBatch(b.ada, b.root, nil, put("a", num("n", 1))))
+	other := b.readAccepted(b.newBatch(b.ada, b.root, nil, put("b", num("n", 1))))
+	miscounted := b.newBatch(b.ada, b.root, func(r *object.Batch) { r.Count, r.Chunks[0].Count = 2, 2 }, put("a", num("n", 1)))
 	for _, test := range []struct {
 		name   string
 		record []byte
@@ -210,7 +212,7 @@ func TestPendingCallsAreSignedByTheirCaller(t *testing.T) {
 
 func TestSpansStayWithinTheirBatch(t *testing.T) {
 	b := newTestLedger(t, 1)
-	batch := b.stranded(b.ada, b.root, nil, put("a", num("n", 1)), put("b", num("n", 1)))
+	batch := b.newBatch(b.ada, b.root, nil, put("a", num("n", 1)), put("b", num("n", 1)))
 	for _, test := range []struct {
 		first, count uint64
 		fault        Fault
@@ -244,9 +246,9 @@ func TestHeadersOfEdition2DescribeTheirBlock(t *testing.T) {
 	b := newTestLedger(t, 1)
 	b.Edition = editions.Edition2
 	plain := b.commit(b.root, put("a", num("n", 1)))
-	opaque := b.commit(plain, one(table.Incr, "a", 0, num("n", 1)))
+	opaque := b.commit(plain, singleOp(table.Incr, "a", 0, num("n", 1)))
 	extended := func(block Block, id uint64, data ...byte) Block {
-		return b.altered(block, func(d *draft) {
+		return b.altered(block, func(d *blockParts) {
 			d.header.Extensions = withEdition([]object.Extension{{ID: id, Critical: true, Data: data}}, b.Edition)
 		})
 	}
@@ -257,7 +259,7 @@ func TestHeadersOfEdition2DescribeTheirBlock(t *testing.T) {
 		must.Do(t, err)
 	})
 
-	unmarked := b.altered(opaque, func(d *draft) { d.header.Extensions = plain.Extensions })
+	unmarked := b.altered(opaque, func(d *blockParts) { d.header.Extensions = plain.Extensions })
 
 	const notOpaque, noTime = "flag for added, deleted or resolved rows", "its horizon is not a valid time"
 	b.validateCases(t, []faultCase{
@@ -269,14 +271,14 @@ func TestHeadersOfEdition2DescribeTheirBlock(t *testing.T) {
 		{"horizon without a merge", extended(plain, object.ExtensionHorizon, 5), FaultExtensionForm, "its horizon is 5"},
 		{"horizon of zero", extended(plain, object.ExtensionHorizon, 0), FaultExtensionForm, noTime},
 		{"horizon with a tail", extended(plain, object.ExtensionHorizon, 5, 5), FaultExtensionForm, noTime},
-		{"empty access lists", b.altered(plain, func(d *draft) { d.header.Access = noLists }), FaultAccess, "the record is empty"},
+		{"empty access lists", b.altered(plain, func(d *blockParts) { d.header.Access = noLists }), FaultAccess, "the record is empty"},
 	})
 }
 
 func TestEdition0KnowsOneLanguageOfMergeLogic(t *testing.T) {
 	b := newTestLedger(t, 1)
-	b.Logics = func(m MergeLogic) (Logic, error) { return sqlLogic(rules(string(m.Source))) }
-	logic := rules("ours")
+	b.Logics = func(m MergeLogic) (Logic, error) { return sqlLogic(mergeLogicOf(string(m.Source))) }
+	logic := mergeLogicOf("ours")
 	logic.Language = 1
 	_, err := b.FoundBranch(t.Context(), b.scratch(), b.root, FoundingRecord{Name: "shop", Logic: logic}, b.tick(), b.ada)
 	if !errors.Is(err, ErrNoLogic) {
@@ -284,26 +286,26 @@ func TestEdition0KnowsOneLanguageOfMergeLogic(t *testing.T) {
 	}
 
 	b.Edition = editions.Edition1
-	first := b.found(b.root, "shop", logic)
+	first := b.foundBranch(b.root, "shop", logic)
 	isEdition := func(e object.Extension) bool { return e.ID == object.ExtensionEdition }
 	b.validateCases(t, []faultCase{
 		{"edition 1", first, "", ""},
-		{"edition 0", b.altered(first, func(d *draft) {
+		{"edition 0", b.altered(first, func(d *blockParts) {
 			d.header.Extensions = slices.DeleteFunc(d.header.Extensions, isEdition)
 		}), FaultFounding, "language"},
 	})
 }
 
 func TestResolversNeedAMergeOrder(t *testing.T) {
-	m := simple(t, "on *: sum;")
-	batch := m.stranded(m.ada, m.ours, nil, put("z", num("n", 1)))
-	order := m.order(m.ours, object.OrderPick, m.ada, func(o *object.Order) {
+	m := simpleConflict(t, "on *: sum;")
+	batch := m.newBatch(m.ada, m.ours, nil, put("z", num("n", 1)))
+	order := m.signOrder(m.ours, object.OrderPick, m.ada, func(o *object.Order) {
 		o.Branch, o.Mode, o.Items = m.base.Branch, object.ModeResolve, []object.Selection{{Batch: batch.ID, Count: 1}}
 	})
-	pick := m.make(plan{
+	pick := m.makeBlock(blockPlan{
 		parent: &m.ours, branch: m.base.Branch, orders: []object.Hash{order}, spans: []Span{{Batch: batch, Order: 1, Count: 1}},
 	})
-	pick = m.altered(pick, func(d *draft) { d.header.MergeMode, d.header.Resolver = object.ModeResolve, m.logic.Hash() })
+	pick = m.altered(pick, func(d *blockParts) { d.header.MergeMode, d.header.Resolver = object.ModeResolve, m.logic.Hash() })
 	wantFault(t, "pick", m.Validate(t.Context(), pick), FaultResolver, "but has no merge order")
 }
 
@@ -313,13 +315,13 @@ func TestBlocksOfForksAreValidatedBeforeAMerge(t *testing.T) {
 	fork.Ledger, fork.ada = &ledger, person("ben")
 	_, fork.Directory = fork.newDirectory(fork.ada, b.Directory)
 	valid := fork.commit(b.root, put("a", num("n", 1)))
-	invalid := fork.altered(valid, func(d *draft) { d.header.State = b.root.Header.State })
+	invalid := fork.altered(valid, func(d *blockParts) { d.header.State = b.root.Header.State })
 
 	for _, c := range []faultCase{{"valid", valid, "", ""}, {"wrong state", invalid, FaultSource, "state root"}} {
 		err := b.CheckForeign(t.Context(), []ancestry.Block{c.block.Node()}, nil)
-		wantFault(t, c.name+", as a base", err, c.fault, c.says)
+		wantFault(t, c.name+", as a base", err, c.fault, c.message)
 		err = b.CheckForeign(t.Context(), nil, map[object.Hash]ancestry.Block{c.block.ID: c.block.Node()})
-		wantFault(t, c.name+", on the source", err, c.fault, c.says)
+		wantFault(t, c.name+", on the source", err, c.fault, c.message)
 	}
 }
 
@@ -342,7 +344,7 @@ func TestContentionNeedsATreeOfTheBlock(t *testing.T) {
 
 func TestCutsClaimWhatTheStageDeclares(t *testing.T) {
 	b := newTestLedger(t, 1)
-	batch := b.stranded(b.ada, b.root, nil, put("a", num("n", 1)), put("a", num("n", 2)))
+	batch := b.newBatch(b.ada, b.root, nil, put("a", num("n", 1)), put("a", num("n", 2)))
 	claims := []dtt.Claim{{Unit: maxClaimedAt, Value: []byte{1}}}
 	for says, tree := range map[string]dtt.Tree{
 		"no transaction declares that row": dtt.Halves(dtt.Serial(1), dtt.Serial(1), claims),
@@ -356,9 +358,9 @@ func TestCutsClaimWhatTheStageDeclares(t *testing.T) {
 func TestACutClaimsOneValueForARow(t *testing.T) {
 	b := newTestLedger(t, 1)
 	s := newStage(b.Runtime, 1)
-	batch := b.stranded(b.ada, b.root, nil, put("a", num("n", 1)), put("a", num("n", 2)))
+	batch := b.newBatch(b.ada, b.root, nil, put("a", num("n", 1)), put("a", num("n", 2)))
 	b.fill(s, []Span{{Batch: batch, Count: 2}})
-	s.unitInfo = slices.Grow(s.unitInfo[:0], 2)[:2] // two units of the row in slot 0
+	s.unitInfo = slices.Grow(s.unitInfo[:0], 2)[:2] // two units, both of the row in slot 0
 	c := s.newCheckpointer(nil, dtt.Serial(2), 0)
 
 	must.Do(t, c.Install(0, 0, []dtt.Claim{{Unit: 0, Value: []byte{1}}, {Unit: 1, Value: []byte{1}}}))
@@ -368,8 +370,8 @@ func TestACutClaimsOneValueForARow(t *testing.T) {
 	}
 }
 
-// cancellingRuntime is a runtime that cancels a context when it runs a transaction, and counts the
-// transactions.
+// cancellingRuntime cancels a context whenever it runs a transaction, and counts the transactions that it
+// runs.
 type cancellingRuntime struct {
 	Runtime
 	cancel func()
@@ -385,9 +387,9 @@ func (r *cancellingRuntime) Run(
 }
 
 func TestLongLeavesCanBeCancelled(t *testing.T) {
-	const count = 1025 // a leaf looks at its context once in 1024 transactions
+	const count = 1025 // a leaf checks its context every 1024 transactions
 	b := newTestLedger(t, 1)
-	batch := b.stranded(b.ada, b.root, nil, slices.Repeat([][]table.Spec{one(table.Put, "a", table.Force, num("n", 1))}, count)...)
+	batch := b.newBatch(b.ada, b.root, nil, slices.Repeat([][]table.Spec{singleOp(table.Put, "a", table.Force, num("n", 1))}, count)...)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	runtime := &cancellingRuntime{Runtime: b.Runtime, cancel: cancel}
@@ -399,25 +401,27 @@ func TestLongLeavesCanBeCancelled(t *testing.T) {
 	}
 }
 
-// fixedCost is a runtime in which every transaction costs 600 steps.
-type fixedCost struct{ Runtime }
+// fixedCostRuntime charges 600 steps for every transaction.
+type fixedCostRuntime struct{ Runtime }
 
-func (r fixedCost) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
+func (r fixedCostRuntime) Run(
+	tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome,
+) error {
 	err := r.Runtime.Run(tx, dict, view, m, out)
 	out.CostUnits = 600
 	return err
 }
 
 func TestCallsStayWithinTheStepLimit(t *testing.T) {
-	w := newTown(t)
+	w := newDirectoryLedger(t)
 	w.Edition = editions.Edition2
-	w.change(directory.Change{Limit: &directory.Limit{Name: directory.BlockSteps, Steps: 1200}})
-	w.Runtime = fixedCost{w.Runtime}
+	w.commitChanges(directory.Change{Limit: &directory.Limit{Name: directory.BlockSteps, Steps: 1200}})
+	w.Runtime = fixedCostRuntime{w.Runtime}
 	p := NewPendingBatch(w.root)
 	for range 2 {
 		p.Open.Add(&object.Transaction{Kind: object.TransactionCall, Payload: []byte{0x80}})
 	}
-	calls := w.accepted(w.sign(w.ada, w.root, p, nil))
+	calls := w.readAccepted(w.signPending(w.ada, w.root, p, nil))
 	spans := []Span{{Batch: calls.Batch, Count: 2}}
 	rehearse := func() error {
 		r := w.Rehearse(t.Context(), w.branch, w.root)
@@ -427,10 +431,10 @@ func TestCallsStayWithinTheStepLimit(t *testing.T) {
 	}
 
 	must.Do(t, rehearse())
-	block := w.make(plan{parent: &w.root, spans: spans})
+	block := w.makeBlock(blockPlan{parent: &w.root, spans: spans})
 	must.Do(t, w.Validate(t.Context(), block))
 
-	w.change(directory.Change{Limit: &directory.Limit{Name: directory.BlockSteps, Steps: 1199}})
+	w.commitChanges(directory.Change{Limit: &directory.Limit{Name: directory.BlockSteps, Steps: 1199}})
 	if err := rehearse(); !errors.Is(err, ErrSteps) {
 		t.Errorf("rehearsal: error is %v, want %v", err, ErrSteps)
 	}
@@ -440,7 +444,7 @@ func TestCallsStayWithinTheStepLimit(t *testing.T) {
 	if _, err := w.Seal(t.Context(), scratch, Draft{Branch: w.branch, Run: x}, w.ada); !errors.Is(err, ErrSteps) {
 		t.Errorf("producer: error is %v, want %v", err, ErrSteps)
 	}
-	block = w.altered(block, func(d *draft) { d.header.Directory = w.Directory.ID })
+	block = w.altered(block, func(d *blockParts) { d.header.Directory = w.Directory.ID })
 	wantFault(t, "validator", w.Validate(t.Context(), block), FaultSteps, "take 1200 steps")
 }
 
@@ -449,6 +453,6 @@ func TestStepsNeedAReceiptForEachTransaction(t *testing.T) {
 	block := b.commit(b.root, put("a", num("n", 1)))
 	_, err := b.Steps(t.Context(), block)
 	wantFault(t, "valid", err, "", "")
-	_, err = b.Steps(t.Context(), b.altered(block, func(d *draft) { d.receipts = object.Receipts{} }))
+	_, err = b.Steps(t.Context(), b.altered(block, func(d *blockParts) { d.receipts = object.Receipts{} }))
 	wantFault(t, "no receipts", err, FaultReceipts, "more transactions than receipts")
 }

@@ -126,8 +126,9 @@ func (l *Ledger) DirectoryAt(ctx context.Context, id object.Hash) (*directory.Di
 }
 
 // checkCitation checks that a block does not cite an older version of the Directory than its parent does, so
-// that a revoked permission stays revoked. Citations of different Directories are not compared, except that a
-// block sealed by a writer is compared with the nearest ancestor that cites the same Directory.
+// that a revoked permission stays revoked. If the two blocks cite the Directories of different repositories,
+// there is normally nothing to compare. But a block that was signed by a client with write permission, and
+// not by a delegate, is then compared with its nearest ancestor that cites the same repository's Directory.
 func (l *Ledger) checkCitation(ctx context.Context, p *preparedBlock) error {
 	if p.Branch.IsZero() || p.parent.Header.Directory == p.Directory {
 		return nil

@@ -17,7 +17,7 @@ import (
 	"aergo/table/value"
 )
 
-// person returns a signer whose key follows from the name.
+// person returns a signer whose key is derived from name.
 func person(name string) Signer {
 	var seed [key.SeedSize]byte
 	copy(seed[:], name)
@@ -41,7 +41,7 @@ func newTestLedger(t testing.TB, workers int) *testLedger {
 	return newTestLedgerIn(t, store.NewMemory(), workers)
 }
 
-// newTestLedgerIn is newTestLedger with the objects in a store of its own.
+// newTestLedgerIn is like newTestLedger, but keeps the objects in the given store.
 func newTestLedgerIn(t testing.TB, objects store.Store, workers int) *testLedger {
 	t.Helper()
 	b := &testLedger{t: t, mem: objects, ada: person("ada"), timeMillis: 1_000_000}
@@ -67,7 +67,7 @@ func (b *testLedger) tick() uint64 {
 	return b.timeMillis
 }
 
-// write stores what fn puts.
+// write calls fn with a writer of the ledger's store, and then commits the writer.
 func (b *testLedger) write(fn func(w store.Writer)) {
 	b.t.Helper()
 	w, err := b.mem.Begin(context.Background())
@@ -77,7 +77,7 @@ func (b *testLedger) write(fn func(w store.Writer)) {
 	must.Do(b.t, w.Commit(context.Background()))
 }
 
-// scratch returns a writer over the book's objects that keeps nothing.
+// scratch returns a writer that can read the ledger's objects but stores nothing permanently.
 func (b *testLedger) scratch() *store.Scratch {
 	b.t.Helper()
 	s, err := store.NewScratch(context.Background(), b.mem)
@@ -85,8 +85,8 @@ func (b *testLedger) scratch() *store.Scratch {
 	return s
 }
 
-// commit adds transactions to a block on head, in the name of ada, and returns it. They
-// are authored on the state of head, each on top of the ones before it.
+// commit returns a new child of head with the given transactions, signed by ada. Each transaction is authored
+// on the state of head plus the transactions before it.
 func (b *testLedger) commit(head Block, transactions ...[]table.Spec) Block {
 	b.t.Helper()
 	block, _ := b.commitOn(b.branch, head, b.ada, transactions...)
@@ -99,7 +99,7 @@ func (b *testLedger) commitOn(branch object.Hash, head Block, author Signer, tra
 	var batch Batch
 	b.write(func(w store.Writer) {
 		p := NewPendingBatch(head)
-		b.author(p, NewOverlay(b.t.Context(), b.Runtime, b.State(head)), transactions...)
+		b.addTransactions(p, NewOverlay(b.t.Context(), b.Runtime, b.State(head)), transactions...)
 		var err error
 		block, batch, err = b.Commit(b.t.Context(), w, p, CommitRequest{
 			Branch: branch, Head: head, Author: author, Sealer: b.ada, Message: "work", Authored: b.timeMillis, Now: b.tick(),
@@ -109,8 +109,9 @@ func (b *testLedger) commitOn(branch object.Hash, head Block, author Signer, tra
 	return block, batch
 }
 
-// author adds transactions to a pool.
-func (b *testLedger) author(p *PendingBatch, overlay *Overlay, transactions ...[]table.Spec) {
+// addTransactions authors transactions on overlay and adds them to p. It fails the test if a transaction is
+// excluded.
+func (b *testLedger) addTransactions(p *PendingBatch, overlay *Overlay, transactions ...[]table.Spec) {
 	b.t.Helper()
 	author := table.NewAuthor(p.Open)
 	for _, specs := range transactions {
@@ -124,16 +125,18 @@ func (b *testLedger) author(p *PendingBatch, overlay *Overlay, transactions ...[
 	}
 }
 
-// stranded signs a batch that no block takes yet.
-func (b *testLedger) stranded(author Signer, mark Block, change func(*object.Batch), transactions ...[]table.Spec) Batch {
+// newBatch signs and stores a batch of transactions that are authored on mark, without putting it into a
+// block.
+func (b *testLedger) newBatch(author Signer, mark Block, change func(*object.Batch), transactions ...[]table.Spec) Batch {
 	b.t.Helper()
 	p := NewPendingBatch(mark)
-	b.author(p, NewOverlay(b.t.Context(), b.Runtime, b.State(mark)), transactions...)
-	return b.sign(author, mark, p, change)
+	b.addTransactions(p, NewOverlay(b.t.Context(), b.Runtime, b.State(mark)), transactions...)
+	return b.signPending(author, mark, p, change)
 }
 
-// sign makes a batch of what is pending.
-func (b *testLedger) sign(author Signer, mark Block, p *PendingBatch, change func(*object.Batch)) (batch Batch) {
+// signPending signs and stores the transactions of p as a batch. If change is not nil, it alters the batch
+// before it is signed.
+func (b *testLedger) signPending(author Signer, mark Block, p *PendingBatch, change func(*object.Batch)) (batch Batch) {
 	b.t.Helper()
 	b.write(func(w store.Writer) {
 		must.Do(b.t, p.CloseChunk(w, true))
@@ -151,8 +154,8 @@ func (b *testLedger) sign(author Signer, mark Block, p *PendingBatch, change fun
 	return batch
 }
 
-// one returns a transaction of one operation.
-func one(code table.Code, k string, flags table.Flags, fields ...value.Field) []table.Spec {
+// singleOp returns a transaction with one operation.
+func singleOp(code table.Code, k string, flags table.Flags, fields ...value.Field) []table.Spec {
 	return []table.Spec{spec(code, k, flags, fields...)}
 }
 
@@ -160,7 +163,7 @@ func spec(code table.Code, k string, flags table.Flags, fields ...value.Field) t
 	return table.Spec{Code: code, Table: "t", Key: []rowkey.Component{rowkey.Text(k)}, Flags: flags, Fields: fields}
 }
 
-func put(k string, fields ...value.Field) []table.Spec { return one(table.Put, k, 0, fields...) }
+func put(k string, fields ...value.Field) []table.Spec { return singleOp(table.Put, k, 0, fields...) }
 
 func num(name string, n uint64) value.Field {
 	return value.Field{Name: name, Enc: value.AppendUint(nil, n)}
@@ -170,7 +173,8 @@ func text(name, s string) value.Field {
 	return value.Field{Name: name, Enc: value.AppendText(nil, s)}
 }
 
-// field returns a number in a row, or false.
+// field returns the number in a field of row k of table t. It returns false if the field is missing or is not
+// an unsigned integer.
 func (b *testLedger) field(at Block, k, name string) (uint64, bool) {
 	b.t.Helper()
 	id, err := rowkey.Row("t", rowkey.Text(k))
@@ -181,23 +185,23 @@ func (b *testLedger) field(at Block, k, name string) (uint64, bool) {
 	return n, ok && isNumber
 }
 
-// crowd writes random transactions, as several authors would who do not see each other.
-type crowd struct {
-	rng  *rand.Rand
-	rows int
-	hot  int // of ten, how many go to the same few rows
-	wild bool
-	line bool // only changes of one field: who comes to a row waits for who came before
+// txGenerator generates random transactions, as if from several authors who do not see each other's changes.
+type txGenerator struct {
+	rng           *rand.Rand
+	rows          int
+	hotTenths     int // of every ten operations, how many go to the three hot rows
+	changesSchema bool
+	oneFieldOnly  bool // only put one field, so that all writes of a row must run in order
 }
 
-func (c *crowd) key() string {
-	if c.rng.IntN(10) < c.hot {
+func (c *txGenerator) key() string {
+	if c.rng.IntN(10) < c.hotTenths {
 		return fmt.Sprintf("hot%d", c.rng.IntN(3))
 	}
 	return fmt.Sprintf("row%d", c.rng.IntN(c.rows))
 }
 
-func (c *crowd) fields(delta bool) []value.Field {
+func (c *txGenerator) fields(delta bool) []value.Field {
 	var out []value.Field
 	for _, name := range []string{"a", "b", "c"} {
 		switch {
@@ -213,9 +217,9 @@ func (c *crowd) fields(delta bool) []value.Field {
 	return out
 }
 
-func (c *crowd) spec() table.Spec {
+func (c *txGenerator) spec() table.Spec {
 	k, flags := c.key(), table.Flags(0)
-	if c.line {
+	if c.oneFieldOnly {
 		if c.rng.IntN(2) == 0 {
 			flags = table.Force
 		}
@@ -240,7 +244,7 @@ func (c *crowd) spec() table.Spec {
 	case 8:
 		return spec(table.Put, k, table.Force, c.fields(false)...)
 	case 9:
-		if c.wild && c.rng.IntN(10) == 0 {
+		if c.changesSchema && c.rng.IntN(10) == 0 {
 			typ := []string{"integer", "text", "any"}[c.rng.IntN(3)]
 			cell := value.AppendList(nil, value.AppendText(nil, typ), value.AppendUint(nil, 1))
 			return table.Spec{Code: table.Define, Table: "t", Fields: []value.Field{{Name: "col.a", Enc: cell}}}
@@ -249,10 +253,9 @@ func (c *crowd) spec() table.Spec {
 	return spec(table.Put, k, 0, c.fields(false)...)
 }
 
-// fill adds n transactions to a pool: some seen on top of the ones before, some as their
-// author saw the rows at first, so that they often conflict. It returns what the overlay
-// says becomes of each.
-func (c *crowd) fill(b *testLedger, w store.Writer, p *PendingBatch, head Block, n int) []object.Verdict {
+// fill adds n transactions to p and returns their verdicts in serial execution. Some are authored on the
+// result of the earlier ones and some on the state of head, so they often conflict.
+func (c *txGenerator) fill(b *testLedger, w store.Writer, p *PendingBatch, head Block, n int) []object.Verdict {
 	b.t.Helper()
 	stale, live := NewOverlay(b.t.Context(), b.Runtime, b.State(head)), NewOverlay(b.t.Context(), b.Runtime, b.State(head))
 	var verdicts []object.Verdict
@@ -267,7 +270,7 @@ func (c *crowd) fill(b *testLedger, w store.Writer, p *PendingBatch, head Block,
 		}
 		payload, err := table.NewAuthor(p.Open).AppendPayload(nil, seen, specs)
 		if err != nil {
-			continue // such as deleting a row that is not there
+			continue // for example, deleting a row that does not exist
 		}
 		tx := object.Transaction{Payload: payload}
 		if c.rng.IntN(200) == 0 {

@@ -29,11 +29,11 @@ type Ingest struct {
 	before  state.Tree
 	sent    int // number of closed chunks that were queued
 
-	queue      chan Batch // of one chunk each
+	queue      chan Batch // each batch holds one chunk
 	closeQueue func()
 	isComplete bool          // set by Finish before it closes the queue
 	done       chan struct{} // closed when the execution has ended
-	err        error         // of the execution; valid once done is closed
+	err        error         // result of the execution; valid once done is closed
 }
 
 // errAborted stops the execution after Abort.
@@ -41,7 +41,7 @@ var errAborted = errors.New("signing was cancelled")
 
 // NewIngest returns an Ingest that adds to p on head and writes through w. It first executes the transactions
 // already in p. The Ingest updates the state every few chunks, and so takes constant memory. That suits
-// transactions in key order, such as those of an import.
+// transactions in key order, as in an import.
 func (l *Ledger) NewIngest(ctx context.Context, w store.Writer, p *PendingBatch, head Block) (*Ingest, error) {
 	x, err := l.resumePending(ctx, w, p, head)
 	if err != nil {
@@ -55,8 +55,9 @@ func (l *Ledger) NewIngest(ctx context.Context, w store.Writer, p *PendingBatch,
 	return l.startIngest(ctx, x, w, p, 0), nil
 }
 
-// NewScatteredIngest is like NewIngest, for about so many transactions in any order. It updates the state
-// only once per stage unless it finds that their keys ascend, so that it does not rewrite the same nodes.
+// NewScatteredIngest is like NewIngest, but for transactions in any key order; transactions estimates their
+// number. To avoid rewriting the same nodes, it updates the state only once per stage unless it finds that
+// the keys ascend.
 func (l *Ledger) NewScatteredIngest(ctx context.Context, w store.Writer, p *PendingBatch, head Block, transactions int) (*Ingest, error) {
 	x, err := l.resumePending(ctx, w, p, head)
 	if err != nil {

@@ -23,12 +23,12 @@ type workerState struct {
 	cells        []*cell  // cell of each effect
 	mergeContext execution.MergeContext
 	exclusive    *exclusiveView // replaces view for a transaction that runs alone
-	discovery    discoveryView  // replaces both during access discovery
+	discovery    discoveryView  // replaces view and exclusive during access discovery
 	after        []dirtyrows.Row
 
 	plain  plainView // replaces view on the short path
 	buffer []byte    // the row after the last effect on the short path
-	rows   arena     // all such rows of the stage
+	rows   arena     // backs the rows that the short path produces in this stage
 }
 
 // writableSlot returns the slot of the row that e changes, or an error if the transaction has not declared
@@ -84,7 +84,7 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 
 	h.out.Reset()
 	h.out.HasDeltas = false
-	var seen execution.View = &h.view
+	var txView execution.View = &h.view
 	by := txContext{directory: s.directory, author: authorOf(&span.Batch), block: s.block}
 	h.view = view{stage: s, space: at, declared: s.accesses[s.starts[i]:s.starts[i+1]], ctx: ctx, prefixes: it.prefixes, txContext: by}
 	h.exclusive = nil
@@ -92,14 +92,14 @@ func (s *stage) runOne(ctx context.Context, span *Span, i int, at dtt.Space, h *
 	switch {
 	case h.discovery.View != nil:
 		h.discovery.txContext = by
-		seen = &h.discovery
+		txView = &h.discovery
 		apply = (*stage).applyDiscovered
 	case it.alone:
 		h.exclusive = &exclusiveView{ctx: ctx, stage: s, txContext: by}
-		seen = h.exclusive
+		txView = h.exclusive
 	}
 
-	if err := s.runtime.Run(it.tx, it.dict, seen, span.mergeContext(it.index, &h.mergeContext), &h.out); err != nil {
+	if err := s.runtime.Run(it.tx, it.dict, txView, span.mergeContext(it.index, &h.mergeContext), &h.out); err != nil {
 		return err
 	}
 	if len(h.out.Effects) > 0 {
@@ -123,7 +123,7 @@ func (s *stage) setResult(span *Span, i int, out *execution.Outcome) {
 		isTimed:   out.Timed,
 		watched:   watchedEffects(s.conflicts, out.Effects),
 	}
-	output := out.Told()
+	output := out.Output()
 	if output != nil {
 		hash := object.Sum(output.Encode())
 		d.resultHash = &hash
@@ -133,8 +133,9 @@ func (s *stage) setResult(span *Span, i int, out *execution.Outcome) {
 	}
 }
 
-// reasonUnder returns the reason to record for an exclusion under a merge mode. Conflicts are attributed to
-// the mode; other reasons do not depend on the branch and stay.
+// reasonUnder returns the reason to record when a merge with the given mode excludes a transaction. If the
+// mode prefers ours or theirs, a conflict is recorded as a result of that preference. Reasons other than
+// conflicts do not depend on the branch, and are returned unchanged.
 func reasonUnder(mode object.Mode, reason object.Reason) object.Reason {
 	if !reason.Conflict() {
 		return reason
@@ -197,14 +198,14 @@ func (s *stage) apply(h *workerState) error {
 	return nil
 }
 
-// applyEffect returns the row after e, in the memory of the empty buffer if that is enough. The error wraps
-// execution.ErrEffect if the row becomes too large.
+// applyEffect returns the row after e. buffer must be empty, and backs the result if it is large enough. The
+// error wraps execution.ErrEffect if the row becomes too large.
 func applyEffect(rt Runtime, buffer, row []byte, exists bool, e *execution.Effect) ([]byte, bool, error) {
-	after, there, err := rt.AppendApplied(buffer, row, exists, e)
+	after, existsAfter, err := rt.AppendApplied(buffer, row, exists, e)
 	if err == nil && len(after) > state.MaxValueBytes {
 		err = execution.ErrEffect
 	}
-	return after, there, err
+	return after, existsAfter, err
 }
 
 // tooLarge returns the exclusion for an effect that does not fit its row.

@@ -13,24 +13,24 @@ import (
 	"aergo/table"
 )
 
-// growing returns transactions that each lengthen the row "r" by about so many bytes, in
-// fields of their own, all authored on the same state.
-func (b *testLedger) growing(head Block, n, sizeBytes int) Batch {
+// growRowBatch returns a batch of n transactions that each enlarge the row "r" by about sizeBytes, mostly in
+// a field of their own. All are authored on the state of head.
+func (b *testLedger) growRowBatch(head Block, n, sizeBytes int) Batch {
 	b.t.Helper()
 	p := NewPendingBatch(head)
 	for i := range n {
 		specs := put("r", text(fmt.Sprintf("f%05d", i), strings.Repeat("x", sizeBytes)))
 		if i%7 == 3 {
-			specs = one(table.Append, "r", 0, text("tags", strings.Repeat("y", sizeBytes)+fmt.Sprint(i)))
+			specs = singleOp(table.Append, "r", 0, text("tags", strings.Repeat("y", sizeBytes)+fmt.Sprint(i)))
 		}
 		payload, err := table.NewAuthor(p.Open).AppendPayload(nil, NewOverlay(b.t.Context(), b.Runtime, b.State(head)), specs)
 		must.Do(b.t, err)
 		p.Open.Add(&object.Transaction{Payload: payload})
 	}
-	return b.sign(b.ada, head, p, nil)
+	return b.signPending(b.ada, head, p, nil)
 }
 
-func limited(entries []object.Entry) (n int) {
+func countLimitExclusions(entries []object.Entry) (n int) {
 	for _, e := range entries {
 		for _, x := range e.Excluded {
 			if x.Reason == object.ReasonLimit {
@@ -41,16 +41,16 @@ func limited(entries []object.Entry) (n int) {
 	return n
 }
 
-// Who fits into a row that is nearly full depends on who comes first, so the changes of
-// such a row keep their order.
+// The order of changes decides which of them fit into a nearly full row, so the changes of such a row must
+// run in block order.
 func TestRowsGrowToTheirLimitInBlockOrder(t *testing.T) {
 	b := newTestLedger(t, 2)
 	head := b.commit(b.root, put("r", num("a", 1)))
-	batch := b.growing(head, 400, 300) // 120 KB for a row of at most 63
+	batch := b.growRowBatch(head, 400, 300) // 120 KB for a row of at most 63 KB
 	spans := []Span{{Batch: batch, Count: batch.Count}}
-	serial, err := b.followed(head, spans, dtt.Serial(400), 1)
+	serial, err := b.runByTree(head, spans, dtt.Serial(400), 1)
 	must.Do(t, err)
-	if n := limited(serial.Entries()); n < 150 || n > 250 {
+	if n := countLimitExclusions(serial.Entries()); n < 150 || n > 250 {
 		t.Fatalf("%d transactions do not fit", n)
 	}
 	if v := verdicts(serial.Entries()); v[0] != object.VerdictApplied || v[399] != object.VerdictExcluded {
@@ -64,31 +64,31 @@ func TestRowsGrowToTheirLimitInBlockOrder(t *testing.T) {
 			t.Errorf("%d workers come to another result", workers)
 		}
 	}
-	if _, err := b.followed(head, spans, dtt.Even(400, 2), 4); !errors.Is(err, dtt.ErrConflict) {
+	if _, err := b.runByTree(head, spans, dtt.Even(400, 2), 4); !errors.Is(err, dtt.ErrConflict) {
 		t.Errorf("side by side: error is %v", err)
 	}
 }
 
-// Changes of a row that all fit commute, up to the last byte that is sure to fit.
+// The changes of a row commute as long as all of them are sure to fit.
 func TestRowsThatStayBelowTheirLimitGrowInAnyOrder(t *testing.T) {
 	b := newTestLedger(t, 2)
 	head := b.commit(b.root, put("r", num("a", 1)))
-	batch := b.growing(head, 100, 300)
+	batch := b.growRowBatch(head, 100, 300)
 	spans := []Span{{Batch: batch, Count: batch.Count}}
-	serial, err := b.followed(head, spans, dtt.Serial(100), 1)
+	serial, err := b.runByTree(head, spans, dtt.Serial(100), 1)
 	must.Do(t, err)
-	if limited(serial.Entries()) != 0 {
+	if countLimitExclusions(serial.Entries()) != 0 {
 		t.Fatal("some do not fit")
 	}
-	side, err := b.followed(head, spans, dtt.Even(100, 20), 8)
+	side, err := b.runByTree(head, spans, dtt.Even(100, 20), 8)
 	must.Do(t, err)
 	if !resultOf(side).equal(resultOf(serial)) {
 		t.Error("side by side they come to another result")
 	}
 }
 
-// A pool is executed in parts, each of which may find that a row has room for all its
-// changes. The block with all of them is valid all the same.
+// A pending batch is executed in parts, and each part may find that a row has room for all of its own
+// changes. The block that holds all the parts must still be valid.
 func TestRowsThatGrowInEveryPartOfABlock(t *testing.T) {
 	b := newTestLedger(t, 4)
 	head := b.commit(b.root, put("r", num("n", 1)))
@@ -97,8 +97,8 @@ func TestRowsThatGrowInEveryPartOfABlock(t *testing.T) {
 		b.write(func(w store.Writer) {
 			p := NewPendingBatch(head)
 			for range parts {
-				for range 600 { // 54 KB by declaration, a few bytes in truth
-					b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(head)), one(table.Incr, "r", 0, num("n", 1)))
+				for range 600 { // declares 54 KB of growth, but adds only a few bytes
+					b.addTransactions(p, NewOverlay(t.Context(), b.Runtime, b.State(head)), singleOp(table.Incr, "r", 0, num("n", 1)))
 				}
 				must.Do(t, b.Materialise(t.Context(), w, p, head))
 			}
@@ -116,8 +116,8 @@ func TestRowsThatGrowInEveryPartOfABlock(t *testing.T) {
 	}
 }
 
-// The overlay and the executor exclude alike what does not fit, and half of a transaction
-// is never made.
+// The overlay and the executor exclude a transaction that overflows a row in the same way, and neither
+// applies any part of it.
 func TestWhatDoesNotFitIsLeftOutAsAWhole(t *testing.T) {
 	b := newTestLedger(t, 2)
 	head := b.commit(b.root, put("r", text("a", strings.Repeat("x", 40<<10))), put("small", num("n", 1)))
@@ -139,8 +139,8 @@ func TestWhatDoesNotFitIsLeftOutAsAWhole(t *testing.T) {
 		t.Error("the overlay made half of it")
 	}
 	p.Open.Add(&tx)
-	batch := b.sign(b.ada, head, p, nil)
-	run, err := b.followed(head, []Span{{Batch: batch, Count: 1}}, dtt.Serial(1), 1)
+	batch := b.signPending(b.ada, head, p, nil)
+	run, err := b.runByTree(head, []Span{{Batch: batch, Count: 1}}, dtt.Serial(1), 1)
 	must.Do(t, err)
 	got := run.Entries()[0].Excluded
 	if len(got) != 1 || !sameExclusion(&got[0], x) || run.State().Root() != head.Header.State {

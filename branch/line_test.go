@@ -24,7 +24,7 @@ func (c readCounter) Get(ctx context.Context, id object.Hash) ([]byte, error) {
 	return c.Reader.Get(ctx, id)
 }
 
-// However many blocks are looked for, in whatever order, each is read once.
+// A height index reads each block at most once, for any number of lookups in any order.
 func TestLineReadsBlocksOnce(t *testing.T) {
 	b := newTestLedger(t, 1)
 	blocks := []Block{b.root}

@@ -22,7 +22,7 @@ import (
 type (
 	// MergeLogic is the source of a program that decides the conflicts of merges into a branch.
 	MergeLogic = founding.Logic
-	// FoundingRecord is the record by which a branch's first block gives it merge logic.
+	// FoundingRecord is the record in a branch's first block that gives the branch its merge logic.
 	FoundingRecord = founding.Record
 )
 
@@ -56,8 +56,8 @@ func (l *Ledger) MergeLogic(ctx context.Context, at Block, branch object.Hash) (
 	return &m, nil
 }
 
-// MergeLogicOf is like MergeLogic, but also finds the logic of a branch that is the copy of one in another
-// repository. A branch that was split off from a local one is no copy, whatever its name.
+// MergeLogicOf is like MergeLogic, but also finds the logic of a branch that is a copy of a branch in another
+// repository. A branch that was split off from a local branch is not a copy, whatever its name.
 func (l *Ledger) MergeLogicOf(ctx context.Context, at Block, b ref.Branch) (*MergeLogic, error) {
 	own, err := l.MergeLogic(ctx, at, b.ID)
 	if err != nil || own != nil || b.Parent != "" {
@@ -108,16 +108,16 @@ func (l *Ledger) compile(m *MergeLogic) (Logic, error) {
 	return l.Logics(*m)
 }
 
-// FoundBranch writes the founding block of a branch with merge logic, on top of parent.
+// FoundBranch writes the first (founding) block of a branch with merge logic, on top of parent.
 func (l *Ledger) FoundBranch(
 	ctx context.Context, w store.Writer, parent Block, f FoundingRecord, now uint64, producer Signer,
 ) (Block, error) {
 	logic := f.Logic
-	ready, err := l.compile(&logic)
+	compiled, err := l.compile(&logic)
 	if err != nil {
 		return Block{}, err
 	}
-	if err := ready.Close(); err != nil {
+	if err := compiled.Close(); err != nil {
 		return Block{}, err
 	}
 
@@ -201,9 +201,9 @@ func (l *Ledger) checkFounding(p *preparedBlock) (*FoundingRecord, error) {
 	case f.Logic.Language != 0 && !editions.Of(p.edition).LogicLanguages:
 		return nil, fmt.Errorf("%w: edition 0 does not support the language of its merge logic", FaultFounding)
 	}
-	ready, err := l.compile(&f.Logic)
+	compiled, err := l.compile(&f.Logic)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", FaultFounding, err)
 	}
-	return f, ready.Close()
+	return f, compiled.Close()
 }

@@ -15,7 +15,7 @@ import (
 	"aergo/table"
 )
 
-// sqlLogic readies logics as a repository does.
+// sqlLogic compiles a merge logic in the same way as a repository does.
 func sqlLogic(m MergeLogic) (Logic, error) {
 	r, err := resolver.CompileIn(m.Language, m.Source)
 	if err != nil {
@@ -24,18 +24,18 @@ func sqlLogic(m MergeLogic) (Logic, error) {
 	return r.ForMerge(), nil
 }
 
-// newRuledLedger is newTestLedger whose ledger runs merge logics.
-func newRuledLedger(t testing.TB, workers int) *testLedger {
+// newLogicLedger returns a test ledger that can run merge logic.
+func newLogicLedger(t testing.TB, workers int) *testLedger {
 	t.Helper()
 	b := newTestLedger(t, workers)
 	b.Logics = sqlLogic
 	return b
 }
 
-func rules(source string) MergeLogic { return MergeLogic{Name: "rules", Source: []byte(source)} }
+func mergeLogicOf(source string) MergeLogic { return MergeLogic{Name: "rules", Source: []byte(source)} }
 
-// found writes the founding block of a branch, and returns it.
-func (b *testLedger) found(parent Block, name string, logic MergeLogic) (block Block) {
+// foundBranch writes the founding block of a branch, and returns it.
+func (b *testLedger) foundBranch(parent Block, name string, logic MergeLogic) (block Block) {
 	b.t.Helper()
 	b.write(func(w store.Writer) {
 		var err error
@@ -45,7 +45,7 @@ func (b *testLedger) found(parent Block, name string, logic MergeLogic) (block B
 	return block
 }
 
-// logicOf returns the source of a branch's merge logic at a block, "" for none.
+// logicOf returns the name and source of a branch's merge logic at a block, or "" if the branch has none.
 func (b *testLedger) logicOf(at Block, branch object.Hash) string {
 	b.t.Helper()
 	m, err := b.MergeLogic(b.t.Context(), at, branch)
@@ -57,9 +57,9 @@ func (b *testLedger) logicOf(at Block, branch object.Hash) string {
 }
 
 func TestFoundingFixesTheLogicOfItsBranch(t *testing.T) {
-	b := newRuledLedger(t, 2)
+	b := newLogicLedger(t, 2)
 	base := b.commit(b.root, put("a", num("n", 1)))
-	first := b.found(base, "shop", rules("on *: sum;"))
+	first := b.foundBranch(base, "shop", mergeLogicOf("on *: sum;"))
 	must.Do(t, b.Validate(t.Context(), first))
 	if first.Branch != object.BranchID(b.Directory.ID, base.ID, "shop", 7) || first.Header.Account != base.Header.Account {
 		t.Error("wrong branch or account")
@@ -72,8 +72,9 @@ func TestFoundingFixesTheLogicOfItsBranch(t *testing.T) {
 	if len(changed) != 1 || string(changed[0]) != string(founding.Key(first.Branch)) {
 		t.Errorf("it changes %q", changed)
 	}
-	// Later blocks have it, whoever's tables they write; a branch that goes on from there has none.
-	next, _ := b.commitOn(first.Branch, first, b.ada, put("a", num("n", 2)), named("merge", first.Branch.String()))
+	// Later blocks of the branch keep the logic, whichever tables they write. Another branch that starts from
+	// them has no logic.
+	next, _ := b.commitOn(first.Branch, first, b.ada, put("a", num("n", 2)), putInTable("merge", first.Branch.String()))
 	must.Do(t, b.Validate(t.Context(), next))
 	for _, test := range []struct {
 		at     Block
@@ -87,22 +88,22 @@ func TestFoundingFixesTheLogicOfItsBranch(t *testing.T) {
 			t.Errorf("branch %s has %q at height %d, want %q", test.branch.Short(), got, test.at.Height, test.want)
 		}
 	}
-	// A branch that starts on this one has the logic that it is founded with.
-	second := b.found(next, "shop", rules("on *: ours;"))
+	// A branch that is founded on top of this one has the logic of its own founding.
+	second := b.foundBranch(next, "shop", mergeLogicOf("on *: ours;"))
 	must.Do(t, b.Validate(t.Context(), second))
 	if b.logicOf(second, first.Branch) != "rules: on *: sum;" || b.logicOf(second, second.Branch) != "rules: on *: ours;" {
 		t.Error("two branches do not keep their logics apart")
 	}
 }
 
-// named is a put into a table of any name.
-func named(name, k string) []table.Spec {
+// putInTable returns a transaction that puts row k into the named table.
+func putInTable(name, k string) []table.Spec {
 	s := spec(table.Put, k, 0, num("n", 1))
 	s.Table = name
 	return []table.Spec{s}
 }
 
-// No operation can name what lies under a system key.
+// No table name yields a system key, so no operation can reach the data under system keys.
 func TestNoRowIsASystemKey(t *testing.T) {
 	for _, name := range []string{"merge", "\x00", strings.Repeat("m", 64)} {
 		if k, err := rowkey.Row(name, rowkey.Text("x")); err == nil && k[0] == byte(rowkey.KindSystem) {
@@ -115,7 +116,7 @@ func TestNoRowIsASystemKey(t *testing.T) {
 }
 
 func TestLogicsThatAreNotFounded(t *testing.T) {
-	b := newRuledLedger(t, 1)
+	b := newLogicLedger(t, 1)
 	bare := *b.Ledger
 	bare.Logics = nil
 	for _, test := range []struct {
@@ -124,11 +125,11 @@ func TestLogicsThatAreNotFounded(t *testing.T) {
 		logic  MergeLogic
 		kind   error
 	}{
-		{"does not compile", b.Ledger, rules("on *: nonsense("), resolver.ErrProgram},
+		{"does not compile", b.Ledger, mergeLogicOf("on *: nonsense("), resolver.ErrProgram},
 		{"no name", b.Ledger, MergeLogic{Source: []byte("ours")}, object.ErrMalformed},
-		{"too long", b.Ledger, rules("ours" + strings.Repeat(" ", MaxLogicBytes)), object.ErrMalformed},
+		{"too long", b.Ledger, mergeLogicOf("ours" + strings.Repeat(" ", MaxLogicBytes)), object.ErrMalformed},
 		{"name too long", b.Ledger, MergeLogic{Name: strings.Repeat("n", founding.MaxNameBytes+1), Source: []byte("ours")}, object.ErrMalformed},
-		{"a ledger that runs none", &bare, rules("ours"), ErrNoLogic},
+		{"a ledger that runs none", &bare, mergeLogicOf("ours"), ErrNoLogic},
 	} {
 		s := b.scratch()
 		if _, err := test.ledger.FoundBranch(t.Context(), s, b.root, FoundingRecord{Name: "shop", Nonce: 1, Logic: test.logic},
@@ -136,23 +137,23 @@ func TestLogicsThatAreNotFounded(t *testing.T) {
 			t.Errorf("%s: %v", test.name, err)
 		}
 	}
-	b.found(b.root, "longest",
+	b.foundBranch(b.root, "longest",
 		MergeLogic{Name: strings.Repeat("n", founding.MaxNameBytes), Source: []byte("ours" + strings.Repeat(" ", MaxLogicBytes-4))})
 }
 
-// A founding block founds its own branch, is that branch's first, and does nothing else.
+// A founding block must found its own branch, be the first block of that branch, and do nothing else.
 func TestFoundingsThatBreakARuleAreRefused(t *testing.T) {
-	b := newRuledLedger(t, 2)
+	b := newLogicLedger(t, 2)
 	base := b.commit(b.root, put("a", num("n", 1)))
-	first := b.found(base, "shop", rules("ours"))
+	first := b.foundBranch(base, "shop", mergeLogicOf("ours"))
 	next, _ := b.commitOn(first.Branch, first, b.ada, put("a", num("n", 2)))
 	work, _ := b.commitOn(first.Branch, base, b.ada, put("a", num("n", 2)))
-	order := b.order(base, object.OrderMerge, b.ada, func(o *object.Order) { o.Source, o.Branch = base.ID, first.Branch })
-	says := func(f FoundingRecord) func(*draft) {
-		return func(d *draft) { d.header.Extensions[0].Data = f.Encode() }
+	order := b.signOrder(base, object.OrderMerge, b.ada, func(o *object.Order) { o.Source, o.Branch = base.ID, first.Branch })
+	says := func(f FoundingRecord) func(*blockParts) {
+		return func(d *blockParts) { d.header.Extensions[0].Data = f.Encode() }
 	}
-	own := FoundingRecord{Name: "shop", Nonce: 7, Logic: rules("ours")}
-	but := func(change func(*FoundingRecord)) func(*draft) {
+	own := FoundingRecord{Name: "shop", Nonce: 7, Logic: mergeLogicOf("ours")}
+	but := func(change func(*FoundingRecord)) func(*blockParts) {
 		f := own
 		change(&f)
 		return says(f)
@@ -160,40 +161,42 @@ func TestFoundingsThatBreakARuleAreRefused(t *testing.T) {
 	for _, test := range []struct {
 		name, says string
 		of         Block
-		do         func(*draft)
+		do         func(*blockParts)
 	}{
-		{"nothing", "", first, func(*draft) {}},
+		{"nothing", "", first, func(*blockParts) {}},
 		{"another name", "a branch other than its own", first, but(func(f *FoundingRecord) { f.Name = "shap" })},
 		{"another nonce", "a branch other than its own", first, but(func(f *FoundingRecord) { f.Nonce++ })},
-		{"a branch other than its own", "a branch other than its own", first, func(d *draft) { d.header.Branch = object.Hash{9} }},
-		{"another parent", "a branch other than its own", first, func(d *draft) { d.header.Parent, d.header.Height = b.root.ID, 1 }},
-		{"a second time", "a branch other than its own", next, func(d *draft) {
-			d.header.Extensions, d.body, d.tree = b.open(first).header.Extensions, b.open(first).body, b.open(first).tree
+		{"a branch other than its own", "a branch other than its own", first, func(d *blockParts) { d.header.Branch = object.Hash{9} }},
+		{"another parent", "a branch other than its own", first, func(d *blockParts) { d.header.Parent, d.header.Height = b.root.ID, 1 }},
+		{"a second time", "a branch other than its own", next, func(d *blockParts) {
+			d.header.Extensions, d.body, d.tree = b.splitBlock(first).header.Extensions, b.splitBlock(first).body, b.splitBlock(first).tree
 		}},
-		{"a root block", "a branch other than its own", first, func(d *draft) {
+		{"a root block", "a branch other than its own", first, func(d *blockParts) {
 			d.header.Parent, d.header.Height, d.header.Branch = object.Hash{}, 0, object.BranchID(b.Directory.ID, object.Hash{}, "shop", 7)
 		}},
-		{"with transactions", "cannot have transactions", work, func(d *draft) { d.header.Extensions = b.open(first).header.Extensions }},
-		{"with an order", "cannot have transactions", first, func(d *draft) { d.body.Orders = []object.Hash{order} }},
+		{"with transactions", "cannot have transactions", work, func(d *blockParts) {
+			d.header.Extensions = b.splitBlock(first).header.Extensions
+		}},
+		{"with an order", "cannot have transactions", first, func(d *blockParts) { d.body.Orders = []object.Hash{order} }},
 		{"does not compile", "invalid resolver", first, but(func(f *FoundingRecord) { f.Logic.Source = []byte("ours +") })},
 		{"too long", "founding", first, but(func(f *FoundingRecord) { f.Logic.Source = []byte("ours" + strings.Repeat(" ", MaxLogicBytes)) })},
 		{"name too long", "founding", first, but(func(f *FoundingRecord) { f.Logic.Name = strings.Repeat("n", founding.MaxNameBytes+1) })},
 		{"branch name too long", "founding", first, but(func(f *FoundingRecord) { f.Name = strings.Repeat("n", object.MaxNameBytes+1) })},
 		{"no name", "without a name", first, but(func(f *FoundingRecord) { f.Logic.Name = "" })},
 		{"no source", "without a name or a source", first, but(func(f *FoundingRecord) { f.Logic.Source = nil })},
-		{"more than a founding", "founding", first, func(d *draft) { d.header.Extensions[0].Data = append(own.Encode(), 0) }},
-		{"nothing in it", "founding", first, func(d *draft) { d.header.Extensions[0].Data = nil }},
-		{"not critical", "not critical", first, func(d *draft) { d.header.Extensions[0].Critical = false }},
+		{"more than a founding", "founding", first, func(d *blockParts) { d.header.Extensions[0].Data = append(own.Encode(), 0) }},
+		{"nothing in it", "founding", first, func(d *blockParts) { d.header.Extensions[0].Data = nil }},
+		{"not critical", "not critical", first, func(d *blockParts) { d.header.Extensions[0].Critical = false }},
 		{"grounds", "lists inputs for merge logic", first,
-			func(d *draft) { d.header.Extensions = append(d.header.Extensions, EncodeResolverBases(nil)) }},
-		{"another logic in the state", "state root", first, but(func(f *FoundingRecord) { f.Logic = rules("theirs") })},
-		{"no logic in the state", "state root", first, func(d *draft) { d.header.State = base.Header.State }},
-		{"a logic in the state alone", "state root", first, func(d *draft) { d.header.Extensions = nil }},
+			func(d *blockParts) { d.header.Extensions = append(d.header.Extensions, EncodeResolverBases(nil)) }},
+		{"another logic in the state", "state root", first, but(func(f *FoundingRecord) { f.Logic = mergeLogicOf("theirs") })},
+		{"no logic in the state", "state root", first, func(d *blockParts) { d.header.State = base.Header.State }},
+		{"a logic in the state alone", "state root", first, func(d *blockParts) { d.header.Extensions = nil }},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			d := b.open(test.of)
+			d := b.splitBlock(test.of)
 			test.do(d)
-			err := b.Validate(t.Context(), b.seal(d, b.ada))
+			err := b.Validate(t.Context(), b.sealParts(d, b.ada))
 			if test.says == "" {
 				must.Do(t, err)
 				return
@@ -208,18 +211,18 @@ func TestFoundingsThatBreakARuleAreRefused(t *testing.T) {
 	}
 }
 
-// Only who may make blocks founds, and each signs the founding by itself.
+// Only an identity that may make blocks can found a branch.
 func TestFoundingNeedsAProducer(t *testing.T) {
-	b := newRuledLedger(t, 1)
-	first := b.found(b.root, "shop", rules("ours"))
-	d := b.open(first)
+	b := newLogicLedger(t, 1)
+	first := b.foundBranch(b.root, "shop", mergeLogicOf("ours"))
+	d := b.splitBlock(first)
 	d.header.Producer = person("mallory").Identity
-	wantRefusal(t, b.Validate(t.Context(), b.seal(d, person("mallory"))), "may not make blocks")
+	wantRefusal(t, b.Validate(t.Context(), b.sealParts(d, person("mallory"))), "may not make blocks")
 }
 
 func FuzzFounding(f *testing.F) {
-	f.Add((&FoundingRecord{Name: "shop", Nonce: 7, Logic: rules("on *: ours")}).Encode())
-	f.Add((&FoundingRecord{Nonce: 1 << 60, Logic: rules("x")}).Encode())
+	f.Add((&FoundingRecord{Name: "shop", Nonce: 7, Logic: mergeLogicOf("on *: ours")}).Encode())
+	f.Add((&FoundingRecord{Nonce: 1 << 60, Logic: mergeLogicOf("x")}).Encode())
 	f.Add([]byte{0x84})
 	f.Fuzz(func(t *testing.T, data []byte) {
 		got, err := founding.Decode(data)

@@ -98,11 +98,10 @@ func CheckTime(b Block, now uint64) error {
 	return AheadError("commit "+b.ID.Short(), b.Producer, b.TimeMillis, now)
 }
 
-// AheadError returns an error that wraps ErrAhead and quotes both clocks. The parameter what names the signed
-// object.
-func AheadError(what string, by object.Identity, millis, now uint64) error {
+// AheadError returns an error that wraps ErrAhead and quotes both clocks. subject names the signed object.
+func AheadError(subject string, by object.Identity, millis, now uint64) error {
 	return fmt.Errorf("%w: %s is %s ahead: the clock of %q showed %s, but the receiver's shows %s",
-		ErrAhead, what, formatDuration(millis-now), by.Name, formatTime(millis), formatTime(now))
+		ErrAhead, subject, formatDuration(millis-now), by.Name, formatTime(millis), formatTime(now))
 }
 
 // formatTime formats a time in RFC 3339, clamped to the year 9999.

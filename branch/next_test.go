@@ -15,23 +15,23 @@ import (
 	"aergo/table/execution"
 )
 
-// clockRuntime is a runtime whose transactions ask for their block, and answer with it: so it is part of
-// their receipts.
+// clockRuntime can make each transaction read its block's time and identity and return them as its result,
+// which puts them into the receipts.
 type clockRuntime struct {
 	Runtime
-	until uint64 // the last time at which they apply
-	asks  bool
-	runs  atomic.Int64
+	deadlineMillis uint64 // the last time at which transactions apply
+	readsTime      bool
+	runs           atomic.Int64
 }
 
 func (c *clockRuntime) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
 	c.runs.Add(1)
-	if err := c.Runtime.Run(tx, dict, view, m, out); err != nil || !c.asks {
+	if err := c.Runtime.Run(tx, dict, view, m, out); err != nil || !c.readsTime {
 		return err
 	}
 
 	out.Timed, out.Result = true, answerIn(view.Block())
-	if view.Block().TimeMillis > c.until {
+	if view.Block().TimeMillis > c.deadlineMillis {
 		out.Exclude(object.Exclusion{Reason: object.ReasonContract, Found: []byte("too late")})
 	}
 	return nil
@@ -39,16 +39,16 @@ func (c *clockRuntime) Run(tx *object.Transaction, dict any, view execution.View
 
 func answerIn(b execution.Block) []byte { return object.AppendText(nil, fmt.Sprint(b)) }
 
-// newClockedLedger returns a book of the newest edition, and a pool with one transaction that was executed at
-// its time.
+// newClockedLedger returns a ledger of the newest edition, its runtime, and a pending batch with one
+// transaction that was executed at the ledger's current time.
 func newClockedLedger(t *testing.T, asks bool) (*testLedger, *clockRuntime, *PendingBatch) {
 	b := newTestLedger(t, 2)
-	c := &clockRuntime{Runtime: b.Runtime, until: math.MaxUint64, asks: asks}
+	c := &clockRuntime{Runtime: b.Runtime, deadlineMillis: math.MaxUint64, readsTime: asks}
 	b.Edition, b.Runtime = Edition, c
 
 	p := NewPendingBatch(b.root)
 	b.SetTime(p, b.tick())
-	b.author(p, NewOverlay(t.Context(), c, b.State(b.root)).WithBlock(p.Next(b.root)), put("a", num("n", 1)))
+	b.addTransactions(p, NewOverlay(t.Context(), c, b.State(b.root)).WithBlock(p.Next(b.root)), put("a", num("n", 1)))
 	b.write(func(w store.Writer) { must.Do(t, b.Materialise(t.Context(), w, p, b.root)) })
 	return b, c, p
 }
@@ -60,7 +60,7 @@ func (b *testLedger) commitAt(p *PendingBatch, head Block, now uint64) (block Bl
 	return block, err
 }
 
-// Who makes a block, who validates it and who traces it show its transactions what its header says.
+// Producing, validating and tracing a block must all show its transactions the values in the block's header.
 func TestTransactionsSeeTheirBlock(t *testing.T) {
 	for name, clock := range map[string]struct{ moved, want int64 }{
 		"later": {60_000, 60_000}, "at once": {0, 0}, "set back a little": {-5000, 0},
@@ -102,9 +102,9 @@ func TestWhatIsPendingRunsAgainIfItMayDiffer(t *testing.T) {
 
 func TestACallWhoseTimeIsOverStaysPending(t *testing.T) {
 	b, c, p := newClockedLedger(t, true)
-	c.until = p.TimeMillis + 1000
+	c.deadlineMillis = p.TimeMillis + 1000
 
-	_, err := b.commitAt(p, b.root, c.until+1)
+	_, err := b.commitAt(p, b.root, c.deadlineMillis+1)
 	var refused *ExcludedError
 	if !errors.As(err, &refused) || !strings.Contains(err.Error(), "transaction 1 was refused: too late") || refused.Hint() == "" {
 		t.Fatalf("committed too late: %v", err)
@@ -112,12 +112,13 @@ func TestACallWhoseTimeIsOverStaysPending(t *testing.T) {
 	if _, err := b.PendingState(t.Context(), p, b.root); err != nil {
 		t.Errorf("what is pending cannot be read any more: %v", err)
 	}
-	if _, err := b.commitAt(p, b.root, c.until); err != nil {
+	if _, err := b.commitAt(p, b.root, c.deadlineMillis); err != nil {
 		t.Errorf("committed in time: %v", err)
 	}
 }
 
-// A head from the future pushes the time of the next block ahead. Edits go on; no call is shown that time.
+// A head with a time in the future pushes the time of the next block ahead. Ordinary edits can still be
+// committed, but a call that reads the time is refused.
 func TestNoCallSeesATimeThatHasNotCome(t *testing.T) {
 	const year = 365 * 24 * 3600 * 1000
 
@@ -134,11 +135,11 @@ func TestNoCallSeesATimeThatHasNotCome(t *testing.T) {
 func TestRehearsalsSayWhetherTheTimeCounts(t *testing.T) {
 	for _, asks := range []bool{true, false} {
 		b, c, p := newClockedLedger(t, asks)
-		a := b.accepted(b.sign(b.ada, b.root, p, nil))
-		c.until = b.tick()
+		a := b.readAccepted(b.signPending(b.ada, b.root, p, nil))
+		c.deadlineMillis = b.tick()
 
 		re := b.Rehearse(t.Context(), b.branch, b.root)
-		_, excluded, err := re.Run(a.Batch, a.Chunks, []object.Run{{Count: 1}}, c.until+1)
+		_, excluded, err := re.Run(a.Batch, a.Chunks, []object.Run{{Count: 1}}, c.deadlineMillis+1)
 		if err != nil || re.IsTimed() != asks || len(excluded) > 0 != asks {
 			t.Errorf("asks %v: timed %v, excluded %v, %v", asks, re.IsTimed(), excluded, err)
 		}

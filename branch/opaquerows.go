@@ -11,9 +11,10 @@ import (
 	"aergo/table/operation"
 )
 
-// From edition 3 on, an opaque block lists the rows that its transactions operate on, so that a merge of
-// other rows need not read it. Transactions that come by a merge are left out: the blocks that ran them first
-// are ancestors of the merge, and list their rows.
+// An opaque block has changes that comparing values may not reveal (see IsOpaque). From edition 3 on, it
+// lists the rows that its transactions operate on, so that a merge of other rows need not read the block.
+// Merged transactions are left out: the blocks that ran them first are ancestors of the merge, and list their
+// rows.
 //
 // A large block has no list, and counts as touching every row. The limits keep headers small, and spare a
 // validator from decoding a large block twice.
@@ -23,7 +24,7 @@ const (
 )
 
 // opaqueRowsOf returns the extension that lists the rows of a block that x has run, or nil if the block must
-// have none.
+// not have such a list.
 func (x *Executor) opaqueRowsOf(ctx context.Context, c Chain, h *object.Header, orders []object.Hash) (*object.Extension, error) {
 	if !x.isOpaque || !editions.Of(x.edition).ListsOpaqueRows || h.Branch.IsZero() {
 		return nil, nil
@@ -60,8 +61,8 @@ func (x *Executor) opaqueRowsOf(ctx context.Context, c Chain, h *object.Header, 
 	return &object.Extension{ID: object.ExtensionOpaqueRows, Data: []byte(rows)}, nil
 }
 
-// ownSpans returns the transactions of a block that neither come by a merge nor are dropped. The spans have
-// only the IDs of their batches.
+// ownSpans returns the transactions of a block that are neither merged nor dropped. The batches in the spans
+// have only their IDs set.
 func ownSpans(ctx context.Context, c Chain, orders []object.Hash, entries []object.Entry) (spans []Span, err error) {
 	isMerge := make([]bool, 1+len(orders)) // indexed by Entry.Order
 	for i, id := range orders {
@@ -81,7 +82,7 @@ func ownSpans(ctx context.Context, c Chain, orders []object.Hash, entries []obje
 	return spans, nil
 }
 
-// checkOpaqueRows checks that b, which x has run, lists exactly the rows that it has to.
+// checkOpaqueRows checks that the row list of b, which x has run, equals the list that opaqueRowsOf computes.
 func (x *Executor) checkOpaqueRows(ctx context.Context, c Chain, b Block, orders []object.Hash) error {
 	want, err := x.opaqueRowsOf(ctx, c, b.Header, orders)
 	if err != nil || !editions.Of(x.edition).ListsOpaqueRows {

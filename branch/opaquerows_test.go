@@ -13,7 +13,7 @@ import (
 
 func TestAnOpaqueBlockListsItsRows(t *testing.T) {
 	b := newTestLedger(t, 1)
-	add := func(k string) []table.Spec { return one(table.Incr, k, table.Create, num("n", 1)) }
+	add := func(k string) []table.Spec { return singleOp(table.Incr, k, table.Create, num("n", 1)) }
 	b.Edition = editions.Edition2
 	old := b.commit(b.root, add("a"))
 	b.Edition = editions.Edition3
@@ -30,7 +30,7 @@ func TestAnOpaqueBlockListsItsRows(t *testing.T) {
 		t.Fatalf("the block lists %d rows, want 2", rows.Len())
 	}
 	with := func(block Block, lists ...ancestry.RowSet) Block {
-		return b.altered(block, func(d *draft) {
+		return b.altered(block, func(d *blockParts) {
 			isList := func(e object.Extension) bool { return e.ID == object.ExtensionOpaqueRows }
 			d.header.Extensions = slices.DeleteFunc(slices.Clone(d.header.Extensions), isList)
 			for _, list := range lists {

@@ -17,7 +17,7 @@ import (
 func (l *Ledger) checkOrders(ctx context.Context, p *preparedBlock) ([]*object.Order, error) {
 	b, body := p.Block, p.body
 	var orders []*object.Order
-	merges := object.Hash{}
+	mergeSource := object.Hash{}
 	seen := make(map[object.Hash]bool, len(body.Orders))
 	for _, id := range body.Orders {
 		if seen[id] {
@@ -36,17 +36,17 @@ func (l *Ledger) checkOrders(ctx context.Context, p *preparedBlock) ([]*object.O
 			return nil, fmt.Errorf("order %s: %w", id.Short(), err)
 		}
 		if o.Kind == object.OrderMerge {
-			if !merges.IsZero() {
+			if !mergeSource.IsZero() {
 				return nil, fmt.Errorf("order %s: %w: the block already has a merge order", id.Short(), FaultOrderSource)
 			}
-			merges = o.Source
+			mergeSource = o.Source
 		}
 		orders = append(orders, o)
 	}
 	if len(orders) == 0 && b.MergeMode != object.ModeExclude {
 		return nil, fmt.Errorf("%w: it has merge mode %s, but no merge order", FaultOrderMissing, b.MergeMode)
 	}
-	if !b.Absorbed.IsZero() && b.Absorbed != merges && !b.Branch.IsZero() {
+	if !b.Absorbed.IsZero() && b.Absorbed != mergeSource && !b.Branch.IsZero() {
 		return nil, fmt.Errorf("%w: it has a second parent, but no merge order for it", FaultOrderAbsorbed)
 	}
 	return orders, nil
@@ -78,21 +78,22 @@ func (l *Ledger) checkOrder(ctx context.Context, p *preparedBlock, o *object.Ord
 	return checkMark(ctx, p.ancestors(l.Chain), o.Mark, FaultOrderMark)
 }
 
-// checkMark checks that m, the block on which a batch or order was signed, belongs to the given chain. If
-// not, the error wraps the fault in the parameter named otherwise.
-func checkMark(ctx context.Context, on *chain.HeightIndex, m object.Mark, otherwise Fault) error {
-	at, err := on.At(ctx, m.Height)
+// checkMark checks that m, the block on which a batch or order was signed, is among the ancestors. If not,
+// the error wraps fault.
+func checkMark(ctx context.Context, ancestors *chain.HeightIndex, m object.Mark, fault Fault) error {
+	at, err := ancestors.At(ctx, m.Height)
 	if err != nil {
-		return fmt.Errorf("%w: the commit that it was signed on: %w", otherwise, err)
+		return fmt.Errorf("%w: the commit that it was signed on: %w", fault, err)
 	}
 	if at != m.Block {
-		return fmt.Errorf("%w: it was signed on a commit that is not on this branch", otherwise)
+		return fmt.Errorf("%w: it was signed on a commit that is not on this branch", fault)
 	}
 	return nil
 }
 
-// CheckBatches loads batches and checks them independently of any block: their lineage, extensions and
-// signatures, and that their marks are blocks of the lineage.
+// CheckBatches loads batches and checks them independently of any block. It checks their extensions and
+// signatures, that they belong to this ledger's lineage, and that each was signed on top of a block of that
+// lineage.
 func (l *Ledger) CheckBatches(ctx context.Context, ids []object.Hash) ([]Batch, error) {
 	seals := l.newSignatureBatch()
 	batches, err := l.loadBatches(ctx, ids, Edition, seals)
@@ -126,7 +127,8 @@ func (l *Ledger) loadBatches(ctx context.Context, ids []object.Hash, edition uin
 	return batches, nil
 }
 
-// checkBatchRecord checks a batch's lineage, extensions and mark. marks caches the marked blocks.
+// checkBatchRecord checks a batch's lineage, its extensions, and its mark: the block on top of which it was
+// signed. marks caches these blocks by ID.
 func (l *Ledger) checkBatchRecord(ctx context.Context, batch Batch, edition uint64, marks map[object.Hash]Block) error {
 	if batch.Lineage != l.Directory.Lineage {
 		return fmt.Errorf("%w: %w: lineage %s", FaultBatchLineage, ErrForeign, batch.Lineage.Short())
@@ -200,8 +202,8 @@ func (l *Ledger) checkAuthor(ctx context.Context, p *preparedBlock, batch Batch)
 	return err
 }
 
-// mayStillWrite reports whether batch was signed by a key that has since been rotated, but could write at the
-// block that the batch names as its mark.
+// mayStillWrite reports whether batch was signed by a key that has since been rotated, but that could write
+// at the block on top of which the batch was signed.
 func (l *Ledger) mayStillWrite(ctx context.Context, p *preparedBlock, batch Batch) (bool, error) {
 	if p.cited.KeyState(batch.Author.Key) != directory.Rotated {
 		return false, nil

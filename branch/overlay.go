@@ -44,8 +44,8 @@ func (d *Overlay) WithRows(c *dirtyrows.Rows) *Overlay {
 
 // WithAuthor sets the signer of subsequent transactions, zero if not known yet, and the Directory that
 // identifies the signer.
-func (d *Overlay) WithAuthor(author [object.PublicSize]byte, known *directory.Directory) *Overlay {
-	d.directory = known
+func (d *Overlay) WithAuthor(author [object.PublicSize]byte, dir *directory.Directory) *Overlay {
+	d.directory = dir
 	d.author = author
 	return d
 }

@@ -17,8 +17,8 @@ import (
 	"aergo/repo/store"
 )
 
-// MaterialiseTransactions is the number of pending transactions up to which every read executes them again.
-// With more, their result is stored.
+// MaterialiseTransactions is the largest number of pending transactions that are executed again for every
+// read of the branch. If there are more, their result is stored.
 const MaterialiseTransactions = 256
 
 // ErrStale means that pending transactions no longer apply to their branch's head.
@@ -27,7 +27,7 @@ var ErrStale = problem.New("branch.stale", "uncommitted changes no longer apply"
 // PendingBatch holds the uncommitted transactions of a branch, also called its pool. The next commit signs
 // them as one batch.
 type PendingBatch struct {
-	Base   object.Hash       // head on which they were prepared
+	Base   object.Hash       // head on which the transactions were prepared
 	Closed []object.ChunkRef // chunks that are in the store
 	Open   *object.ChunkBuilder
 	Done   PendingResult
@@ -145,15 +145,16 @@ func (l *Ledger) runPending(ctx context.Context, p *PendingBatch, head Block, w 
 	return x, l.checkRebase(ctx, x, p.Base, head)
 }
 
-// checkRebase calls CheckRebase if x has run pending transactions on another block than their base. The check
-// is here rather than where branches move, because a server moves a branch even if its pending transactions
-// no longer apply. These retain their base, and so fail the check until they are discarded.
+// checkRebase calls Ledger.CheckRebase if x has run the pending transactions on a head other than base, the
+// block on which they were made. The check is here rather than in the code that moves branches, because a
+// server moves a branch even if its pending transactions no longer apply. Such transactions retain their
+// base, and so fail the check until they are discarded.
 func (l *Ledger) checkRebase(ctx context.Context, x *Executor, base object.Hash, head Block) error {
 	if l.CheckRebase == nil || base == head.ID || base.IsZero() {
 		return nil
 	}
 	old, err := l.Block(ctx, base)
-	if errors.Is(err, store.ErrNotFound) { // a shallow clone need not retain it
+	if errors.Is(err, store.ErrNotFound) { // a shallow clone may lack the old base
 		return nil
 	}
 	if err != nil {
@@ -269,7 +270,8 @@ func (x *Executor) resume(d PendingResult, batch Batch) {
 	x.entries = []object.Entry{{Runs: append([]object.Run(nil), d.Runs...)}}
 }
 
-// setBatchID assigns the ID of the now signed batch, and its order, to the entries that were run unsigned.
+// setBatchID fills in the batch ID and the order number (see Span.Order) of the entries that ran before their
+// batch was signed.
 func (x *Executor) setBatchID(batch Batch, order uint64) {
 	for i := range x.entries {
 		if x.entries[i].Batch.IsZero() {
@@ -361,9 +363,9 @@ func (l *Ledger) Commit(ctx context.Context, w store.Writer, p *PendingBatch, c 
 		return Block{}, Batch{}, err
 	}
 
-	unnamed, _ := p.unsignedBatch()
+	unsigned, _ := p.unsignedBatch()
 	mark := c.Head.Mark()
-	record := unnamed.Batch
+	record := unsigned.Batch
 	record.Lineage = l.Directory.Lineage
 	record.Message = c.Message
 	record.TimeMillis = c.Authored

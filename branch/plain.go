@@ -48,7 +48,7 @@ type plainTail struct {
 	seed   maphash.Seed
 
 	order  []int32  // indexes of rows, by ascending key
-	sorted [][]byte // the keys in that order
+	sorted [][]byte // the rows' keys, ascending
 	edits  []state.Edit
 }
 
@@ -88,7 +88,7 @@ func (t *plainTail) drop(n int) {
 // isAscending reports whether the transactions have come in the order of their keys.
 func (t *plainTail) isAscending() bool { return len(t.hashes) == 0 }
 
-// findSchema returns the schema with state key k, or nil if no transaction of the tail has its table.
+// findSchema returns the schema with state key k, or nil if no transaction in the tail uses its table.
 func (t *plainTail) findSchema(k []byte) *schemaRow {
 	if t.last == nil || !bytes.Equal(t.last.key, k) {
 		t.last = t.schemas[string(k)]
@@ -166,9 +166,10 @@ func (x *Executor) plainDeclarer() execution.PlainDeclarer {
 	return plain
 }
 
-// splitTree splits a published tree into two trees that run in series, such that the first has the fewest
-// transactions but no fewer than least. If the tree cannot be split, the second is empty. A tree with cuts is
-// never split, since their claims refer to declarations.
+// splitTree splits a published transaction tree into two trees that run one after the other. The first is as
+// short as possible, but has no fewer transactions than the argument least. If the tree cannot be split, the
+// second is empty. A tree with cuts (see spaces.go) is never split, since a cut identifies its rows by the
+// transactions' declarations.
 func splitTree(t dtt.Tree, least int) (first, second dtt.Tree) {
 	if t.Cuts() > 0 {
 		return t, dtt.Tree{}
@@ -188,9 +189,10 @@ func splitTree(t dtt.Tree, least int) (first, second dtt.Tree) {
 	return dtt.Seq(before...), dtt.Seq(after...)
 }
 
-// isTailSeparable reports whether the tail should run apart from the stage's declared transactions. A short
-// tail is not worth a second update of the state. A row that both parts touch would make the check of a
-// published tree differ, because mayOverflow adds up a row's growth over the whole stage.
+// isTailSeparable reports whether the tail should run apart from the stage's declared transactions. It should
+// not if it is too short to be worth a second update of the state. Nor should it if both parts touch the same
+// row: mayOverflow adds up a row's growth over the whole stage, so running them apart could change the result
+// of checking a published tree.
 func (s *stage) isTailSeparable() bool {
 	isDeclared := func(row plainRow) bool {
 		_, ok := s.table.find(row.key)
@@ -252,7 +254,7 @@ func (s *stage) runPlainLeaf(ctx context.Context, spans []Span, h *workerState, 
 	return nil
 }
 
-// runPlain is runOne for transaction i of the tail.
+// runPlain runs transaction i of the tail. It is the short path's counterpart of runOne.
 func (s *stage) runPlain(span *Span, i int, h *workerState) error {
 	it, row := &s.txs[i], &s.tail.rows[i]
 	h.plain.row = row

@@ -39,17 +39,17 @@ func (c *pathCounter) Run(tx *object.Transaction, dict any, v execution.View, m 
 	return c.Runtime.Run(tx, dict, v, m, out)
 }
 
-// twoPaths runs blocks with and without the short path. Its tables "typed" and "free" are plain, with and
-// without a schema. Table "child" has a unique column, and refers to table "parent".
-type twoPaths struct {
+// pathComparer runs blocks with and without the short path. Its table "typed" is plain and has a schema, and
+// "free" is plain without one. Table "child" has a unique column, and refers to table "parent".
+type pathComparer struct {
 	*testLedger
 	counter *pathCounter
 	head    Block
 	stage   int
 }
 
-func newTwoPaths(t *testing.T, edition uint64) *twoPaths {
-	w := &twoPaths{testLedger: newTestLedger(t, 2), counter: &pathCounter{Runtime: vm.Of(edition)}, stage: StageTransactions}
+func newPathComparer(t *testing.T, edition uint64) *pathComparer {
+	w := &pathComparer{testLedger: newTestLedger(t, 2), counter: &pathCounter{Runtime: vm.Of(edition)}, stage: StageTransactions}
 	w.Edition = edition
 	w.Runtime = w.counter
 	w.head = w.root
@@ -91,14 +91,14 @@ func insertRows(name string, from, to int) (txs [][]table.Spec) {
 	return txs
 }
 
-// batchOf signs transactions that are authored on the head, without trying them.
-func (w *twoPaths) batchOf(txs [][]table.Spec) []Span {
+// batchOf signs transactions that are authored on the head, without executing them.
+func (w *pathComparer) batchOf(txs [][]table.Spec) []Span {
 	return w.batchFrom(txs, func() Block { return w.head }, func(payload []byte) []byte { return payload })
 }
 
 // batchFrom is like batchOf, but authors each transaction on the block that seen returns, and passes its
 // payload through spoil. It leaves out transactions that cannot be authored there.
-func (w *twoPaths) batchFrom(txs [][]table.Spec, seen func() Block, spoil func([]byte) []byte) []Span {
+func (w *pathComparer) batchFrom(txs [][]table.Spec, seen func() Block, spoil func([]byte) []byte) []Span {
 	p, views := NewPendingBatch(w.head), map[object.Hash]*Overlay{}
 	author := table.NewAuthor(p.Open).Follow(w.Edition)
 	w.write(func(to store.Writer) {
@@ -115,13 +115,15 @@ func (w *twoPaths) batchFrom(txs [][]table.Spec, seen func() Block, spoil func([
 			}
 		}
 	})
-	batch := w.sign(w.ada, w.head, p, nil)
+	batch := w.signPending(w.ada, w.head, p, nil)
 	return []Span{{Batch: batch, Count: batch.Count}}
 }
 
-func (w *twoPaths) advance(spans []Span) { w.head = w.make(plan{parent: new(w.head), spans: spans}) }
+func (w *pathComparer) advance(spans []Span) {
+	w.head = w.makeBlock(blockPlan{parent: new(w.head), spans: spans})
+}
 
-func (w *twoPaths) newExecutor(declaresAll bool) *Executor {
+func (w *pathComparer) newExecutor(declaresAll bool) *Executor {
 	l := *w.Ledger
 	l.DeclaresAll = declaresAll
 	x := l.NewExecutor(w.scratch(), After(w.head, 0))
@@ -131,7 +133,7 @@ func (w *twoPaths) newExecutor(declaresAll bool) *Executor {
 
 // compare produces a block on both paths, and validates the resulting trees and the given trees on both. It
 // returns the number of transactions that the producer has run on the short path.
-func (w *twoPaths) compare(spans []Span, trees ...dtt.Tree) int {
+func (w *pathComparer) compare(spans []Span, trees ...dtt.Tree) int {
 	w.t.Helper()
 	general, short := w.newExecutor(true), w.newExecutor(false)
 	w.counter.short.Store(0)
@@ -162,7 +164,7 @@ func (w *twoPaths) compare(spans []Span, trees ...dtt.Tree) int {
 	return taken
 }
 
-// randomOp returns an operation on a row, which need not fit the table.
+// randomOp returns a random operation on a row. The operation need not fit the table's schema.
 func randomOp(rng *rand.Rand, name string, id int) table.Spec {
 	fields := []value.Field{num("a", rng.Uint64N(3)), num("b", rng.Uint64N(3))}[:1+rng.IntN(2)]
 	switch rng.IntN(30) {
@@ -192,8 +194,9 @@ func randomOp(rng *rand.Rand, name string, id int) table.Spec {
 	return s
 }
 
-// randomIntruder returns a transaction that is not plain, or is on a row that other transactions may have.
-func randomIntruder(rng *rand.Rand, rows int) []table.Spec {
+// randomIrregularTx returns a transaction that is not plain, or that is on a row which other transactions may
+// also change.
+func randomIrregularTx(rng *rand.Rand, rows int) []table.Spec {
 	id := rng.IntN(rows)
 	switch rng.IntN(8) {
 	case 0:
@@ -211,7 +214,8 @@ func randomIntruder(rng *rand.Rand, rows int) []table.Spec {
 	return []table.Spec{randomOp(rng, "typed", id)}
 }
 
-// randomTransactions returns operations on distinct rows of the plain tables, often with a few intruders.
+// randomTransactions returns operations on distinct rows of the plain tables, often mixed with a few
+// irregular transactions.
 func randomTransactions(rng *rand.Rand) (txs [][]table.Spec) {
 	const rows = 1000
 	ids, isSorted := rng.Perm(rows), rng.IntN(2) == 0
@@ -224,13 +228,13 @@ func randomTransactions(rng *rand.Rand) (txs [][]table.Spec) {
 	}
 	within := []int{20, 20, len(txs)}[rng.IntN(3)]
 	for range rng.IntN(3) * (1 + rng.IntN(2)) {
-		txs[rng.IntN(within)] = randomIntruder(rng, rows)
+		txs[rng.IntN(within)] = randomIrregularTx(rng, rows)
 	}
 	return txs
 }
 
 // withRulings makes the span part of a merge that prescribes the effects of some transactions.
-func (w *twoPaths) withRulings(rng *rand.Rand, span *Span) {
+func (w *pathComparer) withRulings(rng *rand.Rand, span *Span) {
 	span.Merged, span.Mode = true, []object.Mode{object.ModeOurs, object.ModeTheirs}[rng.IntN(2)]
 	span.Reconciled = &Reconciliation{Rulings: map[TxID]*execution.Ruling{}}
 	err := EachMerged(w.t.Context(), w.Chain, w.Runtime, []Span{*span}, func(_ *Span, index uint64, tx *object.Transaction, dict any) {
@@ -264,13 +268,14 @@ func arbitraryTree(rng *rand.Rand, n, stage int) dtt.Tree {
 	return dtt.Seq(parts...)
 }
 
-// The authors of the transactions have seen any earlier block, so preconditions fail, and later blocks edit
-// the rows for which excluded transactions wait.
+// The short path must give the same blocks as the general path. The transactions are authored on random
+// recent blocks, so some preconditions fail, and later blocks edit the rows for which excluded transactions
+// wait.
 func TestShortPathEqualsTheGeneralPath(t *testing.T) {
 	rng := random.New(t)
 	var whole, partial, none int
 	for round := range max(2, tier.Rounds(t, 21)) {
-		w := newTwoPaths(t, editions.Edition2+uint64(round)%(editions.Latest-1))
+		w := newPathComparer(t, editions.Edition2+uint64(round)%(editions.Latest-1))
 		history := []Block{w.head}
 		seen := func() Block { return history[max(0, len(history)-1-rng.IntN(3)*rng.IntN(2))] }
 		spoil := func(payload []byte) []byte {
@@ -311,7 +316,7 @@ func TestWhichTransactionsTakeTheShortPath(t *testing.T) {
 	putRow := func(id int) []table.Spec { return []table.Spec{rowOp(table.Put, "typed", id, num("b", 1))} }
 	required := ruleField(rule.Rule{ID: "needed", Kind: lang.RuleRequired, Columns: []string{"b"}})
 
-	w := newTwoPaths(t, editions.Latest)
+	w := newPathComparer(t, editions.Latest)
 	for name, test := range map[string]struct {
 		txs  [][]table.Spec
 		want int
@@ -351,7 +356,7 @@ func TestWhichTransactionsTakeTheShortPath(t *testing.T) {
 // A validator runs the rows of an import on the short path, although the first transaction defines the table.
 func TestValidatorSplitsThePublishedTree(t *testing.T) {
 	const n = 3 * portionTransactions
-	w := newTwoPaths(t, editions.Edition2)
+	w := newPathComparer(t, editions.Edition2)
 	spans := w.batchOf(append([][]table.Spec{defineTable("new")}, insertRows("new", 1, n)...))
 	pair := dtt.Par(dtt.Serial(300), dtt.Serial(300))
 
@@ -363,10 +368,11 @@ func TestValidatorSplitsThePublishedTree(t *testing.T) {
 	}
 }
 
-// After a pending transaction has dropped a table's last rule, a validator runs the table's rows alone. A
-// producer that resumes from the stored result must notice, also if the rows come in small chunks.
+// After a pending transaction has dropped a table's last rule, a validator still runs each transaction on
+// that table alone. A producer that resumes from the stored result must do the same, even if the rows arrive
+// in small chunks.
 func TestShortPathSeesTheRulesOfAStoredResult(t *testing.T) {
-	w := newTwoPaths(t, editions.Edition2)
+	w := newPathComparer(t, editions.Edition2)
 	to, p := w.scratch(), NewPendingBatch(w.head)
 	drop := table.Spec{Code: table.Define, Table: "parent", Unset: []string{table.RuleField("referenced")}}
 	w.ingest(to, p, [][]table.Spec{{drop}}, 1)
@@ -375,7 +381,7 @@ func TestShortPathSeesTheRulesOfAStoredResult(t *testing.T) {
 }
 
 // ingest adds transactions to p in chunks of the given size, and returns the number of updates of the state.
-func (w *twoPaths) ingest(to store.Writer, p *PendingBatch, txs [][]table.Spec, perChunk int) int {
+func (w *pathComparer) ingest(to store.Writer, p *PendingBatch, txs [][]table.Spec, perChunk int) int {
 	ctx := w.t.Context()
 	in, err := w.NewScatteredIngest(ctx, to, p, w.head, len(txs))
 	must.Do(w.t, err)
@@ -394,7 +400,7 @@ func (w *twoPaths) ingest(to store.Writer, p *PendingBatch, txs [][]table.Spec, 
 }
 
 // checkPending validates the stored result of p on the general path.
-func (w *twoPaths) checkPending(to store.Writer, p *PendingBatch) {
+func (w *pathComparer) checkPending(to store.Writer, p *PendingBatch) {
 	w.t.Helper()
 	general := *w.Ledger
 	general.DeclaresAll = true
@@ -407,7 +413,7 @@ func (w *twoPaths) checkPending(to store.Writer, p *PendingBatch) {
 }
 
 func TestShortPathExcludesARowThatGrowsTooLarge(t *testing.T) {
-	w := newTwoPaths(t, editions.Latest)
+	w := newPathComparer(t, editions.Latest)
 	half := strings.Repeat("x", table.MaxRowBytes/2)
 	w.advance(w.batchOf([][]table.Spec{{rowOp(table.Put, "free", 1, text("a", half))}}))
 	spans := w.batchOf([][]table.Spec{{rowOp(table.Put, "free", 1, text("b", half))}})
@@ -422,7 +428,7 @@ func TestShortPathExcludesARowThatGrowsTooLarge(t *testing.T) {
 	}
 }
 
-// strayRuntime is a faulty runtime that makes an access after each transaction.
+// strayRuntime is a faulty runtime that makes an undeclared access after each transaction.
 type strayRuntime struct {
 	Runtime
 	stray func(execution.View, *execution.Outcome) error
@@ -433,7 +439,7 @@ func (r strayRuntime) Run(tx *object.Transaction, dict any, v execution.View, m 
 }
 
 func TestShortPathConfinesTransactions(t *testing.T) {
-	w := newTwoPaths(t, editions.Latest)
+	w := newPathComparer(t, editions.Latest)
 	spans, other := w.batchOf(insertRows("typed", 0, 1)), []byte("other")
 	for name, stray := range map[string]func(execution.View, *execution.Outcome) error{
 		"read":         func(v execution.View, _ *execution.Outcome) error { _, _, err := v.Field(other, "a"); return err },
@@ -448,10 +454,11 @@ func TestShortPathConfinesTransactions(t *testing.T) {
 	}
 }
 
-// An Ingest runs rows in key order beside their author, and waits for a whole stage of other rows.
+// An Ingest executes rows that arrive in key order while they are still being authored. For rows in any other
+// order it waits until a stage is full.
 func TestIngestRunsAscendingRowsEarly(t *testing.T) {
 	const perChunk = 20
-	w := newTwoPaths(t, editions.Edition2)
+	w := newPathComparer(t, editions.Edition2)
 	rows := insertRows("typed", 0, (ingestChunks+1)*perChunk)
 	for _, want := range []int{2, 1} {
 		to, p := w.scratch(), NewPendingBatch(w.head)
@@ -463,10 +470,11 @@ func TestIngestRunsAscendingRowsEarly(t *testing.T) {
 	}
 }
 
-// The calls that charge fees end a block, and must not cost its rows the short path.
+// The calls that charge fees come last in a block. They must not keep the block's other transactions off the
+// short path.
 func TestShortPathEndsBeforeASystemBatch(t *testing.T) {
 	const n = 2 * portionTransactions
-	w := newTwoPaths(t, editions.Edition3)
+	w := newPathComparer(t, editions.Edition3)
 	spans := slices.Concat(w.batchOf(insertRows("free", 0, n)), w.batchOf(insertRows("child", 0, 1)))
 	rows := dtt.Par(dtt.Serial(n/2), dtt.Serial(n/2))
 

@@ -29,23 +29,24 @@ func (b *testLedger) commitPool(w store.Writer, p *PendingBatch, head Block) Blo
 	return block
 }
 
-// numbered returns transactions on rows of their own and on one that they share.
-func numbered(n int) [][]table.Spec {
+// numberedTransactions returns n puts that are spread over many rows, mixed with increments of one shared
+// row.
+func numberedTransactions(n int) [][]table.Spec {
 	var out [][]table.Spec
 	for i := range n {
 		out = append(out, put(fmt.Sprintf("row%06d", i%(n/2+1)), num("n", uint64(i))))
 		if i%10 == 0 {
-			out = append(out, one(table.Incr, "count", 0, num("n", 1)))
+			out = append(out, singleOp(table.Incr, "count", 0, num("n", 1)))
 		}
 	}
 	return out
 }
 
-// However a pool is executed on the way, in parts or at the end, the block is the same.
+// A pending batch gives the same block whether it is executed in parts as it grows, or all at the end.
 func TestCommitDoesNotDependOnWhatWasDoneBefore(t *testing.T) {
 	rng := random.New(t)
 	b := newTestLedger(t, 3)
-	txs := numbered(700)
+	txs := numberedTransactions(700)
 	type roots struct{ state, receipts object.Hash }
 	seen := map[roots]bool{}
 	for try := range 8 {
@@ -53,7 +54,7 @@ func TestCommitDoesNotDependOnWhatWasDoneBefore(t *testing.T) {
 		overlay := NewOverlay(t.Context(), b.Runtime, b.State(b.root))
 		for from := 0; from < len(txs); {
 			n := min(len(txs)-from, 1+rng.IntN(400))
-			b.author(p, overlay, txs[from:from+n]...)
+			b.addTransactions(p, overlay, txs[from:from+n]...)
 			from += n
 			b.write(func(w store.Writer) {
 				if try > 0 && rng.IntN(2) == 0 {
@@ -72,9 +73,9 @@ func TestCommitDoesNotDependOnWhatWasDoneBefore(t *testing.T) {
 			t.Error("the pending state is not that of the block")
 		}
 		must.Do(t, b.Validate(t.Context(), block))
-		// The account names the batch, which is another with other chunks.
+		// The verdict tree is not compared: it names the batch, whose ID depends on the division into chunks.
 		seen[roots{block.Header.State, block.Receipts}] = true
-		body := b.open(block).body
+		body := b.splitBlock(block).body
 		if len(body.Entries) != 1 || len(body.Entries[0].Runs) != 1 || body.Entries[0].Runs[0].Count != uint64(len(txs)) {
 			t.Errorf("the entries are %+v", body.Entries)
 		}
@@ -84,12 +85,12 @@ func TestCommitDoesNotDependOnWhatWasDoneBefore(t *testing.T) {
 	}
 }
 
-// A pool that was prepared on another head is executed on the new one, or refused as a whole.
+// A pending batch that was prepared on another head is executed again on the new head, or refused as a whole.
 func TestPoolsMoveToAnotherHead(t *testing.T) {
 	b := newTestLedger(t, 2)
 	base := b.commit(b.root, put("a", num("n", 1)), put("b", num("n", 1)))
 	p := NewPendingBatch(base)
-	b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(base)), put("a", num("n", 2)), put("c", num("n", 2)))
+	b.addTransactions(p, NewOverlay(t.Context(), b.Runtime, b.State(base)), put("a", num("n", 2)), put("c", num("n", 2)))
 	b.write(func(w store.Writer) { must.Do(t, b.Materialise(t.Context(), w, p, base)) })
 	harmless, fatal := b.commit(base, put("b", num("n", 9))), b.commit(base, put("a", num("n", 9)))
 
@@ -112,12 +113,12 @@ func TestPoolsMoveToAnotherHead(t *testing.T) {
 	})
 }
 
-// Somebody who may not write is let in by an order of who may.
+// A commit by an author without write access enters through an order that a writer signs.
 func TestCommitForAnother(t *testing.T) {
 	b := newTestLedger(t, 2)
 	block, batch := b.commitOn(b.branch, b.root, person("ben"), put("a", num("n", 1)))
 	must.Do(t, b.Validate(t.Context(), block))
-	body := b.open(block).body
+	body := b.splitBlock(block).body
 	if len(body.Orders) != 1 || body.Entries[0].Order != 1 || body.Entries[0].Batch != batch.ID || batch.Author.Name != "ben" {
 		t.Errorf("the body is %+v", body)
 	}
@@ -128,19 +129,19 @@ func TestCommitForAnother(t *testing.T) {
 	}
 }
 
-// An import through Ingest is what authoring one by one gives, chunk by chunk.
+// An import through Ingest gives the same block as adding its transactions one by one.
 func TestIngestIsAuthoringOneByOne(t *testing.T) {
 	for _, n := range []int{0, 1, 300, 6000} {
 		b := newTestLedger(t, 3)
 		head := b.commit(b.root, put("count", num("n", 0)))
 		p, q := NewPendingBatch(head), NewPendingBatch(head)
-		b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(head)), put("before", num("n", 1)))
-		b.author(q, NewOverlay(t.Context(), b.Runtime, b.State(head)), put("before", num("n", 1)))
+		b.addTransactions(p, NewOverlay(t.Context(), b.Runtime, b.State(head)), put("before", num("n", 1)))
+		b.addTransactions(q, NewOverlay(t.Context(), b.Runtime, b.State(head)), put("before", num("n", 1)))
 		var one, other Block
 		b.write(func(w store.Writer) {
 			in, err := b.NewIngest(t.Context(), w, p, head)
 			must.Do(t, err)
-			b.feed(in, n)
+			b.ingestImport(in, n)
 			must.Do(t, in.Finish(t.Context()))
 			if p.Done.Count != uint64(n)+1 || p.Count() != uint64(n)+1 {
 				t.Fatalf("%d transactions are done, %d pending", p.Done.Count, p.Count())
@@ -164,7 +165,7 @@ func TestIngestIsAuthoringOneByOne(t *testing.T) {
 	}
 }
 
-// What is executed while more is written is what executing all of it at the end gives.
+// Executing transactions while more are being added gives the same result as executing them all at the end.
 func TestAheadIsMaterialise(t *testing.T) {
 	for _, n := range []int{0, 1, 300, 6000} {
 		b := newTestLedger(t, 3)
@@ -172,17 +173,17 @@ func TestAheadIsMaterialise(t *testing.T) {
 		p, q := NewPendingBatch(head), NewPendingBatch(head)
 		b.write(func(w store.Writer) {
 			for _, p := range []*PendingBatch{p, q} {
-				b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(head)), put("before", num("n", 1)))
+				b.addTransactions(p, NewOverlay(t.Context(), b.Runtime, b.State(head)), put("before", num("n", 1)))
 			}
-			a, err := b.NewScatteredIngest(t.Context(), w, p, head, n/2) // more come than were expected
+			a, err := b.NewScatteredIngest(t.Context(), w, p, head, n/2) // twice as many arrive as announced
 			must.Do(t, err)
 			if row, ok, err := a.State().Get(t.Context(), rowKey(t, "before")); err != nil || !ok {
 				t.Errorf("the state before has no row of what was pending: %x, %v", row, err)
 			}
-			b.feed(a, n)
+			b.ingestImport(a, n)
 			must.Do(t, a.Finish(t.Context()))
-			a.Abort() // which is too late
-			b.write1by1(q, n, func() error { return q.CloseChunk(w, false) })
+			a.Abort() // has no effect after Finish
+			b.addImport(q, n, func() error { return q.CloseChunk(w, false) })
 			must.Do(t, b.Materialise(t.Context(), w, q, head))
 		})
 		if p.Count() != uint64(n)+1 || p.Done.Count != q.Done.Count || p.Done.State != q.Done.State || !slices.Equal(p.Done.Runs, q.Done.Runs) ||
@@ -195,8 +196,8 @@ func TestAheadIsMaterialise(t *testing.T) {
 	}
 }
 
-// write1by1 adds the transactions of an import to a pool, and calls added after each.
-func (b *testLedger) write1by1(p *PendingBatch, n int, added func() error) {
+// addImport adds the n transactions of an import to p, and calls added after each.
+func (b *testLedger) addImport(p *PendingBatch, n int, added func() error) {
 	b.t.Helper()
 	for i := range n {
 		p.Open.Add(&object.Transaction{Payload: payloadOf(b.t, p.Open, i)})
@@ -212,7 +213,7 @@ func TestAheadReportsWhatDoesNotApply(t *testing.T) {
 		a, err := b.NewScatteredIngest(t.Context(), w, p, head, 3000)
 		must.Do(t, err)
 		defer a.Abort()
-		b.feed(a, 3000)
+		b.ingestImport(a, 3000)
 		why := new(ExcludedError)
 		if err := a.Finish(t.Context()); !errors.As(err, &why) || len(why.Exclusions) != 1 || why.Exclusions[0].Index != 5 {
 			t.Errorf("error is %v", err)
@@ -228,7 +229,7 @@ func TestAheadCanBeAborted(t *testing.T) {
 	p := NewPendingBatch(head)
 	a, err := b.NewScatteredIngest(t.Context(), w, p, head, 8000)
 	must.Do(t, err)
-	b.feed(a, 4000)
+	b.ingestImport(a, 4000)
 	a.Abort()
 	if a.x.Count() != 0 {
 		t.Errorf("%d transactions were executed all the same", a.x.Count())
@@ -236,7 +237,7 @@ func TestAheadCanBeAborted(t *testing.T) {
 	must.Do(t, w.Rollback())
 }
 
-// payloadOf makes the payload of the i-th transaction of an import.
+// payloadOf returns the payload of transaction i of an import.
 func payloadOf(t testing.TB, names table.Namer, i int) []byte {
 	t.Helper()
 	builder := table.NewBuilder(names)
@@ -244,20 +245,20 @@ func payloadOf(t testing.TB, names table.Namer, i int) []byte {
 	if i%1000 == 7 {
 		s = spec(table.Incr, "count", 0, num("n", 1))
 	}
-	op, err := table.Draft(believer{rowKey(t, "count")}, &s)
+	op, err := table.Draft(oneRowView{rowKey(t, "count")}, &s)
 	must.Do(t, err)
 	must.Do(t, builder.Add(&op))
 	return builder.AppendPayload(nil)
 }
 
-// believer is a view of one row.
-type believer struct{ key []byte }
+// oneRowView is a view in which only the row with the given key exists.
+type oneRowView struct{ key []byte }
 
-func (v believer) Exists(k []byte) (bool, error)                 { return slices.Equal(k, v.key), nil }
-func (v believer) Field([]byte, string) ([]byte, bool, error)    { return nil, false, nil }
-func (v believer) Row(k []byte) (row []byte, ok bool, err error) { return nil, false, nil }
+func (v oneRowView) Exists(k []byte) (bool, error)                 { return slices.Equal(k, v.key), nil }
+func (v oneRowView) Field([]byte, string) ([]byte, bool, error)    { return nil, false, nil }
+func (v oneRowView) Row(k []byte) (row []byte, ok bool, err error) { return nil, false, nil }
 
-func (b *testLedger) feed(in *Ingest, n int) {
+func (b *testLedger) ingestImport(in *Ingest, n int) {
 	b.t.Helper()
 	for i := range n {
 		_, err := in.Add(b.t.Context(), &object.Transaction{Payload: payloadOf(b.t, in.Names(), i)})
@@ -272,11 +273,11 @@ func TestIngestReportsWhatDoesNotApply(t *testing.T) {
 		p := NewPendingBatch(head)
 		in, err := b.NewIngest(t.Context(), w, p, head)
 		must.Do(t, err)
-		b.feed(in, 7000)
-		b.feed(in, 3) // again, which is harmless
+		b.ingestImport(in, 7000)
+		b.ingestImport(in, 3) // inserting the same rows again is harmless
 		builder := table.NewBuilder(in.Names())
 		s := spec(table.Insert, "imported 0000001", 0, num("n", 77))
-		op, err := table.Draft(believer{}, &s)
+		op, err := table.Draft(oneRowView{}, &s)
 		must.Do(t, err)
 		must.Do(t, builder.Add(&op))
 		_, err = in.Add(t.Context(), &object.Transaction{Payload: builder.AppendPayload(nil)})
@@ -300,7 +301,7 @@ func TestIngestCanBeAborted(t *testing.T) {
 	must.Do(t, err)
 	in, err := b.NewIngest(t.Context(), w, NewPendingBatch(head), head)
 	must.Do(t, err)
-	b.feed(in, 8000)
+	b.ingestImport(in, 8000)
 	in.Abort()
 	in.Abort()
 	must.Do(t, w.Rollback())
@@ -313,27 +314,29 @@ func TestIngestCanBeAborted(t *testing.T) {
 	must.Do(t, b.Validate(t.Context(), after))
 }
 
-// Every applied transaction is traced, with the rows before and after it, and they lead
-// from the state before the block to the one after it.
+// Trace reports every applied transaction with its rows before and after, and these rows lead from the
+// parent's state to the block's state.
 func TestTraceLeadsFromStateToState(t *testing.T) {
 	rng := random.New(t)
-	b, head := seeded(t, rng)
+	b, head := newSeededLedger(t, rng)
 	p := NewPendingBatch(head)
-	b.write(func(w store.Writer) { (&crowd{rng: rng, rows: 60, hot: 2, wild: true}).fill(b, w, p, head, 400) })
-	batch := b.sign(b.ada, head, p, nil)
-	block := b.make(plan{parent: &head, spans: []Span{{Batch: batch, Count: batch.Count}}})
+	b.write(func(w store.Writer) {
+		(&txGenerator{rng: rng, rows: 60, hotTenths: 2, changesSchema: true}).fill(b, w, p, head, 400)
+	})
+	batch := b.signPending(b.ada, head, p, nil)
+	block := b.makeBlock(blockPlan{parent: &head, spans: []Span{{Batch: batch, Count: batch.Count}}})
 	must.Do(t, b.Validate(t.Context(), block))
-	b.traces(t, head, block)
-	w := newWorld(t)
-	w.traces(t, w.ours, w.merged)
+	b.checkTrace(t, head, block)
+	w := newSampleHistory(t)
+	w.checkTrace(t, w.ours, w.merged)
 	limit := w.commit(w.merged, put("r", num("a", 1)))
-	growing := w.growing(limit, 300, 300)
-	full := w.make(plan{parent: &limit, spans: []Span{{Batch: growing, Count: growing.Count}}})
+	growing := w.growRowBatch(limit, 300, 300)
+	full := w.makeBlock(blockPlan{parent: &limit, spans: []Span{{Batch: growing, Count: growing.Count}}})
 	must.Do(t, w.Validate(t.Context(), full))
-	w.traces(t, limit, full)
+	w.checkTrace(t, limit, full)
 }
 
-func (b *testLedger) traces(t *testing.T, parent, block Block) {
+func (b *testLedger) checkTrace(t *testing.T, parent, block Block) {
 	t.Helper()
 	rows := map[string][]byte{}
 	var applied []TxID
@@ -356,7 +359,7 @@ func (b *testLedger) traces(t *testing.T, parent, block Block) {
 		return nil
 	}))
 	var want []TxID
-	for _, e := range b.open(block).body.Entries {
+	for _, e := range b.splitBlock(block).body.Entries {
 		for _, run := range e.Runs {
 			for i := run.First; run.Verdict == object.VerdictApplied && i < runset.End(run); i++ {
 				want = append(want, TxID{Batch: e.Batch, Index: i})
@@ -380,23 +383,23 @@ func (b *testLedger) traces(t *testing.T, parent, block Block) {
 	}
 }
 
-// chunkReads counts the chunks that are read from a store.
-type chunkReads struct {
+// chunkReadCounter counts the chunks that are written to a store, and how often they are read back.
+type chunkReadCounter struct {
 	store.Writer
-	chunks sync.Map // by hash
-	put    int
-	reads  atomic.Int64
+	chunks  sync.Map // a set of hashes
+	written int
+	reads   atomic.Int64
 }
 
-func (w *chunkReads) Put(kind object.Kind, h object.Hash, data []byte) error {
+func (w *chunkReadCounter) Put(kind object.Kind, h object.Hash, data []byte) error {
 	if kind == object.KindChunk {
 		w.chunks.Store(h, true)
-		w.put++
+		w.written++
 	}
 	return w.Writer.Put(kind, h, data)
 }
 
-func (w *chunkReads) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+func (w *chunkReadCounter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	if _, is := w.chunks.Load(h); is {
 		w.reads.Add(1)
 	}
@@ -408,11 +411,11 @@ func TestWhatIsExecutedAheadIsNotReadBack(t *testing.T) {
 	head := b.commit(b.root, put("count", num("n", 0)))
 	inner, err := b.mem.Begin(t.Context())
 	must.Do(t, err)
-	w := &chunkReads{Writer: inner}
+	w := &chunkReadCounter{Writer: inner}
 
 	a, err := b.NewScatteredIngest(t.Context(), w, NewPendingBatch(head), head, 6000)
 	must.Do(t, err)
-	b.feed(a, 6000)
+	b.ingestImport(a, 6000)
 	must.Do(t, a.Finish(t.Context()))
 
 	p := NewPendingBatch(head)
@@ -423,18 +426,18 @@ func TestWhatIsExecutedAheadIsNotReadBack(t *testing.T) {
 		must.Do(t, err)
 	}
 	must.Do(t, in.Finish(t.Context()))
-	if w.put < 5 || w.reads.Load() > 0 {
-		t.Errorf("%d of %d chunks were read back", w.reads.Load(), w.put)
+	if w.written < 5 || w.reads.Load() > 0 {
+		t.Errorf("%d of %d chunks were read back", w.reads.Load(), w.written)
 	}
 	must.Do(t, inner.Rollback())
 }
 
-// CheckRebase judges pending transactions on every path that runs them on another block than their base.
+// CheckRebase is called on every path that runs pending transactions on a block other than their base.
 func TestPendingTransactionsOnAnotherHeadAreChecked(t *testing.T) {
 	b := newTestLedger(t, 1)
 	pendingOnRoot := func(key string) *PendingBatch {
 		p := NewPendingBatch(b.root)
-		b.author(p, NewOverlay(t.Context(), b.Runtime, b.State(b.root)), put(key, num("n", 1)))
+		b.addTransactions(p, NewOverlay(t.Context(), b.Runtime, b.State(b.root)), put(key, num("n", 1)))
 		return p
 	}
 	refusal := errors.New("refused")

@@ -30,7 +30,7 @@ func SignPoolReceipt(r *object.PoolReceipt, producer Signer) (PoolReceipt, error
 	return PoolReceipt{ID: id, PoolReceipt: r, Record: data, Seal: producer.Private.Sign(key.DomainPoolReceipt, r.Lineage, id)}, nil
 }
 
-// ReadPoolReceipt reads a receipt and its seal, which it does not verify.
+// ReadPoolReceipt decodes a receipt and its seal. It does not verify the seal.
 func ReadPoolReceipt(record, seal []byte) (PoolReceipt, error) {
 	r, err := object.DecodePoolReceipt(record)
 	if err != nil {
@@ -58,7 +58,8 @@ func (r PoolReceipt) IsTimed() bool {
 	return has
 }
 
-// Kept reports whether the ascending verdicts and the exclusions match the receipt.
+// Kept reports whether the receipt's promise was kept: whether the actual verdicts (runs, ascending) and
+// exclusions equal the verdicts and exclusions in the receipt.
 func (r PoolReceipt) Kept(runs []object.Run, excluded []object.Exclusion) bool {
 	same := func(a, b object.Exclusion) bool { return sameExclusion(&a, &b) }
 	return slices.Equal(runs, r.Runs) && slices.EqualFunc(excluded, r.Excluded, same)

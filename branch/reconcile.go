@@ -31,10 +31,11 @@ type Sides struct {
 	Resolving *ResolverSession     // the target's merge logic, or nil
 	Nodes     state.NodeReader     // reads states
 	Directory *directory.Directory // the version that the block cites
-	// OnListJoin lets the maker of a block observe the lists that edition 2 joins. Validators leave it nil.
+	// OnListJoin is called for each list that both sides have changed and that edition 2 merges element by
+	// element. It only informs the block's producer; validators leave it nil.
 	OnListJoin func(cellmerge.ListJoin)
-	// StaysDeleted lets the maker of a block decide against a row whose existence is open. The choice only
-	// becomes part of Reconciliation.Carried. Validators leave it nil.
+	// StaysDeleted lets the block's producer choose the deletion for a row whose existence is in conflict.
+	// The only effect of the choice is to add to Reconciliation.Carried. Validators leave it nil.
 	StaysDeleted func(row string, merged *cellmerge.RowResult) bool
 }
 
@@ -44,7 +45,8 @@ func (l *Ledger) Reconcile(ctx context.Context, edition uint64, m Sides) (*Recon
 		return nil, fmt.Errorf("the ledger has no merger of edition %d", edition)
 	}
 	if editions.Of(edition).CellMerge && edition != l.Edition {
-		// A clone in progress has no edition yet, and the Merger must try calls with the block's runtime.
+		// l.Edition is not set yet during a clone, but the Merger must try out contract calls with the
+		// runtime of the block's edition.
 		later := *l
 		later.Edition = edition
 		later.Runtime = l.RuntimeOf(edition)
@@ -58,25 +60,26 @@ type Reconciliation struct {
 	// Rulings prescribe the effects of transactions. A transaction without a ruling runs by its
 	// preconditions.
 	Rulings map[TxID]*execution.Ruling
-	// Carried are effects that the merge's author signs, one transaction each. In edition 1 they bring source
-	// values that no transaction of the source produces; in later editions they record the author's choices.
+	// Carried are extra effects that the merge's author signs, each as a new transaction. In edition 1 they
+	// bring in the source's values that no transaction of the source produces. In later editions they record
+	// how the author has resolved conflicts.
 	Carried []execution.Effect
 
-	// From edition 2 on:
+	// The following fields are used from edition 2 on.
 
 	// Spans are the transactions that the block must begin with.
 	Spans []Span
 	// Edits are applied to the state before any transaction runs, and are sorted by key. They hold the
 	// conflict records, and row changes that belong to no transaction of the block.
 	Edits []state.Edit
-	// HorizonMillis is the value for Horizon.
+	// HorizonMillis is the time that the merge's header must state; see Horizon.
 	HorizonMillis uint64
 	// Adoption is set if the maker of the block need not run Spans; see Executor.Adopt.
 	Adoption *Adoption
 	// SourceRow is passed on to the merged transactions; see execution.MergeContext.
 	SourceRow execution.RowReader
 
-	// Only in edition 1:
+	// The following fields are used only in edition 1.
 
 	// Decides is set if the merge resolves conflicts of the target, even if it brings no transaction.
 	Decides bool
@@ -100,18 +103,18 @@ type Reconciliation struct {
 }
 
 // applyDisputes applies the merge's changes to the conflict records of edition 1.
-func (r *Reconciliation) applyDisputes(book *conflictsv1.Set) {
+func (r *Reconciliation) applyDisputes(set *conflictsv1.Set) {
 	for _, p := range r.Decided {
-		book.DecideByMerge(p.Cell, p.ExcludedTx)
+		set.DecideByMerge(p.Cell, p.ExcludedTx)
 	}
 	for _, p := range r.Over {
-		book.Remove(p.Cell, func(l DisputedTx) bool { return l == p.ExcludedTx })
+		set.Remove(p.Cell, func(l DisputedTx) bool { return l == p.ExcludedTx })
 	}
 	for _, p := range r.Passed {
-		book.Add(p.Cell, p.ExcludedTx)
+		set.Add(p.Cell, p.ExcludedTx)
 	}
 	for c, disputes := range r.Said {
-		book.AdoptDecisions(c, disputes)
+		set.AdoptDecisions(c, disputes)
 	}
 }
 

@@ -27,10 +27,10 @@ type Rehearsal struct {
 	isTimed bool
 	steps   uint64                           // steps of the calls in the last batch
 	receipt object.Receipt                   // see Total
-	traces  map[object.Hash]*dirtyrows.Trace // for batches that were run completely
+	traces  map[object.Hash]*dirtyrows.Trace // reads and writes of the batches that were run completely
 }
 
-// maxKnownMarks bounds the marks that a rehearsal remembers.
+// maxKnownMarks bounds how many marks (blocks on top of which batches were signed) a rehearsal caches.
 const maxKnownMarks = 1 << 10
 
 // Rehearse starts a rehearsal of the next block of a branch, or of the Directory if branch is zero. ctx
@@ -159,8 +159,7 @@ func (l *Ledger) Undecided(ctx context.Context, at Block, batch Batch) ([]object
 	return undecidedRuns(batch, have), err
 }
 
-// undecidedRuns returns the transactions of batch that have does not list. The runs in have must be
-// ascending.
+// undecidedRuns returns the transactions of batch that are missing from the ascending runs in have.
 func undecidedRuns(batch Batch, have []object.Run) []object.Run {
 	if batch.Count == 0 {
 		return nil
@@ -168,15 +167,15 @@ func undecidedRuns(batch Batch, have []object.Run) []object.Run {
 	return runset.SubtractSorted([]object.Run{{Count: batch.Count}}, have)
 }
 
-// Run executes transactions of batch on top of all earlier batches. The parameter named which selects the
-// transactions, as ascending runs. chunks are the batch's chunks, and now is the time to assume for the
-// block. After an error the rehearsal must be discarded.
+// Run executes transactions of batch on top of all earlier batches. runs selects the transactions, and must
+// be ascending. chunks are the batch's chunks, and now is the time to assume for the block. After an error
+// the rehearsal must be discarded.
 func (r *Rehearsal) Run(
-	batch Batch, chunks []*object.Chunk, which []object.Run, now uint64,
+	batch Batch, chunks []*object.Chunk, runs []object.Run, now uint64,
 ) (verdicts []object.Run, excluded []object.Exclusion, err error) {
 	r.overlay.WithAuthor(batch.Author.Key, r.ledger.Directory).WithBlock(After(r.head, now))
 	trace := &dirtyrows.Trace{}
-	if runset.Count(which) == batch.Count {
+	if runset.Count(runs) == batch.Count {
 		r.traces[batch.ID] = trace
 	}
 
@@ -188,7 +187,7 @@ func (r *Rehearsal) Run(
 	for _, chunk := range chunks {
 		end := first + uint64(len(chunk.Transactions))
 		dict := r.ledger.Runtime.Prepare(chunk.Names)
-		for _, run := range runset.Clip(which, object.Run{First: first, Count: end - first}) {
+		for _, run := range runset.Clip(runs, object.Run{First: first, Count: end - first}) {
 			for i := run.First; i < runset.End(run); i++ {
 				verdict, exclusion, err := r.overlay.Decide(&chunk.Transactions[i-first], dict)
 				if err != nil {
@@ -218,8 +217,8 @@ func (r *Rehearsal) Run(
 // Repeat copies the effects of batch from an earlier rehearsal instead of running it, and reports whether it
 // did. That is possible if the earlier rehearsal ran the whole batch and the rows that it read are unchanged.
 // The caller must ensure that both rehearsals have the same edition, identities and limits.
-func (r *Rehearsal) Repeat(earlier *Rehearsal, batch Batch, which []object.Run) (bool, error) {
-	if earlier == nil || runset.Count(which) != batch.Count {
+func (r *Rehearsal) Repeat(earlier *Rehearsal, batch Batch, runs []object.Run) (bool, error) {
+	if earlier == nil || runset.Count(runs) != batch.Count {
 		return false, nil
 	}
 

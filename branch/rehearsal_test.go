@@ -16,22 +16,22 @@ import (
 	"aergo/repo/store"
 )
 
-// submissions are batches of random transactions whose authors do not see each other, signed
-// by ada on a head.
-func submissions(b *testLedger, rng *rand.Rand, head Block, n int) []*AcceptedBatch {
+// randomSubmissions returns n batches of random transactions. Ada signs each on head, so none has seen the
+// others.
+func randomSubmissions(b *testLedger, rng *rand.Rand, head Block, n int) []*AcceptedBatch {
 	b.t.Helper()
-	c := &crowd{rng: rng, rows: 40, hot: 4, wild: true}
+	c := &txGenerator{rng: rng, rows: 40, hotTenths: 4, changesSchema: true}
 	var out []*AcceptedBatch
 	for range n {
 		p := NewPendingBatch(head)
 		b.write(func(w store.Writer) { c.fill(b, w, p, head, 1+rng.IntN(30)) })
-		out = append(out, b.accepted(b.sign(b.ada, head, p, nil)))
+		out = append(out, b.readAccepted(b.signPending(b.ada, head, p, nil)))
 	}
 	return out
 }
 
-// accepted reads a batch that is stored.
-func (b *testLedger) accepted(batch Batch) *AcceptedBatch {
+// readAccepted reads a stored batch as an AcceptedBatch.
+func (b *testLedger) readAccepted(batch Batch) *AcceptedBatch {
 	b.t.Helper()
 	ctx := context.Background()
 	record, err := b.mem.Get(ctx, batch.ID)
@@ -49,16 +49,17 @@ func (b *testLedger) accepted(batch Batch) *AcceptedBatch {
 	return a
 }
 
-// TestRehearsalsGiveTheVerdictsOfTheBlock runs batches one by one, and then as one block.
+// TestRehearsalsGiveTheVerdictsOfTheBlock rehearses batches one by one, and checks that they get the same
+// verdicts when they run as one block.
 func TestRehearsalsGiveTheVerdictsOfTheBlock(t *testing.T) {
 	rng := random.New(t)
-	b, head := seeded(t, rng)
-	all := submissions(b, rng, head, 30)
+	b, head := newSeededLedger(t, rng)
+	all := randomSubmissions(b, rng, head, 30)
 
-	// Of the first batch a block decides a part beforehand.
+	// An earlier block decides one transaction of the first batch, so that batch needs at least two.
 	first := all[0].Batch
 	for first.Count < 2 {
-		all = submissions(b, rng, head, 30)
+		all = randomSubmissions(b, rng, head, 30)
 		first = all[0].Batch
 	}
 	b.write(func(w store.Writer) {
@@ -100,8 +101,8 @@ func TestRehearsalsGiveTheVerdictsOfTheBlock(t *testing.T) {
 	}
 }
 
-// TestRehearsalsAdmitWhatABlockTakes: what checkDirect and the rest refuse in a block is
-// refused before.
+// TestRehearsalsAdmitWhatABlockTakes checks that Admit refuses the batches that the validation of a block
+// would refuse.
 func TestRehearsalsAdmitWhatABlockTakes(t *testing.T) {
 	b := newTestLedger(t, 1)
 	head := b.commit(b.root, put("a", num("n", 1)))
@@ -118,26 +119,27 @@ func TestRehearsalsAdmitWhatABlockTakes(t *testing.T) {
 	} {
 		re := b.Rehearse(t.Context(), b.branch, head)
 		if what == "expired, and a mark as known" {
-			good := b.stranded(b.ada, head, nil, put("c", num("n", 1)))
+			good := b.newBatch(b.ada, head, nil, put("c", num("n", 1)))
 			_, err := re.Admit(t.Context(), good)
 			must.Do(t, err)
 		}
-		batch := b.stranded(b.ada, head, change, put("c", num("n", 1)))
+		batch := b.newBatch(b.ada, head, change, put("c", num("n", 1)))
 		if open, err := re.Admit(t.Context(), batch); !errors.Is(err, ErrInvalid) {
 			t.Errorf("%s: %v, %v", what, open, err)
 		}
 	}
 }
 
-// TestRehearsalsKnowTheWindow goes far beyond a mark.
+// TestRehearsalsKnowTheWindow checks that a batch is refused as too old exactly when the head leaves the
+// window after the batch's mark.
 func TestRehearsalsKnowTheWindow(t *testing.T) {
-	w := newWorld(t)
+	w := newSampleHistory(t)
 	for beyond, old := range map[uint64]bool{0: false, 1: true} {
 		far := *w.merged.Header
 		far.Height = w.root.Height + markWindow - 1 + beyond
 		var head Block
 		w.write(func(sw store.Writer) { head = w.sealHeader(sw, &far, w.ada) })
-		batch := w.stranded(w.ada, w.root, nil, put("new", num("n", 1)))
+		batch := w.newBatch(w.ada, w.root, nil, put("new", num("n", 1)))
 		_, err := w.Rehearse(t.Context(), w.branch, head).Admit(t.Context(), batch)
 		if got := err != nil && strings.Contains(err.Error(), "too old"); got != old {
 			t.Errorf("%d beyond: %v", beyond, err)
@@ -150,7 +152,7 @@ func TestRehearsalsTellWhoNeedsAnOrder(t *testing.T) {
 	head := b.commit(b.root, put("a", num("n", 1)))
 	re := b.Rehearse(t.Context(), b.branch, head)
 	for who, want := range map[string]bool{"ada": true, "eve": false} {
-		direct, err := re.MayEnterDirectly(t.Context(), b.stranded(person(who), head, nil, put("c", num("n", 1))), b.tick())
+		direct, err := re.MayEnterDirectly(t.Context(), b.newBatch(person(who), head, nil, put("c", num("n", 1))), b.tick())
 		if err != nil || direct != want {
 			t.Errorf("%s: %v, %v", who, direct, err)
 		}

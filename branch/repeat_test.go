@@ -10,7 +10,8 @@ import (
 	"aergo/repo/store"
 )
 
-// repeatAll repeats batches on a head, and returns how many had to be run.
+// repeatAll rehearses batches on head, reusing the results of earlier where it can. It returns the rehearsal
+// and the number of batches that had to be run.
 func repeatAll(t *testing.T, b *testLedger, head Block, earlier *Rehearsal, all []*AcceptedBatch) (re *Rehearsal, runs int) {
 	t.Helper()
 	re = b.Rehearse(t.Context(), b.branch, head)
@@ -28,13 +29,13 @@ func repeatAll(t *testing.T, b *testLedger, head Block, earlier *Rehearsal, all 
 	return re, runs
 }
 
-// Only what reads a row that has changed is run again.
+// Only a batch that reads a changed row is run again.
 func TestRepeatRunsWhatABlockHasTouched(t *testing.T) {
 	b := newTestLedger(t, 1)
 	head := b.commit(b.root, put("a", num("n", 1)), put("b", num("n", 1)))
 	var all []*AcceptedBatch
 	for _, key := range []string{"a", "b", "c"} {
-		all = append(all, b.accepted(b.stranded(b.ada, head, nil, put(key, num("m", 2)))))
+		all = append(all, b.readAccepted(b.newBatch(b.ada, head, nil, put(key, num("m", 2)))))
 	}
 
 	re, first := repeatAll(t, b, head, nil, all)
@@ -48,16 +49,17 @@ func TestRepeatRunsWhatABlockHasTouched(t *testing.T) {
 	}
 }
 
-// Blocks of others come between, and the rows are always those of running everything again.
+// While other blocks are added, a repeated rehearsal must always leave the same rows as running every batch
+// again.
 func TestRepeatLeavesWhatRunLeaves(t *testing.T) {
 	rng := random.New(t)
-	b, head := seeded(t, rng)
-	c := &crowd{rng: rng, rows: 40, hot: 4, wild: true}
+	b, head := newSeededLedger(t, rng)
+	c := &txGenerator{rng: rng, rows: 40, hotTenths: 4, changesSchema: true}
 	var all []*AcceptedBatch
 	for range 40 {
 		p := NewPendingBatch(head)
 		b.write(func(w store.Writer) { c.fill(b, w, p, head, 1+rng.IntN(2)) })
-		all = append(all, b.accepted(b.sign(b.ada, head, p, nil)))
+		all = append(all, b.readAccepted(b.signPending(b.ada, head, p, nil)))
 	}
 
 	re, _ := repeatAll(t, b, head, nil, all)

@@ -33,9 +33,9 @@ type ResolverSession struct {
 type ResolverInput struct {
 	Next           NextBlock       // the merge block
 	Logic          *MergeLogic     // of the target branch
-	Owner          object.Identity // of the repository that merges; see directory.Directory.OwnerFor
+	Owner          object.Identity // owner of the merging repository; see directory.Directory.OwnerFor
 	Target, Source Block
-	ResolverBases  []Block // resolver bases, on the target's chain
+	ResolverBases  []Block // blocks on the target's chain; see the function ResolverBases
 }
 
 // EncodeResolverBases returns the header extension that names the given resolver bases.
@@ -154,11 +154,11 @@ func (s *Span) mergeContext(index uint64, m *execution.MergeContext) *execution.
 
 // Author returns the author of b as merge logic sees it.
 func (r *ResolverSession) Author(b *Batch) execution.Author {
-	who := execution.Author{Key: b.Author.Key, Name: b.Author.Name}
-	if who.Key == r.owner {
-		who.Roles = []string{"owner"}
+	author := execution.Author{Key: b.Author.Key, Name: b.Author.Name}
+	if author.Key == r.owner {
+		author.Roles = []string{"owner"}
 	}
-	return who
+	return author
 }
 
 // findSides fills r.sides with the base and source versions of the rows that both sides have changed.
@@ -213,7 +213,8 @@ func (l *Ledger) findSides(ctx context.Context, r *ResolverSession, from Resolve
 	return nil
 }
 
-// eachDeclared calls fn for the transactions of spans, in order, with their stateless declarations.
+// eachDeclared calls fn for the transactions of spans, in order, with the accesses that follow from each
+// transaction alone, without reading the state.
 func (l *Ledger) eachDeclared(ctx context.Context, spans []Span, fn func(*stageTx, []execution.Access) error) error {
 	return newFeed(l.Chain, l.Runtime, statelessDeclarer{l.Runtime}, spans, l.Workers.Workers()).each(ctx, fn)
 }

@@ -37,7 +37,8 @@ type Runtime interface {
 	Operations(tx *object.Transaction, dict any, take func([]operation.Op))
 	// Settle returns the settler that a merge of edition 0 uses to net out repeated changes of a row.
 	Settle() execution.Settler
-	// Force appends a copy of tx without preconditions to a chunk, omitting the changes that settled cancels.
+	// Force appends a copy of tx without preconditions to a chunk. It omits the changes to the cells in
+	// settled, which a merge can leave untouched.
 	Force(tx *object.Transaction, dict any, settled *execution.Settlement, to *object.ChunkBuilder) error
 	// ForceEffects appends to a chunk a transaction without preconditions that has the given effects. The
 	// effects must set fields or whole rows.

@@ -120,19 +120,19 @@ func (s *txContext) Member(name string) (execution.Member, bool) {
 	if s.directory == nil {
 		return execution.Member{}, false
 	}
-	who, known := s.directory.Person(name)
+	person, known := s.directory.Person(name)
 	if !known {
 		return execution.Member{}, false
 	}
 
-	m := execution.Member{IsTimed: who.Since != 0 || who.Until != 0}
-	may, counts := who.At(s.block.TimeMillis)
-	if counts {
-		m.Key = who.Key
-		m.Roles = who.Roles
-		m.Permission = may.String()
+	m := execution.Member{IsTimed: person.Since != 0 || person.Until != 0}
+	permission, isMember := person.At(s.block.TimeMillis)
+	if isMember {
+		m.Key = person.Key
+		m.Roles = person.Roles
+		m.Permission = permission.String()
 	}
-	return m, counts
+	return m, isMember
 }
 
 // CallSteps implements execution.View.
@@ -207,7 +207,7 @@ func (l *Ledger) DeclarerFor(ctx context.Context, b Block) (execution.Declarer, 
 	return NewDeclarer(ctx, l.Runtime, l.State(parent), known), err
 }
 
-// NewDeclarer returns the declarer for transactions that run on base. known identifies their authors.
-func NewDeclarer(ctx context.Context, runtime Runtime, base state.Tree, known *directory.Directory) execution.Declarer {
-	return runtime.Declarer(&baseView{ctx: ctx, runtime: runtime, tree: base, txContext: txContext{directory: known}})
+// NewDeclarer returns the declarer for transactions that run on base. dir identifies their authors.
+func NewDeclarer(ctx context.Context, runtime Runtime, base state.Tree, dir *directory.Directory) execution.Declarer {
+	return runtime.Declarer(&baseView{ctx: ctx, runtime: runtime, tree: base, txContext: txContext{directory: dir}})
 }

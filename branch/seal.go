@@ -28,7 +28,7 @@ type Ledger struct {
 	// Directories loads the versions that existing blocks cite.
 	Directories *directory.Set
 	Keys        *key.Cache
-	// Edition is the edition of new blocks. Existing blocks keep their own.
+	// Edition is the edition of new blocks. Existing blocks keep the edition that they name.
 	Edition uint64
 	// Runtimes returns the runtime of an edition other than Edition. If it is nil, Runtime serves all
 	// editions.
@@ -36,8 +36,9 @@ type Ledger struct {
 	// Mergers returns the merger of an edition, or nil. Without it the ledger can only make and validate
 	// merges of edition 0.
 	Mergers func(edition uint64) Merger
-	// CheckRebase returns an *ExcludedError if pending transactions that were made on the state from must not
-	// move to the state to, although they execute there and give result. It may be nil.
+	// CheckRebase returns an *ExcludedError if pending transactions must not move from the state from, on
+	// which they were made, to the state to, even though they execute there. result is the state that they
+	// produce on to. CheckRebase may be nil.
 	CheckRebase func(ctx context.Context, from, to, result state.Tree) error
 	// Executed caches validated blocks of forks. It may be nil.
 	Executed *ForkCache
@@ -67,11 +68,12 @@ type Draft struct {
 	Branch object.Hash // ID of the branch; zero for the Directory
 	Mode   object.Mode
 	Orders []object.Hash
-	Run    *Executor // has run the transactions, and knows the parent and the time
+	Run    *Executor // executor that has run the transactions; it supplies the parent and the time
 	// Resolver is the hash of the merge logic, if Mode is object.ModeResolve.
 	Resolver   object.Hash
 	Extensions []object.Extension
-	// next is the next delegate, for a block of the Directory.
+	// next is the identity that the header names as the producer of the following block. It is used for a
+	// block of the Directory.
 	next object.Identity
 }
 
@@ -108,7 +110,7 @@ func (l *Ledger) Seal(ctx context.Context, w store.Writer, d Draft, producer Sig
 		NextDelegates: directory.Delegates(producer.Identity),
 		State:         x.State().Root(),
 	}
-	if x.isOpaque { // the others so far have lower IDs, so the list stays sorted
+	if x.isOpaque { // the earlier extensions have lower IDs, so the list stays sorted
 		h.Extensions = append(h.Extensions, object.Extension{ID: object.ExtensionOpaque, Critical: true})
 	}
 	if d.Branch.IsZero() {
@@ -188,8 +190,7 @@ func putLarge(w store.Writer, kind object.Kind, data []byte) (object.Hash, error
 	return pieces[len(pieces)-1].Hash, nil
 }
 
-// PutGenesis writes a Directory's first block, owned by owner; upstream is nil for a new
-// ledger.
+// PutGenesis writes the first block of a Directory that belongs to owner. upstream is nil for a new ledger.
 func PutGenesis(w store.Writer, owner Signer, nonce [directory.NonceSize]byte, now uint64, upstream *directory.Directory) (Block, error) {
 	empty, err := putEmpty(w)
 	if err != nil {
@@ -198,7 +199,7 @@ func PutGenesis(w store.Writer, owner Signer, nonce [directory.NonceSize]byte, n
 	return putBlock(w, directory.Genesis(owner.Identity, nonce, now, upstream, empty), owner)
 }
 
-// PutGenesisWith is PutGenesis for a new ledger that is founded from a file.
+// PutGenesisWith is like PutGenesis, for a new ledger whose settings s come from a founding file.
 func PutGenesisWith(
 	w store.Writer, owner Signer, nonce [directory.NonceSize]byte, now uint64, s *directory.GenesisSettings,
 ) (Block, error) {
@@ -237,21 +238,21 @@ func (l *Ledger) PutRoot(ctx context.Context, w store.Writer, branch object.Hash
 	return l.Seal(ctx, w, Draft{Branch: branch, Run: x}, producer)
 }
 
-// CheckText fails if text is too long or not UTF-8, so that a record containing it could not be decoded. The
-// parameter what names the text in the error, which wraps value.ErrLimit or value.ErrSyntax.
-func CheckText(what, text string, maxBytes int) error {
+// CheckText fails if text is too long or not UTF-8, so that a record containing it could not be decoded.
+// label names the text in the error, which wraps value.ErrLimit or value.ErrSyntax.
+func CheckText(label, text string, maxBytes int) error {
 	switch {
 	case len(text) > maxBytes:
-		return hint.With(fmt.Errorf("%s of %d bytes: %w: the limit is %d", what, len(text), value.ErrLimit, maxBytes),
-			"shorten the "+what+", and try again; nothing was changed")
+		return hint.With(fmt.Errorf("%s of %d bytes: %w: the limit is %d", label, len(text), value.ErrLimit, maxBytes),
+			"shorten the "+label+", and try again; nothing was changed")
 	case !utf8.ValidString(text):
-		return fmt.Errorf("%s: %w: not valid UTF-8", what, value.ErrSyntax)
+		return fmt.Errorf("%s: %w: not valid UTF-8", label, value.ErrSyntax)
 	}
 	return nil
 }
 
-// PutBatch signs and writes the record of a batch. Its chunks are stored already, or go
-// through the same writer.
+// PutBatch signs and writes the record of a batch. The batch's chunks must already be stored, or be written
+// through w too.
 func PutBatch(w store.Writer, b *object.Batch, author Signer) (Batch, error) {
 	batch, data, sig, err := SignBatch(b, author)
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"aergo/repo/object"
 )
 
-// shortcutsOf returns the data of the extension with b's shortcuts, or nil if b must have none. It depends
-// only on headers, which every clone has.
+// shortcutsOf returns the data of b's shortcuts extension, or nil if b must have no shortcuts. The result
+// depends only on headers, which every clone has.
 func shortcutsOf(ctx context.Context, c Chain, b Block, edition uint64) ([]byte, error) {
 	if !editions.Of(edition).Shortcuts || b.Branch.IsZero() || ancestry.CountShortcuts(b.Height) == 0 {
 		return nil, nil
@@ -21,16 +21,17 @@ func shortcutsOf(ctx context.Context, c Chain, b Block, edition uint64) ([]byte,
 	return []byte(shortcuts), err
 }
 
-// addSummaries adds the shortcuts and the opaque rows to a header that is otherwise complete. They are not
-// critical, since a reader that ignores them finds the same ancestors. They have the highest IDs, so the list
-// stays sorted.
+// addSummaries adds two extensions to a header that is otherwise complete: the shortcuts to earlier blocks
+// (see package ancestry), and the rows that an opaque block touches (see opaqueRowsOf). The extensions are
+// not critical, since a reader that ignores them finds the same ancestors. They have the highest IDs, so the
+// list of extensions stays sorted.
 func (x *Executor) addSummaries(ctx context.Context, c Chain, h *object.Header, orders []object.Hash, edition uint64) error {
 	rows, err := x.opaqueRowsOf(ctx, c, h, orders)
 	if err != nil {
 		return err
 	}
 	at := len(h.Extensions)
-	if rows != nil { // first, since the shortcuts include these rows
+	if rows != nil { // add the rows first, since the shortcuts include them
 		h.Extensions = append(h.Extensions, *rows)
 	}
 

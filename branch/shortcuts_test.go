@@ -34,8 +34,8 @@ func TestShortcutsFollowFromTheAncestors(t *testing.T) {
 	}
 
 	with := func(block Block, shortcuts ...ancestry.Shortcut) Block {
-		return b.altered(block, func(d *draft) {
-			d.header.Extensions = d.header.Extensions[:1:1] // the edition
+		return b.altered(block, func(d *blockParts) {
+			d.header.Extensions = d.header.Extensions[:1:1] // keep only the edition
 			if shortcuts != nil {
 				e := object.Extension{ID: object.ExtensionShortcuts, Data: []byte(ancestry.EncodeShortcuts(shortcuts...))}
 				d.header.Extensions = append(d.header.Extensions, e)

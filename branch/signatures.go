@@ -23,8 +23,8 @@ func (l *Ledger) newSignatureBatch() *signatureBatch {
 }
 
 // add adds the signature of the record id.
-func (s *signatureBatch) add(domain key.Domain, who object.Identity, id object.Hash, sig key.Signature) {
-	s.verifier.Add(key.Public(who.Key), domain, s.lineage, id, sig)
+func (s *signatureBatch) add(domain key.Domain, signer object.Identity, id object.Hash, sig key.Signature) {
+	s.verifier.Add(key.Public(signer.Key), domain, s.lineage, id, sig)
 }
 
 // start begins verification in the background. No signature may be added afterwards.

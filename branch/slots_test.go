@@ -8,7 +8,7 @@ import (
 	"aergo/table/execution"
 )
 
-// Rows are numbered in the order in which they are first named, stage after stage.
+// In each stage, rows are numbered in the order in which they are first named.
 func TestSlotsAreNumberedByFirstUse(t *testing.T) {
 	rng := random.New(t)
 	table := newSlotTable()
@@ -17,11 +17,11 @@ func TestSlotsAreNumberedByFirstUse(t *testing.T) {
 		want := map[string]uint32{}
 		for range 1 + rng.IntN(5000) {
 			k := fmt.Sprintf("%0*d", rng.IntN(40), rng.IntN(3000))
-			if id, ok := table.find([]byte(k)); ok != knows(want, k) || ok && id != want[k] {
+			if id, ok := table.find([]byte(k)); ok != hasKey(want, k) || ok && id != want[k] {
 				t.Fatalf("stage %d: find(%q) = %d, %v", stage, k, id, ok)
 			}
 			id := table.intern([]byte(k))
-			if !knows(want, k) {
+			if !hasKey(want, k) {
 				want[k] = uint32(len(want))
 			}
 			if id != want[k] || string(table.slots[id].key) != k {
@@ -49,4 +49,4 @@ func TestSlotsAreNumberedByFirstUse(t *testing.T) {
 	}
 }
 
-func knows(m map[string]uint32, k string) bool { _, ok := m[k]; return ok }
+func hasKey(m map[string]uint32, k string) bool { _, ok := m[k]; return ok }

@@ -56,9 +56,10 @@ func (s *stage) cell(at dtt.Space, id uint32) *cell {
 	return &sl.cell
 }
 
-// A published claim names its unit by the first declaration of it: the transaction's index in the stage,
-// shifted by claimBits, plus the index of the access among the transaction's accesses in key order. Unlike
-// unit numbers, this name does not depend on how the producer split the stage over calls of Propose.
+// In a published tree, a claim (a row value stated at a cut) identifies its unit by the first access that
+// declares the unit. The name is the transaction's index in the stage, shifted left by claimBits, plus the
+// index of the access among the transaction's accesses in key order. Unlike the executor's unit numbers, this
+// name does not depend on how the producer split the stage over calls of Propose.
 const (
 	claimBits    = 9
 	maxClaimedAt = 1<<claimBits - 1
@@ -194,15 +195,15 @@ func (c checkpointer) Install(at, outer dtt.Space, claims []dtt.Claim) error {
 	in.copies = make([]rowCopy, 0, len(claims))
 	for _, claim := range claims {
 		id := c.unitInfo[claim.Unit].slot
-		there := in.find(id)
-		if there == nil {
+		existing := in.find(id)
+		if existing == nil {
 			in.copies = append(in.copies, rowCopy{slot: id})
 			fresh := in.find(id)
 			fresh.exists = len(claim.Value) > 0
 			if fresh.exists {
 				fresh.row = claim.Value
 			}
-		} else if !bytes.Equal(there.row, claim.Value) {
+		} else if !bytes.Equal(existing.row, claim.Value) {
 			return fmt.Errorf("two different values are claimed for row %x", c.slot(id).key)
 		}
 	}

@@ -13,15 +13,17 @@ import (
 	"aergo/table"
 )
 
-// cutBlock returns transactions that wait for each other at a few rows, and a tree for
-// them with cuts.
+// cutBlock returns a ledger, its head, transactions that depend on each other through a few hot rows, and a
+// tree for them that has cuts.
 func cutBlock(t *testing.T) (*testLedger, Block, []Span, dtt.Tree) {
 	t.Helper()
 	rng := random.New(t)
-	b, head := seeded(t, rng)
+	b, head := newSeededLedger(t, rng)
 	p := NewPendingBatch(head)
-	b.write(func(w store.Writer) { (&crowd{rng: rng, rows: 50, hot: 10, line: true}).fill(b, w, p, head, 600) })
-	batch := b.sign(b.ada, head, p, nil)
+	b.write(func(w store.Writer) {
+		(&txGenerator{rng: rng, rows: 50, hotTenths: 10, oneFieldOnly: true}).fill(b, w, p, head, 600)
+	})
+	batch := b.signPending(b.ada, head, p, nil)
 	spans := []Span{{Batch: batch, Count: batch.Count}}
 	x := b.executor(head, 2)
 	x.cutTransactions, x.options.MinLeaf = 8, 16
@@ -32,7 +34,7 @@ func cutBlock(t *testing.T) (*testLedger, Block, []Span, dtt.Tree) {
 	return b, head, spans, x.Tree()
 }
 
-// What a cut claims is either so, or nobody accepts the block.
+// A block is refused with any number of workers if a cut of its tree makes a false claim.
 func TestFalseClaimsAreRefusedByAnyNumberOfWorkers(t *testing.T) {
 	b, head, spans, tree := cutBlock(t)
 	var claims []dtt.Claim
@@ -54,18 +56,18 @@ func TestFalseClaimsAreRefusedByAnyNumberOfWorkers(t *testing.T) {
 		})
 		must.Do(t, err)
 		for _, workers := range []int{1, 2, 5} {
-			if _, err := b.followed(head, spans, forged, workers); !errors.Is(err, ErrInvalid) {
+			if _, err := b.runByTree(head, spans, forged, workers); !errors.Is(err, ErrInvalid) {
 				t.Errorf("%s, %d workers: %v", name, workers, err)
 			}
 		}
 	}
 	for _, workers := range []int{1, 2, 5} {
-		_, err := b.followed(head, spans, tree, workers)
+		_, err := b.runByTree(head, spans, tree, workers)
 		must.Do(t, err)
 	}
 }
 
-// withClaims returns a copy of a tree with other claims.
+// withClaims returns a copy of a tree in which change has been applied to every claim.
 func withClaims(t dtt.Tree, change func(*dtt.Claim)) (dtt.Tree, error) {
 	var walk func(n dtt.Node) dtt.Tree
 	walk = func(n dtt.Node) dtt.Tree {
@@ -95,21 +97,21 @@ func withClaims(t dtt.Tree, change func(*dtt.Claim)) (dtt.Tree, error) {
 	return out, nil
 }
 
-// A row that two transactions may change side by side is not one that a cut may copy.
+// A cut may not copy a row that two transactions can change in parallel.
 func TestRowsThatAreSharedAreNotClaimed(t *testing.T) {
 	b := newTestLedger(t, 2)
 	head := b.commit(b.root, put("x", num("a", 0), num("n", 0)), put("y", num("a", 0)))
 	for name, other := range map[string][]table.Spec{
-		"another field":   one(table.Put, "x", 0, num("b", 1)),
-		"a delta":         one(table.Incr, "x", 0, num("n", 1)),
-		"a list":          one(table.Append, "x", 0, text("tags", "red")),
-		"a row made once": one(table.Incr, "x", table.Create, num("n", 1)),
+		"another field":   singleOp(table.Put, "x", 0, num("b", 1)),
+		"a delta":         singleOp(table.Incr, "x", 0, num("n", 1)),
+		"a list":          singleOp(table.Append, "x", 0, text("tags", "red")),
+		"a row made once": singleOp(table.Incr, "x", table.Create, num("n", 1)),
 	} {
 		var txs [][]table.Spec
 		for i := range 40 {
-			txs = append(txs, one(table.Put, "x", table.Force, num("a", uint64(i))))
+			txs = append(txs, singleOp(table.Put, "x", table.Force, num("a", uint64(i))))
 		}
-		batch := b.stranded(b.ada, head, nil, append(txs, other)...)
+		batch := b.newBatch(b.ada, head, nil, append(txs, other)...)
 		spans := []Span{{Batch: batch, Count: batch.Count}}
 		x := b.executor(head, 2)
 		x.cutTransactions, x.options.MinLeaf = 8, 4
@@ -117,9 +119,9 @@ func TestRowsThatAreSharedAreNotClaimed(t *testing.T) {
 		if n := x.Tree().Cuts(); n > 0 {
 			t.Errorf("%s: the tree has %d cuts", name, n)
 		}
-		// Nor may somebody else's tree.
+		// A published tree that claims the row is refused as well.
 		tree := dtt.Halves(dtt.Serial(20), dtt.Serial(21), []dtt.Claim{{Unit: 2, Value: []byte{0xa0}}})
-		if _, err := b.followed(head, spans, tree, 2); !errors.Is(err, ErrInvalid) || !strings.Contains(fmt.Sprint(err), "may not be claimed") {
+		if _, err := b.runByTree(head, spans, tree, 2); !errors.Is(err, ErrInvalid) || !strings.Contains(fmt.Sprint(err), "may not be claimed") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

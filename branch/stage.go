@@ -20,10 +20,10 @@ type stageTx struct {
 	tx       *object.Transaction
 	dict     any
 	span     int
-	index    uint64   // in its batch
-	steps    uint32   // of a call: predicted, or counted if it has run; see costs.go
+	index    uint64   // index in its batch
+	steps    uint32   // steps of a call: predicted, or counted once it has run; see costs.go
 	alone    bool     // must not run in parallel with any other transaction
-	prefixes []string // key prefixes that it may scan
+	prefixes []string // key prefixes that the transaction may scan
 	// changesDependency is set if the transaction may change a row that declarations depend on.
 	changesDependency bool
 	// list is the published access list that replaces a call's declaration, or nil.
@@ -87,7 +87,7 @@ type stage struct {
 	prefixes      map[string]bool // key prefixes that transactions scan
 	prefixLengths []int           // distinct lengths of the prefixes
 	rowBytes      int             // maximum size of a row
-	tail          plainTail       // transactions that follow txs and have not been declared; reset leaves it
+	tail          plainTail       // undeclared transactions that follow txs; not cleared by reset
 }
 
 func newStage(runtime Runtime, workers int) *stage {
@@ -220,9 +220,9 @@ func (s *stage) sortSlots(workers int) [][]byte {
 // touches, or that none writes, cannot cause a conflict and are omitted.
 //
 // If a row might outgrow the size limit, the order of its changes decides which of them fit (see
-// execution.Access.GrowBytes). If careful is set, changes of such a row are listed as writes, so that they do
-// not commute.
-func (s *stage) accessLists(careful bool) (*dtt.Lists, error) {
+// execution.Access.GrowBytes). If orderOverflows is set, changes of such a row are listed as writes, so that
+// they do not commute.
+func (s *stage) accessLists(orderOverflows bool) (*dtt.Lists, error) {
 	s.builder.Reset()
 	s.builder.Grow(len(s.txs), len(s.accesses))
 	for i := range s.txs {
@@ -235,7 +235,7 @@ func (s *stage) accessLists(careful bool) (*dtt.Lists, error) {
 				continue
 			}
 			mode := dttMode(r.mode)
-			if careful && r.part == execution.PartRow && mode == dtt.Delta && s.mayOverflow(sl) {
+			if orderOverflows && r.part == execution.PartRow && mode == dtt.Delta && s.mayOverflow(sl) {
 				mode = dtt.Write
 			}
 			s.builder.Add(s.unitOf(r, i), mode)

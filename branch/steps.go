@@ -19,8 +19,8 @@ var ErrSteps = problem.New("branch.steps", "too many steps for one commit")
 // StepsError is ErrSteps with details.
 type StepsError struct {
 	Steps, Limit uint64
-	Batch        object.Hash // first batch with which the calls exceed the limit
-	Before       uint64      // steps of the batches before it
+	Batch        object.Hash // first batch that takes the total over the limit
+	Before       uint64      // steps of the batches before Batch
 }
 
 func (e *StepsError) Error() string {
@@ -30,7 +30,7 @@ func (e *StepsError) Error() string {
 // Is makes errors.Is(err, ErrSteps) true.
 func (e *StepsError) Is(target error) bool { return target == ErrSteps }
 
-// Hint says how to proceed.
+// Hint tells the user how to stay within the step limit, or how to raise it.
 func (e *StepsError) Hint() string {
 	return fmt.Sprintf("commit or merge fewer calls at once, or ask an administrator to run aergo directory limit --block-steps %d", e.Steps)
 }
@@ -107,17 +107,17 @@ func (x *Executor) checkSteps(ctx context.Context, c Chain) error {
 		return nil
 	}
 
-	many := &StepsError{Limit: limit}
+	stepsErr := &StepsError{Limit: limit}
 	steps, err := sumSteps(ctx, c, x.Entries(), &x.receipts, func(batch object.Hash, steps uint64) {
 		if steps <= limit {
-			many.Before = steps
-		} else if many.Batch.IsZero() {
-			many.Batch = batch
+			stepsErr.Before = steps
+		} else if stepsErr.Batch.IsZero() {
+			stepsErr.Batch = batch
 		}
 	})
-	many.Steps = steps
+	stepsErr.Steps = steps
 	if err == nil && steps > limit {
-		return many
+		return stepsErr
 	}
 	return err
 }
@@ -125,9 +125,9 @@ func (x *Executor) checkSteps(ctx context.Context, c Chain) error {
 // validateSteps is checkSteps for a validator: exceeding the limit is a fault of the block.
 func (x *Executor) validateSteps(ctx context.Context, c Chain) error {
 	err := x.checkSteps(ctx, c)
-	many := new(StepsError)
-	if errors.As(err, &many) {
-		return fmt.Errorf("%w: its calls take %d steps, but its Directory allows only %d", FaultSteps, many.Steps, many.Limit)
+	stepsErr := new(StepsError)
+	if errors.As(err, &stepsErr) {
+		return fmt.Errorf("%w: its calls take %d steps, but its Directory allows only %d", FaultSteps, stepsErr.Steps, stepsErr.Limit)
 	}
 	return err
 }

@@ -11,15 +11,15 @@ import (
 )
 
 // A system batch holds the calls that a network makes to its governor. This package only checks that such a
-// batch enters a branch of a network directly, or comes along with a merge. Which batches are due depends on
-// the delegates' chain, so package statemachine checks that, and keeps all others out of the network.
+// batch enters a branch of a network directly, or arrives with a merge. Which batches are due depends on the
+// delegates' chain, so package statemachine checks that, and rejects all other system batches.
 
-// errSystemSubmitted refuses a system batch that somebody submits.
+// errSystemSubmitted is the error for a system batch that a client submits.
 var errSystemSubmitted = hint.With(fmt.Errorf("%w: only the network makes system calls", FaultSystem),
 	"nothing was submitted; call one of the contract's other functions with aergo call")
 
 // PutSystemBatch signs and writes a system batch with the closed chunks of p, for the block after parent.
-// data goes into its extension.
+// data is stored in the batch's object.ExtensionSystem.
 func (l *Ledger) PutSystemBatch(w store.Writer, p *PendingBatch, parent Block, data []byte, producer Signer) (Batch, error) {
 	return PutBatch(w, &object.Batch{
 		Lineage: l.Directory.Lineage, Message: "System calls", TimeMillis: parent.TimeMillis, Mark: parent.Mark(),
@@ -48,8 +48,8 @@ func (x *Executor) isMetered() bool {
 	return n != nil && n.Governor != ""
 }
 
-// writtenBytes returns the size of the keys, names and values that a call has written. It is 0 for
-// operations, whose size anybody can read from their batch.
+// writtenBytes returns the size of the keys, names and values that a call has written. It returns 0 for a
+// transaction of table operations, whose size can be read from its batch.
 func writtenBytes(tx *object.Transaction, out *execution.Outcome) uint64 {
 	if tx.Kind != object.TransactionCall {
 		return 0

@@ -18,8 +18,8 @@ type TxTrace struct {
 	Before  [][]byte              // row before each effect; nil if absent
 	After   [][]byte              // row after each effect; nil if absent
 	Output  *execution.CallOutput // result and events of a call, or nil
-	Revert  *object.Revert        // its mark as a revert, or nil
-	// IsOfContract is set for a call, and for the marked revert of one.
+	Revert  *object.Revert        // set if the transaction is marked as a revert
+	// IsOfContract is set for a contract call, and for a transaction that is marked as the revert of a call.
 	IsOfContract bool
 }
 
@@ -61,8 +61,8 @@ func (l *Ledger) Trace(ctx context.Context, b Block, fn func(TxTrace) error) err
 	return nil
 }
 
-// TraceBatch is like Trace for the transactions of a batch as their author saw them run: on the block that
-// the batch is marked with.
+// TraceBatch is like Trace, but runs the transactions of a batch as their author saw them run: on the batch's
+// mark, the block on which it was signed.
 func (l *Ledger) TraceBatch(ctx context.Context, batch Batch, fn func(TxTrace) error) error {
 	mark, err := l.Block(ctx, batch.Mark.Block)
 	if err != nil {
@@ -81,7 +81,7 @@ func (l *Ledger) traceSpan(ctx context.Context, overlay *Overlay, span *Span, fn
 		if len(out.Effects)+len(out.Events)+len(out.Result) == 0 {
 			return nil
 		}
-		t := TxTrace{Batch: span.Batch, Index: index, Effects: out.Effects, Output: out.Told()}
+		t := TxTrace{Batch: span.Batch, Index: index, Effects: out.Effects, Output: out.Output()}
 		t.IsOfContract = tx.Kind == object.TransactionCall || tx.RevertsCall()
 		if mark, ok := tx.Revert(); ok {
 			t.Revert = &mark

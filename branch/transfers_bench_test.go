@@ -29,7 +29,8 @@ import (
 	"aergo/table/value"
 )
 
-// validateReport names the file that BenchmarkValidateTransfers writes its table to.
+// validateReport is the environment variable that names the file to which BenchmarkValidateTransfers writes
+// its table.
 const validateReport = "AERGO_VALIDATE_REPORT"
 
 const (
@@ -39,16 +40,16 @@ const (
 	bankWorkers  = 2
 )
 
-// bank is a ledger on disk with accounts, and encoded blocks of signed transfers that go on
-// from there: each transfer is a batch of its own, and no author has two in a row.
+// bank is a ledger on disk with accounts, and encoded blocks of signed transfers that follow its head. Each
+// transfer is a batch of its own, and no author signs two in a row.
 type bank struct {
 	*testLedger
-	folder string // of the store as it is before the blocks
+	folder string // the store before the blocks are added
 	parent Block
 	people []Signer
-	blocks [][]parcel     // each ends with its header
-	edits  [][]state.Edit // what each block changes of the state
-	count  int            // transfers in all
+	blocks [][]wireObject // each block's objects, with the header last
+	edits  [][]state.Edit // each block's changes to the state
+	count  int            // the total number of transfers
 }
 
 func openDisk(b *testing.B, folder string) *store.Disk {
@@ -58,7 +59,7 @@ func openDisk(b *testing.B, folder string) *store.Disk {
 	return d
 }
 
-// newBank opens the accounts.
+// newBank returns a bank in which all the accounts have been created.
 func newBank(b *testing.B) *bank {
 	b.Helper()
 	k := &bank{folder: b.TempDir()}
@@ -73,7 +74,7 @@ func newBank(b *testing.B) *bank {
 			s := table.Spec{Code: table.Insert, Table: bankTable, Key: []rowkey.Component{rowkey.Uint(uint64(i))}, Fields: []value.Field{
 				num("balance", 1<<40), text("owner", fmt.Sprintf("owner of the account with number %08d", i)),
 			}}
-			op, err := table.Draft(believer{}, &s)
+			op, err := table.Draft(oneRowView{}, &s)
 			must.Do(b, err)
 			builder := table.NewBuilder(in.Names())
 			must.Do(b, builder.Add(&op))
@@ -96,8 +97,8 @@ func newBank(b *testing.B) *bank {
 	return k
 }
 
-// fill makes the blocks, on a copy of the store.
-func (k *bank) fill(b *testing.B, blocks, perBlock int) {
+// makeBlocks produces the blocks of transfers, on a copy of the store.
+func (k *bank) makeBlocks(b *testing.B, blocks, perBlock int) {
 	b.Helper()
 	work := filepath.Join(b.TempDir(), "work")
 	must.Do(b, os.CopyFS(work, os.DirFS(k.folder)))
@@ -107,7 +108,7 @@ func (k *bank) fill(b *testing.B, blocks, perBlock int) {
 	rng, head, next := rand.New(rand.NewPCG(1, 2)), k.parent, 0
 	for range blocks {
 		k.write(func(inner store.Writer) {
-			w := &recorder{Writer: inner}
+			w := &recordingWriter{Writer: inner}
 			mark := object.Mark{Block: head.ID, Height: head.Height}
 			var spans []Span
 			var orders []object.Hash
@@ -134,13 +135,13 @@ func (k *bank) fill(b *testing.B, blocks, perBlock int) {
 			var err error
 			head, err = k.Seal(b.Context(), w, Draft{Branch: k.branch, Orders: orders, Run: x}, k.ada)
 			must.Do(b, err)
-			k.blocks, k.edits = append(k.blocks, w.parcels), append(k.edits, edits)
+			k.blocks, k.edits = append(k.blocks, w.objects), append(k.edits, edits)
 		})
 	}
 	must.Do(b, disk.Close())
 }
 
-// transfer signs a batch of one transaction that takes from one account and gives to another.
+// transfer signs a batch with one transaction, which moves an amount between two random accounts.
 func (k *bank) transfer(w store.Writer, rng *rand.Rand, mark object.Mark, author Signer, number uint64) Batch {
 	from, to := rng.IntN(bankAccounts), rng.IntN(bankAccounts)
 	for to == from {
@@ -155,7 +156,7 @@ func (k *bank) transfer(w store.Writer, rng *rand.Rand, mark object.Mark, author
 		s := table.Spec{
 			Code: table.Incr, Table: bankTable, Key: []rowkey.Component{rowkey.Uint(uint64(side.account))}, Fields: []value.Field{side.amount},
 		}
-		op, err := table.Draft(rich{}, &s)
+		op, err := table.Draft(allAccountsView{}, &s)
 		must.Do(k.t, err)
 		must.Do(k.t, builder.Add(&op))
 	}
@@ -170,51 +171,53 @@ func (k *bank) transfer(w store.Writer, rng *rand.Rand, mark object.Mark, author
 	return batch
 }
 
-// rich is a view on which every account is there.
-type rich struct{}
+// allAccountsView is a view in which every account exists.
+type allAccountsView struct{}
 
-func (rich) Exists([]byte) (bool, error)                 { return true, nil }
-func (rich) Field([]byte, string) ([]byte, bool, error)  { return value.AppendUint(nil, 1), true, nil }
-func (rich) Row([]byte) (row []byte, ok bool, err error) { return nil, false, nil }
+func (allAccountsView) Exists([]byte) (bool, error) { return true, nil }
+func (allAccountsView) Field([]byte, string) ([]byte, bool, error) {
+	return value.AppendUint(nil, 1), true, nil
+}
+func (allAccountsView) Row([]byte) (row []byte, ok bool, err error) { return nil, false, nil }
 
-// nowhere is a writer of nodes that are not kept.
-type nowhere struct{}
+// discardNodes is a node writer that stores nothing.
+type discardNodes struct{}
 
-func (nowhere) Put(object.Kind, object.Hash, []byte) error { return nil }
+func (discardNodes) Put(object.Kind, object.Hash, []byte) error { return nil }
 
-// validation is what a run came to.
-type validation struct {
+// validationTimes holds the measurements of one run.
+type validationTimes struct {
 	perBlock, count   int
-	took, processor   time.Duration
+	elapsed, cpu      time.Duration
 	bound, signatures time.Duration
 }
 
-func (v validation) rate(d time.Duration) float64 { return float64(v.count) / d.Seconds() }
+func (v validationTimes) rate(d time.Duration) float64 { return float64(v.count) / d.Seconds() }
 
-// BenchmarkValidateTransfers is all that a validator does for blocks of signed transfers, each
-// a batch of its own: from the encoded objects, whose hashes are checked, to the nodes of the
-// new states synced to disk. It has the state before in memory, as one that has been running has.
-// Beside it stands the bound: the signatures, and the state's new roots, by themselves.
+// BenchmarkValidateTransfers measures all of a validator's work for blocks of signed transfers, each in a
+// batch of its own: from checking the hashes of the encoded objects to syncing the new state nodes to disk.
+// The previous state is in memory, as in a running validator. For comparison it also measures the bound, the
+// time for only the signatures and the new state roots.
 func BenchmarkValidateTransfers(b *testing.B) {
-	defer debug.SetGCPercent(debug.SetGCPercent(400)) // as a process that has the memory would
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // like a process with memory to spare
 	k := newBank(b)
-	var results []validation
+	var results []validationTimes
 	for _, size := range []struct{ blocks, perBlock int }{{30, 10_000}, {10, 50_000}} {
-		k.fill(b, size.blocks, size.perBlock)
+		k.makeBlocks(b, size.blocks, size.perBlock)
 		b.Run(fmt.Sprintf("%d a block", size.perBlock), func(b *testing.B) {
-			best := validation{}
+			best := validationTimes{}
 			for range max(b.N, 3) {
 				v := k.validate(b)
 				v.perBlock = size.perBlock
-				v.bound, v.signatures = k.bound(b)
-				if best.count == 0 || v.took < best.took {
+				v.bound, v.signatures = k.measureBound(b)
+				if best.count == 0 || v.elapsed < best.elapsed {
 					best = v
 				}
 			}
-			b.ReportMetric(best.rate(best.took), "transfers/s")
+			b.ReportMetric(best.rate(best.elapsed), "transfers/s")
 			b.ReportMetric(best.rate(best.bound), "bound/s")
-			b.ReportMetric(float64(best.processor.Nanoseconds())/float64(best.count)/1000, "cpu-us/transfer")
-			b.ReportMetric(best.bound.Seconds()/best.took.Seconds(), "of-bound")
+			b.ReportMetric(float64(best.cpu.Nanoseconds())/float64(best.count)/1000, "cpu-us/transfer")
+			b.ReportMetric(best.bound.Seconds()/best.elapsed.Seconds(), "of-bound")
 			results = append(results, best)
 		})
 	}
@@ -223,42 +226,42 @@ func BenchmarkValidateTransfers(b *testing.B) {
 	}
 }
 
-// arrivals is what has come over a wire, in front of a store.
-type arrivals struct {
+// receivedObjects serves the objects received from a peer, and reads all other objects from a store.
+type receivedObjects struct {
 	store.Reader
 	mu      sync.RWMutex
-	parcels map[object.Hash]parcel
+	objects map[object.Hash]wireObject
 }
 
-func (a *arrivals) add(h object.Hash, p parcel) {
+func (a *receivedObjects) add(h object.Hash, p wireObject) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.parcels[h] = p
+	a.objects[h] = p
 }
 
-func (a *arrivals) find(h object.Hash) (parcel, bool) {
+func (a *receivedObjects) find(h object.Hash) (wireObject, bool) {
 	a.mu.RLock()
 	defer a.mu.RUnlock()
-	p, ok := a.parcels[h]
+	p, ok := a.objects[h]
 	return p, ok
 }
 
-func (a *arrivals) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+func (a *receivedObjects) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	if p, ok := a.find(h); ok {
 		return p.data, nil
 	}
 	return a.Reader.Get(ctx, h)
 }
 
-func (a *arrivals) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
+func (a *receivedObjects) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 	if p, ok := a.find(h); ok {
 		return p.seal, nil
 	}
 	return a.Reader.Seal(ctx, h)
 }
 
-// validate accepts the blocks on a copy of the store.
-func (k *bank) validate(b *testing.B) validation {
+// validate accepts the blocks on a copy of the store, and returns the time taken.
+func (k *bank) validate(b *testing.B) validationTimes {
 	b.Helper()
 	folder := b.TempDir()
 	must.Do(b, os.CopyFS(folder, os.DirFS(k.folder)))
@@ -272,18 +275,18 @@ func (k *bank) validate(b *testing.B) validation {
 	before, start := processorTime(b), time.Now()
 	w, err := disk.Begin(b.Context())
 	must.Do(b, err)
-	at := arrivals{Reader: w, parcels: make(map[object.Hash]parcel, k.count)}
+	at := receivedObjects{Reader: w, objects: make(map[object.Hash]wireObject, k.count)}
 	l.Chain = Chain{Objects: &at}
 	left := k.blocks
 	must.Do(b, l.AcceptAll(b.Context(), w, func() (Block, bool, error) {
 		if len(left) == 0 {
 			return Block{}, false, nil
 		}
-		parcels := left[0]
+		objects := left[0]
 		left = left[1:]
-		ids := make([]object.Hash, len(parcels))
-		err := parallel.Each(b.Context(), bankWorkers, len(parcels), func(i int) error {
-			p := &parcels[i]
+		ids := make([]object.Hash, len(objects))
+		err := parallel.Each(b.Context(), bankWorkers, len(objects), func(i int) error {
+			p := &objects[i]
 			ids[i] = object.Sum(p.data)
 			at.add(ids[i], *p)
 			return w.PutSealed(p.kind, ids[i], p.data, p.seal)
@@ -295,21 +298,21 @@ func (k *bank) validate(b *testing.B) validation {
 		return block, true, err
 	}, nil))
 	must.Do(b, w.Commit(b.Context()))
-	return validation{count: k.count, took: time.Since(start), processor: processorTime(b) - before}
+	return validationTimes{count: k.count, elapsed: time.Since(start), cpu: processorTime(b) - before}
 }
 
-// bound is how long the signatures and the state's new roots take by themselves, with
-// everything in memory and nothing written.
-func (k *bank) bound(b *testing.B) (both, signatures time.Duration) {
+// measureBound returns the time for only the signatures and the new state roots, and the time for the
+// signatures alone, with everything in memory and nothing written.
+func (k *bank) measureBound(b *testing.B) (both, signatures time.Duration) {
 	b.Helper()
 	disk := openDisk(b, k.folder)
 	defer func() { must.Do(b, disk.Close()) }()
-	keys, cache := key.NewCache(1<<15), state.NewCache(disk, 8<<30) // it must forget nothing
+	keys, cache := key.NewCache(1<<15), state.NewCache(disk, 8<<30) // large enough to evict nothing
 	tree := state.New(cache, k.parent.Header.State)
 	must.Do(b, tree.Range(b.Context(), nil, nil, func(_, _ []byte) error { return nil }))
-	for i, parcels := range k.blocks {
+	for i, objects := range k.blocks {
 		v := key.NewVerifier(keys)
-		for _, p := range parcels {
+		for _, p := range objects {
 			if p.kind == object.KindBatch {
 				batch, err := object.DecodeBatch(p.data)
 				must.Do(b, err)
@@ -320,7 +323,7 @@ func (k *bank) bound(b *testing.B) (both, signatures time.Duration) {
 		start := time.Now()
 		must.Do(b, v.VerifyAll(b.Context(), bankWorkers))
 		signatures += time.Since(start)
-		next, err := tree.Update(b.Context(), cache.Through(nowhere{}), k.edits[i], bankWorkers)
+		next, err := tree.Update(b.Context(), cache.Through(discardNodes{}), k.edits[i], bankWorkers)
 		both += time.Since(start)
 		must.Do(b, err)
 		tree = next
@@ -328,7 +331,7 @@ func (k *bank) bound(b *testing.B) (both, signatures time.Duration) {
 	return both, signatures
 }
 
-// processorTime is what the process has used of all processors.
+// processorTime returns the CPU time that the process has used, in user and system mode.
 func processorTime(t testing.TB) time.Duration {
 	t.Helper()
 	var use syscall.Rusage
@@ -336,8 +339,8 @@ func processorTime(t testing.TB) time.Duration {
 	return time.Duration(use.Utime.Nano() + use.Stime.Nano())
 }
 
-// validationReport writes what was measured as a document.
-func validationReport(results []validation) []byte {
+// validationReport formats the measurements as a Markdown page.
+func validationReport(results []validationTimes) []byte {
 	var s strings.Builder
 	fmt.Fprintf(&s, `# Validating blocks of signed transfers
 
@@ -359,8 +362,8 @@ The best of three runs counts, of each line together.
 `, bankAccounts, bankAuthors, bankWorkers)
 	for _, v := range results {
 		fmt.Fprintf(&s, "| %d | %.0f | %.1f | %.0f | %.2f | %.0f |\n", v.perBlock,
-			v.rate(v.took), float64(v.processor.Nanoseconds())/float64(v.count)/1000,
-			v.rate(v.bound), v.bound.Seconds()/v.took.Seconds(), v.rate(v.signatures))
+			v.rate(v.elapsed), float64(v.cpu.Nanoseconds())/float64(v.count)/1000,
+			v.rate(v.bound), v.bound.Seconds()/v.elapsed.Seconds(), v.rate(v.signatures))
 	}
 	return []byte(s.String())
 }

@@ -28,8 +28,8 @@ const markWindow = 4096
 func MarkTooOld(mark, height uint64) bool { return height > mark+markWindow }
 
 // Validate checks b by executing it again on its parent's state. It checks every signature and permission,
-// the transaction tree, every verdict and every root. The parent must have been validated, and so must the
-// absorbed head, at least as a foreign block.
+// the transaction tree, every verdict and every root. The parent must have been validated. If b is a merge,
+// so must the merged head, at least by the rules of the fork that made it (see CheckForeign).
 func (l *Ledger) Validate(ctx context.Context, b Block) error {
 	p, err := l.prepare(ctx, b)
 	if err == nil {
@@ -174,8 +174,8 @@ func (p *preparedBlock) ancestors(c Chain) *chain.HeightIndex {
 	return p.heights
 }
 
-// prepare calls loadParts, and starts to verify the signatures: they are half of the work, and independent of
-// the rest.
+// prepare calls loadParts, and starts to verify the signatures in the background: they are half of the work
+// of validation, and independent of the rest.
 func (l *Ledger) prepare(ctx context.Context, b Block) (*preparedBlock, error) {
 	p, err := l.loadParts(ctx, b, l.newSignatureBatch())
 	if err == nil {
@@ -277,7 +277,8 @@ func (p *preparedBlock) isMerge() bool {
 	return slices.ContainsFunc(p.orders, func(o *object.Order) bool { return o.Kind == object.OrderMerge })
 }
 
-// checkRetried checks that the spans marked Again are exactly the transactions in want.
+// checkRetried checks that the previously excluded transactions that the merge decides again (the spans with
+// Again set) are exactly the transactions in want.
 func checkRetried(want, spans []Span) error {
 	open := map[TxID]bool{}
 	for i := range want {
@@ -300,8 +301,8 @@ func checkRetried(want, spans []Span) error {
 	return nil
 }
 
-// prepareResolver settles the spans of an edition 0 block, and opens the resolver session if the block merges
-// by merge logic.
+// prepareResolver calls SettleSpans if the block is of edition 0. If the block is a merge whose conflicts are
+// decided by merge logic, it then opens a session of that logic.
 func (l *Ledger) prepareResolver(ctx context.Context, p *preparedBlock, base state.Tree, spans []Span) (*ResolverSession, error) {
 	if !editions.Of(p.edition).ComparesStates {
 		if err := SettleSpans(ctx, l.Chain, l.RuntimeOf(0), base, spans, l.Workers.Workers()); err != nil {
@@ -316,7 +317,7 @@ func (l *Ledger) prepareResolver(ctx context.Context, p *preparedBlock, base sta
 	}
 
 	logic, err := l.MergeLogic(ctx, *p.parent, p.Branch)
-	if err == nil && logic == nil && editions.Of(p.edition).LogicByName { // a header does not say its branch's name
+	if err == nil && logic == nil && editions.Of(p.edition).LogicByName { // a header does not hold its branch's name
 		logic, err = l.findMergeLogic(ctx, *p.parent, p.Resolver)
 	}
 	switch {
@@ -406,7 +407,7 @@ func (l *Ledger) execute(ctx context.Context, x *Executor, p *preparedBlock, spa
 	})
 	x.onDecided = begin
 	err = l.runAsPublished(ctx, x, p, spans)
-	begin() // in case the executor has not, as in a block without transactions
+	begin() // the executor may not have called it, as in a block without transactions
 	<-after.done
 	if err != nil {
 		if errors.Is(err, execution.ErrResolver) {
@@ -429,13 +430,14 @@ type verdictsFuture struct {
 }
 
 // compareResults checks the results of x against the header and body of b.
-func (l *Ledger) compareResults(ctx context.Context, b Block, body *object.Body, x *Executor, made *verdictsFuture) error {
+func (l *Ledger) compareResults(ctx context.Context, b Block, body *object.Body, x *Executor, verdicts *verdictsFuture) error {
 	ran := object.Body{Orders: body.Orders, Entries: x.Entries()}
 	erased := l.Erased.Allow(b.ID, body, &ran)
 	if err := compareBodies(body, &ran); err != nil {
 		return err
 	}
-	// A block that replaces one erased value by another changes nothing, and so ends at its parent's root.
+	// If a block overwrites one erased value with another, both have the same replacement, so the block
+	// changes nothing and ends at its parent's state root.
 	if got, now := x.State().Root(), l.Erased.Now(); now.Resolve(got) != now.Resolve(b.Header.State) {
 		return fmt.Errorf("%w: state root is %s, but execution gives %s", FaultStateRoot, b.Header.State.Short(), got.Short())
 	}
@@ -448,13 +450,13 @@ func (l *Ledger) compareResults(ctx context.Context, b Block, body *object.Body,
 		return fmt.Errorf("%w: receipts are %s, but execution gives %s", FaultReceipts, b.Receipts.Short(), got.Short())
 	}
 
-	if err := cmp.Or(made.err, checkOpaque(b, x.isOpaque), x.validateSteps(ctx, l.Chain)); err != nil {
+	if err := cmp.Or(verdicts.err, checkOpaque(b, x.isOpaque), x.validateSteps(ctx, l.Chain)); err != nil {
 		return err
 	}
 	if err := x.checkOpaqueRows(ctx, l.Chain, b, body.Orders); err != nil {
 		return err
 	}
-	if got := made.tree.Root(); got != b.Header.Account {
+	if got := verdicts.tree.Root(); got != b.Header.Account {
 		return fmt.Errorf("%w: verdict root is %s, but execution gives %s", FaultAccountRoot, b.Header.Account.Short(), got.Short())
 	}
 	if b.Absorbed.IsZero() || b.Branch.IsZero() { // a Directory takes no transactions from the Directory that it follows
@@ -465,7 +467,7 @@ func (l *Ledger) compareResults(ctx context.Context, b Block, body *object.Body,
 	if err != nil {
 		return err
 	}
-	return EachMissing(ctx, made.tree, l.Verdicts(source), func(e BatchVerdicts) error {
+	return EachMissing(ctx, verdicts.tree, l.Verdicts(source), func(e BatchVerdicts) error {
 		return fmt.Errorf("%w: it merges %s, but has no verdict for transaction %s.%d",
 			FaultUndecided, source.ID.Short(), e.Batch.Short(), e.Runs[0].First)
 	})
@@ -504,12 +506,12 @@ func sameExclusion(a, b *object.Exclusion) bool {
 }
 
 // addSignature loads the signature of the record id and adds it to a signatureBatch.
-func (l *Ledger) addSignature(ctx context.Context, to *signatureBatch, domain key.Domain, who object.Identity, id object.Hash) error {
+func (l *Ledger) addSignature(ctx context.Context, to *signatureBatch, domain key.Domain, signer object.Identity, id object.Hash) error {
 	sig, err := l.Chain.Seal(ctx, id)
 	if err != nil {
 		return err
 	}
-	to.add(domain, who, id, sig)
+	to.add(domain, signer, id, sig)
 	return nil
 }
 

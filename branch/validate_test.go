@@ -16,8 +16,8 @@ import (
 	"aergo/table"
 )
 
-// refused says whether an error is of the kinds that a block is refused with.
-func refused(err error) bool {
+// isRefusal reports whether err is one of the errors with which a block is refused.
+func isRefusal(err error) bool {
 	for _, kind := range []error{ErrInvalid, ErrForeign, object.ErrMalformed, key.ErrBadSignature, store.ErrNotFound} {
 		if errors.Is(err, kind) {
 			return true
@@ -28,21 +28,21 @@ func refused(err error) bool {
 
 func wantRefusal(t *testing.T, err error, says string) {
 	t.Helper()
-	if !refused(err) || !strings.Contains(err.Error(), says) {
+	if !isRefusal(err) || !strings.Contains(err.Error(), says) {
 		t.Errorf("error is %v, want one that says %q", err, says)
 	}
 }
 
-// What a header says is checked: each of these is sealed by the one who may, and all but
-// the one thing is as it was.
+// Every field of a header is validated. Each case changes one field of a valid block, and the owner seals the
+// result.
 func TestHeadersThatBreakARuleAreRefused(t *testing.T) {
-	w := newWorld(t)
+	w := newSampleHistory(t)
 	stranger := person("mallory")
 	other := object.Hash{9}
 	for _, test := range []struct {
 		name string
 		of   Block
-		says string // nothing: the block stays valid
+		says string // empty if the block stays valid
 		do   func(h *object.Header)
 	}{
 		{"nothing", w.ours, "", func(*object.Header) {}},
@@ -93,7 +93,7 @@ func TestHeadersThatBreakARuleAreRefused(t *testing.T) {
 		{"root of a branch with transactions", w.ours, "signed on", func(h *object.Header) { h.Parent, h.Height = object.Hash{}, 0 }},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			d := w.open(test.of)
+			d := w.splitBlock(test.of)
 			test.do(&d.header)
 			var block Block
 			w.write(func(sw store.Writer) { block = w.sealHeader(sw, &d.header, w.ada) })
@@ -108,7 +108,7 @@ func TestHeadersThatBreakARuleAreRefused(t *testing.T) {
 }
 
 func TestSealsThatAreNotTheProducersAreRefused(t *testing.T) {
-	w := newWorld(t)
+	w := newSampleHistory(t)
 	seal, err := w.Objects.Seal(t.Context(), w.ours.ID)
 	must.Do(t, err)
 	other, err := w.Objects.Seal(t.Context(), w.base.ID)
@@ -128,7 +128,7 @@ func TestSealsThatAreNotTheProducersAreRefused(t *testing.T) {
 			must.Do(t, sw.PutSealed(object.KindHeader, w.ours.ID, w.ours.Encode(), bad))
 			must.Do(t, sw.Commit(t.Context()))
 			l := *w.Ledger
-			l.Objects = both{fresh, w.mem}
+			l.Objects = fallbackReader{fresh, w.mem}
 			block, err := l.Block(t.Context(), w.ours.ID)
 			must.Do(t, err)
 			wantRefusal(t, l.Validate(t.Context(), block), "")
@@ -140,7 +140,7 @@ func TestSealsThatAreNotTheProducersAreRefused(t *testing.T) {
 }
 
 func TestBlocksAreValidTogetherOnlyIfEachIs(t *testing.T) {
-	w := newWorld(t)
+	w := newSampleHistory(t)
 	blocks := []Block{w.root, w.base, w.ours, w.third, w.theirs, w.dropped, w.merged}
 	if !w.AreValid(t.Context(), blocks) {
 		t.Fatal("the world is not valid")
@@ -157,27 +157,30 @@ func TestBlocksAreValidTogetherOnlyIfEachIs(t *testing.T) {
 	}
 }
 
-// both reads from the first store that has an object.
-type both struct{ first, second store.Reader }
+// fallbackReader reads an object from the first store if that has it, and otherwise from the second.
+type fallbackReader struct{ first, second store.Reader }
 
-func (b both) of(ctx context.Context, h object.Hash) store.Reader {
+func (b fallbackReader) readerOf(ctx context.Context, h object.Hash) store.Reader {
 	if has, err := b.first.Has(ctx, h); has && err == nil {
 		return b.first
 	}
 	return b.second
 }
-func (b both) Get(ctx context.Context, h object.Hash) ([]byte, error) {
-	return b.of(ctx, h).Get(ctx, h)
+func (b fallbackReader) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+	return b.readerOf(ctx, h).Get(ctx, h)
 }
-func (b both) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
-	return b.of(ctx, h).Seal(ctx, h)
+func (b fallbackReader) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
+	return b.readerOf(ctx, h).Seal(ctx, h)
 }
-func (b both) Has(ctx context.Context, h object.Hash) (bool, error) { return b.of(ctx, h).Has(ctx, h) }
+func (b fallbackReader) Has(ctx context.Context, h object.Hash) (bool, error) {
+	return b.readerOf(ctx, h).Has(ctx, h)
+}
 
-// What a block did is executed again: no other verdict, reason, order or receipt stands.
+// Validation executes a block again, and refuses any verdict, reason, order or receipt that execution does
+// not give.
 func TestBodiesThatExecutionDoesNotGiveAreRefused(t *testing.T) {
-	w := newWorld(t)
-	entryOf := func(d *draft, batch Batch) *object.Entry {
+	w := newSampleHistory(t)
+	entryOf := func(d *blockParts, batch Batch) *object.Entry {
 		for i := range d.body.Entries {
 			if d.body.Entries[i].Batch == batch.ID {
 				return &d.body.Entries[i]
@@ -186,76 +189,76 @@ func TestBodiesThatExecutionDoesNotGiveAreRefused(t *testing.T) {
 		t.Fatal("no such entry")
 		return nil
 	}
-	conflict := func(d *draft) *object.Exclusion { return &entryOf(d, w.theirsBatch).Excluded[0] }
+	conflict := func(d *blockParts) *object.Exclusion { return &entryOf(d, w.theirsBatch).Excluded[0] }
 	for _, test := range []struct {
 		name string
 		of   Block
 		says string
-		do   func(d *draft)
+		do   func(d *blockParts)
 	}{
-		{"nothing", w.merged, "", func(*draft) {}},
-		{"applied becomes no-op", w.ours, "verdict", func(d *draft) { d.body.Entries[0].Runs[0].Verdict = object.VerdictNoop }},
-		{"applied becomes resolved", w.ours, "verdict", func(d *draft) { d.body.Entries[0].Runs[0].Verdict = object.VerdictResolved }},
+		{"nothing", w.merged, "", func(*blockParts) {}},
+		{"applied becomes no-op", w.ours, "verdict", func(d *blockParts) { d.body.Entries[0].Runs[0].Verdict = object.VerdictNoop }},
+		{"applied becomes resolved", w.ours, "verdict", func(d *blockParts) { d.body.Entries[0].Runs[0].Verdict = object.VerdictResolved }},
 		{"applied becomes dropped", w.ours, "without a matching order",
-			func(d *draft) { d.body.Entries[0].Runs[0].Verdict = object.VerdictDropped }},
+			func(d *blockParts) { d.body.Entries[0].Runs[0].Verdict = object.VerdictDropped }},
 		{"applied becomes dropped by a merge", w.merged, "applied on the source",
-			func(d *draft) { entryOf(d, w.thirdBatch).Runs[0].Verdict = object.VerdictDropped }},
-		{"dropped becomes applied", w.merged, "dropped on the source", func(d *draft) {
+			func(d *blockParts) { entryOf(d, w.thirdBatch).Runs[0].Verdict = object.VerdictDropped }},
+		{"dropped becomes applied", w.merged, "dropped on the source", func(d *blockParts) {
 			e := entryOf(d, w.thirdBatch)
 			e.Runs[len(e.Runs)-1].Verdict = object.VerdictApplied
 		}},
-		{"applied becomes excluded", w.ours, "verdict", func(d *draft) {
+		{"applied becomes excluded", w.ours, "verdict", func(d *blockParts) {
 			e := &d.body.Entries[0]
 			e.Runs = []object.Run{{First: 0, Count: 1, Verdict: object.VerdictExcluded}, {First: 1, Count: 1}}
 			e.Excluded = []object.Exclusion{{Index: 0, Reason: object.ReasonFieldChanged}}
 		}},
-		{"excluded becomes applied", w.merged, "verdict", func(d *draft) {
+		{"excluded becomes applied", w.merged, "verdict", func(d *blockParts) {
 			e := entryOf(d, w.theirsBatch)
 			e.Runs, e.Excluded = []object.Run{{First: 0, Count: 4}}, nil
 		}},
-		{"reason", w.merged, "reason", func(d *draft) { conflict(d).Reason = object.ReasonRowGone }},
-		{"reason of the merge's mode", w.merged, "reason", func(d *draft) { conflict(d).Reason = object.ReasonOurs }},
-		{"operation in the way", w.merged, "reason", func(d *draft) { conflict(d).Op++ }},
-		{"row in the way", w.merged, "reason", func(d *draft) { conflict(d).Key = []byte("x") }},
-		{"field in the way", w.merged, "reason", func(d *draft) { conflict(d).Field = "m" }},
-		{"hash in the way", w.merged, "reason", func(d *draft) { conflict(d).Found = make([]byte, object.FoundSize) }},
-		{"no hash in the way", w.merged, "reason", func(d *draft) { conflict(d).Found = nil }},
-		{"inherited that was made here", w.merged, "reason", func(d *draft) {
+		{"reason", w.merged, "reason", func(d *blockParts) { conflict(d).Reason = object.ReasonRowGone }},
+		{"reason of the merge's mode", w.merged, "reason", func(d *blockParts) { conflict(d).Reason = object.ReasonOurs }},
+		{"operation in the way", w.merged, "reason", func(d *blockParts) { conflict(d).Op++ }},
+		{"row in the way", w.merged, "reason", func(d *blockParts) { conflict(d).Key = []byte("x") }},
+		{"field in the way", w.merged, "reason", func(d *blockParts) { conflict(d).Field = "m" }},
+		{"hash in the way", w.merged, "reason", func(d *blockParts) { conflict(d).Found = make([]byte, object.FoundSize) }},
+		{"no hash in the way", w.merged, "reason", func(d *blockParts) { conflict(d).Found = nil }},
+		{"inherited that was made here", w.merged, "reason", func(d *blockParts) {
 			conflict(d).Reason, conflict(d).Block = object.ReasonInherited, w.theirs.ID
 		}},
-		{"inherited from a block that did not exclude it", w.merged, "did not exclude", func(d *draft) {
+		{"inherited from a block that did not exclude it", w.merged, "did not exclude", func(d *blockParts) {
 			entryOf(d, w.thirdBatch).Excluded[0].Block = w.third.ID
 		}},
-		{"inherited from a block that is not there", w.merged, "not found", func(d *draft) {
+		{"inherited from a block that is not there", w.merged, "not found", func(d *blockParts) {
 			entryOf(d, w.thirdBatch).Excluded[0].Block = object.Hash{3}
 		}},
-		{"made here that was inherited", w.merged, "the source had already excluded it", func(d *draft) {
+		{"made here that was inherited", w.merged, "the source had already excluded it", func(d *blockParts) {
 			x := &entryOf(d, w.thirdBatch).Excluded[0]
 			x.Reason, x.Block = object.ReasonFieldChanged, object.Hash{}
 		}},
-		{"entry left out", w.merged, "tree", func(d *draft) { d.body.Entries = d.body.Entries[1:] }},
-		{"entry twice", w.merged, "included twice", func(d *draft) { d.body.Entries = append(d.body.Entries, d.body.Entries[0]) }},
-		{"transaction twice in an entry", w.ours, "included twice", func(d *draft) {
+		{"entry left out", w.merged, "tree", func(d *blockParts) { d.body.Entries = d.body.Entries[1:] }},
+		{"entry twice", w.merged, "included twice", func(d *blockParts) { d.body.Entries = append(d.body.Entries, d.body.Entries[0]) }},
+		{"transaction twice in an entry", w.ours, "included twice", func(d *blockParts) {
 			d.body.Entries[0].Runs = []object.Run{{First: 1, Count: 1}, {First: 0, Count: 2}}
 		}},
-		{"transaction that the batch does not have", w.ours, "has no transaction 2", func(d *draft) { d.body.Entries[0].Runs[0].Count++ }},
-		{"transactions beyond all numbers", w.ours, "has no transaction", func(d *draft) {
+		{"transaction that the batch does not have", w.ours, "has no transaction 2", func(d *blockParts) { d.body.Entries[0].Runs[0].Count++ }},
+		{"transactions beyond all numbers", w.ours, "has no transaction", func(d *blockParts) {
 			d.body.Entries[0].Runs[0].Count = object.MaxBatchItems
 		}},
-		{"batch that is not there", w.ours, "not found", func(d *draft) { d.body.Entries[0].Batch = object.Hash{3} }},
-		{"batch that is none", w.ours, "malformed", func(d *draft) { d.body.Entries[0].Batch = w.ours.Entries }},
-		{"other order of entries", w.merged, "receipts", func(d *draft) { slices.Reverse(d.body.Entries) }},
-		{"one entry as two", w.ours, "should be part of the previous entry", func(d *draft) {
+		{"batch that is not there", w.ours, "not found", func(d *blockParts) { d.body.Entries[0].Batch = object.Hash{3} }},
+		{"batch that is none", w.ours, "malformed", func(d *blockParts) { d.body.Entries[0].Batch = w.ours.Entries }},
+		{"other order of entries", w.merged, "receipts", func(d *blockParts) { slices.Reverse(d.body.Entries) }},
+		{"one entry as two", w.ours, "should be part of the previous entry", func(d *blockParts) {
 			e := d.body.Entries[0]
 			d.body.Entries = []object.Entry{
 				{Batch: e.Batch, Runs: []object.Run{{First: 0, Count: 1}}}, {Batch: e.Batch, Runs: []object.Run{{First: 1, Count: 1}}},
 			}
 		}},
-		{"other order of runs", w.ours, "receipts", func(d *draft) {
+		{"other order of runs", w.ours, "receipts", func(d *blockParts) {
 			d.body.Entries[0].Runs = []object.Run{{First: 1, Count: 1}, {First: 0, Count: 1}}
 			d.receipts.Add(1, object.Receipt{Cost: 1})
 		}},
-		{"order left out", w.merged, "no write access", func(d *draft) {
+		{"order left out", w.merged, "no write access", func(d *blockParts) {
 			d.body.Orders, d.header.Absorbed = nil, object.Hash{}
 			for i := range d.body.Entries {
 				d.body.Entries[i].Order = 0
@@ -263,22 +266,22 @@ func TestBodiesThatExecutionDoesNotGiveAreRefused(t *testing.T) {
 				d.body.Entries[i].Runs = []object.Run{{First: 0, Count: 1}}
 			}
 		}},
-		{"order that is not there", w.merged, "not found", func(d *draft) { d.body.Orders[0] = object.Hash{4} }},
-		{"order that is none", w.merged, "malformed", func(d *draft) { d.body.Orders[0] = w.ours.Entries }},
-		{"order twice", w.merged, "appears twice", func(d *draft) { d.body.Orders = append(d.body.Orders, d.body.Orders[0]) }},
-		{"tree that is needlessly serial", w.merged, "", func(d *draft) { d.tree = dtt.Serial(d.tree.Len()) }},
-		{"tree that hides a conflict", w.conflicting(), "in parallel", func(d *draft) { d.tree = dtt.Even(2, 2) }},
-		{"tree that is too short", w.merged, "differ in length", func(d *draft) { d.tree = dtt.Serial(d.tree.Len() - 1) }},
-		{"tree that is too long", w.merged, "differ in length", func(d *draft) { d.tree = dtt.Serial(d.tree.Len() + 1) }},
-		{"cost in a receipt", w.ours, "receipts", func(d *draft) { d.receipts.Runs[0].Receipt.Cost++ }},
-		{"verdict in a receipt", w.ours, "receipts", func(d *draft) { d.receipts.Runs[0].Receipt.Verdict++ }},
-		{"events in a receipt", w.ours, "receipts", func(d *draft) { d.receipts.Runs[0].Receipt.Events = object.Hash{1} }},
-		{"number of receipts", w.ours, "receipts", func(d *draft) { d.receipts.Runs[0].Count++ }},
+		{"order that is not there", w.merged, "not found", func(d *blockParts) { d.body.Orders[0] = object.Hash{4} }},
+		{"order that is none", w.merged, "malformed", func(d *blockParts) { d.body.Orders[0] = w.ours.Entries }},
+		{"order twice", w.merged, "appears twice", func(d *blockParts) { d.body.Orders = append(d.body.Orders, d.body.Orders[0]) }},
+		{"tree that is needlessly serial", w.merged, "", func(d *blockParts) { d.tree = dtt.Serial(d.tree.Len()) }},
+		{"tree that hides a conflict", w.blockWithConflict(), "in parallel", func(d *blockParts) { d.tree = dtt.Even(2, 2) }},
+		{"tree that is too short", w.merged, "differ in length", func(d *blockParts) { d.tree = dtt.Serial(d.tree.Len() - 1) }},
+		{"tree that is too long", w.merged, "differ in length", func(d *blockParts) { d.tree = dtt.Serial(d.tree.Len() + 1) }},
+		{"cost in a receipt", w.ours, "receipts", func(d *blockParts) { d.receipts.Runs[0].Receipt.Cost++ }},
+		{"verdict in a receipt", w.ours, "receipts", func(d *blockParts) { d.receipts.Runs[0].Receipt.Verdict++ }},
+		{"events in a receipt", w.ours, "receipts", func(d *blockParts) { d.receipts.Runs[0].Receipt.Events = object.Hash{1} }},
+		{"number of receipts", w.ours, "receipts", func(d *blockParts) { d.receipts.Runs[0].Count++ }},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			d := w.open(test.of)
+			d := w.splitBlock(test.of)
 			test.do(d)
-			err := w.Validate(t.Context(), w.seal(d, w.ada))
+			err := w.Validate(t.Context(), w.sealParts(d, w.ada))
 			if test.says == "" {
 				must.Do(t, err)
 				return
@@ -288,37 +291,37 @@ func TestBodiesThatExecutionDoesNotGiveAreRefused(t *testing.T) {
 	}
 }
 
-// conflicting returns a block of two transactions on one field.
-func (w *world) conflicting() Block {
+// blockWithConflict returns a block of two transactions that write the same field.
+func (w *sampleHistory) blockWithConflict() Block {
 	return w.commit(w.merged, put("a", num("n", 20)), put("a", num("n", 21)))
 }
 
-// Blocks in which everything fits together, but for the right of one thing to be there.
+// These blocks are consistent, but each refused one contains a batch or an order that is not allowed in it.
 func TestWhatMayNotEnterIsRefused(t *testing.T) {
-	w := newWorld(t)
+	w := newSampleHistory(t)
 	head := w.merged
 	all := func(b Batch, order uint64) Span { return Span{Batch: b, Order: order, Count: b.Count} }
-	direct := func(by Signer, mark Block, change func(*object.Batch)) plan {
-		return plan{parent: &head, spans: []Span{all(w.stranded(by, mark, change, put("new", num("n", 1))), 0)}}
+	direct := func(by Signer, mark Block, change func(*object.Batch)) blockPlan {
+		return blockPlan{parent: &head, spans: []Span{all(w.newBatch(by, mark, change, put("new", num("n", 1))), 0)}}
 	}
-	// ordered is a block that takes one of ben's transactions under an order.
-	ordered := func(kind object.OrderKind, by Signer, change func(*object.Order)) plan {
-		sel := items(object.Selection{Batch: w.pickBatch.ID, First: 0, Count: 1})
-		order := w.order(head, kind, by, func(o *object.Order) {
+	// ordered returns the plan of a block that takes one of ben's transactions under an order.
+	ordered := func(kind object.OrderKind, by Signer, change func(*object.Order)) blockPlan {
+		sel := withItems(object.Selection{Batch: w.pickBatch.ID, First: 0, Count: 1})
+		order := w.signOrder(head, kind, by, func(o *object.Order) {
 			sel(o)
 			if change != nil {
 				change(o)
 			}
 		})
-		return plan{parent: &head, orders: []object.Hash{order}, spans: []Span{{Batch: w.pickBatch, Order: 1, Count: 1}}}
+		return blockPlan{parent: &head, orders: []object.Hash{order}, spans: []Span{{Batch: w.pickBatch, Order: 1, Count: 1}}}
 	}
-	with := func(p plan, change func(p *plan)) plan {
+	with := func(p blockPlan, change func(p *blockPlan)) blockPlan {
 		change(&p)
 		return p
 	}
 	for _, test := range []struct {
 		name string
-		plan plan
+		plan blockPlan
 		says string
 	}{
 		{"own work", direct(w.ada, head, nil), ""},
@@ -339,7 +342,7 @@ func TestWhatMayNotEnterIsRefused(t *testing.T) {
 		{"mark of another height", direct(w.ada, head, func(b *object.Batch) { b.Mark.Height-- }), "signed on"},
 		{"mark that is not there", direct(w.ada, head, func(b *object.Batch) { b.Mark.Block = object.Hash{8} }), "signed on"},
 		{"mark that is no block", direct(w.ada, head, func(b *object.Batch) { b.Mark.Block = head.Entries }), "signed on"},
-		{"chunks that hold less than they say", plan{parent: &head, spans: []Span{all(w.boastful(), 0)}}, "holds 1"},
+		{"chunks that hold less than they say", blockPlan{parent: &head, spans: []Span{all(w.overcountedBatch(), 0)}}, "holds 1"},
 
 		{"pick", ordered(object.OrderPick, w.ada, nil), ""},
 		{"order by who may not write", ordered(object.OrderPick, w.ben, nil), "no write access"},
@@ -362,40 +365,40 @@ func TestWhatMayNotEnterIsRefused(t *testing.T) {
 		{"order of another mode", ordered(object.OrderPick, w.ada, func(o *object.Order) { o.Mode = object.ModeOurs }), "its merge mode is"},
 		{
 			"order that names another transaction",
-			with(ordered(object.OrderPick, w.ada, nil), func(p *plan) { p.spans[0].First = 1 }), "not covered by the order",
+			with(ordered(object.OrderPick, w.ada, nil), func(p *blockPlan) { p.spans[0].First = 1 }), "not covered by the order",
 		},
-		{"order that names fewer", with(ordered(object.OrderPick, w.ada, nil), func(p *plan) { p.spans[0].Count = 2 }), "not covered by the order"},
+		{"order that names fewer", with(ordered(object.OrderPick, w.ada, nil), func(p *blockPlan) { p.spans[0].Count = 2 }), "not covered by the order"},
 		{
 			"order that names another batch",
-			ordered(object.OrderPick, w.ada, items(object.Selection{Batch: w.oursBatch.ID, Count: 1})), "not covered by the order",
+			ordered(object.OrderPick, w.ada, withItems(object.Selection{Batch: w.oursBatch.ID, Count: 1})), "not covered by the order",
 		},
-		{"pick of what is here", with(ordered(object.OrderPick, w.ada, items(object.Selection{Batch: w.theirsBatch.ID, Count: 4})),
-			func(p *plan) { p.spans = []Span{{Batch: w.theirsBatch, Order: 1, Count: 1}} }), "already applied on this branch"},
+		{"pick of what is here", with(ordered(object.OrderPick, w.ada, withItems(object.Selection{Batch: w.theirsBatch.ID, Count: 4})),
+			func(p *blockPlan) { p.spans = []Span{{Batch: w.theirsBatch, Order: 1, Count: 1}} }), "already applied on this branch"},
 		{"replay of what was never here", ordered(object.OrderReplay, w.ada, nil), "not excluded on this branch"},
-		{"drop of what was never here", with(ordered(object.OrderDrop, w.ada, nil), drops), "not excluded on this branch"},
-		{"replay of what applied", with(ordered(object.OrderReplay, w.ada, items(object.Selection{Batch: w.oursBatch.ID, Count: 1})),
-			func(p *plan) { p.spans = []Span{{Batch: w.oursBatch, Order: 1, Count: 1}} }), "not excluded on this branch"},
-		{"drop of what applied", with(ordered(object.OrderDrop, w.ada, items(object.Selection{Batch: w.oursBatch.ID, Count: 1})),
-			func(p *plan) { p.spans = []Span{{Batch: w.oursBatch, Order: 1, Count: 1}}; drops(p) }), "not excluded on this branch"},
-		{"replay of what was excluded", w.again(object.OrderReplay), ""},
-		{"drop of what was excluded", with(w.again(object.OrderDrop), drops), ""},
-		{"drop that runs it", w.again(object.OrderDrop), "without a matching order"},
-		{"replay that drops it", with(w.again(object.OrderReplay), drops), "without a matching order"},
-		{"replay twice in a block", with(w.again(object.OrderReplay), func(p *plan) { p.spans = append(p.spans, p.spans[0]) }), "included twice"},
-		{"dropped without an order", with(direct(w.ada, head, nil), drops), "without a matching order"},
-		{"inherited by a pick", with(ordered(object.OrderPick, w.ada, nil), func(p *plan) {
+		{"drop of what was never here", with(ordered(object.OrderDrop, w.ada, nil), dropAllSpans), "not excluded on this branch"},
+		{"replay of what applied", with(ordered(object.OrderReplay, w.ada, withItems(object.Selection{Batch: w.oursBatch.ID, Count: 1})),
+			func(p *blockPlan) { p.spans = []Span{{Batch: w.oursBatch, Order: 1, Count: 1}} }), "not excluded on this branch"},
+		{"drop of what applied", with(ordered(object.OrderDrop, w.ada, withItems(object.Selection{Batch: w.oursBatch.ID, Count: 1})),
+			func(p *blockPlan) { p.spans = []Span{{Batch: w.oursBatch, Order: 1, Count: 1}}; dropAllSpans(p) }), "not excluded on this branch"},
+		{"replay of what was excluded", w.planForExcluded(object.OrderReplay), ""},
+		{"drop of what was excluded", with(w.planForExcluded(object.OrderDrop), dropAllSpans), ""},
+		{"drop that runs it", w.planForExcluded(object.OrderDrop), "without a matching order"},
+		{"replay that drops it", with(w.planForExcluded(object.OrderReplay), dropAllSpans), "without a matching order"},
+		{"replay twice in a block", with(w.planForExcluded(object.OrderReplay), func(p *blockPlan) { p.spans = append(p.spans, p.spans[0]) }), "included twice"},
+		{"dropped without an order", with(direct(w.ada, head, nil), dropAllSpans), "without a matching order"},
+		{"inherited by a pick", with(ordered(object.OrderPick, w.ada, nil), func(p *blockPlan) {
 			p.spans[0].Decided, p.spans[0].Verdict, p.spans[0].Block = true, object.VerdictExcluded, w.theirs.ID
 		}), "inherited without a merge"},
-		{"inherited without an order", with(direct(w.ada, head, nil), func(p *plan) {
+		{"inherited without an order", with(direct(w.ada, head, nil), func(p *blockPlan) {
 			p.spans[0].Decided, p.spans[0].Verdict, p.spans[0].Block = true, object.VerdictExcluded, w.theirs.ID
 		}), "inherited without a merge"},
-		{"taken again", plan{parent: &head, spans: []Span{all(w.oursBatch, 0)}}, "already applied on this branch"},
-		{"taken directly by who may not", plan{parent: &head, spans: []Span{all(w.pickBatch, 0)}}, "no write access"},
-		{"root with transactions", plan{spans: []Span{all(w.stranded(w.ada, head, nil, put("new")), 0)}}, "signed on"},
-		{"root with an order", plan{orders: []object.Hash{w.order(head, object.OrderMerge, w.ada, from(w.third))}}, "signed on"},
+		{"taken again", blockPlan{parent: &head, spans: []Span{all(w.oursBatch, 0)}}, "already applied on this branch"},
+		{"taken directly by who may not", blockPlan{parent: &head, spans: []Span{all(w.pickBatch, 0)}}, "no write access"},
+		{"root with transactions", blockPlan{spans: []Span{all(w.newBatch(w.ada, head, nil, put("new")), 0)}}, "signed on"},
+		{"root with an order", blockPlan{orders: []object.Hash{w.signOrder(head, object.OrderMerge, w.ada, withSource(w.third))}}, "signed on"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			err := w.Validate(t.Context(), w.make(test.plan))
+			err := w.Validate(t.Context(), w.makeBlock(test.plan))
 			if test.says == "" {
 				must.Do(t, err)
 				return
@@ -405,37 +408,38 @@ func TestWhatMayNotEnterIsRefused(t *testing.T) {
 	}
 }
 
-func drops(p *plan) {
+func dropAllSpans(p *blockPlan) {
 	for i := range p.spans {
 		p.spans[i].Decided, p.spans[i].Verdict = true, object.VerdictDropped
 	}
 }
 
-// again is an order about the transaction that the merge excluded.
-func (w *world) again(kind object.OrderKind) plan {
-	return plan{parent: &w.merged,
-		orders: []object.Hash{w.order(w.merged, kind, w.ada, items(object.Selection{Batch: w.theirsBatch.ID, First: 1, Count: 1}))},
+// planForExcluded returns the plan of a block with an order of the given kind for the transaction that the
+// merge excluded.
+func (w *sampleHistory) planForExcluded(kind object.OrderKind) blockPlan {
+	return blockPlan{parent: &w.merged,
+		orders: []object.Hash{w.signOrder(w.merged, kind, w.ada, withItems(object.Selection{Batch: w.theirsBatch.ID, First: 1, Count: 1}))},
 		spans:  []Span{{Batch: w.theirsBatch, Order: 1, First: 1, Count: 1}},
 	}
 }
 
-// boastful is a batch one of whose chunks holds a transaction less than the batch says.
-// Only what is there is asked for when the block is made.
-func (w *world) boastful() Batch {
+// overcountedBatch returns a batch whose chunk holds one transaction fewer than the signed batch says. The
+// returned value has the true count, so that a block can be made from it.
+func (w *sampleHistory) overcountedBatch() Batch {
 	p := NewPendingBatch(w.merged)
-	w.author(p, NewOverlay(w.t.Context(), w.Runtime, w.State(w.merged)), put("boast", num("n", 1)))
-	batch := w.sign(w.ada, w.merged, p, func(b *object.Batch) { b.Count, b.Chunks[0].Count = 2, 2 })
+	w.addTransactions(p, NewOverlay(w.t.Context(), w.Runtime, w.State(w.merged)), put("boast", num("n", 1)))
+	batch := w.signPending(w.ada, w.merged, p, func(b *object.Batch) { b.Count, b.Chunks[0].Count = 2, 2 })
 	honest := *batch.Batch
 	honest.Count, honest.Chunks = 1, []object.ChunkRef{{Hash: batch.Chunks[0].Hash, Count: 1}}
 	return Batch{ID: batch.ID, Batch: &honest}
 }
 
-// A merge takes what its source decided, as the source decided it, and all of it if it
+// A merge must take the source's transactions with the source's verdicts, and must take all of them if it
 // absorbs the source.
 func TestMergesThatDoNotTakeTheirSourceAreRefused(t *testing.T) {
-	w := newWorld(t)
-	whole := func() plan { return w.mergePlan(w.ours, w.dropped) }
-	find := func(p *plan, batch Batch, index uint64) *Span {
+	w := newSampleHistory(t)
+	whole := func() blockPlan { return w.mergePlan(w.ours, w.dropped) }
+	find := func(p *blockPlan, batch Batch, index uint64) *Span {
 		for i := range p.spans {
 			if p.spans[i].Batch.ID == batch.ID && p.spans[i].First == index {
 				return &p.spans[i]
@@ -447,45 +451,47 @@ func TestMergesThatDoNotTakeTheirSourceAreRefused(t *testing.T) {
 	for _, test := range []struct {
 		name string
 		says string
-		do   func(p *plan)
+		do   func(p *blockPlan)
 	}{
-		{"nothing", "", func(*plan) {}},
-		{"one left out", "no verdict for transaction", func(p *plan) { p.spans = p.spans[1:] }},
-		{"the last left out", "no verdict for transaction", func(p *plan) { p.spans = p.spans[:len(p.spans)-1] }},
-		{"a part, absorbing nothing", "", func(p *plan) { p.spans, p.absorbed = p.spans[2:], nil }},
-		{"something of elsewhere", "not covered by the order", func(p *plan) {
+		{"nothing", "", func(*blockPlan) {}},
+		{"one left out", "no verdict for transaction", func(p *blockPlan) { p.spans = p.spans[1:] }},
+		{"the last left out", "no verdict for transaction", func(p *blockPlan) { p.spans = p.spans[:len(p.spans)-1] }},
+		{"a part, absorbing nothing", "", func(p *blockPlan) { p.spans, p.absorbed = p.spans[2:], nil }},
+		{"something of elsewhere", "not covered by the order", func(p *blockPlan) {
 			p.spans = append(p.spans, Span{Batch: w.pickBatch, Order: 1, Count: 1, Merged: true})
 		}},
-		{"something decided here", "not covered by the order", func(p *plan) {
+		{"something decided here", "not covered by the order", func(p *blockPlan) {
 			p.spans = append(p.spans, Span{Batch: w.oursBatch, Order: 1, Count: 1, Merged: true})
 		}},
-		{"one twice", "included twice", func(p *plan) { p.spans = append(p.spans, p.spans[0]) }},
-		{"excluded there, run here", "the source had already excluded it", func(p *plan) { find(p, w.thirdBatch, 1).Decided = false }},
-		{"dropped there, run here", "dropped on the source", func(p *plan) { find(p, w.thirdBatch, 2).Decided = false }},
-		{"excluded there, dropped here", "excluded on the source", func(p *plan) { find(p, w.thirdBatch, 1).Verdict = object.VerdictDropped }},
-		{"dropped there, inherited here", "dropped on the source", func(p *plan) {
+		{"one twice", "included twice", func(p *blockPlan) { p.spans = append(p.spans, p.spans[0]) }},
+		{"excluded there, run here", "the source had already excluded it", func(p *blockPlan) { find(p, w.thirdBatch, 1).Decided = false }},
+		{"dropped there, run here", "dropped on the source", func(p *blockPlan) { find(p, w.thirdBatch, 2).Decided = false }},
+		{"excluded there, dropped here", "excluded on the source", func(p *blockPlan) {
+			find(p, w.thirdBatch, 1).Verdict = object.VerdictDropped
+		}},
+		{"dropped there, inherited here", "dropped on the source", func(p *blockPlan) {
 			s := find(p, w.thirdBatch, 2)
 			s.Verdict, s.Block = object.VerdictExcluded, w.theirs.ID
 		}},
-		{"applied there, dropped here", "applied on the source", func(p *plan) {
+		{"applied there, dropped here", "applied on the source", func(p *blockPlan) {
 			s := find(p, w.thirdBatch, 0)
 			s.Decided, s.Verdict = true, object.VerdictDropped
 		}},
-		{"another order of transactions", "", func(p *plan) {
+		{"another order of transactions", "", func(p *blockPlan) {
 			first := p.spans[0]
 			p.spans = append(p.spans[1:], first)
 		}},
-		{"two sources", "already has a merge order", func(p *plan) {
-			p.orders = append(p.orders, w.order(w.ours, object.OrderMerge, w.ada, from(w.third)))
+		{"two sources", "already has a merge order", func(p *blockPlan) {
+			p.orders = append(p.orders, w.signOrder(w.ours, object.OrderMerge, w.ada, withSource(w.third)))
 		}},
-		{"source that is not there", "not found", func(p *plan) {
-			p.absorbed, p.orders = nil, []object.Hash{w.order(w.ours, object.OrderMerge, w.ada, from(Block{ID: object.Hash{6}}))}
+		{"source that is not there", "not found", func(p *blockPlan) {
+			p.absorbed, p.orders = nil, []object.Hash{w.signOrder(w.ours, object.OrderMerge, w.ada, withSource(Block{ID: object.Hash{6}}))}
 		}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			p := whole()
 			test.do(&p)
-			err := w.Validate(t.Context(), w.make(p))
+			err := w.Validate(t.Context(), w.makeBlock(p))
 			if test.says == "" {
 				must.Do(t, err)
 				return
@@ -504,42 +510,42 @@ func TestMarksHaveAWindow(t *testing.T) {
 			t.Errorf("mark %d at height %d: %v", test.mark, test.height, got)
 		}
 	}
-	w := newWorld(t)
+	w := newSampleHistory(t)
 	far := *w.merged.Header
 	far.Height += markWindow
 	var head Block
 	w.write(func(sw store.Writer) { head = w.sealHeader(sw, &far, w.ada) })
-	batch := w.stranded(w.ada, w.root, nil, put("new", num("n", 1)))
-	wantRefusal(t, w.Validate(t.Context(), w.make(plan{parent: &head, spans: []Span{{Batch: batch, Count: 1}}})), "too old")
-	order := w.order(w.root, object.OrderMerge, w.ada, from(w.third))
-	wantRefusal(t, w.Validate(t.Context(), w.make(plan{parent: &head, orders: []object.Hash{order}})), "too old")
-	// Under an order the batch's own mark is free.
-	picked := w.order(head, object.OrderPick, w.ada, items(object.Selection{Batch: batch.ID, Count: 1}))
+	batch := w.newBatch(w.ada, w.root, nil, put("new", num("n", 1)))
+	wantRefusal(t, w.Validate(t.Context(), w.makeBlock(blockPlan{parent: &head, spans: []Span{{Batch: batch, Count: 1}}})), "too old")
+	order := w.signOrder(w.root, object.OrderMerge, w.ada, withSource(w.third))
+	wantRefusal(t, w.Validate(t.Context(), w.makeBlock(blockPlan{parent: &head, orders: []object.Hash{order}})), "too old")
+	// The mark of a batch that enters under an order may be of any age.
+	picked := w.signOrder(head, object.OrderPick, w.ada, withItems(object.Selection{Batch: batch.ID, Count: 1}))
 	must.Do(t, w.Validate(t.Context(),
-		w.make(plan{parent: &head, orders: []object.Hash{picked}, spans: []Span{{Batch: batch, Order: 1, Count: 1}}})))
+		w.makeBlock(blockPlan{parent: &head, orders: []object.Hash{picked}, spans: []Span{{Batch: batch, Order: 1, Count: 1}}})))
 }
 
-// Where it is said what ours and theirs mean: the reason, and nothing else.
+// The modes "ours" and "theirs" change only the reason that a block records for a conflict.
 func TestModesOfMerges(t *testing.T) {
 	for mode, want := range map[object.Mode]object.Reason{
 		object.ModeExclude: object.ReasonFieldChanged, object.ModeOurs: object.ReasonOurs, object.ModeTheirs: object.ReasonSuperseded,
 	} {
-		w := newWorld(t)
+		w := newSampleHistory(t)
 		pool := NewPendingBatch(w.base)
 		builder := table.NewBuilder(pool.Open)
 		must.Do(t, builder.Add(&table.Op{
 			Code: table.Append, Table: "t", Tuple: rowkey.Append(nil, rowkey.Text("a")), Fields: []table.Arg{{Name: "n", Value: []byte{1}}},
 		}))
 		pool.Open.Add(&object.Transaction{Payload: builder.AppendPayload(nil)})
-		odd := w.sign(w.ben, w.base, pool, nil)
-		p := plan{parent: &w.ours, mode: mode,
+		odd := w.signPending(w.ben, w.base, pool, nil)
+		p := blockPlan{parent: &w.ours, mode: mode,
 			spans: []Span{{Batch: w.pickBatch, Order: 1, First: 2, Count: 1, Mode: mode}, {Batch: odd, Order: 1, Count: 1, Mode: mode}},
-			orders: []object.Hash{w.order(w.ours, object.OrderPick, w.ada, func(o *object.Order) {
+			orders: []object.Hash{w.signOrder(w.ours, object.OrderPick, w.ada, func(o *object.Order) {
 				o.Mode, o.Items = mode, []object.Selection{{Batch: w.pickBatch.ID, First: 2, Count: 1}, {Batch: odd.ID, Count: 1}}
 			})}}
-		block := w.make(p)
+		block := w.makeBlock(p)
 		must.Do(t, w.Validate(t.Context(), block))
-		body := w.open(block).body
+		body := w.splitBlock(block).body
 		if got := body.Entries[0].Excluded[0].Reason; got != want {
 			t.Errorf("%s: reason is %s", mode, got)
 		}

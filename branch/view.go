@@ -82,12 +82,12 @@ func (v *view) Row(k []byte) ([]byte, bool, error) {
 }
 
 // scannedRow returns a row that the transaction has not declared by key but may read through a declared
-// prefix. The parameter what describes the access for the error.
-func (v *view) scannedRow(k []byte, what string) (row []byte, exists bool, err error) {
+// prefix. access describes the read for the error message.
+func (v *view) scannedRow(k []byte, access string) (row []byte, exists bool, err error) {
 	if !v.mayScan(k) {
-		return nil, false, undeclared(k, what)
+		return nil, false, undeclared(k, access)
 	}
-	if id, ok := v.stage.table.find(k); ok { // another transaction declares it, and may have changed it
+	if id, ok := v.stage.table.find(k); ok { // another transaction declares the row, and may have changed it
 		row, exists = v.stage.cell(v.space, id).read()
 		return row, exists, nil
 	}
@@ -156,7 +156,7 @@ func (v *view) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error {
 }
 
 // writableSlot returns the slot of the row that e changes, or an error if the transaction has not declared
-// all that e changes.
+// every part that e changes.
 func (v *view) writableSlot(e *execution.Effect) (uint32, error) {
 	id, ok := v.slotOf(e.Key)
 	if !ok {
@@ -188,6 +188,6 @@ func (v *view) writableSlot(e *execution.Effect) (uint32, error) {
 	return id, nil
 }
 
-func undeclared(k []byte, what string) error {
-	return fmt.Errorf("%s of row %x: %w", what, k, execution.ErrUndeclared)
+func undeclared(k []byte, access string) error {
+	return fmt.Errorf("%s of row %x: %w", access, k, execution.ErrUndeclared)
 }

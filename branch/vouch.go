@@ -6,12 +6,13 @@ import (
 	"aergo/consensus/directory"
 )
 
-// IsVouchedFor reports whether b counts although it may not execute: it is affected by an erasure that an
-// administrator of this repository, or of one upstream, has signed.
+// IsVouchedFor reports whether b is accepted even if it fails to execute, because it is affected by an
+// erasure that an administrator of this or an upstream repository has signed.
 //
-// The signer's own version of a Directory counts if it is newer than ours. An older version counts only for
-// a block that was made here or upstream, since the signer had to be an administrator there when the erasure
-// arrived. Otherwise a former administrator could vouch for any block of their own clone.
+// The signer may be an administrator according to the local version of a Directory, or according to the
+// version that the erasure cites, if that version is newer. If the cited version is not newer, it counts only
+// for a block that was made here or upstream, since the signer had to be an administrator there when the
+// erasure arrived. Without this limit a former administrator could vouch for any block of their own clone.
 func (l *Ledger) IsVouchedFor(ctx context.Context, b Block) bool {
 	tag := l.Erased.Now().Of(b.ID)
 	if tag == nil {

@@ -14,16 +14,16 @@ import (
 	"aergo/table"
 )
 
-// draft is a block taken apart, to be put together differently.
-type draft struct {
+// blockParts holds the decoded records of a block, so that a test can change them and seal them again.
+type blockParts struct {
 	header   object.Header
 	body     object.Body
 	tree     dtt.Tree
 	receipts object.Receipts
 }
 
-// open takes a block apart. Changing the parts changes nothing of the block.
-func (b *testLedger) open(block Block) *draft {
+// splitBlock decodes the records of a block. Changing the result does not affect the block.
+func (b *testLedger) splitBlock(block Block) *blockParts {
 	b.t.Helper()
 	body, err := b.Body(b.t.Context(), block)
 	must.Do(b.t, err)
@@ -35,11 +35,11 @@ func (b *testLedger) open(block Block) *draft {
 	must.Do(b.t, err)
 	header, err := object.DecodeHeader(block.Encode())
 	must.Do(b.t, err)
-	return &draft{*header, *body, tree, *receipts}
+	return &blockParts{*header, *body, tree, *receipts}
 }
 
-// seal puts a block together and seals it, by the rules of encoding alone.
-func (b *testLedger) seal(d *draft, by Signer) (block Block) {
+// sealParts encodes and stores the parts of a block, and seals its header. It validates nothing.
+func (b *testLedger) sealParts(d *blockParts, by Signer) (block Block) {
 	b.t.Helper()
 	b.write(func(w store.Writer) {
 		var err error
@@ -62,18 +62,18 @@ func (b *testLedger) sealHeader(w store.Writer, h *object.Header, by Signer) Blo
 	return Block{ID: id, Header: h}
 }
 
-// plan is a block to be made of spans, whether that is allowed or not.
-type plan struct {
+// blockPlan describes a block to be made of spans, which need not be allowed.
+type blockPlan struct {
 	parent   *Block
-	branch   object.Hash // zero is the book's
+	branch   object.Hash // zero means the test ledger's branch
 	absorbed *Block
 	mode     object.Mode
 	orders   []object.Hash
 	spans    []Span
 }
 
-// make executes and seals a plan. Everything in the block fits together.
-func (b *testLedger) make(p plan) (block Block) {
+// makeBlock executes and seals a plan. The block's roots, verdicts and receipts are consistent.
+func (b *testLedger) makeBlock(p blockPlan) (block Block) {
 	b.t.Helper()
 	b.write(func(w store.Writer) {
 		x := b.NewExecutor(w, NextBlock{Parent: p.parent, Absorbed: p.absorbed, Now: b.tick()})
@@ -91,8 +91,8 @@ func (b *testLedger) make(p plan) (block Block) {
 	return block
 }
 
-// order signs an order for a block on head.
-func (b *testLedger) order(head Block, kind object.OrderKind, by Signer, change func(*object.Order)) (id object.Hash) {
+// signOrder signs and stores an order for a child of head. If change is not nil, it alters the order first.
+func (b *testLedger) signOrder(head Block, kind object.OrderKind, by Signer, change func(*object.Order)) (id object.Hash) {
 	b.t.Helper()
 	o := &object.Order{
 		Lineage: b.Directory.Lineage, Kind: kind, Branch: b.branch, TimeMillis: b.tick(),
@@ -109,16 +109,16 @@ func (b *testLedger) order(head Block, kind object.OrderKind, by Signer, change 
 	return id
 }
 
-func from(source Block) func(*object.Order) {
+func withSource(source Block) func(*object.Order) {
 	return func(o *object.Order) { o.Source = source.ID }
 }
 
-func items(selections ...object.Selection) func(*object.Order) {
+func withItems(selections ...object.Selection) func(*object.Order) {
 	return func(o *object.Order) { o.Items = selections }
 }
 
-// mergeSpans returns what a merge takes, found the slow way: one transaction at a time, by
-// walking the source's chain back.
+// mergeSpans returns the spans that a merge takes. It finds them naively, one transaction at a time, by
+// walking back along the source's chain.
 func (b *testLedger) mergeSpans(target, source Block) []Span {
 	b.t.Helper()
 	type tx struct {
@@ -176,34 +176,34 @@ func (b *testLedger) mergeSpans(target, source Block) []Span {
 	return spans
 }
 
-// mergePlan is a merge of source into target.
-func (b *testLedger) mergePlan(target, source Block) plan {
+// mergePlan returns the plan of a block that merges source into target.
+func (b *testLedger) mergePlan(target, source Block) blockPlan {
 	b.t.Helper()
-	return plan{
-		parent: &target, absorbed: &source, orders: []object.Hash{b.order(target, object.OrderMerge, b.ada, from(source))},
+	return blockPlan{
+		parent: &target, absorbed: &source, orders: []object.Hash{b.signOrder(target, object.OrderMerge, b.ada, withSource(source))},
 		spans: b.mergeSpans(target, source),
 	}
 }
 
-// world is a small history in which everything happened once:
+// sampleHistory is a small history with a merge, an exclusion, an inherited exclusion and a drop:
 //
-//	root - base - ours ------------ merged     the book's branch
-//	         \__ theirs - dropped __/          merged from a third branch, then dropped one
+//	root - base - ours ------------ merged     the test ledger's branch
+//	         \__ theirs - dropped __/          merges third, then drops a transaction
 //	         \__ third _/
-type world struct {
+type sampleHistory struct {
 	*testLedger
-	ben                Signer // may not write
+	ben                Signer // has no write access
 	base, ours, merged Block
 	third, theirs      Block
 	dropped            Block
 	oursBatch          Batch
-	thirdBatch         Batch // 0 applied, 1 and 2 excluded on theirs; 2 dropped there
-	theirsBatch        Batch // 0 to 2 applied there; 1 excluded by the merge
-	pickBatch          Batch // of ben: not on the branch
+	thirdBatch         Batch // on theirs, 0 is applied and 1 and 2 are excluded; 2 is then dropped
+	theirsBatch        Batch // applied on theirs; the merge excludes 1
+	pickBatch          Batch // by ben, and in no block
 }
 
-func newWorld(t testing.TB) *world {
-	w := &world{testLedger: newTestLedger(t, 2), ben: person("ben")}
+func newSampleHistory(t testing.TB) *sampleHistory {
+	w := &sampleHistory{testLedger: newTestLedger(t, 2), ben: person("ben")}
 	w.base = w.commit(w.root, put("a", num("n", 1)), put("b", num("n", 1)), put("c", num("n", 1)), put("d", num("n", 1)))
 	feature, third := object.Hash{1}, object.Hash{2}
 	w.ours, w.oursBatch = w.commitOn(w.branch, w.base, w.ada, put("a", num("n", 5)), put("mine", num("n", 5)))
@@ -213,27 +213,27 @@ func newWorld(t testing.TB) *world {
 		put("b", num("n", 7)), put("a", num("n", 7)), put("c", num("n", 7)), put("d", num("n", 7)))
 	p := w.mergePlan(theirs, w.third)
 	p.branch, p.orders = feature, []object.Hash{
-		w.order(theirs, object.OrderMerge, w.ada, func(o *object.Order) { o.Source, o.Branch = w.third.ID, feature }),
+		w.signOrder(theirs, object.OrderMerge, w.ada, func(o *object.Order) { o.Source, o.Branch = w.third.ID, feature }),
 	}
-	w.theirs = w.make(p)
-	w.dropped = w.make(plan{parent: &w.theirs, branch: feature,
-		orders: []object.Hash{w.order(w.theirs, object.OrderDrop, w.ada, func(o *object.Order) {
+	w.theirs = w.makeBlock(p)
+	w.dropped = w.makeBlock(blockPlan{parent: &w.theirs, branch: feature,
+		orders: []object.Hash{w.signOrder(w.theirs, object.OrderDrop, w.ada, func(o *object.Order) {
 			o.Branch, o.Items = feature, []object.Selection{{Batch: w.thirdBatch.ID, First: 2, Count: 1}}
 		})},
 		spans: []Span{{Batch: w.thirdBatch, Order: 1, First: 2, Count: 1, Decided: true, Verdict: object.VerdictDropped}},
 	})
-	w.merged = w.make(w.mergePlan(w.ours, w.dropped))
-	w.pickBatch = w.stranded(w.ben, w.base, nil, put("p", num("n", 1)), put("q", num("n", 1)), put("a", num("n", 2)), put("p", num("n", 2)))
+	w.merged = w.makeBlock(w.mergePlan(w.ours, w.dropped))
+	w.pickBatch = w.newBatch(w.ben, w.base, nil, put("p", num("n", 1)), put("q", num("n", 1)), put("a", num("n", 2)), put("p", num("n", 2)))
 	return w
 }
 
 func TestTheWorldIsValid(t *testing.T) {
-	w := newWorld(t)
+	w := newSampleHistory(t)
 	for _, block := range []Block{w.root, w.base, w.ours, w.third, w.theirs, w.dropped, w.merged} {
 		must.Do(t, w.Validate(context.Background(), block))
 	}
 	var got []object.Exclusion
-	body := w.open(w.merged).body
+	body := w.splitBlock(w.merged).body
 	for _, e := range body.Entries {
 		got = append(got, e.Excluded...)
 	}
@@ -243,20 +243,22 @@ func TestTheWorldIsValid(t *testing.T) {
 	if !slices.Contains(verdicts(body.Entries), object.VerdictDropped) {
 		t.Error("nothing is dropped")
 	}
-	pick := w.make(plan{parent: &w.merged,
-		orders: []object.Hash{w.order(w.merged, object.OrderPick, w.ada, items(object.Selection{Batch: w.pickBatch.ID, First: 0, Count: 4}))},
-		spans:  []Span{{Batch: w.pickBatch, Order: 1, Count: 4}},
+	pick := w.makeBlock(blockPlan{parent: &w.merged,
+		orders: []object.Hash{w.signOrder(w.merged, object.OrderPick, w.ada,
+			withItems(object.Selection{Batch: w.pickBatch.ID, First: 0, Count: 4}))},
+		spans: []Span{{Batch: w.pickBatch, Order: 1, Count: 4}},
 	})
 	must.Do(t, w.Validate(t.Context(), pick))
-	w.replay(t, pick)
+	w.checkReplay(t, pick)
 }
 
-// replay tries what the merge and the pick excluded again, after making way for it.
-func (w *world) replay(t *testing.T, head Block) {
+// checkReplay resets the row that was in conflict, and then replays the transactions that the merge and the
+// pick excluded.
+func (w *sampleHistory) checkReplay(t *testing.T, head Block) {
 	t.Helper()
 	way := w.commit(head, put("a", num("n", 1)))
-	again := w.make(plan{parent: &way,
-		orders: []object.Hash{w.order(way, object.OrderReplay, w.ada, items(
+	again := w.makeBlock(blockPlan{parent: &way,
+		orders: []object.Hash{w.signOrder(way, object.OrderReplay, w.ada, withItems(
 			object.Selection{Batch: w.pickBatch.ID, First: 2, Count: 1}, object.Selection{Batch: w.theirsBatch.ID, First: 1, Count: 1}))},
 		spans: []Span{{Batch: w.pickBatch, Order: 1, First: 2, Count: 1}, {Batch: w.theirsBatch, Order: 1, First: 1, Count: 1}},
 	})
@@ -275,6 +277,6 @@ func (w *world) replay(t *testing.T, head Block) {
 			t.Errorf("the account says %v of %s.%d", v, batch.ID.Short(), index)
 		}
 	}
-	forced := w.commit(again, one(table.Put, "a", table.Force, num("n", 9)))
+	forced := w.commit(again, singleOp(table.Put, "a", table.Force, num("n", 9)))
 	must.Do(t, w.Validate(t.Context(), forced))
 }

@@ -20,13 +20,15 @@ type Engine interface {
 	// engine may still build on. For other blocks it returns false. All nodes compute the same state, and the
 	// validity of the next block depends on nothing else.
 	State(block object.Hash) ([]byte, bool)
-	// Body returns the body that a block on parent must have. It keeps the valid operations of body that only
-	// the engine can verify, such as convictions, and adds the operations that follow from c. A producer puts
-	// the result into its block; a validator passes the block's body and compares. State must know the
-	// parent.
+	// Body returns the body that a block on parent must have. Some operations, such as convictions for double
+	// signing, can be verified only by the engine. Body keeps the valid operations of that kind from body,
+	// and adds the operations that follow from c. A producer puts the result into its block; a validator
+	// passes the block's body and compares the result with it. parent must be a block for which State returns
+	// true.
 	Body(parent object.Hash, body []byte, c Change) []byte
-	// Turn describes the turn of a block with a valid header, which need not have been built yet. It returns
-	// false if the engine can no longer build on the block's parent. All nodes get the same result.
+	// Turn returns the delegates and the missed turns at the block with the valid header h. The block need
+	// not have been built yet. Turn returns false if the engine can no longer build on the block's parent.
+	// All nodes get the same result.
 	Turn(h *Header) (Turn, bool)
 	// Producers returns the producers of n slots starting at fromSlot, as far as the head determines them. If
 	// the head is in that slot or later, the list starts after the head.
@@ -44,15 +46,16 @@ type Status struct {
 	FinalHeight uint64
 }
 
-// Turn holds the facts about a block that its header does not state. The caller must not modify the lists.
+// Turn describes the delegates at a block, and the turns that they missed before it. The block's header does
+// not state these facts. The caller must not modify the lists.
 type Turn struct {
-	Delegates []key.Public // take turns at the block, ascending
-	Elected   []key.Public // take turns once all handovers up to the block's parent are complete, ascending
+	Delegates []key.Public // the delegates that take turns at the block, ascending
+	Elected   []key.Public // the delegates once all handovers up to the block's parent are complete, ascending
 	Missed    []Miss       // turns that were missed between the parent and the block, oldest first
-	Jailed    []key.Public // convicted by the engine up to the parent, ascending
+	Jailed    []key.Public // the delegates that the engine has convicted up to the parent, ascending
 }
 
-// Miss is a turn that passed without a block although the chain needed one.
+// Miss is a turn in which a delegate produced no block although a block was needed.
 type Miss struct {
 	Delegate key.Public
 	Slot     uint64
@@ -99,7 +102,7 @@ type BuildResult struct{ Raw, Body []byte }
 // work again.
 type Work struct {
 	NowMillis uint64
-	Waits     bool // work may need a block; unless Own is set, the other delegates were sent it too
+	Waits     bool // some work may need a block; unless Own is set, the other delegates have it too
 	Own       bool // some of the work can only go into a block that this node produces
 }
 
@@ -169,7 +172,7 @@ type ConvictionEvent struct{ Evidence Evidence }
 // CertificateEvent reports the complete certificate of a final block.
 type CertificateEvent struct {
 	Certificate *Certificate
-	Delegates   []key.Public // set that the certificate names, ascending
+	Delegates   []key.Public // the delegate set that the certificate names, ascending
 }
 
 // Renew asks the driver to register a new hash chain for this node's delegate in the Directory, because the

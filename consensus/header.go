@@ -162,7 +162,8 @@ func ReadSignature(r *object.Reader) key.Signature {
 	return key.Signature(b)
 }
 
-// malformedBlock explains that err is about a block of the network, and not about the repository's data.
+// malformedBlock wraps err with an explanation for users: the error is about a block from the network, and
+// not about the repository's data.
 func malformedBlock(err error) error {
 	return problem.Explain(err, "a block of the network is malformed or too large, so it was rejected",
 		"aergo network status shows whether the network still works; if this repeats, compare aergo version on all delegates")

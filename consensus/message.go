@@ -10,7 +10,7 @@ import (
 const (
 	MaxRun          = 64 // blocks in an Announce, IDs in a Want
 	MaxMessageBytes = MaxRun*(MaxBlockBytes+8) + MaxNoteBytes + 256
-	MaxBlockBytes   = MaxRawBytes + MaxBodyBytes + 128 // of Block.Encode
+	MaxBlockBytes   = MaxRawBytes + MaxBodyBytes + 128 // size of the result of Block.Encode
 )
 
 const (

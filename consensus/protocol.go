@@ -76,8 +76,9 @@ type Account struct {
 // Change is the electorate before and after a block. It is zero if the block does not change the Directory.
 type Change struct {
 	Before, After Electorate
-	// Seated names the next delegates, ascending, if the driver holds the elections (see package term). The
-	// engine then hands over to them at once and ignores votes. It reads only anchors from After.
+	// Seated lists the next delegates by ascending key, if the driver rather than the engine holds the
+	// elections (see package term). The engine then hands over to these delegates immediately and ignores
+	// stake votes. From After it reads only the candidates' hash chain anchors.
 	Seated []key.Public
 }
 
@@ -107,7 +108,7 @@ type Seat struct {
 	Place     int         // position in this round's order, from 0; -1 if the delegate has no turn
 	Revealed  bool        // the delegate has revealed its in-value in this round
 	In        object.Hash // last in-value (hash chain preimage) revealed; the anchor before the first
-	Lost      uint64      // slots missed since it was elected
+	Lost      uint64      // slots missed since the delegate was elected
 	Missed    uint64      // slots missed in a row; two lead to exclusion
 	Failures  uint64      // times excluded in this term
 	ExcludeTo uint64      // first round after the exclusion; 0 if never excluded
@@ -117,9 +118,9 @@ type Seat struct {
 // Candidate is a candidate for a seat, with the stake that backs it.
 type Candidate struct {
 	Key      key.Public
-	Anchor   object.Hash // anchor of its hash chain
-	Weight   uint64      // total stake of the votes for it
-	Stake    uint64      // its own stake
+	Anchor   object.Hash // anchor of the candidate's hash chain
+	Weight   uint64      // total stake of the votes for the candidate
+	Stake    uint64      // the candidate's own stake
 	Resigned bool
 	Jailed   bool // convicted of signing conflicting headers
 	Sits     bool // currently holds a seat

@@ -69,8 +69,8 @@ func QuorumOf(set object.Hash, ascending []key.Public) (int, bool) {
 // CompareKeys orders the keys of a set of delegates, bytewise.
 func CompareKeys(a, b key.Public) int { return bytes.Compare(a[:], b[:]) }
 
-// Ranking returns the candidates by descending weight, then by ascending key. It leaves Sits and Jailed
-// unset, which only an engine knows.
+// Ranking returns the candidates by descending stake of their voters, then by ascending key. It leaves the
+// fields Sits and Jailed unset, because only an engine knows their values.
 func (e Electorate) Ranking() []Candidate {
 	weight, stake := map[key.Public]uint64{}, map[key.Public]uint64{}
 	for _, a := range e.Accounts {
@@ -99,8 +99,8 @@ func (e Electorate) Elect(seats int) []key.Public {
 	return elected
 }
 
-// Only returns an electorate with the same candidates, in which the given ones have a vote each and the
-// others have none. It returns e if none of the keys is a candidate.
+// Only returns an electorate with the same candidates, in which each candidate with one of the given keys has
+// one vote and the others have none. It returns e if none of the keys is a candidate.
 func (e Electorate) Only(ascending []key.Public) Electorate {
 	only := Electorate{Candidates: slices.Clone(e.Candidates)}
 	for i, c := range only.Candidates {

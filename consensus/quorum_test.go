@@ -9,7 +9,8 @@ import (
 	"aergo/repo/object"
 )
 
-// TestSetNamesItsQuorum lets two of three sign. That is enough only for a set that was named with a majority.
+// TestSetNamesItsQuorum checks that the hash of a delegate set fixes its quorum. Two signatures of three are
+// enough only if the set was hashed with a quorum of two, and a quorum below a majority is never accepted.
 func TestSetNamesItsQuorum(t *testing.T) {
 	signers := []key.Private{key.FromSeed([key.SeedSize]byte{1}), key.FromSeed([key.SeedSize]byte{2}), key.FromSeed([key.SeedSize]byte{3})}
 	slices.SortFunc(signers, func(a, b key.Private) int { return consensus.CompareKeys(a.Public(), b.Public()) })

@@ -17,7 +17,8 @@ type Record struct {
 type RecordKind uint8
 
 // The kinds of record. A vote state holds the votes that the node's delegate must not contradict, and
-// replaces all earlier vote states. A state stands for all earlier blocks, and can only be the first record.
+// replaces all earlier vote states. A state is a snapshot that replaces all earlier blocks, and can only be
+// the first record.
 const (
 	RecordBlock     RecordKind = 1 // Block.Encode
 	RecordVoteState RecordKind = 2 // engine-specific, except for the last element: see Record.Block
@@ -25,7 +26,7 @@ const (
 	RecordOwn       RecordKind = 4 // shaped like a vote state, but does not replace earlier records
 )
 
-// maxRecordItems bounds the number of elements of a vote state or a state.
+// maxRecordItems bounds the number of elements in the encoding of a RecordVoteState or RecordState.
 const maxRecordItems = 64
 
 // Block returns the encoded block in r, or nil if there is none. For every engine, the last element of a

@@ -10,7 +10,7 @@ import (
 	"aergo/repo/object"
 )
 
-func someRecords() map[string][]byte {
+func sampleRecords() map[string][]byte {
 	c := &consensus.Certificate{
 		Branch: object.Hash{1}, Height: 9, ID: object.Hash{2}, Delegates: object.Hash{3},
 		Signed: []consensus.DelegateSignature{{Key: key.Public{1}}, {Key: key.Public{2}}},
@@ -20,8 +20,8 @@ func someRecords() map[string][]byte {
 	}
 }
 
-// again decodes the record with a name and encodes it again.
-func again(name string, data []byte) ([]byte, error) {
+// reencode decodes data as the named kind of record and encodes it again.
+func reencode(name string, data []byte) ([]byte, error) {
 	if name == "evidence" {
 		e, err := consensus.DecodeEvidence(data)
 		return consensus.EncodeEvidence(e), err
@@ -34,11 +34,11 @@ func again(name string, data []byte) ([]byte, error) {
 }
 
 func TestRecordsRoundTrip(t *testing.T) {
-	for name, data := range someRecords() {
-		if got, err := again(name, data); err != nil || !bytes.Equal(got, data) {
+	for name, data := range sampleRecords() {
+		if got, err := reencode(name, data); err != nil || !bytes.Equal(got, data) {
 			t.Errorf("%s: %x, %v; want %x", name, got, err, data)
 		}
-		if _, err := again(name, append(bytes.Clone(data), 0x80)); !errors.Is(err, object.ErrMalformed) {
+		if _, err := reencode(name, append(bytes.Clone(data), 0x80)); !errors.Is(err, object.ErrMalformed) {
 			t.Errorf("%s with a byte too many: %v", name, err)
 		}
 	}
@@ -49,9 +49,9 @@ func FuzzEvidence(f *testing.F) { fuzzRecord(f, "evidence") }
 func FuzzCertificate(f *testing.F) { fuzzRecord(f, "certificate") }
 
 func fuzzRecord(f *testing.F, name string) {
-	f.Add(someRecords()[name])
+	f.Add(sampleRecords()[name])
 	f.Fuzz(func(t *testing.T, data []byte) {
-		got, err := again(name, data)
+		got, err := reencode(name, data)
 		switch {
 		case err != nil && !errors.Is(err, object.ErrMalformed):
 			t.Fatalf("error %q does not wrap ErrMalformed", err)
@@ -61,7 +61,8 @@ func fuzzRecord(f *testing.F, name string) {
 	})
 }
 
-// TestWhatRecordsHaveInCommon reads the common elements of records with an unknown format.
+// TestWhatRecordsHaveInCommon reads the elements that the records of all engines share, from records whose
+// format is otherwise unknown.
 func TestWhatRecordsHaveInCommon(t *testing.T) {
 	promise := func(block []byte) []byte {
 		b := object.AppendUint(object.AppendArray(nil, 4), 1)

@@ -14,7 +14,8 @@ type Unit uint32
 // and conflict exactly if the result is Write.
 type Mode uint8
 
-// The access modes. Reads commute with reads and deltas with deltas; every other pair conflicts.
+// The access modes. A delta is a change, such as an increment, that can be applied in any order with other
+// deltas. Reads commute with reads and deltas with deltas; every other pair conflicts.
 const (
 	Read  Mode = 1
 	Delta Mode = 2 // a change that commutes with the other deltas of its unit
@@ -132,7 +133,7 @@ func (b *ListBuilder) Reset() {
 	b.err = nil
 }
 
-// Grow reserves capacity for that many more transactions and accesses.
+// Grow reserves capacity for the given numbers of additional transactions and accesses.
 func (b *ListBuilder) Grow(transactions, accesses int) {
 	b.lists.starts = slices.Grow(b.lists.starts, max(transactions, 0)+1)
 	b.lists.accesses = slices.Grow(b.lists.accesses, max(accesses, 0))

@@ -23,8 +23,8 @@ func (m *spinLedger) RunLeaf(ctx context.Context, worker int, s Space, first, co
 	return m.ledger.RunLeaf(ctx, worker, s, first, count)
 }
 
-// BenchmarkCheckpoints runs a block of 10,000 transfers between two accounts, of about 10
-// microseconds each: the one that no tree without cuts can run in parallel.
+// BenchmarkCheckpoints runs a block of 10,000 transfers between the same two accounts, each taking about 10
+// microseconds. No tree without cuts can run this block in parallel.
 func BenchmarkCheckpoints(b *testing.B) {
 	const n = 10_000
 	l := loads()[4].lists(n)

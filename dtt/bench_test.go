@@ -10,8 +10,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// load is a block of transfers between two accounts, as benchmarks of parallel execution
-// use it.
+// load is a workload of transfers, each between two accounts, of the kind used in benchmarks of parallel
+// execution.
 type load struct {
 	name string
 	pick func(rng *rand.Rand, i int) [2]Unit
@@ -67,8 +67,7 @@ func (l load) lists(n int) *Lists {
 	return lists
 }
 
-// tenMicroseconds is a cost for each transaction with the microsecond as the unit, and
-// options that fit.
+// tenMicroseconds returns a cost of 10 microseconds for each of n transactions, and options to match.
 func tenMicroseconds(n int) ([]uint32, Options) {
 	costs := make([]uint32, n)
 	for i := range costs {
@@ -77,8 +76,8 @@ func tenMicroseconds(n int) ([]uint32, Options) {
 	return costs, Options{MinLeaf: 20}
 }
 
-// report reports the time of a tree for some numbers of workers over the lower bound: the
-// work divided by them, or the longest chain of conflicts.
+// report reports the makespan of tree for several numbers of workers, as a multiple of the lower bound. That
+// bound is the larger of the work per worker and the longest chain of conflicts.
 func report(b *testing.B, l *Lists, tree Tree, costs []uint32) {
 	var p Planner
 	p.reset(l, costs, Options{})
@@ -142,7 +141,7 @@ func BenchmarkLists(b *testing.B) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*2*n), "ns/access")
 }
 
-// BenchmarkRun measures what a leaf costs beyond its own work, which is nothing here.
+// BenchmarkRun measures the overhead per leaf, with leaves that do no work.
 func BenchmarkRun(b *testing.B) {
 	barriers := make([]Tree, 1000)
 	for i := range barriers {
@@ -166,8 +165,8 @@ func BenchmarkRun(b *testing.B) {
 	}
 }
 
-// spin works for about 10 microseconds. It counts steps, not time: a processor that is
-// taken away must not count as work.
+// spin computes for about 10 microseconds. It counts steps instead of watching the clock, so that time spent
+// descheduled does not count as work.
 func spin(sink uint64) uint64 {
 	for range 12_000 {
 		sink = sink*0x9e3779b97f4a7c15 + 1

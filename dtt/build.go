@@ -20,10 +20,11 @@ type Options struct {
 	//
 	// Deprecated: it has no effect.
 	FreeOrder bool
-	// MaxClaims is the maximum number of units that a cut may claim; 0 means 64.
+	// MaxClaims is the maximum number of units whose values one cut (see [Halves]) may state in advance; 0
+	// means 64.
 	MaxClaims int
-	// Claimable reports whether a cut may claim a unit; nil allows all. A unit that stands for a key range
-	// has no single value, so most executors cannot claim it.
+	// Claimable reports whether a cut (see [Halves]) may state the value of a unit in advance; nil allows all
+	// units. A unit that stands for a key range has no single value, so most executors cannot allow it.
 	Claimable func(Unit) bool
 }
 
@@ -34,7 +35,7 @@ func (o *Options) minLeaf() uint64 {
 	return min(o.MinLeaf, maxMinLeaf)
 }
 
-// tooSmall reports whether a block of n transactions costs less than two leaves.
+// tooSmall reports whether a block of n transactions costs less than two leaves of the minimum cost.
 func (o *Options) tooSmall(costs []uint32, n int) bool {
 	least := 2 * o.minLeaf()
 	sum := uint64(max(n-len(costs), 0))
@@ -42,13 +43,13 @@ func (o *Options) tooSmall(costs []uint32, n int) bool {
 		if sum >= least {
 			return false
 		}
-		sum += total(part)
+		sum += sumCosts(part)
 	}
 	return sum < least
 }
 
-// total adds up costs. Two independent accumulators make the loop twice as fast.
-func total(costs []uint32) uint64 {
+// sumCosts adds up costs. Two independent accumulators make the loop twice as fast.
+func sumCosts(costs []uint32) uint64 {
 	even, odd := uint64(0), uint64(0)
 	for len(costs) >= 2 {
 		even += uint64(costs[0])
@@ -65,7 +66,7 @@ const (
 	defaultMinLeaf = 64
 	defaultWorkers = 16
 	maxWorkers     = 1 << 12
-	maxMinLeaf     = 1 << 58 // some multiples of it fit in 64 bits
+	maxMinLeaf     = 1 << 58 // small enough that a few times this fits in 64 bits
 
 	branchesPerWorker = 4       // a P has more branches than workers, to balance the load
 	visitsPerTx       = 16      // average scan budget; when it is spent, the rest runs serially
@@ -161,8 +162,9 @@ func (p *Planner) reset(l *Lists, costs []uint32, opt Options) {
 	}
 }
 
-// buildParallel returns the tree for the transactions [a, b) as a P of their independent ranges. It packs
-// small ranges into shared leaves, and passes large ranges to buildSeries.
+// buildParallel returns the tree for the transactions [a, b) as a parallel node, whose children are ranges
+// that do not conflict with each other. It packs small ranges into shared leaves, and passes large ranges to
+// buildSeries.
 func (p *Planner) buildParallel(a, b, levels int) Tree {
 	if p.weights.between(a, b) < 2*p.minLeaf {
 		return Serial(b - a)
@@ -171,7 +173,7 @@ func (p *Planner) buildParallel(a, b, levels int) Tree {
 	starts := slices.Clone(p.ranges)
 	total := p.weights.between(a, b)
 	target := max(p.minLeaf, total/(p.workers*branchesPerWorker))
-	large := max(2*p.minLeaf, total/p.workers) // smaller ranges do not delay the P
+	large := max(2*p.minLeaf, total/p.workers) // ranges below this cost do not delay the P
 	var branches []Tree
 	from := a // the start of the leaf being gathered
 	flush := func(to int) {
@@ -206,8 +208,9 @@ func (p *Planner) leaf(count int) Tree {
 	return Tree{nodes: p.leaves[len(p.leaves)-1 : len(p.leaves) : len(p.leaves)]}
 }
 
-// buildSeries returns the tree for the single range [a, b) as an S of profitable segments, each a P, with
-// leaves between them. It gives up if a chain of conflicts makes up more than 7/8 of the cost.
+// buildSeries returns the tree for the single range [a, b) as a series node. Each segment that is worth
+// running in parallel becomes a parallel child, and the transactions between these segments become leaves. It
+// returns a single leaf if a chain of conflicts makes up more than 7/8 of the cost.
 func (p *Planner) buildSeries(a, b, levels int) Tree {
 	total := p.weights.between(a, b)
 	if levels == 0 || total < 2*p.minLeaf || p.visits > p.visitsMax || p.longestChain(a, b) > total-total/8 {
@@ -224,7 +227,7 @@ func (p *Planner) buildSeries(a, b, levels int) Tree {
 	return s.tree()
 }
 
-// series collects the children of an S and merges adjacent leaves.
+// series collects the children of a series node and merges adjacent leaves.
 type series struct {
 	parts  []Tree
 	serial int // transactions pending for the next leaf
@@ -241,17 +244,19 @@ func (s *series) add(part Tree) {
 
 func (s *series) tree() Tree { return Seq(append(s.parts, Serial(s.serial))...) }
 
-// findSegments yields, in order, the profitable segments of [a, b) and the gaps between them.
+// findSegments yields, in order, the segments of [a, b) that are worth running in parallel, and the gaps
+// between them.
 //
-// The search budget doubles until a segment is found, so the time spent is proportional to the segment's
-// length. After maxFailedSearches searches have reached b in vain, the budget doubles only as the start
-// advances, so the time is proportional to the transactions skipped.
-func (p *Planner) findSegments(a, b int, line weights, scan scanner, yield func(start, end int, pays bool)) {
+// The search budget, the cost of the transactions that one search may examine, doubles until a segment is
+// found. So the time spent is proportional to the segment's length. After maxFailedSearches searches have
+// reached b in vain, the budget doubles only as the start advances, so the time is proportional to the
+// transactions skipped.
+func (p *Planner) findSegments(a, b int, costs weights, scan scanner, yield func(start, end int, pays bool)) {
 	first := firstBudget * p.minLeaf
-	budget, vain := first, 0
+	budget, failures := first, 0
 	for a < b && p.visits <= p.visitsMax {
 		start, end, pays := p.search(a, b, budget, scan)
-		for total := line.between(a, b); !pays && vain < maxFailedSearches && budget < total; {
+		for total := costs.between(a, b); !pays && failures < maxFailedSearches && budget < total; {
 			budget *= 2
 			start, end, pays = p.search(a, b, budget, scan)
 		}
@@ -261,11 +266,11 @@ func (p *Planner) findSegments(a, b int, line weights, scan scanner, yield func(
 			a, budget = end, first
 			continue
 		}
-		vain++
-		if vain <= maxFailedSearches {
+		failures++
+		if failures <= maxFailedSearches {
 			budget = first
 		}
-		end = a + 1 + sort.Search(b-a-1, func(i int) bool { return line.between(a, a+1+i) >= budget/2 })
+		end = a + 1 + sort.Search(b-a-1, func(i int) bool { return costs.between(a, a+1+i) >= budget/2 })
 		yield(a, end, false)
 		a, budget = end, min(2*budget, maxBudget)
 	}
@@ -281,8 +286,9 @@ func (p *Planner) search(a, b int, budget uint64, scan scanner) (start, end int,
 	return start - 1, end, pays
 }
 
-// scanner finds the best end, at most b, for a segment that starts at a, and reports whether running that
-// segment in parallel is profitable. It gives up after a cost of budget without a profitable end.
+// scanner finds the best end, at most b, for a segment that starts at a, and reports whether that segment is
+// worth running in parallel. It gives up once it has examined transactions with a total cost of budget
+// without finding such an end.
 type scanner func(a, b int, budget uint64) (end int, pays bool)
 
 // unbounded is the budget that makes a scan run to the end.
@@ -346,11 +352,11 @@ func (p *Planner) recordAccesses(tx int) int {
 	return int(start)
 }
 
-// endChooser picks the end of a segment: the last candidate at which parallel execution saves nearly as large
-// a fraction of the time as at the best candidate.
+// endChooser picks the end of a segment. For each candidate end it computes the fraction of time that
+// parallel execution saves, and it picks the last candidate whose fraction is close to the best.
 type endChooser struct {
 	minLeaf, workers uint64
-	end              int    // the best end so far, or else the end of the range
+	end              int    // the best end so far; initially the end of the range
 	total            uint64 // cost up to end; 0 until an end is profitable
 	share            uint64 // largest fraction of time saved, in units of 1/shareUnit
 }

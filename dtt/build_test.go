@@ -14,7 +14,7 @@ func randomCosts(rng *rand.Rand, n int) []uint32 {
 	case 0:
 		return nil
 	case 1:
-		return make([]uint32, n) // free of cost
+		return make([]uint32, n) // all costs are zero
 	}
 	costs := make([]uint32, n)
 	for i := range costs {
@@ -26,7 +26,8 @@ func randomCosts(rng *rand.Rand, n int) []uint32 {
 	return costs
 }
 
-// checkBuild builds trees both ways and checks everything that is promised of them.
+// checkBuild builds trees with Build and BuildReordering, and checks that they are valid, deterministic and
+// in normal form.
 func checkBuild(t *testing.T, p *Planner, txs [][]use, costs []uint32, opt Options) {
 	t.Helper()
 	l := lists(t, txs)
@@ -53,8 +54,8 @@ func checkBuild(t *testing.T, p *Planner, txs [][]use, costs []uint32, opt Optio
 	checkOrder(t, l, order)
 }
 
-// checkOrder fails if the order turns a conflicting pair around. It suffices to look at
-// neighbours on a unit: the order of one epoch's accesses before those of the next.
+// checkOrder fails if order swaps two conflicting transactions. For each unit it is enough to compare an
+// access with the latest transaction seen so far in each conflicting mode.
 func checkOrder(t *testing.T, l *Lists, order []uint32) {
 	t.Helper()
 	type last struct{ read, delta, write int }
@@ -152,12 +153,12 @@ func TestBuildShapes(t *testing.T) {
 	}
 }
 
-// What the builders find in blocks whose best tree is plain.
+// The builders must find most of the parallelism in blocks whose best tree is obvious.
 func TestBuildFindsParallelism(t *testing.T) {
 	const n = 4096
 	tests := []struct {
 		shape       string
-		given, free float64 // at most this part of the work is on the critical path
+		given, free float64 // bounds on the critical path's share of the work: in the given order, and reordered
 	}{
 		{"free", 0.02, 0.02},
 		{"no access", 0.02, 0.02},
@@ -188,7 +189,7 @@ func TestBuildFindsParallelism(t *testing.T) {
 	}
 }
 
-// A block without parallelism is one leaf, one without conflicts keeps its order.
+// A block without parallelism becomes one leaf, and a block without conflicts keeps its order.
 func TestBuildPlainTrees(t *testing.T) {
 	for _, s := range shapes() {
 		l := lists(t, s.make(random.New(t), 1000))
@@ -206,8 +207,7 @@ func TestBuildPlainTrees(t *testing.T) {
 	}
 }
 
-// No leaf but for the last ones of a branch is smaller than asked for, and no tree is
-// larger than a tree may be.
+// No leaf, except the last ones of a branch, is smaller than MinLeaf, and no tree exceeds the size limits.
 func TestBuildLeafSize(t *testing.T) {
 	l := lists(t, shapes()[0].make(random.New(t), 300_000))
 	for _, opt := range []Options{{MinLeaf: 1, Workers: 1 << 30}, {MinLeaf: 1 << 63}, {MinLeaf: 1<<64 - 1}, {Workers: -1}} {
@@ -223,12 +223,12 @@ func TestBuildLeafSize(t *testing.T) {
 	}
 }
 
-// The work of building is in proportion to the block, whatever its conflicts.
+// Building takes time proportional to the size of the block, whatever its conflicts.
 func TestBuildWork(t *testing.T) {
 	const n = 20_000
 	for _, s := range shapes() {
 		if s.name == "wide" {
-			continue // the same as others, but large
+			continue // like other shapes, only larger
 		}
 		rng := random.New(t)
 		l := lists(t, s.make(rng, n))
@@ -246,7 +246,8 @@ func TestBuildWork(t *testing.T) {
 	}
 }
 
-// What is not worth two leaves is one, in the order that it has, however it conflicts.
+// A block that costs less than two minimal leaves becomes one leaf in its given order, whatever its
+// conflicts.
 func TestSmallBlocks(t *testing.T) {
 	for _, s := range shapes() {
 		l := lists(t, s.make(random.New(t), 500))
@@ -258,7 +259,7 @@ func TestSmallBlocks(t *testing.T) {
 			{nil, 251, true},
 			{nil, 250, false},
 			{make([]uint32, 500), 0, true},
-			{make([]uint32, 100), 201, true}, // those missing cost 1
+			{make([]uint32, 100), 201, true}, // missing costs count as 1
 			{make([]uint32, 100), 200, false},
 			{make([]uint32, 900), 1, true},
 		} {

@@ -7,8 +7,8 @@ type chains struct {
 	pass  uint32
 }
 
-// chain is the state of a unit. An epoch is a single write, or a run of reads, or a run of deltas; the
-// accesses within an epoch can run in parallel.
+// chain tracks when the accesses of one unit end. The accesses are grouped into epochs: a single write,
+// consecutive reads, or consecutive deltas. The accesses within an epoch can run in parallel.
 type chain struct {
 	pass    uint32
 	mode    Mode   // mode of the last epoch

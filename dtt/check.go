@@ -9,7 +9,7 @@ import (
 // ErrConflict is wrapped when a tree runs conflicting transactions in parallel.
 var ErrConflict = errors.New("tree hides a conflict")
 
-// ErrClaim is wrapped when a cut claims a unit beyond the units of the access lists.
+// ErrClaim is wrapped when a cut claims a value for a unit whose number is too large for the access lists.
 var ErrClaim = errors.New("claim of an unknown unit")
 
 // ErrLength is wrapped when a tree and its access lists differ in the number of transactions.
@@ -52,7 +52,8 @@ type Checker struct {
 	sum     uint32
 }
 
-// maxMarks holds the largest mark among a unit's accesses so far, for each mode.
+// maxMarks holds, for each mode, the largest mark among the transactions that have accessed a unit so far.
+// [Checker.Check] defines a transaction's mark.
 type maxMarks struct{ read, delta, write uint32 }
 
 // Check returns nil if the tree orders every pair of conflicting transactions, or separates it by a cut that
@@ -94,19 +95,20 @@ func (c *Checker) Check(l *Lists, t Tree) error {
 	}
 	c.fetched = 0
 	c.marks = t.reversedPositions(c.marks)
-	marks, turns := c.marks, t.cutEvents()
+	marks, events := c.marks, t.cutEvents()
 	for i := range t.nodes {
-		for len(turns) > 0 && turns[0].node == uint32(i) {
-			if bad := c.applyCutEvent(t, turns[0], c.base+1+marks[i]); bad != none {
+		for len(events) > 0 && events[0].node == uint32(i) {
+			if bad := c.applyCutEvent(t, events[0], c.base+1+marks[i]); bad != none {
 				return c.conflictError(l, t, marks, int(t.nodes[i].first), access(Unit(bad), Write))
 			}
-			turns = turns[1:]
+			events = events[1:]
 		}
 		leaf := &t.nodes[i]
 		if leaf.kind != Leaf {
 			continue
 		}
-		// Adding base puts the marks above the marks of earlier checks, so c.units needs no clearing.
+		// Adding base makes these marks (see Checker.Check) larger than the marks of all earlier checks, so
+		// c.units needs no clearing.
 		mark := c.base + 1 + marks[i]
 		for tx := leaf.first; tx < leaf.first+leaf.count; tx, mark = tx+1, mark+1 {
 			if tx >= c.fetched {
@@ -117,7 +119,7 @@ func (c *Checker) Check(l *Lists, t Tree) error {
 			}
 		}
 	}
-	for _, last := range turns {
+	for _, last := range events {
 		c.applyCutEvent(t, last, 0)
 	}
 	c.base += uint32(t.Len())
@@ -136,7 +138,7 @@ func (c *Checker) prepare(l *Lists) {
 
 const (
 	fetchUnits = 1 << 16 // fewer units fit in the CPU cache anyway
-	fetchAhead = 32      // transactions
+	fetchAhead = 32      // number of transactions to prefetch at a time
 )
 
 // prefetch loads the state of the next transactions' units into the CPU cache. No branch depends on these
@@ -185,8 +187,9 @@ func (c *Checker) visit(run []Access, mark uint32, shifts []uint32) int {
 	return -1
 }
 
-// conflictError builds the error for the access bad of transaction tx, or of the cut before it, by finding
-// the owner of the largest conflicting mark. It resets the checker.
+// conflictError builds the error for bad, a conflicting access by transaction tx or by the cut before tx. The
+// other party to the conflict is the transaction or cut with the largest conflicting mark (see
+// Checker.Check). conflictError resets the checker.
 func (c *Checker) conflictError(l *Lists, t Tree, marks []uint32, tx int, bad Access) error {
 	s := c.units[bad.Unit()]
 	largest := s.write
@@ -200,12 +203,12 @@ func (c *Checker) conflictError(l *Lists, t Tree, marks []uint32, tx int, bad Ac
 	c.units, c.shifts, c.base = nil, nil, 0
 	first := t.transactionAt(bad.Unit(), marks, h)
 	found := &ConflictError{First: first, Second: tx, Unit: bad.Unit()}
-	one, other := l.mode(first, bad.Unit()), l.mode(tx, bad.Unit())
+	firstMode, secondMode := l.mode(first, bad.Unit()), l.mode(tx, bad.Unit())
 	switch {
-	case one == 0 || !one.Conflicts(bad.Mode()):
+	case firstMode == 0 || !firstMode.Conflicts(bad.Mode()):
 		found.Cut = true
 		found.First = t.cutAt(bad.Unit(), marks, h)
-	case other == 0 || !one.Conflicts(other):
+	case secondMode == 0 || !firstMode.Conflicts(secondMode):
 		found.Cut = true
 	}
 	return found
@@ -225,7 +228,7 @@ func (l *Lists) mode(i int, u Unit) Mode {
 }
 
 // reversedPositions returns, for each node, the position of its first transaction when the children of every
-// P and cut are reversed. It reuses memory.
+// parallel node and cut are reversed. It reuses memory.
 func (t Tree) reversedPositions(memory []uint32) []uint32 {
 	at := slices.Grow(memory[:0], len(t.nodes))[:len(t.nodes)]
 	at[0] = 0

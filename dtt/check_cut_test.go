@@ -9,7 +9,7 @@ import (
 	"aergo/internal/test/random"
 )
 
-// randomCutTree returns a tree of n transactions with cuts that claim any units.
+// randomCutTree returns a random tree of n transactions, with cuts that claim random units.
 func randomCutTree(rng *rand.Rand, n, levels, units int) Tree {
 	if n <= 1 || levels == 0 || rng.IntN(6) == 0 {
 		return Serial(n)
@@ -40,7 +40,7 @@ func claimsUnit(n Node, u Unit) bool {
 	return slices.ContainsFunc(n.Claims(), func(c Claim) bool { return c.Unit == u })
 }
 
-// inOrder says whether positions x < y are in order for unit u, going down from n.
+// inOrder reports whether the subtree n orders the positions x < y with respect to unit u.
 func inOrder(n Node, x, y int, u Unit) bool {
 	for child := range n.Children() {
 		end := child.First() + child.Len()
@@ -55,21 +55,21 @@ func inOrder(n Node, x, y int, u Unit) bool {
 	return true
 }
 
-// collision is what the check has to refuse: the two positions, the unit, and when it is
-// found: at 2y for a cut before y, at 2y+1 for an access of y.
+// collision is a conflict that Check must report: its two positions, its unit, and the step at which Check
+// finds it. That step is 2y for a cut before position y, and 2y+1 for an access of y.
 type collision struct {
 	first, second int
 	unit          Unit
 	at            int
 }
 
-// findCollisions returns all clashes of a tree.
+// findCollisions returns all collisions in a tree, by brute force.
 func findCollisions(t Tree, txs [][]use) []collision {
 	var all []collision
 	for y := range txs {
 		for x := range y {
-			for _, a := range merged(txs[x]) {
-				for _, b := range merged(txs[y]) {
+			for _, a := range mergeUses(txs[x]) {
+				for _, b := range mergeUses(txs[y]) {
 					if a.unit == b.unit && a.mode|b.mode == Write && !inOrder(t.Root(), x, y, a.unit) {
 						all = append(all, collision{x, y, a.unit, 2*y + 1})
 					}
@@ -98,7 +98,7 @@ func findCollisions(t Tree, txs [][]use) []collision {
 				}
 			}
 		}
-		// Cuts beside each other that claim the same unit clash, too.
+		// Two parallel cuts that claim the same unit also collide.
 		for _, c := range n.Claims() {
 			var others func(o Node)
 			others = func(o Node) {
@@ -187,7 +187,7 @@ func TestEncodingOfCuts(t *testing.T) {
 			t.Fatalf("%v: decoded as %v, %v", tree, back, err)
 		}
 		for range 5 {
-			bijective(t, damage(rng, slices.Clone(b)))
+			checkCanonical(t, damage(rng, slices.Clone(b)))
 		}
 	}
 	tests := []struct {

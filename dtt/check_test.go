@@ -9,8 +9,9 @@ import (
 	"aergo/internal/test/random"
 )
 
-// compare checks a tree and fails if the oracle says otherwise.
-func compare(t *testing.T, c *Checker, tree Tree, txs [][]use) (refused bool) {
+// checkAgainstOracle runs Check on tree, and fails the test if brute force gives another result. It reports
+// whether Check refused the tree.
+func checkAgainstOracle(t *testing.T, c *Checker, tree Tree, txs [][]use) (refused bool) {
 	t.Helper()
 	bad := parallelConflicts(tree, txs)
 	err := c.Check(lists(t, txs), tree)
@@ -32,7 +33,7 @@ func compare(t *testing.T, c *Checker, tree Tree, txs [][]use) (refused bool) {
 			t.Fatalf("%v with %v: refused for %v, but %v comes first", tree, txs, err, pair)
 		}
 	}
-	x, y := merged(txs[found.First]), merged(txs[found.Second])
+	x, y := mergeUses(txs[found.First]), mergeUses(txs[found.Second])
 	onUnit := func(u use) bool { return u.unit != found.Unit }
 	if _, ok := conflict(slices.DeleteFunc(x, onUnit), slices.DeleteFunc(y, onUnit)); !ok {
 		t.Fatalf("%v with %v: %v names a unit they do not conflict on", tree, txs, err)
@@ -47,7 +48,7 @@ func TestCheckAgreesWithBruteForce(t *testing.T) {
 	const rounds = 20_000
 	for range rounds {
 		n := rng.IntN(24)
-		if compare(t, &c, randomTree(rng, n, 4), randomTxs(rng, n, 1+rng.IntN(60))) {
+		if checkAgainstOracle(t, &c, randomTree(rng, n, 4), randomTxs(rng, n, 1+rng.IntN(60))) {
 			refused++
 		}
 	}
@@ -68,8 +69,8 @@ func TestCheckRefusesWrongLength(t *testing.T) {
 	}
 }
 
-// A checker used for many checks judges each as a new one would, also when its marks
-// run out.
+// A reused Checker gives the same results as a new one, even when its counter of positions runs out and has
+// to be reset.
 func TestCheckerReuse(t *testing.T) {
 	rng := random.New(t)
 	var c Checker
@@ -78,12 +79,12 @@ func TestCheckerReuse(t *testing.T) {
 			c.base = MaxTransactions - uint32(rng.IntN(40))
 		}
 		n := rng.IntN(16)
-		compare(t, &c, randomTree(rng, n, 3), randomTxs(rng, n, 1+rng.IntN(40)))
+		checkAgainstOracle(t, &c, randomTree(rng, n, 3), randomTxs(rng, n, 1+rng.IntN(40)))
 	}
 }
 
-// Every mutation of a good tree that hides a conflict is refused with the pair and the
-// unit, and every other one is accepted.
+// A mutation of a valid tree is refused, with the right pair and unit, if it lets conflicting transactions
+// run in parallel. Every other mutation is accepted.
 func TestMutatedTrees(t *testing.T) {
 	rng := random.New(t)
 	var c Checker
@@ -92,7 +93,7 @@ func TestMutatedTrees(t *testing.T) {
 		txs := randomTxs(rng, 12+rng.IntN(12), 40)
 		good := Build(lists(t, txs), nil, Options{MinLeaf: 1})
 		for range 10 {
-			if compare(t, &c, mutate(rng, good), txs) {
+			if checkAgainstOracle(t, &c, mutate(rng, good), txs) {
 				refused++
 			} else {
 				accepted++
@@ -104,7 +105,8 @@ func TestMutatedTrees(t *testing.T) {
 	}
 }
 
-// mutate turns one node of a tree into something else of the same length.
+// mutate changes one random node of t without changing its length: it splits a leaf, or swaps series and
+// parallel.
 func mutate(rng *rand.Rand, t Tree) Tree {
 	at, i := rng.IntN(max(t.Nodes(), 1)), -1
 	var rebuild func(n Node) Tree

@@ -30,22 +30,23 @@ func (t Tree) cutEvents() []cutEvent {
 	if len(t.cuts) == 0 {
 		return nil
 	}
-	turns := make([]cutEvent, 0, 3*len(t.cuts))
+	events := make([]cutEvent, 0, 3*len(t.cuts))
 	for k := range t.cuts {
 		c := &t.cuts[k]
-		turns = append(turns,
+		events = append(events,
 			cutEvent{c.node, enterCut, uint32(k)},
 			cutEvent{t.right(c), crossCut, uint32(k)},
 			cutEvent{t.nodes[c.node].end, leaveCut, uint32(k)},
 		)
 	}
-	slices.SortFunc(turns, func(a, b cutEvent) int {
+	slices.SortFunc(events, func(a, b cutEvent) int {
 		return cmp.Or(cmp.Compare(a.node, b.node), cmp.Compare(a.phase, b.phase), cmp.Compare(a.cut, b.cut))
 	})
-	return turns
+	return events
 }
 
-// shift returns the amount that an event adds to the marks, modulo 2^32.
+// shift returns the amount, modulo 2^32, that an event adds to the marks (see Checker.Check) of the units
+// that its cut claims.
 func (t Tree) shift(at cutEvent) uint32 {
 	c := &t.cuts[at.cut]
 	left, right := t.nodes[c.node+1].count, t.nodes[t.right(c)].count
@@ -58,9 +59,9 @@ func (t Tree) shift(at cutEvent) uint32 {
 	return -left
 }
 
-// applyCutEvent shifts the marks of the units that a cut claims. Between the halves it also records a write
-// of each unit at mark, so that no transaction parallel to the cut can access it. It returns the first unit
-// for which that write conflicts, or none.
+// applyCutEvent shifts the marks (see Checker.Check) of the units that a cut claims. Between the cut's halves
+// it also records a write of each such unit with the given mark, so that no transaction parallel to the cut
+// can access the unit. It returns the first unit for which that write conflicts, or the constant none.
 func (c *Checker) applyCutEvent(t Tree, at cutEvent, mark uint32) uint32 {
 	shift := t.shift(at)
 	for _, claim := range t.cuts[at.cut].claims {
@@ -84,13 +85,13 @@ func (t Tree) cutEventsOf(u Unit) []cutEvent {
 	})
 }
 
-// transactionAt returns the transaction whose mark for unit u is h, or -1.
+// transactionAt returns the transaction whose mark (see Checker.Check) for unit u is h, or -1.
 func (t Tree) transactionAt(u Unit, marks []uint32, h uint32) int {
-	turns, shift := t.cutEventsOf(u), uint32(0)
+	events, shift := t.cutEventsOf(u), uint32(0)
 	for i := range t.nodes {
-		for len(turns) > 0 && turns[0].node == uint32(i) {
-			shift += t.shift(turns[0])
-			turns = turns[1:]
+		for len(events) > 0 && events[0].node == uint32(i) {
+			shift += t.shift(events[0])
+			events = events[1:]
 		}
 		n := &t.nodes[i]
 		if from := marks[i] + shift; n.kind == Leaf && h-from < n.count {
@@ -100,7 +101,8 @@ func (t Tree) transactionAt(u Unit, marks []uint32, h uint32) int {
 	return -1
 }
 
-// cutAt returns the position of the cut that writes unit u at mark h, or -1.
+// cutAt returns the position of the cut for which applyCutEvent records a write of unit u with the mark h, or
+// -1.
 func (t Tree) cutAt(u Unit, marks []uint32, h uint32) int {
 	shift := uint32(0)
 	for _, at := range t.cutEventsOf(u) {

@@ -12,7 +12,7 @@ var ErrCheckpoint = errors.New("checkpoint does not match execution")
 
 // CheckpointError reports a false claim: the transactions before Position leave a different value in Unit.
 type CheckpointError struct {
-	Position int // of the first transaction after the cut
+	Position int // position of the first transaction after the cut
 	Unit     Unit
 }
 
@@ -77,7 +77,7 @@ func (p *Pool) Record(ctx context.Context, t Tree, x Checkpointer) (Tree, error)
 	return filled, nil
 }
 
-// spaces returns the space of each node, or nil without cuts.
+// spaces returns the [Space] in which each node runs, or nil if the tree has no cuts.
 func (t Tree) spaces() []Space {
 	if len(t.cuts) == 0 {
 		return nil
@@ -156,7 +156,7 @@ func (j *job) install(number int, outer Space) error {
 	})
 }
 
-// adopt merges the space of the right half of a cut into outer.
+// adopt moves the values that the right half of a cut has produced in its own [Space] to the space outer.
 func (j *job) adopt(number int, outer Space) error {
 	c := &j.tree.cuts[number]
 	right := &j.tree.nodes[j.tree.right(c)]

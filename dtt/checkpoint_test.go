@@ -14,12 +14,12 @@ import (
 	"aergo/internal/test/random"
 )
 
-// ledger is the machine with checkpoints: each space has copies of some units.
+// ledger extends machine with checkpoints: each space has its own copies of some units.
 type ledger struct {
 	*machine
 	lists  *Lists
 	order  []uint32
-	spaces []copies // by space; that of 0 is empty
+	spaces []copies // indexed by space; space 0 has no copies
 	before func(s Space, first int) error
 }
 
@@ -32,7 +32,7 @@ func newLedger(l *Lists, order []uint32, cuts int) *ledger {
 	return &ledger{machine: newMachine(l), lists: l, order: order, spaces: make([]copies, cuts+1)}
 }
 
-// at returns where a unit's value is for those who run in a space.
+// at returns a pointer to the value of unit u as seen from space s.
 func (m *ledger) at(s Space, u Unit) *uint64 {
 	for ; s != 0; s = m.spaces[s].outer {
 		if value, ok := m.spaces[s].values[u]; ok {
@@ -115,7 +115,8 @@ func randomCut(rng *rand.Rand, l *Lists, a, b, levels int) Tree {
 	return Halves(left, right, claims)
 }
 
-// record returns the tree with the claims that hold.
+// recordClaims records a run of tree, checks its result against want, and returns the tree with the true
+// values in its claims.
 func recordClaims(t *testing.T, pool *Pool, l *Lists, order []uint32, tree Tree, want *machine) Tree {
 	t.Helper()
 	m := newLedger(l, order, tree.Cuts())
@@ -149,8 +150,8 @@ func pools(t *testing.T) []*Pool {
 	return pools
 }
 
-// Whatever is cut where, recording and running give the result of the serial run, for any
-// number of workers.
+// Wherever a tree is cut, recording and running it give the result of the serial run, for any number of
+// workers.
 func TestCheckpointsEqualSerial(t *testing.T) {
 	rng, pools, cuts := random.New(t), pools(t), 0
 	for range 100 {
@@ -173,8 +174,8 @@ func TestCheckpointsEqualSerial(t *testing.T) {
 	}
 }
 
-// Two accounts that take every transfer: no order lets any two transactions run side by
-// side, but two workers need half the time.
+// When every transfer uses the same two accounts, no order lets two transactions run in parallel. With cuts,
+// two workers still need only half the time.
 func TestCheckpointHotAccounts(t *testing.T) {
 	const n = 1000
 	txs := make([][]use, n)
@@ -199,7 +200,7 @@ func TestCheckpointHotAccounts(t *testing.T) {
 	}
 }
 
-// The two halves of a cut do run at the same time: each waits for the other to start.
+// The two halves of a cut run concurrently. The test makes each wait for the other to start.
 func TestCutIsParallel(t *testing.T) {
 	l := lists(t, [][]use{{{0, Write}}, {{0, Write}}})
 	pool := NewPool(2)
@@ -222,8 +223,8 @@ func TestCutIsParallel(t *testing.T) {
 	}
 }
 
-// A false claim is refused by its unit and place, the first in block order, whatever
-// fails behind it and for any number of workers.
+// The first false claim in block order is reported with its unit and position, whatever fails after it and
+// for any number of workers.
 func TestFalseClaims(t *testing.T) {
 	rng, pools, refused := random.New(t), pools(t), 0
 	for range 200 {

@@ -13,7 +13,8 @@ const (
 	MaxClaimBytes = 1 << 20 // size of a claimed value
 )
 
-// Claim states the value of a unit at a cut. The executor defines the encoding, including that of absence.
+// Claim states in advance the value that a unit has between the two halves of a cut; see [Halves]. The
+// executor defines how values are encoded, including an absent value.
 type Claim struct {
 	Unit  Unit
 	Value []byte
@@ -31,9 +32,10 @@ func (c *cut) equal(o *cut) bool {
 	})
 }
 
-// Halves returns a cut: a tree in which right follows left, but may start early from claimed values. The
-// claims must give the value between the halves of each unit on which they conflict; running the tree
-// verifies them. Claims may be in any order, and their values are not copied.
+// Halves returns a cut: a tree in which right follows left, but may start early from values that are stated
+// in advance, the claims. For each unit on which the halves conflict, a claim must give the value that the
+// unit has after left. Running the tree verifies the claims. They may be in any order, and their values are
+// not copied.
 //
 // If the claims are empty or invalid (a duplicate unit, or a limit exceeded), Halves returns Seq(left,
 // right), which is always correct. Like Seq, it returns a serial tree if the result would be too large.

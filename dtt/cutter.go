@@ -11,12 +11,13 @@ func Checkpoint(t Tree, l *Lists, costs []uint32, opt Options) Tree {
 	return p.Checkpoint(t, l, costs, opt)
 }
 
-// Checkpoint adds cuts to t. It recursively halves each serial stretch that costs more than one worker's
-// share of the block, at a position that few conflicting units cross; see Options.MaxClaims and
-// Options.Claimable. The claims have no values until Pool.Record fills them in.
+// Checkpoint adds cuts (see [Halves]) to t. It recursively halves each serial stretch that costs more than
+// one worker's share of the block. It cuts at a position where the two halves conflict on few units; see
+// Options.MaxClaims and Options.Claimable. The claims have no values until Pool.Record fills them in.
 //
-// The tree must be valid for the lists. It is returned unchanged if its length differs from theirs, or if
-// cuts would not make it faster in a simulation with two and eight workers.
+// The tree must be valid for the access lists. It is returned unchanged if it has a different number of
+// transactions than the lists, or if cuts would not make it faster in a simulation with two and eight
+// workers.
 func (p *Planner) Checkpoint(t Tree, l *Lists, costs []uint32, opt Options) Tree {
 	if t.Len() != l.Len() || t.Len() == 0 {
 		return t
@@ -37,14 +38,15 @@ func (p *Planner) Checkpoint(t Tree, l *Lists, costs []uint32, opt Options) Tree
 	return cut
 }
 
-// processorTime estimates the CPU time of t on two workers plus that on eight, with an overhead per leaf.
+// processorTime returns the sum of two estimates of t's CPU time, on two workers and on eight. Both include
+// an overhead per leaf.
 func (p *Planner) processorTime(t Tree) uint64 {
 	plan := newPlan(t)
 	return 2*plan.makespan(p.weights, 2) + 8*plan.makespan(p.weights, 8) + uint64(t.Leaves())*p.minLeaf/8
 }
 
-// cutter inserts cuts. It uses the original access lists, not the output of the reducer, because claims name
-// original units.
+// cutter inserts cuts into a tree. It uses the original access lists and not the renumbered lists from
+// [reducer], because claims must name the original units.
 type cutter struct {
 	*Planner
 	lists     *Lists
@@ -58,8 +60,8 @@ type cutter struct {
 // unitExtent records where and how a unit is accessed within the range of transactions that is being cut.
 type unitExtent struct {
 	stamp       uint32
-	first, last uint32 // positions
-	mode        Mode   // OR of all
+	first, last uint32 // positions of the first and the last access
+	mode        Mode   // OR of the modes of all accesses
 	left, right Mode   // OR of the modes before and after the cut
 }
 
@@ -84,7 +86,7 @@ func (c *cutter) cutNode(n Node, paths []uint64) Tree {
 	return c.cutSeries(parts, n.First())
 }
 
-// cutSeries inserts cuts between the children of an S that starts at transaction a.
+// cutSeries inserts cuts between the children of a series node that starts at transaction a.
 func (c *cutter) cutSeries(parts []Tree, a int) Tree {
 	starts, times := make([]int, len(parts)+1), make([]uint64, len(parts)+1)
 	starts[0] = a
@@ -111,7 +113,7 @@ func (c *cutter) cutSeries(parts []Tree, a int) Tree {
 	return halve(0, len(parts))
 }
 
-// joinHalves returns a cut, or a P if the halves do not conflict.
+// joinHalves combines two halves into a cut, or into a parallel node if they do not conflict.
 func (c *cutter) joinHalves(left, right Tree, claims []Claim) Tree {
 	if len(claims) == 0 {
 		return Par(left, right)
@@ -135,8 +137,9 @@ func (c *cutter) cutLeaf(a, b int) Tree {
 	return c.joinHalves(c.cutLeaf(a, middle), c.cutLeaf(middle, b), claims)
 }
 
-// choosePosition returns the position near the middle of [a, b), by cost, that the fewest contended units
-// cross, preferring the middle on a tie. It returns a if every candidate needs too many claims.
+// choosePosition returns where to cut the transactions [a, b). Among the positions near the middle by cost,
+// it picks the position at which the fewest units with conflicts are accessed on both sides. On a tie it
+// prefers the middle. It returns a if every candidate needs too many claims.
 func (c *cutter) choosePosition(a, b int) int {
 	c.stamp++
 	for tx := a; tx < b; tx++ {

@@ -32,10 +32,10 @@ func (p *Planner) BuildReordering(l *Lists, costs []uint32, opt Options) (Tree, 
 		starts[tx], chain = end-w.between(tx, tx+1), max(chain, end)
 	}
 	// Try two orders: group related transactions across the block, or among those with the same start time.
-	together := groupByConflict(p.lists, starts, chain+1)
-	atOnce := groupByConflict(p.lists, starts, 1)
+	acrossBlock := groupByConflict(p.lists, starts, chain+1)
+	byStartTime := groupByConflict(p.lists, starts, 1)
 	path := tree.CriticalPath(costs)
-	for _, moved := range [][]uint32{together, atOnce} {
+	for _, moved := range [][]uint32{acrossBlock, byStartTime} {
 		if slices.IsSorted(moved) {
 			continue
 		}
@@ -43,15 +43,15 @@ func (p *Planner) BuildReordering(l *Lists, costs []uint32, opt Options) (Tree, 
 		if err != nil {
 			continue // unreachable: groupByConflict returns a permutation
 		}
-		itsCosts := make([]uint32, len(moved))
+		movedCosts := make([]uint32, len(moved))
 		for i, tx := range moved {
-			itsCosts[i] = 1
+			movedCosts[i] = 1
 			if int(tx) < len(costs) {
-				itsCosts[i] = costs[tx]
+				movedCosts[i] = costs[tx]
 			}
 		}
-		t := p.Build(lists, itsCosts, opt)
-		if length := t.CriticalPath(itsCosts); length < path || length == path && t.Leaves() < tree.Leaves() {
+		t := p.Build(lists, movedCosts, opt)
+		if length := t.CriticalPath(movedCosts); length < path || length == path && t.Leaves() < tree.Leaves() {
 			tree, order, path = t, moved, length
 		}
 	}

@@ -9,9 +9,9 @@ import (
 	"aergo/internal/test/random"
 )
 
-// adversarial returns a random block of about n transactions: of a shape that is hard on
-// builders, or of random accesses.
-func adversarial(rng *rand.Rand, n int) [][]use {
+// adversarialBlock returns a random block of about n transactions. It has either a shape that is hard for the
+// builders, or random accesses.
+func adversarialBlock(rng *rand.Rand, n int) [][]use {
 	shapes := shapes()
 	if i := rng.IntN(2 * len(shapes)); i < len(shapes) {
 		return shapes[i].make(rng, n)
@@ -19,18 +19,18 @@ func adversarial(rng *rand.Rand, n int) [][]use {
 	return randomTxs(rng, n, 1+rng.IntN(2*n))
 }
 
-// Random blocks have the same result as their serial run, in the order that the builder
-// published, for 1 to 64 workers: in the given order, reordered, and with checkpoints
-// everywhere. The flag -blocks says how many blocks.
+// With 1 to 64 workers, random blocks give the same result as a serial run in the order that the builder
+// published. The test covers the given order, reordering, and random checkpoints. The flag -blocks sets the
+// number of blocks.
 func TestDeterminism(t *testing.T) {
 	rng, pools := random.New(t), pools(t)
 	var p Planner
 	for range *blockCount {
 		n := 1 + rng.IntN(120)
-		l := lists(t, adversarial(rng, n))
+		l := lists(t, adversarialBlock(rng, n))
 		costs := randomCosts(rng, n)
 		opt := Options{MinLeaf: uint64(1 + rng.IntN(3)), Workers: 1 + rng.IntN(16), MaxClaims: 1 + rng.IntN(n)}
-		determined(t, rng, pools, &p, l, identity(n), p.Build(l, costs, opt), costs, opt)
+		checkDeterministic(t, rng, pools, &p, l, identity(n), p.Build(l, costs, opt), costs, opt)
 		tree, order := p.BuildReordering(l, costs, opt)
 		moved, err := l.Reorder(order)
 		must.Do(t, err)
@@ -40,7 +40,7 @@ func TestDeterminism(t *testing.T) {
 		if !serialIn(moved, order).equal(serial(l)) {
 			t.Fatalf("order %v gives another result", order)
 		}
-		determined(t, rng, pools, &p, moved, order, tree, reordered(costs, order), opt)
+		checkDeterministic(t, rng, pools, &p, moved, order, tree, reordered(costs, order), opt)
 	}
 }
 
@@ -56,16 +56,19 @@ func reordered(costs []uint32, order []uint32) []uint32 {
 	return out
 }
 
-// serialIn returns the machine after the transactions one after another, named by the
-// order.
+// serialIn runs the transactions of l serially, and returns the machine. order gives each transaction's
+// original position.
 func serialIn(l *Lists, order []uint32) *machine {
 	m := newMachine(l)
 	m.run(l, order, 0, l.Len())
 	return m
 }
 
-// determined runs a tree, what the transformations make of it, and random cuts.
-func determined(t *testing.T, rng *rand.Rand, pools []*Pool, p *Planner, l *Lists, order []uint32, tree Tree, costs []uint32, opt Options) {
+// checkDeterministic runs tree, each transformation of it, and a tree with random cuts. Each must be valid,
+// and give the serial result.
+func checkDeterministic(
+	t *testing.T, rng *rand.Rand, pools []*Pool, p *Planner, l *Lists, order []uint32, tree Tree, costs []uint32, opt Options,
+) {
 	t.Helper()
 	want := serialIn(l, order)
 	trees := []Tree{
@@ -88,15 +91,15 @@ func determined(t *testing.T, rng *rand.Rand, pools []*Pool, p *Planner, l *List
 	}
 }
 
-// Transformations keep trees valid, in normal form, in the order that they have, and no
-// slower than they promise.
+// Transformations keep a tree valid and in normal form, do not reorder it, and keep its critical path within
+// their documented bounds.
 func TestTransformations(t *testing.T) {
 	rng := random.New(t)
 	var p Planner
 	split, merged, cut := 0, 0, 0
 	for range 500 {
 		n := 1 + rng.IntN(100)
-		l, costs := lists(t, adversarial(rng, n)), randomCosts(rng, n)
+		l, costs := lists(t, adversarialBlock(rng, n)), randomCosts(rng, n)
 		opt := Options{MinLeaf: uint64(1 + rng.IntN(4)), Workers: 1 + rng.IntN(16), MaxClaims: 1 + rng.IntN(20)}
 		tree := Seq(Serial(n/3), Build(lists(t, nil), nil, opt), p.span(l, n/3, n, opt))
 		check := func(name string, got Tree, longest uint64) {
@@ -135,7 +138,7 @@ func TestTransformations(t *testing.T) {
 	}
 }
 
-// span builds the transactions a..b-1 alone.
+// span builds a tree for only the transactions a..b-1.
 func (p *Planner) span(l *Lists, a, b int, opt Options) Tree {
 	part := &Lists{starts: slices.Clone(l.starts[a : b+1]), accesses: l.accesses, units: l.units}
 	first := part.starts[0]
@@ -146,7 +149,7 @@ func (p *Planner) span(l *Lists, a, b int, opt Options) Tree {
 	return p.Build(part, nil, opt)
 }
 
-// Merge bounds the number of leaves, and leaves alone what is large.
+// Merge combines small leaves, and does not change large ones.
 func TestMerge(t *testing.T) {
 	tests := []struct {
 		tree Tree
@@ -169,7 +172,7 @@ func TestMerge(t *testing.T) {
 	}
 }
 
-// Checkpoint claims no more units than it may, and only those it may.
+// Checkpoint claims at most MaxClaims units, and only units that are Claimable.
 func TestCheckpointLimits(t *testing.T) {
 	const n = 64
 	txs := make([][]use, n)

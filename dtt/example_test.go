@@ -8,8 +8,8 @@ import (
 	"aergo/dtt"
 )
 
-// Five transfers between the accounts A to E. The first two touch nothing in common, nor do
-// the next two; the last one needs what both left.
+// Five transfers between the accounts A to E. The first two have no account in common, and neither do the
+// next two. The last one depends on transfers of both pairs.
 func Example() {
 	const accounts = "ABCDE"
 	var b dtt.ListBuilder
@@ -46,8 +46,8 @@ func Example() {
 	// [1 1 1 1 1] <nil>
 }
 
-// Six transfers that all touch account 0 are one chain. A cut in the middle lets both
-// halves run at once.
+// Six transfers that all touch account 0 form one chain. A cut in the middle lets the two halves run in
+// parallel.
 func ExampleCheckpoint() {
 	var b dtt.ListBuilder
 	for i := range 6 {

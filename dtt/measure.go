@@ -47,8 +47,8 @@ func (w weights) of(n *node) uint64 { return w.between(int(n.first), int(n.first
 // by position; a missing cost counts as 1.
 func (t Tree) Work(costs []uint32) uint64 { return newWeights(nil, costs, t.Len()).between(0, t.Len()) }
 
-// CriticalPath returns the running time on unlimited workers: the sum over the children of an S, and the
-// maximum over the children of a P or cut. Costs are as for Work.
+// CriticalPath returns the running time on unlimited workers: the sum over the children of a series node, and
+// the maximum over the children of a parallel node or cut. Costs are as for Work.
 func (t Tree) CriticalPath(costs []uint32) uint64 {
 	return t.criticalPath(newWeights(nil, costs, t.Len()))
 }
@@ -81,8 +81,8 @@ func (t Tree) criticalPaths(w weights) []uint64 {
 }
 
 // Makespan simulates a run on the given number of workers, at least one, and returns its duration. An idle
-// worker takes the first ready leaf in block order, and scheduling is free. The result is within twice the
-// optimum (Graham, 1966). Costs are as for Work.
+// worker takes the first ready leaf in block order, and scheduling takes no time. The result is at most twice
+// the optimum (Graham, 1966). Costs are as for Work.
 func (t Tree) Makespan(costs []uint32, workers int) uint64 {
 	return newPlan(t).makespan(newWeights(nil, costs, t.Len()), workers)
 }

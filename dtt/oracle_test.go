@@ -7,8 +7,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// This file holds what the tests measure the package against: slow and obvious versions
-// of its rules, written without its data structures, and random inputs.
+// This file holds the oracle for the tests: slow, obvious versions of the package's rules, written without
+// its data structures. It also generates random inputs.
 
 // use is one access as a test writes it.
 type use struct {
@@ -30,11 +30,11 @@ func lists(t testing.TB, txs [][]use) *Lists {
 	return l
 }
 
-// conflict returns the lowest unit that keeps x and y in order.
+// conflict returns the lowest unit on which the transactions x and y conflict, or false if there is none.
 func conflict(x, y []use) (Unit, bool) {
 	found, lowest := false, Unit(0)
-	for _, a := range merged(x) {
-		for _, b := range merged(y) {
+	for _, a := range mergeUses(x) {
+		for _, b := range mergeUses(y) {
 			free := a.mode == Read && b.mode == Read || a.mode == Delta && b.mode == Delta
 			if a.unit == b.unit && !free && (!found || a.unit < lowest) {
 				found, lowest = true, a.unit
@@ -44,8 +44,8 @@ func conflict(x, y []use) (Unit, bool) {
 	return lowest, found
 }
 
-// merged returns one use for each unit.
-func merged(tx []use) []use {
+// mergeUses returns one use for each unit that tx accesses. Different modes on one unit combine to Write.
+func mergeUses(tx []use) []use {
 	modes := map[Unit]Mode{}
 	for _, u := range tx {
 		if old, ok := modes[u.unit]; ok && old != u.mode {
@@ -61,9 +61,9 @@ func merged(tx []use) []use {
 	return out
 }
 
-// before returns, for every two positions, whether the tree puts them in order: they are
-// unless the lowest node above both is a P.
-func before(t Tree) [][]bool {
+// orderMatrix returns, for each pair of positions i < j, whether t runs i before j. It does unless their
+// lowest common ancestor is a parallel node.
+func orderMatrix(t Tree) [][]bool {
 	order := make([][]bool, t.Len())
 	for i := range order {
 		order[i] = make([]bool, t.Len())
@@ -91,9 +91,9 @@ func before(t Tree) [][]bool {
 	return order
 }
 
-// parallelConflicts returns the pairs that conflict and are not in order.
+// parallelConflicts returns the pairs of transactions that conflict, but that t runs in parallel.
 func parallelConflicts(t Tree, txs [][]use) map[[2]int]bool {
-	ordered, bad := before(t), map[[2]int]bool{}
+	ordered, bad := orderMatrix(t), map[[2]int]bool{}
 	for y := range txs {
 		for x := range y {
 			if _, ok := conflict(txs[x], txs[y]); ok && !ordered[x][y] {
@@ -121,8 +121,8 @@ func randomTree(rng *rand.Rand, n, levels int) Tree {
 	return Par(parts...)
 }
 
-// randomTxs returns the accesses of n transactions on about so many units. A part of the
-// blocks is mostly of one mode, a part has neighbours on the same units.
+// randomTxs returns random accesses for n transactions, on units below units. Most accesses of a block have
+// the same mode, and in some blocks neighbouring transactions use the same units.
 func randomTxs(rng *rand.Rand, n, units int) [][]use {
 	txs := make([][]use, n)
 	usual, local := Mode(1+rng.IntN(3)), rng.IntN(3) == 0

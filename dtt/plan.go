@@ -1,10 +1,10 @@
 package dtt
 
-// none stands for no node.
+// none is the index that means "no node".
 const none = ^uint32(0)
 
 // plan is a tree with the indexes that a run needs: each node's parent, and random access to the children of
-// each P and cut.
+// each parallel node and cut.
 type plan struct {
 	Tree
 	links  []link
@@ -14,7 +14,7 @@ type plan struct {
 
 type link struct {
 	parent uint32
-	kids   uint32 // of a P or cut: its children are kids[kids : kids+count]
+	kids   uint32 // for a P or cut, the offset of its children in plan.kids
 	count  uint32
 }
 
@@ -41,13 +41,13 @@ func newPlan(t Tree) plan {
 	return p
 }
 
-// children returns the children of a P or cut.
+// children returns the children of a parallel node or cut.
 func (p *plan) children(i uint32) []uint32 {
 	l := &p.links[i]
 	return p.kids[l.kids : l.kids+l.count]
 }
 
-// space returns the space in which a node runs.
+// space returns the [Space], or version of the units' values, in which a node runs.
 func (p *plan) space(i uint32) Space {
 	if p.spaces == nil {
 		return 0

@@ -15,7 +15,7 @@ var ErrClosed = errors.New("pool is closed")
 
 // PanicError is the error of a leaf that panicked.
 type PanicError struct {
-	First, Count int // the leaf
+	First, Count int // the transactions of the leaf
 	Value        any // the argument of panic
 	Stack        []byte
 }
@@ -67,8 +67,8 @@ func (p *Pool) Close() {
 	p.stopped.Wait()
 }
 
-// serve is the main loop of a worker. It spins briefly between runs, since the next block often follows at
-// once.
+// serve is the main loop of a worker. It spins briefly between runs, since the next block often follows
+// immediately.
 func (p *Pool) serve(id int, wake <-chan struct{}) {
 	for {
 		for i := 0; i < spins && len(wake) == 0; i++ {

@@ -15,19 +15,19 @@ import (
 	"aergo/internal/test/random"
 )
 
-// machine is a toy ledger. A read takes a unit's value in, a delta adds to it, a write
-// sets it to something that depends on all that the transaction read. It reaches its
-// units without locks, so that the race detector sees whatever a tree fails to order.
+// machine is a toy ledger. A read mixes a unit's value into a sum, a delta adds to the unit, and a write sets
+// it to a function of everything that the transaction read. It accesses units without locks, so that the race
+// detector catches any conflict that a tree fails to order.
 type machine struct {
 	units []uint64
-	out   []uint64 // by position: what the transaction saw
+	out   []uint64 // the sum that each transaction read, by position
 }
 
 func newMachine(l *Lists) *machine {
 	return &machine{units: make([]uint64, l.Units()), out: make([]uint64, l.Len())}
 }
 
-// shared is a machine whose deltas are atomic, as those of a real one have to be.
+// run executes count transactions, starting at first. Deltas are atomic, as they must be in a real ledger.
 func (m *machine) run(l *Lists, order []uint32, first, count int) {
 	for tx := first; tx < first+count; tx++ {
 		sum := uint64(order[tx]) + 1
@@ -113,7 +113,7 @@ func runMachine(t *testing.T, pool *Pool, name string, l *Lists, tree Tree, orde
 	}
 }
 
-// journal records when leaves start and end, on a clock that ticks with each of both.
+// journal records when leaves start and end, on a logical clock that ticks at each event.
 type journal struct {
 	mu     sync.Mutex
 	clock  int
@@ -146,14 +146,13 @@ func (j *journal) leaf(_ context.Context, worker, first, count int) error {
 	return nil
 }
 
-// verify fails if a leaf was not run once, or did not wait for those before it in the
-// tree.
+// verify fails unless every leaf ran exactly once, and only after its predecessors in the tree had ended.
 func (j *journal) verify(t *testing.T, tree Tree) {
 	t.Helper()
 	if j.fault != "" {
 		t.Fatalf("%v: %s", tree, j.fault)
 	}
-	ordered, total := before(tree), 0
+	ordered, total := orderMatrix(tree), 0
 	for first, start := range j.starts {
 		total += j.counts[first]
 		for other, end := range j.ends {
@@ -181,8 +180,8 @@ func TestRunOrder(t *testing.T) {
 	}
 }
 
-// With several workers the children of a P do run at the same time: here each leaf waits
-// for all others to have started.
+// With several workers, the children of a parallel node run concurrently. The test makes each leaf wait until
+// all the others have started.
 func TestRunIsParallel(t *testing.T) {
 	const workers = 8
 	pool := NewPool(workers)
@@ -193,7 +192,7 @@ func TestRunIsParallel(t *testing.T) {
 	} {
 		wide := tree.Leaves()
 		if tree.Depth() > 2 {
-			wide-- // the last leaf of the S comes later
+			wide-- // the last leaf of the series starts later
 		}
 		var started atomic.Int32
 		all := make(chan struct{})
@@ -212,8 +211,8 @@ type leafError int
 
 func (e leafError) Error() string { return fmt.Sprintf("leaf at %d", int(e)) }
 
-// Whatever the workers do, the error is the one that a serial run meets first, and every
-// leaf before it is run.
+// However the workers are scheduled, Run returns the error that a serial run would meet first, and runs every
+// leaf before that one.
 func TestRunFirstError(t *testing.T) {
 	rng := random.New(t)
 	for _, workers := range workerCounts {
@@ -253,8 +252,7 @@ func TestRunFirstError(t *testing.T) {
 	}
 }
 
-// A leaf that is not started yet when a later one fails is still run, and its failure is
-// the one reported.
+// A leaf that has not started when a later one fails is still run, and its error is the one returned.
 func TestRunEarlierErrorComesLater(t *testing.T) {
 	pool := NewPool(2)
 	defer pool.Close()
@@ -266,7 +264,7 @@ func TestRunEarlierErrorComesLater(t *testing.T) {
 			case 0:
 				<-failing
 				for range 1000 {
-					runtime.Gosched() // the other failure gets noted in the meantime
+					runtime.Gosched() // give the pool time to record the other failure
 				}
 				return nil
 			case 2:
@@ -322,7 +320,7 @@ func TestRunCancelled(t *testing.T) {
 		if !errors.Is(err, context.Canceled) {
 			t.Errorf("%d workers: %v", workers, err)
 		}
-		// A run that had nothing left to do is complete.
+		// Cancellation during the last leaf does not fail the run.
 		ctx, cancel = context.WithCancel(context.Background())
 		if err := pool.Run(ctx, Serial(5), func(context.Context, int, int, int) error { cancel(); return nil }); err != nil {
 			t.Errorf("%d workers: %v after the last leaf", workers, err)

@@ -43,7 +43,8 @@ type span struct {
 // empty reports whether s contains no key. A nil to means no upper bound.
 func (s span) empty() bool { return s.to != nil && bytes.Compare(s.from, s.to) >= 0 }
 
-// wholeMode returns the bit that s sets in Ranges.whole for the nodes that it covers.
+// wholeMode returns the bit that s sets in Ranges.whole for each node of the segment tree that s covers
+// completely.
 func (s span) wholeMode() Mode {
 	if s.mode == Read {
 		return Read
@@ -122,9 +123,9 @@ func (r *Ranges) AddRange(b *ListBuilder, from, to []byte, m Mode) {
 	if s.empty() {
 		return
 	}
-	modeToo := true
+	modeDeclared := true
 	declared := r.cover(s, func(node int) {
-		modeToo = modeToo && r.whole[node]&s.wholeMode() != 0
+		modeDeclared = modeDeclared && r.whole[node]&s.wholeMode() != 0
 		if m == Read {
 			b.Add(r.changes(node), Read)
 		} else {
@@ -133,7 +134,7 @@ func (r *Ranges) AddRange(b *ListBuilder, from, to []byte, m Mode) {
 		}
 		r.addPartial(b, node/2, m)
 	})
-	if !declared || !modeToo {
+	if !declared || !modeDeclared {
 		b.fail("range from %x to %x in mode %v is not declared", from, to, m)
 	}
 }
@@ -151,7 +152,8 @@ func (r *Ranges) AddPoint(b *ListBuilder, key []byte, m Mode) {
 	}
 }
 
-// addPartial adds an access of a part of node, and so of each of its ancestors.
+// addPartial records an access of some of the keys of node, a node of the segment tree. That is also a
+// partial access of each of its ancestors.
 func (r *Ranges) addPartial(b *ListBuilder, node int, m Mode) {
 	for ; node > 0; node /= 2 {
 		if w := r.whole[node]; w != 0 && m != Read {

@@ -12,38 +12,38 @@ import (
 	"aergo/internal/test/random"
 )
 
-// How many inputs the tests that search for needles go through: a few by default, and as
-// many as the flags say where there is time.
+// These flags set the number of random inputs in the tests that search for rare failures. The defaults are
+// small.
 var (
 	pairCount  = flag.Int("pairs", 10_000, "pairs of transactions whose conflicts are compared with an oracle")
 	blockCount = flag.Int("blocks", 100, "random blocks that are run with several numbers of workers")
 )
 
-// reach is an access of a key or, if it has an end, of an interval.
-type reach struct {
+// keyAccess is an access of a single key or, if interval is set, of a range of keys.
+type keyAccess struct {
 	from, to []byte
 	interval bool
 	mode     Mode
 }
 
-func (r reach) String() string {
+func (r keyAccess) String() string {
 	if r.interval {
 		return fmt.Sprintf("%v %x-%x", r.mode, r.from, r.to)
 	}
 	return fmt.Sprintf("%v %x", r.mode, r.from)
 }
 
-// holdsKey says whether a key is inside.
-func (r reach) holdsKey(key []byte) bool {
+// contains reports whether the access covers key.
+func (r keyAccess) contains(key []byte) bool {
 	if !r.interval {
 		return bytes.Equal(r.from, key)
 	}
 	return bytes.Compare(r.from, key) <= 0 && (r.to == nil || bytes.Compare(key, r.to) < 0)
 }
 
-// meets is the oracle: whether some key of the few that tests use is in both, in modes
-// that conflict. A delta of an interval counts as a write.
-func (r reach) meets(o reach, keys [][]byte) bool {
+// conflictsWith is the oracle: it reports whether r and o both cover one of keys, in modes that conflict. A
+// delta on an interval counts as a write.
+func (r keyAccess) conflictsWith(o keyAccess, keys [][]byte) bool {
 	a, b := r.mode, o.mode
 	if r.interval && a == Delta {
 		a = Write
@@ -55,14 +55,14 @@ func (r reach) meets(o reach, keys [][]byte) bool {
 		return false
 	}
 	for _, key := range keys {
-		if r.holdsKey(key) && o.holdsKey(key) {
+		if r.contains(key) && o.contains(key) {
 			return true
 		}
 	}
 	return false
 }
 
-// keySpace returns the keys that tests use, in order, with some before and behind others.
+// keySpace returns the keys that the tests use. Some are prefixes of others.
 func keySpace() [][]byte {
 	var keys [][]byte
 	for a := range 6 {
@@ -71,10 +71,10 @@ func keySpace() [][]byte {
 	return keys
 }
 
-func randomReaches(rng *rand.Rand, keys [][]byte) []reach {
-	reaches := make([]reach, rng.IntN(4))
+func randomKeyAccesses(rng *rand.Rand, keys [][]byte) []keyAccess {
+	reaches := make([]keyAccess, rng.IntN(4))
 	for i := range reaches {
-		r := reach{from: keys[rng.IntN(len(keys))], mode: Mode(1 + rng.IntN(3))}
+		r := keyAccess{from: keys[rng.IntN(len(keys))], mode: Mode(1 + rng.IntN(3))}
 		if rng.IntN(2) == 0 {
 			r.interval = true
 			if rng.IntN(6) > 0 {
@@ -86,8 +86,8 @@ func randomReaches(rng *rand.Rand, keys [][]byte) []reach {
 	return reaches
 }
 
-// addReaches declares and adds the accesses of transactions, keys as the units from 0.
-func addReaches(r *Ranges, b *ListBuilder, txs [][]reach, keys [][]byte) (*Lists, error) {
+// addKeyAccesses builds the access lists of txs, declaring their ranges in r. The i-th of keys is unit i.
+func addKeyAccesses(r *Ranges, b *ListBuilder, txs [][]keyAccess, keys [][]byte) (*Lists, error) {
 	r.Reset()
 	for _, tx := range txs {
 		for _, a := range tx {
@@ -118,7 +118,7 @@ func addReaches(r *Ranges, b *ListBuilder, txs [][]reach, keys [][]byte) (*Lists
 	return b.Lists()
 }
 
-// The analysis finds exactly the conflicts that there are: of points, deltas and ranges.
+// Check finds exactly the real conflicts between points, deltas and ranges.
 func TestConflictsAgainstOracle(t *testing.T) {
 	rng := random.New(t)
 	keys := keySpace()
@@ -126,20 +126,20 @@ func TestConflictsAgainstOracle(t *testing.T) {
 	var b ListBuilder
 	var c Checker
 	conflicts := 0
-	const together = 6 // transactions that share the declared ranges, every two of them a pair
+	const together = 6 // transactions that share the declared ranges; every pair of them is checked
 	for done := 0; done < *pairCount; {
-		txs := make([][]reach, together)
+		txs := make([][]keyAccess, together)
 		for i := range txs {
-			txs[i] = randomReaches(rng, keys)
+			txs[i] = randomKeyAccesses(rng, keys)
 		}
-		l, err := addReaches(&r, &b, txs, keys)
+		l, err := addKeyAccesses(&r, &b, txs, keys)
 		must.Do(t, err)
 		for y := range txs {
 			for x := range y {
 				want := false
 				for _, a := range txs[x] {
 					for _, b := range txs[y] {
-						want = want || a.meets(b, keys)
+						want = want || a.conflictsWith(b, keys)
 					}
 				}
 				pair := &Lists{units: l.units}

@@ -20,9 +20,9 @@ func (t Tree) Claims() iter.Seq[Claim] {
 	}
 }
 
-// Rename returns t with the units of its claims mapped through name. It lets a caller publish a tree in terms
-// that do not depend on its own numbering of units. It fails if name fails, exceeds MaxUnits, or maps two
-// units of a cut to the same number.
+// Rename returns t with the unit of each claim replaced by the result of the function name. It lets a caller
+// publish a tree in terms that do not depend on the caller's own numbering of units. It fails if name fails,
+// returns a number beyond MaxUnits, or maps two units of a cut to the same number.
 func (t Tree) Rename(name func(Unit) (Unit, error)) (Tree, error) {
 	out := Tree{nodes: t.nodes, cuts: make([]cut, len(t.cuts))}
 	for i := range t.cuts {

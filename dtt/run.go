@@ -9,8 +9,8 @@ import (
 )
 
 // spins is the number of times an idle worker polls before it sleeps. That takes tens of microseconds, about
-// as long as a wake-up on a virtual machine. The branches of a P finish at about the same time, so workers
-// rarely sleep in the middle of a block.
+// as long as a wake-up on a virtual machine. The children of a parallel node finish at about the same time,
+// so workers rarely sleep in the middle of a block.
 const spins = 512
 
 // run is the state of one parallel execution of a tree.
@@ -40,13 +40,15 @@ type run struct {
 	err      error    // the failure at failedAt
 }
 
-// forkJoin counts the claimed and the finished children of a P or cut.
+// forkJoin counts the children of a parallel node or cut that workers have taken, and the children that are
+// finished.
 type forkJoin struct {
 	claimed  atomic.Uint32 // may exceed the number of children
 	finished atomic.Uint32
 }
 
-// cutMark and leafMark order failures: a cut fails before the leaf that follows it.
+// cutMark and leafMark return the numbers by which failures are put in block order. The failure of a cut
+// comes before that of the leaf that follows it.
 func cutMark(position uint32) int64 { return 2 * int64(position) }
 func leafMark(first uint32) int64   { return 2*int64(first) + 1 }
 
@@ -167,7 +169,8 @@ func (r *run) recordFailure(at int64, err error) {
 	}
 }
 
-// claim takes an unclaimed child of a P, or returns none.
+// claim takes a child of a parallel node that no worker has taken yet. It returns the constant none if there
+// is no such child.
 func (r *run) claim(p uint32) uint32 {
 	if k := r.forks[p].claimed.Add(1) - 1; k < r.links[p].count {
 		return r.children(p)[k]
@@ -175,7 +178,7 @@ func (r *run) claim(p uint32) uint32 {
 	return none
 }
 
-// publish offers the children of a P to all workers.
+// publish offers the children of a parallel node to all workers.
 func (r *run) publish(p uint32) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -193,7 +196,8 @@ func (r *run) publish(p uint32) {
 	}
 }
 
-// awaitWork claims a child of any open P, waiting if necessary. It returns none when the run is finished.
+// awaitWork takes a child of any parallel node that still has children to run, waiting if necessary. It
+// returns the constant none when the run is finished.
 func (r *run) awaitWork() uint32 {
 	for range spins {
 		if r.finished.Load() {
@@ -222,8 +226,8 @@ func (r *run) awaitWork() uint32 {
 	return none
 }
 
-// claimAny claims a child of the oldest P that has an unclaimed child, and dequeues exhausted Ps. r.mu must
-// be held.
+// claimAny takes a child of the oldest queued parallel node that still has a child to run. It removes nodes
+// from the queue once all their children are taken. r.mu must be held.
 func (r *run) claimAny() uint32 {
 	for len(r.queue) > 0 {
 		if i := r.claim(r.queue[0]); i != none {

@@ -16,7 +16,7 @@ const (
 	Leaf     NodeKind = iota // transactions one after another
 	Series                   // children one after another
 	Parallel                 // children in parallel
-	Cut                      // two halves in order that may run at once: see Halves
+	Cut                      // two ordered halves that may run concurrently; see Halves
 )
 
 func (k NodeKind) String() string {
@@ -33,9 +33,9 @@ func (k NodeKind) String() string {
 	return fmt.Sprintf("node kind %d", uint8(k))
 }
 
-// Tree is an immutable transaction tree in normal form: an S or P has at least two children and none of its
-// own kind, a cut has two children and at least one claim, and no leaf is empty. The zero Tree has no
-// transactions.
+// Tree is an immutable transaction tree in normal form. A series or parallel node has at least two children,
+// and no child of its own kind. A cut has two children and at least one claim. No leaf is empty. The zero
+// Tree has no transactions.
 type Tree struct {
 	nodes []node // in depth-first order
 	cuts  []cut  // the claims of every cut, in the order of the nodes
@@ -44,7 +44,7 @@ type Tree struct {
 // node is an entry of Tree.nodes. The first child of an inner node follows it directly, and each further
 // child is at the end index of the previous child.
 type node struct {
-	first, count uint32 // the transactions below
+	first, count uint32 // the range of transactions below this node
 	end          uint32 // the index of the first node that is not below this node
 	kind         NodeKind
 }
@@ -57,8 +57,8 @@ func Serial(n int) Tree {
 	return Tree{nodes: []node{{count: uint32(min(n, MaxTransactions)), end: 1, kind: Leaf}}}
 }
 
-// Even returns a P that spreads n transactions evenly over the given number of leaves, or over fewer if n is
-// smaller.
+// Even returns a parallel node that spreads n transactions evenly over the given number of leaves, or over
+// fewer if n is smaller.
 func Even(n, leaves int) Tree {
 	n = min(max(n, 0), MaxTransactions)
 	leaves = min(max(leaves, 1), max(n, 1), MaxNodes-1)
@@ -74,7 +74,8 @@ func Even(n, leaves int) Tree {
 // series. If the result would exceed MaxDepth or MaxNodes it returns a single leaf, which is always correct.
 func Seq(trees ...Tree) Tree { return compose(Series, trees) }
 
-// Par returns the tree that runs the given trees in parallel. It normalizes and falls back like Seq.
+// Par returns the tree that runs the given trees in parallel. Like Seq, it drops empty trees, flattens nested
+// nodes of its own kind, and returns a single leaf if the result would be too large.
 func Par(trees ...Tree) Tree { return compose(Parallel, trees) }
 
 func compose(kind NodeKind, trees []Tree) Tree {

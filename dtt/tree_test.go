@@ -56,7 +56,7 @@ func TestTreeLimits(t *testing.T) {
 			t.Fatal("the depth does not grow")
 		}
 	}
-	more := Par(deep, Serial(1)) // one of the two goes a level deeper
+	more := Par(deep, Serial(1)) // exactly one of these two adds a level
 	other := Seq(deep, Serial(1))
 	if more.Equal(Serial(deep.Len()+1)) == other.Equal(Serial(deep.Len()+1)) {
 		t.Errorf("both or none of S and P of a tree of %d levels is serial", MaxDepth)
@@ -72,7 +72,7 @@ func TestTreeLimits(t *testing.T) {
 
 func TestMeasures(t *testing.T) {
 	tree := Seq(Serial(2), Par(Serial(1), Seq(Serial(1), Par(Serial(2), Serial(1)))), Serial(1))
-	costs := []uint32{1, 2, 30, 4, 5, 6, 7} // and 1 more for the last
+	costs := []uint32{1, 2, 30, 4, 5, 6, 7} // the last transaction has the default cost of 1
 	if got := tree.Work(costs); got != 56 {
 		t.Errorf("Work = %d", got)
 	}
@@ -96,8 +96,7 @@ func TestMeasures(t *testing.T) {
 	}
 }
 
-// The time is between the bounds that any schedule keeps and the one that Graham proved
-// for every greedy one.
+// The makespan is at least the lower bound for any schedule, and at most Graham's bound for greedy schedules.
 func TestMakespanBounds(t *testing.T) {
 	rng := random.New(t)
 	for range 2000 {
@@ -114,7 +113,7 @@ func TestMakespanBounds(t *testing.T) {
 	}
 }
 
-// The part of a tree below a node is the tree it was composed from.
+// The subtree below a node equals the tree from which that node was composed.
 func TestNodeTree(t *testing.T) {
 	rng := random.New(t)
 	for range 500 {
@@ -214,7 +213,7 @@ func TestEncodingRandom(t *testing.T) {
 		if err != nil || !back.Equal(tree) {
 			t.Fatalf("%v: decoded as %v, %v", tree, back, err)
 		}
-		bijective(t, damage(rng, b))
+		checkCanonical(t, damage(rng, b))
 	}
 }
 
@@ -225,8 +224,8 @@ func damage(rng *rand.Rand, b []byte) []byte {
 	return b
 }
 
-// bijective fails if a record is accepted but not the one encoding of its tree.
-func bijective(t *testing.T, b []byte) {
+// checkCanonical fails if b decodes but is not the canonical encoding of its tree.
+func checkCanonical(t *testing.T, b []byte) {
 	t.Helper()
 	tree, err := Decode(b)
 	if err != nil {
@@ -248,12 +247,12 @@ func FuzzDecode(f *testing.F) {
 		f.Add(randomCutTree(rng, n, 5, 3).Append(nil))
 	}
 	f.Add(record(f, "84 01 09 00 00"))
-	f.Fuzz(bijective)
+	f.Fuzz(checkCanonical)
 }
 
 func TestLists(t *testing.T) {
 	var b ListBuilder
-	for round := range 3 { // the same after a reset
+	for round := range 3 { // each round after a Reset gives the same lists
 		b.Reset()
 		b.Grow(4, 8)
 		b.Begin()

@@ -12,7 +12,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// benchCSV is rows of about 62 bytes: an integer key in order, text, integer, decimal, date.
+// benchCSV returns a CSV file with rows of about 62 bytes. Each has an ascending integer key, two texts, an
+// integer, a decimal and a date.
 func benchCSV(rows int) []byte {
 	r := rand.New(rand.NewPCG(1, 2))
 	b := []byte("id,name,city,amount,price,since\n")
@@ -107,7 +108,7 @@ func BenchmarkSortUnordered(b *testing.B) {
 	}
 }
 
-// benchJSONLines is the same rows as an export.
+// benchJSONLines returns the rows of benchCSV, exported as JSON lines.
 func benchJSONLines(b *testing.B) []byte {
 	var out bytes.Buffer
 	w := NewJSONLinesWriter(&out)

@@ -10,16 +10,16 @@ import (
 	"aergo/table/value"
 )
 
-// Change is how a row differs between two readings of a table.
+// Change describes how a row differs between two versions of a table.
 type Change struct {
 	Tuple          []byte // the encoded key
 	Added, Removed bool
-	// Fields are those that differ, ascending by name; of a row that is added or removed, all that are not
-	// empty.
+	// Fields lists the fields that differ, sorted by name. For an added or removed row, it lists all
+	// non-empty fields.
 	Fields []FieldChange
 }
 
-// FieldChange has the encoded values of a field, nil for an empty or missing one.
+// FieldChange holds a field's old and new encoded values. An empty or missing value is nil.
 type FieldChange struct {
 	Name          string
 	Before, After []byte
@@ -31,7 +31,7 @@ type FieldChange struct {
 func Changes(a, b *Table, fn func(Change) error) error {
 	c := newComparison(a, b)
 	for i, j := 0, 0; i < a.Len() || j < b.Len(); {
-		if i < a.Len() && j < b.Len() && c.alike && sameCells(a, i, b, j) {
+		if i < a.Len() && j < b.Len() && c.sameEncoding && sameCells(a, i, b, j) {
 			i, j = i+1, j+1
 			continue
 		}
@@ -48,11 +48,11 @@ func Changes(a, b *Table, fn func(Change) error) error {
 	return nil
 }
 
-// comparison is where two tables are compared.
+// comparison holds the state for comparing two tables row by row.
 type comparison struct {
-	a, b   rowEncoder
-	common []string // fields of both, ascending
-	alike  bool     // equal cells mean equal rows
+	a, b         rowEncoder
+	common       []string // names of the fields that both tables have, sorted
+	sameEncoding bool     // rows with equal cells are equal, so they need no decoding
 }
 
 func newComparison(a, b *Table) *comparison {
@@ -63,8 +63,8 @@ func newComparison(a, b *Table) *comparison {
 			c.common = append(c.common, name)
 		}
 	}
-	c.alike = !a.bodied && !b.bodied && len(c.common) == len(names) && len(names) == len(inB) && a.keys == b.keys &&
-		slices.Equal(a.types, b.types) && slices.Equal(a.readings, b.readings)
+	c.sameEncoding = !a.encoded && !b.encoded && len(c.common) == len(names) && len(names) == len(inB) && a.keys == b.keys &&
+		slices.Equal(a.types, b.types) && slices.Equal(a.parsers, b.parsers)
 	return c
 }
 
@@ -84,7 +84,8 @@ func sameCells(a *Table, i int, b *Table, j int) bool {
 	return true
 }
 
-// next compares row i of a with row j of b, or finds that one of them stands alone, and moves on.
+// next compares row i of a with row j of b and advances both. If their keys differ, it reports the row with
+// the lower key as removed or added, and advances only past that row.
 func (c *comparison) next(i, j *int) (Change, error) {
 	order := 0
 	var left, right []value.Field
@@ -130,7 +131,8 @@ func (e *rowEncoder) fields(i int) ([]value.Field, error) {
 	}), nil
 }
 
-// diffFields returns the fields in which two rows differ, of all if no names are given.
+// diffFields returns the fields in which two rows differ. Unless names is nil, it compares only the named
+// fields.
 func diffFields(a, b []value.Field, names []string) []FieldChange {
 	var out []FieldChange
 	for len(a) > 0 || len(b) > 0 {

@@ -15,7 +15,7 @@ import (
 	"aergo/table/value"
 )
 
-// read reads a table as a working file is read.
+// read parses a CSV file with the options of a working file, and returns the sorted table.
 func read(t *testing.T, file []byte) *Table {
 	t.Helper()
 	empty := ""
@@ -36,7 +36,7 @@ func changesOf(t *testing.T, a, b *Table) []Change {
 	return all
 }
 
-// saveStyle is how a program saves a table.
+// saveStyle describes the CSV dialect and encoding in which some program saves a table.
 type saveStyle struct {
 	separator, ending, above string
 	comma, german, shuffled  bool
@@ -60,7 +60,7 @@ func randomSaveStyle(r *rand.Rand) saveStyle {
 	return m
 }
 
-// write writes rows of id, name, price and on.
+// write returns a CSV file in this style. rows maps each id to the values of the columns name, price and on.
 func (m saveStyle) write(t *testing.T, r *rand.Rand, rows map[int][3]string) []byte {
 	t.Helper()
 	lines := []string{strings.Join([]string{"name", "id", "on", "price"}, m.separator)}
@@ -99,14 +99,14 @@ func randomRows(r *rand.Rand) map[int][3]string {
 	return rows
 }
 
-// TestEditedFilesHoldTheOtherTable edits a file into another table, which is then read from it, and the rows
-// that are alike in both keep their lines.
+// TestEditedFilesHoldTheOtherTable applies the differences between two random tables to the first table's
+// file. The edited file must parse as the second table, and must be unchanged if there are no differences.
 func TestEditedFilesHoldTheOtherTable(t *testing.T) {
 	r := random.New(t)
 	for range 400 {
 		m := randomSaveStyle(r)
 		before, after := randomRows(r), randomRows(r)
-		for id, row := range before { // most stay
+		for id, row := range before { // keep most rows unchanged
 			if r.IntN(3) > 0 {
 				after[id] = row
 			}
@@ -125,7 +125,7 @@ func TestEditedFilesHoldTheOtherTable(t *testing.T) {
 	}
 }
 
-// One cell is one line, in the file's own way.
+// Editing a row changes only its line, and the new cells follow the file's quoting and number format.
 func TestAnEditIsOneLine(t *testing.T) {
 	file := "Prices\r\nid;name;price\r\n7;\"Bo; B\";1.234,50\r\n2;  ada;7,00\r\n"
 	empty := ""
@@ -148,7 +148,7 @@ func TestAnEditIsOneLine(t *testing.T) {
 	}
 }
 
-// A file loses columns and gets others, and what is left of it stays.
+// Renaming, dropping and adding columns leaves the rest of the file as it was.
 func TestColumnsComeAndGo(t *testing.T) {
 	file := "id;name;price\r\n7;\"Bo; B\";1,50\r\n2;ada;7,00"
 	got, err := ReshapeCSV([]byte(file), read(t, []byte(file)),

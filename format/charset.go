@@ -8,20 +8,21 @@ import (
 	"golang.org/x/text/encoding/htmlindex"
 )
 
-// This file knows encodings of text by the names that people, Windows and the Web give them, and what
-// ends its lines. It does not guess the encoding of a text.
+// This file maps the names that users, Windows and the Web give to text encodings. It does not guess the
+// encoding of a text.
 
-// UTF8 is the usual name of UTF-8.
+// UTF8 is the canonical name of UTF-8.
 const UTF8 = "utf-8"
 
-// codePages are names that Windows and DOS have for encodings, and the Web has not.
+// codePages maps the Windows and DOS names of encodings to their names in the WHATWG Encoding Standard.
 var codePages = map[string]string{"cp932": "shift_jis", "cp936": "gbk", "cp949": "euc-kr", "cp950": "big5", "ansi": "windows-1252"}
 
-// LookupEncoding returns an encoding and its usual name, nil for UTF-8, and false if none is called so.
-func LookupEncoding(name string) (e encoding.Encoding, usual string, ok bool) {
+// LookupEncoding returns the named encoding and its canonical name. The encoding is nil for UTF-8. ok is
+// false if the name is unknown.
+func LookupEncoding(name string) (e encoding.Encoding, canonical string, ok bool) {
 	label := strings.ToLower(strings.TrimSpace(name))
-	if usual, ok := codePages[label]; ok {
-		label = usual
+	if canonical, ok := codePages[label]; ok {
+		label = canonical
 	}
 	switch label {
 	case "", "utf8", UTF8:

@@ -13,11 +13,11 @@ import (
 	"aergo/table/value"
 )
 
-// columnGuess is a column that needs a second pass, because its cells are not all in the plain form of one
-// type, or may not be meant that way.
+// columnGuess is a column whose type needs a second pass over its cells. Either the cells are not all in the
+// plain form of one type (see [value.ParsePlain]), or they look like it but may be in another notation.
 type columnGuess struct {
 	*infer.Survey
-	at int // among the table's columns
+	index int // index into Table.columns
 
 	exceptions, errors infer.CellList
 }
@@ -28,10 +28,11 @@ func (t *Table) newColumnGuess(i int, opt *Options, c infer.Column) *columnGuess
 	if c.Type, c.Stated = opt.Types[c.Name]; !c.Stated {
 		c.Type = opt.Found[c.Name]
 	}
-	return &columnGuess{at: i, Survey: infer.NewSurvey(c, infer.Rules{Typed: opt.Typed, Decimal: opt.Decimal, Order: opt.DateOrder})}
+	return &columnGuess{index: i, Survey: infer.NewSurvey(c, infer.Rules{Typed: opt.Typed, Decimal: opt.Decimal, Order: opt.DateOrder})}
 }
 
-// surveyColumns feeds each guess its cells, and adds the results to e. It stops early on a column of texts.
+// surveyColumns passes the cells of each column in guesses to that column's survey, and adds the results to
+// e. It stops reading a column once the column has turned out to hold texts.
 func (t *Table) surveyColumns(guesses []*columnGuess, e *infer.Evidence) {
 	t.eachCell(guesses, func(s *columnGuess, line int, cell []byte) bool { return s.Observe(line, cell) })
 	for _, s := range guesses {
@@ -39,18 +40,18 @@ func (t *Table) surveyColumns(guesses []*columnGuess, e *infer.Evidence) {
 	}
 }
 
-// eachCell calls fn with the cells of some columns that are not null, row by row, until it has returned false
-// for each column. The guesses are sorted by column.
+// eachCell calls fn, row by row, with each non-null cell of the guessed columns. Once fn returns false for a
+// column, that column is skipped. The guesses must be sorted by column.
 func (t *Table) eachCell(guesses []*columnGuess, fn func(s *columnGuess, line int, cell []byte) (more bool)) {
 	open := slices.Clone(guesses)
 	var plain []byte
 	for row := 0; row < t.Len() && len(open) > 0; row++ {
 		t.rows.ReleaseBehind(row)
 		line, rest := arena.TakeLine(t.rows.At(t.rows.Starts[row]))
-		if t.bodied {
+		if t.encoded {
 			open = slices.DeleteFunc(open, func(s *columnGuess) bool {
 				var there bool
-				plain, there = t.appendPlainOf(plain[:0], rest, s.at)
+				plain, there = t.appendPlainOf(plain[:0], rest, s.index)
 				return there && !fn(s, line, plain)
 			})
 			continue
@@ -58,7 +59,7 @@ func (t *Table) eachCell(guesses []*columnGuess, fn func(s *columnGuess, line in
 		for i, next := 0, 0; next < len(open); i++ {
 			var cell []byte
 			var null bool
-			if cell, null, rest = arena.TakeCell(rest); open[next].at != i {
+			if cell, null, rest = arena.TakeCell(rest); open[next].index != i {
 				continue
 			}
 			if null || fn(open[next], line, cell) {
@@ -70,8 +71,8 @@ func (t *Table) eachCell(guesses []*columnGuess, fn func(s *columnGuess, line in
 	}
 }
 
-// appendPlainOf appends the plain form of column i in a row that has a body, and reports whether it has a
-// value there.
+// appendPlainOf appends the plain form of column i of an encoded row (see Table.encoded). It reports whether
+// the row has a non-null value in that column.
 func (t *Table) appendPlainOf(dst, row []byte, i int) ([]byte, bool) {
 	tuple, _, rest := arena.TakeCell(row)
 	if i < t.keys {
@@ -86,14 +87,14 @@ func (t *Table) appendPlainOf(dst, row []byte, i int) ([]byte, bool) {
 	return value.AppendPlain(dst, enc), there && value.KindOf(enc) != value.KindNull
 }
 
-// resolveColumns decides how the guessed columns are read. It names the cells that do not fit, or refuses the
-// first where a column has no exceptions. A column of which nothing is decided keeps the type that it has.
+// resolveColumns decides how to parse the guessed columns. Cells that do not fit are listed in the table's
+// notes, or cause an error if their column allows no exceptions. A column without a decision keeps its type.
 func (t *Table) resolveColumns(guesses []*columnGuess, e infer.Evidence) error {
 	var odd []*columnGuess
 	for _, s := range guesses {
 		d, q := s.Decide(e)
 		if q != nil {
-			return t.cellError(q.Line, s.at, NewError(sentinelOf(q), "%s", q.Text))
+			return t.cellError(q.Line, s.index, NewError(sentinelOf(q), "%s", q.Text))
 		}
 		if s.Plain && d.Way != locale.Comma {
 			continue
@@ -101,9 +102,9 @@ func (t *Table) resolveColumns(guesses []*columnGuess, e infer.Evidence) error {
 		if t.notes = append(t.notes, d.Notes...); d.Type == value.TypeText {
 			continue
 		}
-		t.setReading(s.at, d.CellParser)
-		if t.columns[s.at].Type = d.Type; d.Blanks && d.Digits > 0 {
-			t.columns[s.at].Digits = d.Digits
+		t.setParser(s.index, d.CellParser)
+		if t.columns[s.index].Type = d.Type; d.Blanks && d.Digits > 0 {
+			t.columns[s.index].Digits = d.Digits
 		}
 		t.setNotation(s.Name, d.Written)
 		if d.Odd {
@@ -125,12 +126,13 @@ func sentinelOf(q *infer.Question) error {
 	return ErrType
 }
 
-// noteMisfits notes the cells that are no values of their columns.
+// noteMisfits adds notes on the cells that do not fit their column's type. It returns an error for the first
+// such cell in a column that allows no exceptions.
 func (t *Table) noteMisfits(guesses []*columnGuess) (err error) {
 	var e cellEncoder
 	var enc []byte
 	t.eachCell(guesses, func(s *columnGuess, line int, cell []byte) bool {
-		r := &t.readings[s.at]
+		r := &t.parsers[s.index]
 		var fits bool
 		if enc, fits = e.appendFitting(enc[:0], r, cell); fits || err != nil {
 			return err == nil
@@ -144,13 +146,13 @@ func (t *Table) noteMisfits(guesses []*columnGuess) (err error) {
 		case r.Lenient:
 			s.exceptions.Add(line, cell)
 		default:
-			err = t.cellError(line, s.at, inputerr.Misfit(r.Type, cell))
+			err = t.cellError(line, s.index, inputerr.Misfit(r.Type, cell))
 		}
 		return true
 	})
 	for _, s := range guesses {
 		if s.exceptions.Len() > 0 {
-			t.notes = append(t.notes, s.exceptions.AsExceptions(s.Name, t.columns[s.at].Type))
+			t.notes = append(t.notes, s.exceptions.AsExceptions(s.Name, t.columns[s.index].Type))
 		}
 		if s.errors.Len() > 0 {
 			t.notes = append(t.notes, s.errors.AsErrors(s.Name))
@@ -159,11 +161,11 @@ func (t *Table) noteMisfits(guesses []*columnGuess) (err error) {
 	return err
 }
 
-func (t *Table) setReading(i int, r infer.CellParser) {
-	if t.readings == nil {
-		t.readings = make([]infer.CellParser, len(t.columns))
+func (t *Table) setParser(i int, r infer.CellParser) {
+	if t.parsers == nil {
+		t.parsers = make([]infer.CellParser, len(t.columns))
 	}
-	t.readings[i] = r
+	t.parsers[i] = r
 }
 
 func (t *Table) setNotation(name string, w locale.Style) {
@@ -176,10 +178,10 @@ func (t *Table) setNotation(name string, w locale.Style) {
 	t.dialect.Notations[name] = w
 }
 
-// cellEncoder makes values of cells that are not in plain form, reusing its memory.
+// cellEncoder encodes cells that are not in plain form, reusing its buffer.
 type cellEncoder struct{ plain []byte }
 
-// appendFitting appends the value of a cell, and reports whether it has one of the column's type.
+// appendFitting appends the encoded value of a cell, and reports whether the cell fits the column's type.
 func (e *cellEncoder) appendFitting(dst []byte, r *infer.CellParser, cell []byte) ([]byte, bool) {
 	if r.IsCanonical(cell) {
 		return value.AppendText(dst, string(cell)), true
@@ -195,8 +197,9 @@ func (e *cellEncoder) appendFitting(dst []byte, r *infer.CellParser, cell []byte
 	return out, err == nil
 }
 
-// appendRead appends what a cell stands for: its value, null, or its text as an exception.
-func (e *cellEncoder) appendRead(dst []byte, r *infer.CellParser, cell []byte) ([]byte, bool) {
+// appendValue appends a cell as a value of the column's type, as null, or as a text if it is an exception. It
+// returns false if the column cannot hold the cell.
+func (e *cellEncoder) appendValue(dst []byte, r *infer.CellParser, cell []byte) ([]byte, bool) {
 	if len(cell) == 0 && r.Type != value.TypeText {
 		return value.AppendNull(dst), true
 	}

@@ -11,13 +11,13 @@ import (
 	"aergo/table/value"
 )
 
-// isImplicitNull reports whether a cell stands for null though there is no word for it: an empty one in a
-// column of numbers, bools, dates, lists or files.
+// isImplicitNull reports whether a cell means null even if no marker for null is configured: the cell is
+// empty, and its column holds numbers, bools, dates, lists or files.
 func isImplicitNull(t value.Type, c []byte) bool {
 	return len(c) == 0 && (t.HasExceptions() || t == value.TypeList || t == value.TypeFile)
 }
 
-// parseCell is value.ParsePlain for which 7.00 is an integer.
+// parseCell is like value.ParsePlain, but also accepts 7.00 as an integer.
 func parseCell(dst []byte, t value.Type, c []byte) ([]byte, error) {
 	if t == value.TypeInteger {
 		if n, ok := normalize.SmallInt(c); ok {
@@ -50,7 +50,7 @@ func appendComponent(dst []byte, t value.Type, c []byte) ([]byte, bool) {
 	return key.Append(dst, comp), true
 }
 
-// ValueOf appends the value of the type that a key component has.
+// ValueOf appends a key component as an encoded value of the corresponding type.
 func ValueOf(dst []byte, c key.Component) ([]byte, error) {
 	if s, ok := c.Text(); ok {
 		return value.AppendText(dst, s), nil
@@ -68,8 +68,8 @@ func ValueOf(dst []byte, c key.Component) ([]byte, error) {
 	return value.AppendBigInt(dst, n)
 }
 
-// WiderType returns the type that a column would need for the value that an error is about, text if the error
-// does not tell.
+// WiderType returns the type that a column would need to hold the value that caused err. It returns text if
+// err names no type.
 func WiderType(err error) value.Type {
 	if at := new(inputerr.MisfitError); errors.As(err, &at) {
 		return at.Wider

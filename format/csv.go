@@ -17,8 +17,8 @@ import (
 	"aergo/table/value"
 )
 
-// ReadCSV reads a table from CSV. It parses the input once. It fails with an *Error where
-// the input is not as it should be; an input without a header is one.
+// ReadCSV reads a table from CSV, parsing the input once. It returns an *Error for invalid input, including
+// input without a header.
 func ReadCSV(r io.Reader, opt Options) (*Table, error) {
 	if opt.Delimiter >= utf8.RuneSelf || strings.IndexByte("\"\r\n", opt.Delimiter) >= 0 && opt.Delimiter != 0 {
 		return nil, NewError(ErrSyntax, "%q cannot be used as a delimiter", opt.Delimiter)
@@ -62,7 +62,7 @@ func ReadCSV(r io.Reader, opt Options) (*Table, error) {
 	return c.finish()
 }
 
-// checkNull checks that a null word can stand in a cell without quotes.
+// checkNull checks that word, the marker that stands for null in a CSV file, can be written without quotes.
 func checkNull(word string) error {
 	if strings.ContainsAny(word, "\",\n\r") || !utf8.ValidString(word) {
 		return NewError(ErrSyntax, "the null marker %q cannot be written without quotes", word)
@@ -70,28 +70,28 @@ func checkNull(word string) error {
 	return nil
 }
 
-// csvReader puts records into a table.
+// csvReader stores CSV records in a table.
 type csvReader struct {
 	scanner *csvScanner
 	opt     Options
 	dialect Dialect
-	blanks  bool // cells without content are no values of a sheet
+	blanks  bool // empty cells of a sheet are null
 	notes   []string
 	trim    bool
 	hasNull bool
 	null    []byte
 
 	t        *Table
-	order    []int // for each cell in a row of the table, its place in a record
-	width    int   // of a record
-	nameless []int // places of columns without a name, whose cells must be empty
-	seen     []csvColumn
-	checked  []byte
+	order    []int // for each of the table's columns, its index in a record
+	width    int   // number of cells in a record
+	nameless []int // indexes of unnamed columns, whose cells must be empty
+	observed []csvColumn
+	scratch  []byte
 }
 
 // readHeader takes the columns' names from the current record.
 func (c *csvReader) readHeader() error {
-	cells := c.names(c.opt.Types)
+	cells := c.headerNames(c.opt.Types)
 	names := c.opt.canonicalNames(cells)
 	c.noteNewNames(cells)
 	if c.dialect.ShortHeader {
@@ -121,10 +121,10 @@ func (c *csvReader) readHeader() error {
 	return c.orderCells(names)
 }
 
-// names returns the names in the current record. Spaces behind a name are no part of it; those in
-// front are, unless there are some in front of each, as in a file that is aligned by hand: then they
-// belong to the separator, in all rows. Names that the table has are taken as they are.
-func (c *csvReader) names(known map[string]value.Type) []string {
+// headerNames returns the column names in the current record. Trailing spaces are trimmed. Leading spaces are
+// kept, unless every name after the first has them, as in a file that is aligned by hand; then they count as
+// part of the separator in all rows. Names that the table already has are not trimmed.
+func (c *csvReader) headerNames(known map[string]value.Type) []string {
 	names, spaced := []string{}, len(c.scanner.cells) > 1
 	for i, cell := range c.scanner.cells {
 		name := string(c.cellText(cell))
@@ -145,12 +145,12 @@ func (c *csvReader) names(known map[string]value.Type) []string {
 	return names
 }
 
-// addNote keeps something that people should know.
+// addNote records a note for the user.
 func (c *csvReader) addNote(format string, args ...any) {
 	c.notes = append(c.notes, fmt.Sprintf(format, args...))
 }
 
-// checkColumns checks that columns can have these names.
+// checkColumns checks that the names are valid and distinct column names.
 func checkColumns(names []string) error {
 	first := make(map[string]int, len(names))
 	for i, name := range names {
@@ -161,7 +161,8 @@ func checkColumns(names []string) error {
 	return nil
 }
 
-// checkColumn checks that column i can have a name. first has the columns before it by their names.
+// checkColumn checks that name is valid for column i, and records it in first, which maps the earlier
+// columns' names to their indexes.
 func checkColumn(name string, i int, first map[string]int) error {
 	if name == "" {
 		return NewError(ErrSyntax, "column has no name")
@@ -173,7 +174,7 @@ func checkColumn(name string, i int, first map[string]int) error {
 	return value.CheckName(name)
 }
 
-// orderCells decides how rows lie in the table: the key's cells first, then the others by name.
+// orderCells creates the table, with the key columns first and the others sorted by name.
 func (c *csvReader) orderCells(names []string) error {
 	opt := &c.opt
 	t := &Table{keys: len(opt.Key)}
@@ -190,10 +191,10 @@ func (c *csvReader) orderCells(names []string) error {
 		}
 	}
 	slices.SortFunc(t.columns[t.keys:], func(a, b Column) int { return strings.Compare(a.Name, b.Name) })
-	c.t, c.order, c.seen = t, nil, make([]csvColumn, len(t.columns))
+	c.t, c.order, c.observed = t, nil, make([]csvColumn, len(t.columns))
 	for i := range t.columns {
 		col := &t.columns[i]
-		col.Type, c.seen[i].stated = opt.Types[col.Name]
+		col.Type, c.observed[i].declared = opt.Types[col.Name]
 		c.order = append(c.order, col.Position)
 		if !col.Key {
 			name := object.AppendText(nil, col.Name)
@@ -203,7 +204,8 @@ func (c *csvReader) orderCells(names []string) error {
 	return nil
 }
 
-// cellText returns what a cell holds.
+// cellText returns a cell's text, after trimming it and removing its formula guard if the options ask for
+// that.
 func (c *csvReader) cellText(cell cell) []byte {
 	text := cell.data
 	if c.trim && !cell.quoted {
@@ -215,7 +217,7 @@ func (c *csvReader) cellText(cell cell) []byte {
 	return text
 }
 
-// storeRow keeps the scanner's current record.
+// storeRow adds the scanner's current record to the table.
 func (c *csvReader) storeRow() error {
 	s := c.scanner
 	if len(s.cells) != c.width || len(c.nameless) > 0 {
@@ -227,7 +229,7 @@ func (c *csvReader) storeRow() error {
 	for i := range s.cells {
 		sizeBytes += len(s.cells[i].data)
 	}
-	if c.t.keys == 0 && sizeBytes == 0 { // as spreadsheets write empty rows
+	if c.t.keys == 0 && sizeBytes == 0 { // spreadsheets write empty rows as empty cells
 		return nil
 	}
 	if c.t.keys > 0 && len(s.cells[c.order[0]].data) == 0 {
@@ -248,7 +250,7 @@ func (c *csvReader) storeRow() error {
 			if null = true; i < c.t.keys {
 				return s.cellError(at, NewError(ErrType, "key is the spreadsheet error %s", data))
 			}
-			c.seen[i].errors.Add(s.line, data)
+			c.observed[i].errors.Add(s.line, data)
 		}
 		if !null || i < c.t.keys {
 			if err := c.observe(i, data, null); err != nil {
@@ -261,8 +263,8 @@ func (c *csvReader) storeRow() error {
 	return nil
 }
 
-// fitToHeader holds the record against the header where they may differ: it leaves out empty cells that
-// have no column. It returns false if the record is no row but a line of spaces.
+// fitToHeader checks the current record against the header, after dropping surplus blank cells at its end. It
+// returns false if the record is only a line of spaces.
 func (c *csvReader) fitToHeader() (isRow bool, err error) {
 	s := c.scanner
 	blank := func(cell cell) bool { return !cell.quoted && len(bytes.TrimSpace(cell.data)) == 0 }
@@ -293,8 +295,9 @@ func (c *csvReader) fitToHeader() (isRow bool, err error) {
 	return true, nil
 }
 
-// checkEmptyKey looks at a record whose first cell of the key is empty. It returns false if all cells are,
-// as spreadsheets write empty rows, and an error if the whole key is. In quotes an empty key is one.
+// checkEmptyKey checks a record whose first key cell is empty, and reports whether the record is a row. It
+// returns false if all cells are empty, which is how spreadsheets write empty rows. It returns an error if
+// all key cells are empty but other cells are not. A quoted empty key is valid.
 func (c *csvReader) checkEmptyKey(sizeBytes int) (isRow bool, err error) {
 	s := c.scanner
 	for _, at := range c.order[:c.t.keys] {

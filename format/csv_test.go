@@ -214,7 +214,7 @@ func TestLongKeyIsRefused(t *testing.T) {
 	}
 }
 
-// multicodec is in the style of a table that people keep by hand, with its cells aligned.
+// multicodec is a table in the style of a hand-maintained file, with spaces that align its cells.
 const multicodec = `name,                           tag,            code,           status,     description
 cidv1,                          cid,            0x01,           permanent,  CIDv1
 identity,                       multihash,      0x00,           permanent,  raw binary
@@ -247,7 +247,7 @@ func TestCSVComesBackByteForByte(t *testing.T) {
 			switch name {
 			case "quotes":
 				want = strings.Replace(want, `" plain "`, " plain ", 1)
-			case "aligned by hand": // which is no part of the values
+			case "aligned by hand": // the padding is not part of the values
 				want = regexp.MustCompile(", +").ReplaceAllString(want, ",")
 				want = strings.Replace(want, `SHAKE,an`, "SHAKE, an", 1)
 			}
@@ -258,7 +258,7 @@ func TestCSVComesBackByteForByte(t *testing.T) {
 	}
 }
 
-// A file that is aligned by hand stays so where one of its cells changes.
+// A file that is aligned by hand keeps its alignment when one of its cells changes.
 func TestAlignedFilesStayAligned(t *testing.T) {
 	opt := Options{Key: []string{"name"}}
 	tab, err := ReadCSV(strings.NewReader(multicodec), opt)

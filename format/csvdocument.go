@@ -7,24 +7,24 @@ import (
 	"aergo/format/spelling"
 )
 
-// csvDocument is a CSV file taken apart, for package spelling. Its text is the head, the header, the rows and
-// the tail. The header and each row are cells and an end, which reaches from the last named column to the
-// next row: further separators, the line end, and blank lines.
+// csvDocument is a parsed CSV file. It implements spelling.Document. The text consists of the title, the
+// header, the rows and the footer. The header and each row consist of cells and an ending, which extends from
+// the last named column to the next row: extra separators, the line end and blank lines.
 type csvDocument struct {
 	csvEditor
-	names   spelling.Names
-	columns []Column
-	fields  []string // by column
-	places  []int    // the column at each place of a record; -1 for one without a name
-	order   []int    // of the rows in the file
-	header  span
-	rows    []span
-	sample  [][][]byte
-	unended bool // the last line had no end, and has got one here
-	split   []span
+	names    spelling.Names
+	columns  []Column
+	fields   []string // field name of each column
+	columnAt []int    // column index for each position in a record; -1 if unnamed
+	order    []int    // row numbers in file order
+	header   span
+	rows     []span
+	sample   [][][]byte
+	unended  bool // the last line had no line end, so one was added to text
+	cellBuf  []span
 }
 
-// NewCSVDocument takes a file apart. t is what ReadCSV has made of it, sorted.
+// NewCSVDocument parses a file into a document. t must be the sorted result of ReadCSV for that file.
 func NewCSVDocument(file []byte, t *Table, names spelling.Names) (spelling.Document, error) {
 	d := &csvDocument{csvEditor: csvEditor{t: t}, names: names, columns: t.Columns(), order: t.InputOrder()}
 	err := d.decode(file)
@@ -35,11 +35,11 @@ func NewCSVDocument(file []byte, t *Table, names spelling.Names) (spelling.Docum
 		return nil, err
 	}
 	for i, c := range d.columns {
-		for len(d.places) <= c.Position {
-			d.places = append(d.places, -1)
+		for len(d.columnAt) <= c.Position {
+			d.columnAt = append(d.columnAt, -1)
 		}
 		if c.Position >= 0 {
-			d.places[c.Position] = i
+			d.columnAt[c.Position] = i
 		}
 		d.fields = append(d.fields, names.Fields[c.Name])
 	}
@@ -76,14 +76,14 @@ func (d *csvDocument) usualEnding() string {
 	return d.t.dialect.LineEnd
 }
 
-// cellsOf returns the cells of a record, which are valid until the next call, and its end. A short header has
-// an empty first cell.
+// cellsOf returns a record's cells, which are valid until the next call, and the text that follows the last
+// cell. For a header that omits its first cell (Dialect.ShortHeader), it adds an empty first cell.
 func (d *csvDocument) cellsOf(record span) (cells []span, end []byte) {
-	cells, at := d.split[:0], record.from
+	cells, at := d.cellBuf[:0], record.from
 	if record == d.header && d.t.dialect.ShortHeader {
 		cells = append(cells, span{at, at})
 	}
-	for len(cells) < len(d.places) {
+	for len(cells) < len(d.columnAt) {
 		to := min(d.cellEnd(at), record.to)
 		if to == record.to || d.text[to] == d.lineEnd {
 			to = at + len(bytes.TrimSuffix(d.text[at:to], []byte("\r")))
@@ -92,15 +92,15 @@ func (d *csvDocument) cellsOf(record span) (cells []span, end []byte) {
 		}
 		cells, at = append(cells, span{at, to}), to+1
 	}
-	for len(cells) < len(d.places) {
+	for len(cells) < len(d.columnAt) {
 		last := cells[len(cells)-1].to
 		cells = append(cells, span{last, last})
 	}
-	d.split = cells
+	d.cellBuf = cells
 	return cells, d.text[cells[len(cells)-1].to:record.to]
 }
 
-// contentOf returns the text that a cell holds.
+// contentOf returns a cell's text without quotes and padding.
 func (d *csvDocument) contentOf(cell []byte) []byte {
 	s := csvScanner{comma: d.comma}
 	if inner := cell[s.countSpaces(cell):]; len(inner) > 0 && inner[0] == '"' {

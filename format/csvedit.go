@@ -13,19 +13,18 @@ import (
 	"aergo/table/value"
 )
 
-// EditCSV returns a file with some rows changed. All else stays as it is, byte by byte, and what is new is
-// written in the file's own way: its separator, line ends, encoding, quotes, numbers and dates. t is what
-// ReadCSV has made of file, sorted. A new row stands where its key belongs if the rows of the file are in the
-// order of their keys, and else behind the last one. It fails with ErrEncoding if the encoding of the file
-// does not have a character.
+// EditCSV returns a file with some rows changed. All other bytes are preserved, and new text follows the
+// file's conventions for the separator, line ends, encoding, quotes, numbers and dates. t must be the sorted
+// result of ReadCSV for file. A new row is inserted in key order if the file is sorted by key, and otherwise
+// appended. EditCSV returns ErrEncoding if the file's encoding lacks a character.
 func EditCSV(file []byte, t *Table, changes []Change) ([]byte, error) {
-	e := csvEditor{t: t, ordered: slices.IsSorted(t.rows.Starts), starts: map[int]int{}}
+	e := csvEditor{t: t, sortedByKey: slices.IsSorted(t.rows.Starts), lineStarts: map[int]int{}}
 	if err := e.decode(file); err != nil {
 		return nil, err
 	}
 	for i := range changes {
 		if at, _ := t.Find(changes[i].Tuple); at < t.Len() {
-			e.starts[t.Line(at)] = 0
+			e.lineStarts[t.Line(at)] = 0
 		}
 	}
 	e.indexLines()
@@ -37,10 +36,10 @@ func EditCSV(file []byte, t *Table, changes []Change) ([]byte, error) {
 	return e.encode()
 }
 
-// Shape says which columns a file is to have.
+// Shape describes changes to the columns of a file.
 type Shape struct {
-	Names     map[string]string // new names, by the old ones
-	Drop, Add []string          // columns to take out, and to put, without content, behind the last
+	Names     map[string]string // maps old names to new names
+	Drop, Add []string          // columns to remove, and empty columns to append
 }
 
 // IsNone reports whether there is nothing to change.
@@ -48,41 +47,41 @@ func (s *Shape) IsNone() bool { return len(s.Names)+len(s.Drop)+len(s.Add) == 0 
 
 // ReshapeCSV is like EditCSV, but changes the file's columns.
 func ReshapeCSV(file []byte, t *Table, s Shape) ([]byte, error) {
-	e := csvEditor{t: t, starts: map[int]int{}}
+	e := csvEditor{t: t, lineStarts: map[int]int{}}
 	if err := e.decode(file); err != nil {
 		return nil, err
 	}
 	for i := range t.Len() {
-		e.starts[t.Line(i)] = 0
+		e.lineStarts[t.Line(i)] = 0
 	}
 	e.indexLines()
-	e.reshape(e.first, s)
+	e.reshape(e.headerRecord, s)
 	s.Names, s.Add = nil, make([]string, len(s.Add))
 	for i := range t.Len() {
-		e.reshape(e.record(e.starts[t.Line(i)]), s)
+		e.reshape(e.record(e.lineStarts[t.Line(i)]), s)
 	}
 	return e.encode()
 }
 
 // csvEditor replaces parts of a text.
 type csvEditor struct {
-	t       *Table
-	mark    []byte // the byte order mark
-	text    []byte // behind it, in UTF-8
-	enc     encoding.Encoding
-	comma   byte
-	lineEnd byte
-	ending  string // of a record: lineEnd, perhaps with what stands before it
-	width   int    // cells of a record
-	ordered bool   // rows of the file are in the order of their keys
+	t           *Table
+	bom         []byte // the byte order mark
+	text        []byte // the file after its byte order mark, in UTF-8
+	enc         encoding.Encoding
+	comma       byte
+	lineEnd     byte
+	ending      string // a record's line ending: lineEnd, possibly preceded by \r
+	width       int    // number of cells in a record
+	sortedByKey bool   // the file's rows are in key order
 
-	starts map[int]int // where the lines begin that matter
-	first  span        // the record with the columns' names
-	tail   int         // behind the last row
-	edits  []edit
+	lineStarts   map[int]int // offsets of the lines that the edits need, by line number
+	headerRecord span        // the record with the column names
+	tail         int         // offset just after the last row
+	edits        []edit
 }
 
-// edit puts another text in the place of a part.
+// edit replaces a span of the text.
 type edit struct {
 	at   span
 	with []byte
@@ -102,9 +101,9 @@ func (e *csvEditor) decode(file []byte) error {
 		e.lineEnd = '\r'
 	}
 	if d.Mark {
-		for _, m := range marks {
+		for _, m := range byteOrderMarks {
 			if m.name == cmp.Or(d.Encoding, utf8Name) && bytes.HasPrefix(file, m.mark) {
-				e.mark, e.text = m.mark, file[len(m.mark):]
+				e.bom, e.text = m.mark, file[len(m.mark):]
 			}
 		}
 	}
@@ -128,25 +127,26 @@ func (e *csvEditor) encode() ([]byte, error) {
 		}
 		out = coded
 	}
-	return append(bytes.Clone(e.mark), out...), nil
+	return append(bytes.Clone(e.bom), out...), nil
 }
 
-// indexLines finds where the lines begin that matter, and what a record looks like.
+// indexLines fills in the offsets in lineStarts, locates the header and the end of the last row, and finds
+// the width and the line ending of a record.
 func (e *csvEditor) indexLines() {
 	last := 0
 	for i := range e.t.Len() {
 		last = max(last, e.t.Line(i))
 	}
 	if last > 0 {
-		e.starts[last] = 0
+		e.lineStarts[last] = 0
 	}
 	header := len(e.t.dialect.Preamble)
 	if e.t.dialect.SeparatorLine {
 		header += bytes.IndexByte(e.text, e.lineEnd) + 1
 	}
-	for line, at, found := 1, 0, 0; found < len(e.starts); line++ {
-		if _, wanted := e.starts[line]; wanted {
-			e.starts[line] = at
+	for line, at, found := 1, 0, 0; found < len(e.lineStarts); line++ {
+		if _, wanted := e.lineStarts[line]; wanted {
+			e.lineStarts[line] = at
 			found++
 		}
 		next := bytes.IndexByte(e.text[at:], e.lineEnd)
@@ -155,16 +155,16 @@ func (e *csvEditor) indexLines() {
 		}
 		at += next + 1
 	}
-	e.first = e.record(header)
-	if e.width = len(e.cells(e.first)); e.t.dialect.ShortHeader {
+	e.headerRecord = e.record(header)
+	if e.width = len(e.cells(e.headerRecord)); e.t.dialect.ShortHeader {
 		e.width++
 	}
-	e.ending = string(e.text[e.content(e.first).to:e.first.to])
+	e.ending = string(e.text[e.content(e.headerRecord).to:e.headerRecord.to])
 	if e.ending == "" {
 		e.ending = string(e.lineEnd)
 	}
-	if e.tail = e.first.to; last > 0 {
-		e.tail = e.record(e.starts[last]).to
+	if e.tail = e.headerRecord.to; last > 0 {
+		e.tail = e.record(e.lineStarts[last]).to
 	}
 }
 
@@ -178,8 +178,8 @@ func (e *csvEditor) record(from int) span {
 	}
 }
 
-// cellEnd returns where the separator or line end is behind the cell that begins at an offset; else the
-// text's end.
+// cellEnd returns the offset of the separator or line end after the cell that begins at an offset, or the
+// length of the text if there is none.
 func (e *csvEditor) cellEnd(at int) int {
 	s := csvScanner{comma: e.comma}
 	if from := at + s.countSpaces(e.text[at:]); from < len(e.text) && e.text[from] == '"' {
@@ -198,7 +198,7 @@ func (e *csvEditor) content(r span) span {
 	return span{r.from, r.from + len(bytes.TrimSuffix(text, []byte("\r")))}
 }
 
-// cells returns where the cells of a record are.
+// cells returns the spans of a record's cells.
 func (e *csvEditor) cells(record span) []span {
 	record = e.content(record)
 	var cells []span
@@ -213,7 +213,7 @@ func (e *csvEditor) changeRow(c *Change) error {
 	if !there || c.Added {
 		return e.insertRow(row, c)
 	}
-	record := e.record(e.starts[e.t.Line(row)])
+	record := e.record(e.lineStarts[e.t.Line(row)])
 	if c.Removed {
 		e.edits = append(e.edits, edit{record, nil})
 		return nil
@@ -239,13 +239,13 @@ func (e *csvEditor) changeRow(c *Change) error {
 	return nil
 }
 
-// reshape takes the cells of some columns out of a record, and adds others.
+// reshape drops, renames and adds the cells of a record as s describes.
 func (e *csvEditor) reshape(record span, s Shape) {
 	cells := e.cells(record)
 	var kept [][]byte
-	quoted := e.t.dialect.ShortHeader && e.t.dialect.Quotes != QuoteNeeded // which tell such a header
-	short := 0                                                             // cells that the record lacks in front
-	if d := e.t.dialect; d.ShortHeader && record == e.first {
+	quoted := e.t.dialect.ShortHeader && e.t.dialect.Quotes != QuoteNeeded // quotes identify a short header
+	short := 0                                                             // number of leading cells that the record lacks
+	if d := e.t.dialect; d.ShortHeader && record == e.headerRecord {
 		if short = 1; s.Names[d.Nameless] != "" {
 			kept = append(kept, e.quoteName(s.Names[d.Nameless], false))
 		}
@@ -300,17 +300,17 @@ func (e *csvEditor) insertRow(next int, c *Change) error {
 	}
 	record := append(bytes.Join(cells, []byte(separator)), e.ending...)
 	at := e.tail
-	if e.ordered && next < e.t.Len() {
-		at = e.starts[e.t.Line(next)]
+	if e.sortedByKey && next < e.t.Len() {
+		at = e.lineStarts[e.t.Line(next)]
 	}
-	if at == len(e.text) && at > 0 && e.text[at-1] != e.lineEnd { // the last line has no end, and is to have none
+	if at == len(e.text) && at > 0 && e.text[at-1] != e.lineEnd { // keep the last line without a line end
 		record = append([]byte(e.ending), bytes.TrimSuffix(record, []byte(e.ending))...)
 	}
 	e.edits = append(e.edits, edit{span{at, at}, record})
 	return nil
 }
 
-// formatCell writes a value of column i in the column's way.
+// formatCell formats a value in the notation of column i, with quotes if needed or requested.
 func (e *csvEditor) formatCell(i int, enc []byte, quoted bool) []byte {
 	written := e.t.dialect.Notations[e.t.columns[i].Name]
 	text := appendFormatted(nil, &written, e.t.columns[i].Type, enc)
@@ -325,7 +325,7 @@ func (e *csvEditor) quoteName(name string, always bool) []byte {
 	return e.quoteCell(e.t.dialect.guard([]byte(name)), always)
 }
 
-// quoteCell puts a text in quotes if it has to be, or shall.
+// quoteCell quotes text if it needs quotes or always is set.
 func (e *csvEditor) quoteCell(text []byte, always bool) []byte {
 	if always || bytes.IndexByte(text, e.comma) >= 0 || bytes.ContainsAny(text, "\"\r\n") ||
 		needsQuotes(string(text)) && strings.TrimSpace(string(text)) != string(text) {

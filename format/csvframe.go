@@ -14,11 +14,12 @@ import (
 
 // frameLine is a line of a title or a footer.
 type frameLine struct {
-	content string // as package frame has it
-	text    []byte // as the file has it, with its end and the blank lines behind it
+	content string // in the normalized form of package frame
+	text    []byte // original bytes, with the line end and any following blank lines
 }
 
-// splitLines takes the text above or below a table apart. blank is the text before the first line.
+// splitLines splits the text above or below a table into lines. blank is the text before the first line with
+// content.
 func (d *Dialect) splitLines(text []byte) (blank []byte, lines []frameLine) {
 	e := csvEditor{text: text, comma: cmp.Or(d.Delimiter, ",")[0], lineEnd: '\n'}
 	if d.LineEnd == "\r" {
@@ -40,8 +41,8 @@ func (d *Dialect) splitLines(text []byte) (blank []byte, lines []frameLine) {
 	return blank, lines
 }
 
-// lineContent returns the cells of a record, joined by tabs. It leaves out the quotes and the empty cells
-// that a spreadsheet adds, and guards against formulas.
+// lineContent returns the cells of a record, joined by tabs. It omits formula guards, and the quotes and
+// trailing empty cells that a spreadsheet adds.
 func (e *csvEditor) lineContent(record span) string {
 	var cells []string
 	for _, at := range e.cells(record) {
@@ -63,7 +64,7 @@ func contentsOf(lines []frameLine) (contents []string) {
 	return contents
 }
 
-// TitleLines returns the lines above the header, as package frame has them.
+// TitleLines returns the lines above the header, in the normalized form of package frame.
 func (d *Dialect) TitleLines() []string {
 	_, lines := d.splitLines([]byte(d.Preamble))
 	return contentsOf(lines)
@@ -113,12 +114,13 @@ func (d *csvDocument) LearnFrame(s *spelling.Spelling) {
 	w.learnRecord(s, spelling.Row{}, d.header, nil)
 }
 
-// blankOf returns the note of the text before the first line of a title or a footer.
+// blankOf returns the spelling.Place of the text before the first line of a title or a footer.
 func (w *csvSpeller) blankOf(field string) spelling.Place {
 	return spelling.Place{Name: string(w.comma) + field}
 }
 
-// lineOf returns the note of a line. uses counts the lines before it by their contents.
+// lineOf returns the spelling.Place of a title or footer line. uses counts the earlier lines by content, so
+// that equal lines get distinct places.
 func (w *csvSpeller) lineOf(field, content string, uses map[string]int) spelling.Place {
 	uses[content]++
 	p := spelling.Place{Name: string(w.comma) + field + strconv.Itoa(uses[content])}
@@ -132,7 +134,7 @@ func (w *csvSpeller) lineOf(field, content string, uses map[string]int) spelling
 	return p
 }
 
-// lineEnding returns the end of the style's rows, without further separators or blank lines.
+// lineEnding returns the line ending of the style's rows, without extra separators or blank lines.
 func (w *csvSpeller) lineEnding() string {
 	for _, ending := range []string{"\r\n", "\r"} {
 		if bytes.HasSuffix(w.end, []byte(ending)) {
@@ -142,8 +144,9 @@ func (w *csvSpeller) lineEnding() string {
 	return "\n"
 }
 
-// renderLines returns a title or a footer in a spelling. Notes come from others, so they may neither change
-// the content nor bring a formula that the file does not have yet.
+// renderLines renders a title or a footer with the formatting that s records. The notes in s may come from
+// other users, so a note is ignored if it changes a line's content or introduces a formula that the file does
+// not have.
 func (w *csvSpeller) renderLines(s *spelling.Spelling, field string, contents []string) []byte {
 	dialect := Dialect{Delimiter: string(w.comma), LineEnd: w.lineEnding()}
 	out := slices.Clone(s.Text(w.blankOf(field)))
@@ -174,7 +177,7 @@ func isSeparatorLine(line []byte) bool {
 	return len(line) == len("sep=;") && bytes.EqualFold(line[:4], []byte("sep="))
 }
 
-// endLine ends the last line of a text, since more is to follow.
+// endLine appends a line ending to text, unless text is empty or already ends with one.
 func (w *csvSpeller) endLine(text []byte) []byte {
 	if len(text) == 0 || len(trimLineEnd(text)) < len(text) {
 		return text

@@ -16,30 +16,30 @@ import (
 	"aergo/table/value"
 )
 
-// ErrNoColumn says that a row has a field that is none of the columns which are written.
+// ErrNoColumn is wrapped when a row has a field that is not among the columns being written.
 var ErrNoColumn = errors.New("is not a column")
 
-// csvLineEncoder makes lines of rows. A copy of it can make others at the same time.
+// csvLineEncoder encodes rows as CSV lines. Copies of an encoder can run concurrently.
 type csvLineEncoder struct {
-	dialect   Dialect
-	comma     byte
-	lineEnd   string
-	classes   *[256]byteClass
-	order     []int // of the columns in the file
-	notations []*locale.Style
-	isUsual   bool // see appendUsualLine
+	dialect     Dialect
+	comma       byte
+	lineEnd     string
+	classes     *[256]byteClass
+	order       []int // column indexes in file order
+	notations   []*locale.Style
+	useFastPath bool // see appendFastLine
 
 	null    *string
 	columns []Column
 	keys    int
-	byName  []int // the columns that are fields
+	byName  []int // indexes of the non-key columns, sorted by name
 
-	// Of the row at hand.
-	keyless bool // its key is empty
-	key     []key.Component
-	values  [][]byte // by column
-	cells   []outCell
-	text    []byte // that cells hold
+	// State of the current row.
+	emptyKey bool // the row's key is empty
+	key      []key.Component
+	values   [][]byte // encoded value of each column
+	cells    []outCell
+	text     []byte // buffer that the spans in cells refer to
 }
 
 func newCSVLineEncoder(columns []Column, opt CSVOptions) (*csvLineEncoder, error) {
@@ -62,11 +62,11 @@ func newCSVLineEncoder(columns []Column, opt CSVOptions) (*csvLineEncoder, error
 	}
 	slices.SortFunc(c.byName, func(a, b int) int { return strings.Compare(columns[a].Name, columns[b].Name) })
 	c.orderColumns()
-	c.planUsualLines()
+	c.initFastPath()
 	return c, nil
 }
 
-// header returns what stands before the first row.
+// header returns the text before the first row.
 func (c *csvLineEncoder) header() []byte {
 	var text []byte
 	if c.dialect.Mark {
@@ -99,7 +99,8 @@ func (c *csvLineEncoder) header() []byte {
 	return text
 }
 
-// orderColumns puts the columns in the order of the dialect, new ones behind it. -1 has no name.
+// orderColumns orders the columns as in the dialect, followed by any new columns. An unnamed column has the
+// index -1.
 func (c *csvLineEncoder) orderColumns() {
 	for _, name := range c.dialect.Columns {
 		i := ColumnIndex(c.columns, name)
@@ -115,7 +116,7 @@ func (c *csvLineEncoder) orderColumns() {
 	c.notations = make([]*locale.Style, len(c.columns))
 	for i, col := range c.columns {
 		if n, ok := c.dialect.Notations[col.Name]; ok {
-			if !col.Type.IsDate() { // it has become text, and is read letter by letter
+			if !col.Type.IsDate() { // the column now holds texts, which are written verbatim
 				n.Date = ""
 			}
 			c.notations[i] = &n
@@ -123,7 +124,7 @@ func (c *csvLineEncoder) orderColumns() {
 	}
 }
 
-// needsQuotes reports whether spaces around a name would be taken for padding.
+// needsQuotes reports whether a column name has surrounding spaces that a reader would mistake for padding.
 func needsQuotes(name string) bool {
 	return strings.TrimRight(name, " \t\u00a0") != name || len(name) > 1 && name[0] == ' ' && name[1] != ' '
 }
@@ -136,11 +137,11 @@ func columnNames(columns []Column) []string {
 	return names
 }
 
-// outCell is a cell to be written: a part of the writer's text, unless it has none.
+// outCell is a cell to be written. Unless it is missing or null, its text is a span of csvLineEncoder.text.
 type outCell struct {
 	state    cellState
-	isText   bool // and no number, boolean or other value
-	isNumber bool // whose sign needs no guard
+	isText   bool // the value is a text, not a number, boolean or other type
+	isNumber bool // a number's sign needs no formula guard
 	text     span
 }
 
@@ -157,17 +158,17 @@ const (
 	cellText
 )
 
-// encodeBatch makes the lines of a batch.
+// encodeBatch encodes the rows of a batch into b.lines.
 func (c csvLineEncoder) encodeBatch(b *csvBatch) {
 	c.cells, c.values = make([]outCell, len(c.columns)), make([][]byte, len(c.columns))
 	from := 0
 	for i := 0; i < len(b.ends); i += 2 {
 		tuple, row := b.data[from:b.ends[i]], b.data[b.ends[i]:b.ends[i+1]]
 		from = b.ends[i+1]
-		if c.dialect.Unended { // the last line is to have no end
+		if c.dialect.Unended { // the last line gets no line end, so each line end precedes its line
 			b.lines = append(b.lines, c.lineEnd...)
 		}
-		if line, ok := c.appendUsualLine(b.lines, tuple, row); ok {
+		if line, ok := c.appendFastLine(b.lines, tuple, row); ok {
 			b.lines = line
 		} else if b.lines, b.err = c.appendLine(b.lines, tuple, row); b.err != nil {
 			return
@@ -178,7 +179,8 @@ func (c csvLineEncoder) encodeBatch(b *csvBatch) {
 	}
 }
 
-// appendLine appends the line of any row in any dialect, without its end.
+// appendLine appends the CSV line of a row, without the line ending. Unlike appendFastLine, it handles every
+// row and every dialect.
 func (c *csvLineEncoder) appendLine(dst, tuple, row []byte) ([]byte, error) {
 	if err := c.loadCells(tuple, row); err != nil {
 		return dst, err
@@ -199,19 +201,19 @@ func (c *csvLineEncoder) loadCells(tuple, row []byte) (err error) {
 		return err
 	}
 	comps := keyFor(c.key, c.keys)
-	c.text, c.keyless = c.text[:0], true
+	c.text, c.emptyKey = c.text[:0], true
 	clear(c.cells)
 	for i := 0; i < len(c.cells) && len(comps) > 0; i++ {
 		if c.columns[i].Key {
 			from := len(c.text)
 			c.text = appendFormattedKey(c.text, c.notations[i], comps[0])
 			c.cells[i] = outCell{cellText, comps[0].Type() == key.TypeText, comps[0].Type() == key.TypeInt, span{from, len(c.text)}}
-			c.keyless = c.keyless && from == len(c.text)
+			c.emptyKey = c.emptyKey && from == len(c.text)
 			comps = comps[1:]
 		}
 	}
 
-	rest := c.byName // rows have their fields in this order
+	rest := c.byName // a row's fields are sorted by name too
 	for field := rowcodec.CursorOf(row); field.Next(); rest = rest[1:] {
 		for len(rest) > 0 && c.columns[rest[0]].Name != string(field.Name) {
 			rest = rest[1:]
@@ -245,8 +247,9 @@ func (c *csvLineEncoder) loadCell(column int, kind value.Kind, enc []byte) {
 	c.cells[column] = outCell{cellText, kind == value.KindText, isNumber, span{from, len(c.text)}}
 }
 
-// keyFor returns the components of a key for so many columns. One that has not as many, since its row was
-// made when the table had another key, stands in the first column as a whole.
+// keyFor fits a key to the given number of key columns. If the key has a different number of components,
+// because its row was written when the table had another key, the whole key becomes one text in the first
+// column.
 func keyFor(comps []key.Component, columns int) []key.Component {
 	if len(comps) == columns {
 		return comps
@@ -254,7 +257,7 @@ func keyFor(comps []key.Component, columns int) []key.Component {
 	return []key.Component{key.Text(keytext.Format(comps))}
 }
 
-// appendSeparator appends what stands before the cell at a place of the line.
+// appendSeparator appends the separator that precedes the cell at the given position of a line.
 func (c *csvLineEncoder) appendSeparator(dst []byte, place int) []byte {
 	if place == 0 {
 		return dst
@@ -267,20 +270,20 @@ func (c *csvLineEncoder) appendSeparator(dst []byte, place int) []byte {
 
 func (c *csvLineEncoder) hasSpecial(text []byte) bool { return c.classOf(text)&specialByte != 0 }
 
-// appendCell appends a cell of a row, in quotes if it would else be read as something else.
+// appendCell appends a cell of a row, quoted if it would otherwise be misread.
 func (c *csvLineEncoder) appendCell(dst []byte, place int, cell outCell, text []byte) []byte {
 	dst = c.appendSeparator(dst, place)
 	if !cell.isNumber {
 		text = c.dialect.guard(text)
 	}
-	alone := len(c.order) == 1 // then an empty cell makes a blank line, which is no row
+	alone := len(c.order) == 1 // an empty cell would then be a blank line, which readers skip
 	switch {
 	case cell.state == cellNull && c.null != nil && !(alone && *c.null == ""):
 		return append(dst, *c.null...)
 	case cell.state != cellText && !alone:
 		return dst
 	case c.null != nil && string(text) == *c.null,
-		len(text) == 0 && (alone || c.keyless && c.order[place] >= 0 && c.columns[c.order[place]].Key), // a row without a key is none
+		len(text) == 0 && (alone || c.emptyKey && c.order[place] >= 0 && c.columns[c.order[place]].Key), // an empty key needs quotes
 		c.hasSpecial(text), locale.IsFailure(text),
 		place == 0 && bytes.HasPrefix(text, byteOrderMark),
 		c.dialect.Quotes == QuoteAll, c.dialect.Quotes == QuoteTexts && (cell.isText || place == 0 && c.dialect.Nameless != ""),

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// MaxCellBytes is the length of the longest cell of CSV: a text of it is a value.
+	// MaxCellBytes is the maximum length of a CSV cell. It equals the maximum length of a text value.
 	MaxCellBytes = value.MaxLongBytes
-	// MaxRecordBytes is the length of the longest row of CSV, quotes and line ends included.
+	// MaxRecordBytes is the maximum length of a CSV row, including quotes and line ends.
 	MaxRecordBytes = 192 << 20
 )
 
@@ -21,36 +21,37 @@ const (
 type cell struct {
 	data    []byte
 	quoted  bool
-	isText  bool // by the word of the file, even if it looks like a number
-	isEmpty bool // there is none in the sheet
-	isError bool // the sheet says so
+	isText  bool // the file marks the cell as text, even if it looks like a number
+	isEmpty bool // the sheet has no cell at this position
+	isError bool // the sheet marks the cell as an error
 }
 
-// csvScanner splits CSV into records. It is our own rather than encoding/csv because it tells quoted cells
-// from bare ones, keeps \r\n inside them, bounds what it buffers, and takes half the time.
+// csvScanner splits CSV into records. Unlike encoding/csv, it distinguishes quoted from bare cells, preserves
+// \r\n inside cells and bounds its buffer. It also takes half the time.
 type csvScanner struct {
-	in      *input
-	comma   byte // what stands between cells
-	lineEnd byte
-	unended bool   // the last line has no end
-	isSheet bool   // line counts rows of a sheet
-	line    int    // where the current record begins, from 1
-	next    int    // where the next one does
-	cells   []cell // of the current record
-	scratch []byte // what cells with doubled quotes hold
-	longest int    // of a cell, in bytes
-	names   []string
+	in           *input
+	comma        byte // the cell separator
+	lineEnd      byte
+	unended      bool   // the last line has no line end
+	isSheet      bool   // the input is a sheet, so line counts rows
+	line         int    // line on which the current record begins, from 1
+	next         int    // line on which the next record begins
+	cells        []cell // cells of the current record
+	scratch      []byte // unescaped contents of cells with doubled quotes
+	maxCellBytes int
+	names        []string
 }
 
 func newCSVScanner(r io.Reader, opt Options) *csvScanner {
 	in := newInput(r, cmp.Or(opt.RecordBytes, MaxRecordBytes)+2)
-	return &csvScanner{in: in, longest: cmp.Or(opt.CellBytes, MaxCellBytes), comma: ',', lineEnd: '\n', next: 1}
+	return &csvScanner{in: in, maxCellBytes: cmp.Or(opt.CellBytes, MaxCellBytes), comma: ',', lineEnd: '\n', next: 1}
 }
 
-// scanText returns a scanner of a text as a whole.
+// scanText returns a scanner over a text in memory.
 func scanText(text []byte, comma, lineEnd byte) *csvScanner {
 	return &csvScanner{
-		in: &input{buf: text, to: len(text), limit: len(text) + 1, eof: true}, longest: MaxCellBytes, comma: comma, lineEnd: lineEnd, next: 1,
+		in: &input{buf: text, to: len(text), limit: len(text) + 1,
+			eof: true}, maxCellBytes: MaxCellBytes, comma: comma, lineEnd: lineEnd, next: 1,
 	}
 }
 
@@ -79,8 +80,8 @@ func (s *csvScanner) scan() (bool, error) {
 	}
 }
 
-// record returns the bytes up to a line end outside quotes, and whether there are quotes in them; nil at the
-// end.
+// record returns the bytes up to the next line end outside quotes, and whether they contain a quote. It
+// returns nil at the end of the input.
 func (s *csvScanner) record() (raw []byte, quotes bool, err error) {
 	s.line = s.next
 	open, lineStart, scanned := false, 0, 0
@@ -118,9 +119,9 @@ func (s *csvScanner) record() (raw []byte, quotes bool, err error) {
 	}
 }
 
-// endsInQuotes reports whether a line ends within a quoted cell. first is its first quote, and open reports
-// whether it begins within one. A quote opens a cell only at its beginning: elsewhere it is a character, as
-// in Rack 19" wide.
+// endsInQuotes reports whether a line ends inside a quoted cell. first is the offset of the line's first
+// quote, and open is set if the line begins inside a quoted cell. A quote opens a cell only at the cell's
+// start; elsewhere it is an ordinary character, as in Rack 19" wide.
 func (s *csvScanner) endsInQuotes(line []byte, first int, open bool) bool {
 	for i := first; i < len(line); i++ {
 		next := bytes.IndexByte(line[i:], '"')
@@ -145,7 +146,7 @@ func (s *csvScanner) endsInQuotes(line []byte, first int, open bool) bool {
 
 var quoteMark = []byte{'"'}
 
-// split takes a record without quotes apart.
+// split splits a record without quotes into cells.
 func (s *csvScanner) split(raw []byte) error {
 	s.cells = s.cells[:0]
 	sizeBytes := len(raw)
@@ -158,13 +159,13 @@ func (s *csvScanner) split(raw []byte) error {
 		raw = raw[i+1:]
 	}
 	s.cells = append(s.cells, cell{data: raw})
-	if sizeBytes <= s.longest {
+	if sizeBytes <= s.maxCellBytes {
 		return nil
 	}
 	return s.checkSizes()
 }
 
-// splitQuoted takes any record apart. Spaces around the quotes of a cell are no part of it.
+// splitQuoted splits a record that may contain quotes into cells. Spaces around a quoted cell are dropped.
 func (s *csvScanner) splitQuoted(raw []byte) error {
 	s.cells, s.scratch = s.cells[:0], s.scratch[:0]
 	for pos := 0; ; pos++ {
@@ -204,8 +205,8 @@ func isTextFormula(c []byte) bool {
 	return len(c) > 2 && c[0] == '=' && c[1] == '"' && bytes.IndexByte(c[2:], '"') == len(c)-3
 }
 
-// unclosedQuoteError reports a quoted cell behind which text follows. If it has run over lines, its own quote
-// is missing.
+// unclosedQuoteError returns the error for text that follows a quoted cell. If the cell spans several lines,
+// the error blames a missing closing quote instead.
 func (s *csvScanner) unclosedQuoteError(before, quoted []byte) error {
 	if lines := bytes.Count(quoted, []byte{s.lineEnd}); lines > 0 {
 		next := s.line + bytes.Count(before, []byte{s.lineEnd}) + lines
@@ -224,8 +225,8 @@ func (s *csvScanner) countSpaces(text []byte) int {
 	return len(text)
 }
 
-// quotedCell reads the cell that begins with the quote raw[0] and returns what it holds and
-// its length in raw, 0 if it has no closing quote.
+// quotedCell parses the quoted cell at the start of raw. It returns the cell's content and its length in raw,
+// which is 0 if the closing quote is missing.
 func (s *csvScanner) quotedCell(raw []byte) (data []byte, length int) {
 	mark := len(s.scratch)
 	for pos := 1; ; {
@@ -248,7 +249,8 @@ func (s *csvScanner) quotedCell(raw []byte) (data []byte, length int) {
 	}
 }
 
-// syntaxError reports a mistake in the cell after those already split, right behind before.
+// syntaxError returns a syntax error in the cell that follows s.cells. before is the text of the record up to
+// the error.
 func (s *csvScanner) syntaxError(before []byte, why string) error {
 	column := len(s.cells) + 1
 	return &Error{
@@ -257,7 +259,7 @@ func (s *csvScanner) syntaxError(before []byte, why string) error {
 	}
 }
 
-// cellError reports what is wrong with cell i of the current record.
+// cellError wraps err with the position of cell i of the current record.
 func (s *csvScanner) cellError(i int, err error) error {
 	line := s.line
 	for _, c := range s.cells[:i] {
@@ -277,14 +279,14 @@ func (s *csvScanner) name(i int) string {
 
 func (s *csvScanner) checkSizes() error {
 	for i, c := range s.cells {
-		if len(c.data) > s.longest {
-			return s.cellError(i, NewError(ErrLimit, "cell of %d bytes exceeds the limit of %d", len(c.data), s.longest))
+		if len(c.data) > s.maxCellBytes {
+			return s.cellError(i, NewError(ErrLimit, "cell of %d bytes exceeds the limit of %d", len(c.data), s.maxCellBytes))
 		}
 	}
 	return nil
 }
 
-// encodingError finds the cell that is not in the encoding of the input.
+// encodingError returns an error that names the first cell that is invalid in the input's encoding.
 func (s *csvScanner) encodingError() error {
 	for i, c := range s.cells {
 		if !utf8.Valid(c.data) || s.in.decoded && bytes.Contains(c.data, replacement) {
@@ -294,7 +296,8 @@ func (s *csvScanner) encodingError() error {
 	return &Error{Line: s.line, Err: NewError(ErrEncoding, "row is not valid UTF-8")}
 }
 
-// overlongError tells why a record that begins with w does not end.
+// overlongError returns the error for a record that begins with w and does not fit in the buffer: a syntax
+// error such as an unclosed quote, or an exceeded limit.
 func (s *csvScanner) overlongError(w []byte) error {
 	if err := s.splitQuoted(w); err != nil {
 		return err

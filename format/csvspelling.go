@@ -13,16 +13,17 @@ import (
 	"aergo/table/value"
 )
 
-// csvStyle is the part of a CSV file's spelling that holds for all its columns. The zero value is plain.
+// csvStyle holds the formatting conventions of a CSV file that apply to all columns. The zero value is the
+// default style.
 type csvStyle struct {
 	Encoding    string `json:"encoding,omitempty"`
 	Mark        bool   `json:"mark,omitempty"`
 	Delimiter   string `json:"delimiter,omitempty"`
 	SpaceAfter  bool   `json:"space_after,omitempty"`
-	End         string `json:"end,omitempty"` // of most rows; a line feed if empty
+	End         string `json:"end,omitempty"` // ending of most rows; a line feed if empty
 	Unended     bool   `json:"unended,omitempty"`
 	QuotedNames bool   `json:"quoted_names,omitempty"`
-	QuotedCells bool   `json:"quoted_cells,omitempty"` // in a column that has no style yet
+	QuotedCells bool   `json:"quoted_cells,omitempty"` // default for columns without a style
 }
 
 // csvColumnStyle is how most cells of a column are written.
@@ -32,7 +33,8 @@ type csvColumnStyle struct {
 	QuotedEmpty bool `json:"quoted_empty,omitempty"`
 }
 
-// The names of notes. Those of cells begin with the separator, so that they apply with no other one.
+// Names of the notes in which a [spelling.Spelling] records a file's formatting. The name of a cell's note
+// begins with the separator, so that the note does not apply to a file with another separator.
 const (
 	styleNote  = "style"
 	columnNote = "column "
@@ -43,12 +45,12 @@ const (
 type csvSpeller struct {
 	*csvDocument
 	csvStyle
-	comma   byte
-	end     []byte
-	styles  []csvColumnStyle // by column
-	notes   []string         // by place
-	plain   []byte           // of the cell at hand
-	written []byte           // likewise, with its quotes
+	comma     byte
+	end       []byte
+	styles    []csvColumnStyle // style of each column
+	noteNames []string         // note name for each position in a record
+	plainBuf  []byte           // the current cell without quotes
+	quoteBuf  []byte           // the current cell with its quotes
 }
 
 func (d *csvDocument) newSpeller(s *spelling.Spelling) *csvSpeller {
@@ -66,56 +68,57 @@ func (d *csvDocument) newSpeller(s *spelling.Spelling) *csvSpeller {
 		}
 		w.styles = append(w.styles, style)
 	}
-	for place, i := range d.places {
+	for place, i := range d.columnAt {
 		name := "#" + strconv.Itoa(place)
 		if i >= 0 {
 			name = ":" + d.fields[i]
 		}
-		w.notes = append(w.notes, string(w.comma)+name)
+		w.noteNames = append(w.noteNames, string(w.comma)+name)
 	}
 	return w
 }
 
-// quote returns a cell's text as it stands behind its separator. It is valid until the next call.
+// quote returns a cell's text with the padding and quotes that it needs. The result is valid until the next
+// call.
 func (w *csvSpeller) quote(text []byte, isFirst, always bool) []byte {
-	w.written = w.written[:0]
+	w.quoteBuf = w.quoteBuf[:0]
 	if w.SpaceAfter && !isFirst {
-		w.written = append(w.written, ' ')
+		w.quoteBuf = append(w.quoteBuf, ' ')
 	}
 	for _, c := range text {
 		always = always || c == w.comma || c == '"' || c == '\n' || c == '\r'
 	}
 	if always || w.SpaceAfter && len(bytes.Trim(text, " \t")) < len(text) || isFirst && bytes.HasPrefix(text, byteOrderMark) {
-		w.written = appendQuoted(w.written, text)
+		w.quoteBuf = appendQuoted(w.quoteBuf, text)
 	} else {
-		w.written = append(w.written, text...)
+		w.quoteBuf = append(w.quoteBuf, text...)
 	}
-	return w.written
+	return w.quoteBuf
 }
 
-// usualCell returns a cell of column i as a style writes it. A text comes from the cell and not from its
-// value, which lacks its guard against formulas and may have been corrected on reading.
+// usualCell returns a cell of column i as style writes it. A text is taken from the cell rather than from its
+// value, because the value lacks the formula guard and may have been corrected on reading.
 func (w *csvSpeller) usualCell(style *csvColumnStyle, i int, isFirst bool, cell, enc []byte) []byte {
 	c := &w.columns[i]
 	switch {
 	case IsEmpty(enc):
-		return w.quote(nil, isFirst, style.QuotedEmpty || c.Key || len(w.places) == 1)
+		return w.quote(nil, isFirst, style.QuotedEmpty || c.Key || len(w.columnAt) == 1)
 	case !isFreeText(c.Type, enc):
-		w.plain = style.Append(w.plain[:0], c.Type, enc)
-		return w.quote(w.plain, isFirst, style.Quoted)
+		w.plainBuf = style.Append(w.plainBuf[:0], c.Type, enc)
+		return w.quote(w.plainBuf, isFirst, style.Quoted)
 	}
 	text := w.contentOf(cell)
 	return w.quote(text, isFirst, style.Quoted || len(text) > 0 && text[0] == '#' && locale.IsFailure(text))
 }
 
-// isFreeText reports whether a value is written letter by letter, and not in a notation.
+// isFreeText reports whether a value is written verbatim rather than in a notation.
 func isFreeText(t value.Type, enc []byte) bool {
 	return !IsEmpty(enc) && !value.IsNumber(enc) && value.KindOf(enc) != value.KindBool && !(t.IsDate() && t.Fits(enc))
 }
 
-// placeOf returns the note of the cell at a place of a row. values is nil for the header.
+// placeOf returns the spelling.Place of the cell at a position of a row. values is nil for the header.
 func (w *csvSpeller) placeOf(row spelling.Row, place int, isFirst bool, cell []byte, values [][]byte) spelling.Place {
-	p, i := spelling.Place{Row: row, Name: w.notes[place]}, w.places[place]
+	p, i := spelling.Place{Row: row, Name: w.noteNames[place]}, w.columnAt[place]
 	switch {
 	case i < 0:
 		p.Usual = w.quote(nil, isFirst, false)
@@ -125,7 +128,7 @@ func (w *csvSpeller) placeOf(row spelling.Row, place int, isFirst bool, cell []b
 		p.Usual = w.quote(nil, isFirst, w.QuotedNames)
 	default:
 		name := []byte(w.columns[i].Name)
-		if !bytes.Equal(w.t.dialect.guard(name), name) { // it keeps the guard that it has, or has not
+		if !bytes.Equal(w.t.dialect.guard(name), name) { // keep the name's formula guard as it is in the file
 			name = w.contentOf(cell)
 		}
 		p.Usual = w.quote(name, isFirst, w.QuotedNames || needsQuotes(string(name)))
@@ -214,17 +217,17 @@ func (w *csvSpeller) learnRecord(s *spelling.Spelling, row spelling.Row, record 
 	s.Set(w.endOf(row), end)
 }
 
-// wantedPlaces returns the places of the file's records in the order of some fields, and reports whether that
-// is another order. Columns without a name stay where they are.
-func (d *csvDocument) wantedPlaces(fields []string) (places []int, isOther bool) {
+// wantedPlaces returns the positions of a record's cells, rearranged into the order of fields, and reports
+// whether that changes their order. Unnamed columns stay where they are.
+func (d *csvDocument) wantedPlaces(fields []string) (places []int, reordered bool) {
 	var named []int
-	for place, i := range d.places {
+	for place, i := range d.columnAt {
 		places = append(places, place)
 		if fields != nil && i >= 0 && d.columns[i].Name != d.t.dialect.Nameless {
 			named = append(named, place)
 		}
 	}
-	rank := func(place int) uint { return uint(slices.Index(fields, d.fields[d.places[place]])) } // unknown ones last
+	rank := func(place int) uint { return uint(slices.Index(fields, d.fields[d.columnAt[place]])) } // unknown fields sort last
 	sorted := slices.SortedStableFunc(slices.Values(named), func(a, b int) int { return cmp.Compare(rank(a), rank(b)) })
 	for i, place := range named {
 		places[place] = sorted[i]
@@ -232,10 +235,10 @@ func (d *csvDocument) wantedPlaces(fields []string) (places []int, isOther bool)
 	return places, !slices.IsSorted(places)
 }
 
-// isHeadingOf reports whether a cell behind some others of a header still names the column at a place. A
-// second "price" stands for "price (2)" only while the first is there.
+// isHeadingOf reports whether cell, following the earlier cells of a header, still names the column at the
+// given position. A second "price" means "price (2)" only as long as the first "price" precedes it.
 func (w *csvSpeller) isHeadingOf(place int, cell []byte, earlier []string) bool {
-	i := w.places[place]
+	i := w.columnAt[place]
 	if i < 0 || !strings.HasSuffix(w.columns[i].Name, ")") {
 		return true
 	}
@@ -260,8 +263,9 @@ func (w *csvSpeller) appendRecord(dst []byte, s *spelling.Spelling, row int, pla
 		cell := cells[place].of(w.text)
 		note := w.placeOf(mark, place, i == 0 && len(places) == len(cells), cell, values)
 		text := s.Text(note)
-		// A note may quote and pad a text, but not change it: that could remove its formula guard.
-		if at := w.places[place]; values != nil && at >= 0 && !bytes.Equal(text, note.Usual) && isFreeText(w.columns[at].Type, values[at]) &&
+		// A formatting note may quote and pad a text, but not change it: that could remove the apostrophe
+		// that keeps a spreadsheet from reading the text as a formula.
+		if at := w.columnAt[place]; values != nil && at >= 0 && !bytes.Equal(text, note.Usual) && isFreeText(w.columns[at].Type, values[at]) &&
 			!bytes.Equal(bytes.TrimSpace(w.contentOf(text)), bytes.TrimSpace(w.contentOf(cell))) {
 			text = note.Usual
 		}
@@ -278,8 +282,8 @@ func (w *csvSpeller) appendRecord(dst []byte, s *spelling.Spelling, row int, pla
 
 func (d *csvDocument) Render(s *spelling.Spelling, to spelling.Target) (spelling.Text, error) {
 	w := d.newSpeller(s)
-	places, isOther := d.wantedPlaces(to.Columns)
-	if isOther {
+	places, reordered := d.wantedPlaces(to.Columns)
+	if reordered {
 		to.Rows = nil
 	}
 	if to.Frame == nil {
@@ -319,8 +323,8 @@ func (d *csvDocument) Render(s *spelling.Spelling, to spelling.Target) (spelling
 	return text, nil
 }
 
-// encodeText returns a text in the style's encoding or, if that lacks a character, in UTF-8 with the mark by
-// which spreadsheets know it.
+// encodeText returns text in the style's encoding. If that encoding lacks a character, it returns UTF-8 with
+// a byte order mark, so that spreadsheets detect it.
 func (style *csvStyle) encodeText(text []byte) []byte {
 	enc, _, _ := encodingOf(style.Encoding)
 	marked := text

@@ -13,86 +13,89 @@ import (
 	"aergo/table/value"
 )
 
-// csvColumn is what the first pass over the rows learns of a column. Where that is not enough, it becomes a
-// columnGuess.
+// csvColumn holds the results of the first pass over a column. If they do not settle the type, the column
+// gets a columnGuess for a second pass.
 type csvColumn struct {
-	stated bool
-	guess  table.ColumnGuess
-	odd    bool // a cell is not in the plain form of the stated type
-	marked bool // a cell of a stated integer has a point
-	exact  bool // a sheet has a number with decimals in it
-	texts  int  // cells that the file says are texts, though they look like numbers
-	errors infer.CellList
+	declared    bool
+	guess       table.ColumnGuess
+	needsSurvey bool // a cell is not in the plain form of the declared type
+	hasPoint    bool // a cell of a declared integer column contains a point
+	exact       bool // a sheet has a numeric cell with decimals in this column
+	texts       int  // number of cells marked as text that look like numbers or bools
+	errors      infer.CellList
 }
 
-// observe checks a cell of a stated type, or learns from one whose type is to be inferred.
+// observe checks a cell against its column's declared type or, if there is none, uses the cell to infer the
+// type.
 func (c *csvReader) observe(i int, data []byte, null bool) error {
 	if null {
 		return NewError(ErrType, "a key cannot be null")
 	}
-	col, isKey := &c.seen[i], i < c.t.keys
-	if !col.stated {
+	col, isKey := &c.observed[i], i < c.t.keys
+	if !col.declared {
 		if len(data) == 0 && isKey {
-			data = []byte("''") // nothing is no number in a key, though it says nothing of other columns
+			data = []byte("''") // an empty key makes the column text; other columns ignore empty cells
 		}
 		col.guess.Observe(data)
 		return nil
 	}
 	t := c.t.columns[i].Type
-	if t == value.TypeText || t.IsDate() || col.odd {
+	if t == value.TypeText || t.IsDate() || col.needsSurvey {
 		return nil
 	}
-	col.marked = col.marked || t == value.TypeInteger && bytes.IndexByte(data, '.') >= 0
+	col.hasPoint = col.hasPoint || t == value.TypeInteger && bytes.IndexByte(data, '.') >= 0
 	if isKey {
 		if _, ok := keytext.ParseComponent(t, data); ok {
 			return nil
 		}
 	}
 	var err error
-	if c.checked, err = parseCell(c.checked[:0], t, data); err == nil || isImplicitNull(t, data) && !isKey {
+	if c.scratch, err = parseCell(c.scratch[:0], t, data); err == nil || isImplicitNull(t, data) && !isKey {
 		return nil
 	}
-	// What may be a number in another notation, or no value, waits until the column has shown its own.
-	if col.odd = t == value.TypeBool || t.IsNumber() && (bytes.ContainsAny(data, "0123456789-#") || len(bytes.TrimSpace(data)) == 0); col.odd {
+	// The cell may be a number in another notation, or a placeholder for no value. The second pass decides,
+	// once the column's notation is known.
+	col.needsSurvey = t == value.TypeBool || t.IsNumber() && (bytes.ContainsAny(data, "0123456789-#") || len(bytes.TrimSpace(data)) == 0)
+	if col.needsSurvey {
 		return nil
 	}
 	return inputerr.Misfit(t, data)
 }
 
-// observeTypeHint learns from what the file says of a cell of column i, beside its text, and returns whether
-// it is null.
+// observeTypeHint records the type that the file itself gives a cell of column i, and reports whether the
+// cell is null.
 func (c *csvReader) observeTypeHint(i int, cell cell) bool {
-	col := &c.seen[i]
-	if cell.isText && !col.stated && (value.IsDecimal(cell.data) || value.IsBool(cell.data)) {
+	col := &c.observed[i]
+	if cell.isText && !col.declared && (value.IsDecimal(cell.data) || value.IsBool(cell.data)) {
 		col.texts++
 	}
 	col.exact = col.exact || !cell.isText && bytes.IndexByte(cell.data, '.') > 0 && value.IsDecimal(cell.data)
 	return cell.isEmpty && c.blanks
 }
 
-// isError reports whether a cell is an error of a spreadsheet, whatever its column holds. In quotes it is a
-// text.
+// isError reports whether a cell is a spreadsheet error such as #DIV/0!, whatever its column's type. A quoted
+// cell is a text.
 func (c *csvReader) isError(cell cell) bool {
 	return c.opt.Typed && (cell.isError || !cell.quoted && !cell.isText && locale.IsFailure(cell.data))
 }
 
-// finish determines the types and checks what could not be checked before.
+// finish determines the column types, runs the checks that need all rows, and returns the table.
 func (c *csvReader) finish() (*Table, error) {
 	t := c.t
 	t.notes, t.dialect = c.notes, c.detectDialect()
 	var guesses, plain []*columnGuess
 	for i := range t.columns {
-		col, seen := &t.columns[i], &c.seen[i]
-		if !seen.stated {
+		col, seen := &t.columns[i], &c.observed[i]
+		if !seen.declared {
 			col.Type = c.guessedType(i)
 		}
 		if col.Type == value.TypeDecimal {
 			col.Digits = seen.guess.Digits()
 		}
 		known := infer.Column{Exact: seen.exact, Texts: seen.texts}
-		hasPoints := seen.marked || col.Type == value.TypeDecimal || col.Type == value.TypeInteger && seen.guess.Type() == value.TypeDecimal
+		hasPoints := seen.hasPoint || col.Type == value.TypeDecimal || col.Type == value.TypeInteger && seen.guess.Type() == value.TypeDecimal
 		switch {
-		case seen.odd, col.Type.IsDate(), !seen.stated && col.Type == value.TypeText && c.opt.Found[col.Name] != value.TypeText:
+		case seen.needsSurvey, col.Type.IsDate(), !seen.declared && col.Type == value.TypeText && c.opt.Found[col.Name] != value.TypeText:
 			guesses = append(guesses, t.newColumnGuess(i, &c.opt, known))
 		case hasPoints && !seen.exact:
 			known.Plain = true
@@ -104,7 +107,7 @@ func (c *csvReader) finish() (*Table, error) {
 	if t.surveyColumns(guesses, &e); e.CommaLikely {
 		t.surveyColumns(plain, &e) // 1.234 looks plain, and may have been meant as thousands
 		guesses = append(guesses, plain...)
-		slices.SortFunc(guesses, func(a, b *columnGuess) int { return a.at - b.at })
+		slices.SortFunc(guesses, func(a, b *columnGuess) int { return a.index - b.index })
 	}
 	if err := t.resolveColumns(guesses, e); err != nil {
 		return nil, err
@@ -113,9 +116,10 @@ func (c *csvReader) finish() (*Table, error) {
 	return t, c.checkTotal(guesses)
 }
 
-// guessedType returns the type of a column that is not stated, if its cells are in plain form.
+// guessedType returns the type of a column without a declared type, assuming that its cells are in plain
+// form.
 func (c *csvReader) guessedType(i int) value.Type {
-	seen := &c.seen[i]
+	seen := &c.observed[i]
 	t := seen.guess.Type()
 	if before, ok := c.opt.Found[c.t.columns[i].Name]; ok {
 		t = seen.guess.TypeFrom(before)
@@ -126,25 +130,28 @@ func (c *csvReader) guessedType(i int) value.Type {
 	return t
 }
 
-// finishColumns does what is left when the types are known.
+// finishColumns records the final column types. It also records which text columns pad their digits with
+// leading zeros and which columns use a decimal comma, and adds notes on cells that hold spreadsheet errors.
 func (c *csvReader) finishColumns(e infer.Evidence) {
 	t := c.t
 	for i, col := range t.columns {
 		t.types = append(t.types, col.Type)
 		if n := c.opt.Digits[col.Name]; n > 0 && col.Type == value.TypeText {
-			t.setReading(i, infer.CellParser{Type: value.TypeText, Way: locale.Zeros(min(n, locale.MaxZeros))})
+			t.setParser(i, infer.CellParser{Type: value.TypeText, Way: locale.Zeros(min(n, locale.MaxZeros))})
 		}
-		// Whole numbers do not show the mark that the first one with decimals is to get.
+		// A column of whole numbers shows no decimal mark, so it takes the file's mark for the decimals that
+		// it may get later.
 		if _, shown := t.dialect.Notations[col.Name]; !shown && e.HasComma() && col.Type.IsNumber() && !col.Key {
 			t.setNotation(col.Name, locale.Style{Decimal: ","})
 		}
-		if errs := &c.seen[i].errors; errs.Len() > 0 {
+		if errs := &c.observed[i].errors; errs.Len() > 0 {
 			t.notes = append(t.notes, errs.AsErrors(col.Name))
 		}
 	}
 }
 
-// checkTotal looks at the key of the last row, which may sum up the others.
+// checkTotal checks whether the key of the last row looks like the label of a totals row. That is an error if
+// all other keys are numbers, and otherwise adds a note.
 func (c *csvReader) checkTotal(guesses []*columnGuess) error {
 	t, n := c.t, c.t.Len()
 	if n < 3 || t.keys != 1 {
@@ -155,7 +162,7 @@ func (c *csvReader) checkTotal(guesses []*columnGuess) error {
 	if !locale.IsTotal(cell) {
 		return nil
 	}
-	if len(guesses) > 0 && guesses[0].at == 0 && guesses[0].IsNumbersButOne() {
+	if len(guesses) > 0 && guesses[0].index == 0 && guesses[0].IsNumbersButOne() {
 		return t.cellError(line, 0, NewError(ErrLayout, "%q follows a column of numbers, and looks like a totals row", cell))
 	}
 	t.addNote("%s %q on line %d was imported as a row; if it is a totals row, the table should end on line %d", t.columns[0].Name, cell, line, line-1)

@@ -13,14 +13,14 @@ import (
 	"aergo/table/value"
 )
 
-// This file is the short path of csvLineEncoder, which exports of millions of rows take.
+// This file is the fast path of csvLineEncoder, for exports of millions of rows.
 
-// byteClass is a set of the properties of a byte, or of any byte of a text.
+// byteClass is a bit set of the properties of a byte, or their union over a text.
 type byteClass uint8
 
 const (
-	specialByte  byteClass = 1 << iota // a cell with it needs quotes
-	nonASCIIByte                       // a text with it needs to be validated
+	specialByte  byteClass = 1 << iota // a cell with such a byte needs quotes
+	nonASCIIByte                       // a text with such a byte needs UTF-8 validation
 )
 
 func (c *csvLineEncoder) classOf(text []byte) (class byteClass) {
@@ -34,9 +34,9 @@ func (c *csvLineEncoder) classOf(text []byte) (class byteClass) {
 	return class
 }
 
-// planUsualLines classifies bytes, and finds out whether the dialect is a usual one: a cell is its plain
-// form, numbers never need quotes, and no line is blank.
-func (c *csvLineEncoder) planUsualLines() {
+// initFastPath builds the table of byte classes, and decides whether the dialect allows the fast path: every
+// cell is written in plain form, numbers never need quotes, and no line is blank.
+func (c *csvLineEncoder) initFastPath() {
 	c.classes = &[256]byteClass{'"': specialByte, '\r': specialByte, '\n': specialByte}
 	for b := utf8.RuneSelf; b < len(c.classes); b++ {
 		c.classes[b] = nonASCIIByte
@@ -46,14 +46,14 @@ func (c *csvLineEncoder) planUsualLines() {
 	d := &c.dialect
 	hasNotation := slices.ContainsFunc(c.notations, func(n *locale.Style) bool { return n != nil })
 	hasKeyFirst := !slices.ContainsFunc(c.columns[c.keys:], func(col Column) bool { return col.Key })
-	c.isUsual = c.null == nil && !d.Guarded && !d.SpaceAfter && d.Quotes == QuoteNeeded && !hasNotation && hasKeyFirst &&
+	c.useFastPath = c.null == nil && !d.Guarded && !d.SpaceAfter && d.Quotes == QuoteNeeded && !hasNotation && hasKeyFirst &&
 		strings.IndexByte(",;\t|", c.comma) >= 0 && len(c.order) > 1 && !slices.Contains(c.order, -1)
 }
 
-// appendUsualLine is appendLine for a usual dialect, and a row of texts, numbers, bools and nulls that fits
-// the columns. It returns false for anything else.
-func (c *csvLineEncoder) appendUsualLine(dst, tuple, row []byte) (_ []byte, ok bool) {
-	if !c.isUsual || !c.loadValues(tuple, row) {
+// appendFastLine is the fast path of appendLine. It returns false unless the dialect allows the fast path and
+// the row fits the columns and holds only texts, numbers, bools and nulls.
+func (c *csvLineEncoder) appendFastLine(dst, tuple, row []byte) (_ []byte, ok bool) {
+	if !c.useFastPath || !c.loadValues(tuple, row) {
 		return nil, false
 	}
 	for place, at := range c.order {
@@ -63,11 +63,11 @@ func (c *csvLineEncoder) appendUsualLine(dst, tuple, row []byte) (_ []byte, ok b
 		enc := c.values[at]
 		switch {
 		case at < c.keys:
-			dst, ok = c.appendUsualKey(dst, &c.key[at])
+			dst, ok = c.appendFastKey(dst, &c.key[at])
 		case enc == nil:
 			continue
 		default:
-			dst, ok = c.appendUsualValue(dst, enc)
+			dst, ok = c.appendFastValue(dst, enc)
 		}
 		if !ok {
 			return nil, false
@@ -76,7 +76,7 @@ func (c *csvLineEncoder) appendUsualLine(dst, tuple, row []byte) (_ []byte, ok b
 	return dst, true
 }
 
-// loadValues sets key and values, and reports whether each part of a row has a column.
+// loadValues sets c.key and c.values, and reports whether every key component and field has a column.
 func (c *csvLineEncoder) loadValues(tuple, row []byte) bool {
 	var err error
 	if c.key, err = key.AppendDecoded(c.key[:0], tuple); err != nil || len(c.key) != c.keys {
@@ -94,7 +94,7 @@ func (c *csvLineEncoder) loadValues(tuple, row []byte) bool {
 	return !more
 }
 
-func (c *csvLineEncoder) appendUsualKey(dst []byte, part *key.Component) ([]byte, bool) {
+func (c *csvLineEncoder) appendFastKey(dst []byte, part *key.Component) ([]byte, bool) {
 	if n, ok := part.Int(); ok {
 		return strconv.AppendInt(dst, n, 10), true
 	}
@@ -103,14 +103,14 @@ func (c *csvLineEncoder) appendUsualKey(dst []byte, part *key.Component) ([]byte
 		return dst, false
 	}
 	c.text = append(c.text[:0], text...)
-	return c.appendUsualText(dst, c.text)
+	return c.appendFastText(dst, c.text)
 }
 
-func (c *csvLineEncoder) appendUsualValue(dst, enc []byte) ([]byte, bool) {
+func (c *csvLineEncoder) appendFastValue(dst, enc []byte) ([]byte, bool) {
 	switch value.KindOf(enc) {
 	case value.KindText:
 		head, _ := object.ItemSize(enc)
-		return c.appendUsualText(dst, enc[head:])
+		return c.appendFastText(dst, enc[head:])
 	case value.KindInteger, value.KindDecimal, value.KindBool:
 		return value.AppendPlain(dst, enc), true
 	case value.KindNull:
@@ -119,7 +119,7 @@ func (c *csvLineEncoder) appendUsualValue(dst, enc []byte) ([]byte, bool) {
 	return dst, false
 }
 
-func (c *csvLineEncoder) appendUsualText(dst, text []byte) ([]byte, bool) {
+func (c *csvLineEncoder) appendFastText(dst, text []byte) ([]byte, bool) {
 	class := c.classOf(text)
 	switch {
 	case len(text) > 0 && (text[0] == '#' || text[0] == byteOrderMark[0]), class&nonASCIIByte != 0 && !utf8.Valid(text):

@@ -22,7 +22,8 @@ func randomCSVText(rng *rand.Rand) (text string) {
 	return text
 }
 
-// randomCSVRow returns a row whose key mostly has the wanted number of parts, mostly with the fields a to c.
+// randomCSVRow returns a random row. Its key usually has the given number of parts, and its fields are
+// usually a, b and c.
 func randomCSVRow(t *testing.T, rng *rand.Rand, parts int) (tuple, row []byte) {
 	for range pickOne(rng, parts, parts, parts, parts, rng.IntN(3)) {
 		tuple = key.Append(tuple, pickOne(rng, key.Int(rng.Int64N(99)-9), key.Int(7), key.Text(randomCSVText(rng)), key.Bytes([]byte{1})))
@@ -57,7 +58,7 @@ func TestUsualCSVLinesEqualTheGeneralOnes(t *testing.T) {
 
 		for range 40 {
 			tuple, row := randomCSVRow(t, rng, parts)
-			got, ok := c.appendUsualLine(nil, tuple, row)
+			got, ok := c.appendFastLine(nil, tuple, row)
 			if !ok {
 				continue
 			}

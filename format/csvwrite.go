@@ -18,36 +18,36 @@ import (
 	"aergo/table/value"
 )
 
-// RowWriter writes the rows of a table in one format. A row is given by its encoded key and its encoded
-// fields, which it does not keep. Close writes what is left, and does not close the writer beneath; without
-// it the output is incomplete. After an error nothing more is written, and Close returns the error again.
+// RowWriter writes the rows of a table in one format. WriteRow takes a row's encoded key and fields, and does
+// not retain them. Close flushes the output, which is incomplete without it, and does not close the
+// underlying writer. After an error nothing more is written, and Close returns the error again.
 type RowWriter interface {
 	WriteRow(tuple, row []byte) error
 	Close() error
 }
 
-// writeBufBytes is how much a writer gathers before it writes.
+// writeBufBytes is the size of a writer's output buffer.
 const writeBufBytes = 64 << 10
 
-// CSVOptions say how CSV is written.
+// CSVOptions configures a CSV writer.
 type CSVOptions struct {
-	// Null is the null word; nil writes null as an empty cell.
+	// Null is the text that is written for null. If Null is nil, null is written as an empty cell.
 	Null *string
 	// Dialect is how the file is to be written.
 	Dialect Dialect
 }
 
-// NewCSVWriter returns a writer of CSV with these columns, in this order; SchemaColumns and
-// ColumnScan.Columns return them with the key's first. The columns marked Key are, in order,
-// the components of the key. A row with a field that is no column is refused with ErrNoColumn: by a later
-// call than its own, if there are many rows.
+// NewCSVWriter returns a writer of CSV with the given columns, in that order. SchemaColumns and
+// ColumnScan.Columns return the key columns first. The columns marked Key are the components of the key, in
+// order. A row with a field that has no column is refused with ErrNoColumn. Large outputs are encoded in the
+// background, so that error may come from a later call.
 func NewCSVWriter(w io.Writer, columns []Column, opt CSVOptions) (RowWriter, error) {
 	l, err := newCSVLineEncoder(columns, opt)
 	if err != nil {
 		return nil, err
 	}
 	c := &csvWriter{lines: l}
-	c.sent = inorder.New(l.encodeBatch, c.write)
+	c.queue = inorder.New(l.encodeBatch, c.write)
 	enc, _, err := encodingOf(opt.Dialect.Encoding)
 	if err != nil {
 		return nil, err
@@ -63,27 +63,29 @@ func NewCSVWriter(w io.Writer, columns []Column, opt CSVOptions) (RowWriter, err
 
 type csvWriter struct {
 	w       *bufio.Writer
-	encoded *transform.Writer // what w writes to, unless that is UTF-8
+	encoded *transform.Writer // encoder below w; nil for UTF-8
 	lines   *csvLineEncoder
-	written int       // bytes of lines
-	rows    *csvBatch // that came last
-	sent    *inorder.Queue[*csvBatch]
-	unused  []*csvBatch
+	written int       // bytes of rows written so far
+	batch   *csvBatch // the batch being filled
+	queue   *inorder.Queue[*csvBatch]
+	free    []*csvBatch
 	err     error
 }
 
-// csvBatch is rows that become lines together.
+// csvBatch is a group of rows that are encoded together.
 type csvBatch struct {
-	data  []byte // a key and its row after the other
-	ends  []int  // where each of them ends
+	data  []byte // keys and rows, alternating
+	ends  []int  // end offset of each key and row in data
 	lines []byte
 	err   error
 }
 
 const (
-	// batchBytes is how much is read or written beside what goes on; less is not worth a second thread.
+	// batchBytes is the size at which a batch is encoded in the background. A smaller batch is not worth a
+	// goroutine.
 	batchBytes = 64 << 10
-	// largeBatchBytes is from how much on several would take too much memory.
+	// largeBatchBytes is the size from which a batch is encoded synchronously, because several at a time
+	// would take too much memory.
 	largeBatchBytes = 4 << 20
 )
 
@@ -91,10 +93,10 @@ func (c *csvWriter) WriteRow(tuple, row []byte) error {
 	if c.err != nil {
 		return c.err
 	}
-	if c.rows == nil {
-		c.rows = c.newBatch()
+	if c.batch == nil {
+		c.batch = c.newBatch()
 	}
-	b := c.rows
+	b := c.batch
 	b.data = append(b.data, tuple...)
 	b.ends = append(b.ends, len(b.data))
 	b.data = append(b.data, row...)
@@ -106,24 +108,24 @@ func (c *csvWriter) WriteRow(tuple, row []byte) error {
 }
 
 func (c *csvWriter) newBatch() *csvBatch {
-	last := len(c.unused) - 1
+	last := len(c.free) - 1
 	if last < 0 {
 		return &csvBatch{}
 	}
-	b := c.unused[last]
-	c.unused = c.unused[:last]
+	b := c.free[last]
+	c.free = c.free[:last]
 	b.data, b.ends, b.lines = b.data[:0], b.ends[:0], b.lines[:0]
 	return b
 }
 
-// submitBatch has lines made of the rows that came last.
+// submitBatch queues the current batch for encoding and writing.
 func (c *csvWriter) submitBatch() {
-	b := c.rows
-	c.rows = nil
+	b := c.batch
+	c.batch = nil
 	if len(b.data) < batchBytes || len(b.data) >= largeBatchBytes {
-		c.sent.Now(b)
+		c.queue.Now(b)
 	} else {
-		c.sent.Give(b)
+		c.queue.Give(b)
 	}
 }
 
@@ -136,15 +138,15 @@ func (c *csvWriter) write(b *csvBatch) {
 		c.written += len(b.lines)
 	}
 	if len(b.data) < largeBatchBytes {
-		c.unused = append(c.unused, b)
+		c.free = append(c.free, b)
 	}
 }
 
 func (c *csvWriter) Close() error {
-	if c.rows != nil {
+	if c.batch != nil {
 		c.submitBatch()
 	}
-	c.sent.Finish()
+	c.queue.Finish()
 	if c.err == nil {
 		c.err = c.w.Flush()
 	}
@@ -154,8 +156,8 @@ func (c *csvWriter) Close() error {
 	return c.err
 }
 
-// SchemaColumns returns the columns that a schema states, the key's first, the others in the order of their
-// positions.
+// SchemaColumns returns the columns that a schema declares: the key columns first, then the others in order
+// of position.
 func SchemaColumns(s *table.Schema) []Column {
 	var columns []Column
 	for _, name := range s.Key {
@@ -171,14 +173,14 @@ func SchemaColumns(s *table.Schema) []Column {
 	return columns
 }
 
-// ColumnScan finds the columns of a table that states none: all rows are shown to it before the first is
+// ColumnScan finds the columns of a table that declares none. It must observe all rows before the first is
 // written.
 type ColumnScan struct {
 	fields map[string]struct{}
 	keys   int
 }
 
-// Observe takes a row into account.
+// Observe records the fields of a row and the length of its key.
 func (s *ColumnScan) Observe(tuple, row []byte) error {
 	comps, err := key.Decode(tuple)
 	if err != nil {
@@ -200,8 +202,8 @@ func (s *ColumnScan) Observe(tuple, row []byte) error {
 	return nil
 }
 
-// Columns returns the key's columns and then the fields by name. keyNames names the first;
-// those it does not name are called key, or key1, key2 and so on.
+// Columns returns the key columns, followed by the fields sorted by name. keyNames names the key columns; any
+// without a name are called key, or key1, key2 and so on.
 func (s *ColumnScan) Columns(keyNames []string) []Column {
 	var columns []Column
 	for i := range max(s.keys, 1) {

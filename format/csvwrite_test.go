@@ -13,8 +13,8 @@ import (
 	"aergo/table/value"
 )
 
-// TestCSVManyRows wants rows that are made lines of side by side to stand in the order in which they came, a
-// long one among them, and the first that cannot be written to end the file.
+// TestCSVManyRows writes enough rows to be encoded in parallel, one of them very long, and checks that the
+// output keeps their order. It also checks that Close reports the first row that cannot be written.
 func TestCSVManyRows(t *testing.T) {
 	columns := []Column{{Name: "k", Key: true}, {Name: "v"}}
 	const rows = 30000

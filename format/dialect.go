@@ -14,28 +14,29 @@ import (
 // changed cell changes one line. It can be stored as JSON. The zero value is the default of NewCSVWriter.
 type Dialect struct {
 	Encoding string `json:"encoding,omitempty"` // UTF-8 if empty
-	Mark     bool   `json:"mark,omitempty"`     // it begins with a byte order mark
+	Mark     bool   `json:"mark,omitempty"`     // the file begins with a byte order mark
 
 	Delimiter     string     `json:"delimiter,omitempty"` // a comma if empty
 	LineEnd       string     `json:"line_end,omitempty"`  // a line feed if empty
-	Unended       bool       `json:"unended,omitempty"`   // the last line has none
+	Unended       bool       `json:"unended,omitempty"`   // the last line has no line end
 	SpaceAfter    bool       `json:"space_after,omitempty"`
 	Quotes        QuoteStyle `json:"quotes,omitempty"`
-	SeparatorLine bool       `json:"separator_line,omitempty"` // it begins with sep= and the delimiter
-	Preamble      string     `json:"preamble,omitempty"`       // lines above the columns' names, ends included
+	SeparatorLine bool       `json:"separator_line,omitempty"` // the file begins with a line like sep=;
+	Preamble      string     `json:"preamble,omitempty"`       // lines above the header, with their line ends
 
-	// Columns are the names in the order of the file. Those that the file does not have follow.
+	// Columns lists the column names in file order. Columns that are not listed are written after them.
 	Columns []string `json:"columns,omitempty"`
-	// Nameless is the column whose name the file does not show: the first. ShortHeader says that it lacks the
-	// cell, too.
+	// Nameless is the name given to the first column if the header leaves it unnamed. ShortHeader is set if
+	// the header omits that cell entirely.
 	Nameless    string `json:"nameless,omitempty"`
 	ShortHeader bool   `json:"short_header,omitempty"`
-	// Notations are how columns write numbers, booleans and dates, by name, where that is not the plain form.
+	// Notations maps column names to their way of writing numbers, booleans and dates, where it differs from
+	// the plain form.
 	Notations map[string]locale.Style `json:"notations,omitempty"`
-	// Guarded says that texts have the guards of package formulaguard. That depends on who is to read the
-	// file, so it is not stored.
+	// Guarded is set if texts that a spreadsheet would read as formulas are prefixed with an apostrophe (see
+	// package formulaguard). The setting depends on who reads the file, so it is not stored.
 	Guarded bool `json:"-"`
-	// Unsorted says that the rows are not in the order of their keys.
+	// Unsorted is set if the rows are not in key order.
 	Unsorted bool `json:"unsorted,omitempty"`
 }
 
@@ -50,8 +51,7 @@ func (d *Dialect) Layouts() map[string]locale.Layout {
 	return layouts
 }
 
-// InLayout returns a value of a column as the file has it: a date as a text in the column's layout, and
-// others as they are.
+// InLayout converts a date to a text in the column's date layout. It returns other values unchanged.
 func (t *Table) InLayout(column string, enc []byte) []byte {
 	if w := t.dialect.Notations[column]; w.Date != "" && value.KindOf(enc) == value.KindText {
 		return value.AppendText(nil, string(appendFormatted(nil, &w, t.columns[ColumnIndex(t.columns, column)].Type, enc)))
@@ -59,8 +59,9 @@ func (t *Table) InLayout(column string, enc []byte) []byte {
 	return enc
 }
 
-// appendFormatted appends a value as a column writes it. An exception stays as it is; a timestamp among
-// dates is none, since the table has grown by it.
+// appendFormatted appends a value in a column's notation. Values that do not fit the column's type are
+// written unchanged. A timestamp in a column of dates counts as fitting, since it has widened the column's
+// type.
 func appendFormatted(dst []byte, w *locale.Style, t value.Type, enc []byte) []byte {
 	if text, isText := value.AsText(enc); isText && w.Date != "" && t.IsDate() &&
 		(t.Fits(enc) || t.Join(value.TypeTimestamp).IsDate() && value.TypeTimestamp.Fits(enc)) {
@@ -86,7 +87,7 @@ func appendFormattedKey(dst []byte, w *locale.Style, c key.Component) []byte {
 	return append(dst, c.String()...)
 }
 
-// guard returns a text as the file has it.
+// guard adds a formula guard to text if the dialect uses guards and the text needs one.
 func (d *Dialect) guard(text []byte) []byte {
 	if d.Guarded {
 		return formulaguard.Add(text)
@@ -94,17 +95,17 @@ func (d *Dialect) guard(text []byte) []byte {
 	return text
 }
 
-// QuoteStyle says which cells stand in quotes.
+// QuoteStyle specifies which cells are quoted.
 type QuoteStyle string
 
-// The ways to quote. Cells that need quotes have them in each.
+// The quote styles. Cells that need quotes are quoted in every style.
 const (
 	QuoteNeeded QuoteStyle = ""
 	QuoteTexts  QuoteStyle = "texts"
 	QuoteAll    QuoteStyle = "all"
 )
 
-// detectQuoting looks at the first rows of a text.
+// detectQuoting infers the quote style from the first rows of text.
 func detectQuoting(text []byte, comma, lineEnd byte) QuoteStyle {
 	s := scanText(text, comma, lineEnd)
 	bareNumbers, bareTexts, quotedTexts := 0, 0, 0
@@ -139,7 +140,7 @@ func (c *csvReader) detectDialect() Dialect {
 	if in.encoding != utf8Name {
 		d.Encoding = in.encoding
 	}
-	d.Mark, d.Unended = in.marked, c.scanner.unended
+	d.Mark, d.Unended = in.hasBOM, c.scanner.unended
 	if c.scanner.comma != ',' {
 		d.Delimiter = string(rune(c.scanner.comma))
 	}

@@ -14,7 +14,7 @@ import (
 	"aergo/table/value"
 )
 
-// clean is the table that all files of TestFilesAsPeopleSaveThem hold.
+// clean is the table that every file in TestFilesAsPeopleSaveThem contains.
 const clean = `id,name,amount,price,active
 1,Zoë,12500,2450.50,true
 2,"Bo, B",300,7.25,false
@@ -28,7 +28,7 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 	for _, c := range []struct {
 		name, in string
 		opt      Options
-		notes    []string // the beginning of each
+		notes    []string // prefixes of the expected notes
 	}{
 		{name: "clean", in: clean},
 		{name: "semicolons", in: semicolons},
@@ -83,7 +83,7 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 	}
 }
 
-// Where a file can be read in two ways, or not at all, one message says where and why.
+// If a file is ambiguous or unreadable, the error says where and why.
 func TestDoubtsAreNamed(t *testing.T) {
 	decimal := map[string]value.Type{"n": value.TypeDecimal}
 	for _, c := range []struct {
@@ -184,7 +184,8 @@ func TestNumbersAmongWhichIsText(t *testing.T) {
 	}
 }
 
-// A file that is written again in its dialect is the same, but for the order of its rows.
+// Writing a table in the dialect that was detected in its file reproduces the file, except for the order of
+// the rows.
 func TestDialectsAreWritten(t *testing.T) {
 	for name, in := range map[string]string{
 		"plain":     clean,

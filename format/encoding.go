@@ -13,14 +13,14 @@ import (
 	"aergo/table/inputerr"
 )
 
-// Names of encodings as a Dialect has them.
+// Names of encodings, as stored in Dialect.Encoding.
 const (
 	utf8Name    = UTF8
 	utf16LEName = "utf-16le"
 	utf16BEName = "utf-16be"
 )
 
-// encodingOf returns an encoding and its usual name; nil for UTF-8.
+// encodingOf returns the named encoding, which is nil for UTF-8, and its canonical name.
 func encodingOf(name string) (encoding.Encoding, string, error) {
 	e, usual, ok := LookupEncoding(name)
 	if !ok {
@@ -29,41 +29,41 @@ func encodingOf(name string) (encoding.Encoding, string, error) {
 	return e, usual, nil
 }
 
-// marks are the byte order marks, each with the encoding that it tells.
-var marks = []struct {
+// byteOrderMarks lists the byte order marks with their encodings.
+var byteOrderMarks = []struct {
 	mark []byte
 	name string
 }{{byteOrderMark, utf8Name}, {[]byte{0xff, 0xfe}, utf16LEName}, {[]byte{0xfe, 0xff}, utf16BEName}}
 
-// headBytes is how much of an input shows its encoding.
+// headBytes is the number of bytes from which the encoding is detected.
 const headBytes = 64
 
-// detectEncoding reads the first bytes, skips a byte order mark, and from then on gives UTF-8. The
-// encoding is the one that is asked for, or else what the first bytes say: a mark, or the zeros
-// that UTF-16 has in every other place. Without either it is UTF-8.
-func (in *input) detectEncoding(asked string) error {
+// detectEncoding reads the first bytes, skips a byte order mark, and makes the input deliver UTF-8 from then
+// on. Unless an encoding is requested, it is detected from a byte order mark or from the alternating zero
+// bytes of UTF-16, and defaults to UTF-8.
+func (in *input) detectEncoding(requested string) error {
 	for in.to < headBytes && !in.eof {
 		if err := in.fill(); err != nil {
 			return err
 		}
 	}
-	enc, name, err := encodingOf(asked)
+	enc, name, err := encodingOf(requested)
 	if err != nil {
 		return err
 	}
 	head, found := in.window(), ""
-	for _, m := range marks {
+	for _, m := range byteOrderMarks {
 		if bytes.HasPrefix(head, m.mark) {
-			found, in.marked = m.name, true
+			found, in.hasBOM = m.name, true
 			in.from += len(m.mark)
 			break
 		}
 	}
-	if found == "" && asked == "" {
+	if found == "" && requested == "" {
 		found = detectUTF16(head)
 	}
 	if found != "" && found != name {
-		if asked != "" {
+		if requested != "" {
 			return &Error{
 				Line: 1, Err: NewError(ErrEncoding, "input begins with the byte order mark of %s, but the encoding is set to %s", strings.ToUpper(found), name),
 			}
@@ -82,7 +82,8 @@ func (in *input) detectEncoding(asked string) error {
 	return nil
 }
 
-// detectUTF16 tells UTF-16 without a mark by its zeros; empty if it is not.
+// detectUTF16 recognizes UTF-16 without a byte order mark by its zero bytes. It returns the encoding's name,
+// or "" for other input.
 func detectUTF16(head []byte) string {
 	head = head[:min(len(head), headBytes)&^1]
 	var zeros [2]int
@@ -100,7 +101,7 @@ func detectUTF16(head []byte) string {
 	return ""
 }
 
-// encodingError says what is wrong with bytes that are not UTF-8, or that the encoding does not have.
+// encodingError returns the error for text that is invalid in the input's encoding.
 func (in *input) encodingError(what string, text []byte) error {
 	if in.decoded {
 		return NewError(ErrEncoding, "%s contains bytes that are not valid in %s", what, in.encoding)
@@ -112,5 +113,5 @@ func (in *input) encodingError(what string, text []byte) error {
 	return NewError(ErrEncoding, "%s is not valid UTF-8; in windows-1252 it reads %s", what, inputerr.Abbreviate(fmt.Sprintf("%q", western)))
 }
 
-// replacement is what decoders put where there is no character.
+// replacement is U+FFFD, which decoders substitute for invalid input.
 var replacement = []byte("\ufffd")

@@ -12,22 +12,24 @@ import (
 	"aergo/table/value"
 )
 
-// Find returns the number of the row with an encoded key, after Sort.
+// Find returns the number of the row with the encoded key tuple, and whether the row exists. The table must
+// be sorted.
 func (t *Table) Find(tuple []byte) (i int, ok bool) {
 	var buf []byte
 	return sort.Find(t.Len(), func(i int) int {
 		line, rest := arena.TakeLine(t.rows.At(t.rows.Starts[i]))
-		buf, _, _ = t.appendTuple(buf[:0], line, rest) // Sort has encoded them all
+		buf, _, _ = t.appendTuple(buf[:0], line, rest) // cannot fail: Sort has encoded every key
 		return bytes.Compare(tuple, buf)
 	})
 }
 
-// Keys yields the encoded keys in ascending order, after Sort. Each is valid until the next.
+// Keys yields the encoded keys in ascending order. Each key is valid until the next is yielded. The table
+// must be sorted.
 func (t *Table) Keys(yield func(tuple []byte) bool) {
 	var buf []byte
 	for _, start := range t.rows.Starts {
 		line, rest := arena.TakeLine(t.rows.At(start))
-		if buf, _, _ = t.appendTuple(buf[:0], line, rest); !yield(buf) { // Sort has encoded them all
+		if buf, _, _ = t.appendTuple(buf[:0], line, rest); !yield(buf) { // cannot fail: Sort has encoded every key
 			return
 		}
 	}
@@ -51,8 +53,8 @@ func (t *Table) findInputOrder() []int {
 	return order
 }
 
-// DuplicateKeyError returns the error that two rows have one key, written differently: an *Error wrapping
-// ErrDuplicate, at the one that comes second in the input.
+// DuplicateKeyError returns the error for rows i and j, whose keys are equal but written differently. It is
+// an *Error that wraps ErrDuplicate and points at the later row in the input.
 func (t *Table) DuplicateKeyError(i, j int) error {
 	if t.Line(i) > t.Line(j) {
 		i, j = j, i
@@ -64,7 +66,8 @@ func (t *Table) DuplicateKeyError(i, j int) error {
 	return &Error{Line: t.Line(j), Err: NewError(ErrDuplicate, "key %s is already on line %d, written as %s", name(j), t.Line(i), name(i))}
 }
 
-// KeyOf returns the key component that a field's value is in a column of a type, and whether it can be one.
+// KeyOf converts a field's value to a key component of type t. It returns false if the value cannot be such a
+// component.
 func KeyOf(t value.Type, enc []byte) (key.Component, bool) {
 	if value.Absent(enc) || value.KindOf(enc) == value.KindNull {
 		return key.Component{}, false

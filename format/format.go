@@ -7,38 +7,38 @@ import (
 
 // Format reads and writes tables in files of one kind.
 type Format interface {
-	// Name is what people call it.
+	// Name returns the name by which users select the format.
 	Name() string
-	// Suffixes are how names of such files end, points included.
+	// Suffixes returns the format's file name extensions, including the dot.
 	Suffixes() []string
-	// Begins says whether a file that begins so is surely one.
+	// Begins reports whether a file that starts with head is certainly in this format.
 	Begins(head []byte) bool
-	// Read reads a table. It fails with an *Error where the file is not as it should be.
+	// Read reads a table. It returns an *Error for invalid input.
 	Read(in io.Reader, opt Options) (*Table, error)
-	// NewWriter returns a writer of a table, which refuses what the format cannot hold.
+	// NewWriter returns a writer for a table. The writer refuses values that the format cannot hold.
 	NewWriter(out io.Writer, t Output) (RowWriter, error)
 }
 
 // Output is a table that is to be written.
 type Output struct {
-	// Table is its name.
+	// Table is the table's name.
 	Table string
-	// Columns finds its columns, for formats that need them before the first row.
+	// Columns returns the table's columns, for formats that need them before the first row.
 	Columns func() ([]Column, error)
-	// Rows shows all rows, for formats that need to know what there is before the first is written.
+	// Rows calls fn for every row, for formats that must inspect the data before they write the first row.
 	Rows func(fn func(tuple, row []byte) error) error
-	// Null is the null word of formats that have texts only; nil if there is none.
+	// Null is the text that stands for null in formats that hold only text, or nil if there is no such text.
 	Null *string
 	// Guarded keeps texts in CSV from becoming formulas: see package formulaguard.
 	Guarded bool
-	// Sheet names the table within a file of several; empty for Table.
+	// Sheet names the table in a file with several tables. It defaults to Table.
 	Sheet string
-	// Before is the file that is written anew; nil if there is none. A format whose files hold
-	// several tables keeps the others.
+	// Before is the existing file that is being replaced, or nil. A format whose files hold several tables
+	// copies the other tables from it.
 	Before *io.SectionReader
 }
 
-// CSV is text with cells between separators.
+// CSV is the format of comma-separated values. Reading also detects other separators.
 type CSV struct{}
 
 // Name implements Format.
@@ -81,7 +81,7 @@ func (TSV) NewWriter(out io.Writer, t Output) (RowWriter, error) {
 	return t.NewCSVWriter(out, Dialect{Delimiter: "\t"})
 }
 
-// JSON is an array of plain rows, or whatever else ReadJSON reads.
+// JSON is the format that writes an array of plain rows, and reads every form that ReadJSON accepts.
 type JSON struct{}
 
 // Name implements Format.
@@ -109,7 +109,7 @@ func KeyNames(columns []Column) []string {
 	return columnNames(slices.DeleteFunc(slices.Clone(columns), func(c Column) bool { return !c.Key }))
 }
 
-// JSONLines is an object {"key":K,"fields":{...}} on each line.
+// JSONLines is the format with one object {"key":K,"fields":{...}} per line.
 type JSONLines struct{ JSON }
 
 // Name implements Format.

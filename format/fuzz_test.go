@@ -14,9 +14,9 @@ import (
 	"aergo/table/value"
 )
 
-// gather returns the rows of a sorted table, and false if it cannot be sorted or encoded,
-// which only duplicate and overlong keys may cause.
-func gather(t *testing.T, tab *Table) ([]testRow, bool) {
+// sortedRows sorts tab and returns its rows. It returns false if sorting fails because of a duplicate or
+// overlong key, and fails the test on any other error.
+func sortedRows(t *testing.T, tab *Table) ([]testRow, bool) {
 	if err := tab.Sort(); err != nil {
 		if !errors.Is(err, ErrDuplicate) && !errors.Is(err, ErrLimit) {
 			t.Fatal(err)
@@ -38,7 +38,7 @@ func gather(t *testing.T, tab *Table) ([]testRow, bool) {
 	return rows, true
 }
 
-// statedTypes are the types that a table turned out to have.
+// statedTypes returns the key columns of tab, and the type that was inferred for each column.
 func statedTypes(tab *Table) (keyNames []string, types map[string]value.Type) {
 	types = map[string]value.Type{}
 	for _, c := range tab.Columns() {
@@ -69,7 +69,7 @@ func FuzzReadCSV(f *testing.F) {
 			}
 			return
 		}
-		rows, ok := gather(t, tab)
+		rows, ok := sortedRows(t, tab)
 		if !ok {
 			return
 		}
@@ -78,7 +78,7 @@ func FuzzReadCSV(f *testing.F) {
 		if err != nil {
 			t.Fatalf("%q is refused: %v", once, err)
 		}
-		if err := same(again, rows); err != nil {
+		if err := checkRows(again, rows); err != nil {
 			t.Fatalf("%q: %v", once, err)
 		}
 		if twice := writeCSV(t, again, CSVOptions{Null: opt.Null}); once != twice {
@@ -100,13 +100,13 @@ func FuzzReadJSON(f *testing.F) {
 			}
 			return
 		}
-		rows, ok := gather(t, tab)
+		rows, ok := sortedRows(t, tab)
 		if !ok {
 			return
 		}
 		keyNames, types := statedTypes(tab)
 		if types["id"] == value.TypeAny && len(rows) > 0 {
-			return // the texts and integers of such a key are not told apart in K
+			return // exported keys do not distinguish texts from integers
 		}
 		var b bytes.Buffer
 		write(t, NewJSONLinesWriter(&b), nil, rows)
@@ -114,7 +114,7 @@ func FuzzReadJSON(f *testing.F) {
 		if err != nil {
 			t.Fatalf("%s is refused: %v", &b, err)
 		}
-		if err := same(again, rows); err != nil {
+		if err := checkRows(again, rows); err != nil {
 			t.Fatalf("%s: %v", &b, err)
 		}
 	})
@@ -129,7 +129,8 @@ func FuzzCheckJSONAgreesWithEncodingJSON(f *testing.F) {
 		r.Begin(in)
 		err := errors.Join(r.Skip(), r.End())
 		got, want := err == nil, json.Valid(in) && utf8.Valid(in)
-		// encoding/json takes half a surrogate pair for a character, and a name may stand twice.
+		// Two differences are expected: encoding/json accepts an unpaired surrogate, and it accepts duplicate
+		// member names.
 		if got != want && (got || !bytes.Contains(bytes.ToLower(in), []byte(`\ud`)) && !strings.Contains(err.Error(), "stands twice")) {
 			t.Fatalf("%q: %v, encoding/json says %v", in, err, want)
 		}

@@ -10,9 +10,9 @@ import (
 	"aergo/table/value"
 )
 
-// ColumnNames returns the names that columns get from the cells of a header. A cell that can be a name stays
-// as it is. In others a line break becomes a space, a lone backslash is doubled, and a very long text is cut.
-// A repeated name gets a number, as in "price (2)". Empty cells stay empty.
+// ColumnNames returns the column names for the cells of a header. A cell that is a valid name is unchanged.
+// In other cells a line break becomes a space, a lone backslash is doubled, and a very long text is cut. A
+// repeated name gets a number, as in "price (2)". Empty cells stay empty.
 func ColumnNames(cells []string) []string {
 	names, taken := make([]string, len(cells)), map[string]bool{}
 	for i, cell := range cells {
@@ -61,8 +61,9 @@ func cutName(name, suffix string) string {
 	return strings.TrimRight(kept, `\ `) + ellipsis + suffix
 }
 
-// KeepingNumbers returns the shape, extended so that the columns of t keep their names. "price (2)" is called
-// so only while another "price" stands before it; if that goes, the header has to spell the name out.
+// KeepingNumbers returns s with extra renames, so that columns of t whose names were numbered as duplicates
+// keep these names. A header cell "price" is read as the column "price (2)" only while another "price"
+// precedes it. If that earlier column is dropped or renamed, the header must spell out the full name.
 func (s Shape) KeepingNumbers(t *Table) Shape {
 	names := map[string]string{}
 	maps.Copy(names, s.Names)
@@ -83,7 +84,7 @@ func (s Shape) KeepingNumbers(t *Table) Shape {
 	return s
 }
 
-// noteNewNames reports the new columns that are not called as their cells in the header.
+// noteNewNames adds a note for each new column whose name differs from its header cell.
 func (c *csvReader) noteNewNames(cells []string) {
 	for i, name := range ColumnNames(cells) {
 		_, isFound := c.opt.Found[name]

@@ -6,31 +6,31 @@ import (
 	"io"
 )
 
-// input is a window onto a reader: bytes from a buffer that is refilled on demand. It grows where there is
-// much to read, and above usualBytes for long records alone.
+// input is a buffered window onto a reader, refilled on demand. The buffer grows to steadyBufBytes for a
+// large input, and beyond that only for long records.
 type input struct {
 	r     io.Reader
 	buf   []byte
-	from  int // of what is not consumed
-	to    int // of what has been read
-	limit int // of the buffer
+	from  int // offset of the first unconsumed byte
+	to    int // end of the bytes read so far
+	limit int // maximum size of buf
 	eof   bool
 
-	encoding string // of what r had at the beginning
-	marked   bool   // it began with a byte order mark
-	decoded  bool   // it was not UTF-8 and is now
+	encoding string // original encoding of the input
+	hasBOM   bool   // the input began with a byte order mark
+	decoded  bool   // r converts the input from another encoding to UTF-8
 }
 
-// firstBytes is the size that a buffer begins with: most inputs are a line or two.
-const firstBytes = 16 << 10
+// initialBufBytes is the initial size of the buffer. Most inputs are only a line or two.
+const initialBufBytes = 16 << 10
 
-const usualBytes = 1 << 20
+const steadyBufBytes = 1 << 20
 
 func newInput(r io.Reader, limit int) *input {
-	return &input{r: r, buf: make([]byte, min(firstBytes, limit)), limit: limit}
+	return &input{r: r, buf: make([]byte, min(initialBufBytes, limit)), limit: limit}
 }
 
-// window returns what has been read and not consumed. It is valid until fill.
+// window returns the buffered bytes that are not consumed yet. They are valid until the next fill.
 func (in *input) window() []byte { return in.buf[in.from:in.to] }
 
 // isFull reports whether the window is as long as it can be.
@@ -39,14 +39,14 @@ func (in *input) isFull() bool { return in.to-in.from == in.limit }
 // fill lengthens the window, or sets eof. It must not be called when the window is full.
 func (in *input) fill() error {
 	buf := in.buf
-	if in.to == len(buf) && len(buf) < in.limit && (len(buf) < usualBytes || in.to-in.from > len(buf)/2) {
+	if in.to == len(buf) && len(buf) < in.limit && (len(buf) < steadyBufBytes || in.to-in.from > len(buf)/2) {
 		in.buf = make([]byte, min(4*len(buf), in.limit))
 	}
 	if in.from > 0 || len(in.buf) > len(buf) {
 		in.to = copy(in.buf, buf[in.from:in.to])
 		in.from = 0
 	}
-	// A reader that returns neither bytes nor an error for so long is broken.
+	// Give up on a reader that keeps returning neither bytes nor an error.
 	for range 100 {
 		n, err := in.r.Read(in.buf[in.to:])
 		if n < 0 || n > len(in.buf)-in.to {
@@ -67,7 +67,8 @@ func (in *input) fill() error {
 	return io.ErrNoProgress
 }
 
-// sample returns the first bytes of what is not consumed: n of them, or all that there are.
+// sample returns the unconsumed bytes without consuming them, after buffering at least n unless the input is
+// shorter.
 func (in *input) sample(n int) ([]byte, error) {
 	for len(in.window()) < min(n, in.limit) && !in.eof {
 		if err := in.fill(); err != nil {

@@ -7,18 +7,19 @@ import (
 	"aergo/table/value"
 )
 
-// Part is one of several files that make a table together.
+// Part is one of several files that together form a table.
 type Part struct {
 	Name  string
 	Table *Table
 
-	from int // lines of the parts before it
+	from int // number of lines in the earlier parts
 }
 
-// Join returns one table with the rows of all parts, which have the same key. A column has the type that
-// all parts give it, the wider of two types of numbers or dates, or any. Errors of the table name the part.
+// Join returns one table with the rows of all parts, which must have the same key columns. A column keeps its
+// type if all parts agree on it. If they give it two types of numbers or of dates, it gets the wider type,
+// and otherwise the type any. Errors about the joined table name the part that they concern.
 func Join(parts []Part) (*Table, error) {
-	t := &Table{bodied: true, parts: parts, keys: parts[0].Table.keys}
+	t := &Table{encoded: true, parts: parts, keys: parts[0].Table.keys}
 	lines := 0
 	for i := range parts {
 		p := &t.parts[i]
@@ -53,12 +54,12 @@ func Join(parts []Part) (*Table, error) {
 			return nil, fmt.Errorf("%s: %w", p.Name, err)
 		}
 		lines += last
-		p.Table = nil // its rows are held once
+		p.Table = nil // free the part's rows, which have been copied
 	}
 	return t, nil
 }
 
-// locateLine returns the part that a line stands in, and its number there.
+// locateLine maps a line of the joined table to the name of its part and its line number there.
 func (t *Table) locateLine(line int) (part string, number int) {
 	i := len(t.parts) - 1
 	for i > 0 && t.parts[i].from >= line {
@@ -67,7 +68,8 @@ func (t *Table) locateLine(line int) (part string, number int) {
 	return t.parts[i].Name, line - t.parts[i].from
 }
 
-// duplicateError says that the key on a line stands on an earlier one already.
+// duplicateError returns the error for a key that occurs twice. line is the line number of the repetition,
+// and first is the line number of the earlier occurrence.
 func (t *Table) duplicateError(line, first int, key, more string) error {
 	if t.parts == nil {
 		return &Error{Line: line, Err: NewError(ErrDuplicate, "key %s is already on line %d%s", key, first, more)}

@@ -229,7 +229,8 @@ func TestReadJSONRefuses(t *testing.T) {
 			if err == nil || !strings.HasPrefix(err.Error(), c.want) {
 				t.Fatalf("%v\nwant %s", err, c.want)
 			}
-			// What ends in a space goes on in the words of another package.
+			// A want that ends in a space is only a prefix, because another package supplies the rest of the
+			// message.
 			if !strings.HasSuffix(c.want, " ") && err.Error() != c.want {
 				t.Fatalf("%v\nwant %s", err, c.want)
 			}
@@ -269,7 +270,8 @@ func TestJSONWriters(t *testing.T) {
 	}
 }
 
-// A row that was made when the table had another key is written all the same.
+// Writers accept a row whose key has another number of components than the table's key, as rows from before a
+// change of the key do.
 func TestWritersTakeOtherKeys(t *testing.T) {
 	two, row := key.Append(nil, key.Int(7), key.Text("x")), appendRow(t, nil)
 	var csv, json strings.Builder

@@ -9,8 +9,8 @@ import (
 	"aergo/table/value"
 )
 
-// detectLayout finds out how objects stand in an input that begins with one: each on a line, one
-// after the other over several lines, or in an array that is a member of the first.
+// detectLayout determines the layout of an input that begins with an object: one row per line, a sequence of
+// multi-line rows, or an array of rows nested in that first object.
 func (s *jsonSplitter) detectLayout(opt Options) error {
 	text, err := s.in.sample(layoutBytes)
 	if err != nil {
@@ -18,7 +18,7 @@ func (s *jsonSplitter) detectLayout(opt Options) error {
 	}
 	var b jsonscan.Brackets
 	n, closed := b.Scan(text)
-	alone := len(opt.Key) == 0 && len(bytes.TrimSpace(text[min(n, len(text)):])) == 0 // it may hold the rows
+	alone := len(opt.Key) == 0 && len(bytes.TrimSpace(text[min(n, len(text)):])) == 0 // may wrap the rows
 	if closed && !alone && opt.Sheet == "" && hasKey(text[:n], opt) {
 		s.stream = !jsonscan.IsLine(text, n)
 		return nil
@@ -32,7 +32,7 @@ func (s *jsonSplitter) detectLayout(opt Options) error {
 	}
 	switch len(arrays) {
 	case 0:
-		// What is wrong with the objects will be said of the first.
+		// No array holds rows, so read the objects as rows. Any error is reported for the first one.
 		s.stream = closed && !jsonscan.IsLine(text, n) || !closed && bytes.IndexByte(text, '\n') >= 0
 		return nil
 	case 1:
@@ -60,7 +60,7 @@ func hasKey(text []byte, opt Options) bool {
 	})
 }
 
-// closeEnvelope reads what follows the rows' array in the objects that it stands in.
+// closeEnvelope skips the rest of the objects that enclose the array of rows.
 func (s *jsonSplitter) closeEnvelope() error {
 	b := jsonscan.Brackets{Depth: s.envelope}
 	for {

@@ -9,11 +9,12 @@ import (
 	"aergo/table/value"
 )
 
-// WrapJSONError puts what is wrong in a text that begins here to its place.
+// WrapJSONError turns an error from parsing text, which begins at p, into an *Error with the position of the
+// fault.
 func (p Position) WrapJSONError(text []byte, err error) error {
 	var fault *value.JSONError
 	if !errors.As(err, &fault) {
-		return err // it has a place, or is no fault of the text
+		return err // err already has a position, or is not about the text
 	}
 	err = fault.Err
 	switch cause := jsonscan.DescribeInvalid(text[min(fault.Offset, len(text)):]); {

@@ -20,9 +20,8 @@ import (
 	"aergo/table/value"
 )
 
-// ReadJSON reads a table from an array of objects or from JSON lines; the package comment
-// tells the forms. An input without any object is a table without rows. It fails with an
-// *Error where the input is not as it should be.
+// ReadJSON reads a table from an array of objects or from JSON lines, in the forms that the package comment
+// describes. An input without objects is an empty table. It returns an *Error for invalid input.
 func ReadJSON(r io.Reader, opt Options) (*Table, error) {
 	if err := opt.checkKey(); err != nil {
 		return nil, err
@@ -59,43 +58,43 @@ func ReadJSON(r io.Reader, opt Options) (*Table, error) {
 	}
 }
 
-// jsonReader puts objects into a table.
+// jsonReader stores JSON objects in a table.
 type jsonReader struct {
-	opt      Options
-	t        *Table
-	decided  bool // whether rows are exported ones is known
-	exported bool
-	keyTypes []value.Type // TypeAny where none is stated
-	keyKinds []value.KindSet
-	guesses  []table.ColumnGuess    // of the texts in K
-	columns  map[string]*jsonColumn // the fields
-	tiny     locale.Tally           // rows with numbers that are rounded
-	reader   value.JSONReader
-	k        []byte // the value of K
-	tuple    []byte
-	body     []byte
-	comps    []key.Component
+	opt       Options
+	t         *Table
+	formKnown bool // the first object has set exported
+	exported  bool
+	keyTypes  []value.Type // TypeAny where no type is declared
+	keyKinds  []value.KindSet
+	guesses   []table.ColumnGuess    // types suggested by the text components of keys
+	columns   map[string]*jsonColumn // the non-key columns, by name
+	tiny      locale.Tally           // rows in which tiny numbers were rounded
+	reader    value.JSONReader
+	keyValue  []byte // encoded value of the member "key"
+	tuple     []byte
+	body      []byte
+	comps     []key.Component
 }
 
 func newJSONReader(opt Options) *jsonReader {
 	n := len(opt.Key)
 	j := &jsonReader{
-		opt: opt, t: &Table{keys: n, bodied: true}, keyTypes: make([]value.Type, n),
+		opt: opt, t: &Table{keys: n, encoded: true}, keyTypes: make([]value.Type, n),
 		keyKinds: make([]value.KindSet, n), guesses: make([]table.ColumnGuess, n), columns: map[string]*jsonColumn{},
 	}
 	for i, name := range opt.Key {
 		if j.keyTypes[i] = opt.Types[name]; j.keyTypes[i].IsDate() {
-			j.keyTypes[i] = value.TypeText // until all rows have shown the layout
+			j.keyTypes[i] = value.TypeText // dates are parsed later, once their layout is known
 		}
 	}
 	return j
 }
 
-// readRow keeps the row that text, which begins at the place, stands for.
+// readRow parses the object in text, which begins at the position at, and stores its row.
 func (j *jsonReader) readRow(text []byte, at Position) error {
-	if !j.decided {
+	if !j.formKnown {
 		jsonscan.BlankCommas(text)
-		j.decided, j.exported = true, j.isExported(text)
+		j.formKnown, j.exported = true, j.isExported(text)
 	}
 	j.reader.Begin(text)
 	if j.exported {
@@ -118,7 +117,7 @@ func (j *jsonReader) isExported(text []byte) bool {
 	return err == nil && members == 2 && known == 2
 }
 
-// readPlainRow keeps a row whose key is among its fields.
+// readPlainRow parses and stores a row whose key is among its members.
 func (j *jsonReader) readPlainRow(text []byte, at Position) error {
 	fields, err := j.reader.Fields()
 	if err == nil {
@@ -133,7 +132,8 @@ func (j *jsonReader) readPlainRow(text []byte, at Position) error {
 	return j.readFieldsRow(text, at, fields)
 }
 
-// readFieldsRow keeps the row of a text, which is nil if there is none.
+// readFieldsRow extracts the key from fields and stores the row. text is the row's JSON, for error positions;
+// it is nil for other sources.
 func (j *jsonReader) readFieldsRow(text []byte, at Position, fields []value.Field) error {
 	j.comps = j.comps[:0]
 	for i, name := range j.opt.Key {
@@ -155,15 +155,15 @@ func (j *jsonReader) readFieldsRow(text []byte, at Position, fields []value.Fiel
 
 var errNotExported = NewError(ErrSyntax, `expected {"key":K,"fields":{...}}, as in the first object`)
 
-// readExportedRow keeps a row of the form {"key":K,"fields":{...}}.
+// readExportedRow parses and stores a row of the form {"key":K,"fields":{...}}.
 func (j *jsonReader) readExportedRow(text []byte, at Position) error {
 	var fields []value.Field
 	hasFields, keyAt := false, -1
-	j.k = j.k[:0]
+	j.keyValue = j.keyValue[:0]
 	err := j.reader.Members(func(name []byte, _ int) (err error) {
 		switch {
 		case string(name) == "key":
-			j.k, err = j.reader.Value(j.k)
+			j.keyValue, err = j.reader.Value(j.keyValue)
 			keyAt = j.reader.Last()
 		case string(name) == "fields" && j.reader.Kind() == '{':
 			hasFields = true
@@ -182,13 +182,14 @@ func (j *jsonReader) readExportedRow(text []byte, at Position) error {
 	if err != nil {
 		return at.WrapJSONError(text, err)
 	}
-	if j.comps, err = keytext.FromJSON(j.keyTypes, j.k); err != nil {
+	if j.comps, err = keytext.FromJSON(j.keyTypes, j.keyValue); err != nil {
 		return at.At(text, keyAt).WrapError("key", err)
 	}
 	return j.storeRow(text, at, fields)
 }
 
-// checkFields holds the fields of a row against the stated types, and notes what the others are.
+// checkFields checks a row's fields against the declared types, and records the kinds of their values for
+// type inference.
 func (j *jsonReader) checkFields(text []byte, at Position, fields []value.Field) error {
 	for _, f := range fields {
 		if t := j.opt.Types[f.Name]; !isAcceptable(t, f.Enc) {
@@ -205,7 +206,7 @@ func (j *jsonReader) checkFields(text []byte, at Position, fields []value.Field)
 		}
 		kind := value.KindOf(f.Enc)
 		if j.opt.Found[f.Name] == value.TypeInteger && isAcceptable(value.TypeInteger, f.Enc) {
-			kind = value.KindInteger // 7.00 is no reason to grow
+			kind = value.KindInteger // 7.00 does not widen an integer column
 		}
 		seen.observe(kind, f.Enc)
 	}
@@ -222,7 +223,7 @@ func (j *jsonReader) storeRow(text []byte, at Position, fields []value.Field) er
 		return at.WrapError("", fmt.Errorf("key: %w", err))
 	}
 	j.body = largevalue.AppendInputRow(j.body[:0], fields)
-	for i, c := range j.comps[:len(j.keyKinds)] { // exported rows have a key even where none is asked for
+	for i, c := range j.comps[:len(j.keyKinds)] { // exported rows have a key even if Options.Key is empty
 		j.keyKinds[i].Add(kindOfComponent(c))
 		if s, ok := c.Text(); ok && j.keyTypes[i] == value.TypeAny {
 			j.guesses[i].Observe([]byte(s))
@@ -245,14 +246,15 @@ func kindOfComponent(c key.Component) value.Kind {
 	return value.KindText
 }
 
-// finish determines the types.
+// finish determines the column types and returns the table.
 func (j *jsonReader) finish() (*Table, error) {
 	t := j.t
 	for i, name := range j.opt.Key {
 		typ, stated := j.opt.Types[name]
 		if !stated {
 			typ = j.keyKinds[i].Type()
-			// Texts and integers in one column are written alike: as integers if all of them are ones.
+			// A key column with both texts and integers gets one type: integer if all its texts are integers,
+			// and otherwise text.
 			mixed := j.keyKinds[i] == 1<<value.KindText|1<<value.KindInteger
 			if (j.exported || mixed) && j.keyKinds[i].Has(value.KindText) && j.guesses[i].Type() == value.TypeInteger {
 				typ = value.TypeInteger
@@ -269,10 +271,10 @@ func (j *jsonReader) finish() (*Table, error) {
 				}
 			}
 			if mixed || typ == value.TypeInteger && j.keyKinds[i].Has(value.KindText) {
-				if t.retyped == nil {
-					t.retyped = make([]value.Type, len(j.opt.Key))
+				if t.keyTypes == nil {
+					t.keyTypes = make([]value.Type, len(j.opt.Key))
 				}
-				t.retyped[i] = typ
+				t.keyTypes[i] = typ
 			}
 		}
 		t.columns = append(t.columns, Column{Name: name, Type: typ, Key: true})
@@ -298,8 +300,9 @@ func (j *jsonReader) finish() (*Table, error) {
 	return t, j.surveyColumns()
 }
 
-// isAcceptable reports whether a value may be written in a column of a type: a number or a bool in one of
-// texts, too, 7.00 in one of integers, and any text in one of dates until its layout is known.
+// isAcceptable reports whether a column of type t accepts a value. Besides values of its own type, a text
+// column accepts numbers and bools, an integer column accepts 7.00, and a date column accepts any text until
+// its layout is known.
 func isAcceptable(t value.Type, enc []byte) bool {
 	if t.IsDate() && value.KindOf(enc) == value.KindText || t.Fits(enc) || t.Join(value.TypeOf(enc)) == t {
 		return true

@@ -10,39 +10,39 @@ import (
 	"aergo/table/inputerr"
 )
 
-// MaxJSONBytes is the length of the longest JSON line, and of the longest object in an array.
+// MaxJSONBytes is the maximum length of a JSON line, and of an object in an array.
 const MaxJSONBytes = 192 << 20
 
-// jsonSplitter cuts the objects out of an array of them, or out of JSON lines, without holding more than one.
+// jsonSplitter splits a JSON array or JSON lines into objects, one at a time.
 type jsonSplitter struct {
-	in       *input
-	array    bool
-	stream   bool     // objects stand one after the other, without an array or lines of their own
-	envelope int      // how many objects the array stands in
-	at       Position // of the window
-	begun    bool     // an element has been read
-	note     string
+	in           *input
+	array        bool
+	stream       bool     // objects follow each other without an array, and not one per line
+	envelope     int      // number of objects that enclose the array
+	at           Position // position of the next unconsumed byte
+	afterElement bool     // an element has been read
+	note         string
 }
 
-// newJSONLines returns a splitter of JSON lines of at most so many bytes each.
+// newJSONLines returns a splitter for JSON lines of at most objectBytes each.
 func newJSONLines(r io.Reader, encoding string, objectBytes int) (*jsonSplitter, error) {
 	s := &jsonSplitter{in: newInput(r, objectBytes+1), at: Position{Line: 1, Column: 1}}
 	return s, s.in.detectEncoding(encoding)
 }
 
-// Lines cuts JSON lines apart without reading them. Blank lines are skipped.
+// Lines splits JSON lines without parsing them. Blank lines are skipped.
 type Lines struct{ s *jsonSplitter }
 
-// NewLines returns the lines of an input. Each has MaxJSONBytes at most.
+// NewLines returns the lines of r. A line may have at most MaxJSONBytes.
 func NewLines(r io.Reader) (Lines, error) {
 	s, err := newJSONLines(r, "", MaxJSONBytes)
 	return Lines{s}, err
 }
 
-// Next returns the next line and where it begins; nil at the end. It is valid until the next call.
+// Next returns the next line and its position, or nil at the end. The line is valid until the next call.
 func (l Lines) Next() ([]byte, Position, error) { return l.s.nextLine() }
 
-// newJSONSplitter returns a splitter of what the first character says the input is.
+// newJSONSplitter returns a splitter for the layout that the start of the input shows.
 func newJSONSplitter(r io.Reader, opt Options) (*jsonSplitter, error) {
 	s, err := newJSONLines(r, opt.Encoding, cmp.Or(opt.RecordBytes, MaxJSONBytes))
 	if err != nil {
@@ -59,8 +59,8 @@ func newJSONSplitter(r io.Reader, opt Options) (*jsonSplitter, error) {
 	return s, err
 }
 
-// next returns the text of the next object and where it begins; nil at the end. It is valid until the next
-// call. In an array it has not been checked to be JSON; it may also be another value than an object.
+// next returns the text of the next object and its position, or nil at the end. The text is valid until the
+// next call. It has not been validated as JSON, and a line may hold a value that is not an object.
 func (s *jsonSplitter) next() ([]byte, Position, error) {
 	if !s.array && !s.stream {
 		return s.nextLine()
@@ -69,30 +69,30 @@ func (s *jsonSplitter) next() ([]byte, Position, error) {
 	if err != nil {
 		return nil, s.at, err
 	}
-	if s.stream && s.begun && c != ',' {
-		s.begun = false // what follows an object may be the next
+	if s.stream && s.afterElement && c != ',' {
+		s.afterElement = false // in a stream, the next object needs no comma
 	}
 	switch {
 	case s.stream && c == 0 && len(s.in.window()) == 0:
 		return nil, s.at, nil
 	case s.array && c == ']':
 		return nil, s.at, s.end()
-	case s.begun && c != ',':
+	case s.afterElement && c != ',':
 		return nil, s.at, s.at.WrapError("", NewError(ErrSyntax, "expected ',' or ']' after an object"))
-	case s.begun:
+	case s.afterElement:
 		s.consume(1)
 		if c, err = s.peek(); err != nil {
 			return nil, s.at, err
 		}
-		if c == ']' && s.array || c == 0 && s.stream { // a comma behind the last object
-			s.begun = false
+		if c == ']' && s.array || c == 0 && s.stream { // trailing comma
+			s.afterElement = false
 			return s.next()
 		}
 	}
 	if c != '{' {
 		return nil, s.at, s.at.WrapError("", NewError(ErrSyntax, "expected an object"))
 	}
-	s.begun = true
+	s.afterElement = true
 	return s.element()
 }
 
@@ -113,7 +113,7 @@ func (s *jsonSplitter) nextLine() ([]byte, Position, error) {
 	}
 }
 
-// lineError puts a line to the limit that it exceeds; errors of the reader stay as they are.
+// lineError adds the line number to an error about the input. I/O errors are returned unchanged.
 func lineError(at Position, err error) error {
 	var why *inputerr.Error
 	if errors.As(err, &why) {
@@ -140,13 +140,13 @@ func (s *jsonSplitter) peek() (byte, error) {
 	}
 }
 
-// consume moves on by n bytes.
+// consume advances the input and the position by n bytes.
 func (s *jsonSplitter) consume(n int) {
 	s.at = s.at.At(s.in.window(), n)
 	s.in.from += n
 }
 
-// element returns the object that begins here, up to the bracket that closes it.
+// element consumes and returns the object at the current position, up to its closing brace.
 func (s *jsonSplitter) element() ([]byte, Position, error) {
 	var b jsonscan.Brackets
 	for scanned := 0; ; {
@@ -169,7 +169,7 @@ func (s *jsonSplitter) element() ([]byte, Position, error) {
 	}
 }
 
-// end reads what follows the array, which must be nothing.
+// end consumes the array's closing bracket and any enclosing objects, and checks that the input ends there.
 func (s *jsonSplitter) end() error {
 	s.consume(1)
 	if s.envelope > 0 {

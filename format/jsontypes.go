@@ -10,14 +10,14 @@ import (
 	"aergo/table/value"
 )
 
-// jsonColumn is what the first pass over the rows learns of a field.
+// jsonColumn holds the results of the first pass over a field.
 type jsonColumn struct {
 	kinds value.KindSet
-	blank bool // a text is empty, or begins with a space
-	texts int  // that look like numbers or booleans
+	blank bool // some text is empty or begins with white space
+	texts int  // number of texts that look like numbers or booleans
 }
 
-// observe takes a value into account.
+// observe records a value of the column.
 func (c *jsonColumn) observe(kind value.Kind, enc []byte) {
 	c.kinds.Add(kind)
 	switch text, isText := value.AsText(enc); {
@@ -29,7 +29,7 @@ func (c *jsonColumn) observe(kind value.Kind, enc []byte) {
 	}
 }
 
-// surveyColumns looks again at the columns that have texts, which may be dates or exceptions.
+// surveyColumns makes a second pass over the columns with texts, which may be dates or exceptions.
 func (j *jsonReader) surveyColumns() error {
 	const scalars = 1<<value.KindNull | 1<<value.KindBool | 1<<value.KindInteger | 1<<value.KindDecimal | 1<<value.KindText
 	t := j.t
@@ -65,12 +65,12 @@ func (j *jsonReader) surveyColumns() error {
 		return err
 	}
 
-	for i, r := range t.readings {
+	for i, r := range t.parsers {
 		if i >= t.keys && r.Type != value.TypeAny && (!r.Canonical || j.columns[t.columns[i].Name].blank) {
 			t.recast = append(t.recast, i)
 		} else if i < t.keys && r.Type.IsDate() && !r.Canonical {
-			t.retyped = append(t.retyped, make([]value.Type, t.keys-len(t.retyped))...)
-			t.retyped[i] = r.Type
+			t.keyTypes = append(t.keyTypes, make([]value.Type, t.keys-len(t.keyTypes))...)
+			t.keyTypes[i] = r.Type
 		}
 		if w, ok := t.dialect.Notations[t.columns[i].Name]; ok && w.Date == "" {
 			delete(t.dialect.Notations, t.columns[i].Name) // JSON has one way to write numbers
@@ -79,7 +79,7 @@ func (j *jsonReader) surveyColumns() error {
 	return nil
 }
 
-// recast appends a body with the values that its columns' readings make of it.
+// recast appends the encoded fields in body, after reparsing the columns in Table.recast with their parsers.
 func (e *rowEncoder) recast(dst, body []byte) []byte {
 	fields := table.FieldList(body)
 	for _, i := range e.t.recast {
@@ -87,15 +87,16 @@ func (e *rowEncoder) recast(dst, body []byte) []byte {
 			return strings.Compare(f.Name, name)
 		})
 		if there && value.KindOf(fields[at].Enc) != value.KindNull {
-			// resolveColumns has rejected unreadable cells.
-			fields[at].Enc, _ = e.appendRead(nil, &e.t.readings[i], value.AppendPlain(nil, fields[at].Enc))
+			// The result of appendValue needs no check, because resolveColumns has already rejected
+			// unreadable cells.
+			fields[at].Enc, _ = e.appendValue(nil, &e.t.parsers[i], value.AppendPlain(nil, fields[at].Enc))
 		}
 	}
 	return largevalue.AppendInputRow(dst, fields)
 }
 
 // isColumnOriented reports whether the fields of a file's first object are whole columns, as pandas writes
-// them unasked: {"name":{"0":"Ada","1":"Bo"}}, or with orient="split".
+// them by default, {"name":{"0":"Ada","1":"Bo"}}, or with orient="split".
 func isColumnOriented(fields []value.Field) bool {
 	if len(fields) == 3 && fields[0].Name == "columns" && fields[1].Name == "data" && fields[2].Name == "index" {
 		return true
@@ -106,7 +107,7 @@ func isColumnOriented(fields []value.Field) bool {
 	})
 }
 
-// hasColumn reports whether a member that is to be a key holds an object instead.
+// hasColumn reports whether the member name, which should hold a key component, holds an object instead.
 func hasColumn(fields []value.Field, name string) bool {
 	return slices.ContainsFunc(fields, func(f value.Field) bool { return strings.HasPrefix(f.Name, name+".") })
 }

@@ -15,7 +15,7 @@ import (
 	"aergo/table/value"
 )
 
-// AppendRowJSON appends {"key":K,"fields":{...}} for a row: fields ascend by path, nested as their names say.
+// AppendRowJSON appends a row as {"key":K,"fields":{...}}. The fields are sorted and nested by their paths.
 func AppendRowJSON(dst, tuple, row []byte) ([]byte, error) {
 	comps, err := key.Decode(tuple)
 	if err != nil {
@@ -26,14 +26,15 @@ func AppendRowJSON(dst, tuple, row []byte) ([]byte, error) {
 	return append(dst, '}'), nil
 }
 
-// NewJSONLinesWriter returns a writer of one {"key":K,"fields":{...}} a line.
+// NewJSONLinesWriter returns a writer that puts one {"key":K,"fields":{...}} on each line.
 func NewJSONLinesWriter(w io.Writer) RowWriter {
 	return &jsonWriter{w: bufio.NewWriterSize(w, writeBufBytes), appendRow: AppendRowJSON}
 }
 
-// NewJSONWriter returns a writer of one array with an object for each row. Unless keyNames is nil they are
-// plain rows, whose members are the key's components, integers as numbers, and the fields, ascending by path;
-// a row with a field of such a name is refused. Otherwise they are {"key":K,"fields":{...}}.
+// NewJSONWriter returns a writer of an array with one object per row. If keyNames is nil, the objects have
+// the form {"key":K,"fields":{...}}. Otherwise they are plain rows: the key components, with integers as
+// numbers, and the fields are members of one object, sorted by path. A row with a field that is named like a
+// key column is refused.
 func NewJSONWriter(w io.Writer, keyNames []string) RowWriter {
 	j := &jsonWriter{w: bufio.NewWriterSize(w, writeBufBytes), array: true, appendRow: AppendRowJSON}
 	if keyNames != nil {

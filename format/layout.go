@@ -13,17 +13,17 @@ import (
 )
 
 const (
-	// layoutBytes is how much of a CSV file shows how it is laid out.
+	// layoutBytes is the number of bytes from which the layout of a file is detected.
 	layoutBytes = 64 << 10
-	// maxTitleLines is how many lines may stand above the columns' names.
+	// maxTitleLines is the maximum number of lines above the header.
 	maxTitleLines = 100
 )
 
-// delimiters are what may stand between cells if the file and the caller do not say it.
+// delimiters lists the cell separators to try if neither the file nor the caller names one.
 const delimiters = ",;\t|"
 
-// ParseCharacter returns the single character in text, or 0 if text is empty. Unless allowed is empty, it
-// must contain the character. what names it in errors.
+// ParseCharacter returns the single character in text, or 0 if text is empty. If allowed is not empty, the
+// character must be in allowed. The first argument names the purpose of the character in error messages.
 func ParseCharacter(what, text, allowed string) (byte, error) {
 	switch {
 	case text == "":
@@ -34,9 +34,9 @@ func ParseCharacter(what, text, allowed string) (byte, error) {
 	return text[0], nil
 }
 
-// detectLayout finds out how the file is laid out: its line ends, what separates its cells, and where the
-// columns' names stand. It leaves the scanner at them. The names of the key's columns tell:
-// among the lines at the top and the usual separators, the first with which they are cells.
+// detectLayout detects the file's encoding, line ends, separator and header line, and leaves the scanner at
+// the header. The header is the first line that contains the names of the key columns when it is split at one
+// of the candidate separators.
 func (c *csvReader) detectLayout() error {
 	s, opt := c.scanner, &c.opt
 	if err := s.in.detectEncoding(opt.Encoding); err != nil {
@@ -80,7 +80,8 @@ func (c *csvReader) detectLayout() error {
 	return c.findHeader(sample, candidates, lines)
 }
 
-// separatorLine returns the separator that a first line of sep=; tells, as Excel reads it.
+// separatorLine returns the separator that a first line like sep=; declares, as in Excel, or 0 if there is no
+// such line.
 func (c *csvReader) separatorLine(sample []byte) byte {
 	first, _, _ := bytes.Cut(sample, []byte{c.scanner.lineEnd})
 	first = bytes.Trim(first, "\"\r")
@@ -90,8 +91,8 @@ func (c *csvReader) separatorLine(sample []byte) byte {
 	return 0
 }
 
-// findHeader looks for the names of the key's columns in so many lines. Where they are not
-// found, the widest line stands for the header, and an error will name its cells.
+// findHeader searches the given number of lines for the names of the key columns. If it does not find them,
+// it takes the widest line as the header, so that the later error lists that line's cells.
 func (c *csvReader) findHeader(sample []byte, candidates string, lines int) error {
 	s, opt := c.scanner, &c.opt
 	widest, line := 0, s.next
@@ -107,14 +108,14 @@ func (c *csvReader) findHeader(sample []byte, candidates string, lines int) erro
 		for i := range len(candidates) {
 			record := scanText(sample[at:], candidates[i], s.lineEnd)
 			more, err := record.scan()
-			if errors.Is(err, ErrEncoding) && record.line == 1 && end < layoutBytes { // else the sample may end within a character
+			if errors.Is(err, ErrEncoding) && record.line == 1 && end < layoutBytes { // or the sample may split a character
 				// The line may be the header, so it is not skipped: reading it reports the encoding.
 				s.comma, s.next = candidates[i], line
 				s.in.from += at
 				return nil
 			}
 			if !more || err != nil || record.line > 1 {
-				continue // a blank line, or one that is no row
+				continue // the line is blank or not a valid record
 			}
 			names := record.cellTexts()
 			isShort := opt.isShortHeader(record)
@@ -138,7 +139,7 @@ func (c *csvReader) findHeader(sample []byte, candidates string, lines int) erro
 	return nil
 }
 
-// cellTexts returns what the cells of the current record hold, without spaces around it.
+// cellTexts returns the contents of the current record's cells, without surrounding spaces.
 func (s *csvScanner) cellTexts() []string {
 	texts := make([]string, len(s.cells))
 	for i, c := range s.cells {
@@ -157,7 +158,8 @@ func hasKeyColumns(names, key []string) bool {
 	return true
 }
 
-// canonicalNames returns names as the table has them.
+// canonicalNames returns the column names for header cells, in the spelling of the known columns that they
+// match.
 func (opt *Options) canonicalNames(names []string) []string {
 	var known []string
 	for _, types := range []map[string]value.Type{opt.Types, opt.Found} {
@@ -170,7 +172,7 @@ func (opt *Options) canonicalNames(names []string) []string {
 	return normalize.KnownNames(ColumnNames(names), known)
 }
 
-// missingKeyError says that a header does not have a column of the key.
+// missingKeyError returns the error for a header that lacks a key column.
 func missingKeyError(name string, names []string) error {
 	for _, n := range names {
 		if strings.EqualFold(strings.TrimSpace(n), name) {

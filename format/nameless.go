@@ -8,13 +8,14 @@ import (
 	"aergo/table/value"
 )
 
-// pandas and R write the names of rows in a first column that has no name itself. R's write.table even leaves
-// its cell out of the header.
+// pandas and R write row names in a first column that has no name. R's write.table even omits that column's
+// cell from the header.
 
-// IndexName is what such a column is called, with a number behind it if another column has that name.
+// IndexName is the name given to an unnamed first column. A number is appended if another column has that
+// name.
 const IndexName = "index"
 
-// indexName returns the name for a nameless first column beside others.
+// indexName returns a name for an unnamed first column that differs from the other names.
 func indexName(names []string) string {
 	name := IndexName
 	for n := 2; slices.Contains(names, name); n++ {
@@ -23,9 +24,10 @@ func indexName(names []string) string {
 	return name
 }
 
-// keyIsIndex reports whether names are a header whose first column has no name and is one of the key. As
-// nothing in it is called like the key, it has to look like a header: all other columns have names, and the
-// table knows one.
+// keyIsIndex reports whether names is a header whose unnamed first column belongs to the key. Such a header
+// cannot be recognized by the key's name, so two other conditions must hold. All other columns must have
+// names. And at least one name must be a known column of the table, unless the table has no known columns
+// besides its key.
 func (opt *Options) keyIsIndex(names []string) bool {
 	if len(names) < 2 || names[0] != "" || slices.Contains(names[1:], "") || !slices.Contains(opt.Key, indexName(names)) {
 		return false
@@ -43,7 +45,7 @@ func (opt *Options) keyIsIndex(names []string) bool {
 	return others == 0
 }
 
-// nameIndex gives the first column a name, before the first row is kept.
+// nameIndex names the unnamed first column. It must be called before the first row is stored.
 func (c *csvReader) nameIndex() error {
 	names := c.scanner.names
 	names[0], c.nameless = indexName(names), c.nameless[1:]
@@ -55,12 +57,12 @@ func (c *csvReader) nameIndex() error {
 }
 
 // isShortHeader reports whether the scanner's record is a header that lacks the first cell of the rows below
-// it, and reads on to find out. But for tabs, R's quotes must show it, since 1,8,70 has one cell too many as
-// well.
+// it. It advances the scanner to find out. Unless the separator is a tab, the names must be quoted as R
+// quotes them, since a row with a decimal comma, such as 1,8,70, also has one cell too many.
 func (opt *Options) isShortHeader(s *csvScanner) bool {
 	_, isStated := opt.Types[IndexName]
 	if _, isFound := opt.Found[IndexName]; len(opt.Found) > 0 && !isFound && !isStated {
-		return false // the table has no such column: its cells would all move by one
+		return false // the table has no index column, so adding one would shift all cells
 	}
 	width := len(s.cells)
 	quoted := !slices.ContainsFunc(s.cells, func(c cell) bool { return !c.quoted })
@@ -69,7 +71,7 @@ func (opt *Options) isShortHeader(s *csvScanner) bool {
 	}
 	names, lastUsed := map[string]bool{}, false
 	for range maxTitleLines {
-		if more, err := s.scan(); !more || err != nil || s.unended && len(names) > 1 { // the sample may end within a row
+		if more, err := s.scan(); !more || err != nil || s.unended && len(names) > 1 { // the sample may end in a row
 			break
 		}
 		name := s.cells[0]
@@ -78,6 +80,7 @@ func (opt *Options) isShortHeader(s *csvScanner) bool {
 		}
 		names[string(name.data)], lastUsed = true, lastUsed || len(bytes.TrimSpace(s.cells[width].data)) > 0
 	}
-	// A title above a table of two columns looks the same, but for the numbers of R's rows.
+	// A title above a two-column table looks the same, so a header with a single name also needs R's row
+	// number 1.
 	return lastUsed && (len(names) > 1 || quoted) && (width > 1 || names["1"])
 }

@@ -9,13 +9,14 @@ import (
 	"aergo/table/value"
 )
 
-// Notation is how a column writes numbers, booleans or dates, however many decimals they are stored with.
+// Notation describes how a column writes numbers, booleans or dates, regardless of how many decimals the
+// stored values have.
 type Notation struct {
-	// Kind is the kind of column that the notation was found in. It says nothing of a column that has got
-	// another type since.
+	// Kind is the kind of column in which the notation was found (see KindOf). The notation does not apply if
+	// the column's kind has changed since.
 	Kind string `json:"kind"`
 	locale.Style
-	Decimals int `json:"decimals,omitempty"` // the least number that is written
+	Decimals int `json:"decimals,omitempty"` // minimum number of decimals to write
 }
 
 // maxDecimals bounds the decimals to which numbers are padded.
@@ -65,10 +66,12 @@ func (t *Table) Notations(c Column) []Notation {
 	return all
 }
 
-// NeverFits is the number of misses of a style that was found for another kind of column.
+// NeverFits serves as the count of cells that a style fails to match, if the style was inferred for another
+// kind of column. It exceeds any real count.
 const NeverFits = math.MaxInt
 
-// EachRow calls fn with the values of some rows, in the order of Columns. They are valid until fn returns.
+// EachRow calls fn for each selected row with its values, in the order of Columns. The values are valid until
+// fn returns.
 func (t *Table) EachRow(rows spelling.RowSet, fn func(row int, values [][]byte) error) error {
 	v, err := NewValues(t.Columns())
 	decode := func(i int, tuple, row []byte) error {
@@ -90,7 +93,7 @@ func (t *Table) EachRow(rows spelling.RowSet, fn func(row int, values [][]byte) 
 	return err
 }
 
-// Sample returns the values of the rows that show the style of a file.
+// Sample returns the values of the first spelling.SampleRows rows, from which a file's style is inferred.
 func (t *Table) Sample() (rows [][][]byte, err error) {
 	first := make(spelling.RowSet, t.Len())
 	for i := range min(spelling.SampleRows, len(first)) {
@@ -107,7 +110,7 @@ func (t *Table) Sample() (rows [][][]byte, err error) {
 	return rows, err
 }
 
-// IsEmpty reports whether a file shows an encoded value as nothing.
+// IsEmpty reports whether an encoded value is written as an empty cell: it is absent, null or an empty text.
 func IsEmpty(enc []byte) bool {
 	text, isText := value.AsText(enc)
 	return isText && len(text) == 0 || value.Absent(enc) || value.KindOf(enc) == value.KindNull

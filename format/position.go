@@ -10,33 +10,34 @@ import (
 	"aergo/table/value"
 )
 
-// Sentinels that the Err of an *Error may wrap, besides those of value and key.
+// Sentinels that the Err of an *Error may wrap, besides the sentinels of packages value and key.
 var (
-	// ErrSyntax is wrapped when the input is not in the form it should have.
+	// ErrSyntax is wrapped when the input is malformed.
 	ErrSyntax = inputerr.ErrSyntax
 	// ErrLimit is wrapped when a line, row, cell or nesting is above its limit.
 	ErrLimit = problem.New("format.limit", "limit exceeded")
 	// ErrType is wrapped when a cell or member does not fit its column's type.
 	ErrType = inputerr.ErrType
-	// ErrDuplicate is wrapped when a key stands twice.
+	// ErrDuplicate is wrapped when a key occurs twice.
 	ErrDuplicate = problem.New("format.duplicate", "duplicate key")
 )
 
 // Sentinels for errors that an option of the import can resolve. All but ErrRefused wrap ErrSyntax.
 var (
-	// ErrEncoding is wrapped when the input is not in the encoding that it is read in.
+	// ErrEncoding is wrapped when the input is invalid in the selected encoding.
 	ErrEncoding = problem.Register("format.encoding", fmt.Errorf("%w: encoding", ErrSyntax))
 	// ErrHeader is wrapped when no line has the names of the key's columns.
 	ErrHeader = problem.Register("format.header", fmt.Errorf("%w: header", ErrSyntax))
-	// ErrLayout is wrapped when a line is not like the rows of the table.
+	// ErrLayout is wrapped when a line does not have the form of a row of the table, for instance because its
+	// key is empty.
 	ErrLayout = problem.Register("format.layout", fmt.Errorf("%w: not like a row", ErrSyntax))
-	// ErrFormat is wrapped when a file is not of the format that it is read in.
+	// ErrFormat is wrapped when a file is not in the selected format.
 	ErrFormat = problem.Register("format.format", fmt.Errorf("%w: format", ErrSyntax))
-	// ErrForeign is wrapped when a file is of a kind that is not read at all.
+	// ErrForeign is wrapped when a file is of an unsupported kind.
 	ErrForeign = problem.Register("format.foreign", fmt.Errorf("%w: foreign", ErrSyntax))
-	// ErrRefused is wrapped when a format cannot hold what is to be written.
+	// ErrRefused is wrapped when a format cannot represent the data to be written.
 	ErrRefused = problem.New("format.refused", "not possible in this format")
-	// ErrSheet is wrapped when a file has several tables, or not the one that is named.
+	// ErrSheet is wrapped when a file has several tables and none is selected, or lacks the selected table.
 	ErrSheet = problem.Register("format.sheet", fmt.Errorf("%w: sheet", ErrSyntax))
 	// ErrDecimal is wrapped when a number can be read in two ways.
 	ErrDecimal = problem.Register("format.decimal", fmt.Errorf("%w: decimal mark", ErrSyntax))
@@ -47,13 +48,13 @@ var (
 	ErrDateOrder = problem.Register("format.dates", fmt.Errorf("%w: ambiguous order of day and month", ErrSyntax))
 )
 
-// Error is something wrong at a place of the input.
+// Error is an error at a position in the input.
 type Error struct {
-	Line   int    // from 1; 0 if no line is to blame
-	Column int    // from 1, a cell's number in CSV, a character's in JSON; 0 if the whole line
-	Name   string // of the column or field, empty if none
-	// Wider is a type that the column would need for the value, 0 if that is not what is wrong or if Err
-	// tells.
+	Line   int    // from 1; 0 if the error is not about one line
+	Column int    // from 1: a cell in CSV, a character in JSON; 0 for the whole line
+	Name   string // name of the column or field, if any
+	// Wider is the type that the column would need to hold the value. It is 0 if the error is not about a
+	// type, or if Err carries the type.
 	Wider value.Type
 	Err   error
 }
@@ -75,7 +76,7 @@ func (e *Error) Error() string {
 	return string(b) + ": " + e.Err.Error()
 }
 
-// Unwrap returns what is wrong.
+// Unwrap returns the underlying error.
 func (e *Error) Unwrap() error { return e.Err }
 
 // NewError returns an error that wraps a sentinel without repeating its text.
@@ -83,7 +84,7 @@ func NewError(is error, format string, args ...any) error {
 	return inputerr.New(is, format, args...)
 }
 
-// Position says where a piece of the input begins.
+// Position is a line and column in the input.
 type Position struct {
 	Line   int // from 1
 	Column int // from 1, in characters

@@ -18,7 +18,7 @@ import (
 	"aergo/table/value"
 )
 
-// randomText favours what formats must escape.
+// randomText returns a short random text, mostly of characters that file formats must escape.
 func randomText(r *rand.Rand) string {
 	letters := []string{
 		"a", "1", ",", `"`, "\n", "\r", "\r\n", "é", " ", ".", `\`, "\x00", "\u2028", "\U0001f600", "$bytes", "[", "null", "\ufeff", "\x7f",
@@ -42,7 +42,7 @@ func randomNumber(r *rand.Rand) *big.Int {
 	return n
 }
 
-// randomValue returns a value that fits t and is not null, encoded.
+// randomValue returns an encoded random value of the type typ. The value is never null.
 func randomValue(t testing.TB, r *rand.Rand, typ value.Type, depth int) []byte {
 	var enc []byte
 	var err error
@@ -132,8 +132,8 @@ func write(t testing.TB, w RowWriter, err error, rows []testRow) {
 	must.Do(t, err)
 }
 
-// same says how a table's rows differ from those expected.
-func same(tab *Table, rows []testRow) error {
+// checkRows sorts tab and compares it with rows. It returns an error that describes the first difference.
+func checkRows(tab *Table, rows []testRow) error {
 	if err := tab.Sort(); err != nil {
 		return err
 	}
@@ -182,16 +182,16 @@ func TestJSONRoundTripOfRandomRows(t *testing.T) {
 		for _, b := range []*bytes.Buffer{&exported, &array, &plain} {
 			tab, err := ReadJSON(bytes.NewReader(b.Bytes()), Options{Key: keyNames, Types: types})
 			if err == nil {
-				err = same(tab, rows)
+				err = checkRows(tab, rows)
 			}
 			if err != nil {
 				t.Fatalf("%s\n%v", b, err)
 			}
 		}
-		// Plain rows say the types themselves.
+		// Plain rows must also round-trip without stated types, because their JSON values imply the types.
 		if tab, err := ReadJSON(&plain, Options{Key: keyNames}); err != nil {
 			t.Fatal(err)
-		} else if err := same(tab, rows); err != nil {
+		} else if err := checkRows(tab, rows); err != nil {
 			t.Fatalf("without types: %v", err)
 		}
 	}
@@ -228,7 +228,7 @@ func TestCSVRoundTripOfRandomRows(t *testing.T) {
 		write(t, w, err, rows)
 		tab, err := ReadCSV(bytes.NewReader(b.Bytes()), Options{Key: []string{"k"}, Types: types, Null: &null})
 		if err == nil {
-			err = same(tab, rows)
+			err = checkRows(tab, rows)
 		}
 		if err != nil {
 			t.Fatalf("null %q, types %v\n%s\n%v", null, types, &b, err)
@@ -262,7 +262,7 @@ func TestSmallIntegersAgreeWithValue(t *testing.T) {
 	}
 }
 
-// A reader that has read other rows reads a row as a new one does.
+// A JSONReader that is reused must parse each row exactly as a new reader does, whatever it has read before.
 func TestReadersForgetNothingWrong(t *testing.T) {
 	r := random.New(t)
 	var reader value.JSONReader
@@ -278,7 +278,7 @@ func TestReadersForgetNothingWrong(t *testing.T) {
 			text = bytes.ReplaceAll(text, []byte(","), []byte(" , "))
 		}
 		if r.IntN(5) == 0 && len(text) > 2 {
-			// A member twice, or members out of order.
+			// Prepend a member, which may duplicate another or break the order of the members.
 			inner := text[1 : len(text)-1]
 			text = fmt.Appendf(nil, `{"%c":1,%s}`, 'a'+rune(r.IntN(3)), inner)
 		}

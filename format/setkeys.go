@@ -9,7 +9,7 @@ import (
 	"aergo/table/value"
 )
 
-// isHeader reports whether cells are the columns' names.
+// isHeader reports whether cells form the header line.
 func (opt *Options) isHeader(separator byte, cells []string) bool {
 	if len(opt.Key) == 0 {
 		return opt.Heads(separator, opt.canonicalNames(cells))
@@ -20,14 +20,14 @@ func (opt *Options) isHeader(separator byte, cells []string) bool {
 	return hasKeyColumns(cells, opt.Key)
 }
 
-// SetKeys gives a table that was read without a key a column of texts for one, and row i the key keys[i]. The
-// file does not have that column: its Position is -1.
+// SetKeys adds a key column of texts to a table that was read without a key, and gives row i the key keys[i].
+// The column is not in the file, so its Position is -1.
 func (t *Table) SetKeys(name string, keys []string) {
 	var rows arena.Rows
 	for i, ref := range t.rows.Starts {
 		line, all := arena.TakeLine(t.rows.At(ref))
 		first, cells := []byte(keys[i]), len(t.columns)
-		if t.bodied {
+		if t.encoded {
 			_, _, all = arena.TakeCell(all)
 			first, cells = key.Append(nil, key.Text(keys[i])), 1
 		}
@@ -44,8 +44,8 @@ func (t *Table) SetKeys(name string, keys []string) {
 	t.rows, t.keys = rows, 1
 	t.columns = slices.Insert(t.columns, 0, Column{Name: name, Type: value.TypeText, Key: true, Position: -1})
 	t.types = slices.Insert(t.types, 0, value.TypeText)
-	if t.readings != nil {
-		t.readings = slices.Insert(t.readings, 0, infer.CellParser{})
+	if t.parsers != nil {
+		t.parsers = slices.Insert(t.parsers, 0, infer.CellParser{})
 	}
 	for i := range t.recast {
 		t.recast[i]++

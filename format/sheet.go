@@ -8,24 +8,24 @@ import (
 	"aergo/table/value"
 )
 
-// SheetCell is a cell of a sheet. Text is its plain form.
+// SheetCell is a cell of a sheet. Text is the cell's value as unformatted text (see [value.AppendPlain]).
 type SheetCell struct {
 	Text string
-	// IsText says that it is a text, even if it looks like a number.
+	// IsText is set if the cell is a text, even if it looks like a number.
 	IsText bool
-	// IsEmpty says that there is none. It is null where its column has no texts.
+	// IsEmpty is set if the sheet has no cell here. Such a cell is null, except in a column of texts.
 	IsEmpty bool
-	// IsError says that it is an error of a spreadsheet, such as #DIV/0!, and so no value.
+	// IsError is set if the cell holds a spreadsheet error, such as #DIV/0!, instead of a value.
 	IsError bool
 }
 
-// Sheet reads a table from rows of cells, as spreadsheets have them. Names, titles above them,
-// empty rows and numbers in other forms are read as in CSV.
+// Sheet builds a table from the rows of a spreadsheet. The header, titles above it, empty rows and formatted
+// numbers are handled as in CSV.
 type Sheet struct {
-	c      *csvReader
-	begun  bool     // the columns' names have been read
-	widest []string // row above
-	line   int      // of it
+	c          *csvReader
+	hasHeader  bool     // the header has been read
+	widest     []string // the widest row before the header, for error messages
+	widestLine int      // number of that row
 }
 
 // NewSheet returns a sheet without rows.
@@ -40,10 +40,10 @@ func NewSheet(opt Options) (*Sheet, error) {
 	return &Sheet{c: c}, nil
 }
 
-// Note adds something that people should know of how the table was read.
+// Note adds a note for the user on how the table was read.
 func (s *Sheet) Note(text string) { s.c.notes = append(s.c.notes, text) }
 
-// HasKey reports whether cells are the columns' names: those of the key are among them.
+// HasKey reports whether cells form the header, that is, include the names of the key columns.
 func (s *Sheet) HasKey(cells []SheetCell) bool {
 	names := make([]string, len(cells))
 	for i, c := range cells {
@@ -52,7 +52,7 @@ func (s *Sheet) HasKey(cells []SheetCell) bool {
 	return s.c.opt.isHeader(0, names)
 }
 
-// Add takes the next row, which has this number, and reports whether more are wanted.
+// Add adds the next row, which has the given number, and reports whether the caller should continue.
 func (s *Sheet) Add(number int, cells []SheetCell) (more bool, err error) {
 	scanner := s.c.scanner
 	scanner.line, scanner.cells = number, scanner.cells[:0]
@@ -62,7 +62,7 @@ func (s *Sheet) Add(number int, cells []SheetCell) (more bool, err error) {
 	if s.c.opt.LastRow > 0 && number > s.c.opt.LastRow {
 		return false, nil
 	}
-	if !s.begun {
+	if !s.hasHeader {
 		return true, s.scanPreamble(number, cells)
 	}
 	for len(scanner.cells) < s.c.width {
@@ -71,20 +71,20 @@ func (s *Sheet) Add(number int, cells []SheetCell) (more bool, err error) {
 	return true, s.c.storeRow()
 }
 
-// scanPreamble looks at a row above the first of the table.
+// scanPreamble handles a row before the first data row: a title row or the header.
 func (s *Sheet) scanPreamble(number int, cells []SheetCell) error {
 	if s.c.opt.HeaderRow > number {
 		return nil
 	}
-	if s.begun = s.c.opt.HeaderRow == number || s.HasKey(cells); s.begun {
-		if s.line > 0 {
+	if s.hasHeader = s.c.opt.HeaderRow == number || s.HasKey(cells); s.hasHeader {
+		if s.widestLine > 0 {
 			s.c.dialect.Preamble = "rows"
 		}
 		return s.c.readHeader()
 	}
 	names := s.c.scanner.cellTexts()
 	if len(names) > len(s.widest) {
-		s.widest, s.line = names, number
+		s.widest, s.widestLine = names, number
 	}
 	if number > maxTitleLines || s.c.opt.HeaderRow > 0 {
 		return s.noHeaderError()
@@ -98,15 +98,15 @@ func (s *Sheet) noHeaderError() error {
 	}
 	for _, name := range s.c.opt.Key {
 		if !hasKeyColumns(s.widest, []string{name}) {
-			return &Error{Line: s.line, Err: missingKeyError(name, s.widest)}
+			return &Error{Line: s.widestLine, Err: missingKeyError(name, s.widest)}
 		}
 	}
-	return &Error{Line: s.line, Err: NewError(ErrHeader, "found no header row that names all key columns")}
+	return &Error{Line: s.widestLine, Err: NewError(ErrHeader, "found no header row that names all key columns")}
 }
 
-// Table returns the table after the last row.
+// Table returns the table. Call it after adding the last row.
 func (s *Sheet) Table() (*Table, error) {
-	if !s.begun {
+	if !s.hasHeader {
 		return nil, s.noHeaderError()
 	}
 	t, err := s.c.finish()
@@ -123,7 +123,7 @@ type TypedRows struct {
 	notes []string
 }
 
-// NewTypedRows returns a table without rows. names are those of the columns, in order.
+// NewTypedRows returns an empty TypedRows. names lists the columns in order.
 func NewTypedRows(names []string, opt Options) (*TypedRows, error) {
 	if err := opt.checkKey(); err != nil {
 		return nil, err
@@ -136,11 +136,12 @@ func NewTypedRows(names []string, opt Options) (*TypedRows, error) {
 	return &TypedRows{j: newJSONReader(opt), names: names}, checkColumns(names)
 }
 
-// Note adds something that people should know of how the table was read.
+// Note adds a note for the user on how the table was read.
 func (t *TypedRows) Note(text string) { t.notes = append(t.notes, text) }
 
-// Declare says, before the first row, that the file gives a column a type of dates. With Options.Typed a new
-// column has that type as a found one, whatever its values are.
+// Declare records that the file gives a column a date or time type. It must be called before the first row.
+// If Options.Typed is set and neither Options.Types nor Options.Found has the column, the column is treated
+// as if Options.Found gave it the type typ, regardless of its values.
 func (t *TypedRows) Declare(name string, typ value.Type) {
 	opt := &t.j.opt
 	_, isStated := opt.Types[name]
@@ -151,8 +152,8 @@ func (t *TypedRows) Declare(name string, typ value.Type) {
 	}
 }
 
-// Add takes the next row: its fields with the key's among them, ascending by name.
-// One that is not of the type that its column is stated to have is taken for the value that looks like it.
+// Add adds the next row. fields must include the key columns and be sorted by name. A value that does not fit
+// its column's declared type is converted by parsing its plain form, if possible.
 func (t *TypedRows) Add(number int, fields []value.Field) error {
 	for i, f := range fields {
 		stated, ok := t.j.opt.Types[f.Name]
@@ -166,7 +167,7 @@ func (t *TypedRows) Add(number int, fields []value.Field) error {
 	return t.j.readFieldsRow(nil, Position{Line: number}, fields)
 }
 
-// Table returns the table after the last row. It has all columns, with or without values.
+// Table returns the table, including the columns without values. Call it after adding the last row.
 func (t *TypedRows) Table() (*Table, error) {
 	for _, name := range t.names {
 		if t.j.columns[name] == nil && !hasKeyColumns(t.j.opt.Key, []string{name}) {

@@ -12,16 +12,17 @@ import (
 	"aergo/table/value"
 )
 
-// Signature returns everything that reading has concluded from the cells of a CSV file or a sheet as a whole:
-// types, notations, the dialect, and the notes without their line numbers. Two tables with one signature read
-// equal cells alike.
+// Signature returns a string that sums up everything inferred from all the cells of a CSV file or a sheet:
+// the column types, the notations, the dialect, and the notes for the user without their line numbers. If two
+// tables have the same signature, equal cells are parsed to equal values in both.
 func (t *Table) Signature() string {
 	dialect := t.dialect
 	dialect.Unsorted = false
-	return fmt.Sprintf("%#v %#v %#v %q", t.columns, t.readings, dialect, t.NotesAt(func(int) int { return 0 }))
+	return fmt.Sprintf("%#v %#v %#v %q", t.columns, t.parsers, dialect, t.NotesAt(func(int) int { return 0 }))
 }
 
-// NotesAt is like Notes for a table that is a part of a file. lineOf returns where the file has a line.
+// NotesAt is like Notes for a table that was read from part of a file. lineOf maps the table's line numbers
+// to the file's.
 func (t *Table) NotesAt(lineOf func(line int) int) []string {
 	notes := t.Notes()
 	if len(notes) == 0 {
@@ -40,9 +41,10 @@ func (t *Table) NotesAt(lineOf func(line int) int) []string {
 	return notes
 }
 
-// Witnesses returns the lines, ascending, of the rows without which a part of the table may get another
-// signature: for each column a cell that is not empty, a number with other decimals than that cell, and all
-// cells that do not fit the column.
+// Witnesses returns the sorted line numbers of the rows that an excerpt of the table must include in order to
+// have the same [Table.Signature] as the whole table. For each column, these are the row with the first
+// non-empty cell, the row with the first number that has a different count of decimals, and every row whose
+// cell does not fit the column's type.
 func (t *Table) Witnesses() []int {
 	lines := slices.Concat(t.exampleLines(), t.misfitLines())
 	slices.Sort(lines)
@@ -53,7 +55,7 @@ func (t *Table) misfitLines() (lines []int) {
 	isOnMisfits := func(note string) bool {
 		return strings.Contains(note, " exception") || strings.Contains(note, " error")
 	}
-	if !slices.ContainsFunc(t.notes, isOnMisfits) { // which spares most tables the pass
+	if !slices.ContainsFunc(t.notes, isOnMisfits) { // most tables have no misfits
 		return nil
 	}
 	var e cellEncoder
@@ -64,8 +66,8 @@ func (t *Table) misfitLines() (lines []int) {
 			cell, isNull, next := arena.TakeCell(rest)
 			rest = next
 			fits := !isNull
-			if fits && t.readings != nil && t.readings[i].Type != value.TypeAny {
-				enc, fits = e.appendFitting(enc[:0], &t.readings[i], cell)
+			if fits && t.parsers != nil && t.parsers[i].Type != value.TypeAny {
+				enc, fits = e.appendFitting(enc[:0], &t.parsers[i], cell)
 			}
 			if !fits && len(cell) > 0 {
 				lines = append(lines, line)

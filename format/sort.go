@@ -10,9 +10,9 @@ import (
 	"aergo/table/keytext"
 )
 
-// Sort puts the rows in the order of their encoded keys and makes sure that no key stands
-// twice: it fails with an *Error wrapping ErrDuplicate, at the second place, which names the
-// first. Rows that are in order already, as in an export, cost one pass.
+// Sort sorts the rows by their encoded keys. If a key occurs twice, it returns an *Error that wraps
+// ErrDuplicate, points at the second row and names the first. Rows that are already sorted, as in an export,
+// take a single pass.
 func (t *Table) Sort() error {
 	sorted, twice, err := t.rows.Sort(func(dst []byte, line int, row []byte) ([]byte, error) {
 		tuple, _, err := t.appendTuple(dst, line, row)
@@ -26,7 +26,7 @@ func (t *Table) Sort() error {
 	return err
 }
 
-// describeKey returns a row's key for people.
+// describeKey formats a row's key for a message.
 func describeKey(tuple []byte) string {
 	comps, err := key.Decode(tuple)
 	if err != nil {

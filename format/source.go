@@ -6,7 +6,7 @@ import (
 	"io"
 )
 
-// Peek returns the first n bytes of an input, or as many as there are, and a reader of all of it.
+// Peek returns up to n leading bytes of in, and a reader that still yields the whole input.
 func Peek(in io.Reader, n int) ([]byte, io.Reader, error) {
 	head := make([]byte, n)
 	if whole, ok := in.(randomAccess); ok {
@@ -23,14 +23,14 @@ func Peek(in io.Reader, n int) ([]byte, io.Reader, error) {
 	return head[:n], io.MultiReader(bytes.NewReader(head[:n]), in), err
 }
 
-// randomAccess is what files have, but not pipes, whose calls fail.
+// randomAccess is implemented by files. A pipe is an *os.File too, but its methods fail.
 type randomAccess interface {
 	io.ReaderAt
 	io.Seeker
 }
 
-// OpenRandomAccess returns an input to be read at any place: the file itself, or what a pipe gives, in
-// memory.
+// OpenRandomAccess returns the rest of in for random access. A seekable file is used directly; any other
+// input is read into memory.
 func OpenRandomAccess(in io.Reader) (*io.SectionReader, error) {
 	if file, ok := in.(randomAccess); ok {
 		from, err := file.Seek(0, io.SeekCurrent)

@@ -16,55 +16,61 @@ import (
 	"aergo/table/value"
 )
 
-// Options say how a table is read.
+// Options configures how a table is read.
 type Options struct {
-	// Guarded removes the guards of package formulaguard from the cells of CSV.
+	// Guarded removes from CSV cells the leading apostrophes that keep a spreadsheet from running a text as a
+	// formula; see package formulaguard.
 	Guarded bool
-	// Key names the key's columns in order, at least one unless there is Heads.
+	// Key names the key columns in order. It may be empty only if Heads is set.
 	Key []string
-	// Heads finds the header of a table that is read without Key, and whose rows have no keys until SetKeys.
-	// It is asked about the lines at the top, with each separator (0 in a sheet), until it says yes.
+	// Heads identifies the header of a table that is read without Key; its rows have no keys until SetKeys.
+	// Heads is called for the first lines, with each candidate separator (0 for a sheet), until it returns
+	// true.
 	Heads func(separator byte, cells []string) bool
-	// Types states columns' types; those of the others are inferred. A name that is no column is ignored.
+	// Types declares the types of columns; the others are inferred. Names that match no column are ignored.
 	Types map[string]value.Type
-	// Found are the types inferred for columns so far. A value that does not fit widens the column or, with
-	// Typed, becomes an exception.
+	// Found holds the types that have been inferred for columns so far. A value that does not fit widens the
+	// column's type or, if Typed is set, is kept as an exception: a text in a column of another type.
 	Found map[string]value.Type
-	// Typed reads what edition 2 has: new columns may be dates, a cell that does not fit a column of numbers,
-	// bools or dates is an exception unless the type is stated, and errors of spreadsheets are null.
+	// Typed enables the typing rules of repositories in edition 2 (an edition is a version of a repository's
+	// rules). New columns may then be dates, and spreadsheet errors are null. In a column of numbers, bools
+	// or dates whose type is not declared, a cell that does not fit the type is kept as a text, called an
+	// exception.
 	Typed bool
-	// DateOrder says whether the day or the month comes first; NoOrder if the cells are to tell.
+	// DateOrder specifies whether the day or the month comes first. With NoOrder it is inferred from the
+	// cells.
 	DateOrder locale.Order
-	// Layouts are how the file wrote the dates of columns before. A layout decides the order of day and month
-	// unless the cells contradict it.
+	// Layouts holds the date layout that each column had in an earlier version of the file. A layout decides
+	// the order of day and month unless the cells contradict it.
 	Layouts map[string]locale.Layout
 	// AnyCase matches names with the columns in Types and Found regardless of case, as is always done for the
 	// key.
 	AnyCase bool
-	// Digits are how many digits the codes in columns of text have, up to locale.MaxZeros, where CSV or a
-	// sheet lacks the zeros in front.
+	// Digits gives, for text columns that hold numeric codes such as postcodes, the number of digits in a
+	// code, up to locale.MaxZeros. It is used to restore the leading zeros that a CSV file or a sheet has
+	// lost.
 	Digits map[string]int
-	// Null is CSV's null word; nil if there is none.
+	// Null is the text that stands for null in a CSV cell, or nil if no text does.
 	Null *string
-	// Trim takes spaces and tabs away around CSV's names and unquoted cells.
+	// Trim removes spaces and tabs around CSV's column names and unquoted cells.
 	Trim bool
-	// Encoding is that of the input; empty for UTF-8, or UTF-16 where the input shows it.
+	// Encoding names the input's encoding. If it is empty, UTF-16 is detected and UTF-8 is the default.
 	Encoding string
-	// Delimiter separates CSV's cells; 0 for the one with which the first lines make a header.
+	// Delimiter is CSV's cell separator. If it is 0, the separator is detected from the header.
 	Delimiter byte
-	// Decimal is the mark before the decimals of numbers that are not in plain form: a point or
-	// a comma; 0 if the cells are to tell.
+	// Decimal is the decimal mark, a point or a comma, of numbers that are not in plain form. If it is 0, the
+	// mark is inferred from the cells.
 	Decimal byte
-	// HeaderRow is the line, or the row of a sheet, with the columns' names, from 1; 0 for the
-	// first that has those of the key. LastRow is the table's last one; 0 for that of the file.
+	// HeaderRow is the line or sheet row of the header, from 1; 0 selects the first that names the key
+	// columns. LastRow is the last line or row to read; 0 reads to the end.
 	HeaderRow, LastRow int
-	// Sheet names the table of a file that has several: a sheet of a workbook, a table of a
-	// database, a member of JSON, with points between names. Empty if there is one only.
+	// Sheet selects a table in a file that has several: a sheet of a workbook, a table of a database, or the
+	// dotted path of a JSON member. It may be empty if the file has only one table.
 	Sheet string
-	// RecordBytes is the length of the longest row of CSV, or of the longest object; 0 stands for
-	// MaxRecordBytes or MaxJSONBytes.
+	// RecordBytes is the maximum length of a CSV row or a JSON object. It defaults to MaxRecordBytes or
+	// MaxJSONBytes.
 	RecordBytes int
-	// CellBytes is the length of the longest cell of CSV; 0 stands for MaxCellBytes.
+	// CellBytes is the maximum length of a CSV cell. It defaults to MaxCellBytes.
 	CellBytes int
 }
 
@@ -72,42 +78,45 @@ type Options struct {
 type Column struct {
 	Name string
 	Type value.Type
-	// Key says whether the column is part of the key; such columns are not fields.
+	// Key is set if the column is part of the key. Key columns are not fields.
 	Key bool
-	// Position is the column's place in the input, from 0: in CSV the place in the header;
-	// in JSON, which has no order, that in Columns.
+	// Position is the column's index in the input, from 0. For CSV it is the index in the header. JSON has no
+	// column order, so there it is the index in Columns.
 	Position int
-	// Digits is how many digits all of its numbers have behind the point, 0 if that differs. Of JSON it is 0.
+	// Digits is the number of decimals that all of the column's numbers have. It is 0 if they differ, and
+	// always for JSON.
 	Digits int
 }
 
-// Table is what was read, held compactly: the bytes of the input and about 8 per row. It
-// may be read by several goroutines at once, except during Sort.
+// Table holds the rows of an input compactly: it takes the size of the input plus about 8 bytes per row. It
+// is safe for concurrent reads, except during Sort.
 type Table struct {
 	columns []Column
-	keys    int          // the first columns are the key's, in its order
-	types   []value.Type // of the cells in a row: the key's, then fields
-	names   [][]byte     // encoded names of the fields in cells, ascending
+	keys    int          // number of key columns, which come first in columns
+	types   []value.Type // type of each cell of a row: key columns, then fields
+	names   [][]byte     // encoded names of the fields, sorted
 	rows    arena.Rows
 
-	// bodied says that rows hold their key and their fields encoded instead of in cells, and
-	// retyped as what the texts and integers of its components are to be written, any for as they are.
-	bodied  bool
-	retyped []value.Type
+	// encoded is set if each row holds its encoded key and encoded fields instead of one cell per column.
+	// keyTypes then gives the type to which each text or integer key component is converted; TypeAny leaves
+	// it unchanged.
+	encoded  bool
+	keyTypes []value.Type
 
-	// readings say how cells are read that are not in plain form; nil if all are.
-	readings []infer.CellParser
-	recast   []int // the columns in bodies that are not what they are read as
-	dialect  Dialect
-	blanks   bool // cells without content are empty in columns of text, and null in others
-	notes    []string
-	parts    []Part // the files that it was read from, if they are several
+	// parsers holds, by column, the parsers for cells that are not in plain form. It is nil if all cells are
+	// plain.
+	parsers []infer.CellParser
+	recast  []int // columns of encoded rows whose values must be reparsed
+	dialect Dialect
+	blanks  bool // empty cells are empty texts in text columns, and null in others
+	notes   []string
+	parts   []Part // the source files, if the table was joined from several
 
 	inputOrder func() []int // nil before Sort
 }
 
-// Notes returns notes for the user on how the table was read: what was left out, and ambiguous cells. A note
-// on one column begins with its name and a colon.
+// Notes returns notes for the user on how the table was read, such as skipped lines and ambiguous cells. A
+// note on one column begins with its name and a colon.
 func (t *Table) Notes() []string { return slices.Clone(t.notes) }
 
 func (t *Table) addNote(text string, args ...any) {
@@ -117,10 +126,10 @@ func (t *Table) addNote(text string, args ...any) {
 // Dialect returns how the file was written.
 func (t *Table) Dialect() Dialect { return t.dialect }
 
-// FieldNames returns the names of the fields in ascending order if all rows have the same,
-// as those of CSV have; EachValues needs that.
+// FieldNames returns the sorted field names and true if all rows have the same fields, as rows from CSV do.
+// EachValues works only for such tables.
 func (t *Table) FieldNames() (names []string, uniform bool) {
-	if t.bodied {
+	if t.encoded {
 		return nil, false
 	}
 	for _, c := range t.columns[t.keys:] {
@@ -132,8 +141,8 @@ func (t *Table) FieldNames() (names []string, uniform bool) {
 // Len returns the number of rows.
 func (t *Table) Len() int { return len(t.rows.Starts) }
 
-// Columns returns the key's columns in order, then the others: those of CSV by position, those of JSON by
-// name.
+// Columns returns the key columns in order, followed by the other columns, sorted by position for CSV and by
+// name for JSON.
 func (t *Table) Columns() []Column {
 	columns := slices.Clone(t.columns)
 	slices.SortStableFunc(columns[t.keys:], func(a, b Column) int { return a.Position - b.Position })
@@ -158,10 +167,10 @@ func (t *Table) EachIn(from, to int, fn func(i int, tuple, row []byte) error) er
 	return t.each(from, to, rowEncoder{t: t}, fn)
 }
 
-// EachValues is EachIn with the joined encoded values of the fields, in the order of
-// FieldNames, in place of the row: what table.Template takes.
+// EachValues is like EachIn, but passes the concatenated encoded values of the fields, in the order of
+// FieldNames, instead of the row. table.Template takes this form.
 func (t *Table) EachValues(from, to int, fn func(i int, tuple, values []byte) error) error {
-	if t.bodied {
+	if t.encoded {
 		return hint.With(errors.New("the rows of this table have different fields"),
 			"this format needs the same fields in every row; choose one that does not, such as --format jsonl")
 	}
@@ -182,7 +191,7 @@ func (t *Table) each(from, to int, e rowEncoder, fn func(i int, tuple, row []byt
 	return nil
 }
 
-// rowEncoder turns rows of the arena into encoded ones, reusing its memory.
+// rowEncoder encodes the rows stored in the arena, reusing its buffers.
 type rowEncoder struct {
 	t          *Table
 	valuesOnly bool
@@ -196,7 +205,7 @@ func (e *rowEncoder) encode(ref arena.Ref) (tuple, row []byte, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	if e.t.bodied {
+	if e.t.encoded {
 		body, _, _ := arena.TakeCell(rest)
 		if len(e.t.recast) > 0 {
 			e.row = e.recast(e.row[:0], body)
@@ -208,18 +217,19 @@ func (e *rowEncoder) encode(ref arena.Ref) (tuple, row []byte, err error) {
 	return e.tuple, e.row, err
 }
 
-// plainCell returns the plain form of cell i of a row, in the notation of its column.
+// plainCell converts the cell c from the notation of column i to plain form. It returns c unchanged if it
+// cannot.
 func (t *Table) plainCell(i int, c []byte) []byte {
-	if t.readings == nil || t.readings[i].Type == value.TypeAny {
+	if t.parsers == nil || t.parsers[i].Type == value.TypeAny {
 		return c
 	}
-	if p, ok := t.readings[i].AppendPlain(nil, c); ok {
+	if p, ok := t.parsers[i].AppendPlain(nil, c); ok {
 		return p
 	}
 	return c
 }
 
-// appendRow appends the encoded fields, or their values only, that the cells in rest hold.
+// appendRow encodes the cells in rest and appends the fields, or only their values if e.valuesOnly is set.
 func (e *rowEncoder) appendRow(dst []byte, line int, rest []byte) ([]byte, error) {
 	t := e.t
 	if !e.valuesOnly {
@@ -237,8 +247,8 @@ func (e *rowEncoder) appendRow(dst []byte, line int, rest []byte) ([]byte, error
 			continue
 		}
 		var ok bool
-		if t.readings != nil && t.readings[t.keys+i].Type != value.TypeAny {
-			dst, ok = e.appendRead(dst, &t.readings[t.keys+i], c)
+		if t.parsers != nil && t.parsers[t.keys+i].Type != value.TypeAny {
+			dst, ok = e.appendValue(dst, &t.parsers[t.keys+i], c)
 		} else {
 			var err error
 			dst, err = parseCell(dst, t.types[t.keys+i], c)
@@ -251,10 +261,10 @@ func (e *rowEncoder) appendRow(dst []byte, line int, rest []byte) ([]byte, error
 	return dst, nil
 }
 
-// appendTuple appends the encoded key that the first cells of rest hold, and returns what follows them.
+// appendTuple appends the encoded key from the first cells of rest. It also returns the remaining cells.
 func (t *Table) appendTuple(dst []byte, line int, rest []byte) ([]byte, []byte, error) {
 	start := len(dst)
-	if t.bodied {
+	if t.encoded {
 		tuple, _, rest := arena.TakeCell(rest)
 		dst, err := t.appendRetyped(dst, line, tuple)
 		return dst, rest, err
@@ -273,9 +283,9 @@ func (t *Table) appendTuple(dst []byte, line int, rest []byte) ([]byte, []byte, 
 	return dst, rest, nil
 }
 
-// appendRetyped appends an encoded key, with texts and integers of the types that they are to have.
+// appendRetyped appends an encoded key after converting its text and integer components to t.keyTypes.
 func (t *Table) appendRetyped(dst []byte, line int, tuple []byte) ([]byte, error) {
-	if t.retyped == nil {
+	if t.keyTypes == nil {
 		return append(dst, tuple...), nil
 	}
 	comps, err := key.Decode(tuple)
@@ -283,29 +293,29 @@ func (t *Table) appendRetyped(dst []byte, line int, tuple []byte) ([]byte, error
 		return dst, &Error{Line: line, Err: err}
 	}
 	for i := range comps {
-		if i >= len(t.retyped) || t.retyped[i] == value.TypeAny || comps[i].Type() == key.TypeBytes {
+		if i >= len(t.keyTypes) || t.keyTypes[i] == value.TypeAny || comps[i].Type() == key.TypeBytes {
 			continue
 		}
 		var ok bool
 		s := comps[i].String()
-		if comps[i], ok = keytext.ParseComponent(t.retyped[i], t.plainCell(i, []byte(s))); !ok {
-			return dst, t.cellError(line, i, inputerr.Misfit(t.retyped[i], []byte(s)))
+		if comps[i], ok = keytext.ParseComponent(t.keyTypes[i], t.plainCell(i, []byte(s))); !ok {
+			return dst, t.cellError(line, i, inputerr.Misfit(t.keyTypes[i], []byte(s)))
 		}
 	}
 	return key.Append(dst, comps...), nil
 }
 
-// cellError reports what is wrong with cell i of the rows' own order.
+// cellError wraps err with a line and the position of t.columns[i].
 func (t *Table) cellError(line, i int, err error) error {
 	c := t.columns[i]
 	e := &Error{Line: line, Name: c.Name, Err: err}
-	if !t.bodied {
+	if !t.encoded {
 		e.Column = c.Position + 1
 	}
 	return e
 }
 
-// checkKey checks that the names can be those of a key.
+// checkKey checks that the names of the key columns are valid and distinct.
 func (opt *Options) checkKey() error {
 	names := opt.Key
 	if len(names) == 0 && opt.Heads == nil {

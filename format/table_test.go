@@ -44,7 +44,7 @@ func TestSort(t *testing.T) {
 				err = tab.Sort()
 			}
 			if err == nil {
-				err = tab.Sort() // again, of what is sorted
+				err = tab.Sort() // sorting twice must be harmless
 			}
 			must.Do(t, err)
 			err = tab.Each(func(i int, tuple, row []byte) error {

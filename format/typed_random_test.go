@@ -14,7 +14,8 @@ import (
 	"aergo/table/value"
 )
 
-// randomCells returns cells of one family with some of others among them.
+// randomCells returns random cells, mostly from one family (such as integers or dates), with a few from other
+// families.
 func randomCells(r *rand.Rand) []string {
 	families := [][]string{
 		{"7", "-12", "1500", "0", "+3", "7.00"}, {"7.50", "1,234.50", "(20.00)", "-0.0", "2.4E+03", "1e-313", "3.125"},
@@ -35,8 +36,8 @@ func randomCells(r *rand.Rand) []string {
 	return cells
 }
 
-// A column that is read at all has values of its type and exceptions, keeps a type that it had, and comes
-// back from the file that is written in its dialect.
+// If a random column can be read at all, it holds only values of its type and exceptions, and its previous
+// type is at most widened. Writing it in its dialect and reading the file again gives the same values.
 func TestRandomColumnsComeBack(t *testing.T) {
 	r := random.New(t)
 	types := []value.Type{
@@ -87,7 +88,7 @@ func TestRandomColumnsComeBack(t *testing.T) {
 			opt.Decimal = ','
 		}
 		again, err := ReadCSV(strings.NewReader(out), opt)
-		if errors.Is(err, ErrDecimal) { // 1,200 is all that is left of $1,200.00 among integers
+		if errors.Is(err, ErrDecimal) { // among integers, $1,200.00 becomes an ambiguous 1,200
 			continue
 		} else if err != nil {
 			t.Fatalf("%q is written as %q: %v", in, out, err)

@@ -13,7 +13,8 @@ import (
 	"aergo/table/value"
 )
 
-// fileOf returns CSV with the keys 1, 2 and so on, whose column v has the cells that stand between bars.
+// fileOf returns a CSV file with the keys 1, 2 and so on. Its column v holds the given cells, which are
+// separated by "|".
 func fileOf(cells string) string {
 	text := "id,v\n"
 	for i, cell := range strings.Split(cells, "|") {
@@ -47,7 +48,7 @@ func typed(opt Options) Options {
 	return opt
 }
 
-func wroteBefore(layout locale.Layout) Options {
+func withDateLayout(layout locale.Layout) Options {
 	opt := found(value.TypeDate)
 	opt.Layouts = map[string]locale.Layout{"v": layout}
 	return opt
@@ -58,7 +59,7 @@ func TestColumnsOfEdition2(t *testing.T) {
 		cells string
 		opt   Options
 		want  string
-		note  string // a part of the notes
+		note  string // a substring of the expected notes
 	}{
 		// Exceptions
 		{"7.50|n/a|8.70", Options{}, `decimal 7.50 "n/a" 8.70`, `v: "n/a" on line 3 is not of type decimal, and is kept as an exception`},
@@ -85,7 +86,7 @@ func TestColumnsOfEdition2(t *testing.T) {
 		{"7.50|8,70|9.10", Options{Decimal: '.'}, `decimal 7.50 "8,70" 9.10`, "exception"},
 		{"1.234|n/a|2.345", Options{}, `decimal 1.234 "n/a" 2.345`, "n/a"},
 
-		// Errors of spreadsheets
+		// Spreadsheet errors
 		{"5|#DIV/0!|#WERT!", Options{}, `integer 5 null null`, `v: "#DIV/0!" on line 3 and "#WERT!" on line 4 are spreadsheet errors`},
 		{"5|#NAME?|Err:502", stated(value.TypeInteger), `integer 5 null null`, "#NAME?"},
 		{`Ada|#N/A|"#N/A"|#1|#NAME?`, Options{}, `text "Ada" null "#N/A" "#1" "#NAME?"`, `"#N/A" on line 3 is a spreadsheet error`},
@@ -126,10 +127,10 @@ func TestColumnsOfEdition2(t *testing.T) {
 		{"2024-01-13|2024-01-14|45304", found(value.TypeDate), `date "2024-01-13" "2024-01-14" "45304"`, "exception"},
 		{"|", found(value.TypeDate), `date null null`, ""},
 		{"13/01/2024|14/01/2024|01/13/2024", found(value.TypeDate), `date "2024-01-13" "2024-01-14" "01/13/2024"`, "exception"},
-		{"01/02/2024", wroteBefore("%m/%d/%Y"), `date "2024-01-02"`, ""},
-		{"01/02/2024|01/13/2024", wroteBefore("%d/%m/%Y"), `date "2024-02-01" "01/13/2024"`, "exception"},
-		{"01/02/2024|01/13/2024|01/14/2024", wroteBefore("%d/%m/%Y"), `date "2024-01-02" "2024-01-13" "2024-01-14"`, "is read as"},
-		{"01.02.2024", wroteBefore("%m/%d/%Y"), `date "2024-02-01"`, "is read as"},
+		{"01/02/2024", withDateLayout("%m/%d/%Y"), `date "2024-01-02"`, ""},
+		{"01/02/2024|01/13/2024", withDateLayout("%d/%m/%Y"), `date "2024-02-01" "01/13/2024"`, "exception"},
+		{"01/02/2024|01/13/2024|01/14/2024", withDateLayout("%d/%m/%Y"), `date "2024-01-02" "2024-01-13" "2024-01-14"`, "is read as"},
+		{"01.02.2024", withDateLayout("%m/%d/%Y"), `date "2024-02-01"`, "is read as"},
 	} {
 		tab, err := ReadCSV(strings.NewReader(fileOf(c.cells)), typed(c.opt))
 		if err != nil {
@@ -152,7 +153,7 @@ func TestWhatIsAskedAbout(t *testing.T) {
 		{"7.50|8,70|9.10", Options{}, ErrMarks, `line 3, column 2 (v): "8,70" has a decimal comma, but "7.50" on line 2 has a decimal point`},
 		{"7,50|8,70|9.10", found(value.TypeDecimal), ErrMarks, `line 4, column 2 (v): "9.10" has a decimal point`},
 		{"01/02/2024", found(value.TypeDate), ErrDateOrder, `line 2, column 2 (v): "01/02/2024" could have the day or the month first`},
-		{"01/02/2024", wroteBefore("%d.%m.%Y"), ErrDateOrder, "could have the day or the month first"},
+		{"01/02/2024", withDateLayout("%d.%m.%Y"), ErrDateOrder, "could have the day or the month first"},
 		{"7.50|n/a", stated(value.TypeDecimal), ErrType, `line 3, column 2 (v): "n/a" is not a decimal number`},
 		{"2024-01-13|2024-01-13 08:30", stated(value.TypeDate), ErrType, `line 3, column 2 (v): "2024-01-13 08:30" is not a date`},
 		{"5|#N/A", Options{Key: []string{"v"}}, ErrType, "line 3, column 2 (v): key is the spreadsheet error #N/A"},
@@ -163,7 +164,7 @@ func TestWhatIsAskedAbout(t *testing.T) {
 	}
 }
 
-// Repositories of edition 1 have neither dates nor exceptions.
+// In edition 1, columns can have neither a date type nor exceptions, so such columns are read as text.
 func TestColumnsOfEdition1(t *testing.T) {
 	for _, cells := range []string{"7.50|n/a|8.70", "7.50|8,70|9.10", "5|6|#N/A", "2024-01-13"} {
 		for _, opt := range []Options{{}, found(value.TypeDecimal)} {
@@ -255,7 +256,7 @@ func TestDatesAsKeys(t *testing.T) {
 	}
 }
 
-// What is new in a file is written as its column writes, by the editor and by the writer.
+// Both EditCSV and the CSV writer format a new value in the notation that its column already uses.
 func TestValuesAreWrittenInTheColumnsNotation(t *testing.T) {
 	for _, c := range []struct{ cells, json, want string }{
 		{"15%|7.5%", "0.5", "50%"},
@@ -328,7 +329,8 @@ func TestNamelessFirstColumn(t *testing.T) {
 			}
 		}
 	}
-	// A comma before decimals makes one cell too many as well, and so does a last column without a name.
+	// An unquoted decimal comma, or a last column without a name, also gives each row one cell too many.
+	// Neither may be mistaken for a nameless first column.
 	for in, opt := range map[string]Options{
 		"id,v\n1,8,70\n2,9,50\n": {}, "id;v\n1;a;x\n2;b;y\n": {}, "id\tv\n1\ta\tx\n2\tb\ty\n": found(value.TypeText),
 	} {

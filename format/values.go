@@ -12,14 +12,14 @@ import (
 	"aergo/table/keytext"
 )
 
-// Values lays rows out by columns, for formats that write values and no text.
+// Values arranges the values of a row by column, for formats that write typed values rather than text.
 type Values struct {
 	columns    []Column
-	fieldIndex map[string]int // of fields
+	fieldIndex map[string]int // column index of each field
 	out        [][]byte
 }
 
-// NewValues checks the columns, which are as NewCSVWriter has them.
+// NewValues validates the columns, which are as for NewCSVWriter, and returns a Values for them.
 func NewValues(columns []Column) (*Values, error) {
 	v := &Values{columns: columns, fieldIndex: map[string]int{}, out: make([][]byte, len(columns))}
 	for i, c := range columns {
@@ -68,12 +68,12 @@ func (v *Values) Of(tuple, row []byte) ([][]byte, error) {
 	return v.out, nil
 }
 
-// UnsupportedValueError says that a format cannot hold a value of a row.
+// UnsupportedValueError returns the error for a value that a format cannot hold.
 func UnsupportedValueError(tuple []byte, column, why string, args ...any) error {
 	return NewError(ErrRefused, "key %s, column %s: %s", describeKey(tuple), column, fmt.Sprintf(why, args...))
 }
 
-// IsTotal reports whether the key of a row seems to sum up the others.
+// IsTotal reports whether a row's key looks like the label of a totals row.
 func IsTotal(text string) bool { return locale.IsTotal([]byte(text)) }
 
 // ColumnIndex returns the number of the column with a name, -1 if there is none.

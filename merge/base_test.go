@@ -14,16 +14,16 @@ import (
 	"aergo/repo/store"
 )
 
-// dag is blocks with nothing but parents, absorbed heads and times.
+// dag is a history of blocks that have only parents, absorbed heads and times.
 type dag struct {
-	chain  branch.Chain
-	blocks []branch.Block
-	above  []map[int]bool // the ancestors of each, itself included
-	index  map[object.Hash]int
+	chain     branch.Chain
+	blocks    []branch.Block
+	ancestors []map[int]bool // for each block, including the block itself
+	index     map[object.Hash]int
 }
 
-// randomDAG returns a random history. Some blocks begin branches, most have one parent,
-// some absorb another.
+// randomDAG returns a random history of n blocks. Some have no parent, most have one, and some also absorb
+// another block.
 func randomDAG(t testing.TB, rng *rand.Rand, n int) *dag {
 	mem := store.NewMemory()
 	d := &dag{chain: branch.Chain{Objects: mem}, index: map[object.Hash]int{}}
@@ -38,7 +38,7 @@ func randomDAG(t testing.TB, rng *rand.Rand, n int) *dag {
 			up := d.blocks[at]
 			*to = up.ID
 			h.TimeMillis = max(h.TimeMillis, up.TimeMillis+1+uint64(rng.IntN(2)))
-			for a := range d.above[at] {
+			for a := range d.ancestors[at] {
 				ancestors[a] = true
 			}
 		}
@@ -52,24 +52,24 @@ func randomDAG(t testing.TB, rng *rand.Rand, n int) *dag {
 		id := object.Sum(h.Encode())
 		must.Do(t, w.PutSealed(object.KindHeader, id, h.Encode(), []byte{1}))
 		d.blocks = append(d.blocks, branch.Block{ID: id, Header: h})
-		d.above = append(d.above, ancestors)
+		d.ancestors = append(d.ancestors, ancestors)
 		d.index[id] = i
 	}
 	must.Do(t, w.Commit(t.Context()))
 	return d
 }
 
-// bases returns the merge bases of two blocks, by the definition.
+// bases returns the merge bases of two blocks, computed directly from the definition.
 func (d *dag) bases(x, y int) map[int]bool {
 	best := map[int]bool{}
-	for a := range d.above[x] {
-		if d.above[y][a] {
+	for a := range d.ancestors[x] {
+		if d.ancestors[y][a] {
 			best[a] = true
 		}
 	}
 	for a := range best {
 		for b := range best {
-			if a != b && d.above[b][a] {
+			if a != b && d.ancestors[b][a] {
 				delete(best, a)
 				break
 			}
@@ -103,17 +103,17 @@ func TestBasesOfRandomHistories(t *testing.T) {
 				default:
 					several++
 				}
-				for a := range d.above[y] {
-					if _, only := sourceOnly[d.blocks[a].ID]; only == d.above[x][a] {
+				for a := range d.ancestors[y] {
+					if _, only := sourceOnly[d.blocks[a].ID]; only == d.ancestors[x][a] {
 						t.Fatalf("is %d only in the source %d, not in %d? walk says %v", a, y, x, only)
 					}
 				}
-				if len(sourceOnly)+common(d.above[x], d.above[y]) != len(d.above[y]) {
+				if len(sourceOnly)+countCommon(d.ancestors[x], d.ancestors[y]) != len(d.ancestors[y]) {
 					t.Fatalf("%d blocks are said to be only in the source", len(sourceOnly))
 				}
 				is, err := IsAncestor(t.Context(), d.chain, d.blocks[x], d.blocks[y])
 				must.Do(t, err)
-				if is != d.above[y][x] {
+				if is != d.ancestors[y][x] {
 					t.Fatalf("IsAncestor(%d, %d) = %v", x, y, is)
 				}
 			}
@@ -124,7 +124,7 @@ func TestBasesOfRandomHistories(t *testing.T) {
 	}
 }
 
-func common(a, b map[int]bool) (n int) {
+func countCommon(a, b map[int]bool) (n int) {
 	for x := range a {
 		if b[x] {
 			n++
@@ -133,7 +133,8 @@ func common(a, b map[int]bool) (n int) {
 	return n
 }
 
-// Finding the base costs what the heads have diverged, not what lies behind.
+// The cost of finding a merge base depends on how far the heads have diverged, not on the length of their
+// common history.
 func TestBaseDoesNotWalkTheWholeHistory(t *testing.T) {
 	mem := store.NewMemory()
 	w, err := mem.Begin(t.Context())
@@ -181,7 +182,7 @@ func BenchmarkBase(b *testing.B) {
 	}
 }
 
-// readCounter counts reads.
+// readCounter counts the objects that are read from a store.
 type readCounter struct {
 	store.Reader
 	reads int

@@ -12,8 +12,8 @@ import (
 )
 
 // MayForward reports whether the branch can be fast-forwarded from the target to the source, so that no block
-// is needed. It cannot if it would lose its merge logic, gain a damaged schema, or show other values than a
-// merge would.
+// is needed. A fast-forward is not allowed if the branch would lose its merge logic, gain a damaged schema,
+// or end up with different visible values than after a merge.
 func (p *Plan) MayForward(ctx context.Context, l *branch.Ledger, b ref.Branch) (bool, error) {
 	if !p.FastForward {
 		return false, nil
@@ -50,7 +50,7 @@ func (m *orderBuilder) mergeCells(ctx context.Context, p *Plan) error {
 		sides.StaysDeleted = recalculated.staysDeleted
 	}
 	found, err := m.reconcile(ctx, sides)
-	if err := cmp.Or(err, recalculated.failed); err != nil {
+	if err := cmp.Or(err, recalculated.err); err != nil {
 		return err
 	}
 	isEmpty := len(found.Spans)+len(found.Edits)+len(found.Carried) == 0
@@ -83,17 +83,18 @@ func (m *orderBuilder) reconcile(ctx context.Context, sides branch.Sides) (*bran
 
 	joins := joinWatcher{runtime: m.ledger.Runtime}
 	sides.OnListJoin = joins.observe
-	found, err := reader.Reconcile(ctx, reader.Edition, sides)
-	if len(joins.conflicts) > 0 { // a wrong join is also the likely cause of err
+	reconciliation, err := reader.Reconcile(ctx, reader.Edition, sides)
+	if len(joins.conflicts) > 0 { // a wrong join is also the likely cause of any error from Reconcile
 		return nil, newConflictError(joins.conflicts)
 	}
 	if err == nil {
-		m.draft.Extensions = append(m.draft.Extensions, found.Extensions()...)
+		m.draft.Extensions = append(m.draft.Extensions, reconciliation.Extensions()...)
 	}
-	return found, err
+	return reconciliation, err
 }
 
-// runReconciled runs the transactions that the Merger has found, and then the signer's choices.
+// runReconciled runs the transactions that the Merger has found. It then runs a batch, signed by the merging
+// user, that writes the values chosen to resolve conflicts.
 func (m *orderBuilder) runReconciled(ctx context.Context, found *branch.Reconciliation) error {
 	if err := m.run(ctx, found, found.Spans); err != nil || len(found.Carried) == 0 {
 		return err

@@ -8,9 +8,9 @@ import (
 	"aergo/repo/object"
 )
 
-// expectation is what a merge has to take, found by going through all of history.
+// expectation lists the transactions that a merge must take, as found by walking the whole history.
 type expectation struct {
-	spans                      []decision // in order
+	spans                      []decision // in the source's order
 	replayed, inherited, drops uint64
 	already                    uint64
 	overruled                  []txID // in any order
@@ -34,18 +34,18 @@ func (b *testLedger) expect(target, from branch.Block) expectation {
 		}
 	}
 	common := map[object.Hash]bool{}
-	b.ancestors(target, common)
+	b.markAncestors(target, common)
 	all := map[txID]bool{}
-	for _, block := range b.trunk(from) {
+	for _, block := range b.firstParentChain(from) {
 		for _, d := range b.decisions(block) {
 			if _, is := decided[d.txID]; is {
-				if d.made && !common[block.ID] && !all[d.txID] && !overruled[d.txID] {
+				if d.isDirect && !common[block.ID] && !all[d.txID] && !overruled[d.txID] {
 					all[d.txID] = true
 					e.already++
 				}
 				continue
 			}
-			// The last decision counts, at its place.
+			// Only the last decision about a transaction counts, and it sets the transaction's position.
 			e.spans = slices.DeleteFunc(e.spans, func(o decision) bool { return o.txID == d.txID })
 			e.spans = append(e.spans, d)
 		}
@@ -63,11 +63,11 @@ func (b *testLedger) expect(target, from branch.Block) expectation {
 	return e
 }
 
-// verdicts returns what stands at a head.
+// verdicts returns the verdict of each transaction at a head.
 func (b *testLedger) verdicts(head branch.Block) map[txID]object.Verdict {
 	b.t.Helper()
 	out := map[txID]object.Verdict{}
-	for _, block := range b.trunk(head) {
+	for _, block := range b.firstParentChain(head) {
 		for _, d := range b.decisions(block) {
 			out[d.txID] = d.verdict
 		}
@@ -75,8 +75,8 @@ func (b *testLedger) verdicts(head branch.Block) map[txID]object.Verdict {
 	return out
 }
 
-// ancestors marks a block and all that it comes from.
-func (b *testLedger) ancestors(of branch.Block, marked map[object.Hash]bool) {
+// markAncestors adds a block and all its ancestors to marked.
+func (b *testLedger) markAncestors(of branch.Block, marked map[object.Hash]bool) {
 	b.t.Helper()
 	if marked[of.ID] {
 		return
@@ -86,13 +86,13 @@ func (b *testLedger) ancestors(of branch.Block, marked map[object.Hash]bool) {
 		if !up.IsZero() {
 			block, err := b.Block(b.t.Context(), up)
 			must.Do(b.t, err)
-			b.ancestors(block, marked)
+			b.markAncestors(block, marked)
 		}
 	}
 }
 
-// selected returns the transactions of entries of an account.
-func selected(entries []branch.BatchVerdicts) (out []txID) {
+// txIDsOf returns the transactions in entries of a verdict tree.
+func txIDsOf(entries []branch.BatchVerdicts) (out []txID) {
 	for _, e := range entries {
 		for _, run := range e.Runs {
 			for i := range run.Count {

@@ -17,14 +17,14 @@ import (
 func TestPartOfARunKeepsItsOwnReasons(t *testing.T) {
 	const count = 4
 	b := newTestLedger(t)
-	base := b.line(1, b.root)
+	base := b.newBranch(1, b.root)
 	base.commit(put("a", num("n", 0)), put("b", num("n", 0)), put("c", num("n", 0)), put("d", num("n", 0)))
-	setAll := func(l *line, n uint64) branch.Batch {
+	setAll := func(l *testBranch, n uint64) branch.Batch {
 		return l.commit(put("a", num("n", n)), put("b", num("n", n)), put("c", num("n", n)), put("d", num("n", n)))
 	}
-	batch := setAll(b.line(2, base.head), 1)
-	pick := func(l *line, index uint64) {
-		_, err := l.order(object.OrderPick, object.Selection{Batch: batch.ID, First: index, Count: 1})
+	batch := setAll(b.newBranch(2, base.head), 1)
+	pick := func(l *testBranch, index uint64) {
+		_, err := l.applyOrder(object.OrderPick, object.Selection{Batch: batch.ID, First: index, Count: 1})
 		must.Do(t, err)
 	}
 
@@ -33,13 +33,13 @@ func TestPartOfARunKeepsItsOwnReasons(t *testing.T) {
 		block string
 	}
 	var all []exclusion
-	picker := b.line(3, base.head)
+	picker := b.newBranch(3, base.head)
 	setAll(picker, 2)
 	for i := range uint64(count) {
 		pick(picker, i)
 		all = append(all, exclusion{i, picker.head.ID.Short()})
 	}
-	source := b.line(4, base.head)
+	source := b.newBranch(4, base.head)
 	source.merge(picker.head, object.ModeExclude)
 	body, err := b.Body(t.Context(), source.head)
 	must.Do(t, err)
@@ -48,7 +48,7 @@ func TestPartOfARunKeepsItsOwnReasons(t *testing.T) {
 	}
 
 	for _, decided := range [][]uint64{{}, {0}, {1}, {3}, {0, 1}, {0, 2}, {0, 3}, {0, 1, 2}} {
-		target := b.line(5, base.head)
+		target := b.newBranch(5, base.head)
 		for _, i := range decided {
 			pick(target, i)
 		}
@@ -65,13 +65,13 @@ func TestPartOfARunKeepsItsOwnReasons(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Fatalf("with %v decided, the plan inherits %v, want %v", decided, got, want)
 		}
-		target.merge(source.head, object.ModeExclude) // which validates the block
+		target.merge(source.head, object.ModeExclude) // also validates the block
 	}
 }
 
 func TestPlanRefusesAMalformedSource(t *testing.T) {
 	b := newTestLedger(t)
-	l := b.line(1, b.root)
+	l := b.newBranch(1, b.root)
 	l.commit(put("a"), put("b"))
 
 	for name, test := range map[string]struct {
@@ -100,12 +100,13 @@ func TestPlanRefusesAMalformedSource(t *testing.T) {
 	}
 }
 
-// A reopened plan passes the first check of Merge, but still makes no block that brings nothing.
+// A reopened plan passes the first check of Merge, but Merge still refuses to make a block that brings no
+// transaction.
 func TestMergeRefusesASourceThatIsDecided(t *testing.T) {
 	for _, edition := range []uint64{editions.Edition1, editions.Edition2, editions.Edition3} {
 		b := newTestLedger(t)
 		b.Edition = edition
-		l := b.line(1, b.root)
+		l := b.newBranch(1, b.root)
 		l.commit(put("a"))
 		source := l.head
 		l.commit(put("b"))

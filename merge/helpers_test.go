@@ -69,23 +69,25 @@ func (b *testLedger) write(fn func(w store.Writer)) {
 	must.Do(b.t, w.Commit(context.Background()))
 }
 
-// line is a branch while a test moves it.
-type line struct {
+// testBranch is a branch whose head a test moves.
+type testBranch struct {
 	*testLedger
 	id   object.Hash
 	head branch.Block
 }
 
-func (b *testLedger) line(id byte, head branch.Block) *line { return &line{b, object.Hash{id}, head} }
+func (b *testLedger) newBranch(id byte, head branch.Block) *testBranch {
+	return &testBranch{b, object.Hash{id}, head}
+}
 
-// commit moves the line on by a block of transactions, each authored on top of the ones
-// before it. Those that cannot be authored there are left out.
-func (l *line) commit(transactions ...[]table.Spec) branch.Batch {
+// commit adds a block of transactions to the branch, each authored on the result of the earlier ones. It
+// skips a transaction that cannot be authored there.
+func (l *testBranch) commit(transactions ...[]table.Spec) branch.Batch {
 	l.t.Helper()
 	return l.commitAs(l.ada, nil, transactions...)
 }
 
-func (l *line) commitAs(author branch.Signer, change func(*object.Batch), transactions ...[]table.Spec) (batch branch.Batch) {
+func (l *testBranch) commitAs(author branch.Signer, change func(*object.Batch), transactions ...[]table.Spec) (batch branch.Batch) {
 	l.t.Helper()
 	l.write(func(w store.Writer) {
 		p := branch.NewPendingBatch(l.head)
@@ -122,12 +124,13 @@ func (l *line) commitAs(author branch.Signer, change func(*object.Batch), transa
 	return batch
 }
 
-func (l *line) request(mode object.Mode) Request {
+func (l *testBranch) request(mode object.Mode) Request {
 	return Request{Branch: l.id, Mode: mode, Signer: l.ada, Now: l.tick()}
 }
 
-// merge merges a block into the line.
-func (l *line) merge(from branch.Block, mode object.Mode) (*Plan, *Result) {
+// merge merges a block into the branch and validates the new head. The result is nil if the branch is up to
+// date.
+func (l *testBranch) merge(from branch.Block, mode object.Mode) (*Plan, *Result) {
 	l.t.Helper()
 	plan, err := NewPlan(l.t.Context(), l.Chain, l.Edition, l.head, from)
 	must.Do(l.t, err)
@@ -144,8 +147,8 @@ func (l *line) merge(from branch.Block, mode object.Mode) (*Plan, *Result) {
 	return plan, res
 }
 
-// order runs an order about transactions on the line.
-func (l *line) order(kind object.OrderKind, items ...object.Selection) (*Result, error) {
+// applyOrder picks, replays or drops the selected transactions on the branch.
+func (l *testBranch) applyOrder(kind object.OrderKind, items ...object.Selection) (*Result, error) {
 	l.t.Helper()
 	w, err := l.mem.Begin(l.t.Context())
 	must.Do(l.t, err)
@@ -160,8 +163,8 @@ func (l *line) order(kind object.OrderKind, items ...object.Selection) (*Result,
 	return res, nil
 }
 
-// row returns the fields of a row as text, "" if there is none.
-func (l *line) row(k string) string {
+// row returns the fields of row k as JSON, or "" if the row does not exist.
+func (l *testBranch) row(k string) string {
 	l.t.Helper()
 	row, ok, err := l.State(l.head).Get(l.t.Context(), rowID(l.t, k))
 	must.Do(l.t, err)
@@ -182,22 +185,22 @@ func spec(code table.Code, k string, flags table.Flags, fields ...value.Field) t
 	return table.Spec{Code: code, Table: "t", Key: []rowkey.Component{rowkey.Text(k)}, Flags: flags, Fields: fields}
 }
 
-func one(code table.Code, k string, flags table.Flags, fields ...value.Field) []table.Spec {
+func singleOp(code table.Code, k string, flags table.Flags, fields ...value.Field) []table.Spec {
 	return []table.Spec{spec(code, k, flags, fields...)}
 }
 
-func put(k string, fields ...value.Field) []table.Spec { return one(table.Put, k, 0, fields...) }
+func put(k string, fields ...value.Field) []table.Spec { return singleOp(table.Put, k, 0, fields...) }
 func insert(k string, fields ...value.Field) []table.Spec {
-	return one(table.Insert, k, 0, fields...)
+	return singleOp(table.Insert, k, 0, fields...)
 }
-func del(k string) []table.Spec { return one(table.Del, k, 0) }
+func del(k string) []table.Spec { return singleOp(table.Del, k, 0) }
 
 func num(name string, n uint64) value.Field {
 	return value.Field{Name: name, Enc: value.AppendUint(nil, n)}
 }
 
-// randomSpecs returns a transaction on one of a few rows. Without deltas, it is one that
-// two authors can both make.
+// randomSpecs returns a random transaction on a few rows. If deltas is false, it has no increments, appends,
+// or exact or forced puts, so two authors can both make it without a conflict.
 func randomSpecs(rng *rand.Rand, rows int, deltas bool) []table.Spec {
 	var specs []table.Spec
 	for len(specs) == 0 || rng.IntN(6) == 0 {

@@ -17,16 +17,19 @@ import (
 	"aergo/table/value"
 )
 
-// Dropping a column conflicts with an edit of the column that the drop's author has not seen. Edition 2 makes
-// the drop wait only if the target has changed the column since the merge base, which misses two cases:
+// Dropping a column conflicts with an edit of the column that the drop's author has not seen. Edition 2 holds
+// the drop back only if the target has changed the column since the merge base, which misses two cases:
 //
-//   - The source has merged the target, and the edit waits there. The merge base then has the edit.
-//   - The target has also changed the column's type or position, so the merged cell is not the drop's own.
+//   - The source has merged the target, but has held the edit back because of a conflict. The merge base then
+//     has the edit.
+//   - The target has also changed the column's type or position, so the merged definition of the column
+//     differs from the definition that the drop wrote.
 //
 // In both cases the column would be dropped, and the conflict would vanish without a decision. A dropped
 // column's values stay in the rows, so comparing states finds these edits.
 
-// hiddenEditConflicts returns a conflict for each column that a merge drops together with an unseen edit.
+// hiddenEditConflicts returns a conflict for each column that a merge drops although the column has an edit
+// that the drop's author has not seen.
 func hiddenEditConflicts(ctx context.Context, l *branch.Ledger, p *Plan, result state.Tree) ([]SchemaConflict, error) {
 	var out []SchemaConflict
 	err := eachChangedSchema(ctx, l.State(p.Target), result, func(name string, before, after []byte) error {
@@ -62,7 +65,7 @@ type columnDrop struct {
 	plan   *Plan
 	result state.Tree
 	field  SchemaField
-	column table.Column // as the result defines it
+	column table.Column // definition of the column in the merge's result
 }
 
 // errFound ends a walk over rows.
@@ -127,7 +130,8 @@ func (d *columnDrop) findEdit(ctx context.Context) (row []byte, err error) {
 }
 
 // targetEditFilter returns a function that reports whether a value, which the source does not have, is an
-// undecided edit by the target. An open cell is not: it stays listed.
+// edit by the target that no user has decided to discard. A value in a cell with an unresolved conflict does
+// not count, because that conflict stays listed.
 func (d *columnDrop) targetEditFilter(ctx context.Context) (func(row, hidden []byte) (bool, error), error) {
 	open, err := conflicts.Open(ctx, d.result)
 	if err != nil {
@@ -163,7 +167,8 @@ func (d *columnDrop) hasValue(ctx context.Context, b branch.Block, row, v []byte
 	return value.Equal(has, v), err
 }
 
-// waitsOnSource reports whether a transaction that the target has applied waits on the source.
+// waitsOnSource reports whether the source is holding back, until a later decision, any transaction that the
+// target has applied.
 func waitsOnSource(ctx context.Context, l *branch.Ledger, p *Plan) (bool, error) {
 	statuses, err := conflicts.Statuses(ctx, l.State(p.Source))
 	if err != nil {
@@ -189,8 +194,8 @@ func waitsOnSource(ctx context.Context, l *branch.Ledger, p *Plan) (bool, error)
 	return false, nil
 }
 
-// dependentFields returns the rules and indexes that a schema row has on a column. A drop removes those, too,
-// so they have to come back with the column.
+// dependentFields returns the rules and indexes that a schema row has on a column. Dropping the column
+// removes them too, so they have to be restored with it.
 func dependentFields(runtime branch.Runtime, row []byte, columnID string) []value.Field {
 	schema, err := table.ParseSchema(row)
 	if err != nil {

@@ -96,8 +96,8 @@ func settlementOf(spans []branch.Span) *execution.Settlement {
 }
 
 // forceTheirs implements --theirs in editions 0 and 1. It runs a batch, signed by the merging user, that
-// repeats the conflicting transactions without their preconditions and without the changes that settled
-// cancels. The originals stay excluded as superseded.
+// repeats the conflicting transactions without their preconditions. It omits the changes that cancel each
+// other out according to the argument settled. The original transactions stay excluded as superseded.
 func (m *orderBuilder) forceTheirs(ctx context.Context, settled *execution.Settlement, found *branch.Reconciliation) error {
 	var superseded []object.Selection
 	if found != nil {
@@ -106,7 +106,7 @@ func (m *orderBuilder) forceTheirs(ctx context.Context, settled *execution.Settl
 	for _, e := range m.result.Excluded {
 		left, compared := found.Left(e.Batch, e.Index)
 		if e.Reason != object.ReasonSuperseded || compared && len(left) == 0 {
-			continue // other transactions bring its effects, or they were given up
+			continue // other transactions bring its effects, or the effects were abandoned
 		}
 		superseded = runset.Extend(superseded, object.Selection{Batch: e.Batch, First: e.Index, Count: 1})
 	}

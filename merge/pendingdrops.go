@@ -12,13 +12,14 @@ import (
 	"aergo/table"
 )
 
-// CheckPendingDrops returns a *branch.ExcludedError if a drop would swallow a change after a branch has moved
-// from one state to another: the pending transactions drop a column or a table that the move changes, or the
-// reverse. result is the state that the pending transactions give after the move.
+// CheckPendingDrops returns a *branch.ExcludedError if dropping a column or a table would silently discard a
+// change, after a branch with pending transactions has moved from one state to another. That happens if the
+// pending transactions drop something that the move changes, or if the move drops something that they change.
+// result is the state that the pending transactions give after the move.
 //
-// Dropping only sets a mark, so it has no precondition on values or names. A merge finds the conflict once
+// Dropping only sets a flag, so it has no precondition on values or names. A merge finds the conflict once
 // both changes are committed. A pending change is committed after the move, though, and would then count as
-// made by a person who saw the other.
+// made with knowledge of the other change.
 func CheckPendingDrops(ctx context.Context, from, to, result state.Tree) error {
 	schemas := state.Span{From: []byte{byte(rowkey.KindSchema)}, To: []byte{byte(rowkey.KindSchema) + 1}}
 	return state.DiffWithin(ctx, to, result, schemas, func(key, before, after []byte) error {
@@ -40,7 +41,7 @@ func CheckPendingDrops(ctx context.Context, from, to, result state.Tree) error {
 			}
 		}
 		arrived, pending := schemaStep{versions[0], versions[1]}, schemaStep{versions[1], versions[2]}
-		if arrived.swallows(pending) || pending.swallows(arrived) {
+		if arrived.dropsChangeOf(pending) || pending.dropsChangeOf(arrived) {
 			return &branch.ExcludedError{Exclusions: []object.Exclusion{{Reason: object.ReasonRowChanged, Key: bytes.Clone(key)}}}
 		}
 
@@ -67,8 +68,9 @@ func (s schemaStep) droppedFields() []string {
 	return fields
 }
 
-// swallows reports whether s drops a table that other renames, or a column that other renames or retypes.
-func (s schemaStep) swallows(other schemaStep) bool {
+// dropsChangeOf reports whether s drops a table that other renames, or a column that other renames or
+// retypes.
+func (s schemaStep) dropsChangeOf(other schemaStep) bool {
 	if s.after.IsDropped && !s.before.IsDropped && other.before.Name != other.after.Name {
 		return true
 	}

@@ -19,10 +19,10 @@ type Plan struct {
 	UpToDate       bool // a merge would bring nothing
 	FastForward    bool // the target is an ancestor of the source and may move to it; see also MayForward
 	Spans          []branch.Span
-	Replayed       uint64 // transactions to run
-	Inherited      uint64 // already excluded on the source
-	Dropped        uint64 // already dropped on the source
-	Already        uint64 // made on the source and already decided on the target
+	Replayed       uint64 // number of transactions to run
+	Inherited      uint64 // number already excluded on the source
+	Dropped        uint64 // number already dropped on the source
+	Already        uint64 // number made on the source and already decided on the target
 	// Overruled are the transactions that the source has applied and the target has excluded, in the order of
 	// the verdict tree. They are not counted in Already. In edition 0 they stay excluded; later editions may
 	// decide them again.
@@ -33,13 +33,14 @@ type Plan struct {
 // resolve open conflicts.
 func (p *Plan) Reopen() { p.UpToDate, p.FastForward = false, false }
 
-// hasBase reports whether b is the only merge base. If b is one of the heads, the other descends from it.
+// hasBase reports whether b is the only merge base. If b is also one of the two heads, the other head
+// descends from it.
 func (p *Plan) hasBase(b branch.Block) bool { return len(p.Bases) == 1 && p.Bases[0].ID == b.ID }
 
 // NewPlan finds the transactions that source has decided and target has not, in the order of the source's
 // chain, for a merge by the given edition.
 //
-// Before edition 2, a source that descends from the target is no fast-forward if it has changed one of the
+// Before edition 2, a source that descends from the target is not a fast-forward if it has changed one of the
 // target's verdicts: a merge has to bring the missing transactions instead.
 func NewPlan(ctx context.Context, c branch.Chain, edition uint64, target, source branch.Block) (*Plan, error) {
 	p := &Plan{Target: target, Source: source}
@@ -155,8 +156,9 @@ func (g *spanCollector) walkBack(ctx context.Context, sourceOnly map[object.Hash
 	return nil
 }
 
-// visitBlock collects the needed transactions of b, last entry first. only is set if the target lacks b.
-func (g *spanCollector) visitBlock(ctx context.Context, b branch.Block, only bool) error {
+// visitBlock collects the needed transactions of b, last entry first. isSourceOnly is set if the target lacks
+// b.
+func (g *spanCollector) visitBlock(ctx context.Context, b branch.Block, isSourceOnly bool) error {
 	body, err := g.chain.Body(ctx, b)
 	if err != nil {
 		return err
@@ -176,7 +178,7 @@ func (g *spanCollector) visitBlock(ctx context.Context, b branch.Block, only boo
 			return fmt.Errorf("%w: it includes a transaction of batch %s twice", branch.FaultTwice, e.Batch.Short())
 		}
 		// Transactions that came by a merge were not made on the source.
-		if only && !merges[e.Order] {
+		if isSourceOnly && !merges[e.Order] {
 			g.countDecided(e)
 		}
 		if err := g.visitEntry(ctx, b, e); err != nil {
@@ -211,9 +213,9 @@ func (g *spanCollector) visitEntry(ctx context.Context, b branch.Block, e *objec
 			reasons = e.Excluded[excluded-int(run.Count) : excluded]
 			excluded -= int(run.Count)
 		}
-		took := runset.Clip(needed, run)
-		for j := len(took) - 1; j >= 0; j-- {
-			g.addSpans(b, batch, took[j], run, reasons)
+		parts := runset.Clip(needed, run)
+		for j := len(parts) - 1; j >= 0; j-- {
+			g.addSpans(b, batch, parts[j], run, reasons)
 		}
 	}
 
@@ -226,14 +228,14 @@ func (g *spanCollector) visitEntry(ctx context.Context, b branch.Block, e *objec
 	return nil
 }
 
-// addSpans appends, in reverse order, the spans for took, which is part of run. reasons are the exclusions of
+// addSpans appends, in reverse order, the spans for part, a subrange of run. reasons are the exclusions of
 // run.
-func (g *spanCollector) addSpans(b branch.Block, batch branch.Batch, took, run object.Run, reasons []object.Exclusion) {
+func (g *spanCollector) addSpans(b branch.Block, batch branch.Batch, part, run object.Run, reasons []object.Exclusion) {
 	span := branch.Span{
 		Batch:  batch,
 		Order:  1,
-		First:  took.First,
-		Count:  took.Count,
+		First:  part.First,
+		Count:  part.Count,
 		Merged: true,
 		Partly: run.Verdict != object.VerdictApplied,
 	}
@@ -241,10 +243,10 @@ func (g *spanCollector) addSpans(b branch.Block, batch branch.Batch, took, run o
 	switch run.Verdict {
 	case object.VerdictDropped:
 		span.Decided, span.Verdict = true, run.Verdict
-		g.plan.Dropped += took.Count
+		g.plan.Dropped += part.Count
 	case object.VerdictExcluded:
-		for i := took.Count; i > 0; i-- {
-			x := reasons[took.First+i-1-run.First]
+		for i := part.Count; i > 0; i-- {
+			x := reasons[part.First+i-1-run.First]
 			one := span
 			one.First, one.Count = x.Index, 1
 			one.Decided = true
@@ -255,10 +257,10 @@ func (g *spanCollector) addSpans(b branch.Block, batch branch.Batch, took, run o
 			}
 			g.plan.Spans = append(g.plan.Spans, one)
 		}
-		g.plan.Inherited += took.Count
+		g.plan.Inherited += part.Count
 		return
 	default:
-		g.plan.Replayed += took.Count
+		g.plan.Replayed += part.Count
 	}
 	g.plan.Spans = append(g.plan.Spans, span)
 }

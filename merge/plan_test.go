@@ -22,15 +22,15 @@ type txID struct {
 	index uint64
 }
 
-// decision is one verdict in a block, and how it came there.
+// decision is the verdict of one transaction in a block, and its origin.
 type decision struct {
 	txID
-	verdict object.Verdict
-	block   object.Hash // that excluded it first, as far as inherited
-	made    bool        // not brought in by a merge
+	verdict  object.Verdict
+	block    object.Hash // the block that first excluded the transaction
+	isDirect bool        // not brought in by a merge
 }
 
-// decisions returns what a block decided, in block order.
+// decisions returns the verdicts of a block's transactions, in block order.
 func (b *testLedger) decisions(block branch.Block) []decision {
 	b.t.Helper()
 	body, err := b.Body(b.t.Context(), block)
@@ -46,7 +46,7 @@ func (b *testLedger) decisions(block branch.Block) []decision {
 		excluded := e.Excluded
 		for _, run := range e.Runs {
 			for i := run.First; i < run.First+run.Count; i++ {
-				d := decision{txID: txID{e.Batch, i}, verdict: run.Verdict, made: made}
+				d := decision{txID: txID{e.Batch, i}, verdict: run.Verdict, isDirect: made}
 				if run.Verdict == object.VerdictExcluded {
 					if d.block = block.ID; excluded[0].Reason == object.ReasonInherited {
 						d.block = excluded[0].Block
@@ -60,8 +60,8 @@ func (b *testLedger) decisions(block branch.Block) []decision {
 	return out
 }
 
-// trunk returns the blocks from the root to a head along parents.
-func (b *testLedger) trunk(head branch.Block) []branch.Block {
+// firstParentChain returns the blocks from the root to head, following first parents.
+func (b *testLedger) firstParentChain(head branch.Block) []branch.Block {
 	b.t.Helper()
 	out := []branch.Block{head}
 	for !head.Parent.IsZero() {
@@ -78,13 +78,13 @@ func (b *testLedger) checkPlan(p *Plan, target, from branch.Block) {
 	b.t.Helper()
 	want := b.expect(target, from)
 	above, below := map[object.Hash]bool{}, map[object.Hash]bool{}
-	b.ancestors(target, above)
-	b.ancestors(from, below)
+	b.markAncestors(target, above)
+	b.markAncestors(from, below)
 	ahead := below[target.ID] && target.ID != from.ID
 	if p.UpToDate != (above[from.ID] || ahead && want.disputed && len(want.spans) == 0) || p.FastForward != (ahead && !want.disputed) {
 		b.t.Fatalf("up to date %v, fast-forward %v", p.UpToDate, p.FastForward)
 	}
-	if overruled := selected(p.Overruled); !sameSet(overruled, want.overruled) {
+	if overruled := txIDsOf(p.Overruled); !sameSet(overruled, want.overruled) {
 		b.t.Fatalf("overruled are %v, want %v", overruled, want.overruled)
 	}
 	if p.UpToDate {
@@ -116,20 +116,20 @@ func (b *testLedger) checkPlan(p *Plan, target, from branch.Block) {
 	}
 }
 
-// Random histories of several branches, with merges in all directions, picks, replays and
-// drops: a plan takes exactly what the target has not decided, in the source's order, and
-// the merge accounts for all of it.
+// In random histories of several branches, with merges in all directions, picks, replays and drops, a plan
+// must take exactly the transactions that the target has not decided, in the source's order. The merge must
+// give each of them a verdict.
 func TestPlansOfRandomHistories(t *testing.T) {
 	rng := random.New(t)
 	var merges, conflicts, inherited, dropped, already uint64
-	// Some of what can happen is rare: the histories go on until all of it has.
+	// Some outcomes are rare, so the test goes on until each has occurred.
 	rare := func() bool { return conflicts == 0 || inherited == 0 || dropped == 0 || already == 0 }
 	for n := 0; n < 50 || n < 1000 && rare(); n++ {
 		b := newTestLedger(t)
-		lines := []*line{b.line(1, b.root)}
+		lines := []*testBranch{b.newBranch(1, b.root)}
 		lines[0].commit(put("row0", num("a", 0)), put("row1", num("a", 0)))
 		for i := byte(2); i <= 4; i++ {
-			lines = append(lines, b.line(i, lines[0].head))
+			lines = append(lines, b.newBranch(i, lines[0].head))
 		}
 		for range 40 {
 			l, other := lines[rng.IntN(len(lines))], lines[rng.IntN(len(lines))]
@@ -137,8 +137,8 @@ func TestPlansOfRandomHistories(t *testing.T) {
 			case 0, 1, 2:
 				l.commit(randomSpecs(rng, 5, true), randomSpecs(rng, 5, true), randomSpecs(rng, 5, true))
 			case 3:
-				l.orderSomething(rng, other)
-			case 4: // forget the newest blocks, as undo does
+				l.applyRandomOrder(rng, other)
+			case 4: // drop the newest block, as undo does
 				if rng.IntN(3) == 0 && !l.head.Parent.IsZero() {
 					back, err := l.Back(t.Context(), l.head, 1)
 					must.Do(t, err)
@@ -157,7 +157,7 @@ func TestPlansOfRandomHistories(t *testing.T) {
 				if res == nil {
 					continue
 				}
-				l.accounts(plan, res, before)
+				l.checkResult(plan, res, before)
 				merges++
 				conflicts += uint64(len(res.Excluded))
 				inherited, dropped, already = inherited+res.Inherited, dropped+res.Dropped, already+res.Already
@@ -170,8 +170,8 @@ func TestPlansOfRandomHistories(t *testing.T) {
 	}
 }
 
-// orderSomething picks from another line, or replays or drops what is excluded.
-func (l *line) orderSomething(rng *rand.Rand, other *line) {
+// applyRandomOrder picks random transactions from another branch, or replays or drops random excluded ones.
+func (l *testBranch) applyRandomOrder(rng *rand.Rand, other *testBranch) {
 	l.t.Helper()
 	kind := []object.OrderKind{object.OrderPick, object.OrderReplay, object.OrderDrop, object.OrderDrop}[rng.IntN(4)]
 	var items []object.Selection
@@ -189,13 +189,14 @@ func (l *line) orderSomething(rng *rand.Rand, other *line) {
 			return nil
 		}))
 	}
-	if _, err := l.order(kind, items...); err != nil && !errors.Is(err, ErrNothing) && !errors.Is(err, ErrExcluded) {
+	if _, err := l.applyOrder(kind, items...); err != nil && !errors.Is(err, ErrNothing) && !errors.Is(err, ErrExcluded) {
 		l.t.Fatal(err)
 	}
 }
 
-// accounts checks that a merge says what became of everything, and that nothing is left.
-func (l *line) accounts(p *Plan, res *Result, before branch.Block) {
+// checkResult checks that a merge's result accounts for every transaction of its plan, and that nothing is
+// left to merge.
+func (l *testBranch) checkResult(p *Plan, res *Result, before branch.Block) {
 	l.t.Helper()
 	if got := res.Applied + uint64(len(res.Excluded)); got != p.Replayed {
 		l.t.Fatalf("%d applied or excluded, %d were replayed", got, p.Replayed)
@@ -211,7 +212,7 @@ func (l *line) accounts(p *Plan, res *Result, before branch.Block) {
 	must.Do(l.t, branch.EachMissing(l.t.Context(), l.Verdicts(l.head), l.Verdicts(p.Source), func(e branch.BatchVerdicts) error {
 		return fmt.Errorf("%v of batch %s are missing", e.Runs, e.Batch.Short())
 	}))
-	// What the target decided before stays as it was.
+	// The target's earlier verdicts must be unchanged.
 	must.Do(l.t, branch.EachMissing(l.t.Context(), l.Verdicts(l.head), l.Verdicts(before), func(e branch.BatchVerdicts) error {
 		return fmt.Errorf("%v of batch %s were lost", e.Runs, e.Batch.Short())
 	}))
@@ -226,11 +227,11 @@ func (l *line) accounts(p *Plan, res *Result, before branch.Block) {
 	}
 }
 
-// A transaction that comes by two ways is taken once.
+// A transaction that arrives through two branches is applied only once.
 func TestATransactionArrivesOnce(t *testing.T) {
 	b := newTestLedger(t)
-	master := b.line(1, b.root)
-	feature, x, y := b.line(2, b.root), b.line(3, b.root), b.line(4, b.root)
+	master := b.newBranch(1, b.root)
+	feature, x, y := b.newBranch(2, b.root), b.newBranch(3, b.root), b.newBranch(4, b.root)
 	batch := feature.commit(put("r", num("n", 1)))
 	x.commit(put("x", num("n", 1)))
 	y.commit(put("y", num("n", 1)))
@@ -247,7 +248,7 @@ func TestATransactionArrivesOnce(t *testing.T) {
 	if plan, _ = master.merge(feature.head, object.ModeExclude); !plan.UpToDate {
 		t.Error("feature is not in master")
 	}
-	// Back: the feature takes what the others made.
+	// Merging back brings the other branches' transactions to feature.
 	if _, res := feature.merge(master.head, object.ModeExclude); res.Applied != 3 {
 		t.Errorf("%d applied", res.Applied)
 	}
@@ -257,15 +258,15 @@ func TestMergesOfDisjointBranchesCommute(t *testing.T) {
 	rng := random.New(t)
 	for range 20 {
 		b := newTestLedger(t)
-		base := b.line(1, b.root)
+		base := b.newBranch(1, b.root)
 		base.commit(put("row0", num("n", 1)), put("sum", num("n", 0)))
-		x, y := b.line(2, base.head), b.line(3, base.head)
+		x, y := b.newBranch(2, base.head), b.newBranch(3, base.head)
 		for range 1 + rng.IntN(5) {
-			x.commit(randomSpecs(rng, 4, true), one(table.Incr, "sum", 0, num("n", uint64(rng.IntN(9)))))
-			y.commit(put(fmt.Sprint("y", rng.IntN(4)), num("n", uint64(rng.IntN(9)))), one(table.Incr, "sum", 0, num("n", uint64(rng.IntN(9)))))
+			x.commit(randomSpecs(rng, 4, true), singleOp(table.Incr, "sum", 0, num("n", uint64(rng.IntN(9)))))
+			y.commit(put(fmt.Sprint("y", rng.IntN(4)), num("n", uint64(rng.IntN(9)))), singleOp(table.Incr, "sum", 0, num("n", uint64(rng.IntN(9)))))
 		}
 		base.commit(put("elsewhere", num("n", 1)))
-		one, other := b.line(5, base.head), b.line(6, base.head)
+		one, other := b.newBranch(5, base.head), b.newBranch(6, base.head)
 		one.merge(x.head, object.ModeExclude)
 		one.merge(y.head, object.ModeExclude)
 		other.merge(y.head, object.ModeExclude)
@@ -279,31 +280,32 @@ func TestMergesOfDisjointBranchesCommute(t *testing.T) {
 	}
 }
 
-// Branches merged into each other may differ in a verdict, and stay so: a verdict changes
-// by an order on the branch itself.
+// Two branches that are merged into each other may keep different verdicts for a transaction. Only an order
+// on a branch itself changes its verdict.
 func TestVerdictsStayWhereTheyWereGiven(t *testing.T) {
 	b := newTestLedger(t)
-	ours := b.line(1, b.root)
+	ours := b.newBranch(1, b.root)
 	ours.commit(put("r", num("n", 0)))
-	theirs := b.line(2, ours.head)
+	theirs := b.newBranch(2, ours.head)
 	batch := theirs.commit(put("r", num("n", 1)))
 	ours.commit(put("r", num("n", 9)))
 	if _, res := ours.merge(theirs.head, object.ModeExclude); len(res.Excluded) != 1 {
 		t.Fatalf("excluded are %+v", res.Excluded)
 	}
-	verdict := func(l *line) object.Verdict {
+	verdict := func(l *testBranch) object.Verdict {
 		runs, err := l.Verdicts(l.head).Runs(t.Context(), batch.Mark.Height, batch.ID)
 		must.Do(t, err)
 		v, _ := runset.VerdictOf(runs, 0)
 		return v
 	}
-	// Back into theirs: what it applied stays applied, and counts as neither.
+	// Merging back into theirs leaves the transaction applied there, and counts it neither as inherited nor
+	// as already decided.
 	plan, res := theirs.merge(ours.head, object.ModeExclude)
 	if plan.Inherited != 0 || res.Already != 0 || verdict(theirs) != object.VerdictApplied || theirs.row("r") != `{"n":1}` {
 		t.Errorf("theirs is %s, plan %+v", theirs.row("r"), plan)
 	}
-	// A third branch inherits from the one that it merges first.
-	third := b.line(3, b.root)
+	// A third branch inherits the verdict of the branch that it merges first.
+	third := b.newBranch(3, b.root)
 	third.merge(ours.head, object.ModeExclude)
 	if verdict(third) != object.VerdictExcluded {
 		t.Errorf("third has it as %s", verdict(third))
@@ -312,18 +314,19 @@ func TestVerdictsStayWhereTheyWereGiven(t *testing.T) {
 	if verdict(third) != object.VerdictExcluded {
 		t.Errorf("third has it as %s after the other", verdict(third))
 	}
-	// Replayed on ours, after making way: then third, which decided already, is not moved.
+	// Reset the row and replay the transaction on ours. The third branch has decided already, so its verdict
+	// does not change.
 	ours.commit(put("r", num("n", 0)))
-	if _, err := ours.order(object.OrderReplay, object.Selection{Batch: batch.ID, Count: 1}); err != nil ||
+	if _, err := ours.applyOrder(object.OrderReplay, object.Selection{Batch: batch.ID, Count: 1}); err != nil ||
 		verdict(ours) != object.VerdictApplied || ours.row("r") != `{"n":1}` {
 		t.Fatalf("replay: %v, %s, %s", err, verdict(ours), ours.row("r"))
 	}
 	plan, _ = third.merge(ours.head, object.ModeExclude)
-	if verdict(third) != object.VerdictExcluded || plan.Already != 0 || len(selected(plan.Overruled)) != 1 {
+	if verdict(third) != object.VerdictExcluded || plan.Already != 0 || len(txIDsOf(plan.Overruled)) != 1 {
 		t.Errorf("third has it as %s, plan %+v", verdict(third), plan)
 	}
-	// A fourth takes it at its new place in the source's order.
-	fourth := b.line(4, b.root)
+	// A fourth branch takes the transaction at its new position in the source's order.
+	fourth := b.newBranch(4, b.root)
 	if _, res = fourth.merge(ours.head, object.ModeExclude); len(res.Excluded) != 0 ||
 		verdict(fourth) != object.VerdictApplied || fourth.row("r") != `{"n":1}` {
 		t.Errorf("fourth: %s, %+v", fourth.row("r"), res)
@@ -332,43 +335,43 @@ func TestVerdictsStayWhereTheyWereGiven(t *testing.T) {
 
 func TestSelections(t *testing.T) {
 	b := newTestLedger(t)
-	master, other := b.line(1, b.root), b.line(2, b.root)
+	master, other := b.newBranch(1, b.root), b.newBranch(2, b.root)
 	batch := other.commit(put("a", num("n", 1)), put("b", num("n", 1)), put("c", num("n", 1)), put("d", num("n", 1)))
 	sel := func(first, count uint64) object.Selection {
 		return object.Selection{Batch: batch.ID, First: first, Count: count}
 	}
-	res, err := master.order(object.OrderPick, sel(0, 2), sel(1, 2), sel(1, 1))
+	res, err := master.applyOrder(object.OrderPick, sel(0, 2), sel(1, 2), sel(1, 1))
 	if err != nil || res.Applied != 3 || res.Already != 0 {
 		t.Fatalf("overlapping items: %+v, %v", res, err)
 	}
-	res, err = master.order(object.OrderPick, sel(2, 2), sel(0, 1))
+	res, err = master.applyOrder(object.OrderPick, sel(2, 2), sel(0, 1))
 	if err != nil || res.Applied != 1 || res.Already != 2 {
 		t.Errorf("some again: %+v, %v", res, err)
 	}
-	if res, err := master.order(object.OrderPick, sel(0, 4)); !errors.Is(err, ErrNothing) || res.Already != 4 {
+	if res, err := master.applyOrder(object.OrderPick, sel(0, 4)); !errors.Is(err, ErrNothing) || res.Already != 4 {
 		t.Errorf("all again: %+v, %v", res, err)
 	}
 	for _, kind := range []object.OrderKind{object.OrderReplay, object.OrderDrop} {
-		if _, err := master.order(kind, sel(0, 4)); !errors.Is(err, ErrNothing) {
+		if _, err := master.applyOrder(kind, sel(0, 4)); !errors.Is(err, ErrNothing) {
 			t.Errorf("%s of what applied: %v", kind, err)
 		}
 	}
-	if _, err := master.order(object.OrderPick, sel(3, 2)); !errors.Is(err, branch.ErrInvalid) {
+	if _, err := master.applyOrder(object.OrderPick, sel(3, 2)); !errors.Is(err, branch.ErrInvalid) {
 		t.Errorf("beyond the batch: %v", err)
 	}
-	if _, err := master.order(object.OrderPick, object.Selection{Batch: object.Hash{9}, Count: 1}); !errors.Is(err, store.ErrNotFound) {
+	if _, err := master.applyOrder(object.OrderPick, object.Selection{Batch: object.Hash{9}, Count: 1}); !errors.Is(err, store.ErrNotFound) {
 		t.Errorf("no such batch: %v", err)
 	}
 }
 
-// What a batch says of where it may go holds for merges and picks too.
+// The scope and expiry of a batch also apply to merges and picks.
 func TestScopeAndExpiryHoldForOrders(t *testing.T) {
 	for name, change := range map[string]func(*object.Batch){
 		"scope":   func(b *object.Batch) { b.Scope = object.Hash{2} },
 		"expired": func(b *object.Batch) { b.Expiry = 1 },
 	} {
 		b := newTestLedger(t)
-		master, other := b.line(1, b.root), b.line(2, b.root)
+		master, other := b.newBranch(1, b.root), b.newBranch(2, b.root)
 		batch := other.commitAs(b.ada, change, put("a", num("n", 1)))
 		must.Do(t, b.Validate(t.Context(), other.head))
 		master.commit(put("m", num("n", 1)))
@@ -379,16 +382,17 @@ func TestScopeAndExpiryHoldForOrders(t *testing.T) {
 				t.Errorf("%s: merge: %v", name, err)
 			}
 		})
-		if _, err := master.order(object.OrderPick, object.Selection{Batch: batch.ID, Count: 1}); !errors.Is(err, branch.ErrInvalid) {
+		if _, err := master.applyOrder(object.OrderPick, object.Selection{Batch: batch.ID, Count: 1}); !errors.Is(err, branch.ErrInvalid) {
 			t.Errorf("%s: pick: %v", name, err)
 		}
 	}
 }
 
-// Theirs: what conflicts stays excluded, and its effects come by a batch of the merger's.
+// In the mode "theirs", a conflicting transaction stays excluded, and a batch of the person who merges
+// applies its effects.
 func TestTheirsForcesWhatConflicts(t *testing.T) {
 	b := newTestLedger(t)
-	ours := b.line(1, b.root)
+	ours := b.newBranch(1, b.root)
 	var base, change, edit [][]table.Spec
 	for i := range 300 {
 		k := fmt.Sprint("r", i)
@@ -398,9 +402,9 @@ func TestTheirsForcesWhatConflicts(t *testing.T) {
 			edit = append(edit, put(k, num("n", 9), num("m", 9)))
 		}
 	}
-	change = append(change, del("gone"), one(table.Incr, "gone2", 0, num("n", 3)))
+	change = append(change, del("gone"), singleOp(table.Incr, "gone2", 0, num("n", 3)))
 	ours.commit(append(base, put("gone", num("n", 0)), put("gone2", num("n", 0)))...)
-	theirs := b.line(2, ours.head)
+	theirs := b.newBranch(2, ours.head)
 	theirs.commitAs(person("ben"), func(*object.Batch) {})
 	theirs.commit(change...)
 	ours.commit(append(edit, put("gone", num("n", 5)), del("gone2"))...)
@@ -420,8 +424,8 @@ func TestTheirsForcesWhatConflicts(t *testing.T) {
 			t.Errorf("%s is %s, want %s", k, got, want)
 		}
 	}
-	// Nothing is forced where nothing conflicts.
-	again := b.line(3, b.root)
+	// A merge without conflicts forces nothing.
+	again := b.newBranch(3, b.root)
 	if _, res := again.merge(ours.head, object.ModeTheirs); res.Forced != 0 || len(res.Excluded) != 0 || res.Inherited != 202 {
 		t.Errorf("forced %d, excluded %d, inherited %d", res.Forced, len(res.Excluded), res.Inherited)
 	}
@@ -429,7 +433,7 @@ func TestTheirsForcesWhatConflicts(t *testing.T) {
 
 func TestMergingWhatIsThereIsNothing(t *testing.T) {
 	b := newTestLedger(t)
-	l := b.line(1, b.root)
+	l := b.newBranch(1, b.root)
 	l.commit(put("a", num("n", 1)))
 	plan, err := NewPlan(t.Context(), b.Chain, b.Edition, l.head, b.root)
 	must.Do(t, err)

@@ -12,9 +12,9 @@ import (
 // maxResolverBaseDepth is how many blocks of the target's chain are searched for resolver bases.
 const maxResolverBaseDepth = 4096
 
-// resolverBases returns the blocks of the target's chain whose states give merge logic the source's values in
-// edition 0: the latest block that merged a merge base, and the latest that the source also has. See
-// branch/resolve.go.
+// resolverBases returns the blocks from whose states merge logic gets the source's values in edition 0. There
+// are up to two, both on the target's chain: the latest block that merged a merge base, and the latest block
+// that the source also has. See branch/resolve.go.
 func (p *Plan) resolverBases(ctx context.Context, c branch.Chain) ([]branch.Block, error) {
 	common := map[object.Hash]bool{}
 	earliest := p.Target.TimeMillis
@@ -54,8 +54,9 @@ func (p *Plan) resolverBases(ctx context.Context, c branch.Chain) ([]branch.Bloc
 	return out, nil
 }
 
-// openResolver opens the target's merge logic for spans, and names it in the block. It returns nil if the
-// merge uses none. The caller must close the result.
+// openResolver starts a session of the target's merge logic for the transactions in spans, and records the
+// logic's hash in the block. It returns nil if the merge uses no merge logic. The caller must close the
+// session.
 func (m *orderBuilder) openResolver(ctx context.Context, p *Plan, spans []branch.Span) (*branch.ResolverSession, error) {
 	if m.Mode != object.ModeResolve {
 		return nil, nil

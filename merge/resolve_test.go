@@ -20,8 +20,8 @@ import (
 	"aergo/table/value"
 )
 
-// newRuledLedger is newTestLedger whose ledger runs merge logics.
-func newRuledLedger(t testing.TB) *testLedger {
+// newLogicLedger returns a test ledger that can run merge logic.
+func newLogicLedger(t testing.TB) *testLedger {
 	b := newTestLedger(t)
 	b.Logics = func(m branch.MergeLogic) (branch.Logic, error) {
 		r, err := resolver.CompileIn(m.Language, m.Source)
@@ -33,8 +33,8 @@ func newRuledLedger(t testing.TB) *testLedger {
 	return b
 }
 
-// found begins a line with merge logic.
-func (b *testLedger) found(name string, at branch.Block, source string) *line {
+// foundBranch founds a branch whose merge logic is source.
+func (b *testLedger) foundBranch(name string, at branch.Block, source string) *testBranch {
 	b.t.Helper()
 	var block branch.Block
 	b.write(func(w store.Writer) {
@@ -44,12 +44,12 @@ func (b *testLedger) found(name string, at branch.Block, source string) *line {
 		must.Do(b.t, err)
 	})
 	must.Do(b.t, b.Validate(b.t.Context(), block))
-	return &line{b, block.Branch, block}
+	return &testBranch{b, block.Branch, block}
 }
 
-// resolve merges a block into the line by its logic, if it has one. It returns nil if there
-// is nothing to do.
-func (l *line) resolve(from branch.Block) (*Plan, *Result, error) {
+// resolve merges a block into the branch, using the branch's merge logic if it has one. The result is nil if
+// the branch is up to date.
+func (l *testBranch) resolve(from branch.Block) (*Plan, *Result, error) {
 	l.t.Helper()
 	plan, err := NewPlan(l.t.Context(), l.Chain, l.Edition, l.head, from)
 	must.Do(l.t, err)
@@ -84,55 +84,62 @@ func TestResolvedMerges(t *testing.T) {
 	for _, test := range []struct {
 		name, logic string
 		base        step
-		rounds      [][2]step // of the target, of the source; a merge behind each
-		back        bool      // the source merges the target in between
-		row         string    // "r" afterwards
+		rounds      [][2]step // commits of the target and the source; a merge follows each pair
+		back        bool      // the source moves to the target's head after each merge
+		row         string    // row "r" at the end
 		resolved    int
 		excluded    int
 	}{
 		{
-			name: "a field both changed", logic: sum, base: do(put("r", n(10))),
-			rounds: [][2]step{{do(put("r", n(8))), do(put("r", n(13)))}}, row: `{"n":11}`, resolved: 1,
+			name: "a field both changed", logic: sum, base: commitOf(put("r", n(10))),
+			rounds: [][2]step{{commitOf(put("r", n(8))), commitOf(put("r", n(13)))}}, row: `{"n":11}`, resolved: 1,
 		},
 		{
-			name: "no rule", logic: none, base: do(put("r", n(10))),
-			rounds: [][2]step{{do(put("r", n(8))), do(put("r", n(13)))}}, row: `{"n":8}`, excluded: 1,
+			name: "no rule", logic: none, base: commitOf(put("r", n(10))),
+			rounds: [][2]step{{commitOf(put("r", n(8))), commitOf(put("r", n(13)))}}, row: `{"n":8}`, excluded: 1,
 		},
-		{name: "several in a row", logic: sum, base: do(put("r", n(10))),
-			rounds: [][2]step{{do(put("r", n(8))), do(put("r", n(13)), put("r", n(20)), put("r", n(21)))}}, row: `{"n":19}`, resolved: 3},
+		{name: "several in a row", logic: sum, base: commitOf(put("r", n(10))),
+			rounds: [][2]step{{commitOf(put("r", n(8))), commitOf(put("r", n(13)), put("r", n(20)),
+				put("r", n(21)))}}, row: `{"n":19}`, resolved: 3},
 		{
-			name: "rows made on both sides", logic: sum, rounds: [][2]step{{do(insert("r", n(3))), do(insert("r", n(4), m(1)))}},
+			name: "rows made on both sides", logic: sum, rounds: [][2]step{{commitOf(insert("r", n(3))), commitOf(insert("r", n(4), m(1)))}},
 			row: `{"m":1,"n":7}`, resolved: 1,
 		},
 		{
-			name: "made and changed", logic: sum, rounds: [][2]step{{do(put("r", n(3))), do(put("r", n(4)), put("r", n(6)))}},
+			name: "made and changed", logic: sum, rounds: [][2]step{{commitOf(put("r", n(3))), commitOf(put("r", n(4)), put("r", n(6)))}},
 			row: `{"n":9}`, resolved: 2,
 		},
 		{
-			name: "a row that is gone", logic: sum, base: do(put("r", n(10))),
-			rounds: [][2]step{{do(del("r")), do(put("r", n(13)))}}, row: ``, excluded: 1,
+			name: "a row that is gone", logic: sum, base: commitOf(put("r", n(10))),
+			rounds: [][2]step{{commitOf(del("r")), commitOf(put("r", n(13)))}}, row: ``, excluded: 1,
 		},
-		{name: "counts beside puts", logic: sum, base: do(put("r", n(10))),
-			rounds: [][2]step{{do(put("r", n(8))), do(one(table.Incr, "r", 0, n(2)), put("r", n(15)))}}, row: `{"n":13}`, resolved: 1},
-		{name: "merged twice", logic: sum, base: do(put("r", n(10))),
-			rounds: [][2]step{{do(put("s", n(1))), do(put("r", n(13)))}, {do(put("r", n(14))), do(put("r", n(20)))}}, row: `{"n":21}`, resolved: 1},
-		// What the source had after a merge that decided otherwise is in no state of the target.
-		{name: "merged twice, decided the first time", logic: sum, base: do(put("r", n(10))),
-			rounds: [][2]step{{do(put("r", n(8))), do(put("r", n(13)))}, {nil, do(put("r", n(20)))}}, row: `{"n":11}`, resolved: 1, excluded: 1},
-		{name: "merged back and again", logic: sum, base: do(put("r", n(10))), back: true,
-			rounds: [][2]step{{do(put("r", n(8))), do(put("r", n(13)))}, {do(put("r", n(12))), do(put("r", n(20)))}}, row: `{"n":21}`, resolved: 2},
-		{name: "three rounds", logic: sum, base: do(put("r", n(0))), back: true,
+		{name: "counts beside puts", logic: sum, base: commitOf(put("r", n(10))),
+			rounds: [][2]step{{commitOf(put("r", n(8))), commitOf(singleOp(table.Incr, "r", 0, n(2)),
+				put("r", n(15)))}}, row: `{"n":13}`, resolved: 1},
+		{name: "merged twice", logic: sum, base: commitOf(put("r", n(10))),
+			rounds: [][2]step{{commitOf(put("s", n(1))), commitOf(put("r", n(13)))},
+				{commitOf(put("r", n(14))), commitOf(put("r", n(20)))}}, row: `{"n":21}`, resolved: 1},
+		// The first merge stored another value than the source's, so no state of the target has the value
+		// that the second change replaces.
+		{name: "merged twice, decided the first time", logic: sum, base: commitOf(put("r", n(10))),
+			rounds: [][2]step{{commitOf(put("r", n(8))), commitOf(put("r", n(13)))},
+				{nil, commitOf(put("r", n(20)))}}, row: `{"n":11}`, resolved: 1, excluded: 1},
+		{name: "merged back and again", logic: sum, base: commitOf(put("r", n(10))), back: true,
+			rounds: [][2]step{{commitOf(put("r", n(8))), commitOf(put("r", n(13)))},
+				{commitOf(put("r", n(12))), commitOf(put("r", n(20)))}}, row: `{"n":21}`, resolved: 2},
+		{name: "three rounds", logic: sum, base: commitOf(put("r", n(0))), back: true,
 			rounds: [][2]step{
-				{do(put("r", n(1))), do(put("r", n(2)))}, {do(put("r", n(7))), do(put("r", n(11)))}, {do(put("r", n(31))), do(put("r", n(47)))},
+				{commitOf(put("r", n(1))), commitOf(put("r", n(2)))}, {commitOf(put("r", n(7))),
+					commitOf(put("r", n(11)))}, {commitOf(put("r", n(31))), commitOf(put("r", n(47)))},
 			},
 			row: `{"n":63}`, resolved: 3},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			b := newRuledLedger(t)
-			trunk := b.line(1, b.root)
+			b := newLogicLedger(t)
+			trunk := b.newBranch(1, b.root)
 			trunk.commit(test.base...)
-			target := b.found("shop", trunk.head, test.logic)
-			from := b.line(2, target.head)
+			target := b.foundBranch("shop", trunk.head, test.logic)
+			from := b.newBranch(2, target.head)
 			resolved, excluded := 0, 0
 			for _, round := range test.rounds {
 				if len(round[0]) > 0 {
@@ -153,21 +160,21 @@ func TestResolvedMerges(t *testing.T) {
 	}
 }
 
-// The later change wins, by the times that authors give; on a tie what the target has. Of the
-// target's changes its own count, not what an earlier merge brought from the source.
+// With the rule "newest", the later change wins by the authors' timestamps, and the target wins a tie. Only
+// the target's own changes count as its side, not the changes that an earlier merge brought from the source.
 func TestNewestGoesByTheTargetsOwnChanges(t *testing.T) {
 	at := func(millis uint64) func(*object.Batch) { return func(b *object.Batch) { b.TimeMillis = millis } }
 	for _, test := range []struct {
 		ours, theirs uint64
 		row          string
 	}{{50, 60, `{"m":0,"n":2}`}, {60, 50, `{"m":0,"n":1}`}, {50, 50, `{"m":0,"n":1}`}} {
-		b := newRuledLedger(t)
-		trunk := b.line(1, b.root)
+		b := newLogicLedger(t)
+		trunk := b.newBranch(1, b.root)
 		trunk.commit(put("r", num("n", 0), num("m", 0)))
-		target := b.found("shop", trunk.head, "on *: newest;")
-		from := b.line(2, target.head)
+		target := b.foundBranch("shop", trunk.head, "on *: newest;")
+		from := b.newBranch(2, target.head)
 		target.commitAs(b.ada, at(test.ours), put("r", num("n", 1)))
-		target.commitAs(b.ada, at(1000), put("r", num("m", 5)), put("r", num("m", 0)), put("s", num("n", 0))) // other cells
+		target.commitAs(b.ada, at(1000), put("r", num("m", 5)), put("r", num("m", 0)), put("s", num("n", 0))) // changes of other cells
 		from.commitAs(b.ada, at(test.theirs), put("r", num("n", 2)))
 		_, res, err := target.resolve(from.head)
 		must.Do(t, err)
@@ -175,59 +182,59 @@ func TestNewestGoesByTheTargetsOwnChanges(t *testing.T) {
 			t.Errorf("ours of %d, theirs of %d: %s, %d resolved", test.ours, test.theirs, got, res.Resolved)
 		}
 	}
-	// A row replaced as a whole is a change of each of its fields.
-	b := newRuledLedger(t)
-	trunk := b.line(1, b.root)
+	// Replacing a whole row counts as a change of each of its fields.
+	b := newLogicLedger(t)
+	trunk := b.newBranch(1, b.root)
 	trunk.commit(put("r", num("n", 0)))
-	target := b.found("shop", trunk.head, "on *: newest;")
-	from := b.line(2, target.head)
-	target.commitAs(b.ada, at(70), one(table.Replace, "r", 0, num("n", 1)))
+	target := b.foundBranch("shop", trunk.head, "on *: newest;")
+	from := b.newBranch(2, target.head)
+	target.commitAs(b.ada, at(70), singleOp(table.Replace, "r", 0, num("n", 1)))
 	from.commitAs(b.ada, at(60), put("r", num("n", 2)))
 	if _, _, err := target.resolve(from.head); err != nil || target.row("r") != `{"n":1}` {
 		t.Errorf("%s, %v", target.row("r"), err)
 	}
 }
 
-// A merge whose resolver gives no answer leaves nothing behind.
+// A merge whose resolver gives no answer stores nothing.
 func TestUnresolvedMergeWritesNothing(t *testing.T) {
-	b := newRuledLedger(t)
-	trunk := b.line(1, b.root)
+	b := newLogicLedger(t)
+	trunk := b.newBranch(1, b.root)
 	trunk.commit(put("r", num("n", 0)), put("s", num("n", 0)))
-	target := b.found("shop", trunk.head, "on *:\n fail('ask');")
-	from := b.line(2, target.head)
+	target := b.foundBranch("shop", trunk.head, "on *:\n fail('ask');")
+	from := b.newBranch(2, target.head)
 	from.commit(put("s", num("n", 1)), put("r", num("n", 2)))
 	target.commit(put("r", num("n", 1)))
-	before := b.objects()
+	before := b.countObjects()
 	var e *resolver.Error
 	if _, _, err := target.resolve(from.head); !errors.Is(err, execution.ErrResolver) || !errors.As(err, &e) || e.Line != 2 {
 		t.Errorf("%v", err)
 	}
-	if target.row("s") != `{"n":0}` || b.objects() != before {
-		t.Errorf("s is %s, and there are %d objects, not %d", target.row("s"), b.objects(), before)
+	if target.row("s") != `{"n":0}` || b.countObjects() != before {
+		t.Errorf("s is %s, and there are %d objects, not %d", target.row("s"), b.countObjects(), before)
 	}
 }
 
-// objects counts what is stored.
-func (b *testLedger) objects() (n int) {
+// countObjects returns the number of objects in the store.
+func (b *testLedger) countObjects() (n int) {
 	b.t.Helper()
 	must.Do(b.t, b.mem.Each(b.t.Context(), func(store.Info) error { n++; return nil }))
 	return n
 }
 
-// growth is a history of cells that only ever grow, each change by a power of two of its own:
-// so a cell tells which changes are in it.
-type growth struct {
+// sumHistory is a history of cells that only grow. Each change of a cell adds a different power of two, so
+// the cell's value shows which changes it includes.
+type sumHistory struct {
 	*testLedger
-	rng   *rand.Rand
-	lines []*line
-	made  map[object.Hash][]map[string]uint64 // by batch and index: how much each row grew
-	next  map[string]uint
+	rng        *rand.Rand
+	branches   []*testBranch
+	increments map[object.Hash][]map[string]uint64 // by batch and index: the amount added to each row
+	next       map[string]uint
 }
 
 const growingRows = 4
 
-// work commits a few transactions to a line.
-func (g *growth) work(l *line) {
+// commitRandom commits a few random transactions to a branch.
+func (g *sumHistory) commitRandom(l *testBranch) {
 	g.t.Helper()
 	now := map[string]uint64{}
 	for i := range growingRows {
@@ -258,11 +265,11 @@ func (g *growth) work(l *line) {
 		}
 	}
 	if len(txs) > 0 {
-		g.made[l.commit(txs...).ID] = all
+		g.increments[l.commit(txs...).ID] = all
 	}
 }
 
-func (l *line) number(k string) uint64 {
+func (l *testBranch) number(k string) uint64 {
 	row, _, err := l.State(l.head).Get(l.t.Context(), rowID(l.t, k))
 	must.Do(l.t, err)
 	enc, _ := table.Lookup(row, "n")
@@ -270,11 +277,12 @@ func (l *line) number(k string) uint64 {
 	return n
 }
 
-// check compares the cells of a line with what its account says is in them.
-func (g *growth) check(l *line) {
+// check compares the cells of a branch with the sums of the transactions that its verdict tree records as
+// applied.
+func (g *sumHistory) check(l *testBranch) {
 	g.t.Helper()
 	want := map[string]uint64{}
-	for id, all := range g.made {
+	for id, all := range g.increments {
 		batch, err := g.Batch(g.t.Context(), id)
 		must.Do(g.t, err)
 		runs, err := g.Verdicts(l.head).Runs(g.t.Context(), batch.Mark.Height, id)
@@ -294,28 +302,28 @@ func (g *growth) check(l *line) {
 	}
 }
 
-// On random histories, with merges repeated, criss-cross and in circles, a sum has each
-// change that was applied once, and nothing else.
+// In random histories with repeated, criss-cross and circular merges, a sum includes each applied change
+// exactly once, and nothing else.
 func TestSumsAreOfWhatWasApplied(t *testing.T) {
 	rng := random.New(t)
 	resolved, excluded, merges := uint64(0), 0, 0
 	for range tier.Rounds(t, 40) {
-		b := newRuledLedger(t)
-		g := &growth{testLedger: b, rng: rng, made: map[object.Hash][]map[string]uint64{}, next: map[string]uint{}}
-		trunk := b.line(1, b.root)
+		b := newLogicLedger(t)
+		g := &sumHistory{testLedger: b, rng: rng, increments: map[object.Hash][]map[string]uint64{}, next: map[string]uint{}}
+		trunk := b.newBranch(1, b.root)
 		var rows [][]table.Spec
 		for i := range growingRows {
 			rows = append(rows, put(fmt.Sprint("row", i), num("n", 0)))
 		}
 		trunk.commit(rows...)
-		g.lines = append(g.lines, b.line(2, trunk.head))
+		g.branches = append(g.branches, b.newBranch(2, trunk.head))
 		for i := range 2 + rng.IntN(2) {
-			g.lines = append(g.lines, b.found(fmt.Sprint(i), trunk.head, "on *: sum;"))
+			g.branches = append(g.branches, b.foundBranch(fmt.Sprint(i), trunk.head, "on *: sum;"))
 		}
 		for range 25 {
-			l, from := g.lines[rng.IntN(len(g.lines))], g.lines[rng.IntN(len(g.lines))]
+			l, from := g.branches[rng.IntN(len(g.branches))], g.branches[rng.IntN(len(g.branches))]
 			if l == from || rng.IntN(2) == 0 {
-				g.work(l)
+				g.commitRandom(l)
 				continue
 			}
 			_, res, err := l.resolve(from.head)
@@ -336,20 +344,20 @@ func TestSumsAreOfWhatWasApplied(t *testing.T) {
 	}
 }
 
-// Whatever the operations and the rules, each of the source's transactions is applied or
-// excluded; or the merge fails as a whole.
+// For any operations and merge logic, each transaction of the source is either applied or excluded, or the
+// whole merge fails.
 func TestEveryTransactionIsAccountedForByRules(t *testing.T) {
 	rng := random.New(t)
 	resolved, failed := uint64(0), 0
 	for i := range tier.Rounds(t, 120) {
-		b := newRuledLedger(t)
-		trunk := b.line(1, b.root)
+		b := newLogicLedger(t)
+		trunk := b.newBranch(1, b.root)
 		trunk.commit(randomSpecs(rng, 2, true), randomSpecs(rng, 2, true))
 		logic := []string{
 			"on *: sum;", "on *: theirs;", "on *: newest; on *.a: sum;", "on *.a: max; on *.b: exclude('b is ours');",
 			"on t: iif(ours.d > theirs.d, ours, theirs);", "on *: CASE WHEN theirs > 0 THEN fail('too much') ELSE theirs END;",
 		}[i%6]
-		lines := []*line{b.found("one", trunk.head, logic), b.found("two", trunk.head, logic), b.line(2, trunk.head)}
+		lines := []*testBranch{b.foundBranch("one", trunk.head, logic), b.foundBranch("two", trunk.head, logic), b.newBranch(2, trunk.head)}
 		for range 24 {
 			l, from := lines[rng.IntN(len(lines))], lines[rng.IntN(len(lines))]
 			if l == from || rng.IntN(2) == 0 {
@@ -377,11 +385,11 @@ func TestEveryTransactionIsAccountedForByRules(t *testing.T) {
 	}
 }
 
-// Grounds are found in one walk down both sides, also where these share no first block.
+// An Ancestors value, which finds a resolver's bases in one walk down both sides, must agree with IsAncestor.
 func TestLineageIsWhatIsAncestorSays(t *testing.T) {
 	rng := random.New(t)
 	b := newTestLedger(t)
-	lines := []*line{b.line(1, b.root), b.line(2, b.root), b.line(3, b.root)}
+	lines := []*testBranch{b.newBranch(1, b.root), b.newBranch(2, b.root), b.newBranch(3, b.root)}
 	for range 60 {
 		l, from := lines[rng.IntN(3)], lines[rng.IntN(3)]
 		if l == from || rng.IntN(3) > 0 {

@@ -12,17 +12,17 @@ import (
 	"aergo/table/value"
 )
 
-// recalculatedRows finds the rows that one side has deleted, and in which the other has only got new results
-// of formulas (see package derived). With a running total, any edit changes the results of other rows, so
-// their deletion would always conflict. The author of the merge signs an ordinary choice that they stay
-// deleted.
+// recalculatedRows finds the rows that one side has deleted, and in which the other side has only
+// recalculated formulas (see package derived). With a running total, any edit changes the results in other
+// rows, so deleting such a row would always conflict. The author of the merge signs an ordinary choice that
+// the rows stay deleted.
 type recalculatedRows struct {
 	ctx     context.Context
 	ledger  *branch.Ledger
 	plan    *Plan
-	records [2]*derived.Records   // of the target and the source
-	writers map[cellmerge.Tx]bool // of the rows that were found
-	failed  error
+	records [2]*derived.Records   // formula records of the target and of the source
+	writers map[cellmerge.Tx]bool // transactions that wrote the rows found so far
+	err     error
 }
 
 func newRecalculatedRows(ctx context.Context, l *branch.Ledger, p *Plan) *recalculatedRows {
@@ -36,12 +36,12 @@ func (c *recalculatedRows) staysDeleted(row string, merged *cellmerge.RowResult)
 	if kept == nil {
 		kept, gone, records = gone, kept, c.records[1]
 	}
-	if gone != nil || len(c.plan.Bases) != 1 || len(merged.Ours.Open)+len(merged.Theirs.Open) > 0 || c.failed != nil {
+	if gone != nil || len(c.plan.Bases) != 1 || len(merged.Ours.Open)+len(merged.Theirs.Open) > 0 || c.err != nil {
 		return false
 	}
 	base, wasThere, err := c.ledger.State(c.plan.Bases[0]).Get(c.ctx, []byte(row))
 	if !wasThere {
-		c.failed = err
+		c.err = err
 		return false
 	}
 
@@ -50,7 +50,7 @@ func (c *recalculatedRows) staysDeleted(row string, merged *cellmerge.RowResult)
 	for field, enc := range changed {
 		isRecalculated = isRecalculated && records.IsResult([]byte(row), field, enc)
 	}
-	c.failed = records.Err()
+	c.err = records.Err()
 	if isRecalculated {
 		for _, a := range merged.Open[cellmerge.Existence] {
 			c.writers[a.By] = true
@@ -59,7 +59,8 @@ func (c *recalculatedRows) staysDeleted(row string, merged *cellmerge.RowResult)
 	return isRecalculated
 }
 
-// changedFields returns the values in which a row differs from its base; nil for a field that it has lost.
+// changedFields returns the fields in which row differs from base, with their new values. A removed field
+// maps to nil.
 func changedFields(base, row []byte) map[string][]byte {
 	changed := map[string][]byte{}
 	for name := range table.Fields(base) {
@@ -75,8 +76,8 @@ func changedFields(base, row []byte) map[string][]byte {
 	return changed
 }
 
-// countAsApplied takes the transactions on these rows out of a result's exclusions, since nothing is left to
-// decide.
+// countAsApplied moves the transactions that wrote the recalculated rows from res.Excluded to res.Applied,
+// since nothing is left to decide.
 func (c *recalculatedRows) countAsApplied(res *Result) {
 	before := len(res.Excluded)
 	res.Excluded = slices.DeleteFunc(res.Excluded, func(x Exclusion) bool { return c.writers[cellmerge.Tx{Batch: x.Batch, Index: x.Index}] })

@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	// ErrNothing is wrapped when an order would decide nothing.
+	// ErrNothing is wrapped when a merge, pick, replay or drop would give no transaction a verdict.
 	ErrNothing = problem.New("merge.nothing", "nothing to do")
 	// ErrExcluded is wrapped when a pick names a transaction that the target has excluded. Only a replay can
 	// decide it again.
@@ -34,12 +34,14 @@ type Request struct {
 	Signer  branch.Signer // signs the order, any batch of choices, and the block
 	Now     uint64        // milliseconds since the Unix epoch
 
-	// Orderer, if not nil, signs the order in place of Signer. It must be allowed to write on every branch.
+	// Orderer, if not nil, signs the [object.Order] in place of Signer. Orderer must be allowed to write on
+	// every branch.
 	Orderer    *branch.Signer
 	Extensions []object.Extension // added to the order
 	// Settled are schema fields that the caller will set after the merge, so their conflicts are ignored.
 	Settled map[SchemaField]bool
-	// IsProtected says that the target is protected, and so takes no choices of the signer.
+	// IsProtected is set if the target is a protected branch. Signer then cannot add a batch that resolves
+	// conflicts by choosing values.
 	IsProtected bool
 	// KeepsEmpty makes a block even if the source only adds commits without transactions to the target.
 	KeepsEmpty bool
@@ -50,7 +52,7 @@ type Result struct {
 	Block     branch.Block
 	Entries   []object.Entry
 	Applied   uint64 // applied in full, including Noop and Resolved
-	Noop      uint64 // changed nothing
+	Noop      uint64 // applied, but changed nothing
 	Resolved  uint64 // decided by merge logic
 	Excluded  []Exclusion
 	Inherited uint64
@@ -68,7 +70,7 @@ type Result struct {
 type Exclusion struct {
 	Batch object.Hash
 	object.Exclusion
-	Partial bool // some of its cells were applied
+	Partial bool // some of the transaction's cells were applied
 }
 
 // orderBuilder builds the block that carries out an order: a merge, pick, replay or drop.
@@ -80,7 +82,7 @@ type orderBuilder struct {
 	draft  branch.Draft
 	result *Result // nil until the order's transactions have run
 
-	keepsDeleted bool // the signer's choices are those of recalculatedRows
+	keepsDeleted bool // the signer's choices keep recalculatedRows deleted
 }
 
 // newOrderBuilder starts the block that follows target. absorbed is the source of a merge, or nil.
@@ -144,7 +146,7 @@ func (m *orderBuilder) run(ctx context.Context, found *branch.Reconciliation, sp
 	return nil
 }
 
-// runEffects runs a batch of the signer's with one transaction per effect; see branch.Reconciliation.Carried.
+// runEffects signs and runs a batch with one transaction per effect; see branch.Reconciliation.Carried.
 func (m *orderBuilder) runEffects(ctx context.Context, effects []execution.Effect, message string) error {
 	p := branch.NewPendingBatch(m.target)
 	for i := range effects {

@@ -65,21 +65,22 @@ func defectConflict(name string, row []byte, d table.SchemaDefect) SchemaConflic
 	case column.Dropped: // rows cannot be found without their key, so the column stays whichever side is chosen
 		c.Ours, c.Theirs = repaired, repaired
 		c.Advice = "give the table another key first; or, to keep the column, " + chooseSide
-	default: // a column that no longer holds numbers stops counting, as it does on one branch
+	default: // a column that no longer holds numbers stops being a counter, as it would without a merge
 		c.Merged = repaired
 	}
 	return c
 }
 
-// checkResult fails if the block would add a defect to a schema, or hide an edit. p is nil unless the block
-// is a merge. Conflicts in Request.Settled are ignored.
+// checkResult fails if the block would add a defect to a schema, or drop a column together with an edit that
+// the drop's author has not seen. p is nil unless the block is a merge. Conflicts in Request.Settled are
+// ignored.
 func (m *orderBuilder) checkResult(ctx context.Context, p *Plan) error {
 	target, result := state.New(m.writer, m.target.Header.State), m.draft.Run.State()
 	conflicts, err := defectConflicts(ctx, target, result)
 	if err != nil {
 		return err
 	}
-	if err := m.checkTablesAreBack(ctx, result); err != nil {
+	if err := m.checkTablesRestored(ctx, result); err != nil {
 		return err
 	}
 	rules := editions.Of(m.ledger.Edition)
@@ -93,9 +94,10 @@ func (m *orderBuilder) checkResult(ctx context.Context, p *Plan) error {
 	return newConflictError(slices.DeleteFunc(conflicts, func(c SchemaConflict) bool { return m.Settled[c.SchemaField] }))
 }
 
-// checkTablesAreBack fails if a rule has refused the choice that brings back a dropped table. The choices
-// before it have brought back its rows, which would be left without their schema.
-func (m *orderBuilder) checkTablesAreBack(ctx context.Context, result state.Tree) error {
+// checkTablesRestored fails if --ours or --theirs should restore a dropped table, but a rule has refused the
+// transaction that restores its schema. Earlier transactions have already restored the table's rows, which
+// would be left without their schema.
+func (m *orderBuilder) checkTablesRestored(ctx context.Context, result state.Tree) error {
 	if m.Mode != object.ModeOurs && m.Mode != object.ModeTheirs {
 		return nil
 	}
@@ -157,15 +159,16 @@ func blameSource(ctx context.Context, l *branch.Ledger, p *Plan, cause error) er
 	return newConflictError(conflicts)
 }
 
-// joinWatcher collects the fields of schemas that the merge rules join element by element, with a wrong
-// result. Checking the final state alone would not do: a merge fails halfway if a transaction meets an
-// unreadable schema, and a key that neither side chose decodes like any other.
+// joinWatcher collects the schema fields that the merge rules treat as lists and merge element by element,
+// with a wrong result. Checking only the final state is not enough: a merge fails halfway if a transaction
+// meets an unreadable schema, and a primary key mixed from both sides looks like any valid key.
 type joinWatcher struct {
 	runtime   branch.Runtime
 	conflicts []SchemaConflict
 }
 
-// observe is branch.Sides.OnListJoin. The rules may merge a row several times.
+// observe implements branch.Sides.OnListJoin. It may be called repeatedly for one field, because the rules
+// may merge a row several times.
 func (w *joinWatcher) observe(j cellmerge.ListJoin) {
 	if key.Kind(j.Row[0]) != key.KindSchema {
 		return
@@ -177,7 +180,7 @@ func (w *joinWatcher) observe(j cellmerge.ListJoin) {
 	}
 
 	c := SchemaConflict{SchemaField: field, Problem: "both sides changed " + table.DescribeSchemaField(j.Field), Advice: chooseSide}
-	if j.Field == table.KeyField { // the rows have to move with it
+	if j.Field == table.KeyField { // a new key requires moving the rows
 		c.Advice = "give both sides the same key with aergo schema " + QuoteArgument(name) + " --key COLUMNS, commit, and merge again"
 		w.conflicts = append(w.conflicts, c)
 		return
@@ -191,9 +194,10 @@ func (w *joinWatcher) observe(j cellmerge.ListJoin) {
 	w.conflicts = append(w.conflicts, c)
 }
 
-// isSoundJoin reports whether joining two values of a schema field as lists has given a usable result. The
-// elements of a column are independent, and so are the ledgers that rows were handed over to. Any other
-// mixture is a key, index or rule that neither side wrote.
+// isSoundJoin reports whether merging two values of a schema field element by element, as lists, has given a
+// usable result. Mixing the sides' elements is safe in a column's definition, and in the list of ledgers that
+// rows were handed over to, because these elements are independent. Mixing them in any other field makes a
+// key, index or rule that neither side wrote.
 func isSoundJoin(j cellmerge.ListJoin) bool {
 	if table.IsColumnField(j.Field) {
 		return table.IsValidSchemaField(j.Field, j.Joined)
@@ -201,7 +205,8 @@ func isSoundJoin(j cellmerge.ListJoin) bool {
 	return j.Field == table.RuleField(table.HandedOverRule) || value.Same(j.Joined, j.Ours) || value.Same(j.Joined, j.Theirs)
 }
 
-// describeColumnJoin completes the conflict of a column to which both sides have added a record.
+// describeColumnJoin fills in the conflict c for a column whose definition both sides have extended with a
+// record of further attributes.
 func describeColumnJoin(runtime branch.Runtime, c *SchemaConflict, j cellmerge.ListJoin) {
 	ours, isOurs := table.ParseColumn(j.Field, j.Ours)
 	theirs, isTheirs := table.ParseColumn(j.Field, j.Theirs)
@@ -214,7 +219,8 @@ func describeColumnJoin(runtime branch.Runtime, c *SchemaConflict, j cellmerge.L
 		return
 	}
 
-	// Without the target's record the lists join soundly, and incoming values still meet the target's type.
+	// If the target's definition is reduced to the column's type and position, the two definitions merge
+	// correctly as lists, and incoming values are still checked against the target's type.
 	plain := table.Column{Name: ours.Field(), Type: ours.Type, Position: ours.Position}
 	cell := plain.Cell().Enc
 	joined, isJoined := value.MergeLists(j.Base, cell, j.Theirs)
@@ -233,7 +239,7 @@ func describeColumnJoin(runtime branch.Runtime, c *SchemaConflict, j cellmerge.L
 		c.Ours = append(c.Ours, dependentFields(runtime, bytes.Clone(j.OurRow), ours.Field())...)
 	case isCompatible:
 		c.Merged = []value.Field{{Name: j.Field, Enc: merged}}
-	case ours.Dropped: // on both sides, so its name does not matter
+	case ours.Dropped: // dropped on both sides, so its name does not matter
 		c.Merged = c.Ours
 	case ours.Name != theirs.Name:
 		c.Problem = fmt.Sprintf("column %q is named %q here and %q on the source", ours.Field(), ours.Name, theirs.Name)

@@ -15,7 +15,8 @@ import (
 	"aergo/table/value"
 )
 
-// defineColumn returns a transaction that sets the column n of table t, after a change.
+// defineColumn returns a transaction that defines column n of table t as an integer column, altered by
+// change.
 func defineColumn(change func(*table.Column)) []table.Spec {
 	c := table.Column{Name: "n", Type: value.TypeInteger}
 	change(&c)
@@ -23,17 +24,17 @@ func defineColumn(change func(*table.Column)) []table.Spec {
 }
 
 // newSides returns two branches of edition 2 that share a table t with a column n and a row r.
-func newSides(t *testing.T) (ours, theirs *line) {
+func newSides(t *testing.T) (ours, theirs *testBranch) {
 	t.Helper()
 	b := newTestLedger(t)
 	b.Edition = editions.Edition2
-	ours = b.line(1, b.root)
+	ours = b.newBranch(1, b.root)
 	ours.commit(defineColumn(func(*table.Column) {}), put("r", num("n", 1)))
-	return ours, b.line(2, ours.head)
+	return ours, b.newBranch(2, ours.head)
 }
 
-// wantRefusal checks that merging a block fails for a conflict of schemas.
-func (l *line) wantRefusal(source branch.Block, problem string) {
+// wantRefusal checks that merging source fails with a schema conflict whose message contains problem.
+func (l *testBranch) wantRefusal(source branch.Block, problem string) {
 	l.t.Helper()
 	plan, err := NewPlan(l.t.Context(), l.Chain, l.Edition, l.head, source)
 	must.Do(l.t, err)
@@ -82,7 +83,7 @@ func TestMergeDropsAColumnWithAnOpenCell(t *testing.T) {
 	theirs.merge(ours.head, object.ModeExclude)
 	ours.commit(put("r", num("n", 2)), slices.Concat(del("q"), put("s")))
 	theirs.commit(put("r", num("n", 3)), put("q", num("n", 3)))
-	theirs.merge(ours.head, object.ModeExclude) // the deletion waits, so any value of the target may be unseen
+	theirs.merge(ours.head, object.ModeExclude) // the deletion waits, so the source may have missed any of the target's values
 	theirs.commit(defineColumn(func(c *table.Column) { c.Dropped = true }))
 	if _, res := ours.merge(theirs.head, object.ModeExclude); res.Applied == 0 {
 		t.Error("the drop was not applied")

@@ -23,11 +23,12 @@ type SchemaConflict struct {
 	Problem string // a clause for the error message
 	Advice  string // a clause for the error's hint
 
-	// Before is a value that the field must have on the target for the merge to run; nil if it runs as it is.
+	// Before is a value that the field must have on the target for the merge to run; nil if the field needs
+	// no change.
 	Before []byte
-	// Expected is the field's value after that merge if the source's change arrives; nil if it is not known.
-	// The change may wait instead, for instance because its author may not change the table. A later commit
-	// must not bring it in then.
+	// Expected is the field's value after a merge with Before set, provided that the source's change is
+	// applied; nil if it is not known. The change may wait instead, for instance because its author may not
+	// change the table. A later commit must then not apply it.
 	Expected []byte
 	// Merged are the fields to set after the merge if the two sides' changes are compatible, else nil.
 	Merged []value.Field

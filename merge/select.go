@@ -12,7 +12,7 @@ import (
 	"aergo/repo/store"
 )
 
-// Selection describes an order that names its transactions.
+// Selection describes a pick, a replay or a drop: the target, and the transactions to decide.
 type Selection struct {
 	Target branch.Block
 	Kind   object.OrderKind // pick, replay or drop
@@ -23,14 +23,14 @@ type Selection struct {
 // change are skipped and counted in Result.Already. A pick of transactions that the target has excluded fails
 // with ErrExcluded, and Result.Overruled lists them.
 func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selection, req Request) (*Result, error) {
-	spans, left, err := s.spans(ctx, branch.Chain{Objects: w}, req.Branch)
+	spans, skipped, err := s.spans(ctx, branch.Chain{Objects: w}, req.Branch)
 	switch {
 	case err != nil:
 		return nil, err
-	case len(left.Overruled) > 0:
-		return &left, fmt.Errorf("%s: %w: %d of the selected transactions", s.Kind, ErrExcluded, countEntries(left.Overruled))
+	case len(skipped.Overruled) > 0:
+		return &skipped, fmt.Errorf("%s: %w: %d of the selected transactions", s.Kind, ErrExcluded, countEntries(skipped.Overruled))
 	case len(spans) == 0:
-		return &left, fmt.Errorf("%s: %w: this branch has already merged all of it", s.Kind, ErrNothing)
+		return &skipped, fmt.Errorf("%s: %w: this branch has already merged all of it", s.Kind, ErrNothing)
 	}
 
 	order := &object.Order{Kind: s.Kind}
@@ -53,40 +53,40 @@ func Select(ctx context.Context, l *branch.Ledger, w store.Writer, s Selection, 
 		return nil, hint.With(err, "change the table with aergo schema first, so that the transaction fits it")
 	}
 
-	m.result.Already = left.Already
+	m.result.Already = skipped.Already
 	return m.seal(ctx, order)
 }
 
-// spans returns, without duplicates, the named transactions that the order may decide. left counts the
-// others.
-func (s Selection) spans(ctx context.Context, c branch.Chain, onBranch object.Hash) (spans []branch.Span, left Result, err error) {
+// spans returns, without duplicates, the selected transactions whose verdict the pick, replay or drop may
+// set. skipped reports the other selected transactions.
+func (s Selection) spans(ctx context.Context, c branch.Chain, onBranch object.Hash) (spans []branch.Span, skipped Result, err error) {
 	taken := map[object.Hash][]object.Run{}
 	for _, item := range s.Items {
 		batch, err := c.Batch(ctx, item.Batch)
 		if err != nil {
-			return nil, left, err
+			return nil, skipped, err
 		}
-		if batch.IsSystem() { // only a merge brings it
+		if batch.IsSystem() { // only a merge can bring a system batch
 			continue
 		}
 		have, err := c.Verdicts(s.Target).Runs(ctx, batch.Mark.Height, batch.ID)
 		if err != nil {
-			return nil, left, err
+			return nil, skipped, err
 		}
 		if err := branch.CheckBatchScope(batch, onBranch, s.Target.Height+1); err != nil {
-			return nil, left, fmt.Errorf("%s: %w", s.Kind, err)
+			return nil, skipped, fmt.Errorf("%s: %w", s.Kind, err)
 		}
 
 		// A pick decides transactions without a verdict; a replay or a drop decides excluded transactions.
 		named := object.Run{First: item.First, Count: item.Count}
 		open := runset.Union(runset.Intersect(runset.Only(have, object.VerdictExcluded), named))
-		left.Already += item.Count - runset.Count(open)
+		skipped.Already += item.Count - runset.Count(open)
 		if s.Kind == object.OrderPick {
 			if len(open) > 0 {
-				left.Overruled = append(left.Overruled, branch.BatchVerdicts{MarkHeight: batch.Mark.Height, Batch: batch.ID, Runs: open})
+				skipped.Overruled = append(skipped.Overruled, branch.BatchVerdicts{MarkHeight: batch.Mark.Height, Batch: batch.ID, Runs: open})
 			}
 			open = runset.Subtract([]object.Run{named}, have)
-			left.Already -= runset.Count(open)
+			skipped.Already -= runset.Count(open)
 		}
 
 		open = runset.Subtract(open, taken[batch.ID])
@@ -99,7 +99,7 @@ func (s Selection) spans(ctx context.Context, c branch.Chain, onBranch object.Ha
 			spans = append(spans, span)
 		}
 	}
-	return spans, left, nil
+	return spans, skipped, nil
 }
 
 func countEntries(list []branch.BatchVerdicts) (n uint64) {

@@ -8,17 +8,17 @@ import (
 	"aergo/repo/object"
 )
 
-// Whatever a source did, a target that did nothing to the same rows takes all of it and
-// ends where the source is.
+// A target that has not touched the source's rows takes all of the source's transactions, and ends with the
+// same rows as the source.
 func TestMergingIntoAnUntouchedTargetGivesTheSource(t *testing.T) {
 	rng := random.New(t)
 	for range 150 {
 		b := newTestLedger(t)
-		target := b.line(1, b.root)
+		target := b.newBranch(1, b.root)
 		for range rng.IntN(6) {
 			target.commit(randomSpecs(rng, 4, true))
 		}
-		from := b.line(2, target.head)
+		from := b.newBranch(2, target.head)
 		for range 1 + rng.IntN(12) {
 			from.commit(randomSpecs(rng, 4, true), randomSpecs(rng, 4, true))
 		}
@@ -33,11 +33,11 @@ func TestMergingIntoAnUntouchedTargetGivesTheSource(t *testing.T) {
 	}
 }
 
-// What makes a row as a whole must not bring back a field that a put took away.
+// Merging the insertion of a whole row must not restore a field that a later put has unset.
 func TestFieldsUnsetStayUnset(t *testing.T) {
 	b := newTestLedger(t)
-	target := b.line(1, b.root)
-	from := b.line(2, b.root)
+	target := b.newBranch(1, b.root)
+	from := b.newBranch(2, b.root)
 	from.commit(insert("r", num("a", 2)), unset("r", "a"))
 	target.commit(put("elsewhere", num("n", 1)))
 	_, res := target.merge(from.head, object.ModeExclude)
@@ -46,12 +46,12 @@ func TestFieldsUnsetStayUnset(t *testing.T) {
 	}
 }
 
-// Theirs forces what conflicts, and leaves alone what the source took back.
+// The mode "theirs" forces conflicting changes, but not changes that the source has reverted.
 func TestTheirsDoesNotForceWhatTheSourceTookBack(t *testing.T) {
 	b := newTestLedger(t)
-	ours := b.line(1, b.root)
+	ours := b.newBranch(1, b.root)
 	ours.commit(put("r", num("n", 0)), put("s", num("n", 0)))
-	theirs := b.line(2, ours.head)
+	theirs := b.newBranch(2, ours.head)
 	theirs.commit(append(put("r", num("n", 1)), put("s", num("n", 1))...))
 	theirs.commit(put("r", num("n", 0)))
 	ours.commit(put("r", num("n", 9)), put("s", num("n", 9)))
@@ -61,8 +61,8 @@ func TestTheirsDoesNotForceWhatTheSourceTookBack(t *testing.T) {
 	}
 }
 
-// rows returns the rows of the state, but for the one named.
-func (l *line) rows(without string) map[string]string {
+// rows returns all rows of the branch's state except the row named without.
+func (l *testBranch) rows(without string) map[string]string {
 	l.t.Helper()
 	out := map[string]string{}
 	must.Do(l.t, l.State(l.head).Range(l.t.Context(), nil, nil, func(k, row []byte) error {

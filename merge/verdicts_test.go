@@ -14,14 +14,14 @@ import (
 	"aergo/table/value"
 )
 
-// A source that goes on from the target but has decided otherwise is merged, and overturns
-// nothing.
+// A source that descends from the target but has different verdicts is merged instead of fast-forwarded, and
+// overturns none of the target's verdicts.
 func TestNoFastForwardOverAVerdict(t *testing.T) {
 	n := func(v uint64) []table.Spec { return put("r", num("n", v)) }
-	type sides struct{ ours, theirs *line }
+	type sides struct{ ours, theirs *testBranch }
 	for _, test := range []struct {
 		name      string
-		more      func(s sides) // after theirs has merged ours
+		more      func(s sides) // runs after theirs has merged ours
 		forward   bool
 		upToDate  bool
 		overruled int
@@ -31,17 +31,17 @@ func TestNoFastForwardOverAVerdict(t *testing.T) {
 		{name: "nothing to bring", more: func(s sides) {
 			s.ours.merge(s.theirs.head, object.ModeExclude)
 		}, upToDate: true, overruled: 1, row: `{"n":2}`},
-		{name: "the exclusion was dropped", more: func(s sides) { must.Do(s.ours.t, s.theirs.orderAll(object.OrderDrop)) }, row: `{"n":2}`},
+		{name: "the exclusion was dropped", more: func(s sides) { must.Do(s.ours.t, s.theirs.orderAllExcluded(object.OrderDrop)) }, row: `{"n":2}`},
 		{name: "decided alike in the end", more: func(s sides) {
 			s.theirs.commit(n(1))
-			must.Do(s.ours.t, s.theirs.orderAll(object.OrderReplay))
+			must.Do(s.ours.t, s.theirs.orderAllExcluded(object.OrderReplay))
 		}, forward: true, row: `{"n":2}`},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			b := newTestLedger(t)
-			ours := b.line(1, b.root)
+			ours := b.newBranch(1, b.root)
 			ours.commit(n(1))
-			theirs := b.line(2, ours.head)
+			theirs := b.newBranch(2, ours.head)
 			ours.commit(n(2))
 			theirs.commit(n(3))
 			theirs.merge(ours.head, object.ModeExclude)
@@ -49,11 +49,11 @@ func TestNoFastForwardOverAVerdict(t *testing.T) {
 			plan, err := NewPlan(t.Context(), b.Chain, b.Edition, ours.head, theirs.head)
 			must.Do(t, err)
 			if test.upToDate {
-				// The other way round: theirs takes the block that ours made of it.
+				// Plan the opposite direction: theirs takes the block in which ours merged it.
 				plan, err = NewPlan(t.Context(), b.Chain, b.Edition, theirs.head, ours.head)
 				must.Do(t, err)
 			}
-			if plan.FastForward != test.forward || plan.UpToDate != test.upToDate || len(selected(plan.Overruled)) != test.overruled {
+			if plan.FastForward != test.forward || plan.UpToDate != test.upToDate || len(txIDsOf(plan.Overruled)) != test.overruled {
 				t.Errorf("fast-forward %v, up to date %v, overruled %v", plan.FastForward, plan.UpToDate, plan.Overruled)
 			}
 			if !plan.FastForward && !plan.UpToDate {
@@ -69,24 +69,25 @@ func TestNoFastForwardOverAVerdict(t *testing.T) {
 	}
 }
 
-// orderAll gives an order about everything that is excluded.
-func (l *line) orderAll(kind object.OrderKind) error {
+// orderAllExcluded applies an order of the given kind to every excluded transaction of the branch.
+func (l *testBranch) orderAllExcluded(kind object.OrderKind) error {
 	l.t.Helper()
 	var items []object.Selection
 	must.Do(l.t, l.Verdicts(l.head).EachExcluded(l.t.Context(), func(batch object.Hash, index uint64) error {
 		items = append(items, object.Selection{Batch: batch, First: index, Count: 1})
 		return nil
 	}))
-	_, err := l.order(kind, items...)
+	_, err := l.applyOrder(kind, items...)
 	return err
 }
 
-// What cannot even be forced is in the account, by the name of the forced transaction.
+// If a change cannot even be forced, the exclusion is recorded for the forcing transaction, not for the
+// original.
 func TestTheirsAccountsForWhatItCannotForce(t *testing.T) {
 	b := newTestLedger(t)
-	ours := b.line(1, b.root)
+	ours := b.newBranch(1, b.root)
 	ours.commit(put("r", num("n", 1), num("m", 1)), put("s", num("n", 1)))
-	theirs := b.line(2, ours.head)
+	theirs := b.newBranch(2, ours.head)
 	theirs.commit([]table.Spec{spec(table.Put, "r", 0, num("m", 2)), spec(table.Incr, "r", 0, num("n", 1))}, put("s", num("n", 2)))
 	ours.commit(put("r", num("m", 3), value.Field{Name: "n", Enc: value.AppendText(nil, "x")}), put("s", num("n", 3)))
 	_, res := ours.merge(theirs.head, object.ModeTheirs)
@@ -107,9 +108,9 @@ func TestTheirsAccountsForWhatItCannotForce(t *testing.T) {
 
 func TestAPickOfWhatIsExcludedHere(t *testing.T) {
 	b := newTestLedger(t)
-	ours := b.line(1, b.root)
+	ours := b.newBranch(1, b.root)
 	ours.commit(put("r", num("n", 1)))
-	theirs := b.line(2, ours.head)
+	theirs := b.newBranch(2, ours.head)
 	batch := theirs.commit(put("r", num("n", 2)), put("s", num("n", 2)))
 	late := theirs.commit(put("t", num("n", 2)))
 	ours.commit(put("r", num("n", 3)))
@@ -120,19 +121,19 @@ func TestAPickOfWhatIsExcludedHere(t *testing.T) {
 	must.Do(t, err)
 	ours.merge(at, object.ModeExclude)
 	before := ours.head
-	res, err := ours.order(object.OrderPick, sel(late, 0, 1), sel(batch, 0, 2))
-	if !errors.Is(err, ErrExcluded) || res.Already != 1 || len(selected(res.Overruled)) != 1 || ours.head.ID != before.ID {
+	res, err := ours.applyOrder(object.OrderPick, sel(late, 0, 1), sel(batch, 0, 2))
+	if !errors.Is(err, ErrExcluded) || res.Already != 1 || len(txIDsOf(res.Overruled)) != 1 || ours.head.ID != before.ID {
 		t.Errorf("result %+v, %v", res, err)
 	}
-	if _, err := ours.order(object.OrderPick, sel(batch, 1, 1)); !errors.Is(err, ErrNothing) {
+	if _, err := ours.applyOrder(object.OrderPick, sel(batch, 1, 1)); !errors.Is(err, ErrNothing) {
 		t.Errorf("what is applied: %v", err)
 	}
 }
 
-// An account that is not in its form is refused, not believed.
+// A malformed verdict tree is refused.
 func TestDisputesOfAMalformedAccount(t *testing.T) {
 	b := newTestLedger(t)
-	l := b.line(1, b.root)
+	l := b.newBranch(1, b.root)
 	batch := l.commit(put("r", num("n", 1)))
 	good := l.Verdicts(l.head)
 	key := make([]byte, 8+object.HashSize+4)

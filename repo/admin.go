@@ -24,17 +24,20 @@ type (
 	Contradiction = admin.Contradiction
 	// SealedHeader is a header of the delegates' chain with the seal of its producer.
 	SealedHeader = admin.SealedHeader
-	// Ticket is the application of a future delegate to the founder of a network.
+	// Ticket holds the details that a future delegate gives to the founder of a network in order to take
+	// part.
 	Ticket = admin.Ticket
 	// FoundRequest has the settings and the first delegates of a new network.
 	FoundRequest = admin.FoundRequest
-	// Governor accepts signed changes of its Directory.
+	// Governor is a repository, local or remote, that accepts signed changes to its Directory.
 	Governor = admin.Governor
 	// NetworkInfo is the state of a repository's network, as one of its nodes sees it.
 	NetworkInfo = admin.NetworkInfo
-	// NetworkBranch has the accepted and the final head of a branch.
+	// NetworkBranch holds two heads of a branch: the newest block that the delegates have accepted, and the
+	// newest block that is final.
 	NetworkBranch = admin.NetworkBranch
-	// NetworkElection describes the current term of a network that counts terms for a governor.
+	// NetworkElection describes the current term, the period between two elections of delegates. It applies
+	// to networks that count such terms for their governing contract.
 	NetworkElection = admin.NetworkElection
 	// NetworkDelegate is a delegate, or a candidate who can be elected.
 	NetworkDelegate = admin.NetworkDelegate
@@ -69,13 +72,15 @@ func (r *Repo) MayPush(ctx context.Context, k directory.Key, branchName string) 
 	return admin.CheckCanPush(ctx, r.in, k, branchName)
 }
 
-// Upgrade brings the repository to the newest edition. In a network it is the vote of this node's candidate.
+// Upgrade brings the repository to the newest edition. If a network runs the repository, Upgrade instead
+// votes for that edition, as the candidate for delegate that this node represents.
 func (r *Repo) Upgrade(ctx context.Context, req UpgradeRequest) (UpgradeResult, error) {
 	return admin.Upgrade(ctx, r.in, req)
 }
 
-// EditionToAnnounce returns the change by which this node's candidate announces the edition it accepts
-// unvoted.
+// EditionToAnnounce returns the Directory change by which this node, as a candidate for delegate, announces
+// which edition it is ready for without an explicit vote. needed is false if that edition is already
+// announced, or if this node's identity is not a candidate.
 func (r *Repo) EditionToAnnounce(ctx context.Context) (req DirectoryChange, needed bool, err error) {
 	return admin.EditionAnnouncement(ctx, r.in)
 }
@@ -88,12 +93,14 @@ func (r *Repo) Evidence(ctx context.Context) ([]Contradiction, error) {
 // ParseTicket reads the text form of a ticket.
 func ParseTicket(s string) (Ticket, error) { return admin.ParseTicket(s) }
 
-// TicketOf returns the ticket of a key for the networks of this repository's lineage.
+// TicketOf returns the [Ticket] with which signer applies to become a delegate. The ticket is valid for any
+// network that runs this repository or one of its clones.
 func (r *Repo) TicketOf(ctx context.Context, name string, signer consensus.Signer, address string) (Ticket, error) {
 	return admin.TicketOf(ctx, r.in, name, signer, address)
 }
 
-// NewTicket returns the ticket of a key for the networks of a lineage.
+// NewTicket returns the [Ticket] with which signer applies to become a delegate. The ticket is valid for any
+// network that runs a repository of the given lineage.
 func NewTicket(lineage object.Hash, name string, signer consensus.Signer, address string) Ticket {
 	return admin.NewTicket(lineage, name, signer, address)
 }
@@ -103,17 +110,19 @@ func (r *Repo) FoundNetwork(ctx context.Context, req FoundRequest) (DirectoryCha
 	return founding.FoundNetwork(ctx, r.in, req)
 }
 
-// SignDirectory signs a change on top of the newest known Directory, for the producer of its next block.
+// SignDirectory signs a change on top of the newest known Directory, without applying it. The result is to be
+// sent to the producer of the Directory's next block.
 func (r *Repo) SignDirectory(ctx context.Context, req DirectoryChange) (Submission, error) {
 	return admin.SignDirectory(ctx, r.in, req)
 }
 
-// DirectoryDecided returns the final Directory block that holds a signed change; false if there is none yet.
+// DirectoryDecided returns the final Directory block that holds the signed change s. It returns false if
+// there is no such block yet.
 func (r *Repo) DirectoryDecided(ctx context.Context, s Submission) (DirectoryChangeResult, bool, error) {
 	return admin.DirectoryDecided(ctx, r.in, s)
 }
 
-// Govern makes a signed change in a repository that its owner runs.
+// Govern applies a signed change to the Directory of a repository that its owner runs without a network.
 func (r *Repo) Govern(ctx context.Context, s Submission) (DirectoryChangeResult, error) {
 	return admin.Govern(ctx, r.in, s)
 }
@@ -148,7 +157,7 @@ func (r *Repo) SealAs(ctx context.Context, name string) error {
 // Sealer returns the name of the identity that seals new blocks.
 func (r *Repo) Sealer() string { return admin.Sealer(r.in) }
 
-// Delegate returns the identity that makes blocks here if it is elected.
+// Delegate returns the identity with which this node makes blocks if it is elected as a delegate.
 func (r *Repo) Delegate(ctx context.Context) (branch.Signer, error) {
 	return admin.ThisDelegate(ctx, r.in)
 }
@@ -158,7 +167,7 @@ func (r *Repo) Servers(ctx context.Context) ([]directory.Identity, error) {
 	return admin.Servers(ctx, r.in)
 }
 
-// Network returns the state of the repository's network as far as the repository's files have it.
+// Network returns the state of the repository's network as recorded in the repository's files.
 func (r *Repo) Network(ctx context.Context) (NetworkInfo, error) {
 	return admin.Network(ctx, r.in)
 }

@@ -12,19 +12,20 @@ import (
 	"aergo/repo/editions"
 )
 
-// stoppedWorld returns a world of an edition whose clock stands still, at what the pointer says.
-func stoppedWorld(t *testing.T, edition uint64) (*repotest.World, *time.Time) {
+// frozenClockWorld returns a World of the given edition, and a pointer to the time that its clock reports.
+// The clock moves only when the caller changes that time.
+func frozenClockWorld(t *testing.T, edition uint64) (*repotest.World, *time.Time) {
 	w, now := repotest.NewWorld(t), time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	w.Opts.Clock, w.Opts.Edition = func() time.Time { return now }, &edition
 	return w, &now
 }
 
-// TestBlocksFromTheFutureStayOut brings a block that a wrong clock has made by every way, until its time has
-// come.
+// TestBlocksFromTheFutureStayOut checks that fetch, pull, push and merge all refuse a block whose time is too
+// far ahead of the clock, and accept it once the clock has caught up.
 func TestBlocksFromTheFutureStayOut(t *testing.T) {
 	ctx := t.Context()
 	for _, edition := range []uint64{1, branch.Edition} {
-		w, now := stoppedWorld(t, edition)
+		w, now := frozenClockWorld(t, edition)
 		r := w.Init("a", "ada")
 		repotest.Put(t, r, "first", "n", 1)
 		c := w.Clone("a", "c", "ada")
@@ -49,7 +50,8 @@ func TestBlocksFromTheFutureStayOut(t *testing.T) {
 			}
 		}
 
-		// What a release has made is cloned as it was, and who has a history goes on with it.
+		// Clone checks block times only in editions with BlockTime, so that older histories can still be
+		// cloned. A repository that already has the block can still verify and pull.
 		_, _, err = w.TryClone("d", "ada", repo.CloneRequest{From: "c"})
 		if isNew := editions.Of(edition).BlockTime; errors.Is(err, repo.ErrAhead) != isNew || err != nil && !isNew {
 			t.Errorf("edition %d, clone: %v", edition, err)
@@ -68,11 +70,12 @@ func TestBlocksFromTheFutureStayOut(t *testing.T) {
 	}
 }
 
-// TestWorkOfAWrongClockIsPicked picks a change out of a history that lies ahead. The block that it was
-// written on travels with it, and is no more acceptable for that.
+// TestWorkOfAWrongClockIsPicked checks that a change can be cherry-picked out of a history dated in the
+// future, and pushed. The block that the change was written on is transferred with it, but still cannot be
+// pushed as the head of a branch.
 func TestWorkOfAWrongClockIsPicked(t *testing.T) {
 	ctx := t.Context()
-	w, now := stoppedWorld(t, branch.Edition)
+	w, now := frozenClockWorld(t, branch.Edition)
 	w.Init("a", "ada")
 	c := w.Clone("a", "c", "ada")
 	_, err := c.CreateBranch(ctx, "right", "")
@@ -99,10 +102,11 @@ func TestWorkOfAWrongClockIsPicked(t *testing.T) {
 	}
 }
 
-// TestCallsOfAClientAhead submits calls that are signed by another clock than the repository's.
+// TestCallsOfAClientAhead checks that a call signed by a client whose clock is ahead is accepted up to
+// branch.MaxAhead, and refused beyond that.
 func TestCallsOfAClientAhead(t *testing.T) {
 	ctx := t.Context()
-	w, now := stoppedWorld(t, branch.Edition)
+	w, now := frozenClockWorld(t, branch.Edition)
 	r := w.Init("a", "ada")
 	_, err := r.SetContract(ctx, "log", []byte(repotest.LogContract))
 	must.Do(t, err)

@@ -69,7 +69,7 @@ type Editor interface {
 	Undo(ctx context.Context) (oplog.Entry, error)
 }
 
-// Rewriter takes back and rewrites work that nobody else has. Package rewrite documents the methods.
+// Rewriter undoes and rewrites unpublished work. Package rewrite documents the methods.
 type Rewriter interface {
 	UndoMany(ctx context.Context, req UndoRequest) ([]oplog.Entry, error)
 	CommandOperations(ctx context.Context) ([]oplog.Entry, error)
@@ -146,7 +146,7 @@ type Prover interface {
 	Checkpoint(ctx context.Context, since uint64) ([]byte, error)
 }
 
-// Syncer works with other repositories.
+// Syncer manages remotes, and fetches from and pushes to them.
 type Syncer interface {
 	Remotes(ctx context.Context) ([]RemoteInfo, error)
 	AddRemote(ctx context.Context, name ref.Name, url string) error

@@ -17,7 +17,8 @@ import (
 	"aergo/table"
 )
 
-// randomChange is a transaction on few rows and fields, so that many meet.
+// randomChange returns a random transaction as a JSON line. It uses few rows and fields, so that conflicts
+// are frequent.
 func randomChange(random *rand.Rand) string {
 	one := func() string {
 		op := []string{"put", "put", "put", "incr", "insert", "replace", "del"}[random.IntN(7)]
@@ -33,9 +34,9 @@ func randomChange(random *rand.Rand) string {
 	return `{"tx":[` + one() + "," + one() + "]}"
 }
 
-// TestConflictsAgreeWithTheBlock merges random histories, and compares what conflicts say
-// with what the blocks, decided by another code, committed: the rule and, by its hash, what
-// was found in the way.
+// TestConflictsAgreeWithTheBlock merges random histories and compares the reported conflicts with the
+// exclusions in the merge block, which separate code computes. They must agree on the reason, and on the hash
+// of the conflicting value.
 func TestConflictsAgreeWithTheBlock(t *testing.T) { sinceEdition(t, 0, compareRandomConflicts) }
 
 func compareRandomConflicts(t *testing.T, edition uint64) {
@@ -64,12 +65,12 @@ func compareRandomConflicts(t *testing.T, edition uint64) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		told := conflicts(t, r)
-		if len(told) != len(m.Excluded) {
-			t.Fatalf("%d conflicts, %d excluded: %+v", len(told), len(m.Excluded), told)
+		reported := conflicts(t, r)
+		if len(reported) != len(m.Excluded) {
+			t.Fatalf("%d conflicts, %d excluded: %+v", len(reported), len(m.Excluded), reported)
 		}
 		if !m.UpToDate {
-			compared += compareConflicts(t, r, edition, m.Block, told)
+			compared += compareConflicts(t, r, edition, m.Block, reported)
 		}
 	}
 	if t.Logf("%d conflicts", compared); compared == 0 {
@@ -77,8 +78,9 @@ func compareRandomConflicts(t *testing.T, edition uint64) {
 	}
 }
 
-// compareConflicts compares conflicts with the exclusions that a block committed.
-func compareConflicts(t *testing.T, r *repo.Repo, edition uint64, block object.Hash, told map[repo.TxID]repo.Conflict) int {
+// compareConflicts compares the reported conflicts with the exclusions recorded in block, and returns the
+// number of exclusions.
+func compareConflicts(t *testing.T, r *repo.Repo, edition uint64, block object.Hash, reported map[repo.TxID]repo.Conflict) int {
 	t.Helper()
 	b, err := repotest.Chain(r).Block(t.Context(), block)
 	if err != nil {
@@ -92,7 +94,7 @@ func compareConflicts(t *testing.T, r *repo.Repo, edition uint64, block object.H
 	for i := range body.Entries {
 		e := &body.Entries[i]
 		for _, x := range e.Excluded {
-			c := told[repo.TxID{Batch: e.Batch, Index: x.Index}]
+			c := reported[repo.TxID{Batch: e.Batch, Index: x.Index}]
 			if len(c.Cells) == 0 {
 				t.Fatalf("%s.%d: no cell: %+v", e.Batch.Short(), x.Index, c)
 			}
@@ -100,15 +102,17 @@ func compareConflicts(t *testing.T, r *repo.Repo, edition uint64, block object.H
 			if first.Reason != x.Reason || uint64(first.Op) != x.Op || x.Field != "" && first.Field != x.Field {
 				t.Errorf("%s.%d: the first cell is %+v, the block says %+v", e.Batch.Short(), x.Index, first, x)
 			}
-			// What the transaction did itself before is in what the block found.
+			// The value that the block recorded includes the transaction's own earlier writes to the row, so
+			// it cannot be compared if there are any.
 			own := slices.ContainsFunc(c.Operations[:first.Op], func(o repo.Operation) bool {
 				return o.Table == first.Table && slices.Equal(o.Key, first.Key)
 			})
 			if v := first.Ours; x.Field != "" && !own {
 				if edition > 1 && !c.IsListed {
-					// What waits is set against the target as it was. The block names what the merge shows.
+					// A waiting transaction is reported against the target's value before the merge, whereas
+					// the block records the value after it.
 					if was := versionAt(t, r, b.Parent, first); !bytes.Equal(foundHash(v), foundHash(was)) {
-						t.Errorf("%s.%d: ours is %s, the target had %s", e.Batch.Short(), x.Index, side(v), side(was))
+						t.Errorf("%s.%d: ours is %s, the target had %s", e.Batch.Short(), x.Index, formatSide(v), formatSide(was))
 					}
 					v = versionAt(t, r, block, first)
 				}
@@ -127,7 +131,7 @@ func compareConflicts(t *testing.T, r *repo.Repo, edition uint64, block object.H
 	return n
 }
 
-// versionAt returns what a block has in the field of a cell.
+// versionAt returns the value of cell x at the given block.
 func versionAt(t *testing.T, r *repo.Repo, block object.Hash, x repo.Cell) repo.Version {
 	t.Helper()
 	row, err := r.Get(t.Context(), x.Table, x.Key[0].String(), block.String())
@@ -142,11 +146,12 @@ func versionAt(t *testing.T, r *repo.Repo, block object.Hash, x repo.Cell) repo.
 	return repo.Version{Known: true}
 }
 
-// foundHash is the hash by which a block names what it found in a field.
+// foundHash returns the hash that an exclusion records for the field value v, or nil if the field does not
+// exist.
 func foundHash(v repo.Version) []byte {
 	if !v.Exists {
 		return nil
 	}
-	h := table.Version(v.Value) // of a value, too, it is the start of the SHA-256
+	h := table.Version(v.Value) // a prefix of the SHA-256, as for a row
 	return h[:]
 }

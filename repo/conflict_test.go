@@ -18,7 +18,7 @@ import (
 	"aergo/table/value"
 )
 
-// conflicts returns what is excluded at the head, by transaction.
+// conflicts returns the conflicts at the head, keyed by transaction.
 func conflicts(t testing.TB, r *repo.Repo) map[repo.TxID]repo.Conflict {
 	t.Helper()
 	out := map[repo.TxID]repo.Conflict{}
@@ -35,20 +35,22 @@ func conflicts(t testing.TB, r *repo.Repo) map[repo.TxID]repo.Conflict {
 	return out
 }
 
-// sides writes the cells of a conflict: "t/a n: 1 9 2", with who wrote base and ours.
-func sides(c repo.Conflict) string {
+// formatSides formats each cell of c as "table/key field reason: base ours theirs". A value that ada did not
+// write is followed by "@" and its author.
+func formatSides(c repo.Conflict) string {
 	var out []string
 	for _, x := range c.Cells {
 		key := ""
 		for _, k := range x.Key {
 			key += "/" + k.String()
 		}
-		out = append(out, fmt.Sprintf("%s%s %s %s: %s %s %s", x.Table, key, x.Field, x.Reason, side(x.Base), side(x.Ours), side(x.Theirs)))
+		out = append(out, fmt.Sprintf("%s%s %s %s: %s %s %s", x.Table, key, x.Field, x.Reason, formatSide(x.Base), formatSide(x.Ours),
+			formatSide(x.Theirs)))
 	}
 	return strings.Join(out, "; ")
 }
 
-func side(v repo.Version) string {
+func formatSide(v repo.Version) string {
 	text := "?"
 	switch {
 	case !v.Known:
@@ -68,7 +70,8 @@ func side(v repo.Version) string {
 	return text
 }
 
-// TestSidesOfEachReason merges one conflict of each kind and looks at what both sides have.
+// TestSidesOfEachReason produces one conflict of each kind, in every edition, and checks the base, ours and
+// theirs that are reported for it.
 func TestSidesOfEachReason(t *testing.T) {
 	const first = `{"op":"put","table":"t","key":"a","fields":{"n":1,"s":"x","l":["p"]}}`
 	cases := map[string]struct{ theirs, ours, want, first string }{
@@ -139,20 +142,21 @@ func TestSidesOfEachReason(t *testing.T) {
 		want = append(want, cmp.Or(sidesInEdition3[name], want[editions.Edition2]))
 		t.Run(name, func(t *testing.T) {
 			sinceEdition(t, 0, func(t *testing.T, edition uint64) {
-				mergeSides(t, initEdition(t, edition), first, c.theirs, c.ours, want[edition])
+				checkMergeSides(t, initEdition(t, edition), first, c.theirs, c.ours, want[edition])
 			})
 		})
 	}
 }
 
-// sidesInEdition2 has the cases of TestSidesOfEachReason in which edition 2 differs: it lists the value that
-// a choice would give, additions included, and a deletion disputes the row as a whole.
+// sidesInEdition2 holds the cases of TestSidesOfEachReason in which edition 2 differs. That edition lists the
+// value that choosing theirs would produce, with additions applied, and treats a deletion as a conflict over
+// the whole row.
 var sidesInEdition2 = map[string]string{
 	"a row that is gone":       `t/a  row-gone: {"l":["p"],"n":1,"s":"x"} - {"l":["p"],"n":2,"s":"x"}`,
 	"a row that one deletes":   `t/a  row-changed: {"l":["p"],"n":1,"s":"x"} {"l":["p"],"n":1,"s":"z"} -`,
 	"a sum where no row is":    `t/a  row-gone: {"l":["p"],"n":1,"s":"x"} - {"l":["p"],"n":6,"s":"x"}`,
 	"a sum where no number is": `t/a n field-changed: 1 "many" 6`,
-	// What waits is determined by the rules of its operations.
+	// The reasons given for a waiting transaction come from the preconditions of its operations.
 	"several operations, each in the way": "t/a n field-changed: 1 9 2; t/b n row-exists: - 9 2",
 }
 
@@ -161,8 +165,9 @@ var sidesInEdition3 = map[string]string{
 	"a row that both make": `t/b  row-changed: - {"n":9,"s":"q"} {"n":2,"s":"q"}`,
 }
 
-// mergeSides has a merge exclude a transaction, and compares its sides with what is wanted.
-func mergeSides(t *testing.T, r *repo.Repo, first, theirs, ours, want string) {
+// checkMergeSides commits first, then theirs on a branch and ours on master. It checks that the merge
+// excludes theirs, and that the conflict has the sides in want.
+func checkMergeSides(t *testing.T, r *repo.Repo, first, theirs, ours, want string) {
 	t.Helper()
 	repotest.Apply(t, r, first)
 	repotest.Commit(t, r, "first")
@@ -176,8 +181,8 @@ func mergeSides(t *testing.T, r *repo.Repo, first, theirs, ours, want string) {
 		t.Fatalf("merged %+v, %v", m, err)
 	}
 	got := conflicts(t, r)[tx]
-	if sides(got) != want {
-		t.Errorf("sides\n%s\nwant\n%s", sides(got), want)
+	if formatSides(got) != want {
+		t.Errorf("sides\n%s\nwant\n%s", formatSides(got), want)
 	}
 	for _, x := range got.Cells {
 		if w := x.Ours.By; w == nil || w.Transaction != (repo.TxID{Batch: mine.Batch, Index: 0}) || w.Block != mine.Block {
@@ -189,17 +194,17 @@ func mergeSides(t *testing.T, r *repo.Repo, first, theirs, ours, want string) {
 	}
 }
 
-// TestOursIsWhatTheTurnFound has a merge of edition 0 in which an earlier transaction of the
-// source is what stands in the way of a later one.
+// TestOursIsWhatTheTurnFound checks that in edition 0 "ours" is the value that a transaction found when it
+// ran. Here an earlier transaction of the source wrote that value.
 func TestOursIsWhatTheTurnFound(t *testing.T) {
-	r := initFirst(t, "bob")
+	r := initEdition0(t, "bob")
 	added, late, m := mergeAfterASum(t, r)
 	if len(m.Excluded) != 1 || m.Excluded[0].Transaction != late {
 		t.Fatalf("merged %+v", m)
 	}
 	c := conflicts(t, r)[late]
-	if want := "t/a m field-changed: 6@bob 106@bob 7"; sides(c) != want {
-		t.Errorf("sides %s, want %s", sides(c), want)
+	if want := "t/a m field-changed: 6@bob 106@bob 7"; formatSides(c) != want {
+		t.Errorf("sides %s, want %s", formatSides(c), want)
 	}
 	if w := c.Cells[0].Ours.By; w.Transaction != added || w.Block != m.Block {
 		t.Errorf("ours is by %+v", w)
@@ -210,17 +215,18 @@ func TestOursIsWhatTheTurnFound(t *testing.T) {
 	}
 }
 
-// TestOursIsWhatTheTargetHeld does the same in a merge that compares cells: the sum that the later
-// transaction replaced is in dispute with it, and what else it does stays out, too.
+// TestOursIsWhatTheTargetHeld runs the merge of TestOursIsWhatTheTurnFound in edition 1, which compares
+// cells. The addition that the later transaction overwrote conflicts too, so the rest of its transaction is
+// also excluded.
 func TestOursIsWhatTheTargetHeld(t *testing.T) {
 	r := initEdition(t, 1, "bob")
 	added, late, m := mergeAfterASum(t, r)
 	if len(m.Excluded) != 2 || m.Excluded[0].Transaction != added || m.Excluded[1].Transaction != late {
 		t.Fatalf("merged %+v", m)
 	}
-	told := conflicts(t, r)
+	reported := conflicts(t, r)
 	for tx, want := range map[repo.TxID]string{added: "t/a m field-changed: 1 101 incr5@bob", late: "t/a m field-changed: 6@bob 101 7"} {
-		if got := sides(told[tx]); got != want {
+		if got := formatSides(reported[tx]); got != want {
 			t.Errorf("sides %s, want %s", got, want)
 		}
 	}
@@ -230,8 +236,8 @@ func TestOursIsWhatTheTargetHeld(t *testing.T) {
 	}
 }
 
-// Under the cell merge rules nothing is in the way there: an addition counts until somebody who has seen it
-// writes the number.
+// Under the cell merge rules, a write does not conflict with a concurrent addition. The addition counts until
+// an author who has seen it overwrites the number.
 func TestAnUnseenAdditionOutlivesAWrite(t *testing.T) {
 	r := repotest.New(t, "bob")
 	if _, _, m := mergeAfterASum(t, r); m.Applied != 2 || len(m.Excluded) != 0 || m.Open != 0 {
@@ -243,8 +249,9 @@ func TestAnUnseenAdditionOutlivesAWrite(t *testing.T) {
 	repotest.Verify(t, r)
 }
 
-// mergeAfterASum merges a branch on which bob adds to a number and does something else, and a later
-// transaction replaces the sum, into one that has added to the number as well.
+// mergeAfterASum merges feature into master after both have added to the same number. On feature, bob's
+// transaction (added) adds to the number and writes another row, and a later transaction (late) overwrites
+// the sum.
 func mergeAfterASum(t *testing.T, r *repo.Repo) (added, late repo.TxID, m repo.MergeResult) {
 	t.Helper()
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1,"m":1}}`)
@@ -266,7 +273,8 @@ func mergeAfterASum(t *testing.T, r *repo.Repo) (added, late repo.TxID, m repo.M
 	return repo.TxID{Batch: theirs.Batch, Index: 0}, late, m
 }
 
-// TestInTheWayOfATrial asks about accounts that no block holds.
+// TestInTheWayOfATrial checks that the conflicts of a dry run can be explained, although no block stores its
+// verdicts.
 func TestInTheWayOfATrial(t *testing.T) {
 	r := repotest.New(t)
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1}}`)
@@ -292,8 +300,9 @@ func TestInTheWayOfATrial(t *testing.T) {
 	}
 }
 
-// TestBaseWaitsInAPool has a transaction whose author saw a state long before the block that
-// the batch marks: the branch moved on while it was pending.
+// TestBaseWaitsInAPool checks the base of a conflict when the branch moved while the transaction was
+// uncommitted. The base is the state that the author saw, which is older than the block that the batch refers
+// to.
 func TestBaseWaitsInAPool(t *testing.T) {
 	r := repotest.New(t)
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1,"m":1}}`)
@@ -303,7 +312,7 @@ func TestBaseWaitsInAPool(t *testing.T) {
 	repotest.Commit(t, r, "other")
 	repotest.Checkout(t, r, "master")
 	repotest.CheckoutNew(t, r, "feature")
-	// It agrees with what the merge brings, so that it applies still.
+	// This write of n agrees with the one that the merge brings, so the transaction still applies afterwards.
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":2,"m":3}}`)
 	if m, err := r.Merge(t.Context(), repo.MergeRequest{Source: "other"}); err != nil || len(m.Excluded) > 0 {
 		t.Fatalf("merged %+v, %v", m, err)
@@ -316,8 +325,8 @@ func TestBaseWaitsInAPool(t *testing.T) {
 		t.Fatalf("merged %+v, %v", m, err)
 	}
 	c := conflicts(t, r)[tx]
-	if want := "t/a m field-changed: 1 7 3; t/a n field-changed: 1 7 2"; sides(c) != want {
-		t.Errorf("sides %s, want %s", sides(c), want)
+	if want := "t/a m field-changed: 1 7 3; t/a n field-changed: 1 7 2"; formatSides(c) != want {
+		t.Errorf("sides %s, want %s", formatSides(c), want)
 	}
 	for _, x := range c.Cells {
 		if x.Base.By == nil || x.Base.By.Transaction != (repo.TxID{Batch: first.Batch, Index: 0}) {
@@ -326,7 +335,8 @@ func TestBaseWaitsInAPool(t *testing.T) {
 	}
 }
 
-// TestInheritedIsExplainedWhereItWasDecided passes an exclusion on by a merge.
+// TestInheritedIsExplainedWhereItWasDecided checks that an exclusion inherited through a merge is explained
+// by the block that first excluded the transaction.
 func TestInheritedIsExplainedWhereItWasDecided(t *testing.T) {
 	ctx := t.Context()
 	r := repotest.New(t)
@@ -354,7 +364,7 @@ func TestInheritedIsExplainedWhereItWasDecided(t *testing.T) {
 		t.Fatalf("merged %+v, %v", m, err)
 	}
 	c := conflicts(t, r)[tx]
-	if c.Block != decided.Block || c.Reason != object.ReasonFieldChanged || sides(c) != "t/a n field-changed: 1 9 2" {
+	if c.Block != decided.Block || c.Reason != object.ReasonFieldChanged || formatSides(c) != "t/a n field-changed: 1 9 2" {
 		t.Errorf("the conflict is %+v", c)
 	}
 	s, err := r.Why(ctx, tx.String())
@@ -373,7 +383,8 @@ func TestInheritedIsExplainedWhereItWasDecided(t *testing.T) {
 	}
 }
 
-// TestModesKeepTheRule asks why where the order, not the rule, is the committed reason.
+// TestModesKeepTheRule checks that a conflict still reports the failed precondition when the block records
+// the merge mode, ours or theirs, as the reason.
 func TestModesKeepTheRule(t *testing.T) {
 	for mode, reason := range map[object.Mode]object.Reason{object.ModeOurs: object.ReasonOurs, object.ModeTheirs: object.ReasonSuperseded} {
 		r := repotest.New(t)
@@ -389,16 +400,16 @@ func TestModesKeepTheRule(t *testing.T) {
 			t.Fatal(err)
 		}
 		c := conflicts(t, r)[tx]
-		if c.Reason != reason || sides(c) != "t/a n field-changed: 1 9 2" {
+		if c.Reason != reason || formatSides(c) != "t/a n field-changed: 1 9 2" {
 			data, _ := json.Marshal(c)
-			t.Errorf("%s: the conflict is %s: %s", mode, sides(c), data)
+			t.Errorf("%s: the conflict is %s: %s", mode, formatSides(c), data)
 		}
 	}
 }
 
-func TestPushOfWhatConflicts(t *testing.T) { sinceEdition(t, 1, pushWhatConflicts) }
+func TestPushOfWhatConflicts(t *testing.T) { sinceEdition(t, 1, pushConflictingChange) }
 
-func pushWhatConflicts(t *testing.T, edition uint64) {
+func pushConflictingChange(t *testing.T, edition uint64) {
 	w := repotest.NewWorld(t)
 	w.Opts.Edition = &edition
 	ctx := t.Context()
@@ -421,12 +432,12 @@ func pushWhatConflicts(t *testing.T, edition uint64) {
 	if edition == 1 {
 		repotest.WantField(t, bobs, "a", "n", "2")
 	} else {
-		// Each goes on showing its own value, and lists the other.
+		// Each repository keeps showing its own value, and lists the other value as a conflict.
 		repotest.WantField(t, bobs, "a", "n", "3")
 		_, err = bobs.Pull(ctx, repo.PullRequest{})
 		must.Do(t, err)
 		for r, want := range map[*repo.Repo]string{up: "t/a n field-changed: 1 2 3@bob", bobs: "t/a n field-changed: 1 3@bob 2"} {
-			if open := stillOpen(t, r); len(open) != 1 || sides(conflicts(t, r)[open[0].Transaction]) != want {
+			if open := openExclusions(t, r); len(open) != 1 || formatSides(conflicts(t, r)[open[0].Transaction]) != want {
 				t.Errorf("open is %+v, want %s", conflicts(t, r), want)
 			}
 		}

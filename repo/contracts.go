@@ -9,7 +9,8 @@ import (
 
 type (
 	contractService = contracts.Service
-	// Contract is a resolver or a program.
+	// Contract is code that is stored in a repository: a resolver, which resolves merge conflicts, or a
+	// program with functions to call.
 	Contract = contracts.Contract
 	// MergeLogic is the program that resolves the conflicts of a branch.
 	MergeLogic = contracts.MergeLogic

@@ -21,8 +21,8 @@ import (
 	"aergo/table/execution"
 )
 
-// corpus is random work of every kind in a repository and a clone of it, from which the blocks
-// come that hold an edition: see TestEditions.
+// corpus generates random work of every kind in a repository and a clone of it. The blocks that TestEditions
+// replays for each edition come from it.
 type corpus struct {
 	w        *repotest.World
 	r, mine  *repo.Repo
@@ -30,7 +30,7 @@ type corpus struct {
 	branches []ref.Name
 }
 
-// jars is a contract whose rules merges of branches break.
+// jars is a contract whose rules can be broken by merging branches that each obey them.
 const jars = `
 CREATE TABLE jars (id TEXT PRIMARY KEY, full INTEGER DEFAULT 3 CHECK (full >= 0), label TEXT UNIQUE);
 CREATE FUNCTION take(which TEXT, n INTEGER) AS
@@ -48,7 +48,7 @@ func makeCorpus(w *repotest.World, seed uint64) billy.Filesystem {
 	c.work(c.r)
 	const mixed = "on t.a: max(ours, theirs);\non t.b: exclude('people decide');\non *: newest;\n"
 	setContract(w.T, c.r, "mixed", mixed+"on jars.full broken: iif(theirs < -3, exclude('far too few'), 0);\n")
-	// As it was set before rules were in the language of contracts.
+	// Store a resolver in its old form, with the kind "resolver", which predates the contract language.
 	repotest.Apply(w.T, c.r,
 		fmt.Sprintf(`{"op":"put","table":"aergo.contracts","key":"before","fields":{"kind":"resolver","source":%q}}`, mixed))
 	repotest.Commit(w.T, c.r, "rules")
@@ -64,7 +64,7 @@ func makeCorpus(w *repotest.World, seed uint64) billy.Filesystem {
 	return w.Paths["up"]
 }
 
-// must passes over what the history does not allow: it is random.
+// must fails the test on err, unless it is a refusal that a random step can be expected to meet.
 func (c *corpus) must(err error) {
 	c.w.T.Helper()
 	for _, kind := range []error{repo.ErrConflict, repo.ErrNothing, repo.ErrNoRevision, repo.ErrRefused, execution.ErrResolver} {
@@ -142,8 +142,8 @@ func (c *corpus) step(i int) {
 		_, err = c.r.Revert(ctx, string(at), "")
 	case 7:
 		if _, err = c.r.ReplayExcluded(ctx, "", ""); errors.Is(err, repo.ErrSeveral) {
-			// Not all can be chosen where several stand against each other; one can.
-			_, err = c.r.ReplayExcluded(ctx, stillOpen(c.w.T, c.r)[0].Transaction.String(), "")
+			// Conflicting values of one cell cannot all be chosen, so replay only the first.
+			_, err = c.r.ReplayExcluded(ctx, openExclusions(c.w.T, c.r)[0].Transaction.String(), "")
 		}
 	case 8:
 		_, err = c.r.DropExcluded(ctx, "", "")
@@ -158,7 +158,7 @@ func (c *corpus) step(i int) {
 	c.must(err)
 }
 
-// packCorpus writes what a repository's blocks need to a file.
+// packCorpus writes a repository's configuration, packs and refs to file, as a gzipped tar archive.
 func packCorpus(t testing.TB, folder billy.Filesystem, file string) {
 	t.Helper()
 	f, err := os.Create(file)

@@ -23,30 +23,31 @@ import (
 	"aergo/repo/store"
 )
 
-// writesApart returns the distance between the writes that are made to fail. Each command starts at another
-// write, and the long tier tries them all.
-func writesApart(t *testing.T) int { return 4*tier.Stride(t) - 3 }
+// faultStride returns the distance between the writes that are made to fail. Each command starts at a
+// different offset, and the long tier tries every write.
+func faultStride(t *testing.T) int { return 4*tier.Stride(t) - 3 }
 
-// disaster runs commands on repositories whose disk fails.
-type disaster struct {
+// faultHarness runs commands on repositories whose disk fails.
+type faultHarness struct {
 	t    *testing.T
 	opts repo.Options
 	now  time.Time
-	here *faultfs.FS // the disk that fails
-	far  *faultfs.FS // of a repository that the remotes "origin" and "far" lead to
+	here *faultfs.FS // the disk of the local repository
+	far  *faultfs.FS // the disk of the remote repository "far"
 }
 
-// command is one operation as a process of its own does it.
+// command is one operation, run as a separate process would run it: it opens the repository and closes it
+// again.
 type command struct {
 	name string
-	run  func(d *disaster) error
-	// atFar says that the far disk is the one that fails.
+	run  func(d *faultHarness) error
+	// atFar means that faults are injected into the far disk instead of the local one.
 	atFar bool
 }
 
-func newDisaster(t *testing.T) *disaster {
-	d := &disaster{t: t, opts: repotest.Options(t, "bob"), here: faultfs.New(), far: faultfs.New()}
-	// Every command of some size fills several packs, and may be stopped between two.
+func newFaultHarness(t *testing.T) *faultHarness {
+	d := &faultHarness{t: t, opts: repotest.Options(t, "bob"), here: faultfs.New(), far: faultfs.New()}
+	// Small packs make any sizeable command fill several, so that it can be interrupted between two.
 	d.opts.Packs = store.Options{FrameBytes: 512, SealPackBytes: 3 << 10}
 	d.opts.Clock = func() time.Time {
 		d.now = d.now.Add(time.Second)
@@ -55,7 +56,7 @@ func newDisaster(t *testing.T) *disaster {
 	return d
 }
 
-func (d *disaster) options(who string) repo.Options {
+func (d *faultHarness) options(who string) repo.Options {
 	o := d.opts
 	o.Identity, o.Who = who, who
 	o.Random = repotest.NewRandom(3)
@@ -71,8 +72,8 @@ func (d *disaster) options(who string) repo.Options {
 	return o
 }
 
-// open runs fn on a repository as a process of its own.
-func (d *disaster) open(fs billy.Filesystem, fn func(r *repo.Repo) error) error {
+// open opens the repository on fs, calls fn and closes the repository, as a separate process would.
+func (d *faultHarness) open(fs billy.Filesystem, fn func(r *repo.Repo) error) error {
 	r, err := repo.Open(fs, d.options("ada"))
 	if err != nil {
 		return err
@@ -80,9 +81,9 @@ func (d *disaster) open(fs billy.Filesystem, fn func(r *repo.Repo) error) error 
 	return errors.Join(fn(r), r.Close())
 }
 
-// do makes a command of a function on the repository here.
+// do returns a command that calls fn on the local repository.
 func do(name string, fn func(ctx context.Context, r *repo.Repo) error) command {
-	return command{name: name, run: func(d *disaster) error {
+	return command{name: name, run: func(d *faultHarness) error {
 		return d.open(d.here, func(r *repo.Repo) error { return fn(d.t.Context(), r) })
 	}}
 }
@@ -108,9 +109,9 @@ func doCheckout(name ref.Name) command {
 	})
 }
 
-// doFar makes a command of a function on the far repository.
+// doFar returns a command that calls fn on the far repository.
 func doFar(name string, fn func(ctx context.Context, r *repo.Repo) error) command {
-	return command{name: name, atFar: true, run: func(d *disaster) error {
+	return command{name: name, atFar: true, run: func(d *faultHarness) error {
 		return d.open(d.far, func(r *repo.Repo) error { return fn(d.t.Context(), r) })
 	}}
 }
@@ -129,7 +130,7 @@ func farCommit() command {
 	})
 }
 
-// commands is a life of two repositories.
+// commands returns a sequence of commands that takes two repositories through the main operations.
 func commands() []command {
 	var many []string
 	for i := range branch.MaterialiseTransactions + 10 {
@@ -171,7 +172,7 @@ func commands() []command {
 		}),
 		doApply(many...),
 		doCommit("many"),
-		{name: "clone to far", atFar: true, run: func(d *disaster) error {
+		{name: "clone to far", atFar: true, run: func(d *faultHarness) error {
 			r, _, err := repo.Clone(d.t.Context(), d.far, d.options("ada"), repo.CloneRequest{From: "here"})
 			if err != nil {
 				return err
@@ -191,7 +192,7 @@ func commands() []command {
 		doApply(`{"op":"put","table":"t","key":"d","fields":{"n":1}}`),
 		doCommit("here"),
 		farApply(`{"op":"put","table":"t","key":"e","fields":{"n":1}}`), farCommit(),
-		{name: "push, far disk", atFar: true, run: func(d *disaster) error {
+		{name: "push, far disk", atFar: true, run: func(d *faultHarness) error {
 			return d.open(d.here, func(r *repo.Repo) error {
 				return d.open(d.far, func(far *repo.Repo) error {
 					_, err := far.Receive(d.t.Context(), repo.AsRemote(r).Objects(), repo.RemoteMerge{Branch: "master", Head: repotest.Head(d.t, r)})
@@ -214,8 +215,9 @@ func commands() []command {
 	}
 }
 
-// observe says all that a user can see of a repository.
-func (d *disaster) observe(fs billy.Filesystem) (string, error) {
+// observe returns a description of everything that a user can see in the repository on fs, or "nothing" if
+// there is no repository.
+func (d *faultHarness) observe(fs billy.Filesystem) (string, error) {
 	var out strings.Builder
 	err := d.open(fs, func(r *repo.Repo) error {
 		ctx := d.t.Context()
@@ -276,23 +278,24 @@ func (d *disaster) observe(fs billy.Filesystem) (string, error) {
 	return out.String(), err
 }
 
-// again does the command once more, if it has not happened, and checks that all is well.
-func (d *disaster) again(c command, s stage, crashed *faultfs.FS, doIt bool) error {
+// recoverAndCheck continues from the crashed disk: it runs c again if rerun is set, and checks that the
+// repository is usable.
+func (d *faultHarness) recoverAndCheck(c command, s stage, crashed *faultfs.FS, rerun bool) error {
 	if c.atFar {
 		d.here, d.far = s.here.Clone(), crashed
 	} else {
 		d.here, d.far = crashed, s.far.Clone()
 	}
-	if doIt {
+	if rerun {
 		if err := c.run(d); err != nil {
 			return fmt.Errorf("again: %w", err)
 		}
 	}
-	return d.usable(crashed)
+	return d.checkUsable(crashed)
 }
 
-// usable checks that a repository is whole, and that work can go on.
-func (d *disaster) usable(fs billy.Filesystem) error {
+// checkUsable checks that the repository on fs is undamaged, and that apply, commit, undo and gc work in it.
+func (d *faultHarness) checkUsable(fs billy.Filesystem) error {
 	return d.open(fs, func(r *repo.Repo) error {
 		ctx := d.t.Context()
 		f, err := r.Fsck(ctx)
@@ -318,16 +321,16 @@ func (d *disaster) usable(fs billy.Filesystem) error {
 	})
 }
 
-// stage is the disks before a command, and what is seen on the one that will fail before
-// and after it.
+// stage holds the disks and the clock before a command, and the output of observe for the failing disk before
+// and after the command.
 type stage struct {
 	here, far     *faultfs.FS
 	now           time.Time
 	before, after string
 }
 
-// set puts the disks and the clock as they were, and returns the disk that fails.
-func (d *disaster) set(s stage, c command) *faultfs.FS {
+// restore resets the disks and the clock to s, and returns the disk that is to fail during c.
+func (d *faultHarness) restore(s stage, c command) *faultfs.FS {
 	d.here, d.far, d.now = s.here.Clone(), s.far.Clone(), s.now
 	if c.atFar {
 		return d.far
@@ -335,18 +338,18 @@ func (d *disaster) set(s stage, c command) *faultfs.FS {
 	return d.here
 }
 
-// live runs the commands without trouble and returns the stage of each.
-func (d *disaster) live(all []command) []stage {
+// initAndRecord creates the local repository and calls recordStages.
+func (d *faultHarness) initAndRecord(all []command) []stage {
 	t := d.t
 	d.now = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	r, err := repo.Init(t.Context(), d.here, d.options("ada"))
 	must.Do(t, err)
 	must.Do(t, r.Close())
-	return d.goOn(all)
+	return d.recordStages(all)
 }
 
-// goOn is live for a repository that is there.
-func (d *disaster) goOn(all []command) []stage {
+// recordStages runs the commands without faults on an existing repository, and returns the stage of each.
+func (d *faultHarness) recordStages(all []command) []stage {
 	t := d.t
 	var stages []stage
 	var err error
@@ -370,23 +373,23 @@ func (d *disaster) goOn(all []command) []stage {
 	return stages
 }
 
-// TestCrashAtEveryOperation stops every command at its writes, as a power cut does. What
-// is there afterwards is what was there before the command, or after it.
+// TestCrashAtEveryOperation interrupts every command at its writes, as a power cut would. Afterwards the
+// repository must look as it did either before the command or after it.
 func TestCrashAtEveryOperation(t *testing.T) {
 	t.Parallel()
-	d := newDisaster(t)
+	d := newFaultHarness(t)
 	all := commands()
-	d.crashEverywhere(all, d.live(all))
+	d.crashEverywhere(all, d.initAndRecord(all))
 }
 
-// crashEverywhere stops commands at every write.
-func (d *disaster) crashEverywhere(all []command, stages []stage) {
+// crashEverywhere interrupts each command at every faultStride-th write, and checks the disk that survives.
+func (d *faultHarness) crashEverywhere(all []command, stages []stage) {
 	t := d.t
 	rng := random.New(t)
 	for i, s := range stages {
 		c := all[i]
-		for n, done := i%writesApart(t), false; !done; n += writesApart(t) {
-			disk := d.set(s, c)
+		for n, done := i%faultStride(t), false; !done; n += faultStride(t) {
+			disk := d.restore(s, c)
 			disk.SetPlan(faultfs.CrashAt(n))
 			err := c.run(d)
 			done = disk.Ops() <= n
@@ -401,10 +404,10 @@ func (d *disaster) crashEverywhere(all []command, stages []stage) {
 				case got != s.before && got != s.after:
 					t.Fatalf("%s, crash at %d (%v):\n%s\n\nis neither before:\n%s\n\nnor after:\n%s", c.name, n, err, got, s.before, s.after)
 				}
-				if n/writesApart(t)%6 != k*3 && !done { // all of them would take long
+				if n/faultStride(t)%6 != k*3 && !done { // checking every crash would take too long
 					continue
 				}
-				if err := d.again(c, s, crashed, got == s.before); err != nil {
+				if err := d.recoverAndCheck(c, s, crashed, got == s.before); err != nil {
 					t.Fatalf("%s, crash at %d: %v", c.name, n, err)
 				}
 			}
@@ -412,21 +415,21 @@ func (d *disaster) crashEverywhere(all []command, stages []stage) {
 	}
 }
 
-// TestFaultAtEveryOperation makes the writes of every command fail. A command that says
-// that it failed has changed nothing, and one that says nothing has done it all.
+// TestFaultAtEveryOperation makes the writes of every command fail. A command that returns an error must have
+// changed nothing, and a command that succeeds must have taken full effect.
 func TestFaultAtEveryOperation(t *testing.T) {
 	t.Parallel()
-	d := newDisaster(t)
+	d := newFaultHarness(t)
 	all := commands()
-	stages := d.live(all)
+	stages := d.initAndRecord(all)
 	for _, fault := range []struct {
 		err   error
 		short int
 	}{{syscall.EIO, 0}, {faultfs.ErrNoSpace, 20}} {
 		for i, s := range stages {
 			c := all[i]
-			for n, done := i%writesApart(t), false; !done; n += writesApart(t) {
-				disk := d.set(s, c)
+			for n, done := i%faultStride(t), false; !done; n += faultStride(t) {
+				disk := d.restore(s, c)
 				disk.SetPlan(faultfs.FailAt(n, fault.err, fault.short))
 				err := c.run(d)
 				done = disk.Ops() <= n
@@ -443,8 +446,8 @@ func TestFaultAtEveryOperation(t *testing.T) {
 				if err != nil && !errors.Is(err, fault.err) {
 					t.Errorf("%s, %v at %d: the error is %v", c.name, fault.err, n, err)
 				}
-				if got != "nothing" && (n/writesApart(t)%13 == 0 || done) {
-					if err := d.usable(disk); err != nil {
+				if got != "nothing" && (n/faultStride(t)%13 == 0 || done) {
+					if err := d.checkUsable(disk); err != nil {
 						t.Fatalf("%s, %v at %d: %v", c.name, fault.err, n, err)
 					}
 				}
@@ -453,10 +456,11 @@ func TestFaultAtEveryOperation(t *testing.T) {
 	}
 }
 
-// TestInitCrash: whatever is left of an init that was stopped, the next one works.
+// TestInitCrash checks that after Init is interrupted at any write, either the repository exists or a second
+// Init creates it, and that it is usable.
 func TestInitCrash(t *testing.T) {
 	rng := random.New(t)
-	d := newDisaster(t)
+	d := newFaultHarness(t)
 	for n, done := 0, false; !done; n++ {
 		fs := faultfs.New()
 		fs.SetPlan(faultfs.CrashAt(n))
@@ -476,7 +480,7 @@ func TestInitCrash(t *testing.T) {
 		if done != errors.Is(err, repo.ErrExists) && done {
 			t.Errorf("init succeeded and is lost")
 		}
-		if err := d.usable(after); err != nil {
+		if err := d.checkUsable(after); err != nil {
 			t.Fatalf("crash at %d: %v", n, err)
 		}
 	}

@@ -12,25 +12,25 @@ import (
 	"aergo/table/value"
 )
 
-// disputedPut makes a repository in which master has merged a put of two fields but for one, which
-// both sides had changed.
-func disputedPut(t *testing.T, edition uint64) (*repo.Repo, repo.TxID) {
+// partlyExcludedPut returns a repository in which master has merged a put of the fields v and w, and the ID
+// of that put. Both sides changed v, so only w was applied.
+func partlyExcludedPut(t *testing.T, edition uint64) (*repo.Repo, repo.TxID) {
 	t.Helper()
 	return excludedIn(t, initEdition(t, edition, "bob"), `{"op":"put","table":"t","key":"a","fields":{"v":"old","w":"old"}}`,
 		`{"op":"put","table":"t","key":"a","fields":{"v":"bob","w":"bob"}}`, `{"op":"put","table":"t","key":"a","fields":{"v":"ann"}}`)
 }
 
-// In edition 1 a part that was left out can be dropped and replayed like a whole transaction.
+// In edition 1, the excluded part of a transaction can be dropped and replayed like a whole transaction.
 func TestPartsAreDecided(t *testing.T) {
 	for _, what := range []string{"all", "the transaction"} {
 		t.Run(what, func(t *testing.T) {
 			ctx := t.Context()
-			r, tx := disputedPut(t, 1)
+			r, tx := partlyExcludedPut(t, 1)
 			name := tx.String()
 			if what == "all" {
 				name = ""
 			}
-			list := stillOpen(t, r)
+			list := openExclusions(t, r)
 			if len(list) != 1 || !list[0].Partial || list[0].Transaction != tx || list[0].Field != "v" {
 				t.Fatalf("open is %+v", list)
 			}
@@ -42,10 +42,10 @@ func TestPartsAreDecided(t *testing.T) {
 				t.Errorf("dropped %+v, %v", m, err)
 			}
 			if v, w := repotest.Field(t, r, "t", "a", "v"), repotest.Field(t, r, "t", "a", "w"); v != `"ann"` ||
-				w != `"bob"` || len(stillOpen(t, r)) != 0 {
-				t.Errorf("the row is %s, %s; open is %+v", v, w, stillOpen(t, r))
+				w != `"bob"` || len(openExclusions(t, r)) != 0 {
+				t.Errorf("the row is %s, %s; open is %+v", v, w, openExclusions(t, r))
 			}
-			// ours is a decision: a branch that has neither side's takes it over.
+			// Keeping ours is a decision, which another branch adopts when it merges master.
 			if _, err := r.CheckoutNew(ctx, "other", "feature"); err != nil {
 				t.Fatal(err)
 			}
@@ -57,8 +57,8 @@ func TestPartsAreDecided(t *testing.T) {
 	}
 }
 
-// Under the cell merge rules a replay chooses the listed value and a drop the one that is shown, for all who
-// merge that.
+// Under the cell merge rules, a replay chooses the listed value and a drop chooses the value that is shown.
+// Branches that merge the choice adopt it.
 func TestListedValuesAreChosen(t *testing.T) {
 	for _, c := range []struct {
 		name    string
@@ -67,8 +67,8 @@ func TestListedValuesAreChosen(t *testing.T) {
 	}{{"replay all", false, `"bob"`}, {"replay one", true, `"bob"`}, {"drop all", false, `"ann"`}, {"drop one", true, `"ann"`}} {
 		t.Run(c.name, func(t *testing.T) {
 			ctx := t.Context()
-			r, tx := disputedPut(t, repo.NewEdition)
-			if list := stillOpen(t, r); len(list) != 1 || !list[0].Partial || list[0].Transaction != tx || list[0].Field != "v" {
+			r, tx := partlyExcludedPut(t, repo.NewEdition)
+			if list := openExclusions(t, r); len(list) != 1 || !list[0].Partial || list[0].Transaction != tx || list[0].Field != "v" {
 				t.Fatalf("open is %+v", list)
 			}
 			name, decide, applied := "", r.DropExcluded, uint64(0)
@@ -79,8 +79,8 @@ func TestListedValuesAreChosen(t *testing.T) {
 				decide, applied = r.ReplayExcluded, 1
 			}
 			m, err := decide(ctx, name, "")
-			if err != nil || m.Applied != applied || m.Dropped != 1-applied || m.UpToDate || len(m.GivenUp) != 1 || len(stillOpen(t, r)) != 0 {
-				t.Errorf("decided %+v, %v; open is %+v", m, err, stillOpen(t, r))
+			if err != nil || m.Applied != applied || m.Dropped != 1-applied || m.UpToDate || len(m.GivenUp) != 1 || len(openExclusions(t, r)) != 0 {
+				t.Errorf("decided %+v, %v; open is %+v", m, err, openExclusions(t, r))
 			}
 			repotest.WantField(t, r, "a", "v", c.want)
 			repotest.WantField(t, r, "a", "w", `"bob"`)
@@ -96,15 +96,16 @@ func TestListedValuesAreChosen(t *testing.T) {
 	}
 }
 
-// A branch that has neither side of a dispute takes the side that is replayed there.
+// A branch that wrote neither side of a conflict inherits the conflict by a merge, and can resolve it by a
+// replay.
 func TestAnInheritedPartIsReplayed(t *testing.T) {
 	sinceEdition(t, 1, replayInheritedPart)
 }
 
 func replayInheritedPart(t *testing.T, edition uint64) {
 	ctx := t.Context()
-	r, tx := disputedPut(t, edition)
-	shown := `"ann"` // what is open travels with the value
+	r, tx := partlyExcludedPut(t, edition)
+	shown := `"ann"` // the value is merged together with its conflict
 	if edition == 1 {
 		shown = `"old"`
 	}
@@ -116,28 +117,28 @@ func replayInheritedPart(t *testing.T, edition uint64) {
 	if m, err := r.Merge(ctx, repo.MergeRequest{Source: "master"}); err != nil || repotest.Field(t, r, "t", "a", "v") != shown {
 		t.Fatalf("merged %+v, %v", m, err)
 	}
-	list := stillOpen(t, r)
+	list := openExclusions(t, r)
 	if !slices.ContainsFunc(list, func(x repo.Exclusion) bool { return x.Transaction == tx && x.Field == "v" }) {
 		t.Fatalf("open is %+v", list)
 	}
 	m, err := r.ReplayExcluded(ctx, tx.String(), "")
-	if err != nil || m.Applied != 1 || repotest.Field(t, r, "t", "a", "v") != `"bob"` || len(stillOpen(t, r)) != 0 {
-		t.Errorf("replayed %+v, %v: %s, open %+v", m, err, repotest.Field(t, r, "t", "a", "v"), stillOpen(t, r))
+	if err != nil || m.Applied != 1 || repotest.Field(t, r, "t", "a", "v") != `"bob"` || len(openExclusions(t, r)) != 0 {
+		t.Errorf("replayed %+v, %v: %s, open %+v", m, err, repotest.Field(t, r, "t", "a", "v"), openExclusions(t, r))
 	}
 	repotest.Verify(t, r)
 }
 
-// Repeating what ours has is a decision, too.
+// A repair that sets the value that the target already shows also resolves the conflict.
 func TestRepairSaysThatOursStays(t *testing.T) { sinceEdition(t, 1, repairToOurs) }
 
 func repairToOurs(t *testing.T, edition uint64) {
-	r, tx := disputedPut(t, edition)
+	r, tx := partlyExcludedPut(t, edition)
 	ours := repo.RowChange{
 		Table: "t", Key: []rowkey.Component{rowkey.Text("a")}, Fields: []value.Field{{Name: "v", Enc: value.AppendText(nil, "ann")}},
 	}
 	done, err := r.Repair(t.Context(), repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{ours}})
-	if err != nil || !done.Partial || repotest.Field(t, r, "t", "a", "v") != `"ann"` || len(stillOpen(t, r)) != 0 {
-		t.Errorf("repaired %+v, %v; open is %+v", done, err, stillOpen(t, r))
+	if err != nil || !done.Partial || repotest.Field(t, r, "t", "a", "v") != `"ann"` || len(openExclusions(t, r)) != 0 {
+		t.Errorf("repaired %+v, %v; open is %+v", done, err, openExclusions(t, r))
 	}
 	if _, err := r.Repair(t.Context(), repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{ours}}); !errors.Is(err,
 		repo.ErrNothing) {
@@ -146,7 +147,7 @@ func repairToOurs(t *testing.T, edition uint64) {
 	repotest.Verify(t, r)
 }
 
-// Dropping says that ours stays also where ours is no value, or no row.
+// A drop keeps the target's side of a conflict, even when one side has removed the field or the row.
 func TestDropKeepsWhatIsGone(t *testing.T) {
 	for name, c := range map[string]struct{ theirs, ours string }{
 		"a field":          {`{"op":"put","table":"t","key":"a","fields":{"v":2,"w":2}}`, `{"op":"put","table":"t","key":"a","unset":["v"]}`},
@@ -157,8 +158,8 @@ func TestDropKeepsWhatIsGone(t *testing.T) {
 			r, _ := excludedFrom(t, `{"op":"put","table":"t","key":"a","fields":{"v":1,"w":1}}`, c.theirs, c.ours)
 			before := repotest.Field(t, r, "t", "a", "v")
 			m, err := r.DropExcluded(t.Context(), "", "")
-			if err != nil || m.Dropped != 1 || repotest.Field(t, r, "t", "a", "v") != before || len(stillOpen(t, r)) != 0 {
-				t.Errorf("dropped %+v, %v; open is %+v", m, err, stillOpen(t, r))
+			if err != nil || m.Dropped != 1 || repotest.Field(t, r, "t", "a", "v") != before || len(openExclusions(t, r)) != 0 {
+				t.Errorf("dropped %+v, %v; open is %+v", m, err, openExclusions(t, r))
 			}
 			if b, err := r.Show(t.Context(), ""); err != nil || len(b.Orders) > 0 && b.Orders[0].Kind != object.OrderDrop {
 				t.Errorf("the block is %+v, %v", b, err)
@@ -168,14 +169,15 @@ func TestDropKeepsWhatIsGone(t *testing.T) {
 	}
 }
 
-// What has been decided since is listed as such, and neither replayed nor dropped with all.
+// An exclusion that a later write has resolved is listed as decided. Replaying or dropping all exclusions
+// skips it.
 func TestDecidedExclusions(t *testing.T) {
 	ctx := t.Context()
 	r, tx := excludedFrom(t, `{"op":"put","table":"t","key":"a","fields":{"v":"old"}}`,
 		`{"op":"put","table":"t","key":"a","fields":{"v":"bob"}}`, `{"op":"put","table":"t","key":"a","fields":{"v":"ann"}}`)
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"v":"both"}}`)
 	repotest.Commit(t, r, "decided")
-	if list := stillOpen(t, r); len(list) != 0 {
+	if list := openExclusions(t, r); len(list) != 0 {
 		t.Errorf("open is %+v", list)
 	}
 	if c, ok := conflicts(t, r)[tx]; !ok || !c.Exclusion.Decided {
@@ -191,10 +193,10 @@ func TestDecidedExclusions(t *testing.T) {
 	}
 }
 
-// A replay of everything goes by the chain: what two merges left out builds on each other. In edition
-// 0 nothing but an order decides, so that both are open when the way is free.
+// Replaying all exclusions follows the order of the chain, because a later one can depend on an earlier one.
+// In edition 0 only an order resolves an exclusion, so both are still open after the value has been set back.
 func TestReplayOfAllGoesByTheChain(t *testing.T) {
-	r := initFirst(t)
+	r := initEdition0(t)
 	set := func(n, message string) {
 		repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":`+n+`}}`)
 		repotest.Commit(t, r, message)

@@ -9,13 +9,13 @@ import (
 	"aergo/table/value"
 )
 
-// Who replays a transaction on a row that has been deleted here gets all of the row, with the new values, on
-// both branches.
+// Repairing a transaction on a row that the target has deleted restores the whole row, with the new values,
+// on both branches.
 func TestRepairMakesDeletedRowsWhole(t *testing.T) {
 	for name, c := range map[string]struct {
 		change string
 		set    repo.RowChange
-		want   map[string]string // by row and field
+		want   map[string]string // keyed by "row/field"
 	}{
 		"put": {
 			`{"op":"put","table":"t","key":"a","fields":{"n":12}}`,

@@ -13,7 +13,7 @@ import (
 	"aergo/repo"
 )
 
-// firstRelease is a remote that does not know the rules of today's blocks.
+// firstRelease is a remote that rejects blocks of the current edition, as the first release does.
 type firstRelease struct{ repo.Remote }
 
 func (firstRelease) Merge(context.Context, exchange.Source, exchange.RemoteMerge) (exchange.RemoteMergeResult, error) {
@@ -21,7 +21,8 @@ func (firstRelease) Merge(context.Context, exchange.Source, exchange.RemoteMerge
 		branch.ErrInvalid)
 }
 
-// TestPushToFirstRelease wants who pushes to be told that his block is sound, and what is to be done.
+// TestPushToFirstRelease checks that a push rejected by an old release fails with a hint that the remote runs
+// an older version.
 func TestPushToFirstRelease(t *testing.T) {
 	w := repotest.NewWorld(t)
 	a := w.Init("a", "ada")

@@ -18,7 +18,7 @@ type (
 	CommitResult = edit.CommitResult
 	// ImportRequest has the settings of an import.
 	ImportRequest = importer.Request
-	// ImportPart is one part of an import.
+	// ImportPart describes one of several files that are imported together.
 	ImportPart = importer.Part
 	// ImportResult counts the rows of an import.
 	ImportResult = importer.Result
@@ -32,13 +32,13 @@ type (
 	CallResult = edit.CallResult
 	// Event is an event that a contract has emitted.
 	Event = execution.Event
-	// PendingSummary counts the transactions that Apply or Import has made pending.
+	// PendingSummary counts the uncommitted transactions that Apply or Import has added.
 	PendingSummary = edit.PendingSummary
 	// SchemaChange asks for changes of a table's columns.
 	SchemaChange = edit.SchemaChange
 	// ColumnRename gives a column another name.
 	ColumnRename = edit.ColumnRename
-	// Rule is a rule for a table.
+	// Rule is a constraint on the rows of a table.
 	Rule = edit.Rule
 	// SchemaChangeResult is the result of a SchemaChange.
 	SchemaChangeResult = edit.SchemaChangeResult
@@ -51,13 +51,14 @@ type (
 )
 
 const (
-	// TrackedFilesTable has a row for each working file, by its path, with the table that it shows in
-	// TrackedTableField.
+	// TrackedFilesTable has a row for each working file, keyed by its path. The row's TrackedTableField names
+	// the table that the file shows.
 	TrackedFilesTable = importer.TrackedFilesTable
-	// TrackedTableField is a field of the table that maps working files to tables.
+	// TrackedTableField is the field of a row in [TrackedFilesTable] that names the table which the working
+	// file shows.
 	TrackedTableField = importer.TrackedTableField
 
-	// Previous stands for what was checked out before.
+	// Previous is the name that Checkout accepts for the previously checked-out branch or tag.
 	Previous = edit.Previous
 )
 
@@ -66,9 +67,9 @@ var (
 	ErrColumns = edit.ErrColumns
 	// ErrUnchanged says that an import would change nothing.
 	ErrUnchanged = importer.ErrUnchanged
-	// ErrConflict says that transactions conflict, in an operation that excludes none.
+	// ErrConflict means that transactions conflict, in an operation that fails instead of excluding them.
 	ErrConflict = edit.ErrConflict
-	// ErrUnmerged says that a branch has blocks, transactions or submissions that would be lost with it.
+	// ErrUnmerged says that deleting a branch would lose blocks, transactions or submissions.
 	ErrUnmerged = edit.ErrUnmerged
 	// ErrCurrent says that a branch or tag cannot be deleted because it is checked out.
 	ErrCurrent = edit.ErrCurrent
@@ -81,7 +82,7 @@ func (r *Repo) Commit(ctx context.Context, req CommitRequest) (CommitResult, err
 	return edit.Commit(ctx, r.in, req)
 }
 
-// ChangeSchema changes the columns of a table, and its rows as far as they need it.
+// ChangeSchema changes the columns of a table, and updates its rows where necessary.
 func (r *Repo) ChangeSchema(ctx context.Context, req SchemaChange) (SchemaChangeResult, error) {
 	return edit.ChangeSchema(ctx, r.in, req)
 }
@@ -96,12 +97,12 @@ func (r *Repo) Merge(ctx context.Context, req MergeRequest) (MergeResult, error)
 	return edit.Merge(ctx, r.in, req)
 }
 
-// Branches returns all branches by name, and the name of the one that is checked out.
+// Branches returns all branches, sorted by name, and the name of the checked-out branch.
 func (r *Repo) Branches(ctx context.Context) (all []ref.Branch, current ref.Name, err error) {
 	return edit.Branches(ctx, r.in)
 }
 
-// CreateBranch makes a branch that starts at a revision, or at the checked out head if that is empty.
+// CreateBranch creates a branch that starts at the revision at, or at the checked-out head if at is empty.
 func (r *Repo) CreateBranch(ctx context.Context, name ref.Name, at string) (ref.Branch, error) {
 	return edit.CreateBranch(ctx, r.in, name, at)
 }
@@ -111,7 +112,7 @@ func (r *Repo) DeleteBranch(ctx context.Context, name ref.Name, force bool) (ref
 	return edit.DeleteBranch(ctx, r.in, name, force)
 }
 
-// Tags returns all tags by name.
+// Tags returns all tags, sorted by name.
 func (r *Repo) Tags(ctx context.Context) ([]ref.Tag, error) {
 	return edit.Tags(ctx, r.in)
 }

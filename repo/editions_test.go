@@ -22,10 +22,11 @@ var corpora = tier.Flag("corpora", 3, "histories of TestRandomWork")
 
 var writeEdition = flag.String("write-edition", "", "file for a random history of the newest edition: see testdata/editions")
 
-// storedEdition is the last edition whose blocks testdata/editions holds: those of a release.
+// storedEdition is the newest edition in testdata/editions, which holds only blocks made by a release.
 const storedEdition = 2
 
-// kindsSince lists what the stored blocks must have, by the first edition that has it. See stored.Census.
+// kindsSince lists the features that the stored blocks must cover, indexed by the edition that introduced
+// them. See stored.Census.
 var kindsSince = [storedEdition + 1][]string{
 	{
 		"verdict applied", "verdict no-op", "verdict resolved", "verdict excluded", "verdict dropped",
@@ -46,7 +47,7 @@ var kindsSince = [storedEdition + 1][]string{
 	),
 }
 
-// rowsOfEdition2 are queries that must find a row, by the stored repository that they ask.
+// rowsOfEdition2 maps the name of a stored repository to queries that must each find a row in it.
 var rowsOfEdition2 = map[string][]string{
 	"tables": {
 		`parts WHERE due = '2026-01-09' AND price = 'n/a'`, // a date, and an exception
@@ -67,9 +68,9 @@ var rowsOfEdition2 = map[string][]string{
 	"witnessed": {`"bank.accounts" WHERE balance = 75`, `"btc.outputs"`, `"network.accounts"`},
 }
 
-// The blocks of each edition are what execution makes of them, for ever: testdata/editions holds
-// some with their roots, made by a program of the time. A change that fails here changes the past;
-// it belongs in a new edition. Blocks that need Ethereum's machine are executed in cmd/aergo-evm/machine.
+// Blocks of every edition must execute to the same result for ever. testdata/editions holds blocks and their
+// roots, made by the release of each edition. A change that fails this test would invalidate existing
+// histories, and belongs in a new edition. Blocks that need the EVM are executed in cmd/aergo-evm/machine.
 func TestEditions(t *testing.T) {
 	if *writeEdition != "" {
 		w := repotest.NewWorld(t)
@@ -107,7 +108,7 @@ func requireSchemas(t *testing.T, r *repo.Repo) {
 	}
 }
 
-// TestRandomWork does work of every kind, from other numbers than the corpus. Whatever comes of it can be
+// TestRandomWork generates histories like the stored corpus, from other seeds, and checks that each can be
 // read, merged and executed again.
 func TestRandomWork(t *testing.T) { randomWork(t, corpora.For(t)) }
 

@@ -18,8 +18,8 @@ type (
 	EncryptionStatus = encrypt.Status
 )
 
-// Encrypt encrypts the repository whose folder is fs, or changes its encryption. Handles that are open on the
-// folder have to be opened again after a new data key.
+// Encrypt encrypts the repository whose folder is fs, or changes its encryption. If the change creates a new
+// data key, handles that are open on the folder have to be opened again.
 func Encrypt(ctx context.Context, fs billy.Filesystem, opts Options, change EncryptionChange) (EncryptionStatus, error) {
 	return encrypt.Apply(ctx, fs, opts.plumbingOptions(), change)
 }
@@ -42,8 +42,9 @@ func unlock(fs billy.Filesystem, opts Options) (billy.Filesystem, plumbing.Confi
 	return plumbing.Unlock(fs, opts.Keys)
 }
 
-// DataKeys returns the keys with which a caller has to encrypt what it stores in the repository's folder, as
-// crypt.Import reads them. They are empty if the repository is not encrypted.
+// DataKeys returns the repository's data keys, in the form that crypt.Import reads. A caller must use them to
+// encrypt any data that it stores in the repository's folder. The result is empty if the repository is not
+// encrypted.
 func (r *Repo) DataKeys(context.Context) ([]byte, error) { return r.in.Cipher().Export(), nil }
 
 // CipherOf returns the result of DataKeys as a cipher, which is nil if the repository is not encrypted.

@@ -4,7 +4,8 @@ import (
 	"aergo/ops/exchange"
 )
 
-// ErrTakesNoFiles says that a FileTaker is of an earlier version, which cannot receive files in advance.
+// ErrTakesNoFiles says that a [FileTaker] runs an earlier version of aergo, which cannot receive files ahead
+// of the transactions that refer to them.
 var ErrTakesNoFiles = exchange.ErrTakesNoFiles
 
 type (
@@ -17,13 +18,14 @@ type (
 	// Exclusion is a transaction that a merge excluded, and the reason.
 	Exclusion = exchange.Exclusion
 
-	// TxID names a transaction by its batch and its place in the batch.
+	// TxID identifies a transaction by its batch and its index in the batch.
 	TxID = exchange.TxID
 
 	// IncomingRun is a run of consecutive transactions that a merge brings with the same verdict.
 	IncomingRun = exchange.IncomingRun
 
-	// Need is a transaction that another one builds on: it wrote a row or a field that the other saw.
+	// Need is a dependency of a transaction: an earlier transaction that wrote a row or field which its
+	// author saw.
 	Need = exchange.Need
 
 	// Remote is the interface through which a repository talks to another one.
@@ -37,19 +39,22 @@ type (
 
 	// FrameSource is a Source that can send a large history as it is stored in its packs.
 	FrameSource = exchange.FrameSource
-	// PackedSource is a Source that may have objects already compressed, to spare the receiver that work.
+	// PackedSource is a Source that can supply some objects in compressed form, so that the receiver need not
+	// compress them.
 	PackedSource = exchange.PackedSource
 	// StoredSource is a Source that supplies objects in their stored, compressed form.
 	StoredSource = exchange.StoredSource
 
-	// Gatherer is a Source with a high cost per request, which is notified in advance which objects are
-	// needed.
+	// Gatherer is a Source with a high cost per request. It is therefore told in advance which objects will
+	// be needed.
 	Gatherer = exchange.Gatherer
 
-	// Walk describes the objects that will be needed: the unknown ones that some objects lead to.
+	// Walk describes the objects that a transfer will need: all that are reachable from some roots and are
+	// not already known.
 	Walk = exchange.Walk
 
-	// Home identifies a repository by the newest block of its Directory, and by its lineage.
+	// Home identifies a repository by the newest block of its Directory, and by its lineage, the identifier
+	// that it shares with all its clones.
 	Home = exchange.Home
 
 	// RemoteRefs are the branches and tags of another repository.
@@ -64,6 +69,7 @@ type (
 	// Transfer counts the objects that one repository sent to another.
 	Transfer = exchange.Transfer
 
-	// TagConflict is a tag that was not copied, since its name means another block at the receiver.
+	// TagConflict is a tag that was not copied, because the receiver has a tag of that name for another
+	// block.
 	TagConflict = exchange.TagConflict
 )

@@ -15,11 +15,12 @@ type (
 	Cell = explain.Cell
 	// Conflict explains in full why a transaction is excluded.
 	Conflict = explain.Conflict
-	// OpenCellsRequest selects open cells.
+	// OpenCellsRequest selects which cells with unresolved conflicts OpenCells reports.
 	OpenCellsRequest = explain.OpenCellsRequest
-	// ReceiptVerdict is the verdict on a transaction in the receipt of its submission.
+	// ReceiptVerdict is the outcome that was promised for a submitted transaction, in the receipt for its
+	// batch.
 	ReceiptVerdict = explain.ReceiptVerdict
-	// Fate is the verdict on a transaction on one branch.
+	// Fate says whether one branch has applied, excluded or dropped a transaction.
 	Fate = explain.Fate
 	// Story describes a transaction, and its verdict on every branch.
 	Story = explain.Story
@@ -32,8 +33,8 @@ type (
 // ErrNewest says that the newest block of a branch is missing, as in a folder copied while in use.
 var ErrNewest = explain.ErrNewest
 
-// OpenCells calls fn for every open cell at a revision, with its values and their authors, in the order of
-// rows.
+// OpenCells calls fn, in row order, for every cell that has an unresolved conflict at a revision. It passes
+// the competing values and their authors.
 func (r *Repo) OpenCells(ctx context.Context, req OpenCellsRequest, fn func(OpenCell) error) error {
 	return explain.OpenCells(ctx, r.in, req, fn)
 }
@@ -43,7 +44,8 @@ func (r *Repo) Conflicts(ctx context.Context, rev string, fn func(Conflict) erro
 	return explain.Conflicts(ctx, r.in, rev, fn)
 }
 
-// InTheWay returns the conflicts of the first excluded transactions of a merge, at most limit of them.
+// InTheWay explains why a merge has excluded transactions. It returns the conflicts of the first such
+// transactions, at most limit of them.
 func (r *Repo) InTheWay(ctx context.Context, m MergeResult, limit int) ([]Conflict, error) {
 	return explain.InTheWay(ctx, r.in, m, limit)
 }

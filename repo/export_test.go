@@ -6,7 +6,8 @@ import (
 	"aergo/branch"
 )
 
-// WrapRuntime has a repository run transactions by another runtime, which may have bugs.
+// WrapRuntime replaces the runtime of r with the result of wrap, so that a test can inject bugs into
+// execution.
 func WrapRuntime(t testing.TB, r *Repo, wrap func(branch.Runtime) branch.Runtime) {
 	t.Helper()
 	l, err := r.in.Ledger(t.Context())

@@ -12,7 +12,7 @@ import (
 type (
 	// Offer holds the terms on which the author of a batch pays a network for it.
 	Offer = object.Offer
-	// Usage is the part of a network's resources that a change takes.
+	// Usage is the amount of a network's resources that a change consumes.
 	Usage = fees.Usage
 	// PriceRequest asks for the fee of a batch.
 	PriceRequest = admin.PriceRequest
@@ -20,7 +20,7 @@ type (
 	Price = mempool.Price
 )
 
-// The refusals of a network with fees.
+// Errors with which a network that charges fees refuses a batch.
 var (
 	ErrFunds    = fees.ErrFunds    // the payer has less than the fee
 	ErrLimit    = fees.ErrLimit    // a batch needs more than its Offer allows

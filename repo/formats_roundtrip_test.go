@@ -16,8 +16,7 @@ import (
 	"aergo/table/value"
 )
 
-// A table that is written to a file and read again is the same table, whatever is in it and in whatever
-// format.
+// Exporting a table and importing the file again changes nothing, whatever the contents and the format.
 func TestTablesComeBackFromEveryFormat(t *testing.T) {
 	random.Each(t, 12, func(t *testing.T, seed uint64) {
 		r := rand.New(rand.NewPCG(seed, 1))
@@ -27,14 +26,14 @@ func TestTablesComeBackFromEveryFormat(t *testing.T) {
 		must.Do(t, err)
 		stated, err := rep.Schema(ctx, "t", "")
 		must.Do(t, err)
-		if _, there := stated.Column("a"); r.IntN(2) == 0 && there { // no row may have it
+		if _, there := stated.Column("a"); r.IntN(2) == 0 && there { // the random rows may all lack the column
 			_, err := rep.ChangeSchema(ctx, repo.SchemaChange{Table: "t", Rename: []repo.ColumnRename{{From: "a", To: "No. 1/a"}}})
 			must.Do(t, err)
 		}
 		_, err = rep.Commit(ctx, repo.CommitRequest{Message: "t"})
 		must.Do(t, err)
 		for _, as := range []string{"csv", "json", "jsonl"} {
-			file := written(ctx, t, rep, as)
+			file := exportTable(ctx, t, rep, as)
 			kind := as
 			if as == "jsonl" {
 				kind = "json"
@@ -49,8 +48,8 @@ func TestTablesComeBackFromEveryFormat(t *testing.T) {
 	})
 }
 
-// written returns the table in a format, as an export has it.
-func written(ctx context.Context, t *testing.T, r repo.API, as string) []byte {
+// exportTable returns the table t as an export in the named format would write it.
+func exportTable(ctx context.Context, t *testing.T, r repo.API, as string) []byte {
 	t.Helper()
 	schema, err := r.Schema(ctx, "t", "")
 	must.Do(t, err)
@@ -68,7 +67,7 @@ func written(ctx context.Context, t *testing.T, r repo.API, as string) []byte {
 	return out.Bytes()
 }
 
-// randomRows returns rows as JSON. Their columns have values of one kind, or of all.
+// randomRows returns random rows as JSON lines. Each column holds values of one kind, or of mixed kinds.
 func randomRows(r *rand.Rand) string {
 	kinds := [][]string{
 		{"1", "-5", "0", "12345678901234567890"}, {"1.50", "2.25", "-0.05"},

@@ -17,7 +17,7 @@ import (
 func TestFsckNamesWhatIsWrong(t *testing.T) {
 	cases := map[string]struct {
 		damage func(t *testing.T, fs billy.Filesystem)
-		want   []string // in some problem each
+		want   []string // each must appear in some problem
 	}{
 		"missing chunk":    {func(t *testing.T, fs billy.Filesystem) { repotest.Lose(t, fs, object.KindChunk) }, []string{"chunk", "is missing"}},
 		"missing batch":    {func(t *testing.T, fs billy.Filesystem) { repotest.Lose(t, fs, object.KindBatch) }, []string{"batch", "not found"}},
@@ -82,7 +82,8 @@ func TestVerifyCounts(t *testing.T) {
 	must.Do(t, err)
 	v, err := r.Verify(ctx, repo.VerifyRequest{})
 	must.Do(t, err)
-	// Genesis, root and four more; a merge decides what the source had once more.
+	// The blocks are the root, three commits and the merge. The merge decides the source's transaction a
+	// second time.
 	if want := (repo.VerifyResult{Blocks: 5, Transactions: 4, Signatures: 11, Excluded: 1}); v != want {
 		t.Errorf("verified %+v, want %+v", v, want)
 	}

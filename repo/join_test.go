@@ -15,7 +15,8 @@ import (
 	"aergo/repo/object"
 )
 
-// TestJoinPacks commits so much at a time that each commit fills a pack, and joins them.
+// TestJoinPacks makes commits that each fill a pack, and checks that the packs are joined only when there are
+// at least as many as requested.
 func TestJoinPacks(t *testing.T) {
 	w := repotest.NewWorld(t)
 	r := w.Init("a", "ada")
@@ -59,7 +60,7 @@ func TestJoinPacks(t *testing.T) {
 	repotest.Sound(t, r)
 }
 
-// TestChangesJoinSmallPacks makes changes that each seal a pack.
+// TestChangesJoinSmallPacks checks that few files remain after many changes that each seal a pack.
 func TestChangesJoinSmallPacks(t *testing.T) {
 	w := repotest.NewWorld(t)
 	r := w.Init("a", "ada").Inside()
@@ -78,7 +79,7 @@ func TestChangesJoinSmallPacks(t *testing.T) {
 	}
 	files, err := w.Paths["a"].ReadDir("packs")
 	must.Do(t, err)
-	if len(files) > 2*3 { // each has an index
+	if len(files) > 2*3 { // each pack has an index file
 		t.Errorf("%d changes have left %d files", changes, len(files))
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"aergo/table"
 )
 
-// A row of many columns stores more of its values in pieces than others do, before it is refused.
+// A row with many columns stores even short values in pieces, and is refused only if it is still too large.
 func TestLongWideRowsStoreShorterValuesInPieces(t *testing.T) {
 	r := repotest.New(t)
 	row := func(columns, length int) string {

@@ -35,7 +35,7 @@ func TestContracts(t *testing.T) {
 	r := repotest.New(t)
 	const first, second = "on *: ours;\n-- case: t.n base none ours {\"n\":1} theirs {\"n\":2} answers 1\n", "on *: theirs;\n"
 	setContract(t, r, "stock", first)
-	c, err := r.Contract(t.Context(), "stock", "") // pending
+	c, err := r.Contract(t.Context(), "stock", "") // not committed yet
 	if err != nil || string(c.Source) != first || c.Hash != object.Sum([]byte(first)) {
 		t.Errorf("%+v, %v", c, err)
 	}
@@ -76,7 +76,7 @@ func TestContracts(t *testing.T) {
 	foundBranch(t, r, "longest", strings.Repeat("n", branch.MaxLogicNameBytes))
 }
 
-// A branch keeps the rules of its first day.
+// A branch keeps the merge logic that it was founded with, even if the contract changes later.
 func TestBranchesKeepTheirLogic(t *testing.T) {
 	r := repotest.New(t)
 	setContract(t, r, "stock", "on *: sum;")
@@ -113,7 +113,7 @@ func TestBranchesKeepTheirLogic(t *testing.T) {
 			t.Errorf("founded %s with %s", name, logic)
 		}
 	}
-	// A row written by hand that is no contract founds nothing.
+	// A hand-written row whose source is not a valid contract cannot be used to found a branch.
 	repotest.Apply(t, r, `{"op":"put","table":"aergo.contracts","key":"hand","fields":{"source":"on *: nonsense("}}`)
 	repotest.Commit(t, r, "By hand")
 	if _, err := r.FoundBranch(t.Context(), "hand", "", "hand"); !errors.Is(err, resolver.ErrProgram) {
@@ -126,8 +126,9 @@ func TestBranchesKeepTheirLogic(t *testing.T) {
 	repotest.Verify(t, r)
 }
 
-// quarrel makes a branch by rules, checked out, and another that changed the same cells.
-func quarrel(t testing.TB, r *repo.Repo, source string) {
+// setUpConflictingBranches founds the branch shop with source as its merge logic, and creates the branch
+// field. Both change the same cell. It leaves shop checked out.
+func setUpConflictingBranches(t testing.TB, r *repo.Repo, source string) {
 	t.Helper()
 	setContract(t, r, "rules", source)
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":10}}`, `{"op":"put","table":"t","key":"b","fields":{"n":10}}`)
@@ -143,7 +144,7 @@ func quarrel(t testing.TB, r *repo.Repo, source string) {
 
 func TestMergeByRules(t *testing.T) {
 	r := repotest.New(t)
-	quarrel(t, r, "on *: sum;")
+	setUpConflictingBranches(t, r, "on *: sum;")
 	dry, err := r.Merge(t.Context(), repo.MergeRequest{Source: "field", DryRun: true})
 	if err != nil || dry.Resolved != 1 || dry.Applied != 2 {
 		t.Errorf("%+v, %v", dry, err)
@@ -159,7 +160,7 @@ func TestMergeByRules(t *testing.T) {
 
 func TestMergeByRulesThatFail(t *testing.T) {
 	r := repotest.New(t)
-	quarrel(t, r, "on *:\n  fail('ask');")
+	setUpConflictingBranches(t, r, "on *:\n  fail('ask');")
 	before := repotest.Head(t, r)
 	var e *resolver.Error
 	if _, err := r.Merge(t.Context(), repo.MergeRequest{Source: "field"}); !errors.Is(err, execution.ErrResolver) ||
@@ -170,7 +171,7 @@ func TestMergeByRulesThatFail(t *testing.T) {
 		t.Error("the branch moved")
 	}
 	repotest.WantField(t, r, "b", "n", "10")
-	// An order that says of conflicts what becomes of them asks nobody.
+	// A merge whose mode decides the conflicts does not call the resolver.
 	m, err := r.Merge(t.Context(), repo.MergeRequest{Source: "field", Mode: object.ModeTheirs})
 	if err != nil || m.Forced != 1 || m.Resolved != 0 {
 		t.Errorf("%+v, %v", m, err)
@@ -179,12 +180,12 @@ func TestMergeByRulesThatFail(t *testing.T) {
 	repotest.Verify(t, r)
 }
 
-// Only merges ask a resolver: what is picked or replayed one by one applies or does not.
-func TestPicksAndReplaysAskNobody(t *testing.T) { sinceEdition(t, 1, pickAndReplayUnasked) }
+// Only merges call the resolver. A cherry-picked or replayed transaction either applies or conflicts.
+func TestPicksAndReplaysAskNobody(t *testing.T) { sinceEdition(t, 1, pickAndReplayWithoutResolver) }
 
-func pickAndReplayUnasked(t *testing.T, edition uint64) {
+func pickAndReplayWithoutResolver(t *testing.T, edition uint64) {
 	r := initEdition(t, edition)
-	quarrel(t, r, "on *: sum;")
+	setUpConflictingBranches(t, r, "on *: sum;")
 	field, err := r.Resolve(t.Context(), "field")
 	must.Do(t, err)
 	body, err := repotest.Chain(r).Body(t.Context(), field)
@@ -203,12 +204,12 @@ func pickAndReplayUnasked(t *testing.T, edition uint64) {
 	repotest.Verify(t, r)
 }
 
-// A clone executes what was resolved upstream again, as it was there: whoever clones, the
-// owner is the one of the repository that merged.
+// A clone executes a resolved merge with the same result as upstream. The resolver sees the owner of the
+// repository that merged, not the owner of the clone.
 func TestClonesVerifyWhatWasResolved(t *testing.T) {
 	w := repotest.NewWorld(t)
 	up := w.Init("up", "ada")
-	quarrel(t, up, "CASE WHEN has_role('owner') THEN ours + theirs - base ELSE exclude('not you') END")
+	setUpConflictingBranches(t, up, "CASE WHEN has_role('owner') THEN ours + theirs - base ELSE exclude('not you') END")
 	if m, err := up.Merge(t.Context(), repo.MergeRequest{Source: "field"}); err != nil || m.Resolved != 1 {
 		t.Fatalf("%+v, %v", m, err)
 	}
@@ -248,7 +249,7 @@ func TestPushedToABranchWithRules(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	// Bob's own branch by rules merges what is upstream by them.
+	// A branch that bob founds in the clone applies its own merge logic when it pulls from upstream.
 	founded, err := down.FoundBranch(t.Context(), "mine", "", "sum")
 	must.Do(t, err)
 	repotest.Checkout(t, down, founded.Name)
@@ -264,7 +265,8 @@ func TestPushedToABranchWithRules(t *testing.T) {
 	}
 }
 
-// TestDiffOverAFoundingBlock compares states of which one alone holds a merge logic.
+// TestDiffOverAFoundingBlock checks that two states do not differ merely because one of them holds merge
+// logic.
 func TestDiffOverAFoundingBlock(t *testing.T) {
 	r := repotest.New(t)
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1}}`)

@@ -4,19 +4,20 @@ package repo_test
 
 import "testing"
 
-// TestMoreRandomWork takes more histories than TestRandomWork.
+// TestMoreRandomWork is TestRandomWork with more histories.
 func TestMoreRandomWork(t *testing.T) { randomWork(t, max(corpora.For(t), 12)) }
 
-// TestMoreRandomHistoriesInPart takes more histories than TestLongRandomHistoriesInPart.
-func TestMoreRandomHistoriesInPart(t *testing.T) { historiesInPart(t, 3) }
+// TestMoreRandomHistoriesInPart is TestLongRandomHistoriesInPart with more histories.
+func TestMoreRandomHistoriesInPart(t *testing.T) { checkPartialCloneHistories(t, 3) }
 
-// TestMoreTeamsInPart takes more histories than TestLongTeamsInPart.
-func TestMoreTeamsInPart(t *testing.T) { teamsInPart(t, 8) }
+// TestMoreTeamsInPart is TestLongTeamsInPart with more histories.
+func TestMoreTeamsInPart(t *testing.T) { checkShallowTeams(t, 8) }
 
-// Shallow clones of histories with open cells, waiting transactions, crosswise merges and replays verify and
-// go on, or say that they lack history. What they make holds for those who have all of it.
-func TestLongTeamsInPart(t *testing.T) { teamsInPart(t, 1) }
+// Shallow clones of histories with conflicts, waiting transactions, criss-cross merges and replays must
+// verify, and each operation must either work or report missing history. The blocks that they make must be
+// valid in a full clone.
+func TestLongTeamsInPart(t *testing.T) { checkShallowTeams(t, 1) }
 
-// Whatever the history and the depth: what a shallow clone has is executed from its boundary,
-// nothing that it needs is missing, and it follows its remote and grows to all of it.
-func TestLongRandomHistoriesInPart(t *testing.T) { historiesInPart(t, 1) }
+// For any history and depth, a shallow clone executes its blocks from its boundary, has every object that it
+// needs, follows its remote, and can be deepened to the full history.
+func TestLongRandomHistoriesInPart(t *testing.T) { checkPartialCloneHistories(t, 1) }

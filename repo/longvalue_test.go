@@ -14,8 +14,8 @@ import (
 	"aergo/table/value"
 )
 
-// TestMissingPiecesAreNamed loses the pieces of a long value: fsck and whoever would read or fetch the value
-// name a piece, and what needs only other fields goes on.
+// TestMissingPiecesAreNamed removes the pieces of a long value. Fsck and a read of the value must name a
+// missing piece, and operations on other fields must still work.
 func TestMissingPiecesAreNamed(t *testing.T) {
 	ctx := t.Context()
 	fs := faultfs.New()

@@ -13,7 +13,7 @@ type (
 	Problem = maintenance.Problem
 	// FsckReport counts the stored data, and lists its faults.
 	FsckReport = maintenance.FsckReport
-	// VerifyRequest says what to verify.
+	// VerifyRequest holds the options of Verify.
 	VerifyRequest = maintenance.VerifyRequest
 	// VerifyResult counts the blocks, transactions and signatures that a Verify has found valid.
 	VerifyResult = maintenance.VerifyResult
@@ -25,11 +25,11 @@ type (
 	PruneRequest = maintenance.PruneRequest
 	// PruneReport is the result of Prune.
 	PruneReport = maintenance.PruneReport
-	// Hold is old history that Prune has kept for a merge.
+	// Hold is history that is old enough to be pruned, but that Prune has kept because a merge will need it.
 	Hold = maintenance.Hold
-	// StorageRepairReport says what RepairStorage has done and what is still wrong.
+	// StorageRepairReport lists the repairs that RepairStorage made and the problems that remain.
 	StorageRepairReport = maintenance.RepairReport
-	// EraseRequest says what to erase, and EraseResult what was erased.
+	// EraseRequest selects the values that Erase removes.
 	EraseRequest = erase.Request
 	// EraseResult describes the outcome of Erase.
 	EraseResult = erase.Result
@@ -45,7 +45,7 @@ func (r *Repo) RepairStorage(ctx context.Context, from ...string) (StorageRepair
 	return maintenance.Repair(ctx, r.in, from...)
 }
 
-// GC removes unreachable objects, except those that an undo of the newest operations would need.
+// GC removes unreachable objects, except for objects that an undo of the newest operations would need.
 func (r *Repo) GC(ctx context.Context) (GCReport, error) {
 	return maintenance.GC(ctx, r.in)
 }
@@ -59,7 +59,9 @@ func (r *Repo) Prune(ctx context.Context, req PruneRequest) (PruneReport, error)
 	return maintenance.Prune(ctx, r.in, req)
 }
 
-// MoveValues moves the long values of tables to the volumes, or back beside the rows.
+// MoveValues moves the long values of tables, which are stored outside their rows. It moves them to the
+// volumes (separate folders or object stores) if toVolumes is set, and otherwise back to the storage that
+// holds the rows.
 func (r *Repo) MoveValues(ctx context.Context, toVolumes bool) (GCReport, error) {
 	return maintenance.MoveValues(ctx, r.in, toVolumes)
 }

@@ -9,7 +9,7 @@ import (
 )
 
 type (
-	// SealedSubmissions describes a block of accepted batches.
+	// SealedSubmissions describes a block that was made from submitted batches.
 	SealedSubmissions = mempool.SealedSubmissions
 	// SealPolicy says when accepted submissions become a block.
 	SealPolicy = mempool.SealPolicy
@@ -17,7 +17,7 @@ type (
 	Submission = mempool.Submission
 	// SubmissionState is the state of a submission.
 	SubmissionState = mempool.SubmissionState
-	// Until is how long to wait for a submission.
+	// Until says which stage a submitted batch must reach before the caller stops waiting.
 	Until = mempool.Until
 	// SubmitResult is the status of a submission.
 	SubmitResult = mempool.SubmitResult
@@ -27,13 +27,14 @@ type (
 	SubmitRequest = mempool.SubmitRequest
 	// Threshold separates ordinary changes from large ones by the amount that they move in a column.
 	Threshold = mempool.Threshold
-	// SubmittedLines is the status of a submission that was made of lines with operations.
+	// SubmittedLines is the status of a submission that was built from JSON lines of operations.
 	SubmittedLines = mempool.SubmittedLines
 )
 
 // The states of a submission.
 const (
-	// MaxSubmissionBytes bounds a batch with its chunks.
+	// MaxSubmissionBytes bounds the size of a submitted batch, including the chunks that hold its
+	// transactions.
 	MaxSubmissionBytes  = mempool.MaxSubmissionBytes
 	SubmissionAccepted  = mempool.SubmissionAccepted  // the batch has a receipt, and is in no block yet
 	SubmissionSealed    = mempool.SubmissionSealed    // a block holds the batch
@@ -56,7 +57,7 @@ var (
 	ErrNotSubmittable = mempool.ErrNotSubmittable
 )
 
-// Submission returns the status of a batch as soon as it has come far enough.
+// Submission waits until the batch id has reached the stage until on a branch, and returns its status.
 func (r *Repo) Submission(ctx context.Context, name ref.Name, id object.Hash, until Until) (SubmitResult, error) {
 	return mempool.Await(ctx, r.in, name, id, until)
 }
@@ -66,7 +67,7 @@ func (r *Repo) SealSubmissions(ctx context.Context, name ref.Name) (SealedSubmis
 	return mempool.SealSubmissions(ctx, r.in, name)
 }
 
-// KeepSealing makes blocks of accepted batches until ctx ends, and once more then.
+// KeepSealing seals accepted batches into blocks until ctx is done, and then seals one last time.
 func (r *Repo) KeepSealing(ctx context.Context, p SealPolicy) error {
 	return mempool.RunSealer(ctx, r.in, p)
 }

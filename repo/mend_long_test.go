@@ -9,11 +9,12 @@ import (
 
 var damages = flag.Int("damages", 1_000, "how many random damages TestMoreDamages makes")
 
-// TestMoreDamages makes random damages, half of them of one bit.
+// TestMoreDamages runs the random damage tests for more rounds: half flip one bit, and half zero a part of a
+// pack.
 //
 //	go test -tags long -v -timeout 1h -run TestMoreDamages ./repo -damages 10000
 func TestMoreDamages(t *testing.T) {
 	t.Parallel()
-	t.Run("bits", func(t *testing.T) { changeBits(t, *damages/2) })
-	t.Run("packs", func(t *testing.T) { spoilPacks(t, *damages/2) })
+	t.Run("bits", func(t *testing.T) { flipBitsAndRepair(t, *damages/2) })
+	t.Run("packs", func(t *testing.T) { zeroPacksAndRepair(t, *damages/2) })
 }

@@ -19,9 +19,10 @@ import (
 	"aergo/repo/store"
 )
 
-// clinic is a clone with history, a branch and a tag of its own, pending work and an accepted submission,
-// whose origin has what the clone has committed.
-func clinic(t *testing.T) (w *repotest.World, sick *faultfs.FS, files []string) {
+// newCloneToDamage creates a clone with history, a branch and a tag of its own, an uncommitted change and an
+// accepted submission. Its origin has all its commits. It returns the clone's disk, and the files on it that
+// a test may damage.
+func newCloneToDamage(t *testing.T) (w *repotest.World, disk *faultfs.FS, files []string) {
 	w = repotest.NewWorld(t)
 	a := w.Init("a", "ada")
 	for i := range 30 {
@@ -38,8 +39,8 @@ func clinic(t *testing.T) (w *repotest.World, sick *faultfs.FS, files []string) 
 	repotest.Apply(t, c, repotest.PutLine("pending", 1))
 	repotest.Submit(t, c, repotest.Draft(t, c, "master", repotest.PutLine("submitted", 1)))
 	must.Do(t, errors.Join(a.Close(), c.Close()))
-	sick = w.Paths["c"].(*faultfs.FS)
-	return w, sick, filesBelow(t, sick, "")
+	disk = w.Paths["c"].(*faultfs.FS)
+	return w, disk, filesBelow(t, disk, "")
 }
 
 func filesBelow(t *testing.T, fs billy.Filesystem, folder string) (files []string) {
@@ -48,7 +49,7 @@ func filesBelow(t *testing.T, fs billy.Filesystem, folder string) (files []strin
 	for _, info := range infos {
 		name := path.Join(folder, info.Name())
 		if len(files) > 0 && strings.HasPrefix(name, "pools/") && strings.HasPrefix(info.Name(), "0") {
-			files = files[:len(files)-1] // the one before is there for undo alone
+			files = files[:len(files)-1] // the previous pool file is kept only for undo
 		}
 		if info.IsDir() {
 			files = append(files, filesBelow(t, fs, name)...)
@@ -73,18 +74,18 @@ func repairStorage(t *testing.T, w *repotest.World, fs billy.Filesystem) (repo.S
 	return m, r
 }
 
-// TestOneChangedBitIsSetRight changes a bit anywhere in a repository. It is found, and after the repair
-// nothing is missing.
+// TestOneChangedBitIsSetRight flips one random bit in a repository, and checks that fsck detects it and that
+// the repair loses nothing.
 func TestOneChangedBitIsSetRight(t *testing.T) {
 	t.Parallel()
-	changeBits(t, tier.Rounds(t, 40)) // TestMoreDamages begins with the same, and goes on
+	flipBitsAndRepair(t, tier.Rounds(t, 40)) // TestMoreDamages runs these rounds and more
 }
 
-func changeBits(t *testing.T, rounds int) {
-	w, sick, files := clinic(t)
+func flipBitsAndRepair(t *testing.T, rounds int) {
+	w, disk, files := newCloneToDamage(t)
 	rng := random.New(t)
 	for range rounds {
-		fs := sick.Clone()
+		fs := disk.Clone()
 		name := files[rng.IntN(len(files))]
 		data := repotest.ReadFile(t, fs, name)
 		at, bit := rng.IntN(len(data)), rng.IntN(8)
@@ -109,19 +110,19 @@ func changeBits(t *testing.T, rounds int) {
 	}
 }
 
-// TestDamageComesBackFromTheOrigin spoils many bytes of a pack: what the origin has comes from there, and
-// what is lost is named.
+// TestDamageComesBackFromTheOrigin zeroes a run of bytes in a pack. The repair must fetch every damaged
+// object that the origin has, and name the objects that are lost.
 func TestDamageComesBackFromTheOrigin(t *testing.T) {
 	t.Parallel()
-	spoilPacks(t, tier.Rounds(t, 100))
+	zeroPacksAndRepair(t, tier.Rounds(t, 100))
 }
 
-func spoilPacks(t *testing.T, rounds int) {
-	w, sick, files := clinic(t)
+func zeroPacksAndRepair(t *testing.T, rounds int) {
+	w, disk, files := newCloneToDamage(t)
 	rng := random.New(t)
-	healed := 0
+	repaired := 0
 	for range rounds {
-		fs := sick.Clone()
+		fs := disk.Clone()
 		name := files[0]
 		for !strings.HasPrefix(name, "packs/") {
 			name = files[rng.IntN(len(files))]
@@ -136,7 +137,7 @@ func spoilPacks(t *testing.T, rounds int) {
 		repotest.WriteFile(t, fs, name, data)
 		m, r := repairStorage(t, w, fs)
 		if len(m.Left.Problems) == 0 {
-			healed++
+			repaired++
 			repotest.WantField(t, r, "here", "n", "1")
 		}
 		repotest.Store(t, w.Paths["a"], func(origin *store.Disk) {
@@ -151,19 +152,19 @@ func spoilPacks(t *testing.T, rounds int) {
 			t.Fatalf("bytes %d to %d of %s", at, end, name)
 		}
 	}
-	t.Logf("%d of %d repositories are whole again", healed, rounds)
-	if healed < rounds/2 {
-		t.Errorf("%d of %d repositories are whole again", healed, rounds)
+	t.Logf("%d of %d repositories are whole again", repaired, rounds)
+	if repaired < rounds/2 {
+		t.Errorf("%d of %d repositories are whole again", repaired, rounds)
 	}
 }
 
-// TestLostFilesAreNoticed removes each file: fsck says so, and a repair brings back what the operation log
-// knows.
+// TestLostFilesAreNoticed removes refs, pools and inboxes, one file at a time. Fsck must report the loss, and
+// the repair must restore everything that the operation log records.
 func TestLostFilesAreNoticed(t *testing.T) {
 	t.Parallel()
-	w, sick, files := clinic(t)
+	w, disk, files := newCloneToDamage(t)
 	for _, name := range []string{"refs/branches/feature", "refs/tags/v1", "refs/HEAD"} {
-		fs := sick.Clone()
+		fs := disk.Clone()
 		must.Do(t, fs.Remove(name))
 		m, r := repairStorage(t, w, fs)
 		if len(m.Left.Problems) > 0 || len(m.Done) != 1 {
@@ -178,7 +179,7 @@ func TestLostFilesAreNoticed(t *testing.T) {
 		if !strings.HasPrefix(name, "pools/") && !strings.HasPrefix(name, "inboxes/") {
 			continue
 		}
-		fs := sick.Clone()
+		fs := disk.Clone()
 		must.Do(t, fs.Remove(name))
 		m, r := repairStorage(t, w, fs)
 		if len(m.Left.Problems) > 0 || len(m.Done) == 0 || !strings.Contains(m.Done[0], name) {

@@ -15,9 +15,9 @@ import (
 	"aergo/repo/object"
 )
 
-// registry founds a network in the repository registry, whose Directory knows ada's stock and
-// bob's prices.
-func registry(w *repotest.World, names ...directory.Name) *repo.Repo {
+// newRegistry founds a network in a repository called "registry", whose Directory holds the identity bob and
+// the given names.
+func newRegistry(w *repotest.World, names ...directory.Name) *repo.Repo {
 	w.T.Helper()
 	r := w.Init("registry", "ada")
 	n := directory.Network{SlotMillis: 1000, ToleranceMillis: 100, Seats: 1, TermRounds: 10, WindowRounds: 2, CertifyEvery: 8}
@@ -33,7 +33,7 @@ func resolve(w *repotest.World, network, name string) (repo.NameResolution, erro
 	return repo.ResolveName(w.T.Context(), w.Folder(), w.Options("mallory"), network, name)
 }
 
-// certify has the network's only delegate vouch for a tree.
+// certify makes the network's only delegate certify a tree of r's refs, with service as its Directory block.
 func certify(w *repotest.World, r *repo.Repo, service object.Hash) {
 	w.T.Helper()
 	refs, err := r.Offer(w.T.Context())
@@ -51,7 +51,8 @@ func lineageOf(t *testing.T, r *repo.Repo) object.Hash {
 	return info.Lineage
 }
 
-// What a network has a name for is cloned from where it is, and needs the network no more.
+// A repository that is cloned by its name in a network is fetched from its own address, and the clone does
+// not depend on the network afterwards.
 func TestClonesByName(t *testing.T) {
 	w := repotest.NewWorld(t)
 	stock := w.Init("stock", "ada")
@@ -61,7 +62,7 @@ func TestClonesByName(t *testing.T) {
 	if lineage != lineageOf(t, stock) {
 		t.Fatalf("the lineage is %s", lineage)
 	}
-	registry(w, directory.Name{Identity: "bob", Name: "stock", Lineage: lineage, Addresses: []string{"gone", "registry", "stock"}})
+	newRegistry(w, directory.Name{Identity: "bob", Name: "stock", Lineage: lineage, Addresses: []string{"gone", "registry", "stock"}})
 	got, err := resolve(w, "registry", "bob/stock")
 	must.Do(t, err)
 	if got.Lineage != lineage || !slices.Equal(got.Addresses, []string{"gone", "registry", "stock"}) || got.Certified {
@@ -87,7 +88,7 @@ func TestNamesThatLeadNowhere(t *testing.T) {
 	w := repotest.NewWorld(t)
 	stock := w.Init("stock", "ada")
 	plain := w.Init("plain", "ada")
-	r := registry(w,
+	r := newRegistry(w,
 		directory.Name{Identity: "bob", Name: "gone", Addresses: []string{"gone"}},
 		directory.Name{Identity: "bob", Name: "moved", Lineage: lineageOf(t, stock), Addresses: []string{"gone", "plain"}},
 	)
@@ -124,8 +125,8 @@ func TestNamesThatLeadNowhere(t *testing.T) {
 	}
 }
 
-// A name counts as certified if the Directory that the delegates have certified has it, and the
-// one that is shown has to go on from there.
+// A name is certified if it is in the Directory block that the delegates have certified. The Directory that
+// the server presents must descend from that block.
 func TestNamesAreHeldToWhatIsFinal(t *testing.T) {
 	for name, test := range map[string]struct {
 		service   func(info repo.DirectoryInfo) object.Hash
@@ -138,7 +139,7 @@ func TestNamesAreHeldToWhatIsFinal(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := repotest.NewWorld(t)
-			r := registry(w, directory.Name{Identity: "bob", Name: "stock", Addresses: []string{"stock"}})
+			r := newRegistry(w, directory.Name{Identity: "bob", Name: "stock", Addresses: []string{"stock"}})
 			info, err := r.Directory(t.Context())
 			must.Do(t, err)
 			certify(w, r, test.service(info))
@@ -149,7 +150,7 @@ func TestNamesAreHeldToWhatIsFinal(t *testing.T) {
 		})
 	}
 	w := repotest.NewWorld(t)
-	r := registry(w, directory.Name{Identity: "bob", Name: "stock", Addresses: []string{"stock"}})
+	r := newRegistry(w, directory.Name{Identity: "bob", Name: "stock", Addresses: []string{"stock"}})
 	refs, err := r.Offer(t.Context())
 	must.Do(t, err)
 	c := chains.New(refs.Lineage, repotest.Key("mallory"))

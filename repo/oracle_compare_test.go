@@ -18,9 +18,9 @@ import (
 	"aergo/table/value"
 )
 
-// moved notes that a branch is at a block by the oracle, and compares the repository's head
-// with it.
-func (tr *trial) moved(tw *twin, name ref.Name, want *oracle.Block) {
+// recordMove records that the oracle has moved the branch to want, and checks that the repository's head
+// agrees.
+func (tr *oracleRun) recordMove(tw *oracleRepo, name ref.Name, want *oracle.Block) {
 	tr.t.Helper()
 	b := repotest.Branch(tr.t, tw.r, name)
 	if have, known := tr.blocks[b.Head]; known && have != want {
@@ -37,8 +37,8 @@ func (tr *trial) moved(tw *twin, name ref.Name, want *oracle.Block) {
 	tr.compare(tw, name)
 }
 
-// compare compares a branch: its head, rows and account.
-func (tr *trial) compare(tw *twin, name ref.Name) {
+// compare checks a branch's head, rows and verdicts against the oracle.
+func (tr *oracleRun) compare(tw *oracleRepo, name ref.Name) {
 	tr.t.Helper()
 	b := repotest.Branch(tr.t, tw.r, name)
 	want := tw.heads[name]
@@ -47,13 +47,13 @@ func (tr *trial) compare(tw *twin, name ref.Name) {
 	}
 	got := tr.rows(tw, b.Head)
 	if !got.Equal(want.State) {
-		tr.fail("%s:%s has the rows\n%s\nthe oracle\n%s", tw.path, name, printed(got), printed(want.State))
+		tr.fail("%s:%s has the rows\n%s\nthe oracle\n%s", tw.path, name, formatState(got), formatState(want.State))
 	}
-	tr.compareAccount(tw, b.Head, want)
+	tr.compareVerdicts(tw, b.Head, want)
 }
 
-// rows returns the rows at a block, as the repository answers.
-func (tr *trial) rows(tw *twin, at object.Hash) oracle.State {
+// rows returns the rows that the repository has at a block.
+func (tr *oracleRun) rows(tw *oracleRepo, at object.Hash) oracle.State {
 	tr.t.Helper()
 	got := oracle.State{}
 	err := tw.r.Rows(tr.t.Context(), "t", at.String(), func(r repo.Row) error {
@@ -74,7 +74,7 @@ func (tr *trial) rows(tw *twin, at object.Hash) oracle.State {
 	return got
 }
 
-// rowText is keyText of a row's key in the state.
+// rowText returns the first component of the row key in a state key, or "" if the key cannot be decoded.
 func rowText(key []byte) string {
 	_, _, tuple, err := rowkey.Split(key)
 	if err != nil {
@@ -95,7 +95,7 @@ func keyText(comps []rowkey.Component) string {
 	return s
 }
 
-func printed(s oracle.State) string {
+func formatState(s oracle.State) string {
 	var lines []string
 	for key, row := range s {
 		lines = append(lines, fmt.Sprintf("  %s %v", key, row))
@@ -104,8 +104,8 @@ func printed(s oracle.State) string {
 	return strings.Join(lines, "\n")
 }
 
-// compareAccount compares the verdict on every transaction that a head has decided.
-func (tr *trial) compareAccount(tw *twin, at object.Hash, want *oracle.Block) {
+// compareVerdicts checks the verdict of every transaction in a block's verdict tree against the oracle.
+func (tr *oracleRun) compareVerdicts(tw *oracleRepo, at object.Hash, want *oracle.Block) {
 	tr.t.Helper()
 	l := repotest.Chain(tw.r)
 	b, err := l.Block(tr.t.Context(), at)
@@ -129,8 +129,8 @@ func (tr *trial) compareAccount(tw *twin, at object.Hash, want *oracle.Block) {
 	}
 }
 
-// compareBlock compares what a new block decided, transaction for transaction.
-func (tr *trial) compareBlock(tw *twin, at object.Hash, want *oracle.Block) {
+// compareBlock checks a new block's parents, and its verdict on each transaction, against the oracle.
+func (tr *oracleRun) compareBlock(tw *oracleRepo, at object.Hash, want *oracle.Block) {
 	tr.t.Helper()
 	b, err := repotest.Chain(tw.r).Block(tr.t.Context(), at)
 	tr.must(err)
@@ -164,7 +164,7 @@ func (tr *trial) compareBlock(tw *twin, at object.Hash, want *oracle.Block) {
 	}
 	if !slices.Equal(got, expected) {
 		tr.fail("block %s decides\n  %s\nthe oracle\n  %s\non the rows\n%s",
-			at.Short(), strings.Join(got, "\n  "), strings.Join(expected, "\n  "), printed(want.Parent.State))
+			at.Short(), strings.Join(got, "\n  "), strings.Join(expected, "\n  "), formatState(want.Parent.State))
 	}
 }
 
@@ -172,7 +172,7 @@ func failureText(reason string, op uint64, key, field string) string {
 	return fmt.Sprintf(" %s at operation %d, row %q, field %q", reason, op, key, field)
 }
 
-// entryLines writes an entry as a line for each transaction.
+// entryLines formats e as one line per transaction.
 func entryLines(e *object.Entry) (lines []string) {
 	excluded := e.Excluded
 	for _, run := range e.Runs {
@@ -193,8 +193,8 @@ func entryLines(e *object.Entry) (lines []string) {
 	return lines
 }
 
-// answers compares what a merge or an order says it did.
-func (tr *trial) answers(got repo.MergeResult, want oracle.Answer) {
+// compareResult checks the result of a merge or another order against the oracle's answer.
+func (tr *oracleRun) compareResult(got repo.MergeResult, want oracle.Answer) {
 	tr.t.Helper()
 	const counts = "up to date %v, fast-forward %v, %d applied, %d of them no-ops, %d inherited, %d dropped, %d already, %d forced"
 	said := fmt.Sprintf(counts, got.UpToDate, got.FastForward, got.Applied, got.Noop, got.Inherited, got.Dropped, got.Already, got.Forced)
@@ -203,7 +203,7 @@ func (tr *trial) answers(got repo.MergeResult, want oracle.Answer) {
 	for _, x := range got.Excluded {
 		batch := x.Transaction.Batch.String()
 		if tr.batch[batch] == nil {
-			batch = "" // of a batch that this very merge makes
+			batch = "" // this merge creates the batch, so the oracle has no name for it yet
 		}
 		said += fmt.Sprintf("\n  %.8s.%d", batch, x.Transaction.Index) + failureText(x.Reason.String(), x.Op, keyText(x.Key), x.Field)
 	}
@@ -222,8 +222,9 @@ func (tr *trial) answers(got repo.MergeResult, want oracle.Answer) {
 	}
 }
 
-// nameForced tells the oracle what the batch is called that a merge by theirs added.
-func (tr *trial) nameForced(tw *twin, at object.Hash, want oracle.Answer) {
+// nameForcedBatch gives the oracle the ID of the batch, if any, that a merge in mode theirs added to the
+// block at.
+func (tr *oracleRun) nameForcedBatch(tw *oracleRepo, at object.Hash, want oracle.Answer) {
 	tr.t.Helper()
 	if len(want.Forced) == 0 {
 		return
@@ -232,5 +233,5 @@ func (tr *trial) nameForced(tw *twin, at object.Hash, want oracle.Answer) {
 	tr.must(err)
 	body, err := repotest.Chain(tw.r).Body(tr.t.Context(), b)
 	tr.must(err)
-	tr.named(body.Entries[len(body.Entries)-1].Batch, want.Forced)
+	tr.nameBatch(body.Entries[len(body.Entries)-1].Batch, want.Forced)
 }

@@ -19,11 +19,11 @@ import (
 
 // eachSeed runs a property on several random histories of one repository, whose master has
 // a few commits.
-func eachSeed(t *testing.T, property func(tr *trial, up *twin)) {
+func eachSeed(t *testing.T, property func(tr *oracleRun, up *oracleRepo)) {
 	t.Helper()
 	random.Each(t, 4*oracleHistories.For(t), func(t *testing.T, seed uint64) {
-		tr := newTrial(t, seed)
-		up := tr.twins[0]
+		tr := newOracleRun(t, seed)
+		up := tr.repos[0]
 		for range 3 {
 			tr.step++
 			tr.work(up)
@@ -32,8 +32,9 @@ func eachSeed(t *testing.T, property func(tr *trial, up *twin)) {
 	})
 }
 
-// fork makes a branch at the head of another, with so many commits of its own.
-func (tr *trial) fork(tw *twin, from, name ref.Name, commits int) {
+// fork creates and checks out the branch name at the head of from, and adds the given number of random
+// commits.
+func (tr *oracleRun) fork(tw *oracleRepo, from, name ref.Name, commits int) {
 	tr.t.Helper()
 	tr.checkout(tw, from)
 	_, err := tw.r.CheckoutNew(tr.t.Context(), name, "")
@@ -47,9 +48,9 @@ func (tr *trial) fork(tw *twin, from, name ref.Name, commits int) {
 	}
 }
 
-// mergeInto merges a branch as both say it is to be merged, and compares the account with
-// what the source had.
-func (tr *trial) mergeInto(tw *twin, target, source ref.Name) oracle.Answer {
+// mergeInto merges source into target in both the repository and the oracle. It checks that the result
+// accounts for every transaction that the target lacked.
+func (tr *oracleRun) mergeInto(tw *oracleRepo, target, source ref.Name) oracle.Answer {
 	tr.t.Helper()
 	tr.checkout(tw, target)
 	tr.note("%s:%s  merge %s", tw.path, target, source)
@@ -60,22 +61,23 @@ func (tr *trial) mergeInto(tw *twin, target, source ref.Name) oracle.Answer {
 			missing++
 		}
 	}
-	want := oracle.Merge(tw.head(), tw.heads[source], oracle.MergeOptions{Mode: oracle.Exclude, Producer: tw.owner, MayStand: tw.mayStand})
+	want := oracle.Merge(tw.head(), tw.heads[source], oracle.MergeOptions{Mode: oracle.Exclude, Producer: tw.owner,
+		MayStand: tw.acceptsProducer})
 	got, err := tw.r.Merge(tr.t.Context(), repo.MergeRequest{Source: string(source)})
 	tr.must(err)
-	tr.answers(got, want)
+	tr.compareResult(got, want)
 	if n := int(got.Applied+got.Inherited+got.Dropped) + len(got.Excluded); n != missing {
 		tr.fail("the account is about %d transactions of %d", n, missing)
 	}
-	tr.moved(tw, target, want.Block)
+	tr.recordMove(tw, target, want.Block)
 	return want
 }
 
-// apart makes what the trial does next be about rows of its own.
-type apart struct{ from, to int }
+// rowRange is the half-open range of row numbers to which workOnRows confines its transactions.
+type rowRange struct{ from, to int }
 
-// workApart commits random transactions on some rows only.
-func (tr *trial) workApart(tw *twin, rows apart) {
+// workOnRows commits random transactions that touch only the given rows.
+func (tr *oracleRun) workOnRows(tw *oracleRepo, rows rowRange) {
 	tr.t.Helper()
 	d := oracle.NewDraft(tw.head().State)
 	for range 2 + tr.rng.IntN(5) {
@@ -88,18 +90,18 @@ func (tr *trial) workApart(tw *twin, rows apart) {
 	tr.commit(tw, d)
 }
 
-// The order in which two branches are merged that touch different rows does not matter for
-// the rows, nor for what is excluded, whatever the target did.
+// When two branches touch different rows, the order in which they are merged affects neither the resulting
+// rows nor the exclusions, whatever the target changed.
 func TestOracleOrderOfDisjointBranches(t *testing.T) {
-	eachSeed(t, func(tr *trial, up *twin) {
-		for i, rows := range []apart{{0, 4}, {4, 8}} {
+	eachSeed(t, func(tr *oracleRun, up *oracleRepo) {
+		for i, rows := range []rowRange{{0, 4}, {4, 8}} {
 			tr.fork(up, repo.DefaultBranch, ref.Name(fmt.Sprint("side", i)), 0)
 			for range 1 + tr.rng.IntN(3) {
-				tr.workApart(up, rows)
+				tr.workOnRows(up, rows)
 			}
 		}
 		tr.fork(up, repo.DefaultBranch, "one", 0)
-		tr.workApart(up, apart{0, 8})
+		tr.workOnRows(up, rowRange{0, 8})
 		tr.fork(up, "one", "other", 0)
 		var excluded [2]map[oracle.ID]oracle.Reason
 		for i, order := range [2][3]ref.Name{{"one", "side0", "side1"}, {"other", "side1", "side0"}} {
@@ -112,22 +114,22 @@ func TestOracleOrderOfDisjointBranches(t *testing.T) {
 		}
 		a, b := tr.rows(up, tr.headOf(up, "one")), tr.rows(up, tr.headOf(up, "other"))
 		if !a.Equal(b) || !maps.Equal(excluded[0], excluded[1]) {
-			tr.fail("one order leads to\n%s\n%v\nthe other to\n%s\n%v", printed(a), excluded[0], printed(b), excluded[1])
+			tr.fail("one order leads to\n%s\n%v\nthe other to\n%s\n%v", formatState(a), excluded[0], formatState(b), excluded[1])
 		}
 	})
 }
 
-func (tr *trial) headOf(tw *twin, name ref.Name) object.Hash {
+func (tr *oracleRun) headOf(tw *oracleRepo, name ref.Name) object.Hash {
 	tr.t.Helper()
 	b := repotest.Branch(tr.t, tw.r, name)
 	return b.Head
 }
 
-// Nothing is decided twice on a branch but by a replay or a drop, however it came there:
-// by criss-cross merges, by merges of merges, from a source that holds part of the target,
-// by two ways, or picked first and merged with the rest.
+// A branch decides a transaction only once, replays and drops aside, however the transaction arrives: by
+// criss-cross merges, by merges of merges, from a source that contains part of the target, by two paths, or
+// by a cherry-pick followed by a merge.
 func TestOracleExactlyOnce(t *testing.T) {
-	eachSeed(t, func(tr *trial, up *twin) {
+	eachSeed(t, func(tr *oracleRun, up *oracleRepo) {
 		sides := []ref.Name{repo.DefaultBranch, "left", "right", "far"}
 		for _, name := range sides[1:] {
 			tr.fork(up, repo.DefaultBranch, name, 2)
@@ -144,20 +146,20 @@ func TestOracleExactlyOnce(t *testing.T) {
 			case 1:
 				tr.pickOne(up, sides[from])
 			default:
-				// Both take what the other had before: a criss-cross.
+				// Each branch merges the other's previous head: a criss-cross merge.
 				tr.fork(up, sides[into], ref.Name(fmt.Sprint("before", tr.step)), 0)
 				tr.mergeInto(up, sides[into], sides[from])
 				tr.mergeInto(up, sides[from], ref.Name(fmt.Sprint("before", tr.step)))
 			}
 			for _, name := range sides {
-				tr.once(up, name)
+				tr.checkDecidedOnce(up, name)
 			}
 		}
 	})
 }
 
-// pickOne picks a transaction of a branch.
-func (tr *trial) pickOne(tw *twin, from ref.Name) {
+// pickOne cherry-picks a random transaction of the branch from.
+func (tr *oracleRun) pickOne(tw *oracleRepo, from ref.Name) {
 	tr.t.Helper()
 	decided := tw.heads[from].Decided()
 	if len(decided) == 0 {
@@ -168,11 +170,11 @@ func (tr *trial) pickOne(tw *twin, from ref.Name) {
 	tr.note("%s:%s  cherry-pick %s of %s", tw.path, tw.at, what, from)
 	want, wantErr := oracle.Pick(tw.head(), tw.owner, []*oracle.Tx{tx})
 	got, err := tw.r.CherryPick(tr.t.Context(), what, "")
-	tr.settleOrder(tw, "pick", got, err, want, wantErr)
+	tr.checkOrder(tw, "pick", got, err, want, wantErr)
 }
 
-// once checks, by the bodies of a branch's blocks, that no transaction stands in two.
-func (tr *trial) once(tw *twin, name ref.Name) {
+// checkDecidedOnce reads the bodies of a branch's blocks, and checks that no transaction appears twice.
+func (tr *oracleRun) checkDecidedOnce(tw *oracleRepo, name ref.Name) {
 	tr.t.Helper()
 	where := map[string]string{}
 	for b := tr.headOf(tw, name); !b.IsZero(); {
@@ -193,24 +195,24 @@ func (tr *trial) once(tw *twin, name ref.Name) {
 	}
 }
 
-// Picking all that a branch did to some of its rows, and then merging the rest, leads where
-// merging at once does, if the target left them alone.
+// Cherry-picking a branch's changes to some rows and then merging the rest gives the same rows as a single
+// merge, provided that the target has not touched any of the same rows.
 func TestOraclePickSomeAndMergeTheRest(t *testing.T) {
-	eachSeed(t, func(tr *trial, up *twin) {
+	eachSeed(t, func(tr *oracleRun, up *oracleRepo) {
 		tr.fork(up, repo.DefaultBranch, "side", 0)
-		tr.workApart(up, apart{0, 4})
+		tr.workOnRows(up, rowRange{0, 4})
 		picked := up.head()
-		tr.workApart(up, apart{4, 8})
-		tr.workApart(up, apart{4, 8})
+		tr.workOnRows(up, rowRange{4, 8})
+		tr.workOnRows(up, rowRange{4, 8})
 		tr.checkout(up, repo.DefaultBranch)
-		tr.workApart(up, apart{100, 104})
+		tr.workOnRows(up, rowRange{100, 104})
 		tr.fork(up, repo.DefaultBranch, "at-once", 0)
 		tr.mergeInto(up, "at-once", "side")
 		tr.checkout(up, repo.DefaultBranch)
 		if txs := oracle.AppliedBy(picked); len(txs) > 0 {
 			want, wantErr := oracle.Pick(up.head(), up.owner, txs)
 			got, err := up.r.CherryPick(tr.t.Context(), picked.Name, "")
-			tr.settleOrder(up, "pick", got, err, want, wantErr)
+			tr.checkOrder(up, "pick", got, err, want, wantErr)
 			tr.must(wantErr)
 		}
 		rest := tr.mergeInto(up, repo.DefaultBranch, "side")
@@ -219,18 +221,18 @@ func TestOraclePickSomeAndMergeTheRest(t *testing.T) {
 		}
 		a, b := tr.rows(up, tr.headOf(up, repo.DefaultBranch)), tr.rows(up, tr.headOf(up, "at-once"))
 		if !a.Equal(b) {
-			tr.fail("picking first leads to\n%s\nmerging at once to\n%s", printed(a), printed(b))
+			tr.fail("picking first leads to\n%s\nmerging at once to\n%s", formatState(a), formatState(b))
 		}
 	})
 }
 
-// One policy: a side chain comes onto a head with the same rows, verdicts and reasons
-// whether the head's owner merges it, the owner of the side chain brings a branch of his own
-// from that head up to date by a pull, or pushes and lets the remote merge.
+// Merging a side chain into a head gives the same rows, verdicts and reasons in three cases: the head's owner
+// merges it, the side chain's owner merges it into a local branch at that head, or the side chain's owner
+// pushes and the remote merges.
 func TestOracleOnePolicy(t *testing.T) {
-	eachSeed(t, func(tr *trial, up *twin) {
+	eachSeed(t, func(tr *oracleRun, up *oracleRepo) {
 		tr.clone(up)
-		side := tr.twins[1]
+		side := tr.repos[1]
 		for range 1 + tr.rng.IntN(3) {
 			tr.work(side)
 			tr.work(up)
@@ -243,21 +245,21 @@ func TestOracleOnePolicy(t *testing.T) {
 		tr.must(err)
 		merged, err := up.r.Merge(tr.t.Context(), repo.MergeRequest{Source: "side/master"})
 		tr.must(err)
-		// The side's owner makes a branch where the head is, and pulls his own work into it.
+		// The side chain's owner creates a branch at the head, and merges the side chain into it.
 		_, err = side.r.Fetch(tr.t.Context(), "origin", "")
 		tr.must(err)
 		_, err = side.r.CheckoutNew(tr.t.Context(), "rebased", "origin/master")
 		tr.must(err)
 		rebased, err := side.r.Merge(tr.t.Context(), repo.MergeRequest{Source: "master"})
 		tr.must(err)
-		// He pushes, and the remote merges.
+		// The side chain's owner pushes, and the remote merges.
 		_, err = side.r.Checkout(tr.t.Context(), repo.DefaultBranch)
 		tr.must(err)
 		pushed, err := side.r.Push(tr.t.Context(), repo.PushRequest{})
 		tr.must(err)
 		want := decisionsOf(tr, up, merged)
 		for _, other := range []struct {
-			tw  *twin
+			tw  *oracleRepo
 			how string
 			got repo.MergeResult
 		}{{side, "rebased", rebased}, {up, "pushed", pushed.Merged}} {
@@ -268,26 +270,27 @@ func TestOracleOnePolicy(t *testing.T) {
 	})
 }
 
-// decisionsOf writes down the rows at a merge, what it decided and what it answers.
-func decisionsOf(tr *trial, tw *twin, m repo.MergeResult) string {
+// decisionsOf describes a merge as text: its counts, the resulting rows and the verdicts in its block.
+func decisionsOf(tr *oracleRun, tw *oracleRepo, m repo.MergeResult) string {
 	tr.t.Helper()
 	b, err := repotest.Chain(tw.r).Block(tr.t.Context(), m.Block)
 	tr.must(err)
 	body, err := repotest.Chain(tw.r).Body(tr.t.Context(), b)
 	tr.must(err)
-	lines := []string{fmt.Sprintf("%d applied, %d excluded, %d already", m.Applied, len(m.Excluded), m.Already), printed(tr.rows(tw, m.Block))}
+	lines := []string{fmt.Sprintf("%d applied, %d excluded, %d already", m.Applied, len(m.Excluded), m.Already),
+		formatState(tr.rows(tw, m.Block))}
 	for i := range body.Entries {
 		lines = append(lines, entryLines(&body.Entries[i])...)
 	}
 	return strings.Join(lines, "\n")
 }
 
-// A merge keeps every signature: no batch in a merge's block is by who merged, unless it
-// was before, or conflicts were forced.
+// A merge keeps every signature: it adds no batch of transactions signed by the merger, unless conflicts were
+// forced.
 func TestOraclePullSignsNothingAnew(t *testing.T) {
-	eachSeed(t, func(tr *trial, up *twin) {
+	eachSeed(t, func(tr *oracleRun, up *oracleRepo) {
 		tr.clone(up)
-		mine := tr.twins[1]
+		mine := tr.repos[1]
 		tr.work(mine)
 		tr.work(up)
 		known := slices.Sorted(maps.Keys(tr.batch))
@@ -302,15 +305,15 @@ func TestOraclePullSignsNothingAnew(t *testing.T) {
 	})
 }
 
-func (tr *trial) pullFrom(tw, other *twin) {
+func (tr *oracleRun) pullFrom(tw, other *oracleRepo) {
 	tr.t.Helper()
 	want := oracle.Merge(tw.head(), other.heads[repo.DefaultBranch],
-		oracle.MergeOptions{Mode: oracle.Exclude, Producer: tw.owner, MayStand: tw.mayStand})
+		oracle.MergeOptions{Mode: oracle.Exclude, Producer: tw.owner, MayStand: tw.acceptsProducer})
 	got, err := tw.r.Pull(tr.t.Context(), repo.PullRequest{})
 	if errors.Is(err, repo.ErrConflict) {
 		tr.fail("a pull that is not strict conflicts")
 	}
 	tr.must(err)
-	tr.answers(got.Merged, want)
-	tr.moved(tw, tw.at, want.Block)
+	tr.compareResult(got.Merged, want)
+	tr.recordMove(tw, tw.at, want.Block)
 }

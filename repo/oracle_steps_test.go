@@ -12,9 +12,9 @@ import (
 	"aergo/repo/ref"
 )
 
-// randomOps returns what a transaction is to do: mostly one operation, sometimes several,
-// often on one row, or one that takes back the one before it.
-func (tr *trial) randomOps() []oracle.Op {
+// randomOps returns the operations of a random transaction. Usually there is one. Further operations often
+// touch the same row as the previous one, or undo it.
+func (tr *oracleRun) randomOps() []oracle.Op {
 	ops := []oracle.Op{tr.randomOp()}
 	for tr.rng.IntN(4) == 0 {
 		op, last := tr.randomOp(), ops[len(ops)-1]
@@ -31,7 +31,7 @@ func (tr *trial) randomOps() []oracle.Op {
 	return ops
 }
 
-func (tr *trial) randomOp() oracle.Op {
+func (tr *oracleRun) randomOp() oracle.Op {
 	rng := tr.rng
 	op := oracle.Op{Kind: oracle.Put, Key: fmt.Sprintf("k%d", rng.IntN(tr.keys)), Fields: map[string]oracle.Value{}}
 	value := func() oracle.Value {
@@ -87,7 +87,7 @@ func (tr *trial) randomOp() oracle.Op {
 	return op
 }
 
-// lineOf writes a transaction as the line that the API reads.
+// lineOf encodes a transaction as a JSON line for ApplyLines.
 func lineOf(ops []oracle.Op) string {
 	type line struct {
 		Op     oracle.Kind                `json:"op"`
@@ -125,9 +125,9 @@ func lineOf(ops []oracle.Op) string {
 	return string(out)
 }
 
-// choose returns transactions that the repository knows, and the word that names them: one,
-// a batch or what a block applied.
-func (tr *trial) choose(from *oracle.Block) (what string, txs []*oracle.Tx) {
+// choose picks a random transaction, batch or block from the history of from. It returns the revision that
+// names the choice, and its transactions; for a block, only the applied ones.
+func (tr *oracleRun) choose(from *oracle.Block) (rev string, txs []*oracle.Tx) {
 	decided := from.Decided()
 	if len(decided) == 0 {
 		return "", nil
@@ -144,14 +144,14 @@ func (tr *trial) choose(from *oracle.Block) (what string, txs []*oracle.Tx) {
 	}
 }
 
-// settleOrder compares an order's answer and moves the branch.
-func (tr *trial) settleOrder(tw *twin, kind string, got repo.MergeResult, gotErr error, want oracle.Answer, wantErr error) {
+// checkOrder checks the result and error of an order against the oracle's, and records the branch's new head.
+func (tr *oracleRun) checkOrder(tw *oracleRepo, kind string, got repo.MergeResult, gotErr error, want oracle.Answer, wantErr error) {
 	tr.t.Helper()
 	if errors.Is(gotErr, repo.ErrConflict) != errors.Is(wantErr, oracle.ErrConflict) || gotErr != nil && !errors.Is(gotErr, repo.ErrConflict) {
 		tr.fail("%s gives %v, the oracle %v", kind, gotErr, wantErr)
 	}
-	tr.answers(got, want)
-	tr.moved(tw, tw.at, want.Block)
+	tr.compareResult(got, want)
+	tr.recordMove(tw, tw.at, want.Block)
 	switch {
 	case want.UpToDate:
 		tr.seen[kind+" of nothing"]++
@@ -162,15 +162,15 @@ func (tr *trial) settleOrder(tw *twin, kind string, got repo.MergeResult, gotErr
 	}
 }
 
-func (tr *trial) pick(tw *twin) {
+func (tr *oracleRun) pick(tw *oracleRepo) {
 	tr.t.Helper()
-	from, ok := tr.other(tw)
+	from, ok := tr.otherBranch(tw)
 	if !ok {
 		return
 	}
 	what, txs := tr.choose(tw.heads[from])
 	if here := tw.head().Account(); tr.rng.IntN(2) == 0 {
-		// Mostly what is chosen is here already: look for what is not.
+		// Usually the branch already has the chosen transactions, so look for one that it lacks.
 		for _, e := range tw.heads[from].Decided() {
 			if here[e.Tx.ID] == nil {
 				what, txs = fmt.Sprintf("%s.%d", e.Tx.ID.Batch, e.Tx.ID.Index), []*oracle.Tx{e.Tx}
@@ -183,12 +183,12 @@ func (tr *trial) pick(tw *twin) {
 	tr.note("%s:%s  cherry-pick %s of %s", tw.path, tw.at, what, from)
 	want, wantErr := oracle.Pick(tw.head(), tw.owner, txs)
 	got, err := tw.r.CherryPick(tr.t.Context(), what, "")
-	tr.settleOrder(tw, "pick", got, err, want, wantErr)
+	tr.checkOrder(tw, "pick", got, err, want, wantErr)
 }
 
-// excludedHere compares the list of what is excluded, and returns all or one of it, or
-// something else.
-func (tr *trial) excludedHere(tw *twin) (what string, txs []*oracle.Tx) {
+// chooseExcluded checks the list of exclusions against the oracle, and then picks the argument for a replay
+// or drop: all open exclusions (an empty name), one of them, or transactions that may not be excluded at all.
+func (tr *oracleRun) chooseExcluded(tw *oracleRepo) (what string, txs []*oracle.Tx) {
 	tr.t.Helper()
 	var got, want []string
 	tr.must(tw.r.Excluded(tr.t.Context(), "", func(x repo.Exclusion) error {
@@ -210,7 +210,7 @@ func (tr *trial) excludedHere(tw *twin) (what string, txs []*oracle.Tx) {
 		tx := txs[tr.rng.IntN(len(txs))]
 		return fmt.Sprintf("%s.%d", tx.ID.Batch, tx.ID.Index), []*oracle.Tx{tx}
 	case 2:
-		// One that need not be excluded, and preferably is not applied either.
+		// Choose a transaction that need not be excluded, preferring one that is not applied either.
 		what, txs = tr.choose(tw.head())
 		for _, e := range tw.head().CurrentEntries() {
 			if e.Verdict != oracle.Applied && tr.rng.IntN(3) == 0 {
@@ -222,30 +222,30 @@ func (tr *trial) excludedHere(tw *twin) (what string, txs []*oracle.Tx) {
 	return "", txs
 }
 
-func (tr *trial) replay(tw *twin) {
+func (tr *oracleRun) replay(tw *oracleRepo) {
 	tr.t.Helper()
-	what, txs := tr.excludedHere(tw)
+	what, txs := tr.chooseExcluded(tw)
 	if len(txs) == 0 {
 		return
 	}
 	tr.note("%s:%s  excluded replay %s", tw.path, tw.at, what)
 	want, wantErr := oracle.Replay(tw.head(), tw.owner, txs)
 	got, err := tw.r.ReplayExcluded(tr.t.Context(), what, "")
-	tr.settleOrder(tw, "replay", got, err, want, wantErr)
+	tr.checkOrder(tw, "replay", got, err, want, wantErr)
 }
 
-func (tr *trial) drop(tw *twin) {
+func (tr *oracleRun) drop(tw *oracleRepo) {
 	tr.t.Helper()
-	what, txs := tr.excludedHere(tw)
+	what, txs := tr.chooseExcluded(tw)
 	if len(txs) == 0 {
 		return
 	}
 	tr.note("%s:%s  excluded drop %s", tw.path, tw.at, what)
 	got, err := tw.r.DropExcluded(tr.t.Context(), what, "")
-	tr.settleOrder(tw, "drop", got, err, oracle.Drop(tw.head(), tw.owner, txs), nil)
+	tr.checkOrder(tw, "drop", got, err, oracle.Drop(tw.head(), tw.owner, txs), nil)
 }
 
-func (tr *trial) revert(tw *twin) {
+func (tr *oracleRun) revert(tw *oracleRepo) {
 	tr.t.Helper()
 	what, txs := tr.choose(tw.head())
 	if len(txs) == 0 {
@@ -267,19 +267,19 @@ func (tr *trial) revert(tw *twin) {
 	}
 	tr.must(err)
 	tr.note("%s:%s  it makes batch %s", tw.path, tw.at, got.Batch.Short())
-	tr.named(got.Batch, d.Txs)
-	tr.moved(tw, tw.at, oracle.Commit(tw.head(), tw.owner, d.Txs))
+	tr.nameBatch(got.Batch, d.Txs)
+	tr.recordMove(tw, tw.at, oracle.Commit(tw.head(), tw.owner, d.Txs))
 	tr.seen["revert"]++
 }
 
 // exchange clones, pulls or pushes.
-func (tr *trial) exchange(tw *twin) {
+func (tr *oracleRun) exchange(tw *oracleRepo) {
 	tr.t.Helper()
-	if n := len(tr.twins); n < 2 || n < 5 && tr.rng.IntN(4) == 0 {
+	if n := len(tr.repos); n < 2 || n < 5 && tr.rng.IntN(4) == 0 {
 		tr.clone(tw)
 		return
 	}
-	other := tr.twins[tr.rng.IntN(len(tr.twins))]
+	other := tr.repos[tr.rng.IntN(len(tr.repos))]
 	if other == tw {
 		tr.work(tw)
 		return
@@ -291,43 +291,43 @@ func (tr *trial) exchange(tw *twin) {
 	}
 }
 
-func (tr *trial) clone(from *twin) {
+func (tr *oracleRun) clone(from *oracleRepo) {
 	tr.t.Helper()
-	path := fmt.Sprintf("clone%d", len(tr.twins))
+	path := fmt.Sprintf("clone%d", len(tr.repos))
 	owner := []string{"ada", "bob", "mallory"}[tr.rng.IntN(3)]
 	r := tr.w.Clone(from.path, path, owner)
-	tw := &twin{r: r, path: path, owner: owner, writers: map[string]bool{owner: true}, heads: map[ref.Name]*oracle.Block{}, at: from.at}
+	tw := &oracleRepo{r: r, path: path, owner: owner, writers: map[string]bool{owner: true}, heads: map[ref.Name]*oracle.Block{}, at: from.at}
 	for who := range from.writers {
 		tw.writers[who] = true
 	}
 	tr.note("%s  clone of %s by %s", path, from.path, owner)
 	tw.set(tw.at, from.head())
-	tr.twins = append(tr.twins, tw)
+	tr.repos = append(tr.repos, tw)
 	tr.compare(tw, tw.at)
-	// Each knows the other by name.
-	for _, o := range tr.twins[:len(tr.twins)-1] {
+	// Add the clone and every other repository as remotes of each other.
+	for _, o := range tr.repos[:len(tr.repos)-1] {
 		tr.must(tw.r.AddRemote(tr.t.Context(), ref.Name("to-"+o.path), o.path))
 		tr.must(o.r.AddRemote(tr.t.Context(), ref.Name("to-"+path), path))
 	}
 }
 
-func (tr *trial) pull(tw, other *twin) {
+func (tr *oracleRun) pull(tw, other *oracleRepo) {
 	tr.t.Helper()
 	from := other.names[tr.rng.IntN(len(other.names))]
 	mode, how := tr.randomMode()
 	tr.note("%s:%s  pull %s:%s (%s)", tw.path, tw.at, other.path, from, how)
-	want := oracle.Merge(tw.head(), other.heads[from], oracle.MergeOptions{Mode: how, Producer: tw.owner, MayStand: tw.mayStand})
+	want := oracle.Merge(tw.head(), other.heads[from], oracle.MergeOptions{Mode: how, Producer: tw.owner, MayStand: tw.acceptsProducer})
 	got, err := tw.r.Pull(tr.t.Context(), repo.PullRequest{Remote: "to-" + other.path, Branch: from, Mode: mode})
 	tr.must(err)
-	tr.answers(got.Merged, want)
-	tr.nameForced(tw, got.Block, want)
-	tr.moved(tw, tw.at, want.Block)
+	tr.compareResult(got.Merged, want)
+	tr.nameForcedBatch(tw, got.Block, want)
+	tr.recordMove(tw, tw.at, want.Block)
 	tr.seen["pull"]++
 }
 
-// push has another repository merge what is checked out here into a branch of its own; when
-// both are called the same, ours follows.
-func (tr *trial) push(tw, other *twin) {
+// push pushes the checked-out branch to a branch of other, which merges it. If the two branches have the same
+// name, the local one may follow the result.
+func (tr *oracleRun) push(tw, other *oracleRepo) {
 	tr.t.Helper()
 	to := tw.at
 	if tr.rng.IntN(3) == 0 {
@@ -336,9 +336,9 @@ func (tr *trial) push(tw, other *twin) {
 	target := other.heads[to]
 	created := target == nil
 	if created {
-		// It begins at the newest block that may stand there.
+		// The new branch starts at the newest block up to which the remote accepts every producer.
 		for _, b := range tw.head().Chain() {
-			if !other.mayStand(b.Producer) {
+			if !other.acceptsProducer(b.Producer) {
 				break
 			}
 			target = b
@@ -349,24 +349,24 @@ func (tr *trial) push(tw, other *twin) {
 		mode, how = tr.randomMode()
 	}
 	tr.note("%s:%s  push to %s:%s (%s)", tw.path, tw.at, other.path, to, how)
-	want := oracle.Merge(target, tw.head(), oracle.MergeOptions{Mode: how, Producer: other.owner, MayStand: other.mayStand})
+	want := oracle.Merge(target, tw.head(), oracle.MergeOptions{Mode: how, Producer: other.owner, MayStand: other.acceptsProducer})
 	got, err := tw.r.Push(tr.t.Context(), repo.PushRequest{Remote: "to-" + other.path, Branch: to, Mode: mode})
 	tr.must(err)
 	if got.Behind != nil || got.Created != created {
 		tr.fail("push answers that it is behind: %v; created: %v", got.Behind, got.Created)
 	}
-	tr.answers(got.Merged, want)
-	tr.nameForced(other, got.Block, want)
-	tr.moved(other, to, want.Block)
+	tr.compareResult(got.Merged, want)
+	tr.nameForcedBatch(other, got.Block, want)
+	tr.recordMove(other, to, want.Block)
 	follows := to == tw.at
 	if want.UpToDate || len(want.Overruled) > 0 {
 		follows = follows && !oracle.Disputed(tw.head(), want.Block)
 	}
 	for _, b := range want.Block.Chain() {
-		follows = follows && tw.mayStand(b.Producer)
+		follows = follows && tw.acceptsProducer(b.Producer)
 	}
 	if follows {
-		tr.moved(tw, tw.at, want.Block)
+		tr.recordMove(tw, tw.at, want.Block)
 	}
 	tr.compare(tw, tw.at)
 	tr.seen["push"]++

@@ -18,7 +18,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// Flags of the long runs, such as
+// These flags set the size of a long run, for example:
 //
 //	go test ./repo -run Oracle -histories 100 -steps 2000 -timeout 2h
 var (
@@ -26,92 +26,92 @@ var (
 	oracleSteps     = flag.Int("steps", 90, "operations in each of them")
 )
 
-// twin is a repository and what the oracle knows of it.
-type twin struct {
+// oracleRepo pairs a repository with the oracle's model of it.
+type oracleRepo struct {
 	r       *repo.Repo
 	path    string
 	owner   string
-	writers map[string]bool // whose blocks may stand here
+	writers map[string]bool // identities whose blocks may join its chains
 	heads   map[ref.Name]*oracle.Block
-	names   []ref.Name // of heads, in the order of their making
+	names   []ref.Name // the keys of heads, in order of creation
 	at      ref.Name
 }
 
-func (tw *twin) head() *oracle.Block { return tw.heads[tw.at] }
+func (tw *oracleRepo) head() *oracle.Block { return tw.heads[tw.at] }
 
-func (tw *twin) set(name ref.Name, b *oracle.Block) {
+func (tw *oracleRepo) set(name ref.Name, b *oracle.Block) {
 	if tw.heads[name] == nil {
 		tw.names = append(tw.names, name)
 	}
 	tw.heads[name] = b
 }
 
-// mayStand says whose blocks may stand in the twin's chains.
-func (tw *twin) mayStand(producer string) bool { return tw.writers[producer] }
+// acceptsProducer reports whether blocks made by producer may join the repository's chains.
+func (tw *oracleRepo) acceptsProducer(producer string) bool { return tw.writers[producer] }
 
-// trial is one random history, done twice: by repositories, through the API, and by the oracle. After every
-// operation they are compared.
-type trial struct {
-	t      testing.TB
-	rng    *rand.Rand
-	w      *repotest.World
-	twins  []*twin
-	blocks map[object.Hash]*oracle.Block
-	batch  map[string][]*oracle.Tx
-	keys   int // rows that operations are about
-	branch int // branches in a repository, at most
-	step   int
-	log    []string
-	seen   map[string]int // what came about, by kind
+// oracleRun plays one random history twice: in real repositories, through the API, and in the oracle. It
+// compares the two after every operation.
+type oracleRun struct {
+	t           testing.TB
+	rng         *rand.Rand
+	w           *repotest.World
+	repos       []*oracleRepo
+	blocks      map[object.Hash]*oracle.Block
+	batch       map[string][]*oracle.Tx
+	keys        int // number of rows that operations choose from
+	maxBranches int // per repository
+	step        int
+	log         []string
+	seen        map[string]int // counts of the outcomes that occurred, by kind
 }
 
-func newTrial(t testing.TB, seed uint64) *trial {
-	tr := &trial{
+func newOracleRun(t testing.TB, seed uint64) *oracleRun {
+	tr := &oracleRun{
 		t: t, rng: rand.New(rand.NewPCG(seed, 7)), w: repotest.NewWorld(t), blocks: map[object.Hash]*oracle.Block{},
 		batch: map[string][]*oracle.Tx{}, seen: map[string]int{},
 	}
 	tr.w.Opts.Edition = new(uint64) // the oracle knows the rules of the first edition
-	tr.keys, tr.branch = 3+tr.rng.IntN(20), 2+tr.rng.IntN(24)
+	tr.keys, tr.maxBranches = 3+tr.rng.IntN(20), 2+tr.rng.IntN(24)
 	r := tr.w.Init("up", "ada")
-	up := &twin{
+	up := &oracleRepo{
 		r: r, path: "up", owner: "ada", writers: map[string]bool{"ada": true}, heads: map[ref.Name]*oracle.Block{}, at: repo.DefaultBranch,
 	}
-	root := oracle.Root(tr.hash(up).String(), "ada")
-	tr.blocks[tr.hash(up)] = root
+	root := oracle.Root(tr.headHash(up).String(), "ada")
+	tr.blocks[tr.headHash(up)] = root
 	up.set(repo.DefaultBranch, root)
-	tr.twins = append(tr.twins, up)
+	tr.repos = append(tr.repos, up)
 	return tr
 }
 
-// hash returns what a repository says its head is.
-func (tr *trial) hash(tw *twin) object.Hash {
+// headHash returns the hash of the repository's checked-out head.
+func (tr *oracleRun) headHash(tw *oracleRepo) object.Hash {
 	tr.t.Helper()
 	return repotest.Head(tr.t, tw.r)
 }
 
-func (tr *trial) note(format string, args ...any) {
+func (tr *oracleRun) note(format string, args ...any) {
 	tr.log = append(tr.log, fmt.Sprintf("%3d  ", tr.step)+fmt.Sprintf(format, args...))
 }
 
-// fail ends the trial with the story of how it came there.
-func (tr *trial) fail(format string, args ...any) {
+// fail stops the test, and prints the log of the steps that led to the failure.
+func (tr *oracleRun) fail(format string, args ...any) {
 	tr.t.Helper()
 	from := max(0, len(tr.log)-4000)
 	tr.t.Fatalf("step %d: %s\n%s", tr.step, fmt.Sprintf(format, args...), strings.Join(tr.log[from:], "\n"))
 }
 
-func (tr *trial) must(err error) {
+func (tr *oracleRun) must(err error) {
 	tr.t.Helper()
 	if err != nil {
 		tr.fail("%v", err)
 	}
 }
 
-// run does so many steps.
-func (tr *trial) run(steps int) {
+// run performs the given number of random steps.
+func (tr *oracleRun) run(steps int) {
 	tr.t.Helper()
 	for tr.step = 1; tr.step <= steps; tr.step++ {
-		tw := tr.twins[tr.rng.IntN(len(tr.twins))]
+		tw := tr.repos[tr.rng.IntN(len(tr.repos))]
 		tr.checkout(tw, tw.names[tr.rng.IntN(len(tw.names))])
 		switch n := tr.rng.IntN(100); {
 		case n < 44 || tr.step < 3:
@@ -129,14 +129,14 @@ func (tr *trial) run(steps int) {
 		case n < 91:
 			tr.drop(tw)
 		case n < 93:
-			tr.undoneMerge(tw)
+			tr.mergeAndUndo(tw)
 		default:
 			tr.exchange(tw)
 		}
 	}
 }
 
-func (tr *trial) checkout(tw *twin, name ref.Name) {
+func (tr *oracleRun) checkout(tw *oracleRepo, name ref.Name) {
 	tr.t.Helper()
 	if tw.at != name {
 		_, err := tw.r.Checkout(tr.t.Context(), name)
@@ -146,7 +146,7 @@ func (tr *trial) checkout(tw *twin, name ref.Name) {
 }
 
 // work commits a few random transactions.
-func (tr *trial) work(tw *twin) {
+func (tr *oracleRun) work(tw *oracleRepo) {
 	tr.t.Helper()
 	d := oracle.NewDraft(tw.head().State)
 	for range 1 + tr.rng.IntN(5) {
@@ -156,8 +156,9 @@ func (tr *trial) work(tw *twin) {
 	tr.commit(tw, d)
 }
 
-// apply prepares one transaction on both sides.
-func (tr *trial) apply(tw *twin, d *oracle.Draft, wants []oracle.Op) {
+// apply adds one uncommitted transaction to the repository and to the oracle's draft, and checks that both
+// accept or refuse it alike.
+func (tr *oracleRun) apply(tw *oracleRepo, d *oracle.Draft, wants []oracle.Op) {
 	tr.t.Helper()
 	line := lineOf(wants)
 	kept, refused := d.Do(wants)
@@ -178,8 +179,8 @@ func (tr *trial) apply(tw *twin, d *oracle.Draft, wants []oracle.Op) {
 	}
 }
 
-// commit signs what is prepared.
-func (tr *trial) commit(tw *twin, d *oracle.Draft) {
+// commit commits the uncommitted transactions as a random author, in the repository and in the oracle.
+func (tr *oracleRun) commit(tw *oracleRepo, d *oracle.Draft) {
 	tr.t.Helper()
 	author := []string{"", "ada", "bob", "mallory"}[tr.rng.IntN(4)]
 	got, err := tw.r.Commit(tr.t.Context(), repo.CommitRequest{Message: "work", AllowEmpty: true, As: author})
@@ -188,12 +189,12 @@ func (tr *trial) commit(tw *twin, d *oracle.Draft) {
 		tr.fail("committed %d transactions, the oracle %d", got.Transactions, len(d.Txs))
 	}
 	tr.note("%s:%s  commit %s as %s", tw.path, tw.at, got.Batch.Short(), got.Block.Short())
-	tr.named(got.Batch, d.Txs)
-	tr.moved(tw, tw.at, oracle.Commit(tw.head(), tw.owner, d.Txs))
+	tr.nameBatch(got.Batch, d.Txs)
+	tr.recordMove(tw, tw.at, oracle.Commit(tw.head(), tw.owner, d.Txs))
 }
 
-// named tells the oracle what a batch is called.
-func (tr *trial) named(batch object.Hash, txs []*oracle.Tx) {
+// nameBatch gives the oracle's transactions the ID of the batch in which the repository signed them.
+func (tr *oracleRun) nameBatch(batch object.Hash, txs []*oracle.Tx) {
 	for _, tx := range txs {
 		tx.ID.Batch = batch.String()
 	}
@@ -202,14 +203,14 @@ func (tr *trial) named(batch object.Hash, txs []*oracle.Tx) {
 	}
 }
 
-func (tr *trial) newBranch(tw *twin) {
+func (tr *oracleRun) newBranch(tw *oracleRepo) {
 	tr.t.Helper()
-	if len(tw.names) >= tr.branch {
+	if len(tw.names) >= tr.maxBranches {
 		tr.work(tw)
 		return
 	}
 	name := ref.Name(fmt.Sprintf("b%d", tr.step))
-	// Now and then it begins at an old block.
+	// Sometimes start the branch at an older block.
 	at, from := "", tw.head()
 	if chain := from.Chain(); tr.rng.IntN(3) == 0 {
 		from = chain[tr.rng.IntN(len(chain))]
@@ -223,8 +224,8 @@ func (tr *trial) newBranch(tw *twin) {
 	tr.compare(tw, name)
 }
 
-// other returns a branch that is not checked out.
-func (tr *trial) other(tw *twin) (ref.Name, bool) {
+// otherBranch returns a random branch that is not checked out, or false if there is only one branch.
+func (tr *oracleRun) otherBranch(tw *oracleRepo) (ref.Name, bool) {
 	if len(tw.names) < 2 {
 		return "", false
 	}
@@ -235,7 +236,7 @@ func (tr *trial) other(tw *twin) (ref.Name, bool) {
 	}
 }
 
-func (tr *trial) randomMode() (object.Mode, oracle.Mode) {
+func (tr *oracleRun) randomMode() (object.Mode, oracle.Mode) {
 	switch tr.rng.IntN(8) {
 	case 0:
 		return object.ModeOurs, oracle.Ours
@@ -246,17 +247,17 @@ func (tr *trial) randomMode() (object.Mode, oracle.Mode) {
 }
 
 // mergeLocal merges another branch of the same repository.
-func (tr *trial) mergeLocal(tw *twin) {
+func (tr *oracleRun) mergeLocal(tw *oracleRepo) {
 	tr.t.Helper()
-	from, ok := tr.other(tw)
+	from, ok := tr.otherBranch(tw)
 	if !ok {
 		tr.newBranch(tw)
 		return
 	}
 	mode, how := tr.randomMode()
-	want := oracle.Merge(tw.head(), tw.heads[from], oracle.MergeOptions{Mode: how, Producer: tw.owner, MayStand: tw.mayStand})
+	want := oracle.Merge(tw.head(), tw.heads[from], oracle.MergeOptions{Mode: how, Producer: tw.owner, MayStand: tw.acceptsProducer})
 	req := repo.MergeRequest{Source: string(from), Mode: mode}
-	before := tr.hash(tw)
+	before := tr.headHash(tw)
 	tr.note("%s:%s  merge %s (%s)", tw.path, tw.at, from, how)
 	switch tr.rng.IntN(6) {
 	case 0:
@@ -264,8 +265,8 @@ func (tr *trial) mergeLocal(tw *twin) {
 		dry.DryRun = true
 		got, err := tw.r.Merge(tr.t.Context(), dry)
 		tr.must(err)
-		tr.answers(got, want)
-		if tr.hash(tw) != before {
+		tr.compareResult(got, want)
+		if tr.headHash(tw) != before {
 			tr.fail("the dry run moved the branch")
 		}
 	case 1:
@@ -273,16 +274,16 @@ func (tr *trial) mergeLocal(tw *twin) {
 	}
 	got, err := tw.r.Merge(tr.t.Context(), req)
 	if req.Strict && want.LeavesOut() {
-		if !errors.Is(err, repo.ErrConflict) || tr.hash(tw) != before {
-			tr.fail("a strict merge with conflicts gives %v, and moves: %v", err, tr.hash(tw) != before)
+		if !errors.Is(err, repo.ErrConflict) || tr.headHash(tw) != before {
+			tr.fail("a strict merge with conflicts gives %v, and moves: %v", err, tr.headHash(tw) != before)
 		}
-		tr.answers(got, want)
+		tr.compareResult(got, want)
 		return
 	}
 	tr.must(err)
-	tr.answers(got, want)
-	tr.nameForced(tw, got.Block, want)
-	tr.moved(tw, tw.at, want.Block)
+	tr.compareResult(got, want)
+	tr.nameForcedBatch(tw, got.Block, want)
+	tr.recordMove(tw, tw.at, want.Block)
 	again, err := tw.r.Merge(tr.t.Context(), repo.MergeRequest{Source: string(from), Mode: mode})
 	tr.must(err)
 	if !again.UpToDate {
@@ -300,8 +301,8 @@ func (tr *trial) mergeLocal(tw *twin) {
 	}
 }
 
-// undoneMerge merges and takes that back.
-func (tr *trial) undoneMerge(tw *twin) {
+// mergeAndUndo merges another branch and undoes the merge.
+func (tr *oracleRun) mergeAndUndo(tw *oracleRepo) {
 	tr.t.Helper()
 	name, before := tw.at, tw.head()
 	if len(tw.names) < 2 {
@@ -318,15 +319,14 @@ func (tr *trial) undoneMerge(tw *twin) {
 	tr.compare(tw, name)
 }
 
-// TestHistoriesAgainstTheOracle does random work in several repositories and compares rows,
-// accounts and answers with the oracle's after every operation. In the end every block of
-// every repository is executed again.
+// TestHistoriesAgainstTheOracle does random work in several repositories, and compares rows, verdicts and
+// results with the oracle's after every operation. Finally it executes every block of every repository again.
 func TestHistoriesAgainstTheOracle(t *testing.T) {
 	random.Each(t, oracleHistories.For(t), func(t *testing.T, seed uint64) {
 		t.Logf("with -steps %d", *oracleSteps)
-		tr := newTrial(t, seed)
+		tr := newOracleRun(t, seed)
 		tr.run(*oracleSteps)
-		for _, tw := range tr.twins {
+		for _, tw := range tr.repos {
 			for _, name := range tw.names {
 				tr.compare(tw, name)
 			}
@@ -337,6 +337,6 @@ func TestHistoriesAgainstTheOracle(t *testing.T) {
 			came = append(came, fmt.Sprintf("%s %d", what, n))
 		}
 		slices.Sort(came)
-		t.Logf("%d blocks, %d batches in %d repositories: %s", len(tr.blocks), len(tr.batch), len(tr.twins), strings.Join(came, ", "))
+		t.Logf("%d blocks, %d batches in %d repositories: %s", len(tr.blocks), len(tr.batch), len(tr.repos), strings.Join(came, ", "))
 	})
 }

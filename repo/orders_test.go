@@ -86,7 +86,7 @@ func listReplayAndDrop(t *testing.T, edition uint64) {
 		t.Fatalf("excluded lists %v, %v", listed, err)
 	}
 	first := listed[0].Transaction.String()
-	if edition == 1 { // later a replay is a choice, which needs no way made
+	if edition == 1 { // in later editions a replay chooses the value despite the conflict
 		if _, err := r.ReplayExcluded(ctx, first, ""); !errors.Is(err, repo.ErrConflict) {
 			t.Errorf("a replay that still conflicts gives %v", err)
 		}
@@ -101,8 +101,8 @@ func listReplayAndDrop(t *testing.T, edition uint64) {
 	if err != nil || len(story.Fates) != 2 {
 		t.Fatalf("why says %+v, %v", story, err)
 	}
-	// A choice is a transaction of its own: the verdict stays, and names the block that has resolved the
-	// cell.
+	// From edition 2 on, a choice is a transaction of its own. The original keeps its verdict, and Why names
+	// the block that resolved the cell.
 	f := story.Fates[1]
 	if edition == 1 && f.Verdict != object.VerdictApplied ||
 		edition > 1 && (f.Verdict != object.VerdictExcluded || f.Settled == nil || f.Settled.Block != replayed.Block) {
@@ -112,7 +112,7 @@ func listReplayAndDrop(t *testing.T, edition uint64) {
 		t.Errorf("dropped %+v, %v", dropped, err)
 	}
 	repotest.WantField(t, r, "b", "n", "5")
-	if left := conflicts(t, r); len(stillOpen(t, r)) != 0 || edition == 1 && len(left) != 0 {
+	if left := conflicts(t, r); len(openExclusions(t, r)) != 0 || edition == 1 && len(left) != 0 {
 		t.Errorf("still excluded are %+v", left)
 	}
 	repotest.Verify(t, r)
@@ -142,7 +142,8 @@ func revertTwice(t *testing.T, edition uint64) {
 		}
 	}
 
-	// Unless reverts are marked, an addition can be taken back any number of times. The rest is back already.
+	// Unless the edition marks reverts, an addition can be reverted any number of times. The other changes
+	// are already undone.
 	want, wantErr := "96", error(nil)
 	if editions.Of(edition).MarkedReverts {
 		want, wantErr = "101", repo.ErrNothing
@@ -198,7 +199,7 @@ func mergeInEachMode(t *testing.T, edition uint64) {
 				t.Fatalf("dry run: %+v, %v", dry, err)
 			}
 			strict, err := r.Merge(t.Context(), repo.MergeRequest{Source: "feature", Mode: test.mode, Strict: true})
-			if edition > 1 && test.mode != object.ModeExclude { // a choice of sides leaves nothing open
+			if edition > 1 && test.mode != object.ModeExclude { // choosing a side leaves no conflict open
 				if err != nil || strict.Open != 0 || len(strict.Excluded) != 1 || !strict.Excluded[0].Decided {
 					t.Fatalf("strict: %+v, %v", strict, err)
 				}

@@ -10,8 +10,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Pull and push bring what is missing, and overturn no verdict of the branch that they
-// merge into: not even where the other side goes on from it.
+// Pull and push bring missing transactions, but never overturn a verdict of the target branch, even when the
+// source descends from the target.
 func TestPullAndPushOverturnNothing(t *testing.T) {
 	w := repotest.NewWorld(t)
 	ctx := t.Context()
@@ -25,7 +25,7 @@ func TestPullAndPushOverturnNothing(t *testing.T) {
 	if len(pulled.Excluded) != 1 {
 		t.Fatalf("pulled %+v", pulled)
 	}
-	// Own goes on from up now, but holds up's edit as excluded.
+	// The head of own descends from the head of up, but has excluded up's edit.
 	strict, err := own.Push(ctx, repo.PushRequest{Strict: true})
 	if !errors.Is(err, repo.ErrConflict) || len(strict.Excluded) != 1 {
 		t.Errorf("strict push: %+v, %v", strict, err)
@@ -37,8 +37,8 @@ func TestPullAndPushOverturnNothing(t *testing.T) {
 		t.Errorf("pushed %+v", pushed)
 	}
 	repotest.WantField(t, up, "a", "n", "2")
-	// The other one is where own was before it took the remote's answer. It has all there is,
-	// stands by its verdicts, and says so, however often it is asked.
+	// The clone other is where own was before the push. It has every transaction, so each pull leaves its
+	// verdicts unchanged and reports the one on which up disagrees.
 	must.Do(t, other.AddRemote(ctx, "up", "up"))
 	before := repotest.Head(t, other)
 	for range 2 {

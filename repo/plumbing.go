@@ -15,7 +15,7 @@ type (
 	Partial = plumbing.Partial
 	// UnexecutedBlocks says which blocks a clone has taken on trust from its remote, without executing them.
 	UnexecutedBlocks = plumbing.UnexecutedBlocks
-	// Progress says how far long work has come.
+	// Progress reports how far a long operation has come.
 	Progress = plumbing.Progress
 )
 
@@ -24,7 +24,8 @@ const (
 	FormatVersion = plumbing.FormatVersion
 	// NewEdition is the edition that new repositories begin with, unless Options ask for another one.
 	NewEdition = plumbing.NewEdition
-	// NetworkRemote is the remote whose branches are the heads that delegates have accepted, final or not.
+	// NetworkRemote is the name of a special remote. Its branches point to the newest blocks that the
+	// network's delegates have accepted, whether or not these blocks are final.
 	NetworkRemote = plumbing.NetworkRemote
 	// InboxesFolder is the folder that holds accepted batches that are in no block yet.
 	InboxesFolder = plumbing.InboxesFolder
@@ -43,7 +44,7 @@ var (
 	ErrExists = plumbing.ErrExists
 	// ErrFormat says that this program cannot read the version or the layout of a repository's folder.
 	ErrFormat = plumbing.ErrFormat
-	// ErrVanished says that a file is not there any more, though no operation has removed it.
+	// ErrVanished means that a file is missing, although no operation has removed it.
 	ErrVanished = plumbing.ErrVanished
 	// ErrDelegated says that only the delegates can make a change, and that this process cannot reach them.
 	ErrDelegated = plumbing.ErrDelegated
@@ -55,7 +56,7 @@ var (
 	ErrLeftOut = plumbing.ErrLeftOut
 	// ErrFiltered says that a filtered clone cannot make blocks, since that needs all tables.
 	ErrFiltered = plumbing.ErrFiltered
-	// ErrDepth says that a depth is 0.
+	// ErrDepth means that a clone depth of 0 was requested.
 	ErrDepth = plumbing.ErrDepth
 	// ErrRemotePartial says that the remote is a partial clone and lacks objects that are needed.
 	ErrRemotePartial = plumbing.ErrRemotePartial
@@ -65,19 +66,20 @@ var (
 	ErrNoObject = plumbing.ErrNoObject
 	// ErrReplaced says that a folder no longer holds the repository that was opened.
 	ErrReplaced = plumbing.ErrReplaced
-	// ErrNotPermitted says that the identity may not do what was asked.
+	// ErrNotPermitted means that the identity lacks the right to perform the operation.
 	ErrNotPermitted = plumbing.ErrNotPermitted
 	// ErrNoRevision says that a revision names no block.
 	ErrNoRevision = plumbing.ErrNoRevision
 	// ErrAmbiguous says that several objects have a hash with this prefix.
 	ErrAmbiguous = plumbing.ErrAmbiguous
-	// ErrDetached says that a tag is checked out, which takes no changes.
+	// ErrDetached says that no change can be made because a tag is checked out instead of a branch.
 	ErrDetached = plumbing.ErrDetached
-	// ErrCannotUndo means that an earlier state is gone, or that others have worked since.
+	// ErrCannotUndo means that an earlier state cannot be restored, or only by taking back other people's
+	// work.
 	ErrCannotUndo = plumbing.ErrCannotUndo
 )
 
-// Lacking returns the part of the history to which this clone is restricted, nil if it has all of it.
+// Lacking returns the part of the history to which this clone is restricted, or nil if the clone is complete.
 func (r *Repo) Lacking() *Partial {
 	return r.in.Partial()
 }
@@ -102,8 +104,8 @@ func (r *Repo) Operations(ctx context.Context) iter.Seq2[oplog.Entry, error] {
 	return r.in.Operations(ctx)
 }
 
-// Undo takes back the last command: it restores refs, HEAD and pools. It fails with ErrPublished if others
-// rely on a block that the command made.
+// Undo takes back the last command: it restores the refs, HEAD and the uncommitted transactions of the
+// branches. It fails with ErrPublished if other repositories or people rely on a block that the command made.
 func (r *Repo) Undo(ctx context.Context) (oplog.Entry, error) {
 	undone, err := r.in.Undo(ctx, UndoRequest{Count: 1})
 	if err != nil {

@@ -50,7 +50,7 @@ func (h *history) randomLine() string {
 
 func (h *history) work() {
 	for range 1 + h.rng.IntN(6) {
-		// What cannot be done to the rows as they are, such as deleting none, is refused.
+		// An operation that does not apply to the current rows, such as deleting a missing row, is refused.
 		_, err := h.r.ApplyLines(h.t.Context(), repotest.Lines(h.randomLine()))
 		if err != nil && !isRefusal(err) {
 			h.t.Fatal(err)
@@ -86,8 +86,8 @@ func (h *history) step(i int) {
 	h.heads = append(h.heads, st.Head)
 }
 
-// merge merges and checks the account: what is applied, excluded or dropped is what the
-// source had and the target had not.
+// merge merges from into into, and checks that the transactions reported as applied, excluded or dropped add
+// up to the number that the source had and the target lacked.
 func (h *history) merge(into, from ref.Name) {
 	ctx := h.t.Context()
 	source, target := h.block(string(from)), h.block(string(into))
@@ -105,7 +105,7 @@ func (h *history) merge(into, from ref.Name) {
 	}
 	got := m.Applied + uint64(len(m.Excluded)) + m.Inherited + m.Dropped - m.Again
 	for _, x := range m.Excluded {
-		if x.Partial { // it is among the applied
+		if x.Partial { // already counted as applied
 			got--
 		}
 	}
@@ -159,9 +159,8 @@ func runHistory(t *testing.T, seed uint64, steps, workers int) *history {
 	return h
 }
 
-// Random histories: every merge accounts for every transaction, every block that was ever
-// a head is what its execution gives, and the blocks are the same whatever the number of
-// workers that made them.
+// In random histories, every merge accounts for every transaction, every block verifies when executed again,
+// and the blocks do not depend on the number of workers that made them.
 func TestRandomHistories(t *testing.T) {
 	random.Each(t, tier.Rounds(t, 3), func(t *testing.T, seed uint64) {
 		h := runHistory(t, seed, 60, 1)

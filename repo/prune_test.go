@@ -33,7 +33,7 @@ func prune(t testing.TB, r repo.API, commits uint64) repo.PruneReport {
 	return p
 }
 
-// countUp commits the numbers from one up to another to a cell.
+// countUp sets field n of the row key to each number from from to to, with one commit each.
 func countUp(t testing.TB, r repo.API, key string, from, to int) {
 	t.Helper()
 	for n := from; n <= to; n++ {
@@ -104,7 +104,7 @@ func TestPruneByAge(t *testing.T) {
 	_, err = r.CreateTag(t.Context(), "late", "master@3", "")
 	wantError(t, "tag", err, repo.ErrBeyond)
 
-	// The archive proves the boundary, and gives the history back.
+	// The archive can verify the history up to the boundary, and can restore the pruned commits.
 	if v, err := archive.Verify(t.Context(), repo.VerifyRequest{Rev: p.Boundary[0].String()}); err != nil || v.Blocks != 7 {
 		t.Errorf("the archive verifies %+v, %v", v, err)
 	}
@@ -221,13 +221,13 @@ func TestAPrunedHostServes(t *testing.T) {
 	must.Do(t, err)
 	repotest.WantField(t, fresh, "near", "n", "3")
 
-	// A branch that stands on a pruned commit brings that commit's rows and files.
+	// Pushing a branch that is based on a pruned commit brings back that commit's rows and files.
 	repotest.Put(t, stale, "stale", "n", 1)
 	_, err = stale.Push(ctx, repo.PushRequest{Branch: "stale"})
 	must.Do(t, err)
 	wantAllFiles(t, up, 3)
 
-	// A clone that has missed pruned commits skips them only when it is told to.
+	// A clone that has missed pruned commits skips them only after an explicit Deepen.
 	_, err = away.Pull(ctx, repo.PullRequest{})
 	wantError(t, "a pull over a gap", err, repo.ErrRemotePartial)
 	_, err = away.Deepen(ctx, repo.DeepenRequest{Depth: 1})
@@ -277,7 +277,7 @@ func bulkyHistory(t testing.TB, r repo.API, commits int) {
 	}
 }
 
-// yieldingLock lets another user act before each acquisition.
+// yieldingLock calls before ahead of each acquisition, so that a test can act while the lock is free.
 type yieldingLock struct {
 	lock.Lock
 	before func()
@@ -288,12 +288,13 @@ func (l yieldingLock) Acquire(ctx context.Context, wait func(string)) (func(), e
 	return l.Lock.Acquire(ctx, wait)
 }
 
-// Each kind of change is made in each of the gaps in which Prune does not hold the lock.
+// Writes must succeed while Prune runs. The test makes each kind of change in each of the gaps in which Prune
+// does not hold the lock.
 func TestWritesContinueWhilePruning(t *testing.T) {
 	ctx := t.Context()
 	changes := map[string]func(t *testing.T, r *repo.Repo) error{
 		"commit": func(t *testing.T, r *repo.Repo) error {
-			bulkyHistory(t, r, 1) // which makes objects of the first commit again
+			bulkyHistory(t, r, 1) // recreates objects of the first commit
 			return nil
 		},
 		"branch": func(t *testing.T, r *repo.Repo) error {
@@ -378,7 +379,8 @@ func TestPruneCrashesAtEveryOperation(t *testing.T) {
 		isDone = err == nil
 		_ = r.Close()
 
-		// Whatever is left must neither pass for whole history, nor stop the next attempt.
+		// The state left by the crash must not be mistaken for a full history, and must not block the next
+		// attempt.
 		for i, crashed := range []*faultfs.FS{disk.CrashClone(rng), disk.CrashClone(rng)} {
 			r := open(crashed)
 			repotest.WantField(t, r, "pending", "n", "1")

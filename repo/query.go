@@ -14,21 +14,22 @@ import (
 )
 
 type (
-	// Batch describes a batch, as a whole or as one block holds it.
+	// Batch describes a batch: either all its transactions, or only the transactions that one block includes.
 	Batch = query.Batch
 	// Block describes a block.
 	Block = query.Block
-	// Distance counts the blocks between the branch that is checked out and a remote's of the same name.
+	// Distance counts the blocks between the checked-out branch and a remote's branch of the same name.
 	Distance = query.Distance
 	// LogRequest selects blocks of a chain.
 	LogRequest = query.LogRequest
-	// Order describes an order, by which a writer of a branch brings in other people's transactions.
+	// Order describes a signed instruction by which someone who may write to a branch brings other people's
+	// transactions into it.
 	Order = query.Order
 	// Difference is a row that differs between two states.
 	Difference = query.Difference
 	// FieldDifference has the old and the new value of a field.
 	FieldDifference = query.FieldDifference
-	// DifferenceKind reports whether a row was added, removed or changed.
+	// DifferenceKind says whether a row was added, removed or changed.
 	DifferenceKind = query.DifferenceKind
 	// FieldBlame is a field of a row with the block and batch that have set its value.
 	FieldBlame = query.FieldBlame
@@ -36,15 +37,17 @@ type (
 	Row = query.Row
 	// Table is the name of a table with the number of its rows.
 	Table = query.Table
-	// StaleResults are the cells of a column whose inputs have changed since a spreadsheet calculated them.
+	// StaleResults are the cells of a column that hold outdated results of spreadsheet formulas: the inputs
+	// of the formulas have changed since they were calculated.
 	StaleResults = derived.Stale
-	// UnprovenRead is a read of a quoted table whose answer may differ from the other ledger's.
+	// UnprovenRead is a read of a table that holds proven copies (quotes) of another ledger's rows. The
+	// proofs do not cover the read, so its result may differ from the result in the other ledger.
 	UnprovenRead = query.UnprovenRead
 	// Status is the state of the branch or tag that is checked out.
 	Status = query.Status
 	// Schedule is a block's Deterministic Transaction Tree: which of its transactions can run in parallel.
 	Schedule = query.Schedule
-	// ScheduleNode is a node of the tree.
+	// ScheduleNode is a node of a block's transaction tree.
 	ScheduleNode = query.ScheduleNode
 	// ScheduleRow is a row about which transactions conflict.
 	ScheduleRow = query.ScheduleRow
@@ -52,7 +55,7 @@ type (
 	HotRow = query.HotRow
 	// QueryRequest is a script of SELECT statements.
 	QueryRequest = sqlquery.Request
-	// QueryRow is a row of an answer; the first of each statement has its columns.
+	// QueryRow is a row of a query's result. The first QueryRow of each statement lists the columns.
 	QueryRow = sqlquery.Row
 	// QueryColumn is a column of an answer.
 	QueryColumn = sqlquery.Column
@@ -60,9 +63,9 @@ type (
 	QueryView = sqlquery.View
 	// ExecuteRequest is a script of SQL statements, among which some may change rows and tables.
 	ExecuteRequest = sqledit.Request
-	// ExecuteResult is what a script of SQL statements has changed.
+	// ExecuteResult describes the changes that a script of SQL statements made.
 	ExecuteResult = sqledit.Result
-	// Effect is what one statement of a script has changed.
+	// Effect describes the changes that one statement of a script made.
 	Effect = sqledit.Effect
 )
 
@@ -81,9 +84,9 @@ var (
 	ErrNoTable = query.ErrNoTable
 	// ErrNoRow says that a row does not exist.
 	ErrNoRow = query.ErrNoRow
-	// ErrStatement says that a statement is no query, or none that can be answered.
+	// ErrStatement means that a statement is not a valid query, or cannot be answered.
 	ErrStatement = sqlquery.ErrStatement
-	// ErrQueryLimit says that a query takes more than it may.
+	// ErrQueryLimit means that a query has exceeded a resource limit.
 	ErrQueryLimit = sqlquery.ErrLimit
 )
 
@@ -92,7 +95,8 @@ func (r *Repo) Log(ctx context.Context, rev string, limit int, fn func(Block) er
 	return query.Log(ctx, r.in, rev, limit, fn)
 }
 
-// Distances returns how far the checked out branch is from those of the same name at remotes, if at all.
+// Distances returns how far the checked-out branch is from each remote branch of the same name that differs
+// from it.
 func (r *Repo) Distances(ctx context.Context) ([]Distance, error) { return query.Distances(ctx, r.in) }
 
 // SearchLog calls fn for the blocks that match a request, newest first.
@@ -132,20 +136,20 @@ func (r *Repo) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
 
 // WholeRow returns a row with its long values read in full.
 func WholeRow(ctx context.Context, from query.ValueReader, row Row) (Row, error) {
-	return query.WholeRow(ctx, from, row)
+	return query.ExpandRow(ctx, from, row)
 }
 
 // WholeRows returns a function that calls fn with rows whose long values are read in full.
 func WholeRows(ctx context.Context, from query.ValueReader, fn func(Row) error) func(Row) error {
-	return query.WholeRows(ctx, from, fn)
+	return query.ExpandRows(ctx, from, fn)
 }
 
 // WholeDifferences returns a function that calls fn with differences whose long values are read in full.
 func WholeDifferences(ctx context.Context, from query.ValueReader, fn func(Difference) error) func(Difference) error {
-	return query.WholeDifferences(ctx, from, fn)
+	return query.ExpandDifferences(ctx, from, fn)
 }
 
-// DoubledKeys returns the keys that two rows of a table have in different spellings, such as 1 and 1.0.
+// DoubledKeys returns the keys that occur in two rows of a table with different spellings, such as 1 and 1.0.
 func (r *Repo) DoubledKeys(ctx context.Context, tableName, at string) ([][]rowkey.Component, error) {
 	return query.DoubledKeys(ctx, r.in, tableName, at)
 }
@@ -155,7 +159,7 @@ func (r *Repo) StaleResults(ctx context.Context, tableName, at string) ([]StaleR
 	return query.StaleResults(ctx, r.in, tableName, at)
 }
 
-// ParseKey returns the components of a key in text form, by the table's present schema.
+// ParseKey parses the text form of a key into its components, using the table's current schema.
 func (r *Repo) ParseKey(ctx context.Context, tableName, key string) ([]rowkey.Component, error) {
 	return query.ParseKey(ctx, r.in, tableName, key)
 }
@@ -165,7 +169,7 @@ func (r *Repo) Schema(ctx context.Context, tableName, at string) (*table.Schema,
 	return query.Schema(ctx, r.in, tableName, at)
 }
 
-// Tables returns the tables at a revision, by name.
+// Tables returns the tables at a revision, sorted by name.
 func (r *Repo) Tables(ctx context.Context, at string) ([]Table, error) {
 	all, err := query.Tables(ctx, r.in, at)
 	return slices.DeleteFunc(all, func(t Table) bool { return query.IsHidden(t.Name) }), err
@@ -176,7 +180,8 @@ func (r *Repo) Rows(ctx context.Context, tableName, at string, fn func(Row) erro
 	return query.Rows(ctx, r.in, tableName, at, fn)
 }
 
-// RowsFrom is Rows from a key on, encoded as in Row.Tuple, which need not exist.
+// RowsFrom is like Rows, but starts at the key tuple, which is encoded like Row.Tuple. No row needs to have
+// that key.
 func (r *Repo) RowsFrom(ctx context.Context, tableName, at string, tuple []byte, fn func(Row) error) error {
 	return query.RowsFrom(ctx, r.in, tableName, at, tuple, fn)
 }
@@ -196,15 +201,17 @@ func (r *Repo) QueryWithin(ctx context.Context, view QueryView, req QueryRequest
 	return sqlquery.QueryView(ctx, querySource{r}, view, req, fn)
 }
 
-// IsQuery reports whether an SQL script only reads, or is invalid. Query runs those, and waits for no lock.
+// IsQuery reports whether an SQL script is read-only or invalid. Such a script can be passed to Query, which
+// waits for no lock.
 func IsQuery(sql string) bool { return sqledit.IsQuery(sql) }
 
-// Execute runs SQL statements. It answers queries, and makes changes pending: all of them or none.
+// Execute runs SQL statements. It answers the queries, and records the changes as uncommitted transactions.
+// Either all changes are recorded or none.
 func (r *Repo) Execute(ctx context.Context, req ExecuteRequest, fn func(QueryRow) error) (ExecuteResult, error) {
 	return sqledit.Execute(ctx, r.in, querySource{r}, req, fn)
 }
 
-// querySource is a repository as queries read it.
+// querySource adapts a Repo to sqlquery.Source.
 type querySource struct{ *Repo }
 
 // Reader implements sqlquery.Source.
@@ -220,5 +227,5 @@ func (s querySource) History(ctx context.Context, tableName, key, at string, fn 
 	return query.History(ctx, s.in, tableName, key, at, fn)
 }
 
-// DistanceBlocks is how far Distances counts.
+// DistanceBlocks is the largest number of blocks that Distances counts.
 const DistanceBlocks = query.DistanceBlocks

@@ -12,25 +12,25 @@ import (
 	"aergo/repo/object"
 )
 
-// countingRemote is a remote that counts the nodes of states and accounts that go through it, both
-// ways.
+// countingRemote is a remote that counts the state and verdict tree nodes transferred through it, in both
+// directions.
 type countingRemote struct {
 	repo.Remote
 	nodes *int
 }
 
-type talliedSource struct {
+type countingSource struct {
 	repo.Source
 	nodes *int
 }
 
-func (t countingRemote) Objects() repo.Source { return talliedSource{t.Remote.Objects(), t.nodes} }
+func (t countingRemote) Objects() repo.Source { return countingSource{t.Remote.Objects(), t.nodes} }
 
 func (t countingRemote) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (repo.RemoteMergeResult, error) {
-	return t.Remote.Merge(ctx, talliedSource{from, t.nodes}, req)
+	return t.Remote.Merge(ctx, countingSource{from, t.nodes}, req)
 }
 
-func (s talliedSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+func (s countingSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	data, err := s.Source.Get(ctx, h)
 	if kind, kindErr := object.KindOf(data); err == nil && kindErr == nil && kind == object.KindStateNode {
 		*s.nodes++
@@ -38,8 +38,9 @@ func (s talliedSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	return data, err
 }
 
-// tally returns a repository that reaches another one through a count, by the name of a remote.
-func tally(t *testing.T, w *repotest.World, r *repo.Repo, who, path string) (*repo.Repo, *int) {
+// withCountingRemote returns a handle on r with a remote called "counted" that leads to path, and a pointer
+// to the number of tree nodes transferred through that remote.
+func withCountingRemote(t *testing.T, w *repotest.World, r *repo.Repo, who, path string) (*repo.Repo, *int) {
 	t.Helper()
 	nodes, opts := new(int), w.Options(who)
 	opts.Dial = func(ctx context.Context, _ string) (repo.Remote, error) {
@@ -55,16 +56,16 @@ func tally(t *testing.T, w *repotest.World, r *repo.Repo, who, path string) (*re
 	return r, nodes
 }
 
-// States and accounts are made by who receives a history, of blocks of its own and of those
-// that a merge took in.
+// State and verdict trees are not transferred. The receiver rebuilds them, both for the blocks of its own
+// chain and for merged blocks.
 func TestStatesDoNotTravel(t *testing.T) {
 	repotest.Everywhere(t, func(t *testing.T, w *repotest.World) {
 		up := w.Init("up", "ada")
 		for i := range 20 {
 			repotest.Put(t, up, "a", "n", i)
 		}
-		bobs, pushed := tally(t, w, w.Clone("up", "bobs", "bob"), "bob", "up")
-		others, fetched := tally(t, w, w.Clone("up", "others", "ada"), "ada", "up")
+		bobs, pushed := withCountingRemote(t, w, w.Clone("up", "bobs", "bob"), "bob", "up")
+		others, fetched := withCountingRemote(t, w, w.Clone("up", "others", "ada"), "ada", "up")
 		repotest.Put(t, up, "b", "n", 1)
 		for i := range 20 {
 			repotest.Put(t, bobs, "c", "n", i)
@@ -86,8 +87,8 @@ func TestStatesDoNotTravel(t *testing.T) {
 	})
 }
 
-// A foreign block whose header is not what executing it gives is no fault here: a merge goes
-// by its transactions. Its state is fetched like anything else.
+// If executing a foreign block does not give the state in its header, the receiver fetches that state like
+// any other object. Here the forged state makes the pull fail, and the receiver stays sound.
 func TestForeignStateThatDoesNotFollow(t *testing.T) {
 	w := repotest.NewWorld(t)
 	up := w.Init("up", "ada")
@@ -103,7 +104,7 @@ func TestForeignStateThatDoesNotFollow(t *testing.T) {
 	must.Do(t, bobs.Close())
 	forgeHead(w, "bobs", "bob", func(h *object.Header) { h.State = side.Header.State })
 
-	up, nodes := tally(t, w, up, "ada", "bobs")
+	up, nodes := withCountingRemote(t, w, up, "ada", "bobs")
 	if _, err := up.Pull(t.Context(), repo.PullRequest{Remote: "counted"}); !errors.Is(err, branch.FaultSource) {
 		t.Errorf("a fork whose state does not follow: %v", err)
 	}

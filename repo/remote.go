@@ -16,7 +16,7 @@ import (
 )
 
 type (
-	// CloneRequest says what to clone.
+	// CloneRequest holds the source and the options of a clone.
 	CloneRequest = remote.CloneRequest
 	// CloneResult is the result of a clone.
 	CloneResult = remote.CloneResult
@@ -24,25 +24,26 @@ type (
 	FetchedBranch = remote.FetchedBranch
 	// FetchResult is the result of a fetch.
 	FetchResult = remote.FetchResult
-	// PullRequest says what to pull, and how to merge it.
+	// PullRequest holds the remote, the branch and the merge options of a pull.
 	PullRequest = remote.PullRequest
 	// PullResult is the result of a pull.
 	PullResult = remote.PullResult
-	// UnknownNameError is ErrNoName with the names that the network knows.
+	// UnknownNameError is the detailed form of ErrNoName. It lists the repository names that the network does
+	// know.
 	UnknownNameError = remote.UnknownNameError
 	// NameResolution is the repository to which a network resolves a name.
 	NameResolution = remote.NameResolution
-	// PushRequest says what to push, and how it is to be merged.
+	// PushRequest holds the remote, the branch and the merge options of a push.
 	PushRequest = remote.PushRequest
 	// PushResult is the result of a push.
 	PushResult = remote.PushResult
 	// RemoteInfo describes a remote of the configuration.
 	RemoteInfo = remote.Info
-	// RemoteDirectory is the Directory of a repository elsewhere.
+	// RemoteDirectory is the Directory of another repository.
 	RemoteDirectory = remote.Directory
 	// BranchEdit asks a remote to delete or rename a branch.
 	BranchEdit = exchange.BranchEdit
-	// DeepenRequest says how much more of its history a shallow clone is to have.
+	// DeepenRequest says how much more history a shallow clone should fetch.
 	DeepenRequest = remote.DeepenRequest
 )
 
@@ -58,9 +59,11 @@ const (
 var (
 	// ErrNoName says that a network knows no repository by a name.
 	ErrNoName = remote.ErrNoName
-	// ErrNoAnswer says that no address of a named repository answers.
+	// ErrNoAnswer says that a network knows a repository's name, but none of the repository's addresses
+	// answers.
 	ErrNoAnswer = remote.ErrNoAnswer
-	// ErrOtherLineage says that another repository answers at the address of a named one.
+	// ErrOtherLineage says that the repository which answers at an address is unrelated to the repository
+	// that the name stands for.
 	ErrOtherLineage = remote.ErrOtherLineage
 	// ErrNoRemote says that no remote has this name, and that no repository is at this path.
 	ErrNoRemote = remote.ErrNoRemote
@@ -68,18 +71,20 @@ var (
 	ErrRemoteExists = remote.ErrRemoteExists
 )
 
-// Attested returns the newest Finality that a remote has shown, nil if it has shown none.
+// Attested returns the newest proof of a final block (a Finality) that a remote has presented, or nil if it
+// has presented none.
 func (r *Repo) Attested(ctx context.Context, remoteName ref.Name) (*lightclient.Finality, error) {
 	return remote.Attested(ctx, r.in, remoteName)
 }
 
-// Fetch receives a remote's tags and branches, or the one branch that is named. If stored objects are damaged
-// here, it first restores them from the remote, if that has all of them.
+// Fetch downloads a remote's tags and branches, or only the given branch. If local objects are damaged, it
+// first restores them from the remote, provided that the remote has all of them.
 func (r *Repo) Fetch(ctx context.Context, remoteName string, branch ref.Name) (FetchResult, error) {
 	return maintenance.Fetch(ctx, r.in, remoteName, branch)
 }
 
-// Pull fetches a branch and merges it into the one that is checked out. It repairs as Fetch does.
+// Pull fetches a branch and merges it into the checked-out branch. Like Fetch, it first restores damaged
+// objects.
 func (r *Repo) Pull(ctx context.Context, req PullRequest) (PullResult, error) {
 	return maintenance.Pull(ctx, r.in, req)
 }
@@ -89,12 +94,13 @@ func ResolveName(ctx context.Context, scratch billy.Filesystem, opts Options, ne
 	return remote.ResolveName(ctx, scratch, opts.plumbingOptions(), network, name)
 }
 
-// LineageAt asks the repositories at some addresses for their lineage, so that they can be given a name.
+// LineageAt returns the lineage, the identifier that clones share, of the repositories at the given
+// addresses. It is needed to register these repositories under a name.
 func LineageAt(ctx context.Context, opts Options, addresses ...string) (object.Hash, error) {
 	return remote.LineageAt(ctx, opts.plumbingOptions(), addresses...)
 }
 
-// Push asks a remote to merge what is checked out into a branch of its own.
+// Push asks a remote to merge the checked-out head into one of the remote's branches.
 func (r *Repo) Push(ctx context.Context, req PushRequest) (PushResult, error) {
 	return remote.Push(ctx, r.in, req)
 }
@@ -104,12 +110,12 @@ func (r *Repo) Receive(ctx context.Context, from Source, req RemoteMerge) (Remot
 	return remote.Receive(ctx, r.in, from, req)
 }
 
-// Remotes returns the remotes, by name.
+// Remotes returns the remotes, sorted by name.
 func (r *Repo) Remotes(ctx context.Context) ([]RemoteInfo, error) {
 	return remote.List(ctx, r.in)
 }
 
-// AddRemote gives a repository elsewhere a name.
+// AddRemote adds a remote with the given name and URL.
 func (r *Repo) AddRemote(ctx context.Context, name ref.Name, url string) error {
 	return remote.Add(ctx, r.in, name, url)
 }
@@ -119,12 +125,12 @@ func (r *Repo) RemoveRemote(ctx context.Context, name ref.Name) (RemoteInfo, err
 	return remote.Remove(ctx, r.in, name)
 }
 
-// Home identifies this repository to another one.
+// Home returns the lineage and newest Directory block, which identify this repository to other repositories.
 func (r *Repo) Home(ctx context.Context) (Home, error) {
 	return remote.Home(ctx, r.in)
 }
 
-// Offer returns the branches and tags of this repository for another one.
+// Offer returns the branches and tags that this repository advertises to other repositories.
 func (r *Repo) Offer(ctx context.Context) (out RemoteRefs, err error) {
 	return remote.Offer(ctx, r.in)
 }
@@ -140,7 +146,7 @@ func (r *Repo) EditRemoteBranch(ctx context.Context, remoteName string, req Bran
 	return remotebranch.Edit(ctx, r.in, remoteName, req)
 }
 
-// Deepen fetches more of the history of a shallow clone, and what is new on the remote.
+// Deepen fetches older history into a shallow clone, along with the remote's new blocks.
 func (r *Repo) Deepen(ctx context.Context, req DeepenRequest) (FetchResult, error) {
 	return remote.Deepen(ctx, r.in, req)
 }
@@ -150,7 +156,8 @@ func (r *Repo) SubmitLines(ctx context.Context, in io.Reader, req SubmitRequest)
 	return remote.SubmitLines(ctx, r.in, in, req)
 }
 
-// Followed returns the status of a batch submitted to a remote's branch; a local one if remoteName is empty.
+// Followed returns the status of a batch that was submitted to a remote's branch, or to a local branch if
+// remoteName is empty.
 func (r *Repo) Followed(ctx context.Context, remoteName string, name ref.Name, batch object.Hash, until Until) (SubmitResult, error) {
 	return remote.Submission(ctx, r.in, remoteName, name, batch, until)
 }

@@ -10,8 +10,8 @@ import (
 	"aergo/repo"
 )
 
-// visit opens the Directory of a repository as somebody who has no clone of it.
-func visit(w *repotest.World, who, path string) *repo.RemoteDirectory {
+// openRemoteDirectory opens the Directory of the repository at path as the identity who, without a clone.
+func openRemoteDirectory(w *repotest.World, who, path string) *repo.RemoteDirectory {
 	w.T.Helper()
 	d, err := repo.OpenRemoteDirectory(w.T.Context(), w.Folder(), w.Options(who), path)
 	must.Do(w.T, err)
@@ -23,13 +23,14 @@ func change(d *repo.RemoteDirectory, t *testing.T, c directory.Change) (repo.Dir
 	return d.ChangeDirectory(t.Context(), repo.DirectoryChange{Changes: []directory.Change{c}})
 }
 
-// Who administers a repository does so from elsewhere, and others do not.
+// Administrators can change a repository's Directory remotely, and other identities cannot.
 func TestRemoteDirectory(t *testing.T) {
 	w := repotest.NewWorld(t)
 	home := w.Init("home", "ada")
 	w.Change(home, repotest.Added("bob"), repotest.Added("mallory"), repotest.Granted("bob", "*", directory.Admin),
 		repotest.Granted("mallory", "*", directory.Read))
-	bob, mallory, ada := visit(w, "bob", "home"), visit(w, "mallory", "home"), visit(w, "ada", "home")
+	bob, mallory, ada := openRemoteDirectory(w, "bob", "home"), openRemoteDirectory(w, "mallory", "home"), openRemoteDirectory(w, "ada",
+		"home")
 	seen, err := bob.Directory(t.Context())
 	must.Do(t, err)
 	if now, err := home.Directory(t.Context()); err != nil || seen.Block != now.Block || len(seen.Grants) != 2 {
@@ -48,7 +49,7 @@ func TestRemoteDirectory(t *testing.T) {
 	if now, err := home.Directory(t.Context()); err != nil || now.Block != done.Block {
 		t.Errorf("what was refused has changed it: %+v, %v", now, err)
 	}
-	// Ada has seen what was before: hers is signed again on top of bob's.
+	// Ada's copy of the Directory is out of date, so her change is signed again on top of bob's.
 	after, err := change(ada, t, repotest.Granted("mallory", "*", directory.Propose))
 	must.Do(t, err)
 	now, err = home.Directory(t.Context())
@@ -61,11 +62,12 @@ func TestRemoteDirectory(t *testing.T) {
 	}
 }
 
-// Two changes are refused from elsewhere, whoever has signed them: nobody could make blocks afterwards.
+// Rotating the owner's key and founding a network are refused remotely, even for the owner, because the
+// repository could not make blocks afterwards.
 func TestWhatChangesAtHomeOnly(t *testing.T) {
 	w := repotest.NewWorld(t)
 	home := w.Init("home", "ada")
-	ada := visit(w, "ada", "home")
+	ada := openRemoteDirectory(w, "ada", "home")
 	before, err := home.Directory(t.Context())
 	must.Do(t, err)
 	for name, c := range map[string]directory.Change{
@@ -89,11 +91,13 @@ func TestWhatChangesAtHomeOnly(t *testing.T) {
 	repotest.Put(t, home, "a", "n", 1)
 }
 
-// A network's Directory is the delegates' to change: its folder alone takes nothing.
+// Only the delegates can change a network's Directory. A change sent to the repository's folder, without a
+// node, is refused.
 func TestRemoteDirectoryOfDelegates(t *testing.T) {
 	w := repotest.NewWorld(t)
-	registry(w)
-	if _, err := change(visit(w, "ada", "registry"), t, repotest.Granted("bob", "*", directory.Read)); !errors.Is(err, repo.ErrDelegated) {
+	newRegistry(w)
+	if _, err := change(openRemoteDirectory(w, "ada", "registry"), t, repotest.Granted("bob", "*", directory.Read)); !errors.Is(err,
+		repo.ErrDelegated) {
 		t.Errorf("without a node: %v", err)
 	}
 }

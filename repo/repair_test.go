@@ -20,7 +20,7 @@ func excludedFrom(t *testing.T, first, theirs, ours string) (*repo.Repo, repo.Tx
 	return excludedIn(t, repotest.New(t, "bob"), first, theirs, ours)
 }
 
-// excludedIn is excludedFrom in a repository that is new.
+// excludedIn is like excludedFrom, but uses the empty repository r.
 func excludedIn(t *testing.T, r *repo.Repo, first, theirs, ours string) (*repo.Repo, repo.TxID) {
 	t.Helper()
 	repotest.Apply(t, r, first)
@@ -40,14 +40,14 @@ func excludedIn(t *testing.T, r *repo.Repo, first, theirs, ours string) (*repo.R
 	return r, repo.TxID{Batch: c.Batch, Index: 0}
 }
 
-// setting is the change of one integer field of a row with a text for its key.
-func setting(key, field string, n int64) repo.RowChange {
+// setField returns a change that sets an integer field of the row of table t with the given text key.
+func setField(key, field string, n int64) repo.RowChange {
 	return repo.RowChange{
 		Table: "t", Key: []rowkey.Component{rowkey.Text(key)}, Fields: []value.Field{{Name: field, Enc: value.AppendInt(nil, n)}},
 	}
 }
 
-// TestRepairDoesWhatWasWanted repairs transactions of each kind and looks at the row.
+// TestRepairDoesWhatWasWanted repairs an excluded transaction of each kind, and checks the resulting rows.
 func TestRepairDoesWhatWasWanted(t *testing.T) {
 	const first = `{"op":"put","table":"t","key":"a","fields":{"n":1,"m":1}}`
 	cases := map[string]struct {
@@ -57,45 +57,45 @@ func TestRepairDoesWhatWasWanted(t *testing.T) {
 	}{
 		"a put": {
 			`{"op":"put","table":"t","key":"a","fields":{"n":2,"m":2}}`,
-			`{"op":"put","table":"t","key":"a","fields":{"n":9}}`, setting("a", "n", 5), "5 2 -, - - -",
+			`{"op":"put","table":"t","key":"a","fields":{"n":9}}`, setField("a", "n", 5), "5 2 -, - - -",
 		},
 		"a field that it unset": {
 			`{"op":"put","table":"t","key":"a","fields":{"n":2},"unset":["m"]}`,
-			`{"op":"put","table":"t","key":"a","fields":{"n":9}}`, setting("a", "m", 5), "2 5 -, - - -",
+			`{"op":"put","table":"t","key":"a","fields":{"n":9}}`, setField("a", "m", 5), "2 5 -, - - -",
 		},
 		"a field that it did not": {
 			`{"op":"put","table":"t","key":"a","fields":{"n":2}}`,
-			`{"op":"put","table":"t","key":"a","fields":{"n":9}}`, setting("a", "k", 5), "2 1 5, - - -",
+			`{"op":"put","table":"t","key":"a","fields":{"n":9}}`, setField("a", "k", 5), "2 1 5, - - -",
 		},
 		"a put of a row gone": {
-			`{"op":"put","table":"t","key":"a","fields":{"n":2}}`, `{"op":"del","table":"t","key":"a"}`, setting("a", "n", 5), "5 1 -, - - -",
+			`{"op":"put","table":"t","key":"a","fields":{"n":2}}`, `{"op":"del","table":"t","key":"a"}`, setField("a", "n", 5), "5 1 -, - - -",
 		},
 		"an insert of a row": {
 			`{"op":"insert","table":"t","key":"b","fields":{"n":2}}`,
-			`{"op":"insert","table":"t","key":"b","fields":{"n":9,"m":9}}`, setting("b", "n", 5), "1 1 -, 5 9 -",
+			`{"op":"insert","table":"t","key":"b","fields":{"n":9,"m":9}}`, setField("b", "n", 5), "1 1 -, 5 9 -",
 		},
 		"a replace": {
 			`{"op":"replace","table":"t","key":"a","fields":{"n":2}}`,
-			`{"op":"put","table":"t","key":"a","fields":{"m":9}}`, setting("a", "n", 5), "5 - -, - - -",
+			`{"op":"put","table":"t","key":"a","fields":{"m":9}}`, setField("a", "n", 5), "5 - -, - - -",
 		},
 		"an incr": {
 			`{"op":"incr","table":"t","key":"a","fields":{"n":5}}`,
-			`{"op":"put","table":"t","key":"a","fields":{"n":"many"}}`, setting("a", "k", 5), "error",
+			`{"op":"put","table":"t","key":"a","fields":{"n":"many"}}`, setField("a", "k", 5), "error",
 		},
 		"an incr of a row gone": {
-			`{"op":"incr","table":"t","key":"a","fields":{"n":2}}`, `{"op":"del","table":"t","key":"a"}`, setting("a", "n", 5), "6 1 -, - - -",
+			`{"op":"incr","table":"t","key":"a","fields":{"n":2}}`, `{"op":"del","table":"t","key":"a"}`, setField("a", "n", 5), "6 1 -, - - -",
 		},
 		"a del with a put": {
 			`{"tx":[{"op":"del","table":"t","key":"a"},{"op":"put","table":"t","key":"b","fields":{"n":2}}]}`,
-			`{"tx":[{"op":"del","table":"t","key":"a"},{"op":"put","table":"t","key":"b","fields":{"n":9}}]}`, setting("b", "n", 5), "- - -, 5 - -",
+			`{"tx":[{"op":"del","table":"t","key":"a"},{"op":"put","table":"t","key":"b","fields":{"n":9}}]}`, setField("b", "n", 5), "- - -, 5 - -",
 		},
 		"one of two operations": {
 			`{"tx":[{"op":"put","table":"t","key":"a","fields":{"n":2}},{"op":"incr","table":"t","key":"a","fields":{"n":3}}]}`,
-			`{"op":"put","table":"t","key":"a","fields":{"n":9}}`, setting("a", "n", 10), "12 1 -, - - -",
+			`{"op":"put","table":"t","key":"a","fields":{"n":9}}`, setField("a", "n", 10), "12 1 -, - - -",
 		},
 	}
-	// Under the cell merge rules a choice of listed values comes first, and an addition is taken back before
-	// another is made.
+	// Under the cell merge rules some repairs need extra transactions: one that first chooses the listed
+	// values, and one that undoes an addition before the new one is made.
 	extra := map[string]uint64{
 		"a field that it unset": 1, "a field that it did not": 1, "a put of a row gone": 1, "a replace": 1, "an incr of a row gone": 2,
 	}
@@ -112,19 +112,20 @@ func TestRepairDoesWhatWasWanted(t *testing.T) {
 					// The repaired row is chosen as a whole, without the other row's m.
 					want, transactions = "1 1 -, 5 - -", 2
 				}
-				repairAs(t, r, tx, c.set, want, transactions)
+				checkRepair(t, r, tx, c.set, want, transactions)
 			})
 		})
 	}
 }
 
-// repairAs repairs a transaction and looks at fields n, m and k of rows a and b.
-func repairAs(t *testing.T, r *repo.Repo, tx repo.TxID, set repo.RowChange, want string, transactions uint64) {
+// checkRepair repairs tx, and compares the fields n, m and k of rows a and b with want. If want is "error",
+// the repair must be refused.
+func checkRepair(t *testing.T, r *repo.Repo, tx repo.TxID, set repo.RowChange, want string, transactions uint64) {
 	t.Helper()
-	before := len(stillOpen(t, r))
+	before := len(openExclusions(t, r))
 	done, err := r.Repair(t.Context(), repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{set}})
 	if want == "error" {
-		if !errors.Is(err, repo.ErrNoSuchChange) || len(stillOpen(t, r)) != before {
+		if !errors.Is(err, repo.ErrNoSuchChange) || len(openExclusions(t, r)) != before {
 			t.Errorf("a repair that sets nothing gives %v", err)
 		}
 		return
@@ -143,14 +144,14 @@ func repairAs(t *testing.T, r *repo.Repo, tx repo.TxID, set repo.RowChange, want
 	if got := strings.Join(rows, ", "); got != want {
 		t.Errorf("the rows are %q, want %q", got, want)
 	}
-	if len(stillOpen(t, r)) != 0 || done.Original != tx || done.Author.Name != "bob" || done.Transactions != transactions {
+	if len(openExclusions(t, r)) != 0 || done.Original != tx || done.Author.Name != "bob" || done.Transactions != transactions {
 		t.Errorf("repaired %+v", done)
 	}
 	repotest.Verify(t, r)
 }
 
-// stillOpen returns what is excluded at the head and not decided.
-func stillOpen(t testing.TB, r *repo.Repo) []repo.Exclusion {
+// openExclusions returns the exclusions at the head that are not resolved yet.
+func openExclusions(t testing.TB, r *repo.Repo) []repo.Exclusion {
 	t.Helper()
 	var out []repo.Exclusion
 	err := r.Excluded(t.Context(), "", func(x repo.Exclusion) error {
@@ -165,7 +166,8 @@ func stillOpen(t testing.TB, r *repo.Repo) []repo.Exclusion {
 	return out
 }
 
-// TestRepairIsSignedByTheRepairer, whoever that is, and keeps what is pending.
+// TestRepairIsSignedByTheRepairer checks that a repair is signed by the identity that makes it, whether or
+// not that is the original author, and that uncommitted changes survive it.
 func TestRepairIsSignedByTheRepairer(t *testing.T) {
 	const put = `{"op":"put","table":"t","key":"a","fields":{"n":2}`
 	for _, who := range []string{"ada", "bob"} {
@@ -175,8 +177,8 @@ func TestRepairIsSignedByTheRepairer(t *testing.T) {
 	}
 }
 
-// repairSigned has somebody repair a transaction. One whose value is listed is not dropped: the repair
-// decides its cell.
+// repairSigned repairs a transaction as the identity who. isDropped says whether the repair should drop the
+// original. A transaction whose value is listed is not dropped; the repair resolves its cell instead.
 func repairSigned(t *testing.T, edition uint64, who, theirs string, isDropped bool) {
 	ctx := t.Context()
 	r, tx := excludedIn(t, initEdition(t, edition, "bob"), `{"op":"put","table":"t","key":"a","fields":{"n":1}}`,
@@ -189,7 +191,7 @@ func repairSigned(t *testing.T, edition uint64, who, theirs string, isDropped bo
 		t.Fatal(err)
 	}
 	done, err := r.Repair(ctx,
-		repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setting("a", "n", 5)}, Message: "As agreed\n"})
+		repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setField("a", "n", 5)}, Message: "As agreed\n"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -220,17 +222,17 @@ func repairSigned(t *testing.T, edition uint64, who, theirs string, isDropped bo
 		}
 	}
 	repotest.Verify(t, r)
-	// Back to before, with the transaction excluded again and the row pending.
-	if _, err := r.Undo(ctx); err != nil || len(conflicts(t, r)) != 1 || len(stillOpen(t, r)) != 1 {
+	// Undo makes the transaction an open exclusion again.
+	if _, err := r.Undo(ctx); err != nil || len(conflicts(t, r)) != 1 || len(openExclusions(t, r)) != 1 {
 		t.Errorf("undone: %v", err)
 	}
 }
 
-// TestRepairRefuses what leaves nothing to do or cannot be, and changes nothing then. In edition 0
-// that includes saying that the value stays.
+// TestRepairRefuses checks that a repair that is invalid or has no effect is refused, and changes nothing. In
+// edition 0, setting the value that the cell already has counts as no effect.
 func TestRepairRefuses(t *testing.T) {
 	ctx := t.Context()
-	r, tx := excludedIn(t, initFirst(t, "bob"), `{"op":"put","table":"t","key":"a","fields":{"n":1}}`,
+	r, tx := excludedIn(t, initEdition0(t, "bob"), `{"op":"put","table":"t","key":"a","fields":{"n":1}}`,
 		`{"op":"put","table":"t","key":"a","fields":{"n":2}}`, `{"op":"put","table":"t","key":"a","fields":{"n":9}}`)
 	head, err := r.Status(ctx)
 	if err != nil {
@@ -240,13 +242,13 @@ func TestRepairRefuses(t *testing.T) {
 		req  repo.RepairRequest
 		want error
 	}{
-		"what is so already": {repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setting("a", "n", 9)}}, repo.ErrNothing},
-		"another row":        {repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setting("b", "n", 5)}}, repo.ErrNoSuchChange},
+		"what is so already": {repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setField("a", "n", 9)}}, repo.ErrNothing},
+		"another row":        {repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setField("b", "n", 5)}}, repo.ErrNoSuchChange},
 		"a block":            {repo.RepairRequest{Transaction: head.Head.String()}, repo.ErrNothing},
 		"nothing":            {repo.RepairRequest{Transaction: "nothing"}, repo.ErrNoRevision},
 		"a message too large": {
 			repo.RepairRequest{
-				Transaction: tx.String(), Set: []repo.RowChange{setting("a", "n", 5)}, Message: strings.Repeat("x", object.MaxMessageBytes),
+				Transaction: tx.String(), Set: []repo.RowChange{setField("a", "n", 5)}, Message: strings.Repeat("x", object.MaxMessageBytes),
 			}, repo.ErrTooLarge,
 		},
 	} {
@@ -257,16 +259,17 @@ func TestRepairRefuses(t *testing.T) {
 	if st, err := r.Status(ctx); err != nil || st.Head != head.Head || len(conflicts(t, r)) != 1 {
 		t.Errorf("the branch moved: %v", err)
 	}
-	if _, err := r.Repair(ctx, repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setting("a", "n", 5)}}); err != nil {
+	if _, err := r.Repair(ctx, repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setField("a", "n", 5)}}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := r.Repair(ctx, repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setting("a", "n", 6)}}); !errors.Is(err,
+	if _, err := r.Repair(ctx, repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setField("a", "n", 6)}}); !errors.Is(err,
 		repo.ErrNothing) {
 		t.Errorf("a second repair gives %v", err)
 	}
 }
 
-// TestDropIsExplainedWhereItIsMerged merges a repair into a branch that never excluded the original.
+// TestDropIsExplainedWhereItIsMerged merges a repair into a branch that never excluded the original
+// transaction, and checks that Why still explains the conflict there.
 func TestDropIsExplainedWhereItIsMerged(t *testing.T) {
 	const put = `{"op":"put","table":"t","key":"a","fields":{"n":2}`
 	t.Run("edition 1", func(t *testing.T) { mergeRepair(t, 1, put+"}", object.VerdictDropped) })
@@ -278,7 +281,7 @@ func mergeRepair(t *testing.T, edition uint64, theirs string, want object.Verdic
 	ctx := t.Context()
 	r, tx := excludedIn(t, initEdition(t, edition, "bob"), `{"op":"put","table":"t","key":"a","fields":{"n":1}}`,
 		theirs, `{"op":"put","table":"t","key":"a","fields":{"n":9}}`)
-	if _, err := r.Repair(ctx, repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setting("a", "n", 5)}}); err != nil {
+	if _, err := r.Repair(ctx, repo.RepairRequest{Transaction: tx.String(), Set: []repo.RowChange{setField("a", "n", 5)}}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := r.CreateBranch(ctx, "copy", "master~3"); err != nil {

@@ -42,15 +42,15 @@ type (
 	proposalService = proposal.Service
 )
 
-// Over returns a Repo for a repository that a lower package has opened.
+// Over returns a Repo for a repository that was opened through package plumbing.
 func Over(in *plumbing.Repository) *Repo {
-	mempool.Of(in) // now, so that closing the repository ends it
+	mempool.Of(in) // create the mempool now, so that Close shuts it down
 	return &Repo{
 		in, rewrite.Of(in), resolve.Of(in), contracts.Of(in), finality.Of(in), remote.FilesOf(in), remote.ProofsOf(in), proposal.Of(in),
 	}
 }
 
-// Inside returns the underlying repository, for the packages above the API.
+// Inside returns the underlying repository, for packages that build on this one and need more than its API.
 func (r *Repo) Inside() *plumbing.Repository { return r.in }
 
 func wrap(in *plumbing.Repository, err error) (*Repo, error) {
@@ -64,39 +64,42 @@ func wrap(in *plumbing.Repository, err error) (*Repo, error) {
 type Options struct {
 	// Keys holds the identities that can sign.
 	Keys *key.Keyring
-	// Identity is the name of the one that signs unless a request says otherwise.
+	// Identity names the identity in Keys that signs, unless a request names another.
 	Identity string
-	// Clock returns the current time; nil is the system's.
+	// Clock returns the current time; nil means the system clock.
 	Clock func() time.Time
-	// Random is where nonces come from; nil is the system's.
+	// Random is the source of nonces; nil means the system's random source.
 	Random io.Reader
-	// Workers is how many processors to use; 0 is all.
+	// Workers is the number of processors to use; 0 means all.
 	Workers int
-	// Offloader is set by a daemon that has worker processes. Other programs leave it nil. As ignores it.
+	// Offloader is set by a daemon that has worker processes. Other programs leave it nil. [Repo.As] ignores
+	// it.
 	Offloader plumbing.Offloader
-	// Lock makes changes by several processes wait for each other; nil is a lock within this one.
+	// Lock serializes changes across processes; nil means a lock that works only within this process.
 	Lock lock.Lock
-	// Intake makes processes that accept submissions wait for each other; nil is a lock within
-	// this one. It must not be the same as Lock.
+	// Intake serializes the accepting of submissions across processes; nil means a lock that works only
+	// within this process. It must not be the same as Lock.
 	Intake lock.Lock
-	// Waiting is called once when another process holds the lock, with a description of it.
+	// Waiting is called once, with a description of the holder, when another process holds the lock.
 	Waiting func(holder string)
 	// Note is called with a line that the caller should see; it may be nil.
 	Note func(line string)
-	// Changed is called after each change by any caller, and must not block; it may be nil. As ignores it.
+	// Changed is called after each change by any caller, and must not block; it may be nil. [Repo.As] ignores
+	// it.
 	Changed func()
-	// Room fails if the repository may not grow by so many bytes; nil means no quota. As ignores it.
+	// Room returns an error if the repository may not grow by moreBytes; nil means no quota. [Repo.As]
+	// ignores it.
 	Room func(moreBytes int64) error
-	// Progress is called now and then during long work; it may be nil.
+	// Progress is called periodically during long operations; it may be nil.
 	Progress func(Progress)
-	// DerivedPath is a folder of the operating system for data that can be worked out
-	// again; empty for none. It is not opened before it is needed.
+	// DerivedPath is a folder on disk for data that can be recomputed, or empty for none. It is opened on
+	// first use.
 	DerivedPath string
-	// OpenPath opens another repository on this machine, by the path of its folder or of the folder that it
-	// serves; if it is nil, none can be opened. The caller closes it.
+	// OpenPath opens another repository on this machine, given the path of its folder or of its working
+	// folder. The caller closes the result. If OpenPath is nil, no local repository can be opened.
 	OpenPath func(ctx context.Context, path string) (*Repo, error)
-	// Dial opens a repository elsewhere, by an address with a scheme, such as aergo://host:port/name; if it
-	// is nil, none can be reached. The caller closes it.
+	// Dial connects to a remote repository, given an address with a scheme, such as aergo://host:port/name.
+	// The caller closes the result. If Dial is nil, no remote repository can be reached.
 	Dial func(ctx context.Context, address string) (Remote, error)
 	// Edition is the edition of a new repository, and caps automatic upgrades; nil is NewEdition.
 	Edition *uint64
@@ -112,13 +115,14 @@ type Options struct {
 	Command string
 	// Daemon marks the changes as the work of a daemon, which Undo refuses to take back.
 	Daemon bool
-	// Packs says how objects are stored; its zero value is good for most.
+	// Packs says how objects are stored. The zero value suits most uses.
 	Packs store.Options
-	// Limits bound what others can make the repository hold or do; its zero value is good for all but tests.
+	// Limits bound the storage and work that other parties can demand of the repository. Only tests need a
+	// value other than zero.
 	Limits Limits
 }
 
-// Limits bound what others can make a repository hold or do.
+// Limits bound the storage and work that other parties can demand of a repository.
 type Limits = plumbing.Limits
 
 func (o Options) plumbingOptions() plumbing.Options {
@@ -141,8 +145,8 @@ func (o Options) plumbingOptions() plumbing.Options {
 	return in
 }
 
-// Open opens the repository whose folder is fs. Nothing is read but its configuration. If
-// an operation was stopped half way, it is taken back first.
+// Open opens the repository whose folder is fs. It reads only the configuration, unless it must first roll
+// back an interrupted operation.
 func Open(fs billy.Filesystem, opts Options) (*Repo, error) {
 	r, err := plumbing.Open(fs, opts.plumbingOptions())
 	if errors.Is(err, plumbing.ErrHalfEncrypted) {
@@ -168,7 +172,7 @@ func Init(ctx context.Context, fs billy.Filesystem, opts Options) (*Repo, error)
 	return wrap(plumbing.Init(ctx, fs, opts.plumbingOptions()))
 }
 
-// InitFrom is Init for a ledger that is founded from a file.
+// InitFrom is like Init, but takes the new ledger's initial settings from a founding file.
 func InitFrom(ctx context.Context, fs billy.Filesystem, opts Options, req founding.LedgerRequest) (*Repo, error) {
 	return wrap(founding.Init(ctx, fs, opts.plumbingOptions(), req))
 }
@@ -180,24 +184,24 @@ func Clone(ctx context.Context, fs billy.Filesystem, opts Options, req CloneRequ
 	return r, out, err
 }
 
-// Replicate makes another node's copy of a repository that delegates run.
+// Replicate copies a repository that a network of delegates runs, for use by a new node of that network.
 func Replicate(ctx context.Context, fs billy.Filesystem, opts Options, from string, depth uint64) (*Repo, CloneResult, error) {
 	in, out, err := remote.Replicate(ctx, fs, opts.plumbingOptions(), from, depth)
 	r, err := wrap(in, err)
 	return r, out, err
 }
 
-// AsRemote returns a repository as others talk to it. Closing it closes the repository.
+// AsRemote returns r as a Remote for other repositories to use. Closing the Remote closes r.
 func AsRemote(r *Repo) Remote { return remote.Local(r.in) }
 
-// As returns the repository for another caller, with its own options, in no more time than it takes to read
-// the configuration: objects, caches and workers are shared, so Workers and what is said about packs have no
-// effect. Like Open it takes back an operation that was stopped, and sees what other processes have changed.
-// It fails with ErrReplaced, or with ErrNoRepository, if the folder no longer holds the repository that was
-// opened; then that one has to be closed.
+// As returns a handle on the same repository for another caller, with its own options. It costs no more than
+// reading the configuration: objects, caches and workers are shared, so opts.Workers and opts.Packs have no
+// effect. Like Open, it rolls back an interrupted operation, and sees the changes of other processes. It
+// fails with ErrReplaced or ErrNoRepository if the folder no longer holds the repository that was opened; the
+// caller must then close r.
 //
-// The Lock of opts is shared with nobody: callers that are to wait for each other have locks on one file, or
-// one Lock. Closing what As returns leaves the repository open, which is closed after all that As has
+// The handle does not inherit the Lock of r. Callers that must exclude each other need the same Lock, or
+// locks on the same file. Closing the handle leaves r open. Close r only after all handles that As has
 // returned.
 func (r *Repo) As(ctx context.Context, opts Options) (*Repo, error) {
 	return wrap(r.in.As(ctx, opts.plumbingOptions()))

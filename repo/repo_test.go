@@ -11,13 +11,13 @@ import (
 	"aergo/repo/object"
 )
 
-// initFirst is repotest.New with blocks of edition 0.
-func initFirst(t testing.TB, names ...string) *repo.Repo {
+// initEdition0 is like repotest.New, but the repository makes blocks of edition 0.
+func initEdition0(t testing.TB, names ...string) *repo.Repo {
 	t.Helper()
 	return initEdition(t, 0, names...)
 }
 
-// initEdition is repotest.New with blocks of an edition.
+// initEdition is like repotest.New, but the repository makes blocks of the given edition.
 func initEdition(t testing.TB, edition uint64, names ...string) *repo.Repo {
 	t.Helper()
 	opts := repotest.Options(t, names...)
@@ -25,7 +25,7 @@ func initEdition(t testing.TB, edition uint64, names ...string) *repo.Repo {
 	return repotest.Init(t, faultfs.New(), opts)
 }
 
-// sinceEdition runs a test for an edition and for each later one.
+// sinceEdition runs test as a subtest for the edition first and for each later one.
 func sinceEdition(t *testing.T, first uint64, test func(t *testing.T, edition uint64)) {
 	t.Helper()
 	for edition := first; edition <= repo.NewEdition; edition++ {

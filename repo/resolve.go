@@ -7,17 +7,18 @@ import (
 
 type (
 	resolveService = resolve.Service
-	// ResolveRequest names open cells of a row and their new values.
+	// ResolveRequest names cells of a row that have unresolved conflicts, and gives their new values.
 	ResolveRequest = resolve.Request
 	// Decision describes the outcome of Decide.
 	Decision = resolve.Decision
-	// RowMove is a row that a decision has given a new key.
+	// RowMove is a row that got a new key when a conflict was resolved.
 	RowMove = resolve.RowMove
-	// OpenCell is a cell with the value that a branch shows.
+	// OpenCell is a cell with an unresolved conflict: the value that a branch shows, and the values that
+	// compete with it.
 	OpenCell = exchange.OpenCell
 	// Claim is one of the competing values of a conflicting cell.
 	Claim = exchange.Claim
-	// RepairRequest asks to redo an excluded transaction with changes of its own.
+	// RepairRequest asks to replay an excluded transaction with different values.
 	RepairRequest = resolve.RepairRequest
 	// RepairResult describes the outcome of Repair.
 	RepairResult = resolve.RepairResult
@@ -27,12 +28,13 @@ type (
 	ReplayRequest = resolve.ReplayRequest
 	// ReplayResult describes the outcome of Replay.
 	ReplayResult = resolve.ReplayResult
-	// Renewal is a call that was signed again.
+	// Renewal is an excluded contract call that could not run as it was signed, and so has to be signed
+	// again.
 	Renewal = resolve.Renewal
 )
 
 // ErrNoSuchChange says that a repair sets a field that the transaction does not set.
 var ErrNoSuchChange = resolve.ErrNoSuchChange
 
-// ErrSeveral says that a choice fits more than one value.
+// ErrSeveral means that a choice matches more than one of a conflict's values.
 var ErrSeveral = resolve.ErrSeveral

@@ -12,7 +12,7 @@ type (
 	UndoRequest = rewrite.UndoRequest
 	// RestoreRequest says which pending transactions to drop.
 	RestoreRequest = rewrite.RestoreRequest
-	// RestoreResult counts what Restore has done.
+	// RestoreResult describes the outcome of Restore.
 	RestoreResult = rewrite.RestoreResult
 	// RevertResult describes the outcome of RevertUnchanged.
 	RevertResult = edit.RevertResult
@@ -29,11 +29,11 @@ type (
 var (
 	// ErrPublished means that a change would drop a block that others rely on.
 	ErrPublished = rewrite.ErrPublished
-	// ErrShared says that a block or transaction holds more than what would be taken back.
+	// ErrShared means that a block or transaction also holds work that the caller did not ask to undo.
 	ErrShared = rewrite.ErrShared
-	// ErrNotBehind says that a branch does not lead to a block.
+	// ErrNotBehind means that a block is not one of the earlier blocks of the branch itself.
 	ErrNotBehind = rewrite.ErrNotBehind
-	// ErrNoStash says that nothing is stashed, or nothing under a number.
+	// ErrNoStash means that there are no stashes, or that no stash has the given number.
 	ErrNoStash = rewrite.ErrNoStash
 	// ErrStale says that pending transactions do not apply to the branch as it is now.
 	ErrStale = branch.ErrStale

@@ -13,9 +13,9 @@ import (
 	"aergo/repo/ref"
 )
 
-// wander takes random steps on the branches of a history, with picks, drops and replays of
-// what was excluded.
-func (h *history) wander(from, steps int) {
+// randomSteps takes random steps, numbered starting at from, and mixes in cherry-picks and drops and replays
+// of exclusions.
+func (h *history) randomSteps(from, steps int) {
 	ctx := h.t.Context()
 	for i := from; i < from+steps; i++ {
 		h.step(i)
@@ -24,8 +24,8 @@ func (h *history) wander(from, steps int) {
 		case 0:
 			_, err = h.r.DropExcluded(ctx, "", "")
 		case 1:
-			if _, err = h.r.ReplayExcluded(ctx, "", ""); errors.Is(err, repo.ErrSeveral) { // they stand against each other
-				_, err = h.r.ReplayExcluded(ctx, stillOpen(h.t, h.r)[0].Transaction.String(), "")
+			if _, err = h.r.ReplayExcluded(ctx, "", ""); errors.Is(err, repo.ErrSeveral) { // the exclusions conflict with each other
+				_, err = h.r.ReplayExcluded(ctx, openExclusions(h.t, h.r)[0].Transaction.String(), "")
 			}
 		case 2:
 			_, err = h.r.CherryPick(ctx, string(h.branches[h.rng.IntN(len(h.branches))]), "")
@@ -36,8 +36,9 @@ func (h *history) wander(from, steps int) {
 	}
 }
 
-// sameStates checks that all branches of a remote are here as they are there.
-func sameStates(t *testing.T, up, r *repo.Repo) {
+// checkSameBranches checks that each branch of up has the same head and the same number of rows as its
+// remote-tracking branch in r.
+func checkSameBranches(t *testing.T, up, r *repo.Repo) {
 	t.Helper()
 	branches, _, err := up.Branches(t.Context())
 	must.Do(t, err)
@@ -58,7 +59,7 @@ func sameStates(t *testing.T, up, r *repo.Repo) {
 	}
 }
 
-func historiesInPart(t *testing.T, histories uint64) {
+func checkPartialCloneHistories(t *testing.T, histories uint64) {
 	seed := random.Seed(t)
 	for n := range histories {
 		w := repotest.NewWorld(t)
@@ -69,7 +70,7 @@ func historiesInPart(t *testing.T, histories uint64) {
 		_, err := up.FoundBranch(t.Context(), "ruled", "", "sum")
 		must.Do(t, err)
 		h.branches = append(h.branches, "ruled")
-		h.wander(0, 40)
+		h.randomSteps(0, 40)
 		_, err = up.Checkout(t.Context(), repo.DefaultBranch)
 		must.Do(t, err)
 		var clones []*repo.Repo
@@ -86,13 +87,13 @@ func historiesInPart(t *testing.T, histories uint64) {
 			for _, r := range clones {
 				_, err := r.Fetch(t.Context(), "", "")
 				must.Do(t, err)
-				sameStates(t, up, r)
+				checkSameBranches(t, up, r)
 				repotest.Sound(t, r)
 				_, err = r.GC(t.Context())
 				must.Do(t, err)
 				repotest.Sound(t, r)
 			}
-			h.wander(100+100*round, 12)
+			h.randomSteps(100+100*round, 12)
 		}
 		whole, err := up.Verify(t.Context(), repo.VerifyRequest{All: true})
 		must.Do(t, err)
@@ -103,7 +104,7 @@ func historiesInPart(t *testing.T, histories uint64) {
 			repotest.Sound(t, r)
 			_, err := r.Deepen(t.Context(), repo.DeepenRequest{Depth: repo.Unshallow})
 			must.Do(t, err)
-			sameStates(t, up, r)
+			checkSameBranches(t, up, r)
 			if v := repotest.Sound(t, r); v.Beyond != 0 || v.Blocks < whole.Blocks || r.Lacking() != nil {
 				t.Errorf("in the end: verified %+v, of all %+v", v, whole)
 			}

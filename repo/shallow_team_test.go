@@ -15,11 +15,11 @@ import (
 	"aergo/repo"
 )
 
-// shallowTeam is a hub with people who all work on three rows, some of them in shallow clones.
+// shallowTeam is a hub and clones of it, some of them shallow, that all edit the same three rows.
 type shallowTeam struct {
 	*repotest.World
 	rng     *rand.Rand
-	paths   []string // the hub's first
+	paths   []string // the hub's path comes first
 	repos   []*repo.Repo
 	written int
 	counts  map[string]int
@@ -32,7 +32,7 @@ func (s *shallowTeam) join(depth uint64) *repo.Repo {
 	return r
 }
 
-// operation returns one on a row that is there.
+// operation returns a random operation, as JSON, on a row that exists.
 func (s *shallowTeam) operation(row int) string {
 	s.written++
 	at := fmt.Sprintf(`"table":"t","key":"k%d"`, row)
@@ -60,8 +60,8 @@ func (s *shallowTeam) work(r *repo.Repo) {
 	repotest.Commit(s.T, r, "work")
 }
 
-// step has somebody do something. Only a shallow clone may lack history for it, and then nothing has
-// happened.
+// step performs a random action in a random clone. The action may fail for lack of history only if a shallow
+// clone is involved, and must then leave the branch where it was.
 func (s *shallowTeam) step() {
 	ctx, who := s.T.Context(), 1+s.rng.IntN(len(s.repos)-1)
 	r, what := s.repos[who], []string{"work", "work", "work", "pull", "pull", "push", "push", "cross", "drop", "replay"}[s.rng.IntN(10)]
@@ -102,13 +102,13 @@ func (s *shallowTeam) step() {
 	case isShallow && repotest.Head(s.T, r) != before:
 		s.counts[what]++
 		if what != "work" {
-			s.sound(r)
+			s.checkAfterGC(r)
 		}
 	}
 }
 
-// sound checks a clone after it has given up all that it does not need.
-func (s *shallowTeam) sound(r *repo.Repo) {
+// checkAfterGC collects a clone's garbage, and checks that the clone is still sound.
+func (s *shallowTeam) checkAfterGC(r *repo.Repo) {
 	s.T.Helper()
 	_, err := r.GC(s.T.Context())
 	must.Do(s.T, err)
@@ -123,7 +123,7 @@ func (s *shallowTeam) sound(r *repo.Repo) {
 	}
 }
 
-func teamsInPart(t *testing.T, histories uint64) {
+func checkShallowTeams(t *testing.T, histories uint64) {
 	seed, counts := random.Seed(t), map[string]int{}
 	for n := range histories {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
@@ -141,19 +141,19 @@ func teamsInPart(t *testing.T, histories uint64) {
 				for range 25 {
 					s.step()
 				}
-				s.sound(s.join(uint64(1 + depth)))
+				s.checkAfterGC(s.join(uint64(1 + depth)))
 			}
 			for range 40 {
 				s.step()
 			}
 			for _, r := range s.repos[4:] {
 				_, err := r.Push(t.Context(), repo.PushRequest{})
-				if !errors.Is(err, repo.ErrBeyond) { // it may have pulled from others what the hub has not got
+				if !errors.Is(err, repo.ErrBeyond) { // it may have pulled from other clones blocks that the hub lacks
 					must.Do(t, err)
 				}
 				_, err = r.Fetch(t.Context(), "", "")
 				must.Do(t, err)
-				s.sound(r)
+				s.checkAfterGC(r)
 				_, err = r.Deepen(t.Context(), repo.DeepenRequest{Depth: repo.Unshallow})
 				must.Do(t, err)
 				_, err = r.Pull(t.Context(), repo.PullRequest{})

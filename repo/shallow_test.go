@@ -17,7 +17,7 @@ import (
 	"aergo/table/value"
 )
 
-// heights lists what log shows.
+// heights returns the heights of the blocks in the log of rev, separated by spaces.
 func heights(t testing.TB, r *repo.Repo, rev string) string {
 	t.Helper()
 	var out []string
@@ -52,7 +52,7 @@ func TestShallowClone(t *testing.T) {
 			t.Errorf("a row beyond the boundary: %v", err)
 		}
 
-		// Both sides work, and each gets what the other has.
+		// Both repositories commit, and each receives the other's change.
 		repotest.Put(t, up, "k0", "n", 100)
 		repotest.Put(t, r, "k1", "n", 101)
 		p, err := r.Pull(t.Context(), repo.PullRequest{})
@@ -95,9 +95,9 @@ func TestShallowClone(t *testing.T) {
 	})
 }
 
-// rowsUp makes a repository with three tables of many rows, two small changes on top, and a
-// tag between them.
-func rowsUp(t testing.TB, w *repotest.World) *repo.Repo {
+// newUpstreamWithTables creates the repository "up" with three large tables, followed by two small commits
+// with the tag v1 between them.
+func newUpstreamWithTables(t testing.TB, w *repotest.World) *repo.Repo {
 	t.Helper()
 	up := w.Init("up", "ada")
 	for _, name := range []string{"a", "b", "c"} {
@@ -110,7 +110,8 @@ func rowsUp(t testing.TB, w *repotest.World) *repo.Repo {
 		must.Do(t, err)
 		repotest.Commit(t, up, "rows of "+name)
 	}
-	// Blocks that come later cite a Directory of its own blocks, which every clone has all of.
+	// Change the Directory, so that later blocks cite a Directory with a history. Every clone must hold all
+	// of that history.
 	w.Change(up, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Write))
 	repotest.Apply(t, up, `{"op":"put","table":"b","key":"row-00007","fields":{"n":1}}`)
 	repotest.Commit(t, up, "a change")
@@ -126,7 +127,7 @@ func rowsUp(t testing.TB, w *repotest.World) *repo.Repo {
 func TestFilteredClone(t *testing.T) {
 	repotest.Everywhere(t, func(t *testing.T, w *repotest.World) {
 		ctx := t.Context()
-		up := rowsUp(t, w)
+		up := newUpstreamWithTables(t, w)
 		_, all, err := w.TryClone("all", "bob", repo.CloneRequest{From: "up"})
 		must.Do(t, err)
 		r, c := w.CloneOf("part", "bob", repo.CloneRequest{From: "up", Tables: []string{"b"}})
@@ -152,7 +153,7 @@ func TestFilteredClone(t *testing.T) {
 		}
 		var differ []string
 		must.Do(t, r.Diff(ctx, "master~4", "", "", func(d repo.Difference) error { differ = append(differ, d.Table); return nil }))
-		if len(differ) != 2001 { // and the table itself
+		if len(differ) != 2001 { // 2000 rows, and the table itself
 			t.Errorf("%d rows differ", len(differ))
 		}
 		if _, err := r.Get(ctx, "a", "row-00007", ""); !errors.Is(err, repo.ErrOtherTable) {
@@ -202,7 +203,7 @@ func TestFilteredClone(t *testing.T) {
 func TestCloneThatEndsAtARevision(t *testing.T) {
 	repotest.Everywhere(t, func(t *testing.T, w *repotest.World) {
 		ctx := t.Context()
-		up := rowsUp(t, w)
+		up := newUpstreamWithTables(t, w)
 		v1, err := up.Resolve(ctx, "v1")
 		must.Do(t, err)
 		for i, at := range []string{"v1", "master~1", "master@4", "HEAD~", v1.ID.String(), v1.ID.Short()} {
@@ -265,7 +266,7 @@ func TestShallowMerges(t *testing.T) {
 		}
 		repotest.Put(t, up, "last", "n", 1)
 
-		// The boundary lies behind what the merge absorbed, or at it.
+		// Depending on the depth, the boundary lies before the merged blocks or at them.
 		for depth, want := range map[uint64]string{1: "8", 2: "8 7", 3: "8 7 6", 5: "8 7 6 5 4"} {
 			r, c := w.CloneOf(fmt.Sprint("part", depth), "bob", repo.CloneRequest{From: "up", Depth: depth})
 			if got := heights(t, r, ""); got != want {
@@ -282,8 +283,8 @@ func TestShallowMerges(t *testing.T) {
 			repotest.Sound(t, r)
 		}
 
-		// A clone of the newest block knows what the merge excluded by the account, and merges
-		// what goes on from what it has.
+		// A clone of only the newest block learns the merge's exclusions from the verdict tree, and can merge
+		// blocks that descend from its head.
 		r, _ := w.CloneOf("one", "bob", repo.CloneRequest{From: "up", Depth: 1})
 		var beyond []repo.Exclusion
 		must.Do(t, r.Excluded(ctx, "", func(x repo.Exclusion) error { beyond = append(beyond, x); return nil }))
@@ -318,7 +319,7 @@ func TestShallowMerges(t *testing.T) {
 		repotest.Sound(t, r)
 		repotest.Sound(t, up)
 
-		// A branch that goes on from beyond the boundary: what it was based on comes, too.
+		// Fetching a branch that forked before the boundary also brings the block that it is based on.
 		_, err = up.Checkout(ctx, "old")
 		must.Do(t, err)
 		repotest.Put(t, up, "from-old", "n", 1)
@@ -331,7 +332,8 @@ func TestShallowMerges(t *testing.T) {
 			t.Errorf("merged %+v", merged)
 		}
 		repotest.Sound(t, r)
-		// One that was merged before the boundary, where the reasons for exclusions are.
+		// Merge a branch that was already merged before the boundary, so the clone lacks the block with the
+		// reasons for its exclusions.
 		merged, err = r.Merge(ctx, repo.MergeRequest{Source: "origin/side"})
 		if err != nil || !merged.UpToDate || len(merged.Overruled) != 1 {
 			t.Errorf("merge of what is merged: %+v, %v", merged, err)
@@ -380,7 +382,7 @@ func TestShallowCloneSaysWhatItCannotDo(t *testing.T) {
 				t.Errorf("case %d: %v", i, err)
 			}
 		}
-		// Others can get from it what it has.
+		// Other repositories can fetch from a shallow clone only the history that it has.
 		if _, err := far.Fetch(ctx, "part", "master"); !errors.Is(err, repo.ErrRemotePartial) {
 			t.Errorf("a fetch from it: %v", err)
 		}
@@ -414,12 +416,12 @@ func TestShallowCloneSaysWhatItCannotDo(t *testing.T) {
 	})
 }
 
-// A shallow clone is deepened, or not: what is stopped in the midst of it has changed neither
-// the boundary nor anything else.
+// Deepening a shallow clone is atomic: if it is interrupted, neither the boundary nor anything else has
+// changed.
 func TestDeepenCrash(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	d := newDisaster(t)
+	d := newFaultHarness(t)
 	d.now = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	far, err := repo.Init(ctx, d.far, d.options("ada"))
 	must.Do(t, err)
@@ -458,7 +460,7 @@ func TestDeepenCrash(t *testing.T) {
 		}),
 		deepen(repo.Unshallow),
 	}
-	d.crashEverywhere(all, d.goOn(all))
+	d.crashEverywhere(all, d.recordStages(all))
 }
 
 func TestWhatIsLackingIsStatedAndChecked(t *testing.T) {
@@ -495,7 +497,8 @@ func TestWhatIsLackingIsStatedAndChecked(t *testing.T) {
 		}
 	}
 
-	// A clone that forgets what it lacks is damaged, and says so rather than losing more.
+	// A clone that has lost the record of its boundary is damaged. Fsck must say so, and gc must refuse to
+	// run rather than delete more.
 	state(nil)
 	forgetful, err := repo.Open(fs, w.Options("bob", "part"))
 	must.Do(t, err)
@@ -510,7 +513,7 @@ func TestWhatIsLackingIsStatedAndChecked(t *testing.T) {
 	repotest.Sound(t, r)
 }
 
-// What is pushed to a shallow clone is taken as far as it is new there.
+// A shallow clone accepts a push, and takes only the part of the history that is new to it.
 func TestPushToAShallowClone(t *testing.T) {
 	repotest.Everywhere(t, func(t *testing.T, w *repotest.World) {
 		ctx := t.Context()
@@ -529,7 +532,7 @@ func TestPushToAShallowClone(t *testing.T) {
 		}
 		repotest.WantField(t, r, "b", "n", "1")
 		repotest.Sound(t, r)
-		// A branch that begins before the boundary.
+		// Push a branch that forks before the boundary.
 		_, err = far.CheckoutNew(ctx, "old", "master~5")
 		must.Do(t, err)
 		repotest.Put(t, far, "c", "n", 1)
@@ -539,7 +542,8 @@ func TestPushToAShallowClone(t *testing.T) {
 			t.Errorf("pushed %+v", p)
 		}
 		repotest.Sound(t, r)
-		// One of somebody else's, whose blocks are foreign there: its first block joins the boundary.
+		// Push a branch whose blocks are foreign to the clone, because another identity made them. Its first
+		// block is added to the boundary.
 		_, err = mine.CheckoutNew(ctx, "theirs", "master~5")
 		must.Do(t, err)
 		repotest.Put(t, mine, "d", "n", 1)
@@ -557,7 +561,8 @@ func TestPushToAShallowClone(t *testing.T) {
 	})
 }
 
-// That a header is here, since a batch is marked with its block, lets nothing by unexecuted.
+// A shallow clone holds the header of each block that one of its batches refers to. That header must not let
+// the block skip execution when a branch later leads to it.
 func TestMarksMakeNoBoundary(t *testing.T) {
 	ctx := t.Context()
 	w := repotest.NewWorld(t)

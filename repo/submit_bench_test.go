@@ -18,8 +18,8 @@ import (
 	"aergo/repo/lock"
 )
 
-// percentiles reports the median and the 99th percentile of what something took.
-func percentiles(b *testing.B, took []time.Duration) {
+// reportLatencies reports the median and 99th percentile of the durations in took, and the throughput.
+func reportLatencies(b *testing.B, took []time.Duration) {
 	slices.Sort(took)
 	at := func(percent int) float64 {
 		return float64(took[(len(took)-1)*percent/100].Microseconds()) / 1000
@@ -29,8 +29,8 @@ func percentiles(b *testing.B, took []time.Duration) {
 	b.ReportMetric(float64(len(took))/b.Elapsed().Seconds(), "/s")
 }
 
-// BenchmarkSubmit is how long submitters of one row wait for their receipts, while a loop makes
-// blocks, beside what an append and a sync of as many bytes take on the same disk.
+// BenchmarkSubmit measures how long a client that submits one row waits for its receipt while blocks are
+// being sealed. For comparison, it also measures an append and fsync of the same size on the same disk.
 func BenchmarkSubmit(b *testing.B) {
 	b.Run("sync alone", func(b *testing.B) {
 		f, err := os.Create(filepath.Join(b.TempDir(), "file"))
@@ -45,7 +45,7 @@ func BenchmarkSubmit(b *testing.B) {
 			must.Do(b, f.Sync())
 			took = append(took, time.Since(began))
 		}
-		percentiles(b, took)
+		reportLatencies(b, took)
 	})
 	for _, clients := range []int{1, 64} {
 		b.Run(fmt.Sprintf("clients=%d", clients), func(b *testing.B) { benchSubmit(b, clients) })
@@ -93,7 +93,7 @@ func benchSubmit(b *testing.B, clients int) {
 	}
 	all.Wait()
 	b.StopTimer()
-	percentiles(b, took)
+	reportLatencies(b, took)
 	stop()
 	must.Do(b, <-ended)
 	b.ReportMetric(float64(blocks), "blocks")

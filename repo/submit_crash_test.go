@@ -18,18 +18,18 @@ import (
 	"aergo/repo/object"
 )
 
-// shop is a life of submissions on a disk that fails: what each step hands over, and what was
-// answered.
-type shop struct {
-	*disaster
-	submissions []repo.Submission
-	answered    map[object.Hash]bool
-	handed      map[object.Hash]bool
+// submitScenario runs a fixed sequence of submissions on a disk that fails. It records which batches were
+// submitted, and which of them were acknowledged.
+type submitScenario struct {
+	*faultHarness
+	submissions  []repo.Submission
+	acknowledged map[object.Hash]bool
+	attempted    map[object.Hash]bool
 }
 
-// newShop is a repository with one commit, and submissions that were signed on it.
-func newShop(t *testing.T) *shop {
-	s := &shop{disaster: newDisaster(t)}
+// newSubmitScenario creates a repository with one commit, and signs five submissions based on that commit.
+func newSubmitScenario(t *testing.T) *submitScenario {
+	s := &submitScenario{faultHarness: newFaultHarness(t)}
 	s.now = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	r, err := repo.Init(t.Context(), s.here, s.options("ada"))
 	must.Do(t, err)
@@ -43,18 +43,18 @@ func newShop(t *testing.T) *shop {
 	return s
 }
 
-// live submits, seals, and changes the branch in between. It stops at the first error.
-func (s *shop) live() error {
-	s.answered, s.handed = map[object.Hash]bool{}, map[object.Hash]bool{}
+// run submits and seals the batches, with a commit in between. It stops at the first error.
+func (s *submitScenario) run() error {
+	s.acknowledged, s.attempted = map[object.Hash]bool{}, map[object.Hash]bool{}
 	ctx := s.t.Context()
 	submit := func(r *repo.Repo, which ...int) error {
 		for _, i := range which {
 			id := object.Sum(s.submissions[i].Batch)
-			s.handed[id] = true
+			s.attempted[id] = true
 			if _, err := r.Submit(ctx, s.submissions[i]); err != nil {
 				return err
 			}
-			s.answered[id] = true
+			s.acknowledged[id] = true
 		}
 		return nil
 	}
@@ -81,16 +81,16 @@ func (s *shop) live() error {
 	return nil
 }
 
-// check looks at what a crash has left: everything that was answered is known, and after one
-// more block each is in exactly one.
-func (s *shop) check(disk *faultfs.FS) error {
+// check verifies the disk after a crash. The repository must know every acknowledged batch, and after one
+// more seal each known batch must be in exactly one block.
+func (s *submitScenario) check(disk *faultfs.FS) error {
 	return s.open(disk, func(r *repo.Repo) error {
 		ctx := s.t.Context()
 		known := map[object.Hash]bool{}
-		for id := range s.handed {
+		for id := range s.attempted {
 			out, err := r.Submission(ctx, "master", id, repo.UntilNow)
 			switch {
-			case errors.Is(err, repo.ErrNoSubmission) && !s.answered[id]:
+			case errors.Is(err, repo.ErrNoSubmission) && !s.acknowledged[id]:
 				continue
 			case err != nil:
 				return fmt.Errorf("batch %s: %w", id.Short(), err)
@@ -121,11 +121,12 @@ func (s *shop) check(disk *faultfs.FS) error {
 	})
 }
 
-// TestSubmissionsSurviveACrashAtEveryOperation stops the life at every write.
+// TestSubmissionsSurviveACrashAtEveryOperation crashes the scenario at every write, and checks that no
+// acknowledged batch is lost or applied twice.
 func TestSubmissionsSurviveACrashAtEveryOperation(t *testing.T) {
 	t.Parallel()
 	rng := random.New(t)
-	s := newShop(t)
+	s := newSubmitScenario(t)
 	before := s.here
 	for n, done := 0, false; !done; n += tier.Stride(t) {
 		s.here = before.Clone()
@@ -136,8 +137,9 @@ func TestSubmissionsSurviveACrashAtEveryOperation(t *testing.T) {
 			}
 			return plan(i, op, name)
 		})
-		err := s.live()
-		// How far an inbox is durable is noted when the answer is certain.
+		err := s.run()
+		// The file "durable" records how much of an inbox is synced. It is written when the submission is
+		// already safe, so a crash there causes no error.
 		if done = s.here.Ops() <= n; done != (err == nil) && stoppedAt != "durable" {
 			t.Fatalf("crash at %d: %v", n, err)
 		}
@@ -146,7 +148,7 @@ func TestSubmissionsSurviveACrashAtEveryOperation(t *testing.T) {
 				t.Fatalf("crash at %d: %v", n, err)
 			}
 			if n%10 == 0 || done {
-				if err := s.usable(crashed); err != nil {
+				if err := s.checkUsable(crashed); err != nil {
 					t.Fatalf("crash at %d: %v", n, err)
 				}
 			}
@@ -154,25 +156,25 @@ func TestSubmissionsSurviveACrashAtEveryOperation(t *testing.T) {
 	}
 }
 
-// TestSubmissionsSurviveAFaultAtEveryOperation makes every write fail. What was answered with
-// an error is not there, what was answered is.
+// TestSubmissionsSurviveAFaultAtEveryOperation makes each write fail in turn. A batch must be stored if and
+// only if its submission succeeded.
 func TestSubmissionsSurviveAFaultAtEveryOperation(t *testing.T) {
 	t.Parallel()
-	s := newShop(t)
+	s := newSubmitScenario(t)
 	before := s.here
 	for n, done := 0, false; !done; n += tier.Stride(t) {
 		s.here = before.Clone()
 		s.here.SetPlan(faultfs.FailAt(n, syscall.EIO, n%3*7))
-		err := s.live()
+		err := s.run()
 		done = s.here.Ops() <= n
 		s.here.SetPlan(nil)
 		if err != nil && !errors.Is(err, syscall.EIO) {
 			t.Fatalf("fault at %d: %v", n, err)
 		}
 		must.Do(t, s.open(s.here, func(r *repo.Repo) error {
-			for id := range s.handed {
-				if _, err := r.Submission(t.Context(), "master", id, repo.UntilNow); errors.Is(err, repo.ErrNoSubmission) == s.answered[id] {
-					t.Errorf("fault at %d: batch %s, answered %v: %v", n, id.Short(), s.answered[id], err)
+			for id := range s.attempted {
+				if _, err := r.Submission(t.Context(), "master", id, repo.UntilNow); errors.Is(err, repo.ErrNoSubmission) == s.acknowledged[id] {
+					t.Errorf("fault at %d: batch %s, answered %v: %v", n, id.Short(), s.acknowledged[id], err)
 				}
 			}
 			return nil

@@ -21,8 +21,8 @@ import (
 	"aergo/table/execution"
 )
 
-// TestHostileSubmissionsAreRefused hands over what no branch may take. Nothing of it is kept,
-// and what is sound is taken all the same.
+// TestHostileSubmissionsAreRefused submits batches that no branch may accept. None of them may be stored, and
+// a valid batch must still be accepted afterwards.
 func TestHostileSubmissionsAreRefused(t *testing.T) {
 	ctx := t.Context()
 	r := repotest.New(t, "bob")
@@ -39,7 +39,7 @@ func TestHostileSubmissionsAreRefused(t *testing.T) {
 	other := repotest.Branch(t, r, "other")
 	elsewhere := repotest.Options(t)
 	elsewhere.Random = repotest.NewRandom(2)
-	strange := repotest.Init(t, faultfs.New(), elsewhere)
+	unrelated := repotest.Init(t, faultfs.New(), elsewhere)
 
 	good := repotest.Draft(t, r, "master", repotest.PutLine("b", 1), repotest.PutLine("c", 1))
 	changed := func(change func(s *repo.Submission)) repo.Submission {
@@ -86,7 +86,7 @@ func TestHostileSubmissionsAreRefused(t *testing.T) {
 		}), repo.ErrNothing},
 		{"too large", changed(func(s *repo.Submission) { s.Chunks[0] = make([]byte, repo.MaxSubmissionBytes) }), repo.ErrTooLarge},
 		{"another lineage", signed(func(b *object.Batch) { b.Lineage[0] ^= 1 }), branch.ErrForeign},
-		{"made for another repository", onBranch(draftFor(t, strange), "master"), branch.ErrForeign},
+		{"made for another repository", onBranch(draftFor(t, unrelated), "master"), branch.ErrForeign},
 		{"the scope of another branch", signed(func(b *object.Batch) { b.Scope = other.ID }), branch.ErrInvalid},
 		{"an expiry that is over", signed(func(b *object.Batch) { b.Expiry = 1 }), branch.ErrInvalid},
 		{"a mark that nobody has", signed(func(b *object.Batch) { b.Mark.Block[0] ^= 1 }), branch.ErrInvalid},
@@ -115,7 +115,7 @@ func TestHostileSubmissionsAreRefused(t *testing.T) {
 		}
 	}
 	repotest.Submit(t, r, good)
-	// The same to another branch of the lineage is another matter: it may go there, too.
+	// The same batch may also be submitted to another branch of the lineage.
 	repotest.Submit(t, r, onBranch(good, "other"))
 	sealed, err := r.SealSubmissions(ctx, "master")
 	if err != nil || sealed.Batches != 1 || sealed.Changed+sealed.Refused > 0 {
@@ -131,7 +131,7 @@ func onBranch(s repo.Submission, name ref.Name) repo.Submission {
 	return s
 }
 
-// draftFor is a submission to the master of another repository.
+// draftFor makes a first commit in r, and returns a submission to its master branch.
 func draftFor(t testing.TB, r *repo.Repo) repo.Submission {
 	t.Helper()
 	repotest.Apply(t, r, repotest.PutLine("a", 1))
@@ -139,7 +139,8 @@ func draftFor(t testing.TB, r *repo.Repo) repo.Submission {
 	return repotest.Draft(t, r, "master", repotest.PutLine("b", 1))
 }
 
-// signedWith gives a submission another chunk, and signs what change makes of its batch.
+// signedWith lets change modify the batch of s, and signs the result. The chunk that change returns replaces
+// the submission's chunks.
 func signedWith(t testing.TB, r *repo.Repo, s repo.Submission, change func(b *object.Batch) []byte) repo.Submission {
 	t.Helper()
 	var data []byte
@@ -151,8 +152,8 @@ func signedWith(t testing.TB, r *repo.Repo, s repo.Submission, change func(b *ob
 	return s
 }
 
-// TestMalformedTransactionsAreExcluded: a payload that nobody can read is excluded in the
-// receipt as in the block.
+// TestMalformedTransactionsAreExcluded checks that a transaction with an undecodable payload is excluded,
+// both in the receipt and in the block.
 func TestMalformedTransactionsAreExcluded(t *testing.T) {
 	r := repotest.New(t)
 	repotest.Apply(t, r, repotest.PutLine("a", 1))
@@ -171,7 +172,8 @@ func TestMalformedTransactionsAreExcluded(t *testing.T) {
 	}
 }
 
-// TestThePoolHasALimit fills the pool, and empties it by a block.
+// TestThePoolHasALimit checks that a full mempool refuses submissions, and accepts them again once a block
+// has been sealed.
 func TestThePoolHasALimit(t *testing.T) {
 	ctx := t.Context()
 	w := repotest.NewWorld(t)
@@ -204,8 +206,9 @@ func TestThePoolHasALimit(t *testing.T) {
 	repotest.Submit(t, r, large(taken))
 }
 
-// TestWhoMaySubmit: the Directory says who. An order of the owner's brings what comes from
-// somebody whose rights are to some branches; who loses them before the block is refused.
+// TestWhoMaySubmit checks that the Directory decides who may submit. A batch from an author with rights to
+// only some branches enters the block by an order of the owner. It is refused if the author is revoked before
+// the block is sealed.
 func TestWhoMaySubmit(t *testing.T) {
 	ctx := t.Context()
 	w := repotest.NewWorld(t)
@@ -247,14 +250,16 @@ func TestWhoMaySubmit(t *testing.T) {
 	}
 }
 
-// trespasser is a runtime with a bug: transactions of a certain cost limit reach for a row
-// that they do not declare.
-type trespasser struct{ branch.Runtime }
+// undeclaredReadRuntime is a runtime with a bug: a transaction whose cost limit is undeclaredReadCostLimit
+// reads a row that is not in its access list.
+type undeclaredReadRuntime struct{ branch.Runtime }
 
-const trespassing = 4711
+const undeclaredReadCostLimit = 4711
 
-func (r trespasser) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
-	if tx.CostLimit == trespassing {
+func (r undeclaredReadRuntime) Run(
+	tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome,
+) error {
+	if tx.CostLimit == undeclaredReadCostLimit {
 		k, err := rowkey.Row("t", rowkey.Text("elsewhere"))
 		if err == nil {
 			_, err = view.Exists(k)
@@ -266,7 +271,8 @@ func (r trespasser) Run(tx *object.Transaction, dict any, view execution.View, m
 	return r.Runtime.Run(tx, dict, view, m, out)
 }
 
-// TestABatchThatNoBlockCanHoldHoldsUpNobody seals beside batches on which the runtime fails.
+// TestABatchThatNoBlockCanHoldHoldsUpNobody checks that a batch on which the runtime fails is refused, and
+// that the batches before and after it are still sealed.
 func TestABatchThatNoBlockCanHoldHoldsUpNobody(t *testing.T) {
 	ctx := t.Context()
 	r := repotest.New(t)
@@ -275,12 +281,12 @@ func TestABatchThatNoBlockCanHoldHoldsUpNobody(t *testing.T) {
 	bad := repotest.Draft(t, r, "master", repotest.PutLine("b", 1))
 	chunk, err := object.DecodeChunk(bad.Chunks[0])
 	must.Do(t, err)
-	chunk.Transactions[0].CostLimit = trespassing
+	chunk.Transactions[0].CostLimit = undeclaredReadCostLimit
 	bad = signedWith(t, r, bad, func(b *object.Batch) []byte {
 		b.Chunks[0].Hash = object.Sum(chunk.Encode())
 		return chunk.Encode()
 	})
-	repo.WrapRuntime(t, r, func(runtime branch.Runtime) branch.Runtime { return trespasser{runtime} })
+	repo.WrapRuntime(t, r, func(runtime branch.Runtime) branch.Runtime { return undeclaredReadRuntime{runtime} })
 	before, poison, after := repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("c", 1))),
 		repotest.Submit(t, r, bad), repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("d", 1)))
 	sealed, err := r.SealSubmissions(ctx, "master")

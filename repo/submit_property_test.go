@@ -18,8 +18,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// market is a branch with many authors, who see it as it was a while ago.
-type market struct {
+// submitSimulation simulates many authors who submit to one branch, each from a stale view of it.
+type submitSimulation struct {
 	t       *testing.T
 	rng     *rand.Rand
 	fs      *faultfs.FS
@@ -29,7 +29,7 @@ type market struct {
 	answers map[object.Hash]repo.SubmitResult
 }
 
-func (m *market) line() string {
+func (m *submitSimulation) line() string {
 	key := fmt.Sprintf("row%d", m.rng.IntN(12))
 	switch m.rng.IntN(5) {
 	case 0:
@@ -41,7 +41,7 @@ func (m *market) line() string {
 	return repotest.PutLine(key, m.rng.IntN(100))
 }
 
-func (m *market) lines() []string {
+func (m *submitSimulation) lines() []string {
 	var out []string
 	for range 1 + m.rng.IntN(4) {
 		out = append(out, m.line())
@@ -49,15 +49,15 @@ func (m *market) lines() []string {
 	return out
 }
 
-// step does something. Without others nobody but submitters changes the branch.
-func (m *market) step(others bool) {
+// step performs one random action. Unless others is set, only submissions change the branch.
+func (m *submitSimulation) step(others bool) {
 	ctx := m.t.Context()
 	switch n := m.rng.IntN(20); {
 	case n < 6:
 		m.signed = append(m.signed,
 			repotest.Draft(m.t, m.r, "master", append(m.lines(), repotest.PutLine(fmt.Sprint("new", len(m.signed)), 1))...))
 	case n < 14 && len(m.signed) > 0:
-		s := m.signed[max(0, len(m.signed)-1-m.rng.IntN(6))] // some of them again
+		s := m.signed[max(0, len(m.signed)-1-m.rng.IntN(6))] // some batches are submitted again
 		out, err := m.r.Submit(ctx, s)
 		must.Do(m.t, err)
 		id := object.Sum(s.Batch)
@@ -84,14 +84,15 @@ func (m *market) step(others bool) {
 	}
 }
 
-// poolPosition is where a receipt puts a batch.
+// poolPosition is the position in the mempool that a receipt promises a batch.
 type poolPosition struct {
 	branch, base object.Hash
 	position     uint64
 }
 
-// settle makes a last block, and compares what every submitter is told with the blocks.
-func (m *market) settle() (changed int) {
+// sealAndCheck seals a last block, and compares the reported result of each submission with the blocks. It
+// returns the number of batches whose outcome differs from their receipt.
+func (m *submitSimulation) sealAndCheck() (changed int) {
 	ctx := m.t.Context()
 	_, err := m.r.SealSubmissions(ctx, "master")
 	must.Do(m.t, err)
@@ -140,14 +141,14 @@ func (m *market) settle() (changed int) {
 	return changed
 }
 
-// TestReceiptsAreKept: where nobody else writes, every block does what the receipts say, and
-// everywhere who asks learns what has become of every batch.
+// TestReceiptsAreKept checks that blocks match the receipts when only submissions change the branch, and that
+// the final outcome of every batch can be looked up in any case.
 func TestReceiptsAreKept(t *testing.T) {
 	seed := random.Seed(t)
 	for _, others := range []bool{false, true} {
 		answered, changed := 0, 0
 		for round := range uint64(6) {
-			m := &market{
+			m := &submitSimulation{
 				t: t, rng: rand.New(rand.NewPCG(seed, round)), fs: faultfs.New(),
 				opts: repotest.Options(t), answers: map[object.Hash]repo.SubmitResult{},
 			}
@@ -159,7 +160,7 @@ func TestReceiptsAreKept(t *testing.T) {
 			for range 80 {
 				m.step(others)
 			}
-			changed += m.settle()
+			changed += m.sealAndCheck()
 			answered += len(m.answers)
 			must.Do(t, m.r.Close())
 		}
@@ -169,7 +170,7 @@ func TestReceiptsAreKept(t *testing.T) {
 	}
 }
 
-// TestSubmittingLines hands lines to a branch of this repository, and to a remote's.
+// TestSubmittingLines submits JSON lines to a branch of a remote, and to a local branch.
 func TestSubmittingLines(t *testing.T) {
 	ctx := t.Context()
 	w := repotest.NewWorld(t)
@@ -197,7 +198,7 @@ func TestSubmittingLines(t *testing.T) {
 	if repotest.Field(t, origin, "t", "a", "n") != "2" || repotest.Field(t, origin, "t", "b", "n") != "1" {
 		t.Error("it is not there")
 	}
-	// Without a fetch, the clone still sees the first block: its next change of row a is late.
+	// The clone has not fetched, so its next change to row a is based on a stale value, and is excluded.
 	out, err = clone.SubmitLines(ctx, repotest.Lines(repotest.PutLine("a", 3)), repo.SubmitRequest{Remote: "origin", Wait: repo.UntilBlock})
 	if err != nil || len(out.Exclusions()) != 1 || out.Changed {
 		t.Errorf("submitted %+v, %v", out, err)

@@ -26,7 +26,7 @@ func TestSubmissionsAreAnsweredBeforeTheirBlock(t *testing.T) {
 	repotest.Apply(t, r, repotest.PutLine("a", 1))
 	first := repotest.Commit(t, r, "first")
 
-	// Two that were written on the same head: the second one comes too late for row a.
+	// Both batches are based on the same head, so the second one's change to row a conflicts.
 	one, two := repotest.Draft(t, r, "master", repotest.PutLine("a", 2)),
 		repotest.Draft(t, r, "master", repotest.PutLine("a", 3), repotest.PutLine("b", 1))
 	a, b := repotest.Submit(t, r, one), repotest.Submit(t, r, two)
@@ -81,7 +81,7 @@ func TestABranchThatMovesChangesWhatWasPromised(t *testing.T) {
 	repotest.Apply(t, r, repotest.PutLine("a", 9))
 	repotest.Commit(t, r, "in between")
 
-	// What comes next is decided on the new head, behind what was accepted.
+	// The next batch is executed on the new head, after the batch that was already accepted.
 	next := repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("b", 3)))
 	if next.Receipt.Position != 1 || len(next.Receipt.Excluded) != 1 {
 		t.Errorf("the next receipt is %+v", next.Receipt.PoolReceipt)
@@ -173,7 +173,7 @@ func TestBranchesWithSubmissionsAreNotDeleted(t *testing.T) {
 	}
 	_, err = r.DeleteBranch(ctx, "other", true)
 	must.Do(t, err)
-	// Who makes a branch of the same name anew has nothing to do with it.
+	// A new branch with the same name does not inherit the submission.
 	_, err = r.CreateBranch(ctx, "other", "")
 	must.Do(t, err)
 	after, err := r.Submission(ctx, "other", s.Batch, repo.UntilBlock)
@@ -182,8 +182,8 @@ func TestBranchesWithSubmissionsAreNotDeleted(t *testing.T) {
 	}
 }
 
-// TestBugsStopWhoSubmits: a bug while something is accepted is its submitter's to recover from,
-// and the next one is served.
+// TestBugsStopWhoSubmits checks that a panic while a batch is being accepted reaches the caller of Submit,
+// and that the next submission still succeeds.
 func TestBugsStopWhoSubmits(t *testing.T) {
 	opts, bug := repotest.Options(t), false
 	tick := opts.Clock
@@ -235,7 +235,8 @@ func TestFsckReadsInboxes(t *testing.T) {
 	}
 }
 
-// TestPendingWorkDoesNotHoldUpSubmissions has unsigned work in the way of what was accepted.
+// TestPendingWorkDoesNotHoldUpSubmissions checks that an accepted batch is sealed even if an uncommitted
+// change conflicts with it. The uncommitted change becomes stale.
 func TestPendingWorkDoesNotHoldUpSubmissions(t *testing.T) {
 	ctx := t.Context()
 	r := repotest.New(t)
@@ -255,7 +256,8 @@ func TestPendingWorkDoesNotHoldUpSubmissions(t *testing.T) {
 	}
 }
 
-// TestLinesAreWrittenOnWhatIsAccepted has a batch that waits for its block change the same cell before.
+// TestLinesAreWrittenOnWhatIsAccepted checks that SubmitLines bases its change on the batches that are
+// accepted but not sealed yet. Each case has such a batch change the same cell.
 func TestLinesAreWrittenOnWhatIsAccepted(t *testing.T) {
 	r := repotest.New(t)
 	repotest.Apply(t, r, repotest.PutLine("a", 1))
@@ -263,7 +265,7 @@ func TestLinesAreWrittenOnWhatIsAccepted(t *testing.T) {
 	for _, c := range []struct {
 		waits, n int
 		is       error
-	}{{2, 3, nil}, {4, 3, nil}, {5, 5, repo.ErrNothing}, {6, 7, nil}} { // 3 is what the newest block has when 4 waits
+	}{{2, 3, nil}, {4, 3, nil}, {5, 5, repo.ErrNothing}, {6, 7, nil}} { // in {4, 3}, the head already has the value 3
 		waiting := repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("a", c.waits)))
 		if waiting.State != repo.SubmissionAccepted {
 			t.Fatalf("%d: %+v", c.waits, waiting)
@@ -280,8 +282,8 @@ func TestLinesAreWrittenOnWhatIsAccepted(t *testing.T) {
 	}
 }
 
-// TestSubmitOnTheNewestBlock has somebody commit and submit at once what builds on it, while others submit
-// without a pause.
+// TestSubmitOnTheNewestBlock commits and immediately submits a batch based on the new block, while other
+// goroutines submit continuously.
 func TestSubmitOnTheNewestBlock(t *testing.T) {
 	r := repotest.New(t)
 	repotest.Put(t, r, "a", "n", 0)
@@ -311,13 +313,14 @@ func TestSubmitOnTheNewestBlock(t *testing.T) {
 	busy.Wait()
 }
 
-// TestKeepSealing has many submit at the same time while a loop makes blocks.
+// TestKeepSealing submits from many goroutines while KeepSealing runs, and checks that each batch ends up in
+// exactly one block.
 func TestKeepSealing(t *testing.T) {
 	const clients, each = 8, 5
 	r := repotest.New(t)
 	repotest.Apply(t, r, repotest.PutLine("a", 1))
 	repotest.Commit(t, r, "first")
-	left := repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("left", 1))) // by an earlier process
+	left := repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("left", 1))) // as if left by an earlier process
 
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
@@ -356,8 +359,8 @@ func TestKeepSealing(t *testing.T) {
 	checkOnce(t, r, clients*each+2)
 }
 
-// checkOnce checks that the branch that is checked out is sound, and that its blocks hold so
-// many batches, none of them twice.
+// checkOnce verifies the repository, and checks that the blocks of the checked-out branch hold the given
+// number of batches, each only once.
 func checkOnce(t *testing.T, r *repo.Repo, batches int) {
 	t.Helper()
 	held := map[object.Hash]int{}

@@ -18,7 +18,8 @@ import (
 	"aergo/repo/store"
 )
 
-// forgeHead makes a changed copy of a repository's head, signed by who, its head.
+// forgeHead replaces the head of the repository at path with a copy that change has modified and the identity
+// who has signed. It returns the new block's ID.
 func forgeHead(w *repotest.World, path, who string, change func(h *object.Header)) object.Hash {
 	t := w.T.(*testing.T)
 	t.Helper()
@@ -48,7 +49,7 @@ func moveHead(w *repotest.World, path string, id object.Hash) {
 	must.Do(t, refs.SetBranch(t.Context(), old, moved))
 }
 
-// exchanges are the ways in which a block comes from "evil" into another repository.
+// exchanges returns the operations by which a block can get from the repository "evil" into another one.
 func exchanges(w *repotest.World) map[string]func(ctx context.Context, r *repo.Repo) error {
 	return map[string]func(ctx context.Context, r *repo.Repo) error{
 		"fetch": func(ctx context.Context, r *repo.Repo) error {
@@ -83,7 +84,7 @@ func exchanges(w *repotest.World) map[string]func(ctx context.Context, r *repo.R
 func TestTamperedHistoryIsRefused(t *testing.T) {
 	other := object.Sum([]byte("something else"))
 	cases := map[string]struct {
-		tamper func(t *testing.T, w *repotest.World) object.Hash // the block at fault, or zero
+		tamper func(t *testing.T, w *repotest.World) object.Hash // returns the invalid block, or zero
 		want   error
 	}{
 		"wrong state root, signed by the owner": {want: branch.ErrInvalid, tamper: func(t *testing.T, w *repotest.World) object.Hash {
@@ -155,7 +156,7 @@ func TestTamperedHistoryIsRefused(t *testing.T) {
 				}
 			}
 			repotest.Sound(t, bobs)
-			// The honest history still comes in.
+			// The honest history can still be pulled.
 			if _, err := bobs.Pull(t.Context(), repo.PullRequest{}); err != nil {
 				t.Error(err)
 			}
@@ -163,8 +164,7 @@ func TestTamperedHistoryIsRefused(t *testing.T) {
 	}
 }
 
-// forgeBatch makes a block, sealed as it should be, with a batch that names ada as author
-// and is signed by mallory.
+// forgeBatch makes a correctly sealed block whose batch names ada as its author but is signed by mallory.
 func forgeBatch(t *testing.T, w *repotest.World) object.Hash {
 	t.Helper()
 	ctx := t.Context()
@@ -186,8 +186,8 @@ func forgeBatch(t *testing.T, w *repotest.World) object.Hash {
 	return b.ID
 }
 
-// TestFlippedBytesAreRefused: whatever byte of the other side's packs is changed, what
-// comes is what was there, or nothing.
+// TestFlippedBytesAreRefused corrupts bytes of the remote's packs, one at a time. A fetch must either deliver
+// the original history, or fail and change nothing.
 func TestFlippedBytesAreRefused(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
@@ -203,11 +203,11 @@ func TestFlippedBytesAreRefused(t *testing.T) {
 	before := repotest.Snapshot(t, w.Paths["bobs"])
 	refused := 0
 	for _, info := range infos {
-		whole := repotest.ReadFile(t, packs, info.Name())
-		for at := 0; at < len(whole); at += 29 * tier.Stride(t) {
-			bent := append([]byte(nil), whole...)
-			bent[at] ^= 0x55
-			repotest.WriteFile(t, packs, info.Name(), bent)
+		original := repotest.ReadFile(t, packs, info.Name())
+		for at := 0; at < len(original); at += 29 * tier.Stride(t) {
+			corrupted := append([]byte(nil), original...)
+			corrupted[at] ^= 0x55
+			repotest.WriteFile(t, packs, info.Name(), corrupted)
 			_, err := bobs.Fetch(t.Context(), "origin", "")
 			if err != nil {
 				refused++
@@ -226,15 +226,15 @@ func TestFlippedBytesAreRefused(t *testing.T) {
 			must.Do(t, err)
 			before = repotest.Snapshot(t, w.Paths["bobs"])
 		}
-		repotest.WriteFile(t, packs, info.Name(), whole)
+		repotest.WriteFile(t, packs, info.Name(), original)
 	}
 	if refused == 0 {
 		t.Error("no damage was refused")
 	}
 }
 
-// TestForgedForeignStateHarmsNobody: a stranger may say of his own chain what he likes. It is
-// executed before a merge compares anything with it.
+// TestForgedForeignStateHarmsNobody checks that a false state root in a foreign chain is caught. The chain is
+// executed before a merge compares anything with its state.
 func TestForgedForeignStateHarmsNobody(t *testing.T) {
 	w := repotest.NewWorld(t)
 	ctx := t.Context()
@@ -246,7 +246,7 @@ func TestForgedForeignStateHarmsNobody(t *testing.T) {
 	old, err := repotest.Chain(evil).Block(ctx, root)
 	must.Do(t, err)
 	must.Do(t, evil.Close())
-	// He claims the state before his own transaction.
+	// Mallory's header claims the state from before its own transaction.
 	forgeHead(w, "evil", "mallory", func(h *object.Header) { h.State = old.Header.State })
 	must.Do(t, up.AddRemote(ctx, "evil", "evil"))
 	if _, err := up.Pull(ctx, repo.PullRequest{Remote: "evil"}); !errors.Is(err, branch.FaultSource) {
@@ -284,8 +284,8 @@ func TestForgedTagIsRefused(t *testing.T) {
 	}
 }
 
-// TestWhatAStoppedFetchLeftIsNotTrusted: objects that came in and were never checked, since
-// the transfer was stopped, do not vouch for themselves later.
+// TestWhatAStoppedFetchLeftIsNotTrusted checks that objects stored by an interrupted fetch, and so never
+// validated, are not trusted by the next fetch.
 func TestWhatAStoppedFetchLeftIsNotTrusted(t *testing.T) {
 	w := repotest.NewWorld(t)
 	ctx := t.Context()
@@ -298,7 +298,7 @@ func TestWhatAStoppedFetchLeftIsNotTrusted(t *testing.T) {
 	must.Do(t, bobs.AddRemote(ctx, "evil", "evil"))
 	bad := forgeHead(w, "evil", "ada", func(h *object.Header) { h.State = h.Account })
 
-	// All of it is here, as after a power cut between two packs.
+	// Store all the remote's objects unchecked, as a power cut between two packs would leave them.
 	must.Do(t, bobs.Close())
 	repotest.Forge(t, w.Paths["bobs"], func(to store.Writer) {
 		repotest.Store(t, w.Paths["evil"], func(theirs *store.Disk) {

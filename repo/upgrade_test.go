@@ -17,8 +17,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// ofEdition makes a repository of an edition with one row.
-func ofEdition(t *testing.T, fs billy.Filesystem, edition uint64) *repo.Repo {
+// initWithRow creates a repository of the given edition on fs, and commits one row.
+func initWithRow(t *testing.T, fs billy.Filesystem, edition uint64) *repo.Repo {
 	t.Helper()
 	opts := repotest.Options(t)
 	opts.Edition = &edition
@@ -52,7 +52,7 @@ func wantEdition(t *testing.T, r *repo.Repo, edition uint64, version int) {
 func TestUpgradeFromEachEdition(t *testing.T) {
 	t.Parallel()
 	for edition := range uint64(repo.NewEdition) {
-		r := ofEdition(t, faultfs.New(), edition)
+		r := initWithRow(t, faultfs.New(), edition)
 		version := []int{1, 2, 4}[edition]
 		wantEdition(t, r, edition, version)
 		upgrade(t, r)
@@ -68,7 +68,7 @@ func TestUpgradeFromEachEdition(t *testing.T) {
 
 func TestUpgradeKeepsAcceptedSubmissions(t *testing.T) {
 	t.Parallel()
-	r := ofEdition(t, faultfs.New(), 1)
+	r := initWithRow(t, faultfs.New(), 1)
 	repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("before", 2)))
 	upgrade(t, r)
 	repotest.Submit(t, r, repotest.Draft(t, r, "master", repotest.PutLine("after", 3)))
@@ -80,10 +80,11 @@ func TestUpgradeKeepsAcceptedSubmissions(t *testing.T) {
 	repotest.Sound(t, r)
 }
 
-// Long values that move do not give the folder back to a program that cannot read its blocks.
+// Moving long values must not lower the folder's version, which would admit a program that cannot read its
+// blocks.
 func TestValuesMoveInAnUpgradedRepository(t *testing.T) {
 	t.Parallel()
-	r := ofEdition(t, faultfs.New(), 1)
+	r := initWithRow(t, faultfs.New(), 1)
 	move := func(toVolumes bool) {
 		_, err := r.MoveValues(t.Context(), toVolumes)
 		must.Do(t, err)
@@ -101,10 +102,11 @@ func TestValuesMoveInAnUpgradedRepository(t *testing.T) {
 	wantEdition(t, r, repo.NewEdition, 4)
 }
 
-// Blocks of a later edition can lie in the store, after an undo. Nothing comes to lead to them.
+// After an upgrade is undone, blocks of the later edition remain in the store. No branch, tag or merge may
+// refer to them.
 func TestNoRefLeadsToALaterEdition(t *testing.T) {
 	t.Parallel()
-	r, ctx := ofEdition(t, faultfs.New(), 1), t.Context()
+	r, ctx := initWithRow(t, faultfs.New(), 1), t.Context()
 	upgrade(t, r)
 	later := repotest.Put(t, r, "b", "n", 2).String()
 	_, err := r.UndoMany(ctx, repo.UndoRequest{Count: 3})
@@ -126,11 +128,11 @@ func TestNoRefLeadsToALaterEdition(t *testing.T) {
 	wantEdition(t, r, 1, 2)
 }
 
-// Settings from before an upgrade are repaired to the edition of the blocks.
+// When the settings are rebuilt from a log that predates an upgrade, they get the edition of the blocks.
 func TestMendedSettingsFitTheBlocks(t *testing.T) {
 	t.Parallel()
 	fs := faultfs.New()
-	r := ofEdition(t, fs, 1)
+	r := initWithRow(t, fs, 1)
 	must.Do(t, r.AddRemote(t.Context(), "origin", "/elsewhere"))
 	log := repotest.ReadFile(t, fs, plumbing.OperationsFile)
 	upgrade(t, r)
@@ -144,10 +146,10 @@ func TestMendedSettingsFitTheBlocks(t *testing.T) {
 	}
 }
 
-// TestCrashWhileUpgrading stops an upgrade and its undo at their writes.
+// TestCrashWhileUpgrading interrupts an upgrade, and its undo, at their writes.
 func TestCrashWhileUpgrading(t *testing.T) {
 	t.Parallel()
-	d := newDisaster(t)
+	d := newFaultHarness(t)
 	d.opts.Edition = new(uint64(1))
 	upgrade := do("upgrade", func(ctx context.Context, r *repo.Repo) error {
 		_, err := r.Upgrade(ctx, repo.UpgradeRequest{})
@@ -158,5 +160,5 @@ func TestCrashWhileUpgrading(t *testing.T) {
 		return err
 	})
 	all := []command{doApply(repotest.PutLine("a", 1)), upgrade, undo, upgrade, doCommit("first")}
-	d.crashEverywhere(all, d.live(all))
+	d.crashEverywhere(all, d.initAndRecord(all))
 }

@@ -19,7 +19,7 @@ import (
 	"aergo/table/value"
 )
 
-// longText returns a text that is stored by itself.
+// longText returns a text that is long enough to be stored outside its row.
 func longText(name string) string { return strings.Repeat(name+", ", 24_000) }
 
 func putLong(key, text string) string {
@@ -33,11 +33,11 @@ func moveValues(toVolumes bool) command {
 	})
 }
 
-// TestCrashWhileValuesMove stops every command that moves long values at its writes. Each value is in the
-// packs, in the volume, or in both.
+// TestCrashWhileValuesMove interrupts each command that moves long values at its writes. Every value must
+// survive in the packs, in the volume, or in both.
 func TestCrashWhileValuesMove(t *testing.T) {
 	t.Parallel()
-	d := newDisaster(t)
+	d := newFaultHarness(t)
 	gc := do("gc", func(ctx context.Context, r *repo.Repo) error {
 		_, err := r.GC(ctx)
 		return err
@@ -50,11 +50,11 @@ func TestCrashWhileValuesMove(t *testing.T) {
 		moveValues(false),
 		gc,
 	}
-	d.crashEverywhere(all, d.live(all))
+	d.crashEverywhere(all, d.initAndRecord(all))
 }
 
-// blobs counts the objects of long values in a folder of packs.
-func blobs(t *testing.T, fs billy.Filesystem, folder string) (n int) {
+// countBlobs returns the number of objects of long values in a folder of packs.
+func countBlobs(t *testing.T, fs billy.Filesystem, folder string) (n int) {
 	t.Helper()
 	packs, err := fs.Chroot(folder)
 	must.Do(t, err)
@@ -70,8 +70,8 @@ func blobs(t *testing.T, fs billy.Filesystem, folder string) (n int) {
 	return n
 }
 
-// TestValuesAnswerWhereverTheyLie has two repositories live the same life, one with its long values in a
-// volume. All that can be asked has the same answer.
+// TestValuesAnswerWhereverTheyLie runs the same random actions on two repositories, one of which stores its
+// long values in a volume. Both must give the same results.
 func TestValuesAnswerWhereverTheyLie(t *testing.T) {
 	rng := random.New(t)
 	var disks [2]*faultfs.FS
@@ -92,7 +92,7 @@ func TestValuesAnswerWhereverTheyLie(t *testing.T) {
 		action := rng.IntN(8)
 		var said [2]string
 		for i, r := range opened {
-			said[i] = live(t, r, action, step, key, text)
+			said[i] = applyAction(t, r, action, step, key, text)
 		}
 		if said[0] != said[1] {
 			t.Fatalf("step %d: %s\n\nwith a volume: %s", step, said[0], said[1])
@@ -103,22 +103,22 @@ func TestValuesAnswerWhereverTheyLie(t *testing.T) {
 		_, err := r.GC(t.Context())
 		must.Do(t, err)
 	}
-	if n := blobs(t, disks[1], "packs"); n > 0 {
+	if n := countBlobs(t, disks[1], "packs"); n > 0 {
 		t.Errorf("%d objects of long values are left in the packs", n)
 	}
-	if packs, volume := blobs(t, disks[0], "packs"), blobs(t, disks[1], "contents"); packs != volume || packs == 0 {
+	if packs, volume := countBlobs(t, disks[0], "packs"), countBlobs(t, disks[1], "contents"); packs != volume || packs == 0 {
 		t.Errorf("the volume has %d objects, the packs of the other repository %d", volume, packs)
 	}
 	_, err = opened[1].MoveValues(t.Context(), false)
 	must.Do(t, err)
 	repotest.Sound(t, opened[1])
-	if packs, volume := blobs(t, disks[1], "packs"), blobs(t, disks[1], "contents"); packs == 0 || volume > 0 {
+	if packs, volume := countBlobs(t, disks[1], "packs"), countBlobs(t, disks[1], "contents"); packs == 0 || volume > 0 {
 		t.Errorf("back beside the rows there are %d objects in the packs and %d in the volume", packs, volume)
 	}
 }
 
-// live does one thing to a repository, and says what can be read then.
-func live(t *testing.T, r *repo.Repo, action, step int, key, text string) string {
+// applyAction performs the numbered action on r, and returns its result and the resulting rows as text.
+func applyAction(t *testing.T, r *repo.Repo, action, step int, key, text string) string {
 	t.Helper()
 	ctx := t.Context()
 	var out strings.Builder
@@ -157,40 +157,40 @@ func live(t *testing.T, r *repo.Repo, action, step int, key, text string) string
 	return out.String()
 }
 
-func note(key, text string) string {
+func putNote(key, text string) string {
 	return `{"op":"put","table":"t","key":"` + key + `","fields":{"note":"` + text + `"}}`
 }
 
-// TestErasedValuesLeaveVolumes erases a long value that lies in a volume.
+// TestErasedValuesLeaveVolumes checks that erasing a long value removes it from the volume that stores it.
 func TestErasedValuesLeaveVolumes(t *testing.T) {
 	const secret = "hunter2-hunter2"
 	w := repotest.NewWorld(t)
 	r := w.Init("a", "ada")
 	text := strings.Repeat("x", 80_000)
-	for _, line := range []string{note("x", secret+text), note("y", text), note("x", "call back")} {
+	for _, line := range []string{putNote("x", secret+text), putNote("y", text), putNote("x", "call back")} {
 		repotest.Apply(t, r, line)
 		repotest.Commit(t, r, "c")
 	}
 	_, err := r.MoveValues(t.Context(), true)
 	must.Do(t, err)
 	folder := w.Paths["a"]
-	before := blobs(t, folder, "contents")
+	before := countBlobs(t, folder, "contents")
 	_, err = r.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Fields: []string{"note"}, Reason: "pasted"})
 	must.Do(t, err)
-	if after := blobs(t, folder, "contents"); after >= before || len(repotest.Holders(t, folder, secret)) > 0 {
+	if after := countBlobs(t, folder, "contents"); after >= before || len(repotest.Holders(t, folder, secret)) > 0 {
 		t.Errorf("the volume had %d objects, and has %d", before, after)
 	}
 	repotest.Sound(t, r)
 }
 
-// TestOthersFindMovedValues has a process that keeps a repository open find long values that another one
-// moves, both ways.
+// TestOthersFindMovedValues checks that a repository that stays open still finds long values after another
+// process has moved them to a volume or back.
 func TestOthersFindMovedValues(t *testing.T) {
 	w := repotest.NewWorldOnDisk(t)
 	r := w.Init("a", "ada")
 	texts := map[string]string{"x": strings.Repeat("x", 80_000), "y": strings.Repeat("y", 90_000)}
 	for key, text := range texts {
-		repotest.Apply(t, r, note(key, text))
+		repotest.Apply(t, r, putNote(key, text))
 		repotest.Commit(t, r, "c")
 	}
 	open := func() *repo.Repo {

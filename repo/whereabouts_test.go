@@ -14,7 +14,7 @@ import (
 	"aergo/repo"
 )
 
-// Why says the same with an index, without one, and with one that was lost or damaged.
+// Why gives the same answer with a transaction index, without one, and after the index was lost or damaged.
 func TestWhyWithAndWithoutAnIndex(t *testing.T) {
 	r := repotest.New(t)
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"n":1}}`)
@@ -74,7 +74,7 @@ func TestWhyWithAndWithoutAnIndex(t *testing.T) {
 	check("a lost")
 }
 
-// countdownContext is a context that ends after it was looked at so many times.
+// countdownContext is a context that reports cancellation after Err has been called a given number of times.
 type countdownContext struct {
 	context.Context
 	left *atomic.Int64
@@ -88,8 +88,8 @@ func (s countdownContext) Err() error {
 	return s.Context.Err()
 }
 
-// Whoever stops while the index is made leaves one that says the same when it is asked again: of a
-// block that is in it, all ancestors are.
+// An index whose construction was cancelled still gives correct answers, because a block is added to it only
+// with all its ancestors.
 func TestWhyWithAnIndexThatWasStopped(t *testing.T) {
 	ctx, opts := t.Context(), repotest.Options(t)
 	opts.Limits = repo.Limits{IndexedBlocks: 1}

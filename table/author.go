@@ -16,15 +16,15 @@ import (
 	"aergo/table/value"
 )
 
-// ErrRowExists is wrapped when an insert is authored for a row that exists.
+// ErrRowExists is wrapped when an author tries to create an insert operation for a row that already exists.
 var ErrRowExists = problem.New("table.row-exists", "row exists already")
 
 // Spec is an operation as its author requests it, without preconditions.
 type Spec struct {
 	Code   Code
 	Table  string
-	Key    []key.Component // none with Define
-	Fields []value.Field   // in any order, none twice
+	Key    []key.Component // empty for a Define
+	Fields []value.Field   // in any order, without duplicate names
 	Unset  []string        // fields to remove, with Put and Define
 	Flags  Flags
 	// Whole is set if Fields are all the fields of a new row: missing fields are missing on purpose, and get
@@ -33,11 +33,12 @@ type Spec struct {
 	// Saw holds, by column name, the values that the author saw, if the row may have changed since. Only
 	// counters use it: see CounterRewriter.
 	Saw []value.Field `json:",omitempty"`
-	// Literal writes the fields as they are: numbers in counters do not become additions, and columns are not
-	// split into their parts.
+	// Literal writes the fields as they are. A number in a counter column is not turned into an increment,
+	// and a column definition is not split into separate attributes (see [Part]).
 	Literal bool `json:",omitempty"`
-	// KeepsUnits stores an amount such as "€8.00" in a column of numbers as an exception, and not as 8.00. It
-	// is for values from a file, whose reader has removed the column's own currency already.
+	// KeepsUnits affects an amount such as "€8.00" in a column of numbers: it is stored as that text (an
+	// [Exception]) and not as 8.00. It is for values from a file, because the code that read the file has
+	// already removed the column's own currency symbol.
 	KeepsUnits bool `json:",omitempty"`
 	// Call, if set, makes this a contract call, and the other fields are ignored. A call must be the only
 	// Spec of its transaction.
@@ -47,7 +48,7 @@ type Spec struct {
 // Call is a call of a contract's function.
 type Call struct {
 	Contract, Function string
-	Args               [][]byte // encoded
+	Args               [][]byte // each argument is an encoded value
 	Steps              uint64   `json:",omitempty"` // step limit; 0 for the default
 	// Digest, in hexadecimal, pins the version of the function to call. If it is empty, the current version
 	// is called.
@@ -140,10 +141,10 @@ type Author struct {
 	runner  Runner
 }
 
-// NewAuthor returns an author of payloads that refer to names.
+// NewAuthor returns an Author whose payloads refer to table and field names by their indices in names.
 func NewAuthor(names Namer) *Author { return &Author{builder: NewBuilder(names)} }
 
-// Follow makes a use the rules of an edition, and returns a. The default is edition 0.
+// Follow sets the edition whose rules the author follows, and returns the author. The default is edition 0.
 func (a *Author) Follow(edition uint64) *Author {
 	a.runner.schemas.setEdition(edition)
 	return a
@@ -157,9 +158,9 @@ func (a *Author) AppendPayload(dst []byte, view execution.Reader, specs []Spec) 
 	return a.appendPayload(dst, view, specs, len(specs))
 }
 
-// AppendUntried is like AppendPayload, but saves the trial run of the last operation, on which nothing
-// depends. It suits callers that run the transaction next; if it is then excluded, AppendPayload gives the
-// reason.
+// AppendUntried is like AppendPayload, but skips the trial run of the last operation, since no later
+// operation needs its effects. It suits callers that run the transaction next. If the transaction is then
+// excluded, they can call AppendPayload to learn the reason.
 func (a *Author) AppendUntried(dst []byte, view execution.Reader, specs []Spec) ([]byte, error) {
 	return a.appendPayload(dst, view, specs, len(specs)-1)
 }
@@ -192,7 +193,8 @@ func (a *Author) appendPayload(dst []byte, view execution.Reader, specs []Spec, 
 	return a.builder.AppendPayload(dst), nil
 }
 
-// draft is Draft on top of the earlier operations, in the form that the author's edition stores.
+// draft calls Draft on the state that the earlier operations have left. From edition 3 on, it first splits
+// the column definitions of a Define into separate attributes (see [Part]).
 func (a *Author) draft(s *Spec) (Op, error) {
 	view := &a.runner.overlay
 	if s.Code != Define || s.Literal || !a.runner.hasSchemaCells() {

@@ -11,7 +11,7 @@ import (
 	"aergo/table/value"
 )
 
-// benchView is one row of state and no schema, without a map on the way.
+// benchView is a View of one row and no schema, which avoids the cost of a map lookup.
 type benchView struct {
 	row, field []byte
 	exists     bool
@@ -99,7 +99,7 @@ func BenchmarkApply(b *testing.B) {
 	})
 }
 
-// BenchmarkImport is the way of one imported row: encode, decode, declare, run, apply.
+// BenchmarkImport measures the whole path of one imported row: encode, decode, declare, run and apply.
 func BenchmarkImport(b *testing.B) {
 	d := newDictionary()
 	columns := []string{"a", "b", "c", "d", "e", "f"}
@@ -141,7 +141,7 @@ func BenchmarkAuthor(b *testing.B) {
 	}
 }
 
-// BenchmarkHotRow is one transaction of many operations on one row: it must be linear.
+// BenchmarkHotRow runs one transaction with many operations on the same row. Its time must grow linearly.
 func BenchmarkHotRow(b *testing.B) {
 	for _, n := range []int{1000, 10000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {

@@ -6,8 +6,9 @@ import (
 	"aergo/table/value"
 )
 
-// ChoiceStage is the place of a choice among those of one decision. Each choice is a transaction that has to
-// satisfy the rules, so rules go first and come back last, and rows change in between.
+// ChoiceStage gives the order in which several choices are applied, where a choice is a user's resolution of
+// one conflict. Each choice is a transaction that has to satisfy the table's rules, so rules are removed
+// first and added last, and rows change in between.
 type ChoiceStage int
 
 // The stages, in order.
@@ -15,11 +16,12 @@ const (
 	RemovesRule ChoiceStage = iota
 	ChangesSchema
 	ChangesRow
-	RevivesDropped // which puts rules in force again
+	RevivesDropped // restoring a table or column puts its rules in force again
 	AddsRule
 )
 
-// StageOfChoice returns the stage of setting a field of a schema row to v, which is nil to remove the field.
+// StageOfChoice returns the [ChoiceStage] of a choice that sets a field of a schema row to v. A nil v removes
+// the field.
 func StageOfChoice(field string, v []byte) ChoiceStage {
 	_, isRule := RuleID(field)
 	isDropped, _ := value.AsBool(v)
@@ -34,11 +36,11 @@ func StageOfChoice(field string, v []byte) ChoiceStage {
 	return ChangesSchema
 }
 
-// The two functions below read the rules that merges depend on. Package contract/rule defines the encoding,
-// but lies in a higher layer.
+// ReferencedTable and DefaultValue decode the rules that merges depend on. Package contract/rule defines the
+// encoding, but lies in a higher layer.
 
-// ruleArguments returns the columns and the last element of a field of a schema row, if it is a rule of the
-// given kind with three elements.
+// ruleArguments decodes a field of a schema row as the rule [kind, columns, last], and returns its two
+// arguments. It returns nil if the field is not a three-element rule of the given kind.
 func ruleArguments(kind, field string, enc []byte) (columns, last []byte) {
 	if _, isRule := RuleID(field); !isRule {
 		return nil, nil
@@ -50,15 +52,16 @@ func ruleArguments(kind, field string, enc []byte) (columns, last []byte) {
 	return elements[1], elements[2]
 }
 
-// ReferencedTable returns the table that a field of a schema row refers to, or "" if it is no such rule.
+// ReferencedTable returns the target table of the "references" rule in a field of a schema row, or "" if the
+// field holds no such rule.
 func ReferencedTable(field string, enc []byte) string {
 	_, last := ruleArguments("references", field, enc)
 	name, _ := value.AsText(last)
 	return string(name)
 }
 
-// DefaultValue returns the column ID and the value of a default, and reports whether a field of a schema row
-// is such a rule.
+// DefaultValue returns the column ID and the value of the "default" rule in a field of a schema row, and
+// reports whether the field holds such a rule.
 func DefaultValue(field string, enc []byte) (value.Field, bool) {
 	columns, last := ruleArguments("default", field, enc)
 	for e := range value.Elements(columns) {

@@ -19,11 +19,12 @@ type Column struct {
 	// ID is the name under which rows store the column's values, or empty if that is Name. It never changes,
 	// so renaming a column rewrites no row, and edits made under the old name still merge.
 	ID string `json:",omitempty"`
-	// Found is set if the type was inferred from the data and not declared. Such a type widens with the data,
-	// and from TypesEdition on the column accepts exceptions.
+	// Found is set if the type was inferred from the data and not declared. Such a type widens with the data.
+	// From TypesEdition on, the column also accepts text that does not fit the type (see [Exception]).
 	Found bool `json:",omitempty"`
-	// Declared is set if SQL declared the column as a date. It is then also Found, and accepts dates in other
-	// layouts as exceptions, because scripts for aergo 0.2 expect such a column to hold text.
+	// Declared is set if SQL declared the column as a date. Found is then set too, so that dates in other
+	// formats are accepted as text (see [Exception]). That is needed because scripts for aergo 0.2 expect
+	// such a column to hold text.
 	Declared bool `json:",omitempty"`
 	// Digits is the number of digits after the decimal point, or 0 if that varies.
 	Digits uint64 `json:",omitempty"`
@@ -48,7 +49,8 @@ type Column struct {
 // before they agreed on a column's type still fit: a text column accepts numbers and bools, and a key accepts
 // an integer and its text alike.
 
-// TypesEdition is the first edition in which columns may be dates or counters, or accept exceptions.
+// TypesEdition is the first edition in which columns may be dates or counters, or accept text that does not
+// fit their type.
 const TypesEdition = editions.Edition2
 
 // Edition returns the first edition that supports all of c's attributes.
@@ -109,9 +111,9 @@ func (c *Column) Cell() value.Field {
 
 // Rename changes the column's name, keeps its ID, and records the old name in Was.
 func (c *Column) Rename(to string) {
-	id, had := c.Field(), c.Name
+	id, oldName := c.Field(), c.Name
 	c.ID, c.Name, c.Wants = id, to, ""
-	c.addFormerNames(had)
+	c.addFormerNames(oldName)
 	if id == to {
 		c.ID = ""
 	}
@@ -188,7 +190,7 @@ func parseCell(field string, v []byte) (Column, bool) {
 			}
 		}
 	}
-	// Accept only the canonical encoding.
+	// Accept only the canonical encoding of the column.
 	return c, value.CheckName(c.Name) == nil && c.Digits <= value.MaxScale && bytes.Equal(c.Cell().Enc, v)
 }
 
@@ -236,7 +238,8 @@ func withSuffix(name string, n int) string {
 	return strings.TrimRight(name, `\`) + "~" + strconv.Itoa(n)
 }
 
-// SubstituteName returns the name that a column has while another column has the name that it was given.
+// SubstituteName returns the name under which a column is shown while its intended name is taken by another
+// column.
 func SubstituteName(name string) string { return withSuffix(name, 2) }
 
 // NewID returns the Column.ID for a new column. It is empty, which means the name itself, unless an existing
@@ -266,7 +269,7 @@ func mergeColumnCells(field string, base, ours, theirs []byte) ([]byte, bool) {
 		return nil, false
 	}
 	if !hasBase {
-		b = Column{Name: strings.TrimPrefix(field, columnPrefix), Position: min(o.Position, t.Position)} // both sides added it
+		b = Column{Name: strings.TrimPrefix(field, columnPrefix), Position: min(o.Position, t.Position)} // both sides added the column
 	}
 	var ok bool
 	out := o
@@ -301,8 +304,8 @@ func mergeColumnCells(field string, base, ours, theirs []byte) ([]byte, bool) {
 	return out.Cell().Enc, true
 }
 
-// mergeType merges the type of t and the attributes that go with it into c, and reports whether it could. b
-// is the version that both derive from, if hasBase is set.
+// mergeType merges the type of the column version t, and the attributes related to it, into c. It reports
+// whether the types of c and t are compatible. If hasBase is set, b is the version that both derive from.
 func (c *Column) mergeType(b, t Column, hasBase bool) bool {
 	typ, found, ok := mergeTypes(b, *c, t, hasBase)
 	if !ok {
@@ -318,9 +321,9 @@ func (c *Column) mergeType(b, t Column, hasBase bool) bool {
 	return true
 }
 
-// mergeTypes merges the types of the base, our and their version of a column. A change by one side wins, and
-// two inferred types widen to a type that holds both. It returns the type, whether it is inferred, and
-// whether the merge succeeded.
+// mergeTypes merges the types of three versions of a column: the base, ours and theirs. A change by one side
+// wins, and two inferred types widen to a type that holds both. It returns the type, whether it is inferred,
+// and whether the merge succeeded.
 func mergeTypes(b, o, t Column, hasBase bool) (value.Type, bool, bool) {
 	switch {
 	case o.Type == t.Type:
@@ -343,14 +346,15 @@ func mergeValue[T comparable](base, ours, theirs T) (T, bool) {
 	return ours, theirs == base || ours == theirs
 }
 
-// Restated adapts a schema field that declares only a column's name, type and position to this schema, so
-// that an existing column keeps its ID. Other fields are returned unchanged.
+// Restated adapts f, a column definition with only a name, type and position, to the schema s. If s already
+// has a column of that name, the result keeps that column's ID. Any other kind of schema field is returned
+// unchanged.
 func (s *Schema) Restated(f value.Field) value.Field {
 	c, ok := parseCell(f.Name, f.Enc)
 	if !ok || c.ID != "" || f.Name == schemaKeyField || c != (Column{Name: c.Name, Type: c.Type, Position: c.Position}) {
 		return f
 	}
-	was, ok := s.Column(c.Name)
+	existing, ok := s.Column(c.Name)
 	if !ok {
 		c.ID = s.NewID(c.Name)
 		if c.ID == "" {
@@ -358,9 +362,9 @@ func (s *Schema) Restated(f value.Field) value.Field {
 		}
 		return c.Cell()
 	}
-	was.Type, was.Position, was.Found, was.Declared, was.Open = c.Type, c.Position, false, false, false
-	was.Counter = was.Counter && was.CanCount()
-	return was.Cell()
+	existing.Type, existing.Position, existing.Found, existing.Declared, existing.Open = c.Type, c.Position, false, false, false
+	existing.Counter = existing.Counter && existing.CanCount()
+	return existing.Cell()
 }
 
 // Without returns the schema field that marks a column as dropped. field is "col." followed by the column's

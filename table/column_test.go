@@ -11,16 +11,16 @@ import (
 	"aergo/table/value"
 )
 
-// Any two changes of a column merge to the same in either order, or conflict in both.
+// Any two changes of a column either merge to the same result in both orders, or conflict in both.
 func TestColumnsMergeInEitherOrder(t *testing.T) {
 	r := random.New(t)
 	merged, conflicts := 0, 0
 	for range 20000 {
 		base := Column{Name: "c", Type: value.Type(r.IntN(12)), Position: uint64(r.IntN(3)), Found: r.IntN(2) == 0, Digits: uint64(r.IntN(3))}
-		a, b := changed(r, base), changed(r, base)
+		a, b := randomlyChanged(r, base), randomlyChanged(r, base)
 		before := base.Cell().Enc
 		if r.IntN(5) == 0 {
-			before = nil // both have added it
+			before = nil // both sides added the column
 		}
 		ab, ok := mergeColumnCells("col.c", before, a.Cell().Enc, b.Cell().Enc)
 		ba, other := mergeColumnCells("col.c", before, b.Cell().Enc, a.Cell().Enc)
@@ -42,8 +42,8 @@ func TestColumnsMergeInEitherOrder(t *testing.T) {
 	}
 }
 
-// changed returns a column after up to two changes.
-func changed(r *rand.Rand, c Column) Column {
+// randomlyChanged returns c after up to two random changes.
+func randomlyChanged(r *rand.Rand, c Column) Column {
 	for range r.IntN(3) {
 		switch r.IntN(6) {
 		case 0:
@@ -63,8 +63,8 @@ func changed(r *rand.Rand, c Column) Column {
 	return c
 }
 
-// Whatever names two branches have given, each column has one of its own, and the schema says the same
-// again.
+// Even if merged branches gave columns the same name, each column of the parsed schema has a distinct name,
+// and the schema encodes back to the same row.
 func TestColumnNamesDiffer(t *testing.T) {
 	r := random.New(t)
 	for range 2000 {
@@ -106,7 +106,7 @@ func TestColumnNamesDiffer(t *testing.T) {
 	}
 }
 
-// Rows are shown by the names of their columns, without those of dropped ones.
+// Rows are shown with the current names of their columns, and without the fields of dropped columns.
 func TestRowsAreShownByTheirColumns(t *testing.T) {
 	s := &Schema{Columns: []Column{
 		{Name: "count", ID: "qty", Type: value.TypeInteger}, {Name: "note", Type: value.TypeText, Position: 1},
@@ -130,13 +130,13 @@ func TestRowsAreShownByTheirColumns(t *testing.T) {
 	}
 }
 
-// A column is known by all names that it had and that no other one has, however its names were merged.
+// A column can be found by each of its earlier names, unless another column now has that name.
 func TestColumnsAreKnownByEarlierNames(t *testing.T) {
 	c := Column{Name: "qty", Type: value.TypeInteger}
 	for _, name := range []string{"number", "pieces", "number", "count"} {
 		c.Rename(name)
 	}
-	other := Column{Name: "pieces"} // made after the first had given the name up
+	other := Column{Name: "pieces"} // created after the first column gave up this name
 	s := &Schema{Columns: []Column{c, other}}
 	row, err := AppendRow(nil, s.Fields())
 	if err != nil {
@@ -174,14 +174,14 @@ func TestCounterMergesWithOtherChanges(t *testing.T) {
 	}
 }
 
-// Dates, counters and exceptions are of edition 2: earlier blocks refuse them as they always did.
+// Dates, counters and exceptions were introduced in edition 2. Earlier editions must keep refusing them.
 func TestColumnsByEdition(t *testing.T) {
 	found := Column{Name: "c", Type: value.TypeInteger, Found: true}
 	for _, c := range []struct {
 		column Column
 		op     Code
 		fields string
-		from   uint64 // the first edition that takes it; 3 for none
+		from   uint64 // the first edition that accepts it; 3 if none of 0 to 2 does
 	}{
 		{found, Put, `{"c":1}`, 1},
 		{found, Put, `{"c":"n/a"}`, 2},

@@ -7,7 +7,7 @@ const (
 	ContractTable = "aergo.contracts"
 	// ClosedRule is the ID of the rule that lets only a contract's functions change a table.
 	ClosedRule = "closed"
-	// HandedOverRule is the ID of the rule that keeps out rows that have moved to another ledger.
+	// HandedOverRule is the ID of the rule that rejects rows which have been moved to another ledger.
 	HandedOverRule = "handed over"
 )
 

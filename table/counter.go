@@ -8,9 +8,10 @@ import (
 	"aergo/table/value"
 )
 
-// Difference returns the amount that an edit adds to a counter: next minus saw, the value that its author
-// saw. counts is false unless the column is a counter and saw, current and next are all numbers. An empty
-// cell is not 0: two people who both fill it in with 40 mean 40, not 80.
+// Difference returns the amount that an edit adds to a counter. That is next, the new value, minus saw, the
+// value that the edit's author saw. The result counts is false unless the column is a counter and the values
+// saw, current and next are all numbers. An empty cell is not 0: two people who both fill it in with 40 mean
+// 40, not 80.
 func Difference(column Column, saw, current, next []byte) (by []byte, counts bool) {
 	if !column.Counter || !value.IsNumber(current) {
 		return nil, false
@@ -36,9 +37,10 @@ type CounterRewriter struct {
 	Tallies Tallies
 }
 
-// Count returns specs with each put or replace that edits counters followed by an incr of their Difference. A
-// put that edits only counters is dropped, so the result may be empty. Operations that are Literal, Exact or
-// Force keep their numbers. Fields must be named by column ID. specs is not modified.
+// Count turns edits of counters into increments. It returns specs with an incr of the [Difference] added
+// after each put or replace that edits counters. A put that edits only counters is dropped, so the result may
+// be empty. Operations that are Literal, Exact or Force keep their numbers. Fields must be named by column
+// ID. specs is not modified.
 func (c *CounterRewriter) Count(specs []Spec) ([]Spec, error) {
 	var out []Spec
 	var rows map[string]map[string][]byte // by row and field: the counters after the operations so far
@@ -161,8 +163,8 @@ func (s *Spec) seenValue(column string, current []byte) []byte {
 	return current
 }
 
-// updateCounters applies s to a row's counters. A deletion clears them, so that a recreated row's numbers are
-// written literally.
+// updateCounters applies s to the values of a row's counters. A deletion clears them, so that the numbers of
+// a recreated row are written as values and not as increments.
 func updateCounters(cells map[string][]byte, s *Spec) {
 	if s.Code == Del {
 		clear(cells)
@@ -174,7 +176,7 @@ func updateCounters(cells map[string][]byte, s *Spec) {
 			cells[name] = nil
 		case at < 0:
 		case s.Code == Incr && value.IsNumber(current):
-			cells[name], _ = value.Add(current, s.Fields[at].Enc) // if that fails, the transaction is refused
+			cells[name], _ = value.Add(current, s.Fields[at].Enc) // if the addition fails, the transaction is refused later
 		default:
 			cells[name] = s.Fields[at].Enc
 		}
@@ -185,17 +187,17 @@ func updateCounters(cells map[string][]byte, s *Spec) {
 type Tally struct {
 	Table, Column string
 	Added         uint64 // cells to which a difference was added
-	By            []byte // the sum of the differences, encoded; nil if there are none or it is out of range
+	By            []byte // encoded sum of the differences; nil if there are none, or on overflow
 	Set           uint64 // cells whose number was written literally
 }
 
 // Tallies has a Tally for each counter that was edited, in the order of the first edits.
 type Tallies []Tally
 
-// Set counts one more cell whose number was written literally.
+// Set counts one more counter cell that was overwritten with a number instead of incremented.
 func (t *Tallies) Set(table, column string) { t.Join(Tallies{{Table: table, Column: column, Set: 1}}) }
 
-// Join adds more to t.
+// Join adds the tallies in more to t.
 func (t *Tallies) Join(more Tallies) {
 	for _, m := range more {
 		at := slices.IndexFunc(*t, func(o Tally) bool { return o.Table == m.Table && o.Column == m.Column })

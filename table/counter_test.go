@@ -9,7 +9,7 @@ import (
 	"aergo/table/value"
 )
 
-// TestEditsOfCountersBecomeAdditions counts transactions on a row that has 100 in its counter n.
+// TestEditsOfCountersBecomeAdditions checks how edits are rewritten for a row whose counter n is 100.
 func TestEditsOfCountersBecomeAdditions(t *testing.T) {
 	fields := func(text string) (out []value.Field) {
 		for _, pair := range strings.Fields(text) {

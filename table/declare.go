@@ -67,7 +67,7 @@ func declareOp(op *Op, dst []execution.Access) []execution.Access {
 	at := len(dst)
 	dst = append(dst, execution.Access{Key: op.Key, Part: execution.PartRow, Mode: row, Premise: changedSchemaParts(op)})
 	if len(op.Fields) == 0 && existence != execution.Read {
-		dst[at].GrowBytes = emptyRowBytes // with fields, their slack covers it
+		dst[at].GrowBytes = emptyRowBytes // with fields, their slack bytes cover the empty row
 	}
 	adds := op.Code != Put && op.Code != Incr && op.Code != Define
 	for i := range op.Fields {
@@ -91,8 +91,8 @@ func declareOp(op *Op, dst []execution.Access) []execution.Access {
 	return dst
 }
 
-// changedSchemaParts returns the parts of a schema that op changes. Other transactions' access lists may
-// depend on them.
+// changedSchemaParts returns which aspects of a schema op may change: none, the columns, or everything
+// including the rules. Other transactions' access lists may depend on these aspects.
 func changedSchemaParts(op *Op) execution.Dependency {
 	switch {
 	case op.Code != Define:

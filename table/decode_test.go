@@ -14,7 +14,7 @@ import (
 	"aergo/table/value"
 )
 
-// fuzzNames are the dictionary of the fuzzed payloads, a table and fields.
+// fuzzNames is the dictionary of the fuzzed payloads: a table name, followed by field names.
 var fuzzNames = []string{"t", "a", "b", "c", "\x01"}
 
 // indexNamer is a Namer of a fixed dictionary.
@@ -29,7 +29,7 @@ func (n indexNamer) Name(name string) int {
 	return -1
 }
 
-// payloadsOfEveryKind are good ones, with every code and flag.
+// payloadsOfEveryKind returns valid payloads that together use every operation code and flag.
 func payloadsOfEveryKind(t testing.TB) [][]byte {
 	s := stateOf(t, rows{"k": `{"a":1,"c":["x"]}`})
 	var payloads [][]byte
@@ -66,7 +66,7 @@ func FuzzDecode(f *testing.F) {
 		b := NewBuilder(indexNamer(fuzzNames))
 		for i := range ops {
 			if ops[i].Code == Incr && !value.IsNumber(ops[i].Fields[0].Value) {
-				return // read, so that it is excluded, but never written
+				return // such an increment decodes, and is excluded, but cannot be encoded
 			}
 			if err := b.Add(&ops[i]); err != nil {
 				if strings.Contains(err.Error(), "increment") {
@@ -86,7 +86,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// TestDecodeRefuses damages good payloads: no mutant is taken unless it is another good one.
+// TestDecodeRefuses checks that a valid payload is refused if it is truncated, or has a byte appended.
 func TestDecodeRefuses(t *testing.T) {
 	dict := NewDict(fuzzNames)
 	d := NewDecoder(dict)
@@ -109,7 +109,7 @@ func FuzzCheckRow(f *testing.F) {
 	f.Add(rowOf(f, `{"a":1,"b":[1,"x"],"c":{}}`))
 	f.Add([]byte{0x80})
 	f.Fuzz(func(t *testing.T, row []byte) {
-		for range Fields(row) { // whatever it is, it ends
+		for range Fields(row) { // the iteration must end on any input
 		}
 		if CheckRow(row) != nil {
 			return
@@ -125,13 +125,13 @@ func FuzzCheckRow(f *testing.F) {
 			}
 		}
 		if slices.ContainsFunc(fields, func(f value.Field) bool { return value.IsLong(f.Enc) }) {
-			return // JSON says what it is, and not what it holds
+			return // the JSON of a long value lacks its contents
 		}
 		text := value.AppendJSONObject(nil, fields)
 		back, err := value.ParseJSONObject(text)
 		if err != nil {
 			if errors.Is(err, value.ErrLimit) || errors.Is(err, value.ErrRange) {
-				return // numbers beyond what an author writes
+				return // the number is too large for an author to write
 			}
 			t.Fatalf("%s: %v", text, err)
 		}
@@ -197,7 +197,7 @@ func TestSchema(t *testing.T) {
 		if _, err := ParseSchema(rowOf(t, bad)); err == nil {
 			t.Errorf("%s is taken", bad)
 		}
-		b := newBench()
+		b := newTestExecutor()
 		d := newDictionary()
 		builder := NewBuilder(d)
 		op := Op{Code: Define, Table: "t"}

@@ -12,12 +12,12 @@ import (
 )
 
 // Edition 2 merges the fields of a schema row as it merges any list, element by element. If two branches
-// rename the column ["integer", 1], each appends a record, and the result has two of them:
+// rename the column ["integer", 1], each appends a record, and the result has two records:
 //
 //	["integer", 1, {name: "amount"}, {name: "count"}]
 //
-// Such blocks are valid and stay so. This file finds the defects that they leave in a schema row, and works
-// out the repair. Executing a block never depends on it.
+// Such blocks remain valid. This file finds the defects that they leave in a schema row, and computes
+// repairs. Executing a block never depends on this code.
 
 // SchemaError reports a field of a schema row that does not decode. It wraps object.ErrMalformed.
 type SchemaError struct{ Field string }
@@ -39,8 +39,8 @@ type SchemaDefect struct {
 	Problem string // a clause for messages, such as `column "qty" cannot be read`
 	// IsUnreadable reports whether the defect makes ParseSchema fail.
 	IsUnreadable bool
-	// Repaired is a valid value for the field. It follows from the row alone, so that clones that repair the
-	// same defect agree. It is nil if the row does not tell, as for a key or an index.
+	// Repaired is a valid value for the field. It is derived from the row alone, so that clones that repair
+	// the same defect agree. It is nil if no value can be derived, as for a key or an index.
 	Repaired []byte
 }
 
@@ -78,9 +78,9 @@ func FindSchemaDefects(row []byte) []SchemaDefect {
 	return defects
 }
 
-// recoverColumn joins the records of a column that has several. Of two names the first in byte order stays,
-// and the other becomes a former name. The column stays dropped only if all records say so, since a drop
-// hides values.
+// recoverColumn repairs a column definition that has several records by combining them, and reports whether
+// it could. Of two names the first in byte order is kept, and the other becomes a former name. The column
+// stays dropped only if all records mark it as dropped, since a drop hides values.
 func recoverColumn(field string, enc []byte) (Column, bool) {
 	elements := slices.Collect(value.Elements(enc))
 	if len(elements) < 3 {
@@ -116,7 +116,8 @@ func recoverColumn(field string, enc []byte) (Column, bool) {
 }
 
 // ParseRepairedSchema is ParseSchema for a row that may have defects. It reads the row as repaired, without
-// the fields that have no repair. History keeps damaged rows for good, and has to stay readable.
+// the fields that have no repair. Damaged rows stay in the history permanently, and the history must remain
+// readable.
 func ParseRepairedSchema(row []byte) (*Schema, error) {
 	s, err := ParseSchema(row)
 	if err == nil {

@@ -8,12 +8,12 @@ import (
 	"aergo/table/value"
 )
 
-// partWriter converts a Define operation that states whole columns into the parts that change, so that no
-// author has to know how edition 3 stores a schema (parts.go).
+// partWriter converts a Define operation that states whole columns into edits of only the attributes that
+// change (see [Part]). So the code that writes operations need not know how edition 3 stores a schema.
 type partWriter struct {
 	stored StoredSchema
 	keyIDs []string
-	edits  map[string][]byte // by field; nil removes it
+	edits  map[string][]byte // new values by schema field; nil removes the field
 }
 
 // splitColumns returns the form of the Define operation spec for edition 3. row is the table's schema row.
@@ -51,7 +51,8 @@ func splitColumns(row []byte, spec Spec) Spec {
 	return spec
 }
 
-// replaceDroppedTable starts a new table in place of a dropped one, whose definitions must not come back.
+// replaceDroppedTable adds the edits that start a new table under the name of a dropped table. It marks the
+// old columns as dropped and removes the table's other settings, which would otherwise come back into force.
 func (w *partWriter) replaceDroppedTable() {
 	w.keyIDs = nil
 	for field := range w.stored {
@@ -70,8 +71,8 @@ func (w *partWriter) replaceDroppedTable() {
 	}
 }
 
-// keepKeyColumns removes the drops that had no effect because their columns are in the key. They would take
-// effect once the key changes.
+// keepKeyColumns removes the drop markers of key columns. Such a marker has no effect while its column is in
+// the key, but would take effect once the key changes.
 func (w *partWriter) keepKeyColumns() {
 	for _, id := range w.keyIDs {
 		c, _ := w.stored.Column(id)
@@ -82,7 +83,7 @@ func (w *partWriter) keepKeyColumns() {
 }
 
 // setColumn adds the edits that define the column as c, and reports whether it could. It cannot if the stored
-// definition is damaged, or the ID is too long for the names of the parts.
+// definition is damaged, or if the column's ID is too long to fit in the field name of a [Part].
 func (w *partWriter) setColumn(c Column) bool {
 	id := c.Field()
 	base, isDefined := w.stored.Definition(id)
@@ -95,14 +96,14 @@ func (w *partWriter) setColumn(c Column) bool {
 		w.edits[ColumnField(id)] = base.Cell().Enc
 	}
 
-	now, _ := w.stored.Column(id)
-	now.Dropped = now.Dropped && !(w.stored[DroppedPart.Field(id)] != nil && slices.Contains(w.keyIDs, id))
+	current, _ := w.stored.Column(id)
+	current.Dropped = current.Dropped && !(w.stored[DroppedPart.Field(id)] != nil && slices.Contains(w.keyIDs, id))
 	for _, p := range columnParts {
 		field, v := p.Field(id), p.Value(base, c)
-		if isDefined && p.Differs(now, c) || !isDefined && !value.Same(v, w.stored[field]) {
+		if isDefined && p.Differs(current, c) || !isDefined && !value.Same(v, w.stored[field]) {
 			w.edits[field] = v
 		} else if w.stored.IsDropped() {
-			delete(w.edits, field) // replaceDroppedTable has dropped a column that is stated again
+			delete(w.edits, field) // cancel replaceDroppedTable's drop of a column that is defined again
 		}
 	}
 	return true

@@ -11,12 +11,12 @@ type Exceptions struct {
 	Table, Column string
 	Type          value.Type
 	Count         uint64
-	First         []Exception // up to MaxNamedExceptions of them
+	First         []Exception // the first exceptions, at most MaxNamedExceptions
 }
 
 // Exception is a cell that holds a text which does not fit its column's type.
 type Exception struct {
-	Tuple []byte // the encoded key of its row
+	Tuple []byte // the encoded key of the cell's row
 	Text  string
 }
 

@@ -22,7 +22,7 @@ const MaxIndexColumns = 32
 // Index is the declaration of an index.
 type Index struct {
 	Name    string
-	Columns []string // by their IDs
+	Columns []string // the IDs of the indexed columns
 }
 
 // Field returns the field of the schema row that declares the index.

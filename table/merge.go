@@ -14,12 +14,12 @@ import (
 // Deprecated: Merges of later editions follow other rules. Use Merge of package repo.
 func (rt *Runtime) Reconcile() execution.Reconciler { return reconcile.New(rt, rt) }
 
-// Operations calls take with the operations of tx, which are nil if it is malformed. They are valid only
-// until take returns.
-func (rt *Runtime) Operations(tx *object.Transaction, dict any, take func([]Op)) {
+// Operations calls fn with the operations of tx, or with nil if tx is malformed. The operations are valid
+// only until fn returns.
+func (rt *Runtime) Operations(tx *object.Transaction, dict any, fn func([]Op)) {
 	buf := rt.scratch.Get().(*scratch)
 	defer rt.scratch.Put(buf)
-	take(buf.decode(tx, dict))
+	fn(buf.decode(tx, dict))
 }
 
 // DroppedColumn returns the ID of the column that a field of a schema row defines, and reports whether the
@@ -35,12 +35,14 @@ func MergeColumn(field string, base, ours, theirs []byte) ([]byte, bool) {
 	return mergeColumnCells(field, base, ours, theirs)
 }
 
-// DroppedColumn calls the function DroppedColumn, for package reconcile, which cannot import this package.
+// DroppedColumn makes the package-level function DroppedColumn available to package reconcile, which cannot
+// import this package.
 func (rt *Runtime) DroppedColumn(field string, cell []byte) (string, bool) {
 	return DroppedColumn(field, cell)
 }
 
-// MergeColumn calls the function MergeColumn, for package reconcile.
+// MergeColumn makes the package-level function MergeColumn available to package reconcile, which cannot
+// import this package.
 func (rt *Runtime) MergeColumn(field string, base, ours, theirs []byte) ([]byte, bool) {
 	return MergeColumn(field, base, ours, theirs)
 }

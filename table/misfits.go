@@ -1,6 +1,7 @@
 package table
 
-// retypedColumns returns the definitions of the columns that a part has given another type, by ID.
+// retypedColumns returns, by column ID, the original definitions of the columns whose type has been
+// overridden by a TypePart field of the schema row.
 func retypedColumns(row []byte) map[string]Column {
 	if !HasParts(row) {
 		return nil
@@ -15,7 +16,8 @@ func retypedColumns(row []byte) map[string]Column {
 	return retyped
 }
 
-// onceAccepted reports whether a field may hold v from before its column was dropped or got another type.
+// onceAccepted reports whether v could have been written to a field before its column was dropped or its type
+// changed.
 func (s *Schema) onceAccepted(field string, v []byte) bool {
 	if s == nil || s.byID[field].inKey {
 		return false

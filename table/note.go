@@ -9,8 +9,8 @@ import (
 )
 
 // From edition 3 on, the field "note." + NAME of a schema row holds a text that execution ignores. Higher
-// layers keep in notes what they know about a table, such as a column's type in SQL or its comment. Since a
-// note is a field, it is cloned with its table, merges on its own, and goes when the table is dropped.
+// layers use notes for metadata about a table, such as a column's SQL type or its comment. Since a note is a
+// field, it is cloned with its table, merges on its own, and disappears when the table is dropped.
 const notePrefix = "note."
 
 // MaxNoteBytes bounds the text of a note.

@@ -65,13 +65,13 @@ func ParseCode(name string) (Code, error) { return operation.ParseCode(name) }
 // NewDict prepares the names of a chunk for decoding.
 func NewDict(names []string) *Dict { return operation.NewDict(names) }
 
-// NewDecoder returns a decoder of payloads that refer to dict.
+// NewDecoder returns a decoder for payloads that refer to table and field names by their indices in dict.
 func NewDecoder(dict *Dict) *Decoder { return operation.NewDecoder(dict) }
 
-// NewBuilder returns a builder of payloads that refer to names.
+// NewBuilder returns a builder of payloads that refer to table and field names by their indices in names.
 func NewBuilder(names Namer) *Builder { return operation.NewBuilder(names) }
 
-// NewTemplate returns a template whose payloads refer to names.
+// NewTemplate returns a template whose payloads refer to table and field names by their indices in names.
 func NewTemplate(names Namer, table string, fields []string) (*Template, error) {
 	return operation.NewTemplate(names, table, fields)
 }

@@ -22,8 +22,9 @@ type overlay struct {
 // pendingRow accumulates a transaction's changes to one row.
 type pendingRow struct {
 	key []byte
-	// If whole is set, the underlying row is irrelevant: fields is the entire row, or the row is deleted if
-	// gone is set too. Otherwise fields holds changes on top of the underlying row.
+	// If the flag whole is set, the underlying row is irrelevant. The row is then deleted if gone is set, and
+	// otherwise fields is the entire row. If whole is not set, fields holds changes on top of the underlying
+	// row.
 	whole, gone bool
 	ensure      bool
 	fields      map[string]*pendingField
@@ -38,8 +39,8 @@ type pendingField struct {
 	elements map[string]elementChange
 }
 
-// elementChange records whether an element was added, removed, or added and then removed. The last differs
-// from a plain removal, because it leaves an empty list in a missing field.
+// elementChange records whether a list element was added, removed, or added and then removed. Adding and then
+// removing differs from a plain removal: if the field was missing, it leaves an empty list there.
 type elementChange struct{ added, removed bool }
 
 func (o *overlay) reset(b *viewSource) {
@@ -239,7 +240,8 @@ func (f *pendingField) isRelative() bool {
 	return f.kind == execution.FieldAdd || f.kind == execution.FieldIncr
 }
 
-// applyTo returns the field's value, given the underlying value below, which is nil if absent.
+// applyTo returns the field's value after the changes. The argument below is the underlying value, or nil if
+// the field is absent.
 func (f *pendingField) applyTo(name string, below []byte) ([]byte, bool, error) {
 	return fieldeffect.Apply(nil, below, f.appendEffects(name, nil))
 }

@@ -18,31 +18,34 @@ import (
 //	name.qty     "count"
 //	counter.qty  true
 //
-// Merges, choices, picks and reverts all work field by field, so they need no knowledge of columns to combine
-// a new name from one branch with a new type from another. A part that would repeat the definition is absent,
-// so a change that is taken back leaves no trace.
+// Merges, conflict resolutions, cherry-picks and reverts all work field by field, so they need no knowledge
+// of columns to combine a new name from one branch with a new type from another. A part that would repeat the
+// definition is absent, so a change that is undone leaves no trace.
 //
 // A drop is such a field too, and removes nothing: the column's values, rules and indexes stay in the state,
-// out of force. Deciding a conflict for the column therefore restores all of them with one write.
+// but have no effect. Resolving a conflict in favor of the column therefore restores all of them with one
+// write.
 
-// Part is an attribute of a column that merges on its own. Its value is the prefix of its fields.
+// Part is an attribute of a column, such as its name or type, that is stored and merged separately from the
+// other attributes. The string is the prefix of the schema fields that store this attribute, such as "name.".
 type Part string
 
 // The parts of a column.
 const (
-	NamePart     Part = "name."     // a text
+	NamePart     Part = "name."     // the column's name, a text
 	WasPart      Part = "was."      // the list of former names
 	TypePart     Part = "type."     // a text: the type, then "declared", "digits=N", "found" and "open" if they apply
-	CounterPart  Part = "counter."  // a bool
-	PositionPart Part = "position." // an integer
-	DroppedPart  Part = "dropped."  // a bool
+	CounterPart  Part = "counter."  // whether the column is a counter, a bool
+	PositionPart Part = "position." // the column's position, an integer
+	DroppedPart  Part = "dropped."  // whether the column is dropped, a bool
 )
 
 // The fields of a schema row that describe the table as a whole, from edition 3 on.
 const (
-	// DroppedField is true if the table is dropped. All other fields are then out of force.
+	// DroppedField is true if the table is dropped. All other fields then have no effect.
 	DroppedField = "dropped"
-	// NameField is the name of a table that has been renamed. State keys keep its first name, its ID.
+	// NameField holds the current name of a table that has been renamed. State keys continue to use the
+	// table's original name, which serves as its ID.
 	NameField = "name"
 )
 
@@ -55,12 +58,12 @@ func ColumnField(id string) string { return columnPrefix + id }
 // Field returns the field of a schema row that holds this part of the column with the given ID.
 func (p Part) Field(id string) string { return string(p) + id }
 
-// HasRoomForParts reports whether the names of a column's parts are short enough for fields. A column with a
-// longer ID is changed as a whole, as in edition 2.
+// HasRoomForParts reports whether a column's ID is short enough that every [Part] prefix plus the ID is a
+// valid field name. A column with a longer ID is changed as a whole, as in edition 2.
 func HasRoomForParts(id string) bool { return len(PositionPart.Field(id)) <= value.MaxNameBytes }
 
-// SplitPartField returns the part and the column ID that a field of a schema row stands for, and reports
-// whether the field is a part.
+// SplitPartField splits the name of a schema field into a part and a column ID, and reports whether the field
+// is a part.
 func SplitPartField(field string) (p Part, id string, ok bool) {
 	for _, p := range columnParts {
 		if id, ok := strings.CutPrefix(field, string(p)); ok {
@@ -70,7 +73,7 @@ func SplitPartField(field string) (p Part, id string, ok bool) {
 	return "", "", false
 }
 
-// encode returns this part of c.
+// encode returns the encoded value of the attribute p of column c.
 func (p Part) encode(c Column) []byte {
 	switch p {
 	case NamePart:
@@ -98,11 +101,11 @@ func (p Part) encode(c Column) []byte {
 	return value.AppendText(nil, strings.Join(words, " "))
 }
 
-// Differs reports whether two columns differ in this part.
+// Differs reports whether two columns differ in the attribute p.
 func (p Part) Differs(a, b Column) bool { return !bytes.Equal(p.encode(a), p.encode(b)) }
 
-// Value returns the value of the field that gives the column defined as base this part of c. It is nil if the
-// definition says so already.
+// Value returns the value to store in the field for part p, so that a column defined as base has the same
+// attribute as c. It returns nil if base and c already agree.
 func (p Part) Value(base, c Column) []byte {
 	if !p.Differs(base, c) {
 		return nil
@@ -110,7 +113,8 @@ func (p Part) Value(base, c Column) []byte {
 	return p.encode(c)
 }
 
-// Apply returns c with this part set to enc, which must be nil or valid. For nil it returns c.
+// Apply returns c with the attribute p set to enc, which must be nil or valid. If enc is nil, it returns c
+// unchanged.
 func (p Part) Apply(c Column, enc []byte) Column {
 	if enc == nil {
 		return c
@@ -156,13 +160,14 @@ func (c *Column) applyType(enc []byte) {
 	}
 }
 
-// isPartField reports whether a field of a schema row is one of those that edition 3 has added.
+// isPartField reports whether a field of a schema row is a column part, DroppedField or NameField. Edition 3
+// introduced these fields.
 func isPartField(field string) bool {
 	_, _, isPart := SplitPartField(field)
 	return isPart || field == DroppedField || field == NameField
 }
 
-// isValidPart reports whether field is one of the fields that edition 3 has added, and enc a canonical value
+// isValidPart reports whether field is a column part, DroppedField or NameField, and enc is a canonical value
 // for it.
 func isValidPart(field string, enc []byte) bool {
 	isName := func(enc []byte) bool {
@@ -179,7 +184,7 @@ func isValidPart(field string, enc []byte) bool {
 		return ok && key.CheckTable(string(name)) == nil
 	case !isPart || value.CheckName(id) != nil || p == NamePart && !isName(enc):
 		return false
-	case p == WasPart: // in any order, since merges join such lists by element
+	case p == WasPart: // any order is valid, since merges join these lists by element
 		isWrong := func(e []byte) bool { return !isName(e) }
 		return value.KindOf(enc) == value.KindList && !slices.ContainsFunc(slices.Collect(value.Elements(enc)), isWrong)
 	}
@@ -187,13 +192,13 @@ func isValidPart(field string, enc []byte) bool {
 	return c.Digits <= value.MaxScale && bytes.Equal(p.encode(c), enc)
 }
 
-// IsDropField reports whether a field of a schema row says whether the table or a column is dropped.
+// IsDropField reports whether a field of a schema row is the drop marker of the table or of a column.
 func IsDropField(field string) bool {
 	return field == DroppedField || strings.HasPrefix(field, string(DroppedPart))
 }
 
-// StoredSchema is a schema row as it is stored, by field. Unlike a Schema, it also has the definitions that a
-// drop has put out of force.
+// StoredSchema maps the fields of a schema row to their stored values. Unlike a Schema, it includes the
+// definitions that a drop has disabled.
 type StoredSchema map[string][]byte
 
 // ReadStoredSchema indexes the fields of a schema row, which may be nil.
@@ -235,8 +240,9 @@ func (s StoredSchema) ColumnIDs() []string {
 	return ids
 }
 
-// Definition returns a column without its parts, and reports whether the schema defines it. Otherwise the
-// result describes an undeclared field, which may hold anything.
+// Definition returns a column as it was first defined, without the later changes in its [Part] fields. It
+// reports whether the schema defines the column. If not, the result describes an undeclared field, which may
+// hold anything.
 func (s StoredSchema) Definition(id string) (Column, bool) {
 	c, ok := ParseColumn(ColumnField(id), s[ColumnField(id)])
 	if !ok {
@@ -245,7 +251,7 @@ func (s StoredSchema) Definition(id string) (Column, bool) {
 	return c, true
 }
 
-// Column is like Definition, but applies the parts.
+// Column is like Definition, but applies the later changes in the column's [Part] fields.
 func (s StoredSchema) Column(id string) (Column, bool) {
 	c, ok := s.Definition(id)
 	for _, p := range columnParts {
@@ -254,8 +260,9 @@ func (s StoredSchema) Column(id string) (Column, bool) {
 	return c, ok
 }
 
-// effectiveColumn is like Column, but settles the contradictions that parts from different branches can
-// leave: only numbers count, and a column of the key cannot go, since the rows are found by it.
+// effectiveColumn is like Column, but resolves the contradictions that parts from different branches can
+// leave: only a column that holds numbers can be a counter, and a key column cannot be dropped, since it
+// identifies the rows.
 func (s StoredSchema) effectiveColumn(id string, keyIDs []string) (Column, bool) {
 	c, ok := s.Column(id)
 	if s[TypePart.Field(id)] != nil || s[CounterPart.Field(id)] != nil {
@@ -267,7 +274,8 @@ func (s StoredSchema) effectiveColumn(id string, keyIDs []string) (Column, bool)
 	return c, ok
 }
 
-// HasParts reports whether a schema row has fields that edition 3 has added.
+// HasParts reports whether a schema row has a column part, a DroppedField or a NameField, all of which
+// require edition 3.
 func HasParts(row []byte) bool {
 	for name := range Fields(row) {
 		if isPartField(string(name)) {
@@ -323,7 +331,8 @@ func ShowSchemaRow(row []byte) []byte {
 	return shown
 }
 
-// Accepts reports whether the column's type allows v, at least as an exception.
+// Accepts reports whether the column allows v, either as a value of its type or as text that does not fit the
+// type (see [Exception]).
 func (c *Column) Accepts(v []byte) bool {
 	return c.Open || c.Type.Fits(v) || c.Type == value.TypeText && isScalar(v) ||
 		c.TakesExceptions(TypesEdition) && value.NatureOf(v) == value.KindText
@@ -356,8 +365,9 @@ func MergeSchemaField(field string, base, ours, theirs []byte) ([]byte, bool) {
 	return p.encode(merged), true
 }
 
-// IsSchemaSet reports whether a field of a schema row holds a list whose elements are independent. Mixing the
-// elements of any other list would give a column, key, index or rule that neither side wrote.
+// IsSchemaSet reports whether a field of a schema row holds a list whose elements are independent, so that a
+// merge may combine elements from both sides. Doing that with any other list would give a column, key, index
+// or rule that neither side wrote.
 func IsSchemaSet(field string) bool {
 	return strings.HasPrefix(field, string(WasPart)) || field == RuleField(HandedOverRule)
 }

@@ -20,8 +20,8 @@ import (
 	"aergo/table/value"
 )
 
-// model is a table in the simplest form: rows of fields that are JSON texts. Lists are kept
-// sorted. It knows no encoding, hash, effect or view.
+// model is the simplest possible table: a map of rows, whose fields are JSON texts. Lists are kept sorted. It
+// uses no encodings, hashes, effects or views.
 type model map[string]map[string]string
 
 func (m model) clone() model {
@@ -49,7 +49,7 @@ func (m model) state(t *testing.T) state {
 	return stateOf(t, r)
 }
 
-// text is the state as JSON by key, to compare with stateRows.
+// text returns each row as JSON, by key, in the form of state.rows.
 func (m model) text() map[string]string {
 	r := map[string]string{}
 	for k, row := range m {
@@ -62,7 +62,7 @@ func (m model) text() map[string]string {
 	return r
 }
 
-// modelOp is an operation with what its author saw.
+// modelOp is an operation, together with the row that its author saw.
 type modelOp struct {
 	code   Code
 	flags  Flags
@@ -73,7 +73,7 @@ type modelOp struct {
 
 var errModel = errors.New("does not hold")
 
-// do makes an operation on m, or fails without a change.
+// do applies op to m, or fails and changes nothing. If check is set, the row must be as the author saw it.
 func (m model) do(op modelOp, check bool) error {
 	row, exists := m[op.key]
 	guarded := check && op.flags&Force == 0
@@ -165,7 +165,7 @@ func cmpOr(s, other string) string {
 	return s
 }
 
-// run says what becomes of a transaction and makes it.
+// run applies a transaction to m if it can, and returns the expected verdict.
 func (m model) run(ops []modelOp) object.Verdict {
 	after := m.clone()
 	held := true
@@ -175,7 +175,7 @@ func (m model) run(ops []modelOp) object.Verdict {
 		never = never || op.code == Incr || op.flags&(Exact|Create) != 0
 	}
 	if held {
-		m.become(after)
+		m.replaceWith(after)
 		return object.VerdictApplied
 	}
 	if len(ops) == 1 && ops[0].code == Put && ops[0].flags&Exact == 0 {
@@ -195,8 +195,8 @@ func (m model) run(ops []modelOp) object.Verdict {
 	return object.VerdictExcluded
 }
 
-// mayLeaveEmptyList says whether ops append an element to a list of which they say nothing
-// else, and then remove it.
+// mayLeaveEmptyList reports whether ops append an element to a list and later remove it, without ever setting
+// that list.
 func mayLeaveEmptyList(ops []modelOp) bool {
 	for _, k := range []string{"k", "m"} {
 		sets := false
@@ -221,7 +221,7 @@ func mayLeaveEmptyList(ops []modelOp) bool {
 	return false
 }
 
-func (m model) become(n model) {
+func (m model) replaceWith(n model) {
 	clear(m)
 	maps.Copy(m, n)
 }
@@ -245,7 +245,7 @@ func (m model) converge(op modelOp) object.Verdict {
 	return object.VerdictApplied
 }
 
-// generator makes random rows and transactions on few keys and fields, so that they meet.
+// generator makes random rows and transactions. It uses few keys and fields, so that conflicts are frequent.
 type generator struct{ *rand.Rand }
 
 func (g generator) value(f string) string {
@@ -282,7 +282,8 @@ func (g generator) model() model {
 	return m
 }
 
-// op makes an operation by an author who sees m, and makes it there.
+// op returns a random operation by an author who sees m, and applies it to m. It returns false if the
+// operation does not apply.
 func (g generator) op(m model) (modelOp, bool) {
 	op := modelOp{code: Code(g.IntN(int(Define))), key: []string{"k", "m"}[g.IntN(2)]}
 	if g.IntN(5) == 0 {
@@ -324,7 +325,7 @@ func (g generator) op(m model) (modelOp, bool) {
 	return op, m.do(op, true) == nil
 }
 
-// transaction makes operations by an author who sees m.
+// transaction returns the operations of a random transaction by an author who sees m.
 func (g generator) transaction(m model) []modelOp {
 	saw := m.clone()
 	var ops []modelOp
@@ -371,7 +372,7 @@ func TestModel(t *testing.T) {
 		ops := g.transaction(saw)
 		names, payload := encode(t, saw, ops)
 		m := saw.clone()
-		for _, k := range []string{"k", "m"} { // somebody else has been here
+		for _, k := range []string{"k", "m"} { // simulate concurrent changes
 			switch row := m[k]; g.IntN(6) {
 			case 0:
 				m[k] = g.row()
@@ -381,7 +382,7 @@ func TestModel(t *testing.T) {
 				if row != nil {
 					row["a"] = g.value("a")
 				}
-			case 3: // and did the same
+			case 3: // the same changes were made concurrently
 				for _, op := range ops {
 					if g.IntN(4) > 0 {
 						_ = m.do(op, false)
@@ -389,7 +390,7 @@ func TestModel(t *testing.T) {
 				}
 			}
 		}
-		b := newBench()
+		b := newTestExecutor()
 		b.state = m.state(t)
 		before := fmt.Sprint(m.text())
 		want := m.run(ops)
@@ -406,7 +407,8 @@ func TestModel(t *testing.T) {
 	}
 }
 
-// TestApart: operations on rows of their own come to the same without an overlay.
+// TestApart checks that a transaction whose operations touch distinct rows has the same outcome on the path
+// without an overlay as on the general path.
 func TestApart(t *testing.T) {
 	g := generator{random.New(t)}
 	r, seen := NewRunner(), map[object.Verdict]int{}
@@ -417,7 +419,7 @@ func TestApart(t *testing.T) {
 		}
 		drafts := g.transaction(saw)
 		names, payload := encode(t, saw, drafts)
-		for _, op := range drafts { // perhaps somebody did the same
+		for _, op := range drafts { // some of the same changes may have been made concurrently
 			if g.IntN(4) > 0 {
 				_ = start.do(op, false)
 			}
@@ -455,7 +457,7 @@ func TestApart(t *testing.T) {
 	}
 }
 
-// conflict says whether two access lists do not commute.
+// conflict reports whether two access lists conflict, so that their transactions may not commute.
 func conflict(a, b []execution.Access) bool {
 	x, y := confine(nil, a).declared, confine(nil, b).declared
 	for u, m := range x {
@@ -493,7 +495,7 @@ func TestCommute(t *testing.T) {
 		pairs++
 		var results [2]string
 		for first := range 2 {
-			b := newBench()
+			b := newTestExecutor()
 			b.state = start.state(t)
 			var each [2]string
 			for _, i := range []int{first, 1 - first} {
@@ -529,7 +531,7 @@ func TestGrowth(t *testing.T) {
 			}
 			grow[string(a.Key)].Add(&a)
 		}
-		b := newBench()
+		b := newTestExecutor()
 		b.state = saw.state(t)
 		before := b.state.clone()
 		b.run(t, names, payload)
@@ -545,14 +547,14 @@ func TestGrowth(t *testing.T) {
 	}
 }
 
-// TestDiffRows checks that the operation makes the one row of the other.
+// TestDiffRows checks that the operation that DiffRows returns turns the old row into the new one.
 func TestDiffRows(t *testing.T) {
 	g := generator{random.New(t)}
 	for range 1000 {
 		from, to := g.model(), g.model()
 		delete(from, "m")
 		delete(to, "m")
-		b := newBench()
+		b := newTestExecutor()
 		b.state = from.state(t)
 		goal := to.state(t)
 		old, _, _ := b.state.Row(stateKey(t, "k"))
@@ -576,8 +578,8 @@ func TestDiffRows(t *testing.T) {
 	}
 }
 
-// TestOutcomeOutlivesRunner checks that an outcome stays the same while its decoder and
-// runner go on with other transactions.
+// TestOutcomeOutlivesRunner checks that an outcome does not change when its decoder and runner are reused for
+// other transactions.
 func TestOutcomeOutlivesRunner(t *testing.T) {
 	g := generator{random.New(t)}
 	decoder, runner := NewDecoder(nil), NewRunner()

@@ -29,7 +29,7 @@ func (e *RefusedError) Error() string {
 	return fmt.Sprintf("%v on table %q, field %q: %v", e.Code, e.Table, e.Field, e.Reason)
 }
 
-// RefusalHint returns the command that helps with the error.
+// RefusalHint returns advice for the user, which names a command that helps with the error.
 func (e *RefusedError) RefusalHint() string {
 	needsQuotes := func(c rune) bool {
 		return !unicode.IsLetter(c) && !unicode.IsDigit(c) && !strings.ContainsRune(" _-.", c)

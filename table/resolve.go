@@ -11,10 +11,14 @@ import (
 	"aergo/table/value"
 )
 
-// A branch's resolver decides two kinds of conflict: a put to a field that holds neither the value that its
-// author saw nor the value that it writes, and the fields of a row that both sides have created. It is not
-// asked about deltas, which do not conflict; about deleted rows or other operations on whole rows, which have
-// no single field to decide; or about exact and forced operations, which are meant literally.
+// A branch's resolver, its merge logic, decides two kinds of conflict:
+//   - a put to a field that holds neither the value that the put's author saw nor the value that the put
+//     writes;
+//   - the fields of a row that both sides have created.
+//
+// The resolver is not asked about deltas (incr, append and remove), which do not conflict. It is not asked
+// about deleted rows or other operations on whole rows, which have no single field to decide. Nor is it asked
+// about exact and forced operations, which are meant literally.
 
 // MaxReasonBytes is the maximum length of a resolver's reason for an exclusion.
 const MaxReasonBytes = object.MaxReasonBytes
@@ -34,13 +38,13 @@ func declareResolverReads(ops []Op, resolver execution.Resolver, rowBytes int, d
 			continue
 		}
 		for j := range op.Fields {
-			looks, ok := resolver.Looks(op.Table, op.Fields[j].Name)
+			reads, ok := resolver.Looks(op.Table, op.Fields[j].Name)
 			if ok { // the resolver's value may be longer than the operation's
 				dst = append(dst, execution.Access{
 					Key: op.Key, Part: execution.PartField, Field: op.Fields[j].Name, Mode: execution.Read, GrowBytes: rowBytes,
 				})
 			}
-			for _, name := range looks {
+			for _, name := range reads {
 				dst = append(dst, execution.Access{Key: op.Key, Part: execution.PartField, Field: name, Mode: execution.Read})
 			}
 		}
@@ -49,15 +53,15 @@ func declareResolverReads(ops []Op, resolver execution.Resolver, rowBytes int, d
 }
 
 // resolveField asks the branch's resolver which value to write to a field that no longer holds the value that
-// the author of op saw. It returns fail unchanged if the resolver has no rule for the field, or if another
-// operation of the transaction changes the same field: the source's rows before and after the transaction
-// then do not show the values before and after op.
+// the author of op saw. It returns the failure fail unchanged if the resolver has no rule for the field. It
+// does the same if another operation of the transaction changes that field, because the source's rows before
+// and after the transaction then do not show the values before and after op.
 func (r *Runner) resolveField(op *Op, schema *Schema, arg *Arg, src source, fail failure) ([]byte, failure, error) {
 	side := r.merge.Side(op.Key)
 	if side == nil || op.Flags&(Exact|Force) != 0 || op.Code == Define {
 		return nil, fail, nil
 	}
-	looks, ok := r.merge.Resolver.Looks(op.Table, arg.Name)
+	reads, ok := r.merge.Resolver.Looks(op.Table, arg.Name)
 	if !ok {
 		return nil, fail, nil
 	}
@@ -67,7 +71,7 @@ func (r *Runner) resolveField(op *Op, schema *Schema, arg *Arg, src source, fail
 	if !operation.SeenMatches(arg.Seen, before) || !value.Same(after, arg.Value) {
 		return nil, fail, nil
 	}
-	ours, current, err := readResolverRow(op, arg.Name, looks, src)
+	ours, current, err := readResolverRow(op, arg.Name, reads, src)
 	if err != nil {
 		return nil, fail, err
 	}
@@ -94,10 +98,10 @@ func (r *Runner) resolveField(op *Op, schema *Schema, arg *Arg, src source, fail
 	return answer.Value, failure{}, nil
 }
 
-// readResolverRow returns a row that holds only field and the fields in looks, which the resolver's rule for
-// it reads. It also returns field's current value.
-func readResolverRow(op *Op, field string, looks []string, src source) (row, current []byte, err error) {
-	names := append(slices.Clone(looks), field)
+// readResolverRow returns a copy of op's row that holds only field and the fields in reads, which the
+// resolver's rule for field needs. It also returns the current value of field.
+func readResolverRow(op *Op, field string, reads []string, src source) (row, current []byte, err error) {
+	names := append(slices.Clone(reads), field)
 	slices.Sort(names)
 	var fields []value.Field
 	for _, name := range slices.Compact(names) {
@@ -144,10 +148,10 @@ func (r *Runner) resolveInsert(op *Op, schema *Schema, src source, fail *failure
 			values[i] = arg.Value
 			continue
 		}
-		var still failure
-		values[i], still, err = r.resolveField(op, schema, arg, src, *fail)
-		if err != nil || still.failed() {
-			return still, err
+		var unresolved failure
+		values[i], unresolved, err = r.resolveField(op, schema, arg, src, *fail)
+		if err != nil || unresolved.failed() {
+			return unresolved, err
 		}
 	}
 	r.waived = true
@@ -163,7 +167,7 @@ func (r *Runner) resolveInsert(op *Op, schema *Schema, src source, fail *failure
 func (r *Runner) setResolvedVerdict(ops []Op, out *execution.Outcome) error {
 	out.Verdict = object.VerdictResolved
 	if r.resolved || slices.ContainsFunc(ops, func(op Op) bool { return op.Code == Incr || op.Flags&(Exact|Create) != 0 }) {
-		return nil // never a no-op: see Run
+		return nil // such a transaction is never a no-op; see Run
 	}
 	for i := range out.Effects {
 		if inPlace, err := r.isInPlace(&out.Effects[i]); err != nil || !inPlace {

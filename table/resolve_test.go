@@ -15,14 +15,14 @@ import (
 	"aergo/table/value"
 )
 
-// ruleResolver is a resolver with one rule for the fields that it names, or for all fields. It
-// remembers what it was asked.
+// ruleResolver is a resolver with one rule, for the named fields or for all fields. It records the conflicts
+// that it is asked to resolve.
 type ruleResolver struct {
 	fields string // "" for all; "-" for none
 	looks  []string
 	rule   func(base, ours, theirs []byte) (execution.Resolution, error)
 	asked  []string
-	ours   []string // the row as the rule sees it
+	ours   []string // the target's row, as passed to each call
 }
 
 // Mends implements execution.Resolver.
@@ -41,7 +41,7 @@ func (r *ruleResolver) Resolve(c *execution.Conflict) (execution.Resolution, err
 	return r.rule(base, ours, theirs)
 }
 
-func total(base, ours, theirs []byte) (execution.Resolution, error) {
+func sumRule(base, ours, theirs []byte) (execution.Resolution, error) {
 	sum := value.AppendUint(nil, 0)
 	for i, enc := range [][]byte{ours, theirs, base} {
 		if value.Absent(enc) {
@@ -60,18 +60,19 @@ func total(base, ours, theirs []byte) (execution.Resolution, error) {
 	return execution.Resolution{Value: sum}, nil
 }
 
-func answers(enc []byte) func(_, _, _ []byte) (execution.Resolution, error) {
+func answerRule(enc []byte) func(_, _, _ []byte) (execution.Resolution, error) {
 	return func(_, _, _ []byte) (execution.Resolution, error) { return execution.Resolution{Value: enc}, nil }
 }
 
-func excludes(reason string) func(_, _, _ []byte) (execution.Resolution, error) {
+func excludeRule(reason string) func(_, _, _ []byte) (execution.Resolution, error) {
 	return func(_, _, _ []byte) (execution.Resolution, error) {
 		return execution.Resolution{Exclude: true, Reason: reason}, nil
 	}
 }
 
-// sides returns what a transaction finds and leaves where it was made.
-func sides(t testing.TB, rt *Runtime, tx *object.Transaction, dict any, made state) []execution.Side {
+// sourceSides returns the rows before and after tx on the state made, where it was authored. It returns nil
+// if tx is excluded there.
+func sourceSides(t testing.TB, rt *Runtime, tx *object.Transaction, dict any, made state) []execution.Side {
 	t.Helper()
 	var out execution.Outcome
 	must.Do(t, rt.Run(tx, dict, made, nil, &out))
@@ -88,8 +89,8 @@ func sides(t testing.TB, rt *Runtime, tx *object.Transaction, dict any, made sta
 	return all
 }
 
-// merged runs a transaction on a target, within what it declares, and applies it.
-func merged(
+// runInMerge runs tx on target, confined to its declared accesses, and applies the outcome.
+func runInMerge(
 	t testing.TB, rt *Runtime, tx *object.Transaction, dict any, m *execution.MergeContext, target state,
 ) (*execution.Outcome, error) {
 	t.Helper()
@@ -121,12 +122,12 @@ func TestWhatAResolverDecides(t *testing.T) {
 		name      string
 		saw, runs rows
 		do        []Spec
-		rule      *ruleResolver // nil: total, for all fields
+		rule      *ruleResolver // nil means sumRule for all fields
 		verdict   object.Verdict
 		reason    object.Reason
 		op        uint64
 		asked     string
-		want      rows // the state after, if it is not that before
+		want      rows // the resulting state; nil if unchanged
 	}{
 		{name: "a field both changed", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`}, do: one(Put, "k", `{"a":13}`, 0),
 			verdict: resolved, asked: "a", want: rows{"k": `{"a":11}`}},
@@ -137,7 +138,7 @@ func TestWhatAResolverDecides(t *testing.T) {
 			verdict: resolved, asked: "a b", want: rows{"k": `{"a":11,"b":4,"c":1}`}},
 		{name: "a field without a rule", saw: rows{"k": `{"a":10,"b":1}`},
 			runs: rows{"k": `{"a":8,"b":2}`}, do: one(Put, "k", `{"a":13,"b":3}`, 0),
-			rule: &ruleResolver{fields: "a", rule: total}, verdict: excluded, reason: object.ReasonFieldChanged, asked: "a"},
+			rule: &ruleResolver{fields: "a", rule: sumRule}, verdict: excluded, reason: object.ReasonFieldChanged, asked: "a"},
 		{name: "no rule", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`}, do: one(Put, "k", `{"a":13}`, 0),
 			rule: &ruleResolver{fields: "-"}, verdict: excluded, reason: object.ReasonFieldChanged},
 		{name: "unset by one", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`}, do: one(Put, "k", ``, 0, "a"),
@@ -145,7 +146,7 @@ func TestWhatAResolverDecides(t *testing.T) {
 		{name: "unset by the other", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{}`}, do: one(Put, "k", `{"a":13}`, 0),
 			verdict: resolved, asked: "a", want: rows{"k": `{"a":3}`}},
 		{name: "the answer takes the field away", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`}, do: one(Put, "k", `{"a":13}`, 0),
-			rule: &ruleResolver{rule: answers(value.AppendAbsent(nil))}, verdict: resolved, asked: "a", want: rows{"k": `{}`}},
+			rule: &ruleResolver{rule: answerRule(value.AppendAbsent(nil))}, verdict: resolved, asked: "a", want: rows{"k": `{}`}},
 		{
 			name: "a row that is gone", saw: rows{"k": `{"a":10}`}, runs: rows{},
 			do: one(Put, "k", `{"a":13}`, 0), verdict: excluded, reason: object.ReasonRowGone,
@@ -162,9 +163,9 @@ func TestWhatAResolverDecides(t *testing.T) {
 			verdict: resolved, want: rows{"k": `{"a":8,"b":8}`},
 		},
 		{name: "other fields inserted, no rule", runs: rows{"k": `{"a":8}`}, do: one(Insert, "k", `{"b":8}`, 0),
-			rule: &ruleResolver{fields: "a", rule: total}, verdict: excluded, reason: object.ReasonRowExists},
+			rule: &ruleResolver{fields: "a", rule: sumRule}, verdict: excluded, reason: object.ReasonRowExists},
 		{name: "inserted, one field without a rule", runs: rows{"k": `{"a":8,"b":1}`}, do: one(Insert, "k", `{"a":13,"b":2}`, 0),
-			rule: &ruleResolver{fields: "a", rule: total}, verdict: excluded, reason: object.ReasonRowExists, asked: "a"},
+			rule: &ruleResolver{fields: "a", rule: sumRule}, verdict: excluded, reason: object.ReasonRowExists, asked: "a"},
 		{
 			name: "inserted where the row went and came", saw: rows{}, runs: rows{"k": `{}`},
 			do: one(Insert, "k", `{"a":1}`, 0), verdict: resolved, want: rows{"k": `{"a":1}`},
@@ -207,7 +208,7 @@ func TestWhatAResolverDecides(t *testing.T) {
 			do:      both(one(Put, "k", `{"a":13}`, 0), one(Put, "l", `{"a":5}`, 0)),
 			verdict: resolved, asked: "a", want: rows{"k": `{"a":11}`, "l": `{"a":5}`}},
 		{name: "two rows, one without a rule", saw: rows{"k": `{"a":10}`, "l": `{"b":1}`}, runs: rows{"k": `{"a":8}`, "l": `{"b":2}`},
-			do: both(one(Put, "k", `{"a":13}`, 0), one(Put, "l", `{"b":5}`, 0)), rule: &ruleResolver{fields: "a", rule: total},
+			do: both(one(Put, "k", `{"a":13}`, 0), one(Put, "l", `{"b":5}`, 0)), rule: &ruleResolver{fields: "a", rule: sumRule},
 			verdict: excluded, reason: object.ReasonFieldChanged, op: 1, asked: "a"},
 		{name: "two rows, all written by both", saw: rows{"k": `{"a":10}`, "l": `{"a":1}`}, runs: rows{"k": `{"a":13}`, "l": `{"a":5}`},
 			do: both(one(Put, "k", `{"a":13}`, 0), one(Put, "l", `{"a":5}`, 0)), verdict: noop},
@@ -218,7 +219,7 @@ func TestWhatAResolverDecides(t *testing.T) {
 		{name: "a row made and changed on", runs: rows{"k": `{"b":2}`},
 			do:      both(one(Insert, "k", `{"a":13}`, 0), one(Put, "k", `{"b":5}`, 0)),
 			verdict: resolved, asked: "b", want: rows{"k": `{"a":13,"b":7}`}},
-		// What the source had is known before and behind the transaction, not between its operations.
+		// The source's rows are known only before and after a transaction, not between its operations.
 		{name: "a field twice", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`},
 			do: both(one(Put, "k", `{"a":11}`, 0), one(Put, "k", `{"a":13}`, 0)), verdict: excluded, reason: object.ReasonFieldChanged},
 		{name: "a field put and counted on", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`},
@@ -227,12 +228,12 @@ func TestWhatAResolverDecides(t *testing.T) {
 			do: both(one(Put, "k", `{"a":13}`, 0), one(Incr, "k", `{"b":5}`, 0)), verdict: resolved, asked: "a", want: rows{"k": `{"a":11,"b":6}`}},
 
 		{name: "left out", saw: rows{"k": `{"a":10}`}, runs: rows{"k": `{"a":8}`}, do: one(Put, "k", `{"a":13}`, 0),
-			rule: &ruleResolver{rule: excludes("not now")}, verdict: excluded, reason: object.ReasonResolver, asked: "a"},
+			rule: &ruleResolver{rule: excludeRule("not now")}, verdict: excluded, reason: object.ReasonResolver, asked: "a"},
 		{name: "left out as a whole", saw: rows{"k": `{"a":10}`, "l": `{"a":1}`}, runs: rows{"k": `{"a":10}`, "l": `{"a":2}`},
-			do: both(one(Put, "k", `{"a":13}`, 0), one(Put, "l", `{"a":5}`, 0)), rule: &ruleResolver{rule: excludes("not now")},
+			do: both(one(Put, "k", `{"a":13}`, 0), one(Put, "l", `{"a":5}`, 0)), rule: &ruleResolver{rule: excludeRule("not now")},
 			verdict: excluded, reason: object.ReasonResolver, op: 1, asked: "a"},
 		{name: "inserted and left out", runs: rows{"k": `{"a":8}`}, do: one(Insert, "k", `{"a":13}`, 0),
-			rule: &ruleResolver{rule: excludes("not now")}, verdict: excluded, reason: object.ReasonResolver, asked: "a"},
+			rule: &ruleResolver{rule: excludeRule("not now")}, verdict: excluded, reason: object.ReasonResolver, asked: "a"},
 		{name: "what fits no column comes first", saw: rows{"k": `{"a":10}`},
 			runs: rows{"": schema, "k": `{"a":8}`}, do: one(Put, "k", `{"a":"x"}`, 0),
 			verdict: excluded, reason: object.ReasonType},
@@ -242,13 +243,13 @@ func TestWhatAResolverDecides(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			rule := test.rule
 			if rule == nil {
-				rule = &ruleResolver{rule: total}
+				rule = &ruleResolver{rule: sumRule}
 			}
 			rt, saw, target := NewRuntime(), stateOf(t, test.saw), stateOf(t, test.runs)
 			names, payload := author(t, saw, test.do...)
 			tx, dict := &object.Transaction{Payload: payload}, rt.Prepare(names)
-			m := &execution.MergeContext{Resolver: rule, Sides: sides(t, rt, tx, dict, saw)}
-			out, err := merged(t, rt, tx, dict, m, target)
+			m := &execution.MergeContext{Resolver: rule, Sides: sourceSides(t, rt, tx, dict, saw)}
+			out, err := runInMerge(t, rt, tx, dict, m, target)
 			must.Do(t, err)
 			if out.Verdict != test.verdict || strings.Join(rule.asked, " ") != test.asked {
 				t.Errorf("%v, asked about %q; want %v, %q", out.Verdict, rule.asked, test.verdict, test.asked)
@@ -267,21 +268,22 @@ func TestWhatAResolverDecides(t *testing.T) {
 	}
 }
 
-// changedBoth is a put of a=13 that saw a=10, merged where a is 8.
-func changedBoth(t *testing.T, r *ruleResolver, target string, change func(*execution.Side)) (*execution.Outcome, error) {
+// mergeConflictingPut merges a put that changes a from 10 to 13 into a state that holds the row target. If
+// change is not nil, it first modifies the source's side.
+func mergeConflictingPut(t *testing.T, r *ruleResolver, target string, change func(*execution.Side)) (*execution.Outcome, error) {
 	t.Helper()
 	rt, saw := NewRuntime(), stateOf(t, rows{"k": `{"a":10}`})
 	names, payload := author(t, saw, spec(t, Put, "k", `{"a":13}`, 0))
 	tx, dict := &object.Transaction{Payload: payload}, rt.Prepare(names)
-	m := &execution.MergeContext{Resolver: r, Sides: sides(t, rt, tx, dict, saw)}
+	m := &execution.MergeContext{Resolver: r, Sides: sourceSides(t, rt, tx, dict, saw)}
 	if change != nil {
 		change(&m.Sides[0])
 	}
-	return merged(t, rt, tx, dict, m,
+	return runInMerge(t, rt, tx, dict, m,
 		stateOf(t, rows{"": `{"key":["id"],"col":{"id":["text",0],"a":["integer",1],"b":["any",2]}}`, "k": target}))
 }
 
-// Without the source's row as its author saw it nobody is asked.
+// The resolver is not called unless the source's row is known as the author saw it.
 func TestConflictStaysWhereTheSourceIsNotKnown(t *testing.T) {
 	for name, change := range map[string]func(*execution.Side){
 		"another row":         func(s *execution.Side) { s.Key = stateKey(t, "other") },
@@ -290,35 +292,35 @@ func TestConflictStaysWhereTheSourceIsNotKnown(t *testing.T) {
 		"another outcome":     func(s *execution.Side) { s.Theirs = rowOf(t, `{"a":14}`) },
 		"the row was deleted": func(s *execution.Side) { s.Theirs = nil },
 	} {
-		r := &ruleResolver{rule: total}
-		out, err := changedBoth(t, r, `{"a":8}`, change)
+		r := &ruleResolver{rule: sumRule}
+		out, err := mergeConflictingPut(t, r, `{"a":8}`, change)
 		if err != nil || out.Verdict != object.VerdictExcluded || out.Exclusion.Reason != object.ReasonFieldChanged || len(r.asked) > 0 {
 			t.Errorf("%s: %v, %+v, asked about %q", name, err, out.Exclusion, r.asked)
 		}
 	}
 }
 
-// What the column does not take is an error with the cell's name, not a verdict.
+// An answer that does not fit the column causes an error that names the cell, not a verdict.
 func TestAnswersThatDoNotFit(t *testing.T) {
 	sentinel := fmt.Errorf("%w: line 3", execution.ErrResolver)
 	for _, test := range []struct {
 		name, says string
 		rule       func(_, _, _ []byte) (execution.Resolution, error)
 	}{
-		{"a text for an integer", `t.a: the answer "x" does not fit: type`, answers(value.AppendText(nil, "x"))},
+		{"a text for an integer", `t.a: the answer "x" does not fit: type`, answerRule(value.AppendText(nil, "x"))},
 		{"the rule fails", "line 3", func(_, _, _ []byte) (execution.Resolution, error) { return execution.Resolution{}, sentinel }},
 	} {
-		out, err := changedBoth(t, &ruleResolver{rule: test.rule}, `{"a":8}`, nil)
+		out, err := mergeConflictingPut(t, &ruleResolver{rule: test.rule}, `{"a":8}`, nil)
 		if !errors.Is(err, execution.ErrResolver) || !strings.Contains(err.Error(), test.says) {
 			t.Errorf("%s: %v, %v", test.name, err, out.Verdict)
 		}
 	}
 }
 
-// A rule sees the fields that it looks at and the one it decides, and no other.
+// A rule sees only the field that it decides, and the fields that it declares in Looks.
 func TestRulesSeeWhatTheyLookAt(t *testing.T) {
-	r := &ruleResolver{looks: []string{"c", "b", "a"}, rule: total}
-	if _, err := changedBoth(t, r, `{"a":8,"b":1,"d":2}`, nil); err != nil || len(r.ours) != 1 || r.ours[0] != `{"a":8,"b":1}` {
+	r := &ruleResolver{looks: []string{"c", "b", "a"}, rule: sumRule}
+	if _, err := mergeConflictingPut(t, r, `{"a":8,"b":1,"d":2}`, nil); err != nil || len(r.ours) != 1 || r.ours[0] != `{"a":8,"b":1}` {
 		t.Errorf("%v, ours is %q", err, r.ours)
 	}
 }
@@ -328,7 +330,7 @@ func TestReasonsAreCutAtACharacter(t *testing.T) {
 		"short", strings.Repeat("x", 256), strings.Repeat("x", 257), strings.Repeat("é", 200),
 		"x" + strings.Repeat("é", 200), strings.Repeat("𝄞", 100),
 	} {
-		out, err := changedBoth(t, &ruleResolver{rule: excludes(reason)}, `{"a":8}`, nil)
+		out, err := mergeConflictingPut(t, &ruleResolver{rule: excludeRule(reason)}, `{"a":8}`, nil)
 		must.Do(t, err)
 		found := string(out.Exclusion.Found)
 		last, _ := utf8.DecodeRuneInString(reason[len(found)%len(reason):])
@@ -339,9 +341,9 @@ func TestReasonsAreCutAtACharacter(t *testing.T) {
 	}
 }
 
-// On any state a resolver changes nothing of what the plain rules apply, asks only about
-// what they exclude for a disagreement, reads nothing that was not declared, and grows no row
-// by more than was.
+// On any state, a resolver does not change the outcome of a transaction that applies without it, and is
+// called only for a transaction that would be excluded for a conflict. It reads only declared rows, and grows
+// no row by more than was declared.
 func TestResolverLeavesTheRestAlone(t *testing.T) {
 	g := generator{random.New(t)}
 	rt := NewRuntime()
@@ -355,9 +357,9 @@ func TestResolverLeavesTheRestAlone(t *testing.T) {
 			return execution.Resolution{Value: long}, nil
 		}}
 		plain, target := at.state(t), at.state(t)
-		want, err := merged(t, rt, tx, dict, &execution.MergeContext{}, plain)
+		want, err := runInMerge(t, rt, tx, dict, &execution.MergeContext{}, plain)
 		must.Do(t, err)
-		got, err := merged(t, rt, tx, dict, &execution.MergeContext{Resolver: r, Sides: sides(t, rt, tx, dict, saw.state(t))}, target)
+		got, err := runInMerge(t, rt, tx, dict, &execution.MergeContext{Resolver: r, Sides: sourceSides(t, rt, tx, dict, saw.state(t))}, target)
 		if errors.Is(err, execution.ErrResolver) { // the answer does not fit the column
 			continue
 		}

@@ -9,8 +9,8 @@ import (
 
 // Limits of a row.
 const (
-	MaxRowBytes   = rowcodec.MaxBytes   // of an encoded row, in which a long value is only a reference
-	ShortRowBytes = rowcodec.ShortBytes // the limit in edition 0
+	MaxRowBytes   = rowcodec.MaxBytes   // size of an encoded row, in which a long value is only a reference
+	ShortRowBytes = rowcodec.ShortBytes // size of an encoded row in edition 0
 )
 
 // ErrRowTooLarge is wrapped when a row exceeds a limit.

@@ -10,7 +10,7 @@ import (
 	"aergo/table/value"
 )
 
-// TestFinderAgreesWithLookup asks for fields of wide rows in any order.
+// TestFinderAgreesWithLookup looks up fields of wide rows in random order, and compares a Finder with Lookup.
 func TestFinderAgreesWithLookup(t *testing.T) {
 	r := random.New(t)
 	var rows [][]byte

@@ -19,19 +19,19 @@ type Runner struct {
 	merge    *execution.MergeContext // nil outside merges
 	resolved bool                    // the resolver has decided some cell
 	waived   bool                    // a failed precondition was waived without asking the resolver
-	hasRules bool                    // a touched table has rules, or gets some
+	hasRules bool                    // a touched table has rules, or the transaction may add rules
 }
 
 // NewRunner returns a runner.
 func NewRunner() *Runner { return &Runner{} }
 
-// checkMode is how a step treats preconditions.
+// checkMode says how Runner.step treats the preconditions of an operation.
 type checkMode uint8
 
 const (
-	strict   checkMode = iota // each must hold
-	converge                  // each must hold, or its effect must be in place already
-	forced                    // they are ignored
+	strict   checkMode = iota // each precondition must hold
+	converge                  // each precondition must hold, or its effect must already be in place
+	forced                    // preconditions are ignored
 )
 
 // failure is the reason why an operation does not apply. The zero value means success.
@@ -39,8 +39,8 @@ type failure struct {
 	reason object.Reason
 	field  string
 	found  []byte
-	// precondition is set if the state differs from the state that the author saw, as opposed to the
-	// operation being invalid.
+	// precondition is set if the operation failed because the state differs from the state that the author
+	// saw, and not because it is invalid.
 	precondition bool
 }
 
@@ -168,7 +168,7 @@ func (r *Runner) runIndependent(ops []Op, out *execution.Outcome) error {
 	return nil
 }
 
-// pushEffect adds the effect of the step just made, for operation i, to the overlay.
+// pushEffect adds the effect of operation i, which has just run, to the overlay.
 func (r *Runner) pushEffect(i int) error {
 	e := &r.steps.Effects[len(r.steps.Effects)-1]
 	e.Op = uint64(i)
@@ -227,7 +227,7 @@ func (r *Runner) isNoop(ops []Op) (bool, error) {
 	return true, nil
 }
 
-// isInPlace reports whether applying e would leave the state unchanged.
+// isInPlace reports whether the state already has the result of e, so that applying e would change nothing.
 func (r *Runner) isInPlace(e *execution.Effect) (bool, error) {
 	switch e.Kind {
 	case execution.EffectPut:

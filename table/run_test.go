@@ -10,7 +10,8 @@ import (
 
 type rows = map[string]string
 
-// TestRules: an author sees one state and the transaction runs on another.
+// TestRules authors each transaction on one state and runs it on another, and checks the verdict and the
+// resulting rows.
 func TestRules(t *testing.T) {
 	const applied, noop, excluded = object.VerdictApplied, object.VerdictNoop, object.VerdictExcluded
 	one := func(c Code, k, fields string, flags Flags, unset ...string) []Spec {
@@ -191,7 +192,7 @@ func TestRules(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			saw := stateOf(t, test.saw)
 			names, payload := author(t, saw, test.do...)
-			b := newBench()
+			b := newTestExecutor()
 			b.state = stateOf(t, test.runs)
 			before := b.state.rows(t)
 			out := b.run(t, names, payload)

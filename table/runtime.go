@@ -21,7 +21,7 @@ import (
 // Runtime is safe for concurrent use.
 type Runtime struct {
 	scratch sync.Pool
-	finders sync.Pool // for rows with many fields
+	finders sync.Pool // reusable Finders, for rows with many fields
 	rules   operation.Rules
 }
 
@@ -50,10 +50,10 @@ func newRuntime(rules operation.Rules) *Runtime {
 // Edition returns the edition whose rules the runtime follows.
 func (rt *Runtime) Edition() uint64 { return rt.rules.Edition }
 
-// Prepare returns a chunk's dictionary in the form that the other methods take.
+// Prepare converts a chunk's dictionary of names to the dict argument that the other methods take.
 func (rt *Runtime) Prepare(names []string) any { return operation.NewDictWithRules(names, rt.rules) }
 
-// dictOf returns the dictionary for the payload of tx, or nil if tx is malformed whatever its payload.
+// dictOf returns the dictionary for the payload of tx, or nil if tx is malformed regardless of its payload.
 func dictOf(tx *object.Transaction, dict any) *Dict {
 	if tx.Kind != object.TransactionOperations || tx.CostLimit != 0 || len(tx.FeePayer) != 0 {
 		return nil
@@ -65,8 +65,8 @@ func dictOf(tx *object.Transaction, dict any) *Dict {
 	return d
 }
 
-// AppendRowKey appends to dst the state key of the only row that tx names, and also returns the state key of
-// its table's schema: see execution.PlainDeclarer.
+// AppendRowKey is for a transaction that names only one row. It appends the state key of that row to dst, and
+// also returns the state key of the table's schema. See execution.PlainDeclarer.
 func AppendRowKey(dst []byte, tx *object.Transaction, dict any) (keys, schemaKey []byte) {
 	d := dictOf(tx, dict)
 	if d == nil {
@@ -114,8 +114,8 @@ func (rt *Runtime) Declare(tx *object.Transaction, dict any, resolver execution.
 	}
 }
 
-// ChangesRules reports whether op changes the rules that are in force for its table. From edition 3 on, a
-// drop does that without naming them.
+// ChangesRules reports whether op changes the rules that are in force for its table. From edition 3 on,
+// dropping a table or a column changes its rules without naming them.
 func (rt *Runtime) ChangesRules(op *Op) bool {
 	if op.Code != Define {
 		return false
@@ -142,9 +142,9 @@ func (d declarer) Declare(tx *object.Transaction, dict any, resolver execution.R
 func (d declarer) DeclareRuled(*execution.Ruling, func(execution.Access)) error { return nil }
 
 // Run executes tx on view and fills in out: see Runner.Run. m is nil outside merges. If m has a ruling
-// (effects that the merge has computed), it replaces the operations. Otherwise operations whose changes
-// cancel out or are already in place (see Settler) are dropped first, and the transaction is a no-op if none
-// remains.
+// (effects that the merge has computed), these effects are applied instead of the operations. Otherwise Run
+// first drops the operations whose changes cancel out or are already present on the target (see [Settler]).
+// The transaction is a no-op if no operation remains.
 func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
 	buf := rt.scratch.Get().(*scratch)
 	defer rt.scratch.Put(buf)
@@ -295,10 +295,11 @@ func (rt *Runtime) ForceEffects(effects []execution.Effect, to *object.ChunkBuil
 	return nil
 }
 
-// deltaCodes maps each kind of delta effect to the operation that has it.
+// deltaCodes maps each kind of delta effect to the code of the operation that produces it.
 var deltaCodes = map[execution.FieldEffectKind]Code{execution.FieldIncr: Incr, execution.FieldAdd: Append, execution.FieldRemove: Remove}
 
-// Force adds to a chunk a copy of tx without preconditions, leaving out the settled cells.
+// Force adds to a chunk a copy of tx without preconditions. It leaves out the cells that, according to
+// settled, need no change (see [Settler]).
 func (rt *Runtime) Force(tx *object.Transaction, dict any, settled *execution.Settlement, to *object.ChunkBuilder) error {
 	buf := rt.scratch.Get().(*scratch)
 	defer rt.scratch.Put(buf)

@@ -44,9 +44,9 @@ type Schema struct {
 	Rules []value.Field `json:",omitempty"`
 	// Indexes holds the declared indexes, sorted by name.
 	Indexes []Index `json:",omitempty"`
-	// Notes holds the texts that higher layers keep about the table, by name: see note.go.
+	// Notes holds the metadata that higher layers store about the table, by name: see note.go.
 	Notes map[string]string `json:",omitempty"`
-	// Suspended holds the IDs of the dropped columns whose rules are still among Rules, but out of force.
+	// Suspended holds the IDs of the dropped columns whose rules are still in Rules, but are not enforced.
 	Suspended []string `json:",omitempty"`
 	// Name is the table's name if it has been renamed.
 	Name string `json:",omitempty"`
@@ -57,10 +57,10 @@ type Schema struct {
 	keyTypes []value.Type
 	shown    []shownColumn     // sorted by ID
 	altered  []shownColumn     // the subset of shown whose values Show may change
-	retyped  map[string]Column // the definitions of the columns whose type has changed since, by ID
+	retyped  map[string]Column // original definitions of the columns whose type has changed, by ID
 	open     bool
-	strict   bool   // no numbers or bools in text columns, as in edition 0
-	edition  uint64 // of the block that reads it; 0 outside blocks
+	strict   bool   // text columns reject numbers and bools, as in edition 0
+	edition  uint64 // edition of the block that reads the schema; 0 outside blocks
 }
 
 // columnInfo holds the attributes of a column that execution checks.
@@ -68,7 +68,7 @@ type columnInfo struct {
 	typ     value.Type
 	inKey   bool
 	dropped bool
-	lenient bool // accepts exceptions, in the editions that have them
+	lenient bool // the column accepts exceptions, if the edition allows them
 }
 
 // Fields returns the fields of the schema row that encodes s, ascending by name.
@@ -117,7 +117,8 @@ func (s *Schema) Column(name string) (Column, bool) {
 	return s.Columns[i], true
 }
 
-// Suspends reports whether a rule about the columns with these IDs is out of force, because one is dropped.
+// Suspends reports whether a rule on the columns with the given IDs is not enforced, because one of the
+// columns is dropped.
 func (s *Schema) Suspends(ids []string) bool {
 	return slices.ContainsFunc(ids, func(id string) bool { return slices.Contains(s.Suspended, id) })
 }
@@ -240,10 +241,12 @@ func parseKeyColumns(v []byte) ([]string, bool) {
 // maxKeyColumns is the maximum number of columns in a key.
 const maxKeyColumns = 64
 
-// Fits returns why a field cannot hold a value, or object.ReasonNone if it can. It allows no exceptions.
+// Fits returns the reason why a field cannot hold the value v, or object.ReasonNone if it can. Unlike FitsIn,
+// it rejects any text that does not fit the column's type.
 func (s *Schema) Fits(field string, v []byte) object.Reason { return s.checkValue(field, v) }
 
-// FitsIn is like Fits, but allows exceptions if the edition does.
+// FitsIn is like Fits, but accepts text that does not fit the column's type (see [Exception]) if the edition
+// allows that.
 func (s *Schema) FitsIn(edition uint64, field string, v []byte) object.Reason {
 	if s == nil {
 		return object.ReasonNone
@@ -263,7 +266,7 @@ func (s *Schema) checkValue(name string, v []byte) object.Reason {
 	return s.checkColumnValue(info, ok, v)
 }
 
-// checkColumnValue is checkValue for the result of a lookup in s.byID.
+// checkColumnValue is like checkValue, for a caller that has already looked up the column in s.byID.
 func (s *Schema) checkColumnValue(info columnInfo, ok bool, v []byte) object.Reason {
 	switch {
 	case len(s.byID) == 0 || value.Absent(v):
@@ -280,8 +283,9 @@ func (s *Schema) checkColumnValue(info columnInfo, ok bool, v []byte) object.Rea
 	return object.ReasonNone
 }
 
-// columnCache holds the columns of the fields of the last operations, by position. The operations of an
-// import all have the same fields, so comparing names is cheaper than looking them up.
+// columnCache caches the column lookups for the fields of recent operations, by field position. The
+// operations of an import all have the same fields, so comparing a name with the cached name is cheaper than
+// a map lookup.
 type columnCache []cachedColumn
 
 type cachedColumn struct {
@@ -391,7 +395,7 @@ type cachedSchema struct {
 // maxCachedSchemas bounds the cache, which is emptied when it is full.
 const maxCachedSchemas = 256
 
-// setEdition selects the edition for parsed schemas, and empties the cache if that changes.
+// setEdition selects the edition for parsed schemas, and empties the cache if the edition changes.
 func (c *schemaCache) setEdition(edition uint64) {
 	if c.edition != edition {
 		*c = schemaCache{edition: edition}

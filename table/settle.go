@@ -37,7 +37,7 @@ type rowChange struct {
 
 	begun       bool
 	sawRow      bool   // the row existed before the first operation
-	firstRow    []byte // its version then, if the first operation records it
+	firstRow    []byte // the row's initial version, if the first operation records it
 	exists      bool   // the row exists after the last operation
 	whole       bool   // fields holds the entire row
 	fields      map[string]*fieldChange
@@ -131,7 +131,8 @@ func (s *Settler) Keys() [][]byte {
 	return s.keys
 }
 
-// Decide returns the settlement, given the target's rows for Keys. A nil row is absent.
+// Decide returns the rows and fields that the merge need not change. rows holds the target's row for each key
+// that Keys has returned, or nil if that row is absent.
 func (s *Settler) Decide(rows [][]byte) *execution.Settlement {
 	settled := map[string]*execution.SettledRow{}
 	for i, k := range s.keys {
@@ -142,7 +143,8 @@ func (s *Settler) Decide(rows [][]byte) *execution.Settlement {
 	return execution.NewSettlement(settled)
 }
 
-// settledCells returns the cells that are settled on a target that holds row, or nil if there are none.
+// settledCells returns the cells that the merge need not change, given the target's version of the row. It
+// returns nil if there are none.
 func (c *rowChange) settledCells(row []byte) *execution.SettledRow {
 	all := &execution.SettledRow{All: true}
 	switch {
@@ -159,8 +161,8 @@ func (c *rowChange) settledCells(row []byte) *execution.SettledRow {
 			return all
 		}
 	}
-	// Single fields can be left out only of puts. An operation on the whole row would write them anyway, and
-	// records only the row's version, not the fields that it saw.
+	// Only a put can have single fields left out. An operation on the whole row would write these fields
+	// anyway, and it records only a hash of the row that its author saw, not the individual fields.
 	if c.wasReplaced {
 		return nil
 	}
@@ -185,7 +187,7 @@ func (c *rowChange) settledCells(row []byte) *execution.SettledRow {
 	return &execution.SettledRow{Fields: fields}
 }
 
-// finalRow returns the row after the last operation. It requires c.whole.
+// finalRow returns the row after the last operation. c.whole must be set.
 func (c *rowChange) finalRow() []byte {
 	var fields []value.Field
 	for name, f := range c.fields {

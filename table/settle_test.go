@@ -8,8 +8,8 @@ import (
 	"aergo/table/execution"
 )
 
-// story is transactions of one branch, each authored on what the ones before it left.
-type story struct {
+// txSequence is the transactions of one branch, each authored on the state that the previous ones left.
+type txSequence struct {
 	t    testing.TB
 	rt   *Runtime
 	at   state
@@ -17,11 +17,11 @@ type story struct {
 	dict []any
 }
 
-func newStory(t testing.TB, base state) *story {
-	return &story{t: t, rt: NewRuntime(), at: base.clone()}
+func newTxSequence(t testing.TB, base state) *txSequence {
+	return &txSequence{t: t, rt: NewRuntime(), at: base.clone()}
 }
 
-func (s *story) does(specs ...Spec) {
+func (s *txSequence) add(specs ...Spec) {
 	s.t.Helper()
 	names, payload := author(s.t, s.at, specs...)
 	tx, dict := object.Transaction{Payload: payload}, s.rt.Prepare(names)
@@ -33,7 +33,7 @@ func (s *story) does(specs ...Spec) {
 	s.txs, s.dict = append(s.txs, tx), append(s.dict, dict)
 }
 
-func (s *story) run(tx *object.Transaction, dict any, view execution.View, settled *execution.Settlement) *execution.Outcome {
+func (s *txSequence) run(tx *object.Transaction, dict any, view execution.View, settled *execution.Settlement) *execution.Outcome {
 	s.t.Helper()
 	out := &execution.Outcome{}
 	if err := s.rt.Run(tx, dict, view, &execution.MergeContext{Settled: settled}, out); err != nil {
@@ -42,8 +42,8 @@ func (s *story) run(tx *object.Transaction, dict any, view execution.View, settl
 	return out
 }
 
-// settle returns what the story settles on a target.
-func (s *story) settle(target state) *execution.Settlement {
+// settle returns the settlement of the sequence against target.
+func (s *txSequence) settle(target state) *execution.Settlement {
 	s.t.Helper()
 	settler := s.rt.Settle()
 	for i := range s.txs {
@@ -63,14 +63,14 @@ func (s *story) settle(target state) *execution.Settlement {
 	return settler.Decide(rows)
 }
 
-// A transaction is run without what was settled; what it says of its operations counts them
-// as they were signed.
+// A transaction runs without its settled operations, but an exclusion still numbers the operations as they
+// were signed.
 func TestRunWithoutWhatIsSettled(t *testing.T) {
 	base := stateOf(t, rows{"a": `{"n":0}`, "b": `{"n":0}`, "c": `{"n":0}`})
-	s := newStory(t, base)
-	s.does(spec(t, Put, "a", `{"n":1}`, 0), spec(t, Put, "b", `{"n":1}`, 0), spec(t, Put, "c", `{"n":1}`, 0))
-	s.does(spec(t, Put, "a", `{"n":0}`, 0))
-	s.does(spec(t, Put, "b", `{"m":1}`, 0))
+	s := newTxSequence(t, base)
+	s.add(spec(t, Put, "a", `{"n":1}`, 0), spec(t, Put, "b", `{"n":1}`, 0), spec(t, Put, "c", `{"n":1}`, 0))
+	s.add(spec(t, Put, "a", `{"n":0}`, 0))
+	s.add(spec(t, Put, "b", `{"m":1}`, 0))
 	target := stateOf(t, rows{"a": `{"n":9}`, "b": `{"n":0}`, "c": `{"n":7}`})
 	settled := s.settle(target)
 	first := s.run(&s.txs[0], s.dict[0], target, settled)
@@ -89,7 +89,8 @@ func TestRunWithoutWhatIsSettled(t *testing.T) {
 	}
 }
 
-// What is settled in a row that several operations touch, and on which target.
+// TestSettledCells checks which cells of a row are settled, for various sequences of operations on the row
+// and various targets.
 func TestSettledCells(t *testing.T) {
 	for _, test := range []struct {
 		name   string
@@ -97,7 +98,7 @@ func TestSettledCells(t *testing.T) {
 		story  []Spec
 		target rows
 		all    bool
-		fields string // those of a, b and c that are settled
+		fields string // which of the fields a, b and c are settled
 	}{
 		{"one operation", rows{"r": `{"a":0}`}, []Spec{spec(t, Put, "r", `{"a":1}`, 0)}, rows{"r": `{"a":1}`}, false, ""},
 		{
@@ -168,9 +169,9 @@ func TestSettledCells(t *testing.T) {
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			s := newStory(t, stateOf(t, test.base))
+			s := newTxSequence(t, stateOf(t, test.base))
 			for i := range test.story {
-				s.does(test.story[i])
+				s.add(test.story[i])
 			}
 			row := s.settle(stateOf(t, test.target)).Row(stateKey(t, "r"))
 			if (row != nil && row.All) != test.all {
@@ -189,8 +190,8 @@ func TestSettledCells(t *testing.T) {
 	}
 }
 
-// TestSettlerLeavesRowsNamedOnce: a row that the filter takes for another, and that only
-// one operation names, is left to the plain rules.
+// TestSettlerLeavesRowsNamedOnce checks that a row that only one operation touches is left to the ordinary
+// rules, even if the filter mistakes it for a repeated row.
 func TestSettlerLeavesRowsNamedOnce(t *testing.T) {
 	saw := rows{"k": `{"a":1}`}
 	names, payload := author(t, stateOf(t, saw), spec(t, Put, "k", `{"a":1}`, 0))

@@ -14,7 +14,7 @@ type shownColumn struct {
 	id, name string
 	typ      value.Type
 	dropped  bool
-	inKey    bool // only rows written under an earlier key store such a field
+	inKey    bool // a key column; only rows written under an earlier key store its field
 }
 
 // altersField reports whether Show changes a field of this column that holds enc.
@@ -75,7 +75,8 @@ func (s *Schema) altersRow(row []byte) bool {
 	return false
 }
 
-// isBefore reports whether a name sorts before another. Their first bytes mostly decide, without a call.
+// isBefore reports whether name sorts before other. It compares the first bytes inline, which usually avoids
+// a function call.
 func isBefore(name []byte, other string) bool {
 	if len(name) > 0 && len(other) > 0 && name[0] != other[0] {
 		return name[0] < other[0]

@@ -12,7 +12,7 @@ import (
 	"aergo/table/value"
 )
 
-// state is rows by state key, as a View that confines nothing.
+// state is a map of rows by state key. As a View, it allows every access.
 type state map[string][]byte
 
 func (s state) Exists(k []byte) (bool, error) {
@@ -34,7 +34,7 @@ func (s state) Row(k []byte) ([]byte, bool, error) {
 	return row, ok, nil
 }
 
-// Rows is part of execution.View, which table operations have no use for.
+// Rows implements execution.View. Table operations never call it.
 func (s state) Rows([]byte, func(key, row []byte) (bool, error)) error {
 	return execution.ErrUndeclared
 }
@@ -51,7 +51,7 @@ func (s state) Bearer([object.PublicSize]byte) (string, uint64) { return "", 0 }
 
 func (s state) CallSteps() uint64 { return 0 }
 
-// apply makes the effects of an applied outcome.
+// apply applies the effects of out to s.
 func (s state) apply(t testing.TB, out *execution.Outcome) {
 	t.Helper()
 	for i := range out.Effects {
@@ -78,7 +78,7 @@ func (s state) clone() state {
 	return c
 }
 
-// confinedView refuses what a transaction did not declare.
+// confinedView is a View that refuses any access that the transaction did not declare.
 type confinedView struct {
 	execution.View
 	declared map[string]execution.Mode
@@ -131,7 +131,7 @@ func (c *confinedView) Row(k []byte) ([]byte, bool, error) {
 	return c.View.Row(k)
 }
 
-// checkEffects says whether effects stay within what was declared as written.
+// checkEffects fails the test if an effect writes anything that was not declared as written.
 func (c *confinedView) checkEffects(t testing.TB, effects []execution.Effect) {
 	t.Helper()
 	for i := range effects {
@@ -159,17 +159,17 @@ type dictionary struct{ *object.ChunkBuilder }
 
 func newDictionary() dictionary { return dictionary{object.NewChunkBuilder()} }
 
-// bench runs payloads the whole way: decode, declare, run confined, apply.
-type bench struct {
+// testExecutor takes payloads through every stage: decode, declare, run with confined access, and apply.
+type testExecutor struct {
 	state  state
 	runner *Runner
 	out    execution.Outcome
 }
 
-func newBench() *bench { return &bench{state: state{}, runner: NewRunner()} }
+func newTestExecutor() *testExecutor { return &testExecutor{state: state{}, runner: NewRunner()} }
 
-// run executes a payload on the bench's state and applies it.
-func (b *bench) run(t testing.TB, names []string, payload []byte) *execution.Outcome {
+// run executes a payload on the executor's state, and applies the outcome.
+func (b *testExecutor) run(t testing.TB, names []string, payload []byte) *execution.Outcome {
 	t.Helper()
 	ops, err := NewDecoder(NewDict(names)).Decode(payload)
 	if err != nil {
@@ -190,7 +190,7 @@ func (b *bench) run(t testing.TB, names []string, payload []byte) *execution.Out
 	return &b.out
 }
 
-// author makes a payload as somebody who sees s does.
+// author encodes specs as a payload, with the preconditions of an author who sees s.
 func author(t testing.TB, s state, specs ...Spec) (names []string, payload []byte) {
 	t.Helper()
 	d := newDictionary()
@@ -201,7 +201,7 @@ func author(t testing.TB, s state, specs ...Spec) (names []string, payload []byt
 	return d.Names(), payload
 }
 
-// jsonFields reads a row or the fields of an operation.
+// jsonFields parses a JSON object as the fields of a row or an operation.
 func jsonFields(t testing.TB, text string) []value.Field {
 	t.Helper()
 	fields, err := value.ParseJSONObject([]byte(text))
@@ -227,7 +227,7 @@ func stateKey(t testing.TB, k string) []byte {
 	return b
 }
 
-// stateOf makes a state of rows of the table t, by key, and perhaps a schema, under "".
+// stateOf returns a state with the given JSON rows of table t, by key. The key "" holds the schema, if any.
 func stateOf(t testing.TB, rows map[string]string) state {
 	t.Helper()
 	s := state{}
@@ -258,7 +258,7 @@ func (s state) rows(t testing.TB) map[string]string {
 	return rows
 }
 
-// spec reads an operation on the table t: fields is JSON or empty.
+// spec returns an operation on table t. fields is a JSON object, or empty.
 func spec(t testing.TB, c Code, k, fields string, flags Flags, unset ...string) Spec {
 	t.Helper()
 	s := Spec{Code: c, Table: "t", Flags: flags, Unset: unset}

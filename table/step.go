@@ -13,7 +13,8 @@ import (
 	"aergo/table/value"
 )
 
-// source is the state that a step reads: the view itself, or the overlay of the earlier steps.
+// source is the state that an operation reads: the view itself, or the view overlaid with the effects of the
+// transaction's earlier operations.
 type source interface {
 	execution.Reader
 	// kind returns the kind of a field's value, KindAbsent if there is none.
@@ -23,8 +24,8 @@ type source interface {
 	contains(key []byte, name string, element []byte) (has, known bool, err error)
 }
 
-// step checks one operation and, unless it fails, appends its effect to out. In mode converge, if the effect
-// is already in place, it sets the verdict to no-op instead.
+// step checks one operation and, unless the operation fails, appends its effect to out. If m is converge and
+// the state already has the operation's result, step sets the verdict to no-op instead.
 func (r *Runner) step(op *Op, src source, m checkMode, out *execution.Outcome) (failure, error) {
 	if op.Code == Define {
 		return r.stepFieldwise(op, nil, src, m, out)
@@ -150,9 +151,9 @@ func (r *Runner) checkArg(op *Op, schema *Schema, i int) object.Reason {
 
 func (r *Runner) hasSchemaCells() bool { return editions.Of(r.schemas.edition).SchemaCells }
 
-// checkValue is checkArg for an operation on a row. From edition 3 on, merges leave values in rows that no
-// longer fit their columns. A forced operation may write such values too, so that they can be chosen, and
-// their rows restored.
+// checkValue is checkArg for an operation on a row. From edition 3 on, merges can leave values in rows that
+// do not fit their columns. A forced operation may write such values too, so that a user can choose them to
+// resolve a conflict, or restore their rows.
 func (r *Runner) checkValue(op *Op, schema *Schema, i int) object.Reason {
 	arg := &op.Fields[i]
 	if op.Flags&Force != 0 && r.hasSchemaCells() && schema.onceAccepted(arg.Name, arg.Value) {

@@ -19,62 +19,71 @@ import (
 	"aergo/table"
 )
 
-// The details of a workbook (see form.Details) are kept in step like the cells of a table, from three sides:
-// the shared fields, the fields as they were when the file last got them (bookState.Details), and the user's
-// changes since the copy. A shared field that differs from the remembered one is a colleague's change, which
-// is patched into the file (bookwrite.go). If the user has changed the same address, neither is overwritten.
+// A workbook's form is everything in it except the values of its tables. Changes to its cells, formats,
+// sheets and charts are stored as details ([form.Details]), which are merged three ways, like the cells of a
+// table. The three sides are the details shared in the repository, the details as the file last received them
+// (bookState.Details), and the user's changes since aergo stored its copy of the file. A shared detail that
+// differs from the remembered detail is a colleague's change, which is patched into the file (bookwrite.go).
+// If the user has changed the same address, neither side is overwritten.
 //
 // A program that had the file open while aergo patched it saves the earlier form over the new one. So the
-// forms since the user's last save are remembered, and the changes count from the one that the file descends
-// from. The file then simply lacks some shared details, and gets them again.
+// forms since the user's last save are remembered, and the user's changes are computed against the form from
+// which the user's edits started. The file then simply lacks some shared details, and receives them again.
 
-// bookState is what is remembered of one version of a workbook's form.
+// bookState is the recorded state of one version of a workbook's form, which is everything in the workbook
+// except the values of its tables.
 type bookState struct {
-	// Details are the shared details that the version has.
+	// Details are the changes to cells, formats, sheets and charts that are shared in the repository and that
+	// this version includes.
 	Details form.Details `json:"details,omitempty"`
-	// Outline is nil while every sheet, row and column has its first name.
+	// Outline is nil as long as every sheet, row and column has its original name.
 	Outline workbook.Outline `json:"outline,omitempty"`
-	// Tables are the other tables that the shared form lists.
+	// Tables lists the workbook's tables other than its main table, according to the form shared in the
+	// repository.
 	Tables []string `json:"tables,omitempty"`
 }
 
-// earlierForm is a form that aergo has replaced since the user saved the workbook.
+// earlierForm is a version of a workbook's form (its content other than table values) that aergo has
+// overwritten since the user last saved the workbook.
 type earlierForm struct {
 	bookState
 	Shared   string `json:"shared"`   // as in formState
-	Snapshot string `json:"snapshot"` // names a workbook.Snapshot in JSON
-	// Version is the one that the workbook carried then, and Next the one that it got.
+	Snapshot string `json:"snapshot"` // the name of a stored content with a workbook.Snapshot in JSON
+	// Version is the version identifier that was stored in the workbook before the form was replaced, and
+	// Next is the identifier stored afterwards.
 	Version string `json:"version,omitempty"`
 	Next    string `json:"next"`
 }
 
-// maxEarlierForms is how many are remembered. Beyond that the oldest stays, and the second oldest goes.
+// maxEarlierForms limits the earlier forms remembered for a workbook. Beyond it the second oldest is dropped,
+// so that the oldest always stays.
 const maxEarlierForms = 4
 
-// bookEdits are the user's changes to the form of a workbook.
+// bookEdits are the user's changes to a workbook, other than changes to the values of its tables.
 type bookEdits struct {
 	others      []sheetTable
 	loadContent func(name string) ([]byte, error)
 
-	own       bookChange // since the version that the file descends from
+	own       bookChange // the changes since the version that the file descends from
 	sinceCopy bookChange
 }
 
 // bookChange is how a workbook differs from one version of its form.
 type bookChange struct {
 	earlierForm
-	before, now *workbook.Snapshot
-	details     form.Details
-	words       []string // the changes that are no details
+	before, now  *workbook.Snapshot
+	details      form.Details
+	otherChanges []string // descriptions of the changes that details cannot express
 }
 
-func (c *bookChange) size() int { return len(c.details) + len(c.words) }
+func (c *bookChange) size() int { return len(c.details) + len(c.otherChanges) }
 
-// explainsBetter reports whether a file more likely descends from the form of c than from a later one: it has
-// fewer changes then. If it has as many, and replaces a detail that came with the later form, nothing shows
-// that the user has seen that detail. The earlier form wins, and so the two texts conflict.
+// explainsBetter reports whether the user's edits more likely started from the earlier form in c than from
+// the form in later. That is the case if c has fewer changes. If both have equally many, c wins when the file
+// changes an address at which the two forms differ. Nothing then shows that the user has seen the later text
+// at that address, so the two texts should conflict.
 func (c *bookChange) explainsBetter(later *bookChange) bool {
-	if c.before.Program != c.now.Program && later.before.Program == c.now.Program { // c overlooks formats
+	if c.before.Program != c.now.Program && later.before.Program == c.now.Program { // c, from another program, ignores formats
 		return false
 	}
 	isReplaced := func(a workbook.Address) bool { return c.before.Text(a) != later.before.Text(a) }
@@ -83,16 +92,18 @@ func (c *bookChange) explainsBetter(later *bookChange) bool {
 
 func newBookChange(base earlierForm, before *workbook.Snapshot, now *workbook.Form) bookChange {
 	c := bookChange{earlierForm: base, before: before, now: before.Follow(now)}
-	c.details, c.words = c.now.ChangesSince(before), c.now.OtherChanges(before)
+	c.details, c.otherChanges = c.now.ChangesSince(before), c.now.OtherChanges(before)
 	return c
 }
 
-// sharedDetails returns the details in a file's row, as of the last call of trackedFiles.
+// sharedDetails returns the workbook changes ([form.Details]) stored in the file's row of the tracked files
+// table, as of the last call of trackedFiles.
 func (t *Tree) sharedDetails(ctx context.Context, name string) (form.Details, error) {
 	return form.DetailsIn(t.trackingRows[name], func(enc []byte) ([]byte, error) { return t.api.ReadValue(ctx, enc) })
 }
 
-// newerDetails returns the shared details that a version lacks, and its own that are no longer shared.
+// newerDetails compares s.Details with shared, the details now in the repository. newer holds the details
+// that are new or changed in shared, and gone holds the details of s that shared no longer has.
 func (s *bookState) newerDetails(shared form.Details) (newer, gone form.Details) {
 	newer, gone = form.Details{}, maps.Clone(s.Details)
 	for a, text := range shared {
@@ -104,7 +115,8 @@ func (s *bookState) newerDetails(shared form.Details) (newer, gone form.Details)
 	return newer, gone
 }
 
-// checkFormIsCurrent fails with ErrForm unless a workbook has everything that is shared of its form.
+// checkFormIsCurrent fails with ErrForm unless a working workbook has received all the changes outside its
+// tables' values that others have shared in the repository.
 func (t *Tree) checkFormIsCurrent(ctx context.Context, name string) error {
 	if _, err := t.trackedFiles(ctx); err != nil {
 		return err
@@ -119,7 +131,8 @@ func (t *Tree) checkFormIsCurrent(ctx context.Context, name string) error {
 	return err
 }
 
-// latestFile returns the file as it is now. That is the copy unless it has been saved since.
+// latestFile returns the file as it is now. That is aergo's stored copy of the file, unless the user has
+// saved the file since the copy was made.
 func (e *edits) latestFile() importer.File {
 	if e.File.Rows == nil {
 		return e.Copy
@@ -136,7 +149,7 @@ func (e *edits) latestBook(others []sheetTable) form.Book {
 	return book
 }
 
-// readBook returns another version of a workbook with all its tables, given that of the main one.
+// readBook returns all tables of another version of a workbook, given that version's main table.
 func readBook(main importer.File, others []sheetTable) (form.Book, error) {
 	book := form.Book{main.File}
 	for _, other := range others {
@@ -152,26 +165,27 @@ func readBook(main importer.File, others []sheetTable) (form.Book, error) {
 	return book, nil
 }
 
-// openBook reads what compareBooks needs besides the main table, if a file is a workbook with a shared form.
+// openBook reads the other tables that compareBooks needs, if a file is a workbook with a shared form.
 func (t *Tree) openBook(ctx context.Context, name string, e *edits) error {
 	if !hasTrackingRow(name) || !isWorkbook(name) {
 		return nil
 	}
 	others, err := t.openOtherTables(ctx, name)
 	for _, other := range others {
-		if errors.Is(other.edits.fault, format.ErrSheet) {
+		if errors.Is(other.edits.readErr, format.ErrSheet) {
 			return hint.With(format.NewError(format.ErrSheet, "the sheet for table %s is missing", other.state.Table),
 				"restore the sheet, or stop tracking it: aergo add --untrack "+other.name)
 		}
-		if other.edits.fault != nil {
-			return fmt.Errorf("%s: %w", other.name, other.edits.fault)
+		if other.edits.readErr != nil {
+			return fmt.Errorf("%s: %w", other.name, other.edits.readErr)
 		}
 	}
 	e.book = &bookEdits{others: others, loadContent: t.loadContent}
 	return err
 }
 
-// compareBooks finds the changes of a workbook's form since a version of the file.
+// compareBooks finds how a workbook has changed, outside the values of its tables, since the earlier version
+// of the file in the parameter then.
 func (e *edits) compareBooks(w *fileState, then importer.File) error {
 	others := e.book.others
 	now, err := e.latestBook(others).Strip()
@@ -198,8 +212,9 @@ func (e *edits) compareBooks(w *fileState, then importer.File) error {
 	return err
 }
 
-// findEarlierForm finds the form that a saved workbook descends from. The version that it carries names it.
-// If that is unknown, it is the form that explains the file best.
+// findEarlierForm finds the earlier version of the workbook's form from which the user's edits started. The
+// version identifier in the saved workbook names that form. If the identifier is unknown, findEarlierForm
+// picks the form from which the file differs least.
 func (e *edits) findEarlierForm(w *fileState, now *workbook.Form, version string) error {
 	candidates := w.Form.Earlier
 	if i := slices.IndexFunc(candidates, func(f earlierForm) bool { return f.Version == version }); i >= 0 && version != "" {
@@ -225,11 +240,12 @@ func (e *edits) findEarlierForm(w *fileState, now *workbook.Form, version string
 	return nil
 }
 
-// planBook is planForm for a workbook.
+// planBook does the work of planForm for a workbook: it prepares the write that shares the user's changes
+// outside the tables' values.
 func (t *Tree) planBook(ctx context.Context, p *plan, e *edits, req Request) (put table.Spec, after formState, err error) {
 	if e.book == nil {
 		if err = t.openBook(ctx, p.Path, e); err == nil {
-			err = e.compareBooks(p.written, e.Copy)
+			err = e.compareBooks(p.state, e.Copy)
 		}
 		if err != nil {
 			return put, after, &ReadError{p.Path, p.Table, err}
@@ -249,21 +265,21 @@ func (t *Tree) planBook(ctx context.Context, p *plan, e *edits, req Request) (pu
 	own := maps.Clone(c.details)
 	own.Seal(c.Details)
 	newer, _ := c.newerDetails(shared)
-	clash := describeClash(c.now.Outline, own, newer)
-	if clash != "" && !isMine {
-		return put, after, fmt.Errorf("%s: %w: %s", p.Path, ErrForm, clash)
+	conflict := describeDetailConflict(c.now.Outline, own, newer)
+	if conflict != "" && !isMine {
+		return put, after, fmt.Errorf("%s: %w: %s", p.Path, ErrForm, conflict)
 	}
 
 	after.Shared, after.Outline, after.Tables = c.Shared, c.now.Outline, t.tablesOf(t.otherTables(p.Path))
 	next, known := joinDetails(shared, own), joinDetails(c.Details, own)
-	words := slices.Concat(describeTables(c.Tables, after.Tables), c.words)
+	words := slices.Concat(describeTables(c.Tables, after.Tables), c.otherChanges)
 	if !form.FitsRow(next) {
 		words = append(words, describeDetails(c.now.Outline, own))
 	}
 	put = importer.TrackingPut(p.Path)
-	if len(words) > 0 || c.Shared == "" || c.Shared == outdated || isMine && clash == "" {
+	if len(words) > 0 || c.Shared == "" || c.Shared == outdatedForm || isMine && conflict == "" {
 		if !isMine && (c.Shared != t.sharedForm(p.Path) && t.sharedForm(p.Path) != t.sharedForm("") || !form.FitsRow(next) && len(newer) > 0) {
-			return put, after, fmt.Errorf("%s: %w: %s", p.Path, ErrForm, t.describeRivals(ctx, p.Path, words))
+			return put, after, fmt.Errorf("%s: %w: %s", p.Path, ErrForm, t.describeFormConflict(ctx, p.Path, words))
 		}
 		dropSuperseded(&c, e.book.others, next, known)
 		if err := t.storeBook(&put, p.Path, e, workbook.Manifest{Outline: c.now.Outline, Changes: words}, next); err != nil {
@@ -284,9 +300,10 @@ func joinDetails(a, b form.Details) form.Details {
 	return all
 }
 
-// dropSuperseded removes the details that cannot stay beside a newly stored workbook: those of a sheet that
-// has become a table, and all if they are too many or name the rows of another workbook. The others stay,
-// since removing a field would conflict with a colleague who changes it.
+// dropSuperseded removes the separately stored changes ([form.Details]) that are invalid once the whole
+// workbook is stored again. It removes the details of a sheet that has become a table. It removes all details
+// if there are too many, or if they refer to the rows of another workbook. The other details stay, since
+// removing a field would conflict with a colleague who changes it.
 func dropSuperseded(c *bookChange, others []sheetTable, shared, known form.Details) {
 	if c.Shared == "" || !form.FitsRow(shared) {
 		clear(shared)
@@ -305,7 +322,8 @@ func dropSuperseded(c *bookChange, others []sheetTable, shared, known form.Detai
 	}
 }
 
-// storeBook adds the fields that store a workbook without its tables' values. details stay beside it.
+// storeBook adds fields to the write operation put, so that it stores a workbook without its tables' values.
+// The given details remain separate fields.
 func (t *Tree) storeBook(put *table.Spec, name string, e *edits, m workbook.Manifest, details form.Details) error {
 	if len(m.Changes) == 0 {
 		m.Changes = []string{"the workbook as one clone has it"}
@@ -324,14 +342,14 @@ func (t *Tree) storeBook(put *table.Spec, name string, e *edits, m workbook.Mani
 		return err
 	}
 	if stored, err := form.LayoutIn(t.trackingRows[name]); err == nil && stored.Sheet != "" {
-		f.Sheet = stored.Sheet // the manifest has the name, and the field would only be a second conflict
+		f.Sheet = stored.Sheet // the manifest has the name; changing this field would add a conflict
 	}
 	err = f.Store(put, t.trackingRows[name])
 	put.Unset = slices.DeleteFunc(put.Unset, form.IsDetail)
 	return err
 }
 
-// describeTables names the tables that have come to a workbook, or have left it.
+// describeTables describes the tables that were added to a workbook or removed from it.
 func describeTables(before, after []string) (words []string) {
 	for _, name := range after {
 		if !slices.Contains(before, name) {
@@ -346,7 +364,7 @@ func describeTables(before, after []string) (words []string) {
 	return words
 }
 
-// describeDetails names the sheets on which details are.
+// describeDetails summarizes details by their number and the sheets that they are on.
 func describeDetails(o workbook.Outline, details form.Details) string {
 	var sheets []string
 	for a := range details {
@@ -357,19 +375,21 @@ func describeDetails(o workbook.Outline, details form.Details) string {
 	return fmt.Sprintf("%d other cells, formats or drawings on %s", len(details), strings.Trim(strings.Join(slices.Compact(sheets), ", "), ", "))
 }
 
-// describeRivals says how a file and the shared form have changed beyond their details.
-func (t *Tree) describeRivals(ctx context.Context, name string, own []string) string {
+// describeFormConflict describes a conflict between the user's changes to a workbook and the version shared
+// in the repository. It covers only the changes that [form.Details] cannot express. own describes the user's
+// changes.
+func (t *Tree) describeFormConflict(ctx context.Context, name string, own []string) string {
 	theirs := "other cells"
 	if f, err := t.formOf(ctx, name); err == nil {
-		m, _ := f.Manifest(formatOf(name)) // a damaged form has no words
+		m, _ := f.Manifest(formatOf(name)) // a damaged form lists no changes
 		theirs = cmp.Or(strings.Join(m.Changes, ", "), theirs)
 	}
 	return fmt.Sprintf("your file has %s, but the shared version has %s", cmp.Or(strings.Join(own, ", "), "its own layout"), theirs)
 }
 
-// describeClash names the first detail that two sides have changed differently, with both texts. It returns
-// "" if there is none.
-func describeClash(o workbook.Outline, own, theirs form.Details) string {
+// describeDetailConflict describes the first detail that both sides have changed differently, with both
+// texts. It returns "" if there is none.
+func describeDetailConflict(o workbook.Outline, own, theirs form.Details) string {
 	for _, a := range own.Addresses() {
 		if text, ok := theirs[a]; ok && text != own[a] {
 			at, isThere := o.Locate(a)
@@ -404,7 +424,7 @@ func (t *Tree) FormChanges(ctx context.Context, name string) (all []FormChange, 
 		if !isThere {
 			at = was
 		}
-		if a.Aspect == workbook.SheetPlace && old == "" { // of a new sheet
+		if a.Aspect == workbook.SheetPlace && old == "" { // the position of a new sheet is no change
 			continue
 		}
 		if a.Aspect == workbook.SheetName {
@@ -412,8 +432,8 @@ func (t *Tree) FormChanges(ctx context.Context, name string) (all []FormChange, 
 		}
 		all = append(all, FormChange{at.String(), old, now})
 	}
-	if len(c.words) > 0 {
-		all = append(all, FormChange{Name: form.WorkbookField, New: strings.Join(c.words, ", ")})
+	if len(c.otherChanges) > 0 {
+		all = append(all, FormChange{Name: form.WorkbookField, New: strings.Join(c.otherChanges, ", ")})
 	}
 	return all, nil
 }

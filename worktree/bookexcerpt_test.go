@@ -25,16 +25,17 @@ import (
 
 const bookRows = 400
 
-// largeBook makes and edits a workbook with shared texts, formats, links, and sums on a second sheet.
-type largeBook struct{ t *testing.T }
+// largeWorkbook creates and edits a workbook with shared strings, styles, hyperlinks, and formulas on a
+// second sheet.
+type largeWorkbook struct{ t *testing.T }
 
-func (b largeBook) bytesOf(f *excelize.File) []byte {
+func (b largeWorkbook) bytesOf(f *excelize.File) []byte {
 	out, err := f.WriteToBuffer()
 	must.Do(b.t, err)
 	return out.Bytes()
 }
 
-func (b largeBook) file(r *rand.Rand) []byte {
+func (b largeWorkbook) file(r *rand.Rand) []byte {
 	f := excelize.NewFile()
 	bold, err := f.NewStyle(&excelize.Style{Font: &excelize.Font{Bold: true}})
 	must.Do(b.t, err)
@@ -42,7 +43,7 @@ func (b largeBook) file(r *rand.Rand) []byte {
 	for i, n := range r.Perm(bookRows) {
 		must.Do(b.t, f.SetSheetRow("Sheet1", fmt.Sprint("A", i+2), &[]any{n + 1, fmt.Sprint("name", n), float64(n) + 0.25}))
 	}
-	must.Do(b.t, f.SetCellStyle("Sheet1", "B2", "B160", bold)) // most rows of an excerpt, and not of the table
+	must.Do(b.t, f.SetCellStyle("Sheet1", "B2", "B160", bold)) // a majority within an excerpt, but not in the table
 	for row := 210; row < 340; row += 10 {
 		name, err := f.GetCellValue("Sheet1", fmt.Sprint("B", row))
 		must.Do(b.t, err)
@@ -56,7 +57,7 @@ func (b largeBook) file(r *rand.Rand) []byte {
 	return b.bytesOf(f)
 }
 
-func (b largeBook) edit(r *rand.Rand, data []byte, isMild bool) (edited []byte, how string) {
+func (b largeWorkbook) edit(r *rand.Rand, data []byte, isMild bool) (edited []byte, how string) {
 	f, err := excelize.OpenReader(bytes.NewReader(data))
 	must.Do(b.t, err)
 	row := 2 + r.IntN(bookRows)
@@ -92,7 +93,7 @@ func (b largeBook) edit(r *rand.Rand, data []byte, isMild bool) (edited []byte, 
 	return edited, fmt.Sprintf("edit %d of row %d", kind, row)
 }
 
-func (b largeBook) parts(data []byte) (names []string, parts map[string]string) {
+func (b largeWorkbook) parts(data []byte) (names []string, parts map[string]string) {
 	z, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
 	must.Do(b.t, err)
 	parts = map[string]string{}
@@ -107,8 +108,9 @@ func (b largeBook) parts(data []byte) (names []string, parts map[string]string) 
 	return names, parts
 }
 
-// withTextsReversed numbers the shared texts anew, as spreadsheets do.
-func (b largeBook) withTextsReversed(data []byte) []byte {
+// withTextsReversed reverses the order of the workbook's shared strings, as spreadsheet programs may renumber
+// them when they save.
+func (b largeWorkbook) withTextsReversed(data []byte) []byte {
 	names, parts := b.parts(data)
 	item, reference := regexp.MustCompile(`<si>.*?</si>`), regexp.MustCompile(`t="s"><v>\d+`)
 	items := item.FindAllString(parts["xl/sharedStrings.xml"], -1)
@@ -133,7 +135,7 @@ func (b largeBook) withTextsReversed(data []byte) []byte {
 	return out.Bytes()
 }
 
-func (b largeBook) change(r *rand.Rand) table.Spec {
+func (b largeWorkbook) change(r *rand.Rand) table.Spec {
 	spec := putName(key.Int(int64(1+r.IntN(bookRows+20))), fmt.Sprint("put", r.IntN(1000)))
 	switch r.IntN(10) {
 	case 0:
@@ -145,8 +147,9 @@ func (b largeBook) change(r *rand.Rand) table.Spec {
 	return spec
 }
 
-// show leaves out the workbook's version, which is a hash.
-func (b largeBook) show(data []byte) string {
+// show returns the parts of a workbook for comparison. It omits the custom properties, which hold the
+// workbook's version hash.
+func (b largeWorkbook) show(data []byte) string {
 	_, parts := b.parts(data)
 	delete(parts, "docProps/custom.xml")
 	return fmt.Sprint(parts)
@@ -155,13 +158,13 @@ func (b largeBook) show(data []byte) string {
 func TestExcerptsOfWorkbooksGiveTheResultsOfWholeFiles(t *testing.T) {
 	excerpts, rounds := 0, tier.Rounds(t, 7)
 	random.Each(t, rounds, func(t *testing.T, seed uint64) {
-		r, b := rand.New(rand.NewPCG(seed, 0)), largeBook{t}
-		data, p := b.file(r), &twins{t: t}
-		p.short = newLedger(t, "t.xlsx", smallPieces, data, worktree.Request{})
+		r, b := rand.New(rand.NewPCG(seed, 0)), largeWorkbook{t}
+		data, p := b.file(r), &ledgerPair{t: t}
+		p.excerpted = newLedger(t, "t.xlsx", smallPieces, data, worktree.Request{})
 		p.whole = newLedger(t, "t.xlsx", noPieces, data, worktree.Request{})
-		p.play(r, b)
-		excerpts += p.short.excerpts
-		t.Logf("%d comparisons of excerpts", p.short.excerpts)
+		p.runRandomSteps(r, b)
+		excerpts += p.excerpted.excerpts
+		t.Logf("%d comparisons of excerpts", p.excerpted.excerpts)
 	})
 	if excerpts < rounds {
 		t.Errorf("only %d comparisons in %d rounds have read excerpts", excerpts, rounds)

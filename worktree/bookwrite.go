@@ -16,7 +16,7 @@ import (
 	"aergo/repo"
 )
 
-// bookDraft is a workbook that is about to be written, with the records that its tables get.
+// bookDraft is a workbook that is about to be written, with the new [fileState] of each of its tables.
 type bookDraft struct {
 	tables  []draftTable // the main table first
 	outline workbook.Outline
@@ -50,7 +50,8 @@ func (d *bookDraft) describeOthers() []string {
 	return notes
 }
 
-// reread reads all tables from other bytes, in which they are on the given sheets; nil for the same ones.
+// reread reads all tables of the draft from new data. sheets gives each table's sheet in that data; nil means
+// that the sheets are unchanged.
 func (d *bookDraft) reread(data []byte, sheets []string) (err error) {
 	for i := range d.tables {
 		table := &d.tables[i]
@@ -64,7 +65,8 @@ func (d *bookDraft) reread(data []byte, sheets []string) (err error) {
 	return nil
 }
 
-// update gives the workbook an outline, and changes some details.
+// update rearranges the draft's sheets, rows and columns to match the given outline, and applies details to
+// the draft.
 func (d *bookDraft) update(to workbook.Outline, details form.Details) error {
 	done, err := d.book().Update(workbook.Update{From: d.outline, To: to, Details: details})
 	if err != nil {
@@ -74,7 +76,9 @@ func (d *bookDraft) update(to workbook.Outline, details form.Details) error {
 	return d.reread(done.Data, done.TableSheets)
 }
 
-// describeOverruled returns notes on the removals that do not hold, where that is news to a file.
+// describeOverruled returns a note for each part of a workbook that was kept because one person removed it
+// while another edited a cell in it. overruled lists these parts. A part is reported only if a change in
+// newer is at or inside it.
 func describeOverruled(o workbook.Outline, overruled []workbook.Address, newer form.Details) (notes []string) {
 	for _, a := range overruled {
 		at, ok := o.Locate(a)
@@ -85,8 +89,9 @@ func describeOverruled(o workbook.Outline, overruled []workbook.Address, newer f
 	return notes
 }
 
-// buildBook returns a workbook as a new clone gets it: the stored one, with its tables and the shared
-// details. w is the record that the main table gets.
+// buildBook returns a workbook as it would be written in a new clone: the workbook stored in the repository,
+// filled with its tables' rows and with the shared changes ([form.Details]) applied. w is the new state of
+// the main table.
 func (t *Tree) buildBook(ctx context.Context, name string, w *fileState, shown *importer.Table) (*bookDraft, error) {
 	f, err := t.formOf(ctx, name)
 	if err != nil {
@@ -125,7 +130,7 @@ func (t *Tree) fillOtherTable(ctx context.Context, d *bookDraft, sheet workbook.
 	name := d.tables[0].name + tableSeparator + sheet.Table
 	shown, w, err := t.newFileState(ctx, name, sheet.Table)
 	if errors.Is(err, repo.ErrNoTable) || errors.Is(err, ErrKey) {
-		kind, _ := formats.Workbook(formatOf(name)) // whose manifest has been read
+		kind, _ := formats.Workbook(formatOf(name)) // known to exist, since its manifest was read
 		return kind.SkipGap(data)
 	}
 	if err != nil {
@@ -141,11 +146,12 @@ func (t *Tree) fillOtherTable(ctx context.Context, d *bookDraft, sheet workbook.
 	return file.Data, err
 }
 
-// share records that the draft has a shared form.
+// share records in the draft's file states that the draft is based on sharedForm, the version of the workbook
+// stored in the repository, and includes the given details.
 func (d *bookDraft) share(sharedForm string, details form.Details) {
 	state := bookState{Details: details, Outline: d.outline}
 	for i, table := range d.tables {
-		table.state.Past = nil // which have the old form
+		table.state.Past = nil // past copies have the old form
 		if i > 0 {
 			state.Tables = append(state.Tables, table.state.Table)
 		}
@@ -154,7 +160,8 @@ func (d *bookDraft) share(sharedForm string, details form.Details) {
 	d.tables[0].state.Form.Shared, d.tables[0].state.Form.bookState = sharedForm, state
 }
 
-// recordDraft makes a draft's records those of the workbook's tables, once the file has its bytes.
+// recordDraft stores the [fileState] of each table of a draft in the clone's record of working files, once
+// the file has been written.
 func (t *Tree) recordDraft(d *bookDraft) error {
 	main := d.tables[0]
 	old := t.record.Files[main.name]
@@ -165,21 +172,21 @@ func (t *Tree) recordDraft(d *bookDraft) error {
 		}
 		t.record.Files[table.name] = table.state
 	}
-	if old != nil { // which callers hold
+	if old != nil { // update in place, because callers hold this pointer
 		*old, t.record.Files[main.name] = *main.state, old
 	}
 	return nil
 }
 
-// applySharedBook is applySharedForm for a workbook. It patches the details that others have changed, and
-// builds the file anew only if they have stored another workbook.
+// applySharedBook does the work of applySharedForm for a workbook. It patches other people's changes
+// ([form.Details]) into the file, and rebuilds the file only if they have stored a whole new workbook.
 func (t *Tree) applySharedBook(ctx context.Context, out *WriteResult, w *fileState) error {
 	if !hasTrackingRow(out.Path) {
 		return nil
 	}
 	shared, err := t.sharedDetails(ctx, out.Path)
-	isWhole := t.hasNewerForm(out.Path, w)
-	if err != nil || !isWhole && maps.Equal(shared, w.Form.Details) {
+	needsRebuild := t.hasNewerForm(out.Path, w)
+	if err != nil || !needsRebuild && maps.Equal(shared, w.Form.Details) {
 		return err
 	}
 	e, err := t.edits(ctx, out.Path)
@@ -193,7 +200,7 @@ func (t *Tree) applySharedBook(ctx context.Context, out *WriteResult, w *fileSta
 	switch {
 	case err != nil:
 		return err
-	case w.Form.Shared == "" || isWhole && e.book != nil && len(e.book.own.words) > 0:
+	case w.Form.Shared == "" || needsRebuild && e.book != nil && len(e.book.own.otherChanges) > 0:
 		out.Notes = append(out.Notes, keepsOwnForm)
 		return nil
 	case e.hasEdits(w) || e.hasOldForm || slices.ContainsFunc(others, func(o sheetTable) bool { return o.edits.hasEdits(o.state) }):
@@ -210,13 +217,13 @@ func (t *Tree) applySharedBook(ctx context.Context, out *WriteResult, w *fileSta
 		state := *table.state // the record stays as it is unless the file is written
 		d.tables = append(d.tables, draftTable{table.name, &state, table.edits.Table, table.edits.latestFile()})
 	}
-	if isWhole {
+	if needsRebuild {
 		d, err = t.buildBook(ctx, out.Path, d.tables[0].state, e.Table)
 	} else {
 		d, err = t.patchBook(ctx, d, shared)
 	}
 	if err != nil {
-		w.Form.Shared, w.Form.Details = t.sharedForm(out.Path), shared // so that it is said once
+		w.Form.Shared, w.Form.Details = t.sharedForm(out.Path), shared // so that the note is shown only once
 		out.Notes = append(out.Notes, fmt.Sprintf(formDoesNotFit, err))
 		return ctx.Err()
 	}
@@ -224,7 +231,8 @@ func (t *Tree) applySharedBook(ctx context.Context, out *WriteResult, w *fileSta
 }
 
 // patchBook returns a workbook with the details that others have changed. Everything else stays as the user
-// saved it, unless a sheet, row or column comes back whose contents the file no longer has.
+// saved it, unless a sheet, row or column is restored whose contents the file no longer has. In that case the
+// workbook is rebuilt.
 func (t *Tree) patchBook(ctx context.Context, d *bookDraft, shared form.Details) (*bookDraft, error) {
 	main := d.tables[0]
 	f, err := t.formOf(ctx, main.name)
@@ -242,7 +250,8 @@ func (t *Tree) patchBook(ctx context.Context, d *bookDraft, shared form.Details)
 		return d, d.update(to, newer)
 	}
 
-	// As after an undo or a checkout, the details are what a new clone has.
+	// Some details were removed or parts restored, as after an undo or a checkout. Take them from the
+	// workbook that a new clone would get.
 	state := *main.state
 	built, err := t.buildBook(ctx, main.name, &state, main.shown)
 	if err != nil {
@@ -265,7 +274,7 @@ func (t *Tree) patchBook(ctx context.Context, d *bookDraft, shared form.Details)
 	return d, d.update(to, newer)
 }
 
-// writeDraft writes a workbook over an earlier version, which it remembers.
+// writeDraft writes a workbook over its earlier version, and remembers the earlier form.
 func (t *Tree) writeDraft(out *WriteResult, d *bookDraft, before *workbook.Snapshot, old []byte, shared form.Details) error {
 	data, err := docversion.Renew(d.data())
 	if err != nil {
@@ -275,8 +284,9 @@ func (t *Tree) writeDraft(out *WriteResult, d *bookDraft, before *workbook.Snaps
 	state := &d.tables[0].state.Form
 	earlier := earlierForm{bookState: state.bookState, Shared: state.Shared, Version: docversion.Read(old), Next: docversion.Read(data)}
 	d.share(t.sharedForm(out.Path), shared)
-	// The user may make a discarded form again. A form with other tables cannot be compared.
-	if t.Own || earlier.Shared == outdated || !slices.Equal(earlier.Tables, state.Tables) {
+	// Forget the earlier forms in two cases: the user has discarded their own form, and may make the same
+	// edits again, or the replaced form has other tables, and so cannot be compared.
+	if t.Own || earlier.Shared == outdatedForm || !slices.Equal(earlier.Tables, state.Tables) {
 		state.Earlier = nil
 	} else {
 		snapshot, err := json.Marshal(before)
@@ -299,26 +309,27 @@ func (t *Tree) writeDraft(out *WriteResult, d *bookDraft, before *workbook.Snaps
 	return nil
 }
 
-// putDraft replaces a workbook, which had one version and gets another, and the records of its tables.
+// putDraft replaces a workbook and the records of its tables. The workbook's version changes from oldVersion
+// to version.
 func (t *Tree) putDraft(d *bookDraft, oldVersion, version string) error {
 	main := d.tables[0]
 	id, err := t.storeContent(d.data())
 	if err != nil {
 		return err
 	}
-	when := &intent{Then: main.state, File: id, Others: map[string]*fileState{}}
+	next := &intent{Then: main.state, File: id, Others: map[string]*fileState{}}
 	for _, table := range d.tables {
 		table.state.Copy, table.state.Bytes, table.state.Time = id, 0, 0
 		table.state.addAlias(oldVersion, version)
-		when.Others[table.name] = table.state
+		next.Others[table.name] = table.state
 	}
-	delete(when.Others, main.name)
+	delete(next.Others, main.name)
 
 	w := t.record.Files[main.name]
-	w.Intent = when
+	w.Intent = next
 	err = t.writeRecord()
 	if err == nil {
-		err = t.put(main.name, d.data())
+		err = t.writeFile(main.name, d.data())
 	}
 	w.Intent = nil
 	if err != nil {
@@ -327,23 +338,23 @@ func (t *Tree) putDraft(d *bookDraft, oldVersion, version string) error {
 	return t.recordDraft(d)
 }
 
-// dropErasedCopies removes what a workbook still holds of erased values, in texts that no cell shows and in
-// previews. It waits while the file differs from its copy.
+// dropErasedCopies removes the remains of erased values from a workbook: in strings that no cell shows, and
+// in previews. It does nothing while the file has edits, that is, while it differs from aergo's stored copy.
 func (t *Tree) dropErasedCopies(name string) error {
 	w := t.record.Files[name]
 	if w == nil || !w.MayHoldErased {
 		return nil
 	}
-	if _, isEdited, err := t.file(name, w); err != nil || isEdited {
+	if _, isEdited, err := t.readIfTouched(name, w); err != nil || isEdited {
 		return err
 	}
-	kind, _ := formats.Workbook(formatOf(name)) // which NoticeErasures has checked
+	kind, _ := formats.Workbook(formatOf(name)) // NoticeErasures has checked that it is a workbook
 	data, err := t.loadContent(w.Copy)
 	if err == nil {
 		data, err = kind.DropCopies(data)
 	}
 	if err == nil {
-		err = t.store(name, w, data, data)
+		err = t.writeWithCopy(name, w, data, data)
 	}
 	w.MayHoldErased = err != nil
 	return err

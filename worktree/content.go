@@ -20,17 +20,18 @@ import (
 	"aergo/ops/importer"
 )
 
-// Copies, steps and the like are contents, each in a file of ownFolder that is named by its hash. That file
-// has either the compressed content or, for a large text, the list of its pieces. Versions of a text share
-// most of their pieces, which lie in piecesFolder until no list names them. Beside a large copy lies its
-// index, which can be made again.
+// The stored copies of working files, the records of aergo's writes to them ([step]) and similar data are
+// called contents. Each content is a file in ownFolder that is named by its hash. That file holds either the
+// compressed content or, for a large text, the list of its pieces. Versions of a text share most of their
+// pieces, which stay in piecesFolder until no list names them. A large copy also has an index beside it,
+// which can be rebuilt.
 const (
 	piecesFolder = "pieces"
 	listMagic    = "aergo-pieces\n" // begins a list of pieces
 	indexSuffix  = ".index"
 )
 
-// codec compresses contents. It is set up at its first use, which most commands never come to.
+// codec compresses contents. It is initialized lazily, because most commands never need it.
 type codec struct {
 	encoder *zstd.Encoder
 	decoder *zstd.Decoder
@@ -45,13 +46,13 @@ func (c *codec) pack(dst, data []byte) []byte {
 
 func (c *codec) unpack(dst, packed []byte) ([]byte, error) {
 	if c.decoder == nil {
-		c.decoder, _ = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1)) // likewise; it starts no goroutine
+		c.decoder, _ = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1)) // the options are valid, and start no goroutine
 	}
 	return c.decoder.DecodeAll(packed, dst)
 }
 
-// nameOf returns the name of a content.
-func nameOf(data []byte) string {
+// contentName returns the name of a content: its SHA-256 in hex.
+func contentName(data []byte) string {
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:])
 }
@@ -71,16 +72,16 @@ func (t *Tree) storeContent(data []byte) (string, error) {
 	if err := t.makeRecordFolder(); err != nil {
 		return "", err
 	}
-	name := nameOf(data)
-	isArchive := bytes.HasPrefix(data, []byte("PK\x03\x04")) // whose versions share no pieces
-	isCut := t.scale.IsWorthCutting(len(data)) && !isArchive
-	if isCut {
+	name := contentName(data)
+	isArchive := bytes.HasPrefix(data, []byte("PK\x03\x04")) // versions of a ZIP archive share no pieces
+	usesPieces := t.scale.IsWorthCutting(len(data)) && !isArchive
+	if usesPieces {
 		t.record.Version = versionWithPieces
 	}
 	if _, err := t.own.Stat(name); err == nil {
 		return name, nil
 	}
-	if !isCut {
+	if !usesPieces {
 		return name, t.writeOwn(name, t.codec.pack(nil, data))
 	}
 
@@ -88,11 +89,11 @@ func (t *Tree) storeContent(data []byte) (string, error) {
 	if err := t.storePieces(data, all); err != nil {
 		return "", err
 	}
-	return name, t.writeOwn(name, seal(name, pieces.Append([]byte(listMagic), all)))
+	return name, t.writeOwn(name, appendChecksum(name, pieces.Append([]byte(listMagic), all)))
 }
 
-// storePieces stores those pieces of data that are missing. Each appears whole or not at all, and all are
-// durable before a list names them. So a crash leaves only unnamed pieces, which removeUnused removes.
+// storePieces stores the pieces of data that are not stored yet. Each is written atomically, and all are
+// durable before a list names them. So a crash leaves only unreferenced pieces, which removeUnused removes.
 func (t *Tree) storePieces(data []byte, all []pieces.Piece) error {
 	if err := t.own.MkdirAll(piecesFolder, 0o755); err != nil {
 		return err
@@ -120,16 +121,16 @@ func (t *Tree) storePieces(data []byte, all []pieces.Piece) error {
 	return folder.Close()
 }
 
-// seal appends a checksum to data about a content.
-func seal(name string, data []byte) []byte {
+// appendChecksum appends a checksum to data, which also binds it to the name of a content.
+func appendChecksum(name string, data []byte) []byte {
 	sum := sha256.Sum256(append([]byte(name), data...))
 	return append(data, sum[:]...)
 }
 
-// unseal is the inverse of seal.
-func unseal(name string, sealed []byte) ([]byte, error) {
+// stripChecksum verifies and removes the checksum that appendChecksum has added.
+func stripChecksum(name string, sealed []byte) ([]byte, error) {
 	data := sealed[:max(len(sealed)-sha256.Size, 0)]
-	if !bytes.Equal(seal(name, slices.Clone(data)), sealed) {
+	if !bytes.Equal(appendChecksum(name, slices.Clone(data)), sealed) {
 		return nil, damagedError(name)
 	}
 	return data, nil
@@ -150,7 +151,7 @@ func (t *Tree) loadContent(name string) ([]byte, error) {
 	for i := 0; err == nil && i < len(all); i++ {
 		data, err = t.appendUnpacked(data, pathOfPiece(all[i]))
 	}
-	if err == nil && nameOf(data) != name {
+	if err == nil && contentName(data) != name {
 		err = damagedError(name)
 	}
 	return data, err
@@ -188,7 +189,7 @@ func (t *Tree) loadPieceList(name string) ([]pieces.Piece, error) {
 	if err != nil {
 		return nil, err
 	}
-	list, err := unseal(name, append(head, rest...))
+	list, err := stripChecksum(name, append(head, rest...))
 	if err != nil {
 		return nil, err
 	}
@@ -203,8 +204,9 @@ func (t *Tree) loadPiece(p pieces.Piece) ([]byte, error) {
 	return data, err
 }
 
-// storeIndex stores the index of a content, given a file or an excerpt that was read from it. It needs no
-// lock and ignores failures, since without an index the content is merely read as a whole.
+// storeIndex stores an index for the named stored content. The index is built from f, which was parsed from
+// all or part of that content. storeIndex needs no lock and ignores failures, since without an index the
+// content is merely read as a whole.
 func (t *Tree) storeIndex(name string, f importer.File) {
 	if !f.IsExcerpt() && !t.isLarge(f.Format, len(f.Data)) {
 		return
@@ -217,15 +219,15 @@ func (t *Tree) storeIndex(name string, f importer.File) {
 	if index == nil {
 		return
 	}
-	text, _ := json.Marshal(index) // of plain data
-	_ = t.writeOwn(name+indexSuffix, seal(name, t.codec.pack(nil, text)))
+	text, _ := json.Marshal(index) // cannot fail for plain data
+	_ = t.writeOwn(name+indexSuffix, appendChecksum(name, t.codec.pack(nil, text)))
 }
 
 // loadIndex returns the index of a content, or nil if it is missing or damaged.
 func (t *Tree) loadIndex(name string) (index *importer.Index) {
 	data, err := t.readOwn(name + indexSuffix)
 	if err == nil {
-		data, err = unseal(name, data)
+		data, err = stripChecksum(name, data)
 	}
 	if err == nil {
 		data, err = t.codec.unpack(nil, data)
@@ -236,8 +238,9 @@ func (t *Tree) loadIndex(name string) (index *importer.Index) {
 	return index
 }
 
-// removeUnused removes the contents that are not among some names, and then the pieces that only they had.
-// A crash in between leaves no list without its pieces, and the next call removes the rest.
+// removeUnused removes the contents whose names are not in used, and then the pieces that no remaining
+// content refers to. A crash in between leaves no list without its pieces, and the next call removes the
+// rest.
 func (t *Tree) removeUnused(used map[string]bool) error {
 	kept := maps.Clone(used)
 	for name := range used {
@@ -256,7 +259,7 @@ func (t *Tree) removeUnused(used map[string]bool) error {
 			continue
 		}
 		all, err := t.loadPieceList(name)
-		if err != nil && !errors.Is(err, errDamaged) { // else the content is lost anyway
+		if err != nil && !errors.Is(err, errDamaged) { // a damaged list is skipped: its content is lost anyway
 			return err
 		}
 		for _, p := range all {
@@ -272,7 +275,7 @@ func (t *Tree) removeOthers(folder string, kept map[string]bool) error {
 		if kept[name] || !isOwnName(name) {
 			continue
 		}
-		if failed := t.own.Remove(path.Join(folder, name)); !errors.Is(failed, fs.ErrNotExist) { // see storeIndex
+		if failed := t.own.Remove(path.Join(folder, name)); !errors.Is(failed, fs.ErrNotExist) { // storeIndex takes no lock
 			err = errors.Join(err, failed)
 		}
 	}

@@ -16,14 +16,14 @@ import (
 	"aergo/worktree"
 )
 
-// piecesWith returns the paths of the stored pieces and contents that hold a text.
+// piecesWith returns the paths of the stored pieces and copies that contain text.
 func (l *ledger) piecesWith(text string) (paths []string) {
 	r, err := zstd.NewReader(nil)
 	must.Do(l.t, err)
 	defer r.Close()
 	for _, path := range slices.Concat(l.ownFiles("*"), l.ownFiles("pieces/*")) {
-		packed, _ := os.ReadFile(path)      // one is a folder
-		data, _ := r.DecodeAll(packed, nil) // and some are not compressed
+		packed, _ := os.ReadFile(path)      // one of the paths is a folder
+		data, _ := r.DecodeAll(packed, nil) // some files are not compressed
 		if bytes.Contains(data, []byte(text)) || bytes.Contains(packed, []byte(text)) {
 			paths = append(paths, path)
 		}
@@ -44,13 +44,14 @@ func (l *ledger) mustStage() {
 	must.Do(l.t, err)
 }
 
-// TestAnEditTouchesFewPieces damages a piece far from the edits, which reading the whole copy would notice.
+// TestAnEditTouchesFewPieces checks that small edits read and write only a few pieces of the stored copy. It
+// damages a piece far from the edits, so that reading the whole copy would fail.
 func TestAnEditTouchesFewPieces(t *testing.T) {
 	for _, d := range dialects {
 		t.Run(d.name, func(t *testing.T) {
 			data := d.file(random.New(t))
 			l := newLedger(t, "t.csv", smallPieces, data, worktree.Request{Reading: d.reading})
-			rowNear := func(percent int) (n int) { // of the file's length
+			rowNear := func(percent int) (n int) { // percent of the file's length
 				for n = 10; bytes.Index(data, []byte("\n"+d.row(n)))*100/len(data) != percent; {
 					n += 10
 				}
@@ -101,7 +102,7 @@ func TestAnIndexMayBeLostDamagedOrStale(t *testing.T) {
 		for _, path := range l.ownFiles("*.index") {
 			must.Do(t, spoil(path))
 		}
-		for want := range 2 { // the first comparison makes the index again
+		for want := range 2 { // the first comparison rebuilds the index
 			l.excerpts = 0
 			if l.wantStatus("Added:0 Changed:1 Removed:0"); l.excerpts != want {
 				t.Errorf("index %s: comparison %d has read excerpts %d times", name, want, l.excerpts)
@@ -125,13 +126,13 @@ func TestDamageToACopyIsNoEdit(t *testing.T) {
 	path = l.piecesWith("aergo-pieces")[0]
 	list, err := os.ReadFile(path)
 	must.Do(t, err)
-	must.Do(t, os.WriteFile(path, list[:len(list)-36], 0o644)) // by one entry
+	must.Do(t, os.WriteFile(path, list[:len(list)-36], 0o644)) // drop the last entry
 	l.wantStatus("is damaged")
 }
 
 func TestAReplacedValueLeavesThePiecesAfterAnErasure(t *testing.T) {
 	l := newPlainLedger(t, smallPieces)
-	leftOver := filepath.Join(l.folder, ".aergo", "files", "pieces", strings.Repeat("ab", 32)) // by a crash
+	leftOver := filepath.Join(l.folder, ".aergo", "files", "pieces", strings.Repeat("ab", 32)) // as left by a crash
 	must.Do(t, os.WriteFile(leftOver, []byte("n8000,"), 0o644))
 	must.Do(t, l.apply(putName(key.Int(8000), "gone")))
 	l.commitAndWrite()
@@ -143,11 +144,12 @@ func TestAReplacedValueLeavesThePiecesAfterAnErasure(t *testing.T) {
 	if left := l.piecesWith("n8000,"); len(left) > 0 {
 		t.Errorf("the value is still in %v", left)
 	}
-	l.replace("id,", "ID,") // which needs the whole copy
+	l.replace("id,", "ID,") // editing the header forces a read of the whole copy
 	l.wantStatus("<nil>")
 }
 
-// TestAWholeCopyIsFollowedByPieces begins with a copy as release 0.3 stored all of them.
+// TestAWholeCopyIsFollowedByPieces starts with a copy that is stored whole, as release 0.3 stored all copies,
+// and checks that the next copy is stored in pieces.
 func TestAWholeCopyIsFollowedByPieces(t *testing.T) {
 	l := newPlainLedger(t, noPieces)
 	l.pieceSize = smallPieces

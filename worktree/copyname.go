@@ -16,7 +16,7 @@ import (
 //	Google Drive  people (1).csv, people[Conflict].csv, people_conf(1).csv
 //	iCloud        people 2.csv
 
-// copyKind says how surely a file's name is that of a conflicted copy.
+// copyKind says how likely a file's name is that of a conflicted copy.
 type copyKind int
 
 const (
@@ -25,7 +25,7 @@ const (
 	certainCopy
 )
 
-// classifyCopy compares the name of a file with that of a working file.
+// classifyCopy reports how likely name is a conflicted copy of the working file original.
 func classifyCopy(name, original string) copyKind {
 	suffix := path.Ext(original)
 	added, hasStem := strings.CutPrefix(name, strings.TrimSuffix(original, suffix))
@@ -45,8 +45,8 @@ func classifyCopy(name, original string) copyKind {
 	return noCopy
 }
 
-// isConflictMark reports whether a sync client has added a text to a name. The word alone is not enough:
-// people-conflicts.csv is a file like any other.
+// isConflictMark reports whether added, a suffix of a file's name, is the mark of a sync client. The word
+// "conflict" alone is not enough: people-conflicts.csv is an ordinary file.
 func isConflictMark(added string) bool {
 	lower := strings.ToLower(added)
 	has := func(word string) bool { return strings.Contains(lower, word) }

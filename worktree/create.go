@@ -15,7 +15,8 @@ import (
 	"aergo/ops/importer/change"
 )
 
-// newFileState returns a file's table, and a new record, without a copy, for the table's present state.
+// newFileState returns the table tableName, and a new [fileState] that ties the working file name to the
+// table's present state. The fileState has no stored copy of the file yet.
 func (t *Tree) newFileState(ctx context.Context, name, tableName string) (*importer.Table, *fileState, error) {
 	at, err := t.position(ctx)
 	if err != nil {
@@ -37,19 +38,19 @@ func (t *Tree) create(ctx context.Context, out WriteResult) (WriteResult, error)
 		return out, err
 	}
 	data, err := t.read(out.Path)
-	if err == nil && !t.isTable(ctx, w, shown, data) {
+	if err == nil && !t.matchesTable(ctx, w, shown, data) {
 		return out, fmt.Errorf("%w: another file of that name already exists", ErrUntracked)
 	}
 	if err == nil {
 		return out, t.recordNew(out.Path, w, data)
 	}
 	out.Created = true
-	err = t.writeAnew(ctx, &out, w, shown)
+	err = t.writeFromTable(ctx, &out, w, shown)
 	return out, err
 }
 
-// writeAnew writes a whole file from its table, and replaces its record with w.
-func (t *Tree) writeAnew(ctx context.Context, out *WriteResult, w *fileState, shown *importer.Table) error {
+// writeFromTable writes a whole file from its table, and replaces its record with w.
+func (t *Tree) writeFromTable(ctx context.Context, out *WriteResult, w *fileState, shown *importer.Table) error {
 	data, draft, err := t.firstFile(ctx, out, w, shown)
 	if err != nil {
 		return err
@@ -57,7 +58,7 @@ func (t *Tree) writeAnew(ctx context.Context, out *WriteResult, w *fileState, sh
 	if err := t.root.MkdirAll(path.Dir(out.Path), 0o755); err != nil {
 		return err
 	}
-	if err := t.put(out.Path, data); err != nil {
+	if err := t.writeFile(out.Path, data); err != nil {
 		return err
 	}
 
@@ -78,10 +79,11 @@ func (t *Tree) recordNew(name string, w *fileState, data []byte) error {
 	return err
 }
 
-// hasNewKeyColumn reports whether a table's key has a column that is newer than the copy of its file, such as
-// an added serial column or a generated key. The copy's rows cannot be matched with the table's then.
+// hasNewKeyColumn reports whether a table's key has a column that was added after the stored copy of its file
+// was made, such as a serial column or a generated key. The rows of that copy then cannot be matched with the
+// table's rows.
 func (t *Tree) hasNewKeyColumn(ctx context.Context, w *fileState) bool {
-	schema, _ := t.api.Schema(ctx, w.Table, "") // reading the rows reports the error
+	schema, _ := t.api.Schema(ctx, w.Table, "") // reading the rows later reports any error
 	return schema != nil && len(w.Columns) > 0 && slices.ContainsFunc(schema.Key, func(name string) bool {
 		c, isStated := schema.Column(name)
 		return isStated && w.Columns[c.Field()] == "" && w.Columns.Reversed()[name] == ""
@@ -93,7 +95,7 @@ func (t *Tree) recreate(ctx context.Context, out WriteResult) (WriteResult, erro
 	main := pathOf(out.Path)
 	for _, name := range t.withOtherTables(main) {
 		w := t.record.Files[name]
-		_, isEdited, err := t.file(name, w)
+		_, isEdited, err := t.readIfTouched(name, w)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return out, err
 		}
@@ -108,13 +110,13 @@ func (t *Tree) recreate(ctx context.Context, out WriteResult) (WriteResult, erro
 		return out, err
 	}
 	written := WriteResult{Path: main}
-	err = t.writeAnew(ctx, &written, w, shown)
+	err = t.writeFromTable(ctx, &written, w, shown)
 	out.Rows, out.Notes = written.Rows, written.Notes
 	return out, err
 }
 
-// isTable reports whether a file has the columns and rows of a table, and no others.
-func (t *Tree) isTable(ctx context.Context, w *fileState, shown *importer.Table, data []byte) bool {
+// matchesTable reports whether a file has exactly the columns and rows of a table.
+func (t *Tree) matchesTable(ctx context.Context, w *fileState, shown *importer.Table, data []byte) bool {
 	if t.storeTableKeys(ctx, w, shown, data) != nil {
 		return false
 	}
@@ -126,13 +128,14 @@ func (t *Tree) isTable(ctx context.Context, w *fileState, shown *importer.Table,
 	return err == nil && len(differ) == 0
 }
 
-// formOf returns a file's shared form.
+// formOf returns the layout of a file ([form.Form]) that is stored in the repository and shared by all
+// clones.
 func (t *Tree) formOf(ctx context.Context, name string) (form.Form, error) {
 	return form.FromRow(t.trackingRows[name], func(enc []byte) ([]byte, error) { return t.api.ReadValue(ctx, enc) })
 }
 
-// firstFile returns the table's file for a new clone, and records in w how to read it. If the table does not
-// fit the shared form, the file is a plain one and out gets a note.
+// firstFile returns the table's file as a new clone gets it, and records in w how to read it. If the table
+// does not fit the shared form, the file is written without a form, and a note is added to out.
 func (t *Tree) firstFile(ctx context.Context, out *WriteResult, w *fileState, shown *importer.Table) ([]byte, *bookDraft, error) {
 	w.Form.Shared = t.sharedForm(out.Path)
 	if w.Form.Shared != t.sharedForm("") && form.Has(w.Reading.Format) {
@@ -147,7 +150,7 @@ func (t *Tree) firstFile(ctx context.Context, out *WriteResult, w *fileState, sh
 		w.Reading = ReadSettings{Format: w.Reading.Format}
 		out.Notes = append(out.Notes, fmt.Sprintf("written without the shared layout: %v", err))
 		if isWorkbook(out.Path) {
-			w.Form.Shared = "" // so that no details of that form are patched into it
+			w.Form.Shared = "" // so that the shared details are not patched into it
 		}
 	}
 	data, rows, err := t.plainFile(ctx, w, shown)
@@ -163,8 +166,8 @@ func (t *Tree) plainFile(ctx context.Context, w *fileState, shown *importer.Tabl
 	return data, rows, t.storeTableKeys(ctx, w, shown, data)
 }
 
-// fill writes a table in a form, records in w how to read it, and checks that it reads back as the table. It
-// falls back to UTF-8 if the encoding lacks a character.
+// fill renders a table as a file with the given layout ([form.Form]), records in w how to read the file, and
+// checks that the file reads back as the table. It falls back to UTF-8 if the encoding lacks a character.
 func (t *Tree) fill(ctx context.Context, w *fileState, shown *importer.Table, f form.Form) (c importer.File, err error) {
 	var data []byte
 	for range 2 {
@@ -186,7 +189,7 @@ func (t *Tree) fill(ctx context.Context, w *fileState, shown *importer.Table, f 
 		Format: w.Reading.Format, Encoding: f.Encoding, Decimal: f.Decimal, Sheet: f.Sheet, HeaderRow: f.HeaderRow, Below: f.Below,
 	}
 	w.Reading.Layouts = f.LayoutsIn(shown.Schema)
-	if !isUsual(f.Delimiter) {
+	if !isDetectedDelimiter(f.Delimiter) {
 		w.Reading.Delimiter = f.Delimiter
 	}
 	w.Columns = change.NamesIn(shown.Schema)
@@ -196,7 +199,7 @@ func (t *Tree) fill(ctx context.Context, w *fileState, shown *importer.Table, f 
 	if c, err = w.ReadOwn(shown, data); err != nil {
 		return c, err
 	}
-	// The results of formulas in a workbook are the spreadsheet's to compute.
+	// In a workbook, cells may differ, because the spreadsheet computes the results of formulas.
 	differ, err := shown.Beyond(ctx, c, importer.TableChanges{})
 	if added, changed, removed := differ.Count(); err == nil && (added+removed > 0 || changed > 0 && f.Workbook == nil) {
 		err = hint.With(fmt.Errorf("row %s would be read back with different values", change.KeyText(differ[0].Tuple)),
@@ -205,7 +208,8 @@ func (t *Tree) fill(ctx context.Context, w *fileState, shown *importer.Table, f 
 	return c, err
 }
 
-// fillShared is fill for a file's shared form. Of a workbook it returns the draft as well.
+// fillShared is like fill, and uses the file's layout that is shared in the repository. For a workbook it
+// also returns the [bookDraft].
 func (t *Tree) fillShared(ctx context.Context, name string, w *fileState, shown *importer.Table) (importer.File, *bookDraft, error) {
 	if isWorkbook(name) {
 		draft, err := t.buildBook(ctx, name, w, shown)
@@ -222,12 +226,12 @@ func (t *Tree) fillShared(ctx context.Context, name string, w *fileState, shown 
 	return file, nil, err
 }
 
-// isUsual reports whether a separator is found without being stated.
-func isUsual(delimiter string) bool {
+// isDetectedDelimiter reports whether a delimiter is detected automatically, and so need not be recorded.
+func isDetectedDelimiter(delimiter string) bool {
 	return slices.Contains([]string{"", ",", ";", "\t", "|"}, delimiter)
 }
 
-// The notes on a shared form.
+// Notes for the user about a shared form.
 const (
 	keepsOwnForm   = "kept your layout, although others have changed it; to choose, run aergo add FILE --form mine, or --form theirs"
 	waitsForEdits  = "others have changed the layout; the file will be updated once you add its edits"
@@ -235,9 +239,9 @@ const (
 	hasSharedForm  = "updated to the new shared layout"
 )
 
-// applySharedForm gives a file that has its table's rows the form that other clones have given it. It does
-// nothing while the file has unstaged edits, or a conflicting form of its own. A CSV file gets its form with
-// its layout.
+// applySharedForm rewrites a file, which already has its table's rows, in the layout ([form.Form]) that other
+// clones have shared. It does nothing while the file has unstaged edits, or a conflicting layout of its own.
+// A CSV file gets its layout from applyLayout instead.
 func (t *Tree) applySharedForm(ctx context.Context, out *WriteResult) error {
 	w := t.record.Files[out.Path]
 	if w != nil && isWorkbook(out.Path) {
@@ -264,21 +268,21 @@ func (t *Tree) applySharedForm(ctx context.Context, out *WriteResult) error {
 	now := *w // the record stays as it is unless the file is written
 	c, _, err := t.fillShared(ctx, out.Path, &now, e.Table)
 	if err != nil {
-		w.Form.Shared = t.sharedForm(out.Path) // so that it is said once
+		w.Form.Shared = t.sharedForm(out.Path) // so that the note is shown only once
 		out.Notes = append(out.Notes, fmt.Sprintf(formDoesNotFit, err))
 		return ctx.Err()
 	}
 	d := form.Compare(e.Copy.File, c.File, e.Copy.Names, c.Names)
 	now.Form = formState{Shared: t.sharedForm(out.Path)}
-	if !t.Own { // else the user has discarded the old form, and may make it again
+	if !t.Own { // with Own, the user discarded the old form, and may make it again
 		now.Form.Replaced = d.Before
 	}
 	if !d.Changed {
 		w.Form.Shared = now.Form.Shared
 		return nil
 	}
-	now.Past = nil // which have the old form
-	if err := t.store(out.Path, &now, c.Data, c.Data); err != nil {
+	now.Past = nil // past copies have the old form
+	if err := t.writeWithCopy(out.Path, &now, c.Data, c.Data); err != nil {
 		return err
 	}
 	*w, out.Notes = now, append(out.Notes, hasSharedForm)

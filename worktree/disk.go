@@ -18,13 +18,14 @@ import (
 // Working files are read and written while other programs hold them open, and save them.
 
 var (
-	// ErrOpen says that a file was not written because a spreadsheet has it open, and would save over it.
+	// ErrOpen is wrapped when a file is not written because a spreadsheet has it open, and would save over
+	// it.
 	ErrOpen = problem.New("files.open", "file is open in a spreadsheet")
 	// ErrTruncated is wrapped when a file seems to be only partly saved.
 	ErrTruncated = problem.New("files.cut", "file ends in the middle of a line")
 )
 
-// openError names who has a file open. It matches ErrOpen.
+// openError names the user who has a file open. It matches ErrOpen.
 type openError struct{ Holder }
 
 func (e *openError) Error() string {
@@ -45,7 +46,7 @@ func (t *Tree) checkClosed(name string) error {
 	return nil
 }
 
-// Stamp is the size and the time of a file.
+// Stamp is the size and the modification time of a file.
 type Stamp struct{ Bytes, Time int64 }
 
 // Touched returns the files whose size or time has changed since aergo last saw them. It reads none of them.
@@ -69,34 +70,34 @@ func (t *Tree) CheckWhole(e *FileStatus) error {
 		return nil
 	}
 	data, err := t.read(e.Path)
-	if err != nil || isEnded(data) {
+	if err != nil || endsWithNewline(data) {
 		return err
 	}
 	copied, err := t.loadContent(w.Copy)
-	if err == nil && isEnded(copied) {
+	if err == nil && endsWithNewline(copied) {
 		err = fmt.Errorf("%s: %w, and rows are missing", e.Path, ErrTruncated)
 	}
 	return err
 }
 
-// isEnded reports whether a text in UTF-8, UTF-16 or a code page ends with the end of a line.
-func isEnded(text []byte) bool {
+// endsWithNewline reports whether a text in UTF-8, UTF-16 or a code page ends with a line break.
+func endsWithNewline(text []byte) bool {
 	text = bytes.TrimSuffix(text, []byte{0})
 	return bytes.HasSuffix(text, []byte("\n")) || bytes.HasSuffix(text, []byte("\r"))
 }
 
-// folder returns where a working file lies, and its name there.
+// folder returns the root that contains a working file, and the file's name within that root.
 func (t *Tree) folder(name string) (*os.Root, string, error) {
 	if !isExternal(name) {
 		return t.root, pathOf(name), nil
 	}
 	at, base := filepath.Split(name)
-	if in := t.elsewhere[at]; in != nil {
+	if in := t.externalRoots[at]; in != nil {
 		return in, base, nil
 	}
 	in, err := os.OpenRoot(at)
 	if err == nil {
-		t.elsewhere[at] = in
+		t.externalRoots[at] = in
 	}
 	return in, base, err
 }
@@ -117,27 +118,27 @@ func (t *Tree) read(name string) ([]byte, error) {
 	return in.ReadFile(base)
 }
 
-// put writes a working file, which appears whole or not at all. It fails with ErrOpen under an open
-// spreadsheet.
-func (t *Tree) put(name string, data []byte) error {
+// writeFile writes a working file atomically. It fails with ErrOpen if a spreadsheet has the file open, and
+// also fails if the file has changed since it was read.
+func (t *Tree) writeFile(name string, data []byte) error {
 	if err := t.checkClosed(name); err != nil {
 		return err
 	}
-	if then, wasRead := t.seen[pathOf(name)]; wasRead {
+	if then, wasRead := t.readStamps[pathOf(name)]; wasRead {
 		if now, _ := t.stamp(name); now != then {
 			return hint.With(errors.New("another program is saving the file"),
 				"wait until it is saved, and run the command again")
 		}
 	}
-	delete(t.seen, pathOf(name))
+	delete(t.readStamps, pathOf(name))
 	in, base, err := t.folder(name)
 	if err != nil {
 		return err
 	}
-	return replace(in, base, data)
+	return replaceFile(in, base, data)
 }
 
-// stamp returns the size and the time of a file.
+// stamp returns the size and the modification time of a file.
 func (t *Tree) stamp(name string) (Stamp, error) {
 	info, err := t.stat(name)
 	if err != nil {
@@ -146,21 +147,22 @@ func (t *Tree) stamp(name string) (Stamp, error) {
 	return Stamp{info.Size(), info.ModTime().UnixNano()}, nil
 }
 
-// file returns what a file holds now, and whether that may differ from what was written last.
-func (t *Tree) file(name string, w *fileState) (data []byte, edited bool, err error) {
+// readIfTouched reads a working file, and reports whether it differs from aergo's stored copy. If the file's
+// size and time are as recorded in w, it reads nothing and returns nil.
+func (t *Tree) readIfTouched(name string, w *fileState) (data []byte, edited bool, err error) {
 	now, err := t.stamp(name)
 	if err != nil {
 		return nil, false, err
 	}
-	if t.seen[pathOf(name)] = now; now == (Stamp{w.Bytes, w.Time}) {
+	if t.readStamps[pathOf(name)] = now; now == (Stamp{w.Bytes, w.Time}) {
 		return nil, false, nil
 	}
 	data, err = t.read(name)
-	return data, err == nil && nameOf(data) != w.Copy, err
+	return data, err == nil && contentName(data) != w.Copy, err
 }
 
-// recordCopy records data, which was just read from or written to a file, as its copy. If the file has been
-// saved since it was read, it counts as edited.
+// recordCopy stores data, which was just read from or written to a working file, as the copy against which
+// later edits are detected. If the file has been saved since it was read, it counts as edited.
 func (t *Tree) recordCopy(name string, w *fileState, data []byte) error {
 	then := *w
 	err := t.recordStamp(name, &then)
@@ -170,13 +172,14 @@ func (t *Tree) recordCopy(name string, w *fileState, data []byte) error {
 	if err == nil {
 		*w = then
 	}
-	delete(t.found, name)
+	delete(t.editsCache, name)
 	return err
 }
 
-// recordStamp records the size and the time that a file had when it was read, or else has now.
+// recordStamp records in w the size and time that a file had when it was read, or its current ones if it was
+// not read.
 func (t *Tree) recordStamp(name string, w *fileState) (err error) {
-	now, wasRead := t.seen[pathOf(name)]
+	now, wasRead := t.readStamps[pathOf(name)]
 	if !wasRead {
 		now, err = t.stamp(name)
 	}
@@ -184,21 +187,21 @@ func (t *Tree) recordStamp(name string, w *fileState) (err error) {
 	return err
 }
 
-// replace writes a file atomically. A file that is there keeps its permissions.
-func replace(in *os.Root, name string, data []byte) error {
+// replaceFile writes a file atomically. An existing file keeps its permissions.
+func replaceFile(in *os.Root, name string, data []byte) error {
 	mode := fs.FileMode(0o644)
 	old, missing := in.Stat(name)
 	if missing == nil {
 		mode = old.Mode().Perm()
 	}
 	temp := path.Join(path.Dir(name), "."+path.Base(name)+".new")
-	_ = in.Remove(temp) // a crash may have left one that is read-only
+	_ = in.Remove(temp) // a crash may have left a read-only temporary file
 	f, err := in.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
 	if err != nil {
 		return err
 	}
 	if missing == nil {
-		_ = f.Chmod(mode) // restores what the umask has removed; some file systems have no permissions
+		_ = f.Chmod(mode) // undo the umask; some file systems have no permissions
 	}
 
 	_, err = f.Write(data)

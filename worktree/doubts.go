@@ -8,18 +8,20 @@ import (
 	"aergo/table/normalize"
 )
 
-// findDoubts looks at the steps that a file is assumed to include, the newest first. own are its edits under
-// that assumption, and unseen the changes of the later steps. A step of which the file has nothing left may
-// never have been seen. The first step that shows in the file proves all older ones.
+// findAmbiguousEdits finds the edits that replace values which the user may never have seen. steps are
+// aergo's writes to the file that the saved file is assumed to include, newest first. own are the file's
+// edits under that assumption, and unseen are the changes of aergo's later writes. A step is proven to have
+// been seen if the file still shows one of its changes, or a change of a newer step.
 //
-// If sync has written such a step and now reads the file, the edits that replace its values become conflicts.
-// If the user has typed either command, they count as in git, and a note names both values. Over a blind
-// step they are always conflicts, since they may be erased values.
+// If sync has written an unproven step and now reads the file, the edits that replace the step's values
+// become conflicts. If the user ran the writing or the reading command by hand, the edits count as in git,
+// and a note names both values. Edits over an unproven step whose values an erasure has removed (IsBlind) are
+// always conflicts, since they may bring erased values back.
 //
-// A workbook that may be from before its first version is outdated by that alone, unless its program drops
-// properties. So there every edit that replaces an unproven step is a conflict, and so is every value that
-// goes back, whatever else the file shows.
-func (e *edits) findDoubts(steps []step, own, unseen change.List, isUnattended bool) {
+// A workbook that carries no version stamp may predate the step that first stamped it, unless the spreadsheet
+// program merely drops document properties. In such a workbook every edit that replaces an unproven step is a
+// conflict, and so is every edit that restores a value which a step replaced, whatever else the file shows.
+func (e *edits) findAmbiguousEdits(steps []step, own, unseen change.List, isUnattended bool) {
 	edited, later := own.ByKey(), unseen.ByKey()
 	mayPredate, isProven := e.firstVersionStep(steps) >= 0, false
 	for _, s := range steps {
@@ -58,8 +60,8 @@ func (e *edits) findDoubts(steps []step, own, unseen change.List, isUnattended b
 	}
 }
 
-// firstVersionStep returns the index of the step that gave a workbook its first version, if the file was
-// saved without any. Otherwise it returns -1.
+// firstVersionStep returns the index of the step in which aergo first stamped a workbook with a version, if
+// the saved file carries no version. Otherwise it returns -1.
 func (e *edits) firstVersionStep(steps []step) int {
 	if !e.lacksVersion() {
 		return -1
@@ -70,8 +72,8 @@ func (e *edits) firstVersionStep(steps []step) int {
 // lacksVersion reports whether the file is a workbook that carries no version.
 func (e *edits) lacksVersion() bool { return e.File.IsWorkbook() && e.version() == "" }
 
-// compareWithWrite returns the part of a row's edit that replaces what aergo wrote, and reports whether the
-// row shows that its editor has seen the write. edit is nil if the row is not edited.
+// compareWithWrite returns the part of a row's edit that replaces values written by aergo, and reports
+// whether the row shows that its editor has seen the write. edit is nil if the row is not edited.
 func compareWithWrite(wrote, edit *format.Change) (over format.Change, shows bool) {
 	if edit == nil {
 		return over, true

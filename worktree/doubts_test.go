@@ -12,15 +12,17 @@ import (
 	"aergo/worktree"
 )
 
-// TestNothingIsLostSilently has a person open a file before or after colleagues' writes, and save one edit.
-// The model knows the version that was opened. Without a question, the table must have both sides' edits, and
-// a cell that both have changed must be asked about.
+// TestNothingIsLostSilently has a user open a file before or after colleagues' changes are written to it, and
+// save one edit. The model tracks which version was opened. If staging reports no conflict, the table must
+// have both sides' edits. A cell that both sides have changed must be reported as a conflict, unless it is a
+// counter.
 func TestNothingIsLostSilently(t *testing.T) {
 	r := random.New(t)
 	s := newShop(t, items{0: {"a", "x", 1000}, 1: {"b", "y", 1000}})
 	s.operation = "pull"
 	unique := 0
-	// editCell changes a name or a place to a new word, or sells an amount that nobody else sells.
+	// editCell returns an edit that sets a name or a place to a unique word, or subtracts a unique amount
+	// from the counter.
 	editCell := func(id, column int) func(items) {
 		unique++
 		word, sold := fmt.Sprint("w", unique), unique
@@ -45,7 +47,7 @@ func TestNothingIsLostSilently(t *testing.T) {
 			cell := [2]int{r.IntN(2), r.IntN(3)}
 			editCell(cell[0], cell[1])(want)
 			unseen[cell] = true
-			s.become(want)
+			s.setTable(want)
 			s.write()
 			if r.IntN(3) == 0 {
 				window = s.inFile()
@@ -73,7 +75,7 @@ func TestNothingIsLostSilently(t *testing.T) {
 			s.want(step, "table", s.inTable(), want)
 		}
 
-		// A save of the newest version ends the round: no older one is open any more.
+		// End the round by saving the newest version, which shows that no older version is still open.
 		s.write()
 		window = s.inFile()
 		editCell(0, 0)(window)

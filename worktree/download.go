@@ -24,15 +24,16 @@ import (
 // that is treated like a new clone at some commit. So a download is the file that a clone gets, and an upload
 // has the effect of saving the file in that clone and adding it.
 
-// File is a table as a file.
+// File is the content of a table in a file format.
 type File struct {
 	Name   string // without a folder
 	Data   []byte
 	Tables []string // all tables that the file holds
 }
 
-// Download returns a table at a commit in its own format and layout. If a format is given that is not the
-// table's own, or if the table has no working file, the file is a plain one; the default is then CSV.
+// Download returns a table at a commit, in the format and layout of its working file. If formatName is
+// another format, or the table has no working file, the result has no layout. The format then defaults to
+// CSV.
 func Download(ctx context.Context, api repo.API, tableName string, at branch.Block, formatName string) (file File, err error) {
 	then := snapshot{api, at}
 	name, err := findFile(ctx, then, tableName)
@@ -132,8 +133,8 @@ func (t *Tree) writeOnly(ctx context.Context, name string) error {
 	})
 }
 
-// snapshot shows a Tree the repository as a new clone at a commit would have it. It serves only for writing
-// files.
+// snapshot presents the repository to a [Tree] as if it were a new clone checked out at a given commit. It
+// serves only for writing files.
 type snapshot struct {
 	repo.API
 	at branch.Block

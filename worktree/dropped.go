@@ -14,7 +14,7 @@ import (
 // to the user.
 type DroppedError struct {
 	Path, Table string
-	Columns     []string // none if the table was dropped
+	Columns     []string // empty if the whole table was dropped
 }
 
 func (e *DroppedError) Error() string {
@@ -31,30 +31,30 @@ func (e *DroppedError) Error() string {
 // Unwrap returns ErrDisputed.
 func (e *DroppedError) Unwrap() error { return ErrDisputed }
 
-// keepEdited notes that the file keeps a dropped column, if it does.
+// keepEdited records that a dropped column stays in the file, if the file has it as a new column.
 func (e *edits) keepEdited(column string) {
-	if slices.Contains(e.Fresh, column) && !slices.Contains(e.kept, column) {
-		e.kept = append(e.kept, column)
+	if slices.Contains(e.Fresh, column) && !slices.Contains(e.keptColumns, column) {
+		e.keptColumns = append(e.keptColumns, column)
 	}
 }
 
 // droppedColumns returns the conflict between a file's edits and dropped columns, or nil.
 func (e *edits) droppedColumns(name, tableName string) *DroppedError {
-	if len(e.kept) == 0 {
+	if len(e.keptColumns) == 0 {
 		return nil
 	}
-	return &DroppedError{Path: name, Table: tableName, Columns: e.kept}
+	return &DroppedError{Path: name, Table: tableName, Columns: e.keptColumns}
 }
 
 // droppedTable returns the conflict if the file of a dropped table has edits, or nil. Without the table's
-// columns the rows cannot be compared, so any change of the bytes counts. The sheet of a workbook's other
-// table has become an ordinary one, whose edits are changes of the form.
+// columns the rows cannot be compared, so any change of the bytes counts. A workbook's other tables never
+// conflict: the sheet of such a table becomes an ordinary sheet, whose edits are changes of the form.
 func (t *Tree) droppedTable(name string) *DroppedError {
 	w := t.record.Files[name]
 	if isOtherTable(name) || errors.Is(t.checkOwner(name), ErrOwned) {
 		return nil
 	}
-	if _, edited, _ := t.file(name, w); !edited { // a missing file has no edits
+	if _, edited, _ := t.readIfTouched(name, w); !edited { // a missing file has no edits
 		return nil
 	}
 	return &DroppedError{Path: name, Table: w.Table}

@@ -8,47 +8,49 @@ import (
 	"aergo/ops/importer/change"
 )
 
-// edits are the user's changes to a file since it was written or staged. Copy and File are read only when
-// needed. Changes is computed as if the file included unseen.
+// edits are the user's changes to a file since it was written or staged. Copy (the stored version from which
+// the edits started) and File are read only when needed. Changes is computed as if the file included the
+// writes by aergo that the user's save has overwritten, which are listed in unseen.
 type edits struct {
 	importer.Edits
-	missing bool  // the file is not there
-	fault   error // why it cannot be read
+	missing bool  // the file does not exist
+	readErr error // the reason why the file cannot be read
 
 	book       *bookEdits // nil unless the file is a workbook whose form has been compared
-	hasNewForm bool       // somebody has changed the file's form
-	hasOldForm bool       // it was saved with the one that aergo has replaced
+	hasNewForm bool       // the user has changed the file's form
+	hasOldForm bool       // the file was saved with a form that aergo has replaced
 
 	frame frameEdit
 
-	saved    bool         // the file has other rows than aergo wrote last
-	unseen   change.List  // what aergo has written into the file, and it was saved without
-	dropped  change.Names // columns that aergo has taken out, and it was saved with, by field
-	kept     []string     // dropped columns that stay in the file because they have edits
-	disputed change.Cells // that aergo has written, and that are edited in the older version as well
-	replaced change.Cells // that others have changed, and that are edited with no sign of having been seen
-	returned change.Cell  // the one cell that was edited, if it goes back to what it was before aergo wrote it
+	saved       bool         // the file's rows differ from aergo's last write
+	unseen      change.List  // writes by aergo that a later save has overwritten
+	dropped     change.Names // dropped columns that a later save brought back, by field
+	keptColumns []string     // dropped columns that stay in the file because they have edits
+	disputed    change.Cells // cells that aergo wrote and the user edited in an older version
+	replaced    change.Cells // others' changes that the user edited with no sign of seeing them
+	returned    change.Cell  // a cell that the user has set back to its value before aergo's write
 }
 
 // edits returns the cached result of compare.
 func (t *Tree) edits(ctx context.Context, name string) (e *edits, err error) {
-	if e = t.found[name]; e == nil || e.Copy.IsExcerpt() {
+	if e = t.editsCache[name]; e == nil || e.Copy.IsExcerpt() {
 		if e, err = t.compare(ctx, name, false, true); err == nil {
-			t.found[name] = e
+			t.editsCache[name] = e
 		}
 	}
 	return e, err
 }
 
-// compare compares a file with what was written into it last. With asIs no column counts as renamed, and no
-// key as one that has lost its zeros. mayBeOld says that the file may descend from an earlier version.
+// compare compares a working file with its copy, the version stored when the file was last written or staged.
+// With asIs, no column is treated as renamed, and no key as having lost its leading zeros. If mayBeOld is
+// set, the user may have edited a version older than the copy.
 func (t *Tree) compare(ctx context.Context, name string, asIs, mayBeOld bool) (*edits, error) {
 	w, e := t.record.Files[name], &edits{}
 	if _, err := t.stat(name); err != nil {
 		e.missing = true
 		return e, nil
 	}
-	data, edited, err := t.file(name, w)
+	data, edited, err := t.readIfTouched(name, w)
 	if err != nil || !edited && (w.Ahead == "" || data == nil) {
 		return e, err
 	}
@@ -58,20 +60,21 @@ func (t *Tree) compare(ctx context.Context, name string, asIs, mayBeOld bool) (*
 	return t.compareWithCopy(ctx, name, e, data, asIs, mayBeOld)
 }
 
-// compareWithCopy is compare for the content of a file, once e has the copy.
+// compareWithCopy does the work of compare on data, the file's content. The stored copy must already have
+// been read into e.
 func (t *Tree) compareWithCopy(ctx context.Context, name string, e *edits, data []byte, asIs, mayBeOld bool) (*edits, error) {
 	w := t.record.Files[name]
-	r := e.Copy.Reading // which knows how dates were written, and the columns that do not fit
+	r := e.Copy.Reading // includes the date formats, and the columns that do not fit
 	r.Order = w.Reading.Order
-	fault := e.findEdits(w, r, data, asIs)
-	if fault == nil {
-		fault = t.openBook(ctx, name, e)
+	readErr := e.findEdits(w, r, data, asIs)
+	if readErr == nil {
+		readErr = t.openBook(ctx, name, e)
 	}
-	if fault == nil {
-		fault = e.compareForms(name, w, e.Copy)
+	if readErr == nil {
+		readErr = e.compareForms(name, w, e.Copy)
 	}
-	if fault != nil {
-		return &edits{Edits: importer.Edits{Table: e.Table, Copy: e.Copy}, fault: fault}, nil
+	if readErr != nil {
+		return &edits{Edits: importer.Edits{Table: e.Table, Copy: e.Copy}, readErr: readErr}, nil
 	}
 	e.compareFrames(name, w)
 	for _, column := range droppedIn(e.Copy) {
@@ -107,10 +110,10 @@ func (t *Tree) readCopy(ctx context.Context, w *fileState, e *edits) (err error)
 	return err
 }
 
-// loadRowKeys loads the keys of a copy's rows into the file's reading.
+// loadRowKeys loads the keys of the rows of a file's stored copy into w.Reading.
 //
-// For a keyless file, those keys are stored beside the copy. Each time the file is read, its rows are matched
-// with the copy's and inherit their keys.
+// A file without key columns has its row keys stored beside the copy. Each time the file is read, its rows
+// are matched with the copy's rows and inherit their keys.
 func (t *Tree) loadRowKeys(w *fileState) error {
 	if w.Rows == "" {
 		return nil

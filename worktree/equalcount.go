@@ -6,9 +6,10 @@ import (
 	"aergo/ops/importer/change"
 )
 
-// findEqualCount looks for the one case in which a workbook from before its first version has the same rows
-// as the newest: aergo has changed a single counter, and the user has changed it by as much. It returns the
-// index of the first step, and the counter as a conflict, or -1.
+// findEqualCount detects the only case in which a workbook that was opened before aergo first stamped it with
+// a version is saved with the same rows as the newest version: aergo has changed a single counter, and the
+// user has changed that counter by the same amount. It returns the index of the step that added the first
+// stamp, and the counter as a conflict. Otherwise it returns -1.
 func (e *edits) findEqualCount(steps []step, saved change.List) (int, change.Cells) {
 	first := e.firstVersionStep(steps)
 	if first < 0 || steps[first].IsBlind {

@@ -6,9 +6,10 @@ import (
 	"aergo/table/value"
 )
 
-// blindSteps takes the values out of a file's steps, since any of them may have been erased. The steps still
-// name the cells that aergo has written. So if an editor that had the file open saves the old values over
-// them, they are conflicts, and an erased value does not return as an edit.
+// blindSteps removes the values from the recorded writes (steps) of a file, since any of the values may have
+// been erased. The steps still name the cells that aergo has written. So if an editor that had the file open
+// saves the old values over these cells, the cells become conflicts, and an erased value cannot return as an
+// edit.
 func (t *Tree) blindSteps(w *fileState) error {
 	unknown := value.AppendText(nil, "?") // a change needs two different sides
 	for i, name := range w.Since {

@@ -8,23 +8,23 @@ import (
 	"aergo/ops/importer/change"
 )
 
-// editsNear is like edits, but where it can it reads only excerpts of a large file and its copy (see
-// importer.Excerpts), which have the edits and some further rows. The caller must be ready for
-// importer.ErrExcerpt, and must not take the excerpts' Data for the files.
+// editsNear is like edits, but for a large file it tries to read only excerpts of the file and its copy (see
+// importer.Excerpts), which contain the edits and the given rows. The caller must handle importer.ErrExcerpt,
+// and must not treat an excerpt's Data as the whole file.
 func (t *Tree) editsNear(ctx context.Context, name string, rows change.List) (*edits, error) {
-	if e := t.found[name]; e != nil && (len(rows) == 0 || e.Copy.Rows != nil && !e.Copy.IsExcerpt()) {
+	if e := t.editsCache[name]; e != nil && (len(rows) == 0 || e.Copy.Rows != nil && !e.Copy.IsExcerpt()) {
 		return e, nil
 	}
 	e, err := t.compareExcerpts(ctx, name, rows)
-	if err != nil { // which the whole files show too, if it matters
+	if err != nil { // comparing the whole files reports any real error
 		return t.edits(ctx, name)
 	}
-	t.found[name] = e
+	t.editsCache[name] = e
 	return e, nil
 }
 
-// compareExcerpts is compare for excerpts. It handles edits of rows, and leaves new columns, changes of the
-// form and files that were saved over newer rows to compare.
+// compareExcerpts is compare for excerpts. It handles only edits of rows. For new columns, changes of the
+// form, and files that were saved over newer rows it fails, and the caller must use compare.
 func (t *Tree) compareExcerpts(ctx context.Context, name string, rows change.List) (*edits, error) {
 	w, e := t.record.Files[name], &edits{}
 	now, err := t.stamp(name)
@@ -37,7 +37,7 @@ func (t *Tree) compareExcerpts(ctx context.Context, name string, rows change.Lis
 		return nil, importer.ErrExcerpt
 	}
 
-	t.seen[pathOf(name)] = now
+	t.readStamps[pathOf(name)] = now
 	x, err := t.cutExcerpts(name, index, rows)
 	if err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func (t *Tree) compareExcerpts(ctx context.Context, name string, rows change.Lis
 	if e, err = t.compareWithCopy(ctx, name, e, x.File, false, true); err != nil {
 		return nil, err
 	}
-	if e.fault != nil || len(e.unseen) > 0 || e.hasNewForm || e.hasOldForm || len(droppedIn(e.Copy)) > 0 {
+	if e.readErr != nil || len(e.unseen) > 0 || e.hasNewForm || e.hasOldForm || len(droppedIn(e.Copy)) > 0 {
 		return nil, importer.ErrExcerpt
 	}
 	return e, e.CheckExcerpts(x)
@@ -83,8 +83,8 @@ func (t *Tree) cutExcerpts(name string, index *importer.Index, rows change.List)
 	return index.CutText(importer.StoredText{Pieces: all, Load: t.loadPiece}, data, rows)
 }
 
-// expand returns the whole file for an edited version of f, which may be an excerpt. next is that version if
-// it had to be read, and else unread.
+// expand returns the whole file for data, an edited version of f, which may be an excerpt. If f is an
+// excerpt, next is the parsed data; otherwise it is zero.
 func expand(f importer.File, data []byte) (whole []byte, next importer.File, err error) {
 	if !f.IsExcerpt() {
 		return data, next, nil
@@ -96,7 +96,7 @@ func expand(f importer.File, data []byte) (whole []byte, next importer.File, err
 	return whole, next, err
 }
 
-// isLarge reports whether excerpts are worth taking of a file with some length.
+// isLarge reports whether a file of the given length is large enough for excerpts to pay off.
 func (t *Tree) isLarge(formatName string, length int) bool {
 	const inflation = 8
 	if formats.HasForm(formatName) {
@@ -105,8 +105,8 @@ func (t *Tree) isLarge(formatName string, length int) bool {
 	return t.scale.IsWorthCutting(length)
 }
 
-// indexFirstCopy reads the copy of a large new working file, so that its first edit costs no more than
-// others.
+// indexFirstCopy indexes the copy of a large new working file, so that its first edit costs no more than
+// later ones.
 func (t *Tree) indexFirstCopy(ctx context.Context, w *fileState) {
 	if w.Rows == "" && w.Reading.CanIndex() && t.isLarge(w.Reading.Format, int(w.Bytes)) && t.loadIndex(w.Copy) == nil {
 		_ = t.readCopy(ctx, w, &edits{}) // the next command that needs the copy reports an error

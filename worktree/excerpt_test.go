@@ -33,7 +33,7 @@ const (
 	largeRows   = 1000
 )
 
-// ledger is a repository with one working file, which is cut into pieces of a certain size.
+// ledger is a repository with one working file, whose stored copy is cut into pieces of pieceSize bytes.
 type ledger struct {
 	clone
 	name      string
@@ -65,7 +65,7 @@ func (l *ledger) context() context.Context {
 	return pieces.WithScale(l.t.Context(), scale)
 }
 
-// save writes the file, with a time that no other version has.
+// save writes the working file, and gives it a modification time that no other version has.
 func (l *ledger) save(data []byte) {
 	l.saves++
 	at := filepath.Join(l.folder, l.name)
@@ -79,7 +79,7 @@ func (l *ledger) read() []byte {
 	return data
 }
 
-// status returns all that a user learns of the file's edits.
+// status returns the file's status and changes as text, including any error.
 func (l *ledger) status() string {
 	var out strings.Builder
 	err := l.tree(func(w *worktree.Tree) error {
@@ -105,7 +105,7 @@ func (l *ledger) stage() (result string, err error) {
 	return result, err
 }
 
-// commitAndWrite returns what a user learns of the write.
+// commitAndWrite commits, updates the working file, and returns the results of the write as text.
 func (l *ledger) commitAndWrite() (result string) {
 	if _, err := l.api.Commit(l.t.Context(), repo.CommitRequest{Message: "edit"}); !errors.Is(err, repo.ErrNothing) {
 		must.Do(l.t, err)
@@ -143,16 +143,17 @@ func (l *ledger) contents() string {
 	return strings.Join(rows, "\n")
 }
 
-// twins are two ledgers that get the same commands. One reads excerpts, and the other whole files.
-type twins struct {
-	t            *testing.T
-	short, whole *ledger
-	history      []string
+// ledgerPair holds two ledgers that receive the same commands. The first reads excerpts of its file, and the
+// second reads the whole file.
+type ledgerPair struct {
+	t                *testing.T
+	excerpted, whole *ledger
+	history          []string
 }
 
-func (p *twins) same(what string, fn func(l *ledger) string) {
+func (p *ledgerPair) wantSame(what string, fn func(l *ledger) string) {
 	p.t.Helper()
-	got, want := fn(p.short), fn(p.whole)
+	got, want := fn(p.excerpted), fn(p.whole)
 	if got == want {
 		return
 	}
@@ -172,7 +173,7 @@ type dialect struct {
 	isShuffled bool
 	hasTextKey bool
 	reading    *worktree.ReadSettings
-	cells      func(i int) []string // name, amount, day and note; nil for plain ones
+	cells      func(i int) []string // returns name, amount, day and note; nil for defaults
 }
 
 var dialects = []dialect{
@@ -207,7 +208,7 @@ var dialects = []dialect{
 	}},
 }
 
-// id returns the key of a row. The first rows have the multiples of 10.
+// id returns the key with the number n. The initial rows use the multiples of 10.
 func (d *dialect) id(n int) key.Component {
 	if d.hasTextKey {
 		return key.Text(fmt.Sprintf("%06d", n))
@@ -245,8 +246,8 @@ var oddCells = []string{
 	" x ", "\xe9", "é", "e\u0301", "=1+1", "150", "00150", "1E+05", "Total", "a,b", "a;b",
 }
 
-// edit changes the bytes of a file as people and their programs do, and says how. A mild edit mostly leaves
-// a file of which excerpts can be taken.
+// edit makes a random change to a file, as a user or a program might, and returns the new bytes and a
+// description. If isMild is set, the result can usually still be read by excerpts.
 func (d *dialect) edit(r *rand.Rand, data []byte, isMild bool) (edited []byte, how string) {
 	lines := strings.SplitAfter(string(data), "\n")
 	pick := func() int {
@@ -303,7 +304,7 @@ func (d *dialect) edit(r *rand.Rand, data []byte, isMild bool) (edited []byte, h
 	return []byte(strings.Join(lines, "")), fmt.Sprintf("edit %d of lines %d and %d", kind, at, other)
 }
 
-// change returns a change of the table, as others make it.
+// change returns a random change to the table, such as another user might make.
 func (d *dialect) change(r *rand.Rand) table.Spec {
 	spec := table.Spec{Code: table.Put, Table: "t", Key: []key.Component{d.id(10 * (1 + r.IntN(largeRows)))}}
 	amount, _ := value.ParsePlain(nil, value.TypeDecimal, []byte([]string{"3.25", "4", "0.125"}[r.IntN(7)%3]))
@@ -325,21 +326,23 @@ func (d *dialect) change(r *rand.Rand) table.Spec {
 type fileKind interface {
 	edit(r *rand.Rand, data []byte, isMild bool) (edited []byte, how string)
 	change(r *rand.Rand) table.Spec
-	// show returns the part of a file that must not depend on how it was written.
+	// show returns the contents of a file that must be equal whether it was written by excerpts or as a
+	// whole.
 	show(data []byte) string
 }
 
 func (d *dialect) show(data []byte) string { return string(data) }
 
-// play gives both ledgers random edits and changes of the table, and compares them after each command.
-func (p *twins) play(r *rand.Rand, kind fileKind) {
-	type versions [2][]byte // of the two files; a workbook's differ in the hashes that name them
-	read := func() versions { return versions{p.short.read(), p.whole.read()} }
+// runRandomSteps applies the same random file edits and table changes to both ledgers, and compares them
+// after each command.
+func (p *ledgerPair) runRandomSteps(r *rand.Rand, kind fileKind) {
+	type versions [2][]byte // one per ledger, since workbooks differ in their version hashes
+	read := func() versions { return versions{p.excerpted.read(), p.whole.read()} }
 	save := func(data versions, how string) {
 		p.history = append(p.history, how)
-		p.short.save(data[0])
+		p.excerpted.save(data[0])
 		p.whole.save(data[1])
-		p.same("status", (*ledger).status)
+		p.wantSame("status", (*ledger).status)
 	}
 	edit := func(data versions, isMild bool) {
 		seed, how := r.Uint64(), ""
@@ -351,7 +354,7 @@ func (p *twins) play(r *rand.Rand, kind fileKind) {
 	put := func() {
 		spec := kind.change(r)
 		p.history = append(p.history, fmt.Sprint(spec.Code, spec.Key, spec.Fields))
-		p.same("put", func(l *ledger) string { return fmt.Sprint(l.apply(spec)) })
+		p.wantSame("put", func(l *ledger) string { return fmt.Sprint(l.apply(spec)) })
 	}
 
 	good, older := read(), read()
@@ -361,7 +364,7 @@ func (p *twins) play(r *rand.Rand, kind fileKind) {
 			edit(data, false)
 		}
 		save(data, "back")
-		if r.IntN(12) == 0 { // a program has had the file open
+		if r.IntN(12) == 0 { // a program saves an outdated version
 			data = older
 		}
 		for range r.IntN(3) {
@@ -374,14 +377,14 @@ func (p *twins) play(r *rand.Rand, kind fileKind) {
 		if r.IntN(4) > 0 {
 			p.history = append(p.history, "add")
 			var refusal error
-			p.same("add", func(l *ledger) (result string) {
+			p.wantSame("add", func(l *ledger) (result string) {
 				result, refusal = l.stage()
 				return result
 			})
 			if refusal != nil {
 				save(good, "back")
 			}
-			p.same("commit", (*ledger).commitAndWrite)
+			p.wantSame("commit", (*ledger).commitAndWrite)
 			good = read()
 		}
 
@@ -389,9 +392,9 @@ func (p *twins) play(r *rand.Rand, kind fileKind) {
 		for range r.IntN(3) {
 			put()
 		}
-		p.same("write", (*ledger).commitAndWrite)
-		p.same("file", func(l *ledger) string { return kind.show(l.read()) })
-		p.same("table", (*ledger).contents)
+		p.wantSame("write", (*ledger).commitAndWrite)
+		p.wantSame("file", func(l *ledger) string { return kind.show(l.read()) })
+		p.wantSame("table", (*ledger).contents)
 	}
 }
 
@@ -400,18 +403,18 @@ func TestExcerptsOfCSVGiveTheResultsOfWholeFiles(t *testing.T) {
 	random.Each(t, rounds, func(t *testing.T, seed uint64) {
 		r, d := rand.New(rand.NewPCG(seed, 0)), dialects[seed%uint64(len(dialects))]
 		data, req := d.file(r), worktree.Request{Reading: d.reading}
-		p := &twins{t: t, history: []string{d.name}}
-		p.short, p.whole = newLedger(t, "t.csv", smallPieces, data, req), newLedger(t, "t.csv", noPieces, data, req)
-		p.play(r, &d)
-		excerpts += p.short.excerpts
-		t.Logf("%s: %d comparisons of excerpts", d.name, p.short.excerpts)
+		p := &ledgerPair{t: t, history: []string{d.name}}
+		p.excerpted, p.whole = newLedger(t, "t.csv", smallPieces, data, req), newLedger(t, "t.csv", noPieces, data, req)
+		p.runRandomSteps(r, &d)
+		excerpts += p.excerpted.excerpts
+		t.Logf("%s: %d comparisons of excerpts", d.name, p.excerpted.excerpts)
 	})
 	if excerpts < rounds {
 		t.Errorf("only %d comparisons in %d rounds have read excerpts", excerpts, rounds)
 	}
 }
 
-// ownFiles returns the paths of the remembered files that match a pattern.
+// ownFiles returns the paths below .aergo/files that match a pattern.
 func (l *ledger) ownFiles(pattern string) []string {
 	all, err := filepath.Glob(filepath.Join(l.folder, ".aergo", "files", pattern))
 	must.Do(l.t, err)

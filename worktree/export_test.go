@@ -2,5 +2,5 @@ package worktree
 
 // HasExcerpts reports whether the last comparison of a file has read only excerpts.
 func (t *Tree) HasExcerpts(name string) bool {
-	return t.found[name] != nil && t.found[name].Copy.IsExcerpt()
+	return t.editsCache[name] != nil && t.editsCache[name].Copy.IsExcerpt()
 }

@@ -26,8 +26,8 @@ func (c *clone) editWorkbook(fn func(book *excelize.File) error) {
 	must.Do(c.t, errors.Join(fn(book), book.Save(), book.Close()))
 }
 
-// has holds cells against their formulas, or else their values.
-func (c *clone) has(sheet string, cells map[string]string) {
+// wantCells checks cells of a sheet. It compares a cell's formula if it has one, and otherwise its value.
+func (c *clone) wantCells(sheet string, cells map[string]string) {
 	c.t.Helper()
 	book, err := excelize.OpenFile(filepath.Join(c.folder, workbook))
 	must.Do(c.t, err)
@@ -43,7 +43,7 @@ func (c *clone) has(sheet string, cells map[string]string) {
 	}
 }
 
-// commitWorkbook takes the workbook in and commits it. It returns whether that has changed its form.
+// commitWorkbook stages and commits the workbook, and reports whether its form has changed.
 func (c *clone) commitWorkbook(side worktree.Side) (form bool, err error) {
 	c.t.Helper()
 	err = c.tree(func(w *worktree.Tree) error {
@@ -78,8 +78,8 @@ func (c *clone) pullWorkbook(from *clone) {
 	c.writeWorkbook()
 }
 
-// twoWithWorkbook returns two clones with a workbook of these rows, below a title and beside a sheet that
-// sums them up.
+// twoWithWorkbook returns two clones that share a workbook. Its first sheet has the given rows below a title,
+// and its second sheet has a formula that sums them.
 func twoWithWorkbook(t *testing.T, rows ...[]any) (ada, ben *clone) {
 	t.Helper()
 	user := func(name string) local.User { return local.User{Home: t.TempDir(), Identity: name} }
@@ -106,8 +106,8 @@ func twoWithWorkbook(t *testing.T, rows ...[]any) (ada, ben *clone) {
 
 func TestTheFormOfAWorkbookTravels(t *testing.T) {
 	ada, ben := twoWithWorkbook(t, []any{"name", "sku", "price"}, []any{"tea", "T", 2}, []any{"rye", "R", 3})
-	ben.has(sheet, map[string]string{"A1": "Our stock", "A2": "name", "A3": "tea", "C4": "3"})
-	ben.has("Sums", map[string]string{"A1": "SUM(Sheet1!C:C)"})
+	ben.wantCells(sheet, map[string]string{"A1": "Our stock", "A2": "name", "A3": "tea", "C4": "3"})
+	ben.wantCells("Sums", map[string]string{"A1": "SUM(Sheet1!C:C)"})
 	commit := func(c *clone, side worktree.Side, isForm bool) {
 		t.Helper()
 		if form, err := c.commitWorkbook(side); form != isForm || err != nil {
@@ -115,7 +115,8 @@ func TestTheFormOfAWorkbookTravels(t *testing.T) {
 		}
 	}
 
-	// Cells and rows are no part of it, nor is what another program makes of its looks.
+	// Edits of the table's cells and rows do not change the form. Nor do the cosmetic changes that another
+	// program makes.
 	ada.editWorkbook(func(b *excelize.File) error { return b.SetSheetRow(sheet, "A5", &[]any{"oat", "O", 4}) })
 	ben.editWorkbook(func(b *excelize.File) error {
 		return errors.Join(b.SetCellInt(sheet, "C3", 5), b.SetColWidth(sheet, "A", "C", 11.5),
@@ -125,17 +126,19 @@ func TestTheFormOfAWorkbookTravels(t *testing.T) {
 	commit(ben, "", false)
 	ada.pullWorkbook(ben)
 
-	// A formula is. It waits for edits, and loses none.
+	// A new formula changes the form. It is not written to a file with unstaged edits until they are
+	// committed, and no edit is lost.
 	ada.editWorkbook(func(b *excelize.File) error { return b.SetCellFormula("Sums", "A2", "MAX(Sheet1!C:C)") })
 	commit(ada, "", true)
 	ben.editWorkbook(func(b *excelize.File) error { return b.SetCellInt(sheet, "C4", 6) })
 	ben.pullWorkbook(ada)
-	ben.has(sheet, map[string]string{"C4": "6", "A5": "oat"})
+	ben.wantCells(sheet, map[string]string{"C4": "6", "A5": "oat"})
 	commit(ben, "", false)
-	ben.has(sheet, map[string]string{"C3": "5", "C4": "6", "A5": "oat"})
-	ben.has("Sums", map[string]string{"A2": "MAX(Sheet1!C:C)"})
+	ben.wantCells(sheet, map[string]string{"C3": "5", "C4": "6", "A5": "oat"})
+	ben.wantCells("Sums", map[string]string{"A2": "MAX(Sheet1!C:C)"})
 
-	// One's own stays until one decides, and that decides about nothing else.
+	// A conflicting edit of the form stays in the file until the user chooses a side. The choice does not
+	// affect other cells.
 	ada.editWorkbook(func(b *excelize.File) error {
 		return errors.Join(b.SetCellStr(sheet, "A1", "Ada's"), b.SetCellStr("Sums", "B1", "checked"))
 	})
@@ -148,9 +151,9 @@ func TestTheFormOfAWorkbookTravels(t *testing.T) {
 	}
 	commit(ben, worktree.Mine, true)
 	ada.pullWorkbook(ben)
-	ada.has(sheet, map[string]string{"A1": "Ben's", "C4": "6"})
+	ada.wantCells(sheet, map[string]string{"A1": "Ben's", "C4": "6"})
 	for _, c := range []*clone{ada, ben} {
-		c.has("Sums", map[string]string{"B1": "checked"})
+		c.wantCells("Sums", map[string]string{"B1": "checked"})
 	}
 }
 
@@ -163,7 +166,8 @@ func TestOtherSheetsMergeByCell(t *testing.T) {
 		must.Do(t, err)
 	}
 
-	// Ben's range takes in the row that Ada adds meanwhile, and her new sheet does not undo his cells.
+	// Ben's range grows to include the row that Ada adds concurrently, and Ada's new sheet does not undo
+	// Ben's cells.
 	commit(ada, func(b *excelize.File) error {
 		_, err := b.NewSheet("Plan")
 		return errors.Join(err, b.SetSheetRow(sheet, "A5", &[]any{"oat", "O", 4}), b.SetCellStr("Sums", "B1", "=not a formula"))
@@ -174,20 +178,20 @@ func TestOtherSheetsMergeByCell(t *testing.T) {
 	ada.pullWorkbook(ben)
 	ben.pullWorkbook(ada)
 	for _, c := range []*clone{ada, ben} {
-		c.has("Sums", map[string]string{"B1": "=not a formula", "B2": "SUM(Sheet1!C3:C5)+Sheet1!C4", "B3": "7"})
-		c.has("Plan", map[string]string{"A1": ""})
+		c.wantCells("Sums", map[string]string{"B1": "=not a formula", "B2": "SUM(Sheet1!C3:C5)+Sheet1!C4", "B3": "7"})
+		c.wantCells("Plan", map[string]string{"A1": ""})
 	}
 
-	// A save of the version before a pull does not take back what the pull has brought.
+	// Saving a version from before a pull must not revert the pulled changes.
 	old, err := os.ReadFile(filepath.Join(ada.folder, workbook))
 	must.Do(t, err)
 	commit(ben, func(b *excelize.File) error { return b.SetCellStr("Sums", "C1", "Ben's") })
 	ada.pullWorkbook(ben)
 	must.Do(t, os.WriteFile(filepath.Join(ada.folder, workbook), old, 0o644))
 	commit(ada, func(b *excelize.File) error { return b.SetCellStr("Sums", "C2", "Ada's") })
-	ada.has("Sums", map[string]string{"C1": "Ben's", "C2": "Ada's"})
+	ada.wantCells("Sums", map[string]string{"C1": "Ben's", "C2": "Ada's"})
 
-	// Two values of one cell are a conflict of that cell alone.
+	// Two different values for one cell conflict in that cell only.
 	commit(ada, func(b *excelize.File) error { return b.SetCellInt("Sums", "B3", 8) })
 	commit(ben, func(b *excelize.File) error {
 		return errors.Join(b.SetCellInt("Sums", "B3", 9), b.SetCellValue("Sums", "B1", nil))
@@ -197,10 +201,11 @@ func TestOtherSheetsMergeByCell(t *testing.T) {
 		t.Fatalf("the pull leaves out %+v: %v", pulled.Excluded, err)
 	}
 	ada.writeWorkbook()
-	ada.has("Sums", map[string]string{"B1": "", "B3": "8"})
+	ada.wantCells("Sums", map[string]string{"B1": "", "B3": "8"})
 }
 
-// Some programs drop the property with the version, so the cells have to tell what a file descends from.
+// Some programs drop the document property that holds the version. The base version must then be inferred
+// from the cells.
 func TestAWorkbookWithoutItsVersion(t *testing.T) {
 	ada, ben := twoWithWorkbook(t, []any{"name", "sku", "price"}, []any{"tea", "T", 2})
 	set := func(c *clone, cell, text string) error {
@@ -214,7 +219,7 @@ func TestAWorkbookWithoutItsVersion(t *testing.T) {
 
 	must.Do(t, set(ben, "B1", "Ben's"))
 	ada.pullWorkbook(ben)
-	must.Do(t, set(ada, "B2", "Ada's")) // beside Ben's cell, which she has seen
+	must.Do(t, set(ada, "B2", "Ada's")) // next to Ben's cell, which Ada has seen
 	ben.pullWorkbook(ada)
 	if err := set(ben, "B2", "Ben's"); !errors.Is(err, worktree.ErrForm) {
 		t.Errorf("a cell is replaced with no sign that it was seen: %v", err)
@@ -223,7 +228,7 @@ func TestAWorkbookWithoutItsVersion(t *testing.T) {
 
 func TestAWorkbookWithoutAKeyHasAForm(t *testing.T) {
 	ada, ben := twoWithWorkbook(t, []any{"day", "text", "amount"}, []any{"Mon", "tea", 2}, []any{"Mon", "tea", 2})
-	ben.has(sheet, map[string]string{"A1": "Our stock", "A2": "day", "B4": "tea", "D2": "", "D3": ""})
+	ben.wantCells(sheet, map[string]string{"A1": "Our stock", "A2": "day", "B4": "tea", "D2": "", "D3": ""})
 	for _, c := range []*clone{ada, ben} {
 		c.editWorkbook(func(b *excelize.File) error { return b.SetSheetRow(sheet, "A5", &[]any{"Tue", "rye", 3}) })
 		if form, err := c.commitWorkbook(""); form || err != nil {
@@ -231,7 +236,7 @@ func TestAWorkbookWithoutAKeyHasAForm(t *testing.T) {
 		}
 	}
 	ben.pullWorkbook(ada)
-	ben.has(sheet, map[string]string{"B5": "rye", "B6": "rye", "B7": ""})
+	ben.wantCells(sheet, map[string]string{"B5": "rye", "B6": "rye", "B7": ""})
 }
 
 func TestRowsWithoutAKeyKeepTheirLinks(t *testing.T) {

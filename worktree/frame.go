@@ -13,14 +13,15 @@ import (
 	"aergo/table"
 )
 
-// The frame of a text file (package frame) is kept in step like a row, from three sides: the copy's frame,
-// the file's, and the shared one in the file's row of the table of tracked files. Staging merges the user's
-// changes into the shared frame, and applyLayout gives the result to the file.
+// The frame of a text file (package frame) is merged three ways, like a row. The three sides are the copy's
+// frame, the file's frame, and the shared frame in the file's row of the table of tracked files. Staging
+// merges the user's changes into the shared frame, and applyLayout writes the result to the file.
 
 // frameEdit is the frame of a file, and that of its copy.
 type frameEdit struct {
 	before, after frame.Frame
-	// unseen are the fields that are as they were before aergo changed them: the file was saved over them.
+	// unseen lists the fields that are back at an old value which aergo had replaced, because the user saved
+	// an older version of the file over aergo's write.
 	unseen []string
 }
 
@@ -38,7 +39,7 @@ func (e *edits) compareFrames(name string, w *fileState) {
 	}
 	f.before, f.unseen = e.Copy.Frame(), nil
 	for _, field := range frame.Changed(f.before, f.after) {
-		if slices.Contains(w.Layout.Earlier[field], nameOf(f.after[field])) {
+		if slices.Contains(w.Layout.Earlier[field], contentName(f.after[field])) {
 			f.unseen = append(f.unseen, field)
 		}
 	}
@@ -53,7 +54,7 @@ func (s *layoutState) recordFrame(before, after frame.Frame) {
 	maps.Copy(earlier, s.Earlier)
 	for _, field := range frame.Changed(before, after) {
 		kept := earlier[field][:min(len(earlier[field]), maxEarlierValues-1)]
-		earlier[field] = append([]string{nameOf(before[field])}, kept...)
+		earlier[field] = append([]string{contentName(before[field])}, kept...)
 	}
 	s.Earlier = earlier
 }
@@ -61,7 +62,7 @@ func (s *layoutState) recordFrame(before, after frame.Frame) {
 // sharedFrame returns a file's shared frame, as of the last call of trackedFiles.
 func (t *Tree) sharedFrame(ctx context.Context, name string) (frame.Frame, error) {
 	var title []string
-	if f, err := t.formOf(ctx, name); err == nil { // else writing the file reports it
+	if f, err := t.formOf(ctx, name); err == nil { // writing the file reports a damaged form
 		title = f.Title(formatOf(name))
 	}
 	return frame.FromRow(t.trackingRows[name], title, func(enc []byte) ([]byte, error) { return t.api.ReadValue(ctx, enc) })
@@ -78,7 +79,7 @@ func (t *Tree) frameDigest(name string) string {
 	if all == nil {
 		return ""
 	}
-	return nameOf(all)
+	return contentName(all)
 }
 
 // planFrame adds the user's changes of a file's frame to the plan. It reports whether the file has the shared
@@ -96,8 +97,8 @@ func (t *Tree) planFrame(ctx context.Context, p *plan, e *edits, req Request) (i
 	if err != nil {
 		return false, err
 	}
-	state := &p.written.Layout
-	if !state.HasFrame(f.before, shared) { // all of it is the user's change
+	state := &p.state.Layout
+	if !state.HasFrame(f.before, shared) { // the whole frame is the user's change
 		f.before = frame.Frame{frame.Title: f.before[frame.Title]}
 	}
 
@@ -120,9 +121,9 @@ func (t *Tree) planFrame(ctx context.Context, p *plan, e *edits, req Request) (i
 	return len(frame.Changed(next, f.after)) == 0, t.planFramePut(ctx, p, e, shared, next)
 }
 
-// mergeInto returns a shared frame with the user's changes. isStale says that the file's rows descend from an
-// earlier version than the copy, so a field that aergo has written since was not seen either. With isMine the
-// file wins each conflict.
+// mergeInto returns the shared frame with the user's changes applied. isStale is set if the user edited a
+// version of the file older than the stored copy, and so has not seen the frame fields that aergo has written
+// since that version. If isMine is set, the file wins every conflict.
 func (f *frameEdit) mergeInto(shared frame.Frame, state *layoutState, isStale, isMine bool) (frame.Frame, error) {
 	next := maps.Clone(shared)
 	for _, field := range frame.Changed(f.before, f.after) {
@@ -154,7 +155,7 @@ func (t *Tree) planFramePut(ctx context.Context, p *plan, e *edits, shared, next
 			return err
 		}
 		shared, next = shared.WithoutTitle(), next.WithoutTitle()
-	case p.Form && !hasField: // the title leaves the form that an earlier edition has stored
+	case p.Form && !hasField: // move the title out of a form stored by an earlier edition
 		shared = shared.WithoutTitle()
 	}
 	next.Store(&put, shared)

@@ -11,15 +11,15 @@ import (
 	"strings"
 )
 
-// The hard links of a file lie in different folders, so a marker beside one is not found from another. If
-// such a file shows a table in which edits accumulate, its owner tags it with an extended attribute: the
-// number of its inode and the path that is tracked. The number tells a copy that has kept the attribute from
-// a link.
+// The hard links of a file may be in different folders, so a marker beside one link is not found from
+// another. If such a file shows a table in which edits accumulate, its owner tags it with an extended
+// attribute that holds the inode number and the tracked path. The inode number distinguishes a link from a
+// copy that has retained the attribute.
 
 // linkTag is the name of the extended attribute.
 const linkTag = "user.aergo.path"
 
-// tagPrefix returns how the tag of a file begins.
+// tagPrefix returns the start of a file's tag: its inode number and a space.
 func tagPrefix(info fs.FileInfo) string {
 	inode, _ := inodeOf(info)
 	return strconv.FormatUint(inode, 10) + " "

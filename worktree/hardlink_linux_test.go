@@ -11,13 +11,13 @@ import (
 
 func TestASaleInAFileWithHardLinksCountsOnce(t *testing.T) {
 	ada := newShop(t, pens(100))
-	ben := ada.branchOff()
+	ben := ada.newClone()
 	ben.write()
 	own, link := filepath.Join(ada.folder, file), filepath.Join(t.TempDir(), file)
 	must.Do(t, os.Link(own, link))
-	wantProblem(t, ben.take(link, worktree.Request{}), worktree.OtherOwner)
+	wantProblem(t, ben.stage(link, worktree.Request{}), worktree.OtherOwner)
 
-	// Ben replaces a file that he tracks already.
+	// Ben replaces an already tracked file with the hard link.
 	must.Do(t, os.Rename(link, filepath.Join(ben.folder, file)))
 	ada.save(pens(95))
 	must.Do(t, ada.add(worktree.Request{}))

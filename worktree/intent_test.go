@@ -13,7 +13,7 @@ import (
 	"aergo/worktree"
 )
 
-// applyHookAPI is an API that does something more behind each Apply.
+// applyHookAPI is an API that calls a hook after each Apply.
 type applyHookAPI struct {
 	repo.API
 	then func() error
@@ -24,7 +24,8 @@ func (d applyHookAPI) Apply(ctx context.Context, verb string, transactions [][]t
 	return done, errors.Join(err, d.then())
 }
 
-// TestAnAddThatIsCutOffCountsOnce ends an add between the table and the record.
+// TestAnAddThatIsCutOffCountsOnce interrupts an add after it has changed the table, but before it has updated
+// the record of working files. Repeating the add must not apply the edit twice.
 func TestAnAddThatIsCutOffCountsOnce(t *testing.T) {
 	s := newShop(t, items{1: {"a", "x", 100}})
 	sold, api, cut := items{1: {"a", "x", 95}}, s.api, errors.New("cut off")
@@ -41,16 +42,18 @@ func TestAnAddThatIsCutOffCountsOnce(t *testing.T) {
 	s.want("then", "file", s.inFile(), sold)
 }
 
-// TestAWriteThatIsCutOffCountsOnce ends a write between the file and the record: the record is put back as it
-// was when the file had been written.
+// TestAWriteThatIsCutOffCountsOnce simulates a crash after a working file is written, but before the record
+// of working files is updated, by restoring the record from that moment. The next add must not count the
+// written change again.
 func TestAWriteThatIsCutOffCountsOnce(t *testing.T) {
 	s := newShop(t, items{1: {"a", "x", 100}})
 	sold := items{1: {"a", "x", 95}}
-	s.become(sold)
+	s.setTable(sold)
 	own := filepath.Join(s.folder, ".aergo", "files")
 	then := filepath.Join(t.TempDir(), "files")
 
-	// A second working file is looked at after the first is written, and before the record is.
+	// A second working file causes a call of Status after the first file is written and before the record is
+	// saved.
 	must.Do(t, os.WriteFile(filepath.Join(s.folder, "zoo.csv"), []byte("id,n\n1,a\n"), 0o644))
 	must.Do(t, s.tree(func(w *worktree.Tree) error {
 		_, err := w.Stage(t.Context(), []string{"zoo.csv"}, worktree.Request{})
@@ -73,7 +76,7 @@ func TestAWriteThatIsCutOffCountsOnce(t *testing.T) {
 	s.want("then", "file", s.inFile(), sold)
 }
 
-// statusHookAPI is an API that does something before each Status.
+// statusHookAPI is an API that calls a hook before each Status.
 type statusHookAPI struct {
 	repo.API
 	first func()
@@ -84,7 +87,8 @@ func (d statusHookAPI) Status(ctx context.Context) (repo.Status, error) {
 	return d.API.Status(ctx)
 }
 
-// TestWhatIsSavedDuringAnAddIsAnEdit has somebody save the file after it has been read.
+// TestWhatIsSavedDuringAnAddIsAnEdit saves the file again after an add has read it. The next add must pick up
+// that edit.
 func TestWhatIsSavedDuringAnAddIsAnEdit(t *testing.T) {
 	s := newShop(t, items{1: {"a", "x", 100}})
 	s.save(items{1: {"b", "x", 100}})

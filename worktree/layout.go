@@ -20,20 +20,21 @@ import (
 	"aergo/table/value"
 )
 
-// layoutState is what is remembered of a file's layout: the order of its rows, its spelling and its frame.
+// layoutState is the recorded state of a file's layout: the order of its rows, its spelling and its frame.
 //
 // Staging stores how a file departs from the shared layout, and writing gives the file that layout. The bytes
 // of a file without edits therefore follow from the repository alone, and are the same in all clones.
 type layoutState struct {
 	importer.Adoption
-	// Shared and SharedFrame are the digests of the layout and the frame that the content named Copy has.
+	// Shared and SharedFrame are the digests of the shared layout and frame that a stored version of the file
+	// is known to have. Copy is the name of that version.
 	Shared      string `json:"shared,omitempty"`
 	SharedFrame string `json:"shared_frame,omitempty"`
 	Copy        string `json:"copy,omitempty"`
 	// Earlier has hashes of the values that aergo has replaced in the frame since the last save, by field.
 	Earlier map[string][]string `json:"earlier,omitempty"`
 
-	isFramePlanned bool // the planned transactions leave nothing of the file's frame unshared
+	isFramePlanned bool // the planned transactions share all of the file's frame
 }
 
 func (t *Tree) firstName(name string, w *fileState) string {
@@ -51,7 +52,7 @@ func (t *Tree) layoutOf(ctx context.Context, name string, w *fileState) (*import
 	return all.Of(w.Table, t.firstName(name, w)), err
 }
 
-// hasLayout reports whether the file's copy is in a layout.
+// hasLayout reports whether the file's copy is known to have the layout l.
 func (w *fileState) hasLayout(l *importer.Layout) bool {
 	return w.Layout.Copy == w.Copy && w.Layout.Shared == l.Digest()
 }
@@ -67,29 +68,29 @@ func (e *edits) isReordered(name string) bool {
 	return e.hasNewLayout(name) && len(e.unseen) == 0 && e.IsReordered()
 }
 
-// planLayout adds the transactions that share the layout of a file that was edited, or for which the user
-// has stated an encoding or the like.
+// planLayout adds the transactions that share a file's layout, if the file was edited or the user has stated
+// an encoding or a similar setting.
 func (t *Tree) planLayout(ctx context.Context, p *plan, e *edits, req Request) error {
 	if !e.hasNewLayout(p.Path) && (req.Reading == nil && req.Form == "" || isExternal(p.Path)) {
 		return nil
 	}
-	if err := t.readCopy(ctx, p.written, e); err != nil || !importer.HasLayout(e.Copy.Format, e.Table.Edition) {
+	if err := t.readCopy(ctx, p.state, e); err != nil || !importer.HasLayout(e.Copy.Format, e.Table.Edition) {
 		return err
 	}
 	hasSharedFrame, err := t.planFrame(ctx, p, e, req)
 	if err != nil {
 		return err
 	}
-	if added, _, _ := e.Changes.Count(); added == 0 && len(e.unseen) > 0 { // the rest of its layout is outdated
+	if added, _, _ := e.Changes.Count(); added == 0 && len(e.unseen) > 0 { // the file's layout is stale, and has no new rows to place
 		return nil
 	}
-	l, err := t.layoutOf(ctx, p.Path, p.written)
+	l, err := t.layoutOf(ctx, p.Path, p.state)
 	if err != nil {
 		return err
 	}
 	edit := importer.LayoutEdit{
-		Schema: e.Table.Schema, File: e.File, Copy: e.Copy, Adoption: p.written.Layout.Adoption,
-		IsCurrent: p.written.hasLayout(l), IsStale: len(e.unseen) > 0 || e.hasOldForm || len(e.frame.unseen) > 0 && req.Form != Mine,
+		Schema: e.Table.Schema, File: e.File, Copy: e.Copy, Adoption: p.state.Layout.Adoption,
+		IsCurrent: p.state.hasLayout(l), IsStale: len(e.unseen) > 0 || e.hasOldForm || len(e.frame.unseen) > 0 && req.Form != Mine,
 	}
 	if e.File.Rows == nil {
 		edit.File = e.Copy
@@ -101,14 +102,14 @@ func (t *Tree) planLayout(ctx context.Context, p *plan, e *edits, req Request) e
 	return err
 }
 
-// stageFirstLayout shares the order of rows of a workbook's further table. An import does that only together
-// with a file's tracking row, which such a table lacks.
+// stageFirstLayout shares the row order of a workbook table other than the main table. An import shares the
+// order only together with the file's row in the table of tracked files, and such a table has no row there.
 func (t *Tree) stageFirstLayout(ctx context.Context, p *plan) error {
 	e := &edits{}
-	if err := t.readCopy(ctx, p.written, e); err != nil || !importer.HasLayout(e.Copy.Format, e.Table.Edition) {
+	if err := t.readCopy(ctx, p.state, e); err != nil || !importer.HasLayout(e.Copy.Format, e.Table.Edition) {
 		return err
 	}
-	l, err := t.layoutOf(ctx, p.Path, p.written)
+	l, err := t.layoutOf(ctx, p.Path, p.state)
 	if err != nil {
 		return err
 	}
@@ -121,10 +122,10 @@ func (t *Tree) stageFirstLayout(ctx context.Context, p *plan) error {
 	return err
 }
 
-// recordStagedLayout records what planLayout or the import of a new file has shared. That spares the next
-// write a look at a file that has just given the shared layout its own.
+// recordStagedLayout records the layout that planLayout, or the import of a new file, has shared. The next
+// write then need not read a file that has just defined the shared layout.
 func (t *Tree) recordStagedLayout(ctx context.Context, p *plan) error {
-	w := p.written
+	w := p.state
 	if w.Layout.isFramePlanned {
 		w.Layout.Frame, w.Layout.Earlier, w.Layout.isFramePlanned = true, nil, false
 		w.Layout.Copy = ""
@@ -154,8 +155,8 @@ func (t *Tree) recordLayout(name string, w *fileState, l *importer.Layout) {
 	w.Layout.Shared, w.Layout.SharedFrame, w.Layout.Copy = l.Digest(), t.frameDigest(name), w.Copy
 }
 
-// applyLayout gives a file that has its table's rows the shared layout and frame, and a CSV file the shared
-// order of columns. It waits while the file has edits.
+// applyLayout gives a file, which already has its table's rows, the shared layout and frame, and a CSV file
+// also the shared order of columns. It does nothing while the file has edits.
 func (t *Tree) applyLayout(ctx context.Context, out *WriteResult, layouts *importer.Layouts) error {
 	w := t.record.Files[out.Path]
 	if w == nil || isExternal(out.Path) || !formats.CanReorder(formatOf(out.Path)) {
@@ -163,15 +164,15 @@ func (t *Tree) applyLayout(ctx context.Context, out *WriteResult, layouts *impor
 	}
 	l := layouts.Of(w.Table, t.firstName(out.Path, w))
 	req := importer.ArrangeRequest{IsNewForm: formats.IsSeparated(formatOf(out.Path)) && t.hasNewerForm(out.Path, w)}
-	isNews := req.IsNewForm || w.Layout.SharedFrame != t.frameDigest(out.Path)
-	if w.hasLayout(l) && !isNews {
+	isSharedChange := req.IsNewForm || w.Layout.SharedFrame != t.frameDigest(out.Path)
+	if w.hasLayout(l) && !isSharedChange {
 		return nil
 	}
-	if !isNews && w.Layout.Shared == l.Digest() && w.Layout.Copy == out.patch.from {
+	if !isSharedChange && w.Layout.Shared == l.Digest() && w.Layout.Copy == out.patch.from {
 		req.Changes = out.patch.changes
 	}
 	added, _, removed := req.Changes.Count()
-	if req.Changes != nil && added+removed == 0 && isWorkbook(out.Path) && w.Layout.Order { // its layout is only the order
+	if req.Changes != nil && added+removed == 0 && isWorkbook(out.Path) && w.Layout.Order { // a workbook's layout is only its row order
 		t.recordLayout(out.Path, w, l)
 		return nil
 	}
@@ -183,31 +184,31 @@ func (t *Tree) applyLayout(ctx context.Context, out *WriteResult, layouts *impor
 	case req.IsNewForm && e.hasNewForm:
 		out.Notes = append(out.Notes, keepsOwnForm)
 		return nil
-	case isNews:
+	case isSharedChange:
 		out.Notes = append(out.Notes, waitsForEdits)
 		fallthrough
 	default:
 		return nil
 	}
-	err = t.writeLayout(ctx, out, l, e, req, isNews)
+	err = t.writeLayout(ctx, out, l, e, req, isSharedChange)
 	if !errors.Is(err, importer.ErrExcerpt) {
 		return err
 	}
 	if e, err = t.edits(ctx, out.Path); err != nil || !e.hasBytesOfCopy() {
 		return err
 	}
-	return t.writeLayout(ctx, out, l, e, req, isNews)
+	return t.writeLayout(ctx, out, l, e, req, isSharedChange)
 }
 
-// hasBytesOfCopy reports whether a file is there, and is equal to its copy.
+// hasBytesOfCopy reports whether the file exists and is identical to its copy.
 func (e *edits) hasBytesOfCopy() bool {
-	return !e.missing && e.fault == nil && (e.File.Rows == nil || bytes.Equal(e.File.Data, e.Copy.Data))
+	return !e.missing && e.readErr == nil && (e.File.Rows == nil || bytes.Equal(e.File.Data, e.Copy.Data))
 }
 
-// writeLayout is applyLayout for a file without edits. isNews says that others have changed its frame or
-// form.
+// writeLayout is applyLayout for a file without edits. isSharedChange is set if other clones have changed its
+// frame or form.
 func (t *Tree) writeLayout(
-	ctx context.Context, out *WriteResult, l *importer.Layout, e *edits, req importer.ArrangeRequest, isNews bool,
+	ctx context.Context, out *WriteResult, l *importer.Layout, e *edits, req importer.ArrangeRequest, isSharedChange bool,
 ) error {
 	w := t.record.Files[out.Path]
 	if err := t.readCopy(ctx, w, e); err != nil || !importer.HasLayout(e.Copy.Format, e.Table.Edition) {
@@ -221,7 +222,7 @@ func (t *Tree) writeLayout(
 		return importer.ErrExcerpt
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case err != nil && isNews:
+	case err != nil && isSharedChange:
 		now = *w
 		out.Notes = append(out.Notes, fmt.Sprintf(formDoesNotFit, err))
 	case err != nil:
@@ -230,7 +231,7 @@ func (t *Tree) writeLayout(
 	case !bytes.Equal(data, e.Copy.Data):
 		whole, next, err := expand(e.Copy, data)
 		if err == nil {
-			err = t.store(out.Path, &now, whole, whole)
+			err = t.writeWithCopy(out.Path, &now, whole, whole)
 		}
 		if err != nil {
 			return err
@@ -241,13 +242,13 @@ func (t *Tree) writeLayout(
 		out.Rearranged = true
 	}
 
-	if out.Created { // nobody has seen an earlier version
+	if out.Created { // the user has not seen an earlier version
 		now.Layout.Earlier, now.Form.Replaced = w.Layout.Earlier, w.Form.Replaced
 	} else if isRestructured {
 		out.Notes = append(out.Notes, hasSharedForm)
 	}
 	if req.IsNewForm {
-		now.Form.Shared = t.sharedForm(out.Path) // also if it does not fit, so that this is said once
+		now.Form.Shared = t.sharedForm(out.Path) // even if it does not fit, so that the note is shown only once
 	}
 	t.recordLayout(out.Path, &now, l)
 	*w = now
@@ -290,7 +291,7 @@ func (t *Tree) arrange(
 	}
 
 	if !e.Copy.IsExcerpt() {
-		t.storeIndex(nameOf(a.Data), arranged)
+		t.storeIndex(contentName(a.Data), arranged)
 	}
 
 	var columns form.Difference
@@ -298,9 +299,9 @@ func (t *Tree) arrange(
 		columns = form.Compare(e.Copy.File, arranged.File, e.Copy.Names, arranged.Names)
 	}
 	if columns.Changed {
-		w.Past = nil // which have the old form
+		w.Past = nil // past copies have the old form
 	}
-	if !t.Own { // else the user has discarded the old version, and may make it again
+	if !t.Own { // with Own, the user discarded the old version, and may make it again
 		w.Layout.recordFrame(a.Before, a.After)
 		if columns.Changed {
 			w.Form.Replaced = columns.Before
@@ -309,8 +310,8 @@ func (t *Tree) arrange(
 	return a.Data, columns.Changed || len(frame.Changed(a.Before, a.After)) > 0, t.storeRowKeys(w, arranged)
 }
 
-// readArranged reads a new version of the copy, and records in w how. Notes come from others and are merged
-// blindly, so it checks that the result still has the copy's rows.
+// readArranged reads a rearranged version of the copy, and records in w how to read it. Layout entries come
+// from other clones and are merged unchecked, so it verifies that the result still has the copy's rows.
 func (w *fileState) readArranged(e *edits, a importer.Arrangement) (arranged importer.File, err error) {
 	w.Reading = a.Reading
 	if e.Copy.HidesKey() {
@@ -329,8 +330,9 @@ func (w *fileState) readArranged(e *edits, a importer.Arrangement) (arranged imp
 	return arranged, err
 }
 
-// sharedColumns returns the fields in the order that a new clone's file has, or nil if a file is to keep its
-// own. Columns that two people have added at once would otherwise stay in two orders.
+// sharedColumns returns the fields in the order that a new clone's file has, or nil if a file should retain
+// its own order. Without it, columns that two people have added concurrently would stay in two different
+// orders.
 func sharedColumns(f form.Form, schema *table.Schema) (fields []string) {
 	for _, column := range f.Columns {
 		field := cmp.Or(f.Fields[column], column)
@@ -343,7 +345,7 @@ func sharedColumns(f form.Form, schema *table.Schema) (fields []string) {
 		column, _ := schema.Column(c.Name)
 		switch field := column.Field(); {
 		case slices.Contains(fields, field):
-		case isReadded(column): // it keeps its place
+		case isReadded(column): // a re-added column keeps its position
 			return nil
 		default:
 			fields = append(fields, field)

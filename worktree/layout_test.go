@@ -19,7 +19,7 @@ import (
 	"aergo/worktree"
 )
 
-// oddFile is a text file as a list of rows, each in a spelling of its own.
+// oddFile is a text file, held as a list of rows that are each formatted differently.
 type oddFile struct {
 	name, head, gap, tail string
 	rows                  []string
@@ -92,8 +92,8 @@ func TestClonesHaveEqualBytes(t *testing.T) {
 	}
 }
 
-// playOddEdits has two people edit a file in turn, and then at once. ids has the keys of the file's rows, and
-// then unused ones.
+// playOddEdits has two users edit a file, first in turn and then concurrently, and checks that their files
+// stay identical. The slice ids holds the keys of the file's rows, followed by unused keys.
 func playOddEdits(t *testing.T, r *rand.Rand, f *oddFile, ids []int) {
 	user := func(name string) local.User { return local.User{Home: t.TempDir(), Identity: name} }
 	a, b := &clone{t: t, folder: filepath.Join(t.TempDir(), "a")}, &clone{t: t, folder: filepath.Join(t.TempDir(), "b")}

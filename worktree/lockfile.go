@@ -37,7 +37,7 @@ func findLockHolder(in fs.FS, name string) (Holder, bool) {
 			continue
 		}
 		var data []byte
-		if f, err := in.Open(folder + kind.lock); err == nil { // Excel may let nobody read it
+		if f, err := in.Open(folder + kind.lock); err == nil { // Excel may deny all access to it
 			data, _ = io.ReadAll(io.LimitReader(f, maxLockFileBytes))
 			_ = f.Close()
 		}

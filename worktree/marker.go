@@ -25,27 +25,31 @@ const (
 	maxMarkerBytes = 1 << 20
 )
 
-// marker describes the owner of a working file, and holds what another clone needs to take the file over.
+// marker describes the owner of a working file, and holds the data that another clone needs to take the file
+// over.
 type marker struct {
 	About   string       `json:"about"`
 	Host    string       `json:"host"`
-	Folder  string       `json:"folder"` // of the clone, on that host
+	Folder  string       `json:"folder"` // the clone's folder on that host
 	Token   string       `json:"token"`
 	Table   string       `json:"table"`
-	Block   string       `json:"block,omitempty"` // in which the table has the rows of the base, if any
+	Block   string       `json:"block,omitempty"` // the block whose table has the rows of the base, if any
 	Reading ReadSettings `json:"reading"`
 }
 
-// claim is a clone's side of a marker.
+// claim is a clone's own record of its ownership of a file. It holds the token that the file's marker must
+// match.
 type claim struct {
 	Token string `json:"token,omitempty"`
-	// Next is saved before the marker gets it, so that the record matches after a crash.
+	// Next is the token that is about to be written to the marker. It is saved first, so that the record
+	// still matches after a crash.
 	Next string `json:"next,omitempty"`
 	Base string `json:"base,omitempty"` // the copy for which the token was made
 	// Lost is set once another clone has owned the file. The base is outdated from then on, even if
 	// that clone disappears.
 	Lost bool `json:"lost,omitempty"`
-	// Untracked is set if the user leaves a file in the clone's own folder to its owner.
+	// Untracked is set if the user has stopped tracking a file that lies in this clone's folder but is owned
+	// by another clone.
 	Untracked bool `json:"untracked,omitempty"`
 }
 
@@ -88,9 +92,9 @@ func (t *Tree) readMarker(name string) (*marker, error) {
 	return m, nil
 }
 
-// describe returns the marker, without a token, of the clone in a folder for a file with the record w. w is
-// nil while a file is being added.
-func describe(folder string, w *fileState) marker {
+// newMarker returns a marker, without a token, that names the clone in folder as the owner of a file with the
+// record w. w is nil while a file is being added.
+func newMarker(folder string, w *fileState) marker {
 	m := marker{About: markerAbout, Folder: folder}
 	m.Host, _ = os.Hostname() // only shown to people
 	if w != nil {
@@ -119,7 +123,7 @@ func (t *Tree) writeMarker(name string, exclusive bool) error {
 		return err
 	}
 	w := t.record.Files[name]
-	m := describe(t.root.Name(), w)
+	m := newMarker(t.root.Name(), w)
 	m.Token = rand.Text()
 	data, err := json.MarshalIndent(m, "", "\t")
 	if err != nil {
@@ -134,7 +138,7 @@ func (t *Tree) writeMarker(name string, exclusive bool) error {
 	if exclusive {
 		err = createBeside(in, base, data)
 	} else {
-		err = replace(in, markerName(base), data)
+		err = replaceFile(in, markerName(base), data)
 	}
 	if err != nil {
 		return err
@@ -186,11 +190,11 @@ func (t *Tree) setClaim(name string, c claim) {
 func (t *Tree) refreshMarkers() error {
 	for _, name := range sortedPaths(t.record.Claims) {
 		c, w := t.record.Claims[name], t.record.Files[name]
-		m, _ := t.readMarker(name) // a disk that is away does not hold up the other files
+		m, _ := t.readMarker(name) // a disconnected disk must not block the other files
 		if w == nil || !c.matches(m) || t.isCopyOfOwner(name, m) {
 			continue
 		}
-		now := describe(t.root.Name(), w)
+		now := newMarker(t.root.Name(), w)
 		if c.Next == "" && c.Base == w.base() && m.Folder == now.Folder && (m.Block != "" || now.Block == "") {
 			continue
 		}
@@ -209,8 +213,8 @@ func (t *Tree) releaseUnused() error {
 			continue
 		}
 		m, _ := t.readMarker(name)
-		// A clone that has the file in its own folder may not have seen the marker yet. Without the marker it
-		// would go on from an outdated base.
+		// A clone that has the file in its own folder may not have seen the marker yet. Without the marker,
+		// that clone would continue from an outdated base.
 		if c.matches(m) && !t.isCopyOfOwner(name, m) && t.enclosingOwner(name, true) == nil {
 			if err := t.removeMarker(name); err != nil {
 				return err

@@ -27,7 +27,7 @@ import (
 // maxMarks bounds the notes in a workbook, since spreadsheets get slow with thousands of them.
 const maxMarks = 500
 
-// conflictMark is a mark by the table's key and name of the column.
+// conflictMark is a mark whose cell is identified by the row's key and the table's name for the column.
 type conflictMark struct {
 	Tuple      []byte // nil for a dispute, which has Key
 	Key, Field string
@@ -75,7 +75,7 @@ func (t *Tree) applyMarks(ctx context.Context, name string) error {
 func (t *Tree) markedState(name string, marks []conflictMark) string {
 	stamp, _ := t.stamp(name) // zero for a missing file
 	text, _ := json.Marshal([]any{stamp, marks})
-	return nameOf(text)[:16]
+	return contentName(text)[:16]
 }
 
 func (t *Tree) writeMarks(ctx context.Context, name string, w *fileState, marks []conflictMark) error {
@@ -89,7 +89,7 @@ func (t *Tree) writeMarks(ctx context.Context, name string, w *fileState, marks 
 	if errors.Is(err, repo.ErrNoTable) { // this branch has other tables
 		return nil
 	}
-	if err != nil || e.missing || e.fault != nil {
+	if err != nil || e.missing || e.readErr != nil {
 		return err
 	}
 	file := e.latestFile()
@@ -98,12 +98,13 @@ func (t *Tree) writeMarks(ctx context.Context, name string, w *fileState, marks 
 		return err
 	}
 	if bytes.Equal(file.Data, e.Copy.Data) {
-		return t.store(name, w, data, data)
+		return t.writeWithCopy(name, w, data, data)
 	}
-	return t.store(name, w, e.Copy.Data, data)
+	return t.writeWithCopy(name, w, e.Copy.Data, data)
 }
 
-// conflictMarks returns the marks for the open cells of a file's table, and for the file's disputes.
+// conflictMarks returns the marks for the cells with unresolved merge conflicts in a file's table, and for
+// the cells in which the file conflicts with the table.
 func (t *Tree) conflictMarks(ctx context.Context, w *fileState) (marks []conflictMark, err error) {
 	errEnough := errors.New("enough marks")
 	err = t.api.OpenCells(ctx, repo.OpenCellsRequest{Table: w.Table}, func(c repo.OpenCell) error {
@@ -121,7 +122,7 @@ func (t *Tree) conflictMarks(ctx context.Context, w *fileState) (marks []conflic
 		marks = append(marks, conflictMark{Tuple: key.Append(nil, c.Key...), Field: c.Field, Text: text})
 		return nil
 	})
-	if errors.Is(err, errEnough) || errors.Is(err, repo.ErrNoTable) { // it may still be pending
+	if errors.Is(err, errEnough) || errors.Is(err, repo.ErrNoTable) { // the table may not be committed yet
 		err = nil
 	}
 	for _, c := range w.Disputed[:min(len(w.Disputed), maxMarks)] {
@@ -162,7 +163,7 @@ func describeVersion(v exchange.Version, field string) string {
 
 func quoteForMark(text string) string { return `"` + shortenForMark(text) + `"` }
 
-// shortenForMark returns a short line with single spaces, which all spreadsheets save alike.
+// shortenForMark returns text as a short line with single spaces, which all spreadsheets save unchanged.
 func shortenForMark(text string) string {
 	const maxRunes = 80
 	runes := []rune(strings.Join(strings.Fields(words.Clean(text)), " "))
@@ -175,7 +176,7 @@ func shortenForMark(text string) string {
 // placeMarks returns the marks for the rows and columns that a file has.
 func placeMarks(file importer.File, marks []conflictMark) (placed []workbook.Mark) {
 	rows := map[string]int{}
-	_ = file.Rows.Each(func(i int, tuple, _ []byte) error { // which Sort has read before
+	_ = file.Rows.Each(func(i int, tuple, _ []byte) error { // cannot fail: Sort has already read the rows
 		rows[change.KeyText(tuple)] = i
 		return nil
 	})

@@ -18,7 +18,7 @@ func (t *Tree) writeOwn(name string, data []byte) error {
 	if err != nil {
 		return err
 	}
-	return replace(t.own, name, cipher.Encrypt(data))
+	return replaceFile(t.own, name, cipher.Encrypt(data))
 }
 
 func (t *Tree) readOwn(name string) ([]byte, error) {

@@ -41,7 +41,7 @@ type OwnerError struct {
 	owner *marker // nil if the owner is unknown
 }
 
-// OwnerProblem tells the cases of an OwnerError apart that need different advice.
+// OwnerProblem distinguishes the cases of an OwnerError that need different advice.
 type OwnerProblem int
 
 // The problems.
@@ -70,7 +70,7 @@ func (t *Tree) ownedBy(name string, m *marker) error {
 
 // isThisClone reports whether a marker names the host and the folder of this clone.
 func (t *Tree) isThisClone(m *marker) bool {
-	here := describe(t.root.Name(), nil)
+	here := newMarker(t.root.Name(), nil)
 	return m.Host == here.Host && m.Folder == here.Folder
 }
 
@@ -169,13 +169,13 @@ func (t *Tree) claimFile(ctx context.Context, name string) error {
 
 // accumulates reports whether an edit changes a table again when it is staged twice.
 func (t *Tree) accumulates(ctx context.Context, tableName string) bool {
-	schema, _ := t.api.Schema(ctx, tableName, "") // callers read the table next, and report the error
+	schema, _ := t.api.Schema(ctx, tableName, "") // callers read the table next, and report any error
 	return schema != nil && (keyless.Is(schema.Key) || len(change.CountersOf(schema).Columns) > 0)
 }
 
-// checkUncounted guards the first claim on a file that was added before there were markers. If the file and
-// the table have both changed a counter, or both have new rows without a key, another clone may have staged
-// these very edits.
+// checkUncounted is called before a clone first claims a file that was added by a release without ownership
+// markers. It returns an OwnerError if the file and the table have both changed a counter, or both have new
+// rows without a key, since another clone may then have staged the file's edits already.
 func (t *Tree) checkUncounted(ctx context.Context, name string) error {
 	if !t.accumulates(ctx, t.record.Files[name].Table) {
 		return nil
@@ -184,14 +184,14 @@ func (t *Tree) checkUncounted(ctx context.Context, name string) error {
 	if err != nil || len(e.Changes) == 0 {
 		return err
 	}
-	theirs, err := e.Table.Beyond(ctx, e.Copy, importer.TableChanges{})
+	tableChanges, err := e.Table.Beyond(ctx, e.Copy, importer.TableChanges{})
 	if err != nil {
 		return err
 	}
 
 	mine, counters := e.Changes.ByKey(), change.CountersOf(e.Table.Schema).Columns
 	hasNewRows := e.File.HidesKey() && slices.ContainsFunc(e.Changes, func(c format.Change) bool { return c.Added })
-	both := theirs.Where(func(c *format.Change, f *format.FieldChange) bool {
+	both := tableChanges.Where(func(c *format.Change, f *format.FieldChange) bool {
 		return counters[f.Name] && change.FieldIn(mine[string(c.Tuple)], f.Name) != nil
 	})
 	if !slices.ContainsFunc(both, func(c format.Change) bool { return len(c.Fields) > 0 || c.Added && hasNewRows }) {
@@ -232,7 +232,7 @@ func (t *Tree) enclosingOwner(name string, above bool) *marker {
 		if rel, err := filepath.Rel(folder, file); err == nil && !isHere {
 			other, rel := recordIn(folder), filepath.ToSlash(rel)
 			if w := other.Files[rel]; w != nil && !other.Claims[rel].Lost {
-				m := describe(folder, w)
+				m := newMarker(folder, w)
 				return &m
 			}
 		}
@@ -271,7 +271,8 @@ func isSameFile(a, b string) bool {
 	return err == nil && os.SameFile(first, second)
 }
 
-// otherName returns another name under which this clone tracks a file, or which is among names; or "".
+// otherName returns a different path to the same file as name, among the files that this clone tracks and the
+// paths in names. It returns "" if there is none.
 func (t *Tree) otherName(name string, names []string) string {
 	for _, other := range slices.Concat(sortedPaths(t.record.Files), names) {
 		if other != name && isSameFile(t.absolute(name), t.absolute(other)) {

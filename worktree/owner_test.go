@@ -13,15 +13,15 @@ import (
 	"aergo/worktree"
 )
 
-func (s *shop) take(name string, req worktree.Request) error {
+func (s *shop) stage(name string, req worktree.Request) error {
 	return s.tree(func(w *worktree.Tree) error {
 		_, err := w.Stage(s.t.Context(), []string{name}, req)
 		return err
 	})
 }
 
-// branchOff returns a clone of the shop.
-func (s *shop) branchOff() *shop {
+// newClone returns a clone of the shop.
+func (s *shop) newClone() *shop {
 	s.t.Helper()
 	other := &shop{clone: clone{t: s.t, folder: filepath.Join(s.t.TempDir(), "ben")}}
 	user := local.User{Home: s.t.TempDir(), Identity: "ben"}
@@ -32,10 +32,10 @@ func (s *shop) branchOff() *shop {
 	return other
 }
 
-// addUnclaimed adds a file as releases without markers did.
+// addUnclaimed stages a file as releases without ownership markers did, leaving neither a marker nor a claim.
 func (s *shop) addUnclaimed(name string) {
 	s.t.Helper()
-	must.Do(s.t, s.take(name, worktree.Request{Table: "people"}))
+	must.Do(s.t, s.stage(name, worktree.Request{Table: "people"}))
 	must.Do(s.t, os.Remove(markerOf(name)))
 	at := filepath.Join(s.folder, ".aergo", "files", "files.json")
 	data, err := os.ReadFile(at)
@@ -70,18 +70,18 @@ func wantProblem(t *testing.T, err error, want worktree.OwnerProblem) {
 
 func TestOnlyOneOfTwoEarlierClonesKeepsAFile(t *testing.T) {
 	ada := newShop(t, pens(100))
-	ben := ada.branchOff()
+	ben := ada.newClone()
 	shared := savePens(t, filepath.Join(t.TempDir(), file), 100)
 	ada.addUnclaimed(shared)
 	ben.addUnclaimed(shared)
 
 	savePens(t, shared, 95)
-	must.Do(t, ada.take(shared, worktree.Request{Unasked: true}))
-	wantProblem(t, ben.take(shared, worktree.Request{Unasked: true}), worktree.OtherOwner)
+	must.Do(t, ada.stage(shared, worktree.Request{Unasked: true}))
+	wantProblem(t, ben.stage(shared, worktree.Request{Unasked: true}), worktree.OtherOwner)
 
-	// Ben's base stays outdated when Ada lets go of the file.
+	// Ben's base version stays outdated even after Ada stops tracking the file.
 	must.Do(t, ada.tree(func(w *worktree.Tree) error { return w.Untrack(t.Context(), []string{shared}) }))
-	wantProblem(t, ben.take(shared, worktree.Request{}), worktree.OtherOwner)
+	wantProblem(t, ben.stage(shared, worktree.Request{}), worktree.OtherOwner)
 	ada.want("at last", "Ada's table", ada.inTable(), pens(95))
 	ben.want("at last", "Ben's table", ben.inTable(), pens(100))
 }
@@ -91,11 +91,11 @@ func TestFirstClaimAsksAboutEditsThatMayBeCounted(t *testing.T) {
 	shared := savePens(t, filepath.Join(t.TempDir(), file), 100)
 	s.addUnclaimed(shared)
 	savePens(t, shared, 95)
-	s.become(pens(95))
+	s.setTable(pens(95))
 
-	wantProblem(t, s.take(shared, worktree.Request{Unasked: true}), worktree.Unconfirmed)
+	wantProblem(t, s.stage(shared, worktree.Request{Unasked: true}), worktree.Unconfirmed)
 	s.want("before the answer", "table", s.inTable(), pens(95))
-	must.Do(t, s.take(shared, worktree.Request{}))
+	must.Do(t, s.stage(shared, worktree.Request{}))
 	s.want("after it", "table", s.inTable(), pens(90))
 }
 
@@ -107,14 +107,14 @@ func TestALostMarkerNeedsATakeover(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newShop(t, pens(100))
 			shared := savePens(t, filepath.Join(t.TempDir(), file), 100)
-			must.Do(t, s.take(shared, worktree.Request{}))
+			must.Do(t, s.stage(shared, worktree.Request{}))
 			must.Do(t, lose(markerOf(shared)))
 			savePens(t, shared, 95)
 
-			wantProblem(t, s.take(shared, worktree.Request{}), worktree.OtherOwner)
-			wantProblem(t, s.take(shared, worktree.Request{TakeOver: true}), worktree.UnknownBase)
-			must.Do(t, s.take(shared, worktree.Request{TakeOver: true, AsIs: true}))
-			must.Do(t, s.take(shared, worktree.Request{}))
+			wantProblem(t, s.stage(shared, worktree.Request{}), worktree.OtherOwner)
+			wantProblem(t, s.stage(shared, worktree.Request{TakeOver: true}), worktree.UnknownBase)
+			must.Do(t, s.stage(shared, worktree.Request{TakeOver: true, AsIs: true}))
+			must.Do(t, s.stage(shared, worktree.Request{}))
 			s.want("at last", "table", s.inTable(), pens(95))
 		})
 	}
@@ -122,7 +122,7 @@ func TestALostMarkerNeedsATakeover(t *testing.T) {
 
 func TestAFileInAClonesFolderIsRefusedToOthers(t *testing.T) {
 	ada := newShop(t, pens(100))
-	wantProblem(t, ada.branchOff().take(filepath.Join(ada.folder, file), worktree.Request{}), worktree.OtherOwner)
+	wantProblem(t, ada.newClone().stage(filepath.Join(ada.folder, file), worktree.Request{}), worktree.OtherOwner)
 }
 
 func TestAFileNamedTwiceCountsOnce(t *testing.T) {

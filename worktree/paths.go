@@ -31,7 +31,7 @@ func (t *Tree) checkTrackable(name string) error {
 	return checkExternal(name)
 }
 
-// forbiddenInPaths would lead elsewhere in a clone on Windows.
+// forbiddenInPaths has the characters that would change a path's meaning in a clone on Windows.
 const forbiddenInPaths = `\:`
 
 // checkPath returns an error unless a path from a repository is safe to write: below the folder, outside the
@@ -68,7 +68,7 @@ func (t *Tree) checkPath(name string) error {
 	return nil
 }
 
-// formatOf returns the format of a working file, by its name; empty if it can be none.
+// formatOf returns the format of a working file from its name, or "" if the format is not supported.
 func formatOf(name string) string {
 	name = pathOf(name)
 	if strings.EqualFold(path.Ext(name), ".txt") {
@@ -136,7 +136,7 @@ func (t *Tree) forgetDeleted() {
 // new table files in the folder itself. folder is absolute. The error wraps repo.ErrNothing if there are
 // none.
 func (t *Tree) FilesIn(ctx context.Context, folder string) ([]string, error) {
-	if !isWithin(folder, t.root.Name()) { // files elsewhere are named one by one
+	if !isWithin(folder, t.root.Name()) { // external files must be named individually
 		name, err := t.Path(folder)
 		return []string{name}, err
 	}
@@ -160,11 +160,11 @@ func (t *Tree) FilesIn(ctx context.Context, folder string) ([]string, error) {
 	}
 	ignored := t.readIgnored()
 	for _, e := range entries {
-		if !isTable(e) {
+		if !isTableEntry(e) {
 			continue
 		}
 		name, err := t.Path(filepath.Join(folder, e.Name()))
-		if errors.Is(err, ErrPath) { // whose name cannot be that of a working file
+		if errors.Is(err, ErrPath) { // the name is not allowed for a working file
 			continue
 		}
 		if err != nil {
@@ -181,12 +181,13 @@ func (t *Tree) FilesIn(ctx context.Context, folder string) ([]string, error) {
 	return names, nil
 }
 
-// isBelow reports whether a working file lies in a folder, an absolute path, or in one of its folders.
+// isBelow reports whether a working file is in a folder, given by its absolute path, or in one of its
+// subfolders.
 func (t *Tree) isBelow(name, folder string) bool {
 	return isWithin(filepath.Dir(t.absolute(name)), folder)
 }
 
-// isWithin reports whether a folder is another one or lies below it, links followed.
+// isWithin reports whether folder is other or lies below it, after following symbolic links.
 func isWithin(folder, other string) bool {
 	folder, err := filepath.EvalSymlinks(folder)
 	if err != nil {
@@ -199,9 +200,10 @@ func isWithin(folder, other string) bool {
 	return err == nil && filepath.IsLocal(rel)
 }
 
-// isTable reports whether a file is surely a table: JSON and text may be anything. A spreadsheet that is open
-// keeps a file beside its own whose name begins with ~$.
-func isTable(e fs.DirEntry) bool {
+// isTableEntry reports whether a folder entry is certainly a table. JSON and text files are not, since they
+// may hold anything. It also excludes hidden files, and the lock files of spreadsheets, whose names begin
+// with ~$.
+func isTableEntry(e fs.DirEntry) bool {
 	return IsAddedWithFolder(e.Name()) && e.Type().IsRegular() && !strings.HasPrefix(e.Name(), ".") && !strings.HasPrefix(e.Name(), "~$")
 }
 

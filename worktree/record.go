@@ -18,55 +18,58 @@ import (
 const (
 	ownFolder  = "files"      // in the repository's folder
 	recordFile = "files.json" // in ownFolder
-	lockFile   = "lock"       // likewise
-	// A record has the first version until a content is stored in pieces, which release 0.3 cannot read.
+	lockFile   = "lock"       // in ownFolder
+	// The record's format is firstVersion until the first file content is stored in pieces, which release 0.3
+	// cannot read.
 	firstVersion      = 1
 	versionWithPieces = 2
-	// maxPastCopies is how many earlier states of a file are remembered, so that it comes back as it was.
+	// maxPastCopies is the number of earlier copies of a file that are retained, so that a checkout restores
+	// its exact bytes.
 	maxPastCopies = 3
 )
 
-// record is what a clone remembers of its files. Others never see it.
+// record is a clone's private state about its working files. It is never shared with other clones.
 type record struct {
 	Version int                   `json:"version"`
 	None    bool                  `json:"none,omitempty"`    // this clone has no working files
 	Files   map[string]*fileState `json:"files"`             // by path
-	Exports map[string]export     `json:"exports,omitempty"` // files elsewhere that were written once, by absolute path
-	Erased  []string              `json:"erased,omitempty"`  // tags of erasures that the lists of changes follow
-	Claims  map[string]claim      `json:"claims,omitempty"`  // on files that other clones can reach, by path
+	Exports map[string]export     `json:"exports,omitempty"` // exported files, by absolute path
+	Erased  []string              `json:"erased,omitempty"`  // tags of the erasures already purged from the steps
+	Claims  map[string]claim      `json:"claims,omitempty"`  // claims on files that other clones can reach, by path
 }
 
 // fileState is the clone's record of one working file.
 type fileState struct {
 	Table string   `json:"table"`
 	Copy  string   `json:"copy"`            // name of the content that was written or staged last
-	Since []string `json:"since,omitempty"` // names of lists of what aergo has changed in it, the newest first
-	Bytes int64    `json:"bytes"`           // size and time of the file when it held that
-	Time  int64    `json:"time"`            // in nanoseconds since 1970
+	Since []string `json:"since,omitempty"` // names of the steps since the user's last save, newest first
+	Bytes int64    `json:"bytes"`           // the file's size when it matched Copy
+	Time  int64    `json:"time"`            // its modification time then, in Unix nanoseconds
 	importer.View
 	Disputed change.Cells `json:"disputed,omitempty"`
-	Shows    position     `json:"shows"` // when the table was as the copy
-	// Past are copies of earlier blocks, the newest first.
+	Shows    position     `json:"shows"` // the position at which the table matched the copy
+	// Past are stored copies of the file as it was at earlier blocks, the newest first.
 	Past []pastCopy `json:"past,omitempty"`
 	Form formState  `json:"form,omitzero"`
-	// Layout is about the order of rows and the spelling (layout.go).
+	// Layout is the state of the file's row order, spelling and frame (layout.go).
 	Layout layoutState `json:"layout,omitzero"`
-	// Rows names what is known of the copy's rows, if the file shows no key.
+	// Rows is the name under which the keys of the copy's rows are stored, if the file has no key columns.
 	Rows string `json:"rows,omitempty"`
-	// Ahead names the list of edits that the file held besides the copy's rows when aergo wrote it last.
+	// Ahead is the name of a stored list of edits: the user's edits that were in the file, but not in its
+	// copy, when aergo last wrote the file.
 	Ahead string `json:"ahead,omitempty"`
-	// Open says that the oldest step in Since went into a file that somebody had just saved.
+	// Open is set if aergo made the oldest write in Since to a file that the user had just saved.
 	Open bool `json:"open,omitempty"`
-	// Wider are the copies from which aergo has taken columns since somebody saved the file, the newest
+	// Wider holds the copies from which aergo has removed columns since the user last saved the file, newest
 	// first.
 	Wider []widerCopy `json:"wider,omitempty"`
-	// Aliases has the versions of a workbook that came from writes which left this table's rows alone, each
-	// with the version before them.
+	// Aliases concerns writes that gave a workbook a new version stamp without changing this table's rows. It
+	// maps each such stamp to the last earlier stamp that did not come from such a write.
 	Aliases map[string]string `json:"aliases,omitempty"`
-	// MayHoldErased is set for a workbook from an erasure until its copies of values are dropped.
+	// MayHoldErased is set for a workbook after an erasure, until dropErasedCopies has cleaned it.
 	MayHoldErased bool `json:"may_hold_erased,omitempty"`
-	// Marked names the marks of conflicts and the state of the file when they were last checked (marks.go).
-	// It is empty if the file has never had any.
+	// Marked is a hash of the workbook's conflict notes and of the file's size and time, as of the last check
+	// of the notes (marks.go). It is empty if the file has never had conflict notes.
 	Marked string `json:"marked,omitempty"`
 	// RenamedFrom is the name that the repository still has for a file that was renamed here (rename.go).
 	RenamedFrom string `json:"renamed_from,omitempty"`
@@ -74,7 +77,7 @@ type fileState struct {
 	Intent *intent `json:"intent,omitempty"`
 }
 
-// pastCopy is the content of a file when its table was as in a block.
+// pastCopy is the content that a file had when its table was at a block.
 type pastCopy struct {
 	Block   string       `json:"block"`
 	Copy    string       `json:"copy"`
@@ -87,16 +90,16 @@ type widerCopy struct {
 	importer.View
 }
 
-// export is a file that was written once, and from what.
+// export records the table and the block from which a file was exported.
 type export struct {
 	Table string `json:"table"`
 	Block string `json:"block"`
 }
 
-// maxExports is how many of them are remembered.
+// maxExports limits the number of exports in a record.
 const maxExports = 1000
 
-// load reads the record as it is now.
+// load reads the record from disk, and clears the cached comparisons.
 func (t *Tree) load() error {
 	data, err := t.readOwn(recordFile)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -111,8 +114,8 @@ func (t *Tree) load() error {
 			object.ErrLater, r.Version, versionWithPieces)
 	}
 	if err == nil {
-		t.record, t.text, t.found = r, data, map[string]*edits{}
-		clear(t.seen)
+		t.record, t.recordText, t.editsCache = r, data, map[string]*edits{}
+		clear(t.readStamps)
 		t.forgetDeleted()
 	}
 	return err
@@ -134,7 +137,7 @@ func (t *Tree) makeRecordFolder() error {
 	return errors.Join(err, repository.Close())
 }
 
-// writeRecord writes the record alone.
+// writeRecord writes the record, without updating markers or removing contents as save does.
 func (t *Tree) writeRecord() error {
 	if err := t.makeRecordFolder(); err != nil {
 		return err
@@ -147,11 +150,12 @@ func (t *Tree) writeRecord() error {
 	if err := t.writeOwn(recordFile, data); err != nil {
 		return err
 	}
-	t.text = data
+	t.recordText = data
 	return nil
 }
 
-// save writes the record and the markers that follow it, and removes contents that no file has any more.
+// save writes the record, updates the markers that depend on it, and removes the contents that no file uses
+// any more.
 func (t *Tree) save() error {
 	if err := t.writeRecord(); err != nil {
 		return err
@@ -161,20 +165,20 @@ func (t *Tree) save() error {
 	}
 	used := map[string]bool{}
 	for _, w := range t.record.Files {
-		w.uses(used)
+		w.markUsed(used)
 	}
 	return t.removeUnused(used)
 }
 
-// isOwnName reports whether aergo has named a file in ownFolder: a content, a piece, an index, or a
+// isOwnName reports whether a file in ownFolder was created by aergo: a content, a piece, an index, or a
 // temporary file. Other programs leave files there that may not be removable.
 func isOwnName(name string) bool {
 	_, err := object.ParseHash(strings.TrimSuffix(name, indexSuffix))
 	return err == nil || strings.HasSuffix(name, ".new")
 }
 
-// uses marks the names of the contents that are kept for a file.
-func (w *fileState) uses(used map[string]bool) {
+// markUsed sets used[name] for each content that a file's record refers to.
+func (w *fileState) markUsed(used map[string]bool) {
 	for _, name := range append([]string{w.Copy, w.Ahead, w.Rows}, w.Since...) {
 		used[name] = true
 	}
@@ -188,9 +192,9 @@ func (w *fileState) uses(used map[string]bool) {
 		used[v.Copy] = true
 	}
 	if w.Intent != nil && w.Intent.Then != nil {
-		w.Intent.Then.uses(used)
+		w.Intent.Then.markUsed(used)
 		for _, other := range w.Intent.Others {
-			other.uses(used)
+			other.markUsed(used)
 		}
 	}
 }
@@ -203,8 +207,8 @@ func (t *Tree) Forget() error {
 	})
 }
 
-// PurgeErased discards the stored history of the files, which may hold erased values, if the tags of erasures
-// have changed. Call it after Write.
+// PurgeErased discards the stored history of the files, which may hold erased values, if tags differs from
+// the list of the last purge. tags are the names of the tags that record erasures. Call it after Write.
 func (t *Tree) PurgeErased(tags []string) error {
 	if !t.HasFiles() || slices.Equal(t.record.Erased, tags) {
 		return nil

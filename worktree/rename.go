@@ -61,7 +61,8 @@ func (t *Tree) detectRenames(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// isMovable reports whether a file can be followed: no marker ties it to its name (owner.go).
+// isMovable reports whether aergo can follow a rename of a file: the file has a row in the table of tracked
+// files, and no ownership marker ties the file to its name (owner.go).
 func (t *Tree) isMovable(name string) bool {
 	return hasTrackingRow(name) && t.record.Claims[name] == claim{}
 }
@@ -71,8 +72,8 @@ func (t *Tree) isMissing(name string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// isRenameOf reports whether other is a working file under another name. A file that is older than the
-// working file's last version is a backup, whose old values must not count as edits.
+// isRenameOf reports whether the file other is the working file name under a new name. A file that is older
+// than the working file's last version is a backup, whose old values must not count as edits.
 func (t *Tree) isRenameOf(ctx context.Context, name, other string) bool {
 	w := t.record.Files[name]
 	if formatOf(other) != formatOf(name) || isExternal(other) || t.checkPath(other) != nil || t.checkNoCopy(other) != nil {
@@ -118,7 +119,7 @@ func (t *Tree) moveRecord(from, to string) *fileState {
 		t.record.Files[to+strings.TrimPrefix(name, from)] = t.record.Files[name]
 	}
 	t.forget(from)
-	delete(t.seen, from)
+	delete(t.readStamps, from)
 	return w
 }
 
@@ -145,7 +146,7 @@ func (t *Tree) useLocalNames(tracked map[string]string) {
 
 // planRename adds the transaction that records a rename. It goes first: later ones use the new name.
 func (t *Tree) planRename(ctx context.Context, p *plan) error {
-	old := p.written.RenamedFrom
+	old := p.state.RenamedFrom
 	if old == "" {
 		return nil
 	}
@@ -167,8 +168,9 @@ func (t *Tree) planRename(ctx context.Context, p *plan) error {
 	return nil
 }
 
-// followRenames is trackedFiles for writing: it first gives files the names that the repository has for them,
-// and returns notes on that by path. A file that cannot be renamed yet is written under its old name.
+// followRenames is trackedFiles for writing: it first renames files to the names that the repository has for
+// them, and returns notes on the renames, by path. A file that cannot be renamed yet is written under its old
+// name.
 func (t *Tree) followRenames(ctx context.Context) (tracked map[string]string, notes map[string][]string, err error) {
 	if err := t.detectRenames(ctx); err != nil {
 		return nil, nil, err
@@ -203,7 +205,8 @@ func (t *Tree) followRenames(ctx context.Context) (tracked map[string]string, no
 	return tracked, notes, nil
 }
 
-// findNewName returns the tracked file that takes the place of one that is no longer tracked, or "".
+// findNewName returns the new name of the file old, which is no longer tracked: a tracked file of the same
+// table and format that this clone has no record of yet. It returns "" if there is none.
 func (t *Tree) findNewName(tracked map[string]string, old string) string {
 	if tracked[old] != "" || !t.isMovable(old) {
 		return ""
@@ -229,8 +232,9 @@ func (t *Tree) renameFile(old, name string) error {
 	return t.root.Rename(old, name)
 }
 
-// RestoreName writes a file again that was renamed here, if absolute is its former path, and reports whether
-// it has. The file with the new name stays as it is, and is no working file any more.
+// RestoreName undoes a local rename of a working file whose former path is absolute, by writing the file
+// there again. It reports whether there was such a rename. The file with the new name stays as it is, but is
+// no longer a working file.
 func (t *Tree) RestoreName(ctx context.Context, absolute string) (restored bool, err error) {
 	old, err := t.Path(absolute)
 	if err != nil || !t.HasFiles() {

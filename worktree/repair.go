@@ -11,7 +11,7 @@ import (
 
 // DamagedCopy is a content that is stored for a working file, and is missing or damaged.
 type DamagedCopy struct {
-	Path   string // of the working file
+	Path   string // the path of the working file
 	Stored string // path of the content in the repository's folder
 }
 
@@ -43,7 +43,7 @@ func (t *Tree) CheckCopies(ctx context.Context) ([]DamagedCopy, error) {
 // findDamaged returns the names of a file's damaged contents.
 func (t *Tree) findDamaged(ctx context.Context, w *fileState) (damaged []string, err error) {
 	used := map[string]bool{}
-	w.uses(used)
+	w.markUsed(used)
 	delete(used, "")
 	for _, content := range sortedPaths(used) {
 		if _, err := t.loadContent(content); errors.Is(err, errDamaged) {
@@ -58,16 +58,16 @@ func (t *Tree) findDamaged(ctx context.Context, w *fileState) (damaged []string,
 // CopyRepair says how the damaged contents of a working file were repaired.
 type CopyRepair struct {
 	Path string
-	// IsLost is set if they could not be restored. The next Write then makes the file anew, unless it is
-	// external, in which case it is no longer tracked.
+	// IsLost is set if the contents could not be restored. The next Write then recreates the file, unless it
+	// is external, in which case it is no longer tracked.
 	IsLost     bool
 	IsExternal bool
 	KeptAs     string // the new path of a file whose copy is lost; empty if it was not moved
 }
 
-// RepairCopies restores damaged contents from the working files, as far as these still have the same bytes.
-// Without its copy a file's edits cannot be told from the table's changes, and staging it could revert those.
-// So if that fails, the file is moved aside, with any edits that it has.
+// RepairCopies restores damaged contents from the working files, where these still have the same bytes. If a
+// file's copy cannot be restored, the file is moved aside with any edits that it has: without the copy its
+// edits cannot be distinguished from the table's changes, and staging it could revert them.
 func (t *Tree) RepairCopies(ctx context.Context) (done []CopyRepair, err error) {
 	damaged, err := t.CheckCopies(ctx)
 	if err != nil || len(damaged) == 0 {
@@ -107,10 +107,11 @@ func (t *Tree) repairFile(ctx context.Context, name string) (CopyRepair, error) 
 		if err != nil {
 			return out, err
 		}
-		// A past copy only spares the file a new spelling when its block is checked out again.
+		// A past copy is dispensable: it only preserves the file's spelling when its block is checked out
+		// again.
 		w.Past = slices.DeleteFunc(w.Past, func(p pastCopy) bool { return slices.Contains(damaged, p.Copy) })
 		needed := map[string]bool{}
-		w.uses(needed)
+		w.markUsed(needed)
 		out.IsLost = out.IsLost || slices.ContainsFunc(damaged, func(content string) bool { return needed[content] })
 	}
 	if !out.IsLost {
@@ -126,10 +127,10 @@ func (t *Tree) repairFile(ctx context.Context, name string) (CopyRepair, error) 
 	return out, nil
 }
 
-// restoreFrom stores data and its pieces anew, where they are damaged. That also restores other contents
-// whose damaged pieces data has. The next save removes anything that no file needs.
+// restoreFrom stores data and its pieces again where they are damaged. That also restores other contents that
+// share these pieces. The next save removes anything that no file needs.
 func (t *Tree) restoreFrom(data []byte) error {
-	files := []string{nameOf(data)}
+	files := []string{contentName(data)}
 	if t.record.Version >= versionWithPieces {
 		for _, p := range t.scale.Cut(data) {
 			if _, err := t.loadPiece(p); errors.Is(err, errDamaged) {

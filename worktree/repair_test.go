@@ -83,14 +83,15 @@ func TestADamagedPastCopyIsDropped(t *testing.T) {
 	l.wantStatus("Added:0 Changed:1 Removed:0")
 }
 
-// pieceOnlyWith is piecesWith for a text that is in one piece, and perhaps in other contents.
+// pieceOnlyWith returns the path of the only piece that contains text, ignoring any other stored files that
+// contain it.
 func (l *ledger) pieceOnlyWith(text string) string {
 	all := l.piecesWith(text)
 	return all[len(all)-1]
 }
 
-// TestACrashBetweenPiecesLosesNothing stops the storing of a copy at each of its new pieces, and leaves a
-// torn temporary file there. Staging again must give the result of an uninterrupted run.
+// TestACrashBetweenPiecesLosesNothing interrupts the storing of a copy at each of its new pieces, and leaves
+// a torn temporary file there. Staging again must give the same result as an uninterrupted run.
 func TestACrashBetweenPiecesLosesNothing(t *testing.T) {
 	piecesOf := func(l *ledger) (names []string) {
 		for _, path := range l.ownFiles("pieces/*") {

@@ -12,26 +12,26 @@ import (
 	"aergo/repo"
 )
 
-// hasNewResults reports whether a workbook with formulas has been saved since its copy. Even if no cell has
-// changed, it may confirm results that were stale.
+// hasNewResults reports whether a workbook with formulas has been saved since aergo stored its copy. Even if
+// no cell has changed, the save may confirm formula results that were marked as stale.
 func (e *edits) hasNewResults() bool {
 	return len(e.Calculations) > 0 && !bytes.Equal(e.File.Data, e.Copy.Data)
 }
 
-// planResults returns what the results of a workbook's formulas add to the edits that its table gets.
+// planResults returns the changes that the results of a workbook's formulas add to the edits for its table.
 func (t *Tree) planResults(ctx context.Context, p *plan, e *edits, edits change.List) (importer.ResultPlan, error) {
 	if !e.File.IsWorkbook() {
 		return importer.ResultPlan{}, nil
 	}
-	age, err := t.formAge(ctx, p.Path, p.written, e)
+	age, err := t.formAge(ctx, p.Path, p.state, e)
 	if err != nil {
 		return importer.ResultPlan{}, err
 	}
 	return e.PlanResults(ctx, edits, age)
 }
 
-// formAge returns how a file's form relates to the shared one. A conflict about the form counts as a shared
-// change that the file lacks.
+// formAge returns whether a file's form is current, is behind the shared form, or has been saved back to an
+// old form. An unresolved conflict about the form counts as being behind.
 func (t *Tree) formAge(ctx context.Context, name string, w *fileState, e *edits) (importer.FormAge, error) {
 	if isOtherTable(name) {
 		main, err := t.edits(ctx, pathOf(name))
@@ -58,20 +58,20 @@ func (t *Tree) formAge(ctx context.Context, name string, w *fileState, e *edits)
 		}
 		return nil
 	})
-	if errors.Is(err, repo.ErrNoTable) { // it is still pending
+	if errors.Is(err, repo.ErrNoTable) { // the table is not committed yet
 		err = nil
 	}
 	return age, err
 }
 
-// recordFirstResults follows the import of a new workbook. After a crash in between, its results are ordinary
-// values until it is saved again.
+// recordFirstResults records the results of formulas after the import of a new workbook. After a crash
+// between the two steps, the results are ordinary values until the workbook is saved again.
 func (t *Tree) recordFirstResults(ctx context.Context, p *plan) error {
 	if !p.Tied || !formats.HasForm(formatOf(p.Path)) {
 		return nil
 	}
 	e := &edits{}
-	if err := t.readCopy(ctx, p.written, e); err != nil {
+	if err := t.readCopy(ctx, p.state, e); err != nil {
 		return err
 	}
 	e.File = e.Copy

@@ -30,7 +30,8 @@ import (
 // tableSeparator stands between the path of a workbook and the name of a table. No shared path contains it.
 const tableSeparator = ":"
 
-// pathOf returns the path of the file that a working file's name stands for.
+// pathOf returns the file path in a working file's name, without the suffix that names a workbook's other
+// table.
 func pathOf(name string) string {
 	path, _, _ := strings.Cut(name, tableSeparator)
 	if path == name || isExternal(name) || !formats.HasForm(formatOf(path)) {
@@ -71,11 +72,11 @@ func (t *Tree) tablesOf(names []string) (tables []string) {
 	return tables
 }
 
-// forget removes the record of a working file, and those of its other tables.
+// forget removes the record of a working file, and the records of its other tables.
 func (t *Tree) forget(name string) {
 	for _, name := range t.withOtherTables(name) {
 		delete(t.record.Files, name)
-		delete(t.found, name)
+		delete(t.editsCache, name)
 	}
 }
 
@@ -86,7 +87,8 @@ type sheetTable struct {
 	edits *edits
 }
 
-// openOtherTables reads the other tables of a workbook. The sheet of a table that is gone is an ordinary one.
+// openOtherTables reads the other tables of a workbook. It skips tables that no longer exist, whose sheets
+// count as ordinary sheets.
 func (t *Tree) openOtherTables(ctx context.Context, path string) (all []sheetTable, err error) {
 	for _, name := range t.otherTables(path) {
 		w := t.record.Files[name]
@@ -106,15 +108,15 @@ func (t *Tree) openOtherTables(ctx context.Context, path string) (all []sheetTab
 	return all, nil
 }
 
-// followWrite brings the records of a workbook's other tables up to date after a write for one of them. That
-// one's record was old, and is now w.
+// followWrite updates the records of a workbook's other tables after a write for the table name, whose record
+// has changed from old to w.
 func (t *Tree) followWrite(name string, old, w *fileState, versions [][2]string) {
 	for _, other := range t.withOtherTables(pathOf(name)) {
 		s := t.record.Files[other]
 		if other == name || s == nil {
 			continue
 		}
-		delete(t.found, other)
+		delete(t.editsCache, other)
 		s.Past = nil
 		for _, v := range versions {
 			s.addAlias(v[0], v[1])
@@ -129,12 +131,14 @@ func (t *Tree) followWrite(name string, old, w *fileState, versions [][2]string)
 	}
 }
 
-// renewedVersions returns the versions of a workbook's copy and of its file, each before and after a write.
+// renewedVersions returns two pairs of version stamps, each from before and after a write: the first for a
+// workbook's stored copy, and the second for the workbook file itself. It returns nil if the workbook has
+// only one table.
 func (t *Tree) renewedVersions(name string, w *fileState, base, file []byte) [][2]string {
 	if len(t.otherTables(pathOf(name))) == 0 {
 		return nil
 	}
-	copied, _ := t.loadContent(w.Copy) // without its version, the rows tell what a file descends from
+	copied, _ := t.loadContent(w.Copy) // on error, the ancestor is found from the rows instead
 	saved, _ := t.read(name)
 	return [][2]string{{docversion.Read(copied), docversion.Read(base)}, {docversion.Read(saved), docversion.Read(file)}}
 }
@@ -150,11 +154,12 @@ func (w *fileState) addAlias(old, now string) {
 	w.Aliases[now] = w.firstVersion(old)
 }
 
-// firstVersion returns the earliest version of a workbook in which the table has the same rows as in another.
+// firstVersion returns the earliest version of a workbook in which the table has the same rows as in the
+// given version.
 func (w *fileState) firstVersion(version string) string { return cmp.Or(w.Aliases[version], version) }
 
-// stageTables is stage for names that may be those of workbooks. A workbook stands for all its tables, unless
-// the request is about one table or sheet. A sheet that holds no table yet gets one.
+// stageTables is stage for names that may be workbooks. A workbook's name selects all its tables, unless the
+// request names one table or sheet. A named sheet that holds no table yet becomes a new table.
 func (t *Tree) stageTables(ctx context.Context, names []string, req Request) ([]StageResult, error) {
 	if err := t.detectRenames(ctx); err != nil {
 		return nil, err
@@ -190,8 +195,9 @@ func (t *Tree) stageTables(ctx context.Context, names []string, req Request) ([]
 	return t.stage(ctx, withoutRepeats(all), req)
 }
 
-// chooseTable returns the working file that a request means by a table or a sheet of a workbook, which may be
-// a new one, or "" if it names neither. It takes the sheet out of the request if that file has it already.
+// chooseTable returns the name of the working file, possibly a new one, that a request selects in a workbook
+// by table or by sheet. It returns "" if the request names neither. If that working file already uses the
+// sheet, it removes the sheet from the request.
 func (t *Tree) chooseTable(ctx context.Context, path string, req *Request) (string, error) {
 	names := t.withOtherTables(path)
 	named := slices.Index(t.tablesOf(names), req.Table)
@@ -206,7 +212,7 @@ func (t *Tree) chooseTable(ctx context.Context, path string, req *Request) (stri
 
 	for i, name := range names {
 		e := &edits{}
-		if t.readCopy(ctx, t.record.Files[name], e) != nil { // its table is gone, and the file may make it anew
+		if t.readCopy(ctx, t.record.Files[name], e) != nil { // its table is gone, and the file may recreate it
 			if i == 0 || i == named {
 				return name, nil
 			}
@@ -274,27 +280,27 @@ func (t *Tree) addTable(ctx context.Context, name string, req Request) ([]StageR
 	return append(out, added...), err
 }
 
-// untrackTable makes the sheet of a workbook's other table an ordinary one, for all clones.
+// untrackTable turns the sheet of a workbook's other table into an ordinary sheet, for all clones.
 func (t *Tree) untrackTable(ctx context.Context, name string) error {
 	path := pathOf(name)
 	if err := t.checkFormIsCurrent(ctx, path); err != nil {
 		return err
 	}
 	t.forget(name)
-	delete(t.found, path)
+	delete(t.editsCache, path)
 	_, err := t.stageTables(ctx, []string{path}, Request{})
 	return err
 }
 
-// findEdits is Edits.Find for a file, whose table may be on a sheet that has another name by now.
+// findEdits is Edits.Find for a file whose table may be on a sheet that has been renamed.
 func (e *edits) findEdits(w *fileState, r ReadSettings, data []byte, asIs bool) error {
-	fault := e.Find(&w.View, r, data, asIs)
-	if !errors.Is(fault, format.ErrSheet) || !formats.HasForm(r.Format) {
-		return fault
+	findErr := e.Find(&w.View, r, data, asIs)
+	if !errors.Is(findErr, format.ErrSheet) || !formats.HasForm(r.Format) {
+		return findErr
 	}
 	sheet, err := e.Copy.FollowSheet(data)
 	if err != nil || sheet == r.Sheet {
-		return fault
+		return findErr
 	}
 	r.Sheet = sheet
 	return e.Find(&w.View, r, data, asIs)

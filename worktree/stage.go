@@ -20,30 +20,31 @@ import (
 
 // Request says how to stage a file.
 type Request struct {
-	Table string   // for a file that is not tracked yet; empty for one of the file's name
-	Key   []string // columns of the key of a table that is not there yet; none to find it
-	// Types states the types of columns of a table that is not there yet. The others are inferred.
+	Table string   // the table for an untracked file; empty to use the file's name
+	Key   []string // the key columns for a new table; empty to detect them
+	// Types states the types of columns for a new table. The other types are inferred.
 	Types map[string]value.Type
 	// Reading overrides how the file is read; nil keeps the last settings.
 	Reading *ReadSettings
 	// AsIs lets the file win: old values overwrite newer ones, and missing rows are deleted.
 	AsIs bool
-	// Form says whose form a working file gets; "" for the side that has changed it.
+	// Form selects whose form a working file gets; "" means the side that has changed it.
 	Form Side
-	// Unasked says that the user has not named the file. Disputed cells are then refused instead of being
-	// decided in its favour.
+	// Unasked is set if the user has not named the file. Cells that both the file and the table have changed
+	// then cause an error, instead of taking the file's values.
 	Unasked bool
 	// Unattended is set by sync. Edits in dropped columns are then refused instead of bringing the columns
 	// back.
 	Unattended bool
-	// Drops says that the new transactions are about to be discarded. Disputed cells are left out of them,
-	// since an undo would otherwise decide the dispute.
+	// Drops is set if the new transactions are about to be discarded. Cells that both the file and the table
+	// have changed are left out of the transactions, since undoing the discard would otherwise resolve these
+	// conflicts.
 	Drops bool
 	// TakeOver makes this clone the owner of a file that another clone uses.
 	TakeOver bool
 }
 
-// readingOf returns how a file is read that somebody has named.
+// readingOf returns the request's read settings for a file, with the format that its name implies.
 func (req *Request) readingOf(name string) (r ReadSettings) {
 	if req.Reading != nil {
 		r = *req.Reading
@@ -52,7 +53,8 @@ func (req *Request) readingOf(name string) (r ReadSettings) {
 	return r
 }
 
-// anchorLastRow turns a reading's LastRow into Below, which stays right when rows come and go.
+// anchorLastRow replaces r.LastRow by r.Below, the number of lines after the table's last row. That number
+// stays correct when rows are added or removed.
 func anchorLastRow(r *ReadSettings, data []byte) error {
 	if r.LastRow == 0 {
 		return nil
@@ -67,23 +69,23 @@ type StageResult struct {
 	Path         string                  `json:"file"`
 	Table        string                  `json:"table"`
 	Made         bool                    `json:"made"` // the table is new
-	Tied         bool                    `json:"tied"` // the file is a working file since now
+	Tied         bool                    `json:"tied"` // the file has just become a working file
 	Added        uint64                  `json:"added"`
 	Changed      uint64                  `json:"changed"`
 	Removed      uint64                  `json:"removed"`
 	Transactions uint64                  `json:"transactions"`
-	Key          []string                `json:"key,omitempty"`       // of a table that is new
-	KeyFound     bool                    `json:"key_found,omitempty"` // nobody has stated it
+	Key          []string                `json:"key,omitempty"`       // the key columns, if the table is new
+	KeyFound     bool                    `json:"key_found,omitempty"` // the key was detected, not stated
 	MayCount     []string                `json:"may_count,omitempty"` // columns of a new table that seem to be counters
-	Notes        []string                `json:"notes,omitempty"`     // what people should know of how the file was read
+	Notes        []string                `json:"notes,omitempty"`     // notes for the user on how the file was read
 	Grown        []WidenedColumn         `json:"grown,omitempty"`
 	Renamed      []importer.ColumnRename `json:"renamed,omitempty"`
-	RenamedFrom  string                  `json:"renamed_from,omitempty"` // the name that the file had
-	Form         bool                    `json:"form,omitempty"`         // others get the file's new form
-	Order        bool                    `json:"order,omitempty"`        // others get the file's new order of rows
+	RenamedFrom  string                  `json:"renamed_from,omitempty"` // the file's previous name
+	Form         bool                    `json:"form,omitempty"`         // the file's new form is shared
+	Order        bool                    `json:"order,omitempty"`        // the file's new row order is shared
 	FormDropped  bool                    `json:"-"`                      // the file loses a change of its form
-	Counters     table.Tallies           `json:"-"`                      // what has become of the edits of counters
-	Dropped      int                     `json:"-"`                      // edits in dispute that the file loses
+	Counters     table.Tallies           `json:"-"`                      // the outcome of the edits of counters
+	Dropped      int                     `json:"-"`                      // the number of disputed edits that the file loses
 }
 
 // WidenedColumn is a column whose type was widened to fit a value of the file.
@@ -94,7 +96,7 @@ type WidenedColumn struct {
 	To     string `json:"to"`
 }
 
-// ReadError says that a file does not fit its table.
+// ReadError reports that a file does not fit its table.
 type ReadError struct {
 	Path, Table string
 	Err         error
@@ -102,22 +104,22 @@ type ReadError struct {
 
 func (e *ReadError) Error() string { return e.Path + ": " + e.Err.Error() }
 
-// Unwrap returns what is wrong.
+// Unwrap returns the underlying error.
 func (e *ReadError) Unwrap() error { return e.Err }
 
 // plan describes how a file will be staged.
 type plan struct {
 	StageResult
-	written      *fileState // nil for a file that is not tracked yet
-	edits        *edits     // nil if there is nothing to remember
-	then         fileState  // what is to be remembered
+	state        *fileState // nil for a file that is not tracked yet
+	edits        *edits     // nil if there are no edits to record
+	nextState    fileState  // the file's record after staging
 	after        uint64     // the last operation that the edits were merged with
-	isBehind     bool       // the table is to have more than the file
+	isBehind     bool       // the table will have changes that the file lacks
 	hasLayout    bool       // the file is in the shared layout once it is staged
-	formSide     Side       // whose form the file has from now on; empty if nothing happens to it
+	formSide     Side       // whose form the file gets; empty if the form is unchanged
 	transactions [][]table.Spec
 
-	lag func() (lag, error) // finds it once
+	lag func() (lag, error) // computes the table's lag once, and caches it
 }
 
 // Stage turns the edits in files into pending transactions: for all files, or for none if any is rejected. An
@@ -136,7 +138,7 @@ func (t *Tree) Stage(ctx context.Context, names []string, req Request) (out []St
 	return out, err
 }
 
-// stage is Stage behind the lock, for names that each stand for one table.
+// stage is Stage for a caller that holds the lock. Each name refers to exactly one table.
 func (t *Tree) stage(ctx context.Context, names []string, req Request) (out []StageResult, err error) {
 	plans, err := t.planAll(ctx, names, req)
 	if err == nil {
@@ -174,10 +176,10 @@ func (t *Tree) planAll(ctx context.Context, names []string, req Request) ([]plan
 			return nil, fmt.Errorf("%s: %w", p.Path, err)
 		}
 		if p.Tied = p.Table == ""; !p.Tied {
-			p.Tied, err = t.isDropped(ctx, p.Table) // then its file makes it anew
+			p.Tied, err = t.isDropped(ctx, p.Table) // the file recreates a dropped table
 		}
 		if err == nil && !p.Tied && isExternal(p.Path) && !req.Unasked && !req.Drops {
-			// An undo of the first add removes the table, but not the record of a file elsewhere.
+			// An undo of the first add removes the table, but not the record of an external file.
 			schema, missing := t.api.Schema(ctx, p.Table, "")
 			p.Tied = schema == nil && missing == nil || errors.Is(missing, repo.ErrNoTable)
 		}
@@ -185,7 +187,7 @@ func (t *Tree) planAll(ctx context.Context, names []string, req Request) ([]plan
 		case err != nil:
 		case !p.Tied:
 			err = t.plan(ctx, p, req)
-		case len(names) > 1: // look before anything is changed
+		case len(names) > 1: // check the import before any file is staged
 			_, err = t.importFile(ctx, &StageResult{Path: p.Path}, req, true)
 		}
 	}
@@ -232,10 +234,10 @@ func (t *Tree) apply(ctx context.Context, plans []plan) error {
 		if p := &plans[i]; p.edits != nil {
 			data, err := p.edits.File.Whole()
 			if err == nil {
-				err = t.storeRowKeys(&p.then, p.edits.File)
+				err = t.storeRowKeys(&p.nextState, p.edits.File)
 			}
 			if err == nil {
-				err = t.logIntent(p.written, p.edits, p.then, data, intent{After: p.after})
+				err = t.logIntent(p.state, p.edits, p.nextState, data, intent{After: p.after})
 			}
 			if err != nil {
 				return err
@@ -244,13 +246,14 @@ func (t *Tree) apply(ctx context.Context, plans []plan) error {
 	}
 	done, err := t.api.Apply(ctx, addOperation, transactions)
 	for i := range plans {
-		plans[i].note(done)
+		plans[i].addSummary(done)
 	}
 	return err
 }
 
-// note says which columns of the table have got another type, and what has become of its counters.
-func (out *StageResult) note(done repo.PendingSummary) {
+// addSummary records the table's widened columns and the outcome for its counters, from the summary of an
+// operation.
+func (out *StageResult) addSummary(done repo.PendingSummary) {
 	out.Counters = slices.DeleteFunc(slices.Clone(done.Counters), func(c table.Tally) bool { return c.Table != out.Table })
 	for _, g := range done.Grown {
 		if g.Table == out.Table {
@@ -283,7 +286,7 @@ func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 		if isWorkbook(p.Path) {
 			w.Reading.Sheet = cmp.Or(w.Reading.Sheet, old.Sheet)
 		}
-		delete(t.found, p.Path)
+		delete(t.editsCache, p.Path)
 		data, err := t.read(p.Path)
 		if err == nil {
 			err = anchorLastRow(&w.Reading, data)
@@ -297,13 +300,13 @@ func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 			return fmt.Errorf("%s: %w", p.Path, err)
 		}
 	}
-	p.written = t.record.Files[p.Path]
+	p.state = t.record.Files[p.Path]
 	err := t.planTransactions(ctx, p, req)
 	if err == nil && !req.Drops {
 		err = t.planRename(ctx, p)
 	}
-	if saved := t.save(); saved != nil { // which remembers what was asked, too
-		return saved
+	if saveErr := t.save(); saveErr != nil { // save even after an error, to remember the reported disputes
+		return saveErr
 	}
 	return err
 }
@@ -311,17 +314,17 @@ func (t *Tree) plan(ctx context.Context, p *plan, req Request) error {
 // planTransactions turns a working file's edits into transactions, unless the user must decide something
 // first.
 func (t *Tree) planTransactions(ctx context.Context, p *plan, req Request) error {
-	p.lag = sync.OnceValues(func() (lag, error) { return t.lagOf(ctx, p.written) })
+	p.lag = sync.OnceValues(func() (lag, error) { return t.lagOf(ctx, p.state) })
 	if req.Reading == nil && req.Form == "" && !req.AsIs && !req.Drops {
 		e, err := t.editsToMerge(ctx, p)
 		if err != nil {
 			return err
 		}
-		before, state := *p, *p.written
+		before, oldState := *p, *p.state
 		if err := t.planEdits(ctx, p, e, req); err == nil || !e.Copy.IsExcerpt() {
 			return err
 		}
-		*p, *p.written = before, state
+		*p, *p.state = before, oldState
 	}
 
 	e, err := t.edits(ctx, p.Path)
@@ -349,10 +352,10 @@ func (t *Tree) editsToMerge(ctx context.Context, p *plan) (*edits, error) {
 
 // planEdits is planTransactions for edits that have been found.
 func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) error {
-	w := p.written
+	w := p.state
 	switch {
-	case e.fault != nil:
-		return &ReadError{p.Path, p.Table, e.fault}
+	case e.readErr != nil:
+		return &ReadError{p.Path, p.Table, e.readErr}
 	case len(e.Changes)+len(e.Fresh)+len(e.Renamed)+len(e.unseen)+len(e.dropped) == 0 && !e.hasNewForm && !e.hasOldForm &&
 		!e.hasNewLayout(p.Path) && !e.hasNewResults():
 		w.Disputed = nil
@@ -362,8 +365,8 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 		return fmt.Errorf("%s: %w", p.Path, conflict)
 	}
 	if err := e.CheckNeedsConfirmation(); err != nil && !req.AsIs {
-		// The answer may be to take the file as it is, which is not to be said of keys that have lost their
-		// zeros.
+		// The user may confirm with AsIs, which must not apply to keys that have lost their leading zeros.
+		// So record how this version of the file writes its values.
 		w.Reading.Dates = e.File.Reading.Dates
 		return fmt.Errorf("%s: %w", p.Path, err)
 	}
@@ -372,7 +375,8 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 	if err != nil {
 		return err
 	}
-	// Naming a file decides disputes in its favour, once the user has been shown the table's values.
+	// If the user names a file, the file's values win its conflicts with the table, but only after the user
+	// has been shown the table's values.
 	unreported := !w.Disputed.Covers(m.Disputed)
 	w.Disputed = w.Disputed.With(m.Disputed)
 	if req.Drops {
@@ -392,10 +396,10 @@ func (t *Tree) planEdits(ctx context.Context, p *plan, e *edits, req Request) er
 		return err
 	}
 
-	p.then, p.after = *w, at.Operation
-	p.then.Reading, p.then.Disputed, p.then.Ahead = e.File.Reading, nil, ""
+	p.nextState, p.after = *w, at.Operation
+	p.nextState.Reading, p.nextState.Disputed, p.nextState.Ahead = e.File.Reading, nil, ""
 	if e.saved {
-		p.then.Since, p.then.Was, p.then.Wider, p.then.Open = nil, nil, nil, p.isBehind
+		p.nextState.Since, p.nextState.Was, p.nextState.Wider, p.nextState.Open = nil, nil, nil, p.isBehind
 	}
 	return nil
 }
@@ -412,7 +416,7 @@ func (t *Tree) planRows(ctx context.Context, p *plan, e *edits, m change.MergeRe
 	}
 
 	p.transactions = append(all, results.Record...)
-	p.note(repo.PendingSummary{Grown: grown})
+	p.addSummary(repo.PendingSummary{Grown: grown})
 	p.Added, p.Changed, p.Removed = e.count(m.ForTable.Then(results.Changes))
 	p.Notes = slices.Concat(p.Notes, e.noteOnVersion(), e.Notes(), results.Notes)
 	p.Renamed, p.Transactions = e.Renamed, uint64(len(p.transactions))
@@ -420,7 +424,8 @@ func (t *Tree) planRows(ctx context.Context, p *plan, e *edits, m change.MergeRe
 	return nil
 }
 
-// lag is what a table has changed since the copy of its file, up to a position.
+// lag holds the changes that a table has received since its file's copy was stored, up to the repository
+// state in the field at.
 type lag struct {
 	importer.TableChanges
 	at position
@@ -431,12 +436,12 @@ func (t *Tree) lagOf(ctx context.Context, w *fileState) (l lag, err error) {
 		return l, err
 	}
 	if l.IsAll, err = t.isCurrent(ctx, w.Shows, l.at); err == nil && !l.IsAll {
-		l.TableChanges, _ = importer.ChangedSince(ctx, t.api, w.Table, w.Shows.Block) // without it, all rows are compared
+		l.TableChanges, _ = importer.ChangedSince(ctx, t.api, w.Table, w.Shows.Block) // on error, all rows are compared
 	}
 	return l, err
 }
 
-// merge merges the edits of a file with what its table has changed since the copy.
+// merge merges the edits of a file with its table's changes since the copy.
 func (p *plan) merge(ctx context.Context, e *edits) (m change.MergeResult, at position, err error) {
 	behind, err := p.lag()
 	if err != nil {
@@ -449,8 +454,8 @@ func (p *plan) merge(ctx context.Context, e *edits) (m change.MergeResult, at po
 
 // recordStagedEdits records that a table has the edits of its file.
 func (t *Tree) recordStagedEdits(ctx context.Context, p *plan) error {
-	w, e := p.written, p.edits
-	*w = p.then
+	w, e := p.state, p.edits
+	*w = p.nextState
 	schema, err := t.api.Schema(ctx, p.Table, "")
 	if err != nil {
 		return err
@@ -481,7 +486,7 @@ func (t *Tree) recordStagedEdits(ctx context.Context, p *plan) error {
 	return err
 }
 
-// recordStaged makes the content of a file its copy. isAll says that the table has nothing else.
+// recordStaged makes data the copy of a file. isAll is set if the table has no changes beyond that data.
 func (t *Tree) recordStaged(ctx context.Context, name string, w *fileState, data []byte, isAll bool) (err error) {
 	w.recordPast()
 	if w.Shows = (position{}); isAll {
@@ -492,9 +497,10 @@ func (t *Tree) recordStaged(ctx context.Context, name string, w *fileState, data
 	return t.recordCopy(name, w, data)
 }
 
-// recordStagedDates fixes the date formats of a working file whose edits have been staged.
+// recordStagedDates applies the user's order of day and month to a working file whose edits have been staged:
+// it converts the table's dates, and records the order and the file's date formats.
 func (t *Tree) recordStagedDates(ctx context.Context, p *plan, order string) error {
-	w, e := p.written, &edits{}
+	w, e := p.state, &edits{}
 	if err := t.readCopy(ctx, w, e); err != nil {
 		return err
 	}
@@ -505,14 +511,14 @@ func (t *Tree) recordStagedDates(ctx context.Context, p *plan, order string) err
 		return err
 	}
 	done.Counters = p.Counters
-	p.note(done.Prepared)
+	p.addSummary(done.Prepared)
 	p.Changed, p.Transactions, p.Notes = max(p.Changed, done.Changed), p.Transactions+done.Transactions, append(p.Notes, done.Notes...)
 
 	shown, err := t.table(ctx, p.Table)
 	if err != nil {
 		return err
 	}
-	delete(t.found, p.Path)
+	delete(t.editsCache, p.Path)
 	w.Reading.Order = order
 	return t.storeTableKeys(ctx, w, shown, e.Copy.Data)
 }

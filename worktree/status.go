@@ -16,18 +16,18 @@ import (
 type FileStatus struct {
 	Path     string                  `json:"file"`
 	Table    string                  `json:"table"`
-	Added    uint64                  `json:"added"` // rows
+	Added    uint64                  `json:"added"` // Added, Changed and Removed count rows
 	Changed  uint64                  `json:"changed"`
 	Removed  uint64                  `json:"removed"`
-	Columns  []string                `json:"columns,omitempty"`  // that the table does not have
+	Columns  []string                `json:"columns,omitempty"`  // columns that the table does not have
 	Renamed  []importer.ColumnRename `json:"renamed,omitempty"`  // columns that the table has under another name
 	Form     bool                    `json:"form,omitempty"`     // titles, formulas or the like have changed
 	Order    bool                    `json:"order,omitempty"`    // rows have moved
-	Missing  bool                    `json:"missing,omitempty"`  // the file is not there
+	Missing  bool                    `json:"missing,omitempty"`  // the file does not exist
 	Unread   string                  `json:"unread,omitempty"`   // why the file cannot be read
-	Disputed change.Cells            `json:"disputed,omitempty"` // that have changed in the table as well
-	// Back counts the newer cells and rows that the file was saved over, and Example is one of them. They are
-	// not edits.
+	Disputed change.Cells            `json:"disputed,omitempty"` // edited cells that the table has changed too
+	// Back counts the cells and rows written by aergo that the user has overwritten by saving an older
+	// version of the file. Example is one such cell. They do not count as edits.
 	Back    uint64      `json:"back,omitempty"`
 	Example change.Cell `json:"-"`
 	// TableDropped is set if the file has edits and its table was dropped. DroppedColumns are the Columns
@@ -36,9 +36,9 @@ type FileStatus struct {
 	DroppedColumns []string `json:"dropped_columns,omitempty"`
 	// RenamedFrom is the name that the file had, until the new one is staged.
 	RenamedFrom string `json:"renamed_from,omitempty"`
-	// Respelled says that the file differs only in how it is written. That is staged, but not reported.
+	// Respelled is set if the file differs only in its formatting. Such a change is staged, but not reported.
 	Respelled bool `json:"-"`
-	// NotOwned says why this clone does not use the file, whose edits are then not looked at.
+	// NotOwned says why this clone does not use the file. Its edits are then not examined.
 	NotOwned string `json:"not_owned,omitempty"`
 }
 
@@ -51,7 +51,7 @@ func (e *FileStatus) IsEdited() bool {
 // IsUsable reports whether the file exists, has a table and belongs to this clone.
 func (e *FileStatus) IsUsable() bool { return !e.Missing && !e.TableDropped && e.NotOwned == "" }
 
-// Status returns the working files that somebody has changed, and those that are missing, by path.
+// Status returns the working files that have been edited or are missing, sorted by path.
 func (t *Tree) Status(ctx context.Context) (out []FileStatus, err error) {
 	err = t.readConsistent(ctx, func() (bool, error) {
 		out, err = t.status(ctx)
@@ -61,7 +61,7 @@ func (t *Tree) Status(ctx context.Context) (out []FileStatus, err error) {
 }
 
 func (t *Tree) status(ctx context.Context) ([]FileStatus, error) {
-	if t.hasLocalNames() { // which the repository may have by now
+	if t.hasLocalNames() { // the repository may have recorded the renames by now
 		if _, err := t.trackedFiles(ctx); err != nil {
 			return nil, err
 		}
@@ -86,33 +86,34 @@ func (t *Tree) status(ctx context.Context) ([]FileStatus, error) {
 			return nil, err
 		}
 		s := e.summary(name, t.record.Files[name])
-		isNews := s.IsEdited() || s.Missing || s.Back > 0 || len(s.Disputed) > 0
-		s.Respelled = !isNews && (e.hasNewLayout(name) || e.hasNewResults())
-		if isNews || s.Respelled {
+		isChanged := s.IsEdited() || s.Missing || s.Back > 0 || len(s.Disputed) > 0
+		s.Respelled = !isChanged && (e.hasNewLayout(name) || e.hasNewResults())
+		if isChanged || s.Respelled {
 			out = append(out, s)
 		}
 	}
 	return out, nil
 }
 
-// DamagedFile is a file in which a spreadsheet has damaged values. The damage is no edit.
+// DamagedFile is a file in which a spreadsheet has damaged values. The damage does not count as an edit.
 type DamagedFile struct {
 	Path  string   `json:"file"`
 	Notes []string `json:"notes"`
 }
 
-// DamagedFiles returns the damaged files among those that the last call of Status has read, by path.
+// DamagedFiles returns the damaged files among the files that the last call of Status has read, sorted by
+// path.
 func (t *Tree) DamagedFiles() (out []DamagedFile) {
-	for _, name := range sortedPaths(t.found) {
-		if notes := t.found[name].DamageNotes(); len(notes) > 0 {
+	for _, name := range sortedPaths(t.editsCache) {
+		if notes := t.editsCache[name].DamageNotes(); len(notes) > 0 {
 			out = append(out, DamagedFile{name, notes})
 		}
 	}
 	return out
 }
 
-// isDropped reports whether a table has been dropped: what is left of it has no key. Its files stay as they
-// are.
+// isDropped reports whether a table has been dropped, which leaves a schema without a key. The files of such
+// a table stay as they are.
 func (t *Tree) isDropped(ctx context.Context, tableName string) (bool, error) {
 	schema, err := t.api.Schema(ctx, tableName, "")
 	if errors.Is(err, repo.ErrNoTable) {
@@ -121,20 +122,20 @@ func (t *Tree) isDropped(ctx context.Context, tableName string) (bool, error) {
 	return schema != nil && len(schema.Key) == 0, err
 }
 
-// summary says in short what somebody has edited.
+// summary returns the status of a file with these edits.
 func (e *edits) summary(name string, w *fileState) FileStatus {
 	out := FileStatus{Path: name, Table: w.Table, Columns: e.Fresh, Renamed: e.Renamed, Missing: e.missing}
 	out.Form = e.hasNewForm || e.hasOldForm || e.frame.isChanged()
 	out.Added, out.Changed, out.Removed = e.count(e.Changes.Then(e.Results))
-	out.DroppedColumns = e.kept
+	out.DroppedColumns = e.keptColumns
 	out.Order = e.isReordered(name)
 	out.RenamedFrom = w.RenamedFrom
 	out.Disputed = w.Disputed.With(e.disputed)
 	if back := e.overwritten(); len(back) > 0 {
 		out.Back, out.Example = uint64(len(back)), back[0]
 	}
-	if e.fault != nil {
-		out.Unread = e.fault.Error()
+	if e.readErr != nil {
+		out.Unread = e.readErr.Error()
 	}
 	return out
 }
@@ -144,7 +145,7 @@ func (e *edits) count(all change.List) (added, changed, removed uint64) {
 	return all.Where(func(_ *format.Change, f *format.FieldChange) bool { return !slices.Contains(e.Fresh, f.Name) }).Count()
 }
 
-// Changes calls fn for each row that somebody has changed in a file, ascending by key.
+// Changes calls fn for each row that has been edited in a file, in ascending order of keys.
 func (t *Tree) Changes(ctx context.Context, name string, fn func(format.Change) error) error {
 	var e *edits
 	err := t.readConsistent(ctx, func() (_ bool, err error) {
@@ -162,14 +163,14 @@ func (t *Tree) Changes(ctx context.Context, name string, fn func(format.Change) 
 			return err
 		}
 	}
-	return e.fault
+	return e.readErr
 }
 
 // StaleFile is a file that does not show the changes that others have made to its table yet.
 type StaleFile struct {
 	Path  string `json:"file"`
 	Table string `json:"table"`
-	Rows  uint64 `json:"rows"` // that have changed; 0 if only the columns have
+	Rows  uint64 `json:"rows"` // the number of changed rows; 0 if only the columns have changed
 }
 
 // StaleFiles returns the files, sorted by path, that have not been written since others moved the branch, for
@@ -198,7 +199,7 @@ func (t *Tree) StaleFiles(ctx context.Context) (out []StaleFile, err error) {
 			continue
 		}
 		since, err := importer.ChangedSince(ctx, t.api, w.Table, w.Shows.Block)
-		if err == nil && (len(since.Changes) > 0 || !since.IsAll) { // else the block may be gone, after an undo
+		if err == nil && (len(since.Changes) > 0 || !since.IsAll) { // the block may be gone after an undo
 			out = append(out, StaleFile{name, w.Table, uint64(len(since.Changes))})
 		}
 	}

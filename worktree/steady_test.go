@@ -14,9 +14,9 @@ import (
 	"aergo/worktree"
 )
 
-// beside makes a repository with a working file, and returns a function that does something to its files as a
-// process of its own.
-func beside(t *testing.T) (r repo.API, folder string, process func(api repo.API, fn func(w *worktree.Tree) error)) {
+// newRepoWithFile creates a repository with a working file. The returned function process calls fn with a
+// freshly opened worktree, as a separate process would.
+func newRepoWithFile(t *testing.T) (r repo.API, folder string, process func(api repo.API, fn func(w *worktree.Tree) error)) {
 	t.Helper()
 	folder = t.TempDir()
 	r, err := local.Init(t.Context(), folder, local.User{Home: t.TempDir(), Identity: "ada"})
@@ -42,10 +42,10 @@ func add(t *testing.T, r repo.API, folder string, process func(repo.API, func(*w
 	})
 }
 
-// TestWhatAnotherProcessWritesIsNoEdit looks for edits with what was remembered before another process wrote
-// the files anew.
+// TestWhatAnotherProcessWritesIsNoEdit checks that an open worktree does not mistake files that another
+// process has since rewritten for edits.
 func TestWhatAnotherProcessWritesIsNoEdit(t *testing.T) {
-	r, _, process := beside(t)
+	r, _, process := newRepoWithFile(t)
 	process(r, func(mine *worktree.Tree) error {
 		for n := range 10 {
 			repotest.Apply(t, r, strings.ReplaceAll(repotest.PutLine("a", n+5), `"t"`, `"people"`))
@@ -61,13 +61,13 @@ func TestWhatAnotherProcessWritesIsNoEdit(t *testing.T) {
 	})
 }
 
-// meanwhile is an API behind which something happens after the first look at which files show tables.
-type meanwhile struct {
+// rowsHookAPI is an API that calls do once, after the first read of the table of tracked files.
+type rowsHookAPI struct {
 	repo.API
 	do func()
 }
 
-func (m *meanwhile) Rows(ctx context.Context, table, at string, fn func(repo.Row) error) error {
+func (m *rowsHookAPI) Rows(ctx context.Context, table, at string, fn func(repo.Row) error) error {
 	err := m.API.Rows(ctx, table, at, fn)
 	if do := m.do; do != nil && table == repo.TrackedFilesTable {
 		m.do = nil
@@ -76,11 +76,11 @@ func (m *meanwhile) Rows(ctx context.Context, table, at string, fn func(repo.Row
 	return err
 }
 
-// TestFilesThatAreAddedMeanwhileStay adds a file after another process has seen which there are, and before
-// it writes them.
+// TestFilesThatAreAddedMeanwhileStay adds a file after another process has listed the tracked files, and
+// before that process writes them. The new file must stay tracked.
 func TestFilesThatAreAddedMeanwhileStay(t *testing.T) {
-	r, folder, process := beside(t)
-	process(&meanwhile{r, func() { add(t, r, folder, process, "more.csv") }}, func(w *worktree.Tree) error {
+	r, folder, process := newRepoWithFile(t)
+	process(&rowsHookAPI{r, func() { add(t, r, folder, process, "more.csv") }}, func(w *worktree.Tree) error {
 		_, err := w.Write(t.Context())
 		return err
 	})
@@ -96,7 +96,7 @@ func TestFilesThatAreAddedMeanwhileStay(t *testing.T) {
 
 // A private file stays private, and one that a group edits stays writable for the group.
 func TestAWrittenFileKeepsItsPermissions(t *testing.T) {
-	r, folder, process := beside(t)
+	r, folder, process := newRepoWithFile(t)
 	name := filepath.Join(folder, "people.csv")
 	for n, mode := range []os.FileMode{0o600, 0o664} {
 		must.Do(t, os.Chmod(name, mode))

@@ -22,13 +22,13 @@ type step struct {
 	Changes change.List `json:"changes"`
 	// From is the version that a workbook carried before the write; empty if it carried none.
 	From string `json:"from,omitempty"`
-	// Local says that the changes are the user's own, such as those of a put or a checkout. To edit them
-	// again undoes nobody's work.
+	// Local is set if the changes are the user's own, such as from a put or a checkout. Editing them again
+	// undoes no colleague's work.
 	Local bool `json:"local,omitempty"`
-	// Unattended says that sync has written other people's changes. The user has not asked for them, as with
-	// a pull, and so may not know of them.
+	// Unattended is set if sync has written other people's changes. Unlike with a pull, the user has not
+	// asked for them, and so may not know of them.
 	Unattended bool `json:"unattended,omitempty"`
-	// IsBlind says that the changes name their cells but lack their values, because of an erasure.
+	// IsBlind is set if the changes name their cells but lack their values, because of an erasure.
 	IsBlind bool `json:"blind,omitempty"`
 }
 
@@ -42,10 +42,10 @@ func (e *edits) version() string {
 
 // recordStep records aergo's changes to a file, and the file's edits that its table lacks.
 func (t *Tree) recordStep(ctx context.Context, w *fileState, e *edits, wrote, ahead change.List) (err error) {
-	if e.saved { // nobody has an older version open any more
+	if e.saved { // after a save, no editor has an older version open
 		w.Since, w.Was, w.Open = nil, nil, len(e.Changes)+len(e.unseen) > 0
 	}
-	if e.saved && len(e.dropped)+len(e.kept) == 0 {
+	if e.saved && len(e.dropped)+len(e.keptColumns) == 0 {
 		w.Wider = nil
 	}
 	if len(droppedIn(e.Copy)) > 0 && !t.Own {
@@ -75,7 +75,7 @@ func (t *Tree) recordStep(ctx context.Context, w *fileState, e *edits, wrote, ah
 	}
 
 	w.Since = append([]string{name}, w.Since...)
-	if t.Own { // whoever saves what they have dropped means to make it again, so it is no version of its own
+	if t.Own { // a discarded edit that is saved again is deliberate, so add no version
 		return t.mergeSteps(w, e, 0)
 	}
 	if len(w.Since) > maxSteps {
@@ -115,8 +115,9 @@ func (t *Tree) mergeSteps(w *fileState, e *edits, i int) error {
 	return err
 }
 
-// storeStep stores a step with its changes by field name, since those outlast column names. It returns the
-// name of the content, which is empty for no changes.
+// storeStep stores a step with its changes keyed by the table's internal field names, which stay the same
+// when a column is renamed. It returns the name under which the step is stored, or "" if the step has no
+// changes.
 func (t *Tree) storeStep(s step, schema *table.Schema) (string, error) {
 	if len(s.Changes) == 0 {
 		return "", nil
@@ -159,7 +160,7 @@ func (t *Tree) loadStoredStep(name string) (s step, err error) {
 	return s, err
 }
 
-// storeChanges is like storeStep for changes that are no write.
+// storeChanges is like storeStep for changes that do not come from a write.
 func (t *Tree) storeChanges(all change.List, schema *table.Schema) (string, error) {
 	return t.storeStep(step{Changes: all}, schema)
 }

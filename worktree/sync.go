@@ -18,7 +18,7 @@ type SyncRound struct {
 	API        repo.API
 	Repository string   // the repository's own folder
 	Remote     string   // empty for origin
-	Branch     ref.Name // of the remote; empty for the name of the current branch
+	Branch     ref.Name // the remote's branch; empty for the name of the current branch
 	// Message is the commit message. If it is empty, Describe writes one.
 	Message  string
 	Describe func(ctx context.Context, api repo.API, staged []StageResult) string
@@ -29,7 +29,8 @@ type SyncRound struct {
 	problems []error
 }
 
-// SyncListener is told of each step of a round that had an effect. An error counts as a failure of the step.
+// SyncListener is notified of each step of a round that had an effect. An error counts as a failure of the
+// step.
 type SyncListener interface {
 	// Staged is also called for a file that has only notes, and no transactions.
 	Staged(file *StageResult) error
@@ -40,8 +41,8 @@ type SyncListener interface {
 	Written(file *WriteResult)
 }
 
-// Run does all that can be done now. It fails if no branch is checked out. Other failures are problems, which
-// do not hold up the remaining files and steps.
+// Run performs as much of the round as it can. It fails if no branch is checked out. Other failures are
+// returned as problems, and do not stop the remaining files and steps.
 func (s *SyncRound) Run(ctx context.Context) (problems []error, err error) {
 	st, err := s.API.Status(ctx)
 	if err == nil && st.Branch == "" {
@@ -51,8 +52,8 @@ func (s *SyncRound) Run(ctx context.Context) (problems []error, err error) {
 		return nil, err
 	}
 
-	// Another clone may have counted the edits of such a file already, which only a pull shows. The steps
-	// below report the errors.
+	// Another clone may already have counted the edits of an unclaimed file, which only a pull reveals. So
+	// pull first in that case. The steps below report any errors.
 	s.problems = nil
 	mustPull := false
 	_ = s.withTree(func(t *Tree) error {
@@ -109,7 +110,7 @@ func (s *SyncRound) stageEach(ctx context.Context, t *Tree) (staged []StageResul
 	edited, err := t.Status(ctx)
 	for i := range edited {
 		e := &edited[i]
-		if !e.IsUsable() { // writeEach reports a file without a table, or of another clone
+		if !e.IsUsable() { // writeEach reports files without a table, or owned elsewhere
 			continue
 		}
 		var done []StageResult
@@ -147,8 +148,8 @@ func (s *SyncRound) commit(ctx context.Context, staged []StageResult) error {
 	return err
 }
 
-// exchange pulls, and pushes if the remote lacks something. A repository without remotes is one that others
-// push to.
+// exchange pulls, and then pushes if the remote lacks any commits. It does nothing in a repository without
+// remotes, to which other clones push.
 func (s *SyncRound) exchange(ctx context.Context) error {
 	if s.IsOffline {
 		return nil
@@ -192,8 +193,8 @@ func (s *SyncRound) writeEach(ctx context.Context, t *Tree) error {
 	return err
 }
 
-// WithErasures runs write so that it takes erased values out of the working files, and then removes them from
-// the stored history of those files.
+// WithErasures calls write, which should update the working files. It first arranges for that update to
+// remove erased values from the files, and afterwards removes erased values from the files' stored history.
 func (t *Tree) WithErasures(ctx context.Context, write func() error) error {
 	tags, err := t.api.Tags(ctx)
 	if err != nil {

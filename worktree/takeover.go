@@ -20,8 +20,8 @@ import (
 	"aergo/table/value"
 )
 
-// admit checks that this clone may stage the file of a plan, and claims it. earlier are the files that the
-// same command has named before. After a takeover the plan has the file's table.
+// admit checks that this clone may stage the file of a plan, and claims it. earlier lists the files that the
+// same command has named before. After a takeover, p.Table is the file's table.
 func (t *Tree) admit(ctx context.Context, p *plan, req Request, earlier []string) error {
 	if req.TakeOver {
 		return t.takeOver(ctx, p, req)
@@ -65,8 +65,8 @@ func (t *Tree) takeOver(ctx context.Context, p *plan, req Request) error {
 		return nil
 	}
 
-	last := describe("", old)
-	last.Block = "" // this clone's own base is not to be trusted
+	last := newMarker("", old)
+	last.Block = "" // this clone's own base cannot be trusted
 	if refusal != nil && refusal.owner != nil {
 		last = *refusal.owner
 		if old != nil && t.record.Claims[name].Token == "" && t.isThisClone(&last) {
@@ -88,10 +88,10 @@ func (t *Tree) takeOver(ctx context.Context, p *plan, req Request) error {
 		}
 	}
 	delete(t.record.Files, other)
-	return t.seize(name)
+	return t.takeOwnership(name)
 }
 
-// track makes w the record of a plan's file, and adds the file to TiesTable if it is new.
+// track makes w the record of a plan's file, and adds the file to repo.TrackedFilesTable if it is new.
 func (t *Tree) track(ctx context.Context, p *plan, w *fileState) error {
 	if p.Table == "" && !isExternal(p.Path) {
 		put := table.Spec{Code: table.Put, Table: repo.TrackedFilesTable, Key: []key.Component{key.Text(p.Path)}}
@@ -103,18 +103,18 @@ func (t *Tree) track(ctx context.Context, p *plan, w *fileState) error {
 	if !isExternal(p.Path) {
 		w.Form.Shared = t.sharedForm(p.Path)
 	}
-	if t.hasMovedParts(ctx, p.Path) { // nothing says which of those moves the file has, so the user decides
+	if t.hasMovedParts(ctx, p.Path) { // the file may lack these moves, so the user must decide
 		w.Form.Shared = ""
 	}
 	t.forget(p.Path)
 	p.Table = w.Table
 	t.record.Files[p.Path] = w
-	delete(t.found, p.Path)
+	delete(t.editsCache, p.Path)
 	return t.untrackMoved(ctx, p)
 }
 
-// hasMovedParts reports whether the shared form of a workbook has other tables, or another outline than at
-// first.
+// hasMovedParts reports whether the shared form of a workbook has other tables, or an outline that differs
+// from the original one.
 func (t *Tree) hasMovedParts(ctx context.Context, name string) bool {
 	f, err := t.formOf(ctx, name)
 	if err != nil || f.Workbook == nil {
@@ -124,8 +124,9 @@ func (t *Tree) hasMovedParts(ctx context.Context, name string) bool {
 	return err != nil || len(m.Tables) > 0 || !m.Outline.IsPlain() || slices.ContainsFunc(f.Details.Addresses(), workbook.Address.IsOutline)
 }
 
-// seize replaces the marks of a file's last owner, which stops using the file when it sees that.
-func (t *Tree) seize(name string) error {
+// takeOwnership replaces the marker and the link tag of a file's last owner, which stops using the file when
+// it sees that.
+func (t *Tree) takeOwnership(name string) error {
 	info, err := t.stat(name)
 	if err != nil {
 		return err
@@ -143,9 +144,9 @@ func (t *Tree) seize(name string) error {
 	return t.removeMarker(name)
 }
 
-// rebuildBase returns a record whose copy is the file with the rows that the table had in the last owner's
-// block. Without that block the base is the table as it is now, which is right only if the file agrees with
-// the table or the user says that the file wins.
+// rebuildBase returns a record whose copy is the present file, but with the rows that the table had at the
+// block named in the last owner's marker. If that block is unavailable, the table's present rows are used,
+// which is right only if the file agrees with the table or the user says that the file wins.
 func (t *Tree) rebuildBase(ctx context.Context, name, tableName string, last marker, req Request) (*fileState, error) {
 	rev := last.Block
 	then, err := importer.Open(ctx, t.api, tableName, rev)
@@ -185,7 +186,7 @@ func (t *Tree) rebuildBase(ctx context.Context, name, tableName string, last mar
 			tableName, change.KeyText(back[0].Tuple))
 		return nil, &OwnerError{Path: name, Reason: reason, Problem: UnknownBase}
 	}
-	if data, _, err = edit(file, back); err != nil {
+	if data, _, err = editRows(file, back); err != nil {
 		return nil, err
 	}
 	if file, err = w.ReadOwn(then, data); err != nil {

@@ -11,7 +11,7 @@ import (
 	"aergo/ops/query"
 )
 
-// fillTemplate returns a table as the document whose template is in f.
+// fillTemplate returns the document that results from filling the template in f with a table's rows.
 func (t *Tree) fillTemplate(ctx context.Context, shown *importer.Table, formatName string, f form.Form) ([]byte, error) {
 	var out bytes.Buffer
 	columns := func() ([]format.Column, error) { return format.SchemaColumns(shown.Schema), nil }
@@ -19,7 +19,7 @@ func (t *Tree) fillTemplate(ctx context.Context, shown *importer.Table, formatNa
 	if err != nil {
 		return nil, err
 	}
-	err = t.api.Rows(ctx, shown.Name, "", query.WholeRows(ctx, t.api, func(row query.Row) error { return w.WriteRow(row.Tuple, row.Data) }))
+	err = t.api.Rows(ctx, shown.Name, "", query.ExpandRows(ctx, t.api, func(row query.Row) error { return w.WriteRow(row.Tuple, row.Data) }))
 	err = errors.Join(err, w.Close())
 	return out.Bytes(), err
 }

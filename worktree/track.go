@@ -48,7 +48,7 @@ func (t *Tree) trackNew(ctx context.Context, p *plan, req Request) error {
 	if !isOtherTable(p.Path) {
 		p.noteSheets(file, req.readingOf(p.Path).Sheet)
 	}
-	p.formSide = Mine // which the import has stored
+	p.formSide = Mine // the import has stored the file's form
 
 	shown, w, err := t.newFileState(ctx, p.Path, p.Table)
 	if err != nil {
@@ -61,8 +61,8 @@ func (t *Tree) trackNew(ctx context.Context, p *plan, req Request) error {
 	if err := t.storeTableKeys(ctx, w, shown, file.data); err != nil {
 		return err
 	}
-	if t.record.Files[p.Path], p.written = w, w; p.Made {
-		p.MayCount = mayCount(shown)
+	if t.record.Files[p.Path], p.state = w, w; p.Made {
+		p.MayCount = likelyCounters(shown)
 	}
 	if err := t.recordStaged(ctx, p.Path, w, file.data, p.Made); err != nil {
 		return err
@@ -76,7 +76,7 @@ func (t *Tree) trackNew(ctx context.Context, p *plan, req Request) error {
 		return err
 	}
 
-	_, err = t.write(ctx, p.Path, p.Table) // for the rows that the file did not have
+	_, err = t.write(ctx, p.Path, p.Table) // add the table's rows that the file lacks
 	if err == nil {
 		t.indexFirstCopy(ctx, w)
 	}
@@ -90,8 +90,9 @@ type importedFile struct {
 	result  repo.ImportResult
 }
 
-// importFile imports a file into its table and tracks it, or only checks that it could.
-func (t *Tree) importFile(ctx context.Context, out *StageResult, req Request, look bool) (file importedFile, err error) {
+// importFile imports a file into its table and tracks it. With dryRun it only checks that the import would
+// succeed.
+func (t *Tree) importFile(ctx context.Context, out *StageResult, req Request, dryRun bool) (file importedFile, err error) {
 	out.Table, file.reading = cmp.Or(req.Table, tableNameOf(out.Path)), req.readingOf(out.Path)
 	if file.data, err = t.read(out.Path); errors.Is(err, fs.ErrNotExist) {
 		return file, fmt.Errorf("%s: %w", out.Path, fs.ErrNotExist)
@@ -109,20 +110,20 @@ func (t *Tree) importFile(ctx context.Context, out *StageResult, req Request, lo
 		out.Key = req.Key
 	}
 
-	once := file.reading.Request()
-	once.Table, once.Key, once.Types = out.Table, req.Key, map[string]value.Type{}
-	once.AddColumns, once.DeleteMissing, once.DryRun = true, req.AsIs, look
+	importReq := file.reading.Request()
+	importReq.Table, importReq.Key, importReq.Types = out.Table, req.Key, map[string]value.Type{}
+	importReq.AddColumns, importReq.DeleteMissing, importReq.DryRun = true, req.AsIs, dryRun
 	if hasTrackingRow(out.Path) {
-		once.File = out.Path
+		importReq.File = out.Path
 	}
 	for _, c := range schema.Copy().Columns {
-		if req.AsIs && slices.Contains(schema.Key, c.Name) { // keys are what the file has, zeros or not
-			once.Types[c.Name] = c.Type
+		if req.AsIs && slices.Contains(schema.Key, c.Name) { // take keys literally, with or without zeros
+			importReq.Types[c.Name] = c.Type
 		}
 	}
-	maps.Copy(once.Types, req.Types)
-	done, err := t.api.Import(ctx, bytes.NewReader(file.data), once)
-	if errors.Is(err, repo.ErrColumns) && out.Made && len(req.Key) == 0 { // rows that were put there have keys already
+	maps.Copy(importReq.Types, req.Types)
+	done, err := t.api.Import(ctx, bytes.NewReader(file.data), importReq)
+	if errors.Is(err, repo.ErrColumns) && out.Made && len(req.Key) == 0 { // existing rows already have keys
 		return file, fmt.Errorf("%s: %w", out.Path, ErrKey)
 	} else if err != nil {
 		return file, &ReadError{out.Path, out.Table, err}
@@ -133,7 +134,7 @@ func (t *Tree) importFile(ctx context.Context, out *StageResult, req Request, lo
 		out.Key, out.KeyFound, file.reading.Sheet = []string{done.FoundKey}, true, done.Sheet
 	}
 	out.Added, out.Changed, out.Removed, out.Transactions, out.Notes = done.Added, done.Changed, done.Removed, done.Transactions, done.Notes
-	out.note(done.Prepared)
+	out.addSummary(done.Prepared)
 	return file, nil
 }
 
@@ -149,9 +150,10 @@ func (f *importedFile) findSheet(key []string) error {
 	return err
 }
 
-// mayCount returns the columns of a new table that seem to be counters, if the repository can have any.
-func mayCount(t *importer.Table) (names []string) {
-	// The balance in a statement is a record, and counts nothing.
+// likelyCounters returns the columns of a new table that seem to be counters, if the repository's edition
+// supports counters.
+func likelyCounters(t *importer.Table) (names []string) {
+	// In a table without a key, such as a bank statement, a balance is a recorded value and not a counter.
 	if !editions.Of(t.Edition).ExtendedTypes || keyless.Is(t.Schema.Key) {
 		return nil
 	}
@@ -163,12 +165,13 @@ func mayCount(t *importer.Table) (names []string) {
 	return names
 }
 
-// noteSheets says what becomes of the sheets of a workbook that has several. asked is the one that was named.
-func (out *StageResult) noteSheets(file importedFile, asked string) {
+// noteSheets adds notes on what happens to the sheets of a workbook that has several. namedSheet is the sheet
+// that the user has named, if any.
+func (out *StageResult) noteSheets(file importedFile, namedSheet string) {
 	if sheets, err := formats.Headings(file.reading.Format, file.data); err != nil || len(sheets) < 2 {
 		return
 	}
-	if asked == "" && file.reading.Sheet != "" {
+	if namedSheet == "" && file.reading.Sheet != "" {
 		out.Notes = append(out.Notes,
 			fmt.Sprintf("the table is on sheet %q; to use another sheet, run aergo undo, then aergo add FILE --sheet NAME", file.reading.Sheet))
 	}

@@ -43,28 +43,28 @@ var (
 // ReadSettings holds the settings for reading a file.
 type ReadSettings = importer.ReadSettings
 
-// Tree is the working files of one repository. It is not safe for concurrent use; several processes
-// wait for each other.
+// Tree manages the working files of one repository. It is not safe for concurrent use. Several processes may
+// use the same files, and wait for each other.
 type Tree struct {
-	api    repo.API
-	root   *os.Root                      // the folder that holds the repository
-	own    *os.Root                      // what is remembered of the files
-	cipher func() (*crypt.Cipher, error) // of the files in own
-	lock   lock.Lock
-	record record
-	text   []byte // of the record, as it was read or written last
-	codec  codec
-	scale  pieces.Scale // of the last command
-	// Own says that the tables changed because the user discarded their own edits, which they may make again.
+	api        repo.API
+	root       *os.Root                      // the folder that holds the repository
+	own        *os.Root                      // ownFolder, which holds the record and the contents
+	cipher     func() (*crypt.Cipher, error) // encrypts the files in own
+	lock       lock.Lock
+	record     record
+	recordText []byte // the record as it was last read or written
+	codec      codec
+	scale      pieces.Scale // the piece sizes, from the context of the last command
+	// Own is set if the tables changed because the user discarded their own edits, which they may make again.
 	Own bool
-	// Unattended says that sync is at work, which may run unwatched while an editor has a file open.
+	// Unattended is set by sync, which may run unwatched while an editor has a file open.
 	Unattended bool
 
-	found        map[string]*edits   // what has been compared already, by path
-	comparedAt   *position           // of the repository before found was filled; nil unless the next update may keep it
-	seen         map[string]Stamp    // what files were like when they were read, by path
-	trackingRows map[string][]byte   // of TiesTable, by path, as they were read last
-	elsewhere    map[string]*os.Root // folders of files that do not lie below root
+	editsCache    map[string]*edits   // cached comparisons, by path
+	comparedAt    *position           // where editsCache was filled; nil unless the next update may reuse it
+	readStamps    map[string]Stamp    // the size and time of files when they were read, by path
+	trackingRows  map[string][]byte   // the rows of repo.TrackedFilesTable as last read, by path
+	externalRoots map[string]*os.Root // the folders of external files
 }
 
 // Open returns the working files beside a repository, given the open repository and its folder. command is
@@ -76,9 +76,9 @@ func Open(api repo.API, repository, command string) (*Tree, error) {
 	}
 	t := &Tree{
 		api: api, root: root, record: record{Version: firstVersion, Files: map[string]*fileState{}},
-		found: map[string]*edits{}, elsewhere: map[string]*os.Root{},
+		editsCache: map[string]*edits{}, externalRoots: map[string]*os.Root{},
 	}
-	t.seen = map[string]Stamp{}
+	t.readStamps = map[string]Stamp{}
 	t.cipher = sync.OnceValues(func() (*crypt.Cipher, error) { return repo.CipherOf(context.Background(), api) })
 	t.scale = pieces.ScaleIn(context.Background())
 	own := filepath.Join(repository, ownFolder)
@@ -97,7 +97,7 @@ func Open(api repo.API, repository, command string) (*Tree, error) {
 // Close closes the folders, and leaves the repository open.
 func (t *Tree) Close() error {
 	err := t.root.Close()
-	for _, folder := range t.elsewhere {
+	for _, folder := range t.externalRoots {
 		err = errors.Join(err, folder.Close())
 	}
 	if t.own != nil {
@@ -109,8 +109,8 @@ func (t *Tree) Close() error {
 // HasFiles reports whether the clone has a record of any file.
 func (t *Tree) HasFiles() bool { return len(t.record.Files) > 0 }
 
-// update runs fn behind the lock, with which nobody else changes the record. It reads that again before, and
-// saves it afterwards unless fn fails.
+// update calls fn while holding the lock that guards the record. It rereads the record first, and saves it
+// afterwards unless fn fails.
 func (t *Tree) update(ctx context.Context, fn func() error) error {
 	t.scale = pieces.ScaleIn(ctx)
 	if err := t.makeRecordFolder(); err != nil {
@@ -140,9 +140,9 @@ func (t *Tree) update(ctx context.Context, fn func() error) error {
 // reload is like load, but keeps the comparisons that were made at comparedAt if neither the repository, nor
 // the record, nor the files have changed since.
 func (t *Tree) reload(ctx context.Context) error {
-	at, found, seen, text := t.comparedAt, t.found, maps.Clone(t.seen), t.text
+	at, found, seen, text := t.comparedAt, t.editsCache, maps.Clone(t.readStamps), t.recordText
 	t.comparedAt = nil
-	if err := t.load(); err != nil || at == nil || !bytes.Equal(text, t.text) || len(t.record.Claims) > 0 {
+	if err := t.load(); err != nil || at == nil || !bytes.Equal(text, t.recordText) || len(t.record.Claims) > 0 {
 		return err
 	}
 	now, err := t.position(ctx)
@@ -154,13 +154,13 @@ func (t *Tree) reload(ctx context.Context) error {
 		w := t.record.Files[name]
 		isPlain := w != nil && w.Intent == nil && len(t.otherTables(pathOf(name))) == 0
 		if err == nil && stamp == seen[pathOf(name)] && isPlain && e.File.Rows != nil {
-			t.found[name], t.seen[pathOf(name)] = e, stamp
+			t.editsCache[name], t.readStamps[pathOf(name)] = e, stamp
 		}
 	}
 	return nil
 }
 
-// releaseAfterFailure removes the markers of files that a failed command has not added after all.
+// releaseAfterFailure removes the markers of files that a failed command has claimed but not added.
 func (t *Tree) releaseAfterFailure() error {
 	if len(t.record.Claims) == 0 {
 		return nil
@@ -203,7 +203,8 @@ func (t *Tree) readConsistent(ctx context.Context, read func() (same bool, err e
 	}
 }
 
-// isReplaced reports whether the record is another one than was read, once nobody is writing it.
+// isReplaced reports whether the record on disk has changed since it was read. It first waits briefly for any
+// writer to finish.
 func (t *Tree) isReplaced(ctx context.Context) bool {
 	if t.own == nil {
 		return false
@@ -211,11 +212,11 @@ func (t *Tree) isReplaced(ctx context.Context) bool {
 	waitCtx, done := context.WithTimeout(ctx, consistentTimeout)
 	defer done()
 	release, err := t.lock.Acquire(waitCtx, nil)
-	if err == nil { // else the caller has no right to the lock, or whoever has it does more than write files
+	if err == nil { // without the lock (no permission, or a slow holder), read anyway
 		defer release()
 	}
 	now, err := t.readOwn(recordFile)
-	return (err == nil || errors.Is(err, fs.ErrNotExist)) && !bytes.Equal(now, t.text)
+	return (err == nil || errors.Is(err, fs.ErrNotExist)) && !bytes.Equal(now, t.recordText)
 }
 
 // trackedFiles returns the table of each working file, by path.
@@ -252,7 +253,7 @@ func (t *Tree) trackedFiles(ctx context.Context) (map[string]string, error) {
 // sortedPaths returns the paths of the tracked files in order.
 func sortedPaths[T any](of map[string]T) []string { return slices.Sorted(maps.Keys(of)) }
 
-// table returns a table with what is pending.
+// table opens a table, including its uncommitted changes.
 func (t *Tree) table(ctx context.Context, name string) (*importer.Table, error) {
 	return importer.Open(ctx, t.api, name, "")
 }
@@ -260,8 +261,8 @@ func (t *Tree) table(ctx context.Context, name string) (*importer.Table, error) 
 // position identifies the state of the repository in which a table matched the copy of its file. It makes the
 // cost of writing a file proportional to the changes since, not to the table's size.
 type position struct {
-	Operation uint64 `json:"operation"`       // the last in the operation log
-	Height    uint64 `json:"height"`          // of the head
+	Operation uint64 `json:"operation"`       // the number of the last entry in the operation log
+	Height    uint64 `json:"height"`          // the height of the head
 	Block     string `json:"block,omitempty"` // the head, if nothing was pending
 }
 
@@ -281,8 +282,8 @@ func (t *Tree) position(ctx context.Context) (p position, err error) {
 	return p, err
 }
 
-// isCurrent reports whether only commits of pending changes have happened since a position. These leave the
-// rows as they are.
+// isCurrent reports whether the only operations between the positions since and now were commits of pending
+// changes. Such commits leave the rows as they are.
 func (t *Tree) isCurrent(ctx context.Context, since, now position) (bool, error) {
 	commits := uint64(0)
 	for entry, err := range t.api.Operations(ctx) {

@@ -16,7 +16,7 @@ import (
 // it, as unstaged edits. No file is written.
 func (t *Tree) Unstage(ctx context.Context, tableName string, row []key.Component, drop func() error) error {
 	return t.update(ctx, func() error {
-		since, _ := importer.ChangedSince(ctx, t.api, tableName, "HEAD") // else drop fails
+		since, _ := importer.ChangedSince(ctx, t.api, tableName, "HEAD") // on error, drop fails too
 		tuple := key.Append(nil, row...)
 		pending := slices.DeleteFunc(since.Changes, func(c format.Change) bool { return !bytes.Equal(c.Tuple, tuple) })
 		if err := drop(); err != nil || len(pending) == 0 {
@@ -34,7 +34,8 @@ func (t *Tree) Unstage(ctx context.Context, tableName string, row []key.Componen
 	})
 }
 
-// unstageRow removes the change of one row from a file's copy, as far as it came from the file.
+// unstageRow removes the change of one row from a file's copy, to the extent that the change came from the
+// file.
 func (t *Tree) unstageRow(ctx context.Context, w *fileState, dropped change.List) error {
 	e := &edits{}
 	if err := t.readCopy(ctx, w, e); err != nil {
@@ -53,7 +54,8 @@ func (t *Tree) unstageRow(ctx context.Context, w *fileState, dropped change.List
 		wrote = step.Then(wrote)
 	}
 
-	// What put has changed is not in the copy, or aergo has written it. Of a counter it writes sums, too.
+	// A change made by put is either not in the copy, or was written into it by aergo, and so did not come
+	// from the file. For a counter, aergo also writes sums that include the file's edits.
 	own, add := wrote.ByKey()[string(dropped[0].Tuple)], change.CountersOf(e.Table.Schema)
 	if own != nil && (own.Added && dropped[0].Added || own.Removed) {
 		return nil
@@ -64,7 +66,7 @@ func (t *Tree) unstageRow(ctx context.Context, w *fileState, dropped change.List
 			(!add.Columns[f.Name] || normalize.SamePlain(put.Before, f.After) && !w.Open)
 		return c.Added || c.Removed || was != nil && normalize.SamePlain(was.After, f.Before) && !isPut
 	})
-	data, _, err := edit(e.Copy, back)
+	data, _, err := editRows(e.Copy, back)
 	if err != nil {
 		return err
 	}

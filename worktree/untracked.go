@@ -23,15 +23,15 @@ type UntrackedFile struct {
 	// CopyOf is the working file of which it is a conflicted copy.
 	CopyOf string `json:"copy_of,omitempty"`
 	// Differences are the cells in which such a copy differs from the table as aergo last saw it in the
-	// working file. Unread says why they are not known.
+	// working file. If they cannot be determined, Unread says why.
 	Differences change.Cells `json:"differences,omitempty"`
 	Unread      string       `json:"unread,omitempty"`
 }
 
 const (
-	// ignoreFile has a pattern on each line, for files and folders that are not to be named as new.
+	// ignoreFile has one pattern per line, for files and folders that should not be reported as new.
 	ignoreFile = ".aergoignore"
-	// maxEntries bounds the search for files, since a repository may lie in a home folder. Folders with
+	// maxEntries bounds the search for files, since a repository may be in a home folder. Folders with
 	// working files are searched whatever their size.
 	maxEntries = 5000
 )
@@ -59,9 +59,10 @@ func (t *Tree) Untracked(ctx context.Context) ([]UntrackedFile, error) {
 	return out, ctx.Err()
 }
 
-// describeUntracked finds out whether a file is a conflicted copy, and what it holds if so.
+// describeUntracked determines whether a file is a conflicted copy and, if so, how it differs from the
+// working file's copy.
 func (t *Tree) describeUntracked(ctx context.Context, name string) UntrackedFile {
-	for _, original := range slices.Backward(sortedPaths(t.record.Files)) { // the longer of two names first
+	for _, original := range slices.Backward(sortedPaths(t.record.Files)) { // try the longer of two names first
 		kind := classifyCopy(name, original)
 		if kind == noCopy {
 			continue
@@ -77,7 +78,8 @@ func (t *Tree) describeUntracked(ctx context.Context, name string) UntrackedFile
 	return UntrackedFile{Path: name}
 }
 
-// checkNoCopy fails with ErrConflictedCopy if a sync client has surely made a file from a working file.
+// checkNoCopy fails with ErrConflictedCopy if name is certainly a sync client's conflicted copy of a working
+// file.
 func (t *Tree) checkNoCopy(name string) error {
 	for _, original := range sortedPaths(t.record.Files) {
 		former := t.record.Files[original].RenamedFrom
@@ -182,7 +184,7 @@ func joinPath(folder, base string) string {
 type patterns []string
 
 func (t *Tree) readIgnored() (all patterns) {
-	text, _ := t.root.ReadFile(ignoreFile) // most folders have none
+	text, _ := t.root.ReadFile(ignoreFile) // most folders have no such file
 	for line := range strings.Lines(strings.TrimPrefix(string(text), "\ufeff")) {
 		if line = strings.TrimRight(line, " \t\r\n/"); line != "" && line[0] != '#' {
 			all = append(all, line)

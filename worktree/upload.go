@@ -32,7 +32,7 @@ type Upload struct {
 	// file's name.
 	Table string
 
-	// These are for a new table.
+	// Key, Types and Reading apply to a new table.
 	Key     []string
 	Types   map[string]value.Type
 	Reading ReadSettings
@@ -48,7 +48,7 @@ type Upload struct {
 type UploadResult struct {
 	// Tables has an entry for each table in the file. Made is set if the upload creates it.
 	Tables  []StageResult
-	Columns []format.Column // of a new table, after a preview
+	Columns []format.Column // the columns of a new table, after a preview
 	// Sample has the first changes of the table that the upload names, after a preview.
 	Sample []format.Change
 }
@@ -57,11 +57,11 @@ type UploadResult struct {
 type UploadPlan struct {
 	Upload
 	IsNew bool // the table does not exist
-	// IsInPlace says that the upload is a file in the repository's own folder. It is staged there, as by
-	// aergo add.
+	// IsInPlace is set if the upload is identical to a file in the repository's own folder. That file is then
+	// staged, as by aergo add.
 	IsInPlace bool
 
-	path       string // of the working file; empty if the rows are imported without one
+	path       string // the working file's path; empty if the rows are imported without one
 	repository string
 }
 
@@ -124,7 +124,8 @@ func isMissing(ctx context.Context, api repo.API, tableName string) (bool, error
 	return true, err
 }
 
-// compareWithFolder finds out whether the upload is the working file itself, or would collide with it.
+// compareWithFolder determines whether the upload is the working file itself, and fails if it would collide
+// with that file.
 func (p *UploadPlan) compareWithFolder(ctx context.Context, t *Tree) error {
 	if t.record.None {
 		return nil
@@ -154,7 +155,7 @@ func (p *UploadPlan) compareWithFolder(ctx context.Context, t *Tree) error {
 	return err
 }
 
-// Preview returns what Stage would do, and changes no table.
+// Preview returns the result that Stage would have, without changing any table.
 func (p *UploadPlan) Preview(ctx context.Context, api repo.API) (UploadResult, error) {
 	if p.path == "" {
 		return p.importRows(ctx, api, true)
@@ -162,7 +163,7 @@ func (p *UploadPlan) Preview(ctx context.Context, api repo.API) (UploadResult, e
 	return p.withFile(ctx, api, p.previewIn)
 }
 
-// Stage turns the upload into uncommitted changes. If it fails, some of them may be there.
+// Stage turns the upload into uncommitted changes. If it fails, some of them may have been made.
 func (p *UploadPlan) Stage(ctx context.Context, api repo.API) (UploadResult, error) {
 	if p.path == "" {
 		return p.importRows(ctx, api, false)
@@ -232,7 +233,7 @@ func (p *UploadPlan) request() Request {
 	return Request{AsIs: p.Force, Unasked: !p.Force}
 }
 
-// errPreviewed keeps a preview from being recorded.
+// errPreviewed ends a preview with an error, so that the record of working files is not saved.
 var errPreviewed = errors.New("previewed")
 
 func (p *UploadPlan) previewIn(ctx context.Context, t *Tree) (out UploadResult, err error) {
@@ -260,8 +261,9 @@ func (p *UploadPlan) previewIn(ctx context.Context, t *Tree) (out UploadResult, 
 	return out, err
 }
 
-// importRows imports the rows of an upload that is not in the format of the table's working file, or whose
-// name another table's file has.
+// importRows imports the rows of an upload directly, without staging it as a working file. It is used if the
+// upload's format differs from that of the table's working file, or if another table's file already has the
+// upload's name.
 func (p *UploadPlan) importRows(ctx context.Context, api repo.API, isDryRun bool) (UploadResult, error) {
 	reading := p.Reading
 	reading.Format = formatOf(p.Name)

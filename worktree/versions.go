@@ -14,20 +14,21 @@ import (
 	"aergo/table/normalize"
 )
 
-// A program that had a file open while aergo wrote it saves the old rows over the new ones. So each write is
-// remembered as a step (steps.go), and the edits of a saved file count from the version that it descends
-// from.
+// A program that had a file open while aergo wrote it saves the old rows over the new rows. So each write is
+// remembered as a step (steps.go), and the edits of a saved file are computed against the version from which
+// the user started.
 //
-// A workbook names that version. Of other files only the rows tell, and they may allow two readings. Say
-// aergo has replaced 100 with a colleague's 97, and the file is saved with 95. The user has sold either 2 or
-// 5, and neither number is chosen silently (doubts.go). Where the rows point to an older version, a note
-// names the values that the file gets back.
+// A workbook carries a stamp that names that version. For other files only the rows give evidence, and they
+// may allow two interpretations. Say aergo has replaced a stock count of 100 with a colleague's 97, and the
+// file is saved with 95. The user has sold either 2 or 5, and neither number is chosen silently (doubts.go).
+// Where the rows point to an older version, a note names the values that the file gets back.
 
-// What one cell or row that aergo has written says about a saved file.
+// The weights of the evidence that one cell or row written by aergo gives about the version that a saved file
+// descends from.
 const (
-	unseenWeight = 2 // it is as it was before, though people do go back
-	seenWeight   = 3 // it is as aergo wrote it, though two people may make one edit
-	countWeight  = 1 // so is a counter, of which two people often take as many
+	unseenWeight = 2 // it has its old value, though users do revert edits
+	seenWeight   = 3 // it has aergo's value, though two people may make the same edit
+	countWeight  = 1 // likewise for a counter, where equal edits are common
 )
 
 // findAncestor finds the version that an edited file descends from, and removes aergo's later writes from its
@@ -77,25 +78,26 @@ func (t *Tree) findAncestor(w *fileState, e *edits) error {
 		e.Changes = e.File.Within(e.Changes.Then(m.ForFile))
 	}
 	if named < 0 {
-		e.findDoubts(steps[found.missed:], own, found.unseen, t.Unattended)
+		e.findAmbiguousEdits(steps[found.missed:], own, found.unseen, t.Unattended)
 	}
 	return nil
 }
 
-// ancestor is a version that a file may descend from, and how the file reads then.
+// ancestor is a version that a file may descend from, with the file's edits under that assumption.
 type ancestor struct {
 	descent
-	missed int         // steps that came after it
-	unseen change.List // their changes
+	missed int         // the number of steps after that version
+	unseen change.List // the changes of these steps
 }
 
-// chooseAncestor returns the version before the named step or, if named is -1, the version that explains the
-// file's rows best. last is how the file reads if it descends from the newest version.
+// chooseAncestor returns the version of the file from which the user's edits started. That is the version
+// before steps[named] or, if named is -1, the version that explains the file's rows best. last is the
+// interpretation of the file as an edit of the newest version.
 func (e *edits) chooseAncestor(w *fileState, steps []step, named int, last descent, ahead change.List) (best ancestor, err error) {
 	best.descent = last
-	next, most, add := best, 0, change.CountersOf(e.Table.Schema)
+	next, bestScore, counters := best, 0, change.CountersOf(e.Table.Schema)
 	for i, s := range steps {
-		if s.IsBlind { // the version before it is unknown, so findDoubts looks at it
+		if s.IsBlind { // the earlier version is unknown; findAmbiguousEdits handles it
 			break
 		}
 		next.missed, next.unseen = i+1, s.Changes.Then(next.unseen)
@@ -103,22 +105,23 @@ func (e *edits) chooseAncestor(w *fileState, steps []step, named int, last desce
 			return next, err
 		}
 		shown := e.File.Within(next.unseen)
-		score := next.weigh(shown, add)
-		if score <= most {
+		score := next.scoreUnseen(shown, counters)
+		if score <= bestScore {
 			continue
 		}
-		// A file in which one value goes back, and nothing else differs, may well be meant so: findDoubts
-		// looks at it. Whoever has just saved a counter, though, saves the same number again.
+		// If a single cell is back at its old value and nothing else differs, the user may well have meant
+		// that, so leave the cell to findAmbiguousEdits. The exception is a counter that the user had saved
+		// just before aergo's write: the editor is then merely saving the same number again.
 		f := onlyCell(next.saved)
-		if f != nil && len(shown.Then(next.saved)) == 0 && !(add.Columns[f.Name] && w.Open && i == len(steps)-1) {
+		if f != nil && len(shown.Then(next.saved)) == 0 && !(counters.Columns[f.Name] && w.Open && i == len(steps)-1) {
 			continue
 		}
-		best, most = next, score
+		best, bestScore = next, score
 	}
 	return best, nil
 }
 
-// onlyCell returns the change of a cell if there is no other change; else nil.
+// onlyCell returns the change of a single cell if that is the only change in all, and nil otherwise.
 func onlyCell(all change.List) *format.FieldChange {
 	if len(all) != 1 || all[0].Added || all[0].Removed || len(all[0].Fields) != 1 {
 		return nil
@@ -126,8 +129,8 @@ func onlyCell(all change.List) *format.FieldChange {
 	return &all[0].Fields[0]
 }
 
-// findDropped takes the columns out of a file's edits that it has from a version before they were dropped.
-// One in which somebody has edited a cell stays, as a new column.
+// findDropped removes columns from a file's edits if the file has them only because it descends from a
+// version before they were dropped. A column with an edited cell stays, as a new column.
 func (t *Tree) findDropped(name string, w *fileState, e *edits) error {
 	e.dropped = change.Names{}
 	for i := 0; i < len(w.Wider) && len(e.Fresh) > 0; i++ {
@@ -138,7 +141,7 @@ func (t *Tree) findDropped(name string, w *fileState, e *edits) error {
 		}
 		v.Reading.Known = e.Copy.Reading.Known
 		then, err := v.ReadOwn(e.Table, data)
-		if err != nil { // as when the table has got another key since: then the version tells nothing
+		if err != nil { // skip a version that cannot be read, as after a change of the key
 			continue
 		}
 		since, err := importer.Between(then, e.File)
@@ -156,7 +159,7 @@ func (t *Tree) findDropped(name string, w *fileState, e *edits) error {
 			}
 			e.keepEdited(column)
 		}
-		if len(e.Fresh) < fresh { // then it has the form of that version, too
+		if len(e.Fresh) < fresh { // the file then has that version's form, too
 			if err := e.compareForms(name, w, then); err != nil {
 				return err
 			}
@@ -175,9 +178,9 @@ func droppedIn(file importer.File) (names []string) {
 	return names
 }
 
-// weigh returns more than 0 if a file was more likely saved without some of aergo's changes than with them.
-// saved is how it differs from what aergo wrote last.
-func weigh(written change.List, saved map[string]*format.Change, add change.Counters) (score int) {
+// scoreUnseen returns a positive score if a file was more likely saved without the changes in written than
+// with them. saved holds the file's differences from aergo's last write, by key.
+func scoreUnseen(written change.List, saved map[string]*format.Change, counters change.Counters) (score int) {
 	for i := range written {
 		c, now := &written[i], saved[string(written[i].Tuple)]
 		switch {
@@ -188,8 +191,8 @@ func weigh(written change.List, saved map[string]*format.Change, add change.Coun
 		default:
 			for _, f := range c.Fields {
 				switch own := change.FieldIn(now, f.Name); {
-				case now != nil && now.Removed: // which says nothing of its cells
-				case own == nil && add.Columns[f.Name]:
+				case now != nil && now.Removed: // a removed row gives no evidence about its cells
+				case own == nil && counters.Columns[f.Name]:
 					score -= countWeight
 				case own == nil:
 					score -= seenWeight
@@ -205,14 +208,14 @@ func weigh(written change.List, saved map[string]*format.Change, add change.Coun
 // overwritten returns the cells and rows that a file lacks because it was saved over them.
 func (e *edits) overwritten() change.Cells { return editedCells(e.File.Within(e.unseen).Inverse()) }
 
-// descent is how a file reads if it descends from a certain version. Where it shows no key, that decides
-// which rows it has.
+// descent is the interpretation of a file under the assumption that it descends from a certain version. If
+// the file shows no key, that assumption also decides how its rows are matched.
 type descent struct {
 	edits
-	saved  change.List // since aergo wrote the file last
-	byKey  map[string]*format.Change
-	undone change.List // what aergo has written and the file's rows are matched without
-	doubts int         // rows that aergo has added, and in whose stead the file has similar ones
+	saved       change.List // the changes since aergo last wrote the file
+	byKey       map[string]*format.Change
+	undone      change.List // the inverse of aergo's writes that the row matching leaves out
+	similarRows int         // rows added by aergo for which the file has only similar rows
 }
 
 func descentOf(e edits, ahead change.List) descent {
@@ -220,19 +223,21 @@ func descentOf(e edits, ahead change.List) descent {
 	return descent{edits: e, saved: saved, byKey: saved.ByKey()}
 }
 
-// before returns how the file that reads as d does so if it was saved without what aergo has written. That is
-// often as for the next later version.
+// before reinterprets d's file under the assumption that the file was saved without the changes in written.
+// The parameter later is the interpretation for the next newer version, and is returned if the rows are
+// matched in the same way.
 func (d descent) before(written, ahead change.List, later descent) (descent, error) {
 	if !d.File.HidesKey() {
 		return d, nil
 	}
-	doubts := 0
+	similarRows := 0
 	undone := slices.DeleteFunc(slices.Clone(written), func(c format.Change) bool {
 		now := d.byKey[string(c.Tuple)]
-		// A row that still has all that aergo wrote is that row, also if its empty cells are filled.
+		// A row that still has every value that aergo wrote is that row, even if its empty cells have been
+		// filled.
 		isThere := now == nil || !slices.ContainsFunc(now.Fields, func(f format.FieldChange) bool { return f.Before != nil })
 		if c.Added && !isThere && !now.Removed {
-			doubts++
+			similarRows++
 		}
 		return isThere && !c.Removed
 	}).Inverse()
@@ -243,27 +248,29 @@ func (d descent) before(written, ahead change.List, later descent) (descent, err
 	e := d.edits
 	err := e.MatchWith(ahead.Then(undone))
 	out := descentOf(e, ahead)
-	out.undone, out.doubts = undone, doubts
+	out.undone, out.similarRows = undone, similarRows
 	return out, err
 }
 
-// weigh is like the function weigh, for a descent. A similar row may be an edit of one that aergo has added,
-// or the user's own. It counts only if nothing speaks against keeping both.
-func (d descent) weigh(written change.List, add change.Counters) int {
-	score := weigh(written, d.byKey, add) - d.doubts*unseenWeight
+// scoreUnseen applies the function scoreUnseen to d, and adjusts the score for rows that only resemble rows
+// added by aergo. Such a row may be an edit of aergo's row, or the user's own new row. It counts as the
+// user's own only if no other evidence contradicts that.
+func (d descent) scoreUnseen(written change.List, counters change.Counters) int {
+	score := scoreUnseen(written, d.byKey, counters) - d.similarRows*unseenWeight
 	if score >= 0 {
-		score += d.doubts
+		score += d.similarRows
 	}
 	return score
 }
 
-// misses reports whether the file lacks a column since it was saved over it.
+// misses reports whether the file lacks a column because it was saved over the write that added the column.
 func (e *edits) misses(column string) bool {
 	return len(e.unseen) > 0 && e.File.Names.Reversed()[column] == "" &&
 		slices.ContainsFunc(e.unseen, func(c format.Change) bool { return change.FieldIn(&c, column) != nil })
 }
 
-// noteOnVersion says which version the file was taken to descend from, where there was a choice.
+// noteOnVersion returns notes on the version that the file was assumed to descend from, where there was a
+// choice.
 func (e *edits) noteOnVersion() (notes []string) {
 	if back, more := e.overwritten().FirstFew(); len(back) > 0 {
 		named := make([]string, len(back))

@@ -23,7 +23,7 @@ import (
 	"aergo/worktree"
 )
 
-// item is a row of the tests' table. Left is a counter.
+// item is a row of the test table. The column left is a counter.
 type item struct {
 	name, place string
 	left        int
@@ -43,7 +43,7 @@ func (all items) csv() string {
 // shop is a repository with one working file, whose table has a counter.
 type shop struct {
 	clone
-	operation string // under which the table is changed; put if empty
+	operation string // the operation name for changes; "put" if empty
 }
 
 func newShop(t *testing.T, rows items) *shop {
@@ -103,8 +103,9 @@ func (s *shop) apply(specs ...table.Spec) {
 	must.Do(s.t, err)
 }
 
-// become changes the table to other rows, as other people do.
-func (s *shop) become(rows items) {
+// setTable changes the table so that it has the given rows, as other users would, without touching the
+// working file.
+func (s *shop) setTable(rows items) {
 	s.t.Helper()
 	var specs []table.Spec
 	for id, was := range s.inTable() {
@@ -161,13 +162,14 @@ func (s *shop) want(step, what string, got, want items) {
 	}
 }
 
-// TestWhichVersionAFileDescendsFrom has others change the table, aergo write the file, and somebody save it.
+// TestWhichVersionAFileDescendsFrom checks that aergo infers which version of a file a user has edited. In
+// each case other users change the table, aergo rewrites the file, and the user then saves it.
 func TestWhichVersionAFileDescendsFrom(t *testing.T) {
 	first := items{1: {"a", "x", 100}, 2: {"b", "y", 100}}
 	with := func(one, two item) items { return items{1: one, 2: two} }
 	for _, c := range []struct {
 		name                string
-		others, saved, want items // want is nil for what was saved
+		others, saved, want items // a nil want means the saved rows
 	}{
 		{"one value goes back", with(item{"A", "x", 100}, first[2]), first, nil},
 		{"one of two goes back", with(item{"A", "x", 100}, item{"B", "y", 100}), with(first[1], item{"B", "y", 100}), nil},
@@ -184,7 +186,7 @@ func TestWhichVersionAFileDescendsFrom(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := newShop(t, first)
-			s.become(c.others)
+			s.setTable(c.others)
 			s.write()
 			s.save(c.saved)
 			must.Do(t, s.add(worktree.Request{Unasked: true}))
@@ -198,13 +200,14 @@ func TestWhichVersionAFileDescendsFrom(t *testing.T) {
 	}
 }
 
-// TestASaleCountsOnce saves the same 95 again and again, from a program that never shows what aergo writes.
+// TestASaleCountsOnce repeatedly saves the same counter value from a program that never reloads the file. The
+// decrement must count only once.
 func TestASaleCountsOnce(t *testing.T) {
 	for _, writesFirst := range []bool{false, true} {
 		s := newShop(t, items{1: {"a", "x", 100}})
 		sold := items{1: {"a", "x", 95}}
 		s.save(sold)
-		s.become(sold)
+		s.setTable(sold)
 		for round := range 3 {
 			if writesFirst {
 				s.write()
@@ -218,13 +221,14 @@ func TestASaleCountsOnce(t *testing.T) {
 	}
 }
 
-// TestWhatWasSeenMayGoBack has somebody save the newest version first: then no older one is open any more.
+// TestWhatWasSeenMayGoBack has a user save the newest version first, which shows that no older version is
+// open. Restoring old values afterwards must count as an edit.
 func TestWhatWasSeenMayGoBack(t *testing.T) {
 	s := newShop(t, items{1: {"a", "x", 100}, 2: {"b", "y", 100}})
-	s.become(items{1: {"A", "X", 100}, 2: {"b", "y", 100}})
+	s.setTable(items{1: {"A", "X", 100}, 2: {"b", "y", 100}})
 	s.write()
 	s.save(items{1: {"A", "X", 100}, 2: {"mine", "y", 100}})
-	s.become(items{1: {"A", "X", 100}, 2: {"b", "Y", 100}})
+	s.setTable(items{1: {"A", "X", 100}, 2: {"b", "Y", 100}})
 	s.write()
 
 	back := items{1: {"a", "x", 100}, 2: {"mine", "Y", 100}}
@@ -233,13 +237,14 @@ func TestWhatWasSeenMayGoBack(t *testing.T) {
 	s.want("then", "table", s.inTable(), back)
 }
 
-// TestAFileMayBeOpenForLong has aergo write a file more often than it tells versions apart.
+// TestAFileMayBeOpenForLong has aergo rewrite a file more often than the number of versions that it
+// remembers, and then saves an edit of the first version.
 func TestAFileMayBeOpenForLong(t *testing.T) {
 	rows := items{0: {"a", "x", 100}}
 	s := newShop(t, rows)
 	for id := 1; id <= 35; id++ {
 		rows[id] = item{"n", "p", id}
-		s.become(rows)
+		s.setTable(rows)
 		s.write()
 	}
 	rows[0] = item{"mine", "x", 100}
@@ -248,24 +253,26 @@ func TestAFileMayBeOpenForLong(t *testing.T) {
 	s.want("then", "table", s.inTable(), rows)
 }
 
-// model knows what aergo has to find out: what a person sees in his spreadsheet when he edits a cell.
+// model tracks the information that aergo must infer: the rows that a user sees in a spreadsheet when they
+// edit a cell.
 type model struct {
-	r      *rand.Rand
-	table  items
-	file   items        // the table with the edits that are not taken in
-	window items        // what the spreadsheet shows
-	asks   map[int]bool // rows in conflict; false where both have deleted the row since
-	behind bool         // aergo has not written the file since the table has changed
-	unique int
+	r         *rand.Rand
+	table     items
+	file      items        // the table plus the unstaged edits
+	window    items        // the rows that the spreadsheet shows
+	conflicts map[int]bool // rows in conflict; false if both sides have since deleted the row
+	behind    bool         // whether the table has changed since the file was written
+	unique    int
 }
 
-// witnesses is where the keys begin of rows that nobody edits.
-const witnesses = 1_000_000
+// firstUneditedKey is the lowest key of the rows that are never edited. They show which version a saved file
+// descends from.
+const firstUneditedKey = 1_000_000
 
-// edit returns a key of some rows, and what somebody makes of its row; nil to delete it.
+// edit chooses a random edit of rows. It returns the key and the new row, or nil to delete the row.
 func (m *model) edit(rows items) (int, *item) {
 	m.unique++
-	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(rows)), func(id int) bool { return id >= witnesses })
+	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(rows)), func(id int) bool { return id >= firstUneditedKey })
 	if len(ids) < 3 || m.r.IntN(10) == 0 {
 		return m.unique, &item{"new", "here", 1000}
 	}
@@ -284,29 +291,30 @@ func (m *model) edit(rows items) (int, *item) {
 	return id, &row
 }
 
-// change edits a row of the table or of the window, and says what that does to the file.
+// change makes a random edit to rows, which are the window if isPerson is set and otherwise the table. It
+// updates the expected file and conflicts.
 func (m *model) change(rows items, isPerson bool) {
 	id, now := m.edit(rows)
-	if now == nil && !isPerson && m.behind { // which would take changes along that the file has never had
+	if now == nil && !isPerson && m.behind { // a deletion would drop changes that the file never had
 		return
 	}
 	saw, was := rows[id]
 	has, is := m.file[id]
 	switch {
 	case now == nil && !is:
-		if m.asks[id] {
-			m.asks[id] = false
+		if m.conflicts[id] {
+			m.conflicts[id] = false
 		}
 	case now == nil:
 		if has != saw {
-			m.asks[id] = true
+			m.conflicts[id] = true
 		}
 		if isPerson || has == saw {
 			delete(m.file, id)
 		}
 	case !is:
 		if was {
-			m.asks[id] = true
+			m.conflicts[id] = true
 		}
 		if isPerson || !was {
 			m.file[id] = *now
@@ -315,7 +323,7 @@ func (m *model) change(rows items, isPerson bool) {
 		has.left += now.left - saw.left
 		for _, c := range [][3]*string{{&has.name, &saw.name, &now.name}, {&has.place, &saw.place, &now.place}} {
 			if *c[1] != *c[2] && *c[0] != *c[1] {
-				m.asks[id] = true
+				m.conflicts[id] = true
 			}
 			if *c[1] != *c[2] && (isPerson || *c[0] == *c[1]) {
 				*c[0] = *c[2]
@@ -328,42 +336,42 @@ func (m *model) change(rows items, isPerson bool) {
 	}
 }
 
-// others change the table. They add rows as well, more than a person edits at once, so that the rows of a
-// saved file leave no doubt about its version. It says whether they have deleted a row.
-func (m *model) others() bool {
+// applyOthersChanges changes the table as other users would, and reports whether it deleted a row. It also
+// adds more rows than the user edits at a time, so that the rows of a saved file identify its version.
+func (m *model) applyOthersChanges() bool {
 	before := len(m.table)
 	m.change(m.table, false)
 	deleted := len(m.table) < before
 	for i := range 4 {
-		id := witnesses + 4*m.unique + i
+		id := firstUneditedKey + 4*m.unique + i
 		m.table[id], m.file[id] = item{"w", "w", 0}, item{"w", "w", 0}
 	}
 	return deleted
 }
 
-// take has aergo take the file in. It has to ask if there is a conflict, and not otherwise.
-func (m *model) take(s *shop, step string) {
+// stage has aergo stage the file, and checks that it reports a conflict exactly when the model has one.
+func (m *model) stage(s *shop, step string) {
 	s.t.Helper()
 	err := s.add(worktree.Request{Unasked: true})
 	asked := errors.Is(err, worktree.ErrDisputed)
-	if asked && len(m.asks) == 0 || !asked && slices.Contains(slices.Collect(maps.Values(m.asks)), true) {
-		s.t.Fatalf("%s: got %v with conflicts in rows %v", step, err, m.asks)
+	if asked && len(m.conflicts) == 0 || !asked && slices.Contains(slices.Collect(maps.Values(m.conflicts)), true) {
+		s.t.Fatalf("%s: got %v with conflicts in rows %v", step, err, m.conflicts)
 	}
 	if asked {
 		s.want(step, "table", s.inTable(), m.table)
 		err = s.add(worktree.Request{})
 	}
 	must.Do(s.t, err)
-	m.table, m.asks = maps.Clone(m.file), map[int]bool{}
+	m.table, m.conflicts = maps.Clone(m.file), map[int]bool{}
 }
 
 func TestSavedFilesAgainstAModel(t *testing.T) { savedFiles(t, random.New(t), 60) }
 
-// savedFiles lets a person edit in a spreadsheet that he opens anew only now and then, while others change
-// the table. No edit is lost or counts twice, and nothing of the others' is taken back.
+// savedFiles has a user edit in a spreadsheet that they reload only occasionally, while other users change
+// the table. No edit may be lost or count twice, and no change by the other users may be reverted.
 func savedFiles(t *testing.T, r *rand.Rand, steps int) {
 	t.Helper()
-	m := &model{r: r, table: items{witnesses: {"w", "w", 0}, witnesses + 1: {"w", "w", 0}}, asks: map[int]bool{}, unique: 4}
+	m := &model{r: r, table: items{firstUneditedKey: {"w", "w", 0}, firstUneditedKey + 1: {"w", "w", 0}}, conflicts: map[int]bool{}, unique: 4}
 	for id := range 4 {
 		m.table[id] = item{"n", "p", 1000}
 	}
@@ -378,10 +386,10 @@ func savedFiles(t *testing.T, r *rand.Rand, steps int) {
 			s.save(m.window)
 		}
 		if r.IntN(2) == 0 {
-			m.take(s, step)
+			m.stage(s, step)
 		} else {
-			writes = m.others() || saves || writes
-			s.become(m.table)
+			writes = m.applyOthersChanges() || saves || writes
+			s.setTable(m.table)
 		}
 		if r.IntN(2) == 0 {
 			s.commit()

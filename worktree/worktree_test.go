@@ -29,7 +29,7 @@ type clone struct {
 	t      *testing.T
 	folder string
 	api    repo.API
-	edited map[string]string // cells that are changed in the file and not taken in, as "row/column"
+	edited map[string]string // unstaged edits of cells, keyed by "row/column"
 }
 
 func (c *clone) tree(fn func(w *worktree.Tree) error) error {
@@ -41,7 +41,7 @@ func (c *clone) tree(fn func(w *worktree.Tree) error) error {
 	return err
 }
 
-// records returns what the file holds.
+// records returns the records of the working file.
 func (c *clone) records() [][]string {
 	c.t.Helper()
 	data, err := os.ReadFile(filepath.Join(c.folder, file))
@@ -51,7 +51,7 @@ func (c *clone) records() [][]string {
 	return all
 }
 
-// edit changes a cell of the file, as a spreadsheet does: it writes all of it.
+// edit sets a random cell of the file to the given text, and rewrites the whole file as a spreadsheet does.
 func (c *clone) edit(r *rand.Rand, what string) {
 	c.t.Helper()
 	all := c.records()
@@ -63,8 +63,8 @@ func (c *clone) edit(r *rand.Rand, what string) {
 	must.Do(c.t, os.WriteFile(filepath.Join(c.folder, file), out.Bytes(), 0o644))
 }
 
-// take takes the edits in, and decides for the file where both have changed.
-func (c *clone) take() {
+// stageEdits stages the file's edits, and resolves any conflict in favor of the file.
+func (c *clone) stageEdits() {
 	c.t.Helper()
 	one := func(w *worktree.Tree) error {
 		_, err := w.Stage(c.t.Context(), []string{file}, worktree.Request{AsIs: true})
@@ -78,7 +78,7 @@ func (c *clone) take() {
 	clear(c.edited)
 }
 
-// check holds the file against the table and the edits.
+// check verifies that the file equals the table plus the unstaged edits.
 func (c *clone) check(step string) {
 	c.t.Helper()
 	want := map[string]string{}
@@ -102,8 +102,8 @@ func (c *clone) check(step string) {
 	}
 }
 
-// TestNoEditIsLostOrTakesAnotherBack lets two people edit a file, take it in, commit and pull at random. A
-// file always has what its table has, and besides what its owner has edited and not taken in.
+// TestNoEditIsLostOrTakesAnotherBack has two users edit a file, stage, commit and pull at random. Each file
+// must always equal its table plus its owner's unstaged edits.
 func TestNoEditIsLostOrTakesAnotherBack(t *testing.T) {
 	r := random.New(t)
 	home := t.TempDir()
@@ -118,7 +118,7 @@ func TestNoEditIsLostOrTakesAnotherBack(t *testing.T) {
 		rows = append(rows, fmt.Sprintf("%d,n%d,c%d", i, i, i))
 	}
 	must.Do(t, os.WriteFile(filepath.Join(ada.folder, file), []byte(strings.Join(rows, "\n")+"\n"), 0o644))
-	ada.take()
+	ada.stageEdits()
 	_, err = ada.api.Commit(t.Context(), repo.CommitRequest{Message: "begin"})
 	must.Do(t, err)
 	ben.api, _, err = local.Clone(t.Context(), ben.folder, user("ben"), repo.CloneRequest{From: filepath.Join(ada.folder, ".aergo")})
@@ -137,7 +137,7 @@ func TestNoEditIsLostOrTakesAnotherBack(t *testing.T) {
 		case 0, 1:
 			c.edit(r, fmt.Sprint("v", i))
 		case 2:
-			c.take()
+			c.stageEdits()
 			if _, err := c.api.Commit(t.Context(), repo.CommitRequest{Message: "edit"}); err != nil && !errors.Is(err, repo.ErrNothing) {
 				t.Fatal(err)
 			}

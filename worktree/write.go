@@ -19,16 +19,16 @@ import (
 // WriteResult describes the outcome of updating a file from its table.
 type WriteResult struct {
 	Path, Table string
-	Rows        uint64 // that have changed in the file
+	Rows        uint64 // the number of rows changed in the file
 	Created     bool
-	Rearranged  bool          // it has got the shared order of rows and spelling
-	Disputed    change.Cells  // that the file keeps as somebody has them there
+	Rearranged  bool          // the file got the shared row order and spelling
+	Disputed    change.Cells  // disputed cells, in which the file keeps the user's values
 	Dropped     *DroppedError // columns that the file keeps because they have edits
-	Left        error         // why the file was left as it is
-	Notes       []string      // what people should know of it
-	Recoded     string        // the encoding that it had and has no longer, as that lacks a character
+	Left        error         // the reason why the file was not updated
+	Notes       []string      // notes for the user
+	Recoded     string        // the file's old encoding, if it lacked a character and was replaced
 
-	patch rowPatch // spares applyLayout the other rows
+	patch rowPatch // lets applyLayout skip the unchanged rows
 }
 
 // Write updates the files to match their tables, preserving unstaged edits. It returns the files that it has
@@ -41,7 +41,7 @@ func (t *Tree) Write(ctx context.Context) (out []WriteResult, err error) {
 		return nil, err
 	}
 	err = t.update(ctx, func() error {
-		tracked, renames, err := t.followRenames(ctx) // somebody may have added a file while this one waited
+		tracked, renames, err := t.followRenames(ctx) // reread: a file may have been added while waiting for the lock
 		if err != nil {
 			return err
 		}
@@ -102,7 +102,7 @@ func (t *Tree) writeTables(ctx context.Context, name, tableName string, layouts 
 	}
 	for _, other := range t.withOtherTables(name) {
 		i := slices.IndexFunc(all, func(w WriteResult) bool { return w.Path == other })
-		if i < 0 { // the form has brought it
+		if i < 0 { // the new form has added this table
 			i, all = len(all), append(all, WriteResult{Path: other, Table: t.record.Files[other].Table})
 		}
 		if all[i].Left == nil {
@@ -127,10 +127,10 @@ func (t *Tree) isWorthReporting(w *WriteResult) bool {
 	return w.Rows > 0 || w.Created || w.Rearranged || w.Left != nil || w.Dropped != nil || len(w.Disputed)+len(w.Notes) > 0
 }
 
-// write brings one file to what its table has now. If the file's encoding does not have a character of it,
-// the file is in UTF-8 from then on.
+// write updates one file to match its table. If the file's encoding cannot represent a character of the
+// table, the file is converted to UTF-8.
 func (t *Tree) write(ctx context.Context, name, tableName string) (out WriteResult, err error) {
-	out, err = t.writeAs(ctx, name, tableName)
+	out, err = t.writeInEncoding(ctx, name, tableName)
 	w := t.record.Files[name]
 	if w == nil || w.Reading.Encoding == "" || !errors.Is(err, format.ErrEncoding) {
 		return out, err
@@ -139,12 +139,13 @@ func (t *Tree) write(ctx context.Context, name, tableName string) (out WriteResu
 	if err := t.recode(name, w); err != nil {
 		return out, err
 	}
-	out, err = t.writeAs(ctx, name, tableName)
+	out, err = t.writeInEncoding(ctx, name, tableName)
 	out.Recoded = before
 	return out, err
 }
 
-// recode writes a file, and the copy of it, in UTF-8 with a mark by which spreadsheets know it.
+// recode converts a file and its copy to UTF-8, with a byte order mark by which spreadsheets detect the
+// encoding.
 func (t *Tree) recode(name string, w *fileState) error {
 	enc, _, _ := format.LookupEncoding(w.Reading.Encoding)
 	if enc == nil {
@@ -178,19 +179,19 @@ func (t *Tree) recode(name string, w *fileState) error {
 		w.Copy, err = t.storeContent(copied)
 		return err
 	}
-	return t.store(name, w, copied, data)
+	return t.writeWithCopy(name, w, copied, data)
 }
 
-func (t *Tree) writeAs(ctx context.Context, name, tableName string) (out WriteResult, err error) {
+func (t *Tree) writeInEncoding(ctx context.Context, name, tableName string) (out WriteResult, err error) {
 	out = WriteResult{Path: name, Table: tableName}
 	if err := t.checkPath(name); err != nil {
 		return out, err
 	}
 	if main := t.record.Files[pathOf(name)]; main != nil && isOtherTable(name) && t.isMissing(name) {
-		return t.writeAs(ctx, pathOf(name), main.Table)
+		return t.writeInEncoding(ctx, pathOf(name), main.Table)
 	}
 	w := t.record.Files[name]
-	if w != nil && t.isMissing(name) && len(t.otherTables(name)) > 0 { // whose copies may have different rows
+	if w != nil && t.isMissing(name) && len(t.otherTables(name)) > 0 { // its tables' copies may have different rows
 		t.forget(name)
 		w = nil
 	}
@@ -215,7 +216,7 @@ func (t *Tree) writeAs(ctx context.Context, name, tableName string) (out WriteRe
 	if t.hasNewKeyColumn(ctx, w) {
 		return t.recreate(ctx, out)
 	}
-	since, _ := importer.ChangedSince(ctx, t.api, w.Table, w.Shows.Block) // without it, all rows are compared
+	since, _ := importer.ChangedSince(ctx, t.api, w.Table, w.Shows.Block) // on error, all rows are compared
 	if out.Created || !since.IsAll || len(since.Changes) > 0 {
 		err = t.catchUp(ctx, &out, at.Block, since)
 	}
@@ -225,8 +226,8 @@ func (t *Tree) writeAs(ctx context.Context, name, tableName string) (out WriteRe
 	return out, err
 }
 
-// catchUp brings a file and its copy to what the table has at a block, which is empty if something is
-// pending.
+// catchUp updates a file and its copy to match the table. block is the head, or empty if there are
+// uncommitted changes.
 func (t *Tree) catchUp(ctx context.Context, out *WriteResult, block string, since importer.TableChanges) error {
 	if since.IsAll && !out.Created {
 		e, err := t.editsNear(ctx, out.Path, since.Changes)
@@ -254,19 +255,19 @@ func (t *Tree) writeChanges(ctx context.Context, out *WriteResult, e *edits, blo
 	if err != nil {
 		return err
 	}
-	theirs, err := e.Table.Beyond(ctx, e.Copy, since, base)
+	tableChanges, err := e.Table.Beyond(ctx, e.Copy, since, base)
 	if err != nil {
 		return err
 	}
-	if !out.Created && len(theirs)+len(e.unseen)+len(e.dropped) == 0 && bytes.Equal(base.Data, e.Copy.Data) {
-		delete(t.found, out.Path)
-		return t.storeRowKeys(w, e.Copy) // whose cells may be of other types by now
+	if !out.Created && len(tableChanges)+len(e.unseen)+len(e.dropped) == 0 && bytes.Equal(base.Data, e.Copy.Data) {
+		delete(t.editsCache, out.Path)
+		return t.storeRowKeys(w, e.Copy) // the cells' types may have changed
 	}
-	if e.fault != nil {
-		return e.fault
+	if e.readErr != nil {
+		return e.readErr
 	}
 
-	copied, notes, err := edit(base, theirs)
+	copied, notes, err := editRows(base, tableChanges)
 	if err != nil {
 		return err
 	}
@@ -274,18 +275,18 @@ func (t *Tree) writeChanges(ctx context.Context, out *WriteResult, e *edits, blo
 	if err != nil {
 		return err
 	}
-	m := change.Merge(e.Changes, theirs, change.Counters{Columns: change.CountersOf(e.Table.Schema).Columns, Own: t.Own})
+	m := change.Merge(e.Changes, tableChanges, change.Counters{Columns: change.CountersOf(e.Table.Schema).Columns, Own: t.Own})
 	wrote, reading := e.unseen.Then(m.ForFile), base.Reading
 	var file []byte
 	patched := copied
-	if e.File.Rows == nil && len(t.otherTables(pathOf(out.Path))) > 0 { // no earlier copy has the others' rows
+	if e.File.Rows == nil && len(t.otherTables(pathOf(out.Path))) > 0 { // a past copy would lack the other tables' rows
 		file = copied
 	} else if e.File.Rows == nil {
-		copied, reading, err = t.pastOr(w, block, copied, reading)
+		copied, reading, err = t.pastCopyOr(w, block, copied, reading)
 		file = copied
 	} else if base, err = w.withTableColumns(e.Table, e.File, e); err == nil {
 		wrote = base.Within(wrote)
-		if file, notes, err = edit(base, wrote); err == nil {
+		if file, notes, err = editRows(base, wrote); err == nil {
 			file, _, err = expand(e.File, file)
 		}
 	}
@@ -305,29 +306,29 @@ func (t *Tree) writeChanges(ctx context.Context, out *WriteResult, e *edits, blo
 	disputed := e.disputed.With(m.Disputed)
 	now.Disputed = w.Disputed.With(disputed)
 	if err = t.logWrite(w, e, now, copied, file); err == nil {
-		err = t.store(out.Path, &now, copied, file)
+		err = t.writeWithCopy(out.Path, &now, copied, file)
 	}
 	if w.Intent = nil; err != nil {
 		return err
 	}
 	out.Rows, out.Disputed, out.Notes = uint64(len(wrote)), disputed, append(e.noteOnVersion(), notes...)
 	if since.IsAll && bytes.Equal(base.Data, e.Copy.Data) && bytes.Equal(copied, patched) {
-		out.patch = rowPatch{w.Copy, theirs}
+		out.patch = rowPatch{w.Copy, tableChanges}
 	}
 	if next.Rows != nil && bytes.Equal(copied, patched) {
 		t.storeIndex(now.Copy, next)
 	}
 	out.Dropped = e.droppedColumns(out.Path, w.Table)
-	if added, _, removed := theirs.Count(); out.Created {
+	if added, _, removed := tableChanges.Count(); out.Created {
 		out.Rows = uint64(e.Copy.Rows.Len()) + added - removed
 	}
 	*w = now
 	return nil
 }
 
-// pastOr returns the content that a file had at a block, and how that is read. If none is remembered, it
-// returns next and r.
-func (t *Tree) pastOr(w *fileState, block string, next []byte, r ReadSettings) ([]byte, ReadSettings, error) {
+// pastCopyOr returns the content that a file had at a block, and its read settings. If there is no such past
+// copy, it returns next and r.
+func (t *Tree) pastCopyOr(w *fileState, block string, next []byte, r ReadSettings) ([]byte, ReadSettings, error) {
 	i := slices.IndexFunc(w.Past, func(p pastCopy) bool { return p.Block == block })
 	if i < 0 {
 		return next, r, nil
@@ -336,7 +337,8 @@ func (t *Tree) pastOr(w *fileState, block string, next []byte, r ReadSettings) (
 	return data, w.Past[i].Reading, err
 }
 
-// recordPast records the content of the file at a block, before it changes.
+// recordPast adds the file's copy to w.Past, under the block that the copy matches, if there is such a block.
+// It is called before the copy is replaced.
 func (w *fileState) recordPast() {
 	if at := w.Shows.Block; at != "" {
 		w.Past = append([]pastCopy{{Block: at, Copy: w.Copy, Reading: w.Reading}},
@@ -345,16 +347,16 @@ func (w *fileState) recordPast() {
 	}
 }
 
-// store writes a file, and remembers what its table has. The copy is kept first: a file without one
-// would count as edited.
-func (t *Tree) store(name string, w *fileState, base, file []byte) error {
-	delete(t.found, name)
+// writeWithCopy writes file as the content of a working file, and records base as its copy. The copy is
+// stored first, because a file without one would count as edited.
+func (t *Tree) writeWithCopy(name string, w *fileState, base, file []byte) error {
+	delete(t.editsCache, name)
 	id, err := t.storeContent(base)
 	if err != nil {
 		return err
 	}
 	old, versions := *w, t.renewedVersions(name, w, base, file)
-	if err := t.put(name, file); err != nil {
+	if err := t.writeFile(name, file); err != nil {
 		return err
 	}
 	w.Copy = id
@@ -366,9 +368,9 @@ func (t *Tree) store(name string, w *fileState, base, file []byte) error {
 	return err
 }
 
-// edit returns the file with some rows changed, and notes for the user. Except for CSV, it reads the result
-// back to check that no other rows have changed.
-func edit(c importer.File, all change.List) (data []byte, notes []string, err error) {
+// editRows returns the file with some rows changed, and notes for the user. Except for CSV, it reads the
+// result back to check that no other rows have changed.
+func editRows(c importer.File, all change.List) (data []byte, notes []string, err error) {
 	all = c.AsWritten(all)
 	data, notes, err = formats.Edit(c.Reading.Format, c.Data, c.Rows, all, c.Options)
 	if err != nil || len(all) == 0 || c.Reading.IsText() {
@@ -379,7 +381,7 @@ func edit(c importer.File, all change.List) (data []byte, notes []string, err er
 		return nil, nil, err
 	}
 	done, err := importer.Between(c, now)
-	// Without a key, a row of which most has changed reads as one that is removed and one that is added.
+	// Without a key, a row that has mostly changed is read as a removal and an addition.
 	if err == nil && len(done) > len(all) && (!c.HidesKey() || len(done) > 2*len(all)) {
 		err = hint.With(fmt.Errorf("%w: its rows cannot be updated individually", ErrPath),
 			"save the data as CSV, and track that file instead: aergo add FILE --table TABLE")

@@ -13,7 +13,8 @@ import (
 	"strings"
 )
 
-// guardSwitch is added to the package. It records that a guard was triggered, or ignores the guard.
+// guardSwitch is the source of a file that is added to the package. Its function logs each triggered guard,
+// and disables the guard that GUARD_OFF names.
 const guardSwitch = `package %s
 
 import ("os"; "strconv"; "sync")
@@ -59,7 +60,7 @@ func instrument(dir, glob, work string) (guards []string, overlay string, err er
 		for _, condition := range findGuards(file) {
 			from, to := fset.Position(condition.Pos()), fset.Position(condition.End())
 			if from.Offset < copied {
-				continue // it is inside the condition of another guard
+				continue // the guard is nested in the condition of another guard
 			}
 			out = fmt.Appendf(out, "%sguardSwitch(%d, %s)", text[copied:from.Offset], len(guards), text[from.Offset:to.Offset])
 			copied = to.Offset
@@ -120,7 +121,8 @@ var (
 	newError      = regexp.MustCompile(`^(Err|err[A-Z]|Fault|New$|Unsupported|tooLarge|[Rr]efus|invalid|malformed|\w+Error$)`)
 )
 
-// isRefusal reports whether a statement returns a new error, or panics as some parsers do with theirs.
+// isRefusal reports whether a statement returns a new error, or panics, which is how some parsers report
+// their errors.
 func isRefusal(s ast.Stmt) bool {
 	if call, ok := s.(*ast.ExprStmt); ok {
 		return mentions(call.X, panicCall)

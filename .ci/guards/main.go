@@ -5,8 +5,8 @@
 // A guard is a condition that makes a function refuse its input. The command removes one guard at a time, and
 // lists the guards without which all tests of the package still pass.
 //
-// Each package is compiled once, with every guard behind a switch. A first run of each test records the guards
-// that it triggers, and only those tests are run again without the guard.
+// Each package is compiled once, with every guard behind a switch. A first run of each test records the
+// guards that it triggers, and only those tests are run again without the guard.
 package main
 
 import (
@@ -118,7 +118,7 @@ func (s suite) findTriggers() (map[int][]test, error) {
 			return nil, err
 		}
 		for _, word := range strings.Fields(string(ids)) {
-			id, _ := strconv.Atoi(word) // the switch has written it
+			id, _ := strconv.Atoi(word) // guardSwitch writes only numbers
 			triggers[id] = append(triggers[id], t)
 		}
 	}

@@ -12,16 +12,18 @@ import (
 	"strings"
 )
 
-// longModes maps each option that selects the long tier to the functions of package tier whose users run
-// again. Without rounds, a random test is left to make test, which plays fewer seeds.
+// longModes maps each option that selects the long tier to a list of functions of package tier. The tests
+// that call these functions are run again. With -long=without-rounds, random tests are left to make test,
+// which plays fewer seeds.
 var longModes = map[string][]string{
 	"-long":                {"tier.Stride", "tier.Rounds", "tier.Flag"},
 	"-long=without-rounds": {"tier.Stride"},
 }
 
 // longArgs returns the arguments of go test for the long tier of the module in root. The tier holds the tests
-// that only the build tag long adds, and the tests that one of the sizers cuts short in other tiers. Finding
-// both in the source means that no list can forget a test.
+// that only the build tag long adds, and the tests that call one of sizers, the functions that shorten a test
+// in other tiers. Both kinds are found by reading the source, so there is no list from which a test could be
+// missing.
 func longArgs(root string, sizers []string) ([]string, error) {
 	var packages, tests []string
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {

@@ -27,7 +27,7 @@ import (
 // quiet is how long go test may be silent before the running packages are listed.
 const quiet = 15 * time.Second
 
-// event is what go test -json prints; see go doc test2json.
+// event is a line of the output of go test -json; see go doc test2json.
 type event struct {
 	Action  string
 	Package string
@@ -56,7 +56,7 @@ func main() {
 }
 
 func run(args []string) (int, error) {
-	allowed, args, err := budgetOf(args)
+	allowed, args, err := parseBudget(args)
 	if err != nil {
 		return 2, err
 	}
@@ -127,15 +127,15 @@ func (r *report) follow(lines <-chan []byte) {
 				fmt.Fprintf(r.out, "%s", line)
 				continue
 			}
-			r.take(e)
+			r.record(e)
 		case <-time.After(quiet):
 			r.printRunning()
 		}
 	}
 }
 
-// take records an event, and prints the result of a package that has ended.
-func (r *report) take(e event) {
+// record records an event, and prints the result of a package that has ended.
+func (r *report) record(e event) {
 	switch {
 	case e.Action == "build-output":
 		fmt.Fprint(r.out, e.Output)
@@ -154,7 +154,7 @@ func (r *report) take(e event) {
 func (r *report) finish(e event) {
 	output := r.running[e.Package]
 	delete(r.running, e.Package)
-	if e.Action != "skip" { // it has tests
+	if e.Action != "skip" { // the package has tests
 		r.done++
 		if slices.ContainsFunc(output, func(o event) bool { return strings.Contains(o.Output, "\t(cached)") }) {
 			r.cached++

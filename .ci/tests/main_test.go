@@ -9,14 +9,14 @@ import (
 )
 
 func TestBudgetIsTakenOffTheArguments(t *testing.T) {
-	b, rest, err := budgetOf([]string{"-budget=3m", "./..."})
+	b, rest, err := parseBudget([]string{"-budget=3m", "./..."})
 	if err != nil || b != budget(3*time.Minute) || !slices.Equal(rest, []string{"./..."}) {
 		t.Errorf("with a budget: %v, %q, %v", b, rest, err)
 	}
-	if b, rest, err := budgetOf([]string{"-race", "./..."}); err != nil || b != 0 || len(rest) != 2 {
+	if b, rest, err := parseBudget([]string{"-race", "./..."}); err != nil || b != 0 || len(rest) != 2 {
 		t.Errorf("without one: %v, %q, %v", b, rest, err)
 	}
-	if _, _, err := budgetOf([]string{"-budget=soon"}); err == nil {
+	if _, _, err := parseBudget([]string{"-budget=soon"}); err == nil {
 		t.Error("soon is taken for a duration")
 	}
 }
@@ -31,14 +31,14 @@ func TestVerdict(t *testing.T) {
 		{Action: "output", Package: "known", Output: "ok  \tknown\t(cached)\n"},
 		{Action: "pass", Package: "known"},
 	} {
-		r.take(e)
+		r.record(e)
 	}
 	for _, c := range []struct {
 		clock, computed time.Duration
 		remark          string
 	}{
 		{2 * time.Minute, 4 * time.Minute, ""},
-		{time.Minute, 7 * time.Minute, "OVER BUDGET"}, // on many cores
+		{time.Minute, 7 * time.Minute, "OVER BUDGET"}, // little elapsed time, but on many cores
 		{9 * time.Minute, 4 * time.Minute, "The work fits"},
 	} {
 		got := budget(3*time.Minute).verdict(r, c.clock, c.computed)

@@ -3,7 +3,7 @@ package main
 import "syscall"
 
 // memoryFolder returns a folder in memory that can hold the tests' programs and files, or "" if there is
-// none. That of a container is usually small, and does not let programs run.
+// none. In a container, /dev/shm is usually too small, and is mounted noexec.
 func memoryFolder() string {
 	const (
 		folder          = "/dev/shm"

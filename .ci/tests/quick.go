@@ -2,12 +2,13 @@ package main
 
 import "strconv"
 
-// quickFlags returns the flags of go test that save time on a machine with so many cores. None changes what
-// is compiled, so the build cache is shared with go build and go run.
+// quickFlags returns the flags of go test that save time on a machine with the given number of cores. None
+// affects compilation, so the build cache is shared with go build and go run.
 func quickFlags(cores int) []string {
 	return []string{
-		"-vet=off", // make lint does that
-		// Tests of networks and locks wait, and a package that is being linked uses one core at most.
+		"-vet=off", // make lint runs go vet
+		// Run more packages than there are cores: network and lock tests often wait, and linking uses only
+		// one core.
 		"-p", strconv.Itoa(cores + 2),
 	}
 }
@@ -17,13 +18,13 @@ func quickFlags(cores int) []string {
 func quickSettings(getenv func(string) string, inMemory string) []string {
 	var settings []string
 	if getenv("GOGC") == "" && getenv("GOMEMLIMIT") == "" {
-		// Tests and the linker are short-lived, so that collecting their garbage is mostly wasted. The limit
-		// keeps the few large ones from growing fivefold.
+		// Tests and the linker are short-lived, so collecting their garbage is mostly wasted work. The limit
+		// keeps the few large processes from growing fivefold.
 		settings = append(settings, "GOGC=400", "GOMEMLIMIT=1GiB")
 	}
 	if getenv("TMPDIR") == "" && inMemory != "" {
-		// Every command waits for fsync several times. What a crash leaves is tested on a simulated disk,
-		// and make long works on the real one.
+		// Every command waits for fsync several times. Crash recovery is tested on a simulated disk, and make
+		// long uses the real disk.
 		settings = append(settings, "TMPDIR="+inMemory)
 	}
 	return settings

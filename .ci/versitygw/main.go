@@ -1,6 +1,5 @@
-// Command versitygw is versitygw as tests need it: its S3 API over a folder, for one user. What else the
-// whole program links takes three times as long to compile. It understands the arguments that tests give to
-// either:
+// Command versitygw is a minimal versitygw for tests: its S3 API over a folder, for one user. The full
+// program takes three times as long to compile. Both accept the arguments that tests pass:
 //
 //	versitygw --port HOST:PORT --access ID --secret KEY [--quiet] posix FOLDER
 package main
@@ -40,7 +39,7 @@ func run() error {
 	if err != nil {
 		return err
 	}
-	return embedgw.RunVersityGW(context.Background(), store, &embedgw.Config{ // with the limits of the whole program
+	return embedgw.RunVersityGW(context.Background(), store, &embedgw.Config{ // the limits are the full program's defaults
 		RootUserAccess: *access, RootUserSecret: *secret, Ports: []string{*port}, Quiet: *quiet,
 		MaxConnections: 250000, MaxRequests: 100000, MultipartMaxParts: 10000,
 	})

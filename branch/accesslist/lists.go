@@ -53,8 +53,8 @@ func (l *Lists) At(position int) *object.AccessList {
 // Upper bounds of the encoded sizes of a record's parts, excluding the keys themselves.
 const recordBytes, keyHeadBytes, listBytes, indexBytes = 16, 3, 20, 5
 
-// Add adds and returns the list for the call at the given position, which must be after all others. It
-// returns nil if t is partial or the record is full.
+// Add adds and returns the list for the call at the given position, which must follow all positions added so
+// far. It returns nil if t.IsPartial is set, or if the block's lists might exceed object.MaxAccessBytes.
 func (l *Lists) Add(position int, t *Accesses) *object.AccessList {
 	if l.indices == nil {
 		l.buildIndex()

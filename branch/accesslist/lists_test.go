@@ -12,7 +12,7 @@ import (
 	"aergo/repo/state"
 )
 
-// run runs transactions on an empty state, and returns what each has touched.
+// run runs n transactions on an empty state, and returns the accesses of each.
 func run(t *testing.T, n int, execute func(i int, v *View) error) (touched []Accesses, err error) {
 	t.Helper()
 	nodes := state.NewOverlay(nil)
@@ -38,7 +38,7 @@ func TestWhatFitsAList(t *testing.T) {
 		{1, object.MaxAccessKeyBytes + 1, false},
 	}
 	touched, err := run(t, len(tests), func(i int, v *View) error {
-		for row := range 2 * tests[i].rows { // each twice
+		for row := range 2 * tests[i].rows { // read each row twice
 			if _, _, err := v.Row(fmt.Appendf(nil, "%0*d", tests[i].keyBytes, row/2)); err != nil {
 				return err
 			}
@@ -57,8 +57,8 @@ func TestWhatFitsAList(t *testing.T) {
 	must.Do(t, err)
 }
 
-// Each transaction counts on, and fails at some counts. Those that fail only when they run too early do not
-// count.
+// Each transaction increments a counter, and fails from the count 70 on. It also panics if it runs too early.
+// Run must ignore the failures of such speculative runs, and return the first failure in block order.
 func TestTheFirstFailureCounts(t *testing.T) {
 	counter, failed := []byte("counter"), errors.New("failed")
 	_, err := run(t, 100, func(i int, v *View) error {

@@ -10,7 +10,7 @@ import (
 	"aergo/repo/object"
 )
 
-// A record that is full takes no more lists, also if it is taken up again.
+// A full record accepts no more lists, even after ListsOf has loaded it again.
 func TestLongAFullRecord(t *testing.T) {
 	var lists Lists
 	place, long := 0, strings.Repeat("k", object.MaxAccessKeyBytes-8)

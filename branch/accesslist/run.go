@@ -14,16 +14,17 @@ import (
 	"aergo/repo/state"
 )
 
-// A scan depends on all rows under a prefix, including those that are added or deleted. The engine sees it as
-// one read of a unit that stands for the prefix, and each change of a row as a delta on the units of the
-// row's prefixes. So changes do not wait for each other, and a scan runs again if an earlier transaction
-// makes one.
+// A scan depends on all rows under a prefix, including rows that are added or deleted. The optimistic engine
+// sees a scan as one read of a unit that stands for the prefix, and each change of a row as a delta on the
+// units of the row's prefixes. So changes do not wait for each other, and a scan runs again if an earlier
+// transaction changes a row under its prefix.
 //
-// A writer cannot know which prefixes will be scanned. Transactions therefore run in windows, with units for
-// the prefix lengths that earlier windows have scanned, and for length 0. A scan reads the unit of the
-// longest such prefix of its own prefix. Windows also bound the deltas that one read has to add up.
+// A writer cannot know which prefixes will be scanned. Transactions therefore run in consecutive groups,
+// called windows. A window has units only for prefixes of certain lengths: 0, and the lengths that earlier
+// windows have scanned. A scan shortens its prefix to the longest of these lengths that fits, and reads that
+// unit. Windows also bound the deltas that one read has to add up.
 const (
-	firstWindow   = 16 // transactions; each window is twice as large as the previous one
+	firstWindow   = 16 // in transactions; each later window doubles in size
 	largestWindow = 512
 	maxLengths    = 16
 )
@@ -32,12 +33,13 @@ const (
 // of the first transaction that fails.
 //
 // execute may be called several times for a transaction, on any worker but never concurrently, and the last
-// call counts. It must depend only on what it reads from the view, and must return the view's errors.
+// call counts. It must depend only on the rows that it reads from the view, and must return the view's
+// errors.
 //
-// note is called with the accesses of each transaction, in order, while later ones execute. If it fails, so
-// does Run.
+// record is called with the accesses of each transaction, in order, while later transactions execute. If it
+// fails, so does Run.
 func Run(
-	ctx context.Context, pool *dtt.Pool, base state.Tree, n int, execute func(i int, v *View) error, note func(i int, t *Accesses) error,
+	ctx context.Context, pool *dtt.Pool, base state.Tree, n int, execute func(i int, v *View) error, record func(i int, t *Accesses) error,
 ) (*dirtyrows.Rows, error) {
 	before := &windowBase{ctx: ctx, base: base, rows: &dirtyrows.Rows{}, lengths: []int{0}}
 	engine := optimistic.NewDiscoverer[unit, content](before)
@@ -45,8 +47,8 @@ func Run(
 	for i := range views {
 		views[i] = &View{before: before}
 	}
-	var noting errgroup.Group
-	defer func() { _ = noting.Wait() }() // on an early return, the error that caused it takes precedence
+	var recording errgroup.Group
+	defer func() { _ = recording.Wait() }() // on an early return, the error that caused it takes precedence
 
 	for first, size := 0, firstWindow; first < n; first, size = first+size, min(2*size, largestWindow) {
 		window := make([]Accesses, min(size, n-first))
@@ -65,12 +67,12 @@ func Run(
 			return nil, err
 		}
 
-		if err := noting.Wait(); err != nil {
+		if err := recording.Wait(); err != nil {
 			return nil, err
 		}
-		noting.Go(func() error {
+		recording.Go(func() error {
 			for i := range window {
-				if err := note(first+i, &window[i]); err != nil {
+				if err := record(first+i, &window[i]); err != nil {
 					return err
 				}
 			}
@@ -78,7 +80,7 @@ func Run(
 		})
 		before.advance(result, window)
 	}
-	return before.rows, noting.Wait()
+	return before.rows, recording.Wait()
 }
 
 // failure carries a transaction's error through the engine, which would otherwise label it with its index in
@@ -140,7 +142,7 @@ func (s *windowBase) advance(result *optimistic.Discovery[unit, content], window
 	}
 }
 
-// unitAbove returns the narrowest unit that has all rows below a prefix.
+// unitAbove returns the narrowest prefix unit that covers all rows below prefix.
 func (s *windowBase) unitAbove(prefix []byte) unit {
 	at, has := slices.BinarySearch(s.lengths, len(prefix))
 	if !has {

@@ -10,9 +10,9 @@ import (
 
 // Accesses holds the distinct keys that a transaction has touched, in order of first use.
 type Accesses struct {
-	Read    []string // rows that it has read but not written
+	Read    []string // rows read but not written
 	Written []string
-	Below   []string // prefixes that it has scanned
+	Below   []string // scanned key prefixes
 	// IsPartial is set if the keys do not fit an access list: there are too many, or one is empty or too
 	// long.
 	IsPartial bool
@@ -52,8 +52,9 @@ type View struct {
 	units   unitView
 	touched *Accesses
 
-	// window holds all changes of the window so far, once the transaction's accesses are partial. From then
-	// on it reads the unit for all rows instead of single rows, which bounds the engine's memory.
+	// window holds all changes that the current window of transactions has made so far. It is filled once the
+	// transaction's keys no longer fit an access list (Accesses.IsPartial). From then on the view reads the
+	// single unit that stands for all rows instead of a unit per row, which bounds the engine's memory.
 	window    []dirtyrows.Entry
 	hasWindow bool
 }

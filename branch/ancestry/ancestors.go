@@ -7,8 +7,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Ancestors tests blocks for being ancestors of one head. The blocks must come latest first, so that one walk
-// serves all of them.
+// Ancestors tests whether blocks are ancestors of one head. The blocks must be tested latest first, so that
+// one walk serves all of them.
 type Ancestors struct {
 	read  Reader
 	queue frontier

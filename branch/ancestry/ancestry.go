@@ -18,9 +18,10 @@ import (
 type Block struct {
 	ID, Parent, Absorbed object.Hash // zero for none
 	TimeMillis           uint64
-	// IsOpaque is set if the block may have changed a row in a way that its values do not show.
+	// IsOpaque is set if the block may have changed a row in a way that comparing the row's values does not
+	// reveal, such as two increments that cancel.
 	IsOpaque bool
-	// OpaqueRows has the rows that an opaque block may have changed in that way.
+	// OpaqueRows holds the rows that the block may have changed in the way that IsOpaque describes.
 	OpaqueRows RowSet
 	// Shortcuts lead to earlier blocks of the parent chain, the nearest first.
 	Shortcuts ShortcutList
@@ -74,36 +75,36 @@ func (f *frontier) Pop() any {
 type walk struct {
 	read         Reader
 	ours, theirs Head
-	paint        map[object.Hash]side
+	marks        map[object.Hash]side
 	blocks       map[object.Hash]Block
 	queue        frontier
-	fresh        int // queued blocks that only one head has reached
-	// skipsTheirs reports whether the caller can do without the blocks that only theirs reaches, and that a
-	// shortcut passes over. It is nil if the caller needs them all.
+	oneSided     int // queued blocks that only one head has reached
+	// skipsTheirs reports whether the walk may take a shortcut over blocks that only the head theirs reaches.
+	// It is nil if the caller needs all such blocks.
 	skipsTheirs func(Shortcut) bool
 }
 
-// Common returns the best common ancestors of two heads, latest first: those that are not ancestors of
-// another common ancestor. There may be several after criss-cross merges, and none for unrelated branches.
-// alone has the blocks that only theirs reaches. The cost is proportional to their number, and to that of the
-// blocks without shortcuts that only ours reaches.
+// Common returns the best common ancestors of two heads, latest first: the common ancestors that are not
+// ancestors of another common ancestor. There may be several after criss-cross merges, and none for unrelated
+// branches. alone holds the blocks that only theirs reaches. The cost is proportional to the size of alone,
+// plus the number of blocks without shortcuts that only ours reaches.
 func Common(ctx context.Context, read Reader, ours, theirs Head) (common []Block, alone map[object.Hash]Block, err error) {
 	return (&walk{read: read, ours: ours, theirs: theirs}).run(ctx)
 }
 
 // run visits the blocks, latest first, until all that remain are ancestors of a common ancestor.
 func (w *walk) run(ctx context.Context) (common []Block, alone map[object.Hash]Block, err error) {
-	w.paint = map[object.Hash]side{}
+	w.marks = map[object.Hash]side{}
 	w.blocks = map[object.Hash]Block{}
 	w.mark(w.ours.Block, fromOurs)
 	w.mark(w.theirs.Block, fromTheirs)
 	alone = map[object.Hash]Block{}
-	for w.queue.Len() > 0 && w.fresh > 0 || w.hasCandidates() {
+	for w.queue.Len() > 0 && w.oneSided > 0 || w.hasCandidates() {
 		b := heap.Pop(&w.queue).(Block)
-		s := w.paint[b.ID]
+		s := w.marks[b.ID]
 		switch {
 		case s&both != both:
-			w.fresh--
+			w.oneSided--
 			if s&fromTheirs != 0 {
 				alone[b.ID] = b
 			}
@@ -118,7 +119,7 @@ func (w *walk) run(ctx context.Context) (common []Block, alone map[object.Hash]B
 	return common, alone, nil
 }
 
-// Newest returns, without duplicates, the given blocks that are not ancestors of another one.
+// Newest returns, without duplicates, the given blocks that are not ancestors of any other given block.
 func Newest(ctx context.Context, read Reader, blocks []Block) ([]Block, error) {
 	var newest []Block
 	for i, b := range blocks {
@@ -141,7 +142,8 @@ func Newest(ctx context.Context, read Reader, blocks []Block) ([]Block, error) {
 	return newest, nil
 }
 
-// visitParents passes the marks s from b to its parent and its absorbed head, or along a shortcut.
+// visitParents passes s, the set of heads that reach b, on to b's parent and to the head that b has merged,
+// or else along a shortcut.
 func (w *walk) visitParents(ctx context.Context, b Block, s side) error {
 	if shortcut, ok := w.chooseShortcut(b, s); ok {
 		return w.visit(ctx, shortcut.To, s)
@@ -177,7 +179,8 @@ func (w *walk) visit(ctx context.Context, id object.Hash, s side) error {
 	return nil
 }
 
-// sidesFollowing returns the marks of s that pass to an absorbed head.
+// sidesFollowing returns the part of s that passes from a merge block to head, the head that the block has
+// merged. It drops each side whose Head.Without lists that head.
 func (w *walk) sidesFollowing(head object.Hash, s side) side {
 	if w.ours.Without[head] {
 		s &^= fromOurs
@@ -192,28 +195,28 @@ func (w *walk) sidesFollowing(head object.Hash, s side) side {
 }
 
 func (w *walk) mark(b Block, s side) {
-	before, known := w.paint[b.ID]
+	before, known := w.marks[b.ID]
 	if before|s == before {
 		return
 	}
 	if known && before&both != both && (before|s)&both == both {
-		w.fresh--
+		w.oneSided--
 	}
 	if !known {
 		w.blocks[b.ID] = b
 		heap.Push(&w.queue, b)
 		if s&both != both {
-			w.fresh++
+			w.oneSided++
 		}
 	}
-	w.paint[b.ID] = before | s
+	w.marks[b.ID] = before | s
 }
 
-// hasCandidates reports whether the queue has a block that is not stale, and so may be a best common
-// ancestor.
+// hasCandidates reports whether the queue has a block that may be a best common ancestor, because it is not
+// marked as an ancestor of a common ancestor (stale).
 func (w *walk) hasCandidates() bool {
 	for i := range w.queue {
-		if w.paint[w.queue[i].ID]&stale == 0 {
+		if w.marks[w.queue[i].ID]&stale == 0 {
 			return true
 		}
 	}

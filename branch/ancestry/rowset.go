@@ -64,7 +64,7 @@ func (s RowSet) mayOverlap(other RowSet) bool {
 	return s == AnyRow
 }
 
-// union returns the rows of both sets, or AnyRow if they are more than a shortcut lists. The result of a
+// union returns the rows of both sets, or AnyRow if there are more than maxShortcutRows. The result of a
 // series of unions does not depend on their order.
 func (s RowSet) union(other RowSet) RowSet {
 	if s == AnyRow || other == AnyRow {

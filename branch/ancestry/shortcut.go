@@ -33,7 +33,7 @@ type Shortcut struct {
 	SinceMillis uint64
 	// HasOpaque is set if any block in the region is opaque.
 	HasOpaque bool
-	// OpaqueRows has the rows of those blocks.
+	// OpaqueRows is the union of the OpaqueRows of the opaque blocks in the region.
 	OpaqueRows RowSet
 }
 
@@ -41,10 +41,10 @@ type Shortcut struct {
 // comparable.
 type ShortcutList string
 
-// maxShortcuts is the number of shortcuts at the height 1<<60, which has the most.
+// maxShortcuts is the largest number of shortcuts that a block can have, which it reaches at height 1<<60.
 const maxShortcuts = 15
 
-// EncodeShortcuts returns the list of some shortcuts.
+// EncodeShortcuts encodes shortcuts for a header.
 func EncodeShortcuts(shortcuts ...Shortcut) ShortcutList {
 	if len(shortcuts) == 0 {
 		return ""
@@ -62,8 +62,8 @@ func EncodeShortcuts(shortcuts ...Shortcut) ShortcutList {
 	return ShortcutList(data)
 }
 
-// Decode returns the shortcuts. A walk can do without them, so a malformed list counts as empty; it is
-// validation that refuses it.
+// Decode returns the shortcuts. A walk can do without them, so a malformed list counts as empty; validation
+// rejects such a list.
 func (l ShortcutList) Decode() []Shortcut {
 	if l == "" {
 		return nil
@@ -96,7 +96,7 @@ func CountShortcuts(height uint64) (n int) {
 	return n
 }
 
-// extend adds the region of another shortcut to that of s.
+// extend adds the region of the shortcut by to the region of s.
 func (s *Shortcut) extend(by Shortcut) {
 	s.SinceMillis = min(s.SinceMillis, by.SinceMillis)
 	switch {
@@ -111,7 +111,7 @@ func (s *Shortcut) extend(by Shortcut) {
 // mayHide reports whether the region may have changed one of rows in a way that its values do not show.
 func (s Shortcut) mayHide(rows RowSet) bool { return s.HasOpaque && s.OpaqueRows.mayOverlap(rows) }
 
-// regionOf returns a shortcut without an end whose region is b alone.
+// regionOf returns a shortcut that passes over b alone, with its destination (To) left unset.
 func regionOf(b Block) Shortcut {
 	return Shortcut{SinceMillis: b.TimeMillis, HasOpaque: b.IsOpaque, OpaqueRows: b.OpaqueRows}
 }
@@ -140,7 +140,8 @@ func NewShortcuts(ctx context.Context, read Reader, b Block, height uint64) (Sho
 	return EncodeShortcuts(out...), nil
 }
 
-// longestStep returns the longest shortcut of b that spans at most limit, or else a shortcut to its parent.
+// longestStep returns the longest shortcut of b that spans at most limit blocks. If there is none, it returns
+// a shortcut to b's parent.
 func longestStep(ctx context.Context, read Reader, b Block, limit uint64) (step Shortcut, span uint64, err error) {
 	for i, s := range slices.Backward(b.Shortcuts.Decode()) {
 		if Span(i) <= limit {
@@ -177,7 +178,7 @@ func (w *walk) chooseShortcut(b Block, s side) (Shortcut, bool) {
 	}
 	var otherMillis uint64
 	for _, queued := range w.queue {
-		if w.paint[queued.ID] != s {
+		if w.marks[queued.ID] != s {
 			otherMillis = max(otherMillis, queued.TimeMillis)
 		}
 	}

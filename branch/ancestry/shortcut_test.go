@@ -36,7 +36,7 @@ func (g *graph) read(_ context.Context, id object.Hash) (Block, error) {
 	return b, nil
 }
 
-// add adds a block with the given ancestors, time and opacity.
+// add gives b an ID, and shortcuts if hasShortcuts is set, adds it to the graph and returns it.
 func (g *graph) add(b Block, hasShortcuts bool) Block {
 	b.ID = object.Sum(fmt.Append(nil, len(g.all)))
 	if !b.Parent.IsZero() {
@@ -52,7 +52,8 @@ func (g *graph) add(b Block, hasShortcuts bool) Block {
 	return b
 }
 
-// ancestors is the model: it follows every edge, and no shortcut.
+// ancestors returns the heads and all their ancestors. It is the reference model: it follows every edge, and
+// uses no shortcut.
 func (g *graph) ancestors(heads ...object.Hash) map[object.Hash]bool {
 	found := map[object.Hash]bool{}
 	for ; len(heads) > 0; heads = heads[1:] {

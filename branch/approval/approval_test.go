@@ -21,9 +21,9 @@ import (
 
 func keyOf(name string) key.Private { return key.FromSeed(object.Sum([]byte(name))) }
 
-// office returns a Directory of ada's. Everybody may read, ben and cleo may write, fay and gus are in
-// finance, and eve's time ends at 1000.
-func office(t *testing.T) *directory.Directory {
+// sampleDirectory returns a Directory that ada owns. Anyone may read, ben and cleo may write, fay and gus
+// have the role finance, and eve's validity ends at 1000.
+func sampleDirectory(t *testing.T) *directory.Directory {
 	t.Helper()
 	ada := object.Identity{Name: "ada", Key: keyOf("ada").Public()}
 	d := &directory.Directory{Founder: ada, Owner: ada}
@@ -50,7 +50,7 @@ func office(t *testing.T) *directory.Directory {
 	return d
 }
 
-// stateOf returns a state with the rows that some operations make.
+// stateOf returns a state with the rows that specs put.
 func stateOf(t *testing.T, specs []table.Spec) state.Tree {
 	t.Helper()
 	var edits []state.Edit
@@ -74,7 +74,7 @@ func stateOf(t *testing.T, specs []table.Spec) state.Tree {
 }
 
 func TestWhoseApprovalsCount(t *testing.T) {
-	d, finance := office(t), []string{directory.RolePrefix + "finance"}
+	d, finance := sampleDirectory(t), []string{directory.RolePrefix + "finance"}
 	for _, c := range []struct {
 		name, author, approvers string
 		needed                  uint64

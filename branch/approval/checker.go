@@ -13,9 +13,9 @@ import (
 )
 
 // A block names its own branch ID, and any block can be the parent of a block with another ID. So protection
-// takes two checks. CheckBlock ensures that a block with a protected ID is approved and follows a block that
-// was. CheckHead ensures that the branch points to such a block. Together they keep out all unapproved
-// changes.
+// takes two checks. CheckBlock ensures that a block with a protected ID is approved, and that its parent was
+// made under the same rule. CheckHead ensures that the branch points to such a block. Together they keep out
+// all unapproved changes.
 
 // Checker checks blocks and branches against the protection rules of Directories. Its errors wrap
 // chain.FaultProtected or chain.FaultUnapproved, unless an object could not be read.
@@ -63,7 +63,7 @@ func (j Checker) CheckBlock(ctx context.Context, b chain.Block, cited *directory
 }
 
 // hasOnlySystemCalls reports whether a body has system batches and nothing else. A network's delegates check
-// those, and could not go on if they needed an approval.
+// such batches themselves, and would stall if the batches needed an approval.
 func (j Checker) hasOnlySystemCalls(ctx context.Context, body *object.Body) (bool, error) {
 	if len(body.Orders) > 0 {
 		return false, nil
@@ -80,8 +80,8 @@ func (j Checker) hasOnlySystemCalls(ctx context.Context, body *object.Body) (boo
 func (j Checker) checkMerge(
 	ctx context.Context, b chain.Block, body *object.Body, cited *directory.Directory, rule *directory.Protection,
 ) error {
-	isBeside := func(e object.Entry) bool { return e.Order == 0 }
-	if len(body.Orders) != 1 || b.Absorbed.IsZero() || slices.ContainsFunc(body.Entries, isBeside) {
+	hasNoOrder := func(e object.Entry) bool { return e.Order == 0 }
+	if len(body.Orders) != 1 || b.Absorbed.IsZero() || slices.ContainsFunc(body.Entries, hasNoOrder) {
 		return fmt.Errorf("%w: branch %s accepts only approved merges", chain.FaultUnapproved, rule.Branch)
 	}
 	if b.MergeMode == object.ModeOurs || b.MergeMode == object.ModeTheirs {
@@ -153,7 +153,8 @@ func (j Checker) checkUnderRule(ctx context.Context, b chain.Block, d *directory
 		return nil
 	}
 
-	// A network charges for a new rule in the same turn, so that block still cites the earlier Directory.
+	// A network charges for a new protection rule with system calls in the same turn that adds the rule, so
+	// the block with these calls still cites the Directory from before the rule.
 	if b.Parent == rule.Head && cited.Genesis == d.Genesis {
 		body, err := j.Chain.Body(ctx, b)
 		if err != nil {
@@ -168,8 +169,9 @@ func (j Checker) checkUnderRule(ctx context.Context, b chain.Block, d *directory
 		hintBypassed)
 }
 
-// CheckAdvertised is CheckHead for a branch that a remote has advertised after its Directory d, which may
-// have changed in between. It accepts branches that d does not protect.
+// CheckAdvertised is like CheckHead for a branch that a remote has advertised. d is the Directory that the
+// remote advertised earlier, so the remote's rules may have changed since d. It accepts branches that d does
+// not protect.
 func (j Checker) CheckAdvertised(ctx context.Context, d *directory.Directory, name string, id, head object.Hash) error {
 	at := slices.IndexFunc(d.Protections(), func(p *directory.Protection) bool { return p.Branch == name })
 	if at < 0 {
@@ -186,7 +188,7 @@ func (j Checker) CheckAdvertised(ctx context.Context, d *directory.Directory, na
 		return err
 	}
 	if cited.Genesis == d.Genesis && cited.Height > d.Height && !rule.Equal(cited.ProtectionOf(rule.ID)) {
-		return nil // an administrator has changed the rule since
+		return nil // an administrator has changed the rule after d
 	}
 	return j.CheckHead(ctx, d, rule, id, head)
 }

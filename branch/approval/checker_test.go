@@ -20,16 +20,16 @@ import (
 	"aergo/table/value"
 )
 
-// protectedBranch is a ledger of ada's in which master needs one approval. Ben may write.
+// protectedBranch is a ledger that ada owns, in which master needs one approval. Ben may write.
 type protectedBranch struct {
 	approval.Checker
 	t       *testing.T
 	objects store.Writer
 	ada     object.Identity
-	before  *directory.Directory // has no rule yet
-	now     *directory.Directory
+	before  *directory.Directory // the Directory without the rule
+	current *directory.Directory
 	rule    *directory.Protection
-	start   chain.Block // the head of master when it got the rule
+	start   chain.Block // the head of master when the rule was added
 }
 
 func newProtectedBranch(t *testing.T) *protectedBranch {
@@ -42,8 +42,8 @@ func newProtectedBranch(t *testing.T) *protectedBranch {
 	}
 	p.before = p.putGenesis(1)
 	p.start = p.putHeader(&object.Header{Lineage: p.before.Lineage, Branch: object.Hash{1}, Directory: p.before.ID, Producer: p.ada})
-	p.now = p.putRule(p.before, 1)
-	p.rule = p.now.ProtectionOf(p.start.Branch)
+	p.current = p.putRule(p.before, 1)
+	p.rule = p.current.ProtectionOf(p.start.Branch)
 	return p
 }
 
@@ -73,7 +73,8 @@ func (p *protectedBranch) putGenesis(nonce byte) *directory.Directory {
 	return p.putDirectory(directory.Genesis(p.ada, [directory.NonceSize]byte{nonce}, 1, nil, directory.Roots{State: empty}))
 }
 
-// putRule returns the version after parent, in which master needs the given number of approvals.
+// putRule stores a child of the Directory parent in which master needs the given number of approvals, and
+// returns it.
 func (p *protectedBranch) putRule(parent *directory.Directory, approvals uint64) *directory.Directory {
 	p.t.Helper()
 	specs, err := p.before.Specs(
@@ -101,15 +102,16 @@ func (p *protectedBranch) putRule(parent *directory.Directory, approvals uint64)
 	})
 }
 
-// child returns the header of a block of master on parent that cites d.
+// child returns the header of a block of master that follows parent and cites d.
 func (p *protectedBranch) child(parent chain.Block, d *directory.Directory) *object.Header {
 	return &object.Header{
-		Lineage: p.now.Lineage, Branch: p.rule.ID, Parent: parent.ID, Height: parent.Height + 1, Directory: d.ID, Producer: p.ada,
+		Lineage: p.current.Lineage, Branch: p.rule.ID, Parent: parent.ID, Height: parent.Height + 1, Directory: d.ID, Producer: p.ada,
 		Entries: p.put(object.KindBody, (&object.Body{}).Encode()),
 	}
 }
 
-// wantFault checks that err has the given fault and words. The empty fault stands for no error.
+// wantFault checks that err has the given fault, and that its message contains says. The empty fault means
+// that err must be nil.
 func wantFault(t *testing.T, name string, err error, fault chain.Fault, says string) {
 	t.Helper()
 	switch got := chain.FaultOf(err); {
@@ -120,7 +122,7 @@ func wantFault(t *testing.T, name string, err error, fault chain.Fault, says str
 	}
 }
 
-// mergeParts is a merge block before it is stored.
+// mergeParts holds the records of a merge block before they are stored.
 type mergeParts struct {
 	*object.Header
 	order  object.Order
@@ -134,11 +136,11 @@ func TestProtectedBranchesTakeOnlyApprovedMerges(t *testing.T) {
 	ben := object.Identity{Name: "ben", Key: keyOf("ben").Public()}
 	batch := p.put(object.KindBatch, (&object.Batch{Author: ben, Count: 1, Chunks: []object.ChunkRef{{Hash: other, Count: 1}}}).Encode())
 	approve := func(name string, head object.Hash) []object.Extension {
-		subject := approval.Subject{Lineage: p.now.Lineage, Branch: p.rule.ID, Head: head}
+		subject := approval.Subject{Lineage: p.current.Lineage, Branch: p.rule.ID, Head: head}
 		return approval.Extensions([]approval.Approval{subject.Sign(keyOf(name))})
 	}
 	empty := func(m *mergeParts) { m.Absorbed, m.orders, m.body.Entries = object.Hash{}, 0, nil }
-	underRule, beforeRule := p.putHeader(p.child(p.start, p.now)), p.putHeader(p.child(p.start, p.before))
+	underRule, beforeRule := p.putHeader(p.child(p.start, p.current)), p.putHeader(p.child(p.start, p.before))
 
 	const protected, unapproved, onlyMerges = chain.FaultProtected, chain.FaultUnapproved, "accepts only approved merges"
 	for _, test := range []struct {
@@ -168,7 +170,7 @@ func TestProtectedBranchesTakeOnlyApprovedMerges(t *testing.T) {
 		{"approval by the author", unapproved, "0 of 1 approval", func(m *mergeParts) { m.order.Extensions = approve("ben", source) }},
 	} {
 		m := mergeParts{
-			Header: p.child(p.start, p.now),
+			Header: p.child(p.start, p.current),
 			order:  object.Order{Kind: object.OrderMerge, Branch: p.rule.ID, Source: source, Signer: p.ada},
 			orders: 1,
 			body:   object.Body{Entries: []object.Entry{{Batch: batch, Order: 1, Runs: []object.Run{{Count: 1}}}}},
@@ -179,7 +181,7 @@ func TestProtectedBranchesTakeOnlyApprovedMerges(t *testing.T) {
 
 		m.body.Orders = slices.Repeat([]object.Hash{p.put(object.KindOrder, m.order.Encode())}, m.orders)
 		m.Entries = p.put(object.KindBody, m.body.Encode())
-		wantFault(t, test.name, p.Checker.CheckBlock(t.Context(), chain.Block{Header: m.Header}, p.now), test.fault, test.says)
+		wantFault(t, test.name, p.Checker.CheckBlock(t.Context(), chain.Block{Header: m.Header}, p.current), test.fault, test.says)
 	}
 }
 
@@ -193,14 +195,15 @@ func TestHeadsOfProtectedBranchesAreMadeUnderTheRule(t *testing.T) {
 		held, advertised chain.Fault
 	}{
 		{"where the rule began", "", p.rule.ID, p.start.ID, "", ""},
-		{"under the rule", "", p.rule.ID, citing(p.now), "", ""},
-		{"under a later rule", notUnderRule, p.rule.ID, citing(p.putRule(p.now, 2)), protected, ""},
+		{"under the rule", "", p.rule.ID, citing(p.current), "", ""},
+		{"under a later rule", notUnderRule, p.rule.ID, citing(p.putRule(p.current, 2)), protected, ""},
 		{"before the rule", notUnderRule, p.rule.ID, citing(p.before), protected, protected},
 		{"under the rule of another Directory", notUnderRule, p.rule.ID, citing(p.putRule(p.putGenesis(2), 1)), protected, protected},
 		{"another branch has the name", "deleted or replaced", object.Hash{9}, p.start.ID, protected, protected},
 	} {
-		wantFault(t, test.name, p.CheckHead(t.Context(), p.now, p.rule, test.id, test.head), test.held, test.says)
-		wantFault(t, test.name+", advertised", p.CheckAdvertised(t.Context(), p.now, "master", test.id, test.head), test.advertised, test.says)
+		wantFault(t, test.name, p.CheckHead(t.Context(), p.current, p.rule, test.id, test.head), test.held, test.says)
+		wantFault(t, test.name+", advertised", p.CheckAdvertised(t.Context(), p.current, "master", test.id, test.head), test.advertised,
+			test.says)
 	}
 }
 
@@ -228,12 +231,13 @@ func TestSystemCallsAloneNeedNoApproval(t *testing.T) {
 	}
 	system, own := entry(object.Extension{ID: object.ExtensionSystem, Critical: true}), entry()
 
-	wantFault(t, "alone", p.Checker.CheckBlock(t.Context(), block(p.start, p.now, system), p.now), "", "")
-	wantFault(t, "beside a batch", p.Checker.CheckBlock(t.Context(), block(p.start, p.now, system, own), p.now), chain.FaultUnapproved, "only approved")
+	wantFault(t, "alone", p.Checker.CheckBlock(t.Context(), block(p.start, p.current, system), p.current), "", "")
+	wantFault(t, "beside a batch", p.Checker.CheckBlock(t.Context(), block(p.start, p.current, system, own), p.current), chain.FaultUnapproved, "only approved")
 
-	// The block that charges for the rule still cites the Directory without it, but no later block may.
+	// The block that charges the fee for the rule still cites the Directory without the rule, but no later
+	// block may.
 	charging := block(p.start, p.before, system)
-	checkHead := func(b chain.Block) error { return p.CheckHead(t.Context(), p.now, p.rule, p.rule.ID, b.ID) }
+	checkHead := func(b chain.Block) error { return p.CheckHead(t.Context(), p.current, p.rule, p.rule.ID, b.ID) }
 	wantFault(t, "the fee of the rule", checkHead(charging), "", "")
 	wantFault(t, "with a batch", checkHead(block(p.start, p.before, system, own)), chain.FaultProtected, "does not satisfy")
 	wantFault(t, "a second block", checkHead(block(charging, p.before, system)), chain.FaultProtected, "does not satisfy")

@@ -9,7 +9,8 @@ import (
 	"aergo/repo/editions"
 )
 
-// Weight is Counts for an approval that counts, and otherwise the reason why it does not.
+// Weight says whether an approval counts. It is the constant Counts if it does, and otherwise names the
+// reason why it does not.
 type Weight string
 
 // The weights. Their values are stable, since programs read them.
@@ -32,10 +33,10 @@ type Tally struct {
 	directory *directory.Directory
 	rule      directory.Protection
 	atMillis  uint64
-	authors   map[string]bool // with their holders
-	approvers map[string]bool // those of Approved, with their holders
+	authors   map[string]bool // authors of the merged batches, and everyone who can sign as them
+	approvers map[string]bool // people in Approved, and everyone who can sign as them
 	holders   func(name string) []string
-	from      map[string]int // approvals that count, by subject of the rule
+	from      map[string]int // number of counted approvals for each person or role that the rule names
 }
 
 // NewTally starts counting approvals for a merge, at the given time, of batches by the given authors. For an
@@ -47,7 +48,7 @@ func NewTally(d *directory.Directory, rule directory.Protection, atMillis uint64
 	return newTally(d, rule, atMillis, authors, d.Holders)
 }
 
-// newValidatorsTally is NewTally by the rules of the edition that made a Directory's block.
+// newValidatorsTally is like NewTally, but follows the rules of the edition that made d's block.
 func newValidatorsTally(d *directory.Directory, rule directory.Protection, atMillis uint64, authors []directory.Key) *Tally {
 	if editions.Of(d.MadeBy).CountsHolders {
 		return NewTally(d, rule, atMillis, authors)
@@ -73,7 +74,7 @@ func newTally(
 	return t
 }
 
-// include adds a person and their holders to a set.
+// include adds to set a person and their holders: the people who can sign as that person.
 func (t *Tally) include(set map[string]bool, name string) {
 	for _, holder := range t.holders(name) {
 		set[holder] = true
@@ -87,12 +88,12 @@ func (t *Tally) overlaps(set map[string]bool, name string) bool {
 
 // Weigh returns the weight that an approval by k would have.
 func (t *Tally) Weigh(k directory.Key) Weight {
-	switch who := t.directory.Member(k, t.atMillis); {
-	case who == nil:
+	switch member := t.directory.Member(k, t.atMillis); {
+	case member == nil:
 		return Gone
-	case t.overlaps(t.authors, who.Name):
+	case t.overlaps(t.authors, member.Name):
 		return Own
-	case t.directory.Permission(k, t.rule.Branch, t.atMillis) < directory.Write && len(who.Among(t.rule.From)) == 0:
+	case t.directory.Permission(k, t.rule.Branch, t.atMillis) < directory.Write && len(member.Among(t.rule.From)) == 0:
 		return Unentitled
 	}
 	return Counts
@@ -100,18 +101,19 @@ func (t *Tally) Weigh(k directory.Key) Weight {
 
 // Add counts an approval whose signature has been verified, once for each person, and returns its weight.
 func (t *Tally) Add(k directory.Key) Weight {
-	weight, who := t.Weigh(k), t.directory.Member(k, t.atMillis)
-	if weight != Counts || slices.Contains(t.Approved, who.Name) {
+	weight, member := t.Weigh(k), t.directory.Member(k, t.atMillis)
+	if weight != Counts || slices.Contains(t.Approved, member.Name) {
 		return weight
 	}
 
-	// A second approval from the same hands adds no person, but may be the first from a subject of the rule.
-	isRepeated := t.overlaps(t.approvers, who.Name)
+	// If a person who can sign as this identity has already approved, the approval adds no person. It may
+	// still be the first approval from a person or role that the rule names.
+	isRepeated := t.overlaps(t.approvers, member.Name)
 	if !isRepeated {
-		t.Approved = append(t.Approved, who.Name)
-		t.include(t.approvers, who.Name)
+		t.Approved = append(t.Approved, member.Name)
+		t.include(t.approvers, member.Name)
 	}
-	for _, subject := range who.Among(t.rule.From) {
+	for _, subject := range member.Among(t.rule.From) {
 		if !isRepeated || t.from[subject] == 0 {
 			t.from[subject]++
 		}
@@ -142,7 +144,7 @@ func FormatSubjects(all []string) string {
 	return strings.ReplaceAll(strings.Join(all, " and "), directory.RolePrefix, "@")
 }
 
-// DescribeRule describes what a rule requires, as in "2 approvals, from @finance among them".
+// DescribeRule describes the requirements of a rule, as in "2 approvals, from @finance among them".
 func DescribeRule(rule *directory.Protection) string {
 	text := "1 approval"
 	if rule.Approvals != 1 {

@@ -47,10 +47,11 @@ func (c Chain) Block(ctx context.Context, id object.Hash) (Block, error) {
 	return Block{ID: id, Header: h}, nil
 }
 
-// Mark returns the mark of a batch or an order that is signed on top of the block.
+// Mark returns the block's ID and height, by which a batch or an order states that it was signed on top of
+// the block.
 func (b Block) Mark() object.Mark { return object.Mark{Block: b.ID, Height: b.Height} }
 
-// Node returns the block as a point in the graph of all blocks.
+// Node returns the block as a node of the ancestry graph.
 func (b Block) Node() ancestry.Block {
 	node := ancestry.Block{ID: b.ID, Parent: b.Parent, Absorbed: b.Absorbed, TimeMillis: b.TimeMillis, Shortcuts: b.shortcuts()}
 	node.OpaqueRows, node.IsOpaque = b.opaqueRows()
@@ -287,7 +288,7 @@ func (c Chain) Seal(ctx context.Context, id object.Hash) (key.Signature, error) 
 	return key.Signature(seal), nil
 }
 
-// AtHeight walks from head towards the root and returns the block of that height.
+// AtHeight returns the block at the given height on the parent chain of head.
 func (c Chain) AtHeight(ctx context.Context, head Block, height uint64) (Block, error) {
 	if height > head.Height {
 		return Block{}, fmt.Errorf("height %d: %w: the head is at %d", height, errNoBlock, head.Height)
@@ -295,7 +296,7 @@ func (c Chain) AtHeight(ctx context.Context, head Block, height uint64) (Block, 
 	return c.Back(ctx, head, head.Height-height)
 }
 
-// Back returns the n-th block before b along parents.
+// Back returns the n-th ancestor of b on its parent chain, using shortcuts where it can.
 func (c Chain) Back(ctx context.Context, b Block, n uint64) (Block, error) {
 	for n > 0 {
 		if b.Parent.IsZero() {

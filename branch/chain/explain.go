@@ -2,8 +2,8 @@ package chain
 
 import "strings"
 
-// Explain says in the user's words what the fault means, and what to try. It returns nothing for the many
-// faults that only a defective or dishonest program can cause: the words for ErrInvalid cover them.
+// Explain returns a summary of the fault for users, and a hint on how to proceed. Both are empty for the many
+// faults that only a defective or dishonest program can cause: the explanation of ErrInvalid covers them.
 func (f Fault) Explain() (summary, hint string) {
 	switch f {
 	case "extension", "order-extension", "batch-extension":

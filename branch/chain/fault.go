@@ -9,8 +9,8 @@ import (
 // ErrInvalid is wrapped by the error for any block or batch that is well-formed but breaks a rule.
 var ErrInvalid = problem.New("branch.invalid", "invalid block")
 
-// Fault is a word for the rule that a block, or an object that came with it, breaks. It is an error that
-// wraps ErrInvalid. The words are stable: they are sent over the wire and printed in JSON.
+// Fault is an error code that names the rule that a block, or an object that came with it, breaks. It is an
+// error that wraps ErrInvalid. The codes are stable: they are sent over the wire and printed in JSON.
 // docs/spec/invalid-blocks.md lists them.
 type Fault string
 
@@ -70,6 +70,6 @@ func (e *faultyError) As(target any) bool {
 // FaultOf returns the outermost fault in err, or "" if there is none.
 func FaultOf(err error) Fault {
 	var f Fault
-	_ = errors.As(err, &f) // f stays empty if there is none
+	_ = errors.As(err, &f) // f stays empty if err has no fault
 	return f
 }

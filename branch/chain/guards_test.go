@@ -61,7 +61,7 @@ func TestTransactionsStayWithinTheirBatch(t *testing.T) {
 	}
 	chunk := put(object.KindChunk, builder.Encode(), nil)
 
-	reader := ChunkReader{Chain: c} // shared, so that the later rows find the chunk in its cache
+	reader := ChunkReader{Chain: c} // shared, so that later cases find the chunk in its cache
 	for _, test := range []struct {
 		name                  string
 		claimed, first, count uint64

@@ -9,7 +9,8 @@ import (
 	"aergo/repo/store"
 )
 
-// errNoBlock is store.ErrNotFound for a block that has never existed, and so is no sign of damage.
+// errNoBlock wraps store.ErrNotFound for a block that has never existed, so the error does not indicate
+// damage.
 var errNoBlock = problem.Explain(store.ErrNotFound, "there is no such commit", "aergo log lists the commits")
 
 // HeightIndex finds the blocks on a head's parent chain by height. It walks back on demand, and reads each

@@ -10,11 +10,11 @@ import (
 	"aergo/repo/object"
 )
 
-// model is verdicts one by one: what runs stand for.
-type model map[uint64]object.Verdict
+// verdictMap holds the verdict of each transaction by its index. It is the reference model for runs.
+type verdictMap map[uint64]object.Verdict
 
-func modelOf(runs []object.Run) model {
-	m := model{}
+func verdictMapOf(runs []object.Run) verdictMap {
+	m := verdictMap{}
 	for _, run := range runs {
 		for i := run.First; i < runset.End(run); i++ {
 			m[i] = run.Verdict
@@ -23,8 +23,8 @@ func modelOf(runs []object.Run) model {
 	return m
 }
 
-// runs returns the model as canonical runs.
-func (m model) runs() []object.Run {
+// runs returns the verdicts as canonical runs.
+func (m verdictMap) runs() []object.Run {
 	var indices []uint64
 	for i := range m {
 		indices = append(indices, i)
@@ -41,7 +41,7 @@ func (m model) runs() []object.Run {
 	return out
 }
 
-// randomRuns returns runs that ascend, some of which touch.
+// randomRuns returns n runs in ascending order, some of which are adjacent.
 func randomRuns(rng *rand.Rand, n int, span uint64) []object.Run {
 	var out []object.Run
 	at := uint64(0)
@@ -60,20 +60,20 @@ func shuffled(rng *rand.Rand, runs []object.Run) []object.Run {
 	return out
 }
 
-func equalModels(t *testing.T, what string, got []object.Run, want model) {
+func equalModels(t *testing.T, what string, got []object.Run, want verdictMap) {
 	t.Helper()
 	if !slices.Equal(runset.Join(slices.Clone(got)), want.runs()) {
 		t.Fatalf("%s gives %v, want %v", what, got, want.runs())
 	}
 }
 
-// Arithmetic on runs is arithmetic on the transactions that they stand for.
+// Each operation on runs gives the same result as the operation on their individual transactions.
 func TestRunsAreTheirTransactions(t *testing.T) {
 	rng := random.New(t)
 	for range 3000 {
 		a, b := randomRuns(rng, rng.IntN(8), 6), randomRuns(rng, rng.IntN(8), 6)
-		ma, mb := modelOf(a), modelOf(b)
-		without, merged, union := model{}, model{}, model{}
+		ma, mb := verdictMapOf(a), verdictMapOf(b)
+		without, merged, union := verdictMap{}, verdictMap{}, verdictMap{}
 		for i, v := range ma {
 			if _, ok := mb[i]; !ok {
 				without[i] = v
@@ -93,7 +93,7 @@ func TestRunsAreTheirTransactions(t *testing.T) {
 			t.Fatalf("runset.Count(%v) = %d", a, got)
 		}
 		within := object.Run{First: rng.Uint64N(30), Count: 1 + rng.Uint64N(20)}
-		inside := model{}
+		inside := verdictMap{}
 		for i, v := range ma {
 			if i >= within.First && i < runset.End(within) {
 				inside[i] = v
@@ -102,7 +102,7 @@ func TestRunsAreTheirTransactions(t *testing.T) {
 		equalModels(t, "ClipRuns", runset.Clip(a, within), inside)
 		equalModels(t, "IntersectRuns", runset.Sorted(runset.Intersect(shuffled(rng, a), within)), inside)
 		for i := range uint64(40) {
-			if v, ok := runset.VerdictOf(a, i); ok != has(ma, i) || v != ma[i] {
+			if v, ok := runset.VerdictOf(a, i); ok != hasVerdict(ma, i) || v != ma[i] {
 				t.Fatalf("runset.VerdictOf(%v, %d) = %v, %v", a, i, v, ok)
 			}
 		}
@@ -112,7 +112,7 @@ func TestRunsAreTheirTransactions(t *testing.T) {
 	}
 }
 
-func has(m model, i uint64) bool { _, ok := m[i]; return ok }
+func hasVerdict(m verdictMap, i uint64) bool { _, ok := m[i]; return ok }
 
 func TestSpansCutRunsAtTheirBoundaries(t *testing.T) {
 	rng := random.New(t)
@@ -136,7 +136,7 @@ func TestSpansCutRunsAtTheirBoundaries(t *testing.T) {
 	}
 }
 
-// The time does not grow with the transactions that runs stand for.
+// The cost of operations on runs does not depend on the number of transactions in them.
 func TestRunsOfManyTransactionsAreCheap(t *testing.T) {
 	huge := []object.Run{{First: 0, Count: object.MaxBatchItems}}
 	if left := runset.SubtractSorted(huge, []object.Run{{First: 5, Count: 1}}); len(left) != 2 ||

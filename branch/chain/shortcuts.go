@@ -6,17 +6,18 @@ import (
 	"aergo/repo/object"
 )
 
-// shortcuts returns the shortcuts of b.
+// shortcuts returns the shortcuts of b, or an empty list if b or its edition has none.
 func (b Block) shortcuts() ancestry.ShortcutList {
 	data, ok := object.FindExtension(b.Extensions, object.ExtensionShortcuts)
-	if !ok || !b.rules().Shortcuts { // earlier editions accept any data there, unchecked
+	if !ok || !b.rules().Shortcuts { // earlier editions do not validate this extension
 		return ""
 	}
 	return ancestry.ShortcutList(data)
 }
 
 // opaqueRows returns the rows that b may have changed in a way that their values do not show, and whether
-// there are any. Editions that do not mark blocks or list rows leave every row in doubt.
+// there are any. For editions that do not mark opaque blocks or list their rows, the result is
+// ancestry.AnyRow.
 func (b Block) opaqueRows() (ancestry.RowSet, bool) {
 	rules := b.rules()
 	_, isMarked := object.FindExtension(b.Extensions, object.ExtensionOpaque)
@@ -26,7 +27,8 @@ func (b Block) opaqueRows() (ancestry.RowSet, bool) {
 	return ancestry.AnyRow, isMarked || !rules.CellMerge
 }
 
-// rules returns the rules of the edition that b names, or those of edition 0 if that is missing or malformed.
+// rules returns the rules of the edition that b names, or of edition 0 if the extension is missing or
+// malformed.
 func (b Block) rules() editions.Rules {
 	data, ok := object.FindExtension(b.Extensions, object.ExtensionEdition)
 	if !ok {

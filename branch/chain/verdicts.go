@@ -46,9 +46,9 @@ func splitVerdictKey(k []byte) (markHeight uint64, batch object.Hash, span uint6
 	return binary.BigEndian.Uint64(k), object.Hash(k[8 : 8+object.HashSize]), uint64(binary.BigEndian.Uint32(k[8+object.HashSize:])), nil
 }
 
-// splitSpans cuts runs at span boundaries and calls fn for each span that has any.
+// splitSpans cuts runs at span boundaries, and calls fn for each span that contains part of a run.
 func splitSpans(runs []object.Run, fn func(span uint64, runs []object.Run)) {
-	if len(runs) == 1 && runs[0].First/verdictSpan == (runset.End(runs[0])-1)/verdictSpan { // the usual case
+	if len(runs) == 1 && runs[0].First/verdictSpan == (runset.End(runs[0])-1)/verdictSpan { // the usual case: one run within one span
 		fn(runs[0].First/verdictSpan, runs[:1:1])
 		return
 	}
@@ -107,7 +107,7 @@ func (a VerdictTree) Runs(ctx context.Context, markHeight uint64, batch object.H
 	return runset.Join(all), err
 }
 
-// RunsOf returns Runs for each batch, looking most of them up in one pass.
+// RunsOf returns the result of Runs for each batch. It looks up all batches of a single span in one pass.
 func (a VerdictTree) RunsOf(ctx context.Context, batches []Batch, workers int) ([][]object.Run, error) {
 	out := make([][]object.Run, len(batches))
 	var small []int // indices of batches with a single span
@@ -195,8 +195,9 @@ func EachMissing(ctx context.Context, target, source VerdictTree, fn func(BatchV
 	return flush()
 }
 
-// diffUpTo is state.Diff for the keys up to the last key of b. Keys begin with the height of a batch's mark,
-// so this skips the commits that a has gained since an old branch b left it.
+// diffUpTo is like state.Diff, but stops after the last key of the tree b. A key begins with the height of
+// the block on which its batch was signed. So if b belongs to a branch that forked long ago, this skips the
+// commits that the tree a has gained since.
 func diffUpTo(ctx context.Context, a, b VerdictTree, fn func(k, inA, inB []byte) error) error {
 	if a.Root() == b.Root() {
 		return nil

@@ -15,35 +15,35 @@ import (
 	"aergo/repo/state"
 )
 
-// verdictFixture is an account, and what it stands for.
+// verdictFixture is a verdict tree together with a model of its verdicts, by batch.
 type verdictFixture struct {
-	account VerdictTree
-	model   map[object.Hash]model
+	tree  VerdictTree
+	model map[object.Hash]verdictMap
 }
 
-func newDecided(t *testing.T) verdictFixture {
+func newVerdictFixture(t *testing.T) verdictFixture {
 	t.Helper()
 	nodes := state.NewOverlay(nil)
 	root, err := state.WriteEmpty(nodes)
 	must.Do(t, err)
-	return verdictFixture{VerdictTree{state.New(nodes, root)}, map[object.Hash]model{}}
+	return verdictFixture{VerdictTree{state.New(nodes, root)}, map[object.Hash]verdictMap{}}
 }
 
-// take adds entries to the account, over the nodes of all accounts.
-func (d *verdictFixture) take(t *testing.T, nodes *state.Overlay, entries []object.Entry, marks map[object.Hash]uint64, workers int) {
+// addEntries adds entries to the tree and to the model. The trees of a test share nodes.
+func (d *verdictFixture) addEntries(t *testing.T, nodes *state.Overlay, entries []object.Entry, marks map[object.Hash]uint64, workers int) {
 	t.Helper()
 	var err error
-	d.account, err = VerdictTree{state.New(nodes, d.account.Root())}.Add(t.Context(), nodes, entries, marks, workers)
+	d.tree, err = VerdictTree{state.New(nodes, d.tree.Root())}.Add(t.Context(), nodes, entries, marks, workers)
 	must.Do(t, err)
 	for _, e := range entries {
 		if d.model[e.Batch] == nil {
-			d.model[e.Batch] = model{}
+			d.model[e.Batch] = verdictMap{}
 		}
-		maps.Copy(d.model[e.Batch], modelOf(e.Runs))
+		maps.Copy(d.model[e.Batch], verdictMapOf(e.Runs))
 	}
 }
 
-func accountBatches() (ids []object.Hash, marks map[object.Hash]uint64) {
+func sampleBatches() (ids []object.Hash, marks map[object.Hash]uint64) {
 	marks = map[object.Hash]uint64{}
 	for i := range byte(5) {
 		id := object.Sum([]byte{i})
@@ -52,7 +52,7 @@ func accountBatches() (ids []object.Hash, marks map[object.Hash]uint64) {
 	return ids, marks
 }
 
-// randomEntries returns the entries of a block: no transaction twice.
+// randomEntries returns random entries for a block, in which no transaction occurs twice.
 func randomEntries(rng *rand.Rand, ids []object.Hash) []object.Entry {
 	var out []object.Entry
 	for _, id := range ids {
@@ -70,21 +70,22 @@ func randomEntries(rng *rand.Rand, ids []object.Hash) []object.Entry {
 	return out
 }
 
-// The account is what a table of verdicts would be, and does not remember how it came to be.
+// A verdict tree gives the same answers as a map of verdicts, and its root does not depend on the order in
+// which they were added.
 func TestAccountIsATableOfVerdicts(t *testing.T) {
 	rng := random.New(t)
-	ids, marks := accountBatches()
+	ids, marks := sampleBatches()
 	for range 20 {
 		nodes := state.NewOverlay(nil)
 		_, err := state.WriteEmpty(nodes)
 		must.Do(t, err)
-		a, b := newDecided(t), newDecided(t)
+		a, b := newVerdictFixture(t), newVerdictFixture(t)
 		for range 1 + rng.IntN(6) {
-			a.take(t, nodes, randomEntries(rng, ids), marks, 1+rng.IntN(4))
+			a.addEntries(t, nodes, randomEntries(rng, ids), marks, 1+rng.IntN(4))
 		}
 		excluded := 0
 		for id, want := range a.model {
-			got, err := VerdictTree{state.New(nodes, a.account.Root())}.Runs(t.Context(), marks[id], id)
+			got, err := VerdictTree{state.New(nodes, a.tree.Root())}.Runs(t.Context(), marks[id], id)
 			must.Do(t, err)
 			if !slices.Equal(got, want.runs()) {
 				t.Fatalf("account says %v, want %v", got, want.runs())
@@ -95,7 +96,7 @@ func TestAccountIsATableOfVerdicts(t *testing.T) {
 				}
 			}
 		}
-		must.Do(t, a.account.EachExcluded(t.Context(), func(batch object.Hash, index uint64) error {
+		must.Do(t, a.tree.EachExcluded(t.Context(), func(batch object.Hash, index uint64) error {
 			if v, ok := a.model[batch][index]; !ok || v != object.VerdictExcluded {
 				t.Errorf("transaction %d is %v, but listed as excluded", index, v)
 			}
@@ -105,14 +106,14 @@ func TestAccountIsATableOfVerdicts(t *testing.T) {
 		if excluded != 0 {
 			t.Errorf("%d excluded transactions are not listed", excluded)
 		}
-		// The same verdicts, a batch at a time, in another order.
+		// Add the same verdicts to another tree, one batch at a time and in another order.
 		for i := range ids {
 			id := ids[(i+2)%len(ids)]
 			if len(a.model[id]) > 0 {
-				b.take(t, nodes, []object.Entry{{Batch: id, Runs: shuffled(rng, a.model[id].runs())}}, marks, 1)
+				b.addEntries(t, nodes, []object.Entry{{Batch: id, Runs: shuffled(rng, a.model[id].runs())}}, marks, 1)
 			}
 		}
-		if a.account.Root() != b.account.Root() {
+		if a.tree.Root() != b.tree.Root() {
 			t.Fatal("the same verdicts give another root")
 		}
 	}
@@ -120,32 +121,32 @@ func TestAccountIsATableOfVerdicts(t *testing.T) {
 
 func TestMissingIsWhatTheTargetHasNotDecided(t *testing.T) {
 	rng := random.New(t)
-	ids, marks := accountBatches()
+	ids, marks := sampleBatches()
 	for range 40 {
 		nodes := state.NewOverlay(nil)
 		_, err := state.WriteEmpty(nodes)
 		must.Do(t, err)
-		a, b := newDecided(t), newDecided(t)
+		a, b := newVerdictFixture(t), newVerdictFixture(t)
 		for range rng.IntN(4) {
 			both := randomEntries(rng, ids)
-			a.take(t, nodes, both, marks, 1)
-			b.take(t, nodes, both, marks, 1)
+			a.addEntries(t, nodes, both, marks, 1)
+			b.addEntries(t, nodes, both, marks, 1)
 		}
-		a.take(t, nodes, randomEntries(rng, ids), marks, 1)
-		b.take(t, nodes, randomEntries(rng, ids), marks, 1)
-		want := map[object.Hash]model{}
+		a.addEntries(t, nodes, randomEntries(rng, ids), marks, 1)
+		b.addEntries(t, nodes, randomEntries(rng, ids), marks, 1)
+		want := map[object.Hash]verdictMap{}
 		for id, there := range b.model {
 			for i, v := range there {
-				if has(a.model[id], i) {
+				if hasVerdict(a.model[id], i) {
 					continue
 				}
 				if want[id] == nil {
-					want[id] = model{}
+					want[id] = verdictMap{}
 				}
 				want[id][i] = v
 			}
 		}
-		target, source := VerdictTree{state.New(nodes, a.account.Root())}, VerdictTree{state.New(nodes, b.account.Root())}
+		target, source := VerdictTree{state.New(nodes, a.tree.Root())}, VerdictTree{state.New(nodes, b.tree.Root())}
 		must.Do(t, EachMissing(t.Context(), target, source, func(e BatchVerdicts) error {
 			if e.MarkHeight != marks[e.Batch] || !slices.Equal(e.Runs, want[e.Batch].runs()) {
 				t.Errorf("missing are %v at mark %d, want %v at %d", e.Runs, e.MarkHeight, want[e.Batch].runs(), marks[e.Batch])

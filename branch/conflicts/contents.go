@@ -12,7 +12,7 @@ import (
 	"aergo/table/rowcodec"
 )
 
-// This file serves code that copies a state, collects garbage, or erases values.
+// The functions in this file are for callers that copy a state, collect garbage, or erase values.
 
 // Batches returns the distinct batches that the records of a state refer to.
 func Batches(ctx context.Context, tree state.Tree) ([]object.Hash, error) {
@@ -51,33 +51,34 @@ func RecordedRow(ctx context.Context, tree state.Tree, row string) (r cellmerge.
 	return RowOf(ctx, tree, row, nil, r.Open)
 }
 
-// Replace returns the edits, in key order, that replace the values in a row's records. was is the result of
-// RecordedRow, hidden replaces its fields, and by maps each value of an open cell to its replacement. A cell
-// whose values all become equal is no longer open.
-func Replace(row string, was cellmerge.Row, hidden []byte, by func(field string, enc []byte) []byte) []state.Edit {
-	is := cellmerge.Row{Fields: hidden, Open: maps.Clone(was.Open)}
-	for _, field := range slices.Sorted(maps.Keys(was.Open)) {
+// Replace returns the edits, in key order, that replace the values in a row's conflict records. before is the
+// result of RecordedRow. The argument hidden holds the new fields of the row, if a conflicting deletion hides
+// the row. replace maps each value of an open cell to its replacement. A cell whose values all become equal
+// is no longer open.
+func Replace(row string, before cellmerge.Row, hidden []byte, replace func(field string, enc []byte) []byte) []state.Edit {
+	after := cellmerge.Row{Fields: hidden, Open: maps.Clone(before.Open)}
+	for _, field := range slices.Sorted(maps.Keys(before.Open)) {
 		if field == cellmerge.Existence {
-			is.Open[field] = replaceInRivals(was.Open[field], by)
+			after.Open[field] = replaceInRivals(before.Open[field], replace)
 			continue
 		}
-		cell, differs := slices.Clone(was.Open[field]), false
-		for i, a := range was.Open[field] {
-			cell[i].Value = by(field, a.Value)
+		cell, differs := slices.Clone(before.Open[field]), false
+		for i, a := range before.Open[field] {
+			cell[i].Value = replace(field, a.Value)
 			differs = differs || !bytes.Equal(cell[i].Value, a.Value)
 		}
-		if is.Open[field] = cell; differs && !cell.IsOpen() {
-			delete(is.Open, field)
+		if after.Open[field] = cell; differs && !cell.IsOpen() {
+			delete(after.Open, field)
 		}
 	}
 
-	k := Set{rows: map[string]cellmerge.Row{row: was}, isComplete: true, stored: map[string][]state.Edit{}}
-	k.SetRow(row, is)
+	k := Set{rows: map[string]cellmerge.Row{row: before}, isComplete: true, stored: map[string][]state.Edit{}}
+	k.SetRow(row, after)
 	return k.Edits()
 }
 
 // replaceInRivals returns a copy of an Existence cell with the values of its whole rows replaced.
-func replaceInRivals(cell cellmerge.Cell, by func(field string, enc []byte) []byte) cellmerge.Cell {
+func replaceInRivals(cell cellmerge.Cell, replace func(field string, enc []byte) []byte) cellmerge.Cell {
 	cell = slices.Clone(cell)
 	for i, a := range cell {
 		if !cellmerge.IsRivalRow(a.Value) {
@@ -85,7 +86,7 @@ func replaceInRivals(cell cellmerge.Cell, by func(field string, enc []byte) []by
 		}
 		row := object.AppendArray(nil, 2*rowcodec.Count(a.Value))
 		for _, f := range rowcodec.List(a.Value) {
-			row = append(object.AppendText(row, f.Name), by(f.Name, f.Enc)...)
+			row = append(object.AppendText(row, f.Name), replace(f.Name, f.Enc)...)
 		}
 		cell[i].Value = row
 	}

@@ -11,9 +11,10 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// From edition 3 on, the state after a block has one more record: the number of transactions whose values
-// open cells list. It lets aergo status count conflicts without reading them. A transaction counts once for
-// each row that lists it, so that the number can be updated row by row. There is no record for zero.
+// countKey is the key of a record that the state after a block has from edition 3 on: the number of
+// transactions whose values are listed in open cells. It lets aergo status count conflicts without reading
+// them. A transaction counts once for each row that lists it, so that the number can be updated row by row.
+// The record is absent if the number is zero.
 
 const countKey = string(byte(key.KindSystem)) + "listed"
 
@@ -33,8 +34,9 @@ func ListedCount(ctx context.Context, tree state.Tree) (n uint64, ok bool, err e
 	return n, true, nil
 }
 
-// Recount returns the edit, if any, that makes the number in the state after right. before is the state of a
-// block. If it has the record, only the rows that differ between the two are read.
+// Recount returns the edit, if any, that corrects the recorded number of listed transactions in the state
+// after. before is the state of a block. If it has the record, only the rows that differ between the two
+// states are read.
 func Recount(ctx context.Context, before, after state.Tree) ([]state.Edit, error) {
 	was, isRecorded, err := ListedCount(ctx, before)
 	if err != nil {
@@ -56,7 +58,7 @@ func Recount(ctx context.Context, before, after state.Tree) ([]state.Edit, error
 	return []state.Edit{{Key: []byte(countKey), Value: object.AppendUint(object.AppendArray(nil, 1), n)}}, nil
 }
 
-// updateCount returns the number for after, given the number n for before.
+// updateCount returns the number of listed transactions in after, given the number n in before.
 func updateCount(ctx context.Context, before, after state.Tree, n uint64) (uint64, error) {
 	rows, err := Differing(ctx, before, after)
 	if err != nil || len(rows) == 0 {
@@ -81,7 +83,7 @@ func updateCount(ctx context.Context, before, after state.Tree, n uint64) (uint6
 // countAll counts the listed transactions of all rows.
 func countAll(ctx context.Context, tree state.Tree) (n uint64, err error) {
 	var current string
-	var listed []cellmerge.Tx // by the current row
+	var listed []cellmerge.Tx // transactions listed in the current row
 	err = EachCell(ctx, tree, func(row, _ string, cell cellmerge.Cell) {
 		if row != current {
 			n += countDistinct(listed)

@@ -11,8 +11,8 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// counted returns after with its number of listed transactions brought up to date, and that number.
-func counted(t *testing.T, before, after snapshot) (snapshot, uint64) {
+// recount updates the count of listed transactions in after, and returns the new state and the count.
+func recount(t *testing.T, before, after snapshot) (snapshot, uint64) {
 	t.Helper()
 	edits, err := conflicts.Recount(t.Context(), before.Tree, after.Tree)
 	must.Do(t, err)
@@ -23,30 +23,30 @@ func counted(t *testing.T, before, after snapshot) (snapshot, uint64) {
 }
 
 func TestTheCountDependsOnlyOnTheRecords(t *testing.T) {
-	twoCells := openIn(1, 2)
+	twoCells := conflictBetween(1, 2)
 	twoCells.Open["m"] = twoCells.Open["n"]
 	kinds := []struct {
 		row    cellmerge.Row
 		listed uint64
-	}{{}, {}, {}, {openIn(1, 2), 1}, {openIn(1, 2, 3), 2}, {twoCells, 1}, {hidden(rowWith(t, 1)), 1}}
+	}{{}, {}, {}, {conflictBetween(1, 2), 1}, {conflictBetween(1, 2, 3), 2}, {twoCells, 1}, {hiddenRow(rowWith(t, 1)), 1}}
 
 	r := random.New(t)
-	s, rows, listed := empty(t), map[string]cellmerge.Row{}, map[string]uint64{}
+	s, rows, listed := emptySnapshot(t), map[string]cellmerge.Row{}, map[string]uint64{}
 	for range 300 {
 		row, kind := fmt.Sprint(r.IntN(3)), kinds[r.IntN(len(kinds))]
 		rows[row], listed[row] = kind.row, kind.listed
 		var n uint64
-		s, n = counted(t, s, s.withRows(t, rows))
+		s, n = recount(t, s, s.withRows(t, rows))
 		wantEqual(t, "count", n, listed["0"]+listed["1"]+listed["2"])
 
-		upgraded := empty(t).withRows(t, rows)
-		upgraded, _ = counted(t, upgraded, upgraded)
+		upgraded := emptySnapshot(t).withRows(t, rows)
+		upgraded, _ = recount(t, upgraded, upgraded)
 		wantEqual(t, "root of a state that is counted for the first time", upgraded.Root(), s.Root())
 	}
 }
 
 func TestAMalformedCountIsRefused(t *testing.T) {
-	s := empty(t).with(t, state.Edit{Key: []byte("\x30listed"), Value: []byte{0x81}})
+	s := emptySnapshot(t).with(t, state.Edit{Key: []byte("\x30listed"), Value: []byte{0x81}})
 	if _, err := conflicts.Recount(t.Context(), s.Tree, s.Tree); err == nil {
 		t.Error("it was accepted")
 	}

@@ -13,17 +13,17 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// manyOpen returns a state with n open rows, which are named by their numbers, and a hidden one.
+// manyOpen returns a state with one hidden row, and n rows with conflicts whose keys are their numbers.
 func manyOpen(t *testing.T, n int) snapshot {
 	t.Helper()
-	rows := map[string]cellmerge.Row{"hidden": hidden(rowWith(t, 1))}
+	rows := map[string]cellmerge.Row{"hidden": hiddenRow(rowWith(t, 1))}
 	for i := range n {
-		rows[fmt.Sprint(i)] = openIn(1, 2)
+		rows[fmt.Sprint(i)] = conflictBetween(1, 2)
 	}
-	return empty(t).withRows(t, rows)
+	return emptySnapshot(t).withRows(t, rows)
 }
 
-// meteredNodes counts the nodes that are read, and fails once err is set.
+// meteredNodes counts the nodes that are read, and fails every read once err is set.
 type meteredNodes struct {
 	state.NodeReader
 	reads int
@@ -44,12 +44,12 @@ func TestALargeSetReadsOnlyTheRowsThatItIsAskedAbout(t *testing.T) {
 	k, err := conflicts.Open(t.Context(), state.New(nodes, s.Root()))
 	must.Do(t, err)
 
-	wantEqual(t, "an open row", k.Row("7"), openIn(1, 2))
-	wantEqual(t, "a hidden row", k.Row("hidden"), hidden(rowWith(t, 1)))
+	wantEqual(t, "an open row", k.Row("7"), conflictBetween(1, 2))
+	wantEqual(t, "a hidden row", k.Row("hidden"), hiddenRow(rowWith(t, 1)))
 	wantEqual(t, "watched", [2]bool{k.Watches([]byte("8")), k.Watches([]byte("closed"))}, [2]bool{true, false})
 	k.SetRow("9", cellmerge.Row{})
 	wantEqual(t, "a decided row", [2]bool{k.Watches([]byte("9")), k.Row("9").Open != nil}, [2]bool{})
-	wantEqual(t, "edits", brief(k.Edits()), "-cell-cell")
+	wantEqual(t, "edits", summarizeEdits(k.Edits()), "-cell-cell")
 	if nodes.reads > 40 {
 		t.Errorf("%d nodes were read", nodes.reads)
 	}
@@ -79,7 +79,7 @@ func TestASetKeepsTheErrorOfALookup(t *testing.T) {
 
 func TestDiffersComparesOneRow(t *testing.T) {
 	a := manyOpen(t, 3)
-	b := a.withRows(t, map[string]cellmerge.Row{"0": {}, "1": openIn(1, 3), "hidden": hidden(rowWith(t, 2))})
+	b := a.withRows(t, map[string]cellmerge.Row{"0": {}, "1": conflictBetween(1, 3), "hidden": hiddenRow(rowWith(t, 2))})
 	for row, want := range map[string]bool{"0": true, "1": true, "hidden": true, "2": false, "closed": false} {
 		got, err := conflicts.Differs(t.Context(), a.Tree, b.Tree, row)
 		must.Do(t, err)

@@ -34,7 +34,8 @@ const (
 	// Field names in the record of a value.
 	aboutField = "about"
 	valueField = "value"
-	// The record of a rival is the row itself, with this in place of aboutField. No row has such a field.
+	// rivalField replaces aboutField in the record of a rival row (see cellmerge.IsRivalRow), which otherwise
+	// consists of the row's own fields. No row has a field with this name.
 	rivalField = ""
 )
 
@@ -54,7 +55,7 @@ func rowID(row string) string {
 
 func cellKey(row string, number int) []byte { return numberedKey(value.Seen([]byte(row)), number) }
 
-// numberedKey is cellKey for a row whose ID is known.
+// numberedKey is like cellKey, but takes the hash of the row's key.
 func numberedKey(id [value.HashSize]byte, number int) []byte {
 	k := append(make([]byte, 0, len(cellPrefix)+len(id)+4), cellPrefix...)
 	return binary.BigEndian.AppendUint32(append(k, id[:]...), uint32(number))
@@ -94,7 +95,7 @@ func (a *alternative) appendRecord(b []byte) []byte {
 	return b
 }
 
-// appendEntries appends the names and values of the fields that follow c.
+// appendEntries appends the names and values of the fields that remain in the cursor c.
 func appendEntries(b []byte, c rowcodec.Cursor) []byte {
 	for c.Next() {
 		b = append(b, c.Entry...)
@@ -249,17 +250,18 @@ func Differing(ctx context.Context, a, b state.Tree) (rows []string, err error) 
 		if err != nil {
 			return err
 		}
-		return add(first) // if b has none, the cell records differ too
+		return add(first) // if b has no such record, the first diff has found the row
 	})
 	return rows, err
 }
 
-// Status is the state on a branch of a transaction that waits, or has waited on some branch.
+// Status records whether a transaction is in effect on a branch, is waiting for a user's decision, or was
+// given up. A transaction has a Status only if it is waiting, or has waited on some branch.
 type Status struct {
 	cellmerge.Decision
 	// IsAbsent is set if the transaction is not in effect.
 	IsAbsent bool
-	// EndsByEdit is set if a write to the blocking cell gives the transaction up.
+	// EndsByEdit is set if a write to the blocking cell abandons the transaction.
 	EndsByEdit bool
 	// Row and Field identify the blocking cell. Both are empty if there is none.
 	Row, Field string
@@ -308,7 +310,7 @@ func decodeStatus(record []byte) (Status, error) {
 	return s, nil
 }
 
-// decodeTx decodes the end of a key that names a transaction.
+// decodeTx decodes a transaction ID from the suffix of a state key.
 func decodeTx(k []byte) (cellmerge.Tx, error) {
 	if len(k) != object.HashSize+8 {
 		r := object.NewReader(nil)

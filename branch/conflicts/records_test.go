@@ -18,7 +18,7 @@ import (
 	"aergo/table/value"
 )
 
-// tx returns a transaction of the batch whose hash repeats one byte.
+// tx returns the ID of a transaction in the batch whose hash consists of one repeated byte.
 func tx(batch byte, index uint64) cellmerge.Tx {
 	return cellmerge.Tx{Batch: object.Hash(bytes.Repeat([]byte{batch}, object.HashSize)), Index: index}
 }
@@ -33,8 +33,9 @@ func rowWith(t testing.TB, n int64) []byte {
 	return row
 }
 
-// openIn returns a row whose field n is open between some numbers, each written by the batch of that number.
-func openIn(numbers ...int64) cellmerge.Row {
+// conflictBetween returns a row whose field n is in conflict between the given numbers. Each number was
+// written by the batch with that number.
+func conflictBetween(numbers ...int64) cellmerge.Row {
 	var cell cellmerge.Cell
 	for _, n := range numbers {
 		cell = append(cell, cellmerge.Alternative{Value: number(n), By: tx(byte(n), 0)})
@@ -42,8 +43,8 @@ func openIn(numbers ...int64) cellmerge.Row {
 	return cellmerge.Row{Open: map[string]cellmerge.Cell{"n": cell}}
 }
 
-// hidden returns a row that batch 8 has deleted and batch 9 has edited.
-func hidden(fields []byte) cellmerge.Row {
+// hiddenRow returns a row that batch 8 has deleted and batch 9 has edited.
+func hiddenRow(fields []byte) cellmerge.Row {
 	return cellmerge.Row{
 		Fields: fields, Open: map[string]cellmerge.Cell{cellmerge.Existence: {{By: tx(8, 0)}, {Value: cellmerge.Present(), By: tx(9, 0)}}},
 	}
@@ -55,7 +56,7 @@ type snapshot struct {
 	nodes *state.Overlay
 }
 
-func empty(t testing.TB) snapshot {
+func emptySnapshot(t testing.TB) snapshot {
 	t.Helper()
 	nodes := state.NewOverlay(nil)
 	root, err := state.WriteEmpty(nodes)
@@ -63,7 +64,7 @@ func empty(t testing.TB) snapshot {
 	return snapshot{state.New(nodes, root), nodes}
 }
 
-// with returns the state after some edits, which have to be in the order of their keys.
+// with returns the state after the given edits, which must be sorted by key.
 func (s snapshot) with(t testing.TB, edits ...state.Edit) snapshot {
 	t.Helper()
 	tree, err := s.Update(t.Context(), s.nodes, edits, 1)
@@ -78,7 +79,7 @@ func (s snapshot) conflictSet(t testing.TB) *conflicts.Set {
 	return k
 }
 
-// withRows returns the state in which other things are open in some rows.
+// withRows returns the state in which the conflicts of the given rows are replaced.
 func (s snapshot) withRows(t testing.TB, rows map[string]cellmerge.Row) snapshot {
 	t.Helper()
 	k := s.conflictSet(t)
@@ -95,11 +96,12 @@ func wantEqual[T any](t testing.TB, what string, got, want T) {
 	}
 }
 
-// oneOfEach returns the records of a deletion, of the edit against it, of the hidden row and of a standing.
+// oneOfEach returns one record of each kind: a deletion, the edit that conflicts with it, the hidden row, and
+// a transaction's status.
 func oneOfEach(t testing.TB) []state.Edit {
 	t.Helper()
-	k := empty(t).conflictSet(t)
-	k.SetRow("row", hidden(rowWith(t, 7)))
+	k := emptySnapshot(t).conflictSet(t)
+	k.SetRow("row", hiddenRow(rowWith(t, 7)))
 	k.SetStatus(tx(0x11, 258),
 		conflicts.Status{Decision: cellmerge.Decision{Round: 3, Said: cellmerge.Done}, IsAbsent: true, Row: "row", Field: "n"})
 	return k.Edits()
@@ -131,14 +133,15 @@ func TestBytesOfRecords(t *testing.T) {
 
 func TestRowsRoundTrip(t *testing.T) {
 	ctx := t.Context()
-	several, both, many := openIn(1, 2, 3), hidden(rowWith(t, 4)), openIn(1)
+	several, both, many := conflictBetween(1, 2, 3), hiddenRow(rowWith(t, 4)), conflictBetween(1)
 	several.Open["gone"] = cellmerge.Cell{{}, {Value: value.AppendText(nil, "x"), By: tx(2, 70000)}}
-	both.Open["n"] = openIn(4, 5).Open["n"]
-	for n := range int64(300) { // more than one byte numbers
+	both.Open["n"] = conflictBetween(4, 5).Open["n"]
+	for n := range int64(300) { // more alternatives than one byte can number
 		many.Open["n"] = append(many.Open["n"], cellmerge.Alternative{Value: number(1000 - n), By: tx(1, uint64(n))})
 	}
-	rows := map[string]cellmerge.Row{"several": several, "hidden": hidden(rowWith(t, 7)), "both": both, "many": many}
-	s := empty(t).with(t, state.Edit{Key: []byte("many"), Value: rowWith(t, 1)}, state.Edit{Key: []byte("several"), Value: rowWith(t, 1)})
+	rows := map[string]cellmerge.Row{"several": several, "hidden": hiddenRow(rowWith(t, 7)), "both": both, "many": many}
+	s := emptySnapshot(t).with(t, state.Edit{Key: []byte("many"), Value: rowWith(t, 1)},
+		state.Edit{Key: []byte("several"), Value: rowWith(t, 1)})
 	if isOpen, err := conflicts.AnyOpen(ctx, s.Tree); isOpen || err != nil || s.conflictSet(t).IsWatching() {
 		t.Errorf("without records open is %v, %v", isOpen, err)
 	}
@@ -166,7 +169,7 @@ func TestRowsRoundTrip(t *testing.T) {
 }
 
 func TestTheTableSaysWhatIsShown(t *testing.T) {
-	s := empty(t).withRows(t, map[string]cellmerge.Row{"row": openIn(1, 2)})
+	s := emptySnapshot(t).withRows(t, map[string]cellmerge.Row{"row": conflictBetween(1, 2)})
 	for shown, want := range map[int64]cellmerge.Cell{5: {{Value: number(5), By: tx(1, 0)}, {Value: number(2), By: tx(2, 0)}}, 2: nil} {
 		got, err := conflicts.Row(t.Context(), s.with(t, state.Edit{Key: []byte("row"), Value: rowWith(t, shown)}).Tree, "row")
 		must.Do(t, err)
@@ -181,7 +184,7 @@ func TestStandingsRoundTrip(t *testing.T) {
 		tx(2, 0):   {Decision: cellmerge.Decision{Round: 1, Said: cellmerge.Done}},
 		tx(3, 0):   {Decision: cellmerge.Decision{Round: 1 << 40, Said: cellmerge.GivenUp}, IsAbsent: true},
 	}
-	s := empty(t)
+	s := emptySnapshot(t)
 	k := s.conflictSet(t)
 	for tx, standing := range want {
 		k.SetStatus(tx, standing)
@@ -192,19 +195,20 @@ func TestStandingsRoundTrip(t *testing.T) {
 }
 
 func TestDiffering(t *testing.T) {
-	rewritten := openIn(1, 2)
+	rewritten := conflictBetween(1, 2)
 	rewritten.Open["n"][1].By = tx(7, 7)
-	a := empty(t).withRows(t, map[string]cellmerge.Row{"same": openIn(3, 4), "open": openIn(1, 2), "hidden": hidden(rowWith(t, 1))})
+	a := emptySnapshot(t).withRows(t, map[string]cellmerge.Row{"same": conflictBetween(3, 4), "open": conflictBetween(1, 2),
+		"hidden": hiddenRow(rowWith(t, 1))})
 	for name, rows := range map[string]map[string]cellmerge.Row{
 		"nothing":              {},
-		"a new cell":           {"new": openIn(1, 2)},
+		"a new cell":           {"new": conflictBetween(1, 2)},
 		"a decision":           {"open": {}},
-		"another value shown":  {"open": openIn(2, 1)},
-		"one more value":       {"open": openIn(1, 2, 3)},
+		"another value shown":  {"open": conflictBetween(2, 1)},
+		"one more value":       {"open": conflictBetween(1, 2, 3)},
 		"another writer":       {"open": rewritten},
-		"hidden fields":        {"hidden": hidden(rowWith(t, 2))},
+		"hidden fields":        {"hidden": hiddenRow(rowWith(t, 2))},
 		"a hidden row is gone": {"hidden": {}},
-		"two rows":             {"open": {}, "new": hidden(rowWith(t, 2))},
+		"two rows":             {"open": {}, "new": hiddenRow(rowWith(t, 2))},
 	} {
 		b := a.withRows(t, rows).with(t, state.Edit{Key: []byte("same"), Value: rowWith(t, 3)})
 		for _, pair := range [][2]snapshot{{a, b}, {b, a}} {
@@ -226,8 +230,8 @@ func TestMalformedRecords(t *testing.T) {
 	}
 	bad := []state.Edit{
 		{Key: cell.Key, Value: rowWith(t, 1)},
-		{Key: cell.Key, Value: changed(cell.Value, 9, 0x83)}, // the length of what it is about
-		{Key: wait.Key, Value: changed(wait.Value, 2, 3)},    // what was said
+		{Key: cell.Key, Value: changed(cell.Value, 9, 0x83)}, // the length of the "about" value
+		{Key: wait.Key, Value: changed(wait.Value, 2, 3)},    // the kind of decision
 		{Key: wait.Key, Value: changed(wait.Value, 3, 4)},    // the flags
 		{Key: wait.Key, Value: append(slices.Clone(wait.Value), 0)},
 		{Key: wait.Key[:len(wait.Key)-1], Value: wait.Value},
@@ -235,13 +239,13 @@ func TestMalformedRecords(t *testing.T) {
 	}
 	for _, e := range records {
 		for n := range len(e.Value) {
-			if !bytes.Equal(e.Key, records[2].Key) { // a hidden row is read like any row, unchecked
+			if !bytes.Equal(e.Key, records[2].Key) { // like any row, a hidden row is not validated
 				bad = append(bad, state.Edit{Key: e.Key, Value: e.Value[:n]})
 			}
 		}
 	}
 	for _, e := range bad {
-		s := empty(t).with(t, e)
+		s := emptySnapshot(t).with(t, e)
 		if _, err := conflicts.Open(t.Context(), s.Tree); err == nil {
 			t.Errorf("a book opens with %x under %x", e.Value, e.Key)
 		}
@@ -251,7 +255,8 @@ func TestMalformedRecords(t *testing.T) {
 	}
 }
 
-// FuzzRecords puts any record among good ones. No reader panics, and what a book has read it can write again.
+// FuzzRecords adds an arbitrary record to valid ones. No reader may panic, and a Set must be able to write
+// back every row that it has read.
 func FuzzRecords(f *testing.F) {
 	good := oneOfEach(f)
 	for _, e := range good {
@@ -263,7 +268,7 @@ func FuzzRecords(f *testing.F) {
 		if state.CheckRow(key, record) != nil {
 			return
 		}
-		ctx, before := t.Context(), empty(t).with(t, good...)
+		ctx, before := t.Context(), emptySnapshot(t).with(t, good...)
 		s := before.with(t, state.Edit{Key: key, Value: record})
 		conflicts.HoldsValues(key, record)
 		_, _ = conflicts.Row(ctx, s.Tree, "row")
@@ -279,7 +284,7 @@ func FuzzRecords(f *testing.F) {
 			return
 		}
 		for _, row := range k.Rows() {
-			again := empty(t).withRows(t, map[string]cellmerge.Row{row: k.Row(row)})
+			again := emptySnapshot(t).withRows(t, map[string]cellmerge.Row{row: k.Row(row)})
 			wantEqual(t, "written again", again.conflictSet(t).Row(row).Open, k.Row(row).Open)
 		}
 	})

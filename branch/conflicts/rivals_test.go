@@ -11,7 +11,7 @@ import (
 	"aergo/table/value"
 )
 
-// withRival returns a row of batch 1 that lists a row of batch 2.
+// withRival returns a row created by batch 1, which lists a rival row created by batch 2.
 func withRival(shown, listed []byte) cellmerge.Row {
 	return cellmerge.Row{Open: map[string]cellmerge.Cell{cellmerge.Existence: {{Value: shown, By: tx(1, 0)}, {Value: listed, By: tx(2, 0)}}}}
 }
@@ -21,7 +21,7 @@ func TestRivalsAreStoredAsRows(t *testing.T) {
 	listed, err := rowcodec.Append(nil, []value.Field{{Name: "about", Enc: number(1)}, {Name: "value", Enc: number(2)}})
 	must.Do(t, err)
 	want := withRival(cellmerge.Present(), listed)
-	s := empty(t).withRows(t, map[string]cellmerge.Row{"row": want})
+	s := emptySnapshot(t).withRows(t, map[string]cellmerge.Row{"row": want})
 	got, err := conflicts.RecordedRow(t.Context(), s.Tree, "row")
 	must.Do(t, err)
 	wantEqual(t, "the row", got, want)
@@ -50,7 +50,7 @@ func TestOnlyWholeRowsDecideBetweenRivals(t *testing.T) {
 		"a call that deletes":  {from: open, effect: execution.Effect{Kind: execution.EffectDelete}, isCall: true, want: deleted},
 		"a call that creates":  {from: deleted, effect: set, isCall: true, want: open},
 	} {
-		k := empty(t).withRows(t, map[string]cellmerge.Row{"row": c.from}).conflictSet(t)
+		k := emptySnapshot(t).withRows(t, map[string]cellmerge.Row{"row": c.from}).conflictSet(t)
 		c.effect.Key = []byte("row")
 		if c.isCall {
 			k.ApplyCall(&c.effect)

@@ -17,19 +17,20 @@ import (
 // Set holds the conflict records of a state, and keeps them up to date while transactions run. It is not safe
 // for concurrent use, except for calls of Watches while nothing modifies it.
 //
-// A state may have any number of open cells, so a Set reads those of a row when it is first asked about that
-// row. As with a bufio.Scanner, the first error is kept: callers must check Err before they use the answers.
+// A state may have any number of open cells, so a Set reads the cells of a row when it is first asked about
+// that row. As with a bufio.Scanner, the first error is kept: callers must check Err before they use the
+// answers.
 type Set struct {
 	ctx  context.Context
 	tree state.Tree
 	err  atomic.Pointer[error]
 
-	rows       map[string]cellmerge.Row // rows read or modified so far; Fields is set only for hidden rows
-	isComplete bool                     // rows has every row with open cells
-	statuses   map[cellmerge.Tx]Status
-	ending     map[string][]cellmerge.Tx // by row, the transactions that an edit gives up; fixed by Open
-	// indexed is the state that was opened, if it has the index of waiting transactions. Then statuses has
-	// only the modified statuses, and ending is empty.
+	rows        map[string]cellmerge.Row // rows read or modified so far; Fields is set only for hidden rows
+	isComplete  bool                     // rows has every row with open cells
+	statuses    map[cellmerge.Tx]Status
+	endedByEdit map[string][]cellmerge.Tx // by row, the waiting transactions that an edit abandons; fixed by Open
+	// indexed is the state that was opened, if it has the index of waiting transactions. In that case
+	// statuses holds only the modified statuses, and endedByEdit is empty.
 	indexed *state.Tree
 
 	stored  map[string][]state.Edit // for each modified row, its records in the state
@@ -49,7 +50,7 @@ const (
 // Open returns the conflict records of a state. The Set reads with ctx.
 func Open(ctx context.Context, tree state.Tree) (*Set, error) {
 	k := &Set{
-		ctx: ctx, tree: tree, rows: map[string]cellmerge.Row{}, ending: map[string][]cellmerge.Tx{},
+		ctx: ctx, tree: tree, rows: map[string]cellmerge.Row{}, endedByEdit: map[string][]cellmerge.Tx{},
 		stored: map[string][]state.Edit{}, changed: map[cellmerge.Tx]Status{},
 	}
 	records, err := countRecords(ctx, tree, cellPrefix)
@@ -73,13 +74,14 @@ func Open(ctx context.Context, tree state.Tree) (*Set, error) {
 	k.statuses, err = Statuses(ctx, tree)
 	for tx, s := range k.statuses {
 		if s.Waits() && s.EndsByEdit {
-			k.ending[s.Row] = append(k.ending[s.Row], tx)
+			k.endedByEdit[s.Row] = append(k.endedByEdit[s.Row], tx)
 		}
 	}
 	return k, cmp.Or(k.Err(), err)
 }
 
-// ReadFrom makes the Set read with another context, from a later state that has all of its Edits.
+// ReadFrom makes the Set read from tree with ctx from now on. tree must be a later state to which all the
+// Set's Edits have been applied.
 func (k *Set) ReadFrom(ctx context.Context, tree state.Tree) {
 	k.ctx = ctx
 	if !k.isComplete {
@@ -135,8 +137,8 @@ func (k *Set) readAll() {
 	}
 }
 
-// RecordedRows is RecordedRow for many rows. If they are a good part of the rows with open cells, it reads
-// all records in order, which is cheaper than searching for each.
+// RecordedRows is like RecordedRow for many rows. If they make up a large share of the rows with open cells,
+// it reads all records in order, which is cheaper than searching for each.
 func RecordedRows(ctx context.Context, tree state.Tree, rows []string) (map[string]cellmerge.Row, error) {
 	records, err := countRecords(ctx, tree, cellPrefix)
 	if err != nil {
@@ -183,10 +185,10 @@ func (k *Set) Status(tx cellmerge.Tx) Status {
 	return s
 }
 
-// endingWith returns the transactions that an edit of row may give up, as of Open.
+// endingWith returns the waiting transactions that an edit of row may abandon, as of the call of Open.
 func (k *Set) endingWith(row string) []cellmerge.Tx {
 	if k.indexed == nil {
-		return k.ending[row]
+		return k.endedByEdit[row]
 	}
 	txs, err := heldTxs(k.ctx, *k.indexed, endingPrefix(row))
 	k.fail(err)
@@ -195,7 +197,7 @@ func (k *Set) endingWith(row string) []cellmerge.Tx {
 
 // IsWatching reports whether Watches may be true for any row.
 func (k *Set) IsWatching() bool {
-	return !k.isComplete || k.indexed != nil || len(k.rows)+len(k.ending) > 0
+	return !k.isComplete || k.indexed != nil || len(k.rows)+len(k.endedByEdit) > 0
 }
 
 // Watches reports whether effects on row must be passed to ApplyEdit or ApplyCall.
@@ -223,7 +225,8 @@ func (k *Set) SetRow(row string, r cellmerge.Row) {
 		r.Fields = nil
 	}
 
-	// Unless all rows have been read, an empty entry keeps a closed row from being read again.
+	// Unless all rows have been read, a row whose conflicts are all resolved keeps an empty entry, so that
+	// its old records are not read again.
 	k.rows[row] = r
 	if r.Open == nil && k.isComplete {
 		delete(k.rows, row)
@@ -320,8 +323,9 @@ func (k *Set) Edits() []state.Edit {
 	return edits
 }
 
-// Disputes returns the open conflicts of a state, including those of edition 1, sorted by row and field. Each
-// cell comes with the transactions whose values it lists but does not show, or that wait because of it.
+// Disputes returns the open conflicts of a state, including conflicts recorded by edition 1, sorted by row
+// and field. Each cell comes with the transactions whose values it lists but does not show, or that wait
+// because of it.
 func Disputes(ctx context.Context, tree state.Tree) ([]conflictsv1.Dispute, error) {
 	out, err := conflictsv1.List(ctx, tree)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"aergo/table/execution"
 )
 
-// brief names each edit by its kind of record, with a minus before a deletion.
-func brief(edits []state.Edit) (out string) {
+// summarizeEdits lists the kind of record of each edit, after "-" for a deletion and "+" for a write.
+func summarizeEdits(edits []state.Edit) (out string) {
 	for _, e := range edits {
 		sign := "+"
 		if e.Delete {
@@ -26,7 +26,7 @@ func brief(edits []state.Edit) (out string) {
 
 func TestEditsAreWhatHasChanged(t *testing.T) {
 	waits := conflicts.Status{IsAbsent: true, Row: "open", Field: "n"}
-	s := empty(t).withRows(t, map[string]cellmerge.Row{"open": openIn(1, 2, 3), "hidden": hidden(rowWith(t, 1))})
+	s := emptySnapshot(t).withRows(t, map[string]cellmerge.Row{"open": conflictBetween(1, 2, 3), "hidden": hiddenRow(rowWith(t, 1))})
 	k := s.conflictSet(t)
 	k.SetStatus(tx(4, 0), waits)
 	s = s.with(t, k.Edits()...)
@@ -35,13 +35,13 @@ func TestEditsAreWhatHasChanged(t *testing.T) {
 		want string
 	}{
 		"nothing":           {func(*conflicts.Set) {}, ""},
-		"the same row":      {func(k *conflicts.Set) { k.SetRow("open", openIn(1, 2, 3)) }, ""},
+		"the same row":      {func(k *conflicts.Set) { k.SetRow("open", conflictBetween(1, 2, 3)) }, ""},
 		"a closed row":      {func(k *conflicts.Set) { k.SetRow("closed", cellmerge.Row{Fields: rowWith(t, 1)}) }, ""},
-		"there and back":    {func(k *conflicts.Set) { k.SetRow("open", cellmerge.Row{}); k.SetRow("open", openIn(1, 2, 3)) }, ""},
-		"one value":         {func(k *conflicts.Set) { k.SetRow("open", openIn(1, 5, 3)) }, "+cell"},
-		"one value fewer":   {func(k *conflicts.Set) { k.SetRow("open", openIn(1, 2)) }, "-cell"},
+		"there and back":    {func(k *conflicts.Set) { k.SetRow("open", cellmerge.Row{}); k.SetRow("open", conflictBetween(1, 2, 3)) }, ""},
+		"one value":         {func(k *conflicts.Set) { k.SetRow("open", conflictBetween(1, 5, 3)) }, "+cell"},
+		"one value fewer":   {func(k *conflicts.Set) { k.SetRow("open", conflictBetween(1, 2)) }, "-cell"},
 		"a decision":        {func(k *conflicts.Set) { k.SetRow("open", cellmerge.Row{}) }, "-cell-cell-cell"},
-		"hidden fields":     {func(k *conflicts.Set) { k.SetRow("hidden", hidden(rowWith(t, 2))) }, "+hide"},
+		"hidden fields":     {func(k *conflicts.Set) { k.SetRow("hidden", hiddenRow(rowWith(t, 2))) }, "+hide"},
 		"a deletion stands": {func(k *conflicts.Set) { k.SetRow("hidden", cellmerge.Row{}) }, "-cell-cell-hide"},
 		"the same standing": {func(k *conflicts.Set) { k.SetStatus(tx(4, 0), waits) }, ""},
 		"no standing":       {func(k *conflicts.Set) { k.SetStatus(tx(4, 0), conflicts.Status{}) }, "-wait"},
@@ -51,8 +51,8 @@ func TestEditsAreWhatHasChanged(t *testing.T) {
 		k := s.conflictSet(t)
 		c.do(k)
 		edits := k.Edits()
-		wantEqual(t, name, brief(edits), c.want)
-		wantEqual(t, name+", asked again", brief(k.Edits()), "")
+		wantEqual(t, name, summarizeEdits(edits), c.want)
+		wantEqual(t, name+", asked again", summarizeEdits(k.Edits()), "")
 		again := s.with(t, edits...).conflictSet(t)
 		wantEqual(t, name+", rows", again.Rows(), k.Rows())
 		for _, row := range k.Rows() {
@@ -63,7 +63,7 @@ func TestEditsAreWhatHasChanged(t *testing.T) {
 }
 
 func TestWhatIsGivenUpCanStillBeDone(t *testing.T) {
-	k := empty(t).conflictSet(t)
+	k := emptySnapshot(t).conflictSet(t)
 	k.SetStatus(tx(1, 0), conflicts.Status{IsAbsent: true, EndsByEdit: true, Row: "row", Field: "n"})
 	givenUp := conflicts.Status{Decision: cellmerge.Decision{Round: 1, Said: cellmerge.GivenUp}, IsAbsent: true}
 	done := conflicts.Status{Decision: cellmerge.Decision{Round: 2, Said: cellmerge.Done}}
@@ -77,7 +77,7 @@ func TestWhatIsGivenUpCanStillBeDone(t *testing.T) {
 }
 
 func TestWritesDecideAndCallsDoNot(t *testing.T) {
-	s := empty(t).withRows(t, map[string]cellmerge.Row{"row": openIn(1, 2)})
+	s := emptySnapshot(t).withRows(t, map[string]cellmerge.Row{"row": conflictBetween(1, 2)})
 	k := s.conflictSet(t)
 	k.SetStatus(tx(4, 0), conflicts.Status{IsAbsent: true, EndsByEdit: true, Row: "row", Field: "n"})
 	s = s.with(t, k.Edits()...)
@@ -111,9 +111,9 @@ func TestWritesDecideAndCallsDoNot(t *testing.T) {
 }
 
 func TestDisputesAndBatches(t *testing.T) {
-	open := openIn(1, 3, 2)
-	open.Open["n"] = append(open.Open["n"], cellmerge.Alternative{Value: number(9)}) // by nobody in particular
-	s := empty(t).withRows(t, map[string]cellmerge.Row{"a": open, "b": hidden(rowWith(t, 1))})
+	open := conflictBetween(1, 3, 2)
+	open.Open["n"] = append(open.Open["n"], cellmerge.Alternative{Value: number(9)}) // a value without a writer
+	s := emptySnapshot(t).withRows(t, map[string]cellmerge.Row{"a": open, "b": hiddenRow(rowWith(t, 1))})
 	k := s.conflictSet(t)
 	k.SetStatus(tx(4, 0), conflicts.Status{IsAbsent: true, Row: "a", Field: "n"})
 	k.SetStatus(tx(5, 0), conflicts.Status{
@@ -150,7 +150,7 @@ func TestHolds(t *testing.T) {
 }
 
 func TestReplace(t *testing.T) {
-	replaced := openIn(1, 2)
+	replaced := conflictBetween(1, 2)
 	replaced.Open["n"][1].Value = number(0)
 	keep := func(_ string, enc []byte) []byte { return enc }
 	zero := func(string, []byte) []byte { return number(0) }
@@ -165,17 +165,17 @@ func TestReplace(t *testing.T) {
 		by        func(string, []byte) []byte
 		edits     string
 	}{
-		"nothing":      {openIn(1, 2), openIn(1, 2), keep, ""},
-		"one value":    {openIn(1, 2), replaced, second, "+cell"},
-		"all values":   {openIn(1, 2), cellmerge.Row{}, zero, "-cell-cell"},
-		"a hidden row": {hidden(rowWith(t, 7)), hidden(rowWith(t, 0)), zero, "+hide"},
+		"nothing":      {conflictBetween(1, 2), conflictBetween(1, 2), keep, ""},
+		"one value":    {conflictBetween(1, 2), replaced, second, "+cell"},
+		"all values":   {conflictBetween(1, 2), cellmerge.Row{}, zero, "-cell-cell"},
+		"a hidden row": {hiddenRow(rowWith(t, 7)), hiddenRow(rowWith(t, 0)), zero, "+hide"},
 	} {
-		s := empty(t).withRows(t, map[string]cellmerge.Row{"row": c.was})
+		s := emptySnapshot(t).withRows(t, map[string]cellmerge.Row{"row": c.was})
 		was, err := conflicts.RecordedRow(t.Context(), s.Tree, "row")
 		must.Do(t, err)
 		edits := conflicts.Replace("row", was, c.want.Fields, c.by)
-		wantEqual(t, name, brief(edits), c.edits)
+		wantEqual(t, name, summarizeEdits(edits), c.edits)
 		wantEqual(t, name+", what it was given", was, c.was)
-		wantEqual(t, name+", root", s.with(t, edits...).Root(), empty(t).withRows(t, map[string]cellmerge.Row{"row": c.want}).Root())
+		wantEqual(t, name+", root", s.with(t, edits...).Root(), emptySnapshot(t).withRows(t, map[string]cellmerge.Row{"row": c.want}).Root())
 	}
 }

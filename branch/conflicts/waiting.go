@@ -12,23 +12,24 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// Statuses are stored by transaction, but an edit has to find those that wait because of its row. So from
-// edition 3 on, a state with more statuses than are cheap to read has an index of the waiting transactions:
+// Statuses are stored by transaction, but an edit has to find the transactions that wait because of its row.
+// So from edition 3 on, a state with more statuses than are cheap to read has an index of the waiting
+// transactions:
 //
 //	KindSystem, "held"                           marks the state as indexed
 //	KindSystem, "held", row, ends, batch, index  a transaction that waits; ends is 1 for EndsByEdit, else 0
 //
-// The invariant is that a marked state has exactly one entry for each waiting transaction, also in the middle
+// The invariant is that a marked state has exactly one entry for each waiting transaction, even in the middle
 // of a block: a Set updates the entries with the statuses. Only Reindex adds or removes the mark.
 
 const heldPrefix = string(byte(key.KindSystem)) + "held"
 
-// heldRecord is the value of the mark and of each entry, an empty array.
+// heldRecord returns the value of the index's mark and of each of its entries: an empty array.
 func heldRecord() []byte { return object.AppendArray(nil, 0) }
 
 func endingPrefix(row string) string { return heldPrefix + rowID(row) + "\x01" }
 
-// heldKey returns the key of the entry for a status, or nil if tx does not wait.
+// heldKey returns the key of the index entry for tx with status s, or nil if tx does not wait.
 func heldKey(tx cellmerge.Tx, s Status) []byte {
 	if !s.Waits() {
 		return nil
@@ -40,7 +41,7 @@ func heldKey(tx cellmerge.Tx, s Status) []byte {
 	return append([]byte(prefix), waitKey(tx)[len(waitPrefix):]...)
 }
 
-// heldEdits returns the edits of the index for a status that changes.
+// heldEdits returns the edits that update the index when the status of tx changes from was to is.
 func heldEdits(tx cellmerge.Tx, was, is Status) (edits []state.Edit) {
 	from, to := heldKey(tx, was), heldKey(tx, is)
 	if bytes.Equal(from, to) {
@@ -94,7 +95,7 @@ func Reindex(ctx context.Context, tree state.Tree) (edits []state.Edit, err erro
 	return edits, err
 }
 
-// heldTxs returns the transactions of the entries that begin with prefix, ascending.
+// heldTxs returns the transactions of the index entries whose keys begin with prefix, ascending.
 func heldTxs(ctx context.Context, tree state.Tree, prefix string) (txs []cellmerge.Tx, err error) {
 	err = each(ctx, tree, prefix, func(k, _ []byte) error {
 		tx, err := decodeTx(k[min(len(k), len(endingPrefix(""))):])
@@ -105,13 +106,14 @@ func heldTxs(ctx context.Context, tree state.Tree, prefix string) (txs []cellmer
 	return txs, err
 }
 
-// WaitingOn returns the transactions that wait because of a row, ascending. The empty row stands for those
-// that wait though no row is in their way. The state must be indexed.
+// WaitingOn returns the transactions that wait because of a row, ascending. An empty row selects the waiting
+// transactions that no row blocks. The state must be indexed.
 func WaitingOn(ctx context.Context, tree state.Tree, row string) ([]cellmerge.Tx, error) {
 	return heldTxs(ctx, tree, heldPrefix+rowID(row))
 }
 
-// CountWaiting returns the number of transactions that wait because of a row, and of the others that wait.
+// CountWaiting returns how many transactions are waiting because of a conflict in some row, and how many are
+// waiting without such a row.
 func CountWaiting(ctx context.Context, tree state.Tree) (withRow, withoutRow uint64, err error) {
 	isIndexed, err := IsIndexed(ctx, tree)
 	if err != nil {
@@ -143,10 +145,10 @@ func StatusOf(ctx context.Context, tree state.Tree, tx cellmerge.Tx) (Status, er
 	return decodeStatus(record)
 }
 
-// errSkip ends a diff that is to go on behind the current batch.
+// errSkip stops a diff so that it can resume after the current batch.
 var errSkip = errors.New("skip the batch")
 
-// maxSkippedRecords is the number of unwanted records after which a seek is cheaper than reading on.
+// maxSkippedRecords is the number of unwanted records after which a seek is cheaper than further reading.
 const maxSkippedRecords = 16
 
 // DifferingStatuses returns the transactions whose statuses differ between two states, ascending. If isWanted

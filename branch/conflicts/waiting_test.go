@@ -21,13 +21,13 @@ func (s snapshot) reindexed(t *testing.T) snapshot {
 	return s.with(t, edits...)
 }
 
-// The model is a state that is never indexed, whose Set reads all statuses. Indexing it anew has to give the
-// state whose index was updated step by step.
+// The model is a state that is never indexed, so its Set reads all statuses. Indexing the model from scratch
+// must give the same state as updating the index step by step.
 func TestTheIndexOfWaitingTransactionsChangesNoAnswer(t *testing.T) {
 	random.Each(t, 3, func(t *testing.T, seed uint64) {
 		r, ctx := rand.New(rand.NewPCG(seed, 0)), t.Context()
 		rows := []string{"", "a", "b", "c", "d", "e"}
-		model, indexed := empty(t), empty(t)
+		model, indexed := emptySnapshot(t), emptySnapshot(t)
 		for round, isWanted := range []bool{true, true, true, false} {
 			sets := [...]*conflicts.Set{model.conflictSet(t), indexed.conflictSet(t)}
 			for i := range 600 {
@@ -64,7 +64,7 @@ func TestTheIndexOfWaitingTransactionsChangesNoAnswer(t *testing.T) {
 	})
 }
 
-// checkLookups compares the lookups in an indexed state with all its statuses.
+// checkLookups compares the lookups in an indexed state with a scan of all its statuses.
 func checkLookups(t *testing.T, s snapshot, row string) {
 	all, err := conflicts.Statuses(t.Context(), s.Tree)
 	must.Do(t, err)
@@ -78,7 +78,7 @@ func checkLookups(t *testing.T, s snapshot, row string) {
 		t.Errorf("%d wait on %q, want %d", len(got), row, len(want))
 	}
 	isSecond := func(batch object.Hash) bool { return batch[0] == 2 }
-	got, err = conflicts.DifferingStatuses(t.Context(), s.Tree, empty(t).Tree, isSecond)
+	got, err = conflicts.DifferingStatuses(t.Context(), s.Tree, emptySnapshot(t).Tree, isSecond)
 	must.Do(t, err)
 	if want := where(func(id cellmerge.Tx) bool { return isSecond(id.Batch) }); !slices.Equal(got, want) {
 		t.Errorf("%d statuses of the second batch differ, want %d", len(got), len(want))

@@ -35,7 +35,7 @@ import (
 // Cell names a field of a row by the row's state key, or the row as a whole by an empty field.
 type Cell struct{ Key, Field string }
 
-// Row returns the row as a whole.
+// Row returns the Cell that stands for the whole row of c: the same key with an empty field.
 func (c Cell) Row() Cell { return Cell{Key: c.Key} }
 
 // Compare orders cells by their rows and fields.
@@ -52,7 +52,7 @@ type Dispute struct {
 
 // ExcludedTx is a transaction that was excluded because of a dispute.
 type ExcludedTx struct {
-	Head  object.Hash // source head of the merge that brought it, or zero
+	Head  object.Hash // source head of the merge that brought the transaction, or zero
 	Batch object.Hash
 	Index uint64
 }
@@ -62,7 +62,7 @@ func (l ExcludedTx) Compare(other ExcludedTx) int {
 	return cmp.Or(bytes.Compare(l.Head[:], other.Head[:]), bytes.Compare(l.Batch[:], other.Batch[:]), cmp.Compare(l.Index, other.Index))
 }
 
-// CellTx is a transaction with a cell at which it was left out.
+// CellTx pairs an excluded transaction with a cell that caused its exclusion.
 type CellTx struct {
 	Cell
 	ExcludedTx
@@ -73,7 +73,8 @@ func (a CellTx) Compare(other CellTx) int {
 	return cmp.Or(a.Cell.Compare(other.Cell), a.ExcludedTx.Compare(other.ExcludedTx))
 }
 
-// MaxLeftOut bounds the transactions in the record of a dispute. Further ones are not recorded.
+// MaxLeftOut bounds the number of transactions in the record of a dispute. Further transactions are not
+// recorded.
 const MaxLeftOut = 512
 
 // maxDecisions bounds the disputes in a record of decisions.
@@ -82,7 +83,8 @@ const maxDecisions = 64
 // Cell returns the cell that the dispute is about.
 func (d *Dispute) Cell() Cell { return Cell{string(d.Key), d.Field} }
 
-// AddHeads adds the heads that the cell's value does not reflect to a set.
+// AddHeads adds to a set the source heads of the dispute's excluded transactions. The cell's value does not
+// reflect these heads.
 func (d *Dispute) AddHeads(to map[object.Hash]bool) {
 	for _, left := range d.Left {
 		to[left.Head] = true
@@ -94,7 +96,7 @@ const (
 	decisionPrefix = string(byte(key.KindSystem)) + "said"
 )
 
-// stateKey returns the key of the cell's record of a kind.
+// stateKey returns the key of the cell's record under prefix, which is openPrefix or decisionPrefix.
 func (c Cell) stateKey(prefix string) []byte {
 	id := object.Sum(c.append(object.AppendArray(nil, 2)))
 	return append([]byte(prefix), id[:]...)
@@ -121,7 +123,7 @@ func (l ExcludedTx) append(dst []byte) []byte {
 	return object.AppendUint(dst, l.Index)
 }
 
-func readLeftOut(r *object.Reader) ExcludedTx {
+func readExcludedTx(r *object.Reader) ExcludedTx {
 	r.ArrayOf(3)
 	return ExcludedTx{Head: r.Hash(), Batch: r.Hash(), Index: r.UintMax(object.MaxBatchItems)}
 }
@@ -132,7 +134,7 @@ func decode(data []byte) (Dispute, error) {
 	c := readCell(r)
 	d := Dispute{Key: []byte(c.Key), Field: c.Field}
 	for n := r.Array(len(data)); n > 0 && r.Err() == nil; n-- {
-		d.Left = append(d.Left, readLeftOut(r))
+		d.Left = append(d.Left, readExcludedTx(r))
 	}
 	err := r.End()
 	if err == nil && len(d.Left) == 0 {
@@ -162,7 +164,7 @@ func List(ctx context.Context, tree state.Tree) ([]Dispute, error) {
 	return out, err
 }
 
-// Removal returns the edits that take all records out of a state, in the order of keys.
+// Removal returns the edits that delete all of this package's records from a state, in key order.
 func Removal(ctx context.Context, tree state.Tree) (edits []state.Edit, err error) {
 	for _, prefix := range []string{openPrefix, decisionPrefix} {
 		err := tree.Range(ctx, []byte(prefix), prefixEnd(prefix), func(k, _ []byte) error {
@@ -197,7 +199,7 @@ func decodeDecisions(data []byte) (decisionRecord, error) {
 	r.ArrayOf(3)
 	s := decisionRecord{cell: readCell(r)}
 	for n := r.Array(len(data)); n > 0 && r.Err() == nil; n-- {
-		s.disputes = append(s.disputes, readLeftOut(r))
+		s.disputes = append(s.disputes, readExcludedTx(r))
 	}
 	if err := r.End(); err != nil {
 		return s, fmt.Errorf("record of a resolution: %w", err)
@@ -238,12 +240,12 @@ func Lookup(ctx context.Context, c Cell, trees ...state.Tree) (CellRecords, erro
 	return k, nil
 }
 
-// HasMore reports whether k has decisions that than lacks.
-func (k CellRecords) HasMore(than CellRecords) bool {
-	return slices.ContainsFunc(k.Said, func(d ExcludedTx) bool { return !slices.Contains(than.Said, d) })
+// HasMore reports whether k has decisions that other lacks.
+func (k CellRecords) HasMore(other CellRecords) bool {
+	return slices.ContainsFunc(k.Said, func(d ExcludedTx) bool { return !slices.Contains(other.Said, d) })
 }
 
-// DecidedSince returns the cells whose decisions in tree differ from those in earlier.
+// DecidedSince returns the cells whose decision record in tree is new or changed since the state earlier.
 func DecidedSince(ctx context.Context, earlier, tree state.Tree) ([]Cell, error) {
 	var out []Cell
 	within := state.Span{From: []byte(decisionPrefix), To: prefixEnd(decisionPrefix)}

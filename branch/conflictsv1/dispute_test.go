@@ -9,7 +9,7 @@ import (
 	"aergo/table/execution"
 )
 
-// FuzzDispute reads records: what is accepted has one encoding.
+// FuzzDispute checks that every record that decodes has exactly one encoding.
 func FuzzDispute(f *testing.F) {
 	for _, d := range []Dispute{
 		{Key: []byte{3, 2, 't', 0, 2, 'a', 0}, Field: "v", Left: []ExcludedTx{{Head: object.Hash{1}, Batch: object.Hash{2}, Index: 3}}},
@@ -32,7 +32,7 @@ func FuzzDispute(f *testing.F) {
 	})
 }
 
-// TestDisputesAreKept opens disputes, decides some in each way, and compares what is left.
+// TestDisputesAreKept opens disputes, ends some of them in each possible way, and checks which remain.
 func TestDisputesAreKept(t *testing.T) {
 	k := NewSet()
 	tx := ExcludedTx{Head: object.Hash{1}, Batch: object.Hash{2}, Index: 3}
@@ -40,9 +40,9 @@ func TestDisputesAreKept(t *testing.T) {
 		k.Add(c, tx)
 	}
 	k.Add(Cell{"c", "v"}, ExcludedTx{Batch: object.Hash{9}})
-	k.Touch([]byte("a"), execution.PartField, "v", execution.Write) // the field, and that the row is wanted
-	k.Touch([]byte("b"), execution.PartField, "v", execution.Read)  // looks only
-	k.Drop(tx.Batch, tx.Index)                                      // all that is about it
+	k.Touch([]byte("a"), execution.PartField, "v", execution.Write) // decides the field, and that the row stays
+	k.Touch([]byte("b"), execution.PartField, "v", execution.Read)  // a read decides nothing
+	k.Drop(tx.Batch, tx.Index)                                      // removes tx from every dispute
 	k.Add(Cell{"a", "w"}, tx)
 	left := map[Cell]int{}
 	for c, d := range k.open {
@@ -51,8 +51,8 @@ func TestDisputesAreKept(t *testing.T) {
 	if want := map[Cell]int{{"a", "w"}: 1, {"c", "v"}: 1}; !reflect.DeepEqual(left, want) {
 		t.Errorf("in dispute are %v, want %v", left, want)
 	}
-	// Five cells were in dispute. Somebody has decided about a row, which ends the disputes about its fields,
-	// and about a field.
+	// Five cells were in dispute. Two decisions are recorded as well: one about a row, which ends the
+	// disputes about its fields, and one about a field.
 	if n := len(k.Edits()); n != 7 {
 		t.Errorf("%d records change, want 7", n)
 	}

@@ -9,7 +9,7 @@ import (
 	"aergo/repo/state/key"
 )
 
-// namedRows is how many rows an error names.
+// namedRows is the maximum number of rows that an error message names.
 const namedRows = 5
 
 // DescribeRows names, for an error message, the rows at which transactions are excluded, each with the

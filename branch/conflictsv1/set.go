@@ -39,7 +39,7 @@ func Open(ctx context.Context, tree state.Tree) (*Set, error) {
 // Count returns how many cells are in open dispute.
 func (k *Set) Count() int { return len(k.open) }
 
-// Add notes that a transaction was left out at a cell.
+// Add records that a transaction was excluded because of the cell c.
 func (k *Set) Add(c Cell, left ExcludedTx) {
 	d := k.open[c]
 	if d == nil {
@@ -53,17 +53,18 @@ func (k *Set) Add(c Cell, left ExcludedTx) {
 	}
 }
 
-// Remove removes the transactions for which over is true from the dispute at c, without recording a decision.
-func (k *Set) Remove(c Cell, over func(ExcludedTx) bool) { k.remove(c, over) }
+// Remove removes the transactions for which match returns true from the dispute at c, without recording a
+// decision.
+func (k *Set) Remove(c Cell, match func(ExcludedTx) bool) { k.remove(c, match) }
 
 // remove implements Remove, and reports whether that closed the dispute.
-func (k *Set) remove(c Cell, over func(ExcludedTx) bool) bool {
+func (k *Set) remove(c Cell, match func(ExcludedTx) bool) bool {
 	d := k.open[c]
 	if d == nil {
 		return false
 	}
 	before := len(d.Left)
-	if d.Left = slices.DeleteFunc(d.Left, over); len(d.Left) == before {
+	if d.Left = slices.DeleteFunc(d.Left, match); len(d.Left) == before {
 		return false
 	}
 	k.changed[c] = true
@@ -76,21 +77,21 @@ func (k *Set) remove(c Cell, over func(ExcludedTx) bool) bool {
 }
 
 // decide is like Remove, but records a decision if that closes the dispute.
-func (k *Set) decide(c Cell, over func(ExcludedTx) bool) {
+func (k *Set) decide(c Cell, match func(ExcludedTx) bool) {
 	d := k.open[c]
 	if d == nil {
 		return
 	}
 	decision := d.Left[len(d.Left)-1]
 	decision.Head = object.Sum(d.encode())
-	if k.remove(c, over) {
+	if k.remove(c, match) {
 		k.decisions[c] = []ExcludedTx{decision}
 	}
 }
 
-func everything(ExcludedTx) bool { return true }
+func matchAll(ExcludedTx) bool { return true }
 
-// DecideByMerge records that a merge decides the cell c, at which it would otherwise leave out a transaction.
+// DecideByMerge records that a merge decides the cell c, which would otherwise exclude the transaction left.
 func (k *Set) DecideByMerge(c Cell, left ExcludedTx) {
 	k.Add(c, left)
 	k.decideAll(c)
@@ -103,10 +104,10 @@ func (k *Set) decideAll(c Cell) {
 	if k.open[c] != nil {
 		end = k.Remove
 	}
-	k.decide(c, everything)
+	k.decide(c, matchAll)
 	for other := range k.open {
 		if c.Field == "" && other.Key == c.Key {
-			end(other, everything)
+			end(other, matchAll)
 		}
 	}
 }
@@ -116,8 +117,8 @@ func (k *Set) AdoptDecisions(c Cell, disputes []ExcludedTx) {
 	k.decisions[c] = disputes[:min(len(disputes), maxDecisions)]
 }
 
-// Replay records an access of tx, a transaction that was left out and is now applied. That decides its cells,
-// even if its own branch has since taken it back.
+// Replay is called for each declared access of tx, an excluded transaction that is being applied after all.
+// It marks the cells that tx changes as decided, even if the branch that tx came from has since reverted tx.
 func (k *Set) Replay(row []byte, part execution.Part, field string, mode execution.Mode, tx ExcludedTx) {
 	whole := part == execution.PartRow && mode == execution.Write
 	if !whole && (part != execution.PartField || mode == execution.Read) {
@@ -140,20 +141,21 @@ func (k *Set) Touch(row []byte, part execution.Part, field string, mode executio
 	c := Cell{Key: string(row)}
 	switch whole := part == execution.PartRow && mode == execution.Write; {
 	case whole, k.open[c] != nil:
-		k.decideAll(c) // the row stays as the edit leaves it
-	case part == execution.PartField && mode == execution.Write: // an addition does not say which value is right
-		k.decide(Cell{c.Key, field}, everything)
+		k.decideAll(c) // the edit's result decides the whole row
+	case part == execution.PartField && mode == execution.Write: // an increment does not choose between the values
+		k.decide(Cell{c.Key, field}, matchAll)
 	}
 }
 
-// Drop notes that a transaction has been given up.
+// Drop records that a transaction has been abandoned. That decides each dispute in which it was the only
+// remaining transaction.
 func (k *Set) Drop(batch object.Hash, index uint64) {
 	for c := range k.open {
 		k.decide(c, func(l ExcludedTx) bool { return l.Batch == batch && l.Index == index })
 	}
 }
 
-// Edits returns what has changed since the last call, in the order of keys.
+// Edits returns the changes to the records since the last call, in key order.
 func (k *Set) Edits() []state.Edit {
 	var edits []state.Edit
 	for c := range k.changed {

@@ -21,8 +21,8 @@ type DecisionFinder struct {
 
 // NewDecisionFinder returns a DecisionFinder for the open disputes of a state.
 func NewDecisionFinder(ctx context.Context, declarer Declarer, tree state.Tree) (*DecisionFinder, error) {
-	book, err := Open(ctx, tree)
-	return &DecisionFinder{declarer: declarer, disputes: book}, err
+	disputes, err := Open(ctx, tree)
+	return &DecisionFinder{declarer: declarer, disputes: disputes}, err
 }
 
 // Decides reports whether tx writes a disputed cell, even with its current value. The cell then counts as

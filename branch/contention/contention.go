@@ -16,7 +16,8 @@ var ErrClaim = errors.New("a cut claims a row that no transaction declares")
 type Stage struct {
 	Transactions []Transaction
 	Rows         []Row
-	// Claimed returns the row that a claim of the tree names, and whether there is one.
+	// Claimed takes the name under which the transaction tree states a row's intermediate value at a cut, and
+	// returns that row's index in Rows. It returns false if the name refers to no row.
 	Claimed func(name dtt.Unit) (row uint32, ok bool)
 }
 
@@ -71,8 +72,8 @@ type Report struct {
 const (
 	MaxFields = 8  // fields per HotRow
 	RootRows  = 16 // rows for the whole block
-	// hotStageRows is the number of rows per stage that count towards the block's totals. A row that misses
-	// this limit in some stage is undercounted.
+	// hotStageRows is how many of each stage's most contended rows count towards the block's totals. A row
+	// that is not among them in some stage is undercounted.
 	hotStageRows = 256
 	// hotRowsMax bounds the rows of all nodes together: with many nodes, each keeps fewer than requested.
 	hotRowsMax = 1 << 18

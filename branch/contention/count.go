@@ -112,12 +112,12 @@ func (h *Counter) summarizeUnits() {
 		for len(run) > 0 {
 			// A transaction's accesses to one unit are adjacent.
 			r, same := run[0], 1
-			var does unitUsage
+			var usage unitUsage
 			for ; ; same++ {
 				mode := run[same-1].Mode
-				does.read = does.read || mode == execution.Read
-				does.delta = does.delta || mode == execution.Delta
-				does.written = does.written || mode == execution.Write
+				usage.read = usage.read || mode == execution.Read
+				usage.delta = usage.delta || mode == execution.Delta
+				usage.written = usage.written || mode == execution.Write
 				if same == len(run) || run[same].Unit != r.Unit {
 					break
 				}
@@ -133,16 +133,16 @@ func (h *Counter) summarizeUnits() {
 			}
 			m := &h.units[u]
 			m.transactions++
-			m.read, m.delta = m.read || does.read, m.delta || does.delta
+			m.read, m.delta = m.read || usage.read, m.delta || usage.delta
 			// A read and a delta by the same transaction amount to a write.
-			m.written = m.written || does.written || does.read && does.delta
+			m.written = m.written || usage.written || usage.read && usage.delta
 			h.touched = append(h.touched, u)
 		}
 		h.upTo = append(h.upTo, uint32(len(h.touched)))
 	}
 }
 
-// findConflicts fills h.slots and h.ends.
+// findConflicts records in h.slots and h.ends the rows at which each transaction of the stage conflicts.
 func (h *Counter) findConflicts() {
 	s := h.stage
 	hasAlone := slices.ContainsFunc(s.Transactions, func(t Transaction) bool { return t.IsAlone })

@@ -11,9 +11,9 @@ import (
 	"aergo/table/execution"
 )
 
-// stage reads transactions on the rows a and b. "a.n= b.n+" writes field n of a and adds to that of b, "a.n?"
-// reads, and "*" runs alone.
-func stage(transactions ...string) *contention.Stage {
+// parseStage builds a stage from descriptions of transactions on the rows a and b. "a.n= b.n+" writes field n
+// of a and adds to field n of b, "a.n?" reads, and "*" runs alone.
+func parseStage(transactions ...string) *contention.Stage {
 	modes := map[byte]execution.Mode{'?': execution.Read, '+': execution.Delta, '=': execution.Write}
 	s := &contention.Stage{Rows: []contention.Row{{Key: []byte("a"), IsContended: true}, {Key: []byte("b"), IsContended: true}}}
 	for _, text := range transactions {
@@ -27,7 +27,7 @@ func stage(transactions ...string) *contention.Stage {
 	return s
 }
 
-// rowsAt writes the rows at which the transactions of a node meet, with their fields and counts.
+// rowsAt formats the rows on which the transactions of a tree node contend, with their fields and counts.
 func rowsAt(h *contention.Report, node int) string {
 	var rows []string
 	for _, c := range h.Counts[node] {
@@ -53,7 +53,7 @@ func TestTransactionsMeetWhereTheyDoNotCommute(t *testing.T) {
 		{[]string{"*", "a.n?"}, 2, "[] 1"},
 	} {
 		counter := contention.NewCounter(dtt.Serial(len(c.transactions)), 4)
-		must.Do(t, counter.Add(stage(c.transactions...)))
+		must.Do(t, counter.Add(parseStage(c.transactions...)))
 		if h := counter.Result(); h.Meeting != c.meeting || rowsAt(h, 0) != c.rows {
 			t.Errorf("%q: %d meet at %q, want %d at %q", c.transactions, h.Meeting, rowsAt(h, 0), c.meeting, c.rows)
 		}
@@ -62,8 +62,8 @@ func TestTransactionsMeetWhereTheyDoNotCommute(t *testing.T) {
 
 func TestTheRootAddsUpItsStages(t *testing.T) {
 	counter := contention.NewCounter(dtt.Even(5, 1), 1)
-	must.Do(t, counter.Add(stage("a.n=", "a.n=")))
-	must.Do(t, counter.Add(stage("a.m=", "a.m= b.n=", "b.n=")))
+	must.Do(t, counter.Add(parseStage("a.n=", "a.n=")))
+	must.Do(t, counter.Add(parseStage("a.m=", "a.m= b.n=", "b.n=")))
 	if got, want := rowsAt(counter.Result(), 0), "a[m n] 4, b[n] 2"; got != want {
 		t.Errorf("they meet at %q, want %q", got, want)
 	}
@@ -72,12 +72,12 @@ func TestTheRootAddsUpItsStages(t *testing.T) {
 func TestEachLeafCountsItsOwn(t *testing.T) {
 	tree := dtt.Par(dtt.Serial(2), dtt.Serial(3))
 	counter := contention.NewCounter(tree, 1)
-	must.Do(t, counter.Add(stage("a.n=", "a.n=", "b.n=", "b.n=", "b.n=")))
+	must.Do(t, counter.Add(parseStage("a.n=", "a.n=", "b.n=", "b.n=", "b.n=")))
 	if h := counter.Result(); rowsAt(h, 1) != "a[n] 2" || rowsAt(h, 2) != "b[n] 3" {
 		t.Errorf("the leaves meet at %q and %q", rowsAt(h, 1), rowsAt(h, 2))
 	}
 
-	if err := contention.NewCounter(tree, 1).Add(stage("a.n=", "a.n=", "b.n=")); err == nil {
+	if err := contention.NewCounter(tree, 1).Add(parseStage("a.n=", "a.n=", "b.n=")); err == nil {
 		t.Error("a leaf goes on behind its stage")
 	}
 }

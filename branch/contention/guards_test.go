@@ -9,7 +9,7 @@ import (
 )
 
 func TestClaimsNameARowOfTheStage(t *testing.T) {
-	s := stage("a.n=", "a.n=")
+	s := parseStage("a.n=", "a.n=")
 	s.Claimed = func(name dtt.Unit) (uint32, bool) { return 0, name == 1 }
 	for unit, want := range map[dtt.Unit]error{1: nil, 2: contention.ErrClaim} {
 		tree := dtt.Halves(dtt.Serial(1), dtt.Serial(1), []dtt.Claim{{Unit: unit}})

@@ -9,7 +9,7 @@ import (
 	"aergo/repo/store"
 )
 
-// A scan that cannot read the tree must not pass off the changed rows as the next ones.
+// A scan that cannot read the tree must fail, and must not yield the changed rows as if they came next.
 func TestScansStopAtAMissingNode(t *testing.T) {
 	own := []Entry{{Key: []byte("b"), Row: Row{Exists: true}}}
 	err := Scan(t.Context(), own, state.New(store.NewMemory(), object.Hash{1}), nil, func(k, _ []byte) (bool, error) {

@@ -28,11 +28,11 @@ type Entry struct {
 	Row
 }
 
-// Changes returns an iterator over changed rows, from the key and in the direction of a Seek.
+// Changes returns an iterator over changed rows that starts at the key of a Seek and moves in its direction.
 type Changes func(execution.Seek) iter.Seq[Entry]
 
-// From iterates over sorted from the key and in the direction of at. It calls rowOf only for the elements
-// that it yields.
+// From iterates over sorted, starting at at.Key and moving backwards if at.Back is set. It calls rowOf only
+// for the elements that it yields.
 func From[E any](at execution.Seek, sorted []E, keyOf func(E) []byte, rowOf func(E) Row) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		i, _ := slices.BinarySearchFunc(sorted, at.Key, func(e E, k []byte) int { return bytes.Compare(keyOf(e), k) })
@@ -53,8 +53,8 @@ func fromEntries(at execution.Seek, sorted []Entry) iter.Seq[Entry] {
 	return From(at, sorted, func(e Entry) []byte { return e.Key }, func(e Entry) Row { return e.Row })
 }
 
-// Scan calls fn for the rows of tree whose keys begin with prefix, with the ascending changes in own laid on
-// top.
+// Scan calls fn for the rows of tree whose keys begin with prefix. The changed rows in own, which must be
+// sorted by key, take precedence over the rows of tree.
 func Scan(ctx context.Context, own []Entry, tree state.Tree, prefix []byte, fn func(k, row []byte) (bool, error)) error {
 	return ScanLazy(ctx, func(at execution.Seek) iter.Seq[Entry] { return fromEntries(at, own) }, tree, prefix, fn)
 }
@@ -120,8 +120,8 @@ func (w walk) stepAmongKeys(at []byte) func() bool {
 	}
 }
 
-// scanFrom calls fn for the rows from start onwards or, if w.isBack, for those before start. own has the
-// changed rows in the same order.
+// scanFrom calls fn for the rows from start onwards or, if w.isBack, for the rows before start in descending
+// order. own yields the changed rows in the same order.
 func (w walk) scanFrom(start []byte, own iter.Seq[Entry], fn func(k, row []byte) (bool, error)) error {
 	more, step := w.start(start)
 	before := -1
@@ -133,7 +133,7 @@ func (w walk) scanFrom(start []byte, own iter.Seq[Entry], fn func(k, row []byte)
 
 	for e := range own {
 		for ; more && bytes.Compare(w.Key(), e.Key) == before; advance() {
-			if goesOn, err := fn(w.Key(), w.Value()); err != nil || !goesOn {
+			if keepGoing, err := fn(w.Key(), w.Value()); err != nil || !keepGoing {
 				return err
 			}
 		}
@@ -141,7 +141,7 @@ func (w walk) scanFrom(start []byte, own iter.Seq[Entry], fn func(k, row []byte)
 			return w.Err()
 		}
 		if e.Exists {
-			if goesOn, err := fn(e.Key, e.Data); err != nil || !goesOn {
+			if keepGoing, err := fn(e.Key, e.Data); err != nil || !keepGoing {
 				return err
 			}
 		}
@@ -151,7 +151,7 @@ func (w walk) scanFrom(start []byte, own iter.Seq[Entry], fn func(k, row []byte)
 	}
 
 	for ; more; advance() {
-		if goesOn, err := fn(w.Key(), w.Value()); err != nil || !goesOn {
+		if keepGoing, err := fn(w.Key(), w.Value()); err != nil || !keepGoing {
 			return err
 		}
 	}
@@ -161,14 +161,15 @@ func (w walk) scanFrom(start []byte, own iter.Seq[Entry], fn func(k, row []byte)
 // Rows is an ordered map of changed rows, with cheap copies. Get and Below treat a nil *Rows as empty. It
 // must not be read while it is modified.
 type Rows struct {
-	// tree is a *rowTree, or nil before the first Set. It is not declared as one, because the compiler would
-	// then compile the generic B-tree again in each of the many packages whose types lead to Rows.
+	// tree is a *rowTree, or nil before the first Set. Its declared type is any because the compiler would
+	// otherwise compile the generic B-tree again in each of the many packages whose types lead to Rows.
 	tree any
 }
 
 type rowTree = btree.Map[string, Row]
 
-// treeOf returns the rows for reading. As a method, its signature would expose rowTree too.
+// treeOf returns the B-tree of c for reading. It is not a method, because a method's signature would expose
+// rowTree too.
 func treeOf(c *Rows) *rowTree {
 	if c.tree == nil {
 		return new(rowTree)
@@ -195,7 +196,8 @@ func (c *Rows) Get(k string) (Row, bool) {
 // Copy returns a snapshot of the rows.
 func (c *Rows) Copy() *Rows { return &Rows{treeOf(c).Copy()} }
 
-// Below returns the rows whose keys begin with prefix, ascending. Rows in above take precedence.
+// Below returns the changed rows whose keys begin with prefix, sorted by key. The map above holds further
+// changed rows, which take precedence over the rows of c.
 func (c *Rows) Below(prefix []byte, above map[string]Row) []Entry {
 	var out []Entry
 	for k, r := range above {
@@ -218,8 +220,8 @@ func (c *Rows) Below(prefix []byte, above map[string]Row) []Entry {
 	return out
 }
 
-// Each returns the Changes for the rows whose keys begin with prefix. The ascending rows in above take
-// precedence.
+// Each returns a [Changes] iterator over the changed rows whose keys begin with prefix. The slice above holds
+// further changed rows, sorted by key, which take precedence over the rows of c.
 func (c *Rows) Each(prefix []byte, above []Entry) Changes {
 	return func(at execution.Seek) iter.Seq[Entry] {
 		along, before := treeOf(c).Ascend, -1
@@ -228,7 +230,7 @@ func (c *Rows) Each(prefix []byte, above []Entry) Changes {
 		}
 
 		return func(yield func(Entry) bool) {
-			above, goesOn := slices.Collect(fromEntries(at, above)), true
+			above, keepGoing := slices.Collect(fromEntries(at, above)), true
 			along(string(at.Key), func(k string, r Row) bool {
 				if at.Back && k == string(at.Key) {
 					return true
@@ -236,17 +238,17 @@ func (c *Rows) Each(prefix []byte, above []Entry) Changes {
 				if !strings.HasPrefix(k, string(prefix)) {
 					return false
 				}
-				for ; goesOn && len(above) > 0 && strings.Compare(string(above[0].Key), k) == before; above = above[1:] {
-					goesOn = yield(above[0])
+				for ; keepGoing && len(above) > 0 && strings.Compare(string(above[0].Key), k) == before; above = above[1:] {
+					keepGoing = yield(above[0])
 				}
-				if goesOn && (len(above) == 0 || string(above[0].Key) != k) {
-					goesOn = yield(Entry{[]byte(k), r})
+				if keepGoing && (len(above) == 0 || string(above[0].Key) != k) {
+					keepGoing = yield(Entry{[]byte(k), r})
 				}
-				return goesOn
+				return keepGoing
 			})
 
-			for ; goesOn && len(above) > 0; above = above[1:] {
-				goesOn = yield(above[0])
+			for ; keepGoing && len(above) > 0; above = above[1:] {
+				keepGoing = yield(above[0])
 			}
 		}
 	}

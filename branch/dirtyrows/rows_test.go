@@ -13,7 +13,8 @@ import (
 	"aergo/table/execution"
 )
 
-// TestBelow has rows of three layers, of which the upper ones count.
+// TestBelow lists the rows under a prefix from several layers of changes. The upper layer must win, and a
+// copy must not see later changes.
 func TestBelow(t *testing.T) {
 	c := &Rows{}
 	for _, k := range []string{"a/1", "a/2", "a/3", "b/1"} {
@@ -37,7 +38,7 @@ func TestBelow(t *testing.T) {
 	}
 }
 
-// TestEachSeeks holds walks from any key, in both directions, to all rows in their order.
+// TestEachSeeks compares iteration from a random key, in both directions, with the sorted list of all rows.
 func TestEachSeeks(t *testing.T) {
 	r := random.New(t)
 	anyKey := func() string { return string([]byte{'a' + byte(r.IntN(3)), byte(r.IntN(8))}[:1+min(r.IntN(5), 1)]) }
@@ -60,7 +61,8 @@ func TestEachSeeks(t *testing.T) {
 	}
 }
 
-// A contract pays the same for a seek however many rows its block has changed.
+// A seek must not scan the changed rows, because a contract pays the same for it however many rows its block
+// has changed.
 func TestASeekPassesNoRows(t *testing.T) {
 	keys, asked := make([]uint16, 1<<16), 0
 	for i := range keys {

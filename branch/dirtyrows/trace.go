@@ -3,7 +3,8 @@ package dirtyrows
 import "bytes"
 
 // Trace records the rows that transactions have read and written. Transactions are deterministic, so if the
-// same reads hold elsewhere, the writes can be copied. A nil *Trace records nothing.
+// rows that they read have the same values in another state, their writes can be copied to that state without
+// running them again. A nil *Trace records nothing.
 type Trace struct {
 	rows   map[string]tracedRow
 	opaque bool
@@ -14,7 +15,7 @@ type tracedRow struct {
 	written       bool
 }
 
-// Read records the value of a row, unless an earlier read has.
+// Read records the value of a row, unless the row has been read before.
 func (t *Trace) Read(k []byte, r Row) {
 	if t == nil {
 		return
@@ -41,8 +42,8 @@ func (t *Trace) Invalidate() {
 	}
 }
 
-// Replay calls set for each written row if get returns the recorded value for each row that was read, and
-// reports whether it did.
+// Replay repeats the recorded writes by calling set for each written row, provided that get returns the
+// recorded value for every row that was read. It reports whether the writes were repeated.
 func (t *Trace) Replay(get func(k []byte) (Row, error), set func(k string, r Row)) (bool, error) {
 	if t == nil || t.opaque {
 		return false, nil

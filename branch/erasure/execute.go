@@ -2,10 +2,11 @@ package erasure
 
 import "aergo/repo/object"
 
-// A block that was made with a value that has since been erased executes as if the erasure's text had been
-// entered instead. Its state is then the replacement of the root in its header, and the costs of its
-// transactions and the hashes of conflicting values may differ. If more differs, the erasure's signature
-// vouches for the block, provided that the signer administers this repository or one that it was cloned from.
+// A block that was made with a value that has since been erased executes as if the erasure's replacement text
+// had been entered instead. The resulting state root is then not the root in the block's header, but the
+// replacement that the erasure lists for that root. The costs of the block's transactions and the hashes of
+// conflicting values may differ too. If anything else differs, the block is accepted on the strength of the
+// erasure's signature, provided that the signer administers this repository or an upstream repository.
 
 // Source returns the current erasures of a repository. A nil Source has none.
 type Source func() *Set
@@ -18,8 +19,9 @@ func (s Source) Now() *Set {
 	return s()
 }
 
-// Allow reports whether an erasure affects block. If so, it copies the hashes of conflicting values from want
-// to got, since execution can no longer reproduce them.
+// Allow reports whether an erasure affects block. If so, it copies the hashes of conflicting values from
+// want, the expected body, to got, the body that execution has produced, since execution can no longer
+// reproduce these hashes.
 func (s Source) Allow(block object.Hash, want, got *object.Body) bool {
 	if s.Now().Of(block) == nil {
 		return false

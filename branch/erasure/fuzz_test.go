@@ -8,7 +8,7 @@ import (
 	"aergo/repo/object"
 )
 
-// joined returns the bytes of a record, however they are cut into extensions.
+// joined returns the encoding of a record, by concatenating the data of its extensions.
 func joined(r *Record) []byte {
 	var data []byte
 	for _, e := range r.Extensions() {
@@ -17,8 +17,8 @@ func joined(r *Record) []byte {
 	return data
 }
 
-// FuzzRecord wants one encoding for each record, since a signature is about bytes, and the same record
-// wherever the bytes are cut.
+// FuzzRecord checks that each record has only one encoding, since signatures cover bytes, and that it decodes
+// the same way wherever its bytes are split into extensions.
 func FuzzRecord(f *testing.F) {
 	a, b := object.Hash{1}, object.Hash{2}
 	for _, r := range []Record{

@@ -41,7 +41,7 @@ type Replacement struct{ Object, By object.Hash }
 type Record struct {
 	Values []Value
 	States []Replacement // state roots
-	Chunks []Replacement // chunks, and access lists, which NoLists replaces
+	Chunks []Replacement // chunks, and access lists (replaced by NoLists)
 	Blocks []object.Hash // blocks that were made with the values
 }
 
@@ -161,12 +161,12 @@ func Join(all []SignedRecord) []SignedRecord {
 			out = append(out, e)
 			continue
 		}
-		whole := *out[at].Record
-		whole.Values = slices.Concat(whole.Values, e.Record.Values)
-		whole.States = slices.Concat(whole.States, e.Record.States)
-		whole.Chunks = slices.Concat(whole.Chunks, e.Record.Chunks)
-		whole.Blocks = slices.Concat(whole.Blocks, e.Record.Blocks)
-		out[at].Record = &whole
+		joined := *out[at].Record
+		joined.Values = slices.Concat(joined.Values, e.Record.Values)
+		joined.States = slices.Concat(joined.States, e.Record.States)
+		joined.Chunks = slices.Concat(joined.Chunks, e.Record.Chunks)
+		joined.Blocks = slices.Concat(joined.Blocks, e.Record.Blocks)
+		out[at].Record = &joined
 	}
 	return out
 }

@@ -16,7 +16,7 @@ type SignedRecord struct {
 	Record *Record
 }
 
-// Sort sorts erasures by time. If two replace the same object, the later one wins.
+// Sort sorts erasures by time. If two erasures replace the same object, the later erasure wins.
 func Sort(all []SignedRecord) {
 	slices.SortFunc(all, func(a, b SignedRecord) int {
 		return cmp.Or(cmp.Compare(a.TimeMillis, b.TimeMillis), cmp.Compare(a.Name, b.Name))
@@ -35,7 +35,7 @@ type Set struct {
 	newest   uint64
 }
 
-// With returns a set that also has the given erasures, which must be later than those of s.
+// With returns a set that also has the given erasures, which must be later than the erasures in s.
 func (s *Set) With(more ...SignedRecord) *Set {
 	if len(more) == 0 {
 		return s

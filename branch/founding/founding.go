@@ -27,12 +27,12 @@ import (
 // MaxSourceBytes is the maximum size of the source of merge logic.
 const MaxSourceBytes = 48 << 10
 
-// MaxNameBytes is the maximum length of its name.
+// MaxNameBytes is the maximum length of the name of merge logic.
 const MaxNameBytes = 128
 
 // Logic is the source of a program that decides the conflicts of merges into a branch.
 type Logic struct {
-	Name     string // name by which the user chose it
+	Name     string // name by which the user chose the logic
 	Source   []byte
 	Language uint64 // interpreted by branch.Ledger.Logics
 }
@@ -46,10 +46,11 @@ const Prefix = string(byte(key.KindSystem)) + "merge"
 // Key returns the state key of a branch's merge logic.
 func Key(branch object.Hash) []byte { return append([]byte(Prefix), branch[:]...) }
 
-// NameID returns the hash that stands for the IDs of all branches with the given name.
+// NameID returns the hash of a branch's name. It is used in place of a branch ID where a key must be the same
+// for all branches with that name.
 func NameID(name string) object.Hash { return object.Sum(object.AppendText(nil, name)) }
 
-// items is how many appendTo appends.
+// items returns the number of array elements that appendTo appends.
 func (m Logic) items() int {
 	if m.Language == 0 {
 		return 2

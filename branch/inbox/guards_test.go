@@ -14,7 +14,7 @@ import (
 )
 
 func TestMalformedRecordsAreRefused(t *testing.T) {
-	all := someSubmissions(t, 2)
+	all := sampleSubmissions(t, 2)
 	accepted := func(change func(*branch.AcceptedBatch)) []byte {
 		a := *all[0]
 		change(&a)
@@ -28,7 +28,7 @@ func TestMalformedRecordsAreRefused(t *testing.T) {
 		return appendRecords(nil, object.AppendText(record, ""))
 	}
 	for _, test := range []struct {
-		name, says string // no words: the frame is valid
+		name, says string // says is empty if the frame is valid
 		frame      []byte
 	}{
 		{"accepted", "", accepted(func(*branch.AcceptedBatch) {})},
@@ -50,7 +50,7 @@ func TestMalformedRecordsAreRefused(t *testing.T) {
 	}
 }
 
-// A reader would take a frame above the limit for damage, so none is written.
+// A reader would treat a frame above the size limit as damage, so such a frame is never written.
 func TestOversizedFramesAreNotWritten(t *testing.T) {
 	b := New(memfs.New(), "inboxes/master")
 	err := b.write(inboxOf(t, b), [][]byte{make([]byte, wal.MaxBytes)})

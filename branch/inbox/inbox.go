@@ -54,7 +54,8 @@ type Outcome struct {
 	Receipt branch.PoolReceipt
 	Block   object.Hash // block that decided the batch; zero if it was refused
 	Height  uint64
-	// Runs and Excluded are the verdicts in that block, if they differ from the receipt's.
+	// Runs and Excluded are the verdicts that Block gives the batch's transactions. They are set only if they
+	// differ from the verdicts in Receipt.
 	Runs     []object.Run
 	Excluded []object.Exclusion
 	Refusal  string // why no block will hold the batch
@@ -77,18 +78,18 @@ type Contents struct {
 // receiptRef counts the occurrences of a batch in Open and Settled. It can be in both, since a batch may be
 // submitted again.
 type receiptRef struct {
-	times int
+	count int
 	last  *branch.PoolReceipt
 }
 
 // Receipt returns the last receipt for a batch, or nil if none is remembered.
 func (c *Contents) Receipt(batch object.Hash) *branch.PoolReceipt { return c.known[batch].last }
 
-// addRef adds times, which may be negative, to the count of a batch, and updates its receipt unless last is
+// addRef adds delta, which may be negative, to the count of a batch, and updates its receipt unless last is
 // nil.
-func (c *Contents) addRef(batch object.Hash, times int, last *branch.PoolReceipt) {
+func (c *Contents) addRef(batch object.Hash, delta int, last *branch.PoolReceipt) {
 	m := c.known[batch]
-	if m.times += times; m.times == 0 {
+	if m.count += delta; m.count == 0 {
 		delete(c.known, batch)
 		return
 	}
@@ -171,7 +172,8 @@ func ignoreMissing(err error) error {
 	return err
 }
 
-// Accept adds batches, durably and atomically. The caller must hold the intake's lock.
+// Accept adds batches, durably and atomically. The caller must hold the intake lock, which belongs to the
+// process that accepts submissions.
 func (b *Inbox) Accept(c *Contents, batches []*branch.AcceptedBatch) error {
 	records := make([][]byte, len(batches))
 	for i, a := range batches {
@@ -222,7 +224,7 @@ func (b *Inbox) Compact(c *Contents) error {
 	}
 	for _, n := range files {
 		if n < pos.File {
-			_ = b.files.Remove(n) // the next compaction tries again
+			_ = b.files.Remove(n) // on failure, the next compaction tries again
 		}
 	}
 	return nil
@@ -395,13 +397,13 @@ func (c *Contents) applyOutcomes(all []Outcome) {
 	if len(all) == 0 {
 		return
 	}
-	gone := make(map[object.Hash]bool, len(all))
+	settled := make(map[object.Hash]bool, len(all))
 	for i := range all {
-		gone[all[i].Receipt.Batch] = true
+		settled[all[i].Receipt.Batch] = true
 	}
-	var open []*branch.AcceptedBatch // a new slice, since callers may still hold the old one
+	var open []*branch.AcceptedBatch // a new slice, since callers may still hold the old slice
 	for _, a := range c.Open {
-		if !gone[a.Batch.ID] {
+		if !settled[a.Batch.ID] {
 			open = append(open, a)
 			continue
 		}
@@ -417,7 +419,7 @@ func (c *Contents) applyOutcomes(all []Outcome) {
 	for len(c.Settled) > maxOutcomes || c.outcomeBytes > maxOutcomeBytes && len(c.Settled) > 1 {
 		c.outcomeBytes -= len(outcomeRecord(&c.Settled[0]))
 		c.addRef(c.Settled[0].Receipt.Batch, -1, nil)
-		c.Settled[0] = Outcome{} // release its memory; the array stays alive
+		c.Settled[0] = Outcome{} // release the outcome's memory; the backing array stays alive
 		c.Settled = c.Settled[1:]
 	}
 }

@@ -25,7 +25,7 @@ func inboxOf(t testing.TB, b *Inbox) *Contents {
 	return c
 }
 
-// sameInbox says whether two inboxes hold the same.
+// sameInbox reports whether two inboxes have the same contents.
 func sameInbox(a, b *Contents) bool {
 	return slices.EqualFunc(a.Open, b.Open, func(x, y *branch.AcceptedBatch) bool {
 		return bytes.Equal(acceptedRecord(x), acceptedRecord(y))
@@ -34,8 +34,8 @@ func sameInbox(a, b *Contents) bool {
 	}) && a.OpenBytes == b.OpenBytes && a.outcomeBytes == b.outcomeBytes
 }
 
-// someSubmissions are a few small batches with receipts.
-func someSubmissions(t testing.TB, n int) []*branch.AcceptedBatch {
+// sampleSubmissions returns n small batches with receipts.
+func sampleSubmissions(t testing.TB, n int) []*branch.AcceptedBatch {
 	t.Helper()
 	private := key.FromSeed([32]byte{1})
 	ada := branch.Signer{Identity: object.Identity{Key: private.Public()}, Private: private}
@@ -65,7 +65,7 @@ func someSubmissions(t testing.TB, n int) []*branch.AcceptedBatch {
 }
 
 func TestInboxesKeepWhatIsAccepted(t *testing.T) {
-	all := someSubmissions(t, 6)
+	all := sampleSubmissions(t, 6)
 	fs := memfs.New()
 	b := New(fs, "inboxes/master")
 	c := inboxOf(t, b)
@@ -95,9 +95,10 @@ func TestInboxesKeepWhatIsAccepted(t *testing.T) {
 	}
 }
 
-// TestInboxesOfManyProcesses: who has loaded an inbox learns that another one has written.
+// TestInboxesOfManyProcesses checks that a process that has loaded an inbox can detect the writes of another
+// process.
 func TestInboxesOfManyProcesses(t *testing.T) {
-	all := someSubmissions(t, 3)
+	all := sampleSubmissions(t, 3)
 	fs := memfs.New()
 	ours, theirs := New(fs, "inboxes/master"), New(fs, "inboxes/master")
 	before := inboxOf(t, ours)
@@ -127,7 +128,7 @@ func TestInboxesOfManyProcesses(t *testing.T) {
 }
 
 func TestInboxesForgetWhatIsSettled(t *testing.T) {
-	all := someSubmissions(t, 1)
+	all := sampleSubmissions(t, 1)
 	c := &Contents{}
 	for i := range maxOutcomes + 10 {
 		s := Outcome{Receipt: all[0].Receipt, Height: uint64(i), Block: object.Hash{1}}
@@ -145,8 +146,8 @@ func TestInboxesForgetWhatIsSettled(t *testing.T) {
 	}
 }
 
-// TestInboxesKnowReceipts asks for receipts while batches come, are settled, forgotten, and come
-// again, and looks for each in the lists.
+// TestInboxesKnowReceipts looks up receipts while batches are accepted, settled, forgotten and accepted
+// again, and compares each result with a linear search.
 func TestInboxesKnowReceipts(t *testing.T) {
 	random, c := random.New(t), &Contents{}
 	batch := func() object.Hash { return object.Hash{1, byte(random.IntN(2)), byte(random.IntN(256))} }
@@ -189,11 +190,11 @@ func TestInboxesKnowReceipts(t *testing.T) {
 	}
 }
 
-// TestDamagedInboxesAreReported cuts and spoils a file at every byte. What was cut off in the
-// last frame was never told to anybody, unless it is known to have been durable; anything else
-// is damage.
+// TestDamagedInboxesAreReported truncates and corrupts a file at many offsets. A truncated last frame is a
+// torn write that was never acknowledged, unless it was recorded as durable. Any other change must be
+// reported as damage.
 func TestDamagedInboxesAreReported(t *testing.T) {
-	all := someSubmissions(t, 3)
+	all := sampleSubmissions(t, 3)
 	fs := memfs.New()
 	b := New(fs, "inboxes/master")
 	c := inboxOf(t, b)
@@ -225,21 +226,21 @@ func TestDamagedInboxesAreReported(t *testing.T) {
 	}
 }
 
-// TestInboxesSurviveCrashes stops an inbox at every write. What was answered is there, and
-// what is there was handed over.
+// TestInboxesSurviveCrashes crashes an inbox at every write. After the crash it must hold every batch that
+// was acknowledged, and only batches that were submitted.
 func TestInboxesSurviveCrashes(t *testing.T) {
-	all := someSubmissions(t, 5)
+	all := sampleSubmissions(t, 5)
 	rng := random.New(t)
 	for n, done := 0, false; !done; n++ {
 		fs := faultfs.New()
 		fs.SetPlan(faultfs.CrashAt(n))
-		told, handed := crashing(fs, all)
+		confirmed, attempted := acceptUntilFailure(fs, all)
 		done = fs.Ops() <= n
 		for _, crashed := range []*faultfs.FS{fs.CrashClone(rng), fs.SyncedClone()} {
 			b := New(crashed, "inboxes/master")
 			c := inboxOf(t, b)
-			if held := len(c.Open) + len(c.Settled); held < told || held > handed {
-				t.Fatalf("crash at %d: %d of %d to %d batches are there", n, held, told, handed)
+			if held := len(c.Open) + len(c.Settled); held < confirmed || held > attempted {
+				t.Fatalf("crash at %d: %d of %d to %d batches are there", n, held, confirmed, attempted)
 			}
 			must.Do(t, b.Accept(c, all[4:]))
 			if again := inboxOf(t, b); !sameInbox(again, c) {
@@ -249,29 +250,29 @@ func TestInboxesSurviveCrashes(t *testing.T) {
 	}
 }
 
-// crashing accepts and settles batches until something fails, and says how many were accepted
-// as far as it was told, and as far as it may be.
-func crashing(fs *faultfs.FS, all []*branch.AcceptedBatch) (told, handed int) {
+// acceptUntilFailure accepts and settles batches until an operation fails. It returns the number of batches
+// whose acceptance was confirmed, and the number for which it was attempted.
+func acceptUntilFailure(fs *faultfs.FS, all []*branch.AcceptedBatch) (confirmed, attempted int) {
 	b := New(fs, "inboxes/master")
 	c, err := b.Load()
 	if err != nil {
 		return 0, 0
 	}
 	for _, group := range [][]*branch.AcceptedBatch{all[:1], all[1:3], all[3:4]} {
-		handed += len(group)
+		attempted += len(group)
 		if b.Accept(c, group) != nil {
-			return told, handed
+			return confirmed, attempted
 		}
-		told = handed
+		confirmed = attempted
 		if b.RecordOutcomes(c, []Outcome{{Receipt: group[0].Receipt, Block: object.Hash{5}, Height: 3}}) != nil || b.Compact(c) != nil {
-			return told, handed
+			return confirmed, attempted
 		}
 	}
-	return told, handed
+	return confirmed, attempted
 }
 
 func FuzzInbox(f *testing.F) {
-	all := someSubmissions(f, 3)
+	all := sampleSubmissions(f, 3)
 	payload := object.AppendArray(nil, 4)
 	for _, a := range all {
 		payload = append(payload, acceptedRecord(a)...)

@@ -40,7 +40,7 @@ func TestStoredAccessListsBelongToExecutedTransactions(t *testing.T) {
 		c := decoder{Contents: Contents{Pending: emptyPool(1)}}
 		addTo(c.Pending, "t", 1)
 		executed := clone(c.Pending)
-		execute(executed, 1)
+		markExecuted(executed, 1)
 		executed.Done.Access = &object.Access{Lists: test.lists}
 
 		err := c.applyFrame(append(object.AppendArray(nil, 1), doneRecord(&executed.Done)...))

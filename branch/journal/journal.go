@@ -1,5 +1,6 @@
-// Package journal stores the pending transactions of a branch in append-only files. An update costs only what
-// it adds, and earlier versions can be restored. Executing the transactions is left to package branch.
+// Package journal stores the pending transactions of a branch in append-only files. The cost of an update is
+// proportional to the data that it adds, and earlier versions can be restored. Executing the transactions is
+// left to package branch.
 package journal
 
 import (
@@ -42,9 +43,9 @@ const (
 
 	poolVersion = 2
 
-	doneElements = 6 // in a result record without access lists
+	doneElements = 6 // elements in a result record without access lists
 
-	maxRecords = object.MaxChunks + 8 // per frame
+	maxRecords = object.MaxChunks + 8 // bounds the records of one frame
 )
 
 // New returns the journal in a folder, which need not exist.
@@ -61,14 +62,14 @@ type Contents struct {
 	Sealed   *Commit              // set if the last record says that the transactions were committed
 	Position wal.Position
 
-	staleBytes int64 // of the result records that later ones have replaced
+	staleBytes int64 // size of the result records that later records have replaced
 }
 
 // decoder decodes a file. Each result record replaces the one before and may be as large as the pool, so
 // only the last is decoded in full.
 type decoder struct {
 	Contents
-	result *storedResult // nil if there is none
+	result *storedResult // the last result record, or nil
 }
 
 // storedResult is a result record whose large parts are still encoded.
@@ -76,7 +77,7 @@ type storedResult struct {
 	branch.PendingResult
 	tree, receipts, lists []byte
 	hasLists              bool
-	stored                uint64 // the transactions that the file has before the record
+	stored                uint64 // number of transactions stored before the record
 }
 
 // Load reads the current file.

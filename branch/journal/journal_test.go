@@ -22,7 +22,7 @@ import (
 	"aergo/repo/object"
 )
 
-// clone returns a copy of a pool that can be changed by itself.
+// clone returns a copy of a pool that can be changed without affecting p.
 func clone(p *branch.PendingBatch) *branch.PendingBatch {
 	out := *p
 	out.Closed = slices.Clone(p.Closed)
@@ -30,7 +30,7 @@ func clone(p *branch.PendingBatch) *branch.PendingBatch {
 	return &out
 }
 
-// samePool says whether two pools hold the same.
+// samePool reports whether two pools have the same contents.
 func samePool(a, b *branch.PendingBatch) bool {
 	if a == nil || b == nil {
 		return a == b
@@ -50,8 +50,8 @@ func addTo(p *branch.PendingBatch, name string, payload ...byte) {
 	p.Open.Add(&object.Transaction{Payload: payload})
 }
 
-// execute notes everything in a pool as done.
-func execute(p *branch.PendingBatch, state byte) {
+// markExecuted records every transaction of a pool as executed, with the given state.
+func markExecuted(p *branch.PendingBatch, state byte) {
 	n := p.Count()
 	p.Done = branch.PendingResult{Count: n, State: object.Hash{state}, Tree: dtt.Serial(int(n)), Runs: []object.Run{{Count: n}}}
 	p.Done.Receipts.Add(n, object.Receipt{Cost: uint64(state)})
@@ -73,8 +73,8 @@ func fileOf(t testing.TB, fs billy.Filesystem, j *Journal) (name string, data []
 	return j.Name(n), data
 }
 
-// The journal gives back what it was told, whatever happened in between, and any of its
-// places can be gone back to.
+// After any sequence of updates the journal returns the pool that was last stored, and it can be restored to
+// any of its recent positions.
 func TestJournalKeepsThePool(t *testing.T) {
 	rng := random.New(t)
 	for range 60 {
@@ -104,7 +104,7 @@ func TestJournalKeepsThePool(t *testing.T) {
 				now.place, err = j.Update(c, p)
 			case 1:
 				if p.Count() > 0 {
-					execute(p, byte(rng.IntN(250)))
+					markExecuted(p, byte(rng.IntN(250)))
 				}
 				now.place, err = j.Update(c, p)
 			case 2:
@@ -119,7 +119,7 @@ func TestJournalKeepsThePool(t *testing.T) {
 				}
 				err = j.MarkSealed(c, *now.sealed)
 				now.place = load(t, j).Position
-			case 4, 5: // only some files stay
+			case 4, 5: // only the newest files are kept
 				back := past[max(0, len(past)-wal.KeptFiles/2)+rng.IntN(min(len(past), wal.KeptFiles/2))]
 				now.pool, now.sealed = back.pool, back.sealed
 				now.place, err = j.Restore(back.place)
@@ -151,8 +151,8 @@ func TestJournalKeepsThePool(t *testing.T) {
 	}
 }
 
-// written is a journal whose file has so many updates, and the lengths after each.
-func written(t testing.TB, fs billy.Filesystem) (j *Journal, lengths []int64, pools []*branch.PendingBatch) {
+// sampleJournal returns a journal whose file has four updates, and the file's length and the pool after each.
+func sampleJournal(t testing.TB, fs billy.Filesystem) (j *Journal, lengths []int64, pools []*branch.PendingBatch) {
 	t.Helper()
 	j = New(fs, "pool")
 	p := emptyPool(7)
@@ -172,14 +172,14 @@ func written(t testing.TB, fs billy.Filesystem) (j *Journal, lengths []int64, po
 		p.Closed = append(p.Closed, object.ChunkRef{Hash: object.Sum(p.Open.Encode()), Count: 3})
 		p.Open.Reset()
 		addTo(p, "third", 6)
-		execute(p, 9)
+		markExecuted(p, 9)
 	})
 	step(func() { addTo(p, "first", 7) })
 	return j, lengths, pools
 }
 
-// before returns how many updates are whole within so many bytes.
-func before(lengths []int64, n int) int {
+// updatesWithin returns the number of updates that lie completely within the first n bytes.
+func updatesWithin(lengths []int64, n int) int {
 	whole := 0
 	for whole < len(lengths) && lengths[whole] <= int64(n) {
 		whole++
@@ -187,10 +187,11 @@ func before(lengths []int64, n int) int {
 	return whole
 }
 
-// A write that was cut anywhere, or left zeros behind, never was; the next write cuts it off.
+// A write that was cut off at any byte, or that left zeros behind, is ignored, and the next write truncates
+// it.
 func TestTornTailsHeal(t *testing.T) {
 	fs := memfs.New()
-	j, lengths, pools := written(t, fs)
+	j, lengths, pools := sampleJournal(t, fs)
 	name, data := fileOf(t, fs, j)
 	for n := range data {
 		zeros := append(slices.Clone(data[:n]), make([]byte, min(len(data)-n, 40))...)
@@ -199,7 +200,7 @@ func TestTornTailsHeal(t *testing.T) {
 				continue
 			}
 			must.Do(t, util.WriteFile(fs, name, torn, 0o644))
-			whole := before(lengths, n)
+			whole := updatesWithin(lengths, n)
 			j.NoteDurable(1, append([]int64{0}, lengths...)[whole])
 			c := load(t, j)
 			if whole == 0 {
@@ -226,10 +227,10 @@ func TestTornTailsHeal(t *testing.T) {
 	}
 }
 
-// Anything else that is wrong is reported with its place, and nothing is served.
+// Any damage other than a torn tail is reported with its file and offset, and no contents are returned.
 func TestDamagedJournalsAreReported(t *testing.T) {
 	fs := memfs.New()
-	j, _, _ := written(t, fs)
+	j, _, _ := sampleJournal(t, fs)
 	name, data := fileOf(t, fs, j)
 	for at := range data {
 		for _, flip := range []byte{1, 0x80, 0xff} {
@@ -251,7 +252,7 @@ func TestDamagedJournalsAreReported(t *testing.T) {
 	}
 }
 
-// Frames that are sound but make no sense are damage too.
+// A frame with a valid checksum whose records are inconsistent counts as damage too.
 func TestSenselessRecordsAreRefused(t *testing.T) {
 	start := object.AppendHash(wal.Record(2, recordStart), object.Hash{1})
 	add := append(object.AppendArray(wal.Record(3, recordAdd), 1), object.AppendArray(object.AppendText(nil, "n"), 0)...)
@@ -290,7 +291,7 @@ func TestSenselessRecordsAreRefused(t *testing.T) {
 	}
 }
 
-// One more transaction costs one more transaction, however many there are.
+// Adding a transaction writes only that transaction, however many the pool already holds.
 func TestAppendingDoesNotRewrite(t *testing.T) {
 	fs := &countingFS{Filesystem: memfs.New()}
 	j := New(fs, "pool")
@@ -315,7 +316,7 @@ func TestAppendingDoesNotRewrite(t *testing.T) {
 	}
 }
 
-// A pool that is not what it was with something added begins a new file.
+// An update that does not simply extend the stored pool begins a new file.
 func TestAPoolThatIsAnotherBeginsAnew(t *testing.T) {
 	for name, change := range map[string]func(p *branch.PendingBatch){
 		"fewer transactions": func(p *branch.PendingBatch) { p.Open = object.NewChunkBuilder(); addTo(p, "x", 1) },
@@ -329,7 +330,7 @@ func TestAPoolThatIsAnotherBeginsAnew(t *testing.T) {
 		"other chunks": func(p *branch.PendingBatch) { p.Closed = []object.ChunkRef{{Hash: object.Hash{9}, Count: 3}} },
 	} {
 		fs := memfs.New()
-		j, _, _ := written(t, fs)
+		j, _, _ := sampleJournal(t, fs)
 		c := load(t, j)
 		p := clone(c.Pending)
 		change(p)
@@ -341,8 +342,8 @@ func TestAPoolThatIsAnotherBeginsAnew(t *testing.T) {
 	}
 }
 
-// What was executed is kept to save time: if it is too large to keep, the rest is. What is
-// too large besides is refused, and not written as what no reader takes.
+// The result of execution is stored only to save time, so a frame that is too large is written without it. A
+// frame that is still too large is refused, because no reader would accept it.
 func TestFramesHaveALimit(t *testing.T) {
 	fs := memfs.New()
 	j := New(fs, "pool")
@@ -365,8 +366,7 @@ func TestFramesHaveALimit(t *testing.T) {
 	}
 }
 
-// An update that fails half-way has changed nothing, whether it goes on with a file or
-// begins one.
+// An update that fails halfway changes nothing, whether it appends to a file or begins a new one.
 func TestFailedWritesChangeNothing(t *testing.T) {
 	for what, act := range map[string]func(j *Journal, c Contents, to wal.Position) error{
 		"write to update": func(j *Journal, c Contents, _ wal.Position) error {
@@ -385,7 +385,7 @@ func TestFailedWritesChangeNothing(t *testing.T) {
 		},
 	} {
 		fs := &countingFS{Filesystem: memfs.New()}
-		j, lengths, pools := written(t, fs)
+		j, lengths, pools := sampleJournal(t, fs)
 		c := load(t, j)
 		fs.fail, _, _ = strings.Cut(what, " ")
 		err := act(j, c, wal.Position{File: 1, LengthBytes: lengths[1]})
@@ -398,13 +398,13 @@ func TestFailedWritesChangeNothing(t *testing.T) {
 		}
 		infos, err := fs.ReadDir("pool")
 		must.Do(t, err)
-		if len(infos) != 2 { // the pool, and how far it is durable
+		if len(infos) != 2 { // the pool's file, and the record of its durable length
 			t.Errorf("%s: %d files are left", what, len(infos))
 		}
 	}
 }
 
-// countingFS counts what is written, and fails on demand.
+// countingFS counts the bytes that are written, and can make writes or renames fail.
 type countingFS struct {
 	billy.Filesystem
 	written int
@@ -440,7 +440,7 @@ func (f *countingFile) Write(b []byte) (int, error) {
 
 func FuzzJournal(f *testing.F) {
 	fs := memfs.New()
-	j, _, _ := written(f, fs)
+	j, _, _ := sampleJournal(f, fs)
 	_, data := fileOf(f, fs, j)
 	f.Add(data, false)
 	f.Add(data[:len(data)-3], false)
@@ -473,14 +473,15 @@ func FuzzJournal(f *testing.F) {
 	})
 }
 
-// What was executed at one time is not given back for another one, if a call has asked for it.
+// A stored result is discarded when the pool's time changes, if a call has read the time. It is also
+// discarded when the clock is set far back.
 func TestPoolsKeepTheirTime(t *testing.T) {
 	l := &branch.Ledger{Edition: branch.Edition}
 	for _, timed := range []bool{true, false} {
 		j, p := New(memfs.New(), "pool"), emptyPool(1)
 		addTo(p, "call", 1)
 		l.SetTime(p, 100_000)
-		execute(p, 7)
+		markExecuted(p, 7)
 		p.IsTimed = timed
 
 		for _, now := range []uint64{100_000, 200_000, 50_000} {
@@ -503,16 +504,16 @@ func TestReplacedResultsDoNotPileUp(t *testing.T) {
 	}
 	for update := range 200 {
 		addTo(p, "t", 1)
-		execute(p, byte(update))
+		markExecuted(p, byte(update))
 		p.Done.Receipts = object.Receipts{}
-		for i := range p.Count() { // which makes the result as large as the pool
+		for i := range p.Count() { // makes the result as large as the pool
 			p.Done.Receipts.Add(1, object.Receipt{Cost: i % 2})
 		}
 		_, err := j.Update(load(t, j), p)
 		must.Do(t, err)
 	}
 	c := load(t, j)
-	if !samePool(c.Pending, p) || c.Position.LengthBytes > 2*leastStaleBytes {
+	if !samePool(c.Pending, p) || c.Position.LengthBytes > 2*minStaleBytes {
 		t.Errorf("the pool has %d transactions in %d bytes", c.Pending.Count(), c.Position.LengthBytes)
 	}
 }

@@ -13,11 +13,11 @@ import (
 	"aergo/repo/durable"
 )
 
-// TestMend changes every bit of a pool, of which nothing is lost then, and cuts it at every byte, where the
-// updates before are left.
+// TestMend flips each bit of a pool's file, which Repair must correct without loss. It then truncates the
+// file at each byte, after which Repair must keep the earlier updates.
 func TestMend(t *testing.T) {
 	fs := memfs.New()
-	j, lengths, pools := written(t, fs)
+	j, lengths, pools := sampleJournal(t, fs)
 	name, data := fileOf(t, fs, j)
 	for bit := range len(data) * 8 {
 		bad := slices.Clone(data)
@@ -34,11 +34,11 @@ func TestMend(t *testing.T) {
 	}
 	for n := int(lengths[0]); n < len(data); n++ {
 		fs := memfs.New()
-		j, _, _ := written(t, fs)
+		j, _, _ := sampleJournal(t, fs)
 		must.Do(t, util.WriteFile(fs, name, data[:n], 0o644))
 		m, err := j.Repair()
 		must.Do(t, err)
-		whole := before(lengths, n)
+		whole := updatesWithin(lengths, n)
 		if m == nil || m.LostBytes != int64(len(data))-lengths[whole-1] || !samePool(load(t, j).Pending, pools[whole-1]) {
 			t.Fatalf("cut at byte %d: %+v", n, m)
 		}
@@ -55,10 +55,11 @@ func TestMend(t *testing.T) {
 	}
 }
 
-// TestReadersNeedNoLock reads a pool while it is written: what is not there yet is no damage.
+// TestReadersNeedNoLock reads a pool while it is being written. An incomplete write must never be reported as
+// damage.
 func TestReadersNeedNoLock(t *testing.T) {
 	fs := durable.Disk(t.TempDir())
-	j, _, _ := written(t, fs)
+	j, _, _ := sampleJournal(t, fs)
 	done := make(chan error)
 	go func() {
 		var err error

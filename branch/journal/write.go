@@ -23,8 +23,8 @@ func (j *Journal) Update(c Contents, p *branch.PendingBatch) (wal.Position, erro
 		before = &branch.PendingBatch{Base: p.Base, Open: object.NewChunkBuilder()}
 	}
 	done := before.Done
-	// A move record discards the stored result. That is also needed if the time has changed, unless p has
-	// kept the result.
+	// A move record discards the stored result of executing the transactions. The result must also be
+	// discarded if the block time has changed, unless p has kept the result.
 	if before.Base != p.Base || before.TimeMillis != p.TimeMillis && done.Count > 0 && (before.IsTimed || p.Done.Count != done.Count) {
 		records = append(records, object.AppendHash(wal.Record(2, recordMove), p.Base))
 		done = branch.PendingResult{}
@@ -51,13 +51,14 @@ func (j *Journal) Update(c Contents, p *branch.PendingBatch) (wal.Position, erro
 	return j.write(c.Position, fresh, records)
 }
 
-// leastStaleBytes is how much a file may hold in replaced results, whatever its size.
-const leastStaleBytes = 256 << 10
+// minStaleBytes is how many bytes of superseded result records a file may hold, however small the file is,
+// before it counts as mostly stale.
+const minStaleBytes = 256 << 10
 
-// isMostlyStale reports whether replaced results fill most of the file. A new file then keeps the cost of
-// loading in proportion to the pool, however many updates have made it.
+// isMostlyStale reports whether superseded result records fill most of the file. Starting a new file at that
+// point keeps the cost of loading proportional to the pending transactions, and not to the number of updates.
 func (c Contents) isMostlyStale() bool {
-	return c.staleBytes > max(leastStaleBytes, c.Position.LengthBytes*3/4)
+	return c.staleBytes > max(minStaleBytes, c.Position.LengthBytes*3/4)
 }
 
 // extends reports whether p equals before or only adds to it.
@@ -105,8 +106,8 @@ func needsVersion2(record []byte) bool {
 	return bytes.Equal(record, wal.Record(1, recordValues)) || bytes.HasPrefix(record, wal.Record(3, recordCalls))
 }
 
-// addRecord returns the record for the open transactions and names that p has and before lacks, or nil if
-// there are none.
+// addRecord returns the record that adds the transactions and names which p has in its open (not yet stored)
+// chunk, and which the earlier version, before, lacks. It returns nil if there are none.
 func addRecord(before, p *branch.PendingBatch) []byte {
 	names, count := before.Open.Names(), before.Open.Count()
 	if len(p.Closed) > len(before.Closed) {

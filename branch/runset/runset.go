@@ -37,7 +37,8 @@ func Overlap(runs []object.Run) (index uint64, found bool) {
 	return 0, false
 }
 
-// SubtractSorted returns the parts of runs that no run of have covers. Both ascend.
+// SubtractSorted returns the parts of runs that are not covered by the second list, have. Both lists must be
+// ascending.
 func SubtractSorted(runs, have []object.Run) []object.Run {
 	if len(have) == 0 {
 		return slices.Clip(runs)
@@ -86,7 +87,8 @@ func Join(runs []object.Run) []object.Run {
 	return out
 }
 
-// From returns the suffix of the ascending runs that end after the transaction index.
+// From drops the leading runs that end at or before the transaction with the given index, and returns the
+// remaining runs. The runs must be ascending.
 func From(runs []object.Run, index uint64) []object.Run {
 	return runs[sort.Search(len(runs), func(i int) bool { return End(runs[i]) > index }):]
 }
@@ -99,13 +101,14 @@ func VerdictOf(runs []object.Run, index uint64) (object.Verdict, bool) {
 	return 0, false
 }
 
-// Subtract returns the parts of ascending runs that no run of have covers. The runs of
-// have are in any order and may overlap.
+// Subtract returns the parts of runs, which must be ascending, that are not covered by the second list, have.
+// That list may be in any order, and its runs may overlap.
 func Subtract(runs, have []object.Run) []object.Run {
 	return SubtractSorted(runs, Union(have))
 }
 
-// Union returns the transactions of any runs as runs that ascend; verdicts are dropped.
+// Union returns the transactions in runs, which may be in any order and may overlap, as ascending runs
+// without verdicts.
 func Union(runs []object.Run) []object.Run {
 	if len(runs) == 1 && runs[0].Verdict == 0 {
 		return slices.Clip(runs)
@@ -133,14 +136,15 @@ func Intersect(runs []object.Run, within object.Run) []object.Run {
 	return out
 }
 
-// Clip is Intersect for ascending runs. It skips the runs outside within by binary search.
+// Clip is like [Intersect], but runs must be ascending. It uses binary search to skip the runs that do not
+// overlap the given range.
 func Clip(runs []object.Run, within object.Run) []object.Run {
 	runs = From(runs, within.First)
 	n := sort.Search(len(runs), func(i int) bool { return runs[i].First >= End(within) })
 	return Intersect(runs[:n], within)
 }
 
-// Split cuts the ascending runs wherever a run of at begins or ends.
+// Split cuts runs, which must be ascending, at the start and the end of each run in the second list, at.
 func Split(runs, at []object.Run) []object.Run {
 	if len(at) == 0 {
 		return runs

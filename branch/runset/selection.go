@@ -20,7 +20,7 @@ func ByBatch(items []object.Selection) map[object.Hash][]object.Run {
 	return runs
 }
 
-// Extend appends an item to a selection, or lengthens the last one in place if the item continues it.
+// Extend appends s to items, or lengthens the last item in place if s continues it.
 func Extend(items []object.Selection, s object.Selection) []object.Selection {
 	if n := len(items); n > 0 && items[n-1].Batch == s.Batch && items[n-1].First+items[n-1].Count == s.First {
 		items[n-1].Count += s.Count
@@ -29,7 +29,7 @@ func Extend(items []object.Selection, s object.Selection) []object.Selection {
 	return append(items, s)
 }
 
-// Without returns the parts of items that others do not name, in the order of items.
+// Without returns items minus the transactions that are also selected in others. It keeps the order of items.
 func Without(items, others []object.Selection) []object.Selection {
 	var rest []object.Selection
 	named := ByBatch(others)

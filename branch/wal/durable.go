@@ -12,7 +12,8 @@ import (
 	"aergo/repo/durable"
 )
 
-// durableFile is the file, next to the numbered ones, that records the durable length of the current file.
+// durableFile is the name of the file, next to the numbered files, that records the durable length of the
+// current file.
 const durableFile = "durable"
 
 // NoteDurable records that file is durable up to the given length. Errors are ignored: without the note,
@@ -26,7 +27,7 @@ func (l Log) durable() (file uint64, lengthBytes int64) {
 	return durable.Noted(l.fs, path.Join(l.folder, durableFile))
 }
 
-// Files returns the numbers of the files, ascending; none if there is no folder.
+// Files returns the numbers of the log's files, ascending, or nil if the folder does not exist.
 func (l Log) Files() ([]uint64, error) {
 	names, err := durable.Names(l.fs, l.folder)
 	if errors.Is(err, os.ErrNotExist) {

@@ -39,7 +39,7 @@ func Next(data []byte) (payload []byte, size int) {
 	return payload, HeadBytes + int(n)
 }
 
-// Append appends a frame.
+// Append appends to dst a frame that holds payload.
 func Append(dst, payload []byte) []byte {
 	dst = slices.Grow(dst, HeadBytes+len(payload))
 	dst = binary.BigEndian.AppendUint32(dst, uint32(len(payload)))

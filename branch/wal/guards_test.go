@@ -20,7 +20,7 @@ func TestDamageIsToldFromATornTail(t *testing.T) {
 	for _, test := range []struct {
 		name        string
 		second      []byte // follows one intact frame
-		refusal     error  // of each payload
+		refusal     error  // returned for each payload
 		lengthBytes int
 		want        error
 	}{

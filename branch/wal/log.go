@@ -120,7 +120,7 @@ func (l Log) Begin(data []byte) (Position, error) {
 		return Position{}, err
 	}
 	if at.File > KeptFiles {
-		_ = l.fs.Remove(l.Name(at.File - KeptFiles)) // already gone, or left for a later clean-up
+		_ = l.fs.Remove(l.Name(at.File - KeptFiles)) // on failure, the file is gone or left for a later clean-up
 	}
 	err = errors.Join(durable.Folder(l.fs, l.folder), durable.Folder(l.fs, path.Dir(l.folder)))
 	if err == nil {
@@ -132,7 +132,7 @@ func (l Log) Begin(data []byte) (Position, error) {
 // tempSuffix is the suffix of a file that is still being written.
 const tempSuffix = ".new"
 
-// Remove removes a file that is not the current one.
+// Remove removes an old file. It refuses to remove the current file.
 func (l Log) Remove(file uint64) error {
 	now, err := l.Current()
 	if err != nil {

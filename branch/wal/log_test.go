@@ -10,8 +10,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// hookFS is a filesystem in which something happens between the listing of a folder and the next file that
-// is opened.
+// hookFS is a filesystem that calls do before the next Open. It lets a test act between the listing of a
+// folder and the opening of a file.
 type hookFS struct {
 	billy.Filesystem
 	do func()
@@ -25,7 +25,7 @@ func (r *hookFS) Open(name string) (billy.File, error) {
 	return r.Filesystem.Open(name)
 }
 
-// TestNewestFileIsReplaced reads the newest file while a writer begins another one and removes it.
+// TestNewestFileIsReplaced reads the newest file while a writer begins another file and removes the first.
 func TestNewestFileIsReplaced(t *testing.T) {
 	fs := memfs.New()
 	writer := wal.NewLog(fs, "pool")

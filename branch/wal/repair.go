@@ -27,7 +27,7 @@ func (l Log) Repair(fault error, check func(file uint64, data []byte) error) (*R
 	}
 	file, length := l.durable()
 	if file > n { // the whole file is missing
-		err := create(l.fs, l.Name(file+1), nil) // the operation log has no position in this file
+		err := create(l.fs, l.Name(file+1), nil) // start a new file, in which the operation log has no position
 		l.NoteDurable(file+1, 0)
 		return &RepairReport{File: l.Name(file), LostBytes: length}, err
 	}
@@ -37,7 +37,7 @@ func (l Log) Repair(fault error, check func(file uint64, data []byte) error) (*R
 	}
 	out := &RepairReport{File: l.Name(n)}
 	readable, _, lost := Salvage(data)
-	for len(readable) > 0 && check(n, bytes.Join(readable, nil)) != nil { // the last frame depends on a lost one
+	for len(readable) > 0 && check(n, bytes.Join(readable, nil)) != nil { // the last frame depends on a lost frame
 		last := len(readable) - 1
 		readable, lost = readable[:last], lost+int64(len(readable[last]))
 	}
@@ -45,7 +45,7 @@ func (l Log) Repair(fault error, check func(file uint64, data []byte) error) (*R
 	if file == n {
 		lost = max(lost, length-int64(len(sound)))
 	}
-	if out.LostBytes = lost; lost == 0 { // positions in the file stay valid
+	if out.LostBytes = lost; lost == 0 { // nothing was lost, so positions in the file stay valid
 		return out, durable.Replace(l.fs, l.Name(n), sound, 0o644)
 	}
 	if _, err := l.Begin(sound); err != nil {

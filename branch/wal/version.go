@@ -2,8 +2,8 @@ package wal
 
 import "aergo/repo/object"
 
-// recordVersion is the kind of the record [23, version], which begins a frame whose records version 1 of the
-// format lacks.
+// recordVersion is the kind of the record [23, version]. That record begins each frame that contains records
+// unknown to version 1 of the format.
 const recordVersion = 23
 
 // Record returns the start of a record: an array of n elements, the first of which is kind.

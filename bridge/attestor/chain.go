@@ -12,27 +12,27 @@ import (
 	"aergo/internal/problem"
 )
 
-// ErrOnlyHeaders says that a witness of Bitcoin is asked for messages, or for rows that it cannot state.
+// ErrOnlyHeaders is returned when a Bitcoin witness is asked for messages, or for a table other than unspent.
 var ErrOnlyHeaders = problem.New("witness.headers", "witnesses of Bitcoin can sign only block headers and the table unspent")
 
-// chain is a node of Bitcoin as a subject. A statement says that some headers are of its best chain, or which
-// outputs are unspent.
-type chain struct {
+// bitcoinChain implements subject for a Bitcoin node. Its statements assert that a run of headers is on the
+// node's best chain, or list unspent outputs.
+type bitcoinChain struct {
 	*round
-	node       *bitcoinnode.Source
-	isFollowed bool // the round is done with the headers
+	node        *bitcoinnode.Source
+	headersDone bool // the round has finished with headers; unspent outputs come next
 }
 
-func openChain(ctx context.Context, r *round, req Request) (subject, error) {
+func openBitcoin(ctx context.Context, r *round, req Request) (subject, error) {
 	if req.Table != "" && req.Table != bitcoin.Unspent || req.Messages {
 		return nil, fmt.Errorf("link %s: %w", req.Link, ErrOnlyHeaders)
 	}
 	node, err := bitcoinnode.Dial(ctx, r.client, r.link)
-	return &chain{round: r, node: node}, err
+	return &bitcoinChain{round: r, node: node}, err
 }
 
 // verify checks the last header, whose hash covers all before it. The contract checks that they form a chain.
-func (c *chain) verify(ctx context.Context, body []byte) (witness.VoteKind, error) {
+func (c *bitcoinChain) verify(ctx context.Context, body []byte) (witness.VoteKind, error) {
 	if o, err := witness.DecodeObservation(body); err == nil {
 		return c.verifyUnspent(ctx, o, body)
 	}
@@ -55,8 +55,8 @@ func (c *chain) verify(ctx context.Context, body []byte) (witness.VoteKind, erro
 	return witness.Yes, nil
 }
 
-func (c *chain) newStatements(ctx context.Context, req Request) ([][]byte, error) {
-	if c.isFollowed {
+func (c *bitcoinChain) newStatements(ctx context.Context, req Request) ([][]byte, error) {
+	if c.headersDone {
 		return c.newUnspent(ctx, req.Keys)
 	}
 	headers, last, err := c.node.NewHeaders(ctx)
@@ -66,23 +66,24 @@ func (c *chain) newStatements(ctx context.Context, req Request) ([][]byte, error
 	return [][]byte{headers}, err
 }
 
-func (c *chain) callsFor(_ context.Context, s *witness.Statement) ([]links.Call, error) {
+func (c *bitcoinChain) callsFor(_ context.Context, s *witness.Statement) ([]links.Call, error) {
 	if witness.ObservedTable(s.Encode()) != nil {
 		return []links.Call{links.CallOf("quote", s.Link, s.Encode())}, nil
 	}
 	return []links.Call{links.CallOf("follow", s.Link, (&bitcoin.Proof{Headers: s.Encode()}).Encode())}, nil
 }
 
-func (*chain) describe(body []byte) string {
+func (*bitcoinChain) describe(body []byte) string {
 	if o, err := witness.DecodeObservation(body); err == nil && o.Rows != nil {
 		return describeRows(o.Rows)
 	}
 	return plural(len(body)/block.HeaderBytes, "header")
 }
 
-// finish makes the link confirm what has become old enough, and reports if the headers have frozen it. Only
-// then are unspent outputs stated, so that they are as of the newest confirmed block.
-func (c *chain) finish(ctx context.Context, req Request) error {
+// finish makes the link confirm the headers that have become old enough, and returns an error if the headers
+// have frozen the link. It proposes statements of unspent outputs only after confirming the headers, so that
+// the statements refer to the newest confirmed block.
+func (c *bitcoinChain) finish(ctx context.Context, req Request) error {
 	l, err := c.client.Link(ctx, c.link.Name)
 	if err == nil {
 		_, err = c.client.Follow(ctx, l)
@@ -91,11 +92,11 @@ func (c *chain) finish(ctx context.Context, req Request) error {
 		return err
 	}
 
-	c.isFollowed = true
+	c.headersDone = true
 	return c.propose(ctx, req)
 }
 
-func (c *chain) Close() error { return c.node.Close() }
+func (c *bitcoinChain) Close() error { return c.node.Close() }
 
 func plural(n int, thing string) string {
 	if n == 1 {

@@ -20,9 +20,9 @@ type keyedRow struct {
 	tuple []byte
 }
 
-// allRows returns the rows of a table in the order of their encoded keys, which a database does not know.
+// allRows returns the rows of a table sorted by encoded key, an order that the database cannot produce.
 func (d database) allRows(ctx context.Context, t *lang.Table) ([]keyedRow, error) {
-	records, err := d.query(ctx, "SELECT * FROM "+identifier(t.Name))
+	records, err := d.query(ctx, "SELECT * FROM "+quoteIdentifier(t.Name))
 	if err != nil {
 		return nil, err
 	}
@@ -73,8 +73,8 @@ func (d database) observeRange(ctx context.Context, name string, keys link.Range
 	return encodeRange(t, keys, rows)
 }
 
-// appendWhole splits a table into key ranges, and appends the body of a statement about each range.
-func (d database) appendWhole(ctx context.Context, bodies [][]byte, t *lang.Table) ([][]byte, error) {
+// appendTableRanges splits a table into key ranges, and appends the body of a statement about each range.
+func (d database) appendTableRanges(ctx context.Context, bodies [][]byte, t *lang.Table) ([][]byte, error) {
 	rules, err := d.client.Rules(ctx)
 	if err != nil {
 		return nil, err

@@ -18,11 +18,11 @@ import (
 	"aergo/repo"
 )
 
-// database is an SQL database as a subject. A statement says what a table has for some keys.
+// database implements subject for an SQL database. Its statements give a table's rows for a set of keys.
 type database struct {
 	*round
 	db *sqlsource.Database
-	// isSQLite selects one of the two SQL dialects.
+	// isSQLite is true for SQLite and false for Postgres.
 	isSQLite bool
 }
 
@@ -32,7 +32,7 @@ func openDatabase(r *round) (subject, error) {
 	return database{round: r, db: db, isSQLite: strings.HasPrefix(address, SQLite)}, err
 }
 
-// verify reads the same rows, and compares the statement that it would make of them.
+// verify reads the statement's rows from the database, and votes yes if they encode to the same body.
 func (d database) verify(ctx context.Context, body []byte) (witness.VoteKind, error) {
 	stated, err := witness.DecodeRows(body)
 	if err != nil {
@@ -76,7 +76,7 @@ func (d database) observe(ctx context.Context, name string, keys [][]lang.Value)
 
 func (d database) newStatements(ctx context.Context, req Request) (bodies [][]byte, err error) {
 	if req.Messages {
-		if bodies, err = d.carry(ctx); err != nil {
+		if bodies, err = d.exchangeMessages(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -89,9 +89,9 @@ func (d database) newStatements(ctx context.Context, req Request) (bodies [][]by
 		return nil, err
 	}
 	if req.IsComplete {
-		return d.appendWhole(ctx, bodies, t)
+		return d.appendTableRanges(ctx, bodies, t)
 	}
-	keys := keysOf(t, req.Keys)
+	keys := parseKeys(t, req.Keys)
 	if len(req.Keys) == 0 {
 		keys, err = d.changedKeys(ctx, t)
 	}
@@ -106,7 +106,8 @@ func (d database) newStatements(ctx context.Context, req Request) (bodies [][]by
 	return bodies, nil
 }
 
-// appendBodies appends as few bodies as possible for some keys.
+// appendBodies appends the statement bodies for keys, halving the keys until each body fits in
+// witness.MaxBodyBytes.
 func (d database) appendBodies(ctx context.Context, bodies [][]byte, name string, keys [][]lang.Value) ([][]byte, error) {
 	body, err := d.observe(ctx, name, keys)
 	switch {
@@ -124,14 +125,15 @@ func (d database) appendBodies(ctx context.Context, bodies [][]byte, name string
 	return d.appendBodies(ctx, bodies, name, keys[len(keys)/2:])
 }
 
-// changedKeys returns the keys of the rows that differ from their quotes, ascending. If quotes grow old, that
-// is all.
+// changedKeys returns, in ascending order, the keys of the database rows that differ from their quotes (the
+// ledger's copies of these rows). If the link's quotes have a maximum age, or a quote of an existing row of
+// the table is marked as dropped, every row counts as changed.
 func (d database) changedKeys(ctx context.Context, t *lang.Table) (keys [][]lang.Value, err error) {
 	quoted, err := d.client.Records(ctx, d.link.Name+"."+t.Name)
 	if err != nil {
 		return nil, err
 	}
-	there, err := d.query(ctx, "SELECT * FROM "+identifier(t.Name))
+	current, err := d.query(ctx, "SELECT * FROM "+quoteIdentifier(t.Name))
 	if err != nil {
 		return nil, err
 	}
@@ -140,22 +142,22 @@ func (d database) changedKeys(ctx context.Context, t *lang.Table) (keys [][]lang
 		return nil, err
 	}
 
-	left := byKey(t, quoted)
+	unmatched := byKey(t, quoted)
 	isStale := d.link.MaxAgeMillis > 0 || slices.ContainsFunc(quotes, func(r link.Record) bool {
 		q := link.QuoteOf(r)
 		return q.Link == d.link.Name && q.Table == t.Name && q.Dropped && q.Present
 	})
-	for _, row := range there {
+	for _, row := range current {
 		key := row.Values(t.Key)
-		had := left[identity(key)]
-		delete(left, identity(key))
+		had := unmatched[keyIdentity(key)]
+		delete(unmatched, keyIdentity(key))
 		if isStale || len(had) != len(row) || slices.ContainsFunc(t.Columns, func(c lang.Column) bool {
 			return lang.Compare(had[c.Name], row[c.Name]) != 0
 		}) {
 			keys = append(keys, key)
 		}
 	}
-	for _, gone := range left {
+	for _, gone := range unmatched {
 		keys = append(keys, gone.Values(t.Key))
 	}
 	slices.SortFunc(keys, lang.CompareAll)
@@ -180,7 +182,7 @@ func (database) describe(body []byte) string {
 
 func (d database) finish(ctx context.Context, req Request) (err error) {
 	if req.Messages {
-		_, err = d.outgoing(ctx)
+		_, err = d.updateOutbox(ctx)
 	}
 	return err
 }

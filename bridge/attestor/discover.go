@@ -18,7 +18,7 @@ import (
 	"aergo/repo/object"
 )
 
-// SQLite is the prefix of the path in the address of such a database.
+// SQLite is the prefix that precedes the file path in the address of an SQLite database.
 const SQLite = "sqlite:"
 
 // IsDatabase reports whether an address is that of a database: sqlite:PATH, or postgres://USER@HOST/DATABASE.
@@ -38,16 +38,17 @@ func open(address string) (*sqlsource.Database, error) {
 	return db, nil
 }
 
-// IsAddress reports whether an address is that of a database or of a node of Bitcoin or Ethereum.
+// IsAddress reports whether address names a database, a Bitcoin node or an Ethereum node.
 func IsAddress(address string) bool {
 	return IsDatabase(address) || IsEthereum(address) || strings.HasPrefix(address, bitcoinnode.Prefix)
 }
 
-// IsEthereum reports whether an address is that of a node of Ethereum.
+// IsEthereum reports whether address names an Ethereum node.
 func IsEthereum(address string) bool { return strings.HasPrefix(address, ethereumnode.Prefix) }
 
-// Discover fills in the kind, the lineage and the trust of a link to the database or the node at an address.
-// It asks a node for the tip of its chain; a database need not be reachable.
+// Discover fills in the kind, the lineage (the ID of the linked system) and the trust settings of a link to
+// the database or the node at an address. It asks a node for the tip of its chain; a database need not be
+// reachable.
 func Discover(ctx context.Context, address string, l *link.Link, t *witness.Trust) error {
 	if IsEthereum(address) {
 		return discoverEthereum(ctx, address, l, t)
@@ -60,8 +61,8 @@ func Discover(ctx context.Context, address string, l *link.Link, t *witness.Trus
 		return node.Discover(ctx, l, t)
 	}
 
-	// A database has no lineage. This one stays if the link is removed and added again, and so do the ids of
-	// its messages.
+	// A database has no lineage, so derive one from the link's name. The lineage, and with it the message
+	// IDs, then stay the same if the link is removed and added again.
 	l.Kind, l.Lineage, l.Trust = witness.DatabaseKind, object.Sum([]byte("aergo/database/"+l.Name)), t.String()
 	db, err := open(address)
 	if err != nil {
@@ -70,7 +71,7 @@ func Discover(ctx context.Context, address string, l *link.Link, t *witness.Trus
 	return db.Close()
 }
 
-// discoverEthereum starts a link at the newest block that is deep enough.
+// discoverEthereum starts a link at the newest block that has l.Depth confirmations.
 func discoverEthereum(ctx context.Context, address string, l *link.Link, t *witness.Trust) error {
 	node, err := ethereumnode.New(address)
 	if err != nil {
@@ -87,9 +88,9 @@ func discoverEthereum(ctx context.Context, address string, l *link.Link, t *witn
 	return err
 }
 
-// UseGateway gives a gateway to a link to Ethereum that Discover has filled in. The link then starts where
-// the gateway was created, so that it misses no deposit. The gateway pays the messages of the link's branch,
-// which is the client's unless it is set.
+// UseGateway attaches a gateway contract to an Ethereum link that Discover has filled in. The link then
+// starts where the gateway was created, so that it misses no deposit. The gateway pays out the messages of
+// l.Branch, which defaults to the client's branch.
 func UseGateway(ctx context.Context, c *links.Client, l *link.Link, gateway wire.Address) error {
 	t, chain, err := ethereum.ChainOf(l)
 	if err != nil {
@@ -117,7 +118,7 @@ func UseGateway(ctx context.Context, c *links.Client, l *link.Link, gateway wire
 	return nil
 }
 
-// HasPassword reports whether an address is that of a server, and has a password.
+// HasPassword reports whether address is a server address that contains a password.
 func HasPassword(address string) bool {
 	u, err := url.Parse(strings.TrimPrefix(strings.TrimPrefix(address, bitcoinnode.Prefix), ethereumnode.Prefix))
 	if err != nil || !IsAddress(address) {

@@ -16,28 +16,31 @@ import (
 	"aergo/internal/problem"
 )
 
-// ErrOnlyLogs says that a witness of Ethereum is asked for rows that it cannot state.
+// ErrOnlyLogs is returned when an Ethereum witness is asked for rows other than the logs of a transaction or
+// a contract.
 var ErrOnlyLogs = problem.New("witness.logs", "witnesses of Ethereum can state only the logs of transactions or of contracts")
 
-// ethereumChain is a node of Ethereum as a subject.
+// ethereumChain implements subject for an Ethereum node.
 //
-// Each fact is stated as of the block in which it happened, and not as of the node's newest block. So honest
-// witnesses make the same statement of it whenever they look, and checking a statement is making it again.
+// Each fact is stated as of the block in which it happened, not as of the node's newest block. Honest
+// witnesses therefore make the same statement whenever they look, and a witness verifies a statement by
+// producing it again.
 type ethereumChain struct {
 	*round
 	node    *ethereumnode.Node
 	chain   ethereum.Chain
 	head    uint64                // the node's height when the round began
-	gateway *ethereumnode.Gateway // as of head; nil if the link has none
-	// rival is the node's block at the link's height, if that is another than the link's. The witness then
-	// states nothing else, and the statement freezes the link.
-	rival    *link.Block
-	arrivals map[uint64][]arrival // by height, for the blocks that the round has scanned
+	gateway *ethereumnode.Gateway // the gateway's state at head; nil if the link has no gateway
+	// forkBlock is the node's block at the height that the link has reached, if the link has recorded a
+	// different block there. The witness then makes a statement only about forkBlock, and that statement
+	// freezes the link.
+	forkBlock *link.Block
+	inbound   map[uint64][]inboundMessage // caches the result of scan by height
 }
 
 // dialEthereum checks that the node of a link is on the right chain, and reads the gateway.
 func dialEthereum(ctx context.Context, r *round) (e *ethereumChain, err error) {
-	e = &ethereumChain{round: r, arrivals: map[uint64][]arrival{}}
+	e = &ethereumChain{round: r, inbound: map[uint64][]inboundMessage{}}
 	if _, e.chain, err = ethereum.ChainOf(r.link); err != nil {
 		return nil, err
 	}
@@ -60,7 +63,8 @@ func dialEthereum(ctx context.Context, r *round) (e *ethereumChain, err error) {
 	if e.gateway, err = e.node.OpenGateway(ctx, id, e.chain.Gateway, e.head); err != nil {
 		return nil, err
 	}
-	// The sender of a tagged transaction begins with 0x, and must never pass for the gateway.
+	// A message in an ordinary Ethereum transaction has a sender that begins with 0x. Such a sender must
+	// never be mistaken for the name of the gateway's coin contract.
 	if coin := e.gateway.Coin; e.gateway.Ledger != r.lineage || !isName(coin) || strings.HasPrefix(coin, "0x") {
 		return nil, hint.With(
 			fmt.Errorf("gateway %s serves contract %.80q of ledger %s: %w", e.chain.Gateway, coin, e.gateway.Ledger.Short(), links.ErrUntrusted),
@@ -69,7 +73,8 @@ func dialEthereum(ctx context.Context, r *round) (e *ethereumChain, err error) {
 	return e, nil
 }
 
-// openEthereum also checks that the node's chain continues the link's block.
+// openEthereum is like dialEthereum, but also checks that the node's chain contains the link's block, and
+// sets forkBlock if it does not.
 func openEthereum(ctx context.Context, r *round, req Request) (*ethereumChain, error) {
 	if req.Table != "" && (req.Table != ethereum.Logs || len(req.Keys) == 0) {
 		return nil, fmt.Errorf("link %s: %w", req.Link, ErrOnlyLogs)
@@ -86,18 +91,19 @@ func openEthereum(ctx context.Context, r *round, req Request) (*ethereumChain, e
 	}
 	b, err := e.node.Header(ctx, r.link.Height)
 	if b.ID != r.link.ID {
-		e.rival = &b
+		e.forkBlock = &b
 	}
 	return e, err
 }
 
-// isDeep reports whether enough blocks follow a height.
+// isDeep reports whether the block at height has at least the link's number of confirmations.
 func (e *ethereumChain) isDeep(height uint64) bool {
 	return height <= e.head && e.head-height >= e.link.Depth
 }
 
-// confirmed returns the node's block at a height, or nil if it is not deep or not old enough.
-func (e *ethereumChain) confirmed(ctx context.Context, height uint64) (*link.Block, error) {
+// confirmedBlock returns the node's block at height, or nil if the block has too few confirmations or is too
+// recent.
+func (e *ethereumChain) confirmedBlock(ctx context.Context, height uint64) (*link.Block, error) {
 	if !e.isDeep(height) {
 		return nil, nil
 	}
@@ -110,7 +116,7 @@ func (e *ethereumChain) confirmed(ctx context.Context, height uint64) (*link.Blo
 
 // observeBlock returns the body of a statement without rows.
 func (e *ethereumChain) observeBlock(b link.Block, isScanned bool) [][]byte {
-	body, _ := (&witness.Observation{Block: b, Depth: e.link.Depth, IsComplete: isScanned}).Encode() // which refuses only rows
+	body, _ := (&witness.Observation{Block: b, Depth: e.link.Depth, IsComplete: isScanned}).Encode() // only rows can fail
 	return [][]byte{body}
 }
 
@@ -119,14 +125,14 @@ func (e *ethereumChain) verify(ctx context.Context, body []byte) (witness.VoteKi
 	if err != nil || o.Rows != nil && len(o.Rows.Rows) == 0 {
 		return witness.No, nil
 	}
-	b, err := e.confirmed(ctx, o.Height)
+	b, err := e.confirmedBlock(ctx, o.Height)
 	switch {
 	case err != nil || b == nil:
 		return "", err
 	case *b != o.Block:
 		return witness.No, nil
-	case e.rival != nil:
-		return voteFor(body, e.observeBlock(*e.rival, false)), nil
+	case e.forkBlock != nil:
+		return voteFor(body, e.observeBlock(*e.forkBlock, false)), nil
 	case o.Rows == nil:
 		return e.verifyScanned(ctx, *b, body)
 	}
@@ -139,7 +145,7 @@ func (e *ethereumChain) verify(ctx context.Context, body []byte) (witness.VoteKi
 			seen, _, err = e.observeLogs(ctx, tx)
 		}
 	case message.Outbox:
-		var found []arrival
+		var found []inboundMessage
 		found, err = e.scan(ctx, o.Height)
 		for _, a := range found {
 			seen = append(seen, a.body)
@@ -151,10 +157,10 @@ func (e *ethereumChain) verify(ctx context.Context, body []byte) (witness.VoteKi
 }
 
 func (e *ethereumChain) newStatements(ctx context.Context, req Request) (bodies [][]byte, err error) {
-	if e.rival != nil {
-		b, err := e.confirmed(ctx, e.rival.Height)
+	if e.forkBlock != nil {
+		b, err := e.confirmedBlock(ctx, e.forkBlock.Height)
 		if b == nil {
-			e.note("the node has another block at height %d than link %s, but that block is not confirmed yet", e.rival.Height, req.Link)
+			e.note("the node has another block at height %d than link %s, but that block is not confirmed yet", e.forkBlock.Height, req.Link)
 			return nil, err
 		}
 		return e.observeBlock(*b, false), nil
@@ -193,9 +199,10 @@ func (*ethereumChain) describe(body []byte) string {
 	}
 }
 
-// finish reports if a statement has frozen the link, and otherwise serves the gateway.
+// finish returns an error if a statement has frozen the link. Otherwise, if the link has a gateway contract,
+// it votes on the gateway's open orders by calling serveGateway.
 func (e *ethereumChain) finish(ctx context.Context, req Request) error {
-	if err := e.load(ctx, req.Link); err != nil || e.rival != nil || e.gateway == nil {
+	if err := e.loadLink(ctx, req.Link); err != nil || e.forkBlock != nil || e.gateway == nil {
 		return err
 	}
 	return e.serveGateway(ctx, req.Messages)

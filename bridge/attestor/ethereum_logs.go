@@ -16,14 +16,14 @@ import (
 // its transaction.
 const maxLogBytes = 64 << 10
 
-// observeLogs returns the statements of all logs of a transaction, and the number of logs. It returns none
-// unless a confirmed block has the transaction.
+// observeLogs returns the statement bodies for all logs of a transaction, and the number of logs. It returns
+// no bodies unless the transaction is in a confirmed block.
 func (e *ethereumChain) observeLogs(ctx context.Context, tx wire.Hash) (bodies [][]byte, count int, err error) {
 	receipt, err := e.node.Receipt(ctx, tx)
 	if err != nil || receipt == nil {
 		return nil, 0, err
 	}
-	b, err := e.confirmed(ctx, uint64(receipt.BlockNumber))
+	b, err := e.confirmedBlock(ctx, uint64(receipt.BlockNumber))
 	if b == nil || wire.Hash(b.ID) != receipt.BlockHash {
 		return nil, 0, err
 	}
@@ -45,17 +45,18 @@ func (e *ethereumChain) observeLogs(ctx context.Context, tx wire.Hash) (bodies [
 	return bodies, len(rows), err
 }
 
-// newLogs returns the statements of logs that are not quoted yet. A word is the hash of a transaction, or the
-// address of a contract, which stands for the transactions with its logs since the link's start.
-func (e *ethereumChain) newLogs(ctx context.Context, words []string) (bodies [][]byte, err error) {
-	if len(words) == 0 {
+// newLogs returns the statement bodies for logs that are not quoted yet. Each target is a transaction hash or
+// a contract address. An address selects the transactions in which that contract has emitted logs since the
+// link's start.
+func (e *ethereumChain) newLogs(ctx context.Context, targets []string) (bodies [][]byte, err error) {
+	if len(targets) == 0 {
 		return nil, nil
 	}
 	quoted, err := e.quotedLogs(ctx)
 	if err != nil {
 		return nil, err
 	}
-	transactions, named, err := e.findTransactions(ctx, words, quoted)
+	transactions, named, err := e.findTransactions(ctx, targets, quoted)
 	if err != nil {
 		return nil, err
 	}
@@ -77,9 +78,9 @@ func (e *ethereumChain) newLogs(ctx context.Context, words []string) (bodies [][
 	return bodies, nil
 }
 
-// findTransactions returns the transactions that words name, each once. The first ones are named by their
-// hashes, and named counts those. The others have a log of a named contract that is not quoted.
-func (e *ethereumChain) findTransactions(ctx context.Context, words []string, quoted logCounts) (all []wire.Hash, named int, err error) {
+// findTransactions returns the transactions that targets select, without duplicates. all[:named] were given
+// by hash; the rest have an unquoted log of a contract in targets.
+func (e *ethereumChain) findTransactions(ctx context.Context, targets []string, quoted logCounts) (all []wire.Hash, named int, err error) {
 	seen := map[wire.Hash]bool{}
 	add := func(tx wire.Hash) {
 		if !seen[tx] {
@@ -88,7 +89,7 @@ func (e *ethereumChain) findTransactions(ctx context.Context, words []string, qu
 	}
 
 	var contracts []wire.Address
-	for _, word := range words {
+	for _, word := range targets {
 		var tx wire.Hash
 		var contract wire.Address
 		switch {
@@ -134,7 +135,8 @@ func (c logCounts) total(tx wire.Hash) (sum int) {
 	return sum
 }
 
-// quotedLogs counts the logs whose quotes are not dropped.
+// quotedLogs counts the Ethereum logs that the ledger has copied through the link, except for logs whose
+// quotes are marked as dropped.
 func (e *ethereumChain) quotedLogs(ctx context.Context) (logCounts, error) {
 	quotes, err := e.client.Quotes(ctx, e.link.Name)
 	if err != nil {

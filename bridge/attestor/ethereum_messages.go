@@ -17,26 +17,28 @@ import (
 	"aergo/contract/link/witness"
 )
 
-// receiveFunction is the function of the template coin by which tokens arrive, on both sides of a gateway.
+// receiveFunction is the function of the contract template "coin" that a message calls to deliver tokens.
+// Messages in both directions through a gateway use it.
 const receiveFunction = "receive"
 
-// Only a statement moves the height from which witnesses scan, and each one costs blocks of the ledger. So
-// that height moves in steps, and a round scans the blocks behind it again.
+// The height from which witnesses scan advances only by a statement, and each statement costs ledger blocks.
+// So the height advances in steps of scanStep, and every round rescans the blocks after it.
 const (
 	scanStep      = 32
-	maxScanBlocks = 32 * scanStep // in one round
+	maxScanBlocks = 32 * scanStep // limit for one round
 )
 
-// arrival is a message that a block of the chain has for the ledger.
-type arrival struct {
+// inboundMessage is a message for the ledger that was found in an Ethereum block.
+type inboundMessage struct {
 	id   string
-	body []byte // of its statement
+	body []byte // the body of the statement about the message
 }
 
-// scan returns the messages of a deep block: its tagged transactions that succeeded, and the gateway's
-// deposits. Their ids do not depend on the block, so a transaction that is mined again is the same message.
-func (e *ethereumChain) scan(ctx context.Context, height uint64) ([]arrival, error) {
-	if found, ok := e.arrivals[height]; ok {
+// scan returns the messages in a block with enough confirmations: the gateway's deposits, and the successful
+// transactions whose data holds a message for this ledger. Message IDs do not depend on the block, so a
+// transaction that is mined again yields the same message.
+func (e *ethereumChain) scan(ctx context.Context, height uint64) ([]inboundMessage, error) {
+	if found, ok := e.inbound[height]; ok {
 		return found, nil
 	}
 	b, transactions, err := e.node.Block(ctx, height)
@@ -59,7 +61,7 @@ func (e *ethereumChain) scan(ctx context.Context, height uint64) ([]arrival, err
 		}
 	}
 
-	var found []arrival
+	var found []inboundMessage
 	for _, envelope := range envelopes {
 		envelope.Source, envelope.Target, envelope.LastTime = e.link.Lineage.String(), e.lineage.String(), math.MaxInt
 		id, err := envelope.ID()
@@ -71,20 +73,21 @@ func (e *ethereumChain) scan(ctx context.Context, height uint64) ([]arrival, err
 		if err != nil {
 			return nil, err
 		}
-		found = append(found, arrival{id, bodies[0]})
+		found = append(found, inboundMessage{id, bodies[0]})
 	}
-	e.arrivals[height] = found
+	e.inbound[height] = found
 	return found, nil
 }
 
-// readDeposits returns the gateway's deposits in a block as the messages that the template coin would send.
+// readDeposits returns the gateway's deposits in a block, each as the message that a contract made from the
+// template "coin" would send.
 func (e *ethereumChain) readDeposits(ctx context.Context, b link.Block) (all []message.Envelope, err error) {
 	if e.gateway == nil {
 		return nil, nil
 	}
 	deposits, err := e.gateway.Deposits(ctx, b.ID)
 	for _, d := range deposits {
-		if !utf8.Valid(d.Receiver) { // the coin refuses a receiver without a name, and the deposit goes back
+		if !utf8.Valid(d.Receiver) { // the coin refuses an empty receiver, so the deposit is refunded
 			d.Receiver = nil
 		}
 		args, err := lang.OfList([]lang.Value{lang.OfText(string(d.Receiver)), d.Amount})
@@ -97,8 +100,8 @@ func (e *ethereumChain) readDeposits(ctx context.Context, b link.Block) (all []m
 	return all, err
 }
 
-// readRouting returns the message in a transaction's data, and reports whether there is one that the ledger
-// can take.
+// readRouting parses the message in a transaction's data. It reports whether the data holds a valid message
+// for this ledger.
 func (e *ethereumChain) readRouting(tx ethereumnode.Transaction) (m message.Envelope, ok bool) {
 	routing, ok := ethereumnode.ParseRouting(tx.Input, e.lineage)
 	if !ok || tx.To == nil || tx.Nonce >= math.MaxInt || !isName(routing.Function) || len(routing.Arguments) > message.MaxBytes {
@@ -117,15 +120,16 @@ func (e *ethereumChain) readRouting(tx ethereumnode.Transaction) (m message.Enve
 	m.Contract, m.Function = function[:dot], function[dot+1:]
 
 	var err error
-	m.Arguments, err = ofJSON(routing.Arguments)
+	m.Arguments, err = parseJSONValue(routing.Arguments)
 	return m, err == nil && m.Arguments.HasElements() && len(m.Arguments.Text()) <= message.MaxBytes
 }
 
-// isName reports whether a text has a length that a message allows for a name.
+// isName reports whether text has a valid length for a name in a message.
 func isName(text string) bool { return text != "" && len(text) <= 256 }
 
-// undelivered returns the statements of the messages that the inbox lacks, from the link's scanned height up
-// to a height. It also returns the height up to which the inbox has all of them.
+// undelivered returns the statement bodies for the messages missing from the inbox, in the blocks after the
+// link's scanned height and up to last. It also returns the height up to which all messages have been
+// delivered.
 func (e *ethereumChain) undelivered(ctx context.Context, last uint64) (bodies [][]byte, complete uint64, err error) {
 	_, chain, err := ethereum.ChainOf(e.link)
 	if err != nil {
@@ -163,11 +167,12 @@ func (e *ethereumChain) lastConfirmed(ctx context.Context) (uint64, error) {
 	return max(young, 1) - 1, err
 }
 
-// firstAfter returns the first height from the link's start on whose block is later than a time. If no deep
-// block is, it returns the first height that is not deep.
+// firstAfter returns the first height, at or after the link's start, whose block time is later than millis.
+// It searches only blocks with enough confirmations; if none matches, it returns the height that follows
+// them.
 func (e *ethereumChain) firstAfter(ctx context.Context, millis uint64) (uint64, error) {
 	low, high := e.chain.Start, e.head+1-min(e.head+1, e.link.Depth)
-	for middle := high - 1; low < high; middle = low + (high-low)/2 { // the last block first, which mostly decides
+	for middle := high - 1; low < high; middle = low + (high-low)/2 { // try the last block first; it usually decides
 		b, err := e.node.Header(ctx, middle)
 		if err != nil {
 			return 0, err
@@ -210,7 +215,8 @@ func (e *ethereumChain) verifyScanned(ctx context.Context, b link.Block, body []
 	return voteFor(body, e.observeBlock(b, true)), nil
 }
 
-// releaseOf returns the release that a message of the ledger asks for, or else the reason to refuse it.
+// releaseOf returns the release of tokens that an outbox message requests, or the reason to refuse the
+// message.
 func (e *ethereumChain) releaseOf(row link.Record) (r ethereumnode.Release, refusal string) {
 	m := message.EnvelopeOf(message.Row(row))
 	switch {
@@ -235,11 +241,11 @@ func (e *ethereumChain) releaseOf(row link.Record) (r ethereumnode.Release, refu
 	return r, ""
 }
 
-// observeOutcome returns the statement of a message's outcome, or none if no confirmed block decides it yet.
+// observeOutcome returns the statement of a message's outcome, or nil if no confirmed block decides it yet.
 //
-// The gateway releases only in a block that is not late, and remembers that block. So a message that it has
-// not released when a late block is confirmed has timed out for good. Honest witnesses never vote for the
-// release of a message that they refuse.
+// The gateway releases tokens only in a block that meets the deadline, and records that block. So a message
+// that is still unreleased when a block past its deadline is confirmed has timed out permanently. Honest
+// witnesses never vote to release a message that they refuse.
 func (e *ethereumChain) observeOutcome(ctx context.Context, row link.Record) (_ [][]byte, err error) {
 	release, refusal := e.releaseOf(row)
 	outcome, height := link.Record{"state": link.Text(message.Refused), "words": link.Text(refusal)}, e.chain.Start
@@ -255,7 +261,7 @@ func (e *ethereumChain) observeOutcome(ctx context.Context, row link.Record) (_ 
 		return nil, err
 	}
 
-	b, err := e.confirmed(ctx, height)
+	b, err := e.confirmedBlock(ctx, height)
 	if b == nil {
 		return nil, err
 	}

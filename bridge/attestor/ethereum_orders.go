@@ -18,15 +18,15 @@ import (
 	"aergo/repo/object"
 )
 
-// accountDomain is that of the signature from which a witness's Ethereum key is derived. The signature is
-// deterministic and never shown, so the witness has no second secret to keep.
+// accountDomain is the domain of the signature from which a witness's Ethereum key is derived. The signature
+// is deterministic and never published, so the witness needs no second secret.
 const accountDomain key.Domain = "aergo/ethereum/account/v1"
 
-// serveAsFormer lets somebody who is no witness of a link any more vote at its gateway, until the gateway has
-// the new witnesses. For anybody else it returns notWitness.
-func (r *round) serveAsFormer(ctx context.Context, req Request, notWitness error) error {
+// serveAsFormerWitness lets a former witness of a link vote at its gateway, until the gateway has rotated to
+// the new witnesses. For any other identity it returns notWitness.
+func (r *round) serveAsFormerWitness(ctx context.Context, req Request, notWitness error) error {
 	e, err := openEthereum(ctx, r, req)
-	if err != nil || e.gateway == nil || e.rival != nil || e.gateway.Witnesses.Weights[e.account().Address] == nil {
+	if err != nil || e.gateway == nil || e.forkBlock != nil || e.gateway.Witnesses.Weights[e.account().Address] == nil {
 		return notWitness
 	}
 	r.note("%s is no witness of %s any more, but votes until the gateway has the new witnesses", r.client.Options.Identity, req.Link)
@@ -46,8 +46,10 @@ func currentBranch(ctx context.Context, c *links.Client) (string, error) {
 	return string(status.Branch), err
 }
 
-// useOrigin makes a clone's witness of a gateway read the origin and submit there. A push can merge the
-// clone's own commits, and so give their messages other ids than those that the gateway has paid.
+// useOrigin returns the client that a witness should use for the named link. In a clone, the witness of a
+// gateway must read from and submit to the origin. The reason is that a push can merge the clone's own
+// commits, which changes the IDs of their messages, so the IDs would no longer match the IDs that the gateway
+// has paid.
 func useOrigin(ctx context.Context, c *links.Client, name string) (*links.Client, error) {
 	l, err := c.Link(ctx, name)
 	if err != nil || l.Kind != ethereum.Name || c.Remote != "" {
@@ -64,10 +66,11 @@ func useOrigin(ctx context.Context, c *links.Client, name string) (*links.Client
 	return &origin, origin.Fetch(ctx)
 }
 
-// serveGateway publishes the witness's address, and its votes for the open orders. If the witness carries
-// messages, it also sends the orders that have a quorum.
-func (e *ethereumChain) serveGateway(ctx context.Context, carries bool) error {
-	// A merge runs a message's call again, and the message gets another id. The gateway would pay both.
+// serveGateway publishes the witness's address and its votes for the open orders. If relays is set, it also
+// sends the orders that have a quorum.
+func (e *ethereumChain) serveGateway(ctx context.Context, relays bool) error {
+	// A merge runs a message's call again, which gives the message a new ID, and the gateway would pay for
+	// both IDs. So vote only on the commits of the link's branch.
 	branch, err := currentBranch(ctx, e.client)
 	if err != nil {
 		return err
@@ -78,16 +81,16 @@ func (e *ethereumChain) serveGateway(ctx context.Context, carries bool) error {
 	}
 
 	account := e.account()
-	book, err := e.openBook(ctx)
+	sigs, err := e.loadSignatures(ctx)
 	if err != nil {
 		return err
 	}
-	isNew := e.trust.IsActive(e.key.Public()) && book.announce(account.Address)
+	isNew := e.trust.IsActive(e.key.Public()) && sigs.announce(account.Address)
 	if isNew || e.gateway.Epoch == 0 {
 		e.note("%s votes at the gateway as %s", e.client.Options.Identity, account.Address)
 	}
 
-	orders, err := e.openOrders(ctx, book)
+	orders, err := e.openOrders(ctx, sigs)
 	if err != nil {
 		return err
 	}
@@ -101,21 +104,21 @@ func (e *ethereumChain) serveGateway(ctx context.Context, carries bool) error {
 	if e.gateway.Witnesses.Weights[account.Address] != nil {
 		supported = digests
 	}
-	if added := book.setVotes(account, supported); added > 0 {
+	if added := sigs.setVotes(account, supported); added > 0 {
 		e.note("voted for %s of the gateway", plural(added, "order"))
 	}
-	if err := book.save(ctx); err != nil || !carries {
+	if err := sigs.save(ctx); err != nil || !relays {
 		return err
 	}
-	return e.sendOrders(ctx, book, orders, digests)
+	return e.sendOrders(ctx, sigs, orders, digests)
 }
 
-// openOrders returns the orders that the ledger's state asks for, and the gateway has not carried out. The
-// rotation is last, because it makes the other votes worthless.
+// openOrders returns the orders that the ledger's state requires and the gateway has not executed. A rotation
+// of the witnesses comes last, because it invalidates the votes for the other orders.
 //
-// The orders depend on nothing but the ledger and the gateway, so all witnesses sign the same digests without
+// The orders depend only on the ledger and the gateway, so all witnesses sign the same digests without
 // agreeing on them first.
-func (e *ethereumChain) openOrders(ctx context.Context, book *voteBook) (orders []ethereumnode.Order, err error) {
+func (e *ethereumChain) openOrders(ctx context.Context, sigs *signatureSet) (orders []ethereumnode.Order, err error) {
 	if e.gateway.Epoch == 0 {
 		e.note("the gateway has not started; its creator must call start with the witnesses' addresses")
 		return nil, nil
@@ -132,13 +135,13 @@ func (e *ethereumChain) openOrders(ctx context.Context, book *voteBook) (orders 
 
 	next, reached := ethereumnode.Signers{Weights: map[wire.Address]*big.Int{}, Quorum: e.trust.Witnesses.Quorum()}, new(big.Int)
 	for i, w := range e.trust.Witnesses {
-		address, ok := book.addressOf(w.Key)
+		address, ok := sigs.addressOf(w.Key)
 		if !ok || !e.trust.IsActive(w.Key) || e.trust.Witnesses[:i].Has(w.Key) {
 			continue
 		}
 		weight := e.trust.Witnesses.Weight([]key.Public{w.Key})
 		reached.Add(reached, weight)
-		if had := next.Weights[address]; had != nil { // a witness who names another's address only gives its weight away
+		if had := next.Weights[address]; had != nil { // claiming another witness's address only gives one's own weight away
 			weight.Add(weight, had)
 		}
 		next.Weights[address] = weight
@@ -189,8 +192,8 @@ func (e *ethereumChain) payments(ctx context.Context) (orders []ethereumnode.Ord
 	return orders, nil
 }
 
-// refunds returns an order for each deposit that the ledger has refused. It has the id of the deposit's
-// message, and no deadline.
+// refunds returns an order for each deposit that the ledger has refused. Each order has the ID of the
+// deposit's message, and no deadline.
 func (e *ethereumChain) refunds(ctx context.Context) (orders []ethereumnode.Order, err error) {
 	inbox, err := e.client.Records(ctx, message.Inbox)
 	inbox = slices.DeleteFunc(inbox, func(r link.Record) bool {
@@ -218,14 +221,14 @@ func (e *ethereumChain) refunds(ctx context.Context) (orders []ethereumnode.Orde
 }
 
 // sendOrders sends the orders that have a quorum. An order that the gateway refuses does not stop the others.
-func (e *ethereumChain) sendOrders(ctx context.Context, book *voteBook, orders []ethereumnode.Order, digests []wire.Hash) (err error) {
+func (e *ethereumChain) sendOrders(ctx context.Context, sigs *signatureSet, orders []ethereumnode.Order, digests []wire.Hash) (err error) {
 	var sender *ethereumnode.Sender
 	for i, o := range orders {
 		about := plural(len(o.Releases), "release")
 		if o.Releases == nil {
 			about = "the new witnesses"
 		}
-		votes := e.gateway.Witnesses.Certify(digests[i], func(a wire.Address) []byte { return book.voteOf(a, digests[i]) })
+		votes := e.gateway.Witnesses.Certify(digests[i], func(a wire.Address) []byte { return sigs.voteOf(a, digests[i]) })
 		if votes == nil {
 			e.note("the order for %s waits for votes", about)
 			continue

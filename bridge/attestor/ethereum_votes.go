@@ -14,47 +14,48 @@ import (
 )
 
 // VotesTable is where witnesses collect their signatures for gateways. Its key is the link, the signer and
-// the subject. There are two kinds of row:
+// the subject that is signed. There are two kinds of row:
 //
 //   - an Ethereum address signs the digest of an order, as its vote;
-//   - a witness's key signs its Ethereum address.
+//   - a witness's key signs the witness's Ethereum address.
 //
-// Every row proves itself, so an ordinary table will do: a writer who spoils a row only delays its order
-// until the signer's next round.
+// Every row holds a signature that readers verify, so the table needs no protection: a writer who corrupts a
+// row only delays the order until the signer's next round.
 const VotesTable = "aergo-gateway-votes"
 
-// addressDomain is that of the signature by which a witness names its Ethereum address.
+// addressDomain is the domain of the signature by which a witness announces its Ethereum address.
 const addressDomain key.Domain = "aergo/ethereum/address/v1"
 
-// voteBook holds a link's rows of VotesTable, and the changes that a round makes to them.
-type voteBook struct {
+// signatureSet holds a link's rows of VotesTable, and the changes that a round makes to them.
+type signatureSet struct {
 	*round
-	signatures map[string]map[string]wire.Bytes // by signer, then by subject
+	signatures map[string]map[string]wire.Bytes // keyed by signer, then by subject
 	edits      [][]table.Spec
 }
 
-func (r *round) openBook(ctx context.Context) (*voteBook, error) {
-	book := &voteBook{round: r, signatures: map[string]map[string]wire.Bytes{}}
+func (r *round) loadSignatures(ctx context.Context) (*signatureSet, error) {
+	sigs := &signatureSet{round: r, signatures: map[string]map[string]wire.Bytes{}}
 	rows, err := r.client.Records(ctx, VotesTable)
 	for _, row := range rows {
 		if row["link"].Text() == r.link.Name {
 			var signature wire.Bytes
-			_ = signature.UnmarshalText([]byte(row["signature"].Text())) // a spoiled one verifies nothing
-			book.signedBy(row["signer"].Text())[row["subject"].Text()] = signature
+			_ = signature.UnmarshalText([]byte(row["signature"].Text())) // a corrupt signature fails verification later
+			sigs.signedBy(row["signer"].Text())[row["subject"].Text()] = signature
 		}
 	}
-	return book, err
+	return sigs, err
 }
 
-func (b *voteBook) signedBy(signer string) map[string]wire.Bytes {
+func (b *signatureSet) signedBy(signer string) map[string]wire.Bytes {
 	if b.signatures[signer] == nil {
 		b.signatures[signer] = map[string]wire.Bytes{}
 	}
 	return b.signatures[signer]
 }
 
-// replace gives a signer exactly these signatures, by their subjects. It returns how many are new.
-func (b *voteBook) replace(signer string, wanted map[string]wire.Bytes) (added int) {
+// replace sets a signer's signatures to exactly wanted, which is keyed by subject. It returns the number of
+// new signatures.
+func (b *signatureSet) replace(signer string, wanted map[string]wire.Bytes) (added int) {
 	edit := func(code table.Code, subject string, fields ...value.Field) {
 		rowKey := []rowkey.Component{rowkey.Text(b.link.Name), rowkey.Text(signer), rowkey.Text(subject)}
 		b.edits = append(b.edits, []table.Spec{{Code: code, Table: VotesTable, Key: rowKey, Fields: fields}})
@@ -76,15 +77,15 @@ func (b *voteBook) replace(signer string, wanted map[string]wire.Bytes) (added i
 	return added
 }
 
-// announce publishes the witness's address, and reports whether that is news.
-func (b *voteBook) announce(address wire.Address) bool {
+// announce publishes the witness's address, and reports whether it was not published before.
+func (b *signatureSet) announce(address wire.Address) bool {
 	signature := b.key.Sign(addressDomain, b.lineage, object.Sum(address[:]))
 	return b.replace(b.key.Public().String(), map[string]wire.Bytes{address.String(): signature[:]}) > 0
 }
 
-// addressOf returns the address that a witness has announced, and reports whether there is one. Of several
-// it takes the lowest, as all witnesses must agree.
-func (b *voteBook) addressOf(witness key.Public) (address wire.Address, ok bool) {
+// addressOf returns the address that a witness has announced, and reports whether there is one. If there are
+// several it returns the lowest, so that all witnesses agree.
+func (b *signatureSet) addressOf(witness key.Public) (address wire.Address, ok bool) {
 	signed := b.signedBy(witness.String())
 	for _, subject := range slices.Sorted(maps.Keys(signed)) {
 		signature, err := key.SignatureFromBytes(signed[subject])
@@ -96,8 +97,9 @@ func (b *voteBook) addressOf(witness key.Public) (address wire.Address, ok bool)
 	return address, false
 }
 
-// setVotes votes for some digests, and deletes the account's other votes. It returns how many are new.
-func (b *voteBook) setVotes(account wire.Account, digests []wire.Hash) int {
+// setVotes signs digests with account, and deletes the account's other votes. It returns the number of new
+// votes.
+func (b *signatureSet) setVotes(account wire.Account, digests []wire.Hash) int {
 	votes := map[string]wire.Bytes{}
 	for _, digest := range digests {
 		signature := account.Sign(digest)
@@ -106,12 +108,12 @@ func (b *voteBook) setVotes(account wire.Account, digests []wire.Hash) int {
 	return b.replace(account.Address.String(), votes)
 }
 
-func (b *voteBook) voteOf(signer wire.Address, digest wire.Hash) []byte {
+func (b *signatureSet) voteOf(signer wire.Address, digest wire.Hash) []byte {
 	return b.signedBy(signer.String())[digest.String()]
 }
 
 // save commits the changes, if there are any.
-func (b *voteBook) save(ctx context.Context) error {
+func (b *signatureSet) save(ctx context.Context) error {
 	if len(b.edits) == 0 {
 		return nil
 	}

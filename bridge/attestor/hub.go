@@ -18,17 +18,17 @@ import (
 	"aergo/table/value"
 )
 
-// attest is the function of a hub that takes a keeper's yes: attest(id, source, target).
+// attest is the hub function that records a keeper's yes vote: attest(id, source, target).
 const attest = "attest"
 
-// maxVotes bounds the votes of one batch.
+// maxVotes is the maximum number of votes in one batch.
 const maxVotes = 100
 
-// Vote is a keeper's yes to a message that is on its way through a hub.
+// Vote is a keeper's yes vote on a message in transit through a hub.
 type Vote struct {
-	Message string // its id
-	Target  string // the link by which it leaves the hub
-	Refusal string // why the hub does not take the vote; empty if it has
+	Message string // the message's ID
+	Target  string // the link by which the message leaves the hub
+	Refusal string // why the hub refused the vote; empty if it was accepted
 }
 
 // IsHubLink reports whether the client's repository is a hub, and l leads to another repository. The
@@ -46,15 +46,15 @@ func IsHubLink(ctx context.Context, c *links.Client, l *link.Link) (bool, error)
 
 // Attest votes for the messages that a linked ledger sends through the hub, and returns the new votes.
 //
-// The keeper reads the outbox at their own address of that ledger, and never votes for a message only because
-// the hub has it. A message's id follows from its content, so all keepers name it alike without a proposal,
-// and the hub takes their votes before or after the message. Agreement therefore takes one round: each keeper
-// submits one batch, and waits for nobody.
+// The keeper reads the outbox from their own address for that ledger, and never votes for a message only
+// because the hub has it. A message's ID is derived from its content, so all keepers compute the same ID
+// without a proposal, and the hub accepts their votes before or after the message arrives. Agreement
+// therefore takes one round: each keeper submits one batch, and waits for no other keeper.
 func Attest(ctx context.Context, c *links.Client, l *link.Link) ([]Vote, error) {
 	if err := checkHub(ctx, c); err != nil {
 		return nil, err
 	}
-	seen, err := passingMessages(ctx, c, l)
+	seen, err := transitMessages(ctx, c, l)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +84,8 @@ func Attest(ctx context.Context, c *links.Client, l *link.Link) ([]Vote, error) 
 	return votes, nil
 }
 
-// checkHub refuses a hub that takes no votes before their messages, as one from the template of aergo 0.3.
+// checkHub returns an error if the hub contract has no attest function, and so cannot accept a vote before
+// its message. The hub template of aergo 0.3 had none.
 func checkHub(ctx context.Context, c *links.Client) error {
 	hub, err := c.API.Contract(ctx, message.Hub, c.Revision())
 	if err != nil {
@@ -98,9 +99,9 @@ func checkHub(ctx context.Context, c *links.Client) error {
 	return err
 }
 
-// passingMessages returns a vote for each message in the outbox of a linked ledger that passes through this
-// ledger, and has not ended here.
-func passingMessages(ctx context.Context, c *links.Client, l *link.Link) (votes []Vote, err error) {
+// transitMessages returns a vote for each message in the outbox of a linked ledger that is routed through
+// this ledger and has no final state in this ledger's inbox yet.
+func transitMessages(ctx context.Context, c *links.Client, l *link.Link) (votes []Vote, err error) {
 	info, err := c.API.Directory(ctx)
 	if err != nil {
 		return nil, err
@@ -139,7 +140,7 @@ func passingMessages(ctx context.Context, c *links.Client, l *link.Link) (votes 
 	return votes, err
 }
 
-// tryVote reports whether the hub lacks a vote, and changes nothing.
+// tryVote dry-runs a vote, and reports whether the hub does not have it yet.
 func tryVote(ctx context.Context, c *links.Client, call links.Call) (isNew bool, err error) {
 	encoded, err := call.Encode()
 	if err != nil {

@@ -15,23 +15,24 @@ import (
 	"aergo/table/value"
 )
 
-// The tables by which the programs of a database get messages and send them. The primary key of the inbox is
-// what lets a message arrive once, and a change of its state from 'received' what lets it end once.
+// The tables through which a database's applications receive and send messages. The inbox's primary key
+// ensures that a message arrives only once, and the single transition out of the state 'received' ensures
+// that it ends only once.
 const (
-	makeInbox = `CREATE TABLE IF NOT EXISTS aergo_inbox (
+	createInbox = `CREATE TABLE IF NOT EXISTS aergo_inbox (
 		id TEXT PRIMARY KEY, source TEXT NOT NULL, number BIGINT NOT NULL, sender TEXT NOT NULL,
 		contract TEXT NOT NULL, function TEXT NOT NULL, arguments TEXT NOT NULL, deadline BIGINT NOT NULL,
 		state TEXT NOT NULL CHECK (state IN ('received', 'answered', 'refused', 'timed out')), answer TEXT)`
-	makeOutbox = `CREATE TABLE IF NOT EXISTS aergo_outbox (
+	createOutbox = `CREATE TABLE IF NOT EXISTS aergo_outbox (
 		number BIGINT NOT NULL PRIMARY KEY CHECK (number > 0), target TEXT NOT NULL DEFAULT '%s', sender TEXT NOT NULL,
 		contract TEXT NOT NULL, function TEXT NOT NULL, arguments TEXT NOT NULL DEFAULT '[]', deadline BIGINT,
 		state TEXT, answer TEXT)`
 )
 
-// carry puts the ledger's messages into the database, and returns statements of their outcomes and of its own
-// messages.
-func (d database) carry(ctx context.Context) (bodies [][]byte, err error) {
-	for _, statement := range []string{makeInbox, fmt.Sprintf(makeOutbox, d.lineage)} {
+// exchangeMessages delivers the ledger's messages to the database. It returns statement bodies for their
+// outcomes and for the database's own outgoing messages.
+func (d database) exchangeMessages(ctx context.Context) (bodies [][]byte, err error) {
+	for _, statement := range []string{createInbox, fmt.Sprintf(createOutbox, d.lineage)} {
 		if err := d.execute(ctx, statement); err != nil {
 			return nil, err
 		}
@@ -51,7 +52,7 @@ func (d database) carry(ctx context.Context) (bodies [][]byte, err error) {
 		}
 	}
 
-	waiting, err := d.outgoing(ctx)
+	waiting, err := d.updateOutbox(ctx)
 	for _, e := range waiting {
 		body, err := outboxBody(e)
 		if err != nil {
@@ -62,13 +63,14 @@ func (d database) carry(ctx context.Context) (bodies [][]byte, err error) {
 	return bodies, err
 }
 
-// inFlight returns the ledger's messages by the link that have no outcome yet.
+// inFlight returns the messages that the ledger has sent over the link and that have no outcome yet.
 func (r *round) inFlight(ctx context.Context) ([]link.Record, error) {
 	all, err := r.client.Records(ctx, message.Outbox)
 	return slices.DeleteFunc(all, func(row link.Record) bool { return row["link"].Text() != r.link.Name }), err
 }
 
-// deliver puts a message into the inbox unless it is there, and ends it if its time is over.
+// deliver inserts a message into the inbox unless it is already there, and marks it timed out if its deadline
+// has passed.
 func (d database) deliver(ctx context.Context, row link.Record) error {
 	e := message.EnvelopeOf(message.Row(row))
 	state, words := message.Received, ""
@@ -80,7 +82,7 @@ func (d database) deliver(ctx context.Context, row link.Record) error {
 		state, words = message.Refused, "a database forwards no message"
 	}
 
-	list, _ := e.Arguments.Append(nil) // which refuses no list
+	list, _ := e.Arguments.Append(nil) // encoding a list cannot fail
 	err := d.execute(ctx, `INSERT INTO aergo_inbox (id, source, number, sender, contract, function, arguments, deadline, state, answer)
 		VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10) ON CONFLICT (id) DO NOTHING`,
 		row["id"], link.Hex(d.lineage), row["number"], link.Text(message.Path(e.Origin, e.Sender)), row["contract"], row["function"],
@@ -91,9 +93,9 @@ func (d database) deliver(ctx context.Context, row link.Record) error {
 	return d.execute(ctx, `UPDATE aergo_inbox SET state = 'timed out' WHERE id = ?1 AND state = 'received'`, row["id"])
 }
 
-// outgoing writes the outcomes of the database's messages into its outbox, and returns those that have not
-// arrived.
-func (d database) outgoing(ctx context.Context) (waiting []message.Envelope, err error) {
+// updateOutbox writes the outcomes of the database's messages into its outbox, and returns the messages that
+// have not reached the ledger yet.
+func (d database) updateOutbox(ctx context.Context) (waiting []message.Envelope, err error) {
 	rows, err := d.query(ctx, d.numberParameters(`SELECT * FROM aergo_outbox WHERE target = ?1 AND state IS NULL ORDER BY number`),
 		link.Hex(d.lineage))
 	if err != nil {
@@ -125,8 +127,8 @@ func (d database) outgoing(ctx context.Context) (waiting []message.Envelope, err
 	return waiting, nil
 }
 
-// envelope returns the message in a row of the database's outbox, and its id. That is empty if the row makes
-// none.
+// envelope returns the message in a row of the database's outbox, and its ID. The ID is empty if the row is
+// not a valid message.
 func (d database) envelope(row link.Record) (e message.Envelope, id string) {
 	r := message.Row(row)
 	e = message.Envelope{
@@ -138,7 +140,8 @@ func (d database) envelope(row link.Record) (e message.Envelope, id string) {
 	}
 
 	var err error
-	if e.Arguments, err = ofJSON(r.Text("arguments")); err != nil || !e.Arguments.HasElements() || len(e.Arguments.Text()) > message.MaxBytes {
+	e.Arguments, err = parseJSONValue(r.Text("arguments"))
+	if err != nil || !e.Arguments.HasElements() || len(e.Arguments.Text()) > message.MaxBytes {
 		return e, ""
 	}
 	if id, err = e.ID(); err != nil {
@@ -198,8 +201,8 @@ func rowsOf(name, key string, row link.Record) *witness.Rows {
 	return &witness.Rows{Table: t, Rows: []link.Row{{Key: row.Values(t.Key), Values: row}}}
 }
 
-// finalizeCall returns the call that ends the message whose outcome a statement has, or no call if it has
-// ended.
+// finalizeCall returns the call that ends the message whose outcome s states, or no call if that message has
+// already ended.
 func (r *round) finalizeCall(ctx context.Context, outcome *witness.Rows, s *witness.Statement) (calls []links.Call, err error) {
 	sent, err := r.inFlight(ctx)
 	for _, row := range sent {

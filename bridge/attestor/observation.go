@@ -12,8 +12,9 @@ import (
 	"aergo/contract/link/witness"
 )
 
-// observeRows returns the bodies of statements about some rows as of a block: one, unless the rows are too
-// many or too large for it. Every witness splits the same rows in the same way, and no part is complete.
+// observeRows returns the statement bodies for rows as of block b. It returns one body unless the rows are
+// too many or too large. Every witness splits the same rows in the same way, and the parts are never marked
+// complete.
 func (r *round) observeRows(b link.Block, t *lang.Table, rows []link.Row, isComplete bool) ([][]byte, error) {
 	if len(rows) <= witness.MaxRows {
 		o := witness.Observation{Block: b, Depth: r.link.Depth, IsComplete: isComplete, Rows: &witness.Rows{Table: t, Rows: rows}}
@@ -31,7 +32,7 @@ func (r *round) observeRows(b link.Block, t *lang.Table, rows []link.Row, isComp
 	return append(first, second...), err
 }
 
-// voteFor returns yes if a body is among the bodies that the witness would state itself.
+// voteFor returns Yes if body is in seen, the bodies that the witness would state itself, and No otherwise.
 func voteFor(body []byte, seen [][]byte) witness.VoteKind {
 	if slices.ContainsFunc(seen, func(own []byte) bool { return bytes.Equal(own, body) }) {
 		return witness.Yes
@@ -50,7 +51,7 @@ func describeRows(rows *witness.Rows) string {
 	return plural(len(rows.Rows), "row") + " of " + rows.Table.Name
 }
 
-// callsForRows returns the calls that act on the rows of a statement which has passed.
+// callsForRows returns the calls that apply the rows of a statement that has passed.
 func (r *round) callsForRows(ctx context.Context, rows *witness.Rows, s *witness.Statement) ([]links.Call, error) {
 	switch rows.Table.Name {
 	case message.Outbox:

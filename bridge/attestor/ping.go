@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Ping fails unless the database at an address can be read.
+// Ping returns an error if the database at address cannot be read.
 func Ping(ctx context.Context, address string) error {
 	db, err := open(address)
 	if err != nil {

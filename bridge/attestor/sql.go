@@ -19,16 +19,17 @@ import (
 )
 
 var (
-	// ErrDatabase says that a database cannot be reached, or refuses a statement.
+	// ErrDatabase is returned when a database cannot be reached, or rejects an SQL statement.
 	ErrDatabase = problem.New("witness.database", "the database")
-	// ErrValue says that a key or a value of a database cannot be held by a quote.
+	// ErrValue is returned when a key or value from a database cannot be stored in a quote.
 	ErrValue = problem.New("witness.value", "it cannot be quoted")
 )
 
-// maxReadBytes bounds the answer to a query, and so a table that is witnessed as a whole.
+// maxReadBytes limits the size of a query result, and so the size of a table that is witnessed as a whole.
 const maxReadBytes = 64 << 20
 
-// These list the columns of a table: name, type, and place in the key, which is above 0 if it has one.
+// Queries that list a table's columns: the name, the type, and the position in the primary key, which is 0
+// for other columns.
 const (
 	columnsOfSQLite   = `SELECT name, type, pk FROM pragma_table_xinfo(?1) WHERE hidden <> 1 ORDER BY cid`
 	columnsOfPostgres = `SELECT a.attname::text AS name, format_type(a.atttypid, NULL) AS type,
@@ -37,7 +38,8 @@ const (
 		WHERE a.attrelid = to_regclass(quote_ident($1)) AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum`
 )
 
-// table returns a table as it is quoted. Only its key has types, since SQLite holds no column to one.
+// table returns the schema under which a database table is quoted. Only the key columns are typed, because
+// SQLite does not enforce column types.
 func (d database) table(ctx context.Context, name string) (*lang.Table, error) {
 	query := columnsOfPostgres
 	if d.isSQLite {
@@ -75,7 +77,9 @@ func (d database) table(ctx context.Context, name string) (*lang.Table, error) {
 	return t, nil
 }
 
-// keyType returns the type for a column of a key, and nothing if its values have several spellings.
+// keyType returns the type that a key column with the declared SQL type has in the ledger's copy of the
+// table: "integer" or "text". It returns "" for other types, in which the same value can be written in
+// several ways.
 func keyType(declared string) string {
 	if is, _ := regexp.MatchString(`(?i)^(tiny|small|medium|big)?int(eger|[248])?\b`, declared); is {
 		return "integer"
@@ -86,24 +90,24 @@ func keyType(declared string) string {
 	return ""
 }
 
-// keysOf reads keys as the command line takes them: a key of several columns is a JSON array.
-func keysOf(t *lang.Table, words []string) (keys [][]lang.Value) {
+// parseKeys parses keys given on the command line. A key of several columns is a JSON array.
+func parseKeys(t *lang.Table, words []string) (keys [][]lang.Value) {
 	for _, word := range words {
 		key := []lang.Value{lang.OfText(word)}
 		if n, err := strconv.ParseInt(word, 10, 64); err == nil && t.Columns[t.ColumnIndex(t.Key[0])].Type == "integer" {
 			key[0] = lang.OfInt(n)
 		}
-		if list, err := ofJSON(word); err == nil && len(t.Key) > 1 && list.HasElements() {
+		if list, err := parseJSONValue(word); err == nil && len(t.Key) > 1 && list.HasElements() {
 			key = nil
-			_ = list.Elements(0, func(v lang.Value) (bool, error) { key = append(key, v); return true, nil }) // what it misses, the check does
+			_ = list.Elements(0, func(v lang.Value) (bool, error) { key = append(key, v); return true, nil }) // checkKey validates it
 		}
 		keys = append(keys, key)
 	}
 	return keys
 }
 
-// checkKey refuses a value that is not a key of a table. A database would find the row 7 for the text '7', or
-// none.
+// checkKey returns an error unless key has the number and types of t's key columns. Without this check, one
+// database would find row 7 for the text '7' and another would not.
 func checkKey(t *lang.Table, key []lang.Value) error {
 	fits := len(key) == len(t.Key)
 	for i := 0; fits && i < len(key); i++ {
@@ -120,7 +124,7 @@ func checkKey(t *lang.Table, key []lang.Value) error {
 	return nil
 }
 
-// rows returns what a table has for some keys, all at one moment.
+// rows reads the rows with the given keys in a single query. A missing row has nil Values.
 func (d database) rows(ctx context.Context, t *lang.Table, keys [][]lang.Value) (rows []link.Row, err error) {
 	var args []lang.Value
 	conditions := []string{"1 = 0"}
@@ -131,15 +135,15 @@ func (d database) rows(ctx context.Context, t *lang.Table, keys [][]lang.Value) 
 		var parts []string
 		for i, column := range t.Key {
 			args = append(args, key[i])
-			parts = append(parts, identifier(column)+" = "+d.db.Parameter(len(args)))
+			parts = append(parts, quoteIdentifier(column)+" = "+d.db.Parameter(len(args)))
 		}
 		conditions = append(conditions, "("+strings.Join(parts, " AND ")+")")
 	}
 
-	found, err := d.query(ctx, "SELECT * FROM "+identifier(t.Name)+" WHERE "+strings.Join(conditions, " OR "), args...)
+	found, err := d.query(ctx, "SELECT * FROM "+quoteIdentifier(t.Name)+" WHERE "+strings.Join(conditions, " OR "), args...)
 	there := byKey(t, found)
 	for _, key := range keys {
-		rows = append(rows, link.Row{Key: key, Values: there[identity(key)]})
+		rows = append(rows, link.Row{Key: key, Values: there[keyIdentity(key)]})
 	}
 	return rows, err
 }
@@ -147,12 +151,12 @@ func (d database) rows(ctx context.Context, t *lang.Table, keys [][]lang.Value) 
 func byKey(t *lang.Table, rows []link.Record) map[string]link.Record {
 	all := make(map[string]link.Record, len(rows))
 	for _, r := range rows {
-		all[identity(r.Values(t.Key))] = r
+		all[keyIdentity(r.Values(t.Key))] = r
 	}
 	return all
 }
 
-func identity(key []lang.Value) string {
+func keyIdentity(key []lang.Value) string {
 	var b []byte
 	for _, v := range key {
 		b = v.Identity(b)
@@ -160,7 +164,7 @@ func identity(key []lang.Value) string {
 	return string(b)
 }
 
-func identifier(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
+func quoteIdentifier(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
 
 // query returns the rows that a statement reads.
 func (d database) query(ctx context.Context, statement string, args ...lang.Value) ([]link.Record, error) {
@@ -201,7 +205,7 @@ func arguments(values []lang.Value) (all []any) {
 	return all
 }
 
-// argument returns NULL and integers as they are, and all else as a text.
+// argument converts v to an SQL argument: nil for NULL, int64 for an integer, and a string for anything else.
 func argument(v lang.Value) any {
 	if n, ok := v.Number().Int64(); ok && v.Kind() == lang.Number && v.Number().Scale() == 0 {
 		return n
@@ -212,13 +216,13 @@ func argument(v lang.Value) any {
 	return v.Plain()
 }
 
-// valueOf returns a value of a sqlsource.Result.
+// valueOf converts a cell of a sqlsource.Result to a lang.Value.
 func valueOf(v any) (lang.Value, error) {
 	switch v := v.(type) {
 	case bool:
 		return lang.OfBool(v), nil
 	case json.Number:
-		return ofJSON(string(v))
+		return parseJSONValue(string(v))
 	case string:
 		return lang.OfText(v), value.Check(value.AppendText(nil, v))
 	case []byte:
@@ -227,7 +231,7 @@ func valueOf(v any) (lang.Value, error) {
 	return lang.Value{}, nil
 }
 
-func ofJSON(text string) (lang.Value, error) {
+func parseJSONValue(text string) (lang.Value, error) {
 	enc, err := value.ParseJSON([]byte(text))
 	if err != nil {
 		return lang.Value{}, err

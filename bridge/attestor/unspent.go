@@ -19,7 +19,7 @@ import (
 const maxListedOutputs = 2000
 
 // observeUnspent returns the bodies of statements about the unspent outputs of some scripts, as of a block.
-func (c *chain) observeUnspent(ctx context.Context, at link.Block, scripts []string) ([][]byte, error) {
+func (c *bitcoinChain) observeUnspent(ctx context.Context, at link.Block, scripts []string) ([][]byte, error) {
 	found, err := c.node.Unspent(ctx, at, scripts)
 	if err != nil {
 		return nil, err
@@ -47,9 +47,9 @@ func (c *chain) observeUnspent(ctx context.Context, at link.Block, scripts []str
 	return c.observeRows(at, bitcoin.UnspentTable(), rows, false)
 }
 
-// verifyUnspent repeats the scan of a statement. If the node cannot scan now, the witness does not vote, and
-// goes on with the headers.
-func (c *chain) verifyUnspent(ctx context.Context, o *witness.Observation, body []byte) (witness.VoteKind, error) {
+// verifyUnspent repeats the scan behind a statement. If the node cannot scan now, the witness abstains and
+// continues with the headers.
+func (c *bitcoinChain) verifyUnspent(ctx context.Context, o *witness.Observation, body []byte) (witness.VoteKind, error) {
 	if o.Rows == nil || len(o.Rows.Rows) == 0 {
 		return witness.No, nil
 	}
@@ -76,11 +76,12 @@ func (c *chain) verifyUnspent(ctx context.Context, o *witness.Observation, body 
 	return voteFor(body, seen), err
 }
 
-// newUnspent returns statements about the scripts that are not yet quoted, or proposed, as of the link's
-// block. Without words, it renews all quoted scripts.
-func (c *chain) newUnspent(ctx context.Context, words []string) ([][]byte, error) {
+// newUnspent returns statement bodies with the unspent outputs of the scripts or addresses in targets. It
+// skips scripts whose outputs are already quoted or proposed as of the link's block. If targets is empty, it
+// renews all quoted scripts.
+func (c *bitcoinChain) newUnspent(ctx context.Context, targets []string) ([][]byte, error) {
 	wanted := map[string]bool{}
-	for _, word := range words {
+	for _, word := range targets {
 		script, err := c.node.Script(ctx, word)
 		if err != nil {
 			return nil, err
@@ -97,12 +98,12 @@ func (c *chain) newUnspent(ctx context.Context, words []string) ([][]byte, error
 		case q.Table != bitcoin.Unspent:
 		case q.ID == c.link.ID && !q.Dropped:
 			delete(wanted, q.Key.Text())
-		case len(words) == 0:
+		case len(targets) == 0:
 			wanted[q.Key.Text()] = true
 		}
 	}
-	for _, report := range c.reports { // a scan takes minutes
-		if o, err := witness.DecodeObservation(report.Body); err == nil && o.Rows != nil && o.ID == c.link.ID && c.hasSaidYes(report) {
+	for _, report := range c.reports { // skip proposed scripts, since a scan takes minutes
+		if o, err := witness.DecodeObservation(report.Body); err == nil && o.Rows != nil && o.ID == c.link.ID && c.hasVotedYes(report) {
 			for _, row := range o.Rows.Rows {
 				delete(wanted, row.Key[0].Text())
 			}
@@ -114,7 +115,7 @@ func (c *chain) newUnspent(ctx context.Context, words []string) ([][]byte, error
 	return c.observeUnspent(ctx, c.link.Block, slices.Collect(maps.Keys(wanted)))
 }
 
-// hasSaidYes reports whether the witness supports a statement that is not rejected.
-func (r *round) hasSaidYes(report *Report) bool {
+// hasVotedYes reports whether the witness has voted for a statement, and the statement is not rejected.
+func (r *round) hasVotedYes(report *Report) bool {
 	return report.State != witness.Rejected && slices.Contains(report.Signers(witness.Yes), r.key.Public())
 }

@@ -20,13 +20,13 @@ import (
 // voteLog holds the votes that a witness has signed about one link, until their statements are decided or
 // have expired.
 //
-// A vote whose submission has failed may still arrive. A witness who then signed the opposite, because the
-// source has changed, would be struck off. So a vote is on disk before it is submitted, and later rounds
-// repeat it instead of looking at the source again.
+// A vote whose submission has failed may still arrive. A witness who then signed the opposite vote, because
+// the observed data has changed, would be disqualified as a witness. So a vote is written to disk before it
+// is submitted, and later rounds repeat the vote instead of reading the data again.
 type voteLog struct {
-	folder    billy.Filesystem // nil if votes are not kept
+	folder    billy.Filesystem // nil if votes are not persisted
 	name      string
-	votes     map[object.Hash]loggedVote // by the ID of the statement
+	votes     map[object.Hash]loggedVote // keyed by statement ID
 	isChanged bool
 }
 
@@ -75,8 +75,8 @@ func (l *voteLog) save() error {
 	return err
 }
 
-// pruneVotes forgets the votes that no longer matter. A statement that only seems not to be open may be
-// hidden by a node that is behind, so its vote stays.
+// pruneVotes deletes the logged votes on statements that have a certificate or have expired. It is not enough
+// that a statement is no longer open: a node that is behind may simply not show it.
 func (r *round) pruneVotes(ctx context.Context, isOpen func(object.Hash) bool) error {
 	for id, logged := range r.votes.votes {
 		if isOpen(id) {

@@ -1,7 +1,7 @@
-// Package attestor implements a witness of a link: it reads a database, or a node of Bitcoin or Ethereum,
-// signs what it observes, and submits the signatures.
+// Package attestor implements a witness of a link: it reads a database, or a Bitcoin or Ethereum node, signs
+// its observations, and submits the signatures.
 //
-// It keeps only its open votes between rounds, and can be killed at any point. It signs only its own
+// A witness keeps only its open votes between rounds, and can be killed at any point. It signs only its own
 // observations, and writes to a database or to Ethereum only if asked to carry messages.
 package attestor
 
@@ -31,47 +31,48 @@ import (
 	"aergo/table/value"
 )
 
-// ErrNoWitness says that the votes of an identity do not count for a link.
+// ErrNoWitness is returned when an identity is not an active witness of a link.
 var ErrNoWitness = problem.New("witness.none", "not a witness")
 
-// Request says what a witness is to look at, besides what others have proposed.
+// Request selects the data about which a witness should propose statements, in addition to voting on the
+// proposals of other witnesses.
 type Request struct {
 	// VoteFolder is where the witness keeps its votes until they are counted, so that it never signs both yes
-	// and no. It may be nil. Only one round at a time may use it for a link.
+	// and no. It may be nil. Only one round at a time may use it for a given link.
 	VoteFolder billy.Filesystem
 
 	Link string
-	// Table is one of the other ledger, or empty. Keys are as the command line takes them; without any, all
-	// rows that differ from their quotes are meant.
+	// Table names the table of the other ledger to state rows from; it may be empty. Keys selects the rows,
+	// in command-line syntax. Empty Keys selects all rows that differ from their quotes.
 	Table string
 	Keys  []string
-	// IsComplete states all rows of the table, and that it has no others.
+	// IsComplete makes the witness state all rows of the table, and that the table has no other rows.
 	IsComplete bool
 	// Messages makes the witness carry messages into a database or to Ethereum, and back.
 	Messages bool
-	// Note is told what the witness does or cannot do, apart from statements. It may be nil.
+	// Note receives messages about the witness's actions other than statements. It may be nil.
 	Note func(format string, args ...any)
 }
 
 // Report gives the status of a statement after a round.
 type Report struct {
 	*witness.Ballot
-	About      string   // what it says, in a few words
-	Yes        *big.Int // the weight that has said so
-	RipeMillis uint64   // from when a yes counts, if that is still to come; else 0
+	About      string   // a short summary of the statement
+	Yes        *big.Int // total weight of the yes votes
+	RipeMillis uint64   // when yes votes start to count; 0 if they already do
 }
 
-// subject is the other ledger of a link, as a witness sees it.
+// subject is the database or blockchain that a witness observes.
 type subject interface {
-	// verify returns the witness's vote on the body of a statement, or no vote if it cannot be decided yet.
+	// verify returns the witness's vote on the body of a statement, or "" if the witness cannot decide yet.
 	verify(ctx context.Context, body []byte) (witness.VoteKind, error)
 	// newStatements returns the bodies of true statements that the link lacks.
 	newStatements(ctx context.Context, req Request) ([][]byte, error)
-	// callsFor returns the calls that act on a statement which has passed.
+	// callsFor returns the calls that apply a statement that has passed.
 	callsFor(ctx context.Context, s *witness.Statement) ([]links.Call, error)
-	// describe summarizes a body in a few words.
+	// describe summarizes the body of a statement in a few words.
 	describe(body []byte) string
-	// finish does what is left after a round.
+	// finish does the subject's remaining work after the witness has voted and proposed.
 	finish(ctx context.Context, req Request) error
 	Close() error
 }
@@ -80,7 +81,7 @@ type subject interface {
 type round struct {
 	client  *links.Client
 	key     key.Private
-	lineage object.Hash // of the ledger that has the link
+	lineage object.Hash // lineage of the ledger that has the link
 	link    *link.Link
 	trust   *witness.Trust
 	subject subject
@@ -89,9 +90,9 @@ type round struct {
 	note    func(format string, args ...any)
 }
 
-// Witness votes on what others have proposed about a link, proposes what the request asks for, and acts on
-// the statements that pass. It signs with the identity of the client's options. The reports say what was
-// done, also with an error.
+// Witness runs one round for a link: it votes on the open proposals, proposes the statements that req asks
+// for, and applies the statements that pass. It signs as the identity in the client's options. The reports
+// describe the work done even if the error is not nil.
 func Witness(ctx context.Context, c *links.Client, req Request) (_ []*Report, err error) {
 	if c, err = useOrigin(ctx, c, req.Link); err != nil {
 		return nil, err
@@ -108,8 +109,8 @@ func Witness(ctx context.Context, c *links.Client, req Request) (_ []*Report, er
 		return nil, err
 	}
 	r.lineage = info.Lineage
-	if err := r.load(ctx, req.Link); errors.Is(err, ErrNoWitness) && r.link.Kind == ethereum.Name {
-		return nil, r.serveAsFormer(ctx, req, err)
+	if err := r.loadLink(ctx, req.Link); errors.Is(err, ErrNoWitness) && r.link.Kind == ethereum.Name {
+		return nil, r.serveAsFormerWitness(ctx, req, err)
 	} else if err != nil {
 		return nil, err
 	}
@@ -119,7 +120,7 @@ func Witness(ctx context.Context, c *links.Client, req Request) (_ []*Report, er
 
 	switch r.link.Kind {
 	case bitcoin.Name:
-		r.subject, err = openChain(ctx, r, req)
+		r.subject, err = openBitcoin(ctx, r, req)
 	case ethereum.Name:
 		r.subject, err = openEthereum(ctx, r, req)
 	default:
@@ -138,8 +139,9 @@ func Witness(ctx context.Context, c *links.Client, req Request) (_ []*Report, er
 	return r.reports, nil
 }
 
-// load reads a link and its witnesses, and refuses unless the key is one of theirs.
-func (r *round) load(ctx context.Context, name string) (err error) {
+// loadLink reads a link and its witnesses. It returns an error if the link is frozen or the round's key is
+// not an active witness.
+func (r *round) loadLink(ctx context.Context, name string) (err error) {
 	if r.link, err = r.client.Link(ctx, name); err != nil {
 		return err
 	}
@@ -168,8 +170,8 @@ func (r *round) load(ctx context.Context, name string) (err error) {
 	return nil
 }
 
-// pending returns the statements that take votes, the oldest first.
-func (r *round) pending(ctx context.Context) (all []*witness.Ballot, err error) {
+// openBallots returns the link's ballots that still accept votes, oldest first.
+func (r *round) openBallots(ctx context.Context) (all []*witness.Ballot, err error) {
 	rows, err := r.client.Records(ctx, witness.Statements)
 	if err != nil {
 		return nil, err
@@ -187,9 +189,9 @@ func (r *round) pending(ctx context.Context) (all []*witness.Ballot, err error) 
 	return all, nil
 }
 
-// vote judges the statements on which the witness has not voted yet.
+// vote verifies and votes on the open statements on which the witness has not voted yet.
 func (r *round) vote(ctx context.Context, _ Request) error {
-	pending, err := r.pending(ctx)
+	pending, err := r.openBallots(ctx)
 	if err != nil {
 		return err
 	}
@@ -203,7 +205,7 @@ func (r *round) vote(ctx context.Context, _ Request) error {
 
 	var calls []links.Call
 	for _, b := range pending {
-		r.report(b)
+		r.addReport(b)
 		if slices.Contains(append(b.Signers(witness.Yes), b.Signers(witness.No)...), r.key.Public()) {
 			continue
 		}
@@ -211,38 +213,38 @@ func (r *round) vote(ctx context.Context, _ Request) error {
 			calls = append(calls, r.voteCall(b.Statement, logged.Vote))
 			continue
 		}
-		if b.Votes[0].Key == r.key.Public() && !r.waits() { // the yes that was signed with the proposal may still arrive
+		if b.Votes[0].Key == r.key.Public() && !r.isDelayed() { // the yes vote signed with this witness's own proposal may still arrive
 			calls = append(calls, r.voteCall(b.Statement, witness.Yes))
 			continue
 		}
 
-		isRipe := r.client.NowMillis() >= b.EffectiveMillis(r.link) // before the look
-		word, err := r.subject.verify(ctx, b.Body)
+		isRipe := r.client.NowMillis() >= b.EffectiveMillis(r.link) // read the clock before observing the source
+		vote, err := r.subject.verify(ctx, b.Body)
 		if err != nil {
 			return err
 		}
-		if word == witness.No || word == witness.Yes && isRipe {
-			r.votes.add(b, r.link, word)
-			calls = append(calls, r.voteCall(b.Statement, word))
+		if vote == witness.No || vote == witness.Yes && isRipe {
+			r.votes.add(b, r.link, vote)
+			calls = append(calls, r.voteCall(b.Statement, vote))
 		}
 	}
 	return r.submit(ctx, r.reports, calls)
 }
 
-// propose makes statements of what is new, and says yes to them unless they have to wait.
+// propose proposes statements for new data, and votes for them unless the link delays votes.
 func (r *round) propose(ctx context.Context, req Request) error {
-	if err := r.load(ctx, req.Link); err != nil {
+	if err := r.loadLink(ctx, req.Link); err != nil {
 		return err
 	}
-	looked := r.client.NowMillis()
+	observedAt := r.client.NowMillis()
 	bodies, err := r.subject.newStatements(ctx, req)
 	if err != nil {
 		return err
 	}
 
 	me := []key.Public{r.key.Public()}
-	waits := r.waits()
-	isEnough := !waits && r.trust.Witnesses.Weight(me).Cmp(r.trust.Witnesses.Quorum()) >= 0
+	isDelayed := r.isDelayed()
+	isQuorumAlone := !isDelayed && r.trust.Witnesses.Weight(me).Cmp(r.trust.Witnesses.Quorum()) >= 0
 	earlier, limit := len(r.reports), witness.MaxOpen
 	for _, report := range r.reports {
 		if report.State == witness.Open && report.Votes[0].Key == me[0] {
@@ -252,45 +254,47 @@ func (r *round) propose(ctx context.Context, req Request) error {
 
 	var calls []links.Call
 	for _, body := range bodies {
-		isMade := slices.ContainsFunc(r.reports, func(had *Report) bool { return had.State != witness.Rejected && bytes.Equal(had.Body, body) })
-		if isMade || !isEnough && len(r.reports)-earlier >= limit {
+		isProposed := slices.ContainsFunc(r.reports, func(had *Report) bool {
+			return had.State != witness.Rejected && bytes.Equal(had.Body, body)
+		})
+		if isProposed || !isQuorumAlone && len(r.reports)-earlier >= limit {
 			continue
 		}
 
 		r.trust.Statements++
-		s := &witness.Statement{Link: req.Link, SinceMillis: r.trust.SinceMillis, Number: r.trust.Statements, TimeMillis: looked, Body: body}
-		r.report(&witness.Ballot{Statement: s})
+		s := &witness.Statement{Link: req.Link, SinceMillis: r.trust.SinceMillis, Number: r.trust.Statements, TimeMillis: observedAt, Body: body}
+		r.addReport(&witness.Ballot{Statement: s})
 		calls = append(calls, links.Call{Function: "propose", Args: []lang.Value{
 			lang.OfBytes(string(s.Encode())), link.Text(me[0].String()), r.sign(s, witness.Proposed),
 		}})
-		if !waits {
+		if !isDelayed {
 			calls = append(calls, r.voteCall(s, witness.Yes))
 		}
 	}
 	return r.submit(ctx, r.reports[earlier:], calls)
 }
 
-// waits reports whether a yes counts only some time after the proposal.
-func (r *round) waits() bool { return (&witness.Ballot{}).EffectiveMillis(r.link) > 0 }
+// isDelayed reports whether a yes vote counts only some time after the proposal.
+func (r *round) isDelayed() bool { return (&witness.Ballot{}).EffectiveMillis(r.link) > 0 }
 
-func (r *round) report(b *witness.Ballot) {
+func (r *round) addReport(b *witness.Ballot) {
 	r.reports = append(r.reports, &Report{Ballot: b, About: r.subject.describe(b.Body), Yes: new(big.Int)})
 }
 
-func (r *round) sign(s *witness.Statement, word witness.VoteKind) lang.Value {
-	signature := r.key.Sign(witness.Domain, r.lineage, word.SigningHash(s.ID()))
+func (r *round) sign(s *witness.Statement, kind witness.VoteKind) lang.Value {
+	signature := r.key.Sign(witness.Domain, r.lineage, kind.SigningHash(s.ID()))
 	return lang.OfBytes(string(signature[:]))
 }
 
-func (r *round) voteCall(s *witness.Statement, word witness.VoteKind) links.Call {
+func (r *round) voteCall(s *witness.Statement, kind witness.VoteKind) links.Call {
 	return links.Call{Function: "vote", Args: []lang.Value{
-		link.Text(s.Link), link.Hex(s.ID()), link.Text(r.key.Public().String()), link.Text(string(word)), r.sign(s, word),
+		link.Text(s.Link), link.Hex(s.ID()), link.Text(r.key.Public().String()), link.Text(string(kind)), r.sign(s, kind),
 	}}
 }
 
-// submit submits calls, updates the reports of their statements, and acts on those that have passed. The
-// actions are a separate batch: if they were rejected together with the votes, the signatures would be public
-// but not counted.
+// submit submits calls, refreshes the reports of their statements, and applies the statements that have
+// passed. Each statement is applied in a separate batch: if its calls were rejected together with the votes,
+// the signatures would be public but not counted.
 func (r *round) submit(ctx context.Context, reports []*Report, calls []links.Call) error {
 	err := r.votes.save()
 	if err == nil {
@@ -303,7 +307,7 @@ func (r *round) submit(ctx context.Context, reports []*Report, calls []links.Cal
 
 	var failed []error
 	for _, report := range reports {
-		if err := r.update(ctx, report); err != nil {
+		if err := r.refreshReport(ctx, report); err != nil {
 			return err
 		}
 		if report.State != witness.Passed {
@@ -319,8 +323,8 @@ func (r *round) submit(ctx context.Context, reports []*Report, calls []links.Cal
 	return errors.Join(failed...)
 }
 
-// update reads how the statement of a report stands.
-func (r *round) update(ctx context.Context, report *Report) error {
+// refreshReport reloads a report's ballot from the ledger, and recomputes its tally.
+func (r *round) refreshReport(ctx context.Context, report *Report) error {
 	for _, name := range []string{witness.Statements, witness.Certificates} {
 		row, err := r.client.Record(ctx, name, link.Text(report.Link), link.Hex(report.ID()))
 		if err != nil {

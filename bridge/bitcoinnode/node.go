@@ -16,13 +16,13 @@ import (
 	"aergo/internal/problem"
 )
 
-// ErrNode says that a node cannot be asked, or has no answer.
+// ErrNode is returned when a Bitcoin node is unreachable or gives no valid response.
 var ErrNode = problem.New("witness.node", "the Bitcoin node")
 
-// Node is a node at an address. It is safe for concurrent use.
+// Node is a client of a Bitcoin node. It is safe for concurrent use.
 type Node struct{ rpc *noderpc.Client }
 
-// Prefix stands before the URL in the address of a node.
+// Prefix precedes the URL in the address of a Bitcoin node.
 const Prefix = "bitcoin:"
 
 // New returns the node at bitcoin:http://USER:PASSWORD@HOST:PORT, or at such an address with https. It does
@@ -58,15 +58,16 @@ func (n *Node) Header(ctx context.Context, height uint64) (block.Header, error) 
 	return block.Header(b), nil
 }
 
-// transaction is the block that has a transaction, with the proof of that.
-type transaction struct {
+// minedTransaction holds the header of the block that contains a transaction, and the transaction's inclusion
+// proof.
+type minedTransaction struct {
 	bitcoin.Entry
 	inclusion block.Inclusion
 	outputs   int
 }
 
-// find looks for a transaction in the node's index.
-func (n *Node) find(ctx context.Context, id block.Hash) (*transaction, error) {
+// findTransaction looks up a transaction in the node's index, and builds its inclusion proof.
+func (n *Node) findTransaction(ctx context.Context, id block.Hash) (*minedTransaction, error) {
 	var where struct {
 		BlockHash string
 		Height    uint64
@@ -91,7 +92,7 @@ func (n *Node) find(ctx context.Context, id block.Hash) (*transaction, error) {
 	if err != nil || at < 0 {
 		return nil, n.rpc.Errorf("returned no block with transaction %s", id)
 	}
-	return &transaction{bitcoin.Entry{Header: header, Height: where.Height}, block.Include(all, at), len(all[at].Outputs)}, nil
+	return &minedTransaction{bitcoin.Entry{Header: header, Height: where.Height}, block.Include(all, at), len(all[at].Outputs)}, nil
 }
 
 type hexBytes []byte

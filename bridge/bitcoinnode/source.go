@@ -17,10 +17,10 @@ import (
 	"aergo/internal/problem"
 )
 
-// ErrNoTransaction says that something else is to be quoted than transactions by their ids.
+// ErrNoTransaction is returned for a request to quote anything other than outputs by transaction ID.
 var ErrNoTransaction = problem.New("witness.transaction", "a Bitcoin link can quote only outputs, by transaction ID")
 
-// ErrNoScript says that a word is neither an address nor a script.
+// ErrNoScript is returned for an argument that is neither a Bitcoin address nor a script.
 var ErrNoScript = problem.New("witness.script", "not a Bitcoin address, or a script in small hexadecimal digits")
 
 // Discover fills in the kind, the lineage and the trust of a link, trusting the node. The link starts at the
@@ -42,18 +42,19 @@ func (n *Node) Discover(ctx context.Context, l *link.Link, t *witness.Trust) err
 	return err
 }
 
-// Source is a node, and what a link has of its chain. It implements links.Source.
+// Source implements links.Source for a link to Bitcoin, by comparing a node's chain with the headers that the
+// link has stored.
 type Source struct {
 	*Node
 	client *links.Client
 	link   *link.Link
 
-	found   map[string]*transaction // by id
-	headers []byte                  // that proofs bring
-	block   link.Block              // the last of those, or else one that the link can confirm by now
+	found   map[string]*minedTransaction // keyed by transaction ID
+	headers []byte                       // new headers to include in proofs
+	block   link.Block                   // the last new header, or a stored block that the link can confirm now
 }
 
-// Dial returns the source of a link, which brings no headers yet.
+// Dial returns the Source of a link. Unlike Open, it fetches no new headers to include in proofs.
 func Dial(ctx context.Context, c *links.Client, l *link.Link) (*Source, error) {
 	node, err := New(c.Address(l))
 	if err != nil {
@@ -64,10 +65,11 @@ func Dial(ctx context.Context, c *links.Client, l *link.Link) (*Source, error) {
 		err = hint.With(fmt.Errorf("the node follows a different chain than link %s: %w", l.Name, links.ErrUntrusted),
 			hintOtherNode(l))
 	}
-	return &Source{Node: node, client: c, link: l, block: l.Block, found: map[string]*transaction{}}, err
+	return &Source{Node: node, client: c, link: l, block: l.Block, found: map[string]*minedTransaction{}}, err
 }
 
-// Open is the links.Opener of the kind. Its proofs bring no headers if the link has witnesses for that.
+// Open is the links.Opener for Bitcoin links. Its proofs include new headers, unless the link relies on
+// witnesses to supply them.
 func Open(ctx context.Context, c *links.Client, l *link.Link) (links.Source, error) {
 	t, _, err := bitcoin.ChainOf(l)
 	if err != nil {
@@ -89,14 +91,14 @@ func Open(ctx context.Context, c *links.Client, l *link.Link) (links.Source, err
 	return s, err
 }
 
-// Entry returns what the link has of a header, nil if nothing.
+// Entry returns the link's stored entry for the header with the given hash, or nil if there is none.
 func (s *Source) Entry(ctx context.Context, hash string) (*bitcoin.Entry, error) {
 	r, err := s.client.Record(ctx, bitcoin.Headers, link.Text(s.link.Name), link.Text(hash))
 	return bitcoin.EntryOf(r), err
 }
 
-// advanceIfConfirmable moves the source to the block after the link's, if the link has that header and would
-// confirm it now.
+// advanceIfConfirmable moves s to the block that follows the link's confirmed block, if the link has stored
+// that block's header and would confirm it now.
 func (s *Source) advanceIfConfirmable(ctx context.Context) error {
 	_, chain, err := bitcoin.ChainOf(s.link)
 	if err != nil {
@@ -116,8 +118,8 @@ func (s *Source) advanceIfConfirmable(ctx context.Context) error {
 	return err
 }
 
-// NewHeaders returns the headers of the node's best chain that the link lacks, as many as fit a proof, and
-// the last of them, which is nil if there are none.
+// NewHeaders returns the headers of the node's best chain that the link lacks, as many as fit in a proof.
+// last describes the last header, and is nil if there are none.
 func (s *Source) NewHeaders(ctx context.Context) (headers []byte, last *bitcoin.Entry, err error) {
 	best, err := s.Height(ctx)
 	if err != nil {
@@ -133,7 +135,7 @@ func (s *Source) NewHeaders(ctx context.Context) (headers []byte, last *bitcoin.
 		if err != nil {
 			return nil, nil, err
 		}
-		if last != nil && h.Parent() != last.Hash() { // the node has changed to another chain meanwhile
+		if last != nil && h.Parent() != last.Hash() { // the node switched chains during the loop
 			break
 		}
 		headers, last = append(headers, h[:]...), &bitcoin.Entry{Header: h, Height: height}
@@ -141,15 +143,15 @@ func (s *Source) NewHeaders(ctx context.Context) (headers []byte, last *bitcoin.
 	return headers, last, nil
 }
 
-// lastKnown returns the height up to which the link has the node's chain. It has the parent of each header
-// that it has, so halving finds that.
+// lastKnown returns the height up to which the link has stored the node's chain. The link has the parent of
+// every header that it stores, so a binary search finds that height.
 func (s *Source) lastKnown(ctx context.Context, best uint64) (uint64, error) {
 	_, chain, err := bitcoin.ChainOf(s.link)
 	if err != nil {
 		return 0, err
 	}
 
-	known, unknown := chain.Height, best+1 // the first height that may be unknown, and the first that is
+	known, unknown := chain.Height, best+1 // the first missing height lies in [known, unknown]
 	for known < unknown {
 		middle := known + (unknown-known)/2
 		h, err := s.Header(ctx, middle)
@@ -172,29 +174,30 @@ func (s *Source) lastKnown(ctx context.Context, best uint64) (uint64, error) {
 	return known - 1, nil
 }
 
-// Block implements links.Source. The link confirms no later one by a proof, and often only an earlier one.
-// Once Keys has found transactions, it is the block of the last one.
+// Block implements links.Source. The result is an upper bound: a proof from s never makes the link confirm a
+// block beyond it, and often confirms only an earlier block. After Keys has found transactions, Block returns
+// the highest of their blocks.
 func (s *Source) Block() link.Block { return s.block }
 
-// Keys implements links.Source. A word is the id of a transaction or the key of an output, and stands for all
-// outputs.
-func (s *Source) Keys(ctx context.Context, table string, words ...string) (keys [][]lang.Value, err error) {
+// Keys implements links.Source. Each argument is a transaction ID or the key of one of its outputs, and
+// selects all outputs of that transaction.
+func (s *Source) Keys(ctx context.Context, table string, keyArgs ...string) (keys [][]lang.Value, err error) {
 	if table == bitcoin.Unspent {
-		return nil, hint.With(fmt.Errorf("%w%.0w", ErrNoTransaction, errors.ErrUnsupported), // which prints nothing
+		return nil, hint.With(fmt.Errorf("%w%.0w", ErrNoTransaction, errors.ErrUnsupported), // %.0w wraps without printing
 			"its witnesses must run aergo link witness "+s.link.Name+" unspent")
 	}
-	if table != bitcoin.Outputs || len(words) == 0 {
+	if table != bitcoin.Outputs || len(keyArgs) == 0 {
 		return nil, ErrNoTransaction
 	}
 
 	var last *bitcoin.Entry
-	for _, word := range words {
+	for _, word := range keyArgs {
 		digits, _, _ := strings.Cut(strings.TrimPrefix(word, `["`), `"`)
 		id, ok := block.ParseHash(digits)
 		if !ok {
 			return nil, fmt.Errorf("%.70q: %w", word, ErrNoTransaction)
 		}
-		found, err := s.find(ctx, id)
+		found, err := s.findTransaction(ctx, id)
 		if err != nil {
 			return nil, err
 		}
@@ -216,7 +219,7 @@ func (s *Source) Keys(ctx context.Context, table string, words ...string) (keys 
 	return keys, err
 }
 
-// Prove implements links.Source. A proof is of one transaction, which Keys has found.
+// Prove implements links.Source. A proof covers one transaction, which Keys must have found.
 func (s *Source) Prove(_ context.Context, _ string, keys ...[]lang.Value) ([]byte, error) {
 	p := &bitcoin.Proof{Headers: s.headers}
 	for _, key := range keys {
@@ -240,7 +243,7 @@ func (s *Source) Prove(_ context.Context, _ string, keys ...[]lang.Value) ([]byt
 // Close implements links.Source.
 func (s *Source) Close() error { return nil }
 
-// hintOtherNode is the advice for a node that cannot serve l.
+// hintOtherNode returns the hint for a node that cannot serve l.
 func hintOtherNode(l *link.Link) string {
 	return "set AERGO_LINK_" + strings.ToUpper(l.Name) + " to a Bitcoin node that has the whole chain of this link"
 }

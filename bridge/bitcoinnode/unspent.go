@@ -17,12 +17,13 @@ import (
 
 const (
 	maxScriptBytes = 520
-	// maxRewind bounds the blocks that are undone: the greatest depth, and a day for the witnesses to vote.
-	maxRewind    = link.MaxDepth + 144
-	scanPatience = 30 * time.Minute
+	// maxRewind limits the number of blocks that Unspent undoes: the maximum link depth, plus a day for the
+	// witnesses to vote.
+	maxRewind   = link.MaxDepth + 144
+	scanTimeout = 30 * time.Minute
 )
 
-// Coins holds the satoshis of unspent outputs, by TXID:N.
+// Coins maps unspent outputs, written TXID:N, to their amounts in satoshis.
 type Coins map[string]int64
 
 // IsScript reports whether text is a Bitcoin script in lower-case hexadecimal, as quoted tables store it.
@@ -31,34 +32,34 @@ func IsScript(text string) bool {
 	return err == nil && len(script) > 0 && len(script) <= maxScriptBytes && hex.EncodeToString(script) == text
 }
 
-// Script returns the script of an address. A script stands for itself.
-func (n *Node) Script(ctx context.Context, word string) (string, error) {
-	if IsScript(word) {
-		return word, nil
+// Script returns the output script of an address. If address is already a script, it is returned unchanged.
+func (n *Node) Script(ctx context.Context, address string) (string, error) {
+	if IsScript(address) {
+		return address, nil
 	}
 
 	var found struct {
 		IsValid      bool
 		ScriptPubKey string
 	}
-	if err := n.rpc.Call(ctx, &found, "validateaddress", word); err != nil {
+	if err := n.rpc.Call(ctx, &found, "validateaddress", address); err != nil {
 		return "", err
 	}
-	if found.IsValid && found.ScriptPubKey == "" { // as btcd answers
+	if found.IsValid && found.ScriptPubKey == "" { // btcd omits the script
 		return "", hint.With(n.rpc.Errorf("does not give the script of an address"), "use Bitcoin Core 23 or later")
 	}
 	if !IsScript(found.ScriptPubKey) {
-		return "", fmt.Errorf("%.100q: %w", word, ErrNoScript)
+		return "", fmt.Errorf("%.100q: %w", address, ErrNoScript)
 	}
 	return found.ScriptPubKey, nil
 }
 
-// satoshis is an amount that a node writes in bitcoins.
+// satoshis is an amount that is decoded from a JSON number of bitcoins.
 type satoshis int64
 
 func (s *satoshis) UnmarshalJSON(text []byte) error {
 	const maxBytes, maxBitcoins = 20, 21_000_000
-	var estimate float64 // which keeps a huge exponent from the exact arithmetic
+	var estimate float64 // rejects huge exponents before the exact arithmetic
 	if len(text) > maxBytes || json.Unmarshal(text, &estimate) != nil || estimate < 0 || estimate > maxBitcoins {
 		return errors.New("invalid amount")
 	}
@@ -70,13 +71,13 @@ func (s *satoshis) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// Unspent returns the outputs of some scripts that were unspent after a block. It needs Bitcoin Core 23 or
-// later. The error wraps links.ErrTooEarly if the node is behind the block, and links.ErrUntrusted if the
-// block is not among the recent ones of its chain.
+// Unspent returns the outputs of scripts that were unspent after block at. It needs Bitcoin Core 23 or later.
+// The error wraps links.ErrTooEarly if the node has not reached the block, and links.ErrUntrusted if the
+// block is not a recent block of the node's chain.
 //
-// A node knows only the outputs that are unspent at its tip. So the later blocks are undone: the outputs that
-// they made are left out, and the older outputs that they spent are put back. The walk follows hashes, so
-// blocks that arrive meanwhile change nothing.
+// A node knows only the outputs that are unspent at its tip. So Unspent undoes the later blocks: it omits the
+// outputs that they created, and restores the older outputs that they spent. The walk follows hashes, so
+// blocks that arrive meanwhile do not affect it.
 func (n *Node) Unspent(ctx context.Context, at link.Block, scripts []string) (map[string]Coins, error) {
 	found := map[string]Coins{}
 	var descriptors []string
@@ -111,7 +112,7 @@ func (n *Node) Unspent(ctx context.Context, at link.Block, scripts []string) (ma
 			for _, in := range tx.Vin {
 				if in.Prevout != nil {
 					keep(in.Prevout.ScriptPubKey.Hex, in.TxID, in.Vout, in.Prevout.Height, in.Prevout.Value)
-				} else if in.TxID != "" { // else it is a coinbase
+				} else if in.TxID != "" { // only a coinbase input has no previous output
 					return nil, n.rpc.Errorf("does not say what block %s has spent, as Bitcoin Core does from version 23 on", hash)
 				}
 			}
@@ -125,7 +126,7 @@ func (n *Node) Unspent(ctx context.Context, at link.Block, scripts []string) (ma
 	return found, nil
 }
 
-// scanResult is the answer to scantxoutset.
+// scanResult is the response to scantxoutset.
 type scanResult struct {
 	Success   bool
 	Height    uint64
@@ -138,7 +139,7 @@ type scanResult struct {
 }
 
 func (n *Node) scan(ctx context.Context, descriptors []string) (found scanResult, err error) {
-	err = n.rpc.CallWithin(ctx, scanPatience, &found, "scantxoutset", "start", descriptors)
+	err = n.rpc.CallWithin(ctx, scanTimeout, &found, "scantxoutset", "start", descriptors)
 	if errors.As(err, new(*noderpc.Refusal)) {
 		return found, hint.With(err, "use Bitcoin Core 23 or later, and run only one scan at a time")
 	}

@@ -14,15 +14,15 @@ import (
 	"aergo/repo/object"
 )
 
-// Gateway is an instance of contract/link/ethereum/Gateway.sol, as of one height. All questions name that
-// height, so that a node which lags behind fails instead of denying a release.
+// Gateway is an instance of contract/link/ethereum/Gateway.sol, as of one height. Every eth_call names that
+// height, so that a lagging node fails instead of denying that a release happened.
 type Gateway struct {
 	ChainID   uint64
 	Address   wire.Address
-	Ledger    object.Hash // the lineage of the ledger that it serves
-	Coin      string      // the contract there
+	Ledger    object.Hash // lineage of the ledger that the gateway serves
+	Coin      string      // name of the coin contract in that ledger
 	CreatedAt uint64
-	Epoch     uint64 // counts the sets of witnesses; 0 before the start
+	Epoch     uint64 // number of the current witness set; 0 until started
 	Witnesses Signers
 
 	node   *Node
@@ -36,7 +36,7 @@ func (n *Node) OpenGateway(ctx context.Context, chainID uint64, address wire.Add
 	for _, signature := range []string{
 		"ledger()(bytes32)", "coin()(string)", "createdAt()(uint256)", "witnesses()(uint256,address[],uint256[],uint256)",
 	} {
-		values, err := g.ask(ctx, signature)
+		values, err := g.call(ctx, signature)
 		if err != nil {
 			return nil, hint.With(err, "check that "+address.String()+" is the address of a Gateway on this chain")
 		}
@@ -47,7 +47,7 @@ func (n *Node) OpenGateway(ctx context.Context, chainID uint64, address wire.Add
 	g.CreatedAt, g.Epoch = asCount(all[2]), asCount(all[3])
 	g.Witnesses = Signers{Weights: map[wire.Address]*big.Int{}}
 	g.Witnesses.Quorum, _ = abi.Integer(all[6])
-	addresses, _ := abi.Elements(all[4]) // which refuses no list
+	addresses, _ := abi.Elements(all[4]) // cannot fail for a list
 	weights, _ := abi.Elements(all[5])
 	for i := range min(len(addresses), len(weights)) {
 		g.Witnesses.Weights[asAddress(addresses[i])], _ = abi.Integer(weights[i])
@@ -55,7 +55,7 @@ func (n *Node) OpenGateway(ctx context.Context, chainID uint64, address wire.Add
 	return g, nil
 }
 
-func (g *Gateway) ask(ctx context.Context, signature string, args ...lang.Value) ([]lang.Value, error) {
+func (g *Gateway) call(ctx context.Context, signature string, args ...lang.Value) ([]lang.Value, error) {
 	input, err := encodeCall(signature, args...)
 	if err != nil {
 		return nil, err
@@ -73,7 +73,7 @@ func (g *Gateway) ask(ctx context.Context, signature string, args ...lang.Value)
 	return values, nil
 }
 
-// asCount returns a number that a contract has given, or the greatest count if it is too large.
+// asCount converts a number returned by a contract to a uint64, capped at math.MaxInt64.
 func asCount(v lang.Value) uint64 {
 	if n, ok := v.Number().Int64(); ok {
 		return uint64(n)
@@ -88,16 +88,16 @@ func asAddress(decoded lang.Value) wire.Address {
 
 // ReleasedAt returns the height at which the tokens of a message were released, or 0.
 func (g *Gateway) ReleasedAt(ctx context.Context, id object.Hash) (uint64, error) {
-	values, err := g.ask(ctx, "releasedAt(bytes32)(uint256)", lang.OfBytes(string(id[:])))
+	values, err := g.call(ctx, "releasedAt(bytes32)(uint256)", lang.OfBytes(string(id[:])))
 	if err != nil {
 		return 0, err
 	}
 	return asCount(values[0]), nil
 }
 
-// Depositor returns who has made the deposit with a number.
+// Depositor returns the address that made the deposit with the given number.
 func (g *Gateway) Depositor(ctx context.Context, number uint64) (wire.Address, error) {
-	values, err := g.ask(ctx, "depositor(uint256)(address)", link.Number(number))
+	values, err := g.call(ctx, "depositor(uint256)(address)", link.Number(number))
 	if err != nil {
 		return wire.Address{}, err
 	}
@@ -107,7 +107,7 @@ func (g *Gateway) Depositor(ctx context.Context, number uint64) (wire.Address, e
 // Deposit is an amount that the gateway has locked for a receiver in the ledger.
 type Deposit struct {
 	Number   uint64
-	Receiver []byte // need not be UTF-8
+	Receiver []byte // may be invalid UTF-8
 	Amount   lang.Value
 }
 

@@ -30,7 +30,7 @@ type fixture struct {
 	*ethchain.Chain
 	t              *testing.T
 	token, address string
-	witnesses      []wire.Account // ascending
+	witnesses      []wire.Account // sorted by address
 	releases       byte
 }
 
@@ -81,7 +81,7 @@ func (f *fixture) open() *ethereumnode.Gateway {
 	return g
 }
 
-// order returns new releases of one token each, to new receivers.
+// order returns an order with the given number of new releases, each of one token to a new receiver.
 func (f *fixture) order(releases int) (o ethereumnode.Order) {
 	for range releases {
 		f.releases++
@@ -103,8 +103,8 @@ func (f *fixture) sign(g *ethereumnode.Gateway, o ethereumnode.Order, signers ..
 	return votes
 }
 
-// expect checks that a call from Ben reverts with some words. Without words, it mines the call and returns
-// its gas.
+// expect checks that a call from Ben reverts with a message that contains words. If words is empty, the call
+// must succeed, and expect mines it and returns the gas used.
 func (f *fixture) expect(input []byte, words string) uint64 {
 	f.t.Helper()
 	if got := f.Try(ben, f.address, input); !strings.Contains(got, words) || words == "" && got != "" {
@@ -136,7 +136,8 @@ func TestGatewayNeedsAQuorumOnce(t *testing.T) {
 	f.submit(o, append(make([]byte, 65), votes...), "do not ascend")
 	f.submit(o, votes[1:], "65 bytes")
 
-	// Votes for anything else recover strangers, in any order.
+	// Votes that were signed for different data recover to unknown addresses in arbitrary order, so the
+	// reason for the revert varies.
 	for _, change := range []func(*ethereumnode.Gateway, *ethereumnode.Release){
 		func(g *ethereumnode.Gateway, _ *ethereumnode.Release) { g.ChainID++ },
 		func(g *ethereumnode.Gateway, _ *ethereumnode.Release) { g.Address[0]++ },
@@ -182,7 +183,7 @@ func TestGatewayRotatesItsWitnesses(t *testing.T) {
 	f.submit(o, f.sign(g, o, next[1]), "no quorum")
 	f.submit(o, f.sign(g, o, next[0]), "")
 
-	// When the old witnesses are back, their old votes still do not count.
+	// Even after the old witnesses are reinstated, their votes from an earlier epoch must not count.
 	back := ethereumnode.Order{Next: signersOf(old)}
 	f.submit(back, f.sign(g, back, next[0]), "")
 	f.submit(rotation, votes, "revert")
@@ -244,8 +245,8 @@ func TestGatewayTakesOnlyWholeDeposits(t *testing.T) {
 	f.submit(o, f.sign(f.open(), o, f.witnesses...), "the token refused")
 }
 
-// TestGatewayGas compares a release whose votes are checked for it alone with one that shares the check with
-// the other releases of its ledger block.
+// TestGatewayGas compares the gas for a release whose votes are verified for it alone with the gas per
+// release in a full order, which verifies the votes once.
 func TestGatewayGas(t *testing.T) {
 	for _, n := range []int{4, 16, 64} {
 		f := newStarted(t, n)

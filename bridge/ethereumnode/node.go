@@ -19,13 +19,13 @@ import (
 	"aergo/repo/object"
 )
 
-// ErrNode says that a node cannot be asked, or has no answer.
+// ErrNode is returned when an Ethereum node is unreachable or gives no valid response.
 var ErrNode = problem.New("witness.ethereum", "the Ethereum node")
 
-// Prefix stands before the URL in the address of a node.
+// Prefix precedes the URL in the address of an Ethereum node.
 const Prefix = "ethereum:"
 
-// Node is a node at an address. It is safe for concurrent use.
+// Node is a client of an Ethereum node. It is safe for concurrent use.
 type Node struct{ rpc *noderpc.Client }
 
 // New returns the node at ethereum:http://HOST:PORT, or at such an address with https. It does not connect
@@ -38,8 +38,8 @@ func New(address string) (*Node, error) {
 	return &Node{rpc}, nil
 }
 
-// askNumber calls a method whose result is a quantity.
-func (n *Node) askNumber(ctx context.Context, method string, params ...any) (uint64, error) {
+// callNumber calls a JSON-RPC method whose result is a quantity.
+func (n *Node) callNumber(ctx context.Context, method string, params ...any) (uint64, error) {
 	number := wire.Uint(math.MaxUint64)
 	if err := n.rpc.Call(ctx, &number, method, params...); err != nil {
 		return 0, err
@@ -51,18 +51,18 @@ func (n *Node) askNumber(ctx context.Context, method string, params ...any) (uin
 }
 
 // ChainID returns the id of the node's chain.
-func (n *Node) ChainID(ctx context.Context) (uint64, error) { return n.askNumber(ctx, "eth_chainId") }
+func (n *Node) ChainID(ctx context.Context) (uint64, error) { return n.callNumber(ctx, "eth_chainId") }
 
 // Height returns the height of the node's newest block.
 func (n *Node) Height(ctx context.Context) (uint64, error) {
-	return n.askNumber(ctx, "eth_blockNumber")
+	return n.callNumber(ctx, "eth_blockNumber")
 }
 
-// Transaction is the part of a transaction that makes a message.
+// Transaction holds the fields of an Ethereum transaction that are needed to derive a message.
 type Transaction struct {
 	Hash  wire.Hash
 	From  wire.Address
-	To    *wire.Address // nil if it creates a contract
+	To    *wire.Address // nil for a contract creation
 	Nonce wire.Uint
 	Input wire.Bytes
 }
@@ -106,7 +106,7 @@ type Log struct {
 type Receipt struct {
 	BlockHash   wire.Hash
 	BlockNumber wire.Uint
-	Status      wire.Uint // 1 unless it reverted
+	Status      wire.Uint // 1 for success, 0 if the transaction reverted
 	Logs        []Log
 }
 
@@ -139,7 +139,7 @@ func (n *Node) Logs(ctx context.Context, contracts []wire.Address, from, to uint
 	return all, nil
 }
 
-// ErrReverts says that a contract would refuse a transaction.
+// ErrReverts is returned when a contract would revert a transaction.
 var ErrReverts = errors.New("the transaction would revert")
 
 // Sender sends the transactions of an account to a contract.
@@ -147,21 +147,21 @@ type Sender struct {
 	node    *Node
 	account wire.Account
 	next    wire.Transaction
-	pending uint64 // the node has transactions with the nonces below
+	pending uint64 // lower nonces are mined or pending at the node
 }
 
-// NewSender returns a sender whose first nonce is that of the account's oldest transaction that waits. So a
-// transaction that is stuck is replaced once the price of gas has risen, and none is sent twice.
+// NewSender returns a sender that starts at the nonce of the account's oldest unmined transaction. A stuck
+// transaction is therefore replaced once the gas price has risen, and no transaction is sent twice.
 func (n *Node) NewSender(ctx context.Context, chainID uint64, from wire.Account, to wire.Address) (*Sender, error) {
-	mined, err := n.askNumber(ctx, "eth_getTransactionCount", from.Address, "latest")
+	mined, err := n.callNumber(ctx, "eth_getTransactionCount", from.Address, "latest")
 	if err != nil {
 		return nil, err
 	}
-	pending, err := n.askNumber(ctx, "eth_getTransactionCount", from.Address, "pending")
+	pending, err := n.callNumber(ctx, "eth_getTransactionCount", from.Address, "pending")
 	if err != nil {
 		return nil, err
 	}
-	price, err := n.askNumber(ctx, "eth_gasPrice")
+	price, err := n.callNumber(ctx, "eth_gasPrice")
 
 	// The base fee can rise by an eighth with each block.
 	next := wire.Transaction{ChainID: wire.Uint(chainID), Nonce: wire.Uint(mined), To: &to, Price: wire.BigOf(price + price/8)}
@@ -170,15 +170,16 @@ func (n *Node) NewSender(ctx context.Context, chainID uint64, from wire.Account,
 
 // Estimate returns the gas of a transaction. The error wraps ErrReverts if the contract refuses it.
 func (s *Sender) Estimate(ctx context.Context, input []byte) (uint64, error) {
-	gas, err := s.node.askNumber(ctx, "eth_estimateGas", map[string]any{"to": s.next.To, "data": wire.Bytes(input)})
+	gas, err := s.node.callNumber(ctx, "eth_estimateGas", map[string]any{"to": s.next.To, "data": wire.Bytes(input)})
 	if refusal, ok := errors.AsType[*noderpc.Refusal](err); ok && strings.Contains(strings.ToLower(refusal.Message), "revert") {
 		return 0, fmt.Errorf("%w: %.200q", ErrReverts, refusal.Message)
 	}
 	return gas, err
 }
 
-// Send sends a transaction that will not revert as the chain stands, and does not wait for its block. It
-// returns the transaction's hash, or zero if the node keeps an earlier transaction in its place.
+// Send sends a transaction unless it would revert on the current state, and does not wait for it to be mined.
+// It returns the transaction's hash, or the zero hash if the node keeps an earlier transaction with the same
+// nonce.
 func (s *Sender) Send(ctx context.Context, input []byte) (hash wire.Hash, err error) {
 	gas, err := s.Estimate(ctx, input)
 	if err != nil {

@@ -45,13 +45,14 @@ func TestCertifyTakesAQuorumOfValidVotes(t *testing.T) {
 	all := count()
 	votes[accounts[0].Address] = votes[accounts[1].Address]
 	three := count()
-	votes[accounts[2].Address][64] -= 27 // which recovers the signer here, but not on Ethereum
+	votes[accounts[2].Address][64] -= 27 // still recoverable locally, but invalid on Ethereum
 	if got := fmt.Sprint(all, three, count()); got != "3 3 0" {
 		t.Errorf("got %s votes", got)
 	}
 }
 
-// serve returns a node that gives fixed answers, by method. An answer that begins with ! is an error.
+// serve returns a client of a fake Ethereum node that gives a fixed answer for each method. An answer that
+// begins with ! is sent as an error.
 func serve(t *testing.T, answers map[string]string) *ethereumnode.Node {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var call struct {

@@ -15,7 +15,7 @@ import (
 	"aergo/table/decimal"
 )
 
-// Signers are the witnesses as a gateway knows them.
+// Signers is a gateway's set of witnesses: the weights of their addresses, and the quorum.
 type Signers struct {
 	Weights map[wire.Address]*big.Int
 	Quorum  *big.Int
@@ -31,7 +31,7 @@ func (s Signers) addresses() []wire.Address {
 	return slices.SortedFunc(maps.Keys(s.Weights), func(a, b wire.Address) int { return bytes.Compare(a[:], b[:]) })
 }
 
-// Arguments returns the set as the gateway's functions start and rotate take it.
+// Arguments returns the set as arguments for the gateway's start and rotate functions.
 func (s Signers) Arguments() []lang.Value {
 	var addresses, weights []lang.Value
 	for _, a := range s.addresses() {
@@ -40,8 +40,8 @@ func (s Signers) Arguments() []lang.Value {
 	return []lang.Value{listOf(addresses...), listOf(weights...), numberOf(s.Quorum)}
 }
 
-// Certify returns valid votes for a digest in the gateway's order, no more than a quorum needs. It returns
-// nil if there are too few. voteOf returns the signature that an address is said to have made.
+// Certify returns just enough valid votes for digest to reach the quorum, in the order that the gateway
+// requires, or nil if there are too few. voteOf returns the unverified signature of an address.
 func (s Signers) Certify(digest wire.Hash, voteOf func(wire.Address) []byte) (votes []byte) {
 	weight := new(big.Int)
 	for _, a := range s.addresses() {
@@ -55,11 +55,11 @@ func (s Signers) Certify(digest wire.Hash, voteOf func(wire.Address) []byte) (vo
 	return nil
 }
 
-// numberOf returns a number of any size. The ABI refuses one that does not fit.
+// numberOf converts n to a lang.Value. ABI encoding later rejects a number that does not fit its type.
 func numberOf(n *big.Int) lang.Value { return lang.OfExact(decimal.NewFromBig(n, 0)) }
 
 func listOf(elements ...lang.Value) lang.Value {
-	list, _ := lang.OfList(elements) // which refuses none of this package's short and shallow lists
+	list, _ := lang.OfList(elements) // cannot fail: these lists are short and shallow
 	return list
 }
 
@@ -71,7 +71,7 @@ type Release struct {
 	DeadlineSeconds uint64
 }
 
-// MaxReleases bounds the releases of an order.
+// MaxReleases is the maximum number of releases in an order.
 const MaxReleases = 32
 
 // Order is an instruction to a gateway on which witnesses vote: to release tokens, or to change witnesses.
@@ -104,7 +104,7 @@ func (g *Gateway) Digest(o Order) (wire.Hash, error) {
 	return wire.Keccak(encoded), err
 }
 
-// Input returns the call that carries out an order. The bits of chosen select the releases to pay.
+// Input returns the call data that executes an order. The bits of chosen select the releases to pay.
 func (o Order) Input(chosen uint64, votes []byte) ([]byte, error) {
 	if o.Releases == nil {
 		return encodeCall("rotate(address[],uint256[],uint256,bytes)", append(o.Next.Arguments(), lang.OfBytes(string(votes)))...)
@@ -112,7 +112,7 @@ func (o Order) Input(chosen uint64, votes []byte) ([]byte, error) {
 	return encodeCall("release("+releasesType+",uint256,bytes)", o.releaseList(), link.Number(chosen), lang.OfBytes(string(votes)))
 }
 
-// Submit is Send for an order with its votes. If the gateway refuses some of the releases, it sends the
+// Submit sends an order with its votes, like Send. If some of the releases would revert, it pays only the
 // others.
 func (s *Sender) Submit(ctx context.Context, o Order, votes []byte) (wire.Hash, error) {
 	input, err := o.Input(1<<len(o.Releases)-1, votes)
@@ -126,7 +126,7 @@ func (s *Sender) Submit(ctx context.Context, o Order, votes []byte) (wire.Hash, 
 
 	var chosen uint64
 	for i := range o.Releases {
-		more, _ := o.Input(chosen|1<<i, votes) // which has just encoded the same order
+		more, _ := o.Input(chosen|1<<i, votes) // cannot fail: the same order was encoded above
 		if _, err := s.Estimate(ctx, more); err == nil {
 			chosen, input = chosen|1<<i, more
 		} else if !errors.Is(err, ErrReverts) {

@@ -9,8 +9,9 @@ import (
 	"aergo/repo/object"
 )
 
-// RoutingSignature is the call that carries a message in the data of a transaction. Its selector and its
-// first argument, the lineage of a ledger, are the message's tag.
+// RoutingSignature is the ABI signature of the call that carries a message in the data of a transaction. Its
+// selector and its first argument, the lineage (ID) of a ledger, mark the transaction as a message for that
+// ledger.
 const RoutingSignature = "aergo(bytes32,string,string)"
 
 const (
@@ -25,11 +26,11 @@ type Routing struct {
 }
 
 // ParseRouting returns the routing for a ledger in the data of a transaction, and reports whether there is
-// one. The routing is the whole data, or it is appended to the call of a contract.
+// one. The routing is either the whole data or appended to a contract call.
 //
-// A sender often passes on bytes that others have chosen, and those must not become the sender's message.
-// They cannot: the arguments of a call fill whole words, and the routing has a selector besides, so it must
-// end where no call does.
+// A sender often passes bytes chosen by others as call arguments, and those bytes must not be taken for the
+// sender's message. They cannot be: a call's arguments fill whole words, and an appended routing adds a
+// second selector, so the data has a length that no plain call has.
 func ParseRouting(data []byte, ledger object.Hash) (Routing, bool) {
 	signature := mustParse(RoutingSignature)
 	tag := slices.Concat(signature.Selector(), ledger[:])

@@ -46,7 +46,7 @@ func TestParseRouting(t *testing.T) {
 		"bad padding":        append(bytes.Clone(routing[:len(routing)-1]), 1),
 		"not UTF-8":          bytes.Replace(routing, []byte("hello"), []byte("hell\xff"), 1),
 	}
-	// However a stranger pads the routing, it does not count inside the arguments of somebody's call.
+	// Routing data inside the arguments of another call must be ignored, however an attacker pads it.
 	for n := range 64 {
 		ignored["in an argument"+strings.Repeat(".", n)] = carry(slices.Concat(make([]byte, n), routing))
 	}

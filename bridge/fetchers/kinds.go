@@ -17,7 +17,7 @@ import (
 	"aergo/repo"
 )
 
-// Client returns a client that knows all kinds. The caller closes it.
+// Client returns a client that supports every kind of link. The caller must close it.
 func Client(api repo.API, opts repo.Options) *links.Client {
 	return &links.Client{API: api, Options: opts, Kinds: map[string]links.Opener{
 		link.Aergo:           links.OpenLedger,
@@ -28,7 +28,8 @@ func Client(api repo.API, opts repo.Options) *links.Client {
 	}}
 }
 
-// ErrWitnessed says that a link has no proofs to fetch. It is also an errors.ErrUnsupported.
+// ErrWitnessed is returned for a link that has no proofs to fetch, because only witnesses can add its rows.
+// The returned error also wraps errors.ErrUnsupported.
 var ErrWitnessed = problem.New("witness.needed", "only its witnesses can add rows")
 
 func openWitnessed(_ context.Context, _ *links.Client, l *link.Link) (links.Source, error) {
@@ -36,5 +37,5 @@ func openWitnessed(_ context.Context, _ *links.Client, l *link.Link) (links.Sour
 	if l.Kind == ethereum.Name {
 		target = "Ethereum"
 	}
-	return nil, fmt.Errorf("link %s points to %s: %w%.0w", l.Name, target, ErrWitnessed, errors.ErrUnsupported) // which prints nothing
+	return nil, fmt.Errorf("link %s points to %s: %w%.0w", l.Name, target, ErrWitnessed, errors.ErrUnsupported) // %.0w prints nothing
 }

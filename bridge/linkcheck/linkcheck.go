@@ -1,7 +1,7 @@
 // Package linkcheck tests whether another ledger can be linked, and how far a link to it could be trusted.
 //
-// It links that ledger from a repository in memory, with the calls and proofs of a real link. So it cannot
-// disagree with the contract that checks them, and it changes neither ledger.
+// It links that ledger from an in-memory repository, using the calls and proofs of a real link. So its
+// findings cannot disagree with the contract that checks proofs, and it changes neither ledger.
 package linkcheck
 
 import (
@@ -21,13 +21,13 @@ import (
 	"aergo/repo/key"
 )
 
-// Result is how a test has ended.
+// Result is the outcome of a test.
 type Result string
 
-// The results.
+// The possible results.
 const (
 	OK      Result = "ok"
-	Warning Result = "warning" // a link works, but promises less
+	Warning Result = "warning" // a link would work, but with weaker guarantees
 	Failed  Result = "failed"
 )
 
@@ -41,23 +41,23 @@ type Finding struct {
 // Request names the ledger to check.
 type Request struct {
 	Address string
-	Branch  string // of a repository; empty for its current branch
-	Table   string // that has to be quotable; empty for any
+	Branch  string // branch of a repository; empty for its current branch
+	Table   string // a table that must be quotable; empty for any table
 }
 
-// trialName is the name of the link in memory, and of the owner of its repository.
+// trialName names both the trial link and the owner of the in-memory repository.
 const trialName = "other"
 
 // checker is one run of the tests.
 type checker struct {
 	Request
-	home     *links.Client // of the repository that would have the link
-	trial    *links.Client // of the repository in memory
+	home     *links.Client // client of the repository that would have the link
+	trial    *links.Client // client of the in-memory repository
 	findings []Finding
 }
 
-// Check tests a ledger for the client's repository. It stops at the first test that fails, which is then the
-// last finding, and returns its error.
+// Check tests whether the client's repository could link a ledger. It stops at the first failing test, which
+// is then the last finding, and returns that test's error.
 func Check(ctx context.Context, c *links.Client, req Request) (_ []Finding, err error) {
 	keys := key.NewKeyring(memfs.New())
 	owner, err := keys.Create(ctx, trialName, nil)
@@ -92,7 +92,7 @@ func (k *checker) fail(test string, err error) error {
 	return err
 }
 
-// checkWitnessed tests a ledger that is no repository, with one witness.
+// checkWitnessed tests a database or blockchain, using a trial link whose only witness is owner.
 func (k *checker) checkWitnessed(ctx context.Context, owner key.Public) error {
 	l := &link.Link{Name: trialName, Address: k.Address}
 	trust := &witness.Trust{Witnesses: witness.Panel{{Name: owner.String(), Weight: big.NewInt(1)}}}

@@ -16,11 +16,11 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// leastDelegates is the smallest network that outlasts a dishonest delegate.
-const leastDelegates = 4
+// minDelegates is the size of the smallest network that tolerates a dishonest delegate.
+const minDelegates = 4
 
-// errEnough ends a walk over rows.
-var errEnough = errors.New("enough")
+// errStop ends an iteration over rows early.
+var errStop = errors.New("enough")
 
 // checkRepository tests another repository.
 func (k *checker) checkRepository(ctx context.Context) (err error) {
@@ -41,7 +41,7 @@ func (k *checker) checkRepository(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, source.Close()) }()
 	k.note("proofs", OK, "a new link accepts block %s at height %d", l.ID.Short(), l.Height)
 
-	ledger := source.(*links.Ledger) // as for every link that Discover fills in
+	ledger := source.(*links.Ledger) // every link from Discover opens as a Ledger
 	for _, test := range []struct {
 		name string
 		run  func(context.Context, *link.Link, *links.Ledger) (Result, string, error)
@@ -55,7 +55,8 @@ func (k *checker) checkRepository(ctx context.Context) (err error) {
 	return k.checkHome(ctx, found)
 }
 
-// checkFinality tests whether several parties agree on one order of the blocks, which none can take back.
+// checkFinality tests whether enough delegates certify the order of the ledger's blocks that no single party
+// can take a block back.
 func (k *checker) checkFinality(ctx context.Context, _ *link.Link, ledger *links.Ledger) (Result, string, error) {
 	encoded, err := ledger.Prove(ctx, "")
 	if err != nil {
@@ -69,13 +70,14 @@ func (k *checker) checkFinality(ctx context.Context, _ *link.Link, ledger *links
 		return Warning, "no delegates certify it, so whoever seals its blocks can drop them", nil
 	}
 	n := len(proof.Finality.Last.Keys)
-	if n < leastDelegates {
-		return Warning, fmt.Sprintf("delegates certify it, but only %d: it takes %d to outlast a dishonest one", n, leastDelegates), nil
+	if n < minDelegates {
+		return Warning, fmt.Sprintf("delegates certify it, but only %d: it takes %d to outlast a dishonest one", n, minDelegates), nil
 	}
 	return OK, fmt.Sprintf("%d delegates certify one order of its blocks", n), nil
 }
 
-// checkRows quotes a row of the requested table, or else of the first table that has a key.
+// checkRows tests whether the trial link accepts a proven copy of a row. The row is from the requested table,
+// or else from the first table that has a key.
 func (k *checker) checkRows(ctx context.Context, l *link.Link, ledger *links.Ledger) (Result, string, error) {
 	name := k.Table
 	if name == "" {
@@ -95,9 +97,9 @@ func (k *checker) checkRows(ctx context.Context, l *link.Link, ledger *links.Led
 	var keys [][]lang.Value
 	err = ledger.Records(ctx, name, nil, func(r link.Record) error {
 		keys = append(keys, r.Values(t.Key))
-		return errEnough
+		return errStop
 	})
-	if err != nil && !errors.Is(err, errEnough) {
+	if err != nil && !errors.Is(err, errStop) {
 		return Failed, "", err
 	}
 
@@ -108,7 +110,7 @@ func (k *checker) checkRows(ctx context.Context, l *link.Link, ledger *links.Led
 	return OK, "a new link accepts a quote of " + name, k.trial.Submit(ctx, "Quote", links.CallOf("quote", l.Name, proof))
 }
 
-// firstKeyedTable returns the name of a table that can be quoted and is not built in, or the empty name.
+// firstKeyedTable returns the name of the first quotable table that is not built in, or "" if there is none.
 func firstKeyedTable(ctx context.Context, ledger *links.Ledger) (found string, err error) {
 	const cacheBytes = 1 << 20
 	tree := state.New(state.NewCache(ledger.Remote.Objects(), cacheBytes), ledger.Block().State)
@@ -122,15 +124,15 @@ func firstKeyedTable(ctx context.Context, ledger *links.Ledger) (found string, e
 			return nil
 		}
 		found = name
-		return errEnough
+		return errStop
 	})
-	if errors.Is(err, errEnough) {
+	if errors.Is(err, errStop) {
 		return found, nil
 	}
 	return "", err
 }
 
-// checkMessages tests whether the ledger can run this one's messages, and record their outcomes.
+// checkMessages tests whether the other ledger can run this repository's messages and record their outcomes.
 func (k *checker) checkMessages(ctx context.Context, l *link.Link, ledger *links.Ledger) (Result, string, error) {
 	raw, err := ledger.Remote.Objects().Get(ctx, ledger.Block().ID)
 	if err != nil {
@@ -160,13 +162,13 @@ func (k *checker) checkMessages(ctx context.Context, l *link.Link, ledger *links
 		case back.Lineage != home.Lineage:
 		case back.Frozen == "":
 			result, detail = OK, "it links this repository as "+back.Name
-			return errEnough
+			return errStop
 		default:
 			detail = "its link " + back.Name + " to this repository is frozen; its administrator can run aergo link resume"
 		}
 		return nil
 	})
-	if errors.Is(err, errEnough) {
+	if errors.Is(err, errStop) {
 		err = nil
 	}
 	return result, detail, err

@@ -10,9 +10,10 @@ import (
 	"aergo/repo/object"
 )
 
-// Discover asks the repository at a link's address who vouches for it, and fills in kind, lineage, branch and
-// trust. Any of these that the link or wanted already states must match, or the error wraps ErrUntrusted;
-// wanted may have the key of the owner, or the founding delegates. The rest is trusted on first use.
+// Discover asks the repository at a link's address which key or delegates vouch for it, and fills in the
+// link's kind, lineage, branch and trust. Values that l or wanted already state must match, or the error
+// wraps ErrUntrusted; wanted may give the owner's key or the founding delegates. All other values are trusted
+// on first use.
 func (c *Client) Discover(ctx context.Context, l *link.Link, wanted link.Trust) (err error) {
 	s, err := dialLedger(ctx, c, l, link.Trust{})
 	if err != nil {
@@ -35,8 +36,8 @@ func (c *Client) Discover(ctx context.Context, l *link.Link, wanted link.Trust) 
 	return err
 }
 
-// Founders returns the hash of the founding delegates that the repository at a link's address names, zero if
-// it has none. This proves nothing.
+// Founders returns the hash of the founding delegates that the repository at a link's address claims, or the
+// zero hash if it has no delegates. The claim is not verified.
 func (c *Client) Founders(ctx context.Context, l *link.Link) (founders object.Hash, err error) {
 	s, err := dialLedger(ctx, c, l, link.Trust{})
 	if err != nil {
@@ -58,7 +59,7 @@ func (s *Ledger) discover(l *link.Link, wanted link.Trust) error {
 		t.Key = s.sealer
 	}
 	l.Kind, l.Lineage, t.Branch = link.Aergo, cmp.Or(l.Lineage, s.head.Lineage), s.branch()
-	if err := s.check(l, t); err != nil {
+	if err := s.checkTrust(l, t); err != nil {
 		return err
 	}
 
@@ -78,25 +79,26 @@ func AddCall(l *link.Link) Call {
 	}}
 }
 
-// ApplyCall returns the call that asks an index to keep a link, which gets no policy.
+// ApplyCall returns the call that asks an index contract, which keeps a list of linked ledgers, to maintain a
+// link. The link's depth, delay and maximum age are not passed.
 func ApplyCall(index string, l *link.Link) Call {
 	return Call{Contract: index, Function: "apply", Args: AddCall(l).Args[:6]}
 }
 
-// Add adds a link, and follows it at once if there is a block to follow. For a link without a kind it calls
-// Discover first. It returns the link as it is stored.
+// Add adds a link, and immediately advances it to a block of the other ledger if a block qualifies (see
+// [Client.Follow]). If the link has no kind, Add calls Discover first. It returns the stored link.
 func (c *Client) Add(ctx context.Context, l *link.Link) (*link.Link, error) {
 	if l.Kind == "" {
 		if err := c.Discover(ctx, l, link.Trust{}); err != nil {
 			return nil, err
 		}
 	}
-	return c.start(ctx, "Link "+l.Name, l, AddCall(l))
+	return c.storeAndFollow(ctx, "Link "+l.Name, l, AddCall(l))
 }
 
-// start submits calls that leave a link as given, and follows that if it can. The link may have
-// carried messages before, so the same block records the deliveries that came from dropped blocks.
-func (c *Client) start(ctx context.Context, message string, l *link.Link, calls ...Call) (*link.Link, error) {
+// storeAndFollow is like storeLink, but also follows the link in the same batch if there is a block to
+// follow.
+func (c *Client) storeAndFollow(ctx context.Context, message string, l *link.Link, calls ...Call) (*link.Link, error) {
 	if HasHistory(l) {
 		proof, _, err := c.Prove(ctx, l, "")
 		if err != nil && !errors.Is(err, ErrTooEarly) && !errors.Is(err, ErrNoAddress) {
@@ -107,17 +109,18 @@ func (c *Client) start(ctx context.Context, message string, l *link.Link, calls 
 		}
 	}
 
-	return c.store(ctx, message, calls, l)
+	return c.storeLink(ctx, message, calls, l)
 }
 
-// store submits the calls that make a link equal l, and returns the stored link. The same block records the
-// messages that were delivered from blocks which the other ledger has dropped.
-func (c *Client) store(ctx context.Context, message string, calls []Call, l *link.Link) (*link.Link, error) {
+// storeLink submits calls, which must make the stored link equal l, and returns the stored link. The link may
+// have carried messages before. So if the other ledger has dropped blocks whose messages were delivered here,
+// the same batch records these messages in [DroppedTable].
+func (c *Client) storeLink(ctx context.Context, message string, calls []Call, l *link.Link) (*link.Link, error) {
 	edits, err := c.recordDropped(ctx, l)
 	if err != nil {
 		return nil, err
 	}
-	if err := adviseUpgrade(c.submitAfter(ctx, message, edits, calls), calls); err != nil {
+	if err := adviseUpgrade(c.submitBatch(ctx, message, edits, calls), calls); err != nil {
 		return nil, err
 	}
 	return c.Link(ctx, l.Name)

@@ -21,33 +21,33 @@ import (
 	"aergo/table"
 )
 
-// ErrNoLink says that no link has this name.
+// ErrNoLink is returned when no link has the given name.
 var ErrNoLink = problem.New("links.no-link", "no such link")
 
-// Client works with the links of one repository. It is not safe for concurrent use. Package fetchers makes
-// one that knows all kinds.
+// Client works with the links of one repository. It is not safe for concurrent use. Package fetchers creates
+// a Client that supports every kind of link.
 type Client struct {
 	API repo.API
-	// Options say how other repositories are reached, as whom, and what time it is: only OpenPath, Dial,
-	// Keys, Identity and Clock are used.
+	// Options configures access to other repositories, the identity and the clock. Only OpenPath, Dial, Keys,
+	// Identity and Clock are used.
 	Options repo.Options
 	Kinds   map[string]Opener
-	// Branch is the one that is read and changed; empty for the one that is checked out.
+	// Branch is the branch to read and change; empty means the checked-out branch.
 	Branch ref.Name
-	// Remote, if it is not empty, makes the client read Branch as Fetch has last brought it from that remote,
-	// and submit its calls there.
+	// Remote, if not empty, makes the client read Branch as last fetched from that remote, and submit its
+	// calls to the remote.
 	Remote string
-	// Pending makes the client read pending changes, and add its calls to them. Otherwise they get a block of
-	// their own.
+	// Pending makes the client read uncommitted changes, and leave its own calls uncommitted. Otherwise the
+	// calls get a block of their own.
 	Pending bool
-	// IsTrial says that the client's links will not last, so that other repositories are not told of them.
+	// IsTrial marks the client's links as temporary, so that other repositories are not notified of them.
 	IsTrial bool
-	// From has addresses to use in place of those of links, by their names.
+	// From maps link names to addresses that override the links' own.
 	From map[string]string
-	// Getenv gives such addresses as AERGO_LINK_NAME, as os.Getenv does; it may be nil.
+	// Getenv looks up the AERGO_LINK_NAME variables, which also override addresses. It may be nil.
 	Getenv func(name string) string
 
-	remotes map[string]repo.Remote // that are reached over the network, by their addresses
+	remotes map[string]repo.Remote // open network connections, keyed by address
 }
 
 // Close ends the connections of the client. It leaves the repository open.
@@ -83,7 +83,7 @@ func (c *Client) Records(ctx context.Context, name string) (all []link.Record, e
 	return all, err
 }
 
-// Links returns all links, by their names.
+// Links returns all links, sorted by name.
 func (c *Client) Links(ctx context.Context) (all []*link.Link, err error) {
 	rows, err := c.Records(ctx, link.Table)
 	for _, r := range rows {
@@ -108,10 +108,10 @@ func (c *Client) Link(ctx context.Context, name string) (*link.Link, error) {
 
 // Call is a call of a function of the contract aergo.links.
 type Call struct {
-	Contract string // in place of aergo.links, such as an index; may be empty
+	Contract string // the contract to call, such as an index; empty for aergo.links
 	Function string
 	Args     []lang.Value
-	Steps    uint64 // that it may take; 0 for the usual limit
+	Steps    uint64 // step limit; 0 for the default
 }
 
 // CallOf returns the call of a function that takes a link and a proof.
@@ -132,14 +132,15 @@ func (c Call) Encode() (*table.Call, error) {
 	return out, nil
 }
 
-// Submit signs calls with a message as one batch, and returns when its block is final; if the client is
-// Pending, it makes them pending. The error wraps repo.ErrRefused if one is refused; unless the block has
-// decided that, nothing is submitted.
+// Submit signs calls as one batch with the given message, and returns when the batch's block is final. If
+// c.Pending is set, it leaves the calls uncommitted instead. The error wraps repo.ErrRefused if a call is
+// refused; in that case nothing was submitted, unless the refusal came only when the block was executed.
 func (c *Client) Submit(ctx context.Context, message string, calls ...Call) error {
-	return adviseUpgrade(c.submitAfter(ctx, message, nil, calls), calls)
+	return adviseUpgrade(c.submitBatch(ctx, message, nil, calls), calls)
 }
 
-// Rehearse returns the error with which Submit would refuse some calls at once, and submits nothing.
+// Rehearse returns the error with which Submit would refuse calls before they reach a block. It submits
+// nothing.
 func (c *Client) Rehearse(ctx context.Context, calls ...Call) error {
 	req := repo.SubmitRequest{Remote: c.Remote, Branch: c.Branch, Hold: true}
 	for _, call := range calls {
@@ -153,13 +154,13 @@ func (c *Client) Rehearse(ctx context.Context, calls ...Call) error {
 	return err
 }
 
-// SubmitEdits is like Submit for transactions of tables.
+// SubmitEdits is like Submit for transactions that change tables.
 func (c *Client) SubmitEdits(ctx context.Context, message string, edits [][]table.Spec) error {
-	return c.submitAfter(ctx, message, edits, nil)
+	return c.submitBatch(ctx, message, edits, nil)
 }
 
-// submitAfter is Submit with edits of tables that come before the calls, in the same batch.
-func (c *Client) submitAfter(ctx context.Context, message string, edits [][]table.Spec, calls []Call) error {
+// submitBatch is like Submit, but puts table edits before the calls in the same batch.
+func (c *Client) submitBatch(ctx context.Context, message string, edits [][]table.Spec, calls []Call) error {
 	if c.Pending && len(edits) > 0 {
 		if _, err := c.API.Apply(ctx, "link", edits); err != nil {
 			return err

@@ -12,9 +12,10 @@ import (
 	"aergo/table/value"
 )
 
-// DroppedTable has a row for each message that this ledger has run, and whose sender has since dropped the
-// block that sent it. Its key is the message's id in the inbox. Relays of both ledgers read it, so that they
-// neither deliver the message again nor let the sender take it back.
+// DroppedTable has a row for each message that this ledger has executed, although the sending ledger has
+// since removed the message's block from its history. The key is the message's ID in the inbox. The relays of
+// both ledgers read the table, so that they neither deliver the message again nor let the sender take it
+// back.
 const DroppedTable = "aergo-dropped-deliveries"
 
 // DroppedMessages are the messages that this ledger and a linked ledger disagree about, because the linked
@@ -61,7 +62,8 @@ func (c *Client) FindDropped(ctx context.Context, l *link.Link) (found DroppedMe
 	return DroppedMessages{Deliveries: slices.DeleteFunc(deliveries, isKnown), Answers: slices.DeleteFunc(answers, isKnown)}, nil
 }
 
-// selectMessages returns the rows of a table that have one of the states, and the link's lineage in a column.
+// selectMessages returns the rows of a message table that are in one of the states and have the link's
+// lineage in column, sorted by message number.
 func (c *Client) selectMessages(ctx context.Context, name, column string, l *link.Link, states []string) ([]message.Row, error) {
 	records, err := c.Records(ctx, name)
 	var rows []message.Row
@@ -75,7 +77,8 @@ func (c *Client) selectMessages(ctx context.Context, name, column string, l *lin
 	return rows, err
 }
 
-// recordDropped returns the transactions that add a link's dropped deliveries to DroppedTable.
+// recordDropped returns the transactions that add to [DroppedTable] the messages that were delivered over l
+// from blocks which the other ledger has since dropped.
 func (c *Client) recordDropped(ctx context.Context, l *link.Link) ([][]table.Spec, error) {
 	found, err := c.FindDropped(ctx, l)
 	if err != nil || len(found.Deliveries) == 0 {

@@ -14,23 +14,24 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// Follow moves a link to the newest block that it may follow, and returns it as it is then. It makes no call
-// if there is no later block, and no change of delegates. If the ledger contradicts itself, the error is that
-// of Convict.
+// Follow advances a link to the newest block of the other ledger that the link's policy allows, and returns
+// the updated link. It makes no contract call if there is neither a later block nor a change of delegates. If
+// the other ledger contradicts its earlier history, Follow returns the error from [Client.Convict].
 func (c *Client) Follow(ctx context.Context, l *link.Link) (*link.Link, error) {
 	if err := c.follow(ctx, l, false); err != nil {
 		return nil, err
 	}
 
 	l, err := c.Link(ctx, l.Name)
-	if err == nil && l.Frozen != "" { // by what the proof has shown
+	if err == nil && l.Frozen != "" { // the submitted proof froze the link
 		return nil, c.frozenError(ctx, l)
 	}
 	return l, err
 }
 
-// FollowTask is the Task that follows a link. It skips blocks that do nothing but follow. Otherwise two
-// ledgers that link each other would answer each other's blocks for ever.
+// FollowTask is the [Task] that advances a link, like [Client.Follow]. It ignores new blocks in which the
+// other ledger has merely advanced its own links; otherwise two ledgers that link each other would answer
+// each other's blocks forever.
 func FollowTask(ctx context.Context, c *Client, l *link.Link) error {
 	if err := c.follow(ctx, l, true); !errors.Is(err, ErrTooEarly) && !errors.Is(err, errors.ErrUnsupported) {
 		return err
@@ -38,7 +39,7 @@ func FollowTask(ctx context.Context, c *Client, l *link.Link) error {
 	return nil
 }
 
-func (c *Client) follow(ctx context.Context, l *link.Link, onlyNews bool) (err error) {
+func (c *Client) follow(ctx context.Context, l *link.Link, onlyIfDataChanged bool) (err error) {
 	s, err := c.Open(ctx, l)
 	if err != nil {
 		return c.Convict(ctx, err)
@@ -48,7 +49,7 @@ func (c *Client) follow(ctx context.Context, l *link.Link, onlyNews bool) (err e
 	b := s.Block()
 	isLater := b.Height >= l.Height && b.ID != l.ID
 	if ledger, ok := s.(*Ledger); ok {
-		isLater = isLater && (!onlyNews || ledger.hasNews(ctx, l)) || ledger.hasChanges()
+		isLater = isLater && (!onlyIfDataChanged || ledger.hasDataChanges(ctx, l)) || ledger.hasDelegateChanges()
 	}
 	if !isLater {
 		return nil
@@ -61,13 +62,14 @@ func (c *Client) follow(ctx context.Context, l *link.Link, onlyNews bool) (err e
 	return c.Submit(ctx, fmt.Sprintf("Follow %s to height %d", l.Name, b.Height), CallOf("follow", l.Name, proof))
 }
 
-// hasChanges reports whether the delegates have changed since the link last followed.
-func (s *Ledger) hasChanges() bool {
+// hasDelegateChanges reports whether the delegates have changed since the link last followed.
+func (s *Ledger) hasDelegateChanges() bool {
 	return s.proof.Finality != nil && len(s.proof.Finality.Changes) > 0
 }
 
-// hasNews reports whether anything but links has changed since a link's block. In doubt it says yes.
-func (s *Ledger) hasNews(ctx context.Context, l *link.Link) bool {
+// hasDataChanges reports whether the ledger has changed since the link's block in any way other than
+// following its own links. It returns true if it cannot compare the states.
+func (s *Ledger) hasDataChanges(ctx context.Context, l *link.Link) bool {
 	if l.State.IsZero() {
 		return true
 	}
@@ -81,8 +83,8 @@ func (s *Ledger) hasNews(ctx context.Context, l *link.Link) bool {
 	}) != nil
 }
 
-// Convict freezes a link if an error is a *Contradiction, and returns one that wraps ErrFrozen. It returns
-// any other error, and one for which the caller may not freeze the link, as it is.
+// Convict freezes the link if err is a *Contradiction, and returns an error that wraps ErrFrozen. It returns
+// err unchanged if it is any other error, or if the caller may not freeze the link.
 func (c *Client) Convict(ctx context.Context, err error) error {
 	found, ok := errors.AsType[*Contradiction](err)
 	if !ok {
@@ -101,7 +103,7 @@ func (c *Client) Convict(ctx context.Context, err error) error {
 	if found.Evidence != nil && len(found.Evidence) <= link.MaxProofBytes {
 		calls = append([]Call{CallOf("follow", found.Link, found.Evidence)}, calls...)
 	}
-	for _, call := range calls { // evidence can be too young for the link
+	for _, call := range calls { // the evidence may be too recent for the link, so fall back on freeze
 		if failed := committing.Submit(ctx, "Freeze "+found.Link, call); failed != nil && !errors.Is(failed, repo.ErrRefused) {
 			return errors.Join(err, failed)
 		}
@@ -112,9 +114,9 @@ func (c *Client) Convict(ctx context.Context, err error) error {
 	return err
 }
 
-// checkPendingQuotes returns an error if uncommitted quotes have moved a contradicted link. The evidence is
-// then about a block that no commit has relied on, so the committed link is judged on its own. Following it
-// discards those quotes, or freezes it.
+// checkPendingQuotes returns an error if the contradiction found concerns a block to which only uncommitted
+// quotes have advanced the link. No commit relies on that block, so the link is checked again in its
+// committed state: following it from there either discards the uncommitted quotes or freezes the link.
 func (c *Client) checkPendingQuotes(ctx context.Context, committing *Client, found *Contradiction) error {
 	moved, err := c.Link(ctx, found.Link)
 	if err != nil {
@@ -135,7 +137,7 @@ func (c *Client) checkPendingQuotes(ctx context.Context, committing *Client, fou
 	return hint.With(err, "that quote is now discarded; run the command again")
 }
 
-// frozenError returns the error about a link that has just frozen, with the way to resume it.
+// frozenError returns the error for a link that has just been frozen, with a hint on how to resume it.
 func (c *Client) frozenError(ctx context.Context, l *link.Link) error {
 	return hint.With(fmt.Errorf("%s: %w: %s", l.Name, ErrFrozen, l.Frozen), c.AdviseResume(ctx, l))
 }

@@ -13,9 +13,9 @@ import (
 	"aergo/repo/object"
 )
 
-// ledgerFromProof returns the ledger that a proof of aergo prove shows. It has no Remote.
+// ledgerFromProof returns a Ledger backed only by a proof from aergo prove. Its Remote is nil.
 func ledgerFromProof(p *lightclient.Proof) (s *Ledger, err error) {
-	s = &Ledger{done: func() error { return nil }}
+	s = &Ledger{release: func() error { return nil }}
 	s.proof = link.Proof{Finality: p.Finality, Inclusion: p.Inclusion, Headers: p.Headers, Trail: p.Trail}
 	s.proof.Call = p.Call
 	if p.Owner != nil {
@@ -53,9 +53,9 @@ func DiscoverFromProof(l *link.Link, wanted link.Trust, p *lightclient.Proof) er
 	return s.discover(l, wanted)
 }
 
-// QuoteProof quotes the rows or the call of a proof that the other ledger has handed over. It contacts that
-// ledger only if the link does not accept the proof's block as it is, to fetch a later block that leads
-// there.
+// QuoteProof quotes the rows or the call in a proof that the other ledger has supplied. It contacts that
+// ledger only if the link would not accept the proof's block directly, in order to fetch a later block that
+// leads to it.
 func (c *Client) QuoteProof(ctx context.Context, name string, p *lightclient.Proof) (out QuoteResult, err error) {
 	l, err := c.Link(ctx, name)
 	if err != nil {
@@ -88,8 +88,8 @@ func (c *Client) QuoteProof(ctx context.Context, name string, p *lightclient.Pro
 	return out, c.Submit(ctx, fmt.Sprintf("Quote %s at height %d", name, out.Height), calls...)
 }
 
-// describe returns what the proof shows that s was made from. For a range, it gives s the proof's part of the
-// state instead of listing keys, since that may have to be cut into several proofs.
+// describe summarizes p, the proof from which s was made. For a range it lists no keys, but sets s.tree to
+// the proof's part of the state, because the range may have to be split into several proofs.
 func (s *Ledger) describe(p *lightclient.Proof) (QuoteResult, error) {
 	contents := s.proof.Contents
 	contents.Range = nil
@@ -119,7 +119,7 @@ func (s *Ledger) describe(p *lightclient.Proof) (QuoteResult, error) {
 
 // linkProofs converts the proof that a ledger has supplied to proofs that a link accepts.
 func (c *Client) linkProofs(ctx context.Context, l *link.Link, rules editions.Rules, s *Ledger, q *QuoteResult) (_ [][]byte, err error) {
-	isAccepted, err := c.acceptsAsItIs(ctx, l, rules, s)
+	isAccepted, err := c.prepareDirectProof(ctx, l, rules, s)
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +129,7 @@ func (c *Client) linkProofs(ctx context.Context, l *link.Link, rules editions.Ru
 			return nil, err
 		}
 		defer source.Close() //nolint:errcheck // nothing was written to it
-		if s, err = leadTo(ctx, l, rules, source, s); err != nil {
+		if s, err = connectToHead(ctx, l, rules, source, s); err != nil {
 			return nil, err
 		}
 	}
@@ -141,9 +141,9 @@ func (c *Client) linkProofs(ctx context.Context, l *link.Link, rules editions.Ru
 	return [][]byte{proof}, err
 }
 
-// acceptsAsItIs reports whether a supplied proof is submitted without asking its ledger, and if so fits it to
-// the link. That is also the case if there is nobody to ask.
-func (c *Client) acceptsAsItIs(ctx context.Context, l *link.Link, rules editions.Rules, s *Ledger) (bool, error) {
+// prepareDirectProof reports whether a supplied proof should be submitted without contacting its ledger, and
+// if so adapts the proof to the link. It also reports true if the link has no address to contact.
+func (c *Client) prepareDirectProof(ctx context.Context, l *link.Link, rules editions.Rules, s *Ledger) (bool, error) {
 	trail, isContinuous := [][]byte(nil), true
 	switch {
 	case !rules.ContinuousHeads || l.ID.IsZero() || s.block.Height == l.Height:
@@ -159,10 +159,10 @@ func (c *Client) acceptsAsItIs(ctx context.Context, l *link.Link, rules editions
 		isContinuous = known.Hash("block") == s.block.id
 	}
 
-	t, foreign := link.ParseTrust(l.Trust)
+	t, parseErr := link.ParseTrust(l.Trust)
 	isRecent := s.head.TimeMillis >= t.SinceMillis || s.head.id == t.Start
-	isVouched := foreign == nil && isRecent && uint64(len(s.proof.Headers)) > l.Depth && s.check(l, t) == nil
-	needsWriters := !t.Directory.IsZero() && s.block.id != l.ID // whom no file shows
+	isVouched := parseErr == nil && isRecent && uint64(len(s.proof.Headers)) > l.Depth && s.checkTrust(l, t) == nil
+	needsWriters := !t.Directory.IsZero() && s.block.id != l.ID // a proof file does not show the writers
 	if c.Address(l) != "" && (!isVouched || !isContinuous || needsWriters) {
 		return false, nil
 	}
@@ -177,33 +177,34 @@ func (c *Client) acceptsAsItIs(ctx context.Context, l *link.Link, rules editions
 	return true, s.setTrail(ctx, l, trail)
 }
 
-// leadTo returns a source at the block of a supplied proof, with that proof's contents.
-func leadTo(ctx context.Context, l *link.Link, rules editions.Rules, source Source, s *Ledger) (*Ledger, error) {
-	now, ok := source.(*Ledger)
+// connectToHead extends the proof of source with the headers from its head down to the block of the supplied
+// proof s. It returns source with the contents of the supplied proof.
+func connectToHead(ctx context.Context, l *link.Link, rules editions.Rules, source Source, s *Ledger) (*Ledger, error) {
+	live, ok := source.(*Ledger)
 	if !ok {
 		return nil, hint.With(fmt.Errorf("link %s: %w: it does not point to a repository", l.Name, errors.ErrUnsupported),
 			"aergo link lists the links; choose one that points to a repository")
 	}
-	if now.block.Height < s.block.Height {
+	if live.block.Height < s.block.Height {
 		return nil, hint.With(fmt.Errorf("%s: %w: the proof is for its commit #%d", l.Name, ErrTooEarly, s.block.Height),
 			"the proof is newer than the commits that the link follows; try again later, or lower --depth or --delay with aergo link set")
 	}
 
-	descend := now.downTo
+	descend := live.descendTo
 	if rules.ContinuousHeads {
-		descend = now.leapTo
+		descend = live.leapTo
 	}
-	for _, height := range []uint64{max(l.Height, s.block.Height), s.block.Height} { // by way of the link's block
+	for _, height := range []uint64{max(l.Height, s.block.Height), s.block.Height} { // pass through the link's block
 		if err := descend(ctx, height); err != nil {
 			return nil, err
 		}
 	}
-	if now.block.id != s.block.id {
+	if live.block.id != s.block.id {
 		return nil, hint.With(fmt.Errorf("%w: branch %s of %s does not contain block %s",
 			lightclient.ErrUnproven, l.Branch, l.Name, s.block.id.Short()),
 			"the proof is for a commit that the linked branch does not have; ask its sender for a proof from that branch: aergo "+
 				"prove BRANCH TABLE KEY -o FILE")
 	}
-	now.proof.Contents, now.State, now.isOrdered = s.proof.Contents, s.State, true
-	return now, nil
+	live.proof.Contents, live.State, live.isOrdered = s.proof.Contents, s.State, true
+	return live, nil
 }

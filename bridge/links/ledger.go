@@ -19,7 +19,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// ErrUntrusted says that another repository is not the one that a link trusts.
+// ErrUntrusted is returned when another repository does not match a link's lineage or trust settings.
 var ErrUntrusted = problem.New("links.untrusted", "not the ledger that the link trusts")
 
 // Ledger is the Source of a link of the kind link.Aergo or via.Name.
@@ -27,19 +27,20 @@ type Ledger struct {
 	State
 	Remote repo.Remote
 
-	isTrial bool // as its client is
+	isTrial bool // copied from Client.IsTrial
 
-	head   header       // that is vouched for
-	sealer key.Public   // of the head, in a proof or without delegates
-	block  header       // that proofs are about
-	proof  link.Proof   // of that block alone
-	way    *provenRoute // by which others vouch for the head; nil if the link trusts the ledger itself
-	run    ownerRun     // zero if delegates vouch, or the ledger is not asked itself
-	done   func() error
+	head     header        // the block that the seal or certificate vouches for
+	sealer   key.Public    // the head's signer; set only if the head has no certificate
+	block    header        // the block that proofs are about
+	proof    link.Proof    // proof of block, without contents
+	route    *provenRoute  // the ledgers that vouch for the head; nil for a direct link
+	repoInfo ownerRepoInfo // zero if delegates vouch for the head, or the ledger is not contacted
+	release  func() error
 
 	client  *Client
-	trailTo *link.Link // whose block the proofs need a trail to; nil once they have it
-	// isOrdered says that the proofs will be executed in their order, so that only the first needs the trail.
+	trailTo *link.Link // proofs need a trail to this link's block; nil once it is added
+	// isOrdered is set if the proofs will be executed in order, so that only the first proof needs the trail:
+	// the headers that lead down to the link's block.
 	isOrdered bool
 }
 
@@ -61,7 +62,7 @@ func OpenLedger(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 		return nil, err
 	}
 
-	if err = s.check(l, t); err == nil {
+	if err = s.checkTrust(l, t); err == nil {
 		err = s.checkSealer(ctx, c, l, t)
 	}
 	if err == nil {
@@ -70,7 +71,7 @@ func OpenLedger(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 	if err == nil {
 		err = s.selectBlock(ctx, l, t, c.NowMillis())
 	}
-	if s.run.role == exchange.RoleClone && errors.Is(err, ErrUntrusted) { // as after aergo share
+	if s.repoInfo.role == exchange.RoleClone && errors.Is(err, ErrUntrusted) { // for example, after aergo share
 		err = cloneError(l)
 	}
 	if err != nil {
@@ -80,7 +81,7 @@ func OpenLedger(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 	return s, nil
 }
 
-// maxChanges bounds the changes of delegates in one call, so that it keeps to the usual limit of steps.
+// maxChanges limits the delegate changes in one call, so that the call stays within the default step limit.
 const maxChanges = 16
 
 // handOver submits the changes of delegates that do not fit into one proof.
@@ -94,14 +95,14 @@ func (s *Ledger) handOver(ctx context.Context, c *Client, l *link.Link) error {
 	return c.Submit(ctx, "Follow the delegates of "+l.Name, calls...)
 }
 
-// dialLedger opens the repository of a link at the head of its branch. It names the branch if the link does
-// not.
+// dialLedger opens the repository of a link at the head of its branch. If l.Branch is empty, it is set to the
+// repository's default branch.
 func dialLedger(ctx context.Context, c *Client, l *link.Link, t link.Trust) (s *Ledger, err error) {
 	if c.Address(l) == "" {
 		return nil, fmt.Errorf("%s: %w", l.Name, ErrNoAddress)
 	}
 	s = &Ledger{isTrial: c.IsTrial}
-	if s.Remote, s.done, err = c.Dial(ctx, c.Address(l)); err != nil {
+	if s.Remote, s.release, err = c.Dial(ctx, c.Address(l)); err != nil {
 		return nil, err
 	}
 
@@ -112,9 +113,9 @@ func dialLedger(ctx context.Context, c *Client, l *link.Link, t link.Trust) (s *
 	switch {
 	case err != nil:
 	case attested.Finality != nil:
-		err = s.askDelegates(ctx, l, attested)
+		err = s.loadCertifiedHead(ctx, l, attested)
 	default:
-		err = s.askOwner(ctx, l)
+		err = s.loadSealedHead(ctx, l)
 	}
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
@@ -122,8 +123,8 @@ func dialLedger(ctx context.Context, c *Client, l *link.Link, t link.Trust) (s *
 	return s, nil
 }
 
-// askDelegates finds the head of a branch that delegates have certified.
-func (s *Ledger) askDelegates(ctx context.Context, l *link.Link, a repo.Attestation) (err error) {
+// loadCertifiedHead finds the head of a branch that delegates have certified.
+func (s *Ledger) loadCertifiedHead(ctx context.Context, l *link.Link, a repo.Attestation) (err error) {
 	tree := a.Finality.Tree
 	if tree == nil {
 		return hint.With(fmt.Errorf("%w: it does not include the list of branches", lightclient.ErrUnproven),
@@ -149,8 +150,8 @@ func noBranch(l *link.Link) error {
 	return fmt.Errorf("branch %q of %s: %w", l.Branch, l.Name, ref.ErrNotFound)
 }
 
-// askOwner finds the head of a branch in a repository that no network runs.
-func (s *Ledger) askOwner(ctx context.Context, l *link.Link) error {
+// loadSealedHead finds the head of a branch in a repository that no network runs.
+func (s *Ledger) loadSealedHead(ctx context.Context, l *link.Link) error {
 	refs, err := s.Remote.Refs(ctx)
 	if err != nil {
 		return err
@@ -164,7 +165,7 @@ func (s *Ledger) askOwner(ctx context.Context, l *link.Link) error {
 	}
 
 	b := refs.Branches[at]
-	s.run = ownerRun{branch: b.ID, directory: refs.Directory}
+	s.repoInfo = ownerRepoInfo{branch: b.ID, directory: refs.Directory}
 	if err := s.noteLink(ctx, b.Name); err != nil {
 		return err
 	}
@@ -173,10 +174,10 @@ func (s *Ledger) askOwner(ctx context.Context, l *link.Link) error {
 	}
 
 	s.sealer = s.head.Producer.Key
-	if s.run.role == exchange.RoleClone && s.head.Branch != b.ID {
-		s.run.isMirror, s.run.branch, s.run.directory = true, s.head.Branch, s.head.Directory
+	if s.repoInfo.role == exchange.RoleClone && s.head.Branch != b.ID {
+		s.repoInfo.isMirror, s.repoInfo.branch, s.repoInfo.directory = true, s.head.Branch, s.head.Directory
 	}
-	return s.seal(ctx, s.head.id)
+	return s.loadSeal(ctx, s.head.id)
 }
 
 func (s *Ledger) header(ctx context.Context, id object.Hash) (h header, err error) {
@@ -187,8 +188,8 @@ func (s *Ledger) header(ctx context.Context, id object.Hash) (h header, err erro
 	return headerOf(raw)
 }
 
-// check refuses a repository that the contract would refuse, with a clearer message.
-func (s *Ledger) check(l *link.Link, t link.Trust) error {
+// checkTrust rejects a repository that the contract would reject, but with a clearer message.
+func (s *Ledger) checkTrust(l *link.Link, t link.Trust) error {
 	untrusted := func(format string, args ...any) error {
 		return fmt.Errorf("%s: %w: %s", l.Name, ErrUntrusted, fmt.Sprintf(format, args...))
 	}
@@ -207,7 +208,7 @@ func (s *Ledger) check(l *link.Link, t link.Trust) error {
 		}
 	case t.Key.IsZero():
 		return untrusted("the repository at its address is not run by delegates")
-	case t.Key != s.sealer && s.run.branch.IsZero(): // else checkSealer decides
+	case t.Key != s.sealer && s.repoInfo.branch.IsZero(): // otherwise checkSealer decides
 		return untrusted("its commits are signed by the key %s, not by %s", s.sealer.Short(), t.Key.Short())
 	}
 
@@ -217,10 +218,10 @@ func (s *Ledger) check(l *link.Link, t link.Trust) error {
 	return nil
 }
 
-// branch returns the id of the branch that is vouched for; zero if it is a tag.
+// branch returns the ID of the branch whose head is vouched for, or the zero hash for a tag.
 func (s *Ledger) branch() object.Hash {
 	if s.proof.Finality == nil {
-		return cmp.Or(s.run.branch, s.head.Branch)
+		return cmp.Or(s.repoInfo.branch, s.head.Branch)
 	}
 	b, _ := s.proof.Inclusion.Branch()
 	return b.ID
@@ -240,11 +241,11 @@ func (s *Ledger) selectBlock(ctx context.Context, l *link.Link, t link.Trust, no
 	if err := lightclient.Compare(was, s.proof.Finality.Log(), s.proof.Then); errors.Is(err, lightclient.ErrSplit) {
 		return &Contradiction{Link: l.Name, Why: err.Error(), Evidence: s.encode(&s.proof)}
 	}
-	s.proof.Then = lightclient.Consistency{} // which only convicts
+	s.proof.Then = lightclient.Consistency{} // needed only as evidence of a fork
 	return s.checkContradiction(l)
 }
 
-// descend finds the newest block that is deep and old enough.
+// descend moves s from the head down to the newest block that satisfies the link's depth and delay.
 func (s *Ledger) descend(ctx context.Context, l *link.Link, nowMillis uint64) (err error) {
 	s.block, s.proof.Headers = s.head, [][]byte{s.head.raw}
 	isYoung := func() bool { return l.DelayMillis > 0 && s.block.TimeMillis+l.DelayMillis > nowMillis }
@@ -262,7 +263,7 @@ func (s *Ledger) descend(ctx context.Context, l *link.Link, nowMillis uint64) (e
 	return nil
 }
 
-// checkContradiction returns a *Contradiction if the block of the source is evidence against a link.
+// checkContradiction returns a *Contradiction if s.block conflicts with the block that l has followed.
 func (s *Ledger) checkContradiction(l *link.Link) error {
 	why := l.ConflictWith(s.Block())
 	if s.block.Height == l.Height && !l.ID.IsZero() && s.block.id != l.ID {
@@ -274,7 +275,8 @@ func (s *Ledger) checkContradiction(l *link.Link) error {
 	return &Contradiction{Link: l.Name, Why: why, Evidence: s.encode(&s.proof)}
 }
 
-// checkOwnerHistory returns a *Contradiction unless the owner's branch still has the block of a link.
+// checkOwnerHistory returns a *Contradiction unless the owner's branch still contains the block that l has
+// followed.
 func (s *Ledger) checkOwnerHistory(ctx context.Context, l *link.Link) error {
 	if err := s.checkContradiction(l); err != nil || l.ID.IsZero() {
 		return err
@@ -286,36 +288,37 @@ func (s *Ledger) checkOwnerHistory(ctx context.Context, l *link.Link) error {
 		return nil
 	}
 
-	// The contract cannot see a reset below a later block, so the client checks for one.
+	// The contract cannot detect that the branch was reset if the branch has since grown past the link's
+	// height, so the client checks that the link's block is still an ancestor.
 	at, err := s.ancestor(ctx, s.block, l.Height)
 	if err != nil || at.id == l.ID {
 		return err
 	}
 
 	// The owner has sealed the blocks in between, so the evidence need not begin at the head.
-	then := *s
+	evidence := *s
 	near, err := s.ancestor(ctx, s.head, l.Height+l.Depth)
-	if err == nil && s.way == nil && near.Branch == s.head.Branch && s.proof.Sealers == nil {
-		then.block, then.proof.Headers = near, [][]byte{near.raw}
-		err = then.seal(ctx, near.id)
+	if err == nil && s.route == nil && near.Branch == s.head.Branch && s.proof.Sealers == nil {
+		evidence.block, evidence.proof.Headers = near, [][]byte{near.raw}
+		err = evidence.loadSeal(ctx, near.id)
 	}
 	if err == nil {
-		err = then.downTo(ctx, l.Height)
+		err = evidence.descendTo(ctx, l.Height)
 	}
 	if err != nil {
 		return err
 	}
-	return then.checkContradiction(l)
+	return evidence.checkContradiction(l)
 }
 
-func (s *Ledger) seal(ctx context.Context, block object.Hash) error {
+func (s *Ledger) loadSeal(ctx context.Context, block object.Hash) error {
 	seal, err := s.Remote.Objects().Seal(ctx, block)
 	copy(s.proof.Seal[:], seal)
 	return err
 }
 
-// downTo makes the proof one of an earlier block.
-func (s *Ledger) downTo(ctx context.Context, height uint64) (err error) {
+// descendTo extends the proof with parent headers, so that it proves the ancestor at height.
+func (s *Ledger) descendTo(ctx context.Context, height uint64) (err error) {
 	s.proof.Headers = slices.Clip(s.proof.Headers)
 	for err == nil && s.block.Height > height {
 		s.block, err = s.header(ctx, s.block.Parent)
@@ -324,15 +327,15 @@ func (s *Ledger) downTo(ctx context.Context, height uint64) (err error) {
 	return err
 }
 
-// locator is a repo.Remote that can tell which block stands at a height on the way to a later one.
-type locator interface {
+// ancestorFinder is a repo.Remote that can look up a block's ancestor at a given height.
+type ancestorFinder interface {
 	Ancestor(ctx context.Context, block object.Hash, height uint64) (object.Hash, error)
 }
 
-// ancestor returns the block at a height on the way to a later one. It takes the repository's word if it can
-// ask, which saves fetching the blocks between.
+// ancestor returns the ancestor of from at height. If the remote can look it up, its answer is used
+// unverified, which saves fetching the blocks in between.
 func (s *Ledger) ancestor(ctx context.Context, from header, height uint64) (_ header, err error) {
-	if by, ok := s.Remote.(locator); ok && from.Height > height {
+	if by, ok := s.Remote.(ancestorFinder); ok && from.Height > height {
 		id, err := by.Ancestor(ctx, from.id, height)
 		if err == nil {
 			return s.header(ctx, id)
@@ -351,7 +354,7 @@ func (s *Ledger) ancestor(ctx context.Context, from header, height uint64) (_ he
 // Block implements Source.
 func (s *Ledger) Block() link.Block { return link.BlockOf(s.block.id, s.block.Header) }
 
-// ProveAbsence returns a proof of the block, and that it has no table of a name.
+// ProveAbsence returns a proof that the named table does not exist at the ledger's block.
 func (s *Ledger) ProveAbsence(ctx context.Context, table string) ([]byte, error) {
 	contents, err := s.Absence(ctx, table)
 	if err != nil {
@@ -369,7 +372,7 @@ func (s *Ledger) Prove(ctx context.Context, table string, keys ...[]lang.Value) 
 	return s.proveContents(ctx, contents)
 }
 
-// proveContents returns the proof of the block with some contents.
+// proveContents returns the encoded proof of the ledger's block together with contents.
 func (s *Ledger) proveContents(ctx context.Context, contents link.Contents) ([]byte, error) {
 	if err := s.addTrail(ctx); err != nil {
 		return nil, err
@@ -392,4 +395,4 @@ func tooLarge(proof []byte) error {
 }
 
 // Close implements Source.
-func (s *Ledger) Close() error { return s.done() }
+func (s *Ledger) Close() error { return s.release() }

@@ -14,8 +14,8 @@ import (
 // Task is work that is done for a link whenever its ledger may have changed.
 type Task func(ctx context.Context, c *Client, l *link.Link) error
 
-// Loop runs tasks for the links of one repository until it is stopped. Each task has a goroutine for each
-// link, so a slow one holds up no other. Frozen links are skipped.
+// Loop runs tasks for the links of one repository until it is stopped. Each task has a goroutine per link, so
+// a slow task delays no other. Frozen links are skipped.
 type Loop struct {
 	// Client returns a new client that is not attached to the repository yet.
 	Client func() *Client
@@ -24,29 +24,30 @@ type Loop struct {
 	Chores []Task
 	// Changed signals that the set of links may have changed. Without it the loop notices within seconds.
 	Changed <-chan struct{}
-	// OnResult is called when a link gets stuck or its error changes, and with nil when it recovers. The name
-	// is empty if the links cannot be read. Several goroutines call it.
+	// OnResult is called when a link starts failing or its error changes, and with a nil error when it
+	// recovers. The name is empty if the links cannot be read. It is called from several goroutines.
 	OnResult func(name string, err error)
 }
 
-// How long a loop waits.
+// The intervals at which a Loop polls and retries.
 const (
-	lookEvery  = 500 * time.Millisecond // for a ledger that cannot be watched, as a folder cannot
-	retryEvery = 3 * time.Second
+	pollInterval  = 500 * time.Millisecond // for a ledger that cannot be watched, such as a folder
+	retryInterval = 3 * time.Second
 )
 
-// roundsPerConnection bounds how long a connection keeps what has come over it.
+// roundsPerConnection is the number of rounds after which a connection is reopened, to release the data that
+// it has cached.
 const roundsPerConnection = 500
 
-// Run works for the named links, or for all if none is named, until ctx ends.
+// Run runs the tasks for the named links, or for all links if none is named, until ctx is done.
 func (p *Loop) Run(ctx context.Context, only ...string) {
 	var all sync.WaitGroup
 	defer all.Wait()
 
-	running, trouble := map[string]context.CancelFunc{}, ""
+	running, lastError := map[string]context.CancelFunc{}, ""
 	for c := p.Client(); ctx.Err() == nil; {
-		names, err := p.names(ctx, c, only)
-		trouble = p.report(ctx, "", trouble, err)
+		names, err := p.activeLinks(ctx, c, only)
+		lastError = p.report(ctx, "", lastError, err)
 		for name, cancel := range running {
 			if err == nil && !slices.Contains(names, name) {
 				cancel()
@@ -61,15 +62,16 @@ func (p *Loop) Run(ctx context.Context, only ...string) {
 
 		select {
 		case <-p.Changed:
-			_ = backoff.Sleep(ctx, lookEvery/5) // a busy repository changes all the time
-		case <-time.After(retryEvery):
+			_ = backoff.Sleep(ctx, pollInterval/5) // debounce, since a busy repository changes constantly
+		case <-time.After(retryInterval):
 		case <-ctx.Done():
 		}
 	}
 }
 
-// names returns the links that there is work for.
-func (p *Loop) names(ctx context.Context, c *Client, only []string) (names []string, err error) {
+// activeLinks returns the names of the links that are not frozen and have a supported kind and an address. If
+// only is not empty, other names are omitted.
+func (p *Loop) activeLinks(ctx context.Context, c *Client, only []string) (names []string, err error) {
 	err = p.Use(ctx, c, func() error {
 		all, err := c.Links(ctx)
 		for _, l := range all {
@@ -90,7 +92,8 @@ func (p *Loop) start(ctx context.Context, all *sync.WaitGroup, name string) cont
 	return cancel
 }
 
-// report reports an error unless it equals the previous one, and returns its text for the next call.
+// report calls OnResult unless err has the same text as the previous error, and returns that text for the
+// next call.
 func (p *Loop) report(ctx context.Context, name, before string, err error) (now string) {
 	if err != nil {
 		now = err.Error()
@@ -104,10 +107,10 @@ func (p *Loop) report(ctx context.Context, name, before string, err error) (now 
 // repeat runs a task whenever the ledger of a link changes.
 func (p *Loop) repeat(ctx context.Context, name string, task Task) {
 	c := p.Client()
-	defer func() { _ = c.Close() }() // nothing was written over its connections
+	defer func() { _ = c.Close() }() // the connections were only read from
 
 	var changes uint64
-	trouble := ""
+	lastError := ""
 	for round := 1; ctx.Err() == nil; round++ {
 		var l *link.Link
 		err := p.Use(ctx, c, func() (err error) {
@@ -117,31 +120,31 @@ func (p *Loop) repeat(ctx context.Context, name string, task Task) {
 			return task(ctx, c, l)
 		})
 		if err == nil {
-			changes, err = c.await(ctx, l, changes) // the count is from before the task, so no change is missed
+			changes, err = c.awaitChange(ctx, l, changes) // changes predates the task, so no change is missed
 		}
 
-		if trouble = p.report(ctx, name, trouble, err); err != nil || round%roundsPerConnection == 0 {
+		if lastError = p.report(ctx, name, lastError, err); err != nil || round%roundsPerConnection == 0 {
 			_ = c.Close()
 		}
 		if err != nil {
-			_ = backoff.Sleep(ctx, retryEvery)
+			_ = backoff.Sleep(ctx, retryInterval)
 		}
 	}
 }
 
-// watcher is a repo.Remote that can say when it changes.
+// watcher is a repo.Remote that can wait for its next change.
 type watcher interface {
 	Watch(ctx context.Context, known uint64) (uint64, error)
 }
 
-// await waits until the count of changes of a link's ledger is not the known one, or for a while, and returns
-// it.
-func (c *Client) await(ctx context.Context, l *link.Link, known uint64) (uint64, error) {
-	if w, ok := c.remotes[c.Address(l)].(watcher); ok && l.DelayMillis+l.MaxAgeMillis == 0 { // blocks and quotes get old without any change
+// awaitChange waits until the change counter of a link's ledger differs from known, and returns the counter.
+// If the ledger cannot be watched, it sleeps for pollInterval and returns 0.
+func (c *Client) awaitChange(ctx context.Context, l *link.Link, known uint64) (uint64, error) {
+	if w, ok := c.remotes[c.Address(l)].(watcher); ok && l.DelayMillis+l.MaxAgeMillis == 0 { // time alone can create work
 		if changes, err := w.Watch(ctx, known); !errors.Is(err, errors.ErrUnsupported) {
 			return changes, err
 		}
 	}
-	_ = backoff.Sleep(ctx, lookEvery)
+	_ = backoff.Sleep(ctx, pollInterval)
 	return 0, nil
 }

@@ -7,8 +7,8 @@ import (
 	"aergo/repo"
 )
 
-// FindOrigin returns the remote whose blocks linked ledgers see in place of this repository's, or "" if the
-// repository is no clone. It is the value for Client.Remote.
+// FindOrigin returns the name of a clone's origin remote, or "" if the repository is not a clone. Linked
+// ledgers see the origin's blocks, not the clone's. The result is suitable for Client.Remote.
 func (c *Client) FindOrigin(ctx context.Context) (string, error) {
 	remotes, err := c.API.Remotes(ctx)
 	if err != nil || len(remotes) == 0 {

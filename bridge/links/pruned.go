@@ -13,11 +13,12 @@ import (
 	"aergo/repo/store"
 )
 
-// ErrPruned says that a ledger has the header of the block that its link may follow, but not the rows.
+// ErrPruned is returned when a ledger has the header of the block that a link may follow, but not its rows.
 var ErrPruned = problem.New("links.pruned", "the other ledger has pruned the rows of that block")
 
-// prunableSource is the objects of a ledger, read as the state of the block that a link may follow. It
-// explains a missing object, so that every reader of that state reports the same cause and fix.
+// prunableSource wraps a ledger's objects for reading the state of the block that a link may follow. It turns
+// a missing object into ErrPruned if the state was pruned, so that every reader of that state reports the
+// same cause and fix.
 type prunableSource struct {
 	repo.Source
 	ledger *Ledger
@@ -37,9 +38,9 @@ func (p prunableSource) Get(ctx context.Context, id object.Hash) ([]byte, error)
 	return nil, hint.With(err, p.advise(ctx))
 }
 
-// advise returns how the link gets to a block whose rows are kept.
+// advise returns a hint on how to move the link to a block whose rows are not pruned.
 func (p prunableSource) advise(ctx context.Context) string {
-	kept := 0 // of the blocks from the head down
+	kept := 0 // blocks that still have their state, from the head down
 	for _, raw := range p.ledger.proof.Headers {
 		h, err := object.DecodeHeader(raw)
 		if err == nil {

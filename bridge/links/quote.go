@@ -16,38 +16,38 @@ import (
 type QuoteResult struct {
 	Link, Table string
 	link.Block
-	Keys [][]lang.Value // that were asked for, or lie in a range that was
+	Keys [][]lang.Value // the requested keys, and the keys in requested ranges
 	// IsComplete is set if a range was quoted.
 	IsComplete bool
-	// Neighbours counts the other rows that the proofs show, by their tables.
+	// Neighbours counts, per table, the unrequested rows that the proofs reveal.
 	Neighbours map[string]int
-	// Splits says which rows of the table other ledgers have.
+	// Splits describes the parts of the table that were moved to other ledgers.
 	Splits []link.Split
 
 	table *lang.Table
 }
 
-// Selection is some rows of a table: those of some keys, and all in some ranges. Only a Ledger has ranges.
+// Selection identifies rows of a table by keys and by key ranges. Only a Ledger supports ranges.
 type Selection struct {
 	Keys   [][]lang.Value
 	Ranges []link.Range
 }
 
-// Choice returns the rows that are to be quoted from a source, by their tables.
+// Choice returns the rows to quote from a source, keyed by table name.
 type Choice func(s Source) (map[string]Selection, error)
 
-// Quote quotes the rows of a table that words name, as Source.Keys takes them; without words, the whole
-// table.
-func (c *Client) Quote(ctx context.Context, name, table string, words ...string) error {
-	_, err := c.QuoteChosen(ctx, name, c.ChooseNamed(ctx, name, table, words...))
+// Quote copies rows of a linked ledger's table into this repository, with proofs. keyArgs are the rows' keys,
+// which are parsed by Source.Keys. Without keys it quotes the whole table.
+func (c *Client) Quote(ctx context.Context, name, table string, keyArgs ...string) error {
+	_, err := c.QuoteChosen(ctx, name, c.ChooseNamed(ctx, name, table, keyArgs...))
 	return err
 }
 
 // ChooseNamed returns the Choice that Quote uses.
-func (c *Client) ChooseNamed(ctx context.Context, name, table string, words ...string) Choice {
+func (c *Client) ChooseNamed(ctx context.Context, name, table string, keyArgs ...string) Choice {
 	return func(s Source) (map[string]Selection, error) {
-		if _, hasRanges := s.(*Ledger); len(words) > 0 || !hasRanges {
-			keys, err := s.Keys(ctx, table, words...)
+		if _, hasRanges := s.(*Ledger); len(keyArgs) > 0 || !hasRanges {
+			keys, err := s.Keys(ctx, table, keyArgs...)
 			return map[string]Selection{table: {Keys: keys}}, err
 		}
 		again, err := c.ChooseQuoted(ctx, name, table)(s)
@@ -83,7 +83,7 @@ func (c *Client) ChooseQuoted(ctx context.Context, name string, tables ...string
 				continue
 			}
 			rows, err := selectQuoted(ctx, s, table, quoted)
-			if len(tables) == 0 && errors.Is(err, errors.ErrUnsupported) { // only witnesses renew that table
+			if len(tables) == 0 && errors.Is(err, errors.ErrUnsupported) { // only witnesses can renew this table
 				continue
 			} else if err != nil {
 				return nil, err
@@ -111,7 +111,7 @@ func selectQuoted(ctx context.Context, s Source, table string, quoted quotedTabl
 	return rows, err
 }
 
-// Quotes returns the quotes from a link, by their tables and keys.
+// Quotes returns the quotes from the named link, sorted by table and key.
 func (c *Client) Quotes(ctx context.Context, name string) (all []link.Quote, err error) {
 	rows, err := c.Records(ctx, link.QuotesTable)
 	for _, r := range rows {
@@ -122,8 +122,9 @@ func (c *Client) Quotes(ctx context.Context, name string) (all []link.Quote, err
 	return all, err
 }
 
-// QuoteChosen quotes some rows of a link's ledger, all at the newest block that it may follow. A table
-// without keys gets its columns alone. If the ledger contradicts itself, the error is that of Convict.
+// QuoteChosen quotes the rows that choose selects from a link's ledger, all at the newest block that the link
+// may follow. For a table with no selected keys, only the columns are quoted. If the ledger contradicts
+// itself, QuoteChosen returns the error from Convict.
 func (c *Client) QuoteChosen(ctx context.Context, name string, choose Choice) (all []QuoteResult, err error) {
 	l, err := c.Link(ctx, name)
 	if err != nil {
@@ -158,7 +159,7 @@ func (c *Client) QuoteChosen(ctx context.Context, name string, choose Choice) (a
 	return all, c.Submit(ctx, fmt.Sprintf("Quote %s at height %d", name, s.Block().Height), calls...)
 }
 
-// proveSelection returns the proofs of some rows of q's table, and describes them in q.
+// proveSelection returns the proofs of the selected rows of q.Table, and describes them in q.
 func (c *Client) proveSelection(ctx context.Context, source Source, rows Selection, q *QuoteResult) (proofs [][]byte, err error) {
 	s, isLedger := source.(*Ledger)
 	if isLedger && len(rows.Ranges) > 0 {
@@ -190,8 +191,8 @@ func (c *Client) proveSelection(ctx context.Context, source Source, rows Selecti
 	return proofs, s.noteSplits(ctx, q)
 }
 
-// proveRanges returns the proofs of the ranges of a selection, and adds their keys to q. If the edition has
-// no ranges, it replaces them by their keys instead.
+// proveRanges returns the proofs of a selection's ranges, and adds their keys to q. If the edition does not
+// support range quotes, it replaces the ranges in rows by their keys instead.
 func (c *Client) proveRanges(ctx context.Context, s *Ledger, rows *Selection, q *QuoteResult) (proofs [][]byte, err error) {
 	t, err := s.Table(ctx, q.Table)
 	if err != nil {
@@ -234,14 +235,14 @@ func (c *Client) proveRanges(ctx context.Context, s *Ledger, rows *Selection, q 
 	return proofs, nil
 }
 
-// sortKeys returns keys in their order, each once.
+// sortKeys returns keys sorted and without duplicates.
 func sortKeys(keys [][]lang.Value) [][]lang.Value {
 	keys = slices.SortedFunc(slices.Values(keys), lang.CompareAll)
 	return slices.CompactFunc(keys, func(a, b []lang.Value) bool { return lang.CompareAll(a, b) == 0 })
 }
 
-// Proofs returns proofs of rows of a source, as few as possible. Without keys there is one, of the table's
-// columns.
+// Proofs returns proofs of the rows with the given keys, halving the keys until each proof fits in a call.
+// Without keys it returns one proof, of the table's columns.
 func Proofs(ctx context.Context, s Source, table string, keys [][]lang.Value) ([][]byte, error) {
 	proof, err := s.Prove(ctx, table, keys...)
 	if !errors.Is(err, ErrTooLarge) || len(keys) < 2 {
@@ -256,8 +257,8 @@ func Proofs(ctx context.Context, s Source, table string, keys [][]lang.Value) ([
 	return append(first, second...), err
 }
 
-// Forget removes quoted tables of a link with all their quotes; if none is named, all of them and the link
-// itself.
+// Forget removes the named quoted tables of a link, with all their quotes. If no table is named, it removes
+// all quoted tables and the link itself.
 func (c *Client) Forget(ctx context.Context, name string, tables ...string) error {
 	quotes, err := c.Quotes(ctx, name)
 	if err != nil {
@@ -284,7 +285,8 @@ func (c *Client) Forget(ctx context.Context, name string, tables ...string) erro
 	return c.Submit(ctx, message, append(calls, last...)...)
 }
 
-// stepsFor returns the most steps that a call needs to change some quotes and their rows.
+// stepsFor returns a limit on execution steps that is high enough for a contract call that changes the given
+// quotes and their rows.
 func stepsFor(quotes []link.Quote) uint64 {
 	return uint64(min(lang.DefaultSteps+2*link.StepsRow*len(quotes), lang.MaxSteps))
 }

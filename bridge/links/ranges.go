@@ -15,7 +15,7 @@ import (
 	"aergo/table/value"
 )
 
-// Ranges returns the completely quoted ranges from a link, by their tables and keys.
+// Ranges returns the completely quoted ranges from the named link, sorted by table and key.
 func (c *Client) Ranges(ctx context.Context, name string) (all []link.QuotedRange, err error) {
 	rows, err := c.Records(ctx, link.RangesTable)
 	for _, r := range rows {
@@ -44,15 +44,16 @@ func keyTypes(t *relation.Table) []value.Type {
 	return types
 }
 
-// The encodings of integers begin with this byte or a greater one, and those of texts with a smaller one.
+// firstIntegerTag separates the key encodings: integers begin with this byte or a greater one, and texts with
+// a smaller one.
 const firstIntegerTag = 0x0b
 
-// widen returns the whole table in place of a range that might miss a row because of its spelling: the text
-// 007 in a column of integers is stored among the texts, far from 7.
+// widen returns the range of the whole table if r might miss a row because of how its key is spelled, and r
+// otherwise. For example, the text 007 in an integer column is stored among the texts, far from 7.
 func (s State) widen(ctx context.Context, t *relation.Table, r link.Range) (link.Range, error) {
 	comps, err := rowkey.Decode(bytes.TrimSuffix(r.From, []byte{0xff}))
 	if err != nil {
-		comps, _ = rowkey.Decode(r.From) // whose last value ends with that byte
+		comps, _ = rowkey.Decode(r.From) // the 0xff belongs to the last value
 	}
 
 	for i, typ := range keyTypes(t)[:min(len(comps)+1, len(t.Key))] {
@@ -74,7 +75,7 @@ func (s State) widen(ctx context.Context, t *relation.Table, r link.Range) (link
 	return r, nil
 }
 
-// joinRanges returns ascending ranges that do not touch, and have the same keys.
+// joinRanges sorts ranges and merges any that overlap or touch.
 func joinRanges(ranges []link.Range) (joined []link.Range) {
 	byFrom := func(a, b link.Range) int { return bytes.Compare(a.From, b.From) }
 	for _, r := range slices.SortedFunc(slices.Values(ranges), byFrom) {
@@ -88,8 +89,8 @@ func joinRanges(ranges []link.Range) (joined []link.Range) {
 	return joined
 }
 
-// tuplesIn returns the ascending encoded keys in a range that the source has, or that the quoted table has. A
-// quote of the range changes these rows.
+// tuplesIn returns, in ascending order, the encoded keys in r that exist in s or in the local quoted table.
+// These are the rows that a quote of the range changes.
 func (c *Client) tuplesIn(ctx context.Context, name string, s State, table string, r link.Range) (tuples [][]byte, err error) {
 	from, to := r.StateKeys(table)
 	skip := len(rowkey.TablePrefix(table))

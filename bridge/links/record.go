@@ -11,7 +11,8 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// Revision returns the revision that the client reads; empty for what is checked out, with what is pending.
+// Revision returns the revision that the client reads. The empty revision is the checked-out branch with its
+// uncommitted changes.
 func (c *Client) Revision() string {
 	if c.Pending {
 		return ""
@@ -22,8 +23,8 @@ func (c *Client) Revision() string {
 	return cmp.Or(string(c.Branch), "HEAD")
 }
 
-// Fetch brings the client's branch from its remote, if it has one. Without a Branch, it first chooses the
-// branch that is checked out.
+// Fetch fetches the client's branch from c.Remote, if that is set. If c.Branch is empty, Fetch first sets it
+// to the checked-out branch.
 func (c *Client) Fetch(ctx context.Context) error {
 	if c.Remote == "" {
 		return nil

@@ -24,7 +24,8 @@ type quotedTable struct {
 	ranges []link.QuotedRange
 }
 
-// quotedTables returns what is quoted from a link, by tables. Calls are left out, since they never change.
+// quotedTables returns a link's quotes and quoted ranges, keyed by table. Quoted calls are omitted, since
+// they never change.
 func (c *Client) quotedTables(ctx context.Context, name string) (map[string]quotedTable, error) {
 	quotes, err := c.Quotes(ctx, name)
 	if err != nil {
@@ -47,11 +48,11 @@ func isSameRow(here, there link.Record) bool {
 	return maps.EqualFunc(here, there, func(a, b lang.Value) bool { return lang.Compare(a, link.QuotedValue(b)) == 0 })
 }
 
-// identityOf returns a text that is equal for equal keys.
+// identityOf returns a map key that is the same for equal row keys.
 func identityOf(key lang.Value) string { return string(key.Identity(nil)) }
 
 // changedKeys returns the keys whose rows in s differ from their quotes, among the quoted keys and ranges of
-// a table. It proves nothing.
+// a table. The rows are read without proofs.
 func (c *Client) changedKeys(
 	ctx context.Context, name string, s *Ledger, table string, quoted quotedTable,
 ) (keys [][]lang.Value, err error) {
@@ -63,20 +64,20 @@ func (c *Client) changedKeys(
 	if err != nil {
 		return nil, err
 	}
-	here := make(map[string]link.Record, len(rows))
+	local := make(map[string]link.Record, len(rows))
 	for _, r := range rows {
-		here[identityOf(link.KeyOf(r.Values(t.Key)))] = r
+		local[identityOf(link.KeyOf(r.Values(t.Key)))] = r
 	}
 	unseen := make(map[string]link.Quote, len(quoted.quotes))
 	for _, q := range quoted.quotes {
-		if unseen[identityOf(q.Key)] = q; !q.Present { // the row may stay for the rows that refer to it
-			delete(here, identityOf(q.Key))
+		if unseen[identityOf(q.Key)] = q; !q.Present { // an absent row may be kept because other rows refer to it
+			delete(local, identityOf(q.Key))
 		}
 	}
 
 	compare := func(key []lang.Value, there link.Record) {
 		id := identityOf(link.KeyOf(key))
-		if q, ok := unseen[id]; (!ok || q.Dropped || q.Height < s.block.Height) && !isSameRow(here[id], there) {
+		if q, ok := unseen[id]; (!ok || q.Dropped || q.Height < s.block.Height) && !isSameRow(local[id], there) {
 			keys = append(keys, key)
 		}
 		delete(unseen, id)
@@ -100,8 +101,9 @@ func (c *Client) changedKeys(
 	return keys, nil
 }
 
-// CountOutdated returns how many rows have changed among the quoted keys and ranges of a link, in the newest
-// block that it may follow. This proves nothing, and only another repository is asked.
+// CountOutdated returns the number of rows among a link's quoted keys and ranges that have changed as of the
+// newest block that the link may follow. The rows are read without proofs. It returns 0 unless the link leads
+// to a repository.
 func (c *Client) CountOutdated(ctx context.Context, l *link.Link) (count int, err error) {
 	tables, err := c.quotedTables(ctx, l.Name)
 	if err != nil || len(tables) == 0 || l.State.IsZero() {
@@ -127,8 +129,8 @@ func (c *Client) CountOutdated(ctx context.Context, l *link.Link) (count int, er
 	return count, nil
 }
 
-// ChooseForCall returns the Choice of the rows that a call has read in the tables of a link, if their quotes
-// were refused or are outdated.
+// ChooseForCall returns a [Choice] of the rows that a contract call needs from the named link. reads are the
+// call's reads of the link's tables. A row is chosen if reading it was refused or its quote is outdated.
 func (c *Client) ChooseForCall(ctx context.Context, name string, reads []vm.GuardedRead) Choice {
 	return func(source Source) (map[string]Selection, error) {
 		chosen := map[string]Selection{}
@@ -155,9 +157,10 @@ func (c *Client) ChooseForCall(ctx context.Context, name string, reads []vm.Guar
 	}
 }
 
-// keysOfRead asks a source that has no ranges for the keys which begin like those of a read.
+// keysOfRead returns the table's keys whose first component equals that of the key at which read starts. It
+// is for sources that do not support ranges.
 func keysOfRead(ctx context.Context, s Source, table string, read vm.GuardedRead) ([][]lang.Value, error) {
-	comps, _ := rowkey.Decode(read.From) // a bound that is no key leaves it to the source to say what it needs
+	comps, _ := rowkey.Decode(read.From) // if From is not a key, let the source report the error
 	if len(comps) == 0 {
 		return s.Keys(ctx, table)
 	}
@@ -220,16 +223,17 @@ func (c *Client) selectForSearch(ctx context.Context, name string, s *Ledger, ta
 	return Selection{Keys: changed}, err
 }
 
-// recheckMillis is how long a renewer believes that the quotes of an unchanged ledger are current. Somebody
-// may quote an old proof meanwhile, or undo a quote.
+// recheckMillis is how long a renewer assumes that the quotes of an unchanged ledger are current. The limit
+// is needed because a user may quote an old proof meanwhile, or undo a quote.
 const recheckMillis = 60_000
 
 // RenewTask returns the Task that keeps the quotes of a link up to date. It quotes the rows that have changed
-// or are new in a quoted range, and renews whatever is dropped or has reached half of the link's maximum age.
+// or are new in a quoted range, and renews the quotes that were dropped or have reached half of the link's
+// maximum age.
 func RenewTask() Task {
-	var checks sync.Map // of *renewer, by the name of the link
+	var checks sync.Map // maps link names to *renewer
 	return func(ctx context.Context, c *Client, l *link.Link) error {
-		if l.State.IsZero() { // it is no repository, or nothing is quoted
+		if l.State.IsZero() { // not a repository, or nothing is quoted
 			return nil
 		}
 		stored, _ := checks.LoadOrStore(l.Name, &renewer{})
@@ -246,7 +250,7 @@ func RenewTask() Task {
 type renewer struct {
 	block       object.Hash
 	untilMillis uint64
-	failure     error // of the tables that cannot be renewed
+	failure     error // why a table could not be renewed
 }
 
 func (r *renewer) choose(ctx context.Context, c *Client, l *link.Link, source Source) (map[string]Selection, error) {
@@ -278,7 +282,7 @@ func (r *renewer) choose(ctx context.Context, c *Client, l *link.Link, source So
 			wanted, err = c.selectDue(ctx, l.Name, s, table, quoted, isDue)
 		}
 		switch {
-		case errors.Is(err, repo.ErrNoTable), errors.Is(err, ErrNoKey): // the other tables go on
+		case errors.Is(err, repo.ErrNoTable), errors.Is(err, ErrNoKey): // continue with the other tables
 			r.failure = fmt.Errorf("the quotes of %s.%s cannot be renewed: %w", l.Name, table, err)
 		case err != nil:
 			return nil, err
@@ -292,7 +296,8 @@ func (r *renewer) choose(ctx context.Context, c *Client, l *link.Link, source So
 	return chosen, nil
 }
 
-// selectDue returns the rows of a table that have changed, and the quotes and ranges that are due.
+// selectDue returns the rows of a table that have changed, together with the quoted rows and ranges that are
+// due for renewal according to isDue.
 func (c *Client) selectDue(
 	ctx context.Context, name string, s *Ledger, table string, quoted quotedTable, isDue func(link.Quote) bool,
 ) (wanted Selection, err error) {

@@ -14,11 +14,12 @@ import (
 	"aergo/internal/problem"
 )
 
-// ErrDropped says that a link would keep a block that its ledger does not have any more.
+// ErrDropped is returned when a link or its route would rely on a block that the other ledger has dropped.
 var ErrDropped = problem.New("links.dropped", "the other ledger no longer has that block")
 
-// Resume resumes a link from a height, and marks the quotes above it as dropped. wanted is as for Discover;
-// its zero value keeps the link's trust. It returns the link as it is stored.
+// Resume unfreezes a link and lets it continue from a height, marking the quotes from later blocks as
+// dropped. wanted gives the expected trust settings, as for [Client.Discover]; its zero value keeps the
+// link's settings. It returns the link as it is stored.
 func (c *Client) Resume(ctx context.Context, l *link.Link, height uint64, wanted link.Trust) (*link.Link, error) {
 	quotes, err := c.Quotes(ctx, l.Name)
 	if err != nil {
@@ -46,10 +47,11 @@ func (c *Client) Resume(ctx context.Context, l *link.Link, height uint64, wanted
 			return nil, err
 		}
 	}
-	return c.start(ctx, fmt.Sprintf("Resume link %s from height %d", l.Name, height), &next, append(before, call)...)
+	return c.storeAndFollow(ctx, fmt.Sprintf("Resume link %s from height %d", l.Name, height), &next, append(before, call)...)
 }
 
-// HasHistory reports whether a link leads to a repository, whose history it can be compared with.
+// HasHistory reports whether l leads to a repository, so that the followed blocks can be compared with that
+// repository's history.
 func HasHistory(l *link.Link) bool { return l.Kind == link.Aergo || l.Kind == via.Name }
 
 // checkIntact refuses a height at which a link would keep blocks that its ledger has dropped.
@@ -66,7 +68,7 @@ func (c *Client) checkIntact(ctx context.Context, l *link.Link, height uint64) e
 		fmt.Sprintf("its history was rewritten; give a lower height: aergo link resume %s --height %d", l.Name, kept))
 }
 
-// rediscover gives next the trust with which a link continues.
+// rediscover sets next.Trust to the trust settings with which a resumed link continues.
 func (c *Client) rediscover(ctx context.Context, l, next *link.Link, wanted link.Trust) error {
 	was, err := link.ParseTrust(l.Trust)
 	if err != nil {
@@ -78,7 +80,7 @@ func (c *Client) rediscover(ctx context.Context, l, next *link.Link, wanted link
 			Delegates: was.Delegates, Chain: was.Chain, Changed: was.Changed,
 		}
 	}
-	if c.Address(l) == "" { // all that it hands over from now on counts
+	if c.Address(l) == "" { // the ledger cannot be asked, so accept any proof made from now on
 		if !wanted.Directory.IsZero() && wanted.Directory != was.Directory {
 			return fmt.Errorf("%s: %w", l.Name, ErrNoAddress)
 		}
@@ -90,8 +92,8 @@ func (c *Client) rediscover(ctx context.Context, l, next *link.Link, wanted link
 		return err
 	}
 
-	// A head older than the followed block means a reset, and nobody knows how many blocks once came after
-	// it.
+	// A head older than the followed block means that the branch was reset, and an unknown number of later
+	// blocks was dropped. So accept only blocks made from now on.
 	t, err := link.ParseTrust(next.Trust)
 	if t.SinceMillis <= l.TimeMillis && t.Start != l.ID {
 		t.SinceMillis = max(c.NowMillis(), l.TimeMillis+1)
@@ -101,7 +103,7 @@ func (c *Client) rediscover(ctx context.Context, l, next *link.Link, wanted link
 }
 
 // IntactHeight returns the greatest height up to which the repository of a link still has all blocks that
-// were followed or quoted. The link is one for which HasHistory is true.
+// were followed or quoted. HasHistory(l) must be true.
 func (c *Client) IntactHeight(ctx context.Context, l *link.Link) (height uint64, err error) {
 	quotes, err := c.Quotes(ctx, l.Name)
 	if err != nil {
@@ -142,7 +144,7 @@ func (c *Client) IntactHeight(ctx context.Context, l *link.Link) (height uint64,
 	return height, nil
 }
 
-// Change gives a link another address and policy.
+// Change stores the address, depth, delay and maximum age of l in the link of the same name.
 func (c *Client) Change(ctx context.Context, l *link.Link) error {
 	return c.Submit(ctx, "Change link "+l.Name, Call{Function: "change", Args: []lang.Value{
 		link.Text(l.Name), link.Text(l.Address), link.Number(l.Depth), link.Number(l.DelayMillis), link.Number(l.MaxAgeMillis),

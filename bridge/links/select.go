@@ -16,8 +16,8 @@ import (
 // ErrSelect is wrapped when a query does not identify the rows to quote.
 var ErrSelect = problem.New("links.select", "the query does not identify rows to quote")
 
-// ChooseByQuery returns the Choice of the rows of a table whose keys a query returns. The query is about the
-// tables of the other ledger, and runs here, in a repository that supplies only the SQL engine.
+// ChooseByQuery returns the Choice of the rows of a table whose keys a query returns. The query reads the
+// tables of the other ledger, but runs locally; the repository in supplies only the SQL engine.
 func ChooseByQuery(ctx context.Context, in *repo.Repo, table, sql string) Choice {
 	return func(source Source) (map[string]Selection, error) {
 		s, ok := source.(*Ledger)
@@ -35,16 +35,16 @@ func ChooseByQuery(ctx context.Context, in *repo.Repo, table, sql string) Choice
 		}
 
 		var words []string
-		var places []int
+		var positions []int
 		there := query.WithCurrentState(ctx, func() (query.Snapshot, error) { return query.Snapshot{Ledger: l, Tree: s.tree}, nil })
 		err = in.Query(there, repo.QueryRequest{SQL: sql}, func(row repo.QueryRow) (err error) {
 			if row.Values == nil {
-				places, err = keyPositions(t.Table, row)
+				positions, err = keyPositions(t.Table, row)
 				return err
 			}
 
-			key := make([]lang.Value, len(places))
-			for i, at := range places {
+			key := make([]lang.Value, len(positions))
+			for i, at := range positions {
 				if key[i], err = lang.Of(row.Values[at]); err != nil {
 					return err
 				}
@@ -62,7 +62,7 @@ func ChooseByQuery(ctx context.Context, in *repo.Repo, table, sql string) Choice
 }
 
 // keyPositions returns the positions of a table's key columns in a query's result.
-func keyPositions(t *lang.Table, head repo.QueryRow) (places []int, err error) {
+func keyPositions(t *lang.Table, head repo.QueryRow) (positions []int, err error) {
 	var names []string
 	for _, c := range head.Columns {
 		names = append(names, c.Name)
@@ -73,7 +73,7 @@ func keyPositions(t *lang.Table, head repo.QueryRow) (places []int, err error) {
 			return nil, hint.With(fmt.Errorf("%w: its result lacks %s, which is a key column of %s", ErrSelect, column, t.Name),
 				"add "+column+" to the columns after SELECT")
 		}
-		places = append(places, at)
+		positions = append(positions, at)
 	}
-	return places, nil
+	return positions, nil
 }

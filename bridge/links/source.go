@@ -17,15 +17,15 @@ import (
 )
 
 var (
-	// ErrFrozen says that a link takes no proofs until it is resumed.
+	// ErrFrozen is returned for a frozen link, which accepts no proofs until it is resumed.
 	ErrFrozen = problem.New("links.frozen", "link is frozen")
 	// ErrContradicted is wrapped by every *Contradiction.
 	ErrContradicted = problem.New("links.contradicted", "contradicts the history that the link has followed")
-	// ErrNoAddress says that nobody has said where the ledger of a link is.
+	// ErrNoAddress is returned when no address is known for a link's ledger.
 	ErrNoAddress = problem.New("links.no-address", "the link has no address")
-	// ErrTooEarly says that the other ledger has no block yet that the link may follow.
+	// ErrTooEarly is returned when the other ledger has no block yet that the link may follow.
 	ErrTooEarly = problem.New("links.too-early", "no block can be followed yet")
-	// ErrTooLarge says that a proof does not fit into a call.
+	// ErrTooLarge is returned when a proof does not fit in a call.
 	ErrTooLarge = problem.New("links.too-large", "the proof is too large")
 )
 
@@ -36,12 +36,12 @@ type Opener func(ctx context.Context, c *Client, l *link.Link) (Source, error)
 // Source is another ledger at one block. The caller closes it.
 type Source interface {
 	Block() link.Block
-	// Keys returns the keys of a table that words name, as the command line takes them; without words, those
-	// of all rows.
+	// Keys parses keys of a table from their command-line syntax. Without words, it returns the keys of all
+	// rows.
 	Keys(ctx context.Context, table string, words ...string) ([][]lang.Value, error)
-	// Prove returns a proof of the block and of rows, or of their absence; without a table, of the block
-	// alone. The error wraps ErrTooLarge if fewer keys are to be asked for, and repo.ErrNoTable if there is
-	// no such table.
+	// Prove returns a proof of the block and of the rows with the given keys, or of their absence. If table
+	// is empty, it proves only the block. The error wraps ErrTooLarge if the caller should ask for fewer
+	// keys, and repo.ErrNoTable if there is no such table.
 	Prove(ctx context.Context, table string, keys ...[]lang.Value) ([]byte, error)
 	Close() error
 }
@@ -49,7 +49,7 @@ type Source interface {
 // Contradiction is the error about a ledger that does not continue from the block that its link has followed.
 type Contradiction struct {
 	Link, Why string
-	Evidence  []byte // a proof by which follow freezes the link; nil if there is none, as when blocks have only gone
+	Evidence  []byte // a proof with which follow freezes the link; nil if blocks were only dropped
 }
 
 func (c *Contradiction) Error() string {
@@ -85,7 +85,8 @@ func (c *Client) Prove(ctx context.Context, l *link.Link, table string, keys ...
 	return proof, s.Block(), err
 }
 
-// Address returns where the proofs of a link are fetched.
+// Address returns the address from which a link's proofs are fetched: its entry in c.From, the variable
+// AERGO_LINK_NAME, or the link's own address, in that order.
 func (c *Client) Address(l *link.Link) string {
 	if c.Getenv == nil {
 		return cmp.Or(c.From[l.Name], l.Address)
@@ -93,8 +94,8 @@ func (c *Client) Address(l *link.Link) string {
 	return cmp.Or(c.From[l.Name], c.Getenv("AERGO_LINK_"+strings.ToUpper(l.Name)), l.Address)
 }
 
-// Dial opens a repository by its path or its address. The caller calls done, and does not close it:
-// connections over the network are kept until the client is closed.
+// Dial opens a repository by its path or network address. The caller must call done instead of closing the
+// remote, because network connections are reused until the client is closed.
 func (c *Client) Dial(ctx context.Context, address string) (_ repo.Remote, done func() error, err error) {
 	if address == Forwarded {
 		return nil, nil, ErrNotForwarded
@@ -116,7 +117,7 @@ func (c *Client) Dial(ctx context.Context, address string) (_ repo.Remote, done 
 		}
 		r, err := c.Options.Dial(ctx, address)
 		if err != nil {
-			return nil, nil, err // which names the host; the address may have a password
+			return nil, nil, err // err names the host; the address may contain a password
 		}
 		if c.remotes == nil {
 			c.remotes = map[string]repo.Remote{}
@@ -126,7 +127,7 @@ func (c *Client) Dial(ctx context.Context, address string) (_ repo.Remote, done 
 	return c.remotes[address], func() error { return nil }, nil
 }
 
-// recordOf returns a stored row of a table. Values that are stored by themselves are NULL.
+// recordOf decodes a stored row of a table. Long values, which are stored outside the row, become NULL.
 func recordOf(name string, schema *table.Schema, tuple, data []byte) (link.Record, error) {
 	t := relation.Of(name, schema)
 	if t == nil {

@@ -9,7 +9,7 @@ import (
 	"aergo/contract/link"
 )
 
-// noteSplits adds to q the splits of its table.
+// noteSplits records in q which parts of q's table have been moved to other ledgers.
 func (s State) noteSplits(ctx context.Context, q *QuoteResult) error {
 	t, err := s.Table(ctx, q.Table)
 	if err == nil {
@@ -26,7 +26,7 @@ func SplitsIn(p *lightclient.Proof) []link.Split {
 	}
 	schemaOnly := link.Contents{Table: p.Table, State: p.State, Selection: lightclient.Selection{Statement: p.Statement}}
 	facts, err := schemaOnly.Open(s.block.id, s.block.Header)
-	if err != nil { // as for a block of an edition whose proofs have no schema, and whose tables no splits
+	if err != nil { // editions whose proofs have no schema have no splits either
 		return nil
 	}
 	return facts.Splits

@@ -23,24 +23,25 @@ import (
 	"aergo/table/normalize"
 )
 
-// ErrNoKey says that a table states no key, so that its rows cannot be quoted.
+// ErrNoKey is returned for a table without a declared key, whose rows cannot be quoted.
 var ErrNoKey = problem.New("links.no-key", "it has no declared key")
 
-// State is the state of another repository after a block. It fetches what is read of it.
+// State is the state of another repository after a block. Its nodes are fetched on demand.
 type State struct {
 	tree      state.Tree
-	isPartial bool // it has only the nodes of a proof
+	isPartial bool // tree has only the nodes of a proof
 }
 
-// cacheBytes bounds the nodes that a state keeps decoded.
+// cacheBytes limits the cache of decoded nodes of a State.
 const cacheBytes = 32 << 20
 
-// StateOf returns the state of a root, whose nodes a repository has.
+// StateOf returns the State with the given root, whose nodes are read from objects.
 func StateOf(objects repo.Source, root object.Hash) State {
 	return State{tree: state.New(state.NewCache(objects, cacheBytes), root)}
 }
 
-// Table returns a table. The error wraps repo.ErrNoTable or ErrNoKey.
+// Table returns the named table. The error wraps repo.ErrNoTable if it does not exist, and ErrNoKey if it has
+// no declared key.
 func (s State) Table(ctx context.Context, name string) (*relation.Table, error) {
 	k, err := rowkey.Schema(name)
 	if err != nil {
@@ -72,8 +73,8 @@ func (s State) count(ctx context.Context, name string) (uint64, error) {
 	return s.tree.CountRange(ctx, prefix, rowkey.PrefixEnd(prefix))
 }
 
-// Records calls fn for the rows of a table whose keys begin with some values, in key order. A missing table
-// has no rows. This proves nothing.
+// Records calls fn, in key order, for each row of a table whose key begins with the values in key. A missing
+// table has no rows. The rows are read without proofs.
 func (s State) Records(ctx context.Context, name string, key []lang.Value, fn func(link.Record) error) error {
 	t, err := s.Table(ctx, name)
 	if errors.Is(err, repo.ErrNoTable) {
@@ -105,19 +106,20 @@ func (s State) recordsIn(ctx context.Context, t *relation.Table, keys link.Range
 	})
 }
 
-// Row returns the row that a word names, as Keys takes it; nil if there is none. This proves nothing.
-func (s State) Row(ctx context.Context, name, word string) (link.Record, error) {
-	_, row, err := s.keyAndRow(ctx, name, word)
+// Row returns the row with the key keyText, in the syntax of Keys, or nil if there is none. The row is read
+// without a proof.
+func (s State) Row(ctx context.Context, name, keyText string) (link.Record, error) {
+	_, row, err := s.keyAndRow(ctx, name, keyText)
 	return row, err
 }
 
 // keyAndRow is like Row, and returns the key too.
-func (s State) keyAndRow(ctx context.Context, name, word string) (key []lang.Value, row link.Record, err error) {
+func (s State) keyAndRow(ctx context.Context, name, keyText string) (key []lang.Value, row link.Record, err error) {
 	t, err := s.Table(ctx, name)
 	if err != nil {
 		return nil, nil, err
 	}
-	tuple, err := s.tupleOf(ctx, t, word)
+	tuple, err := s.tupleOf(ctx, t, keyText)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -131,9 +133,9 @@ func (s State) keyAndRow(ctx context.Context, name, word string) (key []lang.Val
 	return key, row, err
 }
 
-// tupleOf returns the encoded key that a word names.
-func (s State) tupleOf(ctx context.Context, t *relation.Table, word string) ([]byte, error) {
-	comps, err := keytext.Parse(word, keyTypes(t))
+// tupleOf parses keyText and returns the encoded key.
+func (s State) tupleOf(ctx context.Context, t *relation.Table, keyText string) ([]byte, error) {
+	comps, err := keytext.Parse(keyText, keyTypes(t))
 	if err != nil {
 		return nil, err
 	}
@@ -168,7 +170,8 @@ func (s State) Keys(ctx context.Context, name string, words ...string) (keys [][
 	return keys, nil
 }
 
-// storedKey returns the encoded key as its row has it, or as given if there is no such row.
+// storedKey returns the encoded key in the spelling under which its row is stored, or as given if there is no
+// such row.
 func (s State) storedKey(ctx context.Context, name string, comps []rowkey.Component) ([]byte, error) {
 	for _, other := range append([][]rowkey.Component{comps}, normalize.KeyVariants(comps)...) {
 		tuple := rowkey.Append(nil, other...)
@@ -179,7 +182,8 @@ func (s State) storedKey(ctx context.Context, name string, comps []rowkey.Compon
 	return rowkey.Encode(comps...)
 }
 
-// Contents returns the proof of rows of a table, or of their absence. Without a table it proves nothing.
+// Contents returns the proof of rows of a table, or of their absence. If name is empty, the contents are
+// empty.
 func (s State) Contents(ctx context.Context, name string, keys ...[]lang.Value) (link.Contents, error) {
 	p := link.Contents{Table: name}
 	if name == "" {
@@ -198,19 +202,18 @@ func (s State) Contents(ctx context.Context, name string, keys ...[]lang.Value) 
 	return p, err
 }
 
-// prove returns some keys of a table, encoded and ascending, and the proof of their rows and the table's
-// schema.
+// prove returns keys encoded and sorted, with the proof of their rows and of the table's schema.
 func (s State) prove(ctx context.Context, name string, keys [][]lang.Value) (tuples [][]byte, p state.Proof, err error) {
 	t, err := s.Table(ctx, name)
 	if err != nil {
 		return nil, p, err
 	}
 
-	schema, _ := rowkey.Schema(name) // which Table has found
+	schema, _ := rowkey.Schema(name) // Table has validated the name
 	wanted := [][]byte{schema}
 	for _, key := range keys {
 		tuple, ok, err := t.Tuple(key)
-		if err == nil && ok { // its row may have it in another spelling
+		if err == nil && ok { // the stored key may be spelled differently
 			comps, _ := rowkey.Decode(tuple)
 			tuple, err = s.storedKey(ctx, name, comps)
 		}
@@ -228,7 +231,7 @@ func (s State) prove(ctx context.Context, name string, keys [][]lang.Value) (tup
 	return slices.CompactFunc(tuples, bytes.Equal), p, err
 }
 
-// Absence returns the proof that there is no table of a name, for callers that got repo.ErrNoTable.
+// Absence returns the proof that the named table does not exist, for callers that got repo.ErrNoTable.
 func (s State) Absence(ctx context.Context, name string) (p link.Contents, err error) {
 	schema, err := rowkey.Schema(name)
 	if p.Table = name; err == nil {
@@ -237,18 +240,18 @@ func (s State) Absence(ctx context.Context, name string) (p link.Contents, err e
 	return p, err
 }
 
-// neighbours counts the rows that the proofs of a selection show besides, by their tables.
+// neighbours counts, per table, the unselected rows that the proofs of a selection also reveal.
 func (s State) neighbours(ctx context.Context, name string, rows Selection) (map[string]int, error) {
 	tuples, _, err := s.prove(ctx, name, rows.Keys)
 	if err != nil {
 		return nil, err
 	}
-	schema, _ := rowkey.Schema(name) // which prove has found
+	schema, _ := rowkey.Schema(name) // prove has validated the name
 	wanted := [][]byte{schema}
 	for _, tuple := range tuples {
 		wanted = append(wanted, rowkey.RowFromEncoded(name, tuple))
 	}
-	for _, r := range rows.Ranges { // whose other nodes have only its own rows
+	for _, r := range rows.Ranges { // only a range's end nodes can hold other rows
 		from, to := r.StateKeys(name)
 		wanted = append(wanted, from, to)
 	}
@@ -260,7 +263,7 @@ func (s State) neighbours(ctx context.Context, name string, rows Selection) (map
 	})), err
 }
 
-// countRows counts the rows among some state keys, by their tables.
+// countRows counts the row keys among keys, per table.
 func countRows(keys [][]byte) map[string]int {
 	counts := map[string]int{}
 	for _, k := range keys {

@@ -16,25 +16,25 @@ import (
 // Condition is the state of a link in relation to its ledger.
 type Condition string
 
-// The conditions. A link is stuck in all but the first three.
+// The conditions. A link is stuck in every condition except Current, Behind and Unasked.
 const (
-	Current      Condition = "current"      // there is no later block that it may follow
-	Behind       Condition = "behind"       // there is one
-	Unasked      Condition = "unasked"      // nobody has looked
-	Frozen       Condition = "frozen"       // until an administrator resumes it
-	Contradicted Condition = "contradicted" // following will freeze it
-	Untrusted    Condition = "untrusted"    // another repository answers, or somebody else vouches for it
+	Current      Condition = "current"      // the link is at the newest block that it may follow
+	Behind       Condition = "behind"       // there is a later block to follow
+	Unasked      Condition = "unasked"      // the other ledger was not contacted
+	Frozen       Condition = "frozen"       // an administrator must resume the link
+	Contradicted Condition = "contradicted" // following the link will freeze it
+	Untrusted    Condition = "untrusted"    // the address has another repository, or an untrusted signer
 	Unreachable  Condition = "unreachable"
-	Waiting      Condition = "waiting" // its ledger has no block yet that it may follow
-	Pruned       Condition = "pruned"  // its ledger no longer has the rows of that block
+	Waiting      Condition = "waiting" // the other ledger has no block to follow yet
+	Pruned       Condition = "pruned"  // the other ledger has pruned the rows of the block to follow
 )
 
 // Status is the condition of a link, and the reason for it.
 type Status struct {
 	Condition Condition
-	Height    uint64 // of the newest block that it may follow; 0 if that is not known
-	Why       string // empty unless it is stuck
-	Fix       string // what to do about that, with the command
+	Height    uint64 // height of the newest block that the link may follow; 0 if unknown
+	Why       string // why the link is stuck or at risk; empty otherwise
+	Fix       string // how to fix the problem, including the command
 }
 
 // Status compares a link with its ledger, and changes nothing.
@@ -44,14 +44,14 @@ func (c *Client) Status(ctx context.Context, l *link.Link) Status {
 	}
 	s, err := c.Open(ctx, l)
 	if err != nil {
-		return c.explain(ctx, l, err)
+		return c.statusOfError(ctx, l, err)
 	}
 	defer func() { _ = s.Close() }() // nothing was written
 
 	ledger, isLedger := s.(*Ledger)
 	if isLedger {
 		if err := ledger.checkRows(ctx); err != nil {
-			return c.explain(ctx, l, err)
+			return c.statusOfError(ctx, l, err)
 		}
 	}
 
@@ -62,14 +62,14 @@ func (c *Client) Status(ctx context.Context, l *link.Link) Status {
 		out.Condition, out.Why = Waiting, held.Held()
 		out.Fix = "ask that ledger to run aergo link resume, or link the target directly with aergo link add"
 	}
-	if isLedger && ledger.run.isUnsafe() { // the link is from before it became one
+	if isLedger && ledger.repoInfo.isUnsafe() { // the repository became a clone after it was linked
 		out.Why, out.Fix = "the repository at its address is a clone, and its next pull may freeze the link", problem.HintOf(cloneError(l))
 	}
 	return out
 }
 
-// explain returns the status of a link whose ledger cannot be opened.
-func (c *Client) explain(ctx context.Context, l *link.Link, err error) Status {
+// statusOfError returns the status of a link whose ledger cannot be opened.
+func (c *Client) statusOfError(ctx context.Context, l *link.Link, err error) Status {
 	why := strings.TrimPrefix(err.Error(), l.Name+": ")
 	advise := func(otherwise string) string {
 		return strings.ReplaceAll(cmp.Or(problem.HintOf(err), otherwise), "link set NAME", "link set "+l.Name)
@@ -91,7 +91,7 @@ func (c *Client) explain(ctx context.Context, l *link.Link, err error) Status {
 		return Status{Condition: Untrusted, Why: why, Fix: advise(fix)}
 	case errors.Is(err, ErrPruned):
 		return Status{Condition: Pruned, Why: err.Error(), Fix: problem.HintOf(err)}
-	case errors.Is(err, ErrFrozen): // the first link of its route
+	case errors.Is(err, ErrFrozen): // the first link of the route is frozen
 		return Status{Condition: Waiting, Why: why, Fix: problem.HintOf(err)}
 	case errors.Is(err, ErrTooEarly), errors.Is(err, ErrDropped):
 		return Status{Condition: Waiting, Why: why, Fix: advise("wait, and then run aergo link follow " + l.Name)}
@@ -104,7 +104,8 @@ func (c *Client) explain(ctx context.Context, l *link.Link, err error) Status {
 	return Status{Condition: Unreachable, Why: why, Fix: fix}
 }
 
-// AdviseResume returns how a link is resumed, with the height if its ledger can be asked for that.
+// AdviseResume returns a hint on how to resume a link. The hint includes the height if the other ledger can
+// be asked for it.
 func (c *Client) AdviseResume(ctx context.Context, l *link.Link) string {
 	command := "aergo link resume " + l.Name + " --height "
 	if !HasHistory(l) {
@@ -112,7 +113,7 @@ func (c *Client) AdviseResume(ctx context.Context, l *link.Link) string {
 	}
 	kept, err := c.IntactHeight(ctx, l)
 	switch {
-	case errors.Is(err, ErrDropped): // the route has to be repaired first
+	case errors.Is(err, ErrDropped): // the route must be repaired first
 		return problem.HintOf(err) + ", and then run aergo link resume " + l.Name + " here"
 	case err != nil:
 		return "an administrator can run " + command + "HEIGHT"
@@ -120,8 +121,8 @@ func (c *Client) AdviseResume(ctx context.Context, l *link.Link) string {
 	return fmt.Sprint("an administrator can run ", command, kept)
 }
 
-// AdviseAccess adds a hint to an error with which the daemon at a link's address may have denied access. A
-// daemon answers a stranger as if the repository did not exist.
+// AdviseAccess adds a hint to err if it may mean that the daemon at a link's address has denied access. A
+// daemon answers an unknown key as if the repository did not exist.
 func (c *Client) AdviseAccess(ctx context.Context, l *link.Link, err error) error {
 	if !errors.Is(err, repo.ErrNoRepository) || !strings.Contains(c.Address(l), "://") {
 		return err

@@ -21,15 +21,16 @@ import (
 	"aergo/repo/ref"
 )
 
-// Ticket has all that another ledger needs to link this one and to let it link back. Its holder need not be
-// able to read this ledger yet, so two administrators can accept each other's tickets in any order. A ticket
-// is public and unsigned: whoever accepts it trusts the way by which it has come.
+// Ticket holds everything that another ledger needs to link to this ledger, and to grant this ledger the
+// access that a link in the opposite direction needs. The holder need not be able to read this ledger yet, so
+// two administrators can accept each other's tickets in any order. A ticket is public and unsigned: accepting
+// it means trusting the channel by which it arrived.
 type Ticket struct {
 	Address string      `json:"address"`
 	Lineage object.Hash `json:"lineage"`
 	Branch  string      `json:"branch"`
 	Trust   link.Trust  `json:"trust"`
-	Readers []Reader    `json:"readers"` // who will fetch proofs for this ledger
+	Readers []Reader    `json:"readers"` // the identities that fetch proofs for this ledger
 }
 
 // Reader is a person or a daemon in a Ticket.
@@ -40,15 +41,15 @@ type Reader struct {
 
 const (
 	ticketPrefix = "aergo-link:"
-	maxReaders   = 2 // the maker of the ticket, and the node
+	maxReaders   = 2 // the ticket's issuer and the network node
 )
 
-// IsTicket reports whether a text is meant as a ticket.
+// IsTicket reports whether text has the prefix of a ticket.
 func IsTicket(text string) bool { return strings.HasPrefix(text, ticketPrefix) }
 
 // String returns the ticket as one word.
 func (t *Ticket) String() string {
-	data, _ := json.Marshal(t) // which fails for no value of these types
+	data, _ := json.Marshal(t) // cannot fail for these types
 	return ticketPrefix + base64.RawURLEncoding.EncodeToString(data)
 }
 
@@ -98,8 +99,8 @@ func (c *Client) FindNode(ctx context.Context) (*directory.Identity, error) {
 	return &d.Identities[at], nil
 }
 
-// IssueTicket returns the ticket of the repository, which lies in a folder and which others reach at an
-// address.
+// IssueTicket returns a ticket for the client's repository, which is stored in folder and which others reach
+// at address.
 func (c *Client) IssueTicket(ctx context.Context, folder, address string) (*Ticket, error) {
 	self, err := c.self(ctx)
 	if err != nil {
@@ -120,7 +121,8 @@ func (c *Client) IssueTicket(ctx context.Context, folder, address string) (*Tick
 	return t, c.describeNetwork(ctx, t)
 }
 
-// describeOwner fills in a ticket with what a link to the repository's folder would trust.
+// describeOwner fills in a ticket with the lineage, branch and trust that a link to the repository's folder
+// would discover.
 func (c *Client) describeOwner(ctx context.Context, t *Ticket, folder string) (err error) {
 	l := &link.Link{Name: "this repository", Address: folder}
 	if err := c.Discover(ctx, l, link.Trust{}); err != nil {
@@ -150,14 +152,15 @@ func (c *Client) describeNetwork(ctx context.Context, t *Ticket) error {
 	return nil
 }
 
-// RelayCall returns the call that says whether daemons relay for a link.
+// RelayCall returns the call that sets whether daemons relay for a link.
 func RelayCall(name string, always bool) Call {
 	return Call{Function: message.Relay, Args: []lang.Value{lang.OfText(name), lang.OfBool(always)}}
 }
 
-// AcceptTicket links the ledger of a ticket under the name and the policy of l, and has daemons relay for it.
-// It lets the ticket's readers read this ledger, and lets this node write, so that it can relay. It returns
-// the grants that were missing. What is already done stays as it is, so an interrupted call can be repeated.
+// AcceptTicket links the ledger of a ticket under the name and policy of l, and makes daemons relay for the
+// link. It grants read access to the ticket's readers, and write access to this node so that it can relay. It
+// returns the grants that it added. Steps that are already done are skipped, so an interrupted call can be
+// repeated.
 func (c *Client) AcceptTicket(ctx context.Context, l *link.Link, t *Ticket) ([]directory.Grant, error) {
 	l.Kind, l.Address, l.Lineage, l.Branch, l.Trust = link.Aergo, t.Address, t.Lineage, t.Branch, t.Trust.String()
 	calls, err := c.planLink(ctx, l)
@@ -168,7 +171,7 @@ func (c *Client) AcceptTicket(ctx context.Context, l *link.Link, t *Ticket) ([]d
 	if err != nil {
 		return nil, err
 	}
-	if err := c.Rehearse(ctx, calls...); err != nil { // no access is granted for a link that is refused
+	if err := c.Rehearse(ctx, calls...); err != nil { // grant no access for a link that would be refused
 		return nil, err
 	}
 
@@ -183,11 +186,12 @@ func (c *Client) AcceptTicket(ctx context.Context, l *link.Link, t *Ticket) ([]d
 			return nil, err
 		}
 	}
-	_, err = c.store(ctx, "Link "+l.Name, calls, l)
+	_, err = c.storeLink(ctx, "Link "+l.Name, calls, l)
 	return granted, err
 }
 
-// planLink returns the calls that add a link for daemons to relay, and follow it if its ledger can be read.
+// planLink returns the calls that add a link, mark it for relaying by daemons and, if the linked ledger can
+// be read, advance the link to a block of that ledger.
 func (c *Client) planLink(ctx context.Context, l *link.Link) ([]Call, error) {
 	d, err := c.API.Directory(ctx)
 	if err != nil {
@@ -219,8 +223,8 @@ func (c *Client) planLink(ctx context.Context, l *link.Link) ([]Call, error) {
 	return calls, nil
 }
 
-// planGrants returns the changes of the Directory that a link still needs. A reader that is new here gets the
-// name NAME@LINK, because its own name may be somebody else's.
+// planGrants returns the Directory changes that a link still needs. A reader with an unknown key is added as
+// NAME@LINK, because its own name may already be in use here.
 func (c *Client) planGrants(ctx context.Context, name string, readers []Reader) (changes []directory.Change, err error) {
 	d, err := c.API.Directory(ctx)
 	if err != nil {

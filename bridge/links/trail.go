@@ -18,11 +18,11 @@ func (c *Client) Rules(ctx context.Context) (editions.Rules, error) {
 	return editions.Of(info.Edition), err
 }
 
-// trailBytes bounds the headers in one call.
+// trailBytes limits the size of the headers in one call.
 const trailBytes = 128 << 10
 
-// addTrail gives the proofs of s the headers that lead down to the block of its link, if the edition wants
-// them. The error is a *Contradiction if they lead to another block.
+// addTrail adds to the proofs of s the headers that lead down to the link's block, if the edition requires
+// them. The error is a *Contradiction if the headers lead to another block.
 func (s *Ledger) addTrail(ctx context.Context) error {
 	l := s.trailTo
 	if l == nil || l.ID.IsZero() || s.block.Height <= l.Height || s.block.Parent == l.ID {
@@ -52,7 +52,9 @@ func (s *Ledger) addTrail(ctx context.Context) error {
 	return s.setTrail(ctx, l, trail)
 }
 
-// setTrail gives the proofs of s the top of a trail, and submits the rest, from the bottom up.
+// setTrail adds a trail, the headers that lead down to the link's block, to the proofs of s. If the trail
+// exceeds trailBytes, only its newest part is added, and the older parts are submitted first in separate
+// calls, oldest first.
 func (s *Ledger) setTrail(ctx context.Context, l *link.Link, trail [][]byte) error {
 	var calls []Call
 	for {
@@ -72,8 +74,8 @@ func (s *Ledger) setTrail(ctx context.Context, l *link.Link, trail [][]byte) err
 	return s.client.Submit(ctx, "Approach the head of "+l.Name, calls...)
 }
 
-// trimTrail returns the part of a trail below from that leads to a height, and the block there. That is zero
-// if the trail does not get there.
+// trimTrail returns the prefix of trail that leads from the header from down to height, and the ID of the
+// block at that height. The ID is zero if the trail does not reach it.
 func trimTrail(from *object.Header, trail [][]byte, height uint64) (_ [][]byte, end object.Hash) {
 	for i := 0; ; i++ {
 		if end, ok := link.NamedBlocks(from)[height]; ok {
@@ -89,7 +91,8 @@ func trimTrail(from *object.Header, trail [][]byte, height uint64) (_ [][]byte, 
 	}
 }
 
-// leapTo is like downTo, but takes shortcuts, which only an edition with trails accepts.
+// leapTo is like descendTo, but skips blocks by using the references to earlier ancestors in each header.
+// Only an edition that requires trails of headers (see addTrail) accepts such a proof.
 func (s *Ledger) leapTo(ctx context.Context, height uint64) (err error) {
 	s.proof.Headers = slices.Clip(s.proof.Headers)
 	for s.block.Height > height {

@@ -11,8 +11,9 @@ import (
 	"aergo/repo/editions"
 )
 
-// adviseUpgrade explains err if a call was refused because its proof has a schema of edition 3. The words of
-// that refusal are frozen with edition 2, and blame the proof. err may be nil.
+// adviseUpgrade adds an explanation to err if a call was refused because it needs edition 3, such as a proof
+// with an edition 3 schema. The text of that refusal is fixed by edition 2, and blames the proof. err may be
+// nil.
 func adviseUpgrade(err error, calls []Call) error {
 	if err == nil {
 		return nil
@@ -25,9 +26,9 @@ func adviseUpgrade(err error, calls []Call) error {
 			continue
 		}
 		proof := []byte(call.Args[1].Text())
-		name, now := openProof(link.Ledger{Rules: editions.Of(editions.Latest)}, proof)
+		name, latestErr := openProof(link.Ledger{Rules: editions.Of(editions.Latest)}, proof)
 		_, refusal := openProof(link.Ledger{RefusesParts: true}, proof)
-		if now == nil && refusal != nil && strings.Contains(err.Error(), refusal.Error()) {
+		if latestErr == nil && refusal != nil && strings.Contains(err.Error(), refusal.Error()) {
 			return hint.With(fmt.Errorf("%w: the schema of %s needs edition 3, but this repository uses an older edition", err, name),
 				hintUpgrade)
 		}

@@ -18,11 +18,12 @@ import (
 	"aergo/repo/ref"
 )
 
-// Forwarded is the address of a link with routes whose proofs all come from the daemon of a route's first
-// link. Each daemon on the route asks the next, so none needs to reach any but its neighbours.
+// Forwarded is a special address for a link that reaches its ledger through routes (chains of other links).
+// With this address, all proofs are fetched from the daemon of a route's first link. Each daemon on the route
+// asks the next daemon, so each needs to reach only its neighbours.
 const Forwarded = "route:"
 
-// ErrNotForwarded says that the address Forwarded leads to no daemon.
+// ErrNotForwarded is returned when the address Forwarded is used without a route that begins at a daemon.
 var ErrNotForwarded = problem.Usagef("use it for a link with --via whose route begins at an aergo:// or https:// address",
 	"the address "+Forwarded+" needs a route that begins at a daemon")
 
@@ -30,16 +31,18 @@ var ErrNotForwarded = problem.Usagef("use it for a link with --via whose route b
 type provenRoute struct {
 	proof via.Proof
 	links []*link.Link
-	entry string // address of the daemon that forwards for the whole route; empty if each ledger is asked itself
-	// frozen is the first link after the route's own that is frozen; nil if there is none.
+	entry string // address of the daemon that forwards for the route; empty if each ledger is contacted directly
+	// frozen is the first frozen link on the route, not counting the local link; nil if there is none.
 	frozen *link.Link
-	// isPinned says that an administrator has accepted the block of that link.
+	// isPinned is set if an administrator has accepted the block of the frozen link.
 	isPinned bool
-	// isOutdated says that the first ledger's node is behind its link, so that the route may be behind too.
+	// isOutdated is set if the first ledger's node is behind the local link to it, so that the route may be
+	// behind too.
 	isOutdated bool
 }
 
-// address returns where the last ledger of the route is asked, given its own address.
+// address returns the address at which to contact the last ledger of the route, given that ledger's own
+// address.
 func (w *provenRoute) address(own string) string {
 	if w.entry == "" {
 		return own
@@ -65,7 +68,8 @@ func OpenVia(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 		return nil, err
 	}
 
-	// A route that is behind the link is no contradiction while another one may have brought it there.
+	// A route that is behind the link is not a contradiction, as long as another route may have advanced the
+	// link.
 	if err = s.descend(ctx, l, c.NowMillis()); err == nil && s.head.Height < l.Height && !isNewest {
 		err = s.checkContradiction(l)
 	} else if err == nil {
@@ -79,7 +83,7 @@ func OpenVia(ctx context.Context, c *Client, l *link.Link) (Source, error) {
 
 // openBestRoute opens the ledger of a link at the newest block that one of its routes vouches for. isNewest
 // reports whether all routes have shown their current state. With checksPins, the error is a *Contradiction
-// if a route has a frozen link that it is not pinned to.
+// if a route contains a frozen link whose block an administrator has not accepted (pinned).
 func (c *Client) openBestRoute(ctx context.Context, l *link.Link, checksPins bool) (_ *Ledger, isNewest bool, err error) {
 	routes, err := via.Routes(l.Trust)
 	if err != nil {
@@ -90,7 +94,7 @@ func (c *Client) openBestRoute(ctx context.Context, l *link.Link, checksPins boo
 	var failed error
 	isNewest = true
 	for _, r := range routes {
-		w, err := c.walk(ctx, l, r, checksPins)
+		w, err := c.walkRoute(ctx, l, r, checksPins)
 		if errors.Is(err, ErrContradicted) && w != nil {
 			return nil, false, err
 		}
@@ -106,17 +110,17 @@ func (c *Client) openBestRoute(ctx context.Context, l *link.Link, checksPins boo
 		return nil, false, failed
 	}
 
-	s, err := c.openLast(ctx, best, c.Address(l))
+	s, err := c.openRouteEnd(ctx, best, c.Address(l))
 	if err != nil {
 		return nil, false, err
 	}
-	s.way, s.client, s.trailTo = best, c, l
+	s.route, s.client, s.trailTo = best, c, l
 	return s, isNewest, nil
 }
 
-// walk reads and proves the links of a route of l, each in the ledger that the one before leads to. It
-// returns no route if the first link cannot be opened. checksPin is as for openBestRoute.
-func (c *Client) walk(ctx context.Context, l *link.Link, r via.Route, checksPin bool) (*provenRoute, error) {
+// walkRoute reads and proves the links on a route of l, each in the ledger that the previous link leads to.
+// It returns a nil route if the first link cannot be opened. checksPin is as for openBestRoute.
+func (c *Client) walkRoute(ctx context.Context, l *link.Link, r via.Route, checksPin bool) (*provenRoute, error) {
 	first, err := c.Link(ctx, r.Links[0])
 	if err != nil {
 		return nil, err
@@ -137,7 +141,7 @@ func (c *Client) walk(ctx context.Context, l *link.Link, r via.Route, checksPin 
 
 	for i, name := range r.Links[1:] {
 		if i > 0 {
-			if s, err = c.openLast(ctx, w, w.last().Address); err != nil {
+			if s, err = c.openRouteEnd(ctx, w, w.last().Address); err != nil {
 				return w, err
 			}
 		}
@@ -164,7 +168,7 @@ func IsDaemon(address string) bool {
 	return scheme != address && (scheme == "aergo" || scheme == "https" || scheme == "http")
 }
 
-// addHop appends a link that the last ledger of the route has.
+// addHop extends the route by the named link of its last ledger, from, and adds the proof of that link.
 func (w *provenRoute) addHop(ctx context.Context, from Source, name string) error {
 	s, ok := from.(*Ledger)
 	if !ok {
@@ -193,7 +197,7 @@ func (w *provenRoute) addHop(ctx context.Context, from Source, name string) erro
 	return err
 }
 
-// checkDestination returns an error if the route leads to another ledger than that of a link.
+// checkDestination returns an error if the route does not lead to the lineage and branch of l.
 func (w *provenRoute) checkDestination(l *link.Link) error {
 	if to := w.last(); to.Lineage != l.Lineage || to.Branch != l.Branch {
 		return hint.With(
@@ -204,12 +208,12 @@ func (w *provenRoute) checkDestination(l *link.Link) error {
 	return nil
 }
 
-// openLast opens the last ledger of a route, given its own address, at the block that the ledger before it
-// has followed. The error wraps ErrDropped if its branch no longer has that block, unless the route is
-// pinned.
-func (c *Client) openLast(ctx context.Context, w *provenRoute, address string) (s *Ledger, err error) {
+// openRouteEnd opens the last ledger of a route, given that ledger's own address, at the block that the
+// previous ledger has followed. Unless the route is pinned, the error wraps ErrDropped if the branch no
+// longer contains that block.
+func (c *Client) openRouteEnd(ctx context.Context, w *provenRoute, address string) (s *Ledger, err error) {
 	s = &Ledger{}
-	if s.Remote, s.done, err = c.Dial(ctx, w.address(address)); err != nil {
+	if s.Remote, s.release, err = c.Dial(ctx, w.address(address)); err != nil {
 		return nil, err
 	}
 	l, follower := w.last(), w.links[len(w.links)-2].Name
@@ -230,8 +234,8 @@ func (c *Client) openLast(ctx context.Context, w *provenRoute, address string) (
 	return s, nil
 }
 
-// hasDropped reports whether the ledger says that the branch of a link no longer has the link's block. That
-// proves nothing, but spares the caller a quote that would have to be dropped.
+// hasDropped reports whether the ledger claims that l's branch no longer contains l's block. The claim is not
+// proven, but it spares the caller a quote that would have to be dropped.
 func (s *Ledger) hasDropped(ctx context.Context, l *link.Link) bool {
 	refs, err := s.Remote.Refs(ctx)
 	at := slices.IndexFunc(refs.Branches, func(b ref.Branch) bool { return string(b.Name) == l.Branch })
@@ -246,12 +250,12 @@ func (s *Ledger) hasDropped(ctx context.Context, l *link.Link) bool {
 		return false
 	}
 	t, _ := link.ParseTrust(l.Trust)
-	mayLag := block.Height < l.Height && t.Key.IsZero() // as a node of a network does
+	mayLag := block.Height < l.Height && t.Key.IsZero() // a network node may be behind
 	return block.id != l.ID && !mayLag
 }
 
-// pinRoutes pins each route of a link that has a frozen link to the block of that, and unpins the others. The
-// error wraps ErrDropped if a ledger no longer has such a block.
+// pinRoutes pins each route of l that contains a frozen link to that link's block, and unpins the other
+// routes. The error wraps ErrDropped if a ledger no longer has such a block.
 func (c *Client) pinRoutes(ctx context.Context, l *link.Link) error {
 	routes, err := via.Routes(l.Trust)
 	if err != nil {
@@ -259,15 +263,15 @@ func (c *Client) pinRoutes(ctx context.Context, l *link.Link) error {
 	}
 	for i := range routes {
 		routes[i].Pin = object.Hash{}
-		w, err := c.walk(ctx, l, routes[i], false)
+		w, err := c.walkRoute(ctx, l, routes[i], false)
 		if w == nil || w.frozen == nil {
-			continue // following the link reports a route that fails
+			continue // a failing route is reported when the link is followed
 		}
 		if err != nil {
 			return err
 		}
 
-		s, err := c.openLast(ctx, w, c.Address(l))
+		s, err := c.openRouteEnd(ctx, w, c.Address(l))
 		if err != nil {
 			return err
 		}
@@ -280,10 +284,11 @@ func (c *Client) pinRoutes(ctx context.Context, l *link.Link) error {
 	return nil
 }
 
-// followFirstLinks returns the calls that follow the links with which the routes of l begin. A link that is
-// resumed after them refuses the earlier blocks of those ledgers, in which its route was frozen or wrong.
+// followFirstLinks returns the calls that advance the first link of each route of l. If l is resumed after
+// these calls, l rejects proofs from earlier blocks of the routes' first ledgers, in which a route may still
+// have been frozen or wrong.
 func (c *Client) followFirstLinks(ctx context.Context, l *link.Link) (calls []Call) {
-	routes, _ := via.Routes(l.Trust) // which the contract has read
+	routes, _ := via.Routes(l.Trust) // the contract has validated the routes
 	for _, r := range routes {
 		first, err := c.Link(ctx, r.Links[0])
 		if err != nil {
@@ -296,21 +301,22 @@ func (c *Client) followFirstLinks(ctx context.Context, l *link.Link) (calls []Ca
 	return calls
 }
 
-// encode returns a proof about the ledger as its link takes it.
+// encode encodes p in the form that the ledger's link accepts: for a routed link, after the proofs of the
+// hops.
 func (s *Ledger) encode(p *link.Proof) []byte {
-	if s.way == nil {
+	if s.route == nil {
 		return p.Encode()
 	}
-	whole := via.Proof{Route: s.way.proof.Route, Hops: append(append([][]byte{}, s.way.proof.Hops...), p.Encode())}
-	return whole.Encode()
+	routed := via.Proof{Route: s.route.proof.Route, Hops: append(append([][]byte{}, s.route.proof.Hops...), p.Encode())}
+	return routed.Encode()
 }
 
-// Held returns why the ledgers on the route vouch for no later block. It is empty if they may, or if
-// the link has no route.
+// Held returns the reason why the ledgers on the route cannot vouch for a later block: one of their links is
+// frozen. It returns "" if no link is frozen, or if there is no route.
 func (s *Ledger) Held() string {
-	for i := 1; s.way != nil && i < len(s.way.links); i++ {
-		if l := s.way.links[i]; l.Frozen != "" {
-			return via.Stopped(s.way.links[i-1].Name, l)
+	for i := 1; s.route != nil && i < len(s.route.links); i++ {
+		if l := s.route.links[i]; l.Frozen != "" {
+			return via.Stopped(s.route.links[i-1].Name, l)
 		}
 	}
 	return ""
@@ -331,7 +337,7 @@ func (c *Client) DiscoverVia(ctx context.Context, l *link.Link, texts ...string)
 	}
 
 	for _, r := range routes {
-		w, err := c.walk(ctx, l, r, false)
+		w, err := c.walkRoute(ctx, l, r, false)
 		if err != nil {
 			return err
 		}
@@ -357,7 +363,7 @@ func (c *Client) expandRoutes(ctx context.Context, texts []string) (all []string
 			continue
 		}
 
-		routes, _ := via.Routes(first.Trust) // which the contract has read
+		routes, _ := via.Routes(first.Trust) // the contract has validated the routes
 		for _, r := range routes {
 			all = append(all, r.String()+"/"+rest)
 		}

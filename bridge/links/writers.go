@@ -15,34 +15,36 @@ import (
 	"aergo/repo/ref"
 )
 
-// This file has what a link needs to know about a repository that no network runs: whether it is a clone,
-// who seals its blocks, and whether they were made on the branch.
+// This file finds out, for a link to a repository without a network, whether the repository is a clone, who
+// seals its blocks, and whether they were made on the linked branch.
 
-// ErrClone says that a link cannot rely on a repository, because that is a clone.
+// ErrClone is returned when a link cannot rely on a repository because it is a clone.
 var ErrClone = problem.New("links.clone", "it is a clone, whose next push or pull may replace its commits")
 
-// ownerRun is what a repository without a network says about itself.
-type ownerRun struct {
+// ownerRepoInfo holds the unproven information that a repository without a network gives about itself.
+type ownerRepoInfo struct {
 	role      exchange.Role
 	branch    object.Hash // the id of the linked branch
 	directory object.Hash // the newest block of its Directory
-	// isMirror is set for a clone whose head was made elsewhere. It stands in for the repository that has
-	// made the head, so branch and directory are of that repository.
+	// isMirror is set for a clone whose head was made elsewhere. The clone then represents the repository
+	// that made the head, and branch and directory describe that repository.
 	isMirror bool
 }
 
 // isUnsafe reports whether the head was made in a clone.
-func (r ownerRun) isUnsafe() bool { return r.role == exchange.RoleClone && !r.isMirror }
+func (r ownerRepoInfo) isUnsafe() bool { return r.role == exchange.RoleClone && !r.isMirror }
 
-// noteLink tells the repository that a link follows a branch, and asks for its role.
+// noteLink notifies the other repository that a link follows branch, and records the role that the repository
+// reports for itself, such as being a shared folder.
 func (s *Ledger) noteLink(ctx context.Context, branch ref.Name) (err error) {
 	to, ok := s.Remote.(exchange.Linkable)
 	switch {
 	case ok && s.isTrial:
-		// No branch has the empty name, so the repository marks none. It says so beside its role.
-		s.run.role, _ = to.NoteLink(ctx, "")
+		// A trial link must leave no trace. No branch has the empty name, so the repository records no branch
+		// as linked, but still returns its role along with the error.
+		s.repoInfo.role, _ = to.NoteLink(ctx, "")
 	case ok:
-		s.run.role, err = to.NoteLink(ctx, branch)
+		s.repoInfo.role, err = to.NoteLink(ctx, branch)
 	}
 	return err
 }
@@ -67,7 +69,7 @@ func (s *Ledger) readOwner(ctx context.Context, block object.Hash) (key.Public, 
 		return h.Producer.Key, nil
 	}
 
-	// The block gives the owner another key.
+	// The block changes the owner's key.
 	rows, err := directory.ReadView(ctx, StateOf(s.Remote.Objects(), h.State).tree)
 	for _, who := range rows.Identities() {
 		if h.NextDelegates == directory.Delegates(object.Identity{Key: who.Key}) {
@@ -77,39 +79,42 @@ func (s *Ledger) readOwner(ctx context.Context, block object.Hash) (key.Public, 
 	return h.Producer.Key, err
 }
 
-// isHeadMadeThere reports whether the head was made on the linked branch of the repository itself, and was
-// not adopted by a fast-forward. The repository that was shared in a folder has branches of the same ids.
-func (s *Ledger) isHeadMadeThere(ctx context.Context) (bool, error) {
+// isHeadNative reports whether the head was made on the linked branch in this very repository, and not
+// adopted by a fast-forward. Comparing branch IDs is not enough, because a repository that was shared to a
+// folder has the same IDs as the folder.
+func (s *Ledger) isHeadNative(ctx context.Context) (bool, error) {
 	cited, err := s.header(ctx, s.head.Directory)
-	if err != nil || s.head.Branch != s.run.branch {
+	if err != nil || s.head.Branch != s.repoInfo.branch {
 		return false, err
 	}
-	own, err := s.header(ctx, s.run.directory)
+	own, err := s.header(ctx, s.repoInfo.directory)
 	if err == nil {
 		own, err = s.ancestor(ctx, own, cited.Height)
 	}
 	return own.id == cited.id, err
 }
 
-// WithWriters returns a trust that asks Discover or Resume to trust the owner's writers, too. They fill in
-// the block of the Directory.
+// WithWriters returns t with a placeholder in t.Directory, which asks Discover or Resume to trust not only
+// the other repository's owner but also the identities with write access. These methods replace the
+// placeholder by the ID of a block of that repository's Directory.
 func WithWriters(t link.Trust) link.Trust {
 	t.Directory = object.Hash{1}
 	return t
 }
 
-// trustOwner fills in the owner, unless t names one, and the Directory if t asks for writers. A new link also
-// trusts them if the repository is a shared folder, or its head is sealed by a writer.
+// trustOwner completes the trust settings t. It fills in the owner's key, unless t has a key, and the ID of
+// the Directory block if t asks to trust identities with write access. A new link also trusts these writers
+// if the repository is a shared folder, or if a writer has signed its head.
 func (s *Ledger) trustOwner(ctx context.Context, c *Client, l *link.Link, t link.Trust) (link.Trust, error) {
-	if s.run.isUnsafe() {
+	if s.repoInfo.isUnsafe() {
 		return t, cloneError(l)
 	}
-	isMadeThere, err := s.isHeadMadeThere(ctx)
+	isNative, err := s.isHeadNative(ctx)
 	if err != nil {
 		return t, err
 	}
-	cited := s.run.directory
-	if isMadeThere {
+	cited := s.repoInfo.directory
+	if isNative {
 		cited = s.head.Directory
 	}
 	owner, err := s.readOwner(ctx, cited)
@@ -122,7 +127,7 @@ func (s *Ledger) trustOwner(ctx context.Context, c *Client, l *link.Link, t link
 
 	rules, err := c.Rules(ctx)
 	mayTrust := rules.LinksTrustWriters
-	hasWriters := s.run.role == exchange.RoleShared || isMadeThere && s.head.Producer.Key != owner
+	hasWriters := s.repoInfo.role == exchange.RoleShared || isNative && s.head.Producer.Key != owner
 	switch {
 	case err != nil || t.Directory.IsZero() && !(mayTrust && hasWriters && l.Trust == ""):
 		return t, err
@@ -140,14 +145,15 @@ func otherOwnerError(l *link.Link, t link.Trust, owner key.Public) error {
 	return fmt.Errorf("%s: %w: its owner has the key %s, not %s", l.Name, ErrUntrusted, owner.Short(), t.Key.Short())
 }
 
-// checkSealer refuses a head that the link's owner has not made on the branch, or a writer whom the link
-// trusts. It adds to the proof who may seal.
+// checkSealer returns an error unless the head was made on the linked branch, by the link's owner or by a
+// writer whom the link trusts. It adds the sealer's authorization to the proof.
 func (s *Ledger) checkSealer(ctx context.Context, c *Client, l *link.Link, t link.Trust) error {
 	if s.proof.Finality != nil {
 		return nil
 	}
 	if s.head.id == l.ID {
-		// The link's own block needs no proof of its sealer, unless a merge runs the call after a later one.
+		// The block that the link has already reached needs no proof of who signed it. Try to add the proof
+		// anyway, because a merge may rerun this call after a call that has advanced the link further.
 		_ = s.proveSealer(ctx, l, t, s.head)
 		return nil
 	}
@@ -182,7 +188,8 @@ func (s *Ledger) checkSealer(ctx context.Context, c *Client, l *link.Link, t lin
 	return hint.With(err, "that is a writer there; to trust all its writers, run "+resume)
 }
 
-// proveSealer adds to the proof that the producer of its first block may seal, if the link trusts writers.
+// proveSealer adds to the proof the evidence that the producer of top may seal blocks. It does nothing unless
+// the link trusts writers.
 func (s *Ledger) proveSealer(ctx context.Context, l *link.Link, t link.Trust, top header) error {
 	if t.Directory.IsZero() {
 		return nil

@@ -17,9 +17,9 @@ import (
 	"aergo/internal/hint"
 )
 
-const maxAnswerBytes = 64 << 20 // enough for a block with all its transactions decoded
+const maxResponseBytes = 64 << 20 // enough for a block with all its transactions decoded
 
-// Client is a node at an address. It is safe for concurrent use.
+// Client is a JSON-RPC client for one node. It is safe for concurrent use.
 type Client struct {
 	address *url.URL
 	version string
@@ -30,7 +30,7 @@ type Client struct {
 // errors wrap failure, whose text names the kind of node. It does not connect yet.
 func New(address, prefix, version string, failure error) (*Client, error) {
 	rest, hasPrefix := strings.CutPrefix(address, prefix)
-	u, err := url.Parse(rest) // whose error would repeat the password
+	u, err := url.Parse(rest) // this error would reveal the password
 	if !hasPrefix || err != nil || u.Scheme != "http" && u.Scheme != "https" {
 		return nil, hint.With(fmt.Errorf("%w needs an address like %shttp://HOST:PORT", failure, prefix),
 			"correct the link's address, or AERGO_LINK_NAME if it is set (NAME is the link's name in capitals)")
@@ -38,18 +38,19 @@ func New(address, prefix, version string, failure error) (*Client, error) {
 	return &Client{u, version, failure}, nil
 }
 
-// Refusal is the error with which a node has answered a call.
+// Refusal is the JSON-RPC error that a node returned for a call.
 type Refusal struct{ Message string }
 
 func (r *Refusal) Error() string { return fmt.Sprintf("the error %.300q", r.Message) }
 
-// Call decodes the result of a method into result, which stays as it is if the node answers null.
+// Call calls a method and decodes its result into result, which is left unchanged if the node returns null.
+// It times out after a minute.
 func (c *Client) Call(ctx context.Context, result any, method string, params ...any) error {
 	return c.CallWithin(ctx, time.Minute, result, method, params...)
 }
 
-// CallWithin is Call for a method that may take longer than a minute.
-func (c *Client) CallWithin(ctx context.Context, patience time.Duration, result any, method string, params ...any) error {
+// CallWithin is like Call, but with the given timeout.
+func (c *Client) CallWithin(ctx context.Context, timeout time.Duration, result any, method string, params ...any) error {
 	body, err := json.Marshal(map[string]any{"jsonrpc": c.version, "id": 1, "method": method, "params": append([]any{}, params...)})
 	if err != nil {
 		return err
@@ -60,10 +61,10 @@ func (c *Client) CallWithin(ctx context.Context, patience time.Duration, result 
 	}
 	request.Header.Set("Content-Type", "application/json")
 
-	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	response, err := (&http.Client{Timeout: patience, CheckRedirect: stay}).Do(request)
+	noRedirect := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	response, err := (&http.Client{Timeout: timeout, CheckRedirect: noRedirect}).Do(request)
 	if err != nil {
-		return c.Errorf("is not responding: %w", errors.Unwrap(err)) // without its URL
+		return c.Errorf("is not responding: %w", errors.Unwrap(err)) // unwrap to omit the URL
 	}
 	defer func() { _ = response.Body.Close() }()
 
@@ -71,7 +72,7 @@ func (c *Client) CallWithin(ctx context.Context, patience time.Duration, result 
 		Result any
 		Error  *Refusal
 	}{Result: result}
-	switch err := json.NewDecoder(io.LimitReader(response.Body, maxAnswerBytes)).Decode(&reply); {
+	switch err := json.NewDecoder(io.LimitReader(response.Body, maxResponseBytes)).Decode(&reply); {
 	case response.StatusCode == http.StatusUnauthorized:
 		return c.Errorf("rejected the user name or password")
 	case reply.Error != nil:
@@ -82,7 +83,7 @@ func (c *Client) CallWithin(ctx context.Context, patience time.Duration, result 
 	return nil
 }
 
-// Errorf returns an error that says what the node did wrong.
+// Errorf returns an error that names the kind of node and its host, followed by the formatted text.
 func (c *Client) Errorf(format string, args ...any) error {
 	return fmt.Errorf("%w at %s %w", c.failure, c.address.Host, fmt.Errorf(format, args...))
 }

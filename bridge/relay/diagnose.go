@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// askWait bounds how long a diagnosis waits for one ledger.
-	askWait = 10 * time.Second
+	// diagnoseTimeout limits how long a diagnosis waits for one ledger.
+	diagnoseTimeout = 10 * time.Second
 	// maxUnrelayed is how long a message may wait for a relay before its link counts as stuck.
 	maxUnrelayed = 5 * time.Minute
 	// waitsForRelay begins Report.Waits if the other ledger has yet to fetch the message.
@@ -26,7 +26,7 @@ const (
 // Diagnose returns the status of a link. If the link itself is sound, the status names the first of its
 // messages that is stuck. Nothing is changed.
 func Diagnose(ctx context.Context, c *links.Client, l *link.Link) links.Status {
-	ctx, cancel := context.WithTimeout(ctx, askWait)
+	ctx, cancel := context.WithTimeout(ctx, diagnoseTimeout)
 	defer cancel()
 	status := c.Status(ctx, l)
 	if status.Why != "" || status.Condition != links.Current && status.Condition != links.Behind {
@@ -34,7 +34,7 @@ func Diagnose(ctx context.Context, c *links.Client, l *link.Link) links.Status {
 	}
 
 	if origin, err := c.FindOrigin(ctx); err == nil && origin != "" {
-		// A clone is judged by what it has last fetched, since its relay delivers to the origin.
+		// A clone is diagnosed from its last fetch, since its relay delivers to the origin.
 		defer func(was string) { c.Remote = was }(c.Remote)
 		c.Remote = origin
 		if now, err := c.API.Status(ctx); err == nil {
@@ -48,8 +48,8 @@ func Diagnose(ctx context.Context, c *links.Client, l *link.Link) links.Status {
 	return status
 }
 
-// findStuck says why a message of a plan for one link does not move, and what to do. It returns empty texts
-// if there is no such message.
+// findStuck returns why a message in the plan for the named link is stuck, and how to fix it. It returns
+// empty strings if no message is stuck.
 func (p *plan) findStuck(ctx context.Context, name string) (why, fix string) {
 	var calls []links.Call
 	for _, s := range p.steps {

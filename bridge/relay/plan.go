@@ -15,28 +15,28 @@ import (
 	"aergo/repo"
 )
 
-// Why a message is stuck, besides the words of a refusal and what keeps a link from being opened.
+// Reasons why a message is stuck, other than a refused call or a link that cannot be opened.
 var (
-	ErrRests = hint.With(errors.New("a message's deadline has passed, but the target ledger has no later commit to prove that"),
+	ErrTargetIdle = hint.With(errors.New("a message's deadline has passed, but the target ledger has no later commit to prove that"),
 		"commit anything in the target ledger, then run aergo relay again")
 	ErrNoLinkBack = hint.With(errors.New("the target does not accept messages from this ledger"),
 		"ask the target's administrator to link back with aergo link add, or to run aergo link resume")
 )
 
-// plan is what one round does for a ledger.
+// plan holds the steps of one relay round for a ledger.
 type plan struct {
 	c       *links.Client
 	lineage string
 	links   map[string]*link.Link
-	outbox  map[string][]message.Row // by link
+	outbox  map[string][]message.Row // keyed by link name
 	steps   []*step
-	planned map[string]bool // ids of the incoming messages that have a call
+	planned map[string]bool // IDs of the incoming messages that have a call
 }
 
-// step is what is done about one message.
+// step is the planned action for one message.
 type step struct {
 	Report
-	call *links.Call // nil if nothing
+	call *links.Call // nil if there is nothing to submit
 }
 
 func newPlan(ctx context.Context, c *links.Client) (p *plan, err error) {
@@ -61,13 +61,13 @@ func newPlan(ctx context.Context, c *links.Client) (p *plan, err error) {
 	return p, err
 }
 
-// names returns the names of the links, including removed ones that still have messages under way.
-func (p *plan) names() []string {
+// linkNames returns the names of the links, including removed ones that still have messages under way.
+func (p *plan) linkNames() []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(slices.Collect(maps.Keys(p.links)), maps.Keys(p.outbox)))))
 }
 
-// stop notes that a link carries nothing, in place of all that is planned for it.
-func (p *plan) stop(name string, why error) {
+// failLink replaces all steps planned for a link with reports of the error why.
+func (p *plan) failLink(name string, why error) {
 	p.steps = slices.DeleteFunc(p.steps, func(s *step) bool { return s.Link == name })
 	for _, row := range p.outbox[name] {
 		p.steps = append(p.steps, &step{Report: Report{Link: name, Message: row, Trouble: why}})
@@ -77,15 +77,15 @@ func (p *plan) stop(name string, why error) {
 	}
 }
 
-// addLink plans what a link has for the ledger. Unless it only looks, it freezes a link that contradicts
-// itself.
-func (p *plan) addLink(ctx context.Context, name string, onlyLooks bool) (err error) {
+// addLink plans the delivery of the messages and outcomes that a link has for the ledger. Unless readOnly is
+// set, it freezes a link whose ledger contradicts itself.
+func (p *plan) addLink(ctx context.Context, name string, readOnly bool) (err error) {
 	l := p.links[name]
 	if l == nil {
 		return fmt.Errorf("%q: %w", name, links.ErrNoLink)
 	}
 	source, err := p.c.Open(ctx, l)
-	if err != nil && !onlyLooks {
+	if err != nil && !readOnly {
 		err = p.c.Convict(ctx, err)
 	}
 	if err != nil {
@@ -104,7 +104,7 @@ func (p *plan) addLink(ctx context.Context, name string, onlyLooks bool) (err er
 	return p.addArrivals(ctx, l, from)
 }
 
-// addOutgoing plans to bring the outcomes of the messages that the ledger has sent by a link.
+// addOutgoing plans the delivery of the outcomes of the messages that this ledger has sent over l.
 func (p *plan) addOutgoing(ctx context.Context, l *link.Link, from Reader) error {
 	repeats, err := findRepeats(ctx, localRows(p.c), remoteRows(from), p.outbox[l.Name])
 	if err != nil {
@@ -120,9 +120,9 @@ func (p *plan) addOutgoing(ctx context.Context, l *link.Link, from Reader) error
 	return nil
 }
 
-// addArrivals plans to bring the messages that the ledger of a link has for this ledger.
+// addArrivals plans the delivery of the messages that the linked ledger has for this ledger.
 func (p *plan) addArrivals(ctx context.Context, l *link.Link, from Reader) error {
-	incoming, err := read(ctx, from, message.Outbox)
+	incoming, err := readRows(ctx, from, message.Outbox)
 	if err != nil {
 		return err
 	}
@@ -141,10 +141,10 @@ func (p *plan) addArrivals(ctx context.Context, l *link.Link, from Reader) error
 	return nil
 }
 
-// read returns the rows of another ledger whose keys begin with some values.
-func read(ctx context.Context, from Reader, table string, key ...lang.Value) (all []message.Row, err error) {
+// readRows returns the rows of another ledger's table whose keys begin with the values in key.
+func readRows(ctx context.Context, from Reader, table string, key ...lang.Value) (all []message.Row, err error) {
 	err = from.Records(ctx, table, key, func(r link.Record) error {
-		// No ledger that keeps to the rules has more under way.
+		// A ledger that follows the rules cannot have more messages in flight.
 		if all = append(all, message.Row(r)); len(all) > link.MaxLinks*message.MaxUnderWay {
 			return hint.With(fmt.Errorf("%s of the other ledger: %w", table, repo.ErrTooLarge),
 				"it holds more links or messages than are allowed; ask that ledger's operator to run aergo verify")
@@ -154,11 +154,11 @@ func read(ctx context.Context, from Reader, table string, key ...lang.Value) (al
 	return all, err
 }
 
-// addOutcome plans to bring the outcome of a message that the ledger has sent.
+// addOutcome plans the delivery of the outcome of one message that this ledger has sent.
 func (p *plan) addOutcome(ctx context.Context, l *link.Link, from Reader, row message.Row) error {
 	s := &step{Report: Report{Link: l.Name, Message: row}}
 	p.steps = append(p.steps, s)
-	found, err := read(ctx, from, message.Inbox, row["id"])
+	found, err := readRows(ctx, from, message.Inbox, row["id"])
 	if err != nil {
 		return err
 	}
@@ -179,39 +179,40 @@ func (p *plan) addOutcome(ctx context.Context, l *link.Link, from Reader, row me
 		s.Waits = "the hub to get its outcome"
 		return nil
 	case len(found) == 0 && !e.IsOver(from.Block()):
-		return p.explain(ctx, from, s, e.LastTime)
+		return p.explainUndelivered(ctx, from, s, e.LastTime)
 	}
 
 	proof, err := from.Prove(ctx, message.Inbox, []lang.Value{row["id"]})
-	if ledger, ok := from.(*links.Ledger); ok && errors.Is(err, repo.ErrNoTable) { // it has no links at all
+	if ledger, ok := from.(*links.Ledger); ok && errors.Is(err, repo.ErrNoTable) { // the target has never had a link
 		proof, err = ledger.ProveAbsence(ctx, message.Inbox)
 	}
 	s.call = &links.Call{Function: message.Settle, Args: []lang.Value{row["link"], row["number"], row["id"], lang.OfBytes(string(proof))}}
 	return err
 }
 
-// explain says why the target does not have a message yet, which is overdue after a time.
-func (p *plan) explain(ctx context.Context, from Reader, s *step, lastTime int) error {
+// explainUndelivered records in s why the target does not have a message yet. lastTime is the message's
+// deadline.
+func (p *plan) explainUndelivered(ctx context.Context, from Reader, s *step, lastTime int) error {
 	if p.c.NowMillis() > uint64(lastTime) {
-		s.Trouble = ErrRests
+		s.Trouble = ErrTargetIdle
 		return nil
 	}
 
-	theirs, err := read(ctx, from, link.Table)
-	switch at := slices.IndexFunc(theirs, func(r message.Row) bool { return r.Text("lineage") == p.lineage }); {
+	targetLinks, err := readRows(ctx, from, link.Table)
+	switch at := slices.IndexFunc(targetLinks, func(r message.Row) bool { return r.Text("lineage") == p.lineage }); {
 	case at < 0:
 		s.Trouble = hint.With(fmt.Errorf("%w: it has no link back to this ledger", ErrNoLinkBack),
 			"send its administrator the output of aergo link ticket, for aergo link add NAME TICKET")
-	case theirs[at].Text("frozen") != "":
-		s.Trouble = hint.With(fmt.Errorf("%w: its link %.32q is frozen", ErrNoLinkBack, theirs[at].Text("name")),
-			fmt.Sprintf("ask the target's administrator to run aergo link resume %.32q", theirs[at].Text("name")))
+	case targetLinks[at].Text("frozen") != "":
+		s.Trouble = hint.With(fmt.Errorf("%w: its link %.32q is frozen", ErrNoLinkBack, targetLinks[at].Text("name")),
+			fmt.Sprintf("ask the target's administrator to run aergo link resume %.32q", targetLinks[at].Text("name")))
 	default:
 		s.Waits = waitsForRelay + s.Link
 	}
 	return err
 }
 
-// addMessage plans to bring a message from the outbox of another ledger.
+// addMessage plans the delivery of one message from another ledger's outbox.
 func (p *plan) addMessage(ctx context.Context, l *link.Link, from Reader, row message.Row) error {
 	e := message.EnvelopeOf(row)
 	e.Source = l.Lineage.String()
@@ -245,9 +246,9 @@ func (p *plan) addIncoming(l *link.Link, row message.Row, call *links.Call) {
 	p.planned[row.Text("id")] = call != nil
 }
 
-// addHeld plans to end a message that the ledger's hub has not decided about in time.
-func (p *plan) addHeld(ctx context.Context, l *link.Link, e *message.Envelope, here message.Row) error {
-	if here.Text("state") != message.Received {
+// addHeld plans the expiry of a received message that this ledger's hub has not decided in time.
+func (p *plan) addHeld(ctx context.Context, l *link.Link, e *message.Envelope, inboxRow message.Row) error {
+	if inboxRow.Text("state") != message.Received {
 		return nil
 	}
 	head, err := p.c.API.Resolve(ctx, p.c.Revision())
@@ -256,16 +257,16 @@ func (p *plan) addHeld(ctx context.Context, l *link.Link, e *message.Envelope, h
 	}
 
 	if !e.IsLate(int(head.Height)+1, int(p.c.NowMillis())) {
-		p.steps = append(p.steps, &step{Report: Report{Link: l.Name, Message: here, IsIncoming: true, Waits: "the hub to decide"}})
+		p.steps = append(p.steps, &step{Report: Report{Link: l.Name, Message: inboxRow, IsIncoming: true, Waits: "the hub to decide"}})
 		return nil
 	}
 	call, err := expireCall(e)
-	p.addIncoming(l, here, call)
+	p.addIncoming(l, inboxRow, call)
 	return err
 }
 
-// addPredecessors plans to note the messages before one in order that have timed out at their sender, and so
-// have left its outbox without ever arriving.
+// addPredecessors plans the expiry of the missing predecessors of an ordered message. Such a predecessor
+// timed out at the sender, and so was removed from the sender's outbox without ever arriving here.
 func (p *plan) addPredecessors(ctx context.Context, l *link.Link, from Reader, row message.Row) error {
 	after := row.Text("after")
 	if after == "" || p.planned[after] {
@@ -276,7 +277,7 @@ func (p *plan) addPredecessors(ctx context.Context, l *link.Link, from Reader, r
 	}
 
 	for n := row.Int("number") - 1; n > max(row.Int("number")-maxLookBack, 0); n-- {
-		found, err := read(ctx, from, message.Sent, row["link"], lang.OfInt(int64(n)))
+		found, err := readRows(ctx, from, message.Sent, row["link"], lang.OfInt(int64(n)))
 		if err != nil {
 			return err
 		}
@@ -295,16 +296,16 @@ func (p *plan) addPredecessors(ctx context.Context, l *link.Link, from Reader, r
 	return nil
 }
 
-// maxLookBack bounds the search for a predecessor. A message that has one further back times out.
+// maxLookBack limits the search for a predecessor. A message whose predecessor is further back times out.
 const maxLookBack = 100 * message.MaxUnderWay
 
-// expireCall returns the call that records that a message has come too late.
+// expireCall returns the call that records a message as having missed its deadline.
 func expireCall(e *message.Envelope) (*links.Call, error) {
 	list, err := e.Encode()
 	return &links.Call{Function: message.Expire, Args: []lang.Value{list}}, err
 }
 
-// reports returns the reports of all steps, with the rows that the calls have left.
+// reports returns the reports of all steps, with each carried message reloaded from the ledger.
 func (p *plan) reports(ctx context.Context) (all []Report, err error) {
 	for _, s := range p.steps {
 		var after link.Record

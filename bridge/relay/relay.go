@@ -20,54 +20,55 @@ import (
 	"aergo/repo"
 )
 
-// ErrStuck is for callers that want to fail if a relay has reported trouble.
+// ErrStuck is for callers that want to fail if a relay has reported a stuck message or link.
 var ErrStuck = problem.New("relay.stuck", "some messages or links are stuck")
 
 // Reader is a links.Source whose rows can be read. Links of other kinds carry no messages.
 type Reader interface {
 	links.Source
-	// Records calls fn for the rows of a table whose keys begin with some values, ascending; for none if
-	// there is no table.
+	// Records calls fn, in key order, for each row of a table whose key begins with the values in key. A
+	// missing table has no rows.
 	Records(ctx context.Context, table string, key []lang.Value, fn func(link.Record) error) error
 }
 
-// Report says what has become of a message in a round, or of a link that carries none.
+// Report describes the result of a round for one message, or for a link that could carry no messages.
 type Report struct {
 	Link       string
-	Message    message.Row // as this ledger has it afterwards, or else the sender's outbox; nil if it is about the link
+	Message    message.Row // this ledger's row after the round, or the sender's outbox row; nil for a link
 	IsIncoming bool
-	IsCarried  bool   // the round has brought it, or its outcome
-	Waits      string // for what, if it is not carried
-	Repeats    string // the id of a delivery from a dropped block, if the message is held as its repeat
-	Trouble    error  // why it is stuck; nil if it is not
+	IsCarried  bool   // the round delivered the message or its outcome
+	Waits      string // the event that an uncarried message waits for
+	Repeats    string // if the message is held as a repeat, the ID of the dropped delivery
+	Trouble    error  // why the message or link is stuck; nil if it is not
 }
 
-// Relay works for some ledgers. It is not safe for concurrent use.
+// Relay carries messages to a set of ledgers. It is not safe for concurrent use.
 type Relay struct {
 	Ledgers []*links.Client
 	// Link is the name of the only link to relay for; empty for all.
 	Link string
-	// DryRun reports what would be carried, and carries nothing.
+	// DryRun makes the relay report the messages that it would carry, without submitting anything.
 	DryRun bool
-	// OnReport is called at once for what is carried, and for the rest at the end.
+	// OnReport is called immediately for each carried message, and for the other reports at the end of Run.
 	OnReport func(c *links.Client, r Report) error
 }
 
-// maxRounds ends a run among contracts that answer each message with another one.
+// maxRounds ends a run in which contracts answer each message with another message.
 const maxRounds = 64
 
-// Run carries until nothing more can be carried. What is stuck is reported, and is not an error.
+// Run carries messages until no more can be carried. Stuck messages and links are reported, and do not cause
+// an error.
 func (r *Relay) Run(ctx context.Context) error {
 	left := make([][]Report, len(r.Ledgers))
-	for round, goesOn := 0, true; goesOn && round < maxRounds; round++ {
-		goesOn = false
+	for round, progressed := 0, true; progressed && round < maxRounds; round++ {
+		progressed = false
 		for i, c := range r.Ledgers {
 			var hasMoved bool
 			var err error
 			if left[i], hasMoved, err = r.relayFor(ctx, c); err != nil {
 				return err
 			}
-			goesOn = goesOn || hasMoved && !r.DryRun
+			progressed = progressed || hasMoved && !r.DryRun
 		}
 	}
 
@@ -81,17 +82,17 @@ func (r *Relay) Run(ctx context.Context) error {
 	return nil
 }
 
-// relayFor runs one round for a ledger, reports what was carried, and returns the other reports.
+// relayFor runs one round for a ledger, reports the carried messages, and returns the other reports.
 func (r *Relay) relayFor(ctx context.Context, c *links.Client) (left []Report, hasMoved bool, err error) {
-	reports, err := r.round(ctx, c)
+	reports, err := r.runRound(ctx, c)
 	for _, report := range reports {
 		moved := report.IsCarried
 		switch {
 		case err != nil:
 		case report.IsCarried:
 			err = r.OnReport(c, report)
-		case errors.Is(report.Trouble, ErrRests) && !r.DryRun:
-			moved, err = r.wake(ctx, report.Message)
+		case errors.Is(report.Trouble, ErrTargetIdle) && !r.DryRun:
+			moved, err = r.expireAtTarget(ctx, report.Message)
 			fallthrough
 		default:
 			left = append(left, report)
@@ -101,21 +102,21 @@ func (r *Relay) relayFor(ctx context.Context, c *links.Client) (left []Report, h
 	return left, hasMoved, err
 }
 
-// round brings to a ledger what all its links have for it, in one block if it can.
-func (r *Relay) round(ctx context.Context, c *links.Client) ([]Report, error) {
+// runRound delivers to a ledger the messages and outcomes from all its links, in one block if possible.
+func (r *Relay) runRound(ctx context.Context, c *links.Client) ([]Report, error) {
 	p, err := newPlan(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 
-	for _, name := range p.names() {
+	for _, name := range p.linkNames() {
 		if r.Link != "" && name != r.Link {
 			continue
 		}
 		if err := p.addLink(ctx, name, r.DryRun); ctx.Err() != nil {
 			return nil, ctx.Err()
 		} else if err != nil {
-			p.stop(name, err)
+			p.failLink(name, err)
 		}
 	}
 
@@ -135,11 +136,11 @@ func (r *Relay) round(ctx context.Context, c *links.Client) ([]Report, error) {
 	return p.reports(ctx)
 }
 
-// maxCalls bounds the calls of one batch.
+// maxCalls is the maximum number of calls in one batch.
 const maxCalls = 100
 
-// submit makes the calls of some steps, in their order. Those that are refused are found by halving, and get
-// their words.
+// submit submits the calls of steps in order. It finds refused calls by halving the batch, and stores each
+// refusal in its step.
 func submit(ctx context.Context, c *links.Client, steps []*step) error {
 	calls, from := make([]links.Call, len(steps)), make([]string, len(steps))
 	for i, s := range steps {
@@ -160,10 +161,10 @@ func submit(ctx context.Context, c *links.Client, steps []*step) error {
 	return submit(ctx, c, steps[len(steps)/2:])
 }
 
-// wake marks an overdue message as expired at its target, if that is one of the relay's ledgers, and reports
-// whether it did. The next round proves the timeout from that block, even where the target has no link to the
-// sender.
-func (r *Relay) wake(ctx context.Context, row message.Row) (bool, error) {
+// expireAtTarget marks an overdue message as expired at its target, if the target is one of the relay's
+// ledgers, and reports whether it did. The next round proves the timeout from that block, even if the target
+// has no link to the sender.
+func (r *Relay) expireAtTarget(ctx context.Context, row message.Row) (bool, error) {
 	e := message.EnvelopeOf(row)
 	call, err := expireCall(&e)
 	if err != nil {

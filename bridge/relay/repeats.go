@@ -14,14 +14,14 @@ import (
 )
 
 // A sender that drops a block by force, or is restored from a backup, can send a delivered message again. The
-// copy has another deadline and therefore another id, so the target's inbox does not recognize it.
+// copy has another deadline and therefore another ID, so the target's inbox does not recognize it.
 //
-// When the target resumes its link, it lists the orphaned deliveries in links.DroppedTable. Each of them then
-// stands for the first undelivered message that makes the same call, called its repeat. The target's relay
-// does not deliver a repeat, and the sender's relay does not let it time out. For example, north burns 40
-// tokens, south mints them, and north drops the block and sends them again. Delivering the repeat would mint
-// another 40, and a timeout would refund 40; holding it keeps the total. A repeat stays in the outbox, so
-// every round finds the same pairs.
+// When the target resumes its link, it lists the orphaned deliveries in links.DroppedTable. Each of them is
+// then paired with the first undelivered message that makes the same call, called its repeat. The target's
+// relay does not deliver a repeat, and the sender's relay does not let it time out. For example, north burns
+// 40 tokens, south mints them, and north drops the block and sends them again. Delivering the repeat would
+// mint another 40, and a timeout would refund 40; holding it keeps the total. A repeat stays in the outbox,
+// so every round finds the same pairs.
 
 // ErrFollowsDropped means that a timeout is not safe to report, because the target may have run an earlier
 // copy of the message.
@@ -33,7 +33,7 @@ type rowReader func(ctx context.Context, table string, key ...lang.Value) ([]mes
 
 func remoteRows(from Reader) rowReader {
 	return func(ctx context.Context, table string, key ...lang.Value) ([]message.Row, error) {
-		return read(ctx, from, table, key...)
+		return readRows(ctx, from, table, key...)
 	}
 }
 
@@ -54,8 +54,8 @@ func localRows(c *links.Client) rowReader {
 	}
 }
 
-// findRepeats returns the id of the orphaned delivery that each repeat stands for, by the repeat's id. outbox
-// has the sender's messages for the target, in the order of sending.
+// findRepeats maps the ID of each repeat to the ID of its orphaned delivery. outbox holds the sender's
+// messages for the target, in the order of sending.
 func findRepeats(ctx context.Context, sender, target rowReader, outbox []message.Row) (map[string]string, error) {
 	if len(outbox) == 0 {
 		return nil, nil
@@ -83,8 +83,8 @@ func findRepeats(ctx context.Context, sender, target rowReader, outbox []message
 	return repeats, nil
 }
 
-// readOrphans returns the inbox rows of the target's dropped deliveries that came the same way as a message.
-// It leaves out deliveries whose blocks the sender has restored.
+// readOrphans returns the inbox rows of the target's dropped deliveries that have the same source as sample.
+// It omits deliveries whose blocks the sender has restored.
 func readOrphans(ctx context.Context, sender, target rowReader, sample message.Row) ([]message.Row, error) {
 	listed, err := target(ctx, links.DroppedTable)
 	if err != nil {
@@ -127,21 +127,21 @@ func isSameCall(a, b message.Row) bool {
 	return true
 }
 
-// followsDropped reports whether the other ledger's link to this ledger stands at a block that this ledger's
-// branch does not contain.
+// followsDropped reports whether the other ledger's link to this ledger has followed a block that this
+// ledger's branch does not contain.
 func (p *plan) followsDropped(ctx context.Context, from Reader) (bool, error) {
 	if _, ok := from.(*links.Ledger); !ok {
 		return false, nil
 	}
-	theirs, err := read(ctx, from, link.Table)
+	targetLinks, err := readRows(ctx, from, link.Table)
 	if err != nil {
 		return false, err
 	}
-	i := slices.IndexFunc(theirs, func(r message.Row) bool { return r.Text("lineage") == p.lineage })
+	i := slices.IndexFunc(targetLinks, func(r message.Row) bool { return r.Text("lineage") == p.lineage })
 	if i < 0 {
 		return false, nil
 	}
-	followed := link.Of(link.Record(theirs[i])).ID
+	followed := link.Of(link.Record(targetLinks[i])).ID
 	if followed.IsZero() {
 		return false, nil
 	}

@@ -15,13 +15,13 @@ import (
 // message that is carried and each report that is new.
 func Task(emit func(Report)) links.Task {
 	var mu sync.Mutex
-	before := map[string]map[string]bool{} // what stands for the reports of the last round, by link
+	before := map[string]map[string]bool{} // fingerprints of the previous round's reports, by link
 
 	return func(ctx context.Context, c *links.Client, l *link.Link) error {
 		if err := c.Fetch(ctx); err != nil {
 			return err
 		}
-		reports, err := (&Relay{Link: l.Name}).round(ctx, c)
+		reports, err := (&Relay{Link: l.Name}).runRound(ctx, c)
 
 		mu.Lock()
 		defer mu.Unlock()
@@ -40,7 +40,8 @@ func Task(emit func(Report)) links.Task {
 	}
 }
 
-// IfAlways wraps a task so that it runs only for the links that daemons are to relay for.
+// IfAlways wraps a task so that it runs only for links that are marked for relaying by daemons; see
+// SetAlways.
 func IfAlways(task links.Task) links.Task {
 	return func(ctx context.Context, c *links.Client, l *link.Link) error {
 		channel, err := c.Record(ctx, message.Channels, lang.OfText(l.Name))

@@ -17,14 +17,14 @@ import (
 	"aergo/table/value"
 )
 
-// A portion of rows is written at once. Its bounds are those of the memory that a split takes for copying.
+// Limits on the rows that are written in one call, which bound the memory that a split uses for copying.
 const (
 	portionRows  = 20_000
 	portionBytes = 16 << 20
 )
 
-// copyRows makes the rows of a part pending in its ledger. They come before the table has columns, so that
-// nothing writes their values in another way.
+// copyRows writes the rows of a part to its ledger as uncommitted changes. The rows are written before the
+// table has columns, so that no column type changes the encoding of their values.
 func (s *source) copyRows(ctx context.Context, p *Part) error {
 	var portion [][]table.Spec
 	size := 0
@@ -35,7 +35,7 @@ func (s *source) copyRows(ctx context.Context, p *Part) error {
 	}
 
 	err := s.eachRow(ctx, []*Part{p}, func(_ *Part, row repo.Row) error {
-		spec, err := s.insertOf(ctx, row, p.ledger.API)
+		spec, err := s.insertSpec(ctx, row, p.ledger.API)
 		if err != nil {
 			return err
 		}
@@ -56,19 +56,20 @@ func (s *source) copyRows(ctx context.Context, p *Part) error {
 	return flush()
 }
 
-// insertOf returns what inserts a row into another ledger, with its long values whole. It stores the row's
-// files there.
-func (s *source) insertOf(ctx context.Context, row repo.Row, to repo.API) (table.Spec, error) {
+// insertSpec returns the operation that inserts a row into another ledger, with its long values inline. It
+// also copies the row's stored files to that ledger.
+func (s *source) insertSpec(ctx context.Context, row repo.Row, to repo.API) (table.Spec, error) {
 	key, err := rowkey.Decode(slices.Clone(row.Tuple))
 	spec := table.Spec{Code: table.Insert, Table: row.Table, Key: key, Fields: table.FieldList(slices.Clone(row.Data))}
 	if err != nil {
 		return spec, err
 	}
-	return spec, s.carryValues(ctx, spec.Fields, to)
+	return spec, s.copyValues(ctx, spec.Fields, to)
 }
 
-// carryValues prepares fields for another ledger: it reads their long values, and stores their files there.
-func (s *source) carryValues(ctx context.Context, fields []value.Field, to repo.API) (err error) {
+// copyValues prepares fields for another ledger: it replaces references to long values by their contents, and
+// copies stored files to that ledger.
+func (s *source) copyValues(ctx context.Context, fields []value.Field, to repo.API) (err error) {
 	for i, f := range fields {
 		if file, isFile := value.AsFile(f.Enc); isFile {
 			err = s.copyFile(ctx, file, to)
@@ -103,8 +104,8 @@ func (s *source) copyFile(ctx context.Context, file object.FileRef, to repo.API)
 	return err
 }
 
-// copyContracts makes the contracts pending that come along. Their rows say which upgrade functions have run,
-// so that none runs again.
+// copyContracts writes the contracts that move with the rows to the new ledger, as uncommitted changes. Their
+// rows record which upgrade functions have run, so none runs again.
 func (s *source) copyContracts(ctx context.Context, to repo.API) error {
 	for _, name := range s.contracts {
 		row, err := s.api.Get(ctx, vm.ContractTable, name, s.at)
@@ -112,7 +113,7 @@ func (s *source) copyContracts(ctx context.Context, to repo.API) error {
 			return err
 		}
 		row.Tuple = rowkey.Append(nil, row.Key...)
-		spec, err := s.insertOf(ctx, row, to)
+		spec, err := s.insertSpec(ctx, row, to)
 		if err == nil {
 			_, err = to.Apply(ctx, "split", [][]table.Spec{{spec}})
 		}
@@ -126,9 +127,10 @@ func (s *source) copyContracts(ctx context.Context, to repo.API) error {
 	return nil
 }
 
-// copyPeople adds the old ledger's people to a new one, under the names that rows and contracts know them by.
-func copyPeople(ctx context.Context, old, now *repo.DirectoryInfo, to repo.API) error {
-	if now.Height > 0 {
+// copyPeople adds the old ledger's identities and grants to a new ledger. The names are preserved, because
+// rows and contracts refer to them.
+func copyPeople(ctx context.Context, old, target *repo.DirectoryInfo, to repo.API) error {
+	if target.Height > 0 {
 		return nil
 	}
 
@@ -139,12 +141,13 @@ func copyPeople(ctx context.Context, old, now *repo.DirectoryInfo, to repo.API) 
 		old.Grants = append(old.Grants, directory.Grant{Subject: old.Owner.Name, Pattern: "*", May: directory.Admin})
 	}
 	for _, i := range old.Identities {
-		known[i.Name] = i.Key != directory.Key{} && i.Key != now.Owner.Key && i.Kind != directory.Server
+		known[i.Name] = i.Key != directory.Key{} && i.Key != target.Owner.Key && i.Kind != directory.Server
 		if known[i.Name] {
 			changes = append(changes, directory.Change{Add: &i})
 		}
 	}
-	// An earlier release may have granted read on some branches, which shows all. A higher grant replaces it.
+	// An earlier release may have granted read access to only some branches, which in effect reveals all. Add
+	// the lower grants first, so that a higher grant replaces them.
 	slices.SortStableFunc(old.Grants, func(a, b directory.Grant) int { return cmp.Compare(a.May, b.May) })
 	for _, g := range old.Grants {
 		if g.May == directory.Read {

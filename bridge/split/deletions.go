@@ -13,8 +13,9 @@ import (
 	"aergo/table/keytext"
 )
 
-// A merge does not exclude the deletion of a moved row: the row is gone on both sides, so they seem to agree.
-// The other ledger still has the row, though. So such deletions are looked for in the merged history.
+// If a branch deletes a row that a split has moved to another ledger, a merge sees no conflict: the row is
+// gone on both sides. But the other ledger still has the row, so Follow searches the merged history for such
+// deletions.
 
 // findDeletions returns the transactions that delete rows of the table, and that merges have applied since
 // the first split. Most are about rows that have not moved.
@@ -49,7 +50,8 @@ func (f *follower) findDeletions(ctx context.Context) (found []repo.TxID, err er
 	return found, err
 }
 
-// listBlocks returns a head and its parents, down to the first block that another head has.
+// listBlocks returns the log of head, stopping before the first block that is in the history of the block
+// named by the parameter without.
 func (f *follower) listBlocks(ctx context.Context, head, without object.Hash) (all []repo.Block, err error) {
 	err = f.old.API.SearchLog(ctx, repo.LogRequest{Rev: head.String(), Without: without.String()}, func(b repo.Block) error {
 		all = append(all, b)
@@ -78,9 +80,11 @@ func (f *follower) eachMergedBlock(
 	return err
 }
 
-// findDeletionsIn returns the transactions of a block that delete a row which the merged source still lacks,
-// and that the branch of a status has applied.
-func (f *follower) findDeletionsIn(ctx context.Context, b repo.Block, source object.Hash, on repo.Status) (found []repo.TxID, err error) {
+// findDeletionsIn returns the transactions of b that were applied on status.Branch and that delete a row
+// which is still absent at source, the head of the branch that was merged.
+func (f *follower) findDeletionsIn(
+	ctx context.Context, b repo.Block, source object.Hash, status repo.Status,
+) (found []repo.TxID, err error) {
 	api, gone := f.old.API, map[string]bool{}
 	var removed []repo.Difference
 	err = api.Diff(ctx, b.Parents[0].String(), b.ID.String(), "", func(d repo.Difference) error {
@@ -108,7 +112,7 @@ func (f *follower) findDeletionsIn(ctx context.Context, b repo.Block, source obj
 	deletes := func(op exchange.Operation) bool {
 		return op.Call == nil && op.Code == table.Del && op.Table == f.Table && gone[keytext.Format(op.Key)]
 	}
-	isApplied := func(fate repo.Fate) bool { return fate.Branch == on.Branch && fate.Verdict.Applied() }
+	isApplied := func(fate repo.Fate) bool { return fate.Branch == status.Branch && fate.Verdict.Applied() }
 	for _, batch := range b.Batches {
 		for i := range batch.Total {
 			name := fmt.Sprintf("%s.%d", batch.ID, i)

@@ -40,20 +40,21 @@ func (s *source) findDependents(ctx context.Context) error {
 	})
 	for _, name := range names {
 		if err == nil {
-			err = s.findContract(ctx, name)
+			err = s.planContract(ctx, name)
 		}
 	}
 	return err
 }
 
-// findContract takes a contract along if it needs the table and nothing else. It refuses if a contract that
-// has closed the table has to stay: in another ledger its rows would be anybody's, or nobody's.
-func (s *source) findContract(ctx context.Context, name string) error {
+// planContract marks a contract for copying if it depends on the table and nothing else. It returns an error
+// if the contract cannot be copied although it is the only permitted writer of the table: in the new ledger,
+// either anyone or no one could change the rows.
+func (s *source) planContract(ctx context.Context, name string) error {
 	c, err := s.api.Contract(ctx, name, s.at)
 	if err != nil {
 		return err
 	}
-	needs, err := needsOf(&c)
+	needs, err := dependenciesOf(&c)
 	if err != nil {
 		return fmt.Errorf("contract %s: %w", name, err)
 	}
@@ -76,8 +77,8 @@ func (s *source) findContract(ctx context.Context, name string) error {
 	return nil
 }
 
-// needsOf returns the tables and contracts that a contract names, in words.
-func needsOf(c *repo.Contract) (needs []string, err error) {
+// dependenciesOf describes the tables and contracts that a contract refers to, such as "table orders".
+func dependenciesOf(c *repo.Contract) (needs []string, err error) {
 	language, ok := languages.Of(repo.NewEdition).ByNumber(c.Language)
 	if !ok {
 		return nil, fmt.Errorf("unknown contract language %d", c.Language)
@@ -101,7 +102,7 @@ func needsOf(c *repo.Contract) (needs []string, err error) {
 			needs = append(needs, "the contracts that its callers pass as arguments")
 		}
 	}
-	if p, ok := p.(*aergosql.Program); ok { // which asks for the columns of each table that it reads
+	if p, ok := p.(*aergosql.Program); ok { // CheckNames calls back for each table that the program reads
 		err = p.CheckNames("", func(name string) ([]string, error) {
 			needs = append(needs, "table "+name)
 			return nil, nil
@@ -111,8 +112,8 @@ func needsOf(c *repo.Contract) (needs []string, err error) {
 	return slices.Compact(needs), err
 }
 
-// schemaOf returns the fields of the table's schema in the ledger of a part: with the rules that come along,
-// and those that keep out what belongs to the others.
+// schemaOf returns the fields of the table's schema in the ledger of a part. The schema has the copied rules,
+// plus checks that reject rows belonging to other ledgers.
 func (s *source) schemaOf(p *Part, all []*Part) ([]value.Field, error) {
 	own := []lang.Rule{{Kind: lang.RuleCheck, Check: p.Condition}}
 	if !slices.Contains(s.schema.Key, s.by) {
@@ -146,10 +147,10 @@ func (s *source) schemaOf(p *Part, all []*Part) ([]value.Field, error) {
 	return schema.Fields(), nil
 }
 
-// referencedRows returns the rows that other tables refer to, by encoded key, each with one such table. The
-// block would reject their handover too, but only after the new ledgers were made.
+// referencedRows maps the encoded key of each row that another table refers to, to the name of one such
+// table. The block would reject the handover of these rows too, but only after the new ledgers were created.
 func (s *source) referencedRows(ctx context.Context) (map[string]string, error) {
-	named, ours := map[string]string{}, relation.Of(s.table, s.schema)
+	referrers, splitTable := map[string]string{}, relation.Of(s.table, s.schema)
 	for _, other := range s.tables {
 		schema, err := s.api.Schema(ctx, other.Name, s.at)
 		if err != nil {
@@ -168,11 +169,11 @@ func (s *source) referencedRows(ctx context.Context) (map[string]string, error) 
 			err := s.api.Rows(ctx, other.Name, s.at, func(row repo.Row) error {
 				key := make([]lang.Value, len(r.Columns))
 				for i, id := range r.Columns {
-					key[i], _ = (&relation.Row{Table: shown, Tuple: row.Tuple, Data: row.Data}).Value(set.IndexOfID(id)) // as the rule has
+					key[i], _ = (&relation.Row{Table: shown, Tuple: row.Tuple, Data: row.Data}).Value(set.IndexOfID(id)) // the rule has read it
 				}
-				tuple, isKey, err := ours.Tuple(key)
+				tuple, isKey, err := splitTable.Tuple(key)
 				if isKey {
-					named[string(tuple)] = other.Name
+					referrers[string(tuple)] = other.Name
 				}
 				return err
 			})
@@ -181,5 +182,5 @@ func (s *source) referencedRows(ctx context.Context) (map[string]string, error) 
 			}
 		}
 	}
-	return named, nil
+	return referrers, nil
 }

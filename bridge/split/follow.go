@@ -20,55 +20,55 @@ import (
 )
 
 // A branch or a clone may have edited rows that the split has moved. When that work is merged, the edits are
-// excluded, because their rows are gone. Follow makes each of them again in the ledger that has its rows, and
-// then drops it here. So a branch stays open for as long as it likes, and its edits take effect when it is
-// merged, like all others.
+// excluded, because their rows are gone. Follow repeats each edit in the ledger that has its rows, and then
+// drops it here. So a branch can stay open indefinitely, and its edits take effect when it is merged, like
+// any others.
 //
-// Each edit counts once. The other ledger notes its id in FollowedTable, in the same transaction. If Follow
-// is interrupted before it has dropped the edit, or the drop is undone, the next run finds that row.
+// Each edit is applied once. The other ledger records its ID in FollowedTable, in the same transaction. If
+// Follow is interrupted before it has dropped the edit, or the drop is undone, the next run finds that row.
 //
 // An edit overwrites nothing that its author has not seen. Say Ann's branch sets a total from 10 to 11, and
-// the new ledger has 12 by now. Her edit stays here as a conflict. An addition of 1 would follow, and make it
-// 13.
+// the new ledger has 12 by now. Her edit stays here as a conflict. An addition of 1 would be forwarded, and
+// make the total 13.
 
-// FollowedTable has a row for each edit that has followed its rows into a ledger. Its key is the id of the
-// edit's transaction in the old ledger.
+// FollowedTable has a row for each edit that Follow has applied to a ledger. The key is the ID of the edit's
+// transaction in the old ledger.
 const FollowedTable = "aergo-followed-edits"
 
 // Edit is a merged transaction that changes moved rows.
 type Edit struct {
 	Transaction repo.TxID
-	Rows        []string // its moved rows, as TABLE/KEY
-	Link        string   // the route to the ledger that has them, such as eu/de; empty if there are several
-	Why         string   // why it cannot follow them; empty if it has
+	Rows        []string // the moved rows that the edit changes, as TABLE/KEY
+	Link        string   // route to the ledger with the rows, such as eu/de; empty if there are several
+	Why         string   // why the edit cannot be forwarded; empty if it was
 
 	story repo.Story
-	ops   []exchange.Operation // those on moved rows
-	to    *holder
-	isNew bool // the other ledger does not have it yet
+	ops   []exchange.Operation // the operations on moved rows
+	to    *shard
+	isNew bool // the other ledger does not have the edit yet
 
-	isApplied bool // it is a deletion that the merge has not excluded, so there is nothing to drop
+	isApplied bool // a deletion that the merge applied, so there is no exclusion to drop
 }
 
-// ID returns the whole id of the edit's transaction.
+// ID returns the full ID of the edit's transaction.
 func (e *Edit) ID() string { return fmt.Sprintf("%s.%d", e.Transaction.Batch, e.Transaction.Index) }
 
 // follower is a run of Follow.
 type follower struct {
 	*Request
-	old     *holder
-	created map[string]*holder // where the rows go that earlier edits have made, by their keys
+	old     *shard
+	created map[string]*shard // maps the keys of rows created by earlier edits to their ledgers
 }
 
 // Follow applies the excluded edits of a table's moved rows in the ledgers that have these rows, and drops
-// them from the branch that is checked out. Of the request it uses Table, DryRun and Open. It returns the
-// edits, oldest first, including those that cannot follow.
+// them from the checked-out branch. It uses only the request's Table, DryRun and Open. It returns the edits,
+// oldest first, including the edits that cannot be forwarded.
 func Follow(ctx context.Context, old *links.Client, req Request) ([]*Edit, error) {
 	if err := refuseClone(ctx, old, "decides which edits count"); err != nil {
 		return nil, err
 	}
-	f := &follower{Request: &req, old: &holder{Client: old}, created: map[string]*holder{}}
-	if err := f.old.load(ctx, f.Table); err != nil {
+	f := &follower{Request: &req, old: &shard{Client: old}, created: map[string]*shard{}}
+	if err := f.old.loadHandovers(ctx, f.Table); err != nil {
 		return nil, err
 	}
 	if len(f.old.parts) == 0 {
@@ -84,7 +84,7 @@ func Follow(ctx context.Context, old *links.Client, req Request) ([]*Edit, error
 		if n < 0 {
 			n = len(rest)
 		}
-		if err := f.passOn(ctx, rest[:n]); err != nil {
+		if err := f.forwardBatch(ctx, rest[:n]); err != nil {
 			return nil, err
 		}
 		rest = rest[n:]
@@ -137,18 +137,18 @@ func (f *follower) findEdits(ctx context.Context) ([]*Edit, error) {
 	})
 
 	for _, e := range all {
-		if err := f.route(ctx, e, exclusions[e.Transaction]); err != nil {
+		if err := f.routeEdit(ctx, e, exclusions[e.Transaction]); err != nil {
 			return nil, err
 		}
 	}
 	return slices.DeleteFunc(all, func(e *Edit) bool { return len(e.ops) == 0 }), nil
 }
 
-// route finds the ledger that has the moved rows of an edit. A transaction is never divided: a transfer must
-// not arrive in one ledger and stay in conflict in another. Only if the merge has applied its other
-// operations already, as it does for independent writes, do the moved rows follow alone.
-func (f *follower) route(ctx context.Context, e *Edit, exclusions []repo.Exclusion) error {
-	isDivided, staysToo := false, false
+// routeEdit finds the ledger that has the moved rows of an edit. A transaction is never divided: a transfer
+// must not arrive in one ledger and stay in conflict in another. The operations on moved rows are forwarded
+// alone only if the merge has already applied the other operations, as it does for independent writes.
+func (f *follower) routeEdit(ctx context.Context, e *Edit, exclusions []repo.Exclusion) error {
+	isDivided, hasLocalOps := false, false
 	for _, op := range e.story.Operations {
 		to := f.old
 		if op.Call == nil && op.Code != table.Define && op.Table == f.Table {
@@ -158,7 +158,7 @@ func (f *follower) route(ctx context.Context, e *Edit, exclusions []repo.Exclusi
 			}
 		}
 		if to == f.old {
-			staysToo = true
+			hasLocalOps = true
 			continue
 		}
 		isDivided = isDivided || e.to != nil && e.to != to
@@ -168,7 +168,7 @@ func (f *follower) route(ctx context.Context, e *Edit, exclusions []repo.Exclusi
 	needsMore := func(x repo.Exclusion) bool {
 		return !x.Partial || !slices.Contains(e.Rows, x.Table+"/"+keytext.Format(x.Key))
 	}
-	if isDivided || staysToo && slices.ContainsFunc(exclusions, needsMore) {
+	if isDivided || hasLocalOps && slices.ContainsFunc(exclusions, needsMore) {
 		e.Why = "it changes rows of several ledgers at once"
 	} else if e.to != nil {
 		e.Link = e.to.route
@@ -176,15 +176,16 @@ func (f *follower) route(ctx context.Context, e *Edit, exclusions []repo.Exclusi
 	return nil
 }
 
-// passOn applies the edits of one batch, with one block in each ledger. All are checked against the rows as
-// they were before any of them, because that is the state which the author's mark shows.
-func (f *follower) passOn(ctx context.Context, batch []*Edit) error {
-	var ledgers []*holder
+// forwardBatch applies the edits of one batch, with one block in each ledger. All edits are checked against
+// the rows as they were before the batch, because the batch records only one block that its author saw (its
+// mark).
+func (f *follower) forwardBatch(ctx context.Context, batch []*Edit) error {
+	var ledgers []*shard
 	for _, e := range batch {
 		if e.Why != "" && !e.isApplied {
 			continue
 		}
-		if err := f.check(ctx, e); err != nil {
+		if err := f.checkEdit(ctx, e); err != nil {
 			return err
 		}
 		if e.isNew && !slices.Contains(ledgers, e.to) {
@@ -201,11 +202,11 @@ func (f *follower) passOn(ctx context.Context, batch []*Edit) error {
 	return nil
 }
 
-// check finds out whether an edit has followed already, and whether it would overwrite a value that its
-// author has not seen. A deletion that cannot follow is only noted in the other ledger: nobody could drop it
-// here, and it is to be reported once.
-func (f *follower) check(ctx context.Context, e *Edit) error {
-	for at := e.to; at != f.old; at = at.parent { // its rows may have moved on since
+// checkEdit determines whether an edit was already forwarded, and whether it would overwrite a value that its
+// author has not seen. A deletion that cannot be forwarded is still recorded in the other ledger: it has no
+// exclusion to drop here, and should be reported only once.
+func (f *follower) checkEdit(ctx context.Context, e *Edit) error {
+	for at := e.to; at != f.old; at = at.parent { // the rows may have moved again since
 		if had, err := at.Record(ctx, FollowedTable, lang.OfText(e.ID())); err != nil || had != nil {
 			e.Why = ""
 			return err
@@ -213,14 +214,14 @@ func (f *follower) check(ctx context.Context, e *Edit) error {
 	}
 
 	for i := 0; i < len(e.ops) && e.Why == ""; i++ {
-		now, err := findRow(ctx, e.to.API, f.Table, e.ops[i].Key, e.to.Revision())
+		current, err := findRow(ctx, e.to.API, f.Table, e.ops[i].Key, e.to.Revision())
 		if err != nil {
 			return err
 		}
-		if now == nil && e.isApplied && len(e.ops) == 1 {
-			return nil // the row is gone there too
+		if current == nil && e.isApplied && len(e.ops) == 1 {
+			return nil // the other ledger has deleted the row too
 		}
-		isKnown, err := f.hasSeen(ctx, e, e.ops[i], now)
+		isKnown, err := f.hasSeen(ctx, e, e.ops[i], current)
 		if err != nil {
 			return err
 		}
@@ -235,22 +236,23 @@ func (f *follower) check(ctx context.Context, e *Edit) error {
 	return nil
 }
 
-// hasSeen reports whether the author of an operation has seen its row as it is now, which may be nil. Besides
-// the row that they changed, they have seen its earlier versions on their own branch. The other ledger may
-// have one of those, because a merge does not list a write that a later write has replaced.
-func (f *follower) hasSeen(ctx context.Context, e *Edit, op exchange.Operation, now *repo.Row) (bool, error) {
-	saw, err := findRow(ctx, f.old.API, f.Table, op.Key, e.story.Mark.String())
-	if err != nil || !hasChanged(op, saw, now) {
+// hasSeen reports whether the author of an operation has seen the current version of its row, which is nil if
+// the row is absent. Authors have seen the row that they changed, and its earlier versions on their own
+// branch. The other ledger may have such an earlier version, because a merge does not list a write that a
+// later write has replaced.
+func (f *follower) hasSeen(ctx context.Context, e *Edit, op exchange.Operation, current *repo.Row) (bool, error) {
+	seen, err := findRow(ctx, f.old.API, f.Table, op.Key, e.story.Mark.String())
+	if err != nil || !hasChanged(op, seen, current) {
 		return true, err
 	}
-	if saw == nil || now == nil {
+	if seen == nil || current == nil {
 		return false, nil
 	}
 
 	own, err := f.listBlocks(ctx, e.story.Mark, e.to.splitAt)
 	for i := 0; i < len(own) && err == nil && len(own[i].Parents) > 0; i++ {
-		saw, err = findRow(ctx, f.old.API, f.Table, op.Key, own[i].Parents[0].String())
-		if err == nil && !hasChanged(op, saw, now) {
+		seen, err = findRow(ctx, f.old.API, f.Table, op.Key, own[i].Parents[0].String())
+		if err == nil && !hasChanged(op, seen, current) {
 			return true, nil
 		}
 	}
@@ -259,18 +261,18 @@ func (f *follower) hasSeen(ctx context.Context, e *Edit, op exchange.Operation, 
 
 // hasChanged reports whether a row differs from the row that an operation's author saw, in a way that matters
 // to the operation. Either row may be nil.
-func hasChanged(op exchange.Operation, saw, now *repo.Row) bool {
+func hasChanged(op exchange.Operation, seen, latest *repo.Row) bool {
 	switch {
-	case saw == nil || now == nil:
-		return saw != nil || now != nil && !op.Code.IsDelta()
+	case seen == nil || latest == nil:
+		return seen != nil || latest != nil && !op.Code.IsDelta()
 	case op.Code.IsDelta():
 		return false
 	case !op.Code.IsFieldwise():
-		return !bytes.Equal(saw.Data, now.Data)
+		return !bytes.Equal(seen.Data, latest.Data)
 	}
 	return slices.ContainsFunc(op.Fields, func(f value.Field) bool {
-		current := fieldOf(now, f.Name)
-		return !bytes.Equal(current, fieldOf(saw, f.Name)) && !bytes.Equal(current, f.Enc)
+		current := fieldOf(latest, f.Name)
+		return !bytes.Equal(current, fieldOf(seen, f.Name)) && !bytes.Equal(current, f.Enc)
 	})
 }
 
@@ -283,8 +285,9 @@ func fieldOf(row *repo.Row, name string) []byte {
 	return nil
 }
 
-// submit makes some edits of one batch in a ledger. Those that its rules refuse are found by halving.
-func (f *follower) submit(ctx context.Context, to *holder, edits []*Edit) error {
+// submit applies edits of one batch to a ledger. It finds the edits that the ledger refuses by halving the
+// list.
+func (f *follower) submit(ctx context.Context, to *shard, edits []*Edit) error {
 	if f.DryRun {
 		for _, e := range edits {
 			for _, row := range e.Rows {
@@ -315,8 +318,8 @@ func (f *follower) submit(ctx context.Context, to *holder, edits []*Edit) error 
 	return f.submit(ctx, to, edits[len(edits)/2:])
 }
 
-// specsOf returns the transactions that make some edits in a ledger, and note them there.
-func (f *follower) specsOf(ctx context.Context, to *holder, edits []*Edit) (all [][]table.Spec, err error) {
+// specsOf returns the transactions that apply edits to a ledger and record them in its FollowedTable.
+func (f *follower) specsOf(ctx context.Context, to *shard, edits []*Edit) (all [][]table.Spec, err error) {
 	existing, err := to.API.Schema(ctx, FollowedTable, to.Revision())
 	if err != nil {
 		return nil, err
@@ -344,7 +347,7 @@ func (f *follower) specsOf(ctx context.Context, to *holder, edits []*Edit) (all 
 					spec.Fields = append(spec.Fields, field)
 				}
 			}
-			if err := from.carryValues(ctx, spec.Fields, to.API); err != nil {
+			if err := from.copyValues(ctx, spec.Fields, to.API); err != nil {
 				return nil, err
 			}
 			specs = append(specs, spec)
@@ -354,8 +357,8 @@ func (f *follower) specsOf(ctx context.Context, to *holder, edits []*Edit) (all 
 	return all, nil
 }
 
-// dropFollowed drops the edits that have followed their rows. A drop decides the conflict about a whole row,
-// so an edit is kept while another edit of its row stays.
+// dropFollowed drops the edits that were forwarded. A drop resolves the conflict for a whole row, so an edit
+// is kept as long as another edit of the same row must be kept.
 func (f *follower) dropFollowed(ctx context.Context, edits []*Edit) error {
 	stays := map[string]bool{}
 	for _, e := range edits {
@@ -368,10 +371,10 @@ func (f *follower) dropFollowed(ctx context.Context, edits []*Edit) error {
 		done[e.Transaction] = !e.isApplied && !slices.ContainsFunc(e.Rows, func(row string) bool { return stays[row] })
 	}
 
-	isWhole := map[object.Hash]bool{} // all that is excluded of the batch can go in one block
+	dropsBatch := map[object.Hash]bool{} // all of a batch's exclusions can be dropped in one block
 	err := f.old.API.Excluded(ctx, "", func(x repo.Exclusion) error {
-		whole, seen := isWhole[x.Transaction.Batch]
-		isWhole[x.Transaction.Batch] = (whole || !seen) && done[x.Transaction]
+		whole, seen := dropsBatch[x.Transaction.Batch]
+		dropsBatch[x.Transaction.Batch] = (whole || !seen) && done[x.Transaction]
 		return nil
 	})
 	if err != nil {
@@ -381,7 +384,7 @@ func (f *follower) dropFollowed(ctx context.Context, edits []*Edit) error {
 	last := ""
 	for _, e := range edits {
 		name := e.ID()
-		if isWhole[e.Transaction.Batch] {
+		if dropsBatch[e.Transaction.Batch] {
 			name = e.Transaction.Batch.String()
 		}
 		if !done[e.Transaction] || name == last {
@@ -389,7 +392,7 @@ func (f *follower) dropFollowed(ctx context.Context, edits []*Edit) error {
 		}
 		last = name
 		_, err := f.old.API.DropExcluded(ctx, name, "Pass edits of "+f.Table+" on to "+e.Link)
-		if err != nil && !errors.Is(err, repo.ErrNothing) { // an earlier drop has decided its rows
+		if err != nil && !errors.Is(err, repo.ErrNothing) { // an earlier drop has resolved these rows
 			return err
 		}
 	}

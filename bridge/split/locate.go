@@ -23,21 +23,21 @@ import (
 	"aergo/table/value"
 )
 
-// holder is a ledger that has rows of a split table.
-type holder struct {
+// shard is a ledger that has rows of a split table.
+type shard struct {
 	*links.Client
-	parent  *holder     // from which it has got them; nil for the first
-	splitAt object.Hash // the first ledger's last block before the rows left it
-	route   string      // the links that lead to it, with slashes
+	parent  *shard      // the ledger from which the rows came; nil for the original ledger
+	splitAt object.Hash // the original ledger's last block before the rows left
+	route   string      // the links that lead here, joined by slashes
 
 	table   *relation.Table
-	parts   []handover.Handover // that have left it
-	opened  map[string]*holder  // the ledgers of those parts, by their links
+	parts   []handover.Handover // handovers of rows out of this ledger
+	opened  map[string]*shard   // the ledgers that received parts, by link name
 	touched map[string]bool     // rows that a dry run would have changed
 }
 
-// load reads which rows of a table have left the ledger.
-func (h *holder) load(ctx context.Context, name string) error {
+// loadHandovers reads the table's schema and the handovers by which its rows have left the ledger.
+func (h *shard) loadHandovers(ctx context.Context, name string) error {
 	schema, err := h.API.Schema(ctx, name, h.Revision())
 	if err != nil {
 		return err
@@ -45,7 +45,7 @@ func (h *holder) load(ctx context.Context, name string) error {
 	if schema == nil {
 		return fmt.Errorf("table %q: %w", name, repo.ErrNoTable)
 	}
-	h.table, h.opened, h.touched = withColumnNames(name, schema), map[string]*holder{}, map[string]bool{}
+	h.table, h.opened, h.touched = withColumnNames(name, schema), map[string]*shard{}, map[string]bool{}
 
 	records, err := h.Records(ctx, handover.Table)
 	for _, r := range records {
@@ -65,14 +65,15 @@ func findRow(ctx context.Context, api repo.API, name string, key []rowkey.Compon
 	return &row, err
 }
 
-// locate returns the ledger that has the row of an operation, or is to get it.
-func (f *follower) locate(ctx context.Context, e *Edit, op exchange.Operation) (*holder, error) {
+// locate returns the ledger that has the row of an operation, or should receive it.
+func (f *follower) locate(ctx context.Context, e *Edit, op exchange.Operation) (*shard, error) {
 	id := keytext.Format(op.Key)
 	if to := f.created[id]; to != nil {
 		return to, nil
 	}
 
-	// A row that no ledger has ever had is placed by what its author saw, or else by what they wrote.
+	// A row that no ledger has ever had is placed by the values that its author saw or, failing that, by the
+	// values that they wrote.
 	isUnset := func(f value.Field) bool { return value.KindOf(f.Enc) == value.KindAbsent }
 	data, err := rowcodec.Append(nil, slices.DeleteFunc(slices.Clone(op.Fields), isUnset))
 	if err != nil {
@@ -100,9 +101,9 @@ func (f *follower) locate(ctx context.Context, e *Edit, op exchange.Operation) (
 	}
 }
 
-// findPart returns the handover with which a row has left a ledger, or would have. It returns nil if the row
-// belongs there. data stands for the row if the ledger has never had it.
-func (h *holder) findPart(ctx context.Context, key []rowkey.Component, data []byte) (*handover.Handover, error) {
+// findPart returns the handover by which a row has left this ledger, or would have left it. It returns nil if
+// the row belongs here. data is used as the row's content if the ledger has never had the row.
+func (h *shard) findPart(ctx context.Context, key []rowkey.Component, data []byte) (*handover.Handover, error) {
 	if here, err := findRow(ctx, h.API, h.table.Name, key, h.Revision()); here != nil || err != nil {
 		return nil, err
 	}
@@ -122,18 +123,18 @@ func (h *holder) findPart(ctx context.Context, key []rowkey.Component, data []by
 		if err != nil {
 			return nil, refuse("give the column its former name again", "cannot evaluate %s: %v", part.Condition, err)
 		}
-		switch takes, _ := condition.Matches(row); { // a row for which it fails has not moved
-		case takes && then != nil:
+		switch matches, _ := condition.Matches(row); { // an error counts as no match
+		case matches && then != nil:
 			return &h.parts[i], nil
-		case takes && unseen == nil:
+		case matches && unseen == nil:
 			unseen = &h.parts[i]
 		}
 	}
 	return unseen, nil
 }
 
-// openPart opens the ledger that has got a part of another ledger's rows.
-func (f *follower) openPart(ctx context.Context, from *holder, part *handover.Handover) (*holder, error) {
+// openPart opens the ledger that received a part of from's rows.
+func (f *follower) openPart(ctx context.Context, from *shard, part *handover.Handover) (*shard, error) {
 	if to := from.opened[part.Link]; to != nil {
 		return to, nil
 	}
@@ -172,7 +173,7 @@ func (f *follower) openPart(ctx context.Context, from *holder, part *handover.Ha
 	if err := c.Fetch(ctx); err != nil {
 		return nil, err
 	}
-	to := &holder{Client: c, parent: from, route: route, splitAt: cmp.Or(from.splitAt, part.Block)}
+	to := &shard{Client: c, parent: from, route: route, splitAt: cmp.Or(from.splitAt, part.Block)}
 	from.opened[part.Link] = to
-	return to, to.load(ctx, f.Table)
+	return to, to.loadHandovers(ctx, f.Table)
 }

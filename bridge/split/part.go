@@ -11,13 +11,13 @@ import (
 	"aergo/table/value"
 )
 
-// selection is which rows a part has: those with one of some values in a column, or those within a range.
+// selection selects the rows of a part by one column: either by a list of values or by a range.
 type selection struct {
-	values   []lang.Value // none for a range
-	from, to lang.Value   // the first is in the range and the second is not; NULL for an open end
+	values   []lang.Value // empty for a range
+	from, to lang.Value   // from is inclusive, to is exclusive; NULL means unbounded
 }
 
-// parseSelection reads VALUE,VALUE... or FROM..TO for a column of a type. Double quotes work as in CSV.
+// parseSelection parses VALUE,VALUE... or FROM..TO for a column of type typ. Double quotes work as in CSV.
 func parseSelection(text string, typ value.Type) (s selection, err error) {
 	if from, to, isRange := strings.Cut(text, ".."); isRange && !strings.HasPrefix(text, `"`) {
 		if from != "" {
@@ -61,7 +61,7 @@ func parseValue(word string, typ value.Type) (lang.Value, error) {
 	return lang.Of(enc)
 }
 
-// isBelow reports whether the beginning of a range lies before the end of one.
+// isBelow reports whether the lower bound from is less than the upper bound to. NULL means unbounded.
 func isBelow(from, to lang.Value) bool {
 	return from.Kind() == lang.Null || to.Kind() == lang.Null || lang.Compare(from, to) < 0
 }
@@ -81,7 +81,7 @@ func (s selection) overlaps(o selection) bool {
 	return isBelow(s.from, o.to) && isBelow(o.from, s.to)
 }
 
-// condition returns the selection as AERGOSQL has it.
+// condition returns the selection as an AERGOSQL condition on column.
 func (s selection) condition(column string) string {
 	column = syntax.QuoteName(column)
 	var terms []string

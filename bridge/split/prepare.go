@@ -19,8 +19,8 @@ import (
 // Parent is the name of a new ledger's link to the old one.
 const Parent = "parent"
 
-// prepare does everything for a part that can be done before its rows leave. Afterwards they are pending, or
-// already committed, in a ledger that is linked both ways.
+// prepare does all the work for a part that can precede the handover. Afterwards the rows are in the part's
+// ledger, uncommitted or already committed, and the two ledgers are linked both ways.
 func (j *job) prepare(ctx context.Context, p *Part) (err error) {
 	p.ledger, err = j.Open(ctx, p.Address, p.Before == "")
 	if errors.Is(err, repo.ErrNoRepository) && p.Before != "" {
@@ -30,7 +30,7 @@ func (j *job) prepare(ctx context.Context, p *Part) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := j.linkBack(ctx, p); err != nil {
+	if err := j.linkToParent(ctx, p); err != nil {
 		return err
 	}
 
@@ -46,14 +46,14 @@ func (j *job) prepare(ctx context.Context, p *Part) (err error) {
 			return err
 		}
 	}
-	if err := j.linkForth(ctx, p); err != nil || h.State != "" {
+	if err := j.linkToPart(ctx, p); err != nil || h.State != "" {
 		return err
 	}
-	return j.fill(ctx, p)
+	return j.copyPart(ctx, p)
 }
 
-// sealSubmitted puts into a block the batches that an interrupted run has submitted. A daemon does so by
-// itself.
+// sealSubmitted seals into a block the batches that an interrupted run has submitted. It does nothing for a
+// repository served by a daemon, which seals them itself.
 func sealSubmitted(ctx context.Context, api repo.API) error {
 	r, isHere := api.(*repo.Repo)
 	if !isHere {
@@ -66,8 +66,8 @@ func sealSubmitted(ctx context.Context, api repo.API) error {
 	return err
 }
 
-// linkBack links the ledger of a part to the old one, unless it is linked already.
-func (j *job) linkBack(ctx context.Context, p *Part) error {
+// linkToParent links the ledger of a part to the old one, unless it is linked already.
+func (j *job) linkToParent(ctx context.Context, p *Part) error {
 	if err := sealSubmitted(ctx, p.ledger.API); err != nil {
 		return err
 	}
@@ -103,26 +103,26 @@ func (j *job) linkBack(ctx context.Context, p *Part) error {
 	return err
 }
 
-// linkForth links the old ledger to a part's ledger, unless it is linked already.
-func (j *job) linkForth(ctx context.Context, p *Part) error {
-	met := &link.Link{Name: p.Name, Address: p.Address}
-	if err := j.old.Discover(ctx, met, link.Trust{}); err != nil {
+// linkToPart links the old ledger to a part's ledger, unless it is linked already.
+func (j *job) linkToPart(ctx context.Context, p *Part) error {
+	discovered := &link.Link{Name: p.Name, Address: p.Address}
+	if err := j.old.Discover(ctx, discovered, link.Trust{}); err != nil {
 		return err
 	}
 	l, err := j.old.Link(ctx, p.Name)
 	switch {
 	case errors.Is(err, links.ErrNoLink) && j.Index != "":
-		if err = j.enlist(ctx, met); err == nil {
+		if err = j.addToIndex(ctx, discovered); err == nil {
 			l, err = j.old.Link(ctx, p.Name)
 		}
 	case errors.Is(err, links.ErrNoLink):
-		l, err = j.old.Add(ctx, met)
+		l, err = j.old.Add(ctx, discovered)
 	}
 
 	switch {
 	case err != nil:
 		return err
-	case l.Lineage != met.Lineage:
+	case l.Lineage != discovered.Lineage:
 		return refuse("run aergo link to see where it points", "a link with that name already points to another ledger")
 	case l.Frozen != "":
 		return refuse("resume the link, then run this command again", "its link %s: %s", link.IsFrozen, l.Frozen)
@@ -132,8 +132,9 @@ func (j *job) linkForth(ctx context.Context, p *Part) error {
 	return nil
 }
 
-// enlist applies for a ledger at the index, and votes for it. It sets the index if there is none.
-func (j *job) enlist(ctx context.Context, l *link.Link) error {
+// addToIndex asks the index contract to list the link l, and votes to admit the link. If the contract is
+// missing, it is installed from its template.
+func (j *job) addToIndex(ctx context.Context, l *link.Link) error {
 	_, err := j.old.API.Contract(ctx, j.Index, "")
 	if errors.Is(err, repo.ErrNoContract) {
 		source, _ := templates.Source("index", j.Index)
@@ -151,8 +152,8 @@ func (j *job) enlist(ctx context.Context, l *link.Link) error {
 	return j.old.Submit(ctx, "List "+l.Name, allow, links.ApplyCall(j.Index, l), vote)
 }
 
-// checkTargetEmpty rejects a ledger that has the table, or unrelated pending work. It discards the pending
-// work of an earlier run, which it recognises by the table.
+// checkTargetEmpty rejects a ledger that already has the table, or has unrelated uncommitted changes. It
+// discards the uncommitted changes of an earlier run, which it recognizes by the table that they change.
 func (j *job) checkTargetEmpty(ctx context.Context, p *Part) error {
 	api := p.ledger.API
 	tables, err := api.Tables(ctx, "HEAD")
@@ -175,13 +176,13 @@ func (j *job) checkTargetEmpty(ctx context.Context, p *Part) error {
 	return err
 }
 
-// checkPending refuses pending transactions unless they are what a split has left: they change a table that
-// it writes, and no other one but some that go with that.
-func checkPending(ctx context.Context, api repo.API, isWritten func(table string) bool, beside ...string) error {
+// checkPending returns an error unless the uncommitted changes look like the remains of a split: they change
+// a table for which isWritten is true, and otherwise only tables in related.
+func checkPending(ctx context.Context, api repo.API, isWritten func(table string) bool, related ...string) error {
 	isBegun, isOther := false, false
 	err := api.Diff(ctx, "", "", "", func(d repo.Difference) error {
 		isBegun = isBegun || isWritten(d.Table)
-		isOther = isOther || !isWritten(d.Table) && !slices.Contains(beside, d.Table)
+		isOther = isOther || !isWritten(d.Table) && !slices.Contains(related, d.Table)
 		return nil
 	})
 	if err == nil && (!isBegun || isOther) {
@@ -190,9 +191,9 @@ func checkPending(ctx context.Context, api repo.API, isWritten func(table string
 	return err
 }
 
-// fill makes the rows of a part pending in its ledger, with their table and contracts, and checks that they
-// match their originals.
-func (j *job) fill(ctx context.Context, p *Part) error {
+// copyPart writes the rows of a part to its ledger as uncommitted changes, with their schema and contracts,
+// and checks that the copies match the originals.
+func (j *job) copyPart(ctx context.Context, p *Part) error {
 	api := p.ledger.API
 	schema, err := p.from.schemaOf(p, j.Parts)
 	if err != nil {

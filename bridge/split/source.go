@@ -16,18 +16,18 @@ import (
 	"aergo/table/keytext"
 )
 
-// source is the table that is split, as it is at one block.
+// source is the table being split, as of one block.
 type source struct {
 	api    repo.API
 	at     string
 	table  string
-	by     string // the column
+	by     string // the column to split by
 	schema *table.Schema
 	rows   uint64
-	tables []repo.Table // all of the block
+	tables []repo.Table // all tables at the block
 
-	rules     []*rule.Rule // that come along
-	contracts []string     // that come along
+	rules     []*rule.Rule // the rules to copy
+	contracts []string     // the contracts to copy
 	notes     []string
 }
 
@@ -65,8 +65,8 @@ func (s *source) note(format string, args ...any) {
 	s.notes = append(s.notes, fmt.Sprintf(format, args...))
 }
 
-// read returns the parts that a request asks for, without their rows.
-func (s *source) read(into []Target) (parts []*Part, err error) {
+// parseTargets validates the targets of a request, and returns a Part for each. It reads no rows.
+func (s *source) parseTargets(into []Target) (parts []*Part, err error) {
 	column, _ := s.schema.Column(s.by)
 	selections := make([]selection, len(into))
 	for i, to := range into {
@@ -87,8 +87,8 @@ func (s *source) read(into []Target) (parts []*Part, err error) {
 	return parts, nil
 }
 
-// withColumnNames returns a table for rows as the repository's API returns them, with the names of their
-// columns.
+// withColumnNames returns a table that looks up fields by column name instead of ID, as needed for rows
+// returned by the repository's API.
 func withColumnNames(name string, schema *table.Schema) *relation.Table {
 	shown := schema.Copy()
 	for i := range shown.Columns {
@@ -98,11 +98,11 @@ func withColumnNames(name string, schema *table.Schema) *relation.Table {
 }
 
 func keyOf(row repo.Row) string {
-	key, _ := rowkey.Decode(row.Tuple) // which a state holds
+	key, _ := rowkey.Decode(row.Tuple) // a stored key is valid
 	return keytext.Format(key)
 }
 
-// eachRow calls fn for the rows of some parts, in the order of their keys.
+// eachRow calls fn, in key order, for each row that belongs to one of parts.
 func (s *source) eachRow(ctx context.Context, parts []*Part, fn func(*Part, repo.Row) error) error {
 	t := withColumnNames(s.table, s.schema)
 	conditions := make([]rule.Handover, len(parts))
@@ -116,11 +116,11 @@ func (s *source) eachRow(ctx context.Context, parts []*Part, fn func(*Part, repo
 	return s.api.Rows(ctx, s.table, s.at, func(row repo.Row) error {
 		seen := &relation.Row{Table: t, Tuple: row.Tuple, Data: row.Data}
 		for i, p := range parts {
-			switch takes, err := conditions[i].Matches(seen); {
+			switch matches, err := conditions[i].Matches(seen); {
 			case err != nil:
 				return refuse("give the row another value, or split by another column",
 					"row %s of %s: cannot evaluate %s: %v", keyOf(row), s.table, p.Condition, err)
-			case takes:
+			case matches:
 				return fn(p, row)
 			}
 		}
@@ -128,18 +128,18 @@ func (s *source) eachRow(ctx context.Context, parts []*Part, fn func(*Part, repo
 	})
 }
 
-// measure counts and hashes the rows of some parts.
+// measure counts and hashes the rows of each part.
 func (s *source) measure(ctx context.Context, parts []*Part) error {
 	digests := map[*Part]*handover.Digest{}
 	for _, p := range parts {
 		digests[p] = &handover.Digest{}
 	}
-	named, err := s.referencedRows(ctx)
+	referrers, err := s.referencedRows(ctx)
 	if err != nil {
 		return err
 	}
 	err = s.eachRow(ctx, parts, func(p *Part, row repo.Row) error {
-		if by := named[string(row.Tuple)]; by != "" {
+		if by := referrers[string(row.Tuple)]; by != "" {
 			return refuse("run aergo schema "+by+" to see the rule, and add --drop-rule to remove it",
 				"rows of %s refer to row %s of %s, which would be moved", by, keyOf(row), s.table)
 		}

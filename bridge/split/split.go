@@ -19,69 +19,69 @@ import (
 	"aergo/repo/ref"
 )
 
-// ErrSplit is wrapped by the errors about a table that cannot be split like that.
+// ErrSplit is wrapped by the errors that say why a table cannot be split as requested.
 var ErrSplit = problem.New("split.refused", "cannot split")
 
 // Request asks for a split.
 type Request struct {
 	Table string
-	By    string // the column; empty for the first of the key
+	By    string // the column to split by; empty for the first key column
 	Into  []Target
 	// Address is where the new ledgers find the old one.
 	Address string
-	// Index is the contract that is to list the new ledgers; empty for none. It is set from its template if
-	// it is missing.
+	// Index names the contract that should list the new ledgers; empty for none. A missing contract is
+	// installed from its template.
 	Index  string
 	DryRun bool
 	// Force allows a split on another branch although the default branch has the table.
 	Force bool
-	// Open opens the repository at an address, and makes it if there is none and that is asked for. Otherwise
-	// the error wraps repo.ErrNoRepository. The caller closes what it has opened, when the split has
-	// returned.
+	// Open opens the repository at an address. If there is none, it creates one if create is set, and
+	// otherwise returns an error that wraps repo.ErrNoRepository. The caller of the split must close the
+	// opened repositories afterwards.
 	Open func(ctx context.Context, address string, create bool) (*links.Client, error)
 }
 
-// Target is a ledger that is to get rows.
+// Target is a ledger that should receive rows.
 type Target struct {
-	Name    string // of the link to it
+	Name    string // name of the link to the ledger
 	Address string
-	Rows    string // VALUE,VALUE... or FROM..TO, which has FROM and not TO, and may lack one of them
+	Rows    string // VALUE,VALUE... or FROM..TO, including FROM but not TO; either bound may be omitted
 }
 
-// Part is the rows that one ledger gets.
+// Part describes the rows that one ledger receives.
 type Part struct {
 	Target
-	Condition string // that they meet
+	Condition string // the AERGOSQL condition that selects the rows
 	Count     uint64
-	// Before is the state of its handover that the split has found; empty if there was none.
+	// Before is the state of the part's handover when this run began; empty if there was no handover.
 	Before string
 
 	isRange bool
 	digest  object.Hash
 	from    *source
 	ledger  *links.Client
-	parent  string // the name of its link to the old ledger
+	parent  string // name of the part's link to the old ledger
 }
 
-// Result is what a split has done, or would do.
+// Result describes a completed split, or the plan of a dry run.
 type Result struct {
 	Parts []*Part
-	Stay  uint64   // rows
-	Notes []string // about rules and contracts
+	Stay  uint64   // number of rows that stay in the old ledger
+	Notes []string // messages about rules, contracts and branches
 }
 
 // splitError is an ErrSplit with a hint.
-type splitError struct{ words, hint string }
+type splitError struct{ message, hint string }
 
 func refuse(hint, format string, args ...any) error {
 	return splitError{fmt.Sprintf(format, args...), hint}
 }
 
-func (r splitError) Error() string { return r.words }
+func (r splitError) Error() string { return r.message }
 func (r splitError) Hint() string  { return r.hint }
 func (splitError) Unwrap() error   { return ErrSplit }
 
-// job is a split under way.
+// job holds the state of a running split.
 type job struct {
 	*Request
 	Result
@@ -96,7 +96,7 @@ func Run(ctx context.Context, old *links.Client, req Request) (Result, error) {
 		return j.Result, err
 	}
 
-	open := j.where(func(p *Part) bool { return p.Before != handover.Confirmed })
+	open := j.filterParts(func(p *Part) bool { return p.Before != handover.Confirmed })
 	for _, p := range open {
 		if err := j.prepare(ctx, p); err != nil {
 			return j.Result, fmt.Errorf("%s: %w", p.Name, err)
@@ -132,28 +132,30 @@ func wrapIncomplete(err error) error {
 	return incompleteError{err}
 }
 
-func (j *job) where(is func(*Part) bool) []*Part {
+func (j *job) filterParts(is func(*Part) bool) []*Part {
 	return slices.DeleteFunc(slices.Clone(j.Parts), func(p *Part) bool { return !is(p) })
 }
 
 // remainingParts returns the parts that were not handed over when the split began.
-func (j *job) remainingParts() []*Part { return j.where(func(p *Part) bool { return p.Before == "" }) }
+func (j *job) remainingParts() []*Part {
+	return j.filterParts(func(p *Part) bool { return p.Before == "" })
+}
 
-// plan finds the parts, and how far each has come.
+// plan determines the parts, and the progress of each from an earlier run.
 func (j *job) plan(ctx context.Context) error {
-	status, err := j.status(ctx)
+	status, err := j.readStatus(ctx)
 	if err != nil {
 		return err
 	}
-	now, err := sourceAt(ctx, j.old.API, j.Request, status.Head)
+	current, err := sourceAt(ctx, j.old.API, j.Request, status.Head)
 	if err != nil {
 		return err
 	}
-	if j.Parts, err = now.read(j.Into); err != nil {
+	if j.Parts, err = current.parseTargets(j.Into); err != nil {
 		return err
 	}
 	for _, p := range j.Parts {
-		if err := j.resume(ctx, p, now); err != nil {
+		if err := j.loadProgress(ctx, p, current); err != nil {
 			return err
 		}
 	}
@@ -167,11 +169,11 @@ func (j *job) plan(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := now.measure(ctx, waiting); err != nil {
+	if err := current.measure(ctx, waiting); err != nil {
 		return err
 	}
 
-	j.Notes, j.Stay = now.notes, now.rows
+	j.Notes, j.Stay = current.notes, current.rows
 	for _, p := range waiting {
 		j.Stay -= p.Count
 	}
@@ -182,8 +184,9 @@ func (j *job) plan(ctx context.Context) error {
 	return j.checkBranches(ctx, status.Branch)
 }
 
-// checkBranches notes what other branches have to do. It refuses a split beside the default branch, if that
-// has the table: the rows would be in both ledgers until a merge, and for good if they changed before it.
+// checkBranches adds notes on how other branches should catch up. Unless forced, it refuses to split on a
+// branch other than the default if the default branch has the table: the rows would be in both ledgers until
+// a merge, and permanently if they changed before the merge.
 func (j *job) checkBranches(ctx context.Context, current ref.Name) error {
 	branches, _, err := j.old.API.Branches(ctx)
 	if err != nil || len(branches) < 2 {
@@ -208,9 +211,9 @@ func (j *job) checkBranches(ctx context.Context, current ref.Name) error {
 	return nil
 }
 
-// status returns the old ledger's status, once all is in a block that an earlier run has submitted. It
-// refuses a clone: its origin would keep the rows.
-func (j *job) status(ctx context.Context) (status repo.Status, err error) {
+// readStatus returns the old ledger's status, after sealing the batches that an earlier run has submitted. It
+// refuses a clone, because its origin would keep the rows.
+func (j *job) readStatus(ctx context.Context) (status repo.Status, err error) {
 	if err := refuseClone(ctx, j.old, "would keep the rows"); err != nil {
 		return status, err
 	}
@@ -223,22 +226,23 @@ func (j *job) status(ctx context.Context) (status repo.Status, err error) {
 	return j.old.API.Status(ctx)
 }
 
-// refuseClone returns an error if the repository is a clone. The text completes "its origin ...".
-func refuseClone(ctx context.Context, c *links.Client, what string) error {
+// refuseClone returns an error if the repository is a clone. consequence completes the sentence "its origin
+// ...".
+func refuseClone(ctx context.Context, c *links.Client, consequence string) error {
 	origin, err := c.FindOrigin(ctx)
 	if err == nil && origin != "" {
-		err = refuse("run it in the origin; aergo remote shows its address", "this is a clone, and its origin %s", what)
+		err = refuse("run it in the origin; aergo remote shows its address", "this is a clone, and its origin %s", consequence)
 	}
 	return err
 }
 
-// resume notes how far the handover of a part has come, and where its rows are read.
-func (j *job) resume(ctx context.Context, p *Part, now *source) error {
+// loadProgress records in p the state of its handover, and the block from which its rows must be read.
+func (j *job) loadProgress(ctx context.Context, p *Part, current *source) error {
 	if err := link.CheckName(p.Name); err != nil {
 		return refuse("choose another folder name, since it becomes the link's name", "%s: %v", p.Name, err)
 	}
 	h, err := handoverOf(ctx, j.old, j.Table, p.Name)
-	switch p.from = now; {
+	switch p.from = current; {
 	case err != nil || h.State == "":
 		return err
 	case h.State == handover.Received || h.Condition != p.Condition:
@@ -251,7 +255,7 @@ func (j *job) resume(ctx context.Context, p *Part, now *source) error {
 	return err
 }
 
-// handoverOf returns the handover of a table by a link; one without a state if there is none.
+// handoverOf returns the handover of a table over the named link. Its State is empty if there is none.
 func handoverOf(ctx context.Context, c *links.Client, table, name string) (handover.Handover, error) {
 	rows, err := c.Records(ctx, handover.Table)
 	for _, r := range rows {
@@ -262,7 +266,7 @@ func handoverOf(ctx context.Context, c *links.Client, table, name string) (hando
 	return handover.Handover{}, err
 }
 
-// handOver deletes the rows of all parts that are still here, in one block.
+// handOver deletes, in one block, the rows of all parts that are still in the old ledger.
 func (j *job) handOver(ctx context.Context) error {
 	var calls []links.Call
 	var names []string
@@ -309,14 +313,14 @@ type side struct {
 	link string
 }
 
-// How long a split waits for a proof of a block, and how often it asks. A node of a network has that a little
-// later than the block.
+// How long a split waits for the proof of a block, and how often it polls. A network node has the proof a
+// little later than the block.
 const (
 	proofWait  = 30 * time.Second
 	proofPause = 50 * time.Millisecond
 )
 
-// prove returns a call for one side of a handover, with the proof of what the other has noted.
+// prove returns a call for one side of a handover, with the proof of the other side's handover record.
 func (j *job) prove(ctx context.Context, function string, to, from side) (links.Call, error) {
 	l, err := to.Link(ctx, to.link)
 	if err != nil {

@@ -31,9 +31,9 @@ var ErrTooLarge = errors.New("the query's result is too large")
 // Database is a pool of connections. It is safe for concurrent use.
 type Database struct {
 	*sql.DB
-	Name string // "sqlite:FILE" or "postgres://HOST/DATABASE", for people and for ledgers
+	Name string // "sqlite:FILE" or "postgres://HOST/DATABASE"; safe to show and store
 
-	mark string // of a parameter
+	paramPrefix string // "?" or "$"
 }
 
 // IsFile reports whether an address is the path of a file.
@@ -45,10 +45,10 @@ func Open(address, password string) (*Database, error) {
 	if IsFile(address) {
 		escaped := strings.ReplaceAll(url.QueryEscape(address), "+", "%20")
 		db, err := driver.Open("file:" + escaped + "?mode=rw&_pragma=busy_timeout(5000)&modeof=" + escaped)
-		return &Database{DB: db, Name: "sqlite:" + filepath.Base(address), mark: "?"}, err
+		return &Database{DB: db, Name: "sqlite:" + filepath.Base(address), paramPrefix: "?"}, err
 	}
 
-	u, err := url.Parse(address) // whose error would repeat the password
+	u, err := url.Parse(address) // this error would reveal the password
 	if err != nil || u.Scheme != "postgres" && u.Scheme != "postgresql" {
 		return nil, errors.New("a database must be the path of an SQLite file, or postgres://USER@HOST/DATABASE")
 	}
@@ -64,14 +64,14 @@ func Open(address, password string) (*Database, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Database{DB: sql.OpenDB(connector), Name: "postgres://" + u.Host + u.Path, mark: "$"}, nil
+	return &Database{DB: sql.OpenDB(connector), Name: "postgres://" + u.Host + u.Path, paramPrefix: "$"}, nil
 }
 
-// Parameter returns how a statement names its n-th parameter, counted from 1.
-func (d *Database) Parameter(n int) string { return d.mark + strconv.Itoa(n) }
+// Parameter returns the placeholder for a statement's n-th parameter, counted from 1.
+func (d *Database) Parameter(n int) string { return d.paramPrefix + strconv.Itoa(n) }
 
-// Result is the answer to a query. A value is nil, a bool, a json.Number with all its digits, a string or a
-// []byte. Dates and times are strings as in RFC 3339.
+// Result holds the rows of a query. A value is nil, a bool, a json.Number with all its digits, a string or a
+// []byte. Dates and times are RFC 3339 strings.
 type Result struct {
 	Columns []string
 	Rows    [][]any
@@ -141,7 +141,7 @@ func normalizeValue(v any, typeName string) any {
 			return v.Format(time.DateOnly)
 		}
 		return v.UTC().Format(time.RFC3339Nano)
-	case []byte: // the driver of PostgreSQL leaves as bytes what it does not know
+	case []byte: // the PostgreSQL driver returns unknown types as bytes
 		switch {
 		case typeName == "NUMERIC" && json.Valid(v):
 			return json.Number(v)
@@ -167,9 +167,9 @@ func sizeOf(v any) int {
 // IsDataError reports whether an error was caused by the values of a statement, so that a retry would fail
 // again.
 func IsDataError(err error) bool {
-	if said := pq.As(err); said != nil {
+	if pqErr := pq.As(err); pqErr != nil {
 		const badData, brokenConstraint, pastLimit, raised = "22", "23", "54", "P0"
-		class := said.Code.Class()
+		class := pqErr.Code.Class()
 		return class == badData || class == brokenConstraint || class == pastLimit || class == raised
 	}
 	return errors.Is(err, ErrTooLarge) || errors.Is(err, sqlite3.CONSTRAINT) ||

@@ -18,9 +18,9 @@ func main() {
 		os.Exit(2)
 	}
 
-	signal.Ignore(os.Interrupt) // it is for aergo to end, and then for this
-	runtime.GOMAXPROCS(1)       // aergo starts one for each call that runs at the same time
-	debug.SetGCPercent(400)     // little outlives a job
+	signal.Ignore(os.Interrupt) // aergo handles interrupts, and then ends this process
+	runtime.GOMAXPROCS(1)       // aergo starts one process for each concurrent call
+	debug.SetGCPercent(400)     // little memory outlives a job
 
 	if err := machine.Serve(os.Stdin, os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "aergo-evm:", err)

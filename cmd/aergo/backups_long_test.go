@@ -20,9 +20,9 @@ import (
 
 var backups = flag.Duration("backups", 15*time.Second, "how long TestLongBackups takes a backup each second")
 
-// TestLongBackups takes a backup each second while others put rows, count, commit and collect garbage as fast
-// as they can. Every backup is restored: it is sound, verifies, and has all that was acknowledged before it
-// began.
+// TestLongBackups takes a backup each second while other processes put rows, increment counters, commit and
+// collect garbage as fast as they can. Every backup is then restored. It must pass fsck and verify, and
+// contain every change that was acknowledged before the backup began.
 //
 //	go test -tags long -v -timeout 2h -run TestLongBackups ./cmd/aergo -backups 10m
 func TestLongBackups(t *testing.T) {
@@ -64,7 +64,7 @@ func TestLongBackups(t *testing.T) {
 	})
 	type taken struct {
 		file       string
-		rows, adds int64 // that were there before
+		rows, adds int64 // acknowledged before the backup
 	}
 	var all []taken
 	second := time.NewTicker(time.Second)

@@ -11,12 +11,13 @@ const (
 	bulkChart = "commands.svg"
 )
 
-// bulkJob is one or more operations in a row, which are compared with a peer's by processor time.
+// bulkJob is an operation, or a sequence of operations, whose processor time is compared with that of a peer
+// program.
 type bulkJob struct {
 	name       string
 	peer       string
-	target     float64  // for the peer's time over aergo's
-	operations []string // nil if the name is the only operation
+	target     float64  // minimum for the peer's time divided by aergo's
+	operations []string // nil if name is itself the operation
 }
 
 func bulkJobs() []bulkJob {
@@ -30,8 +31,8 @@ func bulkJobs() []bulkJob {
 		{"change and commit 100k, scattered", "dolt", 2, []string{"apply 100k", "commit of 100k"}},
 		{mergeName(contiguous, 100_000), "dolt", 3, nil},
 		{mergeName(scattered, 100_000), "dolt", 2, nil},
-		{mergeName(clashing, 10_000), "dolt", 1.2, nil},
-		{mergeName(clashing, 100_000), "dolt", 1.2, nil},
+		{mergeName(conflictingSides, 10_000), "dolt", 1.2, nil},
+		{mergeName(conflictingSides, 100_000), "dolt", 1.2, nil},
 		{opFileStatus, "git", 0.8, nil},
 		{opFileSync, "git", 3, nil},
 	}
@@ -41,13 +42,13 @@ func bulkJobs() []bulkJob {
 func (r *report) costOf(job bulkJob, program string) (sum cost) {
 	for _, l := range r.lines {
 		if l.rows == bulkRows && (l.operation == job.name || slices.Contains(job.operations, l.operation)) {
-			sum = sum.then(l.took[program])
+			sum = sum.plus(l.took[program])
 		}
 	}
 	return sum
 }
 
-// hasBulk reports whether the bulk jobs were measured beside Dolt.
+// hasBulk reports whether the bulk jobs were measured with both aergo and Dolt.
 func (r *report) hasBulk() bool { return r.dolt.binary != "" && slices.Contains(r.sizes(), bulkRows) }
 
 func (r *report) writeBulk(out *bytes.Buffer) {
@@ -69,9 +70,9 @@ no versions and sign nothing. A wide row has twelve columns of about 600 bytes t
 			met = "**no**"
 		}
 		fmt.Fprintf(out, "| %s | %s | %s | %s | %s | %s | %s | %g | %s | %s | %s |\n", job.name,
-			number(millis(ours.cpu)), number(mebi(ours.rssBytes)), job.peer, number(millis(theirs.cpu)), number(mebi(theirs.rssBytes)),
+			formatFigure(millis(ours.cpu)), formatFigure(mebi(ours.rssBytes)), job.peer, formatFigure(millis(theirs.cpu)), formatFigure(mebi(theirs.rssBytes)),
 			ratio(theirs.cpu, ours.cpu), job.target, met,
-			number(millis(r.costOf(job, "duckdb").cpu)), number(millis(r.costOf(job, "sqlite3").cpu)))
+			formatFigure(millis(r.costOf(job, "duckdb").cpu)), formatFigure(millis(r.costOf(job, "sqlite3").cpu)))
 	}
 }
 

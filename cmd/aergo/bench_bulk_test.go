@@ -19,10 +19,10 @@ const (
 	narrowColumns = "id int NOT NULL PRIMARY KEY, name varchar(200), city varchar(200), amount decimal(14,2), note varchar(200)"
 )
 
-// findDatabases returns those of DuckDB and SQLite that are in PATH. They keep no versions, so they show what
-// a job costs without any.
-func (w *whole) findDatabases() (found []tool) {
-	home := w.fresh()
+// findDatabases returns DuckDB and SQLite, if they are in PATH. They keep no versions, so they show the cost
+// of a job without versioning.
+func (w *benchEnv) findDatabases() (found []tool) {
+	home := w.newFolder()
 	w.write(filepath.Join(home, ".duckdbrc"), func(f *os.File) error {
 		_, err := f.WriteString("SET autoinstall_known_extensions = false;\n")
 		return err
@@ -41,14 +41,14 @@ func loadCommand(database tool, table, columns, csv string) []string {
 	if database.name == "duckdb" {
 		return []string{"file.db", create + " COPY " + table + " FROM '" + csv + "' (HEADER)"}
 	}
-	// Only a key of the type "integer" becomes the key of SQLite's tree.
+	// SQLite uses a primary key as the rowid only if its type is exactly "integer".
 	return []string{"file.db", strings.Replace(create, "id int ", "id integer ", 1), ".import --csv --skip 1 " + csv + " " + table}
 }
 
 // inFreshFolders measures commands that fill an empty folder. The commands of setup run first, unmeasured.
 func (t *tableBench) inFreshFolders(with tool, setup, command []string) (took []cost) {
 	for range t.runs {
-		folder := t.fresh()
+		folder := t.newFolder()
 		if setup != nil {
 			t.run(with, folder, setup...)
 		}
@@ -69,9 +69,9 @@ func (t *tableBench) databaseCopies() {
 		if database.name == "duckdb" {
 			export = []string{"file.db", "COPY t TO '" + out + "' (HEADER)"}
 		}
-		folder := t.fresh()
+		folder := t.newFolder()
 		t.run(database, folder, load...)
-		t.add(database.name, "export", t.repeat(database, folder, t.runs, same(export...)))
+		t.add(database.name, "export", t.repeat(database, folder, t.runs, fixedArgs(export...)))
 		t.remove(folder)
 	}
 	t.remove(out)
@@ -95,11 +95,11 @@ func (t *tableBench) wideImports() {
 // fileEdits measures status and sync after the last cell of a working file was edited. The command add starts
 // tracking the file t.csv, and sync commits it.
 func (t *tableBench) fileEdits(with tool, add, sync []string) {
-	folder := t.fresh()
+	folder := t.newFolder()
 	file := filepath.Join(folder, "t.csv")
 	t.copyFile(file, t.csv)
-	// Both programs read a file again if it is as young as their record of it, and git tells only seconds
-	// apart. So the edits are dated an hour back, and a minute from each other.
+	// Both programs reread a file that is as recent as their record of it, and git compares only whole
+	// seconds. The edits are therefore dated an hour back, and a minute apart.
 	edited := time.Now().Add(-time.Hour)
 	age := func() {
 		edited = edited.Add(time.Minute)
@@ -115,7 +115,7 @@ func (t *tableBench) fileEdits(with tool, add, sync []string) {
 		t.setLastCharacter(file, byte('A'+run))
 		age()
 		status = append(status, t.run(with, folder, "status"))
-		synced = append(synced, t.storing(with, folder, sync...))
+		synced = append(synced, t.runStoring(with, folder, sync...))
 	}
 	t.add(with.name, opFileStatus, status)
 	t.add(with.name, opFileSync, synced)
@@ -127,6 +127,6 @@ func (t *tableBench) setLastCharacter(path string, c byte) {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	must.Do(t.b, err)
 	defer f.Close()
-	_, err = f.WriteAt([]byte{c}, t.weigh(path)-2)
+	_, err = f.WriteAt([]byte{c}, t.diskUsage(path)-2)
 	must.Do(t.b, err)
 }

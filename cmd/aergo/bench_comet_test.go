@@ -20,34 +20,35 @@ import (
 )
 
 const (
-	cometProgram = "github.com/cometbft/cometbft/cmd/cometbft@v0.40.0"
-	cometStarts  = time.Minute // at most, until all nodes have a block
+	cometProgram      = "github.com/cometbft/cometbft/cmd/cometbft@v0.40.0"
+	cometStartTimeout = time.Minute // time limit for all nodes to have a block
 )
 
-// cometSettings are what a network of CometBFT is configured with, beside its defaults.
+// cometSettings is a configuration of CometBFT that overrides its defaults.
 type cometSettings struct {
 	name   string
 	config string // TOML
 }
 
-// cometRoom lets the mempool hold all that a load has under way. A full one drops transactions
-// that it has answered for.
-const cometRoom = `
+// cometMempoolConfig makes the mempool large enough for all transactions that a load has in flight. A full
+// mempool drops transactions that it has already acknowledged.
+const cometMempoolConfig = `
 [mempool]
 size = 50000
 cache_size = 100000
 `
 
-// cometDefaults are the settings that `cometbft testnet` writes, but for that room: a block a second.
+// cometDefaults returns the settings that `cometbft testnet` writes, which make a block each second, but with
+// the larger mempool.
 func cometDefaults() cometSettings {
-	return cometSettings{name: "CometBFT, defaults", config: cometRoom}
+	return cometSettings{name: "CometBFT, defaults", config: cometMempoolConfig}
 }
 
-// cometTuned are the settings that were best for CometBFT of those tried. The next block begins
-// when there is something for it, what is new is passed on at once and in large packets, and
-// nothing is indexed or kept that only queries need. What it syncs to disk is as by default.
+// cometTuned returns the fastest settings for CometBFT that were found. A block begins as soon as there are
+// transactions, messages are gossiped without delay and in large packets, and nothing is indexed or stored
+// only for queries. The syncing to disk is unchanged.
 func cometTuned() cometSettings {
-	return cometSettings{name: "CometBFT, tuned", config: cometRoom + `
+	return cometSettings{name: "CometBFT, tuned", config: cometMempoolConfig + `
 [consensus]
 timeout_commit = "0s"
 skip_timeout_commit = true
@@ -65,22 +66,22 @@ discard_abci_responses = true
 `}
 }
 
-// comet is a network of CometBFT with its key-value application, a process for each validator,
-// all on the loopback. It is a contestant.
+// comet is a network of CometBFT with its key-value application, with one process for each validator, on the
+// loopback. It implements contestant.
 type comet struct {
 	settings cometSettings
 	nodes    []cometNode
 
-	mu        sync.Mutex
-	blocks    []cometBlock
-	broken    error         // why there are no more
-	announced chan struct{} // closed, and replaced, with each block
+	mu       sync.Mutex
+	blocks   []cometBlock
+	err      error         // why no more blocks will arrive
+	newBlock chan struct{} // closed and replaced at each block
 }
 
 // cometBlock is a block that the first node has committed: it is final, and executed.
 type cometBlock struct {
 	height    uint64
-	count     int // of transactions
+	count     int // number of transactions
 	committed time.Time
 }
 
@@ -90,8 +91,8 @@ type cometNode struct {
 	stop    func()
 }
 
-// buildComet builds the program, unless AERGO_COMETBFT names it, and returns its path. The first time that
-// takes minutes.
+// buildComet returns the path in AERGO_COMETBFT, or else builds CometBFT and returns its path. The first
+// build takes minutes.
 func buildComet(b *testing.B) string {
 	if program := os.Getenv("AERGO_COMETBFT"); program != "" {
 		return program
@@ -99,7 +100,7 @@ func buildComet(b *testing.B) string {
 
 	folder := b.TempDir()
 	cmd := exec.CommandContext(b.Context(), "go", "install", cometProgram)
-	cmd.Dir = folder // outside of this module
+	cmd.Dir = folder // outside this module
 	cmd.Env = append(os.Environ(), "GOBIN="+folder)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		b.Fatalf("build of CometBFT: %v\n%s", err, out)
@@ -107,8 +108,8 @@ func buildComet(b *testing.B) string {
 	return filepath.Join(folder, "cometbft")
 }
 
-// startComet starts a network of so many validators, and returns when each has a block. The
-// network ends with the benchmark, or with its process, whatever ends that.
+// startComet starts a network with the given number of validators, and returns when each has a block. The
+// network stops when the benchmark ends, or when its process dies for any reason.
 func startComet(b *testing.B, program string, validators int, settings cometSettings) *comet {
 	folder := b.TempDir()
 	run := func(args ...string) string {
@@ -130,18 +131,18 @@ func startComet(b *testing.B, program string, validators int, settings cometSett
 	for i := range validators {
 		peers = append(peers, run("show-node-id", "--home", home(i))+"@"+ports[i])
 	}
-	c := &comet{settings: settings, announced: make(chan struct{})}
+	c := &comet{settings: settings, newBlock: make(chan struct{})}
 	for i := range validators {
 		n := cometNode{at: ports[validators+i]}
-		n.process, n.stop = startBound(b, filepath.Join(home(i), "log"), program, "start", "--home", home(i),
+		n.process, n.stop = startSupervised(b, filepath.Join(home(i), "log"), program, "start", "--home", home(i),
 			"--proxy_app", "persistent_kvstore", "--log_level", "error", "--p2p.pex=false",
 			"--p2p.laddr", "tcp://"+ports[i], "--p2p.persistent_peers", strings.Join(peers, ","), "--rpc.laddr", "tcp://"+n.at)
 		c.nodes = append(c.nodes, n)
 	}
-	ctx, stop := context.WithTimeout(b.Context(), cometStarts)
+	ctx, stop := context.WithTimeout(b.Context(), cometStartTimeout)
 	defer stop()
 	for i, n := range c.nodes {
-		if err := n.started(ctx); err != nil {
+		if err := n.awaitFirstBlock(ctx); err != nil {
 			log, _ := os.ReadFile(filepath.Join(home(i), "log"))
 			b.Fatalf("node %d of CometBFT: %v\n%s", i, err, log)
 		}
@@ -152,7 +153,7 @@ func startComet(b *testing.B, program string, validators int, settings cometSett
 	return c
 }
 
-// freePorts returns so many HOST:PORT on the loopback that nobody listens at.
+// freePorts returns n unused loopback addresses of the form HOST:PORT.
 func freePorts(b *testing.B, n int) []string {
 	var all []string
 	for range n {
@@ -160,16 +161,16 @@ func freePorts(b *testing.B, n int) []string {
 		if err != nil {
 			b.Fatal(err)
 		}
-		defer l.Close() // after the last one is found, so that none is found twice
+		defer l.Close() // held until the end, so that no port repeats
 		all = append(all, l.Addr().String())
 	}
 	return all
 }
 
-// startBound starts a program that outlives neither the benchmark nor this process, and returns
-// its process id and what stops it earlier. A shell waits until its input ends, which it does
-// when this process dies in whatever way, and kills the program.
-func startBound(b *testing.B, log string, program ...string) (process int, stop func()) {
+// startSupervised starts a program that outlives neither the benchmark nor this process. It returns the
+// program's process ID and a function that stops it earlier. A shell kills the program when the shell's input
+// is closed, which happens however this process dies.
+func startSupervised(b *testing.B, log string, program ...string) (process int, stop func()) {
 	cmd := exec.Command("sh",
 		append([]string{"-c", `log=$1; shift; "$@" >"$log" 2>&1 & echo $!; read -r _; kill -9 $!; wait`, "sh", log}, program...)...)
 	in, err := cmd.StdinPipe()
@@ -199,15 +200,15 @@ func startBound(b *testing.B, log string, program ...string) (process int, stop 
 	return process, stop
 }
 
-// started waits until a node has a block.
-func (n cometNode) started(ctx context.Context) error {
+// awaitFirstBlock waits until the node has a block.
+func (n cometNode) awaitFirstBlock(ctx context.Context) error {
 	for {
 		height, err := n.height(ctx)
 		if err == nil && height > 0 {
 			return nil
 		}
 		if waitUntil(ctx, time.Now().Add(50*time.Millisecond)) != nil {
-			return fmt.Errorf("no block after %s: %w", cometStarts, errors.Join(err, ctx.Err()))
+			return fmt.Errorf("no block after %s: %w", cometStartTimeout, errors.Join(err, ctx.Err()))
 		}
 	}
 }
@@ -222,7 +223,7 @@ func (n cometNode) height(ctx context.Context) (uint64, error) {
 	return status.Sync.Height, err
 }
 
-// observe notes when the first node commits a block.
+// observe subscribes to the first node's events, and records each block with the time of its commit.
 func (c *comet) observe(b *testing.B) error {
 	events, err := dialComet(b.Context(), c.nodes[0].at)
 	if err != nil {
@@ -246,12 +247,12 @@ func (c *comet) observe(b *testing.B) error {
 			err := events.receive(b.Context(), &event)
 			now := time.Now()
 			c.mu.Lock()
-			c.broken = err
+			c.err = err
 			if v := event.Data.Value; err == nil {
 				c.blocks = append(c.blocks, cometBlock{height: v.Height, count: v.Count, committed: now})
 			}
-			close(c.announced)
-			c.announced = make(chan struct{})
+			close(c.newBlock)
+			c.newBlock = make(chan struct{})
 			c.mu.Unlock()
 			if err != nil {
 				return
@@ -261,7 +262,7 @@ func (c *comet) observe(b *testing.B) error {
 	return nil
 }
 
-// Stop ends all processes.
+// Stop kills all validators.
 func (c *comet) Stop() {
 	for _, n := range c.nodes {
 		n.stop()
@@ -290,8 +291,8 @@ func (c *comet) Dial(ctx context.Context, client int) (submitter, error) {
 // cometClient submits transactions of the form key=value.
 type cometClient struct{ *cometConn }
 
-// Submit returns when the node has checked the transactions and put them into its mempool. Each
-// has a request of its own.
+// Submit returns when the node has checked the transactions and put them into its mempool. Each transaction
+// is a separate request.
 func (c cometClient) Submit(ctx context.Context, rows []networkRow) error {
 	for _, r := range rows {
 		if err := c.submit(ctx, r); err != nil {
@@ -316,7 +317,7 @@ func (c cometClient) submit(ctx context.Context, r networkRow) error {
 }
 
 func (c *comet) Final(ctx context.Context, above uint64) ([]finalBlock, error) {
-	committed, err := c.committed(ctx, above)
+	committed, err := c.awaitBlocks(ctx, above)
 	if err != nil {
 		return nil, err
 	}
@@ -333,26 +334,26 @@ func (c *comet) Final(ctx context.Context, above uint64) ([]finalBlock, error) {
 	return blocks, nil
 }
 
-// committed waits for blocks above a height.
-func (c *comet) committed(ctx context.Context, above uint64) ([]cometBlock, error) {
+// awaitBlocks waits until there are committed blocks above the given height, and returns them.
+func (c *comet) awaitBlocks(ctx context.Context, above uint64) ([]cometBlock, error) {
 	for {
 		c.mu.Lock()
-		announced, broken := c.announced, c.broken
+		newBlock, err := c.newBlock, c.err
 		first, _ := slices.BinarySearchFunc(c.blocks, above+1, func(b cometBlock, height uint64) int { return cmp.Compare(b.height, height) })
 		found := slices.Clone(c.blocks[first:])
 		c.mu.Unlock()
-		if len(found) > 0 || broken != nil {
-			return found, broken
+		if len(found) > 0 || err != nil {
+			return found, err
 		}
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
-		case <-announced:
+		case <-newBlock:
 		}
 	}
 }
 
-// keys fetches the keys of a block.
+// keys fetches the keys of the transactions in the block at height.
 func (c *comet) keys(ctx context.Context, height uint64) ([]string, error) {
 	var found struct {
 		Block struct {

@@ -17,10 +17,10 @@ import (
 	"time"
 )
 
-// A node of CometBFT answers JSON-RPC through a websocket (RFC 6455), which costs it less than a
-// request of HTTP for each transaction. What a client needs of that protocol is below.
+// A CometBFT node serves JSON-RPC over a websocket (RFC 6455), which costs it less than an HTTP request for
+// each transaction. This file implements the parts of that protocol that a client needs.
 
-// cometCall is a request, and cometReply what a node answers, or tells a subscriber.
+// cometCall is a JSON-RPC request to a CometBFT node.
 type cometCall struct {
 	Version string         `json:"jsonrpc"`
 	ID      int            `json:"id"`
@@ -28,6 +28,7 @@ type cometCall struct {
 	Params  map[string]any `json:"params"`
 }
 
+// cometReply is a node's response to a request, or an event for a subscriber.
 type cometReply struct {
 	Result json.RawMessage `json:"result"`
 	Error  *struct {
@@ -36,7 +37,8 @@ type cometReply struct {
 	} `json:"error"`
 }
 
-// getComet asks the node at HOST:PORT for something that is asked for rarely, by plain HTTP.
+// getComet sends a plain HTTP request to the node at HOST:PORT, and decodes the reply into result. It is for
+// infrequent requests.
 func getComet(ctx context.Context, at, what string, result any) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+at+"/"+what, nil)
 	if err != nil {
@@ -54,7 +56,7 @@ func getComet(ctx context.Context, at, what string, result any) error {
 	return readComet(text, result)
 }
 
-// cometConn is a connection to a node, for one goroutine at a time.
+// cometConn is a websocket connection to a node. It is not safe for concurrent use.
 type cometConn struct {
 	conn net.Conn
 	in   *bufio.Reader
@@ -99,7 +101,7 @@ func (c *cometConn) upgrade(at string) error {
 
 func (c *cometConn) Close() error { return c.conn.Close() }
 
-// call asks a node for something and waits for the answer.
+// call sends a request and decodes the reply into result.
 func (c *cometConn) call(ctx context.Context, method string, params map[string]any, result any) error {
 	if err := c.send(method, params); err != nil {
 		return err
@@ -115,7 +117,7 @@ func (c *cometConn) send(method string, params map[string]any) error {
 	return c.write(opText, text)
 }
 
-// receive waits for the next thing that the node says.
+// receive waits for the node's next message and decodes it into result.
 func (c *cometConn) receive(ctx context.Context, result any) error {
 	stop := context.AfterFunc(ctx, func() { _ = c.conn.SetReadDeadline(time.Unix(1, 0)) })
 	defer stop()
@@ -126,7 +128,7 @@ func (c *cometConn) receive(ctx context.Context, result any) error {
 	return readComet(text, result)
 }
 
-// readComet reads the result in a reply.
+// readComet decodes a reply into result. It returns errBusy if the node's mempool is full.
 func readComet(text []byte, result any) error {
 	var reply cometReply
 	if err := json.Unmarshal(text, &reply); err != nil {
@@ -145,11 +147,11 @@ const (
 	opText, opClose, opPing, opPong = 1, 8, 9, 10
 
 	frameEnds, frameMasked = 0x80, 0x80
-	length16               = 126 // the length follows in 2 bytes, and after 127 in 8
+	length16               = 126 // a 2-byte length follows; after 127, an 8-byte length
 )
 
-// write sends a message of less than 64 KiB. A client has to mask what it sends; a mask of zeros changes
-// nothing.
+// write sends a message of less than 64 KiB. A client must mask its frames, so it uses a mask of zeros, which
+// leaves the payload unchanged.
 func (c *cometConn) write(op byte, payload []byte) error {
 	frame := []byte{frameEnds | op}
 	if n := len(payload); n < length16 {
@@ -162,7 +164,7 @@ func (c *cometConn) write(op byte, payload []byte) error {
 	return err
 }
 
-// read returns the next message, and answers pings before it.
+// read returns the next message, and answers any pings that precede it.
 func (c *cometConn) read() ([]byte, error) {
 	var message bytes.Buffer
 	for {
@@ -173,7 +175,7 @@ func (c *cometConn) read() ([]byte, error) {
 		length := int64(head[1])
 		if length >= length16 {
 			long := make([]byte, 8)
-			field := long // of 8 bytes, or of 2
+			field := long // 8 bytes, or the last 2
 			if length == length16 {
 				field = long[6:]
 			}

@@ -29,9 +29,9 @@ const (
 	loadTime    = 3 * time.Second
 )
 
-// raw measures what a bare libp2p stream carries on the loopback, with the transport that the
-// daemon uses. It is measured at both ends of a run, and the better of both counts.
-func (d *servedBench) raw() {
+// measureRawStream measures the throughput of a bare libp2p stream on the loopback, with the daemon's
+// transport. It is called at the start and at the end of a run, and the report keeps the higher rate.
+func (d *daemonBench) measureRawStream() {
 	server, client := d.host("127.0.0.1:0"), d.host()
 	defer server.Close()
 	defer client.Close()
@@ -44,40 +44,40 @@ func (d *servedBench) raw() {
 		}
 	})
 	s, _, err := client.Open(d.b.Context(), server.Addresses()[0], rawProtocol)
-	d.fail(err)
+	d.check(err)
 	defer s.Reset()
 	block := make([]byte, 256<<10)
 	began := time.Now()
 	_, err = io.CopyBuffer(onlyWriter{io.Discard}, io.LimitReader(s, rawBytes), block)
-	d.fail(err)
+	d.check(err)
 	d.report.rawRate = max(d.report.rawRate, rawBytes/time.Since(began).Seconds())
 }
 
-func (d *servedBench) host(listen ...string) *peer.Host {
+func (d *daemonBench) host(listen ...string) *peer.Host {
 	id, err := peer.NewIdentity(nil)
-	d.fail(err)
+	d.check(err)
 	h, err := peer.New(peer.Options{Identity: id, Listen: listen, Known: peer.OpenKnownPeers(memfs.New(), "known")})
-	d.fail(err)
+	d.check(err)
 	return h
 }
 
-// load measures reads under load, through the socket of the daemon and through its gateway,
-// and what moving all objects of the repository takes without looking at them.
-func (d *servedBench) load() {
+// measureLoad measures concurrent reads through the daemon's socket and through its gateway, and the rate at
+// which the repository's objects are transferred when they are not executed.
+func (d *daemonBench) measureLoad() {
 	for _, clients := range []int{1, 8, 64} {
-		d.report.loads = append(d.report.loads, d.reads("RPC", clients, d.byRPC), d.reads("HTTP", clients, d.byHTTP))
+		d.report.loads = append(d.report.loads, d.measureReads("RPC", clients, d.dialRPC), d.measureReads("HTTP", clients, d.dialHTTP))
 	}
 	for range d.runs {
-		d.report.movedRate = max(d.report.movedRate, d.moved())
+		d.report.movedRate = max(d.report.movedRate, d.measureTransferRate())
 	}
 }
 
 // reader reads a row by its key.
 type reader func(key string) error
 
-// reads has so many clients get rows at random, each with a connection of its own and one call
-// at a time.
-func (d *servedBench) reads(through string, clients int, connect func() (read reader, end func())) loadFigures {
+// measureReads has the given number of clients read random rows. Each client has its own connection and makes
+// one call at a time.
+func (d *daemonBench) measureReads(through string, clients int, connect func() (read reader, end func())) loadFigures {
 	var all []time.Duration
 	var mu sync.Mutex
 	var running sync.WaitGroup
@@ -116,20 +116,20 @@ func (d *servedBench) reads(through string, clients int, connect func() (read re
 	}
 }
 
-// byRPC connects to the socket of the daemon.
-func (d *servedBench) byRPC() (reader, func()) {
-	caller := rpc.Caller{Home: filepath.Join(d.whole.folder, "home"), Folder: d.served, Verb: "get"}
+// dialRPC connects to the daemon's socket.
+func (d *daemonBench) dialRPC() (reader, func()) {
+	caller := rpc.Caller{Home: filepath.Join(d.benchEnv.folder, "home"), Folder: d.served, Verb: "get"}
 	c, err := rpc.Dial(d.b.Context(), filepath.Join(d.served, rpc.RepositoryFolder), caller, rpc.Notes{})
-	d.fail(err)
+	d.check(err)
 	return func(key string) error {
 		_, err := c.Get(d.b.Context(), "t", key, "")
 		return err
 	}, func() { _ = c.Close() }
 }
 
-// byHTTP connects to the gateway. Who is told that it is busy asks again, and waits that much
-// longer.
-func (d *servedBench) byHTTP() (reader, func()) {
+// dialHTTP connects to the gateway. A read that is refused as busy is retried, and the retries count towards
+// its latency.
+func (d *daemonBench) dialHTTP() (reader, func()) {
 	c := &http.Client{Transport: &http.Transport{}}
 	return func(key string) error {
 		for {
@@ -147,7 +147,7 @@ func (d *servedBench) byHTTP() (reader, func()) {
 	}, c.CloseIdleConnections
 }
 
-func (d *servedBench) getRow(c *http.Client, key string) (status int, err error) {
+func (d *daemonBench) getRow(c *http.Client, key string) (status int, err error) {
 	resp, err := c.Get(d.gateway + "/api/v1/repositories/" + servedName + "/-/get?table=t&key=" + key)
 	if err != nil {
 		return 0, err
@@ -157,29 +157,29 @@ func (d *servedBench) getRow(c *http.Client, key string) (status int, err error)
 	return resp.StatusCode, err
 }
 
-// moved brings all that a clone asks for to this machine, with right hashes and not looked at
-// any further, and returns how many plain bytes came each second.
-func (d *servedBench) moved() float64 {
+// measureTransferRate downloads all objects that a clone needs and checks only their hashes. It returns the
+// rate in uncompressed bytes per second.
+func (d *daemonBench) measureTransferRate() float64 {
 	h := d.host()
 	defer h.Close()
 	to, err := peer.ParseAddress("aergo://" + d.at + "/" + servedName)
-	d.fail(err)
+	d.check(err)
 	c, err := transfer.Open(d.b.Context(), func(ctx context.Context) (transfer.Stream, error) {
 		s, _, err := h.Open(ctx, to, transfer.Protocol)
 		return s, err
-	}, servedName, transfer.ClientOptions{Spool: osfs.New(d.fresh())})
-	d.fail(err)
+	}, servedName, transfer.ClientOptions{Spool: osfs.New(d.newFolder())})
+	d.check(err)
 	defer c.Close()
 	refs, err := c.Refs(d.b.Context())
-	d.fail(err)
+	d.check(err)
 	source, ok := c.Objects().(repo.Gatherer)
 	if !ok {
 		d.b.Fatal("a remote repository that gathers nothing")
 	}
 	began := time.Now()
-	d.fail(source.Gather(d.b.Context(), repo.Walk{
+	d.check(source.Gather(d.b.Context(), repo.Walk{
 		Heads: []object.Hash{refs.Branches[0].Head}, Rebuilt: true,
 		Known: func(context.Context, object.Hash) (bool, error) { return false, nil },
 	}))
-	return float64(d.report.clone.moved) / time.Since(began).Seconds()
+	return float64(d.report.clone.transferred) / time.Since(began).Seconds()
 }

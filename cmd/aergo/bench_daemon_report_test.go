@@ -10,34 +10,34 @@ import (
 	"time"
 )
 
-// daemonReport is the page about the network.
+// daemonReport collects the results of BenchmarkDaemon and writes them as a Markdown page.
 type daemonReport struct {
 	rows   int
-	load   string // when the run began
-	memory string // of the daemon, the largest resident set
+	load   string // load average at the start of the run
+	memory string // the daemon's peak resident set
 	lines  []*networkLine
 	loads  []loadFigures
 
-	clone, csv         weight // of all that a clone has, and of the rows in it
-	change, operations weight // of what a push brings, and of the changes in it
+	clone, csv         objectSizes // a clone's objects; its rows as CSV
+	change, operations objectSizes // a push's objects; its changes as JSON lines
 
-	rawRate, movedRate float64 // bytes a second
+	rawRate, movedRate float64 // bytes per second
 }
 
-// networkLine is an operation over the network, by tool.
+// networkLine holds the measurements of one network operation, by tool.
 type networkLine struct {
 	operation string
 	took      map[string]cost
 	wireBytes map[string]int64
 }
 
-// loadFigures is what so many clients see.
+// loadFigures holds the throughput and latencies that a number of concurrent clients see.
 type loadFigures struct {
 	through            string
 	clients            int
 	perSecond          float64
 	median, p99, worst time.Duration
-	refused            int64 // and asked again
+	refused            int64 // reads that were refused and retried
 }
 
 func newDaemonReport(n int) *daemonReport { return &daemonReport{rows: n, load: loadAverage()} }
@@ -110,10 +110,10 @@ every signature, and every transaction executed again. Without --verify a clone 
 		priority())
 }
 
-// priority says how this process, and with it all that it starts, is scheduled.
+// priority describes the scheduling priority of this process, which its child processes inherit.
 func priority() string {
 	_, rest, _ := strings.Cut(firstLine("/proc/self/stat"), ") ")
-	fields := strings.Fields(rest) // from the third on
+	fields := strings.Fields(rest) // starts with field 3 of stat
 	const nice, policy = 19 - 3, 41 - 3
 	switch {
 	case len(fields) <= policy:
@@ -130,8 +130,8 @@ func (r *daemonReport) network(out *bytes.Buffer) {
 	out.WriteString("\n## Time\n\n| operation | aergo ms | cpu ms | MiB | git ms | aergo/git |\n|---|--:|--:|--:|--:|--:|\n")
 	for _, l := range r.lines {
 		aergo, git := l.took["aergo"], l.took["git"]
-		fmt.Fprintf(out, "| %s | %s | %s | %s | %s | %s |\n", l.operation, number(millis(aergo.wall)), number(millis(aergo.cpu)),
-			number(mebi(aergo.rssBytes)), number(millis(git.wall)), ratio(aergo.wall, git.wall))
+		fmt.Fprintf(out, "| %s | %s | %s | %s | %s | %s |\n", l.operation, formatFigure(millis(aergo.wall)), formatFigure(millis(aergo.cpu)),
+			formatFigure(mebi(aergo.rssBytes)), formatFigure(millis(git.wall)), ratio(aergo.wall, git.wall))
 	}
 	fmt.Fprintf(out, "\nProcessor time and memory are the client's. The daemon's largest resident set was %s.\n", r.memory)
 }
@@ -158,7 +158,7 @@ The same without a network, compressed with zstd at its default level as one str
 `)
 	for _, l := range []struct {
 		what      string
-		w         weight
+		w         objectSizes
 		operation string
 	}{
 		{"the rows, as CSV", r.csv, opClone},
@@ -166,7 +166,7 @@ The same without a network, compressed with zstd at its default level as one str
 		{"the changes of the push, as lines of JSON", r.operations, opPush},
 		{"the objects of the push that travel, with their signatures", r.change, opPush},
 	} {
-		fmt.Fprintf(out, "| %s | %s | %s | %s |\n", l.what, kilo(l.w.moved), kilo(l.w.compressed),
+		fmt.Fprintf(out, "| %s | %s | %s | %s |\n", l.what, kilo(l.w.transferred), kilo(l.w.compressed),
 			share(r.line(l.operation).wireBytes["aergo"], l.w.compressed))
 	}
 	fmt.Fprintf(out, `
@@ -180,7 +180,7 @@ func (r *daemonReport) rates(out *bytes.Buffer) {
 	verify := r.line(opVerify).took["aergo"].wall.Seconds()
 	wire := float64(r.line(opClone).wireBytes["aergo"])
 	rate := func(name string, bytesPerSecond float64) {
-		fmt.Fprintf(out, "| %s | %s | %.2f |\n", name, number(bytesPerSecond/1e6), bytesPerSecond/r.rawRate)
+		fmt.Fprintf(out, "| %s | %s | %.2f |\n", name, formatFigure(bytesPerSecond/1e6), bytesPerSecond/r.rawRate)
 	}
 	fmt.Fprintf(out, `
 ## Rates
@@ -192,11 +192,11 @@ and accounts, is made by executing the blocks.
 | what | MB/s | of the bare stream |
 |---|--:|--:|
 `,
-		kilo(r.clone.plain), kilo(r.clone.moved), kilo(int64(wire)))
+		kilo(r.clone.plain), kilo(r.clone.transferred), kilo(int64(wire)))
 	rate("bare stream", r.rawRate)
 	rate("objects that travel, hashed and put in the spool, plain bytes", r.movedRate)
 	rate("clone, verified: plain bytes of all that it holds", float64(r.clone.plain)/wall)
-	rate("clone, verified: plain bytes that travel", float64(r.clone.moved)/wall)
+	rate("clone, verified: plain bytes that travel", float64(r.clone.transferred)/wall)
 	rate("clone, verified: bytes on the wire", wire/wall)
 	rate("executing what is here already (verify): plain bytes of all that the clone holds", float64(r.clone.plain)/verify)
 }
@@ -218,8 +218,8 @@ token). Each client has a connection and one call at a time; all of them are one
 	}
 }
 
-// Anchors of Dolt 2.3.1 with a remote in a file, on another machine: the targets follow from
-// the push.
+// Reference times of Dolt 2.3.1 with a file remote, measured on another machine. The targets derive from its
+// push time.
 const (
 	doltPushMillis, doltPullMillis, doltCloneMillis = 980., 500., 170.
 
@@ -237,9 +237,9 @@ func (r *daemonReport) targets(out *bytes.Buffer) {
 	}
 	merged := r.line(opMergePush).took["aergo"].wall
 	line(fmt.Sprintf("push of 1k rows in %.0f ms, a fifth of Dolt's to a file", doltPushMillis/pushFaster),
-		number(millis(push.took["aergo"].wall))+" ms",
+		formatFigure(millis(push.took["aergo"].wall))+" ms",
 		millis(push.took["aergo"].wall) <= doltPushMillis/pushFaster)
-	line("the same where it is merged with 1k others", number(millis(merged))+" ms", millis(merged) <= doltPushMillis/pushFaster)
+	line("the same where it is merged with 1k others", formatFigure(millis(merged))+" ms", millis(merged) <= doltPushMillis/pushFaster)
 	line(fmt.Sprintf("its bytes on the wire at most %.1f times the compressed objects", wireAtMost), share(int64(wire), r.change.compressed),
 		wire <= wireAtMost*float64(r.change.compressed))
 	line(fmt.Sprintf("and at most %.1f times the compressed operations", wireAtMost), share(int64(wire), r.operations.compressed),
@@ -259,7 +259,7 @@ func kilo(n int64) string {
 	if n == 0 {
 		return ""
 	}
-	return number(float64(n) / 1000)
+	return formatFigure(float64(n) / 1000)
 }
 
 func share(a, b int64) string {

@@ -24,12 +24,13 @@ const (
 	opVerify    = "verify, all executed again, on this machine"
 )
 
-// BenchmarkDaemon measures what goes over the network: whole processes of the built program
-// and of git, each with its own daemon on the loopback, in one run. The table has 1,000,000
-// rows of about sixty bytes; changes are of 1,000 of them, from all over it. Beside that it
-// measures the bytes on the wire, reads through the daemon's socket and its gateway under load,
-// and what a bare libp2p stream carries. The outcome is a page on standard output, and in the file that
-// AERGO_DAEMON_REPORT names. It takes minutes; with -short the table has 20,000 rows.
+// BenchmarkDaemon measures transfers over the network. It runs whole processes of aergo and of git in one
+// run, each against its own daemon on the loopback. The table has 1,000,000 rows of about sixty bytes, and
+// each change touches 1,000 rows scattered over it. It also measures the bytes on the wire, concurrent reads
+// through the daemon's socket and gateway, and the throughput of a bare libp2p stream.
+//
+// The report goes to standard output, and to the file that AERGO_DAEMON_REPORT names. A run takes minutes;
+// with -short the table has 20,000 rows.
 //
 //	go test -run '^$' -bench Daemon -benchtime 1x -timeout 60m ./cmd/aergo
 func BenchmarkDaemon(b *testing.B) {
@@ -38,38 +39,38 @@ func BenchmarkDaemon(b *testing.B) {
 		n = 20_000
 	}
 	for b.Loop() {
-		d := newServedBench(b, n)
-		d.raw()
+		d := newDaemonBench(b, n)
+		d.measureRawStream()
 		d.aergoNetwork()
 		d.gitNetwork()
-		d.load()
-		d.raw()
+		d.measureLoad()
+		d.measureRawStream()
 		d.report.memory = d.daemonMemory()
 		d.report.print(b)
 	}
 }
 
-// servedBench is one run of it.
-type servedBench struct {
+// daemonBench is the state of one run of BenchmarkDaemon.
+type daemonBench struct {
 	*tableBench
 	report *daemonReport
 
-	at, gateway string       // HOST:PORT of aergo's daemon, and the URL of its gateway
-	daemon      int          // its process
-	served      string       // folder of what it serves
-	refused     atomic.Int64 // reads that it had no time for
+	at, gateway string       // HOST:PORT of aergo's daemon; URL of its gateway
+	daemon      int          // the daemon's process ID
+	served      string       // folder of the served repository
+	refused     atomic.Int64 // reads refused as busy
 }
 
-func newServedBench(b *testing.B, n int) *servedBench {
-	w := newWhole(b)
-	t := &tableBench{whole: w, n: n, folder: w.fresh(), runs: longRuns}
+func newDaemonBench(b *testing.B, n int) *daemonBench {
+	w := newBenchEnv(b)
+	t := &tableBench{benchEnv: w, n: n, folder: w.newFolder(), runs: longRuns}
 	t.csv = t.file("rows.csv", func(f *os.File) error { return rows.WriteCSV(f, n) })
-	return &servedBench{tableBench: t, report: newDaemonReport(n)}
+	return &daemonBench{tableBench: t, report: newDaemonReport(n)}
 }
 
 // aergoNetwork measures aergo's clones, pushes and pulls.
-func (d *servedBench) aergoNetwork() {
-	root := d.fresh()
+func (d *daemonBench) aergoNetwork() {
+	root := d.newFolder()
 	d.served = d.makeFolder(filepath.Join(root, servedName))
 	d.run(d.aergo, d.served, "init")
 	d.run(d.aergo, d.served, "import", d.csv, "--table", "t", "--key", "id")
@@ -78,29 +79,29 @@ func (d *servedBench) aergoNetwork() {
 	url := "aergo://" + d.at + "/" + servedName
 
 	var cloned []cost
-	for range d.runs + 1 { // the first one warms up
-		folder := filepath.Join(d.fresh(), "clone")
+	for range d.runs + 1 { // the first run is a warm-up
+		folder := filepath.Join(d.newFolder(), "clone")
 		cloned = append(cloned, d.run(d.aergo, d.folder, "clone", "--verify", url, folder))
-		d.report.clone = d.weightOf(folder, nil)
+		d.report.clone = d.sizesOf(folder, nil)
 		d.remove(folder)
 	}
 	d.report.add(opClone, "aergo", median(cloned[1:]))
 	var copied []cost
 	for range d.runs {
-		folder := filepath.Join(d.fresh(), "clone")
+		folder := filepath.Join(d.newFolder(), "clone")
 		copied = append(copied, d.run(d.aergo, d.folder, "clone", url, folder))
 		d.remove(folder)
 	}
 	d.report.add(opCopied, "aergo", median(copied))
 	proxied := d.proxy(d.at)
-	pusher, puller := filepath.Join(d.fresh(), "a"), filepath.Join(d.fresh(), "b")
-	d.report.addWire(opClone, "aergo", proxied.counts(func() {
+	pusher, puller := filepath.Join(d.newFolder(), "a"), filepath.Join(d.newFolder(), "b")
+	d.report.addWire(opClone, "aergo", proxied.countBytes(func() {
 		d.run(d.aergo, d.folder, "clone", "--verify", "aergo://"+proxied.at+"/"+servedName, pusher)
 	}))
 	d.run(d.aergo, d.folder, "clone", "--verify", url, puller)
-	d.report.add(opVerify, "aergo", median(d.repeat(d.aergo, puller, d.runs, same("verify"))))
+	d.report.add(opVerify, "aergo", median(d.repeat(d.aergo, puller, d.runs, fixedArgs("verify"))))
 
-	direct := filepath.Join(d.fresh(), "c")
+	direct := filepath.Join(d.newFolder(), "c")
 	d.run(d.aergo, d.folder, "clone", "--verify", url, direct)
 	var pushed, pulled, merged []cost
 	for round := range shortRuns {
@@ -121,48 +122,49 @@ func (d *servedBench) aergoNetwork() {
 	d.aergoWire(pusher, puller, proxied)
 }
 
-// aergoWire counts the bytes of a push and of a pull, and what they ought to be.
-func (d *servedBench) aergoWire(pusher, puller string, proxied *proxy) {
+// aergoWire counts the bytes on the wire for a push and a pull, and records the sizes of the data to compare
+// them with.
+func (d *daemonBench) aergoWire(pusher, puller string, proxied *proxy) {
 	d.run(d.aergo, pusher, "pull")
 	before := d.objects(pusher)
 	d.aergoChange(pusher, rows.Left, 2*shortRuns)
-	d.report.change = d.weightOf(pusher, before)
-	d.report.operations, d.report.csv = d.compressed(filepath.Join(d.folder, changesFile)), d.compressed(d.csv)
-	d.report.addWire(opPush, "aergo", proxied.counts(func() { d.run(d.aergo, pusher, "push") }))
+	d.report.change = d.sizesOf(pusher, before)
+	d.report.operations, d.report.csv = d.fileSizes(filepath.Join(d.folder, changesFile)), d.fileSizes(d.csv)
+	d.report.addWire(opPush, "aergo", proxied.countBytes(func() { d.run(d.aergo, pusher, "push") }))
 	d.run(d.aergo, puller, "remote", "add", "counted", "aergo://"+proxied.at+"/"+servedName)
-	d.report.addWire(opPull, "aergo", proxied.counts(func() { d.run(d.aergo, puller, "pull", "counted") }))
+	d.report.addWire(opPull, "aergo", proxied.countBytes(func() { d.run(d.aergo, puller, "pull", "counted") }))
 }
 
 // aergoChange commits the changes of a round.
-func (d *servedBench) aergoChange(folder string, side rows.Side, round int) {
+func (d *daemonBench) aergoChange(folder string, side rows.Side, round int) {
 	d.run(d.aergo, folder, "apply", d.ops(rows.Changes{Rows: d.n, Count: servedChanges, Side: side, Round: round}))
 	d.run(d.aergo, folder, "commit", "-m", "A change")
 }
 
-// gitNetwork measures the same with git, whose clones are bare and whose pulls are fetches, so
-// that no work tree is written.
-func (d *servedBench) gitNetwork() {
-	work := d.fresh()
+// gitNetwork measures git's clones, pushes and pulls. Its clones are bare and its pulls are fetches, so that
+// no work tree is written.
+func (d *daemonBench) gitNetwork() {
+	work := d.newFolder()
 	d.run(d.git, work, "init", "-q")
 	path := filepath.Join(work, gitFile)
 	d.write(path, func(f *os.File) error { return rows.WriteLines(f, d.n) })
 	d.run(d.git, work, "add", gitFile)
 	d.run(d.git, work, "commit", "-q", "-m", "A table")
-	root := d.fresh()
+	root := d.newFolder()
 	d.run(d.git, root, "clone", "-q", "--bare", work, servedName)
 	at := d.startGit(root)
 	url := "git://" + at + "/" + servedName
 
 	var cloned, pushed, pulled []cost
 	for range d.runs + 1 {
-		folder := filepath.Join(d.fresh(), "clone")
+		folder := filepath.Join(d.newFolder(), "clone")
 		cloned = append(cloned, d.run(d.git, d.folder, "clone", "-q", "--bare", url, folder))
 		d.remove(folder)
 	}
 	d.report.add(opClone, "git", median(cloned[1:]))
 	proxied := d.proxy(at)
-	puller := filepath.Join(d.fresh(), "clone")
-	d.report.addWire(opClone, "git", proxied.counts(func() {
+	puller := filepath.Join(d.newFolder(), "clone")
+	d.report.addWire(opClone, "git", proxied.countBytes(func() {
 		d.run(d.git, d.folder, "clone", "-q", "--bare", "git://"+proxied.at+"/"+servedName, puller)
 	}))
 	push := func(to string) cost { return d.run(d.git, work, "push", "-q", to, "master") }
@@ -179,8 +181,8 @@ func (d *servedBench) gitNetwork() {
 	d.report.add(opPush, "git", median(pushed))
 	d.report.add(opPull, "git", median(pulled))
 	counted := "git://" + proxied.at + "/" + servedName
-	d.report.addWire(opPush, "git", proxied.counts(func() { push(counted) }))
-	d.report.addWire(opPull, "git", proxied.counts(func() { pull(counted) }))
+	d.report.addWire(opPush, "git", proxied.countBytes(func() { push(counted) }))
+	d.report.addWire(opPull, "git", proxied.countBytes(func() { pull(counted) }))
 }
 
 // hostPort returns the HOST:PORT of an address that a daemon prints.
@@ -189,7 +191,7 @@ func hostPort(address string) string {
 	return strings.TrimSpace(at)
 }
 
-func (d *servedBench) fail(err error) {
+func (d *daemonBench) check(err error) {
 	if err != nil {
 		d.b.Helper()
 		d.b.Fatal(fmt.Errorf("benchmark of the daemon: %w", err))

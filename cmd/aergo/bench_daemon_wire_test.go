@@ -24,30 +24,30 @@ import (
 )
 
 // startAergo starts aergo's daemon and returns its HOST:PORT. It ends with the benchmark.
-func (d *servedBench) startAergo(root string) string {
+func (d *daemonBench) startAergo(root string) string {
 	cmd := exec.Command(d.aergo.binary, "daemon", "--json", "--root", root, "--listen", "127.0.0.1:0",
 		"--log-level", "error", "--gateway", "127.0.0.1:0", "--readable", servedName)
 	cmd.Env = d.aergo.env
 	out, err := cmd.StdoutPipe()
-	d.fail(err)
-	d.fail(cmd.Start())
+	d.check(err)
+	d.check(cmd.Start())
 	d.b.Cleanup(func() {
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		_ = cmd.Wait()
 	})
 	line, err := bufio.NewReader(out).ReadBytes('\n')
-	d.fail(err)
+	d.check(err)
 	var said struct {
 		Addresses []string `json:"addresses"`
 		Gateway   string   `json:"gateway"`
 	}
-	d.fail(json.Unmarshal(line, &said))
+	d.check(json.Unmarshal(line, &said))
 	d.gateway, d.daemon = said.Gateway, cmd.Process.Pid
 	return hostPort(said.Addresses[0])
 }
 
 // daemonMemory returns the largest resident set of aergo's daemon so far.
-func (d *servedBench) daemonMemory() string {
+func (d *daemonBench) daemonMemory() string {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", d.daemon))
 	if err != nil {
 		return "unknown"
@@ -58,20 +58,20 @@ func (d *servedBench) daemonMemory() string {
 }
 
 // startGit starts git's daemon and returns its HOST:PORT.
-func (d *servedBench) startGit(root string) string {
+func (d *daemonBench) startGit(root string) string {
 	free, err := net.Listen("tcp", "127.0.0.1:0")
-	d.fail(err)
+	d.check(err)
 	at := free.Addr().String()
-	d.fail(free.Close())
+	d.check(free.Close())
 	_, port, err := net.SplitHostPort(at)
-	d.fail(err)
+	d.check(err)
 	cmd := exec.Command(d.git.binary, "daemon", "--export-all", "--enable=receive-pack", "--reuseaddr", "--listen=127.0.0.1",
 		"--port="+port, "--base-path="+root, root)
 	cmd.Env = d.git.env
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	d.fail(cmd.Start())
+	d.check(cmd.Start())
 	d.b.Cleanup(func() {
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) // its own process group: git starts another process
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) // the whole group, since git forks
 		_ = cmd.Wait()
 	})
 	for deadline := time.Now().Add(10 * time.Second); ; {
@@ -81,12 +81,12 @@ func (d *servedBench) startGit(root string) string {
 			return at
 		}
 		if time.Now().After(deadline) {
-			d.fail(err)
+			d.check(err)
 		}
 	}
 }
 
-// proxy passes TCP connections on, and counts their bytes.
+// proxy forwards TCP connections and counts their bytes.
 type proxy struct {
 	at    string
 	bytes atomic.Int64
@@ -94,9 +94,9 @@ type proxy struct {
 }
 
 // proxy starts a proxy in front of HOST:PORT.
-func (d *servedBench) proxy(to string) *proxy {
+func (d *daemonBench) proxy(to string) *proxy {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	d.fail(err)
+	d.check(err)
 	d.b.Cleanup(func() { l.Close() })
 	p := &proxy{at: l.Addr().String()}
 	go func() {
@@ -124,8 +124,8 @@ func (p *proxy) pass(from, to net.Conn) {
 	})
 }
 
-// counts returns how many bytes of TCP's payload go by, both ways, while fn runs.
-func (p *proxy) counts(fn func()) int64 {
+// countBytes returns the number of TCP payload bytes that pass in both directions while fn runs.
+func (p *proxy) countBytes(fn func()) int64 {
 	before := p.bytes.Load()
 	fn()
 	p.open.Wait()
@@ -140,36 +140,36 @@ func (c *counter) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// objects returns what a repository holds, by hash.
-func (d *servedBench) objects(folder string) map[object.Hash]bool {
+// objects returns the set of the hashes of a repository's objects.
+func (d *daemonBench) objects(folder string) map[object.Hash]bool {
 	all := map[object.Hash]bool{}
-	d.each(folder, func(_ *store.Disk, i store.Info) { all[i.Hash] = true })
+	d.eachObject(folder, func(_ *store.Disk, i store.Info) { all[i.Hash] = true })
 	return all
 }
 
-func (d *servedBench) each(folder string, fn func(*store.Disk, store.Info)) {
+func (d *daemonBench) eachObject(folder string, fn func(*store.Disk, store.Info)) {
 	packs, err := store.Open(osfs.New(filepath.Join(folder, ".aergo", "packs")), store.Options{ReadOnly: true, CacheBytes: 4 << 20})
-	d.fail(err)
+	d.check(err)
 	defer packs.Close()
-	d.fail(packs.Each(d.b.Context(), func(i store.Info) error {
+	d.check(packs.Each(d.b.Context(), func(i store.Info) error {
 		fn(packs, i)
 		return nil
 	}))
 }
 
-// weight is how many bytes some objects have.
-type weight struct {
-	plain      int64 // of all
-	moved      int64 // of those that travel: all but states and accounts; with their seals
-	compressed int64 // of those, as one stream
+// objectSizes is the size in bytes of a set of objects.
+type objectSizes struct {
+	plain       int64 // all objects, uncompressed
+	transferred int64 // objects other than tree nodes, with their seals
+	compressed  int64 // the transferred bytes as one zstd stream
 }
 
-// weightOf returns the weight of what a repository holds that was not there before.
-func (d *servedBench) weightOf(folder string, before map[object.Hash]bool) (out weight) {
+// sizesOf returns the sizes of the repository's objects that are not in before.
+func (d *daemonBench) sizesOf(folder string, before map[object.Hash]bool) (out objectSizes) {
 	var stream counter
 	encoder, err := zstd.NewWriter(&stream)
-	d.fail(err)
-	d.each(folder, func(packs *store.Disk, i store.Info) {
+	d.check(err)
+	d.eachObject(folder, func(packs *store.Disk, i store.Info) {
 		if before[i.Hash] {
 			return
 		}
@@ -178,29 +178,29 @@ func (d *servedBench) weightOf(folder string, before map[object.Hash]bool) (out 
 			return
 		}
 		data, err := packs.Get(d.b.Context(), i.Hash)
-		d.fail(err)
+		d.check(err)
 		seal, err := packs.Seal(d.b.Context(), i.Hash)
-		d.fail(err)
+		d.check(err)
 		n, err := encoder.Write(append(append([]byte{}, data...), seal...))
-		d.fail(err)
-		out.moved += int64(n)
+		d.check(err)
+		out.transferred += int64(n)
 	})
-	d.fail(encoder.Close())
-	debug.FreeOSMemory() // the kernel counts the benchmark's own memory in what its processes take
+	d.check(encoder.Close())
+	debug.FreeOSMemory() // the benchmark's memory counts towards its children's peak
 	out.compressed = (*atomic.Int64)(&stream).Load()
 	return out
 }
 
-// compressed returns the weight of a file.
-func (d *servedBench) compressed(path string) weight {
+// fileSizes returns the plain and the compressed size of a file.
+func (d *daemonBench) fileSizes(path string) objectSizes {
 	in, err := os.Open(path)
-	d.fail(err)
+	d.check(err)
 	defer in.Close()
 	var stream counter
 	encoder, err := zstd.NewWriter(&stream)
-	d.fail(err)
+	d.check(err)
 	n, err := io.Copy(encoder, in)
-	d.fail(err)
-	d.fail(encoder.Close())
-	return weight{plain: n, moved: n, compressed: (*atomic.Int64)(&stream).Load()}
+	d.check(err)
+	d.check(encoder.Close())
+	return objectSizes{plain: n, transferred: n, compressed: (*atomic.Int64)(&stream).Load()}
 }

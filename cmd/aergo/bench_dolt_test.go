@@ -15,11 +15,14 @@ const (
 	opCount = "count the rows"
 )
 
-// historyAfter is the operation of asking what has changed a row.
-func historyAfter(commits int) string { return "history of a row after " + short(commits) + " commits" }
+// historyAfter returns the report's name for querying the history of a row.
+func historyAfter(commits int) string {
+	return "history of a row after " + formatCount(commits) + " commits"
+}
 
-// findDolt returns the program that AERGO_DOLT or PATH names. Without a binary there is none.
-func (w *whole) findDolt() tool {
+// findDolt returns the Dolt that AERGO_DOLT names, or else the Dolt in PATH. If there is none, the result's
+// binary is empty.
+func (w *benchEnv) findDolt() tool {
 	binary := os.Getenv("AERGO_DOLT")
 	if binary == "" {
 		binary, _ = exec.LookPath("dolt")
@@ -32,7 +35,8 @@ func (w *whole) findDolt() tool {
 		name: "dolt", binary: binary, verbs: doltVerbs(),
 		env: append(os.Environ(), "HOME="+home, "DOLT_ROOT_PATH="+home, "DOLT_DISABLE_EVENT_FLUSH=1"),
 	}
-	// A file, so that not even the first command reports to anybody or asks for a newer version.
+	// Write the settings file directly, so that not even the first command sends metrics or checks for a
+	// newer version.
 	settings := `{"metrics.disabled":"true","versioncheck.disabled":"true","user.name":"Ada","user.email":"ada@example.org","init.defaultbranch":"master"}`
 	w.write(filepath.Join(w.makeFolder(filepath.Join(home, ".dolt")), "config_global.json"), func(f *os.File) error {
 		_, err := f.WriteString(settings)
@@ -41,7 +45,7 @@ func (w *whole) findDolt() tool {
 	return t
 }
 
-// version returns what Dolt calls itself.
+// version returns the first line of the tool's version output.
 func (t tool) version() string {
 	cmd := exec.Command(t.binary, "version")
 	cmd.Env = t.env
@@ -50,7 +54,7 @@ func (t tool) version() string {
 	return strings.TrimSpace(first)
 }
 
-// doltVerbs are how Dolt is asked.
+// doltVerbs returns the command lines with which the benchmark drives Dolt.
 func doltVerbs() verbs {
 	return verbs{
 		data: ".dolt", commit: []string{"commit", "-a", "-m", "A commit"}, diff: []string{"diff", "-r", "sql", "HEAD~1", "HEAD"},
@@ -59,7 +63,7 @@ func doltVerbs() verbs {
 		},
 		merge: func(kind mergeKind) ([]string, int) {
 			worst := 0
-			if kind == clashing {
+			if kind == conflictingSides {
 				worst = 1
 			}
 			return []string{"merge", "-m", "A merge", "side0"}, worst
@@ -75,7 +79,7 @@ func (t *tableBench) doltImports() string {
 		if base != "" {
 			t.remove(base)
 		}
-		base = t.fresh()
+		base = t.newFolder()
 		made = append(made, t.run(t.dolt, base, "init"))
 		imported = append(imported, t.run(t.dolt, base, "table", "import", "-c", "-s", t.doltSchema(narrowColumns), "t", t.csv))
 		t.run(t.dolt, base, "add", ".")
@@ -85,12 +89,13 @@ func (t *tableBench) doltImports() string {
 	t.add("dolt", opImport, imported)
 	t.add("dolt", "commit of the import", committed)
 	out := filepath.Join(t.folder, "exported.csv")
-	t.add("dolt", "export", t.repeat(t.dolt, base, t.runs, same("table", "export", "-f", "t", out)))
+	t.add("dolt", "export", t.repeat(t.dolt, base, t.runs, fixedArgs("table", "export", "-f", "t", out)))
 	t.remove(out)
 	return base
 }
 
-// doltSchema names a file with the columns: by itself Dolt would round the amounts.
+// doltSchema writes a schema file with the given columns and returns its path. Without a schema, Dolt would
+// round the amounts.
 func (t *tableBench) doltSchema(columns string) string {
 	return t.file("schema.sql", func(f *os.File) error {
 		_, err := f.WriteString("CREATE TABLE t (" + columns + ");")
@@ -98,22 +103,23 @@ func (t *tableBench) doltSchema(columns string) string {
 	})
 }
 
-// doltClones clones from a remote in a folder, which Dolt wants to be pushed to first.
+// doltClones measures clones from a remote in a folder. Dolt requires a push to that remote first.
 func (t *tableBench) doltClones(base string) {
-	folder, remote := t.clone(base), t.fresh()
+	folder, remote := t.copyFolder(base), t.newFolder()
 	t.run(t.dolt, folder, "remote", "add", "bench", "file://"+remote)
 	t.run(t.dolt, folder, "push", "bench", "master")
-	t.clones(t.dolt, func(to string) cost { return t.run(t.dolt, t.folder, "clone", "file://"+remote, to) })
+	t.measureClones(t.dolt, func(to string) cost { return t.run(t.dolt, t.folder, "clone", "file://"+remote, to) })
 	t.remove(folder)
 	t.remove(remote)
 }
 
-// doltHistory makes the commits in one process, since only what reads them is measured.
+// doltHistory measures reading a long history. It makes the commits in one process, because they are not
+// measured.
 func (t *tableBench) doltHistory(commits int) {
 	if t.dolt.binary == "" {
 		return
 	}
-	folder := t.fresh()
+	folder := t.newFolder()
 	t.run(t.dolt, folder, "init")
 	t.run(t.dolt, folder, "table", "import", "-c", "-s", t.doltSchema(narrowColumns), "t", t.csv)
 	script := t.file("commits.sql", func(f *os.File) error {
@@ -127,8 +133,8 @@ func (t *tableBench) doltHistory(commits int) {
 		return nil
 	})
 	t.run(t.dolt, folder, "sql", "--file", script)
-	t.add("dolt", "log of "+short(commits)+" commits", t.repeat(t.dolt, folder, shortRuns, same("log")))
+	t.add("dolt", "log of "+formatCount(commits)+" commits", t.repeat(t.dolt, folder, shortRuns, fixedArgs("log")))
 	t.add("dolt", historyAfter(commits),
-		t.repeat(t.dolt, folder, shortRuns, same("sql", "-q", fmt.Sprintf("SELECT * FROM dolt_diff_t WHERE to_id = %d", rows.ID(3)))))
+		t.repeat(t.dolt, folder, shortRuns, fixedArgs("sql", "-q", fmt.Sprintf("SELECT * FROM dolt_diff_t WHERE to_id = %d", rows.ID(3)))))
 	t.remove(folder)
 }

@@ -19,26 +19,27 @@ func (t *tableBench) gitAdds() string {
 		if folder != "" {
 			t.remove(folder)
 		}
-		folder = t.fresh()
+		folder = t.newFolder()
 		made = append(made, t.run(t.git, folder, "init", "-q"))
 		t.copyFile(filepath.Join(folder, gitFile), lines)
-		added = append(added, t.storing(t.git, folder, "add", gitFile))
-		committed = append(committed, t.storing(t.git, folder, t.git.commit...))
+		added = append(added, t.runStoring(t.git, folder, "add", gitFile))
+		committed = append(committed, t.runStoring(t.git, folder, t.git.commit...))
 	}
 	t.add("git", "init", made)
 	t.add("git", opImport, added)
 	t.add("git", "commit of the import", committed)
-	t.clones(t.git, func(to string) cost {
+	t.measureClones(t.git, func(to string) cost {
 		return t.run(t.git, t.folder, "clone", "-q", "--bare", "--no-hardlinks", folder, to)
 	})
 	return folder
 }
 
-// gitVerbs are how git is asked. Where every change conflicts its merge leaves the file with markers, and
-// exits with 1. A copy has to forget that its files have moved.
+// gitVerbs returns the command lines with which the benchmark drives git. If every change conflicts, git's
+// merge leaves conflict markers in the file and exits with 1. A copied repository must refresh its index,
+// because the metadata of its files has changed.
 func gitVerbs() verbs {
 	return verbs{
-		data: ".git", settles: []string{"update-index", "-q", "--refresh"},
+		data: ".git", afterCopy: []string{"update-index", "-q", "--refresh"},
 		commit: []string{"commit", "-q", "-m", "A commit"}, diff: []string{"diff", "HEAD~1", "HEAD"},
 		change: func(t *tableBench, folder string, changes rows.Changes) []string {
 			t.gitChange(folder, changes)
@@ -46,7 +47,7 @@ func gitVerbs() verbs {
 		},
 		merge: func(kind mergeKind) ([]string, int) {
 			worst := 0
-			if kind == clashing {
+			if kind == conflictingSides {
 				worst = 1
 			}
 			return []string{"merge", "-q", "-m", "A merge", "side0"}, worst
@@ -54,13 +55,13 @@ func gitVerbs() verbs {
 	}
 }
 
-// gitChange writes the rows with changes into the work tree.
+// gitChange writes the rows, with changes applied, to the work tree.
 func (t *tableBench) gitChange(folder string, changes ...rows.Changes) {
 	t.write(filepath.Join(folder, gitFile), func(f *os.File) error { return rows.WriteLines(f, t.n, changes...) })
 }
 
 func (t *tableBench) gitHistory(commits int) {
-	folder := t.fresh()
+	folder := t.newFolder()
 	t.run(t.git, folder, "init", "-q")
 	t.copyFile(filepath.Join(folder, gitFile), t.file(gitFile, func(f *os.File) error { return rows.WriteLines(f, t.n) }))
 	t.run(t.git, folder, "add", gitFile)
@@ -68,15 +69,15 @@ func (t *tableBench) gitHistory(commits int) {
 	for i := range commits {
 		t.gitChange(folder, rows.Changes{Rows: t.n, Count: 1, Round: i, Side: rows.Side(i % 2)})
 		added := t.run(t.git, folder, "add", gitFile)
-		committed := t.storing(t.git, folder, t.git.commit...)
+		committed := t.runStoring(t.git, folder, t.git.commit...)
 		if i >= commits-shortRuns {
-			last = append(last, added.then(committed))
+			last = append(last, added.plus(committed))
 		}
 	}
-	name := short(commits)
+	name := formatCount(commits)
 	t.add("git", "apply and commit, after "+name+" commits", last)
-	t.add("git", "log of "+name+" commits", t.repeat(t.git, folder, shortRuns, same("log")))
-	t.add("git", "status after "+name+" commits", t.repeat(t.git, folder, shortRuns, same("status", "--short")))
-	t.report.add(t.n, "git", "bytes after "+name+" commits", cost{diskBytes: t.weigh(filepath.Join(folder, t.git.data))})
+	t.add("git", "log of "+name+" commits", t.repeat(t.git, folder, shortRuns, fixedArgs("log")))
+	t.add("git", "status after "+name+" commits", t.repeat(t.git, folder, shortRuns, fixedArgs("status", "--short")))
+	t.report.add(t.n, "git", "bytes after "+name+" commits", cost{diskBytes: t.diskUsage(filepath.Join(folder, t.git.data))})
 	t.remove(folder)
 }

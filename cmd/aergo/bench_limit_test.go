@@ -9,42 +9,42 @@ import (
 	"time"
 )
 
-// The limit of an operation is what a program takes that does nothing but what cannot be
-// avoided: start, read its input, hash what it keeps, write that and sync it. It knows
-// neither rows nor trees, and its bytes are as compressed as they are going to be.
+// The limit of an operation is a lower bound on its cost: the time of a program that only starts, reads its
+// input, and hashes, writes and syncs the bytes to be stored. That program knows neither rows nor trees, and
+// does no compression.
 
-// limits measures the limits of importing the table and of doing nothing.
-func (t *tableBench) limits() {
+// measureLimits measures the limits of importing the table and of commands that do almost nothing.
+func (t *tableBench) measureLimits() {
 	nothing, err := exec.LookPath("true")
 	if err != nil {
 		t.b.Fatalf("a program that does nothing is needed to compare with: %v", err)
 	}
-	start := t.repeat(tool{name: "true", binary: nothing}, t.folder, shortRuns, same())
+	start := t.repeat(tool{name: "true", binary: nothing}, t.folder, shortRuns, fixedArgs())
 	t.report.start = median(start)
 	for _, operation := range []string{"init", "status", "branch", "tag", "checkout -b", "checkout", "get"} {
 		t.add(limitColumn, operation, start)
 	}
 	var took []cost
 	for range t.runs {
-		took = append(took, t.report.start.then(cost{wall: t.keep(t.csv, -1)}))
+		took = append(took, t.report.start.plus(cost{wall: t.timeStore(t.csv, -1)}))
 	}
 	t.add(limitColumn, opImport, took)
 }
 
-// limit measures the limit of an operation on the table's last changes: reading their file
-// and keeping as many bytes as the operation's median run added to the disk.
-func (t *tableBench) limit(operation string, measured []cost) {
+// measureLimit measures the limit of an operation on the table's last changes. It reads the file of changes,
+// and stores as many bytes as the operation's median run added to the disk.
+func (t *tableBench) measureLimit(operation string, measured []cost) {
 	var took []cost
 	for range shortRuns {
-		wall := t.keep(filepath.Join(t.folder, changesFile), median(measured).diskBytes)
-		took = append(took, t.report.start.then(cost{wall: wall}))
+		wall := t.timeStore(filepath.Join(t.folder, changesFile), median(measured).diskBytes)
+		took = append(took, t.report.start.plus(cost{wall: wall}))
 	}
 	t.add(limitColumn, operation, took)
 }
 
-// keep reads a file, and hashes, writes and syncs so many bytes; all that it read if
-// keepBytes is negative.
-func (t *tableBench) keep(path string, keepBytes int64) time.Duration {
+// timeStore returns the time that it takes to read a file, and to hash, write and sync keepBytes bytes. If
+// keepBytes is negative, it stores the whole file.
+func (t *tableBench) timeStore(path string, keepBytes int64) time.Duration {
 	in, err := os.Open(path)
 	if err != nil {
 		t.b.Fatal(err)

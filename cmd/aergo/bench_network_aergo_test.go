@@ -28,22 +28,23 @@ import (
 )
 
 const (
-	leagueName   = "ledger" // of the repository
-	leagueBranch = ref.Name("master")
-	leagueTable  = "t"
-	leagueStarts = time.Minute // at most, until all daemons are ready
+	clusterRepository   = "ledger"
+	clusterBranch       = ref.Name("master")
+	clusterTable        = "t"
+	clusterStartTimeout = time.Minute // limit for all daemons to become ready
 
-	lookPause = 2 * time.Millisecond // between two looks at where the first daemon's branch is
+	pollInterval = 2 * time.Millisecond // between polls of the first daemon's refs
 )
 
-// aergoSettings are those of a network of aergo.
+// aergoSettings configures a network of aergo daemons.
 type aergoSettings struct {
 	engine     string // empty for dpos
 	slotMillis uint64
 }
 
-// settingsOf returns the settings with which an engine is measured. The slot sets the pace of dpos, which has
-// that of `aergo network local` and that of `aergo network init`. For the others it is only a timeout.
+// settingsOf returns the settings with which an engine is measured. The slot length sets the pace of dpos,
+// which is measured with the slots of both `aergo network local` and `aergo network init`. For the other
+// engines the slot is only a timeout.
 func settingsOf(engine string) []aergoSettings {
 	if engine == directory.DPoS {
 		return []aergoSettings{{slotMillis: 150}, {slotMillis: 250}}
@@ -51,30 +52,32 @@ func settingsOf(engine string) []aergoSettings {
 	return []aergoSettings{{engine: engine, slotMillis: 300}}
 }
 
-// togetherLoad is as much as a network takes that signs for many rows at once.
-func togetherLoad() networkLoad {
-	return networkLoad{name: batchLoad, clients: 32, open: 2000, rowBytes: networkRowBytes, together: rowsTogether, lasts: *networkTime}
+// batchedLoad returns a saturating load in which each signature covers many rows.
+func batchedLoad() networkLoad {
+	return networkLoad{
+		name: batchLoad, clients: 32, maxInFlight: 2000, rowBytes: networkRowBytes, batchRows: rowsPerBatch, duration: *networkTime,
+	}
 }
 
-// league is a network of aergo's daemons, each with a root, a home and a key of its own, on the
-// loopback. It is a contestant: rows are those of a table, and blocks are those of a branch.
-type league struct {
+// cluster is a network of aergo daemons on the loopback, each with its own root, home and key. It implements
+// contestant with the rows of one table and the blocks of one branch.
+type cluster struct {
 	settings aergoSettings
-	nodes    []leagueNode
+	nodes    []clusterNode
 	signer   branch.Signer
-	refs     *ref.Store // of the first daemon, as they lie in its files
+	refs     *ref.Store // the first daemon's refs, read from its files
 	chain    branch.Chain
 	lineage  object.Hash
-	looks    [2]os.FileInfo // see hasMoved
+	refStats [2]os.FileInfo // last seen by hasMoved
 
 	mu       sync.Mutex
 	mark     object.Mark              // the newest final block
-	keys     map[object.Hash][]string // of what is under way, by batch
-	gathered map[string][]string      // the same by the batch's message, if a daemon signs it
+	keys     map[object.Hash][]string // keys of the rows in flight, by batch
+	gathered map[string][]string      // likewise by message, for batches that a daemon signs
 	included map[object.Hash]time.Time
 }
 
-type leagueNode struct {
+type clusterNode struct {
 	name, root, home string
 	address          peer.Address
 	status           string // HOST:PORT
@@ -83,11 +86,11 @@ type leagueNode struct {
 }
 
 // repository returns the folder of a node's copy.
-func (n *leagueNode) repository() string {
-	return filepath.Join(n.root, leagueName, rpc.RepositoryFolder)
+func (n *clusterNode) repository() string {
+	return filepath.Join(n.root, clusterRepository, rpc.RepositoryFolder)
 }
 
-func (n *leagueNode) options() repo.Options {
+func (n *clusterNode) options() repo.Options {
 	caller := rpc.Caller{Home: n.home, Identity: n.name, Folder: n.root, Verb: "benchmark", Process: os.Getpid(), Wait: -1}
 	opts := caller.Options(n.repository(), rpc.Notes{})
 	opts.OpenPath = func(_ context.Context, path string) (*repo.Repo, error) {
@@ -96,15 +99,15 @@ func (n *leagueNode) options() repo.Options {
 	return opts
 }
 
-// startLeague founds a network of so many delegates and starts their daemons. They end with the
-// benchmark.
-func startLeague(b *testing.B, program string, delegates int, settings aergoSettings) *league {
-	l := &league{settings: settings, keys: map[object.Hash][]string{}, gathered: map[string][]string{}, included: map[object.Hash]time.Time{}}
+// startCluster founds a network with the given number of delegates and starts their daemons. The daemons stop
+// when the benchmark ends.
+func startCluster(b *testing.B, program string, delegates int, settings aergoSettings) *cluster {
+	l := &cluster{settings: settings, keys: map[object.Hash][]string{}, gathered: map[string][]string{}, included: map[object.Hash]time.Time{}}
 	folder := b.TempDir()
 	for i := range delegates {
-		l.nodes = append(l.nodes, newLeagueNode(b, folder, fmt.Sprint("d", i)))
+		l.nodes = append(l.nodes, newClusterNode(b, folder, fmt.Sprint("d", i)))
 	}
-	for _, step := range []func(context.Context) error{l.found, l.replicate, l.open} {
+	for _, step := range []func(context.Context) error{l.foundNetwork, l.replicate, l.open} {
 		if err := step(b.Context()); err != nil {
 			b.Fatalf("found a network of aergo: %v", err)
 		}
@@ -112,16 +115,16 @@ func startLeague(b *testing.B, program string, delegates int, settings aergoSett
 	for i := range l.nodes {
 		l.nodes[i].start(b, program)
 	}
-	if err := l.ready(b.Context()); err != nil {
+	if err := l.awaitReady(b.Context()); err != nil {
 		log, _ := os.ReadFile(filepath.Join(l.nodes[0].home, "log"))
 		b.Fatalf("start a network of aergo: %v\n%s", err, log)
 	}
 	return l
 }
 
-// newLeagueNode makes the folders and the keys of a node.
-func newLeagueNode(b *testing.B, folder, name string) leagueNode {
-	n := leagueNode{
+// newClusterNode creates the folders and the keys of a node.
+func newClusterNode(b *testing.B, folder, name string) clusterNode {
+	n := clusterNode{
 		name: name, root: filepath.Join(folder, name, "root"), home: filepath.Join(folder, name, "home"), status: loopback.FreePort(b),
 	}
 	own := filepath.Join(n.root, ".daemon")
@@ -137,12 +140,12 @@ func newLeagueNode(b *testing.B, folder, name string) leagueNode {
 	if err != nil {
 		b.Fatal(err)
 	}
-	n.address = peer.Address{Peer: identity.ID(), HostPort: loopback.FreePort(b), Repository: leagueName}
+	n.address = peer.Address{Peer: identity.ID(), HostPort: loopback.FreePort(b), Repository: clusterRepository}
 	return n
 }
 
-// found makes the repository, and hands it over to the delegates.
-func (l *league) found(ctx context.Context) error {
+// foundNetwork creates the repository and hands it over to the delegates.
+func (l *cluster) foundNetwork(ctx context.Context) error {
 	first := &l.nodes[0]
 	r, err := repo.Init(ctx, rpc.Folder(first.repository()), first.options())
 	if err != nil {
@@ -174,7 +177,7 @@ func (l *league) found(ctx context.Context) error {
 }
 
 // replicate gives each delegate a copy.
-func (l *league) replicate(ctx context.Context) error {
+func (l *cluster) replicate(ctx context.Context) error {
 	first := &l.nodes[0]
 	for i := range l.nodes[1:] {
 		n := &l.nodes[1+i]
@@ -189,8 +192,8 @@ func (l *league) replicate(ctx context.Context) error {
 	return nil
 }
 
-// open readies what the benchmark reads and signs with.
-func (l *league) open(ctx context.Context) error {
+// open loads the key with which the benchmark signs, and opens the first node's refs and objects for reading.
+func (l *cluster) open(ctx context.Context) error {
 	first := &l.nodes[0]
 	private, err := first.options().Keys.Load(ctx, first.name)
 	if err != nil {
@@ -209,23 +212,23 @@ func (l *league) open(ctx context.Context) error {
 }
 
 // head returns the newest final block.
-func (l *league) head(ctx context.Context) (branch.Block, error) {
-	b, err := l.refs.Branch(ctx, leagueBranch)
+func (l *cluster) head(ctx context.Context) (branch.Block, error) {
+	b, err := l.refs.Branch(ctx, clusterBranch)
 	if err != nil {
 		return branch.Block{}, err
 	}
 	return l.chain.Block(ctx, b.Head)
 }
 
-func (n *leagueNode) start(b *testing.B, program string) {
+func (n *clusterNode) start(b *testing.B, program string) {
 	env := []string{"AERGO_HOME=" + n.home, "AERGO_IDENTITY=" + n.name}
-	n.process, n.stop = startBound(b, filepath.Join(n.home, "log"), append(append([]string{"env"}, env...), program, "daemon",
-		"--root", n.root, "--listen", n.address.HostPort, "--status", n.status, "--readable", leagueName, "--log-level", "warn")...)
+	n.process, n.stop = startSupervised(b, filepath.Join(n.home, "log"), append(append([]string{"env"}, env...), program, "daemon",
+		"--root", n.root, "--listen", n.address.HostPort, "--status", n.status, "--readable", clusterRepository, "--log-level", "warn")...)
 }
 
-// ready waits until all daemons serve.
-func (l *league) ready(ctx context.Context) error {
-	ctx, stop := context.WithTimeout(ctx, leagueStarts)
+// awaitReady waits until all daemons report that they are ready.
+func (l *cluster) awaitReady(ctx context.Context) error {
+	ctx, stop := context.WithTimeout(ctx, clusterStartTimeout)
 	defer stop()
 	for i := range l.nodes {
 		for {
@@ -244,14 +247,14 @@ func (l *league) ready(ctx context.Context) error {
 	return nil
 }
 
-func (l *league) Name() string {
+func (l *cluster) Name() string {
 	if l.settings.engine != "" {
 		return "aergo, " + l.settings.engine
 	}
 	return fmt.Sprintf("aergo, slots of %d ms", l.settings.slotMillis)
 }
 
-func (l *league) Processes() []int {
+func (l *cluster) Processes() []int {
 	var all []int
 	for _, n := range l.nodes {
 		all = append(all, n.process)
@@ -259,15 +262,15 @@ func (l *league) Processes() []int {
 	return all
 }
 
-// Stop ends all daemons.
-func (l *league) Stop() {
+// Stop kills all daemons.
+func (l *cluster) Stop() {
 	for _, n := range l.nodes {
 		n.stop()
 	}
 }
 
 // Dial connects a client to one of the daemons, over a connection of its own.
-func (l *league) Dial(ctx context.Context, client int) (submitter, error) {
+func (l *cluster) Dial(ctx context.Context, client int) (submitter, error) {
 	identity, err := peer.NewIdentity(nil)
 	if err != nil {
 		return nil, err
@@ -280,30 +283,30 @@ func (l *league) Dial(ctx context.Context, client int) (submitter, error) {
 	c, err := transfer.Open(ctx, func(ctx context.Context) (transfer.Stream, error) {
 		s, _, err := h.Open(ctx, to, transfer.Protocol)
 		return s, err
-	}, leagueName, transfer.ClientOptions{Spool: memfs.New()})
+	}, clusterRepository, transfer.ClientOptions{Spool: memfs.New()})
 	if err != nil {
 		return nil, errors.Join(err, h.Close())
 	}
-	return &leagueClient{league: l, host: h, to: c}, nil
+	return &clusterClient{cluster: l, host: h, to: c}, nil
 }
 
-// leagueClient submits rows, all that come together with one signature.
-type leagueClient struct {
-	league *league
-	host   *peer.Host
-	to     *transfer.Client
+// clusterClient submits rows to a daemon. The rows of one call share a signature.
+type clusterClient struct {
+	cluster *cluster
+	host    *peer.Host
+	to      *transfer.Client
 }
 
-// Submit returns with a receipt: the daemon has executed the rows, and keeps them.
-func (c *leagueClient) Submit(ctx context.Context, rows []networkRow) error {
-	s, keys, err := c.league.sign(rows)
+// Submit returns when it has a receipt, which means that the daemon has executed and stored the rows.
+func (c *clusterClient) Submit(ctx context.Context, rows []networkRow) error {
+	s, keys, err := c.cluster.sign(rows)
 	if err != nil {
 		return err
 	}
 	id := object.Sum(s.Batch)
-	c.league.mu.Lock()
-	c.league.keys[id] = keys
-	c.league.mu.Unlock()
+	c.cluster.mu.Lock()
+	c.cluster.keys[id] = keys
+	c.cluster.mu.Unlock()
 	out, err := c.to.Submit(ctx, s)
 	switch {
 	case errors.Is(err, repo.ErrFull), errors.Is(err, transfer.ErrBusy):
@@ -316,9 +319,10 @@ func (c *leagueClient) Submit(ctx context.Context, rows []networkRow) error {
 	return nil
 }
 
-func (c *leagueClient) Close() error { return errors.Join(c.to.Close(), c.host.Close()) }
+func (c *clusterClient) Close() error { return errors.Join(c.to.Close(), c.host.Close()) }
 
-// buildAergo builds the program that is measured, unless AERGO_PROGRAM names one, such as an earlier release.
+// buildAergo builds the program to be measured and returns its path. AERGO_PROGRAM can name another build
+// instead, such as an earlier release.
 func buildAergo(b *testing.B) string {
 	if program := os.Getenv("AERGO_PROGRAM"); program != "" {
 		return program

@@ -16,29 +16,28 @@ import (
 	"aergo/repo/object"
 )
 
-// agreementRounds is for how many rounds delegates agree, each with a block in every slot.
+// agreementRounds is the number of consensus rounds that are measured. Every slot has a block.
 const agreementRounds = 20
 
-// agreementSizes are the numbers of delegates that are compared.
+// agreementSizes returns the numbers of delegates that are compared.
 func agreementSizes() []int { return []int{4, 7, 10, 13, 16, 19, 21} }
 
-// agreement is what it costs each delegate that a block becomes final: to agree on it, and not
-// to execute it.
-type agreement struct {
+// consensusCost is the cost for each delegate of making one block final. It excludes executing the block.
+type consensusCost struct {
 	delegates int
-	messages  float64 // sent, one for each receiver
+	messages  float64 // messages sent, counted per receiver
 	bytes     float64
 	busy      time.Duration
 }
 
-// engineCluster are delegates' engines in one process, with real keys and a clock that waits for them.
-// Messages arrive at once.
+// engineCluster runs the consensus engines of several delegates in one process, with real keys and a
+// simulated clock. Messages arrive without delay.
 type engineCluster struct {
-	b       *testing.B
-	engines []*dpos.Engine
-	waiting []delivery
-	cost    agreement
-	final   uint64
+	b        *testing.B
+	engines  []*dpos.Engine
+	inFlight []delivery
+	cost     consensusCost
+	final    uint64
 }
 
 type delivery struct {
@@ -46,8 +45,8 @@ type delivery struct {
 	data     []byte
 }
 
-// measureAgreement has so many delegates agree on blocks.
-func measureAgreement(b *testing.B, delegates int) agreement {
+// measureAgreement runs consensus among the given number of delegates, and returns its cost.
+func measureAgreement(b *testing.B, delegates int) consensusCost {
 	g := &dpos.Genesis{
 		Lineage: object.Sum([]byte("lineage")), Branch: object.Sum([]byte("branch")), ID: object.Sum([]byte("genesis")), TimeMillis: 1_000_000,
 		Params: dpos.Params{SlotMillis: 1000, ToleranceMillis: 100, Seats: delegates, TermRounds: 10, WindowRounds: 1, CertifyEvery: 1},
@@ -59,7 +58,7 @@ func measureAgreement(b *testing.B, delegates int) agreement {
 		keys, chains = append(keys, k), append(chains, hashchain.New(hashchain.Seed(k, g.Lineage, 0), 2*agreementRounds))
 		g.Candidates = append(g.Candidates, dpos.Registration{Key: k.Public(), Anchor: chains[i].Anchor(), Stake: 100})
 	}
-	a := &engineCluster{b: b, cost: agreement{delegates: delegates}}
+	a := &engineCluster{b: b, cost: consensusCost{delegates: delegates}}
 	for i, k := range keys {
 		engine, err := dpos.New(dpos.Config{
 			Genesis: g, Read: consensus.DecodeHeader, Verifier: key.NewCache(2 * delegates), Signer: k, Chains: hashchain.FixedChains(chains[i]),
@@ -81,17 +80,17 @@ func measureAgreement(b *testing.B, delegates int) agreement {
 		b.Fatalf("%d delegates agree on nothing", delegates)
 	}
 	each := float64(a.final) * float64(delegates)
-	return agreement{
+	return consensusCost{
 		delegates: delegates, messages: a.cost.messages / each, bytes: a.cost.bytes / each,
 		busy: time.Duration(float64(processorTime(b)-before) / each),
 	}
 }
 
-// deliver hands over all messages, and those that follow from them.
+// deliver delivers all queued messages, including the messages that they cause.
 func (a *engineCluster) deliver() {
-	for len(a.waiting) > 0 {
-		next := a.waiting[0]
-		a.waiting = a.waiting[1:]
+	for len(a.inFlight) > 0 {
+		next := a.inFlight[0]
+		a.inFlight = a.inFlight[1:]
 		m, err := consensus.DecodeMessage(consensus.DecodeHeader, next.data)
 		if err != nil {
 			a.b.Fatal(err)
@@ -100,7 +99,7 @@ func (a *engineCluster) deliver() {
 	}
 }
 
-// step gives an engine an input, does what it says, and gives it what follows from that.
+// step feeds an input to engine i, carries out the engine's outputs, and feeds their results back to it.
 func (a *engineCluster) step(i int, in consensus.Input) {
 	var next []consensus.Input
 	var synced uint64
@@ -112,7 +111,7 @@ func (a *engineCluster) step(i int, in consensus.Input) {
 			data := consensus.EncodeMessage(out.Message)
 			for to := range a.engines {
 				if to != i && (out.To == consensus.Everyone || out.To == consensus.Peer(to+1)) {
-					a.waiting = append(a.waiting, delivery{i, to, data})
+					a.inFlight = append(a.inFlight, delivery{i, to, data})
 					a.cost.messages, a.cost.bytes = a.cost.messages+1, a.cost.bytes+float64(len(data))
 				}
 			}
@@ -144,8 +143,8 @@ func processorTime(b *testing.B) time.Duration {
 
 const agreementPlot = "network-costs.svg"
 
-// agreements writes what agreeing costs, and a picture of it beside the report.
-func (r *networkReport) agreements(out *bytes.Buffer) {
+// writeConsensusCosts writes the report's section on the cost of consensus, which refers to the plot.
+func (r *networkReport) writeConsensusCosts(out *bytes.Buffer) {
 	if len(r.costs) == 0 {
 		return
 	}
@@ -165,16 +164,16 @@ a block in every slot for %d rounds, every message sent to each of the others. E
 	}
 }
 
-// plot draws the costs: a panel for each, delegates from left to right.
+// plot draws one panel for each kind of cost, with the number of delegates on the x-axis.
 func (r *networkReport) plot() []byte {
 	const width, height, gap, margin, top = 250, 170, 60, 50, 50
 	panels := []struct {
 		title, color string
-		value        func(agreement) float64
+		value        func(consensusCost) float64
 	}{
-		{"messages", "#1e88e5", func(c agreement) float64 { return c.messages }},
-		{"kB", "#0b6e4f", func(c agreement) float64 { return c.bytes / 1000 }},
-		{"processor ms", "#a23b72", func(c agreement) float64 { return millis(c.busy) }},
+		{"messages", "#1e88e5", func(c consensusCost) float64 { return c.messages }},
+		{"kB", "#0b6e4f", func(c consensusCost) float64 { return c.bytes / 1000 }},
+		{"processor ms", "#a23b72", func(c consensusCost) float64 { return millis(c.busy) }},
 	}
 	var b bytes.Buffer
 	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="sans-serif" font-size="11" fill="#333">`+"\n",
@@ -207,7 +206,7 @@ func (r *networkReport) plot() []byte {
 	return b.Bytes()
 }
 
-// writePlot puts the picture where the report refers to it.
+// writePlot writes the plot into the folder of the report file.
 func (r *networkReport) writePlot(report string) error {
 	if len(r.costs) == 0 {
 		return nil

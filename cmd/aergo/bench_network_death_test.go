@@ -13,16 +13,18 @@ import (
 	"aergo/net/rpc"
 )
 
-// death is how long a row took to be final that was submitted when the leader had just been killed.
-type death struct {
+// failover is the time that a row takes to become final when it is submitted just after the leader was
+// killed.
+type failover struct {
 	contestant string
 	took       time.Duration
 }
 
-// killLeader kills the delegate whose turn is next, and submits a row. The first daemon is the one that is
-// watched, so the result is nil if that one never gives up the lead.
-func (l *league) killLeader(b *testing.B) *death {
-	ctx, stop := context.WithTimeout(b.Context(), networkDrains)
+// killLeader kills the delegate whose turn is next, submits a row, and measures the failover. The first
+// daemon must survive, because the benchmark watches it, so the result is nil if that daemon stays the
+// leader.
+func (l *cluster) killLeader(b *testing.B) *failover {
+	ctx, stop := context.WithTimeout(b.Context(), networkDrainTimeout)
 	defer stop()
 	fail := func(err error) {
 		if err != nil {
@@ -33,7 +35,7 @@ func (l *league) killLeader(b *testing.B) *death {
 	fail(err)
 	defer client.Close()
 
-	const maxRows = 100 // more than a term of any engine's leader
+	const maxRows = 100 // longer than any leader's term
 	for row := range maxRows {
 		leader, err := l.leader(ctx)
 		fail(err)
@@ -42,16 +44,16 @@ func (l *league) killLeader(b *testing.B) *death {
 		}
 
 		began := time.Now()
-		fail(l.finalise(ctx, client, networkRow{key: fmt.Sprint("death-", row), value: "v"}))
+		fail(l.submitUntilFinal(ctx, client, networkRow{key: fmt.Sprint("death-", row), value: "v"}))
 		if leader > 0 {
-			return &death{l.Name(), time.Since(began)}
+			return &failover{l.Name(), time.Since(began)}
 		}
 	}
 	return nil
 }
 
-// leader returns the node whose turn is next.
-func (l *league) leader(ctx context.Context) (int, error) {
+// leader returns the index of the node whose turn is next.
+func (l *cluster) leader(ctx context.Context) (int, error) {
 	n := &l.nodes[0]
 	api, err := rpc.Dial(ctx, n.repository(),
 		rpc.Caller{Home: n.home, Identity: n.name, Folder: n.root, Verb: "benchmark", Process: os.Getpid(), Wait: -1}, rpc.Notes{})
@@ -64,11 +66,11 @@ func (l *league) leader(ctx context.Context) (int, error) {
 	if err != nil || len(info.Coming) == 0 {
 		return 0, errors.Join(err, errors.New("nobody has the next turn"))
 	}
-	return slices.IndexFunc(l.nodes, func(n leagueNode) bool { return n.name == info.Coming[0] }), nil
+	return slices.IndexFunc(l.nodes, func(n clusterNode) bool { return n.name == info.Coming[0] }), nil
 }
 
-// finalise submits a row, and returns when it is final.
-func (l *league) finalise(ctx context.Context, client submitter, row networkRow) error {
+// submitUntilFinal submits a row and returns when it is final.
+func (l *cluster) submitUntilFinal(ctx context.Context, client submitter, row networkRow) error {
 	above := l.mark.Height
 	if err := submit(ctx, client, []networkRow{row}); err != nil {
 		return err
@@ -77,9 +79,9 @@ func (l *league) finalise(ctx context.Context, client submitter, row networkRow)
 	return err
 }
 
-// deaths writes how long the networks stand still without their leaders.
-func (r *networkReport) deaths(out *bytes.Buffer) {
-	if len(r.died) == 0 {
+// writeFailovers writes the report's section on how long each network stalls after losing its leader.
+func (r *networkReport) writeFailovers(out *bytes.Buffer) {
+	if len(r.failovers) == 0 {
 		return
 	}
 	out.WriteString(`
@@ -90,7 +92,7 @@ The delegate whose turn is next is killed, and one row is submitted at once.
 | network | final after ms |
 |---|--:|
 `)
-	for _, d := range r.died {
-		fmt.Fprintf(out, "| %s | %s |\n", d.contestant, number(millis(d.took)))
+	for _, d := range r.failovers {
+		fmt.Fprintf(out, "| %s | %s |\n", d.contestant, formatFigure(millis(d.took)))
 	}
 }

@@ -16,23 +16,23 @@ import (
 
 const gatheredLoad = "all it takes, gathered"
 
-// gatheringLoad is as much as a network takes from many callers who each submit a row and wait for its
-// receipt. The daemons write and sign the rows, so that their time has that, too.
+// gatheringLoad returns a saturating load from many callers, each of which submits a row and waits for its
+// receipt. The daemons encode and sign the rows, so their processor time includes that work.
 func gatheringLoad() networkLoad {
 	return networkLoad{
-		name: gatheredLoad, clients: 2048, open: 32, rowBytes: networkRowBytes, together: 1, gathered: true, lasts: *networkTime,
+		name: gatheredLoad, clients: 2048, maxInFlight: 32, rowBytes: networkRowBytes, batchRows: 1, gathered: true, duration: *networkTime,
 	}
 }
 
-// gatherLeague is a league whose clients share a gatherer for each daemon.
-type gatherLeague struct {
-	*league
+// gatherCluster is a cluster whose clients share one gatherer for each daemon.
+type gatherCluster struct {
+	*cluster
 	clients []*gather.Client
 }
 
-// gathering connects to the socket of each daemon, until the benchmark ends.
-func (l *league) gathering(b *testing.B) *gatherLeague {
-	g, owner := &gatherLeague{league: l}, &l.nodes[0] // who alone may write
+// withGatherers connects a gatherer to each daemon's socket. The connections close when the benchmark ends.
+func (l *cluster) withGatherers(b *testing.B) *gatherCluster {
+	g, owner := &gatherCluster{cluster: l}, &l.nodes[0] // only the owner may write
 	for _, n := range l.nodes {
 		caller := rpc.Caller{Home: owner.home, Identity: owner.name, Folder: n.root, Verb: "benchmark", Process: os.Getpid(), Wait: -1}
 		api, err := rpc.Dial(b.Context(), n.repository(), caller, rpc.Notes{})
@@ -41,22 +41,22 @@ func (l *league) gathering(b *testing.B) *gatherLeague {
 		}
 		b.Cleanup(func() { api.Close() })
 
-		g.clients = append(g.clients, gather.NewClient(recordingAPI{api, l}, repo.SubmitRequest{Branch: leagueBranch, Patience: time.Minute}))
+		g.clients = append(g.clients, gather.NewClient(recordingAPI{api, l}, repo.SubmitRequest{Branch: clusterBranch, Patience: time.Minute}))
 	}
 	return g
 }
 
-func (g *gatherLeague) Dial(_ context.Context, client int) (submitter, error) {
+func (g *gatherCluster) Dial(_ context.Context, client int) (submitter, error) {
 	return gatheringClient{g.clients[client%len(g.clients)]}, nil
 }
 
 type gatheringClient struct{ to *gather.Client }
 
-// lineHead is what stands before the key in the line of a row.
-const lineHead = `{"op":"insert","table":"` + leagueTable + `","key":"`
+// linePrefix is the part of a row's JSON line that precedes the key.
+const linePrefix = `{"op":"insert","table":"` + clusterTable + `","key":"`
 
 func (c gatheringClient) Submit(ctx context.Context, rows []networkRow) error {
-	out, err := c.to.Submit(ctx, []byte(lineHead+rows[0].key+`","fields":{"v":"`+rows[0].value+`"}}`))
+	out, err := c.to.Submit(ctx, []byte(linePrefix+rows[0].key+`","fields":{"v":"`+rows[0].value+`"}}`))
 	if err == nil && out.Applied == 0 {
 		err = fmt.Errorf("row %s: %+v", rows[0].key, out)
 	}
@@ -65,10 +65,10 @@ func (c gatheringClient) Submit(ctx context.Context, rows []networkRow) error {
 
 func (gatheringClient) Close() error { return nil }
 
-// recordingAPI records in a league which rows are in each batch.
+// recordingAPI records in the cluster which rows each submitted batch contains.
 type recordingAPI struct {
 	repo.API
-	league *league
+	cluster *cluster
 }
 
 func (d recordingAPI) SubmitLines(ctx context.Context, in io.Reader, req repo.SubmitRequest) (repo.SubmittedLines, error) {
@@ -78,15 +78,15 @@ func (d recordingAPI) SubmitLines(ctx context.Context, in io.Reader, req repo.Su
 	}
 	var keys []string
 	for line := range bytes.Lines(text) {
-		key, _, _ := bytes.Cut(line[len(lineHead):], []byte(`"`))
+		key, _, _ := bytes.Cut(line[len(linePrefix):], []byte(`"`))
 		keys = append(keys, string(key))
 	}
 
-	// The batch may be final before its receipt is here. So the league learns of the rows beforehand, by a
-	// message that names them.
+	// The batch may become final before its receipt arrives. So record its rows beforehand, under a message
+	// that identifies the batch.
 	req.Message = keys[0]
-	d.league.mu.Lock()
-	d.league.gathered[req.Message] = keys
-	d.league.mu.Unlock()
+	d.cluster.mu.Lock()
+	d.cluster.gathered[req.Message] = keys
+	d.cluster.mu.Unlock()
 	return d.API.SubmitLines(ctx, bytes.NewReader(text), req)
 }

@@ -11,15 +11,15 @@ import (
 	"time"
 )
 
-// joinTimes is how long a node takes that joins a network: with all blocks from the beginning, with
-// states that the delegates prove, and, to compare with, executing again what it then has.
+// joinTimes holds the times that a new node takes to join a network, either by fetching all blocks or from a
+// snapshot that the delegates prove. For comparison it has the time to execute the fetched blocks again.
 type joinTimes struct {
 	rows                   int
-	whole, snapshot, again time.Duration
+	full, snapshot, verify time.Duration
 }
 
-// join has new nodes join the network, one after the other, whose daemons are at rest.
-func (l *league) join(b *testing.B, program string) *joinTimes {
+// join measures new nodes that join the idle network, one after the other.
+func (l *cluster) join(b *testing.B, program string) *joinTimes {
 	folder := b.TempDir()
 	run := func(args ...string) time.Duration {
 		cmd := exec.Command(program, args...)
@@ -31,8 +31,8 @@ func (l *league) join(b *testing.B, program string) *joinTimes {
 		return time.Since(began)
 	}
 	from := l.nodes[1].address.String()
-	j := &joinTimes{whole: run("network", "join", from, "whole"), snapshot: run("network", "join", from, "snapshot", "--snapshot")}
-	j.again = run("-C", "whole", "verify")
+	j := &joinTimes{full: run("network", "join", from, "whole"), snapshot: run("network", "join", from, "snapshot", "--snapshot")}
+	j.verify = run("-C", "whole", "verify")
 	var err error
 	if j.rows, err = l.count(b.Context()); err != nil {
 		b.Fatal(err)
@@ -41,7 +41,7 @@ func (l *league) join(b *testing.B, program string) *joinTimes {
 }
 
 // count returns how many transactions are on the branch.
-func (l *league) count(ctx context.Context) (int, error) {
+func (l *cluster) count(ctx context.Context) (int, error) {
 	n := 0
 	at, err := l.head(ctx)
 	for err == nil && !at.Parent.IsZero() {
@@ -59,8 +59,8 @@ func (l *league) count(ctx context.Context) (int, error) {
 	return n, err
 }
 
-// joining writes how long it takes to join.
-func (r *networkReport) joining(out *bytes.Buffer) {
+// writeJoinTimes writes the report's section on joining a network.
+func (r *networkReport) writeJoinTimes(out *bytes.Buffer) {
 	j := r.joined
 	if j == nil {
 		return
@@ -77,10 +77,10 @@ A new node joins aergo's network, from one of its daemons and by whole processes
 		what string
 		took time.Duration
 	}{
-		{"`aergo network join`: all blocks come, and are executed", j.whole},
-		{"`aergo verify`: the same blocks, which are here, are executed again", j.again},
+		{"`aergo network join`: all blocks come, and are executed", j.full},
+		{"`aergo verify`: the same blocks, which are here, are executed again", j.verify},
 		{"`aergo network join --snapshot`: the newest states, which the delegates prove", j.snapshot},
 	} {
-		fmt.Fprintf(out, "| %s | %.0f | %s |\n", line.what, millis(line.took), number(float64(j.rows)/line.took.Seconds()))
+		fmt.Fprintf(out, "| %s | %.0f | %s |\n", line.what, millis(line.took), formatFigure(float64(j.rows)/line.took.Seconds()))
 	}
 }

@@ -27,7 +27,7 @@ var (
 // networkWarmUp returns how long a load runs before it is measured.
 func networkWarmUp() time.Duration { return *networkTime / 5 }
 
-// networkEngines returns the engines that are asked for, of those that survive the loss of a delegate.
+// networkEngines returns the engines that survive the loss of a delegate, restricted by the -engine flag.
 func networkEngines() []string {
 	return slices.DeleteFunc(directory.Engines(), func(name string) bool {
 		return name == directory.Solo || *onlyEngine != "" && name != *onlyEngine
@@ -36,52 +36,52 @@ func networkEngines() []string {
 
 const (
 	networkValidators = 4
-	networkRowBytes   = 250 // key, value and what is between them
+	networkRowBytes   = 250 // key, separator and value
 
-	networkDrains = time.Minute // at most, until all that was taken is final
+	networkDrainTimeout = time.Minute // limit for all accepted rows to become final
 
 	busyWait = 5 * time.Millisecond
 
 	allLoad      = "all it takes"
 	steadyLoad   = "200 a second"
 	batchLoad    = "all it takes, 100 a signature"
-	rowsTogether = 100 // in a batch
+	rowsPerBatch = 100
 )
 
-// networkLoad is what clients do to a network.
+// networkLoad describes the load that clients put on a network.
 type networkLoad struct {
-	name      string
-	clients   int
-	open      int     // rows of each client that may be under way, from submitting until they are final
-	perSecond float64 // rows of all clients; 0 is as many as open allows
-	rowBytes  int
-	together  int           // rows that a client submits at once
-	gathered  bool          // the rows of all clients of a validator are signed together
-	lasts     time.Duration // after warming up
+	name        string
+	clients     int
+	maxInFlight int     // rows per client that may be submitted but not final
+	perSecond   float64 // total rate in rows; 0 means as fast as maxInFlight allows
+	rowBytes    int
+	batchRows   int           // rows in each submission
+	gathered    bool          // one signature covers rows of all of a validator's clients
+	duration    time.Duration // excluding the warm-up
 }
 
-// networkLoads are the loads that every contestant is measured with.
+// networkLoads returns the loads with which every contestant is measured.
 func networkLoads() []networkLoad {
 	return []networkLoad{
-		{name: allLoad, clients: 32, open: 300, rowBytes: networkRowBytes, together: 1, lasts: *networkTime},
-		{name: steadyLoad, clients: 16, open: 100, perSecond: 200, rowBytes: networkRowBytes, together: 1, lasts: *networkTime},
-		{name: "one at a time", clients: 1, open: 1, rowBytes: networkRowBytes, together: 1, lasts: *networkTime},
+		{name: allLoad, clients: 32, maxInFlight: 300, rowBytes: networkRowBytes, batchRows: 1, duration: *networkTime},
+		{name: steadyLoad, clients: 16, maxInFlight: 100, perSecond: 200, rowBytes: networkRowBytes, batchRows: 1, duration: *networkTime},
+		{name: "one at a time", clients: 1, maxInFlight: 1, rowBytes: networkRowBytes, batchRows: 1, duration: *networkTime},
 	}
 }
 
-// networkFigures are what came of a load.
+// networkFigures holds the results of one load on one contestant.
 type networkFigures struct {
 	contestant, load          string
 	perSecond                 float64 // rows in final blocks
-	blocks                    int     // that had any
+	blocks                    int     // blocks that contain rows
 	answered, included, final latencies
-	processors                float64 // busy, of all validators together
-	rowMillis                 float64 // their processor time for a row, from the first submission until all are final
-	rssBytes                  int64   // largest resident sets, of all together, so far
-	height                    uint64  // of the last final block
+	processors                float64 // processors kept busy by all validators
+	rowMillis                 float64 // processor time per row, over the whole run
+	rssBytes                  int64   // sum of the peak resident sets so far
+	height                    uint64  // height of the last final block
 }
 
-// latencies are those from the moment when a row was to be submitted.
+// latencies summarizes latencies, which are measured from the time at which a row was due to be submitted.
 type latencies struct{ median, p99 time.Duration }
 
 func latenciesOf(all []time.Duration) latencies {
@@ -93,7 +93,7 @@ func latenciesOf(all []time.Duration) latencies {
 	return latencies{median: at(0.5), p99: at(0.99)}
 }
 
-// submission is what became of a row, and when.
+// submission records when a row reached each stage.
 type submission struct {
 	client                         int
 	due, answered, included, final time.Time
@@ -103,27 +103,27 @@ type submission struct {
 type networkRun struct {
 	networkLoad
 	contestant          contestant
-	started, begin, end time.Time       // warming up, what counts, and its end
-	underWay            []chan struct{} // by client, one element for each row
+	started, begin, end time.Time       // start of the warm-up; start and end of the measurement
+	inFlight            []chan struct{} // a semaphore per client, with an element per row
 
 	mu     sync.Mutex
-	height uint64                 // of the last final block
+	height uint64                 // height of the last final block
 	rows   map[string]*submission // by key
-	blocks []finalBlock           // with rows
+	blocks []finalBlock           // final blocks that contain rows
 }
 
-// runNetwork puts a load on a contestant, whose blocks up to a height are of no interest. It fails
-// if anything that was taken is not final in the end.
+// runNetwork puts a load on a contestant, ignoring its blocks up to height. It fails the benchmark if an
+// accepted row does not become final.
 func runNetwork(b *testing.B, c contestant, l networkLoad, height uint64) networkFigures {
 	now := time.Now()
 	r := &networkRun{
 		networkLoad: l, contestant: c, started: now, begin: now.Add(networkWarmUp()), height: height, rows: map[string]*submission{},
 	}
-	r.end = r.begin.Add(l.lasts)
+	r.end = r.begin.Add(l.duration)
 	for range l.clients {
-		r.underWay = append(r.underWay, make(chan struct{}, l.open))
+		r.inFlight = append(r.inFlight, make(chan struct{}, l.maxInFlight))
 	}
-	ctx, stop := context.WithDeadline(b.Context(), r.end.Add(networkDrains))
+	ctx, stop := context.WithDeadline(b.Context(), r.end.Add(networkDrainTimeout))
 	defer stop()
 	fail := func(err error) {
 		if err != nil {
@@ -154,7 +154,7 @@ func runNetwork(b *testing.B, c contestant, l networkLoad, height uint64) networ
 
 	f := r.figures()
 	f.rowMillis = millis(busyLast-busyFirst) / float64(len(r.rows))
-	f.processors, f.rssBytes = (busyThen-busy).Seconds()/l.lasts.Seconds(), rssBytes
+	f.processors, f.rssBytes = (busyThen-busy).Seconds()/l.duration.Seconds(), rssBytes
 	return f
 }
 
@@ -166,15 +166,15 @@ func (r *networkRun) client(ctx context.Context, client int) error {
 	}
 	defer s.Close()
 	random := rand.New(rand.NewPCG(uint64(client), 1))
-	for n := 0; ; n += r.together {
+	for n := 0; ; n += r.batchRows {
 		due := r.started
-		if r.perSecond > 0 { // clients take turns
-			due = due.Add(time.Duration(float64(n*r.clients+client*r.together) / r.perSecond * float64(time.Second)))
+		if r.perSecond > 0 { // stagger the clients
+			due = due.Add(time.Duration(float64(n*r.clients+client*r.batchRows) / r.perSecond * float64(time.Second)))
 			if err := waitUntil(ctx, due); err != nil {
 				return err
 			}
 		}
-		if err := r.enter(ctx, client, r.together); err != nil {
+		if err := r.acquireSlots(ctx, client, r.batchRows); err != nil {
 			return err
 		}
 		if r.perSecond == 0 {
@@ -187,18 +187,18 @@ func (r *networkRun) client(ctx context.Context, client int) error {
 			return err
 		}
 	}
-	return r.enter(ctx, client, r.open-r.together)
+	return r.acquireSlots(ctx, client, r.maxInFlight-r.batchRows)
 }
 
-// submit submits new rows, and notes when they were due and answered for.
+// submit submits new rows, and records when they were due and when they were acknowledged.
 func (r *networkRun) submit(ctx context.Context, s submitter, client, n int, due time.Time, random *rand.Rand) error {
-	rows, taken := make([]networkRow, r.together), make([]submission, r.together)
+	rows, taken := make([]networkRow, r.batchRows), make([]submission, r.batchRows)
 	for i := range rows {
 		rows[i], taken[i] = r.row(client, n+i, random), submission{client: client, due: due}
 	}
 	r.mu.Lock()
 	for i := range rows {
-		r.rows[rows[i].key] = &taken[i] // before they are submitted: they may be final before that is answered
+		r.rows[rows[i].key] = &taken[i] // first, since a row can be final before its acknowledgement
 	}
 	r.mu.Unlock()
 	if err := submit(ctx, s, rows); err != nil {
@@ -212,19 +212,20 @@ func (r *networkRun) submit(ctx context.Context, s submitter, client, n int, due
 	return nil
 }
 
-// enter waits until a client may have so many more rows under way.
-func (r *networkRun) enter(ctx context.Context, client, rows int) error {
+// acquireSlots waits until the client may have that many more rows in flight.
+func (r *networkRun) acquireSlots(ctx context.Context, client, rows int) error {
 	for range rows {
 		select {
-		case r.underWay[client] <- struct{}{}:
+		case r.inFlight[client] <- struct{}{}:
 		case <-ctx.Done():
-			return fmt.Errorf("%d rows of client %d are not final: %w", len(r.underWay[client]), client, ctx.Err())
+			return fmt.Errorf("%d rows of client %d are not final: %w", len(r.inFlight[client]), client, ctx.Err())
 		}
 	}
 	return nil
 }
 
-// submit submits rows until they are taken, and waits in between as long as it is told to.
+// submit submits rows, and retries while the validator is busy. Between attempts it waits as long as the
+// validator asks.
 func submit(ctx context.Context, s submitter, rows []networkRow) error {
 	for {
 		err := s.Submit(ctx, rows)
@@ -237,7 +238,7 @@ func submit(ctx context.Context, s submitter, rows []networkRow) error {
 	}
 }
 
-// waitUntil keeps the pace of a load.
+// waitUntil waits until moment, or returns ctx's error if ctx is done first.
 func waitUntil(ctx context.Context, moment time.Time) error {
 	select {
 	case <-time.After(time.Until(moment)):
@@ -247,7 +248,7 @@ func waitUntil(ctx context.Context, moment time.Time) error {
 	}
 }
 
-// row makes a row that no other load and client makes, of bytes that hardly compress.
+// row returns a row whose key is unique across loads and clients, and whose value hardly compresses.
 func (r *networkRun) row(client, n int, random *rand.Rand) networkRow {
 	const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789--"
 	key := fmt.Sprintf("%x-%d-%d", r.started.UnixMilli(), client, n)
@@ -258,7 +259,7 @@ func (r *networkRun) row(client, n int, random *rand.Rand) networkRow {
 	return networkRow{key: key, value: string(value)}
 }
 
-// watch notes what is final, until ctx ends.
+// watch records which rows become final, until ctx is done.
 func (r *networkRun) watch(ctx context.Context) error {
 	for {
 		blocks, err := r.contestant.Final(ctx, r.height)
@@ -274,7 +275,7 @@ func (r *networkRun) watch(ctx context.Context) error {
 			for _, key := range block.keys {
 				if s := r.rows[key]; s != nil && s.final.IsZero() {
 					s.included, s.final = block.included, block.final
-					<-r.underWay[s.client]
+					<-r.inFlight[s.client]
 				}
 			}
 		}
@@ -282,7 +283,7 @@ func (r *networkRun) watch(ctx context.Context) error {
 	}
 }
 
-// figures counts what was submitted, and what became final, after warming up.
+// figures computes the latencies and the throughput of the period after the warm-up.
 func (r *networkRun) figures() networkFigures {
 	f := networkFigures{contestant: r.contestant.Name(), load: r.name, height: r.height}
 	var answered, included, final []time.Duration
@@ -296,7 +297,8 @@ func (r *networkRun) figures() networkFigures {
 	}
 	f.answered, f.included, f.final = latenciesOf(answered), latenciesOf(included), latenciesOf(final)
 
-	// Blocks may be large and few: the rate is that from one block to another, and not of the load's time.
+	// Blocks may be large and few, so the rate is measured between two blocks and not over the load's
+	// duration.
 	first, last := r.started, r.started
 	rows := 0
 	for _, block := range r.blocks {
@@ -316,8 +318,7 @@ func (r *networkRun) figures() networkFigures {
 	return f
 }
 
-// usage returns the processor time that processes have used, and the sum of their largest
-// resident sets.
+// usage returns the total processor time of the processes, and the sum of their peak resident sets.
 func usage(processes []int) (busy time.Duration, rssBytes int64, err error) {
 	const tick = 10 * time.Millisecond // USER_HZ
 	for _, p := range processes {
@@ -330,7 +331,7 @@ func usage(processes []int) (busy time.Duration, rssBytes int64, err error) {
 			return 0, 0, err
 		}
 		_, rest, _ := strings.Cut(string(stat), ") ")
-		fields := strings.Fields(rest) // from the third on
+		fields := strings.Fields(rest) // starts with field 3 of stat
 		for _, field := range fields[14-3 : 16-3] {
 			ticks, err := strconv.ParseInt(field, 10, 64)
 			if err != nil {

@@ -10,16 +10,16 @@ import (
 	"time"
 )
 
-// networkReport is a table of networks under load.
+// networkReport collects the measurements of networks under load and writes them as a Markdown page.
 type networkReport struct {
-	load    string // of the machine when the run began
-	rounds  []timeRound
-	figures []networkFigures
-	joined  *joinTimes
-	died    []*death
-	costs   []agreement
+	load      string // load average at the start of the run
+	rounds    []timeRound
+	figures   []networkFigures
+	joined    *joinTimes
+	failovers []*failover
+	costs     []consensusCost
 
-	roundsLoad string // of the machine after the rounds
+	roundsLoad string // load average after the rounds
 }
 
 func newNetworkReport() *networkReport { return &networkReport{load: loadAverage()} }
@@ -32,12 +32,12 @@ func (r *networkReport) measure(b *testing.B, c contestant, loads []networkLoad)
 			continue
 		}
 		through := c
-		if own, ok := c.(*league); ok && l.gathered {
-			through = own.gathering(b)
+		if own, ok := c.(*cluster); ok && l.gathered {
+			through = own.withGatherers(b)
 		}
 		f := runNetwork(b, through, l, height)
 		if f.perSecond == 0 {
-			b.Fatalf("%s, %s: no block with rows in %s", c.Name(), l.name, l.lasts)
+			b.Fatalf("%s, %s: no block with rows in %s", c.Name(), l.name, l.duration)
 		}
 		r.figures, height = append(r.figures, f), f.height
 	}
@@ -48,13 +48,13 @@ func (r *networkReport) print(b *testing.B) {
 	var out bytes.Buffer
 	r.head(&out)
 	r.processorTime(&out)
-	r.alike(&out)
-	r.batches(&out)
-	r.gathered(&out)
+	r.writeLikeForLike(&out)
+	r.writeBatches(&out)
+	r.writeGathered(&out)
 	r.table(&out)
-	r.deaths(&out)
-	r.joining(&out)
-	r.agreements(&out)
+	r.writeFailovers(&out)
+	r.writeJoinTimes(&out)
+	r.writeConsensusCosts(&out)
 	for _, f := range r.figures {
 		b.ReportMetric(f.perSecond, metricName(f.contestant+" "+f.load)+"-rows/s")
 	}
@@ -93,18 +93,18 @@ func (r *networkReport) table(out *bytes.Buffer) {
 | network | load | rows a second | blocks | answered ms | p99 | in a block ms | p99 | final ms | p99 | processors | MiB |
 |---|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|
 `)
-	ms := func(d time.Duration) string { return number(millis(d)) }
+	ms := func(d time.Duration) string { return formatFigure(millis(d)) }
 	for _, f := range r.figures {
 		fmt.Fprintf(out, "| %s | %s | %s | %d | %s | %s | %s | %s | %s | %s | %.2f | %s |\n",
-			f.contestant, f.load, number(f.perSecond), f.blocks,
+			f.contestant, f.load, formatFigure(f.perSecond), f.blocks,
 			ms(f.answered.median), ms(f.answered.p99), ms(f.included.median), ms(f.included.p99), ms(f.final.median), ms(f.final.p99),
-			f.processors, number(mebi(f.rssBytes)))
+			f.processors, formatFigure(mebi(f.rssBytes)))
 	}
 }
 
-// alike compares networks that do the same work: each row is a transaction that is submitted alone.
-func (r *networkReport) alike(out *bytes.Buffer) {
-	peers := r.with(func(f *networkFigures) bool { return f.load == allLoad && !r.batched(f.contestant) })
+// writeLikeForLike compares the networks on the same work: each row is a transaction that is submitted alone.
+func (r *networkReport) writeLikeForLike(out *bytes.Buffer) {
+	peers := r.filter(func(f *networkFigures) bool { return f.load == allLoad && !r.hasBatchLoad(f.contestant) })
 	out.WriteString(`
 ## Like for like
 
@@ -115,21 +115,21 @@ Each row is a transaction that is submitted alone. In aergo its author signs it;
 		fmt.Fprintf(out, " times %s |", p.contestant)
 	}
 	out.WriteString(" final after ms, at 200 rows a second |\n|---|--:|" + strings.Repeat("--:|", len(peers)) + "--:|\n")
-	for _, f := range r.with(func(f *networkFigures) bool { return f.load == allLoad }) {
-		fmt.Fprintf(out, "| %s | %s |", f.contestant, number(f.perSecond))
+	for _, f := range r.filter(func(f *networkFigures) bool { return f.load == allLoad }) {
+		fmt.Fprintf(out, "| %s | %s |", f.contestant, formatFigure(f.perSecond))
 		for _, p := range peers {
 			fmt.Fprintf(out, " %.2f |", f.perSecond/p.perSecond)
 		}
-		for _, s := range r.with(func(s *networkFigures) bool { return s.contestant == f.contestant && s.load == steadyLoad }) {
-			fmt.Fprintf(out, " %s |", number(millis(s.final.median)))
+		for _, s := range r.filter(func(s *networkFigures) bool { return s.contestant == f.contestant && s.load == steadyLoad }) {
+			fmt.Fprintf(out, " %s |", formatFigure(millis(s.final.median)))
 		}
 		out.WriteString("\n")
 	}
 }
 
-// batches says what it gains to sign many rows at once, which only some networks can.
-func (r *networkReport) batches(out *bytes.Buffer) {
-	all := r.with(func(f *networkFigures) bool { return f.load == batchLoad })
+// writeBatches shows the gain from signing many rows together, which only some networks can do.
+func (r *networkReport) writeBatches(out *bytes.Buffer) {
+	all := r.filter(func(f *networkFigures) bool { return f.load == batchLoad })
 	if len(all) == 0 {
 		return
 	}
@@ -141,22 +141,22 @@ aergo with itself alone.
 
 | network | rows a second, one a signature | %d a signature | times |
 |---|--:|--:|--:|
-`, rowsTogether)
+`, rowsPerBatch)
 	for _, f := range all {
-		for _, one := range r.with(func(one *networkFigures) bool { return one.contestant == f.contestant && one.load == allLoad }) {
-			fmt.Fprintf(out, "| %s | %s | %s | %.1f |\n", f.contestant, number(one.perSecond), number(f.perSecond), f.perSecond/one.perSecond)
+		for _, one := range r.filter(func(one *networkFigures) bool { return one.contestant == f.contestant && one.load == allLoad }) {
+			fmt.Fprintf(out, "| %s | %s | %s | %.1f |\n", f.contestant, formatFigure(one.perSecond), formatFigure(f.perSecond), f.perSecond/one.perSecond)
 		}
 	}
 }
 
-// gathered compares single rows that are gathered by themselves with those of the networks that know no
-// signatures.
-func (r *networkReport) gathered(out *bytes.Buffer) {
-	all := r.with(func(f *networkFigures) bool { return f.load == gatheredLoad })
+// writeGathered compares aergo, with single rows gathered into batches automatically, against the networks
+// that use no signatures.
+func (r *networkReport) writeGathered(out *bytes.Buffer) {
+	all := r.filter(func(f *networkFigures) bool { return f.load == gatheredLoad })
 	if len(all) == 0 {
 		return
 	}
-	peers := r.with(func(f *networkFigures) bool { return f.load == allLoad && !r.batched(f.contestant) })
+	peers := r.filter(func(f *networkFigures) bool { return f.load == allLoad && !r.hasBatchLoad(f.contestant) })
 
 	fmt.Fprintf(out, `
 ## Rows that are gathered
@@ -171,7 +171,7 @@ many rows in one request, and signs them. CometBFT gets a request for each row.
 	out.WriteString("\n|---|--:|" + strings.Repeat("--:|", len(peers)) + "\n")
 
 	for _, f := range all {
-		fmt.Fprintf(out, "| %s | %s |", f.contestant, number(f.perSecond))
+		fmt.Fprintf(out, "| %s | %s |", f.contestant, formatFigure(f.perSecond))
 		for _, p := range peers {
 			fmt.Fprintf(out, " %.2f |", f.perSecond/p.perSecond)
 		}
@@ -179,13 +179,13 @@ many rows in one request, and signs them. CometBFT gets a request for each row.
 	}
 }
 
-// batched reports whether a network was measured with batches.
-func (r *networkReport) batched(contestant string) bool {
-	return len(r.with(func(f *networkFigures) bool { return f.contestant == contestant && f.load == batchLoad })) > 0
+// hasBatchLoad reports whether a contestant was measured with batches.
+func (r *networkReport) hasBatchLoad(contestant string) bool {
+	return len(r.filter(func(f *networkFigures) bool { return f.contestant == contestant && f.load == batchLoad })) > 0
 }
 
-// with returns the figures that are wanted.
-func (r *networkReport) with(wanted func(f *networkFigures) bool) []*networkFigures {
+// filter returns the figures for which wanted returns true.
+func (r *networkReport) filter(wanted func(f *networkFigures) bool) []*networkFigures {
 	var out []*networkFigures
 	for i := range r.figures {
 		if wanted(&r.figures[i]) {
@@ -195,7 +195,8 @@ func (r *networkReport) with(wanted func(f *networkFigures) bool) []*networkFigu
 	return out
 }
 
-// TestNetworksAreComparedAlike has the report compare networks by the same load, whatever batches gain.
+// TestNetworksAreComparedAlike checks that the report compares networks under the same load, and keeps the
+// results with batches out of that comparison.
 func TestNetworksAreComparedAlike(t *testing.T) {
 	r := networkReport{figures: []networkFigures{
 		{contestant: "ours", load: allLoad, perSecond: 100}, {contestant: "ours", load: steadyLoad, final: latencies{median: time.Second}},
@@ -204,8 +205,8 @@ func TestNetworksAreComparedAlike(t *testing.T) {
 		{contestant: "theirs", load: steadyLoad, final: latencies{median: 2 * time.Second}},
 	}}
 	var alike, batches bytes.Buffer
-	r.alike(&alike)
-	r.batches(&batches)
+	r.writeLikeForLike(&alike)
+	r.writeBatches(&batches)
 	for _, want := range []string{"| ours | 100 | 0.50 | 1000 |\n", "| theirs | 200 | 1.00 | 2000 |\n"} {
 		if !strings.Contains(alike.String(), want) {
 			t.Errorf("no %q in %s", want, &alike)

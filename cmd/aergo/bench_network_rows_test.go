@@ -17,15 +17,15 @@ import (
 	"aergo/table/value"
 )
 
-// emptyView is a view of a table without rows: what clients submit is always new.
+// emptyView is a view of a table without rows. It suffices because clients submit only new rows.
 type emptyView struct{}
 
 func (emptyView) Exists([]byte) (bool, error)                { return false, nil }
 func (emptyView) Field([]byte, string) ([]byte, bool, error) { return nil, false, nil }
 func (emptyView) Row([]byte) ([]byte, bool, error)           { return nil, false, nil }
 
-// sign makes a batch of rows, a transaction each, and returns it with their keys.
-func (l *league) sign(rows []networkRow) (repo.Submission, []string, error) {
+// sign signs a batch with one transaction for each row, and returns it with the rows' keys.
+func (l *cluster) sign(rows []networkRow) (repo.Submission, []string, error) {
 	var none repo.Submission
 	chunk := object.NewChunkBuilder()
 	author := table.NewAuthor(chunk)
@@ -33,7 +33,7 @@ func (l *league) sign(rows []networkRow) (repo.Submission, []string, error) {
 	for i, r := range rows {
 		keys[i] = r.key
 		payload, err := author.AppendPayload(nil, emptyView{}, []table.Spec{{
-			Code: table.Insert, Table: leagueTable, Key: []rowkey.Component{rowkey.Text(r.key)},
+			Code: table.Insert, Table: clusterTable, Key: []rowkey.Component{rowkey.Text(r.key)},
 			Fields: []value.Field{{Name: "v", Enc: value.AppendText(nil, r.value)}},
 		}})
 		if err != nil {
@@ -49,19 +49,19 @@ func (l *league) sign(rows []networkRow) (repo.Submission, []string, error) {
 		Lineage: l.lineage, TimeMillis: uint64(time.Now().UnixMilli()), Mark: mark,
 		Count: uint64(len(rows)), Chunks: []object.ChunkRef{{Hash: object.Sum(data), Count: uint64(len(rows))}},
 	}, l.signer)
-	return repo.Submission{Branch: leagueBranch, Batch: record, Seal: seal[:], Chunks: [][]byte{data}}, keys, err
+	return repo.Submission{Branch: clusterBranch, Batch: record, Seal: seal[:], Chunks: [][]byte{data}}, keys, err
 }
 
-// Final looks at the files of the first daemon until its branch goes on.
-func (l *league) Final(ctx context.Context, above uint64) ([]finalBlock, error) {
+// Final polls the files of the first daemon until its branch is above the given height.
+func (l *cluster) Final(ctx context.Context, above uint64) ([]finalBlock, error) {
 	for {
 		if !l.hasMoved() {
-			if err := waitUntil(ctx, time.Now().Add(lookPause)); err != nil {
+			if err := waitUntil(ctx, time.Now().Add(pollInterval)); err != nil {
 				return nil, err
 			}
 			continue
 		}
-		if err := l.noteAccepted(ctx); err != nil {
+		if err := l.recordAccepted(ctx); err != nil {
 			return nil, err
 		}
 		head, err := l.head(ctx)
@@ -74,26 +74,26 @@ func (l *league) Final(ctx context.Context, above uint64) ([]finalBlock, error) 
 	}
 }
 
-// hasMoved reports whether the first daemon has moved its branch, or what it has accepted, since the last
-// call. It takes two looks at files, so that watching costs the network next to nothing.
-func (l *league) hasMoved() bool {
+// hasMoved reports whether the first daemon's branch or its accepted head has moved since the last call. It
+// only stats two files, so that polling hardly slows the network.
+func (l *cluster) hasMoved() bool {
 	moved := false
 	for i, name := range [...]string{"branches", "remotes/network"} {
-		now, err := os.Stat(filepath.Join(l.nodes[0].repository(), "refs", name, string(leagueBranch)))
-		if err == nil && (l.looks[i] == nil || !os.SameFile(now, l.looks[i]) || !now.ModTime().Equal(l.looks[i].ModTime())) {
-			moved, l.looks[i] = true, now
+		now, err := os.Stat(filepath.Join(l.nodes[0].repository(), "refs", name, string(clusterBranch)))
+		if err == nil && (l.refStats[i] == nil || !os.SameFile(now, l.refStats[i]) || !now.ModTime().Equal(l.refStats[i].ModTime())) {
+			moved, l.refStats[i] = true, now
 		}
 	}
 	return moved
 }
 
-// noteAccepted notes when the first daemon has accepted a block.
-func (l *league) noteAccepted(ctx context.Context) error {
+// recordAccepted records the current time for each block that the first daemon has newly accepted.
+func (l *cluster) recordAccepted(ctx context.Context) error {
 	now := time.Now()
-	seen, err := l.refs.RemoteBranch(ctx, repo.NetworkRemote, leagueBranch)
+	seen, err := l.refs.RemoteBranch(ctx, repo.NetworkRemote, clusterBranch)
 	if err != nil {
 		if errors.Is(err, ref.ErrNotFound) {
-			return nil // not yet
+			return nil // no block is accepted yet
 		}
 		return err
 	}
@@ -111,8 +111,8 @@ func (l *league) noteAccepted(ctx context.Context) error {
 	return nil
 }
 
-// blocks returns those from the head down to a height, lowest first.
-func (l *league) blocks(ctx context.Context, head branch.Block, above uint64) ([]finalBlock, error) {
+// blocks returns the blocks from head down to the height just above the given one, lowest first.
+func (l *cluster) blocks(ctx context.Context, head branch.Block, above uint64) ([]finalBlock, error) {
 	now := time.Now()
 	var out []finalBlock
 	for b := head; b.Height > above; {
@@ -147,8 +147,8 @@ func (l *league) blocks(ctx context.Context, head branch.Block, above uint64) ([
 	return out, nil
 }
 
-// takeKeys returns the keys of the rows in a batch, once.
-func (l *league) takeKeys(ctx context.Context, id object.Hash) ([]string, error) {
+// takeKeys returns the keys of the rows in a batch, and forgets them.
+func (l *cluster) takeKeys(ctx context.Context, id object.Hash) ([]string, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 

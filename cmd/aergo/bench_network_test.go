@@ -7,46 +7,49 @@ import (
 	"time"
 )
 
-// contestant is a network of validators, each a process on this machine. What it agrees on are
-// new rows of a key and a value.
+// contestant is a network under measurement. Its validators are processes on this machine, and they agree on
+// new rows that each have a key and a value.
 type contestant interface {
 	Name() string
 	// Processes returns the process id of each validator.
 	Processes() []int
-	// Dial connects a client, each to the next validator. It may be called at any time.
+	// Dial connects a client. Clients are spread over the validators round-robin. It may be called at any
+	// time.
 	Dial(ctx context.Context, client int) (submitter, error)
-	// Final returns all blocks above a height that are final, lowest first, and waits until there
-	// is one. One goroutine asks again and again while there is a load.
+	// Final waits until there is a final block above the given height, and returns all such blocks, lowest
+	// first. During a load, a single goroutine calls it in a loop.
 	Final(ctx context.Context, above uint64) ([]finalBlock, error)
 }
 
 // submitter is a client's connection, with one call at a time.
 type submitter interface {
-	// Submit returns when a validator has answered for rows: with a receipt, or with a place among
-	// those that wait for a block. It fails with errBusy if they were not taken for now.
+	// Submit returns when a validator has acknowledged the rows, either with a receipt or by queueing them
+	// for a block. It returns errBusy if the caller should retry.
 	Submit(ctx context.Context, rows []networkRow) error
 	Close() error
 }
 
-// errBusy is what a submitter says whose validator has no room for rows, and wants them again.
+// errBusy means that a validator has no capacity for the rows, which should be submitted again.
 var errBusy = errors.New("validator is busy")
 
-// networkRow is one new row. Keys are unique; keys and values are of letters, digits and hyphens.
+// networkRow is a new row. Keys are unique, and keys and values consist of letters, digits and hyphens.
 type networkRow struct{ key, value string }
 
-// finalBlock is a block that is never taken back.
+// finalBlock is a block that cannot be reverted.
 type finalBlock struct {
 	height   uint64
-	included time.Time // when the first validator had it in its chain
-	final    time.Time // when that validator knew it to be final; the same where blocks are final at once
-	keys     []string  // of its rows
+	included time.Time // when the first validator added it to its chain
+	final    time.Time // when that validator saw it final; equals included with instant finality
+	keys     []string  // keys of its rows
 }
 
-// BenchmarkNetwork measures aergo's network of four delegates beside four validators of CometBFT,
-// in one run and with the same loads; how fast a node catches up that joins; and what agreeing
-// costs with more delegates. The outcome is a page on standard output, and in the file that
-// AERGO_NETWORK_REPORT names. The first time it builds CometBFT, which takes minutes; then all of it
-// takes twelve, or five with -network-time 5s. Nothing of CometBFT is in go.mod.
+// BenchmarkNetwork compares a network of four aergo delegates with four CometBFT validators, in one run and
+// under the same loads. It also measures how fast a joining node catches up, and how the cost of consensus
+// grows with the number of delegates.
+//
+// The report goes to standard output, and to the file that AERGO_NETWORK_REPORT names. The first run builds
+// CometBFT, which takes minutes. After that a run takes twelve minutes, or five with -network-time 5s.
+// CometBFT is not a dependency in go.mod.
 //
 //	go test -run '^$' -bench 'Network$' -benchtime 1x -timeout 60m ./cmd/aergo
 func BenchmarkNetwork(b *testing.B) {
@@ -63,7 +66,7 @@ func BenchmarkNetwork(b *testing.B) {
 	}
 }
 
-// BenchmarkNetworkPeer measures the network that aergo's own is compared with, alone.
+// BenchmarkNetworkPeer measures only CometBFT, the network with which aergo is compared.
 func BenchmarkNetworkPeer(b *testing.B) {
 	program := buildComet(b)
 	for b.Loop() {
@@ -73,7 +76,7 @@ func BenchmarkNetworkPeer(b *testing.B) {
 	}
 }
 
-// BenchmarkNetworkOwn measures aergo's own network, alone.
+// BenchmarkNetworkOwn measures only aergo's network.
 func BenchmarkNetworkOwn(b *testing.B) {
 	program := buildAergo(b)
 	for b.Loop() {
@@ -83,8 +86,8 @@ func BenchmarkNetworkOwn(b *testing.B) {
 	}
 }
 
-// measurePeer measures four validators of CometBFT and its key-value application, with its own
-// settings and with better ones.
+// measurePeer measures four CometBFT validators with the key-value application, with default and with tuned
+// settings.
 func (r *networkReport) measurePeer(b *testing.B, program string) {
 	for _, settings := range []cometSettings{cometDefaults(), cometTuned()} {
 		c := startComet(b, program, networkValidators, settings)
@@ -93,19 +96,19 @@ func (r *networkReport) measurePeer(b *testing.B, program string) {
 	}
 }
 
-// measureOwn measures four daemons of aergo, with each engine: with a signature for each row, with
-// one for a hundred, and with rows that are gathered. Then a fifth joins the first network, and the leader is
-// killed.
+// measureOwn measures four aergo daemons with each engine: with a signature for each row, with a signature
+// for a hundred rows, and with gathered rows. It then kills each network's leader. Before that, a fifth node
+// joins the first network.
 func (r *networkReport) measureOwn(b *testing.B, program string) {
 	for _, engine := range networkEngines() {
 		for _, settings := range settingsOf(engine) {
-			l := startLeague(b, program, networkValidators, settings)
-			r.measure(b, l, append(networkLoads(), togetherLoad(), gatheringLoad()))
+			l := startCluster(b, program, networkValidators, settings)
+			r.measure(b, l, append(networkLoads(), batchedLoad(), gatheringLoad()))
 			if r.joined == nil && *onlyLoad == "" {
 				r.joined = l.join(b, program)
 			}
 			if d := l.killLeader(b); d != nil {
-				r.died = append(r.died, d)
+				r.failovers = append(r.failovers, d)
 			}
 			l.Stop()
 		}

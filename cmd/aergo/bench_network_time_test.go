@@ -12,8 +12,8 @@ import (
 
 var networkRounds = flag.Int("network-rounds", 3, "how often BenchmarkNetworkTime measures each network")
 
-// BenchmarkNetworkTime compares the processor time that a row costs four delegates with the engine instant,
-// and four validators of CometBFT. It needs an idle machine: other work leaves fewer rows to share a block.
+// BenchmarkNetworkTime compares the processor time per row of four delegates with the engine instant and of
+// four CometBFT validators. It needs an idle machine: under other load, fewer rows share the cost of a block.
 //
 //	go test -run '^$' -bench 'NetworkTime$' -benchtime 1x ./cmd/aergo -network-time 5s
 func BenchmarkNetworkTime(b *testing.B) {
@@ -28,17 +28,17 @@ func BenchmarkNetworkTime(b *testing.B) {
 	}
 }
 
-// timeRound holds the milliseconds of processor time for a row, from runs that followed each other.
+// timeRound holds the processor time per row, in milliseconds, of four consecutive runs.
 type timeRound struct{ single, gathered, defaults, tuned float64 }
 
-// measureProcessorTime lets the networks take turns, so that all meet the same machine. Each run has a new
-// network.
+// measureProcessorTime alternates between the networks, so that changes in the machine's speed affect all of
+// them. Each run starts a new network.
 func (r *networkReport) measureProcessorTime(b *testing.B, program, peer string) {
 	own := func(load networkLoad) float64 {
-		l := startLeague(b, program, networkValidators, settingsOf(directory.Instant)[0])
+		l := startCluster(b, program, networkValidators, settingsOf(directory.Instant)[0])
 		defer l.Stop()
 		if load.gathered {
-			return runNetwork(b, l.gathering(b), load, 0).rowMillis
+			return runNetwork(b, l.withGatherers(b), load, 0).rowMillis
 		}
 		return runNetwork(b, l, load, 0).rowMillis
 	}

@@ -14,21 +14,22 @@ import (
 	"time"
 )
 
-// cost is what a process took, or what a file weighs.
+// cost is the time, memory and disk space that a process has used, or the size of some files.
 type cost struct {
 	wall, cpu time.Duration
-	rssBytes  int64 // largest resident set
+	rssBytes  int64 // peak resident set
 	diskBytes int64
 }
 
-// then is the cost of two processes, one after the other.
-func (c cost) then(next cost) cost {
+// plus returns the cost of running two processes one after the other.
+func (c cost) plus(next cost) cost {
 	return cost{
 		wall: c.wall + next.wall, cpu: c.cpu + next.cpu, rssBytes: max(c.rssBytes, next.rssBytes), diskBytes: c.diskBytes + next.diskBytes,
 	}
 }
 
-// median returns the median of each figure by itself; with an even number the lower one.
+// median returns the median of each field separately. For an even number of costs it takes the lower middle
+// value.
 func median(costs []cost) cost {
 	at := func(figure func(cost) int64) int64 {
 		var all []int64
@@ -54,15 +55,14 @@ type tool struct {
 	verbs
 }
 
-// run runs a command of a tool to its end and returns what it took. What it prints is
-// thrown away as a pipe to nowhere would. The largest resident set is the kernel's figure,
-// which is never below that of the benchmark itself when it started the process.
-func (w *whole) run(t tool, folder string, args ...string) cost {
+// run runs a command of a tool, discards its output, and returns its cost. The peak resident set is the
+// kernel's figure, which is never below the size of the benchmark itself when it started the process.
+func (w *benchEnv) run(t tool, folder string, args ...string) cost {
 	return w.runUpTo(t, 0, folder, args...)
 }
 
-// runUpTo is run for a command that may exit with any code up to worst.
-func (w *whole) runUpTo(t tool, worst int, folder string, args ...string) cost {
+// runUpTo is like run, but accepts any exit code up to worst.
+func (w *benchEnv) runUpTo(t tool, worst int, folder string, args ...string) cost {
 	cmd := exec.Command(t.binary, args...)
 	cmd.Dir, cmd.Env = folder, t.env
 	var said bytes.Buffer
@@ -80,8 +80,8 @@ func (w *whole) runUpTo(t tool, worst int, folder string, args ...string) cost {
 	return c
 }
 
-// repeat measures a command several times; each run gets its number.
-func (w *whole) repeat(t tool, folder string, runs int, args func(run int) []string) []cost {
+// repeat measures a command several times. args receives the number of each run.
+func (w *benchEnv) repeat(t tool, folder string, runs int, args func(run int) []string) []cost {
 	var took []cost
 	for i := range runs {
 		took = append(took, w.run(t, folder, args(i)...))
@@ -89,8 +89,9 @@ func (w *whole) repeat(t tool, folder string, runs int, args func(run int) []str
 	return took
 }
 
-// numbered is the arguments of a command that makes something new each time.
-func numbered(args ...string) func(run int) []string {
+// numberedArgs returns a function for repeat that appends the run's number to the last argument, for commands
+// that need a new name each time.
+func numberedArgs(args ...string) func(run int) []string {
 	return func(run int) []string {
 		all := slices.Clone(args)
 		all[len(all)-1] += strconv.Itoa(run)
@@ -98,34 +99,34 @@ func numbered(args ...string) func(run int) []string {
 	}
 }
 
-// same is the arguments of a command that can be run again.
-func same(args ...string) func(run int) []string {
+// fixedArgs returns a function for repeat that gives every run the same arguments.
+func fixedArgs(args ...string) func(run int) []string {
 	return func(int) []string { return args }
 }
 
-func (w *whole) makeFolder(path string) string {
+func (w *benchEnv) makeFolder(path string) string {
 	if err := os.MkdirAll(path, 0o755); err != nil {
 		w.b.Fatal(err)
 	}
 	return path
 }
 
-// fresh makes a new empty folder.
-func (w *whole) fresh() string {
+// newFolder creates an empty folder and returns its path.
+func (w *benchEnv) newFolder() string {
 	w.copies++
 	return w.makeFolder(filepath.Join(w.folder, "copy"+strconv.Itoa(w.copies)))
 }
 
-func (w *whole) remove(path string) {
+func (w *benchEnv) remove(path string) {
 	if err := os.RemoveAll(path); err != nil {
 		w.b.Fatal(err)
 	}
 }
 
-// clone copies a folder, so that a run finds what the run before it found. It waits until the copy is on the
-// disk: a command that syncs a few bytes would wait for all of it.
-func (w *whole) clone(folder string) string {
-	to := w.fresh()
+// copyFolder copies a folder, so that each run starts from the same state. It flushes the copy to disk,
+// because a measured command that syncs a few bytes would otherwise wait for all of it.
+func (w *benchEnv) copyFolder(folder string) string {
+	to := w.newFolder()
 	if err := os.CopyFS(to, os.DirFS(folder)); err != nil {
 		w.b.Fatal(err)
 	}
@@ -133,7 +134,7 @@ func (w *whole) clone(folder string) string {
 	return to
 }
 
-func (w *whole) write(path string, fill func(f *os.File) error) {
+func (w *benchEnv) write(path string, fill func(f *os.File) error) {
 	f, err := os.Create(path)
 	if err != nil {
 		w.b.Fatal(err)
@@ -146,7 +147,7 @@ func (w *whole) write(path string, fill func(f *os.File) error) {
 	}
 }
 
-func (w *whole) copyFile(to, from string) {
+func (w *benchEnv) copyFile(to, from string) {
 	in, err := os.Open(from)
 	if err != nil {
 		w.b.Fatal(err)
@@ -158,7 +159,7 @@ func (w *whole) copyFile(to, from string) {
 	})
 }
 
-func (w *whole) digest(path string) [sha256.Size]byte {
+func (w *benchEnv) digest(path string) [sha256.Size]byte {
 	f, err := os.Open(path)
 	if err != nil {
 		w.b.Fatal(err)
@@ -171,8 +172,8 @@ func (w *whole) digest(path string) [sha256.Size]byte {
 	return [sha256.Size]byte(hash.Sum(nil))
 }
 
-// weigh returns the bytes of all files in a folder.
-func (w *whole) weigh(folder string) int64 {
+// diskUsage returns the total size in bytes of the files in a folder, or the size of a single file.
+func (w *benchEnv) diskUsage(folder string) int64 {
 	var sum int64
 	err := filepath.WalkDir(folder, func(_ string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {

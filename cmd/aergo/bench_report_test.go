@@ -24,13 +24,14 @@ const (
 
 // report gathers medians and prints them as one table for each size of the table.
 type report struct {
-	start cost // of a process that does nothing
+	start cost // cost of a process that does nothing
 	lines []*reportLine
-	load  string // when the run began
-	dolt  tool   // that was measured, too; without a binary there was none
+	load  string // load average at the start of the run
+	dolt  tool   // its binary is empty if Dolt was not measured
 }
 
-// reportLine is one operation on a table of so many rows, by column: "aergo", "git" or "limit".
+// reportLine holds the costs of one operation on a table of one size, by column, such as "aergo", "git" or
+// "limit".
 type reportLine struct {
 	rows      int
 	operation string
@@ -49,18 +50,18 @@ func (r *report) add(rows int, column, operation string, took cost) {
 	r.lines = append(r.lines, &reportLine{rows: rows, operation: operation, took: map[string]cost{column: took}})
 }
 
-// anchor is what was measured elsewhere for an operation on a million rows, and what this
-// program is meant to reach. Zero is unknown.
-type anchor struct {
+// reference holds Dolt's cost for an operation on a million rows, as measured on another machine, and aergo's
+// targets. A zero field is unknown.
+type reference struct {
 	doltMillis, doltMiB float64
 	targetMillis        float64
 	targetBytes         int64
 }
 
-// anchors returns the anchors by operation.
-func anchors() map[string]anchor {
+// references returns the references by operation.
+func references() map[string]reference {
 	const mb = 1_000_000
-	return map[string]anchor{
+	return map[string]reference{
 		"init":                         {doltMillis: 114, doltMiB: 72},
 		opImport:                       {doltMillis: 9960, doltMiB: 344, targetMillis: 10_000. / 3, targetBytes: 59.2 * mb},
 		"status":                       {doltMillis: 99, doltMiB: 85, targetMillis: 99. / 5},
@@ -88,17 +89,18 @@ func anchors() map[string]anchor {
 	}
 }
 
-// anchor returns the anchor of a line: targets are stated for the largest table, but hold
-// for every size; the log's is stated for the history.
-func (l *reportLine) anchor() anchor {
-	a := anchors()[l.operation]
+// reference returns the reference for the line's operation. Time targets hold for every table size. Dolt's
+// figures and the disk target apply only to the largest table, and to the log, whose cost depends on the
+// history.
+func (l *reportLine) reference() reference {
+	a := references()[l.operation]
 	if l.rows < 1_000_000 && !strings.HasPrefix(l.operation, "log") {
 		a.doltMillis, a.doltMiB, a.targetBytes = 0, 0, 0
 	}
 	return a
 }
 
-// sizes returns the sizes of table, in the order in which they were measured.
+// sizes returns the table sizes, in the order in which they were measured.
 func (r *report) sizes() []int {
 	var sizes []int
 	for _, l := range r.lines {
@@ -125,11 +127,11 @@ func (r *report) print(b *testing.B) {
 			}
 		}
 	}
-	r.same(&out)
+	r.writeSizeIndependence(&out)
 	for _, l := range r.lines {
-		if a := l.anchor(); a.targetMillis > 0 {
+		if a := l.reference(); a.targetMillis > 0 {
 			b.ReportMetric(millis(l.took["aergo"].wall),
-				strings.ReplaceAll(strings.ReplaceAll(l.operation, ",", ""), " ", "-")+"-"+short(l.rows)+"-ms")
+				strings.ReplaceAll(strings.ReplaceAll(l.operation, ",", ""), " ", "-")+"-"+formatCount(l.rows)+"-ms")
 		}
 	}
 	fmt.Printf("\n%s\n", out.Bytes())
@@ -179,28 +181,30 @@ the files of a folder on the same disk, and compares their checksums. Above 1, t
 times as fast aergo is. The targets are derived from what Dolt 2.3.1 took on another machine.`, r.dolt.version())
 }
 
-// write adds the line to a table in Markdown. Dolt's figures are those of the run, if it was there.
+// write appends the line to a Markdown table. Dolt's figures come from this run if doltRan is set, and
+// otherwise from the references.
 func (l *reportLine) write(out *bytes.Buffer, doltRan bool) {
 	dolt := l.took["dolt"]
 	if !doltRan {
-		dolt = cost{wall: time.Duration(l.anchor().doltMillis * float64(time.Millisecond)), rssBytes: int64(l.anchor().doltMiB) << 20}
+		dolt = cost{wall: time.Duration(l.reference().doltMillis * float64(time.Millisecond)), rssBytes: int64(l.reference().doltMiB) << 20}
 	}
 	against := ratio(dolt.wall, l.took["aergo"].wall)
 	if !doltRan {
 		against = ""
 	}
-	aergo, git, limit, a := l.took["aergo"], l.took["git"], l.took[limitColumn], l.anchor()
+	aergo, git, limit, a := l.took["aergo"], l.took["git"], l.took[limitColumn], l.reference()
 	fmt.Fprintf(out, "| %s | %s | %s | %s | %s | %s | %s | %s | %s | %s | %s | %s | %s | %s |\n", l.operation,
-		number(millis(aergo.wall)), number(millis(aergo.cpu)), number(mebi(aergo.rssBytes)), number(float64(aergo.diskBytes)/1000),
-		number(millis(git.wall)), ratio(aergo.wall, git.wall), number(millis(limit.wall)), ratio(aergo.wall, limit.wall),
-		number(millis(dolt.wall)), number(mebi(dolt.rssBytes)), against, number(a.targetMillis), a.met(aergo))
+		formatFigure(millis(aergo.wall)), formatFigure(millis(aergo.cpu)), formatFigure(mebi(aergo.rssBytes)), formatFigure(float64(aergo.diskBytes)/1000),
+		formatFigure(millis(git.wall)), ratio(aergo.wall, git.wall), formatFigure(millis(limit.wall)), ratio(aergo.wall, limit.wall),
+		formatFigure(millis(dolt.wall)), formatFigure(mebi(dolt.rssBytes)), against, formatFigure(a.targetMillis), a.verdict(aergo))
 }
 
-// mostMiB is how much memory no command is to take, on tables of up to ten million rows.
-const mostMiB = 512
+// maxMiB is the most memory that any command should use, on tables of up to ten million rows.
+const maxMiB = 512
 
-// met reports whether a cost meets what is aimed at, and what stands against it.
-func (a anchor) met(took cost) string {
+// verdict returns the report's cell for a cost: "yes" if it meets the targets, "no" with the targets that it
+// misses, or "" if it misses none and has no time target.
+func (a reference) verdict(took cost) string {
 	var against []string
 	if a.targetMillis > 0 && millis(took.wall) > a.targetMillis {
 		against = append(against, "time")
@@ -211,8 +215,8 @@ func (a anchor) met(took cost) string {
 	if a.targetBytes > 0 && mebi(took.rssBytes) > a.doltMiB {
 		against = append(against, "memory")
 	}
-	if mebi(took.rssBytes) > mostMiB {
-		against = append(against, fmt.Sprintf("memory above %d MiB", mostMiB))
+	if mebi(took.rssBytes) > maxMiB {
+		against = append(against, fmt.Sprintf("memory above %d MiB", maxMiB))
 	}
 	switch {
 	case len(against) > 0:
@@ -223,8 +227,9 @@ func (a anchor) met(took cost) string {
 	return "yes"
 }
 
-// same shows whether what should not depend on the table's size does.
-func (r *report) same(out *bytes.Buffer) {
+// writeSizeIndependence compares the small and the large table for the operations whose cost should not
+// depend on the table's size.
+func (r *report) writeSizeIndependence(out *bytes.Buffer) {
 	if len(r.sizes()) < 2 {
 		return
 	}
@@ -237,7 +242,7 @@ func (r *report) same(out *bytes.Buffer) {
 			if small.rows == 1_000 && large.rows == 1_000_000 && small.operation == large.operation &&
 				small.took["aergo"].wall > 0 && !follows(small.operation) {
 				s, l := small.took["aergo"].wall, large.took["aergo"].wall
-				fmt.Fprintf(out, "| %s | %s | %s | %s |\n", small.operation, number(millis(s)), number(millis(l)), ratio(l, s))
+				fmt.Fprintf(out, "| %s | %s | %s | %s |\n", small.operation, formatFigure(millis(s)), formatFigure(millis(l)), ratio(l, s))
 			}
 		}
 	}
@@ -247,8 +252,8 @@ func millis(d time.Duration) float64 { return float64(d) / float64(time.Millisec
 
 func mebi(bytes int64) float64 { return float64(bytes) / (1 << 20) }
 
-// number writes a figure with as many digits as it deserves, and nothing for zero.
-func number(v float64) string {
+// formatFigure formats v with one decimal below 10 and none above, and zero as "".
+func formatFigure(v float64) string {
 	switch {
 	case v == 0:
 		return ""

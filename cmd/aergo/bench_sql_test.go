@@ -11,16 +11,16 @@ import (
 	"testing"
 )
 
-// question is a query that all programs understand, with how many times as fast as Dolt aergo is to
-// answer it.
-type question struct {
+// benchQuery is a query that all programs understand. Its target says how many times as fast as Dolt aergo
+// should answer it.
+type benchQuery struct {
 	name, sql string
 	target    float64 // 0 for none
 }
 
-func questions() []question {
+func benchQueries() []benchQuery {
 	const join = " FROM orders o JOIN customers c ON c.id = o.customer"
-	return []question{
+	return []benchQuery{
 		{"a row by key", "SELECT * FROM orders WHERE id = 77777", 3},
 		{"a row by an indexed column", "SELECT * FROM orders WHERE note = '" + noteOf(77777) + "'", 3},
 		{"rows by another column", "SELECT * FROM orders WHERE customer = 777", 0},
@@ -41,12 +41,12 @@ const (
 	sqlIndex        = "CREATE INDEX by_note ON orders (note)"
 )
 
-// noteOf returns a text that one order alone has. Neighbours have texts that are far apart.
+// noteOf returns a text that is unique to an order. The texts of consecutive orders sort far apart.
 func noteOf(id int) string { return fmt.Sprintf("order %016x", uint64(id)*0x9e3779b97f4a7c15) }
 
-// BenchmarkQuestions measures whole processes of aergo, and of SQLite, DuckDB and Dolt where they are found,
-// which answer the same queries about 1,000,000 orders. The outcome is a page on standard output, and in
-// the file that AERGO_SQL_REPORT names. With -short there are 200,000 orders.
+// BenchmarkQuestions measures whole processes that answer the same queries about 1,000,000 orders: aergo, and
+// SQLite, DuckDB and Dolt if they are installed. The report goes to standard output, and to the file that
+// AERGO_SQL_REPORT names. With -short there are 200,000 orders.
 //
 //	go test -run '^$' -bench Questions -benchtime 1x -timeout 60m ./cmd/aergo
 func BenchmarkQuestions(b *testing.B) {
@@ -55,26 +55,26 @@ func BenchmarkQuestions(b *testing.B) {
 		n = 200_000
 	}
 	for b.Loop() {
-		w := newWhole(b)
-		s := &sqlBench{servedBench: &servedBench{tableBench: &tableBench{whole: w, n: n, folder: w.fresh()}}, took: map[string][]cost{}}
+		w := newBenchEnv(b)
+		s := &sqlBench{daemonBench: &daemonBench{tableBench: &tableBench{benchEnv: w, n: n, folder: w.newFolder()}}, took: map[string][]cost{}}
 		s.writeFiles()
-		s.askAergo()
+		s.measureAergo()
 		for _, database := range s.databases {
-			s.askDatabase(database)
+			s.measureDatabase(database)
 		}
 		if s.dolt.binary != "" {
-			s.askDolt()
+			s.measureDolt()
 		}
 		s.print()
 	}
 }
 
-// sqlBench is one run of it.
+// sqlBench is the state of one run of BenchmarkQuestions.
 type sqlBench struct {
-	*servedBench
-	orders, customers string            // files
-	took              map[string][]cost // by who has answered: making the index, then each question
-	changed           cost              // the first question by the index, after 1,000 rows have changed
+	*daemonBench
+	orders, customers string            // paths of the CSV files
+	took              map[string][]cost // by program: creating the index, then each query
+	changed           cost              // the first indexed query after 1,000 rows have changed
 	indexBytes        int64
 }
 
@@ -99,48 +99,48 @@ func (s *sqlBench) writeFiles() {
 	})
 }
 
-// ask measures the questions, each of which follows the arguments of a command. The first run of each warms
-// up.
-func (s *sqlBench) ask(t tool, folder string, command ...string) (took []cost) {
-	for _, q := range questions() {
-		took = append(took, median(s.repeat(t, folder, 1+shortRuns, same(append(command, q.sql)...))[1:]))
+// measureQueries runs each query as the last argument of command, and returns the median costs. The first run
+// of each query is a warm-up.
+func (s *sqlBench) measureQueries(t tool, folder string, command ...string) (took []cost) {
+	for _, q := range benchQueries() {
+		took = append(took, median(s.repeat(t, folder, 1+shortRuns, fixedArgs(append(command, q.sql)...))[1:]))
 	}
 	return took
 }
 
-func (s *sqlBench) askAergo() {
-	root := s.fresh()
+func (s *sqlBench) measureAergo() {
+	root := s.newFolder()
 	folder := s.makeFolder(filepath.Join(root, servedName))
 	s.run(s.aergo, folder, "init")
 	s.run(s.aergo, folder, "import", s.orders, "--table", "orders", "--key", "id")
 	s.run(s.aergo, folder, "import", s.customers, "--table", "customers", "--key", "id")
 	s.run(s.aergo, folder, "commit", "-m", "Two tables")
 	made := s.run(s.aergo, folder, "sql", sqlIndex)
-	s.indexBytes = s.weigh(filepath.Join(folder, ".aergo", "derived"))
+	s.indexBytes = s.diskUsage(filepath.Join(folder, ".aergo", "derived"))
 	s.run(s.aergo, folder, "commit", "-m", "An index")
 
 	command := []string{"sql", "--format", "csv"}
-	s.took["aergo"] = append([]cost{made}, s.ask(s.aergo, folder, command...)...)
+	s.took["aergo"] = append([]cost{made}, s.measureQueries(s.aergo, folder, command...)...)
 
-	other := s.clone(folder)
+	other := s.copyFolder(folder)
 	s.run(s.aergo, other, "sql", fmt.Sprintf("UPDATE orders SET note = note || '!' WHERE id %% %d = 1", s.n/1000))
 	s.run(s.aergo, other, "commit", "-m", "Other notes")
-	s.changed = s.run(s.aergo, other, "sql", questions()[1].sql)
+	s.changed = s.run(s.aergo, other, "sql", benchQueries()[1].sql)
 
 	s.startAergo(root)
-	s.took["daemon"] = append([]cost{{}}, s.ask(s.aergo, folder, command...)...)
+	s.took["daemon"] = append([]cost{{}}, s.measureQueries(s.aergo, folder, command...)...)
 }
 
-func (s *sqlBench) askDatabase(database tool) {
-	folder := s.fresh()
+func (s *sqlBench) measureDatabase(database tool) {
+	folder := s.newFolder()
 	s.run(database, folder, loadCommand(database, "orders", orderColumns, s.orders)...)
 	s.run(database, folder, loadCommand(database, "customers", customerColumns, s.customers)...)
 	made := s.run(database, folder, "file.db", sqlIndex)
-	s.took[database.name] = append([]cost{made}, s.ask(database, folder, "-csv", "file.db")...)
+	s.took[database.name] = append([]cost{made}, s.measureQueries(database, folder, "-csv", "file.db")...)
 }
 
-func (s *sqlBench) askDolt() {
-	folder := s.fresh()
+func (s *sqlBench) measureDolt() {
+	folder := s.newFolder()
 	s.run(s.dolt, folder, "init")
 	s.run(s.dolt, folder, "sql", "-q", sqlSchema)
 	s.run(s.dolt, folder, "table", "import", "-u", "orders", s.orders)
@@ -148,7 +148,7 @@ func (s *sqlBench) askDolt() {
 	made := s.run(s.dolt, folder, "sql", "-q", sqlIndex)
 	s.run(s.dolt, folder, "commit", "-A", "-m", "Two tables")
 	s.run(s.dolt, folder, "gc")
-	s.took["dolt"] = append([]cost{made}, s.ask(s.dolt, folder, "sql", "-r", "csv", "-q")...)
+	s.took["dolt"] = append([]cost{made}, s.measureQueries(s.dolt, folder, "sql", "-r", "csv", "-q")...)
 }
 
 func (s *sqlBench) print() {
@@ -175,9 +175,9 @@ SQLite and DuckDB have the same rows in files of their own; SQLite adds amounts 
 | question | aergo ms | cpu ms | MiB | daemon ms | SQLite ms | DuckDB ms | Dolt ms | Dolt/aergo | by cpu | target |
 |---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|
 `, s.n, sqlCustomers, shortRuns, dolt, machine(), firstLine("/proc/sys/kernel/osrelease"),
-		runtime.Version(), s.whole.report.load, loadAverage())
+		runtime.Version(), s.benchEnv.report.load, loadAverage())
 
-	all := append([]question{{name: "make the index", sql: sqlIndex}}, questions()...)
+	all := append([]benchQuery{{name: "make the index", sql: sqlIndex}}, benchQueries()...)
 	for i, q := range all {
 		of := func(program string) cost {
 			if s.took[program] == nil {
@@ -185,15 +185,15 @@ SQLite and DuckDB have the same rows in files of their own; SQLite adds amounts 
 			}
 			return s.took[program][i]
 		}
-		wall := func(program string) string { return number(millis(of(program).wall)) }
+		wall := func(program string) string { return formatFigure(millis(of(program).wall)) }
 		ours, theirs := of("aergo"), of("dolt")
 		fmt.Fprintf(&out, "| %s | %s | %s | %s | %s | %s | %s | %s | %s | %s | %s |\n", q.name,
-			wall("aergo"), number(millis(ours.cpu)), number(mebi(ours.rssBytes)), wall("daemon"), wall("sqlite3"), wall("duckdb"),
-			wall("dolt"), ratio(theirs.wall, ours.wall), ratio(theirs.cpu, ours.cpu), number(q.target))
+			wall("aergo"), formatFigure(millis(ours.cpu)), formatFigure(mebi(ours.rssBytes)), wall("daemon"), wall("sqlite3"), wall("duckdb"),
+			wall("dolt"), ratio(theirs.wall, ours.wall), ratio(theirs.cpu, ours.cpu), formatFigure(q.target))
 	}
 
 	fmt.Fprintf(&out, "\nThe index takes %s MiB. When 1,000 rows from all over the table have changed, the first question by it takes %s ms.\n\n```sql\n",
-		number(mebi(s.indexBytes)), number(millis(s.changed.wall)))
+		formatFigure(mebi(s.indexBytes)), formatFigure(millis(s.changed.wall)))
 	for _, q := range all {
 		fmt.Fprintf(&out, "%s; -- %s\n", q.sql, q.name)
 	}
@@ -201,6 +201,6 @@ SQLite and DuckDB have the same rows in files of their own; SQLite adds amounts 
 
 	fmt.Printf("\n%s\n", out.Bytes())
 	if path := os.Getenv("AERGO_SQL_REPORT"); path != "" {
-		s.fail(os.WriteFile(path, out.Bytes(), 0o644))
+		s.check(os.WriteFile(path, out.Bytes(), 0o644))
 	}
 }

@@ -12,16 +12,17 @@ import (
 )
 
 const (
-	shortRuns = 5 // of commands that take milliseconds
-	longRuns  = 3 // of commands that take seconds
+	shortRuns = 5 // for commands that take milliseconds
+	longRuns  = 3 // for commands that take seconds
 )
 
-// BenchmarkWhole measures what a user waits for: whole processes of the built program, on
-// tables of 1,000 and 1,000,000 rows of about sixty bytes, from `aergo init` to the log of
-// 1,000 commits. git does the same in the same run with the same rows as lines of a sorted
-// file, and so does a program that only reads, hashes, writes and syncs the bytes. The
-// outcome is a table on standard output, and in the file that AERGO_BENCH_REPORT names.
-// It takes minutes; with -short there is only the small table, and a short history.
+// BenchmarkWhole measures the time that a user waits: whole processes of the built program, from `aergo init`
+// to the log of 1,000 commits, on tables of 1,000 and 1,000,000 rows of about sixty bytes. In the same run,
+// git does the same with the rows as lines of a sorted file, and so does a program that only reads, hashes,
+// writes and syncs the bytes.
+//
+// The report goes to standard output, and to the file that AERGO_BENCH_REPORT names. A run takes minutes;
+// with -short it has only the small table and a short history.
 //
 //	go test -run '^$' -bench Whole -timeout 60m ./cmd/aergo
 func BenchmarkWhole(b *testing.B) {
@@ -30,30 +31,30 @@ func BenchmarkWhole(b *testing.B) {
 		sizes, commits = sizes[:1], 100
 	}
 	for b.Loop() {
-		w := newWhole(b)
+		w := newBenchEnv(b)
 		for _, n := range sizes {
-			w.table(n)
+			w.measureTable(n)
 		}
-		w.histories(commits)
+		w.measureHistories(commits)
 		w.report.print(b)
 	}
 }
 
-// whole is one run of the benchmark.
-type whole struct {
+// benchEnv holds the tools, the temporary folder and the report of one benchmark run.
+type benchEnv struct {
 	b      *testing.B
 	folder string
 	report *report
 	aergo  tool
 	git    tool
-	dolt   tool // without a binary if there is none
+	dolt   tool // its binary is empty if Dolt is not installed
 	copies int
 
-	databases []tool // DuckDB and SQLite, if they are there
+	databases []tool // DuckDB and SQLite, if installed
 }
 
-func newWhole(b *testing.B) *whole {
-	w := &whole{b: b, folder: b.TempDir(), report: newReport()}
+func newBenchEnv(b *testing.B) *benchEnv {
+	w := &benchEnv{b: b, folder: b.TempDir(), report: newReport()}
 	binary := filepath.Join(w.folder, "aergo")
 	if out, err := exec.Command("go", "build", "-o", binary, ".").CombinedOutput(); err != nil {
 		b.Fatalf("build: %v\n%s", err, out)
@@ -75,38 +76,39 @@ func newWhole(b *testing.B) *whole {
 	return w
 }
 
-// table measures everything that is done with a table of n rows.
-func (w *whole) table(n int) {
-	t := &tableBench{whole: w, n: n, folder: filepath.Join(w.folder, fmt.Sprint(n)), runs: shortRuns}
+// measureTable measures every operation on a table of n rows.
+func (w *benchEnv) measureTable(n int) {
+	t := &tableBench{benchEnv: w, n: n, folder: filepath.Join(w.folder, fmt.Sprint(n)), runs: shortRuns}
 	if n > 100_000 {
 		t.runs = longRuns
 	}
 	w.makeFolder(t.folder)
 	t.csv = t.file("rows.csv", func(f *os.File) error { return rows.WriteCSV(f, n) })
-	t.limits()
+	t.measureLimits()
 	key := strconv.Itoa(rows.ID(n / 3))
 	base, gitBase := t.aergoImports(), t.gitAdds()
-	t.names(t.aergo, base, operation{"get", same("get", "t", key)}, operation{opCount, same("sql", "SELECT count(*) FROM t")})
-	t.clones(t.aergo, func(to string) cost { return t.run(t.aergo, t.folder, "clone", base, to, "--no-files") })
-	t.names(t.git, gitBase)
+	t.measureFixedCosts(t.aergo, base, operation{"get", fixedArgs("get", "t", key)},
+		operation{opCount, fixedArgs("sql", "SELECT count(*) FROM t")})
+	t.measureClones(t.aergo, func(to string) cost { return t.run(t.aergo, t.folder, "clone", base, to, "--no-files") })
+	t.measureFixedCosts(t.git, gitBase)
 	all := []competitor{{t.aergo, base}, {t.git, gitBase}}
 	if t.dolt.binary != "" {
 		doltBase := t.doltImports()
-		t.names(t.dolt, doltBase, operation{"get", same("sql", "-q", "SELECT * FROM t WHERE id = "+key)},
-			operation{opCount, same("sql", "-q", "SELECT count(*) FROM t")})
+		t.measureFixedCosts(t.dolt, doltBase, operation{"get", fixedArgs("sql", "-q", "SELECT * FROM t WHERE id = "+key)},
+			operation{opCount, fixedArgs("sql", "-q", "SELECT count(*) FROM t")})
 		t.doltClones(doltBase)
 		all = append(all, competitor{t.dolt, doltBase})
 	}
 	for _, count := range t.counts() {
 		for _, c := range all {
-			t.changes(c.tool, c.base, count)
+			t.measureChanges(c.tool, c.base, count)
 			if c.name == t.git.name && count > 1_000 {
-				continue // its merge of 100,000 scattered lines takes minutes
+				continue // git takes minutes to merge 100,000 scattered lines
 			}
-			t.merges(c.tool, c.base, scattered, count)
-			t.merges(c.tool, c.base, contiguous, count)
+			t.measureMerges(c.tool, c.base, scattered, count)
+			t.measureMerges(c.tool, c.base, contiguous, count)
 			if count >= 1_000 {
-				t.merges(c.tool, c.base, clashing, count)
+				t.measureMerges(c.tool, c.base, conflictingSides, count)
 			}
 		}
 	}
@@ -119,16 +121,16 @@ func (w *whole) table(n int) {
 	w.remove(t.folder)
 }
 
-// tableBench is what the measurements of one table share.
+// tableBench holds the state that the measurements of one table share.
 type tableBench struct {
-	*whole
+	*benchEnv
 	n      int
 	folder string
-	csv    string // path
-	runs   int    // of commands whose cost follows the table
+	csv    string // path of the table's CSV file
+	runs   int    // for commands whose cost grows with the table
 }
 
-// counts returns how many rows change at a time. The largest is a tenth of the table.
+// counts returns the numbers of rows to change. Apart from 1, none exceeds a tenth of the table.
 func (t *tableBench) counts() []int {
 	counts := []int{1}
 	for _, c := range []int{1_000, 10_000, 100_000} {
@@ -139,7 +141,7 @@ func (t *tableBench) counts() []int {
 	return counts
 }
 
-// add adds to the report what a tool took for an operation on this table.
+// add adds a tool's median cost for an operation on this table to the report.
 func (t *tableBench) add(tool, operation string, took []cost) {
 	t.report.add(t.n, tool, operation, median(took))
 }
@@ -156,29 +158,29 @@ func (t *tableBench) ops(c rows.Changes) string {
 	return t.file(changesFile, func(f *os.File) error { return c.WriteOps(f, "t") })
 }
 
-// mergeKind says how the changes of the two sides of a merge lie to each other.
+// mergeKind says how the changes on the two sides of a merge are distributed.
 type mergeKind string
 
 const (
-	scattered  mergeKind = "scattered"
-	contiguous mergeKind = "contiguous"
-	clashing   mergeKind = "all in conflict"
+	scattered        mergeKind = "scattered"
+	contiguous       mergeKind = "contiguous"
+	conflictingSides mergeKind = "all in conflict"
 )
 
 // sides returns the changes of both sides.
 func (k mergeKind) sides(n, count int) [2]rows.Changes {
 	left := rows.Changes{Rows: n, Count: count, Contiguous: k == contiguous}
 	right := left
-	right.Side, right.Conflict = rows.Right, k == clashing
+	right.Side, right.Conflict = rows.Right, k == conflictingSides
 	return [2]rows.Changes{left, right}
 }
 
 func mergeName(kind mergeKind, count int) string {
-	return fmt.Sprintf("merge %s+%s, %s", short(count), short(count), kind)
+	return fmt.Sprintf("merge %s+%s, %s", formatCount(count), formatCount(count), kind)
 }
 
-// short writes a round number the short way.
-func short(n int) string {
+// formatCount formats a round number with the suffix k or M.
+func formatCount(n int) string {
 	switch {
 	case n >= 1_000_000:
 		return fmt.Sprintf("%dM", n/1_000_000)

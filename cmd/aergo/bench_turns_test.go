@@ -8,15 +8,15 @@ import (
 	"aergo/internal/test/rows"
 )
 
-// verbs are how a tool is asked for what all of them do, in turns.
+// verbs holds a tool's command lines for the operations that all tools perform in turn.
 type verbs struct {
-	data    string   // the folder in which it keeps what it stores
-	settles []string // the command that a copied repository wants first; nil for none
-	commit  []string
-	diff    []string // of the last commit
-	// change puts changes into a file, and returns the command that takes them from there.
+	data      string   // the folder in which the tool stores its data
+	afterCopy []string // the command to run in a copied repository; nil for none
+	commit    []string
+	diff      []string // shows the last commit
+	// change writes changes to a file, and returns the command that applies them.
 	change func(t *tableBench, folder string, changes rows.Changes) []string
-	// merge returns the command that merges side0, and its highest exit code.
+	// merge returns the command that merges side0, and the highest exit code to accept from it.
 	merge func(kind mergeKind) (args []string, worst int)
 }
 
@@ -34,34 +34,34 @@ type operation struct {
 
 // copyOf copies the repository of a tool.
 func (t *tableBench) copyOf(with tool, base string) string {
-	folder := t.clone(base)
-	if with.settles != nil {
-		t.run(with, folder, with.settles...)
+	folder := t.copyFolder(base)
+	if with.afterCopy != nil {
+		t.run(with, folder, with.afterCopy...)
 	}
 	return folder
 }
 
-// storing is run for a command that stores something: the disk's growth is part of the cost.
-func (t *tableBench) storing(with tool, folder string, args ...string) cost {
-	return t.storingUpTo(with, 0, folder, args...)
+// runStoring is like run, but also measures by how much the tool's data folder grows.
+func (t *tableBench) runStoring(with tool, folder string, args ...string) cost {
+	return t.runStoringUpTo(with, 0, folder, args...)
 }
 
-func (t *tableBench) storingUpTo(with tool, worst int, folder string, args ...string) cost {
+func (t *tableBench) runStoringUpTo(with tool, worst int, folder string, args ...string) cost {
 	data := filepath.Join(folder, with.data)
-	before := t.weigh(data)
+	before := t.diskUsage(data)
 	c := t.runUpTo(with, worst, folder, args...)
-	c.diskBytes = t.weigh(data) - before
+	c.diskBytes = t.diskUsage(data) - before
 	return c
 }
 
-// names measures what should not depend on the table's size.
-func (t *tableBench) names(with tool, base string, further ...operation) {
+// measureFixedCosts measures the operations whose cost should not depend on the table's size.
+func (t *tableBench) measureFixedCosts(with tool, base string, further ...operation) {
 	folder := t.copyOf(with, base)
 	for _, o := range append([]operation{
-		{"status", same("status")},
-		{"branch", numbered("branch", "branch")},
-		{"tag", numbered("tag", "tag")},
-		{"checkout -b", numbered("checkout", "-b", "new")},
+		{"status", fixedArgs("status")},
+		{"branch", numberedArgs("branch", "branch")},
+		{"tag", numberedArgs("tag", "tag")},
+		{"checkout -b", numberedArgs("checkout", "-b", "new")},
 		{"checkout", func(run int) []string { return []string{"checkout", []string{"master", "branch0"}[run%2]} }},
 	}, further...) {
 		t.add(with.name, o.name, t.repeat(with, folder, shortRuns, o.args))
@@ -69,8 +69,8 @@ func (t *tableBench) names(with tool, base string, further ...operation) {
 	t.remove(folder)
 }
 
-// clones measures a clone, which a function makes.
-func (t *tableBench) clones(with tool, clone func(to string) cost) {
+// measureClones measures the function clone, which clones the repository to a given path.
+func (t *tableBench) measureClones(with tool, clone func(to string) cost) {
 	var took []cost
 	for i := range t.runs {
 		to := filepath.Join(t.folder, "clone"+strconv.Itoa(i))
@@ -80,26 +80,26 @@ func (t *tableBench) clones(with tool, clone func(to string) cost) {
 	t.add(with.name, opCopy, took)
 }
 
-// changes measures preparing, committing and showing changes all over the table.
-func (t *tableBench) changes(with tool, base string, count int) {
+// measureChanges measures applying, committing and diffing count changes that are scattered over the table.
+func (t *tableBench) measureChanges(with tool, base string, count int) {
 	folder := t.copyOf(with, base)
 	var applied, committed, differ []cost
 	for run := range runsFor(count) {
-		applied = append(applied, t.storing(with, folder, with.change(t, folder, rows.Changes{Rows: t.n, Count: count, Round: run})...))
-		committed = append(committed, t.storing(with, folder, with.commit...))
+		applied = append(applied, t.runStoring(with, folder, with.change(t, folder, rows.Changes{Rows: t.n, Count: count, Round: run})...))
+		committed = append(committed, t.runStoring(with, folder, with.commit...))
 		differ = append(differ, t.run(with, folder, with.diff...))
 	}
-	t.add(with.name, "apply "+short(count), applied)
-	t.add(with.name, "commit of "+short(count), committed)
-	t.add(with.name, "diff of "+short(count), differ)
+	t.add(with.name, "apply "+formatCount(count), applied)
+	t.add(with.name, "commit of "+formatCount(count), committed)
+	t.add(with.name, "diff of "+formatCount(count), differ)
 	if with.name == t.aergo.name {
-		t.limit("apply "+short(count), applied)
+		t.measureLimit("apply "+formatCount(count), applied)
 	}
 	t.remove(folder)
 }
 
-// merges measures the merge of two branches that each change count rows.
-func (t *tableBench) merges(with tool, base string, kind mergeKind, count int) {
+// measureMerges measures the merge of two branches that each change count rows.
+func (t *tableBench) measureMerges(with tool, base string, kind mergeKind, count int) {
 	folder := t.copyOf(with, base)
 	for i, side := range kind.sides(t.n, count) {
 		t.run(with, folder, "checkout", "master")
@@ -111,17 +111,17 @@ func (t *tableBench) merges(with tool, base string, kind mergeKind, count int) {
 	var merged []cost
 	for range runsFor(count) {
 		at := t.copyOf(with, folder)
-		merged = append(merged, t.storingUpTo(with, worst, at, args...))
+		merged = append(merged, t.runStoringUpTo(with, worst, at, args...))
 		t.remove(at)
 	}
 	t.add(with.name, mergeName(kind, count), merged)
 	if with.name == t.aergo.name {
-		t.limit(mergeName(kind, count), merged)
+		t.measureLimit(mergeName(kind, count), merged)
 	}
 	t.remove(folder)
 }
 
-// runsFor returns how often a command is run whose cost follows the number of changes.
+// runsFor returns the number of runs for a command whose cost grows with the number of changes.
 func runsFor(count int) int {
 	if count < 100_000 {
 		return shortRuns

@@ -12,7 +12,8 @@ import (
 	"text/template"
 )
 
-// TestBenchmarkSummary keeps the summary of the measurements at what the pages beside it say.
+// TestBenchmarkSummary checks that docs/benchmarks/README.md has the same figures as the detailed pages in
+// its folder.
 func TestBenchmarkSummary(t *testing.T) {
 	folder := filepath.Join("..", "..", "docs", "benchmarks")
 	page := func(name string) (string, error) {
@@ -56,7 +57,7 @@ func TestBenchmarkSummary(t *testing.T) {
 	}
 }
 
-// TestReadmeFigures keeps the few figures of README.md at what the pages of measurements say.
+// TestReadmeFigures checks that the figures in README.md match the pages in docs/benchmarks.
 func TestReadmeFigures(t *testing.T) {
 	const file, large, merge = "../../README.md", "A table of 1000000 rows", "merge 1k+1k, scattered"
 	got, err := os.ReadFile(file)
@@ -97,8 +98,8 @@ func TestReadmeFigures(t *testing.T) {
 	}
 }
 
-// figure returns a cell of a page: that of a column, in the row that begins with some cells, of the
-// tables below a heading.
+// figure returns a table cell of a Markdown page. The cell is in the given section and column, in the first
+// row whose leading cells are row.
 func figure(page, section, row, column string) (string, error) {
 	_, below, found := strings.Cut("\n## \n"+page, "\n## "+section+"\n")
 	if !found {

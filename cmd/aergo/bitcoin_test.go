@@ -45,7 +45,7 @@ func TestBitcoinNode(t *testing.T) {
 	testscript.Run(t, params)
 }
 
-// cmdBtcd starts a node without peers: btcd NAME. It leaves HOST:PORT in NAME_AT.
+// cmdBtcd starts a node without peers: btcd NAME. It sets NAME_AT to the node's HOST:PORT.
 func cmdBtcd(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: btcd NAME")
@@ -72,8 +72,8 @@ func cmdBtcd(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Fatalf("btcd has ended before it listened")
 }
 
-// askNode calls a method of a node that the story has started.
-func askNode[T any](ts *testscript.TestScript, node, method string, params ...any) (result T) {
+// callNode calls an RPC method of a node that the story has started.
+func callNode[T any](ts *testscript.TestScript, node, method string, params ...any) (result T) {
 	client, _ := noderpc.New("http://ada:secret@"+ts.Getenv(node+"_AT"), "", "1.0", errors.New("btcd"))
 	ts.Check(client.Call(storyOf(ts).ctx, &result, method, params...))
 	return result
@@ -87,40 +87,40 @@ func parseCount(ts *testscript.TestScript, digits string) int {
 
 // cmdMine adds blocks: mine NODE COUNT
 func cmdMine(ts *testscript.TestScript, node, count string) {
-	const batch = 100 // so that no call outlasts the client's patience
+	const batch = 100 // keeps each call within the client's timeout
 	for left := parseCount(ts, count); left > 0; left -= batch {
-		askNode[any](ts, node, "generate", min(left, batch))
+		callNode[any](ts, node, "generate", min(left, batch))
 	}
 }
 
 // cmdDropBlocks makes a node abandon its blocks from a height on: drop-blocks NODE HEIGHT
 func cmdDropBlocks(ts *testscript.TestScript, node, height string) {
-	askNode[any](ts, node, "invalidateblock", askNode[string](ts, node, "getblockhash", parseCount(ts, height)))
+	callNode[any](ts, node, "invalidateblock", callNode[string](ts, node, "getblockhash", parseCount(ts, height)))
 }
 
 // cmdCopyBlocks submits the chain of one node to another: copy-blocks FROM TO
 func cmdCopyBlocks(ts *testscript.TestScript, from, to string) {
-	for height := range askNode[int](ts, from, "getblockcount") {
-		hash := askNode[string](ts, from, "getblockhash", height+1)
-		if refusal := askNode[string](ts, to, "submitblock", askNode[string](ts, from, "getblock", hash, 0)); refusal != "" {
+	for height := range callNode[int](ts, from, "getblockcount") {
+		hash := callNode[string](ts, from, "getblockhash", height+1)
+		if refusal := callNode[string](ts, to, "submitblock", callNode[string](ts, from, "getblock", hash, 0)); refusal != "" {
 			ts.Fatalf("block %d: %s", height+1, refusal)
 		}
 	}
 }
 
 // cmdSpend sends a SegWit transaction that spends the 50 bitcoins of an early block: spend NODE HEIGHT. Its
-// outputs are 50,000 satoshis, the note "order 7", and the change. It leaves its ID in TX_HEIGHT.
+// outputs are 50,000 satoshis, the note "order 7", and the change. It sets TX_HEIGHT to the transaction's ID.
 func cmdSpend(ts *testscript.TestScript, node, height string) {
-	hash := askNode[string](ts, node, "getblockhash", parseCount(ts, height))
-	coinbase, _ := block.ParseHash(askNode[struct{ Tx []string }](ts, node, "getblock", hash, 1).Tx[0])
+	hash := callNode[string](ts, node, "getblockhash", parseCount(ts, height))
+	coinbase, _ := block.ParseHash(callNode[struct{ Tx []string }](ts, node, "getblock", hash, 1).Tx[0])
 	output := func(satoshis uint64, script string) string {
 		return fmt.Sprintf("%x%02x%s", binary.LittleEndian.AppendUint64(nil, satoshis), len(script)/2, script)
 	}
 
 	const reward, payment, fee = 50e8, 50_000, 10_000
-	transaction := "02000000" + "0001" + // the version, and the mark of SegWit
+	transaction := "02000000" + "0001" + // the version and the SegWit marker
 		"01" + hex.EncodeToString(coinbase[:]) + "00000000" + "00" + "ffffffff" +
 		"03" + output(payment, anyoneScript) + output(0, fmt.Sprintf("6a07%x", "order 7")) + output(reward-payment-fee, anyoneScript) +
 		"010151" + "00000000" // the witness, and no lock time
-	ts.Setenv("TX_"+height, askNode[string](ts, node, "sendrawtransaction", transaction))
+	ts.Setenv("TX_"+height, callNode[string](ts, node, "sendrawtransaction", transaction))
 }

@@ -14,8 +14,8 @@ import (
 	"aergo/repo/key"
 )
 
-// cmdCertify makes what a repository holds final, as the delegates of a network would that its
-// owner has founded alone: certify FOLDER [another-history]
+// cmdCertify makes a repository's current heads final, as a network would whose only delegate is the owner:
+// certify FOLDER [another-history]
 func cmdCertify(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 1 || len(args) > 2 {
 		ts.Fatalf("usage: certify FOLDER [another-history]")
@@ -32,7 +32,7 @@ func cmdCertify(ts *testscript.TestScript, neg bool, args []string) {
 	known := storyOf(ts).chains
 	c := known[refs.Directory]
 	switch {
-	case len(args) == 2: // it has other blocks from the second on, and is longer
+	case len(args) == 2: // a longer chain that differs from its second block on
 		idle := len(c.Blocks)
 		c = chains.New(refs.Lineage, owner)
 		for range idle {

@@ -38,7 +38,7 @@ func cmdRecipe(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), found[1], 0o666))
 }
 
-// storyEnviron is the environment of a story's programs, and what is added to it.
+// storyEnviron returns the environment for a story's programs, with add appended.
 func storyEnviron(ts *testscript.TestScript, add ...string) []string {
 	var env []string
 	for _, name := range []string{"AERGO_HOME", "AERGO_IDENTITY", "STORY_CLOCK", "STORY_SERVER", "STORY_EDITION", "TZ", "PATH", "GORACE"} {
@@ -47,8 +47,8 @@ func storyEnviron(ts *testscript.TestScript, add ...string) []string {
 	return append(env, add...)
 }
 
-// cmdJobs runs a script so many times at once, each in a folder of its own: jobs COUNT SCRIPT
-// They find their number in JOB. All of them have to succeed.
+// cmdJobs runs COUNT copies of a script concurrently, each in its own folder: jobs COUNT SCRIPT. Each job has
+// its number in JOB, and all jobs must succeed.
 func cmdJobs(ts *testscript.TestScript, neg bool, args []string) {
 	var count int
 	if neg || len(args) != 2 || json.Unmarshal([]byte(args[0]), &count) != nil {
@@ -73,14 +73,15 @@ func cmdJobs(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// cmdAccounted compares what jobs were told with what a repository says: accounted COUNT FOLDER
+// cmdAccounted checks that the exclusions that the jobs' pushes reported are exactly the exclusions that a
+// repository lists: accounted COUNT FOLDER
 func cmdAccounted(ts *testscript.TestScript, neg bool, args []string) {
 	var count int
 	if neg || len(args) != 2 || json.Unmarshal([]byte(args[0]), &count) != nil {
 		ts.Fatalf("usage: accounted COUNT FOLDER")
 	}
-	const each = 3 // transactions
-	var told []string
+	const each = 3 // transactions per job
+	var reported []string
 	for i := range count {
 		text, err := os.ReadFile(filepath.Join(ts.MkAbs(fmt.Sprint("job-", i)), "pushed.json"))
 		ts.Check(err)
@@ -93,7 +94,7 @@ func cmdAccounted(ts *testscript.TestScript, neg bool, args []string) {
 			if x.Table != "state" || x.Reason == "" {
 				ts.Fatalf("job %d: excluded %+v", i, x)
 			}
-			told = append(told, fmt.Sprint(x.Transaction))
+			reported = append(reported, fmt.Sprint(x.Transaction))
 		}
 	}
 	cmd := exec.Command("aergo", "-C", args[1], "excluded", "--json")
@@ -108,10 +109,10 @@ func cmdAccounted(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Check(json.Unmarshal([]byte(line), &x))
 		listed = append(listed, x.TX)
 	}
-	slices.Sort(told)
+	slices.Sort(reported)
 	slices.Sort(listed)
-	if !slices.Equal(told, listed) {
-		ts.Fatalf("the jobs were told that these are left out:\n%v\nthe ledger says:\n%v", told, listed)
+	if !slices.Equal(reported, listed) {
+		ts.Fatalf("the jobs were told that these are left out:\n%v\nthe ledger says:\n%v", reported, listed)
 	}
-	ts.Logf("%d of %d transactions were left out", len(told), each*count)
+	ts.Logf("%d of %d transactions were left out", len(reported), each*count)
 }

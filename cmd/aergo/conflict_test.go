@@ -10,8 +10,9 @@ import (
 	"aergo/cmd/aergo/ui"
 )
 
-// conflicting makes a repository in which merging feature excludes as many transactions.
-func conflicting(t *testing.T, d *overlay, rows int) *overlay {
+// initWithConflicts creates a repository in which merging the branch feature conflicts in the given number of
+// rows.
+func initWithConflicts(t *testing.T, d *runner, rows int) *runner {
 	d.must("init")
 	all := func(n int) {
 		for i := range rows {
@@ -27,9 +28,10 @@ func conflicting(t *testing.T, d *overlay, rows int) *overlay {
 	return d
 }
 
-// TestMergeNamesCellsOnATerminal shows the first cells that a merge leaves open, each with what to type.
+// TestMergeNamesCellsOnATerminal checks that a merge shows its first conflicting cells, each with the command
+// that resolves it.
 func TestMergeNamesCellsOnATerminal(t *testing.T) {
-	d := conflicting(t, newDesk(t), 22)
+	d := initWithConflicts(t, newRunner(t), 22)
 	d.streams = ui.Streams{IsTerminal: true, Width: 100}
 	if out := d.must("merge", "feature", "--dry-run"); !strings.Contains(out, " in conflict\nWould conflict in t/row00 n:\n") ||
 		strings.Contains(out, "resolve") {
@@ -47,19 +49,20 @@ func TestMergeNamesCellsOnATerminal(t *testing.T) {
 			t.Errorf("line %d is %q, want %q", 2+i, got, want)
 		}
 	}
-	// What it says to type works, and scripts get each conflict once, too.
+	// The suggested command works. The output for scripts also lists each conflict once.
 	d.must("resolve", "t", "row00", "n", "--ours")
-	d = conflicting(t, newDesk(t), 22)
+	d = initWithConflicts(t, newRunner(t), 22)
 	if out := d.must("merge", "feature"); !strings.Contains(out, "\nConflict in t/row00 n:\n") || strings.Contains(out, "REASON") {
 		t.Errorf("for a script it prints\n%s", out)
 	}
 }
 
-// TestMergeTellsOnATerminal shows what a merge of edition 1 left out, and ends with what to type.
+// TestMergeTellsOnATerminal checks that a merge of edition 1 lists the excluded transactions, and ends with
+// the command to run next.
 func TestMergeTellsOnATerminal(t *testing.T) {
-	d := newDesk(t)
+	d := newRunner(t)
 	d.env.Edition = new(uint64(1))
-	conflicting(t, d, 22)
+	initWithConflicts(t, d, 22)
 	d.streams = ui.Streams{IsTerminal: true, Width: 100}
 	for _, trial := range []string{"--dry-run", "--strict"} {
 		want := 0
@@ -96,7 +99,7 @@ func TestMergeTellsOnATerminal(t *testing.T) {
 	if lines[len(lines)-1] != "For details, run aergo excluded show "+tx {
 		t.Errorf("the last line is %q", lines[len(lines)-1])
 	}
-	// What it says to type works, and scripts get the same as ever.
+	// The suggested command works. The output for scripts keeps its own format.
 	d.must(strings.Fields(strings.TrimPrefix(lines[len(lines)-1], "For details, run aergo "))...)
 	d.streams = ui.Streams{}
 	d.must("undo")

@@ -9,7 +9,8 @@ import (
 	"aergo/server/daemon"
 )
 
-// What contrib says of the daemon's settings is what the daemon understands.
+// The daemon accepts the settings that the files in contrib use, and contrib/daemon.toml documents the
+// settings and their defaults correctly.
 func TestContrib(t *testing.T) {
 	text, err := os.ReadFile("../../contrib/daemon.toml")
 	if err != nil {

@@ -14,23 +14,23 @@ import (
 	"aergo/internal/test/must"
 )
 
-func textOfContrib(t *testing.T, name string) string {
+func readProjectFile(t *testing.T, name string) string {
 	t.Helper()
 	text, err := os.ReadFile("../../" + name)
 	must.Do(t, err)
 	return string(text)
 }
 
-// The dashboard and the alerts ask for metrics that the manuals list, and other tests hold those lists to the
-// daemon.
+// The dashboard and the alerts use only metrics that the manuals list. Other tests compare the manuals' lists
+// with the daemon.
 func TestContribMetrics(t *testing.T) {
-	dashboard := textOfContrib(t, "contrib/grafana/aergo.json")
+	dashboard := readProjectFile(t, "contrib/grafana/aergo.json")
 	if !json.Valid([]byte(dashboard)) {
 		t.Error("the dashboard is no JSON")
 	}
 
-	ofDaemons, ofNetworks := textOfContrib(t, "docs/operating/daemon.md"), textOfContrib(t, "docs/operating/networks.md")
-	for _, name := range regexp.MustCompile(`aergo_\w+`).FindAllString(dashboard+textOfContrib(t, "contrib/prometheus/host.yml"), -1) {
+	ofDaemons, ofNetworks := readProjectFile(t, "docs/operating/daemon.md"), readProjectFile(t, "docs/operating/networks.md")
+	for _, name := range regexp.MustCompile(`aergo_\w+`).FindAllString(dashboard+readProjectFile(t, "contrib/prometheus/host.yml"), -1) {
 		family := regexp.MustCompile(`_seconds_(count|bucket)$`).ReplaceAllString(name, "_seconds")
 		short, isNetworks := strings.CutPrefix(name, "aergo_network_")
 		if !strings.Contains(ofDaemons, "`"+family+"`") && (!isNetworks || !strings.Contains(ofNetworks, "`"+short+"`")) {
@@ -39,10 +39,11 @@ func TestContribMetrics(t *testing.T) {
 	}
 }
 
-// The package's script runs with programs that say what they were asked.
+// The package's install script restarts the daemon only on an upgrade. The test runs it with stubs for
+// systemctl and aergo.
 func TestContribUpgradeRestarts(t *testing.T) {
 	dir := t.TempDir()
-	script := strings.ReplaceAll(textOfContrib(t, "contrib/package/after-install"), "/run/systemd/system", dir)
+	script := strings.ReplaceAll(readProjectFile(t, "contrib/package/after-install"), "/run/systemd/system", dir)
 	for name, does := range map[string]string{"systemctl": `echo "$1"; [ "$1" != "$FAILS" ]`, "aergo": `[ "$FAILS" != settings ]`} {
 		must.Do(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+does+"\n"), 0o700))
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// service is a daemon of a story.
+// service is a daemon or worker that a story has started.
 type service struct {
 	cmd *exec.Cmd
 	log *os.File
@@ -29,9 +29,9 @@ func (s *service) end(signal os.Signal) error {
 	return err
 }
 
-// cmdServe starts a daemon, and waits until it is ready: serve NAME ARGS... It leaves
-// HOST:PORT in NAME_AT, its key in NAME_PEER, the URLs of its status and gateway in NAME_STATUS and
-// NAME_GATEWAY, and its log in the file NAME.log.
+// cmdServe starts a daemon, and waits until it is ready: serve NAME ARGS... It sets NAME_AT to the daemon's
+// HOST:PORT, NAME_PEER to its key, and NAME_STATUS and NAME_GATEWAY to the URLs of its status page and
+// gateway. The log goes to the file NAME.log.
 func cmdServe(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 1 {
 		ts.Fatalf("usage: serve NAME ARGS...")
@@ -48,8 +48,8 @@ func cmdServe(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Setenv(name+"_WEB", strings.TrimPrefix(said.Gateway, "http://"))
 }
 
-// cmdWork starts a worker, and waits until it is ready: work NAME ARGS... It leaves HOST:PORT in NAME_AT.
-// unserve ends it.
+// cmdWork starts a worker, and waits until it is ready: work NAME ARGS... It sets NAME_AT to the worker's
+// HOST:PORT. The command unserve stops it.
 func cmdWork(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 1 {
 		ts.Fatalf("usage: work NAME ARGS...")
@@ -58,7 +58,7 @@ func cmdWork(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Setenv(args[0]+"_AT", strings.TrimSpace(line))
 }
 
-// startService starts aergo in the background, and returns the first line that it says.
+// startService starts aergo in the background, and returns the first line of its output.
 func startService(ts *testscript.TestScript, name string, args []string) string {
 	cmd := exec.Command("aergo", args...)
 	cmd.Dir = ts.MkAbs(".")
@@ -79,7 +79,7 @@ func startService(ts *testscript.TestScript, name string, args []string) string 
 	return line
 }
 
-// cmdUnserve asks a daemon to stop, and waits until it has: unserve [-KILL] NAME
+// cmdUnserve signals a daemon to stop, and waits for it to exit: unserve [-KILL] NAME
 func cmdUnserve(ts *testscript.TestScript, neg bool, args []string) {
 	var signal os.Signal = syscall.SIGTERM
 	if len(args) == 2 && args[0] == "-KILL" {
@@ -98,21 +98,21 @@ func cmdUnserve(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// cmdThrottle leads to an address, and is cut for good after so many bytes have come from
-// there: throttle NAME HOST:PORT BYTES. It leaves HOST:PORT in NAME_AT.
+// cmdThrottle starts a proxy to an address, which shuts down permanently once BYTES bytes have come from that
+// address: throttle NAME HOST:PORT BYTES. It sets NAME_AT to the proxy's HOST:PORT.
 func cmdThrottle(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 3 {
 		ts.Fatalf("usage: throttle NAME HOST:PORT BYTES")
 	}
 	var limit int64
 	ts.Check(json.Unmarshal([]byte(args[2]), &limit))
-	own, err := ownPort() // at which nobody else comes to listen after the cut
+	own, err := reservePort() // no other test takes this port after the shutdown
 	ts.Check(err)
 	l, err := net.Listen("tcp", own)
 	ts.Check(err)
 	ts.Defer(func() { _ = l.Close() })
 	ts.Setenv(args[0]+"_AT", l.Addr().String())
-	left := &allowance{left: limit, used: func() { _ = l.Close() }}
+	left := &byteBudget{left: limit, onExhausted: func() { _ = l.Close() }}
 	go func() {
 		for {
 			here, err := l.Accept()
@@ -130,25 +130,25 @@ func cmdThrottle(ts *testscript.TestScript, neg bool, args []string) {
 	}()
 }
 
-// allowance is how many bytes may still come, by all connections.
-type allowance struct {
-	mu   sync.Mutex
-	left int64
-	used func()
+// byteBudget is the number of bytes that all connections together may still receive.
+type byteBudget struct {
+	mu          sync.Mutex
+	left        int64
+	onExhausted func()
 }
 
 type limitedReader struct {
 	io.Reader
-	all *allowance
+	budget *byteBudget
 }
 
 // Read implements io.Reader.
 func (l *limitedReader) Read(b []byte) (int, error) {
 	n, err := l.Reader.Read(b)
-	l.all.mu.Lock()
-	defer l.all.mu.Unlock()
-	if l.all.left -= int64(n); l.all.left < 0 {
-		l.all.used()
+	l.budget.mu.Lock()
+	defer l.budget.mu.Unlock()
+	if l.budget.left -= int64(n); l.budget.left < 0 {
+		l.budget.onExhausted()
 		return 0, io.EOF
 	}
 	return n, err

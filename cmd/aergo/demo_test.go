@@ -22,7 +22,7 @@ import (
 	"aergo/testdata/multicodec"
 )
 
-// runDemo runs the demo as a user without any keys would, and returns what it prints.
+// runDemo runs the demo as a user without any keys, and returns its exit code and output.
 func runDemo(t *testing.T, args ...string) (exit int, out, errs string) {
 	t.Helper()
 	var stdout, stderr bytes.Buffer
@@ -65,7 +65,8 @@ func TestDemoPlaysToItsEnd(t *testing.T) {
 	}
 }
 
-// wantNothingOpen fails if a newcomer could take the demo for broken or unfinished.
+// wantNothingOpen fails the test if the demo prints an error or a hint, or leaves conflicts or uncommitted
+// changes. A newcomer would then take it for broken or unfinished.
 func wantNothingOpen(t *testing.T, dir, out string) {
 	t.Helper()
 	if line := regexp.MustCompile(`(?m)^\s*(error|hint):.*`).FindString(out); line != "" {
@@ -88,7 +89,7 @@ func wantNothingOpen(t *testing.T, dir, out string) {
 	}
 }
 
-// The README begins with what needs no installation, and says of both how long to wait.
+// The README begins with the demo and the tests, which need no installation, and says how long each takes.
 func TestReadmeBeginsWithDemoAndTests(t *testing.T) {
 	text, err := os.ReadFile("../../README.md")
 	if err != nil {
@@ -133,7 +134,7 @@ func TestDemoForScripts(t *testing.T) {
 	}
 }
 
-// TestDemoIsTrue compares what the demo says with the data that it was taken from.
+// TestDemoIsTrue compares the demo's files and claims with the data that they were taken from.
 func TestDemoIsTrue(t *testing.T) {
 	tables := multicodecTables(t, 92)
 	for _, c := range []struct {
@@ -146,7 +147,7 @@ func TestDemoIsTrue(t *testing.T) {
 			t.Errorf("commit %d: the file has %d rows, the table %d, or they differ", c.commit, len(got), len(want))
 		}
 	}
-	// Where git stopped: 91 brings json and messagepack together, 92 those and zeronet.
+	// git had conflicts in merge 91, of json and messagepack, and in merge 92, which adds zeronet.
 	merges, err := os.ReadFile(filepath.Join("..", "..", "testdata", "multicodec", "merges.jsonl"))
 	if err != nil {
 		t.Fatal(err)
@@ -158,7 +159,7 @@ func TestDemoIsTrue(t *testing.T) {
 	}
 }
 
-// csvRows returns the rows by name, each as its cells.
+// csvRows returns the rows of a CSV file, keyed by their first cell.
 func csvRows(t *testing.T, file []byte) map[string][4]string {
 	t.Helper()
 	lines, err := csv.NewReader(bytes.NewReader(file)).ReadAll()
@@ -240,7 +241,7 @@ func multicodecTables(t *testing.T, last int) []map[string][4]string {
 	return tables
 }
 
-// TestDemoShowsTheDesign checks each thing that the tour is meant to show, and its size.
+// TestDemoShowsTheDesign checks that the tour shows each intended feature, and that its output is short.
 func TestDemoShowsTheDesign(t *testing.T) {
 	t.Parallel()
 	exit, out, errs := runDemo(t)

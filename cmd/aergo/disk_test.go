@@ -17,9 +17,9 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestDiskRemounts has a daemon's disk become read-only and writable again, while others submit and commit.
-// Reads and backups go on, what is refused says so, the log has errors, and what was acknowledged is there in
-// the end. It mounts a file system in memory, and so needs root.
+// TestDiskRemounts remounts a daemon's disk read-only and writable again while clients submit and put rows.
+// Reads and backups must keep working, refused writes must report an error, the daemon must log it, and no
+// acknowledged write may be lost. The test mounts a tmpfs, so it needs root.
 func TestDiskRemounts(t *testing.T) {
 	folder := t.TempDir()
 	p := program{t, append(os.Environ(), "AERGO_HOME="+filepath.Join(folder, "home"), "AERGO_IDENTITY=ada")}

@@ -11,9 +11,10 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// cmdDistant leads to an address with a round trip of 40 ms: distant NAME HOST:PORT BYTES. Its first
-// connection stalls after so many bytes from there, until the others have carried as many. A client that only
-// reconnects after its timeout finds the port closed. It leaves HOST:PORT in NAME_AT.
+// cmdDistant starts a proxy to an address, with a round trip of 40 ms: distant NAME HOST:PORT BYTES. The
+// first connection stalls after BYTES bytes from the server, until the other connections have carried as
+// many. A client that reconnects only after its timeout finds the port closed. It sets NAME_AT to the proxy's
+// HOST:PORT.
 func cmdDistant(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 3 {
 		ts.Fatalf("usage: distant NAME HOST:PORT BYTES")
@@ -44,7 +45,7 @@ func cmdDistant(ts *testscript.TestScript, neg bool, args []string) {
 			if err != nil {
 				return
 			}
-			go carry(here, args[1], count)
+			go proxyConn(here, args[1], count)
 			count = func(n int) {
 				if others.Add(int64(n)) > limit {
 					release()
@@ -54,9 +55,9 @@ func cmdDistant(ts *testscript.TestScript, neg bool, args []string) {
 	}()
 }
 
-// carry connects a client to an address. It delays the client's bytes, and calls count before it passes on
+// proxyConn connects a client to address. It delays the client's bytes, and calls count before it forwards
 // the server's.
-func carry(here net.Conn, address string, count func(n int)) {
+func proxyConn(here net.Conn, address string, count func(n int)) {
 	defer here.Close()
 	there, err := net.Dial("tcp", address)
 	if err != nil {

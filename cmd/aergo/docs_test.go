@@ -43,7 +43,7 @@ import (
 	"aergo/worktree/gitimport"
 )
 
-// shapes are what the headings in docs/reference/json.md document.
+// shapes maps each heading of docs/reference/json.md to a value of the type that it documents.
 func shapes() map[string]any {
 	return map[string]any{
 		"error": &struct {
@@ -193,8 +193,8 @@ func shapes() map[string]any {
 	}
 }
 
-// TestDocumentedShapes decodes each example into what the program prints, and back to the
-// same bytes: so it has every member, in order, and no other.
+// TestDocumentedShapes decodes each example into the type that the program prints, and checks that it encodes
+// back to the same bytes. So the example has exactly the type's members, in order.
 func TestDocumentedShapes(t *testing.T) {
 	text, err := os.ReadFile("../../docs/reference/json.md")
 	if err != nil {

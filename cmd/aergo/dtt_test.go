@@ -14,9 +14,10 @@ import (
 	"aergo/repo/shape"
 )
 
-// TestShiftsTakeTheMakespan compares the lanes with how long the tree says that it takes.
+// TestShiftsTakeTheMakespan checks that, for each number of workers, the drawn lanes end at the makespan that
+// the transaction tree reports.
 func TestShiftsTakeTheMakespan(t *testing.T) {
-	d := newDesk(t)
+	d := newRunner(t)
 	d.must("init")
 	var lines strings.Builder
 	rng := rand.New(rand.NewPCG(1, 2))

@@ -62,7 +62,7 @@ func filesWith(folder, text string) (found []string, err error) {
 // TestEncryptedStore encrypts a repository in an object store while another machine is connected to it.
 func TestEncryptedStore(t *testing.T) {
 	const cell = "Qx7secretZk9"
-	server, d := objectstore.New(t), newDesk(t)
+	server, d := objectstore.New(t), newRunner(t)
 	store := "s3://" + objectstore.Bucket + "/prices?endpoint=" + server.URL
 	t.Setenv("AWS_ACCESS_KEY_ID", objectstore.KeyID)
 	t.Setenv("AWS_SECRET_ACCESS_KEY", objectstore.Secret)
@@ -75,7 +75,7 @@ func TestEncryptedStore(t *testing.T) {
 		return names
 	}
 
-	scan := make([]byte, 300_000) // which does not compress, so the cell shows
+	scan := make([]byte, 300_000) // incompressible, so the cell stays visible
 	_, _ = rand.Read(scan)
 	copy(scan[1000:], cell)
 	must.Do(t, os.WriteFile(filepath.Join(d.folder, "scan.bin"), scan, 0o644))

@@ -13,8 +13,8 @@ import (
 
 // These tests are here because only the program links every package that declares an error.
 
-// TestErrorKindsArePinned guards what scripts and clients rely on. The order matters too: an error is of the
-// first kind that it matches.
+// TestErrorKindsArePinned pins the error kinds, which scripts and clients rely on. Their order matters too:
+// an error has the first kind that it matches.
 func TestErrorKindsArePinned(t *testing.T) {
 	const file = "../../testdata/errors.tsv"
 	got := []string{"id\tcode\texit\tstatus\tsummary\thint"}

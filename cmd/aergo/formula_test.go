@@ -17,7 +17,7 @@ import (
 
 // itemList is a workbook with a formula, in the repository a and its clone b.
 type itemList struct {
-	*overlay
+	*runner
 	format, file string
 }
 
@@ -26,7 +26,7 @@ func eachItemList(t *testing.T, test func(l itemList)) {
 	t.Parallel()
 	for _, format := range []string{"xlsx", "ods"} {
 		t.Run(format, func(t *testing.T) {
-			l := itemList{newDesk(t), format, "items." + format}
+			l := itemList{newRunner(t), format, "items." + format}
 			l.must("init", "a")
 			rows := []spreadsheet.Item{{ID: "ink", Quantity: 2, Price: 10}, {ID: "pen", Quantity: 5, Price: 3}, {ID: "tea", Quantity: 1, Price: 4}}
 			l.save("a", &spreadsheet.Book{Format: format, Items: rows})
@@ -37,17 +37,18 @@ func eachItemList(t *testing.T, test func(l itemList)) {
 	}
 }
 
-// do runs commands, each in the repository that its first word names, and returns what the last has printed.
-func (l itemList) do(lines ...string) (said string) {
+// do runs commands, each in the repository that its first word names, and returns the output of the last.
+func (l itemList) do(lines ...string) (output string) {
 	l.t.Helper()
 	for _, line := range lines {
-		said = l.must(append([]string{"-C"}, strings.Fields(line)...)...) + l.err.String()
+		output = l.must(append([]string{"-C"}, strings.Fields(line)...)...) + l.err.String()
 	}
-	return said
+	return output
 }
 
-// says checks that a command prints some texts, and not those that begin with "!".
-func (l itemList) says(line string, texts ...string) {
+// wantOutput runs a command and checks that its output contains each of texts. A text that begins with "!"
+// must be absent instead.
+func (l itemList) wantOutput(line string, texts ...string) {
 	l.t.Helper()
 	l.run(l.t.Context(), append([]string{"-C"}, strings.Fields(line)...)...)
 	said := l.out.String() + l.err.String()
@@ -94,32 +95,32 @@ const staleInk = "column total of items has outdated formula results in row ink;
 
 func TestResultsMergeWithoutConflicts(t *testing.T) {
 	eachItemList(t, func(l itemList) {
-		l.says("a export items", "ink,2,10,20\n", "!stale")
+		l.wantOutput("a export items", "ink,2,10,20\n", "!stale")
 		l.commit("a", quantity(3))
 		l.commit("b", price(12))
 		l.do("a pull --strict ../b")
-		l.says("a export items", "ink,3,12,30\n", staleInk)
-		l.says("a sql SELECT(total)FROM(items)", staleInk)
-		l.says("a sql SELECT(qty)FROM(items)", "!stale")
-		l.says("a export items -o out.csv --json", `"stale":[{"table":"items","column":"total","count":1,"keys":["ink"]}]`)
+		l.wantOutput("a export items", "ink,3,12,30\n", staleInk)
+		l.wantOutput("a sql SELECT(total)FROM(items)", staleInk)
+		l.wantOutput("a sql SELECT(qty)FROM(items)", "!stale")
+		l.wantOutput("a export items -o out.csv --json", `"stale":[{"table":"items","column":"total","count":1,"keys":["ink"]}]`)
 
 		l.commit("a", quantity(3))
 		l.do("b pull ../a")
-		l.says("b export items", "ink,3,12,36\n", "!stale")
+		l.wantOutput("b export items", "ink,3,12,36\n", "!stale")
 
 		// A save confirms a stale result that happens to be right.
 		l.do("b put items ink qty=12 price=3", "b commit -m Swap")
-		l.says("b export items", staleInk)
+		l.wantOutput("b export items", staleInk)
 		l.commit("b", price(3))
-		l.says("b export items", "ink,12,3,36\n", "!stale")
+		l.wantOutput("b export items", "ink,12,3,36\n", "!stale")
 
 		// A typed value wins over a result, and two typed values conflict.
 		l.commit("a", func(ink *spreadsheet.Item) { ink.Price = 20 })
 		l.commit("b", func(ink *spreadsheet.Item) { ink.Typed = 99 })
-		l.says("a pull ../b", "Conflict in items/ink price", "!Conflict in items/ink total")
-		l.says("a get items ink total", "99")
+		l.wantOutput("a pull ../b", "Conflict in items/ink price", "!Conflict in items/ink total")
+		l.wantOutput("a get items ink total", "99")
 		l.do("a put items ink total=98", "a commit -m Less", "b put items ink total=97", "b commit -m Less")
-		l.says("a pull ../b", "Conflict in items/ink total")
+		l.wantOutput("a pull ../b", "Conflict in items/ink total")
 		l.do("a verify")
 	})
 }
@@ -131,31 +132,31 @@ func TestResultsYieldToPicksStashesAndReverts(t *testing.T) {
 		l.do("a checkout master")
 		l.commit("a", price(11))
 		l.do("a cherry-pick more")
-		l.says("a export items", "ink,3,11,22\n", staleInk)
+		l.wantOutput("a export items", "ink,3,11,22\n", staleInk)
 
 		l.edit("a", quantity(4))
 		l.do("a add "+l.file, "a stash")
 		l.commit("a", price(12))
 		l.do("a stash pop", "a commit -m More")
-		l.says("a stash pop", "no stash found")
-		l.says("a export items", "ink,4,12,36\n", staleInk)
+		l.wantOutput("a stash pop", "no stash found")
+		l.wantOutput("a export items", "ink,4,12,36\n", staleInk)
 
 		l.commit("a", quantity(5))
 		l.commit("a", price(13))
 		l.do("a revert HEAD~1")
-		l.says("a export items", "ink,4,13,65\n", staleInk)
+		l.wantOutput("a export items", "ink,4,13,65\n", staleInk)
 
-		// Pending results yield to a pull.
+		// Uncommitted formula results yield to a pull.
 		l.do("b pull")
 		l.commit("b", price(15))
 		l.edit("a", quantity(6))
 		l.do("a add "+l.file, "a pull ../b", "a commit -m More")
-		l.says("a export items", "ink,6,15,60\n", staleInk)
+		l.wantOutput("a export items", "ink,6,15,60\n", staleInk)
 
-		// A value that a person has put is no result.
+		// A value that a person has put does not count as a formula result.
 		l.do("a put items ink total=1", "a stash")
 		l.commit("a", price(14))
-		l.says("a stash pop", "no longer apply")
+		l.wantOutput("a stash pop", "no longer apply")
 	})
 }
 
@@ -167,8 +168,8 @@ func TestRecalculatedRowStaysDeleted(t *testing.T) {
 		book.Items = slices.Delete(book.Items, 0, 1)
 		l.save("a", book)
 		l.do("a commit -a -m Gone", "a pull --strict ../b")
-		l.says("a export items", "total\npen,5,3,15\n", "!stale")
-		l.says("a conflicts", "no conflicts")
+		l.wantOutput("a export items", "total\npen,5,3,15\n", "!stale")
+		l.wantOutput("a conflicts", "no conflicts")
 	})
 }
 
@@ -179,12 +180,13 @@ func TestResultsMergeIntoProtectedBranches(t *testing.T) {
 		key := strings.TrimSpace(l.must("-C", "a", "directory", "key", "ben"))
 		l.do("a directory add ben --grant write --key "+key, "a proposals rule master --approvals 1", "b propose")
 		l.do("a proposals approve 1 --as ben", "a proposals merge 1", "a verify")
-		l.says("a conflicts", "no conflicts")
-		l.says("a export items", "ink,3,12,30\n", staleInk)
+		l.wantOutput("a conflicts", "no conflicts")
+		l.wantOutput("a export items", "ink,3,12,30\n", staleInk)
 	})
 }
 
-// saveOverPull opens a's workbook, which has no version yet, and saves it after a pull of some puts.
+// saveOverPull opens the workbook of the repository a, which records no version yet. It then pulls the given
+// puts from b, applies change to the stale workbook, and saves it.
 func (l itemList) saveOverPull(puts []string, change func(b *spreadsheet.Book)) {
 	l.t.Helper()
 	open := l.open("a")
@@ -200,31 +202,31 @@ func TestWorkbookWithoutVersionIsNotGuessedAt(t *testing.T) {
 	t.Run("third value", func(t *testing.T) {
 		eachItemList(t, func(l itemList) {
 			l.saveOverPull([]string{"ink price=11 total=22"}, func(b *spreadsheet.Book) { b.Item("ink").Price = 12 })
-			l.says("a commit -a -m Edit", `ink price is "12" in the file and "11" in the table`)
+			l.wantOutput("a commit -a -m Edit", `ink price is "12" in the file and "11" in the table`)
 			l.do("a add " + l.file)
-			l.says("a export items", "ink,2,12,24\n")
+			l.wantOutput("a export items", "ink,2,12,24\n")
 		})
 	})
 	t.Run("same edit and old value", func(t *testing.T) {
 		eachItemList(t, func(l itemList) {
 			l.saveOverPull([]string{"ink price=11", "pen price=4"}, func(b *spreadsheet.Book) { b.Item("ink").Price = 11 })
-			l.says("a commit -a -m Edit", `pen price is "3" in the file and "4" in the table`)
+			l.wantOutput("a commit -a -m Edit", `pen price is "3" in the file and "4" in the table`)
 		})
 	})
 	t.Run("results are no sign", func(t *testing.T) {
 		eachItemList(t, func(l itemList) {
 			l.saveOverPull([]string{"ink price=11 total=22"}, func(b *spreadsheet.Book) { b.Item("pen").Price = 9 })
-			l.says("a commit -a -m Edit", `ink price is "10" in the file and "11" in the table`)
-			l.says("a export items", "ink,2,11,22\n")
+			l.wantOutput("a commit -a -m Edit", `ink price is "10" in the file and "11" in the table`)
+			l.wantOutput("a export items", "ink,2,11,22\n")
 		})
 	})
 	t.Run("equal sale", func(t *testing.T) {
 		eachItemList(t, func(l itemList) {
 			l.do("a schema items --counter qty", "a commit -m Count", "b pull")
 			l.saveOverPull([]string{"pen qty=4"}, func(b *spreadsheet.Book) { b.Item("pen").Quantity = 4 })
-			l.says("a commit -a -m Sale", "pen qty changed from 5 to 4 in the table, and perhaps in the file too")
+			l.wantOutput("a commit -a -m Sale", "pen qty changed from 5 to 4 in the table, and perhaps in the file too")
 			l.do("a add " + l.file)
-			l.says("a export items", "pen,3,3,")
+			l.wantOutput("a export items", "pen,3,3,")
 		})
 	})
 }
@@ -235,7 +237,7 @@ func (l itemList) notes(folder string) (text string) {
 	archive, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
 	must.Do(l.t, err)
 	for _, name := range []string{"xl/comments1.xml", "content.xml"} {
-		part, _ := fs.ReadFile(archive, name) // each format has one of them at most
+		part, _ := fs.ReadFile(archive, name) // each format has at most one of these parts
 		text += html.UnescapeString(string(part))
 	}
 	return text
@@ -253,19 +255,19 @@ func TestConflictsAreMarkedInWorkbooks(t *testing.T) {
 		l.commit("b", price(12))
 		l.do("a pull ../b")
 		wantMarks(1, `this branch has "11", ada has "12"`)
-		l.says("a status", "!items."+l.format)
+		l.wantOutput("a status", "!items."+l.format)
 		marked := l.read("a")
 
-		// A save that drops the mark is no change of the form, and the mark comes back.
+		// A save that drops the conflict mark does not change the form, and the mark is restored.
 		l.commit("a", quantity(3))
-		l.says("a diff HEAD~1 HEAD", "!aergo-files")
+		l.wantOutput("a diff HEAD~1 HEAD", "!aergo-files")
 		wantMarks(1, "")
 		l.do("a resolve items ink price --ours")
 		wantMarks(0, "")
 
-		// So does an outdated copy lose its mark.
+		// An outdated copy of the workbook loses its mark, also without a change of the form.
 		must.Do(l.t, os.WriteFile(filepath.Join(l.folder, "a", l.file), marked, 0o644))
-		l.says("a status", "!another form")
+		l.wantOutput("a status", "!another form")
 		l.do("a commit -a -m Again")
 		wantMarks(0, "")
 
@@ -277,6 +279,6 @@ func TestConflictsAreMarkedInWorkbooks(t *testing.T) {
 		wantMarks(1, `the table has "13"`)
 		l.do("a add " + l.file)
 		wantMarks(0, "")
-		l.says("a get items ink price", "14")
+		l.wantOutput("a get items ink price", "14")
 	})
 }

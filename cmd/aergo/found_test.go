@@ -28,8 +28,8 @@ func cmdFound(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(err)
 }
 
-// cmdAwait runs a program again until it succeeds, for what a daemon does in its own time: await
-// PROGRAM ARGS... It leaves what all tries have printed.
+// cmdAwait reruns a program until it succeeds, to wait for a daemon's background work: await PROGRAM ARGS...
+// The output of all attempts is kept.
 func cmdAwait(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 1 {
 		ts.Fatalf("usage: await PROGRAM ARGS...")

@@ -8,10 +8,10 @@ import (
 	"aergo/cmd/aergo/suggest"
 )
 
-// TestHabitsGetTheirHints types each word and option of other programs: none has become one of ours, or hides
-// another.
+// TestHabitsGetTheirHints types each command and option that users know from other programs, and expects its
+// hint. So none of them has become a real aergo command or option, and no hint hides another.
 func TestHabitsGetTheirHints(t *testing.T) {
-	d := newDesk(t)
+	d := newRunner(t)
 	d.must("init")
 	for _, h := range slices.Concat(suggest.Words(), suggest.Options()) {
 		if !strings.Contains(h.Hint, "aergo ") {

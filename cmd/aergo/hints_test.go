@@ -20,8 +20,8 @@ import (
 	"aergo/cmd/aergo/ui"
 )
 
-// TestTextsNameCommands looks for commands in what the program says, hints above all, and checks that
-// each exists, with its options.
+// TestTextsNameCommands finds the aergo commands that the program's messages mention, above all its hints,
+// and checks that each command and its options exist.
 func TestTextsNameCommands(t *testing.T) {
 	root := commands.NewRoot(&cli.App{UI: &ui.Streams{}, Env: systemEnvironment()})
 	root.InitDefaultHelpCmd()
@@ -29,9 +29,9 @@ func TestTextsNameCommands(t *testing.T) {
 	found := 0
 	for _, folder := range []string{".", "../../server", "../../bridge", "../../worktree", "../../net", "../../repo", "../../sql", "../../ops",
 		"../../format", "../../merge", "../../contract", "../../consensus", "../../table", "../../internal/problem"} {
-		err := eachText(folder, func(at, text string) {
+		err := eachStringLiteral(folder, func(at, text string) {
 			for _, m := range command.FindAllStringSubmatch(text, -1) {
-				if c, fault := commandIn(root, strings.Fields(m[1])); fault != "" {
+				if c, fault := findCommand(root, strings.Fields(m[1])); fault != "" {
 					t.Errorf("%s: %q: %s", at, m[0], fault)
 				} else if c != root {
 					found++
@@ -47,13 +47,14 @@ func TestTextsNameCommands(t *testing.T) {
 	}
 }
 
-// verbs follow aergo where a sentence is about the program.
+// verbs returns the words that may follow "aergo" in a sentence about the program, and so are not commands.
 func verbs() []string {
 	return []string{"is", "does", "asks", "cannot", "that", "on", "at", "reads", "never", "without", "creates", "detects", "failed"}
 }
 
-// commandIn returns the command that some words behind aergo name, and what is wrong with them.
-func commandIn(root *cobra.Command, words []string) (c *cobra.Command, fault string) {
+// findCommand returns the command that the words after "aergo" name, or root if they name none. fault
+// describes an unknown command or option.
+func findCommand(root *cobra.Command, words []string) (c *cobra.Command, fault string) {
 	c, rest, err := root.Find(words)
 	if err != nil || c == root {
 		if regexp.MustCompile(`^[a-z][a-z-]*$`).MatchString(words[0]) && !slices.Contains(verbs(), words[0]) {
@@ -74,8 +75,8 @@ func commandIn(root *cobra.Command, words []string) (c *cobra.Command, fault str
 	return c, ""
 }
 
-// eachText calls fn for each string in the product's code below a folder.
-func eachText(folder string, fn func(at, text string)) error {
+// eachStringLiteral calls fn for each string literal in the Go files below folder, other than tests.
+func eachStringLiteral(folder string, fn func(at, text string)) error {
 	return filepath.WalkDir(folder, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 			return err

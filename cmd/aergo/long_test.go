@@ -18,39 +18,40 @@ import (
 	"aergo/repo"
 )
 
-// TestLongStories runs the stories of whole networks, and the stories of daemons that take longest.
+// TestLongStories runs the stories about whole networks, and the slowest stories about daemons.
 func TestLongStories(t *testing.T) {
 	params := storyParams(t, false)
 	params.Dir = filepath.Join(storyFolder, "long")
 	testscript.Run(t, params)
 }
 
-// TestLongStoriesServed is TestStoriesServed for all stories. Between them they use every method of the API.
+// TestLongStoriesServed is like TestStoriesServed, but runs all stories. Together they must call every method
+// of the API.
 func TestLongStoriesServed(t *testing.T) {
 	t.Parallel()
-	var verbs sync.Map // that were called
+	var calledMethods sync.Map // the API methods that were called
 	files, err := filepath.Glob(filepath.Join(storyFolder, "*.txtar"))
 	must.Do(t, err)
 	long, err := filepath.Glob(filepath.Join(storyFolder, "long", "*.txtar"))
 	must.Do(t, err)
-	// which have daemons
+	// Add the long stories, except the network stories, which run their own daemons.
 	files = append(files, slices.DeleteFunc(long, func(f string) bool { return strings.HasPrefix(filepath.Base(f), "network") })...)
-	t.Run("stories", func(t *testing.T) { reportServed(t, files, &verbs) })
+	t.Run("stories", func(t *testing.T) { runServed(t, files, &calledMethods) })
 	if strings.Contains(flag.Lookup("test.run").Value.String(), "/") {
-		return // only some were run
+		return // -run has selected only some stories
 	}
 	for m := range reflect.TypeFor[repo.API]().Methods() {
-		if _, called := verbs.Load(m.Name); !called && !slices.Contains(unheard, m.Name) {
+		if _, called := calledMethods.Load(m.Name); !called && !slices.Contains(unreachableMethods, m.Name) {
 			t.Errorf("no story comes to %s through a socket", m.Name)
 		}
 	}
 }
 
-// unheard are the methods that no story can reach: the end, what is shown on terminals only, and what
-// programs use.
-var unheard = []string{"Close", "InTheWay", "ReplayExcluded", "Submit", "Submission"}
+// unreachableMethods lists the API methods that no story can reach through a socket: Close, methods that
+// serve only terminals, and methods that only Go programs use.
+var unreachableMethods = []string{"Close", "InTheWay", "ReplayExcluded", "Submit", "Submission"}
 
-// TestLongJobs has 50 jobs at once push into one ledger.
+// TestLongJobs has 50 jobs push to one ledger concurrently.
 func TestLongJobs(t *testing.T) {
 	params := storyParams(t, false)
 	params.Dir, params.Files = "", []string{filepath.Join(storyFolder, "ci.txtar")}
@@ -63,7 +64,7 @@ func TestLongJobs(t *testing.T) {
 	testscript.Run(t, params)
 }
 
-// The tests below run the commands that the manual shows. The addresses on a page stand for free ones.
+// The tests below run the commands that the manual shows. The addresses on a page are replaced by free ones.
 
 func TestLongNetworkGuide(t *testing.T) {
 	runTour(t, "docs/operating/networks.md", 25)
@@ -77,12 +78,13 @@ func TestLongFoundingExamples(t *testing.T) {
 	runTour(t, "docs/operating/founding.md", 7)
 }
 
-// Rewards depend on the number of blocks in a term, so only 0 is compared among the amounts.
+// Rewards depend on the number of blocks in a term, so all amounts other than 0 are masked.
 func TestLongEconomyGuide(t *testing.T) {
 	runTour(t, "docs/operating/economy.md", 20, func(r *tour) { r.varying = regexp.MustCompile(` *\b[1-9][\d,]*\b`) })
 }
 
-// TestLongDemoStakes follows a backer to her first reward, and her tokens to a side ledger.
+// TestLongDemoStakes checks that the demo shows a backer's first reward, and the move of the backer's tokens
+// to a side ledger.
 func TestLongDemoStakes(t *testing.T) {
 	t.Parallel()
 	exit, out, errs := runDemo(t, "network", "--stakes")

@@ -17,20 +17,21 @@ import (
 
 var memoryRows = flag.Int("memoryrows", 1_000_000, "how many rows the table of TestLongMemory has")
 
-// TestLongMemory works on a large table, a hundredth of which changes on each of two branches, and wants no
-// command to take more than mostMiB of memory. With ten million rows it takes minutes, and 3 GB of disk.
+// TestLongMemory runs commands on a large table, a hundredth of which changes on each of two branches. No
+// command may use more than maxMiB of memory. With ten million rows the test takes minutes, and 3 GB of disk.
 //
 //	go test -tags long -v -timeout 2h -run TestLongMemory ./cmd/aergo -memoryrows 10000000
 func TestLongMemory(t *testing.T) {
-	// Not in parallel: Linux counts a process as large as its parent has been, and stories make this one
-	// large. Those that are over are forgotten.
+	// The test is not parallel, because Linux counts the parent's peak memory towards a child's, and stories
+	// make this process large. Free the memory of finished stories and reset the peak.
 	debug.FreeOSMemory()
 	must.Do(t, os.WriteFile("/proc/self/clear_refs", []byte("5"), 0))
 
 	const every = 100
 	rows := *memoryRows
 	folder := t.TempDir()
-	// table writes the rows. Of each hundred, one is changed: that of the given number, or none.
+	// table writes the rows to a file. In each hundred it changes the row at index changed, or none if
+	// changed is negative.
 	table := func(name string, changed int) {
 		f, err := os.Create(filepath.Join(folder, name))
 		must.Do(t, err)
@@ -54,8 +55,8 @@ func TestLongMemory(t *testing.T) {
 		}
 		peak := cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss >> 10
 		t.Logf("%4d MiB  %q", peak, args)
-		if peak > mostMiB {
-			t.Errorf("%q takes %d MiB, at most %d are to be", args, peak, mostMiB)
+		if peak > maxMiB {
+			t.Errorf("%q takes %d MiB, at most %d are to be", args, peak, maxMiB)
 		}
 	}
 }

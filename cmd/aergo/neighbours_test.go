@@ -16,10 +16,11 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestNeighbours asks a daemon for rows of one repository while another one is under load: 99 of 100 answers
-// come within twice the time that they take when nothing else happens, or within some milliseconds. The
-// client that makes the load would have a machine of its own: here it gets only idle processor time, by chrt
-// of util-linux. How long answers take while it has the daemon's priority is logged, and not judged.
+// TestNeighbours reads rows of one repository while another repository of the same daemon is under load. The
+// 99th percentile of the latency must stay within twice its idle value, or within a few milliseconds.
+//
+// In practice the client that creates the load has its own machine, so here it gets only idle processor time,
+// through chrt of util-linux. The latency when it has the daemon's priority is logged, but not checked.
 func TestNeighbours(t *testing.T) {
 	l := newBusyDaemon(t)
 	quiet := filepath.Join(l.folder, "root", "quiet")
@@ -36,9 +37,9 @@ func TestNeighbours(t *testing.T) {
 		}
 		return err == nil && resp.StatusCode == http.StatusOK
 	})
-	idle := l.slowest()
-	busy, rows := l.slowestBeside("chrt", "--idle", "0")
-	same, more := l.slowestBeside("env")
+	idle := l.p99Latency()
+	busy, rows := l.p99LatencyUnderLoad("chrt", "--idle", "0")
+	same, more := l.p99LatencyUnderLoad("env")
 	t.Logf("99 of 100 answers within %s, and within %s while a neighbour takes %d rows a second; "+
 		"with %d rows a second from clients on the same processors within %s", idle, busy, rows, more, same)
 	if rows < 300 {
@@ -49,12 +50,12 @@ func TestNeighbours(t *testing.T) {
 	}
 }
 
-// answersFor is how long answers are measured.
-const answersFor = 15 * time.Second
+// measureDuration is how long each latency measurement runs.
+const measureDuration = 15 * time.Second
 
-// slowestBeside is slowest while a client, started by a program that sets its priority, submits rows to
-// another repository; it returns how many of them a second, too.
-func (l *busyDaemon) slowestBeside(starter ...string) (answer time.Duration, rowsPerSecond int) {
+// p99LatencyUnderLoad is like p99Latency, while a client submits rows to another repository. starter is the
+// command that sets the client's priority. It also returns the rows submitted per second.
+func (l *busyDaemon) p99LatencyUnderLoad(starter ...string) (answer time.Duration, rowsPerSecond int) {
 	const rows = 500
 	stop, done := make(chan struct{}), make(chan int)
 	go func() {
@@ -80,15 +81,15 @@ func (l *busyDaemon) slowestBeside(starter ...string) (answer time.Duration, row
 			}
 		}
 	}()
-	answer = l.slowest()
+	answer = l.p99Latency()
 	close(stop)
-	return answer, <-done * rows / int(answersFor.Seconds())
+	return answer, <-done * rows / int(measureDuration.Seconds())
 }
 
-// slowest returns within which time 99 of 100 answers about the quiet repository come.
-func (l *busyDaemon) slowest() time.Duration {
+// p99Latency returns the 99th percentile of the latency of reads from the quiet repository.
+func (l *busyDaemon) p99Latency() time.Duration {
 	var took []time.Duration
-	for began := time.Now(); time.Since(began) < answersFor; {
+	for began := time.Now(); time.Since(began) < measureDuration; {
 		at := time.Now()
 		l.get("http://" + l.gateway + "/api/v1/repositories/quiet/-/get?table=t&key=row+0")
 		took = append(took, time.Since(at))

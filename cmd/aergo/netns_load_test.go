@@ -16,58 +16,59 @@ import (
 )
 
 const (
-	faultClients = 4
-	movesMost    = 3   // of one handing in
-	handedMost   = 500 // times that a client hands something in, for each round
-	clientRests  = 100 * time.Millisecond
+	faultClients       = 4
+	maxMovesPerBatch   = 3
+	maxBatchesPerRound = 500 // for each client
+	clientPause        = 100 * time.Millisecond
 )
 
-// way is how clients hand something in.
-type way string
+// sendMethod is the way in which a client sends a batch to the network.
+type sendMethod string
 
 const (
-	byPush    way = "push"
-	byReceipt way = "submit"
-	byFinal   way = "submit --wait=final"
+	byPush    sendMethod = "push"
+	byReceipt sendMethod = "submit"
+	byFinal   sendMethod = "submit --wait=final"
 )
 
-func ways() []way { return []way{byPush, byReceipt, byFinal} }
+func sendMethods() []sendMethod { return []sendMethod{byPush, byReceipt, byFinal} }
 
-// clientBatch is what a client has handed in at once. Each move is one transaction, which adds the row to
-// both tables, from and to, and one to a total.
+// clientBatch is a batch of moves that a client has sent. Each move is one transaction, which inserts a row
+// into the tables "from" and "to" and increments a total.
 type clientBatch struct {
-	way   way
-	began time.Time
-	moves []string
-	batch string // that has them; empty if the client does not know
-	err   error  // what the client was told, nil if it was a success
-	carry bool   // a later push of the same clone was a success, and brought it along
+	method  sendMethod
+	began   time.Time
+	moves   []string
+	batch   string // the batch's ID; empty if the client does not know it
+	err     error  // the client's error; nil on success
+	carried bool   // a later successful push of the same clone included it
 }
 
-// owed reports whether the network has to have it.
-func (h *clientBatch) owed() bool { return h.err == nil || h.carry }
+// isAcknowledged reports whether the network has acknowledged the batch, and so must have it.
+func (h *clientBatch) isAcknowledged() bool { return h.err == nil || h.carried }
 
-// faultLoad is what clients do to a network, all at once.
+// faultLoad is a set of clients that work on a network concurrently.
 type faultLoad struct {
 	delegates []*delegate
 	clients   []*faultClient
 
-	mu   sync.Mutex
-	away *delegate
+	mu          sync.Mutex
+	unreachable *delegate
 }
 
 // faultClient is a clone on the clients' machine. It either pushes or submits.
 type faultClient struct {
 	*site
 	load   *faultLoad
-	name   string // and that of its folder
+	name   string // also the name of its folder
 	pushes bool
 	random *rand.Rand
-	handed []*clientBatch
+	sent   []*clientBatch
 }
 
-// newFaultLoad lets the user of another machine in, by a change of the Directory, and makes clones there.
-func newFaultLoad(w *wires, delegates []*delegate) *faultLoad {
+// newFaultLoad adds the user of another machine to the Directory, and creates the clients' clones on that
+// machine.
+func newFaultLoad(w *virtualLAN, delegates []*delegate) *faultLoad {
 	l := &faultLoad{delegates: delegates}
 	m := w.site("eve")
 	owner := delegates[0]
@@ -84,11 +85,11 @@ func newFaultLoad(w *wires, delegates []*delegate) *faultLoad {
 	return l
 }
 
-// avoid tells clients that a delegate cannot be reached. What is under way there goes on.
+// avoid makes the clients stop choosing d, or lifts that if d is nil. Requests already in flight continue.
 func (l *faultLoad) avoid(d *delegate) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.away = d
+	l.unreachable = d
 }
 
 // choose returns a delegate that can be reached.
@@ -96,25 +97,25 @@ func (l *faultLoad) choose(random *rand.Rand) *delegate {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for {
-		if d := l.delegates[random.IntN(len(l.delegates))]; d != l.away {
+		if d := l.delegates[random.IntN(len(l.delegates))]; d != l.unreachable {
 			return d
 		}
 	}
 }
 
-// work hands things in until ctx ends.
+// work sends batches until ctx is done.
 func (c *faultClient) work(ctx context.Context) {
-	for n := range handedMost * *faultRounds {
+	for n := range maxBatchesPerRound * *faultRounds {
 		to := c.load.choose(c.random)
 		h := &clientBatch{began: time.Now()}
 		var lines strings.Builder
-		for i := range 1 + c.random.IntN(movesMost) {
+		for i := range 1 + c.random.IntN(maxMovesPerBatch) {
 			move := fmt.Sprintf("%s-%d-%d", c.name, n, i)
 			h.moves = append(h.moves, move)
 			fmt.Fprintf(&lines, `{"tx":[{"op":"insert","table":"from","key":%[1]q,"fields":{"n":1}},{"op":"insert","table":"to","key":%[1]q,"fields":{"n":1}},`+
 				`{"op":"incr","table":"totals","key":"all","fields":{"moves":1}}]}`+"\n", move)
 		}
-		c.handed = append(c.handed, h)
+		c.sent = append(c.sent, h)
 		switch {
 		case c.pushes:
 			c.push(h, to, lines.String())
@@ -129,14 +130,14 @@ func (c *faultClient) work(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(clientRests):
+		case <-time.After(clientPause):
 		}
 	}
 }
 
-// push commits, and pushes all that no delegate has taken yet.
+// push commits the lines, and pushes all commits that no delegate has accepted yet.
 func (c *faultClient) push(h *clientBatch, to *delegate, lines string) {
-	h.way = byPush
+	h.method = byPush
 	out, err := c.try(c.t.Context(), lines, "-C", c.name, "apply", "-")
 	if err == nil {
 		out, err = c.try(c.t.Context(), "", "-C", c.name, "commit", "-m", "Moves", "--json")
@@ -159,14 +160,14 @@ func (c *faultClient) push(h *clientBatch, to *delegate, lines string) {
 	if err := json.Unmarshal(out, &said); err != nil || len(said.Excluded) > 0 {
 		c.t.Errorf("%s pushes to %s, and is told %s", c.name, to.name, out)
 	}
-	for _, before := range c.handed {
-		before.carry = true
+	for _, before := range c.sent {
+		before.carried = true
 	}
 }
 
-// submit hands a batch in without a block of its own.
-func (c *faultClient) submit(h *clientBatch, to *delegate, lines string, by way) {
-	h.way = by
+// submit submits the lines as a batch, without a block of its own.
+func (c *faultClient) submit(h *clientBatch, to *delegate, lines string, by sendMethod) {
+	h.method = by
 	until := "receipt"
 	if by == byFinal {
 		until = "final"
@@ -184,8 +185,9 @@ func (c *faultClient) submit(h *clientBatch, to *delegate, lines string, by way)
 	h.batch = said.Batch.String()
 }
 
-// account compares what clients were told with what there is, at every delegate and in a new clone.
-func (l *faultLoad) account(r *faultReport) {
+// verifyOutcome compares the responses that the clients got with the final state, at every delegate and in a
+// new clone.
+func (l *faultLoad) verifyOutcome(r *faultReport) {
 	eve := l.clients[0].site
 	heads := map[string]bool{}
 	for _, d := range l.delegates {
@@ -207,7 +209,7 @@ func (l *faultLoad) account(r *faultReport) {
 		eve.t.Errorf("%d moves are counted, but %d rows are in one table and %d in the other (%v)", total, len(from), len(to), err)
 	}
 	for _, c := range l.clients {
-		for _, h := range c.handed {
+		for _, h := range c.sent {
 			there := 0
 			for _, move := range h.moves {
 				if from[move] != to[move] {
@@ -220,8 +222,9 @@ func (l *faultLoad) account(r *faultReport) {
 			switch {
 			case there != 0 && there != len(h.moves):
 				c.t.Errorf("%d of %d moves that began with %s are there", there, len(h.moves), h.moves[0])
-			case there == 0 && h.owed():
-				c.t.Errorf("%s is not there, which was answered for: %s at %s, batch %s", h.moves[0], h.way, h.began.Format(time.StampMilli), h.batch)
+			case there == 0 && h.isAcknowledged():
+				c.t.Errorf("%s is not there, which was answered for: %s at %s, batch %s", h.moves[0], h.method, h.began.Format(time.StampMilli),
+					h.batch)
 			}
 			if n := batches[h.batch]; h.batch != "" && (n > 1 || (n == 1) != (there > 0)) {
 				c.t.Errorf("batch %s of %s is in %d blocks, and %d of its moves are there", h.batch, h.moves[0], n, there)
@@ -248,7 +251,7 @@ func (l *faultLoad) keys(clone, table string) map[string]bool {
 	return keys
 }
 
-// batches returns in how many blocks of the delegates' branch each batch is.
+// batches returns, for each batch, the number of blocks on the delegates' branch that contain it.
 func (l *faultLoad) batches(clone string) map[string]int {
 	eve := l.clients[0].site
 	all := map[string]int{}

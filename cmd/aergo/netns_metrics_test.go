@@ -18,7 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// faultStatus is where each daemon has its metrics, on the loopback of its own machine.
+// faultStatus is the address of each daemon's metrics, on the loopback of its own machine.
 const faultStatus = "127.0.0.1:7847"
 
 // dial connects from within the machine's network namespace.
@@ -26,7 +26,7 @@ func (m *site) dial(ctx context.Context, network, address string) (conn net.Conn
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		runtime.LockOSThread() // for good: the thread ends with this goroutine
+		runtime.LockOSThread() // never unlocked, so the thread exits with this goroutine
 
 		var namespace *os.File
 		if namespace, err = os.Open("/run/netns/" + m.name); err != nil {
@@ -40,10 +40,10 @@ func (m *site) dial(ctx context.Context, network, address string) (conn net.Conn
 	return conn, err
 }
 
-// metric returns the value of the first series of a metric that has a label, or any if that is empty. The
-// name of a network's metric is given without its prefix.
+// metric returns the value of the metric's first series that has the given label. An empty label matches any
+// series. Network metrics are named without the prefix aergo_network_.
 func (d *delegate) metric(name, label string) (float64, error) {
-	client := http.Client{Transport: &http.Transport{DialContext: d.dial, DisableKeepAlives: true}, Timeout: commandTakes}
+	client := http.Client{Transport: &http.Transport{DialContext: d.dial, DisableKeepAlives: true}, Timeout: commandTimeout}
 	answer, err := client.Get("http://" + faultStatus + "/metrics")
 	if err != nil {
 		return 0, err
@@ -62,10 +62,10 @@ func (d *delegate) metric(name, label string) (float64, error) {
 	return 0, errors.New("there is no such series")
 }
 
-// shows waits until a metric of a daemon has a value.
-func (d *delegate) shows(name, label string, want float64) {
+// awaitMetric waits until a metric of the daemon has the value want.
+func (d *delegate) awaitMetric(name, label string, want float64) {
 	d.t.Helper()
-	for deadline := time.Now().Add(faultReturns); ; lasts(d.t, watchEvery) {
+	for deadline := time.Now().Add(catchUpTimeout); ; sleepFor(d.t, watchEvery) {
 		got, err := d.metric(name, label)
 		if err == nil && got == want {
 			return
@@ -76,8 +76,8 @@ func (d *delegate) shows(name, label string, want float64) {
 	}
 }
 
-// misses waits until the metrics of a daemon say that another delegate is not there.
-func (d *delegate) misses(other *delegate) {
+// awaitAbsent waits until the daemon's metrics report that other is absent.
+func (d *delegate) awaitAbsent(other *delegate) {
 	d.t.Helper()
-	d.shows("delegate_present", fmt.Sprintf("delegate=%q", other.name), 0)
+	d.awaitMetric("delegate_present", fmt.Sprintf("delegate=%q", other.name), 0)
 }

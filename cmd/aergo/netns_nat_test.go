@@ -15,21 +15,21 @@ import (
 	"aergo/internal/test/must"
 )
 
-// apart runs a test in namespaces of its own, from which no packet can leave.
-func apart(t *testing.T, test func(w *wires)) {
+// inNamespaces runs a test in its own namespaces, which no packet can leave.
+func inNamespaces(t *testing.T, test func(w *virtualLAN)) {
 	if folder := os.Getenv(faultsFolder); folder != "" {
-		test(newWires(&failureRecorder{T: t}, folder))
+		test(newVirtualLAN(&failureRecorder{T: t}, folder))
 		return
 	}
-	runApart(t, t.Name(), "instant")
+	runInNamespaces(t, t.Name(), "instant")
 }
 
-// behindNAT returns a machine behind a router of its own, which lets in only replies. With a port for each
-// destination, the router defeats hole punching.
-func (w *wires) behindNAT(name string, portPerDestination bool) *site {
+// behindNAT returns a machine behind its own NAT router, which lets in only replies. If portPerDestination is
+// set, the router uses a different port for each destination, which defeats hole punching.
+func (w *virtualLAN) behindNAT(name string, portPerDestination bool) *site {
 	router := w.site("to" + name)
 	lan := fmt.Sprint("192.168.", w.sites)
-	m := &site{wires: w, name: name, at: "0.0.0.0", folder: filepath.Join(w.folder, name)}
+	m := &site{virtualLAN: w, name: name, at: "0.0.0.0", folder: filepath.Join(w.folder, name)}
 	if err := os.Mkdir(m.folder, 0o755); err != nil {
 		w.t.Fatal(err)
 	}
@@ -71,14 +71,15 @@ func newDelegate(m *site) (*delegate, string) {
 	d := &delegate{site: m}
 	m.t.Cleanup(func() {
 		if m.t.Failed() {
-			m.t.Logf("what the daemon of %s said last:\n%s", d.name, d.lastWords())
+			m.t.Logf("what the daemon of %s said last:\n%s", d.name, d.logTail())
 		}
 	})
 	return d, d.jsonMember("peer", "daemon", "init", "--root", d.root())
 }
 
-// foundWith founds a network of daemons that are reached as some options of aergo network ticket say.
-func foundWith(first *delegate, own []string, others []*delegate, theirs ...string) {
+// foundNetworkWith founds and starts a network. The options own and theirs say how the first daemon and the
+// others are reached, and go to aergo network init and aergo network ticket respectively.
+func foundNetworkWith(first *delegate, own []string, others []*delegate, theirs ...string) {
 	first.must("init", first.repository())
 	founding := append([]string{"-C", first.repository(), "network", "init", "--engine", *onlyEngine}, own...)
 	for _, d := range others {
@@ -94,14 +95,15 @@ func foundWith(first *delegate, own []string, others []*delegate, theirs ...stri
 		d.start()
 	}
 	for _, d := range append(others, first) {
-		d.shows("delegates_present", "", float64(1+len(others)))
+		d.awaitMetric("delegates_present", "", float64(1+len(others)))
 	}
 }
 
-// TestBehindNAT runs a network of four. Ada has a public address, and is the relay of the others, who are
-// behind NAT. Ben and Cyd punch a hole. Dan's router allows none, so Dan stays on the relay.
+// TestBehindNAT runs a network of four delegates. Ada has a public address and is the relay for the others,
+// who are behind NAT. Ben and Cyd connect directly by hole punching. Dan's router prevents that, so Dan stays
+// on the relay.
 func TestBehindNAT(t *testing.T) {
-	apart(t, func(w *wires) {
+	inNamespaces(t, func(w *virtualLAN) {
 		const relayed = "aergo_peers_relayed"
 		ada, adaID := newDelegate(w.site("ada"))
 		relay := fmt.Sprintf("aergo://%s@%s", adaID, ada.listen())
@@ -115,14 +117,15 @@ func TestBehindNAT(t *testing.T) {
 			hidden = append(hidden, d)
 		}
 		ben, cyd, dan := hidden[0], hidden[1], hidden[2]
-		foundWith(ada, []string{"--address", ada.listen()}, hidden, "--relay", relay)
-		ben.shows(relayed, "", 1)
-		cyd.shows(relayed, "", 1)
-		dan.shows(relayed, "", 2)
+		foundNetworkWith(ada, []string{"--address", ada.listen()}, hidden, "--relay", relay)
+		ben.awaitMetric(relayed, "", 1)
+		cyd.awaitMetric(relayed, "", 1)
+		dan.awaitMetric(relayed, "", 2)
 
-		// A client behind another NAT pushes 8 MB, more than libp2p's relays would pass, and clones it again.
+		// A client behind another NAT pushes 8 MB, which exceeds the default limit of libp2p's relays, and
+		// clones the data again.
 		eve := w.behindNAT("eve", false)
-		eve.patience = 3 * time.Minute // on a busy machine
+		eve.timeout = 3 * time.Minute // allows for a busy machine
 		ada.must("-C", ada.repository(), "directory", "add", "eve", "--key", eve.jsonMember("key", "directory", "key"), "--grant", "write")
 		large := make([]byte, 4<<20)
 		rand.Read(large)
@@ -133,26 +136,27 @@ func TestBehindNAT(t *testing.T) {
 		eve.must("-C", "work", "put", "notes", "large", "text:=@"+filepath.Join(eve.folder, "large"))
 		eve.must("-C", "work", "commit", "-m", "A large value")
 		eve.must("-C", "work", "push")
-		ben.must("-C", ben.repository(), "network", "status", "--until", "ready", "--wait", faultBegins.String())
+		ben.must("-C", ben.repository(), "network", "status", "--until", "ready", "--wait", startTimeout.String())
 		eve.must("clone", dan.address, "again")
 		if got := eve.must("-C", "again", "get", "notes", "large", "text"); !bytes.Contains(got, fmt.Appendf(nil, "%x", large)) {
 			t.Errorf("the clone has %d bytes of the value", len(got))
 		}
 
 		cyd.kill()
-		ben.misses(cyd)
+		ben.awaitAbsent(cyd)
 		cyd.start()
-		cyd.shows("delegates_present", "", 4)
-		cyd.shows(relayed, "", 1)
+		cyd.awaitMetric("delegates_present", "", 4)
+		cyd.awaitMetric(relayed, "", 1)
 
-		// Without the relay, only the punched connection is left. All return with it.
+		// Without the relay, only the hole-punched connection remains. All connections return when the relay
+		// restarts.
 		ada.kill()
-		ben.misses(dan)
-		ben.misses(ada)
-		ben.shows("delegate_present", `delegate="cyd"`, 1)
+		ben.awaitAbsent(dan)
+		ben.awaitAbsent(ada)
+		ben.awaitMetric("delegate_present", `delegate="cyd"`, 1)
 		ada.start()
 		for _, d := range hidden {
-			d.shows("delegates_present", "", 4)
+			d.awaitMetric("delegates_present", "", 4)
 		}
 		eve.must("-C", "work", "put", "notes", "small", "text=back")
 		eve.must("-C", "work", "commit", "-m", "The relay is back")
@@ -160,10 +164,10 @@ func TestBehindNAT(t *testing.T) {
 	})
 }
 
-// TestOnLAN runs a network whose Directory has no host and no port, and in which a machine changes its
-// address. A daemon with the default settings sends nothing at all.
+// TestOnLAN runs a network whose Directory has no hosts or ports, and in which a machine changes its address.
+// It also checks that a daemon with the default settings sends no packets at all.
 func TestOnLAN(t *testing.T) {
-	apart(t, func(w *wires) {
+	inNamespaces(t, func(w *virtualLAN) {
 		quiet, quietID := newDelegate(w.site("quiet"))
 		quiet.nft("table ip count {\n chain out {\n type filter hook output priority 0\n oifname eth0 counter\n }\n}\n")
 		quiet.must("init", quiet.repository())
@@ -177,15 +181,15 @@ func TestOnLAN(t *testing.T) {
 			all = append(all, d)
 		}
 		ada, ben, cyd := all[0], all[1], all[2]
-		foundWith(ada, []string{"--mdns"}, all[1:], "--mdns")
+		foundNetworkWith(ada, []string{"--mdns"}, all[1:], "--mdns")
 		ada.must("-C", ada.repository(), "put", "accounts", "ada", "balance=1")
 		ada.must("-C", ada.repository(), "commit", "-m", "On the LAN")
 
 		w.run("ip", "-n", cyd.name, "address", "flush", "dev", "eth0")
-		ben.misses(cyd)
+		ben.awaitAbsent(cyd)
 		w.run("ip", "-n", cyd.name, "address", "add", "10.77.0.99/24", "dev", "eth0")
 
-		// A daemon's mirror looks on the LAN too, and a command does only if it is told to.
+		// A daemon's mirror also searches the LAN. A command does so only if AERGO_MDNS is set.
 		copier, _ := newDelegate(w.site("copier"))
 		if _, err := copier.try(t.Context(), "", "clone", cyd.address, "work"); err == nil || !strings.Contains(err.Error(), "is unknown") {
 			t.Errorf("a clone without AERGO_MDNS: %v", err)
@@ -193,7 +197,7 @@ func TestOnLAN(t *testing.T) {
 		copier.options = []string{"--mdns", "--mirror", faultRepository + " from " + cyd.address + " every 1m"}
 		copier.start()
 		for _, d := range all {
-			d.shows("delegates_present", "", 3)
+			d.awaitMetric("delegates_present", "", 3)
 		}
 		must.Become(t, "the mirror has the row", func() bool {
 			_, err := copier.try(t.Context(), "", "-C", copier.repository(), "get", "accounts", "ada")

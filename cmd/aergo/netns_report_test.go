@@ -15,43 +15,44 @@ import (
 	"aergo/consensus/directory"
 )
 
-// faultReport is the page about networks with faults.
+// faultReport collects the results of TestNetworkFaults and writes them as a Markdown page.
 type faultReport struct {
-	load   string // of the machine when the run began
+	load   string // load average at the start of the run
 	rounds int
 	phases []*faultPhase
 }
 
-// faultPhase is a time in which the same is wrong.
+// faultPhase is a period in which the set of faults does not change.
 type faultPhase struct {
-	what         string // is wrong
+	fault        string // describes the faults
 	began, ended time.Time
-	blocks       uint64        // of the delegates' chain that became final
-	stood        time.Duration // the longest time in which none did
-	counts       map[way]faultCounts
+	blocks       uint64        // blocks of the delegates' chain that became final
+	longestStall time.Duration // longest time between two final blocks
+	counts       map[sendMethod]faultCounts
 }
 
-// faultCounts is what clients handed in, what of it was answered with a success, and what is there.
-type faultCounts struct{ tried, answered, in int }
+// faultCounts counts the batches that clients sent, that were acknowledged, and that are present in the end.
+type faultCounts struct{ tried, acknowledged, present int }
 
-// count counts what a client handed in, in the phase in which it began to.
+// count counts a batch towards the phase in which the client began to send it. there says whether the batch
+// is present in the end.
 func (r *faultReport) count(h *clientBatch, there bool) {
 	for _, p := range r.phases {
 		if h.began.After(p.ended) {
 			continue
 		}
 		if p.counts == nil {
-			p.counts = map[way]faultCounts{}
+			p.counts = map[sendMethod]faultCounts{}
 		}
-		c := p.counts[h.way]
+		c := p.counts[h.method]
 		c.tried++
 		if h.err == nil {
-			c.answered++
+			c.acknowledged++
 		}
 		if there {
-			c.in++
+			c.present++
 		}
-		p.counts[h.way] = c
+		p.counts[h.method] = c
 		return
 	}
 }
@@ -121,24 +122,24 @@ func (r *faultReport) table(out *bytes.Buffer) {
 often, how often the answer was a success, and how often it is there in the end.
 
 | what is wrong | seconds | final blocks | between two, s |`)
-	for _, w := range ways() {
+	for _, w := range sendMethods() {
 		fmt.Fprintf(out, " `%s` |", w)
 	}
-	out.WriteString("\n|---|--:|--:|--:|" + strings.Repeat("--:|", len(ways())) + "\n")
+	out.WriteString("\n|---|--:|--:|--:|" + strings.Repeat("--:|", len(sendMethods())) + "\n")
 	var kinds []*faultPhase
-	all := &faultPhase{what: "all of it"}
+	all := &faultPhase{fault: "all of it"}
 	for _, p := range r.phases {
-		i := slices.IndexFunc(kinds, func(k *faultPhase) bool { return k.what == p.what })
+		i := slices.IndexFunc(kinds, func(k *faultPhase) bool { return k.fault == p.fault })
 		if i < 0 {
-			i, kinds = len(kinds), append(kinds, &faultPhase{what: p.what})
+			i, kinds = len(kinds), append(kinds, &faultPhase{fault: p.fault})
 		}
 		kinds[i].add(p)
 		all.add(p)
 	}
 	for _, p := range append(kinds, all) {
-		fmt.Fprintf(out, "| %s | %.1f | %d | %.1f |", p.what, p.ended.Sub(p.began).Seconds(), p.blocks, p.stood.Seconds())
-		for _, w := range ways() {
-			fmt.Fprintf(out, " %d / %d / %d |", p.counts[w].tried, p.counts[w].answered, p.counts[w].in)
+		fmt.Fprintf(out, "| %s | %.1f | %d | %.1f |", p.fault, p.ended.Sub(p.began).Seconds(), p.blocks, p.longestStall.Seconds())
+		for _, w := range sendMethods() {
+			fmt.Fprintf(out, " %d / %d / %d |", p.counts[w].tried, p.counts[w].acknowledged, p.counts[w].present)
 		}
 		out.WriteString("\n")
 	}
@@ -152,15 +153,15 @@ network with few seats, as here (` + "`--seats " + faultSeats + "`" + `).
 `)
 }
 
-// add adds another phase in which the same was wrong.
+// add adds the figures of another phase with the same faults.
 func (p *faultPhase) add(other *faultPhase) {
 	p.ended = p.ended.Add(other.ended.Sub(other.began))
-	p.blocks, p.stood = p.blocks+other.blocks, max(p.stood, other.stood)
+	p.blocks, p.longestStall = p.blocks+other.blocks, max(p.longestStall, other.longestStall)
 	if p.counts == nil {
-		p.counts = map[way]faultCounts{}
+		p.counts = map[sendMethod]faultCounts{}
 	}
 	for w, c := range other.counts {
 		sum := p.counts[w]
-		p.counts[w] = faultCounts{sum.tried + c.tried, sum.answered + c.answered, sum.in + c.in}
+		p.counts[w] = faultCounts{sum.tried + c.tried, sum.acknowledged + c.acknowledged, sum.present + c.present}
 	}
 }

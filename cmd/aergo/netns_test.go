@@ -19,42 +19,43 @@ import (
 var faultRounds = flag.Int("rounds", 1, "how often TestNetworkFaults has each fault")
 
 const (
-	// faultsFolder is the variable that tells this test that it is alone in its namespaces, and
-	// where it may write.
+	// faultsFolder is the environment variable that names the test's working folder. It is set only in the
+	// child process that runs in its own namespaces.
 	faultsFolder = "AERGO_FAULTS_FOLDER"
 
-	faultSettles = 2 * time.Minute // at most, until all delegates have the same after the last fault
-	faultReturns = time.Minute     // at most, until a delegate has caught up
+	settleTimeout  = 2 * time.Minute // for all delegates to agree after the last fault
+	catchUpTimeout = time.Minute     // for a delegate to catch up
 )
 
-// Faults, and how long each lasts.
+// The severity and the duration of the faults.
 const (
-	lossPercent = 15 // of the packets that a delegate sends, and of those that it is sent
-	allPackets  = 100
-	quietLasts  = 4 * time.Second
-	killedLasts = 5 * time.Second
-	cutLasts    = 5 * time.Second
+	lossPercent    = 15 // of a delegate's packets, in both directions
+	allPackets     = 100
+	quietDuration  = 4 * time.Second
+	killedDuration = 5 * time.Second
+	cutDuration    = 5 * time.Second
 )
 
-// TestNetworkFaults runs a repository on four machines, each a network namespace with an address, a
-// user and a folder of its own, while clients on a fifth push and submit. One delegate is killed and comes
-// back, one is cut off and healed, one loses packets. In the end all have the same, and it has
-// everything that was answered for, once.
+// TestNetworkFaults runs a repository on four machines while clients on a fifth push and submit. Each machine
+// is a network namespace with its own address, user and folder. One delegate is killed and restarted, one is
+// cut off and reconnected, and one loses packets. In the end all delegates must have the same state, which
+// must contain every acknowledged transaction exactly once.
 //
-// It needs root, iproute2 and nftables. It runs each engine, or that of -engine. With AERGO_FAULTS_REPORT it
-// writes docs/benchmarks/network-faults.md, for dpos, and pages beside it for the others.
+// The test needs root, iproute2 and nftables. It runs each engine, or only the engine that -engine names.
+// With AERGO_FAULTS_REPORT it writes docs/benchmarks/network-faults.md for dpos, and pages in the same folder
+// for the other engines.
 func TestNetworkFaults(t *testing.T) {
 	if folder := os.Getenv(faultsFolder); folder != "" {
 		runFaults(&failureRecorder{T: t}, folder)
 		return
 	}
 	for _, engine := range networkEngines() {
-		t.Run(engine, func(t *testing.T) { runApart(t, "TestNetworkFaults", engine) })
+		t.Run(engine, func(t *testing.T) { runInNamespaces(t, "TestNetworkFaults", engine) })
 	}
 }
 
-// runApart runs a test with one engine in namespaces of its own.
-func runApart(t *testing.T, test, engine string) {
+// runInNamespaces runs a test with one engine, in a child process that has its own namespaces.
+func runInNamespaces(t *testing.T, test, engine string) {
 	for _, program := range []string{"ip", "nft"} {
 		if _, err := exec.LookPath(program); err != nil || os.Geteuid() != 0 {
 			t.Fatalf("this test makes network namespaces: it needs root, iproute2 and nftables (user %d; %s: %v)", os.Geteuid(), program, err)
@@ -64,10 +65,10 @@ func runApart(t *testing.T, test, engine string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The same program again, as the first process in namespaces of its own. When it ends, or
-	// this one does, for whatever reason, the kernel ends all that it has started, and there are no more
-	// interfaces, rules and mounts.
-	runtime.LockOSThread() // whose end is what the child hears of
+	// Run this test binary again, as the first process of new namespaces. When that process or this one exits
+	// for any reason, the kernel kills everything that the child has started, and removes its interfaces,
+	// rules and mounts.
+	runtime.LockOSThread() // Pdeathsig fires when this thread exits
 	defer runtime.UnlockOSThread()
 	cmd := exec.CommandContext(t.Context(), program, "-test.run", "^"+test+"$",
 		"-test.v", "-engine="+engine, fmt.Sprint("-rounds=", *faultRounds))
@@ -81,48 +82,49 @@ func runApart(t *testing.T, test, engine string) {
 	}
 }
 
-// failureRecorder is a test that remembers what has failed, since daemons say much after it.
+// failureRecorder is a testing.T that records its failures, so that they can be repeated after the daemons'
+// long logs.
 type failureRecorder struct {
 	*testing.T
 	mu     sync.Mutex
 	faults []string
 }
 
-func (t *failureRecorder) remember(fault string) {
+func (t *failureRecorder) record(fault string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.faults = append(t.faults, fault)
 }
 
-// Errorf is that of testing.T.
+// Errorf records the failure and calls testing.T.Errorf.
 func (t *failureRecorder) Errorf(format string, args ...any) {
 	t.Helper()
-	t.remember(fmt.Sprintf(format, args...))
+	t.record(fmt.Sprintf(format, args...))
 	t.T.Errorf(format, args...)
 }
 
-// Fatalf is that of testing.T.
+// Fatalf records the failure and calls testing.T.Fatalf.
 func (t *failureRecorder) Fatalf(format string, args ...any) {
 	t.Helper()
-	t.remember(fmt.Sprintf(format, args...))
+	t.record(fmt.Sprintf(format, args...))
 	t.T.Fatalf(format, args...)
 }
 
-// Fatal is that of testing.T.
+// Fatal records the failure and calls testing.T.Fatal.
 func (t *failureRecorder) Fatal(args ...any) {
 	t.Helper()
-	t.remember(fmt.Sprint(args...))
+	t.record(fmt.Sprint(args...))
 	t.T.Fatal(args...)
 }
 
-// runFaults is the test itself.
+// runFaults is the body of TestNetworkFaults, which runs inside the namespaces.
 func runFaults(t *failureRecorder, folder string) {
-	w := newWires(t, folder)
-	delegates := w.found("ada", "ben", "cyd", "dan")
+	w := newVirtualLAN(t, folder)
+	delegates := w.foundNetwork("ada", "ben", "cyd", "dan")
 	defer func() {
 		if t.Failed() {
 			for _, d := range delegates {
-				t.Logf("what the daemon of %s said last:\n%s", d.name, d.lastWords())
+				t.Logf("what the daemon of %s said last:\n%s", d.name, d.logTail())
 			}
 			t.Logf("what failed, once more:\n%s", strings.Join(t.faults, "\n"))
 		}
@@ -140,19 +142,19 @@ func runFaults(t *failureRecorder, folder string) {
 	phase := func(what string, fn func()) {
 		began := time.Now()
 		fn()
-		r.phases = append(r.phases, &faultPhase{what: what, began: began, ended: time.Now()})
+		r.phases = append(r.phases, &faultPhase{fault: what, began: began, ended: time.Now()})
 		t.Logf("%s: %s", what, time.Since(began).Round(10*time.Millisecond))
 	}
 	cutOff := func(d *delegate, and string) {
 		phase("one is cut off"+and, func() {
 			load.avoid(d)
-			d.lose(allPackets)
-			lasts(t, cutLasts)
-			d.shows("healthy", "", 0)
+			d.dropPackets(allPackets)
+			sleepFor(t, cutDuration)
+			d.awaitMetric("healthy", "", 0)
 		})
 		phase("it is healed, until it has caught up"+and, func() {
-			d.lose(0)
-			watch.caughtUp(d)
+			d.dropPackets(0)
+			watch.awaitCaughtUp(d)
 			load.avoid(nil)
 		})
 	}
@@ -160,39 +162,39 @@ func runFaults(t *failureRecorder, folder string) {
 		at := func(i int) *delegate { return delegates[(round+i)%len(delegates)] }
 		killed, cut, lossy := at(1), at(2), at(3)
 		t.Logf("round %d: %s is killed, %s is cut off, %s loses packets", round+1, killed.name, cut.name, lossy.name)
-		phase("nothing", func() { lasts(t, quietLasts) })
+		phase("nothing", func() { sleepFor(t, quietDuration) })
 		phase("one is killed", func() {
 			load.avoid(killed)
 			killed.kill()
-			lasts(t, killedLasts)
-			at(0).misses(killed)
+			sleepFor(t, killedDuration)
+			at(0).awaitAbsent(killed)
 		})
 		phase("it is started again, until it has caught up", func() {
 			killed.start()
-			watch.caughtUp(killed)
+			watch.awaitCaughtUp(killed)
 			load.avoid(nil)
 		})
 		cutOff(cut, "")
-		lossy.lose(lossPercent)
-		phase("one loses packets", func() { lasts(t, quietLasts) })
+		lossy.dropPackets(lossPercent)
+		phase("one loses packets", func() { sleepFor(t, quietDuration) })
 		cutOff(cut, "; another loses packets")
-		lossy.lose(0)
+		lossy.dropPackets(0)
 	}
 	stop()
 	clients.Wait()
-	phase("nothing, and no more work, until all have the same", watch.settled)
+	phase("nothing, and no more work, until all have the same", watch.awaitSettled)
 	for _, d := range delegates {
-		d.shows("healthy", "", 1)
-		d.shows("final_height", "", float64(watch.final()))
+		d.awaitMetric("healthy", "", 1)
+		d.awaitMetric("final_height", "", float64(watch.final()))
 	}
 	watch.stop()
 	watch.measure(r)
-	load.account(r)
+	load.verifyOutcome(r)
 	r.print(t)
 }
 
-// lasts lets something go on for a while.
-func lasts(t *failureRecorder, d time.Duration) {
+// sleepFor waits for d. It fails the test if the test's context ends first.
+func sleepFor(t *failureRecorder, d time.Duration) {
 	if err := waitUntil(t.Context(), time.Now().Add(d)); err != nil {
 		t.Fatal(err)
 	}

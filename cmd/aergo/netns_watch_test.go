@@ -15,27 +15,27 @@ import (
 
 const watchEvery = 50 * time.Millisecond
 
-// finality is what a test sees of a network: it asks each daemon again and again.
-type finality struct {
+// finalityWatcher polls every daemon of a network and records when blocks become final.
+type finalityWatcher struct {
 	t         *failureRecorder
 	delegates []*delegate
 	stop      func()
 
 	mu        sync.Mutex
-	last      map[*delegate]repo.NetworkInfo // that each has said
-	steps     []finalStep                    // of whoever was first
+	last      map[*delegate]repo.NetworkInfo // the latest status of each daemon
+	steps     []finalStep                    // from whichever daemon reported a height first
 	convicted map[string]bool
 }
 
-// finalStep is when a height of the delegates' chain was final somewhere.
+// finalStep records when a height of the delegates' chain was first seen to be final.
 type finalStep struct {
 	at     time.Time
 	height uint64
 }
 
-func watchFinality(t *failureRecorder, delegates []*delegate) *finality {
+func watchFinality(t *failureRecorder, delegates []*delegate) *finalityWatcher {
 	ctx, cancel := context.WithCancel(t.Context())
-	w := &finality{t: t, delegates: delegates, last: map[*delegate]repo.NetworkInfo{}, convicted: map[string]bool{}}
+	w := &finalityWatcher{t: t, delegates: delegates, last: map[*delegate]repo.NetworkInfo{}, convicted: map[string]bool{}}
 	var all sync.WaitGroup
 	for _, d := range delegates {
 		all.Go(func() {
@@ -51,9 +51,9 @@ func watchFinality(t *failureRecorder, delegates []*delegate) *finality {
 	return w
 }
 
-// watch asks a daemon until it does not answer. A socket of a file can be reached from all
-// network namespaces.
-func (w *finality) watch(ctx context.Context, d *delegate) {
+// watch polls a daemon until it stops responding. It uses the daemon's Unix socket, which is reachable from
+// every network namespace.
+func (w *finalityWatcher) watch(ctx context.Context, d *delegate) {
 	api, err := rpc.Dial(ctx, filepath.Join(d.repository(), rpc.RepositoryFolder),
 		rpc.Caller{Home: d.home(), Identity: d.name, Folder: d.folder, Verb: "network status", Wait: -1}, rpc.Notes{})
 	if err != nil {
@@ -65,11 +65,11 @@ func (w *finality) watch(ctx context.Context, d *delegate) {
 		if err != nil {
 			return
 		}
-		w.see(d, n)
+		w.record(d, n)
 	}
 }
 
-func (w *finality) see(d *delegate, n repo.NetworkInfo) {
+func (w *finalityWatcher) record(d *delegate, n repo.NetworkInfo) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.last[d] = n
@@ -84,8 +84,8 @@ func (w *finality) see(d *delegate, n repo.NetworkInfo) {
 	}
 }
 
-// final returns the last height that was final anywhere.
-func (w *finality) final() uint64 {
+// final returns the greatest height that any daemon has reported as final.
+func (w *finalityWatcher) final() uint64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if len(w.steps) == 0 {
@@ -94,10 +94,10 @@ func (w *finality) final() uint64 {
 	return w.steps[len(w.steps)-1].height
 }
 
-// await waits until something holds.
-func (w *finality) await(what string, most time.Duration, holds func() bool) {
+// await waits until holds returns true, and fails the test after the time most. holds is called with mu held.
+func (w *finalityWatcher) await(what string, most time.Duration, holds func() bool) {
 	w.t.Helper()
-	for deadline := time.Now().Add(most); ; lasts(w.t, watchEvery) {
+	for deadline := time.Now().Add(most); ; sleepFor(w.t, watchEvery) {
 		w.mu.Lock()
 		done := holds()
 		w.mu.Unlock()
@@ -115,17 +115,18 @@ func (w *finality) await(what string, most time.Duration, holds func() bool) {
 	}
 }
 
-// caughtUp waits until a delegate takes for final what any did when it came back.
-func (w *finality) caughtUp(d *delegate) {
+// awaitCaughtUp waits until d is running and has finalized the greatest height that was final when the call
+// began.
+func (w *finalityWatcher) awaitCaughtUp(d *delegate) {
 	w.t.Helper()
 	final := w.final()
-	w.await(d.name+" has caught up", faultReturns, func() bool { return w.last[d].Final >= final && w.last[d].Running })
+	w.await(d.name+" has caught up", catchUpTimeout, func() bool { return w.last[d].Final >= final && w.last[d].Running })
 }
 
-// settled waits until there is nothing left to do, and all have the same.
-func (w *finality) settled() {
+// awaitSettled waits until all delegates are idle and have the same final heads.
+func (w *finalityWatcher) awaitSettled() {
 	w.t.Helper()
-	w.await("all have the same", faultSettles, func() bool {
+	w.await("all have the same", settleTimeout, func() bool {
 		first := w.last[w.delegates[0]]
 		for _, d := range w.delegates {
 			n := w.last[d]
@@ -142,9 +143,9 @@ func (w *finality) settled() {
 	})
 }
 
-// measure finds out how many blocks became final in each phase, and how long it took at most from one
-// to the next. What is between two phases belongs to the one that had more of it.
-func (w *finality) measure(r *faultReport) {
+// measure computes, for each phase, the number of blocks that became final and the longest interval between
+// two of them. An interval that spans two phases counts for the phase that contains its midpoint.
+func (w *finalityWatcher) measure(r *faultReport) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for i, s := range w.steps[1:] {
@@ -153,7 +154,7 @@ func (w *finality) measure(r *faultReport) {
 		for _, p := range r.phases {
 			if !middle.Before(p.began) && middle.Before(p.ended) {
 				p.blocks += s.height - before.height
-				p.stood = max(p.stood, s.at.Sub(before.at))
+				p.longestStall = max(p.longestStall, s.at.Sub(before.at))
 			}
 		}
 	}

@@ -17,23 +17,23 @@ import (
 )
 
 const (
-	faultPort       = 7846
-	faultRepository = "stock"
-	faultSeats      = "4"         // as many as there are delegates: a round has a slot for each seat
-	faultBegins     = time.Minute // at most, until a daemon is there
-	commandTakes    = 20 * time.Second
-	commandEnds     = 5 * time.Second // after it was asked to
+	faultPort        = 7846
+	faultRepository  = "stock"
+	faultSeats       = "4"         // one seat per delegate: a round has a slot for each seat
+	startTimeout     = time.Minute // for a daemon to become ready
+	commandTimeout   = 20 * time.Second
+	commandStopDelay = 5 * time.Second // between SIGTERM and SIGKILL
 )
 
-// wires are machines of a test, each a network namespace, and what connects them.
-type wires struct {
+// virtualLAN is a bridge that connects the machines of a test, each of which is a network namespace.
+type virtualLAN struct {
 	t      *failureRecorder
 	folder string
 	sites  int
 }
 
-// newWires makes the bridge that machines are connected to. This process is alone in its namespaces.
-func newWires(t *failureRecorder, folder string) *wires {
+// newVirtualLAN creates the bridge. The process must be running in its own namespaces.
+func newVirtualLAN(t *failureRecorder, folder string) *virtualLAN {
 	for _, m := range []struct {
 		kind, at string
 		flags    uintptr
@@ -42,33 +42,33 @@ func newWires(t *failureRecorder, folder string) *wires {
 			t.Fatalf("mount %s: %v", m.at, err)
 		}
 	}
-	w := &wires{t: t, folder: folder}
+	w := &virtualLAN{t: t, folder: folder}
 	w.run("ip", "link", "add", "wires", "type", "bridge")
 	w.run("ip", "link", "set", "wires", "up")
 	return w
 }
 
-func (w *wires) run(program string, args ...string) {
+func (w *virtualLAN) run(program string, args ...string) {
 	w.t.Helper()
 	if out, err := exec.CommandContext(w.t.Context(), program, args...).CombinedOutput(); err != nil {
 		w.t.Fatalf("%s %s: %v\n%s", program, strings.Join(args, " "), err, out)
 	}
 }
 
-// site is a machine: a network namespace with one address, and the folder of who uses it.
+// site is a simulated machine: a network namespace with one address, and the folder of its user.
 type site struct {
-	*wires
-	name   string // and that of its user
+	*virtualLAN
+	name   string // also the name of its user
 	at     string // address, without a port
 	folder string
-	env    []string // of its commands, besides the usual variables
+	env    []string // extra variables for its commands
 
-	patience time.Duration // for a command; zero for commandTakes
+	timeout time.Duration // for each command; zero means commandTimeout
 }
 
-func (w *wires) site(name string) *site {
+func (w *virtualLAN) site(name string) *site {
 	w.sites++
-	m := &site{wires: w, name: name, at: fmt.Sprint("10.77.0.", w.sites), folder: filepath.Join(w.folder, name)}
+	m := &site{virtualLAN: w, name: name, at: fmt.Sprint("10.77.0.", w.sites), folder: filepath.Join(w.folder, name)}
 	if err := os.Mkdir(m.folder, 0o755); err != nil {
 		w.t.Fatal(err)
 	}
@@ -81,8 +81,8 @@ func (w *wires) site(name string) *site {
 	return m
 }
 
-// lose makes the machine lose a share of the packets that it sends, and of those that it is sent.
-func (m *site) lose(percent int) {
+// dropPackets makes the machine drop the given percentage of its incoming and outgoing packets.
+func (m *site) dropPackets(percent int) {
 	m.t.Helper()
 	rules := "table inet faults\ndelete table inet faults\n"
 	which := fmt.Sprintf("numgen random mod 100 < %d", percent)
@@ -105,7 +105,7 @@ func (m *site) lose(percent int) {
 	m.nft(rules)
 }
 
-// nft runs commands of nftables on the machine, and returns what they print.
+// nft runs nftables commands on the machine, and returns their output.
 func (m *site) nft(rules string) string {
 	m.t.Helper()
 	cmd := exec.CommandContext(m.t.Context(), "ip", "netns", "exec", m.name, "nft", "-f", "-")
@@ -124,15 +124,15 @@ func (m *site) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd.Env = append(os.Environ(), "AERGO_HOME="+m.home(), "AERGO_IDENTITY="+m.name, "TZ=UTC")
 	cmd.Env = append(cmd.Env, m.env...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	cmd.WaitDelay = commandEnds
+	cmd.WaitDelay = commandStopDelay
 	return cmd
 }
 
 func (m *site) home() string { return filepath.Join(m.folder, "home") }
 
-// try runs a command to its end, and returns what it says.
+// try runs a command with in as its input, and returns its output.
 func (m *site) try(ctx context.Context, in string, args ...string) ([]byte, error) {
-	ctx, stop := context.WithTimeout(ctx, cmp.Or(m.patience, commandTakes))
+	ctx, stop := context.WithTimeout(ctx, cmp.Or(m.timeout, commandTimeout))
 	defer stop()
 	cmd := m.command(ctx, args...)
 	var out, said bytes.Buffer
@@ -143,7 +143,7 @@ func (m *site) try(ctx context.Context, in string, args ...string) ([]byte, erro
 	return out.Bytes(), nil
 }
 
-// must runs a command that has to succeed.
+// must runs a command that must succeed.
 func (m *site) must(args ...string) []byte { return m.mustRead("", args...) }
 
 func (m *site) mustRead(in string, args ...string) []byte {
@@ -155,7 +155,7 @@ func (m *site) mustRead(in string, args ...string) []byte {
 	return out
 }
 
-// jsonMember runs a command that has to succeed, and returns a member of what it prints as JSON.
+// jsonMember runs a command that must succeed with --json, and returns a member of the object that it prints.
 func (m *site) jsonMember(member string, args ...string) string {
 	m.t.Helper()
 	out := m.must(append(args, "--json")...)
@@ -170,7 +170,7 @@ func (m *site) jsonMember(member string, args ...string) string {
 type delegate struct {
 	*site
 	address string   // aergo://PEER@HOST:PORT/NAME of the repository
-	options []string // of the daemon, besides the usual ones
+	options []string // extra options for the daemon
 	daemon  *exec.Cmd
 }
 
@@ -179,8 +179,9 @@ func (d *delegate) repository() string { return filepath.Join(d.root(), faultRep
 func (d *delegate) listen() string     { return fmt.Sprint(d.at, ":", faultPort) }
 func (d *delegate) log() string        { return filepath.Join(d.folder, "daemon.log") }
 
-// found makes a repository, and a network that runs it, as their users would. The first owns it.
-func (w *wires) found(names ...string) []*delegate {
+// foundNetwork creates a repository and a network that runs it, with the commands that users would type. The
+// first name is the owner.
+func (w *virtualLAN) foundNetwork(names ...string) []*delegate {
 	var all []*delegate
 	for _, name := range names {
 		d := &delegate{site: w.site(name)}
@@ -211,12 +212,12 @@ func (w *wires) found(names ...string) []*delegate {
 		d.start()
 	}
 	for _, d := range all {
-		d.must("-C", d.repository(), "network", "status", "--until", "ready", "--wait", faultBegins.String())
+		d.must("-C", d.repository(), "network", "status", "--until", "ready", "--wait", startTimeout.String())
 	}
 	return all
 }
 
-// start starts the daemon, and returns when it is there.
+// start starts the daemon, and returns when it is ready.
 func (d *delegate) start() {
 	d.t.Helper()
 	log, err := os.OpenFile(d.log(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
@@ -235,17 +236,17 @@ func (d *delegate) start() {
 	if err := d.daemon.Start(); err != nil {
 		d.t.Fatal(err)
 	}
-	for deadline := time.Now().Add(faultBegins); ; lasts(d.t, watchEvery) {
+	for deadline := time.Now().Add(startTimeout); ; sleepFor(d.t, watchEvery) {
 		if _, err := os.Stat(ready); err == nil {
 			return
 		}
 		if time.Now().After(deadline) {
-			d.t.Fatalf("the daemon of %s is not there:\n%s", d.name, d.lastWords())
+			d.t.Fatalf("the daemon of %s is not there:\n%s", d.name, d.logTail())
 		}
 	}
 }
 
-// kill ends the daemon without a warning.
+// kill kills the daemon with SIGKILL.
 func (d *delegate) kill() {
 	if err := d.daemon.Process.Kill(); err != nil {
 		d.t.Fatal(err)
@@ -253,8 +254,8 @@ func (d *delegate) kill() {
 	_ = d.daemon.Wait()
 }
 
-// lastWords is the end of the daemon's log.
-func (d *delegate) lastWords() string {
+// logTail returns the end of the daemon's log.
+func (d *delegate) logTail() string {
 	const most = 4000
 	text, err := os.ReadFile(d.log())
 	if err != nil {

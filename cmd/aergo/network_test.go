@@ -13,8 +13,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// cmdLocal starts a local network, and waits until its nodes agree: local NAME ARGS... It leaves
-// their addresses in NAME_1, NAME_2 and so on. unserve ends it.
+// cmdLocal starts a local network, and waits until its nodes agree: local NAME ARGS... It sets NAME_1, NAME_2
+// and so on to the nodes' addresses. The command unserve stops it.
 func cmdLocal(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: local NAME ARGS...")
@@ -27,24 +27,25 @@ func cmdLocal(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// cmdPort leaves an address of this machine at which nobody listens in each variable: port NAME...
+// cmdPort sets each named variable to an unused loopback address: port NAME...
 func cmdPort(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 1 {
 		ts.Fatalf("usage: port NAME...")
 	}
 	for _, name := range args {
-		own, err := ownPort()
+		own, err := reservePort()
 		ts.Check(err)
 		ts.Setenv(name, own)
 	}
 }
 
-// portsGiven counts the calls of ownPort.
+// portsGiven counts the ports that reservePort has tried.
 var portsGiven atomic.Int64
 
-// ownPort returns an address of this machine at which nobody listens. Until somebody does, no other
-// test gets it, nor a local network, whose ports are below 30,000, nor a connection that goes out.
-func ownPort() (string, error) {
+// reservePort returns an unused loopback address. No other test is given the same port in the meantime. Its
+// range is above the ports of local networks, which are below 30,000, and below the ports of outgoing
+// connections.
+func reservePort() (string, error) {
 	const first, count = 30000, 2700
 	for range count {
 		at := fmt.Sprintf("127.0.0.1:%d", first+(int64(os.Getpid())+portsGiven.Add(1))%count)

@@ -21,15 +21,15 @@ import (
 	"aergo/internal/test/random"
 )
 
-// calc is LibreOffice Calc, which testdata/office/calc.py works in.
+// calc is a running LibreOffice Calc, driven by testdata/office/calc.py.
 type calc struct {
 	in   *json.Encoder
 	out  *json.Decoder
-	stop func() string // returns what it has complained of
+	stop func() string // stops it and returns its standard error
 }
 
-// startCalc needs Debian's libreoffice-calc and python3-uno, or in AERGO_PYTHON a Python that has the module
-// uno.
+// startCalc starts LibreOffice Calc. It needs Debian's libreoffice-calc and python3-uno, or AERGO_PYTHON set
+// to a Python that has the module uno.
 func startCalc(t *testing.T) *calc {
 	var errs bytes.Buffer
 	cmd := exec.Command(cmp.Or(os.Getenv("AERGO_PYTHON"), "/usr/bin/python3"), "../../testdata/office/calc.py", t.TempDir())
@@ -63,9 +63,9 @@ type article struct{ count, quarters, day int }
 
 func (a article) price() float64 { return float64(a.quarters) / 4 }
 
-// shop is a workbook that two clones have, and what has to be in it.
+// shop is a workbook that two clones share, together with a model of its expected content.
 type shop struct {
-	*overlay
+	*runner
 	calc   *calc
 	rand   *rand.Rand
 	file   string
@@ -84,7 +84,7 @@ func (s *shop) newCells() []any {
 	return []any{id, fmt.Sprint("article ", id), a.count, a.price(), a.day}
 }
 
-// sums returns those that the sheet of sums has to show.
+// sums returns the values that the sheet of sums must show.
 func (s *shop) sums() []float64 {
 	sums := make([]float64, 5)
 	for _, a := range s.stock {
@@ -96,8 +96,9 @@ func (s *shop) sums() []float64 {
 	return sums
 }
 
-// look holds what LibreOffice shows against the stock, and returns the keys from the top.
-func (s *shop) look(when string) []int {
+// checkSheet compares the workbook that LibreOffice shows with the model, and returns the rows' keys from top
+// to bottom.
+func (s *shop) checkSheet(when string) []int {
 	s.t.Helper()
 	var shown struct {
 		Keys []int
@@ -126,7 +127,7 @@ func (s *shop) look(when string) []int {
 func (s *shop) editInCalc(clone, when string) {
 	path := filepath.Join(s.folder, clone, s.file)
 	s.calc.do(s.t, "open", path)
-	keys := s.look(when)
+	keys := s.checkSheet(when)
 	for range 1 + s.rand.IntN(3) {
 		at := s.rand.IntN(len(keys))
 		switch a := s.stock[keys[at]]; {
@@ -160,7 +161,7 @@ func (s *shop) editInCalc(clone, when string) {
 	}
 }
 
-// editInAergo changes the table of a clone, and has its file written.
+// editInAergo changes the table of a clone and commits, which rewrites the workbook.
 func (s *shop) editInAergo(clone string) {
 	for range 1 + s.rand.IntN(3) {
 		keys := slices.Sorted(maps.Keys(s.stock))
@@ -187,13 +188,13 @@ func (s *shop) editInAergo(clone string) {
 }
 
 // TestOfficeRounds takes a workbook with formulas, a table, names, rules, a chart and a picture through
-// rounds of edits in LibreOffice and in aergo, and holds the sums of both against a plain model.
+// rounds of edits in LibreOffice and in aergo, and compares the sums of both with a simple model.
 func TestOfficeRounds(t *testing.T) {
 	office := startCalc(t)
-	for _, args := range [][]string{{"stock.xlsx"}, {"stock.ods", "--last-row", "11"}} { // which does not know of totals
+	for _, args := range [][]string{{"stock.xlsx"}, {"stock.ods", "--last-row", "11"}} { // ODS does not mark totals
 		file, options := args[0], args[1:]
 		t.Run(file, func(t *testing.T) {
-			s := &shop{overlay: newDesk(t), calc: office, rand: random.New(t), file: file, stock: map[int]article{}}
+			s := &shop{runner: newRunner(t), calc: office, rand: random.New(t), file: file, stock: map[int]article{}}
 			var rows [][]any
 			for range 8 {
 				rows = append(rows, s.newCells())
@@ -216,7 +217,7 @@ func TestOfficeRounds(t *testing.T) {
 				}
 			}
 			office.do(t, "open", filepath.Join(s.folder, clones[0], file))
-			s.look("at the end")
+			s.checkSheet("at the end")
 			office.do(t, "close")
 		})
 	}

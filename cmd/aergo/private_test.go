@@ -11,7 +11,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// cmdHasContent searches every byte below some paths for samples of a file of noise: has-content FILE PATH...
+// cmdHasContent checks that each PATH has a file that contains a sample of FILE, a file of random bytes:
+// has-content FILE PATH...
 func cmdHasContent(ts *testscript.TestScript, neg bool, args []string) {
 	if len(args) < 2 {
 		ts.Fatalf("usage: [!] has-content FILE PATH...")

@@ -14,13 +14,13 @@ import (
 	"aergo/internal/test/must"
 )
 
-// program runs commands, each in a process, in an environment.
+// program runs aergo commands as separate processes, with a fixed environment.
 type program struct {
 	t   *testing.T
 	env []string
 }
 
-// run returns what a command prints, which has to succeed.
+// run runs a command that must succeed, and returns its output.
 func (p program) run(folder string, args ...string) string {
 	p.t.Helper()
 	out, err := p.try(folder, args...)

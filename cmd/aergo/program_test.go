@@ -27,9 +27,9 @@ import (
 	"aergo/repo/local"
 )
 
-// TestMain makes this binary the program as well: on the PATH of the tests it is called aergo, and
-// behaves so. Commands of stories do without a process, see cmdAergo; shells, daemons and the tours
-// of the documents have one.
+// TestMain lets the test binary double as the program: it is on the tests' PATH under the name aergo, and
+// behaves as aergo when started by that name. Shells, daemons and the manual's tours run it as a process. The
+// commands of stories run in this process; see cmdAergo.
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == "aergo" {
 		if os.Getenv("STORY_CLOCK") == "" {
@@ -44,7 +44,7 @@ func TestMain(m *testing.M) {
 		sqliteShell(os.Args[1], os.Args[2])
 		return
 	}
-	time.Local = time.UTC // where stories take place
+	time.Local = time.UTC // the time zone of stories
 	tier.NotShort(slowTests...)
 	code := runWithProgram(m)
 	pruneTestLog()
@@ -69,45 +69,45 @@ func runWithProgram(m *testing.M) int {
 	return m.Run()
 }
 
-// storyEnvironment has a clock and randomness that are the same each time that a story is run: the n-th
-// command of a story runs n minutes after its beginning, from seed n.
+// storyEnvironment returns an environment with a deterministic clock and randomness: the n-th command of a
+// story runs n minutes after the story's start, with seed n.
 func storyEnvironment(getenv func(string) string) cli.Environment {
 	env := systemEnvironment()
 	env.Getenv = getenv
 	if path := getenv("STORY_CLOCK"); path != "" {
-		n := tick(path)
-		env.Clock = func() time.Time { return storyTime(max(n, ticks(path)-1)) }
+		n := nextCommandNumber(path)
+		env.Clock = func() time.Time { return storyTime(max(n, commandCount(path)-1)) }
 		env.Random = storyRandom(n)
 	}
 	env.Edition = storyEdition(getenv)
 	if control := getenv("STORY_SERVER"); control != "" {
 		env.Open = func(ctx context.Context, path string, by local.User) (repo.API, error) {
-			arrive(control, path)
+			requestServer(control, path)
 			return local.Open(ctx, path, by)
 		}
 	}
 	return env
 }
 
-// storyEdition is the edition that a story's new repositories begin with, nil for the program's.
+// storyEdition returns the edition of a story's new repositories, or nil for the program's default.
 func storyEdition(getenv func(string) string) *uint64 {
 	first, second, third, newest := uint64(0), uint64(1), uint64(2), uint64(branch.Edition)
 	return map[string]*uint64{"first": &first, "second": &second, "third": &third, "newest": &newest}[getenv("STORY_EDITION")]
 }
 
-// storyTime is when the n-th command of a story runs.
+// storyTime returns the time at which the n-th command of a story runs.
 func storyTime(n int) time.Time {
 	return time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC).Add(time.Duration(n) * time.Minute)
 }
 
-// storyRandom is the randomness of the n-th command of a story.
+// storyRandom returns the source of randomness for the n-th command of a story.
 func storyRandom(n int) io.Reader {
 	return rand.NewChaCha8(sha256.Sum256([]byte(strconv.Itoa(n))))
 }
 
-// tick counts the commands of a story by the bytes of a file: appending is atomic, so no
-// two commands that run side by side get the same number.
-func tick(path string) int {
+// nextCommandNumber numbers the commands of a story by appending a byte to a file. Appending is atomic, so
+// concurrent commands get different numbers.
+func nextCommandNumber(path string) int {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	if err != nil {
 		panic(err)
@@ -123,9 +123,9 @@ func tick(path string) int {
 	return int(at) - 1
 }
 
-// ticks returns how many commands of a story have begun. Those that go on, such as daemons, keep their clock
-// by it: else they would refuse the blocks of later ones for being ahead.
-func ticks(path string) int {
+// commandCount returns how many commands of a story have begun. Long-running commands such as daemons advance
+// their clocks by it. Otherwise they would refuse the blocks of later commands as dated in the future.
+func commandCount(path string) int {
 	info, err := os.Stat(path)
 	if err != nil {
 		return 0 // the story is over
@@ -135,28 +135,28 @@ func ticks(path string) int {
 
 var errUnread = errors.New("exec aergo reads what the story's stdin has")
 
-// cmdAergo runs a command of the program in this process, which is much faster than in one of its
-// own: aergo ARGS... It reads nothing. What needs a process, for its input, its signals or to run in
-// the background, says exec aergo.
+// cmdAergo runs an aergo command in this process, which is much faster than starting one: aergo ARGS... The
+// command has no standard input. A story uses "exec aergo" for a command that needs input or signals, or runs
+// in the background.
 func cmdAergo(ts *testscript.TestScript, neg bool, args []string) {
 	if code := storyRun(ts, args); (code == 0) == neg {
 		ts.Fatalf("exit code %d", code)
 	}
 }
 
-// storyRun runs a command of the program, and leaves to the story what it prints.
+// storyRun runs an aergo command, and passes its output to the story's stdout and stderr.
 func storyRun(ts *testscript.TestScript, args []string) (code int) {
 	if n := len(args); n > 0 && strings.HasPrefix(args[n-1], "&") {
 		ts.Fatalf("in the background: exec aergo")
 	}
-	code, out, errs := perform(ts, ts.Getenv, args)
+	code, out, errs := runInProcess(ts, ts.Getenv, args)
 	_, _ = ts.Stdout().Write(out)
 	_, _ = ts.Stderr().Write(errs)
 	return code
 }
 
-// perform runs a command of the program in the story's folder.
-func perform(ts *testscript.TestScript, getenv func(string) string, args []string) (code int, out, errs []byte) {
+// runInProcess runs an aergo command in the story's folder, and returns its exit code and output.
+func runInProcess(ts *testscript.TestScript, getenv func(string) string, args []string) (code int, out, errs []byte) {
 	env := storyEnvironment(getenv)
 	env.WorkFolder = func() (string, error) { return ts.MkAbs("."), nil }
 	env.ConfigHome = func() (string, error) { return filepath.Join(getenv("HOME"), ".config"), nil }

@@ -23,8 +23,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// nginxSettings has one process in the foreground. Its first location has nothing but nginx's defaults:
-// buffered bodies of 1 MiB at most, and HTTP/1.0 to the daemon.
+// nginxSettings runs nginx as one process in the foreground. Its first location uses only nginx's defaults:
+// buffered bodies of at most 1 MiB, and HTTP/1.0 to the daemon.
 const nginxSettings = `daemon off; master_process off; pid nginx.pid; error_log error.log;
 events {}
 http {
@@ -45,7 +45,7 @@ http {
 
 const tinyproxySettings = "Listen 127.0.0.1\nPort %s\nConnectPort %s\nBasicAuth ada secret\nLogFile \"%s\"\n"
 
-// TestProxies clones and pushes through Debian's nginx and tinyproxy-bin, which have to be on the PATH.
+// TestProxies clones and pushes through Debian's nginx and tinyproxy-bin, which must be in PATH.
 func TestProxies(t *testing.T) {
 	dir := t.TempDir()
 	in := func(name string) string { return filepath.Join(dir, name) }
@@ -64,7 +64,7 @@ func TestProxies(t *testing.T) {
 	startProxy(t, front, "nginx", "-p", dir, "-c", in("nginx.conf"), "-e", in("error.log"))
 	startProxy(t, forward, "tinyproxy", "-d", "-c", in("tinyproxy.conf"))
 
-	// Go asks no proxy for "localhost", spelled so.
+	// Go bypasses the proxy for "localhost", but only in lower case.
 	host := "https://Localhost:" + frontPort
 	trusting := with(ada, "AERGO_AUTHORITIES="+in("authority.pem"))
 	inside := with(trusting, "HTTPS_PROXY=http://ada:secret@"+forward)
@@ -140,7 +140,8 @@ func startProxy(t *testing.T, at, name string, args ...string) {
 	})
 }
 
-// writeCertificates makes a company's own authority, and has it vouch for localhost.
+// writeCertificates writes a private certificate authority, and a certificate for localhost that it has
+// signed.
 func writeCertificates(t *testing.T, dir string) {
 	write := func(name, kind string, der []byte, err error) {
 		must.Do(t, err)

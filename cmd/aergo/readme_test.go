@@ -19,18 +19,18 @@ import (
 
 var updateReadme = flag.Bool("update-readme", false, "rewrite the generated parts of README.md and of the manual")
 
-// TestReadme runs the README's tour in a shell, with the real program, and compares what it
-// prints. Hashes, keys and times count as equal.
+// TestReadme runs the README's commands in a shell with the real program, and compares their output with the
+// README. Hashes, keys and times are ignored.
 func TestReadme(t *testing.T) {
 	runTour(t, "README.md", 10)
 }
 
-// TestMergingExamples runs the worked examples of docs/guides/conflicts.md in the same way.
+// TestMergingExamples runs the examples of docs/guides/conflicts.md and compares their output.
 func TestMergingExamples(t *testing.T) {
 	runTour(t, "docs/guides/conflicts.md", 14)
 }
 
-// TestFromGitExamples runs those of docs/start/from-git.md.
+// TestFromGitExamples runs the examples of docs/start/from-git.md and compares their output.
 func TestFromGitExamples(t *testing.T) {
 	runTour(t, "docs/start/from-git.md", 12)
 }
@@ -77,9 +77,10 @@ func replaceText(t *testing.T, page, old, updated string) {
 	must.Do(t, os.WriteFile(page, []byte(strings.Replace(string(text), old, updated, 1)), 0o644))
 }
 
-// runTour runs the commands in the console blocks of PAGE or PAGE#HEADING, in order, and wants at least so
-// many. A block of SQL or TOML that begins with the name of a file is saved there.
-func runTour(t *testing.T, name string, least int, prepare ...func(*tour)) {
+// runTour runs the commands in the console blocks of PAGE or PAGE#HEADING in order, and compares their output
+// with the page. It fails if there are fewer than minCommands. An SQL or TOML block whose first line is a
+// comment with a file name is saved to that file.
+func runTour(t *testing.T, name string, minCommands int, prepare ...func(*tour)) {
 	t.Helper()
 	file, heading, _ := strings.Cut(name, "#")
 	page := filepath.Join("..", "..", filepath.FromSlash(file))
@@ -91,27 +92,27 @@ func runTour(t *testing.T, name string, least int, prepare ...func(*tour)) {
 		p(tour)
 	}
 	var out strings.Builder
-	commands, at, said := 0, 0, "" // said is what the page claims of the last command
+	commands, at, documented := 0, 0, "" // documented is the page's output for the last command
 	printed := ""
 	inBlock, inOutput := false, false
-	source := "" // of a file that the page has its reader save
-	settle := func() {
+	source := "" // a file that the page tells the reader to save
+	compareOutput := func() {
 		switch {
-		case tour.mask(normal(said)) == tour.mask(normal(printed)):
-			out.WriteString(said)
+		case tour.mask(normalize(documented)) == tour.mask(normalize(printed)):
+			out.WriteString(documented)
 		case *updateReadme:
 			out.WriteString(printed)
 		default:
 			t.Errorf("%s, line %d: go test ./cmd/aergo -run %s -update-readme writes it anew\nit says\n%sthe program says\n%s",
-				name, at, t.Name(), said, printed)
+				name, at, t.Name(), documented, printed)
 		}
-		said, printed, inOutput = "", "", false
+		documented, printed, inOutput = "", "", false
 	}
 	for line := range strings.Lines(text) {
 		at++
 		command, isCommand := strings.CutPrefix(line, "$ ")
 		if inOutput && (isCommand || line == "```\n") {
-			settle()
+			compareOutput()
 		}
 		if source != "" && line != "```\n" {
 			source += line
@@ -131,12 +132,12 @@ func runTour(t *testing.T, name string, least int, prepare ...func(*tour)) {
 			inOutput = true
 			commands++
 		case inOutput:
-			said += line
+			documented += line
 			continue
 		}
 		out.WriteString(line)
 	}
-	if commands < least {
+	if commands < minCommands {
 		t.Errorf("found %d commands only", commands)
 	}
 	if *updateReadme && !t.Failed() {
@@ -144,15 +145,15 @@ func runTour(t *testing.T, name string, least int, prepare ...func(*tour)) {
 	}
 }
 
-// tour is a shell that remembers where it is.
+// tour is a shell session that keeps its working folder between commands.
 type tour struct {
 	t      *testing.T
 	home   string
 	folder string
-	ports  map[string]string // of this machine, for those on the page
-	killed bool              // the page has ended its daemons
+	ports  map[string]string // real addresses, by the address on the page
+	killed bool              // the page has stopped its daemons
 
-	varying *regexp.Regexp // matches more that differs in every run of this page; may be nil
+	varying *regexp.Regexp // masks further output that varies between runs; may be nil
 }
 
 func (r *tour) mask(text string) string {
@@ -169,11 +170,11 @@ func newTour(t *testing.T) *tour {
 		t.Fatal(err)
 	}
 	r := &tour{t: t, home: home, folder: home, ports: map[string]string{}}
-	t.Cleanup(r.endDaemons)
+	t.Cleanup(r.stopDaemons)
 	return r
 }
 
-// programs returns a folder in which the shell looks for programs first.
+// programs returns the folder that comes first in the shell's PATH.
 func (r *tour) programs() string { return filepath.Join(r.home, ".programs") }
 
 // save stores a file whose first line is a comment with its name.
@@ -189,9 +190,9 @@ func (r *tour) save(source string) {
 	}
 }
 
-// endDaemons ends the daemons whose process is in a file NAME.pid, unless the page has done so, and
-// waits until they say so in NAME.log.
-func (r *tour) endDaemons() {
+// stopDaemons stops each daemon whose process ID is in a file NAME.pid, unless the page has already done so.
+// It waits until NAME.log records the stop.
+func (r *tour) stopDaemons() {
 	files, _ := filepath.Glob(filepath.Join(r.home, "*.pid"))
 	again := time.NewTicker(10 * time.Millisecond)
 	defer again.Stop()
@@ -202,10 +203,10 @@ func (r *tour) endDaemons() {
 		if err != nil {
 			continue
 		}
-		if p, err := os.FindProcess(pid); err == nil && !r.killed { // a second signal would not let it say anything
+		if p, err := os.FindProcess(pid); err == nil && !r.killed { // a second signal would prevent the log line
 			_ = p.Signal(syscall.SIGTERM)
 		}
-		for log := strings.TrimSuffix(file, ".pid") + ".log"; !said(log, "msg=stopped"); {
+		for log := strings.TrimSuffix(file, ".pid") + ".log"; !logContains(log, "msg=stopped"); {
 			select {
 			case <-again.C:
 			case <-limit:
@@ -215,16 +216,16 @@ func (r *tour) endDaemons() {
 	}
 }
 
-func said(log, words string) bool {
+func logContains(log, words string) bool {
 	text, _ := os.ReadFile(log)
 	return bytes.Contains(text, []byte(words))
 }
 
-// withFreeAddresses returns a line with free addresses of this machine in the place of those on the page.
+// withFreeAddresses replaces the loopback addresses in a line of the page with unused addresses.
 func (r *tour) withFreeAddresses(line string) string {
 	return regexp.MustCompile(`127\.0\.0\.1:\d+`).ReplaceAllStringFunc(line, func(at string) string {
 		if r.ports[at] == "" {
-			own, err := ownPort()
+			own, err := reservePort()
 			if err != nil {
 				r.t.Fatal(err)
 			}
@@ -234,7 +235,7 @@ func (r *tour) withFreeAddresses(line string) string {
 	})
 }
 
-// run runs a line of a page and returns what it prints, on both streams.
+// run runs a command line of a page, and returns its standard output and standard error together.
 func (r *tour) run(line string) string {
 	r.t.Helper()
 	r.killed = r.killed || strings.HasPrefix(line, "kill ")
@@ -262,13 +263,13 @@ func (r *tour) run(line string) string {
 	return text
 }
 
-// normal puts a word for what is different in every run. At which height of the Directory something
-// stands depends on when its delegates have said which edition of the rules they know.
-func normal(text string) string {
+// normalize masks the parts of text that differ between runs. These include the heights of Directory commits,
+// which depend on when the delegates announce the editions that they support.
+func normalize(text string) string {
 	changing := regexp.MustCompile(`\b([0-9a-f]{8}|[0-9a-f]{64}|20\d\d-\d\d-\d\d[ T]\d\d:\d\d(:\d\dZ)?|12D3KooW\w+)\b` +
 		`|Directory commit \w+, #\d+` +
 		// the status of a network
 		`|at height \d+ on\b|At (rest|work): .*|Slot .*, term .*|Next slots: .*| +[\d,]+ +(under 1 ms|\d+ ms|there|this node)\b`)
-	waited := regexp.MustCompile(`(?m)^waiting for aergo daemon .*\n`) // which has held the lock for a moment
+	waited := regexp.MustCompile(`(?m)^waiting for aergo daemon .*\n`) // the daemon may briefly hold the lock
 	return changing.ReplaceAllString(waited.ReplaceAllString(text, ""), "\x00")
 }

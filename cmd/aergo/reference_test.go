@@ -46,7 +46,7 @@ func commandReference(t *testing.T) string {
 
 	var index, entries strings.Builder
 	fmt.Fprintf(&index, "%s```text\n%s```\n", referenceHeader, root.PersistentFlags().FlagUsages())
-	helpTopics := &cobra.Group{Title: "Help topics"} // they belong to no group
+	helpTopics := &cobra.Group{Title: "Help topics"} // help topics have no group
 	for _, group := range append(root.Groups(), helpTopics) {
 		title := strings.TrimSuffix(group.Title, ":")
 		fmt.Fprintf(&index, "\n| %s | |\n|---|---|\n", title)
@@ -77,7 +77,7 @@ func writeHelp(t *testing.T, w *strings.Builder, c *cobra.Command) {
 
 	text := help.String()
 	if c.IsAvailableCommand() || c.Name() == "help" {
-		text = text[:strings.LastIndex(text, "\n\n")] // the last paragraph
+		text = text[:strings.LastIndex(text, "\n\n")] // drops the last paragraph
 	}
 	fmt.Fprintf(w, "\n### %s\n\n```text\n%s\n```\n", helpTitle(c), strings.TrimRight(text, "\n"))
 

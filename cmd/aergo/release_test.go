@@ -13,7 +13,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// cmdUnpack unpacks the repositories of a release, with their keys, where the story is run: unpack RELEASE
+// cmdUnpack unpacks the repositories and keys that an earlier release made into the story's folder: unpack
+// RELEASE
 func cmdUnpack(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: unpack RELEASE")
@@ -36,7 +37,7 @@ func cmdUnpack(ts *testscript.TestScript, neg bool, args []string) {
 		}
 		data, err := io.ReadAll(in)
 		ts.Check(err)
-		if strings.HasSuffix(path, "/config.json") { // remotes have paths, and the folder has moved
+		if strings.HasSuffix(path, "/config.json") { // adjust the absolute paths of remotes
 			data = bytes.ReplaceAll(data, []byte(`"/srv/`), []byte(`"`+ts.MkAbs(".")+"/"))
 		}
 		ts.Check(os.MkdirAll(filepath.Dir(path), 0o755))

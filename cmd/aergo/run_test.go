@@ -24,8 +24,8 @@ import (
 	"aergo/repo/lock"
 )
 
-// overlay is where a test runs commands, in this process.
-type overlay struct {
+// runner runs aergo commands in this process, in a temporary folder.
+type runner struct {
 	t        *testing.T
 	folder   string
 	out, err bytes.Buffer
@@ -33,10 +33,10 @@ type overlay struct {
 	env      cli.Environment
 }
 
-func newDesk(t *testing.T) *overlay {
+func newRunner(t *testing.T) *runner {
 	folder := t.TempDir()
 	variables := map[string]string{"AERGO_HOME": filepath.Join(folder, "home"), "AERGO_IDENTITY": "ada"}
-	return &overlay{t: t, folder: folder, env: cli.Environment{
+	return &runner{t: t, folder: folder, env: cli.Environment{
 		Getenv:     func(name string) string { return variables[name] },
 		WorkFolder: func() (string, error) { return folder, nil },
 		ConfigHome: func() (string, error) { return "", errors.New("not asked for") },
@@ -46,7 +46,7 @@ func newDesk(t *testing.T) *overlay {
 }
 
 // run runs a command and returns its exit code.
-func (d *overlay) run(ctx context.Context, args ...string) int {
+func (d *runner) run(ctx context.Context, args ...string) int {
 	d.out.Reset()
 	d.err.Reset()
 	s := d.streams
@@ -60,8 +60,8 @@ func (d *overlay) run(ctx context.Context, args ...string) int {
 	return commands.Run(ctx, args, &s, d.env)
 }
 
-// must runs a command that has to succeed.
-func (d *overlay) must(args ...string) string {
+// must runs a command that must succeed, and returns its output.
+func (d *runner) must(args ...string) string {
 	d.t.Helper()
 	if code := d.run(d.t.Context(), args...); code != 0 {
 		d.t.Fatalf("aergo %s: exit code %d: %s", strings.Join(args, " "), code, d.err.String())
@@ -70,7 +70,7 @@ func (d *overlay) must(args ...string) string {
 }
 
 func TestWelcomeFitsAScreen(t *testing.T) {
-	out := newDesk(t).must()
+	out := newRunner(t).must()
 	if n := strings.Count(out, "\n"); n > 25 {
 		t.Errorf("%d lines, want 25 at most", n)
 	}
@@ -83,7 +83,7 @@ func TestWelcomeFitsAScreen(t *testing.T) {
 
 // TestHelp checks the help of every command: it has a summary, and all but its examples fit 80 columns.
 func TestHelp(t *testing.T) {
-	d := newDesk(t)
+	d := newRunner(t)
 	all := d.must("help", "all")
 	root := commands.NewRoot(&cli.App{UI: &ui.Streams{}})
 	for _, c := range root.Commands() {
@@ -116,7 +116,8 @@ func TestHelp(t *testing.T) {
 	}
 }
 
-// TestWordsAreDocumented finds each word that an error has in docs/reference/json.md.
+// TestWordsAreDocumented checks that docs/reference/json.md lists the code of each error kind under its exit
+// code.
 func TestWordsAreDocumented(t *testing.T) {
 	text, err := os.ReadFile("../../docs/reference/json.md")
 	if err != nil {
@@ -135,9 +136,10 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(b []byte) (int, error) { return f(b) }
 
-// TestInterrupted ends commands before they begin, and in the middle of their input.
+// TestInterrupted interrupts commands before they begin and in the middle of their input, and checks that
+// they change nothing.
 func TestInterrupted(t *testing.T) {
-	d := newDesk(t)
+	d := newRunner(t)
 	d.must("init")
 	before := d.must("status", "--json")
 	for _, args := range [][]string{{"put", "t", "a", "n=1"}, {"import", "-", "-t", "t", "-k", "id"}, {"apply", "-"}} {
@@ -174,9 +176,10 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 
-// TestWaitsForTheLock gives the lock back only when the command has said that it waits.
+// TestWaitsForTheLock checks that a command reports that it waits for the lock. The test releases the lock
+// only after that report.
 func TestWaitsForTheLock(t *testing.T) {
-	d := newDesk(t)
+	d := newRunner(t)
 	d.must("init")
 	release, err := lock.NewFile(filepath.Join(d.folder, rpc.RepositoryFolder, rpc.LockFile), "aergo import").Acquire(t.Context(), nil)
 	if err != nil {
@@ -193,10 +196,10 @@ func TestWaitsForTheLock(t *testing.T) {
 	}
 }
 
-// TestEachLineIsAnsweredBeforeTheNext sends a line to submit --each, and ends the input only when its answer
-// is out.
+// TestEachLineIsAnsweredBeforeTheNext sends a line to submit --each, and closes the input only after the
+// response to that line has been written.
 func TestEachLineIsAnsweredBeforeTheNext(t *testing.T) {
-	d := newDesk(t)
+	d := newRunner(t)
 	d.must("init")
 
 	answered, answer := context.WithTimeout(t.Context(), 5*time.Minute)
@@ -217,7 +220,7 @@ func TestEachLineIsAnsweredBeforeTheNext(t *testing.T) {
 }
 
 func TestOnATerminal(t *testing.T) {
-	d := newDesk(t)
+	d := newRunner(t)
 	d.must("init")
 	d.must("put", "t", "a", "n=1", "text=a\x1b[31mred")
 	d.streams = ui.Streams{IsTerminal: true, Color: true, ErrIsTerminal: true, ErrColor: true, Width: 80}

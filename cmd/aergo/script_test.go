@@ -27,7 +27,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite what the stories compare with to what they got")
 
-const storyFolder = "../../testdata/script" // whose folder long has those that take long
+const storyFolder = "../../testdata/script" // slow stories are in its subfolder long
 
 func TestStories(t *testing.T) {
 	t.Parallel()
@@ -41,7 +41,8 @@ func TestStories(t *testing.T) {
 	testscript.Run(t, params)
 }
 
-// storyParams runs stories with or without servers behind the repositories, which is the condition [served].
+// storyParams returns the parameters for running stories. served is the value of the condition [served],
+// which says whether a server stands in front of each repository.
 func storyParams(t *testing.T, served bool) testscript.Params {
 	t.Helper()
 	return testscript.Params{
@@ -55,9 +56,9 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 			env.Setenv("JOBS", "8")
 			puppet, err := filepath.Abs("../../internal/test/modules/puppet.wasm")
 			env.Setenv("PUPPET", puppet)
-			env.Setenv("GORACE", "atexit_sleep_ms=0") // else each command under -race ends a second late
+			env.Setenv("GORACE", "atexit_sleep_ms=0") // otherwise -race delays each exit by a second
 			env.Values[storyKey{}] = &story{
-				locks: map[string]func(){}, memories: map[string]string{}, services: map[string]*service{},
+				locks: map[string]func(){}, snapshots: map[string]string{}, services: map[string]*service{},
 				chains: map[object.Hash]*chains.Chain{}, ctx: env.T().(testing.TB).Context(),
 			}
 			env.Defer(func() {
@@ -91,14 +92,14 @@ func storyParams(t *testing.T, served bool) testscript.Params {
 
 type storyKey struct{}
 
-// story is what the commands below remember while a story is run.
+// story is the state that the script commands keep while a story runs.
 type story struct {
-	ctx      context.Context
-	locks    map[string]func()
-	memories map[string]string
-	services map[string]*service
-	chains   map[object.Hash]*chains.Chain // by the Directory's block
-	browser  http.Client                   // of visit
+	ctx       context.Context
+	locks     map[string]func()
+	snapshots map[string]string
+	services  map[string]*service
+	chains    map[object.Hash]*chains.Chain // by the Directory's block
+	browser   http.Client                   // the client of the command visit
 }
 
 func storyOf(ts *testscript.TestScript) *story { return ts.Value(storyKey{}).(*story) }
@@ -127,7 +128,7 @@ func exitOf(ts *testscript.TestScript, args []string) int {
 	return 0
 }
 
-// cmdNoise writes a file of so many bytes that nothing compresses, the same every time: noise FILE BYTES
+// cmdNoise writes a file of BYTES incompressible bytes, which are the same in every run: noise FILE BYTES
 func cmdNoise(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 {
 		ts.Fatalf("usage: noise FILE BYTES")
@@ -168,36 +169,37 @@ func cmdKeep(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Setenv(args[0], fmt.Sprint(v))
 }
 
-// cmdRemember remembers a repository as it is: remember FOLDER
+// cmdRemember records the state of a repository, for the command unchanged: remember FOLDER
 func cmdRemember(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: remember FOLDER")
 	}
-	storyOf(ts).memories[ts.MkAbs(args[0])] = portrait(ts, args[0])
+	storyOf(ts).snapshots[ts.MkAbs(args[0])] = describeRepository(ts, args[0])
 }
 
-// cmdUnchanged compares a repository with how it was remembered: unchanged FOLDER
+// cmdUnchanged checks that a repository is in the state that the command remember recorded: unchanged FOLDER
 func cmdUnchanged(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: unchanged FOLDER")
 	}
-	if got, want := portrait(ts, args[0]), storyOf(ts).memories[ts.MkAbs(args[0])]; got != want {
+	if got, want := describeRepository(ts, args[0]), storyOf(ts).snapshots[ts.MkAbs(args[0])]; got != want {
 		ts.Fatalf("repository %s was:\n%s\nand is:\n%s", args[0], want, got)
 	}
 }
 
-// portrait is what a repository says of itself, and a digest of everything in it that
-// changes: all files but packs, which only grow, the lock, and the record of published heads.
-func portrait(ts *testscript.TestScript, folder string) string {
+// describeRepository returns the output of several commands that read a repository, and a digest of each of
+// its mutable files. It skips the packs, which only grow, the lock, the socket, and the record of published
+// heads.
+func describeRepository(ts *testscript.TestScript, folder string) string {
 	var b strings.Builder
-	unnoticed := func(name string) string { // by the story's clock
+	getenvWithoutClock := func(name string) string { // keeps the story's clock from advancing
 		if strings.HasPrefix(name, "STORY_") {
 			return ""
 		}
 		return ts.Getenv(name)
 	}
 	for _, args := range [][]string{{"status"}, {"log"}, {"branch"}, {"tag"}, {"op", "log"}, {"diff"}} {
-		_, out, errs := perform(ts, unnoticed, append([]string{"-C", folder, "--json"}, args...))
+		_, out, errs := runInProcess(ts, getenvWithoutClock, append([]string{"-C", folder, "--json"}, args...))
 		b.Write(out)
 		b.Write(errs)
 	}
@@ -229,7 +231,7 @@ func cmdHold(ts *testscript.TestScript, neg bool, args []string) {
 	storyOf(ts).locks[ts.MkAbs(args[0])] = release
 }
 
-// cmdRelease gives a repository's lock back: release FOLDER
+// cmdRelease releases a lock that the command hold has taken: release FOLDER
 func cmdRelease(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: release FOLDER")

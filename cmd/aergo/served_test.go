@@ -22,16 +22,17 @@ import (
 	"aergo/repo"
 )
 
-// TestStoriesServed runs a few stories again, with a server behind every repository: nobody can see a
-// difference. Stories to which a server makes no sense say [served] skip. TestLongStoriesServed runs all.
+// TestStoriesServed runs a few stories again with a server for every repository, which must make no visible
+// difference. Stories that make no sense with a server say "[served] skip". TestLongStoriesServed runs all
+// stories.
 func TestStoriesServed(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob(filepath.Join(storyFolder, "merge_s*.txtar"))
 	must.Do(t, err)
-	reportServed(t, files, new(sync.Map))
+	runServed(t, files, new(sync.Map))
 }
 
-func reportServed(t *testing.T, files []string, verbs *sync.Map) {
+func runServed(t *testing.T, files []string, verbs *sync.Map) {
 	params := storyParams(t, true)
 	params.Dir, params.Files = "", files
 	setup := params.Setup
@@ -39,7 +40,7 @@ func reportServed(t *testing.T, files []string, verbs *sync.Map) {
 		if err := setup(env); err != nil {
 			return err
 		}
-		v, err := newServers(env.Getenv("STORY_CLOCK"), verbs)
+		v, err := newStoryServers(env.Getenv("STORY_CLOCK"), verbs)
 		if err != nil {
 			return err
 		}
@@ -55,9 +56,9 @@ func reportServed(t *testing.T, files []string, verbs *sync.Map) {
 	testscript.Run(t, params)
 }
 
-// arrive tells the servers of a story that a command is about to open a repository, and waits until one of
-// them serves it.
-func arrive(control, repository string) {
+// requestServer notifies a story's servers that a command is about to open a repository, and waits until the
+// repository is served.
+func requestServer(control, repository string) {
 	conn, err := net.Dial("unix", control)
 	if err != nil {
 		panic(err)
@@ -67,12 +68,12 @@ func arrive(control, repository string) {
 	_, _ = bufio.NewReader(conn).ReadString('\n')
 }
 
-// servers are the servers of a story, one for each repository that commands have come to.
-type servers struct {
+// storyServers runs a server for each repository that a story's commands have opened.
+type storyServers struct {
 	folder  string
 	control net.Listener
-	clock   string    // the story's
-	verbs   *sync.Map // that were called
+	clock   string    // path of the story's clock file
+	methods *sync.Map // the API methods that were called
 	ctx     context.Context
 	cancel  context.CancelFunc
 	serving sync.WaitGroup
@@ -83,8 +84,8 @@ type servers struct {
 	open []*repo.Repo
 }
 
-func newServers(clock string, verbs *sync.Map) (*servers, error) {
-	folder, err := os.MkdirTemp("", "story-*") // whose path is short
+func newStoryServers(clock string, verbs *sync.Map) (*storyServers, error) {
+	folder, err := os.MkdirTemp("", "story-*") // short enough for a socket's path
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +93,7 @@ func newServers(clock string, verbs *sync.Map) (*servers, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &servers{folder: folder, control: control, clock: clock, verbs: verbs}
+	v := &storyServers{folder: folder, control: control, clock: clock, methods: verbs}
 	v.ctx, v.cancel = context.WithCancel(context.Background())
 	v.serving.Go(func() {
 		for {
@@ -109,9 +110,9 @@ func newServers(clock string, verbs *sync.Map) (*servers, error) {
 	return v, nil
 }
 
-// stop stops all servers. It returns how many commands have come to one, and how many calls
-// there were.
-func (v *servers) stop() (served, called int64) {
+// stop stops all servers. It returns the number of commands that found their repository served, and the
+// number of API calls.
+func (v *storyServers) stop() (served, called int64) {
 	v.control.Close()
 	v.cancel()
 	v.serving.Wait()
@@ -122,15 +123,15 @@ func (v *servers) stop() (served, called int64) {
 	return v.served.Load(), v.called.Load()
 }
 
-// serve serves a repository if nobody does. One that cannot be opened is left to those who
-// come.
-func (v *servers) serve(path string) {
+// serve starts a server for a repository unless it already has one. If the repository cannot be opened, it is
+// not served, and commands open it themselves.
+func (v *storyServers) serve(path string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	l, err := rpc.Listen(path)
 	if err != nil {
 		if _, err := os.Lstat(filepath.Join(path, rpc.SocketFile)); err == nil {
-			v.served.Add(1) // by the one that was started before
+			v.served.Add(1) // an earlier server is running
 		}
 		return
 	}
@@ -163,16 +164,16 @@ func (v *servers) serve(path string) {
 		},
 		Called: func(_ rpc.Caller, verb string, _ time.Duration, _ error) {
 			v.called.Add(1)
-			v.verbs.Store(verb, true)
+			v.methods.Store(verb, true)
 		},
 	}
 	v.serving.Go(func() { _ = s.Serve(v.ctx, l) })
 }
 
-// environment has the time and randomness of the command that came last, as if that ran
-// here. Its clock goes on with later commands.
-func (v *servers) environment() cli.Environment {
-	last := func() int { return max(ticks(v.clock)-1, 0) }
+// environment returns the clock and randomness of the story's latest command, as if that command ran in the
+// server. The clock advances with later commands.
+func (v *storyServers) environment() cli.Environment {
+	last := func() int { return max(commandCount(v.clock)-1, 0) }
 	n := last()
 	return cli.Environment{Clock: func() time.Time { return storyTime(max(n, last())) }, Random: storyRandom(n)}
 }

@@ -7,13 +7,13 @@ import (
 )
 
 func TestShareThroughAStore(t *testing.T) {
-	inStores(t, func(t *testing.T, ada *overlay, store string) {
+	inStores(t, func(t *testing.T, ada *runner, store string) {
 		ada.must("init")
 		ada.must("put", "prices", "milk", "cents=99")
 		ada.must("commit", "-m", "First")
 		ada.must("share", store)
 
-		ben := newDesk(t)
+		ben := newRunner(t)
 		variables := map[string]string{"AERGO_HOME": filepath.Join(ben.folder, "home"), "AERGO_IDENTITY": "ben"}
 		ben.env.Getenv = func(name string) string { return variables[name] }
 		ben.must("clone", store, "prices")

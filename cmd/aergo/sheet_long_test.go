@@ -14,9 +14,9 @@ import (
 	"aergo/repo/store/backend"
 )
 
-// TestLongDraftsOfARepositoryInAStore stay on their machine until they are committed.
+// TestLongDraftsOfARepositoryInAStore checks that drafts stay on their machine until they are committed.
 func TestLongDraftsOfARepositoryInAStore(t *testing.T) {
-	inStores(t, func(t *testing.T, d *overlay, store string) {
+	inStores(t, func(t *testing.T, d *runner, store string) {
 		d.must("init", "--store", store, "one")
 		d.must("init", "--store", store, "two")
 		d.must("-C", "one", "put", "prices", "milk", "cents=99")

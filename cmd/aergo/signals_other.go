@@ -8,8 +8,8 @@ import (
 	"os/signal"
 )
 
-// interruptContext returns a context that ends when the process is asked to. A second
-// signal then ends the process at once.
+// interruptContext returns a context that is canceled by an interrupt signal. A second signal terminates the
+// process immediately.
 func interruptContext(ctx context.Context) (context.Context, func()) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt)
 	context.AfterFunc(ctx, stop)

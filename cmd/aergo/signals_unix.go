@@ -9,9 +9,9 @@ import (
 	"syscall"
 )
 
-// interruptContext returns a context that ends when the process is asked to. A second
-// signal then ends the process at once. Writing beyond a limit on the size of files
-// becomes an error like that of a full disk, not the end of the process.
+// interruptContext returns a context that is canceled by SIGINT or SIGTERM. A second signal terminates the
+// process immediately. It also ignores SIGXFSZ, so that exceeding the file size limit is a write error, like
+// a full disk, and does not kill the process.
 func interruptContext(ctx context.Context) (context.Context, func()) {
 	signal.Ignore(syscall.SIGXFSZ)
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)

@@ -11,7 +11,8 @@ import (
 	"aergo/internal/test/office"
 )
 
-// cmdSheet edits a workbook as package office does, or without commands prints it: sheet FILE [COMMAND...]
+// cmdSheet applies commands of package office to a workbook, or prints the workbook if there are none: sheet
+// FILE [COMMAND...]
 func cmdSheet(ts *testscript.TestScript, _ bool, args []string) {
 	if len(args) > 1 {
 		ts.Check(office.Edit(ts.MkAbs(args[0]), args[1:]...))

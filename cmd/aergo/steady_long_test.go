@@ -23,9 +23,9 @@ import (
 
 var steady = flag.Duration("steady", 90*time.Second, "how long TestMoreSteadyMemory keeps a daemon busy")
 
-// TestMoreSteadyMemory keeps a daemon busy with the same small load: submissions, reads, pages, and a clone
-// that pushes. Its memory in the end is what it was after five minutes, or after a third of the time if that
-// is shorter.
+// TestMoreSteadyMemory keeps a daemon busy with a constant small load: submissions, reads, pages, and pushes
+// from a clone. Its memory in the end must be about the same as after five minutes, or after a third of the
+// run if that is shorter.
 //
 //	go test -tags long -v -timeout 2h -run TestMoreSteadyMemory ./cmd/aergo -steady 65m
 func TestMoreSteadyMemory(t *testing.T) {
@@ -36,7 +36,7 @@ func TestMoreSteadyMemory(t *testing.T) {
 	second := time.NewTicker(time.Second)
 	defer second.Stop()
 	began, next := time.Now(), time.Duration(0)
-	var early, late []memory
+	var early, late []memoryStats
 	for n := 0; time.Since(began) < *steady; n++ {
 		l.round(n)
 		if at := time.Since(began); at >= next {
@@ -59,15 +59,15 @@ func TestMoreSteadyMemory(t *testing.T) {
 	late = late[len(late)-5:]
 	for _, figure := range []struct {
 		name string
-		of   func(memory) int64
-		more int64 // by which it may differ beside a tenth
+		of   func(memoryStats) int64
+		more int64 // allowed growth, in addition to a tenth
 	}{
-		{"resident memory", func(m memory) int64 { return m.resident }, 8 << 20},
-		{"heap after a collection", func(m memory) int64 { return m.live }, 4 << 20},
-		{"goroutines", func(m memory) int64 { return m.goroutines }, 20},
-		{"open files", func(m memory) int64 { return m.files }, 20},
+		{"resident memory", func(m memoryStats) int64 { return m.resident }, 8 << 20},
+		{"heap after a collection", func(m memoryStats) int64 { return m.live }, 4 << 20},
+		{"goroutines", func(m memoryStats) int64 { return m.goroutines }, 20},
+		{"open files", func(m memoryStats) int64 { return m.files }, 20},
 	} {
-		before, after := middle(early, figure.of), middle(late, figure.of)
+		before, after := medianOf(early, figure.of), medianOf(late, figure.of)
 		t.Logf("%s: %d when settled, %d in the end", figure.name, before, after)
 		if after > before+before/10+figure.more {
 			t.Errorf("%s has grown from %d to %d", figure.name, before, after)
@@ -75,10 +75,10 @@ func TestMoreSteadyMemory(t *testing.T) {
 	}
 }
 
-// memory is what a daemon says of itself.
-type memory struct{ resident, heap, live, goroutines, files int64 }
+// memoryStats is the resource usage that a daemon's metrics report.
+type memoryStats struct{ resident, heap, live, goroutines, files int64 }
 
-func middle(all []memory, of func(memory) int64) int64 {
+func medianOf(all []memoryStats, of func(memoryStats) int64) int64 {
 	var list []int64
 	for _, m := range all {
 		list = append(list, of(m))
@@ -87,7 +87,7 @@ func middle(all []memory, of func(memory) int64) int64 {
 	return list[len(list)/2]
 }
 
-// busyDaemon is a daemon with one repository, and somebody who uses it.
+// busyDaemon is a daemon with one repository, together with a clone that puts load on it.
 type busyDaemon struct {
 	program
 	folder          string
@@ -112,7 +112,7 @@ func newBusyDaemon(t *testing.T) *busyDaemon {
 	return l
 }
 
-// round is what is asked of the daemon each second.
+// round sends one second's worth of requests to the daemon.
 func (l *busyDaemon) round(n int) {
 	clone := filepath.Join(l.folder, "clone")
 	operations := filepath.Join(l.folder, "operations.jsonl")
@@ -148,7 +148,7 @@ func (l *busyDaemon) get(url string) []byte {
 	return body
 }
 
-func (l *busyDaemon) memory() memory {
+func (l *busyDaemon) memory() memoryStats {
 	figures := map[string]int64{}
 	for line := range bytes.Lines(l.get("http://" + l.status + "/metrics")) {
 		name, value, _ := strings.Cut(strings.TrimSpace(string(line)), " ")
@@ -156,9 +156,10 @@ func (l *busyDaemon) memory() memory {
 			figures[name] = int64(v)
 		}
 	}
-	return memory{
+	return memoryStats{
 		resident: figures["process_resident_memory_bytes"], heap: figures["go_memstats_heap_inuse_bytes"],
-		// A collection begins when the heap has grown by so many percent of what the one before has left.
+		// The next collection starts when the live heap has grown by GOGC percent, so the live heap follows
+		// from that threshold.
 		live:       figures["go_memstats_next_gc_bytes"] * 100 / (100 + figures["go_gc_gogc_percent"]),
 		goroutines: figures["go_goroutines"], files: figures["process_open_fds"],
 	}

@@ -9,10 +9,10 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestIndexesInStore has each machine keep the entries in its own folder, and lose those that the other one
-// has erased.
+// TestIndexesInStore checks that each machine keeps its index entries in its own folder, and drops the
+// entries of a value that another machine has erased.
 func TestIndexesInStore(t *testing.T) {
-	inStores(t, func(t *testing.T, d *overlay, store string) {
+	inStores(t, func(t *testing.T, d *runner, store string) {
 		d.must("init", "--store", store, "one")
 		d.must("init", "--store", store, "two")
 		d.must("-C", "one", "sql", "CREATE TABLE t (id INT PRIMARY KEY, word TEXT); CREATE INDEX ON t (word); INSERT INTO t VALUES (1, 'secret')")

@@ -15,21 +15,21 @@ import (
 	"aergo/internal/test/objectstore"
 )
 
-// TestLongStoreDeaths has a machine die before and after every request of a commit. Another one goes on: the
-// history is as before or after, and verifies.
+// TestLongStoreDeaths has a machine die before and after each request of a commit. Another machine then
+// continues. It must find the history as it was before or after the commit, and the history must verify.
 func TestLongStoreDeaths(t *testing.T) {
 	objectstore.Each(t, func(t *testing.T, url string) {
 		var dying sync.WaitGroup
 		for n := range 4 {
 			for _, arrives := range []bool{false, true} {
-				dying.Go(func() { dieInStore(newDesk(t), url, n, arrives) })
+				dying.Go(func() { dieInStore(newRunner(t), url, n, arrives) })
 			}
 		}
 		dying.Wait()
 	})
 }
 
-func dieInStore(d *overlay, url string, n int, arrives bool) {
+func dieInStore(d *runner, url string, n int, arrives bool) {
 	t, what := d.t, fmt.Sprintf("death at request %d, which arrives: %v", n, arrives)
 	must := func(args ...string) string {
 		if code := d.run(t.Context(), args...); code != 0 {
@@ -58,7 +58,7 @@ func dieInStore(d *overlay, url string, n int, arrives bool) {
 	armed = true
 	arming.Unlock()
 	committed := d.run(t.Context(), "-C", "dying", "commit", "-m", "Dying") == 0
-	must("-C", "living", "put", "t", "b", "n=1") // after it has been patient
+	must("-C", "living", "put", "t", "b", "n=1") // first waits for the dead machine
 	if out := must("-C", "living", "status", "--json"); committed && !strings.Contains(out, `"height":1`) {
 		t.Errorf("%s: what was answered is lost: %s", what, out)
 	}
@@ -70,14 +70,15 @@ func dieInStore(d *overlay, url string, n int, arrives bool) {
 	must("-C", "living", "verify")
 }
 
-// TestLongDaemonOutlivesAnOutage has the store not answer for a while.
+// TestLongDaemonOutlivesAnOutage makes the object store drop writes during a push, and checks that the daemon
+// recovers.
 func TestLongDaemonOutlivesAnOutage(t *testing.T) {
-	inStores(t, func(t *testing.T, d *overlay, store string) {
+	inStores(t, func(t *testing.T, d *runner, store string) {
 		d.must("init", "--store", store, "here")
 		d.must("-C", "here", "put", "prices", "milk", "cents=99")
 		d.must("-C", "here", "commit", "-m", "First")
 		path, url, _ := strings.Cut(store, "?endpoint=")
-		var writes atomic.Int64 // that still come through
+		var writes atomic.Int64 // number of writes that still get through
 		writes.Store(math.MaxInt64)
 		p := objectstore.NewProxy(t, url, func(_ int, r *http.Request) objectstore.Fault {
 			return objectstore.Fault{Lost: r.Method == http.MethodPut && writes.Add(-1) < 0}

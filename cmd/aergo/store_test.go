@@ -18,16 +18,16 @@ import (
 	"aergo/internal/test/objectstore"
 )
 
-// inStores runs a test with a place in an object store, and somebody who works there.
-func inStores(t *testing.T, test func(t *testing.T, d *overlay, store string)) {
+// inStores runs a test against each object store, with a runner and the URL of a location in the store.
+func inStores(t *testing.T, test func(t *testing.T, d *runner, store string)) {
 	t.Helper()
 	objectstore.Each(t, func(t *testing.T, url string) {
-		test(t, newDesk(t), "s3://"+objectstore.Bucket+"/team/prices?endpoint="+url)
+		test(t, newRunner(t), "s3://"+objectstore.Bucket+"/team/prices?endpoint="+url)
 	})
 }
 
-// requests returns how many a command has made, as -v reports it.
-func (d *overlay) requests() int {
+// requests returns the number of requests to the object store that the last command made, as -v reports it.
+func (d *runner) requests() int {
 	d.t.Helper()
 	found := regexp.MustCompile(`(?m)^(\d+) requests to the object store`).FindStringSubmatch(d.err.String())
 	if found == nil {
@@ -38,10 +38,10 @@ func (d *overlay) requests() int {
 	return n
 }
 
-// TestRepositoryInStore goes the way of docs/operating/storage.md: two machines work in one repository, and a
-// clone pushes to it.
+// TestRepositoryInStore follows docs/operating/storage.md: two machines work in one repository, and a clone
+// pushes to it.
 func TestRepositoryInStore(t *testing.T) {
-	inStores(t, func(t *testing.T, d *overlay, store string) {
+	inStores(t, func(t *testing.T, d *runner, store string) {
 		if out := d.must("init", "--store", store, "one"); !strings.Contains(out, "Created an empty repository in s3://") {
 			t.Errorf("init: %s", out)
 		}
@@ -79,15 +79,15 @@ func TestRepositoryInStore(t *testing.T) {
 		for _, each := range []string{"fsck", "verify", "gc"} {
 			d.must("-C", "two", each)
 		}
-		holdsNoSecret(t, d.folder)
+		wantNoSecretKey(t, d.folder)
 	})
 }
 
-// TestStoreWithPutAndGetAlone has a server that permits nothing else.
+// TestStoreWithPutAndGetAlone uses an object store that permits only PUT and GET.
 func TestStoreWithPutAndGetAlone(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", objectstore.KeyID)
 	t.Setenv("AWS_SECRET_ACCESS_KEY", objectstore.Secret)
-	d, server := newDesk(t), objectstore.New(t)
+	d, server := newRunner(t), objectstore.New(t)
 	server.Strict = true
 	store := "s3://" + objectstore.Bucket + "/p?endpoint=" + server.URL
 	d.must("init", "--store", store, "one")
@@ -102,8 +102,8 @@ func TestStoreWithPutAndGetAlone(t *testing.T) {
 	}
 }
 
-// holdsNoSecret looks for the secret key in all files.
-func holdsNoSecret(t *testing.T, folder string) {
+// wantNoSecretKey fails the test if a file below folder contains the object store's secret key.
+func wantNoSecretKey(t *testing.T, folder string) {
 	t.Helper()
 	must.Do(t, filepath.WalkDir(folder, func(path string, e fs.DirEntry, err error) error {
 		if err != nil || !e.Type().IsRegular() {
@@ -117,9 +117,9 @@ func holdsNoSecret(t *testing.T, folder string) {
 	}))
 }
 
-// TestMachinesCommitTogether has several machines commit at the same time: all rows arrive.
+// TestMachinesCommitTogether has several machines commit concurrently, and checks that no row is lost.
 func TestMachinesCommitTogether(t *testing.T) {
-	inStores(t, func(t *testing.T, d *overlay, store string) {
+	inStores(t, func(t *testing.T, d *runner, store string) {
 		const machines, rows = 3, 4
 		d.must("init", "--store", store, "0")
 		for m := range machines {
@@ -129,7 +129,7 @@ func TestMachinesCommitTogether(t *testing.T) {
 		}
 		var working sync.WaitGroup
 		for m := range machines {
-			mine := &overlay{t: t, folder: d.folder, env: d.env}
+			mine := &runner{t: t, folder: d.folder, env: d.env}
 			working.Go(func() {
 				for row := range rows {
 					at := strconv.Itoa(m)
@@ -151,14 +151,14 @@ func TestMachinesCommitTogether(t *testing.T) {
 	})
 }
 
-// startDaemon serves a repository of a store from an empty root, and returns its address, and what ends the
-// daemon.
-func (d *overlay) startDaemon(root, store string) (address string, stop func()) {
+// startDaemon starts a daemon with an empty root that serves a repository in an object store. It returns the
+// repository's address and a function that stops the daemon.
+func (d *runner) startDaemon(root, store string) (address string, stop func()) {
 	t := d.t
 	t.Helper()
 	must.Do(t, os.Mkdir(filepath.Join(d.folder, root), 0o777))
 	ctx, cancel := context.WithCancel(t.Context())
-	serving, ended := &overlay{t: t, folder: d.folder, env: d.env}, make(chan int, 1)
+	serving, ended := &runner{t: t, folder: d.folder, env: d.env}, make(chan int, 1)
 	go func() {
 		ended <- serving.run(ctx, "daemon", "--root", root, "--store", store, "--listen", "127.0.0.1:0", "--ready-file", root+".json")
 	}()
@@ -178,10 +178,10 @@ func (d *overlay) startDaemon(root, store string) (address string, stop func()) 
 	}
 }
 
-// TestDaemonsOfStore has two daemons with empty roots serve one repository at the same time. Many push to
-// both.
+// TestDaemonsOfStore has two daemons with empty roots serve one repository at the same time, while several
+// clones push to them.
 func TestDaemonsOfStore(t *testing.T) {
-	inStores(t, func(t *testing.T, d *overlay, store string) {
+	inStores(t, func(t *testing.T, d *runner, store string) {
 		const clones, pushes = 4, 3
 		d.must("init", "--store", store, "here")
 		d.must("-C", "here", "put", "prices", "milk", "cents=99")
@@ -194,7 +194,7 @@ func TestDaemonsOfStore(t *testing.T) {
 		}
 		var pushing sync.WaitGroup
 		for n := range clones {
-			mine, clone := &overlay{t: t, folder: d.folder, env: d.env}, "clone"+strconv.Itoa(n)
+			mine, clone := &runner{t: t, folder: d.folder, env: d.env}, "clone"+strconv.Itoa(n)
 			d.must("clone", at[n%2], clone)
 			pushing.Go(func() {
 				for row := range pushes {
@@ -214,10 +214,10 @@ func TestDaemonsOfStore(t *testing.T) {
 	})
 }
 
-// TestDaemonsOfTwoStores has a repository go on in a second store. A daemon at either serves the same heads
-// and proofs, and takes pushes.
+// TestDaemonsOfTwoStores extends a repository into a second object store. A daemon at either store must serve
+// the same heads and proofs, and accept pushes.
 func TestDaemonsOfTwoStores(t *testing.T) {
-	inStores(t, func(t *testing.T, d *overlay, store string) {
+	inStores(t, func(t *testing.T, d *runner, store string) {
 		second := "s3://" + objectstore.Bucket + "/more/prices?endpoint=" + objectstore.New(t).URL
 		d.must("init", "--store", store, "here")
 		d.must("-C", "here", "put", "prices", "milk", "cents=99")
@@ -258,11 +258,12 @@ func TestDaemonsOfTwoStores(t *testing.T) {
 	})
 }
 
-// TestStoreErrors has servers that refuse, that do not keep their promises, and addresses that are none.
+// TestStoreErrors checks the errors for a store without conditional writes, for a missing bucket, and for
+// invalid addresses.
 func TestStoreErrors(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", objectstore.KeyID)
 	t.Setenv("AWS_SECRET_ACCESS_KEY", objectstore.Secret)
-	d, loose := newDesk(t), objectstore.New(t)
+	d, loose := newRunner(t), objectstore.New(t)
 	loose.Loose = true
 	for _, c := range []struct {
 		store string
@@ -289,9 +290,9 @@ func TestStoreErrors(t *testing.T) {
 	}
 }
 
-// TestUpgradeInStore has one machine upgrade a repository that another one has work pending in.
+// TestUpgradeInStore has one machine upgrade a repository in which another machine has uncommitted changes.
 func TestUpgradeInStore(t *testing.T) {
-	inStores(t, func(t *testing.T, d *overlay, store string) {
+	inStores(t, func(t *testing.T, d *runner, store string) {
 		d.env.Edition = new(uint64(1))
 		d.must("init", "--store", store, "one")
 		d.env.Edition = nil

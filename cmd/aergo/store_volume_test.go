@@ -16,7 +16,7 @@ import (
 )
 
 // writeFiles writes a large file and small ones.
-func (d *overlay) writeFiles(folder string) {
+func (d *runner) writeFiles(folder string) {
 	d.t.Helper()
 	must.Do(d.t, os.MkdirAll(filepath.Join(d.folder, folder), 0o777))
 	large := make([]byte, 3<<20)
@@ -27,8 +27,8 @@ func (d *overlay) writeFiles(folder string) {
 	}
 }
 
-// getsBack gets a folder, and compares it with the one that was put.
-func (d *overlay) getsBack(repository, folder string) {
+// wantFilesBack gets a stored folder from the repository, and compares it with the original.
+func (d *runner) wantFilesBack(repository, folder string) {
 	d.t.Helper()
 	to := filepath.Join(d.t.TempDir(), "back")
 	d.must("-C", repository, "file", "get", folder, "--to", to)
@@ -43,8 +43,8 @@ func (d *overlay) getsBack(repository, folder string) {
 	}
 }
 
-// says looks for a line with all of these in the list of volumes.
-func (d *overlay) says(repository string, words ...string) {
+// wantVolumeLine fails the test unless a line of "store volumes" contains all of words.
+func (d *runner) wantVolumeLine(repository string, words ...string) {
 	d.t.Helper()
 	out := d.must("-C", repository, "store", "volumes")
 	for line := range strings.Lines(out) {
@@ -59,26 +59,26 @@ func (d *overlay) says(repository string, words ...string) {
 	d.t.Errorf("no line has %q: %s", words, out)
 }
 
-// TestVolumesInStore has two repositories share a place in an object store: what their files hold is copied
-// there, read back when the own folder is lost, repaired, and moved.
+// TestVolumesInStore has two repositories share a volume in an object store. Their files' contents are copied
+// there, read back when the local volume is lost, repaired, and moved.
 func TestVolumesInStore(t *testing.T) {
-	inStores(t, func(t *testing.T, d *overlay, store string) {
+	inStores(t, func(t *testing.T, d *runner, store string) {
 		for _, name := range []string{"one", "two"} {
 			d.writeFiles("of-" + name)
 			d.must("init", name)
 			d.must("-C", name, "file", "put", filepath.Join(d.folder, "of-"+name), "--to", "of-"+name)
 			d.must("-C", name, "commit", "-m", "Files")
 			d.must("-C", name, "store", "add", store)
-			d.says(name, "s3://", "complete")
+			d.wantVolumeLine(name, "s3://", "complete")
 		}
 		if out := d.must("-C", "one", "status"); !strings.Contains(out, "File contents are stored in own, s3://") {
 			t.Errorf("status: %s", out)
 		}
 		contents := filepath.Join(d.folder, "one", ".aergo", "contents")
 		must.Do(t, os.Rename(contents, contents+".away"))
-		d.getsBack("one", "of-one")
+		d.wantFilesBack("one", "of-one")
 		d.must("-C", "one", "store", "repair")
-		d.says("one", "own", "complete")
+		d.wantVolumeLine("one", "own", "complete")
 		d.must("-C", "one", "store", "remove", "own")
 		must.Do(t, os.RemoveAll(contents))
 		d.writeFiles("more")
@@ -89,22 +89,22 @@ func TestVolumesInStore(t *testing.T) {
 		for _, each := range []string{"fsck", "gc"} {
 			d.must("-C", "one", each)
 		}
-		d.getsBack("one", "more")
+		d.wantFilesBack("one", "more")
 		if code := d.run(t.Context(), "-C", "one", "store", "remove", store); code != int(problem.ExitNo) {
 			t.Errorf("the last volume was removed: exit code %d", code)
 		}
 		d.must("-C", "one", "store", "add", "own")
 		d.must("-C", "one", "store", "remove", store)
-		d.getsBack("one", "more")
-		d.getsBack("two", "of-two")
-		holdsNoSecret(t, d.folder)
+		d.wantFilesBack("one", "more")
+		d.wantFilesBack("two", "of-two")
+		wantNoSecretKey(t, d.folder)
 	})
 }
 
-// TestSilentVolume has the object store of a volume not answer: files are read and stored without it, and it
-// gets them later.
+// TestSilentVolume checks that files can be stored and read while a volume's object store does not respond,
+// and that a repair copies them there later.
 func TestSilentVolume(t *testing.T) {
-	inStores(t, func(t *testing.T, d *overlay, store string) {
+	inStores(t, func(t *testing.T, d *runner, store string) {
 		path, url, _ := strings.Cut(store, "?endpoint=")
 		var silent atomic.Bool
 		p := objectstore.NewProxy(t, url, func(int, *http.Request) objectstore.Fault { return objectstore.Fault{Lost: silent.Load()} })
@@ -114,19 +114,19 @@ func TestSilentVolume(t *testing.T) {
 		silent.Store(true)
 		d.must("-C", "one", "file", "put", filepath.Join(d.folder, "files"), "--to", "files")
 		d.must("-C", "one", "commit", "-m", "Files")
-		d.getsBack("one", "files")
-		d.says("one", "s3://", "missing")
+		d.wantFilesBack("one", "files")
+		d.wantVolumeLine("one", "s3://", "missing")
 		silent.Store(false)
-		d.says("one", "s3://", "lacks")
+		d.wantVolumeLine("one", "s3://", "lacks")
 		d.must("-C", "one", "store", "repair")
-		d.says("one", "s3://", "complete")
+		d.wantVolumeLine("one", "s3://", "complete")
 	})
 }
 
-// TestValuesInStore has long values of tables lie in an object store: as a volume of a repository on this
-// machine, and as where the whole repository lies, which two machines use.
+// TestValuesInStore stores long values in an object store in two setups: as a volume of a local repository,
+// and as the location of a whole repository that two machines use.
 func TestValuesInStore(t *testing.T) {
-	inStores(t, func(t *testing.T, d *overlay, store string) {
+	inStores(t, func(t *testing.T, d *runner, store string) {
 		text := strings.Repeat("a long text, ", 20_000)
 		must.Do(t, os.WriteFile(filepath.Join(d.folder, "text"), []byte(text), 0o666))
 		has := func(repository string) {
@@ -160,14 +160,14 @@ func TestValuesInStore(t *testing.T) {
 		}
 		has("one")
 		has("here")
-		holdsNoSecret(t, d.folder)
+		wantNoSecretKey(t, d.folder)
 	})
 }
 
-// TestRowsNeedNoStore has long values lie in an object store, and works with the other ones: none of that
-// asks the store.
+// TestRowsNeedNoStore keeps long values in an object store, and checks that commands that use only other
+// values send it no requests.
 func TestRowsNeedNoStore(t *testing.T) {
-	inStores(t, func(t *testing.T, d *overlay, store string) {
+	inStores(t, func(t *testing.T, d *runner, store string) {
 		path, url, _ := strings.Cut(store, "?endpoint=")
 		var asked atomic.Int64
 		p := objectstore.NewProxy(t, url, func(int, *http.Request) objectstore.Fault { asked.Add(1); return objectstore.Fault{} })

@@ -12,12 +12,12 @@ import (
 	"aergo/cmd/aergo/ui"
 )
 
-// TestOutputFitsATerminal shows long and wide values on 80 columns, with colours and in the order of the
-// columns.
+// TestOutputFitsATerminal checks that output with long values and wide characters fits 80 columns, has
+// colours, and lists fields in the order of the table's columns.
 func TestOutputFitsATerminal(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("a long 説明 ", 12)
-	d := newDesk(t)
+	d := newRunner(t)
 	d.must("init")
 	d.must("schema", "stock", "id=text", "name=text", "price=integer", "about=text", "--key", "id")
 	d.must("put", "stock", "pen", "name=Blue pen", "price=12", "about=short")
@@ -60,7 +60,7 @@ func TestSlowCommandsShowTheTimeLeft(t *testing.T) {
 	for id := range 5000 {
 		rows = fmt.Appendf(rows, "%d,1\n", id)
 	}
-	d := newDesk(t)
+	d := newRunner(t)
 	d.must("init")
 	d.streams.In = strings.NewReader(string(rows))
 	d.must("import", "-", "--table", "t", "--key", "id")

@@ -13,9 +13,9 @@ import (
 	"aergo/internal/test/must"
 )
 
-// pruneTestLog shortens the list of files that the tests have looked at, by which go test decides whether a
-// cached result still holds. Stories look at temporary files some 400,000 times. go test ignores those, which
-// are outside the module, but takes seconds to find that out, after each run and at each use of the cache.
+// pruneTestLog shortens the log of the files that the tests have accessed, by which go test decides whether a
+// cached result is valid. Stories access temporary files about 400,000 times. go test ignores files outside
+// the module, but takes seconds to filter them out, after each run and at each use of the cache.
 func pruneTestLog() {
 	file := flag.Lookup("test.testlogfile")
 	if file == nil || file.Value.String() == "" {
@@ -30,7 +30,8 @@ func pruneTestLog() {
 	}
 }
 
-// withoutRemoved drops the lines about folders in temp that are gone. The module may lie in temp as well.
+// withoutRemoved drops the lines about folders in temp that have been removed. It keeps the other lines
+// because the module itself may be in temp.
 func withoutRemoved(testLog, temp string) string {
 	const separator = string(filepath.Separator)
 	prefix := filepath.Clean(temp) + separator

@@ -13,15 +13,15 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// cmdVisit opens an address in the story's browser, which keeps its cookies, and prints the page. Fields make
-// a form of it, which goes where the page before was: visit ADDRESS [FIELD=VALUE... | JSON]
+// cmdVisit requests an address with the story's HTTP client, which keeps cookies, and prints the response.
+// With fields or JSON it sends a same-origin POST request: visit ADDRESS [FIELD=VALUE... | JSON]
 func cmdVisit(ts *testscript.TestScript, neg bool, args []string) {
 	if len(args) == 0 {
 		ts.Fatalf("usage: visit ADDRESS [FIELD=VALUE...]")
 	}
 	browser := &storyOf(ts).browser
 	if browser.Jar == nil {
-		browser.Jar, _ = cookiejar.New(nil) // it fails for no options
+		browser.Jar, _ = cookiejar.New(nil) // never fails with nil options
 	}
 	method, form := http.MethodGet, url.Values{}
 	for _, field := range args[1:] {
@@ -47,8 +47,8 @@ func cmdVisit(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// cmdAwaitPage fetches a page again until it matches, for what a daemon does in its own time: await-page
-// ADDRESS REGEXP
+// cmdAwaitPage refetches a page until it matches, to wait for a daemon's background work: await-page ADDRESS
+// REGEXP
 func cmdAwaitPage(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 {
 		ts.Fatalf("usage: await-page ADDRESS REGEXP")

@@ -21,13 +21,13 @@ import (
 
 // onTerminal runs aergo in a process on a pseudo-terminal that answers no query. Once the screen shows the
 // text cue, it types keys. It returns all output, and the exit code.
-func (d *overlay) onTerminal(size pty.Winsize, cue, keys string, args ...string) (output string, code int) {
+func (d *runner) onTerminal(size pty.Winsize, cue, keys string, args ...string) (output string, code int) {
 	d.t.Helper()
 	return d.onTerminalAfter(size, cue, func() string { return keys }, args...)
 }
 
 // onTerminalAfter is like onTerminal, but calls keys once the cue is shown.
-func (d *overlay) onTerminalAfter(size pty.Winsize, cue string, keys func() string, args ...string) (output string, code int) {
+func (d *runner) onTerminalAfter(size pty.Winsize, cue string, keys func() string, args ...string) (output string, code int) {
 	d.t.Helper()
 	ctx, cancel := context.WithTimeout(d.t.Context(), time.Minute)
 	defer cancel()
@@ -47,16 +47,16 @@ func (d *overlay) onTerminalAfter(size pty.Winsize, cue string, keys func() stri
 	}
 	_, err = terminal.WriteString(keys())
 	must.Do(d.t, err)
-	_, _ = io.Copy(&screen, terminal) // it ends with an error when the process has closed its side
+	_, _ = io.Copy(&screen, terminal) // fails when the process closes its side
 	_ = cmd.Wait()
 	return screen.String(), cmd.ProcessState.ExitCode()
 }
 
-// deskWithConflicts returns a repository with these conflicts, in the order of the list: a transaction that
-// waits for a/1, a row that is deleted here with an open cell in it, and three cells, the first with three
-// values.
-func deskWithConflicts(t *testing.T) *overlay {
-	d := newDesk(t)
+// newRunnerWithConflicts returns a repository with these conflicts, in the order in which they are listed: a
+// transaction that waits for a/1, a row that this branch has deleted and that has a conflicting cell, and
+// three cells, the first with three values.
+func newRunnerWithConflicts(t *testing.T) *runner {
+	d := newRunner(t)
 	const transfer = `{"tx":[{"op":"put","table":"a","key":"1","fields":{"n":5}},{"op":"put","table":"a","key":"2","fields":{"n":5}}]}`
 	must.Do(t, os.WriteFile(filepath.Join(d.folder, "transfer"), []byte(transfer), 0o644))
 	for line := range strings.SplitSeq(`init; put a 1 n=10; put a 2 n=0; put t gone n=1; put t x n=1; put t y n=1; put t z n=1; commit -m base;
@@ -68,7 +68,7 @@ func deskWithConflicts(t *testing.T) *overlay {
 	return d
 }
 
-func (d *overlay) wantValues(want map[string]string) {
+func (d *runner) wantValues(want map[string]string) {
 	d.t.Helper()
 	for row, n := range want {
 		if got := strings.TrimSpace(d.must(append(strings.Fields("get "+row), "n")...)); got != n {
@@ -88,11 +88,11 @@ func wantShown(t *testing.T, output string, texts ...string) {
 
 func TestResolveWalksThroughTheConflicts(t *testing.T) {
 	t.Parallel()
-	d := deskWithConflicts(t)
+	d := newRunnerWithConflicts(t)
 	before := d.must("conflicts")
 
-	// The transaction is done; the row stays deleted, which closes its cell; x takes the last value of the
-	// list by the arrows; y gets a new value; z is skipped.
+	// The keys apply the waiting transaction, keep the row deleted (which also resolves its cell), choose the
+	// last value for x with the arrow keys, type a new value for y, and skip z.
 	const up = "\x1b[A"
 	output, code := d.onTerminal(pty.Winsize{Cols: 100, Rows: 30}, "q: quit", "to"+up+up+"\re19\x7f8\rs", "resolve")
 	if code != 0 {
@@ -115,8 +115,8 @@ func TestResolveWalksThroughTheConflicts(t *testing.T) {
 
 func TestAnInterruptedWalkKeepsItsDecisions(t *testing.T) {
 	t.Parallel()
-	d := deskWithConflicts(t)
-	// The terminal does not know its size. Keeping the row leaves its cell open, for the next question.
+	d := newRunnerWithConflicts(t)
+	// The terminal reports no size. Keeping the row leaves its cell in conflict, which is the next question.
 	output, code := d.onTerminal(pty.Winsize{}, "q: quit", "ote7\r\x03", "resolve")
 	if code != 130 {
 		t.Errorf("exit code %d:\n%s", code, output)
@@ -127,7 +127,7 @@ func TestAnInterruptedWalkKeepsItsDecisions(t *testing.T) {
 
 func TestTheWalkTakesNoValueThatItHasNotShown(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newRunner(t)
 	run := func(lines string) {
 		for line := range strings.SplitSeq(lines, ";") {
 			d.must(strings.Fields(line)...)
@@ -146,7 +146,7 @@ func TestTheWalkTakesNoValueThatItHasNotShown(t *testing.T) {
 
 func TestTheWalkDecidesRowsApartFromTheirCells(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newRunner(t)
 	for line := range strings.SplitSeq(`init; put t 1 n=1; commit -m base; branch deletes; checkout -b side; put t 1 n=2; put u 7 n=2;
 		commit -m side; checkout deletes; del t 1; commit -m deletes; checkout master; put t 1 n=3; put u 7 n=3; commit -m master;
 		merge side; merge deletes`, ";") {
@@ -167,7 +167,7 @@ func TestTheWalkDecidesRowsApartFromTheirCells(t *testing.T) {
 
 func TestTheWalkPutsSchemaConflictsIntoWords(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newRunner(t)
 	for line := range strings.SplitSeq(`init; schema t id=text qty=integer --key id; put t a qty=1; commit -m base; checkout -b side;
 		schema t --rename qty=amount; commit -m side; checkout master; schema t --rename qty=count; commit -m master; merge side`, ";") {
 		d.must(strings.Fields(line)...)
@@ -185,7 +185,7 @@ func TestTheWalkPutsSchemaConflictsIntoWords(t *testing.T) {
 
 func TestOtherCommandsLeaveTheTerminalAlone(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newRunner(t)
 	d.must("init")
 	for args, cue := range map[string]string{"status": "master", "resolve": "no conflicts"} {
 		output, code := d.onTerminal(pty.Winsize{Cols: 100, Rows: 30}, cue, "", args)

@@ -17,8 +17,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestWitnessExamples runs those of docs/operating/linked-ledgers.md, beside a node of Bitcoin whose third
-// block of nine has a payment.
+// TestWitnessExamples runs the database and Bitcoin examples of docs/operating/linked-ledgers.md. Its Bitcoin
+// node has nine blocks, the third with a payment.
 func TestWitnessExamples(t *testing.T) {
 	runTour(t, "docs/operating/linked-ledgers.md#Databases and Bitcoin", 20, func(r *tour) {
 		node := miner.New()
@@ -35,8 +35,8 @@ func TestWitnessExamples(t *testing.T) {
 	})
 }
 
-// TestEthereumExamples runs those of docs/operating/linked-ledgers.md, beside a chain whose first block of
-// three creates a token.
+// TestEthereumExamples runs the Ethereum examples of docs/operating/linked-ledgers.md. Its chain has three
+// blocks, the first of which creates a token.
 func TestEthereumExamples(t *testing.T) {
 	runTour(t, "docs/operating/linked-ledgers.md#Ethereum", 3, func(r *tour) {
 		chain := ethchain.New(t, time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC), "")
@@ -46,7 +46,7 @@ func TestEthereumExamples(t *testing.T) {
 	})
 }
 
-// sqliteShell stands in for sqlite3 FILE SQL, which not every machine has.
+// sqliteShell emulates the command "sqlite3 FILE SQL", which not every machine has.
 func sqliteShell(path, statement string) {
 	check := func(err error) {
 		if err != nil {

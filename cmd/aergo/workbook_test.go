@@ -9,11 +9,10 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestWorkbookKeepsItsFormulas works with a file that LibreOffice has saved: testdata/office/calc.py has made
-// it.
+// TestWorkbookKeepsItsFormulas uses a workbook that testdata/office/calc.py has created in LibreOffice.
 func TestWorkbookKeepsItsFormulas(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t)
+	d := newRunner(t)
 	says := func(want string, args ...string) {
 		t.Helper()
 		if got := d.must(args...) + d.err.String(); !strings.Contains(got, want) {

@@ -10,14 +10,16 @@ import (
 	"aergo/internal/hint"
 )
 
-// ErrMayNotAct says that an identity is unknown, is not valid now, or is a server, and so brings nothing in.
+// ErrMayNotAct reports that an identity may not make changes, because it is unknown, is not currently valid,
+// or is a server.
 var ErrMayNotAct = hint.With(errors.New("this identity may not make changes"),
 	"aergo directory show lists the identities; choose another with AERGO_IDENTITY, or ask an administrator for access")
 
-// MayAct returns nil if the holder of a key may bring something in at all: transactions, branches or tags.
-// Its permissions say on which branches. As long as the Directory knows nobody, its owner decides alone, by
-// signing. A server may not act, except in a network, where a node and its operator share one key. now is the
-// time in milliseconds since 1970, and is asked for only where it matters.
+// MayAct returns nil if the holder of a key may submit changes at all: transactions, branches or tags. The
+// key's permissions determine separately which branches it may change. While the Directory has no identities,
+// any key passes, and the owner controls the changes only by choosing which blocks to sign. A server may not
+// act, except in a network, where a node and its operator share one key. now returns the time in milliseconds
+// since 1970, and is called only if the identity's validity is limited.
 func (d *Directory) MayAct(k Key, name string, now func() uint64) error {
 	if k == d.Owner.Key || len(d.identities) == 0 {
 		return nil
@@ -26,7 +28,7 @@ func (d *Directory) MayAct(k Key, name string, now func() uint64) error {
 	i := d.identities[record.Identity]
 	isCurrent := known && i != nil && record.State == Current
 	if isServer := isCurrent && i.Kind == Server; record.State != Revoked && !isServer && d.anyoneWrites() {
-		return nil // which takes no identity
+		return nil // a grant to anyone needs no identity
 	}
 	if !known {
 		return hint.With(fmt.Errorf("%s: %w: its key %x is not in the Directory", name, ErrMayNotAct, k[:4]),
@@ -62,36 +64,37 @@ func (v *View) anyoneWrites() bool {
 	return slices.ContainsFunc(v.grants, func(g Grant) bool { return g.Subject == Anyone && g.May >= Write })
 }
 
-// SharedAddress returns an address that two servers have, and their names; false if there is none.
+// SharedAddress returns an address that two servers both use, and their names. It returns false if there is
+// none.
 func (v *View) SharedAddress() (address string, names [2]string, shared bool) {
-	of := map[string]string{}
+	owners := map[string]string{}
 	for _, i := range v.Identities() {
 		if i.Kind != Server || i.Key == (Key{}) {
 			continue
 		}
 		for _, at := range i.Addresses {
-			if first, taken := of[at]; taken {
+			if first, taken := owners[at]; taken {
 				return at, [2]string{first, i.Name}, true
 			}
-			of[at] = i.Name
+			owners[at] = i.Name
 		}
 	}
 	return "", names, false
 }
 
-// ServerAt returns the server that an address such as aergo://PEER@HOST:PORT/REPOSITORY leads to, and nil if
-// there is none. Either the peer or its place may be missing.
+// ServerAt returns the server that an address such as aergo://PEER@HOST:PORT/REPOSITORY refers to, or nil if
+// there is none. Either the PEER or the HOST:PORT part may be missing.
 func (v *View) ServerAt(address string) *Identity {
-	parts := func(address string) (peerOrPlace, place string) {
+	split := func(address string) (peerOrPlace, place string) {
 		authority, _, _ := strings.Cut(strings.TrimPrefix(address, "aergo://"), "/")
 		peerOrPlace, place, _ = strings.Cut(authority, "@")
 		return peerOrPlace, place
 	}
 
-	wanted, _ := parts(address)
+	wanted, _ := split(address)
 	for _, i := range v.Identities() {
 		for _, at := range i.Addresses {
-			if peer, place := parts(at); i.Kind == Server && wanted != "" && (wanted == peer || wanted == place) {
+			if peer, place := split(at); i.Kind == Server && wanted != "" && (wanted == peer || wanted == place) {
 				return i
 			}
 		}
@@ -99,7 +102,7 @@ func (v *View) ServerAt(address string) *Identity {
 	return nil
 }
 
-// checkAddressesFree fails if another server has one of the addresses of a server.
+// checkAddressesFree returns an error if i is a server and another server already uses one of its addresses.
 func (a *specBuilder) checkAddressesFree(i Identity) error {
 	if i.Kind != Server {
 		return nil

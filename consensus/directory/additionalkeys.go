@@ -10,17 +10,17 @@ import (
 	"aergo/table/value"
 )
 
-// From edition 2 on a client may have further keys beside the one in its row: one that a host keeps, and one
-// for each machine. All stand for the same person, so people are counted by name.
+// From edition 2 on a client may have additional keys besides the key in its row: a key that a host stores,
+// and a key for each machine. All belong to the same person, so people are counted by name.
 
-// KeyOf is a key of an identity.
+// KeyOf pairs a key with the name of its identity.
 type KeyOf struct {
 	Name string
 	Key  Key
 }
 
-// IsKept reports whether a host keeps a key, by the nearest Directory that knows it: this one, or one
-// upstream.
+// IsKept reports whether a host stores the private key of k. It asks the nearest Directory that knows the
+// key, starting with d and continuing upstream.
 func (d *Directory) IsKept(k Key) bool {
 	for at := d; at != nil; at = at.Source() {
 		if r := at.keys[k]; r != nil {
@@ -30,13 +30,13 @@ func (d *Directory) IsKept(k Key) bool {
 	return false
 }
 
-// isAdditionalKey reports whether a key is valid in addition to the first key of its identity.
+// isAdditionalKey reports whether r is a current key other than the primary key of its identity.
 func (v *View) isAdditionalKey(r *KeyRecord) bool {
 	i := v.identities[r.Identity]
 	return r.State == Current && i != nil && i.Key != r.Key
 }
 
-// currentKeys returns the keys of an identity that count, the oldest first.
+// currentKeys returns the current keys of an identity, oldest first.
 func (v *View) currentKeys(name string) []KeyRecord {
 	return slices.DeleteFunc(v.Keys(name), func(r KeyRecord) bool { return r.State != Current })
 }
@@ -72,7 +72,8 @@ func (a *specBuilder) detach(k KeyOf) ([]table.Spec, error) {
 		return specs, nil
 	}
 
-	// The newest of the others becomes the first.
+	// The key being revoked is the identity's primary key, so the newest of its other keys becomes the
+	// primary key.
 	others := slices.DeleteFunc(a.currentKeys(k.Name), func(r KeyRecord) bool { return r.Key == k.Key })
 	if len(others) == 0 {
 		return nil, hint.With(fmt.Errorf("key %x: %w: it is the only key of %s", k.Key[:4], ErrBadChange, k.Name),

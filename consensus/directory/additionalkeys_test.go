@@ -8,13 +8,13 @@ import (
 	"aergo/repo/editions"
 )
 
-func kept(r KeyRecord) KeyRecord {
+func keptByHost(r KeyRecord) KeyRecord {
 	r.Kept = true
 	return r
 }
 
 func TestFurtherKeysStandForThePerson(t *testing.T) {
-	d := foundedBy(1, "ada", nil, held(2, "ben", Current), kept(held(3, "ben", Current)), held(4, "ben", Revoked))
+	d := foundedBy(1, "ada", nil, keyRecord(2, "ben", Current), keptByHost(keyRecord(3, "ben", Current)), keyRecord(4, "ben", Revoked))
 	d.grants = []Grant{{"ben", "*", Write}}
 	must.Do(t, d.check())
 
@@ -30,11 +30,11 @@ func TestFurtherKeysStandForThePerson(t *testing.T) {
 }
 
 func TestFurtherAndKeptKeysNeedTheirEdition(t *testing.T) {
-	ben := held(2, "ben", Current)
+	ben := keyRecord(2, "ben", Current)
 	d := foundedBy(1, "ada", nil, ben)
 	for name, after := range map[string]*View{
-		"a further one": viewOf(held(3, "ben", Current), ben), "another first one": viewOf(ben, held(3, "ben", Current)),
-		"a kept one": viewOf(ben, kept(held(3, "cyd", Current))),
+		"a further one": viewOf(keyRecord(3, "ben", Current), ben), "another first one": viewOf(ben, keyRecord(3, "ben", Current)),
+		"a kept one": viewOf(ben, keptByHost(keyRecord(3, "cyd", Current))),
 	} {
 		if err := d.CheckEdition(editions.Edition2, after); err != nil {
 			t.Errorf("%s: %v", name, err)
@@ -46,24 +46,24 @@ func TestFurtherAndKeptKeysNeedTheirEdition(t *testing.T) {
 }
 
 func TestWhoHasOneKey(t *testing.T) {
-	server := viewOf(held(2, "hal", Current), held(3, "hal", Current))
+	server := viewOf(keyRecord(2, "hal", Current), keyRecord(3, "hal", Current))
 	server.identities["hal"].Kind = Server
 	if server.check() == nil {
 		t.Error("a server has two keys")
 	}
-	if err := viewOf(held(1, "ada", Current), held(3, "ada", Current)).checkOwner(keyOf(1)); !errors.Is(err, ErrInvalid) {
+	if err := viewOf(keyRecord(1, "ada", Current), keyRecord(3, "ada", Current)).checkOwner(keyOf(1)); !errors.Is(err, ErrInvalid) {
 		t.Errorf("the owner has two keys: error is %v", err)
 	}
 
-	revoked := held(2, "ben", Revoked)
+	revoked := keyRecord(2, "ben", Revoked)
 	revoked.Changed = 2
-	if err := Check(keyOf(1), viewOf(kept(held(2, "ben", Current))), viewOf(revoked), 2); !errors.Is(err, ErrInvalid) {
+	if err := Check(keyOf(1), viewOf(keptByHost(keyRecord(2, "ben", Current))), viewOf(revoked), 2); !errors.Is(err, ErrInvalid) {
 		t.Errorf("a kept key hides that it was: error is %v", err)
 	}
 }
 
 func TestChangesOfFurtherKeysThatMakeNoSense(t *testing.T) {
-	d := foundedBy(1, "ada", nil, held(2, "ben", Current), held(3, "gone", Revoked))
+	d := foundedBy(1, "ada", nil, keyRecord(2, "ben", Current), keyRecord(3, "gone", Revoked))
 	for name, c := range map[string]Change{
 		"for the owner":    {Attach: &KeyOf{"ada", keyOf(9)}},
 		"for nobody":       {Attach: &KeyOf{"eve", keyOf(9)}},

@@ -12,16 +12,16 @@ import (
 
 // Ballot is the vote of a delegate on an amendment.
 type Ballot struct {
-	Name   string // of the identity
-	Number uint64 // of the amendment
+	Name   string // name of the voting identity
+	Number uint64 // number of the amendment
 	Yes    bool
 }
 
-// listAmendments is the hint for a wrong number of an amendment.
+// listAmendments is the hint for an unknown amendment number.
 const listAmendments = "run aergo network changes to list the proposed changes"
 
-// propose makes an amendment of By, Settings, At, Until and Voters, who default to those of the Directory. A
-// delegate who proposes votes for it.
+// propose returns the operations that propose an amendment. It uses p's By, Settings, At, Until and Voters;
+// Voters defaults to the Directory's. A proposer who is a voter also votes for the amendment.
 func (a *specBuilder) propose(p Amendment) ([]table.Spec, error) {
 	if err := a.checkMember(p.By); err != nil {
 		return nil, err
@@ -111,8 +111,8 @@ func ballotSpec(b Ballot) table.Spec {
 	return numberedSpec(TableBallots, b.Name, b.Number, value.Field{Name: fieldYes, Enc: value.AppendBool(nil, b.Yes)})
 }
 
-// numberedSpec returns the operation that replaces a row about an amendment. An empty name is no part of the
-// key.
+// numberedSpec returns the operation that replaces a row keyed by a name and an amendment number. If name is
+// empty, the key is only the number.
 func numberedSpec(tableName, name string, number uint64, fields ...value.Field) table.Spec {
 	key := []rowkey.Component{rowkey.Text(name), rowkey.Int(int64(number))}
 	if name == "" {
@@ -121,14 +121,14 @@ func numberedSpec(tableName, name string, number uint64, fields ...value.Field) 
 	return table.Spec{Code: table.Replace, Table: tableName, Key: key, Fields: fields}
 }
 
-// MayEnact reports whether a batch with the names of tables and fields in the dictionary of a chunk may enact
-// an amendment.
+// MayEnact reports whether a batch of transactions might put an amendment in force, which requires writing
+// the table of enactments. names lists the table and field names that one chunk of the batch uses.
 func MayEnact(names []string) bool { return slices.Contains(names, tableEnactments) }
 
-// WritesOwn returns the test for the rows that the holder of a key may write at a time without being an
-// administrator, by their keys in the state; nil if there are none. Every identity that may read has rows of
-// its own. Candidates also have those that enact an amendment, since the delegate that has the turn does
-// that.
+// WritesOwn returns a predicate on state keys that reports which rows the holder of k may write at the given
+// time without being an administrator. It returns nil if there are no such rows. Every identity that may read
+// has rows of its own. Candidates may also write the rows that enact an amendment, since that is done by the
+// delegate whose turn it is.
 func (d *Directory) WritesOwn(k Key, atMillis uint64) func(stateKey []byte) bool {
 	who := d.Holder(k, atMillis)
 	if d.network == nil || who == nil {
@@ -146,8 +146,8 @@ func isEnactmentRow(stateKey []byte) bool {
 	return table == tableEnactments || table == tableSettings && isAmendable(first)
 }
 
-// parseRowKey returns the table of a row, and the first part of its key if that is a text. Both are empty for
-// what is no row.
+// parseRowKey returns the table of a state key, and the first component of the row's key if that is a text.
+// Both are empty if stateKey is not the key of a row.
 func parseRowKey(stateKey []byte) (table, first string) {
 	kind, name, tuple, err := rowkey.Split(stateKey)
 	if err != nil || kind != rowkey.KindRow {

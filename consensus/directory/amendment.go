@@ -28,31 +28,31 @@ const (
 // Bounds of amendments.
 const (
 	maxAmendments = 1 << 12
-	maxSettings   = 32 // of one amendment
+	maxSettings   = 32 // settings in one amendment
 )
 
 // Amendment is a proposal to change the settings of a network, with the votes on it.
 type Amendment struct {
-	Number   uint64    // from 1, in the order of their proposal
-	By       string    // identity that has proposed it
-	Settings []Setting // by name
-	At       uint64    // it waits until the default branch has this height
-	Until    uint64    // last time at which a voter can agree, in milliseconds since 1970
-	Voters   []string  // the delegates when it was proposed, by name
-	Yes, No  []string  // by name
-	Enacted  uint64    // height of the Directory block that has put it in force; 0 for none
+	Number   uint64    // counted from 1, in order of proposal
+	By       string    // name of the proposer
+	Settings []Setting // the new settings, sorted by name
+	At       uint64    // height that the default branch must reach before enactment
+	Until    uint64    // deadline for yes votes, in milliseconds since 1970
+	Voters   []string  // sorted names of the delegates at the time of the proposal
+	Yes, No  []string  // sorted names of the voters for and against
+	Enacted  uint64    // height of the Directory block that enacted the amendment, or 0
 }
 
-// Stage is how far an amendment has come.
+// Stage is the status of an amendment.
 type Stage string
 
 // The stages of an amendment.
 const (
-	Open     Stage = "open"     // it lacks votes, and can still get them
-	Adopted  Stage = "adopted"  // it has the votes, and is not in force yet
-	Enacted  Stage = "enacted"  // it has changed the settings
-	Rejected Stage = "rejected" // too many have voted against it
-	Expired  Stage = "expired"  // its time is over, and it lacks votes
+	Open     Stage = "open"     // lacks votes, and can still get them
+	Adopted  Stage = "adopted"  // has enough votes, but is not in force yet
+	Enacted  Stage = "enacted"  // has changed the settings
+	Rejected Stage = "rejected" // has too many votes against it
+	Expired  Stage = "expired"  // lacks votes, and its deadline has passed
 )
 
 // Needs returns the number of votes that adopt the amendment: more than two thirds.
@@ -73,18 +73,17 @@ func (a *Amendment) Stage(atMillis uint64) Stage {
 	return Open
 }
 
-// Amendments returns all amendments by number. The caller must not change them.
+// Amendments returns all amendments, sorted by number. The caller must not modify them.
 func (v *View) Amendments() []Amendment { return v.amendments }
 
 // amendmentRows gathers the rows of amendments until all are read.
 type amendmentRows struct {
 	proposed map[uint64]*Amendment
-	ballots  []Ballot // by name
+	ballots  []Ballot // sorted by name
 	enacted  map[uint64]uint64
 }
 
-// numberedKey returns the parts of a key that is a name, if the table has one, and the number of an
-// amendment.
+// numberedKey parses a row key that consists of an amendment number, preceded by a name if named is set.
 func numberedKey(comps []rowkey.Component, named bool) (name string, number uint64, err error) {
 	if named && len(comps) == 2 {
 		name, _ = comps[0].Text()
@@ -151,7 +150,7 @@ func parseSettings(texts []string) ([]Setting, error) {
 	return all, nil
 }
 
-// readAmendments puts the rows of amendments together. The network has been read.
+// readAmendments assembles v.amendments from the collected rows. It must be called after readNetwork.
 func (v *View) readAmendments() error {
 	rows := v.amendmentRows
 	v.amendmentRows = amendmentRows{}
@@ -187,8 +186,9 @@ func (v *View) readAmendments() error {
 	return nil
 }
 
-// CheckAmendments is the part of the system contract about amendments: it returns an error if the next block,
-// which is of an edition and a time and has passed Check, may not lead to a view. The error wraps ErrInvalid.
+// CheckAmendments is the part of the system contract that concerns amendments. It returns an error if the
+// next block, with the given edition and time, may not change d to after. The block must have passed Check.
+// The error wraps ErrInvalid.
 func (d *Directory) CheckAmendments(edition, timeMillis uint64, after *View) error {
 	if err := d.checkAmendments(edition, timeMillis, after); err != nil {
 		return fmt.Errorf("%w: %w", ErrInvalid, err)
@@ -200,7 +200,7 @@ func (d *Directory) checkAmendments(edition, timeMillis uint64, after *View) err
 	switch n := after.network; {
 	case n == nil:
 		return nil
-	case !editions.Of(edition).Amendments && (len(after.amendments) > 0 || !n.isOfFirstEditions()):
+	case !editions.Of(edition).Amendments && (len(after.amendments) > 0 || !n.fitsEdition1()):
 		return fmt.Errorf("a block of edition %d has an amendment, or the engine %s", edition, n.EngineName())
 	case d.network == nil && (len(after.amendments) > 0 || n.Governor != "" && !editions.Of(edition).FoundingFiles):
 		return fmt.Errorf("a new network cannot have amendments, or a governor before edition 3")
@@ -212,55 +212,57 @@ func (d *Directory) checkAmendments(edition, timeMillis uint64, after *View) err
 
 	enacts := false
 	for i := range after.amendments {
-		now := &after.amendments[i]
-		old, err := d.proposalOf(now, edition, timeMillis)
+		updated := &after.amendments[i]
+		old, err := d.proposalOf(updated, edition, timeMillis)
 		if err == nil {
-			err = checkBallots(old, now, timeMillis)
+			err = checkBallots(old, updated, timeMillis)
 		}
-		if err == nil && now.Enacted != old.Enacted {
-			if err = d.checkEnactment(old, now, edition, after); enacts {
+		if err == nil && updated.Enacted != old.Enacted {
+			if err = d.checkEnactment(old, updated, edition, after); enacts {
 				err = fmt.Errorf("the block also enacts another amendment")
 			}
 			enacts = true
 		}
 		if err != nil {
-			return fmt.Errorf("amendment %d: %w", now.Number, err)
+			return fmt.Errorf("amendment %d: %w", updated.Number, err)
 		}
 	}
 	return nil
 }
 
-// proposalOf returns an amendment as it was before the block. A new one is without votes there.
-func (d *Directory) proposalOf(now *Amendment, edition, timeMillis uint64) (*Amendment, error) {
-	if now.Number <= uint64(len(d.amendments)) {
-		old := &d.amendments[now.Number-1]
-		if old.By != now.By || old.At != now.At || old.Until != now.Until ||
-			!slices.Equal(old.Settings, now.Settings) || !slices.Equal(old.Voters, now.Voters) {
+// proposalOf returns the version of an amendment before the block. For a new amendment it validates the
+// proposal, and returns a version without votes.
+func (d *Directory) proposalOf(updated *Amendment, edition, timeMillis uint64) (*Amendment, error) {
+	if updated.Number <= uint64(len(d.amendments)) {
+		old := &d.amendments[updated.Number-1]
+		if old.By != updated.By || old.At != updated.At || old.Until != updated.Until ||
+			!slices.Equal(old.Settings, updated.Settings) || !slices.Equal(old.Voters, updated.Voters) {
 			return nil, fmt.Errorf("it cannot be edited after it was proposed")
 		}
 		return old, nil
 	}
 
 	switch {
-	case !d.mayBeVoters(now.Voters, edition):
+	case !d.mayBeVoters(updated.Voters, edition):
 		return nil, fmt.Errorf("its voters are not the delegates")
-	case !d.mayPropose(now):
-		return nil, fmt.Errorf("%s is neither a delegate nor an administrator", now.By)
-	case now.Until < timeMillis:
+	case !d.mayPropose(updated):
+		return nil, fmt.Errorf("%s is neither a delegate nor an administrator", updated.By)
+	case updated.Until < timeMillis:
 		return nil, fmt.Errorf("its voting period has already ended")
 	}
-	return &Amendment{Voters: now.Voters, Until: now.Until}, nil
+	return &Amendment{Voters: updated.Voters, Until: updated.Until}, nil
 }
 
-// mayBeSeated reports whether a governor may have chosen the delegates. Only the nodes know who they are,
-// so the nodes check the voters, and not the Directory: see governance.CheckVoters.
-func (d *Directory) mayBeSeated(edition uint64) bool {
+// mayHaveGovernorSeats reports whether a governor contract may have chosen the delegates. In that case the
+// Directory does not know who the delegates are, so checking an amendment's voters is left to the nodes: see
+// governance.CheckVoters.
+func (d *Directory) mayHaveGovernorSeats(edition uint64) bool {
 	return editions.Of(edition).SeatedVoters && d.network != nil && (d.network.Governor != "" || d.network.Amended != 0)
 }
 
 // mayBeVoters reports whether a new amendment may have these voters.
 func (d *Directory) mayBeVoters(names []string, edition uint64) bool {
-	if !d.mayBeSeated(edition) {
+	if !d.mayHaveGovernorSeats(edition) {
 		return len(names) > 0 && slices.Equal(names, d.Voters())
 	}
 	for i, name := range names {
@@ -271,25 +273,25 @@ func (d *Directory) mayBeVoters(names []string, edition uint64) bool {
 	return len(names) > 0
 }
 
-// checkBallots checks the votes of one block. Until an amendment is in force a yes can become a no, and a no
-// stays: so what is rejected or has expired is never adopted.
-func checkBallots(old, now *Amendment, timeMillis uint64) error {
-	for _, name := range now.Voters {
-		was, is := old.ballotOf(name), now.ballotOf(name)
+// checkBallots validates the votes that one block casts on an amendment. Until the amendment is in force a
+// yes can become a no, but a no is final. So a rejected or expired amendment is never adopted.
+func checkBallots(old, updated *Amendment, timeMillis uint64) error {
+	for _, name := range updated.Voters {
+		oldVote, newVote := old.ballotOf(name), updated.ballotOf(name)
 		switch {
-		case was == is:
-		case old.Enacted != 0 || now.Enacted != 0:
+		case oldVote == newVote:
+		case old.Enacted != 0 || updated.Enacted != 0:
 			return fmt.Errorf("the vote of %s cannot change once it is in effect", name)
-		case is == "", was == "no":
-			return fmt.Errorf("%s has already voted %s", name, was)
-		case is == "yes" && timeMillis > now.Until:
+		case newVote == "", oldVote == "no":
+			return fmt.Errorf("%s has already voted %s", name, oldVote)
+		case newVote == "yes" && timeMillis > updated.Until:
 			return fmt.Errorf("%s approved it after the deadline", name)
 		}
 	}
 	return nil
 }
 
-// ballotOf returns "yes" or "no", and an empty string for whoever has not voted.
+// ballotOf returns the vote of the named voter: "yes", "no", or "" if they have not voted.
 func (a *Amendment) ballotOf(name string) string {
 	switch {
 	case slices.Contains(a.Yes, name):
@@ -300,10 +302,10 @@ func (a *Amendment) ballotOf(name string) string {
 	return ""
 }
 
-// checkEnactment checks that the settings become those of an adopted amendment. Whether it is due is not the
-// Directory's to say: see package governance.
-func (d *Directory) checkEnactment(old, now *Amendment, edition uint64, after *View) error {
-	if old.Stage(0) != Adopted || now.Enacted != d.Height+1 {
+// checkEnactment checks that the amendment was adopted, and that the new settings match it. It does not check
+// whether the amendment is due: see package governance.
+func (d *Directory) checkEnactment(old, updated *Amendment, edition uint64, after *View) error {
+	if old.Stage(0) != Adopted || updated.Enacted != d.Height+1 {
 		return fmt.Errorf("it is not adopted, or not enacted at the height of the block")
 	}
 
@@ -311,17 +313,17 @@ func (d *Directory) checkEnactment(old, now *Amendment, edition uint64, after *V
 	if err != nil {
 		return err
 	}
-	if want.Amended = now.Enacted; want != *after.network {
+	if want.Amended = updated.Enacted; want != *after.network {
 		return fmt.Errorf("the new settings do not match it")
 	}
-	if len(after.Ranking()) == 0 && !d.mayBeSeated(edition) {
+	if len(after.Ranking()) == 0 && !d.mayHaveGovernorSeats(edition) {
 		return fmt.Errorf("no candidate could be elected")
 	}
 	return nil
 }
 
-// MayAmend reports whether the holder of a key is an administrator or a candidate. Nobody else proposes
-// amendments or votes on them.
+// MayAmend reports whether the holder of a key is an administrator or a candidate. Only they can propose
+// amendments or vote on them.
 func (d *Directory) MayAmend(k Key) bool {
 	who, known := d.Record(k)
 	return known && (d.Administers(k) || d.candidates[who.Identity] != nil)

@@ -10,11 +10,11 @@ import (
 	"aergo/repo/editions"
 )
 
-// voting is a network whose delegates are ada and hal, at height 9, with an amendment that ada has proposed
-// until 5000.
-func voting(t *testing.T) *Directory {
+// withOpenAmendment returns the Directory, at height 9, of a network whose delegates are ada and hal. Ada has
+// proposed an amendment whose deadline is 5000.
+func withOpenAmendment(t *testing.T) *Directory {
 	t.Helper()
-	d := networked()
+	d := networkDirectory()
 	d.Height, d.candidates["hal"].Resigned = 9, false
 	must.Do(t, d.check())
 	d.amendments = []Amendment{
@@ -49,7 +49,7 @@ func TestAmendmentRules(t *testing.T) {
 	}
 
 	for _, test := range []struct {
-		name, says    string // says nothing if the block is valid
+		name, says    string // says is empty if the block is valid
 		at            uint64
 		before, after func(v *View)
 	}{
@@ -76,7 +76,7 @@ func TestAmendmentRules(t *testing.T) {
 		{"at another height", "height of the block", 1, adopt, func(v *View) { enact(v); v.amendments[0].Enacted = 9 }},
 		{"without a candidate", "no candidate could be elected", 1, adopt, func(v *View) { enact(v); v.votes = nil }},
 	} {
-		d := voting(t)
+		d := withOpenAmendment(t)
 		if test.before != nil {
 			test.before(&d.View)
 		}
@@ -92,7 +92,7 @@ func TestAmendmentRules(t *testing.T) {
 }
 
 func TestAmendmentsTakeAnEdition(t *testing.T) {
-	d := voting(t)
+	d := withOpenAmendment(t)
 	if err := d.CheckAmendments(1, 1, &d.View); !errors.Is(err, ErrInvalid) {
 		t.Errorf("a block of edition 1: %v", err)
 	}
@@ -104,7 +104,7 @@ func TestAmendmentsTakeAnEdition(t *testing.T) {
 }
 
 func TestAmendmentBounds(t *testing.T) {
-	d := voting(t)
+	d := withOpenAmendment(t)
 	propose := func(settings ...Setting) error {
 		_, err := d.Specs(Change{Propose: &Amendment{By: "ada", Settings: settings}})
 		return err
@@ -127,7 +127,7 @@ func TestAmendmentBounds(t *testing.T) {
 }
 
 func TestWith(t *testing.T) {
-	n := *voting(t).Network()
+	n := *withOpenAmendment(t).Network()
 	if same, err := n.With(n.Settings()...); err != nil || same != n {
 		t.Errorf("with its own settings: %+v, %v", same, err)
 	}
@@ -142,7 +142,8 @@ func TestWith(t *testing.T) {
 	}
 }
 
-// TestSeatedVoters has a governor, whose delegates the Directory does not know.
+// TestSeatedVoters checks the voters of an amendment in a network with a governor, where the Directory does
+// not know the delegates.
 func TestSeatedVoters(t *testing.T) {
 	for _, test := range []struct {
 		edition uint64
@@ -151,12 +152,12 @@ func TestSeatedVoters(t *testing.T) {
 	}{
 		{editions.Edition3, []string{"hal"}, true},
 		{editions.Edition2, []string{"hal"}, false},
-		{editions.Edition3, []string{"gus", "hal"}, false}, // gus is no candidate
+		{editions.Edition3, []string{"gus", "hal"}, false}, // gus is not a candidate
 		{editions.Edition3, []string{"hal", "ada"}, false},
 		{editions.Edition3, []string{"hal", "hal"}, false},
 		{editions.Edition3, nil, false},
 	} {
-		d := voting(t)
+		d := withOpenAmendment(t)
 		d.network.Governor = "council"
 		after := d.View
 		after.amendments = append(slices.Clone(d.amendments), Amendment{Number: 2, By: "ada", Until: 1, Voters: test.voters})
@@ -167,7 +168,7 @@ func TestSeatedVoters(t *testing.T) {
 }
 
 func TestServerAt(t *testing.T) {
-	d := networked()
+	d := networkDirectory()
 	d.identities["hal"].Addresses = []string{"aergo://PEER@hal.example:1/stock"}
 	for address, want := range map[string]bool{
 		"aergo://hal.example:1/stock": true, "aergo://PEER/stock": true, "aergo://PEER@10.0.0.1:1/stock": true,
@@ -180,7 +181,7 @@ func TestServerAt(t *testing.T) {
 }
 
 func TestMoreThan64SeatsNeedEdition3(t *testing.T) {
-	d, after := voting(t), voting(t)
+	d, after := withOpenAmendment(t), withOpenAmendment(t)
 	after.network.Seats = 65
 	wantRefusal(t, "block", d.CheckAmendments(2, 1, &after.View), ErrInvalid, "65 seats")
 	must.Do(t, d.CheckAmendments(3, 1, &after.View))

@@ -12,47 +12,48 @@ import (
 )
 
 var (
-	// ErrUnknown says that the Directory has no identity with a name.
+	// ErrUnknown reports that the Directory has no identity with the given name.
 	ErrUnknown = problem.New("directory.unknown", "identity not found")
-	// ErrKeyTaken says that a key belongs or belonged to another identity.
+	// ErrKeyTaken reports that a key belongs or belonged to another identity.
 	ErrKeyTaken = problem.New("directory.key-taken", "key is already registered")
-	// ErrBadChange says that a change is invalid.
+	// ErrBadChange reports that a change of the Directory is invalid.
 	ErrBadChange = problem.New("directory.bad-change", "invalid change")
-	// ErrNoNetwork says that the owner runs the repository alone, so that there are no stakes,
-	// elections and names.
+	// ErrNoNetwork reports that the owner runs the repository alone, so that there are no stakes, elections
+	// or registered names.
 	ErrNoNetwork = problem.New("directory.no-network", "this repository is not run by a network")
-	// ErrNameTaken says that a name is another person's, or that an identity uses it for another repository.
+	// ErrNameTaken reports that an identity's name belongs to another person, or that an identity has already
+	// registered a repository name for another repository.
 	ErrNameTaken = problem.New("directory.name-taken", "name is already taken")
 )
 
-// Change is one change of a Directory. Exactly one field is set, Kept aside.
+// Change is one change of a Directory. Exactly one field is set, apart from Kept.
 type Change struct {
-	Add    *Identity // new identity, or new roles, addresses and validity of a known one
-	Grant  *Grant    // with None to revoke a grant
-	Revoke string    // name of the identity whose key is revoked; Rotate can give it another one
+	Add    *Identity // adds an identity, or updates its roles, addresses and validity
+	Grant  *Grant    // the permission None revokes a grant
+	Revoke string    // name of the identity whose key is revoked; Rotate can give it a new key
 	Rotate *Rotation
 	Limit  *Limit
 
 	Protect *Protection `json:",omitempty"`
-	Attach  *KeyOf      // a further key of a client
-	Detach  *KeyOf      // revokes one of several keys
-	Kept    bool        // with Add, Rotate and Attach: a host keeps the new key
+	Attach  *KeyOf      // adds an additional key to a client
+	Detach  *KeyOf      // revokes one of an identity's several keys
+	Kept    bool        // with Add, Rotate and Attach: a host stores the new key
 
 	Volume       *VolumeListing `json:",omitempty"`
 	FoundingFile string         `json:",omitempty"` // only in the first block after the genesis
 
-	// Found makes a network. The changes below it need one.
+	// Found founds a network. The changes below it require a network.
 
 	Found     *NetworkSpec
 	Allot     *Allotment
-	Candidate *Candidate // without an anchor to keep the current one
+	Candidate *Candidate // a zero anchor keeps the current anchor
 	Vote      *Vote
-	Name      *Name // without addresses to remove it, without a lineage to keep the current one
+	Name      *Name // no addresses remove the name; a zero lineage keeps the current lineage
 
-	Propose *Amendment `json:",omitempty"` // with By, Settings, At and Until
+	Propose *Amendment `json:",omitempty"` // needs By, Settings, At and Until
 	Ballot  *Ballot    `json:",omitempty"`
-	Enact   uint64     `json:",omitempty"` // number of an amendment; up to the delegate who has the turn when it is due
-	Replace *Identity  `json:",omitempty"` // new key and addresses of a server; its old key stops counting at once
+	Enact   uint64     `json:",omitempty"` // number of a due amendment; enacted by the delegate whose turn it is
+	Replace *Identity  `json:",omitempty"` // new key and addresses of a server; its old key has no grace period
 }
 
 // NeedsNetwork reports whether the change is only possible in a network.
@@ -62,7 +63,7 @@ func (c *Change) NeedsNetwork() bool {
 
 func (c *Change) isAmendment() bool { return c.Propose != nil || c.Ballot != nil || c.Enact != 0 }
 
-// Rotation replaces the key of an identity. From edition 2 on that may be a revoked one.
+// Rotation replaces the key of an identity. From edition 2 on, the old key may be a revoked key.
 type Rotation struct {
 	Name string
 	Key  Key
@@ -75,7 +76,9 @@ type Rotation struct {
 // transaction for each change. The errors wrap ErrUnknown, ErrKeyTaken, ErrBadChange or
 // key.ErrBadName.
 func (d *Directory) Specs(changes ...Change) ([][]table.Spec, error) {
-	a := specBuilder{Directory: d, height: d.Height + 1, added: map[string]bool{}, allotted: map[string]uint64{}, standing: map[string]bool{}}
+	a := specBuilder{
+		Directory: d, height: d.Height + 1, added: map[string]bool{}, allotted: map[string]uint64{}, newCandidates: map[string]bool{},
+	}
 	var out [][]table.Spec
 	for _, c := range changes {
 		specs, err := a.specs(c)
@@ -94,12 +97,12 @@ type specBuilder struct {
 	*Directory
 	height uint64
 	// Results of earlier changes in the same list.
-	added    map[string]bool
-	founded  bool
-	allotted map[string]uint64
-	standing map[string]bool
+	added         map[string]bool
+	founded       bool
+	allotted      map[string]uint64
+	newCandidates map[string]bool
 
-	kept bool // of the change at hand
+	kept bool // Change.Kept of the current change
 }
 
 func (a *specBuilder) specs(c Change) ([]table.Spec, error) {
@@ -187,7 +190,7 @@ func (a *specBuilder) add(i Identity) ([]table.Spec, error) {
 }
 
 // checkKeyFree returns an error if a key belongs to another identity. The founder's key belongs to the
-// founder even if no row says so yet.
+// founder even if no row records that yet.
 func (a *specBuilder) checkKeyFree(k Key, name string) error {
 	if r := a.keys[k]; r != nil {
 		err := fmt.Errorf("key %x: %w: it is a %s key of %s", k[:4], ErrKeyTaken, r.State, r.Identity)
@@ -247,27 +250,28 @@ func (a *specBuilder) rotate(r Rotation) ([]table.Spec, error) {
 		return []table.Spec{identitySpec(next), a.keySpec(known.Key, r.Name, Rotated, r.Until), current}, nil
 	}
 
-	// Revoked keys stay revoked, so the new one has to say that it comes by a rotation.
+	// The old key is revoked and cannot be marked as rotated, so the row of the new key records which key it
+	// replaces.
 	if old := a.Keys(r.Name); len(old) > 0 {
 		current.Fields = append(current.Fields, value.Field{Name: fieldReplaces, Enc: value.AppendBytes(nil, old[len(old)-1].Key[:])})
 	}
 	return []table.Spec{identitySpec(next), current}, nil
 }
 
-// replace is a rotation without a time of grace that also moves the server.
-func (a *specBuilder) replace(by Identity) ([]table.Spec, error) {
-	specs, err := a.rotate(Rotation{Name: by.Name, Key: by.Key})
+// replace rotates a server's key without a grace period, and also changes the server's addresses.
+func (a *specBuilder) replace(server Identity) ([]table.Spec, error) {
+	specs, err := a.rotate(Rotation{Name: server.Name, Key: server.Key})
 	if err != nil {
 		return nil, err
 	}
-	known := a.identities[by.Name]
+	known := a.identities[server.Name]
 	if known == nil || known.Kind != Server {
-		return nil, hint.With(fmt.Errorf("identity %s: %w: it is not a server", by.Name, ErrBadChange),
+		return nil, hint.With(fmt.Errorf("identity %s: %w: it is not a server", server.Name, ErrBadChange),
 			"give the name of a server; aergo directory show lists the identities")
 	}
 
 	next := *known
-	next.Key, next.Addresses = by.Key, by.Addresses
+	next.Key, next.Addresses = server.Key, server.Addresses
 	specs[0] = identitySpec(next)
 	return specs, a.checkAddressesFree(next)
 }
@@ -287,7 +291,7 @@ func (a *specBuilder) revoke(name string) ([]table.Spec, error) {
 	specs := []table.Spec{{
 		Code: table.Put, Table: tableIdentities, Key: []rowkey.Component{rowkey.Text(name)}, Unset: []string{fieldKey},
 	}}
-	// Earlier keys are revoked, too: the owner of a stolen key rarely knows since when.
+	// Revoke the earlier keys too: the owner of a stolen key rarely knows when it was stolen.
 	for _, k := range a.Keys(name) {
 		if k.State != Revoked {
 			specs = append(specs, a.keySpec(k.Key, name, Revoked, 0))

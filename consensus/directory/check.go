@@ -2,14 +2,14 @@ package directory
 
 import "fmt"
 
-// Check returns an error if a Directory block may not change one view into another. It is the
-// system contract; ReadView checks each view by itself. height is that of the block. The error
-// wraps ErrInvalid.
+// Check returns an error if a Directory block may not change the view before into the view after. It is the
+// system contract; ReadView checks each view by itself. height is the block's height. The error wraps
+// ErrInvalid.
 //
-// A key is never removed and stays with its identity. Its state changes from current to rotated or
-// revoked, and from rotated to revoked, and the row has the height of the last change. The owner's
-// key can be rotated but not revoked, and the owner's validity is unlimited. Network parameters
-// change by amendments alone (checkElection).
+// A key is never removed and stays with its identity. Its state changes from current to rotated or revoked,
+// and from rotated to revoked, and its row records the height of the last change. The owner's key can be
+// rotated but not revoked, and the owner's validity is unlimited. Network parameters change only by
+// amendments (checkElection).
 func Check(founder Key, before, after *View, height uint64) error {
 	for k, old := range before.keys {
 		now := after.keys[k]

@@ -33,7 +33,7 @@ func TestCheck(t *testing.T) {
 	for _, test := range []struct {
 		name          string
 		before, after []KeyRecord
-		says          string // empty if it may be
+		says          string // empty if the change is valid
 	}{
 		{"nothing", nil, nil, ""},
 		{"nothing about who is there", []KeyRecord{ben}, []KeyRecord{ben}, ""},

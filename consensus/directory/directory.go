@@ -30,17 +30,17 @@ type Directory struct {
 	Lineage  object.Hash // shared by all forks
 	Founder  object.Identity
 	Owner    object.Identity // with the current key; the only delegate if there is no network
-	Upstream *Directory      // Directory from which this one was forked; nil for the first one of a lineage
+	Upstream *Directory      // the Directory that this repository was cloned from; nil for the original
 	Founding Block           // block that founded the network; zero if there is none
 	MadeBy   uint64          // edition of the block
 	View
 
 	TimeMillis uint64           // time of the block
-	Settings   *GenesisSettings // of the lineage; nil unless it was founded from a file
+	Settings   *GenesisSettings // the lineage's settings; nil unless it was founded from a file
 
-	followed *Directory // later block of Upstream that this chain has absorbed last; nil for none
-	once     sync.Once
-	known    *roster // made when it is first needed
+	followed     *Directory // the latest block of Upstream that this chain has followed, or nil
+	rosterOnce   sync.Once
+	cachedRoster *roster // built on first use
 
 	editionOnce sync.Once
 	edition     uint64
@@ -66,10 +66,10 @@ func Genesis(owner object.Identity, nonce [NonceSize]byte, timeMillis uint64, up
 	return h
 }
 
-// Roots is the hashes in the header of an empty block.
+// Roots holds the root hashes in the header of an empty block.
 type Roots struct{ State, Body, Tree, Receipts object.Hash }
 
-// Delegates returns the hash by which headers name a set of one delegate.
+// Delegates returns the hash by which headers identify the delegate set that consists only of owner.
 func Delegates(owner object.Identity) object.Hash {
 	b := object.AppendArray(nil, 1)
 	return object.Sum(object.AppendBytes(b, owner.Key[:]))
@@ -88,8 +88,8 @@ func (d *Directory) MayWrite(k Key, atMillis uint64) bool {
 	return d.Permission(k, AnyBranch, atMillis) >= Write
 }
 
-// Administers reports whether a key is an administrator's, here or upstream. Execution asks for it, and knows
-// no time: so it is false for an identity that is valid for a time alone.
+// Administers reports whether a key belongs to an administrator, here or upstream. Block execution calls it
+// without a time, so it is false for an identity whose validity is limited in time.
 func (d *Directory) Administers(k Key) bool {
 	for at := d; at != nil; at = at.Upstream {
 		switch {
@@ -102,8 +102,8 @@ func (d *Directory) Administers(k Key) bool {
 	return false
 }
 
-// Answers returns this Directory or the upstream one whose chain begins with a genesis, and nil if
-// there is none.
+// Answers returns the Directory whose chain begins with the given genesis, searching d and then upstream. It
+// returns nil if there is none.
 func (d *Directory) Answers(genesis object.Hash) *Directory {
 	for at := d; at != nil; at = at.Upstream {
 		if at.Genesis == genesis {
@@ -113,11 +113,11 @@ func (d *Directory) Answers(genesis object.Hash) *Directory {
 	return nil
 }
 
-// NameOf returns the name of the present or former holder of a key: by this Directory, else by those upstream
-// of it. It is empty for a stranger, and for a holder whose upstream name belongs to somebody else here.
-// Blocks of edition 1 go by it, later ones by Bearer.
+// NameOf returns the name of the present or former holder of a key, according to this Directory or, failing
+// that, the upstream Directories. It returns "" for an unknown key, and for a holder whose upstream name
+// belongs to another person here. Blocks of edition 1 use NameOf, and later blocks use Bearer.
 func (d *Directory) NameOf(k Key) string {
-	var names []string // of the Directories that have been asked
+	var names []string // all names in the Directories searched so far
 	for at := d; at != nil; at = at.Upstream {
 		name := ""
 		if r, known := at.Record(k); known && r.State != Revoked {
@@ -130,7 +130,7 @@ func (d *Directory) NameOf(k Key) string {
 			return ""
 		case name != "":
 			return name
-		case at.Upstream == nil: // a stranger's call must not cost more with each member
+		case at.Upstream == nil: // stop early, so that an unknown key does not cost time per member
 			return ""
 		}
 		names = append(names, at.Owner.Name)

@@ -9,15 +9,17 @@ import (
 	"aergo/repo/object"
 )
 
-// All delegates of a network must understand each other's blocks. So each candidate publishes the
-// newest edition of the rules (branch.Edition) that it is ready to work by. The row has the form of a
-// repository name, because aergo 0.1 refuses rows that it does not know.
+// All delegates of a network must understand each other's blocks. So each candidate publishes the newest
+// edition of the rules (branch.Edition) that it is ready to use. The edition is stored in the Directory as if
+// it were a registered repository name ([Name]), because aergo 0.1 refuses kinds of row that it does not
+// know.
 
-// AutomaticEdition is the last edition to which repositories and networks go over by themselves. A later one
-// is chosen by the owner, or voted for by the candidates.
+// AutomaticEdition is the last edition to which repositories and networks upgrade automatically. A later
+// edition is chosen by the owner, or voted for by the candidates.
 const AutomaticEdition = editions.Edition1
 
-// editionName is the repository name of these rows. It resolves to no repository.
+// editionName is the repository name under which candidates publish their editions. It resolves to no
+// repository.
 const editionName = "aergo.edition"
 
 // KnownEdition returns the change that publishes the newest edition that an identity is ready for.
@@ -29,23 +31,23 @@ func addressOf(edition uint64) string { return fmt.Sprintf("edition %d", edition
 
 // EditionOf returns the newest edition that an identity has published, and 0 for none.
 func (v *View) EditionOf(identity string) uint64 {
-	said, _ := v.Name(identity, editionName)
-	return editionIn(said)
+	row, _ := v.Name(identity, editionName)
+	return editionIn(row)
 }
 
 // editionIn returns the edition that a row names, and 0 for none.
-func editionIn(said Name) uint64 {
+func editionIn(row Name) uint64 {
 	edition := uint64(0)
-	if len(said.Addresses) != 1 {
+	if len(row.Addresses) != 1 {
 		return 0
 	}
-	if _, err := fmt.Sscanf(said.Addresses[0], "edition %d", &edition); err != nil || said.Addresses[0] != addressOf(edition) {
+	if _, err := fmt.Sscanf(row.Addresses[0], "edition %d", &edition); err != nil || row.Addresses[0] != addressOf(edition) {
 		return 0
 	}
 	return edition
 }
 
-// LowersEdition reports whether a change takes back an edition that its identity has published.
+// LowersEdition reports whether c would lower the edition that its identity has published.
 func (v *View) LowersEdition(c Change) bool {
 	if c.Name == nil || c.Name.Name != editionName {
 		return false
@@ -55,13 +57,13 @@ func (v *View) LowersEdition(c Change) bool {
 
 // electableNames returns the names of the candidates that have not resigned and have votes, sorted.
 func (v *View) electableNames() []string {
-	behind := map[string]bool{}
+	hasVotes := map[string]bool{}
 	for _, vote := range v.votes {
-		behind[vote.For] = behind[vote.For] || vote.Stake > 0
+		hasVotes[vote.For] = hasVotes[vote.For] || vote.Stake > 0
 	}
 	var names []string
 	for name, c := range v.candidates {
-		if behind[name] && !c.Resigned {
+		if hasVotes[name] && !c.Resigned {
 			names = append(names, name)
 		}
 	}
@@ -69,16 +71,18 @@ func (v *View) electableNames() []string {
 	return names
 }
 
-// NotReadyFor returns the candidates that can be elected and have not published an edition, sorted.
+// NotReadyFor returns the sorted names of the electable candidates that have not published the given edition
+// or a later one.
 func (v *View) NotReadyFor(edition uint64) []string {
 	return slices.DeleteFunc(v.electableNames(), func(name string) bool { return v.EditionOf(name) >= edition })
 }
 
-// Edition returns the edition of the network: the newest that all candidates that can be elected have
-// published. One that was chosen stays, whoever becomes a candidate later, since the Directory's own blocks
-// are of it from then on. Without a network there is no limit.
+// Edition returns the edition of the network: the newest edition that all electable candidates are ready for.
+// An edition that was chosen explicitly stays in force even if candidates that are not ready for it join
+// later, since the Directory's own blocks use that edition from then on. Without a network there is no limit,
+// and the result is math.MaxUint64.
 func (d *Directory) Edition() uint64 {
-	d.editionOnce.Do(func() { d.edition = d.findEdition() }) // a daemon asks several times for each request
+	d.editionOnce.Do(func() { d.edition = d.findEdition() }) // cached, since a daemon asks several times per request
 	return d.edition
 }
 
@@ -91,7 +95,7 @@ func (d *Directory) findEdition() uint64 {
 		edition = min(edition, d.EditionOf(name))
 	}
 	if edition == math.MaxUint64 {
-		edition = 0 // the current delegates stay, and the Directory does not know them
+		edition = 0 // no candidate is electable; the current delegates stay, with unknown editions
 	}
 	if editions.Of(d.MadeBy).NeedsUpgrade {
 		return max(edition, d.MadeBy)
@@ -99,8 +103,8 @@ func (d *Directory) findEdition() uint64 {
 	return edition
 }
 
-// editionOfHeader returns the edition that a header names. Whoever validates the block refuses a malformed
-// one.
+// editionOfHeader returns the edition that a header names, or 0. It does not check the encoding; block
+// validation rejects a malformed edition.
 func editionOfHeader(h *object.Header) uint64 {
 	data, named := object.FindExtension(h.Extensions, object.ExtensionEdition)
 	if !named {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// The edition of a network is the lowest one that a candidate knows. Candidates that have published
-// none know the one of aergo 0.1.
+// The edition of a network is the lowest edition that any of its candidates supports. A candidate that has
+// published no edition counts as supporting that of aergo 0.1.
 func TestEditionOfANetwork(t *testing.T) {
 	says := func(d *Directory, who, what string) {
 		d.names = append(d.names, Name{Identity: who, Name: editionName, Addresses: []string{what}})
@@ -39,9 +39,9 @@ func TestEditionOfANetwork(t *testing.T) {
 		}, 2},
 		{"founded on edition 2", func(d *Directory) { d.MadeBy = 2 }, 2},
 		{"founded on edition 1", func(d *Directory) { d.MadeBy = 1 }, 0},
-		{"no network", alone, math.MaxUint64},
+		{"no network", removeNetwork, math.MaxUint64},
 	} {
-		d := networked()
+		d := networkDirectory()
 		test.change(d)
 		if err := d.check(); err != nil {
 			t.Fatal(test.name, err)
@@ -58,7 +58,7 @@ func TestEditionOfANetwork(t *testing.T) {
 }
 
 func TestVotesForAnEdition(t *testing.T) {
-	d := networked()
+	d := networkDirectory()
 	d.candidates["hal"].Resigned = false
 	d.names = append(d.names, *KnownEdition("ada", 2).Name, *KnownEdition("hal", 1).Name)
 	slices.SortFunc(d.names, compareNames)

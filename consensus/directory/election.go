@@ -17,27 +17,27 @@ import (
 // maxTokens bounds the total of all tokens, so that sums do not overflow.
 const maxTokens = math.MaxInt64
 
-// Allotment is the tokens that an identity may stake.
+// Allotment is the number of tokens that an identity may stake.
 type Allotment struct {
-	Name   string // of the identity
+	Name   string // name of the identity
 	Amount uint64
 }
 
 // Candidate is a server that can be elected to make blocks.
 type Candidate struct {
-	Name     string      // of the identity
-	Anchor   object.Hash // of its hash chain: see package hashchain
-	Resigned bool        // no longer elected
+	Name     string      // name of the identity
+	Anchor   object.Hash // anchor of the candidate's hash chain: see package hashchain
+	Resigned bool        // the candidate can no longer be elected
 }
 
 // Vote is the stake of an identity and the candidate it votes for.
 type Vote struct {
-	Name  string // of the identity
-	Stake uint64 // at most its allotment
+	Name  string // name of the voting identity
+	Stake uint64 // at most the identity's allotment
 	For   string // name of a candidate; empty for none
 }
 
-// Allotments returns the tokens of identities, by name.
+// Allotments returns the tokens of the identities, sorted by name.
 func (v *View) Allotments() []Allotment {
 	all := make([]Allotment, 0, len(v.tokens))
 	for _, name := range slices.Sorted(maps.Keys(v.tokens)) {
@@ -46,10 +46,10 @@ func (v *View) Allotments() []Allotment {
 	return all
 }
 
-// Candidates returns the candidates, by name.
+// Candidates returns the candidates, sorted by name.
 func (v *View) Candidates() []Candidate { return byName(v.candidates) }
 
-// Votes returns the votes, by name.
+// Votes returns the votes, sorted by the voter's name.
 func (v *View) Votes() []Vote { return byName(v.votes) }
 
 func byName[T any](rows map[string]*T) []T {
@@ -79,8 +79,8 @@ func (v *View) Electorate() consensus.Electorate {
 	return e
 }
 
-// Ranking returns the candidates that can be elected, by descending stake behind them and then by ascending
-// key, as engines rank them.
+// Ranking returns the electable candidates, by descending stake of their voters and then by ascending key, as
+// engines rank them.
 func (v *View) Ranking() []*Identity {
 	weight := map[string]uint64{}
 	for name, vote := range v.votes {
@@ -101,8 +101,8 @@ func (v *View) Ranking() []*Identity {
 	return all
 }
 
-// Electable returns the keys of the candidates that could make a block at a time and have not resigned, by
-// name. They need no votes.
+// Electable returns, by name, the keys of the candidates that have not resigned and could produce a block at
+// the given time. It includes candidates without votes.
 func (d *Directory) Electable(atMillis uint64) map[string]key.Public {
 	keys := map[string]key.Public{}
 	for name, c := range d.candidates {
@@ -113,8 +113,8 @@ func (d *Directory) Electable(atMillis uint64) map[string]key.Public {
 	return keys
 }
 
-// Voters returns the sorted names of those who vote on a new amendment: the first of the ranking, one for
-// each seat.
+// Voters returns the sorted names of the candidates that vote on a new amendment: the top of the Ranking, one
+// for each seat.
 func (v *View) Voters() []string {
 	var names []string
 	for _, i := range v.Ranking() {
@@ -126,7 +126,7 @@ func (v *View) Voters() []string {
 	return names
 }
 
-// NamesOf returns the sorted names of the identities that have or had some keys.
+// NamesOf returns the sorted names of the identities that hold or held the given keys.
 func (d *Directory) NamesOf(keys []key.Public) []string {
 	var names []string
 	for _, k := range keys {
@@ -146,7 +146,7 @@ func (v *View) keyOf(name string) Key {
 	return Key{}
 }
 
-func (v *View) tokensRow(comps []rowkey.Component, r row) error {
+func (v *View) readTokensRow(comps []rowkey.Component, r row) error {
 	name, err := textKey(comps, 1)
 	if err != nil {
 		return err
@@ -156,7 +156,7 @@ func (v *View) tokensRow(comps []rowkey.Component, r row) error {
 	return fields.end()
 }
 
-func (v *View) candidateRow(comps []rowkey.Component, r row) error {
+func (v *View) readCandidateRow(comps []rowkey.Component, r row) error {
 	name, err := textKey(comps, 1)
 	if err != nil {
 		return err
@@ -173,7 +173,7 @@ func (v *View) candidateRow(comps []rowkey.Component, r row) error {
 	return nil
 }
 
-func (v *View) voteRow(comps []rowkey.Component, r row) error {
+func (v *View) readVoteRow(comps []rowkey.Component, r row) error {
 	name, err := textKey(comps, 1)
 	if err != nil {
 		return err
@@ -223,9 +223,9 @@ func (v *View) checkNetwork() error {
 	return v.checkNames()
 }
 
-// checkElection is the part of Check about networks. Parameters change only with an enactment, which
-// CheckAmendments checks. Candidates can resign, but not be removed. When a network is founded, the owner
-// must be a candidate with a stake.
+// checkElection is the part of Check about networks. A network's parameters change only when an amendment is
+// put in force, which CheckAmendments checks. Candidates can resign, but not be removed. When a network is
+// founded, the owner must be a candidate with a stake.
 func checkElection(founder Key, before, after *View, height uint64) error {
 	switch {
 	case before.network != nil &&

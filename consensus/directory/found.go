@@ -10,11 +10,11 @@ import (
 	"aergo/table/value"
 )
 
-// NetworkSpec makes a network. The owner becomes a server and a candidate that votes for itself, and
-// so the first delegate.
+// NetworkSpec describes a network to found. The owner becomes a server and a candidate that votes for itself,
+// and thus the first delegate.
 type NetworkSpec struct {
-	Network             // without Founded
-	Anchor  object.Hash // of the owner's hash chain
+	Network             // the parameters; Founded is ignored
+	Anchor  object.Hash // anchor of the owner's hash chain
 	Tokens  uint64      // tokens of the owner
 	Stake   uint64      // stake of the owner; 0 for all tokens
 }
@@ -47,12 +47,12 @@ func (a *specBuilder) foundNetwork(f NetworkSpec) ([]table.Spec, error) {
 	} else {
 		specs = append(specs, identitySpec(Identity{Name: owner, Kind: Server, Key: a.Owner.Key}), a.keySpec(a.Owner.Key, owner, Current, 0))
 	}
-	a.founded, a.added[owner], a.standing[owner], a.allotted[owner] = true, true, true, f.Tokens
+	a.founded, a.added[owner], a.newCandidates[owner], a.allotted[owner] = true, true, true, f.Tokens
 	return append(specs, tokensSpec(Allotment{owner, f.Tokens}), candidateSpec(Candidate{Name: owner, Anchor: f.Anchor}),
 		voteSpec(Vote{Name: owner, Stake: f.Stake, For: owner})), nil
 }
 
-// checkMember returns an error unless there is a network with an identity of a name.
+// checkMember returns an error unless a network runs the repository and the named identity exists.
 func (a *specBuilder) checkMember(name string) error {
 	switch {
 	case a.network == nil && !a.founded:
@@ -63,7 +63,8 @@ func (a *specBuilder) checkMember(name string) error {
 	return nil
 }
 
-// allot also reduces a stake that exceeds the new tokens.
+// allot returns the operations that set an identity's tokens. It also reduces a stake that exceeds the new
+// amount.
 func (a *specBuilder) allot(t Allotment) ([]table.Spec, error) {
 	if err := a.checkMember(t.Name); err != nil {
 		return nil, err
@@ -100,7 +101,7 @@ func (a *specBuilder) setCandidate(c Candidate) ([]table.Spec, error) {
 			"the anchor is the hash in a delegate's ticket; "+
 				"run aergo network ticket on the delegate's machine, and use its whole output")
 	}
-	a.standing[c.Name] = true
+	a.newCandidates[c.Name] = true
 	return []table.Spec{candidateSpec(c)}, nil
 }
 
@@ -108,15 +109,15 @@ func (a *specBuilder) vote(v Vote) ([]table.Spec, error) {
 	if err := a.checkMember(v.Name); err != nil {
 		return nil, err
 	}
-	has, allotted := a.allotted[v.Name]
+	tokens, allotted := a.allotted[v.Name]
 	if !allotted {
-		has = a.tokens[v.Name]
+		tokens = a.tokens[v.Name]
 	}
 	switch {
-	case v.Stake > has:
-		return nil, hint.With(fmt.Errorf("stake of %s: %w: it has only %d tokens, and cannot stake %d", v.Name, ErrBadChange, has, v.Stake),
+	case v.Stake > tokens:
+		return nil, hint.With(fmt.Errorf("stake of %s: %w: it has only %d tokens, and cannot stake %d", v.Name, ErrBadChange, tokens, v.Stake),
 			"stake fewer tokens; aergo directory show lists the tokens")
-	case v.For != "" && a.candidates[v.For] == nil && !a.standing[v.For]:
+	case v.For != "" && a.candidates[v.For] == nil && !a.newCandidates[v.For]:
 		return nil, fmt.Errorf("candidate %q: %w", v.For, ErrUnknown)
 	}
 	return []table.Spec{voteSpec(v)}, nil
@@ -127,9 +128,9 @@ func (a *specBuilder) setName(n Name) ([]table.Spec, error) {
 		return nil, err
 	}
 	spec := table.Spec{Table: tableNames, Key: []rowkey.Component{rowkey.Text(n.Identity), rowkey.Text(n.Name)}}
-	known, there := a.Name(n.Identity, n.Name)
+	known, exists := a.Name(n.Identity, n.Name)
 	if len(n.Addresses) == 0 {
-		if !there {
+		if !exists {
 			return nil, hint.With(fmt.Errorf("%w: the name %s/%s is not registered", ErrBadChange, n.Identity, n.Name),
 				"there is nothing to remove; aergo directory show lists the registered names")
 		}
@@ -139,10 +140,10 @@ func (a *specBuilder) setName(n Name) ([]table.Spec, error) {
 	if rule := n.brokenRule(); rule != "" {
 		return nil, fmt.Errorf("name %s/%s: %w: %s", n.Identity, n.Name, ErrBadChange, rule)
 	}
-	if there && n.Lineage.IsZero() {
+	if exists && n.Lineage.IsZero() {
 		n.Lineage = known.Lineage
 	}
-	if there && !known.Lineage.IsZero() && n.Lineage != known.Lineage {
+	if exists && !known.Lineage.IsZero() && n.Lineage != known.Lineage {
 		return nil, fmt.Errorf("name %s/%s: %w by another repository, with lineage %s",
 			n.Identity, n.Name, ErrNameTaken, known.Lineage.Short())
 	}

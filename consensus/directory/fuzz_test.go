@@ -10,9 +10,9 @@ import (
 	"aergo/table/value"
 )
 
-// Every row is either valid or gives an error.
+// Reading any row of the Directory gives either a valid entry or an error.
 func FuzzRow(f *testing.F) {
-	d := networked()
+	d := networkDirectory()
 	must.Do(f, d.check())
 	for _, c := range []Change{
 		{Allot: &Allotment{"ben", 9}}, {Candidate: &Candidate{Name: "hal", Anchor: object.Hash{4}, Resigned: true}},
@@ -24,7 +24,7 @@ func FuzzRow(f *testing.F) {
 		transactions, err := d.Specs(c)
 		must.Do(f, err)
 		if c.Allot != nil {
-			founding, err := town().Specs(Change{Found: &NetworkSpec{Network: *d.network, Anchor: object.Hash{1}, Tokens: 5}})
+			founding, err := sampleDirectory().Specs(Change{Found: &NetworkSpec{Network: *d.network, Anchor: object.Hash{1}, Tokens: 5}})
 			must.Do(f, err)
 			transactions[0] = append(transactions[0], founding[0]...)
 		}
@@ -40,7 +40,7 @@ func FuzzRow(f *testing.F) {
 			return
 		}
 		v := newView()
-		if v.row(name, comps, row{data}) != nil {
+		if v.readRow(name, comps, row{data}) != nil {
 			return
 		}
 		for _, i := range v.identities {

@@ -13,16 +13,16 @@ import (
 	"aergo/table/value"
 )
 
-// A ledger can be founded from a file. Its genesis then has the hash of that file, and those of the file's
-// settings that validators need, so that no validator parses the file. The genesis is part of every proof
-// and has to stay small, so the text of the file is a row of the Directory.
+// A ledger can be founded from a file. Its genesis then holds the hash of that file, and the settings from
+// the file that validators need, so that no validator parses the file. The genesis is part of every proof and
+// has to stay small, so the text of the file is stored as a row of the Directory.
 
 // Limits of a founding file and of the settings in a genesis.
 const (
 	MaxFoundingFileBytes = 32 << 10
 	MaxFoundingContracts = 32
 	MaxHeaderFields      = 16
-	MaxHeaderFieldBytes  = 128 // of the name, and of the value
+	MaxHeaderFieldBytes  = 128 // applies to the name and to the value
 	MaxIntervalMillis    = 60 * 60 * 1000
 )
 
@@ -32,17 +32,18 @@ const (
 	fieldText       = "text"
 )
 
-// ErrTooSoon says that a block of the Directory does not keep the ledger's interval after its parent.
+// ErrTooSoon reports that a block of the Directory follows its parent sooner than the ledger's minimum
+// interval allows.
 var ErrTooSoon = problem.New("directory.too-soon", "the Directory cannot change again yet")
 
 // GenesisSettings are the settings in the genesis of a ledger that was founded from a file. They never
-// change, and hold for all clones.
+// change, and apply to all clones.
 type GenesisSettings struct {
 	File           object.Hash    // SHA-256 of the founding file
 	Contracts      []ContractHash // in the order of the file
-	Governor       string         // empty for none
-	IntervalMillis uint64         // least time between two blocks of the ledger's first Directory
-	Fields         []HeaderField  // of every block of a branch, by name
+	Governor       string         // name of the governing contract; empty for none
+	IntervalMillis uint64         // minimum time between two blocks of the ledger's original Directory
+	Fields         []HeaderField  // extra header fields of every branch block, sorted by name
 }
 
 // ContractHash identifies the source of a contract.
@@ -57,7 +58,7 @@ type HeaderField struct {
 	Mandatory   bool
 }
 
-// Extension returns the extension of a genesis with the settings.
+// Extension encodes the settings as an extension of the genesis header.
 func (s *GenesisSettings) Extension() object.Extension {
 	b := object.AppendHash(object.AppendArray(nil, 5), s.File)
 	b = object.AppendArray(b, len(s.Contracts))
@@ -160,8 +161,8 @@ func (d *Directory) CheckHeaderFields(h *object.Header) error {
 	return nil
 }
 
-// Governor returns the name of the governing contract, and "" for none. A network has it among its settings.
-// A clone has that of its source, and any other repository that of its genesis.
+// Governor returns the name of the governing contract, or "" if there is none. A network takes it from its
+// settings, a clone from its source, and any other repository from its genesis.
 func (d *Directory) Governor() string {
 	switch {
 	case d.network != nil:
@@ -174,7 +175,8 @@ func (d *Directory) Governor() string {
 	return ""
 }
 
-// MayBeGoverned reports whether a network has a governor, or one can have been proposed.
+// MayBeGoverned reports whether a network runs the repository and either has a governor, or has amendments
+// that may propose a governor.
 func (d *Directory) MayBeGoverned() bool {
 	return d.network != nil && (d.network.Governor != "" || len(d.amendments) > 0)
 }
@@ -187,8 +189,8 @@ func (d *Directory) FoundingFile() string {
 	return d.foundingFile
 }
 
-// NextBlockAt returns the earliest time of a next block that has to keep the interval, in milliseconds since
-// the Unix epoch.
+// NextBlockAt returns the earliest time that the minimum interval allows for the next block, in milliseconds
+// since the Unix epoch. It returns 0 if no interval applies.
 func (d *Directory) NextBlockAt() uint64 {
 	if d.Settings == nil || d.Upstream != nil || d.Height == 0 {
 		return 0
@@ -196,11 +198,11 @@ func (d *Directory) NextBlockAt() uint64 {
 	return d.TimeMillis + d.Settings.IntervalMillis
 }
 
-// CheckSettings returns an error if the next block, which has a time and leads to a view, breaks the
-// settings of the genesis, or changes the founding file. The error wraps ErrTooSoon or ErrInvalid.
+// CheckSettings returns an error if the next block, which has the given time and results in the view after,
+// breaks the settings of the genesis or changes the founding file. The error wraps ErrTooSoon or ErrInvalid.
 //
-// Two kinds of block need not keep the interval, because no block of a branch may come before them: the one
-// that founds a network, and one that enacts an amendment.
+// A block that founds a network or enacts an amendment is exempt from the minimum interval, because no block
+// of a branch may come before it.
 func (d *Directory) CheckSettings(timeMillis uint64, after *View) error {
 	if d.Settings == nil || d.Upstream != nil {
 		if after.foundingFile != "" {
@@ -227,7 +229,7 @@ func (d *Directory) CheckSettings(timeMillis uint64, after *View) error {
 	return nil
 }
 
-func (v *View) foundingRow(comps []rowkey.Component, r row) error {
+func (v *View) readFoundingRow(comps []rowkey.Component, r row) error {
 	name, err := textKey(comps, 1)
 	if err != nil {
 		return err

@@ -20,7 +20,7 @@ func wantRefusal(t *testing.T, name string, err, sentinel error, words string) {
 }
 
 func TestWhoMayNotAct(t *testing.T) {
-	d := town()
+	d := sampleDirectory()
 	d.identities["gus"].Kind = Server
 	mayAct := func(k byte) error { return d.MayAct(keyOf(k), "somebody", func() uint64 { return 1000 }) }
 	must.Do(t, mayAct(2))
@@ -34,7 +34,7 @@ func TestWhoMayNotAct(t *testing.T) {
 }
 
 func TestChangeRefusals(t *testing.T) {
-	d := voting(t)
+	d := withOpenAmendment(t)
 	d.identities["hal"].Addresses = []string{"host:1"}
 	fresh, addresses := keyOf(50), []string{"host:1"}
 	protect := func(approvals uint64, from ...string) Change {
@@ -113,7 +113,7 @@ func TestChangesThatTheStateRulesOut(t *testing.T) {
 			Change{Add: &Identity{Name: "ivy", Key: keyOf(1)}}, ErrKeyTaken, "it belongs to the owner",
 		},
 	} {
-		d := voting(t)
+		d := withOpenAmendment(t)
 		c.prepare(d)
 		_, err := d.Specs(c.change)
 		wantRefusal(t, c.name, err, c.want, c.words)
@@ -122,7 +122,7 @@ func TestChangesThatTheStateRulesOut(t *testing.T) {
 
 func TestReusingAnOwnKeyGetsAHint(t *testing.T) {
 	for name, want := range map[string]bool{"cleo": true, "ben": false} {
-		_, err := town().Specs(Change{Rotate: &Rotation{Name: name, Key: keyOf(3)}}) // the key that cleo had before
+		_, err := sampleDirectory().Specs(Change{Rotate: &Rotation{Name: name, Key: keyOf(3)}}) // cleo's previous key
 		wantRefusal(t, name, err, ErrKeyTaken, "of cleo")
 		if hinted := errors.As(err, new(hintedError)); hinted != want {
 			t.Errorf("%s: hinted is %v, want %v", name, hinted, want)
@@ -131,7 +131,7 @@ func TestReusingAnOwnKeyGetsAHint(t *testing.T) {
 }
 
 func TestProtectionNeedsItsEdition(t *testing.T) {
-	d, after, p := town(), town(), &Protection{Branch: "master"}
+	d, after, p := sampleDirectory(), sampleDirectory(), &Protection{Branch: "master"}
 	after.protections = []*Protection{p}
 	must.Do(t, d.Allows(editions.Edition2, Change{Protect: p}))
 	must.Do(t, d.CheckEdition(editions.Edition2, &after.View))
@@ -142,9 +142,9 @@ func TestProtectionNeedsItsEdition(t *testing.T) {
 
 func TestANetworkIsFoundedWithoutAmendments(t *testing.T) {
 	check := func(change func(*View)) error {
-		after := voting(t)
+		after := withOpenAmendment(t)
 		change(&after.View)
-		return town().CheckAmendments(editions.Edition2, 0, &after.View)
+		return sampleDirectory().CheckAmendments(editions.Edition2, 0, &after.View)
 	}
 	must.Do(t, check(func(v *View) { v.amendments = nil }))
 	wantRefusal(t, "amendment", check(func(*View) {}), ErrInvalid, "cannot have amendments")
@@ -160,7 +160,7 @@ func TestRowsThatContradictEachOther(t *testing.T) {
 		return all
 	}
 	valid := func() *Directory {
-		d := networked()
+		d := networkDirectory()
 		d.amendmentRows = amendmentRows{proposed: proposed(1), ballots: []Ballot{{"ada", 1, true}}, enacted: map[uint64]uint64{1: 5}}
 		return d
 	}

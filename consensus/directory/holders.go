@@ -2,11 +2,12 @@ package directory
 
 import "strings"
 
-// HolderPrefix begins a role which says that another person can sign as this identity: run-by.ada is the role
-// of a program for which Ada has made a token.
+// HolderPrefix is the prefix of a role that names another person who can sign as the identity. For example, a
+// program for which Ada has made a token has the role run-by.ada.
 const HolderPrefix = "run-by."
 
-// Holders returns the people who can sign as the identity with a name, which comes first.
+// Holders returns the names of all people who can sign as the named identity, beginning with the identity
+// itself.
 func (v *View) Holders(name string) []string {
 	holders := []string{name}
 	if i := v.identities[name]; i != nil {

@@ -10,11 +10,12 @@ import (
 	"aergo/repo/editions"
 )
 
-// Contracts know people by their names, so a name carries all that it owns. From edition 2 on a name
-// stays with its first holder: it takes a rotation, or a further key beside one that counts, to give it
-// another key. Either is an administrator's word that the person is the same.
+// Contracts know people by their names, so the holder of a name controls all assets that contracts record
+// under that name. From edition 2 on a name therefore stays with its first holder: the name gets another key
+// only by a rotation, or as an additional key beside a current key. In both cases an administrator vouches
+// that the person is the same.
 
-// ErrEdition says that a change needs a later edition than the repository has.
+// ErrEdition reports that a change needs a later edition than the repository has.
 var ErrEdition = problem.New("directory.edition", "the repository must be upgraded first")
 
 // hintedError is an error with a hint that names a command to try.
@@ -25,14 +26,15 @@ type hintedError struct {
 
 func (e hintedError) Unwrap() error { return e.error }
 
-// Hint says what to type.
+// Hint returns the advice for the user.
 func (e hintedError) Hint() string { return e.hint }
 
-// Allows returns nil if the next block, which is of an edition, may have a change as far as editions differ.
-// It says beforehand, and with a hint, what CheckEdition would refuse. The error wraps ErrNameTaken,
-// ErrBadChange or ErrEdition.
+// Allows returns nil if the given edition permits the change c in the next block. It reports in advance, and
+// with a hint, the errors that CheckEdition would find. The error wraps ErrNameTaken, ErrBadChange or
+// ErrEdition.
 func (d *Directory) Allows(edition uint64, c Change) error {
-	// Objects belong to no branch, so nothing could enforce such a grant. Existing ones stay valid.
+	// Stored objects do not belong to any particular branch, so a read grant for only some branches could not
+	// be enforced. Existing grants stay valid.
 	if g := c.Grant; g != nil && g.May == Read && g.Pattern != everyBranch {
 		return hint.With(fmt.Errorf("%w: read cannot be limited to the branches %q", ErrBadChange, g.Pattern),
 			"grant read without branches; to hide data, use another repository, or aergo file put FILE --readers NAMES")
@@ -62,7 +64,7 @@ func (d *Directory) Allows(edition uint64, c Change) error {
 		return fmt.Errorf("step limits: %w", ErrEdition)
 	case c.isAmendment():
 		return fmt.Errorf("changing the network's settings: %w", ErrEdition)
-	case c.Found != nil && c.Found.Engine != DPoS && !c.Found.isOfFirstEditions():
+	case c.Found != nil && c.Found.Engine != DPoS && !c.Found.fitsEdition1():
 		return fmt.Errorf("engine %s: %w", c.Found.EngineName(), ErrEdition)
 	case c.Rotate != nil && d.identities[c.Rotate.Name] != nil && d.keyOf(c.Rotate.Name) == Key{}:
 		return hint.With(fmt.Errorf("identity %s: %w: its key is revoked; add it again with a new key", c.Rotate.Name, ErrBadChange),
@@ -71,7 +73,7 @@ func (d *Directory) Allows(edition uint64, c Change) error {
 	return nil
 }
 
-// mayAdd returns an error if a name cannot get a key without a rotation.
+// mayAdd returns an error if the name cannot be given the key k without a rotation.
 func (d *Directory) mayAdd(name string, k Key) error {
 	rotate := "to give the same person a new key, run aergo directory rotate " + name + " --key KEY; for anyone else, choose another name"
 	taken := func(hint, format string, args ...any) error {
@@ -80,7 +82,7 @@ func (d *Directory) mayAdd(name string, k Key) error {
 
 	switch known := d.identities[name]; {
 	case known != nil && known.Key != Key{}:
-		return nil // it keeps its key, or Specs refuses the change
+		return nil // the identity keeps its key, or Specs refuses the change
 	case known != nil && len(d.Keys(name)) > 0:
 		return taken(rotate, "it stays reserved for the person whose key was revoked, along with everything it owns in contracts")
 	case name == d.Founder.Name && d.keys[d.Founder.Key] == nil && k != d.Founder.Key:
@@ -120,9 +122,9 @@ func (d *Directory) nameConflict(v *View, name string, k Key) string {
 	return ""
 }
 
-// CheckEdition is the part of the system contract that differs between editions: it returns an error if the
-// next block, which is of an edition and has passed Check, may not lead to a view. The error wraps
-// ErrInvalid.
+// CheckEdition is the part of the system contract that differs between editions. It returns an error if the
+// next block, which has the given edition, may not change d to after. The block must have passed Check. The
+// error wraps ErrInvalid.
 func (d *Directory) CheckEdition(edition uint64, after *View) error {
 	if !editions.Of(edition).StepLimits && after.limits != (Limits{}) {
 		return fmt.Errorf("%w: edition %d does not support step limits", ErrInvalid, edition)

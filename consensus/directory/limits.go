@@ -16,26 +16,27 @@ const (
 	BlockSteps = "block_steps"
 )
 
-// DefaultBlockSteps is the limit of a block where nobody has set one: a hundred calls of the most steps that
-// AERGOSQL gives one, or many millions of transfers.
+// DefaultBlockSteps is the step limit of a block if none is set. It allows a hundred AERGOSQL calls of the
+// maximum length, or many millions of transfers.
 const DefaultBlockSteps = 10_000_000_000
 
-// maxSteps bounds a limit, so that every reader of JSON holds it exactly.
+// maxSteps is the largest limit, chosen so that every JSON parser can represent it exactly.
 const maxSteps = 1 << 53
 
 // Limits bound the work of contracts in blocks from edition 2 on.
 type Limits struct {
-	CallSteps  uint64 // most steps of one call; 0 for the bounds of its language
-	BlockSteps uint64 // most steps of all calls of one block
+	CallSteps  uint64 // maximum steps of one call; 0 for the limits of its language
+	BlockSteps uint64 // maximum steps of all calls in one block
 }
 
 // Limit is a new value of one limit.
 type Limit struct {
 	Name  string // CallSteps or BlockSteps
-	Steps uint64 // 0 takes the setting away
+	Steps uint64 // 0 removes the setting
 }
 
-// Limits returns the limits that hold: those set here, else those of a clone's source, else the defaults.
+// Limits returns the limits in effect. A limit that this Directory does not set comes from the source of a
+// clone, or else from the defaults.
 func (d *Directory) Limits() Limits {
 	above := Limits{BlockSteps: DefaultBlockSteps}
 	if source := d.Source(); source != nil {
@@ -44,7 +45,7 @@ func (d *Directory) Limits() Limits {
 	return Limits{cmp.Or(d.limits.CallSteps, above.CallSteps), cmp.Or(d.limits.BlockSteps, above.BlockSteps)}
 }
 
-// lookup returns the limit with a name, and nil if there is none.
+// lookup returns a pointer to the limit with the given name, or nil if there is none.
 func (l *Limits) lookup(name string) *uint64 {
 	switch name {
 	case CallSteps:

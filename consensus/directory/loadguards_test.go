@@ -17,7 +17,7 @@ func TestLoadRefusals(t *testing.T) {
 	must.Do(t, err)
 	owner := key.FromSeed([key.SeedSize]byte{1})
 
-	// put seals and stores a genesis. change, if not nil, alters it before that.
+	// put seals and stores a genesis block. If change is not nil, it alters the header first.
 	put := func(upstream *Directory, change func(*object.Header)) object.Hash {
 		h := Genesis(object.Identity{Key: owner.Public(), Name: "ada"}, [NonceSize]byte{}, 1, upstream, Roots{State: empty})
 		if change != nil {

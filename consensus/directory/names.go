@@ -11,14 +11,15 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// maxNames bounds the names of one identity, since everybody with read permission can register them.
+// maxNames limits the names that one identity may register, since anyone with read permission can register
+// names.
 const maxNames = 1024
 
 // Name maps a name in the namespace of an identity to the addresses of a repository, as in ben/stock.
 type Name struct {
 	Identity  string
 	Name      string
-	Lineage   object.Hash // of the repository; zero if it is unknown
+	Lineage   object.Hash // lineage of the repository; zero if unknown
 	Addresses []string    // ascending
 }
 
@@ -27,12 +28,12 @@ func (n Name) Equal(other Name) bool {
 	return compareNames(n, other) == 0 && n.Lineage == other.Lineage && slices.Equal(n.Addresses, other.Addresses)
 }
 
-// Names returns all names, by identity and name.
+// Names returns all registered repository names, sorted by identity and name.
 func (v *View) Names() []Name {
 	return slices.DeleteFunc(slices.Clone(v.names), func(n Name) bool { return n.Name == editionName })
 }
 
-// Name returns a name of an identity, and false if there is none.
+// Name looks up a repository name in the namespace of an identity, and reports whether it exists.
 func (v *View) Name(identity, name string) (Name, bool) {
 	i, found := slices.BinarySearchFunc(v.names, Name{Identity: identity, Name: name}, compareNames)
 	if !found {
@@ -45,7 +46,7 @@ func compareNames(a, b Name) int {
 	return cmp.Or(strings.Compare(a.Identity, b.Identity), strings.Compare(a.Name, b.Name))
 }
 
-func (v *View) nameRow(comps []rowkey.Component, r row) error {
+func (v *View) readNameRow(comps []rowkey.Component, r row) error {
 	names, err := textKey(comps, 2)
 	if err != nil {
 		return err
@@ -62,7 +63,7 @@ func (v *View) nameRow(comps []rowkey.Component, r row) error {
 	return nil
 }
 
-// brokenRule returns the rule that a name breaks, and an empty string for none.
+// brokenRule describes the rule that n breaks, or returns "" if n is valid.
 func (n *Name) brokenRule() string {
 	if key.CheckName(n.Name) != nil {
 		return "not a valid repository name"

@@ -21,22 +21,23 @@ const (
 const (
 	DPoS    = "dpos"    // delegated proof of stake; the default
 	Solo    = "solo"    // a single block producer
-	Instant = "instant" // one block at a height, final at once
+	Instant = "instant" // one block per height, with immediate finality
 	Raft    = "raft"    // a leader and a majority, for members who trust each other
 )
 
-// Engines returns the names of the engines that this program has.
+// Engines returns the names of the supported consensus engines.
 func Engines() []string { return []string{DPoS, Instant, Raft, Solo} }
 
-// Network is the parameters of a network of delegates that runs a repository. Only an Amendment changes them.
+// Network holds the parameters of a network of delegates that runs a repository. Only an Amendment changes
+// them.
 type Network struct {
 	Engine          string // empty for DPoS
 	SlotMillis      uint64 // length of a slot
-	ToleranceMillis uint64 // a node accepts a block so long before its slot; below SlotMillis
-	Seats           int    // maximal number of delegates
+	ToleranceMillis uint64 // how early before its slot a node accepts a block; below SlotMillis
+	Seats           int    // maximum number of delegates
 	TermRounds      uint64 // rounds between elections
-	WindowRounds    uint64 // unit of the exclusion of delegates that miss slots
-	CertifyEvery    uint64 // delegates certify blocks whose height is a multiple
+	WindowRounds    uint64 // unit, in rounds, for excluding delegates that miss slots
+	CertifyEvery    uint64 // delegates certify the blocks whose height is a multiple of this
 	Founded         uint64 // height of the Directory block that founded the network
 
 	Governor string `json:",omitempty"` // contract on the default branch that governs the network; empty for none
@@ -46,19 +47,19 @@ type Network struct {
 // EngineName returns the name of the engine, which is never empty.
 func (n Network) EngineName() string { return cmp.Or(n.Engine, DPoS) }
 
-// HasLeader reports whether one delegate makes all blocks as long as it is there. With other engines they
-// take turns.
+// HasLeader reports whether one delegate produces all blocks for as long as it is available. With other
+// engines the delegates take turns.
 func (n Network) HasLeader() bool { return n.Engine == Solo || n.Engine == Raft }
 
-// isOfFirstEditions reports whether programs that know no edition after the first know the parameters.
-func (n Network) isOfFirstEditions() bool {
+// fitsEdition1 reports whether programs that know only editions 0 and 1 understand the parameters.
+func (n Network) fitsEdition1() bool {
 	return (n.Engine == "" || n.Engine == Solo) && n.Governor == ""
 }
 
 // isLarge reports whether the network has more seats than edition 2 allows.
 func (n Network) isLarge() bool { return n.Seats > consensus.MaxDelegatesEdition2 }
 
-// makesLarge reports whether c founds or proposes a network that isLarge.
+// makesLarge reports whether c founds or proposes a network with more seats than edition 2 allows.
 func (d *Directory) makesLarge(c Change) bool {
 	if c.Propose != nil && d.network != nil {
 		proposed, err := d.network.With(c.Propose.Settings...)
@@ -86,7 +87,7 @@ func (n *Network) numericSettings() []setting {
 	}
 }
 
-// brokenRule returns the rule that the parameters break, and an empty string for none.
+// brokenRule describes the rule that the parameters break, or returns "" if they are valid.
 func (n *Network) brokenRule() string {
 	switch {
 	case n.Engine == DPoS || !slices.Contains(Engines(), n.EngineName()):
@@ -107,8 +108,8 @@ func (n *Network) brokenRule() string {
 // The caller must not change them.
 func (v *View) Network() *Network { return v.network }
 
-// settingRow reads a setting. checkNetwork checks them together.
-func (v *View) settingRow(comps []rowkey.Component, r row) error {
+// readSettingRow reads one row of the settings table. checkNetwork later validates the settings together.
+func (v *View) readSettingRow(comps []rowkey.Component, r row) error {
 	name, err := textKey(comps, 1)
 	if err != nil {
 		return err
@@ -134,7 +135,8 @@ func (v *View) settingRow(comps []rowkey.Component, r row) error {
 	return fields.end()
 }
 
-// readNetwork makes the network parameters from the settings. There must be all settings or none.
+// readNetwork builds the network parameters from the settings rows. Either all settings or none must be
+// present.
 func (v *View) readNetwork() error {
 	if len(v.settings) == 0 && v.engine == "" && v.governor == "" {
 		return nil
@@ -161,8 +163,8 @@ func (v *View) readNetwork() error {
 	return nil
 }
 
-// wrapIfFromLaterVersion adds to an error about settings that a later version may know them, if an amendment
-// has made them.
+// wrapIfFromLaterVersion wraps object.ErrLater around an error about settings if any amendment has been
+// enacted, since a later version of aergo may know the amended settings.
 func (v *View) wrapIfFromLaterVersion(err error) error {
 	if len(v.amendmentRows.enacted) == 0 {
 		return err

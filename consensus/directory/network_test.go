@@ -12,9 +12,10 @@ import (
 	"aergo/repo/object"
 )
 
-// networked is a town that a network runs: ada and hal are servers and candidates, ben votes.
-func networked() *Directory {
-	d := town()
+// networkDirectory returns sampleDirectory with a network: ada and hal are servers and candidates, hal has
+// resigned, and ben votes for hal.
+func networkDirectory() *Directory {
+	d := sampleDirectory()
 	d.identities["ada"], d.keys[keyOf(1)] = &Identity{Name: "ada", Kind: Server, Key: keyOf(1)},
 		&KeyRecord{Key: keyOf(1), Identity: "ada", State: Current, Changed: 3}
 	d.identities["hal"], d.keys[keyOf(8)] = &Identity{Name: "hal", Kind: Server, Key: keyOf(8), Until: 5000},
@@ -34,7 +35,7 @@ func networked() *Directory {
 }
 
 func TestNetworkIsRead(t *testing.T) {
-	d := networked()
+	d := networkDirectory()
 	must.Do(t, d.check())
 	if n := d.Network(); n == nil || n.Seats != 3 || n.Founded != 3 || n.ToleranceMillis != 0 {
 		t.Errorf("the network is %+v", n)
@@ -43,7 +44,7 @@ func TestNetworkIsRead(t *testing.T) {
 		Candidates: []consensus.EligibleCandidate{
 			{Key: keyOf(1), Anchor: object.Hash{1}}, {Key: keyOf(8), Anchor: object.Hash{2}, Resigned: true},
 		},
-		// dan has no key
+		// dan's key is revoked, so dan has no account.
 		Accounts: []consensus.Account{{Key: keyOf(1), Stake: 100, For: keyOf(1)}, {Key: keyOf(2), Stake: 7, For: keyOf(8)}, {Key: keyOf(7)}},
 	}
 	if got := d.Electorate(); !reflect.DeepEqual(got, want) {
@@ -69,7 +70,7 @@ func TestNetworksThatMakeNoSense(t *testing.T) {
 		{"no founding", "zero", func(d *Directory) { d.settings["founded"] = 0 }},
 		{"an engine that nobody has", "unknown engine", func(d *Directory) { d.engine = "paxos" }},
 		{"the usual engine by its name", "unknown engine", func(d *Directory) { d.engine = DPoS }},
-		{"nothing but an engine", "0 settings, but needs 7", func(d *Directory) { alone(d); d.engine = Solo }},
+		{"nothing but an engine", "0 settings, but needs 7", func(d *Directory) { removeNetwork(d); d.engine = Solo }},
 		{"no network", "no network", func(d *Directory) { clear(d.settings) }},
 		{"tokens of nobody", "unknown identity", func(d *Directory) { d.tokens["nobody"] = 1 }},
 		{"many tokens", "too large", func(d *Directory) { d.tokens["ben"] = 1<<63 - 100 }},
@@ -82,7 +83,7 @@ func TestNetworksThatMakeNoSense(t *testing.T) {
 		{"a name of nobody", "unknown identity", func(d *Directory) { d.names = []Name{{Identity: "nobody", Name: "x"}} }},
 		{"many names", "more than 1024", func(d *Directory) { d.names = slices.Repeat(d.names, 1025) }},
 	} {
-		d := networked()
+		d := networkDirectory()
 		test.change(d)
 		if err := d.check(); err == nil || !strings.Contains(err.Error(), test.says) {
 			t.Errorf("%s: error is %v, want one that says %q", test.name, err, test.says)
@@ -96,23 +97,23 @@ func TestCheckElection(t *testing.T) {
 		before, after func(d *Directory)
 	}{
 		{name: "nothing"},
-		{name: "the founding", before: alone},
-		{name: "the founding at another height", says: "founded at height 3", before: alone, after: func(d *Directory) {
+		{name: "the founding", before: removeNetwork},
+		{name: "the founding at another height", says: "founded at height 3", before: removeNetwork, after: func(d *Directory) {
 			d.settings["founded"] = 2
 		}},
-		{name: "a founder who is no candidate", says: "a network's founder", before: alone, after: func(d *Directory) {
+		{name: "a founder who is no candidate", says: "a network's founder", before: removeNetwork, after: func(d *Directory) {
 			delete(d.candidates, "ada")
 			delete(d.votes, "dan")
 			d.votes["ada"].For = ""
 		}},
-		{name: "a founder who has resigned", says: "a network's founder", before: alone, after: func(d *Directory) {
+		{name: "a founder who has resigned", says: "a network's founder", before: removeNetwork, after: func(d *Directory) {
 			d.candidates["ada"].Resigned = true
 		}},
 		{name: "a founder without a stake", says: "a network's founder",
-			before: alone, after: func(d *Directory) { d.votes["ada"].Stake = 0 }},
+			before: removeNetwork, after: func(d *Directory) { d.votes["ada"].Stake = 0 }},
 		{name: "a founder for another", says: "a network's founder",
-			before: alone, after: func(d *Directory) { d.votes["ada"].For = "hal" }},
-		{name: "the end of a network", says: "cannot be changed without a vote", after: alone},
+			before: removeNetwork, after: func(d *Directory) { d.votes["ada"].For = "hal" }},
+		{name: "the end of a network", says: "cannot be changed without a vote", after: removeNetwork},
 		{name: "another setting", says: "cannot be changed without a vote", after: func(d *Directory) { d.settings["seats"] = 4 }},
 		{name: "another engine", says: "cannot be changed without a vote", after: func(d *Directory) { d.engine = Solo }},
 		{name: "a candidate who is forgotten", says: "can only resign", after: func(d *Directory) {
@@ -121,7 +122,7 @@ func TestCheckElection(t *testing.T) {
 		}},
 		{name: "a candidate who resigns", after: func(d *Directory) { d.candidates["ada"].Resigned = true }},
 	} {
-		before, after := networked(), networked()
+		before, after := networkDirectory(), networkDirectory()
 		for d, change := range map[*Directory]func(*Directory){before: test.before, after: test.after} {
 			if change != nil {
 				change(d)
@@ -140,8 +141,8 @@ func TestCheckElection(t *testing.T) {
 	}
 }
 
-// alone takes a Directory's network away.
-func alone(d *Directory) {
+// removeNetwork removes the network from a Directory.
+func removeNetwork(d *Directory) {
 	clear(d.settings)
 	clear(d.tokens)
 	clear(d.candidates)
@@ -150,9 +151,9 @@ func alone(d *Directory) {
 }
 
 func TestWhoProduces(t *testing.T) {
-	d := networked()
+	d := networkDirectory()
 	must.Do(t, d.check())
-	single := town()
+	single := sampleDirectory()
 	for n, want := range map[byte]struct{ alone, network, late bool }{1: {true, true, true}, 2: {}, 8: {false, true, false}, 4: {}, 99: {}} {
 		if single.Produces(keyOf(n), 1000) != want.alone || d.Produces(keyOf(n), 1000) != want.network ||
 			d.Produces(keyOf(n), 6000) != want.late {
@@ -160,7 +161,7 @@ func TestWhoProduces(t *testing.T) {
 				n, single.Produces(keyOf(n), 1000), d.Produces(keyOf(n), 1000), d.Produces(keyOf(n), 6000))
 		}
 	}
-	// What the owner makes in another clone is the repository's own until there is a network.
+	// A block that the owner makes in another clone counts as native only until the network is founded.
 	d.Genesis, single.Genesis = object.Hash{1}, object.Hash{1}
 	other := &Directory{Genesis: object.Hash{2}, Owner: d.Owner}
 	clone := &Directory{Genesis: object.Hash{3}, Owner: object.Identity{Key: keyOf(2)}, Upstream: d}
@@ -185,7 +186,7 @@ func TestWhoProduces(t *testing.T) {
 }
 
 func TestNetworkChangesThatMakeNoSense(t *testing.T) {
-	d := networked()
+	d := networkDirectory()
 	must.Do(t, d.check())
 	d.names[0].Lineage = object.Hash{5}
 	sound := NetworkSpec{Network: *d.network, Anchor: object.Hash{1}, Tokens: 5}
@@ -198,12 +199,12 @@ func TestNetworkChangesThatMakeNoSense(t *testing.T) {
 		want   error
 	}{
 		{"a second network", d, Change{Found: &sound}, ErrBadChange},
-		{"no seats", town(), Change{Found: &bad}, ErrBadChange},
-		{"no tokens", town(), Change{Found: &NetworkSpec{Network: *d.network, Anchor: object.Hash{1}}}, ErrBadChange},
-		{"tokens alone", town(), Change{Allot: &Allotment{"ben", 1}}, ErrNoNetwork},
-		{"a candidate alone", town(), Change{Candidate: &Candidate{Name: "ben"}}, ErrNoNetwork},
-		{"a vote alone", town(), Change{Vote: &Vote{Name: "ben"}}, ErrNoNetwork},
-		{"a name alone", town(), Change{Name: &Name{Identity: "ben", Name: "x", Addresses: []string{"a"}}}, ErrNoNetwork},
+		{"no seats", sampleDirectory(), Change{Found: &bad}, ErrBadChange},
+		{"no tokens", sampleDirectory(), Change{Found: &NetworkSpec{Network: *d.network, Anchor: object.Hash{1}}}, ErrBadChange},
+		{"tokens alone", sampleDirectory(), Change{Allot: &Allotment{"ben", 1}}, ErrNoNetwork},
+		{"a candidate alone", sampleDirectory(), Change{Candidate: &Candidate{Name: "ben"}}, ErrNoNetwork},
+		{"a vote alone", sampleDirectory(), Change{Vote: &Vote{Name: "ben"}}, ErrNoNetwork},
+		{"a name alone", sampleDirectory(), Change{Name: &Name{Identity: "ben", Name: "x", Addresses: []string{"a"}}}, ErrNoNetwork},
 		{"tokens for nobody", d, Change{Allot: &Allotment{"nobody", 1}}, ErrUnknown},
 		{"too many tokens", d, Change{Allot: &Allotment{"ben", 1 << 63}}, ErrBadChange},
 		{"a client as candidate", d, Change{Candidate: &Candidate{Name: "ben", Anchor: object.Hash{1}}}, ErrBadChange},

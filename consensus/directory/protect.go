@@ -14,7 +14,7 @@ import (
 // TableProtections is the table of protected branches.
 const TableProtections = "protections"
 
-// The fields that it alone has.
+// The fields that only the table of protections has.
 const (
 	fieldID        = "id"
 	fieldHead      = "head"
@@ -24,32 +24,33 @@ const (
 
 // Limits of protections.
 const (
-	MaxApprovals   = 16 // that a branch can ask for, and subjects that it can name
+	MaxApprovals   = 16 // approvals that a branch can require, and subjects that it can name
 	maxProtections = 1024
 	maxBranchBytes = 100
 )
 
-// Protection says that a branch takes nothing but merges which people have approved. Package branch/approval
-// holds blocks to it.
+// Protection is the rule that a branch accepts only merges that people have approved. Package branch/approval
+// enforces it on blocks.
 type Protection struct {
-	Branch    string      // its name
-	ID        object.Hash // of the branch, which is what blocks state
-	Head      object.Hash // where the branch stood when it got this rule
-	Approvals uint64      // how many people have to approve; in a Change, 0 lifts the protection
-	From      []string    // identities and roles, as grants name them, ascending: an approval has to come from each
+	Branch    string      // the branch's name
+	ID        object.Hash // the branch's ID, by which blocks refer to it
+	Head      object.Hash // the branch's head when the rule was set
+	Approvals uint64      // number of approvals required; in a Change, 0 lifts the protection
+	From      []string    // identities and roles that must each approve, named as in grants, ascending
 }
 
-// Equal reports whether two protections are the same row. nil equals none.
+// Equal reports whether two protections are equal in all fields. It is false if either is nil.
 func (p *Protection) Equal(q *Protection) bool {
 	return p != nil && q != nil && p.Branch == q.Branch && p.ID == q.ID && p.Head == q.Head &&
 		p.Approvals == q.Approvals && slices.Equal(p.From, q.From)
 }
 
-// Protections returns those of all branches, by name. The caller must not change them.
+// Protections returns the protections of all branches, sorted by branch name. The caller must not modify
+// them.
 func (v *View) Protections() []*Protection { return v.protections }
 
-// ProtectionOf returns the protection of the branch with an id, and nil for none. A fork has none of its
-// source's.
+// ProtectionOf returns the protection of the branch with the given ID, or nil if there is none. A clone does
+// not inherit the protections of its source.
 func (v *View) ProtectionOf(branch object.Hash) *Protection {
 	for _, p := range v.protections {
 		if p.ID == branch {
@@ -59,7 +60,7 @@ func (v *View) ProtectionOf(branch object.Hash) *Protection {
 	return nil
 }
 
-// brokenRule returns the rule that a protection breaks, and an empty string for none.
+// brokenRule describes the rule that p breaks, or returns "" if p is valid.
 func (p *Protection) brokenRule() string {
 	switch {
 	case p.Branch == "" || len(p.Branch) > maxBranchBytes || p.ID.IsZero() || p.Head.IsZero():
@@ -77,7 +78,7 @@ func (p *Protection) brokenRule() string {
 	return ""
 }
 
-func (v *View) protectionRow(comps []rowkey.Component, r row) error {
+func (v *View) readProtectionRow(comps []rowkey.Component, r row) error {
 	name, err := textKey(comps, 1)
 	if err != nil {
 		return err
@@ -103,9 +104,9 @@ func (v *View) protectionRow(comps []rowkey.Component, r row) error {
 
 func (a *specBuilder) protect(p Protection) ([]table.Spec, error) {
 	row := table.Spec{Code: table.Del, Table: TableProtections, Key: []rowkey.Component{rowkey.Text(p.Branch)}}
-	now := a.ProtectionOf(p.ID)
+	current := a.ProtectionOf(p.ID)
 	if p.Approvals == 0 && len(p.From) == 0 {
-		if now == nil {
+		if current == nil {
 			return nil, nil
 		}
 		return []table.Spec{row}, nil
@@ -115,10 +116,10 @@ func (a *specBuilder) protect(p Protection) ([]table.Spec, error) {
 	if rule := p.brokenRule(); rule != "" {
 		return nil, fmt.Errorf("branch %s: %w: %s", p.Branch, ErrBadChange, rule)
 	}
-	if now != nil && now.Approvals == p.Approvals && slices.Equal(now.From, p.From) {
+	if current != nil && current.Approvals == p.Approvals && slices.Equal(current.From, p.From) {
 		return nil, nil
 	}
-	// A name that is mistyped would lock the branch.
+	// Reject unknown subjects: a mistyped name would lock the branch.
 	for _, subject := range p.From {
 		isKnown := func(i *Identity) bool { return i.matchesSubject(subject) }
 		if subject != a.Owner.Name && !slices.ContainsFunc(a.Identities(), isKnown) {
@@ -137,8 +138,8 @@ func (a *specBuilder) protect(p Protection) ([]table.Spec, error) {
 	return []table.Spec{row}, nil
 }
 
-// PersonOf returns the name of the present or former holder of a key here, and an empty string for a
-// stranger.
+// PersonOf returns the name of the present or former holder of a key in this Directory, or "" if the key is
+// unknown. It does not search upstream.
 func (d *Directory) PersonOf(k Key) string {
 	if r := d.keys[k]; r != nil {
 		return r.Identity
@@ -149,9 +150,9 @@ func (d *Directory) PersonOf(k Key) string {
 	return ""
 }
 
-// Member returns the identity that may read the repository with a key at a time, and nil for none. The owner
-// has an identity even without a row. A server is a member only in a network, where it stands for who runs
-// it.
+// Member returns the identity that holds k and may read the repository at the given time, or nil if there is
+// none. The owner has an identity even without a row. A server is a member only in a network, where it
+// represents its operator.
 func (d *Directory) Member(k Key, atMillis uint64) *Identity {
 	who := d.Holder(k, atMillis)
 	switch {
@@ -165,7 +166,8 @@ func (d *Directory) Member(k Key, atMillis uint64) *Identity {
 	return who
 }
 
-// Among returns those of the subjects that include the identity.
+// Among returns the elements of subjects that match the identity. Each element is written like the subject of
+// a [Grant], such as an identity's name or a role.
 func (i *Identity) Among(subjects []string) []string {
 	return slices.DeleteFunc(slices.Clone(subjects), func(subject string) bool { return !i.matchesSubject(subject) })
 }

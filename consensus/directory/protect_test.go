@@ -10,7 +10,7 @@ import (
 )
 
 func TestProtectionsHaveABound(t *testing.T) {
-	d, read := town(), newView()
+	d, read := sampleDirectory(), newView()
 	for n := 1; n <= maxProtections+1; n++ {
 		name := "b" + strconv.Itoa(n)
 		specs, err := d.Specs(Change{Protect: &Protection{Branch: name, ID: object.Sum([]byte(name)), Head: object.Hash{1}, Approvals: 1}})
@@ -19,7 +19,7 @@ func TestProtectionsHaveABound(t *testing.T) {
 		data, err := table.AppendRow(nil, sorted(spec.Fields))
 		must.Do(t, err)
 
-		if err := read.row(spec.Table, spec.Key, row{data}); (err == nil) != (n <= maxProtections) {
+		if err := read.readRow(spec.Table, spec.Key, row{data}); (err == nil) != (n <= maxProtections) {
 			t.Fatalf("rule %d: error is %v", n, err)
 		}
 	}

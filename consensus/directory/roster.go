@@ -9,17 +9,17 @@ import (
 	"aergo/repo/key"
 )
 
-// From edition 2 on, contracts know people by the roster of the Directory that a block cites. A clone's
-// roster is that of its source, with the identities that the clone has added itself. DIRECTORY.md has the
-// rules.
+// From edition 2 on, contracts identify people by a roster, which maps keys to names. It comes from the
+// Directory block that the running block's header cites. A clone's roster is the roster of the repository
+// that it was cloned from, plus the identities that the clone has added itself. DIRECTORY.md has the rules.
 
-// Forever is the time until which a key bears its name if it has not been replaced.
+// Forever is the Bearer.Until of a key that has not been replaced.
 const Forever = math.MaxUint64
 
-// Bearer is the name that a key stands for.
+// Bearer is the name by which contracts know a key.
 type Bearer struct {
-	Name  string // empty for a stranger
-	Until uint64 // last time of a block, in milliseconds since the Unix epoch, in which it does
+	Name  string // empty for an unknown key
+	Until uint64 // last block time, in Unix milliseconds, at which the key has the name
 }
 
 // Person is the holder of a name, with the Directory that has their permissions.
@@ -28,8 +28,8 @@ type Person struct {
 	In *Directory
 }
 
-// At returns what a person may do on all branches at a time, and false for one who has no key or does not
-// count then.
+// At returns the person's permission on all branches at the given time. It returns false if the person has no
+// current key, or is not valid at that time.
 func (p Person) At(atMillis uint64) (Permission, bool) {
 	if p.Key == (Key{}) || !p.isValidAt(atMillis) {
 		return None, false
@@ -37,17 +37,18 @@ func (p Person) At(atMillis uint64) (Permission, bool) {
 	return p.In.Permission(p.Key, AnyBranch, atMillis), true
 }
 
-// roster is the names of a Directory. It is immutable once it is made.
+// roster maps keys to names, and names to people, for one Directory. It is immutable once built.
 type roster struct {
 	bearers map[Key]Bearer
 	people  map[string]Person
-	taken   map[string]string // all names that are or were somebody's, by their folded form
+	taken   map[string]string // all current and former names, by their foldCase form
 }
 
 // foldCase returns the form that is common to names which differ only in case. Names are ASCII.
 func foldCase(name string) string { return strings.ToLower(name) }
 
-// Source returns the newest block of the upstream Directory that this one knows, and nil if it is no clone's.
+// Source returns the newest block of the upstream Directory that d knows, or nil if the repository is not a
+// clone.
 func (d *Directory) Source() *Directory {
 	if d.followed != nil {
 		return d.followed
@@ -70,7 +71,7 @@ func (d *Directory) Person(name string) (Person, bool) {
 	return p, known
 }
 
-// IsSameToContracts reports whether contracts learn the same from two blocks of one Directory.
+// IsSameToContracts reports whether two blocks of one Directory give contracts the same information.
 func (d *Directory) IsSameToContracts(other *Directory) bool {
 	sameRoles := func(a, b *Identity) bool {
 		return a.Since == b.Since && a.Until == b.Until && slices.Equal(a.Roles, b.Roles)
@@ -78,18 +79,18 @@ func (d *Directory) IsSameToContracts(other *Directory) bool {
 	return maps.EqualFunc(d.keys, other.keys, func(a, b *KeyRecord) bool { return *a == *b }) &&
 		maps.EqualFunc(d.identities, other.identities, sameRoles) &&
 		slices.Equal(d.grants, other.grants) && d.limits == other.limits &&
-		slices.EqualFunc(d.protections, other.protections, (*Protection).Equal) && // for those who review in a clone
-		d.Governor() == other.Governor() && slices.Equal(d.volumes, other.volumes) && // for those who read files
+		slices.EqualFunc(d.protections, other.protections, (*Protection).Equal) && // needed by reviewers in a clone
+		d.Governor() == other.Governor() && slices.Equal(d.volumes, other.volumes) && // needed by readers of files
 		(d.Upstream == nil || d.Source().ID == other.Source().ID)
 }
 
-// roster returns the names of a Directory, and none for nil.
+// roster returns the Directory's roster, which it builds on first use. A nil Directory has an empty roster.
 func (d *Directory) roster() *roster {
 	if d == nil {
 		return &roster{}
 	}
-	d.once.Do(func() { d.known = d.makeRoster() })
-	return d.known
+	d.rosterOnce.Do(func() { d.cachedRoster = d.makeRoster() })
+	return d.cachedRoster
 }
 
 // member is an identity with all its keys, the oldest first.
@@ -97,10 +98,10 @@ type member struct {
 	*Identity
 	keys    []KeyRecord
 	founder bool
-	listed  bool // it has a row, which the founder of a young Directory has not
+	listed  bool // has a row in the Directory, which the founder may lack at first
 }
 
-// members returns the founder and the identities, in an order that is always the same.
+// members returns the founder and the identities, in a deterministic order.
 func (d *Directory) members() []member {
 	keys := map[string][]KeyRecord{}
 	for _, r := range d.keys {
@@ -123,7 +124,7 @@ func (d *Directory) members() []member {
 	return all
 }
 
-// nameIn returns the name that a roster has for one of the member's keys, and an empty one for none.
+// nameIn returns the name that r has for one of the member's keys, or "" if r knows none of them.
 func (m *member) nameIn(r *roster) string {
 	for _, k := range m.keys {
 		if b, known := r.bearers[k.Key]; known {
@@ -138,11 +139,11 @@ func (m *member) nameIn(r *roster) string {
 func (d *Directory) assignsName(m *member) bool {
 	source := d.Source().roster()
 	switch {
-	case key.CheckName(m.Name) != nil: // a genesis may call its producer anything, even contract:bank
+	case key.CheckName(m.Name) != nil: // a genesis may give its producer any name, even contract:bank
 		return false
 	case d.Upstream == nil:
 		return true
-	case m.founder: // whoever clones can choose any name
+	case m.founder: // the person who clones can choose any name
 		return m.listed && m.nameIn(source) == "" && source.taken[foldCase(m.Name)] == ""
 	}
 	return m.nameIn(source) != m.Name && d.Upstream.roster().taken[foldCase(m.Name)] == ""
@@ -152,17 +153,18 @@ func (d *Directory) makeRoster() *roster {
 	source, members := d.Source().roster(), d.members()
 	r := &roster{bearers: map[Key]Bearer{}, people: map[string]Person{}, taken: map[string]string{}}
 
-	// A name that was given here is not lost to somebody whom the source has given it later.
-	given := map[string]bool{}
+	// A name that this Directory has assigned stays with its holder, even if the source later gives it to
+	// another person.
+	assignedHere := map[string]bool{}
 	for i := range members {
 		if m := &members[i]; d.assignsName(m) {
-			given[m.Name], r.taken[foldCase(m.Name)] = true, m.Name
+			assignedHere[m.Name], r.taken[foldCase(m.Name)] = true, m.Name
 		}
 	}
 
 	maps.Copy(r.taken, source.taken)
 	for k, b := range source.bearers {
-		if !given[b.Name] {
+		if !assignedHere[b.Name] {
 			r.bearers[k], r.people[b.Name] = b, source.people[b.Name]
 		}
 	}
@@ -170,9 +172,9 @@ func (d *Directory) makeRoster() *roster {
 	for i := range members {
 		m := &members[i]
 		switch name := m.nameIn(source); {
-		case name != "" && !given[name]:
+		case name != "" && !assignedHere[name]:
 			r.add(m, name)
-			if !m.founder { // who owns a clone has no more rights by that in the eyes of a contract
+			if !m.founder { // owning a clone gives no additional rights in contracts
 				r.people[name] = Person{m.Identity, d}
 			}
 		case d.assignsName(m):
@@ -183,7 +185,7 @@ func (d *Directory) makeRoster() *roster {
 	return r
 }
 
-// add has the keys of a member bear a name. One that the source has replaced stays replaced.
+// add maps all keys of a member to name. A key that the source has replaced keeps its earlier time limit.
 func (r *roster) add(m *member, name string) {
 	for _, k := range m.keys {
 		until := uint64(Forever)

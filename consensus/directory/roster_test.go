@@ -9,8 +9,8 @@ import (
 	"aergo/repo/object"
 )
 
-// held returns the record of a key that has been as it is since height 1.
-func held(n byte, name string, state KeyState) KeyRecord {
+// keyRecord returns the record of key n, whose state has not changed since height 1.
+func keyRecord(n byte, name string, state KeyState) KeyRecord {
 	r := KeyRecord{Key: keyOf(n), Identity: name, State: state, Changed: 1}
 	if state == Rotated {
 		r.Until = 500
@@ -18,7 +18,7 @@ func held(n byte, name string, state KeyState) KeyRecord {
 	return r
 }
 
-// foundedBy returns a Directory whose founder has key n and calls himself so.
+// foundedBy returns a Directory whose founder has key n and the given name.
 func foundedBy(n byte, name string, upstream *Directory, keys ...KeyRecord) *Directory {
 	d := &Directory{Founder: object.Identity{Key: keyOf(n), Name: name}, Upstream: upstream, View: *viewOf(keys...)}
 	d.Owner = d.View.Owner(d.Founder)
@@ -27,44 +27,44 @@ func foundedBy(n byte, name string, upstream *Directory, keys ...KeyRecord) *Dir
 
 func TestNoNameGoesToAnotherPerson(t *testing.T) {
 	type keys = []KeyRecord
-	ben, left := held(2, "ben", Current), held(2, "ben", Revoked)
+	ben, left := keyRecord(2, "ben", Current), keyRecord(2, "ben", Revoked)
 	replacing := func(n byte) KeyRecord {
-		r := held(3, "ben", Current)
+		r := keyRecord(3, "ben", Current)
 		r.Replaces = keyOf(n)
 		return r
 	}
-	source := foundedBy(7, "olga", nil, held(8, "pia", Current), held(9, "gone", Revoked))
+	source := foundedBy(7, "olga", nil, keyRecord(8, "pia", Current), keyRecord(9, "gone", Revoked))
 
 	for _, test := range []struct {
 		name          string
 		upstream      *Directory
 		before, after keys
-		says          string // empty if it may be
+		says          string // empty if the change is valid
 	}{
 		{"somebody new", nil, nil, keys{ben}, ""},
-		{"a rotation", nil, keys{ben}, keys{held(2, "ben", Rotated), held(3, "ben", Current)}, ""},
-		{"added after a revocation", nil, keys{left}, keys{left, held(3, "ben", Current)}, "not its rotated successor"},
-		{"revoked and added at once", nil, keys{ben}, keys{left, held(3, "ben", Current)}, "not its rotated successor"},
-		{"a revoked key planted", nil, keys{ben}, keys{ben, held(3, "ben", Revoked)}, "not its rotated successor"},
+		{"a rotation", nil, keys{ben}, keys{keyRecord(2, "ben", Rotated), keyRecord(3, "ben", Current)}, ""},
+		{"added after a revocation", nil, keys{left}, keys{left, keyRecord(3, "ben", Current)}, "not its rotated successor"},
+		{"revoked and added at once", nil, keys{ben}, keys{left, keyRecord(3, "ben", Current)}, "not its rotated successor"},
+		{"a revoked key planted", nil, keys{ben}, keys{ben, keyRecord(3, "ben", Revoked)}, "not its rotated successor"},
 		{"rotated after a revocation", nil, keys{left}, keys{left, replacing(2)}, ""},
 		{
 			"in the place of another's key",
-			nil, keys{left, held(4, "cyd", Revoked)}, keys{left, held(4, "cyd", Revoked), replacing(4)}, "not its rotated successor",
+			nil, keys{left, keyRecord(4, "cyd", Revoked)}, keys{left, keyRecord(4, "cyd", Revoked), replacing(4)}, "not its rotated successor",
 		},
 		{
 			"given again before the upgrade",
-			nil, keys{left, held(3, "ben", Current)}, keys{left, held(3, "ben", Current), held(4, "cyd", Current)}, "",
+			nil, keys{left, keyRecord(3, "ben", Current)}, keys{left, keyRecord(3, "ben", Current), keyRecord(4, "cyd", Current)}, "",
 		},
-		{"the founder's own row", nil, nil, keys{held(1, "ada", Current)}, ""},
-		{"the founder's rotation", nil, nil, keys{held(1, "ada", Rotated), held(3, "ada", Current)}, ""},
-		{"the founder's name", nil, nil, keys{held(3, "ada", Current)}, "not its rotated successor"},
-		{"the founder renamed", nil, nil, keys{held(1, "eve", Current)}, "belongs to the founder"},
-		{"in another case", nil, keys{left}, keys{left, held(3, "Ben", Current)}, "only in case"},
-		{"the founder's in another case", nil, nil, keys{held(3, "ADA", Current)}, "only in case"},
-		{"adopted", source, nil, keys{held(8, "pia", Current)}, ""},
-		{"somebody's upstream", source, nil, keys{held(3, "pia", Current)}, "cloned from"},
-		{"the upstream owner's", source, nil, keys{held(3, "Olga", Current)}, "cloned from"},
-		{"of somebody who left upstream", source, nil, keys{held(3, "gone", Current)}, "cloned from"},
+		{"the founder's own row", nil, nil, keys{keyRecord(1, "ada", Current)}, ""},
+		{"the founder's rotation", nil, nil, keys{keyRecord(1, "ada", Rotated), keyRecord(3, "ada", Current)}, ""},
+		{"the founder's name", nil, nil, keys{keyRecord(3, "ada", Current)}, "not its rotated successor"},
+		{"the founder renamed", nil, nil, keys{keyRecord(1, "eve", Current)}, "belongs to the founder"},
+		{"in another case", nil, keys{left}, keys{left, keyRecord(3, "Ben", Current)}, "only in case"},
+		{"the founder's in another case", nil, nil, keys{keyRecord(3, "ADA", Current)}, "only in case"},
+		{"adopted", source, nil, keys{keyRecord(8, "pia", Current)}, ""},
+		{"somebody's upstream", source, nil, keys{keyRecord(3, "pia", Current)}, "cloned from"},
+		{"the upstream owner's", source, nil, keys{keyRecord(3, "Olga", Current)}, "cloned from"},
+		{"of somebody who left upstream", source, nil, keys{keyRecord(3, "gone", Current)}, "cloned from"},
 	} {
 		d, after := foundedBy(1, "ada", test.upstream, test.before...), viewOf(test.after...)
 		switch err := d.CheckEdition(editions.Edition2, after); {
@@ -82,7 +82,7 @@ func TestNoNameGoesToAnotherPerson(t *testing.T) {
 }
 
 func TestAllowsSaysWhyANameIsTaken(t *testing.T) {
-	d := foundedBy(1, "ada", foundedBy(7, "olga", nil), held(2, "ben", Revoked))
+	d := foundedBy(1, "ada", foundedBy(7, "olga", nil), keyRecord(2, "ben", Revoked))
 	for _, name := range []string{"ada", "Ada", "ben", "BEN", "olga"} {
 		add := Change{Add: &Identity{Name: name, Key: keyOf(3)}}
 		if err := d.Allows(editions.Edition2, add); !errors.Is(err, ErrNameTaken) {
@@ -103,9 +103,9 @@ func TestAllowsSaysWhyANameIsTaken(t *testing.T) {
 }
 
 func TestBearers(t *testing.T) {
-	ben, cyd := held(2, "ben", Current), held(3, "cyd", Current)
-	origin := foundedBy(1, "ada", nil, ben, held(4, "gone", Revoked))
-	later := foundedBy(1, "ada", nil, held(2, "ben", Rotated), held(5, "ben", Current), cyd, held(4, "gone", Revoked))
+	ben, cyd := keyRecord(2, "ben", Current), keyRecord(3, "cyd", Current)
+	origin := foundedBy(1, "ada", nil, ben, keyRecord(4, "gone", Revoked))
+	later := foundedBy(1, "ada", nil, keyRecord(2, "ben", Rotated), keyRecord(5, "ben", Current), cyd, keyRecord(4, "gone", Revoked))
 	following := func(d *Directory) *Directory {
 		d.followed = later
 		return d
@@ -126,17 +126,17 @@ func TestBearers(t *testing.T) {
 		{"in his clone, whatever he calls himself", foundedBy(2, "ada", origin), 2, "ben", Forever},
 		{"whom the owner of a clone is called like", foundedBy(2, "ada", origin), 1, "ada", Forever},
 		{"a stranger in his clone", foundedBy(9, "eve", origin), 9, "", Forever},
-		{"a stranger who lists himself under a name that is taken", foundedBy(9, "Ada", origin, held(9, "Ada", Current)), 9, "", Forever},
+		{"a stranger who lists himself under a name that is taken", foundedBy(9, "Ada", origin, keyRecord(9, "Ada", Current)), 9, "", Forever},
 		{"a clone of a clone", foundedBy(9, "eve", foundedBy(2, "benny", origin)), 2, "ben", Forever},
 		{"who came after the clone", foundedBy(2, "ben", origin), 3, "", Forever},
 		{"who came before the last fetch", following(foundedBy(2, "ben", origin)), 3, "cyd", Forever},
 		{"a key that the source has replaced", following(foundedBy(1, "ada", origin, ben)), 2, "ben", 500},
-		{"added in a clone", foundedBy(1, "ada", origin, held(6, "dan", Current)), 6, "dan", Forever},
-		{"added in a clone under another name", foundedBy(1, "ada", origin, held(2, "bob", Current)), 2, "ben", Forever},
-		{"added in a clone of edition 1 under a name that is taken", foundedBy(2, "ben", origin, held(6, "gone", Current)), 6, "", Forever},
-		{"rotated in a clone", foundedBy(1, "ada", origin, held(2, "ben", Rotated), held(6, "ben", Current)), 6, "ben", Forever},
-		{"who had the name here first", following(foundedBy(1, "ada", origin, held(6, "cyd", Current))), 6, "cyd", Forever},
-		{"who got it upstream afterwards", following(foundedBy(1, "ada", origin, held(6, "cyd", Current))), 3, "", Forever},
+		{"added in a clone", foundedBy(1, "ada", origin, keyRecord(6, "dan", Current)), 6, "dan", Forever},
+		{"added in a clone under another name", foundedBy(1, "ada", origin, keyRecord(2, "bob", Current)), 2, "ben", Forever},
+		{"added in a clone of edition 1 under a name that is taken", foundedBy(2, "ben", origin, keyRecord(6, "gone", Current)), 6, "", Forever},
+		{"rotated in a clone", foundedBy(1, "ada", origin, keyRecord(2, "ben", Rotated), keyRecord(6, "ben", Current)), 6, "ben", Forever},
+		{"who had the name here first", following(foundedBy(1, "ada", origin, keyRecord(6, "cyd", Current))), 6, "cyd", Forever},
+		{"who got it upstream afterwards", following(foundedBy(1, "ada", origin, keyRecord(6, "cyd", Current))), 3, "", Forever},
 	} {
 		if got := test.in.Bearer(keyOf(test.key)); got != (Bearer{test.want, test.until}) {
 			t.Errorf("%s: %+v, want %q until %d", test.name, got, test.want, test.until)
@@ -145,9 +145,9 @@ func TestBearers(t *testing.T) {
 }
 
 func TestTheOwnerOfACloneIsWhatHeIsUpstream(t *testing.T) {
-	origin := foundedBy(1, "ada", nil, held(2, "ben", Current), held(4, "gone", Revoked))
+	origin := foundedBy(1, "ada", nil, keyRecord(2, "ben", Current), keyRecord(4, "gone", Revoked))
 	origin.grants = []Grant{{Subject: "ben", Pattern: everyBranch, May: Write}}
-	clone := foundedBy(2, "ben", origin, held(2, "ben", Current))
+	clone := foundedBy(2, "ben", origin, keyRecord(2, "ben", Current))
 
 	for name, want := range map[string]Permission{"ada": Admin, "ben": Write, "gone": None} {
 		p, known := clone.Person(name)

@@ -69,7 +69,7 @@ func (r sampleRow) addTo(t *testing.T, v *View) error {
 	}
 	data, err := table.AppendRow(nil, fields)
 	must.Do(t, err)
-	return v.row(r.table, parts, row{data})
+	return v.readRow(r.table, parts, row{data})
 }
 
 func TestRowRefusals(t *testing.T) {
@@ -137,7 +137,8 @@ func TestRowRefusals(t *testing.T) {
 	}
 }
 
-// TestTablesAreBounded fills each table but for one row, and then adds two.
+// TestTablesAreBounded fills each table to one row below its limit, and then adds two rows. The second must
+// be refused.
 func TestTablesAreBounded(t *testing.T) {
 	v := newView()
 	v.grants = make([]Grant, MaxGrants-1)

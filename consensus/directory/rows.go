@@ -68,7 +68,7 @@ func newView() View {
 	}
 }
 
-// ReadView reads the rows of a state. The error wraps ErrInvalid if they are not those of a Directory.
+// ReadView reads the rows of a state. The error wraps ErrInvalid if they do not form a valid Directory.
 func ReadView(ctx context.Context, tree state.Tree) (View, error) {
 	v := newView()
 	c := tree.Cursor(ctx)
@@ -81,7 +81,7 @@ func ReadView(ctx context.Context, tree state.Tree) (View, error) {
 		if err != nil {
 			return View{}, fmt.Errorf("%w: %w", ErrInvalid, err)
 		}
-		if err := v.row(name, comps, row{c.Value()}); err != nil {
+		if err := v.readRow(name, comps, row{c.Value()}); err != nil {
 			return View{}, fmt.Errorf("%w: table %s: %w", ErrInvalid, name, err)
 		}
 	}
@@ -94,37 +94,37 @@ func ReadView(ctx context.Context, tree state.Tree) (View, error) {
 	return v, nil
 }
 
-func (v *View) row(name string, comps []rowkey.Component, r row) error {
+func (v *View) readRow(name string, comps []rowkey.Component, r row) error {
 	switch name {
 	case tableIdentities:
-		return v.identityRow(comps, r)
+		return v.readIdentityRow(comps, r)
 	case tableKeys:
-		return v.keyRow(comps, r)
+		return v.readKeyRow(comps, r)
 	case tableGrants:
-		return v.grantRow(comps, r)
+		return v.readGrantRow(comps, r)
 	case tableSettings:
-		return v.settingRow(comps, r)
+		return v.readSettingRow(comps, r)
 	case tableTokens:
-		return v.tokensRow(comps, r)
+		return v.readTokensRow(comps, r)
 	case tableCandidates:
-		return v.candidateRow(comps, r)
+		return v.readCandidateRow(comps, r)
 	case tableVotes:
-		return v.voteRow(comps, r)
+		return v.readVoteRow(comps, r)
 	case TableProtections:
-		return v.protectionRow(comps, r)
+		return v.readProtectionRow(comps, r)
 	case tableNames:
-		return v.nameRow(comps, r)
+		return v.readNameRow(comps, r)
 	case tableFounding:
-		return v.foundingRow(comps, r)
+		return v.readFoundingRow(comps, r)
 	case tableVolumes:
-		return v.volumeRow(comps, r)
+		return v.readVolumeRow(comps, r)
 	case TableAmendments, TableBallots, tableEnactments:
 		return v.amendmentRows.add(name, comps, r)
 	}
 	return fmt.Errorf("a Directory has no such table")
 }
 
-func (v *View) identityRow(comps []rowkey.Component, r row) error {
+func (v *View) readIdentityRow(comps []rowkey.Component, r row) error {
 	name, err := textKey(comps, 1)
 	if err != nil {
 		return err
@@ -171,7 +171,7 @@ func isAddress(a string) bool {
 	return a != "" && len(a) <= maxAddressBytes && !strings.ContainsFunc(a, unicode.IsControl)
 }
 
-func (v *View) keyRow(comps []rowkey.Component, r row) error {
+func (v *View) readKeyRow(comps []rowkey.Component, r row) error {
 	if len(comps) != 1 {
 		return fmt.Errorf("a row's key has %d parts", len(comps))
 	}
@@ -198,7 +198,7 @@ func (v *View) keyRow(comps []rowkey.Component, r row) error {
 	return nil
 }
 
-func (v *View) grantRow(comps []rowkey.Component, r row) error {
+func (v *View) readGrantRow(comps []rowkey.Component, r row) error {
 	names, err := textKey(comps, 2)
 	if err != nil {
 		return err
@@ -244,7 +244,7 @@ func CheckGrant(g Grant) error {
 	return nil
 }
 
-// brokenRule returns the rule that a grant breaks, and an empty string for none.
+// brokenRule describes the rule that g breaks, or returns "" if g is valid.
 func (g *Grant) brokenRule() string {
 	if g.Subject != Anyone && CheckIdentity(strings.TrimPrefix(g.Subject, RolePrefix)) != nil {
 		return fmt.Sprintf("%q is not a valid name of a person or team", g.Subject)
@@ -263,8 +263,8 @@ func (g *Grant) brokenRule() string {
 	return ""
 }
 
-// check returns an error if rows contradict each other. Each key belongs to an identity, and the
-// key of an identity is a current one of its keys. Only a client has further ones.
+// check returns an error if rows contradict each other. Each key must belong to an identity, and an
+// identity's primary key must be one of its current keys. Only a client may have additional keys.
 func (v *View) check() error {
 	for _, k := range v.keys {
 		i := v.identities[k.Identity]
@@ -360,7 +360,7 @@ func (f *fieldReader) hash(name string) object.Hash {
 	return object.Hash(b)
 }
 
-// flag returns whether a field exists. Its value must be true.
+// flag reports whether a field exists. If it does, its value must be true.
 func (f *fieldReader) flag(name string) bool {
 	v := f.take(name)
 	b, ok := value.AsBool(v)

@@ -8,9 +8,10 @@ import (
 	"aergo/repo/store"
 )
 
-// Produces reports whether a key is a delegate's at a time: one that may seal every block that cites this
-// Directory, the next one of the Directory included. Without a network that is the owner's. In a network it
-// is that of a valid candidate; the consensus engine decides which of them is elected and has its turn.
+// Produces reports whether a key belongs to a delegate at the given time, so that it may seal every block
+// that cites this Directory, including the Directory's own next block. Without a network, only the owner's
+// key does. In a network, the key of any valid candidate does; the consensus engine decides which candidate
+// is elected and has its turn.
 func (d *Directory) Produces(k Key, atMillis uint64) bool {
 	if d.network == nil {
 		return k == d.Owner.Key
@@ -20,14 +21,15 @@ func (d *Directory) Produces(k Key, atMillis uint64) bool {
 	return who != nil && d.candidates[who.Name] != nil
 }
 
-// Seals reports whether a key may seal blocks of branches that cite this Directory, at a time and by an
-// edition: a delegate's may, and from edition 2 on a writer's.
+// Seals reports whether a key may seal (sign as producer) branch blocks that cite this Directory and have the
+// given edition and time. A delegate's key may. From edition 2 on, so may the key of a client who can write
+// on every branch of a repository without a network.
 func (d *Directory) Seals(k Key, edition, atMillis uint64) bool {
 	return d.Produces(k, atMillis) || editions.Of(edition).WritersSeal && d.isWriter(k, atMillis)
 }
 
-// isWriter reports whether a key is a current one of a client who may write on every branch, where there is
-// no network. A narrower grant is not enough: a block does not state its branch's name.
+// isWriter reports whether k is a current key of a client who may write on every branch, and no network runs
+// the repository. A narrower grant is not enough, because a block does not state its branch's name.
 func (d *Directory) isWriter(k Key, atMillis uint64) bool {
 	who := d.Holder(k, atMillis)
 	return d.network == nil && who != nil && who.Kind == Client && d.MayWrite(k, atMillis)
@@ -44,8 +46,9 @@ func (d *Directory) ByWriter(h *object.Header) bool {
 	return d.Sealed(h) && !d.Produces(h.Producer.Key, h.TimeMillis)
 }
 
-// OwnerFor returns who has the role "owner" for the merge logic of a block that cites this Directory. It is
-// the block's producer, unless that is a writer: sealing a merge wins no conflicts.
+// OwnerFor returns the identity that has the role "owner" in the merge logic of a block that cites this
+// Directory. That is normally the block's producer. If clients with write permission may sign blocks too, it
+// is the repository's owner, so that a client cannot win conflicts merely by producing the merge block.
 func (d *Directory) OwnerFor(producer object.Identity, edition uint64) object.Identity {
 	if d.network == nil && editions.Of(edition).WritersSeal {
 		return d.Owner
@@ -53,11 +56,14 @@ func (d *Directory) OwnerFor(producer object.Identity, edition uint64) object.Id
 	return producer
 }
 
-// Native reports whether a block may be in a branch of this repository, given the Directory that it
-// cites. It may if the cited Directory is this one or upstream of it, and lets its producer seal it. It
-// also may if the owner of one of these has made it in another clone, before there was a network, and not as
-// a writer in somebody else's. All other blocks are foreign: a branch takes their transactions only by a
-// merge.
+// Native reports whether the block with header h may be in a branch of this repository. cited is the
+// Directory that the block cites. The block is allowed in two cases:
+//   - cited belongs to the chain of d or of a Directory upstream of d, and lets the block's producer seal it.
+//   - The block was made in another clone by the owner of d or of an upstream Directory, before that
+//     Directory had a network. It does not count if that owner sealed it merely as a writer in another
+//     person's clone.
+//
+// All other blocks are foreign: a branch takes their transactions only by a merge.
 func (d *Directory) Native(cited *Directory, h *object.Header) bool {
 	if d.Answers(cited.Genesis) != nil {
 		return cited.Sealed(h)
@@ -75,22 +81,22 @@ func (d *Directory) Native(cited *Directory, h *object.Header) bool {
 }
 
 // Outlived reports whether a block was sealed by a writer who has since lost the right to seal, as far as
-// this Directory knows. The block is valid all the same, but nothing shows that it was not made afterwards.
-// now is the time in milliseconds, and is asked for only where it matters.
+// this Directory knows. The block is still valid, but nothing proves that it was made before the right was
+// lost. now returns the time in milliseconds, and is called only if needed.
 func (d *Directory) Outlived(cited *Directory, h *object.Header, now func() uint64) bool {
 	switch {
 	case !cited.ByWriter(h):
 		return false
 	case cited.Genesis != d.Genesis:
 		return d.KeyState(h.Producer.Key) == Revoked
-	case cited.Height > d.Height: // this repository is a backup from before
+	case cited.Height > d.Height: // this repository is a backup that predates the cited block
 		return false
 	}
 	return !d.Seals(h.Producer.Key, editionOfHeader(h), now())
 }
 
-// Unseats reports whether this Directory takes the right to seal from a writer who has it, at a time, in an
-// earlier one.
+// Unseats reports whether some client whose write permission lets it seal blocks in the earlier Directory, at
+// the given time, has lost that right in d.
 func (d *Directory) Unseats(earlier *Directory, atMillis uint64) bool {
 	for k := range earlier.keys {
 		if earlier.isWriter(k, atMillis) && !d.isWriter(k, atMillis) {
@@ -100,8 +106,8 @@ func (d *Directory) Unseats(earlier *Directory, atMillis uint64) bool {
 	return false
 }
 
-// LastCited walks back from a header of a branch, and returns the first cited Directory that has a genesis;
-// nil if no block cites one.
+// LastCited walks back along a branch from the header h, and returns the first cited Directory whose chain
+// begins with the given genesis. It returns nil if no block cites such a Directory.
 func (s *Set) LastCited(ctx context.Context, objects store.Reader, h *object.Header, genesis object.Hash) (*Directory, error) {
 	for {
 		cited, err := s.At(ctx, objects, h.Directory)

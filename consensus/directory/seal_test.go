@@ -7,7 +7,7 @@ import (
 	"aergo/repo/object"
 )
 
-// sealedBy returns the header of a block that a key has sealed, by an edition and at a time.
+// sealedBy returns the header of a block that key n has sealed, with the given edition and time.
 func sealedBy(n byte, edition, atMillis uint64) *object.Header {
 	h := &object.Header{Producer: object.Identity{Key: keyOf(n)}, TimeMillis: atMillis}
 	if edition > 0 {
@@ -16,15 +16,15 @@ func sealedBy(n byte, edition, atMillis uint64) *object.Header {
 	return h
 }
 
-func townWith(grants ...Grant) *Directory {
-	d := town()
+func directoryWithGrants(grants ...Grant) *Directory {
+	d := sampleDirectory()
 	d.Genesis, d.Height, d.grants = object.Hash{1}, 5, grants
 	return d
 }
 
 func TestWhoSeals(t *testing.T) {
 	all := Grant{Anyone, "*", Write}
-	server, network := townWith(all), townWith(all)
+	server, network := directoryWithGrants(all), directoryWithGrants(all)
 	server.identities["ben"].Kind, network.network = Server, &Network{}
 
 	for _, test := range []struct {
@@ -33,14 +33,14 @@ func TestWhoSeals(t *testing.T) {
 		edition uint64
 		want    []byte
 	}{
-		{"no grants", townWith(), 2, []byte{1}},
-		{"by name", townWith(Grant{"ben", "*", Write}), 2, []byte{1, 2}},
-		{"by role", townWith(Grant{RolePrefix + "staff", "*", Admin}), 2, []byte{1, 7}},
-		{"anyone, of those with a current key that is valid", townWith(all), 2, []byte{1, 2, 7, 103}},
-		{"on some branches", townWith(Grant{"ben", "m*", Write}, Grant{"gus", "**", Write}), 2, []byte{1}},
-		{"who proposes", townWith(Grant{"ben", "*", Propose}), 2, []byte{1}},
-		{"edition 1", townWith(all), 1, []byte{1}},
-		{"edition 0", townWith(all), 0, []byte{1}},
+		{"no grants", directoryWithGrants(), 2, []byte{1}},
+		{"by name", directoryWithGrants(Grant{"ben", "*", Write}), 2, []byte{1, 2}},
+		{"by role", directoryWithGrants(Grant{RolePrefix + "staff", "*", Admin}), 2, []byte{1, 7}},
+		{"anyone, of those with a current key that is valid", directoryWithGrants(all), 2, []byte{1, 2, 7, 103}},
+		{"on some branches", directoryWithGrants(Grant{"ben", "m*", Write}, Grant{"gus", "**", Write}), 2, []byte{1}},
+		{"who proposes", directoryWithGrants(Grant{"ben", "*", Propose}), 2, []byte{1}},
+		{"edition 1", directoryWithGrants(all), 1, []byte{1}},
+		{"edition 0", directoryWithGrants(all), 0, []byte{1}},
 		{"a server", server, 2, []byte{1, 7, 103}},
 		{"a network", network, 2, nil},
 	} {
@@ -60,7 +60,7 @@ func TestWhoSeals(t *testing.T) {
 }
 
 func TestAWritersBlockIsAtHomeWhereItWasSealedAndInForks(t *testing.T) {
-	place, h := townWith(Grant{"ben", "*", Write}), sealedBy(2, 2, 1000)
+	place, h := directoryWithGrants(Grant{"ben", "*", Write}), sealedBy(2, 2, 1000)
 	fork := &Directory{Genesis: object.Hash{2}, Owner: object.Identity{Key: keyOf(7)}, Upstream: place}
 	bens := &Directory{Genesis: object.Hash{3}, Owner: object.Identity{Key: keyOf(2)}}
 
@@ -76,10 +76,10 @@ func TestAWritersBlockIsAtHomeWhereItWasSealedAndInForks(t *testing.T) {
 }
 
 func TestBlocksOfFormerWritersAreOutlived(t *testing.T) {
-	then := townWith(Grant{Anyone, "*", Write})
-	later, earlier := townWith(), townWith()
+	then := directoryWithGrants(Grant{Anyone, "*", Write})
+	later, earlier := directoryWithGrants(), directoryWithGrants()
 	later.Height, earlier.Height = 6, 4
-	fork, wary := townWith(), townWith()
+	fork, wary := directoryWithGrants(), directoryWithGrants()
 	fork.Genesis, wary.Genesis = object.Hash{2}, object.Hash{2}
 	wary.keys[keyOf(2)].State = Revoked
 

@@ -20,16 +20,16 @@ var ErrInvalid = problem.New("directory.invalid", "invalid directory")
 // maxForks bounds the number of upstream Directories.
 const maxForks = 64
 
-// keptDirectories is the number of Directories that a Set caches.
-const keptDirectories = 256
+// maxCachedDirectories is the number of Directories that a Set caches.
+const maxCachedDirectories = 256
 
 // Set loads Directories by the ids of their blocks, and caches them. It is safe for concurrent use.
 // It verifies the seal of a genesis. Later blocks were validated before they were stored
 // (branch.Ledger.Validate).
 type Set struct {
-	// known is an *lru.Cache. Behind an interface, its generic code is compiled once, and not again in each
-	// of the many packages whose types lead to Set.
-	known interface {
+	// cache is an *lru.Cache. Behind an interface, its generic code is compiled once, and not again in each
+	// of the many packages whose types refer to Set.
+	cache interface {
 		Get(object.Hash) (*Directory, bool)
 		Add(object.Hash, *Directory) (evicted bool)
 	}
@@ -37,8 +37,8 @@ type Set struct {
 
 // NewSet returns an empty Set.
 func NewSet() *Set {
-	known, _ := lru.New[object.Hash, *Directory](keptDirectories) // fails only for a size below 1
-	return &Set{known: known}
+	known, _ := lru.New[object.Hash, *Directory](maxCachedDirectories) // fails only for a size below 1
+	return &Set{cache: known}
 }
 
 // Load returns the Directory at a block, without a cache.
@@ -52,14 +52,14 @@ func (s *Set) At(ctx context.Context, objects store.Reader, id object.Hash) (*Di
 }
 
 func (s *Set) at(ctx context.Context, objects store.Reader, id object.Hash, forks int) (*Directory, error) {
-	if d, ok := s.known.Get(id); ok {
+	if d, ok := s.cache.Get(id); ok {
 		return d, nil
 	}
 	d, err := s.load(ctx, objects, id, forks)
 	if err != nil {
 		return nil, fmt.Errorf("directory %s: %w", id.Short(), err)
 	}
-	s.known.Add(d.ID, d)
+	s.cache.Add(d.ID, d)
 	return d, nil
 }
 
@@ -90,7 +90,8 @@ func (s *Set) load(ctx context.Context, objects store.Reader, id object.Hash, fo
 	return d, err
 }
 
-// loadUpstream loads the block of the upstream Directory that a block of d has absorbed.
+// loadUpstream loads the block absorbed, a block of the upstream Directory that has been merged into d's
+// chain.
 func (s *Set) loadUpstream(ctx context.Context, objects store.Reader, d *Directory, absorbed object.Hash, forks int) (*Directory, error) {
 	if forks == 0 {
 		return nil, fmt.Errorf("%w: more than %d forks", ErrInvalid, maxForks)
@@ -102,15 +103,17 @@ func (s *Set) loadUpstream(ctx context.Context, objects store.Reader, d *Directo
 	return source, err
 }
 
-// MayFollow reports whether a block of this Directory may absorb a block of another one.
+// MayFollow reports whether the block other may be merged into d's chain. It may if it belongs to d's
+// upstream Directory.
 func (d *Directory) MayFollow(other *Directory) bool {
 	return d.Upstream != nil && d.Upstream.Genesis == other.Genesis
 }
 
-// findFounding returns the block that founded a network. It walks back to it, or to a cached Directory.
+// findFounding returns the block that founded a network. It walks back from h to the given height, or to a
+// cached Directory.
 func (s *Set) findFounding(ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, height uint64) (Block, error) {
 	for h.Height > height {
-		if d, ok := s.known.Get(h.Parent); ok && d.network != nil {
+		if d, ok := s.cache.Get(h.Parent); ok && d.network != nil {
 			return d.Founding, nil
 		}
 		parent, err := loadHeader(ctx, objects, h.Parent)
@@ -133,13 +136,13 @@ func (v *View) Owner(founder object.Identity) object.Identity {
 }
 
 // findBase walks back from a block to a cached Directory of its chain, or to its genesis. absorbed is the
-// newest block that one on the way has absorbed, and zero for none.
+// newest block of the upstream Directory that a block on the way has merged, or zero.
 func (s *Set) findBase(
 	ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, forks int,
 ) (d *Directory, absorbed object.Hash, err error) {
 	for !h.Parent.IsZero() {
 		absorbed = cmp.Or(absorbed, h.Absorbed)
-		if d, ok := s.known.Get(h.Parent); ok {
+		if d, ok := s.cache.Get(h.Parent); ok {
 			return d, absorbed, nil
 		}
 		parent, err := loadHeader(ctx, objects, h.Parent)
@@ -155,8 +158,9 @@ func (s *Set) findBase(
 	return d, absorbed, err
 }
 
-// loadGenesis loads and verifies a genesis. The seal covers the lineage. The first genesis of a lineage
-// names none, and its own hash is the lineage.
+// loadGenesis loads a genesis block and verifies its producer's signature, which also covers the lineage: the
+// ID that a ledger shares with all its clones. The genesis of a clone states the lineage. The original
+// ledger's genesis does not, because its own hash is the lineage.
 func (s *Set) loadGenesis(ctx context.Context, objects store.Reader, id object.Hash, h *object.Header, forks int) (*Directory, error) {
 	if h.Height != 0 || h.Lineage.IsZero() != h.Directory.IsZero() || len(h.Consensus) != NonceSize {
 		return nil, fmt.Errorf("%w: not a valid genesis block", ErrInvalid)
@@ -212,7 +216,7 @@ func loadHeader(ctx context.Context, objects store.Reader, id object.Hash) (*obj
 	return h, nil
 }
 
-// Follows reports whether a Directory is at a block or at a descendant of it.
+// Follows reports whether d is the same block as earlier, or a descendant of it.
 func (d *Directory) Follows(ctx context.Context, objects store.Reader, earlier *Directory) (bool, error) {
 	if d.Genesis != earlier.Genesis || d.Height < earlier.Height {
 		return false, nil

@@ -13,8 +13,8 @@ import (
 	"aergo/table/value"
 )
 
-// ErrUnknownSetting says that this program does not know a setting of a network, or the engine that one
-// names.
+// ErrUnknownSetting reports that this version of aergo does not know a network setting, or the engine that a
+// setting names.
 var ErrUnknownSetting = problem.New("directory.unknown-setting", "not supported by this version of aergo")
 
 // The names of the settings that an amendment can change.
@@ -30,8 +30,8 @@ const (
 
 // Bounds of amended settings.
 const (
-	maxSettingBytes = 128     // of the name, and of the value
-	maxRounds       = 1 << 20 // of a term or window, so that no count of rounds overflows
+	maxSettingBytes = 128     // applies to the name and to the value
+	maxRounds       = 1 << 20 // rounds in a term or window, so that no count of rounds overflows
 )
 
 // Setting is a parameter of a network as text. Numbers are decimal.
@@ -70,10 +70,10 @@ func (n Network) Settings() []Setting {
 	}
 }
 
-// With returns the parameters with other settings. The error wraps ErrUnknownSetting, or ErrBadChange if the
-// result breaks a rule.
+// With returns a copy of the parameters with the given settings applied. The error wraps ErrUnknownSetting,
+// or ErrBadChange if the result breaks a rule.
 func (n Network) With(settings ...Setting) (Network, error) {
-	// What is unknown comes first: a later version may have other rules for the rest.
+	// Report unknown settings first, since a later version may also have other rules for the known settings.
 	for _, s := range settings {
 		if !isAmendable(s.Name) {
 			return n, fmt.Errorf("setting %s: %w", s.Name, ErrUnknownSetting)
@@ -135,8 +135,8 @@ func (n *Network) set(s Setting) error {
 	return nil
 }
 
-// specsFrom returns the operations that turn the rows of other parameters into those of n. A network that is
-// not founded has no rows.
+// specsFrom returns the operations that change the settings rows from old to n. If old is not founded yet, it
+// has no rows, and all settings are written.
 func (n *Network) specsFrom(old *Network) []table.Spec {
 	var specs []table.Spec
 	was := old.numericSettings()

@@ -12,7 +12,7 @@ import (
 // Key is a public key.
 type Key = [object.PublicSize]byte
 
-// Permission is a level of access. Each level includes the lower ones.
+// Permission is a level of access. Each level includes the lower levels.
 type Permission uint8
 
 // The permissions.
@@ -33,7 +33,8 @@ func (p Permission) String() string {
 	return "unknown"
 }
 
-// ParsePermission returns the permission with a name, and false if there is none.
+// ParsePermission returns the permission with the given name. It returns false for "none" and for unknown
+// names.
 func ParsePermission(s string) (Permission, bool) {
 	i := slices.Index(permissionNames[:], s)
 	return Permission(max(i, 0)), i > 0
@@ -64,9 +65,9 @@ const (
 	Anyone = "anyone"
 	// RolePrefix is the prefix of a subject that stands for all identities with a role.
 	RolePrefix = "role:"
-	// AnyBranch matches only patterns that match every branch.
+	// AnyBranch is a branch name that only the pattern for all branches matches.
 	AnyBranch = ""
-	// everyBranch is the pattern that matches them.
+	// everyBranch is the pattern that matches all branches.
 	everyBranch = "*"
 )
 
@@ -74,11 +75,11 @@ const (
 type Identity struct {
 	Name      string
 	Kind      Kind
-	Key       Key      // the first of its current keys; zero if it was revoked
+	Key       Key      // the primary key among its current keys; zero if revoked
 	Roles     []string // ascending
 	Addresses []string // addresses of a server, ascending
-	Since     uint64   // beginning of its validity in milliseconds since 1970; 0 for no limit
-	Until     uint64   // end of its validity; 0 for no limit
+	Since     uint64   // start of validity, in milliseconds since 1970; 0 for no limit
+	Until     uint64   // end of validity; 0 for no limit
 }
 
 // isValidAt reports whether an identity is valid at a time.
@@ -91,11 +92,11 @@ type KeyRecord struct {
 	Key      Key
 	Identity string
 	State    KeyState
-	Changed  uint64 // height of the Directory block that set its state
+	Changed  uint64 // height of the Directory block that set the key's state
 	Until    uint64 // last time, in milliseconds, at which blocks accept batches that a rotated key signed before the rotation
 
-	Replaces Key  `json:",omitzero"` // revoked key that a rotation has replaced by this one; zero for none
-	Kept     bool `json:",omitzero"` // a host keeps it, and signs with it for the identity
+	Replaces Key  `json:",omitzero"` // the revoked key that this key replaced in a rotation, or zero
+	Kept     bool `json:",omitzero"` // a host stores the key, and signs with it for the identity
 }
 
 // Grant gives a permission on branches.
@@ -105,13 +106,13 @@ type Grant struct {
 	May     Permission
 }
 
-// View is the rows of a Directory. The zero View is that of a genesis.
+// View holds the decoded rows of a Directory. The zero View is the view of a genesis.
 type View struct {
 	identities map[string]*Identity
 	keys       map[Key]*KeyRecord
 	grants     []Grant
 	settings   map[string]uint64
-	limits     Limits   // as far as they are set here
+	limits     Limits   // only the limits that this Directory sets itself
 	engine     string   // name of the consensus engine in the settings; empty for none
 	network    *Network // parameters from the settings
 	tokens     map[string]uint64
@@ -125,10 +126,10 @@ type View struct {
 
 	governor      string // name of the governing contract in the settings; empty for none
 	amendments    []Amendment
-	amendmentRows amendmentRows // until all rows are read
+	amendmentRows amendmentRows // used only while the rows are being read
 }
 
-// Identities returns all identities, by name. The caller must not change them.
+// Identities returns all identities, sorted by name. The caller must not modify them.
 func (v *View) Identities() []*Identity {
 	all := make([]*Identity, 0, len(v.identities))
 	for _, i := range v.identities {
@@ -138,10 +139,10 @@ func (v *View) Identities() []*Identity {
 	return all
 }
 
-// Identity returns the identity with a name, and nil for none.
+// Identity returns the identity with the given name, or nil if there is none.
 func (v *View) Identity(name string) *Identity { return v.identities[name] }
 
-// Keys returns the current and former keys of an identity, by height of their last change.
+// Keys returns the current and former keys of an identity, sorted by the height of their last change.
 func (v *View) Keys(identity string) []KeyRecord {
 	var all []KeyRecord
 	for _, k := range v.keys {
@@ -158,7 +159,7 @@ func compareKeyAge(a, b KeyRecord) int {
 	return cmp.Or(cmp.Compare(a.Changed, b.Changed), slices.Compare(a.Key[:], b.Key[:]))
 }
 
-// Grants returns all grants, by subject and pattern.
+// Grants returns all grants, sorted by subject and pattern.
 func (v *View) Grants() []Grant { return slices.Clone(v.grants) }
 
 // KeyState returns the state of a key, and Unknown if the Directory does not have it.
@@ -177,7 +178,8 @@ func (v *View) Record(k Key) (KeyRecord, bool) {
 	return KeyRecord{}, false
 }
 
-// Holder returns the valid identity with a current key at a time, and nil for none.
+// Holder returns the identity of which k is a current key, or nil if there is none or it is not valid at the
+// given time.
 func (v *View) Holder(k Key, atMillis uint64) *Identity {
 	r := v.keys[k]
 	if r == nil || r.State != Current {
@@ -189,9 +191,9 @@ func (v *View) Holder(k Key, atMillis uint64) *Identity {
 	return nil
 }
 
-// Permission returns the permission of a key on a branch by the grants: the highest one of those to
-// everybody, to its identity, and to the roles of that. Only current keys of valid identities have
-// more than everybody. Revoked keys have none.
+// Permission returns the highest permission that the grants give a key on a branch, among the grants to
+// everybody, to the key's identity, and to that identity's roles. A key that is not the current key of a
+// valid identity gets only the grants to everybody. Revoked keys have no permission.
 func (v *View) Permission(k Key, branch string, atMillis uint64) Permission {
 	if v.KeyState(k) == Revoked {
 		return None
@@ -206,9 +208,9 @@ func (v *View) Permission(k Key, branch string, atMillis uint64) Permission {
 	return may
 }
 
-// PermissionBefore is Permission for a batch whose author cited an earlier block, and with it this
-// chain's block at markHeight. Until its time is over, a rotated key has the permissions of its
-// successor for batches that were signed before the rotation.
+// PermissionBefore is like Permission for a batch of transactions that was signed earlier. markHeight is the
+// height of the Directory as of the block that the batch's author cited. If k was rotated after that height,
+// it has the permissions of its successor until its grace period ends.
 func (v *View) PermissionBefore(k Key, branch string, atMillis, markHeight uint64) Permission {
 	r := v.keys[k]
 	if r == nil || r.State != Rotated || markHeight >= r.Changed || atMillis > r.Until {
@@ -236,12 +238,13 @@ func (i *Identity) matchesSubject(subject string) bool {
 	return subject == i.Name
 }
 
-// ownSeparator separates the name of an identity from the rest of the names of its own branches.
-// Names of identities do not contain it.
+// ownSeparator follows the identity's name in the names of its own branches, as in ada+fix. Names of
+// identities cannot contain it.
 const ownSeparator = "+"
 
-// OwnBranch reports whether a branch is an identity's own, to which it can push with Propose. Its name
-// is that of the identity, or begins with it and a plus, as ada+fix does.
+// OwnBranch reports whether a branch belongs to the identity, which can then push to it with the permission
+// Propose. The branch's name must be the identity's name, optionally followed by a plus and more, as in
+// ada+fix.
 func (i *Identity) OwnBranch(branch string) bool {
 	rest, ok := strings.CutPrefix(branch, i.Name)
 	return ok && (rest == "" || strings.HasPrefix(rest, ownSeparator))

@@ -9,8 +9,8 @@ import (
 
 func keyOf(n byte) Key { return Key{n} }
 
-// town is a view with a person for each state of a key.
-func town() *Directory {
+// sampleDirectory returns a Directory that has one person for each state of a key.
+func sampleDirectory() *Directory {
 	d := &Directory{Founder: object.Identity{Key: keyOf(1), Name: "ada"}, Owner: object.Identity{Key: keyOf(1), Name: "ada"}}
 	d.View = newView()
 	add := func(n byte, name string, state KeyState, change func(*Identity)) {
@@ -39,13 +39,13 @@ func town() *Directory {
 	return d
 }
 
-// Every permission, for a grant to everybody, to a name and to a role, and for every state of
-// a key: what the key may do on a branch, read, and push to.
+// This test combines every permission with every state of a key, for a grant to anyone, to a name and to a
+// role. It checks the key's permission on a branch, and whether the key may read and push.
 func TestWhoMayDoWhat(t *testing.T) {
 	people := map[string]byte{
 		"owner": 1, "current": 2, "rotated": 3, "successor": 103, "revoked": 4, "expired": 5, "early": 6, "staff": 7, "unknown": 99,
 	}
-	counts := map[string]string{"current": "ben", "successor": "cleo", "staff": "gus"} // whose name a grant finds by this key
+	counts := map[string]string{"current": "ben", "successor": "cleo", "staff": "gus"} // the identity that each valid key acts for
 	for _, may := range []Permission{None, Read, Propose, Write, Admin} {
 		for subject, reached := range map[string]func(person string) bool{
 			Anyone:               func(p string) bool { return p != "revoked" },
@@ -56,7 +56,7 @@ func TestWhoMayDoWhat(t *testing.T) {
 			"fay":                func(string) bool { return false },
 			RolePrefix + "staff": func(p string) bool { return p == "staff" },
 		} {
-			d := town()
+			d := sampleDirectory()
 			if may != None {
 				d.grants = []Grant{{Subject: subject, Pattern: "*", May: may}}
 			}
@@ -88,7 +88,7 @@ func TestWhoMayDoWhat(t *testing.T) {
 }
 
 func TestRotatedKeysCountForOlderMarks(t *testing.T) {
-	d := town()
+	d := sampleDirectory()
 	d.grants = []Grant{{Subject: "cleo", Pattern: "*", May: Write}}
 	for _, test := range []struct {
 		at, mark uint64

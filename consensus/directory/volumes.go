@@ -16,18 +16,18 @@ const (
 	maxVolumes   = 64
 )
 
-// VolumeListing adds a volume to the Directory's list, or removes it. The list tells readers where the
-// contents of files are stored. No block depends on it.
+// VolumeListing adds a volume, a storage location for the contents of files, to the Directory's list, or
+// removes it. The list only tells readers where to look; no block depends on it.
 type VolumeListing struct {
 	Place  string // an absolute path, or the address of an object store
 	Remove bool
 }
 
-// Volumes returns the places of the listed volumes, sorted.
+// Volumes returns the sorted locations of the volumes, which store the contents of files.
 func (v *View) Volumes() []string { return slices.Clone(v.volumes) }
 
-// VolumeLister returns the Directory whose volumes count here: this one, unless it is a clone's that lists
-// none.
+// VolumeLister returns the Directory whose list of volumes applies to this repository. That is d, except that
+// a clone without volumes of its own uses its source's.
 func (d *Directory) VolumeLister() *Directory {
 	if len(d.volumes) == 0 && d.Upstream != nil {
 		return d.Source().VolumeLister()
@@ -35,7 +35,7 @@ func (d *Directory) VolumeLister() *Directory {
 	return d
 }
 
-func (v *View) volumeRow(comps []rowkey.Component, r row) error {
+func (v *View) readVolumeRow(comps []rowkey.Component, r row) error {
 	place, err := textKey(comps, 1)
 	if err != nil {
 		return err

@@ -8,9 +8,10 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// ReadWriter reports whether the state of a Directory lets a key seal blocks as a writer, at all of the given
-// times. It reads only the rows that decide this, and returns their state keys. So tree may be opened from a
-// proof of those keys, and a linked ledger can judge a writer's block without the whole Directory.
+// ReadWriter reports whether, at all of the given times, the key k has the write permission that lets a
+// client sign blocks. tree is the state of a Directory. ReadWriter reads only the rows that decide the
+// answer, and returns their state keys. So tree may be built from a Merkle proof of just these keys, which
+// lets a linked ledger verify such a block without the whole Directory.
 func ReadWriter(ctx context.Context, tree state.Tree, k Key, timesMillis ...uint64) (isWriter bool, read [][]byte, err error) {
 	d := &Directory{View: newView()}
 	load := func(name string, comps ...rowkey.Component) {
@@ -26,12 +27,12 @@ func ReadWriter(ctx context.Context, tree state.Tree, k Key, timesMillis ...uint
 		if !exists || err != nil {
 			return
 		}
-		if err = d.row(name, comps, row{data}); err != nil {
+		if err = d.readRow(name, comps, row{data}); err != nil {
 			err = fmt.Errorf("%w: table %s: %w", ErrInvalid, name, err)
 		}
 	}
 
-	load(tableSettings, rowkey.Text("founded")) // which every network has
+	load(tableSettings, rowkey.Text("founded")) // every network has this setting
 	load(tableKeys, rowkey.Bytes(k[:]))
 	record := d.keys[k]
 	if record == nil || len(d.settings) > 0 {

@@ -24,14 +24,14 @@ type Content struct {
 
 // Change is the difference between two trees.
 type Change struct {
-	Service  object.Hash  // zero if it is the same
-	Default  ref.Name     // empty if it is the same
-	Branches []ref.Branch // new and changed ones, by name
-	Tags     []ref.Tag    // likewise
+	Service  object.Hash  // the new Directory block; zero if unchanged
+	Default  ref.Name     // the new default branch; empty if unchanged
+	Branches []ref.Branch // new and changed branches, sorted by name
+	Tags     []ref.Tag    // new and changed tags, sorted by name
 	Removed  []ref.Name   // names of removed branches and tags, ascending
 }
 
-// IsEmpty reports whether the trees are equal.
+// IsEmpty reports whether c changes nothing.
 func (c *Change) IsEmpty() bool {
 	return c.Service.IsZero() && c.Default == "" && len(c.Branches)+len(c.Tags)+len(c.Removed) == 0
 }
@@ -100,7 +100,7 @@ func (t *Tree) Apply(c Change) (*Tree, error) {
 				"nothing was changed; choose a name that is not in use; aergo branch and aergo tag list the names")
 		}
 	}
-	// This also refuses redundant and contradictory changes.
+	// Comparing with the recomputed Diff also rejects redundant and contradictory changes.
 	if again := Diff(t, next); !sameChange(&again, &c) {
 		return nil, fmt.Errorf("%w: the change has no effect, or contradicts itself", ErrInvalid)
 	}

@@ -5,7 +5,7 @@
 // A Tree is that state after one block of the delegates' chain. A Content is the payload of such a block: the
 // change to the tree, plus hashes of the whole tree and of all earlier blocks, so that one final block proves
 // them all. A History is the Merkle tree of the earlier blocks, as in a transparency log. An InclusionProof
-// is an inclusion proof for one branch or tag.
+// proves that one branch or tag is in a Tree.
 //
 // The package does not read the blocks of branches, and does not check permissions.
 package directorytree

@@ -7,9 +7,9 @@ import (
 	"aergo/repo/object"
 )
 
-// History is the Merkle tree over the ids of all blocks of a chain, lowest first, as in a
-// transparency log (RFC 6962, section 2.1). It only holds the roots of complete subtrees, so it is
-// cheap to keep one for each block of a fork. The zero History is empty. It is immutable.
+// History is the Merkle tree over the ids of all blocks of a chain, lowest first, as in a transparency log
+// (RFC 6962, section 2.1). It holds only the roots of complete subtrees, so it is cheap to keep a History for
+// each block of a fork. The zero History is empty. It is immutable.
 type History struct {
 	size  uint64
 	peaks []object.Hash // roots of complete subtrees, largest first

@@ -10,11 +10,12 @@ import (
 // MaxProofBytes bounds an encoded InclusionProof.
 const MaxProofBytes = 64 << 10
 
-// maxSteps is the length of a path if other names differ from a name at each of its bits.
+// maxSteps is the maximum length of a proof's path, which is reached if other names branch off at every bit
+// of a name.
 const maxSteps = 8*ref.NameMaxBytes + 2
 
-// InclusionProof is an inclusion proof: it proves that a branch or tag is in the tree with a hash. Its size
-// grows with the logarithm of the number of branches.
+// InclusionProof proves that a branch or tag is in the Tree with a given hash. Its size grows with the
+// logarithm of the number of branches.
 type InclusionProof struct {
 	record []byte     // encoded branch or tag
 	path   []pathStep // from the record to the root
@@ -78,7 +79,7 @@ func (p InclusionProof) Head() (ref.Name, object.Hash, error) {
 	return name, block, r.End()
 }
 
-// Branch returns the branch that p is about, and false for a tag or what is malformed.
+// Branch returns the branch that p proves. It returns false if p proves a tag or is malformed.
 func (p InclusionProof) Branch() (ref.Branch, bool) {
 	r := object.NewReader(p.record)
 	r.ArrayOf(7)

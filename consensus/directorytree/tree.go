@@ -24,9 +24,8 @@ const (
 	version      = 1
 )
 
-// Tree is the branches and tags of a repository after a block of the delegates' chain. It is
-// immutable and shares memory with the tree that it was derived from. Use NewTree even for an empty
-// one.
+// Tree holds the branches and tags of a repository after a block of the delegates' chain. It is immutable and
+// shares memory with the tree that it was derived from. Use NewTree even for an empty tree.
 type Tree struct {
 	Service object.Hash // newest block of the Directory
 	Default ref.Name    // branch that HEAD follows
@@ -36,10 +35,10 @@ type Tree struct {
 }
 
 // NewTree returns a tree of branches and tags. It keeps the slices and sorts them.
-func NewTree(service object.Hash, first ref.Name, branches []ref.Branch, tags []ref.Tag) *Tree {
+func NewTree(service object.Hash, defaultBranch ref.Name, branches []ref.Branch, tags []ref.Tag) *Tree {
 	slices.SortFunc(branches, func(a, b ref.Branch) int { return cmp.Compare(a.Name, b.Name) })
 	slices.SortFunc(tags, func(a, b ref.Tag) int { return cmp.Compare(a.Name, b.Name) })
-	return &Tree{Service: service, Default: first, branches: trieOfBranches(branches), tags: trieOfTags(tags)}
+	return &Tree{Service: service, Default: defaultBranch, branches: trieOfBranches(branches), tags: trieOfTags(tags)}
 }
 
 func trieOfBranches(sorted []ref.Branch) *trie[ref.Branch] {
@@ -50,10 +49,10 @@ func trieOfTags(sorted []ref.Tag) *trie[ref.Tag] {
 	return newTrie(sorted, func(t *ref.Tag) ref.Name { return t.Name }, appendTag)
 }
 
-// Branches returns the branches by name.
+// Branches returns an iterator over the branches, sorted by name.
 func (t *Tree) Branches() iter.Seq[ref.Branch] { return t.branches.all() }
 
-// Tags returns the tags by name.
+// Tags returns an iterator over the tags, sorted by name.
 func (t *Tree) Tags() iter.Seq[ref.Tag] { return t.tags.all() }
 
 // Branch returns the branch of a name, and false if there is none.
@@ -62,12 +61,12 @@ func (t *Tree) Branch(name ref.Name) (ref.Branch, bool) { return t.branches.get(
 // Tag returns the tag of a name, and false if there is none.
 func (t *Tree) Tag(name ref.Name) (ref.Tag, bool) { return t.tags.get(name) }
 
-// Hash returns the root of a Merkle tree of the whole tree.
+// Hash returns the Merkle root that covers all of t.
 func (t *Tree) Hash() object.Hash {
 	return nodeHash(leafHash(t.encodeTop()), nodeHash(t.branches.root(), t.tags.root()))
 }
 
-// encodeTop returns the encoded fields besides branches and tags.
+// encodeTop returns the encoding of all fields of t except its branches and tags.
 func (t *Tree) encodeTop() []byte {
 	b := object.AppendArray(make([]byte, 0, 64), 3)
 	b = object.AppendUint(b, version)
@@ -93,11 +92,11 @@ func DecodeTree(data []byte) (*Tree, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(5)
 	readVersion(r)
-	service, first, branches, tags := r.Hash(), readName(r), readBranches(r), readTags(r)
+	service, defaultBranch, branches, tags := r.Hash(), readName(r), readBranches(r), readTags(r)
 	if err := r.End(); err != nil {
 		return nil, err
 	}
-	return NewTree(service, first, branches, tags), nil
+	return NewTree(service, defaultBranch, branches, tags), nil
 }
 
 func readVersion(r *object.Reader) {

@@ -12,7 +12,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// randomTree returns a random tree with few different names, so that two trees have much in common.
+// randomTree returns a random tree. It draws from few names and hashes, so that two trees have much in
+// common.
 func randomTree(rng *rand.Rand) *Tree {
 	hash := func() object.Hash { return object.Sum([]byte{byte(rng.IntN(4))}) }
 	branches := []ref.Branch{{Name: "master", ID: hash(), Root: hash(), Head: hash()}}
@@ -71,7 +72,7 @@ func TestChangesThatMakeNoSense(t *testing.T) {
 	}
 }
 
-// rootOf computes a root directly by section 2.1 of RFC 6962.
+// rootOf computes the root of a log directly, as section 2.1 of RFC 6962 defines it.
 func rootOf(leaves []object.Hash) object.Hash {
 	switch len(leaves) {
 	case 0:
@@ -99,7 +100,7 @@ func TestHistoryIsALogOfRFC6962(t *testing.T) {
 			t.Fatalf("%d blocks: it does not come back: %v", i, err)
 		}
 		id := object.Sum(fmt.Appendf(nil, "block %d", i))
-		fork := h.Append(object.Sum([]byte("another one"))) // must not disturb what follows
+		fork := h.Append(object.Sum([]byte("another one"))) // a fork must not affect h
 		h, leaves = h.Append(id), append(leaves, id)
 		if fork.Root() == h.Root() {
 			t.Fatalf("%d blocks: a fork has the same root", i)

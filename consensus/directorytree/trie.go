@@ -24,7 +24,7 @@ type record interface {
 // A nil trie is empty.
 type trie[T record] struct {
 	hash   object.Hash
-	name   ref.Name // name of the record, or of the first one below
+	name   ref.Name // name of the record, or of the first record in the subtree
 	size   int      // number of records
 	record *T       // nil if there are several records
 
@@ -32,7 +32,7 @@ type trie[T record] struct {
 	halves [2]*trie[T] // records with that bit 0 and 1; neither is empty unless there is a single record
 }
 
-// noBit is greater than the length of all names.
+// noBit is greater than the index of any bit in a name.
 const noBit = math.MaxInt
 
 // newTrie returns the trie of records sorted by name, and keeps the slice. encode appends the encoding of a
@@ -48,7 +48,7 @@ func newTrie[T record](sorted []T, name func(*T) ref.Name, encode func([]byte, *
 	return buildTrie(leaves)
 }
 
-// buildTrie returns the trie of leaves sorted by name. Of equal names it takes the last one.
+// buildTrie returns the trie of leaves sorted by name. If several leaves have the same name, the last wins.
 func buildTrie[T record](sorted []*trie[T]) *trie[T] {
 	if len(sorted) == 0 {
 		return nil
@@ -115,14 +115,14 @@ func (t *trie[T]) len() int {
 	return t.size
 }
 
-// all returns the records by name.
+// all returns an iterator over the records, sorted by name.
 func (t *trie[T]) all() iter.Seq[T] {
 	return func(yield func(T) bool) {
 		t.each(func(leaf *trie[T]) bool { return yield(*leaf.record) })
 	}
 }
 
-// each yields the single records by name. It is false if the iteration was stopped.
+// each calls yield for each leaf, in the order of the names. It returns false if yield stopped the iteration.
 func (t *trie[T]) each(yield func(leaf *trie[T]) bool) bool {
 	switch {
 	case t == nil:
@@ -192,8 +192,8 @@ func (t *trie[T]) without(name ref.Name) *trie[T] {
 	return joinTries(t.bit, halves[0], halves[1])
 }
 
-// diff compares a trie with a later one. It reports new and changed records of the later one, and
-// the names that it lacks, each in order.
+// diff compares t with the later trie to. It calls changed for each new or changed record, and gone for each
+// removed name, both in the order of the names.
 func (t *trie[T]) diff(to *trie[T], changed func(T), gone func(ref.Name)) {
 	if t.root() == to.root() {
 		return

@@ -13,7 +13,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// TestTriesAreWhatTheySay changes tries at random, and compares them and their differences with maps.
+// TestTriesAreWhatTheySay changes tries at random, and compares their contents and diffs with a model made of
+// maps.
 func TestTriesAreWhatTheySay(t *testing.T) {
 	seed := random.Seed(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
@@ -29,7 +30,7 @@ func TestTriesAreWhatTheySay(t *testing.T) {
 	for range 500 {
 		from := states[rng.IntN(len(states))]
 		model, gone, changed := maps.Clone(from.model), map[ref.Name]bool{}, map[ref.Name]ref.Tag{}
-		size := 1 << rng.IntN(10) // now a few, now many
+		size := 1 << rng.IntN(10) // both small and large changes
 		for range size {
 			name := ref.Name(fmt.Sprintf("t%d", rng.IntN(1000)))
 			if rng.IntN(3) == 0 {
@@ -75,8 +76,8 @@ func TestTriesAreWhatTheySay(t *testing.T) {
 				fail("%s is gone, and never was there", name)
 			}
 		}
-		if want := len(other.model) + len(different) - next.trie.len(); len(lost)+changedIn(other.model, different) != want {
-			fail("%d are gone, %d changed, not %d together", len(lost), changedIn(other.model, different), want)
+		if want := len(other.model) + len(different) - next.trie.len(); len(lost)+countExisting(other.model, different) != want {
+			fail("%d are gone, %d changed, not %d together", len(lost), countExisting(other.model, different), want)
 		}
 		next.model = map[ref.Name]ref.Tag{}
 		for r := range next.trie.all() {
@@ -96,8 +97,8 @@ func sorted(model map[ref.Name]ref.Tag) []ref.Tag {
 	return out
 }
 
-// changedIn returns the number of changed records that existed before.
-func changedIn(before map[ref.Name]ref.Tag, records []ref.Tag) int {
+// countExisting returns the number of records whose names are in before.
+func countExisting(before map[ref.Name]ref.Tag, records []ref.Tag) int {
 	n := 0
 	for _, r := range records {
 		if _, was := before[r.Name]; was {
@@ -107,13 +108,13 @@ func changedIn(before map[ref.Name]ref.Tag, records []ref.Tag) int {
 	return n
 }
 
-// difference returns the results of diff.
+// difference returns the changed tags and the removed names that diff reports between two tries.
 func difference(from, to *trie[ref.Tag]) (changed []ref.Tag, gone []ref.Name) {
 	from.diff(to, func(t ref.Tag) { changed = append(changed, t) }, func(name ref.Name) { gone = append(gone, name) })
 	return changed, gone
 }
 
-// A change of one record copies only the path to it.
+// Changing one record copies only the trie nodes on the path to it.
 func TestTriesShareWhatIsTheSame(t *testing.T) {
 	var all []ref.Tag
 	for i := range 10_000 {
@@ -121,20 +122,20 @@ func TestTriesShareWhatIsTheSame(t *testing.T) {
 	}
 	from := trieOfTags(all)
 	to := from.merge(trieOfTags([]ref.Tag{{Name: "t005000", Block: object.Hash{1}}}))
-	if n := fresh(from, to); n > 30 {
+	if n := countNewNodes(from, to); n > 30 {
 		t.Errorf("%d parts of %d records are new", n, to.len())
 	}
 }
 
-// fresh counts the nodes that another trie does not share.
-func fresh(from, to *trie[ref.Tag]) int {
+// countNewNodes returns the number of nodes of to that are not shared with from.
+func countNewNodes(from, to *trie[ref.Tag]) int {
 	if from == to || to == nil {
 		return 0
 	}
 	if from == nil {
 		from = &trie[ref.Tag]{}
 	}
-	return 1 + fresh(from.halves[0], to.halves[0]) + fresh(from.halves[1], to.halves[1])
+	return 1 + countNewNodes(from.halves[0], to.halves[0]) + countNewNodes(from.halves[1], to.halves[1])
 }
 
 // TestPlaces verifies the inclusion proofs of all branches and tags of random trees.

@@ -8,9 +8,10 @@ import (
 	"aergo/repo/object"
 )
 
-// When a contract governs the network, the driver holds the elections (package term). It learns from Turn
-// how the delegates behave, and appoints each new set through Body. From the first appointment on, the
-// stakes in the Ledger elect nobody.
+// When a contract governs the network, the elections are held by the code that drives the engine (see package
+// term). That code learns from Engine.Turn which delegates miss turns or are convicted, and passes each new
+// set of delegates to Engine.Body, which appoints the set. From the first appointment on, the stakes in the
+// Ledger elect nobody.
 
 // Turn describes the turn of a block. See consensus.Engine.
 func (e *Engine) Turn(h *consensus.Header) (consensus.Turn, bool) {
@@ -30,8 +31,9 @@ func (e *Engine) Turn(h *consensus.Header) (consensus.Turn, bool) {
 	return t, true
 }
 
-// appoint returns the operations that register the anchors of c.Seated and appoint these delegates. There are
-// none if the same delegates with the same anchors are appointed already.
+// appoint returns the operations that register the hash chain anchors of the delegates in c.Seated and
+// appoint these delegates. It returns no operations if the same delegates with the same anchors are appointed
+// already.
 func (e *Engine) appoint(parent object.Hash, c consensus.Change) []Operation {
 	n := e.nodes[parent]
 	if n == nil {

@@ -9,15 +9,14 @@ import (
 	"aergo/repo/key"
 )
 
-// BenchmarkApply is what a node computes for one block of a chain that goes on, without
-// signatures and content.
+// BenchmarkApply measures a node's work for one block of a running chain, without signatures and content.
 func BenchmarkApply(b *testing.B) {
 	for _, n := range []int{4, 21, 64} {
 		b.Run(fmt.Sprintf("n=%d", n), func(b *testing.B) {
 			c, s := newChain(b, n, n)
 			s = c.grow(b, s, 1, uint64(3*n))
 			slot := uint64(3*n + 1)
-			block := c.draft(s, slot, s.votes.lastSlotOf(s.advanceTo(slot).template().Producer), nil, nil)
+			block := c.makeBlock(s, slot, s.votes.lastSlotOf(s.advanceTo(slot).template().Producer), nil, nil)
 			b.ReportAllocs()
 			for b.Loop() {
 				if _, err := s.apply(block); err != nil {
@@ -28,12 +27,12 @@ func BenchmarkApply(b *testing.B) {
 	}
 }
 
-// BenchmarkRestore is what a node computes to go on after 300 blocks, seals included.
+// BenchmarkRestore measures a node's restart from the records of 300 blocks, including their seals.
 func BenchmarkRestore(b *testing.B) {
 	c, s := newChain(b, 4, 4)
 	var records []consensus.Record
 	for slot := uint64(1); slot <= 300; slot++ {
-		block := c.draft(s, slot, s.votes.lastSlotOf(s.advanceTo(slot).template().Producer), nil, nil)
+		block := c.makeBlock(s, slot, s.votes.lastSlotOf(s.advanceTo(slot).template().Producer), nil, nil)
 		next, err := s.apply(block)
 		must.Do(b, err)
 		s = next

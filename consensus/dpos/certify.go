@@ -108,7 +108,7 @@ func (e *Engine) collectAttestation(a consensus.Attestation) {
 	if known, ok := e.certifier.attestations[a.Height][a.Signer]; ok && known.ID == a.ID {
 		return
 	}
-	// The signers of a handover may have left their seats by now.
+	// A delegate that attests a change of delegates may no longer be a delegate by now.
 	isAwaited := slices.ContainsFunc(e.certifier.pending, func(p *pendingCertificate) bool {
 		return p.height == a.Height && p.voters.index(a.Signer) >= 0
 	})

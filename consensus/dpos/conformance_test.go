@@ -13,7 +13,7 @@ import (
 	"aergo/repo/object"
 )
 
-// chainLength exceeds the number of rounds in the tests.
+// chainLength is the length of each delegate's hash chain. It exceeds the number of rounds in the tests.
 const chainLength = 200
 
 // delegates returns the keys of n delegates.
@@ -25,7 +25,7 @@ func delegates(n int) []key.Private {
 	return keys
 }
 
-// genesis returns that of a chain of delegates with equal stake and slots of one second.
+// genesis returns the genesis of a chain with one-second slots, whose delegates have equal stakes.
 func genesis(keys []key.Private) *dpos.Genesis {
 	g := &dpos.Genesis{
 		Lineage: object.Sum([]byte("lineage")), Branch: object.Sum([]byte("branch")), ID: object.Sum([]byte("genesis")), TimeMillis: 1_000_000,
@@ -38,7 +38,7 @@ func genesis(keys []key.Private) *dpos.Genesis {
 	return g
 }
 
-// TestConformance runs the suite with real keys.
+// TestConformance runs the conformance suite for engines with real keys.
 func TestConformance(t *testing.T) {
 	for _, n := range []int{1, 4} {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {

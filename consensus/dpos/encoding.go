@@ -88,7 +88,7 @@ func decodeState(g *Genesis, data []byte) (*state, error) {
 	return s, nil
 }
 
-// append writes the seats, the order of the round, and the delegate with the extra block.
+// append writes the seats, the order of the round, and the delegate that gets a second slot in the round.
 func (r *schedule) append(b []byte) []byte {
 	b = object.AppendArray(b, len(r.seats))
 	for _, s := range r.seats {

@@ -64,12 +64,13 @@ type deferredAction struct {
 }
 
 // New returns an engine restored from the records of an earlier engine with the same configuration, in the
-// order written. The records may begin with the result of Records. A founding node has none.
+// order written. The records may begin with the result of Records. A node that founds the network has no
+// records.
 //
 // A joining node passes a peer's state after a final block, which the caller must have verified, followed by
-// its own records except for their state. Its own vote state still binds it, possibly to a fork that no peer
-// has. If the records hold no vote state, it may have been lost, so the engine acts as if it had produced a
-// block in every slot up to its first tick.
+// the node's own records without their RecordState. The node must still honor its own [VoteState], even if
+// that commits it to a fork that no peer has. If the records hold no vote state, the vote state may have been
+// lost, so the engine acts as if it had produced a block in every slot up to its first tick.
 func New(cfg Config, records []consensus.Record) (*Engine, error) {
 	if cfg.Genesis == nil || cfg.Read == nil || cfg.Verifier == nil || (cfg.Signer == nil) != (cfg.Chains == nil) {
 		return nil, errors.New("dpos: incomplete configuration")
@@ -96,13 +97,13 @@ func New(cfg Config, records []consensus.Record) (*Engine, error) {
 	}
 	if cfg.Signer != nil {
 		e.self = cfg.Signer.Public()
-		if joined { // a vote state among the records may raise this
+		if joined { // a vote state among the records may raise the vote state further
 			e.raiseVoteState(first.slot, first.votes.rank)
 		}
 	}
 
-	isPromise := func(r consensus.Record) bool { return r.Kind == consensus.RecordVoteState }
-	e.voteStateLost = joined && cfg.Signer != nil && !slices.ContainsFunc(records, isPromise)
+	isVoteState := func(r consensus.Record) bool { return r.Kind == consensus.RecordVoteState }
+	e.voteStateLost = joined && cfg.Signer != nil && !slices.ContainsFunc(records, isVoteState)
 	for i, r := range records {
 		if i == 0 && joined {
 			continue
@@ -214,7 +215,7 @@ func (e *Engine) tick(nowMillis uint64) {
 		e.voteState.Slot = max(e.voteState.Slot, e.slot)
 		e.voteStateLost = false
 	}
-	if before == 0 { // this node has just started: it votes for a while even if the chain is stalled
+	if before == 0 { // a node that has just started votes for a while, even on a stalled chain
 		e.pacemaker.timeout = e.slot + g.Params.firstSlotOf(viewTimeoutRounds)
 	}
 
@@ -242,7 +243,7 @@ func (e *Engine) propose() {
 		return
 	}
 	if e.foreignTurn.head == at.id && e.foreignTurn.slot == e.slot {
-		return // computed at an earlier tick of this slot
+		return // an earlier tick found that another delegate has this slot
 	}
 
 	ahead := at.advanceTo(e.slot)

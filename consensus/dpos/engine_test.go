@@ -12,16 +12,16 @@ import (
 	"aergo/repo/object"
 )
 
-// chain builds blocks by hand, on any state.
-type chain struct {
+// chainBuilder builds blocks without an engine, on any state.
+type chainBuilder struct {
 	*Genesis
 	keys   map[key.Public]key.Private
 	chains map[key.Public]*hashchain.Chain
 }
 
-func newChain(t testing.TB, n, candidates int) (*chain, *state) {
+func newChain(t testing.TB, n, candidates int) (*chainBuilder, *state) {
 	t.Helper()
-	c := &chain{
+	c := &chainBuilder{
 		keys: map[key.Public]key.Private{}, chains: map[key.Public]*hashchain.Chain{},
 		Genesis: &Genesis{
 			Lineage: object.Sum([]byte("lineage")), ID: object.Sum([]byte("genesis")), TimeMillis: 1_000_000,
@@ -39,8 +39,10 @@ func newChain(t testing.TB, n, candidates int) (*chain, *state) {
 	return c, s
 }
 
-// draft returns a valid block for a slot. change can alter it before it is sealed.
-func (c *chain) draft(s *state, slot, maxProduced uint64, ops []Operation, change func(*consensus.Header, *Extra)) *consensus.Block {
+// makeBlock returns a valid block for a slot. If change is not nil, it alters the block before it is sealed.
+func (c *chainBuilder) makeBlock(
+	s *state, slot, maxProduced uint64, ops []Operation, change func(*consensus.Header, *Extra),
+) *consensus.Block {
 	at := s.advanceTo(slot)
 	h := at.template()
 	h.Content = object.Sum([]byte("work"))
@@ -60,11 +62,11 @@ func (c *chain) draft(s *state, slot, maxProduced uint64, ops []Operation, chang
 	return b
 }
 
-// grow makes the blocks of some slots and returns the state after them.
-func (c *chain) grow(t testing.TB, s *state, from, to uint64) *state {
+// grow applies one block for each slot in [from, to], and returns the resulting state.
+func (c *chainBuilder) grow(t testing.TB, s *state, from, to uint64) *state {
 	t.Helper()
 	for slot := from; slot <= to; slot++ {
-		next, err := s.apply(c.draft(s, slot, s.votes.lastSlotOf(s.advanceTo(slot).template().Producer), nil, nil))
+		next, err := s.apply(c.makeBlock(s, slot, s.votes.lastSlotOf(s.advanceTo(slot).template().Producer), nil, nil))
 		if err != nil {
 			t.Fatalf("slot %d: %v", slot, err)
 		}
@@ -73,9 +75,8 @@ func (c *chain) grow(t testing.TB, s *state, from, to uint64) *state {
 	return s
 }
 
-// TestNobodyMovesItsPlace varies everything in a block that a delegate can choose, except
-// withholding it. The next round's order stays the same, and a block with another in-value is
-// invalid.
+// TestNobodyMovesItsPlace varies everything in a block that a delegate can choose, except withholding the
+// block. The order of the next round must stay the same, and a block with another in-value must be invalid.
 func TestNobodyMovesItsPlace(t *testing.T) {
 	c, s := newChain(t, 7, 7)
 	s = c.grow(t, s, 1, 20)
@@ -86,14 +87,14 @@ func TestNobodyMovesItsPlace(t *testing.T) {
 		return next.advanceTo(25).schedule.order
 	}
 	last := s.votes.lastSlotOf(s.advanceTo(slot).template().Producer)
-	want := order(c.draft(s, slot, last, nil, nil))
+	want := order(c.makeBlock(s, slot, last, nil, nil))
 	account := key.Public{99}
 	for i := range 100 {
 		ops := []Operation{{Kind: OpStake, Key: account, Amount: uint64(i)}}
 		if i%2 == 0 {
 			ops = nil
 		}
-		b := c.draft(s, slot, last+uint64(i%3), ops, func(h *consensus.Header, _ *Extra) { h.Content = object.Sum([]byte{byte(i)}) })
+		b := c.makeBlock(s, slot, last+uint64(i%3), ops, func(h *consensus.Header, _ *Extra) { h.Content = object.Sum([]byte{byte(i)}) })
 		if got := order(b); fmt.Sprint(got) != fmt.Sprint(want) {
 			t.Fatalf("block %d moves the order from %v to %v", i, want, got)
 		}
@@ -118,11 +119,11 @@ func TestNobodyMovesItsPlace(t *testing.T) {
 		"somebody else for producer": func(h *consensus.Header, _ *Extra) { h.Producer = c.Candidates[(int(h.Producer[0])+1)%7].Key },
 	}
 	for name, lie := range lies {
-		if _, err := s.apply(c.draft(s, slot, last, nil, lie)); !errors.Is(err, consensus.ErrInvalid) {
+		if _, err := s.apply(c.makeBlock(s, slot, last, nil, lie)); !errors.Is(err, consensus.ErrInvalid) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, err := s.apply(c.draft(s, slot, last, []Operation{{Kind: OpUnstake, Key: account, Amount: 1}}, nil)); !errors.Is(err,
+	if _, err := s.apply(c.makeBlock(s, slot, last, []Operation{{Kind: OpUnstake, Key: account, Amount: 1}}, nil)); !errors.Is(err,
 		consensus.ErrInvalid) {
 		t.Errorf("an operation that does not apply: %v", err)
 	}
@@ -144,7 +145,7 @@ func TestMissedTurnsExclude(t *testing.T) {
 			out = append(out, at.schedule.round)
 		}
 		if producer := at.template().Producer; producer != lazy {
-			next, err := s.apply(c.draft(s, slot, s.votes.lastSlotOf(producer), nil, nil))
+			next, err := s.apply(c.makeBlock(s, slot, s.votes.lastSlotOf(producer), nil, nil))
 			must.Do(t, err)
 			s = next
 		}
@@ -167,8 +168,8 @@ func TestConvictionPassesTheSeatOn(t *testing.T) {
 	c, s := newChain(t, 4, 5)
 	s = c.grow(t, s, 1, 5)
 	producer := s.advanceTo(6).template().Producer
-	a := c.draft(s, 6, s.votes.lastSlotOf(producer), nil, nil)
-	b := c.draft(s, 6, s.votes.lastSlotOf(producer), nil, func(h *consensus.Header, _ *Extra) { h.Content = object.Sum([]byte("b")) })
+	a := c.makeBlock(s, 6, s.votes.lastSlotOf(producer), nil, nil)
+	b := c.makeBlock(s, 6, s.votes.lastSlotOf(producer), nil, func(h *consensus.Header, _ *Extra) { h.Content = object.Sum([]byte("b")) })
 	evidence := consensus.Evidence{A: consensus.SealedHeader{Raw: a.Raw, Seal: a.Seal}, B: consensus.SealedHeader{Raw: b.Raw, Seal: b.Seal}}
 	guilty, err := VerifyEvidence(evidence, c.Genesis, consensus.DecodeHeader, key.NewCache(8))
 	if err != nil || guilty != producer {
@@ -177,7 +178,7 @@ func TestConvictionPassesTheSeatOn(t *testing.T) {
 	s, err = s.apply(a)
 	must.Do(t, err)
 	next := s.advanceTo(7).template().Producer
-	if s, err = s.apply(c.draft(s, 7, s.votes.lastSlotOf(next), []Operation{Convict(guilty, evidence)}, nil)); err != nil {
+	if s, err = s.apply(c.makeBlock(s, 7, s.votes.lastSlotOf(next), []Operation{Convict(guilty, evidence)}, nil)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := s.ledger.Apply([]Operation{{Kind: OpUnstake, Key: guilty, Amount: 1}}); !errors.Is(err, consensus.ErrInvalid) {
@@ -193,7 +194,7 @@ func TestConvictionPassesTheSeatOn(t *testing.T) {
 			handedAt = at.schedule.round
 		}
 		if who := at.template().Producer; who != guilty {
-			if s, err = s.apply(c.draft(s, slot, s.votes.lastSlotOf(who), nil, nil)); err != nil {
+			if s, err = s.apply(c.makeBlock(s, slot, s.votes.lastSlotOf(who), nil, nil)); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -115,9 +115,10 @@ func (e *Engine) isUnprovenConviction(op Operation) bool {
 	return err != nil || k != op.Key
 }
 
-// Body returns the operations of a block on a parent: first the convictions in the given body, then
-// the operations that follow from a change of the electorate. An appointment comes before the convictions, so
-// that it always fits. See consensus.Engine.
+// Body returns the encoded operations of a block on parent: first the convictions for double signing in the
+// given body, then the operations that follow from the change c of the electorate. If c appoints the
+// delegates (c.Seated), these operations come before the convictions instead, so that they always fit in the
+// body. See consensus.Engine.
 func (e *Engine) Body(parent object.Hash, body []byte, c consensus.Change) []byte {
 	ops, err := DecodeOperations(body)
 	if err != nil {

@@ -6,7 +6,8 @@ import (
 )
 
 // Extra is this engine's part of a header, stored in Header.Extra. Validators can check every field except
-// MaxProduced. Only the producer knows that value, but understating it yields evidence: see conflicts.
+// MaxProduced, whose true value only the producer knows. But a producer that understates it signs two headers
+// that together prove the lie: see the function conflicts.
 type Extra struct {
 	Round       uint64
 	In          object.Hash // in-value revealed; zero in a producer's later blocks of a round

@@ -22,12 +22,12 @@ func wantRefusal(t *testing.T, name string, err, sentinel error, words string) {
 	}
 }
 
-func (c *chain) followerConfig() Config {
+func (c *chainBuilder) followerConfig() Config {
 	return Config{Genesis: c.Genesis, Read: consensus.DecodeHeader, Verifier: key.NewCache(8)}
 }
 
 // followerAt returns an engine without a delegate whose clock is at the start of a slot.
-func (c *chain) followerAt(t *testing.T, slot uint64) *Engine {
+func (c *chainBuilder) followerAt(t *testing.T, slot uint64) *Engine {
 	t.Helper()
 	e, err := New(c.followerConfig(), nil)
 	must.Do(t, err)
@@ -203,15 +203,15 @@ func TestInconsistentStates(t *testing.T) {
 func TestBlockRefusals(t *testing.T) {
 	c, first := newChain(t, 4, 4)
 	s := c.grow(t, first, 1, 1)
-	_, err := s.apply(c.draft(s, 2, 0, nil, nil))
+	_, err := s.apply(c.makeBlock(s, 2, 0, nil, nil))
 	must.Do(t, err)
 
 	for words, b := range map[string]*consensus.Block{
-		"slot 1 after slot 1":      c.draft(s, 1, 0, nil, nil),
-		"not the expected header":  c.draft(s, 2, 0, nil, func(h *consensus.Header, _ *Extra) { h.TimeMillis++ }),
-		"in-value does not match":  c.draft(s, 2, 0, nil, func(_ *consensus.Header, x *Extra) { x.In[0]++ }),
-		"wrong round or signature": c.draft(s, 2, 0, nil, func(_ *consensus.Header, x *Extra) { x.Round++ }),
-		"votes of slots 2":         c.draft(s, 2, 2, nil, nil),
+		"slot 1 after slot 1":      c.makeBlock(s, 1, 0, nil, nil),
+		"not the expected header":  c.makeBlock(s, 2, 0, nil, func(h *consensus.Header, _ *Extra) { h.TimeMillis++ }),
+		"in-value does not match":  c.makeBlock(s, 2, 0, nil, func(_ *consensus.Header, x *Extra) { x.In[0]++ }),
+		"wrong round or signature": c.makeBlock(s, 2, 0, nil, func(_ *consensus.Header, x *Extra) { x.Round++ }),
+		"votes of slots 2":         c.makeBlock(s, 2, 2, nil, nil),
 	} {
 		_, err := s.apply(b)
 		wantRefusal(t, words, err, consensus.ErrInvalid, words)
@@ -220,9 +220,9 @@ func TestBlockRefusals(t *testing.T) {
 
 func TestEvidenceRefusals(t *testing.T) {
 	c, s := newChain(t, 2, 2)
-	first := c.draft(s, 1, 0, nil, nil)
+	first := c.makeBlock(s, 1, 0, nil, nil)
 	verify := func(change func(*consensus.Header, *Extra)) error {
-		_, err := VerifyEvidence(evidenceOf(first, c.draft(s, 1, 0, nil, change)), c.Genesis, consensus.DecodeHeader, key.NewCache(2))
+		_, err := VerifyEvidence(evidenceOf(first, c.makeBlock(s, 1, 0, nil, change)), c.Genesis, consensus.DecodeHeader, key.NewCache(2))
 		return err
 	}
 	must.Do(t, verify(changeContent))
@@ -246,11 +246,11 @@ func TestEvidenceRefusals(t *testing.T) {
 
 func TestInvalidBlocksAreNotExecuted(t *testing.T) {
 	c, s := newChain(t, 2, 2)
-	valid, unsealed := c.draft(s, 1, 0, nil, nil), c.draft(s, 1, 0, nil, nil)
+	valid, unsealed := c.makeBlock(s, 1, 0, nil, nil), c.makeBlock(s, 1, 0, nil, nil)
 	unsealed.Seal[0] ^= 1
-	proof := evidenceOf(valid, c.draft(s, 1, 0, nil, changeContent))
+	proof := evidenceOf(valid, c.makeBlock(s, 1, 0, nil, changeContent))
 	convicting := func(k key.Public, e consensus.Evidence) *consensus.Block {
-		return c.draft(s, 1, 0, []Operation{Convict(k, e)}, nil)
+		return c.makeBlock(s, 1, 0, []Operation{Convict(k, e)}, nil)
 	}
 
 	for _, row := range []struct {
@@ -262,8 +262,8 @@ func TestInvalidBlocksAreNotExecuted(t *testing.T) {
 		{"proven conviction", convicting(valid.Producer, proof), true},
 		{"nil", nil, false},
 		{"bad seal", unsealed, false},
-		{"invalid header", c.draft(s, 1, 1, nil, nil), false},
-		{"before its slot", c.draft(s, 2, 0, nil, nil), false},
+		{"invalid header", c.makeBlock(s, 1, 1, nil, nil), false},
+		{"before its slot", c.makeBlock(s, 2, 0, nil, nil), false},
 		{"unproven conviction", convicting(valid.Producer, evidenceOf(valid, valid)), false},
 		{"conviction of another delegate", convicting(s.advanceTo(2).template().Producer, proof), false},
 	} {
@@ -290,7 +290,7 @@ func TestOnlyPlausibleBlocksAreBuffered(t *testing.T) {
 		"final height":    {func(h *consensus.Header) { h.Height = 0 }, 0},
 	} {
 		e := c.followerAt(t, 1)
-		e.receiveBlock(1, c.draft(s, 1, 0, nil, func(h *consensus.Header, _ *Extra) {
+		e.receiveBlock(1, c.makeBlock(s, 1, 0, nil, func(h *consensus.Header, _ *Extra) {
 			h.Parent[0]++
 			row.change(h)
 		}))
@@ -316,7 +316,7 @@ func TestBuffersAreBounded(t *testing.T) {
 
 func TestInvalidContentNeverBecomesTheHead(t *testing.T) {
 	c, s := newChain(t, 2, 2)
-	b := c.draft(s, 1, 0, nil, nil)
+	b := c.makeBlock(s, 1, 0, nil, nil)
 	for _, valid := range []bool{true, false} {
 		e := c.followerAt(t, 1)
 		e.receiveBlock(1, b)
@@ -337,10 +337,10 @@ func TestIdleBlocksDoNotDisplaceWork(t *testing.T) {
 	e, err := New(cfg, nil)
 	must.Do(t, err)
 
-	work := c.draft(s, 1, 0, nil, nil)
+	work := c.makeBlock(s, 1, 0, nil, nil)
 	e.startCertificate(&node{block: work, voters: s.sitting})
 	for i := range uint64(2 * maxPending) {
-		idle := c.draft(s, 1, 0, nil, func(h *consensus.Header, _ *Extra) { h.Height, h.Content = 2+i, object.Hash{} })
+		idle := c.makeBlock(s, 1, 0, nil, func(h *consensus.Header, _ *Extra) { h.Height, h.Content = 2+i, object.Hash{} })
 		e.startCertificate(&node{block: idle, voters: s.sitting})
 	}
 
@@ -359,7 +359,7 @@ func TestIdleBlocksDoNotDisplaceWork(t *testing.T) {
 func TestInvalidAttestationsAreNotStored(t *testing.T) {
 	c, s := newChain(t, 2, 3)
 	attest := func(candidate int, height uint64) consensus.Attestation {
-		b := c.draft(s, 1, 0, nil, func(h *consensus.Header, _ *Extra) { h.Height = height })
+		b := c.makeBlock(s, 1, 0, nil, func(h *consensus.Header, _ *Extra) { h.Height = height })
 		return consensus.Attest(c.keys[c.Candidates[candidate].Key], b)
 	}
 	badSignature := attest(0, 1)
@@ -382,7 +382,7 @@ func TestInvalidAttestationsAreNotStored(t *testing.T) {
 
 func TestOnlyTheRequestedBlockIsSealed(t *testing.T) {
 	c, s := newChain(t, 1, 1)
-	valid := c.draft(s, 1, 0, nil, nil)
+	valid := c.makeBlock(s, 1, 0, nil, nil)
 	built := func(b *consensus.Block) consensus.BuildResult { return consensus.BuildResult{Raw: b.Raw, Body: b.Body} }
 	for name, row := range map[string]struct {
 		requested *consensus.Header
@@ -393,8 +393,8 @@ func TestOnlyTheRequestedBlockIsSealed(t *testing.T) {
 		"not requested":     {nil, 0, built(valid)},
 		"slot already used": {&valid.Header, 1, built(valid)},
 		"malformed":         {&valid.Header, 0, consensus.BuildResult{Raw: []byte{0}}},
-		"another slot":      {&valid.Header, 0, built(c.draft(s, 2, 0, nil, nil))},
-		"invalid operation": {&valid.Header, 0, built(c.draft(s, 1, 0, []Operation{{Kind: OpResign}}, nil))},
+		"another slot":      {&valid.Header, 0, built(c.makeBlock(s, 2, 0, nil, nil))},
+		"invalid operation": {&valid.Header, 0, built(c.makeBlock(s, 1, 0, []Operation{{Kind: OpResign}}, nil))},
 	} {
 		e := c.followerAt(t, 1)
 		e.Signer = c.keys[valid.Producer]

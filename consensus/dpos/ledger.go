@@ -85,7 +85,7 @@ func (l *Ledger) Apply(ops []Operation) (*Ledger, error) {
 	return next, nil
 }
 
-// setOf returns the set of some candidates, with the anchors that they have registered.
+// setOf returns the set of the candidates with the given keys, each with the anchor that it has registered.
 func (l *Ledger) setOf(keys []key.Public) *Set {
 	var members []Delegate
 	for _, k := range slices.Compact(sortedKeys(slices.Values(keys))) {
@@ -159,7 +159,7 @@ func (l *Ledger) total() uint64 {
 	return sum
 }
 
-// weights returns the stake behind each candidate.
+// weights returns, for each candidate, the total stake of the accounts that vote for it.
 func (l *Ledger) weights() map[key.Public]uint64 {
 	weight := map[key.Public]uint64{}
 	for _, a := range l.accounts {
@@ -168,8 +168,7 @@ func (l *Ledger) weights() map[key.Public]uint64 {
 	return weight
 }
 
-// ranking returns the candidates that can be elected, by descending stake behind them and then by
-// ascending key.
+// ranking returns the electable candidates, by descending stake of their voters and then by ascending key.
 func (l *Ledger) ranking() []Delegate {
 	weight := l.weights()
 	var ranked []Delegate
@@ -185,22 +184,22 @@ func (l *Ledger) ranking() []Delegate {
 }
 
 // elect returns the next set of delegates. A new term fills all seats by ranking. Within a term only
-// convicted delegates are replaced, by the next candidates in the ranking. Candidates are ranked by stakes,
-// the ledger of two rounds ago, while convictions are read from now, the newest ledger. If nothing changes or
-// no candidate is electable, elect returns set itself.
-func elect(set *Set, newTerm bool, stakes, now *Ledger, seats int) *Set {
+// convicted delegates are replaced, by the next candidates in the ranking. The ranking comes from the
+// argument stakes, which is the ledger of two rounds ago. Convictions come from latest, the newest ledger. If
+// nothing changes or no candidate is electable, elect returns set itself.
+func elect(set *Set, newTerm bool, stakes, latest *Ledger, seats int) *Set {
 	var members []Delegate
 	if !newTerm {
 		seats = set.Len()
 	}
 	for _, m := range set.members {
-		if !newTerm && !now.Jailed(m.Key) {
+		if !newTerm && !latest.Jailed(m.Key) {
 			members = append(members, m)
 		}
 	}
 	for _, d := range stakes.ranking() {
 		sitting := slices.ContainsFunc(members, func(m Delegate) bool { return m.Key == d.Key })
-		if len(members) < seats && !sitting && !now.Jailed(d.Key) {
+		if len(members) < seats && !sitting && !latest.Jailed(d.Key) {
 			members = append(members, d)
 		}
 	}

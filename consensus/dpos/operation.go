@@ -123,7 +123,7 @@ func readOperation(r *object.Reader) Operation {
 	return op
 }
 
-// headerVote is the part of a header that binds its producer.
+// headerVote holds the fields of a header that the producer's other headers must not contradict.
 type headerVote struct {
 	slot, maxProduced uint64
 	rank              rank

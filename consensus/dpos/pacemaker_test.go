@@ -9,15 +9,15 @@ import (
 	"aergo/repo/object"
 )
 
-// TestWorkAfterALongRest adds work after a rest of 1000 rounds. If the work does not become final
-// at once, delegates retry soon, however old the last final block is.
+// TestWorkAfterALongRest adds work after 1000 idle rounds. If the work does not become final immediately,
+// delegates must retry soon, however old the last final block is.
 func TestWorkAfterALongRest(t *testing.T) {
 	g := &Genesis{Params: Params{Seats: 3}}
 	e := &Engine{Config: Config{Genesis: g}, pacemaker: pacemaker{lastSeen: map[key.Public]uint64{}}}
 	const began = 1000
 	e.slot = g.Params.firstSlotOf(began)
 	e.restartTimeout(&consensus.Header{Slot: e.slot, Content: object.Hash{1}})
-	var votes []uint64 // rounds with blocks after the work
+	var votes []uint64 // the rounds with blocks, counted from the work
 	for after := range uint64(100) {
 		e.slot = g.Params.firstSlotOf(began + after)
 		if !e.maySkipSlot(&state{genesis: g, lastWorkHeight: 1, schedule: schedule{round: began + after}}) {

@@ -46,7 +46,7 @@ const eraBits = 24
 // Registration is a candidate at the genesis.
 type Registration struct {
 	Key    key.Public
-	Anchor object.Hash // anchor of its hash chain
+	Anchor object.Hash // anchor of the candidate's hash chain
 	Stake  uint64
 }
 

@@ -71,7 +71,8 @@ func FuzzPromise(f *testing.F) {
 	fuzz(f, voteStateCodec, VoteState{Slot: 9, Era: 1, Prevoted: 8}.Encode())
 }
 
-// stateCodec also uses the decoded state like an engine does, which must not panic.
+// stateCodec returns the codec of states. It also advances each decoded state as an engine would, which must
+// not panic.
 func stateCodec(g *Genesis) codec {
 	return func(data []byte) ([]byte, error) {
 		s, err := decodeState(g, data)
@@ -96,7 +97,7 @@ func FuzzState(f *testing.F) {
 	c.Params.TermRounds = 2
 	worked := c.grow(f, first, 1, 8)
 	vote := []Operation{{Kind: OpStake, Key: c.Candidates[4].Key, Amount: 50}}
-	voted, err := worked.apply(c.draft(worked, 9, worked.votes.lastSlotOf(worked.advanceTo(9).template().Producer), vote, nil))
+	voted, err := worked.apply(c.makeBlock(worked, 9, worked.votes.lastSlotOf(worked.advanceTo(9).template().Producer), vote, nil))
 	must.Do(f, err)
 	handed := c.grow(f, voted, 10, 22)
 	if !handed.votes.inHandover() {
@@ -143,7 +144,7 @@ func TestLedger(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		ops  []Operation
-		want string // ranking; empty if refused
+		want string // the ranking; empty if the operations are refused
 	}{
 		{"ties go to the lower key", nil, "12"},
 		{"stake of its own", []Operation{{Kind: OpStake, Key: b, Amount: 1}}, "21"},

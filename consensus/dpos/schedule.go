@@ -22,10 +22,10 @@ type seat struct {
 	signature     object.Hash // signature of the previous round
 	nextSignature object.Hash // signature of this round, once revealed
 	revealed      bool        // the delegate has revealed an in-value in this round
-	lost          uint64      // slots missed since it was elected
+	lost          uint64      // slots missed since the delegate was elected
 	missed        uint64      // slots missed in a row
 	failures      uint64      // times excluded in this term
-	excludedUntil uint64      // first round after its exclusion
+	excludedUntil uint64      // first round after the delegate's exclusion
 }
 
 // schedule is the proposer schedule of a round.
@@ -67,11 +67,13 @@ func (r *schedule) producerAt(position, seatsPerRound int) int {
 	return r.order[position%len(r.order)]
 }
 
-// signatureOf returns the signature of a delegate that reveals an in-value in this round.
+// signatureOf returns the random number that a delegate gets for the next round's order by revealing the hash
+// chain value in. It is not a cryptographic signature: see seat.
 func (r *schedule) signatureOf(in object.Hash) object.Hash { return xor(in, r.signatureSum) }
 
-// endRound computes the signatures of the round that ends. For a delegate that has withheld its in-value, the
-// previous in-value is used. It returns the number of delegates that made a block.
+// endRound computes each delegate's random number (its signature; see seat) for the round that ends. For a
+// delegate that has revealed no hash chain value in this round, its previous value is used. endRound returns
+// the number of delegates that made a block.
 func (r *schedule) endRound() (active int) {
 	all := object.Hash{}
 	for i := range r.seats {
@@ -121,7 +123,7 @@ func (r *schedule) arrange(scheduled, before []int) {
 		taken[position], r.order[position] = true, i
 	}
 
-	first := scheduled[0] // if no delegate of the last round is left
+	first := scheduled[0] // fallback if no delegate of the last round is left
 	if len(before) > 0 {
 		first = before[0]
 	}

@@ -21,12 +21,12 @@ func (e *Engine) State(id object.Hash) ([]byte, bool) {
 // final block, so that a restored engine has recent blocks to serve to peers and attests them again. The
 // result includes writes that are not synced yet. See consensus.Engine.
 func (e *Engine) Records() []consensus.Record {
-	from, line := e.recentFinalBlocks()
+	from, finalBlocks := e.recentFinalBlocks()
 	records := []consensus.Record{{Kind: consensus.RecordState, Data: from.encode()}}
 	add := func(b *consensus.Block) {
 		records = append(records, consensus.Record{Kind: consensus.RecordBlock, Data: b.Encode()})
 	}
-	for _, b := range line {
+	for _, b := range finalBlocks {
 		add(b)
 	}
 
@@ -61,24 +61,26 @@ func (e *Engine) Records() []consensus.Record {
 	return records
 }
 
-// recentFinalBlocks returns the state at the older checkpoint, and the final blocks since then, lowest first.
+// recentFinalBlocks returns the older of the two states that advanceCheckpoints has saved, and the final
+// blocks since that state, lowest first.
 func (e *Engine) recentFinalBlocks() (*state, []*consensus.Block) {
 	from := e.checkpoints[0]
-	var line []*consensus.Block
+	var blocks []*consensus.Block
 	for id := e.root.state.id; id != from.id; {
 		b := e.archive.blocks[id]
 		if b == nil { // more blocks became final at once than the archive holds
 			return e.root.state, nil
 		}
-		line = append(line, b)
+		blocks = append(blocks, b)
 		id = b.Parent
 	}
-	slices.Reverse(line)
-	return from, line
+	slices.Reverse(blocks)
+	return from, blocks
 }
 
-// advanceCheckpoints saves the root's state every maxArchive/2 final blocks. The blocks since the older
-// checkpoint therefore normally still are in the archive.
+// advanceCheckpoints saves the state after the last final block every maxArchive/2 final blocks, and keeps
+// the two newest saved states. So the archive of recent final blocks normally still holds all blocks since
+// the older saved state.
 func (e *Engine) advanceCheckpoints() {
 	if e.root.state.height >= e.checkpoints[1].height+maxArchive/2 {
 		e.checkpoints = [2]*state{e.checkpoints[1], e.root.state}

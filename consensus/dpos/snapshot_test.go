@@ -11,19 +11,19 @@ import (
 	"aergo/repo/object"
 )
 
-// single drives the engine of a chain with one delegate: its disk never fails.
-type single struct {
+// singleDelegate drives the engine of a chain with one delegate, whose disk never fails.
+type singleDelegate struct {
 	*testing.T
 	*Engine
-	cfg     Config
-	records []consensus.Record
-	work    bool // whether blocks have content
-	asked   int  // number of Produce outputs
-	made    int
-	renew   object.Hash // anchor of the last Renew
+	cfg       Config
+	records   []consensus.Record
+	hasWork   bool // whether blocks have content
+	requested int  // number of Produce outputs
+	produced  int
+	renew     object.Hash // anchor of the last Renew
 }
 
-func newSingle(t *testing.T) *single {
+func newSingleDelegate(t *testing.T) *singleDelegate {
 	c, _ := newChain(t, 1, 2)
 	k := c.Candidates[0].Key
 	c.chains[k] = hashchain.New(object.Sum([]byte("core")), 100_000)
@@ -32,12 +32,12 @@ func newSingle(t *testing.T) *single {
 		Genesis: c.Genesis, Read: consensus.DecodeHeader, Verifier: key.NewCache(4),
 		Signer: c.keys[k], Chains: hashchain.FixedChains(c.chains[k]),
 	}
-	s := &single{T: t, cfg: cfg, work: true}
+	s := &singleDelegate{T: t, cfg: cfg, hasWork: true}
 	s.start()
 	return s
 }
 
-func (s *single) start() {
+func (s *singleDelegate) start() {
 	s.Helper()
 	e, err := New(s.cfg, s.records)
 	if err != nil {
@@ -46,14 +46,14 @@ func (s *single) start() {
 	s.Engine = e
 }
 
-// slots ticks once in each slot of a range.
-func (s *single) slots(from, to uint64) {
+// tickSlots ticks once in each slot in [from, to].
+func (s *singleDelegate) tickSlots(from, to uint64) {
 	for slot := from; slot <= to; slot++ {
 		s.step(consensus.Tick{NowMillis: s.Genesis.StartOf(slot)})
 	}
 }
 
-func (s *single) step(in consensus.Input) {
+func (s *singleDelegate) step(in consensus.Input) {
 	for _, out := range s.Step(in) {
 		switch out := out.(type) {
 		case consensus.Write:
@@ -62,24 +62,24 @@ func (s *single) step(in consensus.Input) {
 		case consensus.Renew:
 			s.renew = out.Anchor
 		case consensus.Produce:
-			s.asked++
-			if s.work {
+			s.requested++
+			if s.hasWork {
 				out.Header.Content = object.Sum([]byte("work"))
 			} else if out.Rests {
 				continue
 			}
-			s.made++
+			s.produced++
 			s.step(consensus.BuildResult{Raw: out.Header.Encode()})
 		}
 	}
 }
 
-// TestRecordsStayShort condenses the records of a long chain several times and restarts from them.
+// TestRecordsStayShort compacts the records of a long chain several times, and restarts from them each time.
 func TestRecordsStayShort(t *testing.T) {
-	s := newSingle(t)
+	s := newSingleDelegate(t)
 	slot := uint64(1)
 	for range 4 {
-		s.slots(slot, slot+1499)
+		s.tickSlots(slot, slot+1499)
 		slot += 1500
 		was, promise := s.Status(), s.voteState
 		state, _ := s.State(was.Final)
@@ -96,7 +96,7 @@ func TestRecordsStayShort(t *testing.T) {
 		}
 	}
 	was := s.Status()
-	s.archive = newArchive() // as if more blocks than it holds had become final at once
+	s.archive = newArchive() // as after finalizing more blocks than the archive holds
 	if s.records = s.Records(); len(s.records) > 8 {
 		t.Errorf("%d records without an archive", len(s.records))
 	}
@@ -108,11 +108,11 @@ func TestRecordsStayShort(t *testing.T) {
 	}
 }
 
-// TestJoin starts from another engine's state alone, as a follower and as the delegate after losing
-// its disk.
+// TestJoin starts an engine from nothing but another engine's state, once as a follower and once as the
+// delegate after it has lost its disk.
 func TestJoin(t *testing.T) {
-	s := newSingle(t)
-	s.slots(1, 50)
+	s := newSingleDelegate(t)
+	s.tickSlots(1, 50)
 	state, _ := s.State(s.Status().Final)
 	snapshot := consensus.Record{Kind: consensus.RecordState, Data: state}
 	follower, err := New(Config{Genesis: s.Genesis, Read: s.Read, Verifier: s.Verifier}, []consensus.Record{snapshot})
@@ -130,7 +130,7 @@ func TestJoin(t *testing.T) {
 	if s.voteState.Slot != s.Status().HeadSlot {
 		t.Errorf("promised up to slot %d, with a state of slot %d", s.voteState.Slot, s.Status().HeadSlot)
 	}
-	s.slots(51, 60)
+	s.tickSlots(51, 60)
 	if s.Status().FinalHeight < 55 {
 		t.Errorf("goes on to %+v", s.Status())
 	}
@@ -151,23 +151,23 @@ func TestJoin(t *testing.T) {
 	}
 }
 
-// TestYearOfRest lets a chain rest for 2^40 slots.
+// TestYearOfRest checks that a chain makes no blocks while it is idle, and resumes after 2^40 idle slots.
 func TestYearOfRest(t *testing.T) {
-	s := newSingle(t)
-	s.slots(1, 10)
-	s.work = false
-	s.slots(11, 20)
-	made := s.made
-	s.slots(21, 100)
-	if s.made != made || s.asked != 100 {
-		t.Errorf("%d blocks in a rest, of %d asked for", s.made-made, s.asked)
+	s := newSingleDelegate(t)
+	s.tickSlots(1, 10)
+	s.hasWork = false
+	s.tickSlots(11, 20)
+	made := s.produced
+	s.tickSlots(21, 100)
+	if s.produced != made || s.requested != 100 {
+		t.Errorf("%d blocks in a rest, of %d asked for", s.produced-made, s.requested)
 	}
 	later := uint64(1) << 40
 	if all := s.Producers(later, 2); len(all) != 2 || all[0] != s.self {
 		t.Errorf("upcoming: %v", all)
 	}
-	s.work = true
-	s.slots(later, later+1)
+	s.hasWork = true
+	s.tickSlots(later, later+1)
 	if got := s.Status(); got.HeadSlot != later+1 || got.FinalHeight != got.HeadHeight-1 {
 		t.Errorf("after the rest: %+v", got)
 	}
@@ -176,15 +176,16 @@ func TestYearOfRest(t *testing.T) {
 	}
 }
 
-// TestNextHashChain registers the next hash chain when the engine asks for it, and uses up the first one.
+// TestNextHashChain registers the next hash chain when the engine asks for it, and then uses up the first
+// chain.
 func TestNextHashChain(t *testing.T) {
-	s := newSingle(t)
+	s := newSingleDelegate(t)
 	s.Genesis.Params.TermRounds = 4
 	short, next := hashchain.New(object.Sum([]byte("short")), 20), hashchain.New(object.Sum([]byte("next")), 1000)
 	s.Genesis.Candidates[0].Anchor = short.Anchor()
 	s.cfg.Chains = hashchain.FixedChains(short, next)
 	s.start()
-	s.slots(1, 10)
+	s.tickSlots(1, 10)
 	ops := []Operation{{Kind: OpRegister, Key: s.self, Anchor: s.renew}}
 	for _, out := range s.Step(consensus.Tick{NowMillis: s.Genesis.StartOf(11)}) {
 		if p, ok := out.(consensus.Produce); ok {
@@ -193,15 +194,15 @@ func TestNextHashChain(t *testing.T) {
 			s.step(consensus.BuildResult{Raw: p.Header.Encode(), Body: body})
 		}
 	}
-	s.slots(12, 100)
+	s.tickSlots(12, 100)
 	if v := s.View(); s.Status().HeadSlot != 100 || next.Remaining(v.Seats[0].In) < 0 || v.Era != 1 {
 		t.Errorf("%+v, %+v", s.Status(), v)
 	}
 }
 
 func TestAdmissible(t *testing.T) {
-	s := newSingle(t)
-	s.slots(1, 5)
+	s := newSingleDelegate(t)
+	s.tickSlots(1, 5)
 	a, who := s.Genesis.Candidates[0].Key, key.Public{9}
 	bad := Convict(a, consensus.Evidence{})
 	ops := []Operation{
@@ -228,12 +229,12 @@ func TestAdmissible(t *testing.T) {
 	}
 }
 
-// TestView checks seats, next delegates and producers during a handover.
+// TestView checks the seats, next delegates and producers that the engine reports during a handover.
 func TestView(t *testing.T) {
-	s := newSingle(t)
+	s := newSingleDelegate(t)
 	s.Genesis.Params.TermRounds = 4
 	s.start()
-	s.slots(1, 3)
+	s.tickSlots(1, 3)
 	other := s.Genesis.Candidates[1].Key
 	v := s.View()
 	if len(v.Candidates) != 2 || !v.Candidates[0].Sits || v.Candidates[1].Sits ||
@@ -250,11 +251,11 @@ func TestView(t *testing.T) {
 	if v = s.View(); v.Candidates[0].Key != other || v.Candidates[0].Weight != 1999 || v.Handover {
 		t.Errorf("%+v", v)
 	}
-	s.slots(5, 9)
+	s.tickSlots(5, 9)
 	if v = s.View(); !v.Handover || !slices.Equal(v.Next, []key.Public{other}) {
 		t.Errorf("%+v", v)
 	}
-	s.slots(10, 12)
+	s.tickSlots(10, 12)
 	if v = s.View(); v.Handover || v.Seats[0].Key != other || !v.Candidates[0].Sits || v.Era != 1 {
 		t.Errorf("%+v", v)
 	}
@@ -263,7 +264,7 @@ func TestView(t *testing.T) {
 	}
 }
 
-// TestTallies compares tallies with plain slices.
+// TestTallies compares a tallyList and its clones with plain slices.
 func TestTallies(t *testing.T) {
 	var list tallyList
 	var plain []tally

@@ -74,7 +74,8 @@ func (s *state) advanceTo(slot uint64) *state {
 	n.countMissedSlots(slot)
 	n.schedule.slot = slot
 
-	// An appointed set does not wait for a round or a term, only for the end of the last handover.
+	// Delegates that were appointed rather than elected by stake need not wait for a new round or term, only
+	// until the previous change of delegates is complete.
 	if set := n.ledger.appointed; set != nil && n.sitting == n.votes.next && !n.votes.inHandover() && !set.equal(n.sitting) {
 		n.successors = set
 	}
@@ -151,11 +152,11 @@ func (s *state) beginRound(round uint64) {
 // only as far as they leave a quorum.
 func (s *state) scheduledSeats(active int) []int {
 	seats := s.schedule.seats
-	out := make([]bool, len(seats))
+	isLeftOut := make([]bool, len(seats))
 	spare := len(seats) - s.sitting.Quorum()
 	for i := range seats {
 		if s.ledger.Jailed(seats[i].key) {
-			out[i] = true
+			isLeftOut[i] = true
 			spare--
 		}
 	}
@@ -163,22 +164,22 @@ func (s *state) scheduledSeats(active int) []int {
 	finalRound, _ := s.genesis.Params.RoundOf(max(s.votes.finalSlot, 1))
 	healthy := active >= s.sitting.Quorum() && finalRound+2 >= s.schedule.round
 	for _, i := range s.excludedSeats() {
-		if healthy && !out[i] && spare > 0 {
-			out[i] = true
+		if healthy && !isLeftOut[i] && spare > 0 {
+			isLeftOut[i] = true
 			spare--
 		}
 	}
 
-	var in []int
+	var scheduled []int
 	for i := range seats {
-		if !out[i] {
-			in = append(in, i)
+		if !isLeftOut[i] {
+			scheduled = append(scheduled, i)
 		}
 	}
-	if len(in) == 0 {
+	if len(scheduled) == 0 {
 		return allSeats(len(seats))
 	}
-	return in
+	return scheduled
 }
 
 // excludedSeats returns the seats of excluded delegates, by descending end of the exclusion, then by key.

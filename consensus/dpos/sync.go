@@ -111,7 +111,7 @@ func (e *Engine) serveBlocks(to consensus.Peer, w consensus.Want) {
 	for _, id := range w.Have[:min(len(w.Have), consensus.MaxRun)] {
 		has[id] = true
 	}
-	var line []*consensus.Block
+	var blocks []*consensus.Block
 	for id := w.ID; !has[id]; {
 		b := e.archive.blocks[id]
 		if n := e.nodes[id]; n != nil {
@@ -120,14 +120,14 @@ func (e *Engine) serveBlocks(to consensus.Peer, w consensus.Want) {
 		if b == nil {
 			break
 		}
-		line = append(line, b)
+		blocks = append(blocks, b)
 		id = b.Parent
 	}
-	if len(line) == 0 {
+	if len(blocks) == 0 {
 		return
 	}
-	slices.Reverse(line)
-	e.out.Send(to, consensus.Announce{Blocks: line[:min(len(line), consensus.MaxRun)]})
+	slices.Reverse(blocks)
+	e.out.Send(to, consensus.Announce{Blocks: blocks[:min(len(blocks), consensus.MaxRun)]})
 }
 
 // broadcastStatus sends this node's head and final height to everyone.

@@ -12,12 +12,13 @@ type tally struct {
 	slot         uint64
 	maxProduced  uint64
 	producer     key.Public
-	prevotes     voterBits // by delegates of voteCounter.set
-	precommits   voterBits // by delegates of voteCounter.set
-	nextPrevotes voterBits // by delegates of voteCounter.next; only above the barrier
+	prevotes     voterBits // prevotes by the delegates of voteCounter.set
+	precommits   voterBits // precommits by the delegates of voteCounter.set
+	nextPrevotes voterBits // prevotes by the delegates of voteCounter.next; only above the barrier
 }
 
-// tallyRun is the number of tallies that are copied together.
+// tallyRun is the number of tallies in a run, the piece of a tallyList that is copied when a tally in it
+// changes.
 const tallyRun = 32
 
 // tallyList is a copy-on-write list of tallies, lowest block first. Every block has its own list, and a chain

@@ -126,23 +126,23 @@ func (e *Engine) updateHead(n *node) {
 		return
 	}
 
-	var line []*node // newly final blocks, highest first
+	var finalized []*node // newly final blocks, highest first
 	for at := n; at != e.root; at = at.parent {
 		if at.state.height <= n.state.votes.final {
-			line = append(line, at)
+			finalized = append(finalized, at)
 		}
 	}
 
-	e.prune(line[0])
+	e.prune(finalized[0])
 	e.finalizer = n
-	for i := len(line) - 1; i >= 0; i-- {
-		e.archive.add(line[i].block)
+	for i := len(finalized) - 1; i >= 0; i-- {
+		e.archive.add(finalized[i].block)
 	}
 	e.advanceCheckpoints()
 
-	e.out.Emit(consensus.FinalityEvent{ID: line[0].state.id, Height: line[0].state.height})
-	for i := len(line) - 1; i >= 0; i-- {
-		e.startCertificate(line[i])
+	e.out.Emit(consensus.FinalityEvent{ID: finalized[0].state.id, Height: finalized[0].state.height})
+	for i := len(finalized) - 1; i >= 0; i-- {
+		e.startCertificate(finalized[i])
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"aergo/repo/object"
 )
 
-// follower is a node without a key that finds all contents valid.
+// follower is a node without a key that treats the content of every block as valid.
 type follower struct{ *Engine }
 
 func (f follower) step(in consensus.Input) {
@@ -21,15 +21,15 @@ func (f follower) step(in consensus.Input) {
 	}
 }
 
-// TestHeadsAgreeWithoutAnotherBlock sends two blocks of equal rank to two nodes, one of them late
-// to one node. The nodes may first choose different heads, but agree two slots later without
+// TestHeadsAgreeWithoutAnotherBlock sends two blocks of equal rank to two nodes, and delays one block on its
+// way to one node. The nodes may choose different heads at first, but must agree two slots later without
 // another block.
 func TestHeadsAgreeWithoutAnotherBlock(t *testing.T) {
 	c, s := newChain(t, 4, 4)
-	second := c.draft(s, 2, 0, nil, nil)
+	second := c.makeBlock(s, 2, 0, nil, nil)
 	first := second
 	for i := byte(0); bytes.Compare(first.ID[:], second.ID[:]) >= 0; i++ {
-		first = c.draft(s, 1, 0, nil, func(h *consensus.Header, _ *Extra) { h.Content = object.Sum([]byte{i}) })
+		first = c.makeBlock(s, 1, 0, nil, func(h *consensus.Header, _ *Extra) { h.Content = object.Sum([]byte{i}) })
 	}
 	var nodes [2]follower
 	for i := range nodes {

@@ -31,7 +31,7 @@ func (e *Engine) View() consensus.View {
 	}
 	next := s.successors
 	if next == nil {
-		next = s.votes.next // the set that decides, if no handover is under way
+		next = s.votes.next // without a handover, this is the current set
 	}
 	if set := s.ledger.appointed; set != nil && !set.equal(next) {
 		next = set

@@ -71,8 +71,8 @@ func (v voteCounter) add(block tally) voteCounter {
 	foreignSlot := v.lastForeignSlot(block)
 	bit, nextBit := v.set.bit(block.producer), v.next.bit(block.producer)
 
-	// Precommits count for blocks with a quorum of prevotes as of the parent: the producer has stated
-	// in its header that it knows no chain of higher rank.
+	// The new block precommits only the blocks that already had a quorum of prevotes at its parent. Its
+	// producer has stated in the header that it knows no chain of higher rank.
 	for i := range v.tallies.count {
 		if t := v.tallies.at(i); t.slot > foreignSlot && v.set.hasQuorum(t.prevotes) {
 			v.tallies.edit(i).precommits = t.precommits.union(bit)
@@ -139,7 +139,8 @@ func (v voteCounter) finalizeLowest(n int) voteCounter {
 }
 
 // lastForeignSlot returns the last slot in which the producer of the newest block may have voted on another
-// fork. It follows the producer's maxProduced links for as long as they lead to blocks of this chain.
+// fork. Each block states the slot of its producer's previous block (maxProduced), and lastForeignSlot
+// follows these slots back for as long as they lead to blocks of this chain.
 func (v *voteCounter) lastForeignSlot(newest tally) uint64 {
 	at := newest.maxProduced
 	for i := v.tallies.count - 2; i >= 0; i-- {

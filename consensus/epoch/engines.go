@@ -13,12 +13,12 @@ import (
 	"aergo/repo/key"
 )
 
-// This file returns the consensus protocol that a repository names in its Directory, with the
-// network parameters and the first delegates from there. It is the only code that knows all
-// engines. Nodes and verifiers use the interfaces of package consensus.
+// This file creates the consensus protocol that a repository names in its Directory, which also supplies the
+// network parameters and the first delegates. It is the only code that knows all engines. Nodes and verifiers
+// use the interfaces of package consensus.
 //
-// To add an engine, implement consensus.Protocol, add its name to directory.Engines, and return it
-// from From.
+// To add an engine, implement consensus.Protocol, add its name to directory.Engines, and return it from
+// NewProtocol.
 
 // FoundingProtocol returns the protocol of a network. founded is the Directory at the block that founds the
 // network, and timeMillis is the time of that block.
@@ -37,9 +37,9 @@ func FoundingProtocol(founded *directory.Directory, timeMillis uint64) (consensu
 	return NewProtocol(*n, g, founded.Electorate(), founded.Owner.Key)
 }
 
-// NewProtocol returns the protocol that continues with the given parameters from a block, whose lineage, id,
-// height and time are in g. The height is 0 at the founding. The first delegates are elected by e; where a
-// tie is left, owner wins.
+// NewProtocol returns the protocol that continues the chain with the parameters n. g gives the lineage, ID,
+// height and time of the block to continue from; the height is 0 at the founding. The first delegates are
+// elected by e. The solo engine breaks a tie in favor of owner.
 func NewProtocol(n directory.Network, g consensus.Genesis, e consensus.Electorate, owner key.Public) (consensus.Protocol, error) {
 	g.SlotMillis = n.SlotMillis
 	switch n.EngineName() {
@@ -63,8 +63,8 @@ func NewProtocol(n directory.Network, g consensus.Genesis, e consensus.Electorat
 	return nil, fmt.Errorf("engine %q: %w", n.Engine, directory.ErrUnknownSetting)
 }
 
-// VerifyEvidence returns the delegate that evidence convicts by the rules of any engine: a network may have
-// had several. founded is as for FoundingProtocol.
+// VerifyEvidence returns the delegate that e convicts. It tries the rules of every engine, because a network
+// may have run several. founded is as for FoundingProtocol.
 func VerifyEvidence(founded *directory.Directory, e consensus.Evidence) (key.Public, error) {
 	n, g := *founded.Network(), consensus.Genesis{Lineage: founded.Lineage, ID: founded.ID}
 	var refusals []error

@@ -20,36 +20,39 @@ import (
 	"aergo/repo/object"
 )
 
-// maxBarred bounds each list of keys in an opening, so that both fit its body.
-const maxBarred = 900
+// maxBarredKeys bounds each of the lists Convicted and Denied, so that both fit in the body of an opening
+// block.
+const maxBarredKeys = 900
 
-// OpeningBlock is the first block of an epoch. It has no producer and no seal, and leaves the tree as it is.
+// OpeningBlock is the first block of an epoch. It has no producer and no signature, and changes no branch or
+// tag.
 type OpeningBlock struct {
 	*consensus.Block
 	Terms
 }
 
-// Terms are what an epoch begins with.
+// Terms are the settings and the restrictions on delegates with which an epoch begins.
 type Terms struct {
-	Directory object.Hash  // block of the Directory that has enacted its parameters
-	Convicted []key.Public // by the engines so far; they are never elected again
-	Denied    []key.Public // by the governing contract; they are not among the first delegates
-	// Seated are the first delegates if package term has elected them. The Directory's votes, Convicted and
-	// Denied then have no say.
+	Directory object.Hash  // Directory block that enacted the epoch's parameters
+	Convicted []key.Public // convicted in earlier epochs; never elected again
+	Denied    []key.Public // denied by the governing contract; not among the first delegates
+	// Seated lists the first delegates if package term has elected them. In that case it determines the
+	// delegates, regardless of the votes in the Directory and of the fields Convicted and Denied.
 	Seated []key.Public
 }
 
-// NewOpening returns the opening after the last block of an epoch. content is the hash of its content, and d
-// the Directory that the terms name.
+// NewOpening returns the opening block that follows last, the final header of an epoch. id is the ID of last,
+// content the hash of the opening's content, and d the Directory that t names.
 func NewOpening(last *consensus.Header, id, content object.Hash, d *directory.Directory, t Terms) (*OpeningBlock, error) {
-	t.Convicted, t.Denied = asSet(t.Convicted), asSet(t.Denied)
+	t.Convicted, t.Denied = sortedKeySet(t.Convicted), sortedKeySet(t.Denied)
 	body := t.encode()
 	h := consensus.Header{
 		Lineage: last.Lineage, Branch: last.Branch, Height: last.Height + 1, TimeMillis: last.TimeMillis, Parent: id,
 		Content: content, Operations: consensus.HashBody(body), Delegates: last.Delegates,
 	}
 
-	// The first delegates do not depend on the id, which depends on them.
+	// The block's ID depends on the first delegates, but not the other way round, so they can be computed
+	// without the ID.
 	p, err := (&OpeningBlock{&consensus.Block{Header: h}, t}).Protocol(d)
 	if err != nil {
 		return nil, err
@@ -63,9 +66,9 @@ func NewOpening(last *consensus.Header, id, content object.Hash, d *directory.Di
 	return &OpeningBlock{b, t}, nil
 }
 
-func asSet(keys []key.Public) []key.Public {
+func sortedKeySet(keys []key.Public) []key.Public {
 	keys = slices.Compact(slices.SortedFunc(slices.Values(keys), consensus.CompareKeys))
-	return keys[:min(len(keys), maxBarred)]
+	return keys[:min(len(keys), maxBarredKeys)]
 }
 
 // Protocol returns the protocol of the epoch. d is the Directory that the terms name.
@@ -79,8 +82,8 @@ func (o *OpeningBlock) Protocol(d *directory.Directory) (consensus.Protocol, err
 	return NewProtocol(*n, g, electorate.Only(o.Seated), d.Owner.Key)
 }
 
-// ExcludeCandidates returns an electorate in which some candidates have resigned, unless nobody could be
-// elected then.
+// ExcludeCandidates returns e with the barred candidates marked as resigned. If no candidate could then be
+// elected, it returns e unchanged.
 func ExcludeCandidates(e consensus.Electorate, barred []key.Public) consensus.Electorate {
 	if len(barred) == 0 {
 		return e
@@ -110,7 +113,7 @@ func (t *Terms) encode() []byte {
 	return b
 }
 
-// DecodeOpening decodes what OpeningBlock.Encode has written. The error wraps object.ErrMalformed.
+// DecodeOpening decodes the output of OpeningBlock.Encode. The error wraps object.ErrMalformed.
 func DecodeOpening(data []byte) (*OpeningBlock, error) {
 	b, err := consensus.DecodeBlock(consensus.DecodeHeader, data)
 	if err != nil {
@@ -120,7 +123,7 @@ func DecodeOpening(data []byte) (*OpeningBlock, error) {
 	r := object.NewReader(b.Body)
 	items := r.Array(5)
 	consensus.ReadVersion(r)
-	t := Terms{Directory: r.Hash(), Convicted: consensus.ReadKeys(r, maxBarred), Denied: consensus.ReadKeys(r, maxBarred)}
+	t := Terms{Directory: r.Hash(), Convicted: consensus.ReadKeys(r, maxBarredKeys), Denied: consensus.ReadKeys(r, maxBarredKeys)}
 	if items == 5 {
 		t.Seated = consensus.ReadKeys(r, consensus.MaxDelegates)
 	}

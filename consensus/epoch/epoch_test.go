@@ -11,8 +11,9 @@ import (
 	"aergo/repo/object"
 )
 
-// sample returns an opening that the first four of five signers certify.
-func sample(t testing.TB) (*OpeningBlock, []key.Private, []key.Public) {
+// sampleOpening returns an opening block, five signers, and the block's delegates, which are the first four
+// signers.
+func sampleOpening(t testing.TB) (*OpeningBlock, []key.Private, []key.Public) {
 	t.Helper()
 	var signers []key.Private
 	var set []key.Public
@@ -21,7 +22,7 @@ func sample(t testing.TB) (*OpeningBlock, []key.Private, []key.Public) {
 		must.Do(t, err)
 		signers, set = append(signers, private), append(set, private.Public())
 	}
-	set = asSet(set[:4])
+	set = sortedKeySet(set[:4])
 
 	terms := Terms{Directory: object.Hash{1}, Convicted: set[:1]}
 	h := consensus.Header{
@@ -33,7 +34,7 @@ func sample(t testing.TB) (*OpeningBlock, []key.Private, []key.Public) {
 }
 
 func TestTally(t *testing.T) {
-	o, signers, set := sample(t)
+	o, signers, set := sampleOpening(t)
 	theirs, ours := NewTally(o), NewTally(o)
 	if theirs.SetDelegates(set[1:]); theirs.Sign(signers[0]) != nil {
 		t.Error("it has taken another list for the delegates")
@@ -82,7 +83,7 @@ func TestWithout(t *testing.T) {
 }
 
 func FuzzDecode(f *testing.F) {
-	o, signers, set := sample(f)
+	o, signers, set := sampleOpening(f)
 	f.Add(o.Encode())
 	f.Add((&Vote{consensus.DelegateSignature{Key: signers[0].Public()}, set}).Encode())
 

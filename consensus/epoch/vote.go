@@ -9,10 +9,10 @@ import (
 	"aergo/repo/object"
 )
 
-// Vote is the signature of a delegate under an opening, as in its certificate.
+// Vote is a delegate's signature on an opening block. A quorum of votes forms the block's certificate.
 type Vote struct {
 	consensus.DelegateSignature
-	Set []key.Public // of the delegates who certify the opening, ascending, for nodes that know its hash alone
+	Set []key.Public // certifying delegates, ascending, for nodes that know only their hash
 }
 
 // Encode returns the canonical encoding of v.
@@ -38,13 +38,13 @@ func DecodeVote(data []byte) (*Vote, error) {
 	return v, nil
 }
 
-// Tally collects the votes for an opening. It is not safe for concurrent use.
+// Tally collects the delegates' votes for an [OpeningBlock]. It is not safe for concurrent use.
 //
-// A vote needs no record on disk: the opening follows from a final block, so no delegate ever signs two at
-// one height.
+// A vote needs no record on disk: the opening block is determined by a final block, so no delegate ever signs
+// two different opening blocks at one height.
 type Tally struct {
 	*OpeningBlock
-	set    []key.Public // nil until it is known
+	set    []key.Public // certifying delegates; nil until they are known
 	quorum int
 	signed map[key.Public]key.Signature
 }
@@ -66,8 +66,8 @@ func (t *Tally) statement() object.Hash {
 	return consensus.AttestationHash(t.Branch, t.Height, t.ID, t.Delegates)
 }
 
-// Sign counts and returns the vote of a delegate; nil unless it is known to be one of those who certify the
-// opening.
+// Sign signs the opening block, counts the vote and returns it. It returns nil unless the signer is known to
+// be among the certifying delegates.
 func (t *Tally) Sign(by consensus.Signer) *Vote {
 	if by == nil || !slices.Contains(t.set, by.Public()) {
 		return nil
@@ -90,8 +90,8 @@ func (t *Tally) Add(v *Vote) bool {
 	return true
 }
 
-// Certificate returns the certificate of the opening with the keys of its delegates, and nil while votes are
-// missing.
+// Certificate returns the certificate of the opening block and the keys of its delegates, or nil until a
+// quorum has voted.
 func (t *Tally) Certificate() (*consensus.Certificate, []key.Public) {
 	if t.set == nil || len(t.signed) < t.quorum {
 		return nil, nil

@@ -7,22 +7,23 @@ import (
 	"aergo/repo/key"
 )
 
-// Light clients know nothing of an engine's votes. So delegates attest each block once it is final, and a
-// quorum of attestations is its certificate. Nothing waits for that.
+// Light clients know nothing of an engine's votes, so delegates attest each block once it is final. A quorum
+// of attestations is the block's certificate. Consensus does not wait for certificates.
 
 // Decision is a final block with the attestations for its certificate.
 type Decision struct {
 	Block *consensus.Block
 	// Proof is one encoded element that convinces other nodes that the block is final. It is empty for an
-	// engine whose nodes believe attestations.
+	// engine whose nodes rely on the attestations instead.
 	Proof     []byte
-	Delegates Set                           // of its height
-	Attested  []consensus.DelegateSignature // by ascending key
+	Delegates Set                           // delegates at the block's height
+	Attested  []consensus.DelegateSignature // sorted by key
 
-	certified bool // the driver has its certificate
+	certified bool // the certificate has been reported to the driver
 }
 
-// Add adds a verified attestation if it is of this block and by one of its delegates.
+// Add stores a verified attestation, unless it is a duplicate, is for another block, or is not signed by one
+// of the block's delegates.
 func (d *Decision) Add(a consensus.Attestation) {
 	at, known := slices.BinarySearchFunc(d.Attested, a.Signer, func(s consensus.DelegateSignature, k key.Public) int {
 		return consensus.CompareKeys(s.Key, k)
@@ -42,13 +43,14 @@ func (d *Decision) changesDelegates() bool { return d.Block.Delegates != d.Block
 
 // Attest adds this node's attestation to a block that has just become final, and sends it to everyone.
 func (n *Node[S]) Attest(d *Decision) {
-	if a, ok := n.addOwn(d); ok {
+	if a, ok := n.addOwnAttestation(d); ok {
 		n.Send(consensus.Everyone, a)
 	}
 }
 
-// addOwn adds and returns this node's attestation of a final block; false if it was no delegate then.
-func (n *Node[S]) addOwn(d *Decision) (consensus.Attestation, bool) {
+// addOwnAttestation adds this node's attestation to a final block and returns it. It returns false if the
+// node was not a delegate at that height.
+func (n *Node[S]) addOwnAttestation(d *Decision) (consensus.Attestation, bool) {
 	if n.Signer == nil || !d.Delegates.Has(n.Self) {
 		return consensus.Attestation{}, false
 	}
@@ -57,7 +59,7 @@ func (n *Node[S]) addOwn(d *Decision) (consensus.Attestation, bool) {
 	return a, true
 }
 
-// IsSigned verifies the signature of an attestation.
+// IsSigned reports whether an attestation has a valid signature.
 func (n *Node[S]) IsSigned(a consensus.Attestation) bool {
 	return a.Verify(n.Genesis.Lineage, n.Genesis.Branch, n.Verifier) == nil
 }
@@ -70,8 +72,8 @@ func (n *Node[S]) Collect(a consensus.Attestation) {
 	}
 }
 
-// Certify reports the certificate of a block once it is complete. That of a change of delegates is written
-// down: every light client needs it, and its signers may leave.
+// Certify reports a block's certificate to the driver once a quorum has attested. If the block changes the
+// delegates, the certificate is also written to disk: every light client needs it, and its signers may leave.
 func (n *Node[S]) Certify(d *Decision) {
 	if d.certified || len(d.Attested) < n.Head.tip().chain.quorum(len(d.Delegates)) {
 		return
@@ -86,14 +88,14 @@ func (n *Node[S]) Certify(d *Decision) {
 	n.Emit(consensus.CertificateEvent{Certificate: c, Delegates: d.Delegates})
 }
 
-// completeCertificates asks for the attestations that proofs still need: those of changes of delegates, and
-// of the newest block with content.
+// completeCertificates asks peers for the missing attestations of the blocks that light client proofs need:
+// every block that changes the delegates, and the newest block with content.
 func (n *Node[S]) completeCertificates() {
 	seenContent := false
 	for _, d := range slices.Backward(n.History) {
 		hasContent := !d.Block.Content.IsZero()
 		if !d.certified && (d.changesDelegates() || hasContent && !seenContent) {
-			n.addOwn(d) // the record may lack it
+			n.addOwnAttestation(d) // the stored record may lack this node's attestation
 			if n.Certify(d); !d.certified {
 				n.Send(consensus.Everyone, consensus.Want{ID: d.Block.ID})
 			}

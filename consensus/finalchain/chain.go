@@ -11,7 +11,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Chain is the fixed parameters of one chain. The consensus.Protocol of an engine embeds it.
+// Chain holds the fixed parameters of one chain. The consensus.Protocol of an engine embeds it.
 type Chain struct {
 	// Verifier verifies signatures for all engines of the chain; nil for Ed25519.
 	Verifier consensus.Verifier
@@ -22,9 +22,9 @@ type Chain struct {
 	first   Set // delegates at the genesis
 }
 
-// NewChain returns a chain whose first delegates an electorate elects. quorum says how many of so many
-// delegates make a block final. NewChain fills in Delegates, RoundSlots and Prompt of the genesis. The error
-// wraps consensus.ErrInvalid.
+// NewChain returns a chain whose first delegates are elected by e. quorum maps a number of delegates to the
+// number that makes a block final. NewChain fills in Delegates, RoundSlots and Prompt of the genesis. The
+// error wraps consensus.ErrInvalid.
 func NewChain(g consensus.Genesis, seats int, e consensus.Electorate, quorum func(delegates int) int) (*Chain, error) {
 	if seats < 1 || seats > consensus.MaxDelegates || g.SlotMillis == 0 {
 		return nil, problem.Explain(fmt.Errorf("genesis: %w: %d seats and slots of %d ms", consensus.ErrInvalid, seats, g.SlotMillis),
@@ -61,7 +61,7 @@ func (c *Chain) Origin() Tip {
 
 func (c *Chain) hash(s Set) object.Hash { return consensus.HashSet(s, c.quorum(len(s))) }
 
-// Set is the keys of delegates, ascending.
+// Set holds the keys of delegates in ascending order.
 type Set []key.Public
 
 // Number returns the position of a delegate, from 1, and 0 for any other key.
@@ -89,16 +89,16 @@ func readSet(r *object.Reader) Set {
 	return s
 }
 
-// maxBlockBytes bounds header and body of a valid block: the body has at most a rider and a set of
-// delegates.
+// maxBlockBytes bounds the size of a valid block's header and body. The body holds at most a rider and a set
+// of delegates.
 const maxBlockBytes = 512 + consensus.MaxRiderBytes + consensus.MaxDelegates*(key.PublicSize+2)
 
-// CopyBlock returns a copy of another node's block, and nil if the block cannot be valid. The original would
-// keep its whole message in memory.
+// CopyBlock returns a deep copy of a received block, or nil if the block cannot be valid. Retaining the
+// original would keep its whole message in memory.
 func CopyBlock(b *consensus.Block) *consensus.Block {
 	if b == nil || len(b.Raw)+len(b.Body) > maxBlockBytes {
 		return nil
 	}
-	c, _ := consensus.NewBlock(consensus.DecodeHeader, bytes.Clone(b.Raw), b.Seal, bytes.Clone(b.Body)) // nil with an error
+	c, _ := consensus.NewBlock(consensus.DecodeHeader, bytes.Clone(b.Raw), b.Seal, bytes.Clone(b.Body)) // c is nil if decoding fails
 	return c
 }

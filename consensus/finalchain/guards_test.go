@@ -36,13 +36,13 @@ func TestGenesisRefusals(t *testing.T) {
 }
 
 func TestSlotsNeverGoBack(t *testing.T) {
-	b := newBench(t)
+	b := newTestNode(t)
 	for _, c := range []struct {
 		parent, slot uint64
 		want         error
 	}{{0, 1, nil}, {0, 0, consensus.ErrInvalid}, {5, 5, nil}, {5, 4, consensus.ErrInvalid}} {
 		b.Head.Slot = c.parent
-		block := b.block(nil, func(h *consensus.Header) { h.Slot, h.TimeMillis = c.slot, b.Genesis.StartOf(c.slot) })
+		block := b.nextBlock(nil, func(h *consensus.Header) { h.Slot, h.TimeMillis = c.slot, b.Genesis.StartOf(c.slot) })
 		if _, err := b.Head.Apply(block); !errors.Is(err, c.want) {
 			t.Errorf("slot %d after slot %d: got %v, want %v", c.slot, c.parent, err, c.want)
 		}
@@ -50,13 +50,13 @@ func TestSlotsNeverGoBack(t *testing.T) {
 }
 
 func TestOnlyPlausibleBlocksAreCopied(t *testing.T) {
-	b := newBench(t)
-	otherBody := b.block(nil, nil)
+	b := newTestNode(t)
+	otherBody := b.nextBlock(nil, nil)
 	otherBody.Body = []byte{1}
 	for name, block := range map[string]*consensus.Block{
-		"valid":        b.block(consensus.AppendKeys(nil, make([]key.Public, consensus.MaxDelegates)), nil),
+		"valid":        b.nextBlock(consensus.AppendKeys(nil, make([]key.Public, consensus.MaxDelegates)), nil),
 		"nil":          nil,
-		"too large":    b.block(make([]byte, maxBlockBytes), nil),
+		"too large":    b.nextBlock(make([]byte, maxBlockBytes), nil),
 		"another body": otherBody,
 	} {
 		if copied := CopyBlock(block) != nil; copied != (name == "valid") {
@@ -74,7 +74,7 @@ func TestInvalidAttestationsDoNotCount(t *testing.T) {
 		"future height":   func(b *consensus.Block) { b.Height++ },
 		"genesis height":  func(b *consensus.Block) { b.Height-- },
 	} {
-		b := newBench(t)
+		b := newTestNode(t)
 		d := b.grow(nil)
 		attested := *d.Block
 		change(&attested)
@@ -86,7 +86,7 @@ func TestInvalidAttestationsDoNotCount(t *testing.T) {
 }
 
 func TestAStrangerAttestsNothing(t *testing.T) {
-	b := newBench(t)
+	b := newTestNode(t)
 	d := b.grow(nil)
 	b.Signer, b.Self = b.signers[4], b.signers[4].Public()
 	b.Attest(d)
@@ -96,9 +96,9 @@ func TestAStrangerAttestsNothing(t *testing.T) {
 }
 
 func TestTheFirstVerdictStands(t *testing.T) {
-	b := newBench(t)
-	block := b.block(nil, nil)
-	b.HandleExecuted(consensus.ExecuteResult{ID: block.ID, Valid: true}) // not requested yet
+	b := newTestNode(t)
+	block := b.nextBlock(nil, nil)
+	b.HandleExecuted(consensus.ExecuteResult{ID: block.ID, Valid: true}) // ignored: no execution was requested yet
 	b.Examine(block)
 	b.HandleExecuted(consensus.ExecuteResult{ID: block.ID})
 	b.HandleExecuted(consensus.ExecuteResult{ID: block.ID, Valid: true})
@@ -108,10 +108,10 @@ func TestTheFirstVerdictStands(t *testing.T) {
 }
 
 func TestInvalidRecordsAreNotLoaded(t *testing.T) {
-	b := newBench(t)
+	b := newTestNode(t)
 	first := b.HistoryRecords()[0]
 	final := func(change func(*consensus.Header)) consensus.Record {
-		return (&Decision{Block: b.block(nil, change)}).record()
+		return (&Decision{Block: b.nextBlock(nil, change)}).record()
 	}
 	for _, c := range []struct {
 		name   string
@@ -125,7 +125,7 @@ func TestInvalidRecordsAreNotLoaded(t *testing.T) {
 		{"block of another fork", final(func(h *consensus.Header) { h.Parent[0]++ }), consensus.ErrInvalid},
 	} {
 		n := NewNode(b.Head, nil)
-		err := n.Load([]consensus.Record{first, c.second}, Loader[plain]{State: decodePlain, Extend: n.Extend})
+		err := n.Load([]consensus.Record{first, c.second}, Loader[tipState]{State: decodeTipState, Extend: n.Extend})
 		if !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", c.name, err, c.want)
 		}

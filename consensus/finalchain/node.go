@@ -11,11 +11,12 @@ import (
 const (
 	// MaxHistory is the number of final blocks that are kept for other nodes.
 	MaxHistory = 1024
-	// MaxAhead is the number of heights above the head whose final blocks are kept until their turn has come.
+	// MaxAhead is the number of heights above the head for which final blocks are buffered until they can be
+	// executed.
 	MaxAhead = 2 * consensus.MaxRun
 )
 
-// Node is the final blocks of one node, and what it knows of the next ones. It implements Status, State,
+// Node holds a node's final blocks and its knowledge of the blocks that follow. It implements Status, State,
 // Body and Turn of consensus.Engine.
 type Node[S State[S]] struct {
 	consensus.Outbox
@@ -24,27 +25,27 @@ type Node[S State[S]] struct {
 	Signer   consensus.Signer // nil for a node that only follows
 	Self     key.Public
 
-	Head       S                             // after the last final block that has been executed here
+	Head       S                             // state after the last final block that this node has executed
 	History    []*Decision                   // newest final blocks, oldest first
-	Candidates map[object.Hash]*Candidate[S] // blocks on the head
-	Decided    map[uint64]*Decision          // by height: final, and not executed here yet
+	Candidates map[object.Hash]*Candidate[S] // proposed children of the head, by ID
+	Decided    map[uint64]*Decision          // final blocks that this node has not executed yet, by height
 
-	NowMillis uint64 // by the driver's clock
-	Clock     uint64 // milliseconds that have passed for timeouts: see Tick
+	NowMillis uint64 // current time by the driver's clock
+	Clock     uint64 // elapsed milliseconds that count toward timeouts; see Tick
 
-	base     S // before the oldest block of the history
+	base     S // state before the oldest block in History
 	lastTick uint64
 	peers    syncState
 }
 
-// Candidate is a block with a valid header on the head.
+// Candidate is a child of the head whose header is valid.
 type Candidate[S any] struct {
 	Block   *consensus.Block
 	After   S
 	verdict Verdict
 }
 
-// Verdict is what the execution of a block has found.
+// Verdict is the result of executing a block.
 type Verdict uint8
 
 // The verdicts.
@@ -54,7 +55,8 @@ const (
 	Invalid
 )
 
-// NewNode returns a node without blocks at a state. signer is nil for a node that only follows.
+// NewNode returns a node that starts from the state at, with an empty history. signer is nil for a node that
+// only follows.
 func NewNode[S State[S]](at S, signer consensus.Signer) *Node[S] {
 	c := at.tip().chain
 	n := &Node[S]{
@@ -71,8 +73,8 @@ func NewNode[S State[S]](at S, signer consensus.Signer) *Node[S] {
 // Height returns the height that is being decided.
 func (n *Node[S]) Height() uint64 { return n.Head.tip().Height + 1 }
 
-// Tick lets time pass. Timeouts count at most a quarter of a slot for a tick: a driver pauses its ticks while
-// a large block is under way, and a clock may jump.
+// Tick advances the node's clocks. One tick adds at most a quarter of a slot to the timeout clock, because
+// the driver pauses its ticks while it handles a large block, and the system clock may jump.
 func (n *Node[S]) Tick(nowMillis uint64) {
 	if n.lastTick > 0 && nowMillis > n.lastTick {
 		n.Clock += min(nowMillis-n.lastTick, (n.Genesis.SlotMillis+3)/4)
@@ -80,20 +82,21 @@ func (n *Node[S]) Tick(nowMillis uint64) {
 	n.lastTick, n.NowMillis = nowMillis, nowMillis
 }
 
-// Produce asks the driver for a block of this node's delegate on the head. rests says that none is needed
-// unless there is work.
-func (n *Node[S]) Produce(extra []byte, rests bool) {
+// Produce asks the driver to build this node's block on top of the head. If optional is set, the driver need
+// not build a block unless there is work.
+func (n *Node[S]) Produce(extra []byte, optional bool) {
 	head := n.Head.tip()
 	slot := max(n.Genesis.SlotAt(n.NowMillis), head.Slot, 1)
-	n.Emit(consensus.Produce{Header: head.Template(n.Self, slot, extra), Rests: rests})
+	n.Emit(consensus.Produce{Header: head.Template(n.Self, slot, extra), Rests: optional})
 }
 
-// IsSealed verifies the seal of a block.
+// IsSealed reports whether b has a valid seal by its producer.
 func (n *Node[S]) IsSealed(b *consensus.Block) bool {
 	return n.Verifier.Verify(b.Producer, key.DomainBlock, n.Genesis.Lineage, b.ID, b.Seal) == nil
 }
 
-// Admit makes a block a candidate with a verdict, and returns false if its header is not the one that is due.
+// Admit records b as a candidate with the verdict v. It returns false if b is not a valid successor of the
+// head.
 func (n *Node[S]) Admit(b *consensus.Block, v Verdict) bool {
 	after, err := n.Head.Apply(b)
 	if err == nil {
@@ -102,7 +105,7 @@ func (n *Node[S]) Admit(b *consensus.Block, v Verdict) bool {
 	return err == nil
 }
 
-// Examine returns the verdict on a sealed block on the head. The first call asks the driver to execute the
+// Examine returns the verdict on b, a sealed child of the head. The first call asks the driver to execute the
 // block.
 func (n *Node[S]) Examine(b *consensus.Block) Verdict {
 	if c := n.Candidates[b.ID]; c != nil {
@@ -115,7 +118,7 @@ func (n *Node[S]) Examine(b *consensus.Block) Verdict {
 	return Executing
 }
 
-// HandleExecuted notes the driver's verdict on a candidate.
+// HandleExecuted records the driver's verdict on a candidate.
 func (n *Node[S]) HandleExecuted(in consensus.ExecuteResult) {
 	c := n.Candidates[in.ID]
 	if c == nil || c.verdict != Executing {
@@ -126,8 +129,8 @@ func (n *Node[S]) HandleExecuted(in consensus.ExecuteResult) {
 	}
 }
 
-// NextFinal returns the final block on the head with the state after it, and nil unless it has been found
-// valid here.
+// NextFinal returns the final block that follows the head, and the state after it. d is nil until this node
+// has executed the block and found it valid.
 func (n *Node[S]) NextFinal() (d *Decision, after S) {
 	if d = n.Decided[n.Height()]; d == nil || n.Examine(d.Block) != Valid {
 		return nil, after
@@ -140,7 +143,7 @@ func (n *Node[S]) Extend(d *Decision, after S) {
 	d.Delegates = n.Head.tip().Delegates
 	n.History = append(n.History, d)
 	if len(n.History) > MaxHistory {
-		n.base, _ = n.base.Apply(n.History[0].Block) // it was valid before
+		n.base, _ = n.base.Apply(n.History[0].Block) // cannot fail: the block has been applied before
 		n.History[0], n.History = nil, n.History[1:]
 	}
 
@@ -149,7 +152,7 @@ func (n *Node[S]) Extend(d *Decision, after S) {
 	delete(n.Decided, d.Block.Height)
 }
 
-// Announce writes the block that has just become the head, and tells the driver that it is final.
+// Announce writes the new head to disk, and reports to the driver that it is final.
 func (n *Node[S]) Announce(d *Decision) {
 	n.Write(d.record())
 	n.Emit(consensus.HeadEvent{ID: d.Block.ID, Height: d.Block.Height})
@@ -171,7 +174,8 @@ func (n *Node[S]) Status() consensus.Status {
 	return consensus.Status{Head: s.ID, HeadHeight: s.Height, HeadSlot: s.Slot, Final: s.ID, FinalHeight: s.Height}
 }
 
-// State returns the encoded state after the head or a valid block on it. See consensus.Engine.
+// State returns the encoded state after block, which must be the head or a valid child of the head. See
+// consensus.Engine.
 func (n *Node[S]) State(block object.Hash) ([]byte, bool) {
 	if block == n.Head.tip().ID {
 		return n.Head.Encode(), true
@@ -182,7 +186,7 @@ func (n *Node[S]) State(block object.Hash) ([]byte, bool) {
 	return nil, false
 }
 
-// Body returns the next set of delegates if a change of the electorate elects another one, and nil otherwise.
+// Body returns the encoded next set of delegates if the change c elects a different set, and nil otherwise.
 // See consensus.Engine.
 func (n *Node[S]) Body(parent object.Hash, _ []byte, c consensus.Change) []byte {
 	head := n.Head.tip()
@@ -196,7 +200,8 @@ func (n *Node[S]) Body(parent object.Hash, _ []byte, c consensus.Change) []byte 
 	return consensus.AppendKeys(nil, elected)
 }
 
-// Turn describes the turn of a block on the head, without missed turns. See consensus.Engine.
+// Turn describes the turn in which a child of the head was made. It reports no missed turns. See
+// consensus.Engine.
 func (n *Node[S]) Turn(h *consensus.Header) (consensus.Turn, bool) {
 	head := n.Head.tip()
 	return consensus.Turn{Delegates: head.Delegates, Elected: head.Next}, h.Parent == head.ID

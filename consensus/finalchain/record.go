@@ -21,8 +21,8 @@ func (d *Decision) record() consensus.Record {
 	return consensus.Record{Kind: consensus.RecordOwn, Data: object.AppendBytes(b, d.Block.Encode())}
 }
 
-// HistoryRecords returns the state before the newest final blocks, and those blocks. With the engine's vote
-// state they are its Records.
+// HistoryRecords returns a record of the state before the oldest block in n.History, followed by a record of
+// each block in n.History. An engine's Records method adds its vote state to these records.
 func (n *Node[S]) HistoryRecords() []consensus.Record {
 	records := []consensus.Record{{Kind: consensus.RecordState, Data: n.base.Encode()}}
 	for _, d := range n.History {
@@ -31,26 +31,26 @@ func (n *Node[S]) HistoryRecords() []consensus.Record {
 	return records
 }
 
-// Loader is an engine's part in loading its records.
+// Loader holds the engine-specific functions that Node.Load needs.
 type Loader[S any] struct {
 	State     func(*Chain, []byte) (S, error) // decodes a state
 	VoteState func(consensus.Record) error    // restores the engine from a RecordVoteState
-	Proof     func(*object.Reader) []byte     // reads a Decision.Proof; nil for an engine that has none
-	Extend    func(d *Decision, after S)      // Node.Extend, with whatever else the engine does at a new height
+	Proof     func(*object.Reader) []byte     // reads a Decision.Proof; nil if the engine has no proofs
+	Extend    func(d *Decision, after S)      // calls Node.Extend and starts the engine's next height
 }
 
-// Load continues a new node from the records of an earlier one.
-func (n *Node[S]) Load(records []consensus.Record, by Loader[S]) error {
+// Load restores a new node from the records of an earlier run.
+func (n *Node[S]) Load(records []consensus.Record, loader Loader[S]) error {
 	for i, r := range records {
 		var err error
 		switch {
 		case r.Kind == consensus.RecordState && i == 0:
-			n.base, err = by.State(n.base.tip().chain, r.Data)
+			n.base, err = loader.State(n.base.tip().chain, r.Data)
 			n.Head = n.base
 		case r.Kind == consensus.RecordVoteState:
-			err = by.VoteState(r)
+			err = loader.VoteState(r)
 		case r.Kind == consensus.RecordOwn:
-			err = n.loadDecision(r.Data, by)
+			err = n.loadDecision(r.Data, loader)
 		default:
 			err = fmt.Errorf("%w: kind %d", object.ErrMalformed, r.Kind)
 		}
@@ -61,17 +61,17 @@ func (n *Node[S]) Load(records []consensus.Record, by Loader[S]) error {
 	return nil
 }
 
-// loadDecision takes a final block from its record. A later record of the same block has its certificate.
-// Blocks before the state from which the engine starts are left out.
-func (n *Node[S]) loadDecision(data []byte, by Loader[S]) error {
+// loadDecision restores a final block from its record. A later record of the same block supplies its
+// certificate. Blocks older than the engine's starting state are skipped.
+func (n *Node[S]) loadDecision(data []byte, loader Loader[S]) error {
 	r, d, items := object.NewReader(data), &Decision{}, decisionItems
-	if by.Proof != nil {
+	if loader.Proof != nil {
 		items++
 	}
 	r.ArrayOf(items)
 	consensus.ReadVersion(r)
-	if by.Proof != nil {
-		d.Proof = by.Proof(r)
+	if loader.Proof != nil {
+		d.Proof = loader.Proof(r)
 	}
 	attested, block := consensus.ReadSigned(r), r.Bytes(consensus.MaxBlockBytes)
 	err := r.End()
@@ -87,7 +87,7 @@ func (n *Node[S]) loadDecision(data []byte, by Loader[S]) error {
 		if err != nil {
 			return err
 		}
-		by.Extend(d, after)
+		loader.Extend(d, after)
 	}
 	if known := n.DecisionAt(d.Block.Height); known != nil && known.Block.ID == d.Block.ID {
 		known.Attested = attested

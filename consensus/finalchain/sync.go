@@ -9,18 +9,18 @@ import (
 
 // syncState records the announcements and requests that this node has sent to its peers.
 type syncState struct {
-	slots        uint64                  // since the start, counting the current one
+	slots        uint64                  // slots since the start, including the current slot
 	statusSentAt uint64                  // slot of the last status broadcast; 0 before the first
-	statusHeight uint64                  // height in it
-	asked        map[consensus.Peer]bool // for blocks, in this slot and at this height
-	ahead        consensus.Peer          // last one that has claimed or shown a higher final block
-	aheadAt      uint64                  // height of that block
+	statusHeight uint64                  // final height in the last status broadcast
+	asked        map[consensus.Peer]bool // peers asked for blocks in this slot and at this height
+	ahead        consensus.Peer          // last peer that claimed or showed a higher final block
+	aheadAt      uint64                  // height of that peer's final block
 }
 
 // BroadcastStatus sends this node's head to all peers once per slot, or once per round of slots while the
 // chain is idle. An engine calls it at every tick.
-func (n *Node[S]) BroadcastStatus(rests bool) {
-	p, standing := &n.peers, n.peerStatus()
+func (n *Node[S]) BroadcastStatus(idle bool) {
+	p, status := &n.peers, n.peerStatus()
 	slot := n.Clock/n.Genesis.SlotMillis + 1
 	if slot == p.slots {
 		return
@@ -28,15 +28,15 @@ func (n *Node[S]) BroadcastStatus(rests bool) {
 	p.slots = slot
 	clear(p.asked)
 
-	hasMoved := p.statusSentAt > 0 && p.statusHeight != standing.Final
-	if p.statusSentAt > 0 && !hasMoved && rests && slot < p.statusSentAt+n.Genesis.RoundSlots {
+	hasMoved := p.statusSentAt > 0 && p.statusHeight != status.Final
+	if p.statusSentAt > 0 && !hasMoved && idle && slot < p.statusSentAt+n.Genesis.RoundSlots {
 		return
 	}
-	if !hasMoved || rests { // otherwise the attestations are under way
+	if !hasMoved || idle { // on a busy chain the attestations are still in flight
 		n.completeCertificates()
 	}
-	p.statusSentAt, p.statusHeight = slot, standing.Final
-	n.Send(consensus.Everyone, standing)
+	p.statusSentAt, p.statusHeight = slot, status.Final
+	n.Send(consensus.Everyone, status)
 }
 
 func (n *Node[S]) peerStatus() consensus.PeerStatus {
@@ -55,7 +55,8 @@ func (n *Node[S]) ReceiveStatus(from consensus.Peer, s consensus.PeerStatus) {
 	}
 }
 
-// MarkPeerAhead notes that a peer has the final block at a height above the head, for ContinueCatchUp.
+// MarkPeerAhead records that a peer has a final block at a height above the head, so that ContinueCatchUp can
+// ask it for blocks.
 func (n *Node[S]) MarkPeerAhead(from consensus.Peer, height uint64) {
 	n.peers.ahead, n.peers.aheadAt = from, height
 }
@@ -63,8 +64,8 @@ func (n *Node[S]) MarkPeerAhead(from consensus.Peer, height uint64) {
 // IsCatchingUp reports whether a peer has been asked for blocks in this slot and at this height.
 func (n *Node[S]) IsCatchingUp() bool { return len(n.peers.asked) > 0 }
 
-// CatchUp is MarkPeerAhead that also asks the peer for the blocks above the head, unless the next one is
-// here.
+// CatchUp calls MarkPeerAhead and asks the peer for the blocks above the head. It does not ask if it has just
+// done so, or if the next final block has already arrived.
 func (n *Node[S]) CatchUp(from consensus.Peer, height uint64) {
 	n.MarkPeerAhead(from, height)
 	if n.peers.asked[from] || n.Decided[n.Height()] != nil {
@@ -74,7 +75,8 @@ func (n *Node[S]) CatchUp(from consensus.Peer, height uint64) {
 	n.Send(from, consensus.Want{Have: []object.Hash{n.Head.tip().ID}})
 }
 
-// ContinueCatchUp asks for more blocks after the head has moved, if a peer has a final one above a height.
+// ContinueCatchUp asks for more blocks after the head has moved, if a peer is known to have a final block
+// whose height exceeds the argument above.
 func (n *Node[S]) ContinueCatchUp(above uint64) {
 	p := &n.peers
 	clear(p.asked)
@@ -83,8 +85,8 @@ func (n *Node[S]) ContinueCatchUp(above uint64) {
 	}
 }
 
-// Serve answers a Want: with the final blocks after the one that the peer has, or else with the attestations
-// of the one that it names.
+// Serve answers a Want. If w.Have is set, it sends the final blocks after w.Have[0]; otherwise it sends the
+// attestations of the block w.ID.
 func (n *Node[S]) Serve(to consensus.Peer, w consensus.Want) {
 	if len(w.Have) > 0 {
 		n.serveBlocks(to, w.Have[0])
@@ -96,14 +98,14 @@ func (n *Node[S]) Serve(to consensus.Peer, w consensus.Want) {
 		return
 	}
 	d := n.History[at]
-	n.addOwn(d)
+	n.addOwnAttestation(d)
 	for _, s := range d.Attested {
 		n.Send(to, d.Attestation(s))
 	}
 }
 
-// serveBlocks sends the final blocks after one in an unsigned note. Its data has an element for each block:
-// the proof, or else the attestations.
+// serveBlocks sends the final blocks that follow the block after, in an unsigned note. The note's data has
+// one element per block: its proof, or its attestations if it has no proof.
 func (n *Node[S]) serveBlocks(to consensus.Peer, after object.Hash) {
 	at := slices.IndexFunc(n.History, func(d *Decision) bool { return d.Block.Parent == after })
 	if at < 0 {

@@ -25,8 +25,8 @@ type State[S any] interface {
 type Tip struct {
 	ID           object.Hash
 	Height, Slot uint64
-	Delegates    Set // of the next height
-	Next         Set // of the height after that
+	Delegates    Set // delegates of the next height
+	Next         Set // delegates of the height after the next
 
 	chain *Chain
 }
@@ -36,7 +36,7 @@ func (t Tip) tip() Tip { return t }
 // Quorum returns how many delegates make the next block final.
 func (t Tip) Quorum() int { return t.chain.quorum(len(t.Delegates)) }
 
-// HandsOver reports whether the next block is the last one of these delegates.
+// HandsOver reports whether the set of delegates changes after the next block.
 func (t Tip) HandsOver() bool { return !slices.Equal(t.Delegates, t.Next) }
 
 // Template returns the header of the next block without Content and Operations.
@@ -48,8 +48,8 @@ func (t Tip) Template(producer key.Public, slot uint64, extra []byte) consensus.
 	}
 }
 
-// After returns the tip after the next block. It fails unless a delegate has made the block from the Template
-// with this extra, and its body is empty or the next set of delegates.
+// After returns the tip after b, the next block. It fails unless a delegate has made b from Template with the
+// given extra data, and the body of b is empty or holds the next set of delegates.
 func (t Tip) After(b *consensus.Block, extra []byte) (Tip, error) {
 	due := t.Template(b.Producer, b.Slot, extra)
 	due.Content, due.Operations = b.Content, b.Operations
@@ -68,13 +68,15 @@ func (t Tip) After(b *consensus.Block, extra []byte) (Tip, error) {
 	return after, nil
 }
 
-// BeginState encodes the first eight elements of a state that has so many. The engine appends its own.
+// BeginState encodes the first eight elements of a state that has items elements in all. The engine appends
+// the rest.
 func (t Tip) BeginState(items int) []byte {
 	b := object.AppendUint(t.chain.genesis.BeginState(items, t.ID, t.Height), t.Slot)
 	return consensus.AppendKeys(consensus.AppendKeys(b, t.Delegates), t.Next)
 }
 
-// ReadTip reads what BeginState has written from the id on, for consensus.Genesis.DecodeState.
+// ReadTip decodes the output of BeginState, starting at the ID. It is meant for the callback of
+// consensus.Genesis.DecodeState.
 func (c *Chain) ReadTip(r *object.Reader) Tip {
 	return Tip{chain: c, ID: r.Hash(), Height: r.Uint(), Slot: r.Uint(), Delegates: readSet(r), Next: readSet(r)}
 }

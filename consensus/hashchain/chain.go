@@ -23,8 +23,8 @@ type Chain struct {
 	number map[object.Hash]int // index of each kept value
 }
 
-// New computes a chain from its last value, a secret seed. It keeps one value of 1024 in memory;
-// computing another one takes at most 2048 hashes.
+// New computes a chain from its last value, a secret seed. It keeps every 1024th value in memory; computing
+// any other value takes at most 2048 hashes.
 func New(seed object.Hash, length int) *Chain {
 	c := &Chain{seed: seed, length: length, kept: make([]object.Hash, length/step+1), number: make(map[object.Hash]int, length/step+1)}
 	at := seed
@@ -40,8 +40,8 @@ func New(seed object.Hash, length int) *Chain {
 // Anchor returns the hash that the delegate registers.
 func (c *Chain) Anchor() object.Hash { return c.kept[0] }
 
-// Remaining returns the number of values after a known one: the anchor or the value revealed last. It
-// returns -1 if the chain does not contain the value.
+// Remaining returns the number of values after known, which is the anchor or the value revealed last. It
+// returns -1 if the chain does not contain known.
 func (c *Chain) Remaining(known object.Hash) int {
 	for back := range step {
 		if i, ok := c.number[known]; ok {
@@ -52,7 +52,8 @@ func (c *Chain) Remaining(known object.Hash) int {
 	return -1
 }
 
-// Next returns the value after a known one, and false if there is none.
+// Next returns the value that follows known. It returns false if known is the last value or is not in the
+// chain.
 func (c *Chain) Next(known object.Hash) (object.Hash, bool) {
 	left := c.Remaining(known)
 	if left <= 0 {

@@ -15,16 +15,16 @@ const Domain key.Domain = "aergo/onion/v1"
 // maxChains bounds the number of chains of one key.
 const maxChains = 32
 
-// Seed returns the seed of a delegate's chain with a number, from 0. It is the SHA-256 of the
+// Seed returns the seed of a delegate's chain with the given number, counted from 0. It is the SHA-256 of the
 // signer's signature over Domain, the lineage and the SHA-256 of the number as 8 bytes, big-endian.
-// Signatures are deterministic, so the holder of the key can always compute the seed again, and
-// nobody else can.
+// Signatures are deterministic, so the holder of the key can always compute the seed again, and nobody else
+// can.
 func Seed(signer consensus.Signer, lineage object.Hash, number uint64) object.Hash {
 	sig := signer.Sign(Domain, lineage, object.Sum(binary.BigEndian.AppendUint64(nil, number)))
 	return object.Sum(sig[:])
 }
 
-// AnchorOf returns the anchor of a delegate's chain with a number. It computes Length hashes, which
+// AnchorOf returns the anchor of a delegate's chain with the given number. It computes Length hashes, which
 // takes about a tenth of a second.
 func AnchorOf(signer consensus.Signer, lineage object.Hash, number uint64) object.Hash {
 	at := Seed(signer, lineage, number)
@@ -47,19 +47,20 @@ func IsOwn(signer consensus.Signer, lineage, anchor object.Hash) bool {
 	return false
 }
 
-// Chains is the chains of one delegate, by number. It is not safe for concurrent use.
+// Chains holds the chains of one delegate, by number. It is not safe for concurrent use.
 type Chains struct {
 	all  []*Chain
-	make func(number int) *Chain // makes the next chain; nil if there are no more
-	// spare returns the other chain that can be the first; nil if there is none.
+	make func(number int) *Chain // computes a chain; nil if the list is fixed
+	// spare returns the variant of chain 0 that is derived from the zero lineage; see NewChains. It is nil if
+	// the chains come from FixedChains.
 	spare func() *Chain
 }
 
 // NewChains returns the chains of a delegate. Each has the given length and is computed when it is first
 // used.
 //
-// A machine that has never seen the repository does not know its lineage. So the first chain may also be that
-// of the zero lineage.
+// The chains are derived from the lineage, which identifies the repository. A machine that has never seen the
+// repository does not know the lineage, so chain 0 may also be derived from the zero hash instead.
 func NewChains(signer consensus.Signer, lineage object.Hash, length int) *Chains {
 	return &Chains{
 		make:  func(number int) *Chain { return New(Seed(signer, lineage, uint64(number)), length) },
@@ -70,7 +71,7 @@ func NewChains(signer consensus.Signer, lineage object.Hash, length int) *Chains
 // FixedChains returns a fixed list of chains.
 func FixedChains(all ...*Chain) *Chains { return &Chains{all: all} }
 
-// At returns the chain of a number, from 0; nil if there is none.
+// At returns chain number n, counted from 0, or nil if there is no such chain.
 func (s *Chains) At(n int) *Chain {
 	for s.make != nil && len(s.all) <= n && n < maxChains {
 		s.all = append(s.all, s.make(len(s.all)))

@@ -11,7 +11,8 @@ import (
 	"aergo/repo/object"
 )
 
-// cachingSigner signs everything once: the runs of the suite repeat each other.
+// cachingSigner signs each ID only once. That saves time, because the runs of the suite repeat the same
+// messages.
 type cachingSigner struct {
 	key.Private
 	signed map[object.Hash]key.Signature

@@ -61,7 +61,7 @@ func (e *engine) Step(in consensus.Input) []consensus.Output {
 }
 
 // advance applies every rule whose condition holds. One pass is enough, because this node's own votes count
-// only after the next Synced input.
+// only after the next SyncResult input.
 func (e *engine) advance() {
 	e.detectCommit()
 	for e.finalizeNext() {
@@ -103,7 +103,8 @@ func (e *engine) receive(from consensus.Peer, m consensus.Message) bool {
 	return false
 }
 
-// maxHeightsAhead is the number of heights above the head for which statements are kept.
+// maxHeightsAhead is the number of heights above the head for which received votes, proposals and other
+// statements are kept.
 const maxHeightsAhead = 8
 
 // receiveStatement verifies a delegate's statement and passes it to handleVote. It reports whether the

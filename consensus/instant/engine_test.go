@@ -10,21 +10,21 @@ import (
 	"aergo/repo/object"
 )
 
-// bench is the engine of the last of four delegates. Tests sign for the other three, of which the first leads
-// round 0.
-type bench struct {
+// testNode drives the engine of the last of four delegates. Tests sign on behalf of the other three, the
+// first of which leads round 0.
+type testNode struct {
 	*engine
 	t          testing.TB
 	p          *Protocol
-	signers    []key.Private // by ascending key
+	signers    []key.Private // sorted by key
 	disk       []consensus.Record
 	statements []statement
 	evidence   []consensus.Evidence
 }
 
-func newBench(t testing.TB) *bench {
+func newTestNode(t testing.TB) *testNode {
 	t.Helper()
-	b := &bench{t: t}
+	b := &testNode{t: t}
 	var e consensus.Electorate
 	for i := range byte(4) {
 		s := key.FromSeed([key.SeedSize]byte{i})
@@ -41,14 +41,14 @@ func newBench(t testing.TB) *bench {
 	return b
 }
 
-func (b *bench) restart() {
+func (b *testNode) restart() {
 	b.engine = newEngine(b.p, b.signers[3])
 	must.Do(b.t, b.load(b.disk))
 	b.step(consensus.Tick{NowMillis: 1000})
 }
 
-// step gives the engine an input, syncs its writes and finds every block valid.
-func (b *bench) step(in consensus.Input) {
+// step gives the engine an input, syncs its writes, and reports every block that it executes as valid.
+func (b *testNode) step(in consensus.Input) {
 	for _, out := range b.Step(in) {
 		switch out := out.(type) {
 		case consensus.Write:
@@ -67,21 +67,21 @@ func (b *bench) step(in consensus.Input) {
 	}
 }
 
-func (b *bench) note(by int, s statement, blocks ...*consensus.Block) consensus.Note {
+func (b *testNode) note(by int, s statement, blocks ...*consensus.Block) consensus.Note {
 	return consensus.SignNote(b.signers[by], b.Genesis.Lineage, s.encode(b.Genesis, b.signers[by].Public()), blocks...)
 }
 
-func (b *bench) deliver(m consensus.Message) { b.step(consensus.Delivery{From: 1, Message: m}) }
+func (b *testNode) deliver(m consensus.Message) { b.step(consensus.Delivery{From: 1, Message: m}) }
 
-// vote lets delegates vote at height 1.
-func (b *bench) vote(k kind, round uint64, about object.Hash, by ...int) {
+// vote delivers a vote at height 1 from each delegate in by.
+func (b *testNode) vote(k kind, round uint64, about object.Hash, by ...int) {
 	for _, i := range by {
 		b.deliver(b.note(i, statement{k, 1, round, about}))
 	}
 }
 
-// propose lets the leader of a round propose a new block at height 1.
-func (b *bench) propose(round uint64) *consensus.Block {
+// propose delivers a proposal of a new block at height 1 from the leader of the round, and returns the block.
+func (b *testNode) propose(round uint64) *consensus.Block {
 	by := b.signers[round]
 	h := b.Head.Template(by.Public(), 1, object.AppendUint(nil, round))
 	block, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), by.Sign(key.DomainBlock, h.Lineage, object.Sum(h.Encode())), nil)
@@ -90,14 +90,14 @@ func (b *bench) propose(round uint64) *consensus.Block {
 	return block
 }
 
-func (b *bench) hasVoted(k kind, round uint64, about object.Hash) bool {
+func (b *testNode) hasVoted(k kind, round uint64, about object.Hash) bool {
 	return slices.Contains(b.statements, statement{k, 1, round, about})
 }
 
-// TestLockSurvivesACrash locks a delegate on a block. After a crash it prevotes no other one, until a quorum
-// has.
+// TestLockSurvivesACrash locks a delegate on a block. After a crash the delegate must not prevote another
+// block until a quorum has prevoted it.
 func TestLockSurvivesACrash(t *testing.T) {
-	b := newBench(t)
+	b := newTestNode(t)
 	first := b.propose(0)
 	b.vote(prevote, 0, first.ID, 0, 1)
 	if !b.hasVoted(precommit, 0, first.ID) {
@@ -118,9 +118,10 @@ func TestLockSurvivesACrash(t *testing.T) {
 	}
 }
 
-// TestPolkaReleasesALock shows a locked delegate a later polka for another block, when that round is over.
+// TestPolkaReleasesALock delivers a later polka (a quorum of prevotes) for another block to a locked
+// delegate, after the polka's round has ended. The delegate must then prevote that block.
 func TestPolkaReleasesALock(t *testing.T) {
-	b := newBench(t)
+	b := newTestNode(t)
 	b.vote(prevote, 0, b.propose(0).ID, 0, 1)
 	second := b.propose(1)
 	b.vote(prevote, 2, object.Hash{}, 0, 1)
@@ -136,14 +137,15 @@ func TestPolkaReleasesALock(t *testing.T) {
 }
 
 // TestLockFollowsTheLatestPrecommit has a delegate precommit two blocks in turn, and then proposes the first
-// block again. The delegate must be locked on the second one, also after a crash.
+// block again. The delegate must be locked on the second block, even after a crash.
 //
-// A delegate ignores an old block unless it has the latest polka, which would hide a stale lock. So the first
-// block is made for round 2, where it passes for new, and the other delegates prevote it ahead of time.
+// A delegate ignores an old block unless that block has the latest polka, and this would hide a stale lock.
+// So the first block is made for round 2, where it looks new, and the other delegates prevote it ahead of
+// time.
 func TestLockFollowsTheLatestPrecommit(t *testing.T) {
 	for name, crash := range map[string]bool{"running": false, "restarted": true} {
 		t.Run(name, func(t *testing.T) {
-			b := newBench(t)
+			b := newTestNode(t)
 			first := b.propose(2)
 			b.vote(prevote, 0, first.ID, 0, 1, 2)
 			second := b.propose(1)
@@ -172,7 +174,7 @@ func TestLockFollowsTheLatestPrecommit(t *testing.T) {
 }
 
 func TestEvidence(t *testing.T) {
-	b := newBench(t)
+	b := newTestNode(t)
 	b.vote(prevote, 0, object.Hash{1}, 1)
 	b.vote(prevote, 1, object.Hash{2}, 1)
 	b.vote(precommit, 0, object.Hash{2}, 1)
@@ -207,9 +209,10 @@ func TestEvidence(t *testing.T) {
 	}
 }
 
-// TestFloodIsBounded lets a delegate and a stranger vote in many rounds and heights.
+// TestFloodIsBounded lets a delegate and a stranger vote in many rounds and at many heights. The engine must
+// store only a bounded number of these votes, and still finalize a block.
 func TestFloodIsBounded(t *testing.T) {
-	b := newBench(t)
+	b := newTestNode(t)
 	b.signers = append(b.signers, key.FromSeed([key.SeedSize]byte{9}))
 	for i := range uint64(3 * maxStatements) {
 		for _, by := range []int{1, 4} {
@@ -230,9 +233,9 @@ func TestFloodIsBounded(t *testing.T) {
 	}
 }
 
-// FuzzFormats reads data as a note with and without a signer, and as each kind of record.
+// FuzzFormats gives its input to the engine as a note with and without a signer, and as each kind of record.
 func FuzzFormats(f *testing.F) {
-	seed := newBench(f)
+	seed := newTestNode(f)
 	block := seed.propose(0)
 	seed.vote(prevote, 0, block.ID, 0, 1)
 	seed.vote(precommit, 0, block.ID, 0, 1)
@@ -243,7 +246,7 @@ func FuzzFormats(f *testing.F) {
 	f.Add(seed.note(0, statement{proposal, 1, 0, block.ID}).Data)
 
 	f.Fuzz(func(t *testing.T, data []byte) {
-		b := &bench{t: t, p: seed.p, signers: seed.signers}
+		b := &testNode{t: t, p: seed.p, signers: seed.signers}
 		b.restart()
 		b.deliver(consensus.SignNote(b.signers[0], b.Genesis.Lineage, data, block))
 		b.deliver(consensus.Note{Data: data, Blocks: []*consensus.Block{block}})

@@ -13,17 +13,18 @@ import (
 	"aergo/repo/object"
 )
 
-// stranger is the index of a signer that is no delegate.
+// stranger is the index of a signer that is not a delegate.
 const stranger = 4
 
-func newBenchWithStranger(t *testing.T) *bench {
-	b := newBench(t)
+func newTestNodeWithStranger(t *testing.T) *testNode {
+	b := newTestNode(t)
 	b.signers = append(b.signers, key.FromSeed([key.SeedSize]byte{9}))
 	return b
 }
 
-// sealedBlock returns a block on the head. change, if not nil, alters the header before it is sealed.
-func (b *bench) sealedBlock(by int, round uint64, change func(*consensus.Header)) *consensus.Block {
+// sealedBlock returns a child of the head, sealed by signer number by. If change is not nil, it alters the
+// header before it is sealed.
+func (b *testNode) sealedBlock(by int, round uint64, change func(*consensus.Header)) *consensus.Block {
 	h := b.Head.Template(b.signers[by].Public(), 1, object.AppendUint(nil, round))
 	if change != nil {
 		change(&h)
@@ -34,8 +35,8 @@ func (b *bench) sealedBlock(by int, round uint64, change func(*consensus.Header)
 	return block
 }
 
-// proofBy returns a proof with the votes of some signers in round 0.
-func (b *bench) proofBy(k kind, block *consensus.Block, by ...int) *proof {
+// proofBy returns a proof that holds the round 0 votes of the signers in by.
+func (b *testNode) proofBy(k kind, block *consensus.Block, by ...int) *proof {
 	p := &proof{kind: k, block: block}
 	for _, i := range by {
 		n := b.note(i, statement{k, block.Height, 0, block.ID})
@@ -45,7 +46,7 @@ func (b *bench) proofBy(k kind, block *consensus.Block, by ...int) *proof {
 	return p
 }
 
-func (b *bench) storedStatements() (n int) {
+func (b *testNode) storedStatements() (n int) {
 	for _, votes := range b.received {
 		for _, log := range votes {
 			n += len(log.statements)
@@ -67,7 +68,7 @@ func TestStatementNeedsAKnownKind(t *testing.T) {
 
 // TestInvalidStatementsAreNotStored uses the second height, so that the engine casts no vote of its own.
 func TestInvalidStatementsAreNotStored(t *testing.T) {
-	b := newBenchWithStranger(t)
+	b := newTestNodeWithStranger(t)
 	vote := statement{prevote, 2, 0, object.Hash{1}}
 	badSignature := b.note(0, vote)
 	badSignature.Signature[0] ^= 1
@@ -110,7 +111,7 @@ func TestInvalidStatementsAreNotStored(t *testing.T) {
 }
 
 func TestOnlyAValidProposalIsPrevoted(t *testing.T) {
-	b := newBench(t)
+	b := newTestNode(t)
 	for _, c := range []struct {
 		name     string
 		proposer int
@@ -124,7 +125,7 @@ func TestOnlyAValidProposalIsPrevoted(t *testing.T) {
 		{"another parent", 0, b.sealedBlock(0, 0, func(h *consensus.Header) { h.Parent[0]++ }), false},
 		{"future slot", 0, b.sealedBlock(0, 0, func(h *consensus.Header) { h.Slot, h.TimeMillis = 2, b.Genesis.StartOf(2) }), false},
 	} {
-		b := newBench(t)
+		b := newTestNode(t)
 		b.deliver(b.note(c.proposer, statement{proposal, 1, 0, c.block.ID}, c.block))
 		if got := b.hasVoted(prevote, 0, c.block.ID); got != c.want {
 			t.Errorf("%s: prevoted is %v, want %v", c.name, got, c.want)
@@ -144,7 +145,7 @@ func TestOnlyTheLeaderYieldsAndOnlyToADelegate(t *testing.T) {
 		{"to a stranger", 0, stranger, 0, 0},
 		{"after round 0", 1, 2, 1, 1},
 	} {
-		b := newBenchWithStranger(t)
+		b := newTestNodeWithStranger(t)
 		b.startRound(c.round)
 		b.deliver(b.note(c.by, statement{yield, 1, 0, object.Hash(b.signers[c.to].Public())}))
 		if got := b.proposer(); got != b.signers[c.wantProposer].Public() {
@@ -154,7 +155,7 @@ func TestOnlyTheLeaderYieldsAndOnlyToADelegate(t *testing.T) {
 }
 
 func TestInvalidProofsAreIgnored(t *testing.T) {
-	b := newBenchWithStranger(t)
+	b := newTestNodeWithStranger(t)
 	block := b.sealedBlock(0, 0, nil)
 	unsealed := *block
 	unsealed.Seal[0] ^= 1
@@ -191,7 +192,7 @@ func TestInvalidProofsAreIgnored(t *testing.T) {
 }
 
 func TestInvalidEarlyAttestationsAreNotStored(t *testing.T) {
-	b := newBenchWithStranger(t)
+	b := newTestNodeWithStranger(t)
 	attest := func(by int, height uint64) consensus.Attestation {
 		return consensus.Attest(b.signers[by], b.sealedBlock(0, 0, func(h *consensus.Header) { h.Height = height }))
 	}
@@ -213,7 +214,7 @@ func TestInvalidEarlyAttestationsAreNotStored(t *testing.T) {
 }
 
 func TestOnlyAProvenAccusationConvicts(t *testing.T) {
-	b := newBenchWithStranger(t)
+	b := newTestNodeWithStranger(t)
 	doubleVote := func(by int) consensus.Evidence {
 		x, y := b.note(by, statement{prevote, 1, 0, object.Hash{1}}), b.note(by, statement{prevote, 1, 0, object.Hash{2}})
 		return consensus.Evidence{
@@ -240,7 +241,7 @@ func TestOnlyAProvenAccusationConvicts(t *testing.T) {
 }
 
 func TestTwoYieldsDoNotConvict(t *testing.T) {
-	b := newBench(t)
+	b := newTestNode(t)
 	b.vote(yield, 0, object.Hash{1}, 0)
 	b.vote(yield, 0, object.Hash{2}, 0)
 	if len(b.evidence) > 0 {
@@ -249,7 +250,7 @@ func TestTwoYieldsDoNotConvict(t *testing.T) {
 }
 
 func TestOnlyTheBlockThatIsDueIsProposed(t *testing.T) {
-	b := newBench(t)
+	b := newTestNode(t)
 	for _, c := range []struct {
 		name string
 		self int
@@ -272,7 +273,7 @@ func TestOnlyTheBlockThatIsDueIsProposed(t *testing.T) {
 }
 
 func TestAProposerSignsOneBlockPerRound(t *testing.T) {
-	b := newBench(t)
+	b := newTestNode(t)
 	first, second := b.sealedBlock(0, 0, nil), b.sealedBlock(0, 0, func(h *consensus.Header) { h.Content[0]++ })
 	e := newEngine(b.p, b.signers[0])
 	e.Step(consensus.BuildResult{Raw: first.Raw})
@@ -283,7 +284,7 @@ func TestAProposerSignsOneBlockPerRound(t *testing.T) {
 }
 
 func TestVotesWaitForTheDisk(t *testing.T) {
-	b := newBench(t)
+	b := newTestNode(t)
 	e := newEngine(b.p, b.signers[0])
 	e.Step(consensus.Tick{NowMillis: 1000})
 	sends := func(in consensus.Input) (n int) {
@@ -305,7 +306,7 @@ func TestVotesWaitForTheDisk(t *testing.T) {
 
 func TestAPolkaForInvalidContentIsNotPrecommitted(t *testing.T) {
 	for _, valid := range []bool{true, false} {
-		b := newBench(t)
+		b := newTestNode(t)
 		block := b.sealedBlock(0, 0, nil)
 		b.Step(consensus.Delivery{From: 1, Message: b.proofBy(prevote, block, 0, 1, 2).note()})
 		if v := b.Examine(block); v != finalchain.Executing || b.hasSigned(precommit) {
@@ -319,7 +320,7 @@ func TestAPolkaForInvalidContentIsNotPrecommitted(t *testing.T) {
 }
 
 func TestWhoMayVote(t *testing.T) {
-	b := newBenchWithStranger(t)
+	b := newTestNodeWithStranger(t)
 	block := b.sealedBlock(0, 0, nil)
 	for name, c := range map[string]struct {
 		signer  consensus.Signer

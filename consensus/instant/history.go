@@ -46,8 +46,8 @@ func (e *engine) extend(d *finalchain.Decision, after state) {
 	e.startRound(0)
 }
 
-// Records returns the state before the newest final blocks, those blocks, and the vote state. See
-// consensus.Engine.
+// Records returns a record of each recent final block, preceded by the state before these blocks and followed
+// by the vote state. See consensus.Engine.
 func (e *engine) Records() []consensus.Record {
 	records := e.HistoryRecords()
 	if e.voteState.height > e.Head.Height {

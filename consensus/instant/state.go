@@ -17,7 +17,7 @@ const termBlocks = 64
 type state struct {
 	finalchain.Tip
 	leaderIndex uint64     // index in Delegates of the leader of round 0
-	blocksLed   uint64     // blocks since that delegate became leader
+	blocksLed   uint64     // blocks since the leader of round 0 took the lead
 	producer    key.Public // producer of the last block
 }
 

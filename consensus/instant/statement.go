@@ -17,14 +17,15 @@ const (
 	wish      kind = iota + 1 // the signer has work and asks to propose
 	yield                     // the leader lets another delegate propose; the subject is that delegate's key
 	proposal                  // the note carries the proposed block
-	prevote                   // for a block, or for nil
-	precommit                 // for a block, or for nil
+	prevote                   // a first-phase vote for a block, or for nil
+	precommit                 // a second-phase vote for a block, or for nil
 )
 
 // isBinding reports whether a delegate may sign only one statement of this kind per round.
 func (k kind) isBinding() bool { return k >= proposal }
 
-// statement is the content of a signed note: a vote, a proposal, a wish or a yield.
+// statement is the content of a signed consensus.Note. It is a vote, a proposal, a wish (a delegate asks to
+// propose) or a yield (the leader lets another delegate propose).
 type statement struct {
 	kind          kind
 	height, round uint64
@@ -69,7 +70,7 @@ func verifyEvidence(e consensus.Evidence, lineage object.Hash, v consensus.Verif
 		return key.Public{}, fmt.Errorf("evidence: %w", err)
 	}
 
-	second.Content = first.Content // all else must be equal
+	second.Content = first.Content // the two headers may differ only in their content
 	if !a.kind.isBinding() || a.subject == b.subject || !bytes.Equal(second.Encode(), e.A.Raw) {
 		return key.Public{}, fmt.Errorf("evidence: %w: the statements do not contradict each other", consensus.ErrInvalid)
 	}

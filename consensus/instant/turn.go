@@ -10,8 +10,8 @@ import (
 )
 
 // proposer returns the delegate that proposes in the current round: the leader, or the delegate to which the
-// leader has yielded. Safety does not depend on the choice. Yields count only in round 0, so that a delegate
-// that asks for turns and wastes them cannot stop the chain.
+// leader has handed its turn with a yield statement. Safety does not depend on the choice. Yields count only
+// in round 0, so that a delegate that asks for turns and wastes them cannot stop the chain.
 func (e *engine) proposer() key.Public {
 	leader := e.Head.leader(e.round)
 	if s := e.currentVotes()[leader].find(yield, 0); s != nil && e.round == 0 && e.Head.Delegates.Has(key.Public(s.subject)) {
@@ -67,9 +67,10 @@ func (e *engine) takeTurn() {
 	e.Produce(object.AppendUint(nil, e.round), e.blockOptional)
 }
 
-// nextInLine returns the delegate to yield to: the first after the producer of the last block that has sent a
-// wish. Starting there makes delegates take turns fairly. It returns this node if it is first in line itself,
-// if there are no wishes, or if it may not yield.
+// nextInLine returns the delegate to which the leader hands its turn: the first delegate that has asked to
+// propose (sent a wish), searching cyclically from after the producer of the last block. Starting there makes
+// delegates take turns fairly. It returns this node if this node is first in line itself, if no delegate has
+// asked, or if this node may not hand over the turn.
 func (e *engine) nextInLine() key.Public {
 	if e.round > 0 || e.Head.leader(0) != e.Self {
 		return e.Self
@@ -107,9 +108,9 @@ func (e *engine) proposeBuilt(in consensus.BuildResult) {
 	}
 }
 
-// askForTurn broadcasts a wish if this node has work. Work that only this node has is announced at once, for
-// the next height if the turn at this height is taken. Work that all delegates were sent is announced only
-// after half a timeout without a proposal.
+// askForTurn broadcasts a wish, a request to propose, if this node has work for a block. If only this node
+// has the work, it asks at once, and for the next height if the turn at this height is taken. If the work was
+// sent to all delegates, it asks only after half a timeout without a proposal.
 func (e *engine) askForTurn() {
 	if !e.work.Waits || !e.canVote() {
 		return

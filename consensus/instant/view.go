@@ -13,7 +13,7 @@ import (
 // is for display only.
 type missCount struct {
 	total       uint64
-	consecutive uint64 // since the delegate's last statement
+	consecutive uint64 // misses since the delegate's last statement
 }
 
 // countMisses counts a miss for the leader of each round before the round of the final block.
@@ -29,7 +29,8 @@ func (e *engine) countMisses(round uint64, after *state) {
 	maps.DeleteFunc(e.misses, func(k key.Public, _ *missCount) bool { return !after.Delegates.Has(k) })
 }
 
-// Turn blames the leader of each round before the block's own, at most once. See consensus.Engine.
+// Turn reports a missed turn for the leader of each round that failed before the round of the block h, but at
+// most one missed turn per delegate. See consensus.Engine.
 func (e *engine) Turn(h *consensus.Header) (consensus.Turn, bool) {
 	t, ok := e.Node.Turn(h)
 	round := object.NewReader(h.Extra).Uint()

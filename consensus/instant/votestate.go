@@ -12,10 +12,10 @@ import (
 // voteState records this node's votes and lock, so that it does not contradict them after a crash. It is
 // stored as a consensus.RecordVoteState, and PROTOCOL.md calls it the promise.
 type voteState struct {
-	height, round uint64               // of the last binding statement
+	height, round uint64               // position of the last binding statement
 	signed        map[kind]object.Hash // subjects of the statements signed in that round
 	locked        object.Hash          // block last precommitted at that height; zero if none
-	lockedRound   uint64               // round of that precommit
+	lockedRound   uint64               // round in which the node precommitted the locked block
 	polka         *proof               // latest polka for a valid block; if all nodes crash, it survives only here
 }
 
@@ -64,7 +64,8 @@ func (e *engine) sign(s statement, blocks ...*consensus.Block) ownStatement {
 	return ownStatement{statement: s, note: consensus.SignNote(e.Signer, e.Genesis.Lineage, s.encode(e.Genesis, e.Self), blocks...)}
 }
 
-// sendSynced broadcasts the queued statements whose records are on disk, given the last synced write.
+// sendSynced broadcasts the queued statements whose records are on disk. Its argument is the number of the
+// last write that has been synced.
 func (e *engine) sendSynced(write uint64) {
 	for len(e.unsynced) > 0 && e.unsynced[0].write <= write {
 		e.broadcast(e.unsynced[0])

@@ -13,13 +13,14 @@ import (
 // that position.
 type CallProof struct {
 	Batch    object.Hash
-	Index    uint64 // of the transaction in its batch
+	Index    uint64 // index of the transaction in its batch
 	Output   []byte // encoded execution.CallOutput
 	Body     []byte // encoded object.Body of the block
 	Receipts []byte // encoded object.Receipts of the block
 }
 
-// Told is the name under which VerifiedCall embeds the output of its call. The Go API promises that name.
+// Told is an alias that gives the embedded call output in [VerifiedCall] its field name. That name is part of
+// the stable Go API.
 type Told = execution.CallOutput
 
 // VerifiedCall is a proven call with its result and events.
@@ -52,19 +53,19 @@ func (t *CallProof) Verify(at *object.Header) (*VerifiedCall, error) {
 	if err != nil {
 		return nil, err
 	}
-	place, found := findTransaction(body, t.Batch, t.Index)
-	if !found || resultAt(receipts, place) != object.Sum(t.Output) {
+	position, found := findTransaction(body, t.Batch, t.Index)
+	if !found || resultAt(receipts, position) != object.Sum(t.Output) {
 		return nil, fmt.Errorf("the block does not record that result for transaction %s.%d", t.Batch.Short(), t.Index)
 	}
-	told, err := execution.DecodeCallOutput(t.Output)
+	output, err := execution.DecodeCallOutput(t.Output)
 	if err != nil {
 		return nil, err
 	}
 	values := [][]byte{}
-	if len(told.Answer) > 0 {
-		values = append(values, told.Answer)
+	if len(output.Answer) > 0 {
+		values = append(values, output.Answer)
 	}
-	for _, e := range told.Events {
+	for _, e := range output.Events {
 		values = append(values, e.Values...)
 	}
 	for _, v := range values {
@@ -72,29 +73,29 @@ func (t *CallProof) Verify(at *object.Header) (*VerifiedCall, error) {
 			return nil, fmt.Errorf("%w: %w", object.ErrMalformed, err)
 		}
 	}
-	return &VerifiedCall{Told: *told, Batch: t.Batch, Index: t.Index}, nil
+	return &VerifiedCall{Told: *output, Batch: t.Batch, Index: t.Index}, nil
 }
 
 // findTransaction returns the position of a transaction in a block, and whether the block contains it.
-func findTransaction(body *object.Body, batch object.Hash, index uint64) (place uint64, found bool) {
+func findTransaction(body *object.Body, batch object.Hash, index uint64) (position uint64, found bool) {
 	for i := range body.Entries {
 		for _, run := range body.Entries[i].Runs {
 			if body.Entries[i].Batch == batch && index >= run.First && index-run.First < run.Count {
-				return place + index - run.First, true
+				return position + index - run.First, true
 			}
-			place += run.Count
+			position += run.Count
 		}
 	}
 	return 0, false
 }
 
 // resultAt returns the result in the receipt at a position.
-func resultAt(receipts *object.Receipts, place uint64) object.Hash {
+func resultAt(receipts *object.Receipts, position uint64) object.Hash {
 	for _, run := range receipts.Runs {
-		if place < run.Count {
+		if position < run.Count {
 			return run.Receipt.Result
 		}
-		place -= run.Count
+		position -= run.Count
 	}
 	return object.Hash{}
 }
@@ -105,7 +106,7 @@ func (t *CallProof) Encode() []byte {
 	return object.AppendBytes(object.AppendBytes(object.AppendBytes(b, t.Output), t.Body), t.Receipts)
 }
 
-// DecodeCallProof decodes a proof without verifying it. It keeps data.
+// DecodeCallProof decodes a proof without verifying it. The result retains data.
 func DecodeCallProof(data []byte) (*CallProof, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(5)

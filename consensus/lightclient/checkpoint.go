@@ -18,9 +18,9 @@ import (
 const (
 	// MaxCheckpointBytes bounds a checkpoint with all its signatures.
 	MaxCheckpointBytes = 1 << 20
-	// maxVouchBytes bounds the delegates' signature line, since readers expect notes to be small.
-	maxVouchBytes = 256 << 10
-	originPrefix  = "aergo/"
+	// maxDelegateLineBytes bounds the delegates' signature line, since readers expect notes to be small.
+	maxDelegateLineBytes = 256 << 10
+	originPrefix         = "aergo/"
 )
 
 // Signer signs checkpoints. key.Private implements it.
@@ -34,21 +34,22 @@ type Checkpoint struct {
 	Lineage object.Hash
 	Log     LogHead
 	Nodes   []key.Public // known nodes with a valid signature
-	// Final is set if a certificate of the delegates proves size and root. It has no tree.
+	// Final is set if a certificate of the delegates proves the log's size and root. Final.Tree is always nil
+	// here.
 	Final *Final
 	// Witnesses are the known witnesses with a valid signature.
 	Witnesses []Cosignature
 	Unknown   int // number of signatures by unknown keys
-	// Claim is the trust that a verifier needs for the delegates' signature line; zero if there is no
-	// such line.
+	// Claim holds the lineage and delegates that a verifier would have to trust to accept the checkpoint's
+	// line with the delegates' certificate. It is zero if there is no such line.
 	Claim Trust
 }
 
-// Cosignature is the signature of a witness. It states that the log extends all those the witness saw
-// before.
+// Cosignature is the signature of a witness. It states that the log extends every version of the log that the
+// witness has seen.
 type Cosignature struct {
 	Name        string
-	TimeSeconds uint64 // since 1970; 0 if the signature has none
+	TimeSeconds uint64 // Unix time; 0 if the signature carries no time
 }
 
 // Origin returns the first line of a ledger's checkpoints, which is also the name of the signing keys.
@@ -65,26 +66,26 @@ func SignCheckpoint(f *Finality, s Signer) ([]byte, error) {
 	claim := f.Claim()
 	name := Origin(claim.Lineage)
 	signers := []note.Signer{nodeSigner{name, s}}
-	vouch := f.WithoutTree()
-	if len(vouch.Encode()) > maxVouchBytes {
-		vouch = vouch.Since(f.Height()) // verifiers that know the newest delegates can still use it
+	finality := f.WithoutTree()
+	if len(finality.Encode()) > maxDelegateLineBytes {
+		finality = finality.Since(f.Height()) // verifiers that know the newest delegates can still use the shortened proof
 	}
-	if data := vouch.Encode(); len(data) <= maxVouchBytes {
+	if data := finality.Encode(); len(data) <= maxDelegateLineBytes {
 		signers = append(signers, delegateSigner{name: name, record: data})
 	}
 	return note.Sign(&note.Note{Text: checkpointText(claim.Lineage, f.Log())}, signers...)
 }
 
-// KnownKeys is the keys whose signatures a verifier of checkpoints accepts.
+// KnownKeys holds the keys whose signatures a verifier of checkpoints accepts.
 type KnownKeys struct {
 	Trust     Trust        // trust in the delegates
 	Nodes     []key.Public // keys of nodes
 	Witnesses []Witness
 }
 
-// OpenCheckpoint decodes a checkpoint and verifies the signatures of known keys. The error wraps
-// ErrUnproven if one of them is invalid or there is none, and object.ErrMalformed if data is not
-// the checkpoint of a ledger.
+// OpenCheckpoint decodes a checkpoint and verifies the signatures of known keys. The error wraps ErrUnproven
+// if such a signature is invalid or no known key has signed, and object.ErrMalformed if data is not the
+// checkpoint of a ledger.
 func OpenCheckpoint(data []byte, known KnownKeys) (*Checkpoint, error) {
 	c, err := ReadCheckpoint(data)
 	if err != nil {
@@ -92,7 +93,7 @@ func OpenCheckpoint(data []byte, known KnownKeys) (*Checkpoint, error) {
 	}
 	name := Origin(c.Lineage)
 	var list []note.Verifier
-	var why error // the delegates' signature does not hold
+	var delegatesErr error // why the delegates' signature is invalid
 	for _, k := range known.Nodes {
 		v, err := nodeVerifier(name, k)
 		if err != nil {
@@ -104,11 +105,11 @@ func OpenCheckpoint(data []byte, known KnownKeys) (*Checkpoint, error) {
 		list = append(list, w.verifier)
 	}
 	if !known.Trust.IsZero() {
-		list = append(list, &delegateSigner{name: name, trust: known.Trust, final: &c.Final, why: &why})
+		list = append(list, &delegateSigner{name: name, trust: known.Trust, final: &c.Final, verifyErr: &delegatesErr})
 	}
 	n, err := note.Open(data, note.VerifierList(list...))
-	if why != nil {
-		err = why
+	if delegatesErr != nil {
+		err = delegatesErr
 	}
 	if err != nil {
 		return nil, fmt.Errorf("checkpoint %s: %w: %w", c.Log, ErrUnproven, err)
@@ -153,9 +154,9 @@ func ReadCheckpoint(data []byte) (*Checkpoint, error) {
 	if len(lines) < 4 {
 		return malformed("it has fewer than three lines")
 	}
-	hex, ours := strings.CutPrefix(lines[0], originPrefix)
+	hex, hasPrefix := strings.CutPrefix(lines[0], originPrefix)
 	lineage, err := object.ParseHash(hex)
-	if !ours || err != nil {
+	if !hasPrefix || err != nil {
 		return malformed("its origin line does not name a ledger")
 	}
 	size, err := strconv.ParseUint(lines[1], 10, 63)
@@ -187,7 +188,7 @@ const (
 	algorithmDelegates   = "\xffaergo/delegates/v1"
 )
 
-// keyID returns the id by which notes name a key, together with its name.
+// keyID returns the key hash that, together with the key's name, identifies the key in a signed note.
 func keyID(name, algorithm string, public []byte) uint32 {
 	sum := object.Sum(append([]byte(name+"\n"+algorithm), public...))
 	return binary.BigEndian.Uint32(sum[:4])
@@ -222,21 +223,22 @@ func VerifierKey(lineage object.Hash, k key.Public) (string, error) {
 	return note.NewEd25519VerifierKey(Origin(lineage), k[:])
 }
 
-// delegateSigner signs and verifies the delegates' signature line: a Finality without tree that proves
-// the size and root of the note.
+// delegateSigner signs and verifies the delegates' signature line. The line holds a Finality without its
+// tree, which proves the log size and root in the note.
 type delegateSigner struct {
-	name   string
-	record []byte
-	trust  Trust
-	final  **Final
-	why    *error // gets what is wrong
+	name      string
+	record    []byte
+	trust     Trust
+	final     **Final
+	verifyErr *error // receives the error of verifying the Finality
 }
 
 func (d delegateSigner) Name() string                { return d.name }
 func (d delegateSigner) KeyHash() uint32             { return keyID(d.name, algorithmDelegates, nil) }
 func (d delegateSigner) Sign([]byte) ([]byte, error) { return d.record, nil }
 
-// claimOf returns the trust that a verifier needs for the delegates' signature line.
+// claimOf returns the lineage and delegates that a verifier would have to trust to accept s, the signature
+// line with the delegates' certificate.
 func claimOf(s note.Signature) Trust {
 	data, err := base64.StdEncoding.DecodeString(s.Base64)
 	if err != nil || len(data) < 4 {
@@ -255,7 +257,7 @@ func (d delegateSigner) Verify(text, record []byte) bool {
 		return false
 	}
 	final, err := f.Verify(d.trust)
-	if *d.why = err; err != nil || Origin(final.Lineage) != d.name ||
+	if *d.verifyErr = err; err != nil || Origin(final.Lineage) != d.name ||
 		!bytes.HasPrefix(text, []byte(checkpointText(final.Lineage, final.Log))) {
 		return false
 	}

@@ -22,11 +22,12 @@ import (
 	"aergo/repo/object"
 )
 
-// TestCheckpointsAreNotesOfOthers reads a checkpoint with the code of the Go checksum database.
+// TestCheckpointsAreNotesOfOthers checks that the code of the Go checksum database can read a checkpoint as a
+// signed note.
 func TestCheckpointsAreNotesOfOthers(t *testing.T) {
-	founders := privates(0, 4)
-	c, all := grown(founders)
-	node := privates(50, 1)[0]
+	founders := privateKeys(0, 4)
+	c, all := sampleChain(founders)
+	node := privateKeys(50, 1)[0]
 	f := all[len(all)-1]
 	data, err := lightclient.SignCheckpoint(f, node)
 	must.Do(t, err)
@@ -46,7 +47,8 @@ func rootOf(c *chains.Chain) []byte {
 	return root[:]
 }
 
-// cosign signs a checkpoint like a witness: c2sp.org/tlog-cosignature.
+// cosign signs a checkpoint as a witness does, following c2sp.org/tlog-cosignature. It returns the signature
+// line and the verifier key.
 func cosign(name string, private ed25519.PrivateKey, checkpoint []byte, timeSeconds uint64) (line, vkey string) {
 	text, _, _ := strings.Cut(string(checkpoint), "\n\n")
 	public := append([]byte{4}, private.Public().(ed25519.PublicKey)...)
@@ -58,14 +60,14 @@ func cosign(name string, private ed25519.PrivateKey, checkpoint []byte, timeSeco
 }
 
 func TestWhoHasSignedACheckpoint(t *testing.T) {
-	founders := privates(0, 4)
-	c, all := grown(founders)
-	node := privates(50, 1)[0]
+	founders := privateKeys(0, 4)
+	c, all := sampleChain(founders)
+	node := privateKeys(50, 1)[0]
 	f := all[len(all)-1]
 	data, err := lightclient.SignCheckpoint(f, node)
 	must.Do(t, err)
 	line, vkey := cosign("witness.example/w1", ed25519.NewKeyFromSeed(make([]byte, 32)), data, 1679315147)
-	data = append(data, line...) // the note with the witness' answer
+	data = append(data, line...) // add the witness's cosignature
 	w, err := lightclient.ParseWitness(vkey)
 	must.Do(t, err)
 	founding := lightclient.TrustKeys(c.Lineage, chains.Keys(founders)...)
@@ -81,7 +83,7 @@ func TestWhoHasSignedACheckpoint(t *testing.T) {
 		got.Unknown != 2 || got.Final != nil {
 		t.Errorf("known to the witness alone: %+v, %v", got, err)
 	}
-	stranger := lightclient.TrustKeys(c.Lineage, chains.Keys(privates(90, 1))...)
+	stranger := lightclient.TrustKeys(c.Lineage, chains.Keys(privateKeys(90, 1))...)
 	for name, known := range map[string]lightclient.KnownKeys{
 		"nobody": {}, "another node": {Nodes: []key.Public{founders[0].Public()}},
 		"other delegates": {Trust: stranger, Nodes: []key.Public{node.Public()}},
@@ -90,7 +92,7 @@ func TestWhoHasSignedACheckpoint(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	// No signature may be valid for another size.
+	// No signature may stay valid when the size of the log is changed.
 	forged := bytes.Replace(data, []byte("\n7\n"), []byte("\n8\n"), 1)
 	for name, known := range map[string]lightclient.KnownKeys{
 		"delegates": {Trust: founding}, "node": {Nodes: []key.Public{node.Public()}}, "witness": {Witnesses: []lightclient.Witness{w}},
@@ -101,11 +103,11 @@ func TestWhoHasSignedACheckpoint(t *testing.T) {
 	}
 }
 
-// TestWitnessByMLDSA countersigns a checkpoint as new witnesses do.
+// TestWitnessByMLDSA cosigns a checkpoint with ML-DSA, as newer witnesses do.
 func TestWitnessByMLDSA(t *testing.T) {
-	_, all := grown(privates(0, 4))
+	_, all := sampleChain(privateKeys(0, 4))
 	f := all[len(all)-1]
-	data, err := lightclient.SignCheckpoint(f, privates(50, 1)[0])
+	data, err := lightclient.SignCheckpoint(f, privateKeys(50, 1)[0])
 	must.Do(t, err)
 	const name = "witness.example/w2"
 	public, private := mldsa44.NewKeyFromSeed(&[mldsa44.SeedSize]byte{1})
@@ -139,8 +141,8 @@ func TestWitnessByMLDSA(t *testing.T) {
 }
 
 func TestWhatIsNoCheckpoint(t *testing.T) {
-	_, all := grown(privates(0, 4))
-	good, err := lightclient.SignCheckpoint(all[0], privates(1, 1)[0])
+	_, all := sampleChain(privateKeys(0, 4))
+	good, err := lightclient.SignCheckpoint(all[0], privateKeys(1, 1)[0])
 	must.Do(t, err)
 	for name, data := range map[string]string{
 		"nothing": "", "no note": "hello\n", "another log": strings.Replace(string(good), "aergo/", "other/", 2),

@@ -18,9 +18,9 @@ import (
 // (c2sp.org/tlog-witness).
 type Witness struct{ verifier note.Verifier }
 
-// ParseWitness parses the key of a witness in the form name+id+key. It may be for plain Ed25519
-// signatures, or for one of the two types of c2sp.org/tlog-cosignature: by Ed25519, or by
-// ML-DSA-44, which new witnesses have. The error wraps object.ErrMalformed.
+// ParseWitness parses the key of a witness in the form name+id+key. The key may be for plain Ed25519
+// signatures, or for either type of c2sp.org/tlog-cosignature: Ed25519, or ML-DSA-44, which new witnesses
+// use. The error wraps object.ErrMalformed.
 func ParseWitness(vkey string) (Witness, error) {
 	bad := fmt.Errorf("witness %q: %w", clip(vkey), object.ErrMalformed)
 	name, rest, _ := strings.Cut(vkey, "+")
@@ -49,7 +49,7 @@ func ParseWitness(vkey string) (Witness, error) {
 	return Witness{w}, nil
 }
 
-// timeOf returns the time of a signature in seconds since 1970, and 0 if it has none.
+// timeOf returns the Unix time in a signature, or 0 if the signature carries no time.
 func (w Witness) timeOf(s note.Signature) uint64 {
 	data, err := base64.StdEncoding.DecodeString(s.Base64)
 	switch w.verifier.(type) {
@@ -82,8 +82,8 @@ func cosignatureMessage(timeSeconds uint64, text []byte) []byte {
 	return append(fmt.Appendf(nil, "cosignature/v1\ntime %d\n", timeSeconds), text...)
 }
 
-// subtreeCosigner verifies signatures by ML-DSA-44, which contain a time, and are about the log's
-// origin, size and root.
+// subtreeCosigner verifies ML-DSA-44 cosignatures. They contain a time, and cover the log's origin, size and
+// root.
 type subtreeCosigner struct {
 	name   string
 	public []byte
@@ -106,7 +106,8 @@ func (c subtreeCosigner) Verify(text, sig []byte) bool {
 	return mldsa44.Verify(&public, subtreeMessage(c.name, binary.BigEndian.Uint64(sig), lines[0], size, root), nil, sig[8:])
 }
 
-// subtreeMessage returns what a cosignature by ML-DSA-44 signs: a log from its first entry on.
+// subtreeMessage returns the message that an ML-DSA-44 cosignature signs. The subtree that it describes is
+// the whole log.
 func subtreeMessage(name string, timeSeconds uint64, origin string, size uint64, root []byte) []byte {
 	b := append([]byte("subtree/v1\n\x00"), byte(len(name)))
 	b = binary.BigEndian.AppendUint64(append(b, name...), timeSeconds)

@@ -9,11 +9,11 @@ import (
 	"aergo/repo/object"
 )
 
-// Evidence proves that delegates have certified two contradicting histories. It convicts them for
-// everybody who trusts the founding delegates.
+// Evidence proves that delegates have certified two contradicting histories. It convinces any verifier that
+// trusts the founding delegates.
 type Evidence struct {
-	Old, New *Finality   // with all changes of delegates; the trees may be left out
-	Then     Consistency // see Compare
+	Old, New *Finality   // must have all changes of delegates; the trees are optional
+	Then     Consistency // consistency proof between the two logs; see Compare
 }
 
 // evidenceMark is the first element of encoded evidence.
@@ -54,7 +54,7 @@ func (e *Evidence) Encode() []byte {
 	return e.Then.Append(b)
 }
 
-// DecodeEvidence decodes evidence without verifying it. It keeps data. The error wraps
+// DecodeEvidence decodes evidence without verifying it. The result retains data. The error wraps
 // object.ErrMalformed.
 func DecodeEvidence(data []byte) (*Evidence, error) {
 	if len(data) > MaxProofBytes {

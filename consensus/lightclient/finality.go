@@ -20,7 +20,8 @@ const (
 	MaxChanges       = 1 << 16  // bounds the changes of delegates
 )
 
-// Finality proves that a block of the delegates' chain is final, and the tree after it.
+// Finality proves that a block of the delegates' chain is final, and which branches and tags the repository
+// had after that block.
 type Finality struct {
 	// Genesis is the encoded first header of the repository's Directory. A verifier that only trusts
 	// the lineage finds the founder in it. May be empty.
@@ -39,7 +40,7 @@ type CertifiedHeader struct {
 	Keys        []key.Public // keys of the set that the certificate names, ascending
 }
 
-// Final is the facts that a Finality proves.
+// Final holds the facts that a Finality proves.
 type Final struct {
 	Lineage    object.Hash
 	Chain      object.Hash // branch id of the delegates' chain
@@ -49,7 +50,7 @@ type Final struct {
 	Delegates  []key.Public        // delegates that made the block final, ascending
 	Signers    int                 // number of delegates that have signed the certificate
 	Tree       *directorytree.Tree // nil if the Finality has none
-	Log        LogHead             // log of all blocks up to this one
+	Log        LogHead             // log of all blocks up to and including the final block
 }
 
 // Verify verifies f and returns the facts that it proves. It skips changes of delegates up to
@@ -87,8 +88,8 @@ func (f *Finality) verify(t Trust) (Final, error) {
 	}, nil
 }
 
-// Handover verifies the changes of delegates in f, and nothing else, and returns the trust that follows from
-// them. The error wraps ErrUnproven.
+// Handover verifies only the changes of delegates in f, starting from t, and returns a [Trust] in the
+// delegates after these changes. The error wraps ErrUnproven.
 func (f *Finality) Handover(t Trust) (Trust, error) {
 	var light consensus.LightClient
 	keys := newBatchVerifier()
@@ -120,7 +121,8 @@ func (b batchVerifier) Verify(pub key.Public, d key.Domain, lineage, id object.H
 
 func (b batchVerifier) check() error { return b.all.VerifyAll(context.Background(), 1) }
 
-// applyChanges returns a light client after the changes of delegates in f, whose last header is h.
+// applyChanges returns a light client that has accepted the changes of delegates in f. h is the decoded
+// header of f.Last.
 func (f *Finality) applyChanges(t Trust, h *consensus.Header, keys consensus.Verifier) (light consensus.LightClient, err error) {
 	switch {
 	case !t.Lineage.IsZero() && t.Lineage != h.Lineage:
@@ -194,13 +196,14 @@ func (f *Finality) ID() object.Hash { return object.Sum(f.Last.Raw) }
 // Height returns the height of the final block.
 func (f *Finality) Height() uint64 { return f.History.Size() + 1 }
 
-// Log returns the log of all blocks up to the final one.
+// Log returns the log of all blocks up to and including the final block.
 func (f *Finality) Log() LogHead {
 	all := f.History.Append(f.ID())
 	return LogHead{Size: all.Size(), Root: all.Root()}
 }
 
-// Claim returns the trust that a verifier needs to accept f. f itself states it, so it proves nothing.
+// Claim returns the lineage and delegates that a verifier would have to trust to accept f. The result comes
+// from f itself, so it proves nothing.
 func (f *Finality) Claim() Trust {
 	first := f.Last
 	if len(f.Changes) > 0 {
@@ -213,8 +216,8 @@ func (f *Finality) Claim() Trust {
 	return t
 }
 
-// Changed returns all changes of delegates up to and including the last block: the first Changes of
-// the next Finality. It shares the elements with f.
+// Changed returns all changes of delegates up to and including the last block. The Changes of the next
+// Finality begin with them. The result shares its elements with f.
 func (f *Finality) Changed() []CertifiedHeader {
 	all := slices.Clone(f.Changes)
 	if h, err := consensus.DecodeHeader(f.Last.Raw); err == nil && h.Delegates != h.NextDelegates {
@@ -223,8 +226,8 @@ func (f *Finality) Changed() []CertifiedHeader {
 	return all
 }
 
-// Follow returns the trust for later records, after f was verified: it is in the delegates that
-// have certified the last block. f must have all changes of delegates; see After.
+// Follow returns the trust with which to verify later records: trust in the delegates that certified the last
+// block. f must have been verified, and must have all changes of delegates; see After.
 func (f *Finality) Follow() Trust {
 	t := f.Claim()
 	t.Delegates, t.Chain = f.Last.Certificate.Delegates, f.Last.Certificate.Branch // the first change may not have been verified
@@ -244,8 +247,8 @@ func (f *Finality) Since(height uint64) *Finality {
 	return &out
 }
 
-// After returns f with the missing changes of delegates from an earlier record. Both must have been
-// verified, f with the trust that follows from the earlier one.
+// After returns f with the changes of delegates that f omits filled in from earlier. Both records must have
+// been verified, and f must have been verified with the [Trust] that results from earlier.
 func (f *Finality) After(earlier *Finality) *Finality {
 	out := *f
 	first := f.Last.Certificate.Height

@@ -15,7 +15,7 @@ import (
 	"aergo/repo/ref"
 )
 
-func privates(from, n int) []key.Private {
+func privateKeys(from, n int) []key.Private {
 	var all []key.Private
 	for i := range n {
 		all = append(all, key.FromSeed([key.SeedSize]byte{byte(from + i), 7}))
@@ -29,18 +29,19 @@ func treeAt(n int) *directorytree.Tree {
 		[]ref.Branch{{Name: "master", ID: object.Sum([]byte("id")), Head: head}}, nil)
 }
 
-// grown returns a chain with changing delegates and the Finality of each block with content.
-func grown(founders []key.Private) (*chains.Chain, []*lightclient.Finality) {
+// sampleChain returns a chain whose delegates change several times, and the Finality of each block that has
+// content.
+func sampleChain(founders []key.Private) (*chains.Chain, []*lightclient.Finality) {
 	c := chains.New(object.Sum([]byte("lineage")), founders...)
 	c.Branch = object.Sum([]byte("chain"))
-	all := []*lightclient.Finality{c.Add(treeAt(1)), c.Add(treeAt(2), privates(3, 4)...)}
+	all := []*lightclient.Finality{c.Add(treeAt(1)), c.Add(treeAt(2), privateKeys(3, 4)...)}
 	c.Idle()
-	all = append(all, c.Add(treeAt(3), privates(5, 7)...), c.Add(treeAt(4), founders...))
+	all = append(all, c.Add(treeAt(3), privateKeys(5, 7)...), c.Add(treeAt(4), founders...))
 	c.Idle()
 	return c, append(all, c.Add(treeAt(5)))
 }
 
-func again(t *testing.T, f *lightclient.Finality) *lightclient.Finality {
+func roundTrip(t *testing.T, f *lightclient.Finality) *lightclient.Finality {
 	t.Helper()
 	out, err := lightclient.DecodeFinality(f.Encode())
 	must.Do(t, err)
@@ -48,12 +49,12 @@ func again(t *testing.T, f *lightclient.Finality) *lightclient.Finality {
 }
 
 func TestFoundersAreEnoughToKnowTheTree(t *testing.T) {
-	founders := privates(0, 4)
-	c, all := grown(founders)
+	founders := privateKeys(0, 4)
+	c, all := sampleChain(founders)
 	founding := lightclient.TrustKeys(c.Lineage, chains.Keys(founders)...)
 	follow := founding
 	for i, f := range all {
-		final, err := again(t, f).Verify(founding)
+		final, err := roundTrip(t, f).Verify(founding)
 		if err != nil {
 			t.Fatalf("record %d: %v", i, err)
 		}
@@ -64,8 +65,9 @@ func TestFoundersAreEnoughToKnowTheTree(t *testing.T) {
 		if i > 0 && len(all[i-1].Changed()) != len(f.Changes) {
 			t.Errorf("record %d has %d changes, the one before leads to %d", i, len(f.Changes), len(all[i-1].Changed()))
 		}
-		// A verifier that follows the chain needs only new changes, and can restore the whole record.
-		short := again(t, f.Since(follow.Height))
+		// A verifier that follows the chain needs only the new changes of delegates, and can rebuild the
+		// whole record from them.
+		short := roundTrip(t, f.Since(follow.Height))
 		later, err := short.Verify(follow)
 		if err != nil || later.ID != final.ID {
 			t.Fatalf("record %d for who has followed: %v", i, err)
@@ -79,8 +81,8 @@ func TestFoundersAreEnoughToKnowTheTree(t *testing.T) {
 }
 
 func TestFinalityThatShowsNothing(t *testing.T) {
-	founders := privates(0, 4)
-	c, all := grown(founders)
+	founders := privateKeys(0, 4)
+	c, all := sampleChain(founders)
 	founding := lightclient.TrustKeys(c.Lineage, chains.Keys(founders)...)
 	last := all[len(all)-1]
 	for name, change := range map[string]func(f *lightclient.Finality, t *lightclient.Trust){
@@ -102,7 +104,7 @@ func TestFinalityThatShowsNothing(t *testing.T) {
 			f.Changes = []lightclient.CertifiedHeader{all[0].Last}
 		},
 	} {
-		f, trust := again(t, last), founding
+		f, trust := roundTrip(t, last), founding
 		change(f, &trust)
 		if _, err := f.Verify(trust); !errors.Is(err, lightclient.ErrUnproven) {
 			t.Errorf("%s: %v", name, err)
@@ -110,15 +112,15 @@ func TestFinalityThatShowsNothing(t *testing.T) {
 	}
 }
 
-// TestTheLineageNamesTheFounder verifies with nothing but the lineage.
+// TestTheLineageNamesTheFounder verifies a Finality with the lineage as the only trusted input.
 func TestTheLineageNamesTheFounder(t *testing.T) {
-	owner := privates(0, 1)
+	owner := privateKeys(0, 1)
 	genesis := &object.Header{Producer: object.Identity{Key: owner[0].Public()}}
 	genesis.Delegates = lightclient.TrustKeys(object.Hash{}, owner[0].Public()).Delegates
 	c := chains.New(object.Sum(genesis.Encode()), owner...)
 	c.Genesis = genesis.Encode()
-	c.Add(treeAt(1), privates(3, 4)...)
-	f := again(t, c.Add(treeAt(2)))
+	c.Add(treeAt(1), privateKeys(3, 4)...)
+	f := roundTrip(t, c.Add(treeAt(2)))
 	for _, trust := range []lightclient.Trust{{Lineage: c.Lineage}, {Owner: owner[0].Public()}} {
 		if final, err := f.Verify(trust); err != nil || final.Height != 2 {
 			t.Errorf("%+v: %v", trust, err)
@@ -133,14 +135,15 @@ func TestTheLineageNamesTheFounder(t *testing.T) {
 	}
 }
 
-// TestTheLineageTellsOneFounderAlone has a network that the founder of the ledger has founded with others.
+// TestTheLineageTellsOneFounderAlone checks that the lineage is not enough to verify a network that the
+// ledger's founder has founded together with other delegates.
 func TestTheLineageTellsOneFounderAlone(t *testing.T) {
-	founders := privates(0, 4)
+	founders := privateKeys(0, 4)
 	genesis := &object.Header{Producer: object.Identity{Key: founders[0].Public()}}
 	genesis.Delegates = lightclient.TrustKeys(object.Hash{}, founders[0].Public()).Delegates
 	c := chains.New(object.Sum(genesis.Encode()), founders...)
 	c.Genesis = genesis.Encode()
-	f := again(t, c.Add(treeAt(1)))
+	f := roundTrip(t, c.Add(treeAt(1)))
 	if _, err := f.Verify(lightclient.Trust{Lineage: c.Lineage}); !errors.Is(err, lightclient.ErrFounders) ||
 		!errors.Is(err, lightclient.ErrUnproven) {
 		t.Errorf("by the lineage: %v", err)

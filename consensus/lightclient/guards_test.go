@@ -55,16 +55,16 @@ func TestMalformedCheckpoints(t *testing.T) {
 }
 
 func TestMalformedFinalityAndProof(t *testing.T) {
-	c := chains.New(object.Hash{1}, privates(0, 2)...)
-	c.Add(treeAt(1), privates(2, 2)...)
+	c := chains.New(object.Hash{1}, privateKeys(0, 2)...)
+	c.Add(treeAt(1), privateKeys(2, 2)...)
 	valid := c.Add(treeAt(2))
 
-	f := again(t, valid)
+	f := roundTrip(t, valid)
 	f.Changes = append(f.Changes, f.Changes[0])
 	_, err := lightclient.DecodeFinality(f.Encode())
 	wantRefusal(t, "a change twice", err, object.ErrMalformed, "height 1 is out of order")
 
-	f = again(t, valid)
+	f = roundTrip(t, valid)
 	slices.Reverse(f.Last.Keys)
 	_, err = lightclient.DecodeFinality(f.Encode())
 	wantRefusal(t, "descending keys", err, object.ErrMalformed, "is out of order")
@@ -79,7 +79,7 @@ func TestMalformedFinalityAndProof(t *testing.T) {
 }
 
 func TestFinalityRefusals(t *testing.T) {
-	founder := privates(0, 1)[0]
+	founder := privateKeys(0, 1)[0]
 	genesis := object.Header{Delegates: lightclient.TrustKeys(object.Hash{}, founder.Public()).Delegates}
 	c := chains.New(object.Sum(genesis.Encode()), founder)
 	c.Genesis = genesis.Encode()
@@ -90,13 +90,13 @@ func TestFinalityRefusals(t *testing.T) {
 	_, err = valid.Verify(lightclient.Trust{})
 	wantRefusal(t, "zero trust", err, lightclient.ErrUnproven, "no trusted signer was given")
 
-	f := again(t, valid)
+	f := roundTrip(t, valid)
 	genesis.TimeMillis++
 	f.Genesis = genesis.Encode()
 	_, err = f.Verify(trust)
 	wantRefusal(t, "genesis of another lineage", err, lightclient.ErrFounders, "")
 
-	f = again(t, valid)
+	f = roundTrip(t, valid)
 	f.Tree = treeAt(2)
 	f.Content.Tree = f.Tree.Hash()
 	_, err = f.Verify(trust)
@@ -104,7 +104,7 @@ func TestFinalityRefusals(t *testing.T) {
 }
 
 func TestEvidenceNeedsOneChain(t *testing.T) {
-	founder := privates(0, 1)[0]
+	founder := privateKeys(0, 1)[0]
 	verify := func(lineage, branch object.Hash) error {
 		ours, theirs := chains.New(object.Hash{1}, founder), chains.New(lineage, founder)
 		theirs.Branch = branch
@@ -122,7 +122,8 @@ func TestLogsOfOneSizeSplitWithoutAProof(t *testing.T) {
 	wantRefusal(t, "different roots", err, lightclient.ErrSplit, "")
 }
 
-// TestConsistencyOfAnOversizedLog uses logs of equal size, which need no path.
+// TestConsistencyOfAnOversizedLog checks the limit on a log's size. It uses logs of equal size, which need no
+// proof path.
 func TestConsistencyOfAnOversizedLog(t *testing.T) {
 	verify := func(size uint64) error {
 		head := lightclient.LogHead{Size: size, Root: object.Hash{1}}
@@ -150,14 +151,14 @@ func TestACallNeedsTheBodyAndReceiptsOfItsBlock(t *testing.T) {
 
 func TestACertifiedBlockOfAnotherLineage(t *testing.T) {
 	b := newTestLedger(t, 2)
-	b.lineage[0]++ // the delegates' chain gets this lineage, and the branch keeps the old one
-	_, err := b.byDelegates(t, 0).Verify(lightclient.Trust{Owner: b.owner.Public()})
+	b.lineage[0]++ // changes the lineage of the delegates' chain, not of the branch
+	_, err := b.proveByDelegates(t, 0).Verify(lightclient.Trust{Owner: b.owner.Public()})
 	wantRefusal(t, "row", err, lightclient.ErrUnproven, "belongs to an unrelated repository")
 }
 
-// TestOwnershipRefusals has valid seals in every row.
+// TestOwnershipRefusals checks the refusals of a proof by the owner. The seals are valid in every case.
 func TestOwnershipRefusals(t *testing.T) {
-	b, stranger := newTestLedger(t, 1), privates(9, 1)[0]
+	b, stranger := newTestLedger(t, 1), privateKeys(9, 1)[0]
 	verify := func(trust lightclient.Trust, producer key.Private, genesis []byte) error {
 		h, err := object.DecodeHeader(b.headers[0])
 		must.Do(t, err)

@@ -11,32 +11,32 @@ import (
 )
 
 var (
-	// ErrRolledBack says that a log is shorter than it was.
+	// ErrRolledBack is returned if a log is shorter than it was before.
 	ErrRolledBack = problem.New("witness.rolled-back", "history was rolled back")
-	// ErrSplit says that two logs contradict each other, so that different readers were shown different
-	// histories.
+	// ErrSplit is returned if two logs contradict each other, which means that different readers were shown
+	// different histories.
 	ErrSplit = problem.New("witness.split", "history is split")
 )
 
 // LogHead is the size of a log of blocks and the root of the Merkle tree over their ids (RFC 6962).
 type LogHead struct {
-	Size uint64 // number of blocks, which is the height of the newest one
+	Size uint64 // number of blocks, which is also the height of the newest block
 	Root object.Hash
 }
 
 func (h LogHead) String() string { return fmt.Sprintf("%s at %d blocks", h.Root.Short(), h.Size) }
 
-// Consistency proves what a log was at a smaller size.
+// Consistency proves that a log had a certain root at an earlier, smaller size.
 type Consistency struct {
 	Then LogHead       // log at the smaller size
 	Path []object.Hash // consistency proof of RFC 6962, section 2.1.2
 }
 
-// maxPath bounds a path. It has at most two hashes for each bit of a size.
+// maxPath bounds the length of a consistency proof, which has at most two hashes for each bit of a size.
 const maxPath = 130
 
-// ProveConsistency proves what the log of blocks was at a size. The ids are given lowest first. The
-// size must be between 1 and their number.
+// ProveConsistency proves the root that the log of blocks had at an earlier size. blocks holds the block IDs,
+// oldest first. size must be between 1 and len(blocks).
 func ProveConsistency(blocks []object.Hash, size uint64) (Consistency, error) {
 	if size < 1 || size > uint64(len(blocks)) {
 		return Consistency{}, fmt.Errorf("consistency: %w: %d blocks of %d", ErrUnproven, size, len(blocks))
@@ -72,12 +72,12 @@ func (c Consistency) Verify(now LogHead) error {
 	return nil
 }
 
-// Contradiction is the error about a log that does not extend its earlier self. Together with the
-// two records that prove the heads, it convicts whoever has signed both.
+// Contradiction is the error for a log that does not extend its earlier version. Together with the two signed
+// records that state Old and New, it proves the misbehavior of any key that has signed both records.
 type Contradiction struct {
 	Kind     error // ErrRolledBack or ErrSplit
 	Old, New LogHead
-	Then     Consistency // the longer log at the size of the shorter one; empty if they are equally long or it is unknown
+	Then     Consistency // proof of the longer log at the shorter log's size; zero if the sizes are equal or no proof was given
 }
 
 func (c *Contradiction) Error() string {
@@ -87,10 +87,10 @@ func (c *Contradiction) Error() string {
 // Unwrap returns Kind.
 func (c *Contradiction) Unwrap() error { return c.Kind }
 
-// Compare returns nil if the log with head now extends the one with head old, and a *Contradiction
-// if it does not. c proves what the longer log was at the size of the shorter one. It may be zero
-// for a log that has become shorter. Otherwise a missing or invalid c gives an error that wraps
-// ErrUnproven, which convicts nobody.
+// Compare returns nil if the log with head now extends the log with head old, and a *Contradiction if it does
+// not. c proves the root that the longer log had at the size of the shorter log. c may be zero if the log has
+// become shorter. Otherwise a missing or invalid c gives an error that wraps ErrUnproven, which is no
+// evidence of misbehavior.
 func Compare(old, now LogHead, c Consistency) error {
 	longer, shorter := now, old
 	if now.Size < old.Size {
@@ -159,7 +159,7 @@ func (c Consistency) Append(b []byte) []byte {
 	return b
 }
 
-// ReadConsistency reads the encoding of Append.
+// ReadConsistency decodes the output of Consistency.Append.
 func ReadConsistency(r *object.Reader) Consistency {
 	r.ArrayOf(3)
 	c := Consistency{Then: LogHead{Size: r.Uint(), Root: r.Hash()}}
@@ -171,7 +171,7 @@ func ReadConsistency(r *object.Reader) Consistency {
 	return c
 }
 
-// inconsistent explains what a failed proof of consistency means.
+// inconsistent adds an explanation for users to the error of a failed consistency proof.
 func inconsistent(err error) error {
 	return problem.Explain(err,
 		"the proof is invalid, so do not rely on what it claims: it does not show that the newer history extends the older one",

@@ -30,7 +30,7 @@ func headAt(blocks []object.Hash) lightclient.LogHead {
 	return lightclient.LogHead{Size: h.Size(), Root: h.Root()}
 }
 
-// TestLogsThatGrowSplitAndShrink compares random pairs of logs with a common beginning.
+// TestLogsThatGrowSplitAndShrink compares random pairs of logs that have a common prefix.
 func TestLogsThatGrowSplitAndShrink(t *testing.T) {
 	seed := random.Seed(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
@@ -93,9 +93,9 @@ func TestComparisonsThatShowNothing(t *testing.T) {
 }
 
 func TestEvidence(t *testing.T) {
-	founders := privates(0, 4)
+	founders := privateKeys(0, 4)
 	c := chains.New(object.Sum([]byte("lineage")), founders...)
-	c.Add(treeAt(1), privates(3, 4)...)
+	c.Add(treeAt(1), privateKeys(3, 4)...)
 	fork := c.Fork()
 	old := c.Add(treeAt(2))
 	fork.Idle()

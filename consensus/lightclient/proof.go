@@ -23,9 +23,9 @@ const (
 	MaxHeaders    = 1 << 16   // bounds the blocks between a branch's head and the block of the row
 )
 
-// Proof proves the value of a row at a block, or that the row did not exist, or all rows in a range of keys,
-// or the output of a call in the block. The block is proven by delegates, through the tree that they agreed
-// on, or by the owner of a repository without a network.
+// Proof proves the value or absence of a row at a block, all rows in a range of keys, or the output of a call
+// in the block. The block itself is vouched for by the delegates, through the tree that they agreed on, or by
+// the owner of a repository without a network.
 type Proof struct {
 	Finality *Finality // nil if the owner has sealed the block
 	Owner    *Ownership
@@ -37,11 +37,12 @@ type Proof struct {
 	Table     string
 	Key       []byte // encoded tuple: see repo/state/key
 	State     state.Proof
-	Call      *CallProof // in place of a row; then Table, Key and State are empty
-	// Selection has a range in place of Key, or a statement that State is proven by.
+	Call      *CallProof // set for a call instead of a row; Table, Key and State are then empty
+	// Selection may hold a range of keys that replaces Key, and a [Statement]: signatures of the owner or the
+	// delegates on the root of the tree that State proves.
 	Selection
-	// Trail has the encoded headers below the last of Headers. Only links read them, to see that the block
-	// continues the history which they know.
+	// Trail holds the encoded headers below the last of Headers. Only linked ledgers read them, to check that
+	// the block continues the history that they know.
 	Trail [][]byte
 }
 
@@ -50,27 +51,27 @@ type Ownership struct {
 	Genesis     []byte // encoded first header of the repository's Directory
 	GenesisSeal key.Signature
 	Seal        key.Signature // seal of the block
-	Root        object.Hash   // first block of the branch, which determines its id together with Nonce
+	Root        object.Hash   // first block of the branch; with Nonce it determines the branch's ID
 	Nonce       uint64
 }
 
-// ProofResult is the facts that a Proof proves.
+// ProofResult holds the facts that a Proof proves.
 type ProofResult struct {
 	Lineage    object.Hash
-	Branch     ref.Name // or tag; empty if it is unknown
+	Branch     ref.Name // branch or tag; empty if unknown
 	Block      object.Hash
 	Height     uint64
 	TimeMillis uint64
-	State      object.Hash // root
+	State      object.Hash // root of the block's state
 	Table      string
 	Key        []rowkey.Component
 	Exists     bool
 	Data       []byte        // row as its table's columns show it, encoded by table; nil if it does not exist
 	Fields     []value.Field // fields of the row, by the names that their columns had at the block
-	Call       *VerifiedCall // by a call, in place of a row; nil for a row
-	Range      *KeyRange     // in place of one row; nil for none
-	Rows       []ProvenRow   // all rows of that range
-	Signers    int           // of the statement that has the rows; 0 if the block's state has them
+	Call       *VerifiedCall // the proven call; nil for a proof of rows
+	Range      *KeyRange     // the proven range; nil for a single row or a call
+	Rows       []ProvenRow   // all rows in Range
+	Signers    int           // number of signatures on the statement; 0 if the rows are proven in the block's state
 	// Final is set if delegates have proven the block, Owner if the owner has.
 	Final *Final
 	Owner object.Identity
@@ -79,7 +80,7 @@ type ProofResult struct {
 // ProvenRow is a row of a proven range.
 type ProvenRow struct {
 	Key  []rowkey.Component
-	Data []byte // as in ProofResult
+	Data []byte // encoded as ProofResult.Data
 }
 
 // Verify verifies p and returns the facts that it proves. The error wraps ErrUnproven.
@@ -140,7 +141,8 @@ func (p *Proof) verify(t Trust) (ProofResult, error) {
 	return out, p.verifyRow(&out, rows, last)
 }
 
-// Subject returns what the statement of p is about. p must have a valid last header.
+// Subject returns the lineage, block, table and root that the signed [Statement] in p is about. p must have a
+// valid last header.
 func (p *Proof) Subject() Subject {
 	raw := p.Headers[len(p.Headers)-1]
 	s := Subject{Block: object.Sum(raw), Table: p.Table, Root: p.State.Root()}
@@ -150,7 +152,8 @@ func (p *Proof) Subject() Subject {
 	return s
 }
 
-// Signers returns who may sign a statement in p: those who vouch for its block.
+// Signers returns the keys that may sign a statement in p: the delegates or the owner that vouch for its
+// block.
 func (p *Proof) Signers() Signers {
 	if f := p.Finality; f != nil {
 		return DelegatesOf(f.Last.Certificate.Delegates, f.Last.Keys)
@@ -158,7 +161,8 @@ func (p *Proof) Signers() Signers {
 	return OwnerAlone(p.Claim().Owner)
 }
 
-// openRows returns the tree that has the rows: a part of the block's state, or that of a statement.
+// openRows returns the tree that holds the proven rows: a part of the block's state, or the tree that a
+// statement signs.
 func (p *Proof) openRows(out *ProofResult) (state.Tree, error) {
 	if err := rowkey.CheckTable(p.Table); err != nil {
 		return state.Tree{}, err
@@ -201,7 +205,8 @@ func (p *Proof) verifyRange(out *ProofResult, rows state.Tree, last *object.Head
 	})
 }
 
-// checkHead returns an error unless the branch or tag in the tree has a block as its head.
+// checkHead returns an error unless p.Inclusion proves that the branch or tag p.Name points to block in the
+// certified tree.
 func (p *Proof) checkHead(block object.Hash) error {
 	name, head, err := p.Inclusion.Head()
 	switch {
@@ -215,7 +220,8 @@ func (p *Proof) checkHead(block object.Hash) error {
 	return nil
 }
 
-// verifyHeaderChain checks that each header is the parent of the one before, and returns the last one.
+// verifyHeaderChain checks that each header is the parent of the header before it in the list, and returns
+// the last header.
 func (p *Proof) verifyHeaderChain() (*object.Header, error) {
 	var last *object.Header
 	for _, raw := range p.Headers {
@@ -257,18 +263,18 @@ func (p *Proof) verifyRow(out *ProofResult, rows state.Tree, last *object.Header
 	return nil
 }
 
-// verifySchema returns the columns of the table, nil if it has none. Columns have had names of their own
-// since edition 1; proofs for earlier blocks do not include them.
+// verifySchema returns the table's schema, or nil if the table has none. Columns have display names only
+// since edition 1, so proofs for earlier blocks do not include the schema.
 func (p *Proof) verifySchema(rows state.Tree, at *object.Header) (*table.Schema, error) {
-	if _, later := object.FindExtension(at.Extensions, object.ExtensionEdition); !later {
+	if _, hasEdition := object.FindExtension(at.Extensions, object.ExtensionEdition); !hasEdition {
 		return nil, nil
 	}
 	k, err := rowkey.Schema(p.Table)
 	if err != nil {
 		return nil, err
 	}
-	row, stated, err := rows.Get(context.Background(), k)
-	if err != nil || !stated {
+	row, found, err := rows.Get(context.Background(), k)
+	if err != nil || !found {
 		return nil, err
 	}
 	return table.ParseSchema(row)
@@ -311,16 +317,17 @@ func (o *Ownership) verify(t Trust, h *object.Header, id object.Hash, name ref.N
 		return none, err
 	}
 
-	who := object.Identity{Key: sealer}
+	identity := object.Identity{Key: sealer}
 	for _, known := range []object.Identity{g.Producer, h.Producer} {
 		if known.Key == sealer {
-			who = known
+			identity = known
 		}
 	}
-	return who, key.Verify(sealer, key.DomainBlock, lineage, id, o.Seal)
+	return identity, key.Verify(sealer, key.DomainBlock, lineage, id, o.Seal)
 }
 
-// Claim returns the trust that a verifier needs to accept p. p itself states it, so it proves nothing.
+// Claim returns the lineage and the owner or delegates that a verifier would have to trust to accept p. The
+// result comes from p itself, so it proves nothing.
 func (p *Proof) Claim() Trust {
 	if p.Finality != nil {
 		return p.Finality.Claim()
@@ -349,7 +356,7 @@ func (p *Proof) Encode() []byte {
 	return b
 }
 
-// The lengths of an encoded proof: without and with a selection and a trail.
+// The number of elements in an encoded proof: without and with a selection and a trail.
 const (
 	basicElements = 8
 	allElements   = 11
@@ -386,15 +393,15 @@ func (p *Proof) appendElements(b []byte) []byte {
 	return object.AppendBytes(b, p.State.Append(nil))
 }
 
-// Neighbours returns the state keys of everything that p shows besides its own rows and their schema.
+// Neighbours returns the state keys of all entries that p reveals besides the proven rows and their schema.
 func (p *Proof) Neighbours() [][]byte {
 	return NeighboursIn(p.State, p.Table, func(tuple []byte) bool {
 		return p.Range != nil && p.Range.Has(tuple) || bytes.Equal(tuple, p.Key)
 	})
 }
 
-// NeighboursIn returns the ascending state keys in the leaves of a proof, except for a table's schema and the
-// rows of that table for whose encoded keys isOwn returns true.
+// NeighboursIn returns the state keys that the proof p reveals in its leaves, in ascending order. It leaves
+// out the schema of table, and each row of table for whose encoded key isOwn returns true.
 func NeighboursIn(p state.Proof, table string, isOwn func(tuple []byte) bool) (keys [][]byte) {
 	for k := range p.Keys() {
 		kind, name, tuple, err := rowkey.Split(k)

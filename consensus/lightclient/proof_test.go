@@ -20,7 +20,7 @@ import (
 	"aergo/table/value"
 )
 
-// testLedger is a minimal repository for proofs: the genesis of a Directory, and a branch whose blocks
+// testLedger is a minimal repository for proofs: the genesis of a Directory, and a branch whose blocks all
 // have the same rows.
 type testLedger struct {
 	owner   key.Private
@@ -42,7 +42,7 @@ func newTestLedger(t *testing.T, blocks int) *testLedger {
 		must.Do(t, err)
 		edits = append(edits, state.Edit{Key: rowkey.RowFromEncoded("accounts", tuple(t, i)), Value: row})
 	}
-	b := &testLedger{owner: privates(0, 1)[0]}
+	b := &testLedger{owner: privateKeys(0, 1)[0]}
 	if b.state, err = state.New(store, root).Update(t.Context(), store, edits, 1); err != nil {
 		t.Fatal(err)
 	}
@@ -73,8 +73,8 @@ func (b *testLedger) prove(t *testing.T, i int) *lightclient.Proof {
 	return &lightclient.Proof{Name: b.branch.Name, Table: "accounts", Key: tuple(t, i), State: rows}
 }
 
-// byOwner returns a proof for the newest block with the owner's seal.
-func (b *testLedger) byOwner(t *testing.T, i int) *lightclient.Proof {
+// proveByOwner returns a proof of row i in the newest block, with the owner's seal.
+func (b *testLedger) proveByOwner(t *testing.T, i int) *lightclient.Proof {
 	p := b.prove(t, i)
 	p.Headers = b.headers[:1]
 	sign := func(id object.Hash) key.Signature { return b.owner.Sign(key.DomainBlock, b.lineage, id) }
@@ -87,11 +87,11 @@ func (b *testLedger) tree() *directorytree.Tree {
 	return directorytree.NewTree(b.lineage, "master", []ref.Branch{b.branch}, []ref.Tag{{Name: "old", Block: object.Sum(b.headers[1])}})
 }
 
-// byDelegates returns a proof for the oldest block with a certificate of the newest tree.
-func (b *testLedger) byDelegates(t *testing.T, i int) *lightclient.Proof {
+// proveByDelegates returns a proof of row i in the oldest block, with a certificate of the newest tree.
+func (b *testLedger) proveByDelegates(t *testing.T, i int) *lightclient.Proof {
 	c := chains.New(b.lineage, b.owner)
 	c.Genesis = b.genesis
-	c.Add(treeAt(1), privates(3, 4)...)
+	c.Add(treeAt(1), privateKeys(3, 4)...)
 	p := b.prove(t, i)
 	p.Headers = b.headers
 	p.Finality = c.Add(b.tree()).WithoutTree()
@@ -101,7 +101,7 @@ func (b *testLedger) byDelegates(t *testing.T, i int) *lightclient.Proof {
 
 func TestRowsAreProved(t *testing.T) {
 	b := newTestLedger(t, 4)
-	for name, prove := range map[string]func(*testing.T, int) *lightclient.Proof{"owner": b.byOwner, "delegates": b.byDelegates} {
+	for name, prove := range map[string]func(*testing.T, int) *lightclient.Proof{"owner": b.proveByOwner, "delegates": b.proveByDelegates} {
 		for _, i := range []int{0, 77, 499, 500, -1} {
 			data := prove(t, i).Encode()
 			p, err := lightclient.DecodeProof(data)
@@ -125,7 +125,7 @@ func TestRowsAreProved(t *testing.T) {
 			}
 		}
 	}
-	tagged := b.byDelegates(t, 1)
+	tagged := b.proveByDelegates(t, 1)
 	tagged.Name, tagged.Headers = "old", tagged.Headers[1:]
 	tagged.Inclusion, _ = b.tree().Prove("old")
 	if got, err := tagged.Verify(lightclient.Trust{Lineage: b.lineage}); err != nil || got.Height != 0 {
@@ -148,7 +148,7 @@ func TestProofsThatShowNothing(t *testing.T) {
 	both := lie{
 		"nobody trusted":  func(_ *lightclient.Proof, t *lightclient.Trust) { *t = lightclient.Trust{} },
 		"another lineage": func(_ *lightclient.Proof, t *lightclient.Trust) { t.Lineage = object.Sum(nil) },
-		"another owner":   func(_ *lightclient.Proof, t *lightclient.Trust) { t.Owner = privates(9, 1)[0].Public() },
+		"another owner":   func(_ *lightclient.Proof, t *lightclient.Trust) { t.Owner = privateKeys(9, 1)[0].Public() },
 		"another row":     func(p *lightclient.Proof, _ *lightclient.Trust) { p.Key = tuple(t, 333) },
 		"another table":   func(p *lightclient.Proof, _ *lightclient.Trust) { p.Table = "" },
 		"no key":          func(p *lightclient.Proof, _ *lightclient.Trust) { p.Key = []byte{0xff} },
@@ -157,9 +157,9 @@ func TestProofsThatShowNothing(t *testing.T) {
 		"another block":   func(p *lightclient.Proof, _ *lightclient.Trust) { p.Headers = [][]byte{b.headers[2]} },
 		"no header":       func(p *lightclient.Proof, _ *lightclient.Trust) { p.Headers = [][]byte{{1}} },
 	}
-	try(b.byOwner, both)
-	try(b.byDelegates, both)
-	try(b.byOwner, lie{
+	try(b.proveByOwner, both)
+	try(b.proveByDelegates, both)
+	try(b.proveByOwner, lie{
 		"no seal":            func(p *lightclient.Proof, _ *lightclient.Trust) { p.Owner.Seal[0] ^= 1 },
 		"no genesis' seal":   func(p *lightclient.Proof, _ *lightclient.Trust) { p.Owner.GenesisSeal[0] ^= 1 },
 		"a clone's genesis":  func(p *lightclient.Proof, _ *lightclient.Trust) { p.Owner.Genesis = b.headers[3] },
@@ -167,7 +167,7 @@ func TestProofsThatShowNothing(t *testing.T) {
 		"no genesis":         func(p *lightclient.Proof, _ *lightclient.Trust) { p.Owner.Genesis = nil },
 		"delegates, trusted": func(_ *lightclient.Proof, t *lightclient.Trust) { *t = lightclient.Trust{Delegates: b.lineage} },
 	})
-	try(b.byDelegates, lie{
+	try(b.proveByDelegates, lie{
 		"a gap":           func(p *lightclient.Proof, _ *lightclient.Trust) { p.Headers = [][]byte{b.headers[0], b.headers[2]} },
 		"no place":        func(p *lightclient.Proof, _ *lightclient.Trust) { p.Inclusion = directorytree.InclusionProof{} },
 		"another's place": func(p *lightclient.Proof, _ *lightclient.Trust) { p.Inclusion, _ = b.tree().Prove("old") },
@@ -178,8 +178,8 @@ func TestProofsThatShowNothing(t *testing.T) {
 }
 
 func FuzzRecords(f *testing.F) {
-	_, all := grown(privates(0, 2))
-	note, err := lightclient.SignCheckpoint(all[1], privates(1, 1)[0])
+	_, all := sampleChain(privateKeys(0, 2))
+	note, err := lightclient.SignCheckpoint(all[1], privateKeys(1, 1)[0])
 	must.Do(f, err)
 	last := all[len(all)-1]
 	f.Add(last.Encode())
@@ -214,7 +214,7 @@ func FuzzRecords(f *testing.F) {
 	})
 }
 
-// TestCallsAreProved has what a call has told, and lies about it.
+// TestCallsAreProved verifies a proof of a call's output, and checks that falsified proofs are refused.
 func TestCallsAreProved(t *testing.T) {
 	b := newTestLedger(t, 2)
 	told := &execution.CallOutput{
@@ -230,7 +230,7 @@ func TestCallsAreProved(t *testing.T) {
 	other := &object.Receipts{}
 	other.Add(4, object.Receipt{})
 	prove := func() *lightclient.Proof {
-		p := b.byOwner(t, 0)
+		p := b.proveByOwner(t, 0)
 		h, err := object.DecodeHeader(b.headers[0])
 		must.Do(t, err)
 		h.Receipts, h.Entries = object.Sum(receipts.Encode()), object.Sum(body.Encode())

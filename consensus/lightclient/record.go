@@ -33,7 +33,7 @@ func (f *Finality) Encode() []byte {
 	return object.AppendBytes(b, f.Tree.Encode())
 }
 
-// DecodeFinality decodes a finality without verifying it. It keeps data. The error wraps
+// DecodeFinality decodes a finality without verifying it. The result retains data. The error wraps
 // object.ErrMalformed.
 func DecodeFinality(data []byte) (*Finality, error) {
 	if len(data) > MaxFinalityBytes {
@@ -105,7 +105,7 @@ func readNested[T any](r *object.Reader, maxBytes int, decode func([]byte) (T, e
 	return out
 }
 
-// optional returns a decoder that returns nil for an empty byte string.
+// optional wraps decode so that an empty byte string decodes to nil.
 func optional[T any](decode func([]byte) (*T, error)) func([]byte) (*T, error) {
 	return func(data []byte) (*T, error) {
 		if len(data) == 0 {
@@ -122,8 +122,8 @@ func readVersion(r *object.Reader) {
 // proofMark is the first element of an encoded Proof.
 const proofMark = "aergo/proof/v1"
 
-// DecodeProof decodes a proof without verifying it. It keeps data. The error wraps object.ErrMalformed or
-// state.ErrTooLarge.
+// DecodeProof decodes a proof without verifying it. The result retains data. The error wraps
+// object.ErrMalformed or state.ErrTooLarge.
 func DecodeProof(data []byte) (*Proof, error) {
 	if len(data) > MaxProofBytes {
 		return nil, fmt.Errorf("%w: proof of %d bytes", object.ErrMalformed, len(data))
@@ -173,7 +173,7 @@ func DecodeProof(data []byte) (*Proof, error) {
 		p.State = readNested(r, state.MaxProofBytes, state.DecodeProof)
 	}
 	if elements == allElements {
-		p.readAdditions(r)
+		p.readSelectionAndTrail(r)
 	}
 	if err := r.End(); err != nil {
 		return nil, fmt.Errorf("proof: %w", err)
@@ -181,8 +181,9 @@ func DecodeProof(data []byte) (*Proof, error) {
 	return p, nil
 }
 
-// readAdditions reads the selection and the trail, of which there is at least one.
-func (p *Proof) readAdditions(r *object.Reader) {
+// readSelectionAndTrail reads the optional last elements of a proof. The selection and the trail may not both
+// be empty.
+func (p *Proof) readSelectionAndTrail(r *object.Reader) {
 	if len(p.Key) == 0 {
 		p.Selection = ReadSelection(r)
 	} else {

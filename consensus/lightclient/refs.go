@@ -16,24 +16,26 @@ import (
 	"aergo/repo/ref"
 )
 
-// A repository without a network has no delegates who certify its branches and tags, so its owner signs them:
-// a note with the hash of the tree that delegates would agree on, below one inclusion proof for each name.
+// A repository without a network has no delegates to certify its branches and tags, so its owner signs them.
+// The file has one inclusion proof for each name, followed by a signed note with the hash of the tree that
+// delegates would agree on.
 
 const (
 	refsMark = "refs\n"
-	// refsText has the origin, the number of names, the tree, the time, the signer and the genesis. The
-	// origin differs from that of a log, so that neither note passes for the other.
+	// refsText is the format of the signed note: the origin, the number of names, the tree, the time, the
+	// signer and the genesis. The origin differs from that of a log, so that neither kind of note can be
+	// mistaken for the other.
 	refsText = "%s\n%d\n%s\n%d\n%s\n%s\n"
 )
 
-// RefsCheckpoint is the branches and tags of a repository at one time, as its owner has signed them.
+// RefsCheckpoint lists the branches and tags of a repository at one time, signed by its owner.
 type RefsCheckpoint struct {
 	Lineage    object.Hash
 	Size       uint64      // number of all branches and tags
-	Tree       object.Hash // of a directorytree.Tree
+	Tree       object.Hash // hash of a directorytree.Tree
 	TimeMillis uint64
 	Signer     key.Public
-	Refs       []ProvenRef // those whose proofs are in the file, in its order
+	Refs       []ProvenRef // the refs whose proofs are in the file, in file order
 
 	founder key.Public
 	note    []byte
@@ -147,8 +149,8 @@ func (c *RefsCheckpoint) readProof(line string) (ProvenRef, error) {
 	return r, nil
 }
 
-// Verify checks that a trusted key has signed c. A lineage alone trusts the key that founded the ledger. The
-// error wraps ErrUnproven.
+// Verify checks that a trusted key has signed c. If t names only a lineage, the key that founded the ledger
+// is trusted. The error wraps ErrUnproven.
 func (c *RefsCheckpoint) Verify(t Trust) error {
 	switch {
 	case !t.Lineage.IsZero() && t.Lineage != c.Lineage:

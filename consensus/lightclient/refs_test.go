@@ -17,7 +17,7 @@ import (
 // signedRefs returns a checkpoint of two branches and a tag, in a ledger that the first key has founded.
 func signedRefs(t *testing.T, signer key.Private, head string) []byte {
 	t.Helper()
-	genesis := &object.Header{Producer: object.Identity{Name: "ada", Key: privates(0, 1)[0].Public()}}
+	genesis := &object.Header{Producer: object.Identity{Name: "ada", Key: privateKeys(0, 1)[0].Public()}}
 	root := object.Sum([]byte("root"))
 	tree := directorytree.NewTree(object.Sum(nil), "",
 		[]ref.Branch{{Name: "draft", Root: root, Head: root}, {Name: "master", Root: root, Head: object.Sum([]byte(head))}},
@@ -28,7 +28,7 @@ func signedRefs(t *testing.T, signer key.Private, head string) []byte {
 }
 
 func TestWhoIsTrustedWithRefs(t *testing.T) {
-	keys := privates(0, 2)
+	keys := privateKeys(0, 2)
 	byFounder, err := lightclient.ReadRefs(signedRefs(t, keys[0], "head"))
 	must.Do(t, err)
 	byOther, err := lightclient.ReadRefs(signedRefs(t, keys[1], "head"))
@@ -65,7 +65,7 @@ func TestWhoIsTrustedWithRefs(t *testing.T) {
 }
 
 func TestDamagedRefs(t *testing.T) {
-	founder := privates(0, 1)[0]
+	founder := privateKeys(0, 1)[0]
 	data := signedRefs(t, founder, "head")
 	lines := bytes.SplitAfter(data, []byte("\n"))
 	earlier := bytes.SplitAfter(signedRefs(t, founder, "earlier"), []byte("\n"))

@@ -10,8 +10,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Request is a checkpoint with the proof that its log extends an earlier one. Its encoding is the request
-// add-checkpoint of c2sp.org/tlog-witness.
+// Request is a checkpoint with the proof that its log extends an earlier log. It is encoded as the
+// add-checkpoint request of c2sp.org/tlog-witness.
 type Request struct {
 	Size       uint64        // size of the earlier log; 0 for none
 	Path       []object.Hash // consistency proof of RFC 6962, section 2.1.2
@@ -28,7 +28,8 @@ func (q *Request) Encode() []byte {
 	return q.ForWitness()
 }
 
-// ForWitness returns the request as a witness takes it, also for the first checkpoint that it sees.
+// ForWitness encodes the request for a witness. Unlike Encode, it writes the "old" line even if there is no
+// earlier log.
 func (q *Request) ForWitness() []byte {
 	b := fmt.Appendf(nil, "%s%d\n", requestPrefix, q.Size)
 	for _, h := range q.Path {
@@ -37,8 +38,8 @@ func (q *Request) ForWitness() []byte {
 	return append(append(b, '\n'), q.Checkpoint...)
 }
 
-// DecodeRequest decodes a request or a checkpoint alone. It keeps data, and does not read the
-// checkpoint. The error wraps object.ErrMalformed.
+// DecodeRequest decodes a request or a bare checkpoint. It does not parse the checkpoint, and the result
+// retains data. The error wraps object.ErrMalformed.
 func DecodeRequest(data []byte) (*Request, error) {
 	rest, proved := bytes.CutPrefix(data, []byte(requestPrefix))
 	if !proved {
@@ -64,7 +65,7 @@ func DecodeRequest(data []byte) (*Request, error) {
 	return q, nil
 }
 
-// After compares the log of the request's checkpoint, now, with an earlier one. See Compare.
+// After compares now, the log of the request's checkpoint, with the earlier log old. See Compare.
 func (q *Request) After(old, now LogHead) error {
 	var c Consistency
 	if q.Size == old.Size {

@@ -12,17 +12,17 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// KeyRange is the rows of a table whose encoded keys are at least From and below To. The ends need not be
-// keys themselves.
+// KeyRange selects the rows of a table whose encoded keys are at least From and below To. The bounds need not
+// be valid keys.
 type KeyRange struct{ From, To []byte }
 
-// RangeBelow returns the range of the keys that begin with some encoded components. Without components, that
-// is the whole table. No component begins with the byte ff.
+// RangeBelow returns the range of the keys that begin with the encoded components in prefix. An empty prefix
+// selects the whole table. The upper bound relies on no component beginning with the byte 0xff.
 func RangeBelow(prefix []byte) KeyRange {
 	return KeyRange{From: prefix, To: append(slices.Clip(prefix), 0xff)}
 }
 
-// RangeOfKey returns the range that has only one encoded key.
+// RangeOfKey returns the range that contains only the encoded key tuple.
 func RangeOfKey(tuple []byte) KeyRange {
 	return KeyRange{From: tuple, To: append(slices.Clip(tuple), 0)}
 }
@@ -50,7 +50,7 @@ func (r KeyRange) Append(b []byte) []byte {
 	return object.AppendBytes(object.AppendBytes(object.AppendArray(b, 2), r.From), r.To)
 }
 
-// ReadKeyRange reads a range that is not empty.
+// ReadKeyRange decodes a range. An empty range is malformed.
 func ReadKeyRange(r *object.Reader) KeyRange {
 	r.ArrayOf(2)
 	keys := KeyRange{From: r.Bytes(object.MaxStateKeyBytes), To: r.Bytes(object.MaxStateKeyBytes)}
@@ -66,19 +66,20 @@ const DomainStatement key.Domain = "aergo/rows/v1"
 // ErrUnsigned is wrapped if a statement has too few signatures.
 var ErrUnsigned = errors.New("the statement has too few signatures")
 
-// Statement is the word of an owner or of delegates on a range of rows. A node of a state holds neighbouring
-// rows, so a Merkle proof shows them. The signers instead copy the range and its table's schema into a tree
-// of their own, and sign its root. Rows are then proven in that tree, as they would be in the state.
+// Statement is a range of rows signed by an owner or by delegates. It keeps other rows private: a node of the
+// state tree also holds neighbouring rows, which a Merkle proof would reveal. The signers instead copy the
+// range and its table's schema into a separate tree, and sign its root. Rows are then proven in that tree, as
+// they would be in the state.
 type Statement struct {
 	KeyRange
-	Signed []consensus.DelegateSignature // by ascending keys
+	Signed []consensus.DelegateSignature // sorted by key
 }
 
 // Subject names the rows that a statement is about.
 type Subject struct {
 	Lineage, Block object.Hash
 	Table          string
-	Root           object.Hash // of the tree that has only these rows
+	Root           object.Hash // root of the tree that holds only the signed rows
 }
 
 func (s *Statement) hash(of Subject) object.Hash {
@@ -86,7 +87,7 @@ func (s *Statement) hash(of Subject) object.Hash {
 	return object.Sum(object.AppendHash(s.KeyRange.Append(b), of.Root))
 }
 
-// Sign adds a signature, unless the statement has one by that key.
+// Sign adds the signature of signer, unless the statement already has it.
 func (s *Statement) Sign(of Subject, signer key.Private) {
 	at, isSigned := slices.BinarySearchFunc(s.Signed, signer.Public(), func(d consensus.DelegateSignature, k key.Public) int {
 		return consensus.CompareKeys(d.Key, k)
@@ -97,7 +98,7 @@ func (s *Statement) Sign(of Subject, signer key.Private) {
 	}
 }
 
-// Signers is the keys that may sign a statement, and how many of them must.
+// Signers lists the keys that may sign a statement, and how many signatures are required.
 type Signers struct {
 	Keys   []key.Public
 	Quorum int
@@ -115,7 +116,7 @@ func DelegatesOf(set object.Hash, keys []key.Public) Signers {
 	return Signers{Quorum: 1}
 }
 
-// Verify returns an error unless all signatures are valid and by signers, and they make a quorum.
+// Verify returns an error unless all signatures are valid, come from keys in by, and reach its quorum.
 func (s *Statement) Verify(of Subject, by Signers) error {
 	hash := s.hash(of)
 	for _, one := range s.Signed {
@@ -143,9 +144,10 @@ func ReadStatement(r *object.Reader) *Statement {
 	return &Statement{KeyRange: ReadKeyRange(r), Signed: consensus.ReadSigned(r)}
 }
 
-// Selection says which rows a proof is about, if that is more than single keys, and who signs for them.
+// Selection holds the optional parts of a proof of rows: a range instead of single keys, and a statement that
+// vouches for the rows.
 type Selection struct {
-	Range     *KeyRange  // all of whose rows are proven; may be nil
+	Range     *KeyRange  // range whose rows are all proven; may be nil
 	Statement *Statement // nil if the rows are proven in the block's state
 }
 
@@ -165,8 +167,9 @@ func (s Selection) Append(b []byte) []byte {
 	return s.Statement.Append(b)
 }
 
-// ReadSelection reads what Selection.Append has written, for a proof of some encoded keys. A proof has either
-// keys or a range, and its statement must cover them: rows outside of it are missing from the signed tree.
+// ReadSelection decodes the output of Selection.Append. tuples are the encoded keys that the proof is about.
+// A proof has either keys or a range, and its statement must cover them, because other rows are missing from
+// the signed tree.
 func ReadSelection(r *object.Reader, tuples ...[]byte) (s Selection) {
 	if r.Peek() == object.ItemArray {
 		s.Range = new(ReadKeyRange(r))

@@ -10,7 +10,7 @@ import (
 	"aergo/repo/object"
 )
 
-// withRange makes p the proof of the keys from 10 to 12.
+// withRange turns p into a proof of the range of keys 10 to 12.
 func (b *testLedger) withRange(t *testing.T, p *lightclient.Proof) *lightclient.Proof {
 	p.Key, p.Range = nil, &lightclient.KeyRange{From: tuple(t, 10), To: tuple(t, 13)}
 	from, to := p.Range.StateKeys(p.Table)
@@ -29,28 +29,28 @@ func signRows(p *lightclient.Proof, signers ...key.Private) {
 
 func TestRangesAndStatementsAreVerified(t *testing.T) {
 	b := newTestLedger(t, 2)
-	delegates := privates(3, 4)
+	delegates := privateKeys(3, 4)
 	for name, c := range map[string]struct {
 		prove  func(*testing.T, int) *lightclient.Proof
 		change func(*lightclient.Proof)
 		want   error
 	}{
-		"a range":        {b.byOwner, func(*lightclient.Proof) {}, nil},
-		"a trail":        {b.byOwner, func(p *lightclient.Proof) { p.Trail = b.headers[1:] }, nil},
-		"a wider range":  {b.byOwner, func(p *lightclient.Proof) { p.Range.To = tuple(t, 400) }, lightclient.ErrUnproven},
-		"an empty range": {b.byOwner, func(p *lightclient.Proof) { p.Range.To = p.Range.From }, object.ErrMalformed},
-		"a key besides":  {b.byOwner, func(p *lightclient.Proof) { p.Key = tuple(t, 10) }, object.ErrMalformed},
-		"the owner":      {b.byOwner, func(p *lightclient.Proof) { signRows(p, b.owner) }, nil},
-		"a stranger":     {b.byOwner, func(p *lightclient.Proof) { signRows(p, delegates[0]) }, lightclient.ErrUnproven},
-		"a quorum":       {b.byDelegates, func(p *lightclient.Proof) { signRows(p, delegates[:3]...) }, nil},
-		"one delegate twice": {b.byDelegates, func(p *lightclient.Proof) {
+		"a range":        {b.proveByOwner, func(*lightclient.Proof) {}, nil},
+		"a trail":        {b.proveByOwner, func(p *lightclient.Proof) { p.Trail = b.headers[1:] }, nil},
+		"a wider range":  {b.proveByOwner, func(p *lightclient.Proof) { p.Range.To = tuple(t, 400) }, lightclient.ErrUnproven},
+		"an empty range": {b.proveByOwner, func(p *lightclient.Proof) { p.Range.To = p.Range.From }, object.ErrMalformed},
+		"a key besides":  {b.proveByOwner, func(p *lightclient.Proof) { p.Key = tuple(t, 10) }, object.ErrMalformed},
+		"the owner":      {b.proveByOwner, func(p *lightclient.Proof) { signRows(p, b.owner) }, nil},
+		"a stranger":     {b.proveByOwner, func(p *lightclient.Proof) { signRows(p, delegates[0]) }, lightclient.ErrUnproven},
+		"a quorum":       {b.proveByDelegates, func(p *lightclient.Proof) { signRows(p, delegates[:3]...) }, nil},
+		"one delegate twice": {b.proveByDelegates, func(p *lightclient.Proof) {
 			signRows(p, delegates[0], delegates[1], delegates[0])
 		}, lightclient.ErrUnsigned},
-		"a widened statement": {b.byOwner, func(p *lightclient.Proof) {
+		"a widened statement": {b.proveByOwner, func(p *lightclient.Proof) {
 			signRows(p, b.owner)
 			p.Statement.To = tuple(t, 14)
 		}, lightclient.ErrUnproven},
-		"rows beyond the statement": {b.byOwner, func(p *lightclient.Proof) {
+		"rows beyond the statement": {b.proveByOwner, func(p *lightclient.Proof) {
 			signRows(p, b.owner)
 			p.Range.To = tuple(t, 14)
 		}, object.ErrMalformed},

@@ -6,27 +6,28 @@ import (
 	"aergo/repo/key"
 )
 
-// engine is the consensus.Engine of one node. It has two layers. The Node is the final blocks, which every
-// node follows. The group decides the next one, and only delegates have it.
+// engine is the consensus.Engine of one node. It has two layers. The embedded Node holds the final blocks,
+// which every node follows. The Raft group decides the next block, and exists only on delegates.
 type engine struct {
 	*finalchain.Node[state]
-	early  map[uint64][]consensus.Attestation // by height above the head; their signatures hold
-	routes map[key.Public]consensus.Peer      // where a delegate's last message came from; without one, messages go to everyone
+	earlyAttestations map[uint64][]consensus.Attestation // verified, for blocks above the head, by height
+	// peer that relayed each delegate's last message; without a route, messages are broadcast
+	routes map[key.Public]consensus.Peer
 
 	group      *group       // nil unless this node takes part in the era of the head
-	durable    durableState // the last one written
-	leaderView              // in the era of the head
+	durable    durableState // the durable state last written
+	leaderView              // leadership in the era of the head
 	work       backlog
 
-	synced  uint64           // number of the last write that is synced
-	barrier uint64           // write that has to be synced before the group says more
-	held    []consensus.Send // until then
+	synced       uint64           // number of the last write that is synced
+	barrier      uint64           // write that must be synced before the group sends more messages
+	heldMessages []consensus.Send // messages that wait for the barrier
 }
 
 func newEngine(p *Protocol, signer consensus.Signer) *engine {
 	return &engine{
-		Node:  finalchain.NewNode(state{Tip: p.Origin(), era: p.Genesis().Height, logPosition: origin()}, signer),
-		early: map[uint64][]consensus.Attestation{}, routes: map[key.Public]consensus.Peer{},
+		Node:              finalchain.NewNode(state{Tip: p.Origin(), era: p.Genesis().Height, logPosition: origin()}, signer),
+		earlyAttestations: map[uint64][]consensus.Attestation{}, routes: map[key.Public]consensus.Peer{},
 	}
 }
 
@@ -54,17 +55,17 @@ func (e *engine) Step(in consensus.Input) []consensus.Output {
 	return e.Take()
 }
 
-// tick lets time pass. No timeout runs while the chain rests.
+// tick advances the clocks. No timeout runs while the chain is idle.
 func (e *engine) tick(nowMillis uint64) {
-	rests := e.isIdle()
+	idle := e.isIdle()
 	e.Tick(nowMillis)
-	e.BroadcastStatus(rests)
-	if rests {
+	e.BroadcastStatus(idle)
+	if idle {
 		e.restartTimeout()
 	}
 }
 
-// quarterSlots returns so many quarters of a slot, in milliseconds.
+// quarterSlots returns the duration of n quarters of a slot, in milliseconds.
 func (e *engine) quarterSlots(n uint64) uint64 { return (n*e.Genesis.SlotMillis + 3) / 4 }
 
 func (e *engine) receive(from consensus.Peer, m consensus.Message) {
@@ -99,10 +100,10 @@ func (e *engine) stepDelegate() bool {
 // and records the committed blocks.
 func (e *engine) flush() {
 	for e.synced >= e.barrier {
-		for _, s := range e.held {
+		for _, s := range e.heldMessages {
 			e.Emit(s)
 		}
-		e.held = nil
+		e.heldMessages = nil
 		if e.group == nil {
 			return
 		}
@@ -123,7 +124,7 @@ func (e *engine) flush() {
 	}
 }
 
-// persist writes a durable state.
+// persist writes the durable state, and holds back messages until the write is synced.
 func (e *engine) persist(p durableState) {
 	e.durable = p
 	e.Write(p.record())
@@ -137,17 +138,17 @@ func (e *engine) queueMessage(l message) {
 	}
 	// Two delegates that grant each other a pre-vote would both stand and split the vote, so the higher
 	// number withdraws. That is safe: to the library it looks as if the answers to its request were lost.
-	if l.kind == answerPrevote && !l.refuses && l.to < e.group.self {
+	if l.kind == msgPreVoteResp && !l.reject && l.to < e.group.self {
 		e.withdrawn = true
 	}
 
 	l.era = e.Head.era
 	note := consensus.SignNote(e.Signer, e.Genesis.Lineage, l.encode(e.Genesis), l.blocks()...)
-	e.held = append(e.held, consensus.Send{To: e.routes[e.Head.Delegates[l.to-1]], Message: note})
+	e.heldMessages = append(e.heldMessages, consensus.Send{To: e.routes[e.Head.Delegates[l.to-1]], Message: note})
 }
 
-// rebuildGroup recreates the group from the durable state and the head, as after a crash. If the durable
-// state is ahead of the head, the delegate stays out until the head has caught up.
+// rebuildGroup recreates the Raft group from the durable state and the head, as after a crash. If the durable
+// state is ahead of the head, the delegate takes no part in the group until the head has caught up.
 func (e *engine) rebuildGroup() {
 	e.group, e.barrier = nil, e.Written()
 

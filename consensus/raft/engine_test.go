@@ -14,31 +14,31 @@ import (
 
 const testSlot = 1000
 
-// hollow signs and verifies without cryptography, which the conformance suite has.
-type hollow key.Public
+// fakeSigner signs and verifies without cryptography. The conformance suite covers real signatures.
+type fakeSigner key.Public
 
-func (h hollow) Public() key.Public { return key.Public(h) }
+func (h fakeSigner) Public() key.Public { return key.Public(h) }
 
-func (h hollow) Sign(_ key.Domain, _, id object.Hash) (s key.Signature) {
+func (h fakeSigner) Sign(_ key.Domain, _, id object.Hash) (s key.Signature) {
 	copy(s[copy(s[:], id[:]):], h[:])
 	return s
 }
 
-func (hollow) Verify(k key.Public, d key.Domain, lineage, id object.Hash, s key.Signature) error {
-	if hollow(k).Sign(d, lineage, id) != s {
+func (fakeSigner) Verify(k key.Public, d key.Domain, lineage, id object.Hash, s key.Signature) error {
+	if fakeSigner(k).Sign(d, lineage, id) != s {
 		return key.ErrBadSignature
 	}
 	return nil
 }
 
-// bench is six nodes, of which the first three have seats. Messages arrive at once.
-type bench struct {
+// cluster has six nodes, of which the first three are delegates. Messages arrive without delay.
+type cluster struct {
 	t     testing.TB
 	p     *Protocol
 	nodes []*node
 	now   uint64
 	queue []func()
-	notes []consensus.Note // all that were sent
+	notes []consensus.Note // every note that was sent
 	elect []int            // nodes that the next block elects
 
 	loses func(from, to int, l *message) bool // selects messages between delegates that do not arrive; may be nil
@@ -47,12 +47,12 @@ type bench struct {
 // node is an engine with its driver.
 type node struct {
 	*engine
-	disk      []consensus.Record
-	waits     bool
-	down      bool
-	slow      bool // it executes nothing
-	refuses   bool // it finds every block invalid
-	certified uint64
+	disk            []consensus.Record
+	hasWork         bool
+	down            bool
+	stallsExecution bool // the node never finishes executing a block
+	rejectsBlocks   bool // the node finds every block invalid
+	certified       uint64
 }
 
 func electorate(nodes ...int) (e consensus.Electorate) {
@@ -64,58 +64,58 @@ func electorate(nodes ...int) (e consensus.Electorate) {
 	return e
 }
 
-func newBench(t testing.TB) *bench {
+func newCluster(t testing.TB) *cluster {
 	t.Helper()
 	g := consensus.Genesis{Lineage: object.Hash{1}, ID: object.Hash{2}, TimeMillis: testSlot, SlotMillis: testSlot}
 	p, err := NewProtocol(g, 3, electorate(0, 1, 2))
 	must.Do(t, err)
-	p.Verifier = hollow{}
+	p.Verifier = fakeSigner{}
 
-	b := &bench{t: t, p: p, now: testSlot}
+	b := &cluster{t: t, p: p, now: testSlot}
 	for i := range 6 {
 		b.nodes = append(b.nodes, &node{})
 		b.start(i)
 	}
-	b.pass(1)
+	b.advanceClock(1)
 	return b
 }
 
-func (b *bench) start(i int) {
+func (b *cluster) start(i int) {
 	n := b.nodes[i]
-	n.engine, n.down = newEngine(b.p, hollow{byte(i + 1)}), false
+	n.engine, n.down = newEngine(b.p, fakeSigner{byte(i + 1)}), false
 	must.Do(b.t, n.load(n.disk))
 }
 
-// step gives a node an input, and does all that follows from it.
-func (b *bench) step(i int, in consensus.Input) {
-	for b.later(i, in); len(b.queue) > 0; b.queue = b.queue[1:] {
+// step gives node i an input, and runs the cluster until no input is queued.
+func (b *cluster) step(i int, in consensus.Input) {
+	for b.enqueue(i, in); len(b.queue) > 0; b.queue = b.queue[1:] {
 		b.queue[0]()
 	}
 }
 
-func (b *bench) later(i int, in consensus.Input) {
+func (b *cluster) enqueue(i int, in consensus.Input) {
 	b.queue = append(b.queue, func() {
 		if !b.nodes[i].down {
 			for _, out := range b.nodes[i].Step(in) {
-				b.do(i, out)
+				b.handleOutput(i, out)
 			}
 		}
 	})
 }
 
-func (b *bench) do(i int, out consensus.Output) {
+func (b *cluster) handleOutput(i int, out consensus.Output) {
 	switch n := b.nodes[i]; out := out.(type) {
 	case consensus.Write:
 		n.disk = append(n.disk, out.Record)
-		b.later(i, consensus.SyncResult{Write: out.Number})
+		b.enqueue(i, consensus.SyncResult{Write: out.Number})
 	case consensus.Execute:
-		if !n.slow {
-			b.later(i, consensus.ExecuteResult{ID: out.Block.ID, Valid: !n.refuses})
+		if !n.stallsExecution {
+			b.enqueue(i, consensus.ExecuteResult{ID: out.Block.ID, Valid: !n.rejectsBlocks})
 		}
 	case consensus.Produce:
-		b.later(i, b.build(n, out))
+		b.enqueue(i, b.build(n, out))
 	case consensus.CertificateEvent:
-		must.Do(b.t, out.Certificate.Verify(b.p.Genesis().Lineage, out.Delegates, hollow{}))
+		must.Do(b.t, out.Certificate.Verify(b.p.Genesis().Lineage, out.Delegates, fakeSigner{}))
 		n.certified = max(n.certified, out.Certificate.Height)
 	case consensus.Send:
 		var l *message
@@ -130,33 +130,33 @@ func (b *bench) do(i int, out consensus.Output) {
 				continue
 			}
 			if to != i && (out.To == consensus.Everyone || int(out.To) == to+1) {
-				b.later(to, consensus.Delivery{From: consensus.Peer(i + 1), Message: out.Message})
+				b.enqueue(to, consensus.Delivery{From: consensus.Peer(i + 1), Message: out.Message})
 			}
 		}
 	}
 }
 
-func (b *bench) build(n *node, p consensus.Produce) consensus.BuildResult {
-	if !n.waits && p.Rests {
+func (b *cluster) build(n *node, p consensus.Produce) consensus.BuildResult {
+	if !n.hasWork && p.Rests {
 		return consensus.BuildResult{}
 	}
-	if n.waits {
+	if n.hasWork {
 		p.Header.Content = object.Sum(fmt.Append(nil, len(b.notes)))
 	}
 
 	body := n.Body(p.Header.Parent, nil, consensus.Change{After: electorate(b.elect...)})
-	n.waits, b.elect, p.Header.Operations = false, nil, consensus.HashBody(body)
+	n.hasWork, b.elect, p.Header.Operations = false, nil, consensus.HashBody(body)
 	return consensus.BuildResult{Raw: p.Header.Encode(), Body: body}
 }
 
-// push gives a node work of its own.
-func (b *bench) push(i int) {
-	b.nodes[i].waits = true
+// addWork gives node i work of its own.
+func (b *cluster) addWork(i int) {
+	b.nodes[i].hasWork = true
 	b.step(i, consensus.Work{NowMillis: b.now, Waits: true, Own: true})
 }
 
-// pass lets quarters of a slot pass.
-func (b *bench) pass(quarters int) {
+// advanceClock advances the time by the given number of quarter slots, and ticks every node after each.
+func (b *cluster) advanceClock(quarters int) {
 	for range quarters {
 		b.now += testSlot / 4
 		for i := range b.nodes {
@@ -165,8 +165,8 @@ func (b *bench) pass(quarters int) {
 	}
 }
 
-// want fails unless all nodes that run have a final height.
-func (b *bench) want(height uint64, when string) {
+// wantHeight fails the test unless every running node is at the given final height.
+func (b *cluster) wantHeight(height uint64, when string) {
 	b.t.Helper()
 	for i, n := range b.nodes {
 		if !n.down && n.Head.Height != height {
@@ -176,10 +176,10 @@ func (b *bench) want(height uint64, when string) {
 }
 
 func TestEveryDelegateGetsATurnAtOnce(t *testing.T) {
-	b := newBench(t)
+	b := newCluster(t)
 	for height, i := range []int{2, 0, 1, 1, 0} {
-		b.push(i)
-		b.want(uint64(height+1), "without any time passing")
+		b.addWork(i)
+		b.wantHeight(uint64(height+1), "without any time passing")
 		if by := b.nodes[5].History[height].Block.Producer; by != b.nodes[i].Self || b.nodes[5].certified != uint64(height+1) {
 			t.Errorf("block %d is by %s, and a node without a seat has certificate %d", height+1, by.Short(), b.nodes[5].certified)
 		}
@@ -187,82 +187,82 @@ func TestEveryDelegateGetsATurnAtOnce(t *testing.T) {
 }
 
 func TestRestIsSilent(t *testing.T) {
-	b := newBench(t)
-	b.push(0)
+	b := newCluster(t)
+	b.addWork(0)
 	notes, records := len(b.notes), len(b.nodes[0].disk)
 
-	b.pass(400)
+	b.advanceClock(400)
 	if v := b.nodes[0].View(); len(b.notes) != notes || len(b.nodes[0].disk) != records || !v.Rests || v.Quorum != 2 {
 		t.Errorf("%d notes and %d records at rest, and %+v", len(b.notes)-notes, len(b.nodes[0].disk)-records, v)
 	}
 }
 
 func TestTwoOfThreeGoOn(t *testing.T) {
-	b := newBench(t)
-	b.push(0)
+	b := newCluster(t)
+	b.addWork(0)
 	b.nodes[0].down = true
-	b.push(2)
-	b.pass(5)
-	b.want(2, "five quarters of a slot after the leader's death")
+	b.addWork(2)
+	b.advanceClock(5)
+	b.wantHeight(2, "five quarters of a slot after the leader's death")
 
 	b.nodes[1].down = true
-	b.push(2)
-	b.pass(40)
-	if b.want(2, "with one of three"); !b.nodes[2].View().Waits {
+	b.addWork(2)
+	b.advanceClock(40)
+	if b.wantHeight(2, "with one of three"); !b.nodes[2].View().Waits {
 		t.Error("the last delegate does not say that it waits for others")
 	}
 
 	b.start(0)
-	b.pass(24)
-	b.want(3, "with two again")
+	b.advanceClock(24)
+	b.wantHeight(3, "with two again")
 }
 
 // Two delegates campaign at the same moment, and their requests for pre-votes cross.
 func TestSimultaneousCampaignsElectALeader(t *testing.T) {
-	b := newBench(t)
-	b.push(0)
+	b := newCluster(t)
+	b.addWork(0)
 	b.nodes[0].down = true
-	b.push(2) // its timeout is a quarter of a slot longer
-	b.pass(1)
-	b.push(1)
-	b.pass(3)
-	b.want(1, "before the timeouts")
+	b.addWork(2) // its timeout is a quarter of a slot longer
+	b.advanceClock(1)
+	b.addWork(1)
+	b.advanceClock(3)
+	b.wantHeight(1, "before the timeouts")
 
 	b.now += testSlot / 4
 	sent := len(b.notes)
-	b.later(1, consensus.Tick{NowMillis: b.now})
+	b.enqueue(1, consensus.Tick{NowMillis: b.now})
 	b.step(2, consensus.Tick{NowMillis: b.now})
 	candidates := map[key.Public]bool{}
 	for _, note := range b.notes[sent:] {
-		if l := readMessage(b.nodes[1].Genesis, note); l != nil && l.kind == askPrevote {
+		if l := readMessage(b.nodes[1].Genesis, note); l != nil && l.kind == msgPreVote {
 			candidates[note.Signer] = true
 		}
 	}
 	if len(candidates) != 2 {
 		t.Fatalf("%d delegates have campaigned, want 2", len(candidates))
 	}
-	b.want(2, "without a second timeout")
+	b.wantHeight(2, "without a second timeout")
 
 	// The delegate that has withdrawn can win a later election.
 	b.nodes[1].down = true
 	b.start(0)
-	b.pass(12) // the restarted delegate catches up
-	b.loses = func(from, _ int, l *message) bool { return from == 0 && l.kind == askPrevote }
-	b.push(2)
-	b.pass(4)
-	b.want(3, "after the next election")
+	b.advanceClock(12) // the restarted delegate catches up
+	b.loses = func(from, _ int, l *message) bool { return from == 0 && l.kind == msgPreVote }
+	b.addWork(2)
+	b.advanceClock(4)
+	b.wantHeight(3, "after the next election")
 }
 
 // Two delegates that cannot reach each other get their pre-votes from the third, which dies before it votes.
 func TestSplitVoteCostsOneMoreTimeout(t *testing.T) {
-	b := newBench(t)
-	b.push(0)
+	b := newCluster(t)
+	b.addWork(0)
 	b.start(0) // the leader restarts as a follower
-	b.loses = func(from, to int, l *message) bool { return from != 0 && to != 0 || l.kind == askVote }
+	b.loses = func(from, to int, l *message) bool { return from != 0 && to != 0 || l.kind == msgVote }
 	term := b.nodes[0].group.term()
-	b.push(1)
-	b.push(2)
-	b.pass(5)
+	b.addWork(1)
+	b.addWork(2)
+	b.advanceClock(5)
 	for _, n := range b.nodes[1:3] {
 		if n.durable.term != term+1 || n.durable.vote != n.group.self || n.group.isLeader() {
 			t.Fatalf("no split vote in term %d: delegate %d has voted for %d in term %d", term+1, n.group.self, n.durable.vote, n.durable.term)
@@ -271,17 +271,17 @@ func TestSplitVoteCostsOneMoreTimeout(t *testing.T) {
 	b.nodes[0].down, b.loses = true, nil
 
 	// The next in line has stood a quarter of a slot ago, and stands again after a slot and a half.
-	b.pass(4)
-	b.want(1, "before the second timeout")
-	b.pass(1)
-	b.want(2, "after the second timeout")
+	b.advanceClock(4)
+	b.wantHeight(1, "before the second timeout")
+	b.advanceClock(1)
+	b.wantHeight(2, "after the second timeout")
 }
 
 func TestOnlyWhatIsExecutedIsAcknowledged(t *testing.T) {
-	b := newBench(t)
-	b.nodes[1].slow, b.nodes[2].refuses = true, true
-	b.push(0)
-	b.want(0, "before a follower has executed the block")
+	b := newCluster(t)
+	b.nodes[1].stallsExecution, b.nodes[2].rejectsBlocks = true, true
+	b.addWork(0)
+	b.wantHeight(0, "before a follower has executed the block")
 
 	for id := range b.nodes[1].Candidates {
 		b.step(1, consensus.ExecuteResult{ID: id, Valid: true})
@@ -292,44 +292,45 @@ func TestOnlyWhatIsExecutedIsAcknowledged(t *testing.T) {
 }
 
 func TestLeaderWithAnInvalidBlockIsReplaced(t *testing.T) {
-	b := newBench(t)
-	b.nodes[1].refuses, b.nodes[2].refuses = true, true
-	b.push(0)
-	b.nodes[1].refuses, b.nodes[2].refuses = false, false
+	b := newCluster(t)
+	b.nodes[1].rejectsBlocks, b.nodes[2].rejectsBlocks = true, true
+	b.addWork(0)
+	b.nodes[1].rejectsBlocks, b.nodes[2].rejectsBlocks = false, false
 
-	b.pass(8)
-	if b.want(1, "after an election"); !b.nodes[0].History[0].Block.Content.IsZero() {
+	b.advanceClock(8)
+	if b.wantHeight(1, "after an election"); !b.nodes[0].History[0].Block.Content.IsZero() {
 		t.Error("the invalid block is final")
 	}
 }
 
 func TestAllDelegatesChangeAtOnce(t *testing.T) {
-	b := newBench(t)
+	b := newCluster(t)
 	b.elect = []int{3, 4, 5}
-	b.push(0)
-	b.want(2, "after the election and the last block of the old set")
+	b.addWork(0)
+	b.wantHeight(2, "after the election and the last block of the old set")
 
 	for _, n := range b.nodes[:4] {
 		n.down = true
 	}
-	b.push(5)
-	b.want(3, "with two of the new set")
+	b.addWork(5)
+	b.wantHeight(3, "with two of the new set")
 
 	b.start(0)
-	b.push(0)
-	b.pass(12)
-	if b.want(3, "after work at a former delegate"); b.nodes[0].certified != 3 {
+	b.addWork(0)
+	b.advanceClock(12)
+	if b.wantHeight(3, "after work at a former delegate"); b.nodes[0].certified != 3 {
 		t.Errorf("a former delegate has certificate %d", b.nodes[0].certified)
 	}
 }
 
-// TestLogIsBounded also has a delegate come back that is behind the leader's log, and be needed.
+// TestLogIsBounded checks that the leader's log and records stay bounded. It also restarts a delegate that
+// has fallen behind the start of that log, and that the quorum needs.
 func TestLogIsBounded(t *testing.T) {
-	b := newBench(t)
+	b := newCluster(t)
 	const blocks = finalchain.MaxHistory + 8
 	for i := range blocks {
 		b.nodes[2].down = i > blocks-3*consensus.MaxRun
-		b.push(0)
+		b.addWork(0)
 	}
 
 	leader := b.nodes[0]
@@ -341,32 +342,32 @@ func TestLogIsBounded(t *testing.T) {
 
 	b.nodes[1].down, b.nodes[2].disk = true, b.nodes[2].Records()
 	b.start(2)
-	b.push(0)
-	b.pass(4)
-	b.want(blocks+1, "with the one that was away")
+	b.addWork(0)
+	b.advanceClock(4)
+	b.wantHeight(blocks+1, "with the one that was away")
 }
 
 func TestElectionsAloneDoNotGrowTheLog(t *testing.T) {
-	b := newBench(t)
-	for i := range 3 * maxBlank {
-		b.step(i%3, consensus.Work{NowMillis: b.now, Waits: true, Own: true}) // and then there is nothing to do
-		if n := len(b.nodes[0].durable.entries); n > maxBlank+1 {
+	b := newCluster(t)
+	for i := range 3 * maxBlankEntries {
+		b.step(i%3, consensus.Work{NowMillis: b.now, Waits: true, Own: true}) // wins a term, but has no block to make
+		if n := len(b.nodes[0].durable.entries); n > maxBlankEntries+1 {
 			t.Fatalf("a promise with %d entries", n)
 		}
 	}
-	b.want(3, "after many empty terms")
+	b.wantHeight(3, "after many empty terms")
 }
 
 func TestNodesWithoutASeatMisleadNobody(t *testing.T) {
-	b := newBench(t)
-	b.push(0)
+	b := newCluster(t)
+	b.addWork(0)
 	g, victim, outsider := b.nodes[0].Genesis, b.nodes[1], b.nodes[5].Signer
 	h := victim.Head.Template(b.nodes[0].Self, 1, logPosition{term: 9, index: victim.Head.index + 1}.appendTo(nil))
 	block, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(),
 		b.nodes[0].Signer.Sign(key.DomainBlock, g.Lineage, object.Sum(h.Encode())), nil)
 	must.Do(t, err)
 
-	l := message{kind: appending, to: 2, term: 9, at: victim.Head.logPosition, commit: 99, entries: []entry{{term: 9, block: block}}}
+	l := message{kind: msgAppend, to: 2, term: 9, at: victim.Head.logPosition, commit: 99, entries: []entry{{term: 9, block: block}}}
 	own := consensus.SignNote(outsider, g.Lineage, l.encode(g), block)
 	forged := own
 	forged.Signer = block.Producer
@@ -377,31 +378,31 @@ func TestNodesWithoutASeatMisleadNobody(t *testing.T) {
 	for _, n := range []consensus.Note{own, forged, {Data: run, Blocks: own.Blocks}} {
 		b.step(1, consensus.Delivery{From: 6, Message: n})
 	}
-	if b.want(1, "after notes of an outsider"); victim.group.term() >= 9 {
+	if b.wantHeight(1, "after notes of an outsider"); victim.group.term() >= 9 {
 		t.Error("an outsider has raised the term")
 	}
 }
 
-// FuzzMessage has a delegate sign anything. That may stop the chain, but no node may panic: the library does
-// on messages that no Raft sends.
+// FuzzMessage lets a delegate sign arbitrary messages. They may stop the chain, but no node may panic,
+// although the Raft library panics on messages that a correct peer never sends.
 func FuzzMessage(f *testing.F) {
-	seeds := newBench(f)
-	seeds.push(0)
-	seeds.push(1)
+	seeds := newCluster(f)
+	seeds.addWork(0)
+	seeds.addWork(1)
 	for _, n := range seeds.notes {
 		f.Add(n.Data, n.Signer[0])
 	}
 
 	f.Fuzz(func(t *testing.T, data []byte, by byte) {
-		b := newBench(t)
-		b.push(0)
+		b := newCluster(t)
+		b.addWork(0)
 		for _, blocks := range [][]*consensus.Block{nil, {seeds.nodes[0].History[1].Block}} {
-			n := consensus.SignNote(hollow{by}, b.p.Genesis().Lineage, slices.Clone(data), blocks...)
+			n := consensus.SignNote(fakeSigner{by}, b.p.Genesis().Lineage, slices.Clone(data), blocks...)
 			for i := range 3 {
 				b.step(i, consensus.Delivery{From: 6, Message: n})
 			}
 		}
-		b.push(1)
-		b.pass(8)
+		b.addWork(1)
+		b.advanceClock(8)
 	})
 }

@@ -7,20 +7,21 @@ import (
 	"aergo/consensus/finalchain"
 )
 
-// leaderView is a delegate's knowledge of the leadership in one era. Times are on the engine's clock.
+// leaderView is a delegate's knowledge of the leadership in one era, the period between two changes of
+// delegates. Times are on the engine's clock.
 type leaderView struct {
-	leader     uint64 // number of the last known leader, or of this delegate if it has led since
-	leaderTerm uint64
-	heardAt    uint64 // when that was
-	distrusted uint64 // term whose leader has sent a block that is invalid or of the future
+	leader         uint64 // number of the last known leader, which may be this delegate
+	leaderTerm     uint64
+	leaderSeenAt   uint64 // when that leader was last seen
+	distrustedTerm uint64 // term whose leader has sent an invalid block or one dated in the future
 
-	since     uint64 // when the timeout began
-	patient   bool   // there has been a leader or an election, so that one may be under way
-	roused    bool   // another delegate has found no leader, and may be unable to win
-	campaigns uint64 // of this delegate since it last knew a leader
-	withdrawn bool   // it has given up its last campaign in favour of another delegate
+	timeoutStart      uint64 // start of the current timeout
+	expectsLeader     bool   // a leader or an election has been seen, so the full timeout applies
+	electionRequested bool   // another delegate has found no leader, and may be unable to win the election
+	campaigns         uint64 // elections that this delegate has started since it last knew a leader
+	withdrawn         bool   // it has given up its last campaign in favour of another delegate
 
-	appends []*message // that wait for their blocks to be executed, oldest first
+	appends []*message // appends that wait for their blocks to be executed, oldest first
 	request leaderRequest
 	leading leaderState
 }
@@ -31,24 +32,24 @@ type leaderRequest struct {
 	wantsLead bool
 }
 
-// maxAppends bounds the messages that wait. A leader repeats what is dropped.
+// maxAppends bounds the number of queued appends. The leader sends a dropped append again.
 const maxAppends = consensus.MaxRun
 
-func (e *engine) restartTimeout() { e.since = e.Clock }
+func (e *engine) restartTimeout() { e.timeoutStart = e.Clock }
 
 // extendForElection allows time for an election in which this delegate is a candidate or has voted.
-func (e *engine) extendForElection() { e.since, e.patient = e.Clock, true }
+func (e *engine) extendForElection() { e.timeoutStart, e.expectsLeader = e.Clock, true }
 
-// recordLeader notes that a delegate leads a term.
+// recordLeader records that the delegate with the given number leads a term, and restarts the timeout.
 func (e *engine) recordLeader(number, term uint64) {
-	e.leader, e.leaderTerm, e.heardAt = number, term, e.Clock
-	e.since, e.patient, e.roused, e.campaigns = e.Clock, true, false, 0
+	e.leader, e.leaderTerm, e.leaderSeenAt = number, term, e.Clock
+	e.timeoutStart, e.expectsLeader, e.electionRequested, e.campaigns = e.Clock, true, false, 0
 }
 
 // hasLeader reports whether this follower knows and trusts the leader of its term.
 func (e *engine) hasLeader() bool {
 	term := e.group.term()
-	return e.leaderTerm == term && e.leader != e.group.self && e.distrusted != term
+	return e.leaderTerm == term && e.leader != e.group.self && e.distrustedTerm != term
 }
 
 // receiveMessage verifies a message to this node's delegate, and handles it.
@@ -68,52 +69,53 @@ func (e *engine) receiveMessage(from consensus.Peer, n consensus.Note) {
 	e.routes[n.Signer] = from
 
 	switch l.kind {
-	case appending, heartbeat:
+	case msgAppend, msgHeartbeat:
 		e.receiveFromLeader(from, l)
-	case appended, answerBeat, askForBeat, askForTheLead:
+	case msgAppendResp, msgHeartbeatResp, msgRequestHeartbeat, msgRequestLead:
 		e.receiveFromFollower(l)
-	case askPrevote:
+	case msgPreVote:
 		e.receivePrevote(l)
-	case answerPrevote:
-		if l.refuses || !e.withdrawn {
+	case msgPreVoteResp:
+		if l.reject || !e.withdrawn {
 			g.step(l)
 		}
-	case askVote, answerVote, takeOver:
+	case msgVote, msgVoteResp, msgTimeoutNow:
 		g.step(l)
-	default: // the library's other kinds are not for the wire
+	default: // the library's other message kinds are local, and are ignored
 	}
 }
 
-// receivePrevote lets a delegate stand only if the leader seems to be gone, so that one who was away disturbs
-// nobody.
+// receivePrevote passes a pre-vote request to the library only if the leader seems to be gone, so that a
+// delegate that returns from an outage does not disrupt the group.
 func (e *engine) receivePrevote(l *message) {
 	switch {
 	case e.group.isLeader():
 		e.group.heartbeat()
-	case !e.hasLeader() || e.Clock-e.heardAt >= e.quarterSlots(2):
-		e.roused = true
+	case !e.hasLeader() || e.Clock-e.leaderSeenAt >= e.quarterSlots(2):
+		e.electionRequested = true
 		e.group.step(l)
 	}
 }
 
 func (e *engine) receiveFromLeader(from consensus.Peer, l *message) {
 	if l.term < e.group.term() {
-		e.group.step(l) // the answer deposes it
+		e.group.step(l) // the library's answer deposes the stale leader
 		return
 	}
-	if l.term > e.distrusted && l.term >= e.leaderTerm {
+	if l.term > e.distrustedTerm && l.term >= e.leaderTerm {
 		e.recordLeader(l.from, l.term)
 	}
 
-	if l.kind == appending {
+	if l.kind == msgAppend {
 		e.queueAppend(from, l)
 		return
 	}
-	if l.term == e.distrusted {
-		return // the library would give up the campaign against it
+	if l.term == e.distrustedTerm {
+		return // a heartbeat would make the library abandon the campaign against this leader
 	}
 	if l.commit > e.group.lastIndex() {
-		// This node has lost entries that it has acknowledged. Only a new leader sends them again.
+		// This node has lost entries that it has acknowledged. Only a new leader would send them again, so
+		// start a new term.
 		p := e.group.durableState(&e.Head)
 		p.term, p.vote = l.term+1, 0
 		e.persist(p)
@@ -122,7 +124,8 @@ func (e *engine) receiveFromLeader(from consensus.Peer, l *message) {
 	e.group.step(l)
 }
 
-// queueAppend has an append wait for its turn. Its blocks that the leader has committed are final at once.
+// queueAppend queues an append until its blocks have been executed. Blocks in it that the leader has already
+// committed are marked final immediately.
 func (e *engine) queueAppend(from consensus.Peer, l *message) {
 	blocks := l.blocks()
 	if slices.ContainsFunc(blocks, func(b *consensus.Block) bool { return !e.IsSealed(b) }) {
@@ -155,7 +158,7 @@ func (e *engine) applyNextAppend() bool {
 	case finalchain.Valid:
 		e.group.step(l)
 	case finalchain.Invalid:
-		e.distrusted = max(e.distrusted, l.term)
+		e.distrustedTerm = max(e.distrustedTerm, l.term)
 	}
 	e.appends = e.appends[1:]
 	return true
@@ -164,7 +167,7 @@ func (e *engine) applyNextAppend() bool {
 // validateEntries returns the verdict on the entries of an append.
 func (e *engine) validateEntries(l *message) finalchain.Verdict {
 	if l.term < e.group.term() {
-		return finalchain.Valid // the library only answers
+		return finalchain.Valid // the library rejects the stale append, and only sends an answer
 	}
 
 	for i, x := range l.entries {
@@ -172,19 +175,19 @@ func (e *engine) validateEntries(l *message) finalchain.Verdict {
 		switch {
 		case index <= e.Head.index:
 			if term := e.group.termAt(index); term != 0 && term != x.term {
-				return finalchain.Invalid // its leader has been deposed, and does not know yet
+				return finalchain.Invalid // the sender has been deposed, and does not know it yet
 			}
 		case b == nil:
 		case b.Height > e.Height():
-			return finalchain.Executing // of the blocks before it
+			return finalchain.Executing // wait until the earlier blocks have been executed
 		case index > l.commit && b.TimeMillis > e.NowMillis+e.quarterSlots(2):
-			e.distrusted = max(e.distrusted, l.term) // until the block's time has come
+			e.distrustedTerm = max(e.distrustedTerm, l.term) // distrust the leader until the block's time has come
 			return finalchain.Executing
 		default:
 			if v := e.Examine(b); v != finalchain.Valid {
 				return v
 			}
-			e.distrusted = 0
+			e.distrustedTerm = 0
 		}
 	}
 	return finalchain.Valid
@@ -197,12 +200,12 @@ func (e *engine) stepFollower() bool {
 		return false
 	}
 
-	quiet := e.Clock - e.since
+	quiet := e.Clock - e.timeoutStart
 	if quiet >= e.timeout() {
 		e.campaigns++
 		e.withdrawn = false
 		e.extendForElection()
-		clear(e.routes) // one of them may be the reason
+		clear(e.routes) // a stale route may be why the leader is silent
 		e.group.campaign()
 		return true
 	}
@@ -211,15 +214,15 @@ func (e *engine) stepFollower() bool {
 	}
 
 	isLate := quiet >= e.quarterSlots(2)
-	now := leaderRequest{term: e.leaderTerm, at: e.Clock, wantsLead: e.wantsLeadership(isLate)}
-	isRepeated := now.term == e.request.term && (e.request.wantsLead || !now.wantsLead)
-	if !isLate && !now.wantsLead || isRepeated && e.Clock-e.request.at < e.quarterSlots(1) {
+	request := leaderRequest{term: e.leaderTerm, at: e.Clock, wantsLead: e.wantsLeadership(isLate)}
+	isRepeated := request.term == e.request.term && (e.request.wantsLead || !request.wantsLead)
+	if !isLate && !request.wantsLead || isRepeated && e.Clock-e.request.at < e.quarterSlots(1) {
 		return false
 	}
 
-	l := message{kind: askForBeat, to: e.leader, term: now.term}
-	if e.request = now; now.wantsLead {
-		l.kind = askForTheLead
+	l := message{kind: msgRequestHeartbeat, to: e.leader, term: request.term}
+	if e.request = request; request.wantsLead {
+		l.kind = msgRequestLead
 	}
 	e.queueMessage(l)
 	return true
@@ -228,15 +231,16 @@ func (e *engine) stepFollower() bool {
 // maxBackoff bounds the half slots by which failed campaigns prolong the timeout.
 const maxBackoff = 6
 
-// timeout returns how long a follower with work waits for a leader. It grows with the distance from the last
-// leader, where Raft has chance keep candidates apart.
+// timeout returns how long a follower with work waits for a leader. The wait grows with the number of places
+// by which the follower comes after the last leader in the order of delegates. This staggers the candidates
+// deterministically, where standard Raft uses random timeouts.
 func (e *engine) timeout() uint64 {
-	place := e.Head.distance(e.leader, e.group.self)
+	distance := e.Head.distance(e.leader, e.group.self)
 	switch {
-	case e.patient:
-		return e.quarterSlots(4 + place + 2*min(e.campaigns, maxBackoff))
+	case e.expectsLeader:
+		return e.quarterSlots(4 + distance + 2*min(e.campaigns, maxBackoff))
 	case e.work.Own:
 		return 0
 	}
-	return e.quarterSlots(place)
+	return e.quarterSlots(distance)
 }

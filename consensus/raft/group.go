@@ -12,38 +12,41 @@ import (
 )
 
 const (
-	// never is the library's election timeout in ticks. It adds a random part, so it must not run out: only
+	// neverTicks is the Raft library's election timeout in ticks. It is so large that it never expires,
+	// because the library adds a random amount to it, which would make the engine nondeterministic. Only
 	// leaders get ticks, one for each heartbeat.
-	never = 1 << 29
-	// keptEntries is the number of entries up to the head that the log keeps for followers that are a little
-	// behind. All blocks of a log fit into one note.
+	neverTicks = 1 << 29
+	// keptEntries is the number of entries up to the head that the log retains for followers that are
+	// slightly behind. It is small enough that all blocks of a log fit into one note.
 	keptEntries = consensus.MaxRun / 2
 )
 
-// group is one delegate's part in the Raft of an era. Only this type calls the library.
+// group is one delegate's Raft instance for an era, the period between two changes of delegates. Only this
+// type calls the Raft library.
 //
-// The members of a group never change, and the library's snapshots are never sent: the chain does both jobs.
-// The library returns errors only for indexes outside the log and for messages that it ignores, so none is
-// passed on.
+// The members of a group never change, and the library's snapshots are never sent: the chain handles both
+// membership and catching up. The library returns errors only for indexes outside the log and for messages
+// that it ignores, so its errors are discarded.
 type group struct {
-	self  uint64 // number of the delegate
-	node  *etcd.RawNode
-	log   *storage
-	taken *etcd.Ready // what next has returned last, until it is called again
+	self         uint64 // number of the delegate
+	node         *etcd.RawNode
+	log          *storage
+	pendingReady *etcd.Ready // last output of nextReady, until the next call confirms it
 }
 
-// storage is the log, as far as next has returned it.
+// storage holds the log entries that nextReady has taken from the library.
 type storage struct {
 	*etcd.MemoryStorage
-	final logPosition // of the head
+	final logPosition // position of the head
 }
 
-// Snapshot names the head, from where the library goes on with a follower that is behind the log.
+// Snapshot returns an empty snapshot at the head. For a follower that is behind the log, the library resumes
+// replication from there.
 func (s *storage) Snapshot() (*raftpb.Snapshot, error) {
 	return &raftpb.Snapshot{Metadata: &raftpb.SnapshotMetadata{Term: new(s.final.term), Index: new(s.final.index)}}, nil
 }
 
-// newGroup returns a follower among so many delegates. The base of the durable state is final.
+// newGroup returns a follower in a group with the given number of delegates. The entry p.base must be final.
 func newGroup(self uint64, delegates int, p durableState) *group {
 	s := &storage{MemoryStorage: etcd.NewMemoryStorage(), final: p.base}
 	first, _ := s.Snapshot()
@@ -56,7 +59,7 @@ func newGroup(self uint64, delegates int, p durableState) *group {
 	_ = s.SetHardState(&raftpb.HardState{Term: new(p.term), Vote: new(p.vote), Commit: new(p.base.index)})
 
 	node, _ := etcd.NewRawNode(&etcd.Config{
-		ID: self, Storage: s, Applied: p.base.index, ElectionTick: never, HeartbeatTick: 1, PreVote: true,
+		ID: self, Storage: s, Applied: p.base.index, ElectionTick: neverTicks, HeartbeatTick: 1, PreVote: true,
 		MaxSizePerMsg: math.MaxUint64, MaxInflightMsgs: keptEntries, DisableProposalForwarding: true,
 		Logger: &etcd.DefaultLogger{Logger: log.New(io.Discard, "", 0)},
 	})
@@ -65,7 +68,7 @@ func newGroup(self uint64, delegates int, p durableState) *group {
 
 // readyBatch is the output of a group: state to sync, messages to send, and committed blocks.
 type readyBatch struct {
-	mustSync  bool // term, vote or log have changed, which has to be synced before the messages go out
+	mustSync  bool // the term, vote or log has changed, and must be synced before the messages are sent
 	messages  []message
 	committed []*consensus.Block
 }
@@ -73,16 +76,16 @@ type readyBatch struct {
 // nextReady returns the group's next output, if there is any. Calling it confirms that the previous output
 // has been synced.
 func (g *group) nextReady() (readyBatch, bool) {
-	if g.taken != nil {
-		g.node.Advance(*g.taken)
-		g.taken = nil
+	if g.pendingReady != nil {
+		g.node.Advance(*g.pendingReady)
+		g.pendingReady = nil
 	}
 	if !g.node.HasReady() {
 		return readyBatch{}, false
 	}
 
 	ready := g.node.Ready()
-	g.taken = &ready
+	g.pendingReady = &ready
 	_ = g.log.Append(ready.Entries)
 
 	n := readyBatch{mustSync: ready.MustSync, committed: blocksOf(fromLibrary(ready.CommittedEntries))}
@@ -93,7 +96,7 @@ func (g *group) nextReady() (readyBatch, bool) {
 		}
 		n.messages = append(n.messages, message{
 			kind: m.GetType(), to: m.GetTo(), term: m.GetTerm(), at: logPosition{term: m.GetLogTerm(), index: m.GetIndex()},
-			commit: m.GetCommit(), refuses: m.GetReject(), hint: m.GetRejectHint(), entries: fromLibrary(m.GetEntries()),
+			commit: m.GetCommit(), reject: m.GetReject(), hint: m.GetRejectHint(), entries: fromLibrary(m.GetEntries()),
 		})
 	}
 	return n, true
@@ -101,13 +104,13 @@ func (g *group) nextReady() (readyBatch, bool) {
 
 // isSyncing reports whether the last output is still being synced. The log may lack the latest entries until
 // then.
-func (g *group) isSyncing() bool { return g.taken != nil }
+func (g *group) isSyncing() bool { return g.pendingReady != nil }
 
-// step gives the library a message.
+// step passes a message to the library.
 func (g *group) step(l *message) {
 	_ = g.node.Step(&raftpb.Message{
 		Type: l.kind.Enum(), From: new(l.from), To: new(l.to), Term: new(l.term), LogTerm: new(l.at.term), Index: new(l.at.index),
-		Commit: new(l.commit), Reject: new(l.refuses), RejectHint: new(l.hint), Entries: toLibrary(l.at, l.entries),
+		Commit: new(l.commit), Reject: new(l.reject), RejectHint: new(l.hint), Entries: toLibrary(l.at, l.entries),
 	})
 }
 
@@ -115,10 +118,10 @@ func (g *group) term() uint64 { return g.node.BasicStatus().GetTerm() }
 
 func (g *group) isLeader() bool { return g.node.BasicStatus().RaftState == etcd.StateLeader }
 
-// isTransferring reports whether this leader is passing the lead on.
+// isTransferring reports whether this leader is transferring its leadership.
 func (g *group) isTransferring() bool { return g.node.BasicStatus().LeadTransferee != etcd.None }
 
-// transferTo begins to pass the lead on. With the leader's own number it gives that up.
+// transferTo starts to transfer leadership to a delegate. The leader's own number aborts a transfer.
 func (g *group) transferTo(number uint64) { g.node.TransferLeader(number) }
 
 func (g *group) campaign() { _ = g.node.Campaign() }
@@ -157,8 +160,8 @@ func (g *group) durableState(head *state) durableState {
 	return durableState{era: head.era, term: s.GetTerm(), vote: s.GetVote(), base: head.logPosition, entries: g.pendingEntries()}
 }
 
-// advanceHead moves the head to an entry and drops old ones. It returns false if the log does not have that
-// entry.
+// advanceHead moves the head to the entry final, and compacts older entries. It returns false if the log does
+// not contain that entry.
 func (g *group) advanceHead(final logPosition) bool {
 	if g.termAt(final.index) != final.term {
 		return false
@@ -171,7 +174,7 @@ func (g *group) advanceHead(final logPosition) bool {
 	return true
 }
 
-// toLibrary converts the entries that follow a position.
+// toLibrary converts entries, which follow the position after, to the library's type.
 func toLibrary(after logPosition, entries []entry) []*raftpb.Entry {
 	var all []*raftpb.Entry
 	for i, x := range entries {
@@ -189,7 +192,7 @@ func fromLibrary(entries []*raftpb.Entry) []entry {
 	for _, x := range entries {
 		converted := entry{term: x.GetTerm()}
 		if len(x.GetData()) > 0 {
-			converted.block, _ = consensus.DecodeBlock(consensus.DecodeHeader, x.GetData()) // it was encoded here
+			converted.block, _ = consensus.DecodeBlock(consensus.DecodeHeader, x.GetData()) // cannot fail: this node encoded the block
 		}
 		all = append(all, converted)
 	}

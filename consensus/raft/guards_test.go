@@ -12,11 +12,12 @@ import (
 	"aergo/repo/object"
 )
 
-// blockAt returns a sealed block of the first delegate on a head, made for a position in the log.
+// blockAt returns a child of head that the first delegate has sealed, made for the given position in the log.
 func blockAt(t *testing.T, head state, at logPosition) *consensus.Block {
 	t.Helper()
 	h := head.Template(key.Public{1}, 1, at.appendTo(nil))
-	b, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(), hollow{1}.Sign(key.DomainBlock, h.Lineage, object.Sum(h.Encode())), nil)
+	b, err := consensus.NewBlock(consensus.DecodeHeader, h.Encode(),
+		fakeSigner{1}.Sign(key.DomainBlock, h.Lineage, object.Sum(h.Encode())), nil)
 	must.Do(t, err)
 	return b
 }
@@ -28,7 +29,7 @@ func withBadSeal(b *consensus.Block) *consensus.Block {
 }
 
 func TestABlockFollowsItsParentInTheLog(t *testing.T) {
-	head := newBench(t).nodes[0].Head
+	head := newCluster(t).nodes[0].Head
 	head.logPosition = logPosition{term: 3, index: 5}
 	_, err := head.Apply(blockAt(t, head, logPosition{3, 6}))
 	must.Do(t, err)
@@ -42,7 +43,7 @@ func TestABlockFollowsItsParentInTheLog(t *testing.T) {
 }
 
 func TestAStateLiesInItsLog(t *testing.T) {
-	b := newBench(t)
+	b := newCluster(t)
 	s := b.nodes[0].Head
 	for at, want := range map[logPosition]error{
 		{1, 1}: nil, {0, 1}: object.ErrMalformed, {1, 0}: object.ErrMalformed,
@@ -56,7 +57,7 @@ func TestAStateLiesInItsLog(t *testing.T) {
 }
 
 func TestMalformedMessages(t *testing.T) {
-	n := newBench(t).nodes[0]
+	n := newCluster(t).nodes[0]
 	block, other := blockAt(t, n.Head, logPosition{2, 2}), blockAt(t, n.Head, logPosition{2, 3})
 	twin := blockAt(t, n.Head, logPosition{2, 2})
 	twin.Content[0]++
@@ -71,8 +72,8 @@ func TestMalformedMessages(t *testing.T) {
 		"valid":                     func(*parts) {},
 		"another chain":             func(p *parts) { p.genesis.ID[0]++ },
 		"term 0":                    func(p *parts) { p.term, p.entries, p.attached = 0, nil, nil },
-		"unknown kind":              func(p *parts) { p.kind, p.entries, p.attached = askForTheLead+1, nil, nil },
-		"entries in a heartbeat":    func(p *parts) { p.kind = heartbeat },
+		"unknown kind":              func(p *parts) { p.kind, p.entries, p.attached = msgRequestLead+1, nil, nil },
+		"entries in a heartbeat":    func(p *parts) { p.kind = msgHeartbeat },
 		"entry of a later term":     func(p *parts) { p.term = 1 },
 		"entry of an earlier term":  func(p *parts) { p.entries = append(p.entries, entry{term: 1}) },
 		"missing block":             func(p *parts) { p.attached = nil },
@@ -80,7 +81,7 @@ func TestMalformedMessages(t *testing.T) {
 		"block of another position": func(p *parts) { p.entries[0].block, p.attached[0] = other, other },
 		"block without an entry":    func(p *parts) { p.attached = append(p.attached, other) },
 	} {
-		valid := message{kind: appending, to: 2, term: 2, at: origin(), entries: []entry{{2, block}}}
+		valid := message{kind: msgAppend, to: 2, term: 2, at: origin(), entries: []entry{{2, block}}}
 		p := parts{valid, *n.Genesis, []*consensus.Block{block}}
 		change(&p)
 		l := readMessage(n.Genesis, consensus.Note{Data: p.encode(&p.genesis), Blocks: p.attached})
@@ -91,24 +92,24 @@ func TestMalformedMessages(t *testing.T) {
 }
 
 func TestOnlyADelegatesMessageToThisNodeCounts(t *testing.T) {
-	p := newBench(t).p
+	p := newCluster(t).p
 	g := p.Genesis()
-	beat := func(by hollow, to, era uint64) consensus.Note {
-		return consensus.SignNote(by, g.Lineage, (&message{kind: heartbeat, era: era, to: to, term: 5}).encode(&g))
+	beat := func(by fakeSigner, to, era uint64) consensus.Note {
+		return consensus.SignNote(by, g.Lineage, (&message{kind: msgHeartbeat, era: era, to: to, term: 5}).encode(&g))
 	}
-	badSignature := beat(hollow{1}, 2, 0)
+	badSignature := beat(fakeSigner{1}, 2, 0)
 	badSignature.Signature[0] ^= 1
 
 	for name, note := range map[string]consensus.Note{
-		"valid":               beat(hollow{1}, 2, 0),
-		"malformed":           consensus.SignNote(hollow{1}, g.Lineage, []byte{0}),
-		"another era":         beat(hollow{1}, 2, 1),
-		"to another delegate": beat(hollow{1}, 3, 0),
-		"from a stranger":     beat(hollow{9}, 2, 0),
-		"from itself":         beat(hollow{2}, 2, 0),
+		"valid":               beat(fakeSigner{1}, 2, 0),
+		"malformed":           consensus.SignNote(fakeSigner{1}, g.Lineage, []byte{0}),
+		"another era":         beat(fakeSigner{1}, 2, 1),
+		"to another delegate": beat(fakeSigner{1}, 3, 0),
+		"from a stranger":     beat(fakeSigner{9}, 2, 0),
+		"from itself":         beat(fakeSigner{2}, 2, 0),
 		"bad signature":       badSignature,
 	} {
-		e, err := p.NewEngine(hollow{2}, nil)
+		e, err := p.NewEngine(fakeSigner{2}, nil)
 		must.Do(t, err)
 		e.Step(consensus.Delivery{From: 1, Message: note})
 		if follows := e.(*engine).group.term() == 5; follows != (name == "valid") {
@@ -118,13 +119,13 @@ func TestOnlyADelegatesMessageToThisNodeCounts(t *testing.T) {
 }
 
 func TestAnAppendNeedsSealedBlocks(t *testing.T) {
-	b := newBench(t)
+	b := newCluster(t)
 	valid := blockAt(t, b.nodes[0].Head, logPosition{2, 2})
 	for _, block := range []*consensus.Block{valid, withBadSeal(valid)} {
 		b.start(1)
 		e := b.nodes[1]
-		l := message{kind: appending, to: 2, term: 2, at: origin(), commit: 2, entries: []entry{{2, block}}}
-		e.Step(consensus.Delivery{From: 1, Message: consensus.SignNote(hollow{1}, e.Genesis.Lineage, l.encode(e.Genesis), block)})
+		l := message{kind: msgAppend, to: 2, term: 2, at: origin(), commit: 2, entries: []entry{{2, block}}}
+		e.Step(consensus.Delivery{From: 1, Message: consensus.SignNote(fakeSigner{1}, e.Genesis.Lineage, l.encode(e.Genesis), block)})
 		if decided := len(e.Decided) > 0; decided != (block == valid) {
 			t.Errorf("sealed is %v, but decided is %v", block == valid, decided)
 		}
@@ -132,10 +133,10 @@ func TestAnAppendNeedsSealedBlocks(t *testing.T) {
 }
 
 func TestFinalBlocksNeedADelegatesAttestation(t *testing.T) {
-	b := newBench(t)
+	b := newCluster(t)
 	head := b.nodes[0].Head
 	valid, misplaced := blockAt(t, head, logPosition{2, 2}), blockAt(t, head, origin())
-	signed := func(by hollow, block *consensus.Block) []consensus.DelegateSignature {
+	signed := func(by fakeSigner, block *consensus.Block) []consensus.DelegateSignature {
 		return []consensus.DelegateSignature{{Key: by.Public(), Signature: consensus.Attest(by, block).Signature}}
 	}
 
@@ -143,13 +144,13 @@ func TestFinalBlocksNeedADelegatesAttestation(t *testing.T) {
 		block  *consensus.Block
 		signed []consensus.DelegateSignature
 	}{
-		"valid":          {valid, signed(hollow{1}, valid)},
-		"nil block":      {nil, signed(hollow{1}, valid)},
-		"invalid header": {misplaced, signed(hollow{1}, misplaced)},
-		"bad seal":       {withBadSeal(valid), signed(hollow{1}, valid)},
+		"valid":          {valid, signed(fakeSigner{1}, valid)},
+		"nil block":      {nil, signed(fakeSigner{1}, valid)},
+		"invalid header": {misplaced, signed(fakeSigner{1}, misplaced)},
+		"bad seal":       {withBadSeal(valid), signed(fakeSigner{1}, valid)},
 		"no attestation": {valid, nil},
-		"a stranger's":   {valid, signed(hollow{9}, valid)},
-		"bad signature":  {valid, signed(hollow{1}, misplaced)},
+		"a stranger's":   {valid, signed(fakeSigner{9}, valid)},
+		"bad signature":  {valid, signed(fakeSigner{1}, misplaced)},
 	} {
 		e := newEngine(b.p, nil)
 		note := consensus.Note{Data: consensus.AppendSigned(object.AppendArray(nil, 1), c.signed), Blocks: []*consensus.Block{c.block}}
@@ -161,27 +162,27 @@ func TestFinalBlocksNeedADelegatesAttestation(t *testing.T) {
 }
 
 func TestInvalidEarlyAttestationsAreNotStored(t *testing.T) {
-	p := newBench(t).p
-	attest := func(by hollow, height uint64) consensus.Attestation {
+	p := newCluster(t).p
+	attest := func(by fakeSigner, height uint64) consensus.Attestation {
 		return consensus.Attest(by, &consensus.Block{Header: consensus.Header{Height: height}})
 	}
-	badSignature := attest(hollow{1}, 1)
+	badSignature := attest(fakeSigner{1}, 1)
 	badSignature.Signature[0] ^= 1
 
 	for name, c := range map[string]struct {
 		attestation consensus.Attestation
 		want        int
 	}{
-		"valid":         {attest(hollow{1}, finalchain.MaxAhead), 1},
-		"too far ahead": {attest(hollow{1}, finalchain.MaxAhead+1), 0},
-		"a stranger's":  {attest(hollow{9}, 1), 0},
+		"valid":         {attest(fakeSigner{1}, finalchain.MaxAhead), 1},
+		"too far ahead": {attest(fakeSigner{1}, finalchain.MaxAhead+1), 0},
+		"a stranger's":  {attest(fakeSigner{9}, 1), 0},
 		"bad signature": {badSignature, 0},
 	} {
 		e := newEngine(p, nil)
 		for range 2 { // a repeated attestation is stored once
 			e.Step(consensus.Delivery{From: 1, Message: c.attestation})
 		}
-		if got := len(e.early[c.attestation.Height]); got != c.want {
+		if got := len(e.earlyAttestations[c.attestation.Height]); got != c.want {
 			t.Errorf("%s: %d stored, want %d", name, got, c.want)
 		}
 	}

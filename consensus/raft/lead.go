@@ -9,17 +9,17 @@ import (
 	"aergo/repo/key"
 )
 
-// leaderState is the state of a leader in one term. Times are those of the engine's clock.
+// leaderState is the state of a leader in one term. Times are on the engine's clock.
 type leaderState struct {
-	term     uint64
-	answered map[uint64]bool // followers that have answered since the timeout began
-	wishes   []uint64        // followers that have asked for the lead
-	beatAt   uint64          // last heartbeat
-	yieldAt  uint64          // when it last began to pass the lead on
+	term         uint64
+	answered     map[uint64]bool // followers that have answered since the timeout began
+	leadRequests []uint64        // followers that have asked to lead
+	beatAt       uint64          // time of the last heartbeat
+	yieldAt      uint64          // start of the last leadership transfer
 
-	asked   bool   // a Produce is not answered yet
-	served  bool   // there has been one
-	retryAt uint64 // a block that is needed is not asked for again before
+	blockRequested bool   // a Produce has not been answered yet
+	hadTurn        bool   // a Produce has been emitted since the election or the last transfer
+	retryAt        uint64 // earliest time to request a needed block again
 }
 
 // becomeLeader initializes the state of a leader that has just been elected.
@@ -32,23 +32,23 @@ func (e *engine) becomeLeader() {
 
 func (e *engine) receiveFromFollower(l *message) {
 	g, t := e.group, &e.leading
-	isOurs := g.isLeader() && l.term == g.term()
-	if isOurs {
+	leadsTerm := g.isLeader() && l.term == g.term()
+	if leadsTerm {
 		e.becomeLeader()
 		t.answered[l.from] = true
 	}
 
 	switch {
-	case l.kind == askForBeat || l.kind == askForTheLead:
-		if !isOurs {
+	case l.kind == msgRequestHeartbeat || l.kind == msgRequestLead:
+		if !leadsTerm {
 			return
 		}
-		if l.kind == askForTheLead && !slices.Contains(t.wishes, l.from) {
-			t.wishes = append(t.wishes, l.from)
+		if l.kind == msgRequestLead && !slices.Contains(t.leadRequests, l.from) {
+			t.leadRequests = append(t.leadRequests, l.from)
 		}
 		g.heartbeat()
-	case isOurs && !l.refuses && l.at.index > g.lastIndex():
-		// The follower has a final block that this leader lacks, so there is a later one.
+	case leadsTerm && !l.reject && l.at.index > g.lastIndex():
+		// The follower has a final block that this leader lacks, so a later leader exists. Ignore the answer.
 	default:
 		g.step(l)
 	}
@@ -58,14 +58,15 @@ func (e *engine) receiveFromFollower(l *message) {
 func (e *engine) stepLeader() bool {
 	e.becomeLeader()
 	g, t := e.group, &e.leading
-	if !t.asked && len(t.answered)+1 >= e.Head.Quorum() {
+	if !t.blockRequested && len(t.answered)+1 >= e.Head.Quorum() {
 		e.restartTimeout()
 		clear(t.answered)
 	}
 
 	switch {
-	case e.Clock-e.since > e.quarterSlots(8):
-		// Without a majority, or without its block, its heartbeats would only keep a better leader away.
+	case e.Clock-e.timeoutStart > e.quarterSlots(8):
+		// A leader that cannot reach a majority or build its block steps down: its heartbeats would only
+		// prevent the election of a better leader.
 		e.restartTimeout()
 		e.rebuildGroup()
 		return true
@@ -76,12 +77,12 @@ func (e *engine) stepLeader() bool {
 	case g.isTransferring() && e.Clock-t.yieldAt >= e.quarterSlots(4):
 		g.transferTo(g.self)
 		return true
-	case g.isTransferring() || t.asked || len(blocksOf(g.pendingEntries())) > 0:
+	case g.isTransferring() || t.blockRequested || len(blocksOf(g.pendingEntries())) > 0:
 		return false
 	}
 
 	hasWork := e.work.Waits || e.needsBlock() && e.Clock >= t.retryAt
-	if len(t.wishes) > 0 && (t.served || !hasWork) {
+	if len(t.leadRequests) > 0 && (t.hadTurn || !hasWork) {
 		e.transferLeadership()
 		return true
 	}
@@ -91,18 +92,20 @@ func (e *engine) stepLeader() bool {
 	return false
 }
 
-// transferLeadership passes the lead to the next delegate that has asked for it, so that all get their turn.
+// transferLeadership hands leadership to the next delegate that has asked for it, so that all delegates get a
+// turn.
 func (e *engine) transferLeadership() {
 	g, t := e.group, &e.leading
-	slices.SortFunc(t.wishes, func(a, b uint64) int { return cmp.Compare(e.Head.distance(g.self, a), e.Head.distance(g.self, b)) })
+	slices.SortFunc(t.leadRequests, func(a, b uint64) int { return cmp.Compare(e.Head.distance(g.self, a), e.Head.distance(g.self, b)) })
 
-	g.transferTo(t.wishes[0])
-	t.wishes, t.yieldAt, t.served = t.wishes[1:], e.Clock, false
+	g.transferTo(t.leadRequests[0])
+	t.leadRequests, t.yieldAt, t.hadTurn = t.leadRequests[1:], e.Clock, false
 }
 
-// produce asks the driver for a block. The log has none above the head, so the head is the last final block.
+// produce asks the driver for a block. The log must have no block above the head, so that the head is the
+// last final block.
 func (e *engine) produce() {
-	e.leading.asked, e.leading.served = true, true
+	e.leading.blockRequested, e.leading.hadTurn = true, true
 	e.work.startTurn(e.Clock)
 	e.Produce(e.nextLogPosition().appendTo(nil), !e.needsBlock())
 }
@@ -112,27 +115,27 @@ func (e *engine) nextLogPosition() logPosition {
 	return logPosition{term: e.group.term(), index: e.group.lastIndex() + 1}
 }
 
-// proposeBuilt seals the block that answers a Produce and appends it to the log, unless the lead has been
-// lost.
+// proposeBuilt seals the block that answers a Produce and appends it to the log, unless this node has lost
+// its leadership.
 func (e *engine) proposeBuilt(in consensus.BuildResult) {
 	g, t := e.group, &e.leading
-	if g == nil || !g.isLeader() || !t.asked || t.term != g.term() {
+	if g == nil || !g.isLeader() || !t.blockRequested || t.term != g.term() {
 		return
 	}
 
 	b, err := consensus.NewBlock(consensus.DecodeHeader, in.Raw, key.Signature{}, in.Body)
 	if err != nil {
-		t.asked, t.retryAt, e.work.inVain = false, e.Clock+1, true
+		t.blockRequested, t.retryAt, e.work.foundNothing = false, e.Clock+1, true
 		return
 	}
 	if b.Producer != e.Self || logPositionOf(b) != e.nextLogPosition() {
-		return // it answers the Produce of an earlier term
+		return // the block answers the Produce of an earlier term
 	}
 
-	t.asked = false
+	t.blockRequested = false
 	b.Seal = e.Signer.Sign(key.DomainBlock, e.Genesis.Lineage, b.ID)
 	if e.Admit(b, finalchain.Valid) {
-		e.work.owed = true
+		e.work.proposed = true
 		g.propose(b)
 	}
 }

@@ -8,38 +8,40 @@ import (
 	"aergo/repo/object"
 )
 
-// The kinds of message. All but the last two are the library's, with its numbers.
+// The kinds of message. All except msgRequestHeartbeat and msgRequestLead come from the Raft library, and
+// keep the library's numbers.
 const (
-	appending         = raftpb.MsgApp
-	appended          = raftpb.MsgAppResp
-	askVote           = raftpb.MsgVote
-	answerVote        = raftpb.MsgVoteResp
-	heartbeat         = raftpb.MsgHeartbeat
-	answerBeat        = raftpb.MsgHeartbeatResp
-	takeOver          = raftpb.MsgTimeoutNow
-	askPrevote        = raftpb.MsgPreVote
-	answerPrevote     = raftpb.MsgPreVoteResp
-	askForBeat        = raftpb.MessageType(64)
-	askForTheLead     = raftpb.MessageType(65)
-	highestKind       = uint64(askForTheLead)
-	maxMessageEntries = 1 << 16 // entries
+	msgAppend           = raftpb.MsgApp
+	msgAppendResp       = raftpb.MsgAppResp
+	msgVote             = raftpb.MsgVote
+	msgVoteResp         = raftpb.MsgVoteResp
+	msgHeartbeat        = raftpb.MsgHeartbeat
+	msgHeartbeatResp    = raftpb.MsgHeartbeatResp
+	msgTimeoutNow       = raftpb.MsgTimeoutNow
+	msgPreVote          = raftpb.MsgPreVote
+	msgPreVoteResp      = raftpb.MsgPreVoteResp
+	msgRequestHeartbeat = raftpb.MessageType(64)
+	msgRequestLead      = raftpb.MessageType(65)
+	highestKind         = uint64(msgRequestLead)
+	maxMessageEntries   = 1 << 16 // bounds the entries of one message
 )
 
-// message is a message from one delegate to another. It travels as a signed note, in a format of ours: that
-// of the library is not canonical, and can say much that no delegate should.
+// message is a message from one delegate to another. It travels as a signed note in this package's own
+// encoding, because the library's encoding is not canonical and can express much that no delegate should
+// send.
 type message struct {
 	kind     raftpb.MessageType
 	era      uint64
-	from, to uint64 // numbers of delegates; from is that of the note's signer
+	from, to uint64 // delegate numbers; from is derived from the note's signer
 	term     uint64
-	at       logPosition // entry before the entries; a candidate's last one; what an answer is about
+	at       logPosition // entry before entries, a candidate's last entry, or the entry that a response refers to
 	commit   uint64
-	refuses  bool
-	hint     uint64 // index up to which the log of a follower that refuses may match
+	reject   bool
+	hint     uint64 // in a rejection, the index up to which the follower's log may match
 	entries  []entry
 }
 
-// entry is an entry of a log. A new leader begins with one that has no block.
+// entry is an entry of a Raft log. A new leader begins with an entry that has no block.
 type entry struct {
 	term  uint64
 	block *consensus.Block
@@ -59,7 +61,7 @@ func (l *message) blocks() []*consensus.Block { return blocksOf(l.entries) }
 
 // isElectionMessage reports whether a message asks for a vote or gives one.
 func (l *message) isElectionMessage() bool {
-	return l.kind == askVote || l.kind == askPrevote || (l.kind == answerVote || l.kind == answerPrevote) && !l.refuses
+	return l.kind == msgVote || l.kind == msgPreVote || (l.kind == msgVoteResp || l.kind == msgPreVoteResp) && !l.reject
 }
 
 const messageItems = 11
@@ -73,15 +75,15 @@ func (l *message) encode(g *consensus.Genesis) []byte {
 	b = object.AppendUint(l.at.appendTo(b), l.commit)
 
 	refuses := uint64(0)
-	if l.refuses {
+	if l.reject {
 		refuses = 1
 	}
 	b = object.AppendUint(object.AppendUint(b, refuses), l.hint)
 	return appendEntries(b, l.entries)
 }
 
-// readMessage returns the message in a note, and nil if it is malformed or of another chain. It verifies no
-// signature.
+// readMessage decodes the message in a note. It returns nil if the message is malformed or belongs to another
+// chain. It verifies no signature.
 func readMessage(g *consensus.Genesis, n consensus.Note) *message {
 	r := object.NewReader(n.Data)
 	r.ArrayOf(messageItems)
@@ -89,11 +91,11 @@ func readMessage(g *consensus.Genesis, n consensus.Note) *message {
 	chain := r.Hash()
 	l := &message{
 		era: r.Uint(), kind: raftpb.MessageType(r.UintMax(highestKind)), to: r.Uint(), term: r.UintMax(maxCount),
-		at: readLogPosition(r), commit: r.Uint(), refuses: r.UintMax(1) == 1, hint: r.UintMax(maxCount),
+		at: readLogPosition(r), commit: r.Uint(), reject: r.UintMax(1) == 1, hint: r.UintMax(maxCount),
 	}
 	l.entries = readEntries(r, l.at, l.term, n.Blocks)
 
-	if r.End() != nil || chain != g.ID || l.term == 0 || l.kind != appending && len(l.entries) > 0 {
+	if r.End() != nil || chain != g.ID || l.term == 0 || l.kind != msgAppend && len(l.entries) > 0 {
 		return nil
 	}
 	return l
@@ -112,8 +114,8 @@ func appendEntries(b []byte, entries []entry) []byte {
 	return b
 }
 
-// readEntries reads the entries after a position, up to a term. They have to name exactly the given blocks,
-// each at the position that it was made for.
+// readEntries reads the entries that follow the position at, whose terms may not exceed term. The entries
+// must name exactly the given blocks, each at the log position that the block was made for.
 func readEntries(r *object.Reader, at logPosition, term uint64, blocks []*consensus.Block) []entry {
 	var entries []entry
 	for range r.Array(maxMessageEntries) {

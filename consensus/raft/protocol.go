@@ -12,7 +12,7 @@ import (
 // Protocol implements consensus.Protocol for one chain.
 type Protocol struct{ *finalchain.Chain }
 
-// NewProtocol returns the protocol of a chain whose first delegates an electorate elects. See
+// NewProtocol returns the protocol of a chain whose first delegates are elected by e. See
 // finalchain.NewChain.
 func NewProtocol(g consensus.Genesis, seats int, e consensus.Electorate) (*Protocol, error) {
 	c, err := finalchain.NewChain(g, seats, e, consensus.Majority)
@@ -31,7 +31,7 @@ func (p *Protocol) NewEngine(signer consensus.Signer, records []consensus.Record
 	return e, nil
 }
 
-// VerifyEvidence implements consensus.Protocol. Nothing is evidence here.
+// VerifyEvidence implements consensus.Protocol. It always fails, because this engine accepts no evidence.
 func (p *Protocol) VerifyEvidence(consensus.Evidence) (key.Public, error) {
 	return key.Public{}, problem.Explain(fmt.Errorf("evidence: %w: the raft engine does not support evidence", consensus.ErrInvalid),
 		"this network cannot punish delegates for signing conflicting blocks, so the evidence was rejected",

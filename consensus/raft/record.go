@@ -13,11 +13,11 @@ type durableState struct {
 	era, term uint64
 	vote      uint64 // number of a delegate; 0 for none
 	base      logPosition
-	entries   []entry // at most one has a block
+	entries   []entry // entries after base; at most one holds a block
 }
 
-// trimTo returns the part of the durable state that lies above a head, or false if the state was written
-// after a later block.
+// trimTo returns the part of the durable state that lies above the head s. It returns false if the durable
+// state was written after a later block than s.
 func (p durableState) trimTo(s *state) (durableState, bool) {
 	rest := durableState{era: s.era, term: s.term, base: s.logPosition}
 	switch {
@@ -30,7 +30,8 @@ func (p durableState) trimTo(s *state) (durableState, bool) {
 	if p.term >= s.term {
 		rest.term, rest.vote = p.term, p.vote
 	}
-	// Entries after another one than the head's can never be committed.
+	// Keep the entries only if the log contains the head: entries that follow a conflicting entry can never
+	// be committed.
 	if n := s.index - p.base.index; n == 0 || n <= uint64(len(p.entries)) && p.entries[n-1].term == s.term {
 		rest.entries = p.entries[n:]
 	}
@@ -53,7 +54,7 @@ func (p durableState) record() consensus.Record {
 	return consensus.Record{Kind: consensus.RecordVoteState, Data: object.AppendBytes(b, block)}
 }
 
-// blocksIn returns the block in a record, if it has one.
+// blocksIn returns the block in a record as a slice of one, or nil if the record has no block.
 func blocksIn(record consensus.Record) ([]*consensus.Block, error) {
 	data, err := record.Block()
 	if data == nil {
@@ -89,7 +90,7 @@ func (e *engine) Records() []consensus.Record {
 	return append(e.HistoryRecords(), p.record())
 }
 
-// load continues from the records of an earlier engine.
+// load restores the engine from the records of an earlier run.
 func (e *engine) load(records []consensus.Record) error {
 	err := e.Load(records, finalchain.Loader[state]{
 		State: decodeState, Extend: e.Extend,
@@ -103,7 +104,7 @@ func (e *engine) load(records []consensus.Record) error {
 	}
 
 	for _, b := range blocksOf(e.durable.entries) {
-		e.Admit(b, finalchain.Valid) // it was executed before it came into the log
+		e.Admit(b, finalchain.Valid) // the block was executed before it entered the log
 	}
 	e.rebuildGroup()
 	return nil

@@ -11,7 +11,7 @@ import (
 // logPosition identifies an entry in a Raft log.
 type logPosition struct{ term, index uint64 }
 
-// origin is the entry before the first one of every log.
+// origin returns the position before the first entry of every log.
 func origin() logPosition { return logPosition{term: 1, index: 1} }
 
 // maxCount bounds terms and indexes, so that nothing overflows.
@@ -32,12 +32,12 @@ func logPositionOf(b *consensus.Block) logPosition { return readLogPosition(obje
 // state is the finalchain.State of this engine.
 type state struct {
 	finalchain.Tip
-	era         uint64 // height after which the delegates took over; each era has a log of its own
-	logPosition        // of the block in the log of that era
+	era         uint64 // height after which the current delegates took over; each era has its own log
+	logPosition        // position of the block in its era's log
 }
 
-// distance returns how many delegates stand between two, counting upwards and cyclically. The library knows a
-// delegate by its finalchain.Set.Number; 0 stands before the first.
+// distance returns how many delegates lie between from and to, counting upwards and wrapping around.
+// Delegates are numbered by finalchain.Set.Number, as in the library; 0 comes before the first.
 func (s state) distance(from, to uint64) uint64 {
 	n := uint64(len(s.Delegates))
 	return (to + n - from - 1) % n

@@ -8,8 +8,8 @@ import (
 	"aergo/repo/object"
 )
 
-// receiveAttestation counts an attestation of a final block, and keeps one that has come before its block is
-// final here.
+// receiveAttestation counts an attestation of a final block. An attestation that arrives before its block is
+// final on this node is buffered.
 func (e *engine) receiveAttestation(from consensus.Peer, a consensus.Attestation) {
 	if a.Height <= e.Head.Height {
 		e.Collect(a)
@@ -17,16 +17,16 @@ func (e *engine) receiveAttestation(from consensus.Peer, a consensus.Attestation
 	}
 
 	counts := a.Height <= e.Head.Height+finalchain.MaxAhead && (e.Head.Delegates.Has(a.Signer) || e.Head.Next.Has(a.Signer))
-	known := slices.ContainsFunc(e.early[a.Height], func(other consensus.Attestation) bool { return other.Signer == a.Signer })
+	known := slices.ContainsFunc(e.earlyAttestations[a.Height], func(other consensus.Attestation) bool { return other.Signer == a.Signer })
 	if counts && !known && e.IsSigned(a) {
-		e.early[a.Height] = append(e.early[a.Height], a)
+		e.earlyAttestations[a.Height] = append(e.earlyAttestations[a.Height], a)
 		e.decideAttested()
 	}
 	e.notePeerAhead(from, a.Height)
 }
 
-// notePeerAhead notes that a peer has a final block above the head, and asks for it unless another peer has
-// been asked.
+// notePeerAhead records that a peer has a final block above the head, and asks the peer for it unless a
+// request is already outstanding.
 func (e *engine) notePeerAhead(from consensus.Peer, height uint64) {
 	if e.IsCatchingUp() {
 		e.MarkPeerAhead(from, height)
@@ -35,8 +35,8 @@ func (e *engine) notePeerAhead(from consensus.Peer, height uint64) {
 	e.CatchUp(from, height)
 }
 
-// receiveFinalBlocks keeps the final blocks in the answer to a Want. It stops at the first one that does not
-// follow from the head, or that none of its delegates has attested.
+// receiveFinalBlocks buffers the final blocks in the answer to a Want. It stops at the first block that does
+// not continue the chain, or that none of its delegates has attested.
 func (e *engine) receiveFinalBlocks(n consensus.Note) {
 	r := object.NewReader(n.Data)
 	r.ArrayOf(min(len(n.Blocks), consensus.MaxRun))

@@ -5,7 +5,7 @@ import (
 	"aergo/repo/key"
 )
 
-// stuckAfter is the number of failed campaigns that show that a majority is missing.
+// stuckAfter is the number of failed campaigns after which View reports that a majority is missing.
 const stuckAfter = 2
 
 // firstInLine returns the number of the last leader that this node knows of, or of the first delegate.
@@ -19,8 +19,8 @@ func (e *engine) firstInLine() uint64 {
 	return 1
 }
 
-// View returns the delegates: the leader, and then those that would replace it. Its round is Raft's term. See
-// consensus.Engine.
+// View lists the delegates, ranked from the leader through its successors. The view's round is Raft's term.
+// See consensus.Engine.
 func (e *engine) View() consensus.View {
 	s, v := &e.Head, e.BaseView()
 	v.Round, v.Rests = s.term, e.isIdle()
@@ -36,8 +36,8 @@ func (e *engine) View() consensus.View {
 	return v
 }
 
-// Producers returns the leader, and those that would replace it, one after the other. Slots do not determine
-// them. See consensus.Engine.
+// Producers returns the leader, followed by the delegates that would succeed it. It ignores the slot, which
+// does not determine producers in this engine. See consensus.Engine.
 func (e *engine) Producers(_ uint64, n int) []key.Public {
 	all, first := e.Head.Delegates, int(e.firstInLine())-1
 	keys := make([]key.Public, n)

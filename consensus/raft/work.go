@@ -3,49 +3,51 @@ package raft
 import "aergo/consensus"
 
 const (
-	// maxBlank is the number of entries without a block after which a leader makes one, so that the log can
-	// be cut.
-	maxBlank = 16
-	// longWait is the number of quarters of a slot after which a follower does waiting work itself, although
-	// the leader is making blocks: the leader may not have been sent it.
+	// maxBlankEntries is the number of entries without a block after which a leader makes a block, so that
+	// the log can be compacted.
+	maxBlankEntries = 16
+	// longWait is the number of quarter slots after which a follower with waiting work asks to lead, although
+	// the leader is making blocks: the leader may never have received that work.
 	longWait = 64
 )
 
-// backlog is what waits for a block at this node.
+// backlog tracks the work that waits for a block at this node.
 type backlog struct {
 	consensus.Work
-	lasts  bool   // the driver has last said that something waits
-	since  uint64 // when it first said so, or this node last had a turn
-	inVain bool   // a turn at this height has found nothing to do
-	owed   bool   // this node has made a block at this height; its callers wait until some block is final there
+	pending      bool   // the driver's last report said that work is waiting
+	since        uint64 // when the work began to wait, or this node last had a turn
+	foundNothing bool   // a turn at this height has found nothing to do
+	proposed     bool   // this node has made a block at this height; its callers wait until some block is final there
 }
 
 func (b *backlog) update(w consensus.Work, clock uint64) {
-	if !b.lasts {
+	if !b.pending {
 		b.since = clock
 	}
-	b.Work, b.lasts = w, w.Waits
+	b.Work, b.pending = w, w.Waits
 }
 
-// startTurn notes that a turn begins.
+// startTurn clears the waiting work when this node begins to build a block.
 func (b *backlog) startTurn(clock uint64) { b.Work, b.since = consensus.Work{}, clock }
 
-// blockFinalized notes that a block is final.
-func (b *backlog) blockFinalized() { b.Work, b.inVain, b.owed = consensus.Work{}, false, false }
+// blockFinalized resets the backlog for the next height.
+func (b *backlog) blockFinalized() {
+	b.Work, b.foundNothing, b.proposed = consensus.Work{}, false, false
+}
 
 // needsBlock reports whether a delegate needs a block even without work.
 func (e *engine) needsBlock() bool {
-	return e.Head.HandsOver() || e.work.owed || e.group.lastIndex()-e.Head.index >= maxBlank
+	return e.Head.HandsOver() || e.work.proposed || e.group.lastIndex()-e.Head.index >= maxBlankEntries
 }
 
-// wantsLeadership reports whether a follower has work that its leader cannot do, or seems not to have. isLate
-// says that the leader has been quiet for half a slot.
+// wantsLeadership reports whether a follower has work for a block that only this node can make, or that its
+// leader seems not to have received. isLate means that the leader has been silent for half a slot.
 func (e *engine) wantsLeadership(isLate bool) bool {
 	w := &e.work
-	return w.Own || w.owed && isLate || w.Waits && (isLate && !w.inVain || e.Clock-w.since >= e.quarterSlots(longWait))
+	return w.Own || w.proposed && isLate || w.Waits && (isLate && !w.foundNothing || e.Clock-w.since >= e.quarterSlots(longWait))
 }
 
-// isIdle reports whether nothing is to be decided, as far as this node knows. No timeout runs then, and no
+// isIdle reports whether this node knows of nothing to decide. While it is idle, no timeout runs and no
 // heartbeat is sent.
 func (e *engine) isIdle() bool {
 	g := e.group
@@ -56,6 +58,6 @@ func (e *engine) isIdle() bool {
 		return true
 	}
 
-	isAsked := g.isLeader() && e.leading.asked
-	return !isAsked && !e.roused && e.distrusted < g.term() && len(e.appends) == 0 && g.isCommitted() && !e.needsBlock()
+	isAsked := g.isLeader() && e.leading.blockRequested
+	return !isAsked && !e.electionRequested && e.distrustedTerm < g.term() && len(e.appends) == 0 && g.isCommitted() && !e.needsBlock()
 }

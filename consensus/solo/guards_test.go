@@ -11,8 +11,9 @@ import (
 	"aergo/repo/object"
 )
 
-// firstBlock returns a block in slot 1 that by seals. change, if not nil, alters the header before that.
-func (l *lab) firstBlock(by consensus.Signer, change func(*consensus.Header)) *consensus.Block {
+// firstBlock returns a block in slot 1, sealed by the given signer. If change is not nil, it alters the
+// header before it is sealed.
+func (l *testNetwork) firstBlock(by consensus.Signer, change func(*consensus.Header)) *consensus.Block {
 	h := l.leader.base.template(&l.leader.Genesis, 1)
 	if change != nil {
 		change(&h)
@@ -29,7 +30,7 @@ func TestIncompleteConfiguration(t *testing.T) {
 		"no header decoder": func(cfg *Config) { cfg.Read = nil },
 		"no verifier":       func(cfg *Config) { cfg.Verifier = nil },
 	} {
-		cfg := newLab(t).leader.Config
+		cfg := newTestNetwork(t).leader.Config
 		change(&cfg)
 		if _, err := New(cfg, nil); err == nil || !strings.Contains(err.Error(), "incomplete configuration") {
 			t.Errorf("%s: %v", name, err)
@@ -38,7 +39,7 @@ func TestIncompleteConfiguration(t *testing.T) {
 }
 
 func TestRecordOfAnotherKind(t *testing.T) {
-	l := newLab(t)
+	l := newTestNetwork(t)
 	r := recordOf(l.firstBlock(l.leader.Signer, nil))
 	_, err := New(l.follower.Config, []consensus.Record{r})
 	must.Do(t, err)
@@ -50,7 +51,7 @@ func TestRecordOfAnotherKind(t *testing.T) {
 }
 
 func TestBlockRefusals(t *testing.T) {
-	l := newLab(t)
+	l := newTestNetwork(t)
 	apply := func(change func(*consensus.Header)) error {
 		_, err := l.leader.head.apply(&l.leader.Genesis, l.firstBlock(l.leader.Signer, change))
 		return err
@@ -74,7 +75,7 @@ func TestBlockRefusals(t *testing.T) {
 }
 
 func TestInvalidBlocksAreNeitherKeptNorExecuted(t *testing.T) {
-	l, stranger := newLab(t), key.FromSeed([key.SeedSize]byte{2})
+	l, stranger := newTestNetwork(t), key.FromSeed([key.SeedSize]byte{2})
 	leader := l.leader.Signer
 	for name, b := range map[string]*consensus.Block{
 		"valid":          l.firstBlock(leader, nil),
@@ -84,7 +85,7 @@ func TestInvalidBlocksAreNeitherKeptNorExecuted(t *testing.T) {
 		"final height":   l.firstBlock(leader, func(h *consensus.Header) { h.Height, h.Parent = 0, object.Hash{1} }),
 		"a stranger's":   l.firstBlock(stranger, func(h *consensus.Header) { h.Producer, h.Parent = stranger.Public(), object.Hash{1} }),
 	} {
-		e := newLab(t).follower
+		e := newTestNetwork(t).follower
 		out := e.Step(consensus.Delivery{From: 1, Message: consensus.Announce{Blocks: []*consensus.Block{b}}})
 		if taken := len(out)+len(e.ahead) > 0; taken != (name == "valid") {
 			t.Errorf("%s: outputs %v, and %d blocks kept", name, out, len(e.ahead))
@@ -93,7 +94,7 @@ func TestInvalidBlocksAreNeitherKeptNorExecuted(t *testing.T) {
 }
 
 func TestOnlyTheRequestedBlockIsSealed(t *testing.T) {
-	l := newLab(t)
+	l := newTestNetwork(t)
 	raw := func(change func(*consensus.Header)) []byte { return l.firstBlock(l.leader.Signer, change).Raw }
 	for name, c := range map[string]struct {
 		requested bool
@@ -105,7 +106,7 @@ func TestOnlyTheRequestedBlockIsSealed(t *testing.T) {
 		"another slot":   {true, raw(func(h *consensus.Header) { h.Slot, h.TimeMillis = 2, 2000 })},
 		"invalid header": {true, raw(func(h *consensus.Header) { h.Height++ })},
 	} {
-		e := newLab(t).leader
+		e := newTestNetwork(t).leader
 		if c.requested {
 			e.Step(consensus.Tick{NowMillis: 1000})
 		}
@@ -116,7 +117,7 @@ func TestOnlyTheRequestedBlockIsSealed(t *testing.T) {
 }
 
 func TestABlockWaitsForTheDisk(t *testing.T) {
-	l := newLab(t)
+	l := newTestNetwork(t)
 	l.leader.Step(consensus.Tick{NowMillis: 1000})
 	l.leader.Step(consensus.BuildResult{Raw: l.firstBlock(l.leader.Signer, nil).Raw})
 	for write := range uint64(2) { // the block is write 1
@@ -128,7 +129,7 @@ func TestABlockWaitsForTheDisk(t *testing.T) {
 }
 
 func TestOnlyTheProducersAttestationCertifies(t *testing.T) {
-	l := newLab(t)
+	l := newTestNetwork(t)
 	b := l.firstBlock(l.leader.Signer, nil)
 	unknown := l.firstBlock(l.leader.Signer, func(h *consensus.Header) { h.Content[0]++ })
 	valid, badSignature := consensus.Attest(l.leader.Signer, b), consensus.Attest(l.leader.Signer, b)
@@ -167,7 +168,7 @@ func attestations(e *Engine) (n int) {
 }
 
 func TestARefusedRecordIsNotAttested(t *testing.T) {
-	l := newLab(t)
+	l := newTestNetwork(t)
 	cfg := l.leader.Config
 	cfg.CertifyEvery = 1
 	for name, b := range map[string]*consensus.Block{
@@ -183,10 +184,10 @@ func TestARefusedRecordIsNotAttested(t *testing.T) {
 	}
 }
 
-// The leader's key has sealed a rival on another machine, which becomes the head while the own block is
-// synced.
+// The leader's key has sealed a rival block on another machine. The rival becomes the head while this
+// engine's own block is still being written to disk.
 func TestAnOvertakenBlockIsNeitherSentNorAttested(t *testing.T) {
-	l := newLab(t)
+	l := newTestNetwork(t)
 	e := l.leader
 	e.CertifyEvery = 1
 	rival := l.firstBlock(e.Signer, func(h *consensus.Header) { h.Content[0]++ })
@@ -194,7 +195,7 @@ func TestAnOvertakenBlockIsNeitherSentNorAttested(t *testing.T) {
 	e.Step(consensus.Delivery{From: 1, Message: consensus.Announce{Blocks: []*consensus.Block{rival}}})
 	e.Step(consensus.BuildResult{Raw: l.firstBlock(e.Signer, nil).Raw})
 	e.Step(consensus.ExecuteResult{ID: rival.ID, Valid: true})
-	if e.own == nil || e.Status().Head != rival.ID {
+	if e.unsynced == nil || e.Status().Head != rival.ID {
 		t.Fatal("the rival has not overtaken an unsynced block")
 	}
 

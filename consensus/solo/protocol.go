@@ -13,7 +13,7 @@ type Protocol struct {
 	Chain        consensus.Genesis // without Delegates and RoundSlots
 	Founder      key.Public        // first leader, unless another candidate has more votes
 	Electorate   consensus.Electorate
-	CertifyEvery uint64 // the leader certifies each block whose height is a multiple, and each change of the leader
+	CertifyEvery uint64 // certify each block whose height is a multiple of this, and each change of leader
 }
 
 // Genesis implements consensus.Protocol.

@@ -25,7 +25,7 @@ import (
 type Config struct {
 	Genesis      consensus.Genesis
 	Leader       key.Public // first leader
-	CertifyEvery uint64     // the leader certifies each block whose height is a multiple, and each change of the leader
+	CertifyEvery uint64     // certify each block whose height is a multiple of this, and each change of leader
 	Read         consensus.HeaderDecoder
 	Verifier     consensus.Verifier
 	Signer       consensus.Signer // nil for a node that only follows
@@ -34,30 +34,30 @@ type Config struct {
 const (
 	maxHistory = 1024 // blocks kept for other nodes
 	maxAhead   = 256  // blocks kept until their parents arrive
-	maxVotes   = 8    // newest signatures that are sent again
+	maxVotes   = 8    // newest attestations kept for rebroadcast
 )
 
 // Engine is the consensus.Engine of one node.
 type Engine struct {
 	Config
-	head     state
-	base     state              // state before the oldest block of the history
-	history  []*consensus.Block // newest final blocks, oldest first
-	slot     uint64             // current slot
-	asked    uint64             // slot of the last Produce
-	proposal *consensus.Header  // header of the last Produce; nil once it is answered
-	own      *consensus.Block   // sealed block whose write is not synced yet
-	ownAt    uint64             // number of that write
-	next     *consensus.Block   // block whose content is being checked
-	refused  object.Hash        // child of the head with invalid content
-	ahead    map[object.Hash]*consensus.Block
-	votes    []*consensus.Attestation // newest signatures of this node, oldest first
-	// certified are the blocks whose certificates are complete, oldest first.
+	head          state
+	base          state              // state before the oldest block of the history
+	history       []*consensus.Block // newest final blocks, oldest first
+	slot          uint64             // current slot
+	requestedSlot uint64             // slot of the last Produce
+	proposal      *consensus.Header  // header of the last Produce; nil once the driver has answered
+	unsynced      *consensus.Block   // sealed block whose write is not synced yet
+	unsyncedWrite uint64             // number of the write that stores the unsynced block
+	executing     *consensus.Block   // block whose content is being checked
+	refused       object.Hash        // child of the head with invalid content
+	ahead         map[object.Hash]*consensus.Block
+	votes         []*consensus.Attestation // newest signatures of this node, oldest first
+	// certified holds the IDs of the blocks whose certificates are complete, oldest first.
 	certified []object.Hash
 	out       consensus.Outbox
 }
 
-// New returns an engine that continues from the records of an earlier one. See consensus.Protocol.
+// New returns an engine restored from the records of an earlier run. See consensus.Protocol.
 func New(cfg Config, records []consensus.Record) (*Engine, error) {
 	if cfg.Genesis.SlotMillis == 0 || cfg.CertifyEvery == 0 || cfg.Read == nil || cfg.Verifier == nil {
 		return nil, errors.New("solo: incomplete configuration")
@@ -85,7 +85,7 @@ func New(cfg Config, records []consensus.Record) (*Engine, error) {
 			e.attest(b)
 		}
 	}
-	e.out.Take() // the driver knows these blocks
+	e.out.Take() // discard the events: the driver already knows these blocks
 	return e, nil
 }
 
@@ -101,8 +101,8 @@ func (e *Engine) Records() []consensus.Record {
 	for _, b := range e.history {
 		records = append(records, recordOf(b))
 	}
-	if e.own != nil {
-		records = append(records, recordOf(e.own))
+	if e.unsynced != nil {
+		records = append(records, recordOf(e.unsynced))
 	}
 	return records
 }
@@ -115,7 +115,7 @@ func (e *Engine) State(block object.Hash) ([]byte, bool) {
 	return e.head.encode(&e.Genesis), true
 }
 
-// Body returns the key of the next leader if a change of the electorate elects another one, and nil
+// Body returns the encoded key of the next leader if the change c elects a different leader, and nil
 // otherwise. See consensus.Engine.
 func (e *Engine) Body(parent object.Hash, _ []byte, c consensus.Change) []byte {
 	to := electLeader(c.After, e.head.next)
@@ -128,7 +128,8 @@ func (e *Engine) Body(parent object.Hash, _ []byte, c consensus.Change) []byte {
 	return encodeBody(to)
 }
 
-// Turn describes the turn of a block on the head. The leader misses no turns. See consensus.Engine.
+// Turn describes the turn in which a child of the head was made. The leader misses no turns. See
+// consensus.Engine.
 func (e *Engine) Turn(h *consensus.Header) (consensus.Turn, bool) {
 	return consensus.Turn{Delegates: []key.Public{e.head.leader}, Elected: []key.Public{e.head.next}}, h.Parent == e.head.id
 }
@@ -138,7 +139,7 @@ func (e *Engine) Producers(_ uint64, n int) []key.Public {
 	return slices.Repeat([]key.Public{e.head.leader}, n)
 }
 
-// View returns the leader and, during a handover, the next one. See consensus.Engine.
+// View returns the leader and, during a handover, its successor. See consensus.Engine.
 func (e *Engine) View() consensus.View {
 	v := consensus.View{
 		Now: e.slot, Slot: e.head.slot, FinalHeight: e.head.height, Rests: true, Quorum: 1, Seats: []consensus.Seat{{Key: e.head.leader}},
@@ -182,17 +183,17 @@ func (e *Engine) tick(nowMillis uint64) {
 		e.out.Send(consensus.Everyone, s)
 	}
 	if before == 0 {
-		for _, a := range e.votes { // made again from the records
+		for _, a := range e.votes { // first tick: certify the attestations that New has recreated
 			e.collectAttestation(*a)
 		}
 	}
-	if e.Signer == nil || e.Signer.Public() != e.head.leader || e.slot <= e.head.slot || e.slot <= e.asked || e.own != nil {
+	if e.Signer == nil || e.Signer.Public() != e.head.leader || e.slot <= e.head.slot || e.slot <= e.requestedSlot || e.unsynced != nil {
 		return
 	}
-	e.asked = e.slot
+	e.requestedSlot = e.slot
 	h := e.head.template(&e.Genesis, e.slot)
 	e.proposal = &h
-	e.out.Emit(consensus.Produce{Header: h, Rests: e.head.leader == e.head.next}) // the head is final already
+	e.out.Emit(consensus.Produce{Header: h, Rests: e.head.leader == e.head.next}) // only a handover needs an idle block
 }
 
 // sealBuilt seals the block that answers a Produce. The block is sent once it is synced.
@@ -208,15 +209,15 @@ func (e *Engine) sealBuilt(in consensus.BuildResult) {
 	}
 	b.Seal = e.Signer.Sign(key.DomainBlock, b.Lineage, b.ID)
 	e.out.Write(recordOf(b))
-	e.own, e.ownAt = b, e.out.Written()
+	e.unsynced, e.unsyncedWrite = b, e.out.Written()
 }
 
 func (e *Engine) handleSynced(write uint64) {
-	if e.own == nil || write < e.ownAt {
+	if e.unsynced == nil || write < e.unsyncedWrite {
 		return
 	}
-	b := e.own
-	e.own = nil
+	b := e.unsynced
+	e.unsynced = nil
 	if !e.extend(b) {
 		return
 	}
@@ -228,11 +229,11 @@ func (e *Engine) handleSynced(write uint64) {
 }
 
 func (e *Engine) handleExecuted(in consensus.ExecuteResult) {
-	b := e.next
+	b := e.executing
 	if b == nil || b.ID != in.ID {
 		return
 	}
-	e.next = nil
+	e.executing = nil
 	if !in.Valid {
 		e.refused = b.ID
 		return
@@ -244,12 +245,12 @@ func (e *Engine) handleExecuted(in consensus.ExecuteResult) {
 // executeNext asks the driver to check a waiting child of the head.
 func (e *Engine) executeNext() {
 	b := e.ahead[e.head.id]
-	if b == nil || e.next != nil || e.own != nil {
+	if b == nil || e.executing != nil || e.unsynced != nil {
 		return
 	}
 	delete(e.ahead, e.head.id)
 	if _, err := e.head.apply(&e.Genesis, b); err == nil && b.ID != e.refused {
-		e.next = b
+		e.executing = b
 		e.out.Emit(consensus.Execute{Block: b})
 	}
 }
@@ -264,7 +265,7 @@ func (e *Engine) extend(b *consensus.Block) bool {
 	e.head = next
 	e.history = append(e.history, b)
 	if len(e.history) > maxHistory {
-		e.base, _ = e.base.apply(&e.Genesis, e.history[0]) // it was valid before
+		e.base, _ = e.base.apply(&e.Genesis, e.history[0]) // cannot fail: the block has been applied before
 		e.history = e.history[1:]
 	}
 	for parent, waiting := range e.ahead {

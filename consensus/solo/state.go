@@ -14,7 +14,7 @@ type state struct {
 	id           object.Hash
 	height, slot uint64
 	leader       key.Public // producer of the next block
-	next         key.Public // producer of the block after that
+	next         key.Public // producer of the block after the next
 }
 
 const stateItems = 8
@@ -68,8 +68,8 @@ func (s *state) apply(g *consensus.Genesis, b *consensus.Block) (state, error) {
 // encodeBody returns the body of a block that elects another leader.
 func encodeBody(to key.Public) []byte { return consensus.AppendKeys(nil, []key.Public{to}) }
 
-// electLeader returns the candidate with the most votes. Of equal candidates the current leader stays,
-// otherwise the one with the lowest key wins. Without any candidate the current leader stays, too.
+// electLeader returns the candidate with the most votes. In a tie the current leader, now, stays if it is
+// among the best; otherwise the lowest key wins. If no candidate has votes, the current leader stays.
 func electLeader(e consensus.Electorate, now key.Public) key.Public {
 	weight := map[key.Public]uint64{}
 	for _, a := range e.Accounts {

@@ -31,17 +31,17 @@ func TestLeader(t *testing.T) {
 	}
 }
 
-// lab is a leader's engine whose disk never fails, and one that follows.
-type lab struct {
+// testNetwork has two engines: a leader, whose disk never fails, and a follower.
+type testNetwork struct {
 	*testing.T
 	leader, follower *Engine
 	executed         []object.Hash
 	invalid          object.Hash // content that the follower refuses
 }
 
-func newLab(t *testing.T) *lab {
+func newTestNetwork(t *testing.T) *testNetwork {
 	owner := key.FromSeed([key.SeedSize]byte{1})
-	l := &lab{T: t}
+	l := &testNetwork{T: t}
 	cfg := Config{
 		Genesis: consensus.Genesis{Lineage: object.Hash{1}, TimeMillis: 1000, SlotMillis: 1000}, Leader: owner.Public(), CertifyEvery: 1,
 		Read: consensus.DecodeHeader, Verifier: key.NewCache(4),
@@ -57,8 +57,9 @@ func newLab(t *testing.T) *lab {
 	return l
 }
 
-// step gives an engine an input and carries out what follows. body is that of the next block.
-func (l *lab) step(e *Engine, in consensus.Input, content object.Hash, body []byte) {
+// step gives an engine an input and handles all the outputs that result. If the engine asks for a block, the
+// block gets the given content and body.
+func (l *testNetwork) step(e *Engine, in consensus.Input, content object.Hash, body []byte) {
 	for _, out := range e.Step(in) {
 		switch out := out.(type) {
 		case consensus.Write:
@@ -82,9 +83,10 @@ func (l *lab) step(e *Engine, in consensus.Input, content object.Hash, body []by
 	}
 }
 
-// TestHandover has the leader elect another one. It makes one more block, which tells light clients so.
+// TestHandover has the leader elect another leader. The old leader must make one more block, which announces
+// the change to light clients.
 func TestHandover(t *testing.T) {
-	l, next := newLab(t), key.Public{7}
+	l, next := newTestNetwork(t), key.Public{7}
 	first := l.leader.head.leader
 	l.step(l.leader, consensus.Tick{NowMillis: 1000}, object.Hash{1}, encodeBody(next))
 	if v := l.follower.View(); v.Rests || !v.Handover || !v.HasSeat(first) || !v.HasSeat(next) || l.follower.head.height != 1 {
@@ -101,9 +103,10 @@ func TestHandover(t *testing.T) {
 	}
 }
 
-// TestInvalidContent has a follower refuse a block, once.
+// TestInvalidContent checks that a follower executes an invalid block only once, and does not advance past
+// it.
 func TestInvalidContent(t *testing.T) {
-	l := newLab(t)
+	l := newTestNetwork(t)
 	l.invalid = object.Hash{2}
 	l.step(l.leader, consensus.Tick{NowMillis: 1000}, object.Hash{1}, nil)
 	for slot := range uint64(5) {

@@ -30,8 +30,8 @@ func (e *Engine) receive(from consensus.Peer, m consensus.Message) {
 	}
 }
 
-// isLeader reports whether a key is that of the current or the next leader. Blocks of later leaders are
-// dropped; this node asks for them again.
+// isLeader reports whether k is the current or the next leader. Blocks of later leaders are dropped; this
+// node asks for them again.
 func (e *Engine) isLeader(k key.Public) bool { return k == e.head.leader || k == e.head.next }
 
 // serve sends the blocks that a peer lacks, lowest first.
@@ -49,7 +49,7 @@ func (e *Engine) serve(to consensus.Peer, w consensus.Want) {
 	}
 }
 
-// attest returns the leader's signature under its own block if the block needs a certificate, and nil
+// attest returns the leader's attestation of its own block if the block needs a certificate, and nil
 // otherwise.
 func (e *Engine) attest(b *consensus.Block) *consensus.Attestation {
 	if b.Height%e.CertifyEvery != 0 && b.Delegates == b.NextDelegates {
@@ -62,7 +62,7 @@ func (e *Engine) attest(b *consensus.Block) *consensus.Attestation {
 	return a
 }
 
-// collectAttestation verifies the leader's signature under a final block and emits the certificate.
+// collectAttestation verifies the leader's attestation of a final block and emits the certificate.
 func (e *Engine) collectAttestation(a consensus.Attestation) {
 	i := slices.IndexFunc(e.history, func(b *consensus.Block) bool { return b.ID == a.ID })
 	if i < 0 || e.history[i].Producer != a.Signer || slices.Contains(e.certified, a.ID) {

@@ -7,7 +7,7 @@ import (
 	"aergo/repo/key"
 )
 
-// MaxRanking bounds the names of a ranking.
+// MaxRanking bounds the number of names in a ranking.
 const MaxRanking = 256
 
 // MinSeats is the size below which a governor cannot shrink the set of delegates. It is the smallest set
@@ -17,16 +17,16 @@ const MinSeats = 4
 // Election is the input of an election: the Directory's candidates and votes, and the governor's answers. It
 // is immutable.
 type Election struct {
-	Candidates map[string]key.Public // by name: the candidates that have not resigned, and that may sit
+	Candidates map[string]key.Public // eligible candidates that have not resigned, by name
 	Votes      []string              // candidates by the Directory's votes, best first
-	MaxSeats   int                   // the network's setting
+	MaxSeats   int                   // the network's configured number of seats
 
-	Ranking []string // candidates as the governor ranks them, each once; empty without an answer
-	Seats   int      // the governor's number of seats, at most MaxSeats; 0 without an answer
+	Ranking []string // distinct candidates in the governor's order; empty if it gave no answer
+	Seats   int      // seats that the governor wants, at most MaxSeats; 0 if it gave no answer
 }
 
-// Rank returns the governor's list as a ranking: without duplicates and names of other identities than
-// candidates, and cut to MaxRanking.
+// Rank turns the governor's list of names into a ranking. It considers the first MaxRanking names, and drops
+// duplicates and names that are not candidates.
 func (e *Election) Rank(names []string) []string {
 	var ranking []string
 	for _, name := range names[:min(len(names), MaxRanking)] {
@@ -37,7 +37,7 @@ func (e *Election) Rank(names []string) []string {
 	return ranking
 }
 
-// IsCandidate reports whether a key is that of a candidate.
+// IsCandidate reports whether k belongs to a candidate.
 func (e *Election) IsCandidate(k key.Public) bool {
 	for _, candidate := range e.Candidates {
 		if candidate == k {
@@ -47,8 +47,8 @@ func (e *Election) IsCandidate(k key.Public) bool {
 	return false
 }
 
-// Standing returns the ranking that counts now, without the candidates that can no longer be elected, and
-// the number of seats.
+// Standing returns the ranking in effect, without the candidates that can no longer be elected, and the
+// number of seats.
 func (r *Roll) Standing(e *Election) (ranked []key.Public, seats int) {
 	names, seats := e.Votes, e.MaxSeats
 	if len(r.Ranking) > 0 {
@@ -66,9 +66,10 @@ func (r *Roll) Standing(e *Election) (ranked []key.Public, seats int) {
 	return ranked, seats
 }
 
-// rankLast returns a ranking with some names at its end. Such a delegate loses its seat only if a backup is
-// present, so a governor that names too many cannot shrink the set. The names keep their order, so that the
-// same answer in the next block changes nothing.
+// rankLast returns ranking with the given names moved to its end. A delegate that is moved loses its seat
+// only if another candidate is online to replace it, so a governor that names too many cannot shrink the set
+// of delegates. The names keep their order, so that the same names from the governor in the next block change
+// nothing.
 func rankLast(ranking, names []string) []string {
 	var first, last []string
 	for _, name := range ranking {
@@ -81,18 +82,20 @@ func rankLast(ranking, names []string) []string {
 	return append(first, last...)
 }
 
-// elect returns the delegates after a block whose rider shows that the given candidates are present.
+// elect returns the delegates after a block. present lists the candidates that the block shows to be online,
+// by carrying their signed heartbeats ([Presence]).
 //
 // The invariant: the result is either the old set, or a set of which a quorum is present. So whatever the
 // ranking says, the delegates never hand over to a set that cannot make a block final.
 //
-// Seats go down the ranking, to each candidate that has a seat already or is present. For example, let A, B,
-// C and D sit, and let the ranking for four seats be X, Y, A, Z, of whom X is absent. Then Y, A and Z get
-// seats, and one of the old delegates keeps the fourth. If X starts its node later in the term, it takes that
-// seat. A delegate needs no presence to stay, so a producer cannot unseat it by leaving out its presence.
+// Seats are given in the order of the ranking, to each candidate that has a seat already or is present. For
+// example, let A, B, C and D be the delegates, and let the ranking for four seats be X, Y, A, Z, of whom X is
+// absent. Then Y, A and Z get seats, and one of the old delegates keeps the fourth. If X starts its node
+// later in the term, it takes that seat. A delegate needs no heartbeat to stay, so a producer cannot unseat
+// it by leaving out its heartbeat.
 func (r *Roll) elect(e *Election, present []key.Public) []key.Public {
 	ranked, seats := r.Standing(e)
-	mayStay := len(r.Seated) <= e.MaxSeats // after a vote for fewer seats, the remaining ones must be present
+	mayStay := len(r.Seated) <= e.MaxSeats // after a vote for fewer seats, even sitting delegates must be present
 
 	var chosen []key.Public
 	for _, k := range ranked {
@@ -123,8 +126,8 @@ func (r *Roll) elect(e *Election, present []key.Public) []key.Public {
 	return chosen
 }
 
-// keepDelegates fills a set up to a size with the old delegates that can still be elected, the present ones
-// first.
+// keepDelegates fills chosen up to size with old delegates that can still be elected, preferring delegates
+// that are present.
 func (r *Roll) keepDelegates(e *Election, chosen []key.Public, size int, present []key.Public) []key.Public {
 	for _, isPresent := range [...]bool{true, false} {
 		for _, k := range r.Seated {

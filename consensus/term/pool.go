@@ -8,8 +8,8 @@ import (
 	"aergo/repo/key"
 )
 
-// Pool holds the presences and the evidence that one node has received in an epoch. It is not safe for
-// concurrent use.
+// Pool holds the candidates' signed heartbeats ([Presence]) and the evidence of double signing that one node
+// has received in an epoch. It is not safe for concurrent use.
 type Pool struct {
 	protocol  consensus.Protocol
 	verifier  consensus.Verifier
@@ -22,8 +22,8 @@ func NewPool(p consensus.Protocol, v consensus.Verifier) *Pool {
 	return &Pool{protocol: p, verifier: v, presences: map[key.Public]Presence{}, evidence: map[key.Public]consensus.Evidence{}}
 }
 
-// AddPresence keeps a presence if it is valid, fresh, and the newest of a candidate. It reports whether the
-// candidate did not count as present before.
+// AddPresence stores a presence if it is valid, fresh, and the candidate's newest. It reports whether the
+// candidate has newly become present.
 func (p *Pool) AddPresence(presence Presence, e *Election, nowMillis uint64) bool {
 	g := p.protocol.Genesis()
 	old, known := p.presences[presence.Key]
@@ -38,7 +38,7 @@ func (p *Pool) AddPresence(presence Presence, e *Election, nowMillis uint64) boo
 	return !wasPresent
 }
 
-// AddEvidence keeps the evidence of a consensus.ConvictionEvent.
+// AddEvidence stores the evidence of a consensus.ConvictionEvent, if it is valid and fits into a rider.
 func (p *Pool) AddEvidence(e consensus.Evidence) {
 	k, err := p.protocol.VerifyEvidence(e)
 	if err == nil && len(consensus.EncodeEvidence(e)) <= maxEvidenceBytes {
@@ -66,9 +66,9 @@ func (p *Pool) accused(r *Roll, e *Election) []key.Public {
 	return keys[:min(len(keys), maxEvidence)]
 }
 
-// HasWork reports whether the chain needs a block with content after r: to convict a delegate, to tell the
-// governor of that, or to change the seats. The end of a term is no work, so that an idle network rests. It
-// returns false if r is nil.
+// HasWork reports whether the chain needs a block with content after r: to convict a delegate, to notify the
+// governor of a conviction, or to change the seats. The end of a term does not count as work, so that an idle
+// network stays idle. It returns false if r is nil.
 func (p *Pool) HasWork(r *Roll, e *Election, nowMillis uint64) bool {
 	if r == nil {
 		return false
@@ -76,13 +76,14 @@ func (p *Pool) HasWork(r *Roll, e *Election, nowMillis uint64) bool {
 	return len(r.Untold) > 0 || len(p.accused(r, e)) > 0 || !slices.Equal(r.elect(e, p.Present(nowMillis)), r.Seated)
 }
 
-// Propose is Roll.Apply for the producer of the block with header h. It also returns the block's rider,
-// which is empty unless the block convicts a delegate or changes the seats.
+// Propose is like Roll.Apply, for the producer of the block with header h. It also returns the block's rider,
+// the part of its body that carries heartbeats and evidence. The rider is empty unless the block convicts a
+// delegate or changes the seats.
 func (p *Pool) Propose(r *Roll, h *consensus.Header, o Outcome) (after *Roll, rider []byte) {
 	claims := Claims{Present: p.Present(h.TimeMillis), Convicted: p.accused(r, o.Election)}
 	after = r.Apply(o, claims)
 
-	// The presences of candidates without a seat have had no effect on the result.
+	// The rider omits the presences of candidates without a seat, because they had no effect on the result.
 	var presences []Presence
 	for _, k := range claims.Present {
 		if slices.Contains(after.Seated, k) && !slices.Equal(after.Seated, r.Seated) {

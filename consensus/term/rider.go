@@ -12,13 +12,15 @@ import (
 const DomainPresence key.Domain = "aergo/presence/v1"
 
 const (
-	// PresenceSlots is the interval at which a candidate's node signs a presence.
+	// PresenceSlots is the number of slots between two presences that a candidate's node signs.
 	PresenceSlots = 4
-	// freshSlots is the greatest distance between the time of a presence and that of a block that uses it.
+	// freshSlots is the greatest distance, in slots, between the time of a presence and the time of a block
+	// that uses it.
 	freshSlots = 4 * PresenceSlots
 )
 
-// Bounds of a rider. Together they stay below consensus.MaxRiderBytes.
+// Bounds of a rider, the part of a block's body that carries presences and evidence. Together they stay below
+// consensus.MaxRiderBytes.
 const (
 	maxPresences     = consensus.MaxDelegates
 	maxEvidence      = 4
@@ -41,7 +43,7 @@ func SignPresence(by consensus.Signer, lineage object.Hash, nowMillis uint64) Pr
 
 func (p *Presence) statement() object.Hash { return object.Sum(object.AppendUint(nil, p.TimeMillis)) }
 
-// isFresh reports whether the presence counts at a time.
+// isFresh reports whether the presence is within freshSlots of the time atMillis.
 func (p *Presence) isFresh(g consensus.Genesis, atMillis uint64) bool {
 	return max(p.TimeMillis, atMillis)-min(p.TimeMillis, atMillis) <= freshSlots*g.SlotMillis
 }
@@ -62,13 +64,14 @@ func ReadPresence(r *object.Reader) Presence {
 	return Presence{Key: consensus.ReadKey(r), TimeMillis: r.Uint(), Signature: consensus.ReadSignature(r)}
 }
 
-// Claims are the facts that the rider of a block proves.
+// Claims lists the candidates that a block proves to be online, and the delegates that it proves to have
+// signed twice. ReadRider returns them.
 type Claims struct {
 	Present   []key.Public
 	Convicted []key.Public
 }
 
-// encodeRider returns the rider with presences and evidence, and nil if there are none.
+// encodeRider returns a rider that holds the presences and the evidence, or nil if both are empty.
 func encodeRider(presences []Presence, evidence []consensus.Evidence) []byte {
 	if len(presences)+len(evidence) == 0 {
 		return nil
@@ -86,8 +89,8 @@ func encodeRider(presences []Presence, evidence []consensus.Evidence) []byte {
 	return b
 }
 
-// ReadRider verifies the rider of the block with header h, and returns what it proves. An error wraps
-// consensus.ErrInvalid, and proves that the block is invalid.
+// ReadRider verifies the rider of the block with header h, and returns the claims that it proves. An error
+// wraps consensus.ErrInvalid, and means that the block is invalid.
 func ReadRider(rider []byte, h *consensus.Header, p consensus.Protocol, v consensus.Verifier) (Claims, error) {
 	if len(rider) == 0 {
 		return Claims{}, nil

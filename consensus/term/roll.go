@@ -14,7 +14,7 @@ const (
 	maxConvicted = 1 << 16
 )
 
-// maxConvictCalls bounds the convictions that the governor is told of in one turn.
+// maxConvictCalls bounds the number of convictions reported to the governor in one turn.
 const maxConvictCalls = 8
 
 // Schedule is the length of a network's terms.
@@ -35,9 +35,9 @@ func (s Schedule) position(slot, height uint64) uint64 {
 type Record struct {
 	Key        key.Public
 	Made       uint64 // blocks of the delegates' chain, including idle ones
-	Missed     uint64 // turns that passed without its block while the network had work
-	Originated uint64 // batches whose authors handed them to its node
-	Convicted  bool   // it was convicted of double signing in this term
+	Missed     uint64 // turns in which the delegate made no block although the network had work
+	Originated uint64 // batches that their authors submitted to the delegate's node
+	Convicted  bool   // convicted of double signing in this term
 }
 
 // Plus returns r with the counts of another record added.
@@ -51,31 +51,32 @@ func (r Record) Plus(more Record) Record {
 
 // Report describes the terms that have ended since the last report.
 type Report struct {
-	Term    uint64      // the last of these terms; 0 if no term has ended
+	Term    uint64      // last term covered; 0 if no term has ended
 	Seed    object.Hash // ID of the last block before that term ended
-	Records []Record    // by ascending key
+	Records []Record    // sorted by key
 }
 
 // Roll is the state of terms and seats after a block. It is a function of the chain up to that block. It is
 // immutable: methods return a changed copy.
 type Roll struct {
 	Schedule
-	Term    uint64   // the block's term, from 1
-	End     uint64   // last slot or height of that term
-	Records []Record // of that term so far, by ascending key
-	Ended   Report   // not yet given to the governor
+	Term    uint64   // the block's term, counted from 1
+	End     uint64   // last slot or height of the term
+	Records []Record // records of the current term so far, sorted by key
+	Ended   Report   // ended terms not yet reported to the governor
 
-	Ranking []string     // the governor's answer for this term, unseated delegates last; empty if the Directory's votes count
-	Seats   int          // likewise; 0 if it gave none
+	Ranking []string     // the governor's ranking for this term, unseated delegates last; empty if the Directory's votes count
+	Seats   int          // the governor's number of seats for this term; 0 if it gave none
 	Elected bool         // Ranking and Seats have been read at least once
 	Seated  []key.Public // the delegates once all handovers are complete, ascending
 
-	Convicted []key.Public // never get a seat again; ascending
-	Untold    []key.Public // convicted, and not yet named to the governor; oldest first
+	Convicted []key.Public // delegates that never get a seat again, ascending
+	Untold    []key.Public // convicted delegates not yet reported to the governor, oldest first
 }
 
-// Begin returns the roll before a chain's first counted block, whose header is h. convicted lists the
-// delegates that were convicted in earlier epochs, ascending.
+// Begin returns the first [Roll] of a chain: the state before the block with header h, which is the first
+// block to be passed to Roll.Count. convicted lists the delegates that were convicted in earlier epochs,
+// ascending.
 func Begin(s Schedule, h *consensus.Header, convicted []key.Public) *Roll {
 	number := (s.position(h.Slot, h.Height)-1)/s.Length + 1
 	return &Roll{Schedule: s, Term: number, End: number * s.Length, Convicted: convicted}
@@ -127,7 +128,7 @@ func (r *Roll) TermAt(slot, height uint64) (number, end uint64) {
 	return next.Term, next.End
 }
 
-// advanceTo ends the terms before a slot or height. The cost does not depend on how many they are.
+// advanceTo ends all terms that lie before a slot or height. Its cost does not depend on the number of terms.
 func (r *Roll) advanceTo(position uint64, last object.Hash) {
 	if position <= r.End {
 		return
@@ -150,7 +151,7 @@ func (r *Roll) endTerms(n uint64, last object.Hash) {
 
 func (r *Roll) add(record Record) { r.Records = addRecord(r.Records, record) }
 
-// addRecord adds the counts of a record to its delegate's entry in a sorted list, which it may modify.
+// addRecord adds the counts of more to its delegate's entry in the sorted list all, which it may modify.
 func addRecord(all []Record, more Record) []Record {
 	i, found := findRecord(all, more.Key)
 	if found {
@@ -183,13 +184,14 @@ func (r *Roll) convict(k key.Public) {
 	r.add(Record{Key: k, Convicted: true})
 }
 
-// Calls are the calls of the governor that a turn has to make, in this order.
+// Calls lists the calls to the governor that a block has to make, in the order of the fields.
 type Calls struct {
 	Convict []key.Public
 	EndTerm *Report // nil if no term has ended
 }
 
-// Due returns the calls of the block that r has just counted. There are none if r is nil.
+// Due returns the governor calls that are due in the block that r has just counted. There are none if r is
+// nil.
 func (r *Roll) Due() Calls {
 	if r == nil {
 		return Calls{}
@@ -204,17 +206,18 @@ func (r *Roll) Due() Calls {
 // Outcome is the result of executing a block with content.
 type Outcome struct {
 	Election *Election // read from the state after the block
-	// Called is set if the block has made the calls of Due, as far as the governor has these functions.
-	// Otherwise they stay due.
+	// Called is set if the block has made the calls of Roll.Due, skipping functions that the governor lacks.
+	// Otherwise the calls stay due.
 	Called bool
-	// Closing is set if the block enacts an amendment. The governor may be another one then, so its ranking
-	// is read at once.
+	// Closing is set if the block enacts an amendment. The governor may have changed, so its ranking is read
+	// immediately.
 	Closing    bool
-	Originated map[key.Public]uint64 // batches by the node that their authors have named
+	Originated map[key.Public]uint64 // number of batches, by the node that their authors named
 	Unseated   []string              // delegates whose seats the governor offers to the backups
 }
 
-// NeedsRanking reports whether Apply reads the governor's answers in o.Election. It does once in each term.
+// NeedsRanking reports whether Apply will read the governor's answers in o.Election, which it does once per
+// term.
 func (r *Roll) NeedsRanking(o Outcome) bool {
 	return o.Called && r.Ended.Term > 0 || o.Closing || !r.Elected
 }
@@ -246,8 +249,8 @@ func (r *Roll) Apply(o Outcome, c Claims) *Roll {
 	return next
 }
 
-// mayConvict reports whether evidence against a key would be news. Anybody can make up keys that contradict
-// themselves, so only delegates and candidates count.
+// mayConvict reports whether evidence against k would lead to a new conviction. Anybody can create keys that
+// sign contradicting statements, so only delegates and candidates count.
 func (r *Roll) mayConvict(e *Election, k key.Public) bool {
 	_, sat := findRecord(r.Records, k)
 	return !r.IsConvicted(k) && len(r.Convicted) < maxConvicted && (sat || e.IsCandidate(k))

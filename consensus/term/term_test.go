@@ -16,7 +16,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Delegates are named by one letter each, so a string is a list of them.
+// keysOf returns the keys of the delegates in letters. Each delegate is named by one letter.
 
 func keysOf(letters string) []key.Public {
 	var keys []key.Public
@@ -84,8 +84,8 @@ func TestElection(t *testing.T) {
 	}
 }
 
-// TestElectionInvariants checks, for any ranking, that a new set has a present quorum, that validators need
-// only the presences of its members, and that the election then needs no further block.
+// TestElectionInvariants checks, for any ranking, that a quorum of a new set is present, that validators need
+// only the presences of the set's members, and that the seats then stop changing.
 func TestElectionInvariants(t *testing.T) {
 	rng := random.New(t)
 	some := func() string {
@@ -122,8 +122,8 @@ func TestElectionInvariants(t *testing.T) {
 	}
 }
 
-// count counts a block of a and b's chain, whose height is its slot.
-func count(r *Roll, slot uint64, producer byte, missed ...consensus.Miss) *Roll {
+// countBlock counts a block in r. The chain's delegates are a and b, and the block's height equals its slot.
+func countBlock(r *Roll, slot uint64, producer byte, missed ...consensus.Miss) *Roll {
 	h := &consensus.Header{Slot: slot, Height: slot, Parent: object.Hash{byte(slot)}, Producer: key.Public{producer}}
 	return r.Count(h, consensus.Turn{Delegates: keysOf("ab"), Elected: keysOf("ab"), Missed: missed})
 }
@@ -131,21 +131,21 @@ func count(r *Roll, slot uint64, producer byte, missed ...consensus.Miss) *Roll 
 func TestReports(t *testing.T) {
 	a, b, e := key.Public{'a'}, key.Public{'b'}, newElection("ab", "", 2)
 	r := Begin(Schedule{Length: 10, BySlot: true}, &consensus.Header{Slot: 11}, nil)
-	r = count(r, 11, 'a').Apply(Outcome{Election: e, Called: true, Originated: map[key.Public]uint64{b: 3, {'z'}: 9}}, Claims{})
-	r = count(r, 19, 'a')
+	r = countBlock(r, 11, 'a').Apply(Outcome{Election: e, Called: true, Originated: map[key.Public]uint64{b: 3, {'z'}: 9}}, Claims{})
+	r = countBlock(r, 19, 'a')
 	if r.Term != 2 || r.Due().EndTerm != nil {
 		t.Fatalf("in term %d, %+v is due", r.Term, r.Due())
 	}
 
 	// Slot 20 is the last of term 2, and slot 21 the first of term 3.
-	r = count(r, 22, 'a', consensus.Miss{Delegate: b, Slot: 20}, consensus.Miss{Delegate: b, Slot: 21})
+	r = countBlock(r, 22, 'a', consensus.Miss{Delegate: b, Slot: 20}, consensus.Miss{Delegate: b, Slot: 21})
 	want := Report{Term: 2, Seed: object.Hash{22}, Records: []Record{{Key: a, Made: 2}, {Key: b, Missed: 1, Originated: 3}}}
 	if got := r.Due().EndTerm; !reflect.DeepEqual(got, &want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 
-	// The report stays due until a block makes the call, and terms of rest fold into it.
-	r = count(r.Apply(Outcome{Election: e}, Claims{}), 200, 'b')
+	// The report stays due until a block calls the governor, and idle terms are folded into it.
+	r = countBlock(r.Apply(Outcome{Election: e}, Claims{}), 200, 'b')
 	want = Report{Term: 19, Seed: object.Hash{200}, Records: []Record{{Key: a, Made: 3}, {Key: b, Missed: 2, Originated: 3}}}
 	if got := r.Due().EndTerm; !reflect.DeepEqual(got, &want) {
 		t.Errorf("got %+v, want %+v", got, want)
@@ -155,9 +155,9 @@ func TestReports(t *testing.T) {
 		t.Errorf("after the call: %+v", r)
 	}
 
-	// The next epoch counts blocks, from the one after its opening at height 201.
+	// The next epoch measures terms in blocks, starting after its opening block at height 201.
 	r = r.Reopen(Schedule{Length: 5}, object.Hash{1}, 200)
-	if last, next := count(r, 206, 'a'), count(r, 207, 'a'); r.Due().EndTerm.Term != 20 || last.Term != 21 || next.Term != 22 {
+	if last, next := countBlock(r, 206, 'a'), countBlock(r, 207, 'a'); r.Due().EndTerm.Term != 20 || last.Term != 21 || next.Term != 22 {
 		t.Errorf("terms %d, %d and %d", r.Due().EndTerm.Term, last.Term, next.Term)
 	}
 }
@@ -165,27 +165,27 @@ func TestReports(t *testing.T) {
 func TestRankingLastsForATerm(t *testing.T) {
 	present := Claims{Present: keysOf(everybody)}
 	r := Begin(Schedule{Length: 10}, &consensus.Header{Height: 1}, nil)
-	r = count(r, 1, 'a').Apply(Outcome{Election: newElection("", "ab", 2), Called: true}, present)
+	r = countBlock(r, 1, 'a').Apply(Outcome{Election: newElection("", "ab", 2), Called: true}, present)
 
 	other := Outcome{Election: newElection("", "yz", 2), Called: true}
 	for height, want := range map[uint64]string{10: "ab", 11: "yz"} {
-		if got := lettersOf(count(r, height, 'a').Apply(other, present).Seated); got != want {
+		if got := lettersOf(countBlock(r, height, 'a').Apply(other, present).Seated); got != want {
 			t.Errorf("after block %d, %s sit, want %s", height, got, want)
 		}
 	}
 	other.Closing = true
-	if got := lettersOf(count(r, 2, 'a').Apply(other, present).Seated); got != "yz" {
+	if got := lettersOf(countBlock(r, 2, 'a').Apply(other, present).Seated); got != "yz" {
 		t.Errorf("after an amendment, %s sit", got)
 	}
 }
 
 func TestUnseatingLastsForATerm(t *testing.T) {
 	present, o := Claims{Present: keysOf(everybody)}, Outcome{Election: newElection("", "abz", 2), Called: true}
-	r := count(Begin(Schedule{Length: 10}, &consensus.Header{Height: 1}, nil), 1, 'a').Apply(o, present)
-	r = count(r, 2, 'a').Apply(Outcome{Election: o.Election, Unseated: []string{"b"}}, present)
+	r := countBlock(Begin(Schedule{Length: 10}, &consensus.Header{Height: 1}, nil), 1, 'a').Apply(o, present)
+	r = countBlock(r, 2, 'a').Apply(Outcome{Election: o.Election, Unseated: []string{"b"}}, present)
 
 	for height, want := range map[uint64]string{10: "az", 11: "ab"} {
-		if got := lettersOf(count(r, height, 'a').Apply(o, present).Seated); got != want {
+		if got := lettersOf(countBlock(r, height, 'a').Apply(o, present).Seated); got != want {
 			t.Errorf("after block %d, %s sit, want %s", height, got, want)
 		}
 	}
@@ -193,21 +193,21 @@ func TestUnseatingLastsForATerm(t *testing.T) {
 
 func TestConvictionsAreToldOnce(t *testing.T) {
 	o := Outcome{Election: newElection("ab", "", 2), Called: true}
-	r := count(Begin(Schedule{Length: 10}, &consensus.Header{Height: 1}, nil), 1, 'a')
+	r := countBlock(Begin(Schedule{Length: 10}, &consensus.Header{Height: 1}, nil), 1, 'a')
 	r = r.Apply(o, Claims{Convicted: keysOf("b?b")})
 	r = r.Count(&consensus.Header{Height: 2, Producer: key.Public{'a'}}, consensus.Turn{Elected: r.Seated, Jailed: keysOf("bz")})
 	if got := lettersOf(r.Due().Convict); got != "bz" {
 		t.Errorf("the governor is told of %s", got)
 	}
 
-	r = count(r.Apply(o, Claims{Convicted: keysOf("b")}), 11, 'a')
+	r = countBlock(r.Apply(o, Claims{Convicted: keysOf("b")}), 11, 'a')
 	if due := r.Due(); len(due.Convict) > 0 || !due.EndTerm.Records[1].Convicted || due.EndTerm.Records[0].Convicted {
 		t.Errorf("%v and %+v are due", due.Convict, due.EndTerm)
 	}
 }
 
 func TestRollEncoding(t *testing.T) {
-	r := count(count(Begin(Schedule{Length: 10, BySlot: true}, &consensus.Header{Slot: 1}, nil), 1, 'a'), 11, 'b')
+	r := countBlock(countBlock(Begin(Schedule{Length: 10, BySlot: true}, &consensus.Header{Slot: 1}, nil), 1, 'a'), 11, 'b')
 	e := newElection("", "ba", 2)
 	e.Seats = 2
 	r = r.Apply(Outcome{Election: e}, Claims{Convicted: keysOf("z")})
@@ -215,7 +215,7 @@ func TestRollEncoding(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(got, r) {
 		t.Errorf("got %+v, want %+v: %v", got, r, err)
 	}
-	if Commit(nil, r) == Commit(nil, count(r, 12, 'a')) || Commit([]byte("state"), nil) != object.Sum([]byte("state")) {
+	if Commit(nil, r) == Commit(nil, countBlock(r, 12, 'a')) || Commit([]byte("state"), nil) != object.Sum([]byte("state")) {
 		t.Error("the commitment does not follow the roll")
 	}
 	if _, err := DecodeRoll((&Roll{}).Encode()); !errors.Is(err, object.ErrMalformed) {
@@ -223,14 +223,15 @@ func TestRollEncoding(t *testing.T) {
 	}
 }
 
-// protocol has slots of 100 ms, and takes any two different headers for evidence against the first byte.
-type protocol struct{ consensus.Protocol }
+// fakeProtocol has slots of 100 ms. It accepts any two different headers as evidence against the delegate
+// that the first header's first byte names.
+type fakeProtocol struct{ consensus.Protocol }
 
-func (protocol) Genesis() consensus.Genesis {
+func (fakeProtocol) Genesis() consensus.Genesis {
 	return consensus.Genesis{Lineage: object.Hash{1}, SlotMillis: 100}
 }
 
-func (protocol) VerifyEvidence(e consensus.Evidence) (key.Public, error) {
+func (fakeProtocol) VerifyEvidence(e consensus.Evidence) (key.Public, error) {
 	if slices.Equal(e.A.Raw, e.B.Raw) {
 		return key.Public{}, consensus.ErrInvalid
 	}
@@ -245,13 +246,13 @@ func TestPoolAndRider(t *testing.T) {
 	signer, err := key.Generate(rand.Reader)
 	must.Do(t, err)
 	const now = 10_000
-	lineage, verifier := protocol{}.Genesis().Lineage, key.NewCache(8)
+	lineage, verifier := fakeProtocol{}.Genesis().Lineage, key.NewCache(8)
 	presence, stale := SignPresence(signer, lineage, now), SignPresence(signer, lineage, now-freshSlots*100-1)
 	forged := stale
 	forged.TimeMillis = now
 
 	e := newElection("s", "", 1)
-	pool := NewPool(protocol{}, verifier)
+	pool := NewPool(fakeProtocol{}, verifier)
 	if pool.AddPresence(presence, e, now) {
 		t.Error("the pool takes the presence of a stranger")
 	}
@@ -268,7 +269,7 @@ func TestPoolAndRider(t *testing.T) {
 	pool.AddEvidence(evidence("a1", "a2"))
 	o := Outcome{Election: e, Called: true}
 	after, rider := pool.Propose(r, h, o)
-	claims, err := ReadRider(rider, h, protocol{}, verifier)
+	claims, err := ReadRider(rider, h, fakeProtocol{}, verifier)
 	if err != nil || !reflect.DeepEqual(r.Apply(o, claims), after) || after.Seated[0] != signer.Public() || lettersOf(after.Untold) != "a" {
 		t.Errorf("the producer has %+v, and a validator %+v: %v", after, r.Apply(o, claims), err)
 	}
@@ -280,7 +281,7 @@ func TestPoolAndRider(t *testing.T) {
 		"outdated": encodeRider([]Presence{stale}, nil), "forged": encodeRider([]Presence{forged}, nil),
 		"no contradiction": encodeRider(nil, []consensus.Evidence{evidence("a", "a")}), "malformed": {1},
 	} {
-		if _, err := ReadRider(rider, h, protocol{}, verifier); !errors.Is(err, consensus.ErrInvalid) {
+		if _, err := ReadRider(rider, h, fakeProtocol{}, verifier); !errors.Is(err, consensus.ErrInvalid) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

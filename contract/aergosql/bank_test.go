@@ -56,7 +56,7 @@ func newBank(t *testing.T) (*Program, *programs.Ledger) {
 	return p, programs.NewLedger(p)
 }
 
-// run runs a function, with numbers for digits and texts for others.
+// run calls the named function of p. It converts int arguments to numbers and string arguments to texts.
 func run(p *Program, l lang.Ledger, name string, args ...any) (lang.Value, int, error) {
 	values := make([]lang.Value, len(args))
 	for i, a := range args {
@@ -77,7 +77,7 @@ func TestABank(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		args []any
-		want string // what it returns, or refuses
+		want string // the result, or the refusal
 	}{
 		{"open", []any{"a", "a@x", 100}, "NULL"},
 		{"open", []any{"c", "c@x", 0}, "NULL"},
@@ -132,7 +132,7 @@ func TestWhatACallTouchesIsKnownBeforeItRuns(t *testing.T) {
 			}
 		}
 		known, _, err := l.Predict(c.name, args)
-		if got := touched(l); got != c.want || !known {
+		if got := describeAccesses(l); got != c.want || !known {
 			t.Errorf("%s%v touches %s (%v, %v), want %s", c.name, c.args, got, known, err, c.want)
 		}
 	}

@@ -9,13 +9,15 @@ import (
 	"aergo/table/decimal"
 )
 
-// builtin is a function of the language. syntax.SignatureOf says what it takes.
+// builtin implements a built-in function of the language. syntax.SignatureOf describes its parameters.
 type builtin func(m *machine, args []lang.Value) (lang.Value, error)
 
-// takesNull reports whether a function looks at NULL. The answer of the others to NULL is NULL.
+// takesNull reports whether the named built-in function is called with NULL arguments. All others return NULL
+// if an argument is NULL.
 func takesNull(name string) bool { return name == "ifnull" || name == "nullif" }
 
-// builtinOf returns the function of a name in lower case, except for coalesce, which is compiled to jumps.
+// builtinOf returns the built-in function with the given lower-case name, or nil. coalesce is not among them,
+// because it is compiled to jumps.
 func builtinOf(name string) builtin {
 	switch name {
 	case "caller", "signed_at", "self", "block_height", "block_time":
@@ -43,9 +45,9 @@ func builtinOf(name string) builtin {
 	case "round":
 		return round
 	case "least":
-		return func(_ *machine, args []lang.Value) (lang.Value, error) { return extreme(args, -1) }
+		return func(_ *machine, args []lang.Value) (lang.Value, error) { return extremeValue(args, -1) }
 	case "greatest":
-		return func(_ *machine, args []lang.Value) (lang.Value, error) { return extreme(args, 1) }
+		return func(_ *machine, args []lang.Value) (lang.Value, error) { return extremeValue(args, 1) }
 	case "length":
 		return length
 	case "lower":
@@ -70,7 +72,7 @@ func builtinOf(name string) builtin {
 	return bytesBuiltinOf(name)
 }
 
-// callBuiltin runs a function of the language. It must not keep args.
+// callBuiltin charges for the arguments and runs a built-in function, which must not retain args.
 func (m *machine) callBuiltin(f *builtinCall, args []lang.Value) (lang.Value, error) {
 	var missing, uncertain bool
 	for i := range args {
@@ -132,8 +134,8 @@ func round(_ *machine, args []lang.Value) (lang.Value, error) {
 	return lang.OfNumber(args[0].Number().Round(digits))
 }
 
-// extreme returns the greatest value, or with sign -1 the smallest.
-func extreme(args []lang.Value, sign int) (lang.Value, error) {
+// extremeValue returns the greatest of args if sign is 1, and the smallest if sign is -1.
+func extremeValue(args []lang.Value, sign int) (lang.Value, error) {
 	best := args[0]
 	if err := checkOrdered(best); err != nil {
 		return best, err
@@ -159,7 +161,7 @@ func length(m *machine, args []lang.Value) (lang.Value, error) {
 	case lang.List:
 		n := v.Len()
 		if m.isSecondEdition() {
-			return lang.OfInt(int64(n)), m.charge(n / partsForAStep)
+			return lang.OfInt(int64(n)), m.charge(n / partsPerStep)
 		}
 		return lang.OfInt(int64(n)), nil
 	}
@@ -187,13 +189,14 @@ func textBuiltin(fn func([]string) string) builtin {
 	}
 }
 
-// trimBuiltin takes characters off the ends of a text: spaces, or those of a second one.
+// trimBuiltin returns a built-in function that trims a text with fn. It removes spaces, or the characters of
+// its second argument.
 func trimBuiltin(fn func(s, set string) string) builtin {
 	return func(m *machine, args []lang.Value) (lang.Value, error) {
 		set := " "
 		if len(args) > 1 {
 			set = args[1].Text()
-			if err := m.charge(len(args[0].Text()) * len(set) / bytesForAStep); err != nil {
+			if err := m.charge(len(args[0].Text()) * len(set) / bytesPerStep); err != nil {
 				return lang.Value{}, err
 			}
 		}
@@ -201,7 +204,7 @@ func trimBuiltin(fn func(s, set string) string) builtin {
 	}
 }
 
-// fromCodePoints returns the text of characters by their numbers in Unicode.
+// fromCodePoints implements char: it returns the text that consists of the given Unicode code points.
 func fromCodePoints(_ *machine, args []lang.Value) (lang.Value, error) {
 	text := make([]rune, len(args))
 	for i, v := range args {
@@ -225,7 +228,8 @@ func replace(m *machine, args []lang.Value) (lang.Value, error) {
 	return m.chargeLongText(lang.OfText(strings.ReplaceAll(s[0], s[1], s[2])))
 }
 
-// position returns where a text stands in another one, from 1, and 0 if it does not.
+// position implements instr: it returns the 1-based character position of the second text in the first, or 0
+// if it does not occur.
 func position(_ *machine, args []lang.Value) (lang.Value, error) {
 	s, err := textArguments(args)
 	if err != nil {
@@ -238,8 +242,8 @@ func position(_ *machine, args []lang.Value) (lang.Value, error) {
 	return lang.OfInt(int64(utf8.RuneCountInString(s[0][:at])) + 1), nil
 }
 
-// substring returns characters of a text, or some of bytes: from a position on, which counts from 1, or from
-// the end if it is negative.
+// substring implements substr, for the characters of a text and, from the second edition on, for bytes. The
+// start position counts from 1, or from the end if it is negative.
 func substring(m *machine, args []lang.Value) (lang.Value, error) {
 	isBytes := m.isSecondEdition() && args[0].Kind() == lang.Bytes
 	if _, err := textArguments(args[:1]); err != nil && !isBytes {
@@ -262,7 +266,7 @@ func substring(m *machine, args []lang.Value) (lang.Value, error) {
 
 func sliceRange[T any](all []T, from, count int) []T {
 	if from < 0 {
-		if from += len(all); from < 0 { // as if it began before the text
+		if from += len(all); from < 0 { // the range begins before the text
 			count, from = max(0, count+from), 0
 		}
 	} else {

@@ -9,7 +9,8 @@ import (
 
 // This file defines the bytecode. docs/spec/bytecode.md describes each instruction.
 
-// opcode is the operation of an instruction. The machine tells groups of opcodes by their order.
+// opcode is the operation of an instruction. The order of the constants matters, because the machine
+// recognizes groups of opcodes by range.
 type opcode uint8
 
 const (
@@ -84,8 +85,8 @@ type operand = int32
 // and b and c are operands or indexes into the tables of the code.
 type instruction struct {
 	op opcode
-	// steps are charged before the operation. They stand for parts of the source that cost one step each, and
-	// between which nothing else can fail.
+	// steps is the cost that is charged before the operation. It combines the charges for consecutive parts
+	// of the source that cost one step each, and between which nothing else can fail.
 	steps   int32
 	a, b, c int32
 	jump    int32
@@ -96,7 +97,7 @@ type code struct {
 	instructions []instruction
 	origins      []origin // by instruction
 	regions      []region
-	variables    int // they are the first registers
+	variables    int // number of variables, which occupy the first registers
 	registers    int
 
 	constants []lang.Value
@@ -111,27 +112,30 @@ type code struct {
 	blocks    []*block
 }
 
-// origin says which part of the source an instruction belongs to. Only a failure reads it.
+// origin records the part of the source that an instruction belongs to. It is read only when the instruction
+// fails.
 type origin struct {
-	line   int32 // of the innermost statement; 0 for none
-	region int32 // of the innermost expression; none outside expressions
+	line   int32 // line of the innermost statement, or 0
+	region int32 // index of the innermost expression's region, or none
 }
 
 // none is an index that refers to nothing.
 const none = -1
 
-// region is the instructions of one expression. A prediction that ignores a refusal in it goes on at its end,
-// with an unknown result.
+// region describes the instructions of one expression. When a run only predicts a call's accesses (see
+// predict.go) and ignores a refusal inside the region, it resumes at the region's end, and the expression's
+// result is unknown.
 type region struct {
 	parent int32
 	result int32
 	end    int32
-	// The real run may skip a speculative expression if the guard is unknown.
+	// isSpeculative is set if the value of guard decides whether the expression is evaluated. If a prediction
+	// does not know that value, the real run may skip the expression.
 	isSpeculative bool
 	guard         operand
 }
 
-// span is the instructions from one index up to another, exclusive.
+// span is the half-open range of instructions [from, to).
 type span struct{ from, to int32 }
 
 // routine is an expression that an instruction evaluates on demand, such as a query's condition for each row.
@@ -147,8 +151,8 @@ type block struct {
 	bodies     []span
 	assigns    []int // the variables that the bodies set
 	query      *query
-	name       string   // of the loop's row, or the default message
-	message    *routine // nil for the default
+	name       string   // the name of the loop's row, or REQUIRE's default message
+	message    *routine // REQUIRE's message; nil for the default
 }
 
 type builtinCall struct {
@@ -159,25 +163,25 @@ type builtinCall struct {
 
 type call struct {
 	*syntax.Call
-	own *function // nil for a function of another contract
+	local *function // nil for a function of another contract
 }
 
 // query is the plan of a SELECT. The embedded tree gives its shape, and the fields hold the routines of its
 // expressions.
 type query struct {
 	*syntax.Query
-	items         []routine // a star has none
+	items         []routine // the zero routine for a star
 	from          []source
 	where         []*condition
 	group         []routine
-	order         []routine // an order by an item has none
-	arguments     []routine // by aggregate; count(*) has none
+	order         []routine // the zero routine for a term that names a result column
+	arguments     []routine // by aggregate; the zero routine for count(*)
 	having        *routine
 	limit, offset *routine
 	union         *query
 }
 
-// source is a table of a query or a write.
+// source is a table that a query or a write reads, with its ON conditions.
 type source struct {
 	*syntax.Source
 	on []*condition
@@ -187,18 +191,19 @@ type source struct {
 // planner decides that at run time, from the names in the tree.
 type condition struct {
 	tree  syntax.Expr
-	whole routine
-	sides [2]routine // of a comparison; of BETWEEN its bounds
+	test  routine
+	sides [2]routine // a comparison's operands, or the bounds of BETWEEN
 
-	// planned is the planner's last decision, if that depends on nothing but one table.
+	// planned caches the planner's last decision about the condition, if that decision depends on only one
+	// table.
 	planned atomic.Pointer[usage]
 }
 
 // write is the plan of an INSERT, an UPDATE or a DELETE.
 type write struct {
-	from    []source // its table
+	from    []source // the one table that is written
 	columns []string
-	rows    [][]routine // an UPDATE has one
+	rows    [][]routine // an UPDATE has exactly one row
 	query   *query
 	where   []*condition
 }

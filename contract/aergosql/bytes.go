@@ -10,16 +10,16 @@ import (
 	"aergo/contract/lang"
 )
 
-// Steps of hashes and signatures, beside those for the length of arguments. BenchmarkSteps compares them with
-// others.
+// The costs of hashes and signature checks in steps, in addition to the charge for the length of their
+// arguments. BenchmarkSteps compares them with other operations.
 const (
-	stepsSHA256    = 4  // for each block of 64 bytes, and two more
-	stepsKeccak    = 12 // for each block of 136 bytes, and two more
+	stepsSHA256    = 4  // per 64-byte block, plus two blocks
+	stepsKeccak    = 12 // per 136-byte block, plus two blocks
 	stepsEd25519   = 1_500
 	stepsSecp256k1 = 5_000
 )
 
-// bytesBuiltinOf is builtinOf for the functions on bytes and files; nil if there is none of the name.
+// bytesBuiltinOf returns the built-in function on bytes or files with the given name, or nil.
 func bytesBuiltinOf(name string) builtin {
 	switch name {
 	case "hex":
@@ -44,7 +44,7 @@ func bytesBuiltinOf(name string) builtin {
 	return nil
 }
 
-// contentBytes returns bytes, or a text in UTF-8.
+// contentBytes returns the content of a bytes value, or the UTF-8 encoding of a text. It refuses other kinds.
 func contentBytes(v lang.Value) ([]byte, error) {
 	s, ok := v.AsText()
 	if !ok {
@@ -53,7 +53,8 @@ func contentBytes(v lang.Value) ([]byte, error) {
 	return []byte(s), nil
 }
 
-// checkBytes refuses all but bytes. A text in their place is digits that nobody has turned into them.
+// checkBytes refuses any value that is not of kind bytes. That includes a text of hexadecimal digits, which
+// the program must decode first.
 func checkBytes(values ...lang.Value) error {
 	for _, v := range values {
 		if v.Kind() != lang.Bytes {
@@ -95,7 +96,7 @@ func hashBuiltin(steps, blockBytes int, sum func([]byte) [32]byte) builtin {
 
 func verifyBuiltin(steps int, verify func(key, message, signature []byte) bool) builtin {
 	return func(m *machine, args []lang.Value) (lang.Value, error) {
-		if m.predicting { // which would take as long again
+		if m.predicting { // verifying here too would double the call's time
 			return lang.OfUnknown(), nil
 		}
 

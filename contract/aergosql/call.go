@@ -8,13 +8,13 @@ import (
 	"aergo/contract/lang"
 )
 
-// call carries out an opCall.
+// call executes an opCall instruction.
 func (m *machine) call(in *instruction) (err error) {
 	target, answer := &m.code.calls[in.c], &m.registers[in.a]
-	if target.own == nil {
-		*answer, err = m.callOutside(target.Call, m.appendList(nil, in.b))
+	if target.local == nil {
+		*answer, err = m.callExternal(target.Call, m.appendList(nil, in.b))
 	} else {
-		err = m.callOwn(target.own, m.code.lists[in.b], answer)
+		err = m.callLocal(target.local, m.code.lists[in.b], answer)
 	}
 	if m.predicting {
 		*answer = lang.OfUnknown()
@@ -23,8 +23,8 @@ func (m *machine) call(in *instruction) (err error) {
 	return err
 }
 
-// callOutside runs a function of another contract.
-func (m *machine) callOutside(s *syntax.Call, args []lang.Value) (lang.Value, error) {
+// callExternal runs a function of another contract.
+func (m *machine) callExternal(s *syntax.Call, args []lang.Value) (lang.Value, error) {
 	if m.isSecondEdition() {
 		if err := m.charge(stepsCall); err != nil {
 			return lang.Value{}, err
@@ -37,7 +37,7 @@ func (m *machine) callOutside(s *syntax.Call, args []lang.Value) (lang.Value, er
 
 	answer, steps, err := m.ledger.Call(contract, s.Name, args, m.limit-m.steps)
 	if m.steps += steps; m.isSecondEdition() && m.steps > m.limit && refusalOf(err) != nil {
-		err = m.charge(0) // the other one knows only what was left of the steps
+		err = m.charge(0) // the callee's refusal names only its share of the step limit
 	}
 	return answer, err
 }
@@ -61,28 +61,29 @@ func (m *machine) contractOf(s *syntax.Call) (string, error) {
 	}
 }
 
-// enterFunction runs the first function of a run.
+// enterFunction runs f as the entry point of a run, and returns its result.
 func (m *machine) enterFunction(f *function, args []lang.Value) (lang.Value, error) {
-	if m.calls >= maxCalls {
+	if m.depth >= maxCallDepth {
 		return lang.Value{}, errTooDeep()
 	}
 	if len(args) != len(f.parameters) {
 		return lang.Value{}, lang.Refuse("%s takes %d arguments, and not %d", f.Head.Name, len(f.parameters), len(args))
 	}
 
-	m.frame = m.newFrame(f, f.code(), m.calls+1)
+	m.frame = m.newFrame(f, f.code(), m.depth+1)
 	copy(m.registers, args)
 	err := m.runFunction()
 	return m.result, err
 }
 
-// callOwn runs a function of the same program, which sees nothing of its caller.
-func (m *machine) callOwn(f *function, args []operand, answer *lang.Value) error {
-	if m.calls >= maxCalls {
+// callLocal runs a function of the same program in a new frame, so the callee sees neither the variables nor
+// the rows of its caller.
+func (m *machine) callLocal(f *function, args []operand, answer *lang.Value) error {
+	if m.depth >= maxCallDepth {
 		return errTooDeep()
 	}
 
-	caller, callee := m.frame, m.newFrame(f, f.code(), m.calls+1)
+	caller, callee := m.frame, m.newFrame(f, f.code(), m.depth+1)
 	for i, x := range args {
 		callee.registers[i] = *caller.at(x)
 	}
@@ -92,7 +93,9 @@ func (m *machine) callOwn(f *function, args []operand, answer *lang.Value) error
 	return err
 }
 
-func errTooDeep() error { return lang.Refuse("functions call each other more than %d deep", maxCalls) }
+func errTooDeep() error {
+	return lang.Refuse("functions call each other more than %d deep", maxCallDepth)
+}
 
 // runFunction runs the function of a new frame, whose first registers hold its arguments.
 func (m *machine) runFunction() error {
@@ -107,7 +110,7 @@ func (m *machine) runFunction() error {
 		}
 	}
 	if m.isSecondEdition() {
-		if err := m.charge(m.code.variables / partsForAStep); err != nil {
+		if err := m.charge(m.code.variables / partsPerStep); err != nil {
 			return err
 		}
 	}
@@ -123,7 +126,7 @@ func (m *machine) runFunction() error {
 	return nil
 }
 
-// convertResult converts the answer of the running function to the declared type.
+// convertResult converts the result of the running function to its declared type.
 func (m *machine) convertResult() error {
 	if misfit := m.function.returns.convert(&m.result); misfit != nil {
 		misfit.Words = m.function.Head.Name + " answers " + misfit.Words
@@ -132,7 +135,8 @@ func (m *machine) convertResult() error {
 	return nil
 }
 
-// checkNoResult refuses to end the running function without an answer, if it declares one.
+// checkNoResult is called when the running function ends without a result. It returns a refusal if the
+// function declares a result type.
 func (m *machine) checkNoResult() error {
 	if head := &m.function.Head; head.Returns != "" {
 		return lang.Refuse("%s ends without an answer, and it RETURNS %s", head.Name, strings.ToUpper(head.Returns))
@@ -140,9 +144,9 @@ func (m *machine) checkNoResult() error {
 	return nil
 }
 
-// valueType is the declared type of a parameter or an answer. NULL is of every type.
+// valueType is the declared type of a parameter or a result. NULL belongs to every type.
 type valueType struct {
-	kind      lang.Kind // Unknown for any
+	kind      lang.Kind // lang.Unknown for the type ANY
 	isInteger bool
 }
 
@@ -160,7 +164,8 @@ func (t valueType) accepts(v *lang.Value) bool {
 	return t.kind == lang.Unknown || t.kind == v.Kind()
 }
 
-// convert converts a value to the type, or returns a refusal whose words say what is wanted in its place.
+// convert converts *v to the type in place. On failure it returns a refusal whose message names the expected
+// type, and which the caller completes with a prefix.
 func (t valueType) convert(v *lang.Value) *lang.Refusal {
 	switch {
 	case t.accepts(v) || v.Kind() == lang.Null || !v.IsKnown():

@@ -9,14 +9,14 @@ import (
 	"aergo/table/decimal"
 )
 
-// Check is a compiled condition that rows have to meet. It is of the first edition, whichever its table is
-// of.
+// Check is a compiled condition that rows must meet. It always runs by the first edition of the language,
+// whatever the edition of its table.
 type Check struct {
 	*syntax.Condition
 	compiled expression
 }
 
-// CompileCheck compiles a condition on the columns of one row. The error is an *lang.Error.
+// CompileCheck compiles a condition on the columns of one row. The error is a *lang.Error.
 func CompileCheck(text string) (*Check, error) {
 	c, err := syntax.ParseCondition(text)
 	if err != nil {
@@ -25,7 +25,8 @@ func CompileCheck(text string) (*Check, error) {
 	return &Check{c, compileExpression(c.X, 0)}, nil
 }
 
-// Never returns why no row of a table can meet the condition, whatever it has, and nothing if one may. typeOf
+// Never evaluates the condition on a few sample rows. If every evaluation is refused, so that presumably no
+// row can meet the condition, it returns the message of the last refusal; otherwise it returns "". typeOf
 // returns the type of a column.
 func (c *Check) Never(typeOf func(name string) string) string {
 	why := ""
@@ -56,21 +57,21 @@ func (c *Check) Never(typeOf func(name string) string) string {
 	return why
 }
 
-// Holds reports whether a row meets the condition; as in SQL it does where that is unknown. look returns the
-// content of a column. An error is a *lang.Refusal, or that of look.
-func (c *Check) Holds(look func(name string) (lang.Value, error)) (bool, error) {
-	v, err := c.eval(look)
+// Holds reports whether a row meets the condition. As with CHECK in SQL, a NULL result counts as met. lookup
+// returns the value of a column. The error is a *lang.Refusal or comes from lookup.
+func (c *Check) Holds(lookup func(name string) (lang.Value, error)) (bool, error) {
+	v, err := c.eval(lookup)
 	return err == nil && (v.Kind() == lang.Null || v.IsTrue()), err
 }
 
-// IsTrue is Holds as WHERE has it: false where the condition is unknown.
-func (c *Check) IsTrue(look func(name string) (lang.Value, error)) (bool, error) {
-	v, err := c.eval(look)
+// IsTrue is like Holds, but treats a NULL result as false, as WHERE does.
+func (c *Check) IsTrue(lookup func(name string) (lang.Value, error)) (bool, error) {
+	v, err := c.eval(lookup)
 	return err == nil && v.IsTrue(), err
 }
 
-func (c *Check) eval(look func(name string) (lang.Value, error)) (lang.Value, error) {
-	v, _, err := c.compiled.run(settings{limit: MaxCheckSteps, look: look}, nil)
+func (c *Check) eval(lookup func(name string) (lang.Value, error)) (lang.Value, error) {
+	v, _, err := c.compiled.run(settings{limit: MaxCheckSteps, lookup: lookup}, nil)
 	if err == nil && v.Kind() != lang.Null && v.Kind() != lang.Bool {
 		err = lang.Refuse("the condition comes to %s, not to a bool", v.Kind())
 	}

@@ -7,17 +7,18 @@ import (
 
 // compiler translates a syntax tree to code in one pass.
 //
-// It must keep the order of all that a caller can observe: charges, refusals and requests to the ledger. So
-// it folds no constants and moves nothing. It only merges consecutive charges of one step: they collect in
-// pending, and the next instruction takes them. Pending steps are always zero at the target of a jump.
+// It must keep the order of everything that a caller can observe: charges, refusals and requests to the
+// ledger. So it folds no constants and reorders nothing. It only merges consecutive charges of one step: they
+// accumulate in the field pending, and are attached to the next instruction. Pending steps are always zero at
+// the target of a jump.
 type compiler struct {
 	*code
 	program *Program // nil for a condition or a formula
-	origin           // of the next instruction
+	origin           // source position of the next instruction
 	pending int32
 	free    int32 // the first register that holds no live value
-	// shared has the expressions that are evaluated in several places. Each is compiled once, because copies
-	// would double the code with each level of nesting.
+	// shared maps each expression that is evaluated in several places to the index of its routine. Each is
+	// compiled once, because copies would double the code with each level of nesting.
 	shared map[syntax.Expr]int32
 }
 
@@ -49,14 +50,15 @@ func (c *compiler) emit(in instruction) int32 {
 
 func (c *compiler) next() int32 { return int32(len(c.instructions)) }
 
-// patch makes instructions jump to the next one that is emitted.
+// patch sets the target of the given jumps to the next instruction to be emitted.
 func (c *compiler) patch(jumps ...int32) {
 	for _, at := range jumps {
 		c.instructions[at].jump = c.next()
 	}
 }
 
-// allocate reserves a register until free is lowered again.
+// allocate reserves the next free register and returns it. The register is released when c.free is set back
+// to a lower value.
 func (c *compiler) allocate() int32 {
 	c.free++
 	c.registers = max(c.registers, int(c.free))
@@ -68,7 +70,8 @@ func (c *compiler) constant(v lang.Value) operand { return ^add(&c.constants, v)
 func (c *compiler) compileBody(body []syntax.Statement) span {
 	from := c.next()
 	for _, s := range body {
-		// The step of a statement is charged to the statement around it.
+		// A statement costs one step. If that step exceeds the limit, the refusal names the line of the
+		// enclosing statement.
 		line, outer, free := int32(s.Begins().Line), c.line, c.free
 		c.emit(instruction{op: opLine, a: line})
 		c.line = line
@@ -130,7 +133,7 @@ func (c *compiler) compileLet(s *syntax.Let) {
 
 	first := len(c.regions)
 	result := c.compileExpr(s.X)
-	// An operator writes its result after it has read its operands, so it can write to the variable at once.
+	// An operator writes its result after it has read its operands, so it can write directly to the variable.
 	if x, ok := s.X.(*syntax.Binary); ok && operatorOf(x.Op) >= opAdd && operatorOf(x.Op) <= opConcat {
 		c.instructions[c.next()-1].a = variable
 		c.regions[first].result = variable
@@ -142,7 +145,7 @@ func (c *compiler) compileLet(s *syntax.Let) {
 func (c *compiler) compileCall(s *syntax.Call, result int32) {
 	target := call{Call: s}
 	if s.IsOwn() {
-		target.own = c.program.function(s.Name)
+		target.local = c.program.function(s.Name)
 	}
 	c.emit(instruction{op: opCall, a: result, b: c.compileList(s.Args), c: add(&c.calls, target)})
 }
@@ -170,8 +173,8 @@ func (c *compiler) compileIf(s *syntax.If) {
 	c.patch(ends...)
 }
 
-// compileLoop compiles a loop over a list or over numbers. The second kind counts in two registers of its
-// own, because the body may set the loop's variable.
+// compileLoop compiles a loop over a list or over a range of numbers. A loop over a range keeps its counter
+// and its bound in two registers of its own, because the body may set the loop's variable.
 func (c *compiler) compileLoop(s *syntax.ForValues) {
 	b := &block{assigns: s.Assigns}
 	index, variable := add(&c.blocks, b), int32(s.Slot)

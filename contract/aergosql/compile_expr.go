@@ -6,7 +6,8 @@ import (
 )
 
 // compileExpr compiles an expression, and returns the operand that has its value. A literal or a variable
-// needs no instruction. Any other expression becomes a region, and keeps the first free register.
+// needs no instruction. Any other expression is recorded as a [region], and its result goes to the first free
+// register, which stays allocated.
 func (c *compiler) compileExpr(x syntax.Expr) operand {
 	switch x := x.(type) {
 	case *syntax.Literal:
@@ -30,7 +31,8 @@ func (c *compiler) compileExpr(x syntax.Expr) operand {
 	return c.allocate()
 }
 
-// compileSpeculative compiles an expression that the real run may skip if a prediction finds guard unknown.
+// compileSpeculative compiles an expression that is evaluated or skipped depending on the value of guard. If
+// a prediction of the call's accesses does not know that value, it ignores refusals in the expression.
 func (c *compiler) compileSpeculative(x syntax.Expr, guard operand) operand {
 	own := len(c.regions)
 	result := c.compileExpr(x)
@@ -40,7 +42,8 @@ func (c *compiler) compileSpeculative(x syntax.Expr, guard operand) operand {
 	return result
 }
 
-// compileList compiles expressions whose values are needed together, and returns their index in lists.
+// compileList compiles expressions whose values are needed together, stores their operands as one entry of
+// c.lists, and returns the index of that entry.
 func (c *compiler) compileList(list []syntax.Expr) int32 {
 	operands := make([]operand, len(list))
 	for i, x := range list {
@@ -107,7 +110,7 @@ func (c *compiler) invertIf(not bool, a int32) {
 	}
 }
 
-// symbols are the operators from opAdd to opIs, as a source writes them.
+// symbols holds the source spelling of the operators from opAdd to opIs.
 var symbols = [...]string{"+", "-", "*", "/", "%", "=", "<>", "<", "<=", ">", ">=", "||", "IS"}
 
 // operatorOf returns the opcode of a binary operator.
@@ -123,7 +126,7 @@ func operatorOf(symbol string) opcode {
 			return opAdd + opcode(i)
 		}
 	}
-	return opIs // IS NOT, which is inverted
+	return opIs // IS NOT: the caller inverts the result
 }
 
 func (c *compiler) compileBinary(x *syntax.Binary, a int32) {
@@ -164,7 +167,8 @@ func (c *compiler) compileIn(x *syntax.In, a int32) {
 	c.patch(ends...)
 }
 
-// compileCase compiles CASE. Its register is NULL until a branch is chosen, or unknown once a condition was.
+// compileCase compiles a CASE expression. Its result register holds NULL until a branch is chosen, and
+// becomes unknown once a prediction meets an unknown condition.
 func (c *compiler) compileCase(x *syntax.Case) {
 	c.pending++
 	a := c.allocate()
@@ -209,7 +213,8 @@ func (c *compiler) compileBuiltin(x *syntax.Builtin, a int32) {
 	c.patch(ends...)
 }
 
-// compileListLiteral compiles a list. Until the list is made, its register has the size of the elements.
+// compileListLiteral compiles a list expression. Until the list is built, register a accumulates the size of
+// the elements.
 func (c *compiler) compileListLiteral(x *syntax.List, a int32) {
 	if x.Query != nil {
 		c.compileSubquery(instruction{op: opCollect, a: a}, x.Query)
@@ -225,8 +230,9 @@ func (c *compiler) compileListLiteral(x *syntax.List, a int32) {
 	c.emit(instruction{op: opList, a: a, b: add(&c.lists, elements)})
 }
 
-// share prepares an expression for being evaluated in several places, unless it takes at most one
-// instruction. No later expression may use its registers, since it runs while their values are live.
+// share compiles x as a routine that can be evaluated from several places, unless x takes at most one
+// instruction. Later expressions must not reuse the routine's registers, since the routine may run while
+// their values are live.
 func (c *compiler) share(x syntax.Expr) {
 	switch x.(type) {
 	case *syntax.Literal, *syntax.Variable, *syntax.Column:
@@ -246,7 +252,8 @@ func (c *compiler) share(x syntax.Expr) {
 	c.free = int32(c.registers)
 }
 
-// compileRoutine compiles an expression that the previous instruction jumps over.
+// compileRoutine compiles x for evaluation on demand. The caller must make the preceding instruction jump
+// over the routine.
 func (c *compiler) compileRoutine(x syntax.Expr) routine {
 	from, outer, free := c.next(), c.region, c.free
 	c.region = none
@@ -256,7 +263,7 @@ func (c *compiler) compileRoutine(x syntax.Expr) routine {
 	return r
 }
 
-// compileOptional is like compileRoutine, but returns nil for an expression that is not there.
+// compileOptional is like compileRoutine, but returns nil if x is nil.
 func (c *compiler) compileOptional(x syntax.Expr) *routine {
 	if x == nil {
 		return nil

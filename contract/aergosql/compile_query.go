@@ -65,13 +65,13 @@ func (c *compiler) compileConditions(terms []syntax.Expr) []*condition {
 		for j, side := range sides {
 			conditions[i].sides[j] = c.compileShared(side)
 		}
-		conditions[i].whole = c.compileRoutine(x)
+		conditions[i].test = c.compileRoutine(x)
 		c.free = free
 	}
 	return conditions
 }
 
-// compileShared compiles a routine that is also a part of a later expression.
+// compileShared compiles x as a routine, such that a later expression which contains x can reuse the code.
 func (c *compiler) compileShared(x syntax.Expr) routine {
 	c.share(x)
 	if at, ok := c.shared[x]; ok {

@@ -6,10 +6,11 @@ import (
 	"aergo/contract/lang"
 )
 
-// stepsMember is what it costs to ask the Directory.
+// stepsMember is the cost of looking up a member in the Directory.
 const stepsMember = stepsRow
 
-// evalContext returns what a function without arguments says of the call.
+// evalContext evaluates a built-in function that describes the current call or block, such as caller() or
+// block_time().
 func (m *machine) evalContext(function string) (lang.Value, error) {
 	switch function {
 	case "caller":
@@ -27,7 +28,8 @@ func (m *machine) evalContext(function string) (lang.Value, error) {
 	return time, nil
 }
 
-// lookupMember returns what the Directory says of the name that is the first of some texts.
+// lookupMember returns the Directory's entry for the name in args[0]. It refuses arguments that are not
+// texts.
 func (m *machine) lookupMember(args []lang.Value) (lang.Member, error) {
 	s, err := textArguments(args)
 	if err == nil {
@@ -63,7 +65,7 @@ func hasRole(m *machine, args []lang.Value) (lang.Value, error) {
 	return lang.OfBool(has), err
 }
 
-// permissions are what a member may do, each with all before it.
+// permissions lists the permission levels in ascending order. Each level includes the earlier ones.
 var permissions = [...]string{"read", "propose", "write", "admin"}
 
 func hasPermission(m *machine, args []lang.Value) (lang.Value, error) {

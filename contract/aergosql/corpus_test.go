@@ -16,18 +16,18 @@ import (
 
 var update = flag.Bool("update", false, "write the answers of new programs into the corpus; those of old ones are fixed for ever")
 
-// corpora are those of the editions.
+// corpora holds the path of each edition's corpus.
 var corpora = map[Edition]string{1: "testdata/corpus.txt", 2: "testdata/corpus2.txt"}
 
-// TestTheEditionIsFixed runs the programs of the corpus: their answers, the steps they take and the rows they
-// look at are those of the day on which they were written down.
+// TestTheEditionIsFixed runs the programs of each corpus. Their answers, step counts and accessed rows must
+// be the same as when they were recorded.
 func TestTheEditionIsFixed(t *testing.T) {
 	for edition, corpus := range corpora {
-		t.Run(fmt.Sprint(edition), func(t *testing.T) { holdCorpus(t, edition, corpus) })
+		t.Run(fmt.Sprint(edition), func(t *testing.T) { checkCorpus(t, edition, corpus) })
 	}
 }
 
-func holdCorpus(t *testing.T, edition Edition, corpus string) {
+func checkCorpus(t *testing.T, edition Edition, corpus string) {
 	t.Helper()
 	want, err := os.ReadFile(corpus)
 	must.Do(t, err)
@@ -37,7 +37,7 @@ func holdCorpus(t *testing.T, edition Edition, corpus string) {
 	for line := range strings.Lines(string(want)) {
 		line = strings.TrimSuffix(line, "\n")
 		if strings.HasPrefix(line, "| ") {
-			continue // it is made anew
+			continue // answers are generated again
 		}
 		fmt.Fprintln(&got, line)
 		switch request, isRequest := strings.CutPrefix(line, "> "); {
@@ -75,8 +75,8 @@ func holdCorpus(t *testing.T, edition Edition, corpus string) {
 	}
 }
 
-// answersTo runs a call, or a query, and tells what has come of it. "compile" says whether the source is a
-// program.
+// answersTo runs a call or a query, and returns the lines that describe its outcome. For the request
+// "compile" it lists the program's functions with their digests.
 func answersTo(t *testing.T, p *Program, l *programs.Ledger, request string) (out []string) {
 	t.Helper()
 	if request == "compile" {
@@ -86,7 +86,7 @@ func answersTo(t *testing.T, p *Program, l *programs.Ledger, request string) (ou
 		return out
 	}
 	if strings.HasPrefix(request, "SELECT") {
-		rows, steps, err := ask(Edition(p.tree.Edition), l, request)
+		rows, steps, err := runQuery(Edition(p.tree.Edition), l, request)
 		if err != nil {
 			return []string{"refused: " + err.Error()}
 		}
@@ -109,7 +109,7 @@ func answersTo(t *testing.T, p *Program, l *programs.Ledger, request string) (ou
 		t.Fatalf("the corpus calls %s, which is not there", name)
 	}
 	known, foreseen, err := l.Predict(name, args)
-	touches := touched(l)
+	touches := describeAccesses(l)
 	if !known {
 		touches = "what only running it tells"
 	}
@@ -126,7 +126,7 @@ func answersTo(t *testing.T, p *Program, l *programs.Ledger, request string) (ou
 	return out
 }
 
-// compile compiles a source of an edition.
+// compile compiles source in the given edition.
 func compile(edition Edition, source string) (*Program, error) {
 	p, err := edition.Compile(source)
 	if err != nil {
@@ -135,8 +135,8 @@ func compile(edition Edition, source string) (*Program, error) {
 	return p.(*Program), nil
 }
 
-// ask returns the answer to a query, and the steps it has taken.
-func ask(edition Edition, l *programs.Ledger, sql string) (rows [][]lang.Value, steps int, err error) {
+// runQuery returns the rows of a query, and the number of steps that it took.
+func runQuery(edition Edition, l *programs.Ledger, sql string) (rows [][]lang.Value, steps int, err error) {
 	q, err := syntax.ParseQuery(sql, syntax.Edition(edition))
 	if err != nil {
 		return nil, 0, err
@@ -152,8 +152,8 @@ func ask(edition Edition, l *programs.Ledger, sql string) (rows [][]lang.Value, 
 	return rows, m.steps, err
 }
 
-// touched returns what a ledger was asked for.
-func touched(l *programs.Ledger) string {
+// describeAccesses formats the accesses that a ledger has recorded.
+func describeAccesses(l *programs.Ledger) string {
 	var all []string
 	for _, t := range l.Touched {
 		all = append(all, t.String())

@@ -13,7 +13,7 @@ import (
 	"aergo/internal/test/must"
 )
 
-// emptyImporter imports packages without content.
+// emptyImporter imports every package as an empty one.
 type emptyImporter struct{}
 
 func (emptyImporter) Import(name string) (*types.Package, error) {
@@ -22,14 +22,14 @@ func (emptyImporter) Import(name string) (*types.Package, error) {
 	return p, nil
 }
 
-// TestNothingDependsOnTheMachine reads the package and its parser: each goes over no map, has no floats, and
-// imports nothing that knows the time, chance or the system.
+// TestNothingDependsOnTheMachine checks the source of this package and of its parser. Neither may range over
+// a map, use floating point, or import a package that gives access to the time, random numbers or the system.
 func TestNothingDependsOnTheMachine(t *testing.T) {
-	holdToNoMachine(t, "*.go")
-	holdToNoMachine(t, "syntax/*.go")
+	checkDeterministic(t, "*.go")
+	checkDeterministic(t, "syntax/*.go")
 }
 
-func holdToNoMachine(t *testing.T, pattern string) {
+func checkDeterministic(t *testing.T, pattern string) {
 	t.Helper()
 	fset := token.NewFileSet()
 	names, err := filepath.Glob(pattern)
@@ -54,7 +54,7 @@ func holdToNoMachine(t *testing.T, pattern string) {
 		}
 	}
 	info := &types.Info{Types: map[ast.Expr]types.TypeAndValue{}}
-	conf := types.Config{Importer: emptyImporter{}, Error: func(error) {}} // what is imported stays unknown
+	conf := types.Config{Importer: emptyImporter{}, Error: func(error) {}} // imported names stay unresolved
 	_, _ = conf.Check("aergo/contract/aergosql", fset, files, info)
 	maps := 0
 	for _, v := range info.Types {
@@ -70,7 +70,7 @@ func holdToNoMachine(t *testing.T, pattern string) {
 			if r, ok := n.(*ast.RangeStmt); ok {
 				of := info.TypeOf(r.X)
 				if of == nil {
-					return true // another package gives it, and none of them gives maps
+					return true // an imported value; no allowed import returns maps
 				}
 				if _, isMap := of.Underlying().(*types.Map); isMap {
 					t.Errorf("%s goes over a map", fset.Position(r.Pos()))

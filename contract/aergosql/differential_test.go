@@ -17,8 +17,8 @@ import (
 
 var manyQueries = tier.Flag("queries", 4_000, "how many random queries TestQueriesAgreeWithSQLite asks")
 
-// TestQueriesAgreeWithSQLite compares the answers to random queries with those of a plain SQLite. The
-// language knows fewer of them, and refuses to compare a text with a number.
+// TestQueriesAgreeWithSQLite compares the answers to random queries with SQLite's. It skips the queries that
+// the language refuses: the language supports less, and does not compare a text with a number.
 func TestQueriesAgreeWithSQLite(t *testing.T) {
 	for edition := range corpora {
 		t.Run(fmt.Sprint(edition), func(t *testing.T) { compareWithSQLite(t, edition) })
@@ -54,7 +54,7 @@ func compareWithSQLite(t *testing.T, edition Edition) {
 	answered := 0
 	for range manyQueries.For(t) {
 		sql := w.Query(2)
-		rows, _, err := ask(edition, l, sql)
+		rows, _, err := runQuery(edition, l, sql)
 		if err != nil {
 			continue
 		}

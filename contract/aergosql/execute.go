@@ -7,11 +7,11 @@ import (
 	"aergo/table/decimal"
 )
 
-// execute runs instructions until it leaves their span, or the function returns.
+// execute runs instructions until control leaves the span s or the function returns.
 //
 // The switch has only the cases that loops spend their time in: control flow, and operators on numbers and
-// bools. A case that does not continue the loop leaves the instruction to perform, which handles all other
-// values and every refusal.
+// bools. A case that does not continue the loop falls back to perform, which handles all other values and
+// every refusal.
 //
 //nolint:funlen,gocognit // a call for each instruction would halve the speed
 func (m *machine) execute(s span) (returns bool, err error) {
@@ -114,17 +114,17 @@ func (m *machine) execute(s span) (returns bool, err error) {
 			if pc, err = m.recover(err, pc-1); err != nil {
 				return false, err
 			}
-		case next == leave:
+		case next == exitFunction:
 			return true, nil
-		case next != proceed:
+		case next != nextInstruction:
 			pc = int(next)
 		}
 	}
 	return false, nil
 }
 
-// computeSmall returns the result of an arithmetic operator for two small integers, or else an integer that
-// is not small.
+// computeSmall is the fast path of arithmetic on two small integers. If it cannot compute the result, it
+// returns math.MaxInt64, which is not small, so that the caller takes the slow path.
 func computeSmall(op opcode, i, j int64) int64 {
 	switch {
 	case op == opAdd:
@@ -139,25 +139,26 @@ func computeSmall(op opcode, i, j int64) int64 {
 	return math.MaxInt64
 }
 
-// These stand in for the index of the next instruction.
+// Special values for the index of the next instruction.
 const (
-	proceed = -1 - iota // with the following instruction
-	leave               // the function
+	nextInstruction = -1 - iota // continue with the following instruction
+	exitFunction                // return from the function
 )
 
-// jumpIf returns the next instruction of a conditional jump.
+// jumpIf returns the jump target of in if jumps is true, and otherwise nextInstruction.
 func jumpIf(jumps bool, in *instruction) int32 {
 	if jumps {
 		return in.jump
 	}
-	return proceed
+	return nextInstruction
 }
 
-// perform carries out an instruction whose steps are charged, and returns the next one.
+// perform executes an instruction whose steps have already been charged, and returns the index of the
+// instruction to run next.
 func (m *machine) perform(in *instruction) (next int32, err error) {
 	switch {
 	case in.op == opCharge:
-		return proceed, m.charge(int(in.a))
+		return nextInstruction, m.charge(int(in.a))
 	case in.op >= opLine:
 		return m.performStatement(in)
 	case in.op >= opAnd && in.op <= opCoalesce:
@@ -171,15 +172,17 @@ func (m *machine) perform(in *instruction) (next int32, err error) {
 	return jumpIf(in.op >= opScalar, in), err
 }
 
-// stopAtLimit returns the refusal for merged steps that have passed the limit. It takes back those after the
-// first one that did, so that the count is as if they had been charged one by one.
+// stopAtLimit returns the refusal for an instruction whose charge, the sum of several single steps, has
+// exceeded the limit. It sets the step count to the value that it would have if the steps had been charged
+// one by one, up to the first step over the limit.
 func (m *machine) stopAtLimit(merged int32) error {
 	m.steps = max(m.steps-int(merged), m.limit) + 1
 	return m.charge(0)
 }
 
-// recover handles the failure of an instruction. If a prediction ignores it, recover makes the result of the
-// expression unknown, and returns the instruction after that expression.
+// recover handles the failure of an instruction. If the run only predicts accesses and ignores the failure,
+// recover makes the result of the enclosing expression unknown, and returns the index of the instruction
+// after that expression.
 func (m *machine) recover(err error, pc int) (next int, _ error) {
 	if m.endsPrediction(err) {
 		return 0, m.attachLine(err, pc)
@@ -195,7 +198,8 @@ func (m *machine) recover(err error, pc int) (next int, _ error) {
 	return 0, m.attachLine(err, pc)
 }
 
-// attachLine notes in a refusal the line of an instruction, unless an inner statement has noted its own.
+// attachLine sets the line of a refusal to the source line of instruction pc, unless an inner statement has
+// already set it.
 func (m *machine) attachLine(err error, pc int) error {
 	if refused := refusalOf(err); refused != nil && refused.Line == 0 {
 		refused.Line = int(m.code.origins[pc].line)
@@ -225,7 +229,8 @@ func (m *machine) evalAll(routines []routine) (values []lang.Value, err error) {
 	return values, err
 }
 
-// evalCondition runs a routine whose value has to be a bool, or NULL.
+// evalCondition runs a routine whose value must be a bool or NULL. If uncertain is set, the real run may not
+// reach the routine, so the kind of the value is not checked.
 func (m *machine) evalCondition(r *routine, uncertain bool) (lang.Value, error) {
 	v, err := m.evalSpeculative(r, uncertain)
 	if err == nil && !uncertain {
@@ -234,12 +239,12 @@ func (m *machine) evalCondition(r *routine, uncertain bool) (lang.Value, error) 
 	return v, err
 }
 
-// mayMatch reports whether the present rows meet all conditions. A prediction assumes that they meet those
-// which are unknown.
+// mayMatch reports whether the current rows meet all conditions. In a prediction, an unknown condition counts
+// as met.
 func (m *machine) mayMatch(conditions []*condition) (bool, error) {
 	uncertain := false
 	for _, c := range conditions {
-		v, err := m.evalCondition(&c.whole, uncertain)
+		v, err := m.evalCondition(&c.test, uncertain)
 		if err != nil || v.IsKnown() && !v.IsTrue() {
 			return false, err
 		}

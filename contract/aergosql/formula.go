@@ -10,35 +10,36 @@ import (
 // Formula is a compiled expression over values that its caller supplies: it reads no rows. It is immutable,
 // and safe for concurrent use.
 type Formula struct {
-	x        syntax.Expr
-	compiled expression
-	names    []FormulaName
-	own      map[string]FormulaFunction
+	x         syntax.Expr
+	compiled  expression
+	names     []FormulaName
+	functions map[string]FormulaFunction
 }
 
-// FormulaName is a value that a formula looks at: price, or ours.price.
+// FormulaName names a value that a formula reads, such as price or ours.price.
 type FormulaName struct{ Of, Name string }
 
-// Vocabulary is what formulas of a kind may say besides the language.
+// Vocabulary defines the names and functions that one kind of formula may use in addition to the built-in
+// functions of the language.
 type Vocabulary struct {
-	// Knows returns what to write instead of a name, and whether there is a value of the name.
+	// Knows reports whether n names a value. If it does not, help may suggest a replacement.
 	Knows func(n FormulaName) (help string, ok bool)
-	// Functions are the formulas' own.
+	// Functions holds the additional functions, by name.
 	Functions map[string]FormulaFunction
-	// Instead says what to write in place of functions that there are none of.
+	// Instead maps the names of functions that do not exist to advice on replacing them.
 	Instead map[string]string
 }
 
-// FormulaFunction is a function of a kind of formulas. given is what Run is given; an error ends the run.
+// FormulaFunction is a function that a Vocabulary adds to the language. Its Run receives the value that was
+// passed to [Formula.Run] in the parameter named given. An error from Run ends the evaluation of the formula.
 type FormulaFunction struct {
 	Arguments int
 	Run       func(given any, args []lang.Value) (lang.Value, error)
 }
 
-// CompileFormula compiles the expression that stands in a source between two offsets. The error is an
-// *lang.Error.
+// CompileFormula compiles the expression in source[from:to]. The error is a *lang.Error.
 func CompileFormula(source string, from, to int, v Vocabulary) (*Formula, error) {
-	f := &Formula{own: v.Functions}
+	f := &Formula{functions: v.Functions}
 	slot := func(of, name string) (int, string, bool) {
 		n := FormulaName{of, name}
 		help, ok := v.Knows(n)
@@ -60,10 +61,11 @@ func CompileFormula(source string, from, to int, v Vocabulary) (*Formula, error)
 	return f, nil
 }
 
-// Names returns the values that the formula looks at. Run takes them in this order.
+// Names returns the names of the values that the formula reads. Run takes the values in this order.
 func (f *Formula) Names() []FormulaName { return slices.Clone(f.names) }
 
-// Divides reports whether the formula divides and does not say how many digits the quotient has.
+// Divides reports whether the formula contains a division whose quotient is not rounded to a fixed number of
+// digits.
 func (f *Formula) Divides() bool {
 	found := false
 	var walk func(syntax.Expr)
@@ -86,10 +88,10 @@ func (f *Formula) Divides() bool {
 	return found
 }
 
-// Run returns what the formula comes to, and the steps that it took. An error is a *lang.Refusal, or that
-// of a function of the formula's own.
+// Run evaluates the formula, and returns its value and the number of steps taken. The error is a
+// *lang.Refusal or comes from a FormulaFunction.
 func (f *Formula) Run(values []lang.Value, given any, limit int) (lang.Value, int, error) {
-	return f.compiled.run(settings{limit: limit, own: f.own, given: given}, values)
+	return f.compiled.run(settings{limit: limit, formulaFunctions: f.functions, given: given}, values)
 }
 
 // expression is the code of a formula or a row condition.

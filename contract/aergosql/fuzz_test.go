@@ -12,8 +12,8 @@ import (
 	"aergo/internal/test/programs"
 )
 
-// FuzzPrograms compiles and runs what may be a program: it never fails in another way than it says, and the
-// second edition takes all that the first one does.
+// FuzzPrograms compiles and runs arbitrary sources. Every failure must be a compile error or a refusal, and
+// the second edition must accept every program that the first accepts.
 func FuzzPrograms(f *testing.F) {
 	for _, corpus := range []string{corpora[1], corpora[2]} {
 		all, err := os.ReadFile(corpus)
@@ -40,7 +40,7 @@ func FuzzPrograms(f *testing.F) {
 	})
 }
 
-// tryProgram compiles a source and runs its functions. It returns nil if it is no program.
+// tryProgram compiles source and runs its functions. It returns nil if source does not compile.
 func tryProgram(t *testing.T, edition Edition, source string) *Program {
 	t.Helper()
 	p, err := compile(edition, source)
@@ -78,7 +78,8 @@ func tryProgram(t *testing.T, edition Edition, source string) *Program {
 	return p
 }
 
-// FuzzChecks compiles conditions, and writes them again.
+// FuzzChecks compiles arbitrary conditions, and checks that they still compile after their columns are
+// renamed.
 func FuzzChecks(f *testing.F) {
 	for _, s := range []string{
 		"balance >= 0", "length(\"a b\") < 5 AND a IN (1, 2, NULL)", "CASE WHEN a THEN b END", "x LIKE 'a%' OR NOT y", "a BETWEEN -1 AND 1.50",
@@ -102,7 +103,8 @@ func FuzzChecks(f *testing.F) {
 	})
 }
 
-// FuzzCalls reads calls as people write them.
+// FuzzCalls parses calls as users type them, and checks that they parse to the same values after being
+// formatted.
 func FuzzCalls(f *testing.F) {
 	for _, s := range []string{"transfer('a', 'b', 50)", "f()", "f(-1.5, NULL, true, x'00') = 3", "f('a''b'"} {
 		f.Add(s)

@@ -8,11 +8,11 @@ import (
 	"aergo/table/decimal"
 )
 
-// group is rows of a query that have the same in GROUP BY.
+// group is the rows of a query that have equal GROUP BY values.
 type group struct {
 	by     []lang.Value
-	scopes []scope       // at the first of its rows
-	sums   []accumulator // by aggregate
+	scopes []scope       // positioned at the group's first row
+	sums   []accumulator // one per aggregate
 }
 
 // accumulator holds the running state of an aggregate function.
@@ -20,7 +20,7 @@ type accumulator struct {
 	rows   int64
 	number decimal.Number
 	best   lang.Value
-	seen   map[string]bool // with DISTINCT
+	seen   map[string]bool // values added so far, for DISTINCT
 }
 
 // groupSet holds the groups that a query has found so far.
@@ -75,7 +75,7 @@ func (m *machine) collectGroups(q selectRun) (_ []*group, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(q.Group) == 0 && len(g.all) == 0 { // there is one group, without rows
+	if len(q.Group) == 0 && len(g.all) == 0 { // without GROUP BY, an empty input still forms one group
 		for _, s := range q.From {
 			t, err := m.openTable(s.Table)
 			if err != nil {
@@ -90,7 +90,8 @@ func (m *machine) collectGroups(q selectRun) (_ []*group, err error) {
 	return g.all, nil
 }
 
-// eachGroup calls fn for each group of a query, at the first of its rows.
+// eachGroup calls fn for each group of a query that meets HAVING, with the scopes positioned at the group's
+// first row.
 func (m *machine) eachGroup(q selectRun, fn func() (bool, error)) error {
 	all, err := m.collectGroups(q)
 	if err != nil {
@@ -121,7 +122,7 @@ func (m *machine) eachGroup(q selectRun, fn func() (bool, error)) error {
 	return nil
 }
 
-// add takes a row into account.
+// add updates the aggregate with the current row.
 func (s *accumulator) add(m *machine, a *syntax.Aggregate, argument *routine) error {
 	if a.Arg == nil {
 		s.rows++
@@ -153,7 +154,7 @@ func (s *accumulator) add(m *machine, a *syntax.Aggregate, argument *routine) er
 		if a.Name == "min" {
 			sign = -1
 		}
-		s.best, err = extreme([]lang.Value{s.best, v}, sign)
+		s.best, err = extremeValue([]lang.Value{s.best, v}, sign)
 		return err
 	default:
 		if v.Kind() != lang.Number {

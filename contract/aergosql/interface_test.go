@@ -58,7 +58,8 @@ func TestCommentsLinesAndEventsAreDescribed(t *testing.T) {
 	}
 }
 
-// TestAVariableBeforeTheDot has the one text that both editions take and read differently.
+// TestAVariableBeforeTheDot checks the only construct that both editions accept but read differently: a
+// variable before the dot of a call.
 func TestAVariableBeforeTheDot(t *testing.T) {
 	const source = "CREATE PRIVATE FUNCTION g(t TEXT) AS CALL t.pay(); END; CREATE FUNCTION f() AS CALL g('a'); END;"
 	first, err := compile(1, source)

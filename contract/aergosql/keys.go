@@ -7,12 +7,12 @@ import (
 	"aergo/contract/lang"
 )
 
-// The first edition looks at the rows whose key begins with what the conditions set equal to something known,
-// in the order of their keys.
+// In the first edition, a search uses only equalities between the leading key columns and values that are
+// known in advance. It reads the rows with that key prefix, in key order.
 
-// keyOf returns what the conditions set the first columns of a table's key to. none says that no row can meet
-// them.
-func (m *machine) keyOf(t *lang.Table, name string, conditions []*condition) (key []lang.Value, none bool, err error) {
+// keyOf returns the values that the conditions require for the leading columns of t's key. matchesNothing is
+// true if no row can meet the conditions.
+func (m *machine) keyOf(t *lang.Table, name string, conditions []*condition) (key []lang.Value, matchesNothing bool, err error) {
 	for _, column := range t.Key {
 		var to *routine
 		for _, c := range conditions {
@@ -48,14 +48,15 @@ func (m *machine) keyOf(t *lang.Table, name string, conditions []*condition) (ke
 	return key, false, nil
 }
 
-// isColumn reports whether an expression is a column of a table.
+// isColumn reports whether x refers to the given column, either unqualified or qualified by the table alias
+// name.
 func isColumn(x syntax.Expr, name, column string) bool {
 	c, ok := x.(*syntax.Column)
 	return ok && c.Name == column && (c.Table == name || c.Table == "")
 }
 
-// isKnownBeforeScan reports whether an expression has a value before the rows of a table are read: it asks
-// for no column of it, nor of one that is read later, and holds no query.
+// isKnownBeforeScan reports whether x can be evaluated before the rows of t are read: x contains no subquery
+// or aggregate, and uses no column of t or of a table that is read later.
 func (m *machine) isKnownBeforeScan(x syntax.Expr, t *lang.Table, name string) bool {
 	known := true
 	var walk func(syntax.Expr)
@@ -67,7 +68,7 @@ func (m *machine) isKnownBeforeScan(x syntax.Expr, t *lang.Table, name string) b
 			known = known && x.Query == nil
 		case *syntax.Column:
 			known = known && x.Table != name && (x.Table != "" || t.ColumnIndex(x.Name) < 0) && slices.ContainsFunc(m.scopes, func(s scope) bool {
-				return x.Table == s.name || x.Table == "" && !s.partial && s.table.ColumnIndex(x.Name) >= 0
+				return x.Table == s.name || x.Table == "" && !s.qualifiedOnly && s.table.ColumnIndex(x.Name) >= 0
 			})
 		}
 		x.Parts(walk)

@@ -11,8 +11,8 @@ import (
 	"aergo/internal/test/programs"
 )
 
-// TestLongTextsTakeSteps has expressions whose work grows with their texts, as everybody who verifies has to
-// do it.
+// TestLongTextsTakeSteps checks that an expression whose work grows with the length of its texts costs more
+// steps accordingly, since every validator has to do that work.
 func TestLongTextsTakeSteps(t *testing.T) {
 	p, err := compile(1, `
 CREATE PRIVATE FUNCTION long() AS
@@ -33,7 +33,7 @@ CREATE FUNCTION makes() AS LET s = CALL long(); END;`)
 		t.Fatal(err)
 	}
 	const bytes = 7 << 15
-	for name, least := range map[string]int{"measures": bytes / bytesForAStep, "compares": 2 * bytes / bytesForAStep} {
+	for name, least := range map[string]int{"measures": bytes / bytesPerStep, "compares": 2 * bytes / bytesPerStep} {
 		if _, steps, err := run(p, l, name); err != nil || steps-made < least {
 			t.Errorf("%s takes %d steps for the text, %v, and at least %d were wanted", name, steps-made, err, least)
 		}
@@ -48,7 +48,7 @@ func TestDepthOfCalls(t *testing.T) {
 	const source = "CREATE FUNCTION f(n INTEGER) AS IF n > 1 THEN CALL f(n - 1); END IF; END;"
 	for _, c := range []struct {
 		edition         Edition
-		waiting, passes int // contracts above it, and how deep it gets
+		waiting, passes int // the contracts that have called it; the depth of calls allowed
 	}{{1, 0, 16}, {1, 3, 4}, {1, 4, 0}, {1, 15, 0}, {2, 0, 16}, {2, 15, 16}} {
 		p, err := compile(c.edition, source)
 		must.Do(t, err)
@@ -79,10 +79,11 @@ func TestNestingIsBounded(t *testing.T) {
 	}
 }
 
-// BenchmarkSteps tells how long a step of each sort takes. None should take much longer than the others.
+// BenchmarkSteps measures the time per step for each kind of expression. No kind should take much longer than
+// the others.
 func BenchmarkSteps(b *testing.B) {
 	const (
-		point = "x'79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798'" // x of the base of secp256k1
+		point = "x'79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798'" // x of the base point of secp256k1
 		key   = "x'3d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec4968cc0cd55f12af4660c'"
 	)
 	for _, x := range []string{
@@ -106,8 +107,8 @@ func BenchmarkSteps(b *testing.B) {
 	}
 }
 
-// TestLongValuesTakeStepsWhereverTheyGo has what the second edition may do again and again with one long
-// value.
+// TestLongValuesTakeStepsWhereverTheyGo checks that a statement costs steps in proportion to the length of
+// its value, for each statement that the second edition can repeat with one long value.
 func TestLongValuesTakeStepsWhereverTheyGo(t *testing.T) {
 	const bytes = 64 << 10
 	for _, statement := range []string{
@@ -121,7 +122,7 @@ func TestLongValuesTakeStepsWhereverTheyGo(t *testing.T) {
 		l, long := programs.NewLedger(p), strings.Repeat("a", bytes)
 		_, _, err = run(p, l, "fill", long)
 		must.Do(t, err)
-		if _, steps, err := run(p, l, "f", long); err != nil || steps < bytes/bytesForAStep {
+		if _, steps, err := run(p, l, "f", long); err != nil || steps < bytes/bytesPerStep {
 			t.Errorf("%s takes %d steps: %v", statement, steps, err)
 		}
 	}

@@ -9,26 +9,26 @@ import (
 	"aergo/contract/lang"
 )
 
-// linkedFunction is a function with the effects of its own statements, excluding those of the functions that
-// it calls.
+// linkedFunction is a function with the effects of its own statements, excluding the effects of the functions
+// that it calls.
 type linkedFunction struct {
 	lang.Function
-	text  string
-	runs  []int  // the functions of the program that it calls, by their indexes
-	isSet []bool // by parameter: a LET changes it
+	text       string
+	callees    []int  // indexes of the program's functions that this function calls
+	isAssigned []bool // by parameter: whether a LET assigns to it
 }
 
-// linkFunctions checks that the functions that others run are there, and describes each with all that it
-// runs.
+// linkFunctions checks the calls between the functions of a program. It returns a description of each
+// function that includes the effects of all functions that it calls.
 func linkFunctions(tree *syntax.Program) ([]*lang.Function, error) {
 	own := make([]linkedFunction, len(tree.Functions))
 	for i, f := range tree.Functions {
 		l := &own[i]
 		l.Function, l.text = f.Head, f.Text
-		l.isSet = make([]bool, len(l.Parameters))
+		l.isAssigned = make([]bool, len(l.Parameters))
 		syntax.EachStatement(f.Body, func(s syntax.Statement) {
-			if let, ok := s.(*syntax.Let); ok && let.Slot < len(l.isSet) {
-				l.isSet[let.Slot] = true
+			if let, ok := s.(*syntax.Let); ok && let.Slot < len(l.isAssigned) {
+				l.isAssigned[let.Slot] = true
 			}
 		})
 
@@ -51,7 +51,7 @@ func linkFunctions(tree *syntax.Program) ([]*lang.Function, error) {
 	return functions, nil
 }
 
-// noteStatement takes a statement into account.
+// noteStatement records the line of s, the tables that it reads and writes, and the event that it emits.
 func (l *linkedFunction) noteStatement(s syntax.Statement) {
 	l.Lines = append(l.Lines, s.Begins().Line)
 	l.Reads = append(l.Reads, inspect.QueriedTables(s)...)
@@ -67,7 +67,7 @@ func (l *linkedFunction) noteStatement(s syntax.Statement) {
 	}
 }
 
-// noteEvent takes an event into account.
+// noteEvent records an emitted event with the names and types of its values.
 func (l *linkedFunction) noteEvent(s *syntax.Emit) {
 	e := lang.Event{Name: s.Name, Values: len(s.Args)}
 	for _, x := range s.Args {
@@ -81,7 +81,7 @@ func (l *linkedFunction) noteEvent(s *syntax.Emit) {
 func (l *linkedFunction) describe(x syntax.Expr) (name, typ string) {
 	switch x := x.(type) {
 	case *syntax.Variable:
-		if x.Slot < len(l.Parameters) && !l.isSet[x.Slot] {
+		if x.Slot < len(l.Parameters) && !l.isAssigned[x.Slot] {
 			return x.Name, l.Parameters[x.Slot].Type
 		}
 		return x.Name, "any"
@@ -99,12 +99,14 @@ func (l *linkedFunction) describe(x syntax.Expr) (name, typ string) {
 	return "", "any"
 }
 
-// noteCall takes a call into account, and refuses one of a function that the program lacks.
+// noteCall records a call. It returns an error if the callee should be in this program but is missing, is an
+// upgrade function, or takes another number of arguments.
 func (l *linkedFunction) noteCall(tree *syntax.Program, c *syntax.Call) error {
 	switch {
 	case c.Through != nil:
-		// To the first edition the same text names a contract: a call that was signed for that is not one of
-		// this.
+		// The second edition reads this call as going through a variable, while the first edition reads the
+		// same text as the name of a contract. The suffix changes the function's digest, so that a call
+		// signed for one meaning cannot run with the other.
 		l.CallsAny, l.text = true, l.text+"\x00through"
 		return nil
 	case c.Contract != "":
@@ -123,12 +125,12 @@ func (l *linkedFunction) noteCall(tree *syntax.Program, c *syntax.Call) error {
 	case len(called.Head.Parameters) != len(c.Args):
 		return lang.ErrorAt(tree.Source, c.Offset, "", "%s takes %d arguments, not %d", c.Name, len(called.Head.Parameters), len(c.Args))
 	}
-	l.runs = append(l.runs, slices.Index(tree.Functions, called))
+	l.callees = append(l.callees, slices.Index(tree.Functions, called))
 	return nil
 }
 
-// checkHandlers refuses functions that cannot take the outcome of a message, or that anybody could call with
-// a false one.
+// checkHandlers checks the functions that receive the outcome of a message. Each must exist, take the outcome
+// as an extra parameter, and be private, so that it cannot be called with a false outcome.
 func checkHandlers(tree *syntax.Program, handlers []*syntax.Call) error {
 	for _, h := range handlers {
 		switch f := tree.Function(h.Name); {
@@ -145,12 +147,13 @@ func checkHandlers(tree *syntax.Program, handlers []*syntax.Call) error {
 	return nil
 }
 
-// describeTransitive describes the function at an index with all that it runs.
+// describeTransitive describes the function own[pos], including the effects of all functions that it calls
+// directly or indirectly.
 func describeTransitive(own []linkedFunction, pos int) *lang.Function {
 	all, seen := []int{pos}, make([]bool, len(own))
 	seen[pos] = true
 	for i := 0; i < len(all); i++ {
-		for _, called := range own[all[i]].runs {
+		for _, called := range own[all[i]].callees {
 			if !seen[called] {
 				all, seen[called] = append(all, called), true
 			}

@@ -10,8 +10,8 @@ import (
 
 const maxListBytes = value.MaxBytes
 
-// grow charges for one more element of a list, and returns the list's new size. It refuses a list that is too
-// long before all of it is in memory.
+// grow charges for one more element of a list, and returns the list's new size. Checking the size element by
+// element refuses an oversized list before all of it is in memory.
 func (m *machine) grow(size int, element lang.Value) (int, error) {
 	if size += 1 + len(element.Text()); size > maxListBytes {
 		return size, lang.Refuse("a list has more than %d bytes", maxListBytes)
@@ -26,19 +26,20 @@ func (m *machine) makeList(elements []lang.Value) (lang.Value, error) {
 	return m.chargeList(lang.OfList(elements))
 }
 
-// stepsElement is what it costs to put a value into a list.
+// stepsElement is the cost of adding a value to a list.
 const stepsElement = 2
 
-// chargeList counts the steps that it has taken to make a list, which goes through all that is nested in it.
+// chargeList charges for building a list. The cost depends on the list's encoded size, because building it
+// visits all nested values.
 func (m *machine) chargeList(list lang.Value, err error) (lang.Value, error) {
 	size := len(list.Text())
-	if err != nil { // it may be caught
+	if err != nil { // TRY may catch the failure, so charge the maximum
 		size = value.MaxBytes
 	}
-	return list, cmp.Or(m.charge(1+size/partsForAStep), err)
+	return list, cmp.Or(m.charge(1+size/partsPerStep), err)
 }
 
-// inList returns wanted IN list.
+// inList evaluates the expression "wanted IN list".
 func (m *machine) inList(wanted, list lang.Value) (lang.Value, error) {
 	if list.Kind() == lang.Null || !list.IsKnown() {
 		return list, nil
@@ -48,7 +49,7 @@ func (m *machine) inList(wanted, list lang.Value) (lang.Value, error) {
 	return out, err
 }
 
-// element returns list[pos].
+// element evaluates the expression "list[pos]". Positions count from 1.
 func (m *machine) element(list, pos lang.Value) (_ lang.Value, err error) {
 	if !list.IsKnown() || !pos.IsKnown() {
 		return lang.OfUnknown(), nil
@@ -70,9 +71,9 @@ func (m *machine) element(list, pos lang.Value) (_ lang.Value, err error) {
 	return *found, nil
 }
 
-// eachElement calls fn for those of a list from an index on, which counts from 0, until it returns false.
+// eachElement calls fn for the elements of list, starting at the 0-based index from, until fn returns false.
 func (m *machine) eachElement(list lang.Value, from int, fn func(lang.Value) (bool, error)) error {
-	if err := m.charge(1 + min(from, len(list.Text()))/partsForAStep + len(list.Text())/bytesForAStep); err != nil {
+	if err := m.charge(1 + min(from, len(list.Text()))/partsPerStep + len(list.Text())/bytesPerStep); err != nil {
 		return err
 	}
 	if !list.HasElements() {

@@ -8,49 +8,50 @@ import (
 	"aergo/contract/lang"
 )
 
-// Steps are what a run costs: one for each part of an expression, and more for what takes longer.
-// docs/reference/aergosql.md has all.
+// The cost of a run is counted in steps: one for each part of an expression, and more for slower operations.
+// docs/reference/aergosql.md lists all costs.
 const (
 	stepsBuiltin  = 2
-	stepsRow      = 20 // to look at a row
+	stepsRow      = 20 // reading a row
 	stepsWrite    = 40
 	stepsTry      = 10
-	stepsCall     = 20 // of another contract, in the second edition
-	bytesForAStep = 64 // of a text that is made
-	partsForAStep = 8  // elements, variables or parts of a condition that are passed over
+	stepsCall     = 20 // calling another contract, from the second edition on
+	bytesPerStep  = 64 // bytes of text that are built or scanned
+	partsPerStep  = 8  // elements, variables or parts of a condition that are scanned
 	MaxCheckSteps = 10_000
 )
 
-// maxCalls bounds how deep functions call each other.
-const maxCalls = 16
+// maxCallDepth is the maximum depth of nested function calls.
+const maxCallDepth = 16
 
 // machine executes code.
 type machine struct {
 	settings
 	*frame
 	steps      int
-	aggregates []lang.Value // of the group that is answered
+	aggregates []lang.Value // results of the aggregates for the current group
 
-	// Frames outlive a run, for their memory. A register or an argument is always written before it is read,
-	// so only variables are cleared: the steps of a call do not pay for clearing more.
-	stack      [maxCalls + 1]frame // by the depth of the call
+	// Frames are reused across runs, to save allocations. A register or an argument is always written before
+	// it is read, so only variables are cleared. Clearing more would be work for which the call is not
+	// charged.
+	stack      [maxCallDepth + 1]frame // indexed by call depth
 	arguments  []lang.Value
 	spareScans []*tableScan
 }
 
-// settings are fixed for a run.
+// settings are the parameters of a machine that are fixed for a run.
 type settings struct {
 	ledger   lang.Ledger
 	edition  syntax.Edition
 	limit    int
-	isTraced bool // the ledger is told the line of each statement
+	isTraced bool // report the line of each statement to the ledger
 	// predicting is set if the run only predicts its accesses: rows, and values computed from them, are
 	// unknown.
-	predicting bool
-	cautious   bool                                  // prediction does not assume that a search finds a row
-	look       func(name string) (lang.Value, error) // of a condition on rows, in place of scopes
-	own        map[string]FormulaFunction            // of a formula
-	given      any                                   // to those
+	predicting       bool
+	cautious         bool                                  // prediction does not assume that a search finds a row
+	lookup           func(name string) (lang.Value, error) // reads the columns for a Check, in place of scopes
+	formulaFunctions map[string]FormulaFunction            // the functions that a formula's Vocabulary adds
+	given            any                                   // passed to formulaFunctions
 }
 
 // frame is the state of one running function.
@@ -58,7 +59,7 @@ type frame struct {
 	registers []lang.Value
 	function  *function // nil for a condition or a formula
 	code      *code
-	calls     int // its index in the stack
+	depth     int // index of the frame in machine.stack
 	scopes    []scope
 	result    lang.Value
 }
@@ -75,7 +76,7 @@ func (f *frame) at(x operand) *lang.Value {
 var machines = sync.Pool{New: func() any {
 	m := new(machine)
 	for i := range m.stack {
-		m.stack[i].calls = i
+		m.stack[i].depth = i
 	}
 	return m
 }}
@@ -93,7 +94,7 @@ func (m *machine) release() {
 	machines.Put(m)
 }
 
-// newFrame prepares the frame at a depth of calls for some code. Its variables are NULL.
+// newFrame prepares the frame at the given call depth to run c, and sets its variables to NULL.
 func (m *machine) newFrame(fn *function, c *code, calls int) *frame {
 	f := &m.stack[calls]
 	if len(f.registers) < c.registers {
@@ -125,19 +126,19 @@ func (m *machine) borrowList(list int32) []lang.Value {
 	return m.arguments
 }
 
-// scope is a table that a query reads, at one of its rows.
+// scope is a table that a query reads, positioned at its current row.
 type scope struct {
-	name    string
-	table   *lang.Table
-	row     lang.Row
-	level   int  // of the query
-	partial bool // its columns are found by the scope's name alone
+	name          string
+	table         *lang.Table
+	row           lang.Row
+	level         int  // nesting level of the query
+	qualifiedOnly bool // its columns must be qualified with the scope's name
 }
 
 // isSecondEdition reports whether the machine runs by the rules of the second edition.
 func (m *machine) isSecondEdition() bool { return m.edition >= syntax.Second }
 
-// queryLevel returns that of a query that begins here.
+// queryLevel returns the nesting level for a query that starts in the current scopes.
 func (m *machine) queryLevel() int {
 	if n := len(m.scopes); n > 0 {
 		return m.scopes[n-1].level + 1
@@ -145,7 +146,7 @@ func (m *machine) queryLevel() int {
 	return 1
 }
 
-// charge counts steps.
+// charge adds steps to the cost of the run, and returns a refusal if the limit is exceeded.
 func (m *machine) charge(steps int) error {
 	if m.steps += steps; m.steps > m.limit {
 		return m.errTooManySteps()
@@ -155,10 +156,10 @@ func (m *machine) charge(steps int) error {
 
 func (m *machine) errTooManySteps() error { return lang.Refuse(lang.TooManySteps+" %d steps", m.limit) }
 
-// column returns the content of a column at the present rows.
+// column returns the value of the column x in the current rows.
 func (m *machine) column(x *syntax.Column) (lang.Value, error) {
-	if m.look != nil {
-		return m.look(x.Name)
+	if m.lookup != nil {
+		return m.lookup(x.Name)
 	}
 	s, pos, err := m.findColumn(x)
 	if err != nil {
@@ -167,10 +168,10 @@ func (m *machine) column(x *syntax.Column) (lang.Value, error) {
 	return m.field(s, pos)
 }
 
-// field returns the content of a column, by its index, at the row of a scope.
+// field returns the value of the column with index pos in the current row of s.
 func (m *machine) field(s *scope, pos int) (lang.Value, error) {
 	if s.row == nil {
-		return lang.Value{}, nil // of a LEFT JOIN
+		return lang.Value{}, nil // a LEFT JOIN found no row
 	}
 	v, err := s.row.Value(pos)
 	if err != nil {
@@ -179,7 +180,7 @@ func (m *machine) field(s *scope, pos int) (lang.Value, error) {
 	return v, m.chargeValues(v)
 }
 
-// findColumn returns the table that a column is of, and the column's index.
+// findColumn resolves a column reference, and returns its scope and its index in that scope's table.
 func (m *machine) findColumn(x *syntax.Column) (*scope, int, error) {
 	var found *scope
 	pos := -1
@@ -188,7 +189,7 @@ func (m *machine) findColumn(x *syntax.Column) (*scope, int, error) {
 		if found != nil && s.level != found.level {
 			break
 		}
-		if x.Table == "" && s.partial || x.Table != "" && x.Table != s.name {
+		if x.Table == "" && s.qualifiedOnly || x.Table != "" && x.Table != s.name {
 			continue
 		}
 		at := s.table.ColumnIndex(x.Name)
@@ -211,7 +212,7 @@ func (m *machine) findColumn(x *syntax.Column) (*scope, int, error) {
 	return found, pos, nil
 }
 
-// openTable returns a table that a statement names.
+// openTable returns the table with the given name, or a refusal if there is no such table.
 func (m *machine) openTable(name string) (*lang.Table, error) {
 	t, err := m.ledger.Table(name)
 	if err == nil && t == nil {
@@ -220,7 +221,7 @@ func (m *machine) openTable(name string) (*lang.Table, error) {
 	return t, err
 }
 
-// resultRow is what a query is about to give, as a row for FOR and for what is found by its columns.
+// resultRow adapts a row of a query's result to lang.Row, so that a FOR loop can read its columns.
 type resultRow struct {
 	values []lang.Value
 }

@@ -37,7 +37,7 @@ func (m *machine) evaluate(in *instruction) (lang.Value, error) {
 	case opBuiltin:
 		return m.callBuiltin(&m.code.builtins[in.c], m.borrowList(in.b))
 	case opFormula:
-		return m.own[m.at(in.c).Text()].Run(m.given, m.appendList(nil, in.b))
+		return m.formulaFunctions[m.at(in.c).Text()].Run(m.given, m.appendList(nil, in.b))
 	case opColumn:
 		return m.column(m.code.columns[in.b])
 	case opAggregate:
@@ -57,21 +57,21 @@ func (m *machine) evaluate(in *instruction) (lang.Value, error) {
 	return m.apply(in.op, *m.at(in.b), *m.at(in.c))
 }
 
-// performBranch carries out an instruction of AND, OR, CASE, IN or coalesce, which skip some of their
-// operands. The register a holds the result so far.
+// performBranch executes an instruction of AND, OR, CASE, IN or coalesce, which skip some of their operands.
+// Register a holds the result so far.
 func (m *machine) performBranch(in *instruction) (next int32, err error) {
 	result, v := &m.registers[in.a], *m.at(in.b)
 	switch in.op {
-	case opAnd, opOr: // v is no bool
+	case opAnd, opOr: // execute has handled bools
 		*result = v
-		return proceed, checkCondition(v)
+		return nextInstruction, checkCondition(v)
 	case opEndAnd, opEndOr:
 		if result.IsKnown() {
 			err = checkCondition(v)
 		}
 		*result = combine(*result, v, in.op == opEndOr)
-		return proceed, err
-	case opWhen: // v is no bool
+		return nextInstruction, err
+	case opWhen: // execute has handled bools
 		if result.IsKnown() {
 			err = checkCondition(v)
 		}
@@ -90,8 +90,8 @@ func (m *machine) performBranch(in *instruction) (next int32, err error) {
 		return jumpIf(!more, in), err
 	}
 
-	if !result.IsKnown() || v.Kind() == lang.Null { // of opCoalesce
-		return proceed, nil
+	if !result.IsKnown() || v.Kind() == lang.Null { // only opCoalesce gets here
+		return nextInstruction, nil
 	}
 	*result = v
 	return jumpIf(v.IsKnown(), in), nil
@@ -105,7 +105,8 @@ func checkCondition(v lang.Value) error {
 	return nil
 }
 
-// combine returns a AND b, or a OR b, in the three-valued logic of SQL, where a alone has not decided.
+// combine returns a AND b, or a OR b, in the three-valued logic of SQL. It requires that a alone does not
+// determine the result.
 func combine(a, b lang.Value, isOr bool) lang.Value {
 	switch {
 	case b.Kind() == lang.Bool && b.IsTrue() == isOr:
@@ -226,7 +227,7 @@ func checkOrdered(v lang.Value) error {
 	return nil
 }
 
-// is returns a IS b, for which NULL is a value like any other.
+// is evaluates "a IS b", which treats NULL as an ordinary value.
 func (m *machine) is(a, b lang.Value) (lang.Value, error) {
 	switch {
 	case !a.IsKnown() || !b.IsKnown():

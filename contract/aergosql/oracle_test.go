@@ -34,10 +34,10 @@ func TestBytecodeAgreesWithInterpreter(t *testing.T) {
 			t.Fatalf("%v\n%s", err, source)
 		}
 
-		both := newPair(p)
+		both := newExecutorPair(p)
 		both.compare(t, plainCall(p.Function("fill"), nil))
 		for n := range 2 * programs.Functions {
-			c := drawCall(rng, p.Function("f"+strconv.Itoa(n%programs.Functions)), w.Arguments())
+			c := randomCall(rng, p.Function("f"+strconv.Itoa(n%programs.Functions)), w.Arguments())
 			if calls++; both.compare(t, c) {
 				answered++
 			}
@@ -71,10 +71,10 @@ func TestBytecodeAgreesOnCorpus(t *testing.T) {
 			requests := strings.Split(part, "\n> ")
 			p, err := compile(edition, requests[0])
 			if err != nil {
-				continue // the corpus also has sources that are no programs
+				continue // the corpus also has sources that do not compile
 			}
 
-			both := newPair(p)
+			both := newExecutorPair(p)
 			for _, request := range requests[1:] {
 				if name, args, _, err := syntax.ParseCall(request); err == nil && p.Function(name) != nil {
 					both.compare(t, plainCall(p.Function(name), args))
@@ -88,18 +88,18 @@ func TestBytecodeAgreesOnCorpus(t *testing.T) {
 	}
 }
 
-// pair is a program on both executors, each with a ledger of its own.
-type pair struct {
+// executorPair holds one program on both executors, each with a ledger of its own.
+type executorPair struct {
 	source           string
 	compiled, oracle *recorder
 }
 
-func newPair(p *Program) pair {
-	return pair{p.tree.Source, newRecorder(p), newRecorder(interpreter.New(p.tree, p.Describe()))}
+func newExecutorPair(p *Program) executorPair {
+	return executorPair{p.tree.Source, newRecorder(p), newRecorder(interpreter.New(p.tree, p.Describe()))}
 }
 
 // compare makes a call on both executors, and reports whether it was answered.
-func (p pair) compare(t *testing.T, c testCall) bool {
+func (p executorPair) compare(t *testing.T, c testCall) bool {
 	t.Helper()
 	isAnswered := p.compiled.record(c)
 	if p.oracle.record(c); !bytes.Equal(p.compiled.log, p.oracle.log) {
@@ -109,7 +109,7 @@ func (p pair) compare(t *testing.T, c testCall) bool {
 	return isAnswered
 }
 
-// testCall is an invocation, and the request at which the ledger returns an error.
+// testCall is an invocation, together with the number of the request at which the ledger returns an error.
 type testCall struct {
 	lang.Invocation
 	failsAt int // counted from 1; 0 for none
@@ -120,7 +120,7 @@ func plainCall(f *lang.Function, args []lang.Value) testCall {
 	return testCall{Invocation: lang.Invocation{Function: f, Args: args, Steps: lang.PredictionSteps}}
 }
 
-func drawCall(rng *rand.Rand, f *lang.Function, args []lang.Value) testCall {
+func randomCall(rng *rand.Rand, f *lang.Function, args []lang.Value) testCall {
 	c := testCall{Invocation: lang.Invocation{Function: f, Args: args, Steps: 3000, Depth: rng.IntN(2), Edition: 1 + rng.Uint64N(2)}}
 	switch rng.IntN(4) {
 	case 0:
@@ -148,34 +148,34 @@ type recorder struct {
 
 func newRecorder(p predictor) *recorder { return &recorder{Ledger: programs.NewLedger(p), program: p} }
 
-// record predicts and runs a call, and reports whether it was answered. The changes of a refused call stay,
-// so that later calls see them too.
+// record predicts and runs a call, and reports whether it was answered. The changes of a refused call are not
+// rolled back, so later calls see them too.
 func (r *recorder) record(c testCall) bool {
 	r.call, r.log, r.Touched, r.Events = c, r.log[:0], nil, nil
 
 	r.IsPredicting, r.requests = true, 0
 	known, steps, err := r.program.Predict(r, c.Invocation)
-	r.noteEnd("predicted", lang.OfBool(known), steps, err)
+	r.logResult("predicted", lang.OfBool(known), steps, err)
 
 	r.IsPredicting, r.requests = false, 0
 	answer, steps, err := r.program.Run(r, c.Invocation)
-	r.noteEnd("ran", answer, steps, err)
+	r.logResult("ran", answer, steps, err)
 	return err == nil
 }
 
-func (r *recorder) noteEnd(how string, answer lang.Value, steps int, err error) {
+func (r *recorder) logResult(how string, answer lang.Value, steps int, err error) {
 	if err != nil {
 		how, answer = how+": "+err.Error(), lang.Value{}
 	}
-	r.note(how, answer, integer(steps))
+	r.logValues(how, answer, integer(steps))
 	if refused := refusalOf(err); refused != nil {
-		r.note("line and shown bytes", integer(refused.Line), integer(refused.ShownBytes))
+		r.logValues("line and shown bytes", integer(refused.Line), integer(refused.ShownBytes))
 	}
 }
 
 func integer(n int) lang.Value { return lang.OfInt(int64(n)) }
 
-func (r *recorder) note(words string, values ...lang.Value) {
+func (r *recorder) logValues(words string, values ...lang.Value) {
 	r.log = append(r.log, words...)
 	for _, v := range values {
 		r.log = append(append(append(r.log, ", "...), v.Kind().String()...), ' ')
@@ -187,9 +187,9 @@ func (r *recorder) note(words string, values ...lang.Value) {
 	r.log = append(r.log, '\n')
 }
 
-// request logs a request, and returns the error for it if it is the chosen one.
+// request logs a request. It returns an error if this is the request at which the call is meant to fail.
 func (r *recorder) request(words string, values ...lang.Value) error {
-	r.note(words, values...)
+	r.logValues(words, values...)
 	switch r.requests++; {
 	case r.requests != r.call.failsAt:
 		return nil
@@ -212,14 +212,14 @@ func (r recordedRow) Value(column int) (lang.Value, error) {
 	return r.Row.Value(column)
 }
 
-// unwrap logs the key of a row, and returns the row as the inner ledger knows it.
+// unwrap logs the key of a row, and returns the inner ledger's row.
 func (r *recorder) unwrap(row lang.Row) lang.Row {
 	if recorded, ok := row.(recordedRow); ok {
 		row = recorded.Row
 	}
 	first, _ := row.Value(0)
 	second, _ := row.Value(1)
-	r.note("at", first, second)
+	r.logValues("at", first, second)
 	return row
 }
 
@@ -243,10 +243,10 @@ func (r *recorder) Row(t *lang.Table, key []lang.Value) (lang.Row, error) {
 
 func (r *recorder) Rows(t *lang.Table, s lang.Search, fn func(lang.Row) (bool, error)) error {
 	for _, c := range s.Where {
-		r.note("where", integer(c.Column), integer(int(c.Relation)), c.Value)
+		r.logValues("where", integer(c.Column), integer(int(c.Relation)), c.Value)
 	}
 	for _, o := range s.Order {
-		r.note("order", integer(o.Column), lang.OfBool(o.Descending))
+		r.logValues("order", integer(o.Column), lang.OfBool(o.Descending))
 	}
 	if err := r.request("rows of "+t.Name, s.Key...); err != nil {
 		return err
@@ -280,7 +280,7 @@ func (r *recorder) Emit(event string, args []lang.Value) error {
 }
 
 func (r *recorder) Call(contract, function string, args []lang.Value, limit int) (lang.Value, int, error) {
-	r.note("limit", integer(limit))
+	r.logValues("limit", integer(limit))
 	if err := r.request("call "+contract+"."+function, args...); err != nil {
 		return lang.Value{}, 0, err
 	}
@@ -288,17 +288,17 @@ func (r *recorder) Call(contract, function string, args []lang.Value, limit int)
 }
 
 func (r *recorder) Block() (height, time lang.Value) {
-	r.note("block")
+	r.logValues("block")
 	return r.Ledger.Block()
 }
 
 func (r *recorder) Member(name string) lang.Member {
-	r.note("member " + name)
+	r.logValues("member " + name)
 	return r.Ledger.Member(name)
 }
 
 func (r *recorder) Mark() lang.Mark {
-	r.note("mark")
+	r.logValues("mark")
 	return r.Ledger.Mark()
 }
 
@@ -310,8 +310,10 @@ func (r *recorder) Keep(m lang.Mark) (int, error) {
 }
 
 func (r *recorder) Revert(m lang.Mark) {
-	r.note("revert", integer(int(m)))
+	r.logValues("revert", integer(int(m)))
 	r.Ledger.Revert(m)
 }
 
-func (r *recorder) Reach(line, steps int) { r.note("line and steps", integer(line), integer(steps)) }
+func (r *recorder) Reach(line, steps int) {
+	r.logValues("line and steps", integer(line), integer(steps))
+}

@@ -23,14 +23,14 @@ func (p *Program) Predict(l lang.Ledger, in lang.Invocation) (known bool, steps 
 	if m.steps > m.limit || errors.Is(err, errAnyContract) {
 		return false, m.steps, nil
 	}
-	if in.Depth > 0 && m.ignoresRefusal(err) { // the function may have returned before, and its caller goes on
+	if in.Depth > 0 && m.ignoresRefusal(err) { // the function may have returned earlier, so predict its caller further
 		err = nil
 	}
 	return true, m.steps, err
 }
 
-// ignoresRefusal reports whether err is a refusal that cautious prediction ignores, and if so charges the
-// steps for it.
+// ignoresRefusal reports whether err is a refusal that the run ignores, which only a prediction with
+// m.cautious set does. If so, it charges the steps for continuing after the refusal.
 func (m *machine) ignoresRefusal(err error) bool {
 	if err == nil || !m.cautious || m.endsPrediction(err) {
 		return false
@@ -53,7 +53,7 @@ func (m *machine) endsPrediction(err error) bool {
 	return err != nil && (!m.predicting || refusalOf(err) == nil || m.steps > m.limit)
 }
 
-// refusalOf returns an error as a refusal, or nil if it is not one.
+// refusalOf returns err as a *lang.Refusal, or nil if it has another type.
 func refusalOf(err error) *lang.Refusal {
 	r, _ := err.(*lang.Refusal) //nolint:errorlint // nobody wraps it below here
 	return r
@@ -86,7 +86,8 @@ func (m *machine) speculate(body span) error {
 	return err
 }
 
-// markUnknown makes variables unknown that statements may have set.
+// markUnknown sets the given variables to the unknown value, because speculated statements may have assigned
+// to them.
 func (m *machine) markUnknown(variables []int) {
 	for _, at := range variables {
 		m.registers[at] = lang.OfUnknown()
@@ -117,8 +118,9 @@ func (m *machine) predictBranches(b *block, first int) error {
 	return err
 }
 
-// predictLoop predicts bodies that may run any number of times. Their variables become unknown, as does the
-// statement's own, unless that is none.
+// predictLoop predicts the bodies of b, which may run any number of times. The variables that the bodies
+// assign become unknown. The argument variable is the register of a variable that the statement itself sets,
+// or the constant none; that variable becomes unknown too.
 func (m *machine) predictLoop(variable int, b *block) error {
 	if variable != none {
 		m.registers[variable] = lang.OfUnknown()

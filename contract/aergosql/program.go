@@ -43,7 +43,7 @@ type Program struct {
 	compiled []*function
 }
 
-// function is a function of a program. Its code is made at its first call, since most commands run few
+// function is a function of a program. It is compiled on its first call, since most commands run few
 // functions or none.
 type function struct {
 	*syntax.Function
@@ -61,19 +61,19 @@ func newFunction(p *Program, tree *syntax.Function) *function {
 	return f
 }
 
-// function returns a function by its name. The program must have it.
+// function returns the function with the given name, which must exist.
 func (p *Program) function(name string) *function {
 	return p.compiled[slices.IndexFunc(p.compiled, func(f *function) bool { return f.Head.Name == name })]
 }
 
-// callsOfContract is how many calls it counts for, in the first edition, that a contract calls another one.
-// In the second each contract has maxCalls for itself.
-const callsOfContract = 4
+// depthPerContract is the call depth that a call from one contract to another uses up in the first edition.
+// In the second edition, each contract has the full maxCallDepth.
+const depthPerContract = 4
 
 func (p *Program) machine(l lang.Ledger, in lang.Invocation) *machine {
 	m := newMachine(settings{ledger: l, edition: p.tree.Edition, limit: in.Steps})
 	if !m.isSecondEdition() {
-		m.frame = &m.stack[min(in.Depth*callsOfContract, maxCalls)]
+		m.frame = &m.stack[min(in.Depth*depthPerContract, maxCallDepth)]
 	}
 	return m
 }
@@ -87,7 +87,7 @@ func (p *Program) Run(l lang.Ledger, in lang.Invocation) (lang.Value, int, error
 	return v, m.steps, err
 }
 
-// CheckNames is inspect.Names for the program, whose source is given again.
+// CheckNames runs inspect.Names on the program. It ignores its first argument, the source.
 func (p *Program) CheckNames(_ string, columnsOf func(table string) ([]string, error)) error {
 	return inspect.Names(p.tree, columnsOf)
 }
@@ -95,16 +95,18 @@ func (p *Program) CheckNames(_ string, columnsOf func(table string) ([]string, e
 // Inspect implements lang.Inspector.
 func (p *Program) Inspect() []lang.Warning { return p.InspectWith(nil) }
 
-// InspectWith is like Inspect, but knows the keys of tables that the program does not make.
+// InspectWith is like Inspect, but uses keyOf to learn the key columns of tables that the program does not
+// define.
 func (p *Program) InspectWith(keyOf func(table string) []string) []lang.Warning {
 	return inspect.Warnings(p.tree, keyOf)
 }
 
-// ParseTable reads what stands behind CREATE TABLE, by the first edition. The error is an *lang.Error.
+// ParseTable parses the text that follows CREATE TABLE, by the rules of the first edition. The error is a
+// *lang.Error.
 func ParseTable(text string) (*lang.Table, error) { return syntax.ParseTable(text) }
 
-// ParseCall reads NAME(LITERAL, ...) and returns what stands behind it, which may be any words. The error is
-// an *lang.Error.
+// ParseCall parses NAME(LITERAL, ...) at the start of text, and returns the arbitrary text that follows as
+// rest. The error is a *lang.Error.
 func ParseCall(text string) (name string, args []lang.Value, rest string, err error) {
 	return syntax.ParseCall(text)
 }

@@ -7,15 +7,14 @@ import (
 	"aergo/contract/lang"
 )
 
-// A query reads the tables in the order in which they are written; search.go says which rows of each. Groups,
-// and what DISTINCT and UNION leave, come in the order of their values; rows that ORDER BY finds equal stay
-// as they came.
+// A query reads its tables in the order in which they are written; search.go selects the rows of each.
+// Groups, and the results of DISTINCT and UNION, are sorted by value. ORDER BY is stable.
 
-// maxSorted bounds the rows that a query keeps, to sort or to group them.
+// maxSorted is the maximum number of rows that a query may buffer for sorting or grouping.
 const maxSorted = 1 << 20
 
-// eachResult calls fn for the rows of an answer, until it returns false. want is how many columns there have
-// to be, 0 for any.
+// eachResult calls fn for each row of a query's result, until fn returns false. want is the required number
+// of columns, or 0 for any number.
 func (m *machine) eachResult(q *query, want int, fn resultFunc) error {
 	first, count, err := m.evalLimits(q)
 	if err != nil {
@@ -27,10 +26,10 @@ func (m *machine) eachResult(q *query, want int, fn resultFunc) error {
 	return m.unlessIgnored(m.eachSortedResult(q, wantColumns(want, fn)))
 }
 
-// resultFunc takes a row of an answer, and reports whether it wants more.
+// resultFunc receives a row of a query's result, and reports whether to continue.
 type resultFunc = func([]lang.Value) (more bool, err error)
 
-// wantColumns returns fn behind a check of the number of columns, unless any will do.
+// wantColumns wraps fn in a check that each row has want columns. If want is 0, it returns fn unchanged.
 func wantColumns(want int, fn resultFunc) resultFunc {
 	if want == 0 {
 		return fn
@@ -43,7 +42,8 @@ func wantColumns(want int, fn resultFunc) resultFunc {
 	}
 }
 
-// limitRows returns a function that skips the first rows, and passes count rows to fn: -1 for all.
+// limitRows wraps fn to implement OFFSET and LIMIT: first is the number of rows to skip, and count is the
+// maximum number of rows that fn then receives. A count of -1 means no limit.
 func limitRows(first, count int, fn resultFunc) resultFunc {
 	return func(values []lang.Value) (bool, error) {
 		if first > 0 {
@@ -59,7 +59,8 @@ func limitRows(first, count int, fn resultFunc) resultFunc {
 	}
 }
 
-// eachSortedResult calls fn for all rows of an answer in their order, until it returns false.
+// eachSortedResult calls fn for the rows of a query's result in their final order, until fn returns false. It
+// ignores LIMIT and OFFSET.
 func (m *machine) eachSortedResult(q *query, fn resultFunc) error {
 	order, err := m.searchOrder(q.Query)
 	if err != nil {
@@ -81,7 +82,8 @@ func (m *machine) eachSortedResult(q *query, fn resultFunc) error {
 	return nil
 }
 
-// evalLimits returns how many rows of an answer are passed over, and how many follow: -1 for all.
+// evalLimits evaluates OFFSET and LIMIT. It returns the number of rows to skip and the number to return,
+// which is -1 without a limit.
 func (m *machine) evalLimits(q *query) (first, count int, err error) {
 	count = -1
 	for _, b := range [...]struct {
@@ -107,10 +109,10 @@ func (m *machine) evalLimits(q *query) (first, count int, err error) {
 	return first, count, nil
 }
 
-// sortedRow is a row of an answer with what it is sorted by.
+// sortedRow is a result row together with its sort keys.
 type sortedRow struct{ values, by []lang.Value }
 
-// collectSorted returns the rows of an answer, sorted.
+// collectSorted buffers the whole result of a query, applies UNION and DISTINCT, and sorts the rows.
 func (m *machine) collectSorted(q *query, level int) ([]sortedRow, error) {
 	var rows []sortedRow
 	for part, last := q, (*query)(nil); part != nil; part, last = part.union, part {
@@ -160,11 +162,11 @@ func (m *machine) orderOf(q *query, values []lang.Value) []lang.Value {
 	return by
 }
 
-// selectRun is one SELECT that runs.
+// selectRun is one execution of a SELECT.
 type selectRun struct {
 	*query
 	level    int
-	sortKeys []lang.SortKey // in which the ledger gives the rows of its one table; nil for that of their keys
+	sortKeys []lang.SortKey // order in which the ledger returns the only table's rows; nil for key order
 }
 
 // runSelect calls fn for the rows of one SELECT, with the values of its columns and its sort keys.
@@ -203,7 +205,7 @@ func (m *machine) runSelect(q selectRun, fn func(values, by []lang.Value) (bool,
 	return err
 }
 
-// evalItems evaluates the columns of an answer at the present rows.
+// evalItems evaluates the select list of q for the current rows.
 func (m *machine) evalItems(q *query) ([]lang.Value, error) {
 	values := make([]lang.Value, 0, len(q.Items))
 	for i := range q.Items {
@@ -229,7 +231,7 @@ func (m *machine) evalItems(q *query) ([]lang.Value, error) {
 	return values, nil
 }
 
-// expandStar returns the tables whose columns an item stands for.
+// expandStar returns an iterator over the scopes whose columns a * or table.* item selects.
 func (m *machine) expandStar(q *syntax.Query, it *syntax.Item) func(func(*scope) bool) {
 	return func(yield func(*scope) bool) {
 		for i := len(m.scopes) - len(q.From); i < len(m.scopes); i++ {
@@ -240,7 +242,7 @@ func (m *machine) expandStar(q *syntax.Query, it *syntax.Item) func(func(*scope)
 	}
 }
 
-// resultNames returns the names of an answer's columns. The tables of the query are there.
+// resultNames returns the columns of a query's result. It opens the query's tables to expand stars.
 func (m *machine) resultNames(q *syntax.Query) ([]lang.Column, error) {
 	var out []lang.Column
 	for i := range q.Items {
@@ -263,8 +265,8 @@ func (m *machine) resultNames(q *syntax.Query) ([]lang.Column, error) {
 	return out, nil
 }
 
-// join calls fn for each combination of rows of the tables from the i-th on that meets their ON, and what is
-// left of WHERE.
+// join calls fn for each combination of rows of the tables q.From[i:] that meets their ON conditions and
+// where, the terms of WHERE that no search has applied yet.
 func (m *machine) join(q selectRun, i int, where []*condition, fn func() (bool, error)) (more bool, err error) {
 	if i == len(q.From) {
 		fits, err := m.mayMatch(where)

@@ -10,20 +10,20 @@ import (
 // tableScan describes how a statement reads one of its tables.
 type tableScan struct {
 	*syntax.Source
-	table  *lang.Table
-	search lang.Search
-	isVain bool // no row can meet the conditions
-	// on and where are the conditions that the search does not see to.
+	table          *lang.Table
+	search         lang.Search
+	matchesNothing bool // no row can meet the conditions
+	// on and where are the conditions that the search does not apply, and that must be tested on each row.
 	on, where []*condition
 	// isJoined is set once a row has met ON, and isStopped if no further rows are wanted.
 	isJoined, isStopped bool
 
-	// These are kept here for their memory.
+	// planner and changes are stored here so that later scans reuse their memory.
 	planner planner
 	changes []rowChange
 }
 
-// newScan returns a scan of a table, with the memory of a finished one if there is any.
+// newScan returns a scan of t. It reuses a finished scan if one is available.
 func (m *machine) newScan(s *source, t *lang.Table, where []*condition) *tableScan {
 	var r *tableScan
 	if n := len(m.spareScans); n > 0 {
@@ -32,16 +32,16 @@ func (m *machine) newScan(s *source, t *lang.Table, where []*condition) *tableSc
 		r = new(tableScan)
 	}
 	r.Source, r.table = s.Source, t
-	r.isVain, r.isJoined, r.isStopped = false, false, false
+	r.matchesNothing, r.isJoined, r.isStopped = false, false, false
 	r.search = lang.Search{Key: r.search.Key[:0], Where: r.search.Where[:0]}
 	r.on, r.where = s.on, where
 	return r
 }
 
-// endScan keeps the memory of a scan that is no longer used.
+// endScan releases a finished scan for reuse.
 func (m *machine) endScan(r *tableScan) { m.spareScans = append(m.spareScans, r) }
 
-// prepareScan finds out how the i-th of some tables is read, at the present rows of those before it.
+// prepareScan plans how to read the table from[i], given the current rows of the tables before it.
 func (m *machine) prepareScan(from []source, i int, where []*condition) (*tableScan, error) {
 	t, err := m.openTable(from[i].Table)
 	if err != nil {
@@ -56,11 +56,12 @@ func (m *machine) prepareScan(from []source, i int, where []*condition) (*tableS
 	if !r.Left {
 		conditions = slices.Concat(r.on, where)
 	}
-	r.search.Key, r.isVain, err = m.keyOf(t, r.Alias, conditions)
+	r.search.Key, r.matchesNothing, err = m.keyOf(t, r.Alias, conditions)
 	return r, err
 }
 
-// scanRows calls fn at each row that a search finds, as the last of the scopes, until it returns false.
+// scanRows pushes a scope for the table of r, and calls fn for each row that the search finds, until fn
+// returns false.
 func (m *machine) scanRows(r *tableScan, level int, fn func() (bool, error)) error {
 	at := len(m.scopes)
 	m.scopes = append(m.scopes, scope{name: r.Alias, table: r.table, level: level})
@@ -69,20 +70,20 @@ func (m *machine) scanRows(r *tableScan, level int, fn func() (bool, error)) err
 	var row lang.Row
 	var err error
 	switch {
-	case r.isVain:
+	case r.matchesNothing:
 	case isByKey:
 		row, err = m.rowByKey(r)
 	default:
 		err = m.ledger.Rows(r.table, r.search, func(row lang.Row) (bool, error) { return m.visitRow(at, row, fn) })
 	}
-	if m.predicting && !r.isVain {
+	if m.predicting && !r.matchesNothing {
 		row = m.placeholderRow(r)
 	}
 	if err == nil && row != nil {
 		_, err = m.visitRow(at, row, fn)
 	}
 
-	if err == nil && m.scopes[at].row == nil && (m.isSecondEdition() || isByKey && !r.isVain) {
+	if err == nil && m.scopes[at].row == nil && (m.isSecondEdition() || isByKey && !r.matchesNothing) {
 		err = m.charge(stepsRow)
 	}
 	m.scopes = m.scopes[:at]
@@ -98,11 +99,12 @@ func (m *machine) visitRow(scope int, row lang.Row, fn func() (bool, error)) (bo
 	return fn()
 }
 
-// rowByKey returns the row that a search with the whole key finds, or nil.
+// rowByKey looks up the row for a search that specifies the full key. It returns nil if the row is absent or
+// fails the search's conditions.
 func (m *machine) rowByKey(r *tableScan) (lang.Row, error) {
 	row, err := m.ledger.Row(r.table, r.search.Key)
 	if err != nil && !m.isSecondEdition() {
-		_ = m.charge(stepsRow) // the error comes first
+		_ = m.charge(stepsRow) // the ledger's error takes precedence
 	}
 	if err != nil || row == nil || m.predicting {
 		return nil, err
@@ -113,7 +115,7 @@ func (m *machine) rowByKey(r *tableScan) (lang.Row, error) {
 		if err != nil && refusalOf(err) == nil {
 			return nil, err
 		}
-		if err != nil || !c.IsMetBy(v) { // as in a search, what no program can look at meets no condition
+		if err != nil || !c.IsMetBy(v) { // as in a search, an unreadable value meets no condition
 			return nil, nil
 		}
 	}
@@ -122,13 +124,13 @@ func (m *machine) rowByKey(r *tableScan) (lang.Row, error) {
 
 // placeholderRow returns the row that represents, during prediction, every row that a search may find.
 func (m *machine) placeholderRow(r *tableScan) lang.Row {
-	if m.cautious && r.Left { // and for none, where all is NULL
+	if m.cautious && r.Left { // the row also represents a missing match, so its key is unknown
 		return lang.PredictedRow{Table: r.table}
 	}
 	return lang.PredictedRow{Table: r.table, Key: slices.Clone(r.search.Key)} // a group keeps it after the scan
 }
 
-// checkComparable refuses a value that a column has none to compare with.
+// checkComparable refuses a value whose kind differs from the declared type of column c.
 func checkComparable(c *lang.Column, v lang.Value) error {
 	if kind, typed := syntax.KindOf(c.Type); typed && v.Kind() != kind {
 		return lang.Refuse("column %s holds %s, which cannot be compared with %s: %.40s", c.Name, kind, v.Kind(), v)

@@ -7,19 +7,20 @@ import (
 	"aergo/contract/lang"
 )
 
-// The second edition reads a table as if it had every index: it hands the ledger the conditions that compare
-// a column with something known, and an order of plain columns, and pays for the rows that are found.
-// docs/reference/aergosql.md has the rules.
+// In the second edition, a search costs as much as if the table had an index for every query. The machine
+// passes to the ledger the conditions that compare a column with a known value, and any ordering by plain
+// columns. The call is charged only for the rows that are found. docs/reference/aergosql.md has the rules.
 
-// planner finds the search for one table of a statement.
+// planner works out the [lang.Search] that reads one table of a statement.
 type planner struct {
 	*machine
 	*tableScan
-	tables []scope // of the statement
-	own    int     // the index of this one among them
-	// unread are the tables whose rows are not known yet: this one, and for WHERE those behind it.
+	tables     []scope // the statement's tables
+	tableIndex int     // index in tables of the table being planned
+	// unread holds the tables whose rows are not known yet: the table being planned and, for WHERE, the
+	// tables after it.
 	unread []scope
-	parts  int // of conditions, that it has looked at
+	parts  int // parts of conditions examined so far, for charging
 
 	isAlone     bool // the statement has no other table
 	opensTables bool // a condition has a subquery
@@ -30,10 +31,10 @@ type usage struct {
 	kind     usageKind
 	column   int
 	relation lang.Relation
-	side     int // of the comparison, with the known value
-	parts    int // that the planner has looked at to decide this
+	side     int // index of the comparison's side with the known value
+	parts    int // parts of the condition examined for this decision
 
-	table *lang.Table // for which it was decided
+	table *lang.Table // the table for which the decision was made
 }
 
 type usageKind uint8
@@ -45,10 +46,10 @@ const (
 	boundsColumn
 )
 
-// planSearch moves what it can of the conditions of the i-th of some tables into its search.
+// planSearch moves as many conditions as possible into the search of the table from[i].
 func (m *machine) planSearch(r *tableScan, from []source, i int) (err error) {
 	p := &r.planner
-	*p = planner{machine: m, tableScan: r, tables: p.tables[:0], own: i, parts: len(from), isAlone: len(from) == 1}
+	*p = planner{machine: m, tableScan: r, tables: p.tables[:0], tableIndex: i, parts: len(from), isAlone: len(from) == 1}
 	tables := p.tables
 	for _, s := range from {
 		if tables, err = m.appendScope(tables, s.Source); err != nil {
@@ -60,7 +61,7 @@ func (m *machine) planSearch(r *tableScan, from []source, i int) (err error) {
 	if r.on, err = p.pushDownAll(r.on); err != nil {
 		return err
 	}
-	if !r.Left { // else WHERE also sees the row of NULLs that stands for none
+	if !r.Left { // in a LEFT JOIN, WHERE must also see the row of NULLs
 		p.tables, p.unread = tables, tables[i:]
 		if r.where, err = p.pushDownAll(r.where); err != nil {
 			return err
@@ -68,7 +69,7 @@ func (m *machine) planSearch(r *tableScan, from []source, i int) (err error) {
 	}
 
 	p.extractKey()
-	return m.charge(p.parts / (4 * partsForAStep))
+	return m.charge(p.parts / (4 * partsPerStep))
 }
 
 func (m *machine) appendScope(scopes []scope, s *syntax.Source) ([]scope, error) {
@@ -76,16 +77,17 @@ func (m *machine) appendScope(scopes []scope, s *syntax.Source) ([]scope, error)
 	return append(scopes, scope{name: s.Alias, table: t}), err
 }
 
-// pushDownAll takes conditions in their order, and returns those that have to be asked of each row.
+// pushDownAll moves conditions into the search, in order, and returns the remaining conditions, which must be
+// tested on each row.
 func (p *planner) pushDownAll(conditions []*condition) (left []*condition, err error) {
-	for i := 0; i < len(conditions) && !p.isVain && err == nil; i++ {
+	for i := 0; i < len(conditions) && !p.matchesNothing && err == nil; i++ {
 		switch c, u := conditions[i], p.usageOf(conditions[i]); u.kind {
 		case testedOnRows:
 			left = append(left, c)
 		case decidedOnce:
 			var v lang.Value
-			v, err = p.evalCondition(&c.whole, p.predicting)
-			p.isVain = v.IsKnown() && !v.IsTrue()
+			v, err = p.evalCondition(&c.test, p.predicting)
+			p.matchesNothing = v.IsKnown() && !v.IsTrue()
 		case comparesColumn:
 			err = p.add(u.column, u.relation, &c.sides[u.side])
 		case boundsColumn:
@@ -97,8 +99,9 @@ func (p *planner) pushDownAll(conditions []*condition) (left []*condition, err e
 	return left, err
 }
 
-// usageOf returns how the search uses a condition. Tables are immutable, so a decision that depends on one
-// table alone is kept for as long as the ledger returns that table. Its steps are charged each time.
+// usageOf returns how the search uses a condition. Table definitions are immutable, so a decision that
+// depends on one table alone is cached for as long as the ledger returns the same definition. The steps for
+// making the decision are charged even if it is cached.
 func (p *planner) usageOf(c *condition) usage {
 	if had := c.planned.Load(); had != nil && had.table == p.table {
 		p.parts += had.parts
@@ -138,7 +141,8 @@ func (p *planner) decideUsage(x syntax.Expr) usage {
 	return usage{kind: testedOnRows}
 }
 
-// relationOf returns the relation that an operator is, and the one that it is with its sides changed.
+// relationOf returns the relation for a comparison operator, and the relation that holds with the operands
+// swapped.
 func relationOf(op string) (relation, mirrored lang.Relation, ok bool) {
 	switch op {
 	case "=":
@@ -162,7 +166,7 @@ func (p *planner) add(column int, relation lang.Relation, r *routine) error {
 	case err != nil:
 		return err
 	case v.Kind() == lang.Null:
-		p.isVain = true
+		p.matchesNothing = true
 		return nil
 	case v.IsKnown():
 		if err = checkComparable(&p.tableScan.table.Columns[column], v); err == nil && relation != lang.Equal {
@@ -180,8 +184,7 @@ func (p *planner) add(column int, relation lang.Relation, r *routine) error {
 	return p.chargeText(v)
 }
 
-// extractKey moves the first equality of each of the first columns of the key from the conditions to the key
-// of the search.
+// extractKey moves the first equality on each leading key column from the search's conditions to its key.
 func (p *planner) extractKey() {
 	s, t := &p.search, p.tableScan.table
 	for _, name := range t.Key {
@@ -196,7 +199,7 @@ func (p *planner) extractKey() {
 
 		v := s.Where[at].Value
 		if v.Kind() == lang.Number && t.Columns[column].Type != "decimal" {
-			if whole, ok := v.Whole(); ok { // as the row has it
+			if whole, ok := v.Whole(); ok { // match the integer as the row stores it
 				v = whole
 			}
 		}
@@ -207,8 +210,8 @@ func (p *planner) extractKey() {
 	}
 }
 
-// columnOf returns the index of the column of this table that an expression is, and -1 if it is none, or may
-// be one of another table.
+// columnOf returns the index of the column that x refers to in the table being planned. It returns -1 if x is
+// not a column of that table, or could also refer to another table.
 func (p *planner) columnOf(x syntax.Expr) int {
 	c, ok := x.(*syntax.Column)
 	if !ok {
@@ -216,15 +219,15 @@ func (p *planner) columnOf(x syntax.Expr) int {
 	}
 	p.parts += len(p.tables)
 	for i := range p.tables {
-		if p.tables[i].has(c) != (i == p.own) {
+		if p.tables[i].has(c) != (i == p.tableIndex) {
 			return -1
 		}
 	}
 	return p.tableScan.table.ColumnIndex(c.Name)
 }
 
-// isKnown reports whether an expression has a value before the rows of this table are read. inner are the
-// tables of the queries in the condition that stand around it.
+// isKnown reports whether x can be evaluated before the rows of the table being planned are read. inner holds
+// the tables of the subqueries that enclose x within the condition.
 func (p *planner) isKnown(x syntax.Expr, inner []scope) bool {
 	p.parts++
 	switch x := x.(type) {
@@ -254,7 +257,7 @@ func (p *planner) isKnownQuery(q *syntax.Query, inner []scope) bool {
 	for i := range q.From {
 		var err error
 		if own, err = p.appendScope(own, &q.From[i]); err != nil {
-			return false // it comes again where the query runs
+			return false // the error recurs when the subquery runs
 		}
 	}
 
@@ -265,13 +268,14 @@ func (p *planner) isKnownQuery(q *syntax.Query, inner []scope) bool {
 	return known
 }
 
-// has reports whether a name is one of a column of the table, or at least says so.
+// has reports whether c refers to the scope's table: c is qualified with the scope's name, or is unqualified
+// and names one of the table's columns.
 func (s *scope) has(c *syntax.Column) bool {
 	return c.Table == s.name || c.Table == "" && s.table.ColumnIndex(c.Name) >= 0
 }
 
-// searchOrder returns the order in which the ledger is to give the rows of a query so that its answer needs
-// no sorting; nil if there is none.
+// searchOrder returns the order in which the ledger must return rows so that the query's result needs no
+// sorting. It returns nil if there is no such order.
 func (m *machine) searchOrder(q *syntax.Query) ([]lang.SortKey, error) {
 	isPlain := len(q.From) == 1 && !q.Distinct && q.Union == nil && len(q.Group)+len(q.Aggregates) == 0
 	if !m.isSecondEdition() || !isPlain || len(q.Order) == 0 {
@@ -293,8 +297,8 @@ func (m *machine) searchOrder(q *syntax.Query) ([]lang.SortKey, error) {
 	return order, m.charge(len(order))
 }
 
-// extremeOrder returns the order in which the first row that has a value answers a query for the min or max
-// of a column; nil for other queries.
+// extremeOrder returns, for a query that computes only the min or max of a column, the order in which the
+// first non-NULL value is the result. It returns nil for other queries.
 func (m *machine) extremeOrder(q *syntax.Query) ([]lang.SortKey, error) {
 	if !m.isSecondEdition() || len(q.From) != 1 || len(q.Group) > 0 || len(q.Aggregates) != 1 {
 		return nil, nil
@@ -312,8 +316,7 @@ func (m *machine) extremeOrder(q *syntax.Query) ([]lang.SortKey, error) {
 	return []lang.SortKey{*column}, nil
 }
 
-// plainColumn returns the sorting by the column of a query's one table that an expression is; nil if it is
-// none.
+// plainColumn returns the sort key for x if x is a column of the query's only table, and otherwise nil.
 func (m *machine) plainColumn(q *syntax.Query, x syntax.Expr) (*lang.SortKey, error) {
 	c, ok := x.(*syntax.Column)
 	if !ok || c.Table != "" && c.Table != q.From[0].Alias {

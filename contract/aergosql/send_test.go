@@ -10,7 +10,7 @@ import (
 	"aergo/internal/test/must"
 )
 
-// callRecorder is a ledger that notes the call of another contract.
+// callRecorder is a ledger that records the last call of another contract.
 type callRecorder struct {
 	lang.Ledger
 	text string
@@ -23,7 +23,7 @@ func (c *callRecorder) Call(contract, function string, args []lang.Value, _ int)
 	return lang.Value{}, 0, nil
 }
 
-func sending(statement string) string {
+func programWithSend(statement string) string {
 	return `CREATE PRIVATE FUNCTION done(_n INTEGER, _answer ANY) AS END; CREATE PRIVATE FUNCTION back(_words TEXT) AS END;
 		CREATE FUNCTION f(place TEXT) AS ` + statement + `; END;`
 }
@@ -34,7 +34,7 @@ func TestSendCallsTheBuiltinContract(t *testing.T) {
 		`SEND place.place.take() WITHIN 1 day IN ORDER FEE 2 + 3 ON REFUSAL back()`:     `['hub/acme' 'hub/acme' 'take' [] 1 'days' true 5 NULL ["back"] NULL]`,
 		`SEND "place".c.f() WITHIN 2 * 3 SECONDS ON TIMEOUT back() ON ANSWER done(1+1)`: `['place' 'c' 'f' [] 6 'seconds' false 0 ["done",2] NULL ["back"]]`,
 	} {
-		p, err := aergosql.Edition(2).Compile(sending(statement))
+		p, err := aergosql.Edition(2).Compile(programWithSend(statement))
 		must.Do(t, err)
 
 		l := &callRecorder{}
@@ -57,11 +57,11 @@ func TestSendIsChecked(t *testing.T) {
 		send + "ON TIMEOUT f()":                      "anybody could call f",
 		send + "ON ANSWER done()":                    "done takes 2 arguments, but gets 1",
 	} {
-		if _, err := aergosql.Edition(2).Compile(sending(statement)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := aergosql.Edition(2).Compile(programWithSend(statement)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", statement, err, want)
 		}
 	}
-	if _, err := aergosql.Edition(1).Compile(sending(send)); err == nil {
+	if _, err := aergosql.Edition(1).Compile(programWithSend(send)); err == nil {
 		t.Error("the first edition sends")
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestWordsOfSQL has what SQL knows and AERGOSQL does not: it is refused with what to write instead, and
-// never read as a name.
+// TestWordsOfSQL checks the SQL keywords that AERGOSQL does not support. Each must be refused with advice on
+// the alternative, and never be read as a name.
 func TestWordsOfSQL(t *testing.T) {
 	const tables = "CREATE TABLE o (id TEXT PRIMARY KEY, cust TEXT); CREATE TABLE c (id TEXT PRIMARY KEY); CREATE FUNCTION f() AS "
 	for _, statement := range []string{
@@ -32,7 +32,7 @@ func TestWordsOfSQL(t *testing.T) {
 	must.Do(t, err)
 }
 
-// TestSizedDecimals compares with what PostgreSQL makes of the same.
+// TestSizedDecimals compares casts to DECIMAL with a precision and scale with the results of PostgreSQL.
 func TestSizedDecimals(t *testing.T) {
 	for cast, want := range map[string]string{
 		"1.005 AS DECIMAL(12,2)": "1.01", "-1.005 AS NUMERIC(12, 2)": "-1.01", "1.004 AS DECIMAL(12,2)": "1.00",
@@ -41,7 +41,7 @@ func TestSizedDecimals(t *testing.T) {
 		"1 AS DECIMAL(2,3)": "invalid precision or scale", "1 AS DECIMAL(0)": "invalid precision or scale",
 		"1 AS DECIMAL(1,2,3)": "invalid precision or scale", "1 AS DECIMAL(x)": "invalid precision or scale",
 	} {
-		rows, _, err := ask(1, nil, "SELECT CAST("+cast+")")
+		rows, _, err := runQuery(1, nil, "SELECT CAST("+cast+")")
 		var got string
 		if err != nil {
 			got = err.Error()
@@ -57,7 +57,8 @@ func TestSizedDecimals(t *testing.T) {
 	}
 }
 
-// TestNames has names that stand for nothing where they stand, and others that are sound.
+// TestNames checks that CheckNames refuses names that are undefined where they are used, and accepts valid
+// names.
 func TestNames(t *testing.T) {
 	const tables = "CREATE TABLE o (id TEXT PRIMARY KEY, cust TEXT); CREATE TABLE c (id TEXT PRIMARY KEY); "
 	columns := func(name string) ([]string, error) {

@@ -8,7 +8,8 @@ import (
 	"aergo/table/decimal"
 )
 
-// performStatement carries out an instruction that is a statement, and returns the next one.
+// performStatement executes an instruction that implements a statement, and returns the index of the
+// instruction to run next.
 func (m *machine) performStatement(in *instruction) (next int32, err error) {
 	returns := false
 	switch in.op {
@@ -17,13 +18,13 @@ func (m *machine) performStatement(in *instruction) (next int32, err error) {
 	case opRange:
 		return m.startRange(in)
 	case opEmit:
-		return proceed, m.emit(m.at(in.c).Text(), m.appendList(nil, in.b))
+		return nextInstruction, m.emit(m.at(in.c).Text(), m.appendList(nil, in.b))
 	case opNext:
-		return m.nextRound(in)
+		return m.nextIteration(in)
 	case opReturn:
-		return leave, m.convertResult()
+		return exitFunction, m.convertResult()
 	case opExit:
-		return leave, m.checkNoResult()
+		return exitFunction, m.checkNoResult()
 	case opRequire:
 		err = m.require(*m.at(in.b), m.code.blocks[in.c])
 	case opEach:
@@ -40,7 +41,7 @@ func (m *machine) performStatement(in *instruction) (next int32, err error) {
 		err = fmt.Errorf("aergosql: opcode %d is no statement", in.op)
 	}
 	if returns {
-		return leave, err
+		return exitFunction, err
 	}
 	return in.jump, err
 }
@@ -64,7 +65,7 @@ func (m *machine) require(v lang.Value, b *block) error {
 	return &lang.Refusal{Words: words}
 }
 
-// chooseBranch carries out an opIf whose condition is no bool.
+// chooseBranch executes an opIf whose condition is not a bool: it is NULL, unknown, or of a wrong kind.
 func (m *machine) chooseBranch(in *instruction) (next int32, err error) {
 	if v := *m.at(in.b); v.IsKnown() {
 		return in.jump, checkCondition(v)
@@ -89,11 +90,11 @@ func (m *machine) startRange(in *instruction) (next int32, err error) {
 	return in.jump, nil
 }
 
-// nextRound starts the next round of a loop over numbers, if there is one.
-func (m *machine) nextRound(in *instruction) (next int32, err error) {
+// nextIteration starts the next iteration of a loop over numbers, or leaves the loop.
+func (m *machine) nextIteration(in *instruction) (next int32, err error) {
 	n := m.registers[in.b].Number()
 	if n.Cmp(m.registers[in.b+1].Number()) > 0 {
-		return proceed, nil
+		return nextInstruction, nil
 	}
 	m.registers[in.a], m.registers[in.b] = lang.OfExact(n), lang.OfExact(n.Add(decimal.Int(1)))
 	return in.jump, m.charge(1)
@@ -134,7 +135,7 @@ func (m *machine) loopOverRows(b *block) (returns bool, err error) {
 	}
 
 	at, level := len(m.scopes), m.queryLevel()
-	m.scopes = append(m.scopes, scope{name: b.name, table: &lang.Table{Name: b.name, Columns: columns}, level: level, partial: true})
+	m.scopes = append(m.scopes, scope{name: b.name, table: &lang.Table{Name: b.name, Columns: columns}, level: level, qualifiedOnly: true})
 	if m.predicting {
 		m.markUnknown(b.assigns)
 	}
@@ -150,9 +151,10 @@ func (m *machine) loopOverRows(b *block) (returns bool, err error) {
 	return returns, err
 }
 
-// try runs a TRY. message is the variable of its CATCH, or none.
+// try runs a TRY statement. message is the variable that receives the refusal's message in CATCH, or the
+// index none.
 func (m *machine) try(message int, b *block) (returns bool, err error) {
-	if err := m.charge(stepsTry + m.code.variables/partsForAStep); err != nil {
+	if err := m.charge(stepsTry + m.code.variables/partsPerStep); err != nil {
 		return false, err
 	}
 	if m.predicting {
@@ -173,7 +175,7 @@ func (m *machine) try(message int, b *block) (returns bool, err error) {
 	if refused == nil {
 		return false, err
 	}
-	if err := m.charge(catchCost(refused)); err != nil { // so no body is caught that has run out of steps
+	if err := m.charge(catchCost(refused)); err != nil { // this fails if the body ran out of steps, so that cannot be caught
 		return false, err
 	}
 	copy(m.registers, variables)
@@ -184,5 +186,6 @@ func (m *machine) try(message int, b *block) (returns bool, err error) {
 	return m.execute(b.bodies[1])
 }
 
-// catchCost returns the steps for going on after a refusal, whose message has not been paid for yet.
-func catchCost(r *lang.Refusal) int { return 1 + (len(r.Words)+r.ShownBytes)/partsForAStep }
+// catchCost returns the cost in steps of continuing after a refusal. It includes the refusal's message, which
+// has not been charged yet.
+func catchCost(r *lang.Refusal) int { return 1 + (len(r.Words)+r.ShownBytes)/partsPerStep }

@@ -2,7 +2,7 @@ package aergosql
 
 import "aergo/contract/lang"
 
-// scalar returns the one value of a query's answer, or NULL if it has no row.
+// scalar returns the single value of a query's result, or NULL if the result has no rows.
 func (m *machine) scalar(q *query) (lang.Value, error) {
 	if m.cautious {
 		return m.predictQuery(q)
@@ -67,7 +67,7 @@ func (m *machine) collect(q *query) (lang.Value, error) {
 	return m.makeList(elements)
 }
 
-// aggregate returns the result of an aggregate for the present group.
+// aggregate returns the result of an aggregate for the current group.
 func (m *machine) aggregate(number int, name string) (lang.Value, error) {
 	if number >= len(m.aggregates) {
 		return lang.Value{}, lang.Refuse("%s stands where no group is answered", name)

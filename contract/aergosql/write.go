@@ -48,7 +48,7 @@ type rowChange struct {
 	values []lang.Value
 }
 
-// change finds all changes of an UPDATE or a DELETE, and then makes them.
+// change executes an UPDATE or a DELETE. It finds all affected rows before it changes any.
 func (m *machine) change(w *write, isDelete bool) error {
 	r, err := m.prepareScan(w.from, 0, w.where)
 	if err != nil {
@@ -83,7 +83,7 @@ func (m *machine) change(w *write, isDelete bool) error {
 	return err
 }
 
-// evalAssignments returns the values that an UPDATE sets in the present row.
+// evalAssignments returns the values that an UPDATE sets in the current row.
 func (m *machine) evalAssignments(w *write, t *lang.Table) (values []lang.Value, err error) {
 	values = make([]lang.Value, len(w.columns))
 	for i, column := range w.columns {

@@ -16,49 +16,54 @@ import (
 	"aergo/contract/lang"
 )
 
-// Part is some tables and functions of a contract, so that several packages can make one.
+// Part is a subset of a contract's tables and functions, so that several packages can contribute to one
+// contract.
 type Part struct {
 	Tables    []*lang.Table
 	Functions []Function
-	Guard     Guard // of the contract; one part at most has one
+	Guard     Guard // at most one part of a contract has a guard
 }
 
-// Guard may refuse a function of another contract, or a rule, that reads a table which has a dot in its name,
-// and which Function.Defines has made or might. It changes nothing.
+// Guard checks a read that a rule or a function of another contract makes. It is asked about tables that have
+// a dot in their name, and that Function.Defines has created or could create. It returns an error to refuse
+// the read, and must not change any state.
 type Guard func(in Host, r Read) error
 
-// Read is the lookup of one row, or the beginning of a search. Each row that a search finds is a Read, too.
+// Read describes the lookup of one row, or the start of a search. Each row that a search finds is also
+// reported as a Read.
 type Read struct {
 	Table *lang.Table
-	// From is the encoded key of the row. A search finds only keys from From on and below To.
+	// From is the encoded key of the row. For a search, [From, To) is the range of encoded keys.
 	From, To []byte
-	Key      []lang.Value // of the row; nil for a search
-	Prefix   []lang.Value // of a search: the first values that all its keys share
+	Key      []lang.Value // the row's key; nil for a search
+	Prefix   []lang.Value // for a search, the leading key values that all its rows share
 	Exists   bool         // the table has the row
 }
 
-// Function is a function of a contract. New gives it its digest.
+// Function is a function of a built-in contract. New sets its digest.
 type Function struct {
 	lang.Function
-	// Run is what it does: a pure function of the call. It has one argument for each parameter, NULL or of
-	// its type.
+	// Run implements the function, and must be a pure function of the call. The call has one argument for
+	// each parameter, either NULL or of the parameter's type.
 	Run func(c *Call) (lang.Value, error)
-	// Defines returns the tables that a call with such arguments needs besides those of the contract, and may
-	// be nil. They are made, or get these columns, before Run; not if Run refuses. Only a transaction calls
-	// such a function. A table without a key is to go, and Run deletes its rows.
+	// Defines, if not nil, returns the tables that a call with args needs in addition to the contract's own.
+	// Before Run is called, each table is created or, if it exists, given the returned columns; if Run
+	// refuses, that is undone. A returned table without a key means that the table is to be dropped, and Run
+	// deletes its rows. A function with Defines can be called only directly by a transaction.
 	Defines func(args []lang.Value) []*lang.Table
-	// HandsOver says that it calls Host.HandOver, for the table that its first argument names.
+	// HandsOver is set if the function calls Host.HandOver for the table that its first argument names.
 	HandsOver bool
 }
 
-// Contract is a contract of functions in Go. It implements lang.Program.
+// Contract is a contract whose functions are written in Go. It implements lang.Program.
 type Contract struct {
 	lang.Interface
 	functions map[string]*Function
 	guard     Guard
 }
 
-// New returns the contract that some parts make. All its tables are closed.
+// New assembles a contract from parts. All its tables are closed: only the contract's functions can change
+// them.
 func New(name, comment string, parts ...Part) *Contract {
 	c := &Contract{Interface: lang.Interface{Comment: comment}, functions: map[string]*Function{}}
 	for _, part := range parts {
@@ -74,7 +79,8 @@ func New(name, comment string, parts ...Part) *Contract {
 	return c
 }
 
-// GuardOf returns the guard of a table that the contract has made, nil for none.
+// GuardOf returns the guard for reads of a table that a function of the contract defines. It returns nil for
+// the contract's fixed tables, and if the contract has no guard.
 func (c *Contract) GuardOf(table string) Guard {
 	if slices.ContainsFunc(c.Tables, func(t *lang.Table) bool { return t.Name == table }) {
 		return nil
@@ -82,13 +88,13 @@ func (c *Contract) GuardOf(table string) Guard {
 	return c.guard
 }
 
-// MayDefine reports whether a function of the contract makes tables of its own.
+// MayDefine reports whether f can define additional tables; see Function.Defines.
 func (c *Contract) MayDefine(f *lang.Function) bool { return c.functions[f.Name].Defines != nil }
 
-// HandsOver reports whether a function of the contract hands rows over.
+// HandsOver reports whether f calls Host.HandOver.
 func (c *Contract) HandsOver(f *lang.Function) bool { return c.functions[f.Name].HandsOver }
 
-// Defines returns the tables that a call needs besides those of the contract.
+// Defines returns the tables that a call of f with args needs in addition to the contract's own.
 func (c *Contract) Defines(f *lang.Function, args []lang.Value) []*lang.Table {
 	if !c.MayDefine(f) || checkArguments(f, args) != nil {
 		return nil
@@ -107,7 +113,7 @@ func (c *Contract) Run(l lang.Ledger, in lang.Invocation) (lang.Value, int, erro
 	return answer, call.steps, err
 }
 
-// checkArguments refuses arguments that are not those of a function.
+// checkArguments refuses args if their number or their types do not match the parameters of f.
 func checkArguments(f *lang.Function, args []lang.Value) error {
 	if len(args) != len(f.Parameters) {
 		return lang.Refuse("it takes %d arguments, not %d", len(f.Parameters), len(args))

@@ -17,24 +17,24 @@ import (
 	"aergo/table/value"
 )
 
-// call is a function or an event with its values, as a line writes it.
+// call is a function call or an event with its arguments, as written in a directive.
 type call struct {
-	contract, name string // the contract is empty if the line names none
+	contract, name string // contract is empty if the directive names none
 	args           []lang.Value
 }
 
-// parseCall reads [CONTRACT.]NAME(LITERAL, ...), and returns what stands behind it.
+// parseCall parses [CONTRACT.]NAME(LITERAL, ...) at the start of text, and returns the remaining text.
 func parseCall(text string) (c call, rest string, err error) {
 	if before, _, _ := strings.Cut(text, "("); strings.Contains(before, ".") && !strings.HasPrefix(text, `"`) {
-		dot := strings.LastIndex(before, ".") // the name of a built-in contract has one, too
+		dot := strings.LastIndex(before, ".") // the name of a built-in contract contains a dot too
 		c.contract, text = text[:dot], text[dot+1:]
 	}
 	c.name, c.args, rest, err = aergosql.ParseCall(text)
 	return c, rest, err
 }
 
-// expandSelf writes the name of the tested contract, as those see it that it calls, for each self() outside a
-// text. So cases hold under whichever name it is set.
+// expandSelf replaces each self() outside string literals with the caller name of the tested contract,
+// 'contract:NAME'. So the cases pass under whichever name the contract is deployed.
 func (w *testLedger) expandSelf(text string) string {
 	parts := strings.Split(text, "'")
 	for i := 0; i < len(parts); i += 2 {
@@ -45,7 +45,8 @@ func (w *testLedger) expandSelf(text string) string {
 
 var errCallForm = errors.New(`expected "answers VALUE" or "refuses WORDS" after the call and any by NAME, at DATE or after N days`)
 
-// tryCall makes the call of a line, in a block of its own, and compares.
+// tryCall runs the call in a directive, in a block of its own, and compares the outcome with the expected
+// one.
 func (w *testLedger) tryCall(text string) (LineResult, error) {
 	text = w.expandSelf(text)
 	c, rest, err := parseCall(text)
@@ -66,7 +67,7 @@ func (w *testLedger) tryCall(text string) (LineResult, error) {
 		return LineResult{}, errCallForm
 	}
 	if of, said, ok := strings.Cut(want, "."+c.name+": "); ok && verb == "refuses" && !strings.Contains(of, " ") {
-		want = said // as aergo call says it, with the name of the contract
+		want = said // drop the CONTRACT.FUNCTION prefix that "aergo call" prints
 	}
 
 	out, err := w.call(c, caller)
@@ -91,22 +92,22 @@ func (w *testLedger) tryCall(text string) (LineResult, error) {
 		answer = value.AppendNull(nil)
 	}
 	t.Got = "answers " + string(value.AppendJSON(nil, answer))
-	t.Holds = verb == "" || verb == "answers" && (t.Got == t.Want || isAnswer(answer, want))
+	t.Holds = verb == "" || verb == "answers" && (t.Got == t.Want || matchesAnswer(answer, want))
 	return t, nil
 }
 
-// parseCallOptions takes the words that say who calls and when, moves the time on, and returns how many they
-// are.
+// parseCallOptions parses the options by, from, at and after at the start of words, and updates the block
+// time accordingly. It returns the caller and the number of words consumed.
 func (w *testLedger) parseCallOptions(words []string) (caller string, taken int, err error) {
-	caller = somebody
+	caller = defaultCaller
 	for err == nil && taken+1 < len(words) {
 		switch words[taken] {
 		case "by":
 			caller = words[taken+1]
-		case "from": // the message of a contract of the same name
+		case "from": // a message from a contract of the same name in another ledger
 			caller = words[taken+1] + ":" + w.tested
 		case "at":
-			w.block.TimeMillis, err = timeOf(words[taken+1])
+			w.block.TimeMillis, err = parseTime(words[taken+1])
 		case "after":
 			if taken+2 >= len(words) {
 				return "", 0, errCallForm
@@ -121,8 +122,9 @@ func (w *testLedger) parseCallOptions(words []string) (caller string, taken int,
 	return caller, taken, err
 }
 
-// timeOf reads a date, or a time of one, in UTC, as milliseconds since the Unix epoch.
-func timeOf(text string) (uint64, error) {
+// parseTime parses a date with an optional time of day, by default in UTC, and returns milliseconds since the
+// Unix epoch.
+func parseTime(text string) (uint64, error) {
 	for _, layout := range []string{time.DateOnly, "2006-01-02T15:04", "2006-01-02T15:04:05", time.RFC3339} {
 		if t, err := time.Parse(layout, text); err == nil && t.UnixMilli() >= 0 {
 			return uint64(t.UnixMilli()), nil
@@ -131,7 +133,7 @@ func timeOf(text string) (uint64, error) {
 	return 0, fmt.Errorf("%.40q is not a time since 1970: write 2026-01-31 or 2026-01-31T12:00", text)
 }
 
-// advanceTime moves the time on.
+// advanceTime adds count units to the block time.
 func (w *testLedger) advanceTime(count, unit string) error {
 	units := map[string]uint64{"millisecond": 1, "second": 1000, "minute": 60_000, "hour": 3_600_000, "day": 86_400_000}
 	millis := units[strings.TrimSuffix(unit, "s")]
@@ -143,8 +145,8 @@ func (w *testLedger) advanceTime(count, unit string) error {
 	return nil
 }
 
-// isAnswer reports whether a value in JSON is what a function has answered.
-func isAnswer(answer []byte, want string) bool {
+// matchesAnswer reports whether the encoded result of a function equals want, a value in JSON.
+func matchesAnswer(answer []byte, want string) bool {
 	enc, err := value.ParseJSON([]byte(want))
 	if err != nil {
 		return false
@@ -154,10 +156,10 @@ func isAnswer(answer []byte, want string) bool {
 	return errA == nil && errB == nil && equalValues(a, b)
 }
 
-// equalValues reports whether two values are one: 5 is 5.00.
+// equalValues reports whether two values are equal. Numbers are compared by value, so 5 equals 5.00.
 func equalValues(a, b lang.Value) bool { return string(a.Identity(nil)) == string(b.Identity(nil)) }
 
-// call makes a call behind the upgrades that it needs, and keeps what it does.
+// call runs any pending upgrades and then the call c, and applies its effects.
 func (w *testLedger) call(c call, caller string) (*execution.Outcome, error) {
 	if c.contract == "" {
 		c.contract = w.tested
@@ -192,7 +194,8 @@ func (w *testLedger) call(c call, caller string) (*execution.Outcome, error) {
 	return w.run(&table.Call{Contract: c.contract, Function: c.name, Args: args}, caller)
 }
 
-// argumentsOf encodes arguments. A text stands for a file that holds it, where the function wants a file.
+// argumentsOf encodes the arguments of f. A text passed for a file parameter becomes a file with that
+// content.
 func argumentsOf(f *lang.Function, values []lang.Value) ([][]byte, error) {
 	args := make([][]byte, len(values))
 	for i, v := range values {
@@ -211,8 +214,9 @@ func argumentsOf(f *lang.Function, values []lang.Value) ([][]byte, error) {
 	return args, nil
 }
 
-// upgradeAll runs the upgrades that no line has asked for. One may need another contract's, so it goes on as
-// long as any succeeds; a contract whose upgrade never does says so when it is called.
+// upgradeAll runs the pending upgrades that no directive has called. An upgrade may depend on that of another
+// contract, so it retries until none succeeds. An upgrade that never succeeds is reported when its contract
+// is called.
 func (w *testLedger) upgradeAll() error {
 	for again := true; again; {
 		again = false
@@ -224,7 +228,7 @@ func (w *testLedger) upgradeAll() error {
 			if len(c.Waits) == 0 {
 				continue
 			}
-			out, err := w.run(&table.Call{Contract: name, Function: c.Waits[0].Name}, somebody)
+			out, err := w.run(&table.Call{Contract: name, Function: c.Waits[0].Name}, defaultCaller)
 			if err != nil {
 				return err
 			}
@@ -234,12 +238,12 @@ func (w *testLedger) upgradeAll() error {
 	return nil
 }
 
-// run runs a call in the next block, and keeps what it does.
+// run executes a call in the next block, and applies its effects.
 func (w *testLedger) run(c *table.Call, caller string) (*execution.Outcome, error) {
 	out := &execution.Outcome{}
 	names := object.NewChunkBuilder()
 	tx, err := w.runtime.Draft(w, c, [object.PublicSize]byte{}, w.block.TimeMillis, names)
-	if refused := new(lang.Refusal); errors.As(err, &refused) { // a private function
+	if refused := new(lang.Refusal); errors.As(err, &refused) { // the function is private
 		out.Exclude(object.Exclusion{Reason: object.ReasonRule, Found: []byte(refused.Words)})
 		return out, nil
 	}

@@ -23,51 +23,52 @@ import (
 	"aergo/table"
 )
 
-// Source is a contract with functions.
+// Source is the source code of a contract with functions.
 type Source struct {
 	Name     string
 	Text     string
-	Language uint64 // its number in package languages
-	Closed   bool   // though it may close no table
+	Language uint64 // the language's number in package languages
+	Closed   bool   // the contract is closed, even if it has no closed table
 }
 
-// Environment is what cases may reach beside their own contract. The zero value has nothing.
+// Environment holds the contracts and tables that cases may use besides the tested contract. The zero value
+// is an empty environment.
 type Environment struct {
 	Contracts []Source
-	// Schema returns the columns and rules of a table that no contract makes, nil if there is none. It may be
-	// nil itself.
+	// Schema returns the columns and rules of a table that no contract defines, or nil if there is no such
+	// table. The field may be nil.
 	Schema func(table string) (*table.Schema, error)
 }
 
-// LineResult is a line of a case, and what came of it.
+// LineResult is the result of one directive of a case.
 type LineResult struct {
-	Line      int    // in the source, from 1
-	Case      string // the call, with who makes it and when; of other lines "emits", "has" or "lacks"
-	Want, Got string // of a call they begin with "answers" or "refuses"
+	Line      int    // 1-based line in the source
+	Case      string // the call with its caller and time, or "emits", "has" or "lacks"
+	Want, Got string // for a call, both begin with "answers" or "refuses"
 	IsCall    bool
 	Steps     int
 	Holds     bool
 }
 
-// Result is what the cases of a contract come to.
+// Result is the outcome of all cases of a contract.
 type Result struct {
 	Tried []LineResult
-	// Lines is how many lines of its functions begin a statement, and Missed are those that no call has
-	// reached, ascending.
+	// Lines is the number of lines in the contract's functions that begin a statement. Missed lists, in
+	// ascending order, the lines that no call has reached.
 	Lines  int
 	Missed []int
 }
 
-// Run runs the cases of a contract. The error is an *lang.Error if the contract does not compile, if a
-// comment looks like a line of a case but is malformed, or if the given state is invalid.
-func Run(c Source, around Environment) (Result, error) {
-	start, err := newWorld(c, around)
+// Run runs the cases of a contract. The error is a *lang.Error if the contract does not compile, if a comment
+// looks like a directive but is malformed, or if the given state is invalid.
+func Run(c Source, env Environment) (Result, error) {
+	start, err := newTestLedger(c, env)
 	if err != nil {
 		return Result{}, lineError(0, err)
 	}
 
 	var result Result
-	var running *testLedger // of the case that the line before belongs to
+	var running *testLedger // the ledger of the current case; nil between cases
 	for i, text := range strings.Split(c.Text, "\n") {
 		mark, text := cutDirective(text)
 		switch mark {
@@ -77,7 +78,7 @@ func Run(c Source, around Environment) (Result, error) {
 			running = start.clone()
 			fallthrough
 		case "then", "emits", "has", "lacks":
-			if running == nil { // then it is somebody's prose
+			if running == nil { // outside a case this is an ordinary comment
 				continue
 			}
 			var t LineResult
@@ -96,7 +97,7 @@ func Run(c Source, around Environment) (Result, error) {
 	return result, nil
 }
 
-// cutDirective cuts a line of the form "-- mark: text". The mark is empty for other lines.
+// cutDirective splits a line of the form "-- mark: text". The mark is empty for other lines.
 func cutDirective(line string) (mark, text string) {
 	comment, isComment := strings.CutPrefix(strings.TrimSpace(line), "-- ")
 	mark, text, isMarked := strings.Cut(strings.TrimSpace(comment), ":")
@@ -106,7 +107,7 @@ func cutDirective(line string) (mark, text string) {
 	return mark, strings.TrimSpace(text)
 }
 
-// lineError says what is wrong with a line of a source; 0 is none.
+// lineError returns err as a *lang.Error at the given source line. Line 0 means that err belongs to no line.
 func lineError(line int, err error) error {
 	var inner *lang.Error
 	if errors.As(err, &inner) && line == 0 {

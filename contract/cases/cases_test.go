@@ -12,7 +12,7 @@ import (
 	"aergo/internal/test/must"
 )
 
-const safe = `
+const safeSource = `
 CREATE TABLE locks (owner TEXT PRIMARY KEY, amount INTEGER CHECK (amount > 0), until INTEGER) CLOSED;
 CREATE TABLE about (id TEXT PRIMARY KEY, maker TEXT) CLOSED;
 CREATE UPGRADE FUNCTION setup() AS INSERT INTO about (id, maker) VALUES ('safe', caller()); END;
@@ -32,10 +32,11 @@ CREATE FUNCTION size(f FILE) AS RETURN file_size(f); END;
 
 func run(lines string) (cases.Result, error) {
 	fees := cases.Source{Name: "fees", Language: 2, Text: `CREATE FUNCTION rate(n INTEGER) AS RETURN floor(n / 10); END;`}
-	return cases.Run(cases.Source{Name: "safe", Language: 2, Text: lines + safe}, cases.Environment{Contracts: []cases.Source{fees}})
+	return cases.Run(cases.Source{Name: "safe", Language: 2, Text: lines + safeSource}, cases.Environment{Contracts: []cases.Source{fees}})
 }
 
-// TestLines runs cases whose lines say behind a bar what they get, if they do not hold.
+// TestLines runs the test cases in a contract's comments. A line that is expected to fail ends with " | " and
+// the result that it gets instead.
 func TestLines(t *testing.T) {
 	for name, text := range map[string]string{
 		"time": `-- case: lock(10) by ada at 2026-01-01
@@ -100,7 +101,7 @@ func TestCoverage(t *testing.T) {
 	}
 }
 
-var unsound = map[string]string{
+var invalidLines = map[string]string{
 	"-- case: lock(":                             "expected FUNCTION",
 	"-- case: lock(1) gives 5":                   `expected "answers VALUE"`,
 	"-- case: lock(1) after 5":                   `expected "answers VALUE"`,
@@ -121,7 +122,7 @@ var unsound = map[string]string{
 }
 
 func TestUnsoundLines(t *testing.T) {
-	for text, words := range unsound {
+	for text, words := range invalidLines {
 		_, err := run(text)
 		if at := new(lang.Error); !errors.As(err, &at) || at.Line != 1+strings.Count(text, "\n") || !strings.Contains(at.Message, words) {
 			t.Errorf("%s: %v, want %q", text, err, words)
@@ -130,7 +131,7 @@ func TestUnsoundLines(t *testing.T) {
 }
 
 func FuzzLines(f *testing.F) {
-	for text := range unsound {
+	for text := range invalidLines {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
@@ -148,7 +149,7 @@ func TestAGivenTemplateReplacesAContractThatHasRun(t *testing.T) {
 		-- case: coin.mint('ben', 1) by ada
 `
 	around := cases.Environment{Contracts: []cases.Source{{Name: "coin", Language: 2, Text: token}}}
-	result, err := cases.Run(cases.Source{Name: "safe", Language: 2, Text: lines + safe}, around)
+	result, err := cases.Run(cases.Source{Name: "safe", Language: 2, Text: lines + safeSource}, around)
 	must.Do(t, err)
 	if len(result.Tried) != 1 || !result.Tried[0].Holds {
 		t.Errorf("the case gives %+v", result.Tried)

@@ -10,7 +10,7 @@ import (
 	"aergo/table/execution"
 )
 
-// runLine runs a line of a case, by its mark.
+// runLine runs one directive of a case. mark is the directive's keyword.
 func (w *testLedger) runLine(mark, text string) (t LineResult, err error) {
 	switch mark {
 	case "emits":
@@ -27,8 +27,8 @@ func (w *testLedger) runLine(mark, text string) (t LineResult, err error) {
 	return t, nil
 }
 
-// expectEvent looks for an event among those of the last call, behind the one that the line before has
-// stated.
+// expectEvent checks that the last call has emitted an event, after the events that earlier "emits"
+// directives have matched.
 func (w *testLedger) expectEvent(text string) (LineResult, error) {
 	var all []string
 	for _, e := range w.events {
@@ -60,12 +60,12 @@ func (w *testLedger) expectEvent(text string) (LineResult, error) {
 func valuesOf(e execution.Event) []lang.Value {
 	values := make([]lang.Value, len(e.Values))
 	for i, enc := range e.Values {
-		values[i], _ = lang.OfAny(enc) // which a program has encoded
+		values[i], _ = lang.OfAny(enc) // a program encoded the value, so it is valid
 	}
 	return values
 }
 
-// formatEvent returns an event as a line would state it.
+// formatEvent formats an event in the syntax of an "emits" directive.
 func formatEvent(e execution.Event) string {
 	var texts []string
 	for _, v := range valuesOf(e) {
@@ -74,11 +74,11 @@ func formatEvent(e execution.Event) string {
 	return e.Contract + "." + e.Name + "(" + strings.Join(texts, ", ") + ")"
 }
 
-// expectRow looks whether a table has a row with some values, as wanted or not. If it has none, what it got
-// is the row that comes nearest.
+// expectRow checks that a table has a row with the given values or, if wanted is false, that it has none. Got
+// in the result describes the closest match.
 func (w *testLedger) expectRow(text string, wanted bool) (LineResult, error) {
 	name, object, _ := strings.Cut(text, " ")
-	columns, values, err := fieldsOf(strings.TrimSpace(object))
+	columns, values, err := parseFields(strings.TrimSpace(object))
 	if err != nil {
 		return LineResult{}, err
 	}

@@ -16,7 +16,8 @@ import (
 	"aergo/table/value"
 )
 
-// applyGiven changes the world as a line says: by a row, a call, a time, a member or a contract.
+// applyGiven executes a "given" directive, which adds a row, makes a call, sets the time, or adds a member or
+// a contract.
 func (w *testLedger) applyGiven(text string) error {
 	words := strings.Fields(text)
 	first, rest, _ := strings.Cut(text, " ")
@@ -27,7 +28,7 @@ func (w *testLedger) applyGiven(text string) error {
 	case strings.HasPrefix(rest, "{") && !strings.Contains(first, "("):
 		err = w.givenRow(first, rest)
 	case first == "time" && len(words) == 2:
-		w.block.TimeMillis, err = timeOf(rest)
+		w.block.TimeMillis, err = parseTime(rest)
 	case first == "member" && len(words) > 1:
 		err = w.givenMember(words[1], strings.TrimSpace(strings.TrimPrefix(rest, words[1])))
 	case first == "contract" && len(words) == 4 && words[2] == "from":
@@ -43,8 +44,8 @@ func (w *testLedger) applyGiven(text string) error {
 	return nil
 }
 
-// fieldsOf reads a JSON object as columns with their values.
-func fieldsOf(text string) (columns []string, values []lang.Value, err error) {
+// parseFields parses a JSON object into column names and values.
+func parseFields(text string) (columns []string, values []lang.Value, err error) {
 	fields, err := value.ParseJSONObject([]byte(text))
 	if err != nil {
 		return nil, nil, fmt.Errorf("expected TABLE {...}: %w", err)
@@ -60,7 +61,7 @@ func fieldsOf(text string) (columns []string, values []lang.Value, err error) {
 }
 
 func (w *testLedger) givenRow(name, text string) error {
-	columns, values, err := fieldsOf(text)
+	columns, values, err := parseFields(text)
 	if err != nil {
 		return err
 	}
@@ -80,23 +81,23 @@ func (w *testLedger) givenCall(text string) error {
 }
 
 func (w *testLedger) givenMember(name, text string) error {
-	said := struct {
+	spec := struct {
 		Roles    []string
 		May, Key string
 	}{May: "write"}
 	if text != "" {
 		d := json.NewDecoder(strings.NewReader(text))
 		d.DisallowUnknownFields()
-		if err := d.Decode(&said); err != nil || d.More() {
+		if err := d.Decode(&spec); err != nil || d.More() {
 			return errors.New(`expected member NAME {"roles":[...],"may":"write","key":"HEX"}, with any of these fields`)
 		}
 	}
-	if !slices.Contains([]string{"none", "read", "propose", "write", "admin"}, said.May) {
-		return fmt.Errorf("the permission of a member must be none, read, propose, write or admin, not %q", said.May)
+	if !slices.Contains([]string{"none", "read", "propose", "write", "admin"}, spec.May) {
+		return fmt.Errorf("the permission of a member must be none, read, propose, write or admin, not %q", spec.May)
 	}
 
-	m := execution.Member{Roles: slices.Compact(slices.Sorted(slices.Values(said.Roles))), Permission: said.May}
-	key, err := hex.DecodeString(said.Key)
+	m := execution.Member{Roles: slices.Compact(slices.Sorted(slices.Values(spec.Roles))), Permission: spec.May}
+	key, err := hex.DecodeString(spec.Key)
 	if err != nil || len(key) != 0 && len(key) != len(m.Key) {
 		return fmt.Errorf("a key must have %d hexadecimal digits", 2*len(m.Key))
 	}
@@ -120,8 +121,9 @@ func (w *testLedger) givenContract(name, template string) error {
 	return w.install(Source{Name: name, Text: text, Language: language.Number})
 }
 
-// emptyTables deletes the rows that a contract has made, if there is one of that name. The repository's own
-// contract may have run its upgrades before a template replaces it, and the template's would then fail.
+// emptyTables deletes the rows in the tables of the named contract, if it exists. It is needed when a
+// template replaces a contract of the repository: the replaced contract may have run its upgrade functions,
+// and their rows would make the template's upgrade functions fail.
 func (w *testLedger) emptyTables(contract string) error {
 	c, err := w.runtime.Find(w, contract)
 	if err != nil || c == nil {

@@ -10,12 +10,12 @@ import (
 	"aergo/contract/link"
 )
 
-// callBack is the function of the stand-in by which a case calls a handler.
+// callBack is the function of fakeLinks through which a case calls a message handler.
 const callBack = "call_back"
 
-// fakeLinks returns what cases have in place of the contract for links, since there is no other ledger:
-// sending, forwarding and rejecting are events, and a line that says "by aergo.links" calls a function as the
-// outcome of a message does. Links to repositories are added and frozen as in a ledger.
+// fakeLinks returns the substitute for the contract aergo.links in cases, where no other ledger exists. Its
+// send, forward and reject only emit events, and a directive with "by aergo.links" calls a function as the
+// outcome of a message would. Links to repositories are added and frozen as in a real ledger.
 func fakeLinks() languages.Builtin {
 	function := func(name string, parameters int, run func(*builtin.Call) (lang.Value, error)) builtin.Function {
 		untyped := slices.Repeat([]lang.Column{{Type: "any"}}, parameters)
@@ -41,7 +41,7 @@ func fakeLinks() languages.Builtin {
 	return languages.Builtin{Name: syntax.Links, New: func(name string) *builtin.Contract { return builtin.New(name, "", part, kinds.Part()) }}
 }
 
-// callbackCall returns the call of the stand-in that makes another one.
+// callbackCall wraps c in a call of the callBack function of fakeLinks.
 func callbackCall(c call) (call, error) {
 	args, err := lang.OfList(c.args)
 	return call{syntax.Links, callBack, []lang.Value{lang.OfText(c.contract), lang.OfText(c.name), args}}, err
@@ -49,7 +49,7 @@ func callbackCall(c call) (call, error) {
 
 func elementsOf(list lang.Value) (all []lang.Value) {
 	if list.HasElements() {
-		_ = list.Elements(0, func(v lang.Value) (bool, error) { // a record ends it
+		_ = list.Elements(0, func(v lang.Value) (bool, error) { // stops at the first record
 			all = append(all, v)
 			return true, nil
 		})

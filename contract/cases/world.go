@@ -15,13 +15,13 @@ import (
 	"aergo/table/execution"
 )
 
-// somebody makes the calls that name no caller, and the upgrades that no line asks for.
-const somebody = "somebody"
+// defaultCaller is the caller of automatic upgrades, and of calls whose directive names no caller.
+const defaultCaller = "somebody"
 
 // testLedger is a ledger in memory. It implements execution.View.
 type testLedger struct {
 	runtime   *vm.Runtime
-	tested    string // the name of the contract whose cases these are
+	tested    string // name of the contract under test
 	schema    func(table string) (*table.Schema, error)
 	coverage  *coverage // shared by all copies
 	contracts []string
@@ -30,25 +30,25 @@ type testLedger struct {
 	members map[string]execution.Member
 	block   execution.Block
 	caller  string
-	events  []execution.Event // of the last call, that no line has stated yet
+	events  []execution.Event // the last call's events that no directive has matched yet
 }
 
-// coverage is which lines of the tested contract calls have reached.
+// coverage tracks the lines of the tested contract that no call has reached.
 type coverage struct {
 	lines  int
 	missed map[int]bool
 }
 
-// newWorld returns a world with a contract and those around it, their tables without rows.
-func newWorld(tested Source, around Environment) (*testLedger, error) {
+// newTestLedger returns a ledger with the tested contract and the contracts of env, whose tables are empty.
+func newTestLedger(tested Source, env Environment) (*testLedger, error) {
 	w := &testLedger{
-		runtime: vm.New(), tested: tested.Name, schema: around.Schema, coverage: &coverage{missed: map[int]bool{}},
+		runtime: vm.New(), tested: tested.Name, schema: env.Schema, coverage: &coverage{missed: map[int]bool{}},
 		rows: map[string][]byte{}, members: map[string]execution.Member{},
 	}
 	w.runtime.ReplaceBuiltin(fakeLinks())
-	for _, c := range around.Contracts {
+	for _, c := range env.Contracts {
 		if c.Name != tested.Name {
-			_ = w.install(c) // one that is unsound is missed by the cases that call it, and by no other
+			_ = w.install(c) // an invalid contract fails only the cases that call it
 		}
 	}
 	if err := w.install(tested); err != nil {
@@ -65,10 +65,10 @@ func newWorld(tested Source, around Environment) (*testLedger, error) {
 		}
 	}
 	w.coverage.lines = len(w.coverage.missed)
-	return w, w.closeCalled(c, around.Contracts, map[string]bool{})
+	return w, w.closeCalled(c, env.Contracts, map[string]bool{})
 }
 
-// install stores a contract, and makes its tables.
+// install stores a contract, and creates its tables.
 func (w *testLedger) install(c Source) error {
 	rows, err := w.runtime.Install(c.Name, c.Text, c.Language, c.Closed)
 	if err != nil {
@@ -81,7 +81,8 @@ func (w *testLedger) install(c Source) error {
 	return nil
 }
 
-// closeCalled closes the contracts without tables that one calls by name, as setting a closed one does.
+// closeCalled marks as closed (changeable only by an administrator) the contracts that c calls by name,
+// directly or indirectly, and that have no tables. Deploying a closed contract does the same.
 func (w *testLedger) closeCalled(c *vm.Contract, sources []Source, seen map[string]bool) error {
 	for _, f := range c.Functions {
 		for _, out := range f.Calls {
@@ -107,14 +108,14 @@ func (w *testLedger) closeCalled(c *vm.Contract, sources []Source, seen map[stri
 	return nil
 }
 
-// clone returns a world that goes on by itself.
+// clone returns a copy of the ledger with its own rows and members.
 func (w *testLedger) clone() *testLedger {
 	c := *w
 	c.rows, c.members = maps.Clone(w.rows), maps.Clone(w.members)
 	return &c
 }
 
-// apply makes effects.
+// apply applies effects to the ledger's rows.
 func (w *testLedger) apply(effects []execution.Effect) error {
 	for i := range effects {
 		k := string(effects[i].Key)

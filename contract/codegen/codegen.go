@@ -15,17 +15,18 @@ import (
 	"aergo/contract/lang"
 )
 
-// Contract is what a client is written from.
+// Contract is the input from which a client is generated.
 type Contract struct {
 	Name    string
-	Hash    string // of the source
+	Hash    string // hash of the source
 	Program *lang.Interface
 }
 
-// Languages are those that Write knows.
+// Languages returns the languages that Write supports.
 func Languages() []string { return []string{"go", "ts"} }
 
-// Write returns the client for a contract in a language, and false if it knows none of the name.
+// Write returns the source of a client for c in the given language. It returns false if the language is not
+// supported.
 func Write(c Contract, language string) (string, bool) {
 	switch language {
 	case "go":
@@ -36,8 +37,7 @@ func Write(c Contract, language string) (string, bool) {
 	return "", false
 }
 
-// camelCase returns a name as programs write it: with a capital for each word, and for the first one if it is
-// exported.
+// camelCase converts name to a camel-case identifier, whose first letter is capitalized if exported is set.
 func camelCase(name string, exported bool) string {
 	var b strings.Builder
 	up := exported
@@ -59,7 +59,8 @@ func camelCase(name string, exported bool) string {
 	return b.String()
 }
 
-// formatParameters returns the parameters of a function, written by each.
+// formatParameters calls the given function to format every parameter of f, and joins the results with
+// commas.
 func formatParameters(f *lang.Function, each func(name string, c lang.Column) string) string {
 	var out []string
 	for i, name := range parameterNames(f) {
@@ -68,10 +69,10 @@ func formatParameters(f *lang.Function, each func(name string, c lang.Column) st
 	return strings.Join(out, ", ")
 }
 
-// nameSet are those that something has. Each is given once.
+// nameSet holds the identifiers that are already taken in one scope.
 type nameSet []string
 
-// allocate returns a name as programs write it, with a mark behind it if something else has it.
+// allocate converts name to an identifier, appends underscores until it is unique, and adds it to the set.
 func (n *nameSet) allocate(name string, exported bool) string {
 	name = camelCase(name, exported)
 	for slices.Contains(*n, name) {
@@ -81,7 +82,7 @@ func (n *nameSet) allocate(name string, exported bool) string {
 	return name
 }
 
-// reserved are the names that languages and clients use.
+// reserved returns the keywords of the target languages, and the identifiers that generated clients use.
 func reserved() nameSet {
 	return strings.Fields(`break case chan const continue default defer else fallthrough for func go goto if import interface map package range return select
 		struct switch type var class delete do enum export extends false finally function in instanceof new
@@ -89,7 +90,7 @@ func reserved() nameSet {
 		with yield let static await ctx c string strconv digits exact call main`)
 }
 
-// reservedInModules are the names that no variable or function of a client in TypeScript can have.
+// reservedInModules returns the names that a variable or function in a TypeScript client cannot have.
 func reservedInModules() nameSet {
 	return append(reserved(), strings.Fields("arguments catch debugger eval implements private protected public Exact Ledger")...)
 }
@@ -105,7 +106,7 @@ func parameterNames(f *lang.Function) []string {
 	return out
 }
 
-// publicFunctions returns the functions that others may call.
+// publicFunctions returns the functions that are not private.
 func publicFunctions(p *lang.Interface) (out []*lang.Function) {
 	for _, f := range p.Functions {
 		if !f.Private {
@@ -115,7 +116,7 @@ func publicFunctions(p *lang.Interface) (out []*lang.Function) {
 	return out
 }
 
-// signature returns how a function is called, for a comment.
+// signature formats the name and the parameters of f for a comment.
 func signature(f *lang.Function) string {
 	var names []string
 	for _, p := range f.Parameters {
@@ -124,10 +125,11 @@ func signature(f *lang.Function) string {
 	return f.Name + "(" + strings.Join(names, ", ") + ")"
 }
 
-// isReadOnly reports whether a function is there to be asked: it changes no row and emits nothing by itself.
+// isReadOnly reports whether f is a query: it changes no row, emits no event and is not an upgrade.
 func isReadOnly(f *lang.Function) bool { return len(f.Writes) == 0 && !f.Tells && !f.Upgrade }
 
-// valueNames returns a name for each value of an event; those without one are called by their indexes.
+// valueNames returns an identifier for each value of an event. Unnamed values are called value1, value2 and
+// so on, by position.
 func valueNames(e lang.Event, taken nameSet, exported bool) []string {
 	out := make([]string, len(e.Names))
 	for i, name := range e.Names {
@@ -136,8 +138,8 @@ func valueNames(e lang.Event, taken nameSet, exported bool) []string {
 	return out
 }
 
-// commentLines returns paragraphs as the lines of a comment. Whatever else ends a line in some language, or
-// that a compiler refuses or a reader cannot see, becomes a space.
+// commentLines splits paragraphs into the lines of a comment. It replaces non-graphic characters with spaces,
+// because they might end a line in some language, be rejected by a compiler, or be invisible to a reader.
 func commentLines(paragraphs ...string) []string {
 	text := strings.Join(slices.DeleteFunc(paragraphs, func(p string) bool { return p == "" }), "\n\n")
 	return strings.Split(strings.Map(func(r rune) rune {

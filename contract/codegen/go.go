@@ -10,14 +10,14 @@ import (
 	"aergo/contract/lang"
 )
 
-// goHelpers is what every client in Go has.
+// goHelpers is the code that every Go client contains.
 //
 //go:embed client.go.txt
 var goHelpers string
 
-// goType is how values of a type go in and come back.
+// goType describes how a Go client passes and receives values of one contract type.
 type goType struct {
-	parameter, word string // word is the helper that writes an argument; empty if it is a word already
+	parameter, word string // word is the helper that formats an argument; empty for a string
 	answer, read    string // read is the helper that decodes an answer
 }
 
@@ -35,7 +35,7 @@ func goTypeOf(typ string) goType {
 	return goType{"string", "", "*string", "readText"}
 }
 
-// goComment returns paragraphs as a comment.
+// goComment formats paragraphs as a Go comment.
 func goComment(paragraphs ...string) string {
 	var b strings.Builder
 	for _, line := range commentLines(paragraphs...) {
@@ -71,7 +71,8 @@ const contract = %q
 // Client works with the contract in a repository.
 type Client struct{ Repo repo.API }
 
-// Submitter submits calls to a branch, each for a verdict of its own. Calls at the same time are signed together.
+// Submitter submits calls to a branch, each for a verdict of its own. Calls at the same time are signed
+// together.
 type Submitter struct{ To *gather.Client }
 
 `
@@ -90,7 +91,8 @@ func goClient(c Contract) string {
 	fmt.Fprintf(&b, goHead, name, keys, c.Name)
 	b.WriteString(goHelpers)
 
-	// Functions and tables get their names first, so that they keep them whatever else there is.
+	// Methods for the contract's functions and tables get their names first, so that on a collision the other
+	// generated methods are renamed.
 	methods, rows, events := nameSet{"Repo"}, nameSet{}, nameSet{}
 	for _, f := range publicFunctions(c.Program) {
 		goCall(&b, f, methods.allocate(f.Name, true))
@@ -120,7 +122,8 @@ func goClient(c Contract) string {
 	return string(out)
 }
 
-// goArguments returns the parameters of a function's method, and what that passes on behind the context.
+// goArguments returns the parameter list of the method for f, and the arguments that the method passes on
+// after the context.
 func goArguments(f *lang.Function) (declared, passed string) {
 	declared = formatParameters(f, func(name string, c lang.Column) string { return name + " " + goTypeOf(c.Type).parameter })
 	words := formatParameters(f, func(name string, c lang.Column) string {
@@ -172,8 +175,8 @@ func goEvent(b *strings.Builder, e lang.Event, name, each string) {
 
 	fmt.Fprintf(b, `}
 
-// %[1]s calls fn for those events up to a revision and behind a place, the earliest first. Either may be empty.
-// An event of the same name with another count of values is not one of them.
+// %[1]s calls fn for those events up to a revision and behind a place, the earliest first. Either may be
+// empty. An event of the same name with another count of values is not one of them.
 func (c Client) %[1]s(ctx context.Context, at, after string, fn func(%[2]s) error) error {
 	return c.Repo.Events(ctx, repo.EventsRequest{At: at, After: after, Contract: contract, Event: %[3]q}, func(e repo.TracedEvent) error {
 		if len(e.Values) != %[4]d {

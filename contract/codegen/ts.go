@@ -9,22 +9,22 @@ import (
 	"aergo/contract/lang"
 )
 
-// tsHelpers are the types and helpers that every client in TypeScript has.
+// tsHelpers is the types and helpers that every TypeScript client contains.
 //
 //go:embed client.ts.txt
 var tsHelpers string
 
-// tsSubmitter is how it asks a daemon, and its class Submitter.
+// tsSubmitter is the TypeScript code that sends requests to a daemon, and the class Submitter.
 //
 //go:embed submitter.ts.txt
 var tsSubmitter string
 
-// tsLedger is the beginning of its class Ledger.
+// tsLedger is the beginning of the TypeScript class Ledger.
 //
 //go:embed ledger.ts.txt
 var tsLedger string
 
-// tsType is the type of values that come back.
+// tsType returns the TypeScript type of a result with the given contract type.
 func tsType(typ string) string {
 	switch typ {
 	case "text":
@@ -43,7 +43,7 @@ func tsType(typ string) string {
 	return "unknown"
 }
 
-// tsAnswer is the type of a function's answer.
+// tsAnswer returns the TypeScript type of the result of f.
 func tsAnswer(f *lang.Function) string {
 	if typ := tsType(f.Returns); typ != "unknown" {
 		return typ + " | null"
@@ -56,7 +56,7 @@ func tsParameter(name string, c lang.Column) string {
 	return name + ": " + typ + map[string]string{"Digits": " | bigint", "Bytes": " | Uint8Array"}[typ]
 }
 
-// tsCall returns the expression that makes the line of a call.
+// tsCall returns the TypeScript expression that builds a call of f.
 func tsCall(contract string, f *lang.Function) string {
 	arguments := formatParameters(f, func(name string, c lang.Column) string {
 		if tsType(c.Type) == "Digits" {
@@ -67,7 +67,7 @@ func tsCall(contract string, f *lang.Function) string {
 	return fmt.Sprintf("call<%s>(%s, \"%x\", [%s])", tsAnswer(f), tsText(contract+"."+f.Name), f.Digest, arguments)
 }
 
-// tsComment returns paragraphs as a comment, behind an empty line.
+// tsComment formats paragraphs as a doc comment, preceded by a blank line.
 func tsComment(indent string, paragraphs ...string) string {
 	lines := commentLines(paragraphs...)
 	for i, line := range lines {
@@ -79,9 +79,9 @@ func tsComment(indent string, paragraphs ...string) string {
 	return "\n" + indent + "/**\n" + indent + strings.Join(lines, "\n"+indent) + "\n" + indent + " */\n"
 }
 
-// tsText returns a text or a list of texts as a literal.
+// tsText returns a string or a list of strings as a TypeScript literal.
 func tsText[T string | []string](text T) string {
-	literal, _ := json.Marshal(text) // texts always have one
+	literal, _ := json.Marshal(text) // marshaling strings cannot fail
 	return string(literal)
 }
 
@@ -99,7 +99,8 @@ func tsClient(c Contract) string {
 			formatParameters(f, tsParameter), tsAnswer(f), tsCall(c.Name, f))
 	}
 
-	// Tables get their names first, so that they keep them whatever else there is.
+	// Methods for the contract's tables get their names first, so that on a collision the other generated
+	// methods are renamed.
 	methods, rows, events := append(reserved(), "ask", "preview", "events", "rows", "url", "token", "constructor"), nameSet{}, nameSet{}
 	for _, t := range c.Program.Tables {
 		tsTable(&b, &ledger, t, rows.allocate(t.Name, true)+"Row", methods.allocate(t.Name, false))

@@ -8,13 +8,13 @@ import (
 	"aergo/contract/lang"
 )
 
-// request is a call that Solidity makes of a contract of another language. Aergo.sol has its side of it.
+// request is a call from Solidity to a contract in another language. Aergo.sol encodes it.
 type request struct {
 	contract, function string
 	args               []lang.Value
 	onlyReads          bool
 
-	outer, inner *abi.Signature // of the bridge's function, and of the one that is called
+	outer, inner *abi.Signature // signatures of the bridge's function and of the callee
 }
 
 func readRequest(input []byte) (*request, error) {
@@ -23,7 +23,7 @@ func readRequest(input []byte) (*request, error) {
 		return nil, lang.Refuse("the bridge has the functions run(string,bytes) and read(string,bytes)")
 	}
 	r := &request{onlyReads: selector == ipc.ReadSelector}
-	r.outer, _ = abi.Parse("(string,bytes)(bytes)") // which is one
+	r.outer, _ = abi.Parse("(string,bytes)(bytes)") // a valid constant
 	given, err := r.outer.Takes.Decode(input[len(selector):])
 	if err != nil {
 		return nil, err
@@ -41,8 +41,9 @@ func readRequest(input []byte) (*request, error) {
 	return r, err
 }
 
-// answer returns what the bridge returns for the answer of the called function. Several results are a list.
-func (r *request) answer(v lang.Value) (output []byte, err error) {
+// encodeResult encodes v, the result of the called function, as the bridge's output. If the signature has
+// several results, v must be a list.
+func (r *request) encodeResult(v lang.Value) (output []byte, err error) {
 	var results []lang.Value
 	switch r.inner.Returns.Len() {
 	case 0:

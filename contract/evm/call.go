@@ -8,21 +8,21 @@ import (
 	"aergo/contract/lang"
 )
 
-// People and contracts of other languages call by their own addresses, with values and not with encoded
-// bytes. If the message fails, the call is refused.
+// This file lets users, and contracts in other languages, call the EVM from their own addresses. They pass
+// values instead of ABI-encoded bytes. If the EVM's execution fails, the call is refused.
 
-// call is the functions call and pay.
+// call implements the contract's functions call and pay.
 func call(l ledger) (lang.Value, error) { return l.invoke(false) }
 
 func read(l ledger) (lang.Value, error) { return l.invoke(true) }
 
-func (l ledger) invoke(isTried bool) (none lang.Value, err error) {
+func (l ledger) invoke(dryRun bool) (none lang.Value, err error) {
 	var r valueReader
 	m := ipc.Message{Route: ipc.Route{To: r.address(l.Args[0])}}
 	if len(l.Args) > 3 {
 		m.Value = r.wei(l.Args[3])
 	}
-	signature, arguments, err := l.encode()
+	signature, arguments, err := l.encodeArguments()
 	if err := cmp.Or(r.err, err); err != nil {
 		return none, err
 	}
@@ -34,7 +34,7 @@ func (l ledger) invoke(isTried bool) (none lang.Value, err error) {
 	}
 
 	m.Data = append(m.Data, arguments...)
-	result, err := l.asCaller(m, isTried)
+	result, err := l.runAsCaller(m, dryRun)
 	if err != nil {
 		return none, err
 	}
@@ -51,7 +51,7 @@ func (l ledger) invoke(isTried bool) (none lang.Value, err error) {
 	}
 }
 
-// requireCode refuses an account without code, whose functions would all succeed.
+// requireCode refuses an account without code, because every call of such an account would succeed.
 func (l ledger) requireCode(address ipc.Address) error {
 	a, err := l.account(address)
 	if err == nil && a.CodeHash == (ipc.Word{}) {
@@ -64,21 +64,21 @@ func deploy(l ledger) (lang.Value, error) {
 	var r valueReader
 	code := r.bytes(l.Args[0])
 	r.require(len(code) > 0, l.Args[0], "code")
-	_, arguments, err := l.encode()
+	_, arguments, err := l.encodeArguments()
 	if err := cmp.Or(r.err, err); err != nil {
 		return lang.Value{}, err
 	}
 
-	result, err := l.asCaller(ipc.Message{Route: ipc.Route{Creates: true}, Data: append(code, arguments...)}, false)
+	result, err := l.runAsCaller(ipc.Message{Route: ipc.Route{Creates: true}, Data: append(code, arguments...)}, false)
 	if err != nil {
 		return lang.Value{}, err
 	}
 	return addressValue(result.Created), nil
 }
 
-// encode reads the signature and the arguments that a call has in second and third place. No signature is
-// "()".
-func (l ledger) encode() (*abi.Signature, []byte, error) {
+// encodeArguments parses the signature in l.Args[1], and encodes the list in l.Args[2] by it. An empty
+// signature means "()".
+func (l ledger) encodeArguments() (*abi.Signature, []byte, error) {
 	if err := l.Pay((len(l.Args[0].Text())+len(l.Args[1].Text()))/bytesPerStep + len(l.Args[2].Text())/4); err != nil {
 		return nil, nil, err
 	}
@@ -94,8 +94,9 @@ func (l ledger) encode() (*abi.Signature, []byte, error) {
 	return signature, encoded, err
 }
 
-// asCaller runs a message from the caller's address, and refuses if it fails.
-func (l ledger) asCaller(m ipc.Message, isTried bool) (*ipc.Result, error) {
+// runAsCaller runs a message from the caller's address, and refuses if it fails. If dryRun is set, its
+// changes are discarded.
+func (l ledger) runAsCaller(m ipc.Message, dryRun bool) (*ipc.Result, error) {
 	name, err := l.Caller()
 	if err == nil {
 		m.Sender, err = l.addressOf(name)
@@ -108,15 +109,15 @@ func (l ledger) asCaller(m ipc.Message, isTried bool) (*ipc.Result, error) {
 		return nil, err
 	}
 
-	// The address of a new contract must not follow from a nonce, which is another one after a merge.
+	// The address of a new contract must not depend on a nonce, because a merge can change the nonce.
 	r.job.IsCall, r.job.Salt = true, new(valueReader).wei(l.SignedAt())
-	result, err := r.finish(isTried)
+	result, err := r.finish(dryRun)
 	switch {
 	case err != nil:
 		return nil, err
 	case result.Failure != "":
 		return nil, refusalFor(result)
-	case isTried:
+	case dryRun:
 		return result, nil
 	}
 	return result, l.Emit(RanEvent, r.receipt(result, 0))

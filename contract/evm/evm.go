@@ -36,18 +36,20 @@ const (
 	RanEvent = "ran"
 )
 
-// GasPerStep is how much gas counts as a step. The steps that a call has by default cover DefaultGasLimit.
+// GasPerStep is the amount of gas that counts as one step. A call's default step limit covers
+// DefaultGasLimit.
 const GasPerStep = 32
 
-// ChainID returns the chain id of a repository whose administrators have set none. It has 52 bits, as wallets
-// demand, and the first two are 01, which keeps it apart from those of public chains and below what MetaMask
-// takes.
+// ChainID returns the default chain ID of the repository with the given lineage. The ID fits in 52 bits, as
+// wallets demand. Its top two bits are 01, which keeps it apart from the IDs of public chains and below
+// MetaMask's limit.
 func ChainID(lineage [32]byte) uint64 {
 	hash := crypt.Keccak256(lineage[:])
 	return 1<<50 | binary.BigEndian.Uint64(hash[:])>>14
 }
 
-// receipt is the answer of the functions that run a transaction, and the values of RanEvent.
+// receipt lists the values in a receipt, which is the result of the functions that run a transaction and the
+// content of RanEvent.
 const receipt = "hash text, sender text, recipient text, nonce integer, status integer, gas_used integer, created text, output bytes, failure text"
 
 // New returns the contract.
@@ -91,7 +93,7 @@ func executionFunctions() []function {
 	}
 }
 
-// addressFunctions returns the functions about whom addresses belong to.
+// addressFunctions returns the functions that map between addresses and their owners.
 func addressFunctions() []function {
 	return []function{
 		declare("address(name text) text", addressOfName, "Returns the address of a person or a contract, given its name as in caller()."),
@@ -116,11 +118,11 @@ func adminFunctions() []function {
 	}
 }
 
-// stepsOfCall is what every function costs, besides its gas.
-const stepsOfCall = 20
+// stepsPerCall is the base cost of every function, in addition to its gas.
+const stepsPerCall = 20
 
-// priceOf returns what a call costs before it runs. A contract can pass the same long arguments again and
-// again.
+// priceOf returns the steps that a call is charged before it runs. A call from another contract also pays for
+// the size of its arguments, because a contract can pass the same long arguments repeatedly.
 func priceOf(c *builtin.Call) int {
 	size := 0
 	if c.Depth > 0 {
@@ -128,16 +130,16 @@ func priceOf(c *builtin.Call) int {
 			size += len(a.Text())
 		}
 	}
-	return stepsOfCall + size/bytesPerStep
+	return stepsPerCall + size/bytesPerStep
 }
 
-// function is one of the contract's.
+// function is a function of the contract with its implementation.
 type function struct {
 	lang.Function
 	run func(ledger) (lang.Value, error)
 }
 
-// declare returns a function that is written as "name(parameter type, ...) type".
+// declare returns a function from a declaration of the form "name(parameter type, ...) type".
 func declare(declared string, run func(ledger) (lang.Value, error), comment string) function {
 	name, rest, _ := strings.Cut(declared, "(")
 	parameters, returns, _ := strings.Cut(rest, ")")
@@ -152,14 +154,15 @@ func withWrites(f function, tables ...string) function {
 	return f
 }
 
-// withMachineAccess declares all that the machine may do.
+// withMachineAccess declares that f may have every effect of the EVM: events, calls of any contract, and
+// writes to the EVM's tables.
 func withMachineAccess(f function) function {
 	f.Tells, f.CallsAny = true, true
 	f.Emits = []lang.Event{defineEvent(LogEvent, "address text, topics list, data bytes"), defineEvent(RanEvent, receipt)}
 	return withWrites(f, AccountTable, CodeTable, StorageTable, TransactionTable)
 }
 
-// adminFunction returns a function for administrators, which has no answer.
+// adminFunction declares a function without a result that only administrators may call.
 func adminFunction(declared string, run func(ledger) error, comment string, tables ...string) function {
 	return withWrites(declare(declared, func(l ledger) (lang.Value, error) {
 		if err := l.requireAdmin(); err != nil {
@@ -185,7 +188,7 @@ func defineEvent(name, declared string) lang.Event {
 	return e
 }
 
-// parseColumns reads "name type, ...".
+// parseColumns parses a list of the form "name type, ...".
 func parseColumns(declared string) (all []lang.Column) {
 	for column := range strings.SplitSeq(declared, ", ") {
 		if name, typ, ok := strings.Cut(column, " "); ok {

@@ -11,7 +11,7 @@ import (
 	"aergo/internal/test/random"
 )
 
-// What needs the machine is tested beside it, in cmd/aergo-evm/machine.
+// Tests that need the real virtual machine are in cmd/aergo-evm/machine.
 
 func TestChainIDsSuitWallets(t *testing.T) {
 	const mostOfMetaMask = 4503599627370476

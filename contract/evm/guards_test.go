@@ -23,8 +23,9 @@ func TestMain(m *testing.M) {
 	evmtest.Main(m, func(in io.Reader, out io.Writer) error { return ipc.Serve(in, out, runStub) })
 }
 
-// runStub stands in for the machine. A signed transaction is its nonce as one byte, and comes from the
-// address zero. A message fails, or is invalid, if its data or its transaction says so.
+// runStub replaces the virtual machine. The first byte of a signed transaction is its nonce, and its sender
+// is the zero address. A job reverts if its input contains "fail", and is refused if its input contains
+// "invalid".
 func runStub(job *ipc.Job, h ipc.Host) (*ipc.Result, error) {
 	admission := ipc.Admission{Route: job.Route, Gas: job.Gas}
 	if len(job.Signed) > 0 {
@@ -45,7 +46,7 @@ func runStub(job *ipc.Job, h ipc.Host) (*ipc.Result, error) {
 	return result, nil
 }
 
-// sharedContract serves all tests, so that they start one machine between them.
+// sharedContract is used by all tests, so that they share one machine process.
 var sharedContract = New(Name)
 
 var zeroAddress, tokenAddress = addressValue(ipc.Address{}), addressValue(ipc.Address{1})
@@ -123,7 +124,7 @@ func TestABalanceCannotOverflow(t *testing.T) {
 
 func TestGasNeedsSteps(t *testing.T) {
 	l := newLedger(t)
-	l.Steps = 1000 + stepsOfCall
+	l.Steps = 1000 + stepsPerCall
 	l.Do("simulate", zeroAddress, tokenAddress, nil, 0, 1000*GasPerStep)
 	contracttest.Expect(t, l.Run("simulate", zeroAddress, tokenAddress, nil, 0, 1000*GasPerStep+1), "the steps of the call cover")
 }
@@ -146,7 +147,7 @@ func TestSendRefuses(t *testing.T) {
 	check("from a contract", "only a transaction", func(l *contracttest.Ledger) { l.Depth = 1 })
 }
 
-// claimFixture is an address whose key has signed it over to ada.
+// claimFixture holds an address and the signature with which the address's key assigns it to ada.
 type claimFixture struct {
 	*contracttest.Ledger
 	address   lang.Value
@@ -160,7 +161,7 @@ func newClaim(t *testing.T) *claimFixture {
 	text := l.Do("statement").Text()
 	hash := crypt.Keccak256(fmt.Appendf(nil, "\x19Ethereum Signed Message:\n%d%s", len(text), text))
 	compact := ecdsa.SignCompact(key, hash[:], false)
-	return &claimFixture{l, addressValue(addressIn(key.PubKey().SerializeUncompressed()[1:])), append(compact[1:], compact[0])}
+	return &claimFixture{l, addressValue(hashToAddress(key.PubKey().SerializeUncompressed()[1:])), append(compact[1:], compact[0])}
 }
 
 func (f *claimFixture) claim() error { return f.Run("claim", f.address, f.signature) }

@@ -10,18 +10,18 @@ import (
 	"aergo/contract/lang"
 )
 
-// Everybody who calls has a name and an address. People who have claimed an address have that one, as long as
-// the key with which they have done so is theirs. All others have one that follows from their name, and to
-// which nobody has a key.
+// Every caller has a name and an address. A person who has claimed an address uses it for as long as they
+// keep the key that signed the claim. Every other caller has an address that is derived from their name, and
+// for which no private key is known.
 
-// namePrefix begins the name of an address that belongs to nobody.
+// namePrefix begins the caller name of an unclaimed address.
 const namePrefix = "evm:"
 
-// stepsOfSignature is what it costs to find who has signed.
-const stepsOfSignature = 3000
+// stepsPerSignature is the cost of recovering the signer from a signature.
+const stepsPerSignature = 3000
 
-// claimedAddress returns the address that somebody has claimed, NULL if there is none, or if the claim counts
-// no more.
+// claimedAddress returns the address that the named person has claimed. It returns NULL if there is no claim,
+// or if the person's key has changed since.
 func (l ledger) claimedAddress(name lang.Value) (lang.Value, error) {
 	c, err := l.get(PeopleTable, name)
 	if c == nil || err != nil {
@@ -39,11 +39,11 @@ func (l ledger) addressOf(name lang.Value) (ipc.Address, error) {
 	if err != nil || claimed.Kind() != lang.Null {
 		return r.address(claimed), err
 	}
-	return addressIn([]byte(Name + "/" + name.Text())), nil
+	return hashToAddress([]byte(Name + "/" + name.Text())), nil
 }
 
-// addressIn returns the end of a hash.
-func addressIn(data []byte) ipc.Address {
+// hashToAddress returns the last 20 bytes of the Keccak-256 hash of data.
+func hashToAddress(data []byte) ipc.Address {
 	hash := crypt.Keccak256(data)
 	return ipc.Address(hash[12:])
 }
@@ -77,7 +77,7 @@ func nameOfAddress(l ledger) (lang.Value, error) {
 	return lang.OfText(name), err
 }
 
-// signerName returns who has signed the transaction, and refuses a contract.
+// signerName returns the name of the transaction's signer. It refuses if the caller is a contract.
 func (l ledger) signerName() (lang.Value, error) {
 	if l.Depth > 0 {
 		return lang.Value{}, lang.Refuse("only a transaction can call this function, not a contract")
@@ -99,8 +99,8 @@ func claimStatement(l ledger) (lang.Value, error) {
 	return lang.OfText(fmt.Sprintf(form, who, l.Lineage(), number, Name)), nil
 }
 
-// nextClaim returns who calls, and the number of their next claim. By that a signature serves once, so that
-// nobody takes an address back that has been signed over.
+// nextClaim returns the caller's name and the number of their next claim. The number makes each signature
+// single-use, so that an old claim cannot be replayed after the address has been transferred.
 func (l ledger) nextClaim() (name lang.Value, number uint64, err error) {
 	if name, err = l.signerName(); err != nil {
 		return name, 0, err
@@ -113,14 +113,14 @@ func claim(l ledger) (none lang.Value, err error) {
 	var r valueReader
 	address, signature := r.address(l.Args[0]), r.bytes(l.Args[1])
 	text, err := claimStatement(l)
-	if err := cmp.Or(err, r.err, l.Pay(stepsOfSignature)); err != nil {
+	if err := cmp.Or(err, r.err, l.Pay(stepsPerSignature)); err != nil {
 		return none, err
 	}
-	if l.IsKeyReplaced() { // the claim would last as long as the new one
+	if l.IsKeyReplaced() { // the claim would last as long as the new key
 		return none, lang.Refuse("the key that has signed the call has been replaced and cannot claim an address")
 	}
 	hash := crypt.Keccak256(fmt.Appendf(nil, "\x19Ethereum Signed Message:\n%d%s", len(text.Text()), text.Text()))
-	if key := crypt.RecoverSecp256k1(hash[:], signature); key == nil || addressIn(key) != address {
+	if key := crypt.RecoverSecp256k1(hash[:], signature); key == nil || hashToAddress(key) != address {
 		return none, lang.Refuse("the key of %s has not signed the text that %s.statement returns", addressValue(address).Text(), Name)
 	}
 
@@ -129,7 +129,7 @@ func claim(l ledger) (none lang.Value, err error) {
 	if err := cmp.Or(failed, err); err != nil {
 		return none, err
 	}
-	if had.owner.Kind() != lang.Null { // the holder of the address has signed it over
+	if had.owner.Kind() != lang.Null { // the holder of the address's key is transferring it
 		if err := l.dropClaim(had.owner); err != nil {
 			return none, err
 		}
@@ -151,7 +151,7 @@ func release(l ledger) (none lang.Value, err error) {
 	return none, l.dropClaim(name)
 }
 
-// dropClaim ends the claim of a name, if it has one.
+// dropClaim removes the address claim of the named person, if there is one.
 func (l ledger) dropClaim(name lang.Value) error {
 	c, err := l.get(PeopleTable, name)
 	if err != nil || c.at(personAddress).Kind() == lang.Null {

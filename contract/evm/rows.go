@@ -8,16 +8,17 @@ import (
 	"aergo/contract/lang"
 )
 
-// ledger is a call under way, which sees rows as accounts. A table that is not made yet has no rows.
+// ledger is a running call, with access to the contract's rows as Ethereum accounts. A table that does not
+// exist yet counts as empty.
 type ledger struct {
 	*builtin.Call
 	*machines
 }
 
-// cells is the values of a row in the order of its columns, the key first; nil for no row.
+// cells holds the values of a row in column order, key first. It is nil if the row does not exist.
 type cells []lang.Value
 
-// at returns a value; NULL if there is no row.
+// at returns the value of a column, or NULL if the row does not exist.
 func (c cells) at(column int) lang.Value {
 	if c == nil {
 		return lang.Value{}
@@ -25,7 +26,7 @@ func (c cells) at(column int) lang.Value {
 	return c[column]
 }
 
-// Places of columns that are read.
+// Indexes of the columns that are read.
 const (
 	accountBalance, accountNonce, accountCode, accountOwner = 1, 2, 3, 4
 	codeBytes                                               = 1
@@ -62,7 +63,7 @@ func cellsOf(t *lang.Table, row lang.Row, key ...lang.Value) (c cells, err error
 	return c, err
 }
 
-// put makes a row what the cells say. One that has nothing but its key goes.
+// put stores the row with the values c. If all values except the key are NULL, it deletes the row.
 func (l ledger) put(table string, c ...lang.Value) error {
 	t, err := l.Open(table)
 	if err != nil {
@@ -75,7 +76,7 @@ func (l ledger) put(table string, c ...lang.Value) error {
 	return l.replace(t, row, c...)
 }
 
-// replace is put for a row that has just been looked for, and is nil if there is none.
+// replace is like put, for a caller that has already looked up the existing row. row is nil if there is none.
 func (l ledger) replace(t *lang.Table, row lang.Row, c ...lang.Value) error {
 	keyed := len(t.Key)
 	names, isEmpty := make([]string, len(c)), true
@@ -113,7 +114,7 @@ func accountOf(c cells) (account, error) {
 	return account{read, c.at(accountOwner)}, r.err
 }
 
-// editAccount changes an account. An empty one has no row, unless it belongs to somebody.
+// editAccount applies change to an account. An empty account has no row, unless it has an owner.
 func (l ledger) editAccount(a ipc.Address, change func(*account)) error {
 	address := addressValue(a)
 	t, err := l.Open(AccountTable)
@@ -125,19 +126,20 @@ func (l ledger) editAccount(a ipc.Address, change func(*account)) error {
 		return err
 	}
 	c, failed := cellsOf(t, row, address)
-	now, err := accountOf(c)
+	edited, err := accountOf(c)
 	if err := cmp.Or(failed, err); err != nil {
 		return err
 	}
 
-	change(&now)
-	isThere := now.Account != ipc.Account{} || now.owner.Kind() != lang.Null
-	return l.replace(t, row, address, orNull(weiValue(now.Balance), isThere), orNull(uintValue(now.Nonce), isThere),
-		orNull(hexValue(now.CodeHash[:]), now.CodeHash != ipc.Word{}), now.owner)
+	change(&edited)
+	exists := edited.Account != ipc.Account{} || edited.owner.Kind() != lang.Null
+	return l.replace(t, row, address, orNull(weiValue(edited.Balance), exists), orNull(uintValue(edited.Nonce), exists),
+		orNull(hexValue(edited.CodeHash[:]), edited.CodeHash != ipc.Word{}), edited.owner)
 }
 
-// Account implements ipc.Host. It reads the row of the code, too: whether the machine asks for that depends
-// on what it has kept, and what a call touches must not.
+// Account implements ipc.Host. It also reads the row of the account's code, even if the EVM process never
+// requests that code. Such requests depend on the process's cache, but the set of rows that a call reads must
+// be deterministic.
 func (l ledger) Account(a ipc.Address) (ipc.Account, error) {
 	found, err := l.account(a)
 	if err == nil && found.CodeHash != (ipc.Word{}) {
@@ -166,7 +168,7 @@ func (l ledger) putSlot(s ipc.Slot) error {
 	return l.put(StorageTable, addressValue(s.Address), quantityValue(s.Key), orNull(quantityValue(s.Value), s.Value != ipc.Word{}))
 }
 
-// putCode keeps code for good, since any number of accounts may have it.
+// putCode stores code under its hash. Code is never deleted, since any number of accounts may share it.
 func (l ledger) putCode(hash ipc.Word, code []byte) error {
 	if len(code) == 0 {
 		return nil
@@ -174,7 +176,7 @@ func (l ledger) putCode(hash ipc.Word, code []byte) error {
 	return l.put(CodeTable, hexValue(hash[:]), lang.OfBytes(string(code)))
 }
 
-// apply makes the changes of a job, and emits its logs.
+// apply writes the changes of an EVM run to the contract's tables, and emits the run's logs as events.
 func (l ledger) apply(c *ipc.Changes) error {
 	for i := range c.Accounts {
 		if err := l.putAccount(&c.Accounts[i]); err != nil {
@@ -192,7 +194,7 @@ func (l ledger) apply(c *ipc.Changes) error {
 		for i := range topics {
 			topics[i] = hexValue(log.Topics[i][:])
 		}
-		list, _ := lang.OfList(topics) // which takes four texts
+		list, _ := lang.OfList(topics) // at most four texts always fit
 		if err := l.Emit(LogEvent, []lang.Value{addressValue(log.Address), list, lang.OfBytes(string(log.Data))}); err != nil {
 			return err
 		}

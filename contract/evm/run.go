@@ -10,44 +10,45 @@ import (
 	"aergo/contract/lang"
 )
 
-// Prices that are not gas.
+// Costs in steps that are charged in addition to gas.
 const (
-	bytesPerStep = 32  // that are encoded, decoded or hashed
-	stepsOfSlot  = 4   // of transient storage that an inner job is handed
-	stepsToSpare = 100 // which a job that takes all the gas that it can leaves for its answer
+	bytesPerStep = 32  // bytes encoded, decoded or hashed
+	stepsPerSlot = 4   // per slot of transient storage passed to an inner job
+	stepsToSpare = 100 // kept for the result when a job takes all available gas
 )
 
-// leastGas is what a job costs that is refused before it begins: as much as the cheapest one that runs.
-const leastGas = 21_000
+// minJobGas is the gas charged for a job that is refused before it starts. It equals the cost of the cheapest
+// job that runs.
+const minJobGas = 21_000
 
-// run is a job under way. It implements ipc.Host.
+// run is a running job. It implements ipc.Host.
 type run struct {
 	ledger
 	job     ipc.Job
 	machine *ipc.Machine
-	hash    lang.Value // of the transaction; NULL for a call that is none
+	hash    lang.Value // the transaction's hash; NULL for a plain call
 
 	admitted  ipc.Admission
-	marks     []lang.Mark // one before each outcall that is not taken back
-	transient []ipc.Slot  // at the last outcall
+	marks     []lang.Mark // a savepoint before each outcall that has not been undone
+	transient []ipc.Slot  // transient storage at the last outcall
 }
 
-// machines is what the calls in one repository share.
+// machines holds the EVM processes, and the runs in progress on them, that all calls in one repository share.
 type machines struct {
 	pool *ipc.Pool
-	// waiting has the runs that wait for a contract of another language, by the transaction that they are
-	// part of, which is their builtin.Host. If that contract calls back, the inner run goes on in the same
-	// machine.
+	// waiting maps the builtin.Host of a transaction to its run that is waiting for a contract in another
+	// language. If that contract calls back, the inner run uses the same machine.
 	waiting sync.Map
 }
 
-// newRun returns the run of a message. Without gas it has as much as it may.
+// newRun prepares a run of m. If m.Gas is zero, the run gets as much gas as the gas limit and the remaining
+// steps allow.
 func (l ledger) newRun(m ipc.Message) (*run, error) {
 	chain, err := l.chain()
 	r := &run{ledger: l, job: ipc.Job{Chain: chain, Message: m}}
 	if outer, ok := l.waiting.Load(l.Host); ok && err == nil {
 		r.machine, r.job.IsInner, r.job.Transient = outer.(*run).machine, true, outer.(*run).transient
-		err = l.Pay(stepsOfSlot * len(r.job.Transient))
+		err = l.Pay(stepsPerSlot * len(r.job.Transient))
 	}
 
 	if m.Gas == 0 {
@@ -56,9 +57,9 @@ func (l ledger) newRun(m ipc.Message) (*run, error) {
 	return r, err
 }
 
-// finish runs the job and pays for it. Its changes are made unless it is only tried; those of a failed one
-// are its nonce and its fee.
-func (r *run) finish(isTried bool) (*ipc.Result, error) {
+// finish runs the job and charges for its gas. Unless dryRun is set, it applies the job's changes; a failed
+// job changes only the nonce and pays the fee.
+func (r *run) finish(dryRun bool) (*ipc.Result, error) {
 	if !r.job.IsInner {
 		var err error
 		if r.machine, err = r.pool.Open(); err != nil {
@@ -71,26 +72,27 @@ func (r *run) finish(isTried bool) (*ipc.Result, error) {
 	if err == nil && result.Refusal != "" {
 		err = &lang.Refusal{Words: result.Refusal}
 	}
-	gas := r.admitted.Gas // who ends it early does not learn what it has used
+	gas := r.admitted.Gas // an aborted job reports no usage, so charge its limit
 	if result != nil {
 		gas = result.Gas
 	}
-	if paid := r.Pay(int((max(gas, leastGas) + GasPerStep - 1) / GasPerStep)); err == nil {
+	if paid := r.Pay(int((max(gas, minJobGas) + GasPerStep - 1) / GasPerStep)); err == nil {
 		err = paid
 	}
 
-	if err == nil && !isTried {
+	if err == nil && !dryRun {
 		err = r.apply(&result.Changes)
 	}
-	return result, r.endMarks(err, isTried)
+	return result, r.endMarks(err, dryRun)
 }
 
-// endMarks keeps what was done around outcalls, unless the job has failed to run or is only tried.
-func (r *run) endMarks(err error, isTried bool) error {
+// endMarks releases the savepoints that were created for calls from the EVM to contracts in other languages.
+// It keeps the changes made since the first savepoint, unless err is not nil or dryRun is set.
+func (r *run) endMarks(err error, dryRun bool) error {
 	if len(r.marks) == 0 {
 		return err
 	}
-	if err == nil && !isTried {
+	if err == nil && !dryRun {
 		var steps int
 		if steps, err = r.Keep(r.marks[0]); err == nil {
 			return r.Pay(steps)
@@ -155,8 +157,9 @@ func (r *run) Undo() error {
 	return nil
 }
 
-// serveBridge does what the bridge is asked for, and returns its answer and the steps that it took. What a
-// refused call has done is left to Undo, which follows since the gate reverts.
+// serveBridge executes a call from the EVM to a contract in another language, made through the bridge
+// account. It returns the call's output and the steps that it took. It does not roll back a refused call: the
+// bridge then reverts, which makes the EVM process call Undo.
 func (r *run) serveBridge(c *ipc.Outcall) (output []byte, steps int, err error) {
 	limit := int(c.Gas / GasPerStep)
 	if steps = len(c.Input) / bytesPerStep; steps > limit {
@@ -183,6 +186,6 @@ func (r *run) serveBridge(c *ipc.Outcall) (output []byte, steps int, err error) 
 		steps += took
 	}
 
-	output, failed := request.answer(answer)
+	output, failed := request.encodeResult(answer)
 	return output, steps + len(output)/bytesPerStep, cmp.Or(err, failed)
 }

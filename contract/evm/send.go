@@ -11,9 +11,9 @@ import (
 	"aergo/contract/lang"
 )
 
-// How much of its output a receipt has.
+// Limits on the output bytes in a receipt.
 const (
-	maxOutput          = 8 << 10 // since it counts among the events
+	maxOutput          = 8 << 10 // the output counts toward the limit on events
 	maxSimulatedOutput = 400 << 10
 )
 
@@ -49,9 +49,9 @@ func sendAs(l ledger) (lang.Value, error) {
 	return r.transact(hash)
 }
 
-// hashUnsigned returns the hash of a transaction that has no signature. Edition 2 tells equal messages apart
-// by the nonce, which a merge may change. Later editions count them, so that the hash is the same on every
-// branch.
+// hashUnsigned returns the hash of a transaction that has no signature. To distinguish equal messages,
+// edition 2 includes the sender's nonce in the hash, but a merge may change the nonce. Later editions include
+// the number of earlier equal messages instead, so that the hash is the same on every branch.
 func (r *run) hashUnsigned() (ipc.Word, error) {
 	m := &r.job.Message
 	hashOf := func(number uint64) ipc.Word {
@@ -68,7 +68,7 @@ func (r *run) hashUnsigned() (ipc.Word, error) {
 		if err != nil || known == nil {
 			return hash, err
 		}
-		if err := r.Pay(stepsOfCall + len(m.Data)/bytesPerStep); err != nil {
+		if err := r.Pay(stepsPerCall + len(m.Data)/bytesPerStep); err != nil {
 			return hash, err
 		}
 	}
@@ -84,11 +84,11 @@ func simulate(l ledger) (lang.Value, error) {
 		return lang.Value{}, err
 	}
 
-	result.Refund = 0 // it is asked to learn how much gas a transaction has to have
+	result.Refund = 0 // a gas estimate must not subtract the refund
 	return lang.OfList(r.receipt(result, maxSimulatedOutput))
 }
 
-// runOfArguments returns the run of the message that send_as and simulate take.
+// runOfArguments prepares a run of the message in the arguments of send_as or simulate.
 func (l ledger) runOfArguments() (*run, error) {
 	var r valueReader
 	m := ipc.Message{Data: r.bytes(l.Args[2]), Value: r.wei(l.Args[3]), Gas: r.uint(l.Args[4])}
@@ -101,8 +101,8 @@ func (l ledger) runOfArguments() (*run, error) {
 	return l.newRun(m)
 }
 
-// checkNonce refuses a nonce that is not the next one. A merge brings transactions of a branch that has
-// counted by itself, and each has been the next one there.
+// checkNonce refuses a nonce other than next. A transaction that a merge or a replay brings is exempt: its
+// branch counted nonces independently, and the nonce was checked there.
 func (r *run) checkNonce(nonce, next uint64) error {
 	switch {
 	case nonce == next || r.IsMoved():
@@ -113,7 +113,8 @@ func (r *run) checkNonce(nonce, next uint64) error {
 	return lang.Refuse("nonce too high: it has %d, and the next one is %d", nonce, next)
 }
 
-// transact runs a transaction unless the branch has it, and answers with its receipt.
+// transact runs a transaction and returns its receipt. It refuses a transaction that has already run on this
+// branch.
 func (r *run) transact(hash ipc.Word) (none lang.Value, err error) {
 	r.hash = hexValue(hash[:])
 	transactions, known, err := r.find(TransactionTable, r.hash)
@@ -147,12 +148,12 @@ func (r *run) finishOrKeepFailure(transactions *lang.Table) (*ipc.Result, error)
 	if err != nil {
 		return nil, err
 	}
-	there, err := cellsOf(transactions, row, r.hash)
+	sourceRow, err := cellsOf(transactions, row, r.hash)
 	if err != nil {
 		return nil, err
 	}
-	if there != nil && lang.Compare(there.at(transactionStatus), lang.OfInt(0)) == 0 {
-		return r.keepFailure(there)
+	if sourceRow != nil && lang.Compare(sourceRow.at(transactionStatus), lang.OfInt(0)) == 0 {
+		return r.keepFailure(sourceRow)
 	}
 
 	result, err := r.finish(false)
@@ -162,28 +163,31 @@ func (r *run) finishOrKeepFailure(transactions *lang.Table) (*ipc.Result, error)
 	return result, err
 }
 
-// keepFailure uses up the nonce of a transaction that has failed on the source, given its row there. It is
-// recorded rather than refused, because a refused call can be tried again, and its nonce would still be free.
-func (r *run) keepFailure(there cells) (*ipc.Result, error) {
-	// Only the machine reads signed transactions. It need not get further than admitting this one.
+// keepFailure uses up the nonce of a transaction that has failed on the source of a merge, given its row on
+// the source. The failure is recorded rather than refused, because a refused call can be tried again, and its
+// nonce would still be free.
+func (r *run) keepFailure(sourceRow cells) (*ipc.Result, error) {
+	// Only the EVM process can decode a signed transaction, so do a dry run to learn the sender and the
+	// nonce. Both are known once Admit has accepted the transaction, so a later refusal is harmless.
 	if _, err := r.finish(true); err != nil && (r.admitted.Gas == 0 || !errors.As(err, new(*lang.Refusal))) {
 		return nil, err
 	}
 
 	var read valueReader
-	result := &ipc.Result{CallResult: ipc.CallResult{Failure: FailedBefore, Gas: read.uint(there.at(transactionGas))}}
+	result := &ipc.Result{CallResult: ipc.CallResult{Failure: FailedBefore, Gas: read.uint(sourceRow.at(transactionGas))}}
 	err := r.editAccount(r.admitted.Sender, func(a *account) { a.Nonce = max(a.Nonce, r.admitted.Nonce+1) })
 	return result, cmp.Or(read.err, err)
 }
 
-// receipt returns the values that the constant of this name lists.
+// receipt returns the values of the job's receipt, in the order of the constant receipt. The output is cut to
+// outputBytes.
 func (r *run) receipt(result *ipc.Result, outputBytes int) []lang.Value {
 	m, hasFailed := &r.admitted, result.Failure != ""
 	status, output := int64(1), result.Output
 	if hasFailed {
 		status = 0
 	} else if m.Creates && r.hash.Kind() != lang.Null {
-		output = nil // the code, which has a row
+		output = nil // the output is the new code, which has its own row
 	}
 
 	return []lang.Value{
@@ -193,7 +197,7 @@ func (r *run) receipt(result *ipc.Result, outputBytes int) []lang.Value {
 	}
 }
 
-// refusalFor returns how a message has failed as a refusal.
+// refusalFor converts the failure of a message to a refusal.
 func refusalFor(result *ipc.Result) error {
 	if result.Failure == ipc.Reverted && len(result.Output) > 0 {
 		return lang.Refuse("%s: %.1000s", result.Failure, abi.Reason(result.Output))

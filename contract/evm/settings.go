@@ -11,22 +11,22 @@ import (
 	"aergo/contract/lang"
 )
 
-// What holds until an administrator says otherwise. Both are part of what blocks mean.
+// Default settings, which apply until an administrator changes them. The results of blocks depend on both.
 const (
 	DefaultFork     = "prague"
-	DefaultGasLimit = 30_000_000 // of one transaction
+	DefaultGasLimit = 30_000_000 // per transaction
 )
 
 // Bounds of settings.
 const (
 	minGasLimit = 21_000
-	maxGasLimit = 3_000_000_000 // which lang.MaxSteps covers
+	maxGasLimit = 3_000_000_000 // lang.MaxSteps covers this much gas
 	maxChainID  = 1<<52 - 1
 	maxSeconds  = 1 << 48
-	maxCodeSize = 256 << 10 // of set_code
+	maxCodeSize = 256 << 10 // for set_code
 )
 
-// Places of the settings in their one row.
+// Column indexes of the settings, which are stored in a single row.
 const (
 	settingFork = iota + 1
 	settingChainID
@@ -45,7 +45,7 @@ func settingIndex(name lang.Value) (int, error) {
 	return 0, lang.Refuse("%.80s is not one of the settings %s", name, strings.Join(names, ", "))
 }
 
-// storedSettings returns the settings as administrators have left them.
+// storedSettings returns the stored settings, with NULL for each that no administrator has set.
 func (l ledger) storedSettings() (cells, error) {
 	c, err := l.get(SettingsTable, lang.OfText(Name))
 	if c == nil {
@@ -54,7 +54,7 @@ func (l ledger) storedSettings() (cells, error) {
 	return c, err
 }
 
-// settings returns those that hold.
+// settings returns the effective settings: the stored values, or their defaults.
 func (l ledger) settings() (cells, error) {
 	c, err := l.storedSettings()
 	defaults := cells{
@@ -69,7 +69,7 @@ func (l ledger) settings() (cells, error) {
 	return c, err
 }
 
-// chain returns the rules and the block of a job.
+// chain returns the chain parameters and the block context in which the EVM runs a message.
 func (l ledger) chain() (ipc.Chain, error) {
 	c, err := l.settings()
 	if err != nil {
@@ -86,7 +86,7 @@ func (l ledger) chain() (ipc.Chain, error) {
 	}, r.err
 }
 
-// blockSeconds returns the time of the block.
+// blockSeconds returns the time of the block in seconds since the Unix epoch.
 func (l ledger) blockSeconds() int64 {
 	_, time := l.Block()
 	millis, _ := time.Number().Int64()
@@ -126,7 +126,7 @@ func warp(l ledger) error {
 	return l.changeSetting(settingTimeOffset, lang.OfInt(to-l.blockSeconds()))
 }
 
-// changeSetting sets a setting.
+// changeSetting validates v and stores it as the setting with the index at. NULL restores the default.
 func (l ledger) changeSetting(at int, v lang.Value) error {
 	var r valueReader
 	within := func(least, most int64) bool {

@@ -13,7 +13,7 @@ import (
 	"aergo/table/decimal"
 )
 
-// How Ethereum's values stand in rows, answers and events.
+// This file converts Ethereum's values to and from their form in rows, results and events.
 
 func hexValue(b []byte) lang.Value {
 	var buf [2 + 2*len(ipc.Word{})]byte
@@ -22,7 +22,7 @@ func hexValue(b []byte) lang.Value {
 
 func addressValue(a ipc.Address) lang.Value { return hexValue(a[:]) }
 
-// quantityValue writes a word without its leading zeros.
+// quantityValue formats a word in hexadecimal, without leading zeros.
 func quantityValue(w ipc.Word) lang.Value {
 	return lang.OfText("0x" + cmp.Or(strings.TrimLeft(hexValue(w[:]).Text(), "0x"), "0"))
 }
@@ -38,15 +38,15 @@ func uintValue(n uint64) lang.Value {
 	return lang.OfExact(decimal.NewFromBig(new(big.Int).SetUint64(n), 0))
 }
 
-// orNull returns a value if there is one.
-func orNull(v lang.Value, isThere bool) lang.Value {
-	if !isThere {
+// orNull returns v if present is true, and otherwise NULL.
+func orNull(v lang.Value, present bool) lang.Value {
+	if !present {
 		return lang.Value{}
 	}
 	return v
 }
 
-// valueReader reads arguments and cells, and keeps the first refusal.
+// valueReader converts arguments and cells to Ethereum's types, and records the first refusal.
 type valueReader struct{ err error }
 
 func (r *valueReader) require(ok bool, v lang.Value, what string) {
@@ -68,7 +68,7 @@ func (r *valueReader) address(v lang.Value) (a ipc.Address) {
 	return a
 }
 
-// word reads 0x and up to 64 digits. NULL is zero.
+// word parses 0x followed by up to 64 hexadecimal digits. NULL is zero.
 func (r *valueReader) word(v lang.Value) (w ipc.Word) {
 	digits, ok := strings.CutPrefix(v.Text(), "0x")
 	if ok = ok && len(digits) <= 2*len(w); ok {
@@ -79,7 +79,7 @@ func (r *valueReader) word(v lang.Value) (w ipc.Word) {
 	return w
 }
 
-// natural reads a whole number of at most so many bits, and not below zero. NULL is zero.
+// natural converts v to a non-negative integer of at most the given number of bits. NULL is zero.
 func (r *valueReader) natural(v lang.Value, bits int, what string) *big.Int {
 	n, ok := abi.Integer(v)
 	if ok && n.Sign() >= 0 && n.BitLen() <= bits {

@@ -9,7 +9,7 @@ import (
 	"aergo/table/value"
 )
 
-func of(t *testing.T, json string) lang.Value {
+func parseValue(t *testing.T, json string) lang.Value {
 	t.Helper()
 	enc, err := value.ParseJSON([]byte(json))
 	must.Do(t, err)
@@ -18,12 +18,13 @@ func of(t *testing.T, json string) lang.Value {
 	return v
 }
 
-// TestOrder holds what blocks depend on: kinds in their order, numbers by amount, texts by bytes.
+// TestOrder pins the ordering on which blocks depend: values sort by kind first, then numbers numerically and
+// texts bytewise.
 func TestOrder(t *testing.T) {
 	ascending := []string{`null`, `false`, `true`, `-1`, `1.5`, `10`, `""`, `"Z"`, `"a"`, `"ä"`, `[1]`}
 	for i, a := range ascending {
 		for j, b := range ascending {
-			x, y := of(t, a), of(t, b)
+			x, y := parseValue(t, a), parseValue(t, b)
 			if c := lang.Compare(x, y); c < 0 != (i < j) || c > 0 != (i > j) {
 				t.Errorf("%s compares with %s as %d", a, b, c)
 			}
@@ -32,7 +33,7 @@ func TestOrder(t *testing.T) {
 			}
 		}
 	}
-	if string(of(t, `1.50`).Identity(nil)) != string(of(t, `1.5`).Identity(nil)) {
+	if string(parseValue(t, `1.50`).Identity(nil)) != string(parseValue(t, `1.5`).Identity(nil)) {
 		t.Error("1.50 and 1.5 have two identities")
 	}
 }
@@ -53,7 +54,7 @@ func TestConditions(t *testing.T) {
 		{`null`, lang.Less, `1`, false},
 		{`"n/a"`, lang.Greater, `1`, false},
 	} {
-		if got := (lang.Condition{Relation: c.relation, Value: of(t, c.than)}).IsMetBy(of(t, c.column)); got != c.want {
+		if got := (lang.Condition{Relation: c.relation, Value: parseValue(t, c.than)}).IsMetBy(parseValue(t, c.column)); got != c.want {
 			t.Errorf("%+v: got %v", c, got)
 		}
 	}

@@ -9,11 +9,11 @@ import (
 // ErrProgram is wrapped by every *Error: a source is not a valid program.
 var ErrProgram = errors.New("not a program")
 
-// Error says what is wrong with a source, and where.
+// Error is an error in a source, with its position.
 type Error struct {
-	Line, Column int // from 1; 0 if it stands nowhere
+	Line, Column int // 1-based; 0 if the error has no position
 	Message      string
-	Help         string // what to write instead; may be empty
+	Help         string // a suggested fix; may be empty
 }
 
 func (e *Error) Error() string {
@@ -23,13 +23,13 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("line %d, column %d: %s", e.Line, e.Column, e.Message)
 }
 
-// Hint returns what to write instead.
+// Hint returns the suggested fix, or "".
 func (e *Error) Hint() string { return e.Help }
 
 // Unwrap makes errors.Is(err, ErrProgram) true.
 func (e *Error) Unwrap() error { return ErrProgram }
 
-// ErrorAt returns an error about the offset of a byte in a source.
+// ErrorAt returns an Error at the byte offset at in source.
 func ErrorAt(source string, at int, help, format string, args ...any) *Error {
 	before := source[:min(at, len(source))]
 	line := strings.Count(before, "\n")
@@ -39,23 +39,24 @@ func ErrorAt(source string, at int, help, format string, args ...any) *Error {
 	}
 }
 
-// Refusal is why a call does nothing: a requirement that does not hold, a value that an operator cannot take,
-// or a limit. It is an answer, and the same for everybody; every other error of a run is a failure to
-// execute.
+// Refusal is the error of a call that is rejected and has no effect: a requirement has failed, an operator
+// has an invalid operand, or a limit is exceeded. A refusal is a deterministic result, the same on every
+// node. Any other error of a run is a failure to execute.
 type Refusal struct {
 	Words string
-	// Line is where the statement begins that has refused, in the source of the contract, or of this one if
-	// that is empty; 0 if it stands nowhere. They are for people: nothing records them.
+	// Line is the source line of the statement that has refused, or 0 if there is none. Contract names the
+	// contract of that source; if it is empty, the source is that of the running contract. Both fields are
+	// only for diagnostics, and are not recorded in blocks.
 	Line     int
 	Contract string
-	// ShownBytes is the size of the values that the words were made from. A caller that catches the refusal
-	// pays for it.
+	// ShownBytes is the size of the values that were formatted into Words. A caller that catches the refusal
+	// is charged for it.
 	ShownBytes int
 }
 
 func (r *Refusal) Error() string { return r.Words }
 
-// Refuse returns a *Refusal.
+// Refuse returns a *Refusal with a formatted message.
 func Refuse(format string, args ...any) error {
 	r := &Refusal{Words: fmt.Sprintf(format, args...)}
 	for _, a := range args {

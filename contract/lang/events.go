@@ -2,7 +2,7 @@ package lang
 
 import "slices"
 
-// Events returns the events that the functions emit, private ones too, in the order of the source.
+// Events returns the events that the functions emit, including private functions, in source order.
 func (i *Interface) Events() []Event {
 	var all []Event
 	for _, f := range i.Functions {
@@ -13,9 +13,9 @@ func (i *Interface) Events() []Event {
 	return all
 }
 
-// AddEvent adds an event to a list, which gets copies of its names and types. Events of one name and count of
-// values are one: each value has the first name that is given to it and to no other, and is of any type
-// unless all agree.
+// AddEvent adds a copy of e to the list all. Events with the same name and number of values are merged. Each
+// value of a merged event keeps the first name given to it that no other value of the event has. Its type is
+// "any" unless all merged events agree on the type.
 func AddEvent(all []Event, e Event) []Event {
 	at := slices.IndexFunc(all, func(known Event) bool { return known.Name == e.Name && known.Values == e.Values })
 	if at < 0 {

@@ -5,36 +5,37 @@ import (
 	"slices"
 )
 
-// Language compiles contracts. Whether a source compiles is part of what blocks mean; the words of the error
-// are not.
+// Language compiles contracts. Whether a source compiles affects the validity of blocks; the text of the
+// error does not.
 type Language interface {
-	// Recognizes reports whether a source is meant to be in the language, sound or not.
+	// Recognizes reports whether source appears to be written in the language, even if it is invalid.
 	Recognizes(source string) bool
 	// Compile compiles a source. The error is an *Error.
 	Compile(source string) (Program, error)
 }
 
-// Packer is a Language whose sources are no texts, and too large for a row as they are.
+// Packer is a Language whose sources are binary, and too large to be stored in a row unpacked.
 type Packer interface {
-	// Pack returns a source as its row has it. The error is an *Error.
+	// Pack returns the form in which source is stored in a row. The error is an *Error.
 	Pack(source string) ([]byte, error)
-	// Unpack returns the source that a row has, and false if it has none. That is part of what blocks mean.
+	// Unpack reverses Pack, and returns false if packed is invalid. Its result affects the validity of
+	// blocks.
 	Unpack(packed []byte) (string, bool)
 }
 
 // Program is a compiled source. It is immutable, and safe for concurrent use.
 type Program interface {
-	// Describe returns what the program offers. The caller must not change it.
+	// Describe returns the program's tables and functions. The caller must not modify the result.
 	Describe() *Interface
-	// Run runs one of its functions, and returns its answer and the steps that it took. It is a pure function
-	// of the invocation and of what the ledger says. The error is a *Refusal if the call does nothing, and
-	// else what the ledger has failed with.
+	// Run runs a function of the program, and returns its result and the steps that it took. It is a pure
+	// function of the invocation and of the ledger's responses. The error is a *Refusal if the call is
+	// rejected, and otherwise an error from the ledger.
 	Run(l Ledger, in Invocation) (answer Value, steps int, err error)
 }
 
-// TableNamer is a Program whose source names no tables: they are named after its contract.
+// TableNamer is a Program whose tables are named after its contract, and not in its source.
 type TableNamer interface {
-	// As returns the program as that of a contract.
+	// As returns the program with its tables named for the given contract.
 	As(contract string) Program
 }
 
@@ -54,44 +55,44 @@ type Inspector interface {
 	Inspect() []Warning
 }
 
-// Warning is something in a source that compiles, and is probably wrong.
+// Warning describes a likely mistake in a source that compiles.
 type Warning struct {
-	Kind         string // a short name for programs, such as unreachable
-	Line, Column int    // from 1
+	Kind         string // a short machine-readable name, such as "unreachable"
+	Line, Column int    // 1-based
 	Message      string
-	Help         string // what to write instead; may be empty
+	Help         string // a suggested fix; may be empty
 }
 
-// Invocation is a function with what it is run with.
+// Invocation is a function with the arguments and limits of one run.
 type Invocation struct {
 	Function *Function
 	Args     []Value
-	Steps    int // that it may take
-	Depth    int // how many contracts wait for it
+	Steps    int // the step limit
+	Depth    int // number of calling contracts
 	// Edition is the block's edition. It may change a prediction, but never the result of a run.
 	Edition uint64
-	// SkipsLines says that nobody traces the run, so that it need not call Ledger.Reach.
+	// SkipsLines is set if the run is not traced, so that it need not call Ledger.Reach.
 	SkipsLines bool
 }
 
 // Bounds of the steps of a call.
 const (
-	DefaultSteps    = 1_000_000 // where nobody has stated a limit
+	DefaultSteps    = 1_000_000 // the limit if none is set
 	MaxSteps        = 100_000_000
-	PredictionSteps = 20_000 // the limit for predicting its accesses
+	PredictionSteps = 20_000 // the limit for predicting a call's accesses
 )
 
-// TooManySteps begins the words about a call that takes more steps than it may.
+// TooManySteps is the prefix of the refusal of a call that exceeds its step limit.
 const TooManySteps = "the call takes more than"
 
-// Interface is what a program offers.
+// Interface describes the tables and functions of a program.
 type Interface struct {
-	Comment   string   // of its author, about all of it
-	Tables    []*Table // that it makes
+	Comment   string   // the author's comment on the whole program
+	Tables    []*Table // the tables that the program defines
 	Functions []*Function
 }
 
-// Describe returns i, for programs that embed it.
+// Describe returns i itself, so that a type which embeds an Interface implements [Program.Describe].
 func (i *Interface) Describe() *Interface { return i }
 
 // Function returns a function by its name, nil if there is none.
@@ -106,37 +107,40 @@ func (i *Interface) Function(name string) *Function {
 // Function is a function of a program.
 type Function struct {
 	Name       string
-	Comment    string // of its author
+	Comment    string // the author's doc comment
 	Parameters []Column
-	Returns    string // the type of its answer, as Column.Type; empty if it is not declared
-	// Digest is the hash of what the function says, and of all functions of the program that it runs.
+	Returns    string // the result type, as in Column.Type; empty if it is not declared
+	// Digest is the hash of the function's source, and of the sources of the program's functions that it
+	// calls.
 	Digest [sha256.Size]byte
 
-	// Private says that only functions of its contract call it.
+	// Private is set if only functions of the same contract may call the function.
 	Private bool
-	// Reentrant says that another contract may call it while its own is running.
+	// Reentrant is set if another contract may call the function while the function's own contract is
+	// running.
 	Reentrant bool
-	// Upgrade says that it runs once, when the contract is set. Until it has, the contract takes no other
-	// call.
+	// Upgrade is set if the function runs once, when the contract is deployed. Until it has run, the contract
+	// accepts no other call.
 	Upgrade bool
-	// Version makes an upgrade run whenever the contract's last upgrade was under another version. A contract
-	// that has had none is new, and needs none.
+	// Version, if set, makes an upgrade function run whenever the contract's last upgrade had another
+	// version. A contract without an earlier upgrade is new, and does not run the function.
 	Version string
 
-	// Emits are the events that it emits itself.
+	// Emits are the events that the function emits directly.
 	Emits []Event
-	// Writes are the tables whose rows it may change, with all functions of the program that it runs. Tells
-	// says that one of these emits an event.
+	// Writes are the tables that the function may change, directly or through the program's functions that it
+	// calls. Tells is set if any of these functions emits an event.
 	Writes []string
 	Tells  bool
-	// Reads are the tables that those query.
+	// Reads are the tables that the function queries, directly or through the program's functions that it
+	// calls.
 	Reads []string
-	// Calls are the functions of other contracts that those name. CallsAny is set if they also call a
-	// contract that is known only at run time.
+	// Calls are the functions of other contracts that the function calls by name, directly or through the
+	// program's functions. CallsAny is set if it may also call a contract that is known only at run time.
 	Calls    []ExternalFunction
 	CallsAny bool
 
-	// Lines are the lines of the source that it may report by Ledger.Reach, ascending.
+	// Lines are the source lines that the function may report to Ledger.Reach, ascending.
 	Lines []int
 }
 
@@ -144,9 +148,10 @@ type Function struct {
 type Event struct {
 	Name   string
 	Values int
-	// Names has one for each value: that of its variable or column, and else the empty text.
+	// Names has an entry for each value: the name of its variable or column, or "".
 	Names []string
-	// Types has one for each value, as Column.Type; any where the source does not say it outright.
+	// Types has an entry for each value, as in Column.Type. It is "any" unless the source determines the
+	// type.
 	Types []string
 }
 

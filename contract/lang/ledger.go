@@ -1,35 +1,37 @@
 package lang
 
-// Ledger is what a running program sees of a ledger, and how it changes it. An error that is no *Refusal ends
-// the run as a failure to execute. While a Predictor predicts a call's accesses, there are no rows, and
-// values may be Unknown.
+// Ledger is the interface through which a running program reads and changes a ledger. An error other than a
+// *Refusal ends the run as a failure to execute. While a Predictor predicts a call's accesses, there are no
+// rows, and values may be Unknown.
 type Ledger interface {
 	Tables
 	Context
 
 	// Emit emits an event.
 	Emit(event string, args []Value) error
-	// Call runs a function of another contract, of any language, in at most so many steps, and returns how
-	// many it took. What a call that is refused has done stays until it is reverted.
+	// Call runs a function of another contract, in any language, for at most limit steps, and returns its
+	// result and the steps taken. The changes of a refused call remain until the caller reverts them.
 	Call(contract, function string, args []Value, limit int) (answer Value, steps int, err error)
 
-	// Mark returns the present point of the call. Keep or Revert ends a mark, and all later ones with it.
+	// Mark creates a savepoint. Keep or Revert releases a savepoint, together with all later ones.
 	Mark() Mark
-	// Keep ends a mark and keeps what was done since, if that leaves the tables to their rules; it returns
-	// the steps that it took to see. Else the error is a *Refusal, and the mark is still to be reverted.
+	// Keep checks that the changes since m satisfy the rules of their tables, and if so keeps them and
+	// releases m. It returns the steps that the check took. If a rule is broken, the error is a *Refusal, and
+	// the caller must still Revert m.
 	Keep(m Mark) (steps int, err error)
-	// Revert ends a mark, and undoes all changes and events since, those of inner calls included.
+	// Revert releases m, and undoes all changes and events since m was created, including the changes and
+	// events of inner calls.
 	Revert(m Mark)
 
-	// Reach says that the program is at a line of its source, after so many steps of this invocation. It is
-	// for traces and coverage, and changes nothing.
+	// Reach reports that the program has reached a source line, after the given number of steps in this
+	// invocation. It serves traces and coverage, and changes nothing.
 	Reach(line, steps int)
 }
 
-// Mark is a point of a call that it can go back to.
+// Mark identifies a savepoint within a call.
 type Mark int
 
-// Tables is the rows of a ledger, with what the call has changed.
+// Tables gives access to the rows of a ledger, including the running call's changes.
 type Tables interface {
 	// Table returns the columns and the key of a table; nil if there is none.
 	Table(name string) (*Table, error)
@@ -38,31 +40,33 @@ type Tables interface {
 	// Rows calls fn for the rows that a search finds, until it returns false. It must not keep s.Key or
 	// s.Where. fn must not change the table if the search has conditions or an order.
 	Rows(t *Table, s Search, fn func(Row) (more bool, err error)) error
-	// Insert adds a row, which must not be there yet. Columns without a value get their default.
+	// Insert adds a row, whose key must not exist yet. Columns without a value get their default.
 	Insert(t *Table, columns []string, values []Value) error
 	// Update sets columns of a row that Row or Rows has returned.
 	Update(t *Table, row Row, columns []string, values []Value) error
-	// Delete deletes such a row.
+	// Delete deletes a row that Row or Rows has returned.
 	Delete(t *Table, row Row) error
 }
 
-// Context is who calls, and when.
+// Context describes the caller and the time of a call.
 type Context interface {
-	// Self returns the contract that runs, as Caller names it to those that it calls.
+	// Self returns the name of the running contract, in the same form in which Caller reports that name to a
+	// contract that it calls.
 	Self() Value
-	// Caller returns who has signed the call, or the contract that has made it.
+	// Caller returns the name of the call's signer, or of the calling contract.
 	Caller() (Value, error)
 	// SignedAt returns when the caller claims to have signed the call, in milliseconds since the Unix epoch.
 	SignedAt() Value
-	// Block returns the height and the time of the block that the call runs in, in the same unit.
+	// Block returns the height of the block that the call runs in, and its time in milliseconds since the
+	// Unix epoch.
 	Block() (height, time Value)
-	// Member returns what the Directory says of a name.
+	// Member returns the Directory's entry for a name.
 	Member(name string) Member
 }
 
-// Member is somebody of the Directory. Of a stranger, and of somebody who has left, all is NULL.
+// Member is an entry of the Directory. All fields are NULL for an unknown name and for a member who has left.
 type Member struct {
-	Key        Value // the bytes of their current Ed25519 public key
+	Key        Value // the member's current Ed25519 public key, as bytes
 	Roles      Value // a list of texts
 	Permission Value // on all branches: none, read, propose, write or admin
 }

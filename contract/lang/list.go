@@ -2,7 +2,7 @@ package lang
 
 import "aergo/table/value"
 
-// OfList returns a list. It refuses one that no row could hold, for its depth or its size.
+// OfList returns a list of elements. It refuses a list that is too deep or too large to be stored in a row.
 func OfList(elements []Value) (Value, error) {
 	encoded := make([][]byte, len(elements))
 	for i, v := range elements {
@@ -19,7 +19,7 @@ func OfList(elements []Value) (Value, error) {
 	return Value{kind: List, text: string(enc)}, nil
 }
 
-// Join returns the list of the elements of two lists. It refuses one that is too long.
+// Join concatenates two lists. It refuses a result that is too long.
 func Join(a, b Value) (Value, error) {
 	first, n := a.content()
 	second, more := b.content()
@@ -30,7 +30,7 @@ func Join(a, b Value) (Value, error) {
 	return Value{kind: List, text: string(head) + first + second}, nil
 }
 
-// content returns the encoded elements of a list, and how many they are.
+// content returns the encoded elements of a list, and their number.
 func (v Value) content() (encoded string, n int) {
 	size := 0
 	for enc := range value.Elements([]byte(v.text)) {
@@ -43,19 +43,20 @@ func errNotList() error {
 	return Refuse("a list has at most %d bytes, is nested at most %d deep, and holds no file", value.MaxBytes, value.MaxDepth)
 }
 
-// HasElements reports whether v is a list, and not a record, which is of the same kind.
+// HasElements reports whether v is a list. It is false for a record, although records also have the kind
+// List.
 func (v Value) HasElements() bool {
 	return v.kind == List && value.KindOf([]byte(v.text)) == value.KindList
 }
 
-// Elements calls fn for the elements of a list from an index on, which counts from 0, until it returns false.
-// It refuses a record among them.
+// Elements calls fn for the elements of a list, starting at the 0-based index from, until fn returns false.
+// It refuses an element that is a record.
 func (v Value) Elements(from int, fn func(Value) (more bool, err error)) error {
 	for enc := range value.Elements([]byte(v.text)) {
 		if from--; from >= 0 {
 			continue
 		}
-		if value.KindOf(enc) == value.KindRecord { // which no row could hold outside a list
+		if value.KindOf(enc) == value.KindRecord { // a row can hold a record only inside a list
 			return Refuse("a program cannot look at a record inside a list")
 		}
 		element, err := Of(enc)
@@ -69,7 +70,7 @@ func (v Value) Elements(from int, fn func(Value) (more bool, err error)) error {
 	return nil
 }
 
-// AsFile returns the hash of a file and its size in bytes, and whether v is one.
+// AsFile returns the hash and the size in bytes of a file value, and whether v is a file.
 func (v Value) AsFile() (hash string, size int64, ok bool) {
 	if v.kind != File {
 		return "", 0, false

@@ -1,18 +1,17 @@
 package lang
 
-// Search says which rows of a table are wanted, and in which order. A program pays for the rows that it is
-// given, so a search costs what it would with the best index. How the ledger finds them is its own business,
-// and in no block.
+// Search selects and orders rows of a table. A program is charged for the rows that it receives, so a search
+// costs as much as it would with the best index. How the ledger finds the rows is not recorded in blocks.
 type Search struct {
-	// Key is what the key of each row begins with.
+	// Key is the prefix that the keys of all rows must have.
 	Key []Value
 	// Where are conditions that each row meets.
 	Where []Condition
-	// Order sorts the rows, as Compare does. Rows that it finds equal come in the order of their keys.
+	// Order sorts the rows, as Compare does. Ties are broken by key.
 	Order []SortKey
 }
 
-// Relation is how a column stands to a value.
+// Relation is a comparison operator between a column and a value.
 type Relation uint8
 
 // The relations.
@@ -37,8 +36,7 @@ type SortKey struct {
 	Descending bool
 }
 
-// IsMetBy reports whether the content of a column meets the condition. NULL meets none, nor does a value of
-// another kind.
+// IsMetBy reports whether the column value v meets the condition. NULL and values of another kind never do.
 func (c Condition) IsMetBy(v Value) bool {
 	if v.kind == Null || v.kind != c.Value.kind {
 		return false

@@ -1,6 +1,6 @@
 package lang
 
-// Table is a table as a program makes and sees it.
+// Table is the definition of a table, as a program declares and sees it.
 type Table struct {
 	Name    string
 	Columns []Column
@@ -9,7 +9,7 @@ type Table struct {
 	Closed  bool // only functions of the contract change its rows
 }
 
-// ColumnIndex returns where a column stands, -1 if there is none.
+// ColumnIndex returns the index of the named column, or -1 if there is none.
 func (t *Table) ColumnIndex(name string) int {
 	for i := range t.Columns {
 		if t.Columns[i].Name == name {
@@ -24,29 +24,29 @@ type Column struct {
 	Name string
 	// Type is text, integer, decimal, bool, bytes, list, file or any.
 	Type string
-	// Digits is how many of a decimal stand behind the point, 0 if that is not stated.
+	// Digits is the number of digits after the point in a decimal column, or 0 if it is not declared.
 	Digits int
 }
 
-// RuleKind is what a rule asks of the rows of its table.
+// RuleKind is the kind of constraint that a rule puts on the rows of its table.
 type RuleKind string
 
 // The kinds of rule.
 const (
 	RuleCheck      RuleKind = "check"      // a condition is not false
 	RuleRequired   RuleKind = "required"   // columns are not null
-	RuleUnique     RuleKind = "unique"     // no two rows have the same in columns, unless one of them is null
+	RuleUnique     RuleKind = "unique"     // no two rows are equal in the columns, unless one is null
 	RuleReferences RuleKind = "references" // columns are null or the key of a row of another table
-	RuleDefault    RuleKind = "default"    // what a column of a new row holds if nobody says
+	RuleDefault    RuleKind = "default"    // the value of a column that an insert omits
 )
 
 // Rule is a rule of a table.
 type Rule struct {
 	Kind    RuleKind
-	Name    string   // as CONSTRAINT gives it; may be empty
-	Columns []string // none of a check
+	Name    string   // the name after CONSTRAINT; may be empty
+	Columns []string // empty for a check
 	Check   string   // the condition
-	Table   string   // that it refers to
-	Key     []string // of that table, if the definition says it
+	Table   string   // the referenced table
+	Key     []string // the referenced columns, if the definition lists them
 	Default Value
 }

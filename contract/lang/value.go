@@ -8,13 +8,13 @@ import (
 	"aergo/table/value"
 )
 
-// NoFiles are the words for a file where a language knows none.
+// NoFiles is the refusal for a file value in a language that does not support files.
 const NoFiles = "a program cannot look at a file"
 
-// Kind is what a Value is.
+// Kind is the dynamic type of a Value.
 type Kind uint8
 
-// The kinds, in the order in which values of several are sorted.
+// The kinds, in the order in which values of different kinds are sorted.
 const (
 	Null Kind = iota
 	Bool
@@ -22,7 +22,7 @@ const (
 	Text
 	Bytes
 	List
-	File    // its hash and size; no program reads what it holds
+	File    // a file's hash and size; programs cannot read its contents
 	Unknown // during prediction: a value known only at run time
 )
 
@@ -30,11 +30,11 @@ var kindNames = [...]string{"NULL", "a bool", "a number", "a text", "bytes", "a 
 
 func (k Kind) String() string { return kindNames[k] }
 
-// Value is what a program computes with. The zero Value is NULL.
+// Value is a value in a running program. The zero Value is NULL.
 type Value struct {
 	kind   Kind
 	number decimal.Number // a bool is 0 or 1
-	text   string         // a text; bytes; the encoding of a list or a file, as package value has it
+	text   string         // a text, bytes, or package value's encoding of a list or a file
 }
 
 // OfText returns a text.
@@ -71,28 +71,28 @@ func OfUnknown() Value { return Value{kind: Unknown} }
 // Kind returns the kind of v.
 func (v Value) Kind() Kind { return v.kind }
 
-// AsText returns the content of a text or of bytes, and whether v is one.
+// AsText returns the content of a text or of bytes, and whether v has one of these kinds.
 func (v Value) AsText() (string, bool) { return v.text, v.kind == Text || v.kind == Bytes }
 
 // Text returns the content of a text or of bytes, and the encoding of a list or a file. It is empty for other
 // kinds.
 func (v Value) Text() string { return v.text }
 
-// Number returns the amount of a number; a bool is 0 or 1.
+// Number returns the numeric value of a number, or 0 or 1 for a bool.
 func (v Value) Number() decimal.Number { return v.number }
 
-// The next five methods have pointer receivers, so that a loop over registers does not copy them.
+// The next five methods have pointer receivers, so that the interpreter's loop does not copy its registers.
 
-// AsNumber returns the amount of a number, and whether v is one.
+// AsNumber returns the numeric value of v, and whether v is a number.
 func (v *Value) AsNumber() (decimal.Number, bool) { return v.number, v.kind == Number }
 
-// AsSmallInt returns a number as decimal.Number.SmallInt does, and whether v is one.
+// AsSmallInt returns v as an int64, and whether v is a small integer as defined by decimal.Number.SmallInt.
 func (v *Value) AsSmallInt() (int64, bool) {
 	n, ok := v.number.SmallInt()
 	return n, ok && v.kind == Number
 }
 
-// AsBool returns a bool, and whether v is one.
+// AsBool returns the truth value of v, and whether v is a bool.
 func (v *Value) AsBool() (b, ok bool) { return v.number != decimal.Number{}, v.kind == Bool }
 
 // SetNumber makes v a number, however many digits it has.
@@ -106,7 +106,7 @@ func (v *Value) SetBool(b bool) {
 	}
 }
 
-// Int returns an integer, and whether v is one within bounds.
+// Int returns v as an int, and whether v is an integer in the range [least, most].
 func (v Value) Int(least, most int) (int, bool) {
 	if v.kind != Number {
 		return 0, false
@@ -126,11 +126,11 @@ func (v Value) Len() (n int) {
 	return n
 }
 
-// IsTrue reports whether a condition holds: NULL does not.
+// IsTrue reports whether v is the bool true. It is false for NULL.
 func (v Value) IsTrue() bool { return v.kind == Bool && v.number.Sign() != 0 }
 
-// Of returns an encoded value, as package value has it; absent is NULL. It refuses a file, and a value that
-// is stored by itself for its length: a node that executes blocks need not have it.
+// Of decodes a value in the encoding of package value. An absent value is NULL. Of refuses a file, and a long
+// value that is stored outside its row, because a node that executes blocks need not have their contents.
 func Of(enc []byte) (Value, error) {
 	if small, scale, ok := value.AsSmall(enc); ok {
 		return Value{kind: Number, number: decimal.New(small, scale)}, nil
@@ -158,7 +158,7 @@ func Of(enc []byte) (Value, error) {
 	return Value{kind: List, text: string(enc)}, nil
 }
 
-// OfAny is Of for those who know files.
+// OfAny is like Of, but also accepts a file.
 func OfAny(enc []byte) (Value, error) {
 	if value.KindOf(enc) == value.KindFile {
 		return Value{kind: File, text: string(enc)}, nil
@@ -166,7 +166,8 @@ func OfAny(enc []byte) (Value, error) {
 	return Of(enc)
 }
 
-// Append appends the encoding of v, as package value has it. It refuses a number that is out of its range.
+// Append appends v to dst in the encoding of package value. It refuses a number that the encoding cannot
+// store.
 func (v Value) Append(dst []byte) ([]byte, error) {
 	switch v.kind {
 	case Bool:
@@ -190,7 +191,7 @@ func (v Value) Append(dst []byte) ([]byte, error) {
 	return value.AppendNull(dst), nil
 }
 
-// Whole returns an integer of the same amount, if v is one.
+// Whole returns v without fractional digits, and whether v is a number with an integer value.
 func (v Value) Whole() (Value, bool) {
 	if v.kind != Number {
 		return v, false
@@ -199,7 +200,7 @@ func (v Value) Whole() (Value, bool) {
 	return Value{kind: Number, number: n}, n.Cmp(v.number) == 0
 }
 
-// Plain returns the value as a text shows it.
+// Plain formats v as plain text, without quotes.
 func (v Value) Plain() string {
 	switch v.kind {
 	case Null:
@@ -218,7 +219,7 @@ func (v Value) Plain() string {
 	return string(value.AppendPlain(nil, enc))
 }
 
-// String returns the value as a program writes it.
+// String formats v as a literal in a program.
 func (v Value) String() string {
 	switch v.kind {
 	case Text:
@@ -229,7 +230,8 @@ func (v Value) String() string {
 	return v.Plain()
 }
 
-// Compare sorts values of all kinds: by kind, then numbers by their amount and the others by their bytes.
+// Compare orders values of all kinds: first by kind, then numbers and bools by value, and the other kinds by
+// their bytes.
 func Compare(a, b Value) int {
 	switch {
 	case a.kind != b.kind:
@@ -240,7 +242,7 @@ func Compare(a, b Value) int {
 	return strings.Compare(a.text, b.text)
 }
 
-// CompareAll sorts lists of values by the first ones that differ.
+// CompareAll compares two lists of values lexicographically.
 func CompareAll(a, b []Value) int {
 	for i := range min(len(a), len(b)) {
 		if c := Compare(a[i], b[i]); c != 0 {
@@ -250,7 +252,8 @@ func CompareAll(a, b []Value) int {
 	return len(a) - len(b)
 }
 
-// Identity appends what is equal for equal values alone: 1.50 is 1.5.
+// Identity appends to dst an encoding that is equal exactly for equal values, for use as a map key. For
+// example, 1.50 and 1.5 have the same encoding.
 func (v Value) Identity(dst []byte) []byte {
 	dst = append(dst, byte(v.kind))
 	switch v.kind {
@@ -258,7 +261,7 @@ func (v Value) Identity(dst []byte) []byte {
 		return dst
 	case Bool, Number:
 		n := v.number
-		for n.Scale() > 0 { // 1.50 is 1.5
+		for n.Scale() > 0 { // strip trailing zeros
 			shorter := n.Round(n.Scale() - 1)
 			if shorter.Cmp(n) != 0 {
 				break

@@ -11,18 +11,19 @@ import (
 	"aergo/repo/editions"
 )
 
-// Quoting is the built-in contract that makes tables of the form LINK.TABLE.
+// Quoting is the name of the built-in contract that creates tables of the form LINK.TABLE.
 const Quoting = link.Contract
 
 // Builtin is a contract that every repository has.
 type Builtin struct {
 	Name    string
-	Edition uint64 // of the rules of blocks, from which on it is there
-	// New makes the contract. That is left to who needs it, so that other commands do not pay for it.
+	Edition uint64 // the first edition of blocks that has the contract
+	// New builds the contract. It is called on demand, so that commands that do not need the contract start
+	// quickly.
 	New func(name string) *builtin.Contract
 }
 
-// Builtins returns the contracts that blocks of an edition find in every repository.
+// Builtins returns the built-in contracts that are available to blocks of the given edition.
 func Builtins(edition uint64) []Builtin {
 	newLinks := func(name string) *builtin.Contract { return linksContract(name, editions.Of(edition)) }
 	all := []Builtin{
@@ -35,7 +36,8 @@ func Builtins(edition uint64) []Builtin {
 	return slices.DeleteFunc(all, func(b Builtin) bool { return b.Edition > edition })
 }
 
-// CutName splits CONTRACT.NAME, and says whether there is a name. Built-in contracts have a dot in their own.
+// CutName splits CONTRACT.NAME, and reports whether s has a NAME. It recognizes built-in contracts, whose own
+// names contain a dot.
 func CutName(s string) (contract, name string, found bool) {
 	for _, b := range Builtins(math.MaxUint64) {
 		if rest, ok := strings.CutPrefix(s, b.Name); ok && (rest == "" || rest[0] == '.') {

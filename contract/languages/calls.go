@@ -11,10 +11,10 @@ import (
 // Calls is the built-in contract through which a contract calls a function whose name it gets at run time.
 const Calls = syntax.Calls
 
-// Steps of a call by name, besides those of the function.
+// The cost of a call by name, in addition to the steps of the callee.
 const (
 	stepsCallByName = 20
-	bytesForAStep   = 8 // of the arguments
+	bytesPerStep    = 8 // bytes of arguments
 )
 
 func callsContract(name string) *builtin.Contract {
@@ -32,7 +32,7 @@ func callsContract(name string) *builtin.Contract {
 
 func callByName(c *builtin.Call) (lang.Value, error) {
 	target, function, list := c.Args[0], c.Args[1], c.Args[2]
-	if err := c.Pay(stepsCallByName + (len(target.Text())+len(function.Text())+len(list.Text()))/bytesForAStep); err != nil {
+	if err := c.Pay(stepsCallByName + (len(target.Text())+len(function.Text())+len(list.Text()))/bytesPerStep); err != nil {
 		return lang.Value{}, err
 	}
 	caller, err := c.Caller()

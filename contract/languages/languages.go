@@ -20,15 +20,15 @@ const First = 1
 // WebAssembly is the language of modules.
 const WebAssembly = 3
 
-// Language is a language with its place in the register.
+// Language is an entry of the registry: a language with its number and name.
 type Language struct {
 	lang.Language
 	Number  uint64
 	Name    string
-	Edition uint64 // of the rules of blocks, from which on it is known
+	Edition uint64 // the first edition of blocks that supports the language
 }
 
-// CompileAs compiles the source of a contract of some name. The error is an *lang.Error.
+// CompileAs compiles source as the contract with the given name. The error is a *lang.Error.
 func (l Language) CompileAs(name, source string) (lang.Program, error) {
 	p, err := l.Compile(source)
 	if named, ok := p.(lang.TableNamer); ok {
@@ -37,10 +37,10 @@ func (l Language) CompileAs(name, source string) (lang.Program, error) {
 	return p, err
 }
 
-// Registry is languages, by ascending number.
+// Registry is a list of languages, by ascending number.
 type Registry []Language
 
-// Of returns the languages that blocks of an edition know.
+// Of returns the languages that blocks of the given edition support.
 func Of(edition uint64) Registry {
 	second := aergosql.Edition(syntax.Second)
 	if editions.Of(edition).RevisedGrammar {
@@ -63,7 +63,7 @@ func (r Registry) ByNumber(number uint64) (Language, bool) {
 	return r[at], true
 }
 
-// ForSource returns the newest language that a source is meant to be in, and false if there is none.
+// ForSource returns the newest language that recognizes source, and false if none does.
 func (r Registry) ForSource(source string) (Language, bool) {
 	for _, l := range slices.Backward(r) {
 		if l.Recognizes(source) {

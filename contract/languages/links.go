@@ -12,8 +12,8 @@ import (
 	"aergo/repo/editions"
 )
 
-// linksContract returns the contract by which ledgers rely on each other, with all its kinds of link and all
-// its parts.
+// linksContract assembles the contract aergo.links from the kinds of link and the parts that the edition's
+// rules enable.
 func linksContract(name string, rules editions.Rules) *builtin.Contract {
 	ledger := link.Ledger{RefusesParts: !rules.SchemaCells, Rules: rules}
 	kinds := link.Kinds{}

@@ -26,13 +26,15 @@ import (
 // On master the first quote is of an earlier block. It holds because the link has remembered the blocks of
 // its own trail, 3 among them. The second holds because its trail passes through 4.
 
-// HeadsTable has the recent blocks of each link's chain.
+// HeadsTable is the table that records the recent blocks of each link's chain.
 const HeadsTable = "aergo.heads"
 
 const (
-	// headSlots bounds the blocks that a link remembers. A block replaces the one that many heights below it.
+	// headSlots is the number of blocks that a link remembers. A block replaces the block headSlots heights
+	// below it.
 	headSlots = 1024
-	// approachSlot has the block at which calls of approach have arrived.
+	// approachSlot is the slot in HeadsTable for the highest block that the contract's function approach has
+	// shown to descend from the link's latest verified block.
 	approachSlot = -1
 )
 
@@ -50,7 +52,7 @@ func ChainPart() builtin.Part {
 	}}
 }
 
-// HeadKey returns the key of the row of HeadsTable that would have a link's block of a height.
+// HeadKey returns the key in HeadsTable of the slot for the named link's block at the given height.
 func HeadKey(name string, height uint64) []lang.Value {
 	return []lang.Value{Text(name), Number(height % headSlots)}
 }
@@ -71,14 +73,15 @@ func NamedBlocks(h *object.Header) map[uint64]object.Hash {
 	return named
 }
 
-// Chain is the blocks that some headers show to lie on one chain.
+// Chain is a set of blocks that a sequence of headers proves to lie on one chain.
 type Chain struct {
-	ids   map[uint64]object.Hash // of the headers and the blocks that they name, by height
+	ids   map[uint64]object.Hash // IDs of the headers and of the blocks that they name, by height
 	above []uint64               // the heights of the proof's block, and of the headers that lead down to it
 	last  *object.Header
 }
 
-// Add appends an encoded header, and refuses unless it is of the lineage and the previous header names it.
+// Add decodes a header and appends it to the chain. It refuses unless the header has the given lineage and
+// the previous header names it.
 func (ch *Chain) Add(raw []byte, lineage object.Hash) (*object.Header, error) {
 	id := object.Sum(raw)
 	h, err := object.DecodeHeader(raw)
@@ -98,7 +101,8 @@ func (ch *Chain) Add(raw []byte, lineage object.Hash) (*object.Header, error) {
 // Has reports whether the chain has a block.
 func (ch *Chain) Has(b Block) bool { return !b.ID.IsZero() && ch.ids[b.Height] == b.ID }
 
-// ConflictWith says why the chain cannot have a block. It says nothing if it can.
+// ConflictWith describes the conflict if the chain has another block at the height of b, and otherwise
+// returns "".
 func (ch *Chain) ConflictWith(b Block) string {
 	if id, ok := ch.ids[b.Height]; ok && !b.ID.IsZero() && id != b.ID {
 		return twoBlocks(b.Height, b.ID, id)
@@ -114,8 +118,9 @@ func errNoChain(lineage object.Hash) error {
 	return lang.Refuse("the headers of the proof do not form a chain of lineage %s", lineage.Short())
 }
 
-// Descend returns the first of p's headers and the one that p is about, and refuses unless they form a chain
-// of a lineage. There is at least one. The chain is nil if the edition does not check continuity.
+// Descend checks that the headers of p, which must not be empty, form a chain of the given lineage. It
+// returns the first header, and the header of the block that p is about. The chain is nil if the edition does
+// not check continuity.
 func (p *Proof) Descend(lineage object.Hash) (top, last *object.Header, ch *Chain, err error) {
 	if !p.kind.Rules.ContinuousHeads {
 		top, last, err = descendParents(p.Headers, lineage)
@@ -138,8 +143,8 @@ func (p *Proof) Descend(lineage object.Hash) (top, last *object.Header, ch *Chai
 	return top, last, ch, nil
 }
 
-// descendParents returns the first and the last of encoded headers of a lineage, and refuses unless each is
-// the parent of the one before.
+// descendParents decodes headers, and returns the first and the last. It refuses unless all have the given
+// lineage and each is the parent of the previous one.
 func descendParents(headers [][]byte, lineage object.Hash) (top, last *object.Header, err error) {
 	for _, raw := range headers {
 		h, err := object.DecodeHeader(raw)
@@ -153,8 +158,10 @@ func descendParents(headers [][]byte, lineage object.Hash) (top, last *object.He
 	return top, last, nil
 }
 
-// checkContinuity refuses facts whose block is not shown to be on one chain with the link's, or says why it
-// cannot be. An earlier block of a dropped side is only refused: the link has not relied on it.
+// checkContinuity checks that the block of f is on one chain with the link's latest verified block. If the
+// proof shows that the two are on different chains, it returns a description of the contradiction. If the
+// proof leaves the question open, it refuses. An earlier block on an abandoned fork is only refused, because
+// the link has not relied on it.
 func checkContinuity(c *builtin.Call, l *Link, f *Facts) (contradiction string, err error) {
 	if l.ID.IsZero() || f.ID == l.ID {
 		return "", nil
@@ -177,7 +184,8 @@ func errNotContinuous(l *Link, height uint64) error {
 	return lang.Refuse("block %d %s link %s at height %d", height, NotContinuous, l.Name, l.Height)
 }
 
-// isBelowKnownBlock reports whether the link has or remembers the block of a proof, or a block above it.
+// isBelowKnownBlock reports whether the proof's block, or one of the proof's headers above it, is the link's
+// block or a block that the link remembers.
 func isBelowKnownBlock(c *builtin.Call, l *Link, ch *Chain) (bool, error) {
 	for _, height := range ch.above {
 		if height == l.Height && ch.Has(l.Block) {
@@ -191,7 +199,7 @@ func isBelowKnownBlock(c *builtin.Call, l *Link, ch *Chain) (bool, error) {
 	return false, nil
 }
 
-// reachesLink reports whether a chain has the link's block, or the block at which approach has arrived.
+// reachesLink reports whether ch contains the link's block, or the block that approach has recorded.
 func reachesLink(c *builtin.Call, l *Link, ch *Chain) (bool, error) {
 	if ch.Has(l.Block) {
 		return true, nil
@@ -200,8 +208,9 @@ func reachesLink(c *builtin.Call, l *Link, ch *Chain) (bool, error) {
 	return ch.Has(Block{Height: near.Number("height"), ID: near.Hash("block")}), err
 }
 
-// approach notes a header that descends from the link's block. Nobody has vouched for it, and it need not be
-// genuine: it counts only once the trail of a proof leads to it.
+// approach records a header that descends from the link's latest verified block. The header is not
+// authenticated and need not be genuine: it has an effect only once the chain of headers in a later proof
+// leads down to it.
 func approach(c *builtin.Call) error {
 	l, err := Get(c, c.Args[0].Text())
 	if err != nil {
@@ -239,7 +248,7 @@ func approach(c *builtin.Call) error {
 	return Write(c, HeadsTable, Text(l.Name), lang.OfInt(approachSlot), Number(top.Height), Hex(top.ID))
 }
 
-// EncodeTrail returns encoded headers as approach takes them.
+// EncodeTrail combines encoded headers into the argument trail of the contract's function approach.
 func EncodeTrail(headers [][]byte) []byte { return appendHeaders(nil, headers) }
 
 // rememberChain records the blocks of a chain from the link's block up to the one that the link moves to.
@@ -255,24 +264,26 @@ func rememberChain(c *builtin.Call, l *Link, f *Facts) error {
 	return Delete(c, HeadsTable, Text(l.Name), lang.OfInt(approachSlot))
 }
 
-// forgetChain forgets the blocks of a link that starts anew.
+// forgetChain deletes the blocks that the named link remembers, when the link is rewound or removed.
 func forgetChain(c *builtin.Call, name string) error {
 	if !c.Rules().ContinuousHeads {
 		return nil
 	}
 	t, err := c.Table(HeadsTable)
-	if t == nil { // a contract calls, and no transaction has since the upgrade
+	if t == nil { // only a transaction's own call creates the table after an upgrade
 		return err
 	}
 	return DeleteAll(c, HeadsTable, Text(name))
 }
 
-// fullTrail is the distance up to which a trail has every block. A link then knows each of them, and can
-// place the proofs that other branches have made meanwhile.
+// fullTrail is the distance in blocks up to which a proof's trail of headers lists every block, instead of
+// skipping blocks by the headers' shortcuts. The link then remembers each of these blocks, and can check the
+// proofs that other branches have made meanwhile.
 const fullTrail = 64
 
-// FindTrail returns the encoded headers below from, down to the first that names the block of a height, and
-// the id of that block. read returns an encoded header. The height is below that of from.
+// FindTrail returns the encoded headers below from, down to the first header that names the block at the
+// given height, and the ID of that block. read returns the encoded header of a block. height must be less
+// than from.Height.
 func FindTrail(
 	ctx context.Context, read func(context.Context, object.Hash) ([]byte, error), from *object.Header, height uint64,
 ) (trail [][]byte, end object.Hash, err error) {

@@ -14,7 +14,8 @@ import (
 	"aergo/repo/state"
 )
 
-// newEdition3 returns a ledger of edition 3 whose link acme is of a kind.
+// newEdition3 returns a ledger of edition 3 with a link named acme of the given kind, and the ledger's link
+// contract.
 func newEdition3(t *testing.T, kind link.Kind, trust any) (*contracttest.Ledger, *builtin.Contract) {
 	contract := builtin.New(link.Contract, "", link.Kinds{link.Aergo: kind}.Part(), link.RangesPart(), link.SplitsPart(), link.ChainPart())
 	l := contracttest.New(t, contract)
@@ -23,10 +24,11 @@ func newEdition3(t *testing.T, kind link.Kind, trust any) (*contracttest.Ledger,
 	return l, contract
 }
 
-// history is the headers of a branch, by their heights.
+// history holds the headers of a branch, indexed by height.
 type history []*object.Header
 
-// grow returns h with more blocks. Histories that grow with different salts part ways.
+// grow returns a copy of h with the given number of blocks appended. Histories that grow with different salts
+// diverge.
 func (h history) grow(blocks int, salt uint64) history {
 	h = append(history{}, h...)
 	for range blocks {
@@ -62,7 +64,8 @@ func (h history) trail(t *testing.T, from, to uint64) [][]byte {
 	return trail
 }
 
-// chainFixture is a link that has followed kept from block 1 to 5. dropped parts from kept after block 2.
+// chainFixture is a link that has followed the history kept from block 1 to block 5. The history dropped
+// forks from kept after block 2.
 type chainFixture struct {
 	*proofFixture
 	kept, dropped history
@@ -81,7 +84,8 @@ func newChainFixture(t *testing.T) *chainFixture {
 	return f
 }
 
-// prove makes the proof of a block, with a trail down to a height.
+// prove sets f.proof to a proof of the block of h at height. If since is lower, the proof has a trail of
+// headers down to since.
 func (f *chainFixture) prove(h history, height, since uint64) {
 	f.seal(owner, h[height])
 	if f.proof.Trail = nil; since < height {

@@ -18,29 +18,32 @@ import (
 	"aergo/table/value"
 )
 
-// Bounds of what one proof is about.
+// Limits on the contents of one proof.
 const (
 	MaxRows  = 1000
 	MaxCells = 1 << 16 // rows times columns
-	// MaxFields bounds the columns, rules and indexes of the table. It is described before the call has paid
-	// a step.
+	// MaxFields bounds the number of columns, rules and indexes of the table, because the schema is parsed
+	// before the call has been charged any step.
 	MaxFields = 1 << 10
 )
 
-// Contents proves what a block of an aergo ledger holds, to somebody who believes the block: rows, all rows
-// of a range, the result and events of a call, or nothing. All kinds of links to such ledgers share it.
+// Contents proves data in a block of an aergo ledger to a verifier that already trusts the block: some rows,
+// all rows of a range, the result and events of a call, or nothing. All kinds of link to aergo ledgers use
+// it.
 type Contents struct {
 	Table string
 	Keys  [][]byte    // encoded tuples, ascending
-	State state.Proof // of the table's schema, and of the rows
+	State state.Proof // proves the table's schema and the rows
 	Call  *lightclient.CallProof
-	// Selection has a range in place of Keys, or a statement whose tree State is of.
+	// Selection may hold a range that replaces Keys, or a signed statement. With a statement, State is a
+	// proof in the statement's tree.
 	lightclient.Selection
 
-	// The encoding repeats the schema, so that the table is known without the work of opening the state.
-	schema []byte
-	isRead bool
-	kind   Ledger // that has decoded it
+	// schema repeats the table's schema from State, so that the table can be described without the cost of
+	// opening the state proof.
+	schema    []byte
+	isDecoded bool
+	kind      Ledger // the kind that has decoded the proof
 }
 
 // Append appends the encoding of p.
@@ -51,7 +54,7 @@ func (p *Contents) Append(b []byte) []byte {
 	return p.Selection.Append(p.appendElements(object.AppendArray(b, 6)))
 }
 
-// appendElements appends the elements that all contents have.
+// appendElements appends the four elements that every encoding of Contents has.
 func (p *Contents) appendElements(b []byte) []byte {
 	b = object.AppendArray(object.AppendText(b, p.Table), len(p.Keys))
 	for _, k := range p.Keys {
@@ -61,8 +64,8 @@ func (p *Contents) appendElements(b []byte) []byte {
 	schema, shown := p.schema, []byte(nil)
 	switch {
 	case p.Table != "":
-		if !p.isRead {
-			_, schema, _ = p.open(p.State.Root()) // without it Open will refuse, too
+		if !p.isDecoded {
+			_, schema, _ = p.open(p.State.Root()) // on an error, Open refuses the proof later
 		}
 		shown = p.State.Append(nil)
 	case p.Call != nil:
@@ -71,7 +74,7 @@ func (p *Contents) appendElements(b []byte) []byte {
 	return object.AppendBytes(object.AppendBytes(b, schema), shown)
 }
 
-// ReadContents reads what Append has written.
+// ReadContents decodes the output of Contents.Append.
 func ReadContents(r *object.Reader) (p Contents) {
 	elements := r.Array(6)
 	if elements != 4 && elements != 6 {
@@ -80,14 +83,14 @@ func ReadContents(r *object.Reader) (p Contents) {
 	p.Table = r.Text(rowkey.MaxTableBytes)
 	for range r.Array(MaxRows) {
 		k := r.Bytes(rowkey.MaxTupleBytes)
-		if n := len(p.Keys); n > 0 && bytes.Compare(p.Keys[n-1], k) >= 0 { // else one large row could count a thousand times
+		if n := len(p.Keys); n > 0 && bytes.Compare(p.Keys[n-1], k) >= 0 { // duplicates could repeat one large row a thousand times
 			r.Fail("the keys do not ascend")
 		}
 		p.Keys = append(p.Keys, k)
 	}
 
 	var err error
-	p.schema, p.isRead = r.Bytes(value.MaxBytes), true
+	p.schema, p.isDecoded = r.Bytes(value.MaxBytes), true
 	switch data := r.Bytes(value.MaxBytes); {
 	case p.Table != "":
 		p.State, err = state.DecodeProof(data)
@@ -108,13 +111,13 @@ func ReadContents(r *object.Reader) (p Contents) {
 	return p
 }
 
-// BlockOf returns the block of a header that has an id.
+// BlockOf returns the Block with the given ID and header.
 func BlockOf(id object.Hash, h *object.Header) Block {
 	return Block{Height: h.Height, ID: id, TimeMillis: h.TimeMillis, State: h.State}
 }
 
-// Open returns what p shows of the block of a header that has an id, or refuses. It believes a
-// statement: see Proof.CheckStatement.
+// Open verifies p against the block with the given ID and header, and returns the facts that p proves, or a
+// refusal. It does not check the signatures of a statement: see Proof.CheckStatement.
 func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) {
 	f = &Facts{Block: BlockOf(id, h)}
 	if p.Call != nil {
@@ -135,14 +138,14 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 		root = p.State.Root()
 	}
 	rows, schema, err := p.open(root)
-	if err != nil || p.isRead && !bytes.Equal(schema, p.schema) {
+	if err != nil || p.isDecoded && !bytes.Equal(schema, p.schema) {
 		return nil, errUnproven()
 	}
-	there, err := p.table(schema)
+	remote, err := p.table(schema)
 	if err != nil {
 		return nil, err
 	}
-	if there == nil {
+	if remote == nil {
 		f.Table = &lang.Table{Name: p.Table}
 		return f, nil
 	}
@@ -150,14 +153,14 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 	if err != nil {
 		return nil, err
 	}
-	if len(tuples)*len(there.Columns) > MaxCells {
+	if len(tuples)*len(remote.Columns) > MaxCells {
 		return nil, lang.Refuse("a proof covers at most %d cells", MaxCells)
 	}
 
-	f.Table, f.IsBuiltIn = quotedColumns(there), isBuiltIn(there, h)
-	f.Range, f.Splits = p.Range, SplitsOf(there)
+	f.Table, f.IsBuiltIn = quotedColumns(remote), isBuiltIn(remote, h)
+	f.Range, f.Splits = p.Range, SplitsOf(remote)
 	for _, tuple := range tuples {
-		row, err := rowOf(rows, there, tuple)
+		row, err := rowOf(rows, remote, tuple)
 		if err != nil {
 			return nil, err
 		}
@@ -166,7 +169,7 @@ func (p *Contents) Open(id object.Hash, h *object.Header) (f *Facts, err error) 
 	return f, nil
 }
 
-// tuples returns the encoded keys that p is about: its own, or those of all rows in its range.
+// tuples returns the encoded keys that p covers: p.Keys, or the keys of all rows in p.Range.
 func (p *Contents) tuples(rows state.Tree) (tuples [][]byte, err error) {
 	if p.Range == nil {
 		return p.Keys, nil
@@ -187,34 +190,36 @@ func (p *Contents) tuples(rows state.Tree) (tuples [][]byte, err error) {
 	return tuples, err
 }
 
-// Edition is the first edition of the rules that has the contract.
+// Edition is the first edition of aergo's rules that has the contract aergo.links.
 const Edition = editions.Edition2
 
-// isBuiltIn reports whether the contract has closed a table, as of a block.
-func isBuiltIn(there *relation.Table, h *object.Header) bool {
+// isBuiltIn reports whether a table of the other ledger belongs to that ledger's aergo.links contract, as of
+// the block h.
+func isBuiltIn(remote *relation.Table, h *object.Header) bool {
 	edition, _ := object.FindExtension(h.Extensions, object.ExtensionEdition)
-	rules := rule.Of(there.Name, there.Schema)
+	rules := rule.Of(remote.Name, remote.Schema)
 	return editions.Of(object.NewReader(edition).Uint()).BuiltinContracts && rules != nil && rules.By == Contract
 }
 
-// Describe returns the table that Open will if it does not refuse, nil if p is of none. p is from
+// Describe returns the table that Open would return on success, or nil if p has no table. p must come from
 // ReadContents.
 func (p *Contents) Describe() *lang.Table {
 	if p.Call != nil {
 		return eventsTable()
 	}
-	there, err := p.table(p.schema)
-	if err != nil || there == nil {
+	remote, err := p.table(p.schema)
+	if err != nil || remote == nil {
 		return nil
 	}
-	return quotedColumns(there)
+	return quotedColumns(remote)
 }
 
 func errUnproven() error {
 	return lang.Refuse("the proof does not show these rows in the state of its block")
 }
 
-// open returns the part of a state that p has, and the schema of the table in it: nil if it has none.
+// open verifies p.State against root. It returns the partial state tree, and the table's encoded schema,
+// which is nil if the table does not exist.
 func (p *Contents) open(root object.Hash) (rows state.Tree, schema []byte, err error) {
 	k, err := rowkey.Schema(p.Table)
 	if err != nil || p.Table == EventsTable {
@@ -226,7 +231,7 @@ func (p *Contents) open(root object.Hash) (rows state.Tree, schema []byte, err e
 	return rows, schema, err
 }
 
-// table returns the table of an encoded schema, nil if there is none or it states no key.
+// table parses an encoded schema. It returns nil if the schema is empty or declares no key.
 func (p *Contents) table(stated []byte) (*relation.Table, error) {
 	if len(stated) == 0 {
 		return nil, nil
@@ -245,13 +250,15 @@ func (p *Contents) table(stated []byte) (*relation.Table, error) {
 	return relation.Of(p.Table, schema), nil
 }
 
-// quotedColumns returns the columns that quotes of a table have. A type that was found in the data allows
-// exceptions, so it guarantees nothing. A file stays where it is, and is quoted by its name.
-func quotedColumns(there *relation.Table) *lang.Table {
-	t := &lang.Table{Name: there.Name, Key: there.Key, Columns: slices.Clone(there.Columns)}
+// quotedColumns returns the definition of the local table that holds the rows copied (quoted) from the table
+// remote. A column whose type was inferred gets the type any, because it may hold values that do not fit the
+// inferred type. A file column becomes text, because the file stays in its ledger and only its name is
+// copied.
+func quotedColumns(remote *relation.Table) *lang.Table {
+	t := &lang.Table{Name: remote.Name, Key: remote.Key, Columns: slices.Clone(remote.Columns)}
 	for i := range t.Columns {
-		switch stated, _ := there.Schema.Column(t.Columns[i].Name); {
-		case there.InKey(i):
+		switch stated, _ := remote.Schema.Column(t.Columns[i].Name); {
+		case remote.InKey(i):
 		case stated.Found:
 			t.Columns[i].Type = value.TypeAny.String()
 		case stated.Type == value.TypeFile:
@@ -261,36 +268,36 @@ func quotedColumns(there *relation.Table) *lang.Table {
 	return t
 }
 
-// rowOf returns the row of an encoded key, as a program of its own ledger sees it.
-func rowOf(rows state.Tree, there *relation.Table, tuple []byte) (Row, error) {
-	key, err := there.KeyOf(tuple)
+// rowOf returns the row with the encoded key tuple, as a program of the other ledger would see it.
+func rowOf(rows state.Tree, remote *relation.Table, tuple []byte) (Row, error) {
+	key, err := remote.KeyOf(tuple)
 	if err != nil {
-		return Row{}, lang.Refuse("the proof has an invalid key for %s", there.Name)
+		return Row{}, lang.Refuse("the proof has an invalid key for %s", remote.Name)
 	}
-	data, exists, err := rows.Get(context.Background(), rowkey.RowFromEncoded(there.Name, tuple))
+	data, exists, err := rows.Get(context.Background(), rowkey.RowFromEncoded(remote.Name, tuple))
 	if err != nil || exists && table.CheckRow(data) != nil {
 		return Row{}, errUnproven()
 	}
 
-	// One key can be spelled in two ways. The absence of a row with the unusual spelling proves nothing about
+	// A key can have two encodings. The absence of a row with the non-canonical encoding proves nothing about
 	// the key.
-	if usual, _, err := there.Tuple(key); err != nil || !exists && string(usual) != string(tuple) {
-		return Row{}, lang.Refuse("the proof has an invalid key for %s", there.Name)
+	if usual, _, err := remote.Tuple(key); err != nil || !exists && string(usual) != string(tuple) {
+		return Row{}, lang.Refuse("the proof has an invalid key for %s", remote.Name)
 	}
 	if !exists {
 		return Row{Key: key}, nil
 	}
 
 	out := Row{Key: key, Values: Record{}}
-	row := &relation.Row{Table: there, Tuple: tuple, Data: data, HasFiles: true}
-	for i, c := range there.Columns {
+	row := &relation.Row{Table: remote, Tuple: tuple, Data: data, HasFiles: true}
+	for i, c := range remote.Columns {
 		v, err := row.Value(i)
-		if err != nil { // it is so long that it is stored by itself
+		if err != nil { // a long value, stored outside its row
 			out.Omitted = append(out.Omitted, c.Name)
 		}
 		out.Values[c.Name] = QuotedValue(v)
 	}
-	for name := range table.Fields(there.Schema.Show(data)) {
+	for name := range table.Fields(remote.Schema.Show(data)) {
 		if _, isColumn := out.Values[string(name)]; !isColumn {
 			out.Omitted = append(out.Omitted, string(name))
 		}
@@ -299,7 +306,8 @@ func rowOf(rows state.Tree, there *relation.Table, tuple []byte) (Row, error) {
 	return out, nil
 }
 
-// QuotedValue returns a value as it is quoted: a file as the text HASH/SIZE, and any other value as it is.
+// QuotedValue returns the form in which v is quoted: a file becomes the text HASH/SIZE, and other values are
+// unchanged.
 func QuotedValue(v lang.Value) lang.Value {
 	if hash, size, isFile := v.AsFile(); isFile {
 		return lang.OfText(object.Hash([]byte(hash)).String() + "/" + lang.OfInt(size).Plain())

@@ -5,8 +5,8 @@ import (
 	"aergo/contract/lang"
 )
 
-// EventsTable is the table as which calls of another ledger are quoted: LINK.aergo.events. A call has a row
-// for each event, numbered from 1, and the row 0, whose args are its answer.
+// EventsTable is the virtual table through which calls in another ledger are quoted, as LINK.aergo.events. A
+// call has one row for each event, numbered from 1, and a row 0 whose args hold the call's result.
 const EventsTable = "aergo.events"
 
 func eventsTable() *lang.Table {

@@ -8,7 +8,7 @@ import (
 	"aergo/contract/lang"
 )
 
-// Comment describes the contract.
+// Comment is the description of the contract aergo.links.
 const Comment = "Links to other ledgers, and the rows quoted from them."
 
 // Part returns the tables and functions of links and quotes.
@@ -41,8 +41,8 @@ func (k Kinds) Part() builtin.Part {
 	}
 }
 
-// Function returns a function of the contract that answers nothing. Parameters are written as for Columns.
-// Which tables it changes depends on the kind of its link, so it may change any.
+// Function declares a function of the contract that returns no value. Parameters are written as for Columns.
+// The function is declared to change any table, since the tables depend on the kind of the link.
 func Function(name, comment string, run func(*builtin.Call) error, parameters ...string) builtin.Function {
 	return builtin.Function{
 		Function: lang.Function{Name: name, Comment: comment, Parameters: Columns(parameters...), Writes: []string{Table}, CallsAny: true},
@@ -50,11 +50,11 @@ func Function(name, comment string, run func(*builtin.Call) error, parameters ..
 	}
 }
 
-// OnlyAdministrators is part of the words about somebody who may not look after a link.
+// OnlyAdministrators is part of the error message for a caller who may not manage a link.
 const OnlyAdministrators = "only an administrator"
 
-// requireKeeper returns who calls, and refuses unless that is an administrator or has been allowed to keep
-// links.
+// requireKeeper returns the caller's name, and refuses unless the caller is an administrator or has been
+// allowed to manage links.
 func requireKeeper(c *builtin.Call) (string, error) {
 	caller, err := c.Caller()
 	if err != nil || c.Administers() {
@@ -71,8 +71,9 @@ func requireKeeper(c *builtin.Call) (string, error) {
 	return caller.Text(), err
 }
 
-// CheckClosed refuses an open contract. It is for contracts that decide whom a link trusts, since any writer
-// could change an open one.
+// CheckClosed refuses unless the named contract is closed, which means that only an administrator may change
+// it. It is for contracts that decide whom a link trusts, since any writer could change a contract that is
+// not closed.
 func CheckClosed(c *builtin.Call, contract string) error {
 	isClosed, err := c.IsClosed(contract)
 	if err == nil && !isClosed {
@@ -81,8 +82,8 @@ func CheckClosed(c *builtin.Call, contract string) error {
 	return err
 }
 
-// GetManaged returns the link of a name, and refuses unless an administrator calls, or the keeper who has
-// added it.
+// GetManaged returns the named link. It refuses unless the caller is an administrator, or is allowed to
+// manage links and has added this link.
 func GetManaged(c *builtin.Call, name string) (*Link, error) {
 	caller, err := requireKeeper(c)
 	if err != nil {
@@ -153,7 +154,7 @@ const (
 	maxMillis = 1 << 50
 )
 
-// policyOf returns the policy of three arguments. NULL is 0.
+// policyOf parses the arguments depth, delay and max_age. NULL means 0.
 func policyOf(args []lang.Value) (Policy, error) {
 	for i, most := range []uint64{MaxDepth, maxMillis, maxMillis} {
 		if v := args[i]; v.Kind() != lang.Null && (asCount(v) > most || lang.Compare(v, Number(asCount(v))) != 0) {
@@ -219,7 +220,7 @@ func (k Kinds) resume(c *builtin.Call) error {
 
 	l.Frozen = ""
 	if height < l.Height {
-		l.Block = Block{Height: height} // whose id the next proof need not agree with
+		l.Block = Block{Height: height} // no ID, so that the next proof may have any block at this height
 		if err := forgetChain(c, l.Name); err != nil {
 			return err
 		}

@@ -9,8 +9,8 @@ import (
 	"aergo/contract/lang"
 )
 
-// Why a call may not read a quoted table. The words go on with ": LINK.TABLE/KEY", or for a search with
-// ": LINK.TABLE".
+// Reasons why a call may not read a table of rows copied (quoted) from another ledger. In a refusal, the
+// reason is followed by ": LINK.TABLE/KEY" or, for a search, by ": LINK.TABLE".
 const (
 	NotQuoted    = "not quoted"
 	Incomplete   = "not quoted completely"
@@ -20,8 +20,8 @@ const (
 	Gone         = "gone from its ledger"
 )
 
-// Flaw says why a call may not rely on a quote, and nothing if it may. columns is the digest of those that
-// its table has. now returns the time in milliseconds, and is asked only if the link bounds the age of
+// Flaw returns the reason why a call may not rely on q, or "" if it may. columns is the digest of the table's
+// current columns. now returns the time in milliseconds, and is called only if the link limits the age of
 // quotes.
 func (q *Quote) Flaw(l *Link, columns string, now func() uint64) string {
 	switch {
@@ -35,13 +35,13 @@ func (q *Quote) Flaw(l *Link, columns string, now func() uint64) string {
 	return ""
 }
 
-// guardQuotes refuses a read of a quoted table that cannot be relied on. So a function that finds no row
-// knows that the other ledger has none, and not just that nobody has asked. A table that somebody has made by
-// hand under such a name has no quotes, so none of its rows passes.
+// guardQuotes refuses a read of a quoted table unless a valid quote covers it. So a function that finds no
+// row knows that the other ledger has none, and not merely that the row was never quoted. A table that was
+// created by hand under such a name has no quotes, so all its rows are refused.
 func (k Kinds) guardQuotes(in builtin.Host, read builtin.Read) error {
 	name, table, _ := strings.Cut(read.Table.Name, ".")
 	linked, err := Read(in, Table, lang.OfText(name))
-	if linked == nil { // so it is an ordinary table
+	if linked == nil { // no such link, so this is an ordinary table
 		return err
 	}
 	l := Of(linked)
@@ -75,7 +75,7 @@ func (k Kinds) guardQuotes(in builtin.Host, read builtin.Read) error {
 	return lang.Refuse("%s: %s/%s", flaw, read.Table.Name, KeyOf(read.Key).Plain())
 }
 
-// rowFlaw says why a call may not rely on a row or its absence, and nothing if it may.
+// rowFlaw returns the reason why a call may not rely on a row or on its absence, or "" if it may.
 func rowFlaw(in builtin.Host, name, table string, read builtin.Read, flawOf func(*Quote) string) (string, error) {
 	r, err := Read(in, QuotesTable, Text(name), Text(table), KeyOf(read.Key))
 	if err != nil {
@@ -92,7 +92,7 @@ func rowFlaw(in builtin.Host, name, table string, read builtin.Read, flawOf func
 		return flaw, nil
 	}
 
-	// A range proves the absence of all keys that it lacks, and its rows are as recent as it is.
+	// A quoted range proves the absence of all keys that it lacks, and renews the age of the rows in it.
 	ofRange, err := rangeFlaw(in, name, table, lightclient.RangeOfKey(read.From), flawOf)
 	if ofRange == Incomplete {
 		return flaw, err
@@ -100,19 +100,20 @@ func rowFlaw(in builtin.Host, name, table string, read builtin.Read, flawOf func
 	return ofRange, err
 }
 
-// Need is a quote that a call lacks.
+// Need identifies data of another ledger that a call has tried to read, and that must first be quoted: copied
+// here with a proof.
 type Need struct {
 	Link, Table string
-	Keys        []string // as the command line takes them; none for a search, or if the table itself is lacking
+	Keys        []string // in command-line syntax; empty for a search or a missing table
 	IsSearch    bool
 }
 
 // NeedOf returns the quote whose absence caused a refusal, given the refusal's text, and reports whether
 // there is one.
-func NeedOf(words string) (n Need, ok bool) {
-	_, table, ok := strings.Cut(words, ": there is no table ")
+func NeedOf(message string) (n Need, ok bool) {
+	_, table, ok := strings.Cut(message, ": there is no table ")
 	for _, flaw := range []string{NotQuoted, Incomplete, TooOld, Dropped, OtherColumns} {
-		_, row, found := strings.Cut(words, ": "+flaw+": ")
+		_, row, found := strings.Cut(message, ": "+flaw+": ")
 		if !found || ok {
 			continue
 		}
@@ -126,32 +127,33 @@ func NeedOf(words string) (n Need, ok bool) {
 	return n, ok && n.Table != "" && CheckName(n.Link) == nil
 }
 
-// NotApproved is part of the refusal of a message by a link that a keeper added.
+// NotApproved is part of the error text when a link cannot carry messages, because it was not added by an
+// administrator and no administrator has approved it yet.
 const NotApproved = "carries no messages until an administrator approves it"
 
-// Hint returns what to type about a refusal that has to do with a link, by its words; nothing about another
-// one.
-func Hint(words string) string {
-	if strings.Contains(words, " "+IsFrozen+": ") {
+// Hint returns advice for the user, given the message of a refusal that concerns a link. It returns "" for
+// other refusals.
+func Hint(message string) string {
+	if strings.Contains(message, " "+IsFrozen+": ") {
 		return "an administrator can resume it with aergo link resume"
 	}
-	if strings.Contains(words, " "+Gone+": ") {
+	if strings.Contains(message, " "+Gone+": ") {
 		return "the other ledger has deleted it; remove the references to it, and quote it again"
 	}
-	if advice, ok := splitHint(words); ok {
+	if advice, ok := splitHint(message); ok {
 		return advice
 	}
-	if _, at, ok := strings.Cut(words, " "+NotContinuous+" link "); ok {
+	if _, at, ok := strings.Cut(message, " "+NotContinuous+" link "); ok {
 		height := at[strings.LastIndex(at, " ")+1:]
 		return "get a new proof of the other ledger's head, made with aergo prove --since " + height
 	}
-	if strings.HasSuffix(words, NotApproved) {
+	if strings.HasSuffix(message, NotApproved) {
 		return "an administrator can approve it with aergo relay --link NAME --by-hand, or --always"
 	}
-	if strings.HasSuffix(words, ": only functions of contract "+Contract+" change its rows") {
+	if strings.HasSuffix(message, ": only functions of contract "+Contract+" change its rows") {
 		return "only aergo link and aergo quote change this table; to change a quoted row, change it in its own ledger"
 	}
-	n, ok := NeedOf(words)
+	n, ok := NeedOf(message)
 	if !ok {
 		return ""
 	}
@@ -176,16 +178,16 @@ func (n Need) Command() string {
 	return "aergo quote " + strings.Join(typed, " ")
 }
 
-// beforeStart is part of the refusal of a proof that is older than the trust of its link.
+// beforeStart is part of the refusal of a proof whose block predates the adding or resuming of its link.
 const beforeStart = "was added or resumed"
 
-// IsVoidQuote reports whether a refusal is that of a quote which its link will never accept, because the link
-// has frozen, was resumed, or has moved on along another history.
-func IsVoidQuote(words string) bool {
-	if !strings.HasPrefix(words, Contract+".quote: ") && !strings.HasPrefix(words, Contract+".approach: ") {
+// IsVoidQuote reports whether message is the refusal of a quote that its link will never accept, because the
+// link has frozen, was resumed, or has advanced along another history.
+func IsVoidQuote(message string) bool {
+	if !strings.HasPrefix(message, Contract+".quote: ") && !strings.HasPrefix(message, Contract+".approach: ") {
 		return false
 	}
 	return slices.ContainsFunc([]string{IsFrozen, contradicts, NotContinuous, beforeStart}, func(reason string) bool {
-		return strings.Contains(words, reason)
+		return strings.Contains(message, reason)
 	})
 }

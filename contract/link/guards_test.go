@@ -15,12 +15,13 @@ import (
 
 type cells = contracttest.Cells
 
-// fixture is a ledger whose keeper ben has added the link acme, and has quoted the order 7 from its block 5.
+// fixture is a ledger in which the keeper ben has added the link acme and has quoted order 7 from acme's
+// block 5.
 type fixture struct {
 	*contracttest.Ledger
 	contract *builtin.Contract
 	kind     *contracttest.Kind
-	args     []any // of the call under test
+	args     []any // arguments of the call under test
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -39,7 +40,8 @@ func newFixture(t *testing.T) *fixture {
 	return f
 }
 
-// refusalsOf checks that a call succeeds, and returns a function that checks it after a change.
+// refusalsOf checks that calling function with args succeeds on a new fixture. It returns a function that
+// applies a change to another new fixture, repeats the call and expects the refusal want.
 func refusalsOf(t *testing.T, function string, args ...any) func(name, want string, change func(*fixture)) {
 	setUp := func(t *testing.T) *fixture {
 		f := newFixture(t)
@@ -170,7 +172,7 @@ func TestFollowingAContradictionFreezesTheLink(t *testing.T) {
 	f := newFixture(t)
 	f.kind.Facts.Contradiction = "split"
 	f.Do("follow", "acme")
-	f.freeze() // keeps the first reason
+	f.freeze() // a second freeze keeps the first reason
 	contracttest.Equal(t, "the reason", f.Cell(link.Table, "frozen", "acme"), "split")
 }
 

@@ -12,8 +12,9 @@ import (
 	"aergo/table/value"
 )
 
-// ParseRange returns the range from one key to another, both included, given the types of the key's columns.
-// Each is written as on the command line, and may lack its last values. An empty one is the table's end.
+// ParseRange returns the range of keys from first to last inclusive, given the types of the key's columns.
+// Both are in command-line syntax, and may omit trailing values. An empty bound leaves that end of the range
+// open.
 func ParseRange(first, last string, types []value.Type) (r Range, err error) {
 	if r.From, err = parseBound(first, types); err != nil {
 		return r, err
@@ -52,7 +53,7 @@ func parseBound(text string, types []value.Type) ([]byte, error) {
 	return rowkey.Encode(comps...)
 }
 
-// maxProvenRows bounds the rows of a range that ProveRange lists before it knows the proof's size.
+// maxProvenRows is the maximum number of rows that ProveRange collects before it knows the proof's size.
 const maxProvenRows = 1 << 20
 
 // ProveRange returns the proof of a table's schema, and of all its rows in a range. The error wraps

@@ -9,56 +9,58 @@ import (
 	"aergo/contract/lang"
 )
 
-// Kind is a way to check facts about another ledger. Its methods are pure functions, and refuse in words of
-// their own.
+// Kind is a method of verifying facts about another ledger. Its methods are pure functions, and return
+// complete refusal messages.
 type Kind interface {
-	// CheckTrust refuses a link whose trust it cannot work with, when that is added or resumed. It may write
-	// tables of its own, and change l.Trust.
+	// CheckTrust validates l.Trust when the link is added or resumed. It may write the kind's own tables, and
+	// change l.Trust.
 	CheckTrust(c *builtin.Call, l *Link) error
-	// Check returns what a proof shows, or refuses. It pays for signatures, and holds the block to l.Depth.
-	// It may write tables of its own, and change l.Trust; the caller stores l.
+	// Check verifies a proof and returns its facts, or a refusal. It charges for signatures, and enforces
+	// l.Depth. It may write the kind's own tables, and change l.Trust; the caller stores l.
 	Check(c *builtin.Call, l *Link, proof []byte) (*Facts, error)
-	// Table returns what Facts.Table will be if the proof holds. It is nil for a proof of no rows or of
-	// another kind.
+	// Table returns the table that Check would return in Facts.Table, without verifying the proof. It returns
+	// nil for a proof that has no table or is of another kind.
 	Table(proof []byte) *lang.Table
 }
 
 // Indirect is a Kind whose links rely on other links of their own ledger.
 type Indirect interface {
-	// CheckRelied refuses if the links that l relies on vouch for nothing.
+	// CheckRelied refuses if the links that l relies on can no longer be trusted.
 	CheckRelied(in builtin.Host, l *Link) error
 }
 
-// Facts is what a proof shows: a block, and perhaps rows or a call.
+// Facts is the content of a verified proof: a block, and optionally rows or a call.
 type Facts struct {
 	Block
-	// Table has the name that it has there, and no rules. It is nil if the proof does not show a table, and
-	// has no key if the proof is that there is no such table.
+	// Table is the proven table, with its name in the other ledger and without rules. It is nil if the proof
+	// has no table, and has no key if the proof shows that the table does not exist.
 	Table *lang.Table
-	Rows  []Row                     // of that table
-	Call  *lightclient.VerifiedCall // what a call has answered and emitted in the block; nil for none
-	// Range is set if Rows are all rows of the table with such keys.
+	Rows  []Row                     // rows of Table
+	Call  *lightclient.VerifiedCall // a call's result and events; nil for none
+	// Range is set if Rows are all rows of the table in that range of keys.
 	Range *Range
-	// Splits says which rows of the table other ledgers have.
+	// Splits describes the rows of the table that have moved to other ledgers.
 	Splits []Split
-	// Chain has the blocks before and after this one, if the kind shows them and the edition checks them.
+	// Chain has the blocks before and after the proven block, if the kind proves them and the edition checks
+	// them.
 	Chain *Chain
-	// IsBuiltIn says that the table is one of this contract in the other ledger, so that nobody has written
-	// it by hand.
+	// IsBuiltIn is set if the table belongs to aergo.links in the other ledger, so that it cannot have been
+	// written by hand.
 	IsBuiltIn bool
-	// Contradiction says why the proof and what the link has followed cannot both be true; empty if they can.
+	// Contradiction explains why the proof contradicts the blocks that the link has accepted. It is empty if
+	// there is no conflict.
 	Contradiction string
 }
 
-// Row is a row of another ledger, or that there is none.
+// Row is a row of another ledger, or the fact that a row does not exist.
 type Row struct {
 	Key     []lang.Value // in the order of the table's key
 	Values  Record       // nil if there is no such row
-	Omitted []string     // fields that the row has and Values has not, ascending
+	Omitted []string     // the row's fields that are missing from Values, ascending
 }
 
-// Row returns the row of a table that has a key, nil if it is proven that there is none. It refuses if the
-// proof says nothing about it.
+// Row returns the row of table with the given key, or nil if the row is proven to be absent. It refuses if
+// the proof does not cover the row.
 func (f *Facts) Row(table string, key ...lang.Value) (Record, error) {
 	if f.Table != nil && f.Table.Name == table && f.Table.Key == nil {
 		return nil, nil
@@ -71,14 +73,14 @@ func (f *Facts) Row(table string, key ...lang.Value) (Record, error) {
 	return f.Rows[at].Values, nil
 }
 
-// Kinds is all kinds of link, by their names.
+// Kinds maps the name of each kind of link to its implementation.
 type Kinds map[string]Kind
 
 const contradicts = "the proof contradicts link"
 
-// Verify checks a proof against the link of a name, pays for that, and moves the link forward if the proof is
-// of a later block. The proof may be of an earlier one: see Facts.Height. It refuses a link that is frozen,
-// and a proof that contradicts it.
+// Verify checks a proof against the named link, charges for the check, and advances the link if the proof is
+// of a later block. The proof may also be of an earlier block: see Facts.Height. Verify refuses a frozen
+// link, and a proof that contradicts the link.
 func (k Kinds) Verify(c *builtin.Call, name string, proof []byte) (*Link, *Facts, error) {
 	l, err := Get(c, name)
 	if err != nil {
@@ -94,7 +96,7 @@ func (k Kinds) Verify(c *builtin.Call, name string, proof []byte) (*Link, *Facts
 	return l, f, advanceLink(c, l, f)
 }
 
-// check returns what a proof shows by the kind and the policy of a link.
+// check verifies a proof by the kind and the policy of l, and returns its facts.
 func (k Kinds) check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 	if l.Frozen != "" {
 		return nil, errFrozen(l)
@@ -121,12 +123,12 @@ func (k Kinds) check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 	return f, err
 }
 
-// IsFrozen is part of the words about a link that is frozen.
+// IsFrozen is part of the refusal for a frozen link.
 const IsFrozen = "is frozen"
 
 func errFrozen(l *Link) error { return lang.Refuse("link %s %s: %s", l.Name, IsFrozen, l.Frozen) }
 
-// advanceLink stores a link, at the block of some facts if that is later than its own.
+// advanceLink moves l to the block of to, if that block is later than its own, and stores l.
 func advanceLink(c *builtin.Call, l *Link, to *Facts) error {
 	if to.Height < l.Height || to.Height == l.Height && !l.ID.IsZero() {
 		return Put(c, l)

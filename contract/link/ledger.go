@@ -16,19 +16,20 @@ import (
 	"aergo/repo/object"
 )
 
-// Aergo is the name of the kind Ledger.
+// Aergo is the name under which the kind Ledger is registered.
 const Aergo = "aergo"
 
 // Ledger is the kind of a link to another repository, whose owner or delegates vouch for its blocks.
 type Ledger struct {
 	// RefusesParts is set for blocks of edition 2. Their rules cannot read the fields that edition 3 has
-	// added to schemas (see table.Part), so a proof of a table that has any proves nothing to them.
+	// added to schemas (see table.Part), so they reject the proof of a table that has such fields.
 	RefusesParts bool
-	// Rules says which of the later forms of proof the block takes.
+	// Rules determines which of the newer forms of proof the block accepts.
 	Rules editions.Rules
 }
 
-// DecodeProof is like the function DecodeProof, but the result opens by the rules of k.
+// DecodeProof is like the function DecodeProof, but rejects forms that k.Rules do not allow, and the result
+// is verified by the rules of k.
 func (k Ledger) DecodeProof(data []byte) (*Proof, error) {
 	p, err := DecodeProof(data)
 	p.kind = k
@@ -40,7 +41,7 @@ func (k Ledger) DecodeProof(data []byte) (*Proof, error) {
 	return p, err
 }
 
-// allowsDelegates reports whether the rules know networks as large as that of f, which may be nil.
+// allowsDelegates reports whether rules allow as many delegates as f has. f may be nil.
 func allowsDelegates(rules editions.Rules, f *lightclient.Finality) bool {
 	isLarge := func(c lightclient.CertifiedHeader) bool {
 		return max(len(c.Keys), len(c.Certificate.Signed)) > consensus.MaxDelegatesEdition2
@@ -48,33 +49,33 @@ func allowsDelegates(rules editions.Rules, f *lightclient.Finality) bool {
 	return rules.LargeNetworks || f == nil || !isLarge(f.Last) && !slices.ContainsFunc(f.Changes, isLarge)
 }
 
-// Trust is whom a link of the kind Aergo believes: an owner or delegates.
+// Trust identifies the signers that a link of the kind Aergo trusts: an owner, or delegates.
 type Trust struct {
-	Key    key.Public  `json:"key,omitzero"`    // of the owner; zero once delegates have taken over
-	Branch object.Hash `json:"branch,omitzero"` // id of the branch: no other repository of the lineage has it
-	// Directory is zero unless the link trusts the owner's writers, too. It is then the newest block of their
-	// Directory that the link has seen: see Sealers.
+	Key    key.Public  `json:"key,omitzero"`    // the owner's key; zero once delegates have taken over
+	Branch object.Hash `json:"branch,omitzero"` // the branch's ID, unique among the lineage's repositories
+	// Directory is zero unless the link also trusts the members who may write to the other ledger. It is then
+	// the ID of the newest block of that ledger's Directory that the link has seen: see [Sealers].
 	Directory object.Hash `json:"directory,omitzero"`
 
-	Delegates object.Hash `json:"delegates,omitzero"` // hash of their keys
-	Chain     object.Hash `json:"chain,omitzero"`     // id of their chain
-	Changed   uint64      `json:"changed,omitzero"`   // height in it at which they last changed
-	LogSize   uint64      `json:"log_size,omitzero"`  // of the longest log that they have certified
+	Delegates object.Hash `json:"delegates,omitzero"` // hash of the delegates' keys
+	Chain     object.Hash `json:"chain,omitzero"`     // ID of the delegates' chain
+	Changed   uint64      `json:"changed,omitzero"`   // height in that chain of the last change of delegates
+	LogSize   uint64      `json:"log_size,omitzero"`  // size of the longest certified log
 	LogRoot   object.Hash `json:"log_root,omitzero"`
 
-	// Blocks that were made before SinceMillis vouch for nothing, except for Start. That keeps out a side
-	// which was dropped.
+	// Blocks that were made before SinceMillis are not accepted, except for the block whose ID is Start. That
+	// keeps out a fork that was abandoned before the link was added or resumed.
 	SinceMillis uint64      `json:"since,omitzero"`
 	Start       object.Hash `json:"start,omitzero"`
 }
 
-// String returns t as a link holds it.
+// String returns the form in which t is stored in Link.Trust.
 func (t Trust) String() string {
-	text, _ := json.Marshal(t) // which fails for no value of these types
+	text, _ := json.Marshal(t) // these field types always marshal
 	return string(text)
 }
 
-// ParseTrust reads what Trust.String returns, and refuses all else.
+// ParseTrust parses the output of Trust.String, and refuses any other text.
 func ParseTrust(text string) (t Trust, err error) {
 	if json.Unmarshal([]byte(text), &t) != nil || t.String() != text || t.Key.IsZero() == t.Delegates.IsZero() {
 		return t, errNoTrust()
@@ -84,12 +85,12 @@ func ParseTrust(text string) (t Trust, err error) {
 
 func errNoTrust() error { return lang.Refuse("the link names neither an owner nor delegates to trust") }
 
-// Of returns t as a light client of a lineage has it.
+// Of converts t to the trust of a light client of the given lineage.
 func (t Trust) Of(lineage object.Hash) lightclient.Trust {
 	return lightclient.Trust{Lineage: lineage, Delegates: t.Delegates, Owner: t.Key, Chain: t.Chain, Height: t.Changed}
 }
 
-// After returns the trust that follows from a finality which holds for t.
+// After returns t updated with the delegates and the log of f, which must already be verified against t.
 func (t Trust) After(f *lightclient.Finality) Trust {
 	next := f.Follow()
 	t.Directory = object.Hash{}
@@ -132,7 +133,7 @@ func (k Ledger) Check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 		return nil, err
 	}
 
-	// Rows cost more to open than a signature does, so a stranger's proof is refused first.
+	// Verifying rows costs more than verifying a signature, so an untrusted proof is refused first.
 	b := BlockOf(object.Sum(p.Headers[len(p.Headers)-1]), last)
 	contradiction, err := checkVoucher(c, l, p, top, b)
 	if err != nil {
@@ -150,8 +151,8 @@ func (k Ledger) Check(c *builtin.Call, l *Link, proof []byte) (*Facts, error) {
 	return f, nil
 }
 
-// CheckStatement refuses a proof of a block whose rows come as a statement, unless the owner whom a link
-// trusts has signed that, or a quorum of its delegates.
+// CheckStatement checks a proof whose rows come in a signed statement. It refuses unless the signer is the
+// owner that l trusts, or a quorum of the delegates that l trusts. Proofs without a statement pass.
 func (p *Proof) CheckStatement(c *builtin.Call, l *Link, block object.Hash) error {
 	if p.Statement == nil {
 		return nil
@@ -175,10 +176,11 @@ func (p *Proof) CheckStatement(c *builtin.Call, l *Link, block object.Hash) erro
 	return nil
 }
 
-// checkVoucher refuses unless whom a link trusts vouches for the first header of a proof, which leads down to
-// a block.
+// checkVoucher refuses unless the owner or the delegates that l trusts vouch for top, the first header of the
+// proof. b is the block that the proof is about.
 func checkVoucher(c *builtin.Call, l *Link, p *Proof, top *object.Header, b Block) (contradiction string, err error) {
-	// The link's own block needs nobody's word again, unless the proof has news of the delegates.
+	// The link's current block is already trusted, so the check is skipped for that block, unless the proof's
+	// certificate is for a different log of the delegates than the link has recorded.
 	t, err := ParseTrust(l.Trust)
 	if err != nil || b.ID == l.ID && (p.Finality == nil || p.Finality.Log() == t.log()) {
 		return "", err
@@ -195,8 +197,8 @@ func checkVoucher(c *builtin.Call, l *Link, p *Proof, top *object.Header, b Bloc
 	return t.checkDelegates(c, l, p)
 }
 
-// ConflictWith says why b and another block of an aergo ledger cannot be of one chain, in which times rise
-// with heights. It says nothing if they can, or b is zero.
+// ConflictWith explains why b and other, two blocks of an aergo ledger, cannot be on one chain, along which
+// time increases with height. It returns "" if they can, or if the lower block has no ID.
 func (b Block) ConflictWith(other Block) string {
 	if b.Height > other.Height {
 		b, other = other, b
@@ -211,8 +213,9 @@ func (t Trust) log() lightclient.LogHead {
 	return lightclient.LogHead{Size: t.LogSize, Root: t.LogRoot}
 }
 
-// checkOwner refuses unless the owner, or a writer whom the link trusts, has made the first block of a proof
-// on the link's branch. The administrator who has added the link vouches that Start has reached that branch.
+// checkOwner refuses unless the first block of a proof was made on the link's branch, and sealed by the owner
+// or by a writer whom the link trusts. The block t.Start may come from another branch, because the
+// administrator who added the link vouches that this block has reached the link's branch.
 func (t Trust) checkOwner(c *builtin.Call, l *Link, p *Proof, top *object.Header) error {
 	if err := c.Pay(StepsSignature); err != nil {
 		return err
@@ -232,15 +235,16 @@ func (t Trust) checkOwner(c *builtin.Call, l *Link, p *Proof, top *object.Header
 	return nil
 }
 
-// checkDelegates refuses unless the delegates have made the first block of a proof the head of the link's
-// branch. It follows their changes in l.Trust, or says how they contradict themselves.
+// checkDelegates refuses unless the delegates have certified the first block of a proof as the head of the
+// link's branch. It records changes of delegates in l.Trust, or returns a contradiction if they have
+// certified two histories.
 func (t Trust) checkDelegates(c *builtin.Call, l *Link, p *Proof) (contradiction string, err error) {
 	if err := t.checkFinality(c, l, p.Finality); err != nil {
 		return "", err
 	}
 
-	// The name is not enough: a tag can have it, and so does the branch of a clone that the same delegates
-	// run.
+	// Compare the branch's ID and not its name: a tag can have the same name, and so can the branch of a
+	// clone that the same delegates run.
 	b, isBranch := p.Inclusion.Branch()
 	if !isBranch || p.Inclusion.Tree() != p.Finality.Content.Tree || b.ID != t.Branch || b.Head != object.Sum(p.Headers[0]) {
 		return "", lang.Refuse("the delegates have not put branch %s at that block", l.Branch)
@@ -256,7 +260,7 @@ func (t Trust) checkDelegates(c *builtin.Call, l *Link, p *Proof) (contradiction
 	return "", nil
 }
 
-// checkFinality refuses a finality that does not hold for t.
+// checkFinality charges for the certificates of f, and refuses unless they verify against t.
 func (t Trust) checkFinality(c *builtin.Call, l *Link, f *lightclient.Finality) error {
 	if err := payForCertificates(c, append(slices.Clip(f.Since(t.Changed).Changes), f.Last)); err != nil {
 		return err
@@ -274,7 +278,7 @@ func errUncertified(l *Link) error {
 	return lang.Refuse("the proof is not certified by the delegates that link %s trusts", l.Name)
 }
 
-// payForCertificates pays for the signatures of certificates.
+// payForCertificates charges for verifying the signatures of the certificates in all.
 func payForCertificates(c *builtin.Call, all []lightclient.CertifiedHeader) error {
 	signatures := 0
 	for _, one := range all {
@@ -283,8 +287,8 @@ func payForCertificates(c *builtin.Call, all []lightclient.CertifiedHeader) erro
 	return c.Pay(StepsSignature * signatures)
 }
 
-// Handover returns the trust that follows for a lineage from the changes of delegates in a finality, which
-// need not be all up to its last block. The error wraps lightclient.ErrUnproven.
+// Handover returns t updated with the changes of delegates in f, which need not include every change up to
+// the last block of f. The error wraps lightclient.ErrUnproven.
 func (t Trust) Handover(lineage object.Hash, f *lightclient.Finality) (Trust, error) {
 	next, err := f.Handover(t.Of(lineage))
 	t.Directory = object.Hash{}

@@ -91,7 +91,8 @@ func newDelegateProof(t *testing.T) *proofFixture {
 	return f
 }
 
-// certify has the delegates put the branch at the head, and then hand over to others, if there are any.
+// certify makes the delegates certify a tree in which master points at f.head, and stores the evidence in
+// f.proof. If next is not empty, the delegates also hand over to the keys in next.
 func (f *proofFixture) certify(next ...key.Private) {
 	head := object.Sum(f.head.Encode())
 	tree := directorytree.NewTree(object.Hash{1}, "master", []ref.Branch{{Name: "master", ID: f.head.Branch, Root: head, Head: head}}, nil)
@@ -148,24 +149,24 @@ type contentsFixture struct {
 	t      *testing.T
 	table  contracttest.RemoteTable
 	tuples [][]byte
-	spoil  func(*link.Contents, *object.Header)
+	tamper func(*link.Contents, *object.Header)
 }
 
 func newContents(t *testing.T) *contentsFixture {
 	tuple := contracttest.Tuple("7")
 	rows := map[string][]byte{string(tuple): contracttest.EncodeRow(t, cells{"note": "paid"})}
 	table := contracttest.RemoteTable{Name: "orders", Columns: []string{"id", "note"}, KeyType: value.TypeText, Rows: rows}
-	return &contentsFixture{t: t, table: table, tuples: [][]byte{tuple}, spoil: func(*link.Contents, *object.Header) {}}
+	return &contentsFixture{t: t, table: table, tuples: [][]byte{tuple}, tamper: func(*link.Contents, *object.Header) {}}
 }
 
 func (f *contentsFixture) open() (*link.Facts, error) {
 	contents := f.table.Prove(f.t, f.tuples...)
 	header := contracttest.NewHeader(acmeLineage, contents.State.Root())
-	f.spoil(&contents, header)
+	f.tamper(&contents, header)
 	return contents.Open(object.Hash{5}, header)
 }
 
-// widen gives the table so many columns, and asks for so many rows.
+// widen grows the table to the given number of columns, and the request to the given number of rows.
 func (f *contentsFixture) widen(columns, rows int) {
 	for i := len(f.table.Columns); i < columns; i++ {
 		f.table.Columns = append(f.table.Columns, fmt.Sprint("c", i))
@@ -210,15 +211,15 @@ func TestOpenRefusesContents(t *testing.T) {
 		f.tuples[0] = contracttest.Tuple("8")
 	})
 	check("another state", unproven, func(f *contentsFixture) {
-		f.spoil = func(_ *link.Contents, h *object.Header) { h.State = object.Hash{9} }
+		f.tamper = func(_ *link.Contents, h *object.Header) { h.State = object.Hash{9} }
 	})
 	check("another schema than the state's", unproven, func(f *contentsFixture) {
-		f.spoil = func(c *link.Contents, _ *object.Header) {
+		f.tamper = func(c *link.Contents, _ *object.Header) {
 			*c = link.ReadContents(object.NewReader(bytes.Replace(c.Append(nil), []byte("note"), []byte("nose"), 1)))
 		}
 	})
 	check("call of another block", "does not have that call", func(f *contentsFixture) {
-		f.spoil = func(c *link.Contents, _ *object.Header) { *c = link.Contents{Call: &lightclient.CallProof{}} }
+		f.tamper = func(c *link.Contents, _ *object.Header) { *c = link.Contents{Call: &lightclient.CallProof{}} }
 	})
 }
 
@@ -230,7 +231,7 @@ func TestOnlyTablesOfTheContractAreBuiltIn(t *testing.T) {
 		f := newContents(t)
 		f.table.ClosedBy = c.closedBy
 		if c.isFirstEdition {
-			f.spoil = func(_ *link.Contents, h *object.Header) { h.Extensions = nil }
+			f.tamper = func(_ *link.Contents, h *object.Header) { h.Extensions = nil }
 		}
 		facts, err := f.open()
 		must.Do(t, err)

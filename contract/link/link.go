@@ -26,24 +26,24 @@ const MaxLinks = 64
 type Link struct {
 	Name    string
 	Kind    string
-	Address string      // where proofs are fetched; nothing that is checked depends on it
-	Lineage object.Hash // of the other ledger; zero if it has none
-	Branch  string      // of the other ledger
-	Trust   string      // whom to believe, as the kind writes it
+	Address string      // where proofs are fetched; no check depends on it
+	Lineage object.Hash // the other ledger's lineage; zero if it has none
+	Branch  string      // the followed branch of the other ledger
+	Trust   string      // the trusted signers, in the kind's own format
 	Policy
-	Block                 // the newest that is followed; zero before the first
-	FollowedMillis uint64 // when the call was signed that has brought that block
-	Frozen         string // why the link takes no proofs; empty if it does
-	By             string // who added it
-	ByKeeper       bool   // it was added by a keeper who was not an administrator
+	Block                 // the newest accepted block; zero before the first
+	FollowedMillis uint64 // when the call that brought Block was signed
+	Frozen         string // why the link is frozen; empty if it is not
+	By             string // the caller who added the link
+	ByKeeper       bool   // By was a keeper, not an administrator
 }
 
-// Policy says when a block of the other ledger counts, and for how long a quote does. Zero means at once, and
-// for ever.
+// Policy sets when a block of the other ledger is accepted, and for how long a quote stays valid. The zero
+// Policy accepts blocks immediately, and its quotes never expire.
 type Policy struct {
-	Depth        uint64 // blocks that have to come after it
-	DelayMillis  uint64 // how old it has to be
-	MaxAgeMillis uint64 // after which calls refuse a quote that has not been renewed
+	Depth        uint64 // number of blocks that must follow a block
+	DelayMillis  uint64 // minimum age of a block
+	MaxAgeMillis uint64 // age at which calls refuse a quote that has not been renewed
 }
 
 // Block is a block of another ledger.
@@ -54,7 +54,7 @@ type Block struct {
 	State      object.Hash // zero if the ledger has no state root
 }
 
-// fits reports whether rows can hold the numbers of b.
+// fits reports whether the height and the time of b fit in an int64, so that a row can store them.
 func (b Block) fits() bool { return b.Height <= math.MaxInt64 && b.TimeMillis <= math.MaxInt64 }
 
 func linksTable() *lang.Table {
@@ -76,7 +76,7 @@ func (l *Link) values() []lang.Value {
 	}
 }
 
-// Of returns the link that a row of aergo.links says, of this ledger or of another one.
+// Of converts a row of aergo.links, from this ledger or another, to a Link.
 func Of(r Record) *Link {
 	return &Link{
 		Name: r["name"].Text(), Kind: r["kind"].Text(), Address: r["address"].Text(), Lineage: r.Hash("lineage"),
@@ -89,7 +89,7 @@ func Of(r Record) *Link {
 	}
 }
 
-// Get returns a link, frozen or not. It refuses if there is none of the name.
+// Get returns the named link, even if it is frozen. It refuses if there is no such link.
 func Get(in lang.Tables, name string) (*Link, error) {
 	r, err := Read(in, Table, lang.OfText(name))
 	if err != nil {
@@ -101,7 +101,7 @@ func Get(in lang.Tables, name string) (*Link, error) {
 	return Of(r), nil
 }
 
-// All returns all links, by their names.
+// All returns all links, sorted by name.
 func All(in lang.Tables) (all []*Link, err error) {
 	rows, err := ReadAll(in, Table)
 	for _, r := range rows {
@@ -110,7 +110,7 @@ func All(in lang.Tables) (all []*Link, err error) {
 	return all, err
 }
 
-// Put stores a link, in place of the one of its name.
+// Put stores l, replacing any link with the same name.
 func Put(c *builtin.Call, l *Link) error { return Write(c, Table, l.values()...) }
 
 // Freeze stops a link until an administrator resumes it, and keeps the evidence, which may be nil.
@@ -126,7 +126,7 @@ func Freeze(c *builtin.Call, l *Link, why string, evidence []byte) error {
 	return c.Emit("frozen", []lang.Value{Text(l.Name), Text(why)})
 }
 
-// recordFreeze notes for good where and why a link has stopped.
+// recordFreeze adds a permanent record of the block at which a link has stopped, and of the reason.
 func recordFreeze(c *builtin.Call, l *Link, why string, evidence []byte) error {
 	kept := lang.Value{}
 	if evidence != nil {
@@ -135,8 +135,8 @@ func recordFreeze(c *builtin.Call, l *Link, why string, evidence []byte) error {
 	return Write(c, FreezesTable, Text(l.Name), c.SignedAt(), Text(why), Number(l.Height), Hex(l.ID), kept)
 }
 
-// checkUnused refuses a name that a link has had, unless an administrator calls. Contracts go on believing in
-// that name.
+// checkUnused refuses the name of a removed link, unless the caller is an administrator, because contracts
+// may still trust that name.
 func checkUnused(c *builtin.Call, name string) error {
 	t, err := c.Open(FreezesTable)
 	if err != nil || c.Administers() {
@@ -153,7 +153,8 @@ func freezesTable() *lang.Table {
 	)}
 }
 
-// CheckName refuses what cannot name a link: it has to stand before the name of a table, without quotes.
+// CheckName refuses an invalid link name. The name must be usable, without quotes, as the prefix of a table
+// name.
 func CheckName(name string) error {
 	if name == "" || len(name) > 32 || name[0] < 'a' || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_") != "" {
 		return lang.Refuse("the name of a link has up to 32 lowercase letters, digits and _, and begins with a letter")

@@ -12,7 +12,7 @@ import (
 	"aergo/table/value"
 )
 
-// Tests over whole repositories are in package links.
+// Tests that use whole repositories are in package links.
 
 func TestHintsCanBeTyped(t *testing.T) {
 	const rest = " to fetch it, or aergo call --quote to fetch everything that the call needs"

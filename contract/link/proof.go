@@ -15,13 +15,14 @@ const MaxProofBytes = value.MaxBytes - 1<<10
 
 // Proof is a proof for a link of the kind Aergo.
 type Proof struct {
-	// Finality is the word of the delegates, without its tree and the changes of delegates that the link
-	// knows. It is nil if the owner vouches.
+	// Finality is the delegates' certificate. It omits the tree that the certificate covers, and the changes
+	// of delegates that the link already knows. It is nil if the owner's signature vouches for the block
+	// instead.
 	Finality  *lightclient.Finality
-	Inclusion directorytree.InclusionProof // of the branch in the tree of Finality
-	Then      lightclient.Consistency      // what their log was at the size that the link knows; zero unless it is split
-	Seal      key.Signature                // of the first header, if the owner vouches
-	Sealers   *Sealers                     // who may have made that seal; nil unless the link trusts writers
+	Inclusion directorytree.InclusionProof // proves the branch's head in the tree of Finality
+	Then      lightclient.Consistency      // the log at the size that the link knows; zero unless it has split
+	Seal      key.Signature                // signature of the first header, if the owner vouches
+	Sealers   *Sealers                     // the keys that may seal; nil unless the link trusts writers
 	// Headers are encoded, from the block that is vouched for down to the one that the proof is about.
 	Headers [][]byte
 	// Trail continues Headers, down to a header that names the link's block.
@@ -64,7 +65,8 @@ func readHeaders(r *object.Reader) (headers [][]byte) {
 	return headers
 }
 
-// DecodeProof decodes a proof without checking it. It keeps data. The error wraps object.ErrMalformed.
+// DecodeProof decodes a proof without verifying it. The result aliases data. The error wraps
+// object.ErrMalformed.
 func DecodeProof(data []byte) (*Proof, error) {
 	r, p := object.NewReader(data), &Proof{}
 	elements := r.Array(5)

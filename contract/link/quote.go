@@ -12,17 +12,17 @@ import (
 	"aergo/table/value"
 )
 
-// Quote is a row of the table aergo.quotes: where a quoted row is from, or that the other ledger has none of
-// its key.
+// Quote is a row of the table aergo.quotes. It records the block from which a row was quoted, or in which the
+// other ledger had no row with that key.
 type Quote struct {
-	Link, Table  string     // by the name that the table has there
+	Link, Table  string     // Table is the name in the other ledger
 	Key          lang.Value // see KeyOf
 	Present      bool
-	Block               // without its state
-	QuotedMillis uint64 // when it was last known to be of the newest block that the link has
-	Dropped      bool   // the link was resumed below its block
-	Columns      string // digest of the columns that the table had
-	Omitted      string // fields that are not quoted, with commas between them
+	Block               // the quoted block, without its state root
+	QuotedMillis uint64 // when the row was last known to be current
+	Dropped      bool   // the link was resumed at a height below Block
+	Columns      string // digest of the table's columns in that block
+	Omitted      string // comma-separated fields that are not quoted
 }
 
 func quotesTable() *lang.Table {
@@ -32,7 +32,7 @@ func quotesTable() *lang.Table {
 	)}
 }
 
-// QuoteOf returns the quote that a row of aergo.quotes says.
+// QuoteOf converts a row of aergo.quotes to a Quote.
 func QuoteOf(r Record) Quote {
 	return Quote{
 		Link: r["link"].Text(), Table: r["table_name"].Text(), Key: r["row_key"], Present: r["present"].IsTrue(),
@@ -46,8 +46,8 @@ func (q *Quote) write(c *builtin.Call) error {
 		Number(q.TimeMillis), Number(q.QuotedMillis), lang.OfBool(q.Dropped), Text(q.Columns), Text(q.Omitted))
 }
 
-// KeyOf returns a key as one value: its only one, or else the text of a JSON array, as the command line takes
-// it.
+// KeyOf returns a key as a single value: its only component, or else the text of a JSON array, as on the
+// command line.
 func KeyOf(key []lang.Value) lang.Value {
 	if len(key) == 1 {
 		return key[0]
@@ -62,7 +62,7 @@ func KeyOf(key []lang.Value) lang.Value {
 	return lang.OfText("[" + strings.Join(parts, ",") + "]")
 }
 
-// columnsDigest returns a short name for the columns of a table.
+// columnsDigest returns a short hash of the names and types of a table's columns.
 func columnsDigest(t *lang.Table) string {
 	var all []byte
 	for _, c := range t.Columns {
@@ -73,11 +73,11 @@ func columnsDigest(t *lang.Table) string {
 
 // quoteTable returns the table into which a call of quote puts its rows.
 func (k Kinds) quoteTable(args []lang.Value) []*lang.Table {
-	there := k.table([]byte(args[1].Text()))
-	if there == nil || CheckName(args[0].Text()) != nil {
+	remote := k.table([]byte(args[1].Text()))
+	if remote == nil || CheckName(args[0].Text()) != nil {
 		return nil
 	}
-	return []*lang.Table{{Name: args[0].Text() + "." + there.Name, Key: there.Key, Columns: there.Columns}}
+	return []*lang.Table{{Name: args[0].Text() + "." + remote.Name, Key: remote.Key, Columns: remote.Columns}}
 }
 
 func (k Kinds) quote(c *builtin.Call) error {
@@ -100,7 +100,7 @@ func (k Kinds) quote(c *builtin.Call) error {
 	}
 
 	q := Quote{Link: l.Name, Table: f.Table.Name, Block: f.Block, QuotedMillis: asCount(c.SignedAt()), Columns: columnsDigest(t)}
-	if f.Height < l.Height { // of which nobody can say that it still holds
+	if f.Height < l.Height { // the rows of an earlier block may be out of date
 		q.QuotedMillis = min(q.QuotedMillis, f.TimeMillis)
 	}
 	if err := recordColumns(c, q); err != nil {
@@ -115,7 +115,8 @@ func (k Kinds) quote(c *builtin.Call) error {
 	return quoteRange(c, l, t, QuotedRange{Quote: q, Range: *f.Range})
 }
 
-// TablesTable has a row for each quoted table, which says from which height its columns are.
+// TablesTable has a row for each quoted table, with the digest of its columns and the height at which they
+// were first seen.
 const TablesTable = "aergo.quoted"
 
 func tablesTable() *lang.Table {
@@ -124,8 +125,8 @@ func tablesTable() *lang.Table {
 	)}
 }
 
-// recordColumns notes from which height a table has the columns of a quote, and refuses those of an earlier
-// one.
+// recordColumns records the columns of q's table if they have changed. It refuses q if its columns differ
+// from the recorded columns and its block is older than the block at which these were recorded.
 func recordColumns(c *builtin.Call, q Quote) error {
 	was, err := Read(c, TablesTable, Text(q.Link), Text(q.Table))
 	switch {
@@ -135,7 +136,8 @@ func recordColumns(c *builtin.Call, q Quote) error {
 		return lang.Refuse("the columns of %s.%s have changed since block %d", q.Link, q.Table, q.Height)
 	}
 
-	// Even if the old columns come back, rows of other columns may lie in a range by then.
+	// Invalidate the table's ranges. Even if the old columns come back, a range may by then contain rows that
+	// were quoted with other columns.
 	err = changeRanges(c, q.Link, func(r *QuotedRange) bool {
 		r.Columns = ""
 		return r.Table == q.Table
@@ -146,8 +148,8 @@ func recordColumns(c *builtin.Call, q Quote) error {
 	return Write(c, TablesTable, Text(q.Link), Text(q.Table), Text(q.Columns), Number(q.Height))
 }
 
-// quoteRows puts rows into a table, and takes those out that are gone, unless they were already quoted from a
-// later block.
+// quoteRows stores quoted rows in t, and deletes the rows that are proven absent. It skips rows that were
+// already quoted from a later block.
 func quoteRows(c *builtin.Call, l *Link, t *lang.Table, from Quote, rows []Row) error {
 	var gone [][]lang.Value
 	for _, row := range rows {
@@ -183,7 +185,8 @@ func quoteRows(c *builtin.Call, l *Link, t *lang.Table, from Quote, rows []Row) 
 	return deleteUnreferenced(c, t.Name, gone)
 }
 
-// deleteUnreferenced deletes the rows of some keys, but for those that other rows refer to.
+// deleteUnreferenced deletes the rows with the given keys, except rows that other rows refer to. It finds
+// these by bisection.
 func deleteUnreferenced(c *builtin.Call, table string, keys [][]lang.Value) error {
 	if len(keys) == 0 {
 		return nil
@@ -210,7 +213,8 @@ func deleteUnreferenced(c *builtin.Call, table string, keys [][]lang.Value) erro
 	return deleteUnreferenced(c, table, keys[len(keys)/2:])
 }
 
-// dropQuotesAbove marks the quotes of a link that are from above a height, and the ranges of their tables.
+// dropQuotesAbove marks as dropped the named link's quotes that come from blocks above the given height. It
+// also marks the quoted key ranges of the affected tables.
 func dropQuotesAbove(c *builtin.Call, name string, height uint64) error {
 	quotes, err := readLinkRows(c, QuotesTable, name)
 	if err != nil {
@@ -249,7 +253,7 @@ func dropQuotesAbove(c *builtin.Call, name string, height uint64) error {
 	return nil
 }
 
-// readLinkRows returns the rows of a table that are about a link.
+// readLinkRows returns the rows of table that belong to the named link, and charges for them.
 func readLinkRows(c *builtin.Call, table, name string) ([]Record, error) {
 	rows, err := ReadAll(c, table, Text(name))
 	if err != nil {
@@ -258,7 +262,7 @@ func readLinkRows(c *builtin.Call, table, name string) ([]Record, error) {
 	return rows, c.Pay(len(rows))
 }
 
-// forget deletes all that is quoted of a table. The table itself goes with the call.
+// forget deletes all quotes of a table. The runtime drops the table itself: see tableToForget.
 func forget(c *builtin.Call) error {
 	l, err := GetManaged(c, c.Args[0].Text())
 	if err != nil {
@@ -285,7 +289,7 @@ func forget(c *builtin.Call) error {
 	return Delete(c, TablesTable, c.Args...)
 }
 
-// tableToForget returns the table that a call of forget ends.
+// tableToForget returns the table that a call of forget drops, as a definition without a key.
 func tableToForget(args []lang.Value) []*lang.Table {
 	if CheckName(args[0].Text()) != nil {
 		return nil

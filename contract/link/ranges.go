@@ -9,23 +9,24 @@ import (
 	"aergo/contract/lang"
 )
 
-// A quoted range says that a quoted table lacks none of the rows with some keys. The invariant is that for
+// A quoted range asserts that a quoted table has all rows with keys in that range. The invariant is that for
 // each key of a range that is not dropped, the table shows the row or its absence as of the range's block, or
 // as of a later quote of that key. It holds because a range brings all its rows and deletes all others,
 // because no quote from an earlier block changes a key within it, and because it is dropped as soon as any
-// quote of its table is. The ranges of a table do not overlap, so their ends are their keys.
+// quote of its table is. The ranges of a table do not overlap, so each is keyed by its upper end.
 
-// RangesTable has the ranges of keys that are quoted completely.
+// RangesTable lists the key ranges of another ledger's tables for which every row has been copied (quoted).
 const RangesTable = "aergo.ranges"
 
-// maxSearchedRanges bounds the ranges that one search may span, since a guard takes no steps. Quoting them
-// again joins them.
+// maxSearchedRanges is the maximum number of ranges that one search may span, since a guard is charged no
+// steps. Quoting the ranges again joins them.
 const maxSearchedRanges = 64
 
 // Range is a range of encoded keys of a table.
 type Range = lightclient.KeyRange
 
-// RangeBelow returns the range of the keys that begin with some encoded components; of all keys for nil.
+// RangeBelow returns the range of the keys that begin with prefix, a sequence of encoded components. A nil
+// prefix gives the range of all keys.
 func RangeBelow(prefix []byte) *Range { return new(lightclient.RangeBelow(prefix)) }
 
 // QuotedRange is a row of the table aergo.ranges. Its Quote has no key.
@@ -42,10 +43,10 @@ func RangesPart() builtin.Part {
 	)}}}
 }
 
-// RangeOf returns the range that a row of aergo.ranges says.
+// RangeOf converts a row of aergo.ranges to a QuotedRange.
 func RangeOf(r Record) QuotedRange {
 	q := QuotedRange{Quote: QuoteOf(r), Range: Range{From: []byte(r["from_key"].Text()), To: []byte(r["to_key"].Text())}}
-	q.Present = true // so that it depends on the table's columns
+	q.Present = true // so that Quote.Flaw checks the table's columns
 	return q
 }
 
@@ -58,7 +59,8 @@ func (q *QuotedRange) write(c *builtin.Call) error {
 		Number(q.QuotedMillis), lang.OfBool(q.Dropped), Text(q.Columns))...)
 }
 
-// eachRange calls fn in order for the ranges of a table that end at or after a key, until it returns false.
+// eachRange calls fn in order for the quoted ranges of a table that end at or after the key from, until fn
+// returns false.
 func eachRange(in builtin.Host, name, table string, from []byte, fn func(QuotedRange) (bool, error)) error {
 	t, err := in.Table(RangesTable)
 	if err != nil || t == nil {
@@ -82,7 +84,8 @@ func eachRange(in builtin.Host, name, table string, from []byte, fn func(QuotedR
 	})
 }
 
-// rangeFlaw says why a call may not rely on having all rows of a range, and nothing if it may.
+// rangeFlaw returns the reason why a call may not rely on having all rows in the range wanted, or "" if it
+// may.
 func rangeFlaw(in builtin.Host, name, table string, wanted Range, flawOf func(*Quote) string) (flaw string, err error) {
 	flaw, next, count := Incomplete, wanted.From, 0
 	err = eachRange(in, name, table, wanted.From, func(q QuotedRange) (bool, error) {
@@ -173,8 +176,9 @@ func storeRange(c *builtin.Call, fresh QuotedRange) error {
 	return nil
 }
 
-// overlay returns ascending ranges with fresh laid over them, except where they are from a later block.
-// Neighbours from one block are joined.
+// overlay merges the range fresh into stored, a list of ascending ranges, and returns the new list. Where
+// they overlap, fresh wins unless the stored range is from a later block. Adjacent ranges from the same block
+// are joined.
 func overlay(stored []QuotedRange, fresh QuotedRange) (out []QuotedRange) {
 	ends := [][]byte{fresh.From, fresh.To}
 	for _, q := range stored {
@@ -204,7 +208,7 @@ func overlay(stored []QuotedRange, fresh QuotedRange) (out []QuotedRange) {
 			continue
 		}
 		out[n].To = piece.To
-		out[n].QuotedMillis = max(out[n].QuotedMillis, piece.QuotedMillis) // which is a fact about the block
+		out[n].QuotedMillis = max(out[n].QuotedMillis, piece.QuotedMillis) // both times are about the same block
 	}
 	return out
 }

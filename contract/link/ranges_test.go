@@ -20,7 +20,7 @@ import (
 	"aergo/table/value"
 )
 
-// rangeFixture is a link whose proofs show any rows of the table orders.
+// rangeFixture is a link with a stub kind, whose proofs can show arbitrary rows of the table orders.
 type rangeFixture struct {
 	*contracttest.Ledger
 	contract *builtin.Contract
@@ -36,7 +36,8 @@ func newRangeFixture(t *testing.T) *rangeFixture {
 
 func tupleOf(id int) []byte { return rowkey.Append(nil, rowkey.Int(int64(id))) }
 
-// quote quotes the keys from <= id < to, of which rows has those that exist. Only a range omits the others.
+// quote quotes the keys from <= id < to at the given height; rows says which of them exist. A range quote
+// omits the absent keys, and any other quote lists them without values.
 func (f *rangeFixture) quote(height, from, to int, isRange bool, rows map[int]bool) {
 	facts := &f.kind.Facts
 	facts.Block = link.Block{Height: uint64(height), ID: object.Hash{byte(height)}, TimeMillis: uint64(f.Millis)}
@@ -65,7 +66,8 @@ func (f *rangeFixture) search(from, to int) error {
 	return f.guard(builtin.Read{From: tupleOf(from), To: tupleOf(to)})
 }
 
-// lookUp returns the height from which a row is, "" if there is none, and the guard's refusal.
+// lookUp returns the height of the block from which row id was quoted, or "" if the row is absent. The error
+// is the guard's refusal to read the row.
 func (f *rangeFixture) lookUp(id int) (string, error) {
 	key := []lang.Value{lang.OfInt(int64(id))}
 	row, err := link.Read(f.Ledger, "acme.orders", key...)

@@ -9,23 +9,23 @@ import (
 	"aergo/repo/object"
 )
 
-// What the functions of the contract pay, in steps.
+// Costs of the contract's functions, in steps.
 const (
-	StepsRow       = 60   // to write a row
-	StepsSignature = 1000 // to check a signature
-	bytesPerStep   = 16   // of a proof
+	StepsRow       = 60   // writing a row
+	StepsSignature = 1000 // verifying a signature
+	bytesPerStep   = 16   // bytes of a proof
 )
 
-// Record is the values of a row, key included, by the names of their columns. What it lacks is NULL.
+// Record maps the column names of a row, including its key, to their values. A missing column is NULL.
 type Record map[string]lang.Value
 
-// Number returns a column that holds a count, 0 if it holds none.
+// Number returns a column's value as a non-negative integer, or 0 if it is not one.
 func (r Record) Number(column string) uint64 { return asCount(r[column]) }
 
-// Hash returns a column that holds a hash in hexadecimal digits, zero if it holds none.
+// Hash parses a column's value as a hexadecimal hash. It returns the zero hash on failure.
 func (r Record) Hash(column string) object.Hash { return hashOf(r[column]) }
 
-// Values returns some columns, in their order.
+// Values returns the values of the given columns, in that order.
 func (r Record) Values(columns []string) []lang.Value {
 	values := make([]lang.Value, len(columns))
 	for i, c := range columns {
@@ -48,7 +48,7 @@ func hashOf(v lang.Value) object.Hash {
 	return object.Hash{}
 }
 
-// Text returns a text as a column holds it: NULL if it is empty.
+// Text converts s to a column value. The empty string becomes NULL.
 func Text(s string) lang.Value {
 	if s == "" {
 		return lang.Value{}
@@ -56,10 +56,10 @@ func Text(s string) lang.Value {
 	return lang.OfText(s)
 }
 
-// Number returns a count as a column holds it.
+// Number converts n to a column value, capped at math.MaxInt64.
 func Number(n uint64) lang.Value { return lang.OfInt(int64(min(n, math.MaxInt64))) }
 
-// Hex returns a hash as a column holds it: NULL if it is zero.
+// Hex converts h to a column value in hexadecimal. The zero hash becomes NULL.
 func Hex(h object.Hash) lang.Value {
 	if h.IsZero() {
 		return lang.Value{}
@@ -67,7 +67,7 @@ func Hex(h object.Hash) lang.Value {
 	return lang.OfText(h.String())
 }
 
-// Columns returns columns or parameters, each written as its name, a space and its type.
+// Columns parses declarations of columns or parameters, each of the form "name type".
 func Columns(all ...string) (columns []lang.Column) {
 	for _, c := range all {
 		name, typ, _ := strings.Cut(c, " ")
@@ -76,7 +76,7 @@ func Columns(all ...string) (columns []lang.Column) {
 	return columns
 }
 
-// Read returns the row of a key, nil if there is none, or no such table.
+// Read returns the row with the given key, or nil if the row or the table does not exist.
 func Read(in lang.Tables, table string, key ...lang.Value) (Record, error) {
 	t, err := in.Table(table)
 	if err != nil || t == nil {
@@ -89,7 +89,7 @@ func Read(in lang.Tables, table string, key ...lang.Value) (Record, error) {
 	return recordOf(t, row)
 }
 
-// ReadAll returns the rows whose keys begin with some values, in the order of their keys.
+// ReadAll returns the rows whose keys have the prefix key, in key order.
 func ReadAll(in lang.Tables, table string, key ...lang.Value) (all []Record, err error) {
 	t, err := in.Table(table)
 	if err != nil || t == nil {
@@ -114,8 +114,8 @@ func recordOf(t *lang.Table, row lang.Row) (r Record, err error) {
 	return r, nil
 }
 
-// Write puts a row into a table of the contract, in place of the one of its key, and pays for it. It has a
-// value for each column, in their order.
+// Write inserts or replaces a row in a table of the contract, and charges for it. values has a value for each
+// column, in column order.
 func Write(c *builtin.Call, table string, values ...lang.Value) error {
 	t, err := c.Open(table)
 	if err != nil {
@@ -139,7 +139,7 @@ func columnNames(t *lang.Table) (all []string) {
 	return all
 }
 
-// Delete deletes the row of a key from a table of the contract, if it is there, and pays for it.
+// Delete deletes the row with the given key, if it exists, from a table of the contract, and charges for it.
 func Delete(c *builtin.Call, table string, key ...lang.Value) error {
 	t, err := c.Open(table)
 	if err != nil {
@@ -156,8 +156,8 @@ func Delete(c *builtin.Call, table string, key ...lang.Value) error {
 	return c.Delete(t, row)
 }
 
-// DeleteAll deletes the rows whose keys begin with some values from a table of the contract, and pays for
-// that.
+// DeleteAll deletes the rows whose keys have the prefix key from a table of the contract, and charges for
+// each.
 func DeleteAll(c *builtin.Call, table string, key ...lang.Value) error {
 	t, err := c.Open(table)
 	if err != nil {

@@ -12,28 +12,30 @@ import (
 	"aergo/contract/rule"
 )
 
-// A ledger that has split a table can still prove that it has no row of some key, but that no longer means
-// that there is no such row: another ledger may have it. Every proof of rows has the table's schema, and so
-// names the splits. A quote records them, and the guard then refuses to rely on the absence of any row that
-// a split may have taken.
+// A ledger has split a table if it has handed some of the table's rows over to another ledger. It can still
+// prove that it has no row of some key, but that no longer means that there is no such row: the other ledger
+// may have it. Every proof of rows includes the table's schema, which lists the splits. Quoting rows records
+// these splits, and the guard that checks reads of quoted tables then refuses to rely on the absence of any
+// row that a split may have moved.
 //
-// The quote itself is accepted, because it must be able to delete rows. Otherwise a permit that was valid
-// when it moved, and was then revoked in the new ledger, would stay quoted as valid for ever. And since the
-// guard decides, ranges and absences that were quoted before the split stop counting too.
+// The quote itself is accepted, because it must be able to delete rows. Otherwise a row that holds a permit,
+// valid when it moved and then revoked in the new ledger, would stay quoted as valid for ever. And since the
+// check is made on each read, ranges and absences that were quoted before the split stop counting too.
 
 // SplitsTable has a row for each ledger to which a linked ledger has handed over rows of a quoted table.
 const SplitsTable = "aergo.splits"
 
-// HandedOver is part of the refusal of a read that may miss rows which are in another ledger now.
+// HandedOver is part of the refusal of a read that may miss rows which have moved to another ledger.
 const HandedOver = "may have been handed over"
 
-// maxConditionBytes bounds the conditions that the guard evaluates, since it takes no steps.
+// maxConditionBytes is the maximum length of a condition that the guard evaluates, since a guard is charged
+// no steps.
 const maxConditionBytes = 1 << 10
 
 // Split records that a linked ledger has moved some rows of a table to another ledger, with aergo split.
 type Split struct {
-	Ledger    string // that has the rows, by the name of the splitting ledger's link
-	Condition string // that the rows meet; empty if it is too long
+	Ledger    string // the recipient, by its link's name in the splitting ledger
+	Condition string // selects the moved rows; empty if it is too long
 }
 
 // SplitsOf returns the splits of a table.
@@ -52,12 +54,12 @@ func SplitsOf(t *relation.Table) (all []Split) {
 	return all
 }
 
-// SplitOf returns the split that a row of aergo.splits says.
+// SplitOf converts a row of aergo.splits to a Split.
 func SplitOf(r Record) Split {
 	return Split{Ledger: r["ledger"].Text(), Condition: r["condition"].Text()}
 }
 
-// Describe returns the split of a table in words.
+// Describe returns a sentence that describes the split of the named table.
 func (s Split) Describe(table string) string {
 	if s.Condition != "" {
 		table += " with " + s.Condition
@@ -65,7 +67,7 @@ func (s Split) Describe(table string) string {
 	return "rows of " + table + " have been handed over to " + s.Ledger
 }
 
-// MayHave reports whether the split may have taken a row of t whose key begins with some values.
+// MayHave reports whether the split may have moved a row of t whose key has the prefix key.
 func (s Split) MayHave(t *lang.Table, key []lang.Value) bool {
 	condition, err := aergosql.CompileCheck(s.Condition)
 	if err != nil {
@@ -94,8 +96,9 @@ func writeSplit(c *builtin.Call, r Record) error {
 	return Write(c, SplitsTable, r["link"], r["table_name"], r["ledger"], r["condition"], r["height"], r["accepted"])
 }
 
-// recordSplits notes the splits that the proof of a quote shows. A split keeps the lowest height that has
-// shown it, so that it outlives a resume whenever a quote from after the split does.
+// recordSplits records the splits that the proof of a quote shows. Each split keeps the lowest height at
+// which it was seen. Resuming a link discards everything above some height, so the split's record then
+// survives if any quote from after the split survives.
 func recordSplits(c *builtin.Call, q Quote, splits []Split) error {
 	if !c.Rules().GuardedSplits {
 		return nil
@@ -180,13 +183,13 @@ func checkSplits(in builtin.Host, name, table string, read builtin.Read) error {
 	return lang.Refuse("%s %s to %s", subject, HandedOver, strings.Join(ledgers, ", "))
 }
 
-// splitHint returns what to do about a refusal of checkSplits, and reports whether the words are one.
-func splitHint(words string) (string, bool) {
-	at := strings.LastIndex(words, " "+HandedOver+" to ")
+// splitHint returns advice for a refusal of checkSplits, and reports whether message is such a refusal.
+func splitHint(message string) (string, bool) {
+	at := strings.LastIndex(message, " "+HandedOver+" to ")
 	if at < 0 {
 		return "", false
 	}
-	ledger, _, _ := strings.Cut(words[at+len(" "+HandedOver+" to "):], ", ")
+	ledger, _, _ := strings.Cut(message[at+len(" "+HandedOver+" to "):], ", ")
 	accept := "aergo call " + Contract + ".accept_split LINK TABLE " + ledger
 	return "link " + ledger + " and search its table too; then an administrator can run " + accept, true
 }

@@ -7,7 +7,8 @@ import (
 	"aergo/internal/test/contracttest"
 )
 
-// newSplitFixture has quoted the keys below 200 at height 2, of which those below 100 are in the ledger low.
+// newSplitFixture returns a fixture that has quoted the keys below 200 at heights 1 and 2. The second quote
+// shows that the rows matching condition were split off to the ledger "low".
 func newSplitFixture(t *testing.T, condition string) *rangeFixture {
 	f := newRangeFixture(t)
 	f.quote(1, 0, 200, true, map[int]bool{2: true, 150: true})

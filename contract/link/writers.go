@@ -12,24 +12,28 @@ import (
 	"aergo/repo/state"
 )
 
-// In a shared folder each writer seals the merge of their push. A link that trusts writers still knows only
-// the owner's key, and learns who the writers are from the other ledger's Directory, which only the owner
-// seals.
+// If a repository is in a shared folder, each writer seals the merge block of their own push. A link that
+// trusts writers still knows only the owner's key, and learns who the writers are from the other ledger's
+// Directory, which only the owner seals.
 //
-// The link remembers the newest block of that Directory that it has seen, in Trust.Directory. Every proof
-// shows that its first block cites that one or a descendant, and the link then moves on to it. Say the owner
-// removes Ben in block D5, which comes with an empty block on the branch. Once the link has followed that
-// block, it refuses everything that cites D4, the last block in which Ben may seal. The owner's blocks need
-// this part of the proof too, or Ben could move the link past his removal without showing it. The chain of
-// parents also keeps out the Directory of the owner's clone, which the same key seals.
+// The link remembers the newest block of that Directory that it has seen, in Trust.Directory. Each block
+// names a Directory block in its header. Every proof shows that its first block names the remembered
+// Directory block or a descendant, which the link then remembers instead.
+//
+// Say the owner removes Ben in Directory block D5, which comes with an empty block on the branch. Once the
+// link has followed that block, it refuses every block that names D4, the last Directory block in which Ben
+// may seal. The owner's blocks need this part of the proof too, or Ben could move the link past his removal
+// without showing it. Requiring a descendant also keeps out the Directory of the owner's clone, which the
+// same key seals.
 
 // Sealers is the part of a proof that shows who may seal its first block.
 type Sealers struct {
-	// Headers are encoded blocks of the Directory, parent after parent. They begin with the block that is
-	// cited, and include the block that the link knows.
+	// Headers are encoded headers of Directory blocks, each followed by its parent. They begin with the
+	// Directory block that the proof's first header names, and include the Directory block that the link
+	// knows.
 	Headers [][]byte
-	Seal    key.Signature // the owner's, of the first header
-	Rows    state.Proof   // of the rows that directory.ReadWriter reads; zero if the owner has sealed the block
+	Seal    key.Signature // the owner's signature of the first header
+	Rows    state.Proof   // proves the rows that directory.ReadWriter reads; zero if the owner sealed the block
 }
 
 func (s *Sealers) append(b []byte) []byte {
@@ -64,8 +68,9 @@ func readSeal(r *object.Reader, into *key.Signature) {
 	}
 }
 
-// findSealer returns the key that has to have sealed the first block of a proof: the owner's, or that of a
-// writer who is proven to have made it. It notes in l.Trust how far the Directory has come.
+// findSealer returns the key that must have sealed the first block of a proof: the owner's key or, if the
+// proof shows that the block's producer is a writer, the producer's key. It records in l.Trust the Directory
+// block that the block's header names.
 func (t Trust) findSealer(c *builtin.Call, l *Link, p *Proof, top *object.Header) (key.Public, error) {
 	isByOwner := top.Producer.Key == t.Key
 	if t.Directory.IsZero() || isByOwner && object.Sum(p.Headers[0]) == t.Start {
@@ -77,8 +82,8 @@ func (t Trust) findSealer(c *builtin.Call, l *Link, p *Proof, top *object.Header
 	}
 
 	if !isByOwner {
-		// A writer chooses the time of their block, so their right has to hold by this ledger's clock as
-		// well.
+		// A writer chooses the time of their block, so their permission must also be valid by this ledger's
+		// clock.
 		_, now := c.Block()
 		tree, err := p.Sealers.Rows.Open(cited.State)
 		isWriter := false
@@ -95,8 +100,8 @@ func (t Trust) findSealer(c *builtin.Call, l *Link, p *Proof, top *object.Header
 	return top.Producer.Key, nil
 }
 
-// checkDirectory returns the block of the Directory that a header cites. It refuses unless that is the block
-// that the link knows, or a descendant that the owner has sealed.
+// checkDirectory returns the header of the Directory block that top names. It refuses unless that is the
+// Directory block that the link knows, or a descendant that the owner has sealed.
 func (t Trust) checkDirectory(c *builtin.Call, l *Link, s *Sealers, top *object.Header) (*object.Header, error) {
 	if s == nil || len(s.Headers) == 0 {
 		return nil, lang.Refuse("link %s trusts writers, and the proof does not show who they are", l.Name)

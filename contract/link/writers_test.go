@@ -24,10 +24,10 @@ var writer = key.FromSeed([key.SeedSize]byte{3})
 type writerFixture struct {
 	*proofFixture
 	t       *testing.T
-	rows    map[string]cells // of the cited Directory, by their state keys
+	rows    map[string]cells // rows of the cited Directory, by state key
 	known   *object.Header
 	sealer  key.Private
-	founder key.Private         // who seals the Directory
+	founder key.Private         // seals the Directory
 	tamper  func(*link.Sealers) // may be nil
 }
 

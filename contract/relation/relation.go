@@ -20,14 +20,15 @@ import (
 type Table struct {
 	*lang.Table
 	Schema *table.Schema
-	fields []string // of the columns, in rows
+	fields []string // by column: the field name in stored rows
 	types  []value.Type
-	inKey  []int // index of each column in the key, -1 for none
-	// open says that rows may have fields that are no columns.
+	inKey  []int // by column: the position in the key, or -1
+	// open is set if rows may have fields that are not columns.
 	open bool
 }
 
-// Of returns a table of a schema, nil if it states no key: a program cannot tell its rows apart.
+// Of returns the table with the given name and schema. It returns nil if the schema declares no key, because
+// a program could not identify its rows.
 func Of(name string, s *table.Schema) *Table {
 	if s == nil || len(s.Key) == 0 {
 		return nil
@@ -54,10 +55,10 @@ func Of(name string, s *table.Schema) *Table {
 	return t
 }
 
-// IndexOfID returns where the column of an ID stands, -1 if there is none.
+// IndexOfID returns the index of the column with the given ID, or -1 if there is none.
 func (t *Table) IndexOfID(id string) int { return slices.Index(t.fields, id) }
 
-// ID returns the ID of the column of a name, and whether there is one.
+// ID returns the ID of the named column, and whether the column exists.
 func (t *Table) ID(name string) (string, bool) {
 	i := slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == name })
 	if i < 0 {
@@ -69,7 +70,7 @@ func (t *Table) ID(name string) (string, bool) {
 // InKey reports whether a column, by its index, is part of the key.
 func (t *Table) InKey(column int) bool { return t.inKey[column] >= 0 }
 
-// Tuple returns the encoded components for the first columns of the key, and false if no row can have them.
+// Tuple encodes values as the leading components of a key. It returns false if no row can have these values.
 func (t *Table) Tuple(values []lang.Value) ([]byte, bool, error) {
 	var few [4]key.Component
 	comps := few[:0]
@@ -91,9 +92,9 @@ func (t *Table) Tuple(values []lang.Value) ([]byte, bool, error) {
 	return tuple, true, nil
 }
 
-// Bounds returns encoded keys between which a search finds all its rows: from inclusive, to exclusive. prefix
-// is the encoding of the search's key. Conditions on the next column of the key narrow the bounds, if that is
-// of integers or texts, whose encodings sort as their values do.
+// Bounds returns a range [from, to) of encoded keys that contains all rows of the search. prefix is the
+// encoding of the search's key. Conditions on the next column of the key narrow the range if that column
+// holds integers or texts, whose encodings sort as their values do.
 func (t *Table) Bounds(prefix []byte, s lang.Search) (from, to []byte) {
 	from, to = prefix, append(slices.Clip(prefix), 0xff)
 	for _, c := range s.Where {
@@ -130,8 +131,8 @@ func (t *Table) Bounds(prefix []byte, s lang.Search) (from, to []byte) {
 	return from, to
 }
 
-// OrderedKeyColumn returns the column at a position of the key, if it is of integers or texts, and otherwise
-// -1.
+// OrderedKeyColumn returns the index of the column at the given position of the key if it holds integers or
+// texts, and otherwise -1.
 func (t *Table) OrderedKeyColumn(position int) int {
 	column := slices.Index(t.inKey, position)
 	if column < 0 || t.types[column] != value.TypeInteger && t.types[column] != value.TypeText {
@@ -140,8 +141,9 @@ func (t *Table) OrderedKeyColumn(position int) int {
 	return column
 }
 
-// SortsByValue reports whether the rest of an encoded key, from such a column on, has the column's own form.
-// Keys of that form are sorted by their values in the column.
+// SortsByValue reports whether rest, the part of an encoded key that starts at a column from
+// OrderedKeyColumn, begins with a component of the column's type. Such keys are sorted by their values in
+// that column.
 func (t *Table) SortsByValue(column int, rest []byte) bool {
 	comps, err := key.Decode(rest)
 	if err != nil || len(comps) == 0 {
@@ -154,7 +156,8 @@ func (t *Table) SortsByValue(column int, rest []byte) bool {
 	return ok
 }
 
-// keyComponent returns a value as a key column of a type has it.
+// keyComponent converts v to a component of a key column of type typ. It returns false if such a column
+// cannot hold v.
 func keyComponent(typ value.Type, v lang.Value) (key.Component, bool, error) {
 	text, isText := v.AsText()
 	if isText && v.Kind() == lang.Bytes {
@@ -184,7 +187,7 @@ func keyComponent(typ value.Type, v lang.Value) (key.Component, bool, error) {
 	return key.Text(string(value.AppendPlain(nil, enc))), true, nil
 }
 
-// componentValue returns what a component of a key says in a column of a type.
+// componentValue converts a component of a key column of type typ to a value.
 func componentValue(typ value.Type, c key.Component) (lang.Value, error) {
 	if s, ok := c.Text(); ok {
 		if typ == value.TypeDecimal || typ == value.TypeBool || typ == value.TypeInteger {
@@ -217,9 +220,9 @@ func componentValue(typ value.Type, c key.Component) (lang.Value, error) {
 // Row is a row of a table.
 type Row struct {
 	Table *Table
-	Tuple []byte // its key, encoded
-	Data  []byte // its fields, encoded
-	// HasFiles says that the reader supports files. For other readers, reading a file is refused.
+	Tuple []byte // the encoded key
+	Data  []byte // the encoded fields
+	// HasFiles is set if the reader supports file values. Otherwise reading a file is refused.
 	HasFiles bool
 	key      []key.Component
 }
@@ -249,7 +252,7 @@ func (r *Row) Value(column int) (lang.Value, error) {
 	return r.Table.displayValue(column, enc)
 }
 
-// displayValue returns a field as its column shows it: a number in a column of texts is a text.
+// displayValue decodes a field by the type of its column: a number or a bool in a text column becomes a text.
 func (t *Table) displayValue(column int, enc []byte) (lang.Value, error) {
 	if k := value.KindOf(enc); t.types[column] == value.TypeText && (k == value.KindInteger || k == value.KindDecimal || k == value.KindBool) {
 		return lang.OfText(string(value.AppendPlain(nil, enc))), nil
@@ -257,8 +260,8 @@ func (t *Table) displayValue(column int, enc []byte) (lang.Value, error) {
 	return lang.Of(enc)
 }
 
-// Field returns the field of rows in which a column stands, and a value as the column takes it: absent for
-// NULL. It refuses a value of another type, but for an exception among dates.
+// Field returns the field that stores v in the given column. NULL is stored as absent. Field refuses a value
+// of another type, except for any text in a column whose date type was inferred.
 func (t *Table) Field(column int, v lang.Value) (value.Field, error) {
 	f := value.Field{Name: t.fields[column]}
 	if v.Kind() == lang.Null {
@@ -276,7 +279,7 @@ func (t *Table) Field(column int, v lang.Value) (value.Field, error) {
 	if f.Enc, err = v.Append(nil); err != nil {
 		return f, err
 	}
-	if text, ok := value.AsText(f.Enc); ok && t.types[column].IsDate() { // to the language it is a column of texts
+	if text, ok := value.AsText(f.Enc); ok && t.types[column].IsDate() { // the language sees a date column as text
 		if enc, err := value.ParsePlain(nil, t.types[column], text); err == nil {
 			f.Enc = enc
 		} else if c, _ := t.Schema.Column(t.Columns[column].Name); c.Found {
@@ -292,8 +295,7 @@ func (t *Table) Field(column int, v lang.Value) (value.Field, error) {
 	return f, nil
 }
 
-// KeyOf returns the values of an encoded key. It fails unless that has one component for each column of the
-// key.
+// KeyOf decodes an encoded key. It fails unless the key has one component for each key column.
 func (t *Table) KeyOf(tuple []byte) ([]lang.Value, error) {
 	comps, err := key.Decode(tuple)
 	if err != nil || len(comps) != len(t.Key) {
@@ -302,22 +304,22 @@ func (t *Table) KeyOf(tuple []byte) ([]lang.Value, error) {
 	return t.valuesOf(comps)
 }
 
-// CommonPrefix returns the first values that all encoded keys with from <= key < to share.
+// CommonPrefix returns the leading values that all encoded keys in [from, to) share.
 func (t *Table) CommonPrefix(from, to []byte) []lang.Value {
 	comps, err := key.Decode(from)
-	if err != nil { // the bound lies behind the keys that begin with some values
+	if err != nil { // from is a key prefix followed by 0xff
 		comps, _ = key.Decode(bytes.TrimSuffix(from, []byte{0xff}))
 	}
 	for n := min(len(comps), len(t.Key)); n > 0; n-- {
 		if bytes.Compare(to, append(key.Append(nil, comps[:n]...), 0xff)) <= 0 {
-			values, _ := t.valuesOf(comps[:n]) // to know no values is safe
+			values, _ := t.valuesOf(comps[:n]) // on an error, the empty prefix is safe
 			return values
 		}
 	}
 	return nil
 }
 
-// valuesOf returns the values of the first components of a key.
+// valuesOf converts the leading components of a key to values.
 func (t *Table) valuesOf(comps []key.Component) (_ []lang.Value, err error) {
 	values := make([]lang.Value, len(comps))
 	for i, at := range t.inKey {

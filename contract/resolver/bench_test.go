@@ -10,8 +10,8 @@ import (
 	"aergo/table/value"
 )
 
-// BenchmarkResolve has a case of a session that is warm, beside plain Go on the same
-// encoded rows.
+// BenchmarkResolve measures resolving one cell in a warm session. For comparison it also computes a sum in
+// plain Go on the same encoded rows.
 func BenchmarkResolve(b *testing.B) {
 	c := cell(b, `{"v":10,"u":1,"n":"Ada"}`, `{"v":12,"u":5,"n":"Ada"}`, `{"v":15,"u":9,"n":"Ada"}`)
 	d := cell(b, `{"v":10.50}`, `{"v":12.50}`, `{"v":15.75}`)
@@ -65,7 +65,8 @@ func BenchmarkResolve(b *testing.B) {
 	})
 }
 
-// BenchmarkStart has what is paid once: a compilation, and a session to its first answer.
+// BenchmarkStart measures the one-time costs: compiling a resolver, and opening a session and getting its
+// first answer.
 func BenchmarkStart(b *testing.B) {
 	source := []byte("on stock.v: ours + theirs - base")
 	c := cell(b, `{"v":10}`, `{"v":12}`, `{"v":15}`)

@@ -9,12 +9,13 @@ import (
 	"aergo/table/value"
 )
 
-// cells are the encoded values of a case's cell, nil for none.
+// cells holds the encoded base, ours and theirs values of the cell that a [Case] is about. A missing value is
+// nil.
 type cells struct{ base, ours, theirs []byte }
 
-// bind gives a statement what its rule looks at.
+// bind binds the values that rule reads to the parameters of st, and sets the run's limits by their size.
 func (s *Session) bind(st *sqlite3.Stmt, rule *Rule) (cells, error) {
-	c := s.now
+	c := s.current
 	rows := [originCount][]byte{fromBase: c.Base, fromOurs: c.Ours, fromTheirs: c.Theirs}
 	var own [originCount][]byte
 	for o, row := range rows[:fromTheirs+1] {
@@ -35,13 +36,13 @@ func (s *Session) bind(st *sqlite3.Stmt, rule *Rule) (cells, error) {
 				d = datumOf(enc, &s.scratch)
 			}
 		}
-		if d.decimal && r.inexact >= 0 {
-			return cells{}, s.resolver.errorAt(rule, r.inexact, ErrRun, "%v is %s here, but %s works only on integers: use decimal_add, decimal_sub, decimal_mul, decimal_cmp, decimal_min or decimal_max", r, d.bytes, r.sign)
+		if d.decimal && r.integerOpAt >= 0 {
+			return cells{}, s.resolver.errorAt(rule, r.integerOpAt, ErrRun, "%v is %s here, but %s works only on integers: use decimal_add, decimal_sub, decimal_mul, decimal_cmp, decimal_min or decimal_max", r, d.bytes, r.integerOp)
 		}
 		input += len(d.bytes)
 		s.bound = append(s.bound, d)
 	}
-	s.lengthBytes, s.steps = limitsFor(input)
+	s.lengthBytes, s.maxSteps = limitsFor(input)
 	s.setLengthLimit(s.lengthBytes)
 	for i, d := range s.bound {
 		if err := bindDatum(st, i+1, d); err != nil {
@@ -51,7 +52,7 @@ func (s *Session) bind(st *sqlite3.Stmt, rule *Rule) (cells, error) {
 	return cells{base: own[fromBase], ours: own[fromOurs], theirs: own[fromTheirs]}, nil
 }
 
-// fieldOf returns what rows call the field that a rule names, and false for one that is dropped.
+// fieldOf returns the stored field name of the column that a rule names, and false if that column is dropped.
 func (c *Case) fieldOf(name string) (string, bool) {
 	column, stated := c.Schema.Called(name)
 	if !stated {
@@ -72,9 +73,9 @@ func bindDatum(st *sqlite3.Stmt, parameter int, d datum) error {
 	return st.BindNull(parameter)
 }
 
-// contextDatum returns what a rule looks at besides the rows.
+// contextDatum returns a value that a rule reads from author, tx or cell, and not from a row.
 func (s *Session) contextDatum(r ref) datum {
-	c := s.now
+	c := s.current
 	text := func(t string) datum { return datum{typ: sqlite3.TEXT, bytes: []byte(t)} }
 	switch r.String() {
 	case "author.name":

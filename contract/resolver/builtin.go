@@ -9,22 +9,22 @@ import (
 	"aergo/table/value"
 )
 
-// builtin is a rule of one word, run without SQLite.
+// builtin is a rule whose body is a single word, and which runs without SQLite.
 type builtin string
 
-// The built-in logics.
+// The built-in rules.
 const (
 	builtinOurs   builtin = "ours"   // keep ours
 	builtinTheirs builtin = "theirs" // take theirs
-	builtinNewest builtin = "newest" // what was written later; ours on a tie
-	builtinSum    builtin = "sum"    // numbers: what each side added to base
-	builtinUnion  builtin = "union"  // lists: what either side added, less what either removed
+	builtinNewest builtin = "newest" // the value written later; ours on a tie
+	builtinSum    builtin = "sum"    // numbers: base plus the change of each side
+	builtinUnion  builtin = "union"  // lists: keep each side's additions and removals
 	builtinMin    builtin = "min"    // the smaller number, or the text that sorts first
 	builtinMax    builtin = "max"    // the greater number, or the text that sorts last
 )
 
-// Builtins returns the names of the built-in logics. Each is a rule's whole body, and a
-// logic by itself for everything.
+// Builtins returns the names of the built-in rules. Each can be the whole body of a rule, or a complete
+// resolver for all fields.
 func Builtins() []string {
 	return []string{
 		string(builtinOurs), string(builtinTheirs), string(builtinNewest), string(builtinSum),
@@ -32,8 +32,8 @@ func Builtins() []string {
 	}
 }
 
-// BuiltinSource returns the source of a built-in logic, or false if there is none of that
-// name.
+// BuiltinSource returns the source of the resolver that applies the named built-in rule to all fields, or
+// false if there is no such rule.
 func BuiltinSource(name string) ([]byte, bool) {
 	if !slices.Contains(Builtins(), name) {
 		return nil, false
@@ -41,7 +41,7 @@ func BuiltinSource(name string) ([]byte, bool) {
 	return fmt.Appendf(nil, "on *: %s;\n", name), true
 }
 
-// builtinOf returns the built-in logic that a body names, or the empty string.
+// builtinOf returns the built-in rule that body names, or "".
 func builtinOf(source []byte, body []token) builtin {
 	if len(body) != 1 || body[0].kind != tokenWord {
 		return ""
@@ -54,10 +54,10 @@ func builtinOf(source []byte, body []token) builtin {
 	return ""
 }
 
-// builtinSteps is what a built-in logic counts for.
+// builtinSteps is the cost of a built-in rule.
 const builtinSteps = 10
 
-// resolve decides a case. What a logic can't decide is an error that says why.
+// resolve returns the merged value for a case, or an error if the rule does not apply to its values.
 func (b builtin) resolve(c *Case) ([]byte, error) {
 	base, _ := table.Lookup(c.Base, c.Field)
 	ours, _ := table.Lookup(c.Ours, c.Field)
@@ -77,7 +77,7 @@ func (b builtin) resolve(c *Case) ([]byte, error) {
 	case builtinUnion:
 		return union(base, ours, theirs)
 	}
-	return extreme(b, ours, theirs)
+	return minOrMax(b, ours, theirs)
 }
 
 func orAbsent(enc []byte) []byte {
@@ -94,7 +94,7 @@ func formatValue(enc []byte) string {
 	return string(value.AppendJSON(nil, enc))
 }
 
-// sum takes nothing for 0.
+// sum returns ours + theirs - base. An absent value counts as 0.
 func sum(base, ours, theirs []byte) ([]byte, error) {
 	total := value.AppendUint(nil, 0)
 	for i, enc := range [][]byte{ours, theirs, base} {
@@ -119,7 +119,8 @@ func sum(base, ours, theirs []byte) ([]byte, error) {
 	return total, nil
 }
 
-// union takes nothing for an empty list.
+// union merges two lists as sets, keeping the additions and removals of both sides. An absent value counts as
+// an empty list.
 func union(base, ours, theirs []byte) ([]byte, error) {
 	for _, enc := range [][]byte{base, ours, theirs} {
 		if !value.Absent(enc) && value.KindOf(enc) != value.KindList {
@@ -148,8 +149,8 @@ func contains(list, element []byte) bool {
 	return !value.Absent(list) && value.Contains(list, element)
 }
 
-// extreme takes what is there if one side has nothing.
-func extreme(b builtin, ours, theirs []byte) ([]byte, error) {
+// minOrMax returns the smaller or the greater value, as b says. If one side is absent, it returns the other.
+func minOrMax(b builtin, ours, theirs []byte) ([]byte, error) {
 	switch {
 	case value.Absent(ours):
 		return orAbsent(theirs), nil

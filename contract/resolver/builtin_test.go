@@ -10,13 +10,13 @@ import (
 	"aergo/table/value"
 )
 
-// TestBuiltins tells what each logic makes of base, ours and theirs. Where it can't decide,
-// the error says what it met.
+// TestBuiltins checks the result of each built-in logic for given base, ours and theirs rows. If a logic
+// cannot decide, its error must name the offending value.
 func TestBuiltins(t *testing.T) {
-	const never = "" // no row
+	const never = "" // the row does not exist
 	for _, test := range []struct {
 		logic, base, ours, theirs string
-		at                        [2]int64 // ours, theirs
+		at                        [2]int64 // times of ours and theirs
 		want                      string
 	}{
 		{logic: "ours", base: `{"v":1}`, ours: `{"v":2}`, theirs: `{"v":3}`, want: "2"},
@@ -87,7 +87,7 @@ func TestBuiltins(t *testing.T) {
 		c := cell(t, test.base, test.ours, test.theirs)
 		c.OursMillis, c.TimeMillis = test.at[0], test.at[1]
 		answer, err := resolve(t, string(source), c)
-		if got := say(answer, err); got != test.want {
+		if got := formatAnswer(answer, err); got != test.want {
 			t.Errorf("%s of %s, %s, %s\n got %s\nwant %s", test.logic, test.base, test.ours, test.theirs, got, test.want)
 		}
 		if err != nil && !errors.Is(err, ErrRun) || err == nil && answer.Steps != builtinSteps {
@@ -96,7 +96,7 @@ func TestBuiltins(t *testing.T) {
 	}
 }
 
-// Numbers beyond what a value may be are an error of the rule, not a wrong number.
+// A sum that exceeds the largest storable integer must fail the rule, rather than yield a wrong number.
 func TestSumOverflows(t *testing.T) {
 	n := new(big.Int).Lsh(big.NewInt(1), value.StoredBits-1)
 	enc, err := value.AppendBigInt(nil, n)
@@ -108,7 +108,7 @@ func TestSumOverflows(t *testing.T) {
 	c.Theirs = c.Ours
 	source, _ := BuiltinSource("sum")
 	if answer, err := resolve(t, string(source), c); !errors.Is(err, ErrRun) {
-		t.Errorf("%s", say(answer, err))
+		t.Errorf("%s", formatAnswer(answer, err))
 	}
 }
 
@@ -130,8 +130,8 @@ func TestBuiltinSources(t *testing.T) {
 	}
 }
 
-// A word is a built-in logic where it is the whole body; in an expression it is a name like
-// any other.
+// A word such as sum selects a built-in logic only if it is the whole body of a rule. Inside an expression it
+// is an ordinary name.
 func TestBuiltinWords(t *testing.T) {
 	for _, test := range []struct{ source, want string }{
 		{"on stock.v: SUM;", "11"},
@@ -149,7 +149,7 @@ func TestBuiltinWords(t *testing.T) {
 		var got string
 		if err == nil {
 			s := r.NewSession()
-			got = say(s.Resolve(t.Context(), cell(t, `{"v":10}`, `{"v":8}`, `{"v":13}`)))
+			got = formatAnswer(s.Resolve(t.Context(), cell(t, `{"v":10}`, `{"v":8}`, `{"v":13}`)))
 			if err := s.Close(); err != nil {
 				t.Error(err)
 			}

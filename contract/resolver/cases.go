@@ -11,20 +11,20 @@ import (
 	"aergo/table/value"
 )
 
-// A source may hold cases in its comments, to be tried before it is used:
+// casePrefix begins a test case in the comments of a source:
 //
-//	-- case: stock.count  base {"count":10}  ours {"count":8}  theirs {"count":13}  answers 11
+//	-- case: stock.count base {"count":10} ours {"count":8} theirs {"count":13} answers 11
 //
-// A version of the row is a JSON object, or none. Behind theirs may stand who made the
-// incoming change, by NAME (ROLE), and when both sides did, at OURS/THEIRS in milliseconds.
-// A case of a rule about what is broken has the word broken behind the field, and no base.
-// The answer is a JSON value, unset, exclude: REASON, or error: and part of the message.
+// Each version of the row is a JSON object, or the word none. After theirs, "by NAME (ROLE)" may give the
+// author of the incoming change, and "at OURS/THEIRS" the times of both changes in milliseconds. A case for a
+// BROKEN rule has the word broken after the field, in place of base. The expected answer is a JSON value,
+// "unset", "exclude: REASON", or "error: " followed by part of the message.
 
 const casePrefix = "-- case:"
 
-// CaseResult is a case of a source and what came of it.
+// CaseResult is a test case of a source with its outcome.
 type CaseResult struct {
-	Line      int // in the source
+	Line      int // line in the source
 	Case      string
 	Want, Got string
 	Steps     int
@@ -38,7 +38,7 @@ func (t CaseResult) Holds() bool {
 	return t.Got == t.Want
 }
 
-// caseForm returns what a case looks like.
+// caseForm returns the pattern of a test case.
 func caseForm() *regexp.Regexp {
 	return regexp.MustCompile(`^(\w+)\.([\w.]+)\s+(broken|base\s+(?:none|{.*?}))\s+ours\s+(none|{.*?})\s+theirs\s+(none|{.*?})` +
 		`(?:\s+by\s+(\w+)\s+\((\w+)\))?(?:\s+at\s+(\d+)/(\d+))?\s+answers\s+(.*)$`)
@@ -64,7 +64,7 @@ func (r *Resolver) Try(ctx context.Context) ([]CaseResult, error) {
 			if ctx.Err() != nil {
 				return nil, ctx.Err()
 			}
-			return nil, programError(r.source, "", faultAt(at, "%v", err))
+			return nil, programError(r.source, "", errorAtOffset(at, "%v", err))
 		}
 		t.Line = number
 		out = append(out, t)
@@ -87,7 +87,7 @@ func (s *Session) runCase(ctx context.Context, form *regexp.Regexp, text string)
 	}
 	for i, row := range []*[]byte{&c.Base, &c.Ours, &c.Theirs} {
 		var err error
-		if *row, err = rowOf(m[3+i]); err != nil {
+		if *row, err = parseRow(m[3+i]); err != nil {
 			return CaseResult{}, err
 		}
 	}
@@ -121,8 +121,8 @@ func (s *Session) runCase(ctx context.Context, form *regexp.Regexp, text string)
 	return t, nil
 }
 
-// rowOf returns the row that a JSON object says, nil for none.
-func rowOf(json string) ([]byte, error) {
+// parseRow encodes a JSON object as a row. It returns nil for the word none.
+func parseRow(json string) ([]byte, error) {
 	if json == "none" {
 		return nil, nil
 	}

@@ -48,7 +48,7 @@ func TestCasesInComments(t *testing.T) {
 	}
 }
 
-// Try says where what looks like a case is none.
+// For a "-- case:" comment that is malformed, Try must return an error with the comment's position.
 func TestCasesThatAreNone(t *testing.T) {
 	for _, text := range []string{
 		"", "stock.v", `stock.v base {} ours {} answers 1`, `stock base {} ours {} theirs {} answers 1`,
@@ -80,7 +80,8 @@ func TestTriedHolds(t *testing.T) {
 	}
 }
 
-// FuzzCases takes any comment without a panic, and a case that is taken has what it says.
+// FuzzCases checks that no case comment causes a panic, and that the parts of an accepted case come from the
+// comment's text.
 func FuzzCases(f *testing.F) {
 	f.Add(`stock.v base {"v":10} ours {"v":8} theirs {"v":13} answers 11`)
 	f.Add(`t.a.b base none ours none theirs {"a.b":null} by Ada (boss) at 1/2 answers exclude: x`)

@@ -11,17 +11,16 @@ import (
 	"aergo/table/value"
 )
 
-// datum is a value as SQLite has it: NULL, INTEGER, TEXT or BLOB. A float is none.
+// datum is an SQLite value: NULL, INTEGER, TEXT or BLOB. Floats are not supported.
 type datum struct {
 	typ     sqlite3.Datatype
 	integer int64
 	bytes   []byte
-	// decimal says that the text is the digits of a number that SQLite can't compute with
-	// exactly.
+	// decimal is set if the text holds the digits of a number that SQLite cannot compute with exactly.
 	decimal bool
 }
 
-// datumOf returns the form of an encoded value that a rule sees. Its bytes are enc's own or
+// datumOf converts an encoded value to the form that a rule sees. The result's bytes alias enc or are
 // appended to *scratch.
 func datumOf(enc []byte, scratch *[]byte) datum {
 	if n, ok := value.AsUint(enc); ok && n <= 1<<63-1 {
@@ -46,7 +45,7 @@ func datumOf(enc []byte, scratch *[]byte) datum {
 		return datum{typ: sqlite3.BLOB, bytes: b}
 	case value.KindList, value.KindRecord:
 		return datum{typ: sqlite3.TEXT, bytes: plain(enc, scratch)}
-	case value.KindLong, value.KindFile: // a rule can choose it, and does not read it: whoever executes blocks need not have it
+	case value.KindLong, value.KindFile: // a rule sees only a reference, since a node need not have the contents
 		start := len(*scratch)
 		*scratch = value.AppendJSON(*scratch, enc)
 		return datum{typ: sqlite3.TEXT, bytes: (*scratch)[start:]}
@@ -64,9 +63,10 @@ func (d datum) equal(other datum) bool {
 	return d.typ == other.typ && d.integer == other.integer && bytes.Equal(d.bytes, other.bytes)
 }
 
-// answerOf returns the value that a datum stands for in a cell: the first of ours, theirs
-// and base that a rule sees as this very datum, or what fits beside the first of these that
-// it fits beside. The error says why it is not a valid answer.
+// answerOf converts a rule's result d to the cell's encoded value. seen holds ours, theirs and base, in that
+// order, in the form in which the rule saw them. If d equals an entry of seen, the original value of the
+// first such side is returned. Otherwise d is converted to the kind of the first side for which the
+// conversion succeeds. The error explains why d is not a valid answer.
 func answerOf(d datum, ours, theirs, base []byte, seen [3]datum) ([]byte, error) {
 	sides := [3][]byte{ours, theirs, base}
 	if d.typ == sqlite3.NULL {
@@ -96,7 +96,8 @@ func answerOf(d datum, ours, theirs, base []byte, seen [3]datum) ([]byte, error)
 	return convertDatum(d, value.KindNull, sides)
 }
 
-// nullAnswer returns what NULL stands for as an answer: the first of ours and theirs that is null or missing.
+// nullAnswer returns the cell's value for a NULL result: the first of ours and theirs that is null or
+// missing.
 func nullAnswer(sides [3][]byte) ([]byte, error) {
 	for _, side := range sides[:2] {
 		if absentOrNull(side) {
@@ -108,7 +109,7 @@ func nullAnswer(sides [3][]byte) ([]byte, error) {
 
 func absentOrNull(enc []byte) bool { return value.Absent(enc) || value.KindOf(enc) == value.KindNull }
 
-// cloneOrAbsent returns a copy of an encoded value, the absent one for nil.
+// cloneOrAbsent returns a copy of an encoded value. For nil it returns the encoding of an absent value.
 func cloneOrAbsent(enc []byte) []byte {
 	if value.Absent(enc) {
 		return value.AppendAbsent(nil)
@@ -116,12 +117,13 @@ func cloneOrAbsent(enc []byte) []byte {
 	return bytes.Clone(enc)
 }
 
-// convertDatum returns a datum as a value of a kind; of its own nearest kind if that is null.
+// convertDatum encodes d as a value of the given kind. If kind is value.KindNull, it uses the kind that is
+// closest to d's type.
 func convertDatum(d datum, kind value.Kind, sides [3][]byte) ([]byte, error) {
 	switch {
 	case d.typ == sqlite3.TEXT && !utf8.Valid(d.bytes):
 		return nil, fmt.Errorf("a text that is not valid UTF-8")
-	case len(d.bytes) > value.MaxBytes-8: // the head of its encoding
+	case len(d.bytes) > value.MaxBytes-8: // leave room for the encoding's header
 		return nil, fmt.Errorf("%d bytes exceed the size limit of a value", len(d.bytes))
 	}
 	switch kind {
@@ -189,9 +191,8 @@ func convertNumber(d datum, kind value.Kind, sides [3][]byte) ([]byte, error) {
 	return enc, nil
 }
 
-// convertList reads a list from its JSON. SQLite's functions on JSON take numbers with a point
-// as floats, and a list that went through them may have other digits: such numbers are
-// taken only if they stand in one of the sides.
+// convertList parses a list from JSON. SQLite's JSON functions treat numbers with a point as floats, which
+// may change their digits, so such numbers are accepted only if they occur in one of the sides.
 func convertList(d datum, sides [3][]byte) ([]byte, error) {
 	enc, err := value.ParseJSON(d.bytes)
 	if err != nil || value.KindOf(enc) != value.KindList {
@@ -227,7 +228,7 @@ func eachDecimal(enc []byte, fn func(e []byte)) {
 	}
 }
 
-// numberOf returns the number that a datum is.
+// numberOf converts d to a number, and reports whether d is an integer or the text of a decimal.
 func numberOf(d datum) (value.Number, bool) {
 	switch d.typ {
 	case sqlite3.INTEGER:

@@ -17,12 +17,12 @@ import (
 	"aergo/table/value"
 )
 
-// TestSameWhateverRanBefore puts cases in random order to two sessions of one resolver, and
-// wants the answers and steps that a fresh session gives to each.
+// TestSameWhateverRanBefore runs cases in random order in two sessions of one resolver. Each case must give
+// the same answer and step count as in a fresh session.
 func TestSameWhateverRanBefore(t *testing.T) {
 	random := random.New(t)
 	var source strings.Builder
-	rules := append(hostile(),
+	rules := append(hostileRules(),
 		"ours + theirs - base", "decimal_add(ours, theirs)", "iif(theirs.u > ours.u, theirs, ours)",
 		"exclude('because of ' || tx.time)", "fail('no')",
 		"SELECT max(ours.v, theirs.v) FROM ours, theirs", "ours || theirs || '"+strings.Repeat("x", 4000)+"'", "has_role('editor')",
@@ -47,13 +47,13 @@ func TestSameWhateverRanBefore(t *testing.T) {
 		c := cell(t, one(), one(), one())
 		c.Table = fmt.Sprintf("t%d", random.IntN(len(rules)))
 		s := r.NewSession()
-		cases, want = append(cases, c), append(want, account(s.Resolve(context.Background(), c)))
+		cases, want = append(cases, c), append(want, formatWithSteps(s.Resolve(context.Background(), c)))
 		must.Do(t, s.Close())
 	}
 	for range 2 {
 		s := r.NewSession()
 		for _, i := range append(random.Perm(len(cases)), random.Perm(len(cases))...) {
-			if got := account(s.Resolve(context.Background(), cases[i])); got != want[i] {
+			if got := formatWithSteps(s.Resolve(context.Background(), cases[i])); got != want[i] {
 				t.Fatalf("%s, case %d\n got %s\nwant %s", rules[r.byName[ruleTarget{cases[i].Table, "", false}].pos], i, got, want[i])
 			}
 		}
@@ -66,17 +66,17 @@ func TestSameWhateverRanBefore(t *testing.T) {
 	}
 }
 
-// account is an answer with its steps.
-func account(a Answer, err error) string {
+// formatWithSteps formats an answer or an error together with its step count.
+func formatWithSteps(a Answer, err error) string {
 	var e *Error
 	if errors.As(err, &e) {
 		return fmt.Sprintf("%v after %d", err, e.Steps)
 	}
-	return fmt.Sprintf("%s after %d", say(a, err), a.Steps)
+	return fmt.Sprintf("%s after %d", formatAnswer(a, err), a.Steps)
 }
 
-// TestStepsAreKnown fixes the count of a few rules: it is part of what verifiers agree on,
-// and changes with SQLite's version at most.
+// TestStepsAreKnown pins the step counts of a few rules. Verifiers must agree on these counts, which only
+// another version of SQLite could change.
 func TestStepsAreKnown(t *testing.T) {
 	c := cell(t, `{"v":10,"u":1}`, `{"v":12,"u":5}`, `{"v":15,"u":9}`)
 	for _, test := range []struct {
@@ -96,9 +96,10 @@ func TestStepsAreKnown(t *testing.T) {
 	}
 }
 
-// FuzzCompile wants no source to do harm, and what it takes to be taken again alike.
+// FuzzCompile checks that Compile either refuses a source with an error that has a position, or accepts it
+// every time. Accepted rules must run deterministically and within their limits.
 func FuzzCompile(f *testing.F) {
-	for _, s := range append(hostile(), "on stock.count: ours + theirs - base;", `on "a b".[c]: SELECT theirs FROM theirs`,
+	for _, s := range append(hostileRules(), "on stock.count: ours + theirs - base;", `on "a b".[c]: SELECT theirs FROM theirs`,
 		"-- x\n/* y */ 'it''s'", "on *: x'00' ; on *.`n`: author.roles ->> 0") {
 		f.Add(s)
 	}
@@ -119,9 +120,9 @@ func FuzzCompile(f *testing.F) {
 	})
 }
 
-// FuzzResolve wants every case to end within its steps, alike in two sessions.
+// FuzzResolve checks that every case ends within the step limit, and gives the same result in two sessions.
 func FuzzResolve(f *testing.F) {
-	for _, s := range append(hostile(), "ours || theirs", "replace(ours, theirs, base)", "ours LIKE theirs") {
+	for _, s := range append(hostileRules(), "ours || theirs", "replace(ours, theirs, base)", "ours LIKE theirs") {
 		f.Add(s, "aaa", "%a", int64(5))
 	}
 	f.Fuzz(func(t *testing.T, source, ours, theirs string, n int64) {
@@ -137,7 +138,8 @@ func FuzzResolve(f *testing.F) {
 	})
 }
 
-// runAll runs every rule of a resolver on a case, twice.
+// runAll runs every rule of r on c in two fresh sessions. It checks that the results are equal, and that the
+// limits on steps and memory hold.
 func runAll(t *testing.T, r *Resolver, c *Case) {
 	for _, rule := range r.Rules() {
 		c := *c
@@ -156,7 +158,7 @@ func runAll(t *testing.T, r *Resolver, c *Case) {
 			if e != nil && (strings.Contains(e.Detail, "memory") || e.Steps > MaxSteps+2*stepGrain) {
 				t.Fatalf("%v after %d steps", e, e.Steps)
 			}
-			got[i] = account(a, err)
+			got[i] = formatWithSteps(a, err)
 			must.Do(t, s.Close())
 		}
 		if got[0] != got[1] {
@@ -165,7 +167,7 @@ func runAll(t *testing.T, r *Resolver, c *Case) {
 	}
 }
 
-// textRow returns a row with a text in v, nil if it is none that a row takes.
+// textRow returns a row whose field v holds text, or nil if a row cannot store that text.
 func textRow(text string) []byte {
 	if !utf8.ValidString(text) {
 		return nil

@@ -46,11 +46,12 @@ func TestDocumentedExamples(t *testing.T) {
 	}
 }
 
-// TestDocumentedNames compares the functions that RESOLVERS.md names with the ones there are.
+// TestDocumentedNames checks that every function available to rules is named in RESOLVERS.md or in
+// upgrading.md.
 func TestDocumentedNames(t *testing.T) {
 	text, err := os.ReadFile("RESOLVERS.md")
 	must.Do(t, err)
-	upgrading, err := os.ReadFile("../../docs/operating/upgrading.md") // it lists the functions of SQLite's language
+	upgrading, err := os.ReadFile("../../docs/operating/upgrading.md") // lists the functions of the SQLite language
 	must.Do(t, err)
 	text = append(text, upgrading...)
 

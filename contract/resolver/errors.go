@@ -8,28 +8,28 @@ import (
 	"aergo/internal/problem"
 )
 
-// What may be wrong with a resolver. An Error wraps one of them.
+// The kinds of failure of a resolver. An Error wraps one of them.
 var (
 	ErrProgram = problem.New("sql.program", "invalid resolver") // found by Compile
-	ErrFailed  = errors.New("the rule reported a failure")      // it called fail
-	ErrSteps   = errors.New("too many steps")                   // it loops, or does too much
+	ErrFailed  = errors.New("the rule reported a failure")      // the rule called fail
+	ErrSteps   = errors.New("too many steps")                   // the rule loops, or does too much work
 	ErrSize    = errors.New("too large")                        // a value, a reason or memory
-	ErrAnswer  = errors.New("invalid result")                   // a value of a kind that the field does not take
-	ErrRun     = errors.New("the rule cannot be evaluated")     // any other error while it runs
+	ErrAnswer  = errors.New("invalid result")                   // the result's kind does not fit the field
+	ErrRun     = errors.New("the rule cannot be evaluated")     // any other error at run time
 )
 
-// ErrNoRule is returned by Session.Resolve where no rule is about the cell.
+// ErrNoRule is returned by Session.Resolve if no rule applies to the cell.
 var ErrNoRule = errors.New("no rule for this cell")
 
-// Error is a fault of a resolver, with its position in the source. Every verifier comes to the same one for
+// Error is a failure of a resolver, with its position in the source. Every verifier gets the same Error for
 // the same source and case.
 type Error struct {
-	Line, Column int    // from 1, the column in characters
-	Rule         string // the rule's target, empty before there is one
-	Steps        int    // taken until then
-	Err          error  // one of this package's
+	Line, Column int    // 1-based; Column counts characters
+	Rule         string // the rule's target; empty if the error precedes any rule
+	Steps        int    // steps taken before the error
+	Err          error  // one of this package's Err variables
 	Detail       string
-	Help         string // what to write instead; may be empty
+	Help         string // a suggested fix; may be empty
 }
 
 func (e *Error) Error() string {
@@ -40,12 +40,12 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("line %d, column %d: %s%v: %s", e.Line, e.Column, rule, e.Err, e.Detail)
 }
 
-// Hint returns what to write instead.
+// Hint returns the suggested fix, or "".
 func (e *Error) Hint() string { return e.Help }
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// offsetError is a fault of a source by the byte where it stands.
+// offsetError is an error at a byte offset in a source.
 type offsetError struct {
 	offset int
 	detail string
@@ -53,11 +53,11 @@ type offsetError struct {
 
 func (p *offsetError) Error() string { return p.detail }
 
-func faultAt(offset int, format string, args ...any) error {
+func errorAtOffset(offset int, format string, args ...any) error {
 	return &offsetError{offset: offset, detail: fmt.Sprintf(format, args...)}
 }
 
-// position returns the line and column of a byte of the source.
+// position converts a byte offset in source to a line and a column.
 func position(source []byte, offset int) (line, column int) {
 	line, start := 1, 0
 	for i, c := range source[:min(offset, len(source))] {
@@ -68,7 +68,7 @@ func position(source []byte, offset int) (line, column int) {
 	return line, 1 + utf8.RuneCount(source[start:min(offset, len(source))])
 }
 
-// programError returns the Error of a fault that Compile finds.
+// programError converts an error found during compilation to an *Error that wraps ErrProgram.
 func programError(source []byte, target string, err error) *Error {
 	p := &offsetError{detail: err.Error()}
 	errors.As(err, &p)

@@ -13,21 +13,21 @@ import (
 	"aergo/table/value"
 )
 
-// Rules are written in one of two languages, and the branch's record names the one in use. Both have the same
-// heads, words and answers.
+// Rules are written in one of two languages, whose number is stored with a branch's merge logic. Both
+// languages have the same rule headers, built-in rules and kinds of answer.
 const (
-	LanguageSQLite uint64 = iota // that of SQLite, for rules from before there was another one
-	LanguageExact                // that of contracts, which package aergosql runs
+	LanguageSQLite uint64 = iota // SQLite's SQL, which older resolvers use
+	LanguageExact                // AERGOSQL, the language of contracts
 )
 
-// CompileIn returns the resolver of a source in a language. It fails with an *Error that wraps ErrProgram.
+// CompileIn compiles a source in the given language. It fails with an *Error that wraps ErrProgram.
 func CompileIn(language uint64, source []byte) (*Resolver, error) {
 	switch language {
 	case LanguageSQLite:
 		return Compile(source)
 	case LanguageExact:
 	default:
-		return nil, programError(nil, "", faultAt(0, "its language %d is unknown to this version", language))
+		return nil, programError(nil, "", errorAtOffset(0, "its language %d is unknown to this version", language))
 	}
 	source = bytes.Clone(source)
 	if err := checkText(source); err != nil {
@@ -52,7 +52,7 @@ func CompileIn(language uint64, source []byte) (*Resolver, error) {
 // compile compiles the body of a rule in the language of contracts.
 func (r *Rule) compile(source string) (err error) {
 	r.formula, err = aergosql.CompileFormula(source, r.offset, r.body[len(r.body)-1].end,
-		aergosql.Vocabulary{Knows: isKnownName, Functions: formulaFunctions, Instead: instead})
+		aergosql.Vocabulary{Knows: isKnownName, Functions: formulaFunctions, Instead: sqliteFunctionAdvice})
 	at := &lang.Error{}
 	if errors.As(err, &at) {
 		return &Error{Line: at.Line, Column: at.Column, Rule: r.target, Err: ErrProgram, Detail: at.Message, Help: at.Help}
@@ -62,7 +62,7 @@ func (r *Rule) compile(source string) (err error) {
 	}
 	if r.formula.Divides() {
 		e := programError([]byte(source), r.target,
-			faultAt(r.offset, "a division adds six decimal places, so the rule must round its result"))
+			errorAtOffset(r.offset, "a division adds six decimal places, so the rule must round its result"))
 		e.Help = "write round(ours / 2), round(ours / 2, 2) or floor(ours / 2)"
 		return e
 	}
@@ -73,7 +73,7 @@ func (r *Rule) compile(source string) (err error) {
 		}
 		o, _ := originOf(of)
 		if r.broken && o == fromBase {
-			e := programError([]byte(source), r.target, faultAt(r.offset, "base is not available here: ours is the current row, and theirs is the row after the change"))
+			e := programError([]byte(source), r.target, errorAtOffset(r.offset, "base is not available here: ours is the current row, and theirs is the row after the change"))
 			e.Help = "write ours"
 			return e
 		}
@@ -88,7 +88,7 @@ func (r *Rule) compile(source string) (err error) {
 	return nil
 }
 
-// isKnownName reports whether a rule may look at a value of a name.
+// isKnownName reports whether a rule may read the value named n. help is the advice to show if it may not.
 func isKnownName(n aergosql.FormulaName) (help string, ok bool) {
 	if n.Of == "" {
 		o, known := originOf(n.Name)
@@ -102,7 +102,7 @@ func isKnownName(n aergosql.FormulaName) (help string, ok bool) {
 		slices.Contains(originColumns[o], strings.ToLower(n.Name))
 }
 
-// formulaFunctions are those that rules have besides the language of contracts.
+// formulaFunctions are the functions that rules have in addition to the built-in functions of AERGOSQL.
 var formulaFunctions = map[string]aergosql.FormulaFunction{
 	"exclude": {Arguments: 1, Run: func(_ any, args []lang.Value) (lang.Value, error) {
 		return lang.Value{}, withReason(args[0], earlyAnswer{excluded: true})
@@ -125,8 +125,8 @@ var formulaFunctions = map[string]aergosql.FormulaFunction{
 
 const insteadOfLists = "to merge lists, use union, as in on stock.tags: union;"
 
-// instead says what to write in place of functions of SQLite.
-var instead = map[string]string{
+// sqliteFunctionAdvice suggests replacements for SQLite functions that AERGOSQL lacks.
+var sqliteFunctionAdvice = map[string]string{
 	"json": insteadOfLists, "json_array": insteadOfLists, "json_array_length": "write length(ours)", "json_extract": insteadOfLists,
 	"json_group_array": insteadOfLists, "json_each": insteadOfLists, "json_object": insteadOfLists, "json_group_object": insteadOfLists,
 	"json_quote": insteadOfLists, "json_type": insteadOfLists, "json_valid": insteadOfLists,
@@ -136,10 +136,11 @@ var instead = map[string]string{
 	"octet_length": "write length(...)", "hex": "", "unicode": "",
 }
 
-// Error makes an ending an error, as which it leaves an expression.
+// Error implements error, so that an earlyAnswer can abort the evaluation of an expression.
 func (e *earlyAnswer) Error() string { return e.reason }
 
-// withReason returns an ending with its reason, or that there is none.
+// withReason returns e with the text v as its reason. If v is not a valid reason, it returns an earlyAnswer
+// that reports this instead.
 func withReason(v lang.Value, e earlyAnswer) error {
 	reason, ok := v.AsText()
 	switch {
@@ -155,7 +156,7 @@ func withReason(v lang.Value, e earlyAnswer) error {
 // runFormula runs a rule in the language of contracts.
 func (s *Session) runFormula(rule *Rule, c *Case) (Answer, error) {
 	rows := [...][]byte{fromBase: c.Base, fromOurs: c.Ours, fromTheirs: c.Theirs}
-	var sides [3][]byte // ours, theirs, base, as answerOf has them
+	var sides [3][]byte // ours, theirs, base: the order that encodedAnswer expects
 	for i, o := range [...]origin{fromOurs, fromTheirs, fromBase} {
 		sides[i], _ = table.Lookup(rows[o], c.Field)
 	}
@@ -206,8 +207,8 @@ func (s *Session) runFormula(rule *Rule, c *Case) (Answer, error) {
 	return Answer{Value: enc, Steps: steps}, nil
 }
 
-// ruleValue returns an encoded value as a rule sees it. One that is stored by itself for its length is a text
-// that says which it is: a rule can choose it, and does not read it.
+// ruleValue converts an encoded value to the form that a rule sees. A long value, which is stored outside its
+// row, becomes a text that identifies it: a rule can choose the value, but cannot read it.
 func ruleValue(enc []byte) (lang.Value, error) {
 	switch {
 	case len(enc) == 0:
@@ -218,7 +219,7 @@ func ruleValue(enc []byte) (lang.Value, error) {
 	return lang.Of(enc)
 }
 
-// contextValue returns what a rule looks at besides the rows.
+// contextValue returns a value that a rule reads from author, tx or cell, and not from a row.
 func contextValue(c *Case, r ref) lang.Value {
 	list := func(texts []string) lang.Value {
 		elements := make([][]byte, len(texts))
@@ -244,8 +245,9 @@ func contextValue(c *Case, r ref) lang.Value {
 	return lang.OfInt(c.TimeMillis)
 }
 
-// encodedAnswer returns the value that an answer stands for in a cell: what one of ours, theirs and base is,
-// or what fits beside the first of these that is there. The error says why it is not a valid answer.
+// encodedAnswer converts a rule's result v to the cell's encoded value. sides holds the values of ours,
+// theirs and base. If v equals one of these values, that value is returned. Otherwise v must fit the kind of
+// the first side that has a value. The error explains why v is not a valid answer.
 func encodedAnswer(v lang.Value, sides [3][]byte) ([]byte, error) {
 	if v.Kind() == lang.Null {
 		return nullAnswer(sides)
@@ -255,7 +257,7 @@ func encodedAnswer(v lang.Value, sides [3][]byte) ([]byte, error) {
 		return nil, err
 	}
 	text, _ := v.AsText()
-	decimals, beside := false, value.KindNull
+	decimals, cellKind := false, value.KindNull
 	for _, side := range sides {
 		if absentOrNull(side) {
 			continue
@@ -264,12 +266,12 @@ func encodedAnswer(v lang.Value, sides [3][]byte) ([]byte, error) {
 			return bytes.Clone(side), nil
 		}
 		decimals = decimals || value.KindOf(side) == value.KindDecimal
-		if beside == value.KindNull {
-			beside = value.NatureOf(side)
+		if cellKind == value.KindNull {
+			cellKind = value.NatureOf(side)
 		}
 	}
 	shown := value.AppendJSON(nil, enc)
-	if n, isNumber := value.AsNumber(enc); isNumber && (beside == value.KindInteger || beside == value.KindDecimal) {
+	if n, isNumber := value.AsNumber(enc); isNumber && (cellKind == value.KindInteger || cellKind == value.KindDecimal) {
 		if n.Scale == 0 || decimals {
 			return enc, nil
 		}
@@ -279,10 +281,10 @@ func encodedAnswer(v lang.Value, sides [3][]byte) ([]byte, error) {
 		return nil, fmt.Errorf("got %s, but need an integer: use round(...)", shown)
 	}
 	switch kind := value.NatureOf(enc); {
-	case beside == value.KindNull, beside == kind:
+	case cellKind == value.KindNull, cellKind == kind:
 		return enc, nil
-	case beside == value.KindText && v.Kind() <= lang.Number:
+	case cellKind == value.KindText && v.Kind() <= lang.Number:
 		return nil, fmt.Errorf("got %s, but need text: use CAST(... AS text)", shown)
 	}
-	return nil, fmt.Errorf("got %.40s, but need a value of kind %v", shown, beside)
+	return nil, fmt.Errorf("got %.40s, but need a value of kind %v", shown, cellKind)
 }

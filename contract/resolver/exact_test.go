@@ -11,79 +11,80 @@ import (
 	"aergo/internal/test/random"
 )
 
-// formulas writes random rules that both languages know.
-type formulas struct{ *rand.Rand }
+// ruleGenerator generates random rules that are valid in both the SQLite language and the exact language.
+type ruleGenerator struct{ *rand.Rand }
 
-func (f formulas) one(of ...string) string { return of[f.IntN(len(of))] }
+func (f ruleGenerator) pick(of ...string) string { return of[f.IntN(len(of))] }
 
-func (f formulas) number(depth int) string {
+func (f ruleGenerator) number(depth int) string {
 	if depth == 0 {
-		return f.one("ours", "theirs", "base", "ours.u", "theirs.u", "base.u", fmt.Sprint(f.IntN(9)), "tx.time")
+		return f.pick("ours", "theirs", "base", "ours.u", "theirs.u", "base.u", fmt.Sprint(f.IntN(9)), "tx.time")
 	}
 	x, y := f.number(depth-1), f.number(depth-1)
 	switch f.IntN(9) {
 	case 0:
 		return "abs(" + x + ")"
 	case 1:
-		return f.one("min", "max", "coalesce", "ifnull", "nullif", "decimal_add",
+		return f.pick("min", "max", "coalesce", "ifnull", "nullif", "decimal_add",
 			"decimal_sub", "decimal_cmp", "decimal_max") + "(" + x + ", " + y + ")"
 	case 2:
 		return "iif(" + f.condition(depth-1) + ", " + x + ", " + y + ")"
 	case 3:
 		return "CASE WHEN " + f.condition(depth-1) + " THEN " + x + " ELSE " + y + " END"
 	case 4:
-		return f.one("length", "-length") + "(" + f.text(depth-1) + ")"
+		return f.pick("length", "-length") + "(" + f.text(depth-1) + ")"
 	case 5:
 		return "instr(" + f.text(depth-1) + ", " + f.text(depth-1) + ")"
 	}
-	return "(" + x + f.one(" + ", " - ", " * ") + y + ")"
+	return "(" + x + f.pick(" + ", " - ", " * ") + y + ")"
 }
 
-func (f formulas) text(depth int) string {
+func (f ruleGenerator) text(depth int) string {
 	if depth == 0 {
-		return f.one("ours.n", "theirs.n", "base.n", "author.name", "'a'", "'Ab '", "cell.field", "cell.row_key", "author.roles")
+		return f.pick("ours.n", "theirs.n", "base.n", "author.name", "'a'", "'Ab '", "cell.field", "cell.row_key", "author.roles")
 	}
 	x, y := f.text(depth-1), f.text(depth-1)
 	switch f.IntN(7) {
 	case 0:
-		return f.one("lower", "upper", "trim", "ltrim", "rtrim") + "(" + x + ")"
+		return f.pick("lower", "upper", "trim", "ltrim", "rtrim") + "(" + x + ")"
 	case 1:
 		return "replace(" + x + ", " + y + ", 'x')"
 	case 2:
-		return "substr(" + x + ", " + f.one("1", "2", "-1") + ", 2)"
+		return "substr(" + x + ", " + f.pick("1", "2", "-1") + ", 2)"
 	case 3:
 		return "CAST(" + f.number(depth-1) + " AS TEXT)"
 	case 4:
-		return f.one("coalesce", "min", "max") + "(" + x + ", " + y + ")"
+		return f.pick("coalesce", "min", "max") + "(" + x + ", " + y + ")"
 	}
 	return x + " || " + y
 }
 
-func (f formulas) condition(depth int) string {
+func (f ruleGenerator) condition(depth int) string {
 	if depth == 0 {
-		return f.one("theirs.u > ours.u", "base IS NULL", "has_role('clerk')", "has_role('boss')", "ours = theirs", "author.name LIKE 'a%'")
+		return f.pick("theirs.u > ours.u", "base IS NULL", "has_role('clerk')", "has_role('boss')", "ours = theirs", "author.name LIKE 'a%'")
 	}
 	x, y := f.number(depth-1), f.number(depth-1)
 	switch f.IntN(6) {
 	case 0:
-		return "(" + f.condition(depth-1) + f.one(" AND ", " OR ") + f.condition(depth-1) + ")"
+		return "(" + f.condition(depth-1) + f.pick(" AND ", " OR ") + f.condition(depth-1) + ")"
 	case 1:
 		return "NOT " + f.condition(depth-1)
 	case 2:
-		return x + f.one(" IN (", " NOT IN (") + y + ", 3)"
+		return x + f.pick(" IN (", " NOT IN (") + y + ", 3)"
 	case 3:
 		return x + " BETWEEN " + y + " AND 9"
 	case 4:
-		return f.text(depth-1) + f.one(" = ", " < ", " LIKE ", " IS ") + f.text(depth-1)
+		return f.text(depth-1) + f.pick(" = ", " < ", " LIKE ", " IS ") + f.text(depth-1)
 	}
-	return x + f.one(" = ", " <> ", " < ", " >= ", " IS ", " IS NOT ") + y
+	return x + f.pick(" = ", " <> ", " < ", " >= ", " IS ", " IS NOT ") + y
 }
 
-// TestLanguagesAgree compares the answers to random cells of rules that both languages know.
+// TestLanguagesAgree runs random rules on random cells, and checks that the exact language gives the same
+// answer wherever the SQLite language gives one.
 func TestLanguagesAgree(t *testing.T) {
-	f := formulas{random.New(t)}
+	f := ruleGenerator{random.New(t)}
 	side := func() string {
-		fields := []string{`"n":` + f.one(`"a"`, `"abc"`, `" Ada"`, "null"), `"u":` + f.one("1", "5", "-7", "null")}
+		fields := []string{`"n":` + f.pick(`"a"`, `"abc"`, `" Ada"`, "null"), `"u":` + f.pick("1", "5", "-7", "null")}
 		if f.IntN(6) > 0 {
 			fields = append(fields, fmt.Sprintf(`"v":%d`, f.IntN(40)-10))
 		}
@@ -108,13 +109,13 @@ func TestLanguagesAgree(t *testing.T) {
 			a, errA := sessions[0].Resolve(t.Context(), c)
 			b, errB := sessions[1].Resolve(t.Context(), c)
 			if errB != nil && errA == nil {
-				t.Fatalf("%s\n%v\nand before %s", source, errB, say(a, nil))
+				t.Fatalf("%s\n%v\nand before %s", source, errB, formatAnswer(a, nil))
 			}
 			if errA != nil {
-				continue // integers of 64 bits have ended, or it is no answer
+				continue // 64-bit overflow, or an invalid result
 			}
-			if answered++; say(a, nil) != say(b, nil) {
-				t.Fatalf("%s\nanswers %s, and before %s", source, say(b, nil), say(a, nil))
+			if answered++; formatAnswer(a, nil) != formatAnswer(b, nil) {
+				t.Fatalf("%s\nanswers %s, and before %s", source, formatAnswer(b, nil), formatAnswer(a, nil))
 			}
 		}
 		must.Do(t, sessions[0].Close())
@@ -124,7 +125,8 @@ func TestLanguagesAgree(t *testing.T) {
 	}
 }
 
-// TestExactAnswers has what the language of SQLite knows otherwise.
+// TestExactAnswers checks answers of the exact language, mainly where they differ from the answers of the
+// SQLite language.
 func TestExactAnswers(t *testing.T) {
 	numbers := [3]string{`{"v":10,"left":1}`, `{"v":12,"left":5}`, `{"v":15,"left":9}`}
 	decimals := [3]string{`{"v":1.50}`, `{"v":10}`, `{"v":9.75}`}
@@ -164,13 +166,14 @@ func TestExactAnswers(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", test.source, err)
 		}
-		if got := say(r.NewSession().Resolve(t.Context(), cell(t, test.rows[0], test.rows[1], test.rows[2]))); got != test.want {
+		if got := formatAnswer(r.NewSession().Resolve(t.Context(), cell(t, test.rows[0], test.rows[1], test.rows[2]))); got != test.want {
 			t.Errorf("%s\ngot  %s\nwant %s", test.source, got, test.want)
 		}
 	}
 }
 
-// TestUnknownRulesAreRefused has rules that the language of SQLite knows, and this one does not.
+// TestUnknownRulesAreRefused checks the errors and hints for rules that the exact language refuses, many of
+// which are valid in the SQLite language.
 func TestUnknownRulesAreRefused(t *testing.T) {
 	for source, want := range map[string]string{
 		"on stock.tags:\n  SELECT json_group_array(value) FROM json_each(ours)": "line 2, column 3: on stock.tags: invalid resolver: a rule can read only one row, so it cannot use SELECT (refer to the value directly, as in ours.price; to merge lists, use union)",

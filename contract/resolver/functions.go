@@ -12,17 +12,17 @@ import (
 	"aergo/table/value"
 )
 
-// function is one that this package adds to SQLite, or puts in the place of SQLite's own
-// where that is slower than its arguments are long.
+// function is an SQL function that this package adds to SQLite, or that replaces one of SQLite's own whose
+// running time is not linear in its arguments.
 type function struct {
 	name     string
-	from, to int // number of arguments
+	from, to int // minimum and maximum number of arguments
 	run      func(s *Session, ctx sqlite3.Context, args []datum)
 	flags    sqlite3.FunctionFlag
 }
 
-// Functions that end the run, or look at the case, are never deterministic to SQLite, or it
-// would call them where they stand in a branch that is not taken.
+// ownFunctions lists this package's SQL functions. A function that ends the run or reads the case must not be
+// flagged as deterministic, or SQLite would call it even in a branch that is not taken.
 var ownFunctions = [...]function{
 	{name: "exclude", from: 1, to: 1, run: runExclude},
 	{name: "fail", from: 1, to: 1, run: runFail},
@@ -62,7 +62,7 @@ func (s *Session) register() error {
 	return nil
 }
 
-// call charges a call by the bytes that it reads, then makes it.
+// call charges for the size of the arguments, and then runs f.
 func (s *Session) call(f *function, ctx sqlite3.Context, values []sqlite3.Value) {
 	args := make([]datum, 0, 3)
 	size := 0
@@ -87,17 +87,17 @@ func (s *Session) call(f *function, ctx sqlite3.Context, values []sqlite3.Value)
 	}
 }
 
-// charge takes steps; it ends the run and returns false if there are no more.
+// charge adds steps to the cost of the run. If that exceeds the limit, it ends the run and returns false.
 func (s *Session) charge(ctx sqlite3.Context, steps int) bool {
 	s.spent += steps
-	if s.spent <= s.steps {
+	if s.spent <= s.maxSteps {
 		return true
 	}
-	s.stop(ctx, ErrSteps, fmt.Sprintf("more than %d", s.steps))
+	s.stop(ctx, ErrSteps, fmt.Sprintf("more than %d", s.maxSteps))
 	return false
 }
 
-// text returns an argument as a text, as SQLite would; NULL is none.
+// text converts d to a text, as SQLite would. NULL gives "".
 func (d datum) text() string {
 	if d.typ == sqlite3.INTEGER {
 		return fmt.Sprint(d.integer)
@@ -109,7 +109,8 @@ func hasNull(args []datum) bool {
 	return slices.ContainsFunc(args, func(d datum) bool { return d.typ == sqlite3.NULL })
 }
 
-// reason returns the text that exclude or fail is given.
+// reason validates the argument of exclude or fail, and returns it. If it is invalid, reason ends the run and
+// returns false.
 func (s *Session) reason(ctx sqlite3.Context, d datum) (string, bool) {
 	switch {
 	case d.typ != sqlite3.TEXT || len(d.bytes) == 0 || !utf8.Valid(d.bytes):
@@ -135,10 +136,10 @@ func runFail(s *Session, ctx sqlite3.Context, args []datum) {
 }
 
 func runHasRole(s *Session, ctx sqlite3.Context, args []datum) {
-	ctx.ResultBool(args[0].typ == sqlite3.TEXT && slices.Contains(s.now.Author.Roles, string(args[0].bytes)))
+	ctx.ResultBool(args[0].typ == sqlite3.TEXT && slices.Contains(s.current.Author.Roles, string(args[0].bytes)))
 }
 
-// alignedNumbers returns two arguments as numbers of one scale.
+// alignedNumbers returns the coefficients of the first two arguments at their common scale.
 func (s *Session) alignedNumbers(ctx sqlite3.Context, args []datum) (a, b *big.Int, scale int, ok bool) {
 	x, okX := numberOf(args[0])
 	y, okY := numberOf(args[1])
@@ -162,14 +163,14 @@ func rescale(n value.Number, scale int) *big.Int {
 	return f.Mul(f, n.Coefficient)
 }
 
-// arithmeticFunc computes with two coefficients of one scale.
+// arithmeticFunc computes a coefficient and a scale from two coefficients of the same scale.
 type arithmeticFunc func(a, b *big.Int, scale int) (*big.Int, int)
 
 func addNumbers(a, b *big.Int, scale int) (*big.Int, int)      { return a.Add(a, b), scale }
 func subtractNumbers(a, b *big.Int, scale int) (*big.Int, int) { return a.Sub(a, b), scale }
 
-// multiplyNumbers drops zeros that the common scale has put behind the product's digits, no
-// further than to that scale.
+// multiplyNumbers multiplies two coefficients, and drops trailing zeros from the product until its scale is
+// back at scale.
 func multiplyNumbers(a, b *big.Int, scale int) (*big.Int, int) {
 	product, to := a.Mul(a, b), scale
 	scale *= 2
@@ -227,8 +228,8 @@ func runCompare(s *Session, ctx sqlite3.Context, args []datum) {
 	}
 }
 
-// minMaxFunc returns the function that gives the first of two numbers unless the second
-// compares to it as sign.
+// minMaxFunc returns an SQL function that yields the smaller of two numbers if sign is -1, and the greater if
+// sign is 1. On a tie it yields the first.
 func minMaxFunc(sign int) func(*Session, sqlite3.Context, []datum) {
 	return func(s *Session, ctx sqlite3.Context, args []datum) {
 		if hasNull(args) {

@@ -13,8 +13,8 @@ import (
 	"aergo/table/value"
 )
 
-// TestRefusedAtCompile has what would reach outside the case, differ between machines, or
-// take a prepare without end.
+// TestRefusedAtCompile checks that Compile refuses rules that could read anything but the case, give
+// different results on different machines, or take unbounded time to prepare.
 func TestRefusedAtCompile(t *testing.T) {
 	for _, source := range []string{
 		"random()", "randomblob(8)", "zeroblob(8)", "printf('%d', 1)", "format('%d', 1)", "round(1)", "avg(1)", "total(1)", "sqrt(2)",
@@ -39,10 +39,10 @@ func TestRefusedAtCompile(t *testing.T) {
 		strings.Repeat("CASE WHEN 1 THEN ", 150) + "1" + strings.Repeat(" END", 150),
 		"SELECT 1" + strings.Repeat(" UNION SELECT 1", 20),
 		"concat(1" + strings.Repeat(",1", 20) + ")",
-		copies(10, "SELECT p.x FROM a%d p, a%[1]d q, a%[1]d r", "SELECT 1"),
-		copies(25, "SELECT x+x FROM a%d", "SELECT value FROM json_each('[1,2]')"),
-		copies(5, "SELECT x"+strings.Repeat("+x", 60)+" FROM a%d", "SELECT value FROM json_each('[1,2]')"),
-		copies(2000, "SELECT count(x) FROM a%d", "SELECT 1"),
+		chainedCTEs(10, "SELECT p.x FROM a%d p, a%[1]d q, a%[1]d r", "SELECT 1"),
+		chainedCTEs(25, "SELECT x+x FROM a%d", "SELECT value FROM json_each('[1,2]')"),
+		chainedCTEs(5, "SELECT x"+strings.Repeat("+x", 60)+" FROM a%d", "SELECT value FROM json_each('[1,2]')"),
+		chainedCTEs(2000, "SELECT count(x) FROM a%d", "SELECT 1"),
 	} {
 		start := time.Now()
 		_, err := Compile([]byte(source))
@@ -55,8 +55,9 @@ func TestRefusedAtCompile(t *testing.T) {
 	}
 }
 
-// copies returns a rule with names that WITH gives, each made of the one before.
-func copies(n int, each, first string) string {
+// chainedCTEs returns a rule with the common table expressions a0 to aN, for N = n. a0 is the query first,
+// and each later one is the format string each applied to the previous number.
+func chainedCTEs(n int, each, first string) string {
 	var b strings.Builder
 	b.WriteString("WITH a0(x) AS (" + first + ")")
 	for i := 1; i <= n; i++ {
@@ -66,8 +67,9 @@ func copies(n int, each, first string) string {
 	return b.String()
 }
 
-// hostile resolvers get past Compile and must end by themselves.
-func hostile() []string {
+// hostileRules returns rules that compile but would use unbounded time or memory, so that the limits must
+// stop them at run time.
+func hostileRules() []string {
 	loop := "WITH RECURSIVE r(x) AS (SELECT %s UNION ALL SELECT %s FROM r) SELECT %s FROM r"
 	return []string{
 		fmt.Sprintf(loop, "1", "x + 1", "count(*)"),
@@ -98,14 +100,14 @@ func hostile() []string {
 	}
 }
 
-// TestHostileRulesEnd runs them on small and large rows. Steps or lengths end them, never
-// the guard on memory.
+// TestHostileRulesEnd runs the hostile rules on small and large rows. Each must fail, typically at the limit
+// on steps or on lengths, and never at the memory limit.
 func TestHostileRulesEnd(t *testing.T) {
 	small := cell(t, "", `{"v":"aaaa"}`, `{"v":"aaab"}`)
 	long := strings.Repeat("a", 60<<10)
 	large := cell(t, "", `{"v":"`+long+`"}`, `{"v":"`+long+`b"}`)
 	list := cell(t, "", `{"v":["a"]}`, `{"v":[1`+strings.Repeat(",1", 15<<10)+`]}`)
-	for _, source := range hostile() {
+	for _, source := range hostileRules() {
 		r, err := Compile([]byte(source))
 		if err != nil {
 			t.Errorf("%s: %v", source, err)
@@ -132,8 +134,8 @@ func TestHostileRulesEnd(t *testing.T) {
 	}
 }
 
-// TestMemoryGivesOutInOrder has a guard so low that SQLite meets it: an error, and the same
-// session serves the next case.
+// TestMemoryGivesOutInOrder sets the memory limit so low that SQLite reaches it. The case must fail with an
+// error, and the session must remain usable.
 func TestMemoryGivesOutInOrder(t *testing.T) {
 	r, err := Compile([]byte("WITH RECURSIVE r(x) AS (SELECT ours UNION ALL SELECT x || 'x' FROM r) SELECT count(DISTINCT x) FROM r"))
 	must.Do(t, err)
@@ -148,7 +150,7 @@ func TestMemoryGivesOutInOrder(t *testing.T) {
 	}
 }
 
-// TestSessionsRunAside has one resolver in several goroutines.
+// TestSessionsRunAside runs sessions of one resolver in several goroutines concurrently.
 func TestSessionsRunAside(t *testing.T) {
 	r, err := Compile([]byte("on stock.v: decimal_add(ours + theirs - base, length(replace('xx', 'x', author.name)))"))
 	must.Do(t, err)
@@ -158,7 +160,7 @@ func TestSessionsRunAside(t *testing.T) {
 		group.Go(func() {
 			s := r.NewSession()
 			for range 50 {
-				if got := say(s.Resolve(context.Background(), c)); got != "23" {
+				if got := formatAnswer(s.Resolve(context.Background(), c)); got != "23" {
 					t.Errorf("got %s", got)
 				}
 			}
@@ -181,7 +183,7 @@ func TestEndedContext(t *testing.T) {
 	if _, err := s.Resolve(ctx, c); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}
-	if got := say(s.Resolve(context.Background(), c)); got != "1" {
+	if got := formatAnswer(s.Resolve(context.Background(), c)); got != "1" {
 		t.Errorf("got %s", got)
 	}
 }

@@ -6,26 +6,25 @@ import (
 	"unicode/utf8"
 )
 
-// tokenKind is what a token is.
 type tokenKind uint8
 
 const (
 	tokenEnd    tokenKind = iota
 	tokenWord             // a keyword or a plain name
 	tokenQuoted           // a name in "", `` or []
-	tokenText             // 'text', or the 'hex' of x'hex' after its word
-	tokenNumber           // digits, with what follows them
+	tokenText             // 'text', or the quoted part of x'hex'
+	tokenNumber           // digits, with any letters and dots that follow
 	tokenSign             // an operator, a bracket, a comma, a dot, a colon, a semicolon
 )
 
-// token is a piece of a source that means something: neither space nor comment.
+// token is a lexical token. White space and comments are not tokens.
 type token struct {
 	kind       tokenKind
-	start, end int // bytes from the start of the source
+	start, end int // byte offsets in the source
 }
 
-// lexer cuts a source as SQLite would. It refuses what it does not know, so that the two
-// can't come to differ about where a text or a bracket ends.
+// lexer splits a source into tokens as SQLite would. It rejects unknown characters, so that it cannot
+// disagree with SQLite about where a string or a bracket ends.
 type lexer struct {
 	source []byte
 	pos    int
@@ -39,7 +38,7 @@ func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 
 func isWordPart(c byte) bool { return isWordStart(c) || isDigit(c) }
 
-// next returns the next token; one of kind tokenEnd at the end.
+// next returns the next token, or a token of kind tokenEnd at the end of the source.
 func (l *lexer) next() (token, error) {
 	if err := l.skip(); err != nil {
 		return token{}, err
@@ -78,9 +77,9 @@ func (l *lexer) next() (token, error) {
 	switch {
 	case n == 0 && t.kind == tokenSign:
 		r, _ := utf8.DecodeRune(rest)
-		return t, faultAt(t.start, "unexpected character %q", r)
+		return t, errorAtOffset(t.start, "unexpected character %q", r)
 	case n == 0:
-		return t, faultAt(t.start, "the closing %c is missing", closingMark(c))
+		return t, errorAtOffset(t.start, "the closing %c is missing", closingMark(c))
 	}
 	l.pos += n
 	t.end = l.pos
@@ -94,8 +93,8 @@ func closingMark(open byte) byte {
 	return open
 }
 
-// quotedLength returns the length of what stands between two marks, a doubled mark being part of
-// it; 0 if the second is missing.
+// quotedLength returns the length of the quoted string at the start of s, including its quotes, or 0 if it is
+// unterminated. A doubled quote character does not end the string.
 func quotedLength(s []byte, mark byte) int {
 	for i := 1; i < len(s); i++ {
 		if s[i] != mark {
@@ -123,7 +122,7 @@ func signLength(s []byte) int {
 	return 0
 }
 
-// skip passes over space and comments.
+// skip advances past white space and comments.
 func (l *lexer) skip() error {
 	for l.pos < len(l.source) {
 		rest := l.source[l.pos:]
@@ -139,7 +138,7 @@ func (l *lexer) skip() error {
 		case bytes.HasPrefix(rest, []byte("/*")):
 			n := bytes.Index(rest[2:], []byte("*/"))
 			if n < 0 {
-				return faultAt(l.pos, "unterminated comment")
+				return errorAtOffset(l.pos, "unterminated comment")
 			}
 			l.pos += n + 4
 		default:
@@ -152,12 +151,12 @@ func (l *lexer) skip() error {
 // text returns the source of a token.
 func (t token) text(source []byte) string { return string(source[t.start:t.end]) }
 
-// is reports whether a token is this word or sign, in any case of letters.
+// is reports whether the token is the given word or sign, ignoring case.
 func (t token) is(source []byte, what string) bool {
 	return len(what) == t.end-t.start && (t.kind == tokenWord || t.kind == tokenSign) && strings.EqualFold(t.text(source), what)
 }
 
-// name returns the name that a word or a quoted name stands for.
+// name returns the identifier that a word or a quoted name denotes.
 func (t token) name(source []byte) string {
 	s := t.text(source)
 	if t.kind != tokenQuoted {

@@ -18,26 +18,26 @@ import (
 // MaxMergeSteps is how many steps the conflicts of one merge may take together.
 const MaxMergeSteps = 500_000_000
 
-// ErrMergeSteps says that the conflicts of one merge took more than MaxMergeSteps.
+// ErrMergeSteps is returned when the conflicts of one merge take more than MaxMergeSteps.
 var ErrMergeSteps = hint.With(errors.New("resolving this merge's conflicts takes too many steps"),
 	"merge fewer changes at a time: merge an earlier commit of the source first, and then the rest")
 
-// Logic runs a resolver for the conflicts of one merge. It is a execution.Resolver.
+// Logic runs a resolver for the conflicts of one merge. It implements execution.Resolver.
 type Logic struct {
 	resolver *Resolver
-	maxSteps int64 // MaxMergeSteps, but for tests
+	maxSteps int64 // MaxMergeSteps, except in tests
 	steps    atomic.Int64
 	mu       sync.Mutex
 	idle     []*Session
-	schemas  map[string]*table.Schema // of the target, by table
+	schemas  map[string]*table.Schema // the target's schemas, by table
 }
 
-// ForMerge returns what runs the resolver for one merge, by any number of workers.
+// ForMerge returns a Logic for one merge, which any number of workers may use concurrently.
 func (r *Resolver) ForMerge() *Logic {
 	return &Logic{resolver: r, maxSteps: MaxMergeSteps}
 }
 
-// acquire returns a session that nobody uses.
+// acquire returns an idle session, or a new one.
 func (l *Logic) acquire() *Session {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -50,14 +50,14 @@ func (l *Logic) acquire() *Session {
 	return s
 }
 
-// release takes a session back that take returned.
+// release returns a session from acquire to the idle list.
 func (l *Logic) release(s *Session) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.idle = append(l.idle, s)
 }
 
-// NeedsTimes reports whether a rule looks at when the target changed a field.
+// NeedsTimes reports whether any rule needs the time at which the target last changed a field.
 func (r *Resolver) NeedsTimes() bool {
 	return slices.ContainsFunc(r.rules, func(rule *Rule) bool { return rule.builtin == builtinNewest })
 }
@@ -79,8 +79,8 @@ func (l *Logic) Mends(table string) bool {
 	return slices.ContainsFunc(l.resolver.rules, func(rule *Rule) bool { return rule.broken && (rule.table == "" || rule.table == table) })
 }
 
-// Resolve implements execution.Resolver. The sum of all steps does not depend on who resolves
-// what, and a merge that takes too many is refused by everyone.
+// Resolve implements execution.Resolver. The total of all steps does not depend on how conflicts are divided
+// among workers, so every node refuses a merge that takes too many.
 func (l *Logic) Resolve(c *execution.Conflict) (execution.Resolution, error) {
 	components, err := key.Decode(c.Tuple)
 	if err != nil {
@@ -118,7 +118,8 @@ func (l *Logic) Resolve(c *execution.Conflict) (execution.Resolution, error) {
 	return execution.Resolution{Value: answer.Value, Exclude: answer.Kind == AnswerExclude, Reason: answer.Reason}, nil
 }
 
-// schemaOf returns the columns of the table that a conflict is in, nil for none. One merge has one target.
+// schemaOf returns the schema of the conflict's table, or nil if it has none. Schemas are cached by table,
+// since a merge has only one target.
 func (l *Logic) schemaOf(c *execution.Conflict) (*table.Schema, error) {
 	if c.Schema == nil {
 		return nil, nil
@@ -139,7 +140,7 @@ func (l *Logic) schemaOf(c *execution.Conflict) (*table.Schema, error) {
 	return schema, nil
 }
 
-// Close ends the sessions that are at rest.
+// Close closes the idle sessions.
 func (l *Logic) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -35,7 +35,8 @@ func logicOf(t testing.TB, source string) *Logic {
 	return l
 }
 
-// A merge tells a rule all there is to know of a conflict.
+// During a merge, a rule can read every detail of the conflict: the cell, the author, the time and the three
+// rows.
 func TestRulesKnowTheConflict(t *testing.T) {
 	for source, want := range map[string]string{
 		"cell.table_name || cell.field": `"stockname"`,
@@ -69,8 +70,8 @@ func TestLooks(t *testing.T) {
 	}
 }
 
-// Exclusions are answers; everything else that is no value is an error of the merge with its
-// place in the rules.
+// An exclusion is a valid answer. Any other outcome that is not a value fails the merge, with an error that
+// has the position in the rules.
 func TestWhatStopsAMerge(t *testing.T) {
 	c := conflict(t, "stock", "n", `{"n":1}`, `{"n":2}`, `{"n":3}`)
 	got, err := logicOf(t, "exclude('no')").Resolve(c)
@@ -95,8 +96,8 @@ func TestWhatStopsAMerge(t *testing.T) {
 	}
 }
 
-// A merge has so many steps, whoever takes them: of any number of workers one more case than
-// fits is refused, and none if all fit.
+// All workers of a merge share one step budget. With any number of workers, no case is refused if the budget
+// suffices exactly, and some case is refused if it is one step short.
 func TestMergeSteps(t *testing.T) {
 	const cases = 40
 	c := conflict(t, "stock", "n", `{"n":1}`, `{"n":2}`, `{"n":3}`)
@@ -124,7 +125,7 @@ func TestMergeSteps(t *testing.T) {
 	}
 }
 
-// resolveAll resolves a conflict so many times, and returns the errors.
+// resolveAll resolves c the given number of times, spread over concurrent workers, and returns the errors.
 func resolveAll(l *Logic, c *execution.Conflict, workers, times int) (errs []error) {
 	var mu sync.Mutex
 	var wait sync.WaitGroup
@@ -148,7 +149,7 @@ func resolveAll(l *Logic, c *execution.Conflict, workers, times int) (errs []err
 	return errs
 }
 
-// A logic starts no more SQLites than work at once, and Close ends them all.
+// A Logic opens no more SQLite sessions than there are concurrent callers, and Close closes them all.
 func TestLogicKeepsItsSessions(t *testing.T) {
 	l := logicOf(t, "ours + theirs - base")
 	c := conflict(t, "stock", "n", `{"n":1}`, `{"n":2}`, `{"n":3}`)
@@ -170,13 +171,13 @@ func TestLogicKeepsItsSessions(t *testing.T) {
 	}
 }
 
-// Rules know fields by the names that their columns have on the target, and by those that they had before.
+// A rule can refer to a column by its current name on the target, or by any of its former names.
 func TestRulesKnowColumnsByName(t *testing.T) {
 	count, price := table.Column{Name: "qty"}, table.Column{Name: "cost", Position: 1}
 	count.Rename("number")
 	count.Rename("count")
 	price.Rename("price")
-	again := table.Column{Name: "cost", ID: "cost~2", Position: 2} // another column has the name by now
+	again := table.Column{Name: "cost", ID: "cost~2", Position: 2} // a new column reuses the name
 	schema := table.Schema{Columns: []table.Column{count, price, again}, Dropped: []table.Column{{Name: "old", Dropped: true}}}
 	renamed := value.Field{Name: table.NameField, Enc: value.AppendText(nil, "goods")}
 	stated, err := table.AppendRow(nil, append(schema.Fields(), renamed))

@@ -7,24 +7,24 @@ import (
 	"aergo/table/value"
 )
 
-// Rule answers for the cells of one field of one table, of a field of every table, of a
-// table, or for all.
+// Rule resolves the cells of one field of one table, of one field in every table, of one table, or of all
+// tables.
 type Rule struct {
 	table, field string // empty for all
-	broken       bool   // it is about what breaks a rule of the table, and not about conflicts
+	broken       bool   // the rule handles violations of a table's rules, not conflicts
 	target       string
 	line         int
-	offset       int               // of the body's first token
+	offset       int               // source offset of the body's first token
 	body         []token           // without the semicolon
-	builtin      builtin           // if it is one
-	formula      *aergosql.Formula // of a rule in the language of contracts, in place of a statement
+	builtin      builtin           // set if the body names a built-in rule
+	formula      *aergosql.Formula // set instead of text for a rule in AERGOSQL
 
-	text    string // the statement
-	shift   int    // of the statement's text against the source, in bytes
-	refs    []ref
-	columns []string
-	common  []string // names that WITH gives in the body
-	pos     int      // among the rules
+	text         string // the SQL statement
+	shift        int    // an offset in text minus the same offset in the source
+	refs         []ref
+	columns      []string
+	commonTables []string // names that WITH defines in the body
+	pos          int      // index among the resolver's rules
 }
 
 // ruleTarget identifies the cells that a rule applies to.
@@ -35,21 +35,21 @@ type ruleTarget struct {
 
 func (r *Rule) scope() ruleTarget { return ruleTarget{r.table, r.field, r.broken} }
 
-// Target returns what the rule is about, as its source says it: stock.count, users.*.
+// Target returns the rule's target as written in the source, such as stock.count or users.*.
 func (r *Rule) Target() string { return r.target }
 
 // Line returns the line of the source on which the rule's body begins, from 1.
 func (r *Rule) Line() int { return r.line }
 
-// Columns returns the fields of the row that the rule looks at by name, ascending. The
-// field that it resolves is not among them unless it is named.
+// Columns returns the fields of the row that the rule reads by name, ascending. The field that it resolves is
+// not among them unless it is named.
 func (r *Rule) Columns() []string { return append([]string(nil), r.columns...) }
 
 // parser reads a source into rules.
 type parser struct {
 	lexer
-	look  token // the next token
-	exact bool  // the language has decimals
+	lookahead token // the next token
+	exact     bool  // the language has exact decimals (LanguageExact)
 }
 
 // parse returns the rules of a source in their order.
@@ -58,20 +58,20 @@ func parse(source []byte, exact bool) ([]*Rule, error) {
 	if err := p.advance(); err != nil {
 		return nil, err
 	}
-	if p.look.kind == tokenEnd {
-		return nil, faultAt(0, "the resolver has no rules")
+	if p.lookahead.kind == tokenEnd {
+		return nil, errorAtOffset(0, "the resolver has no rules")
 	}
-	if !p.look.is(source, "on") {
+	if !p.lookahead.is(source, "on") {
 		rule, err := p.parseBody(&Rule{target: "*"})
-		if err == nil && p.look.kind != tokenEnd {
-			err = faultAt(p.look.start, "in a resolver with several rules, each rule must start with ON")
+		if err == nil && p.lookahead.kind != tokenEnd {
+			err = errorAtOffset(p.lookahead.start, "in a resolver with several rules, each rule must start with ON")
 		}
 		return []*Rule{rule}, err
 	}
 	var rules []*Rule
 	taken := map[ruleTarget]int{}
-	for p.look.kind != tokenEnd {
-		at := p.look.start
+	for p.lookahead.kind != tokenEnd {
+		at := p.lookahead.start
 		rule, err := p.parseHead()
 		if err == nil {
 			rule, err = p.parseBody(rule)
@@ -81,10 +81,10 @@ func parse(source []byte, exact bool) ([]*Rule, error) {
 		}
 		what := rule.scope()
 		if line, twice := taken[what]; twice {
-			return nil, faultAt(at, "%s already has a rule, on line %d", rule.target, line)
+			return nil, errorAtOffset(at, "%s already has a rule, on line %d", rule.target, line)
 		}
 		if len(rules) == MaxRules {
-			return nil, faultAt(at, "more than %d rules", MaxRules)
+			return nil, errorAtOffset(at, "more than %d rules", MaxRules)
 		}
 		taken[what] = rule.line
 		rule.pos = len(rules)
@@ -94,19 +94,19 @@ func parse(source []byte, exact bool) ([]*Rule, error) {
 }
 
 func (p *parser) advance() (err error) {
-	p.look, err = p.next()
+	p.lookahead, err = p.next()
 	return err
 }
 
-// parseHead reads ON target and the colon.
+// parseHead parses the header of a rule: ON, the target and a colon.
 func (p *parser) parseHead() (*Rule, error) {
-	if !p.look.is(p.source, "on") {
-		return nil, faultAt(p.look.start, "expected ON, followed by TABLE.FIELD")
+	if !p.lookahead.is(p.source, "on") {
+		return nil, errorAtOffset(p.lookahead.start, "expected ON, followed by TABLE.FIELD")
 	}
 	if err := p.advance(); err != nil {
 		return nil, err
 	}
-	start := p.look.start
+	start := p.lookahead.start
 	var last token
 	var names []string
 	var broken bool
@@ -116,27 +116,27 @@ func (p *parser) parseHead() (*Rule, error) {
 			return nil, err
 		}
 		names = append(names, name)
-		last = p.look
+		last = p.lookahead
 		if err := p.advance(); err != nil {
 			return nil, err
 		}
-		if broken = p.exact && p.look.is(p.source, "broken"); broken {
-			last = p.look
+		if broken = p.exact && p.lookahead.is(p.source, "broken"); broken {
+			last = p.lookahead
 			if err := p.advance(); err != nil {
 				return nil, err
 			}
-			if !p.look.is(p.source, ":") {
-				return nil, faultAt(p.look.start, "expected a colon after ON TABLE.FIELD")
+			if !p.lookahead.is(p.source, ":") {
+				return nil, errorAtOffset(p.lookahead.start, "expected a colon after ON TABLE.FIELD")
 			}
 		}
-		if p.look.is(p.source, ":") {
+		if p.lookahead.is(p.source, ":") {
 			break
 		}
-		if !p.look.is(p.source, ".") {
-			return nil, faultAt(p.look.start, "expected a colon after ON TABLE.FIELD")
+		if !p.lookahead.is(p.source, ".") {
+			return nil, errorAtOffset(p.lookahead.start, "expected a colon after ON TABLE.FIELD")
 		}
 		if len(names) == 2 {
-			return nil, faultAt(p.look.start, `expected table.field; quote a name that contains a dot, as in table."a.b"`)
+			return nil, errorAtOffset(p.lookahead.start, `expected table.field; quote a name that contains a dot, as in table."a.b"`)
 		}
 		if err := p.advance(); err != nil {
 			return nil, err
@@ -149,47 +149,48 @@ func (p *parser) parseHead() (*Rule, error) {
 	return rule, p.advance()
 }
 
-// parseTargetName returns the name at hand, empty for *.
+// parseTargetName returns the current token as a table or field name, or "" for *.
 func (p *parser) parseTargetName() (string, error) {
 	switch {
-	case p.look.is(p.source, "*"):
+	case p.lookahead.is(p.source, "*"):
 		return "", nil
-	case p.look.kind == tokenWord, p.look.kind == tokenQuoted:
-		name := p.look.name(p.source)
+	case p.lookahead.kind == tokenWord, p.lookahead.kind == tokenQuoted:
+		name := p.lookahead.name(p.source)
 		if err := value.CheckName(name); err != nil {
-			return "", faultAt(p.look.start, "%v", err)
+			return "", errorAtOffset(p.lookahead.start, "%v", err)
 		}
 		return name, nil
 	}
-	return "", faultAt(p.look.start, "expected a table name, a field name or *")
+	return "", errorAtOffset(p.lookahead.start, "expected a table name, a field name or *")
 }
 
-// parseBody reads up to the semicolon or the end, and checks what needs no SQLite for it.
+// parseBody reads a rule's body up to a semicolon or the end of the source, and makes the checks that do not
+// need SQLite.
 func (p *parser) parseBody(rule *Rule) (*Rule, error) {
-	rule.offset = p.look.start
+	rule.offset = p.lookahead.start
 	rule.line, _ = position(p.source, rule.offset)
 	var open []int
-	for p.look.kind != tokenEnd && !p.look.is(p.source, ";") {
-		t := p.look
+	for p.lookahead.kind != tokenEnd && !p.lookahead.is(p.source, ";") {
+		t := p.lookahead
 		switch {
 		case t.is(p.source, "("):
 			open = append(open, t.start)
 		case t.is(p.source, ")"):
 			if len(open) == 0 {
-				return nil, faultAt(t.start, "unmatched closing parenthesis")
+				return nil, errorAtOffset(t.start, "unmatched closing parenthesis")
 			}
 			open = open[:len(open)-1]
 		case t.is(p.source, ":"):
-			return nil, faultAt(t.start, "unexpected colon; is the previous rule's semicolon missing?")
+			return nil, errorAtOffset(t.start, "unexpected colon; is the previous rule's semicolon missing?")
 		case t.kind == tokenText && t.end-t.start > maxTextBytes:
-			return nil, faultAt(t.start, "a text of more than %d bytes", maxTextBytes)
+			return nil, errorAtOffset(t.start, "a text of more than %d bytes", maxTextBytes)
 		case t.kind == tokenNumber && !p.exact:
 			if err := checkNumber(t.text(p.source), t.start); err != nil {
 				return nil, err
 			}
 		}
 		if len(rule.body) == MaxTokens {
-			return nil, faultAt(t.start, "a rule can have at most %d tokens", MaxTokens)
+			return nil, errorAtOffset(t.start, "a rule can have at most %d tokens", MaxTokens)
 		}
 		rule.body = append(rule.body, t)
 		if err := p.advance(); err != nil {
@@ -198,22 +199,22 @@ func (p *parser) parseBody(rule *Rule) (*Rule, error) {
 	}
 	switch {
 	case len(rule.body) == 0:
-		return nil, faultAt(rule.offset, "the rule is empty")
+		return nil, errorAtOffset(rule.offset, "the rule is empty")
 	case len(open) > 0:
-		return nil, faultAt(open[len(open)-1], "unclosed parenthesis")
+		return nil, errorAtOffset(open[len(open)-1], "unclosed parenthesis")
 	}
 	rule.builtin = builtinOf(p.source, rule.body)
-	if p.look.kind != tokenEnd {
+	if p.lookahead.kind != tokenEnd {
 		return rule, p.advance()
 	}
 	return rule, nil
 }
 
-// checkNumber takes integers of 64 bits only.
+// checkNumber rejects a numeric literal that is not a 64-bit integer.
 func checkNumber(digits string, at int) error {
 	hexadecimal := len(digits) > 1 && digits[0] == '0' && digits[1]|0x20 == 'x'
 	if !hexadecimal && strings.ContainsAny(digits, ".eE") {
-		return faultAt(at, "%s would be floating point: write it as text, '%s', and use functions such as decimal_add", digits, digits)
+		return errorAtOffset(at, "%s would be floating point: write it as text, '%s', and use functions such as decimal_add", digits, digits)
 	}
 	limit, set := 19, "0123456789"
 	if hexadecimal {
@@ -221,9 +222,9 @@ func checkNumber(digits string, at int) error {
 	}
 	switch {
 	case digits == "" || strings.Trim(digits, set) != "":
-		return faultAt(at, "invalid number")
+		return errorAtOffset(at, "invalid number")
 	case len(digits) > limit || !hexadecimal && len(digits) == 19 && digits > "9223372036854775807":
-		return faultAt(at, "the number exceeds 64 bits: write it as text, and use functions such as decimal_add")
+		return errorAtOffset(at, "the number exceeds 64 bits: write it as text, and use functions such as decimal_add")
 	}
 	return nil
 }

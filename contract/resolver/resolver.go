@@ -8,15 +8,14 @@ import (
 	"unicode/utf8"
 )
 
-// Resolver is a conflict resolver, compiled. It is not changed once it is made, and safe
-// for concurrent use.
+// Resolver is a compiled conflict resolver. It is immutable, and safe for concurrent use.
 type Resolver struct {
 	source []byte
 	rules  []*Rule
 	byName map[ruleTarget]*Rule
 }
 
-// Compile returns the resolver of a source, which it checks whole: SQLite prepares every
+// Compile compiles a source in SQLite's language. It validates every rule by having SQLite prepare its
 // statement under the allow-list. It fails with an *Error that wraps ErrProgram.
 func Compile(source []byte) (*Resolver, error) {
 	source = append([]byte(nil), source...)
@@ -50,12 +49,12 @@ func Compile(source []byte) (*Resolver, error) {
 // checkText checks the length and the characters of a source.
 func checkText(source []byte) error {
 	if len(source) > MaxSourceBytes {
-		return programError(nil, "", faultAt(0, "the source has %d bytes, but the limit is %d", len(source), MaxSourceBytes))
+		return programError(nil, "", errorAtOffset(0, "the source has %d bytes, but the limit is %d", len(source), MaxSourceBytes))
 	}
 	for i := 0; i < len(source); {
 		c, n := utf8.DecodeRune(source[i:])
 		if c == 0 || c == utf8.RuneError && n == 1 {
-			return programError(source, "", faultAt(i, "the source is not valid UTF-8"))
+			return programError(source, "", errorAtOffset(i, "the source is not valid UTF-8"))
 		}
 		i += n
 	}
@@ -70,7 +69,7 @@ func newResolver(source []byte, rules []*Rule) *Resolver {
 	return r
 }
 
-// check prepares the statement of a rule.
+// check validates a rule by preparing its statement.
 func (s *Session) check(rule *Rule) (err error) {
 	defer s.recoverPanic(rule, ErrProgram, &err)
 	if err := s.open(context.Background()); err != nil {
@@ -83,14 +82,13 @@ func (s *Session) check(rule *Rule) (err error) {
 // Rules returns the rules in the order of the source.
 func (r *Resolver) Rules() []*Rule { return append([]*Rule(nil), r.rules...) }
 
-// Rule returns the rule for a field of a table: the one about the two, else about the table,
-// else about the field in every table, else about everything. It returns false if there is
-// none.
+// Rule returns the most specific rule for a field of a table. It tries TABLE.FIELD, then TABLE.*, then
+// *.FIELD, and then the rule for all cells. It returns false if no rule applies.
 func (r *Resolver) Rule(table, field string) (*Rule, bool) {
 	return r.rule([]string{table}, []string{field}, false)
 }
 
-// rule is Rule for a table and a field that have several names each, of which earlier ones take precedence.
+// rule is like Rule, for a table and a field that each have several names. Earlier names take precedence.
 func (r *Resolver) rule(tables, names []string, broken bool) (*Rule, bool) {
 	for _, table := range append(slices.Clip(tables), "") {
 		for _, name := range append(slices.Clip(names), "") {

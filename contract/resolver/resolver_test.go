@@ -11,7 +11,7 @@ import (
 	"aergo/table/value"
 )
 
-// row returns the encoded row of a JSON object, nil for an empty text.
+// row encodes a JSON object as a row. It returns nil for the empty string.
 func row(t testing.TB, json string) []byte {
 	t.Helper()
 	if json == "" {
@@ -24,7 +24,7 @@ func row(t testing.TB, json string) []byte {
 	return enc
 }
 
-// cell returns the case of the field v in three versions of a row.
+// cell returns a Case for the field v, given the three versions of its row as JSON.
 func cell(t testing.TB, base, ours, theirs string) *Case {
 	t.Helper()
 	return &Case{
@@ -46,8 +46,8 @@ func resolve(t testing.TB, source string, c *Case) (Answer, error) {
 	return s.Resolve(context.Background(), c)
 }
 
-// say returns an answer in words, or the error's.
-func say(a Answer, err error) string {
+// formatAnswer formats a as text, or returns the message of err if it is not nil.
+func formatAnswer(a Answer, err error) string {
 	switch {
 	case err != nil:
 		return err.Error()
@@ -183,7 +183,7 @@ func TestAnswers(t *testing.T) {
 		var got string
 		if err == nil {
 			s := r.NewSession()
-			got = say(s.Resolve(context.Background(), c))
+			got = formatAnswer(s.Resolve(context.Background(), c))
 			if err := s.Close(); err != nil {
 				t.Errorf("%s: close: %v", test.source, err)
 			}

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// origin is where a value that a rule looks at comes from.
+// origin is the source of a value that a rule reads: base, ours, theirs, author, tx or cell.
 type origin uint8
 
 const (
@@ -33,14 +33,14 @@ func originOf(name string) (origin, bool) {
 	return origin(max(i, 0)), i >= 0
 }
 
-// ref is a value that a rule looks at, bound to a parameter of its statement.
+// ref is a value that a rule reads, bound to a parameter of its statement.
 type ref struct {
 	origin origin
 	column string // empty for the cell's own value
-	// inexact is where it stands under an operator that would take a decimal as a float, or
-	// compare it as text, in bytes of the source; -1 if nowhere.
-	inexact int
-	sign    string // that operator
+	// integerOpAt is the source offset of an operator on this value that would treat a decimal as a float, or
+	// compare it as text. It is -1 if there is no such operator.
+	integerOpAt int
+	integerOp   string // the operator at integerOpAt
 }
 
 func (r ref) String() string {
@@ -50,16 +50,16 @@ func (r ref) String() string {
 	return originNames[r.origin] + "." + r.column
 }
 
-// rewriter turns a rule's body into a statement. What is looked at becomes a parameter, of no
-// more bytes than the words it replaces, so that offsets in the statement are offsets in the
-// source. If the body names base, ours or theirs in a FROM, they become tables instead.
+// rewriter turns a rule's body into an SQL statement. Each reference to a value becomes a parameter that is
+// padded to the same length, so that offsets in the statement map to offsets in the source. If the body names
+// base, ours or theirs in a FROM clause, they become tables instead.
 type rewriter struct {
-	source []byte
-	rule   *Rule
-	out    []byte
-	tables bool
-	table  []bool   // by token: whether it stands for a table
-	calls  []string // the function of each bracket that is open
+	source     []byte
+	rule       *Rule
+	out        []byte
+	usesTables bool
+	isTable    []bool   // by token: whether it names a table
+	calls      []string // the function name for each open parenthesis
 }
 
 func (r *Rule) rewrite(source []byte) error {
@@ -82,7 +82,7 @@ func (r *Rule) rewrite(source []byte) error {
 			w.calls = w.calls[:len(w.calls)-1]
 		case t.is(source, "collate"):
 			if name := strings.ToLower(w.at(i + 1).name(source)); !slices.Contains(collations[:], name) {
-				return faultAt(t.start, "expected COLLATE, followed by one of %s", strings.Join(collations[:], ", "))
+				return errorAtOffset(t.start, "expected COLLATE, followed by one of %s", strings.Join(collations[:], ", "))
 			}
 			i++
 		case t.kind == tokenWord:
@@ -100,7 +100,7 @@ func (r *Rule) rewrite(source []byte) error {
 	}
 	slices.Sort(r.columns)
 	head, tail := "SELECT (", "\n)"
-	if w.tables {
+	if w.usesTables {
 		var err error
 		if head, tail, err = w.frame(); err != nil {
 			return err
@@ -111,7 +111,7 @@ func (r *Rule) rewrite(source []byte) error {
 	return nil
 }
 
-// at returns the token at an index of the body, an empty one outside.
+// at returns the body's token with index i, or the zero token if i is out of range.
 func (w *rewriter) at(i int) token {
 	if i < 0 || i >= len(w.rule.body) {
 		return token{}
@@ -123,8 +123,8 @@ func (w *rewriter) is(i int, what ...string) bool {
 	return slices.ContainsFunc(what, func(s string) bool { return w.at(i).is(w.source, s) })
 }
 
-// rewriteWord looks at the word at an index of the body and replaces it if it names what a
-// parameter holds. It returns how many tokens after it belong to it.
+// rewriteWord replaces the word at index i of the body with a parameter, if it begins a reference to a value.
+// It returns the number of following tokens that belong to the reference.
 func (w *rewriter) rewriteWord(i int) (int, error) {
 	t := w.at(i)
 	o, known := originOf(t.text(w.source))
@@ -132,51 +132,51 @@ func (w *rewriter) rewriteWord(i int) (int, error) {
 		return 0, nil
 	}
 	if !w.is(i+1, ".") {
-		if o > fromTheirs || w.table[i] {
+		if o > fromTheirs || w.isTable[i] {
 			return 0, nil
 		}
 		if w.is(i-1, "as") {
-			return 0, faultAt(t.start, "%s is a reserved name; choose another", t.text(w.source))
+			return 0, errorAtOffset(t.start, "%s is a reserved name; choose another", t.text(w.source))
 		}
 		return 0, w.replace(i, i, ref{origin: o})
 	}
 	c := w.at(i + 2)
 	if w.is(i+2, "*") {
-		return 0, faultAt(c.start, "* cannot be used here; list the columns that you need")
+		return 0, errorAtOffset(c.start, "* cannot be used here; list the columns that you need")
 	}
 	if c.kind != tokenWord && c.kind != tokenQuoted {
-		return 0, faultAt(t.start, "expected a name after %s and the dot", originNames[o])
+		return 0, errorAtOffset(t.start, "expected a name after %s and the dot", originNames[o])
 	}
 	if w.is(i+3, ".") {
-		return 0, faultAt(c.start, `quote a name that contains a dot, as in %s."a.b"`, originNames[o])
+		return 0, errorAtOffset(c.start, `quote a name that contains a dot, as in %s."a.b"`, originNames[o])
 	}
 	name := c.name(w.source)
 	if columns := originColumns[o]; columns != nil {
 		name = strings.ToLower(name)
 		if !slices.Contains(columns, name) {
-			return 0, faultAt(c.start, "%s has no %s, only %s", originNames[o], name, strings.Join(columns, ", "))
+			return 0, errorAtOffset(c.start, "%s has no %s, only %s", originNames[o], name, strings.Join(columns, ", "))
 		}
 	} else if name == "" {
-		return 0, faultAt(c.start, "the name is empty")
+		return 0, errorAtOffset(c.start, "the name is empty")
 	}
 	return 2, w.replace(i, i+2, ref{origin: o, column: name})
 }
 
-// replace puts a parameter in the place of the tokens first to last.
+// replace replaces the tokens from first to last with the parameter for v.
 func (w *rewriter) replace(first, last int, v ref) error {
-	v.inexact = -1
+	v.integerOpAt = -1
 	pos := slices.IndexFunc(w.rule.refs, func(r ref) bool { return r.origin == v.origin && r.column == v.column })
 	if pos < 0 {
 		if pos = len(w.rule.refs); pos == maxRefs {
-			return faultAt(w.at(first).start, "the rule reads more than %d values", maxRefs)
+			return errorAtOffset(w.at(first).start, "the rule reads more than %d values", maxRefs)
 		}
 		w.rule.refs = append(w.rule.refs, v)
 	}
 	r := &w.rule.refs[pos]
-	if r.inexact < 0 {
-		r.inexact, r.sign = w.integerOperator(first, last)
+	if r.integerOpAt < 0 {
+		r.integerOpAt, r.integerOp = w.integerOperator(first, last)
 	}
-	if w.tables {
+	if w.usesTables {
 		return nil
 	}
 	from, to := w.at(first).start-w.rule.offset, w.at(last).end-w.rule.offset
@@ -189,8 +189,9 @@ func (w *rewriter) replace(first, last int, v ref) error {
 	return nil
 }
 
-// integerOperator returns the index and name of an operator beside the tokens first to last, or of
-// a min or max around them, that is for integers only; -1 if there is none.
+// integerOperator checks whether the tokens with the indexes first through last are an operand of an operator
+// that works only on integers, or an argument of min or max. It returns the source offset and the name of
+// that operator or function. The offset is -1 if there is none.
 func (w *rewriter) integerOperator(first, last int) (int, string) {
 	for _, i := range []int{first - 1, last + 1} {
 		if w.is(i, "+", "-", "*", "/", "%", "<", ">", "<=", ">=", "between") {
@@ -203,10 +204,10 @@ func (w *rewriter) integerOperator(first, last int) (int, string) {
 	return -1, ""
 }
 
-// findTables finds the words of the body that stand for tables.
+// findTables marks the words of the body that name base, ours or another origin as a table.
 func (w *rewriter) findTables() {
-	w.table = make([]bool, len(w.rule.body))
-	inFrom := []bool{false} // by bracket
+	w.isTable = make([]bool, len(w.rule.body))
+	inFrom := []bool{false} // one entry per open parenthesis
 	for i, t := range w.rule.body {
 		last := len(inFrom) - 1
 		switch {
@@ -219,15 +220,16 @@ func (w *rewriter) findTables() {
 		case w.is(i, "select", "where", "group", "having", "order", "limit", "on", "values", "union", "except", "intersect"):
 			inFrom[last] = false
 		case t.kind == tokenWord && inFrom[last] && w.is(i-1, "from", "join", ",") && !w.is(i+1, ".", "("):
-			_, w.table[i] = originOf(t.text(w.source))
-			w.tables = w.tables || w.table[i]
+			_, w.isTable[i] = originOf(t.text(w.source))
+			w.usesTables = w.usesTables || w.isTable[i]
 		}
 	}
 }
 
-// frame returns what stands before and after a body that names tables: each is a table of
-// one row with the cell's value, under the table's own name, and the columns looked at. They
-// are in sight without a FROM too.
+// frame returns the SQL that precedes and follows a rule's body if the body uses base, ours, theirs or
+// another [origin] as a table. Each origin becomes a one-row table with the columns that the rule reads. The
+// conflicting cell's value is in a column that has the same name as the table. The tables are also in scope
+// without a FROM clause.
 func (w *rewriter) frame() (head, tail string, err error) {
 	var defined, named []string
 	for o := range origin(originCount) {
@@ -239,7 +241,7 @@ func (w *rewriter) frame() (head, tail string, err error) {
 					name = originNames[o]
 				}
 				if slices.ContainsFunc(columns, func(c string) bool { return strings.EqualFold(c, quote(name)) }) {
-					return "", "", faultAt(w.rule.offset,
+					return "", "", errorAtOffset(w.rule.offset,
 						"%s differs from another column only in case, so the rule cannot use %s in FROM", r, originNames[o])
 				}
 				columns = append(columns, quote(name))
@@ -260,28 +262,28 @@ func (w *rewriter) frame() (head, tail string, err error) {
 
 func quote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
 
-// checkCommonTables finds the names that WITH gives, and bounds how often SQLite would have to write
-// out what they stand for: each use is a copy, and copies multiply.
+// checkCommonTables collects the names that WITH defines, and bounds the number of times that SQLite would
+// expand them: each use is a copy, and nested copies multiply.
 func (w *rewriter) checkCommonTables() error {
 	selects := 0
 	for i, t := range w.rule.body {
 		if w.is(i, "select", "values") {
 			if selects++; selects > maxSelects {
-				return faultAt(t.start, "more than %d SELECTs in a rule", maxSelects)
+				return errorAtOffset(t.start, "more than %d SELECTs in a rule", maxSelects)
 			}
 		}
-		if name := strings.ToLower(t.name(w.source)); w.isCommonTableName(i) && !slices.Contains(w.rule.common, name) {
+		if name := strings.ToLower(t.name(w.source)); w.isCommonTableName(i) && !slices.Contains(w.rule.commonTables, name) {
 			if _, known := originOf(name); known || isSQLiteTable(name) {
-				return faultAt(t.start, "%s is a reserved name; choose another", name)
+				return errorAtOffset(t.start, "%s is a reserved name; choose another", name)
 			}
-			if len(w.rule.common) == maxSelects {
-				return faultAt(t.start, "WITH defines more than %d names", maxSelects)
+			if len(w.rule.commonTables) == maxSelects {
+				return errorAtOffset(t.start, "WITH defines more than %d names", maxSelects)
 			}
-			w.rule.common = append(w.rule.common, name)
+			w.rule.commonTables = append(w.rule.commonTables, name)
 		}
 	}
 	copies := 1
-	for _, name := range w.rule.common {
+	for _, name := range w.rule.commonTables {
 		uses := 0
 		for _, t := range w.rule.body {
 			if (t.kind == tokenWord || t.kind == tokenQuoted) && strings.EqualFold(t.name(w.source), name) {
@@ -289,14 +291,14 @@ func (w *rewriter) checkCommonTables() error {
 			}
 		}
 		if copies *= uses; copies > maxCopies {
-			return faultAt(w.rule.offset, "the names defined by WITH refer to each other too often")
+			return errorAtOffset(w.rule.offset, "the names defined by WITH refer to each other too often")
 		}
 	}
 	return nil
 }
 
-// isCommonTableName reports whether the token at an index of the body is a name that WITH gives: it
-// stands before AS and a bracket, perhaps with names of columns between.
+// isCommonTableName reports whether the body's token with index i is a name that WITH defines: it is followed
+// by an optional column list, AS and a parenthesis.
 func (w *rewriter) isCommonTableName(i int) bool {
 	if k := w.at(i).kind; k != tokenWord && k != tokenQuoted {
 		return false
@@ -306,7 +308,7 @@ func (w *rewriter) isCommonTableName(i int) bool {
 		for i++; w.at(i).kind == tokenWord || w.at(i).kind == tokenQuoted || w.is(i, ","); {
 			i++
 		}
-		i++ // the closing bracket, or else no AS after it
+		i++ // skip the closing parenthesis; anything else fails the test for AS
 	}
 	if !w.is(i, "as") {
 		return false

@@ -15,30 +15,31 @@ import (
 	"aergo/table"
 )
 
-// Author is who made the transaction that a merge brings in.
+// Author is the author of the transaction that a merge brings.
 type Author struct {
 	Key   string // hex
 	Name  string
 	Roles []string
 }
 
-// Case is one cell that both sides have changed. Nothing in it is changed or kept.
+// Case is one cell that both sides have changed. Resolve neither modifies nor retains it.
 type Case struct {
 	Table string
 	Key   []string // the plain forms of the key's components
-	Field string   // as the rows have it
-	// Schema, which may be nil, has the names by which rules know the fields of the rows.
+	Field string   // the field's name in stored rows
+	// Schema maps the stored fields of the rows to the names that rules use. It may be nil.
 	Schema *table.Schema
 	// Base, Ours and Theirs are the encoded rows (see table), nil for none.
 	Base, Ours, Theirs []byte
 	Author             Author
-	TimeMillis         int64 // of the transaction
-	OursMillis         int64 // when ours was changed last, 0 if it was not
-	// Broken says that theirs would break a rule of the table, in place of a conflict.
+	TimeMillis         int64 // time of the incoming transaction
+	OursMillis         int64 // time of the last change to ours, or 0
+	// Broken is set if the case is not a conflict, but a change by theirs that would break a rule of the
+	// table.
 	Broken bool
 }
 
-// AnswerKind is what a rule answers.
+// AnswerKind is the kind of a rule's answer.
 type AnswerKind uint8
 
 // The answers.
@@ -47,16 +48,16 @@ const (
 	AnswerExclude                   // the transaction is excluded, for Reason
 )
 
-// Answer is what a rule makes of a case.
+// Answer is a rule's result for a case.
 type Answer struct {
 	Kind   AnswerKind
-	Value  []byte // encoded, with AnswerValue; absent (see table/value) if the field goes
-	Reason string // with AnswerExclude
-	Steps  int    // taken, the same on every machine
+	Value  []byte // for AnswerValue: the encoded value, or absent to remove the field
+	Reason string // for AnswerExclude
+	Steps  int    // steps taken, the same on every machine
 }
 
-// Session runs a resolver in an SQLite of its own, which the first Resolve starts. It is
-// not safe for concurrent use.
+// Session runs a resolver in its own SQLite instance, which the first Resolve starts. It is not safe for
+// concurrent use.
 type Session struct {
 	resolver    *Resolver
 	memoryBytes int64
@@ -64,25 +65,25 @@ type Session struct {
 	statements  []*sqlite3.Stmt
 	fuel        fuel
 
-	// Of the case at hand.
-	now         *Case
-	steps       int // allowed
-	spent       int // by functions of this package, in steps
-	lengthBytes int // of the longest value allowed
-	limitBytes  int // that SQLite knows
-	ending      *earlyAnswer
+	// The state of the current case.
+	current     *Case
+	maxSteps    int // the step limit
+	spent       int // steps charged by this package's functions
+	lengthBytes int // the maximum length of a value
+	limitBytes  int // the length limit currently set in SQLite
+	early       *earlyAnswer
 	scratch     []byte
 	bound       []datum
-	values      []lang.Value // that a rule in the language of contracts looks at
+	values      []lang.Value // the inputs of a rule in AERGOSQL
 
-	// Of the statement at hand.
+	// The state of the statement being prepared.
 	preparing *Rule
-	denied    string // by the authoriser
+	denied    string // the action that the authorizer has denied
 }
 
-// earlyAnswer is what a function has ended a run with.
+// earlyAnswer is the answer or the error with which a function has ended a run.
 type earlyAnswer struct {
-	err      error // if it is a fault
+	err      error // set if the run has failed
 	excluded bool
 	reason   string
 	value    []byte
@@ -92,20 +93,20 @@ func (r *Resolver) session(memoryBytes int64) *Session {
 	return &Session{resolver: r, memoryBytes: memoryBytes, statements: make([]*sqlite3.Stmt, len(r.rules))}
 }
 
-// fuel is what SQLite asks, as if for the end of a context, before a statement and then
-// once in stepGrain steps.
+// fuel enforces the step limit. It is the context that SQLite polls for an interrupt before a statement, and
+// then every stepGrain steps.
 type fuel struct {
 	context.Context
 	session *Session
-	asked   int
+	polls   int
 }
 
 func (f *fuel) Err() error {
 	if err := f.Context.Err(); err != nil {
 		return err
 	}
-	f.asked++
-	if s := f.session; s.now != nil && (f.asked-1)*stepGrain+s.spent > s.steps {
+	f.polls++
+	if s := f.session; s.current != nil && (f.polls-1)*stepGrain+s.spent > s.maxSteps {
 		return ErrSteps
 	}
 	return nil
@@ -113,18 +114,18 @@ func (f *fuel) Err() error {
 
 // end ends the run with an answer.
 func (s *Session) end(ctx sqlite3.Context, e earlyAnswer) {
-	if s.ending == nil {
-		s.ending = &e
+	if s.early == nil {
+		s.early = &e
 	}
 	ctx.ResultError(sqlite3.ABORT)
 }
 
-// stop ends the run with a fault.
+// stop ends the run with an error.
 func (s *Session) stop(ctx sqlite3.Context, err error, detail string) {
 	s.end(ctx, earlyAnswer{err: err, reason: detail})
 }
 
-// Close ends the session's SQLite, if it has begun. The session may be used again.
+// Close closes the session's SQLite instance, if it has been started. The session may be used again.
 func (s *Session) Close() (err error) {
 	conn := s.conn
 	if conn == nil {
@@ -143,18 +144,18 @@ func (s *Session) Close() (err error) {
 	return errors.Join(err, conn.Close())
 }
 
-// recoverPanic turns a panic of SQLite, which is out of memory or out of its stack then, into an
-// error of a kind, and drops what is left of it.
+// recoverPanic converts a panic of SQLite, which means that it is out of memory or stack, to an *Error that
+// wraps kind, and discards the instance.
 func (s *Session) recoverPanic(rule *Rule, kind error, err *error) {
 	r := recover()
 	if r == nil {
 		return
 	}
-	_ = s.Close() // it may be beyond closing
+	_ = s.Close() // closing may fail after a panic
 	*err = s.resolver.errorAt(rule, rule.offset, kind, "SQLite ran out of memory")
 }
 
-// open starts SQLite with nothing in it, and takes away what no rule needs.
+// open starts SQLite with an empty database, and disables the features that rules do not need.
 func (s *Session) open(ctx context.Context) error {
 	if s.conn != nil {
 		return nil
@@ -185,14 +186,15 @@ func (s *Session) open(ctx context.Context) error {
 		_, err = conn.Config(sqlite3.DBCONFIG_DEFENSIVE, true)
 	}
 	if err == nil {
-		// Plans do not look at parameters, or SQLite would prepare again when these change.
+		// Make query plans independent of parameters, or SQLite would prepare a statement again when they
+		// change.
 		_, err = conn.Config(sqlite3.DBCONFIG_ENABLE_QPSG, true)
 	}
 	if err == nil {
 		err = s.register()
 	}
 	if err == nil {
-		// Once and for all: SQLite prepares every statement again after another authoriser.
+		// Set the authorizer only once, because SQLite prepares every statement again when it changes.
 		err = conn.SetAuthorizer(s.authorise)
 	}
 	if err != nil {
@@ -223,8 +225,8 @@ func (s *Session) prepare(rule *Rule) (*sqlite3.Stmt, error) {
 	return st, nil
 }
 
-// authorise lets a statement select, call what is on the list, and read what it made
-// itself and the elements of JSON.
+// authorise is SQLite's authorizer. It lets a statement select, call allowed functions, and read only its own
+// WITH tables and the elements of JSON.
 func (s *Session) authorise(action sqlite3.AuthorizerActionCode, name, function, _, _ string) sqlite3.AuthorizerReturnCode {
 	switch action {
 	case sqlite3.AUTH_SELECT, sqlite3.AUTH_RECURSIVE:
@@ -236,7 +238,7 @@ func (s *Session) authorise(action sqlite3.AuthorizerActionCode, name, function,
 		name = function
 	case sqlite3.AUTH_READ:
 		lower := strings.ToLower(name)
-		if _, known := originOf(lower); known || lower == "json_each" || slices.Contains(s.preparing.common, lower) {
+		if _, known := originOf(lower); known || lower == "json_each" || slices.Contains(s.preparing.commonTables, lower) {
 			return sqlite3.AUTH_OK
 		}
 	}
@@ -244,7 +246,8 @@ func (s *Session) authorise(action sqlite3.AuthorizerActionCode, name, function,
 	return sqlite3.AUTH_DENY
 }
 
-// programError places an error of SQLite about a statement in the source.
+// programError converts an error from preparing a rule's statement to an *Error with its position in the
+// source.
 func (s *Session) programError(rule *Rule, err error) error {
 	if s.denied != "" {
 		at := rule.offset
@@ -271,12 +274,12 @@ func (s *Session) programError(rule *Rule, err error) error {
 	return s.resolver.errorAt(rule, at, ErrProgram, "%s", detail)
 }
 
-// plainError returns what SQLite says, without its name.
+// plainError returns the message of an SQLite error, without the library's prefixes.
 func plainError(err error) string {
 	return strings.TrimPrefix(strings.TrimPrefix(err.Error(), "sqlite3: "), "SQL logic error: ")
 }
 
-// setLengthLimit tells SQLite the length of the longest value.
+// setLengthLimit sets SQLite's limit on the length of a value.
 func (s *Session) setLengthLimit(lengthBytes int) {
 	if s.limitBytes != lengthBytes {
 		s.conn.Limit(sqlite3.LIMIT_LENGTH, lengthBytes)
@@ -284,9 +287,9 @@ func (s *Session) setLengthLimit(lengthBytes int) {
 	}
 }
 
-// Resolve answers a case by the rule for its cell. It fails with ErrNoRule, with an *Error
-// if the rule does, and with the context's error when that ends. The answer depends on the
-// resolver and the case alone.
+// Resolve answers a case by the rule for its cell. It fails with ErrNoRule if no rule applies, with an *Error
+// if the rule fails, and with the context's error if ctx is done. The answer depends only on the resolver and
+// the case.
 func (s *Session) Resolve(ctx context.Context, c *Case) (answer Answer, err error) {
 	tables := []string{c.Table}
 	if c.Schema != nil && c.Schema.Name != "" {
@@ -310,7 +313,7 @@ func (s *Session) Resolve(ctx context.Context, c *Case) (answer Answer, err erro
 		return s.runFormula(rule, c)
 	}
 	defer s.recoverPanic(rule, ErrSize, &err)
-	s.now, s.spent, s.ending, s.scratch = nil, 0, nil, s.scratch[:0]
+	s.current, s.spent, s.early, s.scratch = nil, 0, nil, s.scratch[:0]
 	if err := s.open(ctx); err != nil {
 		return Answer{}, err
 	}
@@ -318,17 +321,17 @@ func (s *Session) Resolve(ctx context.Context, c *Case) (answer Answer, err erro
 	if err != nil {
 		return Answer{}, err
 	}
-	s.now = c
+	s.current = c
 	s.fuel = fuel{Context: ctx, session: s}
 	sides, err := s.bind(st, rule)
 	if err == nil {
 		answer, err = s.run(ctx, st, rule, sides)
 	}
-	s.now, s.fuel.Context = nil, context.Background()
+	s.current, s.fuel.Context = nil, context.Background()
 	return answer, err
 }
 
-// run steps a statement and reads its answer.
+// run executes a bound statement and reads its answer.
 func (s *Session) run(ctx context.Context, st *sqlite3.Stmt, rule *Rule, sides cells) (Answer, error) {
 	row := st.Step()
 	err := st.Err()
@@ -347,7 +350,7 @@ func (s *Session) run(ctx context.Context, st *sqlite3.Stmt, rule *Rule, sides c
 			d.bytes = strconv.AppendFloat(nil, st.ColumnFloat(0), 'g', -1, 64)
 		}
 	}
-	_ = st.Reset() // says again what Step has said
+	_ = st.Reset() // Reset only repeats the error of Step
 	steps := st.Status(sqlite3.STMTSTATUS_VM_STEP, true) + s.spent
 	if err := ctx.Err(); err != nil {
 		return Answer{}, err
@@ -357,10 +360,10 @@ func (s *Session) run(ctx context.Context, st *sqlite3.Stmt, rule *Rule, sides c
 		e.Steps = steps
 		return Answer{}, e
 	}
-	end := s.ending
+	end := s.early
 	switch {
-	case end != nil && errors.Is(end.err, ErrSteps), steps > s.steps, errors.Is(err, sqlite3.INTERRUPT):
-		return fail(ErrSteps, "the limit for one conflict is %d steps", s.steps)
+	case end != nil && errors.Is(end.err, ErrSteps), steps > s.maxSteps, errors.Is(err, sqlite3.INTERRUPT):
+		return fail(ErrSteps, "the limit for one conflict is %d steps", s.maxSteps)
 	case end != nil && end.err != nil:
 		return fail(end.err, "%s", end.reason)
 	case end != nil && end.excluded:

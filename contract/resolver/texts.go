@@ -8,10 +8,10 @@ import (
 	"github.com/ncruces/go-sqlite3"
 )
 
-// The functions on texts that do as SQLite's own, in time that the steps bound.
+// This file reimplements SQLite's text functions so that the step limit bounds their running time.
 
-// runInstr answers where the second argument stands in the first, from 1, in characters, or
-// in bytes if both are bytes; 0 if nowhere.
+// runInstr implements instr: the 1-based position of the second argument in the first, or 0 if it does not
+// occur. Positions count characters, or bytes if both arguments are BLOBs.
 func runInstr(_ *Session, ctx sqlite3.Context, args []datum) {
 	if hasNull(args) {
 		return
@@ -62,8 +62,8 @@ func trim(cut func(s, set string) string) func(*Session, sqlite3.Context, []datu
 	}
 }
 
-// runLike is `text LIKE pattern ESCAPE escape`: % is any characters, _ is one, and letters
-// of ASCII match in either case. Bytes match nothing.
+// runLike implements `text LIKE pattern ESCAPE escape`: % matches any characters, _ matches one, and ASCII
+// letters match in either case. A BLOB matches nothing.
 func runLike(s *Session, ctx sqlite3.Context, args []datum) {
 	if hasNull(args) {
 		return
@@ -83,7 +83,7 @@ func runLike(s *Session, ctx sqlite3.Context, args []datum) {
 	}
 	pattern, ok := readPattern(args[0].text(), escape)
 	text := []rune(args[1].text())
-	work, most := 0, (s.steps-s.spent)*bytesPerStep
+	work, most := 0, (s.maxSteps-s.spent)*bytesPerStep
 	ok = ok && matchLike(pattern, text, &work, most)
 	if s.charge(ctx, (work+bytesPerStep-1)/bytesPerStep) {
 		ctx.ResultBool(ok)
@@ -92,11 +92,12 @@ func runLike(s *Session, ctx sqlite3.Context, args []datum) {
 
 // patternChar is a character of a pattern.
 type patternChar struct {
-	kind byte // '%', '_' or 0
+	kind byte // '%', '_', or 0 for a literal
 	char rune
 }
 
-// readPattern returns false if the pattern ends with the escape, and matches nothing.
+// readPattern parses a LIKE pattern. It returns false if the pattern ends with the escape character, in which
+// case it matches nothing.
 func readPattern(pattern string, escape rune) ([]patternChar, bool) {
 	var marks []patternChar
 	literal := false
@@ -123,9 +124,9 @@ func lower(c rune) rune {
 	return c
 }
 
-// matchLike tries the last % again, longer, whenever what follows it does not match: at most
-// as many comparisons as the product of both lengths. It counts them in *work, and gives up
-// beyond most.
+// matchLike reports whether text matches pattern. After a mismatch it backtracks to the last %, so it makes
+// at most len(pattern)*len(text) comparisons. It counts the comparisons in *work, and gives up once *work
+// exceeds the argument most.
 func matchLike(pattern []patternChar, text []rune, work *int, most int) bool {
 	p, t := 0, 0
 	star, from := -1, 0

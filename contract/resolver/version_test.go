@@ -15,9 +15,9 @@ const answersFile = "testdata/answers.txt"
 
 var answer = flag.Bool("answer", false, "answer the rules in "+answersFile+" that have no answer yet")
 
-// What rules have answered, and in how many steps, since aergo 0.1, they answer for ever:
-// both are in blocks that everybody executes again, and both follow from SQLite. If this fails with
-// another version of go-sqlite3, that version cannot judge the past: see docs/dependencies.md.
+// The answers and step counts of rules must stay as they have been since aergo 0.1. Both are recorded in
+// blocks that every clone executes again, and both depend on SQLite. If this test fails with another version
+// of go-sqlite3, that version cannot validate old blocks: see docs/dependencies.md.
 func TestRulesAnswerAsEver(t *testing.T) {
 	text, err := os.ReadFile(answersFile)
 	must.Do(t, err)
@@ -39,7 +39,8 @@ func TestRulesAnswerAsEver(t *testing.T) {
 	}
 }
 
-// answerTo returns what a rule answers, and after how many steps. The words of errors may change.
+// answerTo returns a rule's answer to c with its step count. It omits error messages, because their wording
+// may change.
 func answerTo(t *testing.T, rule string, c *Case) string {
 	t.Helper()
 	r, err := Compile([]byte("on *: " + rule + ";"))
@@ -53,5 +54,5 @@ func answerTo(t *testing.T, rule string, c *Case) string {
 	if errors.As(err, &e) {
 		return fmt.Sprintf("no answer after %d", e.Steps)
 	}
-	return account(a, err)
+	return formatWithSteps(a, err)
 }

@@ -11,12 +11,14 @@ import (
 	"aergo/table/value"
 )
 
-// What keeping to rules touches beside what an operation does anyway. A row of a table with rules is looked
-// at as a whole. An entry that a new row gets follows from the operation; one that a row gives up follows
-// from the row, so that who changes such a column of a row that is there, or deletes one, runs alone.
+// This file declares the accesses that enforcing rules adds to the accesses of an operation. A row of a table
+// with rules is accessed as a whole. Unique and references rules also store index entries beside the rows.
+// The entries of a new row follow from the operation. But the entries to remove for an existing row depend on
+// its stored values, so a transaction that changes a column of such a rule, or deletes the row, cannot run in
+// parallel with others.
 
-// Declare calls add for what a table's rules look at when an operation runs. It is false if that does not
-// follow from the operation.
+// Declare calls add for each access that the table's rules need when op runs. It returns false if the
+// accesses cannot be derived from op alone.
 func (s *Set) Declare(op *table.Op, add func(execution.Access)) bool {
 	if op.Code == table.Define {
 		return true
@@ -41,7 +43,7 @@ func (s *Set) Declare(op *table.Op, add func(execution.Access)) bool {
 	}
 	data, err := table.AppendRow(nil, withoutAbsent(fields))
 	if err != nil {
-		return true // it is excluded for that
+		return true // the transaction is excluded when it runs
 	}
 	return s.DeclareNew(op.Tuple, data, add)
 }
@@ -56,29 +58,30 @@ func withoutAbsent(fields []value.Field) []value.Field {
 	return out
 }
 
-// DeclareNew calls add for the entries of a new row. It reports false if they cannot be determined.
+// DeclareNew calls add for the accesses to the index entries that rules store beside a new row. It returns
+// false if these accesses cannot be determined.
 func (s *Set) DeclareNew(tuple, data []byte, add func(execution.Access)) bool {
 	s.declareGone(key.RowFromEncoded(s.Name, tuple), add)
 	list, err := s.entriesOf(&relation.Row{Table: s.Table, Tuple: tuple, Data: data}, nil)
 	if err != nil {
-		return true // it is refused for that
+		return true // the row is refused when the transaction runs
 	}
 	for _, e := range list.unique {
-		declareWrite(e.key, add)
+		declareRowWrite(e.key, add)
 	}
 	for _, e := range list.refers {
-		declareWrite(e.key, add)
+		declareRowWrite(e.key, add)
 		add(execution.Access{Key: e.row, Part: execution.PartExistence, Mode: execution.Read})
 	}
 	return true
 }
 
-func declareWrite(k []byte, add func(execution.Access)) {
+func declareRowWrite(k []byte, add func(execution.Access)) {
 	add(execution.Access{Key: k, Part: execution.PartExistence, Mode: execution.Write})
 	add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Write})
 }
 
-// opAffectsEntries reports whether an operation may change what lies beside its row.
+// opAffectsEntries reports whether op may change the entries that rules store beside its row.
 func (s *Set) opAffectsEntries(op *table.Op, isNew bool) bool {
 	if isNew || op.Code.IsWholeRow() {
 		return s.AffectsEntries(nil)
@@ -90,8 +93,8 @@ func (s *Set) opAffectsEntries(op *table.Op, isNew bool) bool {
 	return len(names) > 0 && s.AffectsEntries(names)
 }
 
-// AffectsEntries reports whether a change of some columns of a row, or with none its end, may change what
-// lies beside it.
+// AffectsEntries reports whether changing the given columns of a row may change the entries that unique and
+// references rules store beside it. Empty columns mean that the whole row is inserted or deleted.
 func (s *Set) AffectsEntries(columns []string) bool {
 	for _, r := range s.Rules {
 		if r.Kind != lang.RuleUnique && r.Kind != lang.RuleReferences {
@@ -107,7 +110,7 @@ func (s *Set) AffectsEntries(columns []string) bool {
 	return false
 }
 
-// DeclareDelete calls add for what is looked at when a row goes.
+// DeclareDelete calls add for the accesses that deleting the row with the given state key needs.
 func (s *Set) DeclareDelete(row []byte, add func(execution.Access)) {
 	if s.Referenced {
 		add(execution.Access{Key: refCountKey(row), Part: execution.PartExistence, Mode: execution.Read})

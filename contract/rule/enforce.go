@@ -18,18 +18,20 @@ import (
 
 // Violation describes which rule a transaction would break, and where.
 type Violation struct {
-	Op    uint64 // the last operation that had a part in it
+	Op    uint64 // index of the last operation involved
 	Key   []byte // state key of the row
-	Field string // its column, if the rule is about a single one
-	// Columns are those that the rule is about.
+	Field string // the column, if the rule has only one
+	// Columns are the columns of the rule.
 	Columns []string
-	Words   string // the table and its rule
+	Words   string // the message, which names the table and the rule
 }
 
-// OnlyFunctions begins the words about a change of a closed table's rows by hand.
+// OnlyFunctions is part of the message for a direct change to the rows of a closed table.
 const OnlyFunctions = "only functions of contract"
 
-// Anyone stands for a contract that may change all tables: it has been looked at which it changes.
+// Anyone can be passed to [Enforcer.Enforce] in place of a contract's name. It allows changes to every table
+// that is closed (changeable only by one contract). It is for callers that have already checked which tables
+// each contract changes.
 const Anyone = "*"
 
 // Enforcer checks transactions against the rules of tables, and caches the parsed rules. It is safe for
@@ -38,14 +40,15 @@ type Enforcer struct {
 	// AllowsMixed lets one transaction change tables with and without rules. Before edition 2 such a
 	// transaction fails to execute, so aergo 0.2 would refuse a block that has one.
 	AllowsMixed bool
-	// DefersReferences accepts references to missing rows, and still counts them. No block is executed that
-	// way: it serves drafts, whose writes are checked again when they are committed.
+	// DefersReferences accepts references to missing rows, and still includes them in the reference counts.
+	// No block is executed that way: the option is for uncommitted drafts, whose writes are checked again
+	// when they are committed.
 	DefersReferences bool
-	// CheckReference says why a row may not begin to refer to the row of a state key, and nothing if it may.
-	// It can be nil.
+	// CheckReference, if not nil, returns the reason why a new reference to the row with the given state key
+	// is not allowed, or "" if it is.
 	CheckReference func(view execution.View, row []byte, out *execution.Outcome) (why string, err error)
 
-	sets sync.Map // of known, by table
+	sets sync.Map // *cacheEntry by table name
 }
 
 type cacheEntry struct {
@@ -54,7 +57,8 @@ type cacheEntry struct {
 	table  *relation.Table
 }
 
-// Table returns a table and its rules by its schema row; nil for what it has not.
+// Table parses a schema row, and returns the table and its rules. The table is nil if the schema has no key,
+// and the set is nil if it has no rules.
 func (b *Enforcer) Table(name string, schema []byte) (*relation.Table, *Set, error) {
 	if had, ok := b.sets.Load(name); ok {
 		if k := had.(*cacheEntry); bytes.Equal(k.schema, schema) {
@@ -70,51 +74,52 @@ func (b *Enforcer) Table(name string, schema []byte) (*relation.Table, *Set, err
 	return k.table, k.set, nil
 }
 
-// rowChange is a row that a transaction changes; nil for none.
+// rowChange is a row or a schema that a transaction changes. before or after is nil if the row is absent, and
+// tuple is nil for a schema.
 type rowChange struct {
 	key, before, after []byte
 	table              string
 	tuple              []byte
 	op                 uint64
-	// sets are the rules before and after a change of a schema, once they are read. The Enforcer caches only
-	// one of the two.
+	// sets holds the rules before and after a schema change, once they have been read. The Enforcer caches
+	// only one of the two.
 	sets *[2]*Set
 }
 
-// checker holds the state of checking one outcome.
+// checker holds the state for checking the effects of one transaction against the rules.
 type checker struct {
-	enforcer *Enforcer
-	view     execution.View
-	by       string
-	changes  []rowChange
-	schemas  map[string]*rowChange
-	last     *Set // the latest rules that were read of a table whose schema does not change
-	broken   *Violation
+	enforcer  *Enforcer
+	view      execution.View
+	by        string
+	changes   []rowChange
+	schemas   map[string]*rowChange
+	last      *Set // cache of the last rules read for a table whose schema is unchanged
+	violation *Violation
 
-	taken  map[string]*uniqueClaim // unique entries, by their keys
-	refers map[string]*refCountDelta
-	order  []string // of both
+	uniqueClaims map[string]*uniqueClaim // changed unique entries, by state key
+	refCounts    map[string]*refCountDelta
+	order        []string // keys of uniqueClaims and refCounts, in order of first use
 
-	gone  []execution.Effect    // the entries of rows that are handed over
-	byKey map[string]*rowChange // nil until it is needed
+	handedOver []execution.Effect    // the entries for rows that are handed over
+	byKey      map[string]*rowChange // built on first use
 }
 
-// uniqueClaim is what becomes of a unique entry.
+// uniqueClaim records how a transaction changes one entry of a unique rule.
 type uniqueClaim struct {
-	gone  bool   // a row has given it up
-	tuple []byte // of the row that has it now
-	rule  *Rule
+	isReleased bool   // a row has given up the entry
+	tuple      []byte // key of the row that claims the entry; nil if none does
+	rule       *Rule
+	set        *Set
+	at         *rowChange
+}
+
+// refCountDelta records the change in the number of rows that refer to one row.
+type refCountDelta struct {
+	delta int64
+	to    []byte // state key of the referenced row
+	rule  *Rule  // rule of the last new reference; nil if there is none
 	set   *Set
 	at    *rowChange
-}
-
-// refCountDelta is by how much the number of rows changes that refer to one.
-type refCountDelta struct {
-	by   int64
-	to   []byte // state key of the row
-	rule *Rule  // of the last one that began to; nil if none did
-	set  *Set
-	at   *rowChange
 }
 
 // Enforce checks that an outcome satisfies the rules of all tables, and adds the changes of the rules'
@@ -126,39 +131,39 @@ func (b *Enforcer) Enforce(view execution.View, out *execution.Outcome, by strin
 		return nil, err
 	}
 	for i := range h.changes {
-		if c := &h.changes[i]; c.tuple != nil && h.broken == nil {
+		if c := &h.changes[i]; c.tuple != nil && h.violation == nil {
 			if err := h.checkRow(c); err != nil {
 				return nil, err
 			}
 		}
 	}
 	for i := range h.changes {
-		if c := &h.changes[i]; c.tuple == nil && h.broken == nil {
+		if c := &h.changes[i]; c.tuple == nil && h.violation == nil {
 			if err := h.checkSchema(c); err != nil {
 				return nil, err
 			}
 		}
 	}
-	if h.broken == nil {
+	if h.violation == nil {
 		if err := h.flushEntries(out); err != nil {
 			return nil, err
 		}
 	}
-	return h.broken, nil
+	return h.violation, nil
 }
 
-// collectChanges finds the rows and schemas that an outcome changes, as they are before and after it.
+// collectChanges records the rows and schemas that an outcome changes, with their values before and after.
 func (h *checker) collectChanges(out *execution.Outcome) error {
 	for i := range out.Effects {
 		e := &out.Effects[i]
 		kind, name, tuple, err := key.Split(e.Key)
 		if err != nil {
-			continue // what lies beside tables
+			continue // the key belongs to no table
 		}
 		before, exists, err := h.view.Row(e.Key)
 		if errors.Is(err, execution.ErrUndeclared) && h.enforcer.AllowsMixed && h.by == "" && e.Kind == execution.EffectFields {
-			// In a table without rules an operation declares only its fields. No rule asks more about such a
-			// row than whether it exists afterwards.
+			// In a table without rules, an operation declares access only to the fields that it names, so
+			// reading the whole row fails. Rules only need to know that such a row exists afterwards.
 			if kind != key.KindSchema {
 				h.changes = append(h.changes, rowChange{key: e.Key, after: []byte{}, table: name, tuple: tuple, op: e.Op})
 			}
@@ -169,7 +174,7 @@ func (h *checker) collectChanges(out *execution.Outcome) error {
 		}
 		after, exists, err := roweffect.Apply(nil, before, exists, e)
 		if errors.Is(err, table.ErrRowTooLarge) || errors.Is(err, execution.ErrEffect) {
-			continue // the executor leaves it out for that
+			continue // the executor excludes the transaction
 		}
 		if err != nil {
 			return err
@@ -192,7 +197,8 @@ func (h *checker) collectChanges(out *execution.Outcome) error {
 	return nil
 }
 
-// store sets an entry of a map, which it makes if it is nil. Most outcomes need none of the checker's maps.
+// store sets an entry of *m, and allocates the map if it is nil. Most outcomes need none of the checker's
+// maps.
 func store[V any](m *map[string]V, k string, v V) {
 	if *m == nil {
 		*m = map[string]V{}
@@ -236,17 +242,17 @@ func (h *checker) ruleSets(name string) (before, after *Set, err error) {
 }
 
 func (h *checker) reportViolation(c *rowChange, columns []string, format string, args ...any) {
-	if h.broken == nil {
-		h.broken = &Violation{
+	if h.violation == nil {
+		h.violation = &Violation{
 			Op: c.op, Key: bytes.Clone(c.key), Columns: columns, Words: truncateReason(c.table + ": " + fmt.Sprintf(format, args...)),
 		}
 		if len(columns) == 1 {
-			h.broken.Field = columns[0]
+			h.violation.Field = columns[0]
 		}
 	}
 }
 
-// truncateReason bounds words to what an exclusion takes.
+// truncateReason truncates s to the maximum length of an exclusion's reason.
 func truncateReason(s string) string {
 	if len(s) <= object.MaxReasonBytes {
 		return s
@@ -254,7 +260,7 @@ func truncateReason(s string) string {
 	return strings.ToValidUTF8(s[:object.MaxReasonBytes-3], "") + "..."
 }
 
-// rowOf returns a row for rules to look at, nil for none.
+// rowOf wraps data as a row of the set's table. It returns nil if set or data is nil.
 func rowOf(set *Set, c *rowChange, data []byte) *relation.Row {
 	if set == nil || data == nil {
 		return nil
@@ -273,12 +279,12 @@ func (h *checker) checkRow(c *rowChange) error {
 		return nil
 	}
 	if after != nil && len(after.Handovers) > 0 {
-		if err := h.checkHandovers(before, after, c); err != nil || h.broken != nil {
+		if err := h.checkHandovers(before, after, c); err != nil || h.violation != nil {
 			return err
 		}
 	}
 	if row := rowOf(after, c, c.after); row != nil {
-		if err := h.checkRowRules(after, after.Rules, c, row); err != nil || h.broken != nil {
+		if err := h.checkRowRules(after, after.Rules, c, row); err != nil || h.violation != nil {
 			return err
 		}
 	}
@@ -290,10 +296,10 @@ func (h *checker) checkRow(c *rowChange) error {
 		return err
 	}
 	now, err := h.entriesOf(after, rowOf(after, c, c.after), c, nil)
-	if err != nil || h.broken != nil {
+	if err != nil || h.violation != nil {
 		return err
 	}
-	old, now = without(old, now), without(now, old) // what a row keeps is not looked up
+	old, now = without(old, now), without(now, old) // skip the entries that do not change
 	h.recordEntries(before, old, c, true)
 	h.recordEntries(after, now, c, false)
 	if after != nil && after.Referenced && c.before != nil && c.after == nil {
@@ -302,7 +308,8 @@ func (h *checker) checkRow(c *rowChange) error {
 	return nil
 }
 
-// columnReader returns what reads the columns of a row by their IDs. One that is gone is NULL.
+// columnReader returns a function that reads the columns of row by ID. A column that does not exist reads as
+// NULL.
 func columnReader(row *relation.Row) func(id string) (lang.Value, error) {
 	return func(id string) (lang.Value, error) {
 		at := row.Table.IndexOfID(id)
@@ -313,7 +320,7 @@ func columnReader(row *relation.Row) func(id string) (lang.Value, error) {
 	}
 }
 
-// changeOf returns what the transaction does to the row of a state key, nil for nothing.
+// changeOf returns the transaction's change to the row with the state key k, or nil.
 func (h *checker) changeOf(k []byte) *rowChange {
 	if h.byKey == nil {
 		h.byKey = make(map[string]*rowChange, len(h.changes))
@@ -324,7 +331,7 @@ func (h *checker) changeOf(k []byte) *rowChange {
 	return h.byKey[string(k)]
 }
 
-// checkRowRules looks at the rules that are about a row alone.
+// checkRowRules checks row against the rules that involve no other row: required columns and checks.
 func (h *checker) checkRowRules(set *Set, rules []*Rule, c *rowChange, row *relation.Row) error {
 	look := columnReader(row)
 	for _, r := range rules {
@@ -333,7 +340,7 @@ func (h *checker) checkRowRules(set *Set, rules []*Rule, c *rowChange, row *rela
 			for _, id := range r.Columns {
 				v, err := look(id)
 				if _, ok := errors.AsType[*lang.Refusal](err); ok {
-					continue // it is there, and long
+					continue // the value exists, but programs cannot read it
 				}
 				if err != nil {
 					return err
@@ -361,7 +368,7 @@ func (h *checker) checkRowRules(set *Set, rules []*Rule, c *rowChange, row *rela
 	return nil
 }
 
-// label returns what a rule is called in an exclusion: its name, if somebody gave it one.
+// label returns the rule's name for an exclusion's message or, if the rule is unnamed, its description.
 func (r *Rule) label(s *table.Schema) string {
 	if strings.HasPrefix(r.ID, string(r.Kind)+" ") {
 		return r.Describe(s)

@@ -14,7 +14,8 @@ import (
 	"aergo/table/execution"
 )
 
-// entriesOf returns what rules keep beside a row, nil for none.
+// entriesOf returns the entries that rules store beside row, which may be nil. It records a refusal as a
+// violation.
 func (h *checker) entriesOf(set *Set, row *relation.Row, c *rowChange, only func(*Rule) bool) (list ruleEntries, err error) {
 	if row == nil {
 		return list, nil
@@ -27,7 +28,7 @@ func (h *checker) entriesOf(set *Set, row *relation.Row, c *rowChange, only func
 	return list, err
 }
 
-// without returns the entries that others do not have.
+// without returns the entries of list that are not in others.
 func without(list, others ruleEntries) ruleEntries {
 	lacks := func(all []ruleEntry) func(ruleEntry) bool {
 		return func(e ruleEntry) bool {
@@ -40,18 +41,18 @@ func without(list, others ruleEntries) ruleEntries {
 	}
 }
 
-// recordEntries notes entries of a row that go, or come.
-func (h *checker) recordEntries(set *Set, list ruleEntries, c *rowChange, goes bool) {
+// recordEntries records that a row gains the entries in list or, if isRemoval is set, loses them.
+func (h *checker) recordEntries(set *Set, list ruleEntries, c *rowChange, isRemoval bool) {
 	for _, e := range list.unique {
-		at := h.taken[string(e.key)]
+		at := h.uniqueClaims[string(e.key)]
 		if at == nil {
 			at = &uniqueClaim{}
-			store(&h.taken, string(e.key), at)
+			store(&h.uniqueClaims, string(e.key), at)
 			h.order = append(h.order, string(e.key))
 		}
 		switch {
-		case goes:
-			at.gone = true
+		case isRemoval:
+			at.isReleased = true
 		case at.tuple != nil:
 			h.reportViolation(c, e.rule.Columns, "there is a row with this %s already", e.rule.formatColumns(set.Schema))
 			return
@@ -61,7 +62,7 @@ func (h *checker) recordEntries(set *Set, list ruleEntries, c *rowChange, goes b
 	}
 	for _, e := range list.refers {
 		by := refCountDelta{to: e.row, rule: e.rule, set: set, at: c}
-		if goes {
+		if isRemoval {
 			by.rule = nil
 			h.adjustRefCount(e.key, -1, &by)
 		} else {
@@ -70,7 +71,7 @@ func (h *checker) recordEntries(set *Set, list ruleEntries, c *rowChange, goes b
 	}
 }
 
-// formatColumns returns the names of a rule's columns, as a sentence has them.
+// formatColumns returns the names of a rule's columns, joined by "and".
 func (r *Rule) formatColumns(s *table.Schema) string {
 	var names []string
 	for _, c := range r.Columns {
@@ -80,19 +81,20 @@ func (r *Rule) formatColumns(s *table.Schema) string {
 }
 
 func (h *checker) adjustRefCount(k []byte, by int64, about *refCountDelta) {
-	at := h.refers[string(k)]
+	at := h.refCounts[string(k)]
 	if at == nil {
 		at = about
-		store(&h.refers, string(k), at)
+		store(&h.refCounts, string(k), at)
 		h.order = append(h.order, string(k))
 	}
-	at.by += by
+	at.delta += by
 	if about.rule != nil {
 		at.rule, at.set, at.at = about.rule, about.set, about.at
 	}
 }
 
-// flushEntries compares the recorded entries with the stored ones, and adds the differences to the outcome.
+// flushEntries compares the index entries that the checker has collected for unique, references and handover
+// rules with the stored entries, and adds the differences to out as effects.
 func (h *checker) flushEntries(out *execution.Outcome) error {
 	put := func(k string, at *rowChange, data []byte) {
 		kind := execution.EffectPut
@@ -105,32 +107,32 @@ func (h *checker) flushEntries(out *execution.Outcome) error {
 			e.Op = at.op
 		}
 	}
-	for _, e := range h.gone {
+	for _, e := range h.handedOver {
 		put(string(e.Key), nil, e.Row)
 	}
 	for _, k := range h.order {
-		if n := h.refers[k]; n != nil {
-			if err := h.checkReference(n, out); err != nil || h.broken != nil {
+		if n := h.refCounts[k]; n != nil {
+			if err := h.checkReference(n, out); err != nil || h.violation != nil {
 				return err
 			}
-			if err := h.flushRefCount(k, n, put); err != nil || h.broken != nil {
+			if err := h.flushRefCount(k, n, put); err != nil || h.violation != nil {
 				return err
 			}
 			continue
 		}
-		c := h.taken[k]
-		if c.gone && c.tuple == nil {
+		c := h.uniqueClaims[k]
+		if c.isReleased && c.tuple == nil {
 			put(k, nil, nil)
 			continue
 		}
-		had, there, err := h.view.Row([]byte(k))
+		had, exists, err := h.view.Row([]byte(k))
 		if err != nil {
 			return err
 		}
 		entry := object.AppendBytes(nil, c.tuple)
 		switch {
-		case there && bytes.Equal(had, entry):
-		case there && !c.gone:
+		case exists && bytes.Equal(had, entry):
+		case exists && !c.isReleased:
 			h.reportViolation(c.at, c.rule.Columns, "there is a row with this %s already", c.rule.formatColumns(c.set.Schema))
 			return nil
 		default:
@@ -153,20 +155,20 @@ func (h *checker) checkReference(n *refCountDelta, out *execution.Outcome) error
 }
 
 func (h *checker) flushRefCount(k string, n *refCountDelta, put func(string, *rowChange, []byte)) error {
-	had, there, err := h.view.Row([]byte(k))
+	had, found, err := h.view.Row([]byte(k))
 	if err != nil {
 		return err
 	}
 	refers := int64(0)
-	if there {
+	if found {
 		r := object.NewReader(had)
 		refers = int64(r.UintMax(1 << 62))
 		if err := r.End(); err != nil {
 			return fmt.Errorf("rows that refer to %x: %w", n.to, err)
 		}
 	}
-	refers += n.by
-	exists := true // rows only give it up
+	refers += n.delta
+	exists := true // no check is needed if references are only removed
 	if c := h.changeOf(n.to); c != nil {
 		exists = c.after != nil
 	} else if n.rule != nil {
@@ -179,9 +181,9 @@ func (h *checker) flushRefCount(k string, n *refCountDelta, put func(string, *ro
 		h.reportViolation(n.at, n.rule.Columns, "there is no row in %s with this %s", n.rule.Table, n.rule.formatColumns(n.set.Schema))
 	case !exists && !h.enforcer.DefersReferences && refers > 0:
 		h.reportViolation(n.at, nil, "other rows refer to this one")
-	case n.by != 0 && refers <= 0:
+	case n.delta != 0 && refers <= 0:
 		put(k, n.at, nil)
-	case n.by != 0:
+	case n.delta != 0:
 		put(k, n.at, object.AppendUint(nil, uint64(refers)))
 	}
 	return nil

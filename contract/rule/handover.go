@@ -16,19 +16,19 @@ import (
 	"aergo/table/value"
 )
 
-// HandedOver is the kind and the ID of the rule that keeps rows out which other ledgers have now. A table
-// gets it from a function alone, and never loses it.
+// HandedOver is the kind and the ID of the rule that keeps out the rows that have moved to other ledgers.
+// Only a built-in function can add the rule to a table, and it can never be removed.
 const HandedOver lang.RuleKind = table.HandedOverRule
 
-// HasGone is part of the words about a change of a row that another ledger has.
+// HasGone is part of the message for a change to a row that has moved to another ledger.
 const HasGone = "handed over to"
 
 const gonePrefix = string(byte(key.KindSystem)) + "gone"
 
-// Handover is the rows of a table that another ledger has got.
+// Handover describes the rows of a table that have moved to another ledger.
 type Handover struct {
 	Ledger    string
-	Condition *aergosql.Check // that they meet; its columns are IDs
+	Condition *aergosql.Check // selects the moved rows; names columns by ID
 }
 
 // NewHandover returns the handover of the rows that meet a condition. It fails as New does.
@@ -46,18 +46,18 @@ func (h Handover) Matches(row *relation.Row) (bool, error) {
 	return h.Condition.IsTrue(columnReader(row))
 }
 
-// Describe returns the condition with the names that columns have now.
+// Describe returns the condition with the columns' current names.
 func (h Handover) Describe(s *table.Schema) string {
 	return h.Condition.Renamed(func(id string) string { return s.Names(id)[0] })
 }
 
-// isByKey reports whether a row's key alone shows that the row was handed over. If not, an entry beside the
-// rows has to.
+// isByKey reports whether a row's key alone shows that the row was handed over. If not, a separate entry must
+// record each moved row.
 func (h Handover) isByKey(t *relation.Table) bool {
 	return !slices.ContainsFunc(h.Condition.Columns(), func(id string) bool { return t.IndexOfID(id) < 0 || !t.InKey(t.IndexOfID(id)) })
 }
 
-// HandoverRule returns the rule of a table that has made some handovers.
+// HandoverRule returns the HandedOver rule for the given handovers.
 func HandoverRule(all []Handover) *Rule {
 	r := &Rule{ID: string(HandedOver), Kind: HandedOver, Handovers: all}
 	for _, h := range all {
@@ -68,20 +68,20 @@ func HandoverRule(all []Handover) *Rule {
 	return r
 }
 
-// encodeHandovers returns a ledger and a condition for each handover.
-func encodeHandovers(all []Handover) (says [][]byte) {
+// encodeHandovers returns the encoded ledger and condition of each handover.
+func encodeHandovers(all []Handover) (elements [][]byte) {
 	for _, h := range all {
 		condition := h.Condition.Renamed(func(id string) string { return id })
-		says = append(says, value.AppendText(nil, h.Ledger), value.AppendText(nil, condition))
+		elements = append(elements, value.AppendText(nil, h.Ledger), value.AppendText(nil, condition))
 	}
-	return says
+	return elements
 }
 
-// parseHandovers reads what encodeHandovers has written, as far as that is sound.
-func parseHandovers(says [][]byte) (all []Handover) {
-	for ; len(says) >= 2; says = says[2:] {
-		ledger, _ := value.AsText(says[0])
-		text, _ := value.AsText(says[1])
+// parseHandovers decodes the output of encodeHandovers, and skips handovers whose condition does not compile.
+func parseHandovers(elements [][]byte) (all []Handover) {
+	for ; len(elements) >= 2; elements = elements[2:] {
+		ledger, _ := value.AsText(elements[0])
+		text, _ := value.AsText(elements[1])
 		if condition, err := aergosql.CompileCheck(string(text)); err == nil {
 			all = append(all, Handover{Ledger: string(ledger), Condition: condition})
 		}
@@ -102,8 +102,8 @@ func goneKey(row []byte) []byte {
 	return append([]byte(gonePrefix), id[:]...)
 }
 
-// FindRecipient returns the ledger to which the row of a state key has been handed over, or "" if the key
-// alone does not tell.
+// FindRecipient returns the ledger to which the row with the given state key has been handed over, or "" if
+// neither a stored entry nor the key shows one.
 func (s *Set) FindRecipient(view execution.Reader, row []byte) (string, error) {
 	entry, isGone, err := view.Row(goneKey(row))
 	if err != nil || isGone {
@@ -122,7 +122,7 @@ func (s *Set) FindRecipient(view execution.Reader, row []byte) (string, error) {
 	return "", err
 }
 
-// declareGone calls add for what says whether the row of a state key has been handed over.
+// declareGone calls add for the reads of the entry that records whether a row has been handed over.
 func (s *Set) declareGone(row []byte, add func(execution.Access)) {
 	if len(s.Handovers) > 0 {
 		add(execution.Access{Key: goneKey(row), Part: execution.PartExistence, Mode: execution.Read})
@@ -130,12 +130,12 @@ func (s *Set) declareGone(row []byte, add func(execution.Access)) {
 	}
 }
 
-// checkHandovers keeps out a row that belongs to another ledger, and notes one that leaves for it.
+// checkHandovers rejects a row that belongs to another ledger, and records a row that is being handed over.
 func (h *checker) checkHandovers(before, after *Set, c *rowChange) error {
 	if c.after == nil {
 		isLeaving := before == nil || len(before.Handovers) < len(after.Handovers)
 		if last := after.Handovers[len(after.Handovers)-1]; isLeaving && !last.isByKey(after.Table) {
-			h.gone = append(h.gone, execution.Effect{Key: goneKey(c.key), Row: object.AppendText(nil, last.Ledger)})
+			h.handedOver = append(h.handedOver, execution.Effect{Key: goneKey(c.key), Row: object.AppendText(nil, last.Ledger)})
 		}
 		return nil
 	}

@@ -5,7 +5,8 @@ import (
 	"aergo/contract/relation"
 )
 
-// A Reference is a row's use of one references rule.
+// A Reference is a foreign key value in a row: the rule that declares the foreign key, and the row that the
+// value refers to.
 type Reference struct {
 	Rule *Rule
 	Row  []byte // state key of the row that is referred to

@@ -41,7 +41,7 @@ import (
 	"aergo/table/value"
 )
 
-// Kinds of rule besides those that AERGOSQL has.
+// Kinds of rule in addition to the kinds in package lang.
 const (
 	Referenced lang.RuleKind = "referenced"
 	Closed     lang.RuleKind = table.ClosedRule
@@ -51,21 +51,20 @@ const (
 type Rule struct {
 	ID      string
 	Kind    lang.RuleKind
-	Columns []string        // by their IDs; those that a check looks at, too
-	Check   *aergosql.Check // of a check; its columns are IDs
-	Text    string          // of the check
-	Table   string          // that it refers to
-	Default []byte          // encoded
+	Columns []string        // column IDs; for a check, the columns that it reads
+	Check   *aergosql.Check // the compiled check; names columns by ID
+	Text    string          // source of the check
+	Table   string          // the referenced table
+	Default []byte          // the encoded default value
 	By      string          // the contract that has closed the table
-	// Handovers are the rows that other ledgers have got, in the order in which they have left.
+	// Handovers describes the rows that have moved to other ledgers, oldest handover first.
 	Handovers []Handover
 }
 
 // maxID leaves room for "rule." in a field's name.
 const maxID = value.MaxNameBytes - 8
 
-// New returns the rule of a table that a definition says. Its error is a *lang.Error or wraps
-// table.ErrNoColumn.
+// New builds a rule of t from its definition d. The error is a *lang.Error or wraps table.ErrNoColumn.
 func New(t *relation.Table, d lang.Rule) (*Rule, error) {
 	r := &Rule{ID: d.Name, Kind: d.Kind, Table: d.Table}
 	id := func(name string) (string, error) {
@@ -128,7 +127,7 @@ func New(t *relation.Table, d lang.Rule) (*Rule, error) {
 	return r, nil
 }
 
-// derivedID returns an ID that says the whole rule.
+// derivedID returns the ID of an unnamed rule: its whole content, or a hash if that is not a valid name.
 func (r *Rule) derivedID() string {
 	parts := []string{string(r.Kind)}
 	if r.Kind == lang.RuleCheck {
@@ -146,60 +145,60 @@ func (r *Rule) derivedID() string {
 	return fmt.Sprintf("%s %x", r.Kind, sha256.Sum256([]byte(name)))[:len(r.Kind)+17]
 }
 
-// Field returns the rule as a field of the schema, by its ID.
+// Field encodes the rule as a field of the schema, named by the rule's ID.
 func (r *Rule) Field() value.Field {
 	text := func(s string) []byte { return value.AppendText(nil, s) }
 	var columns [][]byte
 	for _, c := range r.Columns {
 		columns = append(columns, text(c))
 	}
-	says := [][]byte{text(string(r.Kind))}
+	elements := [][]byte{text(string(r.Kind))}
 	switch r.Kind {
 	case lang.RuleCheck:
-		says = append(says, text(r.Text))
+		elements = append(elements, text(r.Text))
 	case Closed:
-		says = append(says, text(r.By))
+		elements = append(elements, text(r.By))
 	case HandedOver:
-		says = append(says, encodeHandovers(r.Handovers)...)
+		elements = append(elements, encodeHandovers(r.Handovers)...)
 	case Referenced:
 	default:
-		says = append(says, value.AppendList(nil, columns...))
+		elements = append(elements, value.AppendList(nil, columns...))
 	}
 	if r.Table != "" {
-		says = append(says, text(r.Table))
+		elements = append(elements, text(r.Table))
 	}
 	if r.Kind == lang.RuleDefault {
-		says = append(says, r.Default)
+		elements = append(elements, r.Default)
 	}
-	return value.Field{Name: r.ID, Enc: value.AppendList(nil, says...)}
+	return value.Field{Name: r.ID, Enc: value.AppendList(nil, elements...)}
 }
 
 // Parse reads a rule from a field of a schema. The error wraps object.ErrMalformed.
 func Parse(f value.Field) (*Rule, error) {
-	says := slices.Collect(value.Elements(f.Enc))
+	elements := slices.Collect(value.Elements(f.Enc))
 	r := &Rule{ID: f.Name}
 	text := func(i int) string {
-		if i >= len(says) {
+		if i >= len(elements) {
 			return ""
 		}
-		s, _ := value.AsText(says[i])
+		s, _ := value.AsText(elements[i])
 		return string(s)
 	}
-	if r.Kind = lang.RuleKind(text(0)); len(says) > 1 {
-		for c := range value.Elements(says[1]) {
+	if r.Kind = lang.RuleKind(text(0)); len(elements) > 1 {
+		for c := range value.Elements(elements[1]) {
 			s, _ := value.AsText(c)
 			r.Columns = append(r.Columns, string(s))
 		}
 	}
-	sound := len(r.Columns) > 0
+	valid := len(r.Columns) > 0
 	switch r.Kind {
 	case lang.RuleRequired, lang.RuleUnique:
 	case lang.RuleReferences:
 		r.Table = text(2)
-		sound = sound && key.CheckTable(r.Table) == nil
+		valid = valid && key.CheckTable(r.Table) == nil
 	case lang.RuleDefault:
-		if sound = sound && len(says) == 3; sound {
-			r.Default = says[2]
+		if valid = valid && len(elements) == 3; valid {
+			r.Default = elements[2]
 		}
 	case lang.RuleCheck:
 		r.Text = text(1)
@@ -207,25 +206,25 @@ func Parse(f value.Field) (*Rule, error) {
 		if r.Check, err = aergosql.CompileCheck(r.Text); err != nil {
 			return nil, fmt.Errorf("rule %q: %w: %w", r.ID, object.ErrMalformed, err)
 		}
-		r.Columns, sound = r.Check.Columns(), true
+		r.Columns, valid = r.Check.Columns(), true
 	case Referenced:
-		sound = true
+		valid = true
 	case Closed:
 		r.By = text(1)
-		sound = r.By != ""
+		valid = r.By != ""
 	case HandedOver:
-		r = HandoverRule(parseHandovers(says[1:]))
-		sound = r.ID == f.Name && len(r.Handovers) > 0
+		r = HandoverRule(parseHandovers(elements[1:]))
+		valid = r.ID == f.Name && len(r.Handovers) > 0
 	default:
-		sound = false
+		valid = false
 	}
-	if !sound || !value.Same(r.Field().Enc, f.Enc) {
+	if !valid || !value.Same(r.Field().Enc, f.Enc) {
 		return nil, fmt.Errorf("rule %q: %w", r.ID, object.ErrMalformed)
 	}
 	return r, nil
 }
 
-// Describe returns the rule as people read it, with the names that columns have now.
+// Describe returns a readable description of the rule, with the columns' current names.
 func (r *Rule) Describe(s *table.Schema) string {
 	name := func(id string) string { return s.Names(id)[0] }
 	var names []string
@@ -255,13 +254,13 @@ type Set struct {
 	*relation.Table
 	Rules []*Rule
 	By    string // the contract that has closed the table; empty for none
-	// Referenced says that rows of other tables may refer to its rows.
+	// Referenced is set if rows of other tables may refer to this table's rows.
 	Referenced bool
 	Handovers  []Handover
 }
 
-// Of returns the rules of a table by its schema, nil if it has none. A rule that cannot be read is none:
-// whoever changes a schema is held to write them right.
+// Of returns the rules in a table's schema, or nil if it has none. It skips rules that cannot be parsed; a
+// transaction that adds such a rule is excluded.
 func Of(name string, s *table.Schema) *Set {
 	if s == nil || !s.HasRules() {
 		return nil
@@ -289,13 +288,13 @@ func Of(name string, s *table.Schema) *Set {
 	return set
 }
 
-// values returns what a row has in the columns of a rule, and whether it has something in each.
+// values returns the values of row in the columns of r, and whether all of them are not NULL.
 func (s *Set) values(r *Rule, row *relation.Row) ([]lang.Value, bool, error) {
 	out := make([]lang.Value, len(r.Columns))
 	for i, id := range r.Columns {
 		at := s.IndexOfID(id)
 		if at < 0 {
-			return nil, false, nil // its column is gone
+			return nil, false, nil // the column has been dropped
 		}
 		v, err := row.Value(at)
 		if err != nil || v.Kind() == lang.Null {
@@ -306,17 +305,17 @@ func (s *Set) values(r *Rule, row *relation.Row) ([]lang.Value, bool, error) {
 	return out, true, nil
 }
 
-// ruleEntries are what rules keep beside a row.
+// ruleEntries are the entries that rules store beside one row.
 type ruleEntries struct {
 	unique []ruleEntry
 	refers []ruleEntry
 }
 
-// ruleEntry is a key that a row has by a rule.
+// ruleEntry is the state key of an entry that a rule stores for a row.
 type ruleEntry struct {
 	key  []byte
 	rule *Rule
-	row  []byte // state key of the row that it refers to
+	row  []byte // for a reference, the state key of the referenced row
 }
 
 const (
@@ -324,7 +323,8 @@ const (
 	refersPrefix = string(byte(key.KindSystem)) + "refs"
 )
 
-// entriesOf returns what the rules that only picks keep beside a row.
+// entriesOf returns the entries that unique and references rules store beside row. If only is not nil, it
+// selects the rules to consider.
 func (s *Set) entriesOf(row *relation.Row, only func(*Rule) bool) (out ruleEntries, err error) {
 	for _, r := range s.Rules {
 		if r.Kind != lang.RuleUnique && r.Kind != lang.RuleReferences || only != nil && !only(r) {
@@ -346,7 +346,7 @@ func (s *Set) entriesOf(row *relation.Row, only func(*Rule) bool) (out ruleEntri
 			return out, err
 		}
 		if !ok {
-			tuple = nil // there is no such row
+			tuple = nil // no row can have this key
 		}
 		to := key.RowFromEncoded(r.Table, tuple)
 		out.refers = append(out.refers, ruleEntry{key: refCountKey(to), rule: r, row: to})
@@ -369,13 +369,14 @@ func refCountKey(row []byte) []byte {
 	return append([]byte(refersPrefix), id[:]...)
 }
 
-// referredKey returns the key of the row that values refer to: texts and whole numbers, as keys write them.
+// referredKey encodes values, which are texts and integers, as the key of a referenced row.
 func referredKey(values []lang.Value) ([]byte, bool, error) {
 	t := &relation.Table{Table: &lang.Table{}}
 	return t.Tuple(values)
 }
 
-// WithDefaults adds to the fields of a new row what the table's columns hold that nobody has named.
+// WithDefaults appends to the fields of a new row the defaults of the columns that are neither in fields nor
+// listed in named.
 func (s *Set) WithDefaults(fields []value.Field, named []string) []value.Field {
 	for _, r := range s.Rules {
 		if r.Kind != lang.RuleDefault || value.KindOf(r.Default) == value.KindNull || slices.Contains(named, s.Schema.Names(r.Columns[0])[0]) {

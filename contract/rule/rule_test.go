@@ -31,7 +31,8 @@ func schema() *table.Schema {
 	}}
 }
 
-// ledger is a state in memory. Rules ask a view for nothing but rows.
+// ledger is an in-memory state. Of execution.View it implements only the methods that read rows, since rules
+// call no others.
 type ledger struct {
 	execution.View
 	t        *testing.T
@@ -59,8 +60,9 @@ func (l *ledger) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error
 	return nil
 }
 
-// hold applies effects that keep the rules, and otherwise returns the words about what they break.
-func (l *ledger) hold(by string, effects ...execution.Effect) string {
+// enforce applies effects and returns "" if they satisfy the rules. Otherwise it changes nothing and returns
+// the description of the violation.
+func (l *ledger) enforce(by string, effects ...execution.Effect) string {
 	out := execution.Outcome{Effects: effects}
 	broken, err := l.enforcer.Enforce(l, &out, by)
 	must.Do(l.t, err)
@@ -76,7 +78,8 @@ func (l *ledger) hold(by string, effects ...execution.Effect) string {
 	return ""
 }
 
-// define gives a table its columns, and rules in place of those that it has.
+// define writes the schema of the table name with the given rules, which replace its current rules. It
+// returns the description of a violation, or "".
 func (l *ledger) define(name string, rules ...*rule.Rule) string {
 	s := schema()
 	for _, r := range rules {
@@ -86,7 +89,7 @@ func (l *ledger) define(name string, rules ...*rule.Rule) string {
 	must.Do(l.t, err)
 	row, err := table.AppendRow(nil, s.Fields())
 	must.Do(l.t, err)
-	return l.hold("", execution.Effect{Key: k, Kind: execution.EffectPut, Row: row})
+	return l.enforce("", execution.Effect{Key: k, Kind: execution.EffectPut, Row: row})
 }
 
 func (l *ledger) rule(d lang.Rule) *rule.Rule {
@@ -95,7 +98,8 @@ func (l *ledger) rule(d lang.Rule) *rule.Rule {
 	return r
 }
 
-// do runs a transaction, such as `t a {"n":1} + t b`. A row without fields is deleted.
+// do runs a transaction such as `t a {"n":1} + t b`, in which each operation has a table, a key and optional
+// fields. An operation without fields deletes the row.
 func (l *ledger) do(by, transaction string) string {
 	var effects []execution.Effect
 	for op := range strings.SplitSeq(transaction, " + ") {
@@ -113,7 +117,7 @@ func (l *ledger) do(by, transaction string) string {
 		}
 		effects = append(effects, e)
 	}
-	return l.hold(by, effects...)
+	return l.enforce(by, effects...)
 }
 
 func (l *ledger) want(what, got, want string) {
@@ -127,7 +131,7 @@ func TestRowsAreHeldToRules(t *testing.T) {
 	const taken, noTeam = "t: there is a row with this n already", "t: there is no row in teams with this team"
 	for _, c := range []struct {
 		rule  lang.Rule
-		steps [][2]string // a transaction, and what it breaks
+		steps [][2]string // a transaction, and the expected violation
 	}{
 		{required, [][2]string{{`t a {"n":0}`}, {`t b {}`, "t: n is required"}, {`t a {"n":null}`, "t: n is required"}, {`t a`}}},
 		{positive, [][2]string{{`t a {"n":1}`}, {`t a {"n":0}`, "t: check (n > 0) does not hold"}, {`t b {}`}}},
@@ -135,7 +139,7 @@ func TestRowsAreHeldToRules(t *testing.T) {
 			{`t a {"n":1} + t b {"n":2}`},
 			{`t c {"n":1}`, taken},
 			{`t c {"n":3} + t d {"n":3}`, taken},
-			{`t a {"n":2} + t b {"n":1}`}, // what counts is the end of the transaction
+			{`t a {"n":2} + t b {"n":1}`}, // only the transaction's final state is checked
 			{`t c {} + t d {}`},           // NULL equals nothing
 			{`t a`},
 			{`t c {"n":2}`},

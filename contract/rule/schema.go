@@ -10,7 +10,8 @@ import (
 	"aergo/table"
 )
 
-// checkSchema holds all rows of a table to rules that it gets, and forgets what those that go have kept.
+// checkSchema checks a schema change. All rows of the table must satisfy the added rules, and the entries of
+// removed rules are deleted.
 func (h *checker) checkSchema(c *rowChange) error {
 	before, after, err := h.ruleSets(c.table)
 	if err != nil {
@@ -22,7 +23,7 @@ func (h *checker) checkSchema(c *rowChange) error {
 			return err
 		}
 		if s.IsDropped && before != nil && before.Referenced {
-			if err := h.checkUnreferenced(c); err != nil || h.broken != nil {
+			if err := h.checkUnreferenced(c); err != nil || h.violation != nil {
 				return err
 			}
 		}
@@ -37,16 +38,16 @@ func (h *checker) checkSchema(c *rowChange) error {
 	has := func(s *Set, r *Rule) bool {
 		return s != nil && slices.ContainsFunc(s.Rules, func(o *Rule) bool { return o.ID == r.ID && bytes.Equal(o.Field().Enc, r.Field().Enc) })
 	}
-	var fresh, gone []*Rule
+	var added, removed []*Rule
 	if after != nil {
-		fresh = slices.DeleteFunc(slices.Clone(after.Rules), func(r *Rule) bool { return r.Kind == lang.RuleDefault || has(before, r) })
+		added = slices.DeleteFunc(slices.Clone(after.Rules), func(r *Rule) bool { return r.Kind == lang.RuleDefault || has(before, r) })
 	}
 	if before != nil {
-		gone = slices.DeleteFunc(slices.Clone(before.Rules), func(r *Rule) bool {
+		removed = slices.DeleteFunc(slices.Clone(before.Rules), func(r *Rule) bool {
 			return r.Kind != lang.RuleUnique && r.Kind != lang.RuleReferences || has(after, r)
 		})
 	}
-	for _, r := range fresh {
+	for _, r := range added {
 		if r.Kind != lang.RuleReferences {
 			continue
 		}
@@ -55,10 +56,10 @@ func (h *checker) checkSchema(c *rowChange) error {
 			return err
 		}
 	}
-	if len(fresh)+len(gone) == 0 {
+	if len(added)+len(removed) == 0 {
 		return nil
 	}
-	return h.checkUnchangedRows(c, before, after, fresh, gone)
+	return h.checkUnchangedRows(c, before, after, added, removed)
 }
 
 // checkUnreferenced refuses to drop a table that the rules of another table refer to. The drop suspends the
@@ -73,12 +74,13 @@ func (h *checker) checkUnreferenced(c *rowChange) error {
 		if other != nil && slices.ContainsFunc(other.Rules, func(r *Rule) bool { return r.Table == c.table }) {
 			h.reportViolation(c, []string{table.DroppedField}, "%s refers to it", name)
 		}
-		return h.broken == nil, err
+		return h.violation == nil, err
 	})
 }
 
-// checkUnchangedRows holds the rows that the transaction leaves as they are to rules that are new.
-func (h *checker) checkUnchangedRows(c *rowChange, before, after *Set, fresh, gone []*Rule) error {
+// checkUnchangedRows checks the rows that the transaction does not change against the added rules, and
+// updates their entries for the added and removed rules.
+func (h *checker) checkUnchangedRows(c *rowChange, before, after *Set, added, removed []*Rule) error {
 	isOne := func(list []*Rule) func(*Rule) bool {
 		return func(r *Rule) bool { return slices.ContainsFunc(list, func(o *Rule) bool { return o.ID == r.ID }) }
 	}
@@ -91,23 +93,23 @@ func (h *checker) checkUnchangedRows(c *rowChange, before, after *Set, fresh, go
 			return false, err
 		}
 		at := &rowChange{key: bytes.Clone(k), table: c.table, tuple: bytes.Clone(tuple), op: c.op}
-		if row := rowOf(after, at, data); row != nil && len(fresh) > 0 {
-			if err := h.checkRowRules(after, fresh, at, row); err != nil || h.broken != nil {
+		if row := rowOf(after, at, data); row != nil && len(added) > 0 {
+			if err := h.checkRowRules(after, added, at, row); err != nil || h.violation != nil {
 				return false, err
 			}
-			list, err := h.entriesOf(after, row, at, isOne(fresh))
+			list, err := h.entriesOf(after, row, at, isOne(added))
 			if err != nil {
 				return false, err
 			}
 			h.recordEntries(after, list, at, false)
 		}
-		if len(gone) > 0 {
-			list, err := h.entriesOf(before, rowOf(before, at, data), at, isOne(gone))
+		if len(removed) > 0 {
+			list, err := h.entriesOf(before, rowOf(before, at, data), at, isOne(removed))
 			if err != nil {
 				return false, err
 			}
 			h.recordEntries(before, list, at, true)
 		}
-		return h.broken == nil, nil
+		return h.violation == nil, nil
 	})
 }

@@ -11,8 +11,8 @@ import (
 
 func candidateName(i int) string { return fmt.Sprintf("candidate%03d", i) }
 
-// TestRewardsByTier pays a delegate 2.5, 1.25, 0.83 or 0.625 % of a term's reward, in tiers of 10, 20, 30 and
-// 40.
+// TestRewardsByTier checks that each delegate in the tiers of 10, 20, 30 and 40 seats receives 2.5, 1.25,
+// 0.83 and 0.625 % of a term's reward, respectively.
 func TestRewardsByTier(t *testing.T) {
 	t.Parallel()
 	e := newEconomy(t)
@@ -27,7 +27,7 @@ func TestRewardsByTier(t *testing.T) {
 	for i := range report {
 		report[i].made = 10
 	}
-	e.endTerm(2, report) // which mints 1,000,000
+	e.endTerm(2, report) // this term mints 1,000,000
 
 	want := slices.Concat(
 		slices.Repeat([]string{"2 1 25000"}, 10), slices.Repeat([]string{"2 2 12500"}, 20),
@@ -51,7 +51,7 @@ func TestHooksFitTheirBudgets(t *testing.T) {
 	report := fillEconomy(e)
 	absent, down, convicted := slices.Clone(report), slices.Clone(report), slices.Clone(report)
 	for i := range report {
-		if 3*(len(report)-i) < len(report) { // any more would be excused
+		if 3*(len(report)-i) < len(report) { // more absences would be excused as an outage
 			absent[i].missed = 100
 		}
 		down[i].missed = 100

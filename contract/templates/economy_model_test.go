@@ -8,9 +8,10 @@ import (
 	"slices"
 )
 
-// economyModel is the policy of treasury, stake and governor, as docs/reference/templates.md states it. It
-// shares no method with the contracts: every term it visits every stake, and keeps earnings as exact
-// fractions. Each method reports whether the call is allowed, and changes nothing otherwise.
+// economyModel is a reference model of the contracts treasury, stake and governor, following
+// docs/reference/templates.md. It deliberately uses other algorithms than the contracts: it visits every
+// stake in every term, and keeps earnings as exact fractions. A method that returns a bool reports whether
+// the call is allowed, and changes nothing if it is not.
 type economyModel struct {
 	settings, adopted map[string]int64
 	ballots           map[string]map[string]int64 // by setting and voter
@@ -38,7 +39,7 @@ type modelCandidate struct {
 	commission, nextCommission int64
 	since, bestTier            int64
 	rank, tier                 int64
-	missed                     int64 // in earlier terms, since the last one with a block
+	missed                     int64 // turns missed in earlier terms, since the last term with a block
 	sharesUntil                int64 // the last term in which a candidate who has left shares a reward
 	penalty                    int64
 	backing, work, unpaid      *big.Int
@@ -46,7 +47,7 @@ type modelCandidate struct {
 }
 
 type modelStake struct {
-	amount, earlier       *big.Int // earlier is the weight before the term first
+	amount, earlier       *big.Int // earlier is the weight in terms before first
 	first, last, halfLife int64
 	lockedUntil           int64
 	earned                *big.Rat
@@ -61,7 +62,7 @@ type reportLine struct {
 
 const endless = math.MaxInt32
 
-// amounts has a number for each name, which is zero by default.
+// amounts maps names to numbers. A missing name has the amount zero.
 type amounts map[string]*big.Int
 
 func (a amounts) of(name string) *big.Int      { return cmp.Or(a[name], num(0)) }
@@ -123,7 +124,8 @@ func (m *economyModel) mint(receiver string, amount *big.Int) {
 	m.minted = plus(m.minted, amount)
 }
 
-// spend moves tokens of a payer to a name in an account.
+// spend moves amount from payer's balance to receiver's entry in account. It reports whether the amount is
+// positive and payer can afford it.
 func (m *economyModel) spend(payer string, account amounts, receiver string, amount *big.Int) bool {
 	if amount.Sign() <= 0 || !m.has(payer, amount) {
 		return false
@@ -190,7 +192,8 @@ func (m *economyModel) candidate(name string) *modelCandidate {
 	return m.candidates[name]
 }
 
-// seat is the founder's call, which the test makes only if it is allowed.
+// seat models the founder's call that seats a candidate. It validates nothing, because the test makes the
+// call only if it is allowed.
 func (m *economyModel) seat(founder, name string, amount *big.Int) {
 	c := m.candidate(name)
 	c.standing, c.since, c.bestTier, c.backing = "running", 1, 1, amount
@@ -228,7 +231,8 @@ func (m *economyModel) nominate(name string, added *big.Int, percent int64) bool
 	return true
 }
 
-// canLock reports whether a backer has an amount, with the earnings that changing the stake pays out.
+// canLock reports whether backer can afford amount, counting the earnings that are paid out when the stake
+// changes.
 func (m *economyModel) canLock(candidate, backer string, amount *big.Int) bool {
 	if s := m.stakeOf(candidate, backer); s != nil {
 		amount = minus(amount, s.wholeEarnings())
@@ -236,7 +240,7 @@ func (m *economyModel) canLock(candidate, backer string, amount *big.Int) bool {
 	return m.has(backer, amount)
 }
 
-// back also renews, if it adds nothing.
+// back adds to backer's stake on candidate. If added is zero, it renews the existing stake.
 func (m *economyModel) back(backer, candidate string, added *big.Int, terms int64) bool {
 	s := m.stakeOf(candidate, backer)
 	if !m.candidates[candidate].runs() || !m.canLock(candidate, backer, added) || added.Sign() == 0 && (s == nil || s.last < m.term) {
@@ -250,7 +254,8 @@ func (m *economyModel) back(backer, candidate string, added *big.Int, terms int6
 	return true
 }
 
-// lock adds to a stake, which then has its full weight in the next term, and none after the term last.
+// lock adds to backer's stake on c. The stake has its full weight in the next term, and no weight in terms
+// after last.
 func (m *economyModel) lock(c *modelCandidate, backer string, added *big.Int, last int64) {
 	if c.stakes[backer] == nil {
 		c.stakes[backer] = &modelStake{amount: num(0), earned: new(big.Rat)}
@@ -276,7 +281,8 @@ func (m *economyModel) payEarnings(c *modelCandidate, backer string) *big.Int {
 	return due
 }
 
-// release returns a stake with its earnings if its lock has ended.
+// release pays a stake and its earnings back to backer if the stake's lock has ended, and reports whether it
+// did.
 func (m *economyModel) release(c *modelCandidate, backer string) bool {
 	s := c.stakes[backer]
 	if s.last == endless || s.lockedUntil+c.penalty >= m.term {
@@ -335,7 +341,8 @@ func (m *economyModel) ranked() []*modelCandidate {
 	return all
 }
 
-// rank gives each place, from the top, to the strongest candidate whom absence does not bar from its tier.
+// rank assigns each rank, from the top, to the strongest remaining candidate who is not barred from that tier
+// for absence.
 func (m *economyModel) rank() {
 	var waiting []*modelCandidate
 	for _, c := range m.candidates {
@@ -352,7 +359,7 @@ func (m *economyModel) rank() {
 
 	for rank, tier := int64(1), int64(1); m.elects && len(waiting) > 0; {
 		at := slices.IndexFunc(waiting, func(c *modelCandidate) bool { return c.bestTier <= tier || tier == m.tiers })
-		places := int64(0) // of this tier and the higher ones
+		places := int64(0) // seats in this tier and the higher ones
 		for level := range tier {
 			places += seated * (level + 1) / (m.tiers * (m.tiers + 1) / 2)
 		}
@@ -398,7 +405,8 @@ func excuseOutage(report []reportLine) []reportLine {
 	return excused
 }
 
-// endTerm ends a term, in which solvers have done some work for the next one.
+// endTerm ends the current term. work holds the puzzle work that solvers have done for each candidate, which
+// counts in the next term.
 func (m *economyModel) endTerm(report []reportLine, work amounts) {
 	pot := plus(m.undivided, m.shareIncome(report))
 	maps.Copy(m.settings, m.adopted)
@@ -433,7 +441,8 @@ func (m *economyModel) endTerm(report []reportLine, work amounts) {
 	m.rank()
 }
 
-// shareIncome mints the block rewards, pays all shares but that of the delegates, and returns that.
+// shareIncome mints the block rewards and distributes the term's income, except for the delegates' share,
+// which it returns.
 func (m *economyModel) shareIncome(report []reportLine) *big.Int {
 	rewards := num(0)
 	for _, line := range report {

@@ -18,15 +18,15 @@ import (
 	"aergo/table/execution"
 )
 
-// givenWork stands in for the template puzzles: the seed of a term does not matter, and the test gives the
-// work.
+// givenWork is a stub for the template puzzles. It ignores the term's seed, and returns the work that the
+// test has stored by calling give.
 const givenWork = `
 CREATE TABLE work (id INTEGER PRIMARY KEY, done LIST) CLOSED;
 CREATE FUNCTION give(all_done LIST) AS DELETE FROM work; INSERT INTO work (id, done) VALUES (1, all_done); END;
 CREATE FUNCTION end_term(_term INTEGER, _seed BYTES, _staked INTEGER) RETURNS LIST AS RETURN (SELECT done FROM work WHERE id = 1); END;
 CREATE FUNCTION credit(_candidate TEXT, _amount INTEGER) AS RETURN; END;`
 
-// economy is a ledger with the three templates, whose founder is ada.
+// economy is a ledger, founded by ada, with the templates treasury, stake, governor and bridges.
 type economy struct {
 	*memledger.Ledger
 	t *testing.T
@@ -73,7 +73,7 @@ func listReport(report []reportLine) []any {
 	return lines
 }
 
-// lines returns some columns of a table's rows, each row as one text.
+// lines returns the given columns of each row of table, joined by spaces.
 func (e economy) lines(table string, columns ...string) (lines []string) {
 	rows, err := e.Rows(table, columns...)
 	must.Do(e.t, err)
@@ -87,7 +87,8 @@ func (e economy) lines(table string, columns ...string) (lines []string) {
 	return lines
 }
 
-// settingRanges has the least and the greatest value that histories try. Amounts are in coins.
+// settingRanges holds the minimum and maximum that random histories use for each setting. Amounts are in
+// coins.
 var settingRanges = map[string][2]int64{
 	"seats": {2, 7}, "seat_growth": {0, 1}, "tiers": {1, 3}, "most_commission": {20, 100}, "half_life": {0, 2},
 	"unbonding_terms": {0, 3}, "penalty_terms": {0, 4}, "absence_slots": {0, 4},
@@ -102,11 +103,11 @@ type history struct {
 	economy
 	model *economyModel
 	rng   *rand.Rand
-	coin  int64 // the smallest units in a coin
+	coin  int64 // number of smallest units in a coin
 
 	networkTerm int64
 	sitting     []string        // the delegates with whom the term began
-	convicted   map[string]bool // in this term
+	convicted   map[string]bool // delegates convicted in this term
 	log         []string
 }
 
@@ -174,8 +175,8 @@ func (h *history) choice(setting string) int64 {
 
 func (h *history) person() string { return people[h.rng.IntN(len(people))] }
 
-// amount is often round, so that candidates tie and shares divide exactly, and sometimes more than anybody
-// has.
+// amount returns a random amount of tokens. It is often round, so that candidates tie and shares divide
+// exactly, and it sometimes exceeds every initial balance.
 func (h *history) amount() *big.Int {
 	switch h.rng.IntN(8) {
 	case 0:
@@ -186,7 +187,7 @@ func (h *history) amount() *big.Int {
 	return num(1 + h.rng.Int64N(100*h.coin))
 }
 
-// expect makes a call, which must succeed exactly if the model has allowed it.
+// expect makes a call, and checks that it succeeds if the model has allowed it and is refused otherwise.
 func (h *history) expect(allowed bool, caller, function string, args ...any) {
 	_, err := h.Call(caller, function, args...)
 	h.log = append(h.log, fmt.Sprintf("%s%v by %s: %v", function, args, caller, err))
@@ -224,7 +225,7 @@ func (h *history) act() {
 		h.expect(m.withdraw(who, other), who, "stake.withdraw", other)
 	case n < 76:
 		h.convicted[who] = true
-		if terms > 2 { // otherwise only the report tells
+		if terms > 2 { // otherwise only the term's report has the conviction
 			m.convict(who)
 			h.expect(true, "network:", "governor.convict", who)
 		}
@@ -235,7 +236,7 @@ func (h *history) act() {
 	}
 }
 
-// backerOf returns one of a candidate's backers, or else anybody.
+// backerOf returns a random backer of candidate, or a random person if the candidate has no backers.
 func (h *history) backerOf(candidate string) string {
 	c := h.model.candidates[candidate]
 	if c == nil || len(c.stakes) == 0 {
@@ -271,7 +272,8 @@ func (h *history) campaign() {
 	}
 }
 
-// finishTerm reports the delegates as an engine does, which may be late to follow the ranking.
+// finishTerm ends the term in both the ledger and the model, with a random report such as a consensus engine
+// would send. Like a real engine, it is sometimes late to seat the delegates of the new ranking.
 func (h *history) finishTerm() {
 	m := h.model
 	var report []reportLine
@@ -304,7 +306,8 @@ func (h *history) finishTerm() {
 	clear(h.convicted)
 }
 
-// unwind lets all candidates resign and all locks end. Then stake must hold nothing but the undivided rest.
+// unwind makes all candidates resign and runs terms until all locks have ended. The contract stake must then
+// hold only the undivided remainder.
 func (h *history) unwind() {
 	for _, name := range people {
 		h.expect(h.model.resign(name), name, "stake.resign")

@@ -11,16 +11,16 @@ import (
 	"aergo/internal/test/must"
 )
 
-// mine is a network with puzzles, in which ada and ben are candidates with 3,000 tokens each.
-type mine struct {
+// puzzleNetwork is a network with puzzles, in which ada and ben are candidates with 3,000 tokens each.
+type puzzleNetwork struct {
 	*memledger.Ledger
 	t    testing.TB
 	term int
 }
 
-func newMine(t testing.TB, kind string, difficulty int) *mine {
+func newPuzzleNetwork(t testing.TB, kind string, difficulty int) *puzzleNetwork {
 	t.Helper()
-	m := &mine{Ledger: memledger.New(), t: t}
+	m := &puzzleNetwork{Ledger: memledger.New(), t: t}
 	must.Do(t, m.Install("ada", "treasury", "stake", "governor", "puzzles"))
 	m.call("ada", "treasury.configure", "puzzles", true)
 	m.call("ada", "treasury.configure", "tiers", 1)
@@ -33,7 +33,7 @@ func newMine(t testing.TB, kind string, difficulty int) *mine {
 }
 
 // call makes a call that must succeed, and returns its answer as JSON.
-func (m *mine) call(caller, function string, args ...any) string {
+func (m *puzzleNetwork) call(caller, function string, args ...any) string {
 	m.t.Helper()
 	result, err := m.Call(caller, function, args...)
 	must.Do(m.t, err)
@@ -46,15 +46,15 @@ func (m *mine) call(caller, function string, args ...any) string {
 }
 
 // endTerm ends a term in which each delegate has made one block, for a reward of 1,000.
-func (m *mine) endTerm() {
+func (m *puzzleNetwork) endTerm() {
 	m.t.Helper()
 	m.term++
 	report := []any{[]any{"ada", 1, 0, false, 0}, []any{"ben", 1, 0, false, 0}}
 	m.call("network:", "governor.end_term", m.term, report, []byte{byte(m.term)})
 }
 
-// solve returns the arguments of submit for a solver's next puzzle.
-func (m *mine) solve(solver, candidate string) []any {
+// solve solves solver's next puzzle for candidate, and returns the arguments for puzzles.submit.
+func (m *puzzleNetwork) solve(solver, candidate string) []any {
 	m.t.Helper()
 	var p puzzle.Puzzle
 	var round, first int64
@@ -70,7 +70,7 @@ func (m *mine) solve(solver, candidate string) []any {
 	return []any{candidate, round, solution.Attempt, weights}
 }
 
-func (m *mine) expectBacking(want string) {
+func (m *puzzleNetwork) expectBacking(want string) {
 	m.t.Helper()
 	rows, err := m.Rows("stake_ranks", "name", "rank", "backing")
 	must.Do(m.t, err)
@@ -79,11 +79,12 @@ func (m *mine) expectBacking(want string) {
 	}
 }
 
-// TestSolver checks that the contract takes the solver's solutions, and only once and from their solver.
+// TestSolver checks that the contract accepts each of the solver's solutions only once, and only from the
+// person who solved it.
 func TestSolver(t *testing.T) {
 	for kind, difficulties := range map[string][]int{puzzle.Hash: {12, 13, 14, 15}, puzzle.Network: {12000}} {
 		for _, difficulty := range difficulties {
-			m := newMine(t, kind, difficulty)
+			m := newPuzzleNetwork(t, kind, difficulty)
 			for range 3 {
 				solution := m.solve("cy", "ben")
 				if _, err := m.Call("dan", "puzzles.submit", solution...); err == nil || !strings.Contains(err.Error(), "does not solve") {
@@ -100,7 +101,7 @@ func TestSolver(t *testing.T) {
 
 // TestWorkBacksForOneTerm follows a pool's work from the puzzles to the ranking, and to its rewards.
 func TestWorkBacksForOneTerm(t *testing.T) {
-	m := newMine(t, puzzle.Hash, 4)
+	m := newPuzzleNetwork(t, puzzle.Hash, 4)
 	for _, solver := range strings.Fields("cy cy cy cy cy cy dan dan") {
 		m.call(solver, "puzzles.submit", m.solve(solver, "ben")...)
 	}
@@ -124,7 +125,7 @@ func TestWorkBacksForOneTerm(t *testing.T) {
 // BenchmarkPuzzles compares solving with checking, at the difficulties that the manual recommends.
 func BenchmarkPuzzles(b *testing.B) {
 	for kind, difficulty := range map[string]int{puzzle.Hash: 20, puzzle.Network: 5000} {
-		m := newMine(b, kind, difficulty)
+		m := newPuzzleNetwork(b, kind, difficulty)
 		b.Run(kind+"/solve", func(b *testing.B) {
 			for b.Loop() {
 				m.call("cy", "puzzles.submit", m.solve("cy", "ben")...)

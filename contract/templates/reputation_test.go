@@ -12,8 +12,9 @@ import (
 	"aergo/internal/test/tier"
 )
 
-// TestTrust compares trust and centrality with a computation in floating point, on random ratings among
-// nodes of which some make blocks. Some of the others form a ring that nobody else rates.
+// TestTrust compares the contract's trust and centrality with a floating-point computation, on random
+// ratings. Only some of the nodes make blocks. Some others form a ring that no node outside it rates, and
+// their scores must be zero.
 func TestTrust(t *testing.T) {
 	empty := memledger.New()
 	must.Do(t, empty.Install("ada", "reputation"))
@@ -63,7 +64,8 @@ func TestTrust(t *testing.T) {
 
 func nodeName(i int) string { return fmt.Sprintf("n%03d", i) }
 
-// recordNodes reports a term with so many ranked nodes, the first of which have made a block.
+// recordNodes reports a term with the given number of ranked nodes. The nodes with an index below producers
+// have each made a block.
 func recordNodes(l *memledger.Ledger, producers, nodes int) error {
 	var report, stakes []any
 	for i := range nodes {
@@ -109,8 +111,8 @@ func eigenTrust(scores [][]float64, producers int) (trust, centrality []float64)
 	return trust, centrality
 }
 
-// TestReputationOfLargestNetwork checks that a term's report fits into the default limit of a call, with the
-// most nodes and ratings.
+// TestReputationOfLargestNetwork checks that recording a term stays within a call's default step limit, even
+// with the maximum number of nodes and ratings.
 func TestReputationOfLargestNetwork(t *testing.T) {
 	const nodes = 128
 	l := memledger.New()

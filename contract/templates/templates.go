@@ -22,19 +22,20 @@ import (
 //go:embed *.sql parts/*.sql
 var files embed.FS
 
-// Starter is the template of a first contract.
+// Starter is the name of the template for a user's first contract.
 const Starter = "shop"
 
 // Names returns the names of the templates, ascending.
 func Names() []string {
-	names, _ := fs.Glob(files, "*.sql") // whose pattern is sound
+	names, _ := fs.Glob(files, "*.sql") // the pattern is valid
 	for i, name := range names {
 		names[i] = strings.TrimSuffix(name, ".sql")
 	}
 	return names
 }
 
-// Source returns a template as the source of a contract of a name, and false if there is no such template.
+// Source returns the source of a template for a contract with the given name, and false if there is no such
+// template.
 func Source(template, name string) (string, bool) {
 	text, err := files.ReadFile(template + ".sql")
 	if err != nil {
@@ -65,14 +66,14 @@ func expandParts(text string) string {
 			_, body, _ := strings.Cut(string(token), "\n\n")
 			whole.WriteString(expandParts(body))
 		default:
-			part, _ := files.ReadFile("parts/" + name + ".sql") // without it, the template fails its cases
+			part, _ := files.ReadFile("parts/" + name + ".sql") // if the part is missing, the template fails its cases
 			whole.Write(part)
 		}
 	}
 	return whole.String()
 }
 
-// identifier returns a name as a program writes it without quotes.
+// identifier converts name to an AERGOSQL identifier that needs no quotes.
 func identifier(name string) string {
 	name = strings.Map(func(c rune) rune {
 		if unicode.IsLetter(c) || unicode.IsDigit(c) {

@@ -13,8 +13,9 @@ import (
 	"aergo/contract/templates"
 )
 
-// hold runs the cases of a source beside other contracts, and reports those that do not hold.
-func hold(t *testing.T, name, source string, others ...cases.Source) cases.Result {
+// checkCases runs the test cases in source, with the other contracts installed, and reports each failing case
+// as a test error.
+func checkCases(t *testing.T, name, source string, others ...cases.Source) cases.Result {
 	t.Helper()
 	result, err := cases.Run(cases.Source{Name: name, Text: source, Language: 2}, cases.Environment{Contracts: others})
 	if err != nil {
@@ -37,7 +38,7 @@ func sourceOf(t *testing.T, template, name string) string {
 	return source
 }
 
-// nameFor returns name, unless the template needs its own.
+// nameFor returns name, or the template's own name if the template must be installed under it.
 func nameFor(template, name string) string {
 	if templates.HasFixedName(template) {
 		return template
@@ -55,13 +56,14 @@ func compile(t *testing.T, source string) lang.Program {
 	return p
 }
 
-// TestCases holds each template to its cases, which reach every line: under an odd name, and under another
-// one than it was written for, unless its name is fixed.
+// TestCases checks that each template passes its test cases, that the cases cover every line, and that there
+// are no warnings. The source is generated for a name with unusual characters, and installed under a
+// different name unless the template's name is fixed.
 func TestCases(t *testing.T) {
 	for _, template := range templates.Names() {
 		t.Run(template, func(t *testing.T) {
 			source := sourceOf(t, template, `3 é's-"x"`)
-			if result := hold(t, nameFor(template, "it's renamed"), source); len(result.Missed) > 0 {
+			if result := checkCases(t, nameFor(template, "it's renamed"), source); len(result.Missed) > 0 {
 				t.Errorf("no case reaches the lines %v", result.Missed)
 			}
 			if warnings := compile(t, source).(lang.Inspector).Inspect(); len(warnings) > 0 {
@@ -71,7 +73,9 @@ func TestCases(t *testing.T) {
 	}
 }
 
-// TestTables lets a repository have two of a kind, whose rows nothing but their functions changes.
+// TestTables checks that the tables of each template but the starter are closed and named after their
+// contract. So only the contract's functions can change the rows, and a repository can install a template
+// twice.
 func TestTables(t *testing.T) {
 	for _, template := range templates.Names() {
 		name := nameFor(template, "mine")
@@ -84,14 +88,17 @@ func TestTables(t *testing.T) {
 }
 
 var (
-	// goodCall is a line with a call of the contract itself: its mark and function, its arguments, its
+	// goodCall matches a case line with a successful call of the contract's own function. Its groups are the
+	// text up to the opening parenthesis, the function, the arguments, and the closing parenthesis with the
 	// caller.
 	goodCall = regexp.MustCompile(`^(-- (?:case|then|given): (\w+)\()(.+)(\) by \w+:?)(?:  answers .*)?$`)
 	argument = regexp.MustCompile(`x?'[^']*'|\[(\[[^]]*]|[^]])*]|\w+(\(\))?`)
 	number   = regexp.MustCompile(`^\d+$`)
 )
 
-// TestBadArguments spoils each argument of a call that succeeds, for every function that somebody signs.
+// TestBadArguments takes one successful call of each function that a person calls directly, makes each of its
+// arguments invalid in turn, and expects a refusal. The calls in takesBack are exempt, because zero or NULL
+// is valid there.
 func TestBadArguments(t *testing.T) {
 	takesBack := []string{
 		"token: approve('ben', 0)", "items: approve(NULL, 'owl')", "council: prefer('ben', 0)", "coin: approve('ben', 0)",
@@ -114,7 +121,7 @@ func TestBadArguments(t *testing.T) {
 			for line := range strings.SplitSeq(sourceOf(t, template, "mine"), "\n") {
 				if m := goodCall.FindStringSubmatch(line); m != nil && !slices.Contains(spoiled, m[2]) {
 					spoiled = append(spoiled, m[2])
-					for _, args := range spoil(m[3]) {
+					for _, args := range badArguments(m[3]) {
 						if !slices.Contains(takesBack, fmt.Sprintf("%s: %s(%s)", template, m[2], args)) {
 							lines = append(lines, m[1]+args+m[4]+"  refuses")
 						}
@@ -122,17 +129,17 @@ func TestBadArguments(t *testing.T) {
 				}
 				lines = append(lines, line)
 			}
-			if len(spoiled) < 3 && !slices.Equal(spoiled, []string{"rate"}) { // reputation has no other such function
+			if len(spoiled) < 3 && !slices.Equal(spoiled, []string{"rate"}) { // reputation has only this one
 				t.Errorf("only %v are tried", spoiled)
 			}
-			hold(t, nameFor(template, "mine"), strings.Join(lines, "\n"))
+			checkCases(t, nameFor(template, "mine"), strings.Join(lines, "\n"))
 		})
 	}
 }
 
-// spoil returns the ways to make one of some arguments NULL, or a number among them zero, negative or
-// fractional.
-func spoil(args string) (all []string) {
+// badArguments returns the variants of the argument list args in which one argument is NULL, or one number is
+// zero, negative or fractional.
+func badArguments(args string) (all []string) {
 	for _, at := range argument.FindAllStringIndex(args, -1) {
 		bad := []string{"NULL"}
 		if number.MatchString(args[at[0]:at[1]]) {
@@ -145,7 +152,7 @@ func spoil(args string) (all []string) {
 	return all
 }
 
-// crooked is a token that keeps to the rules until it is given a trick.
+// crooked is the source of a token that behaves correctly until a call of play enables one of its tricks.
 const crooked = `
 CREATE TABLE balances (holder TEXT PRIMARY KEY, balance INTEGER) CLOSED;
 CREATE TABLE tricks (trick TEXT PRIMARY KEY) CLOSED;
@@ -175,10 +182,11 @@ END;`
 func withCrooked(t *testing.T, template string, lines ...string) {
 	t.Helper()
 	source := sourceOf(t, template, "mine") + "\n-- " + strings.Join(lines, "\n-- ")
-	hold(t, "mine", source, cases.Source{Name: "crooked", Text: crooked, Language: 2})
+	checkCases(t, "mine", source, cases.Source{Name: "crooked", Text: crooked, Language: 2})
 }
 
-// TestCrookedTokens credits nobody with what has not arrived, and pays nobody out of what belongs to others.
+// TestCrookedTokens runs the templates that handle tokens against a misbehaving token. They must not credit
+// payments that did not arrive, nor make payments from other people's funds.
 func TestCrookedTokens(t *testing.T) {
 	for template, use := range map[string]struct{ given, payIn string }{
 		"escrow":    {"time 2026-01-01", "deposit('x', 'ada', 'crooked', 10, 'cy', 1)"},
@@ -212,7 +220,8 @@ func TestCrookedTokens(t *testing.T) {
 		"then: pay('x', 'crooked', 'dan', 1) by ben  refuses has not paid", `lacks: mine_passed {"name":"x"}`)
 }
 
-// TestBarredBidder outbids somebody whom the token pays nothing.
+// TestBarredBidder checks that a bidder can be outbid, and the auction completed, even if the token refuses
+// to pay that bidder back.
 func TestBarredBidder(t *testing.T) {
 	withCrooked(t, "auction",
 		"case: zoo.mint('ada', 'elk', 'an elk') by ada", "then: offer('zoo', 'elk', 'crooked', 1, 1) by ada",
@@ -221,7 +230,8 @@ func TestBarredBidder(t *testing.T) {
 		"then: withdraw('crooked') by ada  answers 2", "then: owed('ben', 'crooked')  answers 1")
 }
 
-// TestFillsAreBounded trades an order with 50 others, and refuses one that would meet more.
+// TestFillsAreBounded checks that an order can be matched with 50 others, and is refused if it would match
+// more.
 func TestFillsAreBounded(t *testing.T) {
 	for mine, theirs := range map[string]string{"buy": "sell", "sell": "buy"} {
 		var lines []string

@@ -13,23 +13,24 @@ import (
 	"aergo/table/roweffect"
 )
 
-// MaySet is the function by which a governor limits the programs of a ledger:
+// MaySet is the name of the function by which the governor contract restricts which contracts may be deployed
+// on a ledger:
 //
 //	may_set(contract TEXT, hash BYTES) RETURNS BOOLEAN
 //
-// It is asked while a transaction is executed, so that the answer binds commits, merges, replays and
+// It is called while a transaction is executed, so that its result applies to commits, merges, replays and
 // validators alike, with or without a network.
 const MaySet = "may_set"
 
-// maySetSteps bounds the work of one answer.
+// maySetSteps is the step limit for one call of MaySet.
 const maySetSteps = 20_000
 
-// NotAllowed is part of the words about a program that the governor does not allow.
+// NotAllowed is part of the message for a contract that the governor does not allow.
 const NotAllowed = "does not allow contract"
 
-// checkAllowed says why the governor does not allow an effect on the row of a contract, and nothing if it
-// does. Only a new source is asked about, so a contract can always be closed, opened or dropped. A function
-// that fails allows nothing: an administrator can drop such a governor.
+// checkAllowed returns the reason why the governor forbids an effect on a contract's row, or "" if it allows
+// it. The governor is consulted only for a new source, so a contract can always be closed, opened or dropped.
+// If its function is refused, nothing is allowed: an administrator can drop such a governor.
 func (rt *Runtime) checkAllowed(view execution.View, tuple []byte, e *execution.Effect, out *execution.Outcome) (string, error) {
 	if !editions.Of(rt.Edition()).FoundingFiles || view.Block().Governor == "" {
 		return "", nil
@@ -40,7 +41,7 @@ func (rt *Runtime) checkAllowed(view execution.View, tuple []byte, e *execution.
 	}
 
 	comps, err := key.Decode(tuple)
-	if err != nil || len(comps) != 1 { // no call finds such a row
+	if err != nil || len(comps) != 1 { // such a key names no contract
 		return "", err
 	}
 	name := comps[0].String()
@@ -49,7 +50,7 @@ func (rt *Runtime) checkAllowed(view execution.View, tuple []byte, e *execution.
 		return "", err
 	}
 	after := before
-	for i := range out.Effects { // together they can make a program that none of them makes alone
+	for i := range out.Effects { // several effects may combine to a program
 		if bytes.Equal(out.Effects[i].Key, e.Key) {
 			after, exists, _ = roweffect.Apply(nil, after, exists, &out.Effects[i]) // the executor refuses an effect that fails
 		}
@@ -72,8 +73,8 @@ func (rt *Runtime) checkAllowed(view execution.View, tuple []byte, e *execution.
 	return fmt.Sprintf("%s: the governor %s %s %s with the hash %s", ContractTable, governor.Name, NotAllowed, name, hash), nil
 }
 
-// programHash returns the SHA-256 of the source in a contract's row, and zero if the row is no program. The
-// row of a packed source has that hash, and checkContractRow has compared the two.
+// programHash returns the SHA-256 of the source in a contract's row, or zero if the row is not a program. For
+// a packed source it trusts the row's checksum, which checkContractRow has verified.
 func programHash(row []byte) object.Hash {
 	if !isProgram(row) {
 		return object.Hash{}

@@ -15,10 +15,10 @@ import (
 	"aergo/table/execution"
 )
 
-// A built-in contract has no row. Its tables are made by the transactions that call it, and by nothing else:
-// so whatever they hold has passed its functions.
+// A built-in contract has no row. Its tables are created only by the transactions that call it, so all their
+// rows have been written by its functions.
 
-// BuiltIn is part of the words about a change by hand of what is a built-in contract's.
+// BuiltIn is part of the message for a direct change to a built-in contract or its tables.
 const BuiltIn = "is built in"
 
 // IsBuiltin reports whether a name belongs to a built-in contract.
@@ -28,13 +28,13 @@ func (rt *Runtime) builtinAt(name string) int {
 	return slices.IndexFunc(rt.builtins, func(b languages.Builtin) bool { return b.Name == name })
 }
 
-// builtin returns the built-in contract of a name, nil if there is none.
+// builtin returns the named built-in contract, or nil if there is none. It builds the contract on first use.
 func (rt *Runtime) builtin(name string) (*Contract, error) {
 	at := rt.builtinAt(name)
 	if at < 0 {
 		return nil, nil
 	}
-	if had, ok := rt.made.Load(name); ok {
+	if had, ok := rt.builtinCache.Load(name); ok {
 		return had.(*Contract), nil
 	}
 
@@ -44,17 +44,18 @@ func (rt *Runtime) builtin(name string) (*Contract, error) {
 	if c.schemas, err = schemasOf(made.Tables, name); err != nil {
 		return nil, fmt.Errorf("contract %s: %w", name, err)
 	}
-	first, _ := rt.made.LoadOrStore(c.Name, c)
+	first, _ := rt.builtinCache.LoadOrStore(c.Name, c)
 	return first.(*Contract), nil
 }
 
-// tableDefinition is a table as a built-in contract wants it.
+// tableDefinition is a table that a built-in contract needs.
 type tableDefinition struct {
 	*lang.Table
-	key, schema []byte // the state key of its schema, and the row; nil for a table that is to go
+	key, schema []byte // the schema's state key and row; schema is nil for a table to drop
 }
 
-// schemasOf returns the definitions of tables that a contract closes.
+// schemasOf returns the definitions of the given tables, marked so that only the contract named in the
+// argument by may change them.
 func schemasOf(tables []*lang.Table, by string) (all []tableDefinition, err error) {
 	for _, t := range tables {
 		closed := *t
@@ -71,8 +72,9 @@ func schemasOf(tables []*lang.Table, by string) (all []tableDefinition, err erro
 	return all, nil
 }
 
-// missingTables returns the tables that a transaction's call needs, and that a state does not have like that.
-func (c *Contract) missingTables(state execution.Reader, f *lang.Function, args []lang.Value) (lacks []tableDefinition, err error) {
+// missingTables returns the tables that a transaction's call needs, and whose schemas in state are absent or
+// different.
+func (c *Contract) missingTables(state execution.Reader, f *lang.Function, args []lang.Value) (missing []tableDefinition, err error) {
 	if c.builtin == nil {
 		return nil, nil
 	}
@@ -87,21 +89,21 @@ func (c *Contract) missingTables(state execution.Reader, f *lang.Function, args 
 			return nil, err
 		}
 		if !bytes.Equal(row, d.schema) {
-			lacks = append(lacks, d)
+			missing = append(missing, d)
 		}
 	}
-	return lacks, nil
+	return missing, nil
 }
 
-// createTables makes the tables that a transaction's call needs. It refuses to take over one that somebody
-// else has made. It returns the schemas of those that are to go.
-func (w *callState) createTables(c *Contract, f *lang.Function, args []lang.Value) (going []*stagedRow, err error) {
-	lacks, err := c.missingTables(w.view, f, args)
+// createTables creates the tables that a transaction's call needs. It refuses to take over a table that the
+// contract has not created. It returns the schema rows of the tables to drop after the call.
+func (w *callState) createTables(c *Contract, f *lang.Function, args []lang.Value) (toDrop []*stagedRow, err error) {
+	missing, err := c.missingTables(w.view, f, args)
 	if err != nil {
 		return nil, err
 	}
 
-	for _, d := range lacks {
+	for _, d := range missing {
 		before, existed, err := w.view.Row(d.key)
 		if err != nil {
 			return nil, err
@@ -111,37 +113,38 @@ func (w *callState) createTables(c *Contract, f *lang.Function, args []lang.Valu
 		}
 		row := &stagedRow{key: d.key, before: before, now: before, existed: existed, exists: existed}
 		if d.schema == nil {
-			going = append(going, row)
+			toDrop = append(toDrop, row)
 			continue
 		}
 		w.changes.set(row, d.schema)
 
 		t, set, err := w.rt.enforcer.Table(d.Name, d.schema)
-		if err != nil || t == nil { // the call's arguments have said what it is, so that is no failure of the block
+		if err != nil || t == nil { // the definition comes from the arguments, so refuse only the call
 			return nil, refuse("table %s cannot be made with such a key and columns", d.Name)
 		}
 		w.cacheTable(&openTable{Table: t, set: set})
 	}
-	return going, nil
+	return toDrop, nil
 }
 
-// dropTables ends the tables that a call has emptied. Their rules are held first, since they go with them.
-func (w *callState) dropTables(going []*stagedRow) error {
-	if len(going) == 0 {
+// dropTables drops the tables that a call has emptied. It checks the rules first, because they disappear with
+// the schemas.
+func (w *callState) dropTables(toDrop []*stagedRow) error {
+	if len(toDrop) == 0 {
 		return nil
 	}
 	broken, err := w.firstViolation(w.changes.order)
 	if broken != nil {
 		return refuse("%s", broken.Words)
 	}
-	for _, schema := range going {
+	for _, schema := range toDrop {
 		w.changes.set(schema, nil)
 	}
 	return err
 }
 
-// checkDefine refuses a table whose rows, given its schema so far, are not all a contract's own with the same
-// key.
+// checkDefine refuses to define a table that already has rows or a schema, unless c owns the table and its
+// key stays the same. before is the table's current schema.
 func (w *callState) checkDefine(c *Contract, d tableDefinition, before []byte) error {
 	if before == nil {
 		return w.view.Rows(key.TablePrefix(d.Name), func(_, _ []byte) (bool, error) { return false, errTableTaken(d.Name, c) })
@@ -163,14 +166,15 @@ func errTableTaken(table string, c *Contract) error {
 	return refuse("there is a table %s already, and contract %s has not made it", table, c.Name)
 }
 
-// isForged reports whether somebody else has made a table under the name of one of a built-in contract's.
+// isForged reports whether t has the name of a table of the built-in contract c, but was not created by c.
 func (c *Contract) isForged(t *openTable) bool {
 	isOwn := t.set != nil && t.set.By == c.Name
 	return c.builtin != nil && !isOwn && slices.ContainsFunc(c.schemas, func(d tableDefinition) bool { return d.Name == t.Name })
 }
 
-// checkBuiltinTable says why an effect on a schema cannot be: the table is a built-in contract's, or is to
-// look like one. It says nothing otherwise. by is who has closed the table so far.
+// checkBuiltinTable returns the reason why an effect on a schema is not allowed, or "". It forbids changing a
+// table of a built-in contract, and marking any other table as owned by a built-in contract. The argument by
+// names the contract that currently owns the table.
 func (rt *Runtime) checkBuiltinTable(name, by string, e *execution.Effect) string {
 	if rt.IsBuiltin(by) {
 		return fmt.Sprintf("%s: contract %s %s, and nobody else changes its tables", name, by, BuiltIn)
@@ -188,7 +192,8 @@ func (rt *Runtime) checkBuiltinTable(name, by string, e *execution.Effect) strin
 	return ""
 }
 
-// BuiltinTables returns the tables of a state that built-in contracts have made, or handed rows over from.
+// BuiltinTables returns the tables in view that built-in contracts have created, or have handed over rows
+// from.
 func (rt *Runtime) BuiltinTables(view execution.View) (tables []string, err error) {
 	err = view.Rows([]byte{byte(key.KindSchema)}, func(k, row []byte) (bool, error) {
 		_, isSplit := table.Lookup(row, handoverField())

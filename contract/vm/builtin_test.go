@@ -18,8 +18,8 @@ func keyedBy(name, column string) *lang.Table {
 	return &lang.Table{Name: name, Key: []string{column}, Columns: []lang.Column{{Name: column, Type: "text"}}}
 }
 
-// withNotary returns a world whose built-in contract notes texts: in its own table, or in one that the call
-// names.
+// withNotary returns a world with the built-in contract notary, which records texts either in its own table
+// or in a table that the call names.
 func withNotary(t *testing.T) *world {
 	text := func(names ...string) (all []lang.Column) {
 		for _, name := range names {

@@ -5,22 +5,21 @@ import (
 	"sync/atomic"
 )
 
-// cacheBytes bounds the rows whose compiled contracts a runtime keeps. It is room for 36 modules of the
-// largest size, or for thousands of ordinary contracts.
+// cacheBytes limits the total size of the rows whose compiled contracts a runtime caches. It is enough for 36
+// modules of the largest size, or for thousands of ordinary contracts.
 const cacheBytes = 16 << 20
 
-// entryBytes is counted for each contract besides its row, so that small rows are bounded too.
+// entryBytes is added to the size of each cached row, so that the number of small rows is bounded too.
 const entryBytes = 1 << 10
 
-// contractCache keeps compiled contracts by name. It starts afresh when it is full, which leaves lookups
-// without a lock. Nothing but time depends on what it has. The zero cache is empty, and safe for concurrent
-// use.
+// contractCache caches compiled contracts by name. It is cleared when it is full, so that lookups need no
+// lock. Its contents affect only speed. The zero value is an empty cache, and it is safe for concurrent use.
 type contractCache struct {
-	byName sync.Map     // of *Contract
-	added  atomic.Int64 // bytes since it was empty, including those of contracts that were replaced
+	byName sync.Map     // *Contract by name
+	added  atomic.Int64 // bytes added since the last clearing, including replaced contracts
 }
 
-// get returns the contract that was last kept under a name, or nil.
+// get returns the contract that was last cached under name, or nil.
 func (k *contractCache) get(name string) *Contract {
 	had, _ := k.byName.Load(name)
 	c, _ := had.(*Contract)

@@ -26,11 +26,11 @@ type Call struct {
 	Digest [32]byte
 	// Caller is the key that signs the call.
 	Caller [object.PublicSize]byte
-	// TimeMillis is when it is signed, in milliseconds since the Unix epoch.
+	// TimeMillis is the time of signing, in milliseconds since the Unix epoch.
 	TimeMillis uint64
 	Args       [][]byte // encoded values
 
-	hasStrayFile bool // an argument is a file that the dictionary does not name, and so nobody keeps
+	hasStrayFile bool // a file argument is missing from the dictionary, and so is not retained
 }
 
 // MaxArguments bounds the arguments of a call.
@@ -38,7 +38,7 @@ const MaxArguments = 256
 
 const callVersion = 1
 
-// AppendPayload appends the payload of a call, whose names and files it puts into the dictionary.
+// AppendPayload appends the payload of the call to dst, and adds its names and files to the dictionary names.
 func (c *Call) AppendPayload(dst []byte, names table.Namer) []byte {
 	dst = object.AppendUint(object.AppendArray(dst, 7), callVersion)
 	for _, name := range [...]string{c.Contract, c.Function, hex.EncodeToString(c.Digest[:]), hex.EncodeToString(c.Caller[:])} {
@@ -54,8 +54,9 @@ func (c *Call) AppendPayload(dst []byte, names table.Namer) []byte {
 	return dst
 }
 
-// Chunk returns an encoded chunk whose only transaction means the same as tx, from which ReadCall has read c.
-// It returns nil if an argument is a stray file, which the new dictionary would name.
+// Chunk returns an encoded chunk with a single transaction that is equivalent to tx, from which ReadCall has
+// decoded c. It returns nil if a file argument is missing from the dictionary of tx, because the new
+// dictionary would name the file.
 func (c *Call) Chunk(tx *object.Transaction) []byte {
 	if c.hasStrayFile {
 		return nil
@@ -66,7 +67,7 @@ func (c *Call) Chunk(tx *object.Transaction) []byte {
 	return chunk.Encode()
 }
 
-// ReadCall reads the call that a transaction is. dict is what Runtime.Prepare returns. The error wraps
+// ReadCall decodes the call in a transaction. dict is the result of Runtime.Prepare. The error wraps
 // object.ErrMalformed.
 func ReadCall(tx *object.Transaction, dict any) (*Call, error) {
 	names, ok := dict.(*table.Dict)
@@ -106,7 +107,7 @@ func ReadCall(tx *object.Transaction, dict any) (*Call, error) {
 	return c, nil
 }
 
-// values returns the arguments as a contract has them.
+// values decodes the arguments for the called contract.
 func (c *Call) values(to *Contract) ([]lang.Value, error) {
 	read := lang.OfAny
 	if to.isFirstLanguage() {
@@ -124,7 +125,8 @@ func (c *Call) values(to *Contract) ([]lang.Value, error) {
 	return out, nil
 }
 
-// stepLimit returns how many steps a transaction may take: what it states, within what the repository allows.
+// stepLimit returns the step limit of a transaction: the limit that it states, capped by the repository's
+// limit.
 func (rt *Runtime) stepLimit(tx *object.Transaction, view execution.View) int {
 	allowed := uint64(0)
 	if editions.Of(rt.Edition()).StepLimits {

@@ -65,7 +65,8 @@ func TestClosedContractsCallClosedOnes(t *testing.T) {
 	w.set("shop", 2, table+shop)
 	w.refuses("contract shop is closed, and calls only closed contracts: fees is open", "shop.rate")
 
-	// The first language goes on as it was, but is no way round for others.
+	// A closed contract in language 1 may still call open contracts, but other closed contracts cannot use it
+	// to get around the restriction.
 	w.set("shop", 1, table+shop)
 	w.answers("5", "shop.rate")
 	w.add("vault", lang.Function{Name: "rate"}, calling("shop", "rate"), closed)
@@ -194,7 +195,8 @@ func TestTrace(t *testing.T) {
 	}
 }
 
-// TestAbsentRowsArePredicted has a call of the first language write where a row is not there.
+// TestAbsentRowsArePredicted checks that access prediction for language 1 covers a write that happens only if
+// another row is absent.
 func TestAbsentRowsArePredicted(t *testing.T) {
 	w := newWorld(t)
 	w.set("c", 1, `CREATE TABLE t (id TEXT PRIMARY KEY);

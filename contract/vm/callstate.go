@@ -17,11 +17,12 @@ import (
 	"aergo/table/value"
 )
 
-// Limits of what a call emits.
+// Limits on the events of a call.
 const (
 	MaxEvents     = execution.MaxEvents
 	maxEventBytes = 64 << 10
-	// maxBuiltinEventBytes holds in a call of a built-in contract: Ethereum's logs have some 300 bytes each.
+	// maxBuiltinEventBytes replaces maxEventBytes in a call of a built-in contract, because Ethereum's logs
+	// take about 300 bytes each.
 	maxBuiltinEventBytes = 512 << 10
 )
 
@@ -34,15 +35,15 @@ type callState struct {
 	indexes    indexCache
 	changes    changeSet
 	events     []execution.Event
-	eventBytes int // bytes of them
+	eventBytes int // total size of the events' values
 	marks      []mark
 	session    wasm.Session
-	isTimed    bool // it has asked for its block
-	isMoved    bool // a merge or a replay has brought it
+	isTimed    bool // the call depends on its block's height or time
+	isMoved    bool // a merge or a replay has brought the call
 	tracer     *tracer
 
-	isKeyReplaced bool                // that has signed it
-	sourceRow     execution.RowReader // of the merge that has brought it; may be nil
+	isKeyReplaced bool                // the signing key has been replaced
+	sourceRow     execution.RowReader // reads the source of the merge that has brought the call; may be nil
 }
 
 // openTable is a table as one call, or its prediction, uses it.
@@ -86,7 +87,7 @@ func (rt *Runtime) newCallState(view execution.View, t *tracer) *callState {
 	}
 }
 
-// open returns a table, nil if there is none.
+// open returns the named table, or nil if it does not exist. It refuses a table without a key.
 func (rt *Runtime) open(view execution.Reader, name string) (*openTable, error) {
 	k, err := key.Schema(name)
 	if err != nil {
@@ -117,14 +118,16 @@ func (w *callState) Table(name string) (*lang.Table, error) {
 		w.cacheTable(t)
 	}
 
-	// Only a transaction's own call has made sure of this, and any writer can take a name that is still free.
+	// Check here that a table with the name of a built-in contract's table was created by that contract. Any
+	// writer can create a table under a name that is still free, and createTables checks only when a
+	// transaction calls the contract directly.
 	if len(w.frames) > 0 && w.top().isForged(t) {
 		return nil, errTableTaken(t.Name, w.top().Contract)
 	}
 	return t.Table.Table, nil
 }
 
-// cacheTable notes a table for the rest of the call.
+// cacheTable caches t for the rest of the call.
 func (w *callState) cacheTable(t *openTable) { w.byName[t.Name], w.tables[t.Table.Table] = t, t }
 
 // Row implements lang.Ledger.
@@ -144,12 +147,12 @@ func (w *callState) Row(of *lang.Table, values []lang.Value) (lang.Row, error) {
 	return w.row(t, at.tuple, at.now), nil
 }
 
-// row returns a row as the contract sees it that runs.
+// row wraps an encoded row for the running contract.
 func (w *callState) row(t *openTable, tuple, data []byte) *relation.Row {
 	return &relation.Row{Table: t.Table, Tuple: tuple, Data: data, HasFiles: !w.top().isFirstLanguage()}
 }
 
-// stagedRowOf returns what the call has made of a row, or the row as it is.
+// stagedRowOf returns the row with the call's changes so far, or a new stagedRow for the stored row.
 func (w *callState) stagedRowOf(t *openTable, tuple []byte) (*stagedRow, error) {
 	k := t.stateKey(tuple)
 	if r := w.changes.get(k); r != nil {
@@ -165,7 +168,8 @@ func (w *callState) stagedRowOf(t *openTable, tuple []byte) (*stagedRow, error) 
 	return t.lastRow, nil
 }
 
-// change gives a row other fields, or with nil ends it.
+// change sets the encoded fields of r to now, or deletes r if now is nil. It refuses if the running contract
+// may not change the table.
 func (w *callState) change(t *openTable, r *stagedRow, now []byte) error {
 	if t.Name == ContractTable && editions.Of(w.rt.Edition()).GuardedContracts {
 		return refuse("no function changes contracts")
@@ -178,7 +182,7 @@ func (w *callState) change(t *openTable, r *stagedRow, now []byte) error {
 	return nil
 }
 
-// newRow returns the fields and the key of a row to insert, with defaults in place of what is not said.
+// newRow returns the encoded key and fields of a row to insert, with defaults for the omitted columns.
 func (t *openTable) newRow(columns []string, values []lang.Value) (tuple, data []byte, err error) {
 	k := make([]lang.Value, len(t.Table.Key))
 	var fields []value.Field
@@ -315,7 +319,7 @@ func (w *callState) Call(name, fn string, args []lang.Value, limit int) (lang.Va
 	return w.callAs(w.Self(), name, fn, args, limit)
 }
 
-// callAs runs a function of another contract for a caller.
+// callAs runs a function of another contract, which sees caller as its caller.
 func (w *callState) callAs(caller lang.Value, name, fn string, args []lang.Value, limit int) (lang.Value, int, error) {
 	from := w.top().Contract
 	f, err := w.enter(caller, name, fn)
@@ -347,7 +351,7 @@ func (w *callState) run(f *lang.Function, args []lang.Value, limit int) (lang.Va
 	return answer, steps, err
 }
 
-// checkFileSupport refuses to hand a file to a contract whose language has none.
+// checkFileSupport refuses to pass a file to a contract whose language does not support files.
 func checkFileSupport(c *Contract, values ...lang.Value) error {
 	if c.isFirstLanguage() && slices.ContainsFunc(values, func(v lang.Value) bool { return v.Kind() == lang.File }) {
 		return refuse(lang.NoFiles)
@@ -370,15 +374,15 @@ func (w *callState) Member(name string) lang.Member {
 		return lang.Member{}
 	}
 
-	roles, _ := lang.Of(listOf(m.Roles)) // which refuses no list
+	roles, _ := lang.Of(encodeTextList(m.Roles)) // Of never refuses a list
 	return lang.Member{Key: lang.OfBytes(string(m.Key[:])), Roles: roles, Permission: lang.OfText(m.Permission)}
 }
 
 // Reach implements lang.Ledger.
 func (w *callState) Reach(line, steps int) { w.tracer.traceLine(&w.callStack, line, steps) }
 
-// listOf returns texts as an encoded list.
-func listOf(texts []string) []byte {
+// encodeTextList encodes texts as a list value.
+func encodeTextList(texts []string) []byte {
 	elements := make([][]byte, len(texts))
 	for i, text := range texts {
 		elements[i] = value.AppendText(nil, text)

@@ -13,16 +13,16 @@ import (
 	"aergo/table/value"
 )
 
-// stagedRow is a row as a call has found it, and as it is by now.
+// stagedRow is a row with its value before a call, and its current value.
 type stagedRow struct {
-	key, before, now []byte // nil for none
+	key, before, now []byte // before and now are nil if the row is absent
 	tuple            []byte
 	existed, exists  bool
 }
 
-// changeSet is the rows that a call has changed, and the way back.
+// changeSet holds the rows that a call has changed, and an undo log.
 type changeSet struct {
-	order []*stagedRow // by their first change
+	order []*stagedRow // in order of first change
 	log   []undoEntry
 
 	tree   btree.Map[string, *stagedRow] // by state key: see sorted
@@ -42,15 +42,15 @@ func (c *changeSet) sorted() *btree.Map[string, *stagedRow] {
 	return &c.tree
 }
 
-// undoEntry is what a row was before one change.
+// undoEntry records the value of a row before one change.
 type undoEntry struct {
 	row     *stagedRow
 	was     []byte
 	existed bool
-	isFirst bool // of the row's changes
+	isFirst bool // this was the row's first change
 }
 
-// set gives a row other fields, or with nil ends it.
+// set sets the encoded fields of r to now, or deletes r if now is nil.
 func (c *changeSet) set(r *stagedRow, now []byte) {
 	if c.log == nil {
 		c.order, c.log = make([]*stagedRow, 0, fewRows/2), make([]undoEntry, 0, fewRows/2)
@@ -63,7 +63,7 @@ func (c *changeSet) set(r *stagedRow, now []byte) {
 	r.now, r.exists = now, now != nil
 }
 
-// revert takes back all changes but the first ones.
+// revert undoes the latest changes, until the length of the undo log equals kept.
 func (c *changeSet) revert(kept int) {
 	for _, u := range slices.Backward(c.log[kept:]) {
 		u.row.now, u.row.exists = u.was, u.existed
@@ -95,7 +95,7 @@ func (c *changeSet) get(k []byte) *stagedRow {
 // has reports whether the row of a state key is changed.
 func (c *changeSet) has(k []byte) bool { return c.get(k) != nil }
 
-// hasChanged reports whether the row of a state key is among the changes behind the first ones.
+// hasChanged reports whether the row with the state key k has been changed by any entry of c.log[first:].
 func (c *changeSet) hasChanged(k []byte, first int) bool {
 	return slices.ContainsFunc(c.log[first:], func(u undoEntry) bool { return bytes.Equal(u.row.key, k) })
 }
@@ -127,7 +127,7 @@ func (c *changeSet) within(s keyRange) (rows []*stagedRow) {
 	return rows
 }
 
-// rowsAt returns the changed rows as the first changes have left them.
+// rowsAt returns the changed rows with the values that they had before the changes in c.log[first:].
 func (c *changeSet) rowsAt(first int) []*stagedRow {
 	then := map[*stagedRow]*stagedRow{}
 	for _, u := range slices.Backward(c.log[first:]) {
@@ -143,7 +143,7 @@ func (c *changeSet) rowsAt(first int) []*stagedRow {
 	return rows
 }
 
-// addEffects adds what changed rows have come to.
+// addEffects adds to out the net effects of the changes to rows.
 func addEffects(out *execution.Outcome, rows []*stagedRow) {
 	for _, r := range rows {
 		switch {
@@ -159,8 +159,8 @@ func addEffects(out *execution.Outcome, rows []*stagedRow) {
 	}
 }
 
-// appendFieldEffects appends the effects that turn the fields of one row into those of another. Unlike
-// table.DiffRows, it does not hash the old values.
+// appendFieldEffects appends the effects that turn the fields of one row into the fields of another row.
+// Unlike table.DiffRows, it does not hash the old values.
 func appendFieldEffects(effects []execution.FieldEffect, before, now []byte) []execution.FieldEffect {
 	add := func(name, enc []byte) {
 		e := execution.FieldEffect{Name: string(name), Kind: execution.FieldUnset}

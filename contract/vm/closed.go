@@ -14,14 +14,14 @@ import (
 	"aergo/table/value"
 )
 
-// What a contract has closed stays closed to all who may write: only an administrator changes the columns and
-// rules of such a table, and the contract itself. No other contract can close the table. Other tables may
-// refer to it. A contract that closes no table can be closed by its row.
+// Writers cannot reopen a table that a contract has closed: only an administrator can change its columns and
+// rules, or the contract itself. No other contract can close the table, but other tables may refer to it. A
+// contract without closed tables can be marked as closed in its row.
 
-// OnlyAdministrators is part of the words about a change that somebody makes who may only write.
+// OnlyAdministrators is part of the message for a change that needs an administrator.
 const OnlyAdministrators = "so that only an administrator"
 
-// IsClosed reports whether only an administrator changes a contract.
+// IsClosed reports whether only an administrator may change the contract c.
 func (rt *Runtime) IsClosed(view execution.Reader, c *Contract) (bool, error) {
 	if c.builtin != nil || editions.Of(rt.Edition()).GuardedContracts && isMarkedClosed(c.row) {
 		return true, nil
@@ -70,12 +70,13 @@ func isMarkedClosed(row []byte) bool {
 	return closed
 }
 
-// closedField returns the field of a schema that says which contract has closed the table.
+// closedField returns the name of the schema field that records which contract has closed the table.
 func closedField() string { return table.RuleField(string(rule.Closed)) }
 
 func isSchema(k []byte) bool { return len(k) > 0 && key.Kind(k[0]) == key.KindSchema }
 
-// checkClosed says why the author of a transaction may not have its effects, nil if they may.
+// checkClosed checks a transaction's effects on schemas and contracts. It returns an exclusion if the author
+// may not make them, and otherwise nil.
 func (rt *Runtime) checkClosed(view execution.View, out *execution.Outcome) (*object.Exclusion, error) {
 	for i := range out.Effects {
 		e := &out.Effects[i]
@@ -109,7 +110,7 @@ func (rt *Runtime) checkClosed(view execution.View, out *execution.Outcome) (*ob
 	return nil, nil
 }
 
-// closedBy returns the contract that the encoded rule of closedField names, and nothing if it names none.
+// closedBy returns the contract that enc, the value of closedField, names, or "" if it names none.
 func closedBy(enc []byte) string {
 	if enc == nil {
 		return ""
@@ -121,7 +122,7 @@ func closedBy(enc []byte) string {
 	return r.By
 }
 
-// checkClosedTable says why a table's schema cannot change in some way, and nothing if it can.
+// checkClosedTable returns the reason why the effect e on a table's schema is not allowed, or "" if it is.
 func (rt *Runtime) checkClosedTable(view execution.View, name string, e *execution.Effect) (string, error) {
 	closed := closedField()
 	enc, _, err := view.Field(e.Key, closed)
@@ -146,8 +147,8 @@ func (rt *Runtime) checkClosedTable(view execution.View, name string, e *executi
 	return fmt.Sprintf("%s: contract %s has closed the table, %s changes its columns and rules", name, by, OnlyAdministrators), nil
 }
 
-// checkContractRow says why a row of the table of contracts is invalid: it is marked as a program but does
-// not compile.
+// checkContractRow returns the reason why an effect on a contract's row is invalid, or "". It is invalid if
+// it leaves a row that is marked as a program but does not compile.
 func (rt *Runtime) checkContractRow(view execution.View, e *execution.Effect) (string, error) {
 	before, exists, err := view.Row(e.Key)
 	if err != nil {
@@ -157,13 +158,14 @@ func (rt *Runtime) checkContractRow(view execution.View, e *execution.Effect) (s
 	if err != nil || !exists {
 		return "", nil //nolint:nilerr // the executor leaves it out for that
 	}
-	if isProgram(row) && !rt.stillCompiles(before, row) { // the words of a compiler may change, and blocks have these for ever
+	if isProgram(row) && !rt.stillCompiles(before, row) { // blocks store this message, so it must not quote the compiler
 		return ContractTable + ": the source is no contract: aergo contract set says why, and stores one that is", nil
 	}
 	return "", nil
 }
 
-// checkClosedContract says why a contract cannot change: it is closed. It says nothing if the contract can.
+// checkClosedContract returns the reason why the author may not change a closed or built-in contract, or ""
+// if the change is allowed.
 func (rt *Runtime) checkClosedContract(view execution.View, k, tuple []byte) (why string, err error) {
 	comps, err := key.Decode(tuple)
 	if err != nil || len(comps) != 1 {

@@ -16,7 +16,7 @@ import (
 	"aergo/table/value"
 )
 
-// Contracts are rows of a table, by their names.
+// Contracts are stored as rows of ContractTable, keyed by name.
 const (
 	ContractTable = table.ContractTable
 	SourceField   = "source"
@@ -24,20 +24,19 @@ const (
 	// KindProgram is the kind of a contract with functions.
 	KindProgram = "program"
 
-	// LanguageField has the number of the contract's language, unless that is the first. It counts from
-	// edition 2 on, as do the fields below.
+	// LanguageField holds the number of the contract's language, unless that is languages.First. It is used
+	// from edition 2 on, as are the fields below.
 	LanguageField = "language"
-	// ClosedField is true if only an administrator changes the contract, whether it has closed a table or
-	// not.
+	// ClosedField is true if only an administrator may change the contract, even if it has closed no table.
 	ClosedField = "closed"
-	// ChecksumField has the SHA-256 of a source that is packed, in hexadecimal digits, so that a difference
-	// identifies it.
+	// ChecksumField holds the SHA-256 of a packed source, in hexadecimal, so that a diff can identify the
+	// source.
 	ChecksumField = "checksum"
 	// upgradesField lists the upgrade functions that have run.
 	upgradesField = "upgrades"
 )
 
-// Contract is a contract with functions, as its row has it. It is immutable.
+// Contract is a compiled contract with functions. It is immutable.
 type Contract struct {
 	*lang.Interface
 	Name     string
@@ -45,17 +44,17 @@ type Contract struct {
 	// Waits are the upgrade functions that have not run yet, in their order.
 	Waits []*lang.Function
 
-	program lang.Program // nil if the row has none that compiles
+	program lang.Program // nil if the row has no program that compiles
 	row     []byte
 
-	builtin *builtin.Contract // nil for one that has a row
-	schemas []tableDefinition // of the tables of a built-in one
+	builtin *builtin.Contract // nil for a contract that is stored in a row
+	schemas []tableDefinition // the tables of a built-in contract
 }
 
 // contractKey returns the state key of a contract.
 func contractKey(name string) ([]byte, error) { return key.Row(ContractTable, key.Text(name)) }
 
-// Find returns a contract, nil if there is none of the name that compiles.
+// Find returns the named contract, or nil if it does not exist or does not compile.
 func (rt *Runtime) Find(view execution.Reader, name string) (*Contract, error) {
 	if c, err := rt.builtin(name); c != nil || err != nil {
 		return c, err
@@ -81,7 +80,7 @@ func (rt *Runtime) Find(view execution.Reader, name string) (*Contract, error) {
 	return c, nil
 }
 
-// compile reads the row of a contract.
+// compile compiles the row of a contract. The result's program is nil if the row has no valid program.
 func (rt *Runtime) compile(name string, row []byte) *Contract {
 	c := &Contract{Name: name, row: row}
 	number := uint64(languages.First)
@@ -111,9 +110,9 @@ func (rt *Runtime) compile(name string, row []byte) *Contract {
 	return c
 }
 
-// stillCompiles reports whether a change leaves a row that compiles. A packed source takes long to read and
-// no steps, so it is read only for whoever sends it: a change that keeps it has to keep all that says what it
-// is.
+// stillCompiles reports whether row, the new version of the row before, compiles. A packed source is slow to
+// read and costs no steps, so it is read only when a transaction supplies it. A change that keeps the packed
+// source must also keep its kind, language and checksum.
 func (rt *Runtime) stillCompiles(before, row []byte) bool {
 	isKept := func(field string) bool {
 		was, _ := table.Lookup(before, field)
@@ -127,8 +126,8 @@ func (rt *Runtime) stillCompiles(before, row []byte) bool {
 	return rt.compile("", row).program != nil
 }
 
-// SourceFields returns the fields of a contract's row that hold its source, by ascending names. The error is
-// an *lang.Error.
+// SourceFields returns the fields of a contract's row that hold its source, sorted by name. The error is a
+// *lang.Error.
 func SourceFields(source string, language languages.Language) ([]value.Field, error) {
 	packer, ok := language.Language.(lang.Packer)
 	if !ok {
@@ -140,7 +139,7 @@ func SourceFields(source string, language languages.Language) ([]value.Field, er
 	}, err
 }
 
-// SourceIn returns the source in a contract's row, and false if it has none of a language.
+// SourceIn returns the source in a contract's row, and false if the row has no valid source for the language.
 func SourceIn(row []byte, language languages.Language) (string, bool) {
 	packer, ok := language.Language.(lang.Packer)
 	if !ok {
@@ -155,8 +154,8 @@ func SourceIn(row []byte, language languages.Language) (string, bool) {
 
 func checksumOf(source string) string { return object.Sum([]byte(source)).String() }
 
-// isFirstLanguage reports whether the contract is of the first language, which knows no files and has no
-// guards.
+// isFirstLanguage reports whether the contract is written in languages.First. That language has no file
+// values. Its calls are checked neither for reentrancy, nor for callees that any writer may change.
 func (c *Contract) isFirstLanguage() bool { return c.Language.Number == languages.First }
 
 func isProgram(row []byte) bool {
@@ -171,13 +170,13 @@ func textIn(row []byte, field string) (string, bool) {
 	return string(text), ok
 }
 
-// findFunction returns a function that may be called with its contract, or refuses.
+// findFunction returns a public function with its contract, or a refusal.
 func (rt *Runtime) findFunction(view execution.Reader, contractName, name string) (*Contract, *lang.Function, error) {
 	return rt.findFunctionFor(view, contractName, name, false)
 }
 
-// findFunctionFor is like findFunction, for a caller who may be the contract itself, and then has the private
-// ones, too.
+// findFunctionFor is like findFunction, but also finds private functions if isOwn is set, which means that
+// the caller is the contract itself.
 func (rt *Runtime) findFunctionFor(view execution.Reader, contractName, name string, isOwn bool) (*Contract, *lang.Function, error) {
 	c, err := rt.Find(view, contractName)
 	if err != nil {

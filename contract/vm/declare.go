@@ -15,10 +15,10 @@ import (
 	"aergo/table/execution"
 )
 
-// keyName returns how a contract knows a stranger.
+// keyName returns the caller name for a key that belongs to no member.
 func keyName(k [object.PublicSize]byte) string { return "key:" + hex.EncodeToString(k[:]) }
 
-// declarer says what transactions touch, given the state before their block.
+// declarer derives the accesses of transactions from the state before their block.
 type declarer struct {
 	rt   *Runtime
 	base execution.View
@@ -89,7 +89,7 @@ func (d *declarer) Declare(tx *object.Transaction, dict any, resolver execution.
 			ruled = true
 		case a.Mode != execution.Read && bytes.HasPrefix(a.Key, d.rt.contractRows):
 			a.Premise = execution.DependsOnAll
-			add(execution.Access{Part: execution.PartAll}) // it depends on all tables whether that may be
+			add(execution.Access{Part: execution.PartAll}) // whether the change is allowed depends on all tables
 		}
 		if a.Part == execution.PartRow && a.Mode != execution.Read && isSchema(a.Key) {
 			add(execution.Access{Key: a.Key, Part: execution.PartField, Field: closedField(), Mode: execution.Read})
@@ -106,14 +106,13 @@ func (d *declarer) Declare(tx *object.Transaction, dict any, resolver execution.
 	return err
 }
 
-// DeclareRuled implements execution.Declarer. Where both sides of a merge have had a hand in a row, its
-// values do not follow from the transaction, nor does what rules keep beside it: such a transaction runs
-// alone.
+// DeclareRuled implements execution.Declarer. If both sides of a merge have changed a row, neither its values
+// nor the entries that rules store beside it follow from the transaction, so such a transaction runs alone.
 func (d *declarer) DeclareRuled(ruling *execution.Ruling, add func(execution.Access)) error {
 	for i := range ruling.Effects {
 		_, name, _, err := key.Split(ruling.Effects[i].Key)
 		if err != nil {
-			continue // what lies beside tables
+			continue // the key belongs to no table
 		}
 		schema, err := key.Schema(name)
 		if err != nil {
@@ -136,8 +135,8 @@ func (*declarer) AppendRowKey(dst []byte, tx *object.Transaction, dict any) (key
 	return table.AppendRowKey(dst, tx, dict)
 }
 
-// IsPlainTable implements execution.PlainDeclarer. A table whose rules cannot be read is not plain, so that
-// Declare reports the error.
+// IsPlainTable implements execution.PlainDeclarer: it reports whether a table has no rules and is not the
+// table of contracts. It returns false if the rules cannot be read, so that Declare reports the error.
 func (d *declarer) IsPlainTable(schemaKey []byte) bool {
 	_, name, _, err := key.Split(schemaKey)
 	if err != nil || name == ContractTable {
@@ -147,10 +146,10 @@ func (d *declarer) IsPlainTable(schemaKey []byte) bool {
 	return err == nil && rules == nil
 }
 
-// declareRules declares what the rules of tables look at when operations run.
+// declareRules declares the accesses that enforcing the rules of tables adds to ops.
 func (d *declarer) declareRules(ops []table.Op, resolver execution.Resolver, add func(execution.Access)) error {
 	for i := range ops {
-		if d.rt.ChangesRules(&ops[i]) { // which looks at all rows
+		if d.rt.ChangesRules(&ops[i]) { // a change of rules checks all rows
 			add(execution.Access{Part: execution.PartAll})
 			continue
 		}
@@ -164,7 +163,7 @@ func (d *declarer) declareRules(ops []table.Op, resolver execution.Resolver, add
 		}
 		add(execution.Access{Key: schema, Part: execution.PartRow, Mode: execution.Read, Premise: execution.DependsOnAll})
 		repairs := resolver != nil && resolver.Mends(ops[i].Table)
-		if repairs { // an answer may be longer than what it answers
+		if repairs { // a repaired value may be longer than the original
 			add(execution.Access{Key: ops[i].Key, Part: execution.PartRow, Mode: execution.Write, GrowBytes: table.MaxRowBytes})
 		}
 		isGuarded, err := d.rt.refersToGuarded(dependencyReader{d.base, &accessRecorder{add: add}}, s)
@@ -178,8 +177,8 @@ func (d *declarer) declareRules(ops []table.Op, resolver execution.Resolver, add
 	return nil
 }
 
-// errAnything ends the prediction of a call whose accesses are known only at run time.
-var errAnything = errors.New("a call may touch any row")
+// errUnpredictable ends the prediction of a call whose accesses are known only at run time.
+var errUnpredictable = errors.New("a call may touch any row")
 
 // DeclareCall implements execution.CallDeclarer.
 func (d *declarer) DeclareCall(tx *object.Transaction, dict any, add func(execution.Access)) (uint32, error) {
@@ -187,7 +186,7 @@ func (d *declarer) DeclareCall(tx *object.Transaction, dict any, add func(execut
 	if err != nil {
 		return 0, nil //nolint:nilerr // it is excluded for that
 	}
-	if d.rt.isSystemCall(d.base, c) { // a block has few, and predicting one takes longer than running it
+	if d.rt.isSystemCall(d.base, c) { // system calls are rare, and slower to predict than to run
 		return 0, d.declareWholeTables(c, add)
 	}
 	limit := min(d.rt.stepLimit(tx, d.base), lang.PredictionSteps)
@@ -195,7 +194,7 @@ func (d *declarer) DeclareCall(tx *object.Transaction, dict any, add func(execut
 	err = d.predict(f, c)
 	if _, ok := errors.AsType[*lang.Refusal](err); ok {
 		err = nil
-	} else if errors.Is(err, errAnything) {
+	} else if errors.Is(err, errUnpredictable) {
 		err = d.declareWholeTables(c, add)
 	}
 	return uint32(limit - f.steps), err
@@ -213,6 +212,6 @@ func (d *declarer) declareWholeTables(c *Call, add func(execution.Access)) error
 	for _, name := range reach.Writes {
 		add(execution.Access{Part: execution.PartAll, Key: key.TablePrefix(name)})
 	}
-	add(execution.Access{Part: execution.PartAll, Key: key.TablePrefix(ContractTable)}) // in which an upgrade is noted
+	add(execution.Access{Part: execution.PartAll, Key: key.TablePrefix(ContractTable)}) // an upgrade is recorded in the contract's row
 	return nil
 }

@@ -10,11 +10,11 @@ import (
 	"aergo/table/execution"
 )
 
-// ErrOtherVersion says that a call means another version of the function than is there.
+// ErrOtherVersion is returned for a call whose digest does not match the function's current version.
 var ErrOtherVersion = problem.New("program.other-version", "the function has changed since this client was generated")
 
-// Draft returns the transaction of a call, as somebody makes it who sees the view: it names the function that
-// is there. The error wraps a *aergosql.Refusal if there is none.
+// Draft returns an unsigned transaction for the call c, with the digest of the function as it is in view. The
+// error wraps a *lang.Refusal if there is no such function.
 func (rt *Runtime) Draft(
 	view execution.Reader, c *table.Call, caller [object.PublicSize]byte, timeMillis uint64, names table.Namer,
 ) (object.Transaction, error) {

@@ -13,7 +13,8 @@ import (
 	"aergo/table/value"
 )
 
-// TestTheDictionaryNamesAFile has a call whose file nobody would keep or fetch.
+// TestTheDictionaryNamesAFile checks that a call is refused if its dictionary does not name a file that it
+// passes. No clone would retain or fetch such a file.
 func TestTheDictionaryNamesAFile(t *testing.T) {
 	w := newWorld(t)
 	w.set("c", 2, "CREATE FUNCTION size(f FILE) AS RETURN file_size(f); END;")

@@ -16,13 +16,15 @@ import (
 	"aergo/table/execution"
 )
 
-// guardOf returns the built-in contract that has a say when the topmost contract reads a table, nil for none.
+// guardOf returns the built-in contract whose [builtin.Guard] checks reads of t by the currently running
+// contract, or nil.
 func (s *callStack) guardOf(t *openTable) (*Contract, error) {
 	if !strings.Contains(t.Name, ".") || s.top().builtin != nil {
 		return nil, nil
 	}
 
-	// Any writer can make a table under the name that a quoted one would have.
+	// Guard the table even if no built-in contract owns it, since any writer can create a table that is named
+	// like a table of rows quoted from another ledger.
 	name := languages.Quoting
 	if t.set != nil && s.rt.IsBuiltin(t.set.By) {
 		name = t.set.By
@@ -34,8 +36,9 @@ func (s *callStack) guardOf(t *openTable) (*Contract, error) {
 	return by, nil
 }
 
-// askGuard runs the guard of a contract. From edition 3 on it reads as that contract, and so cannot be misled
-// by a table that a writer has made under one of its names.
+// askGuard runs the guard of the built-in contract that is passed as by. From edition 3 on, the guard reads
+// tables on behalf of that contract, and so cannot be misled by a table that a writer has created under one
+// of the contract's table names.
 func (w *callState) askGuard(by *Contract, r builtin.Read) error {
 	if w.Rules().CompleteQuotes {
 		w.frames = append(w.frames, frame{Contract: by})
@@ -44,7 +47,7 @@ func (w *callState) askGuard(by *Contract, r builtin.Read) error {
 	return by.builtin.GuardOf(r.Table.Name)(w, r)
 }
 
-// checkRead asks the guard of a table, if it has one, about the row of an encoded key.
+// checkRead runs the guard of t, if it has one, for the row with the encoded key tuple.
 func (w *callState) checkRead(t *openTable, tuple []byte, exists bool) error {
 	by, err := w.guardOf(t)
 	if by == nil {
@@ -63,8 +66,8 @@ func (w *callState) checkRow(by *Contract, t *openTable, tuple []byte, exists bo
 	return w.askGuard(by, builtin.Read{Table: t.Table.Table, Key: k, From: tuple, Exists: exists})
 }
 
-// checkSearch asks the guard of a table, if it has one, about a search whose key is encoded as prefix. It
-// returns fn behind that guard.
+// checkSearch runs the guard of t, if it has one, for a search whose key is encoded as prefix. It returns fn
+// wrapped so that the guard also checks each row.
 func (w *callState) checkSearch(t *openTable, prefix []byte, s lang.Search, fn rowFunc) (rowFunc, error) {
 	by, err := w.guardOf(t)
 	if by == nil {
@@ -108,10 +111,11 @@ func (rt *Runtime) checkReference(view execution.View, row []byte, out *executio
 	w := rt.newCallState(view, nil)
 	err = w.checkRow(by, t, tuple, exists)
 	out.Timed = out.Timed || w.isTimed
-	return wordsOf(err)
+	return splitRefusal(err)
 }
 
-// guardOfReferences returns a table, and the built-in contract that has made it and guards it; nil for none.
+// guardOfReferences returns the named table, and the built-in contract that owns and guards it. Both are nil
+// if the table has no guard.
 func (rt *Runtime) guardOfReferences(view execution.Reader, name string) (*Contract, *openTable, error) {
 	t, err := rt.open(view, name)
 	if errors.As(err, new(*lang.Refusal)) {
@@ -127,8 +131,9 @@ func (rt *Runtime) guardOfReferences(view execution.Reader, name string) (*Contr
 	return by, t, nil
 }
 
-// refersToGuarded reports whether a table's rules refer to a guarded table, whose guard may read anything.
-// It reads the schema of each table that might be one, which the caller has to declare.
+// refersToGuarded reports whether a table's rules refer to a table that has a [builtin.Guard], since a guard
+// may read any row. It reads the schema of each referenced table that might have a guard, and the caller has
+// to declare these reads.
 func (rt *Runtime) refersToGuarded(view execution.Reader, set *rule.Set) (bool, error) {
 	if set == nil || !editions.Of(rt.Edition()).GuardedReferences {
 		return false, nil
@@ -171,15 +176,15 @@ func (w *callState) traceReferences() {
 	}
 }
 
-// TableGuard asks the guard of a table about reads that no function makes, such as those of a query. It is
-// for one goroutine.
+// TableGuard runs the guard of a table for reads from outside contracts, such as an SQL query. It is not safe
+// for concurrent use.
 type TableGuard struct {
 	state *callState
 	by    *Contract
 	table *openTable
 }
 
-// GuardOf returns the guard of a table that a built-in contract has made, or nil if it has none.
+// GuardOf returns the guard of a table that a built-in contract has created, or nil if it has none.
 func (rt *Runtime) GuardOf(view execution.View, name string) (*TableGuard, error) {
 	by, t, err := rt.guardOfReferences(view, name)
 	if by == nil {
@@ -194,20 +199,20 @@ func (g *TableGuard) CheckRow(tuple []byte) (why string, err error) {
 	if err != nil {
 		return "", err
 	}
-	return wordsOf(g.state.checkRow(g.by, g.table, tuple, exists))
+	return splitRefusal(g.state.checkRow(g.by, g.table, tuple, exists))
 }
 
 // CheckSearch returns why a function could not search the encoded keys from <= key < to, or "" if it could.
 func (g *TableGuard) CheckSearch(from, to []byte) (why string, err error) {
-	return wordsOf(g.state.askGuard(g.by, searchOf(g.table, from, to)))
+	return splitRefusal(g.state.askGuard(g.by, searchOf(g.table, from, to)))
 }
 
 func searchOf(t *openTable, from, to []byte) builtin.Read {
 	return builtin.Read{Table: t.Table.Table, From: from, To: to, Prefix: t.CommonPrefix(from, to)}
 }
 
-// wordsOf returns the words of a refusal, or else the error.
-func wordsOf(err error) (string, error) {
+// splitRefusal returns the message of err if it is a refusal, and otherwise returns err.
+func splitRefusal(err error) (string, error) {
 	if refused, ok := errors.AsType[*lang.Refusal](err); ok {
 		return refused.Words, nil
 	}

@@ -15,10 +15,10 @@ import (
 	"aergo/table/value"
 )
 
-// handoverField returns the field of a schema that says which rows other ledgers have got.
+// handoverField returns the name of the schema field that records which rows have moved to other ledgers.
 func handoverField() string { return table.RuleField(string(rule.HandedOver)) }
 
-// handoverTable returns the table whose rows a call may hand over, and nothing if there is none.
+// handoverTable returns the table whose rows a call may hand over, or "".
 func (c *Contract) handoverTable(f *lang.Function, args []lang.Value) string {
 	if c.builtin == nil || !c.builtin.HandsOver(f) || len(args) == 0 {
 		return ""
@@ -58,7 +58,7 @@ func (w *callState) HandOver(of *lang.Table, ledger, condition string, visit fun
 	return w.setRule(t.Name, rule.HandoverRule(append(slices.Clone(before), to)))
 }
 
-// setRule gives a table a rule, in place of the one of that ID.
+// setRule adds r to the schema of the named table, replacing any rule with the same ID.
 func (w *callState) setRule(name string, r *rule.Rule) error {
 	k, err := key.Schema(name)
 	if err != nil {
@@ -80,8 +80,8 @@ func (w *callState) setRule(name string, r *rule.Rule) error {
 	return nil
 }
 
-// checkHandovers says why an effect on a schema cannot be: rows could come back that other ledgers have. It
-// says nothing otherwise.
+// checkHandovers returns the reason why an effect on a schema is not allowed, or "". It forbids changes that
+// would let handed-over rows come back.
 func (rt *Runtime) checkHandovers(view execution.View, name string, e *execution.Effect) (string, error) {
 	changes := func(field string) bool {
 		return slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return f.Name == field })

@@ -15,8 +15,8 @@ import (
 	"aergo/table/value"
 )
 
-// withOrders returns a world with three orders in a closed table, and a built-in contract that hands rows
-// over.
+// withOrders returns a world with three orders in a closed table, and the built-in contract giver, which
+// hands rows over to another ledger.
 func withOrders(t *testing.T) *world {
 	give := builtin.Function{
 		Function:  lang.Function{Name: "give", Parameters: []lang.Column{{Name: "table", Type: "text"}, {Name: "where", Type: "text"}}},

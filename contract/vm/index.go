@@ -12,13 +12,14 @@ import (
 	"aergo/table/execution"
 )
 
-// index is the rows below a prefix, as they were before a call, sorted for searches of one form: by the
-// columns that they set equal to something, then by their order, or else by a column of which they want a
-// range.
+// index holds the rows under a key prefix, as they were before a call. It serves all searches of one form:
+// searches that filter and sort by the same columns, whatever values they compare with. The rows are sorted
+// by the columns with equality conditions, and then by the search's order or, if it has no order, by a column
+// with a range condition.
 type index struct {
 	columns  []lang.SortKey
-	equal    int  // how many of them are set equal
-	hasRange bool // the one behind those is not of the order
+	equal    int  // number of leading columns with equality conditions
+	hasRange bool // the last column is for a range condition, not for an order
 
 	scans    int // that searches of this form have cost so far
 	wasted   int // rows that they have read in vain since the last of these
@@ -39,20 +40,20 @@ func (x *index) addWaste(rows, scanRows int) {
 // indexEntry is a row of an index.
 type indexEntry struct {
 	key, tuple, data []byte
-	by               []lang.Value // in the columns of the index
+	by               []lang.Value // the row's values in the index's columns
 }
 
 // indexCache holds the indexes that one call has built.
 type indexCache struct {
 	byForm  map[string]*index
-	entries int // of all together
+	entries int // total over all indexes
 }
 
-// maxEntries is from how many entries on a call forgets its indexes before it makes another one.
-const maxEntries = 1 << 21
+// maxIndexEntries is the number of entries above which a call discards its indexes before it builds another.
+const maxIndexEntries = 1 << 21
 
-// get returns the index for a search below a prefix. A new one is not filled.
-func (all *indexCache) get(below []byte, s lang.Search) *index {
+// get returns the index for the form of the search s under prefix. A new index is not filled yet.
+func (all *indexCache) get(prefix []byte, s lang.Search) *index {
 	x := &index{}
 	for _, c := range s.Where {
 		if c.Relation == lang.Equal {
@@ -64,11 +65,11 @@ func (all *indexCache) get(below []byte, s lang.Search) *index {
 		x.columns, x.hasRange = append(x.columns, lang.SortKey{Column: s.Where[at].Column}), true
 	}
 
-	form := fmt.Sprint(x.columns, x.equal, x.hasRange, string(below))
+	form := fmt.Sprint(x.columns, x.equal, x.hasRange, string(prefix))
 	if had := all.byForm[form]; had != nil {
 		return had
 	}
-	if all.byForm == nil || all.entries > maxEntries {
+	if all.byForm == nil || all.entries > maxIndexEntries {
 		all.byForm, all.entries = map[string]*index{}, 0
 	}
 	all.byForm[form] = x
@@ -77,13 +78,13 @@ func (all *indexCache) get(below []byte, s lang.Search) *index {
 
 func isRange(c lang.Condition) bool { return c.Relation != lang.Equal }
 
-// fill gives an index its rows, unless it has them.
-func (all *indexCache) fill(x *index, view execution.View, t *openTable, below []byte) error {
+// fill loads and sorts the rows of x, unless it is already filled.
+func (all *indexCache) fill(x *index, view execution.View, t *openTable, prefix []byte) error {
 	if x.isFilled {
 		return nil
 	}
 
-	err := view.Rows(below, func(k, data []byte) (bool, error) {
+	err := view.Rows(prefix, func(k, data []byte) (bool, error) {
 		k = bytes.Clone(k)
 		_, _, tuple, err := key.Split(k)
 		if err != nil {
@@ -110,7 +111,7 @@ func (x *index) entryOf(k []byte, r *relation.Row) (e indexEntry, err error) {
 	return e, err
 }
 
-// compare is the order of the index.
+// compare orders entries by the index's columns, and then by key.
 func (x *index) compare(a, b indexEntry) int {
 	for i := range x.columns {
 		if c := x.compareAt(i, a.by[i], b.by[i]); c != 0 {
@@ -129,7 +130,7 @@ func (x *index) compareAt(column int, a, b lang.Value) int {
 
 func byKey(a, b indexEntry) int { return bytes.Compare(a.key, b.key) }
 
-// find returns entries among which are all that a search of the index's form finds.
+// find returns a superset of the entries that match s, which must have the index's form.
 func (x *index) find(s lang.Search) []indexEntry {
 	found, column := x.entries, 0
 	for _, c := range s.Where {
@@ -145,7 +146,8 @@ func (x *index) find(s lang.Search) []indexEntry {
 	return found
 }
 
-// narrow returns the entries that are on the right side of a condition. They are sorted by its column.
+// narrow returns the entries that lie within the bound of the condition c. entries must be sorted by
+// x.columns[column].
 func (x *index) narrow(entries []indexEntry, column int, c lang.Condition) []indexEntry {
 	from := sort.Search(len(entries), func(i int) bool { return x.compareAt(column, entries[i].by[column], c.Value) >= 0 })
 	to := sort.Search(len(entries), func(i int) bool { return x.compareAt(column, entries[i].by[column], c.Value) > 0 })

@@ -10,13 +10,14 @@ import (
 	"aergo/repo/state/key"
 )
 
-// Input is a contract or a table on which the answer of a function depends. It need not exist: creating it
-// changes the answer, too.
+// Input is a contract or a table on which the result of a function depends. It need not exist, since creating
+// it also changes the result.
 type Input struct {
-	// Name is empty for the contracts that a function calls through a variable, which can be any.
+	// Name is the name of the contract or table. It is empty if a function calls a contract through a
+	// variable, since that can be any contract.
 	Name    string
 	IsTable bool
-	// IsOpen reports whether every writer can change the input, or create it.
+	// IsOpen is set if every writer can change or create the input.
 	IsOpen bool
 }
 
@@ -44,8 +45,8 @@ func (in Input) Holds(stateKey []byte) bool {
 	return slices.ContainsFunc(in.Prefixes(), func(prefix []byte) bool { return bytes.HasPrefix(stateKey, prefix) })
 }
 
-// Inputs returns the contracts and tables that some functions of a contract can use, whatever their arguments
-// and the rows are. The contract itself comes first. Built-in contracts are left out.
+// Inputs returns the contracts and tables that the given functions of a contract can use, for any arguments
+// and rows. The contract itself comes first. Built-in contracts are left out.
 func (rt *Runtime) Inputs(view rowReader, contractName string, functions []string) ([]Input, error) {
 	return (&inputSearch{rt: rt, view: view, followsVariables: true}).run(contractName, functions)
 }
@@ -82,7 +83,7 @@ func (s *inputSearch) addCall(call lang.ExternalFunction) {
 	}
 }
 
-// addInput reports whether the input is new.
+// addInput adds an input, and reports whether it is new.
 func (s *inputSearch) addInput(in Input) bool {
 	if slices.Contains(s.inputs, in) {
 		return false

@@ -10,15 +10,15 @@ import (
 	"aergo/table/execution"
 )
 
-// The state keeps rows in the order of their keys, so a table's key is an index. A search that bounds or
-// sorts by the next column of the key reads only its range, and stops when it has enough.
+// The state stores rows in key order, so a table's key is an index. A search that bounds or sorts by the next
+// column of the key reads only its range, and stops when it has enough rows.
 //
-// That is exact only if keys sort as their values do. A column of integers may hold keys that were stored as
-// texts, before it got its type. All keys of one form are adjacent, so it is enough to look at the first and
-// the last row of the search's prefix.
+// That is exact only if keys sort as their values do. An integer column may hold keys that were stored as
+// texts before the column got its type. All keys of one type are adjacent, so it is enough to check the first
+// and the last row under the search's prefix.
 
-// keyColumnOf returns the column of the key that follows the search's prefix, if that serves the search, and
-// otherwise -1.
+// keyColumnOf returns the key column that follows the search's prefix, if the search bounds or sorts by that
+// column, and otherwise -1.
 func keyColumnOf(t *openTable, s lang.Search) int {
 	column := t.OrderedKeyColumn(len(s.Key))
 	isBounded := slices.ContainsFunc(s.Where, func(c lang.Condition) bool { return c.Column == column })
@@ -28,20 +28,20 @@ func keyColumnOf(t *openTable, s lang.Search) int {
 	return -1
 }
 
-// isInKeyOrder reports whether the rows below a prefix, the call's own included, are sorted by their values
-// in a column of the key.
-func (w *callState) isInKeyOrder(t *openTable, below []byte, column int) (bool, error) {
-	end := slices.Concat(below, bytes.Repeat([]byte{0xff}, key.MaxBytes-len(below)))
+// isInKeyOrder reports whether the rows under prefix, including the call's changes, are sorted by their
+// values in the given key column.
+func (w *callState) isInKeyOrder(t *openTable, prefix []byte, column int) (bool, error) {
+	end := slices.Concat(prefix, bytes.Repeat([]byte{0xff}, key.MaxBytes-len(prefix)))
 	isSorted := true
 	check := func(k string) bool {
-		isSorted = isSorted && (len(k) < len(below) || k[:len(below)] != string(below) || t.SortsByValue(column, []byte(k[len(below):])))
+		isSorted = isSorted && (len(k) < len(prefix) || k[:len(prefix)] != string(prefix) || t.SortsByValue(column, []byte(k[len(prefix):])))
 		return false
 	}
-	w.changes.sorted().Ascend(string(below), func(k string, _ *stagedRow) bool { return check(k) })
+	w.changes.sorted().Ascend(string(prefix), func(k string, _ *stagedRow) bool { return check(k) })
 	w.changes.sorted().Descend(string(end), func(k string, _ *stagedRow) bool { return check(k) })
 
 	isFirst := true
-	err := w.view.Rows(below, func(k, _ []byte) (bool, error) {
+	err := w.view.Rows(prefix, func(k, _ []byte) (bool, error) {
 		if check(string(k)); isFirst {
 			isFirst = false
 			return false, &execution.Seek{Key: end, Back: true}
@@ -65,7 +65,8 @@ func (q *searcher) searchKeys() error {
 		return q.eachMatch(span, q.pass)
 	}
 
-	// Rows with one value in the first column of the order are a run, which is sorted by the other columns.
+	// Rows with equal values in the first sort column form a run, which is buffered and sorted by the other
+	// columns.
 	order := &index{columns: q.Order}
 	var run []indexEntry
 	err := q.eachMatch(span, func(r *relation.Row) (bool, error) {
@@ -89,8 +90,8 @@ func (q *searcher) searchKeys() error {
 	return err
 }
 
-// eachInRange calls fn for the rows in a range of keys, the call's own on top of those of the view. prefix is
-// declared as read, and has to cover the range.
+// eachInRange calls fn for the rows in a range of keys, with the call's changes applied. prefix is declared
+// as read, and must cover the range.
 func (w *callState) eachInRange(t *openTable, prefix []byte, s keyRange, fn func(*relation.Row) (bool, error)) error {
 	stored := func(visit visitFunc) error { return s.eachBelow(w.view, prefix, visit) }
 	return t.mergeRows(w.changes.within(s), s.isBefore, stored, w.decodeRows(t, fn))

@@ -34,8 +34,8 @@ func TestSearchesByKeyReadOnlyTheirRange(t *testing.T) {
 	}
 }
 
-// TestSearchesByKeyAgreeWithScans compares random searches with a scan that is filtered and sorted. Some
-// tables have keys of another form than their column's type gives, or of another length.
+// TestSearchesByKeyAgreeWithScans compares random searches with a filtered and sorted scan. Some tables
+// contain a row whose key is unusual, such as one with the wrong types or the wrong number of components.
 func TestSearchesByKeyAgreeWithScans(t *testing.T) {
 	rng := random.New(t)
 	odd := [][]key.Component{

@@ -6,11 +6,11 @@ import (
 	"aergo/table/execution"
 )
 
-// mark is how much a call had done at a point that it can go back to.
+// mark is a savepoint: the lengths of a call's undo log and events at one point.
 type mark struct{ changes, events, eventBytes int }
 
-// stepsHeld is what it costs to hold a changed row to its rules before the call is over.
-const stepsHeld = 5
+// stepsPerCheckedRow is the cost of checking one changed row against its rules before the call ends.
+const stepsPerCheckedRow = 5
 
 // Mark implements lang.Ledger.
 func (w *callState) Mark() lang.Mark {
@@ -18,8 +18,8 @@ func (w *callState) Mark() lang.Mark {
 	return lang.Mark(len(w.marks) - 1)
 }
 
-// Keep implements lang.Ledger. Rules such as UNIQUE are about several rows, so all that the call has changed
-// is looked at. A rule that it had broken before the mark may still be satisfied later, and is left to the
+// Keep implements lang.Ledger. Rules such as UNIQUE involve several rows, so it checks all of the call's
+// changes. A rule that was already broken before the mark may still be satisfied later, and is left to the
 // end of the call.
 func (w *callState) Keep(m lang.Mark) (steps int, err error) {
 	if since := w.marks[m].changes; since < len(w.changes.log) {
@@ -33,13 +33,13 @@ func (w *callState) Keep(m lang.Mark) (steps int, err error) {
 
 // enforceRulesSince refuses the changes after a position in the undo log, if they violate a rule.
 func (w *callState) enforceRulesSince(since int) (steps int, err error) {
-	steps = stepsHeld * len(w.changes.order)
+	steps = stepsPerCheckedRow * len(w.changes.order)
 	broken, err := w.firstViolation(w.changes.order)
 	if broken == nil || err != nil {
 		return steps, err
 	}
 
-	// Of two rows that do not go together, the rule may name the one that was changed before the mark.
+	// If two rows conflict, the violation may name the row that was changed before the mark.
 	if !w.changes.hasChanged(broken.Key, since) {
 		steps *= 2
 		if before, err := w.firstViolation(w.changes.rowsAt(since)); before != nil || err != nil {

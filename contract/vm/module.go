@@ -93,7 +93,8 @@ func (w *callState) First(of *lang.Table, from, to string, last bool) (_ lang.Ro
 		return nil, 0, err
 	}
 
-	// A row of the call's own counts unless it lies behind that one.
+	// A row that the call has changed takes precedence, unless the stored row with the key k comes first in
+	// the direction of the search.
 	walk, start := w.changes.sorted().Ascend, s.from
 	if last {
 		walk, start = w.changes.sorted().Descend, s.to
@@ -104,7 +105,7 @@ func (w *callState) First(of *lang.Table, from, to string, last bool) (_ lang.Ro
 			return last && bytes.Equal(own.key, s.to)
 		case k != nil && s.isBefore(k, own.key):
 		case !own.exists:
-			if !own.existed { // others are counted above
+			if !own.existed { // deleted stored rows are counted above
 				passed++
 			}
 			return true
@@ -120,7 +121,7 @@ func (w *callState) First(of *lang.Table, from, to string, last bool) (_ lang.Ro
 	return w.row(t, tuple, data), passed, err
 }
 
-// keyRange is the state keys from one on and below another, in one direction.
+// keyRange is the range [from, to) of state keys, with a direction of iteration.
 type keyRange struct {
 	from, to     []byte
 	isDescending bool
@@ -149,8 +150,8 @@ func (s keyRange) remainder(k []byte) keyRange {
 	return s
 }
 
-// commonPrefix returns the prefix that both ends have. A call that reads no more than that waits for no other
-// call which changes rows outside of it.
+// commonPrefix returns the common prefix of both ends of the range. A call that declares only this prefix
+// need not wait for calls that change rows outside it.
 func (s keyRange) commonPrefix() []byte {
 	common := 0
 	for s.from[common] == s.to[common] && common+1 < len(s.from) {

@@ -12,7 +12,7 @@ import (
 	"aergo/table/value"
 )
 
-// unpackCounter counts how often a module is read.
+// unpackCounter wraps the WebAssembly language and counts the calls of Unpack.
 type unpackCounter struct {
 	*wasm.Language
 	count int
@@ -25,7 +25,8 @@ func (u *unpackCounter) Unpack(packed []byte) (string, bool) {
 
 var _ lang.Packer = (*unpackCounter)(nil)
 
-// A change of a few bytes must not have all who verify it read a module of megabytes.
+// Only a transaction that sends a module may cause the module to be unpacked. Otherwise a change of a few
+// bytes would force every verifier to read megabytes.
 func TestAModuleIsReadOnlyForWhoeverSendsIt(t *testing.T) {
 	rt, reads := New(), &unpackCounter{Language: &wasm.Language{}}
 	rt.languages = languages.Registry{{Number: languages.WebAssembly, Language: reads}}

@@ -16,9 +16,9 @@ type accessRecorder struct {
 	callStack
 	base   execution.View
 	add    func(execution.Access)
-	steps  int // that are left
+	steps  int // steps left for the prediction
 	tables map[*lang.Table]*openTable
-	last   *lang.Table // that Table has returned
+	last   *lang.Table // the most recent result of Table
 }
 
 // dependencyReader reads the state before the block, and declares each row that it reads as a dependency of
@@ -34,7 +34,7 @@ func (p dependencyReader) Row(k []byte) ([]byte, bool, error) {
 	return p.Reader.Row(k)
 }
 
-// predict records the accesses of a call in f. It returns errAnything if they cannot be predicted.
+// predict records the accesses of a call in f. It returns errUnpredictable if they cannot be predicted.
 func (d *declarer) predict(f *accessRecorder, call *Call) error {
 	add := f.add
 	f.callStack = callStack{rt: d.rt, reader: dependencyReader{d.base, f}}
@@ -42,10 +42,10 @@ func (d *declarer) predict(f *accessRecorder, call *Call) error {
 	if err != nil {
 		return err
 	}
-	if fn.Upgrade { // calls behind it find the contract ready
+	if fn.Upgrade { // later calls depend on the upgraded contract
 		k, _ := contractKey(c.Name)
 		add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Write, Premise: execution.DependsOnAll})
-		return errAnything
+		return errUnpredictable
 	}
 
 	caller, _, err := f.rt.callerName(f.base, call)
@@ -56,16 +56,16 @@ func (d *declarer) predict(f *accessRecorder, call *Call) error {
 	if err != nil {
 		return err
 	}
-	lacks, err := c.missingTables(d.base, fn, args)
+	missing, err := c.missingTables(d.base, fn, args)
 	if err != nil {
 		return err
 	}
-	for _, t := range lacks { // transactions behind it find the table made
+	for _, t := range missing { // later transactions depend on the new table
 		add(execution.Access{Key: t.key, Part: execution.PartRow, Mode: execution.Write, Premise: execution.DependsOnAll})
 	}
 
 	if name := c.handoverTable(fn, args); name != "" {
-		if k, err := key.Schema(name); err == nil { // and find its new rule
+		if k, err := key.Schema(name); err == nil { // later transactions depend on the new rule
 			add(execution.Access{Key: k, Part: execution.PartRow, Mode: execution.Write, Premise: execution.DependsOnAll})
 			add(execution.Access{Part: execution.PartAll})
 		}
@@ -79,11 +79,11 @@ func (d *declarer) predict(f *accessRecorder, call *Call) error {
 func (f *accessRecorder) run(fn *lang.Function, args []lang.Value) error {
 	p, ok := f.top().program.(lang.Predictor)
 	if !ok {
-		return errAnything
+		return errUnpredictable
 	}
 	known, steps, err := p.Predict(f, f.invocation(fn, args, f.steps))
 	if f.steps -= steps; !known {
-		return errAnything
+		return errUnpredictable
 	}
 	return err
 }
@@ -109,10 +109,10 @@ func (f *accessRecorder) Table(name string) (*lang.Table, error) {
 		return nil, err
 	}
 	if guard, err := f.guardOf(t); guard != nil || err != nil { // a guard's reads are known only at run time
-		return nil, cmp.Or(err, errAnything)
+		return nil, cmp.Or(err, errUnpredictable)
 	}
 	if refers, err := f.rt.refersToGuarded(f.reader, t.set); refers || err != nil {
-		return nil, cmp.Or(err, errAnything)
+		return nil, cmp.Or(err, errUnpredictable)
 	}
 	f.tables[t.Table.Table], f.last = t, t.Table.Table
 	return t.Table.Table, nil
@@ -148,10 +148,10 @@ func (f *accessRecorder) Insert(of *lang.Table, columns []string, values []lang.
 	known := !slices.ContainsFunc(values, func(v lang.Value) bool { return !v.IsKnown() })
 	for i, name := range columns {
 		if !values[i].IsKnown() && slices.Contains(t.Table.Key, name) {
-			return errAnything
+			return errUnpredictable
 		}
 	}
-	grows := len(data) + slack
+	grows := len(data) + rowOverheadBytes
 	if !known {
 		grows = t.maxGrowth(columns, values)
 	}
@@ -160,28 +160,28 @@ func (f *accessRecorder) Insert(of *lang.Table, columns []string, values []lang.
 		return nil
 	}
 	if !known && t.set.AffectsEntries(columns) || !t.set.DeclareNew(tuple, data, f.add) {
-		return errAnything
+		return errUnpredictable
 	}
 	return nil
 }
 
-// slack bounds by how much the heads around values lengthen a row.
-const slack = 64
+// rowOverheadBytes is an upper bound on the bytes that the encoding's headers add to a row or a field.
+const rowOverheadBytes = 64
 
-// maxGrowth bounds by how many bytes values lengthen a row.
+// maxGrowth returns an upper bound on the bytes by which storing values can lengthen a row.
 func (t *openTable) maxGrowth(columns []string, values []lang.Value) int {
-	total := slack
+	total := rowOverheadBytes
 	for i, name := range columns {
 		at := slices.IndexFunc(t.Columns, func(c lang.Column) bool { return c.Name == name })
 		switch {
 		case at < 0:
 		case values[i].IsKnown():
 			if enc, err := values[i].Append(make([]byte, 0, 16)); err == nil {
-				total += len(enc) + len(name) + slack
+				total += len(enc) + len(name) + rowOverheadBytes
 			}
 		case t.Columns[at].Type == value.TypeInteger.String(), t.Columns[at].Type == value.TypeDecimal.String(),
 			t.Columns[at].Type == value.TypeBool.String():
-			total += value.StoredBits/8 + len(name) + slack
+			total += value.StoredBits/8 + len(name) + rowOverheadBytes
 		default:
 			return table.MaxRowBytes
 		}
@@ -203,7 +203,7 @@ func (f *accessRecorder) Update(of *lang.Table, row lang.Row, columns []string, 
 func (f *accessRecorder) change(t *openTable, row lang.Row, ids []string, grows int) error {
 	at := row.(lang.PredictedRow)
 	if len(at.Key) < len(t.Table.Key) || t.set != nil && t.set.AffectsEntries(ids) {
-		return errAnything
+		return errUnpredictable
 	}
 	k, ok, err := t.rowKey(at.Key)
 	if err != nil || !ok {
@@ -234,7 +234,8 @@ func (f *accessRecorder) Call(name, fn string, args []lang.Value, _ int) (lang.V
 	return lang.Value{}, 0, f.run(found, args)
 }
 
-// Block implements lang.Ledger. What a call touches is the same in whichever block it comes.
+// Block implements lang.Ledger. The values are unknown, because a call's declared accesses must not depend on
+// its block.
 func (f *accessRecorder) Block() (height, time lang.Value) {
 	return lang.OfUnknown(), lang.OfUnknown()
 }
@@ -244,7 +245,8 @@ func (f *accessRecorder) Member(string) lang.Member {
 	return lang.Member{Key: lang.OfUnknown(), Roles: lang.OfUnknown(), Permission: lang.OfUnknown()}
 }
 
-// Mark implements lang.Ledger. What is undone has been touched all the same.
+// Mark implements lang.Ledger. Savepoints are ignored, because accesses that are undone must still be
+// declared.
 func (f *accessRecorder) Mark() lang.Mark { return 0 }
 
 // Keep implements lang.Ledger.

@@ -14,7 +14,7 @@ import (
 	"aergo/table/execution"
 )
 
-// confinedWorld is a world that fails the test at each row which a call has not declared.
+// confinedWorld is a world that fails the test whenever a call accesses a row that it has not declared.
 type confinedWorld struct {
 	*world
 	declared []execution.Access
@@ -47,7 +47,8 @@ func (c *confinedWorld) Rows(prefix []byte, fn func(k, row []byte) (bool, error)
 	return c.world.Rows(prefix, fn)
 }
 
-// statementsOfCalls are what random functions are made of. # is the contract, and $ some more statements.
+// statementsOfCalls holds the statements from which random functions are built. # is a placeholder for the
+// contract's name, and $ for nested statements.
 var statementsOfCalls = []string{
 	"INSERT INTO #_people (id, mail, n) VALUES (a, b, amount);",
 	"INSERT INTO #_people (id, n) VALUES (b, block_height());",
@@ -100,8 +101,9 @@ CREATE TABLE #_notes (id TEXT PRIMARY KEY, tag TEXT REFERENCES #_tags);
 	return strings.ReplaceAll(source, "#", name)
 }
 
-// TestCallsStayWithinWhatIsPredicted has random contracts call each other by parameters, catch refusals and
-// meet rules. What a call declares on the first state has to hold on each later one.
+// TestCallsStayWithinWhatIsPredicted runs random contracts that call each other through parameters, catch
+// refusals and write to tables with rules. The accesses that a call declares on the initial state must cover
+// its accesses on every later state.
 func TestCallsStayWithinWhatIsPredicted(t *testing.T) {
 	rng, foreseen := random.New(t), 0
 	oneOf := func(texts ...string) string { return texts[rng.IntN(len(texts))] }

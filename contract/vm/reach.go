@@ -11,31 +11,32 @@ import (
 	"aergo/table/value"
 )
 
-// Reach is what the functions that a call names may do, whatever its arguments and the rows are.
+// Reach describes the possible effects of a call's function and its callees, for any arguments and rows.
 type Reach struct {
-	Writes []string // the tables whose rows they may change, ascending
-	Emits  bool     // they may emit events
-	// IsOpen says that they also call contracts that are known only at run time, and which may do more.
+	Writes []string // tables that the functions may change, ascending
+	Emits  bool     // the functions may emit events
+	// IsOpen is set if the functions also call contracts that are known only at run time, and which may have
+	// other effects.
 	IsOpen bool
-	// MayAnswer says that the function may be run for its answer alone: calls of the first language are
-	// always recorded.
+	// MayAnswer is set if the function may be run only for its result, without recording the call. Upgrades
+	// and calls of contracts in languages.First are always recorded.
 	MayAnswer bool
 }
 
-// OnlyAnswers reports whether a call of this reach, which has come to an outcome, is a question that needs no
+// OnlyAnswers reports whether a call with this reach and the outcome out is a read-only query, which needs no
 // block.
 func (r Reach) OnlyAnswers(out *execution.Outcome) bool {
 	return r.MayAnswer && !r.Emits && len(r.Writes)+len(out.Effects)+len(out.Events) == 0
 }
 
-// Reach returns what a call may do.
+// Reach returns the possible effects of a call.
 func (rt *Runtime) Reach(view execution.Reader, call *Call) (Reach, error) {
 	var r Reach
 	all := []lang.ExternalFunction{{Contract: call.Contract, Function: call.Function}}
 	for i := 0; i < len(all); i++ {
 		c, f, err := rt.findFunction(view, all[i].Contract, all[i].Function)
 		if errors.As(err, new(*lang.Refusal)) {
-			continue // it is refused for that
+			continue // the call is refused if it gets there
 		}
 		if err != nil {
 			return Reach{}, err

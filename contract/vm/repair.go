@@ -27,7 +27,7 @@ func (rt *Runtime) enforceRules(view execution.View, m *execution.MergeContext, 
 		if err != nil || broken == nil || m == nil || m.Resolver == nil || len(asked) == maxRepairs {
 			return broken, err
 		}
-		out.Effects = out.Effects[:made] // without what lies beside the rows
+		out.Effects = out.Effects[:made] // drop the entries that Enforce has added
 		at := slices.IndexFunc(out.Effects, func(e execution.Effect) bool { return string(e.Key) == string(broken.Key) })
 		kind, name, tuple, err := key.Split(broken.Key)
 		if err != nil || at < 0 || kind != key.KindRow || !m.Resolver.Mends(name) {

@@ -25,14 +25,15 @@ type Runtime struct {
 	builtins     []languages.Builtin
 	compiled     contractCache
 	contractRows []byte // prefix of the state keys of contracts
-	// made has the built-in contracts, as *Contract by name. None is ever dropped or replaced: Ethereum's
-	// knows which of its runs wait, and a call back that found another one would have another outcome.
-	made    sync.Map
-	runner  CallRunner // may be nil
-	indexes Indexes    // may be nil
+	// builtinCache holds the built-in contracts, as *Contract by name. An entry is never dropped or replaced.
+	// Each instance of the EVM contract tracks its runs that wait for another contract, so a callback that
+	// reached a different instance would have a different outcome.
+	builtinCache sync.Map
+	runner       CallRunner // may be nil
+	indexes      Indexes    // may be nil
 }
 
-// CallRunner decides calls for a runtime, perhaps in another process. Its outcome must be that of
+// CallRunner executes calls for a runtime, possibly in another process. Its outcome must equal that of
 // Runtime.RunCall. It is safe for concurrent use.
 type CallRunner interface {
 	RunCall(rt *Runtime, tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error
@@ -68,13 +69,13 @@ func (rt *Runtime) WithDeferredReferences() *Runtime {
 	return out
 }
 
-// Languages returns those that the runtime knows.
+// Languages returns the contract languages that the runtime supports.
 func (rt *Runtime) Languages() languages.Registry { return rt.languages }
 
-// Run decides a transaction on a view.
+// Run executes a transaction against view, and stores its verdict and effects in out.
 func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
 	if tx.Kind == object.TransactionCall {
-		if m != nil && m.Ruling != nil && m.Ruling.Exclusion != nil { // the merge has found that it waits
+		if m != nil && m.Ruling != nil && m.Ruling.Exclusion != nil { // the merge has already excluded the call
 			out.Reset()
 			out.Exclude(*m.Ruling.Exclusion)
 			return nil
@@ -103,7 +104,7 @@ func (rt *Runtime) Run(tx *object.Transaction, dict any, view execution.View, m 
 	return err
 }
 
-// RunCall decides a call in this process. A CallRunner must pass on all that it uses of m.
+// RunCall executes a call in this process. A CallRunner must forward every field of m that RunCall uses.
 func (rt *Runtime) RunCall(tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome) error {
 	w := rt.newCallState(view, nil)
 	if m != nil {
@@ -113,7 +114,7 @@ func (rt *Runtime) RunCall(tx *object.Transaction, dict any, view execution.View
 	return w.decide(tx, dict, out)
 }
 
-// Trace decides a call as Run does, and passes each of its steps to emit, unless that is nil.
+// Trace executes a call as Run does, and passes each of its steps to emit, unless that is nil.
 func (rt *Runtime) Trace(tx *object.Transaction, dict any, view execution.View, out *execution.Outcome, emit func(Step)) error {
 	if emit == nil {
 		return rt.newCallState(view, nil).decide(tx, dict, out)
@@ -121,7 +122,7 @@ func (rt *Runtime) Trace(tx *object.Transaction, dict any, view execution.View, 
 	return rt.newCallState(view, &tracer{emit}).decide(tx, dict, out)
 }
 
-// decide decides a call.
+// decide decodes and runs the call in tx, and stores its outcome in out.
 func (w *callState) decide(tx *object.Transaction, dict any, out *execution.Outcome) error {
 	out.Reset()
 	c, err := ReadCall(tx, dict)
@@ -135,7 +136,7 @@ func (w *callState) decide(tx *object.Transaction, dict any, out *execution.Outc
 	return w.decideCall(c, w.rt.stepLimit(tx, w.view), out)
 }
 
-// decideCall runs a call in at most so many steps, and excludes it if it is refused.
+// decideCall runs a call for at most limit steps, and excludes it if it is refused.
 func (w *callState) decideCall(c *Call, limit int, out *execution.Outcome) error {
 	err := w.call(c, limit, out)
 	if refused, ok := errors.AsType[*lang.Refusal](err); ok {
@@ -151,7 +152,7 @@ func refusalText(c *Call, why string) string {
 	return truncateReason(c.Contract + "." + c.Function + ": " + why)
 }
 
-// truncateReason bounds words to what an exclusion takes.
+// truncateReason truncates s to the maximum length of an exclusion's reason, and makes it valid UTF-8.
 func truncateReason(s string) string {
 	if len(s) > object.MaxReasonBytes {
 		s = strings.ToValidUTF8(s[:object.MaxReasonBytes-3], "") + "..."
@@ -159,14 +160,14 @@ func truncateReason(s string) string {
 	return strings.ToValidUTF8(s, "?")
 }
 
-// Words that say why a call is refused before it runs.
+// Messages for a call that is refused before it runs.
 const (
 	Changed     = "the function has changed since the call was signed"
 	KeyReplaced = "the key that has signed the call has been replaced"
 	SignedLater = "the call is signed later than its block"
 )
 
-// call runs the call of a transaction in at most so many steps.
+// call runs the call of a transaction for at most limit steps.
 func (w *callState) call(call *Call, limit int, out *execution.Outcome) error {
 	c, f, err := w.rt.findFunction(w.view, call.Contract, call.Function)
 	if err != nil {
@@ -183,7 +184,7 @@ func (w *callState) call(call *Call, limit int, out *execution.Outcome) error {
 		return err
 	}
 	args, err := call.values(c)
-	if err != nil || c.HasRun(f) { // two branches have made the same upgrade
+	if err != nil || c.HasRun(f) { // an upgrade that has already run is a no-op
 		return err
 	}
 	if err := c.checkUpgradeOrder(f); err != nil {
@@ -194,7 +195,7 @@ func (w *callState) call(call *Call, limit int, out *execution.Outcome) error {
 			return err
 		}
 	}
-	going, err := w.createTables(c, f, args)
+	toDrop, err := w.createTables(c, f, args)
 	if err != nil {
 		return err
 	}
@@ -203,7 +204,7 @@ func (w *callState) call(call *Call, limit int, out *execution.Outcome) error {
 	answer, steps, err := w.run(f, args, limit)
 	out.CostUnits, out.Timed = uint64(steps), isTimed || w.isTimed
 	if err == nil {
-		err = w.dropTables(going)
+		err = w.dropTables(toDrop)
 	}
 	if err != nil {
 		return err
@@ -211,7 +212,7 @@ func (w *callState) call(call *Call, limit int, out *execution.Outcome) error {
 	return w.finish(answer, out)
 }
 
-// finish makes the outcome of a call that has run to its end, and holds it to the rules of tables.
+// finish builds the outcome of a call that has completed, and checks it against the rules of tables.
 func (w *callState) finish(answer lang.Value, out *execution.Outcome) (err error) {
 	if answer.Kind() != lang.Null {
 		if out.Result, err = answer.Append(nil); err != nil {
@@ -231,8 +232,8 @@ func (w *callState) finish(answer lang.Value, out *execution.Outcome) (err error
 
 func refuse(format string, args ...any) error { return lang.Refuse(format, args...) }
 
-// callerName returns who a call says it is from, and refuses one that somebody else has signed. isTimed says
-// that the key has been replaced, so that it counts only in blocks up to some time.
+// callerName returns the name of the call's caller, and refuses a call that the caller's key has not signed.
+// isTimed is set if that key has been replaced, so that it is valid only in blocks up to a certain time.
 func (rt *Runtime) callerName(view execution.View, c *Call) (name string, isTimed bool, err error) {
 	if rt.isSystemCall(view, c) {
 		return networkName, false, nil

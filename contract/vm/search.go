@@ -136,8 +136,8 @@ func (q *searcher) passSorted(order *index, rows []indexEntry) (more bool, err e
 	return true, nil
 }
 
-// indexableValue returns the content of a column, and NULL for one that programs cannot look at: no index
-// would have it.
+// indexableValue returns the value of a column, or NULL if programs cannot read the value, since no index
+// would contain it.
 func indexableValue(r *relation.Row, column int) (lang.Value, error) {
 	v, err := r.Value(column)
 	if err != nil && errors.As(err, new(*lang.Refusal)) {
@@ -155,10 +155,10 @@ func meetsAll(r *relation.Row, conditions []lang.Condition) (bool, error) {
 	return true, nil
 }
 
-// searchIndex calls fn for the rows that a search finds: those of an index of the view, with the call's own
-// in their places.
-func (w *callState) searchIndex(t *openTable, below []byte, x *index, s lang.Search, fn func(lang.Row) (bool, error)) error {
-	if err := w.indexes.fill(x, w.view, t, below); err != nil {
+// searchIndex calls fn for the rows that a search finds. It merges the index x of the stored rows with the
+// rows that the call has changed.
+func (w *callState) searchIndex(t *openTable, prefix []byte, x *index, s lang.Search, fn func(lang.Row) (bool, error)) error {
+	if err := w.indexes.fill(x, w.view, t, prefix); err != nil {
 		return err
 	}
 	stored, compare := x.find(s), x.compare
@@ -166,7 +166,7 @@ func (w *callState) searchIndex(t *openTable, below []byte, x *index, s lang.Sea
 		compare = byKey
 		stored = slices.SortedFunc(slices.Values(stored), byKey)
 	}
-	own, err := w.ownEntries(t, below, x, s)
+	own, err := w.ownEntries(t, prefix, x, s)
 	if err != nil {
 		return err
 	}
@@ -195,9 +195,9 @@ func (w *callState) searchIndex(t *openTable, below []byte, x *index, s lang.Sea
 	return nil
 }
 
-// ownEntries returns the rows that the call has changed and a search finds, as an index would have them.
-func (w *callState) ownEntries(t *openTable, below []byte, x *index, s lang.Search) (own []indexEntry, err error) {
-	for _, r := range w.changes.withPrefix(below) {
+// ownEntries returns index entries for the rows that the call has changed and that match s.
+func (w *callState) ownEntries(t *openTable, prefix []byte, x *index, s lang.Search) (own []indexEntry, err error) {
+	for _, r := range w.changes.withPrefix(prefix) {
 		if !r.exists {
 			continue
 		}
@@ -215,11 +215,10 @@ func (w *callState) ownEntries(t *openTable, below []byte, x *index, s lang.Sear
 	return own, nil
 }
 
-// scan calls fn for the rows below a prefix, the call's own on top of those of the view, in the order of
-// keys.
-func (w *callState) scan(t *openTable, below []byte, fn func(*relation.Row) (bool, error)) error {
-	stored := func(visit visitFunc) error { return w.view.Rows(below, visit) }
-	return t.mergeRows(w.changes.withPrefix(below), keyRange{}.isBefore, stored, w.decodeRows(t, fn))
+// scan calls fn for the rows under prefix in key order, with the call's changes applied.
+func (w *callState) scan(t *openTable, prefix []byte, fn func(*relation.Row) (bool, error)) error {
+	stored := func(visit visitFunc) error { return w.view.Rows(prefix, visit) }
+	return t.mergeRows(w.changes.withPrefix(prefix), keyRange{}.isBefore, stored, w.decodeRows(t, fn))
 }
 
 // visitFunc takes a row by its key, which is valid only until it returns.
@@ -233,7 +232,7 @@ func (w *callState) decodeRows(t *openTable, fn func(*relation.Row) (bool, error
 // mergeRows calls fn for the rows that stored visits, with the call's own on top. Both are sorted by
 // isBefore. stored gives state keys, and fn gets encoded keys.
 func (t *openTable) mergeRows(own []*stagedRow, isBefore func(a, b []byte) bool, stored func(visitFunc) error, fn visitFunc) error {
-	// ownUntil gives the call's own rows that come before a key; nil is behind all.
+	// ownUntil passes to fn the changed rows that come before the key k, or all of them if k is nil.
 	ownUntil := func(k []byte) (bool, error) {
 		for len(own) > 0 && (k == nil || isBefore(own[0].key, k)) {
 			r := own[0]
@@ -254,7 +253,7 @@ func (t *openTable) mergeRows(own []*stagedRow, isBefore func(a, b []byte) bool,
 			return false, err
 		}
 		if len(own) > 0 && bytes.Equal(own[0].key, k) {
-			return true, nil // it comes with the next ones
+			return true, nil // the next ownUntil passes the changed row
 		}
 		more, err = fn(k[tableBytes:], row)
 		return more, err

@@ -12,11 +12,12 @@ import (
 	"aergo/internal/test/random"
 )
 
-// model is the rows of table t (id, a, b), by id.
+// model holds the expected rows of the table t (id, a, b), by id.
 type model map[int][3]int
 
-// walk changes a table and its model alike, marks and reverts, and compares what searches find in both.
-type walk struct {
+// randomWalk applies the same random changes, marks and reverts to a table and to its model, and compares the
+// results of searches in both.
+type randomWalk struct {
 	t      *testing.T
 	rand   *rand.Rand
 	ledger lang.Ledger
@@ -24,7 +25,7 @@ type walk struct {
 	rows   model
 }
 
-func (w *walk) change() {
+func (w *randomWalk) change() {
 	id, a := w.rand.IntN(30), w.rand.IntN(5)
 	row, err := w.ledger.Row(w.table, []lang.Value{lang.OfInt(int64(id))})
 	must.Do(w.t, err)
@@ -45,7 +46,7 @@ func (w *walk) change() {
 	}
 }
 
-func (w *walk) search() {
+func (w *randomWalk) search() {
 	var s lang.Search
 	want := slices.Sorted(maps.Keys(w.rows))
 	for range w.rand.IntN(3) {
@@ -74,7 +75,7 @@ func (w *walk) search() {
 	}
 }
 
-func (w *walk) steps(n int) {
+func (w *randomWalk) steps(n int) {
 	for range n {
 		switch choice := w.rand.IntN(10); {
 		case choice < 4:
@@ -100,7 +101,7 @@ const numbers = `CREATE TABLE t (id INTEGER PRIMARY KEY, a INTEGER, b INTEGER);`
 func TestSearchesAndMarksAgreeWithModel(t *testing.T) {
 	w := newWorld(t)
 	w.set("tables", 2, numbers)
-	at := &walk{t: t, rand: random.New(t), rows: model{}}
+	at := &randomWalk{t: t, rand: random.New(t), rows: model{}}
 	w.add("c", lang.Function{Name: "walk"}, func(l lang.Ledger, _ []lang.Value) (_ lang.Value, err error) {
 		at.ledger = l
 		if at.table, err = l.Table("t"); err == nil {

@@ -16,9 +16,9 @@ import (
 	"aergo/table/value"
 )
 
-// Tests of contracts set up a state without transactions, and read it as a program does.
+// This file lets tests of contracts set up a state without transactions, and read it as a program does.
 
-// Install returns the rows, by state key, that store a contract and make its tables. The error is an
+// Install returns the rows, by state key, that store a contract and create its tables. The error is a
 // *lang.Error if the source does not compile.
 func (rt *Runtime) Install(name, source string, language uint64, closed bool) (map[string][]byte, error) {
 	in, ok := rt.languages.ByNumber(language)
@@ -60,7 +60,7 @@ func (rt *Runtime) Install(name, source string, language uint64, closed bool) (m
 	return rows, nil
 }
 
-// schemaOf returns the schema row of a table that a contract makes. Other tables may refer to the table.
+// schemaOf returns the schema row of a table that a contract defines. Other tables may refer to the table.
 func schemaOf(t *lang.Table, contractName string) ([]byte, error) {
 	s := &table.Schema{Key: t.Key}
 	for i, c := range t.Columns {
@@ -71,7 +71,7 @@ func schemaOf(t *lang.Table, contractName string) ([]byte, error) {
 		s.Columns = slices.DeleteFunc(s.Columns, func(had table.Column) bool { return had.Name == c.Name })
 		s.Columns = append(s.Columns, table.Column{Name: c.Name, Type: typ, Position: uint64(i)})
 	}
-	s = s.Copy() // which makes the columns findable, once for all
+	s = s.Copy() // Copy indexes the columns by name
 
 	rel := relation.Of(t.Name, s)
 	s.Rules = append(s.Rules, (&rule.Rule{ID: string(rule.Referenced), Kind: rule.Referenced}).Field())
@@ -97,8 +97,8 @@ func (rt *Runtime) requireTable(view execution.Reader, name string) (*openTable,
 	return t, err
 }
 
-// Seed returns the effects that put a row into a table, closed or not, with its defaults and held to its
-// rules.
+// Seed returns the effects that put a row into a table, even a closed one. It fills in defaults, and fails if
+// the row breaks a rule.
 func (rt *Runtime) Seed(view execution.View, name string, columns []string, values []lang.Value) ([]execution.Effect, error) {
 	t, err := rt.requireTable(view, name)
 	if err != nil {
@@ -118,7 +118,7 @@ func (rt *Runtime) Seed(view execution.View, name string, columns []string, valu
 	return out.Effects, err
 }
 
-// Select calls fn for each row of a table with its values in some columns.
+// Select calls fn for each row of a table, with its values in the given columns.
 func (rt *Runtime) Select(view execution.View, name string, columns []string, fn func([]lang.Value)) error {
 	t, err := rt.requireTable(view, name)
 	if err != nil {
@@ -144,8 +144,8 @@ func (rt *Runtime) Select(view execution.View, name string, columns []string, fn
 	})
 }
 
-// ReplaceBuiltin gives the runtime a contract in place of the built-in one of its name, before anything has
-// run.
+// ReplaceBuiltin substitutes b for the built-in contract of the same name. It must be called before the
+// runtime is used.
 func (rt *Runtime) ReplaceBuiltin(b languages.Builtin) {
 	rt.builtins = append([]languages.Builtin{b}, rt.builtins...)
 }

@@ -7,14 +7,15 @@ import (
 	"aergo/table/execution"
 )
 
-// maxDepth bounds how many contracts wait for each other, whatever their languages allow.
+// maxDepth is the maximum depth of calls between contracts, whatever their languages allow.
 const maxDepth = 16
 
-// CallsOpen is part of the words about a closed contract that calls an open one.
+// CallsOpen is part of the error message when a closed contract, which only an administrator may change,
+// calls a contract that any writer may change.
 const CallsOpen = "is closed, and calls only closed contracts"
 
-// callStack is the contracts of a call that run, the outermost first. It decides who may call whom, both when
-// a call runs and when it is predicted.
+// callStack holds the running contracts of a call, outermost first. It decides which contract may call which,
+// both when a call runs and when it is predicted.
 type callStack struct {
 	rt       *Runtime
 	reader   execution.Reader
@@ -24,21 +25,22 @@ type callStack struct {
 
 type frame struct {
 	*Contract
-	caller lang.Value
-	guard  string // the closed contract for whose sake all that this one calls has to be closed; empty for none
+	caller       lang.Value
+	closedCaller string // a closed contract up the stack, so that all callees must be closed; may be empty
 }
 
 func (s *callStack) top() *frame { return &s.frames[len(s.frames)-1] }
 
-// begin puts the contract that a transaction calls on the stack.
+// begin pushes the contract that a transaction calls.
 func (s *callStack) begin(c *Contract, caller string, call *Call) {
 	s.frames = append(s.frames, frame{Contract: c, caller: lang.OfText(caller)})
 	s.signedAt = lang.OfInt(int64(call.TimeMillis))
 }
 
-// enter puts a contract on the stack that the topmost one calls, and returns the function, or refuses.
+// enter pushes the contract that the topmost contract calls, and returns the called function. It refuses if
+// the call is not allowed.
 func (s *callStack) enter(caller lang.Value, contractName, name string) (*lang.Function, error) {
-	isOwn := s.top().builtin != nil && caller.Text() == "contract:"+contractName // a built-in one calls it back
+	isOwn := s.top().builtin != nil && caller.Text() == "contract:"+contractName // a callback from a built-in contract
 	c, f, err := s.rt.findFunctionFor(s.reader, contractName, name, isOwn)
 	if err != nil {
 		return nil, err
@@ -63,16 +65,17 @@ func (s *callStack) enter(caller lang.Value, contractName, name string) (*lang.F
 		return nil, err
 	}
 
-	s.frames = append(s.frames, frame{Contract: c, caller: caller, guard: guard})
+	s.frames = append(s.frames, frame{Contract: c, caller: caller, closedCaller: guard})
 	return f, nil
 }
 
-// checkClosedCaller refuses a call from a closed contract to an open one: through it, any writer could change
-// what arrives in closed tables. It returns the name of that closed one.
+// checkClosedCaller refuses a call from a closed contract to an open one, through which any writer could
+// influence the contents of closed tables. It returns the name of the closed contract that restricts the
+// call, or "".
 func (s *callStack) checkClosedCaller(called *Contract) (string, error) {
 	from := s.top()
-	guard := from.guard
-	if guard == "" && !from.isFirstLanguage() && from.builtin == nil { // which calls for others, as a transaction does
+	guard := from.closedCaller
+	if guard == "" && !from.isFirstLanguage() && from.builtin == nil { // a built-in contract only relays calls
 		closed, err := s.rt.IsClosed(s.reader, from.Contract)
 		if err != nil || !closed {
 			return "", err
@@ -90,15 +93,15 @@ func (s *callStack) checkClosedCaller(called *Contract) (string, error) {
 	return guard, err
 }
 
-// leave takes the topmost contract off.
+// leave pops the topmost contract.
 func (s *callStack) leave() { s.frames = s.frames[:len(s.frames)-1] }
 
-// invocation returns how the topmost contract is to run a function.
+// invocation returns the lang.Invocation with which the topmost contract runs f.
 func (s *callStack) invocation(f *lang.Function, args []lang.Value, steps int) lang.Invocation {
 	return lang.Invocation{Function: f, Args: args, Steps: steps, Depth: len(s.frames) - 1, Edition: s.rt.Edition()}
 }
 
-// Self implements lang.Ledger. No identity has such a name.
+// Self implements lang.Ledger. The result is "contract:NAME", which cannot be the name of a user.
 func (s *callStack) Self() lang.Value { return lang.OfText("contract:" + s.top().Name) }
 
 // Caller implements lang.Ledger.

@@ -22,7 +22,7 @@ func (rt *Runtime) isSystemCall(view execution.View, c *Call) bool {
 
 // decideSystemCall runs a system call within the steps that it states, whatever the repository's limit is.
 //
-// Such a call is never excluded, because an excluded transaction would wait for somebody to replay it, and
+// Such a call is never excluded, because an excluded transaction would wait for a user to replay it, and
 // count as a conflict until then. A refused call is a no-op instead, with an event that gives the reason.
 func (w *callState) decideSystemCall(tx *object.Transaction, c *Call, out *execution.Outcome) error {
 	if err := w.decideCall(c, int(min(tx.CostLimit, lang.MaxSteps)), out); err != nil || out.Exclusion == nil {

@@ -8,41 +8,41 @@ import (
 	"aergo/repo/state/key"
 )
 
-// StepKind says what happens in a Step.
+// StepKind is the kind of a Step.
 type StepKind string
 
 // The kinds of step.
 const (
 	StepCall   StepKind = "call"   // a function of a contract begins
-	StepLine   StepKind = "line"   // it reaches a line of its source
-	StepInsert StepKind = "insert" // a row
+	StepLine   StepKind = "line"   // the function reaches a source line
+	StepInsert StepKind = "insert" // the function inserts a row
 	StepUpdate StepKind = "update"
 	StepDelete StepKind = "delete"
 	StepEmit   StepKind = "emit"
-	StepRead   StepKind = "read"   // it reads a table that may be quoted
-	StepUndo   StepKind = "undo"   // it has caught a refusal, and what led to that is undone
-	StepReturn StepKind = "return" // it ends, with an answer
-	StepRefuse StepKind = "refuse" // it ends, refused
+	StepRead   StepKind = "read"   // the function reads a table that may be quoted
+	StepUndo   StepKind = "undo"   // the function rolls back to a savepoint
+	StepReturn StepKind = "return" // the function returns
+	StepRefuse StepKind = "refuse" // the function is refused
 )
 
-// Step is one thing that a call does.
+// Step is one event in the trace of a call.
 type Step struct {
 	Kind     StepKind
-	Depth    int // how many contracts wait
+	Depth    int // number of calling contracts
 	Contract string
-	Line     int    // of StepLine
-	Steps    int    // that the contract's function has taken so far; of StepLine, StepReturn and StepRefuse
-	Text     string // for people: the function, row or event with its values, the answer, or the words
+	Line     int    // for StepLine
+	Steps    int    // steps used by the function so far; for StepLine, StepReturn and StepRefuse
+	Text     string // for display: the call, row, event, result or refusal
 
-	Read *GuardedRead `json:",omitempty"` // of StepRead
+	Read *GuardedRead `json:",omitempty"` // for StepRead
 }
 
 // GuardedRead is a lookup or a search in a table that may be quoted.
 type GuardedRead struct {
 	Table string
-	// From is the encoded key of a row. A search has To, and finds only keys from From on and below To.
+	// From is the encoded key of a row. For a search, To is set too, and [From, To) is the range of keys.
 	From, To  []byte
-	IsRefused bool // its quote is missing or unusable
+	IsRefused bool // the quote is missing or unusable
 }
 
 // tracer passes the steps of a call to a callback. A nil tracer does nothing.
@@ -77,7 +77,7 @@ func (t *tracer) traceChange(s *callStack, of *openTable, r *stagedRow, now []by
 	case !r.exists:
 		step.Kind = StepInsert
 	}
-	components, _ := key.Decode(r.tuple) // which the call has encoded or read
+	components, _ := key.Decode(r.tuple) // the key is valid, since the call encoded or read it
 	for _, c := range components {
 		step.Text += "/" + c.String()
 	}
@@ -117,7 +117,7 @@ func (t *tracer) traceReturn(s *callStack, answer lang.Value, steps int, err err
 	}
 }
 
-// formatCall returns a function or an event with its values, as a program writes it.
+// formatCall formats a function call or an event with its arguments, in the syntax of a program.
 func formatCall(name string, args []lang.Value) string {
 	texts := make([]string, len(args))
 	for i, v := range args {

@@ -11,11 +11,12 @@ import (
 	"aergo/table/value"
 )
 
-// An upgrade function runs once, on whichever branch and after whichever merges: the contract's row lists
-// those that have. Until all have, the contract takes no other call, for its tables are not what its
-// functions expect.
+// An upgrade function runs only once, on any branch and after any merges, because the contract's row lists
+// the upgrades that have run. Until all have run, the contract accepts no other call, since its tables are
+// not in the state that its functions expect.
 
-// Upgrading begins the words about a call of a contract whose upgrade has not run.
+// Upgrading is the start of the error message for calling a contract that has not yet run its upgrade
+// function.
 const Upgrading = "the contract waits for its upgrade"
 
 // upgrades returns the names of the upgrade functions that have run.
@@ -31,7 +32,7 @@ func (c *Contract) upgrades() (names []string) {
 	return names
 }
 
-// upgradeMarker returns what the contract's row lists when an upgrade function has run.
+// upgradeMarker returns the entry that the contract's row gets when the upgrade function f has run.
 func upgradeMarker(f *lang.Function) string {
 	if f.Version == "" {
 		return f.Name
@@ -39,8 +40,9 @@ func upgradeMarker(f *lang.Function) string {
 	return f.Name + "@" + f.Version
 }
 
-// upgradesAfter returns what the contract's row lists after an upgrade function, which brings it to its
-// present version.
+// upgradesAfter returns the list of completed upgrades for the contract's row, once the given upgrade
+// function has run. Whichever function has run, the list records each upgrade function that has a Version as
+// done at its current version.
 func (c *Contract) upgradesAfter(ran *lang.Function) []string {
 	notes := c.upgrades()
 	if ran.Version == "" {
@@ -54,10 +56,10 @@ func (c *Contract) upgradesAfter(ran *lang.Function) []string {
 	return notes
 }
 
-// HasRun reports whether a function of the contract is one of an upgrade that is over.
+// HasRun reports whether f is an upgrade function of the contract that is no longer pending.
 func (c *Contract) HasRun(f *lang.Function) bool { return f.Upgrade && !slices.Contains(c.Waits, f) }
 
-// checkUpgradeOrder refuses all functions but the next one of an upgrade that is under way.
+// checkUpgradeOrder refuses every function except the next pending upgrade, if there is one.
 func (c *Contract) checkUpgradeOrder(f *lang.Function) error {
 	if len(c.Waits) == 0 || c.Waits[0] == f {
 		return nil
@@ -65,8 +67,8 @@ func (c *Contract) checkUpgradeOrder(f *lang.Function) error {
 	return lang.Refuse("%s: %s.%s has to run first", Upgrading, c.Name, c.Waits[0].Name)
 }
 
-// upgrade refuses a caller who may not upgrade a contract, and else notes in its row that the function has
-// run.
+// upgrade records in the contract's row that the upgrade function f has run. It refuses a caller who may not
+// upgrade the contract.
 func (w *callState) upgrade(c *Contract, f *lang.Function) error {
 	closed, err := w.rt.IsClosed(w.view, c)
 	if err != nil {
@@ -77,7 +79,7 @@ func (w *callState) upgrade(c *Contract, f *lang.Function) error {
 	}
 
 	note := execution.Effect{Kind: execution.EffectFields}
-	roweffect.AddField(&note, upgradesField, listOf(c.upgradesAfter(f)))
+	roweffect.AddField(&note, upgradesField, encodeTextList(c.upgradesAfter(f)))
 	row, _, err := roweffect.Apply(nil, c.row, true, &note)
 	if err != nil {
 		return lang.Refuse("the row of contract %s has no room for another upgrade", c.Name)

@@ -18,9 +18,10 @@ import (
 	"aergo/table/value"
 )
 
-// world is rows by state key, with a runtime that knows a third language: native.
+// world is an in-memory state that maps state keys to rows. Its runtime has an additional language, native,
+// for contracts that are written in Go.
 type world struct {
-	execution.View // what no test here asks
+	execution.View // nil; supplies the methods that no test calls
 
 	t       testing.TB
 	rt      *Runtime
@@ -30,7 +31,7 @@ type world struct {
 	isAdmin bool
 	steps   uint64
 	scans   int
-	visited int // rows, in all scans
+	visited int // rows visited by all scans
 }
 
 func newWorld(t testing.TB) *world {
@@ -82,7 +83,7 @@ func (w *world) Administers() bool                                      { return
 func (w *world) Block() execution.Block                                 { return w.block }
 func (w *world) CallSteps() uint64                                      { return w.steps }
 
-// set stores a contract of a language, and makes its tables.
+// set installs a contract in the given language and creates its tables.
 func (w *world) set(name string, language uint64, source string, closed ...bool) {
 	w.t.Helper()
 	rows, err := w.rt.Install(name, source, language, len(closed) > 0)
@@ -90,10 +91,10 @@ func (w *world) set(name string, language uint64, source string, closed ...bool)
 	maps.Copy(w.rows, rows)
 }
 
-// closed closes a contract without tables.
+// closed is the optional argument of set and add that closes a contract, even if it has no tables.
 const closed = true
 
-// signedAt is when all calls here are signed.
+// signedAt is the signing time of all calls in these tests, in milliseconds.
 const signedAt = 1000
 
 // draft returns the transaction of a call, and its dictionary.
@@ -112,7 +113,7 @@ func (w *world) draft(name string, args ...lang.Value) (*object.Transaction, any
 	return &tx, w.rt.Prepare(names.Names())
 }
 
-// call makes a call, and keeps what it does.
+// call runs the named function, applies its effects to the state and returns the outcome.
 func (w *world) call(name string, args ...lang.Value) *execution.Outcome {
 	w.t.Helper()
 	tx, dict := w.draft(name, args...)
@@ -129,7 +130,7 @@ func (w *world) call(name string, args ...lang.Value) *execution.Outcome {
 	return out
 }
 
-// answers makes a call that has to answer a value, given as JSON.
+// answers makes a call and checks that its result, as JSON, is want.
 func (w *world) answers(want, name string, args ...lang.Value) *execution.Outcome {
 	w.t.Helper()
 	out := w.call(name, args...)
@@ -146,7 +147,7 @@ func (w *world) answers(want, name string, args ...lang.Value) *execution.Outcom
 	return out
 }
 
-// refuses makes a call that has to be refused with some words.
+// refuses makes a call and checks that it is refused with a message that contains words.
 func (w *world) refuses(words, name string, args ...lang.Value) {
 	w.t.Helper()
 	if out := w.call(name, args...); out.Exclusion == nil || !strings.Contains(string(out.Exclusion.Found), words) {
@@ -154,7 +155,8 @@ func (w *world) refuses(words, name string, args ...lang.Value) {
 	}
 }
 
-// native is a language whose programs are functions in Go, by their sources. It cannot predict accesses.
+// native is a contract language whose programs are Go functions. It maps source texts to programs, and cannot
+// predict accesses.
 type native map[string]*nativeProgram
 
 const nativeNumber = 99
@@ -180,7 +182,7 @@ func (p *nativeProgram) Run(l lang.Ledger, in lang.Invocation) (lang.Value, int,
 	return answer, 1, err
 }
 
-// add gives a native contract a function, and stores the contract if it is new.
+// add adds the function f to the native contract name, and installs the contract.
 func (w *world) add(name string, f lang.Function, run body, closed ...bool) {
 	w.t.Helper()
 	p := w.natives[name]

@@ -6,19 +6,19 @@ import (
 	"unicode/utf8"
 )
 
-// An address is a name as contracts of all languages know their callers: ada, contract:bank, or key: and 64
-// digits for a stranger. Its canonical form is its own bytes. A stranger's would be too long, so that is a
-// zero and the key.
+// An address names a caller, as it does in contracts of every language: ada, contract:bank, or key: and 64
+// hex digits for a key without a name (a stranger). The canonical form of an address is its own bytes. A
+// stranger's address is too long for that, so its canonical form is a zero byte followed by the key.
 const (
 	contractPrefix = "contract:"
 	strangerPrefix = "key:"
 	strangerBytes  = 32
 
-	maxCanonicalBytes = 64  // the capacity that cosmwasm-std allocates for one
-	maxAddressBytes   = 256 // that a module may ask about
+	maxCanonicalBytes = 64  // the capacity that cosmwasm-std allocates for a canonical address
+	maxAddressBytes   = 256 // the longest address that a module may pass to an import
 )
 
-const noAddress = "an address is a name of 1 to 64 bytes without spaces, contract:NAME, or key: and 64 digits"
+const invalidAddressText = "an address is a name of 1 to 64 bytes without spaces, contract:NAME, or key: and 64 digits"
 
 // canonicalize returns the canonical form of an address, and false if it is not valid.
 func canonicalize(address []byte) ([]byte, bool) {
@@ -40,8 +40,8 @@ func humanize(canonical []byte) ([]byte, bool) {
 	return canonical, ok
 }
 
-// addressImport returns an import that converts an address, and puts it into its second region if it takes
-// one. It returns 0, or a region that says what is wrong.
+// addressImport returns a host function that converts an address and, if it has a second argument, writes the
+// result to that region. The host function returns 0 on success, or a region with an error message.
 func addressImport(convert func([]byte) ([]byte, bool)) func(*instance, []uint64) (uint64, error) {
 	return func(in *instance, args []uint64) (uint64, error) {
 		from, err := in.readRegion(args[0], maxAddressBytes, "an address")
@@ -52,7 +52,7 @@ func addressImport(convert func([]byte) ([]byte, bool)) func(*instance, []uint64
 		to, ok := convert(from)
 		switch {
 		case !ok:
-			return in.allocateRegion([]byte(noAddress))
+			return in.allocateRegion([]byte(invalidAddressText))
 		case len(args) == 1:
 			return 0, nil
 		}

@@ -7,7 +7,7 @@ import (
 	"aergo/contract/lang"
 )
 
-// bankQuery holds the fields of the bank's queries.
+// bankQuery holds the fields of a query to CosmWasm's bank module.
 type bankQuery struct {
 	Holder     string `json:"address"`
 	Denom      string `json:"denom"`
@@ -18,10 +18,12 @@ type bankQuery struct {
 	} `json:"pagination"`
 }
 
-// pageLimit is the size of a page of denominations, unless the query states one. It is the Cosmos SDK's.
+// pageLimit is the number of denominations in a page of results, unless the query states a limit. It equals
+// the default of the Cosmos SDK.
 const pageLimit = 100
 
-// queryBank answers a query of the bank from edition 3 on. It reports false for any other kind of request.
+// queryBank answers a query to CosmWasm's bank module, from edition 3 on. It returns false for any other kind
+// of request.
 func (c *call) queryBank(kind string, text []byte) (data []byte, ok bool, err error) {
 	answer, ok := map[string]func(bankQuery) ([]byte, error){
 		"bank.balance":            func(q bankQuery) ([]byte, error) { return c.queryAmount(q.Denom, "balanceOf", q.Holder) },
@@ -42,7 +44,7 @@ func (c *call) queryBank(kind string, text []byte) (data []byte, ok bool, err er
 	return data, true, err
 }
 
-// queryAmount is queryCoin, except that there are no coins of a denomination that is no contract.
+// queryAmount is like queryCoin, but answers with an amount of zero if no contract is named denom.
 func (c *call) queryAmount(denom, function string, addresses ...string) ([]byte, error) {
 	token, err := c.Offers(denom)
 	if err != nil {
@@ -64,18 +66,18 @@ func isToken(name string, contract *lang.Interface) bool {
 	return err == nil && has("balanceOf", 1, "integer") && has("totalSupply", 0, "integer") && has("transfer", 2, "bool")
 }
 
-// denominations returns the tokens that the module may call, by ascending names.
+// denominations returns the sorted names of the token contracts that the module may call.
 func (c *call) denominations() (names []string, err error) {
 	err = c.EachContract(func(name string, callable *lang.Interface) error {
 		if callable != nil && isToken(name, callable) {
 			names = append(names, name)
 		}
-		return c.pay(stepsMessage)
+		return c.charge(stepsMessage)
 	})
 	return names, err
 }
 
-// queryBalances returns all coins that an address has any of.
+// queryBalances returns the nonzero balances of an address.
 func (c *call) queryBalances(q bankQuery) ([]byte, error) {
 	denoms, err := c.denominations()
 	if err != nil {
@@ -162,5 +164,5 @@ func (c *call) describeToken(denom string) (object, error) {
 	metadata := object{
 		"description": "", "denom_units": units, "base": denom, "display": display, "name": name, "symbol": symbol, "uri": "", "uri_hash": "",
 	}
-	return metadata, c.pay(stepsPerJSON * (len(name) + len(symbol)))
+	return metadata, c.charge(stepsPerJSON * (len(name) + len(symbol)))
 }

@@ -11,7 +11,7 @@ import (
 	"aergo/internal/test/modules"
 )
 
-// timeOfSteps calls the execute of a contract, and reports the time of a step.
+// timeOfSteps calls execute on each of the contracts in turn, and reports the time per step.
 func timeOfSteps(b *testing.B, w *world, message string, contracts ...string) {
 	steps := uint64(0)
 	for _, name := range contracts {
@@ -23,10 +23,10 @@ func timeOfSteps(b *testing.B, w *world, message string, contracts ...string) {
 	b.ReportMetric(float64(b.Elapsed())/float64(steps), "ns/step")
 }
 
-// dense returns a contract with nearly the most instructions, whose functions repeat code of some price and
-// are never called.
+// dense returns a contract close to the limit on instructions. It has count functions that are never called
+// and that repeat code, where one repetition counts as price instructions.
 func dense(code string, price, count int) string {
-	m := bare("")
+	m := minimalModule("")
 	f := modules.Function{
 		Locals: strings.Repeat(i32, min(100, 10_000/count)), Code: strings.Repeat(code, max(meter.MaxInstructions/count-300, 0)/price),
 	}
@@ -34,7 +34,7 @@ func dense(code string, price, count int) string {
 	return m.String()
 }
 
-// BenchmarkHostile looks for the dearest step.
+// BenchmarkHostile measures hostile contracts, to find the operations that take the most time per step.
 func BenchmarkHostile(b *testing.B) {
 	b.Run("AERGOSQL", func(b *testing.B) {
 		w := newWorld(b, engine.Compiled)
@@ -49,15 +49,15 @@ func BenchmarkHostile(b *testing.B) {
 		b.Run(name, func(b *testing.B) { timeOfSteps(b, withPuppets(b, "a", "b"), message, "a") })
 	}
 
-	calling := bare("\x03\x40\x10\x04\x0c\x00\x0b")
+	calling := minimalModule("\x03\x40\x10\x04\x0c\x00\x0b")
 	calling.Functions = append(calling.Functions, modules.Function{})
-	locals := bare("\x03\x40\x10\x04\x0c\x00\x0b")
+	locals := minimalModule("\x03\x40\x10\x04\x0c\x00\x0b")
 	locals.Functions = append(locals.Functions, modules.Function{Locals: strings.Repeat(i32, 100)})
-	elements := bare("")
+	elements := minimalModule("")
 	elements.Table = "\x01" + modules.Number(2500) + modules.Number(2500)
 	elements.Elements = slices.Repeat([]string{"\x00\x41\x00\x0b" + modules.Sized(strings.Repeat("\x00", 2500))}, 50)
-	// Machine code and the interpreter take turns as often as they can.
-	turns := bare("\x03\x40" + modules.Const(1) + strings.Repeat("\x45\x45\x45\x45\x67", 100) + "\x1a\x0c\x00\x0b")
+	// This loop switches between machine code and the interpreter as often as possible.
+	turns := minimalModule("\x03\x40" + modules.Const(1) + strings.Repeat("\x45\x45\x45\x45\x67", 100) + "\x1a\x0c\x00\x0b")
 	for name, m := range map[string]string{
 		"turns": turns.String(),
 		"calls": calling.String(), "locals": locals.String(), "functions": dense("", 1, 15000), "elements": elements.String(),
@@ -69,7 +69,7 @@ func BenchmarkHostile(b *testing.B) {
 		})
 	}
 
-	// More modules than are kept, so that each call loads one.
+	// Use more modules than the cache holds, so that every call has to load a module.
 	loads := "\x20\x00" + strings.Repeat("\x28\x00\x00", 8) + "\x1a"
 	for code, price := range map[string]int{"\x20\x00\x1a": 2, "\x20\x00\x0d\x00": 6, loads: 15} {
 		b.Run(fmt.Sprintf("loading %.5x", code), func(b *testing.B) {

@@ -13,64 +13,65 @@ import (
 	"aergo/table/execution"
 )
 
-// Ledger is what a module needs of a ledger, beside what all languages do.
+// Ledger extends lang.Ledger with the methods that only WebAssembly modules need.
 type Ledger interface {
 	lang.Ledger
 
-	// Session returns that of the transaction. No Revert changes it.
+	// Session returns the record of the modules that the transaction has paid to load. Revert does not affect
+	// that record.
 	Session() *Session
-	// Lineage returns that of the repository: what all its clones have in common, and no other repository.
+	// Lineage returns the identifier that the repository shares with its clones and with no other repository.
 	Lineage() [32]byte
-	// Offers returns the interface of a contract, nil if there is none.
+	// Offers returns the interface of a contract, or nil if the contract does not exist.
 	Offers(contract string) (*lang.Interface, error)
-	// EachContract calls fn for all stored contracts, by ascending names. The interface is nil for a contract
-	// that the running one may not call.
+	// EachContract calls fn for each stored contract, in order of name. The interface is nil if the running
+	// contract may not call that contract.
 	EachContract(fn func(name string, callable *lang.Interface) error) error
 	// Rules returns the rules of the block's edition.
 	Rules() editions.Rules
 	// Emitted returns the events since a mark. The caller must not change them.
 	Emitted(since lang.Mark) []execution.Event
-	// First returns the first row, or the last, whose key is a text that is not below from and below to; nil
-	// if there is none. The key of the table is one column. passed counts the rows on the way that the call
-	// has deleted.
+	// First returns the first row of t whose key is in [from, to), or the last such row if last is set. It
+	// returns nil if the range is empty. The table's key must be a single text column. passed is the number
+	// of rows that were skipped because the call has deleted them.
 	First(t *lang.Table, from, to string, last bool) (row lang.Row, passed int, err error)
 }
 
-// Session is the modules that a transaction has paid for loading.
+// Session records the modules that a transaction has paid to load.
 type Session = engine.Session
 
-// StepFuel is how much fuel, and so how many plain instructions, a step is worth.
+// StepFuel is the fuel that one step buys. A plain instruction costs one unit of fuel.
 const StepFuel = 8
 
-// Prices, in steps. Those of instructions and instances are in packages meter and machine.
+// Prices, in steps. Packages meter and engine define the prices of instructions and instances.
 const (
-	stepsImport  = 20 // for any call of one
+	stepsImport  = 20 // for each call of a host function
 	stepsRow     = 40
 	stepsWrite   = 80
 	stepsSeek    = 100
-	stepsPassed  = 10 // for a row that the call has deleted, and a seek passes
+	stepsSkipped = 10 // for each deleted row that a seek skips
 	stepsMessage = 100
-	bytesPerStep = 16 // that go into a module's memory, or come out of it
-	stepsPerJSON = 1  // for a byte that is read as JSON
+	bytesPerStep = 16 // bytes copied into or out of a module's memory for one step
+	stepsPerJSON = 1  // for each byte of JSON that is parsed or encoded
 )
 
-// maxResultBytes bounds what an entry point returns.
+// maxResultBytes limits the size of an entry point's result.
 const maxResultBytes = 512 << 10
 
-// call is a function of a contract under way, with the replies to its messages.
+// call is the state of a running contract function, including the replies to the messages that it sends.
 type call struct {
 	Ledger
 	*program
-	fuel    int64 // that is left
-	replies int   // that wait for each other
+	fuel    int64 // remaining fuel
+	replies int   // current nesting depth of replies
 }
 
-// Run implements lang.Program. The ledger has to be a Ledger.
+// Run implements lang.Program. l must implement Ledger.
 func (p *program) Run(l lang.Ledger, in lang.Invocation) (lang.Value, int, error) {
 	c := &call{Ledger: l.(Ledger), program: p, fuel: int64(in.Steps) * StepFuel}
 	answer, err := c.run(in.Function, in.Args)
 	switch {
-	case errors.Is(err, engine.ErrFuel): // one more than it may take tells those who wait for it that nobody catches this
+	case errors.Is(err, engine.ErrFuel): // Reporting one step over the limit keeps callers from catching this refusal.
 		return answer, in.Steps + 1, lang.Refuse("%s %d steps", lang.TooManySteps, in.Steps)
 	case errors.Is(err, engine.ErrStack):
 		err = lang.Refuse("the module's functions call each other too deeply")
@@ -82,8 +83,8 @@ func (p *program) Run(l lang.Ledger, in lang.Invocation) (lang.Value, int, error
 
 func (c *call) stepsLeft() int { return int(c.fuel / StepFuel) }
 
-// pay counts steps. The error is engine.ErrFuel.
-func (c *call) pay(steps int) error {
+// charge deducts steps from the call's fuel. It returns engine.ErrFuel if the fuel runs out.
+func (c *call) charge(steps int) error {
 	if c.fuel -= int64(steps) * StepFuel; c.fuel < 0 {
 		return engine.ErrFuel
 	}
@@ -111,7 +112,7 @@ func (c *call) run(f *lang.Function, args []lang.Value) (lang.Value, error) {
 
 	var data []byte
 	if f.Name == query {
-		err = c.enter(query, inputs, &data)
+		err = c.callEntryPoint(query, inputs, &data)
 	} else {
 		data, err = c.runAndDispatch(entryOf(f.Name), inputs...)
 	}
@@ -121,7 +122,7 @@ func (c *call) run(f *lang.Function, args []lang.Value) (lang.Value, error) {
 	return valueOf(data), nil
 }
 
-// inputs returns what the entry point of a function takes behind its environment.
+// inputs returns the arguments of a function's entry point that follow the environment.
 func (c *call) inputs(function string, args []lang.Value) ([][]byte, error) {
 	caller, err := c.Caller()
 	if err != nil {
@@ -149,7 +150,7 @@ func (c *call) inputs(function string, args []lang.Value) ([][]byte, error) {
 	return [][]byte{encode(object{"sender": sender, "funds": funds}), message}, nil
 }
 
-// environment returns what every entry point takes first.
+// environment returns the JSON of CosmWasm's Env, the first argument of every entry point.
 func (c *call) environment() []byte {
 	const nanosPerMilli = "000000"
 	height, millis := c.Block()
@@ -160,12 +161,12 @@ func (c *call) environment() []byte {
 	return encode(object{"block": block, "transaction": nil, "contract": object{"address": c.Self().Text()}})
 }
 
-// enter runs an entry point in a new instance, and reads what it has returned as ok into answer. It refuses
-// with the words of an error.
-func (c *call) enter(entry string, inputs [][]byte, answer any) error {
+// callEntryPoint runs an entry point in a new instance and decodes the "ok" member of its result into answer.
+// An "error" member becomes a refusal with the same text.
+func (c *call) callEntryPoint(entry string, inputs [][]byte, answer any) error {
 	text, err := c.runEntryPoint(entry, append([][]byte{c.environment()}, inputs...))
 	if err == nil {
-		err = c.pay(stepsPerJSON * len(text))
+		err = c.charge(stepsPerJSON * len(text))
 	}
 	if err != nil {
 		return err
@@ -185,16 +186,17 @@ func (c *call) enter(entry string, inputs [][]byte, answer any) error {
 	return nil
 }
 
-// object is a JSON object that is written, with its members in the order of their names.
+// object is a JSON object for encoding. Its members are written in order of name.
 type object = map[string]any
 
-// encode returns the JSON of what this package has made.
+// encode returns the JSON of a value that this package has built.
 func encode(v any) []byte {
-	text, _ := json.Marshal(v) // which fails for no such value
+	text, _ := json.Marshal(v) // cannot fail for these values
 	return text
 }
 
-// valueOf returns bytes as a text if they are one, so that people and SQL can read it.
+// valueOf returns data as a text value if it is UTF-8 without NULs, so that people and SQL can read it, and
+// otherwise as a bytes value.
 func valueOf(data []byte) lang.Value {
 	s := string(data)
 	if utf8.ValidString(s) && !strings.Contains(s, "\x00") {
@@ -203,8 +205,8 @@ func valueOf(data []byte) lang.Value {
 	return lang.OfBytes(s)
 }
 
-// refusalOf returns an error as a refusal, or nil if it is not one.
-func refusalOf(err error) *lang.Refusal {
+// asRefusal returns the refusal in err's chain, or nil if there is none.
+func asRefusal(err error) *lang.Refusal {
 	refusal, _ := errors.AsType[*lang.Refusal](err)
 	return refusal
 }

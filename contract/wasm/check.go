@@ -23,17 +23,19 @@ func checkShape(m *meter.Module) error {
 	return nil
 }
 
-// version is the export that says which interface a module has.
+// version is the name of the export that declares a module's CosmWasm interface version.
 const version = "interface_version_8"
 
-// capabilities are those that a module may require: what cosmwasm-check takes by default. Libraries switch on
-// some that the contract never uses, so messages of staking and IBC are refused when they are sent.
+// capabilities lists the capabilities that a module may require: the defaults of cosmwasm-check. Libraries
+// enable some that the contract never uses, so staking and IBC are accepted here, and their messages are
+// refused only when they are sent.
 var capabilities = []string{
 	"iterator", "staking", "stargate", "ibc2",
 	"cosmwasm_1_1", "cosmwasm_1_2", "cosmwasm_1_3", "cosmwasm_1_4", "cosmwasm_2_0", "cosmwasm_2_1", "cosmwasm_2_2",
 }
 
-// checkExports refuses a module that lacks an export, or has one that says that it cannot run here.
+// checkExports refuses a module that lacks a required export, has an entry point of the wrong type, or
+// declares an unsupported version or capability.
 func checkExports(m *meter.Module) error {
 	for _, name := range slices.Sorted(maps.Keys(m.Exports)) {
 		needs, isNeed := strings.CutPrefix(name, "requires_")
@@ -59,7 +61,8 @@ func checkExports(m *meter.Module) error {
 	return nil
 }
 
-// entryPoints says how many pointers each takes. Since CosmWasm 2.2 migrate may take one more.
+// entryPoints lists the number of pointers that each entry point takes. Since CosmWasm 2.2, migrate may take
+// a third.
 var entryPoints = []struct {
 	name        string
 	least, most int

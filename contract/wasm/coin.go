@@ -8,8 +8,7 @@ import (
 	"aergo/table/decimal"
 )
 
-// coin is some tokens. Its denomination is the name of a contract with the functions of ERC-20, which is its
-// bank.
+// coin is an amount of tokens. Its denomination is the name of the ERC-20 contract that keeps the balances.
 type coin struct {
 	Denom  string `json:"denom"`
 	Amount string `json:"amount"`
@@ -17,7 +16,8 @@ type coin struct {
 
 const digits = "0123456789"
 
-// amount returns how many tokens a coin is, and refuses one that is no Uint128 of something with a name.
+// amount returns the coin's number of tokens. It refuses an amount that is not a Uint128, and an invalid
+// denomination.
 func (k coin) amount() (lang.Value, error) {
 	const bits, mostDigits = 128, 39
 	isWhole := k.Amount != "" && len(k.Amount) <= mostDigits && strings.Trim(k.Amount, digits) == ""
@@ -39,10 +39,10 @@ func formatCoins(coins []coin) string {
 	return strings.Join(words, ",")
 }
 
-// collectCoins takes coins from a sender who has allowed it, and returns them. So nobody claims funds without
-// paying them.
+// collectCoins parses funds and transfers the coins from sender, who must have approved the transfer, to the
+// contract. A caller therefore cannot claim funds without paying them.
 func (c *call) collectCoins(sender, funds string) (coins []coin, err error) {
-	if err := c.pay(len(funds)); err != nil {
+	if err := c.charge(len(funds)); err != nil {
 		return nil, err
 	}
 	for word := range strings.SplitSeq(funds, ",") {
@@ -52,8 +52,8 @@ func (c *call) collectCoins(sender, funds string) (coins []coin, err error) {
 	return coins, c.transferCoins(coins, "transferFrom", sender, c.Self().Text())
 }
 
-// transferCoins calls a function of each coin's contract with some addresses and the amount. It has to answer
-// TRUE.
+// transferCoins calls function on each coin's contract, with the addresses and the amount as arguments. Each
+// call must return TRUE.
 func (c *call) transferCoins(coins []coin, function string, addresses ...string) error {
 	for _, k := range coins {
 		amount, err := k.amount()
@@ -77,7 +77,7 @@ func (c *call) queryCoin(denom, function string, addresses ...string) ([]byte, e
 	return encode(object{"amount": k}), err
 }
 
-// coinOf returns a coin of as many tokens as a function of their contract says.
+// coinOf calls function on the contract denom and returns the resulting amount as a coin.
 func (c *call) coinOf(denom, function string, addresses ...string) (coin, error) {
 	answer, err := c.invoke(denom, function, textsOf(addresses)...)
 	if err != nil {

@@ -21,9 +21,13 @@ const i32 = modules.I32
 
 type functions = []modules.Function
 
-// bare returns a contract whose execute is some code. Its memory has regions: at 16 one with {"ok":{}}, at 32
-// the only one that it allocates, at 48 one of 128 KiB and a byte, and at 64 one that ends beyond the memory.
-func bare(code string, imports ...modules.Function) modules.Module {
+// minimalModule returns a contract whose execute function runs code. Its memory has four regions, described
+// at these addresses:
+//   - 16: the text {"ok":{}}
+//   - 32: the region that allocate always returns
+//   - 48: a region of 128 KiB plus one byte
+//   - 64: a region that ends beyond the memory
+func minimalModule(code string, imports ...modules.Function) modules.Module {
 	regions, _ := hex.DecodeString("80000000090000000900000000000000" + "00010000001000000000000000000000" +
 		"00000000010002000100020000000000" + "ffffffff0200000002000000")
 	at := func(offset int32, data string) string {
@@ -55,7 +59,7 @@ func TestWhatCosmWasmCheckRefusesIsRefused(t *testing.T) {
 		"CosmWasm does not have":            func(m *modules.Module) { m.Imports = functions{{Name: "fd_write"}} },
 		"db_read with a type that":          func(m *modules.Module) { m.Imports = functions{{Name: "db_read"}} },
 	} {
-		m := bare("")
+		m := minimalModule("")
 		change(&m)
 		if _, err := new(wasm.Language).Compile(m.String()); (err == nil) != (words == "") || !strings.Contains(fmt.Sprint(err), words) {
 			t.Errorf("want %q: %v", words, err)
@@ -67,7 +71,7 @@ func TestPacking(t *testing.T) {
 	var l wasm.Language
 	r, noise := random.New(t), make([]byte, 2*wasm.MaxPackedBytes)
 	for i := range noise {
-		noise[i] = byte(r.UintN(8)) // which is as dense as code is
+		noise[i] = byte(r.UintN(8)) // about as compressible as code
 	}
 	for _, source := range []string{string(noise), strings.Repeat("\x00", 100_000)} {
 		packed, err := l.Pack(source)
@@ -120,15 +124,16 @@ func TestEntryPoints(t *testing.T) {
 	w.refuses("only an administrator", "a.sudo", "")
 }
 
-// Steps are part of what blocks mean.
+// Step counts are part of a block's meaning, so they must never change.
 func TestStepsAreFixed(t *testing.T) {
 	for _, mode := range []engine.Mode{engine.Interpreted, engine.Compiled} {
 		w := newWorld(t, mode)
-		m := bare("").String()
+		m := minimalModule("").String()
 		w.set("bare", m)
 		w.set("a", modules.Puppet)
-		// Loading four functions with 26 entries; an instance with three pages; three allocations and
-		// execute; the environment and the sender in; nine bytes of JSON out.
+		// The expected steps pay for loading four functions with 26 entries, creating an instance with three
+		// pages, calling allocate three times and execute once, passing in the environment and the sender,
+		// and reading nine bytes of JSON.
 		want := 4000 + 36 + 34 + 33 + 32 + 26 + len(m)/32 + (8000+len(m)/8+8*26+3*2048+3*34+36+7)/8 + 167/16 + 27/16 + 9
 		got := []uint64{w.call("bare.execute", "").CostUnits}
 		for _, c := range [][2]string{
@@ -143,9 +148,10 @@ func TestStepsAreFixed(t *testing.T) {
 	}
 }
 
-// An engine sets each element anew for each instance, which takes about a step's time.
+// An engine initializes every table element again for each instance. That takes about as long as a step, so
+// each element must be charged.
 func TestElementsArePaid(t *testing.T) {
-	w, m := newWorld(t, engine.Compiled), bare("")
+	w, m := newWorld(t, engine.Compiled), minimalModule("")
 	m.Table = "\x01" + modules.Number(2500) + modules.Number(2500)
 	m.Elements = slices.Repeat([]string{"\x00\x41\x00\x0b" + modules.Sized(strings.Repeat("\x00", 2500))}, 4)
 	w.set("a", m.String())
@@ -209,22 +215,23 @@ func TestAHostileModuleIsRefused(t *testing.T) {
 	c := modules.Const
 	reading, writing := modules.Function{Name: "db_read", Parameters: i32, Results: i32},
 		modules.Function{Name: "db_write", Parameters: i32 + i32}
-	circular := bare("", reading)
+	circular := minimalModule("", reading)
 	circular.Functions[1].Code = c(16) + "\x10\x00"
-	lying := bare("")
+	lying := minimalModule("")
 	lying.Functions[1].Code = c(16)
 
 	for words, m := range map[string]modules.Module{
-		"not in its memory":   bare(c(64)+"\x10\x00\x1a", reading),
-		"names a region":      bare(c(-4)+"\x10\x00\x1a", reading),
+		"not in its memory":   minimalModule(c(64)+"\x10\x00\x1a", reading),
+		"names a region":      minimalModule(c(-4)+"\x10\x00\x1a", reading),
 		"or too small":        lying,
-		"a key has 131073":    bare(c(48)+"\x10\x00\x1a", reading),
-		"a value has 131073":  bare(c(16)+c(48)+"\x10\x00", writing),
+		"a key has 131073":    minimalModule(c(48)+"\x10\x00\x1a", reading),
+		"a value has 131073":  minimalModule(c(16)+c(48)+"\x10\x00", writing),
 		"while it allocates":  circular,
-		"there is no iterato": bare(c(1)+"\x10\x00\x1a", modules.Function{Name: "db_next", Parameters: i32, Results: i32}),
-		"3 is not a valid":    bare(c(0)+c(0)+c(3)+"\x10\x00\x1a", modules.Function{Name: "db_scan", Parameters: i32 + i32 + i32, Results: i32}),
-		"a query has 131073":  bare(c(48)+"\x10\x00\x1a", modules.Function{Name: "query_chain", Parameters: i32, Results: i32}),
-		"BLS12-381": bare(c(0)+c(0)+"\x10\x00\x1a",
+		"there is no iterato": minimalModule(c(1)+"\x10\x00\x1a", modules.Function{Name: "db_next", Parameters: i32, Results: i32}),
+		"3 is not a valid": minimalModule(c(0)+c(0)+c(3)+"\x10\x00\x1a",
+			modules.Function{Name: "db_scan", Parameters: i32 + i32 + i32, Results: i32}),
+		"a query has 131073": minimalModule(c(48)+"\x10\x00\x1a", modules.Function{Name: "query_chain", Parameters: i32, Results: i32}),
+		"BLS12-381": minimalModule(c(0)+c(0)+"\x10\x00\x1a",
 			modules.Function{Name: "bls12_381_aggregate_g1", Parameters: i32 + i32, Results: i32}),
 	} {
 		w := newWorld(t, engine.Compiled)

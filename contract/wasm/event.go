@@ -8,8 +8,8 @@ import (
 	"aergo/table/execution"
 )
 
-// event is an event of CosmWasm. The ledger has it under the name wasm, or wasm- and its type, with one value
-// for each attribute: a list of its key and its value.
+// event is a CosmWasm event. The ledger stores it under the name "wasm" or "wasm-TYPE", with one value per
+// attribute: a list of the attribute's key and value.
 type event struct {
 	Type       string      `json:"type"`
 	Attributes []attribute `json:"attributes"`
@@ -46,7 +46,7 @@ func (c *call) emit(r *response) error {
 func (c *call) emitOne(name string, attributes []attribute) (err error) {
 	values := make([]lang.Value, len(attributes))
 	for i, a := range attributes {
-		// Keys with _ in front are the chain's: a reply must be able to trust _contract_address.
+		// Keys that begin with _ are reserved for the chain: a reply must be able to trust _contract_address.
 		if a.Key == "" || a.Key[0] == '_' {
 			return lang.Refuse("the key of an attribute is empty, or begins with _")
 		}
@@ -57,8 +57,8 @@ func (c *call) emitOne(name string, attributes []attribute) (err error) {
 	return c.Emit(name, values)
 }
 
-// eventsOf returns events of the ledger as a reply gets them. The values of other languages have their
-// indexes as keys, from 1.
+// eventsOf converts ledger events to the form that a reply receives. The values of events from other
+// languages get their positions, counted from 1, as keys.
 func eventsOf(emitted []execution.Event) []event {
 	all := make([]event, len(emitted))
 	for i, e := range emitted {
@@ -69,7 +69,7 @@ func eventsOf(emitted []execution.Event) []event {
 		}
 
 		for pos, enc := range e.Values {
-			v, _ := lang.OfAny(enc) // it was such a value
+			v, _ := lang.OfAny(enc) // cannot fail: enc was encoded from a lang.Value
 			a := attribute{strconv.Itoa(pos + 1), v.Plain()}
 			if pair := elementsOf(v); isModules && len(pair) == 2 && !strings.HasPrefix(pair[0].Text(), "_") {
 				a = attribute{pair[0].Plain(), pair[1].Plain()}
@@ -80,7 +80,7 @@ func eventsOf(emitted []execution.Event) []event {
 	return all
 }
 
-// elementsOf returns the elements of a list, as far as a program can look at them, and none of another value.
+// elementsOf returns the elements of a list, or nil for any other value, including a record.
 func elementsOf(v lang.Value) (all []lang.Value) {
 	if v.HasElements() {
 		_ = v.Elements(0, func(element lang.Value) (bool, error) {

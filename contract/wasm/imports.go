@@ -10,16 +10,16 @@ import (
 
 // hostFunction is a function that modules may import.
 type hostFunction struct {
-	pointers int        // or other numbers of 32 bits, that it takes
-	result   meter.Type // 0 for none
-	steps    int        // beside stepsImport
+	pointers int        // number of 32-bit parameters, mostly pointers
+	result   meter.Type // 0 if the function has no result
+	steps    int        // price in addition to stepsImport
 	run      func(in *instance, args []uint64) (uint64, error)
 }
 
 const queryChain = "query_chain"
 
-// importOf returns the function of a name, and false if CosmWasm has none.
-func importOf(name string) (hostFunction, bool) {
+// lookupImport returns the host function with the given name, or false if CosmWasm does not define it.
+func lookupImport(name string) (hostFunction, bool) {
 	const i32, i64 = meter.I32, meter.I64
 	f, ok := map[string]hostFunction{
 		"abort":    {1, 0, 0, (*instance).abort},
@@ -45,7 +45,8 @@ func importOf(name string) (hostFunction, bool) {
 		"ed25519_verify":           {3, i32, 0, (*instance).verifyEd25519},
 		"ed25519_batch_verify":     {3, i32, 0, (*instance).verifyBatch},
 
-		// cosmwasm-std imports these for contracts that never call them.
+		// Modules built with cosmwasm-std import the BLS functions even if they never call them, so the names
+		// must resolve.
 		"bls12_381_aggregate_g1":     {2, i32, 0, noBLS},
 		"bls12_381_aggregate_g2":     {2, i32, 0, noBLS},
 		"bls12_381_pairing_equality": {4, i32, 0, noBLS},
@@ -62,7 +63,7 @@ func noBLS(*instance, []uint64) (uint64, error) {
 // resolveImports returns the functions that a module imports.
 func resolveImports(imports []meter.Import) (all []hostFunction, err error) {
 	for _, i := range imports {
-		f, ok := importOf(i.Name)
+		f, ok := lookupImport(i.Name)
 		if !ok || i.Module != "env" {
 			return nil, fmt.Errorf("it imports %.60q, which CosmWasm does not have", i.Module+"."+i.Name)
 		}
@@ -79,13 +80,13 @@ func resolveImports(imports []meter.Import) (all []hostFunction, err error) {
 	return all, nil
 }
 
-// serve is the machine.Host of an instance.
-func (in *instance) serve(pos int, stack []uint64) error {
+// serveImport runs the module's import number pos. It is the instance's engine.Host.
+func (in *instance) serveImport(pos int, stack []uint64) error {
 	f := &in.imports[pos]
-	if err := in.pay(stepsImport + f.steps); err != nil {
+	if err := in.charge(stepsImport + f.steps); err != nil {
 		return err
 	}
-	if in.isAllocating && f.result != 0 { // which might allocate in turn, without end
+	if in.isAllocating && f.result != 0 { // An import with a result may allocate too, and so recurse without end.
 		return lang.Refuse("the module calls %s while it allocates", in.module.Imports[pos].Name)
 	}
 
@@ -94,7 +95,7 @@ func (in *instance) serve(pos int, stack []uint64) error {
 	return err
 }
 
-// abort ends the call with the words of a panic.
+// abort refuses the call with the module's panic message.
 func (in *instance) abort(args []uint64) (uint64, error) {
 	words, err := in.readRegion(args[0], maxResultBytes, "a panic")
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"aergo/contract/wasm/engine"
 )
 
-// instance is an entry point under way. Bytes pass between it and its module in regions: an offset, a
-// capacity and a length, of 32 bits each, in the module's memory.
+// instance is the state of a running entry point. The host and the module exchange bytes through regions:
+// structures in the module's memory with an offset, a capacity and a length of 32 bits each.
 type instance struct {
 	*call
 	running      *engine.Instance
@@ -20,11 +20,11 @@ type instance struct {
 
 const regionBytes = 12
 
-// runEntryPoint runs an entry point in a new instance, and returns what that has returned.
+// runEntryPoint runs an entry point in a new instance and returns the contents of its result region.
 func (c *call) runEntryPoint(entry string, inputs [][]byte) ([]byte, error) {
 	in := &instance{call: c, isQuery: entry == query}
 	var err error
-	if in.running, err = c.machine.Start(c.Session(), c.module, &c.fuel, in.serve); err != nil {
+	if in.running, err = c.machine.Start(c.Session(), c.module, &c.fuel, in.serveImport); err != nil {
 		return nil, err
 	}
 	defer in.running.Close()
@@ -61,17 +61,17 @@ func errBadRegion() error {
 	return lang.Refuse("the module names a region that is not in its memory, or too small")
 }
 
-// readRegion returns a copy of what a region holds, and refuses more than so many bytes.
-func (in *instance) readRegion(pointer uint64, most int, what string) ([]byte, error) {
+// readRegion returns a copy of a region's contents. It refuses a region of more than limit bytes.
+func (in *instance) readRegion(pointer uint64, limit int, what string) ([]byte, error) {
 	buffer, length, err := in.region(pointer)
 	if err != nil {
 		return nil, err
 	}
 	n := int(binary.LittleEndian.Uint32(length))
-	if n > most {
-		return nil, lang.Refuse("%s has %d bytes, and the limit is %d", what, n, most)
+	if n > limit {
+		return nil, lang.Refuse("%s has %d bytes, and the limit is %d", what, n, limit)
 	}
-	if err := in.pay(n / bytesPerStep); err != nil {
+	if err := in.charge(n / bytesPerStep); err != nil {
 		return nil, err
 	}
 	return bytes.Clone(buffer[:n]), nil
@@ -87,9 +87,9 @@ func (in *instance) writeRegion(pointer uint64, data []byte) error {
 	return nil
 }
 
-// allocateRegion returns a new region of the module with some bytes in it.
+// allocateRegion has the module allocate a region, copies data into it, and returns the region's pointer.
 func (in *instance) allocateRegion(data []byte) (uint64, error) {
-	if err := in.pay(len(data) / bytesPerStep); err != nil {
+	if err := in.charge(len(data) / bytesPerStep); err != nil {
 		return 0, err
 	}
 	in.isAllocating = true
@@ -100,16 +100,17 @@ func (in *instance) allocateRegion(data []byte) (uint64, error) {
 	return results[0], in.writeRegion(results[0], data)
 }
 
-// Several byte strings are passed as sections: each is followed by its length, in 32 bits with the highest
-// first.
+// appendSection appends a byte string followed by its length as a big-endian uint32. CosmWasm passes a list
+// of byte strings as a sequence of such sections.
 
 func appendSection(dst, section []byte) []byte {
 	return binary.BigEndian.AppendUint32(append(dst, section...), uint32(len(section)))
 }
 
-// sectionsOf returns sections, the last one first. It is false if the data are none, or more than most.
-func sectionsOf(data []byte, most int) (sections [][]byte, ok bool) {
-	for len(data) >= 4 && len(sections) < most {
+// splitSections returns the sections of data in reverse order. It returns false if data is malformed or has
+// more than limit sections.
+func splitSections(data []byte, limit int) (sections [][]byte, ok bool) {
+	for len(data) >= 4 && len(sections) < limit {
 		end := len(data) - 4
 		n := uint64(binary.BigEndian.Uint32(data[end:]))
 		if n > uint64(end) {

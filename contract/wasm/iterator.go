@@ -2,13 +2,13 @@ package wasm
 
 import "aergo/contract/lang"
 
-// iterator is the keys that a scan has yet to come to: from the first bound on, and below the second.
+// iterator holds the range of keys that a scan has not visited yet: [bounds[0], bounds[1]).
 type iterator struct {
 	bounds       [2]string
 	isDescending bool
 }
 
-// scan returns the number of a new iterator, from 1.
+// scan implements db_scan. It returns the number of a new iterator, counted from 1.
 func (in *instance) scan(args []uint64) (uint64, error) {
 	const ascending, descending = 1, 2
 	order := args[2]
@@ -33,7 +33,8 @@ func (in *instance) scan(args []uint64) (uint64, error) {
 	return uint64(len(in.iterators)), nil
 }
 
-// advance returns the next slot of an iterator, which has no row at the end.
+// advance moves an iterator forward, and returns the next key of the storage table with its row. The row is
+// nil if the iterator is exhausted.
 func (in *instance) advance(number uint64) (at storageSlot, err error) {
 	if number == 0 || number > uint64(len(in.iterators)) {
 		return at, lang.Refuse("there is no iterator %d", number)
@@ -44,7 +45,7 @@ func (in *instance) advance(number uint64) (at storageSlot, err error) {
 	}
 	var passed int
 	if at.row, passed, err = in.First(at.table, it.bounds[0], it.bounds[1], it.isDescending); err == nil {
-		err = in.pay(stepsPassed*passed + (len(it.bounds[0])+len(it.bounds[1]))/bytesPerStep)
+		err = in.charge(stepsSkipped*passed + (len(it.bounds[0])+len(it.bounds[1]))/bytesPerStep)
 	}
 	if at.row == nil || err != nil {
 		return at, err
@@ -58,7 +59,8 @@ func (in *instance) advance(number uint64) (at storageSlot, err error) {
 	return at, err
 }
 
-// next returns a key and its value as sections, both empty at the end.
+// next implements db_next. It returns the next key and value as two sections, which are empty if the iterator
+// is exhausted.
 func (in *instance) next(args []uint64) (uint64, error) {
 	at, err := in.advance(args[0])
 	var value []byte

@@ -22,15 +22,15 @@ import (
 // Limits of a module, in bytes.
 const (
 	MaxBytes       = meter.MaxBytes
-	MaxPackedBytes = 440 << 10 // which leaves its row room for the other fields
-	maxRatio       = 8         // of the two: whoever has others validate a module has sent a good part of it
+	MaxPackedBytes = 440 << 10 // leaves room for the other fields of the contract's row
+	maxRatio       = 8         // maximum compression ratio, so that a small upload cannot cause much validation
 )
 
 // Language implements lang.Language and lang.Packer. The zero Language is ready, and safe for concurrent
 // use.
 type Language struct{ Machine engine.Machine }
 
-// IsModule reports whether a source is meant to be a module.
+// IsModule reports whether source begins with WebAssembly's magic number.
 func IsModule(source string) bool { return strings.HasPrefix(source, meter.Magic) }
 
 // Recognizes implements lang.Language.
@@ -39,9 +39,9 @@ func (*Language) Recognizes(source string) bool { return IsModule(source) }
 // Pack implements lang.Packer, by DEFLATE.
 func (*Language) Pack(source string) ([]byte, error) {
 	var out bytes.Buffer
-	for _, level := range [...]int{flate.DefaultCompression, flate.HuffmanOnly} { // the second takes a bit or more for a byte
+	for _, level := range [...]int{flate.DefaultCompression, flate.HuffmanOnly} { // HuffmanOnly always stays within maxRatio
 		out.Reset()
-		w, _ := flate.NewWriter(&out, level) // neither the level nor a buffer fails
+		w, _ := flate.NewWriter(&out, level) // the level is valid, and a bytes.Buffer cannot fail
 		_, _ = io.WriteString(w, source)
 		if _ = w.Close(); len(source) <= maxRatio*out.Len() {
 			break
@@ -65,7 +65,7 @@ func (*Language) Unpack(packed []byte) (string, bool) {
 
 const helpBuild = "build it with cosmwasm-std 1 to 3, using cargo build --release --lib --target wasm32-unknown-unknown or CosmWasm's optimizer"
 
-// Compile implements lang.Language. The program is an lang.TableNamer.
+// Compile implements lang.Language. The program is a lang.TableNamer.
 func (l *Language) Compile(source string) (lang.Program, error) {
 	m, err := meter.Rewrite([]byte(source))
 	if err == nil {

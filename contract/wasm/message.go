@@ -7,7 +7,7 @@ import (
 	"aergo/contract/lang"
 )
 
-// response is what an entry point returns that may change something.
+// response is the result of an entry point that may change state.
 type response struct {
 	Messages   []submessage `json:"messages"`
 	Attributes []attribute  `json:"attributes"`
@@ -24,14 +24,14 @@ type submessage struct {
 	ReplyOn  string  `json:"reply_on"`
 }
 
-// maxReplies bounds how many replies wait for each other.
+// maxReplies limits the nesting depth of replies.
 const maxReplies = 32
 
-// runAndDispatch runs an entry point that may change something, emits its events and sends its messages. It
-// returns its data, or that of the last reply which has any.
+// runAndDispatch runs an entry point that may change state, then emits its events and sends its messages. It
+// returns the data of the last reply that has data, or otherwise the entry point's own data.
 func (c *call) runAndDispatch(entry string, inputs ...[]byte) ([]byte, error) {
 	var r response
-	if err := c.enter(entry, inputs, &r); err != nil {
+	if err := c.callEntryPoint(entry, inputs, &r); err != nil {
 		return nil, err
 	}
 	if err := c.emit(&r); err != nil {
@@ -56,12 +56,12 @@ func (c *call) dispatch(m *submessage) ([]byte, error) {
 		return nil, lang.Refuse("%+.40q is not a valid reply_on", m.ReplyOn)
 	}
 	if m.ReplyOn == "never" {
-		_, err := c.sendWithin(m)
+		_, err := c.sendWithGasLimit(m)
 		return nil, err
 	}
 
 	mark, before := c.Mark(), c.stepsLeft()
-	data, err := c.sendWithin(m)
+	data, err := c.sendWithGasLimit(m)
 	emitted := c.Emitted(mark)
 	if err == nil {
 		err = c.commitMark(mark)
@@ -69,11 +69,11 @@ func (c *call) dispatch(m *submessage) ([]byte, error) {
 		c.Revert(mark)
 	}
 
-	switch refusal := refusalOf(err); {
+	switch refusal := asRefusal(err); {
 	case err == nil && m.ReplyOn != "error":
 		return c.reply(m, before, object{"ok": successResult(m.Message, data, eventsOf(emitted))})
 	case refusal != nil && m.ReplyOn != "success":
-		if err := c.pay(refusal.ShownBytes / 8); err != nil {
+		if err := c.charge(refusal.ShownBytes / 8); err != nil {
 			return nil, err
 		}
 		return c.reply(m, before, object{"error": refusal.Words})
@@ -81,13 +81,14 @@ func (c *call) dispatch(m *submessage) ([]byte, error) {
 	return nil, err
 }
 
-// commitMark ends a mark. What was done since is undone if it breaks a rule, or cannot be paid for.
+// commitMark keeps the changes made since mark and charges for checking them. It reverts the changes if they
+// break a rule, and returns engine.ErrFuel if the fuel runs out.
 func (c *call) commitMark(mark lang.Mark) error {
 	steps, err := c.Keep(mark)
 	if err != nil {
 		c.Revert(mark)
 	}
-	if unpaid := c.pay(steps); unpaid != nil {
+	if unpaid := c.charge(steps); unpaid != nil {
 		return unpaid
 	}
 	return err
@@ -130,9 +131,9 @@ func (c *call) reply(m *submessage, before int, result object) ([]byte, error) {
 	return c.runAndDispatch(reply, encode(payload))
 }
 
-// sendWithin sends a message within its gas limit. To pass that is a refusal of the message, and costs the
-// limit.
-func (c *call) sendWithin(m *submessage) ([]byte, error) {
+// sendWithGasLimit sends a message under its gas limit. A message that exceeds the limit is refused, and
+// costs exactly the limit.
+func (c *call) sendWithGasLimit(m *submessage) ([]byte, error) {
 	if m.GasLimit == nil || *m.GasLimit >= uint64(c.stepsLeft()) {
 		return c.send(m.Message)
 	}
@@ -147,13 +148,13 @@ func (c *call) sendWithin(m *submessage) ([]byte, error) {
 	return data, err
 }
 
-// send sends a message, and returns the data of the contract that it is for.
+// send sends a message and returns the data that the receiving contract answers with.
 func (c *call) send(r request) ([]byte, error) {
-	if err := c.pay(stepsMessage); err != nil {
+	if err := c.charge(stepsMessage); err != nil {
 		return nil, err
 	}
 
-	kind, f := r.read()
+	kind, f := r.parse()
 	switch kind {
 	case malformed:
 		return nil, lang.Refuse("a message is not in CosmWasm's format")
@@ -167,8 +168,9 @@ func (c *call) send(r request) ([]byte, error) {
 	return nil, lang.Refuse("a message of the kind %+.40q is not supported: only wasm.execute, bank.send and bank.burn are", kind)
 }
 
-// execute sends a message to a contract. Funds are allowed to one that takes them as a module does, and else
-// transferred.
+// execute sends a message to a contract. If the receiver's function execute has the single parameter msg, as
+// in a WebAssembly module, the funds are approved for the receiver to collect in its function pay. Otherwise
+// the funds are transferred before the call.
 func (c *call) execute(f requestFields) ([]byte, error) {
 	to, err := c.contractAt(f.Contract)
 	switch {

@@ -46,7 +46,7 @@ func TestWhatAReplyIsTold(t *testing.T) {
 		`{"key":"_contract_address","value":"contract:b"},{"key":"a","value":"b"}]}],`+
 		`"msg_responses":[{"type_url":"/cosmwasm.wasm.v1.MsgExecuteContractResponse","value":"CgJoaQ=="}]}}}`, "a.query", "get reply")
 
-	// Its data take the place of those of execute.
+	// The data that reply returns replaces the data that execute returns.
 	w.answers("own", "a.execute", "put k own;put then get k;"+modules.Send(modules.Execute("b", "", "always", "")))
 }
 
@@ -96,8 +96,8 @@ func TestMessagesHaveBounds(t *testing.T) {
 	}
 }
 
-// What package json does beyond RFC 8259 is part of what blocks mean, so it must not change with the version
-// of Go.
+// The ways in which encoding/json goes beyond RFC 8259 are part of a block's meaning, so they must not change
+// with the version of Go.
 func TestTheReadingOfJSONIsFixed(t *testing.T) {
 	w := withPuppets(t, "a")
 	for result, want := range map[string]string{
@@ -171,7 +171,7 @@ func TestModulesAndAERGOSQLCallEachOther(t *testing.T) {
 	w.refuses("names a parameter", "a.execute", noting(`{"id":6,"other":1}`))
 	w.refuses("has the form", "a.execute", noting(`6`))
 
-	// What a query changes is undone.
+	// The changes that a query makes are rolled back.
 	if out := w.says(`{"ok":{"ok":"`, "a.execute", smart("notes", `{"note":{"id":6}}`)); len(out.Effects)+len(out.Events) > 0 {
 		t.Errorf("a query leaves %+v", out)
 	}

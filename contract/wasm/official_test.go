@@ -19,25 +19,27 @@ import (
 	"aergo/table/execution"
 )
 
-// stored returns a contract from the folder AERGO_WASMVM, which is the testdata of CosmWasm's wasmvm.
-func stored(t testing.TB, name string) string {
+// readOfficialModule reads the named contract from $AERGO_WASMVM, which must be the testdata folder of
+// CosmWasm's wasmvm.
+func readOfficialModule(t testing.TB, name string) string {
 	t.Helper()
 	module, err := os.ReadFile(filepath.Join(os.Getenv("AERGO_WASMVM"), name+".wasm"))
 	must.Do(t, err)
 	return string(module)
 }
 
-// TestOfficial runs wasmvm's contracts in both modes.
+// TestOfficial runs wasmvm's test contracts both interpreted and compiled, and checks a digest of all
+// outcomes.
 func TestOfficial(t *testing.T) {
-	const want = "203ab6119524b370d1c90d063a399e5faea5e0660a5954d6f7500a31fe4d1910" // as on wazero's interpreter
+	const want = "203ab6119524b370d1c90d063a399e5faea5e0660a5954d6f7500a31fe4d1910" // same as with wazero's interpreter
 	var digests [2]string
 	for i, mode := range []engine.Mode{engine.Interpreted, engine.Compiled} {
 		w, all := newWorld(t, mode), sha256.New()
-		w.each = func(out *execution.Outcome) {
+		w.onOutcome = func(out *execution.Outcome) {
 			_, _ = fmt.Fprintln(all, answerText(out), out.CostUnits, eventsOf(out), len(out.Effects))
 		}
 		for _, name := range []string{"queue", "hackatom", "reflect", "cyberpunk", "ibc_reflect"} {
-			w.set(name, stored(t, name))
+			w.set(name, readOfficialModule(t, name))
 		}
 		w.mint("gold")
 		useQueue(w)
@@ -113,17 +115,18 @@ func useCyberpunk(w *world) {
 	w.steps = 0
 }
 
-// TestOfficialFloats wants the hash that wasmvm's test wants of Wasmer.
+// TestOfficialFloats checks that floating-point instructions yield the hash that wasmvm's own test expects
+// from Wasmer.
 func TestOfficialFloats(t *testing.T) {
 	if got := useFloaty(newWorld(t, engine.Compiled), 150); got != "95f70fa6451176ab04a9594417a047a1e4d8e2ff809609b8f81099496bee2393" {
 		t.Errorf("floats come to %s", got)
 	}
 }
 
-// useFloaty runs 70 instructions on some seeds each, and returns the hash of the results as Wasmer would have
-// them.
+// useFloaty runs each of the 70 instructions of the contract floaty with the given number of seeds. It
+// converts the results to the form that Wasmer would return, and returns their hash.
 func useFloaty(w *world, seeds int) string {
-	w.set("floaty", stored(w.t, "floaty_2.0"))
+	w.set("floaty", readOfficialModule(w.t, "floaty_2.0"))
 	w.answers("null", "floaty.instantiate", "{}")
 	var instructions []string
 	must.Do(w.t, json.Unmarshal([]byte(answerText(w.call("floaty.query", `{"instructions":{}}`))), &instructions))
@@ -143,7 +146,8 @@ func useFloaty(w *world, seeds int) string {
 	return sumOf(all)
 }
 
-// operand returns the bits of the first argument in one of the two, and whether it is a NaN.
+// operand returns the bits of the first argument, in single or in double depending on its type, and reports
+// whether the argument is a NaN.
 func operand(t testing.TB, args string) (single, double uint64, isNaN bool) {
 	var floats []struct{ F32, F64 uint64 }
 	must.Do(t, json.Unmarshal([]byte(args), &floats))
@@ -151,8 +155,8 @@ func operand(t testing.TB, args string) (single, double uint64, isNaN bool) {
 	return single, double, math.IsNaN(float64(math.Float32frombits(uint32(single))) + math.Float64frombits(double))
 }
 
-// wasmersNaN returns what Wasmer has for a promotion or demotion: it keeps the sign and the payload of a NaN,
-// where aergo has the canonical one.
+// wasmersNaN converts the result of a promotion or demotion to Wasmer's result. Wasmer keeps the sign and
+// payload of a NaN, whereas aergo returns the canonical NaN.
 func wasmersNaN(t testing.TB, args, result string) string {
 	single, double, isNaN := operand(t, args)
 	switch {
@@ -164,7 +168,7 @@ func wasmersNaN(t testing.TB, args, result string) string {
 	return result
 }
 
-// wasmersTrap returns Wasmer's words about a float that is no integer.
+// wasmersTrap returns Wasmer's error message for a float that cannot be converted to an integer.
 func wasmersTrap(t testing.TB, args string) string {
 	if _, _, isNaN := operand(t, args); isNaN {
 		return "Wasmer runtime error: RuntimeError: invalid conversion to integer"
@@ -172,9 +176,10 @@ func wasmersTrap(t testing.TB, args string) string {
 	return "Wasmer runtime error: RuntimeError: integer overflow"
 }
 
-// BenchmarkQueue sets the contract queue and makes its first call, and then calls it again and again.
+// BenchmarkQueue measures the first call of the contract queue after it is installed, and repeated calls
+// after that.
 func BenchmarkQueue(b *testing.B) {
-	module := stored(b, "queue")
+	module := readOfficialModule(b, "queue")
 	for name, mode := range map[string]engine.Mode{"interpreter": engine.Interpreted, "compiler": engine.Compiled} {
 		start := func(b *testing.B) *world {
 			b.StopTimer()

@@ -10,7 +10,8 @@ import (
 	"aergo/table/value"
 )
 
-// peerContract is a contract that a module names. Its Interface is nil if there is none.
+// peerContract is the contract that a module's message or query is addressed to. Its Interface is nil if the
+// contract does not exist.
 type peerContract struct {
 	*lang.Interface
 	name string
@@ -24,7 +25,8 @@ func (c *call) contractAt(address string) (to peerContract, err error) {
 	return to, err
 }
 
-// takesMessages reports whether the contract has a function as a module has it, in whichever language.
+// takesMessages reports whether the contract, in any language, declares function as a module does: with the
+// single parameter msg.
 func (o peerContract) takesMessages(function string) bool {
 	f := o.Function(function)
 	return f != nil && len(f.Parameters) == 1 && f.Parameters[0].Name == messageParameter
@@ -32,30 +34,31 @@ func (o peerContract) takesMessages(function string) bool {
 
 // invoke calls a function of another contract, and pays its steps.
 func (c *call) invoke(contract, function string, args ...lang.Value) (lang.Value, error) {
-	if err := c.pay(stepsMessage); err != nil {
+	if err := c.charge(stepsMessage); err != nil {
 		return lang.Value{}, err
 	}
 	answer, steps, err := c.Call(contract, function, args, c.stepsLeft())
-	if unpaid := c.pay(steps); unpaid != nil && isDeterministic(err) {
+	if unpaid := c.charge(steps); unpaid != nil && isDeterministic(err) {
 		return lang.Value{}, unpaid
 	}
 	return answer, err
 }
 
-// isDeterministic reports whether what a call has come to is the same for everybody, and no failure to
-// execute.
+// isDeterministic reports whether a call's outcome is the same on every node: success, a refusal or lack of
+// fuel, as opposed to a local failure.
 func isDeterministic(err error) bool {
-	return err == nil || refusalOf(err) != nil || errors.Is(err, engine.ErrFuel)
+	return err == nil || asRefusal(err) != nil || errors.Is(err, engine.ErrFuel)
 }
 
-// deliver gives a message to a function of a contract that takes messages, and returns its data. For any
-// other contract the message names a function and its arguments, and the answer comes as JSON.
+// deliver passes a message to the named function of a contract, and returns the answer's data. If the
+// contract does not declare that function with the single parameter msg, the message itself names the
+// function to call and its arguments, and the answer is encoded as JSON.
 func (c *call) deliver(to peerContract, function string, message []byte) ([]byte, error) {
 	if to.takesMessages(function) {
 		return c.dataOf(c.invoke(to.name, function, valueOf(message)))
 	}
 
-	if err := c.pay(stepsPerJSON * len(message)); err != nil {
+	if err := c.charge(stepsPerJSON * len(message)); err != nil {
 		return nil, err
 	}
 	f, args, err := to.parseCall(message)
@@ -69,7 +72,8 @@ func (c *call) deliver(to peerContract, function string, message []byte) ([]byte
 	return c.encodeAnswer(answer)
 }
 
-// dataOf returns the answer of a function that takes messages, nil for none.
+// dataOf converts the result of a function with the single parameter msg to bytes: nil for NULL, a text
+// unchanged, and any other value as JSON.
 func (c *call) dataOf(answer lang.Value, err error) ([]byte, error) {
 	if err != nil || answer.Kind() == lang.Null {
 		return nil, err
@@ -80,13 +84,14 @@ func (c *call) dataOf(answer lang.Value, err error) ([]byte, error) {
 	return c.encodeAnswer(answer)
 }
 
-// encodeAnswer returns an answer as JSON, and pays for that: a number of a few bytes may have many digits.
+// encodeAnswer returns an answer as JSON and charges for its length, because a number of a few bytes may have
+// many digits.
 func (c *call) encodeAnswer(answer lang.Value) ([]byte, error) {
 	text := encode(jsonOf(answer))
-	return text, c.pay(stepsPerJSON * len(text))
+	return text, c.charge(stepsPerJSON * len(text))
 }
 
-// jsonOf returns a value for encode. Bytes become base64, as CosmWasm's Binary is.
+// jsonOf converts v to a value that encode accepts. Bytes become base64, like CosmWasm's Binary.
 func jsonOf(v lang.Value) any {
 	switch v.Kind() {
 	case lang.Null:
@@ -107,8 +112,8 @@ func jsonOf(v lang.Value) any {
 	return v.Plain()
 }
 
-// parseCall returns the call that a message is: {"transfer":{"receiver":"ben","amount":"5"}}, as an enum of
-// Rust is written. A parameter that it leaves out is NULL.
+// parseCall parses a message as a function call in the JSON form of a Rust enum:
+// {"transfer":{"receiver":"ben","amount":"5"}}. Omitted parameters are NULL.
 func (o peerContract) parseCall(message []byte) (f *lang.Function, args []lang.Value, err error) {
 	var calls map[string]map[string]json.RawMessage
 	if json.Unmarshal(message, &calls) != nil || len(calls) != 1 {
@@ -134,8 +139,8 @@ func (o peerContract) parseCall(message []byte) (f *lang.Function, args []lang.V
 	return f, args, nil
 }
 
-// argumentOf returns what JSON stands for as a parameter of a type, and false if nothing. A number may be in
-// quotes, as CosmWasm's Uint128 and Decimal are.
+// argumentOf converts JSON to an argument for a parameter of type typ, or returns false if it cannot. A
+// number may be quoted, as CosmWasm's Uint128 and Decimal are.
 func argumentOf(typ string, text json.RawMessage) (lang.Value, bool) {
 	if text == nil {
 		return lang.Value{}, true

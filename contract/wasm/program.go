@@ -20,16 +20,16 @@ const (
 	reply       = "reply"
 	allocate    = "allocate"
 
-	// pay is the function of the contract that runs execute with funds.
+	// pay names the contract function that runs the entry point execute with funds attached.
 	pay = "pay"
 )
 
-// program is a module that is accepted.
+// program is a validated module. It implements lang.Program.
 type program struct {
 	lang.Interface
 	machine *engine.Machine
 	module  *meter.Module
-	imports []hostFunction // by their index in the module
+	imports []hostFunction // indexed like the module's imports
 }
 
 // As implements lang.TableNamer.
@@ -39,7 +39,8 @@ func (p *program) As(name string) lang.Program {
 	named.Interface = lang.Interface{Comment: "A WebAssembly module with CosmWasm's interface.", Tables: []*lang.Table{store}}
 	queries := slices.ContainsFunc(p.module.Imports, func(i meter.Import) bool { return i.Name == queryChain })
 
-	// Others may call a module that waits for them: its messages are sent when it has returned.
+	// A module's messages are sent only after its entry point has returned, so their receivers may safely
+	// call it back.
 	for _, f := range []lang.Function{
 		{Name: instantiate, Comment: "Runs once, when the contract is first set.", Upgrade: true},
 		{Name: migrate, Comment: "Runs once, when the module replaces another.", Upgrade: true, Version: checksum},

@@ -10,11 +10,11 @@ import (
 
 const maxQueryBytes = 64 << 10
 
-// queryChain answers a query of a module. Whatever the contract that is asked changes or emits is undone.
+// queryChain implements query_chain. Any changes and events of the queried contract are reverted.
 func (in *instance) queryChain(args []uint64) (uint64, error) {
 	text, err := in.readRegion(args[0], maxQueryBytes, "a query")
 	if err == nil {
-		err = in.pay(stepsPerJSON * len(text))
+		err = in.charge(stepsPerJSON * len(text))
 	}
 	if err != nil {
 		return 0, err
@@ -23,8 +23,8 @@ func (in *instance) queryChain(args []uint64) (uint64, error) {
 	mark := in.Mark()
 	result, err := in.answerQuery(text)
 	in.Revert(mark)
-	if refusal := refusalOf(err); refusal != nil {
-		result, err = object{"ok": object{"error": refusal.Words}}, in.pay(refusal.ShownBytes/8)
+	if refusal := asRefusal(err); refusal != nil {
+		result, err = object{"ok": object{"error": refusal.Words}}, in.charge(refusal.ShownBytes/8)
 	}
 	if err != nil {
 		return 0, err
@@ -32,12 +32,13 @@ func (in *instance) queryChain(args []uint64) (uint64, error) {
 	return in.allocateRegion(encode(result))
 }
 
-// answerQuery returns the result of a query. An error inside the result comes from the chain; a refusal comes
-// from the contract that was asked.
+// answerQuery returns the result of a module's query. A failure to reach the queried contract, which CosmWasm
+// treats as an error of the chain, is reported inside the result. A refusal by that contract is returned as
+// err.
 func (c *call) answerQuery(text []byte) (result object, err error) {
 	var r request
 	isObject := json.Unmarshal(text, &r) == nil
-	kind, f := r.read()
+	kind, f := r.parse()
 	if !isObject || kind == malformed {
 		return queryFailure("invalid_request", object{"error": "it is not in CosmWasm's format", "request": text}), nil
 	}
@@ -69,10 +70,10 @@ func (c *call) answerQuery(text []byte) (result object, err error) {
 	return object{"ok": object{"ok": append([]byte{}, data...)}}, err
 }
 
-// queryFailure returns the result of a query that no contract has been asked.
+// queryFailure returns the result of a query that failed before it reached a contract.
 func queryFailure(kind string, details object) object { return object{"error": object{kind: details}} }
 
-// readRaw returns the value of a key in the storage of a contract, and nothing if there is none.
+// readRaw returns the value of key in a contract's storage, or nil if the key is absent.
 func (c *call) readRaw(of peerContract, key []byte) ([]byte, error) {
 	name := storeOf(of.name).Name
 	if !slices.ContainsFunc(of.Tables, func(t *lang.Table) bool { return t.Name == name }) {

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// request is a message or a query. Its JSON names a module of a chain, in that a kind, and in that the
-// fields.
+// request is a message or a query. Its JSON has the form {"MODULE":{"KIND":{FIELDS}}}, where MODULE is a
+// module of the chain, such as bank.
 type request map[string]json.RawMessage
 
 // requestFields holds the fields of all supported kinds of request.
@@ -21,13 +21,13 @@ type requestFields struct {
 	Denom    string `json:"denom"`
 }
 
-// malformed is the kind of a request that names none, or whose fields have other types than they should.
+// malformed is the kind of a request that names no module, or whose fields have the wrong types.
 const malformed = "malformed"
 
-// read returns the kind of a request, such as bank.send, or only its module if that has a form of its own.
-// Only those of wasm and bank have fields: all or none, since what package json leaves behind an error may
-// change with Go's version.
-func (r request) read() (kind string, f requestFields) {
+// parse returns the request's kind, such as bank.send, or only the module's name if the module's value has
+// another form. It decodes fields only for wasm and bank. After a decoding error it returns no fields,
+// because the partial results of package json may differ between Go versions.
+func (r request) parse() (kind string, f requestFields) {
 	module, text, ok := r.singleMember()
 	if !ok || strings.Contains(module, ".") {
 		return malformed, f

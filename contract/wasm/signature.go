@@ -12,8 +12,8 @@ import (
 	"aergo/contract/lang"
 )
 
-// What the imports for signatures answer, as CosmWasm numbers it. They take more signatures than AERGOSQL
-// does: an s in the upper half, and all that ZIP-215 allows.
+// Result codes of the signature imports, as CosmWasm numbers them. The imports accept more signatures than
+// AERGOSQL does: ECDSA with a high s, and every Ed25519 signature that ZIP-215 allows.
 const (
 	valid        = 0
 	invalid      = 1
@@ -22,10 +22,10 @@ const (
 	badKey       = 5
 	badRecovery  = 6
 	badBatch     = 7
-	badNumbers   = 10 // of the right form, but out of range or not on the curve
+	badNumbers   = 10 // well-formed, but out of range or not on the curve
 )
 
-// Prices, in steps, as AERGOSQL has them.
+// The prices of signature checks, in steps. They are the same as in AERGOSQL.
 const (
 	stepsCurve   = 5000
 	stepsEd25519 = 1500
@@ -42,11 +42,12 @@ const (
 // maxBatch bounds the signatures that are verified together.
 const maxBatch = 256
 
-// readRegions returns what the first regions hold, each of at most so many bytes.
-func (in *instance) readRegions(pointers []uint64, most ...int) (all [][]byte, err error) {
-	all = make([][]byte, len(most))
-	for i := 0; i < len(most) && err == nil; i++ {
-		all[i], err = in.readRegion(pointers[i], most[i], "a message, a signature or a key")
+// readRegions returns the contents of the first len(limits) regions. Region i may hold at most limits[i]
+// bytes.
+func (in *instance) readRegions(pointers []uint64, limits ...int) (all [][]byte, err error) {
+	all = make([][]byte, len(limits))
+	for i := 0; i < len(limits) && err == nil; i++ {
+		all[i], err = in.readRegion(pointers[i], limits[i], "a message, a signature or a key")
 	}
 	return all, err
 }
@@ -58,7 +59,7 @@ func verifyResult(holds bool) uint64 {
 	return invalid
 }
 
-// checkSignatureSizes says what is wrong with the sizes of a hash and a signature of ECDSA, 0 if nothing is.
+// checkSignatureSizes returns the error code for an ECDSA hash or signature of the wrong size, or 0.
 func checkSignatureSizes(hash, signature []byte) uint64 {
 	switch {
 	case len(hash) != scalarBytes:
@@ -88,8 +89,8 @@ func verifyImport(verify func(hash, signature, key []byte) uint64) func(*instanc
 	}
 }
 
-// recoverImport returns the import that finds the key of a signature on a curve. It answers a region, or in
-// the upper half what is wrong.
+// recoverImport returns the import that recovers the public key from a signature on a curve. The import
+// returns the key's region, or an error code in the upper 32 bits.
 func recoverImport(find func(hash, signature []byte, parity byte) []byte) func(*instance, []uint64) (uint64, error) {
 	return func(in *instance, args []uint64) (uint64, error) {
 		all, err := in.readRegions(args, scalarBytes, signatureBytes)
@@ -136,7 +137,7 @@ func scalarsR1(signature []byte) (r, s *big.Int, ok bool) {
 	return r, s, r.Sign() > 0 && s.Sign() > 0 && r.Cmp(n) < 0 && s.Cmp(n) < 0
 }
 
-// pointR1 returns a point without compression.
+// pointR1 returns the uncompressed encoding of a point.
 func pointR1(x, y *big.Int) []byte {
 	point := append([]byte{4}, x.FillBytes(make([]byte, scalarBytes))...)
 	return append(point, y.FillBytes(make([]byte, scalarBytes))...)
@@ -193,15 +194,15 @@ func (in *instance) verifyBatch(args []uint64) (uint64, error) {
 	var lists [3][][]byte
 	for i := range lists {
 		var ok bool
-		if lists[i], ok = sectionsOf(all[i], maxBatch); !ok {
+		if lists[i], ok = splitSections(all[i], maxBatch); !ok {
 			return 0, lang.Refuse("a batch is not three lists of at most %d sections", maxBatch)
 		}
 	}
 	return in.verifyEach(lists[0], lists[1], lists[2])
 }
 
-// verifyEach verifies signatures of Ed25519. All may be of one message, or by one key. The lists have the
-// last one first.
+// verifyEach verifies Ed25519 signatures. A single message or a single key applies to all signatures. The
+// lists are in reverse order.
 func (in *instance) verifyEach(messages, signatures, keys [][]byte) (uint64, error) {
 	n := len(signatures)
 	if (len(messages) != n || len(keys) != n && len(keys) != 1) && (len(messages) != 1 || len(keys) != n) {
@@ -217,7 +218,7 @@ func (in *instance) verifyEach(messages, signatures, keys [][]byte) (uint64, err
 		case len(key) != ed25519.PublicKeySize:
 			return badKey, nil
 		}
-		if err := in.pay(stepsEd25519 + len(message)/bytesPerStep); err != nil {
+		if err := in.charge(stepsEd25519 + len(message)/bytesPerStep); err != nil {
 			return 0, err
 		}
 		holds = holds && ed25519.VerifyWithOptions(key, message, signatures[i], &ed25519.Options{Verify: ed25519.VerifyOptionsZIP_215})

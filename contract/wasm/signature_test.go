@@ -20,12 +20,12 @@ import (
 	"aergo/internal/test/must"
 )
 
-// ask calls an import from a module, with bytes in regions and numbers. It returns the result, and the key
-// that a recovery finds.
-func ask(t *testing.T, name string, args ...any) (uint64, []byte) {
+// callImport calls the named host function from a generated module. Arguments of type []byte are passed as
+// regions, and ints as numbers. It returns the result, and the public key if the function has recovered one.
+func callImport(t *testing.T, name string, args ...any) (uint64, []byte) {
 	t.Helper()
 	const i32, scratch = modules.I32, 16
-	f, _ := importOf(name)
+	f, _ := lookupImport(name)
 	memory, code := binary.LittleEndian.AppendUint64(make([]byte, scratch), 100<<32|32768), ""
 	memory = append(memory, 0, 0, 0, 0)
 	for _, a := range args {
@@ -51,7 +51,7 @@ func ask(t *testing.T, name string, args ...any) (uint64, []byte) {
 	must.Do(t, err)
 
 	in := &instance{call: &call{program: &program{module: m, imports: []hostFunction{f}}, fuel: 1 << 30}}
-	in.running, err = new(Language).Machine.Start(&Session{}, m, &in.fuel, in.serve)
+	in.running, err = new(Language).Machine.Start(&Session{}, m, &in.fuel, in.serveImport)
 	must.Do(t, err)
 	defer in.running.Close()
 	results, err := in.running.Call("f")
@@ -63,7 +63,7 @@ func ask(t *testing.T, name string, args ...any) (uint64, []byte) {
 
 func wantAnswer(t *testing.T, want uint64, name string, args ...any) {
 	t.Helper()
-	if got, _ := ask(t, name, args...); got != want {
+	if got, _ := callImport(t, name, args...); got != want {
 		t.Errorf("%s answers %#x, want %#x", name, got, want)
 	}
 }
@@ -92,8 +92,8 @@ func TestECDSA(t *testing.T) {
 		for _, signature := range [][]byte{c.signature, mirrored} {
 			wantAnswer(t, valid, verify, hash, signature, c.key)
 			wantAnswer(t, valid, verify, hash, signature, append([]byte{2 + c.key[64]&1}, c.key[1:33]...))
-			_, even := ask(t, find, hash, signature, 0)
-			_, odd := ask(t, find, hash, signature, 1)
+			_, even := callImport(t, find, hash, signature, 0)
+			_, odd := callImport(t, find, hash, signature, 1)
 			if bytes.Equal(even, c.key) == bytes.Equal(odd, c.key) {
 				t.Errorf("%s finds %x and %x", find, even, odd)
 			}

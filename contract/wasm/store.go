@@ -12,9 +12,9 @@ const (
 	valueColumn = "value"
 )
 
-// Limits of what is stored, in bytes.
+// Limits of stored keys and values, in bytes.
 const (
-	maxKeyBytes   = 880 // as the table has it; the keys of rows have a little more
+	maxKeyBytes   = 880 // after escaping; the limit for row keys is slightly higher
 	maxValueBytes = 128 << 10
 )
 
@@ -48,8 +48,8 @@ func escape(key []byte) string {
 	return string(text)
 }
 
-// unescape is the inverse of escape. What only a contract of another language can have written stays as it
-// is.
+// unescape is the inverse of escape. An invalid escape, which only a contract in another language can have
+// written, is left unchanged.
 func unescape(text string) []byte {
 	key := make([]byte, 0, len(text))
 	for i := 0; i < len(text); i++ {
@@ -64,7 +64,8 @@ func unescape(text string) []byte {
 	return key
 }
 
-// openStore returns the table of a module, and refuses if an administrator has made something else of it.
+// openStore returns a module's storage table. It refuses if an administrator has dropped the table or changed
+// its key or value column.
 func (c *call) openStore(name string) (*lang.Table, error) {
 	t, err := c.Table(name)
 	if err == nil && (t == nil || len(t.Key) != 1 || t.Key[0] != keyColumn || t.ColumnIndex(valueColumn) < 0) {
@@ -73,20 +74,20 @@ func (c *call) openStore(name string) (*lang.Table, error) {
 	return t, err
 }
 
-// keyOf returns a key as tables have it.
+// keyOf escapes a key for the storage table, checks its length and charges for it.
 func (c *call) keyOf(key []byte) (string, error) {
 	text := escape(key)
 	if len(text) > maxKeyBytes {
 		return "", lang.Refuse("a key has %d bytes as stored in its table, and the limit is %d", len(text), maxKeyBytes)
 	}
-	return text, c.pay(len(text) / 4)
+	return text, c.charge(len(text) / 4)
 }
 
-// storageSlot is where a key is in a table.
+// storageSlot is a key of a storage table, with its row.
 type storageSlot struct {
 	table *lang.Table
 	key   lang.Value
-	row   lang.Row // nil if there is none
+	row   lang.Row // nil if the key is absent
 }
 
 // findSlot looks for a key in a module's table.
@@ -109,7 +110,7 @@ func (at storageSlot) value() ([]byte, error) {
 	return []byte(v.Text()), err
 }
 
-// findOwnSlot looks for the key that a region holds in the contract's own table.
+// findOwnSlot reads a key from a region and looks it up in the contract's own storage table.
 func (in *instance) findOwnSlot(pointer uint64, toChange bool) (storageSlot, error) {
 	if toChange && in.isQuery {
 		return storageSlot{}, lang.Refuse("a query cannot write")

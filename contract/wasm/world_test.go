@@ -21,24 +21,25 @@ import (
 	"aergo/table/value"
 )
 
-// world is rows by state key, on which calls run as those of blocks do. Ada administers it.
+// world is an in-memory state that maps state keys to rows. Calls run on it as they do in a block. Its
+// administrator is ada.
 type world struct {
-	t      testing.TB
-	rt     *vm.Runtime
-	rows   map[string][]byte
-	caller string
-	steps  uint64 // that calls may take; 0 for the default
-	each   func(*execution.Outcome)
+	t         testing.TB
+	rt        *vm.Runtime
+	rows      map[string][]byte
+	caller    string
+	steps     uint64 // step limit of calls; 0 for the default
+	onOutcome func(*execution.Outcome)
 }
 
 func newWorld(t testing.TB, mode engine.Mode) *world {
-	w := &world{t: t, rt: vm.New(), rows: map[string][]byte{}, caller: "ada", each: func(*execution.Outcome) {}}
+	w := &world{t: t, rt: vm.New(), rows: map[string][]byte{}, caller: "ada", onOutcome: func(*execution.Outcome) {}}
 	language, _ := w.rt.Languages().ByNumber(languages.WebAssembly)
 	language.Language.(*wasm.Language).Machine.Mode = mode
 	return w
 }
 
-// withPuppets returns a world with puppets that are instantiated.
+// withPuppets returns a world with an instantiated copy of the module modules.Puppet under each of the names.
 func withPuppets(t testing.TB, names ...string) *world {
 	w := newWorld(t, engine.Compiled)
 	for _, name := range names {
@@ -88,7 +89,7 @@ func (w *world) Member(name string) (execution.Member, bool) {
 	return execution.Member{Permission: map[bool]string{true: "admin", false: "write"}[name == "ada"]}, true
 }
 
-// set stores a closed contract of any language, and makes its tables.
+// set installs source as a closed contract, in whichever language recognizes it, and creates its tables.
 func (w *world) set(name, source string) {
 	w.t.Helper()
 	language, _ := w.rt.Languages().ForSource(source)
@@ -97,7 +98,7 @@ func (w *world) set(name, source string) {
 	maps.Copy(w.rows, rows)
 }
 
-// mint stores a token, of which ada has 100.
+// mint installs the token template under name, and mints 100 tokens for ada.
 func (w *world) mint(name string) {
 	source, _ := templates.Source("token", name)
 	w.set(name, source)
@@ -105,7 +106,8 @@ func (w *world) mint(name string) {
 	w.answers("true", name+".mint", "ada", 100)
 }
 
-// call makes a call with texts and numbers, and keeps what it does.
+// call runs the named function with arguments of type string or int, applies its effects to the state and
+// returns the outcome.
 func (w *world) call(name string, args ...any) *execution.Outcome {
 	w.t.Helper()
 	c := &table.Call{Steps: w.steps}
@@ -121,7 +123,7 @@ func (w *world) call(name string, args ...any) *execution.Outcome {
 	tx, err := w.rt.Draft(w, c, [object.PublicSize]byte{}, 0, names)
 	must.Do(w.t, err)
 	must.Do(w.t, w.rt.Run(&tx, w.rt.Prepare(names.Names()), w, nil, out))
-	w.each(out)
+	w.onOutcome(out)
 
 	for i := range out.Effects {
 		k := string(out.Effects[i].Key)
@@ -134,7 +136,7 @@ func (w *world) call(name string, args ...any) *execution.Outcome {
 	return out
 }
 
-// answerText returns the answer of a call as plain text, or why it is refused.
+// answerText returns a call's result as plain text, or the reason why the call was refused.
 func answerText(out *execution.Outcome) string {
 	switch {
 	case out.Exclusion != nil:
@@ -154,7 +156,7 @@ func (w *world) answers(want, name string, args ...any) *execution.Outcome {
 	return out
 }
 
-// says makes a call whose answer, or else whose refusal, has to have some words in it.
+// says makes a call and checks that its result, or the message of its refusal, contains words.
 func (w *world) says(words, name string, args ...any) *execution.Outcome {
 	w.t.Helper()
 	out := w.call(name, args...)
@@ -164,7 +166,7 @@ func (w *world) says(words, name string, args ...any) *execution.Outcome {
 	return out
 }
 
-// refuses makes a call that has to be refused with some words.
+// refuses makes a call and checks that it is refused with a message that contains words.
 func (w *world) refuses(words, name string, args ...any) *execution.Outcome {
 	w.t.Helper()
 	out := w.says(words, name, args...)

@@ -11,7 +11,8 @@ type accessLog[T any] struct {
 	entries []T
 	units   []dtt.Unit
 	// table indexes the entries once there are more than maxLinear. It uses open addressing, has a size that
-	// is a power of two, and is at most half full. A bucket with an old stamp is empty.
+	// is a power of two, and is at most half full. A bucket counts as empty if its stamp is not the log's
+	// current stamp.
 	table []bucket
 	stamp uint32
 }

@@ -10,13 +10,13 @@ import (
 	"aergo/internal/test/workload"
 )
 
-// openings is the ledger of the toy machine's first state.
-type openings struct{ sums }
+// openingLedger is a ledger that holds the initial state of the workload's machine.
+type openingLedger struct{ sumLedger }
 
-func (openings) Load(u dtt.Unit) (uint64, error) { return workload.Opening(u), nil }
+func (openingLedger) Load(u dtt.Unit) (uint64, error) { return workload.Opening(u), nil }
 
-// BenchmarkRun runs blocks of 10,000 transactions with 0 and 10 microseconds of work each.
-// Package compare puts the engine beside others.
+// BenchmarkRun runs blocks of 10,000 transactions with 0 and 10 microseconds of work each. Package compare
+// benchmarks the engine against others.
 func BenchmarkRun(b *testing.B) {
 	const n = 10_000
 	loads, err := workload.Standard(n)
@@ -27,7 +27,7 @@ func BenchmarkRun(b *testing.B) {
 			for _, workers := range []int{1, 2} {
 				b.Run(fmt.Sprintf("%s/%dus/%d", l.Name, work, workers), func(b *testing.B) {
 					m := workload.NewMachine(l.Blocks[0], work*perMicrosecond)
-					pool, e := newPool(b, workers), New[uint64](openings{})
+					pool, e := newPool(b, workers), New[uint64](openingLedger{})
 					for b.Loop() {
 						err := e.Run(context.Background(), pool, n, func(_ context.Context, tx int, v *View[uint64]) error { return m.RunOn(tx, v) })
 						must.Do(b, err)

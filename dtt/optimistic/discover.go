@@ -45,7 +45,7 @@ type Discovery[K comparable, V any] struct {
 	Changes []Change[V]
 }
 
-// Change is the value that a block leaves in a unit of its lists.
+// Change is the value that a unit has after a block. The unit is numbered as in [Discovery].Lists.
 type Change[V any] struct {
 	Unit  dtt.Unit
 	Value V

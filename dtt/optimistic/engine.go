@@ -33,8 +33,8 @@ type Engine[V any] struct {
 	complete  bool // the last run succeeded
 }
 
-// record holds the reads and changes of an incarnation. It is immutable, because a validator may still be
-// reading it after the next incarnation has replaced it.
+// record holds the reads and changes of an incarnation, that is, one execution of a transaction. It is
+// immutable, because a validating worker may still be reading it after the next incarnation has replaced it.
 type record[V any] struct {
 	reads   []read[V]
 	changes []change[V]
@@ -130,7 +130,7 @@ func (e *Engine[V]) begin(n, workers int) {
 func (e *Engine[V]) work(ctx context.Context, w *worker[V], execute Execute[V]) (err error) {
 	t := task{}
 	defer func() {
-		if p := recover(); p != nil { // from the ledger
+		if p := recover(); p != nil { // a method of the Ledger panicked
 			err = newPanicError(t.tx, p)
 		}
 		e.scheduler.finish()
@@ -185,8 +185,9 @@ func newPanicError(tx uint32, value any) error {
 	return &dtt.PanicError{First: int(tx), Count: 1, Value: value, Stack: debug.Stack()}
 }
 
-// publish replaces the versions and the record of the previous incarnation by this one's. It reports whether
-// this one changed a unit that the previous one did not. A failed incarnation publishes no changes.
+// publish replaces the versions and the record of the previous incarnation of t with those of the current
+// incarnation. It reports whether the current incarnation changed a unit that its predecessor did not. A
+// failed incarnation publishes no changes.
 func (e *Engine[V]) publish(w *worker[V], t task) (wroteNew bool) {
 	v := &w.view
 	if v.err != nil {
@@ -248,7 +249,8 @@ func (a *arena[T]) alloc(x T) *T {
 	return &a.block[len(a.block)-1]
 }
 
-// reserve ensures capacity for n more entries. Blocks double, so after a few runs a single block suffices.
+// reserve ensures capacity for n more entries. Each new block of memory is at least twice as large as the
+// last, so after a few runs a single block suffices.
 func (a *arena[T]) reserve(n int) {
 	if len(a.block)+n > cap(a.block) {
 		a.full = append(a.full, a.block)

@@ -22,18 +22,18 @@ func newPool(t testing.TB, workers int) *dtt.Pool {
 	return p
 }
 
-// Random blocks end as the serial run does, in values, in access lists and in failures,
-// with one engine for many blocks and for any number of workers.
+// Random blocks give the same values and access lists as a serial run, for any number of workers, and with
+// one engine reused for many blocks.
 func TestEqualsSerial(t *testing.T) {
 	for workers := 1; workers <= 16; workers++ {
 		t.Run(fmt.Sprint(workers), func(t *testing.T) {
 			rng := random.New(t)
-			pool, e := newPool(t, workers), New[uint64](sums{})
+			pool, e := newPool(t, workers), New[uint64](sumLedger{})
 			for range tier.Rounds(t, 300) {
 				b := randomBlock(rng)
 				s := runSerial(b)
 				must.Do(t, e.Run(t.Context(), pool, len(b), b.execute))
-				same(t, e, s)
+				checkEqualsSerial(t, e, s)
 			}
 		})
 	}
@@ -45,15 +45,15 @@ func FuzzEqualsSerial(f *testing.F) {
 	f.Add(uint64(2), uint8(3))
 	f.Fuzz(func(t *testing.T, seed uint64, workers uint8) {
 		b := randomBlock(rand.New(rand.NewPCG(seed, 2)))
-		e := New[uint64](sums{})
+		e := New[uint64](sumLedger{})
 		must.Do(t, e.Run(t.Context(), pools[int(workers)%len(pools)], len(b), b.execute))
-		same(t, e, runSerial(b))
+		checkEqualsSerial(t, e, runSerial(b))
 	})
 }
 
 func TestFailsAsSerial(t *testing.T) {
 	rng := random.New(t)
-	e, failures := New[uint64](sums{}), 0
+	e, failures := New[uint64](sumLedger{}), 0
 	pools := []*dtt.Pool{newPool(t, 1), newPool(t, 2), newPool(t, 5)}
 	for round := range 600 {
 		b := randomBlock(rng)
@@ -64,22 +64,22 @@ func TestFailsAsSerial(t *testing.T) {
 		err := e.Run(t.Context(), pools[round%3], len(b), b.execute)
 		if s.failed < 0 {
 			must.Do(t, err)
-			same(t, e, s)
+			checkEqualsSerial(t, e, s)
 			continue
 		}
 		failures++
 		if want := fmt.Sprintf("transaction %d: odd", s.failed); err == nil || err.Error() != want || !errors.Is(err, errOdd) {
 			t.Fatalf("got %v, want %s", err, want)
 		}
-		refused(t, e)
+		checkNoResult(t, e)
 	}
 	if failures == 0 {
 		t.Error("no block failed")
 	}
 }
 
-// refused fails unless there is no result.
-func refused(t *testing.T, e *Engine[uint64]) {
+// checkNoResult fails unless every accessor of e's result returns ErrNoResult.
+func checkNoResult(t *testing.T, e *Engine[uint64]) {
 	t.Helper()
 	var b dtt.ListBuilder
 	_, err := e.Lists(&b)
@@ -92,15 +92,15 @@ func refused(t *testing.T, e *Engine[uint64]) {
 	}
 }
 
-// What a transaction leaves in memory of its own is what its last execution left.
+// After a run, memory that a transaction writes outside the View holds the values of its last execution.
 func TestOutcomes(t *testing.T) {
 	rng := random.New(t)
-	pool, e := newPool(t, 4), New[uint64](sums{})
+	pool, e := newPool(t, 4), New[uint64](sumLedger{})
 	for range 300 {
 		b := randomBlock(rng)
 		outcomes := make([]uint64, len(b))
 		err := e.Run(t.Context(), pool, len(b), func(ctx context.Context, tx int, v *View[uint64]) error {
-			outcomes[tx]++ // the race detector watches
+			outcomes[tx]++ // unsynchronized, so the race detector sees overlapping executions
 			if err := b[tx].run(v); err != nil {
 				return err
 			}
@@ -112,7 +112,7 @@ func TestOutcomes(t *testing.T) {
 		s := &serial{values: map[dtt.Unit]uint64{}}
 		for tx := range b {
 			s.lists.Begin()
-			must.Do(t, b[tx].run(one{s, map[dtt.Unit]bool{}}))
+			must.Do(t, b[tx].run(serialTx{s, map[dtt.Unit]bool{}}))
 			if outcomes[tx] != s.get(3) {
 				t.Fatalf("transaction %d left %d, want %d", tx, outcomes[tx], s.get(3))
 			}
@@ -120,10 +120,10 @@ func TestOutcomes(t *testing.T) {
 	}
 }
 
-// Deltas alone never make anybody run again, however hot their unit is.
+// Deltas alone never cause a transaction to be executed again, however hot their unit is.
 func TestDeltasCommute(t *testing.T) {
 	const n = 2000
-	pool, e := newPool(t, 4), New[uint64](sums{})
+	pool, e := newPool(t, 4), New[uint64](sumLedger{})
 	err := e.Run(t.Context(), pool, n, func(_ context.Context, tx int, v *View[uint64]) error {
 		v.Delta(5, 1)
 		if tx == n-1 {
@@ -137,7 +137,7 @@ func TestDeltasCommute(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	err = e.Changes(func(u dtt.Unit, value uint64) error {
-		if before, _ := (sums{}).Load(5); u != 5 || value != before+3*n-2 {
+		if before, _ := (sumLedger{}).Load(5); u != 5 || value != before+3*n-2 {
 			t.Errorf("unit %d is %d", u, value)
 		}
 		return nil
@@ -147,9 +147,9 @@ func TestDeltasCommute(t *testing.T) {
 	}
 }
 
-// A transaction sees its own changes, and its reads of them are none of the state.
+// A transaction sees its own changes, and reading them does not count as a read of the state.
 func TestOwnChanges(t *testing.T) {
-	e := New[uint64](sums{})
+	e := New[uint64](sumLedger{})
 	var got []uint64
 	err := e.Run(t.Context(), newPool(t, 1), 1, func(_ context.Context, _ int, v *View[uint64]) error {
 		look := func(u dtt.Unit) {
@@ -173,7 +173,7 @@ func TestOwnChanges(t *testing.T) {
 		return nil
 	})
 	must.Do(t, err)
-	before, _ := sums{}.Load(2)
+	before, _ := sumLedger{}.Load(2)
 	if want := []uint64{10, 15, before + 7, before + 8, 4}; !slices.Equal(got, want) {
 		t.Errorf("read %v, want %v", got, want)
 	}
@@ -187,9 +187,9 @@ func TestOwnChanges(t *testing.T) {
 
 var errDisk = errors.New("disk")
 
-// brokenLedger is a ledger of which parts do not work.
+// brokenLedger is a ledger whose methods can be made to fail or panic.
 type brokenLedger struct {
-	sums
+	sumLedger
 	loads, adds, equals bool
 }
 
@@ -197,7 +197,7 @@ func (l brokenLedger) Load(u dtt.Unit) (uint64, error) {
 	if l.loads && u == 2 {
 		return 0, errDisk
 	}
-	return l.sums.Load(u)
+	return l.sumLedger.Load(u)
 }
 
 func (l brokenLedger) Add(a, b uint64) uint64 {
@@ -261,12 +261,12 @@ func TestErrors(t *testing.T) {
 			if !tt.want(err) {
 				t.Errorf("%s, %d workers: %v", tt.name, workers, err)
 			}
-			refused(t, e)
+			checkNoResult(t, e)
 		}
 	}
 }
 
-// A ledger that panics during a validation fails the block, and nobody waits for ever.
+// A ledger that panics during validation fails the block, and no worker is left waiting.
 func TestPanicInValidation(t *testing.T) {
 	pool, e := newPool(t, 3), New[uint64](brokenLedger{equals: true})
 	err := e.Run(t.Context(), pool, 100, func(_ context.Context, tx int, v *View[uint64]) error {
@@ -277,13 +277,13 @@ func TestPanicInValidation(t *testing.T) {
 	if p := new(dtt.PanicError); !errors.As(err, &p) || p.Value != "no comparing" {
 		t.Errorf("got %v", err)
 	}
-	refused(t, e)
+	checkNoResult(t, e)
 }
 
-// A context that ends midway stops the run, and the engine is as good as new.
+// Cancelling the context stops a run midway, and leaves the engine usable.
 func TestCancel(t *testing.T) {
 	rng := random.New(t)
-	pool, e := newPool(t, 3), New[uint64](sums{})
+	pool, e := newPool(t, 3), New[uint64](sumLedger{})
 	for range 50 {
 		ctx, cancel := context.WithCancel(t.Context())
 		var calls atomic.Int32
@@ -298,14 +298,15 @@ func TestCancel(t *testing.T) {
 		if !errors.Is(err, context.Canceled) {
 			t.Fatalf("got %v", err)
 		}
-		refused(t, e)
+		checkNoResult(t, e)
 		b := randomBlock(rng)
 		must.Do(t, e.Run(t.Context(), pool, len(b), b.execute))
-		same(t, e, runSerial(b))
+		checkEqualsSerial(t, e, runSerial(b))
 	}
 }
 
-// Keys that nobody knew beforehand: the lists are the same whatever numbers they got.
+// When keys are numbered as they are discovered, the renumbered lists are the same for any number of workers,
+// whichever numbers the keys got first.
 func TestKeys(t *testing.T) {
 	rng := random.New(t)
 	pools := []*dtt.Pool{newPool(t, 1), newPool(t, 2), newPool(t, 7)}
@@ -351,21 +352,20 @@ func TestKeys(t *testing.T) {
 	}
 }
 
-// A discoverer comes to the same for any number of workers, block after block, and to what
-// the serial run does.
+// A Discoverer that is reused for many blocks gives the same result with several workers as with one.
 func TestDiscoverer(t *testing.T) {
 	rng := random.New(t)
 	var discoverers []*Discoverer[string, uint64]
 	pools := []*dtt.Pool{newPool(t, 1), newPool(t, 2), newPool(t, 7)}
 	for range pools {
-		discoverers = append(discoverers, NewDiscoverer[string, uint64](lengths{}))
+		discoverers = append(discoverers, NewDiscoverer[string, uint64](keyLengthState{}))
 	}
 	for range 100 {
 		b := randomBlock(rng)
 		var want string
 		for i, d := range discoverers {
 			found, err := d.Run(t.Context(), pools[i], len(b), func(_ context.Context, tx int, v *KeyView[string, uint64]) error {
-				return b[tx].run(byName{v})
+				return b[tx].run(keyViewAdapter{v})
 			})
 			must.Do(t, err)
 			if len(found.Keys) != found.Lists.Units() || d.Stats().Transactions != len(b) {
@@ -387,21 +387,27 @@ func TestDiscoverer(t *testing.T) {
 	}
 }
 
-// lengths is a state in which a key has its length.
-type lengths struct{}
+// keyLengthState is a state in which the value of each key is its length.
+type keyLengthState struct{}
 
-func (lengths) Load(key string) (uint64, error) { return uint64(len(key)), nil }
-func (lengths) Add(a, b uint64) uint64          { return a + b }
-func (lengths) Equal(a, b uint64) bool          { return a == b }
+func (keyLengthState) Load(key string) (uint64, error) { return uint64(len(key)), nil }
+func (keyLengthState) Add(a, b uint64) uint64          { return a + b }
+func (keyLengthState) Equal(a, b uint64) bool          { return a == b }
 
-// byName gives units names, too.
-type byName struct{ *KeyView[string, uint64] }
+// keyViewAdapter lets a program run on a KeyView, by deriving a key from each unit.
+type keyViewAdapter struct{ *KeyView[string, uint64] }
 
-func (n byName) Read(u dtt.Unit) (uint64, error) { return n.KeyView.Read(fmt.Sprint("key ", u)) }
-func (n byName) Write(u dtt.Unit, value uint64)  { n.KeyView.Write(fmt.Sprint("key ", u), value) }
-func (n byName) Delta(u dtt.Unit, delta uint64)  { n.KeyView.Delta(fmt.Sprint("key ", u), delta) }
+func (n keyViewAdapter) Read(u dtt.Unit) (uint64, error) {
+	return n.KeyView.Read(fmt.Sprint("key ", u))
+}
+func (n keyViewAdapter) Write(u dtt.Unit, value uint64) {
+	n.KeyView.Write(fmt.Sprint("key ", u), value)
+}
+func (n keyViewAdapter) Delta(u dtt.Unit, delta uint64) {
+	n.KeyView.Delta(fmt.Sprint("key ", u), delta)
+}
 
-// numberLedger is a ledger of numbers by name.
+// numberLedger is a ledger in which the value of each unit is the length of its key.
 type numberLedger struct{ keys *Keys[string] }
 
 func (l numberLedger) Load(u dtt.Unit) (uint64, error) {
@@ -414,7 +420,7 @@ func (l numberLedger) Load(u dtt.Unit) (uint64, error) {
 func (numberLedger) Add(a, b uint64) uint64 { return a + b }
 func (numberLedger) Equal(a, b uint64) bool { return a == b }
 
-// unitNamer gives units names.
+// unitNamer derives a key from each unit that a program uses, and accesses the unit that keys assigns to it.
 type unitNamer struct {
 	*View[uint64]
 	keys *Keys[string]
@@ -431,10 +437,10 @@ func (n unitNamer) Read(u dtt.Unit) (uint64, error) { return n.View.Read(n.unit(
 func (n unitNamer) Write(u dtt.Unit, value uint64)  { n.View.Write(n.unit(u), value) }
 func (n unitNamer) Delta(u dtt.Unit, delta uint64)  { n.View.Delta(n.unit(u), delta) }
 
-// The lists that a run discovers make a tree, and the tree passes the check.
+// A tree built from the access lists that a run discovers passes dtt.Check.
 func TestListsMakeTrees(t *testing.T) {
 	rng := random.New(t)
-	pool, e := newPool(t, 3), New[uint64](sums{})
+	pool, e := newPool(t, 3), New[uint64](sumLedger{})
 	for range 200 {
 		b := randomBlock(rng)
 		must.Do(t, e.Run(t.Context(), pool, len(b), b.execute))

@@ -8,7 +8,7 @@ import (
 	"aergo/dtt/optimistic"
 )
 
-// slot is the value of a key: an amount, or a key that stands for another one.
+// slot is the value of a key: an amount, or an alias for another key.
 type slot struct {
 	Amount int
 	Alias  string
@@ -21,9 +21,9 @@ func (s names) Load(key string) (slot, error) { return s[key], nil }
 func (names) Add(a, b slot) slot              { return slot{a.Amount + b.Amount, a.Alias} }
 func (names) Equal(a, b slot) bool            { return a == b }
 
-// Payments go to whom an alias stands for when their turn comes, so that nobody knows
-// beforehand which accounts they touch. The run finds out, and from what it found a tree is
-// built in which the payments through an alias stay in order with the change of it.
+// Each payment goes to the account that an alias names at the time it runs, so the accounts that it touches
+// are not known in advance. The run discovers them. In the tree built from the result, payments through an
+// alias stay ordered with the change of that alias.
 func Example() {
 	state := names{"shop": {Alias: "ada"}, "club": {Alias: "cy"}}
 	type payment struct{ alias, moveTo string }

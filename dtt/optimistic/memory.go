@@ -9,21 +9,21 @@ import (
 	"aergo/dtt"
 )
 
-// versionKind says how a version relates to the lower versions of its unit.
+// versionKind says how a version of a unit relates to the versions that earlier transactions wrote.
 type versionKind uint8
 
 const (
-	kindWrite    versionKind = iota // replaces them
-	kindDelta                       // is a delta on them
+	kindWrite    versionKind = iota // replaces the lower versions
+	kindDelta                       // is added to the lower versions
 	kindEstimate                    // unknown: its transaction is about to run again
 )
 
 // version is one transaction's change to a unit.
 type version[V any] struct {
 	tx          uint32
-	incarnation uint32 // of the transaction
+	incarnation uint32 // the incarnation of tx that made the change
 	kind        versionKind
-	value       V // or delta
+	value       V // the written value, or the delta
 }
 
 // cell holds the versions of a unit.
@@ -37,7 +37,8 @@ type cell[V any] struct {
 // Execution is nearly always close to the last versions of a unit.
 const linearProbes = 8
 
-// countBelow returns the number of versions from transactions below tx. c.mu must be held.
+// countBelow returns the number of versions that were written by transactions before tx in the block. c.mu
+// must be held.
 func (c *cell[V]) countBelow(tx uint32) int {
 	n := len(c.versions)
 	for range linearProbes {
@@ -51,13 +52,13 @@ func (c *cell[V]) countBelow(tx uint32) int {
 
 // lookup is the state of a unit as one transaction sees it.
 type lookup[V any] struct {
-	value    V      // if found
+	value    V      // valid only if found
 	found    bool   // if false, the base is the value before the block
 	deltas   []V    // to apply to the base, latest first
 	blocking uint32 // the transaction whose estimate blocks the read, or noTx
 }
 
-// noTx stands for no transaction.
+// noTx is the position that means "no transaction".
 const noTx = ^uint32(0)
 
 // read returns the unit as transaction tx sees it. It collects the deltas in buf.
@@ -98,7 +99,8 @@ func (c *cell[V]) put(v version[V]) bool {
 	return true
 }
 
-// estimate marks the version of a transaction as an estimate.
+// estimate marks the version of a transaction as an estimate: the transaction will run again and probably
+// rewrite it, so readers must wait.
 func (c *cell[V]) estimate(tx uint32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

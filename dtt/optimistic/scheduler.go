@@ -45,7 +45,7 @@ const (
 type slot struct {
 	progress   atomic.Uint64
 	mu         sync.Mutex // guards dependents and the transition to executed
-	dependents uint32     // head of the list of transactions that wait for this one, or noTx
+	dependents uint32     // first of the transactions that wait for this transaction, or noTx
 	next       uint32     // link in the list of dependents that this transaction is in, or noTx
 	_          [40]byte
 }
@@ -61,7 +61,7 @@ type scheduler struct {
 	toValidate counter
 	rewinds    counter // number of times that either counter was rewound
 	active     counter
-	floor      counter // all transactions below it have been executed at least once
+	floor      counter // all transactions below this position have been executed at least once
 	window     counter // how far above the floor to execute, in 1/windowSteps transactions
 	minWindow  int64
 	finished   atomic.Bool
@@ -74,11 +74,11 @@ type scheduler struct {
 // Speculation is limited to a window above the lowest transaction that has never been executed. If that
 // transaction is slow, or its worker is descheduled, work far ahead of it is probably wasted. The window
 // adapts like that of TCP: it grows by a step for each completed transaction and halves on each abort. In a
-// block where each transaction depends on the previous one, it shrinks until few workers compete with the one
-// that makes progress.
+// block where each transaction depends on its predecessor, the window shrinks until few workers compete with
+// the worker that makes progress.
 const (
-	initialWindow = 16 * windowSteps // per worker
-	windowSteps   = 4                // per transaction
+	initialWindow = 16 * windowSteps // window steps per worker
+	windowSteps   = 4                // window steps per transaction
 )
 
 // counter is an atomic integer on its own cache line.
@@ -195,9 +195,9 @@ func (s *scheduler) addDependency(t task, blocking uint32) bool {
 	return true
 }
 
-// finishExecution marks an incarnation as executed, resumes its dependents, and returns the worker's next
-// task, which may be idle. If the incarnation wrote a new unit, all higher transactions must be validated
-// again.
+// finishExecution marks one execution (incarnation) of a transaction as finished, and resumes the
+// transactions that wait for it. It returns the worker's next task, which may be idle. If the execution
+// changed a unit that the previous execution did not, all later transactions must be validated again.
 func (s *scheduler) finishExecution(t task, wroteNew bool) task {
 	x := &s.slots[t.tx]
 	x.mu.Lock()
@@ -217,7 +217,8 @@ func (s *scheduler) finishExecution(t task, wroteNew bool) task {
 	return task{}
 }
 
-// raiseFloor advances the floor past executed transactions, and widens the window for each.
+// raiseFloor advances s.floor, the start of the window in which transactions may run speculatively, past the
+// executed transactions. It widens the window by one for each of them.
 func (s *scheduler) raiseFloor() {
 	raised := false
 	for {
@@ -241,7 +242,7 @@ func (s *scheduler) halveWindow() {
 	s.window.CompareAndSwap(have, max(s.minWindow, have/2))
 }
 
-// resume makes the list of dependents that starts at tx ready to execute.
+// resume makes waiting transactions ready to execute again. They form a linked list that starts at tx.
 func (s *scheduler) resume(tx uint32) {
 	lowest := tx
 	for tx != noTx {
@@ -293,12 +294,12 @@ func (s *scheduler) rewind(c *counter, tx uint32) {
 	s.wakeAll()
 }
 
-// checkFinished finishes the block if no task is available and no worker holds one. The counters are not read
-// atomically, but a worker rewinds only while it holds a task, and increments rewinds before releasing it. So
-// a rewind between the loads shows up in either active or rewinds.
+// checkFinished finishes the block if no task is available and no worker holds a task. The counters are not
+// read atomically, but a worker rewinds only while it holds a task, and increments rewinds before releasing
+// it. So a rewind between the loads shows up in either active or rewinds.
 func (s *scheduler) checkFinished() {
-	setbacks, n := s.rewinds.Load(), int64(s.count)
-	if s.toExecute.Load() >= n && s.toValidate.Load() >= n && s.active.Load() == 0 && s.rewinds.Load() == setbacks {
+	rewinds, n := s.rewinds.Load(), int64(s.count)
+	if s.toExecute.Load() >= n && s.toValidate.Load() >= n && s.active.Load() == 0 && s.rewinds.Load() == rewinds {
 		s.finish()
 	}
 }
@@ -326,7 +327,7 @@ func (s *scheduler) park(spun int) {
 	// checks for sleepers afterwards.
 	for s.available() == idle && !s.finished.Load() {
 		if s.active.Load() == 0 {
-			return // no worker is left to wake this one
+			return // no other worker is left to send a wake-up
 		}
 		s.wake.Wait()
 	}

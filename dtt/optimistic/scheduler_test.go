@@ -11,11 +11,11 @@ import (
 	"aergo/internal/test/must"
 )
 
-// While the first transaction takes its time, others run ahead of it only so far; then
-// their workers sleep, and wake up when it is done.
+// While the first transaction is slow, later ones run only a limited distance ahead of it. Their workers then
+// sleep, and wake when it has finished.
 func TestRunAhead(t *testing.T) {
 	const workers, n = 3, 1000
-	e := New[uint64](sums{})
+	e := New[uint64](sumLedger{})
 	var ran atomic.Int64
 	woken, once := make(chan struct{}), sync.Once{}
 	err := e.Run(t.Context(), newPool(t, workers), n, func(_ context.Context, tx int, _ *View[uint64]) error {
@@ -27,7 +27,7 @@ func TestRunAhead(t *testing.T) {
 			if got := ran.Load(); got != workers*initialWindow/windowSteps-1 {
 				t.Errorf("%d transactions ran ahead", got)
 			}
-		case n - 2: // needs another worker
+		case n - 2: // blocks until another worker runs the last one
 			<-woken
 		case n - 1:
 			once.Do(func() { close(woken) })
@@ -38,15 +38,15 @@ func TestRunAhead(t *testing.T) {
 	must.Do(t, err)
 }
 
-// Where nobody was ever wrong, transactions may run as far ahead as is known to be well.
+// As long as no speculation has failed, the distance that transactions may run ahead grows, up to a bound.
 func TestRunAheadWithTrust(t *testing.T) {
 	const n = 1000
-	e := New[uint64](sums{})
+	e := New[uint64](sumLedger{})
 	var ran atomic.Int64
 	err := e.Run(t.Context(), newPool(t, 2), n, func(_ context.Context, tx int, _ *View[uint64]) error {
 		if tx == 300 {
-			// The other worker may still sleep from before, and wakes up; it sleeps again when it
-			// has gone as far ahead as it may, and that is far.
+			// The other worker may still be asleep from earlier. Wait until it has woken, run as far ahead as
+			// it may, and gone to sleep again.
 			for e.scheduler.sleepers.Load() == 0 || ran.Load() < 350 {
 				runtime.Gosched()
 			}
@@ -60,14 +60,14 @@ func TestRunAheadWithTrust(t *testing.T) {
 	must.Do(t, err)
 }
 
-// A transaction that reads a unit many times has read it once, and the same each time.
+// Repeated reads of a unit return the same value, and are recorded as one read.
 func TestReadsOnce(t *testing.T) {
 	for _, units := range []dtt.Unit{3, 3 * maxLinear} {
-		e := New[uint64](sums{})
+		e := New[uint64](sumLedger{})
 		err := e.Run(t.Context(), newPool(t, 1), 1, func(_ context.Context, _ int, v *View[uint64]) error {
 			for i := range 4 * units {
 				value, err := v.Read(i % units)
-				if want, _ := (sums{}).Load(i % units); err != nil || value != want {
+				if want, _ := (sumLedger{}).Load(i % units); err != nil || value != want {
 					t.Errorf("read %d, %v", value, err)
 				}
 			}
@@ -80,11 +80,10 @@ func TestReadsOnce(t *testing.T) {
 	}
 }
 
-// An engine runs a block like one it has run before without new memory, but for what the
-// pool needs.
+// An engine reuses its memory: running a similar block again allocates only the little that the pool needs.
 func TestMemoryIsKept(t *testing.T) {
 	const n = 2000
-	pool, e := newPool(t, 1), New[uint64](sums{})
+	pool, e := newPool(t, 1), New[uint64](sumLedger{})
 	run := func() {
 		err := e.Run(t.Context(), pool, n, func(_ context.Context, tx int, v *View[uint64]) error {
 			value, err := v.Read(dtt.Unit(tx % 700))

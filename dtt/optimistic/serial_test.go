@@ -12,42 +12,42 @@ import (
 	"aergo/internal/test/must"
 )
 
-// This file holds random blocks, and the slow and obvious run of them.
+// This file generates random blocks, and runs them serially as an oracle.
 
-// hands is what a transaction of the tests uses of a view.
-type hands interface {
+// stateAccessor is the part of a View that test transactions use.
+type stateAccessor interface {
 	Read(u dtt.Unit) (uint64, error)
 	Write(u dtt.Unit, value uint64)
 	Delta(u dtt.Unit, delta uint64)
 }
 
-// sums is a ledger of numbers that begin as a mix of their unit.
-type sums struct{}
+// sumLedger is a ledger of numbers. The initial value of a unit is a hash of its number.
+type sumLedger struct{}
 
-func (sums) Load(u dtt.Unit) (uint64, error) { return mix(uint64(u), 77), nil }
-func (sums) Add(a, b uint64) uint64          { return a + b }
-func (sums) Equal(a, b uint64) bool          { return a == b }
+func (sumLedger) Load(u dtt.Unit) (uint64, error) { return mix(uint64(u), 77), nil }
+func (sumLedger) Add(a, b uint64) uint64          { return a + b }
+func (sumLedger) Equal(a, b uint64) bool          { return a == b }
 
 func mix(a, b uint64) uint64 {
 	x := (a ^ b*0x9e3779b97f4a7c15) * 0xbf58476d1ce4e5b9
 	return x ^ x>>29
 }
 
-// program is a random transaction. What it touches depends on what it read.
+// program is a random transaction. The units that it touches depend on the values that it has read.
 type program struct {
 	seed   uint64
 	steps  int
 	units  uint64
-	reads  uint64 // out of 8 steps
-	deltas uint64 // out of 8 steps
-	fails  bool   // if what it read is odd
-	blind  bool   // it does not look at what it reads
-	yields bool   // to other goroutines, midway
+	reads  uint64 // reads per 8 steps, on average
+	deltas uint64 // deltas per 8 steps, on average
+	fails  bool   // fail if the final state is odd
+	blind  bool   // ignore the values read
+	yields bool   // yield to other goroutines before each step
 }
 
 var errOdd = errors.New("odd")
 
-func (p *program) run(h hands) error {
+func (p *program) run(h stateAccessor) error {
 	state := p.seed
 	for i := range p.steps {
 		if p.yields {
@@ -91,7 +91,7 @@ func randomBlock(rng *rand.Rand) block {
 			blind: rng.IntN(3) == 0, yields: yields && rng.IntN(4) == 0,
 		}
 		if rng.IntN(50) == 0 {
-			b[i].steps *= 20 // more units than are looked at one by one
+			b[i].steps *= 20 // so many units that the access log stops searching linearly
 		}
 	}
 	return b
@@ -99,11 +99,11 @@ func randomBlock(rng *rand.Rand) block {
 
 func (b block) execute(_ context.Context, tx int, v *View[uint64]) error { return b[tx].run(v) }
 
-// serial is the state of a run of one transaction after another.
+// serial is the state of a serial run of a block.
 type serial struct {
 	values map[dtt.Unit]uint64
 	lists  dtt.ListBuilder
-	failed int // or -1
+	failed int // index of the transaction that failed, or -1
 }
 
 func (s *serial) get(u dtt.Unit) uint64 {
@@ -113,31 +113,31 @@ func (s *serial) get(u dtt.Unit) uint64 {
 	return mix(uint64(u), 77)
 }
 
-// one is the part of a serial run that is one transaction. A unit that it set itself is
-// not one that it reads.
-type one struct {
+// serialTx is one transaction's view of a serial run. Reading a unit that the transaction has written itself
+// is not recorded as a read.
+type serialTx struct {
 	*serial
 	own map[dtt.Unit]bool
 }
 
-func (o one) Read(u dtt.Unit) (uint64, error) {
+func (o serialTx) Read(u dtt.Unit) (uint64, error) {
 	if !o.own[u] {
 		o.lists.Add(u, dtt.Read)
 	}
 	return o.get(u), nil
 }
 
-func (o one) set(u dtt.Unit, value uint64) {
+func (o serialTx) set(u dtt.Unit, value uint64) {
 	o.values[u] = value
 }
 
-func (o one) Write(u dtt.Unit, value uint64) {
+func (o serialTx) Write(u dtt.Unit, value uint64) {
 	o.lists.Add(u, dtt.Write)
 	o.set(u, value)
 	o.own[u] = true
 }
 
-func (o one) Delta(u dtt.Unit, delta uint64) {
+func (o serialTx) Delta(u dtt.Unit, delta uint64) {
 	if !o.own[u] {
 		o.lists.Add(u, dtt.Delta)
 	}
@@ -148,7 +148,7 @@ func runSerial(b block) *serial {
 	s := &serial{values: map[dtt.Unit]uint64{}, failed: -1}
 	for i := range b {
 		s.lists.Begin()
-		if err := b[i].run(one{s, map[dtt.Unit]bool{}}); err != nil {
+		if err := b[i].run(serialTx{s, map[dtt.Unit]bool{}}); err != nil {
 			s.failed = i
 			return s
 		}
@@ -156,8 +156,8 @@ func runSerial(b block) *serial {
 	return s
 }
 
-// same fails unless the last run of an engine ended as the serial run.
-func same(t *testing.T, e *Engine[uint64], s *serial) {
+// checkEqualsSerial fails unless the last run of e has the same access lists and final values as s.
+func checkEqualsSerial(t *testing.T, e *Engine[uint64], s *serial) {
 	t.Helper()
 	var b dtt.ListBuilder
 	got, err := e.Lists(&b)

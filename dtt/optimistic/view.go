@@ -7,8 +7,9 @@ import (
 	"aergo/dtt"
 )
 
-// ErrBlocked is returned by a read of a value that a lower transaction is about to rewrite. The execution
-// will be discarded and repeated, so the transaction should return at once, with or without an error.
+// ErrBlocked is returned by a read of a value that an earlier transaction of the block is about to rewrite.
+// The execution will be discarded and repeated, so the transaction should return immediately, with or without
+// an error.
 var ErrBlocked = errors.New("value is about to change")
 
 // Ledger provides the state before the block and the operations on values. Its methods are called
@@ -23,10 +24,10 @@ type Ledger[V any] interface {
 	Equal(a, b V) bool
 }
 
-// read records the value that an execution read from a unit, without its own changes.
+// read records the value that an execution read from a unit, before the execution's own changes are applied.
 type read[V any] struct {
 	unit  dtt.Unit
-	fresh bool // no lower transaction had changed it
+	fresh bool // no lower transaction had changed the unit
 	value V
 }
 
@@ -34,7 +35,7 @@ type read[V any] struct {
 type change[V any] struct {
 	unit  dtt.Unit
 	kind  versionKind
-	value V // or delta
+	value V // the written value, or the delta
 }
 
 // View is the state as one execution of a transaction sees it: the state before the block, the changes of
@@ -51,7 +52,7 @@ type View[V any] struct {
 	changes  accessLog[change[V]]
 	deltas   []V // scratch buffer for lookups
 	blocking uint32
-	err      error // the first one
+	err      error // the first error of this execution
 }
 
 func (v *View[V]) begin(tx uint32) {
@@ -80,7 +81,8 @@ func (v *View[V]) Read(u dtt.Unit) (V, error) {
 	return value, err
 }
 
-// readBelow returns the value that the lower transactions left in a unit, and records the read.
+// readBelow returns the value that the earlier transactions of the block left in a unit, and records the
+// read.
 func (v *View[V]) readBelow(u dtt.Unit) (value V, err error) {
 	if !v.valid(u) {
 		return value, v.err
@@ -101,10 +103,11 @@ func (v *View[V]) readBelow(u dtt.Unit) (value V, err error) {
 	return value, nil
 }
 
-// fresh reports whether no lower transaction has changed the unit.
+// fresh reports whether no earlier transaction of the block has changed the unit.
 func (s *lookup[V]) fresh() bool { return !s.found && len(s.deltas) == 0 }
 
-// resolve computes the value of a lookup, and retains its buffer of deltas for reuse.
+// resolve computes the value of unit u from s, by applying the deltas in s to the base value. It retains the
+// buffer of deltas for reuse.
 func (v *View[V]) resolve(u dtt.Unit, s *lookup[V]) (value V, err error) {
 	value = s.value
 	if !s.found {
@@ -150,7 +153,8 @@ func (v *View[V]) fail(err error) {
 	}
 }
 
-// valid fails the transaction if u is out of range, and reports whether it has no error.
+// valid makes the transaction fail if u is out of range, and reports whether the transaction is still without
+// error.
 func (v *View[V]) valid(u dtt.Unit) bool {
 	if u >= dtt.MaxUnits {
 		v.fail(fmt.Errorf("unit %d is above the limit of %d: %w", u, dtt.MaxUnits-1, dtt.ErrAccess))

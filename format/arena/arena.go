@@ -8,99 +8,99 @@ import "encoding/binary"
 
 const (
 	offsetBits = 20
-	pieceBytes = 1 << offsetBits
-	// memoryPieces is how many pieces are in memory. Further ones lie in a temporary file, if there can be
-	// one.
-	memoryPieces    = 64
-	firstPieceBytes = 16 << 10
-	// restRows is after how many rows the memory that reading them took is given back.
-	restRows = 1 << 16
+	slabBytes  = 1 << offsetBits
+	// memorySlabs is the number of slabs kept in memory. Further slabs go to a temporary file, if one can be
+	// created.
+	memorySlabs    = 64
+	firstSlabBytes = 16 << 10
+	// releaseInterval is the number of rows to read between releases of the temporary file's pages.
+	releaseInterval = 1 << 16
 )
 
-// Rows is an append-only store of rows. Several goroutines may read it at once.
+// Rows is an append-only store of rows. It is safe for concurrent reads.
 type Rows struct {
-	Starts []Ref // of the rows, in the order in which they are to be read
-	pieces [][]byte
+	Starts []Ref // start of each row, in iteration order
+	slabs  [][]byte
 	spill  *spill
 }
 
-// Ref locates a row: the number of a piece and, in the low bits, an offset in it. Earlier rows have lower
+// Ref locates a row: the number of a slab and, in the low bits, an offset in it. Earlier rows have lower
 // refs.
 type Ref uint64
 
-// Reserve returns a slice of length 0 and a capacity of at least n, where the next row is put by appending.
-// Nothing is kept before Commit. A row that is longer than a piece gets one of its own.
+// Reserve returns an empty slice with a capacity of at least n, to which the caller appends the next row. The
+// row is not stored until Commit. A row that is longer than a slab gets its own slab.
 func (a *Rows) Reserve(n int) []byte {
-	last := len(a.pieces) - 1
-	if last < 0 || cap(a.pieces[last])-len(a.pieces[last]) < n || len(a.pieces[last]) >= pieceBytes {
-		a.pieces = append(a.pieces, a.allocPiece(max(a.nextPieceBytes(), n)))
+	last := len(a.slabs) - 1
+	if last < 0 || cap(a.slabs[last])-len(a.slabs[last]) < n || len(a.slabs[last]) >= slabBytes {
+		a.slabs = append(a.slabs, a.allocSlab(max(a.nextSlabBytes(), n)))
 		last++
 	}
-	p := a.pieces[last]
+	p := a.slabs[last]
 	return p[len(p):]
 }
 
-// nextPieceBytes returns the usual size of the next piece. The first is small, because most files are.
-func (a *Rows) nextPieceBytes() int {
-	if len(a.pieces) == 0 {
-		return firstPieceBytes
+// nextSlabBytes returns the default size of the next slab. The first is small, because most files are.
+func (a *Rows) nextSlabBytes() int {
+	if len(a.slabs) == 0 {
+		return firstSlabBytes
 	}
-	return pieceBytes
+	return slabBytes
 }
 
-// allocPiece returns an empty slice with a capacity of at least n bytes.
-func (a *Rows) allocPiece(n int) []byte {
-	if len(a.pieces) >= memoryPieces {
+// allocSlab returns an empty slice with a capacity of at least n bytes.
+func (a *Rows) allocSlab(n int) []byte {
+	if len(a.slabs) >= memorySlabs {
 		if a.spill == nil {
 			a.spill = newSpill()
 		}
 		a.spill.releasePages()
-		if p := a.spill.allocPiece(n); p != nil {
+		if p := a.spill.allocSlab(n); p != nil {
 			return p
 		}
 	}
 	return make([]byte, 0, n)
 }
 
-// ReleaseBehind is called after row i was read, counted from 0: now and then it gives the memory back that
-// this took.
+// ReleaseBehind should be called after reading row i, counted from 0. It periodically releases the pages of
+// the temporary file that reading has brought into memory.
 func (a *Rows) ReleaseBehind(i int) {
-	if i%restRows == restRows-1 && a.spill != nil {
+	if i%releaseInterval == releaseInterval-1 && a.spill != nil {
 		a.spill.releasePages()
 	}
 }
 
 // Commit stores a row that was appended to the slice from Reserve.
 func (a *Rows) Commit(row []byte) {
-	last := len(a.pieces) - 1
-	from := len(a.pieces[last])
+	last := len(a.slabs) - 1
+	from := len(a.slabs[last])
 	a.Starts = append(a.Starts, Ref(last)<<offsetBits|Ref(from))
-	a.pieces[last] = a.pieces[last][:from+len(row)]
+	a.slabs[last] = a.slabs[last][:from+len(row)]
 }
 
-// At returns the bytes from the start of a row on, to the end of its piece. They are valid for as long as a
-// is in use.
-func (a *Rows) At(ref Ref) []byte { return a.pieces[ref>>offsetBits][ref&(pieceBytes-1):] }
+// At returns the bytes from the start of a row to the end of its slab. They are valid as long as a is
+// reachable.
+func (a *Rows) At(ref Ref) []byte { return a.slabs[ref>>offsetBits][ref&(slabBytes-1):] }
 
 // Bytes returns how much memory or disk the rows take.
 func (a *Rows) Bytes() int {
 	n := 8 * cap(a.Starts)
-	for _, p := range a.pieces {
+	for _, p := range a.slabs {
 		n += len(p)
 	}
 	return n
 }
 
-// A row is the number of its first line, its cells, the key's first, and perhaps a body. Each is preceded by
-// its length; a cell's has a bit for null.
+// A row consists of the number of its first line, followed by cells: the key's first, then the fields, either
+// one per cell or encoded together. Each cell is preceded by a varint with its length and a null bit.
 
-// MaxHead is the longest length or number in front of a cell or row.
+// MaxHead is the maximum size of the varint that precedes a cell or a row.
 const MaxHead = binary.MaxVarintLen64
 
 // AppendLine appends a line number.
 func AppendLine(dst []byte, n int) []byte { return binary.AppendUvarint(dst, uint64(n)) }
 
-// AppendCell appends a cell. What null ones hold is dropped.
+// AppendCell appends a cell. The content of a null cell is dropped.
 func AppendCell(dst []byte, c []byte, null bool) []byte {
 	if null {
 		return append(dst, 1)
@@ -111,7 +111,7 @@ func AppendCell(dst []byte, c []byte, null bool) []byte {
 
 // TakeCell splits the first cell off row.
 func TakeCell(row []byte) (c []byte, null bool, rest []byte) {
-	if row[0] < 0x80 { // nearly all
+	if row[0] < 0x80 { // fast path for a one-byte length
 		end := 1 + int(row[0]>>1)
 		return row[1:end], row[0]&1 == 1, row[end:]
 	}

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestRows keeps more rows than memory is to hold, and finds each as it was, in any order.
+// TestRows stores more rows than the arena keeps in memory, and reads them all back unchanged in a different
+// order.
 func TestRows(t *testing.T) {
 	var a Rows
 	const rows, rowBytes = 3000, 30_000 // 90 MB, of which 64 MiB are in memory
@@ -31,13 +32,14 @@ func TestRows(t *testing.T) {
 	}
 }
 
-// TestDiskIsFull asks for more than any disk has: there are no pieces then, and rows stay in memory.
+// TestDiskIsFull simulates a full disk by requesting an impossibly large piece. The spill file must then
+// allocate no more pieces, and rows must stay in memory.
 func TestDiskIsFull(t *testing.T) {
 	s := newSpill()
-	if s.allocPiece(math.MaxInt) != nil || s.allocPiece(1) != nil {
+	if s.allocSlab(math.MaxInt) != nil || s.allocSlab(1) != nil {
 		t.Error("a full disk has room")
 	}
-	a := Rows{spill: s, pieces: make([][]byte, memoryPieces)}
+	a := Rows{spill: s, slabs: make([][]byte, memorySlabs)}
 	a.Commit(AppendCell(a.Reserve(10), []byte("cell"), false))
 	if c, _, _ := TakeCell(a.At(a.Starts[0])); string(c) != "cell" {
 		t.Errorf("the row holds %q", c)

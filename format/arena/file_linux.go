@@ -7,16 +7,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// file is a file without a name whose regions are mapped into memory. Once nobody uses its owner they are
-// unmapped.
+// file is an unlinked temporary file whose regions are mapped into memory. They are unmapped when the spill
+// that owns the file is garbage collected.
 type file struct {
 	fd      *os.File
 	bytes   int64
 	regions [][]byte
 }
 
-// newFile returns the file of s, which grows by nothing if it cannot be made. It does not lie in /tmp, which
-// may itself be memory, unless there is no other place.
+// newFile creates the file for s. If that fails, it returns a file whose grow returns nil. It uses /tmp,
+// which may itself be in memory, only if /var/tmp is unavailable.
 func newFile(s *spill) *file {
 	folders := []string{os.TempDir()}
 	if folders[0] == "/tmp" {
@@ -39,7 +39,7 @@ func newFile(s *spill) *file {
 	return f
 }
 
-// grow returns n more bytes, and nil if the disk does not have them.
+// grow extends the file by n bytes and maps them. It returns nil on failure, such as a full disk.
 func (f *file) grow(n int) []byte {
 	if f.fd == nil {
 		return nil
@@ -53,7 +53,7 @@ func (f *file) grow(n int) []byte {
 	if err != nil {
 		return nil
 	}
-	_ = unix.Madvise(b, unix.MADV_RANDOM) // else each page that is read brings fifteen others
+	_ = unix.Madvise(b, unix.MADV_RANDOM) // avoid reading ahead fifteen pages on each fault
 	f.bytes += int64(n)
 	f.regions = append(f.regions, b)
 	return b
@@ -61,13 +61,13 @@ func (f *file) grow(n int) []byte {
 
 func (f *file) releasePages() {
 	for _, b := range f.regions {
-		_ = unix.Madvise(b, unix.MADV_DONTNEED) // advice: where it is not taken more memory is in use
+		_ = unix.Madvise(b, unix.MADV_DONTNEED) // a failure only leaves more memory in use
 	}
 }
 
 func (f *file) close() {
 	for _, b := range f.regions {
-		_ = unix.Munmap(b) // nobody has them any more
+		_ = unix.Munmap(b) // the regions are no longer referenced
 	}
 	_ = f.fd.Close()
 }

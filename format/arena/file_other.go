@@ -2,7 +2,8 @@
 
 package arena
 
-// file is none: what this system lacks is a way to know that a mapped page can be written.
+// file is a stub. On this system there is no way to ensure that a mapped page can be written, so rows never
+// spill.
 type file struct{}
 
 func newFile(*spill) *file { return &file{} }

@@ -7,18 +7,19 @@ import (
 	"slices"
 )
 
-// AppendKey appends the key of a row, whose first line and what follows it are given.
+// AppendKey appends the key of a row to dst, given the row's line number and its cells.
 type AppendKey func(dst []byte, line int, row []byte) ([]byte, error)
 
-// Duplicate is a duplicate key. Of several, it is the one whose second row comes first.
+// Duplicate describes a key that occurs in two rows. If several keys are duplicated, it describes the key
+// that is repeated earliest in the input.
 type Duplicate struct {
 	Key         []byte
-	Line, First int // of the second row, and of the first
+	Line, First int // lines of the second row and of the first
 }
 
-// Sort puts the rows in the order of their keys, and reports whether they had another one. Of rows in order
-// already it reads the keys once. If a key stands twice it returns that, and leaves the rows as they are.
-func (a *Rows) Sort(key AppendKey) (sorted bool, twice *Duplicate, err error) {
+// Sort sorts the rows by key, and reports whether they were out of order. If they are already sorted, it
+// reads each key only once. If a key occurs twice, Sort returns the duplicate and leaves the rows unchanged.
+func (a *Rows) Sort(key AppendKey) (reordered bool, dup *Duplicate, err error) {
 	total, common, ascending, err := a.measureKeys(key)
 	if err != nil || ascending {
 		return false, nil, err
@@ -27,8 +28,8 @@ func (a *Rows) Sort(key AppendKey) (sorted bool, twice *Duplicate, err error) {
 	if err != nil {
 		return false, nil, err
 	}
-	if twice = a.findDuplicate(order, keys); twice != nil {
-		return true, twice, nil
+	if dup = a.findDuplicate(order, keys); dup != nil {
+		return true, dup, nil
 	}
 	for i, o := range order {
 		a.Starts[i] = o.ref
@@ -70,15 +71,15 @@ func commonPrefix(a, b []byte) int {
 	return n
 }
 
-// keyOrder is a row and where its key is.
+// keyOrder is the sort entry of a row.
 type keyOrder struct {
-	prefix uint64 // the first bytes of the key behind what all keys share, zeros behind it
-	from   uint64 // of the key in the keys' memory, its length in front of it
+	prefix uint64 // first 8 bytes of the key after the common prefix, zero-padded
+	from   uint64 // offset of the length-prefixed key in the key buffer
 	ref    Ref
 }
 
-// sortedOrder returns the rows in the order of their keys, those of one key in the order of the input, and
-// the memory that holds the keys.
+// sortedOrder returns the rows sorted by key, with equal keys in input order, and the buffer that holds the
+// keys.
 func (a *Rows) sortedOrder(key AppendKey, total, common int) ([]keyOrder, []byte, error) {
 	order := make([]keyOrder, len(a.Starts))
 	keys := make([]byte, 0, total+2*len(a.Starts)) // a key is shorter than 2^14 bytes
@@ -114,8 +115,8 @@ func (o keyOrder) key(keys []byte) []byte {
 	return keys[from : from+n]
 }
 
-// findDuplicate returns, of the keys that stand twice, the one whose second place comes first in the input;
-// nil if there is none.
+// findDuplicate returns the duplicate key whose second row comes first in the input, or nil if all keys are
+// distinct.
 func (a *Rows) findDuplicate(order []keyOrder, keys []byte) *Duplicate {
 	second := -1
 	for i := 1; i < len(order); i++ {

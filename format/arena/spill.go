@@ -2,16 +2,16 @@ package arena
 
 import "aergo/repo/crypt"
 
-// regionBytes is by how much the temporary file grows.
+// regionBytes is the step by which the temporary file grows.
 const regionBytes = 64 << 20
 
-// spill hands out pieces of a temporary file as if they were in memory. The file has no name and ends with
-// the process, or when nobody uses it any more. One goroutine at a time may ask for pieces; several may read
-// them.
+// spill allocates slabs from a memory-mapped temporary file. The file is unlinked, so it disappears when the
+// process exits or the spill is garbage collected. Allocation is not safe for concurrent use, but reading the
+// slabs is.
 type spill struct {
 	file *file
 	free []byte
-	full bool // there will be no more
+	full bool // the file cannot grow
 }
 
 func newSpill() *spill {
@@ -22,9 +22,9 @@ func newSpill() *spill {
 	return s
 }
 
-// allocPiece returns a slice of length 0 with a capacity of n bytes, or nil if the disk is full or if the
-// system has no such files.
-func (s *spill) allocPiece(n int) []byte {
+// allocSlab returns an empty slice with a capacity of n bytes, or nil if the disk is full or the system does
+// not support spilling.
+func (s *spill) allocSlab(n int) []byte {
 	if len(s.free) < n && !s.full {
 		s.free = s.file.grow(max(regionBytes, n))
 		s.full = s.free == nil
@@ -37,6 +37,6 @@ func (s *spill) allocPiece(n int) []byte {
 	return piece
 }
 
-// releasePages lets the system take back the memory that pieces have taken by being read and written. What
-// they hold stays.
+// releasePages lets the system reclaim the memory of the mapped slabs. Their contents are preserved in the
+// file.
 func (s *spill) releasePages() { s.file.releasePages() }

@@ -38,10 +38,10 @@ const (
 	Date                   // 2024-01-13 as 13.01.2024 or 45304
 )
 
-// longDigits is from how many digits on spreadsheets shorten whole numbers.
+// longDigits is the number of digits from which spreadsheets show whole numbers in scientific notation.
 const longDigits = 12
 
-// knownDigits is how many digits of a number spreadsheets know.
+// knownDigits is the number of significant digits that spreadsheets keep.
 const knownDigits = 15
 
 // Classify returns the conversion that a spreadsheet may apply to a text.
@@ -71,14 +71,15 @@ func Classify(text string) Conversion {
 		return TimeOfDay
 	case isBoolean(text):
 		return Truth
-	case len(possibleDates(text)) > 0 && !IsDate(text): // of dates the column's layout is known
+	case len(possibleDates(text)) > 0 && !IsDate(text): // the column's layout handles ISO dates
 		return DayOrMonth
 	}
 	return AsIs
 }
 
-// Conversions returns all conversions that may apply to a text: that of Classify unless it is AsIs, those
-// that destroy it, and Code or Date.
+// Conversions returns all conversions that a spreadsheet may apply to a text. These are the result of
+// [Classify] unless it is AsIs, the conversions that would destroy the text, Code if the text is a code with
+// leading zeros, and Date if it is a date like 2024-01-13.
 func Conversions(text string) (all []Conversion) {
 	if m := Classify(text); m != AsIs {
 		all = append(all, m)
@@ -96,7 +97,8 @@ func isNumber(text string) bool { _, ok := parseNumber(text); return ok }
 
 func isBoolean(text string) bool { _, ok := locale.ParseBool([]byte(text)); return ok }
 
-// IsNeverTyped reports whether nobody would make this conversion by hand, so that one cell shows it.
+// IsNeverTyped reports whether no user would make this change by hand, so that a single cell is enough
+// evidence of the conversion.
 func (m Conversion) IsNeverTyped() bool { return m == Letters || m == NameAsDate }
 
 // IsSame reports whether after can result from applying this conversion to before.
@@ -129,8 +131,8 @@ func (m Conversion) IsSame(before, after string) bool {
 	case Moment:
 		return lacksParts(before, after)
 	case TimeOfDay:
-		a, _ := clock(before)
-		b, ok := clock(after)
+		a, _ := parseClock(before)
+		b, ok := parseClock(after)
 		return ok && a.Equal(b)
 	case Truth:
 		a, _ := locale.ParseBool([]byte(before))
@@ -138,7 +140,7 @@ func (m Conversion) IsSame(before, after string) bool {
 		return ok && a == b
 	case DayOrMonth:
 		now := possibleDates(after)
-		return slices.ContainsFunc(possibleDates(before), func(d dateParts) bool { return slices.ContainsFunc(now, d.isIn) })
+		return slices.ContainsFunc(possibleDates(before), func(d dateParts) bool { return slices.ContainsFunc(now, d.matches) })
 	case Formula:
 		return strings.HasPrefix(after, "#") && strings.ContainsAny(after[len(after)-1:], "!?0A") || strings.HasPrefix(after, "Err:")
 	}
@@ -160,8 +162,8 @@ func sameNumber(a, b string) bool {
 	return ok && also && x == y
 }
 
-// isRounded reports whether a number is another one as a spreadsheet shows it: with 3 or 6 digits, or the 15
-// that it knows.
+// isRounded reports whether before and after are numbers, and after results from rounding before as a
+// spreadsheet does: to 3, 6 or 15 significant digits.
 func isRounded(before, after string) bool {
 	x, ok := parseNumber(before)
 	y, also := parseNumber(after)
@@ -176,8 +178,8 @@ func isRounded(before, after string) bool {
 	return false
 }
 
-// isTruncated reports whether a number with many decimals is another one as a spreadsheet shows it: on 11
-// places, or with the 15 digits that it knows.
+// isTruncated reports whether before is a long decimal, and after results from shortening it as a spreadsheet
+// does: to 11 characters, or to 15 significant digits.
 func isTruncated(before, after string) bool {
 	const places = 11
 	x, ok := parseNumber(before)
@@ -189,15 +191,16 @@ func isTruncated(before, after string) bool {
 		sameNumber(strconv.FormatFloat(x, 'e', knownDigits-1, 64), after)
 }
 
-// losesParts reports whether a text is a date with seconds, or in a year that two digits do not tell.
+// losesParts reports whether a text is a date that a short format would damage: it has seconds, or a year
+// that two digits cannot express.
 func losesParts(text string) bool {
 	const firstShortYear = 1969
 	at, t, ok := value.ParseDate([]byte(text))
 	return ok && t != value.TypeTime && (at.Second() != 0 || at.Year() < firstShortYear || at.Year() >= firstShortYear+100)
 }
 
-// lacksParts reports whether a date is another one that was written without its seconds or its century, and
-// read again.
+// lacksParts reports whether before and after are the same date, except that after may have lost the seconds
+// or the century.
 func lacksParts(before, after string) bool {
 	a, _, _ := value.ParseDate([]byte(before))
 	b, _, ok := value.ParseDate([]byte(after))
@@ -210,14 +213,14 @@ func lacksParts(before, after string) bool {
 // IsDate reports whether a text is a date like 2024-01-13.
 func IsDate(text string) bool { _, err := time.Parse(time.DateOnly, text); return err == nil }
 
-// IsOtherDate reports whether a text is a date in another way than 2024-01-13.
+// IsOtherDate reports whether a text is a date in one of the layouts in Dates, rather than like 2024-01-13.
 func IsOtherDate(text string) bool {
 	return slices.ContainsFunc(Dates, func(layout string) bool { _, err := time.Parse(layout, text); return err == nil })
 }
 
-func hasTime(text string) bool { _, ok := clock(text); return ok }
+func hasTime(text string) bool { _, ok := parseClock(text); return ok }
 
-func clock(text string) (time.Time, bool) {
+func parseClock(text string) (time.Time, bool) {
 	for _, layout := range []string{"15:04", "15:04:05", "3:04 PM", "3:04:05 PM", "03:04:05 PM"} {
 		if at, err := time.Parse(layout, text); err == nil {
 			return at, true
@@ -226,20 +229,20 @@ func clock(text string) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// dateParts is what a text says of a date; 0 for what it does not.
+// dateParts holds the parts of a date that a text specifies. Unspecified parts are 0.
 type dateParts struct{ year, month, day int }
 
-// isIn reports whether another text says all that this one does.
-func (d dateParts) isIn(other dateParts) bool {
+// matches reports whether other agrees with every part that d specifies.
+func (d dateParts) matches(other dateParts) bool {
 	return (d.year == 0 || d.year == other.year) && d.month == other.month && (d.day == 0 || d.day == other.day)
 }
 
-// possibleDates returns the days, or months, that a text may say.
+// possibleDates returns the days or months that a text can be read as.
 func possibleDates(text string) (out []dateParts) {
 	if len(text) < 3 || len(text) > 20 || !strings.ContainsAny(text, "0123456789") || !strings.ContainsAny(text, "-/. ") {
 		return nil
 	}
-	if _, err := time.Parse("Jan", text[:3]); err != nil && text[0] > '9' { // which spares most texts all layouts
+	if _, err := time.Parse("Jan", text[:3]); err != nil && text[0] > '9' { // most texts need no further parsing
 		return nil
 	}
 	for _, layout := range []string{"Jan 2006", "January 2006", "2006-01", "Jan-06"} {
@@ -260,7 +263,7 @@ func possibleDates(text string) (out []dateParts) {
 	return out
 }
 
-// Dates are how spreadsheets write dates, as layouts of package time.
+// Dates lists the ways in which spreadsheets write dates, as layouts of package time.
 var Dates = []string{
 	"02.01.2006", "2.1.2006", "02/01/2006", "2/1/2006", "01/02/2006", "1/2/2006", "2006/01/02", "2006/1/2", "02-01-2006", "01-02-2006",
 	"02.01.06", "02/01/06", "01/02/06", "1/2/06", "2/1/06", "2 Jan 2006", "2-Jan-2006", "02-Jan-2006", "2-Jan-06", "02-Jan-06",

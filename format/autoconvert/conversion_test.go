@@ -2,7 +2,8 @@ package autoconvert
 
 import "testing"
 
-// A spreadsheet's automatic conversion is recognized, and a real edit is not taken for one.
+// A spreadsheet's automatic conversion of a value is recognized, and a real edit is not mistaken for a
+// conversion.
 func TestWhatSpreadsheetsWrite(t *testing.T) {
 	for _, c := range []struct {
 		before string

@@ -23,9 +23,10 @@ func damageTo(text string) (all []Conversion) {
 	return all
 }
 
-// lostLetters reports whether after is before in an encoding that lacks some of its letters. Each of those
-// becomes a question mark or U+FFFD, or one for each of its bytes or UTF-16 units. A code page may also put a
-// plain letter in the place of an accented one, as in "?ódz" for "Łódź".
+// lostLetters reports whether after results from saving the text before in an encoding that lacks some of its
+// letters. Each missing letter becomes a question mark or U+FFFD, either once or once for each of its bytes
+// or UTF-16 units. A code page may also replace an accented letter with an unaccented letter, as in "?ódz"
+// for "Łódź".
 func lostLetters(before, after string) bool {
 	isLetter := func(r rune) bool { return r != '?' && r != utf8.RuneError }
 	for _, width := range []func(rune) int{func(rune) int { return 1 }, func(r rune) int { return 1 + min(int(r>>16), 1) }, utf8.RuneLen} {
@@ -68,7 +69,7 @@ func isMojibake(before, after string) bool {
 	return false
 }
 
-// misread returns the bytes of a text as a code page has them. Bytes that it does not define become control
+// misread decodes the bytes of a text in a code page. Bytes that the code page does not define become control
 // characters, as on Windows.
 func misread(page *charmap.Charmap, text string) string {
 	out := make([]rune, len(text))
@@ -80,7 +81,8 @@ func misread(page *charmap.Charmap, text string) string {
 	return string(out)
 }
 
-// isCut reports whether after is a whole number with zeros for all digits behind the 15th, as Excel saves it.
+// isCut reports whether after results from replacing all digits beyond the 15th with zeros in before, a whole
+// number. Excel saves long numbers that way.
 func isCut(before, after string) bool {
 	return len(before) > knownDigits && before != after && after == before[:knownDigits]+strings.Repeat("0", len(before)-knownDigits)
 }
@@ -95,7 +97,7 @@ func lostPoint(before, after string) bool {
 	return marks != 1 && digits(before) != "" && digits(before) == digits(after) && (before[0] == '-') == (after[0] == '-')
 }
 
-// monthOf returns the month that an English or German name or its beginning stands for, or 0.
+// monthOf returns the number of the month with an English or German name or abbreviation, or 0.
 func monthOf(name string) int {
 	const names = "january februar february march märz mrz april may mai june juni " +
 		"july juli august september october oktober november december dezember"
@@ -108,8 +110,9 @@ func monthOf(name string) int {
 	return 0
 }
 
-// dayInName returns the month and the number that a spreadsheet finds in a name such as SEPT2, or in a number
-// such as 1.5 where dates are written with points.
+// dayInName returns the month and the number (a day or a year) of the date that a spreadsheet mistakes text
+// for. text may be a name such as SEPT2, or a number such as 1.5, which looks like a date in countries that
+// write dates with points.
 func dayInName(text string) (month, number int, ok bool) {
 	const longest = len("september-31")
 	name := strings.TrimRight(text, "0123456789")

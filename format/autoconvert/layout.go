@@ -9,18 +9,20 @@ import (
 	"aergo/table/normalize"
 )
 
-// A layout says how a file writes all texts of a column: dates by a layout of package time or as numbers of
-// days, and codes without their zeros in front, by as many zeros as they have digits.
+// A layout describes how a file writes all texts of a column. For dates it is a layout of package time, or
+// inDays. For codes that are written without their leading zeros, it is a string of zeros as long as the
+// codes.
 
-// inDays is the layout of dates as numbers of days.
+// inDays is the layout of dates that are written as serial day numbers.
 const inDays = "days"
 
 func firstDay() time.Time { return time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC) }
 
-// IsCodes reports whether a layout is that of codes.
+// IsCodes reports whether a layout describes codes rather than dates.
 func IsCodes(layout string) bool { return layout != "" && strings.Trim(layout, "0") == "" }
 
-// Plain returns a text in a layout as tables have it, 2024-01-13 or 00150, and false if it is not in it.
+// Plain converts a text in a layout to the form that tables store, such as 2024-01-13 or 00150. It returns
+// false if the text does not match the layout.
 func Plain(layout, text string) (string, bool) {
 	switch {
 	case IsCodes(layout):
@@ -52,7 +54,7 @@ func Format(layout, plain string) string {
 // Width is the number of digits that a column's codes have: 0 before any is seen, and -1 if they differ.
 type Width int
 
-// Observe looks at a text, which may be a code.
+// Observe updates the width with text, if text is a code.
 func (w *Width) Observe(text string) {
 	switch {
 	case !normalize.IsCode(text):
@@ -63,7 +65,7 @@ func (w *Width) Observe(text string) {
 	}
 }
 
-// Layout returns the layout of the codes; empty if they have none.
+// Layout returns the layout of the codes, or "" if they have no common width that a layout can describe.
 func (w Width) Layout() string {
 	if w < 2 || int(w) > locale.MaxZeros {
 		return ""

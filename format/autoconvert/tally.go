@@ -13,22 +13,22 @@ type Kind struct {
 	Conversion Conversion
 }
 
-// Count is what has become of the texts of a kind.
+// Count summarizes the changes to the texts of one Kind.
 type Count struct {
-	Touched       int    // have changed, or are gone
+	Touched       int    // cells that were changed or removed
 	Same          int    // changed cells that the conversion explains
-	Before, After string // the first of these
+	Before, After string // the first change that the conversion explains
 
-	layouts map[string]int // how many of the first dates each one explains
+	layouts map[string]int // number of sampled dates that each layout explains
 }
 
 // Tally counts the changed cells of a file that may be due to a spreadsheet's conversions.
 type Tally map[Kind]*Count
 
-// someDates is how many dates show how a column writes them.
-const someDates = 100
+// sampleDates is the number of dates from which a column's layout is inferred.
+const sampleDates = 100
 
-// Observe counts a cell that has changed. after is empty if it is gone.
+// Observe counts a changed cell. after is empty if the cell was removed.
 func (t Tally) Observe(column, before, after string) {
 	for _, m := range Conversions(before) {
 		c := t[Kind{column, m}]
@@ -42,7 +42,7 @@ func (t Tally) Observe(column, before, after string) {
 		if c.Same++; c.Same == 1 {
 			c.Before, c.After = before, after
 		}
-		if m == Date && c.Same <= someDates {
+		if m == Date && c.Same <= sampleDates {
 			for _, layout := range layoutsOf(before, after) {
 				c.layouts[layout]++
 			}
@@ -50,7 +50,7 @@ func (t Tally) Observe(column, before, after string) {
 	}
 }
 
-// Kinds returns the kinds of which a cell is only written in another way, by column.
+// Kinds returns the kinds whose conversion explains at least one change, sorted by column.
 func (t Tally) Kinds() []Kind {
 	kinds := slices.DeleteFunc(slices.Collect(maps.Keys(t)), func(k Kind) bool { return t[k].Same == 0 })
 	slices.SortFunc(kinds, func(a, b Kind) int {
@@ -61,7 +61,7 @@ func (t Tally) Kinds() []Kind {
 
 // Layout returns the layout that most of the changed dates are in; empty if there is none.
 func (c *Count) Layout() string {
-	best, most := "", min(c.Touched, someDates)/2
+	best, most := "", min(c.Touched, sampleDates)/2
 	for _, layout := range append(slices.Clone(Dates), inDays) {
 		if c.layouts[layout] > most {
 			best, most = layout, c.layouts[layout]
@@ -70,7 +70,7 @@ func (c *Count) Layout() string {
 	return best
 }
 
-// layoutsOf returns the layouts in which a date is a text.
+// layoutsOf returns the date layouts that turn date into text when it is formatted.
 func layoutsOf(date, text string) []string {
 	if text == "" || IsDate(text) {
 		return nil

@@ -89,7 +89,8 @@ func TestAnEditPatchesOnlyItsBytes(t *testing.T) {
 	}
 }
 
-// cells returns the values of a file by row and column, and the rows themselves under the column id.
+// cells returns the values in a file as JSON, keyed by row ID and column. Each row also has an entry for the
+// column id.
 func cells(t *testing.T, syntax Syntax, text string, opt format.Options) map[[2]string]string {
 	f, err := open(syntax, []byte(text), opt)
 	must.Do(t, err)
@@ -176,7 +177,7 @@ func TestTemplateHidesValuesAndGivesTheFileBack(t *testing.T) {
 func TestRowsMoveWithTheirComments(t *testing.T) {
 	for _, c := range []struct {
 		syntax     Syntax
-		text, want string // with the rows a and b, and the other way round; empty if they cannot be moved
+		text, want string // rows a and b before and after the swap; no want if it is refused
 	}{
 		{YAML, "# all\n- id: a # A\n\n- id: b\n  n: |-\n    # x", "# all\n- id: b\n  n: |-\n    # x\n\n- id: a # A"},
 		{YAML, "# A\r\na: {n: 1}\r\n# B\r\nb:\r\n  n: 2\r\n", "# B\r\nb:\r\n  n: 2\r\n# A\r\na: {n: 1}\r\n"},
@@ -264,8 +265,8 @@ func TestHasIDs(t *testing.T) {
 	}
 }
 
-// FuzzEdit checks that no file makes reading or patching panic, and that a patch which succeeds has its
-// value.
+// FuzzEdit checks that no file makes reading or editing panic, and that after a successful edit the file
+// contains the new value.
 func FuzzEdit(f *testing.F) {
 	syntaxes := []Syntax{YAML, TOML, JSON}
 	for _, s := range samples {

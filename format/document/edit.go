@@ -50,10 +50,10 @@ func Edit(syntax Syntax, text []byte, rows *format.Table, changes []format.Chang
 			return nil, err
 		}
 	}
-	return f.patch(f.place(targets, added))
+	return f.patch(f.placeNewRows(targets, added))
 }
 
-// targets returns the rows as they are.
+// targets returns a [target] for each of the file's rows, which asks for the row to stay as it is.
 func (f *file) targets() []*target {
 	targets := make([]*target, len(f.rows.entries))
 	for i, e := range f.rows.entries {
@@ -89,7 +89,7 @@ func memberAt(n *node, path []string) (e *entry) {
 	return e
 }
 
-// newTarget returns a new row, and the fields that show its key.
+// newTarget returns a target for a new row, and the fields that hold its key.
 func (f *file) newTarget(tuple []byte) (t *target, fields []value.Field, err error) {
 	if len(f.key) == 0 {
 		return &target{isNew: true}, nil, nil
@@ -113,7 +113,7 @@ func (f *file) newTarget(tuple []byte) (t *target, fields []value.Field, err err
 	return &target{id: strings.Join(parts, "\x00"), isNew: true}, fields, nil
 }
 
-// rowOf returns the mapping of the fields that are not empty, with the key first.
+// rowOf builds the mapping node for a row from its non-empty fields, with the key's fields first.
 func (f *file) rowOf(fields []value.Field) (*node, error) {
 	return f.mappingOf(slices.DeleteFunc(fields, func(field value.Field) bool { return isEmptyValue(field.Enc) }))
 }
@@ -128,12 +128,13 @@ func (f *file) mappingOf(fields []value.Field) (*node, error) {
 	for _, name := range f.key {
 		first.entries = append(first.entries, &entry{name: name})
 	}
-	row.entries = ordered(row, first)
+	row.entries = orderedEntries(row, first)
 	return row, nil
 }
 
-// place returns the rows with the new ones among them: in order if the file is sorted, and else at the end.
-func (f *file) place(old, added []*target) []*target {
+// placeNewRows merges the added rows into the old rows: in order of id if the file is sorted, and otherwise
+// at the end.
+func (f *file) placeNewRows(old, added []*target) []*target {
 	all := slices.Concat(old, added)
 	if len(f.key) == 0 || len(old) < 2 {
 		return all
@@ -148,7 +149,7 @@ func (f *file) place(old, added []*target) []*target {
 	return all
 }
 
-// compareNumbers puts whole numbers in order, and before all other texts.
+// compareNumbers orders whole numbers by value, and before all other texts.
 func compareNumbers(a, b string) int {
 	x, errA := strconv.ParseInt(a, 10, 64)
 	y, errB := strconv.ParseInt(b, 10, 64)
@@ -165,8 +166,8 @@ func compareNumbers(a, b string) int {
 
 func compareFolded(a, b string) int { return strings.Compare(strings.ToLower(a), strings.ToLower(b)) }
 
-// Reshape is like Edit, but drops and renames columns. A new column needs no change, since rows lack the
-// members that are empty.
+// Reshape is like Edit, but drops and renames columns. Adding a column changes nothing, since rows omit their
+// empty members.
 func Reshape(syntax Syntax, text []byte, s format.Shape, opt format.Options) ([]byte, error) {
 	f, err := open(syntax, text, opt)
 	if err != nil {
@@ -196,14 +197,15 @@ func (f *file) reshape(s format.Shape) ([]byte, error) {
 		renames = append(renames, f.renameMembers(e.value, s.Names)...)
 	}
 
-	// Members keep their place and their comments if the names alone can be replaced.
+	// Try replacing only the names first, so that members keep their positions and comments.
 	if next, ok := f.reopen(f.apply(renames)); ok && next.hasRowsOf(targets) {
 		f = next
 	}
 	return f.patch(targets)
 }
 
-// renameMembers returns the splices for the columns whose paths change in their last name alone.
+// renameMembers returns the splices that rename a row's members, for the columns whose paths change only in
+// their last element.
 func (f *file) renameMembers(row *node, names map[string]string) (splices []splice) {
 	for _, old := range slices.Sorted(maps.Keys(names)) {
 		from, to := value.SplitPath(old), value.SplitPath(names[old])

@@ -41,7 +41,7 @@ func (f Format) Read(in io.Reader, opt format.Options) (*format.Table, error) {
 	return Read(f.Syntax, text, opt)
 }
 
-// NewWriter implements format.Format. A new file is a list, which TOML calls by the name of the table.
+// NewWriter implements format.Format. A new file is a list of rows, which in TOML is named after the table.
 func (f Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, error) {
 	if f.Syntax == YAML {
 		t.Sheet = RootSheet
@@ -62,10 +62,10 @@ func Read(syntax Syntax, text []byte, opt format.Options) (*format.Table, error)
 	return f.read(opt)
 }
 
-// Location says where a document has its rows.
+// Location describes where a document stores its rows.
 type Location struct {
 	Sheet    string
-	IDColumn string // that holds the names of the rows; empty if they are items of a list
+	IDColumn string // column for the rows' IDs; empty if the rows are list items
 	Rows     int
 }
 
@@ -88,8 +88,9 @@ func Locate(syntax Syntax, text []byte, opt format.Options) (Location, error) {
 // SampleBytes is how much of a file MayHaveIDs needs.
 const SampleBytes = 64 << 10
 
-// MayHaveIDs reports from the beginning of a JSON file whether it is worth reading whole for HasIDs: it is
-// one object, in which an object comes before any array of objects.
+// MayHaveIDs reports, from the beginning of a JSON file, whether it is worth reading the whole file for
+// HasIDs. That is so if the file is a single object in which a nested object comes before any array of
+// objects.
 func MayHaveIDs(sample []byte, opt format.Options) bool {
 	text := bytes.TrimLeft(sample[:min(len(sample), SampleBytes)], byteOrderMark+" \t\r\n")
 	var outer jsonscan.Brackets
@@ -103,14 +104,15 @@ func MayHaveIDs(sample []byte, opt format.Options) bool {
 	return inner < 0 || opt.Sheet != "" || !bytes.HasSuffix(bytes.TrimSpace(text[:inner+1]), []byte("["))
 }
 
-// HasIDs reports whether a JSON file has one object per id. An object with the members of the key is a row.
+// HasIDs reports whether a JSON file stores its rows as the members of an object, each named by the row's id.
+// A root object that has a member named like a key column is itself a row, not a collection of rows.
 func HasIDs(text []byte, opt format.Options) bool {
 	if !MayHaveIDs(text, opt) {
 		return false
 	}
 	s, err := parse(JSON, text)
 	if err != nil {
-		return opt.Sheet == RootSheet // which no other JSON has, so that Read reports the error
+		return opt.Sheet == RootSheet // only documents use RootSheet, so let Read report the error
 	}
 	f := &file{source: s}
 	if f.locate(opt) != nil || !f.hasIDs() {

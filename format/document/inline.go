@@ -5,10 +5,11 @@ import (
 	"strings"
 )
 
-// Lists and mappings in brackets are alike in all three syntaxes. New entries take their layout from a
-// model: a neighbour, or the same member of a neighbour. A model may be nil.
+// Bracketed lists and mappings are similar in all three syntaxes. A new entry copies its layout from a model:
+// a neighbouring entry, or the same member of a neighbour. A model may be nil.
 
-// modelFor returns the entry of a container that e is to look like.
+// modelFor returns the entry whose layout e should copy, or nil. The entry is taken from like, a list or a
+// mapping.
 func modelFor(like *node, e *entry) *entry {
 	switch {
 	case like == nil || like.isOpaque || len(like.entries) == 0:
@@ -26,8 +27,9 @@ func valueOf(model *entry) *node {
 	return model.value
 }
 
-// ordered returns the entries of v: of a mapping first those that the model has, in its order.
-func ordered(v, like *node) []*entry {
+// orderedEntries returns the entries of v. If v is a mapping, the members that also occur in the model node,
+// like, come first and in the model's order.
+func orderedEntries(v, like *node) []*entry {
 	if v.kind != mapping || like == nil {
 		return v.entries
 	}
@@ -42,17 +44,17 @@ func (s *source) styleOf(like *node) string {
 	if like == nil || like.kind != scalar || like.isOpaque {
 		return ""
 	}
-	return s.at(like.span)
+	return s.textAt(like.span)
 }
 
 func (s *source) writeName(name string, model *entry) string {
 	if model == nil {
 		return s.name(name, "")
 	}
-	return s.name(name, s.at(span{model.from, max(model.from, model.nameEnd)}))
+	return s.name(name, s.textAt(span{model.from, max(model.from, model.nameEnd)}))
 }
 
-// writeInline writes a value in brackets.
+// writeInline formats a value, with brackets around lists and mappings.
 func (s *source) writeInline(v, like *node) string {
 	if v.kind == scalar {
 		return s.scalar(v, s.styleOf(like), true)
@@ -62,15 +64,15 @@ func (s *source) writeInline(v, like *node) string {
 	if like != nil && (like.kind != v.kind || like.isOpaque) {
 		like = nil
 	}
-	if like != nil && like.isInline && len(like.own()) > 0 && len(v.entries) > 0 {
-		own := like.own()
-		open = withoutComments(s.at(span{like.from, own[0].from}))
-		end = withoutComments(s.at(span{own[len(own)-1].to, like.to}))
+	if like != nil && like.isInline && len(like.ownEntries()) > 0 && len(v.entries) > 0 {
+		own := like.ownEntries()
+		open = withoutComments(s.textAt(span{like.from, own[0].from}))
+		end = withoutComments(s.textAt(span{own[len(own)-1].to, like.to}))
 		between = s.separator(own)
 	}
 
 	var parts []string
-	for _, e := range ordered(v, like) {
+	for _, e := range orderedEntries(v, like) {
 		parts = append(parts, s.writeInlineEntry(v.kind, e, modelFor(like, e)))
 	}
 	return open + strings.Join(parts, between) + end
@@ -83,12 +85,12 @@ func (s *source) writeInlineEntry(in kind, e, model *entry) string {
 	}
 	colon := s.colon()
 	if model != nil && s.Syntax == JSON {
-		colon = withoutComments(s.at(span{model.nameEnd, model.value.from}))
+		colon = withoutComments(s.textAt(span{model.nameEnd, model.value.from}))
 	}
 	return s.writeName(e.name, model) + colon + text
 }
 
-// separator returns what stands between the entries of an inline container.
+// separator returns the text between the entries of an inline container.
 func (s *source) separator(own []*entry) string {
 	switch last := len(own) - 1; {
 	case s.beginsLine(own[last].from):
@@ -99,7 +101,8 @@ func (s *source) separator(own []*entry) string {
 	return ", "
 }
 
-// withoutComments returns punctuation and white space without comments, and with line feeds for line breaks.
+// withoutComments strips the comments from punctuation and white space, and normalizes line breaks to line
+// feeds.
 func withoutComments(text string) string {
 	lines := strings.Split(strings.ReplaceAll(text, "\r", ""), "\n")
 	for i, line := range lines {
@@ -110,9 +113,11 @@ func withoutComments(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// insert returns the splices that put an entry before the own entry at of a container, or behind the last.
-func (s *source) insert(in *node, at int, e *entry) []splice {
-	own := in.own()
+// insertEntry returns the splices that insert e into a container before the entry with the index at, or at
+// the end if that index equals the number of entries. Entries inherited through a YAML merge key are not
+// counted.
+func (s *source) insertEntry(in *node, at int, e *entry) []splice {
+	own := in.ownEntries()
 	switch {
 	case !in.isInline:
 		return []splice{s.insertBlock(s, in, at, e)}
@@ -138,13 +143,14 @@ func (s *source) commaBeforeInherited(in *node) string {
 	return ""
 }
 
-func (s *source) restOfLine(offset int) string { return s.at(span{offset, s.lineEnd(offset)}) }
+func (s *source) restOfLine(offset int) string { return s.textAt(span{offset, s.lineEnd(offset)}) }
 
 func isComment(rest string) bool { return strings.HasPrefix(strings.TrimSpace(rest), "#") }
 
-// remove returns the splices that remove the own entry at of a container.
-func (s *source) remove(in *node, at int) []splice {
-	own := in.own()
+// removeEntry returns the splices that remove the entry with the index at from a container. Entries inherited
+// through a YAML merge key are not counted.
+func (s *source) removeEntry(in *node, at int) []splice {
+	own := in.ownEntries()
 	if !in.isInline {
 		return s.removeBlock(s, in, at)
 	}

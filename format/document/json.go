@@ -90,7 +90,7 @@ func (p *jsonParser) parseEntry(in kind, depth int) (e *entry, err error) {
 		if err != nil {
 			return nil, err
 		}
-		e.name, _ = name.(string) // the decoder accepts nothing else here
+		e.name, _ = name.(string) // the decoder only accepts a string here
 		e.from, e.nameEnd = at.from, at.to
 	}
 	if e.value, err = p.parseValue(depth + 1); err != nil {
@@ -114,7 +114,7 @@ func (jsonSyntax) name(name, _ string) string { return quote(name) }
 
 func (jsonSyntax) colon() string { return ": " }
 
-// All containers of JSON are inline.
+// insertBlock is never called, since all JSON containers are inline.
 
 func (jsonSyntax) insertBlock(*source, *node, int, *entry) splice { return splice{} }
 

@@ -19,20 +19,20 @@ const (
 	mapping
 )
 
-// span is the bytes from <= i < to of a file.
+// span is the byte range [from, to) of a file.
 type span struct{ from, to int }
 
 // node is a value in a file.
 type node struct {
 	span
 	kind    kind
-	enc     []byte   // of a scalar, encoded
-	entries []*entry // of a list or a mapping
+	enc     []byte   // encoded value of a scalar
+	entries []*entry // entries of a list or a mapping
 
-	isInline bool // it stands in brackets
-	isOpaque bool // its entries have no bytes of their own, as in an alias: it is replaced as a whole
+	isInline bool // the container is written in brackets
+	isOpaque bool // the entries have no bytes here, as in an alias, so edits replace the whole node
 	isAlias  bool
-	section  *section // of a TOML table that is not inline
+	section  *section // set for a TOML table that is not inline
 }
 
 // entry is an item of a list, or a member of a mapping. Its span begins with the dash or the name.
@@ -41,7 +41,7 @@ type entry struct {
 	name        string
 	nameEnd     int
 	value       *node
-	isInherited bool // through a YAML merge key: its bytes are elsewhere
+	isInherited bool // comes from a YAML merge key, so its bytes are elsewhere
 }
 
 func (n *node) member(name string) *entry {
@@ -63,8 +63,9 @@ func (n *node) byName() map[string]*entry {
 	return members
 }
 
-// own returns the entries that have bytes in the node.
-func (n *node) own() []*entry {
+// ownEntries returns the entries that are written in the node itself, rather than inherited through a YAML
+// merge key.
+func (n *node) ownEntries() []*entry {
 	if !slices.ContainsFunc(n.entries, func(e *entry) bool { return e.isInherited }) {
 		return n.entries
 	}
@@ -73,7 +74,8 @@ func (n *node) own() []*entry {
 
 func (n *node) isNull() bool { return n.kind == scalar && value.KindOf(n.enc) == value.KindNull }
 
-// isEmpty reports whether a node gives a row no value: null, an empty text, or a mapping of such members.
+// isEmpty reports whether a node holds no value: it is null, an empty text, or a mapping of only such
+// members.
 func (n *node) isEmpty() bool {
 	if n.kind == scalar {
 		return isEmptyValue(n.enc)
@@ -152,8 +154,8 @@ func depthError(text []byte, offset int) error {
 	return errorAt(text, offset, format.ErrLimit, "values are nested more than %d levels deep", maxDepth)
 }
 
-// parseNumber returns a number that is written as in JSON, and anything else as a text: 007 and 0x1F are
-// codes.
+// parseNumber returns a number node if text is a JSON number, and otherwise a text node, so that codes like
+// 007 and 0x1F stay texts.
 func parseNumber(text string) *node {
 	if enc, err := value.ParseJSON([]byte(text)); err == nil && value.IsNumber(enc) {
 		return &node{enc: enc}

@@ -7,32 +7,32 @@ import (
 	"aergo/format"
 )
 
-// A patch works in rounds. Each compares the file's rows with the wanted ones, applies the splices that do
-// not overlap, and parses the result. It ends when a round finds no difference, so the result is checked by
-// construction. That also repairs side effects. Given
+// A patch works in rounds. Each round compares the file's rows with the wanted rows, applies the splices that
+// do not overlap, and parses the result. The patch ends when a round finds no difference, so the result is
+// checked by construction. That also repairs side effects. Given
 //
 //	a: {price: &p 3}
 //	b: {price: *p}
 //
-// and the wish that a costs 4, the first round changes the anchor, and with it b. The second sees that b
-// should still cost 3, and replaces the alias. An alias is replaced only when nothing else is left to do,
+// and a change of a's price to 4, the first round changes the anchor, and with it b. The second round finds
+// that b should still cost 3, and replaces the alias. An alias is replaced only when no other step is left,
 // since its anchor may be about to get the wanted value.
 
 // maxRounds ends a patch that does not converge.
 const maxRounds = 4 * maxDepth
 
-// target is a row as the file is to have it.
+// target is the wanted state of a row.
 type target struct {
-	id    string // its name among the rows of a mapping
+	id    string // identifies the row; see file.idOf
 	row   *node  // nil for a row that is to be removed
-	isNew bool   // the file does not have it yet
+	isNew bool   // the row is not in the file at present
 }
 
-// step is splices that make sense only together.
+// step is a group of splices that must be applied together.
 type step struct {
 	splices []splice
-	done    func() // may be nil
-	isLate  bool   // it overrides an alias or a merge key
+	done    func() // called if the step is selected; may be nil
+	isLate  bool   // the step overrides an alias or a merge key, so other steps go first
 }
 
 // round collects the steps that bring a file closer to its targets.
@@ -41,7 +41,8 @@ type round struct {
 	steps []step
 }
 
-// patch returns the file with the rows of targets, which has the file's rows and the new ones in order.
+// patch returns the file's text, edited to match targets. targets must list all existing rows and the new
+// rows, in file order.
 func (f *file) patch(targets []*target) ([]byte, error) {
 	for range maxRounds {
 		r := round{file: f}
@@ -60,14 +61,15 @@ func (f *file) patch(targets []*target) ([]byte, error) {
 		}
 		f = &file{source: s, path: f.path, key: f.key}
 		targets = slices.DeleteFunc(targets, func(t *target) bool { return t.row == nil && t.isNew })
-		if !f.follow() && len(targets) > 0 || !f.hasRowsOf(targets) {
+		if !f.resolvePath() && len(targets) > 0 || !f.hasRowsOf(targets) {
 			break
 		}
 	}
 	return nil, format.NewError(format.ErrRefused, "the change cannot be written into the file without changing other values")
 }
 
-// hasRowsOf reports whether the file's rows are the targets that are not new.
+// hasRowsOf reports whether the file has exactly one row for each element of targets that is not marked as
+// new. If the rows have ids, the ids must match too.
 func (f *file) hasRowsOf(targets []*target) bool {
 	old := slices.DeleteFunc(slices.Clone(targets), func(t *target) bool { return t.isNew })
 	return slices.EqualFunc(f.rows.entries, old, func(e *entry, t *target) bool { return !f.hasIDs() || e.name == t.id })
@@ -75,7 +77,7 @@ func (f *file) hasRowsOf(targets []*target) bool {
 
 // selectSplices returns the splices of the steps that overlap no earlier step.
 func (r *round) selectSplices() (all []splice) {
-	isReplaced := make([]bool, len(r.text)+1) // by byte
+	isReplaced := make([]bool, len(r.text)+1) // indexed by byte offset
 	hasInsertion := make([]bool, len(r.text)+1)
 	overlaps := func(x splice) bool {
 		if x.from == x.to {
@@ -108,8 +110,8 @@ func (r *round) addLateIf(isLate bool, splices ...splice) {
 	r.steps = append(r.steps, step{splices: splices, isLate: isLate})
 }
 
-// compareRows adds rows in one round, changes them in the next, and removes rows last: so each step finds its
-// neighbours in place.
+// compareRows collects the steps of one round. Rows are added first, changed in a later round, and removed
+// last, so that each step finds its neighbours in place.
 func (r *round) compareRows(targets []*target) {
 	if r.insertRows(targets); len(r.steps) > 0 {
 		return
@@ -117,7 +119,7 @@ func (r *round) compareRows(targets []*target) {
 	for i, t := range targets {
 		row := r.rows.entries[i].value
 		if t.row != nil && (!row.isNull() || len(t.row.entries) > 0) && !r.compare(row, t.row, r.rows, true) {
-			r.add() // which fails the patch, unless another step helps
+			r.add() // an empty step fails the patch, unless other steps fix the row
 		}
 	}
 	if len(r.steps) > 0 {
@@ -127,11 +129,11 @@ func (r *round) compareRows(targets []*target) {
 	isAll := !slices.ContainsFunc(targets, func(t *target) bool { return t.row != nil })
 	for i, t := range targets {
 		switch {
-		case t.row != nil, isAll && i == 0 && len(targets) > 1: // the last row goes alone, and leaves [] or {}
-		case r.rows.isOpaque || len(r.rows.own()) < len(targets):
+		case t.row != nil, isAll && i == 0 && len(targets) > 1: // the final row is removed in a later round, leaving [] or {}
+		case r.rows.isOpaque || len(r.rows.ownEntries()) < len(targets):
 			r.add()
 		default:
-			r.steps = append(r.steps, step{splices: r.remove(r.rows, i), done: func() { t.isNew = true }})
+			r.steps = append(r.steps, step{splices: r.removeEntry(r.rows, i), done: func() { t.isNew = true }})
 		}
 	}
 }
@@ -149,10 +151,10 @@ func (r *round) insertRows(targets []*target) {
 		case len(r.rows.entries) == 0:
 			r.steps = append(r.steps, step{splices: r.insertFirstRow(e), done: done})
 			return
-		case r.rows.isOpaque || len(r.rows.own()) < len(r.rows.entries):
+		case r.rows.isOpaque || len(r.rows.ownEntries()) < len(r.rows.entries):
 			r.add()
 		default:
-			r.steps = append(r.steps, step{splices: r.insert(r.rows, at, e), done: done})
+			r.steps = append(r.steps, step{splices: r.insertEntry(r.rows, at, e), done: done})
 		}
 	}
 }
@@ -173,7 +175,7 @@ func (r *round) insertFirstRow(e *entry) []splice {
 	case r.rows.isNull():
 		return []splice{r.replace(r.rows, &node{kind: list, entries: []*entry{e}}, nil)}
 	}
-	return r.insert(r.rows, 0, e)
+	return r.insertEntry(r.rows, 0, e)
 }
 
 func (r *round) gapAtEnd() string {
@@ -183,9 +185,9 @@ func (r *round) gapAtEnd() string {
 	return "\n"
 }
 
-// compare adds the steps that turn n, an entry's value in parent, into want. It returns false if the entry
-// has to be removed and written anew. In a row, but not inside its lists, an empty member is like a missing
-// one.
+// compare adds the steps that turn n, the value of an entry of parent, into want. It returns false if the
+// entry must be removed and rewritten. If isInRow is set, as it is for a row and its nested mappings but not
+// inside lists, an empty member equals a missing member.
 func (r *round) compare(n, want, parent *node, isInRow bool) bool {
 	switch {
 	case equal(n, want) || isInRow && n.isOpaque && n.kind == mapping && equal(withoutEmpty(n), want):
@@ -223,16 +225,16 @@ func (r *round) replace(n, want, parent *node) splice {
 	if want.kind == scalar {
 		text = r.scalar(want, r.styleOf(n), parent.isInline)
 	}
-	if n.from == n.to { // YAML's null, right behind its colon
+	if n.from == n.to { // YAML's implicit null starts right after the colon
 		text = " " + text
 	}
 	return splice{n.span, text}
 }
 
-// compareMembers adds members in one round and removes others in the next, so that a mapping is never empty
-// on the way.
+// compareMembers adds members in one round and removes others in a later round, so that the mapping is never
+// empty in between.
 func (r *round) compareMembers(n, want *node, isInRow bool) {
-	has, wanted, own := n.byName(), want.byName(), n.own()
+	has, wanted, own := n.byName(), want.byName(), n.ownEntries()
 	before := len(r.steps)
 	var obsolete []*entry
 	for _, w := range want.entries {
@@ -242,7 +244,7 @@ func (r *round) compareMembers(n, want *node, isInRow bool) {
 				obsolete = append(obsolete, e)
 			}
 		case e == nil || !equal(e.value, w.value) && (!isInRow || !equal(withoutEmpty(e.value), w.value)):
-			r.addLateIf(e != nil, r.insert(n, len(own), w)...)
+			r.addLateIf(e != nil, r.insertEntry(n, len(own), w)...)
 			if len(own) == 0 {
 				return
 			}
@@ -256,7 +258,7 @@ func (r *round) compareMembers(n, want *node, isInRow bool) {
 		switch {
 		case wanted[e.name] != nil || isInRow && e.value.isEmpty():
 		case e.isInherited:
-			r.addLateIf(true, r.insert(n, len(own), &entry{name: e.name, value: nullNode()})...)
+			r.addLateIf(true, r.insertEntry(n, len(own), &entry{name: e.name, value: nullNode()})...)
 			return
 		default:
 			obsolete = append(obsolete, e)
@@ -264,12 +266,13 @@ func (r *round) compareMembers(n, want *node, isInRow bool) {
 	}
 	for i, e := range obsolete {
 		if i == 0 || i < len(own)-1 {
-			r.add(r.remove(n, slices.Index(own, e))...)
+			r.add(r.removeEntry(n, slices.Index(own, e))...)
 		}
 	}
 }
 
-// compareItems leaves the items alone with which two lists begin and end, and changes those between.
+// compareItems keeps the common prefix and suffix of two lists, and adds steps for the items in between. Its
+// result is as for compare.
 func (r *round) compareItems(n, want *node) bool {
 	old, items := n.entries, want.entries
 	first := 0
@@ -281,12 +284,12 @@ func (r *round) compareItems(n, want *node) bool {
 	}
 
 	for _, e := range items[min(len(old), len(items)):] {
-		if r.add(r.insert(n, first+len(old), e)...); len(n.entries) == 0 {
+		if r.add(r.insertEntry(n, first+len(old), e)...); len(n.entries) == 0 {
 			break
 		}
 	}
 	for i := len(items); i < len(old); i++ {
-		r.add(r.remove(n, first+i)...)
+		r.add(r.removeEntry(n, first+i)...)
 	}
 	for i := 0; len(old) == len(items) && i < len(old); i++ {
 		if !r.compare(old[i].value, items[i].value, n, false) {

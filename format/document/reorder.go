@@ -8,8 +8,8 @@ import (
 	"aergo/format"
 )
 
-// Reorder returns a file with its rows in another order, which has their numbers in rows. The other
-// arguments are as for Edit.
+// Reorder returns a file with its rows rearranged. order[i] is the index in rows of the row that is to be at
+// position i in the file. The other arguments are as for Edit.
 func Reorder(syntax Syntax, text []byte, rows *format.Table, order []int, opt format.Options) ([]byte, error) {
 	f, err := open(syntax, text, opt)
 	if err != nil {
@@ -23,7 +23,7 @@ func Reorder(syntax Syntax, text []byte, rows *format.Table, order []int, opt fo
 		return f.reorder(sources)
 	}
 
-	// A template knows rows without a key by their positions, so only their values move.
+	// A template identifies keyless rows by position, so move only their values.
 	targets, err := f.targetsFromFields()
 	if err != nil {
 		return nil, err
@@ -49,17 +49,17 @@ func positionsOf(rows *format.Table) []int {
 	return positions
 }
 
-// slot is the bytes that move with a row: the comment lines right above it, the row, and the comment behind
-// its comma. Commas and blank lines stay.
+// slot holds the spans that move with a row: the comment lines directly above it, the row itself, and the
+// comment after its comma. Commas and blank lines do not move.
 type slot [3]span
 
-// reorder returns the file in which position i has the row that stands at sources[i] now.
+// reorder returns the file's text with the row at position sources[i] moved to position i.
 func (f *file) reorder(sources []int) ([]byte, error) {
 	if slices.IsSorted(sources) {
 		return f.text, nil
 	}
 	refusal := format.NewError(format.ErrRefused, "its rows cannot be moved without changing their values")
-	if f.rows.isOpaque || len(f.rows.own()) != len(sources) {
+	if f.rows.isOpaque || len(f.rows.ownEntries()) != len(sources) {
 		return nil, refusal
 	}
 
@@ -67,12 +67,13 @@ func (f *file) reorder(sources []int) ([]byte, error) {
 	var splices []splice
 	for at, source := range sources {
 		for part := 0; at != source && part < len(slot{}); part++ {
-			splices = append(splices, splice{slots[at][part], strings.ReplaceAll(f.at(slots[source][part]), f.newline, "\n")})
+			splices = append(splices, splice{slots[at][part], strings.ReplaceAll(f.textAt(slots[source][part]), f.newline, "\n")})
 		}
 	}
 	text := f.apply(splices)
 
-	// An alias may have passed its anchor, or a TOML table one of its parts.
+	// Check the result: an alias may have moved before its anchor, or a TOML table away from one of its
+	// sub-tables.
 	moved, ok := f.reopen(text)
 	if !ok || !slices.EqualFunc(moved.rows.entries, sources, func(e *entry, source int) bool {
 		return e.name == f.rows.entries[source].name && equal(e.value, f.rows.entries[source].value)
@@ -82,14 +83,14 @@ func (f *file) reorder(sources []int) ([]byte, error) {
 	return text, nil
 }
 
-// reopen parses another version of the file, and reports whether it has rows in the same place.
+// reopen parses another version of the file, and reports whether it has rows at the same path.
 func (f *file) reopen(text []byte) (*file, bool) {
 	s, err := parse(f.Syntax, text)
 	if err != nil {
 		return nil, false
 	}
 	next := &file{source: s, path: f.path, key: f.key}
-	return next, next.follow()
+	return next, next.resolvePath()
 }
 
 func (f *file) slots() []slot {
@@ -122,7 +123,8 @@ func (f *file) slots() []slot {
 	return slots
 }
 
-// commentsAbove returns where the comment lines begin that stand right above a line, and not before limit.
+// commentsAbove returns the offset of the block of comment lines directly above the line at the given offset.
+// It does not look before limit.
 func (s *source) commentsAbove(line, limit int) int {
 	for line > limit {
 		above := s.lineStart(line - 1)

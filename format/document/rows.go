@@ -12,14 +12,16 @@ import (
 	"aergo/table/value"
 )
 
-// RootSheet is the sheet of a file whose rows are at the top.
+// RootSheet is the sheet name for rows that are directly in the document's root.
 const RootSheet = "."
 
-// hiddenKey is keyless.Column, which no file shows. That package imports this one.
+// hiddenKey duplicates keyless.Column, the generated key that files do not show. Package keyless imports this
+// package, so it cannot be imported here.
 const hiddenKey = "aergo_row"
 
-// knownColumns returns the columns that a working file has even if no row shows them, since rows lack their
-// empty members. A file that is imported once may leave columns out.
+// knownColumns returns the columns that a tracked file in the working directory is known to have. They count
+// even if no row mentions them, since rows omit empty members. It returns nil for a one-time import, which
+// may leave columns out.
 func knownColumns(opt format.Options) []string {
 	if opt.AnyCase && opt.Heads == nil {
 		return nil
@@ -29,15 +31,15 @@ func knownColumns(opt format.Options) []string {
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == hiddenKey })
 }
 
-// maxPathLength is how many names may lead to the rows, unless the caller gives the path.
+// maxPathLength is the maximum depth at which rows are searched for, unless the caller gives their path.
 const maxPathLength = 3
 
 // file is a document whose rows have been located.
 type file struct {
 	*source
 	path []string
-	rows *node    // a list or a mapping; or null, which has no rows
-	key  []string // of a mapping: the one column that holds the names of its members
+	rows *node    // a list, a mapping, or null if there are no rows
+	key  []string // key columns; for a mapping, the one column that holds its members' names
 }
 
 func open(syntax Syntax, text []byte, opt format.Options) (*file, error) {
@@ -86,9 +88,9 @@ func (f *file) unusedName() string {
 	return name
 }
 
-// follow sets rows to the node at path. TOML cannot show an array of tables without tables, so a missing last
-// member is an empty list.
-func (f *file) follow() bool {
+// resolvePath sets f.rows to the node at f.path, and reports whether that node can hold rows. TOML cannot
+// express an empty array of tables, so there a missing last member counts as an empty list.
+func (f *file) resolvePath() bool {
 	f.rows = f.root
 	for i, name := range f.path {
 		e := f.rows.member(name)
@@ -103,14 +105,16 @@ func (f *file) follow() bool {
 
 func (f *file) sheet() string { return cmp.Or(value.JoinPath(f.path...), RootSheet) }
 
-// locate finds the rows: at the path that opt names, or else in the only container that looks like a table.
+// locate finds the rows: at the path in opt.Sheet, or otherwise in the only container that looks like a
+// table.
 func (f *file) locate(opt format.Options) error {
 	if opt.Sheet != "" {
 		if opt.Sheet != RootSheet {
 			f.path = value.SplitPath(opt.Sheet)
 		}
-		// Only a working file is known to have had the member.
-		if !f.follow() || f.rows.isOpaque && len(f.rows.entries)+len(opt.Types)+len(opt.Found) == 0 {
+		// A missing TOML member counts as an empty table only in a tracked file, whose known columns show
+		// that the member once existed.
+		if !f.resolvePath() || f.rows.isOpaque && len(f.rows.entries)+len(opt.Types)+len(opt.Found) == 0 {
 			return &format.Error{Err: format.NewError(format.ErrSheet, "there is no member %q that holds rows", opt.Sheet)}
 		}
 		return nil
@@ -126,7 +130,7 @@ func (f *file) locate(opt format.Options) error {
 	case f.root.kind != list && !f.root.isNull() && (f.root.kind == scalar || len(f.root.entries) > 0):
 		return &format.Error{Err: format.NewError(format.ErrSheet, "found no table: the file has neither a list of objects nor similar objects stored by ID")}
 	}
-	f.follow()
+	f.resolvePath()
 	return nil
 }
 
@@ -144,8 +148,8 @@ func findTables(n *node, path []string, opt format.Options) (paths [][]string) {
 	return paths
 }
 
-// isTable reports whether a container's entries are rows. Those of a mapping must resemble each other or the
-// table, since the sections of any settings are mappings too.
+// isTable reports whether a container's entries are rows. The entries of a mapping must share member names
+// with each other or with the table, since the sections of a settings file are mappings too.
 func isTable(n *node, opt format.Options) bool {
 	isOther := func(e *entry) bool { return e.value.kind != mapping && !e.value.isNull() }
 	if len(n.entries) == 0 || slices.ContainsFunc(n.entries, isOther) {
@@ -164,7 +168,7 @@ func isTable(n *node, opt format.Options) bool {
 			uses[e.name]++
 		}
 	}
-	// pandas writes an object for each column, with the numbers of the rows for names.
+	// Numeric names do not count: pandas writes one object per column, with row numbers as names.
 	isShared := func(e *entry) bool { return uses[e.name] > 1 && strings.Trim(e.name, "0123456789") != "" }
 	alike, filled := 0, 0
 	for _, row := range n.entries {
@@ -176,7 +180,7 @@ func isTable(n *node, opt format.Options) bool {
 	return 2*alike > filled
 }
 
-// fieldsOf returns the fields of a row, ascending by name, without the id that names it.
+// fieldsOf returns the fields of a row, sorted by name, without the id under which the row is stored.
 func (f *file) fieldsOf(row *entry) ([]value.Field, error) {
 	if row.value.kind != mapping || len(row.value.entries) == 0 {
 		return nil, nil
@@ -233,7 +237,7 @@ func (f *file) read(opt format.Options) (*format.Table, error) {
 	return rows.Table()
 }
 
-// appendNames appends the columns below a node that have not been seen, in the order of the file.
+// appendNames appends the names of the unseen columns below n, in file order.
 func appendNames(names []string, seen map[string]bool, n *node, path []string) []string {
 	if n.kind == mapping && len(n.entries) > 0 {
 		for _, e := range n.entries {

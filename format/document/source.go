@@ -14,11 +14,11 @@ import (
 
 // Syntax is a language in which documents are written.
 type Syntax interface {
-	// parse returns the tree of a text, whose byte order mark is the first start bytes.
+	// parse returns the tree of text. The first start bytes are a byte order mark.
 	parse(text []byte, start int) (*node, error)
-	// scalar writes a value, in the style of the text like if that can hold it.
+	// scalar formats a value, in the same style as the text like if that style can express it.
 	scalar(v *node, like string, isInline bool) string
-	// name writes the name of a member in the style of like, and colon is what follows it.
+	// name formats a member's name in the style of like, and colon returns the separator that follows a name.
 	name(name, like string) string
 	colon() string
 	// insertBlock and removeBlock change the entries of a container that is not inline.
@@ -30,7 +30,7 @@ type Syntax interface {
 type source struct {
 	Syntax
 	text    []byte
-	start   int // behind the byte order mark
+	start   int // offset after the byte order mark
 	root    *node
 	newline string
 }
@@ -54,7 +54,8 @@ func parse(syntax Syntax, text []byte) (*source, error) {
 	return s, s.explain(err)
 }
 
-// explain replaces a parser's error if the cause is a common accident of pasted text.
+// explain replaces a syntax error with a clearer one if the cause is a common accident of pasting: a Markdown
+// fence or a no-break space.
 func (s *source) explain(err error) error {
 	at, ok := errors.AsType[*format.Error](err)
 	if !ok || !errors.Is(err, format.ErrSyntax) {
@@ -72,14 +73,14 @@ func (s *source) explain(err error) error {
 	return err
 }
 
-func (s *source) at(p span) string { return string(s.text[p.from:p.to]) }
+func (s *source) textAt(p span) string { return string(s.text[p.from:p.to]) }
 
 // lineStart returns the offset of the start of the line that contains offset.
 func (s *source) lineStart(offset int) int {
 	return max(bytes.LastIndexByte(s.text[:offset], '\n')+1, min(s.start, offset))
 }
 
-// lineEnd returns where the line of an offset ends, before its line break.
+// lineEnd returns the end of the line that contains offset, before its line break.
 func (s *source) lineEnd(offset int) int {
 	if i := bytes.IndexAny(s.text[offset:], "\r\n"); i >= 0 {
 		return offset + i
@@ -87,7 +88,7 @@ func (s *source) lineEnd(offset int) int {
 	return len(s.text)
 }
 
-// nextLine returns where the line after that of an offset begins.
+// nextLine returns the start of the line after the line that contains offset.
 func (s *source) nextLine(offset int) int {
 	if i := bytes.IndexByte(s.text[offset:], '\n'); i >= 0 {
 		return offset + i + 1
@@ -102,9 +103,9 @@ func (s *source) beginsLine(offset int) bool {
 	return len(before) == 0 || before[len(before)-1] == '\n'
 }
 
-// indentOf returns the white space that reaches the column of an offset.
+// indentOf returns the white space that indents a line to the column of offset.
 func (s *source) indentOf(offset int) string {
-	before := s.at(span{s.lineStart(offset), offset})
+	before := s.textAt(span{s.lineStart(offset), offset})
 	if strings.TrimSpace(before) == "" {
 		return before
 	}
@@ -116,7 +117,8 @@ func (s *source) followsBlankLine(offset int) bool {
 	return from > s.start && s.isBlank(span{s.lineStart(from - 1), from})
 }
 
-// removeLines removes the lines of a span, and one of two blank lines that would meet.
+// removeLines returns a splice that removes the lines of a span. If two blank lines would become adjacent, it
+// removes one of them too.
 func (s *source) removeLines(p span) splice {
 	lines := span{s.lineStart(p.from), s.nextLine(p.to)}
 	switch {
@@ -129,7 +131,8 @@ func (s *source) removeLines(p span) splice {
 	return splice{span: lines}
 }
 
-// splice replaces some bytes. Its line breaks are line feeds, whatever the file has.
+// splice replaces a span with a text. Line breaks in the text are line feeds; apply converts them to the
+// file's line ending.
 type splice struct {
 	span
 	with string
@@ -137,7 +140,8 @@ type splice struct {
 
 func insertion(at int, text string) splice { return splice{span{at, at}, text} }
 
-// apply returns the text with splices that do not overlap. Insertions at one offset keep their order.
+// apply returns the source text with the splices applied. They must not overlap. Insertions at the same
+// offset keep their order.
 func (s *source) apply(splices []splice) []byte {
 	slices.SortStableFunc(splices, compareSplices)
 	out, at := make([]byte, 0, len(s.text)), 0
@@ -156,7 +160,7 @@ func compareSplices(a, b splice) int {
 	return a.to - b.to
 }
 
-// quote writes a text in double quotes, as all three syntaxes read it.
+// quote returns text as a double-quoted string that is valid in all three syntaxes.
 func quote(text string) string {
 	var b strings.Builder
 	b.WriteByte('"')

@@ -14,16 +14,18 @@ import (
 	"aergo/table/value"
 )
 
-// A template is a file with placeholders for its table's values. Keys stay, so that each row finds its place.
+// A template is a file with placeholders for its table's values. Keys are kept, so that each row can be
+// matched to its position.
 //
-// Some values would not be written again as they stand, such as a folded text or 1_000. Their texts follow
-// the file as sealed notes (package spelling), which only the value opens. So a template gives no value away,
-// and none outlasts its erasure there.
+// Some values would be rewritten differently from the original, such as a folded text or 1_000. Their
+// original texts are appended to the file as notes (see package spelling), each encrypted with a key derived
+// from the value that it spells. A template therefore reveals no value, and retains no value that has been
+// erased from the table.
 
 // notesMark separates the text of a template from its notes. It occurs in no document.
 const notesMark = "\x00"
 
-// Template returns the template of a file, and the sheet at which its rows are.
+// Template returns the template of a file, and the sheet name of its rows.
 func Template(syntax Syntax, text []byte, opt format.Options) (template []byte, sheet string, err error) {
 	f, err := open(syntax, text, opt)
 	if err != nil {
@@ -36,7 +38,7 @@ func (f *file) template() []byte {
 	var splices []splice
 	notes, counts := spelling.New(), noteCounts{}
 	f.eachValue(func(n, parent *node, id string) bool {
-		old, note := f.at(n.span), counts.next(n, id)
+		old, note := f.textAt(n.span), counts.next(n, id)
 		isUsual := !n.isOpaque
 		if n.kind == scalar {
 			blank := f.scalar(placeholderFor(n, old), old, parent.isInline)
@@ -54,8 +56,9 @@ func (f *file) template() []byte {
 	return slices.Concat(f.apply(splices), []byte(notesMark), notes.Change())
 }
 
-// eachValue calls fn for the scalars in the rows, and for the mappings that may be opaque, with the id of
-// their row. It skips keys, aliases and empty values, and the members of a mapping if fn returns false.
+// eachValue calls fn for each scalar in the rows, and for each bracketed YAML or TOML mapping, which may have
+// to be treated as a single value. fn also receives the id of the row. eachValue skips keys, aliases and
+// empty values, and skips the members of a mapping if fn returns false for the mapping.
 func (f *file) eachValue(fn func(n, parent *node, id string) bool) {
 	var visit func(n, parent *node, id string, keys []*node)
 	visit = func(n, parent *node, id string, keys []*node) {
@@ -65,11 +68,11 @@ func (f *file) eachValue(fn func(n, parent *node, id string) bool) {
 		if (n.kind == scalar || n.kind == mapping && n.isInline && f.Syntax != JSON) && !fn(n, parent, id) {
 			return
 		}
-		for _, e := range n.own() {
+		for _, e := range n.ownEntries() {
 			visit(e.value, n, id, keys)
 		}
 	}
-	for _, row := range f.rows.own() {
+	for _, row := range f.rows.ownEntries() {
 		var keys []*node
 		for _, column := range f.key {
 			keys = append(keys, valueOf(memberAt(row.value, value.SplitPath(column))))
@@ -80,14 +83,15 @@ func (f *file) eachValue(fn func(n, parent *node, id string) bool) {
 	}
 }
 
-// noteCounts counts the values of each row, so that equal ones can be written differently.
+// noteCounts counts the occurrences of each value in each row, so that equal values can have different notes.
 type noteCounts map[string]int
 
-// next returns the note on the next value of the row with an id. The text of a note begins with notesMark.
+// next counts n as the next value in the row with the given id, and returns the [spelling.Place] under which
+// the original text of n is noted. The text of a note begins with notesMark.
 func (c noteCounts) next(n *node, id string) spelling.Place {
 	enc := n.enc
 	if n.kind != scalar {
-		enc, _ = value.ParseJSON(appendJSON(nil, n)) // which puts its members in order
+		enc, _ = value.ParseJSON(appendJSON(nil, n)) // parsing sorts the members
 	}
 	c[id+string(enc)]++
 	return spelling.Place{Name: id, Usual: fmt.Appendf(nil, "%d %s", c[id+string(enc)], enc)}
@@ -117,8 +121,8 @@ func placeholderFor(n *node, written string) *node {
 	return textNode("_")
 }
 
-// fill returns the file with some rows. Each takes the place of the row with its id, or without a key that of
-// the row at its position.
+// fill returns the template filled with rows. Each row replaces the template's row with the same id or, if
+// the table has no key, the row at the same position.
 func (f template) fill(rows []*target) ([]byte, error) {
 	targets, byID := f.targets(), map[string]*target{}
 	for _, t := range targets {
@@ -139,14 +143,15 @@ func (f template) fill(rows []*target) ([]byte, error) {
 			added = append(added, &target{id: row.id, row: row.row, isNew: true})
 		}
 	}
-	text, err := f.patch(f.place(targets, added))
+	text, err := f.patch(f.placeNewRows(targets, added))
 	if err != nil || len(f.notes) == 0 {
 		return text, err
 	}
 	return f.respell(text), nil
 }
 
-// respell gives the values of a filled template their noted texts, unless that would change any value.
+// respell replaces the values in a filled template with their original texts, as recorded in the template's
+// notes. It returns text unchanged if that would alter any value.
 func (f template) respell(text []byte) []byte {
 	notes, counts := spelling.New(), noteCounts{}
 	filled, ok := f.reopen(text)
@@ -167,7 +172,8 @@ func (f template) respell(text []byte) []byte {
 	return text
 }
 
-// targetsFromFields is like targets for rows that have been in a table, which forgets the order of members.
+// targetsFromFields is like targets, but returns the rows as they would come from a table, which does not
+// keep the order of members.
 func (f *file) targetsFromFields() ([]*target, error) {
 	rows := f.targets()
 	for i, e := range f.rows.entries {
@@ -182,9 +188,9 @@ func (f *file) targetsFromFields() ([]*target, error) {
 	return rows, nil
 }
 
-// HasSameLayout reports whether the template of one version of a file, filled with the rows of another, gives
-// that other version once they are in its order: then only values have changed, and rows have come, gone and
-// moved.
+// HasSameLayout reports whether two versions of a file differ only in their values and in added, removed or
+// moved rows. It checks that filling the template of before with the rows of after, in their order,
+// reproduces after.
 func HasSameLayout(syntax Syntax, before, after []byte, optBefore, optAfter format.Options) bool {
 	old, err := open(syntax, before, optBefore)
 	if err != nil {
@@ -234,12 +240,12 @@ type writer struct {
 	file template
 	rows []*target
 
-	isNew    bool // there is no template, so the file shows empty fields too
+	isNew    bool // the template has no rows, so empty fields are written too
 	isClosed bool
 }
 
-// NewWriter returns a writer of a table into the template in data, whose rows are at t.Sheet. renamed has the
-// present names of columns by those in the template.
+// NewWriter returns a writer that fills the template in data, whose rows are at t.Sheet. renamed maps column
+// names in the template to the current names.
 func NewWriter(syntax Syntax, out io.Writer, data []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
 	columns, err := t.Columns()
 	if err != nil {

@@ -18,15 +18,15 @@ var TOML Syntax = tomlSyntax{}
 
 type tomlSyntax struct{}
 
-// section says where a table or an array of tables stands, whose lines need not be adjacent.
+// section locates a table or an array of tables, whose lines need not be adjacent.
 type section struct {
-	path      []string // from the root
+	path      []string // path from the root
 	hasHeader bool
-	// A new pair goes behind the line of tail, with prefix before its name. tail is -1 for a table that only
-	// the headers of others imply.
+	// A new key/value pair is inserted after the line that contains the offset tail, with prefix before its
+	// name. tail is -1 for a table that is only implied by the headers of other tables.
 	tail   int
 	prefix []string
-	parts  []span // its header with its pairs, or the pairs whose dotted names lead through it
+	parts  []span // the header and its pairs, or the pairs whose dotted names lead through the table
 }
 
 func (tomlSyntax) parse(text []byte, start int) (*node, error) {
@@ -59,13 +59,13 @@ func tomlError(err error) error {
 }
 
 type tomlWalk struct {
-	text    []byte
-	start   int
-	parser  unstable.Parser
-	root    *node
-	table   *node    // that the last header has opened
-	above   []*entry // that lead to table
-	members map[memberKey]*entry
+	text      []byte
+	start     int
+	parser    unstable.Parser
+	root      *node
+	table     *node    // the table that the last header opened
+	ancestors []*entry // the entries on the path to table
+	members   map[memberKey]*entry
 }
 
 type memberKey struct {
@@ -104,7 +104,7 @@ func (w *tomlWalk) enter(in *node, name *entry, k kind) *entry {
 func (w *tomlWalk) visit(n *unstable.Node) error {
 	var end int
 	if n.Kind == unstable.KeyValue {
-		if err := w.visitPair(w.table, n, len(w.above)); err != nil {
+		if err := w.visitPair(w.table, n, len(w.ancestors)); err != nil {
 			return err
 		}
 		end = w.spanOf(n).to
@@ -122,7 +122,7 @@ func (w *tomlWalk) visit(n *unstable.Node) error {
 	if current.hasHeader {
 		current.parts[0].to = end
 	}
-	for _, e := range w.above {
+	for _, e := range w.ancestors {
 		e.to = end
 	}
 	return nil
@@ -130,7 +130,7 @@ func (w *tomlWalk) visit(n *unstable.Node) error {
 
 func (w *tomlWalk) openTable(names []*entry, isArray bool) {
 	header := span{names[0].from, names[len(names)-1].to}
-	w.table, w.above = w.root, nil
+	w.table, w.ancestors = w.root, nil
 	for i, name := range names {
 		isNewItem := isArray && i == len(names)-1
 		k := mapping
@@ -138,14 +138,14 @@ func (w *tomlWalk) openTable(names []*entry, isArray bool) {
 			k = list
 		}
 		e := w.enter(w.table, name, k)
-		w.above = append(w.above, e)
+		w.ancestors = append(w.ancestors, e)
 		if array := e.value; array.kind == list {
 			if isNewItem {
 				item := &node{span: header, kind: mapping, section: &section{path: array.section.path}}
 				array.entries = append(array.entries, &entry{span: header, value: item})
 			}
 			e = array.entries[len(array.entries)-1]
-			w.above = append(w.above, e)
+			w.ancestors = append(w.ancestors, e)
 		}
 		w.table = e.value
 	}
@@ -161,7 +161,7 @@ func (w *tomlWalk) visitPair(in *node, n *unstable.Node, depth int) (err error) 
 
 	var prefix []string
 	for _, name := range names[:len(names)-1] {
-		in.isOpaque = in.isOpaque || in.isInline // the members of a dotted name have no brackets around them
+		in.isOpaque = in.isOpaque || in.isInline // a dotted name has no brackets to edit within
 		e := w.enter(in, name, mapping)
 		prefix = append(prefix, name.name)
 		in, e.to = e.value, whole.to
@@ -175,15 +175,15 @@ func (w *tomlWalk) visitPair(in *node, n *unstable.Node, depth int) (err error) 
 	return err
 }
 
-// skipBlank returns the offset of the next token that is no comma.
+// skipBlank returns the offset of the next token, skipping one comma.
 func (w *tomlWalk) skipBlank(at int) int {
-	walk := yamlWalk{text: w.text, at: at} // whose white space and comments are the same
+	walk := yamlWalk{text: w.text, at: at} // YAML has the same white space and comments
 	walk.accept(",")
 	walk.skipBlank()
 	return walk.at
 }
 
-// visitValue returns the value that is the next token from an offset on.
+// visitValue returns the node for the value that begins at the first token after the offset from.
 func (w *tomlWalk) visitValue(n *unstable.Node, from, depth int) (*node, error) {
 	if depth > maxDepth {
 		return nil, depthError(w.text, from)

@@ -50,17 +50,18 @@ func (s *source) writePath(names []string) string {
 	return strings.Join(parts, ".")
 }
 
-// hasHeaders reports whether a node is written with headers, and not as pairs.
+// hasHeaders reports whether a node is written with TOML [table] headers rather than as key/value pairs.
 func hasHeaders(n *node) bool { return n != nil && n.section != nil && n.section.prefix == nil }
 
-// writeTable writes a mapping under a header. Members get headers of their own where the model's have.
+// writeTable formats a mapping under a TOML table header. A member gets its own header if the corresponding
+// member of the model node, like, has a header.
 func (s *source) writeTable(path []string, isItem bool, v, like *node) string {
 	text := "[" + s.writePath(path) + "]"
 	if isItem {
 		text = "[" + text + "]"
 	}
 	var pairs, below strings.Builder
-	for _, e := range ordered(v, like) {
+	for _, e := range orderedEntries(v, like) {
 		model := modelFor(like, e)
 		if e.value.kind == mapping && hasHeaders(valueOf(model)) {
 			below.WriteString("\n\n" + s.writeTable(append(slices.Clone(path), e.name), false, e.value, model.value))
@@ -83,7 +84,7 @@ func (tomlSyntax) insertBlock(s *source, in *node, at int, e *entry) splice {
 			path = append(slices.Clone(path), e.name)
 		}
 		text := s.writeTable(path, in.kind == list, e.value, model.value)
-		if at == 0 || at < len(in.entries) && in.entries[at].from < model.to { // a part of the model may stand far below
+		if at == 0 || at < len(in.entries) && in.entries[at].from < model.to { // a sub-table of the model may come much later
 			return insertion(s.lineStart(in.entries[at].from), text+"\n\n")
 		}
 		return insertion(s.lineEnd(model.to), "\n\n"+text)
@@ -107,7 +108,7 @@ func (tomlSyntax) insertBlock(s *source, in *node, at int, e *entry) splice {
 }
 
 func (s *source) leadingSpace(offset int) string {
-	line := s.at(span{s.lineStart(offset), offset})
+	line := s.textAt(span{s.lineStart(offset), offset})
 	return line[:len(line)-len(strings.TrimLeft(line, " \t"))]
 }
 

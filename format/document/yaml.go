@@ -18,10 +18,11 @@ var YAML Syntax = yamlSyntax{}
 
 type yamlSyntax struct{}
 
-// Aliases may make a document this many times as large as its file, plus some room for small files.
+// Aliases may expand a document to maxExpansion times the size of its file, plus expansionSlack bytes for
+// small files.
 const (
-	maxExpansion  = 20
-	expansionRoom = 1 << 20
+	maxExpansion   = 20
+	expansionSlack = 1 << 20
 )
 
 func (yamlSyntax) parse(text []byte, start int) (*node, error) {
@@ -43,7 +44,7 @@ func (yamlSyntax) parse(text []byte, start int) (*node, error) {
 		return nil, yamlError(err)
 	}
 
-	w := yamlWalk{text: text, at: start, anchors: map[*yaml.Node]anchor{}, room: expansionRoom + maxExpansion*len(text)}
+	w := yamlWalk{text: text, at: start, anchors: map[*yaml.Node]anchor{}, budget: expansionSlack + maxExpansion*len(text)}
 	w.skipPrologue()
 	return w.visit(first.Content[0], 0)
 }
@@ -53,24 +54,24 @@ func yamlError(err error) error {
 	message, line := strings.TrimPrefix(err.Error(), "yaml: "), 0
 	if rest, hasLine := strings.CutPrefix(message, "line "); hasLine {
 		digits, cause, _ := strings.Cut(rest, ": ")
-		line, _ = strconv.Atoi(digits) // 0 says that it is unknown
+		line, _ = strconv.Atoi(digits) // 0 means unknown
 		message = cause
 	}
 	return &format.Error{Line: line, Err: format.NewError(format.ErrSyntax, "not valid YAML: %s", message)}
 }
 
-// yamlWalk finds the bytes of the library's nodes, which tell only where they begin. It moves through the
-// text in step with the tree. The text is known to be valid, so each token is where the tree says; values
+// yamlWalk finds the byte ranges of the YAML library's nodes, which record only their start. It moves through
+// the text in step with the tree. The text is known to be valid, so each token is where the tree says; values
 // never depend on the walk.
 type yamlWalk struct {
 	text    []byte
 	at      int
-	anchors map[*yaml.Node]anchor // that are complete
-	room    int                   // bytes that the values may still have
+	anchors map[*yaml.Node]anchor // anchors whose nodes have been visited completely
+	budget  int                   // remaining bytes that the expanded values may take
 	deepest int
 }
 
-// anchor is a node that aliases repeat, with what each repetition costs.
+// anchor is a node that aliases may repeat, with the size and depth that each repetition adds.
 type anchor struct {
 	*node
 	size, height int
@@ -95,7 +96,8 @@ func (w *yamlWalk) skipUntil(stops string) {
 	}
 }
 
-// accept moves behind the next token if it begins with a mark.
+// accept reports whether the next token begins with mark. If so, it advances past the white space and the
+// mark.
 func (w *yamlWalk) accept(mark string) bool {
 	before := w.at
 	w.skipBlank()
@@ -114,7 +116,7 @@ func (w *yamlWalk) skipPrologue() {
 	w.accept("---")
 }
 
-// skipProperties moves behind a node's anchor and tag, which may come in either order.
+// skipProperties skips a node's anchor and tag, which may come in either order.
 func (w *yamlWalk) skipProperties(y *yaml.Node) {
 	if y.Anchor != "" {
 		w.accept("&" + y.Anchor)
@@ -132,8 +134,8 @@ func (w *yamlWalk) visit(y *yaml.Node, depth int) (n *node, err error) {
 		return nil, depthError(w.text, w.at)
 	}
 	w.skipProperties(y)
-	room, deepest := w.room, w.deepest
-	w.room -= 1 + len(y.Value)
+	room, deepest := w.budget, w.deepest
+	w.budget -= 1 + len(y.Value)
 	w.deepest = depth
 
 	switch y.Kind {
@@ -145,7 +147,7 @@ func (w *yamlWalk) visit(y *yaml.Node, depth int) (n *node, err error) {
 		n, err = w.visitContainer(y, depth)
 	}
 	if err == nil && y.Anchor != "" {
-		w.anchors[y] = anchor{n, room - w.room, w.deepest - depth}
+		w.anchors[y] = anchor{n, room - w.budget, w.deepest - depth}
 	}
 	w.deepest = max(w.deepest, deepest)
 	return n, err
@@ -154,12 +156,12 @@ func (w *yamlWalk) visit(y *yaml.Node, depth int) (n *node, err error) {
 func (w *yamlWalk) visitAlias(y *yaml.Node, depth int) (*node, error) {
 	w.skipBlank()
 	target, isComplete := w.anchors[y.Alias]
-	w.room -= target.size
+	w.budget -= target.size
 	w.deepest = depth + target.height
 	switch {
 	case !isComplete:
 		return nil, errorAt(w.text, w.at, format.ErrSyntax, "alias *%s is used inside its own anchor", y.Value)
-	case w.room < 0:
+	case w.budget < 0:
 		return nil, errorAt(w.text, w.at, format.ErrLimit, "aliases expand the file to more than %d times its size", maxExpansion)
 	case w.deepest > maxDepth:
 		return nil, depthError(w.text, w.at)
@@ -217,7 +219,7 @@ func (w *yamlWalk) skipQuoted(mark byte) {
 	w.at = min(w.at+1, len(w.text))
 }
 
-// skipText moves behind an unquoted text, which differs from its value in white space alone.
+// skipText skips an unquoted scalar, whose source differs from its value only in white space.
 func (w *yamlWalk) skipText(text string) {
 	isSpace := func(c byte) bool { return c == ' ' || c == '\t' || c == '\r' || c == '\n' }
 	for i := range len(text) {
@@ -239,7 +241,7 @@ func (w *yamlWalk) visitContainer(y *yaml.Node, depth int) (*node, error) {
 		n.kind, step = mapping, 2
 	}
 	open, end := brackets(n.kind)
-	n.isOpaque = n.isInline && !w.accept(open) // the pair in [a: b]
+	n.isOpaque = n.isInline && !w.accept(open) // a mapping without braces, as in [a: b]
 
 	var merged []*node
 	for i := 0; i < len(y.Content); i += step {
@@ -293,7 +295,7 @@ func (w *yamlWalk) visitEntry(in *node, content []*yaml.Node, depth int) (e *ent
 	return e, err
 }
 
-// inherit gives a mapping the members that it lacks, from the values of its merge keys.
+// inherit adds to a mapping the members that it lacks, from the values of its merge keys.
 func inherit(n *node, merged []*node) {
 	if len(merged) == 0 {
 		return

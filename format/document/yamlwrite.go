@@ -38,7 +38,8 @@ func (yamlSyntax) scalar(v *node, like string, isInline bool) string {
 	return quote(text)
 }
 
-// isPlain reports whether every reader of YAML takes a text without quotes for that text, or for that date.
+// isPlain reports whether text can be written without quotes: every YAML reader then parses it as the same
+// text, or as the date that it spells.
 func isPlain(text string, isInline bool) bool {
 	switch {
 	case text == "" || text != strings.TrimSpace(text) || strings.ContainsAny(text[:1], "-?:,[]{}#&*!|>'\"%@`=<"),
@@ -52,7 +53,8 @@ func isPlain(text string, isInline bool) bool {
 	return tag == "!!str" || tag == "!!timestamp"
 }
 
-// writeLiteral writes a text as a block of lines with the indentation of like, if that is such a block.
+// writeLiteral formats text as a YAML literal block, copying the indentation of the existing value, like. It
+// returns false if that value is not a literal block, or if text cannot be written as such a block.
 func writeLiteral(text, like string) (string, bool) {
 	header, body, hasBody := strings.Cut(strings.ReplaceAll(like, "\r", ""), "\n")
 	body = strings.TrimLeft(body, "\n")
@@ -76,7 +78,7 @@ func writeLiteral(text, like string) (string, bool) {
 	return block, true
 }
 
-// writeBlockEntry writes an entry of a block container, whose further lines begin with indent.
+// writeBlockEntry formats an entry of a block container. Lines after the first begin with indent.
 func (s *source) writeBlockEntry(in kind, e, model *entry, indent string) string {
 	v, like := e.value, valueOf(model)
 	head := "-"
@@ -102,7 +104,7 @@ func (s *source) writeBlockEntry(in kind, e, model *entry, indent string) string
 	}
 	indent += strings.Repeat(" ", max(step, 0))
 	var parts []string
-	for _, child := range ordered(v, like) {
+	for _, child := range orderedEntries(v, like) {
 		parts = append(parts, s.writeBlockEntry(v.kind, child, modelFor(like, child), indent))
 	}
 	if in == list {
@@ -112,8 +114,8 @@ func (s *source) writeBlockEntry(in kind, e, model *entry, indent string) string
 }
 
 func (yamlSyntax) insertBlock(s *source, in *node, at int, e *entry) splice {
-	own, indent := in.own(), s.indentOf(in.from)
-	if len(own) == 0 { // it has a merge key alone
+	own, indent := in.ownEntries(), s.indentOf(in.from)
+	if len(own) == 0 { // the mapping has only a merge key
 		return insertion(s.lineEnd(in.to), "\n"+indent+s.writeBlockEntry(in.kind, e, nil, indent))
 	}
 
@@ -129,17 +131,17 @@ func (yamlSyntax) insertBlock(s *source, in *node, at int, e *entry) splice {
 }
 
 func (yamlSyntax) removeBlock(s *source, in *node, at int) []splice {
-	own := in.own()
+	own := in.ownEntries()
 	switch e := own[at]; {
 	case e.span == in.span:
 		open, end := brackets(in.kind)
-		if in.kind == list && in != s.root && s.beginsLine(in.from) { // dashes may stand right below their name
+		if in.kind == list && in != s.root && s.beginsLine(in.from) { // unlike dashes, brackets must be indented below their name
 			open = "  " + open
 		}
 		return []splice{{in.span, open + end}}
 	case s.beginsLine(e.from):
 		return []splice{s.removeLines(e.span)}
-	default: // the first member behind a dash
+	default: // the first member of a list item, on the line of its dash
 		next := yamlWalk{text: s.text, at: e.to}
 		next.skipBlank()
 		return []splice{{span: span{e.from, next.at}}}

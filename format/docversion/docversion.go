@@ -42,7 +42,8 @@ func open(file []byte) (*zipedit.Archive, error) {
 	return zipedit.New(z.File, func(err error) error { return err }), nil
 }
 
-// Read returns the version of an XLSX or ODS file. It returns "" if the file has none, or is no workbook.
+// Read returns the version of an XLSX or ODS file. It returns "" if the file has no version or is not a
+// workbook.
 func Read(file []byte) string {
 	a, err := open(file)
 	if err != nil {
@@ -63,8 +64,8 @@ func Read(file []byte) string {
 
 func isVersion(e *xmledit.Node, _ bool) bool { return e.Get("name") == Property }
 
-// Renew returns an XLSX or ODS file with a new version. Its sheets and other properties stay as they are. The
-// version is a hash of the file, which includes the last version, so none comes twice.
+// Renew returns an XLSX or ODS file with a new version. Its sheets and other properties are unchanged. The
+// version is a hash of the file, which includes the previous version, so versions never repeat.
 func Renew(file []byte) ([]byte, error) {
 	sum := sha256.Sum256(file)
 	version := hex.EncodeToString(sum[:8])
@@ -103,7 +104,7 @@ func writeXLSX(a *zipedit.Archive, version string) error {
 	}
 	all.Remove(isVersion)
 
-	id := 2 // the lowest that the format allows
+	id := 2 // the lowest ID that the format allows
 	for p := range all.All("property") {
 		id = max(id, p.Int("pid")+1)
 	}
@@ -120,7 +121,7 @@ func writeODS(a *zipedit.Archive, version string) error {
 		const entry = `<manifest:file-entry xmlns:manifest="` + odsSpace + `manifest:1.0" manifest:full-path="` + odsPart +
 			`" manifest:media-type="text/xml"/>`
 		files := a.Tree(odsManifest).Find("manifest")
-		if files != nil { // some programs write no such list
+		if files != nil { // some programs write no manifest
 			files.Add(&xmledit.Node{Name: "file-entry", Raw: []byte(entry)})
 		}
 		a.Put(odsPart, []byte(xmlHead+`<office:document-meta xmlns:office="`+odsSpace+`office:1.0" office:version="1.2"/>`))

@@ -9,7 +9,7 @@ import (
 	"aergo/internal/test/must"
 )
 
-// pack returns an archive of files, given as names and contents in turn.
+// pack returns a ZIP archive. files holds pairs of a name and a content.
 func pack(t *testing.T, files ...string) []byte {
 	t.Helper()
 	var out bytes.Buffer

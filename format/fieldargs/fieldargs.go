@@ -14,13 +14,13 @@ import (
 	"aergo/table/value"
 )
 
-// ParseField reads one argument of a command line: NAME=VALUE, or NAME:=JSON. typeOf states
-// a column's type; nil, or false from it, if there is none.
+// ParseField parses a command-line argument of the form NAME=VALUE or NAME:=JSON. typeOf returns a column's
+// declared type, or false if it has none; typeOf may be nil.
 //
-// VALUE is in plain form: of the column's type if that is stated, else a number, true, false, null or a JSON
-// array if it is exactly that, and otherwise a text. JSON is any value; an object is as many fields as it has
-// leaves, named by path. Of a stated type, null is written NAME:=null. A name may hold '=' only behind a '\',
-// which ParseField takes away.
+// VALUE is in plain form, of the column's type if that is declared. Otherwise it is a number, true, false,
+// null or a JSON array if it parses as exactly that, and a text if not. JSON may be any value; an object
+// yields one field per leaf, named by its path. In a column with a declared type, null must be written
+// NAME:=null. A '=' in a name must be escaped with '\', which ParseField removes.
 func ParseField(arg string, typeOf func(name string) (value.Type, bool)) ([]value.Field, error) {
 	name, text, isJSON, err := cutField(arg)
 	if err != nil {
@@ -51,8 +51,8 @@ func ParseField(arg string, typeOf func(name string) (value.Type, bool)) ([]valu
 	return []value.Field{{Name: name, Enc: enc}}, nil
 }
 
-// ReadField returns the field that holds what a file has: a text, or bytes if it is none or the column has
-// bytes.
+// ReadField returns a field with the content of a file. The value is a text, or bytes if the content is not
+// UTF-8 or the column's type is bytes.
 func ReadField(name string, in io.Reader, typeOf func(name string) (value.Type, bool)) ([]value.Field, error) {
 	content, err := io.ReadAll(io.LimitReader(in, value.MaxLongBytes+1))
 	if err != nil {
@@ -68,14 +68,14 @@ func ReadField(name string, in io.Reader, typeOf func(name string) (value.Type, 
 	return []value.Field{{Name: name, Enc: enc}}, value.CheckName(name)
 }
 
-// ParseFields reads the JSON object of a row's fields, as put takes it from a file, in
-// ascending order of their names. It fails with an *format.Error.
+// ParseFields parses a JSON object with a row's fields, as the put command reads it from a file, and returns
+// the fields sorted by name. Errors are of type *format.Error.
 func ParseFields(text []byte) ([]value.Field, error) { return parseFields(text, format.MaxJSONBytes) }
 
-func parseFields(text []byte, most int) ([]value.Field, error) {
+func parseFields(text []byte, limit int) ([]value.Field, error) {
 	at := format.Position{Line: 1, Column: 1}
-	if len(text) > most {
-		return nil, &format.Error{Err: format.NewError(format.ErrLimit, "object of %d bytes exceeds the limit of %d", len(text), most)}
+	if len(text) > limit {
+		return nil, &format.Error{Err: format.NewError(format.ErrLimit, "object of %d bytes exceeds the limit of %d", len(text), limit)}
 	}
 	var r value.JSONReader
 	r.Begin(text)
@@ -86,7 +86,7 @@ func parseFields(text []byte, most int) ([]value.Field, error) {
 	return fields, at.WrapJSONError(text, err)
 }
 
-// cutField splits an argument at the first '=' that no '\' stands before.
+// cutField splits an argument at its first unescaped '='.
 func cutField(arg string) (name, text string, isJSON bool, err error) {
 	var b strings.Builder
 	for i := 0; i < len(arg); i++ {
@@ -116,7 +116,7 @@ func jsonFields(name string, text []byte) ([]value.Field, error) {
 		}
 		return []value.Field{{Name: name, Enc: enc}}, nil
 	}
-	// The object is read as the value of a member, since only there may it be bytes.
+	// Wrap the object in another, since {"$bytes":...} is recognized only as a member's value.
 	const before = `{"v":`
 	wrapped := append(append([]byte(before), text...), '}')
 	fields, err := value.ParseJSONObject(wrapped)

@@ -19,37 +19,37 @@ import (
 	"aergo/table/value"
 )
 
-// Result is the key of a file.
+// Result describes the key that Find has chosen.
 type Result struct {
 	Key   string // keyless.Column if no column fits
-	Sheet string // that has the table, in a workbook or a document
+	Sheet string // the sheet with the table, in a workbook or a document
 	Rows  int
-	Named bool // the column is called like a key
-	// Note says why a column that is called like a key is not it, or what else people should know; it may be
-	// empty.
+	Named bool // the column's name suggests a key
+	// Note is an optional message for the user, such as why a column whose name suggests a key was rejected.
 	Note string
 
-	cells int // of the table
+	cells int // number of cells in the table
 }
 
-// Find finds the key of a file that is to become the table tableName. opt.Key is ignored. Of several sheets
-// it takes the first with a column named like a key, or else the largest. It fails only if the file cannot be
-// read.
+// Find chooses the key of a file that is to become the table tableName. opt.Key is ignored. If there are
+// several sheets, it takes the first with a column named like a key, or otherwise the largest. It fails only
+// if the file cannot be read.
 func Find(formatName string, data []byte, opt format.Options, tableName string) (Result, error) {
 	sheets, err := formats.Headings(formatName, data)
 	if err != nil {
 		return Result{}, err
 	}
 	if opt.Sheet != "" || len(sheets) == 0 {
-		return inSheet(formatName, data, opt, tableName)
+		return findInSheet(formatName, data, opt, tableName)
 	}
 
 	var best Result
 	var fault error
 	for _, s := range sheets {
 		opt.Sheet = s.Sheet
-		found, err := inSheet(formatName, data, opt, tableName)
-		// A sheet that has such a name and cannot be read is more likely the table than the notes behind it.
+		found, err := findInSheet(formatName, data, opt, tableName)
+		// An unreadable sheet with a column named id is more likely to be the table than a later sheet of
+		// notes, so report its error.
 		if found.Named || err != nil && slices.ContainsFunc(s.Texts, func(name string) bool { return rankName(name, tableName) == 0 }) {
 			return found, err
 		}
@@ -63,7 +63,7 @@ func Find(formatName string, data []byte, opt format.Options, tableName string) 
 	return best, nil
 }
 
-func inSheet(formatName string, data []byte, opt format.Options, tableName string) (Result, error) {
+func findInSheet(formatName string, data []byte, opt format.Options, tableName string) (Result, error) {
 	opt.Key = nil
 	opt.Types, opt.Found, opt.Null = map[string]value.Type{}, nil, nil
 	if syntax := formats.SyntaxOf(formatName, data, opt); syntax != nil {
@@ -75,7 +75,7 @@ func inSheet(formatName string, data []byte, opt format.Options, tableName strin
 	}
 	opt, header := keyless.Options(formatName, data, opt)
 	for _, name := range header {
-		opt.Types[name] = value.TypeText // what is odd in a column is not the question here
+		opt.Types[name] = value.TypeText // type errors do not matter for choosing a key
 	}
 	t, err := formats.Read(formatName, bytes.NewReader(data), opt)
 	if err != nil {
@@ -120,10 +120,10 @@ func inSheet(formatName string, data []byte, opt format.Options, tableName strin
 	return out, nil
 }
 
-// totalsNote returns a note if the last row seems to sum up the others. With a key, whoever reads the file
-// sees that.
+// totalsNote returns a note if the last row looks like a totals row. For a table with a key, package format
+// makes this check itself.
 func totalsNote(t *format.Table) (note string) {
-	_ = t.EachIn(max(t.Len()-1, 0), t.Len(), func(i int, _, row []byte) error { // whoever reads the file meets the same error
+	_ = t.EachIn(max(t.Len()-1, 0), t.Len(), func(i int, _, row []byte) error { // the import reports any error
 		for _, enc := range table.Fields(row) {
 			if text, _ := value.AsText(enc); format.IsTotal(string(text)) {
 				note = fmt.Sprintf("%q on line %d was imported as a row; if it is a totals row, the table should end on line %d", text, t.Line(i), t.Line(i)-1)
@@ -134,8 +134,8 @@ func totalsNote(t *format.Table) (note string) {
 	return note
 }
 
-// namesOf returns the columns in the order of the file. JSON has none, so there it is that in which they are
-// first named.
+// namesOf returns the column names in file order. JSON has no column order, so there they are sorted by first
+// occurrence.
 func namesOf(t *format.Table, data []byte, isJSON bool) (names []string) {
 	at := map[string]int{}
 	for _, c := range t.Columns() {

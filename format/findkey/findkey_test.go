@@ -17,7 +17,7 @@ const none = keyless.Column
 
 func TestTheKeyIsFound(t *testing.T) {
 	for _, c := range []struct{ format, table, data, want string }{
-		// By its name, wherever it stands.
+		// A column with a name typical of keys is chosen, at any position.
 		{"csv", "stock", "name,article,left\ntea,A1,5\nrye,A2,6\n", "article"},
 		{"csv", "lager", "Name;Artikel-Nr.;Preis\nTee;1;2,50\nBrot;2;3,10\n", "Artikel-Nr."},
 		{"csv", "lager", "Name;Artikelnummer\nTee;1\nBrot;2\n", "Artikelnummer"},
@@ -34,7 +34,7 @@ func TestTheKeyIsFound(t *testing.T) {
 		{"jsonl", "x", `{"key":1,"fields":{"a":1}}` + "\n", "id"},
 		{"json", "x", `{"data":[{"name":"a","id":1},{"name":"b","id":2}]}`, "id"},
 
-		// The first without repetitions.
+		// Otherwise the key is the first suitable column whose values are unique.
 		{"csv", "x", "shelf,what,phone number\n1,tea,5\n1,rye,6\n", "what"},
 		{"csv", "x", "id,what\n1,tea\n1,rye\n", "what"},
 		{"csv", "x", "note,what\n,tea\nold,rye\n", "what"},
@@ -48,7 +48,7 @@ func TestTheKeyIsFound(t *testing.T) {
 
 		{"csv", "x", "what,where\ngr\u00fcn,a\ngru\u0308n,b\n", "where"},
 
-		// Amounts never are.
+		// Columns of amounts are never chosen.
 		{"csv", "prices", "shop,price\na,2.50\na,3.10\n", none},
 		{"csv", "temps", "day;Temp\nMon;-1,5\nMon;12\n", none},
 		{"csv", "x", "a,b\nx,\"2,50\"\nx,\"1.200,00 €\"\n", none},
@@ -81,7 +81,7 @@ func TestItIsSaidWhyANameWasPassedOver(t *testing.T) {
 
 func TestTotalsAreNoRowInSilence(t *testing.T) {
 	got, err := Find("csv", []byte("what,sku\na,1\nb,2\nc,3\nTotal,\n"), format.Options{}, "x")
-	if got.Key != "sku" || err != nil { // whose reader refuses the line
+	if got.Key != "sku" || err != nil { // reading with this key then refuses the totals line
 		t.Errorf("the key is %q: %v", got.Key, err)
 	}
 	got, err = Find("csv", []byte("what,n\na,1\na,1\nTotal,2\n"), format.Options{}, "x")
@@ -90,7 +90,8 @@ func TestTotalsAreNoRowInSilence(t *testing.T) {
 	}
 }
 
-// One row that is too wide is a mistake, and not the header below a title.
+// A single row with too many cells is an error. It must not be mistaken for a header that follows title
+// lines.
 func TestAWideRowMakesNoTitles(t *testing.T) {
 	_, err := Find("csv", []byte("who,n\nada,1\nbo,2,3\ncy,4\n"), format.Options{}, "x")
 	if !errors.Is(err, format.ErrLayout) {

@@ -6,34 +6,35 @@ import (
 	"unicode"
 )
 
-// Names of columns as plain returns them. Lists for has have a space at either end.
+// Lists of column names, in the form that foldName returns. The lists for hasWord have a space at either end.
 //
 //nolint:misspell // they are words of other languages
 const (
-	// keys name rows by themselves, the likeliest first.
-	keys = "key code uuid guid sku isbn iban number no nr email login username user ean gtin upc barcode pk ref " +
+	// keyWords are names that suggest a key by themselves, the likeliest first.
+	keyWords = "key code uuid guid sku isbn iban number no nr email login username user ean gtin upc barcode pk ref " +
 		"nummer schlussel kennung lfdnr numero num clave codigo cle identifiant reference referencia codice chiave " +
 		"chave sleutel kod код номер артикул 编号 編號 番号 コード 品番"
-	// goods name rows by themselves, and with one of the numbers.
-	goods = " article item product part artikel produkt produit articulo producto articolo prodotto artigo produto " +
+	// productWords suggest a key by themselves, or combined with one of numberWords.
+	productWords = " article item product part artikel produkt produit articulo producto articolo prodotto artigo produto " +
 		"artykul товар 商品 "
-	// owners name rows with one of the numbers.
-	owners = " art order invoice customer member employee staff student serial account stock asset ticket material " +
+	// entityWords suggest a key only if combined with one of numberWords.
+	entityWords = " art order invoice customer member employee staff student serial account stock asset ticket material " +
 		"bestell auftrags rechnungs kunden mitglieds personal matrikel serien konto inventar beleg teile " +
 		"commande facture client cliente pedido factura ordine fattura klant lid "
-	numbers = "id no nr number code nummer num numero codigo codice cod ref n"
-	// counts are numbers that people add to and take from.
-	counts = " stock instock left remaining onhand available inventory qty quantity count balance " +
+	numberWords = "id no nr number code nummer num numero codigo codice cod ref n"
+	// countWords name quantities that users add to and subtract from.
+	countWords = " stock instock left remaining onhand available inventory qty quantity count balance " +
 		"bestand lagerbestand lager vorrat menge anzahl stuck stuckzahl ubrig verfugbar saldo guthaben " +
 		"quantite restant solde existencias cantidad giacenza quantita scorta estoque quantidade voorraad aantal " +
 		"остаток количество 库存 在庫 数量 "
-	// amounts are other numbers that tell something of a row.
-	amounts = " price cost amount total sum value weight age score points debit credit " +
+	// amountWords name other numeric attributes of a row.
+	amountWords = " price cost amount total sum value weight age score points debit credit " +
 		"preis betrag summe wert gewicht alter punkte umsatz prix montant precio importe prezzo importo preco valor " +
 		"prijs bedrag цена сумма 价格 金額 "
 )
 
-// Ranks of names: the lower, the likelier is the column the key. Those between are of keys.
+// Ranks of column names: the lower the rank, the likelier the column is the key. Ranks below ownNumber are
+// for id, the table's name followed by id, and keyWords.
 const (
 	ownNumber = 100 + iota // Order no in a table of orders
 	numbered               // Artikel-Nr, article
@@ -50,17 +51,17 @@ func rankName(name, tableName string) int {
 	if name == single+"id" {
 		return 1
 	}
-	if at := slices.Index(strings.Fields(keys), name); at >= 0 {
+	if at := slices.Index(strings.Fields(keyWords), name); at >= 0 {
 		return 2 + at
 	}
 	best := unnamed
 	if name == single && name != "" && !isAmount(name) {
 		best = likeTable
 	}
-	if has(goods, name) {
+	if hasWord(productWords, name) {
 		best = numbered
 	}
-	for number := range strings.FieldsSeq(numbers) {
+	for number := range strings.FieldsSeq(numberWords) {
 		before, isLast := strings.CutSuffix(name, number)
 		behind, isFirst := strings.CutPrefix(name, number) // Code article, Nº de cliente
 		for _, thing := range []string{before, behind, strings.TrimPrefix(behind, "de"), strings.TrimPrefix(behind, "d")} {
@@ -68,7 +69,7 @@ func rankName(name, tableName string) int {
 			case !isLast && !isFirst || thing == name:
 			case thing == single:
 				return ownNumber
-			case has(goods, thing) || has(owners, thing):
+			case hasWord(productWords, thing) || hasWord(entityWords, thing):
 				best = numbered
 			}
 		}
@@ -76,20 +77,23 @@ func rankName(name, tableName string) int {
 	return best
 }
 
-func has(list, name string) bool { return name != "" && strings.Contains(list, " "+name+" ") }
+func hasWord(list, name string) bool { return name != "" && strings.Contains(list, " "+name+" ") }
 
-// IsCount reports whether a column is called like a number that people add to and take from, such as a stock.
-func IsCount(name string) bool { return isIn(counts, name) }
+// IsCount reports whether a column's name suggests a quantity that users add to and subtract from, such as
+// stock.
+func IsCount(name string) bool { return matchesList(countWords, name) }
 
-func isAmount(name string) bool { return isIn(counts, name) || isIn(amounts, name) }
-
-// isIn reports whether a list has a name, or one of its words.
-func isIn(list, name string) bool {
-	words := strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) })
-	return slices.ContainsFunc(append(words, name), func(word string) bool { return has(list, foldName(word)) })
+func isAmount(name string) bool {
+	return matchesList(countWords, name) || matchesList(amountWords, name)
 }
 
-// foldName returns the letters and digits of a name, small and without accents.
+// matchesList reports whether list contains name or one of its words.
+func matchesList(list, name string) bool {
+	words := strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) })
+	return slices.ContainsFunc(append(words, name), func(word string) bool { return hasWord(list, foldName(word)) })
+}
+
+// foldName returns the letters and digits of a name, in lower case and without accents.
 func foldName(name string) string {
 	const accented, bare = "àáâãäçèéêëìíîïłñòóôõöùúûüº°", "aaaaaceeeeiiiilnooooouuuuoo"
 	name = strings.NewReplacer("#", "no", "№", "no").Replace(strings.ToLower(name))

@@ -15,23 +15,23 @@ import (
 	"aergo/table/value"
 )
 
-// columnStats is what the cells of a column are.
+// columnStats summarizes the cells of a column.
 type columnStats struct {
-	fault    string // why it can be no key, whatever it is called
+	fault    string // why the column cannot be a key, whatever its name
 	empty    int    // line of the first empty cell
-	onlyLast bool   // no other than that of the last row is empty
-	cells    int    // that are not empty
-	numerals int    // 7, 2.50, 1.200,00 €
-	decimals int    // those of them that have digits behind a point or a comma
-	measures int    // decimals with more around them: +1.5, 21.5 °C
+	onlyLast bool   // only the last row's cell is empty
+	cells    int    // number of non-empty cells
+	numerals int    // cells such as 7, 2.50 or 1.200,00 €
+	decimals int    // numerals with digits after a point or a comma
+	measures int    // decimals with a plus sign or a unit: +1.5, 21.5 °C
 }
 
-// longestKey is how many bytes a cell has at most that names a row, and is no remark on it.
-const longestKey = 200
+// maxKeyBytes is the maximum length of a plausible key. Longer cells are taken to be remarks.
+const maxKeyBytes = 200
 
-var errEnough = errors.New("column is no key")
+var errRuledOut = errors.New("column is no key")
 
-// surveyColumn looks at the cells of a column, up to the first that rules it out.
+// surveyColumn scans the cells of a column, and stops at the first that rules it out as a key.
 func surveyColumn(t *format.Table, name string) (c columnStats, err error) {
 	seed, seen := maphash.MakeSeed(), map[uint64]struct{}{}
 	var text, tuple []byte
@@ -48,21 +48,21 @@ func surveyColumn(t *format.Table, name string) (c columnStats, err error) {
 		}
 		c.count(cell)
 		name := key.Text(string(cell))
-		if tuple = key.Append(tuple[:0], name); !normalize.IsCanonicalKey(tuple) { // two spellings name one row
+		if tuple = key.Append(tuple[:0], name); !normalize.IsCanonicalKey(tuple) { // equivalent spellings are the same key
 			tuple = append(tuple[:0], normalize.CanonicalKey([]key.Component{name})...)
 		}
 		seen[maphash.Bytes(seed, tuple)] = struct{}{}
 		switch kind := value.KindOf(enc); {
-		case kind == value.KindBool || kind == value.KindList || len(cell) > longestKey:
+		case kind == value.KindBool || kind == value.KindList || len(cell) > maxKeyBytes:
 			c.fault = fmt.Sprintf("the value on line %d cannot be a key", t.Line(i))
 		case len(seen) < c.cells:
 			c.fault = fmt.Sprintf("line %d repeats %q", t.Line(i), cell)
 		default:
 			return nil
 		}
-		return errEnough
+		return errRuledOut
 	})
-	if errors.Is(err, errEnough) {
+	if errors.Is(err, errRuledOut) {
 		err = nil
 	}
 	return c, err
@@ -85,8 +85,9 @@ func (c *columnStats) count(cell []byte) {
 	}
 }
 
-// classifyNumber reports whether a cell is a number, and one with decimals, by either mark: a wrong refusal
-// costs one option, and a wrong key the table.
+// classifyNumber reports whether a cell is a number, and whether it has decimals, under either decimal mark.
+// It errs towards decimals: rejecting a good key only makes the user pass an option, whereas a wrong key
+// spoils the table.
 func classifyNumber(cell []byte) (is, isDecimal bool) {
 	for _, mark := range []byte(".,") {
 		n, ok := locale.ReadNumeral(cell, mark)
@@ -97,8 +98,8 @@ func classifyNumber(cell []byte) (is, isDecimal bool) {
 	return is, isDecimal
 }
 
-// rejectReason returns why a column whose name has this rank is no key, and nothing if it is one. The less
-// its name says, the less is enough.
+// rejectReason returns why the column cannot be the key, or "" if it can. rank is the rank of its name: the
+// less the name suggests a key, the more readily the column is rejected.
 func (c *columnStats) rejectReason(rank int, isFirst bool) string {
 	mostlyDecimals := c.decimals+c.measures > 0 && 2*(c.numerals+c.measures) >= c.cells
 	switch {
@@ -106,10 +107,11 @@ func (c *columnStats) rejectReason(rank int, isFirst bool) string {
 		return c.fault
 	case c.decimals > 0 && c.numerals == c.cells,
 		rank >= likeTable && mostlyDecimals,
-		rank >= likeTable && c.numerals > 0 && c.numerals == c.cells && !isFirst: // measured amounts often differ by chance
+		rank >= likeTable && c.numerals > 0 && c.numerals == c.cells && !isFirst: // amounts may be distinct by chance
 		return "it holds amounts"
 	case c.empty > 0 && (rank >= likeTable || !isFirst && !(c.onlyLast && c.cells > 2) || c.cells == 0):
-		// Else it is a mistake in the key, or the line of totals: whoever reads the file says so.
+		// In the cases not matched here, the column is still the likely key. Its empty cell is then a mistake
+		// or belongs to a totals row, and the import reports it.
 		return fmt.Sprintf("it is empty on line %d", c.empty)
 	}
 	return ""

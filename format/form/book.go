@@ -29,7 +29,8 @@ func (b Book) Strip() (workbook.Form, error) {
 	return f.Form(b[0].Data, b.sources()...)
 }
 
-// Update returns the workbook with its outline and some details changed, and nothing else.
+// Update applies the changes in u to the workbook: changes to its outline (which sheets, rows and columns it
+// has) and to individual [Details]. Everything else stays unchanged.
 func (b Book) Update(u workbook.Update) (workbook.UpdateResult, error) {
 	f, err := formats.Workbook(b[0].Format)
 	if err != nil {
@@ -38,8 +39,9 @@ func (b Book) Update(u workbook.Update) (workbook.UpdateResult, error) {
 	return f.Update(b[0].Data, b.sources(), u)
 }
 
-// WithoutLinks returns the workbook without the links in its tables that some details hold. Such a link may
-// contain a value that is erased later, which a detail can lose and a stored workbook cannot.
+// WithoutLinks returns the workbook without the hyperlinks of table cells that are stored in details. Such a
+// link may contain a value that has to be erased from history later. A value can be erased from a detail,
+// which is a field of a row, but not from a stored workbook.
 func (b Book) WithoutLinks(o workbook.Outline, details Details) (Book, error) {
 	links := Details{}
 	for a, text := range details {
@@ -58,8 +60,8 @@ func (b Book) WithoutLinks(o workbook.Outline, details Details) (Book, error) {
 	return b, err
 }
 
-// FromBook is FromFile for a workbook whose tables have these schemas. m names the other tables; FromBook
-// adds how they are read.
+// FromBook is like FromFile for a workbook whose tables have the given schemas. m names the tables other than
+// the main table; FromBook adds their locations.
 func FromBook(b Book, schemas []*table.Schema, m workbook.Manifest) (f Form, err error) {
 	stripped, err := b.Strip()
 	if err != nil {
@@ -86,7 +88,7 @@ func FromBook(b Book, schemas []*table.Schema, m workbook.Manifest) (f Form, err
 	return f, err
 }
 
-// sheetLayout returns where a workbook has its table.
+// sheetLayout returns the location of the file's table in its workbook.
 func (file File) sheetLayout(schema *table.Schema) (Layout, error) {
 	opt := file.Options
 	l := Layout{Sheet: opt.Sheet, HeaderRow: opt.HeaderRow, Fields: renamedFields(schema)}
@@ -107,7 +109,8 @@ func (file File) FollowSheet(later []byte) (string, error) {
 	return f.FollowSheet(file.Data, file.workbookOptions(), later)
 }
 
-// Manifest returns what the stored workbook of a form says of itself.
+// Manifest returns the metadata that is embedded in the form's stored workbook, or the zero Manifest if the
+// form has no workbook.
 func (f *Form) Manifest(formatName string) (workbook.Manifest, error) {
 	kind, err := formats.Workbook(formatName)
 	if err != nil || f.Workbook == nil {
@@ -116,7 +119,8 @@ func (f *Form) Manifest(formatName string) (workbook.Manifest, error) {
 	return kind.ReadManifest(f.Workbook)
 }
 
-// NextTable returns the form for another table of a workbook. data has the tables before it.
+// NextTable returns the form for another table of a workbook. data is the workbook with the earlier tables
+// filled in.
 func NextTable(data []byte, t workbook.TableSheet) Form {
 	return Form{Workbook: data, Layout: Layout{Sheet: t.Sheet, HeaderRow: t.HeaderRow, Below: t.Below, Fields: t.Fields}}
 }

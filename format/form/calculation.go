@@ -8,7 +8,7 @@ import (
 // IsWorkbook reports whether the file is a workbook.
 func (file File) IsWorkbook() bool { return formats.HasForm(file.Format) }
 
-// Calculations returns the columns of a workbook's table that have formulas, and nothing for other files.
+// Calculations returns the columns of a workbook's table that have formulas. It returns nil for other files.
 func (file File) Calculations() ([]workbook.Calculation, error) {
 	if !file.IsWorkbook() {
 		return nil, nil

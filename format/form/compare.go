@@ -10,21 +10,22 @@ import (
 	"aergo/format/formats"
 )
 
-// Difference is what two versions of a file show of their forms.
+// Difference is the result of comparing the forms of two versions of a file.
 type Difference struct {
-	// Changed says that a person has changed the form. Separators, encodings and the ways to write numbers do
-	// not count.
+	// Changed is set if a user has changed the form. Separators, encodings and number notations do not count.
 	Changed bool
-	// Before and After are digests of what counts in every program.
+	// Before and After are digests of the parts of each form that do not depend on the program that saved the
+	// file.
 	Before, After string
 }
 
-// Compare compares the forms of two versions of a file that is no workbook; for those see Book. inA and inB
-// map each version's column names to common ones; they may lack the key's.
+// Compare compares the forms of two versions of a file that is not a workbook; for workbooks, see Book. inA
+// and inB map each version's column names to names that are the same in both versions, so that a renamed
+// column is recognized. They may omit the key columns.
 func Compare(a, b File, inA, inB map[string]string) (d Difference) {
 	if formats.IsSeparated(a.Format) {
 		before, after := orderOf(a, inA), orderOf(b, inB)
-		// A column that is left out is no change, nor is a new one behind the last.
+		// Omitting a column is not a change, nor is appending a new column.
 		before = slices.DeleteFunc(before, func(name string) bool { return !slices.Contains(after, name) })
 		d.Before, d.After = digestOrder(before), digestOrder(after[:min(len(before), len(after))])
 		d.Changed = d.Before != d.After
@@ -36,11 +37,11 @@ func Compare(a, b File, inA, inB map[string]string) (d Difference) {
 	return d
 }
 
-// orderOf returns the columns as they stand in a file.
+// orderOf returns the common names of a file's columns, in file order.
 func orderOf(file File, names map[string]string) (order []string) {
 	columns := file.Rows.Columns()
 	for i := range columns {
-		if columns[i].Key { // whatever it is called in this version
+		if columns[i].Key { // key columns match by position, whatever their names
 			columns[i].Name = strings.Repeat("\x00", i+1)
 		} else {
 			columns[i].Name = names[columns[i].Name]

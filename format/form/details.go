@@ -11,12 +11,13 @@ import (
 	"aergo/table/value"
 )
 
-// Details are the cells, formats, sheets and charts of a workbook that have changed since it was stored. Each
-// is a field of the form's row, named by its address, so that the merge of rows merges them: changes of
-// Orders!C2 and Orders!C4 both arrive, and two changes of Orders!C2 are a conflict of that field.
+// Details are the cells, formats, sheets and charts of a workbook that have changed since the workbook was
+// stored. Each detail is a field, named by the detail's address, in the row that stores the form. Details
+// therefore merge like any fields: changes to Orders!C2 and Orders!C4 are both kept, and two changes to
+// Orders!C2 conflict.
 type Details = workbook.Changes
 
-// A row holds the details up to these bounds. Beyond them the whole workbook is stored again.
+// Limits on the details in one row. If they are exceeded, the whole workbook is stored again.
 const (
 	maxDetails     = 4000
 	maxDetailBytes = 256 << 10
@@ -49,15 +50,16 @@ func addressOf(field string) (workbook.Address, bool) {
 	return a, ok && len(path) == 1
 }
 
-// DetailsIn returns the details that a row holds. An erased link is no link. whole is as for FromRow.
-func DetailsIn(row []byte, whole func(enc []byte) ([]byte, error)) (Details, error) {
+// DetailsIn returns the details that a row holds. An erased link counts as removed. loadValue is as for
+// FromRow.
+func DetailsIn(row []byte, loadValue func(enc []byte) ([]byte, error)) (Details, error) {
 	details := Details{}
 	for name, enc := range table.Fields(row) {
 		a, ok := addressOf(string(name))
 		if !ok {
 			continue
 		}
-		enc, err := whole(enc)
+		enc, err := loadValue(enc)
 		if err != nil {
 			return nil, err
 		}
@@ -70,16 +72,16 @@ func DetailsIn(row []byte, whole func(enc []byte) ([]byte, error)) (Details, err
 	return details, nil
 }
 
-// StoreDetails adds the fields to put that turn the details of a row from old into now.
-func StoreDetails(put *table.Spec, old, now Details) {
-	for _, a := range now.Addresses() {
-		if text, had := old[a]; !had || text != now[a] {
-			put.Fields = append(put.Fields, value.Field{Name: fieldOf(a), Enc: value.AppendText(nil, now[a])})
+// StoreDetails extends the operation put with the field changes that turn a row's details from old into next.
+func StoreDetails(put *table.Spec, old, next Details) {
+	for _, a := range next.Addresses() {
+		if text, had := old[a]; !had || text != next[a] {
+			put.Fields = append(put.Fields, value.Field{Name: fieldOf(a), Enc: value.AppendText(nil, next[a])})
 		}
 	}
 	gone := maps.Clone(old)
 	maps.DeleteFunc(gone, func(a workbook.Address, _ string) bool {
-		_, stays := now[a]
+		_, stays := next[a]
 		return stays
 	})
 	for _, a := range gone.Addresses() {
@@ -87,7 +89,7 @@ func StoreDetails(put *table.Spec, old, now Details) {
 	}
 }
 
-// FieldName returns the name of a field in a form's row as people read and type it.
+// FieldName returns the name that users see and type for a field of a form's row.
 func FieldName(field string) string {
 	if a, ok := addressOf(field); ok {
 		return a.String()
@@ -95,7 +97,8 @@ func FieldName(field string) string {
 	return field
 }
 
-// Locate returns the address that a field's detail has in the file, or "" if that is its name already.
+// Locate returns the current address, in the workbook, of the detail that is stored in the named field. It
+// returns "" if that address equals the field's name.
 func (f *Form) Locate(path, field string) string {
 	a, isDetail := addressOf(field)
 	kind, isWorkbook := formats.ByFileName(path).(workbook.Format)
@@ -110,8 +113,8 @@ func (f *Form) Locate(path, field string) string {
 	return ""
 }
 
-// Describe returns the value of a field in a form's row as people read it, and false if that is the value
-// itself.
+// Describe returns a readable description of a field's value in a form's row, or false if the value is
+// readable as it is.
 func Describe(field string, enc []byte) (string, bool) {
 	if data, ok := value.AsBytes(enc); ok && field == WorkbookField {
 		words, err := workbook.DescribeForm(data)

@@ -20,40 +20,41 @@ import (
 	"aergo/table/value"
 )
 
-// The fields of a row that hold a form. A file that is as aergo writes new ones has neither.
+// The fields of a row that hold a form. A file in aergo's default form has none of them.
 const (
 	LayoutField   = "layout"   // Layout, as JSON in a text
 	WorkbookField = "workbook" // bytes
 	TemplateField = "template" // bytes
 )
 
-// Form is the form of one file. The zero value is that of a new one.
+// Form is the form of one file. The zero value is the form of a new file.
 type Form struct {
 	Layout
-	Template []byte  // of a document; nil for other files
-	Workbook []byte  // without the table's values; nil for other formats
-	Details  Details // changes of Workbook
+	Template []byte  // template of a document; nil for other files
+	Workbook []byte  // the workbook without its table's values; nil for other formats
+	Details  Details // changes since Workbook was stored
 }
 
-// Layout is how CSV is written, or where a workbook has its table.
+// Layout describes how a CSV file is written, or where a workbook's table is.
 type Layout struct {
 	format.Dialect
-	Decimal   string `json:"decimal,omitempty"` // the mark before decimals, if somebody has stated it
+	Decimal   string `json:"decimal,omitempty"` // the decimal mark, if the user has specified it
 	Sheet     string `json:"sheet,omitempty"`
 	HeaderRow int    `json:"header_row,omitempty"`
-	Below     int    `json:"below,omitempty"` // rows below the table
-	// Fields are the fields of rows that the form's columns stand for, where they are called otherwise.
-	// Fields keep their names when columns are renamed.
+	Below     int    `json:"below,omitempty"` // number of rows below the table
+	// Fields maps the form's column names to the names of their fields, where the two differ. Fields keep
+	// their names when columns are renamed.
 	Fields map[string]string `json:"fields,omitempty"`
 }
 
 // File is a file as it was read. Rows is sorted.
 type File struct {
 	Format  string
-	Data    []byte // only a workbook or a document needs it
+	Data    []byte // needed only for a workbook or a document
 	Rows    *format.Table
 	Options format.Options
-	// OmitsTitle keeps the lines above a CSV header out of the form, since the file's frame has them.
+	// OmitsTitle keeps the lines above a CSV header out of the form, since they are stored separately (see
+	// package frame).
 	OmitsTitle bool
 }
 
@@ -98,7 +99,7 @@ func FromFile(file File, schema *table.Schema) (f Form, err error) {
 	return f, nil
 }
 
-// renamedFields returns the fields of the columns that are called otherwise.
+// renamedFields maps column names to field names, for the columns where the two differ.
 func renamedFields(schema *table.Schema) map[string]string {
 	fields := map[string]string{}
 	for _, c := range schema.Columns {
@@ -119,7 +120,8 @@ func visibleColumns(schema *table.Schema) (names []string) {
 	return names
 }
 
-// Store adds the fields to put that replace the form in row with f. row is nil if there is none yet.
+// Store extends the operation put with the field changes that replace the form stored in row with f. row is
+// nil if it does not exist yet.
 func (f *Form) Store(put *table.Spec, row []byte) error {
 	layout, err := json.Marshal(f.Layout)
 	for _, field := range []struct {
@@ -137,12 +139,13 @@ func (f *Form) Store(put *table.Spec, row []byte) error {
 			put.Fields = append(put.Fields, field.Field)
 		}
 	}
-	old, _ := DetailsIn(row, func(enc []byte) ([]byte, error) { return enc, nil }) // which cannot fail
+	old, _ := DetailsIn(row, func(enc []byte) ([]byte, error) { return enc, nil }) // cannot fail
 	StoreDetails(put, old, f.Details)
 	return err
 }
 
-// LayoutIn returns the layout that a row holds, unless that is a long value.
+// LayoutIn returns the layout that a row holds. It fails if the layout is so long that it is stored outside
+// the row.
 func LayoutIn(row []byte) (l Layout, err error) {
 	enc, _ := table.Lookup(row, LayoutField)
 	text, _ := value.AsText(enc)
@@ -150,14 +153,15 @@ func LayoutIn(row []byte) (l Layout, err error) {
 	return l, err
 }
 
-// FromRow returns the form that a row holds. whole returns all of a value that may be a long one.
-func FromRow(row []byte, whole func(enc []byte) ([]byte, error)) (f Form, err error) {
+// FromRow returns the form that a row holds. loadValue returns the full content of a field's value, which may
+// be stored outside the row if it is long.
+func FromRow(row []byte, loadValue func(enc []byte) ([]byte, error)) (f Form, err error) {
 	for _, name := range []string{LayoutField, WorkbookField, TemplateField} {
 		enc, there := table.Lookup(row, name)
 		if !there {
 			continue
 		}
-		if enc, err = whole(enc); err != nil {
+		if enc, err = loadValue(enc); err != nil {
 			return f, err
 		}
 		text, isText := value.AsText(enc)
@@ -166,14 +170,14 @@ func FromRow(row []byte, whole func(enc []byte) ([]byte, error)) (f Form, err er
 		case name == WorkbookField && isBytes:
 			f.Workbook = book
 		case name == TemplateField && isBytes:
-			f.Template = append([]byte{}, book...) // which may be empty
+			f.Template = append([]byte{}, book...) // non-nil even if empty
 		case name != LayoutField || !isText || json.Unmarshal(text, &f.Layout) != nil:
 			return f, hint.With(fmt.Errorf("its field %s is not a valid layout", name),
 				"the stored formatting of the table's file is damaged, but the rows are not; aergo export TABLE writes them without it")
 		}
 	}
 	if f.Workbook != nil {
-		f.Details, err = DetailsIn(row, whole)
+		f.Details, err = DetailsIn(row, loadValue)
 	}
 	return f, err
 }

@@ -78,7 +78,7 @@ func TestPeopleChangeAFormAndProgramsDoNot(t *testing.T) {
 		"Our stock\n\nid,a,b,c\nk,x,y,z\n":             false,
 		"Our stock\n\nid,c,a,b\nk,z,x,y\n":             true,
 		"Our stock\n\nid,b,a\nk,y,x\n":                 true,
-		"Their stock\n\nid,a,b\nk,x,y\n":               false, // which is its frame
+		"Their stock\n\nid,a,b\nk,x,y\n":               false, // the title belongs to the frame, not the form
 	} {
 		d := form.Compare(read(t, "Our stock\n\nid,a,b\nk,x,y\n"), read(t, text), names, names)
 		if d.Changed != want {

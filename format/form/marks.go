@@ -5,7 +5,7 @@ import (
 	"aergo/format/workbook"
 )
 
-// WithMarks returns a workbook in which some cells of the table are marked as conflicts, and no others.
+// WithMarks returns the workbook with exactly the given cells of its table marked as conflicts.
 func (file File) WithMarks(marks []workbook.Mark) ([]byte, error) {
 	return formats.SetMarks(file.Format, file.Data, file.Rows, marks, file.workbookOptions())
 }

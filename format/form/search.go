@@ -8,9 +8,9 @@ import (
 	"aergo/table/value"
 )
 
-// Search finds values of one row in the fields of a workbook's form. A form holds no values of its tables,
-// with two exceptions: a link that has kept a value which its row no longer has, and the cells of a sheet
-// from before it became a table.
+// Search looks for the values of one table row in the fields that store a workbook's form. A form normally
+// holds no values of its tables. There are two exceptions: a hyperlink may still contain a former value of
+// its row, and the form may hold a sheet's cells from before the sheet became a table.
 type Search struct {
 	kind    workbook.Format
 	current *Form
@@ -19,8 +19,8 @@ type Search struct {
 	values  []string
 }
 
-// NewSearch returns a search for some values of the row with an encoded key, or nil if the workbook does not
-// show that table. main is its main table.
+// NewSearch returns a search for values of the row of tableName whose encoded key is tuple. It returns nil if
+// the workbook does not contain that table. main names the workbook's main table.
 func NewSearch(path string, current *Form, main, tableName string, tuple []byte, values []string) *Search {
 	named := formats.ByFileName(path)
 	kind, isWorkbook := named.(workbook.Format)
@@ -36,13 +36,13 @@ func NewSearch(path string, current *Form, main, tableName string, tuple []byte,
 	return &Search{kind: kind, current: current, sheet: m.Outline.SheetID(m.TableSheets()[i+1]), key: key, values: values}
 }
 
-// IsRowLink reports whether a field is that of a link in the row.
+// IsRowLink reports whether a field holds a link in the searched row.
 func (s *Search) IsRowLink(field string) bool {
 	a, ok := addressOf(field)
 	return ok && a.Aspect == workbook.Link && a.Sheet == s.sheet && a.Key == s.key
 }
 
-// Matches reports whether a field's whole value has one of the values.
+// Matches reports whether a field contains one of the searched values. enc must be the field's full value.
 func (s *Search) Matches(field string, enc []byte) bool {
 	if data, ok := value.AsBytes(enc); ok && field == WorkbookField {
 		return s.kind.HasPlainCell(data, s.sheet, s.values)
@@ -60,8 +60,8 @@ func (s *Search) Matches(field string, enc []byte) bool {
 	}
 }
 
-// RemainsElsewhere reports whether the current form has one of the texts where a person has put it, such as
-// in a note or on another sheet.
+// RemainsElsewhere reports whether the current form contains one of the searched texts where a user has typed
+// it, such as in a note or on another sheet.
 func (s *Search) RemainsElsewhere() bool {
 	texts := slices.DeleteFunc(slices.Clone(s.values), func(v string) bool { return workbook.KindOfInput(v) != workbook.TextInput })
 	for a, text := range s.current.Details {

@@ -47,7 +47,7 @@ func (f *Form) NewTemplateWriter(formatName string, out io.Writer, t format.Outp
 	})
 }
 
-// compareTemplates reports a change unless a clone would write b from the form of a.
+// compareTemplates reports a change unless filling the template of a with the rows of b reproduces b.
 func compareTemplates(a, b File) (d Difference) {
 	if a.syntax() == b.syntax() && document.HasSameLayout(a.syntax(), a.Data, b.Data, a.documentOptions(), b.documentOptions()) {
 		return d

@@ -6,7 +6,7 @@ import (
 	"aergo/format"
 )
 
-// Title returns the lines above the header of a CSV file, as package frame has them.
+// Title returns the lines above the header of a CSV file, in the normalized form of package frame.
 func (f *Form) Title(formatName string) []string { return f.dialectFor(formatName).TitleLines() }
 
 // SetTitle replaces the lines above the header.

@@ -12,11 +12,11 @@ import (
 	"aergo/table"
 )
 
-// NewWriter returns a writer of a table in this form. The schema is the table's, whose columns may have other
-// names by now.
+// NewWriter returns a writer of a table in this form. schema is the table's current schema, whose columns may
+// have been renamed since the form was stored.
 func (f *Form) NewWriter(formatName string, out io.Writer, t format.Output, schema *table.Schema) (format.RowWriter, error) {
-	// A workbook finds its rows by their keys, also if it does not show them, so that a row keeps its links
-	// and formats when the one above it is deleted.
+	// A workbook matches rows by key even if it does not show the key, so that a row keeps its links and
+	// formats when the row above it is deleted.
 	if f.Workbook != nil && formats.HasForm(formatName) {
 		return formats.Fill(formatName, out, f.Workbook, t, f.renamedColumns(schema))
 	}
@@ -37,8 +37,7 @@ func (f *Form) NewWriter(formatName string, out io.Writer, t format.Output, sche
 	})
 }
 
-// renamedColumns returns the names that columns have now, by those that they have in the form, where the two
-// differ.
+// renamedColumns maps the form's column names to the current names, where the two differ.
 func (f *Form) renamedColumns(schema *table.Schema) map[string]string {
 	then := map[string]string{}
 	for name, field := range f.Fields {
@@ -57,7 +56,7 @@ func (f *Form) renamedColumns(schema *table.Schema) map[string]string {
 	return out
 }
 
-// dialect returns how CSV is written, by the present names of columns.
+// dialect returns the form's CSV dialect, with the current column names.
 func (f *Form) dialect(schema *table.Schema) format.Dialect {
 	d, renamed := f.Dialect, f.renamedColumns(schema)
 	d.Columns, d.Notations = slices.Clone(d.Columns), map[string]locale.Style{}
@@ -70,7 +69,7 @@ func (f *Form) dialect(schema *table.Schema) format.Dialect {
 	return d
 }
 
-// LayoutsIn returns how the form writes dates, by the present names of columns.
+// LayoutsIn returns the form's date layouts, by current column name.
 func (f *Form) LayoutsIn(schema *table.Schema) map[string]locale.Layout {
 	d := f.dialect(schema)
 	return d.Layouts()

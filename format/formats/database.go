@@ -7,19 +7,20 @@ import (
 	"aergo/format/sqlite"
 )
 
-// Database is a format whose files other programs may have open. Such a file has locks and journals of its
-// own, so it must not be replaced, and its bytes alone may not be what it holds.
+// Database is a format whose files other programs may have open. Such a file has its own locks and journals,
+// so it must not be replaced, and its bytes alone may not reflect its committed content.
 type Database interface {
-	// Update gives tables of the file at a path the rows of the outputs, all of them or none.
+	// Update atomically replaces the rows of the given tables in the file at path.
 	Update(ctx context.Context, path string, tables ...format.Output) ([]UpdateResult, error)
-	// Snapshot returns a temporary copy of what is committed in a file, if its own bytes do not say that.
+	// Snapshot returns the path of a temporary copy of the file's committed content, or "" if the file's own
+	// bytes already hold that content.
 	Snapshot(ctx context.Context, path string) (string, error)
 }
 
-// UpdateResult says what an update has done to a table.
+// UpdateResult describes the effect of an update on one table.
 type UpdateResult = sqlite.UpdateResult
 
-// DatabaseByName returns the format of a name if its files are changed where they lie, else nil.
+// DatabaseByName returns the named format if its files are updated in place, and nil otherwise.
 func DatabaseByName(name string) Database {
 	if f := (sqlite.Format{}); name == f.Name() {
 		return f

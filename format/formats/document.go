@@ -8,7 +8,7 @@ import (
 	"aergo/format/document"
 )
 
-// documentEditor makes an editor of YAML or TOML.
+// documentEditor implements editor for YAML and TOML.
 type documentEditor struct{ document.Format }
 
 func (d documentEditor) Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, []string, error) {
@@ -26,7 +26,8 @@ func editDocument(
 	return data, nil, err
 }
 
-// IsDocumentFormat reports whether all files of a format are documents.
+// IsDocumentFormat reports whether all files of a format are read by package document, as YAML and TOML files
+// are.
 func IsDocumentFormat(name string) bool {
 	_, ok := formatAs[documentEditor](name)
 	return ok

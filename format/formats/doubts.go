@@ -12,11 +12,12 @@ import (
 	"aergo/table/value"
 )
 
-// Days as spreadsheets count them, from 1954 to 2064: what a date is likely to be.
+// firstDay and lastDay bound the spreadsheet serial numbers that are plausible dates, from 1954 to 2064.
+// sampleRows is the number of rows to check.
 const (
-	firstDay = 20000
-	lastDay  = 60000
-	someRows = 200
+	firstDay   = 20000
+	lastDay    = 60000
+	sampleRows = 200
 )
 
 // DateWarnings returns notes on columns that are named like dates and hold numbers, which may be a
@@ -33,7 +34,7 @@ func DateWarnings(t *format.Table) (notes []string) {
 	return notes
 }
 
-// isDateName reports whether a column is called like one that holds dates.
+// isDateName reports whether a column's name suggests dates.
 func isDateName(name string) bool {
 	name = strings.ToLower(name)
 	for _, part := range []string{"date", "datum", "fecha", "birth", "since", "until"} {
@@ -50,17 +51,18 @@ func isDateName(name string) bool {
 	return false
 }
 
-var errOther = errors.New("value is no day")
+var errNotSerialDay = errors.New("value is no day")
 
-// hasOnlyDays reports whether the first rows have nothing but days in a column, and returns the first.
+// hasOnlyDays reports whether a column holds only plausible serial days in the first rows, and returns the
+// first such day.
 func hasOnlyDays(t *format.Table, name string) (first int, ok bool) {
-	err := t.EachIn(0, min(t.Len(), someRows), func(_ int, _, row []byte) error {
+	err := t.EachIn(0, min(t.Len(), sampleRows), func(_ int, _, row []byte) error {
 		enc, there := table.Lookup(row, name)
 		if plain := string(value.AppendPlain(nil, enc)); there && plain != "" && value.KindOf(enc) != value.KindNull {
-			days, _, _ := strings.Cut(plain, ".") // what follows is the time of day
+			days, _, _ := strings.Cut(plain, ".") // the fraction is the time of day
 			n, err := strconv.Atoi(days)
 			if err != nil || n < firstDay || n > lastDay {
-				return errOther
+				return errNotSerialDay
 			}
 			if first == 0 {
 				first = n

@@ -10,20 +10,20 @@ import (
 	"aergo/format/workbook"
 )
 
-// editor is a format in whose files rows and columns can be changed while the rest stays as it is.
+// editor is a format that can change rows and columns in a file while preserving the rest of the file.
 type editor interface {
 	Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) (data []byte, notes []string, err error)
 	Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options) ([]byte, error)
 }
 
-// formatAs returns the format of a name if it can do what T asks.
+// formatAs returns the named format if it implements T.
 func formatAs[T any](name string) (can T, ok bool) {
 	f, _ := ByName(name)
 	can, ok = f.(T)
 	return can, ok
 }
 
-// delimitedEditor makes an editor of a format with separators between its cells.
+// delimitedEditor implements editor for formats with separators between cells.
 type delimitedEditor struct{ format.Format }
 
 func (delimitedEditor) Edit(file []byte, rows *format.Table, changes []format.Change, _ format.Options) ([]byte, []string, error) {
@@ -35,7 +35,7 @@ func (delimitedEditor) Reshape(file []byte, rows *format.Table, s format.Shape, 
 	return format.ReshapeCSV(file, rows, s)
 }
 
-// jsonEditor makes an editor of a format whose rows are objects of JSON.
+// jsonEditor implements editor for formats whose rows are JSON objects.
 type jsonEditor struct{ format.Format }
 
 func (j jsonEditor) Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, []string, error) {
@@ -110,10 +110,10 @@ func NotesOf(w format.RowWriter) []string {
 	return nil
 }
 
-// Heading is what the first rows of a table have, its columns' names among them.
+// Heading holds the cells of a sheet's first rows, which include the column names.
 type Heading = workbook.Heading
 
-// Headings returns the first rows of each sheet of a workbook, and nothing for other formats.
+// Headings returns the first rows of each sheet of a workbook. It returns nil for other formats.
 func Headings(name string, file []byte) ([]Heading, error) {
 	w, ok := formatAs[workbook.Format](name)
 	if !ok {
@@ -126,8 +126,8 @@ func Headings(name string, file []byte) ([]Heading, error) {
 	return workbook.Headings(b.Sheets())
 }
 
-// LastLine returns the number of the last line, or row of a sheet, that has anything on it: 0 where a format
-// has none.
+// LastLine returns the number of the last non-empty line of a file, or row of a sheet. It returns 0 for
+// formats other than workbooks and separated text.
 func LastLine(name, sheet string, file []byte) (int, error) {
 	if w, ok := formatAs[workbook.Format](name); ok {
 		b, err := w.OpenBytes(file)
@@ -152,7 +152,7 @@ func HasForm(name string) bool {
 	return ok
 }
 
-// Workbook returns the format of workbooks that has a name.
+// Workbook returns the named workbook format.
 func Workbook(name string) (workbook.Format, error) {
 	f, ok := formatAs[workbook.Format](name)
 	if !ok {
@@ -161,9 +161,9 @@ func Workbook(name string) (workbook.Format, error) {
 	return f, nil
 }
 
-// Fill returns a writer that makes a file of a form and a table. Rows stand where they stood, and new ones
-// below them; columns come and go with those of the table. renamed has the present names of columns by those
-// in the form.
+// Fill returns a writer that builds a workbook from a table and a form, which is a workbook stripped of its
+// table's values. Existing rows keep their positions, new rows follow them, and columns are added and removed
+// to match the table. renamed maps column names in the form to the current names.
 func Fill(name string, out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
 	f, ok := formatAs[workbook.Format](name)
 	if !ok {

@@ -11,8 +11,9 @@ func foreignError(kind string) error {
 	return &format.Error{Err: format.NewError(format.ErrForeign, "file is %s, which aergo cannot read", kind)}
 }
 
-// CheckFileName refuses a file whose name says that it is of a format that is not read. Any text can be read
-// as CSV of one column, so only names such as data.txt or export.dat leave the format to the content.
+// CheckFileName refuses a file whose extension indicates an unsupported format. The check is needed because
+// any text can be read as CSV with one column. Neutral names such as data.txt or export.dat leave the format
+// to be detected from the content.
 func CheckFileName(name string) error {
 	suffix := strings.ToLower(strings.TrimPrefix(path.Ext(name), "."))
 	for _, known := range [][2]string{
@@ -30,7 +31,7 @@ func CheckFileName(name string) error {
 	return nil
 }
 
-// detectMarkup names the markup language that a text begins like, or returns "".
+// detectMarkup returns the name of the markup language that head appears to begin, or "".
 func detectMarkup(head string) string {
 	head = strings.ToLower(strings.TrimLeft(head, "\ufeff \t\r\n"))
 	first, _, _ := strings.Cut(head, "\n")

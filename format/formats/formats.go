@@ -16,7 +16,8 @@ import (
 	"aergo/format/xlsx"
 )
 
-// All returns the formats, the usual one first, and those whose beginning says more before others.
+// All returns the formats. The default format comes first, and formats with a more specific signature precede
+// the others.
 func All() []format.Format {
 	return []format.Format{
 		delimitedEditor{format.CSV{}}, delimitedEditor{format.TSV{}}, jsonEditor{format.JSON{}}, jsonEditor{format.JSONLines{}},
@@ -25,7 +26,7 @@ func All() []format.Format {
 	}
 }
 
-// Names returns what people call them.
+// Names returns the names of all formats.
 func Names() []string {
 	var names []string
 	for _, f := range All() {
@@ -34,7 +35,7 @@ func Names() []string {
 	return names
 }
 
-// ByName returns the format of a name.
+// ByName returns the named format.
 func ByName(name string) (format.Format, error) {
 	for _, f := range All() {
 		if f.Name() == name {
@@ -44,7 +45,7 @@ func ByName(name string) (format.Format, error) {
 	return nil, format.NewError(format.ErrFormat, "unknown format %q", name)
 }
 
-// ByFileName returns the format that a file's name tells, nil if it tells none.
+// ByFileName returns the format for a file name's suffix, or nil if the suffix is unknown.
 func ByFileName(name string) format.Format {
 	name = strings.ToLower(name)
 	for _, f := range All() {
@@ -55,10 +56,10 @@ func ByFileName(name string) format.Format {
 	return nil
 }
 
-// headBytes is how much of a file shows its format.
+// headBytes is the number of bytes from which a file's format is detected.
 const headBytes = 96
 
-// Read reads a table in the format of a name, or in the one that the input begins like if that is empty.
+// Read reads a table in the named format. If name is empty, the format is detected from the input.
 func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) {
 	head, in, err := format.Peek(in, headBytes)
 	if err != nil {
@@ -89,7 +90,7 @@ func Read(name string, in io.Reader, opt format.Options) (*format.Table, error) 
 	if err != nil {
 		return nil, err
 	}
-	mayBeEmpty := IsSeparated(name) || IsDocumentFormat(name) && opt.Sheet != "" // TOML without rows is
+	mayBeEmpty := IsSeparated(name) || IsDocumentFormat(name) && opt.Sheet != "" // TOML without rows is an empty file
 	if !mayBeEmpty && len(head) < headBytes && strings.Trim(string(head), "\ufeff \t\r\n") == "" {
 		return nil, &format.Error{Line: 1, Err: format.NewError(format.ErrFormat, "input is empty, so it is not a table")}
 	}

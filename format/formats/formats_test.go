@@ -13,7 +13,7 @@ import (
 	"aergo/table/value"
 )
 
-// sample has values that formats like to change.
+// sample is a table with values that file formats tend to alter.
 const sample = `[
 {"id":1,"text":"=1+1","sum":2450.50,"long":1234567890123456789,"yes":true,"tags":["a",1],"raw":{"$bytes":"AP8="}},
 {"id":2,"text":" 007\n\"x\",\t;","sum":-0.001,"long":-7,"yes":false,"tags":[],"raw":{"$bytes":""}},
@@ -51,7 +51,7 @@ func write(t *testing.T, f format.Format, tab *format.Table, before string) stri
 	return b.String()
 }
 
-// nullOf is the null word of formats that have texts only.
+// nullOf returns the null marker for CSV and TSV, which store only text, and nil for the other formats.
 func nullOf(f format.Format) *string {
 	word := "NULL"
 	if f.Name() == "tsv" || f.Name() == "csv" {
@@ -60,8 +60,8 @@ func nullOf(f format.Format) *string {
 	return nil
 }
 
-// TestEveryFormatHoldsATable writes a table in each format, reads it by the columns' types, and
-// writes and reads it once more over the file that is there.
+// TestEveryFormatHoldsATable writes a table in each format and reads it back with the columns' types stated.
+// It then repeats both steps, writing over the existing file.
 func TestEveryFormatHoldsATable(t *testing.T) {
 	want := read(t, "json", sample, format.Options{})
 	types := map[string]value.Type{}
@@ -69,7 +69,7 @@ func TestEveryFormatHoldsATable(t *testing.T) {
 		types[c.Name] = c.Type
 	}
 	for _, f := range All() {
-		if f.Name() == "toml" { // which has neither null nor integers above 64 bits
+		if f.Name() == "toml" { // TOML has neither null nor integers above 64 bits
 			continue
 		}
 		t.Run(f.Name(), func(t *testing.T) {
@@ -82,7 +82,7 @@ func TestEveryFormatHoldsATable(t *testing.T) {
 	}
 }
 
-// compare holds tables against each other, row by row. Numbers may have other scales.
+// compare checks that got has the same rows as want. Numbers may differ in scale.
 func compare(t *testing.T, got, want *format.Table) {
 	t.Helper()
 	if got.Len() != want.Len() {
@@ -127,7 +127,7 @@ func TestFormatsAreFound(t *testing.T) {
 			err.Error() != "line 1: file is in "+f.Name()+" format, not csv" {
 			t.Errorf("%s read as csv: %v", f.Name(), err)
 		}
-		// A file that is cut off is refused, and does no harm.
+		// A truncated file must be refused without a panic.
 		for _, n := range []int{len(file) / 2, len(file) - 5, 20} {
 			var at *format.Error
 			if _, err := Read(f.Name(), strings.NewReader(file[:n]), format.Options{Key: []string{"id"}}); !errors.As(err, &at) {
@@ -168,7 +168,8 @@ func TestWhatAFormatCannotHoldIsRefused(t *testing.T) {
 	}
 }
 
-// Files of other kinds are no tables, whatever their bytes look like.
+// A file of an unsupported kind is refused with an error that names the kind, even if some of its bytes look
+// like CSV.
 func TestForeignFilesAreNamed(t *testing.T) {
 	for begin, want := range map[string]string{
 		"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1\x00\nid,v\n1,2\n": "" +

@@ -12,7 +12,8 @@ type reorderer interface {
 	Reorder(file []byte, rows *format.Table, order []int, opt format.Options) ([]byte, error)
 }
 
-// speller is a format whose spelling is versioned.
+// speller is a format for which aergo also versions how values are written, such as quotes and spaces; see
+// package spelling.
 type speller interface {
 	NewDocument(file []byte, rows *format.Table, opt format.Options, names spelling.Names) (spelling.Document, error)
 }
@@ -49,8 +50,8 @@ func CanReorder(name string) bool {
 	return ok
 }
 
-// Reorder returns a file with its rows in another order, which has the numbers of the sorted rows. The other
-// arguments are as for Edit.
+// Reorder returns a file with its rows rearranged. order[i] is the index in rows of the row that is to be at
+// position i in the file. The other arguments are as for Edit.
 func Reorder(name string, file []byte, rows *format.Table, order []int, opt format.Options) ([]byte, error) {
 	f, ok := formatAs[reorderer](name)
 	if !ok {
@@ -59,7 +60,8 @@ func Reorder(name string, file []byte, rows *format.Table, order []int, opt form
 	return f.Reorder(file, rows, order, opt)
 }
 
-// NewDocument takes a file apart for package spelling. It returns nil for a format without a spelling.
+// NewDocument parses a file so that package spelling can record how its values are written. It returns nil
+// for a format that does not support this.
 func NewDocument(name string, file []byte, rows *format.Table, opt format.Options, names spelling.Names) (spelling.Document, error) {
 	f, ok := formatAs[speller](name)
 	if !ok {

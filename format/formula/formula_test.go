@@ -58,7 +58,8 @@ func TestReferencesFollowRows(t *testing.T) {
 	}
 }
 
-// FuzzScan holds that no formula is harmed where nothing moves.
+// FuzzScan checks that copying a formula by a zero offset keeps its length and is idempotent, and that
+// renaming columns does not panic.
 func FuzzScan(f *testing.F) {
 	f.Add(`IF('a b'!A1="x",T[[#All],[c]],SUM(2:5,$A:B))`)
 	f.Add(`'[`)

@@ -5,29 +5,31 @@ import (
 	"strings"
 )
 
-// Move says how the rows of a table change on its sheet: some go, and those below close the gap; new ones
-// come behind the last, and push down what stands below the table. Rows are counted as before the move.
+// Move describes how the rows of a table change on its sheet. Deleted rows are closed up by the rows below
+// them. New rows are appended after the last row, and push down the cells below the table. Row numbers are as
+// before the move.
 type Move struct {
 	Sheet        string
-	Header, Last int   // the row with the columns' names, and the table's last one
-	Gone         []int // ascending
+	Header, Last int   // the header row and the table's last row
+	Gone         []int // the deleted rows, ascending
 	Added        int
 	Left, Right  int // the columns that move; 0 for whole rows
 }
 
-// IsNone reports whether all stays where it is.
+// IsNone reports whether no row is added or deleted.
 func (m *Move) IsNone() bool { return len(m.Gone) == 0 && m.Added == 0 }
 
-// IsGone reports whether a row goes.
+// IsGone reports whether a row is deleted.
 func (m *Move) IsGone(row int) bool {
 	_, gone := slices.BinarySearch(m.Gone, row)
 	return gone
 }
 
-// Holds reports whether a row is one of the table's.
+// Holds reports whether a row is a data row of the table.
 func (m *Move) Holds(row int) bool { return row > m.Header && row <= m.Last }
 
-// Row returns where a row goes, or which row takes the place of one that is gone.
+// Row returns the number of row n after the move. For a deleted row, it returns the number of the row that
+// takes its place.
 func (m *Move) Row(n int) int {
 	above, _ := slices.BinarySearch(m.Gone, n)
 	if n > m.Last {
@@ -42,7 +44,8 @@ func (m *Move) NewLast() int { return m.Last - len(m.Gone) + m.Added }
 // Moves reports whether the cells of a column move.
 func (m *Move) Moves(column int) bool { return m.Left == 0 || column >= m.Left && column <= m.Right }
 
-// Concerns reports whether a reference that stands on a sheet follows the move.
+// Concerns reports whether the move affects the reference r. The parameter on names the sheet whose formula
+// contains r.
 func (m *Move) Concerns(r Ref, on string) bool {
 	if r.Sheet != "" {
 		on = r.Sheet
@@ -50,8 +53,8 @@ func (m *Move) Concerns(r Ref, on string) bool {
 	return strings.EqualFold(on, m.Sheet) && r.Top.N > 0 && m.Moves(r.Left.N) && m.Moves(r.Right.N)
 }
 
-// Area returns where cells of the table's sheet are after the move. With grows, an area that ends in the
-// table's last row takes in the new ones. The result may be empty.
+// Area returns the position of an area of the table's sheet after the move. If grows is set, an area that
+// ends in the table's last row is extended over the new rows. The result may be empty.
 func (m *Move) Area(r Ref, grows bool) Ref {
 	if !m.Concerns(r, m.Sheet) {
 		return r
@@ -67,12 +70,12 @@ func (m *Move) Area(r Ref, grows bool) Ref {
 	return r
 }
 
-// Ref returns a reference after the move. It stands on a sheet, and row is that of the table into which
-// its formula has been copied, else 0.
+// Ref returns the reference r as it is after the move. The parameter on names the sheet whose formula
+// contains r. row is the table row of that formula if it was copied down a column, and 0 otherwise.
 //
-// A range that ends in the table's last row grows, as that of a sum does, unless it ends there only because
-// its formula was copied down, as that of a running total does. For the same reason a formula in the table
-// that reads the row above, or below, reads the one that is there afterwards.
+// A range that ends in the table's last row grows, as the range of a sum should. It does not grow if it ends
+// there only because its formula was copied down, as in a running total. Likewise, a copied formula that
+// reads the row above or below its own row reads its new neighbour after the move.
 func (m *Move) Ref(r Ref, on string, row int) Ref {
 	if !m.Concerns(r, on) {
 		return r
@@ -87,7 +90,8 @@ func (m *Move) Ref(r Ref, on string, row int) Ref {
 	return moved
 }
 
-// Carry returns a reference of a formula that is copied from a row before the move to a row after it.
+// Carry adjusts a reference in a formula that is copied from row from, numbered as before the move, to row
+// to, numbered as after it.
 func (m *Move) Carry(r Ref, on string, from, to int) Ref {
 	moved := r
 	if m.Concerns(r, on) {

@@ -7,8 +7,8 @@ func RewriteODF(text string, fn func(Ref) string) string {
 	return rewriteBrackets(text, func(address string) string { return "[" + rewriteAddress(address, fn) + "]" })
 }
 
-// unknownRef stands for a reference to another file or across sheets. It is a name, since nothing is known of
-// its cells.
+// unknownRef replaces a reference to another file or across sheets. It is a name rather than a reference,
+// since its cells are unknown.
 const unknownRef = "Elsewhere"
 
 // FromODF returns a formula of OpenDocument with references as Excel writes them.
@@ -26,8 +26,8 @@ func FromODF(text string) string {
 	})
 }
 
-// RewriteAddresses is Rewrite for a list of addresses in an attribute, such as stock.A1:stock.C9 'b c'.D1. It
-// leaves out those for which fn returns Invalid.
+// RewriteAddresses is like Rewrite for a list of addresses in an attribute, such as stock.A1:stock.C9 'b
+// c'.D1. It omits the addresses for which fn returns Invalid.
 func RewriteAddresses(text string, fn func(Ref) string) string {
 	var all []string
 	for text != "" {
@@ -40,7 +40,8 @@ func RewriteAddresses(text string, fn func(Ref) string) string {
 	return strings.Join(all, " ")
 }
 
-// rewriteBrackets replaces what stands in brackets, and them, unless they are in a text.
+// rewriteBrackets replaces each bracketed address, including its brackets, with the result of fn. It skips
+// string literals.
 func rewriteBrackets(text string, fn func(address string) string) string {
 	var out strings.Builder
 	for at := 0; at < len(text); {
@@ -61,8 +62,8 @@ func rewriteBrackets(text string, fn func(address string) string) string {
 	return out.String()
 }
 
-// indexOutsideQuotes returns where a character first stands outside the name of a sheet, else the text's
-// length.
+// indexOutsideQuotes returns the offset of the first c outside a quoted sheet name, or len(text) if there is
+// none.
 func indexOutsideQuotes(text string, c byte) int {
 	at := 0
 	for at < len(text) && text[at] != c {
@@ -75,7 +76,8 @@ func indexOutsideQuotes(text string, c byte) int {
 	return at
 }
 
-// rewriteAddress rewrites one such as $stock.A1:.B2. One in another file or across sheets stays.
+// rewriteAddress rewrites an address such as $stock.A1:.B2. An address in another file or across sheets is
+// returned unchanged.
 func rewriteAddress(text string, fn func(Ref) string) string {
 	split := func(corner string) (sheet, place string) {
 		dot := strings.LastIndexByte(corner, '.')

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// What a sheet holds at most.
+// The maximum size of a sheet.
 const (
 	MaxColumns = 16384
 	MaxRows    = 1048576
@@ -15,15 +15,15 @@ const (
 
 // Line is a row or a column of a reference.
 type Line struct {
-	N     int  // from 1; 0 where a reference names none, as A:C names no rows
-	Fixed bool // it has a dollar sign, and stays when the formula is copied
+	N     int  // from 1; 0 if unspecified, like the rows of A:C
+	Fixed bool // written with $, so it does not change when the formula is copied
 }
 
 // Ref is a reference to a cell, or to a rectangle of cells.
 type Ref struct {
-	Sheet                    string // empty for that of the formula
+	Sheet                    string // empty for the formula's own sheet
 	Left, Top, Right, Bottom Line
-	IsRange                  bool // it is written with a colon
+	IsRange                  bool // written with a colon
 }
 
 // Cell returns the reference to a cell.
@@ -64,7 +64,7 @@ func parseCorner(text string) (column, row Line, ok bool) {
 	return column, row, rest == "" && column.N+row.N > 0 && column.N <= MaxColumns && row.N <= MaxRows && (row.N > 0 || !fixed)
 }
 
-// Invalid stands in a formula for a reference to cells that are not there.
+// Invalid replaces a reference to cells that do not exist.
 const Invalid = "#REF!"
 
 // String returns the reference without its sheet.
@@ -119,7 +119,7 @@ func (r Ref) Copied(right, down int) Ref {
 	return r.normalize()
 }
 
-// normalize returns a reference whose corners have passed each other with them in their order.
+// normalize returns r with its corners in order, so that Left <= Right and Top <= Bottom.
 func (r Ref) normalize() Ref {
 	if r.Left.N > r.Right.N {
 		r.Left, r.Right = r.Right, r.Left
@@ -130,10 +130,11 @@ func (r Ref) normalize() Ref {
 	return r
 }
 
-// shift returns -1 for a line that would be above or left of the sheet.
-func (l Line) shift(by, most int) Line {
+// shift moves the row or column l by the given amount, but not beyond limit. An absolute row or column, such
+// as $A, does not move. N becomes -1 if l would be above or left of the sheet.
+func (l Line) shift(by, limit int) Line {
 	if !l.Fixed && l.N > 0 {
-		if l.N = min(l.N+by, most); l.N < 1 {
+		if l.N = min(l.N+by, limit); l.N < 1 {
 			l.N = -1
 		}
 	}

@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// Replace is like Rewrite for references in another notation, and also rewrites the names of sheets. pattern
-// matches a reference at the start of a text. ref is given its sheet, which is empty for that of the formula.
+// Replace is like Rewrite, but the caller defines the notation of references: pattern must match a reference
+// at the start of a text. Each sheet name is replaced by the result of sheet, and each reference by the
+// result of ref. ref receives the name of the reference's sheet, which is empty for the formula's own sheet.
 func Replace(text string, pattern *regexp.Regexp, sheet func(name string) string, ref func(sheet, text string) string) string {
 	var out strings.Builder
 	on, isForeign := "", false
@@ -50,10 +51,10 @@ func endsRef(text string, at int) bool {
 	return at == len(text) || !isWordByte(text[at]) && strings.IndexByte("([!", text[at]) < 0
 }
 
-// QuoteSheet returns the name of a sheet as it stands before a reference.
+// QuoteSheet returns a sheet name as it is written before a reference, with quotes if necessary.
 func QuoteSheet(name string) string {
 	isWord := name != "" && !strings.ContainsFunc(name, func(r rune) bool { return r != '_' && (r|0x20 < 'a' || r|0x20 > 'z') })
-	if isWord && len(name) > len("RC") { // which are references in another notation
+	if isWord && len(name) > len("RC") { // R, C and RC are references in R1C1 notation
 		return name
 	}
 	return "'" + strings.ReplaceAll(name, "'", "''") + "'"
@@ -64,7 +65,7 @@ func IsPortableODF(text string) bool { return !strings.Contains(FromODF(text), u
 
 // ToODF is the reverse of FromODF.
 func ToODF(text string) string {
-	const from, to = "\x00", "\x01" // around a reference, until the sheet before it is removed
+	const from, to = "\x00", "\x01" // delimit a reference until its sheet prefix is removed
 	marked := Rewrite(text, func(r Ref) string {
 		sheet := ""
 		if r.Sheet != "" {

@@ -5,19 +5,20 @@ import (
 	"strings"
 )
 
-// Name is a word of a formula that is no reference to cells.
+// Name is a word of a formula that is not a cell reference.
 type Name struct {
-	Text   string // a colon for a range whose ends are calculated
-	Parts  string // what follows in brackets, with them: columns and rows of one of Excel's tables
-	IsCall bool   // it names a function
+	Text   string // ":" for a range with computed ends
+	Parts  string // the bracketed columns and rows that follow the name of an Excel table
+	IsCall bool   // the name is a function that is called
 	at     int
 }
 
-// Rewrite returns a formula of Excel with what fn makes of each reference; that is without its sheet.
-// References to other workbooks and across several sheets stay.
+// Rewrite returns an Excel formula with each reference replaced by the result of fn. The reference's sheet
+// prefix is kept, so fn must not include it. References to other workbooks and across several sheets are left
+// unchanged.
 func Rewrite(text string, fn func(Ref) string) string { return Scan(text, fn, func(Name) {}) }
 
-// Scan is Rewrite, and shows the other words to name.
+// Scan is like Rewrite, but also calls name for each word that is not a reference.
 func Scan(text string, ref func(Ref) string, name func(Name)) string {
 	var out strings.Builder
 	written, sheet, foreign := 0, "", false
@@ -77,7 +78,8 @@ func wordEnd(text string, at int) int {
 	return at
 }
 
-// quotedEnd returns the end of what stands in quotes, in which a quote is written twice.
+// quotedEnd returns the offset after the quoted string that begins at the given offset. A quote inside the
+// string is doubled.
 func quotedEnd(text string, at int) int {
 	quote := text[at]
 	for at++; at < len(text); at++ {
@@ -97,7 +99,8 @@ func unquote(sheet string) string {
 	return strings.ReplaceAll(sheet[1:len(sheet)-1], "''", "'")
 }
 
-// bracketsEnd returns the end of what stands in brackets, in which an apostrophe protects the next character.
+// bracketsEnd returns the offset after the bracketed text that begins at the given offset. Inside it, an
+// apostrophe escapes the next character.
 func bracketsEnd(text string, at int) int {
 	for depth := 0; at < len(text); at++ {
 		switch text[at] {
@@ -114,7 +117,8 @@ func bracketsEnd(text string, at int) int {
 	return len(text)
 }
 
-// sheetEnd returns where the exclamation mark stands behind the name of a sheet, or behind those of two.
+// sheetEnd returns the offset of the exclamation mark after a sheet name or a range of sheets, and false if
+// no exclamation mark follows.
 func sheetEnd(text string, at int) (int, bool) {
 	end := wordEnd(text, at)
 	if text[at] == '\'' {
@@ -125,7 +129,7 @@ func sheetEnd(text string, at int) (int, bool) {
 	return end, strings.HasPrefix(text[end:], "!")
 }
 
-// refAt returns the reference that begins at a place, and its end.
+// refAt returns the reference that begins at the given offset and its end, or false if there is none.
 func refAt(text string, at int) (Ref, int, bool) {
 	first := wordEnd(text, at)
 	second := first
@@ -140,7 +144,7 @@ func refAt(text string, at int) (Ref, int, bool) {
 	return Ref{}, at, false
 }
 
-// nameAt shows the name that begins at a place, unless that is a number, and returns its end.
+// nameAt calls name for the word at the given offset, unless the word is a number, and returns its end.
 func nameAt(text string, at int, name func(Name)) int {
 	end := max(wordEnd(text, at), at+1)
 	n := Name{Text: text[at:end], IsCall: strings.HasPrefix(text[end:], "("), at: at}
@@ -164,7 +168,7 @@ func Shape(text string, row int) string {
 	return Rewrite(text, func(r Ref) string { return r.Shape(row) })
 }
 
-// Shape is that of a reference in a formula.
+// Shape is like the function Shape for a single reference.
 func (r Ref) Shape(row int) string {
 	for _, l := range []*Line{&r.Top, &r.Bottom} {
 		if !l.Fixed && l.N > 0 {
@@ -174,7 +178,8 @@ func (r Ref) Shape(row int) string {
 	return fmt.Sprint(r.Left, r.Top, r.Right, r.Bottom)
 }
 
-// Reads reports whether a formula is more than a calculation with numbers that somebody has typed.
+// Reads reports whether a formula contains a reference, a name or a function call, rather than only
+// constants.
 func Reads(text string) (reads bool) {
 	Scan(text, func(Ref) string {
 		reads = true
@@ -183,9 +188,9 @@ func Reads(text string) (reads bool) {
 	return reads
 }
 
-// RenameColumns renames columns of one of Excel's tables in a formula, all at once, so that they may trade
-// names. names maps old names to new ones. inside says that the formula is in that table, where it may leave
-// out the table's name.
+// RenameColumns renames columns of an Excel table in a formula. The renames are simultaneous, so columns may
+// swap names. names maps old names to new names. inside is set if the formula is in that table, where it may
+// omit the table's name.
 func RenameColumns(text, table string, inside bool, names map[string]string) string {
 	quote := strings.NewReplacer("'", "''", "[", "'[", "]", "']", "#", "'#").Replace
 	var pairs []string
@@ -205,8 +210,8 @@ func RenameColumns(text, table string, inside bool, names map[string]string) str
 	return out + text[at:]
 }
 
-// Constant returns the value that a formula stands for which is TRUE(), FALSE() or an error: true, false or
-// that error. LibreOffice saves such values as formulas. For every other formula it returns an empty text.
+// Constant returns "true" for the formula TRUE(), "false" for FALSE(), and the error itself for a formula
+// such as #N/A. LibreOffice saves these values as formulas. For any other formula it returns "".
 func Constant(text string) string {
 	switch text {
 	case "TRUE()", "FALSE()":

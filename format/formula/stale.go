@@ -8,7 +8,7 @@ import (
 // CellSet is a set of changed cells, by lower-case sheet name, column and row.
 type CellSet map[string]map[int]map[int]bool
 
-// Add adds a cell. A nil CellSet takes none.
+// Add adds a cell. It does nothing on a nil CellSet.
 func (t CellSet) Add(sheet string, column, row int) {
 	if t == nil {
 		return
@@ -46,19 +46,19 @@ func (t CellSet) intersects(a Ref) bool {
 	return false
 }
 
-// Has reports whether a cell is among them.
+// Has reports whether the set contains a cell.
 func (t CellSet) Has(sheet string, column, row int) bool {
 	return t[strings.ToLower(sheet)][column][row]
 }
 
-// Dependent is a formula with what it reads.
+// Dependent is a formula with the cells that it reads.
 type Dependent struct {
-	Area     Ref // that it calculates, with its sheet
-	reads    []Ref
-	anything bool // what it reads is not known
+	Area         Ref // the cells that the formula calculates, with their sheet
+	reads        []Ref
+	readsUnknown bool // the formula may read any cell
 }
 
-// Read notes a reference of the formula. It is for Rewrite.
+// Read records a reference of the formula. It can be passed to Rewrite.
 func (d *Dependent) Read(r Ref) string {
 	if r.Sheet == "" {
 		r.Sheet = d.Area.Sheet
@@ -67,17 +67,17 @@ func (d *Dependent) Read(r Ref) string {
 	return ""
 }
 
-// ReadName notes what a word of the formula reads. names are the cells of those that are known, in small
-// letters.
+// ReadName records the cells that the formula reads through n, such as a named range or a function name.
+// names maps the known names, in lower case, to their cells.
 func (d *Dependent) ReadName(n Name, names map[string]Ref) {
 	word := strings.ToLower(n.Text)
 	area, known := names[word]
 	switch {
 	case n.IsCall:
-		d.anything = d.anything || word == "offset" || word == "indirect" || word == "row"
+		d.readsUnknown = d.readsUnknown || word == "offset" || word == "indirect" || word == "row"
 	case word == "true" || word == "false":
 	case !known:
-		d.anything = true
+		d.readsUnknown = true
 	case strings.Contains(n.Parts, "[#This Row]"):
 		area.Top, area.Bottom = d.Area.Top, d.Area.Bottom
 		d.Read(area)
@@ -87,19 +87,19 @@ func (d *Dependent) ReadName(n Name, names map[string]Ref) {
 }
 
 const (
-	// maxPasses is how often formulas that read each other are gone through before all count as stale.
+	// maxPasses is the number of passes over the formulas after which all remaining formulas count as stale.
 	maxPasses = 50
-	// maxArrayCells bounds what is marked of the cells that one formula says it calculates.
+	// maxArrayCells limits the number of cells that are added to a CellSet for one array formula.
 	maxArrayCells = 1 << 20
 )
 
-// AddDependents adds the cells of all formulas that depend on a touched cell, directly or not. It modifies
-// all.
+// AddDependents adds the cells of all formulas that depend, directly or indirectly, on a cell in the set. It
+// overwrites the slice all.
 func (t CellSet) AddDependents(all []*Dependent) {
 	for pass, before := 0, 0; len(t) > 0 && before != len(all); pass++ {
 		before = len(all)
 		all = slices.DeleteFunc(all, func(d *Dependent) bool {
-			if pass < maxPasses && !d.anything && !slices.ContainsFunc(d.reads, t.intersects) {
+			if pass < maxPasses && !d.readsUnknown && !slices.ContainsFunc(d.reads, t.intersects) {
 				return false
 			}
 			for row, n := d.Area.Top.N, 0; row <= d.Area.Bottom.N && n < maxArrayCells; row++ {

@@ -12,11 +12,12 @@ import (
 	"unicode/utf8"
 )
 
-// separators are the characters at which a spreadsheet may begin a new cell. One that is set to split at
-// semicolons does not see the quotes around "a;=A1" in a file with commas.
+// separators are the characters at which a spreadsheet may begin a new cell. A spreadsheet that splits at
+// semicolons ignores the quotes around "a;=A1" in a comma-separated file.
 const separators = ";,\t\r\n"
 
-// beginsSign is 1 for the first byte of each sign at which a formula may begin. Wide signs begin with 0xef.
+// beginsSign is 1 for the first byte of each character that may begin a formula. The full-width variants
+// begin with 0xef.
 var beginsSign = [256]byte{'=': 1, '+': 1, '-': 1, '@': 1, 0xef: 1}
 
 // Add returns a text with its guards. It returns text itself if that needs none.
@@ -68,7 +69,7 @@ func IsFormula(text []byte) bool {
 // rules out most texts, also encoded ones.
 func HasSign(data []byte) bool {
 	var found byte
-	for ; len(data) >= 4; data = data[4:] { // exports ask for each cell, and this saves branches
+	for ; len(data) >= 4; data = data[4:] { // unrolled, since exports call this for every cell
 		found |= beginsSign[data[0]] | beginsSign[data[1]] | beginsSign[data[2]] | beginsSign[data[3]]
 	}
 	for _, c := range data {
@@ -77,7 +78,7 @@ func HasSign(data []byte) bool {
 	return found != 0
 }
 
-// nextPart returns the offset behind the next separator, or -1 if there is none.
+// nextPart returns the offset after the next separator, or -1 if there is none.
 func nextPart(text []byte, at int) int {
 	i := bytes.IndexAny(text[at:], separators)
 	if i < 0 {
@@ -86,7 +87,7 @@ func nextPart(text []byte, at int) int {
 	return at + i + 1
 }
 
-// isFormulaAt reports whether a formula begins at an offset, behind any apostrophes. The answer never depends
+// isFormulaAt reports whether a formula begins at an offset, after any apostrophes. The answer never depends
 // on the number of apostrophes, which is why Remove finds the places that Add has guarded.
 func isFormulaAt(text []byte, at int) bool {
 	part := bytes.TrimLeft(bytes.TrimLeft(text[at:], "'"), ` "`)

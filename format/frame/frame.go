@@ -1,9 +1,9 @@
-// Package frame holds the content of a text file that is no row: the lines above and below a CSV table, and
-// the members around the rows of a JSON file.
+// Package frame holds the content of a text file other than its rows: the lines above and below a CSV table,
+// and the members around the rows of a JSON file.
 //
-// A frame is stored as fields of the file's row in the table of tracked files. So it shows in a diff and
-// merges as any row does: by member, within a list of lines by line, and two values for one field are a
-// conflict. How a frame is written belongs to the file's spelling (package spelling).
+// A frame is stored as fields of the file's row in the table of tracked files. It therefore appears in diffs
+// and merges like any row: member by member, and line by line within a list of lines. Two different values
+// for one field are a conflict. How a frame is written belongs to the file's spelling (package spelling).
 package frame
 
 import (
@@ -21,14 +21,14 @@ const (
 	// whatever separator the file has.
 	Title  = "title"
 	Footer = "footer"
-	// Envelope begins the name of each member around the rows, as in envelope.meta.version. If the members
-	// cannot be fields, Envelope itself has the whole text.
+	// Envelope is the prefix of the field for each member around the rows, as in envelope.meta.version. If
+	// the members cannot be stored as fields, the field Envelope itself holds the whole text.
 	Envelope = "envelope"
-	// RowsPath names the member of the envelope that holds the rows.
+	// RowsPath is the field that says which member of a JSON file holds the rows.
 	RowsPath = "rows_in"
 )
 
-// Frame has encoded values by the names of their fields.
+// Frame maps field names to encoded values.
 type Frame map[string][]byte
 
 // IsField reports whether a field of a tracked file's row belongs to its frame.
@@ -36,16 +36,16 @@ func IsField(name string) bool {
 	return name == Title || name == Footer || name == RowsPath || name == Envelope || strings.HasPrefix(name, Envelope+".")
 }
 
-// FromRow returns the frame in a row. whole returns all of a value that may be a long one. A row without the
-// field Title has the lines in title.
-func FromRow(row []byte, title []string, whole func(enc []byte) ([]byte, error)) (f Frame, err error) {
+// FromRow returns the frame stored in a row. loadValue returns the full content of a field's value, which may
+// be stored outside the row if it is long. title is the default for a row without the field Title.
+func FromRow(row []byte, title []string, loadValue func(enc []byte) ([]byte, error)) (f Frame, err error) {
 	f = Frame{}
 	f.SetLines(Title, title)
 	for name, enc := range table.Fields(row) {
 		if !IsField(string(name)) {
 			continue
 		}
-		if f[string(name)], err = whole(enc); err != nil {
+		if f[string(name)], err = loadValue(enc); err != nil {
 			return nil, err
 		}
 	}
@@ -54,8 +54,8 @@ func FromRow(row []byte, title []string, whole func(enc []byte) ([]byte, error))
 	return f, nil
 }
 
-// Store adds the fields to put that turn the frame old into f. Lines are emptied rather than removed, so that
-// they still merge by line.
+// Store extends the operation put with the field changes that turn the previous frame, old, into f. Lists of
+// lines are emptied rather than removed, so that they still merge by line.
 func (f Frame) Store(put *table.Spec, old Frame) {
 	for _, name := range Changed(old, f) {
 		switch enc := f[name]; {
@@ -106,7 +106,7 @@ func (f Frame) Set(field string, enc []byte) {
 	}
 }
 
-// WithoutTitle returns the footer or the envelope.
+// WithoutTitle returns a copy of f without the field Title.
 func (f Frame) WithoutTitle() Frame {
 	rest := Frame{}
 	maps.Copy(rest, f)

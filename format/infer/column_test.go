@@ -7,7 +7,8 @@ import (
 	"aergo/table/value"
 )
 
-// survey returns that of a new column whose cells stand between bars, and how many of them it has asked for.
+// survey feeds the cells, which are separated by "|", to the Survey of a new column. It returns the Survey,
+// and how many cells it observed before it needed no more.
 func survey(cells string) (*Survey, int) {
 	s := NewSurvey(Column{Name: "v"}, Rules{Typed: true})
 	all := strings.Split(cells, "|")
@@ -40,7 +41,7 @@ func TestTextsAreLeftEarly(t *testing.T) {
 	}
 }
 
-// What one column shows holds for those that show nothing.
+// The notation that one column reveals resolves the ambiguity in other columns, which reveal none.
 func TestOtherColumnsSettleDoubts(t *testing.T) {
 	for _, c := range [][3]string{
 		{"1,234", "8,70", "1.234"}, {"1,234", "$8.70", "1234"}, {"01/02/2024", "13/01/2024", "2024-02-01"},
@@ -60,7 +61,7 @@ func TestOtherColumnsSettleDoubts(t *testing.T) {
 	}
 }
 
-// Whatever a column holds, its values are read again as it writes them.
+// For any column, a value that is written in the column's inferred notation must be read back unchanged.
 func FuzzValuesComeBack(f *testing.F) {
 	f.Add("$1,234.50|$(20.00)|$ -")
 	f.Add("7,5 %|+15 %|3,00- %")

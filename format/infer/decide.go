@@ -11,9 +11,9 @@ import (
 	"aergo/table/value"
 )
 
-// What a Question is about.
+// The values of Question.About.
 var (
-	// ErrDecimal says that a cell is one number with a decimal point and another with a decimal comma.
+	// ErrDecimal means that a cell's value depends on whether the decimal mark is a point or a comma.
 	ErrDecimal = errors.New("decimal mark")
 	// ErrMarks says that some numbers of a column have a decimal point and others a decimal comma.
 	ErrMarks = errors.New("two decimal marks")
@@ -23,7 +23,7 @@ var (
 	ErrRounded = errors.New("rounded key")
 )
 
-// Question is a cell that cannot be read without a word from a person.
+// Question is an ambiguity in a cell that only the user can resolve.
 type Question struct {
 	Line  int
 	Text  string
@@ -34,16 +34,16 @@ func newQuestion(about error, line int, text string, args ...any) *Question {
 	return &Question{Line: line, Text: fmt.Sprintf(text, args...), About: about}
 }
 
-// Decision is how a column is read.
+// Decision describes how to parse a column.
 type Decision struct {
 	CellParser
-	// Digits is how many decimals all numbers have, 0 if that differs.
+	// Digits is the number of decimals that all numbers have, or 0 if they differ.
 	Digits int
 	// Written is how the column writes its values.
 	Written locale.Style
-	// Odd says that some cells may not fit.
+	// Odd is set if some cells may not fit the type.
 	Odd bool
-	// Notes are what people should know. Those on how cells are read begin with the column's name and a
+	// Notes holds messages for the user. A note on how cells are read begins with the column's name and a
 	// colon.
 	Notes []string
 }
@@ -52,15 +52,16 @@ func (d *Decision) addNote(text string, args ...any) {
 	d.Notes = append(d.Notes, fmt.Sprintf(text, args...))
 }
 
-// Decide returns how the column is read, after all cells that Observe has asked for; or else a question.
+// Decide returns how to parse the column, or a question if the cells are ambiguous. Call it once Observe has
+// seen every cell or has returned false.
 func (s *Survey) Decide(e Evidence) (Decision, *Question) {
 	d := Decision{CellParser: CellParser{Type: value.TypeText}}
 	_, dates := s.dates.Type()
 	var q *Question
 	switch {
-	case s.Type.IsDate() || dates > max(s.numbers.N, s.truths.N):
+	case s.Type.IsDate() || dates > max(s.numbers.N, s.bools.N):
 		q = s.decideDates(&d, e)
-	case s.Type == value.TypeBool || s.truths.N > s.numbers.N:
+	case s.Type == value.TypeBool || s.bools.N > s.numbers.N:
 		s.decideBooleans(&d)
 	default:
 		q = s.decideNumbers(&d, e)
@@ -70,13 +71,13 @@ func (s *Survey) Decide(e Evidence) (Decision, *Question) {
 	return d, q
 }
 
-// acceptsType reports whether the column has a type that so many cells fit. It notes why not where that may
-// surprise.
-func (s *Survey) acceptsType(d *Decision, values int, what string) bool {
+// acceptsType reports whether the column is given the type named typeName, which values (a count) of its
+// cells fit. If not, and if that may surprise the user, it adds a note with the reason.
+func (s *Survey) acceptsType(d *Decision, values int, typeName string) bool {
 	switch {
 	case !s.tolerates(values):
 		if s.others.N > 0 && values >= 2*(s.cells-values) && !s.codes {
-			d.addNote("%s is read as text, not as %s, because line %d has %s", s.Name, what, s.others.First.Line, quoteCell(s.others.First.Text))
+			d.addNote("%s is read as text, not as %s, because line %d has %s", s.Name, typeName, s.others.First.Line, quoteCell(s.others.First.Text))
 		}
 		return false
 	case s.Texts > 0 && !s.keepsType() && !(s.allowsExceptions() && s.tolerates(values-s.Texts)):
@@ -88,14 +89,14 @@ func (s *Survey) acceptsType(d *Decision, values int, what string) bool {
 }
 
 func (s *Survey) decideBooleans(d *Decision) {
-	if s.Key && !s.Stated || !s.acceptsType(d, s.truths.N, "true or false") {
+	if s.Key && !s.Stated || !s.acceptsType(d, s.bools.N, "true or false") {
 		return
 	}
 	d.Type, d.Way = value.TypeBool, locale.Words
 	if yes, no := locale.WordsOf(s.words); yes != "true" {
 		d.Written = locale.Style{True: yes, False: no}
 	}
-	if first := s.truths.First.Text; s.truths.N > 0 && !value.IsBool([]byte(first)) {
+	if first := s.bools.First.Text; s.bools.N > 0 && !value.IsBool([]byte(first)) {
 		plain, _ := d.AppendPlain(nil, []byte(first))
 		d.addNote("%s: %s is read as %s", s.Name, quoteCell(first), plain)
 	}
@@ -133,7 +134,8 @@ func (s *Survey) decideNumbers(d *Decision, e Evidence) *Question {
 	return nil
 }
 
-// numberNotation returns the mark with which the numbers are read.
+// numberNotation returns the decimal mark, a point or a comma, with which the column's numbers are parsed, or
+// a question if that is ambiguous.
 func (s *Survey) numberNotation(e Evidence) (locale.Notation, *Question) {
 	only := &s.numbers.Only
 	most, fewest := locale.Point, locale.Comma
@@ -162,7 +164,8 @@ func (s *Survey) numberNotation(e Evidence) (locale.Notation, *Question) {
 	}
 }
 
-// numberType returns the type of a column of numbers; text where they are better kept as they are written.
+// numberType returns the type of a column of numbers. It returns text if the cells are better kept as
+// written, like codes.
 func (s *Survey) numberType(d *Decision, way locale.Notation) (value.Type, *Question) {
 	c := &s.numbers
 	decimals, fraction, _ := c.Decimals(way)
@@ -188,9 +191,9 @@ func (s *Survey) numberType(d *Decision, way locale.Notation) (value.Type, *Ques
 	return value.TypeInteger, nil
 }
 
-// noteNumbers says how numbers are read that are not what they look like.
+// noteNumbers adds notes on numbers whose parsed value differs from their text.
 func (s *Survey) noteNumbers(d *Decision) {
-	// roundedDigits is from how many digits on spreadsheets write whole numbers with an exponent.
+	// roundedDigits is the number of digits from which spreadsheets write whole numbers with an exponent.
 	const roundedDigits = 12
 	c := &s.numbers
 	example := c.Unusual.First.Text
@@ -209,7 +212,7 @@ func (s *Survey) noteNumbers(d *Decision) {
 	}
 }
 
-// CutNote says that numbers had more decimals than a value has.
+// CutNote returns a note that numbers were rounded because they had more decimals than a value can hold.
 func CutNote(cut locale.Tally) string {
 	more := " is"
 	if cut.N > 1 {
@@ -222,13 +225,14 @@ func CutNote(cut locale.Tally) string {
 func (s *Survey) decideDates(d *Decision, e Evidence) *Question {
 	typ, values := s.dates.Type()
 	if s.Type.IsDate() {
-		// Observe has counted the dates of all types: the cells tell later which do not fit.
+		// Observe has counted dates of all types. The cells that do not fit are found later, when they are
+		// parsed.
 		grows := !s.Stated && s.Type == value.TypeDate && s.dates.HasTimes()
-		if values = s.dates.Len() + s.counted; !s.keepsType() && s.dates.Len() > 0 && s.Type.Join(typ) == value.TypeText {
+		if values = s.dates.Len() + s.serialDates; !s.keepsType() && s.dates.Len() > 0 && s.Type.Join(typ) == value.TypeText {
 			return nil
 		}
 		if typ = s.Type; grows && s.Key {
-			return nil // as timestamps its rows would have other keys
+			return nil // widening to timestamps would change the rows' keys
 		} else if grows {
 			typ = value.TypeTimestamp
 		}
@@ -257,7 +261,7 @@ func (s *Survey) decideDates(d *Decision, e Evidence) *Question {
 	}
 
 	d.Type, d.Dates = typ, s.dates.Parser(typ, order)
-	d.Canonical = !d.Odd && s.counted == 0 && s.dates.AllCanonical(typ)
+	d.Canonical = !d.Odd && s.serialDates == 0 && s.dates.AllCanonical(typ)
 	d.Odd = d.Odd || s.Type.IsDate() && !d.Canonical
 	if d.Written.Date = d.Dates.Layout; values == 0 {
 		d.Written.Date = s.Layout
@@ -273,8 +277,8 @@ func (s *Survey) decideDates(d *Decision, e Evidence) *Question {
 	return nil
 }
 
-// isCenturyInDoubt reports whether a year of two digits would lie so far ahead that the last century is as
-// likely. Deadlines lie some years ahead, and births never do.
+// isCenturyInDoubt reports whether a two-digit year would be so far in the future that the previous century
+// is as likely. Deadlines may be some years ahead, but birth dates never are.
 func (s *Survey) isCenturyInDoubt() bool {
 	const yearsAhead = 15
 	ahead, name := s.dates.LatestYear-time.Now().Year(), strings.ToLower(s.Name)
@@ -284,8 +288,9 @@ func (s *Survey) isCenturyInDoubt() bool {
 	return ahead > yearsAhead || ahead > 0 && isBirth
 }
 
-// dateOrder returns the order of day and month: the one that is asked for, or else what the column, the
-// file's past and its other columns show, in that order. One cell does not turn a known column around.
+// dateOrder returns the order of day and month, and false if it is ambiguous. In order of precedence, it uses
+// the requested order, the column's previous layout, the column's cells, and the file's other columns. A
+// single cell does not override the previous layout.
 func (s *Survey) dateOrder(e Evidence) (locale.Order, bool) {
 	only, before := &s.dates.Only, s.Layout.Order()
 	day, month := only[locale.DayFirst].N, only[locale.MonthFirst].N
@@ -315,7 +320,8 @@ func (s *Survey) dateOrder(e Evidence) (locale.Order, bool) {
 	return own, agreed
 }
 
-// askOrder asks whether the day or the month comes first: by a note where the column can stay text.
+// askOrder handles an ambiguous order of day and month. It returns a question for an existing date column;
+// any other column stays text and gets a note.
 func (s *Survey) askOrder(d *Decision) *Question {
 	only := &s.dates.Only
 	doubt := only[locale.NoOrder].First

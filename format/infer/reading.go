@@ -8,19 +8,20 @@ import (
 	"aergo/table/value"
 )
 
-// CellParser is how the cells of a column become values. The zero value takes them in plain form.
+// CellParser converts the cells of a column to values. The zero value expects them in plain form.
 type CellParser struct {
 	Type  value.Type
 	Way   locale.Notation
 	Dates locale.DateParser
-	// Unit is the currency of the column. An amount in another one does not fit.
+	// Unit is the currency of the column. An amount in another currency does not fit.
 	Unit string
-	// Exact says that a number in plain form is what it seems, Either that a decimal point is taken where a
-	// comma is wanted.
+	// Exact is set if a number in plain form is taken literally, whatever the column's decimal mark. Either
+	// is set if a decimal point is also accepted in a column with decimal commas.
 	Exact, Either bool
-	// Canonical says that all cells are blank, or dates in their canonical form.
+	// Canonical is set if every cell is blank or a date in canonical form.
 	Canonical bool
-	// Lenient says that a cell which does not fit is an exception, Blanks that spaces alone are no value.
+	// Lenient is set if a cell that does not fit the type is kept as a text (an exception) instead of being
+	// refused. Blanks is set if a cell of only spaces is null.
 	Lenient, Blanks bool
 }
 
@@ -47,8 +48,8 @@ func (r *CellParser) AppendPlain(dst, cell []byte) ([]byte, bool) {
 	return n.AppendPlain(dst), true
 }
 
-// IsNothing reports whether a cell that has no plain form stands for null: spaces, or an error of a
-// spreadsheet.
+// IsNothing reports whether a cell that AppendPlain cannot convert stands for null, because it is blank or a
+// spreadsheet error.
 func (r *CellParser) IsNothing(cell []byte) bool {
 	return r.Blanks && (isBlank(cell) || locale.IsError(cell))
 }
@@ -57,10 +58,10 @@ func (r *CellParser) IsNothing(cell []byte) bool {
 type CellList struct {
 	n     int
 	first []locale.Cell
-	gaps  int // that are the same as the first
+	gaps  int // number of cells equal to the first, if that is a placeholder like n/a
 }
 
-// Add counts a cell. It keeps no reference to it.
+// Add counts a cell. It does not retain the slice.
 func (l *CellList) Add(line int, cell []byte) {
 	const named = 3
 	if l.n++; l.n <= named {
@@ -89,7 +90,7 @@ func (l *CellList) String() string {
 	return strings.Join(names, "")
 }
 
-// AsExceptions says that the cells are exceptions in a column of a type.
+// AsExceptions returns a note that the cells are exceptions in a column of type t.
 func (l *CellList) AsExceptions(name string, t value.Type) string {
 	if l.n == 1 {
 		return fmt.Sprintf("%s: %s is not of type %v, and is kept as an exception", name, l, t)
@@ -101,7 +102,7 @@ func (l *CellList) AsExceptions(name string, t value.Type) string {
 	return fmt.Sprintf("%s: %s are not of type %v, and are kept as exceptions%s", name, l, t, hint)
 }
 
-// AsErrors says that the cells are errors of a spreadsheet.
+// AsErrors returns a note that the cells are spreadsheet errors.
 func (l *CellList) AsErrors(name string) string {
 	if l.n == 1 {
 		return fmt.Sprintf("%s: %s is a spreadsheet error, and is read as empty", name, l)

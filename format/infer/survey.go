@@ -13,51 +13,54 @@ import (
 	"aergo/table/value"
 )
 
-// Rules are what holds for all columns of a file.
+// Rules holds the settings that apply to all columns of a file.
 type Rules struct {
-	// Typed lets new columns be dates, and columns whose type is not stated have exceptions.
+	// Typed allows new columns to be dates, and columns without a declared type to have exceptions.
 	Typed bool
-	// Decimal is the mark before decimals, 0 if the cells are to tell.
+	// Decimal is the decimal mark, or 0 to infer it from the cells.
 	Decimal byte
-	// Order is that of day and month, NoOrder if the cells are to tell.
+	// Order is the order of day and month, or NoOrder to infer it from the cells.
 	Order locale.Order
 }
 
-// Column is what is known of a column before its cells are looked at.
+// Column holds the prior knowledge about a column, before its cells are observed.
 type Column struct {
 	Name string
 	Key  bool
-	// Type is the one that the column has so far, TypeAny if it is new. Stated says that it cannot change.
+	// Type is the column's type so far, or TypeAny if the column is new. Stated is set if the type is
+	// declared and cannot change.
 	Type   value.Type
 	Stated bool
-	// Layout is how the file wrote its dates before. It is dropped if the cells contradict it.
+	// Layout is the column's date layout in an earlier version of the file. It is dropped if the cells
+	// contradict it.
 	Layout locale.Layout
 
-	// Exact says that numbers in plain form are what they seem, since the file has them as numbers.
+	// Exact is set if numbers in plain form are taken literally, because the file stores them as numbers.
 	Exact bool
-	// Texts is how many cells look like numbers or booleans, and are texts by the file's own word.
+	// Texts is the number of cells that look like numbers or booleans, but that the file marks as text.
 	Texts int
-	// OnlyDates says that the cells are texts unless they are dates.
+	// OnlyDates is set if the column may be inferred as dates or as text, but not as numbers or booleans.
 	OnlyDates bool
-	// Plain says that all cells are numbers in plain form; the question is whether they were meant so.
+	// Plain is set if all cells are numbers in plain form, and the survey only checks whether their points
+	// separate thousands.
 	Plain bool
 }
 
-// Survey is what the cells of a column have shown.
+// Survey accumulates the evidence from a column's cells.
 type Survey struct {
 	Column
 	rules Rules
 
-	numbers locale.Numbers
-	dates   locale.Dates
-	counted int // numbers that may be dates
-	truths  locale.Tally
-	words   map[string]bool
+	numbers     locale.Numbers
+	dates       locale.Dates
+	serialDates int // numbers that may be serial dates
+	bools       locale.Tally
+	words       map[string]bool
 
 	cells  int
-	gaps   int          // n/a and its like
-	others locale.Tally // cells that are no value of any type, gaps included
-	codes  bool         // some have zeros in front, as postal codes do
+	gaps   int          // placeholders such as n/a
+	others locale.Tally // cells that fit no type, including gaps
+	codes  bool         // some cells have leading zeros, like postal codes
 }
 
 // NewSurvey returns a survey without cells.
@@ -67,14 +70,15 @@ func NewSurvey(c Column, rules Rules) *Survey {
 	return s
 }
 
-// keepsType reports whether the column keeps its type, or grows within its kind, whatever its cells are.
+// keepsType reports whether the column's type is settled regardless of its cells. The type can then at most
+// widen to a related type, such as from integer to decimal.
 func (s *Survey) keepsType() bool { return s.Stated || s.allowsExceptions() && s.Type.HasExceptions() }
 
 // allowsExceptions reports whether the column can have exceptions.
 func (s *Survey) allowsExceptions() bool { return s.rules.Typed && !s.Stated && !s.Key }
 
-// Observe takes a cell into account, and reports whether another one can change what is known. It keeps no
-// reference to the cell. An empty one says nothing, but in a key.
+// Observe records a cell, and reports whether further cells can change the decision. It does not retain the
+// slice. Empty cells are ignored, except in a key column.
 func (s *Survey) Observe(line int, cell []byte) (more bool) {
 	if !s.Key && (len(cell) == 0 || s.rules.Typed && isBlank(cell)) {
 		return true
@@ -89,7 +93,8 @@ func (s *Survey) Observe(line int, cell []byte) (more bool) {
 		s.gaps++
 	}
 
-	// A column may begin with its odd cells, but hardly with a hundred.
+	// The cells that do not fit a column's type may all come first, but there are rarely as many as a hundred
+	// of them.
 	const some = 100
 	odd, values := s.others.N-s.gaps, s.cells-s.others.N
 	return s.keepsType() || !s.codes && (odd <= values+1 || s.allowsExceptions() && odd <= some)
@@ -107,11 +112,11 @@ func (s *Survey) observeValue(line int, cell []byte) bool {
 		}
 		isCounted := s.Type.Join(value.TypeDate) == s.Type && s.dates.ObserveNumber(line, cell)
 		if isCounted {
-			s.counted++
+			s.serialDates++
 		}
 		return isCounted
 	}
-	// What most cells were so far is tried first.
+	// Try the most frequent kind so far first.
 	mayBeDate := s.rules.Typed && s.Type == value.TypeAny
 	datesFirst := s.dates.Len() > s.numbers.N || s.OnlyDates
 	switch {
@@ -128,7 +133,7 @@ func (s *Survey) observeValue(line int, cell []byte) bool {
 	if !isTruth || s.Type.IsNumber() {
 		return false
 	}
-	if s.truths.Add(line, cell); s.words == nil {
+	if s.bools.Add(line, cell); s.words == nil {
 		s.words = map[string]bool{}
 	}
 	if word := bytes.TrimSpace(cell); !s.words[string(word)] {
@@ -137,8 +142,9 @@ func (s *Survey) observeValue(line int, cell []byte) bool {
 	return true
 }
 
-// tolerates reports whether the column has a type that so many of its cells fit. Gaps such as n/a do not
-// count against it. Of other cells a new column may have one for ten values, and a single one beside two.
+// tolerates reports whether the column can have a type if only values (a count) of its cells fit that type.
+// Placeholders for missing values, such as n/a, are ignored. A new column may have one cell that does not fit
+// for every ten that do. A single such cell is allowed if at least two cells fit.
 func (s *Survey) tolerates(values int) bool {
 	odd := s.cells - values - s.gaps
 	if !s.allowsExceptions() {
@@ -150,16 +156,17 @@ func (s *Survey) tolerates(values int) bool {
 // IsNumbersButOne reports whether all cells but one are numbers.
 func (s *Survey) IsNumbersButOne() bool { return s.cells-s.numbers.N == 1 }
 
-// Evidence is what the columns of a file show together.
+// Evidence combines the decimal marks and date orders that the columns of a file show.
 type Evidence struct {
-	// CommaLikely says that 1.234 may have thousands even where no cell of its column shows a decimal comma.
+	// CommaLikely is set if the point in 1.234 may separate thousands, even in a column where no cell has a
+	// decimal comma.
 	CommaLikely bool
 
-	marks  [3]bool // some column can be read only so, by locale.Point and Comma
-	orders [3]bool // by locale.DayFirst and MonthFirst
+	marks  [3]bool // by locale.Point and Comma: some column can be read only with this mark
+	orders [3]bool // likewise, by locale.DayFirst and MonthFirst
 }
 
-// Add takes a column into account, after all its cells.
+// Add adds the evidence of a column whose cells have all been observed.
 func (e *Evidence) Add(s *Survey) {
 	point, comma := s.numbers.Only[locale.Point].N > 0, s.numbers.Only[locale.Comma].N > 0
 	if point != comma && s.tolerates(s.numbers.N) {

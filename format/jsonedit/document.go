@@ -12,22 +12,23 @@ import (
 	"aergo/table/value"
 )
 
-// document is a JSON file taken apart, for package spelling. Its text is the head, the rows with a gap
-// between each two, and the tail.
+// document is a parsed JSON file. It implements spelling.Document. The text consists of the head, the rows
+// separated by gaps, and the tail.
 //
 // The shape of a row is its text with the name of a field in place of each value: {"id": 7, "at": {"x": 1.5}}
-// has the shape {"id": "id", "at": {"x": "at.x"}}. So a shape has the order of members and the white space,
-// and no value. The name "" stands for the key of an exported row.
+// has the shape {"id": "id", "at": {"x": "at.x"}}. A shape thus records the order of members and the white
+// space, but no values. In an exported row, which has the form {"key":K,"fields":{...}}, the name "" stands
+// for K.
 type document struct {
 	*editor
 	names   spelling.Names
 	columns []format.Column
-	byName  map[string]int // the columns, by their names in the file
+	byName  map[string]int // column indexes, by their names in the file
 	byField map[string]int
 	sample  [][][]byte
 }
 
-// The names of notes.
+// The names under which a [spelling.Spelling] records how the parts of a JSON file are written.
 const (
 	styleNote    = "style"
 	columnNote   = "column "
@@ -44,7 +45,7 @@ type rowStyle struct {
 	Exported bool   `json:"exported,omitempty"`
 }
 
-// NewDocument takes a file apart. The arguments are as for Edit.
+// NewDocument parses a file into a document. The arguments are as for Edit.
 func NewDocument(file []byte, rows *format.Table, opt format.Options, names spelling.Names) (spelling.Document, error) {
 	e, err := newEditor(file, rows, opt)
 	if err != nil {
@@ -87,7 +88,8 @@ func (d *document) Row(i int) []byte {
 	return d.file[o.from : o.to+len(d.gapOf(i))]
 }
 
-// eachLeaf calls fn for each member of an object that is no object itself, or for which isLeaf says so.
+// eachLeaf calls fn for each nested member of an object whose value is not an object, or for which isLeaf
+// returns true.
 func eachLeaf(object []byte, offset int, path []string, isLeaf func([]string) bool, fn func(path []string, at span)) {
 	for _, m := range parseMembers(object) {
 		path := append(path, m.name)
@@ -113,9 +115,9 @@ func (d *document) columnAt(path []string) int {
 	return -1
 }
 
-// takeApart returns the shape of a row, and the text of each column's value. The last text is that of an
-// exported key.
-func (d *document) takeApart(row int, values [][]byte) (shape []byte, cells [][]byte, err error) {
+// splitRow returns the shape of a row (see [document]) and the text of each column's value. cells has one
+// extra element at the end, which holds K if the row has the form {"key":K,"fields":{...}}.
+func (d *document) splitRow(row int, values [][]byte) (shape []byte, cells [][]byte, err error) {
 	text, done := d.texts[d.objectOf[row]], 0
 	cells = make([][]byte, len(d.columns)+1)
 	isValue := func(path []string) bool {
@@ -148,9 +150,9 @@ func (d *document) LearnStyle(s *spelling.Spelling) {
 	shapes, gaps := map[string]int{}, map[string]int{string(d.usualGap()): 1}
 	var cells [][][]byte
 	for row, values := range d.sample {
-		shape, texts, err := d.takeApart(row, values)
+		shape, texts, err := d.splitRow(row, values)
 		if err != nil {
-			return // which LearnRows reports
+			return // LearnRows reports the error
 		}
 		shapes[string(shape)]++
 		if gap := d.gapOf(row); gap != nil {
@@ -173,7 +175,7 @@ func (d *document) LearnStyle(s *spelling.Spelling) {
 func (d *document) LearnRows(s *spelling.Spelling, rows spelling.RowSet) error {
 	w := d.newSpeller(s)
 	return d.rows.EachRow(rows, func(row int, values [][]byte) error {
-		shape, cells, err := d.takeApart(row, values)
+		shape, cells, err := d.splitRow(row, values)
 		if err != nil {
 			return err
 		}
@@ -199,7 +201,7 @@ type speller struct {
 	*document
 	rowStyle
 	styles    []columnStyle
-	isNew     []bool // by column: nobody has saved the file with it, so every row shows it
+	isNew     []bool // by column: no saved version of the file has it, so every row shows it
 	templates map[string]*template
 }
 
@@ -221,7 +223,8 @@ func (w *speller) placeOf(row int, name, usual string) spelling.Place {
 	return spelling.Place{Row: w.names.RowAt(row), Name: name, Usual: []byte(usual)}
 }
 
-// cellOf returns the note of column i in a row; beyond the columns, that of an exported key.
+// cellOf returns the spelling.Place of column i in a row. If i is past the last column, it returns the place
+// of K in a row of the form {"key":K,"fields":{...}}.
 func (w *speller) cellOf(row, i int, values [][]byte) spelling.Place {
 	p := spelling.Place{Row: w.names.RowAt(row), Name: cellNote}
 	if i < len(values) {
@@ -229,7 +232,7 @@ func (w *speller) cellOf(row, i int, values [][]byte) spelling.Place {
 		p.Usual = w.styles[i].encode(w.columns[i].Type, values[i])
 		return p
 	}
-	_ = w.rows.EachIn(row, row+1, func(_ int, tuple, _ []byte) error { // which Sort has read before
+	_ = w.rows.EachIn(row, row+1, func(_ int, tuple, _ []byte) error { // cannot fail: Sort has read every key
 		comps, err := key.Decode(tuple)
 		p.Usual = keytext.AppendJSON(nil, comps)
 		return err
@@ -245,15 +248,17 @@ func (w *speller) pathOf(i int) []string {
 	return path
 }
 
-// template is a shape with the columns that the file has now.
+// template is a row's text with placeholders for its values (a shape; see [document]), adapted to the file's
+// current columns.
 type template struct {
 	text    []byte
 	holes   []span
-	columns []int  // by hole
-	has     []bool // by column
+	columns []int  // column of each hole
+	has     []bool // whether each column has a hole
 }
 
-// eachHole calls fn for each value of a shape, with its column or -1.
+// eachHole calls fn for each placeholder in a row's shape (see [document]), with the placeholder's column or
+// -1.
 func (w *speller) eachHole(shape []byte, fn func(path []string, at span, column int)) {
 	eachLeaf(shape, 0, nil, func([]string) bool { return false }, func(path []string, at span) {
 		var field string

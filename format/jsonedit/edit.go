@@ -15,8 +15,8 @@ import (
 	"aergo/table/value"
 )
 
-// Edit returns a file with some rows changed. rows is what format.ReadJSON has made of it with the options,
-// sorted.
+// Edit returns a file with some rows changed. rows must be the sorted result of format.ReadJSON for the file
+// and opt.
 func Edit(file []byte, rows *format.Table, changes []format.Change, opt format.Options) ([]byte, error) {
 	e, err := newEditor(file, rows, opt)
 	if err != nil {
@@ -56,29 +56,30 @@ func Reshape(file []byte, rows *format.Table, s format.Shape, opt format.Options
 
 var null = []byte("null")
 
-// editor has the rows of a file apart from each other.
+// editor holds a JSON file, split into the texts of its rows.
 type editor struct {
-	opt      format.Options
-	rows     *format.Table
-	file     []byte
-	array    bool
-	begin    int // of the rows
-	objects  []object
-	texts    [][]byte         // of the objects, nil for one that is gone
-	added    map[int][][]byte // new ones, by the object that they stand in front of
-	exported bool             // rows are {"key":K,"fields":{...}}
-	ordered  bool             // by their keys
-	objectOf []int            // for each row of the table
+	opt         format.Options
+	rows        *format.Table
+	file        []byte
+	array       bool
+	begin       int // offset at which the sequence of rows begins
+	objects     []object
+	texts       [][]byte         // current text of each object; nil if it is removed
+	added       map[int][][]byte // new rows, by the index of the object that they precede
+	exported    bool             // rows are {"key":K,"fields":{...}}
+	sortedByKey bool             // the file's rows are in key order
+	objectOf    []int            // index into objects for each row of the table
 }
 
-// newEditor finds the rows in a file: they are as many as the table has, on the same lines.
+// newEditor locates the rows in a file: the sequence of objects that begin on the same lines as the table's
+// rows.
 func newEditor(file []byte, rows *format.Table, opt format.Options) (*editor, error) {
 	if !utf8.Valid(file) {
 		return nil, format.NewError(format.ErrEncoding, "only JSON files in UTF-8 can be updated")
 	}
 	order := rows.InputOrder()
 	e := &editor{
-		opt: opt, rows: rows, file: file, added: map[int][][]byte{}, ordered: slices.IsSorted(order), objectOf: make([]int, len(order)),
+		opt: opt, rows: rows, file: file, added: map[int][][]byte{}, sortedByKey: slices.IsSorted(order), objectOf: make([]int, len(order)),
 	}
 	lines := make([]int, len(order))
 	for at, row := range order {
@@ -136,10 +137,11 @@ func (e *editor) changeRow(c *format.Change) error {
 	return nil
 }
 
-// insertRow puts a new row in front of row next, or behind the last one. It looks like its neighbour.
+// insertRow inserts a new row before row next if the file is sorted, and otherwise appends it. The new row
+// copies the layout of its neighbour.
 func (e *editor) insertRow(next int, c *format.Change) error {
 	at := len(e.objects)
-	if e.ordered && next < e.rows.Len() {
+	if e.sortedByKey && next < e.rows.Len() {
 		at = e.objectOf[next]
 	}
 	comps, err := key.Decode(c.Tuple)
@@ -157,7 +159,7 @@ func (e *editor) insertRow(next int, c *format.Change) error {
 	rounded, _ := jsonscan.RoundTiny(text)
 	r.Begin(rounded)
 	fields, err := r.Fields()
-	if err != nil { // a comma too many, which only this row would repeat
+	if err != nil { // a trailing comma, which the new row would copy
 		return format.NewError(format.ErrSyntax, "line %d: %v", model.line, err)
 	}
 	for _, f := range fields {
@@ -184,7 +186,7 @@ func (e *editor) insertRow(next int, c *format.Change) error {
 	return nil
 }
 
-// firstRow returns a row of a file that has none.
+// firstRow formats the first row of a file that has no row to copy.
 func (e *editor) firstRow(c *format.Change) ([]byte, error) {
 	var fields []value.Field
 	for _, f := range c.Fields {
@@ -213,8 +215,9 @@ func (e *editor) usualGap() []byte {
 	return usual
 }
 
-// areRows reports whether the members of the first object are columns. On a single line, an envelope or
-// another array may have as many objects as the table has rows.
+// areRows reports whether the members of the first object are columns of the table. Line numbers alone cannot
+// identify the rows: in a one-line file, the object around the rows or another array may have as many objects
+// as the table has rows.
 func (e *editor) areRows(objects []object) bool {
 	return len(objects) == 0 || !slices.ContainsFunc(parseMembers(e.file[objects[0].from:objects[0].to]), func(m member) bool {
 		isColumn := func(c format.Column) bool { return value.SplitPath(c.Name)[0] == m.name }
@@ -222,7 +225,7 @@ func (e *editor) areRows(objects []object) bool {
 	})
 }
 
-// bounds returns where the rows begin and end.
+// bounds returns the offsets at which the rows begin and end.
 func (e *editor) bounds() (from, to int) {
 	from, to = e.begin, e.begin
 	if len(e.objects) > 0 {
@@ -233,7 +236,7 @@ func (e *editor) bounds() (from, to int) {
 	return from, to
 }
 
-// assemble puts the file together again.
+// assemble joins the rows and the surrounding text into the edited file.
 func (e *editor) assemble() []byte {
 	usual := e.usualGap()
 	from, to := e.bounds()
@@ -267,7 +270,8 @@ func (e *editor) assemble() []byte {
 	return append(out, e.file[to:]...)
 }
 
-// setMember returns an object with another value of a member, which is there then.
+// setMember returns object with the member at path set to a new value, whose JSON text is the parameter to. A
+// missing member is added, unless it is nested and the new value is null.
 func setMember(object []byte, path []string, to []byte) []byte {
 	all := parseMembers(object)
 	at := slices.IndexFunc(all, func(m member) bool { return m.name == path[0] })
@@ -287,7 +291,7 @@ func setMember(object []byte, path []string, to []byte) []byte {
 	if bytes.Equal(to, null) && len(path) > 1 {
 		return object
 	}
-	name, _ := json.Marshal(path[0]) // of a text
+	name, _ := json.Marshal(path[0]) // cannot fail for a string
 	if len(path) > 1 {
 		to = setMember([]byte("{}"), path[1:], to)
 	}
@@ -329,8 +333,8 @@ func dropMember(object []byte, path []string) []byte {
 	return []byte("{}")
 }
 
-// renameMembers moves members from their old paths to new ones. A member may take the name that another one
-// gives up, so each goes by way of a name that no column can have.
+// renameMembers moves members from their old paths to new paths. Members may swap names, so each first gets a
+// temporary name that no column can have.
 func renameMembers(object []byte, renamed [][2][]string) []byte {
 	between := make([][]string, len(renamed))
 	for i, r := range renamed {
@@ -344,7 +348,7 @@ func renameMembers(object []byte, renamed [][2][]string) []byte {
 	return object
 }
 
-// renameMember gives a member another name, where it stands if it stays in its object.
+// renameMember moves a member to a new path. If the member stays in the same object, it keeps its position.
 func renameMember(object []byte, old, name []string) []byte {
 	all := parseMembers(object)
 	at := slices.IndexFunc(all, func(m member) bool { return m.name == old[0] })
@@ -355,7 +359,7 @@ func renameMember(object []byte, old, name []string) []byte {
 	inner := object[m.value.from:m.value.to]
 	switch {
 	case len(old) == 1 && len(name) == 1:
-		quoted, _ := json.Marshal(name[0]) // of a text
+		quoted, _ := json.Marshal(name[0]) // cannot fail for a string
 		return replace(object, span{m.at, endOfString(object, m.at)}, quoted)
 	case len(old) > 1 && len(name) > 1 && old[0] == name[0] && m.isObject:
 		return replace(object, m.value, renameMember(inner, old[1:], name[1:]))

@@ -21,7 +21,8 @@ func read(t *testing.T, in string, opt format.Options) *format.Table {
 	return rows
 }
 
-// edited changes a file to the rows of another one.
+// edited edits file so that it has the rows of the JSON text to. It checks the rows of the result, and
+// returns the result.
 func edited(t *testing.T, file, to string) string {
 	t.Helper()
 	opt := format.Options{Key: []string{"id"}}
@@ -121,7 +122,7 @@ func TestEqualRowsOnOneLine(t *testing.T) {
 	}
 }
 
-// A column may take the name that another one gives up in the same step.
+// A column can be renamed to a name that another column gives up in the same Reshape.
 func TestColumnsKeepTheirValuesWhenNamesAreReused(t *testing.T) {
 	const file = `[{"id":1,"a":"A","b":"B"}]`
 	opt := format.Options{Key: []string{"id"}}

@@ -11,8 +11,9 @@ import (
 	"aergo/table/value"
 )
 
-// The envelope is the text of a file with rowsMark in place of its rows. Its values are the file's frame, and
-// its shape is a note: the envelope with 0 for each value, so that no value is stored twice. Given
+// The envelope is the text of a file with rowsMark in place of its rows. Its values are the file's frame. Its
+// shape, which is stored as a spelling note, is the envelope with 0 for each value, so that no value is
+// stored twice. Given
 //
 //	{"title": "Stock", "rows": [ ... ]}
 //
@@ -20,13 +21,13 @@ import (
 //
 //	{"title": 0, "rows": [ ␀ ]}
 //
-// If two people add members at once, the frame gets both and one of the shapes holds. So the frame decides
-// which members there are, and the shape only where they stand.
+// If two users add members concurrently, the merged frame gets both members but only one of the shapes
+// survives. The frame therefore decides which members exist, and the shape only where they are written.
 
-// rowsMark occurs in no JSON.
+// rowsMark is the placeholder for the rows. It cannot occur in valid JSON.
 const rowsMark = "\x00"
 
-// maxMembers bounds the members of an envelope that are fields of their own.
+// maxMembers limits the number of an envelope's members that are stored as separate fields.
 const maxMembers = 1000
 
 func (d *document) FrameText() []byte {
@@ -46,10 +47,10 @@ func fieldOf(path []string) string {
 	return value.JoinPath(append([]string{frame.Envelope}, path...)...)
 }
 
-// envelope is an envelope or a shape, taken apart.
+// envelope is a parsed envelope or shape.
 type envelope struct {
 	text     []byte
-	object   span // empty if the rows stand in no object
+	object   span // the outermost object; empty if the rows are not inside an object
 	leaves   []leaf
 	rowsPath []string
 }
@@ -78,7 +79,7 @@ func (e *envelope) addLeaves(object span, path []string) {
 	}
 }
 
-// maxDepth bounds the nesting of the members that are fields of their own.
+// maxDepth limits the nesting of the members that are stored as separate fields.
 const maxDepth = 16
 
 // frame returns the values of the envelope, and false if its members cannot be fields.
@@ -102,7 +103,7 @@ func (e *envelope) frame() (frame.Frame, bool) {
 	return f, true
 }
 
-// isPath reports whether a field can have a name, and gives its path back.
+// isPath reports whether name is a valid field name that splits back into frame.Envelope followed by path.
 func isPath(name string, path []string) bool {
 	return value.CheckName(name) == nil && slices.Equal(value.SplitPath(name)[1:], path)
 }
@@ -119,7 +120,7 @@ func valueOf(text []byte) []byte {
 	return value.AppendBytes(nil, text)
 }
 
-// memberNote returns the note of a member's value.
+// memberNote returns the spelling.Place of a member's value.
 func memberNote(field string, enc []byte) spelling.Place {
 	text, isBytes := value.AsBytes(enc)
 	if !isBytes {
@@ -148,7 +149,7 @@ func (d *document) LearnFrame(s *spelling.Spelling) {
 	}))
 }
 
-// fill returns the text with other values.
+// fill returns the text with the value of each leaf replaced by the result of textOf.
 func (e *envelope) fill(textOf func(leaf) []byte) (out []byte) {
 	done := 0
 	for _, l := range e.leaves {
@@ -157,7 +158,7 @@ func (e *envelope) fill(textOf func(leaf) []byte) (out []byte) {
 	return append(out, e.text[done:]...)
 }
 
-// renderEnvelope returns the text before and behind the rows.
+// renderEnvelope returns the text before and after the rows.
 func (d *document) renderEnvelope(s *spelling.Spelling, f frame.Frame) (head, tail []byte) {
 	text, isWhole := value.AsText(f[frame.Envelope])
 	if !isWhole {
@@ -174,7 +175,8 @@ func (d *document) renderEnvelope(s *spelling.Spelling, f frame.Frame) (head, ta
 	return head, tail
 }
 
-// shapeFor returns the noted shape, with the members that a frame has.
+// shapeFor returns the stored shape of the text around the rows (that text with 0 for each value), with
+// members added and dropped to match the frame f.
 func (d *document) shapeFor(s *spelling.Spelling, f frame.Frame) envelope {
 	var rowsPath []string
 	if name, ok := value.AsText(f[frame.RowsPath]); ok {
@@ -204,7 +206,8 @@ func (d *document) shapeFor(s *spelling.Spelling, f frame.Frame) envelope {
 	return parseEnvelope(replace(shape.text, shape.object, object))
 }
 
-// newShape returns the shape for a file whose noted one has its rows elsewhere.
+// newShape returns a default shape for the text around the rows, with the rows at rowsPath. It is used if the
+// stored shape has the rows elsewhere.
 func (d *document) newShape(rowsPath []string) envelope {
 	text := []byte("[\n" + rowsMark + "\n]")
 	switch {

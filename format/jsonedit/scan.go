@@ -8,23 +8,23 @@ import (
 // span is a part of a text: from <= offset < to.
 type span struct{ from, to int }
 
-// object is one of the file's, with the line that it begins on.
+// object is a JSON object in the file, with the line on which it begins.
 type object struct {
 	span
 	line int
 }
 
-// sequence is objects that stand one after the other: in an array, or in the file itself.
+// sequence is a series of objects, in an array or at the top level of the file.
 type sequence struct {
 	array   bool
-	begin   int // behind the bracket
+	begin   int // offset after the opening bracket
 	objects []object
 }
 
-// findSequences returns all that a text has, in the order in which they begin.
+// findSequences returns all sequences in text, in order of their start.
 func findSequences(text []byte) []*sequence {
 	all := []*sequence{{}}
-	open := []*sequence{all[0]} // by depth; nil within an object
+	open := []*sequence{all[0]} // stack by depth; nil for an object
 	line := 1
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
@@ -53,7 +53,7 @@ func findSequences(text []byte) []*sequence {
 	return all
 }
 
-// endOfString returns the offset behind the string that begins at one.
+// endOfString returns the offset after the string that begins at the given offset.
 func endOfString(text []byte, at int) int {
 	for at++; at < len(text); at++ {
 		switch text[at] {
@@ -66,15 +66,15 @@ func endOfString(text []byte, at int) int {
 	return len(text)
 }
 
-// member is one of an object's.
+// member is a name/value pair of an object.
 type member struct {
 	name     string
-	at       int // where the name begins
+	at       int // offset of the name
 	value    span
 	isObject bool
 }
 
-// parseMembers returns those of the object that a text is.
+// parseMembers returns the members of the JSON object in text.
 func parseMembers(text []byte) (all []member) {
 	for i := 1; i < len(text); i++ {
 		if text[i] != '"' {
@@ -97,7 +97,7 @@ func parseMembers(text []byte) (all []member) {
 
 const space = " \t\r\n"
 
-// endOfValue returns the offset behind the value that begins at one.
+// endOfValue returns the offset after the value that begins at from.
 func endOfValue(text []byte, from int) int {
 	depth := 0
 	for i := from; i < len(text); i++ {

@@ -14,16 +14,16 @@ import (
 // columnStyle is how most values of a column are written.
 type columnStyle struct {
 	format.Notation
-	ASCII bool      `json:"ascii,omitempty"` // other characters are escaped
+	ASCII bool      `json:"ascii,omitempty"` // non-ASCII characters are escaped
 	Slash bool      `json:"slash,omitempty"` // slashes are escaped
 	List  listStyle `json:"list,omitzero"`
 }
 
 // listStyle is the white space in lists, and in the objects within them.
 type listStyle struct {
-	Inside string `json:"inside,omitempty"` // of brackets
-	Comma  string `json:"comma,omitempty"`  // behind commas
-	Colon  string `json:"colon,omitempty"`  // behind colons
+	Inside string `json:"inside,omitempty"` // inside brackets
+	Comma  string `json:"comma,omitempty"`  // after commas
+	Colon  string `json:"colon,omitempty"`  // after colons
 	Indent string `json:"indent,omitempty"` // added to Inside and Comma for each level
 }
 
@@ -64,7 +64,7 @@ func escapeUnicode(text []byte) []byte {
 	return out
 }
 
-// spread puts the white space into a text that has none.
+// spread inserts the style's white space into compact JSON.
 func (l *listStyle) spread(text []byte) (out []byte) {
 	depth := 0
 	pad := func(with string) {
@@ -113,7 +113,7 @@ func listStylesOf(list []byte) []listStyle {
 	return all
 }
 
-// learnColumn notes the style of column i. cells has the texts of the sample's values.
+// learnColumn records the style of column i. cells holds the original text of each value in the sample rows.
 func (d *document) learnColumn(s *spelling.Spelling, i int, cells [][][]byte) {
 	c, lists := d.columns[i], []listStyle{{}}
 	if row := slices.IndexFunc(cells, func(row [][]byte) bool { return len(row[i]) > len("[ ]") && row[i][0] == '[' }); row >= 0 {

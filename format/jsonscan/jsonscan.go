@@ -12,13 +12,14 @@ import (
 	"aergo/table/value"
 )
 
-// Brackets counts those outside strings.
+// Brackets tracks the nesting of brackets and braces outside strings.
 type Brackets struct {
-	Depth            int // how many are open
+	Depth            int // number of open brackets
 	inString, escape bool
 }
 
-// Scan reads on, and returns the length up to the bracket that closes the first, and true, if it is in text.
+// Scan continues scanning with text. If the outermost bracket closes in text, it returns the length up to and
+// including the closing bracket, and true.
 func (b *Brackets) Scan(text []byte) (int, bool) {
 	for i, c := range text {
 		switch {
@@ -39,7 +40,8 @@ func (b *Brackets) Scan(text []byte) (int, bool) {
 	return 0, false
 }
 
-// IsLine reports whether the first n bytes of a text stand on a line of their own, with a comma at most.
+// IsLine reports whether the first n bytes of text fill exactly one line, apart from white space and a
+// trailing comma.
 func IsLine(text []byte, n int) bool {
 	rest, _, _ := bytes.Cut(text[n:], []byte("\n"))
 	return bytes.IndexByte(text[:n], '\n') < 0 && len(bytes.Trim(rest, " \t\r,")) == 0
@@ -47,14 +49,15 @@ func IsLine(text []byte, n int) bool {
 
 // Array is an array of rows somewhere in an object.
 type Array struct {
-	Path   string // names of members with points between them
-	Offset int    // behind its bracket
-	Depth  int    // how many objects it stands in
+	Path   string // member names, joined by dots
+	Offset int    // offset after the opening bracket
+	Depth  int    // number of enclosing objects
 }
 
-// FindArrays returns the arrays in the beginning of an object whose first element is a row.
+// FindArrays returns the nested arrays of an object whose first element is a row. text may be just a prefix
+// of the object.
 func FindArrays(text []byte, isRow func(object []byte) bool) (found []Array) {
-	var path []string // of the objects that are open here, with the name of the present member last
+	var path []string // the current member name of each open object
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
 		case '{':
@@ -97,8 +100,8 @@ func FindArrays(text []byte, isRow func(object []byte) bool) (found []Array) {
 	return found
 }
 
-// Locate returns the offset of the value that a path of members leads to in an object, or of the
-// innermost object on the way to it that is found.
+// Locate follows a path of member names through the JSON object in text, and returns the offset of the value
+// at the end of the path. If a member is missing, it returns the offset of the last value that it reached.
 func Locate(text []byte, path ...string) int {
 	var r value.JSONReader
 	r.Begin(text)
@@ -112,14 +115,14 @@ func Locate(text []byte, path ...string) int {
 		if len(path) > 0 && r.Kind() == '{' {
 			_ = r.Members(step)
 		}
-		return io.EOF // there is no other way
+		return io.EOF // stop: no other member can match
 	}
-	_ = r.Members(step) // which has been read before
+	_ = r.Members(step) // the caller has already parsed text
 	return offset
 }
 
-// BlankCommas puts spaces in place of commas that a bracket follows, and reports whether there were any.
-// Places in the text stay what they are.
+// BlankCommas replaces trailing commas with spaces, in place, and reports whether there were any. Offsets in
+// the text do not change.
 func BlankCommas(text []byte) bool {
 	inString, comma, found := false, -1, false
 	for i := 0; i < len(text); i++ {
@@ -142,8 +145,8 @@ func BlankCommas(text []byte) bool {
 	return found
 }
 
-// RoundTiny returns JSON in which numbers with more decimals than a value has, such as 1e-313, are rounded to
-// those, and the first of them as it was written; "" if there is none.
+// RoundTiny rounds the numbers in JSON text that have more decimals than a value can hold, such as 1e-313. It
+// also returns the first such number as it was written, or "" if there is none.
 func RoundTiny(text []byte) (rounded []byte, first string) {
 	var b Brackets
 	for i := 0; i < len(text); {
@@ -168,14 +171,15 @@ func RoundTiny(text []byte) (rounded []byte, first string) {
 	return rounded, first
 }
 
-// Fence is what Markdown has around a text, which is copied with it.
+// Fence is Markdown's code fence, which users often copy along with a table. FenceCause is the error message
+// for it.
 const (
 	Fence      = "```"
 	FenceCause = Fence + " is a Markdown fence, not part of a table"
 )
 
-// DescribeInvalid says what a text begins with that people and programs take for JSON; empty if it is nothing
-// of the kind.
+// DescribeInvalid returns an error message if text begins with a construct that is commonly mistaken for
+// JSON, such as NaN or a comment. Otherwise it returns "".
 func DescribeInvalid(text []byte) string {
 	for _, word := range []string{"NaN", "Infinity", "-Infinity"} {
 		if bytes.HasPrefix(text, []byte(word)) {

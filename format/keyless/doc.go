@@ -9,8 +9,8 @@
 // insertion. The package does not access a repository.
 package keyless
 
-// Column is the key of a table whose files have none.
+// Column is the generated key column of a table whose files have no key.
 const Column = "aergo_row"
 
-// Is reports whether a table with this key is one whose files do not show it.
+// Is reports whether key is the generated key, which files do not show.
 func Is(key []string) bool { return len(key) == 1 && key[0] == Column }

@@ -12,9 +12,9 @@ import (
 	"aergo/table/value"
 )
 
-// Options returns opt for reading and editing a file without a key. The header is the first line that has the
-// columns which opt knows of; without such a line it is found by the shape of the file. names are its cells,
-// nil in formats that have no header.
+// Options returns opt, adjusted for reading and editing a file without a key. The header is the line that
+// best matches the columns known to opt; without such a line, it is inferred from the shape of the file.
+// names holds the header's cells, and is nil for formats without a header.
 func Options(formatName string, data []byte, opt format.Options) (_ format.Options, names []string) {
 	var lines []line
 	opt.Key, opt.AnyCase = []string{}, true
@@ -47,7 +47,7 @@ func Options(formatName string, data []byte, opt format.Options) (_ format.Optio
 	return opt, names
 }
 
-// topLines is how many lines are looked at for the header.
+// topLines is the number of lines that are searched for the header.
 const topLines = 100
 
 // hasHeader reports whether a file may be text with separators, or a workbook.
@@ -55,13 +55,13 @@ func hasHeader(formatName string, data []byte) bool {
 	return len(data) > 0 && (formatName == "" || formats.IsSeparated(formatName) || formats.HasForm(formatName))
 }
 
-// line is a line at the top of a file, cut at one of the usual separators.
+// line is a line at the top of a file, split at one of the candidate separators.
 type line struct {
 	separator byte
 	cells     []string
 }
 
-// width counts the cells up to the last that holds something.
+// width returns the number of cells, not counting trailing empty cells.
 func (l *line) width() int {
 	n := len(l.cells)
 	for n > 0 && l.cells[n-1] == "" {
@@ -77,8 +77,8 @@ func (l *line) looksLikeHeader() bool {
 	})
 }
 
-// findHeaderByNames returns the first line with the most of the known columns, if that is two or half of
-// them.
+// findHeaderByNames returns the first of the lines that name the most known columns. The line must name at
+// least two of the known columns, or at least half of them; otherwise the result is nil.
 func findHeaderByNames(lines []line, known ...map[string]value.Type) (header *line) {
 	all := map[string]bool{}
 	for _, types := range known {
@@ -86,7 +86,7 @@ func findHeaderByNames(lines []line, known ...map[string]value.Type) (header *li
 			all[name] = true
 		}
 	}
-	if !all[Column] { // somebody has stated a few types for a new table
+	if !all[Column] { // the table is new, and the user has only declared some types
 		return nil
 	}
 	most := 0
@@ -104,7 +104,8 @@ func findHeaderByNames(lines []line, known ...map[string]value.Type) (header *li
 	return header
 }
 
-// findHeaderByShape returns the header for the separator with which the most lines have as many cells as it.
+// findHeaderByShape finds a candidate header for each separator, and counts the lines that have as many cells
+// as that candidate. It returns the candidate with the highest count.
 func findHeaderByShape(lines []line) (header *line) {
 	var separators []byte
 	for _, l := range lines {
@@ -132,8 +133,8 @@ func findHeaderByShape(lines []line) (header *line) {
 	return header
 }
 
-// skipTitles returns the first line that is no title. Titles are narrower than the table; but one row that
-// is too wide, and is refused later, makes no titles of those above it.
+// skipTitles returns the index of the first line that is not a title. Titles are narrower than the table. A
+// single row that is too wide, and is refused later, does not turn the rows above it into titles.
 func skipTitles(lines []line) (at int) {
 	for i := range lines {
 		width := lines[at].width()
@@ -153,8 +154,8 @@ func skipTitles(lines []line) (at int) {
 	return at
 }
 
-// Read reads a file of a table without a key, and returns the options with which it is edited. Its rows are
-// in the order of the file, and have no keys until Identify; unless the file shows them, as an export into a
+// Read reads a file of a table without a key, and also returns the options for editing the file. The rows are
+// in file order and have no keys until Identify, unless the file itself contains the keys, as an export to a
 // database does.
 func Read(formatName string, data []byte, opt format.Options) (*format.Table, format.Options, error) {
 	bare, _ := Options(formatName, data, opt)
@@ -171,10 +172,10 @@ func Read(formatName string, data []byte, opt format.Options) (*format.Table, fo
 	return t, opt, err
 }
 
-// IsExported reports whether rows that were read without a key have one, as those of the form
+// IsExported reports whether a table that was read without a key has keys anyway, as rows of the form
 // {"key":K,"fields":{...}} do.
 func IsExported(t *format.Table) (is bool) {
-	_ = t.EachIn(0, min(t.Len(), 1), func(_ int, tuple, _ []byte) error { // whoever reads the rows meets the same error
+	_ = t.EachIn(0, min(t.Len(), 1), func(_ int, tuple, _ []byte) error { // any error recurs when the caller reads the rows
 		is = len(tuple) > 0
 		return nil
 	})

@@ -16,16 +16,20 @@ import (
 type Extent bool
 
 const (
-	// Whole is a file that has all rows which still exist, in any order.
+	// Whole means that the file has all rows that still exist, in any order.
 	Whole Extent = true
-	// Part is a file that may have only new rows, like next month's statement. This month's rent is then not
-	// an edit of last month's. A row counts as edited only if it replaces another among unchanged ones.
+	// Part means that the file may have only new rows. For example, the rent in next month's bank statement
+	// is a new row, not an edit of last month's rent. A row counts as edited only if it takes the place of an
+	// old row among unchanged rows.
 	Part Extent = false
 )
 
-// Identify gives keys to the rows that Read has returned: to each that of the known row which it was, or a
-// new one. known is nil for a new table, whose keys follow from the file alone, so that the same file
-// imported on two branches is the same rows. All later keys differ from those that anybody else makes.
+// Identify assigns keys to the rows that Read has returned. A row that matches a row of known inherits its
+// key, and other rows get new keys.
+//
+// known is nil for a new table. The keys are then derived from the file alone, so that importing the same
+// file on two branches yields the same rows. Keys generated later have a random suffix, so they differ from
+// the keys that other clones generate.
 func Identify(t *format.Table, known *Snapshot, extent Extent) error {
 	if Is(format.KeyNames(t.Columns())) {
 		return nil
@@ -53,22 +57,23 @@ func Identify(t *format.Table, known *Snapshot, extent Extent) error {
 
 // KeysAfter returns a generator of globally unique keys that sort after last, which is "" for an empty table.
 func KeysAfter(last string) func() string {
-	place, mark := keyPosition(last)/unit*unit, strings.ToLower(rand.Text()[:markLength])
+	place, mark := keyPosition(last)/positionStep*positionStep, strings.ToLower(rand.Text()[:markLength])
 	return func() string {
-		place += unit
+		place += positionStep
 		return keyAt(place, mark)
 	}
 }
 
-// A key is a place and a mark, as in 0000017-k3x9qa or 0000017.0001-b7w2mm. The place orders rows. The mark
-// is the same for all keys that are made at once, and keeps them from those of others.
+// A key consists of a position and a mark, as in 0000017-k3x9qa or 0000017.0001-b7w2mm. The position orders
+// the rows. The mark is shared by all keys that are generated together, and distinguishes them from keys
+// generated elsewhere.
 const (
-	markLength = 6
-	unit       = 1_000_000_000 // places between one row of a new table and the next
-	gapDivisor = 1000          // for how many more rows a gap is divided
+	markLength   = 6
+	positionStep = 1_000_000_000 // distance between the positions of consecutive rows of a new table
+	gapDivisor   = 1000          // a gap keeps room for this many times the inserted rows
 )
 
-// keyPosition returns the place in a key, 0 if somebody has made it by hand.
+// keyPosition returns the position in a key, or 0 for a handwritten key without a valid position.
 func keyPosition(key string) uint64 {
 	number, _, _ := strings.Cut(key, "-")
 	whole, decimals, _ := strings.Cut(number, ".")
@@ -83,20 +88,20 @@ func keyPosition(key string) uint64 {
 }
 
 func keyAt(place uint64, mark string) string {
-	if place%unit == 0 {
-		return fmt.Sprintf("%07d-%s", place/unit, mark)
+	if place%positionStep == 0 {
+		return fmt.Sprintf("%07d-%s", place/positionStep, mark)
 	}
-	return strings.TrimRight(fmt.Sprintf("%07d.%09d", place/unit, place%unit), "0") + "-" + mark
+	return strings.TrimRight(fmt.Sprintf("%07d.%09d", place/positionStep, place%positionStep), "0") + "-" + mark
 }
 
-// fillKeys makes the keys that are empty: between those of their neighbours, or behind all others where there
-// is no free position.
+// fillKeys generates a key for each empty element of keys. The new keys lie between the keys of their
+// neighbours or, if there is no free position there, after all known keys.
 func fillKeys(keys, known []string, mark string) {
 	var last uint64
 	for _, k := range known {
 		last = max(last, keyPosition(k))
 	}
-	var taken uint64 // gaps of a file that somebody has sorted overlap
+	var taken uint64 // last position used; gaps can overlap if the file was reordered
 	for from := 0; from < len(keys); from++ {
 		if keys[from] != "" {
 			continue
@@ -113,7 +118,7 @@ func fillKeys(keys, known []string, mark string) {
 		}
 		first, step := positionsBetween(max(low, taken), high, uint64(n))
 		if step == 0 {
-			first, step = (last/unit+1)*unit, unit
+			first, step = (last/positionStep+1)*positionStep, positionStep
 			last = first + uint64(n-1)*step
 		} else {
 			taken = first + uint64(n-1)*step
@@ -125,9 +130,10 @@ func fillKeys(keys, known []string, mark string) {
 	}
 }
 
-// positionsBetween returns n places in a gap, and a step of 0 if it has not so many. They lie next to the
-// neighbour that came last, as far as its position shows that, so that a list which grows at its top has free
-// positions for years.
+// positionsBetween chooses n evenly spaced positions between low and high, and returns the first position and
+// the spacing. step is 0 if the gap is too small. The positions lie close to whichever of low and high was
+// inserted later, which is taken to be the position with more digits. A list that keeps growing at its top
+// thus has free positions for years.
 func positionsBetween(low, high, n uint64) (first, step uint64) {
 	if high <= low+n {
 		return 0, 0

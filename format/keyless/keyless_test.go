@@ -19,13 +19,14 @@ import (
 
 const header = "day,payee,amount,note,currency\n"
 
-// read returns the keys of lines, and what is known of them afterwards, by way of its bytes.
+// read identifies the rows in lines against the snapshot known. It returns their keys and the new snapshot,
+// which it has passed through its encoding.
 func read(t *testing.T, lines []string, known *Snapshot, extent Extent) ([]string, *Snapshot) {
 	t.Helper()
 	rows, _, err := Read("csv", []byte(header+strings.Join(lines, "\n")), format.Options{})
 	must.Do(t, err)
 	must.Do(t, Identify(rows, known, extent))
-	must.Do(t, rows.Sort()) // which refuses a key that stands twice
+	must.Do(t, rows.Sort()) // Sort refuses duplicate keys
 	now, err := TakeSnapshot(rows)
 	must.Do(t, err)
 	now, err = Parse(now.Bytes())
@@ -33,7 +34,7 @@ func read(t *testing.T, lines []string, known *Snapshot, extent Extent) ([]strin
 	return now.keys, now
 }
 
-// row is a line of a statement, and the key that it had in the last round.
+// row is a line of a bank statement, with the key that it had in the previous round.
 type row struct {
 	cells []string
 	key   string
@@ -41,7 +42,7 @@ type row struct {
 
 func (r row) String() string { return strings.Join(r.cells, ",") }
 
-// Whatever is done to a file, each row keeps its key; of equal ones, each has one of their keys.
+// Each row keeps its key through random edits of the file. Identical rows may exchange their keys.
 func TestRowsKeepTheirKeys(t *testing.T) {
 	random.Each(t, 8, func(t *testing.T, seed uint64) {
 		rnd, words := rand.New(rand.NewPCG(seed, 0)), 0
@@ -61,7 +62,8 @@ func TestRowsKeepTheirKeys(t *testing.T) {
 			}
 			keys, known = read(t, lines, known, Whole)
 			for i := range rows {
-				// A row that is like an edited or deleted one may be taken for it: nobody could tell.
+				// A row that resembles an edited or deleted row may get that row's key, because the two
+				// cannot be distinguished.
 				isTwin := func(r row) bool { return r.cells[1] == rows[i].cells[1] && r.key != rows[i].key }
 				hadTwin := strings.Contains(before[keys[i]], ","+rows[i].cells[1]+",")
 				switch was := rows[i].key; {
@@ -83,8 +85,8 @@ func TestRowsKeepTheirKeys(t *testing.T) {
 	})
 }
 
-// edit changes one cell of some rows, deletes, repeats and inserts others, and may sort them. The payee
-// stays.
+// edit changes one cell in some rows, deletes, duplicates and inserts other rows, and sometimes sorts them.
+// It never changes the payee of a row.
 func edit(rnd *rand.Rand, rows []row, word func() string) (out []row) {
 	for _, r := range rows {
 		switch r.cells = slices.Clone(r.cells); rnd.IntN(12) {
@@ -193,7 +195,8 @@ func TestFilesDoNotShowTheKey(t *testing.T) {
 	}
 }
 
-// Parquet writes an exception as null, and the user has to be told, whether the table shows a key or not.
+// Parquet writes an exception as null. The writer must report this in a note, even if the table's key is
+// hidden.
 func TestWritersWithoutAKeyKeepTheirNotes(t *testing.T) {
 	parquet, err := formats.ByName("parquet")
 	must.Do(t, err)

@@ -14,15 +14,15 @@ import (
 	"aergo/table/value"
 )
 
-// Snapshot is rows with their keys, in an order, and with a hash of each cell in place of the cell. The zero
+// Snapshot is an ordered list of rows with their keys, in which each cell is replaced by its hash. The zero
 // value has no rows.
 type Snapshot struct {
 	keys    []string
 	columns []string
-	cells   [][]uint64 // by column, then by row; 0 for an empty one
+	cells   [][]uint64 // hashes by column, then by row; 0 for an empty cell
 }
 
-// TakeSnapshot returns the rows of a table that Identify has seen, in the order of its file.
+// TakeSnapshot returns the rows of t in file order. [Identify] must have assigned their keys.
 func TakeSnapshot(t *format.Table) (*Snapshot, error) { return SnapshotInOrder(t, t.InputOrder()) }
 
 // SnapshotInOrder is like TakeSnapshot for another order of the rows.
@@ -50,9 +50,9 @@ func withColumns(columns []format.Column) *Snapshot {
 	return k
 }
 
-// Add appends a row, given by its encoded key and its fields with their long values read. It keeps neither.
+// Add appends a row, given its encoded key and its fields with long values loaded. It retains neither slice.
 func (k *Snapshot) Add(tuple, row []byte) error {
-	name, err := nameIn(tuple)
+	name, err := keyText(tuple)
 	if err != nil {
 		return err
 	}
@@ -68,13 +68,12 @@ func (k *Snapshot) Add(tuple, row []byte) error {
 	return nil
 }
 
-// After returns the rows as they are after some changes. An added row stands behind the one with the next
-// lower key.
+// After returns a snapshot with the changes applied. An added row follows the row with the next lower key.
 func (k *Snapshot) After(changes []format.Change) (*Snapshot, error) {
 	changed := make(map[string]*format.Change, len(changes))
 	sorted, behind := slices.Sorted(slices.Values(k.keys)), map[string][]string{}
 	for i := range changes {
-		name, err := nameIn(changes[i].Tuple)
+		name, err := keyText(changes[i].Tuple)
 		if err != nil {
 			return nil, err
 		}
@@ -123,8 +122,8 @@ func (k *Snapshot) After(changes []format.Change) (*Snapshot, error) {
 	return out, nil
 }
 
-// nameIn returns the text of an encoded key, which is empty for none.
-func nameIn(tuple []byte) (string, error) {
+// keyText returns the text of an encoded key, or "" if tuple is empty.
+func keyText(tuple []byte) (string, error) {
 	comps, err := key.Decode(tuple)
 	if err != nil || len(comps) == 0 {
 		return "", err
@@ -132,7 +131,8 @@ func nameIn(tuple []byte) (string, error) {
 	return comps[0].String(), nil
 }
 
-// hashOf returns the same for values that look alike in a file, whatever type their column has.
+// hashOf returns a hash that is equal for values that look alike in a file, whatever their type. It returns 0
+// for an empty value.
 func hashOf(enc []byte) uint64 {
 	var buf [64]byte
 	text := value.AppendPlain(buf[:0], enc)
@@ -143,11 +143,11 @@ func hashOf(enc []byte) uint64 {
 		text = bytes.TrimSuffix(bytes.TrimRight(text, "0"), []byte("."))
 	}
 	h := fnv.New64a()
-	_, _ = h.Write(text) // which cannot fail
+	_, _ = h.Write(text) // cannot fail
 	return max(h.Sum64(), 1)
 }
 
-// Bytes returns what Parse reads.
+// Bytes returns the encoding of the snapshot, which Parse decodes.
 func (k *Snapshot) Bytes() (out []byte) {
 	for _, texts := range [][]string{k.columns, k.keys} {
 		out = binary.AppendUvarint(out, uint64(len(texts)))

@@ -5,26 +5,26 @@ import (
 	"slices"
 )
 
-// side is the rows of before, or those of the file, in the columns that both have.
+// side holds either the known rows or the file's rows, restricted to the columns that both have.
 type side struct {
-	cells [][]uint64 // by column, then by row
-	sums  []uint64   // of each row's cells
-	other []int      // the row of the other side that each one is, or -1
+	cells [][]uint64 // cell hashes by column, then by row
+	sums  []uint64   // hash of each row: the sum of its cell weights
+	match []int      // index of each row's match on the other side, or -1
 }
 
 // matcher pairs the rows of two sides.
 type matcher struct {
 	old, now        side
-	distinctColumns []int // columns in which the old rows differ: a currency that all have makes none alike
+	distinctColumns []int // columns that vary among the old rows; a constant one shows no similarity
 }
 
-// matchRows returns for each row of a file the known row that it is, or -1.
+// matchRows returns, for each row of file, the index of the matching known row, or -1.
 func matchRows(known, file *Snapshot, extent Extent) []int {
 	m, names := &matcher{}, file.columns
 	if len(names) == len(known.columns) && !slices.ContainsFunc(names, func(name string) bool {
 		return slices.Contains(known.columns, name)
 	}) {
-		names = known.columns // all are renamed
+		names = known.columns // all columns were renamed, so match them by position
 	}
 	for c, name := range names {
 		if at := slices.Index(known.columns, name); at >= 0 {
@@ -35,34 +35,34 @@ func matchRows(known, file *Snapshot, extent Extent) []int {
 			m.old.cells, m.now.cells = append(m.old.cells, old), append(m.now.cells, file.cells[c])
 		}
 	}
-	m.old.begin(len(known.keys))
-	m.now.begin(len(file.keys))
+	m.old.reset(len(known.keys))
+	m.now.reset(len(file.keys))
 	if len(m.old.cells) == 0 {
-		return m.now.other
+		return m.now.match
 	}
 
 	m.pairEqual()
 	if extent == Part {
 		m.pairReplaced()
-		return m.now.other
+		return m.now.match
 	}
-	for range rounds {
+	for range maxRounds {
 		if !m.pairEdited() {
 			break
 		}
 	}
-	return m.now.other
+	return m.now.match
 }
 
 const (
-	// rounds is how often rows may look for another match when a better one has taken theirs.
-	rounds = 8
-	// candidates is how many rows with the same cells a row is compared with.
-	candidates = 8
+	// maxRounds limits how often rows look for another match after a better candidate has taken theirs.
+	maxRounds = 8
+	// maxCandidates limits the number of rows with the same hash that a row is compared with.
+	maxCandidates = 8
 )
 
-func (s *side) begin(rows int) {
-	s.sums, s.other = make([]uint64, rows), slices.Repeat([]int{-1}, rows)
+func (s *side) reset(rows int) {
+	s.sums, s.match = make([]uint64, rows), slices.Repeat([]int{-1}, rows)
 	for c := range s.cells {
 		for i := range s.sums {
 			s.sums[i] += s.cellWeight(c, i)
@@ -70,19 +70,19 @@ func (s *side) begin(rows int) {
 	}
 }
 
-// cellWeight is what a cell adds to the sum of its row. It depends on the column, so that swapped cells make
-// another sum.
+// cellWeight returns a cell's contribution to the hash of its row. It depends on the column, so that swapping
+// two cells changes the hash.
 func (s *side) cellWeight(column, row int) uint64 {
 	h := (s.cells[column][row] + uint64(column)) * 0x9e3779b97f4a7c15
 	return (h ^ h>>29) * 0xbf58476d1ce4e5b9
 }
 
-func (s *side) isUnmatched(row int) bool { return row >= 0 && row < len(s.other) && s.other[row] < 0 }
+func (s *side) isUnmatched(row int) bool { return row >= 0 && row < len(s.match) && s.match[row] < 0 }
 
-// unmatchedByHash returns the rows that have no match yet, by a hash.
+// unmatchedByHash returns the unmatched rows, grouped by the given hash.
 func (s *side) unmatchedByHash(hash func(s *side, row int) uint64) map[uint64][]int {
 	rows := map[uint64][]int{}
-	for i, other := range s.other {
+	for i, other := range s.match {
 		if other < 0 {
 			h := hash(s, i)
 			rows[h] = append(rows[h], i)
@@ -91,9 +91,9 @@ func (s *side) unmatchedByHash(hash func(s *side, row int) uint64) map[uint64][]
 	return rows
 }
 
-func (m *matcher) pair(old, now int) { m.old.other[old], m.now.other[now] = now, old }
+func (m *matcher) pair(old, now int) { m.old.match[old], m.now.match[now] = now, old }
 
-// pairEqual pairs rows that have not changed. Which of several equal ones a row is, its neighbours tell.
+// pairEqual pairs the unchanged rows. Among several equal rows, it picks the one whose neighbours match too.
 func (m *matcher) pairEqual() {
 	follow := func(old, now, step int) {
 		for ; m.old.isUnmatched(old) && m.now.isUnmatched(now) && m.old.sums[old] == m.now.sums[now]; old, now = old+step, now+step {
@@ -111,7 +111,7 @@ func (m *matcher) pairEqual() {
 		}
 	}
 	for _, step := range []int{1, -1} {
-		for i, was := range m.now.other {
+		for i, was := range m.now.match {
 			if was >= 0 {
 				follow(was+step, i+step, step)
 			}
@@ -126,8 +126,8 @@ func (m *matcher) pairEqual() {
 	}
 }
 
-// similarity compares two rows: how many cells of the old one the other still has, of how many, and how many
-// differ.
+// similarity compares an old row with a row of the file. had counts the old row's non-empty cells, kept
+// counts how many of these are unchanged, and differ counts all cells that differ.
 func (m *matcher) similarity(old, now int) (kept, had, differ int) {
 	for _, c := range m.distinctColumns {
 		before, after := m.old.cells[c][old], m.now.cells[c][now]
@@ -143,20 +143,21 @@ func (m *matcher) similarity(old, now int) (kept, had, differ int) {
 	return kept, had, differ
 }
 
-// pairReplaced pairs edited rows of a Part: where most rows are unchanged, and as many similar ones stand in
-// the place of those that are missing.
+// pairReplaced pairs the edited rows of a file that may cover only part of the table (see [Part]). It acts
+// only if at least half of the old rows are unchanged, and only where a run of missing rows is replaced by
+// equally many similar rows.
 func (m *matcher) pairReplaced() {
 	missing := 0
-	for _, other := range m.old.other {
+	for _, other := range m.old.match {
 		if other < 0 {
 			missing++
 		}
 	}
-	if 2*missing > len(m.old.other) {
+	if 2*missing > len(m.old.match) {
 		return
 	}
-	for now, old := 0, 0; now < len(m.now.other); now++ {
-		if was := m.now.other[now]; was >= 0 {
+	for now, old := 0, 0; now < len(m.now.match); now++ {
+		if was := m.now.match[now]; was >= 0 {
 			old = was + 1
 			continue
 		}
@@ -178,25 +179,26 @@ func (m *matcher) pairReplaced() {
 type candidate struct {
 	old, now int
 	differ   int
-	moved    int // 0 if it stands where the old row did, else 1
+	moved    int // 0 if the row is at the old row's position, and otherwise 1
 }
 
 func (a candidate) compare(b candidate) int { return cmp.Or(a.differ-b.differ, a.moved-b.moved) }
 
-// pairEdited pairs rows that have most cells in common, the likest first. It reports whether another round
-// may find more.
+// pairEdited pairs rows that have most cells in common, the most similar first. It reports whether another
+// round may find more.
 func (m *matcher) pairEdited() (again bool) {
-	if !slices.Contains(m.old.other, -1) || !slices.Contains(m.now.other, -1) {
+	if !slices.Contains(m.old.match, -1) || !slices.Contains(m.now.match, -1) {
 		return false
 	}
-	best, sorted := make([]*candidate, len(m.now.other)), m.isReordered()
+	best, sorted := make([]*candidate, len(m.now.match)), m.isReordered()
 	try := func(old, now, moved int) {
 		if !m.old.isUnmatched(old) {
 			return
 		}
 		kept, had, differ := m.similarity(old, now)
 		o := candidate{old, now, differ, moved}
-		// Half of the cells are too few for a row that has moved while the others have not.
+		// More than half of the cells must be unchanged. Exactly half is enough only if the row has not
+		// moved, or if the file has been reordered anyway.
 		alike := 2*kept > had || 2*kept == had && (moved == 0 || sorted && kept > 0)
 		if alike && (best[now] == nil || o.compare(*best[now]) < 0) {
 			best[now] = &o
@@ -219,39 +221,40 @@ func (m *matcher) pairEdited() (again bool) {
 	return len(best) > 0
 }
 
-// isReordered reports whether rows that are matched stand in another order than they did.
+// isReordered reports whether the matched rows have changed their order.
 func (m *matcher) isReordered() bool {
-	return !slices.IsSorted(slices.DeleteFunc(slices.Clone(m.now.other), func(old int) bool { return old < 0 }))
+	return !slices.IsSorted(slices.DeleteFunc(slices.Clone(m.now.match), func(old int) bool { return old < 0 }))
 }
 
-// proposeByPosition offers each open row of the file the old rows that stood as far from the matched ones
-// before and behind it.
+// proposeByPosition calls try twice for each unmatched row of the file: with the old row that is equally far
+// below the previous matched row, and with the old row that is equally far above the next matched row.
 func (m *matcher) proposeByPosition(try func(old, now int)) {
 	visit := func(now, old int) int {
-		if was := m.now.other[now]; was >= 0 {
+		if was := m.now.match[now]; was >= 0 {
 			return was
 		}
 		try(old, now)
 		return old
 	}
-	for now, old := 0, 0; now < len(m.now.other); now++ {
+	for now, old := 0, 0; now < len(m.now.match); now++ {
 		old = visit(now, old) + 1
 	}
-	for now, old := len(m.now.other)-1, len(m.old.other)-1; now >= 0; now-- {
+	for now, old := len(m.now.match)-1, len(m.old.match)-1; now >= 0; now-- {
 		old = visit(now, old) - 1
 	}
 }
 
-// proposeByHash offers each open row of the file the open old rows with the same hash; of many, those around
-// its own rank.
+// proposeByHash calls try for each unmatched row of the file with the unmatched old rows that have the same
+// hash. If there are more than maxCandidates such old rows, the file's nth row with that hash is tried only
+// with the old rows around the nth.
 func (m *matcher) proposeByHash(hash func(s *side, row int) uint64, try func(old, now, moved int)) {
 	old := m.old.unmatchedByHash(hash)
 	for h, rows := range m.now.unmatchedByHash(hash) {
 		for rank, now := range rows {
 			some := old[h]
-			if len(some) > candidates {
-				from := min(max(rank-1, 0), len(some)-candidates)
-				some = some[from : from+candidates]
+			if len(some) > maxCandidates {
+				from := min(max(rank-1, 0), len(some)-maxCandidates)
+				some = some[from : from+maxCandidates]
 			}
 			for i := range some {
 				try(some[(rank+i)%len(some)], now, 1)

@@ -11,8 +11,8 @@ import (
 	"aergo/table/value"
 )
 
-// NewWriter returns the format's writer of a table, which leaves out the key if that is Column. Only JSON
-// lines, whose rows have their keys apart from the fields, keep it.
+// NewWriter returns a writer of a table in the format f that omits the key if it is Column. Only JSON lines,
+// which store keys separately from fields, keep it.
 func NewWriter(f format.Format, out io.Writer, t format.Output) (format.RowWriter, error) {
 	if f.Name() == (format.JSONLines{}).Name() {
 		return f.NewWriter(out, t)
@@ -27,8 +27,8 @@ func NewWriter(f format.Format, out io.Writer, t format.Output) (format.RowWrite
 	})
 }
 
-// clearWorkbook returns the workbook that is written over without the table's rows, since those cannot be
-// changed by their keys; nil if it has no such table.
+// clearWorkbook returns the workbook that is being overwritten, without the table's rows, which cannot be
+// updated by key. It returns nil if the workbook has no such table.
 func clearWorkbook(formatName string, t format.Output, columns []format.Column) []byte {
 	if !formats.HasForm(formatName) {
 		return nil
@@ -50,11 +50,12 @@ func clearWorkbook(formatName string, t format.Output, columns []format.Column) 
 	if err != nil {
 		return nil
 	}
-	form, _ := kind.Form(data, workbook.Source{Rows: rows, Options: opt}) // without it, the format says what is wrong
+	form, _ := kind.Form(data, workbook.Source{Rows: rows, Options: opt}) // on failure, the format's own writer reports the error
 	return form.Data
 }
 
-// Hide calls begin to make a writer, and hides the table's key from it if that is Column.
+// Hide calls begin to make a writer for t. If the table's key is the generated [Column], the writer receives
+// the columns and rows without that key.
 func Hide(t format.Output, begin func(format.Output) (format.RowWriter, error)) (format.RowWriter, error) {
 	columns, err := t.Columns()
 	if err != nil {
@@ -82,5 +83,5 @@ type writer struct{ format.RowWriter }
 
 func (w writer) WriteRow(_, row []byte) error { return w.RowWriter.WriteRow(nil, row) }
 
-// Notes passes on those of the format's writer: see formats.NotesOf.
+// Notes returns the notes of the underlying writer; see formats.NotesOf.
 func (w writer) Notes() []string { return formats.NotesOf(w.RowWriter) }

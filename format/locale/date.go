@@ -13,12 +13,13 @@ type Order uint8
 
 // The orders of day and month.
 const (
-	NoOrder Order = iota // it is not known, or does not matter
+	NoOrder Order = iota // the order is unknown or irrelevant
 	DayFirst
 	MonthFirst
 )
 
-// ParseOrder returns the order that is called dmy or mdy, and NoOrder for an empty name.
+// ParseOrder returns the order named dmy or mdy, or NoOrder for an empty name. It returns false for any other
+// name.
 func ParseOrder(name string) (Order, bool) {
 	order, ok := map[string]Order{"": NoOrder, "dmy": DayFirst, "mdy": MonthFirst}[strings.ToLower(name)]
 	return order, ok
@@ -29,21 +30,21 @@ func (o Order) String() string { return [...]string{"", "dmy", "mdy"}[o] }
 // firstShortYear is the first of the hundred years that two digits stand for, as in POSIX.
 const firstShortYear = 1969
 
-// dateParts is what a cell says of a date, a time or both, before it is known which number is the day.
+// dateParts holds a parsed date, time or both, before it is known which number is the day.
 type dateParts struct {
 	typ    value.Type
 	year   int
-	pair   [2]int // day and month, as they stand in the cell
-	order  Order  // of the pair if the form tells it: the year comes first, or the month has a name
+	pair   [2]int // day and month, in the cell's order
+	order  Order  // order of pair, if a leading year or a month name determines it
 	clock  time.Duration
 	offset int // seconds east of UTC
 
 	shortYear    bool    // the cell has no century
-	dotted       bool    // points stand between day and month
-	padded, bare partSet // numbers below ten with a zero in front, and without
+	dotted       bool    // day and month are separated by a point
+	padded, bare partSet // the parts below ten with and without a leading zero
 }
 
-// partSet is a set of the numbers of a moment that may have one digit.
+// partSet is a set of the parts of a date or time that may have a single digit.
 type partSet uint8
 
 const (
@@ -52,7 +53,7 @@ const (
 	hourPart
 )
 
-// dayAndMonth returns them, and whether the calendar has such a day.
+// dayAndMonth returns the day and month under the order o, and whether that date exists.
 func (m *dateParts) dayAndMonth(o Order) (day, month int, ok bool) {
 	if m.order != NoOrder {
 		o = m.order
@@ -67,8 +68,8 @@ func (m *dateParts) dayAndMonth(o Order) (day, month int, ok bool) {
 	return day, month, day <= [...]int{31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31}[month-1] || day == 29 && isLeap
 }
 
-// appendISO appends the canonical text of the moment in a column of a type, and reports whether there is such
-// a day.
+// appendISO appends the canonical text of the date for a column of type t, and reports whether the date
+// exists.
 func (m *dateParts) appendISO(dst []byte, t value.Type, o Order) ([]byte, bool) {
 	day, month, ok := m.dayAndMonth(o)
 	if !ok {
@@ -79,7 +80,7 @@ func (m *dateParts) appendISO(dst []byte, t value.Type, o Order) ([]byte, bool) 
 		return value.AppendDate(dst, t, at.Add(m.clock)), true
 	}
 
-	// Nearly all come here, since package time takes five times as long.
+	// Format the common case by hand: package time takes five times as long.
 	dst = appendTwo(appendTwo(dst, m.year/100), m.year%100)
 	dst = appendTwo(append(appendTwo(append(dst, '-'), month), '-'), day)
 	if seconds := int(m.clock / time.Second); t != value.TypeDate {
@@ -94,23 +95,24 @@ func (m *dateParts) appendISO(dst []byte, t value.Type, o Order) ([]byte, bool) 
 
 func appendTwo(dst []byte, n int) []byte { return append(dst, byte('0'+n/10), byte('0'+n%10)) }
 
-// fits reports whether a column of type t holds the moment without loss. A date is its midnight, and the
-// reverse.
+// fits reports whether a column of type t can hold the date without loss. A date and the timestamp of its
+// midnight are interchangeable.
 func (m *dateParts) fits(t value.Type) bool {
 	return m.typ == t || m.typ == value.TypeDate && t == value.TypeTimestamp ||
 		m.typ == value.TypeTimestamp && t == value.TypeDate && m.clock == 0
 }
 
-// dateScanner takes a cell apart. After a failure its results mean nothing.
+// dateScanner parses a cell as a date. Its results are undefined after a failure.
 type dateScanner struct {
 	dateParts
 	rest   []byte
 	failed bool
-	// form is the cell's layout with %1 and %2 for the pair. It is kept only if it is not nil.
+	// form accumulates the cell's layout, with %1 and %2 for the two numbers that are the day and the month
+	// in an order not yet known. If form is nil, no layout is recorded.
 	form []byte
 }
 
-// maxDateBytes bounds a cell that is a date.
+// maxDateBytes is the maximum length of a date cell.
 const maxDateBytes = 60
 
 // scan reads a cell as a whole, and reports whether it has the form of a date, a time or both.
@@ -141,8 +143,8 @@ func (s *dateScanner) scan(cell []byte) bool {
 	return !s.failed && len(s.rest) == 0 && s.year > 0
 }
 
-// parseCommon is the fast way for 2024-01-13 and 13.01.2024, alone or before 08:30:00 and Z. What it does not
-// take may still be a date.
+// parseCommon is the fast path for 2024-01-13 and 13.01.2024, optionally followed by 08:30:00 and Z. A cell
+// that it rejects may still be a date.
 func (m *dateParts) parseCommon(c []byte) bool {
 	const day, stamp = len("2024-01-13"), len("2024-01-13 08:30:00")
 	read := dateParts{typ: value.TypeDate}
@@ -177,7 +179,7 @@ func (m *dateParts) parseCommon(c []byte) bool {
 	return true
 }
 
-// noDigits is what twoDigits returns for other characters: more than any part of a date.
+// noDigits is the result of twoDigits for non-digits. It exceeds every part of a date.
 const noDigits = 10000
 
 func twoDigits(c []byte) int {
@@ -187,13 +189,13 @@ func twoDigits(c []byte) int {
 	return int(c[0]-'0')*10 + int(c[1]-'0')
 }
 
-func (s *dateScanner) note(form string) {
+func (s *dateScanner) appendLayout(form string) {
 	if s.form != nil {
 		s.form = append(s.form, form...)
 	}
 }
 
-// skip passes over the first of some texts that is next, and returns it; "" if none is.
+// skip consumes and returns the first of the given texts that comes next, or returns "" if none does.
 func (s *dateScanner) skip(oneOf ...string) string {
 	for _, text := range oneOf {
 		if len(s.rest) >= len(text) && string(s.rest[:len(text)]) == text {
@@ -204,15 +206,15 @@ func (s *dateScanner) skip(oneOf ...string) string {
 	return ""
 }
 
-// expect is skip for what must be there, and belongs to the layout.
+// expect is like skip, but fails the scan if none of the texts comes next, and adds the text to the layout.
 func (s *dateScanner) expect(oneOf ...string) string {
 	text := s.skip(oneOf...)
 	s.failed = s.failed || text == ""
-	s.note(text)
+	s.appendLayout(text)
 	return text
 }
 
-// digits counts those that are next.
+// digits returns the number of digits that come next.
 func (s *dateScanner) digits() int {
 	n := 0
 	for n < len(s.rest) && s.rest[n]-'0' <= 9 {
@@ -221,8 +223,8 @@ func (s *dateScanner) digits() int {
 	return n
 }
 
-// number reads exactly so many digits.
-func (s *dateScanner) number(digits, most int) int {
+// number reads a number with exactly the given count of digits, and fails the scan if it exceeds limit.
+func (s *dateScanner) number(digits, limit int) int {
 	if len(s.rest) < digits {
 		s.failed = true
 		return 0
@@ -231,7 +233,7 @@ func (s *dateScanner) number(digits, most int) int {
 	for _, c := range s.rest[:digits] {
 		n, s.failed = n*10+int(c-'0'), s.failed || c-'0' > 9
 	}
-	s.rest, s.failed = s.rest[digits:], s.failed || n > most
+	s.rest, s.failed = s.rest[digits:], s.failed || n > limit
 	return n
 }
 
@@ -244,7 +246,7 @@ func (s *dateScanner) part(which partSet, form string) int {
 	} else if n < 10 {
 		s.padded |= which
 	}
-	s.note(form)
+	s.appendLayout(form)
 	return n
 }
 
@@ -277,7 +279,7 @@ func (s *dateScanner) date() {
 		s.pair[1] = s.part(secondPart, "%2")
 		s.expect(between)
 		s.dotted = strings.HasPrefix(between, ".")
-		// 1.2.10 is a version, and 12-10-05 the code of a bank.
+		// Reject texts such as 1.2.10, which is a version number, and 12-10-05, which is a bank's sort code.
 		isOther := s.digits() == 2 && (between == "-" || s.dotted && s.bare != 0)
 		s.failed = s.failed || between == " " || isOther
 		s.yearNumber()
@@ -287,12 +289,12 @@ func (s *dateScanner) date() {
 func (s *dateScanner) yearNumber() {
 	if s.digits() != 2 {
 		s.year = s.number(4, 9999)
-		s.note("%Y")
+		s.appendLayout("%Y")
 		return
 	}
 	s.year = firstShortYear + (s.number(2, 99)+100-firstShortYear%100)%100
 	s.shortYear = true
-	s.note("%y")
+	s.appendLayout("%y")
 }
 
 // monthName reads the English name of a month, or its first three letters.
@@ -306,9 +308,9 @@ func (s *dateScanner) monthName() int {
 		isShort := n == 3 || n == 4 && month == time.September
 		if (isShort || n == len(name)) && strings.EqualFold(string(s.rest[:n]), name[:n]) {
 			if s.rest = s.rest[n:]; isShort {
-				s.note("%b")
+				s.appendLayout("%b")
 			} else {
-				s.note("%B")
+				s.appendLayout("%B")
 			}
 			return int(month)
 		}
@@ -322,10 +324,10 @@ func (s *dateScanner) timeOfDay() {
 	hour := s.part(hourPart, "%H")
 	s.expect(":")
 	s.clock = time.Duration(s.number(2, 59)) * time.Minute
-	s.note("%M")
+	s.appendLayout("%M")
 	if s.skip(":") != "" {
 		s.clock += time.Duration(s.number(2, 59)) * time.Second
-		s.note(":%S")
+		s.appendLayout(":%S")
 		s.fraction()
 	}
 
@@ -338,10 +340,10 @@ func (s *dateScanner) timeOfDay() {
 		if hour %= 12; half[0]|0x20 == 'p' {
 			hour += 12
 		}
-		if s.note(space); half[1] == 'M' {
-			s.note("%p")
+		if s.appendLayout(space); half[1] == 'M' {
+			s.appendLayout("%p")
 		} else {
-			s.note("%P")
+			s.appendLayout("%P")
 		}
 	}
 	s.failed = s.failed || hour > 23
@@ -359,23 +361,23 @@ func (s *dateScanner) fraction() {
 		part *= 10
 	}
 	s.clock += part
-	s.note(mark)
-	s.note("%")
-	s.note("0123456789"[digits : digits+1])
-	s.note("f")
+	s.appendLayout(mark)
+	s.appendLayout("%")
+	s.appendLayout("0123456789"[digits : digits+1])
+	s.appendLayout("f")
 }
 
 // zone reads Z, UTC, +01:00, +0100 or +01.
 func (s *dateScanner) zone() {
-	s.note(s.skip(" "))
+	s.appendLayout(s.skip(" "))
 	sign := s.skip("Z", "UTC", "+", "-")
 	switch sign {
 	case "":
 		s.failed = true
 	case "Z":
-		s.note("%Ez")
+		s.appendLayout("%Ez")
 	case "UTC":
-		s.note("%Z")
+		s.appendLayout("%Z")
 	default:
 		minutes, form := 60*s.number(2, 23), "%:z"
 		if s.digits() > 0 {
@@ -387,6 +389,6 @@ func (s *dateScanner) zone() {
 		if s.offset = 60 * minutes; sign == "-" {
 			s.offset = -s.offset
 		}
-		s.note(form)
+		s.appendLayout(form)
 	}
 }

@@ -7,7 +7,8 @@ import (
 	"aergo/table/value"
 )
 
-// A column is read in the layout that its cells show, and writes them again as they were.
+// The date layout that is inferred from a column's cells parses them all, and formats each value back to its
+// original text.
 func TestDatesAreReadAndWrittenBack(t *testing.T) {
 	for _, c := range []struct {
 		cells  string
@@ -105,7 +106,7 @@ func FuzzDatesComeBack(f *testing.F) {
 	f.Add("2024-02-29T00:00:00")
 	f.Add("13. Sept 2024, 08:30")
 	f.Fuzz(func(t *testing.T, cell string) {
-		// The fast way, which keeps no form, reads what the slow one does.
+		// The fast path, which does not record the layout, must agree with the slow path.
 		fast, slow := dateScanner{}, dateScanner{form: []byte{}}
 		isDate := slow.scan([]byte(cell))
 		if fast.scan([]byte(cell)) != isDate ||

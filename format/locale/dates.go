@@ -7,7 +7,7 @@ import (
 	"aergo/table/value"
 )
 
-// Cell is a cell of a column, and the line that it stands on.
+// Cell is the text of a cell, with its line number.
 type Cell struct {
 	Line int
 	Text string
@@ -19,32 +19,33 @@ type Tally struct {
 	First Cell
 }
 
-// Add counts a cell. It keeps no reference to it.
+// Add counts a cell. It does not retain the slice.
 func (t *Tally) Add(line int, cell []byte) {
 	if t.N++; t.N == 1 {
 		t.First = Cell{line, string(cell)}
 	}
 }
 
-// Dates is what the cells of a column tell of how it writes dates and times. The zero value has seen none.
+// Dates collects evidence from a column's cells on how the column writes dates and times. The zero value is
+// ready to use.
 type Dates struct {
-	// Only are the cells that are dates in one order alone, by that order. Only[NoOrder] are those that are
-	// two different dates, such as 01/02/2024.
+	// Only[o] counts the cells that are valid dates only if day and month are read in the order o.
+	// Only[NoOrder] counts the cells that are different dates in the two orders, such as 01/02/2024.
 	Only [3]Tally
 	// First is the first date.
 	First Cell
 
-	// Latest is the cell with the latest year among those without a century, and LatestYear that year.
+	// Latest is the cell with the latest two-digit year, and LatestYear is that year with its century.
 	Latest     Cell
 	LatestYear int
 
-	types        [4]int // cells, by their type from value.TypeDate on
-	canonical    int    // cells that surely are in the canonical form
-	timed        bool   // a timestamp is not at midnight
-	undotted     bool   // one of Only[NoOrder] has no points between day and month
-	counted      map[Layout]int
-	forms        []layoutCount
-	padded, bare partSet
+	types         [4]int // number of cells of each type, counted from value.TypeDate
+	canonical     int    // number of cells known to be in canonical form
+	timed         bool   // some timestamp is not at midnight
+	undotted      bool   // some ambiguous cell does not separate day and month with a point
+	numberLayouts map[Layout]int
+	forms         []layoutCount
+	padded, bare  partSet
 }
 
 // layoutCount is a layout with %1 and %2 for day and month, and how many cells have it.
@@ -54,14 +55,13 @@ type layoutCount struct {
 	n     int
 }
 
-// someDates is how many cells show the layout of their column.
-const someDates = 200
+// sampleDates is the number of cells from which a column's layout is inferred.
+const sampleDates = 200
 
-// Observe takes a cell into account, and reports whether it is a date, a time or both. It keeps no reference
-// to it.
+// Observe records a cell, and reports whether it is a date, a time or both. It does not retain the slice.
 func (d *Dates) Observe(line int, cell []byte) bool {
 	var s dateScanner
-	if d.Len() < someDates {
+	if d.Len() < sampleDates {
 		s.form = []byte{}
 	}
 	if !s.scan(cell) {
@@ -103,8 +103,8 @@ func (d *Dates) Observe(line int, cell []byte) bool {
 	return true
 }
 
-// isCanonical reports whether a cell that is a date, with two digits for each part, is in a canonical form
-// without fractions.
+// isCanonical reports whether c is written like 2024-01-13, 2024-01-13T08:30:00 or 2024-01-13T08:30:00Z. c
+// must already be known to be a date with two digits for each part.
 func isCanonical(c []byte) bool {
 	const day, stamp = len("2024-01-13"), len("2024-01-13T08:30:00")
 	if len(c) < day || c[4] != '-' {
@@ -113,36 +113,37 @@ func isCanonical(c []byte) bool {
 	return len(c) == day || (len(c) == stamp || len(c) == stamp+1 && c[stamp] == 'Z') && c[day] == 'T' && c[stamp-3] == ':'
 }
 
-// AllCanonical reports whether all dates surely are canonical texts of a type as they stand.
+// AllCanonical reports whether all observed dates are known to be canonical texts of type t.
 func (d *Dates) AllCanonical(t value.Type) bool {
 	return t.IsDate() && d.canonical == d.Len() && d.types[t-value.TypeDate] == d.Len()
 }
 
-// ObserveNumber is Observe for a cell that may be a date in the layout Days or Compact. Only a column that
-// is known to hold dates should be asked.
+// ObserveNumber is like Observe for a cell that may be a date in the layout Days or Compact. Use it only for
+// a column that is known to hold dates.
 func (d *Dates) ObserveNumber(line int, cell []byte) bool {
 	_, layout := parseDayNumber(cell)
 	if layout == "" {
 		return false
 	}
-	if d.counted == nil {
-		d.counted = map[Layout]int{}
+	if d.numberLayouts == nil {
+		d.numberLayouts = map[Layout]int{}
 	}
-	if d.counted[layout]++; d.First.Text == "" {
+	if d.numberLayouts[layout]++; d.First.Text == "" {
 		d.First = Cell{line, string(cell)}
 	}
 	return true
 }
 
-// Parser returns how the cells are read as dates of a type, in an order.
+// Parser returns a parser for the column's cells as dates of type t in the given order.
 func (d *Dates) Parser(t value.Type, order Order) DateParser {
 	return DateParser{Type: t, Order: order, Layout: d.Layout(order)}
 }
 
-// Len returns how many cells Observe has taken for dates or times.
+// Len returns the number of cells that Observe has accepted as dates or times.
 func (d *Dates) Len() int { return d.types[0] + d.types[1] + d.types[2] + d.types[3] }
 
-// Type returns the type that most of them fit, and how many do; text and 0 if there are none.
+// Type returns the type that most of the dates fit, and how many fit it. It returns text and 0 if there are
+// no dates.
 func (d *Dates) Type() (value.Type, int) {
 	days, times, stamps, zoned := d.types[0], d.types[1], d.types[2], d.types[3]
 	switch most := max(days+stamps, times, zoned); {
@@ -158,13 +159,13 @@ func (d *Dates) Type() (value.Type, int) {
 	return value.TypeTime, times
 }
 
-// HasTimes reports whether a timestamp without a zone is not at midnight, so that a column of dates cannot
-// hold it.
+// HasTimes reports whether any observed cell is a timestamp without a zone at a time other than midnight. A
+// column of dates cannot hold such a cell.
 func (d *Dates) HasTimes() bool { return d.timed }
 
-// Order returns the order on which all cells agree. It returns false if they contradict each other, or if all
-// that depend on it can be read in both. Where points stand between them, the day comes first unless a cell
-// shows the contrary: no country writes the month first so.
+// Order returns the order on which all cells agree. It returns false if the cells contradict each other, or
+// if every cell that depends on the order is ambiguous. If day and month are separated by points, the day
+// comes first unless a cell shows otherwise, since no country writes the month first that way.
 func (d *Dates) Order() (Order, bool) {
 	switch day, month := d.Only[DayFirst].N > 0, d.Only[MonthFirst].N > 0; {
 	case day && month:
@@ -177,10 +178,11 @@ func (d *Dates) Order() (Order, bool) {
 	return NoOrder, d.Only[NoOrder].N == 0
 }
 
-// Layout returns the layout of most cells, read in an order; empty if that is the canonical form.
+// Layout returns the most common layout of the cells, read in the given order. It returns "" for the
+// canonical form.
 func (d *Dates) Layout(order Order) Layout {
 	for _, layout := range []Layout{Days, Compact} {
-		if d.counted[layout] > d.Len() {
+		if d.numberLayouts[layout] > d.Len() {
 			return layout
 		}
 	}
@@ -195,7 +197,7 @@ func (d *Dates) Layout(order Order) Layout {
 	if order == MonthFirst {
 		slices.Reverse(pair)
 	}
-	// Where one of day and month has been seen with one digit, the other may have one as well.
+	// If the day or the month has been seen with a single digit, assume the same of the other.
 	pad := func(part, like partSet) string {
 		if d.bare&part != 0 && d.padded&part == 0 || d.padded&like == 0 && d.bare&like != 0 {
 			return "%-"
@@ -209,7 +211,7 @@ func (d *Dates) Layout(order Order) Layout {
 		return ""
 	}
 	if order == NoOrder && f.order == NoOrder && d.types[1] == 0 && !strings.Contains(f.text, "%1.") {
-		return "" // 01/01/2024 does not show how the next date is to be written
+		return "" // 01/01/2024 does not show the order for other dates
 	}
 	return Layout(text)
 }

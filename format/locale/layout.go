@@ -8,16 +8,16 @@ import (
 	"aergo/table/value"
 )
 
-// Layout is how a column writes dates and times, in the notation of strftime: %d.%m.%Y, or %-m/%-d/%y %-H:%M
-// %p. The hour counts to twelve where there is %p or %P; %3f are three digits of a second; %z is +0100 and
-// %:z is +01:00, and so are %Ez and %Z, which write no offset as Z and UTC. The empty layout is the canonical
-// form.
+// Layout describes how a column writes dates and times, in the notation of strftime: %d.%m.%Y, or %-m/%-d/%y
+// %-H:%M %p. %H uses the 12-hour clock if the layout has %p or %P. %3f is three decimals of a second. %z
+// writes +0100 and %:z writes +01:00. %Ez and %Z are like %:z, but write a zero offset as Z and as UTC. The
+// empty layout is the canonical form.
 type Layout string
 
 const (
-	// Days is a date as spreadsheets count it, from 30 December 1899: 45304.
+	// Days is the layout of a spreadsheet's serial number, the days since 30 December 1899: 45304.
 	Days Layout = "days"
-	// Compact is a date without anything between its parts: 20240113.
+	// Compact is the layout without separators: 20240113.
 	Compact Layout = "%Y%m%d"
 )
 
@@ -32,22 +32,23 @@ func (l Layout) Order() Order {
 	return NoOrder
 }
 
-// Resembles reports whether a cell has between day and month what the layout has there.
+// Resembles reports whether a cell has the same separator between day and month as the layout.
 func (l Layout) Resembles(cell string) bool {
 	between := strings.TrimLeft(strings.Replace(string(l), "%-", "%", 1), "%dm")
 	return between != "" && strings.HasPrefix(strings.TrimLeft(cell, digits+spaces), between[:1])
 }
 
-// DateParser is how the cells of a column are read as dates.
+// DateParser parses the cells of a column as dates.
 type DateParser struct {
 	Type  value.Type
 	Order Order
-	// Layout is that of most cells. Cells of other layouts are read as well, but numbers only if it is
-	// theirs.
+	// Layout is the column's most common layout. Cells in other layouts are parsed too, but a plain number is
+	// a date only if Layout is Days or Compact, and the number matches it.
 	Layout Layout
 }
 
-// AppendISO appends the canonical text of a cell, and reports whether it has one in the column.
+// AppendISO appends the canonical text of a cell, and reports whether the cell is a date that fits the
+// column.
 func (r DateParser) AppendISO(dst, cell []byte) ([]byte, bool) {
 	var s dateScanner
 	if !s.scan(cell) {
@@ -65,7 +66,8 @@ func (r DateParser) AppendISO(dst, cell []byte) ([]byte, bool) {
 
 func dayZero() time.Time { return time.Date(1899, time.December, 30, 0, 0, 0, 0, time.UTC) }
 
-// parseDayNumber reads a date in the layout Days or Compact, and returns which; "" if the cell is none.
+// parseDayNumber parses a date in the layout Days or Compact, and returns that layout. The layout is "" if
+// the cell matches neither.
 func parseDayNumber(cell []byte) (time.Time, Layout) {
 	if len(cell) != 5 && len(cell) != 8 || cell[0] == '0' || !onlyDigits(string(cell)) {
 		return time.Time{}, ""
@@ -80,8 +82,8 @@ func parseDayNumber(cell []byte) (time.Time, Layout) {
 	return time.Time{}, ""
 }
 
-// Append appends a date, which is given in ISO 8601, in the layout; a text that is none stays as it is.
-// Nothing is lost: what the layout has no place for, such as seconds or the century of 1950, gets one.
+// Append appends an ISO 8601 date in the layout. Any other text is appended unchanged. Nothing is lost: the
+// layout is widened for any part that it would omit, such as seconds or the century of 1950.
 func (l Layout) Append(dst, iso []byte) []byte {
 	at, t, ok := value.ParseDate(iso)
 	if !ok || l == "" {
@@ -105,7 +107,7 @@ func (l Layout) Append(dst, iso []byte) []byte {
 	return appendForm(dst, widenLayout(form, at, t, hasTime), at)
 }
 
-// widenLayout returns a layout with places for all parts of a date.
+// widenLayout extends a layout so that it shows all parts of a date.
 func widenLayout(form string, at time.Time, t value.Type, hasTime bool) string {
 	if year := at.Year(); year < firstShortYear || year >= firstShortYear+100 {
 		form = strings.Replace(form, "%y", "%Y", 1)
@@ -129,7 +131,7 @@ func widenLayout(form string, at time.Time, t value.Type, hasTime bool) string {
 	return form
 }
 
-// appendForm appends a date in a layout. What is no part of the notation stands for itself.
+// appendForm appends a date in a layout. Characters outside the notation are copied literally.
 func appendForm(dst []byte, form string, at time.Time) []byte {
 	hour := at.Hour()
 	if strings.Contains(form, "%p") || strings.Contains(form, "%P") {
@@ -158,7 +160,7 @@ func appendForm(dst []byte, form string, at time.Time) []byte {
 	return dst
 }
 
-// appendPart appends a part of a date that is no number of two digits.
+// appendPart appends a part of a date that is not a two-digit number.
 func appendPart(dst []byte, flag, letter byte, at time.Time) []byte {
 	if i := strings.IndexByte("YbBpP", letter); i >= 0 {
 		return at.AppendFormat(dst, [...]string{"2006", "Jan", "January", "PM", "pm"}[i])

@@ -2,7 +2,7 @@ package locale
 
 import "testing"
 
-// What a column writes is read as what it stands for.
+// A value that is written in a column's style is parsed back to the same value.
 func TestWrittenNumbersAreRead(t *testing.T) {
 	euros := Style{Decimal: ",", Group: ".", After: " €"}
 	dollars := Style{Group: ",", Before: "$"}

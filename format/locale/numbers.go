@@ -9,37 +9,39 @@ import (
 	"aergo/table/value"
 )
 
-// Numbers is what the cells of a column tell of how it writes numbers. The zero value has seen none.
+// Numbers collects evidence from a column's cells on how the column writes numbers. The zero value is ready
+// to use.
 type Numbers struct {
-	// Whole says that the column takes whole numbers alone, so that 1,234 has no decimals.
+	// Whole is set if the column accepts only whole numbers, so that the comma in 1,234 must separate
+	// thousands.
 	Whole bool
-	// Exact says that numbers in plain form are what they seem, as those of JSON and of workbooks are.
+	// Exact is set if numbers in plain form are taken literally, as in JSON and workbooks.
 	Exact bool
 
-	N int // cells that are numbers with one mark at least
-	// Only are those that are numbers in one way alone, by Point and Comma. Only[Plain] are those that are
-	// two different ones, such as 1,234.
+	N int // cells that are numbers under at least one decimal mark
+	// Only[Point] and Only[Comma] count the cells that are numbers only if read with that decimal mark.
+	// Only[Plain] counts the cells that are different numbers under the two marks, such as 1,234.
 	Only    [3]Tally
 	Unusual Tally // not in plain form
 	Rounded Tally // see Numeral
 	Cut     Tally
-	Signed  int // with a plus, a minus behind them, or a percent sign
+	Signed  int // numbers with a plus, a trailing minus, or a percent sign
 
-	ways               [3]scaleStats // by Point and Comma
+	scales             [3]scaleStats // indexed by Point and Comma
 	units              map[string]Tally
 	group              rune
-	grouped, ungrouped int // of those with thousands
+	grouped, ungrouped int // numbers of four or more digits, with and without separators
 	percent            Tally
-	minus              Tally // in brackets, or with the minus behind them
+	minus              Tally // negative numbers in brackets or with a trailing minus
 	dash               Tally
 	brackets, plus     int
 	positive, negative int
 }
 
-// scaleStats is what is known of the decimals of some numbers.
+// scaleStats summarizes the counts of decimals in a set of numbers.
 type scaleStats struct {
 	n, least, most int
-	fraction       bool // one is not whole
+	fraction       bool // some number is not whole
 }
 
 func (s *scaleStats) add(scale int, fraction bool) {
@@ -49,7 +51,7 @@ func (s *scaleStats) add(scale int, fraction bool) {
 	s.most, s.fraction = max(s.most, scale), s.fraction || fraction
 }
 
-// Observe takes a cell into account, and reports whether it is a number. It keeps no reference to it.
+// Observe records a cell, and reports whether it is a number. It does not retain the slice.
 func (c *Numbers) Observe(line int, cell []byte) bool {
 	isPlain := value.IsDecimal(cell)
 	if isPlain && c.observePlain(line, cell) {
@@ -78,20 +80,20 @@ func (c *Numbers) Observe(line int, cell []byte) bool {
 		c.Only[Plain].Add(line, cell)
 	}
 	c.N++
-	c.ways[Point].add(point.Scale, !point.IsWhole())
-	c.ways[Comma].add(comma.Scale, !comma.IsWhole())
+	c.scales[Point].add(point.Scale, !point.IsWhole())
+	c.scales[Comma].add(comma.Scale, !comma.IsWhole())
 	if !isPlain {
 		c.Unusual.Add(line, typed)
 	}
-	if point.Group == 0 { // of a cell that is two numbers, the reading with thousands
+	if point.Group == 0 { // for an ambiguous cell, use the reading with a thousands separator
 		point = comma
 	}
 	c.observeForm(line, cell, &point)
 	return true
 }
 
-// observePlain is the fast way for a number in plain form. It returns false where the point may stand between
-// thousands.
+// observePlain is the fast path for a number in plain form. It returns false if the point may be a thousands
+// separator.
 func (c *Numbers) observePlain(line int, cell []byte) bool {
 	whole, decimals, marked := bytes.Cut(cell, []byte("."))
 	fraction := len(bytes.TrimLeft(decimals, "0")) > 0
@@ -101,8 +103,8 @@ func (c *Numbers) observePlain(line int, cell []byte) bool {
 	if c.N++; marked {
 		c.Only[Point].Add(line, cell)
 	}
-	c.ways[Point].add(len(decimals), fraction)
-	c.ways[Comma].add(len(decimals), fraction)
+	c.scales[Point].add(len(decimals), fraction)
+	c.scales[Comma].add(len(decimals), fraction)
 	switch {
 	case cell[0] == '-':
 		whole = whole[1:]
@@ -116,7 +118,7 @@ func (c *Numbers) observePlain(line int, cell []byte) bool {
 	return true
 }
 
-// read returns the number that a cell is in one way, if a column like this one holds it.
+// read parses a cell in the given notation, and reports whether it is a number that this column can hold.
 func (c *Numbers) read(cell []byte, way Notation) (Numeral, bool) {
 	const usual = 60
 	n, ok := ReadNumeral(cell, way.Mark())
@@ -126,7 +128,7 @@ func (c *Numbers) read(cell []byte, way Notation) (Numeral, bool) {
 	return n, ok && (max(len(n.Digits), n.Scale) < usual || value.IsDecimal(n.AppendPlain(nil)))
 }
 
-// observeForm counts what a number has apart from its digits.
+// observeForm records a number's formatting: its currency, grouping and signs.
 func (c *Numbers) observeForm(line int, cell []byte, n *Numeral) {
 	if n.Unit != "" && !n.Dash {
 		if c.units == nil {
@@ -175,10 +177,10 @@ func (c *Numbers) Unit() (unit string, others int) {
 	return unit, others - c.units[unit].N
 }
 
-// Decimals says, of the numbers as they are read in a way, whether one has decimals, whether one is not
-// whole, and how many decimals each has; 0 if that differs.
+// Decimals describes the numbers as read in the given notation: whether any has decimals, whether any is not
+// whole, and their common count of decimals, which is 0 if the counts differ.
 func (c *Numbers) Decimals(way Notation) (some, fraction bool, digits int) {
-	s := c.ways[way]
+	s := c.scales[way]
 	return s.most > 0 || s.fraction, s.fraction, s.most * count(s.least == s.most)
 }
 
@@ -188,7 +190,7 @@ func (c *Numbers) MayBeTexts() bool {
 	return len(c.units) == 0 && (c.group == ' ' || c.minus.N > c.brackets) || c.brackets == c.N || c.plus == c.N
 }
 
-// Style returns how most of the numbers are written, if that is the way to read them.
+// Style returns the style of most of the numbers, when they are read in the given notation.
 func (c *Numbers) Style(way Notation) Style {
 	w := Style{Plus: 2*c.plus > c.positive, Zero: c.dash.First.Text}
 	if way == Comma {
@@ -213,7 +215,7 @@ func (c *Numbers) Style(way Notation) Style {
 	if c.minus.N > 0 && 2*c.minus.N >= c.negative {
 		text := strings.Trim(c.minus.First.Text, spaces)
 		minus := text[:strings.IndexAny(text, digits+".,")] + "0" + text[strings.LastIndexAny(text, digits)+1:]
-		if strings.Trim(minus, "0()-"+spaces) == strings.Trim(w.Before+w.After, spaces) { // it has the column's unit
+		if strings.Trim(minus, "0()-"+spaces) == strings.Trim(w.Before+w.After, spaces) { // the cell has the column's unit
 			w.Minus = minus
 		}
 	}

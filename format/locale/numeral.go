@@ -10,7 +10,7 @@ import (
 	"aergo/table/value"
 )
 
-// Notation is how the cells of a column say numbers and booleans that are not in plain form.
+// Notation identifies how a column writes numbers or booleans that are not in plain form.
 type Notation uint8
 
 // The notations of numbers.
@@ -18,16 +18,16 @@ const (
 	Plain Notation = iota
 	Point          // numbers with a decimal point: 1,234.50 or 2.4E+03 or $5
 	Comma          // numbers with a decimal comma: 1.234,50
-	Words          // booleans as spreadsheets say them: TRUE, WAHR
+	Words          // booleans as spreadsheets write them: TRUE, WAHR
 
-	zeros Notation = 0x80 // with a number of digits: see Zeros
+	zeros Notation = 0x80 // flag that is combined with a number of digits; see Zeros
 )
 
 // MaxZeros is the largest number of digits that Zeros takes.
 const MaxZeros = int(zeros) - 1
 
-// Zeros is the way of a column of codes that have as many digits, and have lost the zeros in front, as in
-// spreadsheets.
+// Zeros returns the notation for codes with the given number of digits whose leading zeros were lost, as
+// happens in spreadsheets.
 func Zeros(digits int) Notation { return zeros | Notation(digits) }
 
 // AppendPlain appends the plain form of a cell, and reports whether there is one.
@@ -52,7 +52,7 @@ func (w Notation) AppendPlain(dst, cell []byte) ([]byte, bool) {
 	return append(dst, cell...), true
 }
 
-// Mark returns what stands before decimals.
+// Mark returns the notation's decimal mark.
 func (w Notation) Mark() byte {
 	if w == Comma {
 		return ','
@@ -60,49 +60,49 @@ func (w Notation) Mark() byte {
 	return '.'
 }
 
-// pairs are what spreadsheets write for true and false, in their languages. One that stands in
-// capitals is a word of other meaning otherwise.
-var pairs = []string{
+// boolWords lists pairs of the words that spreadsheets write for true and false in various languages. Most
+// match only in capitals, since they are ordinary words otherwise.
+var boolWords = []string{
 	"true", "false", "True", "False", "TRUE", "FALSE", "WAHR", "FALSCH", "VRAI", "FAUX", "VERDADERO", "FALSO", "VERDADEIRO", "FALSO",
 	"VERO", "FALSO", "WAAR", "ONWAAR", "SANT", "FALSKT", "SAND", "FALSK", "SANN", "USANN", "PRAWDA", "FAŁSZ", "PRAVDA", "NEPRAVDA",
 	"ИСТИНА", "ЛОЖЬ", "TOSI", "EPÄTOSI", "IGAZ", "HAMIS", "DOĞRU", "YANLIŞ",
 }
 
-// ParseBool returns the boolean that a cell says, and whether it says one.
+// ParseBool parses a cell as a boolean. ok is false if the cell is not one.
 func ParseBool(cell []byte) (yes, ok bool) {
 	const longest = 20
 	if len(cell) > longest {
 		return false, false
 	}
-	i := slices.Index(pairs, string(bytes.TrimSpace(cell)))
+	i := slices.Index(boolWords, string(bytes.TrimSpace(cell)))
 	return i&1 == 0, i >= 0
 }
 
-// Numeral is a number that a cell says, taken apart.
+// Numeral is a parsed number, with the details of its formatting.
 type Numeral struct {
-	Digits   []byte // of the whole part, then the decimals
-	Scale    int    // how many of them are decimals
+	Digits   []byte // the whole part, followed by the decimals
+	Scale    int    // number of decimals in Digits
 	Negative bool
 	Unit     string // a currency
-	Group    rune   // between thousands; 0 if there is none
-	Rounded  bool   // it says more digits than it has, by its exponent
-	Cut      bool   // it had more than value.MaxScale decimals, and is rounded to those
+	Group    rune   // thousands separator; 0 if there is none
+	Rounded  bool   // the exponent implies more digits than were written
+	Cut      bool   // the number was rounded to value.MaxScale decimals
 
-	Brackets bool // which make it negative
-	Behind   bool // its minus stands behind it
+	Brackets bool // brackets mark the number as negative
+	Behind   bool // the minus follows the number
 	Plus     bool
-	Percent  bool // Digits and Scale are those of the fraction: 0.15 for 15%
-	Dash     bool // it is zero as accountants write it: $ -
+	Percent  bool // Digits and Scale hold the fraction: 0.15 for 15%
+	Dash     bool // zero in accounting style: $ -
 }
 
-// currencies are signs and codes that may stand before or behind an amount.
+// currencies lists the signs and codes that may precede or follow an amount.
 var currencies = []string{"$", "€", "£", "¥", "₩", "₹", "₽", "₺", "zł", "USD", "EUR", "GBP", "CHF", "JPY", "KRW", "CNY", "INR"}
 
-// phoneDigits is from how many digits on a whole number with a plus is a telephone's.
+// phoneDigits is the number of digits from which a whole number with a plus counts as a phone number.
 const phoneDigits = 7
 
-// ReadNumeral reads a number with this mark before its decimals. Zeros in front make a code and no number,
-// and so does a plus before as many digits as a telephone has. Zero has no sign.
+// ReadNumeral parses a number with the given decimal mark. It rejects codes with leading zeros, and phone
+// numbers with a plus. Zero is never negative.
 func ReadNumeral(cell []byte, mark byte) (n Numeral, ok bool) {
 	if whole, decimals, between := cutSimple(cell); between == mark {
 		return Numeral{Digits: slices.Concat(whole, decimals), Scale: len(decimals)}, true
@@ -142,8 +142,8 @@ func ReadNumeral(cell []byte, mark byte) (n Numeral, ok bool) {
 	return n, true
 }
 
-// cutSimple is the fast way for a short cell like 8,70 or 8.70. It returns what stands between the digits,
-// and 0 for any other cell.
+// cutSimple is the fast path for a short cell like 8,70 or 8.70. between is the mark between the digits, or 0
+// for any other cell.
 func cutSimple(cell []byte) (whole, decimals []byte, between byte) {
 	const longest = 20
 	at := 0
@@ -161,10 +161,10 @@ func cutSimple(cell []byte) (whole, decimals []byte, between byte) {
 	return cell[:at], cell[at+1:], cell[at]
 }
 
-// halfWidth returns a text with the usual digits and signs in place of the wide ones that East Asian
-// keyboards give.
+// halfWidth replaces the full-width digits and signs that East Asian keyboards produce with their ASCII
+// forms.
 func halfWidth(text string) string {
-	if strings.IndexByte(text, 0xef) < 0 { // with which they all begin
+	if strings.IndexByte(text, 0xef) < 0 { // first byte of every full-width character
 		return text
 	}
 	return strings.Map(func(r rune) rune {
@@ -177,8 +177,8 @@ func halfWidth(text string) string {
 
 const spaces = " \t\u00a0\u202f"
 
-// strip takes off what stands around the digits: signs, brackets, a currency, a percent sign. Each may stand
-// once.
+// strip removes and records the symbols around the digits: signs, brackets, a currency and a percent sign.
+// Each may occur only once.
 func (n *Numeral) strip(text string, mark byte) (string, bool) {
 	signs, closed := 0, false
 	for text = strings.Trim(text, spaces); text != "" && text[0]-'0' > 9 && text[0] != mark; text = strings.TrimLeft(text, spaces) {
@@ -191,7 +191,7 @@ func (n *Numeral) strip(text string, mark byte) (string, bool) {
 		case '+':
 			n.Plus, signs = true, signs+1
 		default:
-			if size = n.unit(text, strings.HasPrefix); size == 0 {
+			if size = n.takeUnit(text, strings.HasPrefix); size == 0 {
 				return "", false
 			}
 		}
@@ -214,7 +214,7 @@ func (n *Numeral) strip(text string, mark byte) (string, bool) {
 		case last == '-':
 			n.Negative, n.Behind, signs = true, true, signs+1
 		default:
-			if size = n.unit(text, strings.HasSuffix); size == 0 {
+			if size = n.takeUnit(text, strings.HasSuffix); size == 0 {
 				return "", false
 			}
 		}
@@ -223,9 +223,10 @@ func (n *Numeral) strip(text string, mark byte) (string, bool) {
 	return text, signs <= 1 && closed == n.Brackets && !(n.Percent && n.Unit != "")
 }
 
-// unit takes the currency that a text has at one of its ends, and returns its length; 0 if there is none, or
-// a second.
-func (n *Numeral) unit(text string, has func(text, part string) bool) int {
+// takeUnit records the currency at the start or the end of text, and returns its length. The function has is
+// a prefix or suffix test, which selects the end. takeUnit returns 0 if there is no currency, or if n already
+// has a currency.
+func (n *Numeral) takeUnit(text string, has func(text, part string) bool) int {
 	i := slices.IndexFunc(currencies, func(unit string) bool { return has(text, unit) })
 	if i < 0 || n.Unit != "" {
 		return 0
@@ -234,7 +235,8 @@ func (n *Numeral) unit(text string, has func(text, part string) bool) int {
 	return len(n.Unit)
 }
 
-// readExponent reads what follows an E. Without a sign it is one only behind decimals: 1E5 may be a code.
+// readExponent parses the text after an E. An unsigned exponent is accepted only after decimals, since 1E5
+// may be a code.
 func readExponent(text string, decimals bool) (int, bool) {
 	digits := strings.TrimLeft(text, "+-")
 	if len(text)-len(digits) > 1 || digits == text && !decimals || digits == "" || len(digits) > 3 || !onlyDigits(digits) {
@@ -259,7 +261,8 @@ func onlyDigits(text string) bool {
 	return true
 }
 
-// ungroup returns the digits before the mark, without what stands between thousands.
+// ungroup returns the digits of the whole part without thousands separators, or false if they are grouped
+// wrongly.
 func (n *Numeral) ungroup(whole string) ([]byte, bool) {
 	if onlyDigits(whole) {
 		return []byte(whole), true
@@ -285,7 +288,8 @@ func (n *Numeral) shift(exponent int) {
 		n.Digits = append(n.Digits, bytes.Repeat([]byte("0"), -n.Scale)...)
 		n.Scale, n.Rounded = 0, true
 	}
-	// A number that is tiny is rounded. One that is merely long would lose what it was written for.
+	// Round a tiny number, but not one with many significant digits, which were presumably written on
+	// purpose.
 	const mostDigits = 40
 	if n.Scale <= value.MaxScale || len(bytes.TrimLeft(n.Digits, "0")) > mostDigits {
 		return
@@ -324,7 +328,7 @@ func (n Numeral) AppendPlain(dst []byte) []byte {
 	return dst
 }
 
-// IsCode reports whether a cell is digits that begin with a zero, as in postal codes, or a telephone's with a
+// IsCode reports whether a cell is digits with a leading zero, like a postal code, or a phone number with a
 // plus.
 func IsCode(cell []byte) bool {
 	isPhone := len(cell) > phoneDigits && cell[0] == '+'

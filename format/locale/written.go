@@ -8,15 +8,15 @@ import (
 
 // Style is how a column writes numbers, booleans or dates. The zero value is the plain form.
 type Style struct {
-	Decimal string `json:"decimal,omitempty"` // mark before decimals; a point if empty
-	Group   string `json:"group,omitempty"`   // between thousands
-	Before  string `json:"before,omitempty"`  // such as a currency
-	After   string `json:"after,omitempty"`   // with a percent sign in it, numbers are written in hundredths
-	Plus    bool   `json:"plus,omitempty"`    // numbers above zero have a sign
-	// Minus is a number below zero with a 0 for its digits, such as $(0) or 0-; empty for a minus in front of
-	// all.
+	Decimal string `json:"decimal,omitempty"` // decimal mark; a point if empty
+	Group   string `json:"group,omitempty"`   // thousands separator
+	Before  string `json:"before,omitempty"`  // prefix, such as a currency
+	After   string `json:"after,omitempty"`   // suffix; if it contains %, numbers are written as percentages
+	Plus    bool   `json:"plus,omitempty"`    // positive numbers have a plus sign
+	// Minus is the pattern for negative numbers, with 0 in place of the digits, such as $(0) or 0-. If it is
+	// empty, a minus precedes the whole cell.
 	Minus string `json:"minus,omitempty"`
-	Zero  string `json:"zero,omitempty"` // the cell for zero, if it has no digit
+	Zero  string `json:"zero,omitempty"` // the text for zero, if it has no digits
 
 	True  string `json:"true,omitempty"`
 	False string `json:"false,omitempty"`
@@ -67,11 +67,12 @@ func (n Style) Append(dst, plain []byte) []byte {
 	return append(dst, after...)
 }
 
-// WordsOf returns the two words of the language in which a column says the booleans that it has shown.
+// WordsOf returns the words for true and false in the language that a column already uses. shown is the set
+// of words that the column shows for booleans.
 func WordsOf(shown map[string]bool) (yes, no string) {
-	for i := 0; i < len(pairs); i += 2 {
-		if shown[pairs[i]] || shown[pairs[i+1]] {
-			return pairs[i], pairs[i+1]
+	for i := 0; i < len(boolWords); i += 2 {
+		if shown[boolWords[i]] || shown[boolWords[i+1]] {
+			return boolWords[i], boolWords[i+1]
 		}
 	}
 	return "true", "false"

@@ -34,7 +34,7 @@ func parseDate(tokens []token) (elements []token, ok bool) {
 			t = pick("5", "05")
 		case symbol == 'a':
 			t.text = "PM"
-		case symbol == '0' && i > 0 && tokens[i-1].text == ".": // parts of a second
+		case symbol == '0' && i > 0 && tokens[i-1].text == ".": // fractions of a second
 			elements, t.text = elements[:len(elements)-1], "."+t.text[:min(len(t.text), 9)]
 		default:
 			t.isLiteral = true
@@ -44,7 +44,7 @@ func parseDate(tokens []token) (elements []token, ok bool) {
 	return elements, true
 }
 
-// bareHour is the hour of 24 without a leading zero, for which package time has no element.
+// bareHour is the 24-hour clock's hour without a leading zero, for which package time has no element.
 const bareHour = "H"
 
 // isMinute reports whether an m stands for minutes: it follows the hour or precedes the second.
@@ -61,7 +61,7 @@ func isMinute(tokens []token, at int) bool {
 	return false
 }
 
-// has reports whether a date format has one of some elements.
+// has reports whether a date format contains any of the elements.
 func (f *Format) has(elements ...string) bool {
 	return slices.ContainsFunc(f.date, func(t token) bool { return !t.isLiteral && slices.Contains(elements, t.text) })
 }
@@ -102,8 +102,8 @@ func (f *Format) AppendExactDate(dst, iso []byte) []byte {
 	return append(dst, iso...)
 }
 
-// ReadDate returns a text that is written in the format in ISO 8601. It returns false for any other text, and
-// if the format shows neither a whole date nor a time.
+// ReadDate converts a text in this format to ISO 8601. It returns false if the text does not match, or if the
+// format shows neither a complete date nor a time.
 func (f *Format) ReadDate(text string) (iso string, ok bool) {
 	isDate := f.hasYear() && f.hasMonth() && f.hasDay()
 	isTime := !f.hasYear() && !f.hasMonth() && !f.hasDay() && f.has(bareHour, "15", "3", "03")
@@ -114,7 +114,7 @@ func (f *Format) ReadDate(text string) (iso string, ok bool) {
 	var layout strings.Builder
 	for _, e := range f.date {
 		switch {
-		case e.isLiteral && strings.ContainsAny(e.text, "0123456789_JMPpZ"): // with which elements begin
+		case e.isLiteral && strings.ContainsAny(e.text, "0123456789_JMPpZ"): // time.Parse could take these for elements
 			return "", false
 		case e.text == bareHour && !e.isLiteral:
 			layout.WriteString("15")
@@ -134,8 +134,8 @@ func (f *Format) ReadDate(text string) (iso string, ok bool) {
 	return string(value.AppendDate(nil, value.TypeTimestamp, at)), true
 }
 
-// Layout returns a layout with the format's order of day and month, by which other ways to type a date are
-// read. It is empty if the format does not begin with the two as numbers.
+// Layout returns a layout with the format's order of day and month, for parsing dates that users type in
+// other forms. It returns "" unless the format begins with day and month as numbers.
 func (f *Format) Layout() locale.Layout {
 	parts := slices.DeleteFunc(slices.Clone(f.date), func(t token) bool { return t.isLiteral })
 	if len(parts) < 2 {

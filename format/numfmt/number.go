@@ -13,13 +13,13 @@ type section struct {
 	before, after string
 	hasDigits     bool
 
-	minWhole                 int // digits before the point
+	minWhole                 int // minimum number of digits before the point
 	minDecimals, maxDecimals int
-	groups                   bool // thousands
+	groups                   bool // separate thousands
 	shift                    int  // moves the point: 2 for a percentage, -3 for an amount in thousands
 }
 
-// allDecimals as maxDecimals never rounds.
+// allDecimals is the value of maxDecimals that disables rounding.
 const allDecimals = math.MaxInt32
 
 func generalSection() section { return section{hasDigits: true, minWhole: 1, maxDecimals: allDecimals} }
@@ -56,7 +56,7 @@ func parseSection(tokens []token) (s section, ok bool) {
 		}
 	}
 
-	s.shift -= 3 * commas // those behind the last digit
+	s.shift -= 3 * commas // each comma after the last digit divides by 1000
 	s.before, s.after = strings.TrimLeft(s.before, " "), strings.TrimRight(s.after, " ")
 	return s, true
 }
@@ -111,8 +111,9 @@ func (f *Format) AppendExactNumber(dst, plain []byte) []byte {
 	return s.append(dst, digits, isNegative)
 }
 
-// isReadable reports whether a typed number can have the section's literals. That is not so if they are a
-// unit such as "M" for millions, or could be taken for a part of the number.
+// isReadable reports whether the section's literal texts can be stripped from a number that a user has typed.
+// They cannot if they are a unit that scales the number, such as "M" for millions, or could be taken for a
+// part of the number.
 func (s *section) isReadable() bool {
 	isPercent := s.shift == 2 && strings.Contains(s.after, "%")
 	return (s.shift == 0 || isPercent) && !strings.ContainsAny(s.before+s.after, "0123456789") && !s.hasSign()
@@ -150,8 +151,9 @@ func (s *section) append(dst, unsigned []byte, withMinus bool) []byte {
 	return append(dst, s.after...)
 }
 
-// round returns the digits of a number after the section has shifted it and rounded it half up, and the
-// position of the point among them. They begin with a spare zero, which takes the carry of 9.99.
+// round scales a number as the section requires, such as by 100 for a percentage, and rounds it half up. It
+// returns the digits and the position of the decimal point among them. The digits begin with a spare zero,
+// which takes the carry when a number such as 9.99 is rounded.
 func (s *section) round(buf, unsigned []byte) (digits []byte, point int) {
 	whole, decimals, _ := bytes.Cut(unsigned, []byte("."))
 	digits = append(appendZeros(buf, 1+max(0, -s.shift)), whole...)

@@ -25,7 +25,7 @@ type token struct {
 	isLiteral bool
 }
 
-// Parse returns the format with a code. It returns nil for General, and for a code that is not supported.
+// Parse parses a format code. It returns nil for General and for unsupported codes.
 func Parse(code string) *Format {
 	parts, ok := tokenize(code)
 	if !ok {
@@ -102,9 +102,9 @@ func nextToken(code string) (t token, rest string, ok bool) {
 		return t, rest, ok && closed
 	case first == `\`:
 		return token{rest[:next], true}, rest[next:], true
-	case first == "*": // fills the cell
+	case first == "*": // repeats a character to fill the cell
 		return token{" ", true}, rest[next:], true
-	case first == "_": // leaves the width of a character free
+	case first == "_": // adds a space as wide as the next character
 		return token{}, rest[next:], true
 	case strings.Contains("0#?.,%@/ymdhse", symbol):
 		rest = strings.TrimLeft(code, symbol+strings.ToUpper(symbol))

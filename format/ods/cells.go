@@ -15,11 +15,11 @@ import (
 	"aergo/format/xmledit"
 )
 
-// maxRepeatedCells bounds the cells of rows that stand there many times over, of which a few bytes say how
-// many.
+// maxRepeatedCells limits the cells that repeated rows may expand to, since a few bytes can repeat a row any
+// number of times.
 const maxRepeatedCells = 1 << 18
 
-// readRows gives the rows of a sheet that have cells to fn, until the sheet ends or that wants no more.
+// readRows calls fn for each non-empty row of a sheet, until the sheet ends or fn returns false.
 func readRows(d *xml.Decoder, fn workbook.Row) error {
 	number, budget := 0, maxRepeatedCells
 	var arrays []formula.Ref
@@ -33,7 +33,7 @@ func readRows(d *xml.Decoder, fn workbook.Row) error {
 			depth--
 		case xml.StartElement:
 			if t.Name.Local != "table-row" {
-				depth++ // rows may stand in groups
+				depth++ // rows may be nested in groups
 				continue
 			}
 			cells, err := readRow(d, number+1, &arrays)
@@ -68,14 +68,14 @@ const (
 	matrixColumns = "number-matrix-columns-spanned"
 )
 
-// spannedArea returns the area of so many columns and rows from a cell on.
+// spannedArea returns the area with the given number of columns and rows that begins at a cell.
 func spannedArea(column, row, columns, rows int) formula.Ref {
 	area := formula.Cell(column, row)
 	area.Right.N, area.Bottom.N = min(column+columns-1, workbook.MaxColumns), min(row+rows-1, workbook.MaxRows)
 	return area
 }
 
-// repeatCount returns how many times a row, cell or space stands there.
+// repeatCount returns how many times a row, cell or space is repeated, which is at least 1.
 func repeatCount(e xml.StartElement, attr string) int {
 	n, err := strconv.Atoi(attribute(e, attr))
 	if err != nil {
@@ -84,11 +84,11 @@ func repeatCount(e xml.StartElement, attr string) int {
 	return max(1, min(n, workbook.MaxRows))
 }
 
-// readRow reads the cells up to the end of a row, without empty ones at the end. arrays are the areas that
-// one formula calculates as a whole, which stands in their first cell alone.
+// readRow reads the cells up to the end of a row, omitting trailing empty cells. It updates arrays, the areas
+// of the array formulas that reach this row; such a formula is stored only in its first cell.
 func readRow(d *xml.Decoder, number int, arrays *[]formula.Ref) (cells []workbook.Cell, err error) {
 	*arrays = slices.DeleteFunc(*arrays, func(a formula.Ref) bool { return a.Bottom.N < number })
-	empty := 0 // cells since the last one that is not
+	empty := 0 // empty cells since the last non-empty cell
 	for {
 		token, err := d.Token()
 		if err != nil {
@@ -129,10 +129,11 @@ func readRow(d *xml.Decoder, number int, arrays *[]formula.Ref) (cells []workboo
 	}
 }
 
-// Comments in a cell say what only this package reads, and what is gone when a spreadsheet saves the file.
+// XML comments in a cell hold data that only this package reads. They are lost when a spreadsheet saves the
+// file.
 const (
-	wasComment   = "was "  // followed by a letter for the kind, and the text that a formula without a result is read as
-	exactComment = "exact" // in a cell with a number whose digits all count
+	wasComment   = "was "  // precedes a kind letter and the assumed value of a formula without a result
+	exactComment = "exact" // marks a number whose digits are all significant
 )
 
 // readCell reads a cell up to its end.
@@ -158,19 +159,20 @@ func readCell(d *xml.Decoder, e xml.StartElement) (c workbook.Cell, err error) {
 	if f := attribute(e, "formula"); constantOf(f) != "" {
 		c = workbook.Cell{SheetCell: format.SheetCell{Text: constantOf(f), IsError: constantOf(f)[0] == '#'}}
 	} else if f != "" {
-		// LibreOffice writes the result "" as an empty paragraph without a type, and no result without one.
-		c.IsFormula, c.Formula, c.NoResult = true, formula.FromODF(f), c.IsEmpty && !remembered && comment != paragraph
+		// LibreOffice writes the result "" as an empty paragraph without a type. A formula without a result
+		// has no paragraph.
+		c.IsFormula, c.Formula, c.NoResult = true, formula.FromODF(f), c.IsEmpty && !remembered && comment != hasParagraph
 	}
 	return c, nil
 }
 
-// paragraph is what readText returns for a comment where a cell has paragraphs and no comment.
-const paragraph = "p"
+// hasParagraph is the comment that readText returns for a cell with paragraphs but no XML comment.
+const hasParagraph = "p"
 
-// cellOf returns what a cell holds that shows a text.
+// cellOf returns the value of the cell e, whose displayed text is text.
 func cellOf(e xml.StartElement, text string) (format.SheetCell, error) {
 	typed := func(name string) string { return attribute(e, name) }
-	// LibreOffice says of errors that they are texts, and in a namespace of its own what they are.
+	// LibreOffice gives errors the type string, and marks them as errors in its own namespace.
 	isError := slices.ContainsFunc(e.Attr, func(a xml.Attr) bool { return a.Name.Local == "value-type" && a.Value == "error" })
 	switch kind := typed("value-type"); {
 	case isError:
@@ -192,14 +194,14 @@ func cellOf(e xml.StartElement, text string) (format.SheetCell, error) {
 	return format.SheetCell{Text: text, IsText: true}, nil
 }
 
-// formatDuration returns a duration such as PT08H30M00S as 08:30:00, or the text that is shown if it is
-// another one.
+// formatDuration formats a duration such as PT08H30M00S as 08:30:00. It returns shown if the duration is
+// negative or has another form.
 func formatDuration(iso, shown string) string {
 	length, err := time.ParseDuration(strings.ToLower(strings.TrimPrefix(iso, "PT")))
 	if err != nil || length < 0 {
 		return shown
 	}
-	// Parts of a second count where the cell shows them.
+	// Keep fractions of a second only if the cell displays them.
 	if !strings.ContainsAny(shown, ".,") {
 		length = length.Round(time.Second)
 	}
@@ -207,11 +209,11 @@ func formatDuration(iso, shown string) string {
 	return fmt.Sprintf("%02d", milli/3_600_000) + time.UnixMilli(milli).UTC().Format(":04:05.999")
 }
 
-// readText reads the text up to the end of a cell, a line for each paragraph, and leaves out notes and
-// drawings. It returns the last comment in the cell as well.
+// readText reads a cell's text up to its end tag, with one line per paragraph, skipping notes and drawings.
+// It also returns the cell's last XML comment.
 func readText(d *xml.Decoder) (_, comment string, _ error) {
 	var text strings.Builder
-	paragraphs, depth := 0, 0 // depth is that below the paragraph
+	paragraphs, depth := 0, 0 // depth is 0 outside paragraphs
 	for {
 		token, err := d.Token()
 		if err != nil {
@@ -233,7 +235,7 @@ func readText(d *xml.Decoder) (_, comment string, _ error) {
 			switch name := t.Name.Local; {
 			case depth == 0 && name == "p":
 				if comment == "" {
-					comment = paragraph
+					comment = hasParagraph
 				}
 				if paragraphs++; paragraphs > 1 {
 					text.WriteByte('\n')
@@ -255,11 +257,11 @@ func readText(d *xml.Decoder) (_, comment string, _ error) {
 	}
 }
 
-// maxSpaces is how many spaces one element can stand for.
+// maxSpaces limits the number of spaces that one element expands to.
 const maxSpaces = 1 << 16
 
-// writeRun writes characters of a paragraph. Lines of the file are none of the text: what breaks and indents
-// them is a space.
+// writeRun writes character data of a paragraph. Line breaks and indentation in the XML are not part of the
+// text, and collapse to one space.
 func writeRun(text *strings.Builder, run string) {
 	const space = " \t\r\n"
 	for run != "" {
@@ -272,7 +274,7 @@ func writeRun(text *strings.Builder, run string) {
 		if gap := run[word : len(run)-len(rest)]; strings.Trim(gap, " ") != "" {
 			text.WriteByte(' ')
 		} else {
-			text.WriteString(gap) // LibreOffice writes some spaces as they are
+			text.WriteString(gap) // LibreOffice writes some runs of spaces literally
 		}
 		run = rest
 	}

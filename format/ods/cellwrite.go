@@ -24,18 +24,18 @@ func (*document) Check(tuple []byte, column string, enc []byte) error {
 	return nil
 }
 
-// content is how a cell holds a value.
+// content is the XML that represents a value in a cell.
 type content struct {
-	attributes string // each behind a space
+	attributes string // each is preceded by a space
 	inner      []byte
-	moment     value.Type // of a date or a time
+	moment     value.Type // the value's type, if it is a date or a time
 }
 
-// firstYear is the first that LibreOffice counts wholly in today's calendar.
+// firstYear is the first year that LibreOffice counts entirely in the Gregorian calendar.
 const firstYear = 1583
 
-// contentOf returns how a cell holds a value. A number is one of a kind: float, percentage or currency. A
-// text is never a formula, and with dates one in ISO 8601 is a date.
+// contentOf returns the XML for a value. numbers is the value type for numbers: float, percentage or
+// currency. A text never becomes a formula. If dates is set, a text in ISO 8601 becomes a date.
 func contentOf(enc []byte, dates bool, numbers string) content {
 	plain := string(value.AppendPlain(nil, enc))
 	typed := func(kind, name, text, shown string) content {
@@ -75,7 +75,7 @@ func contentOf(enc []byte, dates bool, numbers string) content {
 	return v
 }
 
-// appendLine appends a line of text. Spaces that a reader would leave out have elements of their own.
+// appendLine appends a line of text. Spaces that an XML reader would collapse are written as elements.
 func appendLine(out []byte, line string) []byte {
 	for line != "" {
 		plain := strings.IndexFunc(line, func(r rune) bool { return r == ' ' || r == '\t' })
@@ -100,7 +100,7 @@ func appendLine(out []byte, line string) []byte {
 	return out
 }
 
-// clearCell takes the value out of a cell. Its looks, its formula, its note and its drawings stay.
+// clearCell removes a cell's value. Its style, formula, note and drawings are kept.
 func clearCell(c *xmledit.Node) {
 	if formulaOf(c) == "" {
 		c.Raw = xmledit.Without(c.Raw, "formula")
@@ -110,8 +110,8 @@ func clearCell(c *xmledit.Node) {
 	c.Children = slices.DeleteFunc(slices.Clone(c.Children), func(e *xmledit.Node) bool { return isParagraph(e) || e.Name == "" })
 }
 
-// setCellValue gives a cell without a formula a value. like says what kind of numbers or dates the cell is
-// for. It returns the type of a date that it has written.
+// setCellValue sets the value of c, a cell without a formula. A number gets the value type and currency of
+// the model cell, like. If the value is written as a date or time, setCellValue returns its type.
 func setCellValue(c *xmledit.Node, enc []byte, dates bool, like *xmledit.Node) value.Type {
 	numbers, currency := like.Get("office:value-type"), like.Get("currency")
 	if numbers != "percentage" && numbers != "currency" {
@@ -123,12 +123,12 @@ func setCellValue(c *xmledit.Node, enc []byte, dates bool, like *xmledit.Node) v
 	if c.Raw = slices.Concat(open, []byte(v.attributes+">")); currency != "" && c.Get("office:value-type") == "currency" {
 		c.Set("office:currency", currency)
 	}
-	inner, _ := xmledit.Parse(v.inner) // which is well-formed
+	inner, _ := xmledit.Parse(v.inner) // cannot fail: inner is well-formed
 	c.Children = append(c.Children, inner.Children...)
 	return v.moment
 }
 
-// cellValue returns what a cell holds. One that is damaged holds nothing.
+// cellValue returns the value of a cell. A damaged cell is empty.
 func cellValue(c *xmledit.Node) workbook.Cell {
 	d := xml.NewDecoder(bytes.NewReader(c.Append(nil)))
 	token, _ := d.Token()
@@ -147,8 +147,9 @@ func hasResult(c *xmledit.Node) bool {
 
 func isParagraph(e *xmledit.Node) bool { return e.Name == "p" }
 
-// invalidateResult takes the result out of a formula's cell, and has it read as something else until a
-// spreadsheet calculates it. LibreOffice shows a result for good, and calculates only what has none.
+// invalidateResult removes the result from a formula's cell, and records the value that aergo reads from the
+// cell until a spreadsheet recalculates it. LibreOffice trusts a stored result, and calculates only formulas
+// without one.
 func invalidateResult(c *xmledit.Node, as workbook.Cell) {
 	if clearCell(c); as.NoResult {
 		return
@@ -164,11 +165,11 @@ func invalidateResult(c *xmledit.Node, as workbook.Cell) {
 	case as.IsText:
 		kind = "s"
 	}
-	text := bytes.ReplaceAll(xmledit.Escape(nil, as.Text), []byte("-"), []byte("&#45;")) // two of them would end the comment
+	text := bytes.ReplaceAll(xmledit.Escape(nil, as.Text), []byte("-"), []byte("&#45;")) // "--" is not allowed in a comment
 	c.Children = append(c.Children, &xmledit.Node{Raw: fmt.Appendf(nil, "<!--%s%s%s-->", wasComment, kind, text)})
 }
 
-// cellWith returns a cell as it is read that holds a value.
+// cellWith returns the cell that reading would yield for the encoded value.
 func cellWith(enc []byte) workbook.Cell {
 	if workbook.IsNothing(enc) {
 		return workbook.Empty()

@@ -30,7 +30,8 @@ func (b *document) SetDetails(tables []workbook.Placement, changes workbook.Chan
 	return skipped
 }
 
-// setDetail reports whether the spreadsheet has the address, and the text is one that the address can have.
+// setDetail sets the cell content, format or other property at address a to text (see [workbook.Detail]). It
+// reports whether the address exists and the text is valid for it.
 func (d *digester) setDetail(a workbook.Address, text string) (ok bool) {
 	sheet := d.sheetNamed(a.Sheet)
 	if a.Sheet == "" {
@@ -67,7 +68,8 @@ func (d *digester) setDetail(a workbook.Address, text string) (ok bool) {
 	}
 }
 
-// cellOn returns a cell of a sheet as an element of its own.
+// cellOn returns the element of a sheet's cell, creating it or splitting it from a repeated element if
+// necessary.
 func cellOn(sheet *xmledit.Node, column, row int) *xmledit.Node {
 	columnLines.extend(sheet, column)
 	return cellAt(rowLines.at(sheet, row), column)
@@ -78,7 +80,7 @@ func isMomentText(text string) bool {
 	return !strings.Contains(contentOf(value.AppendText(nil, text), true, "").attributes, `"string"`)
 }
 
-// contentText returns what a person would type to get a cell.
+// contentText returns the text that a user would type to produce the cell.
 func (d *digester) contentText(c *xmledit.Node, on string) string {
 	if text := formulaOf(c); text != "" {
 		return "=" + d.AnchorFormula(formula.FromODF(text), on)
@@ -104,7 +106,7 @@ func (d *digester) setContent(sheet *xmledit.Node, a workbook.Address, text stri
 	if c.Get(matrixRows) != "" || d.book.Check(nil, "", enc) != nil {
 		return false
 	}
-	if d.contentText(c, a.Sheet) == text { // it keeps its fonts and its result
+	if d.contentText(c, a.Sheet) == text { // unchanged, so keep its fonts and its result
 		return true
 	}
 
@@ -128,7 +130,7 @@ func (d *digester) setContent(sheet *xmledit.Node, a workbook.Address, text stri
 
 	c.Raw = xmledit.Without(c.Raw, "formula")
 	setCellValue(c, enc, kind == workbook.TextInput, c)
-	if kind == workbook.NumberInput && c.Get("office:value-type") == "string" { // it has more than 15 digits
+	if kind == workbook.NumberInput && c.Get("office:value-type") == "string" { // the number has more than 15 digits
 		c.Set("office:value-type", "float")
 		c.Set("office:value", text)
 	}
@@ -141,7 +143,7 @@ func (d *digester) setContent(sheet *xmledit.Node, a workbook.Address, text stri
 	return true
 }
 
-// linkOf returns where the first link in a cell's text leads, or "".
+// linkOf returns the target of the first link in a cell's text, or "".
 func linkOf(c *xmledit.Node) string { return c.Child("p").Find("a").Get("href") }
 
 // setLink makes the text of a cell a link. It returns false if there is no text.
@@ -176,7 +178,8 @@ func (p *patch) valuesIn(row int) map[int]string {
 	return values
 }
 
-// maskLinks returns the links of a row's cells as workbook.MaskLink does, by column.
+// maskLinks returns the links of a row's cells, by column, with the row's values in them replaced by
+// placeholders; see [workbook.MaskLink].
 func (p *patch) maskLinks(row int) map[int]string {
 	links := map[int]string{}
 	for column := range p.Columns {
@@ -187,13 +190,15 @@ func (p *patch) maskLinks(row int) map[int]string {
 	return links
 }
 
-// unmaskLink gives a cell a link, or none if that contains a value which the row no longer has.
+// unmaskLink sets a cell's link to masked, with the placeholders replaced by the row's values. It removes the
+// link if a placeholder stands for a value that the row no longer has.
 func (p *patch) unmaskLink(column, row int, masked string) {
 	link, _ := workbook.UnmaskLink(masked, p.valuesIn(row))
 	p.setLink(cellAt(p.rows[row], column), link)
 }
 
-// restoreLinks gives the cells of a form that has been filled the links that the author's had.
+// restoreLinks restores the original links in a table's cells after its values have been filled back into a
+// [workbook.Form].
 func (p *patch) restoreLinks() {
 	for old, traits := range p.Traits {
 		for column, t := range traits {
@@ -204,10 +209,11 @@ func (p *patch) restoreLinks() {
 	}
 }
 
-// defaultWidth is that of a column which nobody has sized. LibreOffice states it for the columns in use.
+// defaultWidth is the width of a column that has not been resized. LibreOffice writes it explicitly for the
+// columns in use.
 const defaultWidth = "2.258cm"
 
-// millimeters returns a length such as 2.5cm, rounded, or 0 if it is none.
+// millimeters converts a length such as 2.5cm to whole millimeters. It returns 0 for an invalid length.
 func millimeters(length string) int {
 	split := max(len(length)-2, 0)
 	n, err := strconv.ParseFloat(length[:split], 64)
@@ -217,7 +223,7 @@ func millimeters(length string) int {
 	return int(math.Round(n * map[string]float64{"mm": 1, "cm": 10, "in": 25.4, "pt": 25.4 / 72}[length[split:]]))
 }
 
-// sizeOf returns the size of a row or a column, or "" if it follows from the contents.
+// sizeOf returns the size of a row or a column, or "" if it is sized automatically.
 func (d *digester) sizeOf(line *xmledit.Node) string {
 	properties := d.styles[line.Get("style-name")].Find(line.Name + "-properties")
 	if properties.Get("use-optimal-row-height") == "true" {
@@ -226,11 +232,11 @@ func (d *digester) sizeOf(line *xmledit.Node) string {
 	return cmp.Or(properties.Get("style:column-width"), properties.Get("style:row-height"))
 }
 
-// usualWidth returns the width of the columns on the right of a sheet.
+// usualWidth returns the width of the columns beyond workbook.SizedColumns, which is the sheet's default.
 func (d *digester) usualWidth(sheet *xmledit.Node) string {
 	end := 0
 	for e := range sheet.All(columnLines.name()) {
-		end += times(e, columnsRepeated)
+		end += repeats(e, columnsRepeated)
 		if end > workbook.SizedColumns {
 			return cmp.Or(d.sizeOf(e), defaultWidth)
 		}
@@ -238,7 +244,8 @@ func (d *digester) usualWidth(sheet *xmledit.Node) string {
 	return defaultWidth
 }
 
-// setWidth sets the width of a column, or with column 0 that of all columns which have the usual one.
+// setWidth sets the width of a column. If column is 0, it sets the width of all columns that have the sheet's
+// default width.
 func (d *digester) setWidth(sheet *xmledit.Node, column int, text string) (ok bool) {
 	usual := d.usualWidth(sheet)
 	if column > 0 {
@@ -264,7 +271,7 @@ func (d *digester) addSize(at workbook.Address, line *xmledit.Node, usual string
 		size, gist = strings.TrimSpace(size+" "+workbook.Hidden), gist+workbook.Hidden
 	}
 	if size != "" {
-		d.Detail(at, size, gist)
+		d.AddDetail(at, size, gist)
 	}
 }
 
@@ -285,7 +292,7 @@ func (d *digester) setSize(line *xmledit.Node, text, usual string) bool {
 		"style:use-optimal-row-height", strconv.FormatBool(size == ""))
 }
 
-// Attributes of the first of merged cells, and the name of the others.
+// The attributes of the first cell in a merged area, and the element name of the other cells.
 const (
 	spannedRows    = "table:number-rows-spanned"
 	spannedColumns = "table:number-columns-spanned"
@@ -293,10 +300,10 @@ const (
 )
 
 func mergedArea(c *xmledit.Node, column, row int) formula.Ref {
-	return spannedArea(column, row, times(c, spannedColumns), times(c, spannedRows))
+	return spannedArea(column, row, repeats(c, spannedColumns), repeats(c, spannedRows))
 }
 
-// merge merges the cells of an area, or with isMerged unset takes them apart.
+// merge merges the cells of an area, or unmerges them if isMerged is false.
 func merge(sheet *xmledit.Node, area formula.Ref, isMerged bool) {
 	rowLines.extend(sheet, area.Bottom.N)
 	columnLines.extend(sheet, area.Right.N)
@@ -344,11 +351,11 @@ func (d *digester) addNames(scope *xmledit.Node) {
 		written := cmp.Or(e.Get("expression"), "=["+e.Get("cell-range-address")+"]")
 		text := formula.FromODF(written)
 		if !formula.IsPortableODF(written) {
-			d.Gist(on, "named ranges", e.Get("name"), written)
+			d.AddGist(on, "named ranges", e.Get("name"), written)
 			continue
 		}
 		at := workbook.Address{Sheet: on, Key: e.Get("name"), Aspect: workbook.NamedRange}
-		d.Detail(at, "="+d.AnchorFormula(text, on), "="+d.FormulaGist(text, on, 0))
+		d.AddDetail(at, "="+d.AnchorFormula(text, on), "="+d.FormulaGist(text, on, 0))
 	}
 }
 
@@ -359,7 +366,7 @@ func (d *digester) setName(scope *xmledit.Node, a workbook.Address, text string)
 	}
 	list := scope.Child("named-expressions")
 	if list == nil {
-		list = d.all[0].New("named-expressions")
+		list = d.sheets[0].New("named-expressions")
 		at := len(scope.Children)
 		if scope == d.body {
 			at = endOfSheets(scope)
@@ -367,12 +374,12 @@ func (d *digester) setName(scope *xmledit.Node, a workbook.Address, text string)
 		scope.Children = slices.Insert(scope.Children, at, list)
 	}
 	list.Remove(func(e *xmledit.Node, _ bool) bool { return e.Get("name") == a.Key })
-	d.touched.Add(a.Sheet, 0, 0) // every formula with a name counts as reading it
+	d.touched.Add(a.Sheet, 0, 0) // any touched cell makes all formulas with names stale
 	if text == "" {
 		return true
 	}
 
-	written, base := formula.ToODF(resolved), "$"+formula.QuoteSheet(d.all[0].Get("name"))+".$A$1"
+	written, base := formula.ToODF(resolved), "$"+formula.QuoteSheet(d.sheets[0].Get("name"))+".$A$1"
 	if address, ok := strings.CutPrefix(written, "of:=["); ok && strings.Index(address, "]") == len(address)-1 {
 		list.Add(list.New("named-range", "table:name", a.Key, "table:base-cell-address", base,
 			"table:cell-range-address", strings.TrimSuffix(address, "]")))

@@ -69,7 +69,7 @@ func TestLinksHoldNoValues(t *testing.T) {
 		t.Error("the form has the value")
 	}
 	for csv, want := range map[string]string{"id,mail\n1,ada@example.org\n": "mailto:ada@example.org", "id,mail\n1,erased\n": "!mailto"} {
-		filled, _ := written(t, csv, func(out io.Writer, o format.Output) (format.RowWriter, error) {
+		filled, _ := writeRows(t, csv, func(out io.Writer, o format.Output) (format.RowWriter, error) {
 			return workbooks.Fill(out, form.Data, o, nil)
 		})
 		expectXML(t, filled, want)

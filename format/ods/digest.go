@@ -11,20 +11,20 @@ import (
 	"aergo/format/xmledit"
 )
 
-// digester reads and writes what people have made of a spreadsheet besides the rows of its tables. It names
-// styles by what they are, since their names change each time that LibreOffice saves the file.
+// digester reads and writes the parts of a spreadsheet other than the rows of its tables. It identifies
+// styles by their content, since their names change each time that LibreOffice saves the file.
 type digester struct {
 	*contents
 	*workbook.Digester
 	tables  []*placedTable
-	styles  map[string]*xmledit.Node // the automatic ones, by name
+	styles  map[string]*xmledit.Node // automatic styles, by name
 	looks   map[string]workbook.Look
 	formats map[string]string // the results of formatText
-	touched formula.CellSet   // by SetDetails
+	touched formula.CellSet   // cells that SetDetails has changed
 	budget  int               // how many repeated cells may still become details
 }
 
-// placedTable is one table of a digester.
+// placedTable is one of a digester's tables, with its location.
 type placedTable struct {
 	*patch
 	gap    *workbook.Gap
@@ -56,17 +56,17 @@ func (b *document) newDigester(tables []workbook.Placement) (*digester, error) {
 // tableIn returns the table on a sheet, or nil.
 func (d *digester) tableIn(sheet *xmledit.Node) *placedTable {
 	for _, t := range d.tables {
-		if t.own == sheet {
+		if t.sheet == sheet {
 			return t
 		}
 	}
 	return nil
 }
 
-// digest returns the form of a spreadsheet from which the tables' values have been taken.
+// digest returns the [workbook.Form] that describes a spreadsheet whose tables' values have been removed.
 func (d *digester) digest() workbook.Form {
 	for _, t := range d.tables {
-		for row, r := range rowsIn(t.own) {
+		for row, r := range rowsIn(t.sheet) {
 			if row > t.Last && slices.ContainsFunc(r.Elements(), func(c *xmledit.Node) bool { return !isBlank(c) }) {
 				t.extent.Below = row
 				break
@@ -76,7 +76,7 @@ func (d *digester) digest() workbook.Form {
 	for _, t := range d.tables {
 		d.addTableBody(t)
 	}
-	for _, sheet := range d.all {
+	for _, sheet := range d.sheets {
 		d.addSheet(sheet)
 		d.addDrawings(sheet)
 		d.addNames(sheet)
@@ -84,7 +84,7 @@ func (d *digester) digest() workbook.Form {
 	d.addNames(d.body)
 	d.addRules()
 	for _, name := range d.book.Names("Basic/") {
-		d.Look("", workbook.Attachments, d.book.File(name).CRC32)
+		d.AddLook("", workbook.Attachments, d.book.File(name).CRC32)
 	}
 	return d.Form(d.book.Tree("meta.xml").Find("generator").Text())
 }
@@ -94,17 +94,17 @@ func (d *digester) addRules() {
 	for e := range d.root.All("database-range", "conditional-format", "content-validation") {
 		areas, _ := fromAddresses(e.Get("target-range-address"))
 		about := workbook.Formula(d.FormulaGist(areas, "", 0))
-		for _, part := range append(e.Elements(), e) { // whose formulas change with the first cell that they apply to
+		for _, part := range append(e.Elements(), e) { // only columns count: rows depend on the rule's first cell
 			rule := formula.RewriteODF(part.Get("condition")+part.Get("value"), func(r formula.Ref) string { return formula.ColumnName(r.Left.N) })
-			d.Look("", workbook.Rules, e.Name, about, part.Name, part.Get("apply-style-name"), part.Get("class"), rule)
+			d.AddLook("", workbook.Rules, e.Name, about, part.Name, part.Get("apply-style-name"), part.Get("class"), rule)
 		}
 	}
 }
 
-// looksOf returns what the styles that the contents define look like, by their names.
+// looksOf returns the appearance of each automatic style, by name.
 func looksOf(root *xmledit.Node) map[string]workbook.Look {
 	looks := map[string]workbook.Look{"Default": {}}
-	for _, e := range root.Find("automatic-styles").Elements() { // number formats come before the styles that have them
+	for _, e := range root.Find("automatic-styles").Elements() { // number formats precede the styles that use them
 		look := workbook.Look{Numbers: looks[e.Get("data-style-name")].Rest, Rest: strings.TrimPrefix(e.Get("parent-style-name"), "Default")}
 		for _, part := range e.Elements() {
 			if part.Name != "map" {
@@ -121,24 +121,25 @@ func (d *digester) look(style string, isFormula bool) string {
 	if !ok {
 		look.Rest = style
 	}
-	return look.Beyond(workbook.Look{}, isFormula)
+	return look.DiffFrom(workbook.Look{}, isFormula)
 }
 
-// formulaGist returns that of a cell's formula, or "".
+// formulaGist returns a cell's formula with references that do not change when table rows are added or
+// deleted (see [workbook.Digester.FormulaGist]), or "" if the cell has no formula.
 func (d *digester) formulaGist(c *xmledit.Node, on string, row int) string {
 	return d.FormulaGist(formula.FromODF(formulaOf(c)), on, row)
 }
 
-// addTableBody adds the formulas, looks and links of a table's cells. A look that differs from most of its
-// column is a detail.
+// addTableBody records the formulas, formatting and links of a table's cells. A cell that is formatted
+// differently from most of its column gets its own [workbook.Detail].
 func (d *digester) addTableBody(t *placedTable) {
 	formulas, looks, usual, name := workbook.ColumnTraits{}, workbook.ColumnTraits{}, workbook.ColumnTraits{}, t.SheetName
 	for column := t.Left; column <= t.Right; column++ {
-		styles, inherited := map[int]string{}, styleOf(t.own, nil, column)
+		styles, inherited := map[int]string{}, styleOf(t.sheet, nil, column)
 		for _, row := range t.gap.Rows {
 			c := peekCell(t.rows[row], column)
-			if times(c, matrixRows) > 1 {
-				d.Gist(name, workbook.Arrays, column, workbook.Formula(d.formulaGist(c, name, 0)))
+			if repeats(c, matrixRows) > 1 {
+				d.AddGist(name, workbook.Arrays, column, workbook.Formula(d.formulaGist(c, name, 0)))
 			} else {
 				formulas.Add(column, d.formulaGist(c, name, row), t.extent.Marks[row])
 			}
@@ -146,36 +147,36 @@ func (d *digester) addTableBody(t *placedTable) {
 			looks.Add(column, d.look(styles[row], formulaOf(c) != ""), t.extent.Marks[row])
 		}
 
-		most := looks.Most(column)
+		most := looks.MostCommon(column)
 		usual.Add(column, most, "")
 		for row, style := range styles {
 			at, ok := d.AddressOf(name, column, row, workbook.CellFormat)
 			if look := d.look(style, formulaOf(peekCell(t.rows[row], column)) != ""); ok && look != "" && look != most {
-				d.Detail(at, d.formatText(style), look)
+				d.AddDetail(at, d.formatText(style), look)
 			}
 			if link := t.gap.Traits[row][column].Link; ok && link != "" {
 				at.Aspect = workbook.Link
-				d.Detail(at, link, link)
+				d.AddDetail(at, link, link)
 			}
 		}
 	}
 	d.Columns(name, formulas, usual)
 }
 
-// maxStyledRows is how many rows one element may stand for, and their sizes and formats still be details.
-// LibreOffice describes all rows up to the sheet's end.
+// maxStyledRows is the largest repeat count at which the sizes and formats of empty rows still become
+// details. LibreOffice writes one repeated row up to the end of the sheet.
 const maxStyledRows = 1000
 
-// addSheet adds the columns, the rows, and the cells that are not a table's.
+// addSheet adds a sheet's columns, its rows, and the cells outside its table.
 func (d *digester) addSheet(sheet *xmledit.Node) {
 	name, t := sheet.Get("name"), d.tableIn(sheet)
 	usual := d.usualWidth(sheet)
 	if millimeters(usual) != millimeters(defaultWidth) {
-		d.Detail(workbook.Address{Sheet: name, Aspect: workbook.ColumnSize}, usual, strconv.Itoa(millimeters(usual)))
+		d.AddDetail(workbook.Address{Sheet: name, Aspect: workbook.ColumnSize}, usual, strconv.Itoa(millimeters(usual)))
 	}
-	var inherited []string // the styles of cells that name none, by column from 0
+	var inherited []string // default cell style of each column, from 0
 	for e := range sheet.All("table-column") {
-		for range min(times(e, columnsRepeated), workbook.SizedColumns-len(inherited)) {
+		for range min(repeats(e, columnsRepeated), workbook.SizedColumns-len(inherited)) {
 			inherited = append(inherited, e.Get("default-cell-style-name"))
 			at := workbook.Address{Sheet: name, Column: len(inherited), Aspect: workbook.ColumnSize}
 			d.addSize(at, e, usual)
@@ -185,7 +186,7 @@ func (d *digester) addSheet(sheet *xmledit.Node) {
 
 	arrays := slices.DeleteFunc(formulasIn([]*xmledit.Node{sheet}), func(c formulaCell) bool { return c.Get(matrixRows) == "" })
 	for first, r := range rowsIn(sheet) {
-		n := times(r, rowsRepeated)
+		n := repeats(r, rowsRepeated)
 		if n > maxStyledRows && !slices.ContainsFunc(r.Elements(), func(c *xmledit.Node) bool { return !isBlank(c) }) {
 			continue
 		}
@@ -199,7 +200,7 @@ func (d *digester) addSheet(sheet *xmledit.Node) {
 					style = inherited[column-1]
 				}
 				for note := range c.All("annotation") {
-					d.Look(name, workbook.Notes, d.Position(name, column, row), noteText(note))
+					d.AddLook(name, workbook.Notes, d.Position(name, column, row), noteText(note))
 				}
 				if t == nil || row <= t.Header || row > t.Last || !t.Within(column) {
 					d.addCell(at, c, style, inArray(arrays, column, row))
@@ -212,7 +213,7 @@ func (d *digester) addSheet(sheet *xmledit.Node) {
 // eachCell calls fn for each column of a row that has a content, a format or a note.
 func (d *digester) eachCell(r *xmledit.Node, isRepeated bool, fn func(column int, c *xmledit.Node)) {
 	for first, c := range cellsIn(r) {
-		last := min(first+times(c, columnsRepeated)-1, workbook.MaxColumns)
+		last := min(first+repeats(c, columnsRepeated)-1, workbook.MaxColumns)
 		if isBlank(c) && len(c.Children) == 0 {
 			if d.look(c.Get("style-name"), false) == "" && mergedArea(c, first, 1) == formula.Cell(first, 1) {
 				continue
@@ -228,13 +229,14 @@ func (d *digester) eachCell(r *xmledit.Node, isRepeated bool, fn func(column int
 	}
 }
 
-// addCell adds a cell that is not a table's: as details if it has a fixed address, else as facts.
+// addCell records a cell outside a table. If no table's rows can move the cell, it becomes [workbook.Detail]
+// values, which can be merged. Otherwise it is only hashed, so that a change is detected.
 func (d *digester) addCell(at workbook.Address, c *xmledit.Node, style string, isArray bool) {
 	name, place := at.Sheet, d.Position(at.Sheet, at.Column, at.Row)
 	if !d.IsFixed(name, at.Row) {
 		if !isBlank(c) {
-			d.Gist(name, workbook.CellsAround, place, workbook.CellInput(cellValue(c), d.formulaGist(c, name, 0)))
-			d.Look(name, workbook.CellsAround, place, d.look(style, formulaOf(c) != ""), c.Get(spannedColumns), linkOf(c))
+			d.AddGist(name, workbook.CellsAround, place, workbook.CellInput(cellValue(c), d.formulaGist(c, name, 0)))
+			d.AddLook(name, workbook.CellsAround, place, d.look(style, formulaOf(c) != ""), c.Get(spannedColumns), linkOf(c))
 		}
 		return
 	}
@@ -242,28 +244,28 @@ func (d *digester) addCell(at workbook.Address, c *xmledit.Node, style string, i
 	switch text := d.contentText(c, name); {
 	case text == "":
 	case d.IsHeading(name, at.Column, at.Row):
-		d.Gist(name, workbook.Columns, at.Column, at.Row, text)
+		d.AddGist(name, workbook.Columns, at.Column, at.Row, text)
 	case isArray:
-		d.Gist(name, workbook.Arrays, place, workbook.Formula(d.formulaGist(c, name, 0)))
+		d.AddGist(name, workbook.Arrays, place, workbook.Formula(d.formulaGist(c, name, 0)))
 	case formulaOf(c) != "" && !formula.IsPortableODF(formulaOf(c)):
-		d.Gist(name, "formulas across sheets or files", place, formulaOf(c))
+		d.AddGist(name, "formulas across sheets or files", place, formulaOf(c))
 	case formulaOf(c) != "":
-		d.Detail(at, text, "="+d.formulaGist(c, name, 0))
+		d.AddDetail(at, text, "="+d.formulaGist(c, name, 0))
 	default:
-		d.Detail(at, text, text)
+		d.AddDetail(at, text, text)
 	}
 	d.addFormat(at, style, formulaOf(c) != "")
 	for _, p := range c.Elements() {
 		for span := range p.All("span") {
 			if isParagraph(p) {
-				d.Look(name, workbook.Fonts, place, span.Text(), d.look(span.Get("style-name"), false))
+				d.AddLook(name, workbook.Fonts, place, span.Text(), d.look(span.Get("style-name"), false))
 			}
 		}
 	}
 
 	if link := linkOf(c); link != "" {
 		at.Aspect = workbook.Link
-		d.Detail(at, link, link)
+		d.AddDetail(at, link, link)
 	}
 	if area := mergedArea(c, at.Column, at.Row); area != formula.Cell(at.Column, at.Row) {
 		at.Aspect = workbook.MergedCells

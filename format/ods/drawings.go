@@ -15,20 +15,21 @@ import (
 	"aergo/format/xmledit"
 )
 
-// drawing is the data of a chart, a picture or a shape as a workbook.Object. The object's formulas are the
-// drawing's cell, which is A1 for one that is anchored to the page, and then the ranges of its chart.
+// drawing is the data of the [workbook.Object] that represents a chart, a picture or a shape. The object's
+// first formula is the cell to which the drawing is anchored, or A1 if it is anchored to the page. The other
+// formulas are the ranges that its chart reads.
 type drawing struct {
 	XML    string            `json:"xml"` // see exportXML
 	OnPage bool              `json:"on_page,omitempty"`
-	Chart  map[string]string `json:"chart,omitempty"` // its files, by name
+	Chart  map[string]string `json:"chart,omitempty"` // the chart's files, by name
 	Image  []byte            `json:"image,omitempty"`
-	Suffix string            `json:"suffix,omitempty"` // of the image
+	Suffix string            `json:"suffix,omitempty"` // file extension of the image
 }
 
-// chartFiles are the files of a chart that a drawing holds.
+// chartFiles returns the names of the chart files that a drawing stores.
 func chartFiles() []string { return []string{contentPart, "styles.xml", "meta.xml"} }
 
-// eachDrawing calls fn for the drawings of a sheet, with the elements that they stand in.
+// eachDrawing calls fn for each drawing of a sheet, with its parent element and its anchor cell.
 func eachDrawing(sheet *xmledit.Node, fn func(parent, e *xmledit.Node, column, row int)) {
 	for _, e := range sheet.Child("shapes").Elements() {
 		fn(sheet.Child("shapes"), e, 1, 1)
@@ -55,7 +56,8 @@ func eachChartRange(chart *xmledit.Node, fn func(addresses string) string) {
 	}
 }
 
-// fromAddresses returns a list of addresses as Excel writes it, and false if that loses anything.
+// fromAddresses converts a list of addresses to Excel's notation. It returns false if the conversion loses
+// information.
 func fromAddresses(addresses string) (string, bool) {
 	var refs []string
 	formula.RewriteAddresses(addresses, func(r formula.Ref) string {
@@ -84,13 +86,14 @@ func (d *digester) addDrawings(sheet *xmledit.Node) {
 		if d.describeDrawing(e, parent.Name == "shapes", &o) {
 			all.Add(at, o)
 		} else {
-			d.Look(name, workbook.Pictures, o.Look, workbook.Formula(d.FormulaGist(strings.Join(o.Formulas, ","), name, 0)))
+			d.AddLook(name, workbook.Pictures, o.Look, workbook.Formula(d.FormulaGist(strings.Join(o.Formulas, ","), name, 0)))
 		}
 	})
 	d.AddObjects(all)
 }
 
-// describeDrawing completes o. It returns false for a drawing that has other files than a chart or an image.
+// describeDrawing fills in o. It returns false for a form control, and for a drawing with any files other
+// than one chart or image.
 func (d *digester) describeDrawing(e *xmledit.Node, isOnPage bool, o *workbook.Object) (ok bool) {
 	e = e.Copy()
 	e.Raw = xmledit.Without(e.Raw, "end-cell-address", "end-x", "end-y", "xml:id", "draw:id", "z-index")
@@ -113,7 +116,7 @@ func (d *digester) describeDrawing(e *xmledit.Node, isOnPage bool, o *workbook.O
 		}
 	}
 	data.XML = d.exportXML(e)
-	text, _ := json.Marshal(data) // which has only texts and bytes
+	text, _ := json.Marshal(data) // cannot fail for strings and bytes
 	o.Data = string(text)
 	return ok && files <= 1
 }
@@ -143,7 +146,7 @@ func (d *digester) describeChart(folder string, data *drawing, o *workbook.Objec
 	return ok
 }
 
-// setDrawing replaces the drawings that have an address.
+// setDrawing replaces the drawings at an address.
 func (d *digester) setDrawing(sheet *xmledit.Node, a workbook.Address, text string) bool {
 	o, ok := d.ResolveObject(text, a.Sheet)
 	var all []drawing
@@ -179,7 +182,7 @@ func (d *digester) setDrawing(sheet *xmledit.Node, a workbook.Address, text stri
 	return true
 }
 
-// isValidDrawing reports whether a drawing that came from others can be written.
+// isValidDrawing reports whether a drawing, which may come from another user, is safe to write.
 func (d *digester) isValidDrawing(data *drawing) bool {
 	for name, text := range data.Chart {
 		if _, err := xmledit.Parse([]byte(text)); err != nil || !slices.Contains(chartFiles(), name) {

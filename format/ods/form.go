@@ -17,7 +17,7 @@ func (b *document) Strip(tables []workbook.Placement) (workbook.Form, error) {
 	for _, t := range d.tables {
 		t.dropValues()
 	}
-	eachCalculated(d.all, func(sheet string, column, row int, c *xmledit.Node) {
+	eachCalculated(d.sheets, func(sheet string, column, row int, c *xmledit.Node) {
 		if !d.IsHeading(sheet, column, row) {
 			clearCell(c)
 		}
@@ -26,7 +26,8 @@ func (b *document) Strip(tables []workbook.Placement) (workbook.Form, error) {
 	return d.digest(), b.Err()
 }
 
-// dropValues empties the table's cells, whose links go into the gap.
+// dropValues empties the table's cells. It saves their links in the table's [workbook.Gap], with placeholders
+// instead of the rows' values.
 func (t *placedTable) dropValues() {
 	t.gap.Traits = workbook.Traits{}
 	for _, row := range t.gap.Rows {
@@ -52,7 +53,7 @@ func (b *document) DropCopies() {
 	}
 }
 
-// dropCopies takes out what filters, charts and previews show.
+// dropCopies removes the copies of cell values in filters, charts and previews.
 func (c *contents) dropCopies() {
 	b := c.book
 	c.root.Find("database-ranges").Remove(func(e *xmledit.Node, _ bool) bool { return e.Name == "filter" || e.Name == "sort" })

@@ -11,17 +11,17 @@ import (
 	"aergo/format/xmledit"
 )
 
-// Attributes that say how many times a row or a cell stands there.
+// The attributes with the repeat count of a row or a cell.
 const (
 	rowsRepeated    = "table:number-rows-repeated"
 	columnsRepeated = "table:number-columns-repeated"
 )
 
-func times(e *xmledit.Node, attribute string) int {
+func repeats(e *xmledit.Node, attribute string) int {
 	return max(1, min(e.Int(attribute), workbook.MaxRows))
 }
 
-// copyOf returns an element that stands there n times, and shares nothing with e that may be changed.
+// copyOf returns an independent copy of e with the repeat count n.
 func copyOf(e *xmledit.Node, attribute string, n int) *xmledit.Node {
 	c := e.Copy()
 	if c.Raw = xmledit.Without(c.Raw, attribute); n > 1 {
@@ -30,7 +30,8 @@ func copyOf(e *xmledit.Node, attribute string, n int) *xmledit.Node {
 	return c
 }
 
-// rowsIn gives the rows of a sheet with the numbers of their first ones. They may stand in groups.
+// rowsIn returns an iterator over the row elements of a sheet, including rows in groups. It yields the number
+// of each element's first row.
 func rowsIn(sheet *xmledit.Node) iter.Seq2[int, *xmledit.Node] {
 	return func(yield func(int, *xmledit.Node) bool) {
 		number := 1
@@ -41,7 +42,7 @@ func rowsIn(sheet *xmledit.Node) iter.Seq2[int, *xmledit.Node] {
 					if number > workbook.MaxRows || !yield(number, e) {
 						return false
 					}
-					number += times(e, rowsRepeated)
+					number += repeats(e, rowsRepeated)
 				} else if isGroup(e) && !walk(e) {
 					return false
 				}
@@ -60,7 +61,8 @@ func isGroup(e *xmledit.Node) bool {
 	return false
 }
 
-// cellsIn gives the cells of a row with the numbers of their first columns.
+// cellsIn returns an iterator over the cell elements of a row. It yields the number of each element's first
+// column.
 func cellsIn(row *xmledit.Node) iter.Seq2[int, *xmledit.Node] {
 	return func(yield func(int, *xmledit.Node) bool) {
 		column := 1
@@ -68,27 +70,28 @@ func cellsIn(row *xmledit.Node) iter.Seq2[int, *xmledit.Node] {
 			if column > workbook.MaxColumns || !yield(column, c) {
 				return
 			}
-			column += times(c, columnsRepeated)
+			column += repeats(c, columnsRepeated)
 		}
 	}
 }
 
-// peekCell returns the element that stands for a cell of a row, and perhaps for its neighbours; nil if there
-// is none.
+// peekCell returns the element that covers a column of a row, or nil if there is none. The element may be
+// repeated for neighbouring cells too.
 func peekCell(row *xmledit.Node, column int) *xmledit.Node {
 	for first, c := range cellsIn(row) {
-		if column < first+times(c, columnsRepeated) {
+		if column < first+repeats(c, columnsRepeated) {
 			return c
 		}
 	}
 	return nil
 }
 
-// cellAt returns a cell of a row as an element of its own.
+// cellAt returns the element of a row's cell, creating it or splitting it from a repeated element if
+// necessary.
 func cellAt(row *xmledit.Node, column int) *xmledit.Node {
 	end := 1
 	for first, c := range cellsIn(row) {
-		n := times(c, columnsRepeated)
+		n := repeats(c, columnsRepeated)
 		if end = first + n; column >= end {
 			continue
 		}
@@ -111,7 +114,8 @@ func cellAt(row *xmledit.Node, column int) *xmledit.Node {
 	return cellAt(row, column)
 }
 
-// formulaOf returns the formula of a cell, empty if it has none or one that stands for a value.
+// formulaOf returns the formula of a cell. It returns "" if the cell has no formula, or only a constant such
+// as TRUE().
 func formulaOf(c *xmledit.Node) string {
 	if text := c.Get("formula"); constantOf(text) == "" {
 		return text
@@ -121,24 +125,24 @@ func formulaOf(c *xmledit.Node) string {
 
 func constantOf(text string) string { return formula.Constant(strings.TrimPrefix(text, "of:=")) }
 
-// isBlank reports whether a cell has looks at most.
+// isBlank reports whether a cell has neither a value nor a formula.
 func isBlank(c *xmledit.Node) bool { return c == nil || formulaOf(c) == "" && !hasResult(c) }
 
 // formulaCell is a cell with a formula.
 type formulaCell struct {
 	*xmledit.Node
-	area formula.Ref // that it calculates, with its sheet
+	area formula.Ref // the cells that the formula calculates, with their sheet
 }
 
 func (c formulaCell) spansRows() bool { return c.area.Top.N < c.area.Bottom.N }
 
-// formulasIn returns those of some sheets.
+// formulasIn returns the formula cells of the given sheets.
 func formulasIn(all []*xmledit.Node) (formulas []formulaCell) {
 	for _, sheet := range all {
 		for row, r := range rowsIn(sheet) {
 			for column, c := range cellsIn(r) {
 				if formulaOf(c) != "" {
-					area := spannedArea(column, row, times(c, matrixColumns), times(c, matrixRows))
+					area := spannedArea(column, row, repeats(c, matrixColumns), repeats(c, matrixRows))
 					area.Sheet = sheet.Get("name")
 					formulas = append(formulas, formulaCell{c, area})
 				}
@@ -148,7 +152,8 @@ func formulasIn(all []*xmledit.Node) (formulas []formulaCell) {
 	return formulas
 }
 
-// eachCalculated gives the cells of some sheets that formulas calculate, those of arrays among them.
+// eachCalculated calls fn for each cell of the given sheets that a formula calculates, including the cells of
+// arrays.
 func eachCalculated(all []*xmledit.Node, fn func(sheet string, column, row int, c *xmledit.Node)) {
 	for _, sheet := range all {
 		name := sheet.Get("name")

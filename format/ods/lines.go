@@ -7,8 +7,8 @@ import (
 	"aergo/format/xmledit"
 )
 
-// lineKind is a kind of elements that are numbered by their order, and of which one may stand for several:
-// the rows or the columns of a sheet, or the cells of a row.
+// lineKind selects the rows of a sheet, its columns, or the cells of a row. These elements are numbered by
+// position, and one element may be repeated for several lines.
 type lineKind int
 
 const (
@@ -23,7 +23,7 @@ func (k lineKind) matches(e *xmledit.Node) bool {
 	return e.Name == k.name() || k == cellLines && e.Name == coveredCell
 }
 
-// repeated returns the attribute that says for how many lines an element stands.
+// repeated returns the name of the attribute with an element's repeat count.
 func (k lineKind) repeated() string {
 	if k == rowLines {
 		return rowsRepeated
@@ -47,8 +47,8 @@ func (k lineKind) blank(parent *xmledit.Node, n int) *xmledit.Node {
 	return e
 }
 
-// replace puts the result of fn in the place of each element, and takes out groups that are left empty. It
-// returns the number behind the last line.
+// replace replaces each element with the result of fn, and removes groups that become empty. It returns the
+// number after the last line.
 func (k lineKind) replace(parent *xmledit.Node, fn func(number int, e *xmledit.Node) []*xmledit.Node) (end int) {
 	end = 1
 	var walk func(*xmledit.Node)
@@ -56,7 +56,7 @@ func (k lineKind) replace(parent *xmledit.Node, fn func(number int, e *xmledit.N
 		var children []*xmledit.Node
 		for _, e := range group.Children {
 			if k.matches(e) {
-				n := times(e, k.repeated())
+				n := repeats(e, k.repeated())
 				children, end = append(children, fn(end, e)...), end+n
 				continue
 			}
@@ -74,12 +74,12 @@ func (k lineKind) replace(parent *xmledit.Node, fn func(number int, e *xmledit.N
 	return end
 }
 
-// split returns the lines from one to another as elements of their own, by their numbers. Those behind the
-// last element are not among them.
+// split gives each line from first to last its own element, and returns these elements by number. Lines after
+// the last existing element are omitted.
 func (k lineKind) split(parent *xmledit.Node, first, last int) map[int]*xmledit.Node {
 	lines := map[int]*xmledit.Node{}
 	k.replace(parent, func(number int, e *xmledit.Node) (pieces []*xmledit.Node) {
-		end := number + times(e, k.repeated())
+		end := number + repeats(e, k.repeated())
 		switch {
 		case end <= first || number > last:
 			return []*xmledit.Node{e}
@@ -101,7 +101,7 @@ func (k lineKind) split(parent *xmledit.Node, first, last int) map[int]*xmledit.
 	return lines
 }
 
-// extend adds blank lines up to a number.
+// extend appends blank lines until the line last exists.
 func (k lineKind) extend(parent *xmledit.Node, last int) {
 	var final *xmledit.Node
 	end := k.replace(parent, func(_ int, e *xmledit.Node) []*xmledit.Node {
@@ -123,7 +123,7 @@ func (k lineKind) extend(parent *xmledit.Node, last int) {
 	parent.Children = slices.Insert(parent.Children, at, k.blank(parent, last-end+1))
 }
 
-// at returns a line as an element of its own.
+// at returns the element of a line, creating it or splitting it from a repeated element if necessary.
 func (k lineKind) at(parent *xmledit.Node, number int) *xmledit.Node {
 	k.extend(parent, number)
 	return k.split(parent, number, number)[number]
@@ -144,14 +144,14 @@ func (k lineKind) shift(parent *xmledit.Node, s workbook.Shift) {
 	k.replace(parent, func(number int, e *xmledit.Node) (lines []*xmledit.Node) {
 		to := s.Line(number)
 		if number >= s.Extent() && to > 0 {
-			arriving[to] = copyOf(e, k.repeated(), min(times(e, k.repeated()), k.limit()-to+1))
+			arriving[to] = copyOf(e, k.repeated(), min(repeats(e, k.repeated()), k.limit()-to+1))
 		}
 		for next <= to {
 			line := arriving[next]
 			if line == nil {
 				line = k.blank(parent, 1)
 			}
-			lines, next = append(lines, line), next+times(line, k.repeated())
+			lines, next = append(lines, line), next+repeats(line, k.repeated())
 		}
 		return lines
 	})

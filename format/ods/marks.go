@@ -15,7 +15,7 @@ func (b *document) MayHaveMarks() bool {
 	return bytes.Contains(b.Part(contentPart), []byte(strings.TrimSpace(workbook.MarkPrefix)))
 }
 
-// SetMarks implements workbook.Marker. A mark is a paragraph of its own.
+// SetMarks implements workbook.Marker. A conflict mark is a separate paragraph in the cell's note.
 func (b *document) SetMarks(sheet int, marks workbook.Marks) (changed bool) {
 	_, body, err := b.body()
 	b.Fail(err)
@@ -46,7 +46,8 @@ func (b *document) SetMarks(sheet int, marks workbook.Marks) (changed bool) {
 	return !maps.Equal(old, marks)
 }
 
-// removeMark removes a cell's mark, and its note if the mark was all of it.
+// removeMark removes a cell's mark and returns its text. It also removes the note if the mark was its only
+// content.
 func removeMark(c *xmledit.Node) (text string, found bool) {
 	note := c.Find("annotation")
 	if note == nil {
@@ -73,7 +74,7 @@ func noteText(note *xmledit.Node) (lines []string) {
 	return lines
 }
 
-// allText returns the text in an element and in those below it.
+// allText returns the text in an element and all its descendants.
 func allText(e *xmledit.Node) (text string) {
 	if e.Name == "" {
 		return xmledit.Unescape(e.Raw)
@@ -92,7 +93,7 @@ func addMark(c *xmledit.Node, text string) {
 	}
 	line := &xmledit.Node{Name: "p", Raw: []byte("<text:p/>")}
 	line.SetText(workbook.MarkPrefix + text)
-	at := slices.IndexFunc(note.Children, isParagraph) // which follows the author and the date
+	at := slices.IndexFunc(note.Children, isParagraph) // paragraphs follow the author and the date
 	if at < 0 {
 		at = len(note.Children)
 	}

@@ -9,13 +9,13 @@ import (
 // NumberFormats implements workbook.Book.
 func (b *document) NumberFormats(sheet int, rows, columns []int, fn func(codes []string)) {
 	c, err := b.readContents()
-	if b.Fail(err); err != nil || sheet >= len(c.all) {
+	if b.Fail(err); err != nil || sheet >= len(c.sheets) {
 		return
 	}
 	styles := newStyleSet(b.Tree(stylesPart).Find("styles"), c.root.Find("automatic-styles"))
 	inherited := make([]string, len(columns))
 	for i, column := range columns {
-		inherited[i] = styleOf(c.all[sheet], nil, column)
+		inherited[i] = styleOf(c.sheets[sheet], nil, column)
 	}
 
 	codes := make([]string, len(columns))
@@ -29,12 +29,12 @@ func (b *document) NumberFormats(sheet int, rows, columns []int, fn func(codes [
 		}
 		fn(codes)
 	}
-	for first, row := range rowsIn(c.all[sheet]) {
-		for ; len(rows) > 0 && rows[0] < first+times(row, rowsRepeated); rows = rows[1:] {
+	for first, row := range rowsIn(c.sheets[sheet]) {
+		for ; len(rows) > 0 && rows[0] < first+repeats(row, rowsRepeated); rows = rows[1:] {
 			emit(row)
 		}
 	}
-	for range rows { // below the last row of the sheet
+	for range rows { // the remaining rows are below the end of the sheet
 		emit(nil)
 	}
 }
@@ -47,10 +47,10 @@ func (b *document) NumberFormatOf(detail string) string {
 
 const stylesPart = "styles.xml"
 
-// styleSet translates the number formats of cell styles into the codes that XLSX has for them.
+// styleSet translates the number formats of cell styles into XLSX format codes.
 type styleSet struct {
 	byName map[string]*xmledit.Node
-	codes  map[string]string // by the names of cell styles
+	codes  map[string]string // cached codes, by the name of the cell style
 }
 
 func newStyleSet(lists ...*xmledit.Node) *styleSet {
@@ -68,7 +68,7 @@ func (s *styleSet) codeOf(name string) string {
 	if code, ok := s.codes[name]; ok || name == "" {
 		return code
 	}
-	s.codes[name] = "" // which ends a cycle of parents
+	s.codes[name] = "" // breaks cycles of parent styles
 	if data := s.byName[name].Get("data-style-name"); data != "" {
 		s.codes[name] = s.dataStyleCode(s.byName[data])
 	} else {
@@ -77,7 +77,8 @@ func (s *styleSet) codeOf(name string) string {
 	return s.codes[name]
 }
 
-// dataStyleCode returns the code of a data style. Its maps name the sections before its own.
+// dataStyleCode returns the format code of a data style. The styles that its map elements refer to become the
+// earlier sections of the code.
 func (s *styleSet) dataStyleCode(style *xmledit.Node) string {
 	var sections, conditions []string
 	for m := range style.All("map") {
@@ -143,7 +144,7 @@ func partCode(e *xmledit.Node, isPercentage bool) string {
 	case "text-properties", "map":
 		return ""
 	}
-	return "@" // a text, or a part that has no code: the value is shown as it is
+	return "@" // a text, or a part without a code: show the value unformatted
 }
 
 // maxDigits bounds the digits that a style can ask for.
@@ -165,10 +166,10 @@ func numberCode(e *xmledit.Node) string {
 	return code + strings.Repeat(",", strings.Count(e.Get("display-factor"), "000"))
 }
 
-func decimalsCode(required, most int) string {
-	if most = min(most, maxDigits); most <= 0 {
+func decimalsCode(required, total int) string {
+	if total = min(total, maxDigits); total <= 0 {
 		return ""
 	}
-	required = min(max(required, 0), most)
-	return "." + strings.Repeat("0", required) + strings.Repeat("#", most-required)
+	required = min(max(required, 0), total)
+	return "." + strings.Repeat("0", required) + strings.Repeat("#", total-required)
 }

@@ -79,7 +79,7 @@ func openDocument(in *io.SectionReader) (*document, error) {
 	return b, nil
 }
 
-// maxManifestBytes bounds what is read of the list of files.
+// maxManifestBytes limits how much of the manifest is read.
 const maxManifestBytes = 1 << 20
 
 // checkUnencrypted refuses a spreadsheet that needs a password.
@@ -104,15 +104,15 @@ func damagedError(err error) error {
 		"open the file in a spreadsheet program, save it as .ods, and try again; to import another format, use --format")}
 }
 
-// locateSheets notes where the sheets begin. It looks at few tags, and leaves the rest to whoever reads a
-// sheet.
+// locateSheets records the offset of each sheet. It parses only a few tags, and leaves the rest until a sheet
+// is read.
 func (b *document) locateSheets() error {
 	r, err := b.content.Open()
 	if err != nil {
 		return damagedError(err)
 	}
 	defer r.Close()
-	hidden := map[string]bool{} // styles of sheets that are not shown
+	hidden := map[string]bool{} // styles of hidden sheets
 	style := ""
 	in := tagScanner{in: bufio.NewReaderSize(r, readBytes)}
 	for {
@@ -135,7 +135,7 @@ func (b *document) locateSheets() error {
 	}
 }
 
-// rows calls fn for the rows that have cells of the sheet that begins at a place, until it wants no more.
+// rows calls fn for each non-empty row of the sheet at the given offset, until fn returns false.
 func (b *document) rows(at int64, fn workbook.Row) error {
 	r, err := b.content.Open()
 	if err != nil {

@@ -23,7 +23,7 @@ func openBytes(file []byte) (*document, error) {
 	return openDocument(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))))
 }
 
-// file makes a spreadsheet of what stands between its styles and its end.
+// file returns an ODS file, given the XML of its automatic styles, its tables and its manifest.
 func file(t testing.TB, styles, tables, manifest string) []byte {
 	t.Helper()
 	var out bytes.Buffer
@@ -123,7 +123,8 @@ func TestBadSpreadsheets(t *testing.T) {
 	}
 }
 
-// FuzzRead reads and edits any contents, which must neither fail nor take more than they are worth.
+// FuzzRead reads and edits spreadsheets with arbitrary rows. It ignores errors, and checks only that no input
+// causes a panic, a hang or exhausted memory.
 func FuzzRead(f *testing.F) {
 	f.Add(words("id", "v") + words("1", "x"))
 	f.Add(sheetXML("T", "id|v\na|=SUM([.B3:.B9])>1\nb|=[.B2]>1", ""))

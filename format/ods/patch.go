@@ -10,32 +10,33 @@ import (
 	"aergo/format/xmledit"
 )
 
-// patch carries out the edits of a table. All else of the spreadsheet stays as it is, or follows the rows.
+// patch applies the edits of a table. The rest of the spreadsheet is unchanged, except that references follow
+// the rows.
 type patch struct {
 	workbook.Patch
 	*contents
-	own     *xmledit.Node // that has the table
+	sheet   *xmledit.Node // the sheet with the table
 	rows    map[int]*xmledit.Node
 	pattern pattern
-	arrays  []formulaCell // of the table's sheet
+	arrays  []formulaCell // array formulas on the table's sheet
 }
 
 // contents is an editable copy of content.xml, the part of an ODS file that holds the sheets.
 type contents struct {
 	book       *document
 	root, body *xmledit.Node
-	all        []*xmledit.Node // the sheets
+	sheets     []*xmledit.Node
 }
 
 func (b *document) readContents() (*contents, error) {
 	root, body, err := b.body()
 	all := slices.DeleteFunc(body.Elements(), func(e *xmledit.Node) bool { return e.Name != "table" })
-	return &contents{book: b, root: root, body: body, all: all}, err
+	return &contents{book: b, root: root, body: body, sheets: all}, err
 }
 
-// sheetNamed returns nil if there is no such sheet.
+// sheetNamed returns the named sheet, or nil if it does not exist.
 func (c *contents) sheetNamed(name string) *xmledit.Node {
-	for _, sheet := range c.all {
+	for _, sheet := range c.sheets {
 		if sheet.Get("name") == name {
 			return sheet
 		}
@@ -60,7 +61,7 @@ func (b *document) Apply(e *workbook.Edits) (notes []string, err error) {
 		p.updateReferences()
 		p.moveRows()
 	}
-	if len(formulasIn(p.all)) > 0 {
+	if len(formulasIn(p.sheets)) > 0 {
 		p.Touched = formula.CellSet{}
 	}
 	p.SetCells(p.renameColumn, p.setRow)
@@ -75,15 +76,15 @@ func (b *document) newPatch(e *workbook.Edits) (*patch, error) {
 		return nil, err
 	}
 	p := &patch{Patch: workbook.NewPatch(e, b.sheets[e.Sheet].Name), contents: c}
-	if p.own = c.sheetNamed(p.SheetName); p.own != nil {
-		p.rows = rowLines.split(p.own, e.Header, e.Last+1)
+	if p.sheet = c.sheetNamed(p.SheetName); p.sheet != nil {
+		p.rows = rowLines.split(p.sheet, e.Header, e.Last+1)
 	}
 	if len(p.rows) <= e.Last-e.Header {
 		return nil, damagedError(errors.New("its rows are not in the expected place"))
 	}
 	p.findArrays()
 
-	// A table without rows may have an empty one, which says what the next is to look like.
+	// An empty table may have a blank row that shows the style of the next row. Treat it as a deleted row.
 	if r := p.rows[e.Header+1]; e.Last == e.Header && r != nil && len(e.Added) > 0 &&
 		!slices.ContainsFunc(r.Children, func(c *xmledit.Node) bool { return c.Name != "" && formulaOf(c) == "" && hasResult(c) }) {
 		e.Last++
@@ -93,19 +94,19 @@ func (b *document) newPatch(e *workbook.Edits) (*patch, error) {
 }
 
 func (p *patch) findArrays() {
-	p.arrays = slices.DeleteFunc(formulasIn([]*xmledit.Node{p.own}), func(c formulaCell) bool { return c.Get(matrixRows) == "" })
+	p.arrays = slices.DeleteFunc(formulasIn([]*xmledit.Node{p.sheet}), func(c formulaCell) bool { return c.Get(matrixRows) == "" })
 }
 
 func (p *patch) isFormula(c *xmledit.Node, column, row int) bool {
 	return formulaOf(c) != "" || inArray(p.arrays, column, row)
 }
 
-// checkCapacity refuses more rows than a sheet holds, and a new column where something stands already.
+// checkCapacity refuses more rows than a sheet can hold, and a new column whose cells are not empty.
 func (p *patch) checkCapacity() error {
 	end := p.Last
-	for number, r := range rowsIn(p.own) {
+	for number, r := range rowsIn(p.sheet) {
 		if number > end && slices.ContainsFunc(r.Elements(), func(c *xmledit.Node) bool { return !isBlank(c) }) {
-			end = number + times(r, rowsRepeated) - 1
+			end = number + repeats(r, rowsRepeated) - 1
 		}
 	}
 	if err := p.CheckLength(end); err != nil {
@@ -121,7 +122,7 @@ func (p *patch) checkCapacity() error {
 	return nil
 }
 
-// moveRows takes out the rows that go, and makes the new ones.
+// moveRows removes the deleted rows and creates the added rows.
 func (p *patch) moveRows() {
 	m := &p.Move
 	p.moveArrays()
@@ -130,9 +131,9 @@ func (p *patch) moveRows() {
 	for i := range m.Added {
 		fresh = append(fresh, p.newRow(m.NewLast()-m.Added+1+i))
 	}
-	rowLines.replace(p.own, func(number int, row *xmledit.Node) (rows []*xmledit.Node) {
-		// Empty rows up to the sheet's end are one element.
-		if n := times(row, rowsRepeated); number > m.Last && m.Row(number)+n-1 > workbook.MaxRows {
+	rowLines.replace(p.sheet, func(number int, row *xmledit.Node) (rows []*xmledit.Node) {
+		// The empty rows up to the end of the sheet are one element, which must not grow past the row limit.
+		if n := repeats(row, rowsRepeated); number > m.Last && m.Row(number)+n-1 > workbook.MaxRows {
 			if m.Row(number) > workbook.MaxRows {
 				return nil
 			}
@@ -146,11 +147,12 @@ func (p *patch) moveRows() {
 		}
 		return rows
 	})
-	p.rows = rowLines.split(p.own, p.Header, m.NewLast())
+	p.rows = rowLines.split(p.sheet, p.Header, m.NewLast())
 	p.findArrays()
 }
 
-// renameColumn writes the name of a column above it. A new one is formatted like its neighbour.
+// renameColumn writes a column's name into the header. A new column's header is formatted like its left
+// neighbour.
 func (p *patch) renameColumn(column int) {
 	c, style := cellAt(p.rows[p.Header], column), peekCell(p.rows[p.Header], column-1).Get("style-name")
 	if isBlank(c) && style != "" {
@@ -190,9 +192,9 @@ func (p *patch) setCell(row, column int, enc []byte) {
 	p.Touched.Add(p.SheetName, column, row)
 }
 
-// invalidateResults takes out the results of formulas that read cells which are touched, and of those that
-// read these. Formulas without a valid result are read as the table's values; where a valid one differs from
-// the table, that is named.
+// invalidateResults removes the results of the formulas that depend on changed cells (p.Touched), directly or
+// indirectly. A formula's cell without a valid result is then read as the value that the table has for that
+// cell. If a valid result differs from the table's value, invalidateResults adds a note for the user.
 func (p *patch) invalidateResults() {
 	p.touchDependents(p.Touched)
 
@@ -210,10 +212,11 @@ func (p *patch) invalidateResults() {
 	p.dropResults(p.Touched)
 }
 
-// touchDependents adds the formulas that read touched cells, directly or not.
+// touchDependents extends the set touched with the formula cells that depend on a cell in the set, directly
+// or indirectly.
 func (c *contents) touchDependents(touched formula.CellSet) {
 	var all []*formula.Dependent
-	for _, f := range formulasIn(c.all) {
+	for _, f := range formulasIn(c.sheets) {
 		d := &formula.Dependent{Area: f.area}
 		formula.Scan(formula.FromODF(formulaOf(f.Node)), d.Read, func(n formula.Name) { d.ReadName(n, nil) })
 		all = append(all, d)
@@ -221,9 +224,9 @@ func (c *contents) touchDependents(touched formula.CellSet) {
 	touched.AddDependents(all)
 }
 
-// dropResults takes out the results of the touched formulas.
+// dropResults removes the stored results of the formulas whose cells are in the set touched.
 func (c *contents) dropResults(touched formula.CellSet) {
-	eachCalculated(c.all, func(sheet string, column, row int, cell *xmledit.Node) {
+	eachCalculated(c.sheets, func(sheet string, column, row int, cell *xmledit.Node) {
 		if touched.Has(sheet, column, row) && hasResult(cell) {
 			invalidateResult(cell, cellValue(cell))
 		}

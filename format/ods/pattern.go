@@ -9,18 +9,19 @@ import (
 	"aergo/format/xmledit"
 )
 
-// pattern is what the rows of a table have in common, and what a new one gets.
+// pattern holds the formatting and formulas that a table's rows share, and that a new row gets.
 type pattern struct {
-	open    []byte // the tag of a row
+	open    []byte // start tag of a row
 	columns map[int]columnStyle
 }
 
-// columnStyle is what the cells of a column have in common.
+// columnStyle holds the formatting and formula that a column's cells share.
 type columnStyle struct {
 	style, validation string
-	like              *xmledit.Node // a cell as it was, which says what kind of numbers or dates they hold
+	like              *xmledit.Node // an existing cell, as a model for the value type of numbers and dates
 
-	// The column's formula as it was before the move, the row that it stood in, and its shape.
+	// formula is the column's formula before rows are inserted or deleted, and row is the row that it was
+	// taken from. shape is a text that is equal for all copies of the formula down the column.
 	formula, shape string
 	row            int
 	isArray        bool
@@ -30,7 +31,7 @@ func shapeOf(text string, row int) string {
 	return formula.RewriteODF(text, func(r formula.Ref) string { return r.Shape(row) })
 }
 
-// findPattern looks at the last rows of the table.
+// findPattern derives p.pattern from the last rows of the table.
 func (p *patch) findPattern() {
 	var tags workbook.Votes[string]
 	var sample []int
@@ -58,7 +59,7 @@ func (p *patch) commonStyle(column int, rows []int) (l columnStyle) {
 			kinds.Add(kind)
 			likes[kind] = &xmledit.Node{Raw: c.Raw}
 		}
-		if text := formulaOf(c); times(c, matrixRows)*times(c, matrixColumns) == 1 && formula.Reads(formula.FromODF(text)) {
+		if text := formulaOf(c); repeats(c, matrixRows)*repeats(c, matrixColumns) == 1 && formula.Reads(formula.FromODF(text)) {
 			shapes.Add(shapeOf(text, row))
 			models[shapeOf(text, row)] = columnStyle{formula: text, shape: shapeOf(text, row), row: row, isArray: c.Get(matrixRows) != ""}
 		}
@@ -74,9 +75,9 @@ func (p *patch) commonStyle(column int, rows []int) (l columnStyle) {
 	return l
 }
 
-// newRow returns a row that has the looks and formulas of the table, under its number after the move.
+// newRow returns a row with the table's formatting and formulas. number is its row number after the move.
 func (p *patch) newRow(number int) *xmledit.Node {
-	r := p.own.New("table-row")
+	r := p.sheet.New("table-row")
 	if len(p.pattern.open) > 0 {
 		r.Raw = p.pattern.open
 	}
@@ -93,7 +94,7 @@ func (p *patch) newRow(number int) *xmledit.Node {
 			c.Set("table:"+matrixColumns, "1")
 		}
 		if text != "" {
-			invalidateResult(c, workbook.Empty()) // nothing, unless the table has a value
+			invalidateResult(c, workbook.Empty()) // reads as empty, unless the table sets a value
 		}
 	}
 	return r
@@ -103,8 +104,9 @@ func (p *patch) isPatterned(c *xmledit.Node, column, row int) bool {
 	return formulaOf(c) != "" && shapeOf(formulaOf(c), row) == p.pattern.columns[column].shape
 }
 
-// chooseRetainedRows decides which of the rows that go stay as empty ones: a row without which a formula
-// elsewhere would have nothing to read, one that has more than cells of the table, and a table's only row.
+// chooseRetainedRows decides which deleted rows are kept as empty rows. A row is kept if deleting it would
+// leave a reference elsewhere without any cell, if it has content besides the table's cells, or if it is the
+// table's last remaining row.
 func (p *patch) chooseRetainedRows() {
 	m := &p.Move
 	if len(m.Gone) > 0 && m.NewLast() == m.Header {
@@ -115,7 +117,7 @@ func (p *patch) chooseRetainedRows() {
 			p.retainRow(row, why)
 		}
 	}
-	for before := 0; before != len(m.Gone); { // the formulas of a row that stays count as well
+	for before := 0; before != len(m.Gone); { // a retained row's formulas may retain further rows
 		before = len(m.Gone)
 		p.eachReference(func(r, moved formula.Ref, where string) formula.Ref {
 			if moved.IsEmpty() && m.IsGone(r.Top.N) {
@@ -126,7 +128,7 @@ func (p *patch) chooseRetainedRows() {
 	}
 }
 
-// extraContent says what a row has that is not to go with it.
+// extraContent describes any content of a row that must not be deleted with it, or returns "".
 func (p *patch) extraContent(row int) (why string) {
 	for column, c := range cellsIn(p.rows[row]) {
 		place := formula.Cell(column, row)
@@ -135,10 +137,10 @@ func (p *patch) extraContent(row int) (why string) {
 			return "it has a picture"
 		case !p.Within(column) && !isBlank(c):
 			return fmt.Sprintf("%s is next to the table", place)
-		case times(c, "number-rows-spanned") > 1 ||
+		case repeats(c, "number-rows-spanned") > 1 ||
 			c.Name == "covered-table-cell" && peekCell(p.rows[row], column-1).Get("number-columns-spanned") == "":
 			return fmt.Sprintf("%s is merged with other cells", place)
-		case times(c, matrixRows) == 1 && !p.isPatterned(c, column, row):
+		case repeats(c, matrixRows) == 1 && !p.isPatterned(c, column, row):
 			formula.RewriteODF(formulaOf(c), func(r formula.Ref) string {
 				if r.Sheet == "" && (r.Top.N == 0 || r.Top.N < r.Bottom.N) {
 					why = fmt.Sprintf("%s has its own formula", place)
@@ -150,8 +152,8 @@ func (p *patch) extraContent(row int) (why string) {
 	return why
 }
 
-// retainRow empties a row in place of taking it out. Without a reason it keeps the formulas of its columns,
-// for the next row that comes.
+// retainRow empties a row instead of removing it. If why is empty, the row keeps its columns' formulas for
+// the next row that is added.
 func (p *patch) retainRow(row int, why string) {
 	p.RetainRow(row, why)
 	for column := p.Left; column <= p.Right; column++ {

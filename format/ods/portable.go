@@ -11,11 +11,11 @@ import (
 	"aergo/format/xmledit"
 )
 
-// An element refers to automatic styles by names that mean nothing in another file. In a detail it therefore
-// comes with copies of those styles, which are called s0, s1 and so on. In a file they get names that follow
-// from the text, so that a style is added once.
+// An element refers to automatic styles by names that mean nothing in another file. A detail therefore
+// includes copies of these styles, named s0, s1 and so on. When they are added to a file, their names are
+// derived from the detail's hash, so that each style is added only once.
 
-// namespaceOf returns the namespace that programs give a prefix, or "".
+// namespaceOf returns the conventional namespace for a prefix, or "".
 func namespaceOf(prefix string) string {
 	switch prefix {
 	case "office", "table", "text", "style", "chart":
@@ -30,7 +30,8 @@ func namespaceOf(prefix string) string {
 	}[prefix]
 }
 
-// declare makes a prefix known to the contents, and reports whether that is possible.
+// declare declares a namespace prefix in content.xml if necessary, and reports whether the prefix can be
+// used.
 func (c *contents) declare(prefix string) bool {
 	top := c.root.Find("document-content")
 	if top.Get("xmlns:"+prefix) == "" && namespaceOf(prefix) != "" {
@@ -98,7 +99,7 @@ func (d *digester) importXML(text string) *xmledit.Node {
 		}
 		return name
 	})
-	for _, e := range slices.Backward(styles) { // each behind those that it refers to
+	for _, e := range slices.Backward(styles) { // add each style after the styles that it refers to
 		if name := e.Get("style:name"); d.styles[name] == nil {
 			d.styles[name] = e
 			automaticStyles(d.root).Add(e)
@@ -107,16 +108,16 @@ func (d *digester) importXML(text string) *xmledit.Node {
 	return root.Elements()[0]
 }
 
-// newStyle returns a style of a family that has nothing of its own.
+// newStyle returns an empty style of the given family.
 func newStyle(family string) *xmledit.Node {
 	return &xmledit.Node{Name: "style", Raw: []byte(`<style:style style:name="s0" style:family="` + family + `"/>`)}
 }
 
-// formatText describes the style of a cell.
+// formatText serializes the named cell style as the text of a [workbook.Detail].
 func (d *digester) formatText(name string) string {
 	if _, ok := d.formats[name]; !ok {
 		style := d.styles[name]
-		if style == nil { // people see it in the list of styles
+		if style == nil { // a common style, which users see in the list of styles
 			style = newStyle("table-cell")
 			style.Set("style:parent-style-name", name)
 		}
@@ -128,7 +129,7 @@ func (d *digester) formatText(name string) string {
 func (d *digester) addFormat(at workbook.Address, style string, isFormula bool) {
 	if look := d.look(style, isFormula); look != "" {
 		at.Aspect = workbook.CellFormat
-		d.Detail(at, d.formatText(style), look)
+		d.AddDetail(at, d.formatText(style), look)
 	}
 }
 
@@ -151,7 +152,7 @@ func (d *digester) setFormat(sheet *xmledit.Node, a workbook.Address, text strin
 	if old == "" {
 		old = "Default"
 	}
-	for row, r := range rowsIn(sheet) { // cells with contents have details of their own
+	for row, r := range rowsIn(sheet) { // non-empty cells keep their style, which is a separate detail
 		if c := peekCell(r, a.Column); !isBlank(c) && c.Get("style-name") == "" && d.IsFixed(a.Sheet, row) {
 			cellAt(r, a.Column).Set("table:style-name", old)
 		}
@@ -164,7 +165,7 @@ func (d *digester) setFormat(sheet *xmledit.Node, a workbook.Address, text strin
 func (t *placedTable) usualStyle(column int) string {
 	var votes workbook.Votes[string]
 	for _, row := range t.gap.Rows {
-		votes.Add(styleOf(t.own, peekCell(t.rows[row], column), column))
+		votes.Add(styleOf(t.sheet, peekCell(t.rows[row], column), column))
 	}
 	if style, n := votes.Most(); style != "" && 2*n > len(t.gap.Rows) {
 		return style
@@ -172,8 +173,8 @@ func (t *placedTable) usualStyle(column int) string {
 	return "Default"
 }
 
-// setProperties gives a sheet, a row or a column a style that differs from its own in some attributes: names
-// and values in turn.
+// setProperties gives a sheet, a row or a column a copy of its style with some attributes changed. attributes
+// alternates names and values.
 func (d *digester) setProperties(e *xmledit.Node, family string, attributes ...string) bool {
 	style := d.styles[e.Get("style-name")].Copy()
 	if style == nil {

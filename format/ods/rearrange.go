@@ -42,7 +42,7 @@ func (b *document) Rearrange(r *workbook.Rearrangement) error {
 	for _, e := range c.body.Elements() {
 		rewriteReferences(e, r, e.Get("name"))
 	}
-	for _, sheet := range c.all {
+	for _, sheet := range c.sheets {
 		if change := r.Of(sheet.Get("name")); change != nil && change.Moves() {
 			shiftSheet(sheet, change)
 		}
@@ -51,8 +51,8 @@ func (b *document) Rearrange(r *workbook.Rearrangement) error {
 	return nil
 }
 
-// rewriteReferences makes the references in an element follow the sheets, rows and columns. on is the sheet
-// that it stands on.
+// rewriteReferences updates the references in an element to follow rearranged sheets, rows and columns. on
+// names the sheet that contains the element.
 func rewriteReferences(root *xmledit.Node, r *workbook.Rearrangement, on string) {
 	follow := func(ref formula.Ref) string { return r.Ref(ref, on) }
 	rewrite := func(e *xmledit.Node, _ bool) (isGone bool) {
@@ -111,7 +111,7 @@ func (c *contents) arrangeSheets(r *workbook.Rearrangement) {
 	for _, s := range r.Sheets {
 		sheet := c.sheetNamed(s.Old)
 		if s.Old == "" || sheet == nil {
-			sheet = c.all[0].New("table")
+			sheet = c.sheets[0].New("table")
 			sheet.Children = []*xmledit.Node{columnLines.blank(sheet, 1), rowLines.blank(sheet, 1)}
 		}
 		after = append(after, sheet)
@@ -120,10 +120,10 @@ func (c *contents) arrangeSheets(r *workbook.Rearrangement) {
 		sheet.Set("table:name", r.Sheets[i].Name)
 	}
 
-	at := slices.Index(c.body.Children, c.all[0])
+	at := slices.Index(c.body.Children, c.sheets[0])
 	c.body.Children = slices.DeleteFunc(c.body.Children, func(e *xmledit.Node) bool { return e.Name == "table" })
 	c.body.Children = slices.Insert(c.body.Children, at, after...)
-	for _, sheet := range c.all {
+	for _, sheet := range c.sheets {
 		if !slices.Contains(after, sheet) {
 			c.removeFilesOf(sheet)
 		}

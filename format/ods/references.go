@@ -9,7 +9,7 @@ import (
 	"aergo/format/xmledit"
 )
 
-// charts returns the contents of the objects in the spreadsheet.
+// charts returns the content trees of the spreadsheet's charts.
 func (b *document) charts() (all []*xmledit.Node) {
 	for _, name := range b.Names("") {
 		if strings.HasSuffix(name, "/"+contentPart) && b.Tree(name).Find("chart") != nil {
@@ -19,15 +19,16 @@ func (b *document) charts() (all []*xmledit.Node) {
 	return all
 }
 
-// updateAttribute gives an element's attribute what fn makes of it, if it has one.
+// updateAttribute replaces an attribute's value with the result of fn, if the element has the attribute.
 func updateAttribute(e *xmledit.Node, attribute string, fn func(string) string) {
 	if text := e.Get(attribute); text != "" {
 		e.Set(attribute, fn(text))
 	}
 }
 
-// eachReference replaces the references to the table's sheet in the formulas of cells that stay, in names and
-// in charts. fn is given where one would be after the move, and where it stands.
+// eachReference replaces each reference to the table's sheet with the result of fn. It visits the formulas of
+// cells that are not deleted, the named ranges and the charts. fn also receives the reference as it would be
+// after the move, and a description of its location.
 func (p *patch) eachReference(fn func(r, moved formula.Ref, where string) formula.Ref) {
 	m := &p.Move
 	following := func(on string, copiedTo int, where string) func(formula.Ref) string {
@@ -39,7 +40,7 @@ func (p *patch) eachReference(fn func(r, moved formula.Ref, where string) formul
 		}
 	}
 
-	for _, c := range formulasIn(p.all) {
+	for _, c := range formulasIn(p.sheets) {
 		column, row, copiedTo := c.area.Left.N, c.area.Top.N, 0
 		inRow := c.area.Sheet == p.SheetName && m.Holds(row) && !c.spansRows()
 		if inRow && m.IsGone(row) {
@@ -65,7 +66,8 @@ func (p *patch) eachReference(fn func(r, moved formula.Ref, where string) formul
 	}
 }
 
-// updateReferences changes whatever in the spreadsheet names rows that move, but for the rows themselves.
+// updateReferences updates everything in the spreadsheet that refers to rows that move. It does not move the
+// rows themselves.
 func (p *patch) updateReferences() {
 	m := &p.Move
 	p.eachReference(func(_, moved formula.Ref, _ string) formula.Ref { return moved })
@@ -93,8 +95,8 @@ func (p *patch) updateReferences() {
 		return emptied && e.Name == "conditional-formats"
 	})
 
-	// A drawing stands in its first cell, and names its last.
-	for row, r := range rowsIn(p.own) {
+	// A drawing is stored in its first cell, and has the address of its last cell.
+	for row, r := range rowsIn(p.sheet) {
 		for e := range r.All() {
 			updateAttribute(e, "end-cell-address", func(text string) string {
 				return formula.RewriteAddresses(text, func(end formula.Ref) string {
@@ -107,8 +109,8 @@ func (p *patch) updateReferences() {
 	}
 }
 
-// updateRule moves what the formula of a conditional format or a validation reads. That is the formula of a
-// cell which the rule names, and stays right for it wherever the rule applies.
+// updateRule updates the references in the formula of a conditional format or a validation. The formula is
+// relative to the rule's base cell, so only its absolute references move.
 func (p *patch) updateRule(e *xmledit.Node) {
 	on := ""
 	formula.RewriteAddresses(e.Get("base-cell-address"), func(r formula.Ref) string {
@@ -127,7 +129,8 @@ func (p *patch) updateRule(e *xmledit.Node) {
 	}
 }
 
-// moveArrays gives arrays their new sizes. The formula of one whose first row goes moves to the next.
+// moveArrays resizes the array formulas. If an array's first row is deleted, its formula moves to the next
+// remaining row.
 func (p *patch) moveArrays() {
 	m := &p.Move
 	for _, a := range p.arrays {
@@ -140,7 +143,7 @@ func (p *patch) moveArrays() {
 			heir++
 		}
 		if heir != a.area.Top.N {
-			if heir > m.Last { // only new rows are left, which get their values as they are
+			if heir > m.Last { // only new rows remain, and they get plain values
 				continue
 			}
 			c = cellAt(p.rows[heir], a.area.Left.N)

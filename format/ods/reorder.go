@@ -19,9 +19,9 @@ func (b *document) Reorder(e *workbook.Edits, to map[int]int) error {
 		return err
 	}
 
-	for _, c := range formulasIn(p.all) {
+	for _, c := range formulasIn(p.sheets) {
 		column, row := c.area.Left.N, c.area.Top.N
-		// The formula of a column is copied to the new row, as for a running total.
+		// A column's common formula is adjusted as if copied to the new row, as a running total needs.
 		isCopy := c.area.Sheet == p.SheetName && p.Move.Holds(row) && p.isPatterned(c.Node, column, row)
 		updateAttribute(c.Node, "formula", func(text string) string {
 			return formula.RewriteODF(text, func(r formula.Ref) string {
@@ -48,7 +48,7 @@ func (b *document) Reorder(e *workbook.Edits, to map[int]int) error {
 			p.Touched.Add(p.SheetName, column, row)
 		}
 	}
-	rowLines.replace(p.own, func(number int, row *xmledit.Node) []*xmledit.Node {
+	rowLines.replace(p.sheet, func(number int, row *xmledit.Node) []*xmledit.Node {
 		if arriving[number] != nil {
 			row = arriving[number]
 		}
@@ -58,14 +58,15 @@ func (b *document) Reorder(e *workbook.Edits, to map[int]int) error {
 	return nil
 }
 
-// checkMovable refuses to move a row that is tied to others, or that has something beside the table.
+// checkMovable refuses to move a row that a merged area or an array ties to other rows, or that has cells
+// beside the table.
 func (p *patch) checkMovable(to map[int]int) error {
 	for row, r := range p.rows {
 		for column, c := range cellsIn(r) {
 			if to[row] > 0 && !p.Within(column) && !isBlank(c) {
 				return format.NewError(format.ErrRefused, "its rows cannot be reordered, because %s is next to them", formula.Cell(column, row))
 			}
-			if rows := max(times(c, "number-rows-spanned"), times(c, matrixRows)); rows > 1 {
+			if rows := max(repeats(c, "number-rows-spanned"), repeats(c, matrixRows)); rows > 1 {
 				if err := workbook.CheckMovable(spannedArea(column, row, 1, rows), to); err != nil {
 					return err
 				}

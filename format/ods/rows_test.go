@@ -15,7 +15,8 @@ import (
 	"aergo/table/value"
 )
 
-// sheetXML makes a sheet of rows with | between cells. A cell is a number, a text, =FORMULA>RESULT, or XML.
+// sheetXML returns the XML of a sheet. rows has one row per line, with "|" between cells. A cell is a number,
+// a text, =FORMULA>RESULT, or raw XML.
 func sheetXML(name, rows, below string) string {
 	var out strings.Builder
 	for line := range strings.SplitSeq(rows, "\n") {
@@ -42,7 +43,8 @@ func sheetXML(name, rows, below string) string {
 	return `<table:table table:name="` + name + `">` + out.String() + below + "</table:table>"
 }
 
-// expect holds a sheet against rows as sheetXML takes them. A result that is only remembered follows a ~.
+// expect checks that a sheet has the rows want, in the notation of sheetXML. A stale result, which
+// spreadsheets must recalculate and aergo retains only for comparison, follows "~" instead of ">".
 func expect(t *testing.T, data []byte, sheet int, want string) {
 	t.Helper()
 	b, err := openBytes(data)
@@ -100,8 +102,9 @@ func readSorted(t *testing.T, data []byte, lastRow int) (*format.Table, format.O
 	return tab, opt
 }
 
-// written writes rows by a writer that begin returns.
-func written(t *testing.T, csv string, begin func(io.Writer, format.Output) (format.RowWriter, error)) (data []byte, notes []string) {
+// writeRows writes the rows of csv with the writer that begin returns. It returns the output and the writer's
+// notes.
+func writeRows(t *testing.T, csv string, begin func(io.Writer, format.Output) (format.RowWriter, error)) (data []byte, notes []string) {
 	t.Helper()
 	var out bytes.Buffer
 	tab := csvTable(t, csv)
@@ -116,14 +119,15 @@ func written(t *testing.T, csv string, begin func(io.Writer, format.Output) (for
 
 func exported(t *testing.T, before []byte, csv string) ([]byte, []string) {
 	t.Helper()
-	return written(t, csv, func(out io.Writer, o format.Output) (format.RowWriter, error) {
+	return writeRows(t, csv, func(out io.Writer, o format.Output) (format.RowWriter, error) {
 		o.Before = io.NewSectionReader(bytes.NewReader(before), 0, int64(len(before)))
 		return workbooks.NewWriter(out, o)
 	})
 }
 
-// bothWays writes rows into a working file and by an export.
-func bothWays(t *testing.T, before []byte, lastRow int, csv string, look func(data []byte, notes string)) {
+// editAndExport updates the file before to the rows of csv twice: by exporting over it, and by editing it as
+// a working file. It calls look with each result.
+func editAndExport(t *testing.T, before []byte, lastRow int, csv string, look func(data []byte, notes string)) {
 	t.Helper()
 	data, notes := exported(t, before, csv)
 	look(data, strings.Join(notes, "\n"))
@@ -153,7 +157,7 @@ func sales(t *testing.T, title string) []byte {
 }
 
 func TestRowsComeAndGo(t *testing.T) {
-	bothWays(t, sales(t, "Sales"), 5, "id,n,twice\n2,6,12\n3,7,14\n4,8,16\n5,9,\n", func(data []byte, notes string) {
+	editAndExport(t, sales(t, "Sales"), 5, "id,n,twice\n2,6,12\n3,7,14\n4,8,16\n5,9,\n", func(data []byte, notes string) {
 		expect(t, data, 0, `Sales
 			id|n|twice
 			2|6|=[.B3]*2~12
@@ -172,14 +176,14 @@ func TestRowsComeAndGo(t *testing.T) {
 func TestNoFormulaIsOverwritten(t *testing.T) {
 	array := `<table:table-cell table:formula="of:=[.B2:.B3]*3" table:number-matrix-rows-spanned="2" table:number-matrix-columns-spanned="1" office:value-type="float" office:value="15"/>`
 	before := file(t, "", sheetXML("sales", "id|n|twice|array\n1|5|=[.B2]*2>10|"+array+"\n2|6|=[.B3]*2>12|18", ""), "")
-	bothWays(t, before, 0, "id,n,twice,array\n1,5,99,15\n2,6,12,98\n", func(data []byte, notes string) {
+	editAndExport(t, before, 0, "id,n,twice,array\n1,5,99,15\n2,6,12,98\n", func(data []byte, notes string) {
 		expect(t, data, 0, "id|n|twice|array\n1|5|=[.B2]*2>10|=[.B2:.B3]*3>15\n2|6|=[.B3]*2>12|>18")
 		if want := `twice: C2 keeps its formula, whose result is "10", but the table has "99"` +
 			"\n" + `array: D3 keeps`; !strings.HasPrefix(notes, want) {
 			t.Error(notes)
 		}
 	})
-	bothWays(t, before, 0, "id,n,twice,array\n2,6,12,18\n3,1,2,3\n4,2,4,6\n", func(data []byte, _ string) {
+	editAndExport(t, before, 0, "id,n,twice,array\n2,6,12,18\n3,1,2,3\n4,2,4,6\n", func(data []byte, _ string) {
 		expect(t, data, 0, "id|n|twice|array\n2|6|=[.B2]*2~12|=[.B2:.B4]*3~18\n3|1|=[.B3]*2~2|~3\n4|2|=[.B4]*2~4|~6")
 		expectXML(t, data, `rows-spanned="3"`)
 	})
@@ -187,7 +191,7 @@ func TestNoFormulaIsOverwritten(t *testing.T) {
 
 func TestRowThatIsReferredToStays(t *testing.T) {
 	before := file(t, "", sheetXML("sales", "id|n\n1|5\n2|6", "")+sheetXML("sums", "=[$sales.B2]>5", ""), "")
-	bothWays(t, before, 0, "id,n\n2,6\n", func(data []byte, notes string) {
+	editAndExport(t, before, 0, "id,n\n2,6\n", func(data []byte, notes string) {
 		expect(t, data, 0, "id|n\n\n2|6")
 		if notes != `row 2 was cleared instead of deleted, because the formula in A1 of sheet "sums" refers to it` {
 			t.Error(notes)
@@ -241,7 +245,7 @@ func TestForm(t *testing.T) {
 	form := formOf(sales(t, "Sales"), 5)
 	expectXML(t, form.Data, "!4711", "!9422", "!4724")
 
-	data, _ := written(t, "id,n,twice\n0,1,2\n3,2,4\n", func(out io.Writer, o format.Output) (format.RowWriter, error) {
+	data, _ := writeRows(t, "id,n,twice\n0,1,2\n3,2,4\n", func(out io.Writer, o format.Output) (format.RowWriter, error) {
 		return workbooks.Fill(out, form.Data, o, nil)
 	})
 	expect(t, data, 0, "Sales\nid|n|twice\n3|2|=[.B3]*2~4\n0|1|=[.B4]*2~2\nTotal|=SUM([.B3:.B4])~")
@@ -263,10 +267,11 @@ func TestAddresses(t *testing.T) {
 	}
 }
 
-// LibreOffice keeps true and false of a workbook as formulas.
+// LibreOffice saves the booleans of a workbook as the formulas TRUE() and FALSE(). Such cells must be treated
+// as values, and overwritten.
 func TestValuesThatLookLikeFormulas(t *testing.T) {
 	before := file(t, "", sheetXML("sales", "id|ok\n1|=TRUE()>1\n2|=TRUE()>1", ""), "")
-	bothWays(t, before, 0, "id,ok\n1,false\n2,true\n3,\n", func(data []byte, _ string) {
+	editAndExport(t, before, 0, "id,ok\n1,false\n2,true\n3,\n", func(data []byte, _ string) {
 		expect(t, data, 0, "id|ok\n1|false\n2|true\n3")
 	})
 }

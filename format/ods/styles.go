@@ -9,7 +9,7 @@ import (
 	"aergo/table/value"
 )
 
-// addDateStyles gives the contents styles for dates in ISO 8601 and for their columns, unless they have them.
+// addDateStyles adds the cell and column styles for ISO 8601 dates to content.xml, unless they exist.
 func addDateStyles(root *xmledit.Node) {
 	top := root.Find("document-content")
 	for s := range top.Find("automatic-styles").All("style") {
@@ -38,32 +38,32 @@ func addDateStyles(root *xmledit.Node) {
 		text = fmt.Appendf(text, `<style:style style:name="aergo-wide-%d" style:family="table-column">`+
 			`<style:table-column-properties style:column-width="%dmm"/></style:style>`, width, 2*width)
 	}
-	styles, _ := xmledit.Parse(text) // which is well-formed
+	styles, _ := xmledit.Parse(text) // cannot fail: text is well-formed
 	list := automaticStyles(root)
 	list.Children = append(list.Children, styles.Children...)
 }
 
-// automaticStyles returns the list of the contents' own styles, which it adds if there is none.
+// automaticStyles returns the automatic-styles element of content.xml, creating it if necessary.
 func automaticStyles(root *xmledit.Node) *xmledit.Node {
 	return root.Find("document-content").Ensure("automatic-styles", []string{"scripts", "font-face-decls", "automatic-styles"})
 }
 
 func dateStyle(t value.Type) string { return "aergo-" + t.String() }
 
-// styleOf returns the name of a cell's style, which may be that of its column.
+// styleOf returns the name of a cell's style, or of its column's default style if the cell has none.
 func styleOf(sheet, c *xmledit.Node, column int) string {
 	if name := c.Get("style-name"); name != "" {
 		return name
 	}
 	for e := range sheet.All("table-column", "table-row") {
-		if column -= times(e, columnsRepeated); column <= 0 || e.Name == "table-row" {
+		if column -= repeats(e, columnsRepeated); column <= 0 || e.Name == "table-row" {
 			return e.Get("default-cell-style-name")
 		}
 	}
 	return ""
 }
 
-// showDate has a cell without a number format show its date in ISO 8601. It keeps its other looks.
+// showDate gives a cell without a number format an ISO 8601 date format, and keeps the rest of its style.
 func (p *patch) showDate(c *xmledit.Node, column int, t value.Type) {
 	find := func(name string) *xmledit.Node {
 		for e := range p.root.Find("automatic-styles", "body").All("style") {
@@ -73,9 +73,9 @@ func (p *patch) showDate(c *xmledit.Node, column int, t value.Type) {
 		}
 		return nil
 	}
-	name, wanted := styleOf(p.own, c, column), dateStyle(t)
+	name, wanted := styleOf(p.sheet, c, column), dateStyle(t)
 	if name != "" && name != "Default" {
-		// A style that is not defined here, or that follows another, may have a format.
+		// A style that is not defined here, or that has a parent, may already have a number format.
 		old := find(name)
 		if old == nil || old.Get("data-style-name") != "" || strings.TrimPrefix(old.Get("parent-style-name"), "Default") != "" {
 			return

@@ -9,17 +9,17 @@ import (
 	"slices"
 )
 
-// readBytes is how much is read at a time. No tag that is looked at is longer.
+// readBytes is the size of the read buffer, and the maximum length of a tag that is parsed.
 const readBytes = 64 << 10
 
-// tagScanner finds the tags that tell of sheets, some twenty times as fast as a reader of all XML.
+// tagScanner finds the tags that describe sheets, about twenty times as fast as a full XML parser.
 type tagScanner struct {
 	in *bufio.Reader
-	at int64 // behind what has been read
+	at int64 // offset of the next unread byte
 }
 
-// next returns the next tag that begins a sheet, or says what one looks like, and where it stands. Behind the
-// last one it is io.EOF.
+// next returns the next table, style or table-properties start tag, and its offset. It returns io.EOF after
+// the last one.
 func (t *tagScanner) next() (tag xml.StartElement, at int64, err error) {
 	for {
 		text, err := t.in.ReadSlice('<')
@@ -55,5 +55,5 @@ func (t *tagScanner) next() (tag xml.StartElement, at int64, err error) {
 	}
 }
 
-// nameBytes is longer than the names of those tags.
+// nameBytes is longer than the names of the tags that tagScanner looks for.
 const nameBytes = 40

@@ -33,8 +33,8 @@ func (Kind) New() workbook.Book {
 	return b
 }
 
-// AddSheet implements workbook.Book. All sheets share one file, so w gets what precedes and follows the new
-// rows.
+// AddSheet implements workbook.Book. All sheets share one file, so w receives the XML before and after the
+// new rows.
 func (b *document) AddSheet(w *workbook.Writer, name string, columns []format.Column) (file string, err error) {
 	root, body, err := b.body()
 	if err == nil && b.content == nil {
@@ -44,7 +44,7 @@ func (b *document) AddSheet(w *workbook.Writer, name string, columns []format.Co
 		return "", err
 	}
 
-	const rows = "\x00" // which no XML has
+	const rows = "\x00" // a placeholder that cannot occur in XML
 	text := append(xmledit.Escape([]byte(`<table:table table:name="`), name), `">`...)
 	for _, c := range columns {
 		if !c.Type.IsDate() {
@@ -62,7 +62,7 @@ func (b *document) AddSheet(w *workbook.Writer, name string, columns []format.Co
 	return contentPart, nil
 }
 
-// endOfSheets returns where among the children of a spreadsheet a new sheet belongs.
+// endOfSheets returns the index among the spreadsheet's children at which a new sheet belongs.
 func endOfSheets(body *xmledit.Node) (at int) {
 	for i, e := range body.Children {
 		if slices.Contains([]string{"table", "calculation-settings", "content-validations", "label-ranges", "tracked-changes"}, e.Name) {
@@ -80,7 +80,7 @@ func writeMediaType(archive *zip.Writer) error {
 	return err
 }
 
-// body returns the contents, and the element that has the sheets.
+// body returns the tree of content.xml, and the element that contains the sheets.
 func (b *document) body() (root, body *xmledit.Node, err error) {
 	root = b.Tree(contentPart).Find("document-content")
 	if err := b.Err(); err != nil {
@@ -94,7 +94,7 @@ func (b *document) body() (root, body *xmledit.Node, err error) {
 	return b.Tree(contentPart), root.Find("spreadsheet"), nil
 }
 
-// appendRow returns what appends a row of a new sheet.
+// appendRow returns a function that appends the XML of a row of a new sheet.
 func (b *document) appendRow(columns []format.Column) func(text []byte, _ int, tuple []byte, row [][]byte) ([]byte, error) {
 	return func(text []byte, _ int, tuple []byte, row [][]byte) ([]byte, error) {
 		text = append(text, "<table:table-row>"...)

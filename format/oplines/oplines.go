@@ -20,27 +20,26 @@ import (
 	"aergo/table/value"
 )
 
-// KeyTypes returns the types of a table's key columns, in order; none if they are not stated.
+// KeyTypes returns the types of a table's key columns in order, or nil if they are not declared.
 type KeyTypes func(table string) ([]value.Type, error)
 
-// Read reads operations as JSON lines and calls fn with the number of each line and the operations of the
-// transaction that it is. They are fn's to keep. Blank lines are skipped. A line is
+// Read parses operations from JSON lines. Each line is one transaction; Read calls fn with its line number
+// and its operations, which fn may retain. Blank lines are skipped. A line is
 //
 //	{"op":OP,"table":T,"key":K,"fields":{...},"unset":["NAME",...],"create":true,"exact":true,"force":true}
 //
-// or {"tx":[{...},...]} with one or more of those, which apply together or not at all. OP is put, insert,
-// replace, del, incr, append or remove; table and key are needed. A member null in fields is the value null;
-// unset, with put, takes fields away. create goes with incr, append and remove; exact and force do not go
-// together, and force not with those three. With append and remove each field's value is the element.
-// "saw":{...}, with put and replace, is table.Spec.Saw. Members of other names are refused. keyTypes may be
-// nil.
+// or {"tx":[{...},...]} with one or more such operations, which apply atomically. OP is put, insert, replace,
+// del, incr, append or remove; table and key are required. A null in fields is the value null; unset, with
+// put, removes fields. create is allowed with incr, append and remove, and force is not. exact and force
+// cannot be combined. With append and remove, each field's value is the element. "saw":{...}, with put and
+// replace, is table.Spec.Saw. Other members are refused. keyTypes may be nil.
 //
-// A line {"call":"CONTRACT.FUNCTION","args":[...],"steps":N,"digest":D} is a call of a contract, a
-// transaction of its own. steps bounds what it may cost, digest names the version of the function; both can
-// be left out.
+// A line {"call":"CONTRACT.FUNCTION","args":[...],"steps":N,"digest":D} calls a contract, in a transaction of
+// its own. steps limits the cost of the call, and digest names the version of the function; both are
+// optional.
 //
-// Read stops at the first error, fn's included, and returns it; an *format.Error where a line
-// is not as it should be. Lines before it have been given to fn already.
+// Read stops at the first error, including an error from fn, and returns it. An invalid line causes a
+// *format.Error, after fn has been called for all earlier lines.
 func Read(r io.Reader, keyTypes KeyTypes, fn func(line int, specs []table.Spec) error) error {
 	s, err := format.NewLines(r)
 	if err != nil {
@@ -50,7 +49,7 @@ func Read(r io.Reader, keyTypes KeyTypes, fn func(line int, specs []table.Spec) 
 	if keyTypes != nil {
 		keyTypes = serialize(keyTypes)
 	}
-	sent := inorder.New(func(b *opBatch) { b.read(keyTypes) }, func(b *opBatch) {
+	sent := inorder.New(func(b *opBatch) { b.parse(keyTypes) }, func(b *opBatch) {
 		for i := 0; i < len(b.specs) && failed == nil; i++ {
 			failed = fn(b.at[i].Line, b.specs[i])
 		}
@@ -68,8 +67,8 @@ func Read(r io.Reader, keyTypes KeyTypes, fn func(line int, specs []table.Spec) 
 	return failed
 }
 
-// Line returns the operations of one line as Read does; none if it is blank. An error names the column, and
-// no line.
+// Line parses one line as Read does. It returns nil for a blank line. An error names the column but not the
+// line.
 func Line(text []byte, keyTypes KeyTypes) ([]table.Spec, error) {
 	text = bytes.TrimPrefix(text, []byte("\ufeff"))
 	if len(bytes.TrimSpace(text)) == 0 {
@@ -87,13 +86,13 @@ func Line(text []byte, keyTypes KeyTypes) ([]table.Spec, error) {
 	return specs, nil
 }
 
-// lineError is an error in a line of which only the caller knows the number.
+// lineError is an error in a line whose number only the caller knows.
 type lineError struct{ err error }
 
 func (e lineError) Error() string { return strings.TrimPrefix(e.err.Error(), "line 1, ") }
 func (e lineError) Unwrap() error { return e.err }
 
-// serialize lets several goroutines ask for key types.
+// serialize makes keyTypes safe for concurrent use.
 func serialize(keyTypes KeyTypes) KeyTypes {
 	var mu sync.Mutex
 	return func(table string) ([]value.Type, error) {
@@ -104,19 +103,21 @@ func serialize(keyTypes KeyTypes) KeyTypes {
 }
 
 const (
-	// batchBytes is how much is read beside what goes on; less is not worth a second thread.
+	// batchBytes is the size of a batch that is parsed in the background. A smaller batch is not worth a
+	// goroutine.
 	batchBytes = 64 << 10
-	// largeBatchBytes is from how much on several batches would take too much memory.
+	// largeBatchBytes is the size from which a batch is parsed synchronously, because several at a time would
+	// take too much memory.
 	largeBatchBytes = 4 << 20
 )
 
-// opBatch is lines of operations that are read together.
+// opBatch is a group of lines that are parsed together.
 type opBatch struct {
 	text  []byte
-	ends  []int             // of the lines in it
-	at    []format.Position // of each
+	ends  []int             // end offset of each line in text
+	at    []format.Position // position of each line in the input
 	specs [][]table.Spec
-	err   error // of the line behind those
+	err   error // the error in the line after the parsed lines
 }
 
 // newSibling returns an empty batch that is preallocated to the size of b, since growing by appending would
@@ -126,7 +127,7 @@ func (b *opBatch) newSibling() *opBatch {
 	return &opBatch{text: make([]byte, 0, cap(b.text)), ends: make([]int, 0, capacity), at: make([]format.Position, 0, capacity)}
 }
 
-// fill takes the next lines, and reports whether there may be more.
+// fill reads the next lines into the batch, and reports whether there may be more.
 func (b *opBatch) fill(s format.Lines) bool {
 	for len(b.text) < batchBytes {
 		text, at, err := s.Next()
@@ -140,8 +141,8 @@ func (b *opBatch) fill(s format.Lines) bool {
 	return true
 }
 
-// read reads the lines up to the first that is not as it should be.
-func (b *opBatch) read(keyTypes KeyTypes) {
+// parse parses the batch's lines, stopping at the first invalid line.
+func (b *opBatch) parse(keyTypes KeyTypes) {
 	p := opParser{keyTypes: keyTypes}
 	b.specs = make([][]table.Spec, 0, len(b.ends))
 	from := 0
@@ -160,19 +161,19 @@ func (b *opBatch) read(keyTypes KeyTypes) {
 type opParser struct {
 	keyTypes KeyTypes
 	text     []byte
-	at       format.Position // of the text
+	at       format.Position // position of text in the input
 	reader   value.JSONReader
 	scratch  []byte
 
 	// The operation that is being read.
 	spec                       table.Spec
-	begins                     int // its offset
+	start                      int // offset of the operation
 	hasOp, hasTable, hasFields bool
-	key                        []byte // its value
-	keyAt                      int    // its offset, -1 if there is none
+	key                        []byte // encoded value of the member "key"
+	keyAt                      int    // offset of that value; -1 if it is missing
 }
 
-// errorAt reports what is wrong at an offset of the text, if anything is.
+// errorAt wraps err with the position of an offset in the text. It returns nil if err is nil.
 func (p *opParser) errorAt(offset int, name string, err error) error {
 	if err == nil {
 		return nil
@@ -180,13 +181,13 @@ func (p *opParser) errorAt(offset int, name string, err error) error {
 	return p.at.At(p.text, offset).WrapError(name, err)
 }
 
-// begin begins an operation.
+// begin resets the parser for a new operation.
 func (p *opParser) begin() {
-	p.spec, p.begins, p.keyAt = table.Spec{}, p.reader.At(), -1
+	p.spec, p.start, p.keyAt = table.Spec{}, p.reader.At(), -1
 	p.hasOp, p.hasTable, p.hasFields = false, false, false
 }
 
-// parseLine reads the transaction that the text is.
+// parseLine parses p.text as one transaction.
 func (p *opParser) parseLine() (specs []table.Spec, err error) {
 	p.reader.Begin(p.text)
 	p.begin()
@@ -223,7 +224,7 @@ func (p *opParser) parseTransaction() ([]table.Spec, error) {
 			}
 			err := p.finish()
 			if p.spec.Call != nil {
-				err = p.errorAt(p.begins, "", format.NewError(format.ErrSyntax, "a call must be in its own transaction"))
+				err = p.errorAt(p.start, "", format.NewError(format.ErrSyntax, "a call must be in its own transaction"))
 			}
 			specs = append(specs, p.spec)
 			return err
@@ -238,7 +239,7 @@ func (p *opParser) parseTransaction() ([]table.Spec, error) {
 	return specs, nil
 }
 
-// parseMember reads the value of a member whose name is at an offset.
+// parseMember parses the value of a member. at is the offset of its name.
 func (p *opParser) parseMember(name []byte, at int) error {
 	switch string(name) {
 	case "call", "args", "steps", "digest":
@@ -289,7 +290,7 @@ func (p *opParser) parseMember(name []byte, at int) error {
 	return p.errorAt(at, "", format.NewError(format.ErrSyntax, "unknown member %q", name))
 }
 
-// parseText reads a text that belongs to a member.
+// parseText parses a string in the value of the named member.
 func (p *opParser) parseText(name string) (string, error) {
 	text, ok, err := p.reader.Text()
 	if err == nil && !ok {
@@ -337,7 +338,7 @@ func (p *opParser) finish() error {
 	if c := p.spec.Call; c != nil {
 		hasOptions := p.spec.Saw != nil || p.spec.Unset != nil || p.spec.Flags != 0
 		if p.hasOp || p.hasTable || p.hasFields || p.keyAt >= 0 || hasOptions || c.Function == "" {
-			return p.errorAt(p.begins, "", format.NewError(format.ErrSyntax, "a call can only have the members call, args, steps and digest"))
+			return p.errorAt(p.start, "", format.NewError(format.ErrSyntax, "a call can only have the members call, args, steps and digest"))
 		}
 		return nil
 	}
@@ -351,7 +352,7 @@ func (p *opParser) finish() error {
 		missing = "key"
 	}
 	if missing != "" {
-		return p.errorAt(p.begins, "", format.NewError(format.ErrSyntax, "operation is missing the member %q", missing))
+		return p.errorAt(p.start, "", format.NewError(format.ErrSyntax, "operation is missing the member %q", missing))
 	}
 	var types []value.Type
 	var err error
@@ -367,10 +368,10 @@ func (p *opParser) finish() error {
 	if err != nil {
 		return p.errorAt(p.keyAt, "key", err)
 	}
-	return p.errorAt(p.begins, "", checkSpec(&p.spec, p.hasFields))
+	return p.errorAt(p.start, "", checkSpec(&p.spec, p.hasFields))
 }
 
-// checkSpec checks that the parts of an operation go together.
+// checkSpec checks that the members of an operation are compatible.
 func checkSpec(s *table.Spec, hasFields bool) error {
 	delta := s.Code == table.Incr || s.Code == table.Append || s.Code == table.Remove
 	switch {
@@ -398,10 +399,10 @@ func checkSpec(s *table.Spec, hasFields bool) error {
 	return checkUnset(s)
 }
 
-// checkUnset makes sure that no field is unset twice, or set as well.
+// checkUnset checks that no field is unset twice, or both set and unset.
 func checkUnset(s *table.Spec) error {
 	if len(s.Unset) == 0 {
-		return nil // names of Fields are distinct
+		return nil // the names in Fields are already distinct
 	}
 	names := slices.Clone(s.Unset)
 	for _, f := range s.Fields {
@@ -425,7 +426,7 @@ func (p *opParser) parseCall(name string) error {
 	switch name {
 	case "call":
 		word, err := p.parseText(name)
-		dot := strings.LastIndexByte(word, '.') // built-in contracts have one in their names
+		dot := strings.LastIndexByte(word, '.') // the names of built-in contracts contain a dot
 		contract, function := word[:max(dot, 0)], word[dot+1:]
 		if err == nil && (contract == "" || function == "") {
 			err = p.errorAt(p.reader.Last(), name, format.NewError(format.ErrSyntax, "expected CONTRACT.FUNCTION"))

@@ -17,7 +17,7 @@ import (
 	"aergo/table/value"
 )
 
-// testKeyTypes states the key columns of the tables ints and pairs.
+// testKeyTypes returns the key types of the tables ints and pairs, and nil for other tables.
 func testKeyTypes(name string) ([]value.Type, error) {
 	switch name {
 	case "ints":
@@ -28,7 +28,7 @@ func testKeyTypes(name string) ([]value.Type, error) {
 	return nil, nil
 }
 
-// render writes a Spec for comparison.
+// render formats s as text, for comparison.
 func render(s table.Spec) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%v %s ", s.Code, s.Table)

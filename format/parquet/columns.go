@@ -12,7 +12,7 @@ import (
 	"aergo/table/value"
 )
 
-// role is what a leaf of the schema gives to a row.
+// role is the part that a leaf of the schema contributes to a row.
 type role uint8
 
 const (
@@ -25,27 +25,28 @@ const (
 
 // column is a leaf of the schema.
 type column struct {
-	name string // of its field, or of its map
+	name string // name of the leaf's field, or of its map
 	typ  parquet.Type
 	role role
-	// isDated says that the table has dates there, and not texts.
+	// isDated is set if the table stores this column as dates rather than texts.
 	isDated bool
-	// entry is the definition level of an element of its list or map. One less says that there is none, and
-	// less than that says that the list or map itself is null.
+	// entry is the definition level of an element of the leaf's list or map. A level one lower means that the
+	// list or map is empty, and any lower level that it is null.
 	entry int
 
-	path, below []string // of a map's value: that of the map, and the rest below an entry
+	path, below []string // for a map's value: the path of the map, and the path below an entry
 
 	nodes []*parquet.Column // from the top of the schema to the leaf
 }
 
-// schemaWalk goes through a schema. The library's tree has the levels, the file's list what groups mean.
+// schemaWalk traverses a schema in two forms together: the library's tree has the levels, and the file's list
+// of elements has the logical types of groups.
 type schemaWalk struct {
-	rest    []layout.SchemaElement
-	columns []column
-	above   []*parquet.Column // the node at hand and its parents, without the root
+	rest      []layout.SchemaElement
+	columns   []column
+	ancestors []*parquet.Column // the current node and its ancestors, without the root
 
-	isNested   map[*parquet.Column]bool // by node at the top
+	isNested   map[*parquet.Column]bool // top-level nodes that contain nested lists or maps
 	mapEntries map[*parquet.Column]bool // the repeated nodes of maps
 }
 
@@ -53,7 +54,7 @@ type schemaWalk struct {
 type repetition struct {
 	depth, level int // the length of the path to its repeated node, and that node's definition level
 	isMap        bool
-	first        int // its first column
+	first        int // index of the first column in the list or map
 }
 
 // readSchema sets the reader's columns.
@@ -82,10 +83,10 @@ func (w *schemaWalk) visit(node *parquet.Column, in *repetition, isEntry bool) e
 	element, path := w.rest[0], node.Path()
 	w.rest = w.rest[1:]
 	if len(path) > 0 {
-		w.above = append(w.above[:len(path)-1], node)
+		w.ancestors = append(w.ancestors[:len(path)-1], node)
 	}
 	if node.Repeated() && len(path) > 0 {
-		w.isNested[w.above[0]] = w.isNested[w.above[0]] || in != nil
+		w.isNested[w.ancestors[0]] = w.isNested[w.ancestors[0]] || in != nil
 		w.mapEntries[node] = isEntry
 		in = &repetition{depth: len(path), level: node.MaxDefinitionLevel(), isMap: isEntry, first: len(w.columns)}
 	}
@@ -105,7 +106,7 @@ func (w *schemaWalk) visit(node *parquet.Column, in *repetition, isEntry bool) e
 }
 
 func (w *schemaWalk) add(leaf *parquet.Column, in *repetition) error {
-	c, path := column{typ: leaf.Type(), nodes: slices.Clone(w.above)}, leaf.Path()
+	c, path := column{typ: leaf.Type(), nodes: slices.Clone(w.ancestors)}, leaf.Path()
 	switch {
 	case in == nil:
 	case !in.isMap:
@@ -119,7 +120,7 @@ func (w *schemaWalk) add(leaf *parquet.Column, in *repetition) error {
 		return unsupportedColumnError(path[0], "maps whose keys are groups")
 	}
 	if c.name = value.JoinPath(path...); len(path) == 1 {
-		c.name = path[0] // a path that a name says is one
+		c.name = path[0] // a top-level name is used as is, so its dots form a path
 	}
 	if strings.EqualFold(c.typ.String(), "INTERVAL") {
 		return unsupportedColumnError(c.name, "intervals")
@@ -128,15 +129,15 @@ func (w *schemaWalk) add(leaf *parquet.Column, in *repetition) error {
 	return nil
 }
 
-// unsupportedColumnError is the error about a column that has no place in a table.
+// unsupportedColumnError returns the error for a column that a table cannot represent.
 func unsupportedColumnError(name, what string) error {
 	return &format.Error{
 		Err: format.NewError(format.ErrType, "column %q has %s, which are not supported; omit it, or convert it to JSON or text", name, what),
 	}
 }
 
-// withoutWrappers returns the path of a leaf in a list without "list.element" and its like, which begin at a
-// depth.
+// withoutWrappers returns the path of a leaf in a list without wrapper names such as "list.element", which
+// begin at the given depth.
 func withoutWrappers(path []string, depth int) []string {
 	wrappers := []string{"list", "element", "item", "array", "bag", "array_element"}
 	from := max(depth-1, 1)

@@ -14,24 +14,24 @@ import (
 // section 4). A value's definition level says how far down its path exists, and its repetition level at which
 // repeated node a new entry begins. [[1, 2], [3]] is 1 at level 0, 2 at level 2, and 3 at level 1.
 
-// nestedColumn is a column at the top of the schema that has such lists or maps.
+// nestedColumn is a top-level column that contains nested lists or maps.
 type nestedColumn struct {
 	node   *parquet.Column
-	leaves []int // in the reader's columns
+	leaves []int // indexes into reader.columns
 }
 
 // instance is an occurrence of a node of the schema in a row.
 type instance struct {
 	children map[*parquet.Column][]*instance
-	enc      []byte // of a leaf
+	enc      []byte // encoded value of a leaf
 }
 
-// assemble returns the fields that a nested column gives to a row.
+// assemble returns the current row's fields from a nested column.
 func (r *reader) assemble(n *nestedColumn) ([]value.Field, error) {
 	root := &instance{}
 	for _, at := range n.leaves {
 		c := &r.columns[at]
-		entries := make([]int, c.nodes[len(c.nodes)-1].MaxRepetitionLevel()+1) // by repetition level
+		entries := make([]int, c.nodes[len(c.nodes)-1].MaxRepetitionLevel()+1) // current entry at each repetition level
 		for _, v := range r.nestedValues[at] {
 			level := min(v.RepetitionLevel(), len(entries)-1)
 			entries[level]++
@@ -55,7 +55,8 @@ func (r *reader) assemble(n *nestedColumn) ([]value.Field, error) {
 	return fields, nil
 }
 
-// descend creates the instances along a path as far as it is defined, and returns the leaf if that is.
+// descend creates the instances along path, up to the definition level defined. It returns the leaf, or nil
+// if the leaf is not defined.
 func (in *instance) descend(path []*parquet.Column, defined int, entries []int) *instance {
 	for _, node := range path {
 		if node.MaxDefinitionLevel() > defined {
@@ -80,7 +81,8 @@ func appendName(dst []byte, name string) []byte {
 	return append(value.AppendJSON(dst, value.AppendText(nil, name)), ':')
 }
 
-// appendEach appends something for each of several items, in brackets and with commas.
+// appendEach appends items with appendItem, separated by commas and enclosed in the two characters of
+// brackets.
 func appendEach[T any](dst []byte, brackets string, items []T, appendItem func([]byte, T) []byte) []byte {
 	dst = append(dst, brackets[0])
 	for i, item := range items {
@@ -92,7 +94,7 @@ func appendEach[T any](dst []byte, brackets string, items []T, appendItem func([
 	return append(dst, brackets[1])
 }
 
-// appendChild appends as JSON what an instance has of one of its nodes.
+// appendChild appends the JSON of parent's instances of the child node.
 func (r *reader) appendChild(dst []byte, parent *instance, node *parquet.Column) []byte {
 	all := parent.children[node]
 	switch {
@@ -125,7 +127,7 @@ func (r *reader) appendInstance(dst []byte, in *instance, node *parquet.Column) 
 		return appendEach(dst, "[]", in.children[below[0]], func(dst []byte, item *instance) []byte {
 			return r.appendChild(dst, item, below[0].Columns()[0])
 		})
-	case below[0].Name() == "array" || strings.HasSuffix(below[0].Name(), "_tuple"): // as older writers have lists
+	case below[0].Name() == "array" || strings.HasSuffix(below[0].Name(), "_tuple"): // lists from older writers
 		return r.appendChild(dst, in, below[0])
 	}
 	return appendEach(dst, "{}", below, func(dst []byte, member *parquet.Column) []byte {

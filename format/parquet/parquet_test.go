@@ -14,7 +14,7 @@ import (
 	"aergo/table/value"
 )
 
-// lines returns the fields of a table's rows as JSON, a line for each.
+// lines returns the fields of each row of tab as a line of JSON, followed by the table's notes.
 func lines(t *testing.T, tab *format.Table) string {
 	t.Helper()
 	var b bytes.Buffer
@@ -49,7 +49,7 @@ func TestFilesOfOtherPrograms(t *testing.T) {
 in column v, 1 tiny number was rounded to 64 decimals`,
 		"nameless": `{"index":1,"n":null}
 {"index":2,"n":null}`,
-		// Without Options.Typed they are the texts that tables have from earlier versions.
+		// Without Options.Typed, dates are read as the same texts that earlier versions stored.
 		"dates": `{"d":"2024-03-01","mid":"2024-01-01 00:00:00","ns":"2024-03-01 00:00:00.123456789","nul":null,"t":"14:30:00.25","ts":"2024-03-01 14:30:00","tz":"2024-03-01T13:30:00Z"}
 {"d":"1969-12-31","mid":"2024-01-02 00:00:00","ns":null,"nul":null,"t":"00:00:00","ts":"1960-01-01 00:00:00.5","tz":null}`,
 		"listmap":  `{"m":[{"a":1}]}`,
@@ -88,7 +88,8 @@ func TestDatesComeInAsDates(t *testing.T) {
 	}
 }
 
-// TestColumnsKeepTheirTypes writes dates, exceptions and numbers that lie far apart.
+// TestColumnsKeepTheirTypes writes dates, exceptions and numbers of very different magnitudes. It checks
+// their Parquet types, and reads them back.
 func TestColumnsKeepTheirTypes(t *testing.T) {
 	opt := format.Options{Key: []string{"id"}}
 	tab, err := format.JSON{}.Read(strings.NewReader(`[

@@ -17,7 +17,8 @@ import (
 
 const daySeconds = 24 * 60 * 60
 
-// Timestamps are given as columns of text have always had them.
+// The layouts in which timestamps are read as text. They must not change, since existing text columns hold
+// values in this form.
 const (
 	zoned   = "2006-01-02T15:04:05.999999999Z"
 	unzoned = "2006-01-02 15:04:05.999999999"
@@ -83,7 +84,7 @@ func plainOf(t parquet.Type, v parquet.Value) (string, value.Type, error) {
 	return physicalValue(t, v)
 }
 
-// dateType returns the type of dates that a column has, and any if it has none.
+// dateType returns the date or time type of a column, or TypeAny if it has another type.
 func dateType(t parquet.Type) value.Type {
 	if l := t.LogicalType(); l != nil {
 		switch l := l.Value.(type) {
@@ -104,7 +105,7 @@ func dateType(t parquet.Type) value.Type {
 	return value.TypeAny
 }
 
-// physicalValue returns a value of a column that says nothing of what it means.
+// physicalValue is like plainOf for a column without a logical type.
 func physicalValue(t parquet.Type, v parquet.Value) (string, value.Type, error) {
 	switch v.Kind() {
 	case parquet.Boolean:
@@ -121,7 +122,8 @@ func physicalValue(t parquet.Type, v parquet.Value) (string, value.Type, error) 
 	return "", 0, format.NewError(format.ErrType, "values of type %v are not supported", t)
 }
 
-// formatInfinity returns what databases mean by the largest date and its negative; empty for all others.
+// formatInfinity returns "infinity" or "-infinity" for the largest date and its negative, as databases use
+// them, and "" for other values.
 func formatInfinity(n, largest int64) string {
 	switch {
 	case n == largest:
@@ -132,22 +134,22 @@ func formatInfinity(n, largest int64) string {
 	return ""
 }
 
-// formatEpochTime returns a time since the beginning of 1970.
+// formatEpochTime returns the time that is n units after the Unix epoch.
 func formatEpochTime(n int64, unit layout.TimeUnit) time.Time {
 	per := int64(time.Second / unit.Value.Duration())
 	seconds, rest := n/per, n%per
 	return time.Unix(seconds, rest*int64(time.Second)/per).UTC()
 }
 
-// formatInt96 returns a time as older programs wrote it: nanoseconds of the day, and the day in the Julian
-// calendar.
+// formatInt96 formats the INT96 timestamp of older writers, which holds the nanoseconds of the day and the
+// Julian day number.
 func formatInt96(v deprecated.Int96) string {
 	const julian1970 = 2440588
 	nanoseconds := int64(uint64(v[1])<<32 | uint64(v[0]))
 	return time.Unix((int64(v[2])-julian1970)*daySeconds, nanoseconds).UTC().Format(unzoned)
 }
 
-// formatDecimal returns a number with so many decimals.
+// formatDecimal formats a decimal with the given scale.
 func formatDecimal(v parquet.Value, scale int) string {
 	n := new(big.Int)
 	switch v.Kind() {

@@ -14,7 +14,7 @@ import (
 	"aergo/table/value"
 )
 
-// Format is that of Parquet files.
+// Format implements format.Format for Parquet files.
 type Format struct{}
 
 // Name implements format.Format.
@@ -26,8 +26,8 @@ func (Format) Suffixes() []string { return []string{".parquet", ".pq"} }
 // Begins implements format.Format.
 func (Format) Begins(head []byte) bool { return strings.HasPrefix(string(head), "PAR1") }
 
-// rowsAtOnce is how many rows are read or written together.
-const rowsAtOnce = 1024
+// batchRows is how many rows are read or written together.
+const batchRows = 1024
 
 func damagedError(err any) error {
 	return &format.Error{Err: format.NewError(format.ErrFormat, "Parquet file cannot be read: %v", err)}
@@ -36,7 +36,7 @@ func damagedError(err any) error {
 // Read implements format.Format.
 func (Format) Read(in io.Reader, opt format.Options) (t *format.Table, err error) {
 	defer func() {
-		if fault := recover(); fault != nil { // the library does so where a page is not what the file says
+		if fault := recover(); fault != nil { // the library panics on some corrupt pages
 			t, err = nil, damagedError(fault)
 		}
 	}()
@@ -70,21 +70,21 @@ type reader struct {
 	columns []column
 	rows    *format.TypedRows
 	floats  typed.Floats
-	byName  []int // the columns in the order of their names
+	byName  []int // column indexes, sorted by name
 	hasMaps bool
 	number  int
 
 	nested     []*nestedColumn
 	mapEntries map[*parquet.Column]bool
 
-	// Of the row at hand.
-	values       [][][]byte // by column; none for an empty list or map, and for one that is null
-	isNull       []bool     // its list or map is
+	// State of the current row.
+	values       [][][]byte // by column; empty for an empty or null list or map
+	isNull       []bool     // by column: the list or map is null
 	fields       []value.Field
-	nestedValues [][]parquet.Value // by column, of nested ones
+	nestedValues [][]parquet.Value // by column; only for nested columns
 }
 
-// begin names the columns, and begins the table.
+// begin resolves the column names and creates r.rows.
 func (r *reader) begin(opt format.Options) (err error) {
 	var names []string
 	var named []*column
@@ -118,7 +118,7 @@ func (r *reader) begin(opt format.Options) (err error) {
 
 func (r *reader) readGroup(rows parquet.Rows) error {
 	defer rows.Close()
-	buf := make([]parquet.Row, rowsAtOnce)
+	buf := make([]parquet.Row, batchRows)
 	for {
 		n, err := rows.ReadRows(buf)
 		for _, row := range buf[:n] {
@@ -160,7 +160,7 @@ func (r *reader) addRow(row parquet.Row) error {
 	}
 
 	r.fields = r.fields[:0]
-	var keys [][]byte // of the map at hand, whose values follow them
+	var keys [][]byte // keys of the current map, whose value columns come next
 	for _, at := range r.byName {
 		switch c, values := &r.columns[at], r.values[at]; {
 		case c.role == nested:
@@ -187,7 +187,7 @@ func (r *reader) addRow(row parquet.Row) error {
 		}
 		r.fields = append(r.fields, fields...)
 	}
-	if err := r.sort(); err != nil {
+	if err := r.sortFields(); err != nil {
 		return err
 	}
 	return r.rows.Add(r.number, r.fields)
@@ -197,8 +197,8 @@ func (r *reader) add(name string, enc []byte) {
 	r.fields = append(r.fields, value.Field{Name: name, Enc: enc})
 }
 
-// sort brings the entries of maps into the order of names, in which all other fields are.
-func (r *reader) sort() error {
+// sortFields sorts the fields by name, which only the entries of maps can disturb, and refuses duplicates.
+func (r *reader) sortFields() error {
 	if !r.hasMaps {
 		return nil
 	}
@@ -211,7 +211,7 @@ func (r *reader) sort() error {
 	return nil
 }
 
-// encodeValue returns an encoded value.
+// encodeValue converts a Parquet value of column c to an encoded value.
 func (r *reader) encodeValue(c *column, v parquet.Value) ([]byte, error) {
 	switch {
 	case v.IsNull():

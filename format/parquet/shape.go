@@ -15,22 +15,22 @@ import (
 )
 
 const (
-	maxDigits   = 38 // of a decimal in 16 bytes
-	longDigits  = 18 // in 8
+	maxDigits   = 38 // digits of a 16-byte decimal
+	longDigits  = 18 // digits of an 8-byte decimal
 	decimalSize = 16
 )
 
-// columnStats is what a column holds.
+// columnStats summarizes a column's values, to choose its Parquet type.
 type columnStats struct {
 	stated value.Type
-	kind   value.Kind // of all values; KindDecimal if some numbers have decimals
+	kind   value.Kind // kind of all values; KindDecimal if some numbers have decimals
 
 	scale    int
-	digits   int  // before the point
-	notFloat bool // some number is none that floating point has
+	digits   int  // maximum number of digits before the point
+	notFloat bool // some number cannot be stored exactly as a float
 
 	hasNanos bool // some time needs nanoseconds
-	isFar    bool // some timestamp is too far from 1970 for them
+	isFar    bool // some timestamp is too far from 1970 for 64-bit nanoseconds
 }
 
 var errMixed = errors.New("a Parquet column needs values of one type, but this column has several types")
@@ -39,7 +39,8 @@ func isNull(kind value.Kind) bool {
 	return kind == value.KindInvalid || kind == value.KindAbsent || kind == value.KindNull
 }
 
-// observe takes a value into account, or says why the column cannot hold it beside the others.
+// observe records a value. It returns an error if the column cannot hold the value together with the earlier
+// values.
 func (s *columnStats) observe(enc []byte) error {
 	kind := value.KindOf(enc)
 	if isNull(kind) {
@@ -51,7 +52,7 @@ func (s *columnStats) observe(enc []byte) error {
 	if n, ok := value.AsNumber(enc); ok {
 		all := len(new(big.Int).Abs(n.Coefficient).String())
 		s.scale, s.digits = max(s.scale, n.Scale), max(s.digits, all-n.Scale, 1)
-		const sureDigits = 15 // that floating point keeps of any number
+		const sureDigits = 15 // digits that a float64 always preserves
 		s.notFloat = s.notFloat || all > sureDigits && !typed.RoundTrips(floatOf(enc), enc)
 		if s.kind == value.KindDecimal {
 			kind = value.KindDecimal
@@ -82,11 +83,11 @@ func (s *columnStats) observeDate(enc []byte) error {
 	return nil
 }
 
-// isFloat reports whether the numbers lie too far apart for decimals of one scale.
+// isFloat reports whether the numbers' magnitudes differ too much for decimals of one scale.
 func (s *columnStats) isFloat() bool { return s.scale+s.digits > maxDigits }
 
 func floatOf(enc []byte) float64 {
-	f, _ := strconv.ParseFloat(string(value.AppendPlain(nil, enc)), 64) // no value is beyond its range
+	f, _ := strconv.ParseFloat(string(value.AppendPlain(nil, enc)), 64) // every value is within the range of a float64
 	return f
 }
 
@@ -96,7 +97,7 @@ func timeOf(enc []byte) time.Time {
 	return at
 }
 
-// node returns the column of the schema.
+// node returns the Parquet type for the column.
 func (s *columnStats) node() parquet.Node {
 	unit := parquet.Microsecond
 	if s.hasNanos {
@@ -128,7 +129,7 @@ func (s *columnStats) node() parquet.Node {
 	return parquet.String()
 }
 
-// value returns what stands in the column for an encoded value that was observed.
+// value converts an observed, encoded value to the column's Parquet type.
 func (s *columnStats) value(enc []byte) parquet.Value {
 	switch kind := value.KindOf(enc); {
 	case isNull(kind):

@@ -81,7 +81,8 @@ type writer struct {
 	exceptions, moved typed.Tally
 }
 
-// isException reports whether a value is written as null since it does not fit its column. A key never is.
+// isException reports whether a value does not fit its column's type, and is therefore written as null. It
+// returns false for a key column.
 func (w *writer) isException(column int, enc []byte) bool {
 	return !w.columns[column].Key && w.columns[column].Type.IsException(enc)
 }
@@ -112,7 +113,7 @@ func (w *writer) WriteRow(tuple, row []byte) error {
 		}
 		made[i] = made[i].Level(0, level, i)
 	}
-	if w.rows = append(w.rows, made); len(w.rows) == rowsAtOnce {
+	if w.rows = append(w.rows, made); len(w.rows) == batchRows {
 		w.flush()
 	}
 	return w.err
@@ -125,7 +126,7 @@ func (w *writer) flush() {
 	}
 }
 
-// Notes returns what people should know of the rows that were written.
+// Notes returns notes for the user on the rows that were written.
 func (w *writer) Notes() []string {
 	return append(w.exceptions.Notes("exception", "written as null"),
 		w.moved.Notes("timestamp", "converted to UTC, since Parquet does not store offsets")...)

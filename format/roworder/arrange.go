@@ -1,12 +1,12 @@
 package roworder
 
-// Arrange returns the order that patches give to rows, as indexes into rows. The rows ascend by key, and the
-// patches by age.
+// Arrange applies patches to rows and returns the resulting order, as indexes into rows. The rows must be
+// sorted by key, and the patches from oldest to newest.
 //
-// The newest sort comes first, and then all patches that are no sorts. A sort replaces the patches that its
-// author had, so the remaining ones were made beside it or later: if Ann sorts while Bo inserts x behind p,
-// then x follows p in Ann's order. A row that no patch names stands where its key belongs among the other
-// such rows.
+// A sort is a patch that specifies the order of all rows. The newest sort is applied first, and then all
+// patches that are not sorts. A sort replaces the patches that its author had, so the remaining patches are
+// concurrent with it or later. For example, if Ann sorts while Bo inserts x after p, then x follows p in
+// Ann's order. Rows that no patch names stay in key order among themselves.
 func Arrange(rows []Mark, patches []Patch) []int {
 	var sort Patch
 	for _, p := range patches {
@@ -31,14 +31,14 @@ func Arrange(rows []Mark, patches []Patch) []int {
 	return order
 }
 
-// list is a ring of nodes. Node 0 is the edge, and node i+1 is row i. Further nodes are rows that a patch
-// names and that are gone: they keep their places, since later patches may refer to them.
+// list is a circular doubly linked list. Node 0 is the sentinel, and node i+1 is row i. Further nodes are
+// deleted rows that a patch names: they keep their positions, since later patches may refer to them.
 type list struct {
 	prev, next []int32
 	nodes      map[Mark]int32
 }
 
-// namedBy returns the marks in some patches, or nil if they are about as many as the rows.
+// namedBy returns the set of rows that the patches mention, or nil if that set may exceed half of all rows.
 func namedBy(patches []Patch, rows int) map[Mark]bool {
 	named := map[Mark]bool{}
 	for _, p := range patches {
@@ -54,7 +54,8 @@ func namedBy(patches []Patch, rows int) map[Mark]bool {
 	return named
 }
 
-// newList returns the rows in a base order. Only those in named can be looked up, or all if that is nil.
+// newList returns a list of the rows in ascending or descending key order, as base specifies. Only the rows
+// in the set named can be looked up by their [Mark]; if named is nil, all rows can.
 func newList(rows []Mark, base Base, named map[Mark]bool) *list {
 	size := len(named)
 	if named == nil {
@@ -97,7 +98,7 @@ func (l *list) apply(p Patch) {
 	}
 }
 
-// move puts a row behind a node, and returns the row's node.
+// move puts a row after a node, and returns the row's node.
 func (l *list) move(mark Mark, after int32) int32 {
 	n, found := l.nodes[mark]
 	switch {

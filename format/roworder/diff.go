@@ -7,8 +7,8 @@ import (
 
 // Version is the rows of one version of a file.
 type Version struct {
-	Rows  []Mark // ascending by key
-	Order []int  // indexes into Rows, as the file has them
+	Rows  []Mark // sorted by key
+	Order []int  // indexes into Rows, in file order
 }
 
 func (v Version) marks() []Mark {
@@ -28,9 +28,10 @@ func (v Version) positions() map[Mark]int {
 	return out
 }
 
-// Diff returns the patch for a user's change of a file, and whether one is needed. If before is in the order
-// of the patches, then after is in the order of the patches and the result. Otherwise others have changed the
-// order meanwhile, and the result has the user's own moves alone.
+// Diff returns the patch for a user's change of a file, and whether a patch is needed. If applying patches
+// yields the row order of before, then applying patches and the new patch yields the row order of after.
+// Otherwise other users have changed the order in the meantime, and the new patch holds only this user's
+// moves.
 func Diff(patches []Patch, before, after Version) (p Patch, needed bool) {
 	rank := ranks(after, before.positions())
 	stays := longestAscent(rank)
@@ -45,7 +46,8 @@ func Diff(patches []Patch, before, after Version) (p Patch, needed bool) {
 	}
 
 	if slices.Equal(before.Order, Arrange(before.Rows, patches)) {
-		// A deleted row may have been the anchor of others, and a new row may be in its place already.
+		// Earlier patches may have placed rows next to a row that is now deleted, and a new row may already
+		// be in the right position.
 		positions, arranged := make([]int, len(rank)), make([]int, len(rank))
 		for at, row := range Arrange(after.Rows, patches) {
 			positions[row] = at
@@ -70,14 +72,15 @@ func NewRows(before, after Version) (p Patch, needed bool) {
 }
 
 const (
-	// sortShare says from which share of moved rows on, one in so many, a change counts as a sort.
+	// A change counts as a sort if it moves more than 1/sortShare of the rows.
 	sortShare = 4
-	// fewRows is up to how many rows a file is too short to be "nearly sorted".
+	// fewRows is the length up to which an unsorted file is always stored as a full list, not as moves from
+	// key order.
 	fewRows = 32
 )
 
-// Sort returns the patch that states the whole order of a version. If that is far from the order of the keys,
-// it lists all rows, so that rows which are added without a place go to the end.
+// Sort returns the patch that specifies the whole order of a version. If that order is far from key order,
+// the patch lists all rows, so that rows added later without a position go to the end.
 func Sort(v Version) Patch {
 	if slices.IsSorted(v.Order) {
 		return Patch{Base: Ascending}
@@ -98,7 +101,7 @@ func Sort(v Version) Patch {
 	return Patch{Base: Ascending, Moves: []Move{{Rows: marks}}}
 }
 
-// ranks returns the position of each row of a file in another order, or -1.
+// ranks returns, for each row of v in file order, its entry in positions, or -1 if it has none.
 func ranks(v Version, positions map[Mark]int) []int {
 	out := make([]int, len(v.Order))
 	for i, row := range v.Order {
@@ -120,7 +123,7 @@ func longestAscent(rank []int) []bool {
 			continue
 		}
 		n := len(ends)
-		if n > 0 && rank[ends[n-1]] > r { // which is rare in a file that is not sorted anew
+		if n > 0 && rank[ends[n-1]] > r { // rare unless the file was re-sorted
 			n = sort.Search(n, func(n int) bool { return rank[ends[n]] > r })
 		}
 		if n > 0 {

@@ -16,7 +16,7 @@ import (
 	"aergo/table/normalize"
 )
 
-// Mark names a row. It is the same for all spellings of the row's key.
+// Mark identifies a row by a hash of its key. It is the same for all spellings of the key.
 type Mark uint64
 
 // edge stands for the start or the end of the file.
@@ -34,7 +34,7 @@ func MarkOf(tuple []byte) Mark {
 // Base is the order that a patch starts from.
 type Base byte
 
-// The bases. A patch that starts from the keys is a sort, and replaces the patches that its author had.
+// The bases. A patch that starts from key order is a sort, and replaces the patches that its author had.
 const (
 	Previous Base = iota // the result of the other patches
 	Ascending
@@ -47,13 +47,13 @@ type Patch struct {
 	Moves []Move
 }
 
-// Move puts rows behind the row After or, if that is gone, in front of the row Before.
+// Move puts rows after the row After or, if that row is missing, before the row Before.
 type Move struct {
 	After, Before Mark
 	Rows          []Mark
 }
 
-// IsSort reports whether the patch states a whole order.
+// IsSort reports whether the patch specifies the order of all rows, instead of changing the previous order.
 func (p Patch) IsSort() bool { return p.Base != Previous }
 
 const markBytes = 8
@@ -70,7 +70,7 @@ func (p Patch) Encode() []byte {
 	return out
 }
 
-// ErrDamaged is returned for bytes that are no patch.
+// ErrDamaged is returned for bytes that are not a valid patch.
 var ErrDamaged = hint.With(errors.New("the stored row order is damaged"),
 	"the rows are not affected; aergo export TABLE writes them without the stored layout")
 

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// versionOf returns a file whose rows have these marks, which stand for their keys too.
+// versionOf returns the Version of a file whose rows have the given marks, in that order. Each mark also
+// serves as its row's key.
 func versionOf(file ...Mark) Version {
 	v := Version{Rows: slices.Sorted(slices.Values(file))}
 	for _, mark := range file {

@@ -7,30 +7,33 @@ import (
 	"aergo/format/roworder"
 )
 
-// Document is a text file that a format has taken apart. Its rows are numbered in the order of their keys.
+// Document is a text file that a format has parsed. Its rows are numbered in key order.
 type Document interface {
-	// Row returns the text of a row, with the text up to the next one.
+	// Row returns the text of a row, including the text up to the next row.
 	Row(i int) []byte
-	// FrameText returns the text around the rows, and Frame its content.
+	// FrameText returns the raw text around the rows, and Frame returns the values in that text.
 	FrameText() []byte
 	Frame() frame.Frame
-	// LearnStyle notes the style of the file, unless the noted one fits well enough.
+	// LearnStyle records the file's style in s, unless the recorded style fits well enough.
 	LearnStyle(s *Spelling)
-	// HasStyle reports whether texts of the file can stand in a file of the noted style.
+	// HasStyle reports whether the file's texts, as they are written, could be used in a file that has the
+	// style recorded in s.
 	HasStyle(s *Spelling) bool
-	// LearnFrame notes how the text around the rows is written.
+	// LearnFrame records how the text around the rows is written.
 	LearnFrame(s *Spelling)
-	// LearnRows notes where some rows depart from the noted style.
+	// LearnRows records where the selected rows deviate from the recorded style.
 	LearnRows(s *Spelling, rows RowSet) error
-	// Render returns the file in a spelling. The values of its rows stay as they are.
+	// Render returns the file, written in the spelling s. The values of its rows are unchanged.
 	Render(s *Spelling, to Target) (Text, error)
 }
 
-// Names has the names under which the notes of a document are stored.
+// Names provides the stable identifiers of a document's rows and columns, under which a [Spelling] stores how
+// they are written.
 type Names struct {
-	// Row returns the mark of a row. It is called only for rows that may have notes.
+	// Row returns the hash of the key of row i. It is called only for rows that may have notes in the
+	// [Spelling].
 	Row func(i int) roworder.Mark
-	// Fields has the name of each column's field, which outlasts a rename, by the column's name in the file.
+	// Fields maps each column's name in the file to the name of its field, which survives a rename.
 	Fields map[string]string
 }
 
@@ -40,26 +43,28 @@ type RowSet []bool
 // Has reports whether a row is selected.
 func (rows RowSet) Has(i int) bool { return rows == nil || rows[i] }
 
-// Target says what a rendered file is to have.
+// Target describes the file that Render should produce.
 type Target struct {
-	Order   []int       // of the rows
+	Order   []int       // row numbers in file order
 	Columns []string    // the fields in their order; nil keeps the order of the file
 	Frame   frame.Frame // nil keeps the frame of the file
-	// Rows are spelled anew. The others are known to have the spelling, and are copied.
+	// Rows selects the rows to rewrite. The others are known to match the spelling, and are copied.
 	Rows RowSet
 }
 
 // Text is a rendered file.
 type Text struct {
 	Data []byte
-	// Above counts the lines before a header, and Below those behind the rows, up to the last with content.
+	// Above counts the lines before the header, and Below the lines after the rows, up to the last with
+	// content.
 	Above, Below int
 }
 
-// Learn notes all of a document, so that Render gives its text back.
+// Learn records the whole spelling of a document, so that Render reproduces its text.
 func Learn(s *Spelling, d Document) error { return LearnChanges(s, d, nil) }
 
-// LearnChanges is like Learn for a document whose other rows are known to have the spelling.
+// LearnChanges is like Learn, but assumes that the rows that are not in the set changed already match the
+// spelling.
 func LearnChanges(s *Spelling, d Document, changed RowSet) error {
 	if LearnsNewStyle(s, d) {
 		changed = nil
@@ -68,15 +73,15 @@ func LearnChanges(s *Spelling, d Document, changed RowSet) error {
 	return d.LearnRows(s, changed)
 }
 
-// LearnsNewStyle notes the style of a document, and reports whether it has changed. Then any row may depart
-// from it.
+// LearnsNewStyle records the style of a document, and reports whether the style has changed. If so, any row
+// may deviate from it.
 func LearnsNewStyle(s *Spelling, d Document) bool {
 	d.LearnStyle(s)
 	return len(s.changed) > 0
 }
 
-// ChangedRows returns the rows whose text is not in an earlier version. old has the earlier number of each
-// row, or -1 for a new one.
+// ChangedRows returns the rows whose text is new or differs from an earlier version. old holds the earlier
+// number of each row, or -1 for a new row.
 func ChangedRows(before, after Document, old []int) RowSet {
 	changed := make(RowSet, len(old))
 	for row, was := range old {
@@ -85,9 +90,9 @@ func ChangedRows(before, after Document, old []int) RowSet {
 	return changed
 }
 
-// LearnEdits notes only the parts in which a document differs from an earlier version, since others have
-// changed the spelling meanwhile. If most rows differ, the file was saved anew, and all of it is noted. old
-// is as for ChangedRows.
+// LearnEdits records only the parts in which a document differs from an earlier version. It is for when other
+// users have changed the spelling in the meantime. If most rows differ, the whole file was rewritten, and all
+// of it is recorded. old is as for ChangedRows.
 func LearnEdits(s *Spelling, before, after Document, old []int) error {
 	changed, rewritten := ChangedRows(before, after, old), 0
 	for row, was := range old {
@@ -106,11 +111,12 @@ func LearnEdits(s *Spelling, before, after Document, old []int) error {
 	return after.LearnRows(s, changed)
 }
 
-// SampleRows is how many rows show the style of a file.
+// SampleRows is the number of rows from which a file's style is inferred.
 const SampleRows = 200
 
-// Choose notes the first candidate with the fewest misses under a name. A noted style stays unless it has
-// more than twice as many: each change of a style restates the cells that depart from it.
+// Choose picks the first of the candidate styles that mismatch the fewest cells, and records it under name.
+// An already recorded style is kept unless it has more than twice as many mismatches, because each change of
+// style rewrites the notes of the cells that deviate from the style.
 func Choose[T any](s *Spelling, name string, candidates []T, misses func(T) int) {
 	best, fewest := candidates[0], misses(candidates[0])
 	for _, c := range candidates[1:] {

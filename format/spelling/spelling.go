@@ -2,13 +2,13 @@
 // its rows and around them.
 //
 // A Spelling is a set of notes, each under a tag. Formats describe a file by a few notes on its style, and by
-// one note for each cell or row that departs from the style. A change is the set of notes that differ, and
-// changes merge by their union: for each tag the newest note holds.
+// one note for each cell or row that deviates from the style. A change is the set of notes that differ, and
+// changes merge by their union: for each tag the newest note wins.
 //
-// The spelling of a cell would give its value away, so such a note is sealed: its tag and its cipher derive
-// from the row's key, the column and the value. It can be read only with the value at hand, and no longer
-// applies once the cell has another one. An erased value therefore survives in no spelling, though a guess
-// can be checked, as against the hash that an erasure leaves.
+// The spelling of a cell would reveal its value, so such a note is sealed: its tag and its encryption key are
+// derived from the row's key, the column and the value. The note can be read only by a reader who knows the
+// value, and stops applying when the value changes. An erased value therefore survives in no spelling,
+// although a guess can be checked, just as it can against the hash that an erasure leaves.
 package spelling
 
 import (
@@ -29,21 +29,22 @@ type Spelling struct {
 	changed map[uint64]string
 	scratch []byte
 
-	hasRowNotes bool // else no row needs a look-up
+	hasRowNotes bool // if false, lookups for rows are skipped
 }
 
 // New returns a spelling without notes.
 func New() *Spelling { return &Spelling{notes: map[uint64]string{}, changed: map[uint64]string{}} }
 
-// Place says what a note is about.
+// Place identifies the part of a file that a note describes.
 type Place struct {
 	Row  Row    // zero for the whole file
-	Name string // of a field, or of an aspect
-	// Usual is the text that the style gives the place. For a cell, it seals the note.
+	Name string // names a field, or an aspect such as the line end
+	// Usual is the text that the place has if it follows the file's style. For a cell, the key that encrypts
+	// the note is derived partly from Usual.
 	Usual []byte
 }
 
-// Row is a row of a document. Its mark is computed only if it is needed.
+// Row is a row of a document. The hash of its key is computed only if it is needed.
 type Row struct {
 	names  *Names
 	number int
@@ -63,7 +64,7 @@ func tagOf(p Place, secret [sha256.Size]byte) uint64 {
 	return tag
 }
 
-// The first byte of a note. An empty note takes an earlier one back.
+// The first byte of a note. An empty note revokes an earlier note.
 const (
 	inClear = 'c'
 	sealed  = 's'
@@ -80,7 +81,8 @@ func (s *Spelling) secret(p Place) [sha256.Size]byte {
 	return sha256.Sum256(s.scratch)
 }
 
-// crypt seals or opens a text in place. Its key stream is made of the half of the secret that is not the tag.
+// crypt encrypts or decrypts text in place. The key stream is derived from the part of secret that is not the
+// tag.
 func crypt(text []byte, secret [sha256.Size]byte) []byte {
 	for from := 0; from < len(text); from += sha256.Size {
 		binary.BigEndian.PutUint64(secret[:], uint64(from))
@@ -92,7 +94,7 @@ func crypt(text []byte, secret [sha256.Size]byte) []byte {
 	return text
 }
 
-// Text returns the text of a place: its note, or else the usual one.
+// Text returns the text of a place: its note, or p.Usual if it has none.
 func (s *Spelling) Text(p Place) []byte {
 	if len(s.notes) == 0 || p.Row.names != nil && !s.hasRowNotes {
 		return p.Usual
@@ -108,10 +110,12 @@ func (s *Spelling) Text(p Place) []byte {
 	}
 }
 
-// SetCell notes the text of a place that shows a value.
+// SetCell records the text of a place that shows a value. The note is encrypted, so that it does not reveal
+// the value.
 func (s *Spelling) SetCell(p Place, text []byte) { s.set(p, text, sealed) }
 
-// Set notes the text of a place that shows no value. Equal texts are stored once.
+// Set records the text of a place that shows no value. The note is not encrypted, so equal texts are stored
+// once.
 func (s *Spelling) Set(p Place, text []byte) { s.set(p, text, inClear) }
 
 func (s *Spelling) set(p Place, text []byte, kind byte) {
@@ -135,14 +139,15 @@ func (s *Spelling) add(tag uint64, note string) {
 	s.hasRowNotes = s.hasRowNotes || tag&rowBit != 0
 }
 
-// Load reads the note on a part of the style into v, and reports whether there is one.
+// Load decodes into v the style setting that [Spelling.Store] has recorded under name, and reports whether
+// that setting exists.
 func (s *Spelling) Load(name string, v any) bool {
 	return json.Unmarshal(s.Text(Place{Name: name}), v) == nil
 }
 
-// Store notes a part of the style.
+// Store records v under name as a setting of the file's style.
 func (s *Spelling) Store(name string, v any) {
-	text, _ := json.Marshal(v) // of plain data
+	text, _ := json.Marshal(v) // cannot fail for plain data
 	s.Set(Place{Name: name}, text)
 }
 
@@ -152,8 +157,8 @@ func (s *Spelling) IsEmpty() bool { return len(s.notes) == 0 }
 // HasRowNotes reports whether any row may depart from the style.
 func (s *Spelling) HasRowNotes() bool { return s.hasRowNotes }
 
-// Change returns the notes that have changed, or nil. For each distinct note it has the length, the note, the
-// number of its tags and the tags.
+// Change returns the encoding of the changed notes, or nil if there are none. Each distinct note is encoded
+// as its length, the note, the number of its tags, and the tags.
 func (s *Spelling) Change() (out []byte) {
 	tags := map[string][]uint64{}
 	for tag, note := range s.changed {
@@ -170,7 +175,7 @@ func (s *Spelling) Change() (out []byte) {
 	return out
 }
 
-// ErrDamaged is returned for bytes that are no change.
+// ErrDamaged is returned for bytes that are not a valid change.
 var ErrDamaged = hint.With(errors.New("the stored text formatting is damaged"),
 	"the rows are not affected; aergo export TABLE writes them without the stored layout")
 
@@ -199,7 +204,7 @@ func (s *Spelling) Apply(change []byte) error {
 	return nil
 }
 
-// Commonest returns the text with the most votes, and the least of those with equally many.
+// Commonest returns the text with the most votes. Ties go to the text that sorts first.
 func Commonest(votes map[string]int) (best string) {
 	most := 0
 	for text, n := range votes {

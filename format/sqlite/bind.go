@@ -12,8 +12,8 @@ import (
 	"aergo/table/value"
 )
 
-// bind gives a statement the value of a field. It refuses a number that SQLite would round, and a text that
-// would become such a number by the type of its column.
+// bind binds the value of a field to parameter i of a statement. It refuses a number that SQLite would round,
+// and a text that the column's affinity would convert to such a number.
 func bind(st *sqlite3.Stmt, i int, tuple []byte, f field, enc []byte) error {
 	switch value.KindOf(enc) {
 	case value.KindInvalid, value.KindAbsent, value.KindNull:
@@ -43,7 +43,8 @@ func bind(st *sqlite3.Stmt, i int, tuple []byte, f field, enc []byte) error {
 	return format.UnsupportedValueError(tuple, f.Name, "%s would be rounded", plain)
 }
 
-// isRounded reports whether a column for numbers makes another number of a text than it says.
+// isRounded reports whether a column with a numeric affinity would convert text to a number with a different
+// value.
 func isRounded(text, affinity string) bool {
 	text = strings.TrimSpace(text)
 	if strings.Trim(text, "+-.0123456789") != "" {
@@ -54,7 +55,7 @@ func isRounded(text, affinity string) bool {
 	}
 	exact, ok := new(big.Rat).SetString(text)
 	if !ok {
-		return false // it stays a text
+		return false // SQLite keeps it as text
 	}
 	near, _ := strconv.ParseFloat(text, 64)
 	back, ok := new(big.Rat).SetString(strconv.FormatFloat(near, 'f', -1, 64))

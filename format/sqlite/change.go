@@ -10,22 +10,23 @@ import (
 	"github.com/ncruces/go-sqlite3"
 )
 
-// In the statements here, o is a row of the database's table and n one of "fresh". Each of them reads o in
-// one pass and looks n up, so the table needs no index on the key. The temporary table "found" has the
-// numbers of the rows of "fresh" that are in the table already. OR ABORT overrules what a table says about
-// conflicts, which may be to drop rows in silence.
+// In these statements, o is a row of the database's table and n is a row of the temporary table "fresh". Each
+// statement scans o once and looks up n, so the table needs no index on the key. The temporary table "found"
+// holds the rowids of the rows of "fresh" that are already in the table. OR ABORT overrides the table's
+// conflict clause, which might drop rows silently.
 
 func oldCell(_ int, f field) string { return "o." + sqlite3.QuoteIdentifier(f.Name) }
 
-// sameKey is the condition for two rows with one key. Texts are compared exactly, whatever the column says.
+// sameKey returns the SQL condition that o and n have the same key. Texts are compared exactly, whatever the
+// column's collation.
 func (t *table) sameKey() string {
 	return t.joinFields(" AND ", keyField, func(i int, f field) string {
 		return fmt.Sprintf("n.c%d = %s COLLATE BINARY", i, f.asFresh(i, oldCell(i, f)))
 	})
 }
 
-// sameCell is the condition under which a cell stays. The number of a row is the database's to give, if
-// there is no value for it.
+// sameCell returns the SQL condition that a cell is unchanged. A null for the rowid column counts as
+// unchanged, since the database assigns that value.
 func (t *table) sameCell(i int, f field) string {
 	if f.stored == t.alias {
 		return fmt.Sprintf("coalesce(n.c%d = %s, 1)", i, oldCell(i, f))
@@ -33,28 +34,30 @@ func (t *table) sameCell(i int, f field) string {
 	return fmt.Sprintf("n.c%d IS %s COLLATE BINARY", i, f.asFresh(i, oldCell(i, f)))
 }
 
-// differs is the condition for two rows with other cells. A list nests less deeply than AND, of which
-// SQLite takes a thousand.
+// differs returns the SQL condition that o and n differ in a non-key cell. It uses a list rather than a chain
+// of ANDs, because SQLite limits the depth of an expression to a thousand.
 func (t *table) differs() string {
 	return "0 IN (" + t.joinFields(", ", otherField, t.sameCell) + ")"
 }
 
-// cell is what a cell becomes. One that is equal stays as it is stored: 1.0 does not become 1.
-func (t *table) cell(i int, f field) string {
+// newCell returns the SQL expression for a cell's new value. An equal value stays as it is stored: 1.0 does
+// not become 1.
+func (t *table) newCell(i int, f field) string {
 	return fmt.Sprintf("iif(%s, %s, %s)", t.sameCell(i, f), oldCell(i, f), f.asStored(i, fmt.Sprint("n.c", i)))
 }
 
-// finish changes the rows that differ. It calls before ahead of the first change.
+// finish applies the differences between "fresh" and the table. It calls before ahead of the first change.
 func (t *table) finish(before func() error) error {
-	t.done.Notes = slices.Concat(t.done.Notes, t.asText.Notes("exception", "written as text"), t.asNull.Notes("exception", "written as null"))
-	if err := t.insert.Close(); err != nil || t.done.Created {
-		t.done.Added = t.done.Rows
+	t.result.Notes = slices.Concat(t.result.Notes, t.asText.Notes("exception", "written as text"),
+		t.asNull.Notes("exception", "written as null"))
+	if err := t.insert.Close(); err != nil || t.result.Created {
+		t.result.Added = t.result.Rows
 		return err
 	}
 	if err := t.compare(); err != nil {
 		return err
 	}
-	if t.done.Added+t.done.Changed+t.done.Removed > 0 {
+	if t.result.Added+t.result.Changed+t.result.Removed > 0 {
 		if err := before(); err != nil {
 			return err
 		}
@@ -65,7 +68,7 @@ func (t *table) finish(before func() error) error {
 	return t.db.Exec("DROP TABLE temp.fresh; DROP TABLE temp.found")
 }
 
-// compare finds the rows that are there, and counts what has to change.
+// compare fills "found" with the rows that already exist, and counts the rows to add, change and remove.
 func (t *table) compare() error {
 	var all, keyless int64
 	err := eachRow(t.db, "SELECT count(*), count(*) FILTER (WHERE "+t.joinFields(" IS NULL OR ",
@@ -89,24 +92,24 @@ func (t *table) compare() error {
 	}
 	return eachRow(t.db, "SELECT count(*), sum(differs) FROM temp.found", func(st *sqlite3.Stmt) {
 		found := uint64(st.ColumnInt64(0))
-		t.done.Added, t.done.Changed, t.done.Removed = t.done.Rows-found, uint64(st.ColumnInt64(1)), uint64(all)-found
+		t.result.Added, t.result.Changed, t.result.Removed = t.result.Rows-found, uint64(st.ColumnInt64(1)), uint64(all)-found
 	})
 }
 
-// apply removes rows, changes some and adds others: in this order values that are unique are free in time.
+// apply removes, changes and then adds rows. That order frees unique values before they are reused.
 func (t *table) apply() error {
 	highest, err := t.maxRowID()
 	if err != nil {
 		return err
 	}
-	if t.done.Removed > 0 {
+	if t.result.Removed > 0 {
 		if err := t.db.Exec("DELETE FROM " + t.qualifiedName() + " AS o WHERE NOT EXISTS (SELECT 1 FROM temp.fresh AS n WHERE " +
 			t.sameKey() + ")"); err != nil {
 			return err
 		}
 	}
-	if t.done.Changed > 0 {
-		if err := t.change(); err != nil {
+	if t.result.Changed > 0 {
+		if err := t.updateChanged(); err != nil {
 			return err
 		}
 	}
@@ -121,17 +124,18 @@ func (t *table) apply() error {
 	return err
 }
 
-func (t *table) change() error {
+func (t *table) updateChanged() error {
 	names := t.joinFields(", ", otherField, func(_ int, f field) string { return sqlite3.QuoteIdentifier(f.Name) })
 	other := " FROM temp.fresh AS n WHERE " + t.sameKey()
 	changed := " WHERE EXISTS (SELECT 1" + other + " AND " + t.differs() + ")"
-	set := " AS o SET (" + names + ") = (SELECT " + t.joinFields(", ", otherField, t.cell) + other + ")"
+	set := " AS o SET (" + names + ") = (SELECT " + t.joinFields(", ", otherField, t.newCell) + other + ")"
 	err := t.db.Exec("UPDATE OR ABORT " + t.qualifiedName() + set + changed)
 	if !errors.Is(err, sqlite3.CONSTRAINT) && !errors.Is(err, sqlite3.MISMATCH) || t.db.GetAutocommit() {
 		return err
 	}
-	// SQLite checks each row as it changes, so rows cannot swap values that are unique. They are taken out,
-	// and put back with their numbers and all their cells. What still fails then has a key to name.
+	// SQLite checks each row as it changes, so rows cannot swap unique values. Delete the changed rows
+	// instead, and reinsert them one by one with their rowids and all their cells. Any remaining failure can
+	// then name its row's key.
 	var into, cells, kept []string
 	keep := func(name, cell string) {
 		into, cells, kept = append(into, name), append(cells, cell), append(kept, fmt.Sprint("c", len(kept)))
@@ -142,7 +146,7 @@ func (t *table) change() error {
 	for at, c := range t.stored {
 		name := sqlite3.QuoteIdentifier(c.name)
 		if i := slices.IndexFunc(t.fields, func(f field) bool { return f.stored == at }); i >= 0 {
-			keep(name, t.cell(i, t.fields[i]))
+			keep(name, t.newCell(i, t.fields[i]))
 		} else if !c.isComputed {
 			keep(name, "o."+name)
 		}
@@ -159,7 +163,7 @@ func (t *table) change() error {
 	return t.db.Exec("DROP TABLE temp.moved")
 }
 
-// maxRowID returns the highest number that a row has.
+// maxRowID returns the table's highest rowid, or 0 if it has no rowids.
 func (t *table) maxRowID() (int64, error) {
 	if t.rowid == "" {
 		return 0, nil
@@ -167,8 +171,9 @@ func (t *table) maxRowID() (int64, error) {
 	return queryInt(t.db, "SELECT max("+t.rowid+") FROM "+t.qualifiedName())
 }
 
-// addNew adds the rows that were not there. Those that the database numbers come last, and behind the highest
-// number that there was: else one would inherit the number of a removed row, and whatever refers to that.
+// addNew inserts the new rows. Rows that the database numbers are inserted last, with rowids above highest,
+// the previous maximum. Otherwise a new row could inherit the rowid of a removed row, and any references to
+// it.
 func (t *table) addNew(highest int64) error {
 	var into, cells []string
 	for i, f := range t.fields {
@@ -192,7 +197,7 @@ func (t *table) addNew(highest int64) error {
 			return err
 		}
 	}
-	if now < highest && highest < math.MaxInt64 && !isCounted { // SQLite numbers the others behind the first
+	if now < highest && highest < math.MaxInt64 && !isCounted { // SQLite continues from the first row's rowid
 		first, err := queryInt(t.db, rows+" LIMIT 1")
 		if err != nil {
 			return err
@@ -202,8 +207,8 @@ func (t *table) addNew(highest int64) error {
 	return t.insertEach(rows, into, cells, "temp.fresh")
 }
 
-// insertEach copies rows of a temporary table one by one, so that an error can name its row. The query rows
-// gives their numbers, which are those in "fresh".
+// insertEach copies rows from a temporary table one by one, so that an error can name its row. The query rows
+// yields their rowids, which equal their rowids in "fresh".
 func (t *table) insertEach(rows string, into, cells []string, from string) error {
 	insert, _, err := t.db.Prepare("INSERT OR ABORT INTO " + t.qualifiedName() + " (" + strings.Join(into, ", ") + ") " +
 		"SELECT " + strings.Join(cells, ", ") + " FROM " + from + " WHERE rowid = ?")
@@ -228,13 +233,13 @@ func (t *table) insertEach(rows string, into, cells []string, from string) error
 	return numbers.Err()
 }
 
-// rowError names the key of a row of "fresh" in an error by which SQLite refuses it.
+// rowError adds the key of a row of "fresh" to the error with which SQLite refused that row.
 func (t *table) rowError(row int64, err error) error {
 	said, ok := statementMessage(err)
 	if !ok {
 		return err
 	}
 	cells := t.joinFields(" || ', ' || ", keyField, func(i int, _ field) string { return fmt.Sprintf("quote(c%d)", i) })
-	key, _ := queryTexts(t.db, fmt.Sprintf("SELECT %s FROM temp.fresh WHERE rowid = %d", cells, row)) // the refusal matters more
+	key, _ := queryTexts(t.db, fmt.Sprintf("SELECT %s FROM temp.fresh WHERE rowid = %d", cells, row)) // best effort
 	return refusalError(t.name, "key %s: %s", strings.Join(key, ""), said)
 }

@@ -9,18 +9,18 @@ import (
 	"aergo/table/value"
 )
 
-// SQLite has no dates, and each program writes them in its own way: 2024-03-01 14:30:00, or 01.03.2024. The
-// rows of "fresh" have the canonical form. Two functions for each column of dates translate, so that an equal
-// date stays as it is stored, and a new one looks like the others.
+// SQLite has no date type, and each program writes dates in its own way: 2024-03-01 14:30:00, or 01.03.2024.
+// The temporary table "fresh" holds the canonical form. Two SQL functions per date column convert between the
+// forms, so that an equal date stays as it is stored, and a new date looks like the others.
 
-// someDates bounds the cells that show how a column writes dates.
-const someDates = 10_000
+// sampleDates is the number of cells from which a column's date layout is inferred.
+const sampleDates = 10_000
 
-// learnDates defines the functions for the i-th field, by what its column holds.
+// learnDates infers the date layout of field i from its column, and defines its two conversion functions.
 func (t *table) learnDates(i int, f field) error {
 	var dates locale.Dates
 	name := sqlite3.QuoteIdentifier(f.Name)
-	err := eachRow(t.db, fmt.Sprintf("SELECT %s FROM %s WHERE typeof(%[1]s) = 'text' LIMIT %[3]d", name, t.qualifiedName(), someDates),
+	err := eachRow(t.db, fmt.Sprintf("SELECT %s FROM %s WHERE typeof(%[1]s) = 'text' LIMIT %[3]d", name, t.qualifiedName(), sampleDates),
 		func(st *sqlite3.Stmt) { dates.Observe(0, st.ColumnRawText(0)) })
 	if err != nil {
 		return err
@@ -36,7 +36,8 @@ func (t *table) learnDates(i int, f field) error {
 	return t.defineFunction(fmt.Sprint("stored_", i), func(text []byte) ([]byte, bool) { return reading.Layout.Append(nil, text), true })
 }
 
-// widenDate returns a value as "fresh" has it: a day among timestamps is its midnight.
+// widenDate returns a value in the form that "fresh" stores: in a timestamp column, a date becomes its
+// midnight.
 func (f field) widenDate(enc []byte) []byte {
 	if text, ok := value.AsText(enc); ok && f.isDated && f.Type == value.TypeTimestamp {
 		if full, ok := value.CanonicalDate(nil, f.Type, text); ok {
@@ -46,7 +47,8 @@ func (f field) widenDate(enc []byte) []byte {
 	return enc
 }
 
-// defineFunction defines a function of SQL that translates texts. What it cannot translate stays as it is.
+// defineFunction defines an SQL function that translates texts. It returns other values, and texts that
+// translate rejects, unchanged.
 func (t *table) defineFunction(name string, translate func(text []byte) ([]byte, bool)) error {
 	return t.db.CreateFunction(name, 1, sqlite3.DETERMINISTIC|sqlite3.DIRECTONLY, func(ctx sqlite3.Context, arg ...sqlite3.Value) {
 		if arg[0].Type() == sqlite3.TEXT {
@@ -59,7 +61,7 @@ func (t *table) defineFunction(name string, translate func(text []byte) ([]byte,
 	})
 }
 
-// asFresh returns an expression for a stored cell of the i-th field, as "fresh" would have it.
+// asFresh returns an SQL expression that converts a stored cell of field i to the form that "fresh" stores.
 func (f field) asFresh(i int, cell string) string {
 	if !f.isDated {
 		return cell

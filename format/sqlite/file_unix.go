@@ -14,7 +14,7 @@ func hasOtherNames(info fs.FileInfo) bool {
 	return ok && stat.Nlink > 1
 }
 
-// giveToOwner gives a file to the owner of another, as far as this process may.
+// giveToOwner gives the file at path the owner and group of another file, if this process is allowed to.
 func giveToOwner(path string, of fs.FileInfo) {
 	if stat, ok := of.Sys().(*syscall.Stat_t); ok {
 		_ = os.Lchown(path, int(stat.Uid), int(stat.Gid))

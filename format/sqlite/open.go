@@ -18,17 +18,18 @@ import (
 	"aergo/format"
 )
 
-// patience is how long a lock of another program is waited for.
-const patience = 5 * time.Second
+// busyTimeout is how long to wait for another program's lock.
+const busyTimeout = 5 * time.Second
 
-// uri names a file to SQLite. With modeof its journals get its permissions and owner, as those of SQLite's C
-// library do: else they might show the rows to others, or shut its own program out.
+// uri returns the SQLite URI of a file. The modeof parameter gives journals the file's permissions and owner,
+// as SQLite's C library does. Otherwise they might expose the rows to other users, or lock out the database's
+// own program.
 func uri(path string) string {
 	escaped := func(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }
 	return "file:" + escaped(path) + "?modeof=" + escaped(path)
 }
 
-// connect opens a database that is there, which may be in use.
+// connect opens an existing database, which may be in use.
 func connect(ctx context.Context, path string, wait time.Duration, flags sqlite3.OpenFlag) (*sqlite3.Conn, error) {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {
@@ -46,33 +47,34 @@ func connect(ctx context.Context, path string, wait time.Duration, flags sqlite3
 	err = db.BusyTimeout(wait)
 	_, shared := os.Stat(path + "-shm")
 	if err == nil && shared != nil && hasOtherNames(info) && flags == sqlite3.OPEN_READWRITE {
-		// A program that has the file open by another name has a log of its own, and two logs destroy a
-		// database. This mode fails unless nobody else has it open with a log.
+		// A program that has opened the file through another hard link has its own write-ahead log, and two
+		// logs corrupt a database. Exclusive mode fails if any other program has the file open with a log.
 		err = db.Exec("PRAGMA locking_mode = EXCLUSIVE")
 	}
 	if err == nil {
-		err = db.Exec("PRAGMA schema_version") // the first read, which takes back what a crash has left
+		err = db.Exec("PRAGMA schema_version") // the first read recovers from a crash
 	}
 	if err != nil {
 		_ = db.Close()
 		return nil, err
 	}
-	if shared != nil { // modeof does not cover this file, if it has just been made
+	if shared != nil { // modeof does not apply to a newly created -shm file
 		_ = os.Chmod(path+"-shm", info.Mode().Perm())
 		giveToOwner(path+"-shm", info)
 	}
 	return db, nil
 }
 
-// Snapshot copies what is committed in a database with a log beside it into a temporary file, which the
-// caller removes, and returns its path. That is empty if there is no log, so that the file says all.
+// Snapshot copies the committed content of a database that has a write-ahead log or a journal into a
+// temporary file, and returns its path. The caller must remove the file. The path is empty if there is no
+// log, so that the database file is complete.
 func (Format) Snapshot(ctx context.Context, path string) (copied string, err error) {
 	if !hasLog(path) {
 		return "", nil
 	}
-	db, err := connect(ctx, path, patience, sqlite3.OPEN_READWRITE) // a hot journal has to be played back
+	db, err := connect(ctx, path, busyTimeout, sqlite3.OPEN_READWRITE) // a hot journal has to be played back
 	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
-		db, err = connect(ctx, path, patience, sqlite3.OPEN_READONLY)
+		db, err = connect(ctx, path, busyTimeout, sqlite3.OPEN_READONLY)
 	}
 	if err != nil {
 		return "", explainError(ctx, path, err)
@@ -83,7 +85,7 @@ func (Format) Snapshot(ctx context.Context, path string) (copied string, err err
 		return "", err
 	}
 	if err = explainError(ctx, path, db.Backup("main", uri(f.Name())+"&_pragma=synchronous(off)")); err == nil {
-		_, err = f.WriteAt([]byte{1, 1}, 18) // the head says that no log is beside the copy
+		_, err = f.WriteAt([]byte{1, 1}, 18) // mark the copy as having no write-ahead log
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
 		_ = os.Remove(f.Name())
@@ -92,7 +94,7 @@ func (Format) Snapshot(ctx context.Context, path string) (copied string, err err
 	return f.Name(), nil
 }
 
-// hasLog reports whether a database has changes beside it, or a journal with what it was before some.
+// hasLog reports whether a database has a write-ahead log or a rollback journal with content.
 func hasLog(path string) bool {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {
@@ -103,10 +105,10 @@ func hasLog(path string) bool {
 	return strings.HasPrefix(wal, walMagic) || strings.HasPrefix(journal, journalMagic)
 }
 
-// How a write-ahead log begins, and a journal once its database may have been written to.
+// The first bytes of a write-ahead log, and of a journal whose database may have been written to.
 const walMagic, journalMagic = "\x37\x7f\x06", "\xd9\xd5\x05\xf9\x20\xa1\x63\xd7"
 
-// headOf returns as much of a file as shows its kind.
+// headOf returns the first 16 bytes of a file, which identify its kind.
 func headOf(path string) (string, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -117,10 +119,10 @@ func headOf(path string) (string, error) {
 	return string(head), err
 }
 
-// createScratch returns an empty file for a database that nobody else sees.
+// createScratch creates an empty temporary file for a private database.
 func createScratch() (*os.File, error) { return os.CreateTemp("", "aergo-*.sqlite") }
 
-// checkKind refuses a file that is no database. SQLite would take a very short one for an empty database.
+// checkKind refuses a file that is not a database. SQLite would treat a very short file as an empty database.
 func checkKind(path string) error {
 	head, err := headOf(path)
 	if err == nil && head != "" && !(Format{}).Begins([]byte(head)) && !hasLog(path) {
@@ -134,7 +136,7 @@ var errNoDatabase = hintError{
 	"choose another file: aergo export TABLE -o NEW.sqlite",
 }
 
-// hintError is an error with advice of its own.
+// hintError is an error with a hint for the user.
 type hintError struct {
 	error
 	hint string
@@ -142,22 +144,22 @@ type hintError struct {
 
 func (e hintError) Unwrap() error { return e.error }
 
-// Hint says what to type.
+// Hint returns the advice for the user.
 func (e hintError) Hint() string { return e.hint }
 
-// besideHint is for rows that do not fit into the table that is there.
-const besideHint = "nothing was changed; to write the rows into a different table, run aergo export TABLE -o FILE --sheet NAME"
+// otherTableHint is the hint for rows that do not fit the existing table.
+const otherTableHint = "nothing was changed; to write the rows into a different table, run aergo export TABLE -o FILE --sheet NAME"
 
-// roomHint is for a disk that does not take what is written.
+// diskFullHint is the hint for a write that may have failed for lack of space.
 const diskFullHint = "free some disk space, both next to the database and in the temporary folder; df FILE ${TMPDIR:-/tmp} shows how much is left"
 
-// refusalError says why the table that is there cannot have the rows.
+// refusalError returns an error that explains why the existing table cannot take the rows.
 func refusalError(table, why string, args ...any) error {
-	return hintError{format.NewError(format.ErrRefused, "table %s: %s", table, fmt.Sprintf(why, args...)), besideHint}
+	return hintError{format.NewError(format.ErrRefused, "table %s: %s", table, fmt.Sprintf(why, args...)), otherTableHint}
 }
 
-// statementMessage returns what SQLite says in an error that is about a statement or its values, not about
-// the file.
+// statementMessage returns the message of an SQLite error about a statement or its values. It returns false
+// for other errors, such as errors about the file.
 func statementMessage(err error) (said string, ok bool) {
 	for _, code := range []sqlite3.ErrorCode{sqlite3.CONSTRAINT, sqlite3.MISMATCH, sqlite3.TOOBIG, sqlite3.ERROR} {
 		if errors.Is(err, code) {
@@ -167,7 +169,8 @@ func statementMessage(err error) (said string, ok bool) {
 	return "", false
 }
 
-// explainError returns what an error of SQLite's about a file means. Other errors stay as they are.
+// explainError translates an SQLite error about a file into a clearer error. Other errors are returned
+// unchanged.
 func explainError(ctx context.Context, path string, err error) error {
 	var code sqlite3.ErrorCode
 	if !errors.As(err, &code) {
@@ -189,7 +192,7 @@ func explainError(ctx context.Context, path string, err error) error {
 		return hintError{&fs.PathError{Op: "write", Path: path, Err: syscall.ENOSPC}, diskFullHint}
 	case errors.As(err, &system):
 		return &fs.PathError{Op: "write", Path: path, Err: system}
-	case code == sqlite3.IOERR: // whose cause the library has not kept
+	case code == sqlite3.IOERR: // the library drops the cause
 		return hintError{&fs.PathError{Op: "write", Path: path, Err: syscall.EIO}, diskFullHint}
 	case code == sqlite3.READONLY, code == sqlite3.PERM:
 		return &fs.PathError{Op: "write", Path: path, Err: syscall.EACCES}
@@ -197,8 +200,7 @@ func explainError(ctx context.Context, path string, err error) error {
 	return &fs.PathError{Op: "write", Path: path, Err: err}
 }
 
-// recoverOutOfMemory turns the panic by which the library says that its memory is used up into an error. It
-// is deferred.
+// recoverOutOfMemory turns the library's out-of-memory panic into an error. It must be deferred.
 func recoverOutOfMemory(err *error) {
 	cause := recover()
 	if cause == nil {
@@ -207,5 +209,5 @@ func recoverOutOfMemory(err *error) {
 	if !strings.Contains(fmt.Sprint(cause), "sqlite3: out of memory") {
 		panic(cause)
 	}
-	*err = hintError{format.NewError(format.ErrLimit, "a row is too large for SQLite's memory limit"), besideHint}
+	*err = hintError{format.NewError(format.ErrLimit, "a row is too large for SQLite's memory limit"), otherTableHint}
 }

@@ -16,7 +16,7 @@ import (
 	"aergo/table/value"
 )
 
-// Format is that of SQLite databases.
+// Format implements format.Format for SQLite databases.
 type Format struct{}
 
 // Name implements format.Format.
@@ -32,7 +32,7 @@ func damagedError(err error) error {
 	return &format.Error{Err: format.NewError(format.ErrFormat, "database cannot be read: %v", err)}
 }
 
-// sizedFile is a file as the library wants it.
+// sizedFile adapts a SectionReader to the interface that readervfs needs.
 type sizedFile struct{ *io.SectionReader }
 
 func (s sizedFile) Size() (int64, error) { return s.SectionReader.Size(), nil }
@@ -62,7 +62,7 @@ func (Format) Read(in io.Reader, opt format.Options) (*format.Table, error) {
 	return read(db, table, columns, logged, opt)
 }
 
-// checkHead reports whether a database keeps a log beside it, and refuses one that is cut off.
+// checkHead reports whether a database uses a write-ahead log. It refuses a truncated database.
 func checkHead(file *io.SectionReader) (logged bool, err error) {
 	head := make([]byte, 100)
 	if _, err := file.ReadAt(head, 0); err != nil || !(Format{}).Begins(head) {
@@ -72,27 +72,27 @@ func checkHead(file *io.SectionReader) (logged bool, err error) {
 	if pageBytes == 1 {
 		pageBytes = 1 << 16
 	}
-	isCounted := string(head[24:28]) == string(head[92:96]) // by the version that wrote it last
+	isCounted := string(head[24:28]) == string(head[92:96]) // the page count is valid only if these counters match
 	if isCounted && file.Size() < pageBytes*pages {
 		return false, damagedError(errors.New("it is truncated"))
 	}
 	return head[18] == 2, nil
 }
 
-// column is one of a table.
+// column is a column of a database table.
 type column struct {
 	name        string
-	isBool      bool // as its declaration says; there are integers in it
+	isBool      bool // declared as a boolean, and stored as integers
 	isGenerated bool
 }
 
-// query calls fn for each row of an answer.
+// query runs sql and calls fn for each result row.
 func query(db *sqlite3.Conn, sql string, fn func(*sqlite3.Stmt) error) error {
 	st, _, err := db.Prepare(sql)
 	if err != nil {
 		return damagedError(err)
 	}
-	defer func() { _ = st.Close() }() // which says again what Err says
+	defer func() { _ = st.Close() }() // Close only repeats the result of Err
 	for st.Step() {
 		if err := fn(st); err != nil {
 			return err
@@ -151,7 +151,7 @@ func chooseTable(db *sqlite3.Conn, opt format.Options) (string, []column, error)
 	return found[0], columns, err
 }
 
-// namesOf returns what the table that is read calls columns.
+// namesOf returns the names that the columns get in the imported table.
 func namesOf(columns []column, opt format.Options) []string {
 	names := make([]string, len(columns))
 	for i, c := range columns {
@@ -160,7 +160,8 @@ func namesOf(columns []column, opt format.Options) []string {
 	return typed.Names(names, opt)
 }
 
-// computableColumns leaves out the generated columns that need a function of the database's own program.
+// computableColumns omits the generated columns that need an application-defined function, and returns a note
+// for each.
 func computableColumns(db *sqlite3.Conn, table string, all []column) (columns []column, notes []string) {
 	for _, c := range all {
 		probe := "SELECT " + sqlite3.QuoteIdentifier(c.name) + " FROM " + sqlite3.QuoteIdentifier(table) + " LIMIT 0"
@@ -214,7 +215,7 @@ func read(db *sqlite3.Conn, table string, columns []column, logged bool, opt for
 	return rows.Table()
 }
 
-// valueOf returns a value of the present row.
+// valueOf returns the encoded value of column i in the current row.
 func valueOf(st *sqlite3.Stmt, i int, c column, floats *typed.Floats) ([]byte, error) {
 	switch st.ColumnType(i) {
 	case sqlite3.INTEGER:

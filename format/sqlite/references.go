@@ -9,17 +9,18 @@ import (
 	"aergo/format"
 )
 
-// Foreign keys are off, since their actions change other tables. So they are checked here, once all tables
-// are written. Rows that referred to nothing before are not the export's doing, and stay.
+// Foreign keys are turned off, since their actions change other tables. They are checked here instead, once
+// all tables are written. References that were already dangling are not caused by the export, and are
+// tolerated.
 
-// danglingQuery is a query for the rows of a table that refer to none.
+// danglingQuery returns a query for the rows of a table with dangling references.
 func danglingQuery(table string) string {
 	return `SELECT "table", rowid AS row, parent, fkid, count(*) AS n FROM pragma_foreign_key_check(` +
 		sqlite3.Quote(table) + ", 'main') GROUP BY 1, 2, 3, 4"
 }
 
-// recordDangling notes what refers to nothing in the tables that a change of one may affect: itself, and
-// those that refer to it.
+// recordDangling records the dangling references that exist before a table is changed. It checks that table
+// and the tables that refer to it.
 func (tx *transaction) recordDangling(changed string) error {
 	name := sqlite3.Quote(changed) + " COLLATE NOCASE"
 	tables, err := queryTexts(tx.db, "SELECT DISTINCT s.name FROM main.sqlite_schema AS s, pragma_foreign_key_list(s.name, 'main') AS f "+
@@ -33,7 +34,7 @@ func (tx *transaction) recordDangling(changed string) error {
 		}
 		err := tx.db.Exec("CREATE TABLE IF NOT EXISTS temp.dangling (child, row, parent, fkid, n, UNIQUE (child, row, fkid)); " +
 			"INSERT INTO temp.dangling " + danglingQuery(table))
-		if said, ok := statementMessage(err); ok { // as for a reference to columns that are not unique, which nobody can check
+		if said, ok := statementMessage(err); ok { // for example, a reference to columns that are not unique
 			tx.table.addNote("the references of table %s were not checked: %s", table, said)
 			continue
 		}
@@ -45,7 +46,7 @@ func (tx *transaction) recordDangling(changed string) error {
 	return nil
 }
 
-// checkReferences fails if more refers to nothing than before.
+// checkReferences fails if there are new dangling references.
 func (tx *transaction) checkReferences() error {
 	for _, table := range tx.watched {
 		var parent string

@@ -13,23 +13,23 @@ import (
 	"aergo/table/value"
 )
 
-// table is one that is being written. The rows of one that was there are collected in the temporary table
-// "fresh", whose columns are called c0, c1 and so on.
+// table is a database table that is being written. If the table already exists, the new rows are first
+// collected in the temporary table "fresh", whose columns are called c0, c1 and so on.
 type table struct {
 	db     *sqlite3.Conn
 	name   string
 	values *format.Values
-	fields []field // that are written
+	fields []field // the columns that are written
 	insert *sqlite3.Stmt
-	done   UpdateResult
+	result UpdateResult
 
-	asText, asNull typed.Tally // exceptions
+	asText, asNull typed.Tally // exceptions written as text and as null
 
-	// Of a table that was there:
+	// Properties of an existing table:
 	stored   []storedColumn
 	isStrict bool
-	rowid    string // an expression for the number of a row; empty if rows have none that can be named
-	alias    int    // the place in stored of the column that is that number, or -1
+	rowid    string // an expression for the rowid; empty if it does not exist or cannot be named
+	alias    int    // index in stored of the column that aliases the rowid, or -1
 }
 
 // storedColumn is a column in the database.
@@ -42,13 +42,13 @@ type storedColumn struct {
 // field is a column that is written.
 type field struct {
 	format.Column
-	at       int    // among the values of a row
-	stored   int    // its place in table.stored
-	affinity string // what SQLite converts its values to
-	isDated  bool   // it holds dates, and its column may write them in a way of its own
+	at       int    // index among the values of a row
+	stored   int    // index in table.stored
+	affinity string // the column's type affinity
+	isDated  bool   // holds dates, which the existing column may write in its own layout
 }
 
-// foldName returns a name as SQLite compares it, which knows the case of ASCII letters only.
+// foldName folds a name's case as SQLite does, for ASCII letters only.
 func foldName(name string) string {
 	return strings.Map(func(r rune) rune {
 		if 'A' <= r && r <= 'Z' {
@@ -58,8 +58,8 @@ func foldName(name string) string {
 	}, name)
 }
 
-// declaredType is the type that a column is made with. Numbers with decimals have none, so that what is
-// stored is not rounded. A strict table has other words for some.
+// declaredType returns the type with which a column is created. Decimal columns get no type, so that SQLite
+// does not round their values. Strict tables allow fewer type names.
 func declaredType(t value.Type, isStrict bool) string {
 	switch {
 	case t == value.TypeInteger, t == value.TypeBool && isStrict:
@@ -80,7 +80,7 @@ func declaredType(t value.Type, isStrict bool) string {
 	return ""
 }
 
-// affinity returns what SQLite converts values to in a column of a declared type. BLOB converts nothing.
+// affinity returns the type affinity of a column with a declared type. BLOB affinity converts nothing.
 func affinity(declared string, isStrict bool) string {
 	has := func(parts ...string) bool {
 		return slices.ContainsFunc(parts, func(p string) bool { return strings.Contains(foldName(declared), p) })
@@ -98,14 +98,14 @@ func affinity(declared string, isStrict bool) string {
 	return "NUMERIC"
 }
 
-// qualifiedName returns the table's name for statements, where a temporary table may have the same.
+// qualifiedName returns the table's name with its schema, since a temporary table may have the same name.
 func (t *table) qualifiedName() string { return "main." + sqlite3.QuoteIdentifier(t.name) }
 
 func (t *table) addNote(text string, args ...any) {
-	t.done.Notes = append(t.done.Notes, fmt.Sprintf(text, args...))
+	t.result.Notes = append(t.result.Notes, fmt.Sprintf(text, args...))
 }
 
-// wrapError names the table in an error by which SQLite refuses a statement.
+// wrapError adds the table's name to an error with which SQLite refused a statement.
 func (t *table) wrapError(err error) error {
 	if said, ok := statementMessage(err); ok {
 		return refusalError(t.name, "%s", said)
@@ -113,7 +113,7 @@ func (t *table) wrapError(err error) error {
 	return err
 }
 
-// open makes the table, or the temporary one for the rows of a table that is there.
+// open creates the table or, if it already exists, the temporary table for its new rows.
 func (t *table) open(columns []format.Column) (err error) {
 	if t.values, err = format.NewValues(columns); err != nil {
 		return err
@@ -124,7 +124,7 @@ func (t *table) open(columns []format.Column) (err error) {
 	if err := t.loadSchema(); err != nil {
 		return err
 	}
-	t.done.Created = len(t.stored) == 0
+	t.result.Created = len(t.stored) == 0
 	for i, c := range columns {
 		if err := t.locateColumn(i, c); err != nil {
 			return err
@@ -135,7 +135,7 @@ func (t *table) open(columns []format.Column) (err error) {
 	}
 	into, unique, name := "temp.fresh", "UNIQUE", func(i int, _ field) string { return fmt.Sprint("c", i) }
 	kind := func(f field) string { return f.affinity } // so that values are compared as they would be stored
-	if t.done.Created {
+	if t.result.Created {
 		into, unique, name = t.qualifiedName(), "PRIMARY KEY", func(_ int, f field) string { return sqlite3.QuoteIdentifier(f.Name) }
 		kind = func(f field) string { return t.stored[f.stored].declared }
 	}
@@ -152,7 +152,7 @@ func anyField(field) bool     { return true }
 func keyField(f field) bool   { return f.Key }
 func otherField(f field) bool { return !f.Key }
 
-// joinFields joins a text for each of some fields.
+// joinFields calls text for each field that the filter which accepts, and joins the results with a separator.
 func (t *table) joinFields(between string, which func(field) bool, text func(i int, f field) string) string {
 	var all []string
 	for i, f := range t.fields {
@@ -163,7 +163,7 @@ func (t *table) joinFields(between string, which func(field) bool, text func(i i
 	return strings.Join(all, between)
 }
 
-// checkNames refuses names that SQLite cannot have, or cannot tell apart.
+// checkNames refuses names that SQLite cannot store or cannot distinguish.
 func (t *table) checkNames(columns []format.Column) error {
 	seen := map[string]string{}
 	for _, c := range columns {
@@ -178,7 +178,7 @@ func (t *table) checkNames(columns []format.Column) error {
 	return nil
 }
 
-// loadSchema reads what the database says about the table, if it is there.
+// loadSchema reads the table's definition, if the table exists.
 func (t *table) loadSchema() error {
 	name := sqlite3.Quote(t.name)
 	kind := ""
@@ -203,7 +203,7 @@ func (t *table) loadSchema() error {
 	err = eachRow(t.db, "SELECT wr, strict, EXISTS (SELECT 1 FROM pragma_index_list("+name+", 'main') WHERE origin = 'pk') "+
 		"FROM pragma_table_list("+name+") WHERE schema = 'main'", func(st *sqlite3.Stmt) {
 		isNumbered, t.isStrict = !st.ColumnBool(0), st.ColumnBool(1)
-		if isNumbered && !st.ColumnBool(2) { // the only primary key without an index is the number of the row
+		if isNumbered && !st.ColumnBool(2) { // a primary key without an index aliases the rowid
 			t.alias = slices.IndexFunc(t.stored, func(c storedColumn) bool { return c.isPrimary })
 		}
 	})
@@ -213,7 +213,7 @@ func (t *table) loadSchema() error {
 	return err
 }
 
-// rowIDName returns a name for the number of a row that no column hides.
+// rowIDName returns a name for the rowid that no column hides, or "" if there is none.
 func (t *table) rowIDName() string {
 	if t.alias >= 0 {
 		return sqlite3.QuoteIdentifier(t.stored[t.alias].name)
@@ -230,7 +230,7 @@ func (t *table) find(name string) int {
 	return slices.IndexFunc(t.stored, func(c storedColumn) bool { return foldName(c.name) == foldName(name) })
 }
 
-// locateColumn finds where a column goes, and adds it to a table that lacks it.
+// locateColumn matches a column to a column of the database's table, and adds it if it is missing.
 func (t *table) locateColumn(at int, c format.Column) error {
 	i := t.find(c.Name)
 	switch {
@@ -246,7 +246,7 @@ func (t *table) locateColumn(at int, c format.Column) error {
 		t.addNote("column %s is computed by the database, and was not written", c.Name)
 		return nil
 	}
-	f := field{c, at, i, affinity(t.stored[i].declared, t.isStrict), c.Type.IsDate() && !t.done.Created}
+	f := field{c, at, i, affinity(t.stored[i].declared, t.isStrict), c.Type.IsDate() && !t.result.Created}
 	if t.fields = append(t.fields, f); f.isDated {
 		return t.learnDates(len(t.fields)-1, f)
 	}
@@ -254,7 +254,7 @@ func (t *table) locateColumn(at int, c format.Column) error {
 }
 
 func (t *table) addColumn(c format.Column, declared string) error {
-	if t.done.Created {
+	if t.result.Created {
 		return nil
 	}
 	if c.Key {
@@ -271,7 +271,7 @@ func (t *table) addColumn(c format.Column, declared string) error {
 	return t.db.Exec("ALTER TABLE " + t.qualifiedName() + " ADD COLUMN " + sqlite3.QuoteIdentifier(c.Name) + " " + declared)
 }
 
-// add takes a row.
+// add inserts a row into the new table, or into "fresh".
 func (t *table) add(tuple, row []byte) error {
 	all, err := t.values.Of(tuple, row)
 	if err != nil {
@@ -291,7 +291,7 @@ func (t *table) add(tuple, row []byte) error {
 			return err
 		}
 	}
-	t.done.Rows++
+	t.result.Rows++
 	err = t.insert.Exec()
 	if err == nil {
 		return nil
@@ -306,26 +306,26 @@ func (t *table) add(tuple, row []byte) error {
 	return format.UnsupportedValueError(tuple, t.fields[0].Name, "%s", said)
 }
 
-// eachRow calls fn for each row of an answer. Errors are SQLite's own.
+// eachRow runs sql and calls fn for each result row. It returns SQLite's errors unchanged.
 func eachRow(db *sqlite3.Conn, sql string, fn func(*sqlite3.Stmt)) error {
 	st, _, err := db.Prepare(sql)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = st.Close() }() // which says again what Err says
+	defer func() { _ = st.Close() }() // Close only repeats the result of Err
 	for st.Step() {
 		fn(st)
 	}
 	return st.Err()
 }
 
-// queryInt returns the answer of a query for one integer, 0 for null.
+// queryInt returns the result of a query for one integer, or 0 for null.
 func queryInt(db *sqlite3.Conn, sql string) (n int64, err error) {
 	err = eachRow(db, sql, func(st *sqlite3.Stmt) { n = st.ColumnInt64(0) })
 	return n, err
 }
 
-// queryTexts returns the answer of a query for one column.
+// queryTexts returns the results of a query for one column.
 func queryTexts(db *sqlite3.Conn, sql string) (all []string, err error) {
 	err = eachRow(db, sql, func(st *sqlite3.Stmt) { all = append(all, st.ColumnText(0)) })
 	return all, err

@@ -9,8 +9,8 @@ import (
 	"aergo/table/value"
 )
 
-// stated gives columns of an output types.
-func stated(out format.Output, types map[string]value.Type) format.Output {
+// withTypes returns out with the types of its columns taken from types.
+func withTypes(out format.Output, types map[string]value.Type) format.Output {
 	columns, err := out.Columns()
 	for i, c := range columns {
 		columns[i].Type = types[c.Name]
@@ -25,7 +25,7 @@ func TestDatesAreWrittenAsTheirColumnsHaveThem(t *testing.T) {
 	types := map[string]value.Type{"k": value.TypeTimestamp, "day": value.TypeDate}
 	const rows = `[{"k":"2024-03-01T14:30:00","day":"2024-04-01"},{"k":"2024-03-02","day":"2024-03-14"},
 		{"k":"2024-03-03T08:00:00","day":"2024-03-15"},{"k":"2024-03-04T09:00:00","day":"soon"}]`
-	done, err := Format{}.Update(t.Context(), p.path, stated(output(t, "t", rows), types), stated(output(t, "new", rows), types))
+	done, err := Format{}.Update(t.Context(), p.path, withTypes(output(t, "t", rows), types), withTypes(output(t, "new", rows), types))
 	must.Do(t, err)
 	if d := done[0]; d.Added != 1 || d.Changed != 1 || d.Removed != 0 {
 		t.Errorf("%+v", d)
@@ -39,7 +39,7 @@ func TestExceptionsLeaveNumbersNumbers(t *testing.T) {
 	p := newProgram(t, "CREATE TABLE exact (k INTEGER PRIMARY KEY, price REAL) STRICT")
 	types := map[string]value.Type{"k": value.TypeInteger, "price": value.TypeDecimal}
 	const rows = `[{"k":1,"price":1.5},{"k":2,"price":"n/a"},{"k":3,"price":"?"}]`
-	done, err := Format{}.Update(t.Context(), p.path, stated(output(t, "t", rows), types), stated(output(t, "exact", rows), types))
+	done, err := Format{}.Update(t.Context(), p.path, withTypes(output(t, "t", rows), types), withTypes(output(t, "exact", rows), types))
 	must.Do(t, err)
 	p.want("SELECT typeof(price) FROM t; SELECT typeof(price) FROM exact", "real text text real null null")
 	want := []string{"in column price, 2 exceptions were written as text", "in column price, 2 exceptions were written as null"}

@@ -15,7 +15,7 @@ import (
 	"aergo/internal/test/must"
 )
 
-// program is another program with a database.
+// program simulates another application that has the database open.
 type program struct {
 	*testing.T
 	path string
@@ -24,12 +24,12 @@ type program struct {
 
 func newProgram(t *testing.T, sql string) *program {
 	t.Helper()
-	p := opened(t, filepath.Join(t.TempDir(), "a b?#%.db"))
+	p := openProgram(t, filepath.Join(t.TempDir(), "a b?#%.db"))
 	p.exec(sql)
 	return p
 }
 
-func opened(t *testing.T, path string) *program {
+func openProgram(t *testing.T, path string) *program {
 	t.Helper()
 	db, err := sqlite3.OpenFlags(path, sqlite3.OPEN_READWRITE|sqlite3.OPEN_CREATE)
 	must.Do(t, err)
@@ -43,7 +43,8 @@ func (p *program) exec(sql string) {
 	must.Do(p.T, p.db.Exec(sql))
 }
 
-// want compares the answers of queries: cells with commas between them, rows with spaces.
+// want runs the semicolon-separated queries and compares their combined results with want, in which commas
+// separate cells and spaces separate rows.
 func (p *program) want(queries, want string) {
 	p.Helper()
 	var rows []string
@@ -68,7 +69,8 @@ func bytesOf(t *testing.T, path string) string {
 	return string(data)
 }
 
-// output is a table of rows in JSON. Its key is k unless another is named.
+// output returns an Output for the table name, with rows given as JSON objects in which single quotes stand
+// in for double quotes. The key column is k, unless key names others.
 func output(t *testing.T, name, rows string, key ...string) format.Output {
 	t.Helper()
 	if key == nil {
@@ -246,8 +248,8 @@ func TestLocksOfOthersAreKept(t *testing.T) {
 	}
 }
 
-// imported returns how many rows an import finds in table t.
-func imported(t *testing.T, path string) int {
+// countImported returns the number of rows that an import finds in the table t of the database at path.
+func countImported(t *testing.T, path string) int {
 	t.Helper()
 	copied, err := Format{}.Snapshot(t.Context(), path)
 	must.Do(t, err)
@@ -265,7 +267,7 @@ func TestADatabaseInUseKeepsItsLog(t *testing.T) {
 	must.Do(t, export(t, p.path, output(t, "t", "{'k':1,'v':'new'} {'k':2}")))
 	p.exec("INSERT INTO t VALUES (3, 'later')")
 	p.want("SELECT * FROM t; SELECT * FROM own; PRAGMA journal_mode; PRAGMA integrity_check", "1,new 2, 3,later logged wal ok")
-	if n := imported(t, p.path); n != 3 {
+	if n := countImported(t, p.path); n != 3 {
 		t.Errorf("an import finds %d rows", n)
 	}
 	link := p.path + ".link"
@@ -276,8 +278,9 @@ func TestADatabaseInUseKeepsItsLog(t *testing.T) {
 	must.Do(t, export(t, p.path, output(t, "t", "{'k':1}")))
 }
 
-// crashed returns a database as it is left by a program that dies in a transaction, with a hot journal.
-func crashed(t *testing.T) string {
+// crashedDatabase returns the path of a database with a hot journal, as left by a program that died during a
+// transaction.
+func crashedDatabase(t *testing.T) string {
 	t.Helper()
 	p := newProgram(t, one+"WITH RECURSIVE n (i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n WHERE i < 100) INSERT INTO t SELECT i, zeroblob(2000) FROM n")
 	whole := bytesOf(t, p.path)
@@ -293,16 +296,16 @@ func crashed(t *testing.T) string {
 }
 
 func TestAHotJournalIsPlayedBackFirst(t *testing.T) {
-	path := crashed(t)
+	path := crashedDatabase(t)
 	must.Do(t, export(t, path, output(t, "new", "{'k':1}")))
-	opened(t, path).want("SELECT count(*) FROM t; SELECT * FROM new; PRAGMA integrity_check", "100 1 ok")
-	if n := imported(t, crashed(t)); n != 100 {
+	openProgram(t, path).want("SELECT count(*) FROM t; SELECT * FROM new; PRAGMA integrity_check", "100 1 ok")
+	if n := countImported(t, crashedDatabase(t)); n != 100 {
 		t.Errorf("an import finds %d rows", n)
 	}
-	path = crashed(t)
-	must.Do(t, os.Remove(path)) // its journal is not that of the next database
+	path = crashedDatabase(t)
+	must.Do(t, os.Remove(path)) // the stale journal must not apply to a new database
 	must.Do(t, export(t, path, output(t, "new", "{'k':1}")))
-	opened(t, path).want("SELECT name FROM sqlite_schema; PRAGMA integrity_check", "new ok")
+	openProgram(t, path).want("SELECT name FROM sqlite_schema; PRAGMA integrity_check", "new ok")
 }
 
 func TestTheFileStaysTheSameFile(t *testing.T) {
@@ -327,7 +330,7 @@ func TestTheFileStaysTheSameFile(t *testing.T) {
 		if left, _ := os.ReadDir(filepath.Dir(p.path)); err != nil || !os.SameFile(before, after) || len(left) != 3 {
 			t.Errorf("%s: the folder has %v, %v", mode, left, err)
 		}
-		opened(t, p.path).want("SELECT k FROM t; PRAGMA journal_mode", "3 "+strings.ToLower(mode))
+		openProgram(t, p.path).want("SELECT k FROM t; PRAGMA journal_mode", "3 "+strings.ToLower(mode))
 	}
 }
 
@@ -343,7 +346,7 @@ func TestOtherFilesAreLeftAlone(t *testing.T) {
 	}
 }
 
-// The file is 128 GiB long, nearly all of it a hole: whatever reads it as a whole cannot pass.
+// The file is sparse and 128 GiB long, so an implementation that reads all of it cannot pass.
 func TestTheSizeOfTheDatabaseDoesNotMatter(t *testing.T) {
 	p := newProgram(t, one)
 	must.Do(t, os.Truncate(p.path, 1<<37))
@@ -356,13 +359,13 @@ func TestARowBeyondSQLitesMemoryIsAnError(t *testing.T) {
 	if err := export(t, p.path, output(t, "t", "{'k':1,'v':400000000}")); !errors.Is(err, format.ErrLimit) {
 		t.Errorf("error is %v", err)
 	}
-	must.Do(t, export(t, p.path, output(t, "t", "{'k':1,'v':1}"))) // no lock is left
+	must.Do(t, export(t, p.path, output(t, "t", "{'k':1,'v':1}"))) // the failed export has left no lock
 }
 
 func TestVirtualTablesAreNotInTheWay(t *testing.T) {
 	p := newProgram(t, one+"PRAGMA writable_schema = ON; INSERT INTO sqlite_schema VALUES ('table', 'f', 'f', 0, 'CREATE VIRTUAL TABLE f USING fts5 (v)')")
 	must.Do(t, export(t, p.path, output(t, "t", "{'k':1} {'k':2}")))
-	if n := imported(t, p.path); n != 2 {
+	if n := countImported(t, p.path); n != 2 {
 		t.Errorf("an import finds %d rows", n)
 	}
 	if err := export(t, p.path, output(t, "f", "{'k':1}")); !errors.Is(err, format.ErrRefused) {

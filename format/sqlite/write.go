@@ -19,18 +19,18 @@ import (
 // ErrLocked is wrapped when another program keeps a database from being read or changed.
 var ErrLocked = problem.New("sqlite.locked", "another program has locked the database")
 
-// UpdateResult says what an update has done to a table.
+// UpdateResult describes the effect of an update on one table.
 type UpdateResult struct {
-	Rows                    uint64 // that it has now
+	Rows                    uint64 // number of rows after the update
 	Added, Changed, Removed uint64
 	Created                 bool
-	Notes                   []string // for people
+	Notes                   []string // notes for the user
 }
 
-// Update gives tables of the database at a path the rows of the outputs, all of them or none. It makes the
-// file and the tables that are not there, and leaves all else as it is.
+// Update atomically replaces the rows of the given tables in the database at path. It creates the file and
+// the tables if they are missing, and leaves everything else unchanged.
 func (Format) Update(ctx context.Context, path string, tables ...format.Output) ([]UpdateResult, error) {
-	return update(ctx, path, patience, tables)
+	return update(ctx, path, busyTimeout, tables)
 }
 
 func update(ctx context.Context, path string, wait time.Duration, tables []format.Output) (all []UpdateResult, err error) {
@@ -42,7 +42,8 @@ func update(ctx context.Context, path string, wait time.Duration, tables []forma
 	defer func() {
 		tx.close()
 		if errors.Is(err, sqlite3.IOERR) || errors.Is(err, sqlite3.FULL) {
-			// After such an error SQLite leaves it to the next connection to play the journal back.
+			// After such an error, SQLite does not roll the database back from its journal until the next
+			// connection is opened.
 			if db, err := connect(context.WithoutCancel(ctx), path, 0, sqlite3.OPEN_READWRITE); err == nil {
 				_ = db.Close()
 			}
@@ -71,8 +72,9 @@ func update(ctx context.Context, path string, wait time.Duration, tables []forma
 	return all, tx.commit()
 }
 
-// createIfMissing makes an empty file if there is none, and says so. A new database is not written elsewhere
-// and renamed: SQLite has to see it empty to discard the journals that one of the same name has left.
+// createIfMissing creates an empty file if path does not exist, and reports whether it did. A new database is
+// not written elsewhere and renamed, because SQLite must see it empty to discard any journals left by an
+// earlier database of that name.
 func createIfMissing(path string) (isNew bool, err error) {
 	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 		return false, err
@@ -84,7 +86,8 @@ func createIfMissing(path string) (isNew bool, err error) {
 	return true, f.Close()
 }
 
-// removeEmpty removes a file that create has made, unless another program has written to it since.
+// removeEmpty removes a file that createIfMissing has created, unless another program has written to it
+// since.
 func removeEmpty(path string) {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {
@@ -98,8 +101,8 @@ func removeEmpty(path string) {
 // transaction changes tables of a database, one after the other.
 type transaction struct {
 	db      *sqlite3.Conn
-	table   *table            // that is being written
-	written map[string]string // the names of tables, by what SQLite makes of them
+	table   *table            // the table being written
+	written map[string]string // names of the written tables, by folded name
 	watched []string          // tables whose references were checked before anything changed
 }
 
@@ -114,12 +117,12 @@ func (tx *transaction) begin(ctx context.Context, path string, wait time.Duratio
 		return err
 	}
 	tx.written = map[string]string{}
-	// The lock is exclusive from the start: while a reader is in the way, changed pages would pile up in
-	// memory.
+	// Take the exclusive lock at the start. Otherwise changed pages would pile up in memory while a reader
+	// blocks the write.
 	return tx.db.Exec("PRAGMA foreign_keys = OFF; PRAGMA temp_store = FILE; PRAGMA synchronous = " + synchronous + "; BEGIN EXCLUSIVE")
 }
 
-// open begins a table, whose rows follow.
+// open starts writing the table t. The caller then adds its rows.
 func (tx *transaction) open(t format.Output) error {
 	name := cmp.Or(t.Sheet, t.Table)
 	if other, ok := tx.written[foldName(name)]; ok && other != name {
@@ -134,11 +137,11 @@ func (tx *transaction) open(t format.Output) error {
 	return tx.table.wrapError(tx.table.open(columns))
 }
 
-// finish gives the table the rows that have been added.
+// finish applies the added rows to the current table.
 func (tx *transaction) finish() (UpdateResult, error) {
 	t := tx.table
 	err := t.finish(func() error { return tx.recordDangling(t.name) })
-	return t.done, t.wrapError(err)
+	return t.result, t.wrapError(err)
 }
 
 func (tx *transaction) commit() error {
@@ -148,7 +151,8 @@ func (tx *transaction) commit() error {
 	return tx.db.Exec("COMMIT")
 }
 
-// close takes back what is not committed. If that fails, the journal stays for whoever opens the file next.
+// close rolls back any uncommitted changes. If that fails, the journal remains for the next program that
+// opens the file.
 func (tx *transaction) close() {
 	if tx.db == nil {
 		return
@@ -162,7 +166,7 @@ func (tx *transaction) close() {
 	_ = tx.db.Close()
 }
 
-// NewWriter implements format.Format. The database is made in a temporary file, and copied when it is whole.
+// NewWriter implements format.Format. The database is built in a temporary file, and copied to out on Close.
 func (Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, error) {
 	f, err := createScratch()
 	if err != nil {
@@ -187,7 +191,7 @@ type writer struct {
 	err  error
 }
 
-// do takes a step, unless an earlier one has failed.
+// do runs step, unless an earlier step has failed.
 func (w *writer) do(step func() error) {
 	defer recoverOutOfMemory(&w.err)
 	if w.err == nil {
@@ -203,8 +207,8 @@ func (w *writer) WriteRow(tuple, row []byte) error {
 	return w.err
 }
 
-// Notes returns what people should know of the table that was written, once the writer is closed.
-func (w *writer) Notes() []string { return w.tx.table.done.Notes }
+// Notes returns notes for the user on the written table. Call it after Close.
+func (w *writer) Notes() []string { return w.tx.table.result.Notes }
 
 // Close implements format.RowWriter.
 func (w *writer) Close() error {

@@ -14,12 +14,12 @@ import (
 	"aergo/table/value"
 )
 
-// pandasIndex is what pandas calls an index that has no name.
+// pandasIndex is the column name that pandas gives to an unnamed index.
 const pandasIndex = "__index_level_0__"
 
-// Names returns what a table calls the columns of a file. A nameless first column, or the index of pandas, is
-// format.IndexName, unless the options know it by the file's name. Other capitals are taken as
-// Options.AnyCase says.
+// Names maps the column names of a file to those of the table. An unnamed first column becomes
+// format.IndexName, and so does the index of pandas unless opt mentions it by its name in the file. Names
+// that differ from known ones only in case are matched as Options.AnyCase describes.
 func Names(names []string, opt format.Options) []string {
 	known := slices.Clone(opt.Key)
 	keepsIndex := slices.Contains(known, pandasIndex)
@@ -39,16 +39,16 @@ func Names(names []string, opt format.Options) []string {
 	return normalize.KnownNames(names, known)
 }
 
-// Floats reads floating-point numbers.
+// Floats converts floating-point numbers to decimal values, and counts the numbers that it had to round.
 type Floats struct {
-	// Null is the word for no value, such as NaN; nil if there is none.
+	// Null is the spelling that marks a missing value, such as NaN. It is nil if no spelling does.
 	Null    *string
 	rounded Tally
 }
 
-// Value returns the shortest decimal that stands for a number of 32 or 64 bits in a column. One with more
-// than value.MaxScale decimals is rounded to those. It fails with format.ErrType for what is no number or too
-// large.
+// Value encodes f, a float of 32 or 64 bits, as the shortest decimal that identifies it. A number with more
+// than value.MaxScale decimals is rounded, and counted for the column's note. Value fails with format.ErrType
+// if f is too large, or if it is NaN or infinite and does not match Null.
 func (r *Floats) Value(column string, f float64, bits int) ([]byte, error) {
 	text := strconv.FormatFloat(f, 'f', -1, bits)
 	if math.IsNaN(f) || math.IsInf(f, 0) {
@@ -76,13 +76,13 @@ func (r *Floats) Notes() []string {
 	return r.rounded.Notes("tiny number", fmt.Sprintf("rounded to %d decimals", value.MaxScale))
 }
 
-// Tally counts cells by their columns. The zero Tally has none.
+// Tally counts cells per column. The zero value is an empty tally.
 type Tally struct {
 	columns []string // in the order of their first cells
 	cells   map[string]int
 }
 
-// Add counts a cell.
+// Add counts one cell of the column.
 func (t *Tally) Add(column string) {
 	if t.cells == nil {
 		t.cells = map[string]int{}
@@ -92,8 +92,8 @@ func (t *Tally) Add(column string) {
 	}
 }
 
-// Notes returns a sentence for each column: that so many cells, each of them a noun, were treated in some
-// way.
+// Notes returns one sentence per column, such as "in column price, 3 tiny numbers were rounded". noun names a
+// single cell, and treated says what happened to the cells.
 func (t *Tally) Notes(noun, treated string) []string {
 	var notes []string
 	for _, column := range t.columns {

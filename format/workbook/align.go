@@ -6,22 +6,22 @@ import (
 	"strings"
 )
 
-// A file does not say which rows its author has inserted, deleted or moved, so align finds them by their
-// contents, as diff finds lines:
+// A file does not record which rows its author inserted, deleted or moved, so align infers that from their
+// contents, as diff does. A line is a row or a column.
 //
-//  1. A line that occurs once in each version is the same line, wherever it stands. So is a line that has
-//     kept most of its cells, among them one that no other line has.
-//  2. The most of these that are in the same order stay. The others have moved.
-//  3. Between two lines that stay, similar lines are paired in order.
-//  4. The remaining lines between two pairs are edited in place if there are as many as before. Otherwise the
-//     old ones are deleted and the new ones inserted, so that a colleague's edit never lands in a line that
-//     is only guessed to be the same. Below the last pair all lines keep their places.
+//	1. A line that occurs once in each version is the same line, wherever it is. So is a line that has
+//	   kept most of its cells, including a cell that no other line has.
+//	2. The longest sequence of these lines that is in the same order stays. The others have moved.
+//	3. Between two lines that stay, similar lines are paired in order.
+//	4. The remaining lines between two pairs are edited in place if there are as many as before.
+//	   Otherwise the old lines are deleted and the new ones inserted, so that a colleague's edit never
+//	   lands in a line that is only guessed to be the same. Below the last pair no line moves.
 
 // tokens are the cells of a row or a column, sorted.
 type tokens []string
 
-// common returns how many cells two lines share.
-func (a tokens) common(b tokens) (n int) {
+// countShared returns the number of cells that two lines have in common.
+func (a tokens) countShared(b tokens) (n int) {
 	for len(a) > 0 && len(b) > 0 {
 		switch order := strings.Compare(a[0], b[0]); {
 		case order < 0:
@@ -39,11 +39,12 @@ func (a tokens) common(b tokens) (n int) {
 type alignment struct {
 	before, after []tokens
 	from          []int  // for each line of after, its line in before, or -1 if it is inserted
-	moved         []bool // by line of after
-	isPaired      []bool // by line of before; the others are deleted
+	moved         []bool // indexed like after
+	isPaired      []bool // indexed like before; unpaired lines were deleted
 }
 
-// align pairs the lines of two versions. It first adds empty lines to one, so that both end with the same.
+// align pairs the rows, or the columns, of two versions of a sheet. It pads one version with empty lines so
+// that both have equally many after the last matching line.
 func align(before, after []tokens) *alignment {
 	x := &alignment{before: before, after: after, from: slices.Repeat([]int{-1}, len(after)), isPaired: make([]bool, len(before))}
 	for _, line := range slices.Concat(before, after) {
@@ -83,7 +84,7 @@ func (x *alignment) pairUnique(keys func(tokens) []string) {
 				continue
 			}
 			tried = old
-			if 2*line.common(x.before[old]) > min(len(line), len(x.before[old])) {
+			if 2*line.countShared(x.before[old]) > min(len(line), len(x.before[old])) {
 				x.pair(old, now)
 			}
 		}
@@ -115,7 +116,8 @@ func (x *alignment) findMoved() {
 	}
 }
 
-// eachGap calls fn with the unpaired lines between each two pairs that stay, and behind the last.
+// eachGap calls fn for each run of unpaired lines between two pairs that have not moved, and then, with
+// isLast set, for the run after the last pair.
 func (x *alignment) eachGap(fn func(old, now []int, isLast bool)) {
 	var now []int
 	next := 0
@@ -138,7 +140,7 @@ func (x *alignment) eachGap(fn func(old, now []int, isLast bool)) {
 	fn(unpaired(len(x.before)), now, true)
 }
 
-// maxComparisons bounds the pairs of lines that pairSimilar weighs.
+// maxComparisons limits the number of pairs of lines that pairSimilar scores.
 const maxComparisons = 1 << 20
 
 // pairSimilar pairs lines in order so that most cells are kept, and few lines are inserted or deleted.
@@ -159,12 +161,12 @@ func (x *alignment) pairSimilar(old, now []int, _ bool) {
 	const cellScore = 4 // an inserted or deleted line costs 1
 	score := func(i, j int) int32 {
 		a, b := x.before[old[i]], x.after[now[j]]
-		if n := a.common(b); 2*n >= min(len(a), len(b)) {
+		if n := a.countShared(b); 2*n >= min(len(a), len(b)) {
 			return int32(cellScore * n)
 		}
 		return 0
 	}
-	best := make([][]int32, len(old)+1) // of the lines from i and j on
+	best := make([][]int32, len(old)+1) // best score for old[i:] and now[j:]
 	for i := len(old); i >= 0; i-- {
 		best[i] = make([]int32, len(now)+1)
 		for j := len(now) - 1; j >= 0 && i < len(old); j-- {
@@ -186,7 +188,9 @@ func (x *alignment) pairSimilar(old, now []int, _ bool) {
 	}
 }
 
-// pairInPlace pairs the lines of a gap by their places where that is no guess.
+// pairInPlace pairs a run of unpaired lines by position if the run is equally long in both versions.
+// Otherwise it pairs only the empty lines at the ends of the run. The run after the last pair is first padded
+// to equal length.
 func (x *alignment) pairInPlace(old, now []int, isLast bool) {
 	for isLast && len(old) < len(now) {
 		old, x.before, x.isPaired = append(old, len(x.before)), append(x.before, nil), append(x.isPaired, false)

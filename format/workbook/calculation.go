@@ -11,30 +11,31 @@ import (
 // Calculation describes the formulas in one column of a table.
 type Calculation struct {
 	Column string
-	// Inputs are the columns that the formulas read in their own rows, and Ranges the columns that they read
-	// in other rows too. Both include the columns that they read by way of other formulas.
+	// Inputs are the columns that the formulas read in their own row, and Ranges the columns that they also
+	// read in other rows. Both include columns that are read indirectly, through other formulas.
 	Inputs, Ranges []string
-	// Digest changes with the formulas, and with the cells outside the table that they read. It stays when
-	// rows come and go, and when another program saves the workbook.
+	// Digest changes when the formulas change, or the cells outside the table that they read. It is not
+	// affected by adding or deleting rows, or by saving the workbook with another program.
 	Digest string
-	// Rows has the rows with a formula, by number, and says whether a spreadsheet has stored its result.
+	// Rows maps the number of each row with a formula to whether a spreadsheet has stored the formula's
+	// result.
 	Rows map[int]bool
 }
 
 // NameLister is a Book whose formulas may use names.
 type NameLister interface {
-	// DefinedNames returns the formulas that each name stands for, by the name in lower case. Sheets may
-	// define one name in different ways.
+	// DefinedNames maps each defined name, in lower case, to its formulas. A name can have several, because
+	// each sheet may define it differently.
 	DefinedNames() map[string][]string
 }
 
-// FormulaFinder is a Book that can tell without reading a sheet's cells that it has no formulas.
+// FormulaFinder is a Book that can rule out formulas on a sheet without reading the sheet's cells.
 type FormulaFinder interface {
 	MayHaveFormulas(sheet int) bool
 }
 
 // Calculations returns the columns of a workbook's table that have formulas, from left to right. A formula
-// that reads nothing, such as =3+4, counts as a typed value. The arguments are as for Edit.
+// that reads no cells, such as =3+4, counts as a constant. The arguments are as for Edit.
 func (f Format) Calculations(file []byte, rows *format.Table, opt format.Options) ([]Calculation, error) {
 	b, e, err := f.openTable(file, rows, opt)
 	if err != nil {
@@ -43,7 +44,7 @@ func (f Format) Calculations(file []byte, rows *format.Table, opt format.Options
 	if finder, ok := b.(FormulaFinder); ok && !finder.MayHaveFormulas(e.Sheet) {
 		return nil, nil
 	}
-	t := &tracer{Edits: e, book: b, sheets: b.Sheets(), outside: map[int][]outsideCell{}, columns: map[int]*columnTrace{}}
+	t := &tracer{Edits: e, book: b, sheets: b.Sheets(), outside: map[int][]locatedCell{}, columns: map[int]*columnTrace{}}
 	if err := t.traceRows(rows); err != nil {
 		return nil, err
 	}
@@ -66,11 +67,11 @@ func (t *tracer) traceRows(rows *format.Table) error {
 	for i := range rows.Len() {
 		isRow[rows.Line(i)] = true
 	}
-	var array outsideCell // the last formula, whose array may fill the cells to its right and below
-	var outside []outsideCell
+	var array locatedCell // the last formula, whose array may fill the cells to its right and below
+	var outside []locatedCell
 	err := t.sheets[t.Sheet].Each(func(n int, cells []Cell) (bool, error) {
 		for i, c := range cells {
-			at := outsideCell{column: i + 1, row: n, Cell: c}
+			at := locatedCell{column: i + 1, row: n, Cell: c}
 			if c.Formula != "" {
 				array = at
 			}
@@ -90,7 +91,8 @@ func (t *tracer) traceRows(rows *format.Table) error {
 	return err
 }
 
-// calculation joins the traces of a column and of the columns of formulas that it reads.
+// calculation returns the Calculation of a column. It combines the references of the column's own formulas
+// with the references of every formula column that they read, directly or indirectly.
 func (t *tracer) calculation(column int) Calculation {
 	inputs, ranges, facts := map[int]bool{}, map[int]bool{}, factSet{}
 	var visit func(column int, isRange bool)

@@ -11,30 +11,31 @@ import (
 	"aergo/repo/state/key"
 )
 
-// updater compares the rows of a table with those of a sheet, by their keys. It is a format.RowWriter.
+// updater is a format.RowWriter that matches the rows of a table with the rows of an existing sheet by key,
+// and writes the workbook with the differences applied.
 type updater struct {
 	*Edits
-	book      Book
-	out       io.Writer
-	columns   []format.Column
-	values    *format.Values
-	positions []int // of the columns on the sheet; 0 for one that it does not show
-	id        func(tuple []byte) (string, error)
-	old       map[string]oldRow // by id, until the table has named them
-	sums      int               // the last row that sums up others
-	notes     []string
-	closed    bool
-	err       error
+	book          Book
+	out           io.Writer
+	columns       []format.Column
+	values        *format.Values
+	positions     []int // sheet column of each table column; 0 if not shown
+	id            func(tuple []byte) (string, error)
+	unmatched     map[string]oldRow // the sheet's rows by id; WriteRow removes its matches
+	lastTotalsRow int               // number of the last totals row
+	notes         []string
+	closed        bool
+	err           error
 }
 
-// oldRow is a row that the sheet has.
+// oldRow is a row of the sheet before the update.
 type oldRow struct {
 	number int
 	cells  []Cell
 	isSum  bool
 }
 
-// readSheet finds the table on a sheet that has it already, and remembers its rows.
+// readSheet locates the table on an existing sheet, and records its rows.
 func (u *updater) readSheet(chosen int) error {
 	all := u.book.Sheets()
 	p, err := locateHeader(all, chosen, format.Options{Key: format.KeyNames(u.columns)}, MaxRows)
@@ -62,7 +63,8 @@ func (u *updater) readSheet(chosen int) error {
 	return err
 }
 
-// assignColumns finds the columns on the sheet, and gives new ones a place behind them.
+// assignColumns looks up each column's position on the sheet with find, and appends the missing columns,
+// except key columns.
 func (u *updater) assignColumns(find func(name string) int) (err error) {
 	for _, c := range u.columns {
 		at := find(c.Name)
@@ -80,7 +82,8 @@ func (u *updater) assignColumns(find func(name string) int) (err error) {
 	return nil
 }
 
-// recordRow notes a row of the sheet.
+// recordRow adds row n of the sheet to u.unmatched. It fails if the row's key is a duplicate, or a formula
+// without a result.
 func (u *updater) recordRow(n int, cells []Cell) (bool, error) {
 	if n <= u.Header {
 		return true, nil
@@ -101,18 +104,18 @@ func (u *updater) recordRow(n int, cells []Cell) (bool, error) {
 	id := strings.Join(parts, "\x00")
 	isSum := len(parts) > 0 && format.IsTotal(parts[0]) || isTotalRow(cells, n, u.Header)
 	if isSum {
-		u.sums = n
+		u.lastTotalsRow = n
 	}
-	if _, twice := u.old[id]; twice && !isSum {
+	if _, twice := u.unmatched[id]; twice && !isSum {
 		return false, &format.Error{Line: n, Err: format.NewError(format.ErrDuplicate, "key %s occurs twice on the sheet", parts)}
 	} else if !twice && strings.Trim(id, "\x00") != "" {
-		u.old[id] = oldRow{n, slices.Clone(cells), isSum}
+		u.unmatched[id] = oldRow{n, slices.Clone(cells), isSum}
 	}
 	return true, nil
 }
 
-// isTotalRow reports whether a row has a formula that reads a range of the cells above it, from the table's
-// top.
+// isTotalRow reports whether a row has a formula that reads a range of its own column from the table's first
+// row, such as a sum.
 func isTotalRow(cells []Cell, row, header int) (found bool) {
 	for i := range cells {
 		formula.Rewrite(cells[i].Formula, func(r formula.Ref) string {
@@ -123,7 +126,7 @@ func isTotalRow(cells []Cell, row, header int) (found bool) {
 	return found
 }
 
-// keyText returns a key as its cells show it.
+// keyText returns the text of each component of an encoded key, joined by NUL bytes.
 func keyText(tuple []byte) (string, error) {
 	comps, err := key.Decode(tuple)
 	parts := make([]string, len(comps))
@@ -150,15 +153,15 @@ func (u *updater) compare(tuple, row []byte) error {
 	if err != nil {
 		return err
 	}
-	old, found := u.old[id]
-	delete(u.old, id)
+	old, found := u.unmatched[id]
+	delete(u.unmatched, id)
 
 	cells := Values{}
 	for i, enc := range values {
 		if err := u.book.Check(tuple, u.columns[i].Name, enc); err != nil {
 			return err
 		}
-		// A key that has been found is right as the sheet writes it.
+		// The key of a matched row keeps the spelling that it has on the sheet.
 		same := found && old.cells != nil && u.columns[i].Key
 		cell := cellAt(old.cells, u.positions[i])
 		if cell.Text = u.isoOf(u.positions[i], cell); u.positions[i] > 0 && !same && (old.cells == nil || !cell.Holds(enc)) {
@@ -181,12 +184,13 @@ func (u *updater) Close() error {
 	}
 	u.closed = true
 
-	// What stands below the last totals is a note, unless a row of the table is among it.
+	// Rows below the last totals row are remarks and are not deleted, unless one of the table's own rows lies
+	// below that totals row.
 	end := MaxRows
-	if u.sums > u.Last {
-		end = u.sums
+	if u.lastTotalsRow > u.Last {
+		end = u.lastTotalsRow
 	}
-	for _, old := range u.old {
+	for _, old := range u.unmatched {
 		if !old.isSum && old.number <= end {
 			u.Gone[old.number], u.Last = true, max(u.Last, old.number)
 		}
@@ -195,5 +199,5 @@ func (u *updater) Close() error {
 	return u.err
 }
 
-// Notes returns what people should know of how the workbook was written, after Close.
+// Notes returns messages for the user about how the workbook was written. It must be called after Close.
 func (u *updater) Notes() []string { return u.notes }

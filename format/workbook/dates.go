@@ -13,19 +13,19 @@ type Moment struct {
 	Type value.Type // TypeDate, TypeTime or TypeTimestamp
 }
 
-// AsMoment returns the moment that a value in ISO 8601 is. It returns false for one that spreadsheets do not
-// hold: with a zone, or with parts of a millisecond.
+// AsMoment parses an encoded ISO 8601 text as a Moment. It returns false for other values, and for times that
+// spreadsheets cannot store: times with a time zone or a fraction of a millisecond.
 func AsMoment(enc []byte) (Moment, bool) {
 	text, _ := value.AsText(enc)
 	at, t, ok := value.ParseDate(text)
 	return Moment{at, t}, ok && t != value.TypeTimestampZ && at.Nanosecond()%int(time.Millisecond) == 0
 }
 
-// firstYear is the first that all calendars of spreadsheets have as a whole.
+// firstYear is the first year that every spreadsheet date system covers completely.
 const firstYear = 1905
 
-// findTextDates finds the columns of dates in which most cells are texts, and how those are written. known
-// are layouts by the columns' names, for texts that do not show the order of day and month.
+// findTextDates fills e.TextDates with the date columns in which most cells hold text, and with the layout of
+// that text. known has layouts by column name, for dates that do not reveal the order of day and month.
 func (e *Edits) findTextDates(s Sheet, known map[string]locale.Layout) error {
 	type tally struct {
 		texts   locale.Dates
@@ -64,13 +64,16 @@ func (e *Edits) findTextDates(s Sheet, known map[string]locale.Layout) error {
 	return err
 }
 
-// needsText reports whether a text is a date that no cell holds in another way.
+// needsText reports whether text is a date that a cell can store only as text, because it is too early or too
+// precise.
 func needsText(text string) bool {
 	m, ok := AsMoment(value.AppendText(nil, text))
 	return m.Type.IsDate() && m.Type != value.TypeTimestampZ && (!ok || m.At.Year() < firstYear)
 }
 
-// FormatValue returns a value as its column writes it, and whether that has real dates.
+// FormatValue returns enc as it is to be written in the column. If the column stores dates as text, a date is
+// converted to the column's layout; other values are unchanged. dates reports whether the value is to be
+// written as a native date.
 func (e *Edits) FormatValue(column int, enc []byte) (_ []byte, dates bool) {
 	layout, asText := e.TextDates[column]
 	if text, ok := value.AsText(enc); ok && asText {
@@ -79,7 +82,8 @@ func (e *Edits) FormatValue(column int, enc []byte) (_ []byte, dates bool) {
 	return enc, e.Columns[column].Type.IsDate()
 }
 
-// isoOf returns the date that a cell of a column of dates has in ISO 8601, and the text of any other cell.
+// isoOf returns the date in c in ISO 8601 if column is a date column and the date is unambiguous. Otherwise
+// it returns the cell's text.
 func (e *Edits) isoOf(column int, c Cell) string {
 	t := e.Columns[column].Type
 	if !t.IsDate() || !c.IsText {
@@ -101,7 +105,7 @@ func (e *Edits) isoOf(column int, c Cell) string {
 	return c.Text
 }
 
-// Width returns how many characters wide a new column of dates is.
+// Width returns the width, in characters, of a new date column of type t.
 func Width(t value.Type) int {
 	if t == value.TypeDate || t == value.TypeTime {
 		return 13

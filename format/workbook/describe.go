@@ -8,15 +8,15 @@ import (
 	"aergo/format/xmledit"
 )
 
-// Describe returns the text of a detail for people. Of an object or a format that is its words, with a
-// checksum to tell two apart.
+// Describe returns a readable version of the text of the detail at a. An object or a cell format is
+// summarized in words, followed by a checksum that distinguishes equal summaries.
 func (a Address) Describe(text string) string {
 	switch {
 	case text == "":
 		return ""
 	case a.Aspect.IsObject():
 		o := ParseObject(text)
-		if a.Aspect == Drawing { // its address says where it is
+		if a.Aspect == Drawing { // the address already gives the anchor cell
 			o.TakeFormula()
 		}
 		o.Formulas = slices.Compact(slices.DeleteFunc(o.Formulas, func(f string) bool { return f == "" }))
@@ -30,9 +30,9 @@ func (a Address) Describe(text string) string {
 	return text
 }
 
-// describeFormat names what stands out in a format of either kind of workbook.
+// describeFormat lists the notable properties of an XLSX or ODS cell format, such as bold or a fill color.
 func describeFormat(text string) string {
-	root, _ := xmledit.Parse([]byte(text)) // a damaged format has no words
+	root, _ := xmledit.Parse([]byte(text)) // a damaged format gets the generic description
 	var words []string
 	add := func(name, value string) {
 		if !slices.Contains([]string{"", "none", "normal", "general", "transparent", "0", "false"}, value) {

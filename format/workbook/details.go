@@ -32,7 +32,7 @@ import (
 // Aspect is the property of a cell, column, row or sheet that a detail holds.
 type Aspect string
 
-// The aspects.
+// The aspects of a detail.
 const (
 	Content    Aspect = ""
 	CellFormat Aspect = "format"
@@ -42,13 +42,13 @@ const (
 	NamedRange Aspect = "named range"
 	Visibility Aspect = "visibility"
 
-	// Objects that begin in a cell.
+	// Objects that are anchored at a cell.
 	Drawing            Aspect = "drawing"
 	MergedCells        Aspect = "merged cells"
 	ConditionalFormats Aspect = "conditional formats"
 	Validations        Aspect = "validations"
 
-	// Objects of a whole sheet.
+	// Objects that belong to a whole sheet.
 	Filter     Aspect = "filter"
 	View       Aspect = "view"
 	PageSetup  Aspect = "page setup"
@@ -62,16 +62,19 @@ const (
 	ColumnState Aspect = "column"
 )
 
-// Hidden is the text of a hidden sheet's Visibility, and ends the size of a hidden row or column.
+// Hidden is the text of a hidden sheet's Visibility detail, and the suffix of the size of a hidden row or
+// column.
 const Hidden = "hidden"
 
-// Address says what a detail describes. Row is 0 for a column or a sheet, and Column for a row or a sheet.
+// Address identifies a detail. Row is 0 for a detail of a column or a sheet, and Column is 0 for a detail of
+// a row or a sheet.
 type Address struct {
 	Sheet       string
 	Column, Row int
-	// The fractions are those of inserted lines, and empty in the address that a cell has in a file.
+	// ColumnFraction and RowFraction identify an inserted column or row; see Line. They are empty in an
+	// address within a file.
 	ColumnFraction, RowFraction string
-	Key                         string // in place of Row for a cell of a table, or the name of a range
+	Key                         string // row key of a table's cell (replaces Row), or the name of a range
 	Aspect                      Aspect
 }
 
@@ -120,7 +123,7 @@ func (a *Address) UnmarshalText(name []byte) error {
 func ParseAddress(name string) (a Address, ok bool) {
 	rest, key := name, ""
 	if from, to := strings.IndexByte(name, '['), strings.LastIndexByte(name, ']'); from >= 0 && from < to {
-		rest, key = name[:from]+name[to+1:], name[from+1:to] // no sheet has a bracket in its name
+		rest, key = name[:from]+name[to+1:], name[from+1:to] // sheet names cannot contain brackets
 	}
 	if rest == " "+string(NamedRange) {
 		a = Address{Key: key, Aspect: NamedRange}
@@ -144,7 +147,7 @@ func ParseAddress(name string) (a Address, ok bool) {
 		ok = hasColumn && !hasRow || hasRow && key == ""
 	case Link:
 		ok = hasColumn && hasRow == (key == "")
-	case ColumnSize: // without a column, the width of all others
+	case ColumnSize: // without a column, it is the default width
 		ok = !hasRow && key == ""
 	case ColumnState:
 		ok = hasColumn && !hasRow && key == ""
@@ -158,17 +161,19 @@ func ParseAddress(name string) (a Address, ok bool) {
 	return a, ok && a.String() == name
 }
 
-// Detail is the value of a detail.
+// Detail is the value of one separately mergeable part of a workbook, such as a cell's content or a column's
+// width. An [Address] identifies the part.
 type Detail struct {
 	Text string
-	// Gist is equal for texts that differ only in how a program spells them, or in where the table ends.
+	// Gist is a normalized version of Text for comparisons. It is equal for texts that differ only in how a
+	// spreadsheet program spells them, or in the row at which the table ends.
 	Gist string
 }
 
-// Changes are new texts of details.
+// Changes maps the addresses of changed details to their new texts.
 type Changes map[Address]string
 
-// Addresses returns the addresses in a fixed order: by sheet, then as a sheet is read.
+// Addresses returns the addresses sorted by sheet, row, key, column and aspect.
 func (c Changes) Addresses() []Address {
 	return slices.SortedFunc(maps.Keys(c), func(a, b Address) int {
 		return cmp.Or(strings.Compare(a.Sheet, b.Sheet), a.row().compare(b.row()), strings.Compare(a.Key, b.Key),
@@ -183,14 +188,14 @@ func (d *Digester) AddressOf(sheet string, column, row int, aspect Aspect) (Addr
 	if t == nil || row <= t.Header {
 		return Address{Sheet: sheet, Column: column, Row: row, Aspect: aspect}, true
 	}
-	if aspect == Drawing { // those of a column are one detail
+	if aspect == Drawing { // all drawings in a column form one detail
 		return Address{Sheet: sheet, Column: column, Row: t.Header + 1, Aspect: aspect}, true
 	}
 	key := t.gap.keys[row]
 	return Address{Sheet: sheet, Column: column, Key: key, Aspect: aspect}, key != "" && t.Within(column)
 }
 
-// RowOf returns the row of an address, and false if the sheet has no such place.
+// RowOf returns the number of the row that a refers to, or false if the sheet has no such row.
 func (d *Digester) RowOf(a Address) (row int, ok bool) {
 	t := d.TableOn(a.Sheet)
 	if !a.IsInTable() || t == nil {
@@ -206,9 +211,10 @@ func (d *Digester) RowOf(a Address) (row int, ok bool) {
 	return row, ok
 }
 
-// AnchorFormula returns a formula that stays right while the table's rows come and go. The end of a range in
-// the table's last row becomes {last}, the second row below the table {last+2}, and another row of the table
-// {row MARK}. The formula stands on the sheet named on.
+// AnchorFormula replaces the row numbers in a formula with placeholders, so that the formula stays correct
+// when table rows are added or deleted. The end of a range in the table's last row becomes {last}, and the
+// second row below the table becomes {last+2}. Any other row of the table becomes {row MARK}, where MARK is a
+// short hash of the row's key. The parameter on names the sheet that contains the formula.
 func (d *Digester) AnchorFormula(text, on string) string {
 	return formula.Rewrite(text, func(r formula.Ref) string {
 		t := d.TableOn(cmp.Or(r.Sheet, on))
@@ -241,8 +247,8 @@ func (t *Extent) anchorCorner(corner string, row int, endsRange bool) string {
 	return corner
 }
 
-// ResolveFormula is the reverse of AnchorFormula, for the rows that the tables have now. It returns false if
-// a row is gone.
+// ResolveFormula is the inverse of AnchorFormula: it replaces placeholders such as {last} with the tables'
+// current row numbers. It returns false if a placeholder refers to a deleted row.
 func (d *Digester) ResolveFormula(text, on string) (resolved string, ok bool) {
 	if !strings.Contains(text, "{") {
 		return text, true
@@ -259,13 +265,14 @@ func (d *Digester) ResolveFormula(text, on string) (resolved string, ok bool) {
 	return resolved, ok
 }
 
-// resolveAnchor returns the row that an anchor stands for, or 0. t is nil for a sheet without a table.
+// resolveAnchor returns the row number that a placeholder such as {last} stands for, or 0 if the row does not
+// exist. t is nil for a sheet without a table.
 func (t *Extent) resolveAnchor(anchor string) int {
 	if t == nil {
 		return 0
 	}
 	if below, isLast := strings.CutPrefix(anchor, "last"); isLast {
-		n, _ := strconv.Atoi(below) // 0 for the last row itself
+		n, _ := strconv.Atoi(below) // a bare "last" gives 0
 		return t.Last + min(max(n, 0), MaxRows-t.Last)
 	}
 	if i := slices.Index(t.gap.Marks, strings.TrimPrefix(anchor, "row ")); i >= 0 {

@@ -9,8 +9,9 @@ import (
 	"aergo/format/formula"
 )
 
-// Digester collects the details of a form, and facts about the rest of it. The order and the repetitions of
-// facts say nothing.
+// Digester collects the description of a workbook apart from its tables' values (a [Form]). Each part that
+// can be merged separately becomes a [Detail]. The other parts become facts, which are hashes that only
+// reveal a change. The order and repetitions of facts are ignored.
 type Digester struct {
 	tables  []*Extent
 	sheets  []string
@@ -18,29 +19,31 @@ type Digester struct {
 	details map[Address]Detail
 }
 
-// Extent is where a table stands.
+// Extent describes the part of a sheet that a table occupies.
 type Extent struct {
 	*Patch
-	Marks map[int]string // of its rows
-	Below int            // the first row with anything on it below the table
+	Marks map[int]string // the mark of each row's key, by row number
+	Below int            // the first non-empty row below the table
 
 	gap  *Gap
-	rows map[string]int // by key; see RowOf
+	rows map[string]int // row numbers by key, built by RowOf
 }
 
-// fact is something that a workbook has, and that no detail holds.
+// fact is the hash of a workbook property that no detail represents. A change to it can be detected, but not
+// merged.
 type fact struct {
 	sheet    string // empty for the whole workbook
-	topic    string // a plural, by which a change is named
-	isLook   bool   // programs write it in different ways
+	topic    string // a plural noun that names the change in messages
+	isLook   bool   // each program writes the property differently
 	sum      [sha256.Size]byte
 	formulas string
 }
 
-// Formula is a part of a fact whose references follow the outline.
+// Formula is a part of a fact that contains cell references, which are translated when sheets, rows or
+// columns move.
 type Formula string
 
-// The topics that both kinds of workbooks have.
+// The topics of facts that XLSX and ODS workbooks have in common.
 const (
 	Columns        = "columns"
 	ColumnFormulas = "formulas of columns"
@@ -62,13 +65,13 @@ func NewDigester(sheets []Sheet) *Digester {
 	for _, s := range sheets {
 		d.sheets = append(d.sheets, s.Name)
 		if s.Hidden {
-			d.Detail(Address{Sheet: s.Name, Aspect: Visibility}, Hidden, Hidden)
+			d.AddDetail(Address{Sheet: s.Name, Aspect: Visibility}, Hidden, Hidden)
 		}
 	}
 	return d
 }
 
-// AddTable makes a table known. All tables must be known before the first fact.
+// AddTable registers a table. All tables must be registered before the first fact is added.
 func (d *Digester) AddTable(g *Gap, p *Patch) *Extent {
 	t := &Extent{Patch: p, Marks: map[int]string{}, Below: p.Last + 1, gap: g}
 	for i, row := range g.Rows {
@@ -100,14 +103,18 @@ func (d *Digester) IsFixed(sheet string, row int) bool {
 	return t == nil || row <= t.Header
 }
 
-// Position names a cell in a way that stays when a table's rows come and go.
+// Position returns a name for a cell that does not change when table rows are added or deleted.
 func (d *Digester) Position(sheet string, column, row int) Formula {
 	return Formula(d.Ref(formula.Cell(column, row), sheet, 0))
 }
 
-// Ref is Position for a reference that stands on a sheet. In a formula that is copied down to a row, rows
-// count from that row; else row is 0. A reference stays one if it can follow the outline, and otherwise
-// becomes a text, which of a range does not say where in the table it begins and ends.
+// Ref is like Position, but for the reference r. The parameter on names the sheet whose formula contains r.
+// If the formula is copied down a column, row is its row, and relative references are counted from there;
+// otherwise row is 0.
+//
+// The result is still a reference if it can later be adjusted for moved sheets, rows and columns (see
+// [Outline]). Otherwise it is a quoted string. For a range, that string does not say in which rows of the
+// table the range begins and ends.
 func (d *Digester) Ref(r formula.Ref, on string, row int) string {
 	t := d.TableOn(cmp.Or(r.Sheet, on))
 	switch {
@@ -131,18 +138,18 @@ func (d *Digester) Ref(r formula.Ref, on string, row int) string {
 	return fmt.Sprintf(`"%d,below %d"`, r.Left.N, max(r.Top.N-t.Below, -1))
 }
 
-// FormulaGist returns a formula with each reference as Ref names it.
+// FormulaGist returns a formula with each reference replaced by the result of Ref.
 func (d *Digester) FormulaGist(text, on string, row int) string {
 	return formula.Rewrite(text, func(r formula.Ref) string { return d.Ref(r, on, row) })
 }
 
-// Gist adds a fact that all programs write alike.
-func (d *Digester) Gist(sheet, topic string, parts ...any) {
+// AddGist adds a fact that all spreadsheet programs write identically.
+func (d *Digester) AddGist(sheet, topic string, parts ...any) {
 	d.addFact(fact{sheet: sheet, topic: topic}, parts)
 }
 
-// Look adds another fact.
-func (d *Digester) Look(sheet, topic string, parts ...any) {
+// AddLook adds a fact about appearance, which each spreadsheet program writes differently.
+func (d *Digester) AddLook(sheet, topic string, parts ...any) {
 	d.addFact(fact{sheet: sheet, topic: topic, isLook: true}, parts)
 }
 
@@ -159,12 +166,13 @@ func (d *Digester) addFact(f fact, parts []any) {
 	d.facts[f] = true
 }
 
-// Detail adds a detail.
-func (d *Digester) Detail(a Address, text, gist string) {
+// AddDetail records the detail at address a: its text, and gist, the normalized text that is used for
+// comparisons.
+func (d *Digester) AddDetail(a Address, text, gist string) {
 	d.details[a] = Detail{Text: text, Gist: gist}
 }
 
-// Form returns a form that lacks only its data.
+// Form returns the collected details and facts as a Form, whose Data the caller must set.
 func (d *Digester) Form(program string) Form {
 	f := Form{Sheets: d.sheets, Details: d.details, Program: program, facts: d.facts, keys: map[Address]bool{}, headers: map[string]Header{}}
 	for _, t := range d.tables {
@@ -177,12 +185,12 @@ func (d *Digester) Form(program string) Form {
 	return f
 }
 
-// Look is what a cell looks like.
+// Look describes the appearance of a cell: its number format, and the rest of its style.
 type Look struct{ Numbers, Rest string }
 
-// Beyond returns in what a look differs from the plain one, empty if in nothing. The number format of a
-// formula does not count: spreadsheets give it that of the cells it reads.
-func (l Look) Beyond(plain Look, isFormula bool) string {
+// DiffFrom returns l as a string, or "" if it equals plain. The number format of a formula is ignored,
+// because spreadsheets copy it from the cells that the formula reads.
+func (l Look) DiffFrom(plain Look, isFormula bool) string {
 	if isFormula {
 		l.Numbers = plain.Numbers
 	}
@@ -192,59 +200,65 @@ func (l Look) Beyond(plain Look, isFormula bool) string {
 	return l.Numbers + " " + l.Rest
 }
 
-// ColumnTraits says what the cells of a table have: by column and by what they have, the marks of their rows.
+// ColumnTraits groups the cells of a table by a property (a trait), such as their formula or formatting. It
+// maps each column and trait to the rows that have the trait. A row is given by its mark, a short hash of its
+// key.
 type ColumnTraits map[int]map[string][]string
 
-// Add adds a cell.
-func (u ColumnTraits) Add(column int, has, mark string) {
+// Add records that a cell has a trait. The cell is given by its column and by mark, the short hash of its
+// row's key.
+func (u ColumnTraits) Add(column int, trait, mark string) {
 	if u[column] == nil {
 		u[column] = map[string][]string{}
 	}
-	u[column][has] = append(u[column][has], mark)
+	u[column][trait] = append(u[column][trait], mark)
 }
 
-// Most returns what most cells of a column have.
-func (u ColumnTraits) Most(column int) (most string) {
+// MostCommon returns the most frequent trait in a column.
+func (u ColumnTraits) MostCommon(column int) (most string) {
 	all := u[column]
-	for has, marks := range all {
-		if n := len(marks) - len(all[most]); n > 0 || n == 0 && has < most {
-			most = has
+	for trait, marks := range all {
+		if n := len(marks) - len(all[most]); n > 0 || n == 0 && trait < most {
+			most = trait
 		}
 	}
 	return most
 }
 
-// each gives what most cells of a column have, without a mark, and what each of the others has.
-func (u ColumnTraits) each(fn func(column int, has, mark string)) {
+// each calls fn once with an empty mark for each column's most common trait, and once for each cell that has
+// a different trait.
+func (u ColumnTraits) each(fn func(column int, trait, mark string)) {
 	for column, all := range u {
-		most := u.Most(column)
-		for has, marks := range all {
-			if has == most {
+		most := u.MostCommon(column)
+		for trait, marks := range all {
+			if trait == most {
 				marks = []string{""}
 			}
 			for _, mark := range marks {
-				fn(column, has, mark)
+				fn(column, trait, mark)
 			}
 		}
 	}
 }
 
-// Columns adds the formulas and the looks of a table's cells. It is no fact that a cell has none: a row that
-// is typed below the others often has no looks, and a value may be typed over a formula.
+// Columns adds facts for the formulas and formatting of a table's cells. It does not record that a cell lacks
+// a formula or formatting: a row that a user types below the others is often unformatted, and a value may be
+// typed over a formula.
 func (d *Digester) Columns(sheet string, formulas, looks ColumnTraits) {
-	formulas.each(func(column int, has, mark string) {
-		if has != "" {
-			d.Gist(sheet, ColumnFormulas, column, Formula(has), mark)
+	formulas.each(func(column int, trait, mark string) {
+		if trait != "" {
+			d.AddGist(sheet, ColumnFormulas, column, Formula(trait), mark)
 		}
 	})
-	looks.each(func(column int, has, mark string) {
-		if has != "" {
-			d.Look(sheet, ColumnFormats, column, has, mark)
+	looks.each(func(column int, trait, mark string) {
+		if trait != "" {
+			d.AddLook(sheet, ColumnFormats, column, trait, mark)
 		}
 	})
 }
 
-// NormalizeFormula returns a formula without what programs write in different ways.
+// NormalizeFormula removes the differences in how programs spell a formula: case, spaces, apostrophes,
+// function prefixes and empty parentheses.
 func NormalizeFormula(text string) string {
 	text = strings.ToLower(text)
 	for _, other := range []string{" ", "'", "_xlfn.", "_xlws.", "()"} {
@@ -253,7 +267,8 @@ func NormalizeFormula(text string) string {
 	return text
 }
 
-// CellInput returns what a person has typed into a cell, as part of a fact. gist is that of its formula.
+// CellInput returns the content of a cell, to be passed to [Digester.AddGist]. gist is the result of
+// [Digester.FormulaGist] for the cell's formula, or "" if the cell has no formula.
 func CellInput(c Cell, gist string) any {
 	if gist == "" {
 		return c.Text

@@ -11,30 +11,32 @@ import (
 	"aergo/table/value"
 )
 
-// Values are encoded values by column, from 1. Nil empties a cell.
+// Values maps column numbers, counted from 1, to encoded values. A nil value clears the cell.
 type Values map[int][]byte
 
-// Edits are what is to change in a table that stands on a sheet.
+// Edits holds the changes to be made to a table on a sheet.
 type Edits struct {
 	*Location
 	Last    int                   // the table's last row
-	Columns map[int]format.Column // of the table, by their places
-	Cells   map[int]Values        // by row
-	Gone    map[int]bool          // rows
+	Columns map[int]format.Column // the table's columns, by column number
+	Cells   map[int]Values        // changed cells, by row number
+	Gone    map[int]bool          // rows to delete
 	Added   []Values
-	Renamed map[int]string // columns' new names; empty for a column that goes
+	Renamed map[int]string // new column names; empty for a dropped column
 	// TextDates are the columns whose dates are texts, with their layouts.
 	TextDates map[int]locale.Layout
 
-	// DropsStaleLinks says that a link goes with a value of its row that it contains, as it does in a clone.
+	// DropsStaleLinks removes a hyperlink that contains a value of its row when that value changes. The link
+	// would be lost in a clone's copy of the workbook too.
 	DropsStaleLinks bool
-	// IsForm says that the workbook is a form which is being filled. Traits and Numbers are those of its Gap.
+	// IsForm is set when the workbook is a form that is being filled. Traits and Numbers are then copied from
+	// its Gap.
 	IsForm  bool
 	Traits  Traits
 	Numbers map[int]bool
 }
 
-// newEdits returns those of a table without rows, in which nothing is to change.
+// newEdits returns empty edits for a table at p that has no rows.
 func newEdits(p *Location) *Edits {
 	return &Edits{
 		Location: p, Last: p.Header, Columns: map[int]format.Column{},
@@ -42,7 +44,7 @@ func newEdits(p *Location) *Edits {
 	}
 }
 
-// span returns the first and the last column of the table, with those next to them that have names.
+// span returns the first and last column of the table, including adjacent columns that have a heading.
 func (e *Edits) span() (left, right int) {
 	left = MaxColumns
 	if e.Own != nil {
@@ -54,8 +56,8 @@ func (e *Edits) span() (left, right int) {
 	return e.widenColumns(min(left, max(right, 1)), max(right, 1))
 }
 
-// Find returns the edits of a table in which nothing is to change yet. rows is what Read has made of the
-// sheets with the options.
+// Find locates a table in the sheets and returns empty edits for it. rows is the result of calling Read with
+// the same sheets and options.
 func Find(all []Sheet, rows *format.Table, opt format.Options) (*Edits, error) {
 	chosen, err := Choose(all, opt)
 	if err != nil {
@@ -86,7 +88,7 @@ func noHeaderError(s Sheet) error {
 	return format.NewError(format.ErrSheet, "sheet %q has no header row that names the key columns", s.Name)
 }
 
-// columnsByName returns the columns by their names. Those that Read has left out are among them.
+// columnsByName maps column names to column numbers. It includes the columns that Read skipped.
 func (e *Edits) columnsByName() map[string]int {
 	places := map[string]int{}
 	for i, name := range slices.Backward(e.Names) {
@@ -98,7 +100,7 @@ func (e *Edits) columnsByName() map[string]int {
 	return places
 }
 
-// addRowChanges adds changes of rows. rows is as for Find, and sorted.
+// addRowChanges records the changed, added and removed rows in e. rows is as for Find, and must be sorted.
 func (e *Edits) addRowChanges(b Book, rows *format.Table, changes []format.Change) error {
 	places, columns := e.columnsByName(), rows.Columns()
 	for i := range changes {
@@ -143,7 +145,8 @@ func (e *Edits) addRowChanges(b Book, rows *format.Table, changes []format.Chang
 	return nil
 }
 
-// addColumnChanges adds changes of the columns. A column with formulas is never dropped.
+// addColumnChanges records the renamed, dropped and added columns in e. A column with formulas is never
+// dropped.
 func (e *Edits) addColumnChanges(sheet Sheet, s format.Shape) error {
 	places := e.columnsByName()
 	for old, name := range s.Names {
@@ -161,7 +164,7 @@ func (e *Edits) addColumnChanges(sheet Sheet, s format.Shape) error {
 	for _, name := range s.Add {
 		at := places[name]
 		if _, leaves := e.Renamed[at]; at > 0 && !leaves {
-			continue // Read has left it out
+			continue // the column exists, but Read skipped it
 		}
 		if _, err := e.addColumn(format.Column{Name: name}); err != nil {
 			return err
@@ -193,11 +196,11 @@ func (e *Edits) dropColumn(sheet Sheet, column int) error {
 	return nil
 }
 
-// addColumn gives a new column its place behind the others.
+// addColumn appends a column to the table and returns its number.
 func (e *Edits) addColumn(c format.Column) (column int, err error) {
 	_, right := e.span()
 	column = right + 1
-	if column < len(e.Names) && e.Names[column] != "" { // it would join the table to what stands beside it
+	if column < len(e.Names) && e.Names[column] != "" { // keep the gap before neighboring columns
 		column = len(e.Names) + 1
 	}
 	if column > MaxColumns {
@@ -207,7 +210,7 @@ func (e *Edits) addColumn(c format.Column) (column int, err error) {
 	return column, nil
 }
 
-// Heading returns the value of the cell above a column whose name changes.
+// Heading returns the encoded header cell of a column in e.Renamed, or nil if the column is dropped.
 func (e *Edits) Heading(column int) []byte {
 	if e.Renamed[column] == "" {
 		return nil
@@ -215,12 +218,13 @@ func (e *Edits) Heading(column int) []byte {
 	return value.AppendText(nil, e.Renamed[column])
 }
 
-// ColumnBlockedError says that a new column cannot stand behind the others, since a cell is in the way.
+// ColumnBlockedError returns the error for a new column that cannot be appended because the given cell is in
+// the way.
 func ColumnBlockedError(name string, column, row int) error {
 	return format.NewError(format.ErrRefused, "sheet has no room for a column %q: %s is in the way", name, formula.Cell(column, row))
 }
 
-// ColumnName returns what a column is called.
+// ColumnName returns the name of the column with the given number, or "" if it has none.
 func (e *Edits) ColumnName(column int) string {
 	if c, ok := e.Columns[column]; ok || column > len(e.Names) {
 		return c.Name
@@ -228,15 +232,16 @@ func (e *Edits) ColumnName(column int) string {
 	return e.Names[column-1]
 }
 
-// FormulaNotes gathers notes on formulas that stand where the table has other values. The zero value has
-// none.
+// FormulaNotes collects notes about formulas whose results differ from the table's values. The zero value is
+// ready to use.
 type FormulaNotes struct {
 	columns, first []string
 	counts         []int
 }
 
-// Add notes a formula's cell unless it holds the table's value. valid says that a spreadsheet has calculated
-// it; if not, the table's value is most likely the result that a colleague's spreadsheet has calculated.
+// Add records the formula cell c if its result differs from enc, the table's value. valid says whether a
+// spreadsheet has calculated the result. If not, the cell is ignored, because enc was most likely calculated
+// by a colleague's spreadsheet.
 func (k *FormulaNotes) Add(column string, place formula.Ref, c Cell, valid bool, enc []byte) {
 	if !valid || c.NoResult || c.Holds(enc) {
 		return
@@ -250,7 +255,7 @@ func (k *FormulaNotes) Add(column string, place formula.Ref, c Cell, valid bool,
 	k.counts[i]++
 }
 
-// Notes returns one for each column.
+// Notes returns one note for each column with differences.
 func (k *FormulaNotes) Notes() (notes []string) {
 	for i, column := range k.columns {
 		note := column + ": " + k.first[i]

@@ -13,31 +13,32 @@ type Excerpter interface {
 	CutExcerpts(old, now []byte, req ExcerptRequest) (before, after Excerpt, err error)
 }
 
-// ExcerptRequest says which rows excerpts have besides those that differ.
+// ExcerptRequest specifies the rows that excerpts must contain in addition to the rows that differ.
 type ExcerptRequest struct {
-	Sheet int `json:"sheet"` // of the table, from 0
-	// Only rows between From and To are left out, and none of Rows, which ascend.
+	Sheet int `json:"sheet"` // index of the table's sheet
+	// Only rows between From and To may be omitted. Rows lists, in ascending order, further rows that must be
+	// kept.
 	From int   `json:"from"`
 	To   int   `json:"to"`
 	Rows []int `json:"rows,omitempty"`
-	// Keys are those of further rows: the texts in KeyColumns, as JoinKey joins them.
+	// Keys identifies further rows to keep, by the texts in their KeyColumns, joined with JoinKey.
 	KeyColumns []int           `json:"key_columns"`
 	Keys       map[string]bool `json:"-"`
 }
 
-// JoinKey returns the text that stands for a key in an ExcerptRequest.
+// JoinKey joins the texts of a row's key cells into an element of ExcerptRequest.Keys.
 func JoinKey(texts []string) string { return strings.Join(texts, "\x00") }
 
-// Excerpt is a workbook that lacks some rows. The others have their numbers in the whole.
+// Excerpt is a workbook from which some rows are omitted. The remaining rows keep their numbers.
 type Excerpt struct {
 	Data []byte
 	// Expand returns the whole workbook for a version of Data in which cells have been changed.
 	Expand func(edited []byte) ([]byte, error)
 }
 
-// NewExcerptRequest returns the request for excerpts that are read and written like the whole table. They
-// have its witnesses, so many leading rows, and the last rows, which show what a new cell is to be like. The
-// other arguments are as for Edit.
+// NewExcerptRequest returns a request for excerpts that are read and written the same way as the whole table.
+// Such an excerpt keeps the rows that determine the column types (see format.Table.Witnesses), the first lead
+// rows, and the last rows, which are the models for new cells. The other arguments are as for Edit.
 func (f Format) NewExcerptRequest(file []byte, rows *format.Table, opt format.Options, lead int) (req ExcerptRequest, err error) {
 	b, err := f.OpenBytes(file)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"slices"
 )
 
-// factSet sums up facts whose order and repetitions say nothing.
+// factSet is a set of hashed facts, whose digest does not depend on their order or on repetitions.
 type factSet map[[sha256.Size]byte]bool
 
 func (f *factSet) add(parts []any) {

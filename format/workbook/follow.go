@@ -46,7 +46,8 @@ func (s *Snapshot) Follow(later *Form) *Snapshot {
 	return later.Snapshot(o)
 }
 
-// placedCell is a typed cell of a sheet. A formula is given without its references, which change as it moves.
+// placedCell is the position and content of a cell. The text of a formula omits its references, which change
+// when the cell moves.
 type placedCell struct {
 	column, row int
 	text        string
@@ -82,8 +83,9 @@ func (h Header) cells() (all []placedCell) {
 	return all
 }
 
-// followSheets records in o which sheets a file has now, and returns for each the sheet that it was, or nil.
-// A sheet with a new name is a renamed one if it has most cells of a sheet that is gone.
+// followSheets updates o to match names, the file's current list of sheets. For each name it returns the
+// corresponding old sheet, or nil if the sheet is new. A sheet with a new name counts as renamed if it has
+// most of the cells of a sheet that has disappeared.
 func (o Outline) followSheets(m *sheetMap, names []string, before, after map[string][]placedCell) []*sheetLines {
 	was := make([]*sheetLines, len(names))
 	for i, name := range names {
@@ -99,7 +101,7 @@ func (o Outline) followSheets(m *sheetMap, names []string, before, after map[str
 				continue
 			}
 			others := textsOf(after[name])
-			if n := texts.common(others); n > most && 2*n >= min(len(texts), len(others)) && (n > 0 || len(texts) == 0) {
+			if n := texts.countShared(others); n > most && 2*n >= min(len(texts), len(others)) && (n > 0 || len(texts) == 0) {
 				best, most = i, n
 			}
 		}
@@ -141,7 +143,8 @@ func textsOf(cells []placedCell) (all tokens) {
 	return all
 }
 
-// addSheet returns the ID of a new sheet: its name, unless another sheet has had that first.
+// addSheet records a new sheet and returns its ID. The ID is the sheet's name, with a numeric suffix if
+// another sheet has already used that ID.
 func (o Outline) addSheet(name string) (id string) {
 	id = name
 	for n := 2; o[Address{Sheet: id, Aspect: SheetPlace}]+o[Address{Sheet: id, Aspect: SheetState}] != ""; n++ {
@@ -151,8 +154,9 @@ func (o Outline) addSheet(name string) (id string) {
 	return id
 }
 
-// rankNewcomers gives each inserted or moved line a rank between those of its neighbours that stay. rank
-// returns that of an old line, also of the one with the number end, which follows the last.
+// rankNewcomers calls set for each inserted or moved row or column, with a rank (a sort key) between the
+// ranks of its unmoved neighbors. The function rank returns the rank for an index in the old version. It is
+// also called with end, the index after the last row or column.
 func (x *alignment) rankNewcomers(rank func(old int) Line, end int, set func(now int, rank Line)) {
 	low := Line{}
 	for first := 0; first < len(x.from); first++ {
@@ -192,7 +196,8 @@ func (o Outline) followLines(s *sheetLines, before, after []placedCell) {
 	o.followRows(s, columns, before, after)
 }
 
-// followRows is like followLines for the rows alone. It ignores the cells of inserted and deleted columns.
+// followRows is like followLines, but records only rows. It ignores the cells of inserted and deleted
+// columns.
 func (o Outline) followRows(s *sheetLines, columns *alignment, before, after []placedCell) {
 	before = slices.DeleteFunc(slices.Clone(before), func(c placedCell) bool {
 		return c.column <= len(columns.isPaired) && !columns.isPaired[c.column-1]
@@ -210,7 +215,8 @@ func (o Outline) followRows(s *sheetLines, columns *alignment, before, after []p
 	o.record(s, RowState, align(group(before, byRow), group(kept, byRow)))
 }
 
-// followTable is followLines for the sheet of a table, whose header shows what has moved.
+// followTable is like followLines, but for a sheet with a table, where it detects moves by comparing the
+// headers.
 func (o Outline) followTable(s *sheetLines, was, now Header, before, after []placedCell) {
 	byColumn := func(c placedCell) (int, string) { return c.column, c.text }
 	columns := align(group(was.cells(), byColumn), group(now.cells(), byColumn))
@@ -220,7 +226,8 @@ func (o Outline) followTable(s *sheetLines, was, now Header, before, after []pla
 	}
 }
 
-// group returns the lines that some cells make. by returns the number of a cell's line, and its token.
+// group sorts cells into rows or columns. by returns the number of a cell's line, and the token that
+// represents the cell.
 func group(cells []placedCell, by func(placedCell) (int, string)) (lines []tokens) {
 	for _, c := range cells {
 		n, token := by(c)
@@ -230,7 +237,7 @@ func group(cells []placedCell, by func(placedCell) (int, string)) (lines []token
 	return lines
 }
 
-// record adds the result of an alignment of rows or columns.
+// record adds to o the rows or columns that x shows to be deleted, inserted or moved.
 func (o Outline) record(s *sheetLines, aspect Aspect, x *alignment) {
 	lines, format, set := &s.rows, Line.String, (*Address).setRow
 	if aspect == ColumnState {
@@ -252,7 +259,7 @@ func (o Outline) record(s *sheetLines, aspect Aspect, x *alignment) {
 			o[address(lines.line(x.from[now]+1))] = movedTo + format(rank)
 			return
 		}
-		for o[address(rank)] != "" { // a line that is deleted or moved has had this name
+		for o[address(rank)] != "" { // the name belongs to a deleted or moved line
 			rank.Fraction += "01"
 		}
 		o[address(rank)] = inserted

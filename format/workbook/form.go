@@ -16,18 +16,21 @@ import (
 	"aergo/internal/hint"
 )
 
-// Form is a workbook without the values of its tables, from which a colleague's file is made.
+// Form is a workbook without the values of its tables. Other users get their copy of the workbook by filling
+// the tables back in; see [Format.Fill].
 type Form struct {
 	Data        []byte
 	Sheets      []string
 	TableSheets []string // in the order of the tables
-	// Details are the parts that have an address.
+	// Details are the parts of the workbook that can be changed and merged separately, such as a cell outside
+	// the tables or a column's width.
 	Details map[Address]Detail
-	// Program has saved the workbook last. Two programs describe one look in different ways.
+	// Program is the application that last saved the workbook. Different programs describe the same
+	// formatting differently.
 	Program string
 
-	// facts describe the rest. They do not change with the tables' values and rows, nor with what else a
-	// program writes anew each time that it saves.
+	// facts describe the parts that are not details. They do not depend on the tables' values and rows, or on
+	// data that a program regenerates on every save.
 	facts   map[fact]bool
 	keys    map[Address]bool  // the sheets and keys of the tables' rows
 	headers map[string]Header // by sheet
@@ -36,28 +39,30 @@ type Form struct {
 // GapPart is the file of a form that holds its gaps and its Manifest, as JSON.
 const GapPart = "aergo-form.json"
 
-// Gap says where a form has had its table.
+// Gap records where a table was before its values were removed from a form.
 type Gap struct {
 	Sheet   string         `json:"sheet"`
 	Header  int            `json:"header"`
 	Columns map[string]int `json:"columns"`
-	// Rows are the table's, ascending, and Marks tell which key each has had without showing it.
+	// Rows are the numbers of the table's rows, in ascending order. Marks has a short hash of each row's key,
+	// which identifies the row without revealing the key.
 	Rows  []int    `json:"rows"`
 	Marks []string `json:"marks"`
 	// TextDates are the columns whose dates are texts, with their layouts.
 	TextDates map[int]locale.Layout `json:"text_dates,omitempty"`
 	// Traits are nil in the forms of aergo 0.3.
 	Traits Traits `json:"traits,omitempty"`
-	// Numbers are the columns of texts in which most of the texts that look like numbers are numbers.
+	// Numbers is the set of text columns in which most values that look like numbers are stored as numbers.
 	Numbers map[int]bool `json:"numbers,omitempty"`
 
-	keys map[int]string // by row; nil in a stored form
+	keys map[int]string // key names by row; nil in a stored form
 }
 
-// markBytes is how much of the hash of a key marks its row. Rows that share a mark may swap their looks.
+// markBytes is the number of bytes of a key's hash that form the mark of its row. Rows with the same mark may
+// swap their formatting.
 const markBytes = 4
 
-func mark(tuple []byte) (string, error) {
+func markOfTuple(tuple []byte) (string, error) {
 	text, err := keyText(tuple)
 	return markOf(text), err
 }
@@ -67,10 +72,11 @@ func markOf(key string) string {
 	return hex.EncodeToString(sum[:markBytes])
 }
 
-// noMark marks a row without a key. aergo 0.3 also used it where the file does not show the key.
+// noMark takes the place of a key's hash for a row without a key. aergo 0.3 also used it if the file does not
+// show the key.
 const noMark = "-"
 
-// gap returns where the table stands. rows is as for Find.
+// gap returns the Gap that records the table's position and rows. rows is as for Find.
 func (e *Edits) gap(sheet string, rows *format.Table) (*Gap, error) {
 	keyed := slices.ContainsFunc(rows.Columns(), func(c format.Column) bool { return c.Key })
 	marks, keys := make(map[int]string, rows.Len()), make(map[int]string, rows.Len())
@@ -95,12 +101,13 @@ func (e *Edits) gap(sheet string, rows *format.Table) (*Gap, error) {
 	return g, err
 }
 
-// ErrForm is returned for a form that does not say where its table stands.
+// ErrForm is returned for a form whose record of its table's position is missing or invalid.
 var ErrForm = hint.With(errors.New("the workbook's stored layout is damaged"),
 	"the rows are not affected; aergo export TABLE writes them without the stored layout")
 
-// check reports whether the gap can be one, and returns its sheet.
-func (g *Gap) check(all []Sheet) (chosen int, err error) {
+// validate returns the index of the gap's sheet, or ErrForm if the sheet is missing or a row or column number
+// is invalid.
+func (g *Gap) validate(all []Sheet) (chosen int, err error) {
 	chosen = slices.IndexFunc(all, func(s Sheet) bool { return s.Name == g.Sheet })
 	ok, last := chosen >= 0 && g.Header > 0 && len(g.Rows) == len(g.Marks), g.Header
 	for _, row := range g.Rows {
@@ -152,9 +159,9 @@ func (f Format) openTables(file []byte, tables []Source) (Book, []Placement, err
 	return b, placed, nil
 }
 
-// Form returns a workbook without the values of its tables, and without the copies that spreadsheets keep of
-// them: results of formulas, the points of charts, filters and previews. Notes on cells and pivot tables
-// stay as they are.
+// Form returns the workbook without the values of its tables, and without the copies that spreadsheets keep
+// of these values: formula results, chart points, filters and previews. Cell notes and pivot tables are
+// unchanged.
 func (f Format) Form(file []byte, tables ...Source) (Form, error) {
 	b, placed, err := f.openTables(file, tables)
 	if err != nil {
@@ -181,9 +188,10 @@ func (f Format) Form(file []byte, tables ...Source) (Form, error) {
 	return form, err
 }
 
-// Fill returns a writer that puts a table into the first gap of a form. If the form has more, the result is a
-// form with those. Rows go where they were, and new ones below them. Columns come and go with those of the
-// table; renamed maps their names in the form to their present ones.
+// Fill returns a writer that puts a table's values back into a [Form], at the position recorded by the form's
+// first [Gap]. If the form has gaps for further tables, the output is again a form, with these remaining
+// gaps. Known rows return to their old positions, and new rows go below them. Columns are added and dropped
+// to match the table; renamed maps their names in the form to their current names.
 func (f Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[string]string) (format.RowWriter, error) {
 	b, err := f.OpenBytes(form)
 	if err != nil {
@@ -198,7 +206,7 @@ func (f Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[st
 		return nil, err
 	}
 
-	chosen, err := g.check(b.Sheets())
+	chosen, err := g.validate(b.Sheets())
 	if err != nil {
 		return nil, err
 	}
@@ -208,7 +216,7 @@ func (f Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[st
 		return nil, errors.Join(err, ErrForm)
 	}
 
-	u := &updater{Edits: newEdits(p), book: b, out: out, columns: columns, values: values, id: mark, old: map[string]oldRow{}}
+	u := &updater{Edits: newEdits(p), book: b, out: out, columns: columns, values: values, id: markOfTuple, unmatched: map[string]oldRow{}}
 	maps.Copy(u.TextDates, g.TextDates)
 	u.IsForm, u.Traits, u.Numbers = true, g.Traits, g.Numbers
 	marks := g.Marks
@@ -216,17 +224,18 @@ func (f Format) Fill(out io.Writer, form []byte, t format.Output, renamed map[st
 		marks, u.id = sequentialMarks(len(marks))
 	}
 	for i, row := range g.Rows {
-		if _, twice := u.old[marks[i]]; twice {
+		if _, twice := u.unmatched[marks[i]]; twice {
 			u.Gone[row] = true
 		} else {
-			u.old[marks[i]] = oldRow{number: row}
+			u.unmatched[marks[i]] = oldRow{number: row}
 		}
 		u.Last = row
 	}
 	return u, u.updateColumns(g, renamed)
 }
 
-// sequentialMarks returns marks for rows without keys, and a function that gives one after the other.
+// sequentialMarks returns marks for n rows without keys, and a function that returns the next mark on each
+// call.
 func sequentialMarks(n int) (marks []string, next func([]byte) (string, error)) {
 	for i := range n {
 		marks = append(marks, strconv.Itoa(i))
@@ -238,7 +247,7 @@ func sequentialMarks(n int) (marks []string, next func([]byte) (string, error)) 
 	}
 }
 
-// updateColumns gives the form the columns that the table has now.
+// updateColumns renames, drops and adds columns so that the form matches the table.
 func (u *updater) updateColumns(g *Gap, renamed map[string]string) error {
 	places := map[string]int{}
 	for name, at := range g.Columns {
@@ -259,7 +268,7 @@ func (u *updater) updateColumns(g *Gap, renamed map[string]string) error {
 	}
 	return u.assignColumns(func(name string) int {
 		if _, known := g.Columns[name]; places[name] == 0 && !known {
-			return u.Column(name) // one that was left out, since its formulas had no results
+			return u.Column(name) // a column that Read skipped, as its formulas had no results
 		}
 		return places[name]
 	})

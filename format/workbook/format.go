@@ -14,7 +14,7 @@ import (
 
 // Kind is a file format of workbooks.
 type Kind interface {
-	// Name, Suffixes and Begins are those of format.Format.
+	// Name, Suffixes and Begins are as in format.Format.
 	Name() string
 	Suffixes() []string
 	Begins(head []byte) bool
@@ -22,13 +22,13 @@ type Kind interface {
 	Open(in *io.SectionReader) (Book, error)
 	// New returns a workbook without sheets.
 	New() Book
-	// SheetName shortens a name to what a sheet may have.
+	// SheetName shortens name to a valid sheet name.
 	SheetName(name string) string
 }
 
 // Book is an open workbook. It can be changed and written once.
 type Book interface {
-	// These give access to its files: see zipedit.Archive.
+	// These methods access the files in the workbook's archive; see zipedit.Archive.
 	Part(name string) []byte
 	Put(name string, text []byte)
 	Write(out io.Writer) error
@@ -37,26 +37,29 @@ type Book interface {
 
 	// Sheets returns the sheets as they were when the workbook was opened.
 	Sheets() []Sheet
-	// NumberFormats calls fn for each of some ascending rows of a sheet, with the codes of the number formats
-	// in some columns. See package numfmt.
+	// NumberFormats calls fn once for each of rows, which must be ascending, with the number format codes of
+	// the given columns. See package numfmt.
 	NumberFormats(sheet int, rows, columns []int, fn func(codes []string))
 	// NumberFormatOf returns the code of the number format in a detail of the aspect CellFormat.
 	NumberFormatOf(detail string) string
-	// Check refuses a value that no cell can hold. The key and the column are for the error.
+	// Check returns an error if no cell can hold the value enc. tuple and column identify the cell in the
+	// error.
 	Check(tuple []byte, column string, enc []byte) error
 	// Apply carries out edits, and returns notes for the user.
 	Apply(e *Edits) (notes []string, err error)
-	// Reorder moves rows of the table to the places of others. to maps their old numbers to their new ones.
+	// Reorder permutes the rows of the table. to maps old row numbers to new ones.
 	Reorder(e *Edits, to map[int]int) error
-	// Strip removes the tables' values and all copies of them, and returns the digests of the rest.
+	// Strip removes the tables' values and all copies of them, and returns a [Form] that describes the rest
+	// of the workbook.
 	Strip(tables []Placement) (Form, error)
-	// DropCopies removes the copies of values that no cell shows: texts out of use, and previews.
+	// DropCopies removes the copies of values that no cell shows: unused strings and previews.
 	DropCopies()
-	// SetDetails changes details, and returns the addresses that the workbook has no place for.
+	// SetDetails applies the changes, and returns the addresses of the changes that it could not apply.
 	SetDetails(tables []Placement, changes Changes) (skipped []Address)
 	// Rearrange adds, removes, renames and moves sheets, rows and columns. All references follow them.
 	Rearrange(r *Rearrangement) error
-	// AddSheet adds a sheet, sets up w to write its rows, and returns the file that they belong in.
+	// AddSheet adds a sheet and sets up w to write its rows. It returns the name of the file in the archive
+	// that is to hold the rows.
 	AddSheet(w *Writer, name string, columns []format.Column) (file string, err error)
 }
 
@@ -93,14 +96,15 @@ func (f Format) NewWriter(out io.Writer, t format.Output) (format.RowWriter, err
 	name := f.SheetName(cmp.Or(t.Sheet, t.Table))
 	at := slices.IndexFunc(b.Sheets(), func(s Sheet) bool { return strings.EqualFold(s.Name, name) })
 	if at >= 0 {
-		u := &updater{book: b, out: out, columns: columns, values: values, id: keyText, old: map[string]oldRow{}}
+		u := &updater{book: b, out: out, columns: columns, values: values, id: keyText, unmatched: map[string]oldRow{}}
 		return u, u.readSheet(at)
 	}
 	w := &Writer{Archive: zip.NewWriter(out), values: values}
 	return w, w.begin(b, name, columns)
 }
 
-// columnsOf returns the columns of a table that is to be written, if a sheet can hold them.
+// columnsOf returns the columns of t and a decoder for its rows. It fails if a sheet cannot hold that many
+// columns.
 func columnsOf(t format.Output) ([]format.Column, *format.Values, error) {
 	columns, err := t.Columns()
 	if err != nil {

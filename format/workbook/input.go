@@ -5,21 +5,21 @@ import (
 	"strings"
 )
 
-// InputKind is what a spreadsheet makes of a text that a person types into a cell.
+// InputKind classifies how a spreadsheet interprets text that is typed into a cell.
 type InputKind int
 
 // The kinds of input.
 const (
 	EmptyInput InputKind = iota
 	TextInput
-	QuotedInput // a text behind an apostrophe
+	QuotedInput // text with a leading apostrophe
 	FormulaInput
 	BoolInput
 	ErrorInput
 	NumberInput
 )
 
-// KindOfInput returns the kind of a detail of the aspect Content.
+// KindOfInput classifies the text of a Content detail.
 func KindOfInput(text string) InputKind {
 	switch {
 	case text == "":
@@ -41,8 +41,8 @@ func KindOfInput(text string) InputKind {
 	return NumberInput
 }
 
-// QuoteInput returns what a person types to get a text. As in a spreadsheet, an apostrophe marks a text that
-// would be taken for something else.
+// QuoteInput returns the input that enters text into a cell as text. As in a spreadsheet, a leading
+// apostrophe is added if text would otherwise be read as a number, a formula or another kind of value.
 func QuoteInput(text string) string {
 	if KindOfInput(text) == TextInput {
 		return text
@@ -50,6 +50,6 @@ func QuoteInput(text string) string {
 	return "'" + text
 }
 
-// SizedColumns is how many columns of a sheet have their widths as details. Programs often state one width
-// for all 16,384.
+// SizedColumns is the number of leading columns whose widths are stored as details. Programs often state one
+// width for all 16,384 columns.
 const SizedColumns = 256

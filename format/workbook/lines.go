@@ -10,9 +10,9 @@ import (
 	"aergo/format/formula"
 )
 
-// Line names a row, a column or the place of a sheet for good. A line that was there from the start has its
-// first number. An inserted line has a decimal fraction between those of its neighbours, such as 2.5817, so
-// that no other line's name changes.
+// Line is the permanent name of a row, a column or a sheet's position. An original line is named by its
+// original number. An inserted line gets a decimal fraction between the names of its neighbors, such as
+// 2.5817, so that no other line is renamed.
 type Line struct {
 	N        int
 	Fraction string // digits, of which the last is not 0
@@ -30,7 +30,8 @@ func (l Line) String() string {
 	return strconv.Itoa(l.N) + "." + l.Fraction
 }
 
-// letters returns the name of a column. Its fraction is written with the letters a to j, since a row follows.
+// letters returns the name of a column. The fraction is written with the letters a to j, because in an
+// address the row number follows it.
 func (l Line) letters() string {
 	name := formula.ColumnName(l.N)
 	if l.Fraction == "" {
@@ -62,8 +63,8 @@ func parseColumn(text string) Line {
 	return Line{r.Left.N, strings.Map(func(r rune) rune { return r - 'a' + '0' }, fraction)}
 }
 
-// linesBetween returns n ascending names between two lines. All begin with the digits of salt, so that the
-// rows which two people insert in one place neither collide nor interleave.
+// linesBetween returns n new [Line] names that ascend between low and high. They share a prefix that includes
+// the digits of salt, so that the rows which two people insert in one place neither collide nor interleave.
 func linesBetween(low, high Line, n int, salt string) []Line {
 	digit := func(l Line, i int) byte {
 		if i < len(l.Fraction) {
@@ -93,16 +94,18 @@ func linesBetween(low, high Line, n int, salt string) []Line {
 	return all
 }
 
-// axis is the rows or the columns of a sheet. The zero value has each line at its first number.
+// axis records the order of the rows, or the columns, of a sheet. In the zero value every line has its
+// original number.
 type axis struct {
-	absent []int         // ascending: first numbers whose lines are deleted or moved
+	absent []int         // original numbers of deleted and moved lines, ascending
 	placed []Line        // the inserted and moved lines, in their order
-	ranks  map[Line]Line // where those stand
+	ranks  map[Line]Line // the sort key of each line in placed
 }
 
 func (x *axis) isPlain() bool { return len(x.absent)+len(x.placed) == 0 }
 
-// set records where a line stands. The zero rank deletes it. Call sort afterwards.
+// set records rank as the sort key of the row or column l. The zero rank deletes l. The caller must call sort
+// afterwards.
 func (x *axis) set(l, rank Line) {
 	if l.Fraction == "" {
 		x.absent = append(x.absent, l.N)
@@ -121,11 +124,12 @@ func (x *axis) sort() {
 	slices.SortFunc(x.placed, func(a, b Line) int { return cmp.Or(x.ranks[a].compare(x.ranks[b]), a.compare(b)) })
 }
 
-// rank returns the name by which a line is ordered.
+// rank returns the sort key of the row or column l: the recorded rank if there is one, and otherwise l
+// itself.
 func (x *axis) rank(l Line) Line { return cmp.Or(x.ranks[l], l) }
 
-// number returns where a line stands, counted from 1. For a missing line it returns false, and the number of
-// the line before it.
+// number returns the current number of line l, counted from 1. For a missing line it returns the number of
+// the preceding line and false.
 func (x *axis) number(l Line) (n int, ok bool) {
 	rank := x.rank(l)
 	placed := sort.Search(len(x.placed), func(i int) bool {
@@ -149,7 +153,7 @@ func (x *axis) line(n int) Line {
 	return Line{N: n + sort.Search(len(x.absent), func(i int) bool { return x.absent[i]-i > n })}
 }
 
-// extent returns a number from which on no line is inserted, deleted or moved.
+// extent returns a line number at and beyond which no line is inserted, deleted or moved.
 func (x *axis) extent() (n int) {
 	if len(x.absent) > 0 {
 		n = x.absent[len(x.absent)-1]
@@ -160,11 +164,12 @@ func (x *axis) extent() (n int) {
 	return n + len(x.placed) + 1
 }
 
-// Shift says where the rows or the columns of a sheet go. The zero value leaves them where they are.
+// Shift maps the old numbers of a sheet's rows, or columns, to their new numbers. The zero value moves
+// nothing.
 type Shift struct {
-	to    []int // by old number, from 1; 0 for a deleted line
-	by    int   // how far the lines behind those move
-	limit int   // how many lines a sheet has
+	to    []int // new number by old number, from 1; 0 for a deleted line
+	by    int   // offset of the lines beyond the end of to
+	limit int   // maximum number of lines in a sheet
 }
 
 func shiftBetween(from, to *axis, limit int) Shift {
@@ -184,10 +189,10 @@ func shiftBetween(from, to *axis, limit int) Shift {
 // IsNone reports whether all lines stay where they are.
 func (s Shift) IsNone() bool { return s.to == nil }
 
-// Extent returns the number from which on all lines move alike.
+// Extent returns the line number at and beyond which all lines move by the same offset.
 func (s Shift) Extent() int { return len(s.to) }
 
-// Line returns where a line goes, or 0 if it is deleted.
+// Line returns the new number of line n, or 0 if the line is deleted.
 func (s Shift) Line(n int) int {
 	switch {
 	case s.IsNone() || n < 1:
@@ -200,7 +205,7 @@ func (s Shift) Line(n int) int {
 	return n + s.by
 }
 
-// Nearest is like Line, but a deleted line goes where the next one does.
+// Nearest is like Line, but for a deleted line it returns the new number of the next remaining line.
 func (s Shift) Nearest(n int) int {
 	for n < len(s.to) && n > 0 && s.to[n] == 0 {
 		n++
@@ -208,8 +213,8 @@ func (s Shift) Nearest(n int) int {
 	return cmp.Or(s.Line(n), s.limit)
 }
 
-// Span returns where the ends of a range go. An end that is deleted moves inwards, and the result is empty,
-// with last < first, if all lines are deleted.
+// Span returns the new first and last line of a range. An end that is deleted moves inwards. If all lines are
+// deleted, the result is empty, with last < first.
 func (s Shift) Span(first, last int) (int, int) {
 	if s.IsNone() || first == 0 {
 		return first, last

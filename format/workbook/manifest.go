@@ -13,20 +13,21 @@ import (
 	"aergo/format/zipedit"
 )
 
-// gapIndex is the content of GapPart. Its top level is the first gap, as aergo 0.3 reads it.
+// gapIndex is the JSON content of [GapPart]. The fields of the first table's [Gap] are at the top level,
+// where aergo 0.3 reads them.
 type gapIndex struct {
 	*Gap
-	Gaps []*Gap `json:"gaps,omitempty"` // of the other tables
+	Gaps []*Gap `json:"gaps,omitempty"` // the gaps of the other tables
 	Manifest
 }
 
-// Manifest is what a stored form says of itself. It is part of the form's bytes, so that the choice between
-// two forms never leaves one with the other's tables.
+// Manifest is the metadata of a stored [Form]. It is embedded in the form's bytes, so that choosing between
+// two versions of a form can never combine one version's workbook with the other version's list of tables.
 type Manifest struct {
-	MainSheet string       `json:"-"`                // of the first table
-	Tables    []TableSheet `json:"tables,omitempty"` // the others, in the order of their gaps
+	MainSheet string       `json:"-"`                // the first table's sheet
+	Tables    []TableSheet `json:"tables,omitempty"` // the other tables, in gap order
 	Outline   Outline      `json:"outline,omitempty"`
-	Changes   []string     `json:"changes,omitempty"` // in words, since the form before; none in a file's first form
+	Changes   []string     `json:"changes,omitempty"` // changes since the previous form, in words; empty in the first form
 }
 
 // TableSheets returns the names of the sheets that hold tables.
@@ -38,13 +39,13 @@ func (m *Manifest) TableSheets() []string {
 	return names
 }
 
-// TableSheet says which table a sheet holds, and how that is read.
+// TableSheet names the table that a sheet holds, and the options for reading it.
 type TableSheet struct {
 	Table     string `json:"table"`
 	Sheet     string `json:"sheet"`
 	HeaderRow int    `json:"header_row,omitempty"`
 	Below     int    `json:"below,omitempty"`
-	// Fields are the fields that the columns stand for, where they are called otherwise.
+	// Fields maps columns to the table's fields where their names differ.
 	Fields map[string]string `json:"fields,omitempty"`
 }
 
@@ -103,8 +104,8 @@ func sheetNames(all []Sheet) (names []string) {
 	return names
 }
 
-// DescribeForm says in words how a stored form differs from the one before. A checksum tells two forms with
-// the same words apart.
+// DescribeForm says in words how a stored form differs from the previous form. It appends a checksum to
+// distinguish forms with the same description.
 func DescribeForm(form []byte) (string, error) {
 	_, index, err := openIndex(form)
 	if err != nil {
@@ -114,7 +115,8 @@ func DescribeForm(form []byte) (string, error) {
 	return fmt.Sprintf("%s (layout %s)", words, Checksum(string(form))), nil
 }
 
-// SkipGap returns a form whose first gap stays empty, so that Fill takes the next.
+// SkipGap returns the form without the record of its first table's position (its first [Gap]). That table
+// stays empty, and Fill fills in the next table.
 func (f Format) SkipGap(form []byte) ([]byte, error) {
 	b, err := f.OpenBytes(form)
 	if err == nil {
@@ -128,7 +130,7 @@ func (f Format) SkipGap(form []byte) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// WithManifest returns a stored form with a manifest.
+// WithManifest returns a copy of a stored form with its manifest replaced by m.
 func WithManifest(form []byte, m Manifest) ([]byte, error) {
 	a, index, err := openIndex(form)
 	if err != nil {

@@ -6,13 +6,14 @@ import (
 	"aergo/format"
 )
 
-// A cell in conflict is marked by a line at the beginning of its note, which spreadsheets show and keep. The
-// line is told from the user's own text by MarkPrefix. It is no part of the table or of the form.
+// A cell in conflict is marked by a line at the beginning of its note, which spreadsheets display and
+// preserve. MarkPrefix distinguishes this line from the user's own text. The line belongs to neither the
+// table nor the form.
 
 // MarkPrefix begins the line of a mark.
 const MarkPrefix = "Conflict in aergo: "
 
-// Marks are the lines of marks without their prefix, by column and row.
+// Marks maps a column and a row to the text of the cell's conflict mark, without MarkPrefix.
 type Marks map[[2]int]string
 
 // Marker is a Book that can mark cells.
@@ -30,8 +31,8 @@ type Mark struct {
 	Text   string // one line
 }
 
-// SetMarks returns a workbook whose table has some marks and no others. It returns file itself if that is so
-// already. The other arguments are as for Edit.
+// SetMarks returns the workbook with exactly the given conflict marks on its table. If nothing changes, it
+// returns file itself. The other arguments are as for Edit.
 func (f Format) SetMarks(file []byte, rows *format.Table, marks []Mark, opt format.Options) ([]byte, error) {
 	b, e, err := f.openTable(file, rows, opt)
 	marker, ok := b.(Marker)

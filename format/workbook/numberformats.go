@@ -16,7 +16,9 @@ type ColumnFormat struct {
 	// TextDates is the layout of the column's dates, if the cells hold them as texts.
 	TextDates locale.Layout
 
-	// The cells with other formats. The stored workbook knows rows by their marks, and details by their keys.
+	// byMark and byKey hold the formats of individual cells. byMark comes from the stored workbook, which
+	// identifies a row by a short hash of its key. byKey comes from later changes ([Detail] values), which
+	// identify a row by the key itself.
 	byMark, byKey map[string]*numfmt.Format
 }
 
@@ -25,7 +27,7 @@ func (c *ColumnFormat) Of(tuple []byte) *numfmt.Format {
 	if len(c.byMark)+len(c.byKey) == 0 || tuple == nil {
 		return c.Usual
 	}
-	text, _ := keyText(tuple) // a damaged key has no exception
+	text, _ := keyText(tuple) // a damaged key gets the usual format
 	if f, ok := c.byKey[keyName(text)]; ok {
 		return f
 	}
@@ -35,8 +37,9 @@ func (c *ColumnFormat) Of(tuple []byte) *numfmt.Format {
 	return c.Usual
 }
 
-// NumberFormats returns the formats of the tables in a stored form, after the shared details. The tables are
-// in the order of Manifest.TableSheets, and their columns have the names that they have in the form.
+// NumberFormats returns the number formats of the tables in a stored form, after applying details, the
+// changes committed since the form was stored. The tables are in the order of Manifest.TableSheets, and each
+// map is keyed by the column names in the form.
 func (f Format) NumberFormats(form []byte, details Changes) ([]map[string]*ColumnFormat, error) {
 	_, index, err := openIndex(form)
 	if err != nil || slices.Contains(index.Gaps, nil) {
@@ -76,7 +79,7 @@ func (r *formatReader) parse(code string) *numfmt.Format {
 }
 
 func (r *formatReader) readTable(g *Gap) (map[string]*ColumnFormat, error) {
-	sheet, err := g.check(r.book.Sheets())
+	sheet, err := g.validate(r.book.Sheets())
 	if err != nil {
 		return nil, err
 	}
@@ -114,7 +117,7 @@ func (r *formatReader) readTable(g *Gap) (map[string]*ColumnFormat, error) {
 	return columns, nil
 }
 
-// applyDetails adds the formats that single cells of a table have got since the workbook was stored.
+// applyDetails adds the formats that were set on individual table cells after the workbook was stored.
 func (r *formatReader) applyDetails(g *Gap, columns map[string]*ColumnFormat, sheets *sheetMap, details Changes) {
 	for a, text := range details {
 		if len(sheets.sheets) > 0 { // forms of aergo 0.3 have no outline

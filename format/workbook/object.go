@@ -7,19 +7,20 @@ import (
 	"aergo/format/formula"
 )
 
-// Object is the text of a detail that nobody would type, such as a chart. It has a line of words for people,
-// a line for each formula or area in it, and the rest as the kind of workbook stores it:
+// Object is the text of a detail that cannot be typed into a cell, such as a chart. It consists of a readable
+// description, a line for each formula or area, and the remaining data as the file format stores it:
 //
 //	bar chart "Sales"
 //	=Stock!$C$2:$C${last}
 //	{"xml":"<xdr:twoCellAnchor>...
 //
-// The formulas stand apart so that they can follow rows, columns and sheets like those of cells.
+// The formulas are separate so that their references can be adjusted, like those of cells, when rows, columns
+// or sheets move.
 type Object struct {
 	Words    string
 	Formulas []string
 	Data     string // does not begin with =
-	Look     string // stands for Data in the gist, and is no part of the text
+	Look     string // replaces Data in the gist; omitted from the text
 }
 
 // String returns the text of the detail.
@@ -51,12 +52,13 @@ func (d *Digester) AddObjects(all Objects) {
 			gist.Formulas = append(gist.Formulas, d.FormulaGist(f, a.Sheet, 0))
 			o.Formulas[i] = d.AnchorFormula(f, a.Sheet)
 		}
-		d.Detail(a, o.String(), gist.String())
+		d.AddDetail(a, o.String(), gist.String())
 	}
 }
 
-// PlaceDrawing returns the address of a drawing that begins in a cell, and the formula for that cell. On the
-// rows of a table the formula is a range, whose gist does not change as the drawing moves with them.
+// PlaceDrawing returns the address of a drawing that is anchored at a cell, and a formula that refers to the
+// cell. Below a table's header the formula is written as a range, because [Digester.FormulaGist] then gives
+// the same result when the drawing moves with the table's rows.
 func (d *Digester) PlaceDrawing(sheet string, column, row int) (Address, string) {
 	a, _ := d.AddressOf(sheet, column, row, Drawing)
 	at := formula.Cell(column, row)
@@ -65,7 +67,8 @@ func (d *Digester) PlaceDrawing(sheet string, column, row int) (Address, string)
 	return a, at.String()
 }
 
-// ResolveObject is ParseObject with the formulas as ResolveFormula returns them.
+// ResolveObject is like ParseObject, but also applies ResolveFormula to each formula. It returns false if an
+// anchored row has been deleted.
 func (d *Digester) ResolveObject(text, on string) (o Object, ok bool) {
 	o = ParseObject(text)
 	for i, f := range o.Formulas {
@@ -89,7 +92,7 @@ func (a Aspect) IsObject() bool {
 	return slices.Contains([]Aspect{Drawing, MergedCells, ConditionalFormats, Validations, Filter, View, PageSetup, TabColor, Protection}, a)
 }
 
-// Join adds another object that has the same address.
+// Join appends to o another object that has the same address.
 func (o *Object) Join(other Object) {
 	o.Words = strings.TrimPrefix(o.Words+", "+other.Words, ", ")
 	o.Formulas = append(o.Formulas, other.Formulas...)
@@ -97,10 +100,10 @@ func (o *Object) Join(other Object) {
 	o.Look += other.Look
 }
 
-// Objects are those of one sheet, by their addresses.
+// Objects holds the objects of one sheet, by address.
 type Objects map[Address]*Object
 
-// Add adds an object to those at an address.
+// Add adds o at address a, joining it with any object that is already there.
 func (all Objects) Add(a Address, o Object) {
 	if all[a] == nil {
 		all[a] = &Object{}

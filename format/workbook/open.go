@@ -10,7 +10,7 @@ import (
 	"aergo/internal/hint"
 )
 
-// Open opens a workbook. If the file is something else under a workbook's name, the error says what it is.
+// Open opens a workbook. If the file has another format despite its extension, the error names that format.
 func (f Format) Open(in *io.SectionReader) (Book, error) {
 	b, err := f.Kind.Open(in)
 	if err == nil {
@@ -18,7 +18,7 @@ func (f Format) Open(in *io.SectionReader) (Book, error) {
 	}
 	const headBytes = 512
 	head := make([]byte, headBytes)
-	n, _ := in.ReadAt(head, 0) // a short file has fewer
+	n, _ := in.ReadAt(head, 0) // a short file yields fewer bytes
 	cause, advice := describeOtherFile(string(head[:n]), f.Name(), err)
 	if cause == "" {
 		return nil, err
@@ -30,8 +30,8 @@ func (f Format) Open(in *io.SectionReader) (Book, error) {
 	return nil, hint.With(&format.Error{Err: format.NewError(class, "%s", cause)}, advice)
 }
 
-// describeOtherFile says why a file that begins with head is no workbook of a format, and what to do about
-// it. It returns "" if the beginning does not tell. err is the error of opening the file.
+// describeOtherFile explains why a file that begins with head is not a workbook of the named format, and what
+// to do about it. It returns empty strings if head is inconclusive. err is the error from opening the file.
 func describeOtherFile(head, name string, err error) (cause, advice string) {
 	const resave = "wait until it is completely saved or downloaded; for a working file, aergo restore FILE writes it again"
 	convert := "convert it: soffice --convert-to " + name + " --outdir converted FILE"

@@ -9,15 +9,16 @@ import (
 	"strings"
 )
 
-// Shared details name sheets, rows and columns for good: a sheet by its first name, and a row or a column as
-// a Line. Say that Ann inserts a row below row 2 of Orders and types 715 into it, while Ben changes C4:
+// Details that are shared with other users through the repository have permanent addresses, called shared
+// addresses. In these, a sheet is named by its original name, and a row or a column by a [Line]. Suppose that
+// Ann inserts a row below row 2 of Orders and types 715 into it, while Ben changes C4:
 //
-//	Orders!2.5817 row  inserted   by Ann
-//	Orders!C2.5817     715        by Ann
-//	Orders!C4          733        by Ben
+//	Orders!2.5817 row   inserted   by Ann
+//	Orders!C2.5817      715        by Ann
+//	Orders!C4           733        by Ben
 //
-// These are different fields, so they merge, and Ben's value arrives in what is now C5. References in
-// formulas are written in the same way.
+// These are different fields, so they merge, and Ben's value ends up in C5. References in formulas are
+// written in the same way.
 
 // Outline holds the details that say which sheets, rows and columns a workbook has, and where:
 //
@@ -55,7 +56,8 @@ func isRemoval(a Address, text string) bool {
 		(a.Aspect == RowState || a.Aspect == ColumnState) && strings.HasPrefix(text, deleted)
 }
 
-// containers returns the addresses of the states of a detail's sheet, row and column.
+// containers returns the addresses of the SheetState, RowState and ColumnState details that enclose a,
+// excluding a itself.
 func (a Address) containers() []Address {
 	return slices.DeleteFunc([]Address{
 		{Sheet: a.Sheet, Aspect: SheetState},
@@ -64,7 +66,8 @@ func (a Address) containers() []Address {
 	}, func(c Address) bool { return c == a })
 }
 
-// Contains reports whether a is the state of the sheet, the row or the column of another detail.
+// Contains reports whether the address other lies in the sheet, row or column that the receiver stands for.
+// The receiver must have the aspect SheetState, RowState or ColumnState.
 func (a Address) Contains(other Address) bool { return slices.Contains(other.containers(), a) }
 
 // removes reports whether the sheet, the row or the column of a detail has been removed.
@@ -72,8 +75,8 @@ func (o Outline) removes(a Address) bool {
 	return slices.ContainsFunc(a.containers(), func(c Address) bool { return isRemoval(c, o[c]) })
 }
 
-// contentSums returns a checksum of the typed cells and drawings among some details, for each sheet, row and
-// column that has any.
+// contentSums returns a checksum of the cell contents and drawings in details, for each sheet, row and column
+// that has any.
 func contentSums(details Changes) map[Address]string {
 	sums := map[Address]string{}
 	for _, a := range details.Addresses() {
@@ -87,8 +90,9 @@ func contentSums(details Changes) map[Address]string {
 	return sums
 }
 
-// Seal adds to each removal among the changes a checksum of the shared cells that its author has seen there.
-// See Outline.With.
+// Seal appends a checksum to each removal of a sheet, row or column in c. The checksum covers the cells that
+// the author saw in the removed part, which are taken from seen. [Outline.With] compares the checksum to
+// detect concurrent edits.
 func (c Changes) Seal(seen Changes) {
 	sums := contentSums(seen)
 	for a, text := range c {
@@ -98,11 +102,12 @@ func (c Changes) Seal(seen Changes) {
 	}
 }
 
-// With returns the outline after the shared changes, and the removals that do not hold: a sheet, row or
-// column stays if it has a cell that the author of its removal has not seen.
+// With returns the outline after applying shared, the changes from the repository. It also returns the
+// removals that it did not apply: a sheet, row or column is kept if it has a cell that the author of the
+// removal had not seen.
 //
-// The rows and columns of the sheets named in tables are left as they are. Only the stored workbook changes
-// them, since its tables have to move with them.
+// The rows and columns of the sheets listed in tables are left unchanged. They change only when the whole
+// workbook is stored anew, because the positions of the tables have to change with them.
 func (o Outline) With(shared Changes, tables []string) (next Outline, overruled []Address) {
 	next, sums, m := Outline{}, contentSums(shared), o.compile()
 	maps.Copy(next, o)
@@ -140,13 +145,13 @@ func (o Outline) Restores(next Outline) bool {
 // Locate returns the address that a detail has in a file with this outline.
 func (o Outline) Locate(a Address) (Address, bool) { return o.compile().locate(a) }
 
-// IsPlain reports whether every sheet, row and column has its first name and number.
+// IsPlain reports whether every sheet, row and column has its original name and number.
 func (o Outline) IsPlain() bool { return o.compile().isPlain() }
 
-// SheetID returns the name by which details know a sheet.
+// SheetID returns the permanent name that shared details use for the sheet that is currently called name.
 func (o Outline) SheetID(name string) string { return o.compile().idOf(name) }
 
-// sheetMap is an outline in the form in which it translates addresses.
+// sheetMap is an outline that has been compiled for translating addresses.
 type sheetMap struct {
 	sheets []*sheetLines // in their order, without the removed ones
 	byID   map[string]*sheetLines
@@ -189,7 +194,8 @@ func (o Outline) compile() *sheetMap {
 	return m
 }
 
-// setState records the state of a line. A text that is no state leaves the line as it was at first.
+// setState applies the RowState or ColumnState text of line l. An invalid text leaves the line at its
+// original position.
 func (x *axis) setState(l Line, text string, parse func(string) Line) {
 	to, isMoved := strings.CutPrefix(text, movedTo)
 	switch {
@@ -202,7 +208,7 @@ func (x *axis) setState(l Line, text string, parse func(string) Line) {
 	}
 }
 
-// named returns the sheet with a name in any case of letters, or nil.
+// named returns the sheet with the given name, ignoring case, or nil.
 func (m *sheetMap) named(name string) *sheetLines {
 	for _, s := range m.sheets {
 		if strings.EqualFold(s.name, name) {
@@ -235,7 +241,8 @@ func (m *sheetMap) has(a Address) bool {
 	return ok
 }
 
-// identify returns the shared address of an address in the file.
+// identify converts an address within the file to the permanent address that is used in the repository, which
+// stays the same when sheets are renamed or rows and columns move.
 func (m *sheetMap) identify(a Address) Address {
 	s := m.named(a.Sheet)
 	if s == nil {

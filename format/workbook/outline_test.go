@@ -10,7 +10,8 @@ import (
 	"aergo/internal/test/tier"
 )
 
-// formWith returns the form of a sheet S, whose rows have spaces between them and cells have bars.
+// formWith returns a Form with one sheet, named S. In rows, spaces separate the rows and "|" separates the
+// cells.
 func formWith(rows string) *Form {
 	f := &Form{Sheets: []string{"S"}, Details: map[Address]Detail{}}
 	for i, row := range strings.Split(rows, " ") {
@@ -27,7 +28,7 @@ func TestWhereAnEditOfB2Lands(t *testing.T) {
 	before := formWith("a|1 b|2 c|3").Snapshot(nil)
 	for rows, want := range map[string]string{
 		"a|1 new|9 b|2 c|3": "S!B3", "b|2 c|3": "S!B1", "c|3 a|1 b|2": "S!B3", "a|x|1 b|y|2 c|z|3": "S!C2", "a|1 x|8 c|3": "S!B2",
-		"a|1 c|3": "", "a|1 x|8 y|9 c|3": "", // either of the two could be the row
+		"a|1 c|3": "", "a|1 x|8 y|9 c|3": "", // row b is deleted, or could be either x or y
 	} {
 		at, ok := before.Follow(formWith(rows)).Outline.Locate(Address{Sheet: "S", Column: 2, Row: 2})
 		if ok != (want != "") || ok && at.String() != want {
@@ -53,7 +54,8 @@ func TestARemovalHoldsOnlyForTheCellsThatWereSeen(t *testing.T) {
 	}
 }
 
-// The model of an axis is the list of its lines.
+// Random insertions and deletions on an axis are compared with a model, which is a plain slice of the axis's
+// lines.
 func TestInsertedLinesKeepTheirNamesAndOrder(t *testing.T) {
 	r := random.New(t)
 	var x axis

@@ -13,13 +13,13 @@ import (
 type Patch struct {
 	*Edits
 	SheetName   string
-	Left, Right int // the table's columns, with those next to them that belong to its rows
+	Left, Right int // the table's columns, and adjacent ones that move with its rows
 	Move        formula.Move
 	Touched     formula.CellSet // nil if the workbook has no formulas
 	Wishes      []PendingValue
 	Notes       []string
 
-	emptied []int // deleted rows that stay as empty ones, numbered as before the move
+	emptied []int // deleted rows that are cleared instead, by their old numbers
 }
 
 // PendingValue is a value that the table has for a cell with a formula.
@@ -28,7 +28,7 @@ type PendingValue struct {
 	Enc         []byte
 }
 
-// NewPatch returns a patch of the sheet with a name. No row moves until PlanMove.
+// NewPatch returns a patch that applies e to the named sheet. No row moves until PlanMove is called.
 func NewPatch(e *Edits, sheet string) Patch {
 	left, right := e.span()
 	return Patch{Edits: e, SheetName: sheet, Left: left, Right: right}
@@ -42,7 +42,7 @@ func (p *Patch) PlanMove() {
 // Within reports whether a column is one of the table's.
 func (p *Patch) Within(column int) bool { return column >= p.Left && column <= p.Right }
 
-// CheckLength refuses a move that would push the last used row off the sheet.
+// CheckLength returns an error if the move would push the last used row off the sheet.
 func (p *Patch) CheckLength(lastUsed int) error {
 	if p.Move.Row(max(lastUsed, p.Last)+1) > MaxRows+1 {
 		return format.NewError(format.ErrRefused, "table has too many rows for a sheet")
@@ -50,8 +50,8 @@ func (p *Patch) CheckLength(lastUsed int) error {
 	return nil
 }
 
-// RetainRow leaves a deleted row on the sheet, for the caller to empty. A reason, if there is one, becomes a
-// note.
+// RetainRow keeps a deleted row on the sheet; the caller must clear it. If why is not empty, it is reported
+// in a note.
 func (p *Patch) RetainRow(row int, why string) {
 	p.Move.Gone = slices.DeleteFunc(p.Move.Gone, func(n int) bool { return n == row })
 	p.emptied = append(p.emptied, row)
@@ -60,8 +60,9 @@ func (p *Patch) RetainRow(row int, why string) {
 	}
 }
 
-// SetCells calls rename for each column whose name changes, and then set for each changed and each new row,
-// numbered as after the move. It marks as touched the rows that are new, emptied, or next to a deleted one.
+// SetCells calls rename for each column whose name changes. It then calls set for each changed or new row,
+// with the number that the row has once rows are inserted and deleted. It adds to p.Touched the rows that are
+// new, emptied, or next to a deleted row.
 func (p *Patch) SetCells(rename func(column int), set func(row int, values Values)) {
 	m := &p.Move
 	for _, row := range m.Gone {

@@ -11,18 +11,19 @@ import (
 	"aergo/internal/problem"
 )
 
-// Location is where a table stands on its sheet. Rows and columns are counted from 1.
+// Location is the position of a table on its sheet. Rows and columns are counted from 1.
 type Location struct {
-	Sheet  int      // among those of the workbook, from 0
+	Sheet  int      // index of the sheet, from 0
 	Header int      // the row with the columns' names; 0 if there is none
-	Names  []string // what stands there, by column from 0
-	Own    *Table   // the spreadsheet's own table that it is, nil if it is none
+	Names  []string // the header's texts, by column from 0
+	Own    *Table   // the native spreadsheet table that holds it, or nil
 
-	// Cells of other columns than these stand beside Own, and rows from end on below it.
+	// left, right and end bound the native spreadsheet table Own. Columns before left or after right lie
+	// beside that table, and rows numbered end or higher lie below it.
 	left, right, end int
 }
 
-// Column returns the column with a name, 0 if there is none.
+// Column returns the number of the named column, or 0 if there is no such column.
 func (p *Location) Column(name string) int { return slices.Index(p.Names, name) + 1 }
 
 // locateHeader finds the columns' names among the first rows of a sheet.
@@ -49,8 +50,9 @@ func locateHeader(all []Sheet, chosen int, opt format.Options, rows int) (*Locat
 	return p, err
 }
 
-// findNativeTable finds the spreadsheet's own table that has the key. Only its totals and another table end
-// the rows, and columns next to it count: not every program lets a table grow with what is typed at its edge.
+// findNativeTable sets p.Own to the native spreadsheet table that contains the key column, if any. Not every
+// program extends a table when text is typed at its edge, so adjacent columns are included, and only a totals
+// row or another table ends the rows.
 func (p *Location) findNativeTable(tables []Table, key []string) {
 	for i, t := range tables {
 		names := p.Names[min(t.Area.Left.N-1, len(p.Names)):min(t.Area.Right.N, len(p.Names))]
@@ -65,7 +67,7 @@ func (p *Location) findNativeTable(tables []Table, key []string) {
 
 	own := p.Own.Area
 	p.left, p.right = p.widenColumns(own.Left.N, own.Right.N)
-	p.left, p.right = p.left-1, p.right+1 // what stands there without a name is asked about
+	p.left, p.right = p.left-1, p.right+1 // so that unnamed cells at the edge are reported
 	if p.Own.Totals {
 		p.end = own.Bottom.N
 	}
@@ -83,7 +85,7 @@ func (p *Location) findNativeTable(tables []Table, key []string) {
 	clear(p.Names[:max(0, min(len(p.Names), p.left-1))])
 }
 
-// widenColumns returns some columns with those next to them that have names.
+// widenColumns extends the columns from left to right to include adjacent columns that have a heading.
 func (p *Location) widenColumns(left, right int) (int, int) {
 	for left > 1 && left-1 <= len(p.Names) && p.Names[left-2] != "" {
 		left--
@@ -94,8 +96,8 @@ func (p *Location) widenColumns(left, right int) (int, int) {
 	return left, right
 }
 
-// eachRow gives the rows of a sheet without what stands beside and below the spreadsheet's own table. It
-// returns the first cell that it has left out, if that is not among the totals.
+// eachRow calls fn for each row of the sheet, omitting the cells beside and below the native table. It
+// returns the address of the first non-blank cell that it omitted, not counting the totals row.
 func (p *Location) eachRow(s Sheet, fn Row) (outside string, err error) {
 	err = s.Each(func(n int, cells []Cell) (bool, error) {
 		if p.Own == nil || n < p.Header {
@@ -118,9 +120,9 @@ func (p *Location) eachRow(s Sheet, fn Row) (outside string, err error) {
 	return outside, err
 }
 
-// isSpare reports whether a row is none of the table, but formulas that wait for one, or that sum up the
-// others.
-func (p *Location) isSpare(cells []Cell, key []string) bool {
+// isFillerRow reports whether a row has only formulas and an empty key. Such a row holds totals, or formulas
+// prepared for a future row, and is not part of the table.
+func (p *Location) isFillerRow(cells []Cell, key []string) bool {
 	for i := range cells {
 		if !cells[i].IsFormula && cells[i].Text != "" {
 			return false
@@ -138,8 +140,9 @@ func (p *Location) isSpare(cells []Cell, key []string) bool {
 // ErrNoResult is wrapped when a table needs the result of a formula that no spreadsheet has calculated.
 var ErrNoResult = problem.Register("sheets.no-result", fmt.Errorf("%w: formula without a result", format.ErrForeign))
 
-// Read reads the table of a workbook. A column of formulas that lack results is left out, with a note. Where
-// such a formula stands in the key or among typed values, Read fails with ErrNoResult.
+// Read reads the table of a workbook. A column of formulas without results is skipped, with a note. If such a
+// formula is in a key column or in a column that also has manually entered values, Read fails with
+// ErrNoResult.
 func Read(all []Sheet, opt format.Options) (*format.Table, error) {
 	chosen, err := Choose(all, opt)
 	if err != nil {
@@ -158,7 +161,7 @@ func Read(all []Sheet, opt format.Options) (*format.Table, error) {
 	if !errors.Is(err, ErrNoResult) {
 		return t, err
 	}
-	if err := r.findUnknown(); err != nil {
+	if err := r.findUncalculated(); err != nil {
 		return nil, err
 	}
 	return r.read()
@@ -167,19 +170,19 @@ func Read(all []Sheet, opt format.Options) (*format.Table, error) {
 // reader reads the table of a sheet.
 type reader struct {
 	*Location
-	sheet   Sheet
-	opt     format.Options
-	notes   []string
-	unknown []int // columns that are left out; nil until they have been looked for
+	sheet        Sheet
+	opt          format.Options
+	notes        []string
+	uncalculated []int // columns to skip; nil until findUncalculated has run
 }
 
-// rows gives the rows up to the table's last one.
+// rows calls fn for each row up to the table's last, skipping filler rows.
 func (r *reader) rows(fn Row) (outside string, err error) {
 	return r.eachRow(r.sheet, func(n int, cells []Cell) (bool, error) {
 		switch {
 		case r.opt.LastRow > 0 && n > r.opt.LastRow:
 			return false, nil
-		case r.Header > 0 && n > r.Header && r.isSpare(cells, r.opt.Key):
+		case r.Header > 0 && n > r.Header && r.isFillerRow(cells, r.opt.Key):
 			return true, nil
 		}
 		return fn(n, cells)
@@ -188,7 +191,7 @@ func (r *reader) rows(fn Row) (outside string, err error) {
 
 func (r *reader) read() (*format.Table, error) {
 	opt, number := r.opt, 0
-	if opt.Heads != nil && r.Header > 0 { // it would not know the header without the cells that are left out
+	if opt.Heads != nil && r.Header > 0 { // with columns skipped, the header would not be recognized
 		opt.Heads = func(byte, []string) bool { return number == r.Header }
 	}
 	table, err := format.NewSheet(opt)
@@ -201,10 +204,10 @@ func (r *reader) read() (*format.Table, error) {
 
 	var row []format.SheetCell
 	outside, err := r.rows(func(n int, cells []Cell) (bool, error) {
-		if r.unknown == nil && r.Header > 0 && n > r.Header && slices.ContainsFunc(cells, func(c Cell) bool { return c.NoResult }) {
+		if r.uncalculated == nil && r.Header > 0 && n > r.Header && slices.ContainsFunc(cells, func(c Cell) bool { return c.NoResult }) {
 			return false, ErrNoResult
 		}
-		for _, column := range r.unknown {
+		for _, column := range r.uncalculated {
 			if column <= len(cells) && n >= r.Header {
 				cells[column-1] = Empty()
 			}
@@ -237,11 +240,11 @@ func (r *reader) read() (*format.Table, error) {
 	return table.Table()
 }
 
-// findUnknown finds the columns with formulas that have no result.
-func (r *reader) findUnknown() error {
+// findUncalculated finds the columns with formulas that have no result.
+func (r *reader) findUncalculated() error {
 	type column struct {
-		first int  // row without a result
-		typed bool // it has cells that are no formulas
+		first int  // first row without a result
+		typed bool // the column also has typed values
 	}
 	var columns []column
 	_, err := r.rows(func(n int, cells []Cell) (bool, error) {
@@ -257,7 +260,7 @@ func (r *reader) findUnknown() error {
 		return true, nil
 	})
 
-	r.unknown = []int{}
+	r.uncalculated = []int{}
 	for i, c := range columns {
 		if c.first == 0 || i >= len(r.Names) || r.Names[i] == "" {
 			continue
@@ -267,7 +270,7 @@ func (r *reader) findUnknown() error {
 			why := format.NewError(ErrNoResult, "the formula in %s has no result", cell)
 			return &format.Error{Line: c.first, Column: i + 1, Name: name, Err: why}
 		}
-		r.unknown = append(r.unknown, i+1)
+		r.uncalculated = append(r.uncalculated, i+1)
 		r.notes = append(r.notes, fmt.Sprintf("%s: the formula in %s has no result, so the column is skipped "+
 			"until a spreadsheet has calculated and saved the workbook", name, cell))
 	}

@@ -9,8 +9,8 @@ import (
 	"aergo/format/formula"
 )
 
-// Reorder returns a workbook whose table has its rows in another order, each with its formats, links and
-// notes. order lists all of rows by their numbers, the top row first. The other arguments are as for Edit.
+// Reorder returns the workbook with the rows of its table reordered, each with its formats, links and notes.
+// order lists the index in rows of every row, from top to bottom. The other arguments are as for Edit.
 func (f Format) Reorder(file []byte, rows *format.Table, order []int, opt format.Options) ([]byte, error) {
 	places := make([]int, len(order))
 	for i, row := range order {
@@ -38,8 +38,8 @@ func (f Format) Reorder(file []byte, rows *format.Table, order []int, opt format
 	return out.Bytes(), err
 }
 
-// FollowRow returns a reference after rows have been reordered. A reference to one row of the table follows
-// that row, and a range of several stays where it is. The reference stands on the sheet named on.
+// FollowRow adjusts a reference after rows have been reordered. A reference to a single table row follows
+// that row; a range of several rows is unchanged. on names the sheet that contains the reference.
 func (p *Patch) FollowRow(r formula.Ref, on string, to map[int]int) formula.Ref {
 	if r.Sheet != "" {
 		on = r.Sheet
@@ -51,7 +51,8 @@ func (p *Patch) FollowRow(r formula.Ref, on string, to map[int]int) formula.Ref 
 	return r
 }
 
-// CheckMovable refuses to reorder rows of which one belongs to an area of several rows, as spreadsheets do.
+// CheckMovable returns an error if area spans several rows and one of them would move. Spreadsheets refuse
+// such a sort too.
 func CheckMovable(area formula.Ref, to map[int]int) error {
 	for row := range to {
 		if area.Top.N < area.Bottom.N && area.HasRow(row) {

@@ -8,7 +8,7 @@ import (
 	"aergo/format/xmledit"
 )
 
-// KeyName returns an encoded key as it stands in an address.
+// KeyName converts an encoded key to the text that Address.Key uses.
 func KeyName(tuple []byte) (string, error) {
 	text, err := keyText(tuple)
 	return keyName(text), err
@@ -16,12 +16,14 @@ func KeyName(tuple []byte) (string, error) {
 
 func keyName(text string) string { return strings.ReplaceAll(text, "\x00", ",") }
 
-// LinkHasValue reports whether the address of a link contains one of some values, as MaskLink finds them.
+// LinkHasValue reports whether a link's address contains any of values, in a spelling that MaskLink
+// recognizes.
 func LinkHasValue(address string, values []string) bool {
 	return slices.ContainsFunc(values, func(v string) bool { return MaskLink(address, map[int]string{1: v}) != address })
 }
 
-// HasPlainCell reports whether a stored form has one of some values on a sheet that holds no table there.
+// HasPlainCell reports whether the sheet sheetID of a stored form has a cell with any of values. It reports
+// false for a sheet that holds a table.
 func (f Format) HasPlainCell(form []byte, sheetID string, values []string) (found bool) {
 	m, err := f.ReadManifest(form)
 	at, ok := m.Outline.Locate(Address{Sheet: sheetID})
@@ -44,7 +46,7 @@ func (f Format) HasPlainCell(form []byte, sheetID string, values []string) (foun
 	return found || err != nil
 }
 
-// HasText reports whether any element of a stored form has one of some texts.
+// HasText reports whether any XML element in a stored form has one of texts as its content.
 func HasText(form []byte, texts []string) bool {
 	a, _, err := openIndex(form)
 	return err == nil && slices.ContainsFunc(a.Names(""), func(name string) bool {

@@ -8,23 +8,25 @@ import (
 	"strings"
 )
 
-// Snapshot is a form whose details have their shared addresses (see Outline). It can be stored as JSON, to be
-// compared with a later one.
+// Snapshot is a [Form] whose details have permanent addresses, which stay the same when sheets, rows or
+// columns move (see [Outline]). It can be stored as JSON, to be compared with a later snapshot.
 type Snapshot struct {
 	Outline Outline
 	Details map[Address]Detail
 	Program string
-	Headers map[string]Header             // by the ID of the sheet
-	Topics  map[string]map[string]Digests // likewise, and by topic
+	Headers map[string]Header             // by sheet ID
+	Topics  map[string]map[string]Digests // by sheet ID and topic
 
 	form   *Form       // nil in a stored snapshot
-	toFile *translator // see InFile
+	toFile *translator // built on first use by InFile
 }
 
-// Digests sum up the facts of a topic: those that all programs write alike, and the others.
+// Digests holds the hashes of one topic of a sheet, such as its notes, for detecting changes. Gist covers the
+// properties that all spreadsheet programs write identically, and Looks covers the rest.
 type Digests struct{ Gist, Looks uint64 }
 
-// Snapshot returns the form of a file that has an outline. A nil outline is the plain one.
+// Snapshot returns a snapshot of the form, whose file has the outline o. If o is nil, no sheet, row or column
+// is taken to have moved; see [PlainOutline].
 func (f *Form) Snapshot(o Outline) *Snapshot {
 	if o == nil {
 		o = PlainOutline(f.Sheets)
@@ -75,7 +77,8 @@ func (s *Snapshot) Text(a Address) string {
 	return s.Details[a].Text
 }
 
-// InFile returns the address and the text of a detail as the file has them, and false if it lacks the place.
+// InFile takes the permanent address of a detail, and returns the detail's current address and text in the
+// file. It returns false if the file has no such sheet, row or column.
 func (s *Snapshot) InFile(a Address) (at Address, text string, ok bool) {
 	if s.toFile == nil {
 		s.toFile = s.Outline.compile().translator(true)
@@ -84,11 +87,11 @@ func (s *Snapshot) InFile(a Address) (at Address, text string, ok bool) {
 	return at, s.toFile.text(a, s.Text(a)), ok
 }
 
-// ChangesSince returns the details that differ from those of an earlier snapshot, except those in removed
+// ChangesSince returns the details that differ from an earlier snapshot, except for details in removed
 // sheets, rows and columns.
 //
-// Each program describes formats, sizes and drawings in its own way. If another one has saved the earlier
-// version, they count only where they are surely new.
+// Each program describes formats, sizes and drawings differently. If a different program saved the earlier
+// version, such details count as changed only if they are certainly new.
 func (s *Snapshot) ChangesSince(before *Snapshot) Changes {
 	changes := Changes{}
 	for a, text := range s.Outline {
@@ -100,7 +103,7 @@ func (s *Snapshot) ChangesSince(before *Snapshot) Changes {
 		return slices.ContainsFunc(a.containers(), func(c Address) bool { return changes[c] == added || changes[c] == inserted })
 	}
 
-	m, earlier, drawings := s.Outline.compile(), before.Outline.compile(), map[string]int{} // how many more each sheet has
+	m, earlier, drawings := s.Outline.compile(), before.Outline.compile(), map[string]int{} // net drawings added, by sheet
 	for sign, details := range map[int]map[Address]Detail{1: s.Details, -1: before.Details} {
 		for a := range details {
 			if a.Aspect == Drawing {
@@ -117,10 +120,10 @@ func (s *Snapshot) ChangesSince(before *Snapshot) Changes {
 			if m.isBeyondSizes(a) || earlier.isBeyondSizes(a) {
 				continue
 			}
-			if a.IsInTable() && !s.form.keys[Address{Sheet: m.nameOf(a.Sheet), Key: a.Key}] { // its row is gone
+			if a.IsInTable() && !s.form.keys[Address{Sheet: m.nameOf(a.Sheet), Key: a.Key}] { // the row was deleted
 				continue
 			}
-			if s.Program == before.Program || isAlikeEverywhere(a) || isNew(a) || a.Aspect == Drawing && old.Text == "" && drawings[a.Sheet] > 0 {
+			if s.Program == before.Program || hasPortableGist(a) || isNew(a) || a.Aspect == Drawing && old.Text == "" && drawings[a.Sheet] > 0 {
 				changes[a] = now.Text
 			}
 		}
@@ -128,21 +131,23 @@ func (s *Snapshot) ChangesSince(before *Snapshot) Changes {
 	return changes
 }
 
-// isBeyondSizes reports whether a detail is that of a whole column which stands behind SizedColumns.
+// isBeyondSizes reports whether a is a detail of a whole column whose number exceeds SizedColumns.
 func (m *sheetMap) isBeyondSizes(a Address) bool {
 	at, ok := m.locate(a)
 	return ok && at.Row == 0 && !at.IsInTable() && at.Column > SizedColumns
 }
 
-// movesTable reports whether a detail is the state of a row or a column on the sheet of a table.
+// movesTable reports whether the detail at a inserts, deletes or moves a row or a column on a sheet that
+// holds a table.
 func (s *Snapshot) movesTable(a Address) bool {
 	_, isTable := s.Headers[a.Sheet]
 	return isTable && (a.Aspect == RowState || a.Aspect == ColumnState)
 }
 
-// isAlikeEverywhere reports whether all programs give a detail the same gist.
-func isAlikeEverywhere(a Address) bool {
-	isOwnName := a.Aspect == NamedRange && !strings.HasPrefix(a.Key, "_xlnm") // such as the area to print
+// hasPortableGist reports whether the detail at a has the same [Detail.Gist] whichever spreadsheet program
+// saved the file.
+func hasPortableGist(a Address) bool {
+	isOwnName := a.Aspect == NamedRange && !strings.HasPrefix(a.Key, "_xlnm") // unlike built-in names, such as the print area
 	return isOwnName || slices.Contains([]Aspect{Content, Link, Visibility, MergedCells}, a.Aspect)
 }
 
@@ -160,8 +165,8 @@ func normalizeGist(a Address, gist string) string {
 	return o.String()
 }
 
-// OtherChanges names the changes since an earlier snapshot that are no details, such as "other notes on sheet
-// Plan".
+// OtherChanges describes the changes since an earlier snapshot that no detail represents, such as "other
+// notes on sheet Plan".
 func (s *Snapshot) OtherChanges(before *Snapshot) (words []string) {
 	m := s.Outline.compile()
 	for id, topics := range s.Topics {
@@ -185,7 +190,8 @@ func (s *Snapshot) OtherChanges(before *Snapshot) (words []string) {
 	return slices.DeleteFunc(slices.Compact(words), func(w string) bool { return w == "" })
 }
 
-// describeTopic returns "" for a topic that is unchanged, or whose sheet is gone.
+// describeTopic describes the change to one topic of a sheet. It returns "" if the topic is unchanged or the
+// sheet has been removed.
 func (s *Snapshot) describeTopic(before *Snapshot, m *sheetMap, id, topic string) string {
 	now, old := s.Topics[id][topic], before.Topics[id][topic]
 	isNew := id != "" && before.Outline[Address{Sheet: id, Aspect: SheetPlace}] == ""

@@ -9,24 +9,25 @@ import (
 	"aergo/format/formula"
 )
 
-// tracer finds the cells that the formulas of a table read. Where it cannot tell, as with INDIRECT, it
-// assumes that they read every cell: a result is then called stale too often, but never too seldom.
+// tracer finds the cells that the formulas of a table read. If the cells cannot be determined, as with
+// INDIRECT, it assumes that a formula reads every cell. A result may thus be wrongly reported as stale, but a
+// stale result is never missed.
 type tracer struct {
 	*Edits
 	book    Book
 	sheets  []Sheet
 	names   map[string][]string   // nil until a formula uses a name
-	outside map[int][]outsideCell // by sheet, from the top; read when a formula refers to the sheet
-	columns map[int]*columnTrace  // that have formulas
+	outside map[int][]locatedCell // non-table cells by sheet, top down; loaded on first reference
+	columns map[int]*columnTrace  // the columns that have formulas
 }
 
-// outsideCell is a cell with its position.
-type outsideCell struct {
+// locatedCell is a cell with its position.
+type locatedCell struct {
 	column, row int
 	Cell
 }
 
-func appendOutside(all []outsideCell, c outsideCell) []outsideCell {
+func appendOutside(all []locatedCell, c locatedCell) []locatedCell {
 	if c.isBlank() {
 		return all
 	}
@@ -36,14 +37,14 @@ func appendOutside(all []outsideCell, c outsideCell) []outsideCell {
 // columnTrace has the references of the formulas in one column.
 type columnTrace struct {
 	rows           map[int]bool     // as in Calculation
-	inputs, ranges map[int]bool     // columns of the table
-	areas          map[strip][2]int // the first and the last row that the formulas read in each
-	names          map[string]bool  // that have been followed
+	inputs, ranges map[int]bool     // numbers of the table columns that are read
+	areas          map[strip][2]int // first and last row that the formulas read in each strip
+	names          map[string]bool  // defined names that have already been scanned
 	facts          factSet          // the formulas without their references, and the outside cells
 }
 
-// strip is some columns of a sheet. References to one strip are joined, so that a formula which reads another
-// row of a second sheet in each of its rows costs one area.
+// strip is a range of columns on a sheet. References to the same strip are merged, so a column of formulas
+// that each read a different row of another sheet needs only one area.
 type strip struct{ sheet, left, right int }
 
 func (t *tracer) isTableCell(column, row int) bool {
@@ -52,7 +53,7 @@ func (t *tracer) isTableCell(column, row int) bool {
 	return (isColumn || isNamed) && row > t.Header && row <= t.Last
 }
 
-func (t *tracer) traceOf(c outsideCell) *columnTrace {
+func (t *tracer) traceOf(c locatedCell) *columnTrace {
 	if t.columns[c.column] == nil {
 		t.columns[c.column] = &columnTrace{
 			rows: map[int]bool{}, inputs: map[int]bool{}, ranges: map[int]bool{}, areas: map[strip][2]int{}, names: map[string]bool{},
@@ -63,11 +64,12 @@ func (t *tracer) traceOf(c outsideCell) *columnTrace {
 	return trace
 }
 
-func (t *tracer) traceCell(c outsideCell) { t.scan(t.traceOf(c), c.Formula, t.Sheet, c.row) }
+func (t *tracer) traceCell(c locatedCell) { t.scan(t.traceOf(c), c.Formula, t.Sheet, c.row) }
 
-// traceArrayCell traces a cell that the formula in another cell calculates. That is in the same column, or
-// else it is taken to be the last formula before the cell.
-func (t *tracer) traceArrayCell(c, last outsideCell) {
+// traceArrayCell traces c, a cell that is filled by an array formula in another cell. The parameter last is
+// the formula cell seen most recently. If c's column has no earlier formula, last is assumed to hold the
+// array formula.
+func (t *tracer) traceArrayCell(c, last locatedCell) {
 	isNew := t.columns[c.column] == nil
 	trace := t.traceOf(c)
 	if isNew {
@@ -132,7 +134,8 @@ func (t *tracer) addName(c *columnTrace, n formula.Name, row int) {
 	}
 }
 
-// addNativeTable adds a reference such as Sales[[#This Row],[qty]], and reports whether the name is one.
+// addNativeTable adds a structured reference such as Sales[[#This Row],[qty]], and reports whether n is such
+// a reference.
 func (t *tracer) addNativeTable(c *columnTrace, n formula.Name, row int) bool {
 	for sheet := range t.sheets {
 		for _, table := range t.sheets[sheet].Tables {
@@ -157,8 +160,8 @@ func (t *tracer) addNativeTable(c *columnTrace, n formula.Name, row int) bool {
 	return false
 }
 
-// namedColumns returns the first and the last of some columns that the brackets of a reference name, or all
-// of them if they name none.
+// namedColumns returns the first and last of the columns between left and right that are named in parts, the
+// brackets of a structured reference. If none is named, it returns left and right.
 func (t *tracer) namedColumns(parts string, left, right int) (first, last int) {
 	parts = strings.ToLower(strings.NewReplacer("[@[", "[[", "[@", "[", "''", "'", "'", "").Replace(parts))
 	for column := left; column <= min(right, len(t.Names)); column++ {
@@ -169,8 +172,8 @@ func (t *tracer) namedColumns(parts string, left, right int) (first, last int) {
 	return cmp.Or(first, left), cmp.Or(last, right)
 }
 
-// traceOutside follows the formulas outside the table that a column reads, and then adds the typed cells
-// among all that it reads to its facts.
+// traceOutside transitively follows the formulas outside the table that column c reads. It then hashes the
+// cells without formulas that it has reached into c.facts, so that a change to them is detected.
 func (t *tracer) traceOutside(c *columnTrace) error {
 	followed := map[[3]int]bool{}
 	for before := -1; before != len(followed); {
@@ -191,7 +194,7 @@ func (t *tracer) traceOutside(c *columnTrace) error {
 	}
 
 	for at, rows := range c.areas {
-		cells, _ := t.cellsIn(at, rows) // which are read by now
+		cells, _ := t.cellsIn(at, rows) // already loaded, so this cannot fail
 		var typed []any
 		for _, cell := range cells {
 			if !cell.IsFormula {
@@ -205,13 +208,13 @@ func (t *tracer) traceOutside(c *columnTrace) error {
 	return nil
 }
 
-// cellsIn returns the cells outside the table in some rows of a strip.
-func (t *tracer) cellsIn(at strip, rows [2]int) (found []outsideCell, err error) {
+// cellsIn returns the non-table cells of a strip that lie in the given range of rows.
+func (t *tracer) cellsIn(at strip, rows [2]int) (found []locatedCell, err error) {
 	all, isRead := t.outside[at.sheet]
 	if !isRead {
 		err = t.sheets[at.sheet].Each(func(n int, cells []Cell) (bool, error) {
 			for i, c := range cells {
-				all = appendOutside(all, outsideCell{i + 1, n, c})
+				all = appendOutside(all, locatedCell{i + 1, n, c})
 			}
 			return true, nil
 		})

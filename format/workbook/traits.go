@@ -9,18 +9,19 @@ import (
 	"strings"
 )
 
-// Trait is how a cell of the table holds its value, as far as the value does not say so. It is stored in a
-// form, and so contains no part of the value: that may be erased later.
+// Trait describes how a table's cell stores its value, where the value itself does not show that. Traits are
+// stored in a form, so they must not contain any part of the value, which may be erased later.
 type Trait struct {
-	Number bool   `json:"number,omitempty"` // it is a number, though its column may be one of texts
-	Bool   bool   `json:"bool,omitempty"`   // likewise
-	Text   bool   `json:"text,omitempty"`   // it is a text, though its column is not one of texts
+	Number bool   `json:"number,omitempty"` // stored as a number, even in a text column
+	Bool   bool   `json:"bool,omitempty"`   // stored as a boolean, even in a text column
+	Text   bool   `json:"text,omitempty"`   // stored as text in a column of another type
 	Error  string `json:"error,omitempty"`  // such as #N/A, for which the table has no value
-	Runs   []Run  `json:"runs,omitempty"`   // of a text in several fonts
-	Link   string `json:"link,omitempty"`   // as MaskLink returns it, where a link is part of the cell's text
+	Runs   []Run  `json:"runs,omitempty"`   // the pieces of a text with several fonts
+	Link   string `json:"link,omitempty"`   // a link that is part of the cell's text, masked by MaskLink
 	// Constant says that a truth value or an error is written as a formula, such as =TRUE().
 	Constant bool `json:"constant,omitempty"`
-	// Check is the Checksum of the text that Runs divide. Another text gets none of them.
+	// Check is the [Checksum] of the cell's text, which Runs divides into pieces. The runs are applied only
+	// to a text with this checksum.
 	Check string `json:"check,omitempty"`
 }
 
@@ -30,7 +31,7 @@ type Run struct {
 	Font  string `json:"font,omitempty"`
 }
 
-// Traits are those of a table's cells, by row and column.
+// Traits holds the traits of a table's cells, by row and column.
 type Traits map[int]map[int]Trait
 
 // Set gives a cell a trait.
@@ -41,7 +42,7 @@ func (t Traits) Set(column, row int, trait Trait) {
 	t[row][column] = trait
 }
 
-// Checksum tells whether a cell still has a text, and is too short to tell which text that was.
+// Checksum returns a hash of text that is long enough to detect a change, but too short to reveal the text.
 func Checksum(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return hex.EncodeToString(sum[:2])
@@ -54,8 +55,8 @@ func IsPlainNumber(text string) bool {
 	return err == nil && plain == text && IsExact(text) && strconv.FormatFloat(n, 'f', -1, 64) == text
 }
 
-// minMaskedBytes is the length from which a value that occurs in a link is taken to be part of it. Shorter
-// ones occur there by chance.
+// minMaskedBytes is the minimum length of a value that is masked in a link. Shorter values occur in links by
+// chance.
 const minMaskedBytes = 4
 
 const (
@@ -68,8 +69,9 @@ func spellings(text string) []string {
 	return []string{text, url.PathEscape(text), url.QueryEscape(text), strings.ToLower(text)}
 }
 
-// MaskLink returns the address of a link without the values of its row, which are given by column. So
-// mailto:ada@example.org becomes mailto:{aergo 3 0 5b1c}: column 3, as it is, with its checksum.
+// MaskLink replaces the values of a row, given by column, with placeholders in a link's address. For example,
+// mailto:ada@example.org becomes mailto:{aergo 3 0 5b1c}: column 3, in spelling 0 (verbatim), with the
+// value's checksum.
 func MaskLink(address string, values map[int]string) string {
 	column, spelling, found := 0, 0, ""
 	for at, text := range values {

@@ -8,7 +8,8 @@ import (
 	"aergo/format/formula"
 )
 
-// refPattern matches a reference whose lines may be inserted ones, and whose rows may be anchored to a table.
+// refPattern matches a cell reference in the extended notation of details. Its rows and columns may be
+// inserted ones, such as 2.5817 (see [Line]), and its rows may be placeholders such as {last}.
 func refPattern() *regexp.Regexp {
 	const column, row = `\$?(?:[A-Z]{1,3}|_)(?:\.[a-j]+)?`, `\$?(?:\d+(?:\.\d+)?|\{[^{}]*\})`
 	return regexp.MustCompile(`^(?:` + column + row + `(?::` + column + row + `)?|` + column + `:` + column + `|` + row + `:` + row + `)`)
@@ -19,11 +20,12 @@ func isFormula(a Address, text string) bool {
 	return (a.Aspect == Content || a.Aspect == NamedRange) && strings.HasPrefix(text, "=") || a.Aspect == Link && strings.HasPrefix(text, "#")
 }
 
-// translator rewrites the references in the texts of details, from a file's to the shared ones or back.
+// translator rewrites the references in the texts of details from their current addresses in the file to
+// their permanent addresses in the repository, or the reverse if toFile is set.
 type translator struct {
 	*sheetMap
 	toFile  bool
-	pattern *regexp.Regexp // nil if nothing changes
+	pattern *regexp.Regexp // nil if no translation is needed
 }
 
 func (m *sheetMap) translator(toFile bool) *translator {
@@ -34,7 +36,8 @@ func (m *sheetMap) translator(toFile bool) *translator {
 	return t
 }
 
-// text translates the text or the gist of a detail. The address is in the same terms as the text.
+// text translates the references in a detail's Text or Gist. The detail's address, a, must be untranslated,
+// like the references.
 func (t *translator) text(a Address, text string) string {
 	switch {
 	case t.pattern == nil:
@@ -79,7 +82,7 @@ func (t *translator) ref(s *sheetLines, text string) string {
 			}
 			name := strings.TrimPrefix(part, "$")
 			l := parse(name)
-			if l == (Line{}) || l.N == [2]int{MaxColumns, MaxRows}[j] { // there is none, an anchor, or the sheet's end
+			if l == (Line{}) || l.N == [2]int{MaxColumns, MaxRows}[j] { // absent, an anchor, or the sheet's end
 				corners[i] += part
 				continue
 			}

@@ -13,13 +13,14 @@ import (
 	"aergo/format/formula"
 )
 
-// Update is what changes in a workbook besides its tables.
+// Update holds the changes to a workbook outside its tables.
 type Update struct {
-	From, To Outline // the outline that the file has, and the one that it gets
+	From, To Outline // the file's current outline, and its new outline
 	Details  Changes // by their shared addresses
 }
 
-// DropCopies returns a workbook without the copies of values that no cell shows, which may be erased ones.
+// DropCopies returns a workbook without the leftover copies of values that no cell shows, since these may
+// include values that have been erased from the table.
 func (f Format) DropCopies(file []byte) ([]byte, error) {
 	b, err := f.OpenBytes(file)
 	if err != nil {
@@ -35,13 +36,13 @@ func (f Format) DropCopies(file []byte) ([]byte, error) {
 type UpdateResult struct {
 	Data        []byte
 	TableSheets []string // in the order of the tables
-	Notes       []string // on the details that the workbook has no place for
+	Notes       []string // messages about details that could not be applied
 }
 
 // Update returns a workbook with its outline and some details changed. Everything else stays as it is.
 func (f Format) Update(file []byte, tables []Source, u Update) (out UpdateResult, err error) {
 	to := u.To.compile()
-	if r := rearrange(u.From.compile(), to); r != nil {
+	if r := newRearrangement(u.From.compile(), to); r != nil {
 		if file, tables, err = f.rearrange(file, tables, r); err != nil {
 			return out, err
 		}
@@ -65,7 +66,7 @@ func (f Format) Update(file []byte, tables []Source, u Update) (out UpdateResult
 	for _, at := range b.SetDetails(placed, changes) {
 		skipped = append(skipped, to.identify(at))
 	}
-	// Nothing is lost by a default, nor by the details of a deleted row.
+	// Skipping a default value, or a detail of a deleted table row, loses nothing and needs no note.
 	skipped = slices.DeleteFunc(skipped, func(a Address) bool { return u.Details[a] == "" || a.IsInTable() })
 	if len(skipped) > 0 {
 		out.Notes = append(out.Notes, fmt.Sprintf("could not apply %d of the shared cells and formats, such as %s = %.80q",
@@ -81,8 +82,8 @@ func (f Format) Update(file []byte, tables []Source, u Update) (out UpdateResult
 	return out, err
 }
 
-// rearrange returns a workbook with other sheets, rows and columns, and its tables under their sheets' new
-// names.
+// rearrange applies r to the workbook. It returns the new file, and tables updated with the new names of
+// their sheets.
 func (f Format) rearrange(file []byte, tables []Source, r *Rearrangement) ([]byte, []Source, error) {
 	b, err := f.OpenBytes(file)
 	if err != nil {
@@ -124,9 +125,10 @@ func IsSheetName(name string) bool {
 		!strings.ContainsFunc(name, unicode.IsControl)
 }
 
-// Rearrangement says which sheets a workbook is to have, and where their rows and columns go.
+// Rearrangement specifies the new list of a workbook's sheets, and how the rows and columns of each sheet
+// move.
 type Rearrangement struct {
-	Sheets []SheetChange // in their new order; the others are removed
+	Sheets []SheetChange // in their new order; unlisted sheets are removed
 
 	pattern *regexp.Regexp
 }
@@ -137,23 +139,25 @@ type SheetChange struct {
 	Rows, Columns Shift
 }
 
-// Moves reports whether any row or column of the sheet does.
+// Moves reports whether any row or column of the sheet moves or is deleted.
 func (s *SheetChange) Moves() bool { return !s.Rows.IsNone() || !s.Columns.IsNone() }
 
-// Deletes reports whether a cell of the sheet is deleted with its row or its column.
+// Deletes reports whether the cell is deleted along with its row or column. A nil s means a removed sheet,
+// and deletes every cell.
 func (s *SheetChange) Deletes(column, row int) bool {
 	return s == nil || s.Columns.Line(column) == 0 || s.Rows.Line(row) == 0
 }
 
-// Area returns where some cells of the sheet go. The result is empty if all are deleted.
+// Area returns the new position of the range r. The result is empty if all of its cells are deleted.
 func (s *SheetChange) Area(r formula.Ref) formula.Ref {
 	r.Top.N, r.Bottom.N = s.Rows.Span(r.Top.N, r.Bottom.N)
 	r.Left.N, r.Right.N = s.Columns.Span(r.Left.N, r.Right.N)
 	return r
 }
 
-// rearrange returns the way from one outline to another, or nil if both describe the same workbook.
-func rearrange(from, to *sheetMap) *Rearrangement {
+// newRearrangement returns the changes that turn one outline into another, or nil if both describe the same
+// workbook.
+func newRearrangement(from, to *sheetMap) *Rearrangement {
 	r, changes := &Rearrangement{pattern: refPattern()}, len(from.sheets) != len(to.sheets)
 	for i, s := range to.sheets {
 		c := SheetChange{Name: s.name}
@@ -169,7 +173,7 @@ func rearrange(from, to *sheetMap) *Rearrangement {
 	return r
 }
 
-// Of returns the change of the sheet with an old name, or nil if that is removed.
+// Of returns the change to the sheet whose old name is old, or nil if the sheet is removed.
 func (r *Rearrangement) Of(old string) *SheetChange {
 	for i := range r.Sheets {
 		if old != "" && strings.EqualFold(r.Sheets[i].Old, old) {
@@ -187,7 +191,8 @@ func (r *Rearrangement) Name(old string) string {
 	return old
 }
 
-// Ref returns a reference afterwards, without its sheet. on is the old name of the sheet that it stands on.
+// Ref returns the rearranged reference, without its sheet name. on is the old name of the sheet that contains
+// the reference.
 func (r *Rearrangement) Ref(ref formula.Ref, on string) string {
 	if s := r.Of(cmp.Or(ref.Sheet, on)); s != nil {
 		ref = s.Area(ref)
@@ -195,7 +200,7 @@ func (r *Rearrangement) Ref(ref formula.Ref, on string) string {
 	return ref.String()
 }
 
-// Formula returns a formula of Excel afterwards.
+// Formula returns an Excel formula with its references and sheet names rearranged. on is as for Ref.
 func (r *Rearrangement) Formula(text, on string) string {
 	text = formula.Rewrite(text, func(ref formula.Ref) string { return r.Ref(ref, on) })
 	return formula.Replace(text, r.pattern, r.Name, func(_, ref string) string { return ref })

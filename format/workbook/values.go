@@ -10,11 +10,11 @@ import (
 	"aergo/table/value"
 )
 
-// digits is how many digits of a number spreadsheets keep.
+// digits is the number of significant digits that spreadsheets keep.
 const digits = 15
 
-// Number returns the plain form of a number as spreadsheets show it: they count with 15 digits, and write
-// more.
+// Number returns a stored number in plain decimal notation, as spreadsheets display it. They calculate with
+// 15 digits but write more to the file, so the extra digits are rounded off.
 func Number(raw string) (string, error) {
 	raw = strings.TrimSpace(raw)
 	n, err := strconv.ParseFloat(raw, 64)
@@ -40,9 +40,9 @@ func IsExact(plain string) bool {
 	return len(strings.Trim(strings.Replace(plain, ".", "", 1), "-0")) <= digits
 }
 
-// AsNumber returns the plain form of a value that is written as a number, else an empty text. That is every
-// number but a whole one of more than 15 digits, which is a code that a spreadsheet would spoil, and one
-// beyond the range of spreadsheets.
+// AsNumber returns enc in plain decimal notation if it is to be written to a cell as a number, and ""
+// otherwise. All numbers are, except for integers of more than 15 digits, which are codes that a spreadsheet
+// would round, and numbers outside the range of spreadsheets.
 func AsNumber(enc []byte) string {
 	if kind := value.KindOf(enc); kind != value.KindInteger && kind != value.KindDecimal {
 		return ""
@@ -82,7 +82,8 @@ func (c *Cell) Holds(enc []byte) bool {
 	return c.Text == plain
 }
 
-// AsDuration reads hours, minutes and seconds such as 36:00:00, as a cell that shows a duration is read.
+// AsDuration parses hours, minutes and seconds such as 36:00:00, which is how a cell with a duration format
+// is read.
 func AsDuration(text string) (time.Duration, bool) {
 	parts := strings.SplitN(text, ":", 4)
 	if len(parts) != 3 {

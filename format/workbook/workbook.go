@@ -11,14 +11,14 @@ import (
 	"aergo/format/formula"
 )
 
-// Cell is one of a sheet. Of a formula it has the result.
+// Cell is a cell of a sheet. For a formula, it holds the stored result.
 type Cell struct {
 	format.SheetCell
-	IsMoment  bool // it holds a date, a time or a duration, and no text that looks like one
+	IsMoment  bool // a native date, time or duration, not text that looks like one
 	IsFormula bool
-	Formula   string // as Excel writes it; empty in an array, whose first cell has it
-	NoResult  bool   // no spreadsheet has calculated it
-	IsAssumed bool   // aergo has removed the result, and the text is the value that the table had then
+	Formula   string // in Excel's syntax; empty in all but the first cell of an array
+	NoResult  bool   // no spreadsheet has calculated the formula
+	IsAssumed bool   // aergo removed the result; Text is the table's value at that time
 }
 
 // isBlank reports whether nothing is in the cell, not even a formula.
@@ -35,7 +35,7 @@ func cellAt(cells []Cell, column int) Cell {
 	return cells[column-1]
 }
 
-// appendSheetCells appends cells as package format takes them.
+// appendSheetCells appends the format.SheetCell of each cell to dst.
 func appendSheetCells(dst []format.SheetCell, cells []Cell) []format.SheetCell {
 	for i := range cells {
 		dst = append(dst, cells[i].SheetCell)
@@ -43,31 +43,32 @@ func appendSheetCells(dst []format.SheetCell, cells []Cell) []format.SheetCell {
 	return dst
 }
 
-// Row takes a row of a sheet with its number, counted from 1, and says whether more are wanted. It may change
-// the cells, which are valid until it returns.
+// Row is a callback that receives a row of a sheet with its number, counted from 1, and returns false to stop
+// the iteration. It may modify the cells, which are valid only during the call.
 type Row = func(number int, cells []Cell) (more bool, err error)
 
-// Sheet is one of a workbook.
+// Sheet is a sheet of a workbook.
 type Sheet struct {
 	Name   string
 	Hidden bool
-	Each   func(Row) error          // gives the rows that have cells
-	Notes  func() ([]string, error) // on what Each has given; nil if there are none
+	Each   func(Row) error          // iterates over the rows that have cells
+	Notes  func() ([]string, error) // returns notes on the cells that Each read; may be nil
 	Tables []Table
 }
 
-// Table is one of the spreadsheet's own, as Excel's Insert > Table makes it.
+// Table is a native spreadsheet table, as created by Excel's Insert > Table.
 type Table struct {
 	Name   string
-	Area   formula.Ref // with the columns' names and the totals
-	Totals bool        // its last row sums up the others
+	Area   formula.Ref // includes the header and totals rows
+	Totals bool        // the last row is a totals row
 }
 
-// TitleRows is how many rows of a sheet are looked at for the columns' names.
+// TitleRows is the number of leading rows of a sheet that are searched for the header.
 const TitleRows = 100
 
-// Choose returns the place of the sheet that is named, or of the only one that has the names of the key's
-// columns. If none has it is the first, whose header will be missed.
+// Choose returns the index of the sheet that opt names or, if it names none, of the only visible sheet that
+// has the key columns. If no sheet has them, Choose returns 0, and reading that sheet will report the missing
+// header.
 func Choose(all []Sheet, opt format.Options) (int, error) {
 	var names []string
 	for _, s := range all {
@@ -107,13 +108,13 @@ func Choose(all []Sheet, opt format.Options) (int, error) {
 	return 0, format.NewError(format.ErrSheet, "the table could be on sheet %q or on %q", names[found[0]], names[found[1]])
 }
 
-// Heading is what the first rows of a sheet have, its columns' names among them.
+// Heading holds the texts in the first rows of a sheet, which include the column names.
 type Heading struct {
 	Sheet string
 	Texts []string
 }
 
-// Headings returns those of the sheets that are shown.
+// Headings returns the Heading of each visible sheet.
 func Headings(all []Sheet) (headings []Heading, err error) {
 	for _, s := range all {
 		if s.Hidden {
@@ -134,7 +135,8 @@ func Headings(all []Sheet) (headings []Heading, err error) {
 	return headings, nil
 }
 
-// LastRow returns the number of the last row with anything on it: on the sheet with a name, or on the first.
+// LastRow returns the number of the last non-empty row of the named sheet, or of the first sheet if name is
+// empty.
 func LastRow(all []Sheet, name string) (last int, err error) {
 	chosen := 0
 	if name != "" {

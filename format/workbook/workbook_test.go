@@ -13,7 +13,7 @@ import (
 	"aergo/table/value"
 )
 
-// cell reads a number, a text, or "=" for a formula without a result.
+// cell returns a Cell with a number or a text. The text "=" yields a formula without a result.
 func cell(text string) workbook.Cell {
 	if text == "" || text == "=" {
 		c := workbook.Empty()
@@ -23,7 +23,7 @@ func cell(text string) workbook.Cell {
 	return workbook.Cell{SheetCell: format.SheetCell{Text: text, IsText: !value.IsDecimal([]byte(text))}}
 }
 
-// sheet reads rows whose cells have bars between them.
+// sheet returns a Sheet with the given rows, in which "|" separates the cells.
 func sheet(name string, rows ...string) workbook.Sheet {
 	return workbook.Sheet{Name: name, Each: func(take workbook.Row) error {
 		for i, row := range rows {
@@ -58,7 +58,7 @@ func TestTheTableIsFoundByItsKey(t *testing.T) {
 	}
 
 	book = append(book, sheet("last year", "id|n", "a|0"))
-	for _, opt.Sheet = range []string{"", "next year"} { // it could be either, and neither
+	for _, opt.Sheet = range []string{"", "next year"} { // an ambiguous sheet, then a missing one
 		if _, err := workbook.Read(book, opt); !errors.Is(err, format.ErrSheet) {
 			t.Errorf("sheet %q: %v", opt.Sheet, err)
 		}

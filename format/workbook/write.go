@@ -9,23 +9,23 @@ import (
 	"aergo/table/value"
 )
 
-// What a sheet holds at most.
+// The maximum size of a sheet.
 const (
 	MaxColumns = formula.MaxColumns
 	MaxRows    = formula.MaxRows
 )
 
-// textBytes is how much of a sheet is gathered before it is written.
+// textBytes is the number of bytes that a Writer buffers before it writes them.
 const textBytes = 64 << 10
 
-// Writer writes the rows of a new sheet into its file, which is the last of a workbook's archive. It is a
-// format.RowWriter.
+// Writer writes the rows of a new sheet into the sheet's XML file, which must be the last file in the
+// workbook's ZIP archive. It is a format.RowWriter.
 type Writer struct {
 	Archive *zip.Writer
-	Text    []byte // what stands above the rows, and is not written yet
-	End     string // what stands below them
-	// Append appends a row with its number, and the encoded values of its columns. tuple is nil for the row
-	// with the columns' names.
+	Text    []byte // buffered output; at first, the text before the rows
+	End     string // the text after the rows
+	// Append appends to text the row with the given number and encoded values. tuple is nil for the header
+	// row.
 	Append func(text []byte, number int, tuple []byte, values [][]byte) ([]byte, error)
 
 	file   io.Writer

@@ -17,23 +17,23 @@ import (
 	"aergo/internal/hint"
 )
 
-// cell is one in a sheet's XML.
+// cell is a cell element in a sheet's XML.
 type cell struct {
 	column  int
-	open    []byte       // its tag
-	f       *cellFormula // nil if no formula stands in it
-	body    []byte       // what stands behind the formula, or in its place
-	inArray bool         // a formula in another cell calculates it
-	// isConstant says that its truth value or error is written as a formula, as LibreOffice does.
+	open    []byte       // the start tag
+	f       *cellFormula // nil if the cell has no formula
+	body    []byte       // the inner XML, without the formula
+	inArray bool         // an array formula in another cell fills this cell
+	// isConstant is set if the cell's boolean or error value is written as a formula, as LibreOffice does.
 	isConstant bool
 }
 
-// cellFormula is a formula.
+// cellFormula is the f element of a cell.
 type cellFormula struct {
-	open []byte // its tag
+	open []byte // the start tag
 	text string
-	kind string      // empty, or shared, array or dataTable
-	area formula.Ref // that it calculates, if it is an array
+	kind string      // "", "shared", "array" or "dataTable"
+	area formula.Ref // the cells that an array formula fills
 }
 
 func (f *cellFormula) isArray() bool { return f.kind == "array" || f.kind == "dataTable" }
@@ -42,7 +42,7 @@ func (f *cellFormula) spansRows() bool { return f.isArray() && f.area.Top.N < f.
 
 func (c *cell) isFormula() bool { return c.f != nil || c.inArray }
 
-// isBlank reports whether the cell has looks at most.
+// isBlank reports whether the cell has neither a value nor a formula. It may have a style.
 func (c *cell) isBlank() bool { return !c.isFormula() && len(bytes.TrimSpace(c.body)) == 0 }
 
 func (c *cell) style() int {
@@ -50,7 +50,7 @@ func (c *cell) style() int {
 	return n
 }
 
-// rowNumber returns the number of a row, which follows another.
+// rowNumber returns the number in a row's start tag, or above+1 if the tag has none.
 func rowNumber(open []byte, above int) (int, error) {
 	n, err := strconv.Atoi(string(xmledit.Raw(open, "r")))
 	if err != nil {
@@ -62,7 +62,8 @@ func rowNumber(open []byte, above int) (int, error) {
 	return n, nil
 }
 
-// parseCells appends the cells of a row, which refer to its text, ascending by column.
+// parseCells parses the inner XML of a row and appends its cells in column order. The cells share memory with
+// row.
 func parseCells(cells []cell, row []byte, number int) ([]cell, error) {
 	column, sorted := 0, true
 	for t, ok := xmledit.Next(row, 0); ok; t, ok = xmledit.Next(row, t.To) {
@@ -83,7 +84,7 @@ func parseCells(cells []cell, row []byte, number int) ([]cell, error) {
 		}
 		t = end
 	}
-	if !sorted { // the last of a column counts
+	if !sorted { // of duplicate cells, the last wins
 		slices.Reverse(cells)
 		slices.SortStableFunc(cells, func(a, b cell) int { return a.column - b.column })
 		cells = slices.CompactFunc(cells, func(a, b cell) bool { return a.column == b.column })
@@ -91,7 +92,7 @@ func parseCells(cells []cell, row []byte, number int) ([]cell, error) {
 	return cells, nil
 }
 
-// columnOf returns the number of the column in a place such as C7, from 1; 0 if there is none.
+// columnOf returns the column number, counted from 1, of a reference such as C7, or 0 if it has no column.
 func columnOf(place []byte) int {
 	n := 0
 	for _, c := range place {
@@ -103,9 +104,9 @@ func columnOf(place []byte) int {
 	return n
 }
 
-// takeFormula takes the formula out of the cell's body.
+// takeFormula moves the formula from c.body to c.f. A constant such as =TRUE() becomes a plain value.
 func (c *cell) takeFormula(row int) {
-	if !mayHaveFormula(c.body) { // which is much cheaper than parsing it
+	if !mayHaveFormula(c.body) { // this test is much cheaper than parsing
 		return
 	}
 	open, inner, rest, ok := cutElement(c.body, "f")
@@ -127,7 +128,8 @@ func (c *cell) takeFormula(row int) {
 	}
 }
 
-// cutElement returns the parts of the first element with a name in a text, and the text without it.
+// cutElement finds the first element with the given name in text. It returns the element's start tag and
+// inner XML, and text without the element.
 func cutElement(text []byte, name string) (open, inner, rest []byte, ok bool) {
 	t, ok := xmledit.Next(text, 0)
 	for ok {
@@ -146,7 +148,7 @@ func cutElement(text []byte, name string) (open, inner, rest []byte, ok bool) {
 	return nil, nil, text, false
 }
 
-// richText returns the text of pieces with looks of their own, without the hints at how they are spoken.
+// richText concatenates the runs of a rich text, omitting phonetic hints.
 func richText(inner []byte) string {
 	var pieces []string
 	for t, ok := xmledit.Next(inner, 0); ok; t, ok = xmledit.Next(inner, t.To) {
@@ -165,7 +167,8 @@ func richText(inner []byte) string {
 	return unescape(strings.Join(pieces, ""))
 }
 
-// unescape reads the characters that XML cannot hold, which stand in a workbook as _x000D_.
+// unescape decodes sequences such as _x000D_, with which a workbook represents characters that XML cannot
+// contain.
 func unescape(text string) string {
 	if !strings.Contains(text, "_x") {
 		return text
@@ -196,50 +199,52 @@ func escapedAt(text string) (rune, bool) {
 	return rune(code), err == nil
 }
 
-// content is what a cell holds, as a sheet's XML says it.
+// content is the value of a cell as stored in a sheet's XML: its type attribute and its raw text.
 type content struct {
 	kind, raw string
-	there     bool
-	// remembered says that it is not the cell's value, but what the table has in place of a formula's result.
-	remembered bool
+	exists    bool
+	// isAssumed is set if the cell's formula has no stored result, and the table's value for the cell is used
+	// instead.
+	isAssumed bool
 }
 
-// Comments in a cell say what only this package reads, and what is gone when a spreadsheet saves the
-// workbook.
+// These XML comments in a cell carry information that only this package reads. A spreadsheet drops them when
+// it saves the workbook.
 const (
-	wasComment   = "<!--was "     // followed by the kind and the text of what is remembered
-	exactComment = "<!--exact-->" // behind a number whose digits all count
+	wasComment   = "<!--was "     // followed by the kind and text of the assumed result
+	exactComment = "<!--exact-->" // follows a number whose digits are all significant
 )
 
-// content returns what a cell holds.
+// content returns the stored value of c. For a formula without a result, it returns the substitute value that
+// this package recorded in an XML comment, if any.
 func (b *document) content(c *cell) content {
 	kind := string(xmledit.Raw(c.open, "t"))
 	if kind == "inlineStr" && (c.f == nil || bytes.Contains(c.body, []byte("is>"))) {
-		return content{kind: kind, raw: richText(c.body), there: true}
+		return content{kind: kind, raw: richText(c.body), exists: true}
 	}
 	if _, inner, _, ok := cutElement(c.body, "v"); ok {
 		raw := xmledit.Unescape(inner)
-		none := b.zeroIsNone && raw == "0" && c.isFormula()
-		return content{kind: kind, raw: raw, there: !none && (raw != "" || kind == "str" || kind == "inlineStr")}
+		none := b.zeroIsPlaceholder && raw == "0" && c.isFormula()
+		return content{kind: kind, raw: raw, exists: !none && (raw != "" || kind == "str" || kind == "inlineStr")}
 	}
 	if _, was, ok := bytes.Cut(c.body, []byte(wasComment)); ok {
 		was, _, _ = bytes.Cut(was, []byte("-->"))
 		kind, raw, _ := bytes.Cut(was, []byte(" "))
-		return content{kind: string(kind), raw: xmledit.Unescape(raw), there: true, remembered: true}
+		return content{kind: string(kind), raw: xmledit.Unescape(raw), exists: true, isAssumed: true}
 	}
 	return content{}
 }
 
-// readCell returns a cell as tables are read from it.
+// readCell decodes c into the form from which tables are read.
 func (b *document) readCell(c *cell) (out sheets.Cell, err error) {
 	v := b.content(c)
 	if out.IsFormula = c.isFormula(); c.f != nil {
 		out.Formula = c.f.text
 	}
-	out.IsAssumed = v.remembered
+	out.IsAssumed = v.isAssumed
 	switch {
-	case !v.there || v.raw == "" && v.kind != "str" && v.kind != "inlineStr":
-		out.IsEmpty, out.NoResult = true, out.IsFormula && !v.there
+	case !v.exists || v.raw == "" && v.kind != "str" && v.kind != "inlineStr":
+		out.IsEmpty, out.NoResult = true, out.IsFormula && !v.exists
 	case v.kind == "s":
 		i, err := strconv.Atoi(strings.TrimSpace(v.raw))
 		if err != nil || i < 0 || i >= len(b.texts) {
@@ -268,7 +273,8 @@ func (b *document) readCell(c *cell) (out sheets.Cell, err error) {
 	return out, err
 }
 
-// readNumber returns what a cell holds whose XML has a number.
+// readNumber decodes the number in a cell. If the cell has a date or time format, it returns the date or time
+// and sets isMoment.
 func (b *document) readNumber(c *cell, raw string) (text string, isMoment bool, err error) {
 	plain, err := sheets.Number(raw)
 	if err != nil {
@@ -285,8 +291,8 @@ func (b *document) readNumber(c *cell, raw string) (text string, isMoment bool, 
 	return plain, false, nil
 }
 
-// zeroPadded returns what a sheet shows of a number that has zeros in front there, as postcodes have; else it
-// is empty.
+// zeroPadded returns a number as the sheet displays it if the cell's format adds leading zeros, as for
+// postcodes. Otherwise it returns "".
 func (b *document) zeroPadded(c *cell, read sheets.Cell) string {
 	if read.IsText || read.IsEmpty {
 		return ""

@@ -14,7 +14,7 @@ import (
 	"aergo/table/value"
 )
 
-const maxCellUnits = 32767 // of UTF-16
+const maxCellUnits = 32767 // in UTF-16 code units
 
 // Check implements workbook.Book.
 func (*document) Check(tuple []byte, column string, enc []byte) error {
@@ -24,25 +24,26 @@ func (*document) Check(tuple []byte, column string, enc []byte) error {
 	return nil
 }
 
-// contentOf returns how a cell of a style holds a value, and the style that it has then. A number is written
-// as a number, and a text as a text, which is never a formula. With dates, a text in ISO 8601 is a date; else
-// only if the cell shows dates and is read as that very text.
+// contentOf returns the content that stores enc in a cell with the given style, and the style that the cell
+// then needs. A number is written as a number and a text as a text, never as a formula. If dates is set, an
+// ISO 8601 text is written as a date. Otherwise a text becomes a date only if the cell has a date format that
+// reads back as the same text.
 func (b *document) contentOf(enc []byte, style int, dates bool) (content, int) {
 	shows := b.styleAt(style)
 	if number := sheets.AsNumber(enc); number != "" {
 		if shows.moment != noMoment {
 			style = b.styleWith(style, "")
 		}
-		return content{kind: "n", raw: number, there: true}, style
+		return content{kind: "n", raw: number, exists: true}, style
 	}
 	plain := string(value.AppendPlain(nil, enc))
 	switch {
 	case sheets.IsNothing(enc):
 		return content{kind: "n"}, style
 	case value.KindOf(enc) == value.KindBool:
-		return content{kind: "b", raw: boolText(plain), there: true}, style
+		return content{kind: "b", raw: boolText(plain), exists: true}, style
 	case !dates && shows.moment == noMoment:
-		return content{kind: "inlineStr", raw: plain, there: true}, style
+		return content{kind: "inlineStr", raw: plain, exists: true}, style
 	}
 
 	m, isMoment := sheets.AsMoment(enc)
@@ -53,15 +54,15 @@ func (b *document) contentOf(enc []byte, style int, dates bool) (content, int) {
 	}
 	switch {
 	case !ok || !dates && b.momentText(days, shows) != plain:
-		return content{kind: "inlineStr", raw: plain, there: true}, style
+		return content{kind: "inlineStr", raw: plain, exists: true}, style
 	case !dates:
 	case shows.moment == noMoment, shows.moment == duration && m.Type != value.TypeTime, m.At.Nanosecond() != 0 && !shows.fraction:
 		style = b.styleWith(style, formatOf(m))
 	}
-	return content{kind: "n", raw: strconv.FormatFloat(days, 'f', -1, 64), there: true}, style
+	return content{kind: "n", raw: strconv.FormatFloat(days, 'f', -1, 64), exists: true}, style
 }
 
-// boolText returns true or false as a cell holds it.
+// boolText converts "true" or "false" to the 1 or 0 that a cell stores.
 func boolText(plain string) string {
 	if plain == "true" {
 		return "1"
@@ -69,7 +70,7 @@ func boolText(plain string) string {
 	return "0"
 }
 
-// newCell returns a cell that has looks only. prefix is that of the sheet's tags.
+// newCell returns an empty cell with the given style. prefix is the namespace prefix of the sheet's tags.
 func newCell(prefix string, column, style int) cell {
 	if style == 0 {
 		return cell{column: column, open: []byte("<" + prefix + `c r=""/>`)}
@@ -82,7 +83,7 @@ func (b *document) setCellValue(c *cell, enc []byte, dates bool) {
 	v, style := b.contentOf(enc, c.style(), dates)
 	p := xmledit.Prefix(c.open)
 	switch *c = newCell(p, c.column, style); {
-	case !v.there:
+	case !v.exists:
 	case v.kind == "inlineStr":
 		c.open = xmledit.Set(c.open, "t", v.kind)
 		c.body = append(appendText([]byte("<"+p+"is><"+p+`t xml:space="preserve">`), v.raw), "</"+p+"t></"+p+"is>"...)
@@ -96,11 +97,12 @@ func (b *document) setCellValue(c *cell, enc []byte, dates bool) {
 	}
 }
 
-// invalidateResult takes the result out of a formula's cell, and has it read as something else until a
-// spreadsheet calculates it. Some spreadsheets show a result for good, and calculate only what has none.
+// invalidateResult removes the stored result of a formula cell, and records v as the value to read until a
+// spreadsheet recalculates the cell. The result must go because some spreadsheets calculate only the formulas
+// that have none.
 func (c *cell) invalidateResult(v content) {
 	c.open, c.body = xmledit.Without(c.open, "t", "vm"), nil
-	if !v.there {
+	if !v.exists {
 		return
 	}
 	raw := xmledit.Escape(nil, v.raw)
@@ -110,7 +112,7 @@ func (c *cell) invalidateResult(v content) {
 	case "inlineStr":
 		v.kind, raw = "str", appendText(nil, v.raw)
 	}
-	raw = bytes.ReplaceAll(raw, []byte("-"), []byte("&#45;")) // two of them would end the comment
+	raw = bytes.ReplaceAll(raw, []byte("-"), []byte("&#45;")) // "--" would end the comment
 	c.body = fmt.Appendf(nil, "%s%s %s-->", wasComment, v.kind, raw)
 }
 
@@ -127,7 +129,8 @@ func (c *cell) appendTo(out []byte, row int) []byte {
 	return xmledit.AppendElement(out, xmledit.Set(c.open, "r", place), f, c.body)
 }
 
-// constantFormula returns the element f that stands for the cell's truth value or error, or nil.
+// constantFormula returns an f element that evaluates to the cell's boolean or error value, or nil if the
+// cell has neither.
 func (c *cell) constantFormula() []byte {
 	_, raw, _, _ := cutElement(c.body, "v")
 	switch xmledit.Get(c.open, "t") {
@@ -140,7 +143,8 @@ func (c *cell) constantFormula() []byte {
 	return xmledit.AppendElement(nil, []byte("<"+xmledit.Prefix(c.open)+"f>"), raw)
 }
 
-// appendText appends a text in XML, and the characters that XML does not have as spreadsheets write them.
+// appendText appends text escaped for XML. Characters that XML cannot contain are written like _x000D_, as
+// spreadsheets do.
 func appendText(out []byte, text string) []byte { return xmledit.Escape(out, escape(text)) }
 
 // escape is the reverse of unescape.

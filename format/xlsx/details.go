@@ -14,7 +14,7 @@ import (
 	"aergo/table/value"
 )
 
-// contentText returns what a person would type to get a cell.
+// contentText returns the input that a person would type to produce c.
 func (d *digester) contentText(g *grid, c *cell) string {
 	read, _ := d.book.readCell(c) // a damaged cell counts as empty
 	switch v := d.book.content(c); {
@@ -39,26 +39,26 @@ func (d *digester) addCellDetails(g *grid, c *cell, row int) {
 	switch text := d.contentText(g, c); {
 	case text == "" || text == "'":
 	case d.IsHeading(g.name, c.column, row):
-		d.Gist(g.name, sheets.Columns, c.column, row, d.inputFact(g, c))
+		d.AddGist(g.name, sheets.Columns, c.column, row, d.inputFact(g, c))
 	case c.inArray || c.f != nil && c.f.isArray():
-		d.Gist(g.name, sheets.Arrays, d.Position(g.name, c.column, row), d.inputFact(g, c))
+		d.AddGist(g.name, sheets.Arrays, d.Position(g.name, c.column, row), d.inputFact(g, c))
 	case c.f != nil:
-		d.Detail(at, text, "="+d.FormulaGist(c.f.text, g.name, 0))
+		d.AddDetail(at, text, "="+d.FormulaGist(c.f.text, g.name, 0))
 	default:
-		d.Detail(at, text, text)
+		d.AddDetail(at, text, text)
 	}
 	d.addFormat(at, c)
 }
 
-// addFormat adds the format of a cell, which may stand for a row or a column.
+// addFormat adds the format of c as a detail. The address may be that of a cell, a row or a column.
 func (d *digester) addFormat(at sheets.Address, c *cell) {
 	if look := d.look(c); look != "" {
 		at.Aspect = sheets.CellFormat
-		d.Detail(at, d.formatText(c.style()), look)
+		d.AddDetail(at, d.formatText(c.style()), look)
 	}
 }
 
-// addRowDetails adds the height and the format of a row. It does not count as hidden if a filter hides it.
+// addRowDetails adds the height and format of a row. On a filtered sheet, the row is not recorded as hidden.
 func (d *digester) addRowDetails(g *grid, r *row, isFiltered bool) {
 	at, height := sheets.Address{Sheet: g.name, Row: r.number, Aspect: sheets.RowSize}, ""
 	if isTrue(xmledit.Get(r.open, "customHeight")) {
@@ -76,27 +76,27 @@ func (d *digester) addSize(at sheets.Address, size string, isHidden bool) {
 		size, gist = strings.TrimSpace(size+" "+sheets.Hidden), gist+sheets.Hidden
 	}
 	if size != "" {
-		d.Detail(at, size, gist)
+		d.AddDetail(at, size, gist)
 	}
 }
 
-// addFormatExceptions adds as details the formats of the table's cells that differ from most of their
-// column. It returns the looks that are left for the digest.
+// addFormatExceptions adds a detail for each table cell whose format differs from the most common format in
+// its column. It returns the most common format of each column, which the caller hashes to detect changes.
 func (d *digester) addFormatExceptions(t *placedTable, looks sheets.ColumnTraits) sheets.ColumnTraits {
 	rest, most := sheets.ColumnTraits{}, map[int]string{}
 	for column := range looks {
-		most[column] = looks.Most(column)
+		most[column] = looks.MostCommon(column)
 		rest.Add(column, most[column], "")
 	}
 	if !slices.ContainsFunc(slices.Collect(maps.Values(looks)), func(all map[string][]string) bool { return len(all) > 1 }) {
 		return rest
 	}
 
-	for _, r := range t.own.between(t.Header+1, t.Last) {
-		for _, c := range t.own.peek(r) {
-			at, ok := d.AddressOf(t.own.name, c.column, r.number, sheets.CellFormat)
+	for _, r := range t.tableGrid.between(t.Header+1, t.Last) {
+		for _, c := range t.tableGrid.peek(r) {
+			at, ok := d.AddressOf(t.tableGrid.name, c.column, r.number, sheets.CellFormat)
 			if look := d.look(&c); ok && look != "" && look != most[c.column] {
-				d.Detail(at, d.formatText(c.style()), look)
+				d.AddDetail(at, d.formatText(c.style()), look)
 			}
 		}
 	}
@@ -109,8 +109,8 @@ func (t *placedTable) usualStyle(column int) int {
 		return style
 	}
 	var votes sheets.Votes[int]
-	for _, r := range t.own.between(t.Header+1, t.Last) {
-		cells, style := t.own.peek(r), 0
+	for _, r := range t.tableGrid.between(t.Header+1, t.Last) {
+		cells, style := t.tableGrid.peek(r), 0
 		if i := slices.IndexFunc(cells, func(c cell) bool { return c.column == column }); i >= 0 {
 			style = cells[i].style()
 		}
@@ -124,7 +124,7 @@ func (t *placedTable) usualStyle(column int) int {
 	return style
 }
 
-// addColumns adds the widths and formats that an element col states.
+// addColumns adds the widths and formats of the columns that a col element covers.
 func (d *digester) addColumns(g *grid, col *xmledit.Node) {
 	styled := newCell("", 0, col.Int("style"))
 	for column := max(col.Int("min"), 1); column <= min(col.Int("max"), sheets.SizedColumns); column++ {
@@ -153,7 +153,8 @@ func (b *document) SetDetails(tables []sheets.Placement, changes sheets.Changes)
 	return skipped
 }
 
-// setDetail reports whether the workbook has the address, and the text is one that the address can have.
+// setDetail applies one detail. It reports false if the workbook has no such address, or if text is not valid
+// there.
 func (d *digester) setDetail(a sheets.Address, text string) (ok bool) {
 	if a.Aspect == sheets.NamedRange {
 		return d.setName(a, text)
@@ -207,7 +208,7 @@ func (d *digester) setContent(g *grid, a sheets.Address, text string) bool {
 	if c.inArray || c.f != nil && c.f.isArray() || d.book.Check(nil, "", value.AppendText(nil, text)) != nil {
 		return false
 	}
-	if d.contentText(g, c) == text { // it keeps its fonts and its result
+	if d.contentText(g, c) == text { // unchanged: keep the cell's fonts and result
 		return true
 	}
 
@@ -237,7 +238,8 @@ func (d *digester) setContent(g *grid, a sheets.Address, text string) bool {
 	return true
 }
 
-// extendDimension makes the area that a sheet states include a cell. Some programs read no further.
+// extendDimension extends the sheet's declared dimension to include a cell. Some programs read nothing
+// outside it.
 func (g *grid) extendDimension(column, row int) {
 	size := g.root.Find("dimension")
 	if area, ok := formula.Parse(size.Get("ref")); ok {
@@ -288,7 +290,7 @@ func (g *grid) setWidth(column int, text string) bool {
 	return true
 }
 
-// spanColumns returns a copy of an element col for other columns.
+// spanColumns returns a copy of a col element that covers the columns from first to last.
 func spanColumns(col *xmledit.Node, first, last int) *xmledit.Node {
 	col = col.Copy()
 	col.Set("min", strconv.Itoa(first))
@@ -296,7 +298,8 @@ func spanColumns(col *xmledit.Node, first, last int) *xmledit.Node {
 	return col
 }
 
-// editColumn splits the element col that covers a column, so that its neighbours stay as they are.
+// editColumn calls edit on a col element for the given column alone, splitting a wider element so that
+// neighboring columns are unchanged.
 func (g *grid) editColumn(column int, edit func(col *xmledit.Node)) {
 	list := g.element("cols")
 	own := list.New("col")
@@ -322,7 +325,7 @@ func (g *grid) editColumn(column int, edit func(col *xmledit.Node)) {
 	g.setColumns(cols)
 }
 
-// setColumns replaces the elements col of a sheet.
+// setColumns replaces the col elements of the sheet.
 func (g *grid) setColumns(cols []*xmledit.Node) {
 	slices.SortFunc(cols, func(a, b *xmledit.Node) int { return a.Int("min") - b.Int("min") })
 	g.element("cols").Children = cols
@@ -331,11 +334,11 @@ func (g *grid) setColumns(cols []*xmledit.Node) {
 	}
 }
 
-// styleLists are the lists of a workbook's styles that a cell's style refers to by number.
+// styleLists returns the names of the style elements that a cell style refers to by index.
 func styleLists() []string { return []string{"font", "fill", "border"} }
 
-// formatText describes a style without the numbers that it has in this workbook, as the elements that it
-// refers to: <numFmt formatCode="0.0"/><font><b/></font><fill>...
+// formatText describes a style independently of its indexes in this workbook, by concatenating the elements
+// that it refers to: <numFmt formatCode="0.0"/><font><b/></font><fill>...
 func (d *digester) formatText(style int) string {
 	if text, ok := d.formats[style]; ok {
 		return text
@@ -360,7 +363,8 @@ func (d *digester) formatText(style int) string {
 	return text
 }
 
-// styleFor returns the style that formatText has described, and adds it if the workbook lacks it.
+// styleFor returns the index of the style that text, a result of formatText, describes. It adds the style if
+// the workbook lacks it.
 func (d *digester) styleFor(text string) (style int, ok bool) {
 	if style, ok := d.styles[text]; ok || text == "" {
 		return style, true
@@ -397,7 +401,7 @@ func (d *digester) styleFor(text string) (style int, ok bool) {
 	return style, true
 }
 
-// styleSheet returns the workbook's styles, which it adds if there are none.
+// styleSheet returns the workbook's styleSheet element, creating it if necessary.
 func (b *document) styleSheet() *xmledit.Node {
 	if b.Tree(stylesPart) == nil {
 		b.Put(stylesPart, []byte(plainStyles))
@@ -406,7 +410,7 @@ func (b *document) styleSheet() *xmledit.Node {
 	return b.Tree(stylesPart).Find("styleSheet")
 }
 
-// findOrAdd returns the number of an element in a list, to which it adds the element if necessary.
+// findOrAdd returns the index of e in list, appending e if the list has no equal element.
 func findOrAdd(list, e *xmledit.Node) int {
 	all, text := list.Elements(), e.Append(nil)
 	if n := slices.IndexFunc(all, func(other *xmledit.Node) bool { return bytes.Equal(other.Append(nil), text) }); n >= 0 {
@@ -416,7 +420,7 @@ func findOrAdd(list, e *xmledit.Node) int {
 	return len(all)
 }
 
-// portableXML returns an element without the prefixes that its workbook gives to tags.
+// portableXML returns the XML of e without the namespace prefixes of its workbook.
 func portableXML(e *xmledit.Node) string {
 	if e == nil {
 		return ""
@@ -434,7 +438,7 @@ func parsePortableXML(text, prefix string) (*xmledit.Node, bool) {
 }
 
 func setPrefix(root *xmledit.Node, prefix string) {
-	root.Remove(func(e *xmledit.Node, _ bool) bool { return e.Name == "extLst" }) // whose namespaces are declared elsewhere
+	root.Remove(func(e *xmledit.Node, _ bool) bool { return e.Name == "extLst" }) // its namespaces are declared elsewhere
 	for e := range root.All() {
 		e.Raw = slices.Concat([]byte("<"+prefix), e.Raw[1+len(xmledit.Prefix(e.Raw)):])
 		for _, name := range xmledit.AttributeNames(e.Raw) {

@@ -13,7 +13,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// partsBook returns a workbook with a table of parts and a sheet of notes, after some edits in excelize.
+// partsBook returns a workbook with a table of parts and a sheet of notes, after applying edit to it in
+// excelize.
 func partsBook(t *testing.T, edit func(f *excelize.File) error) []byte {
 	t.Helper()
 	f := excelize.NewFile()
@@ -135,7 +136,8 @@ func TestCellsKeepTheirTraits(t *testing.T) {
 	}
 	expectLinks(t, f, map[string]string{"C2": "mailto:ada@example.org", "C4": "https://example.org/17"})
 
-	// A link follows its row, and goes with a value that was part of it.
+	// A hyperlink moves with its row. If its target contains the cell's value, it is removed when that value
+	// changes.
 	f = openExcelize(t, filled(t, form, "id,code,note\n1,1001,erased\n3,X,done\n", nil))
 	expectLinks(t, f, map[string]string{"C2": "", "C3": "https://example.org/17", "C4": ""})
 }

@@ -14,17 +14,17 @@ import (
 	"aergo/format/xmledit"
 )
 
-// digester reads and writes what people have made of a workbook besides the rows of its tables. It names
-// things by what they are and not by their numbers in the file, which change each time that a spreadsheet
-// saves it.
+// digester reads and writes the parts of a workbook other than the rows of its tables. It identifies styles
+// and other objects by content rather than by their indexes in the file, which change every time a
+// spreadsheet saves it.
 type digester struct {
 	*gridSet
 	*sheets.Digester
 	tables  []*placedTable
 	looks   []sheets.Look   // by style
-	formats map[int]string  // the results of formatText
-	styles  map[string]int  // the results of styleFor
-	touched formula.CellSet // by SetDetails
+	formats map[int]string  // cache of formatText
+	styles  map[string]int  // cache of styleFor
+	touched formula.CellSet // the cells that SetDetails has changed
 }
 
 // placedTable is one table of a digester.
@@ -32,7 +32,7 @@ type placedTable struct {
 	*patch
 	gap    *sheets.Gap
 	extent *sheets.Extent
-	usual  map[int]int // the results of usualStyle
+	usual  map[int]int // cache of usualStyle
 }
 
 func (b *document) newDigester(tables []sheets.Placement) *digester {
@@ -50,18 +50,18 @@ func (b *document) newDigester(tables []sheets.Placement) *digester {
 // tableIn returns the table on a sheet, or nil.
 func (d *digester) tableIn(g *grid) *placedTable {
 	for _, t := range d.tables {
-		if t.own == g {
+		if t.tableGrid == g {
 			return t
 		}
 	}
 	return nil
 }
 
-// digest returns the form of a workbook from which the tables' values have been taken.
+// digest returns the [sheets.Form] that describes a workbook whose table values have already been removed.
 func (d *digester) digest() sheets.Form {
 	for _, t := range d.tables {
-		for _, r := range t.own.between(t.Last+1, sheets.MaxRows) {
-			if slices.ContainsFunc(t.own.peek(r), func(c cell) bool { return t.Within(c.column) && !c.isBlank() }) {
+		for _, r := range t.tableGrid.between(t.Last+1, sheets.MaxRows) {
+			if slices.ContainsFunc(t.tableGrid.peek(r), func(c cell) bool { return t.Within(c.column) && !c.isBlank() }) {
 				t.extent.Below = r.number
 				break
 			}
@@ -80,10 +80,10 @@ func (d *digester) digest() sheets.Form {
 	}
 	d.addNames()
 	for _, name := range slices.Concat(d.book.Names("xl/vbaProject"), d.book.Names("xl/embeddings/")) {
-		d.Look("", sheets.Attachments, d.book.File(name).CRC32)
+		d.AddLook("", sheets.Attachments, d.book.File(name).CRC32)
 	}
 	for _, name := range d.book.Names("xl/chartsheets/") {
-		d.Gist("", "chart sheets", len(d.book.Names("xl/chartsheets/")))
+		d.AddGist("", "chart sheets", len(d.book.Names("xl/chartsheets/")))
 		for _, l := range d.book.links(name) {
 			if l.kind == "drawing" {
 				d.addDrawingFacts("", l.file, d.book.Tree(l.file))
@@ -94,7 +94,7 @@ func (d *digester) digest() sheets.Form {
 	return d.Form(strings.TrimSpace(about.Find("Application").Text() + " " + about.Find("AppVersion").Text()))
 }
 
-// styleLooks returns what each style looks like.
+// styleLooks returns the appearance of each cell style, by index.
 func (b *document) styleLooks() (all []sheets.Look) {
 	styles := b.Tree(stylesPart)
 	codes := map[string]string{}
@@ -117,8 +117,8 @@ func (b *document) styleLooks() (all []sheets.Look) {
 	return all
 }
 
-// visibleAttributes returns what can be seen of a font, a fill, a border or an alignment. A program writes
-// more of them, and not the same each time.
+// visibleAttributes returns the attributes of a font, fill, border or alignment that affect its appearance.
+// Programs write other attributes too, and not the same ones each time.
 func visibleAttributes(style *xmledit.Node) (text string) {
 	for e := range style.All() {
 		if slices.Contains([]string{"charset", "family", "scheme", "protection"}, e.Name) {
@@ -138,15 +138,15 @@ func visibleAttributes(style *xmledit.Node) (text string) {
 	return text
 }
 
-// look returns what a cell looks like, empty for a plain one.
+// look returns a description of the appearance of c, or "" if c has the default style.
 func (d *digester) look(c *cell) string {
 	if c.style() <= 0 || c.style() >= len(d.looks) {
 		return ""
 	}
-	return d.looks[c.style()].Beyond(d.looks[0], c.isFormula())
+	return d.looks[c.style()].DiffFrom(d.looks[0], c.isFormula())
 }
 
-// addOtherCells adds the rows and cells that are not a table's.
+// addOtherCells adds the rows and cells of a sheet that are outside the table's body.
 func (d *digester) addOtherCells(g *grid) {
 	t, isFiltered := d.tableIn(g), g.root.Find("filterColumn") != nil
 	for _, r := range g.rows {
@@ -159,21 +159,22 @@ func (d *digester) addOtherCells(g *grid) {
 				continue
 			}
 			if runs := d.runsOf(&c); runs != nil {
-				d.Look(g.name, sheets.Fonts, d.Position(g.name, c.column, r.number), runs)
+				d.AddLook(g.name, sheets.Fonts, d.Position(g.name, c.column, r.number), runs)
 			}
 			if isFixed {
 				d.addCellDetails(g, &c, r.number)
 			} else if input := d.inputFact(g, &c); input != "" {
-				d.Gist(g.name, sheets.CellsAround, d.Position(g.name, c.column, r.number), input)
-				d.Look(g.name, sheets.CellsAround, d.Position(g.name, c.column, r.number), d.look(&c))
+				d.AddGist(g.name, sheets.CellsAround, d.Position(g.name, c.column, r.number), input)
+				d.AddLook(g.name, sheets.CellsAround, d.Position(g.name, c.column, r.number), d.look(&c))
 			}
 		}
 	}
 }
 
-// inputFact returns what a person has typed into a cell, as part of a fact.
+// inputFact returns the value or formula that a user has entered in c, to be passed to
+// [sheets.Digester.AddGist].
 func (d *digester) inputFact(g *grid, c *cell) any {
-	read, _ := d.book.readCell(c) // a cell that is damaged stays as it is
+	read, _ := d.book.readCell(c) // a damaged cell is not an error here
 	return sheets.CellInput(read, d.FormulaGist(read.Formula, g.name, 0))
 }
 
@@ -182,16 +183,16 @@ func rounded(number string) float64 {
 	return math.Round(n)
 }
 
-// addTableBody adds the looks and formulas of a table's columns.
+// addTableBody records the formatting and formulas of a table's columns.
 func (d *digester) addTableBody(t *placedTable) {
 	formulas, looks, name := sheets.ColumnTraits{}, sheets.ColumnTraits{}, t.SheetName
-	for _, r := range t.own.between(t.Header+1, t.Last) {
-		mark, cells := t.extent.Marks[r.number], t.own.peek(r)
+	for _, r := range t.tableGrid.between(t.Header+1, t.Last) {
+		mark, cells := t.extent.Marks[r.number], t.tableGrid.peek(r)
 		for column := t.Left; column <= t.Right && mark != ""; column++ {
 			text, look := "", ""
 			if i, ok := slices.BinarySearchFunc(cells, column, func(c cell, n int) int { return c.column - n }); ok {
 				if f := cells[i].f; f != nil && f.spansRows() {
-					d.Gist(name, sheets.Arrays, column, sheets.Formula(d.FormulaGist(f.text, name, 0)))
+					d.AddGist(name, sheets.Arrays, column, sheets.Formula(d.FormulaGist(f.text, name, 0)))
 				} else if f != nil {
 					text = d.FormulaGist(f.text, name, r.number)
 				}
@@ -206,7 +207,7 @@ func (d *digester) addTableBody(t *placedTable) {
 	for row, traits := range t.gap.Traits {
 		for column, trait := range traits {
 			if trait.Runs != nil {
-				d.Look(name, sheets.Fonts, column, t.extent.Marks[row], trait.Runs)
+				d.AddLook(name, sheets.Fonts, column, t.extent.Marks[row], trait.Runs)
 			}
 		}
 	}
@@ -216,16 +217,16 @@ func (d *digester) addTableBody(t *placedTable) {
 func (d *digester) addAttachments(g *grid) {
 	for _, table := range d.book.nativeTables(g.sheet) {
 		t := describeTable(table)
-		d.Look(g.name, sheets.NativeTables, t.Name, sheets.Formula(d.Ref(t.Area, g.name, 0)), t.Area.Right.N-t.Area.Left.N, t.Totals,
+		d.AddLook(g.name, sheets.NativeTables, t.Name, sheets.Formula(d.Ref(t.Area, g.name, 0)), t.Area.Right.N-t.Area.Left.N, t.Totals,
 			table.Find("tableStyleInfo").Get("name"))
 	}
 	for _, pivot := range d.book.linked(g.file, "pivotTable") {
-		d.Look(g.name, sheets.NativeTables, pivot.Find("pivotTableDefinition").Get("name"))
+		d.AddLook(g.name, sheets.NativeTables, pivot.Find("pivotTableDefinition").Get("name"))
 	}
 	for _, list := range d.book.linked(g.file, "comments") {
 		for note := range list.All("comment") {
 			at, _ := formula.Parse(note.Get("ref"))
-			d.Look(g.name, sheets.Notes, d.Position(g.name, at.Left.N, at.Top.N), richText(note.Append(nil)))
+			d.AddLook(g.name, sheets.Notes, d.Position(g.name, at.Left.N, at.Top.N), richText(note.Append(nil)))
 		}
 	}
 }

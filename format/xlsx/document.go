@@ -22,28 +22,28 @@ type document struct {
 	*zipedit.Archive
 	sheets []sheet
 	is1904 bool
-	// zeroIsNone says that the program which wrote it has put 0 where it did not know the result of a
-	// formula.
-	zeroIsNone bool
-	texts      []string
-	styles     []style
-	made       map[styleVariant]int // styles that have been added
-	padded     map[int]string       // by column, from 0: a number as the sheet shows it, with zeros in front
+	// zeroIsPlaceholder is set if the program that wrote the workbook stores 0 as the result of a formula
+	// that it has not calculated.
+	zeroIsPlaceholder bool
+	texts             []string
+	styles            []style
+	addedStyles       map[styleVariant]int // index of each added style
+	padded            map[int]string       // an example of a number shown with leading zeros, by column from 0
 }
 
-// sheet is one of a workbook's.
+// sheet is an entry in the workbook's list of sheets.
 type sheet struct {
 	name, file string
 	hidden     bool
 }
 
-// openDocument reads all of a workbook but its sheets.
+// openDocument reads a workbook except for the contents of its sheets.
 func openDocument(in *io.SectionReader) (*document, error) {
 	z, err := zip.NewReader(in, in.Size())
 	if err != nil {
 		return nil, damagedError(err)
 	}
-	z.RegisterDecompressor(zip.Deflate, flate.NewReader) // which is faster than the standard library's
+	z.RegisterDecompressor(zip.Deflate, flate.NewReader) // faster than the standard library's
 	b := &document{Archive: zipedit.New(z.File, damagedError), padded: map[int]string{}}
 	if b.File(bookPart) == nil {
 		what := "an archive without a workbook"
@@ -55,8 +55,8 @@ func openDocument(in *io.SectionReader) (*document, error) {
 
 	top := b.Tree(bookPart)
 	b.is1904 = isTrue(top.Find("workbookPr").Get("date1904"))
-	// That is how XlsxWriter signs. See forceRecalculation.
-	b.zeroIsNone = top.Find("calcPr").Get("fullCalcOnLoad") == "1" && top.Find("calcPr").Get("calcId") == "124519"
+	// These values are the signature of XlsxWriter. See forceRecalculation.
+	b.zeroIsPlaceholder = top.Find("calcPr").Get("fullCalcOnLoad") == "1" && top.Find("calcPr").Get("calcId") == "124519"
 	links := b.links(bookPart)
 	for s := range top.Find("sheets").All("sheet") {
 		for _, l := range links {
@@ -82,7 +82,7 @@ func damagedError(err error) error {
 		"open the file in a spreadsheet program, save it as .xlsx, and try again; to import another format, use --format")}
 }
 
-// readTexts reads the texts that cells refer to.
+// readTexts reads the shared strings, which cells refer to by index.
 func (b *document) readTexts() {
 	if b.File(textsPart) == nil {
 		return
@@ -97,7 +97,7 @@ func (b *document) readTexts() {
 	}))
 }
 
-// nativeTables returns the elements that describe the spreadsheet's own tables on a sheet.
+// nativeTables returns the table elements of the native Excel tables on a sheet.
 func (b *document) nativeTables(s sheet) (tables []*xmledit.Node) {
 	for _, part := range b.linked(s.file, "table") {
 		if area, ok := formula.Parse(part.Find("table").Get("ref")); ok && area.Left.N > 0 && area.Top.N > 0 {
@@ -107,7 +107,7 @@ func (b *document) nativeTables(s sheet) (tables []*xmledit.Node) {
 	return tables
 }
 
-// describeTable returns what one of nativeTables says.
+// describeTable converts an element from nativeTables to a workbook.Table.
 func describeTable(table *xmledit.Node) sheets.Table {
 	area, _ := formula.Parse(table.Get("ref"))
 	name := cmp.Or(table.Get("displayName"), table.Get("name"))

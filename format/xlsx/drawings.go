@@ -14,29 +14,30 @@ import (
 	"aergo/format/xmledit"
 )
 
-// A drawing is a chart, a picture or a shape, held to a cell by an anchor. As a workbook.Object it has a
-// drawingPart in JSON for data. Its formulas are that cell, and then the references of its charts. The
-// anchor's corners are stored as distances from the cell.
+// A drawing is a chart, a picture or a shape that an anchor attaches to a cell. In its workbook.Object, the
+// data is a drawingPart in JSON, and the formulas are the anchor cell followed by the references of its
+// charts. The anchor's corners are stored relative to that cell.
 
 const drawingSpace = "http://schemas.openxmlformats.org/drawingml/2006/spreadsheetDrawing"
 
 // drawingPart is an anchor, or a file that belongs to one.
 type drawingPart struct {
 	XML    string `json:"xml,omitempty"`
-	Data   []byte `json:"data,omitempty"` // of a picture
+	Data   []byte `json:"data,omitempty"` // the bytes of a picture
 	URL    string `json:"url,omitempty"`
 	Suffix string `json:"suffix,omitempty"`
 	Media  string `json:"media,omitempty"`
 
-	ID    string        `json:"id,omitempty"` // of the link that leads to it
+	ID    string        `json:"id,omitempty"` // ID of the relationship that leads to this part
 	Type  string        `json:"type,omitempty"`
 	Links []drawingPart `json:"links,omitempty"`
 }
 
-// maxPartDepth is how many links lead from an anchor to a file at most.
+// maxPartDepth is the maximum length of a chain of links from an anchor to a file.
 const maxPartDepth = 3
 
-// partPattern returns how the files of a kind are named, or "" if no drawing in a detail may have them.
+// partPattern returns the file name pattern for a kind of part, or "" if a drawing detail may not contain
+// that kind.
 func partPattern(kind string) string {
 	return map[string]string{
 		"chart": "xl/charts/chart#", "chartStyle": "xl/charts/style#", "chartColorStyle": "xl/charts/colors#", "image": "xl/media/image#",
@@ -54,7 +55,7 @@ func (g *grid) drawingFile() string {
 	return ""
 }
 
-// eachLinkID replaces the IDs of links in an anchor.
+// eachLinkID replaces each relationship ID in an anchor with the result of fn.
 func eachLinkID(anchor *xmledit.Node, fn func(id string) string) {
 	for e := range anchor.All() {
 		for _, name := range xmledit.AttributeNames(e.Raw) {
@@ -71,7 +72,7 @@ func shiftAnchor(anchor *xmledit.Node, columns, rows int) {
 	for corner := range anchor.All("from", "to") {
 		for name, by := range map[string]int{"col": columns, "row": rows} {
 			if e := corner.Child(name); e != nil {
-				e.SetText(strconv.Itoa(max(number(e)+by, 0)))
+				e.SetText(strconv.Itoa(max(intText(e)+by, 0)))
 			}
 		}
 	}
@@ -79,7 +80,7 @@ func shiftAnchor(anchor *xmledit.Node, columns, rows int) {
 
 // anchorCell returns the cell in which a drawing begins.
 func anchorCell(anchor *xmledit.Node) (column, row int) {
-	return min(max(number(anchor.Find("from").Find("col"))+1, 1), sheets.MaxColumns), min(max(anchorRow(anchor, "from"), 1), sheets.MaxRows)
+	return min(max(intText(anchor.Find("from").Find("col"))+1, 1), sheets.MaxColumns), min(max(anchorRow(anchor, "from"), 1), sheets.MaxRows)
 }
 
 func (d *digester) addDrawings(g *grid) {
@@ -94,14 +95,16 @@ func (d *digester) addDrawings(g *grid) {
 	d.AddObjects(all)
 }
 
-// addDrawingFacts adds drawings that cannot be details.
+// addDrawingFacts records a hash of drawings that cannot be represented as [sheets.Detail] values. A change
+// to them can then be detected, but not merged.
 func (d *digester) addDrawingFacts(sheet, file string, anchors *xmledit.Node) {
 	var o sheets.Object
 	d.readPart(file, anchors.Copy(), &o, 0)
-	d.Look(sheet, sheets.Pictures, o.Look, sheets.Formula(d.FormulaGist(strings.Join(o.Formulas, ","), sheet, 0)))
+	d.AddLook(sheet, sheets.Pictures, o.Look, sheets.Formula(d.FormulaGist(strings.Join(o.Formulas, ","), sheet, 0)))
 }
 
-// describeDrawing returns false for a drawing that needs files of other kinds, such as a slicer or a control.
+// describeDrawing returns the address and object for the drawing at anchor. It returns false if the drawing
+// needs unsupported kinds of files, as a slicer or a control does.
 func (d *digester) describeDrawing(g *grid, file string, anchor *xmledit.Node) (sheets.Address, sheets.Object, bool) {
 	column, row := anchorCell(anchor)
 	a, cell := d.PlaceDrawing(g.name, column, row)
@@ -116,7 +119,7 @@ func (d *digester) describeDrawing(g *grid, file string, anchor *xmledit.Node) (
 		}
 	}
 	part, ok := d.readPart(file, anchor, &o, 0)
-	data, _ := json.Marshal(part) // which has only texts and bytes
+	data, _ := json.Marshal(part) // strings and bytes always marshal
 	o.Data = string(data)
 	if o.Words == "" {
 		o.Words = strings.TrimSpace("shape " + quoteTitle(anchor))
@@ -131,8 +134,9 @@ func quoteTitle(e *xmledit.Node) string {
 	return ""
 }
 
-// readPart returns some XML of a file with the files that it links to, and adds its words, its formulas and
-// its look to o. It changes root.
+// readPart converts root, an element of the named file, to a drawingPart that includes the files it links to.
+// It adds the part's description, formulas and look to o, and modifies root. ok is false if a linked file is
+// not supported.
 func (d *digester) readPart(file string, root *xmledit.Node, o *sheets.Object, depth int) (part drawingPart, ok bool) {
 	for e := range root.All() {
 		switch {
@@ -185,7 +189,7 @@ func (d *digester) readLinkedPart(l link, o *sheets.Object, depth int) (part dra
 	return part, ok
 }
 
-// isValid reports whether a part that came from others can be written.
+// isValid reports whether a part that was received from another user is safe to write.
 func (part *drawingPart) isValid(depth int) bool {
 	root, err := xmledit.Parse([]byte(part.XML))
 	switch kind := path.Base(part.Type); {
@@ -203,7 +207,8 @@ func (part *drawingPart) isValid(depth int) bool {
 	return !slices.ContainsFunc(part.Links, func(l drawingPart) bool { return !l.isValid(depth + 1) })
 }
 
-// setDrawing replaces the drawings that have an address.
+// setDrawing replaces the drawings at address a with the drawings in text. It reports false if text is
+// invalid.
 func (d *digester) setDrawing(g *grid, a sheets.Address, text string) bool {
 	o, ok := d.ResolveObject(text, g.name)
 	var parts []drawingPart

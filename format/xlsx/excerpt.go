@@ -15,33 +15,33 @@ import (
 	"aergo/table/value"
 )
 
-// Two versions of a workbook are compared row by row in their XML, which costs little more than inflating
-// it. Their excerpts lack the rows of the table that are equal, and the shared texts that only those use. All
-// rows keep their numbers.
+// Two versions of a workbook are compared row by row in their raw XML, which costs little more than
+// decompressing it. Their excerpts omit the table rows that are equal, and the shared strings that only such
+// rows use. All rows keep their numbers.
 //
-// Much of a form refers to rows by their keys, which an excerpt has only in part, and a cell's format counts
-// by that of most others. So the excerpts cannot show every change of the form, and are refused unless the
-// versions differ in nothing but values and views.
+// Much of a form refers to rows by key, and an excerpt has only some of the keys. A cell's format is also
+// recorded relative to the most common format in its column. Excerpts therefore cannot show every change to
+// the form, and are refused unless the versions differ only in values and views.
 
-// errNoExcerpt says that two versions have to be compared as a whole.
+// errNoExcerpt means that the two versions must be compared in full.
 var errNoExcerpt = errors.New("the workbooks differ in more than some values")
 
 // version is one of the two workbooks that are compared.
 type version struct {
 	*document
-	items [][]byte // the XML of the shared texts
+	items [][]byte // the XML of each shared string
 	table sheetText
 }
 
-// sheetText is the XML of a sheet, taken apart at its rows.
+// sheetText is the XML of a sheet, split into rows.
 type sheetText struct {
 	text     []byte
-	from, to int // the content of sheetData
+	from, to int // offsets of the content of sheetData
 	prefix   string
 	rows     []rowText
 }
 
-// rowText is where a row stands in a sheet's XML, with the space before it.
+// rowText holds the offsets of a row in a sheet's XML, including any space before the row.
 type rowText struct{ number, from, cells, to int }
 
 // CutExcerpts implements workbook.Excerpter.
@@ -61,7 +61,7 @@ func (Kind) CutExcerpts(old, now []byte, req sheets.ExcerptRequest) (before, aft
 	}
 	c := &versionPair{a: a, b: b, hasSameTexts: slices.EqualFunc(a.items, b.items, bytes.Equal)}
 	isKept, ok := c.selectRows(req)
-	if !ok || a != b && !c.hasSameParts(req.Sheet) {
+	if !ok || a != b && !c.hasSameOtherParts(req.Sheet) {
 		return before, after, errNoExcerpt
 	}
 
@@ -133,7 +133,8 @@ func splitSheet(text []byte) (s sheetText, err error) {
 	return s, nil
 }
 
-// hasMarkup reports whether a text has CDATA, instructions, or comments other than those of this package.
+// hasMarkup reports whether text has CDATA, processing instructions, or comments that this package did not
+// write.
 func hasMarkup(text []byte) bool {
 	for _, mark := range []byte("!?") {
 		for at := range indexes(text, []byte{mark}) {
@@ -151,7 +152,7 @@ func hasMarkup(text []byte) bool {
 	return false
 }
 
-// indexes yields the offsets of a part of a text.
+// indexes returns an iterator over the offsets at which part occurs in text.
 func indexes(text, part []byte) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		for at := 0; ; at += len(part) {
@@ -166,14 +167,14 @@ func indexes(text, part []byte) iter.Seq[int] {
 
 func (s *sheetText) of(r rowText) []byte { return s.text[r.from:r.to] }
 
-// cellsOf parses at most the first so many cells of a row, or all for 0.
-func (s *sheetText) cellsOf(r rowText, most int, dst []cell) ([]cell, error) {
+// cellsOf parses the first limit cells of a row, or all of them if limit is 0, and appends them to dst.
+func (s *sheetText) cellsOf(r rowText, limit int, dst []cell) ([]cell, error) {
 	text := bytes.TrimSuffix(s.text[r.cells:r.to], []byte("</"+s.prefix+"row>"))
-	if most > 0 {
+	if limit > 0 {
 		end := []byte("</" + s.prefix + "c>")
 		for at := range indexes(text, end) {
-			most--
-			if most == 0 {
+			limit--
+			if limit == 0 {
 				text = text[:at+len(end)]
 				break
 			}
@@ -182,7 +183,7 @@ func (s *sheetText) cellsOf(r rowText, most int, dst []cell) ([]cell, error) {
 	return parseCells(dst, text, r.number)
 }
 
-// mayHaveFormula reports whether some XML may have an element f, whatever its prefix is.
+// mayHaveFormula reports whether text may contain an f element, with any namespace prefix.
 func mayHaveFormula(text []byte) bool {
 	for at := range indexes(text, []byte("f")) {
 		isName := at > 0 && (text[at-1] == '<' || text[at-1] == ':')
@@ -199,8 +200,8 @@ func (b *document) MayHaveFormulas(sheet int) bool {
 	return b.File(file) == nil || b.File(file).UncompressedSize64 > zipedit.MaxBytes || mayHaveFormula(b.Part(file))
 }
 
-// textReferences calls fn for each cell of some rows that refers to a shared text, with the place of its
-// number. It reports false if it cannot tell them all.
+// textReferences calls fn for each cell in text that refers to a shared string, with the string's index and
+// the offsets of that index. It reports false if it cannot be sure to have found every such cell.
 func textReferences(text []byte, prefix string, fn func(from, to, number int)) bool {
 	open := []byte("><" + prefix + "v>")
 	for at := range indexes(text, []byte(`"s"`)) {
@@ -226,8 +227,8 @@ type versionPair struct {
 	resolved     [2][]byte
 }
 
-// isSameRow reports whether two rows are equal but for the numbers of their shared texts. Spreadsheets number
-// those anew when they save.
+// isSameRow reports whether row i is equal in both sheets, apart from the indexes of shared strings, which
+// spreadsheets reassign when they save.
 func (c *versionPair) isSameRow(a, b *sheetText, i int) bool {
 	if c.hasSameTexts {
 		return bytes.Equal(a.of(a.rows[i]), b.of(b.rows[i]))
@@ -271,7 +272,8 @@ func hasSameLooks(a, b *sheetText, i int) bool {
 	return errBefore == nil && errAfter == nil && slices.Equal(before, after)
 }
 
-// changedRows says of each row of a sheet whether it differs. It reports false if more than rows differ.
+// changedRows reports for each row whether it differs between the sheets. ok is false if the sheets differ in
+// their number of rows, or outside their rows.
 func (c *versionPair) changedRows(a, b *sheetText) (isChanged []bool, ok bool) {
 	frame := func(s *sheetText) []byte { return slices.Concat(s.text[:s.from], s.text[s.to:]) }
 	if len(a.rows) != len(b.rows) || !isSameXML(frame(a), frame(b)) {
@@ -284,7 +286,8 @@ func (c *versionPair) changedRows(a, b *sheetText) (isChanged []bool, ok bool) {
 	return isChanged, true
 }
 
-// differOnlyInValues reports whether all changed rows of a sheet have kept their looks.
+// differOnlyInValues reports whether all changed rows of a sheet differ only in their values and in the
+// results of formulas.
 func differOnlyInValues(a, b *sheetText, isChanged []bool) bool {
 	for i := range isChanged {
 		if isChanged[i] && !hasSameLooks(a, b, i) {
@@ -294,27 +297,28 @@ func differOnlyInValues(a, b *sheetText, isChanged []bool) bool {
 	return true
 }
 
-// isSameXML reports whether two parts are equal but for what a spreadsheet writes anew each time: the state
-// of its windows, and the values that charts show.
+// isSameXML reports whether two parts are equal, ignoring the elements that a spreadsheet rewrites on every
+// save: window state and the cached values of charts.
 func isSameXML(a, b []byte) bool {
 	if bytes.Equal(a, b) {
 		return true
 	}
-	passing := []string{"sheetViews", "bookViews", "revisionPtr", "numCache", "strCache"}
+	volatile := []string{"sheetViews", "bookViews", "revisionPtr", "numCache", "strCache"}
 	var rest [2][]byte
 	for i, text := range [][]byte{a, b} {
 		root, err := xmledit.Parse(text)
 		if err != nil || len(root.Elements()) == 0 {
 			return false
 		}
-		root.Remove(func(e *xmledit.Node, _ bool) bool { return slices.Contains(passing, e.Name) })
+		root.Remove(func(e *xmledit.Node, _ bool) bool { return slices.Contains(volatile, e.Name) })
 		rest[i] = root.Append(nil)
 	}
 	return bytes.Equal(rest[0], rest[1])
 }
 
-// hasSameParts reports whether everything but the table's sheet differs only in values and views.
-func (c *versionPair) hasSameParts(table int) bool {
+// hasSameOtherParts reports whether all files in the two archives, except the table's sheet, differ only in
+// values and window state.
+func (c *versionPair) hasSameOtherParts(table int) bool {
 	if !slices.Equal(c.a.sheets, c.b.sheets) {
 		return false
 	}
@@ -335,8 +339,8 @@ func (c *versionPair) hasSameParts(table int) bool {
 	return c.a.Err() == nil && c.b.Err() == nil
 }
 
-// selectRows says of each row of the table's sheet whether the excerpts have it. It reports false if they
-// would have most rows.
+// selectRows reports for each row of the table's sheet whether the excerpts keep it. ok is false if they
+// would keep most rows, or if the sheets differ in more than values.
 func (c *versionPair) selectRows(req sheets.ExcerptRequest) (isKept []bool, ok bool) {
 	s := &c.a.table
 	isChanged, ok := c.changedRows(s, &c.b.table)
@@ -350,19 +354,20 @@ func (c *versionPair) selectRows(req sheets.ExcerptRequest) (isKept []bool, ok b
 		_, isListed := slices.BinarySearch(req.Rows, r.number)
 		isKept[i] = isKept[i] || isListed || r.number <= req.From || r.number >= req.To
 		if !isKept[i] && len(req.Keys) > 0 {
-			cells, _ = s.cellsOf(r, slices.Max(req.KeyColumns), cells[:0]) // a damaged row is not found
+			cells, _ = s.cellsOf(r, slices.Max(req.KeyColumns), cells[:0]) // a damaged row matches no key
 			isKept[i] = req.Keys[c.a.keyIn(cells, req.KeyColumns)]
 		}
 		if isKept[i] && r.number > req.From && r.number < req.To {
 			kept++
 		}
 	}
-	// Looks are compared last: that parses the changed rows, which are all rows of a rewritten workbook.
+	// Compare formatting last: that parses the changed rows, and in a rewritten workbook every row has
+	// changed.
 	return isKept, 2*kept <= req.To-req.From+1 && differOnlyInValues(s, &c.b.table, isChanged)
 }
 
-// calculatesRows reports whether a formula calculates a cell in the rows that an excerpt may lack. It may do
-// so from above them, as an array.
+// calculatesRows reports whether a formula fills a cell in the rows that an excerpt may omit. An array
+// formula can do so from a row above them.
 func (v *version) calculatesRows(req sheets.ExcerptRequest) bool {
 	for _, r := range v.table.rows {
 		if r.number >= req.To || !mayHaveFormula(v.table.of(r)) {
@@ -376,7 +381,7 @@ func (v *version) calculatesRows(req sheets.ExcerptRequest) bool {
 	return false
 }
 
-// keyIn returns the key of a row as workbook.ExcerptRequest has it.
+// keyIn returns the key of a row in the format of workbook.ExcerptRequest.Keys.
 func (v *version) keyIn(cells []cell, columns []int) string {
 	texts := make([]string, len(columns))
 	for i := range cells {
@@ -387,7 +392,7 @@ func (v *version) keyIn(cells []cell, columns []int) string {
 		c := &cells[i]
 		held := v.content(c)
 		if (held.kind == "" || held.kind == "n") && value.IsInteger([]byte(held.raw)) && v.styleAt(c.style()).moment == noMoment {
-			texts[at] = held.raw // reading it as a number would take most of the time
+			texts[at] = held.raw // fast path: parsing the number would dominate the time
 			continue
 		}
 		read, _ := v.readCell(c) // a damaged cell has no text
@@ -396,7 +401,7 @@ func (v *version) keyIn(cells []cell, columns []int) string {
 	return sheets.JoinKey(texts)
 }
 
-// excerpt returns the version with some rows of the table's sheet.
+// excerpt returns the workbook with only the rows of the table's sheet for which isKept is set.
 func (v *version) excerpt(sheet int, isKept []bool) (x sheets.Excerpt, err error) {
 	s, name := &v.table, v.sheets[sheet].file
 	text := slices.Clone(s.text[:s.from])
@@ -428,8 +433,8 @@ func (v *version) excerpt(sheet int, isKept []bool) (x sheets.Excerpt, err error
 	}}, err
 }
 
-// usedTexts returns the part with the shared texts, in which those that no sheet uses are empty. It returns
-// nil if the part is to stay as it is.
+// usedTexts returns the shared strings part with every unused string emptied. It returns nil if the part must
+// be left unchanged.
 func (v *version) usedTexts() []byte {
 	isUsed, isKnown := make([]bool, len(v.items)), len(v.items) > 0
 	for _, s := range v.sheets {
@@ -452,7 +457,7 @@ func (v *version) usedTexts() []byte {
 	return append(text, "</sst>"...)
 }
 
-// expand returns an edited excerpt with the rows that it lacks.
+// expand returns the edited excerpt with the omitted rows restored.
 func (s *sheetText) expand(excerpt *document, name string, isKept []bool) ([]byte, error) {
 	edited, err := splitSheet(excerpt.Part(name))
 	if err != nil {

@@ -66,7 +66,7 @@ func TestExcerptsHaveTheChangedRowsOrAreRefused(t *testing.T) {
 	const row9, refused = `<row r="9">`, ""
 	for _, c := range []struct {
 		name   string
-		edits  [][3]string // a file, a text in it, and its replacement
+		edits  [][3]string // a file name, a text in that file, and the replacement
 		isBoth bool        // the old version has the edits too
 		want   string
 	}{

@@ -22,12 +22,12 @@ func (b *document) Strip(tables []sheets.Placement) (sheets.Form, error) {
 	d.dropAllResults()
 	d.dropCopies()
 	form := d.digest()
-	d.dropTexts()
+	d.dropUnusedTexts()
 	d.store()
 	return form, b.Err()
 }
 
-// dropValues empties the table's cells, whose traits go into the gap.
+// dropValues clears the table's cells. It saves in gap how each cell stored its value; see [sheets.Trait].
 func (p *patch) dropValues(gap *sheets.Gap) {
 	gap.Traits, gap.Numbers = sheets.Traits{}, map[int]bool{}
 	for column, c := range p.Columns {
@@ -36,25 +36,25 @@ func (p *patch) dropValues(gap *sheets.Gap) {
 		}
 	}
 	for _, number := range gap.Rows {
-		r := p.own.row(number)
+		r := p.tableGrid.row(number)
 		for i := range r.cells {
 			c := &r.cells[i]
 			if _, isTable := p.Columns[c.column]; isTable && !c.isFormula() && !c.isBlank() {
 				if t, ok := p.traitOf(c); ok {
 					gap.Traits.Set(c.column, number, t)
 				}
-				*c = newCell(p.own.prefix, c.column, c.style())
+				*c = newCell(p.tableGrid.prefix, c.column, c.style())
 				if c.style() == 0 {
 					c.open = nil
 				}
 			}
 		}
 		r.cells = slices.DeleteFunc(r.cells, func(c cell) bool { return c.open == nil })
-		p.own.pack(r)
+		p.tableGrid.pack(r)
 	}
 }
 
-// dropAllResults takes the results out of all formulas but those that name columns.
+// dropAllResults removes the stored results of all formulas, except in the tables' header cells.
 func (d *digester) dropAllResults() {
 	for _, g := range d.grids {
 		for r, c := range g.calculatedCells() {
@@ -66,10 +66,11 @@ func (d *digester) dropAllResults() {
 	}
 }
 
-// dropFilters has the filters of the table's sheet show all rows.
+// dropFilters removes the filter criteria and sort state from the table's sheet, and unhides the filtered
+// rows.
 func (p *patch) dropFilters() {
 	filtered := false
-	for _, root := range append(p.book.nativeTables(p.own.sheet), p.own.root) {
+	for _, root := range append(p.book.nativeTables(p.tableGrid.sheet), p.tableGrid.root) {
 		root.Remove(func(e *xmledit.Node, _ bool) bool {
 			filtered = filtered || e.Name == "filterColumn"
 			return e.Name == "filterColumn" || e.Name == "sortState"
@@ -78,21 +79,21 @@ func (p *patch) dropFilters() {
 	if !filtered {
 		return
 	}
-	for _, r := range p.own.between(p.Header+1, p.Last) {
-		r.open, p.own.changed = xmledit.Without(r.open, "hidden"), true
+	for _, r := range p.tableGrid.between(p.Header+1, p.Last) {
+		r.open, p.tableGrid.changed = xmledit.Without(r.open, "hidden"), true
 	}
-	if e := p.own.root.Find("sheetPr"); e != nil {
+	if e := p.tableGrid.root.Find("sheetPr"); e != nil {
 		e.Raw = xmledit.Without(e.Raw, "filterMode")
 	}
 }
 
-// dropTexts leaves the workbook the texts that cells still refer to.
-func (s *gridSet) dropTexts() {
+// dropUnusedTexts removes the shared strings that no cell refers to, and renumbers the rest.
+func (s *gridSet) dropUnusedTexts() {
 	b := s.book
 	if b.File(textsPart) == nil {
 		return
 	}
-	places := map[int]int{} // of texts in the new list, by those in the old one
+	places := map[int]int{} // new index of each string, by its old index
 	var used []int
 	for _, g := range s.grids {
 		for _, r := range g.rows {
@@ -134,11 +135,11 @@ func (s *gridSet) dropTexts() {
 func (b *document) DropCopies() {
 	s := b.readGrids()
 	s.dropCopies()
-	s.dropTexts()
+	s.dropUnusedTexts()
 	s.store()
 }
 
-// dropCopies takes out what charts and the preview show.
+// dropCopies removes the cached values of charts, the preview image and the calculation chain.
 func (s *gridSet) dropCopies() {
 	b := s.book
 	for _, name := range b.Names("xl/charts/chart") {

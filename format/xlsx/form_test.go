@@ -15,7 +15,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// differences returns the details in which two forms differ, and words for the rest.
+// differences returns the addressable details in which two forms differ, and descriptions of all other
+// differences.
 func differences(before, after sheets.Form) (sheets.Changes, []string) {
 	first := before.Snapshot(nil)
 	now := first.Follow(&after)

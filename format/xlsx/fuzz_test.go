@@ -14,8 +14,8 @@ import (
 	"aergo/table/value"
 )
 
-// zipped returns a workbook of one sheet. The parts are fuzzed and not the file, in which nearly every change
-// would only fail a checksum.
+// zipped returns a workbook with one sheet, built from the XML of its parts. The fuzzer mutates the parts
+// rather than the ZIP file, where nearly every mutation would merely fail a checksum.
 func zipped(t *testing.T, sheet, texts, styles string) []byte {
 	t.Helper()
 	var out bytes.Buffer
@@ -35,7 +35,7 @@ func zipped(t *testing.T, sheet, texts, styles string) []byte {
 	return out.Bytes()
 }
 
-// sortedRows reads a workbook, and returns its rows by their keys as well.
+// sortedRows reads a workbook and returns its sorted table, and also a map from encoded keys to encoded rows.
 func sortedRows(file []byte, opt format.Options) (*format.Table, map[string]string, error) {
 	table, err := workbooks.Read(bytes.NewReader(file), opt)
 	if err == nil {
@@ -51,8 +51,8 @@ func sortedRows(file []byte, opt format.Options) (*format.Table, map[string]stri
 	})
 }
 
-// FuzzSheet reads any sheet. Into one that is a table it writes a row: that is refused, or the row is there
-// afterwards and all others are what they were.
+// FuzzSheet reads arbitrary sheets, and adds a row to each sheet that holds a table. Unless the edit is
+// refused, the new row must be present afterwards and all other rows unchanged.
 func FuzzSheet(f *testing.F) {
 	const (
 		texts  = `<sst><si><t>id</t></si><si><r><t>in </t></r><r><t>stock</t></r></si><si><t>two_x000D_lines</t></si></sst>`

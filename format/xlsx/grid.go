@@ -12,29 +12,30 @@ import (
 	"aergo/format/xmledit"
 )
 
-// grid is a sheet that may be changed. Each formula in it has its own text, also where the file shares one.
+// grid is an editable sheet. Every formula in it has its own text, even where the file uses shared formulas.
 type grid struct {
 	sheet
-	book    *document
-	root    *xmledit.Node // all but the rows
-	before  []byte        // what root came to at first
-	data    *xmledit.Node // where the rows stand in it
-	prefix  string
-	rows    []*row // ascending
-	changed bool   // a row has
+	book     *document
+	root     *xmledit.Node // the sheet's XML without the rows
+	original []byte        // root as first serialized, to detect changes
+	data     *xmledit.Node // the sheetData element in root
+	prefix   string
+	rows     []*row // ascending
+	changed  bool   // a row has changed
 }
 
-// row is one of a grid. Most rows are never parsed.
+// row is a row of a grid. Most rows are never parsed.
 type row struct {
 	number int
 	open   []byte
-	text   []byte // of its cells, as long as they are not parsed
+	text   []byte // the cells' XML; nil once they are parsed
 	cells  []cell
-	// placed is the number that the cells in text have.
-	placed int
+	// textNumber is the row number in the cell references of text. It differs from number after the row has
+	// moved.
+	textNumber int
 }
 
-// readGrid reads a sheet. It returns one without rows where that fails.
+// readGrid reads a sheet. On failure it records the error in b, and returns a grid without rows.
 func (b *document) readGrid(s sheet) *grid {
 	g := &grid{sheet: s, book: b}
 	if err := g.parse(b.Part(s.file)); err != nil {
@@ -67,7 +68,7 @@ func (g *grid) parse(text []byte) (err error) {
 		if r.number, err = rowNumber(r.open, number); err != nil || r.number <= number {
 			return errors.New("its rows are not in order")
 		}
-		g.rows, r.placed, number, t = append(g.rows, r), r.number, r.number, end
+		g.rows, r.textNumber, number, t = append(g.rows, r), r.number, r.number, end
 	}
 	if !ok {
 		return xmledit.ErrSyntax
@@ -76,12 +77,13 @@ func (g *grid) parse(text []byte) (err error) {
 	if g.root, err = xmledit.Parse(slices.Concat(text[:data.To], text[max(t.From, data.To):])); err != nil {
 		return err
 	}
-	g.data, g.before = g.root.Find("sheetData"), g.root.Append(nil)
+	g.data, g.original = g.root.Find("sheetData"), g.root.Append(nil)
 	g.findFormulas()
 	return nil
 }
 
-// findFormulas parses the rows that have some, and gives those that share a text their own.
+// findFormulas parses the rows that have formulas, and expands shared formulas so that each cell has its own
+// text.
 func (g *grid) findFormulas() {
 	shared := sharedFormulas{}
 	var arrays arrays
@@ -94,13 +96,13 @@ func (g *grid) findFormulas() {
 	}
 }
 
-// sharedFormulas has the first cell of each group of formulas that share a text.
+// sharedFormulas maps the ID of each group of shared formulas to the group's first cell.
 type sharedFormulas map[string]struct {
 	column, row int
 	text        string
 }
 
-// expand gives the formulas of a row their own texts. It is given the rows from the top.
+// expand gives each shared formula in a row its own text. It must be called for the rows from top to bottom.
 func (shared sharedFormulas) expand(cells []cell, row int) {
 	for _, c := range cells {
 		if c.f == nil || c.f.kind != "shared" {
@@ -117,7 +119,7 @@ func (shared sharedFormulas) expand(cells []cell, row int) {
 	}
 }
 
-// cells returns those of a row, which may be changed.
+// cells parses r if necessary and returns its cells, which the caller may modify.
 func (g *grid) cells(r *row) []cell {
 	if r.text != nil {
 		r.cells, r.text = g.peek(r), nil
@@ -125,7 +127,7 @@ func (g *grid) cells(r *row) []cell {
 	return r.cells
 }
 
-// peek returns the cells of a row, and leaves it as small as it is.
+// peek returns the cells of r without storing them in r, so an unparsed row stays compact.
 func (g *grid) peek(r *row) []cell {
 	if r == nil {
 		return nil
@@ -138,10 +140,10 @@ func (g *grid) peek(r *row) []cell {
 	return cells
 }
 
-// pack makes a row without formulas small again.
+// pack converts a parsed row back to compact XML, unless it has formulas.
 func (g *grid) pack(r *row) {
 	if r.text == nil && !slices.ContainsFunc(r.cells, func(c cell) bool { return c.isFormula() }) {
-		r.text, r.cells, r.placed = g.appendCells([]byte{}, r), nil, r.number
+		r.text, r.cells, r.textNumber = g.appendCells([]byte{}, r), nil, r.number
 	}
 }
 
@@ -149,7 +151,7 @@ func (g *grid) search(number int) (int, bool) {
 	return slices.BinarySearchFunc(g.rows, number, func(r *row, n int) int { return r.number - n })
 }
 
-// find returns a row, nil if the sheet has no element for it.
+// find returns the row with the given number, or nil if the sheet has no element for it.
 func (g *grid) find(number int) *row {
 	if i, ok := g.search(number); ok {
 		return g.rows[i]
@@ -157,14 +159,14 @@ func (g *grid) find(number int) *row {
 	return nil
 }
 
-// between returns the rows from one to another.
+// between returns the rows numbered from first to last, inclusive.
 func (g *grid) between(first, last int) []*row {
 	from, _ := g.search(first)
 	to, _ := g.search(last + 1)
 	return g.rows[from:max(from, to)]
 }
 
-// row returns a row that is to be changed.
+// row returns the parsed row with the given number for modification, creating it if necessary.
 func (g *grid) row(number int) *row {
 	i, ok := g.search(number)
 	if g.changed = true; !ok {
@@ -178,8 +180,8 @@ func (g *grid) newRow(number int) *row {
 	return &row{number: number, open: []byte("<" + g.prefix + "row>")}
 }
 
-// cell returns one of a parsed row, which gets a style if it is new. It is valid until the row gets another
-// cell.
+// cell returns the cell in a column of a parsed row, creating it with the given style if necessary. The
+// pointer is valid until another cell is added to the row.
 func (g *grid) cell(r *row, column, style int) *cell {
 	i, ok := slices.BinarySearchFunc(r.cells, column, func(c cell, n int) int { return c.column - n })
 	if !ok {
@@ -188,7 +190,7 @@ func (g *grid) cell(r *row, column, style int) *cell {
 	return &r.cells[i]
 }
 
-// calculatedCells gives the cells that formulas calculate, with their rows.
+// calculatedCells returns an iterator over the cells that formulas fill, with their rows.
 func (g *grid) calculatedCells() iter.Seq2[*row, *cell] {
 	return func(yield func(*row, *cell) bool) {
 		for _, r := range g.rows {
@@ -201,7 +203,8 @@ func (g *grid) calculatedCells() iter.Seq2[*row, *cell] {
 	}
 }
 
-// shareFormulas lets formulas share a text again where they did, and still are copies of the first.
+// shareFormulas restores the sharing of formulas that were shared in the file and are still copies of their
+// group's first formula.
 func (g *grid) shareFormulas() {
 	type group struct {
 		first       *cellFormula
@@ -233,7 +236,7 @@ func (g *grid) shareFormulas() {
 }
 
 func (g *grid) appendCells(out []byte, r *row) []byte {
-	if r.text != nil && r.placed == r.number {
+	if r.text != nil && r.textNumber == r.number {
 		return append(out, r.text...)
 	}
 	for _, c := range g.peek(r) {
@@ -242,9 +245,9 @@ func (g *grid) appendCells(out []byte, r *row) []byte {
 	return out
 }
 
-// store puts the sheet into its workbook if anything has changed. The grid is of no use afterwards.
+// store writes the sheet back to its workbook if anything has changed. The grid must not be used afterwards.
 func (g *grid) store() {
-	if !g.changed && bytes.Equal(g.root.Append(nil), g.before) {
+	if !g.changed && bytes.Equal(g.root.Append(nil), g.original) {
 		return
 	}
 	g.shareFormulas()

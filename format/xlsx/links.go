@@ -19,11 +19,12 @@ func (g *grid) linkTargets() map[string]*xmledit.Node {
 	return targets
 }
 
-// rewriteLinks passes the texts of each link in some rows of the table through fn, together with the values
-// of its row. A link goes if fn returns false, and so do addresses that no link uses.
+// rewriteLinks replaces the texts of each link in the table's rows from first to last with the result of fn,
+// which also receives the values of the link's row. A link is removed if fn returns false. Targets that no
+// link uses are removed too.
 func (p *patch) rewriteLinks(first, last int, fn func(text string, values map[int]string) (string, bool)) {
-	targets, used := p.own.linkTargets(), map[string]bool{}
-	p.own.root.Remove(func(e *xmledit.Node, emptied bool) bool {
+	targets, used := p.tableGrid.linkTargets(), map[string]bool{}
+	p.tableGrid.root.Remove(func(e *xmledit.Node, emptied bool) bool {
 		if e.Name != "hyperlink" {
 			return emptied && e.Name == "hyperlinks"
 		}
@@ -43,12 +44,13 @@ func (p *patch) rewriteLinks(first, last int, fn func(text string, values map[in
 		used[e.Get("id")] = true
 		return false
 	})
-	p.book.Tree(linksOf(p.own.file)).Remove(func(e *xmledit.Node, _ bool) bool {
+	p.book.Tree(linksOf(p.tableGrid.file)).Remove(func(e *xmledit.Node, _ bool) bool {
 		return targets[e.Get("Id")] == e && !used[e.Get("Id")]
 	})
 }
 
-// maskLinks takes the values of the table's rows out of their links.
+// maskLinks rewrites the hyperlinks in the table's rows, replacing each of the row's values that a link
+// contains with a placeholder.
 func (p *patch) maskLinks() {
 	p.rewriteLinks(p.Header+1, p.Last, func(text string, values map[int]string) (string, bool) {
 		return sheets.MaskLink(text, values), true
@@ -58,7 +60,7 @@ func (p *patch) maskLinks() {
 // valuesIn returns the texts of the table's cells in a row, by column.
 func (p *patch) valuesIn(number int) map[int]string {
 	values := map[int]string{}
-	for _, c := range p.own.peek(p.own.find(number)) {
+	for _, c := range p.tableGrid.peek(p.tableGrid.find(number)) {
 		if _, isTable := p.Columns[c.column]; isTable {
 			read, _ := p.book.readCell(&c) // a damaged cell has no text
 			values[c.column] = read.Text
@@ -67,20 +69,20 @@ func (p *patch) valuesIn(number int) map[int]string {
 	return values
 }
 
-// addLinks adds where the links of a sheet lead.
+// addLinks adds the targets of a sheet's links.
 func (d *digester) addLinks(g *grid) {
 	targets := g.linkTargets()
 	for e := range g.root.All("hyperlink") {
 		area, _ := formula.Parse(e.Get("ref"))
 		text := targets[e.Get("id")].Get("Target")
-		gist := strings.TrimSuffix(text, "/") // which some programs add
+		gist := strings.TrimSuffix(text, "/") // some programs add a trailing slash
 		if place := e.Get("location"); place != "" {
 			text, gist = text+"#"+place, text+"#"+d.FormulaGist(place, g.name, 0)
 		}
 		if at, ok := d.AddressOf(g.name, area.Left.N, area.Top.N, sheets.Link); ok && !area.IsRange && at.Column > 0 {
-			d.Detail(at, text, gist)
+			d.AddDetail(at, text, gist)
 		} else {
-			d.Look(g.name, sheets.Links, sheets.Formula(d.Ref(area, g.name, 0)), gist)
+			d.AddLook(g.name, sheets.Links, sheets.Formula(d.Ref(area, g.name, 0)), gist)
 		}
 	}
 }
@@ -112,7 +114,7 @@ func (d *digester) setLink(g *grid, a sheets.Address, text string) (ok bool) {
 	return true
 }
 
-// removeLink removes the link of a cell, and its address unless another link has that.
+// removeLink removes the link of a cell, and its target unless another link uses it.
 func (g *grid) removeLink(place string) {
 	gone, used := map[string]bool{}, map[string]bool{}
 	g.root.Remove(func(e *xmledit.Node, emptied bool) bool {

@@ -15,7 +15,7 @@ import (
 	"aergo/format/xmledit"
 )
 
-// A note has its text in one file, and its box in a drawing in the old language VML. Excel needs both.
+// The text of a note is in one file, and its box is in a drawing in the legacy VML format. Excel needs both.
 const (
 	plainNotes = xmlHead + `<comments xmlns="` + mainSpace + `"><authors/><commentList/></comments>`
 	plainBoxes = `<xml xmlns:v="urn:schemas-microsoft-com:vml" xmlns:o="urn:schemas-microsoft-com:office:office"` +
@@ -26,7 +26,8 @@ const (
 		`<x:ClientData ObjectType="Note"><x:Anchor>%d,15,%d,2,%d,15,%d,2</x:Anchor><x:AutoFill>False</x:AutoFill>` +
 		`<x:Row>%[3]d</x:Row><x:Column>%[6]d</x:Column></x:ClientData></v:shape>`
 	markAuthor = "aergo"
-	// A drawing numbers its shapes within a block of shapesPerBlock. Spreadsheets use the blocks from 1 on.
+	// A drawing numbers its shapes within a block of shapesPerBlock IDs. Spreadsheets allocate blocks from 1
+	// upward.
 	shapesPerBlock, firstOwnBlock = 1024, 500
 )
 
@@ -42,8 +43,8 @@ func (b *document) MayHaveMarks() bool {
 // noteEditor changes the notes of a sheet.
 type noteEditor struct {
 	*grid
-	number       int  // of the sheet, from 1
-	notes, boxes link // zero while the sheet has none
+	number       int  // the sheet's number, from 1
+	notes, boxes link // zero if the sheet has no such file
 }
 
 // SetMarks implements workbook.Marker.
@@ -77,7 +78,7 @@ func (b *document) SetMarks(sheet int, marks sheets.Marks) (changed bool) {
 	}
 	b.Tree(n.boxes.file).Remove(func(e *xmledit.Node, _ bool) bool {
 		isNote := e.Name == "shape" && e.Find("ClientData").Get("ObjectType") == "Note"
-		return isNote && emptied[[2]int{number(e.Find("Column")) + 1, number(e.Find("Row")) + 1}]
+		return isNote && emptied[[2]int{intText(e.Find("Column")) + 1, intText(e.Find("Row")) + 1}]
 	})
 	byRow := func(a, b [2]int) int { return cmp.Or(a[1]-b[1], a[0]-b[0]) }
 	if len(marks) > 0 && b.Err() == nil {
@@ -93,8 +94,8 @@ func placeOf(note *xmledit.Node) [2]int {
 	return [2]int{at.Left.N, at.Top.N}
 }
 
-// removeMark removes the line of a mark from a note, and returns it with the rest of the text. A spreadsheet
-// may have divided the line among several runs.
+// removeMark removes the line of a conflict mark from a note, and returns the mark's text and the note's
+// remaining text. A spreadsheet may have split the line across several runs.
 func removeMark(note *xmledit.Node) (text, rest string, found bool) {
 	var runs strings.Builder
 	for run := range note.All("t") {
@@ -156,7 +157,7 @@ func (n *noteEditor) addMarks(places [][2]int, marks sheets.Marks) {
 	n.addBoxes(fresh)
 }
 
-// prependText puts a text before that of a note, in the same font.
+// prependText inserts line at the beginning of a note's text, in the same font.
 func prependText(text *xmledit.Node, line string) {
 	first := text.Find("t")
 	if first == nil {
@@ -184,18 +185,18 @@ func (n *noteEditor) addBoxes(places [][2]int) {
 
 	drawing, id := b.Tree(n.boxes.file).Find("xml"), 0
 	for shape := range drawing.All("shape") {
-		used, _ := strconv.Atoi(strings.TrimPrefix(cmp.Or(shape.Get("spid"), shape.Get("id")), "_x0000_s")) // other names do no harm
+		used, _ := strconv.Atoi(strings.TrimPrefix(cmp.Or(shape.Get("spid"), shape.Get("id")), "_x0000_s")) // any other ID counts as 0
 		id = max(id, used)
 	}
 	id = cmp.Or(id, block*shapesPerBlock)
 	for i := 0; drawing != nil && i < len(places); i++ {
 		column, row := places[i][0], places[i][1]
-		box, _ := xmledit.Parse(fmt.Appendf(nil, noteBox, id+i+1, column, row-1, column+3, row+4, column-1)) // which is well-formed
+		box, _ := xmledit.Parse(fmt.Appendf(nil, noteBox, id+i+1, column, row-1, column+3, row+4, column-1)) // noteBox is well-formed
 		drawing.Add(box.Find("shape"))
 	}
 }
 
-// addPart adds a file that the sheet leads to. pattern is its name with a verb for a number.
+// addPart adds a file and links the sheet to it. pattern is the file's name, with %d for a number.
 func (n *noteEditor) addPart(pattern, kind, contentType, text string) link {
 	b, l := n.book, link{id: "rId-" + kind, kind: kind}
 	for i := n.number; l.file == "" || b.Part(l.file) != nil; i++ {
@@ -219,11 +220,11 @@ func (n *noteEditor) addPart(pattern, kind, contentType, text string) link {
 	return l
 }
 
-// removeEmptyParts removes the files of notes and boxes if nothing is left in them.
+// removeEmptyParts removes the files of notes and boxes if they have become empty.
 func (n *noteEditor) removeEmptyParts() {
 	b := n.book
 	for content, l := range map[string]link{"comment": n.notes, "shape": n.boxes} {
-		if b.Tree(l.file) == nil || b.Tree(l.file).Find(content) != nil { // a drawing that is no XML stays
+		if b.Tree(l.file) == nil || b.Tree(l.file).Find(content) != nil { // keep a drawing that is not valid XML
 			continue
 		}
 		b.Put(l.file, nil)

@@ -9,7 +9,7 @@ import (
 // NumberFormats implements workbook.Book.
 func (b *document) NumberFormats(sheet int, rows, columns []int, fn func(codes []string)) {
 	g, byStyle := b.readGrid(b.sheets[sheet]), b.formatCodes()
-	inherited := make([]int, len(columns)) // by the cells that the sheet leaves out
+	inherited := make([]int, len(columns)) // column styles, for omitted cells
 	for col := range g.root.Find("cols").All("col") {
 		for i, column := range columns {
 			if col.Int("min") <= column && column <= col.Int("max") {

@@ -20,8 +20,8 @@ import (
 	"aergo/internal/test/tier"
 )
 
-// after returns a workbook after an edit in excelize.
-func after(t *testing.T, file []byte, edit func(f *excelize.File) error) []byte {
+// afterEdit returns the workbook that results from applying edit to file in excelize.
+func afterEdit(t *testing.T, file []byte, edit func(f *excelize.File) error) []byte {
 	t.Helper()
 	f := openExcelize(t, file)
 	var out bytes.Buffer
@@ -31,7 +31,7 @@ func after(t *testing.T, file []byte, edit func(f *excelize.File) error) []byte 
 
 func afterCommands(t *testing.T, file []byte, commands ...string) []byte {
 	t.Helper()
-	return after(t, file, func(f *excelize.File) (err error) {
+	return afterEdit(t, file, func(f *excelize.File) (err error) {
 		for _, command := range commands {
 			err = errors.Join(err, office.Run(f, command))
 		}
@@ -39,7 +39,7 @@ func afterCommands(t *testing.T, file []byte, commands ...string) []byte {
 	})
 }
 
-// merged returns each side's workbook after it has got the changes of the other.
+// merged takes two edited copies of base, and returns each with the changes of the other applied.
 func merged(t *testing.T, base []byte, sides [2][]byte) (out [2][]byte) {
 	t.Helper()
 	var changes [2]sheets.Changes
@@ -72,7 +72,8 @@ func describe(t *testing.T, file []byte) string {
 	return text
 }
 
-// randomMoves inserts and deletes rows and columns of a sheet of six by six cells, but spares a cell.
+// randomMoves returns commands that insert and delete random rows and columns of a 6×6 sheet. They never
+// delete the cell at column and row.
 func randomMoves(r *rand.Rand, column, row int) (commands []string) {
 	for i := range 1 + r.IntN(3) {
 		at, spared, kind := 1+r.IntN(4), &row, "row"
@@ -94,7 +95,8 @@ func randomMoves(r *rand.Rand, column, row int) (commands []string) {
 	return commands
 }
 
-// The model is excelize, which makes one person's edits and then the other's.
+// The result of merging two people's edits is compared with a model, in which excelize applies first one
+// person's edits and then the other's.
 func TestAnEditFollowsItsRowAndColumn(t *testing.T) {
 	grid := "Grid set A1"
 	for row := range 6 {
@@ -117,15 +119,16 @@ func TestAnEditFollowsItsRowAndColumn(t *testing.T) {
 func TestObjectsTravel(t *testing.T) {
 	const plan = "Plan"
 	base := partsBook(t, noEdit)
-	author := after(t, afterCommands(t, base, "Plan chart D2 sales!$A$2:$A$4", "Plan name all sales!$A$2:$A$4"), func(f *excelize.File) error {
-		look, err := f.NewConditionalStyle(&excelize.Style{Font: &excelize.Font{Color: "9A0511"}})
-		rule := excelize.NewDataValidation(true)
-		rule.SetSqref("B5:B9")
-		return errors.Join(err, rule.SetDropList([]string{"yes", "no"}), f.AddDataValidation(plan, rule), f.MergeCell(plan, "A1", "B2"),
-			f.SetConditionalFormat(plan, "A5:A9", []excelize.ConditionalFormatOptions{{Type: "formula", Criteria: "A5>1", Format: &look}}),
-			f.SetPanes(plan, &excelize.Panes{Freeze: true, YSplit: 1, TopLeftCell: "A2", ActivePane: "bottomLeft"}),
-			f.SetSheetVisible("No. 2", false), f.SetRowVisible(plan, 7, false))
-	})
+	author := afterEdit(t, afterCommands(t, base, "Plan chart D2 sales!$A$2:$A$4", "Plan name all sales!$A$2:$A$4"),
+		func(f *excelize.File) error {
+			look, err := f.NewConditionalStyle(&excelize.Style{Font: &excelize.Font{Color: "9A0511"}})
+			rule := excelize.NewDataValidation(true)
+			rule.SetSqref("B5:B9")
+			return errors.Join(err, rule.SetDropList([]string{"yes", "no"}), f.AddDataValidation(plan, rule), f.MergeCell(plan, "A1", "B2"),
+				f.SetConditionalFormat(plan, "A5:A9", []excelize.ConditionalFormatOptions{{Type: "formula", Criteria: "A5>1", Format: &look}}),
+				f.SetPanes(plan, &excelize.Panes{Freeze: true, YSplit: 1, TopLeftCell: "A2", ActivePane: "bottomLeft"}),
+				f.SetSheetVisible("No. 2", false), f.SetRowVisible(plan, 7, false))
+		})
 	got := merged(t, base, [2][]byte{base, author})[0]
 	if changes, words := differences(formOf(t, author), formOf(t, got)); len(changes)+len(words) > 0 {
 		t.Fatalf("the colleague's workbook differs in %q and %q", changes, words)
@@ -140,7 +143,7 @@ func TestObjectsTravel(t *testing.T) {
 		t.Errorf("the rule has the look %+v: %v", look, err)
 	}
 
-	// The files of a sheet go with it.
+	// Removing a sheet also removes its charts and drawings from the archive.
 	b, err := openBytes(merged(t, got, [2][]byte{got, afterCommands(t, got, "Plan remove")})[0])
 	must.Do(t, err)
 	if left := slices.Concat(b.Names("xl/charts/"), b.Names("xl/drawings/")); len(left) > 0 || len(b.sheets) != 2 {

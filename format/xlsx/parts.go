@@ -14,21 +14,21 @@ const (
 	bookPart   = "xl/workbook.xml"
 	stylesPart = "xl/styles.xml"
 	textsPart  = "xl/sharedStrings.xml"
-	chainPart  = "xl/calcChain.xml" // lists the cells with formulas; Excel makes it anew, and minds a wrong one
+	chainPart  = "xl/calcChain.xml" // lists the formula cells; Excel rebuilds it, but rejects a wrong one
 	linksPart  = "xl/_rels/workbook.xml.rels"
 	typesPart  = "[Content_Types].xml"
 )
 
-// link leads from a file of the workbook to another.
+// link is a relationship from one file of the workbook to another file or a URL.
 type link struct {
-	id, kind   string // kind is the last word of its type
+	id, kind   string // kind is the last path element of the relationship type
 	file       string
 	isExternal bool // file is a URL
 }
 
 func linksOf(name string) string { return path.Join(path.Dir(name), "_rels", path.Base(name)+".rels") }
 
-// links returns the files that a file leads to.
+// links returns the relationships of the named file.
 func (b *document) links(name string) (all []link) {
 	for r := range b.Tree(linksOf(name)).All("Relationship") {
 		target, absolute := strings.CutPrefix(r.Get("Target"), "/")
@@ -43,7 +43,7 @@ func (b *document) links(name string) (all []link) {
 	return all
 }
 
-// linked returns the files of a kind that a file leads to.
+// linked returns the parsed files of the given kind that the named file links to.
 func (b *document) linked(name, kind string) (trees []*xmledit.Node) {
 	for _, l := range b.links(name) {
 		if l.kind == kind && b.Tree(l.file) != nil {
@@ -53,8 +53,8 @@ func (b *document) linked(name, kind string) (trees []*xmledit.Node) {
 	return trees
 }
 
-// registerPart names a new file of the folder xl in the workbook's lists, and returns the id of the link to
-// it.
+// registerPart adds a new file in the folder xl to the workbook's content types and relationships, and
+// returns the ID of the relationship.
 func (b *document) registerPart(name, kind string) (id string) {
 	types, links := b.Tree(typesPart).Find("Types"), b.Tree(linksPart).Find("Relationships")
 	if types == nil || links == nil {
@@ -67,8 +67,8 @@ func (b *document) registerPart(name, kind string) (id string) {
 	return id
 }
 
-// addLink adds a link to the list of a file, and returns its ID, which it chooses if id is empty. target is a
-// URL, or the name of a file in the workbook.
+// addLink adds a relationship that leads from the named file to target, which is a URL or the name of a file
+// in the workbook. It returns the relationship's ID, which is generated if id is empty or taken.
 func (b *document) addLink(from, id, linkType, target string, isExternal bool) string {
 	name := linksOf(from)
 	if b.Tree(name).Find("Relationships") == nil {
@@ -89,7 +89,7 @@ func (b *document) addLink(from, id, linkType, target string, isExternal bool) s
 	return id
 }
 
-// addPart adds a file, and returns its name: pattern with the lowest number that is free.
+// addPart adds a file and returns its name, which is pattern with # replaced by the lowest free number.
 func (b *document) addPart(pattern, contentType string, data []byte) (name string) {
 	for n := 1; name == "" || b.Has(name); n++ {
 		name = strings.Replace(pattern, "#", strconv.Itoa(n), 1)
@@ -114,7 +114,8 @@ func (b *document) contentType(name string) (mediaType string) {
 	return mediaType
 }
 
-// removeLinks removes some links of a file, and the files that were reachable through them alone.
+// removeLinks removes the relationships with the given IDs from a file, and deletes the files that become
+// unreachable.
 func (b *document) removeLinks(from string, ids ...string) {
 	if len(ids) == 0 {
 		return
@@ -145,7 +146,7 @@ func (b *document) markReachable(name string, reached map[string]bool) {
 	}
 }
 
-// removePart takes a file out of the workbook, and out of its lists.
+// removePart deletes a file from the workbook, together with its content type and relationships.
 func (b *document) removePart(name string) {
 	if b.File(name) == nil {
 		return

@@ -10,15 +10,16 @@ import (
 	"aergo/table/value"
 )
 
-// patch carries out the edits of a table. All else of the workbook stays as it is, or follows the rows.
+// patch applies the edits of a table. The rest of the workbook is unchanged, apart from following the rows
+// that move.
 type patch struct {
 	sheets.Patch
 	*gridSet
-	own     *grid // that has the table
-	pattern pattern
+	tableGrid *grid // the sheet that holds the table
+	pattern   pattern
 }
 
-// gridSet is all sheets of a workbook, which may be changed.
+// gridSet holds all sheets of a workbook in editable form.
 type gridSet struct {
 	book  *document
 	grids []*grid
@@ -81,13 +82,13 @@ func (s *gridSet) newPatch(e *sheets.Edits) *patch {
 			break
 		}
 	}
-	p.own = p.grids[e.Sheet]
+	p.tableGrid = p.grids[e.Sheet]
 
-	// A table without rows may have an empty one, which says what the next is to look like.
-	if r := p.own.find(e.Header + 1); e.Last == e.Header && (r != nil || e.Own != nil) && len(e.Added) > 0 {
+	// A table without rows may have one blank row, which is the model for the formatting of new rows.
+	if r := p.tableGrid.find(e.Header + 1); e.Last == e.Header && (r != nil || e.Own != nil) && len(e.Added) > 0 {
 		isTyped := func(c cell) bool { return p.Within(c.column) && !c.isFormula() && !c.isBlank() }
 		isTotals := e.Own != nil && e.Own.Totals && e.Own.Area.Bottom.N == e.Header+1
-		if !isTotals && !slices.ContainsFunc(p.own.peek(r), isTyped) {
+		if !isTotals && !slices.ContainsFunc(p.tableGrid.peek(r), isTyped) {
 			e.Last++
 			e.Gone[e.Last] = true
 		}
@@ -95,24 +96,24 @@ func (s *gridSet) newPatch(e *sheets.Edits) *patch {
 	return p
 }
 
-// lastUsed returns the last row with anything on it.
+// lastUsed returns the number of the last non-blank row, or 0.
 func (p *patch) lastUsed() int {
-	for _, r := range slices.Backward(p.own.rows) {
-		if slices.ContainsFunc(p.own.peek(r), func(c cell) bool { return !c.isBlank() }) {
+	for _, r := range slices.Backward(p.tableGrid.rows) {
+		if slices.ContainsFunc(p.tableGrid.peek(r), func(c cell) bool { return !c.isBlank() }) {
 			return r.number
 		}
 	}
 	return 0
 }
 
-// checkCapacity refuses a new column where something stands already.
+// checkCapacity returns an error if a new column would overwrite existing cells.
 func (p *patch) checkCapacity() error {
 	for column, name := range p.Renamed {
 		if column <= len(p.Names) && p.Names[column-1] != "" {
 			continue
 		}
-		for _, r := range p.own.between(p.Header, p.Last) {
-			for _, c := range p.own.peek(r) {
+		for _, r := range p.tableGrid.between(p.Header, p.Last) {
+			for _, c := range p.tableGrid.peek(r) {
 				if read, _ := p.book.readCell(&c); c.column == column && (read.IsFormula || r.number > p.Header && read.Text != "") {
 					return sheets.ColumnBlockedError(name, column, r.number)
 				}
@@ -122,7 +123,7 @@ func (p *patch) checkCapacity() error {
 	return nil
 }
 
-// planMove decides which rows go, and whether whole rows move or the table's cells alone.
+// planMove decides which rows are deleted, and whether whole rows move or only the table's cells.
 func (p *patch) planMove() {
 	p.PlanMove()
 	if !p.Move.IsNone() {
@@ -130,11 +131,11 @@ func (p *patch) planMove() {
 	}
 }
 
-// chooseMovingColumns limits the move to the table's columns if something stands beside it.
+// chooseMovingColumns limits the move to the table's columns if other cells lie beside the table.
 func (p *patch) chooseMovingColumns() {
 	used := map[int]bool{}
-	for _, r := range p.own.between(p.Header+1, p.Last) {
-		for _, c := range p.own.peek(r) {
+	for _, r := range p.tableGrid.between(p.Header+1, p.Last) {
+		for _, c := range p.tableGrid.peek(r) {
 			if !p.Within(c.column) && !c.isBlank() {
 				used[c.column] = true
 			}
@@ -151,9 +152,9 @@ func (p *patch) chooseMovingColumns() {
 	}
 }
 
-// moveRows takes out the rows that go, moves the others, and makes the new ones.
+// moveRows removes the deleted rows, renumbers the others, and creates the new rows.
 func (p *patch) moveRows() {
-	g, m := p.own, &p.Move
+	g, m := p.tableGrid, &p.Move
 	first := m.NewLast() - m.Added + 1
 	p.moveArrays()
 
@@ -176,21 +177,21 @@ func (p *patch) moveRows() {
 	p.mergeRows(moved)
 }
 
-// splitOffTableCells leaves in the grid what stands beside the table in some rows, and returns rows of the
-// rest.
+// splitOffTableCells splits each of rows in two. The cells beside the table go back into the grid, and the
+// table's cells are returned as new rows.
 func (p *patch) splitOffTableCells(rows []*row) (inside []*row) {
 	for _, r := range rows {
-		part := p.own.newRow(r.number)
-		part.cells = slices.DeleteFunc(slices.Clone(p.own.cells(r)), func(c cell) bool { return !p.Within(c.column) })
+		part := p.tableGrid.newRow(r.number)
+		part.cells = slices.DeleteFunc(slices.Clone(p.tableGrid.cells(r)), func(c cell) bool { return !p.Within(c.column) })
 		r.cells = slices.DeleteFunc(r.cells, func(c cell) bool { return p.Within(c.column) })
-		p.own.rows, inside = append(p.own.rows, r), append(inside, part)
+		p.tableGrid.rows, inside = append(p.tableGrid.rows, r), append(inside, part)
 	}
 	return inside
 }
 
-// mergeRows puts rows into the grid, and their cells into the rows of the same numbers that it has.
+// mergeRows inserts rows into the grid, merging the cells of rows that have the same number.
 func (p *patch) mergeRows(rows []*row) {
-	g := p.own
+	g := p.tableGrid
 	all := append(g.rows, rows...)
 	slices.SortStableFunc(all, func(a, b *row) int { return a.number - b.number })
 	g.rows = all[:0]
@@ -205,10 +206,11 @@ func (p *patch) mergeRows(rows []*row) {
 	}
 }
 
-// moveArrays gives arrays their new areas. The formula of one whose first row goes moves to the next.
+// moveArrays updates the areas of array formulas. If the first row of an array is deleted, its formula moves
+// to the next row.
 func (p *patch) moveArrays() {
 	m := &p.Move
-	for r, c := range p.own.calculatedCells() {
+	for r, c := range p.tableGrid.calculatedCells() {
 		if c.f == nil || !c.f.isArray() || !m.Concerns(c.f.area, m.Sheet) {
 			continue
 		}
@@ -218,16 +220,16 @@ func (p *patch) moveArrays() {
 			p.pattern.arrays = append(p.pattern.arrays, area)
 		}
 		if m.IsGone(r.number) && !area.IsEmpty() {
-			p.pattern.heirs = append(p.pattern.heirs, *c)
+			p.pattern.movedArrayCells = append(p.pattern.movedArrayCells, *c)
 		}
 		c.f.area, c.f.open = area, xmledit.Set(c.f.open, "ref", area.String())
 	}
 }
 
-// setCells writes the values, in the rows as they are after the move.
+// setCells writes the changed values. It must be called after the rows have moved.
 func (p *patch) setCells() {
-	for _, heir := range p.pattern.heirs {
-		c := p.own.cell(p.own.row(heir.f.area.Top.N), heir.column, heir.style())
+	for _, heir := range p.pattern.movedArrayCells {
+		c := p.tableGrid.cell(p.tableGrid.row(heir.f.area.Top.N), heir.column, heir.style())
 		v := p.book.content(c)
 		c.open, c.f, c.inArray = heir.open, heir.f, false
 		c.invalidateResult(v)
@@ -235,9 +237,9 @@ func (p *patch) setCells() {
 	p.SetCells(p.renameColumn, p.setRow)
 }
 
-// setRow gives cells of a row their values. No formula is overwritten.
+// setRow writes values to the cells of a row. It never overwrites a formula.
 func (p *patch) setRow(number int, values sheets.Values) {
-	r := p.own.row(number)
+	r := p.tableGrid.row(number)
 	for _, column := range slices.Sorted(maps.Keys(values)) {
 		has := slices.ContainsFunc(r.cells, func(c cell) bool { return c.column == column })
 		text, isText := value.AsText(values[column])
@@ -245,10 +247,10 @@ func (p *patch) setRow(number int, values sheets.Values) {
 			continue
 		}
 		style := p.pattern.column(column).style
-		if p.IsForm && p.Renamed[column] == "" { // the form has every format of its own columns
+		if p.IsForm && p.Renamed[column] == "" { // the form already has the formats of its old columns
 			style = 0
 		}
-		c := p.own.cell(r, column, style)
+		c := p.tableGrid.cell(r, column, style)
 		if c.isFormula() {
 			p.Wishes = append(p.Wishes, sheets.PendingValue{Column: column, Row: number, Enc: values[column]})
 			continue
@@ -261,28 +263,28 @@ func (p *patch) setRow(number int, values sheets.Values) {
 		} else {
 			p.book.setCellValue(c, enc, dates)
 		}
-		p.Touched.Add(p.own.name, column, number)
+		p.Touched.Add(p.tableGrid.name, column, number)
 	}
-	p.own.pack(r)
+	p.tableGrid.pack(r)
 }
 
-// renameColumn writes the name of a column above it. A new one looks like its neighbour.
+// renameColumn writes the header cell of a column. A new header cell gets the style of its left neighbor.
 func (p *patch) renameColumn(column int) {
-	// Some programs read no further than the sheet says that it reaches.
-	size := p.own.root.Find("dimension")
+	// Some programs read nothing outside the sheet's declared dimension.
+	size := p.tableGrid.root.Find("dimension")
 	if area, ok := formula.Parse(size.Get("ref")); ok && area.Right.N < column {
 		area.Right.N = column
 		size.Set("ref", area.String())
 	}
 
-	r := p.own.row(p.Header)
+	r := p.tableGrid.row(p.Header)
 	style := 0
 	for _, c := range r.cells {
 		if c.column == column-1 {
 			style = c.style()
 		}
 	}
-	if c := p.own.cell(r, column, style); c.isFormula() {
+	if c := p.tableGrid.cell(r, column, style); c.isFormula() {
 		p.Wishes = append(p.Wishes, sheets.PendingValue{Column: column, Row: p.Header, Enc: p.Heading(column)})
 	} else {
 		p.book.setCellValue(c, p.Heading(column), false)

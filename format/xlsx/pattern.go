@@ -9,20 +9,21 @@ import (
 	"aergo/format/xmledit"
 )
 
-// pattern is what the rows of a table have in common, and what a new one gets.
+// pattern holds the formatting and formulas that the rows of a table have in common, which new rows inherit.
 type pattern struct {
-	open    []byte // the tag of a row
-	columns map[int]columnStyle
-	arrays  []formula.Ref // that grow with the rows, as they are after the move
-	heirs   []cell        // with the formulas of arrays whose first rows go
+	open            []byte // the start tag of a row
+	columns         map[int]columnStyle
+	arrays          []formula.Ref // arrays that grow with the table, as of after the move
+	movedArrayCells []cell        // formula cells of arrays whose first row is deleted
 }
 
-// columnStyle is what the cells of a column have in common.
+// columnStyle holds the style and formula that the cells of a column have in common.
 type columnStyle struct {
 	style      int
 	hasNumbers bool // a text that looks like a number is written as one
 
-	// A cell with the column's formula as it was before the move, the row that it stood in, and its shape.
+	// model is a cell with the column's formula, as it is before rows are inserted or deleted. row is the row
+	// of that cell, and shape is the result of [formula.Shape] for the formula.
 	model cell
 	row   int
 	shape string
@@ -30,13 +31,13 @@ type columnStyle struct {
 
 func (p *pattern) column(n int) columnStyle { return p.columns[n] }
 
-// findPattern looks at the last rows of the table.
+// findPattern infers p.pattern from the last rows of the table.
 func (p *patch) findPattern() {
 	var tags sheets.Votes[string]
 	cells, rows := map[int][]rowCell{}, 0
-	for _, r := range p.own.between(max(p.Header+1, p.Last-sheets.SampleRows+1), p.Last) {
+	for _, r := range p.tableGrid.between(max(p.Header+1, p.Last-sheets.SampleRows+1), p.Last) {
 		tags.Add(string(xmledit.Without(r.open, "r", "spans", "hidden", "collapsed", "thickBot", "thickTop")))
-		all := p.own.peek(r)
+		all := p.tableGrid.peek(r)
 		for _, c := range all {
 			cells[c.column] = append(cells[c.column], rowCell{c, r.number})
 		}
@@ -63,8 +64,8 @@ type rowCell struct {
 	row int
 }
 
-// commonStyle returns the looks that most cells of a column have, or those of the whole column if there is no
-// cell.
+// commonStyle returns the most common style among a column's cells. If the cells show no common style, it
+// returns the style of the whole column.
 func (p *patch) commonStyle(column int, cells []rowCell) columnStyle {
 	var styles sheets.Votes[int]
 	for _, c := range cells {
@@ -79,7 +80,7 @@ func (p *patch) commonStyle(column int, cells []rowCell) columnStyle {
 		return l
 	}
 	l.style = 0
-	for col := range p.own.root.Find("cols").All("col") {
+	for col := range p.tableGrid.root.Find("cols").All("col") {
 		if col.Int("min") <= column && column <= col.Int("max") {
 			l.style = col.Int("style")
 		}
@@ -87,8 +88,8 @@ func (p *patch) commonStyle(column int, cells []rowCell) columnStyle {
 	return l
 }
 
-// findFormula finds the formula of a column: the one that most of its cells have copies of, or else that
-// which the spreadsheet's own table gives it.
+// findFormula stores the column's formula in l: the formula that most of its cells are copies of or, failing
+// that, the calculated column formula of the native table.
 func (p *patch) findFormula(l *columnStyle, column int, cells []rowCell, rows int) {
 	var shapes sheets.Votes[string]
 	models := map[string]rowCell{}
@@ -112,40 +113,40 @@ func (p *patch) findFormula(l *columnStyle, column int, cells []rowCell, rows in
 	columns := slices.Collect(table.All("tableColumn"))
 	if i := column - p.Own.Area.Left.N; i >= 0 && i < len(columns) {
 		if given := columns[i].Find("calculatedColumnFormula"); given.Text() != "" {
-			f := &cellFormula{open: []byte("<" + p.own.prefix + "f>"), text: given.Text()}
+			f := &cellFormula{open: []byte("<" + p.tableGrid.prefix + "f>"), text: given.Text()}
 			if isTrue(given.Get("array")) {
 				f.open, f.kind = xmledit.Set(f.open, "t", "array"), "array"
 			}
-			l.model, l.row, l.shape = cell{open: []byte("<" + p.own.prefix + `c r="">`), f: f}, p.Header+1, formula.Shape(f.text, p.Header+1)
+			l.model, l.row, l.shape = cell{open: []byte("<" + p.tableGrid.prefix + `c r="">`), f: f}, p.Header+1, formula.Shape(f.text, p.Header+1)
 		}
 	}
 }
 
-// newRow returns a row that has the looks and formulas of the table, under its number after the move.
+// newRow returns a new row with the table's formatting and formulas. number is its number after the move.
 func (p *patch) newRow(number int) *row {
-	r := p.own.newRow(number)
+	r := p.tableGrid.newRow(number)
 	if len(p.pattern.open) > 0 && p.Move.Left == 0 {
 		r.open = p.pattern.open
 	}
 	for column := p.Left; column <= p.Right; column++ {
 		l := p.pattern.column(column)
-		c := newCell(p.own.prefix, column, l.style)
+		c := newCell(p.tableGrid.prefix, column, l.style)
 		c.inArray = slices.ContainsFunc(p.pattern.arrays, func(a formula.Ref) bool { return a.HasColumn(column) })
 		if model := l.model.f; model != nil && !c.inArray {
 			c.open = xmledit.Set(l.model.open, "s", strconv.Itoa(l.style))
 			c.f = &cellFormula{open: model.open, kind: model.kind, area: formula.Cell(column, number)}
-			c.f.text = formula.Rewrite(model.text, func(r formula.Ref) string { return p.Move.Carry(r, p.own.name, l.row, number).String() })
+			c.f.text = formula.Rewrite(model.text, func(r formula.Ref) string { return p.Move.Carry(r, p.tableGrid.name, l.row, number).String() })
 			if c.f.isArray() {
 				c.f.open = xmledit.Set(c.f.open, "ref", c.f.area.String())
 			}
 		}
 		if c.isFormula() {
-			c.invalidateResult(content{there: true}) // nothing, unless the table has a value
+			c.invalidateResult(content{exists: true}) // reads as empty unless the table has a value
 		}
 		if c.isFormula() || l.style != 0 {
 			r.cells = append(r.cells, c)
 		}
 	}
-	p.own.pack(r)
+	p.tableGrid.pack(r)
 	return r
 }

@@ -21,19 +21,19 @@ func (Kind) Name() string { return "xlsx" }
 // Suffixes implements workbook.Kind.
 func (Kind) Suffixes() []string { return []string{".xlsx", ".xlsm"} }
 
-// Begins implements workbook.Kind. Other files are ZIP archives as well, but hold no tables.
+// Begins implements workbook.Kind. It accepts any ZIP archive; the other kinds of archive hold no tables.
 func (Kind) Begins(head []byte) bool { return len(head) > 4 && string(head[:4]) == "PK\x03\x04" }
 
 // Open implements workbook.Kind.
 func (Kind) Open(in *io.SectionReader) (sheets.Book, error) { return openDocument(in) }
 
-// notesOnZeros names the columns of a sheet that has been read whose numbers have zeros in front on the sheet
-// alone.
+// notesOnZeros returns a note for each column whose numbers are displayed with leading zeros that are not
+// part of the value. The sheet must have been read before.
 func (b *document) notesOnZeros(s sheet) (notes []string, err error) {
 	if len(b.padded) == 0 {
 		return nil, nil
 	}
-	clear(b.padded) // which has those of other sheets as well
+	clear(b.padded) // it also has entries from other sheets
 	names := map[int]string{}
 	err = b.rows(s, func(_ int, cells []sheets.Cell) (bool, error) {
 		for i, c := range cells {
@@ -52,7 +52,7 @@ func (b *document) notesOnZeros(s sheet) (notes []string, err error) {
 	return notes, err
 }
 
-// rows calls fn for the rows of a sheet that have cells, until it wants no more.
+// rows calls fn for each row of a sheet that has cells, until fn returns false.
 func (b *document) rows(s sheet, fn sheets.Row) error {
 	var (
 		number int
@@ -96,10 +96,11 @@ func (b *document) rows(s sheet, fn sheets.Row) error {
 	})
 }
 
-// arrays are the areas that one formula calculates as a whole, which stands in their first cell alone.
+// arrays holds the areas of array formulas. Only the first cell of an area contains its formula.
 type arrays []formula.Ref
 
-// mark marks the cells of a row that lie in one. It is given the rows from the top.
+// mark sets inArray on the cells of a row that lie in an array. It must be called for the rows from top to
+// bottom.
 func (a *arrays) mark(cells []cell, row int) {
 	*a = slices.DeleteFunc(*a, func(r formula.Ref) bool { return r.Bottom.N < row })
 	for i := range cells {

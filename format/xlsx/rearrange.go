@@ -42,7 +42,7 @@ func (b *document) Rearrange(r *sheets.Rearrangement) error {
 	return b.arrangeSheets(r)
 }
 
-// rewriteFormulas makes all references follow the sheets, rows and columns.
+// rewriteFormulas adjusts all references in the workbook to the rearranged sheets, rows and columns.
 func (s *gridSet) rewriteFormulas(r *sheets.Rearrangement) {
 	b := s.book
 	rewrite := func(root *xmledit.Node, on string, names ...string) {
@@ -123,7 +123,7 @@ func (g *grid) shiftColumns(s sheets.Shift) {
 	g.setColumns(cols)
 }
 
-// shiftArea moves the cells that an element applies to, and reports whether any is left. s may be nil.
+// shiftArea moves the ranges that an element applies to, and reports whether any cell remains. s may be nil.
 func shiftArea(e *xmledit.Node, s *sheets.SheetChange) bool {
 	var moved []string
 	areas := areasOf(e)
@@ -149,8 +149,8 @@ func shiftArea(e *xmledit.Node, s *sheets.SheetChange) bool {
 	return true
 }
 
-// shiftAreas moves the settings, links, notes and tables of a sheet, and takes out those that have lost their
-// cells.
+// shiftAreas moves the settings, links, notes and tables of a sheet, and removes any whose cells have all
+// been deleted.
 func (g *grid) shiftAreas(s *sheets.SheetChange) {
 	b := g.book
 	for _, root := range slices.Concat(b.linked(g.file, "comments"), b.linked(g.file, "threadedComment"), []*xmledit.Node{g.root}) {
@@ -177,7 +177,8 @@ func (g *grid) shiftAreas(s *sheets.SheetChange) {
 	}
 }
 
-// shiftNativeTable keeps one element tableColumn for each column. fitColumnNames names the new ones.
+// shiftNativeTable moves a native table, and keeps one tableColumn element for each of its columns.
+// fitColumnNames later names the new columns.
 func shiftNativeTable(table *xmledit.Node, s *sheets.SheetChange) {
 	old, list := describeTable(table).Area, table.Find("tableColumns")
 	area := s.Area(old)
@@ -201,14 +202,14 @@ func shiftNativeTable(table *xmledit.Node, s *sheets.SheetChange) {
 	}
 }
 
-// fitColumnNames has the spreadsheet's own tables call their columns as the cells above them do: else Excel
-// takes the workbook for damaged.
+// fitColumnNames makes the column names of native tables match their header cells. Otherwise Excel reports
+// the workbook as damaged.
 func (s *gridSet) fitColumnNames() {
 	for _, g := range s.grids {
 		for _, table := range s.book.nativeTables(g.sheet) {
 			area, columns := describeTable(table).Area, table.Find("tableColumns").Elements()
 			for _, c := range g.peek(g.find(area.Top.N)) {
-				read, _ := s.book.readCell(&c) // a damaged cell names nothing
+				read, _ := s.book.readCell(&c) // a damaged cell has no text
 				i := c.column - area.Left.N
 				isName := table.Get("headerRowCount") != "0" && i >= 0 && i < len(columns) && read.Text != ""
 				if isName && unescape(columns[i].Get("name")) != read.Text {
@@ -230,7 +231,7 @@ func (g *grid) shiftDrawings(s *sheets.SheetChange) {
 			if e.Name != "shape" || e.Find("Row") == nil || e.Find("Column") == nil {
 				return false
 			}
-			column, row := number(e.Find("Column"))+1, number(e.Find("Row"))+1
+			column, row := intText(e.Find("Column"))+1, intText(e.Find("Row"))+1
 			e.Find("Column").SetText(strconv.Itoa(s.Columns.Nearest(column) - 1))
 			e.Find("Row").SetText(strconv.Itoa(s.Rows.Nearest(row) - 1))
 			shiftNoteBox(e, s.Rows.Nearest(row)-row)

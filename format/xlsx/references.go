@@ -10,29 +10,30 @@ import (
 	"aergo/format/xmledit"
 )
 
-// formulaLocation is where a formula stands.
+// formulaLocation is the location of a formula in a workbook.
 type formulaLocation struct {
 	sheet       string
-	column, row int    // of a cell
-	copiedTo    int    // row, if it is that of a column of the table
-	what        string // it is, if it is no cell
+	column, row int    // set for a formula in a cell
+	copiedTo    int    // equals row if the cell has its table column's formula; otherwise 0
+	description string // set for a formula that is not in a cell
 }
 
 func (s formulaLocation) String() string {
-	if s.what != "" {
-		return s.what
+	if s.description != "" {
+		return s.description
 	}
 	return fmt.Sprintf("the formula in %s of sheet %q", formula.Cell(s.column, s.row), s.sheet)
 }
 
-// eachFormula replaces the formulas of cells that stay, of names, of charts, and of the rules on other
-// sheets.
+// eachFormula replaces formulas with the result of fn. It visits the cells that are not deleted, the totals
+// of native tables, defined names and charts. It also visits rules, such as conditional formats and
+// validations, on sheets other than the table's.
 func (p *patch) eachFormula(fn func(text string, at formulaLocation) string) {
 	for _, g := range p.grids {
 		for r, c := range g.calculatedCells() {
 			at := formulaLocation{sheet: g.name, column: c.column, row: r.number}
-			// An array of several rows belongs to none of them.
-			inRow := g == p.own && p.Move.Holds(r.number) && p.Move.Moves(c.column) && c.f != nil && !c.f.spansRows()
+			// An array that spans several rows does not belong to any one row.
+			inRow := g == p.tableGrid && p.Move.Holds(r.number) && p.Move.Moves(c.column) && c.f != nil && !c.f.spansRows()
 			if c.f == nil || inRow && p.Move.IsGone(r.number) {
 				continue
 			}
@@ -43,31 +44,33 @@ func (p *patch) eachFormula(fn func(text string, at formulaLocation) string) {
 				c.f.text, g.changed = text, true
 			}
 		}
-		if g != p.own {
+		if g != p.tableGrid {
 			for e := range g.root.All(ruleTexts()...) {
-				e.SetText(fn(e.Text(), formulaLocation{sheet: g.name, what: fmt.Sprintf("a rule on sheet %q", g.name)}))
+				e.SetText(fn(e.Text(), formulaLocation{sheet: g.name, description: fmt.Sprintf("a rule on sheet %q", g.name)}))
 			}
 		}
 		for _, table := range p.book.nativeTables(g.sheet) {
 			for e := range table.All("totalsRowFormula") {
-				e.SetText(fn(e.Text(), formulaLocation{sheet: g.name, what: "the totals of " + describeTable(table).Name}))
+				e.SetText(fn(e.Text(), formulaLocation{sheet: g.name, description: "the totals of " + describeTable(table).Name}))
 			}
 		}
 	}
 	for e := range p.book.Tree(bookPart).All("definedName") {
-		e.SetText(fn(e.Text(), formulaLocation{what: "the name " + e.Get("name")}))
+		e.SetText(fn(e.Text(), formulaLocation{description: "the name " + e.Get("name")}))
 	}
 	for _, name := range p.book.Names("xl/charts/chart") {
 		for e := range p.book.Tree(name).All("f") {
-			e.SetText(fn(e.Text(), formulaLocation{what: "a chart"}))
+			e.SetText(fn(e.Text(), formulaLocation{description: "a chart"}))
 		}
 	}
 }
 
-// ruleTexts are the elements that hold the formulas of conditional formats, validations and sparklines.
+// ruleTexts returns the names of the elements that hold the formulas of conditional formats, validations and
+// sparklines.
 func ruleTexts() []string { return []string{"formula", "formula1", "formula2", "f"} }
 
-// updateReferences changes whatever in the workbook names rows that move, but for the rows themselves.
+// updateReferences adjusts every reference in the workbook to the rows that move. It does not move the rows
+// themselves.
 func (p *patch) updateReferences() {
 	m := &p.Move
 	p.eachFormula(func(text string, at formulaLocation) string {
@@ -85,26 +88,26 @@ func (p *patch) updateReferences() {
 	p.movePivots()
 	for _, anchor := range p.anchors() {
 		top := anchorRow(anchor, "from")
-		if !m.Moves(number(anchor.Find("from").Find("col")) + 1) {
+		if !m.Moves(intText(anchor.Find("from").Find("col")) + 1) {
 			continue
 		}
-		for _, corner := range []string{"from", "to"} { // it keeps its size
+		for _, corner := range []string{"from", "to"} { // the drawing keeps its size
 			if e := anchor.Find(corner).Find("row"); e != nil {
-				e.SetText(strconv.Itoa(number(e) + p.shift(top)))
+				e.SetText(strconv.Itoa(intText(e) + p.drawingShift(top)))
 			}
 		}
 	}
 }
 
-// shift returns by how many rows a drawing moves whose top is in a row.
-func (p *patch) shift(row int) int {
-	if p.Move.IsGone(row) { // it stays beside the table, or where that was
+// drawingShift returns the number of rows by which a drawing moves if its top edge is in the given row.
+func (p *patch) drawingShift(row int) int {
+	if p.Move.IsGone(row) { // keep the drawing within the table's rows
 		return min(p.Move.Row(row), max(p.Move.NewLast(), p.Header+1)) - row
 	}
 	return p.Move.Row(row) - row
 }
 
-// nearestRef returns a reference after the move, which leads to the next row if its own is gone.
+// nearestRef returns r adjusted for the move. A reference to a deleted row points to the next row instead.
 func (p *patch) nearestRef(r formula.Ref, on string) formula.Ref {
 	if r = p.Move.Ref(r, on, 0); r.IsEmpty() {
 		r.Bottom.N = r.Top.N
@@ -112,8 +115,8 @@ func (p *patch) nearestRef(r formula.Ref, on string) formula.Ref {
 	return r
 }
 
-// moveAreas returns references with spaces between them after the move, without those that are gone, and the
-// topmost of their rows before and after it.
+// moveAreas adjusts a space-separated list of references for the move, dropping deleted ranges. It also
+// returns the topmost row before and after the move.
 func (p *patch) moveAreas(refs string, grows bool) (moved string, from, to int) {
 	var all []string
 	for text := range strings.FieldsSeq(refs) {
@@ -134,9 +137,10 @@ func (p *patch) moveAreas(refs string, grows bool) (moved string, from, to int) 
 	return strings.Join(all, " "), from, to
 }
 
-// updateSheet moves what stands around the rows of the table's sheet, and takes out what has lost its cells.
+// updateSheet adjusts the rules, merged cells, links, filters and page breaks of the table's sheet, and
+// removes any whose cells have all been deleted.
 func (p *patch) updateSheet() {
-	p.own.root.Remove(func(e *xmledit.Node, emptied bool) bool {
+	p.tableGrid.root.Remove(func(e *xmledit.Node, emptied bool) bool {
 		switch e.Name {
 		case "conditionalFormatting", "dataValidation", "sparkline", "ignoredError", "protectedRange":
 			return !p.updateRule(e)
@@ -160,8 +164,8 @@ func (p *patch) updateSheet() {
 	})
 }
 
-// updateRule moves a conditional format, a validation or their like, and reports whether any of its cells is
-// left. Its formulas are those of its first cell.
+// updateRule moves a conditional format, a validation or a similar rule, and reports whether any of its cells
+// remain. A rule's formulas are relative to its first cell.
 func (p *patch) updateRule(e *xmledit.Node) bool {
 	list := e.Find("sqref")
 	moved, from, to := p.moveAreas(e.Get("sqref")+list.Text(), e.Name != "sparkline")
@@ -172,10 +176,10 @@ func (p *patch) updateRule(e *xmledit.Node) bool {
 	}
 	for f := range e.All(ruleTexts()...) {
 		f.SetText(formula.Rewrite(f.Text(), func(r formula.Ref) string {
-			if e.Name == "sparkline" { // which reads its own cells, and is no copy
-				return p.nearestRef(r, p.own.name).String()
+			if e.Name == "sparkline" { // a sparkline's range is not relative to its cell
+				return p.nearestRef(r, p.tableGrid.name).String()
 			}
-			if r = p.Move.Carry(r, p.own.name, from, to); r.IsEmpty() && r.Top.N > 0 {
+			if r = p.Move.Carry(r, p.tableGrid.name, from, to); r.IsEmpty() && r.Top.N > 0 {
 				r.Bottom.N = r.Top.N
 			}
 			return r.String()
@@ -184,8 +188,8 @@ func (p *patch) updateRule(e *xmledit.Node) bool {
 	return moved != ""
 }
 
-// fitArea moves the area of a filter or its like. One that begins with the columns' names has all rows
-// afterwards.
+// fitArea moves the range of a filter or a similar element. A range that begins in the header row is extended
+// to all rows of the table.
 func (p *patch) fitArea(e *xmledit.Node) {
 	r, ok := formula.Parse(e.Get("ref"))
 	if !ok || r.Top.N == 0 {
@@ -199,10 +203,10 @@ func (p *patch) fitArea(e *xmledit.Node) {
 	e.Set("ref", r.String())
 }
 
-// moveNotes moves the notes on cells, and takes out those of rows that go.
+// moveNotes moves the notes on cells, and removes the notes of deleted rows.
 func (p *patch) moveNotes() {
 	b, m := p.book, &p.Move
-	for _, list := range slices.Concat(b.linked(p.own.file, "comments"), b.linked(p.own.file, "threadedComment")) {
+	for _, list := range slices.Concat(b.linked(p.tableGrid.file, "comments"), b.linked(p.tableGrid.file, "threadedComment")) {
 		list.Remove(func(e *xmledit.Node, _ bool) bool {
 			if e.Name != "comment" && e.Name != "threadedComment" {
 				return false
@@ -212,13 +216,13 @@ func (p *patch) moveNotes() {
 			return moved == ""
 		})
 	}
-	for _, drawing := range b.linked(p.own.file, "vmlDrawing") {
+	for _, drawing := range b.linked(p.tableGrid.file, "vmlDrawing") {
 		drawing.Remove(func(e *xmledit.Node, _ bool) bool {
 			row := e.Find("Row")
-			if e.Name != "shape" || row == nil || !m.Moves(number(e.Find("Column"))+1) {
+			if e.Name != "shape" || row == nil || !m.Moves(intText(e.Find("Column"))+1) {
 				return false
 			}
-			old := number(row) + 1
+			old := intText(row) + 1
 			row.SetText(strconv.Itoa(m.Row(old) - 1))
 			shiftNoteBox(e, m.Row(old)-old)
 			return m.IsGone(old)
@@ -228,35 +232,35 @@ func (p *patch) moveNotes() {
 
 // movePivots moves the pivot tables of the sheet, and the ranges that pivot tables read.
 func (p *patch) movePivots() {
-	for _, pivot := range p.book.linked(p.own.file, "pivotTable") {
+	for _, pivot := range p.book.linked(p.tableGrid.file, "pivotTable") {
 		if e := pivot.Find("location"); e != nil {
 			if r, ok := formula.Parse(e.Get("ref")); ok {
-				e.Set("ref", p.nearestRef(r, p.own.name).String())
+				e.Set("ref", p.nearestRef(r, p.tableGrid.name).String())
 			}
 		}
 	}
 	for _, name := range p.book.Names("xl/pivotCache/pivotCacheDefinition") {
-		if e := p.book.Tree(name).Find("worksheetSource"); strings.EqualFold(e.Get("sheet"), p.own.name) && e.Get("id") == "" {
+		if e := p.book.Tree(name).Find("worksheetSource"); strings.EqualFold(e.Get("sheet"), p.tableGrid.name) && e.Get("id") == "" {
 			p.fitArea(e)
 		}
 	}
 }
 
-// anchors returns what holds the pictures and charts of the table's sheet to its cells.
+// anchors returns the elements that attach pictures and charts to the cells of the table's sheet.
 func (p *patch) anchors() (all []*xmledit.Node) {
-	for _, drawing := range p.book.linked(p.own.file, "drawing") {
+	for _, drawing := range p.book.linked(p.tableGrid.file, "drawing") {
 		all = slices.AppendSeq(all, drawing.All("oneCellAnchor", "twoCellAnchor"))
 	}
 	return all
 }
 
-// anchorRow returns the row of a corner, from or to, counted from 1.
+// anchorRow returns the row, counted from 1, of an anchor's corner, which is "from" or "to".
 func anchorRow(anchor *xmledit.Node, corner string) int {
-	return number(anchor.Find(corner).Find("row")) + 1
+	return intText(anchor.Find(corner).Find("row")) + 1
 }
 
-// number returns the one that an element holds, else 0.
-func number(e *xmledit.Node) int {
+// intText returns the text of e as an integer, or 0 if it is not an integer.
+func intText(e *xmledit.Node) int {
 	n, _ := strconv.Atoi(strings.TrimSpace(e.Text()))
 	return n
 }

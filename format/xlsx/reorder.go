@@ -43,12 +43,12 @@ func (b *document) Reorder(e *sheets.Edits, to map[int]int) error {
 
 func (p *patch) checkMovable(to map[int]int) error {
 	var areas []formula.Ref
-	for _, c := range p.own.calculatedCells() {
+	for _, c := range p.tableGrid.calculatedCells() {
 		if c.f != nil && c.f.spansRows() {
 			areas = append(areas, c.f.area)
 		}
 	}
-	for e := range p.own.root.All("mergeCell") {
+	for e := range p.tableGrid.root.All("mergeCell") {
 		area, _ := formula.Parse(e.Get("ref"))
 		areas = append(areas, area)
 	}
@@ -61,7 +61,7 @@ func (p *patch) checkMovable(to map[int]int) error {
 }
 
 func (p *patch) reorderRows(to map[int]int) {
-	g := p.own
+	g := p.tableGrid
 	var moved []*row
 	g.rows = slices.DeleteFunc(g.rows, func(r *row) bool {
 		if to[r.number] > 0 {
@@ -87,8 +87,8 @@ func (p *patch) reorderRows(to map[int]int) {
 
 // reorderAttachments moves the links, merged cells, notes and pictures of the rows.
 func (p *patch) reorderAttachments(to map[int]int) {
-	b, file := p.book, p.own.file
-	for _, root := range slices.Concat(b.linked(file, "comments"), b.linked(file, "threadedComment"), []*xmledit.Node{p.own.root}) {
+	b, file := p.book, p.tableGrid.file
+	for _, root := range slices.Concat(b.linked(file, "comments"), b.linked(file, "threadedComment"), []*xmledit.Node{p.tableGrid.root}) {
 		for e := range root.All("hyperlink", "mergeCell", "comment", "threadedComment") {
 			if area, ok := formula.Parse(e.Get("ref")); ok {
 				e.Set("ref", p.FollowRow(area, p.SheetName, to).String())
@@ -96,16 +96,16 @@ func (p *patch) reorderAttachments(to map[int]int) {
 		}
 	}
 
-	// shift returns how far a cell moves. Drawings count rows and columns from 0.
+	// shift returns the number of rows by which a cell moves. Drawings count rows and columns from 0.
 	shift := func(column, row *xmledit.Node) int {
-		at := formula.Cell(number(column)+1, number(row)+1)
+		at := formula.Cell(intText(column)+1, intText(row)+1)
 		return p.FollowRow(at, p.SheetName, to).Top.N - at.Top.N
 	}
 	for _, drawing := range b.linked(file, "vmlDrawing") {
 		for shape := range drawing.All("shape") {
 			if row := shape.Find("Row"); row != nil {
 				by := shift(shape.Find("Column"), row)
-				row.SetText(strconv.Itoa(number(row) + by))
+				row.SetText(strconv.Itoa(intText(row) + by))
 				shiftNoteBox(shape, by)
 			}
 		}
@@ -114,16 +114,16 @@ func (p *patch) reorderAttachments(to map[int]int) {
 		from := anchor.Find("from")
 		by := shift(from.Find("col"), from.Find("row"))
 		if anchor.Find("pic") == nil || anchorRow(anchor, "to") > anchorRow(anchor, "from")+1 {
-			continue // it belongs to no single row
+			continue // not a picture within a single row
 		}
 		for e := range anchor.All("row") {
-			e.SetText(strconv.Itoa(number(e) + by))
+			e.SetText(strconv.Itoa(intText(e) + by))
 		}
 	}
 }
 
-// shiftNoteBox moves the box of a note down by some rows. It has eight numbers, of which the third and the
-// seventh are rows.
+// shiftNoteBox moves the box of a note down by the given number of rows. The box's anchor has eight numbers,
+// of which the third and seventh are rows.
 func shiftNoteBox(shape *xmledit.Node, by int) {
 	box := strings.Split(shape.Find("Anchor").Text(), ",")
 	if len(box) != 8 || by == 0 {

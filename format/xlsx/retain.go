@@ -7,9 +7,9 @@ import (
 	"aergo/format/formula"
 )
 
-// chooseRetainedRows decides which of the rows that go stay as empty ones: a row without which a formula
-// elsewhere would have nothing to read, one with a formula of its own over other rows, one with a picture,
-// and a table's only row.
+// chooseRetainedRows decides which deleted rows are cleared instead of removed. A row is retained if a
+// formula elsewhere would lose its reference, if the row has its own formula over other rows, if it has a
+// picture, or if the table would have no rows left.
 func (p *patch) chooseRetainedRows() {
 	m := &p.Move
 	if len(m.Gone) == 0 {
@@ -19,18 +19,18 @@ func (p *patch) chooseRetainedRows() {
 		p.retainRow(m.Gone[0], "")
 	}
 	for _, row := range slices.Clone(m.Gone) {
-		if why := p.ownFormula(row); why != "" {
+		if why := p.describeOwnFormula(row); why != "" {
 			p.retainRow(row, why)
 		}
 	}
 	for _, anchor := range p.anchors() {
-		top, bottom, column := anchorRow(anchor, "from"), anchorRow(anchor, "to"), number(anchor.Find("from").Find("col"))+1
+		top, bottom, column := anchorRow(anchor, "from"), anchorRow(anchor, "to"), intText(anchor.Find("from").Find("col"))+1
 		if anchor.Find("pic") != nil && bottom <= top+1 && column >= p.Left-1 && column <= p.Right+1 && m.IsGone(top) {
 			p.retainRow(top, "it has a picture")
 		}
 	}
 
-	// The formulas of a row that stays count as well.
+	// Repeat, because the formulas in a retained row may refer to other deleted rows.
 	for before := 0; before != len(m.Gone); {
 		before = len(m.Gone)
 		p.eachFormula(func(text string, at formulaLocation) string {
@@ -45,9 +45,11 @@ func (p *patch) chooseRetainedRows() {
 	}
 }
 
-// ownFormula names a formula in a row that reads a range of other rows, and is not that of its column.
-func (p *patch) ownFormula(number int) (why string) {
-	for _, c := range p.own.peek(p.own.find(number)) {
+// describeOwnFormula looks in a row for a formula that reads a range of rows and is not the common formula of
+// its column. If there is such a formula, it returns a message that gives the formula as the reason to retain
+// the row. Otherwise it returns "".
+func (p *patch) describeOwnFormula(number int) (why string) {
+	for _, c := range p.tableGrid.peek(p.tableGrid.find(number)) {
 		if c.f == nil || !p.Move.Moves(c.column) || c.f.spansRows() || p.isPatterned(&c, number) {
 			continue
 		}
@@ -65,18 +67,18 @@ func (p *patch) isPatterned(c *cell, row int) bool {
 	return c.f != nil && formula.Shape(c.f.text, row) == p.pattern.column(c.column).shape
 }
 
-// retainRow empties a row in place of taking it out. Without a reason it keeps the formulas of its columns,
-// for the next row that comes.
+// retainRow clears a row instead of removing it. If why is empty, the row keeps the formulas of its columns
+// for the next row that is added.
 func (p *patch) retainRow(number int, why string) {
 	p.RetainRow(number, why)
-	r := p.own.row(number)
+	r := p.tableGrid.row(number)
 	for i := range r.cells {
 		switch c := &r.cells[i]; {
 		case !p.Move.Moves(c.column):
 		case c.isFormula() && !p.Columns[c.column].Key && (why == "" || !p.isPatterned(c, number)):
-			c.invalidateResult(content{there: true})
+			c.invalidateResult(content{exists: true})
 		default:
-			*c = newCell(p.own.prefix, c.column, c.style())
+			*c = newCell(p.tableGrid.prefix, c.column, c.style())
 		}
 	}
 }

@@ -16,13 +16,13 @@ import (
 	"aergo/table/value"
 )
 
-// sample is a workbook as a test writes it down: rows with | between cells. A cell is a number, a text,
-// =FORMULA>RESULT, or XML; it may end in @STYLE.
+// sample describes a workbook in a compact notation: one row per line, with "|" between cells. A cell is a
+// number, a text, =FORMULA>RESULT or raw XML, and may end in @STYLE.
 type sample struct {
-	rows, other string // of the sheets "sales" and "sums"
-	around      string // what stands below the rows of the first
-	top         string // what stands behind the list of sheets
-	table       string // Excel's own
+	rows, other string // rows of the sheets "sales" and "sums"
+	around      string // XML after the rows of the first sheet
+	top         string // XML after the workbook's list of sheets
+	table       string // XML of an Excel table
 	drawing     string
 }
 
@@ -81,8 +81,9 @@ func (s sample) file(t *testing.T) []byte {
 	return out.Bytes()
 }
 
-// shown writes a sheet down as a sample does. A result that is only remembered follows a ~.
-func shown(t *testing.T, file []byte, sheet int) string {
+// formatSheet returns a sheet in the notation of sample. A stale result, which spreadsheets must recalculate
+// and aergo retains only for comparison, follows "~" instead of ">".
+func formatSheet(t *testing.T, file []byte, sheet int) string {
 	t.Helper()
 	b, err := openBytes(file)
 	must.Do(t, err)
@@ -93,7 +94,7 @@ func shown(t *testing.T, file []byte, sheet int) string {
 		for _, c := range g.peek(r) {
 			read, err := b.readCell(&c)
 			must.Do(t, err)
-			text, mark := read.Text, map[bool]string{false: ">", true: "~"}[b.content(&c).remembered]
+			text, mark := read.Text, map[bool]string{false: ">", true: "~"}[b.content(&c).isAssumed]
 			if read.IsText && !read.IsMoment && value.IsDecimal([]byte(text)) {
 				text = "'" + text
 			}
@@ -116,7 +117,7 @@ func shown(t *testing.T, file []byte, sheet int) string {
 
 func expect(t *testing.T, file []byte, sheet int, want string) {
 	t.Helper()
-	if got, want := shown(t, file, sheet), strings.ReplaceAll(want, "\t", ""); got != want {
+	if got, want := formatSheet(t, file, sheet), strings.ReplaceAll(want, "\t", ""); got != want {
 		t.Errorf("the sheet is\n%s\nwant\n%s", got, want)
 	}
 }
@@ -156,7 +157,7 @@ func writeAll(t *testing.T, w format.RowWriter, err error, tab *format.Table) {
 	must.Do(t, w.Close())
 }
 
-// exported writes a table into a workbook as an export does.
+// exported exports tab into the existing workbook file, and returns the result and the writer's notes.
 func exported(t *testing.T, file []byte, tab *format.Table) (out []byte, notes []string) {
 	t.Helper()
 	var b bytes.Buffer
@@ -170,7 +171,7 @@ func exported(t *testing.T, file []byte, tab *format.Table) (out []byte, notes [
 	return b.Bytes(), notes
 }
 
-// edited writes a table into a workbook as into a working file.
+// edited edits file as a working file so that it has the rows of tab, and returns the result and the notes.
 func edited(t *testing.T, file []byte, tab *format.Table, opt format.Options) (out []byte, notes []string) {
 	t.Helper()
 	before, _, err := sortedRows(file, opt)
@@ -185,8 +186,10 @@ func edited(t *testing.T, file []byte, tab *format.Table, opt format.Options) (o
 	return out, notes
 }
 
-// bothWays writes rows into a sample, into a working file and by an export. lastRow is the table's, or 0.
-func bothWays(t *testing.T, s sample, lastRow int, csv string, look func(t *testing.T, file []byte, notes string)) {
+// editAndExport updates the sample s to the rows of csv twice: by editing it as a working file, and by
+// exporting over it. It calls look with each result. lastRow is the table's last row, or 0 if none is
+// specified.
+func editAndExport(t *testing.T, s sample, lastRow int, csv string, look func(t *testing.T, file []byte, notes string)) {
 	t.Helper()
 	opt := byID()
 	opt.LastRow = lastRow
@@ -222,7 +225,7 @@ func salesTable() sample {
 }
 
 func TestOwnTableGrows(t *testing.T) {
-	bothWays(t, salesTable(), 0, "id,n,twice\n1,5,10\n2,6,12\n3,7,14\n4,8,\n5,9,18\n", func(t *testing.T, file []byte, notes string) {
+	editAndExport(t, salesTable(), 0, "id,n,twice\n1,5,10\n2,6,12\n3,7,14\n4,8,\n5,9,18\n", func(t *testing.T, file []byte, notes string) {
 		expect(t, file, 0, `Sales
 			id|n|twice||Most
 			1|5@2|=Sales[[#This Row],[n]]*2>10@2||=MAX(B3:B7)~7
@@ -245,7 +248,7 @@ func TestOwnTableGrows(t *testing.T) {
 }
 
 func TestOwnTableShrinks(t *testing.T) {
-	bothWays(t, salesTable(), 0, "id,n,twice\n2,6,12\n", func(t *testing.T, file []byte, _ string) {
+	editAndExport(t, salesTable(), 0, "id,n,twice\n2,6,12\n", func(t *testing.T, file []byte, _ string) {
 		expect(t, file, 0, `Sales
 			id|n|twice||Most
 			2|6@2|=Sales[[#This Row],[n]]*2~12@2||=MAX(B3:B3)~7
@@ -257,7 +260,7 @@ func TestOwnTableShrinks(t *testing.T) {
 	})
 }
 
-// A table that has lost all rows keeps an empty one, which the next row takes.
+// An Excel table that has lost all its rows keeps one empty row, which the next inserted row fills.
 func TestTableWithoutRows(t *testing.T) {
 	file, _ := edited(t, salesTable().file(t), csvTable(t, "id,n,twice\n", nil), byID())
 	expectIn(t, file, "xl/tables/table1.xml", `ref="A2:C4"`)
@@ -272,10 +275,11 @@ func TestTableWithoutRows(t *testing.T) {
 	expectIn(t, file, bookPart, `sales!$B$3:$B$4`)
 }
 
-// Rows that a program has put below a table, and not into it, are taken in.
+// If another program has added rows below an Excel table without extending its range, the range is extended
+// to include them.
 func TestOwnTableReachesTheLastRow(t *testing.T) {
 	s := sample{rows: "id|n\n1|1\n2|2", table: `<table name="T" ref="A1:B2"><autoFilter ref="A1:B2"/></table>`}
-	bothWays(t, s, 0, "id,n\n1,1\n2,2\n3,3\n", func(t *testing.T, file []byte, _ string) {
+	editAndExport(t, s, 0, "id,n\n1,1\n2,2\n3,3\n", func(t *testing.T, file []byte, _ string) {
 		expectIn(t, file, "xl/tables/table1.xml", `"T" ref="A1:B4"`, `<autoFilter ref="A1:B4"`)
 	})
 }
@@ -284,7 +288,7 @@ func TestNoFormulaIsOverwritten(t *testing.T) {
 	s := sample{rows: `id|n|plain|shared|array
 		1|5|=B2*2>10|<f t="shared" ref="D2:D3" si="0">B2+1</f><v>6</v>|<f t="array" ref="E2:E3">B2:B3*3</f><v>15</v>
 		2|6|=B3*2>12|<f t="shared" si="0"/><v>7</v>|18`}
-	bothWays(t, s, 0, "id,n,plain,shared,array\n1,5,99,98,97\n2,6,96,,94\n", func(t *testing.T, file []byte, notes string) {
+	editAndExport(t, s, 0, "id,n,plain,shared,array\n1,5,99,98,97\n2,6,96,,94\n", func(t *testing.T, file []byte, notes string) {
 		expect(t, file, 0, `id|n|plain|shared|array
 			1|5|=B2*2>10|=B2+1>6|=B2:B3*3>15
 			2|6|=B3*2>12|=B3+1>7|=>18`)
@@ -294,8 +298,9 @@ func TestNoFormulaIsOverwritten(t *testing.T) {
 		}
 	})
 
-	// What a colleague's spreadsheet has calculated comes with the cell that it is calculated from.
-	bothWays(t, s, 0, "id,n,plain,shared,array\n1,5,10,6,15\n2,7,14,8,21\n", func(t *testing.T, file []byte, notes string) {
+	// If an input cell changes too, differing results come from a colleague's recalculation. They are
+	// accepted without a note.
+	editAndExport(t, s, 0, "id,n,plain,shared,array\n1,5,10,6,15\n2,7,14,8,21\n", func(t *testing.T, file []byte, notes string) {
 		expect(t, file, 0, `id|n|plain|shared|array
 			1|5|=B2*2>10|=B2+1>6|=B2:B3*3~15
 			2|7|=B3*2~14|=B3+1~8|=~21`)
@@ -304,8 +309,9 @@ func TestNoFormulaIsOverwritten(t *testing.T) {
 		}
 	})
 
-	// The first row has the text of a shared formula and of an array for the others.
-	bothWays(t, s, 0, "id,n,plain,shared,array\n2,6,12,7,18\n3,1,2,2,3\n", func(t *testing.T, file []byte, _ string) {
+	// The first row stores the text of a shared formula and of an array formula, so deleting it must move
+	// that text to another row.
+	editAndExport(t, s, 0, "id,n,plain,shared,array\n2,6,12,7,18\n3,1,2,2,3\n", func(t *testing.T, file []byte, _ string) {
 		expect(t, file, 0, `id|n|plain|shared|array
 			2|6|=B2*2~12|=B2+1~7|=B2:B3*3~18
 			3|1|=B3*2~2|=B3+1~2|=~3`)
@@ -321,7 +327,7 @@ func TestRunningTotals(t *testing.T) {
 		4|4|=C4+B5>10|=SUM(B$2:B5)>10|=B5/B$6>0.4
 		All|=SUM(B2:B5)>10
 		in euros`}
-	bothWays(t, s, 5, "id,n\n1,1\n3,3\n4,4\n5,5\n6,6\n", func(t *testing.T, file []byte, _ string) {
+	editAndExport(t, s, 5, "id,n\n1,1\n3,3\n4,4\n5,5\n6,6\n", func(t *testing.T, file []byte, _ string) {
 		expect(t, file, 0, `id|n|balance|sum|share
 			1|1|=B2~1|=SUM(B$2:B2)~1|=B2/B$7~0.1
 			3|3|=C2+B3~6|=SUM(B$2:B3)~6|=B3/B$7~0.3
@@ -339,7 +345,7 @@ func TestRowsThatStayEmpty(t *testing.T) {
 		other:   "=sales!B3>2",
 		drawing: `<oneCellAnchor><from><col>3</col><row>1</row></from><pic/></oneCellAnchor>`,
 	}
-	bothWays(t, s, 0, "id,n,m\n5,5,\n6,6,7\n", func(t *testing.T, file []byte, notes string) {
+	editAndExport(t, s, 0, "id,n,m\n5,5,\n6,6,7\n", func(t *testing.T, file []byte, notes string) {
 		expect(t, file, 0, "id|n|m\n|\n|\n||=SUM(B2:B6)~\n5|5\n6|6|7")
 		expect(t, file, 1, "=sales!B3~2")
 		for _, want := range []string{
@@ -380,7 +386,7 @@ func TestColumnsOfOwnTable(t *testing.T) {
 	}
 }
 
-// A formula follows its column even if that takes the name that another column gives up.
+// A formula follows its column even if the column is renamed to a name that another column gives up.
 func TestColumnsOfOwnTableTradeNames(t *testing.T) {
 	file := salesTable().file(t)
 	tab, _, err := sortedRows(file, byID())
@@ -439,7 +445,7 @@ func TestNumbersAndDatesAreWrittenAsSuch(t *testing.T) {
 		1|0.30000000000000004|45294@1|0.75@2|45294.5@4|2024-01-03T12:00:00+01:00
 		2|'12345678901234567|1850-01-01|0@2|2958465@4`)
 
-	// A column that has its dates as texts goes on so.
+	// A column that stores its dates as text gets new dates as text too, in the same layout.
 	for old, now := range map[string]string{"2024-01-13": "2024-02-04", "13.01.2024": "04.02.2024", "1/13/2024": "2/4/2024"} {
 		file, tab = sample{rows: "id|day\n1|" + old}.file(t), csvTable(t, "id,day\n1,2024-01-13\n2,2024-02-04\n", types)
 		opt := byID()
@@ -451,15 +457,15 @@ func TestNumbersAndDatesAreWrittenAsSuch(t *testing.T) {
 	}
 }
 
-// LibreOffice saves true, false and errors as formulas.
+// LibreOffice saves booleans and errors as formulas. Such cells must be treated as values, and overwritten.
 func TestValuesThatLookLikeFormulas(t *testing.T) {
-	bothWays(t, sample{rows: "id|ok|n\n1|=TRUE()>1|=#N/A\n2|=TRUE()|5"}, 0,
+	editAndExport(t, sample{rows: "id|ok|n\n1|=TRUE()>1|=#N/A\n2|=TRUE()|5"}, 0,
 		"id,ok,n\n1,false,4\n2,true,5\n3,,6\n", func(t *testing.T, file []byte, _ string) {
 			expect(t, file, 0, "id|ok|n\n1|false|4\n2|true|5\n3||6")
 		})
 }
 
-// pandas gives the first column no name.
+// pandas leaves the first column unnamed. An export must still recognize that column as the key.
 func TestExportFindsNamelessKey(t *testing.T) {
 	tab, err := format.ReadCSV(strings.NewReader("index,n\n0,5\n1,7\n"), format.Options{Key: []string{"index"}})
 	must.Do(t, err)

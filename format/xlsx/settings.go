@@ -11,8 +11,9 @@ import (
 	"aergo/format/xmledit"
 )
 
-// The settings of a sheet stand around its rows. As a workbook.Object each has its elements for data. Their
-// areas and formulas are taken out, in the order of the text, and a rule has its look in place of its number.
+// The settings of a sheet are the elements before and after its rows. In the workbook.Object of a setting,
+// the data is its XML. Areas and formulas are moved out of the XML in document order, and a conditional
+// format contains its style instead of the style's index.
 
 // sheetOrder lists the children of a sheet in the order that Excel demands.
 func sheetOrder() []string {
@@ -22,18 +23,18 @@ func sheetOrder() []string {
 		smartTags drawing`)
 }
 
-// element returns a child of the sheet, which it adds if there is none.
+// element returns the named child of the worksheet element, creating it if necessary.
 func (g *grid) element(name string) *xmledit.Node {
 	return g.root.Find("worksheet").Ensure(name, sheetOrder())
 }
 
-// settingKind says where the elements of an aspect stand.
+// settingKind describes the XML elements that hold one aspect of a sheet.
 type settingKind struct {
 	aspect   sheets.Aspect
 	parent   string // a child of the sheet, or empty for the sheet itself
 	names    []string
 	words    string
-	isInCell bool // each element has the address of its first cell
+	isInCell bool // each element is addressed by its first cell
 }
 
 func settingKinds() []settingKind {
@@ -68,7 +69,8 @@ func areasOf(e *xmledit.Node) (areas []formula.Ref) {
 	return areas
 }
 
-// settingAddress returns false for an element that moves with the rows of a table.
+// settingAddress returns the address of a setting's element. It returns false if the element has no fixed
+// address because it moves with a table's rows.
 func (d *digester) settingAddress(g *grid, k *settingKind, e *xmledit.Node) (sheets.Address, bool) {
 	a, areas := sheets.Address{Sheet: g.name, Aspect: k.aspect}, areasOf(e)
 	if k.isInCell && len(areas) > 0 {
@@ -80,7 +82,7 @@ func (d *digester) settingAddress(g *grid, k *settingKind, e *xmledit.Node) (she
 	return a, !moves && (!k.isInCell || len(areas) > 0)
 }
 
-// addSettings adds what stands around the rows of a sheet.
+// addSettings adds the settings of a sheet: column sizes, rules, merged cells, views and so on.
 func (d *digester) addSettings(g *grid) {
 	for col := range g.root.Find("cols").All("col") {
 		d.addColumns(g, col)
@@ -103,14 +105,15 @@ func (d *digester) addSettings(g *grid) {
 		if a.Column == 0 {
 			o.Words, _, _ = strings.Cut(o.Words, ",")
 		}
-		if o.Look == "" { // programs write their defaults
+		if o.Look == "" { // omit the defaults that programs write out
 			delete(all, a)
 		}
 	}
 	d.AddObjects(all)
 }
 
-// addRuleFact adds an element that applies to some cells, and is no detail.
+// addRuleFact records a hash of a setting that applies to some cells but cannot be represented as a
+// [sheets.Detail]. A change to the setting can then be detected, but not merged.
 func (d *digester) addRuleFact(g *grid, topic string, e *xmledit.Node) {
 	var named []string
 	top := sheets.MaxRows
@@ -126,10 +129,11 @@ func (d *digester) addRuleFact(g *grid, topic string, e *xmledit.Node) {
 	for f := range e.All(ruleTexts()...) {
 		named = append(named, d.FormulaGist(f.Text(), g.name, top))
 	}
-	d.Look(g.name, topic, d.settingLook(e), sheets.Formula(strings.Join(named, ",")))
+	d.AddLook(g.name, topic, d.settingLook(e), sheets.Formula(strings.Join(named, ",")))
 }
 
-// settingLook returns what can be seen of a setting besides its formulas, and "" for a default.
+// settingLook describes the visible effect of a setting, apart from its formulas. It returns "" for a
+// default.
 func (d *digester) settingLook(e *xmledit.Node) string {
 	switch e.Name {
 	case "mergeCell", "autoFilter":
@@ -152,13 +156,13 @@ func (d *digester) settingLook(e *xmledit.Node) string {
 	}
 	look := fmt.Appendln(nil, e.Name, e.Get("type"), e.Get("operator"), e.Get("prompt"), e.Get("error"))
 	for part := range e.All() {
-		look = fmt.Appendln(look, part.Name, part.Get("type"), part.Get("operator"), part.Get("rgb"), visibleAttributes(d.ruleLook(part)))
+		look = fmt.Appendln(look, part.Name, part.Get("type"), part.Get("operator"), part.Get("rgb"), visibleAttributes(d.ruleFormat(part)))
 	}
 	return string(look)
 }
 
-// ruleLook returns what a conditional format makes cells look like, or nil.
-func (d *digester) ruleLook(rule *xmledit.Node) *xmledit.Node {
+// ruleFormat returns the dxf element with the formatting that a conditional format applies, or nil.
+func (d *digester) ruleFormat(rule *xmledit.Node) *xmledit.Node {
 	looks := d.book.Tree(stylesPart).Find("dxfs").Elements()
 	if n := rule.Int("dxfId"); rule.Get("dxfId") != "" && n >= 0 && n < len(looks) {
 		return looks[n]
@@ -166,7 +170,7 @@ func (d *digester) ruleLook(rule *xmledit.Node) *xmledit.Node {
 	return nil
 }
 
-// areaAttribute returns the name of the attribute with the cells of a setting, or "".
+// areaAttribute returns the name of the attribute that holds a setting's ranges, or "".
 func areaAttribute(e *xmledit.Node) string {
 	switch e.Name {
 	case "mergeCell", "autoFilter":
@@ -180,7 +184,7 @@ func areaAttribute(e *xmledit.Node) string {
 func (d *digester) describeSetting(k *settingKind, e *xmledit.Node) sheets.Object {
 	o := sheets.Object{Words: k.words, Look: d.settingLook(e)}
 	e = e.Copy()
-	e.Remove(func(part *xmledit.Node, _ bool) bool { // what a person has selected or filtered is no setting
+	e.Remove(func(part *xmledit.Node, _ bool) bool { // selections and filter criteria are not settings
 		return slices.Contains([]string{"extLst", "selection", "filterColumn", "sortState"}, part.Name)
 	})
 	if name := areaAttribute(e); name != "" {
@@ -192,7 +196,7 @@ func (d *digester) describeSetting(k *settingKind, e *xmledit.Node) sheets.Objec
 		if slices.Contains(ruleTexts(), part.Name) {
 			o.Formulas, part.Children = append(o.Formulas, part.Text()), nil
 		}
-		if look := d.ruleLook(part); look != nil {
+		if look := d.ruleFormat(part); look != nil {
 			part.Raw, part.Children = xmledit.Without(part.Raw, "dxfId"), append(part.Children, look.Copy())
 		}
 	}
@@ -200,7 +204,8 @@ func (d *digester) describeSetting(k *settingKind, e *xmledit.Node) sheets.Objec
 	return o
 }
 
-// setSetting replaces the settings that have an address.
+// setSetting replaces the settings at address a with the settings in text. It reports false if text is
+// invalid.
 func (d *digester) setSetting(g *grid, a sheets.Address, text string) bool {
 	kinds := settingKinds()
 	i := slices.IndexFunc(kinds, func(k settingKind) bool { return k.aspect == a.Aspect })
@@ -236,7 +241,7 @@ func (d *digester) setSetting(g *grid, a sheets.Address, text string) bool {
 	return true
 }
 
-// restoreSetting is the reverse of describeSetting. It returns false if an area is none.
+// restoreSetting is the inverse of describeSetting. It reports false if a range is missing or invalid.
 func (d *digester) restoreSetting(e *xmledit.Node, o *sheets.Object) bool {
 	if name := areaAttribute(e); name != "" {
 		e.Set(name, strings.Join(strings.Fields(strings.ReplaceAll(o.TakeFormula(), formula.Invalid, "")), " "))

@@ -15,15 +15,15 @@ func bookOrder() []string {
 		functionGroups externalReferences definedNames calcPr`)
 }
 
-// sheetEntries returns the list of sheets, those of charts among them. Other elements name a sheet by its
-// place in that list.
+// sheetEntries returns the workbook's list of sheets, including chart sheets. Other elements refer to a sheet
+// by its index in this list.
 func (b *document) sheetEntries() []*xmledit.Node { return b.Tree(bookPart).Find("sheets").Elements() }
 
-func (b *document) sheetPlace(name string) int {
+func (b *document) sheetIndex(name string) int {
 	return slices.IndexFunc(b.sheetEntries(), func(e *xmledit.Node) bool { return e.Get("name") == name })
 }
 
-// nameAddress returns the address of an element definedName.
+// nameAddress returns the address of a definedName element.
 func (b *document) nameAddress(e *xmledit.Node) sheets.Address {
 	a := sheets.Address{Key: e.Get("name"), Aspect: sheets.NamedRange}
 	if all, n := b.sheetEntries(), e.Int("localSheetId"); e.Get("localSheetId") != "" && n >= 0 && n < len(all) {
@@ -32,18 +32,18 @@ func (b *document) nameAddress(e *xmledit.Node) sheets.Address {
 	return a
 }
 
-// addNames adds the named ranges, but for those that a spreadsheet keeps for itself.
+// addNames adds the named ranges, except for the internal names that spreadsheets maintain.
 func (d *digester) addNames() {
 	for e := range d.book.Tree(bookPart).All("definedName") {
 		a := d.book.nameAddress(e)
 		if a.Key != "" && !strings.Contains(a.Key, "_FilterDatabase") && !strings.HasPrefix(a.Key, "_xlfn.") {
-			d.Detail(a, "="+d.AnchorFormula(e.Text(), a.Sheet), "="+d.FormulaGist(e.Text(), a.Sheet, 0))
+			d.AddDetail(a, "="+d.AnchorFormula(e.Text(), a.Sheet), "="+d.FormulaGist(e.Text(), a.Sheet, 0))
 		}
 	}
 }
 
 func (d *digester) setName(a sheets.Address, text string) bool {
-	top, place := d.book.Tree(bookPart).Find("workbook"), d.book.sheetPlace(a.Sheet)
+	top, place := d.book.Tree(bookPart).Find("workbook"), d.book.sheetIndex(a.Sheet)
 	resolved, ok := d.ResolveFormula(strings.TrimPrefix(text, "="), a.Sheet)
 	if !ok || top == nil || a.Sheet != "" && place < 0 {
 		return false
@@ -67,7 +67,8 @@ func (d *digester) setName(a sheets.Address, text string) bool {
 	return true
 }
 
-// touchReaders marks the formulas that may read a name.
+// touchReaders adds to d.touched the cells whose formulas may use a defined name, so that their stored
+// results count as stale.
 func (d *digester) touchReaders(name string) {
 	for _, g := range d.grids {
 		for r, c := range g.calculatedCells() {
@@ -79,7 +80,7 @@ func (d *digester) touchReaders(name string) {
 }
 
 func (b *document) setVisibility(name, text string) bool {
-	place := b.sheetPlace(name)
+	place := b.sheetIndex(name)
 	if place < 0 || text != "" && text != sheets.Hidden {
 		return false
 	}
@@ -91,7 +92,8 @@ func (b *document) setVisibility(name, text string) bool {
 	return true
 }
 
-// fitActiveSheet has the workbook open on a sheet that is shown. Two people may have hidden all between them.
+// fitActiveSheet makes the workbook open on a visible sheet. If all sheets are hidden, as the merged edits of
+// two people can leave them, it unhides the first.
 func (b *document) fitActiveSheet() {
 	all := b.sheetEntries()
 	isShown := func(e *xmledit.Node) bool { return e.Get("state") == "" || e.Get("state") == "visible" }
@@ -106,14 +108,15 @@ func (b *document) fitActiveSheet() {
 	}
 }
 
-// arrangeSheets adds, removes, renames and orders sheets. The sheets of charts stay behind their neighbours.
+// arrangeSheets adds, removes, renames and reorders sheets. A chart sheet stays after the sheet that preceded
+// it.
 func (b *document) arrangeSheets(r *sheets.Rearrangement) error {
 	list, before := b.Tree(bookPart).Find("sheets"), b.sheetEntries()
 	var after []*xmledit.Node
 	var gone []string
 	for _, s := range r.Sheets {
 		if s.Old != "" {
-			after = append(after, before[b.sheetPlace(s.Old)])
+			after = append(after, before[b.sheetIndex(s.Old)])
 			continue
 		}
 		file, err := b.registerSheet(s.Name)

@@ -8,18 +8,19 @@ import (
 	"aergo/table/value"
 )
 
-// A formula's cell holds what it came to when a spreadsheet last saved the workbook. That is taken out where
-// a cell has changed which the formula reads: see invalidateResult.
+// A formula's cell stores the result from when a spreadsheet last saved the workbook. The result is removed
+// when a cell that the formula reads changes; see invalidateResult.
 
-// invalidateResults takes out the results of formulas that read cells which are touched, and of those that
-// read these.
+// invalidateResults removes the results of the formulas that read changed cells (p.Touched), directly or
+// indirectly.
 func (p *patch) invalidateResults() {
 	p.touchDependents(p.Touched)
 	p.assumeResults()
 	p.dropResults(p.Touched)
 }
 
-// touchDependents adds the formulas that read touched cells, directly or not.
+// touchDependents extends the set touched with the formula cells that read a cell in the set, directly or
+// indirectly.
 func (s *gridSet) touchDependents(touched formula.CellSet) {
 	all := s.dependents()
 	if len(all) > 0 {
@@ -29,11 +30,11 @@ func (s *gridSet) touchDependents(touched formula.CellSet) {
 	touched.AddDependents(all)
 }
 
-// dropResults takes out the results of the touched formulas.
+// dropResults removes the stored results of the formulas whose cells are in the set touched.
 func (s *gridSet) dropResults(touched formula.CellSet) {
 	for _, g := range s.grids {
 		for r, c := range g.calculatedCells() {
-			if v := s.book.content(c); touched.Has(g.name, c.column, r.number) && !v.remembered && len(c.body) > 0 {
+			if v := s.book.content(c); touched.Has(g.name, c.column, r.number) && !v.isAssumed && len(c.body) > 0 {
 				c.invalidateResult(v)
 				g.changed = true
 			}
@@ -43,7 +44,7 @@ func (s *gridSet) dropResults(touched formula.CellSet) {
 
 // dependents returns all formulas of the workbook.
 func (s *gridSet) dependents() (all []*formula.Dependent) {
-	names := s.names()
+	names := s.namedAreas()
 	for _, g := range s.grids {
 		for r, c := range g.calculatedCells() {
 			if c.f == nil {
@@ -55,7 +56,7 @@ func (s *gridSet) dependents() (all []*formula.Dependent) {
 			}
 			d.Area.Sheet = g.name
 			formula.Scan(c.f.text, d.Read, func(n formula.Name) { d.ReadName(n, names) })
-			if c.f.text == "" { // a data table, which does not say what it reads
+			if c.f.text == "" { // a data table, whose inputs are unknown
 				d.ReadName(formula.Name{}, nil)
 			}
 			all = append(all, d)
@@ -64,9 +65,9 @@ func (s *gridSet) dependents() (all []*formula.Dependent) {
 	return all
 }
 
-// names returns the cells of the workbook's own tables, and of the names that plainly stand for some, by
-// their names in small letters.
-func (s *gridSet) names() map[string]formula.Ref {
+// namedAreas returns the ranges of the workbook's native tables, and of the defined names that are simple
+// absolute references, keyed by lower-case name.
+func (s *gridSet) namedAreas() map[string]formula.Ref {
 	names, seen := map[string]formula.Ref{}, map[string]bool{}
 	for e := range s.book.Tree(bookPart).All("definedName") {
 		name := strings.ToLower(e.Get("name"))
@@ -79,7 +80,7 @@ func (s *gridSet) names() map[string]formula.Ref {
 		if !seen[name] && strings.Index(rest, "!") == len(rest)-1 && area.Sheet != "" && area.Top.Fixed && area.Left.Fixed {
 			names[name] = area
 		}
-		seen[name] = true // sheets may have names of their own that are alike
+		seen[name] = true // several sheets may define the same name
 	}
 	for _, g := range s.grids {
 		for _, table := range s.book.nativeTables(g.sheet) {
@@ -91,15 +92,16 @@ func (s *gridSet) names() map[string]formula.Ref {
 	return names
 }
 
-// assumeResults has formulas without a valid result read as the table's values. It names those that are not
-// changed by what they read: there the table has a value that the formula will not come to.
+// assumeResults records the table's value in each formula cell that has no valid result, so that reading the
+// cell yields that value. It adds a note for each formula whose inputs are unchanged but whose result differs
+// from the table's value, because recalculation will not produce that value.
 func (p *patch) assumeResults() {
 	var kept sheets.FormulaNotes
 	for _, w := range p.Wishes {
-		c := p.own.cell(p.own.row(w.Row), w.Column, 0)
-		read, _ := p.book.readCell(c) // a result that is damaged is not the table's
-		v, stale := p.book.content(c), p.Touched.Has(p.own.name, w.Column, w.Row)
-		valid := v.there && !v.remembered && !stale
+		c := p.tableGrid.cell(p.tableGrid.row(w.Row), w.Column, 0)
+		read, _ := p.book.readCell(c) // a damaged result differs from the table's value
+		v, stale := p.book.content(c), p.Touched.Has(p.tableGrid.name, w.Column, w.Row)
+		valid := v.exists && !v.isAssumed && !stale
 		if !stale {
 			kept.Add(p.ColumnName(w.Column), formula.Cell(w.Column, w.Row), read, valid, w.Enc)
 		}
@@ -110,32 +112,33 @@ func (p *patch) assumeResults() {
 	p.Notes = append(p.Notes, kept.Notes()...)
 }
 
-// assumedResult returns how a formula's cell of a style is read as a value.
+// assumedResult returns the substitute result to record in a formula cell of the given style, so that reading
+// the cell yields the value enc.
 func (b *document) assumedResult(enc []byte, style int) content {
 	switch plain := string(value.AppendPlain(nil, enc)); {
 	case sheets.IsNothing(enc):
-		return content{there: true}
+		return content{exists: true}
 	case sheets.AsNumber(enc) != "":
-		return content{kind: "n", raw: plain, there: true}
+		return content{kind: "n", raw: plain, exists: true}
 	case value.KindOf(enc) == value.KindBool:
-		return content{kind: "b", raw: plain, there: true}
+		return content{kind: "b", raw: plain, exists: true}
 	case b.styleAt(style).moment != noMoment:
 		if m, ok := sheets.AsMoment(enc); ok && m.Type != value.TypeTime {
-			return content{kind: "d", raw: plain, there: true}
+			return content{kind: "d", raw: plain, exists: true}
 		}
 		fallthrough
 	default:
-		return content{kind: "inlineStr", raw: plain, there: true}
+		return content{kind: "inlineStr", raw: plain, exists: true}
 	}
 }
 
-// forceRecalculation has spreadsheets calculate all formulas when they open the workbook.
+// forceRecalculation makes spreadsheets recalculate all formulas when they open the workbook.
 func (b *document) forceRecalculation() {
 	top := b.Tree(bookPart).Find("workbook")
 	if top == nil {
 		return
 	}
 	if settings := top.Ensure("calcPr", bookOrder()); !isTrue(settings.Get("fullCalcOnLoad")) {
-		settings.Set("fullCalcOnLoad", "true") // not 1, with which a result of 0 may be none: see zeroIsNone
+		settings.Set("fullCalcOnLoad", "true") // "1" would match XlsxWriter; see zeroIsPlaceholder
 	}
 }

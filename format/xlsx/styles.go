@@ -13,7 +13,7 @@ import (
 	"aergo/table/value"
 )
 
-// timeFormat is what the numbers of a style say of time.
+// timeFormat says whether a number format displays numbers as dates, as dates with times, or as durations.
 type timeFormat uint8
 
 const (
@@ -23,11 +23,11 @@ const (
 	duration
 )
 
-// style is what a style of cells says of their numbers.
+// style holds the properties of a cell style that affect how its numbers are read.
 type style struct {
 	moment   timeFormat
-	fraction bool // it shows parts of seconds
-	digits   int  // how many its numbers have at least
+	fraction bool // fractions of seconds are shown
+	digits   int  // minimum number of digits, padded with zeros
 }
 
 func (b *document) styleAt(n int) style {
@@ -37,7 +37,7 @@ func (b *document) styleAt(n int) style {
 	return b.styles[n]
 }
 
-// readStyles finds the styles whose numbers are dates.
+// readStyles fills b.styles from the number format of each cell style.
 func (b *document) readStyles() {
 	formats := map[int]style{}
 	for _, known := range [][2]int{{14, 22}, {27, 36}, {45, 45}, {50, 58}} {
@@ -56,11 +56,11 @@ func (b *document) readStyles() {
 	}
 }
 
-// styleOf reads a number format.
+// styleOf parses a number format code.
 func styleOf(code string) style {
 	s := style{moment: parseTimeFormat(code)}
 	s.fraction = s.moment != noMoment && strings.Contains(strings.ToLower(code), "s.0")
-	if strings.HasPrefix(code, "[$-") { // of a language
+	if strings.HasPrefix(code, "[$-") { // skip the locale prefix
 		code = code[strings.IndexByte(code, ']')+1:]
 	}
 	if strings.Trim(code, "0") == "" {
@@ -101,7 +101,7 @@ func parseTimeFormat(code string) timeFormat {
 	return noMoment
 }
 
-// formatOf returns the number format for a moment in a cell that has none.
+// formatOf returns the number format code to use for m in a cell without a suitable format.
 func formatOf(m sheets.Moment) string {
 	clock := "hh:mm:ss"
 	if m.At.Nanosecond() != 0 {
@@ -116,19 +116,19 @@ func formatOf(m sheets.Moment) string {
 	return `yyyy\-mm\-dd\ ` + clock
 }
 
-// styleVariant is a style with another number format; an empty one is General.
+// styleVariant identifies a copy of a style with another number format. An empty code means General.
 type styleVariant struct {
 	like int
 	code string
 }
 
-// firstOwnFormat is the lowest number that a workbook may give a number format.
+// firstOwnFormat is the lowest ID available for a workbook's custom number formats.
 const firstOwnFormat = 164
 
-// styleWith returns a style that looks like another, and has a number format. It adds one where there is
-// none.
+// styleWith returns the index of a style that has the given number format code, and otherwise equals the
+// model style, whose index is like. It adds the style if necessary.
 func (b *document) styleWith(like int, code string) int {
-	if n, ok := b.made[styleVariant{like, code}]; ok {
+	if n, ok := b.addedStyles[styleVariant{like, code}]; ok {
 		return n
 	}
 	sheet := b.styleSheet()
@@ -151,20 +151,20 @@ func (b *document) styleWith(like int, code string) int {
 		n, b.styles = len(all), nil
 		b.readStyles()
 	}
-	if b.made == nil {
-		b.made = map[styleVariant]int{}
+	if b.addedStyles == nil {
+		b.addedStyles = map[styleVariant]int{}
 	}
-	b.made[styleVariant{like, code}] = n
+	b.addedStyles[styleVariant{like, code}] = n
 	return n
 }
 
-// formatID returns the number of a number format, which it adds to the styles if they lack it.
+// formatID returns the ID of a number format, adding the format to the style sheet if necessary.
 func formatID(sheet *xmledit.Node, code string) int {
 	if code == "" {
 		return 0
 	}
 	id := firstOwnFormat
-	for f := range sheet.All("numFmt") { // those of conditional formats as well
+	for f := range sheet.All("numFmt") { // includes the formats of conditional formatting
 		id = max(id, f.Int("numFmtId")+1)
 	}
 	formats := sheet.Find("numFmts")
@@ -181,7 +181,7 @@ func formatID(sheet *xmledit.Node, code string) int {
 	return id
 }
 
-// plainStyles is the least that Excel takes for the styles of a workbook.
+// plainStyles is the smallest style sheet that Excel accepts.
 const plainStyles = xmlHead + `<styleSheet xmlns="` + mainSpace + `">` +
 	`<fonts count="1"><font><sz val="11"/><name val="Calibri"/></font></fonts>` +
 	`<fills count="2"><fill><patternFill patternType="none"/></fill><fill><patternFill patternType="gray125"/></fill></fills>` +
@@ -190,16 +190,16 @@ const plainStyles = xmlHead + `<styleSheet xmlns="` + mainSpace + `">` +
 	`<cellXfs count="1"><xf numFmtId="0" fontId="0" fillId="0" borderId="0" xfId="0"/></cellXfs>` +
 	`<cellStyles count="1"><cellStyle name="Normal" xfId="0" builtinId="0"/></cellStyles></styleSheet>`
 
-// Days of the calendar of 1900, which begins on 30 December 1899.
+// Day numbers in the 1900 date system, which counts from 30 December 1899.
 const (
 	daysTo1904   = 1462
 	daysTo1970   = 25569
 	daysTo10000  = 2958466
-	lastWrongDay = 60 // 29 February 1900, which never was
+	lastWrongDay = 60 // 29 February 1900, which did not exist
 	milliPerDay  = 86_400_000
 )
 
-// endOfDays is the first day that the workbook's calendar does not have.
+// endOfDays returns the first day number beyond the range of the workbook's date system.
 func (b *document) endOfDays() float64 {
 	if b.is1904 {
 		return daysTo10000 - daysTo1904
@@ -207,8 +207,7 @@ func (b *document) endOfDays() float64 {
 	return daysTo10000
 }
 
-// momentText returns days since the beginning of the workbook's calendar as ISO text, with a space before the
-// time.
+// momentText formats a day number of the workbook's date system as ISO 8601, with a space before the time.
 func (b *document) momentText(days float64, s style) string {
 	milli := int64(math.Round(days * milliPerDay))
 	if !s.fraction {
@@ -230,8 +229,7 @@ func (b *document) momentText(days float64, s style) string {
 	return at.Format(time.DateTime + ".999")
 }
 
-// daysOf returns what a cell holds that shows a moment, and false if the workbook's calendar does not have
-// it.
+// daysOf returns the day number that stores m in a cell, or false if m is outside the workbook's date system.
 func (b *document) daysOf(m sheets.Moment) (float64, bool) {
 	milli := m.At.UnixMilli()
 	if m.Type == value.TypeTime {

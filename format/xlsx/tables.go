@@ -11,10 +11,10 @@ import (
 	"aergo/table/value"
 )
 
-// nativeTable returns the element that describes the spreadsheet's own table in which the rows stand, nil if
-// there is none.
+// nativeTable returns the element of the native Excel table that contains the patched rows, or nil if there
+// is none.
 func (p *patch) nativeTable() *xmledit.Node {
-	for _, t := range p.book.nativeTables(p.own.sheet) {
+	for _, t := range p.book.nativeTables(p.tableGrid.sheet) {
 		if p.Own != nil && describeTable(t).Name == p.Own.Name {
 			return t
 		}
@@ -22,11 +22,11 @@ func (p *patch) nativeTable() *xmledit.Node {
 	return nil
 }
 
-// fitTables has the spreadsheet's own tables end where their rows do, and call their columns as the cells
-// above them do: else Excel takes the workbook for damaged.
+// fitTables makes the native tables end at their last row, and makes their column names match their header
+// cells. Otherwise Excel reports the workbook as damaged.
 func (p *patch) fitTables() {
 	own := p.nativeTable()
-	for _, table := range p.book.nativeTables(p.own.sheet) {
+	for _, table := range p.book.nativeTables(p.tableGrid.sheet) {
 		if !p.Move.IsNone() {
 			p.moveTable(table, table == own)
 		}
@@ -54,28 +54,28 @@ func (p *patch) moveTable(table *xmledit.Node, isOwn bool) {
 		table.Set("ref", area.String())
 	}
 	if isOwn && p.Move.Added > 0 {
-		table.Raw = xmledit.Without(table.Raw, "insertRow") // which says that it is empty
+		table.Raw = xmledit.Without(table.Raw, "insertRow") // this attribute marks an empty table
 	}
 	for e := range table.All("autoFilter", "sortState", "sortCondition") {
 		p.fitArea(e)
 	}
 	for e := range table.All("calculatedColumnFormula") {
 		e.SetText(formula.Rewrite(e.Text(), func(r formula.Ref) string {
-			return p.Move.Carry(r, p.own.name, t.Area.Top.N, area.Top.N).String()
+			return p.Move.Carry(r, p.tableGrid.name, t.Area.Top.N, area.Top.N).String()
 		}))
 	}
 }
 
-// nameColumn gives a column of the table its new name, and records that in names under the old one. A column
-// just to the right of the table joins it.
+// nameColumn renames a column of a native table, and records the new name in names under the old name. A
+// column immediately to the right of the table is added to it.
 func (p *patch) nameColumn(table *xmledit.Node, column int, names map[string]string) {
 	area, list := describeTable(table).Area, table.Find("tableColumns")
 	columns, name := list.Elements(), p.Renamed[column]
 	switch i := column - area.Left.N; {
 	case i >= 0 && i < len(columns):
-		if name == "" { // it needs a name of its own, and one of spaces is read as none
+		if name == "" { // a unique name is required; spaces are read as no name
 			name = strings.Repeat(" ", i+1)
-			p.book.setCellValue(p.own.cell(p.own.row(p.Header), column, 0), value.AppendText(nil, name), false)
+			p.book.setCellValue(p.tableGrid.cell(p.tableGrid.row(p.Header), column, 0), value.AppendText(nil, name), false)
 		}
 		names[unescape(columns[i].Get("name"))] = name
 		columns[i].Set("name", columnName(name))
@@ -94,13 +94,13 @@ func (p *patch) nameColumn(table *xmledit.Node, column int, names map[string]str
 	}
 }
 
-// columnName returns a name as the description of a table has it.
+// columnName escapes name for use in a tableColumn element.
 func columnName(name string) string { return strings.ReplaceAll(escape(name), "\n", "_x000a_") }
 
 // renameInFormulas renames the table's columns in all formulas. names maps old names to new ones.
 func (p *patch) renameInFormulas(names map[string]string) {
 	rename := func(text string, at formulaLocation) string {
-		inside := at.sheet == p.own.name && p.Own.Area.HasColumn(at.column)
+		inside := at.sheet == p.tableGrid.name && p.Own.Area.HasColumn(at.column)
 		return formula.RenameColumns(text, p.Own.Name, inside, names)
 	}
 	move := p.Move
@@ -108,7 +108,7 @@ func (p *patch) renameInFormulas(names map[string]string) {
 	p.eachFormula(rename)
 	p.Move = move
 
-	for e := range p.own.root.All(ruleTexts()...) {
+	for e := range p.tableGrid.root.All(ruleTexts()...) {
 		e.SetText(rename(e.Text(), formulaLocation{}))
 	}
 	for _, g := range p.grids {

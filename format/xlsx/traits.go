@@ -27,7 +27,7 @@ func (s *gridSet) runsOf(c *cell) []sheets.Run {
 	return nil
 }
 
-// sharedRuns returns the runs of the shared texts that have any, by their numbers.
+// sharedRuns returns the runs of each shared string that has any, by the string's index.
 func (s *gridSet) sharedRuns() map[int][]sheets.Run {
 	if s.runs != nil || s.book.File(textsPart) == nil {
 		return s.runs
@@ -57,9 +57,10 @@ func parseRuns(inner []byte) (runs []sheets.Run) {
 	return runs
 }
 
-// traitOf returns how a cell of the table holds its value, and false if aergo would write it so anyway.
+// traitOf returns how a table's cell stores its value. It returns false if aergo would write the value the
+// same way by default.
 func (p *patch) traitOf(c *cell) (t sheets.Trait, ok bool) {
-	read, _ := p.book.readCell(c) // the table has been read from it
+	read, _ := p.book.readCell(c) // reading the table has already validated c
 	typ := p.Columns[c.column].Type
 	switch {
 	case read.IsEmpty || read.IsMoment:
@@ -80,23 +81,24 @@ func (p *patch) traitOf(c *cell) (t sheets.Trait, ok bool) {
 	return t, t.Constant || t.Number || t.Bool || t.Text || t.Error != "" || t.Runs != nil
 }
 
-// restoreTraits makes the cells of a form that has been filled hold their values as the author's did.
+// restoreTraits is called when a table's values are filled back into a [sheets.Form]. It makes each cell
+// store its value the way that the cell in the original workbook did; see [sheets.Trait].
 func (p *patch) restoreTraits() {
 	for _, number := range slices.Sorted(maps.Keys(p.Traits)) {
 		if !p.Move.Holds(number) || p.Gone[number] {
 			continue
 		}
-		r := p.own.row(p.Move.Row(number))
+		r := p.tableGrid.row(p.Move.Row(number))
 		for column, t := range p.Traits[number] {
 			if enc, isSet := p.Cells[number][column]; isSet && p.Within(column) {
-				p.restoreTrait(p.own.cell(r, column, 0), t, enc)
+				p.restoreTrait(p.tableGrid.cell(r, column, 0), t, enc)
 			}
 		}
-		p.own.pack(r)
+		p.tableGrid.pack(r)
 	}
 }
 
-// restoreTrait ignores a trait that does not suit the cell's present value.
+// restoreTrait applies t to a cell whose value is enc. It ignores a trait that does not suit the value.
 func (p *patch) restoreTrait(c *cell, t sheets.Trait, enc []byte) {
 	text := string(value.AppendPlain(nil, enc))
 	switch {
@@ -117,18 +119,18 @@ func (p *patch) restoreTrait(c *cell, t sheets.Trait, enc []byte) {
 	c.isConstant = t.Constant && !c.isFormula()
 }
 
-// fitsAsNumber reports whether a cell that holds a text as a number is read as that text.
+// fitsAsNumber reports whether text, if stored in c as a number, would be read back unchanged.
 func (p *patch) fitsAsNumber(c *cell, text string) bool {
 	return sheets.IsPlainNumber(text) && p.book.styleAt(c.style()).moment == noMoment
 }
 
-// isNumber reports whether a number is typed into a cell.
+// isNumber reports whether c holds a number that is not the result of a formula.
 func (b *document) isNumber(c *cell) bool {
 	v := b.content(c)
-	return !c.isFormula() && v.there && (v.kind == "" || v.kind == "n")
+	return !c.isFormula() && v.exists && (v.kind == "" || v.kind == "n")
 }
 
-// hasNumbers reports whether most of the cells that look like numbers are numbers.
+// hasNumbers reports whether most of the column's values that look like numbers are stored as numbers.
 func (p *patch) hasNumbers(column int, cells []rowCell) bool {
 	lead := 0
 	for _, c := range cells {
@@ -141,7 +143,7 @@ func (p *patch) hasNumbers(column int, cells []rowCell) bool {
 	return lead > 0 || p.Numbers[column]
 }
 
-// setRaw gives a cell a value of a kind other than text. It keeps its style.
+// setRaw sets the value of c to raw, of a kind other than text. The cell keeps its style.
 func (c *cell) setRaw(kind, raw string) {
 	prefix := xmledit.Prefix(c.open)
 	*c = newCell(prefix, c.column, c.style())
@@ -151,7 +153,7 @@ func (c *cell) setRaw(kind, raw string) {
 	c.body = xmledit.AppendElement(nil, []byte("<"+prefix+"v>"), xmledit.Escape(nil, raw))
 }
 
-// setRuns gives a cell a text in several fonts, unless the runs do not fit it.
+// setRuns sets the value of c to text in several fonts. It does nothing if the runs do not match text.
 func (c *cell) setRuns(text string, runs []sheets.Run) {
 	prefix := xmledit.Prefix(c.open)
 	var inner []byte

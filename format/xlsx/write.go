@@ -12,7 +12,7 @@ import (
 	"aergo/table/value"
 )
 
-const maxNameRunes = 31 // of a sheet
+const maxNameRunes = 31 // maximum length of a sheet name
 
 // SheetName implements workbook.Kind.
 func (Kind) SheetName(name string) string { return fmt.Sprintf("%.*s", maxNameRunes, name) }

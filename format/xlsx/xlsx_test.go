@@ -24,7 +24,8 @@ func openBytes(file []byte) (*document, error) {
 	return openDocument(io.NewSectionReader(bytes.NewReader(file), 0, int64(len(file))))
 }
 
-// workbook has a sheet of notes, and one with a title, a table with a formula in each row, and totals.
+// workbook returns an XLSX file with two sheets. One has notes. The other has a title, a table with a formula
+// in each row, and a totals row.
 func workbook(t *testing.T) string {
 	t.Helper()
 	f := excelize.NewFile()
@@ -83,7 +84,7 @@ func TestSheetIsFoundAndRead(t *testing.T) {
 	}
 }
 
-// A sheet is written into the workbook that is there: formulas, other sheets, the title and the order stay.
+// Exporting into an existing workbook preserves its formulas, other sheets, title and order.
 func TestWorkbookStaysWhatItIs(t *testing.T) {
 	before := workbook(t)
 	tab, err := format.ReadCSV(strings.NewReader("id,price,since,zip,name\n2,1.1,2024-01-04,98765,=1+1\n3,7,,00000,Cy\n4,8,2024-02-01,00000,Di\n"), format.Options{Key: []string{"id"}})
@@ -169,8 +170,9 @@ func TestExportTakesOutRowsThatAreGone(t *testing.T) {
 	}
 }
 
-// What a formula came to is taken out where a cell changes that it reads, since spreadsheets show it else. A
-// table compares with it still.
+// When a cell changes, the cached results of the formulas that read it are removed, because spreadsheets
+// would otherwise display stale values. aergo still reads the old results, to compare the sheet with its
+// table.
 func TestFormulasForgetWhatChanges(t *testing.T) {
 	f := excelize.NewFile()
 	for cell, content := range map[string]any{
@@ -189,7 +191,7 @@ func TestFormulasForgetWhatChanges(t *testing.T) {
 	must.Do(t, errors.Join(f.Write(&book), f.Close()))
 	b, err := openDocument(io.NewSectionReader(bytes.NewReader(book.Bytes()), 0, int64(book.Len())))
 	must.Do(t, err)
-	for _, s := range b.sheets { // as a spreadsheet saves it
+	for _, s := range b.sheets { // add cached results, as a spreadsheet would
 		b.Put(s.file, regexp.MustCompile(`</f>(<v></v>|<v/>|)</c>`).ReplaceAll(b.Part(s.file), []byte("</f><v>-8</v></c>")))
 	}
 	var saved, out bytes.Buffer
@@ -225,7 +227,7 @@ func TestFormulasForgetWhatChanges(t *testing.T) {
 	}
 }
 
-// A number that the sheet shows with zeros in front is named, since the cell does not have them.
+// If a number format displays leading zeros that the cell's value lacks, a note says so.
 func TestZerosThatOnlyTheSheetShows(t *testing.T) {
 	f := excelize.NewFile()
 	code := "00000"

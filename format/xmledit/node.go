@@ -11,18 +11,18 @@ import (
 // ErrSyntax is returned for a text whose tags do not match.
 var ErrSyntax = errors.New("its XML is not well-formed")
 
-// maxDepth is how deep elements may stand in each other.
+// maxDepth is the maximum nesting depth of elements.
 const maxDepth = 256
 
-// Node is an element, a whole document, or what stands between two tags. A nil one is an element
-// without attributes and children, which may be read.
+// Node is an element, a whole document, or the text between two tags. A nil Node can be read, and behaves
+// like an element without attributes or children.
 type Node struct {
-	Name     string // of an element, without its prefix; else empty
-	Raw      []byte // the opening tag of an element, or what stands between tags
+	Name     string // element name without its prefix; empty for other nodes
+	Raw      []byte // an element's start tag, or the text between tags
 	Children []*Node
 }
 
-// Parse reads a document, which refers to text afterwards.
+// Parse parses a document. The returned nodes share memory with text.
 func Parse(text []byte) (*Node, error) {
 	open := []*Node{{}}
 	for at := 0; ; {
@@ -73,8 +73,8 @@ func (n *Node) Append(dst []byte) []byte {
 	return append(append(append(dst, "</"...), qualifiedName(n.Raw)...), '>')
 }
 
-// All gives the elements below the node that have one of the names, or any if none is given, in the
-// order of the text.
+// All returns an iterator over the descendant elements that have one of the given names, in document order.
+// Without names, it yields every element.
 func (n *Node) All(names ...string) iter.Seq[*Node] {
 	return func(yield func(*Node) bool) { n.walk(names, yield) }
 }
@@ -91,7 +91,7 @@ func (n *Node) walk(names []string, yield func(*Node) bool) bool {
 	return true
 }
 
-// Find returns the first of All, nil if there is none.
+// Find returns the first element that All yields, or nil if there is none.
 func (n *Node) Find(names ...string) *Node {
 	for found := range n.All(names...) {
 		return found
@@ -117,8 +117,9 @@ func (n *Node) Child(name string) *Node {
 	return nil
 }
 
-// Insert adds a child at the place that a schema demands. order lists the names of the children in that
-// schema's order, and the child goes behind the last one that does not follow it there.
+// Insert adds a child at the position that a schema requires. order lists the names of the children in the
+// schema's order. The child is inserted after the last existing child whose name does not come later in
+// order.
 func (n *Node) Insert(child *Node, order []string) {
 	at, rank := 0, slices.Index(order, child.Name)
 	for i, c := range n.Children {
@@ -129,7 +130,7 @@ func (n *Node) Insert(child *Node, order []string) {
 	n.Children = slices.Insert(n.Children, at, child)
 }
 
-// Ensure returns the first child with a name, which it inserts if there is none. order is as for Insert.
+// Ensure returns the first child with the given name, inserting one if there is none. order is as for Insert.
 func (n *Node) Ensure(name string, order []string) *Node {
 	c := n.Child(name)
 	if c == nil {
@@ -147,7 +148,7 @@ func (n *Node) Get(name string) string {
 	return Get(n.Raw, name)
 }
 
-// Int returns the value of an attribute that is a number, else 0.
+// Int returns the value of an attribute as an integer, or 0 if it is missing or not an integer.
 func (n *Node) Int(name string) int {
 	i, err := strconv.Atoi(n.Get(name))
 	if err != nil {
@@ -163,7 +164,7 @@ func (n *Node) Set(name, value string) {
 	}
 }
 
-// Text returns the text that stands in the element itself.
+// Text returns the text directly inside the element, excluding the text of its descendants.
 func (n *Node) Text() string {
 	if n == nil {
 		return ""
@@ -177,14 +178,15 @@ func (n *Node) Text() string {
 	return Unescape(raw)
 }
 
-// SetText makes a text all that the element holds, unless it is its text already.
+// SetText replaces the element's children with text. It does nothing if the element already has that text.
 func (n *Node) SetText(text string) {
 	if n.Text() != text {
 		n.Children = []*Node{{Raw: Escape(nil, text)}}
 	}
 }
 
-// New returns an element with the prefix of this one, and with attributes: names and values in turn.
+// New returns a new element with the same namespace prefix as n. attributes alternates between names and
+// values.
 func (n *Node) New(name string, attributes ...string) *Node {
 	c := &Node{Name: name, Raw: []byte("<" + Prefix(n.Raw) + name + "/>")}
 	for i := 0; i+1 < len(attributes); i += 2 {
@@ -193,14 +195,14 @@ func (n *Node) New(name string, attributes ...string) *Node {
 	return c
 }
 
-// Add appends a child, and corrects the attribute count where there is one.
+// Add appends a child, and updates the element's count attribute if it has one.
 func (n *Node) Add(child *Node) {
 	n.Children = append(n.Children, child)
 	n.recount()
 }
 
-// Remove takes out the elements below the node for which fn is true. It asks about children before their
-// parents, reports whether they have lost their last element, and corrects the attribute count.
+// Remove removes the descendant elements for which fn returns true, and updates count attributes. It visits
+// children before their parents; emptied tells fn whether e has just lost its last child element.
 func (n *Node) Remove(fn func(e *Node, emptied bool) bool) { n.remove(fn) }
 
 func (n *Node) remove(fn func(*Node, bool) bool) (emptied bool) {
@@ -222,7 +224,7 @@ func (n *Node) recount() {
 	}
 }
 
-// Copy returns a node in which all may be changed without changing n.
+// Copy returns a deep copy of n, which can be modified without affecting n.
 func (n *Node) Copy() *Node {
 	if n == nil {
 		return nil

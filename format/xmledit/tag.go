@@ -14,20 +14,20 @@ import (
 	"unicode/utf8"
 )
 
-// Tag is a piece of a text between angle brackets.
+// Tag is an XML tag, located by its offsets in a text.
 type Tag struct {
 	Name        []byte // without its prefix
 	From, To    int
-	Ends, Empty bool // it is </name>, or <name/>
+	Ends, Empty bool // the tag is </name>, or <name/>
 }
 
-// Is reports whether the tag has a name.
+// Is reports whether the tag has the given name.
 func (t Tag) Is(name string) bool { return string(t.Name) == name }
 
-// Opens reports whether the tag begins an element with a name.
+// Opens reports whether the tag starts an element with the given name.
 func (t Tag) Opens(name string) bool { return !t.Ends && t.Is(name) }
 
-// Depth returns how many more elements are open behind the tag than before it.
+// Depth returns the change in nesting depth across the tag: 1, 0 or -1.
 func (t Tag) Depth() int {
 	switch {
 	case t.Ends:
@@ -38,7 +38,8 @@ func (t Tag) Depth() int {
 	return 1
 }
 
-// Next returns the first whole tag from an offset on, and false if there is none. It passes over comments.
+// Next returns the first complete tag at or after offset at, or false if there is none. It skips comments,
+// declarations and CDATA.
 func Next(text []byte, at int) (Tag, bool) {
 	for {
 		i := indexNear(text[at:], '<')
@@ -48,7 +49,7 @@ func Next(text []byte, at int) (Tag, bool) {
 		if c := text[at+1]; c != '!' && c != '?' {
 			return tagAt(text, at)
 		}
-		n := otherLength(text[at:])
+		n := markupLength(text[at:])
 		if n < 0 {
 			return Tag{}, false
 		}
@@ -56,8 +57,8 @@ func Next(text []byte, at int) (Tag, bool) {
 	}
 }
 
-// indexNear is bytes.IndexByte for a byte that is usually among the first, as in the cells of a sheet. There
-// a loop is faster than the call.
+// indexNear is like bytes.IndexByte, but for a byte that is usually near the start, as in the cells of a
+// sheet. At short distances a loop is faster than the call.
 func indexNear(text []byte, c byte) int {
 	const near = 12
 	for i, b := range text[:min(near, len(text))] {
@@ -70,9 +71,9 @@ func indexNear(text []byte, c byte) int {
 
 const cdata, cdataEnd = "<![CDATA[", "]]>"
 
-// otherLength returns the length of the comment, declaration or CDATA that a text begins with, -1 if it has
-// no end.
-func otherLength(text []byte) int {
+// markupLength returns the length of the comment, declaration or CDATA section at the start of text, or -1 if
+// it is unterminated.
+func markupLength(text []byte) int {
 	end := ">"
 	switch {
 	case bytes.HasPrefix(text, []byte("<!--")):
@@ -118,8 +119,8 @@ func tagAt(text []byte, at int) (Tag, bool) {
 
 func isSpace(c byte) bool { return c == ' ' || c == '\t' || c == '\r' || c == '\n' }
 
-// End returns the tag that ends the element which open begins: open itself if that is empty.
-// It returns false if that has another name, and the zero tag as well if the text ends before.
+// End returns the end tag of the element that open starts, or open itself if it is an empty-element tag. It
+// returns false if the end tag has a different name, and the zero Tag and false if the text ends first.
 func End(text []byte, open Tag) (Tag, bool) {
 	t := open
 	for depth := 1; !open.Empty && depth > 0; {
@@ -143,11 +144,11 @@ func qualifiedName(tag []byte) []byte {
 	return tag[1 : 1+bytes.IndexAny(tag[1:], " \t\r\n/>")]
 }
 
-// attribute is where one stands in its tag.
+// attribute holds the name and offsets of an attribute in its tag.
 type attribute struct {
 	name      []byte
-	from      int // the space before it
-	value, to int // what is between its quotes
+	from      int // offset of the preceding space
+	value, to int // offsets of the text between the quotes
 }
 
 func attributes(tag []byte) iter.Seq[attribute] {
@@ -181,7 +182,7 @@ func AttributeNames(tag []byte) (names []string) {
 	return names
 }
 
-// findAttribute returns the attribute with a name. A name without a prefix stands for all prefixes.
+// findAttribute returns the attribute with the given name. A name without a prefix matches any prefix.
 func findAttribute(tag []byte, name string) (attribute, bool) {
 	for a := range attributes(tag) {
 		n := len(a.name) - len(name)
@@ -192,7 +193,7 @@ func findAttribute(tag []byte, name string) (attribute, bool) {
 	return attribute{}, false
 }
 
-// Raw returns the value of an attribute as it stands in a tag, nil if there is none.
+// Raw returns the value of an attribute of a tag without unescaping it, or nil if there is no such attribute.
 func Raw(tag []byte, name string) []byte {
 	if a, ok := findAttribute(tag, name); ok {
 		return tag[a.value:a.to]
@@ -215,7 +216,7 @@ func Set(tag []byte, name, value string) []byte {
 	return slices.Concat(tag[:end], []byte(" "+name+`="`), Escape(nil, value), []byte(`"`), tag[end:])
 }
 
-// Without returns a tag without some attributes. It does not change tag.
+// Without returns tag with the named attributes removed. It does not modify tag.
 func Without(tag []byte, names ...string) []byte {
 	for _, name := range names {
 		if a, ok := findAttribute(tag, name); ok {
@@ -225,7 +226,8 @@ func Without(tag []byte, names ...string) []byte {
 	return tag
 }
 
-// AppendElement appends an element: its opening tag, which may be of the empty kind, and what is in it.
+// AppendElement appends an element with the start tag open, which may be an empty-element tag, and the
+// content inner.
 func AppendElement(dst, open []byte, inner ...[]byte) []byte {
 	dst = append(dst, bytes.TrimSuffix(open[:len(open)-1], []byte("/"))...)
 	if !slices.ContainsFunc(inner, func(part []byte) bool { return len(part) > 0 }) {
@@ -238,7 +240,7 @@ func AppendElement(dst, open []byte, inner ...[]byte) []byte {
 	return append(append(append(dst, "</"...), qualifiedName(open)...), '>')
 }
 
-// Escape appends a text as it may stand in an element or an attribute.
+// Escape appends text, escaped for use in an element or an attribute.
 func Escape(dst []byte, text string) []byte {
 	for i := range len(text) {
 		switch c := text[i]; c {
@@ -257,7 +259,7 @@ func Escape(dst []byte, text string) []byte {
 	return dst
 }
 
-// Unescape returns the text that stands between two tags, or in an attribute. Comments are no part of it.
+// Unescape decodes the text between two tags, or of an attribute value. It omits comments.
 func Unescape(raw []byte) string {
 	if !bytes.ContainsAny(raw, "&<\r") {
 		return string(raw)
@@ -271,7 +273,7 @@ func Unescape(raw []byte) string {
 				text.WriteByte('\n')
 			}
 		case '<':
-			if n = otherLength(raw); n < 0 {
+			if n = markupLength(raw); n < 0 {
 				return text.String()
 			}
 			if bytes.HasPrefix(raw, []byte(cdata)) {
@@ -289,11 +291,11 @@ func Unescape(raw []byte) string {
 	return text.String()
 }
 
-// maxEntityBytes is longer than any reference to a character.
+// maxEntityBytes exceeds the length of any character reference.
 const maxEntityBytes = 16
 
-// decodeEntity returns the character that a text begins with, and its length there. An ampersand alone is
-// itself.
+// decodeEntity decodes the character reference at the start of raw, and returns the character and the
+// reference's length. An ampersand that starts no valid reference is returned as is.
 func decodeEntity(raw []byte) (rune, int) {
 	name, _, ok := strings.Cut(string(raw[1:min(len(raw), maxEntityBytes)]), ";")
 	if i := slices.Index([]string{"amp", "lt", "gt", "quot", "apos"}, name); ok && i >= 0 {

@@ -18,15 +18,15 @@ import (
 	"aergo/format/xmledit"
 )
 
-// MaxBytes bounds what a file of a workbook may unpack to where it is held as a whole.
+// MaxBytes limits the uncompressed size of a file of a workbook that is loaded into memory.
 const MaxBytes = 1 << 30
 
-// Archive is the files of a workbook, as they are and as they will be. It keeps the first error in reading
-// them, which Write returns.
+// Archive holds the files of a workbook and the pending changes to them. It remembers the first read error,
+// which Write returns.
 type Archive struct {
 	files   map[string]*zip.File
-	order   []*zip.File       // as they stand in the archive
-	changed map[string][]byte // and new ones; nil for one that is left out
+	order   []*zip.File       // the files in archive order
+	changed map[string][]byte // changed and new files; nil for a deleted file
 	trees   map[string]tree
 	err     error
 	damaged func(error) error
@@ -35,10 +35,11 @@ type Archive struct {
 // tree is a file that has been parsed, and may be changed.
 type tree struct {
 	root   *xmledit.Node
-	before []byte // what root came to at first
+	before []byte // root as first serialized, to detect changes
 }
 
-// New returns the archive of some files. damaged says in the words of their format that one cannot be read.
+// New returns an Archive of the given files. damaged wraps read errors in a message that suits the file
+// format.
 func New(files []*zip.File, damaged func(error) error) *Archive {
 	a := &Archive{files: map[string]*zip.File{}, order: files, changed: map[string][]byte{}, trees: map[string]tree{}, damaged: damaged}
 	for _, f := range files {
@@ -47,29 +48,30 @@ func New(files []*zip.File, damaged func(error) error) *Archive {
 	return a
 }
 
-// nameOf returns the name of a file without what some programs make of it.
+// nameOf returns the name of a file with forward slashes and no leading slash, which not all programs write.
 func nameOf(f *zip.File) string { return strings.TrimPrefix(strings.ReplaceAll(f.Name, `\`, "/"), "/") }
 
-// Fail keeps an error, unless there is one already.
+// Fail records err, unless an error has already been recorded.
 func (a *Archive) Fail(err error) {
 	if a.err == nil {
 		a.err = err
 	}
 }
 
-// Err returns the first error in reading a file, or that was given to Fail.
+// Err returns the first error that occurred while reading a file or was passed to Fail.
 func (a *Archive) Err() error { return a.err }
 
-// File returns a file as it has been, nil if there was none.
+// File returns the named file of the original archive, or nil if there was none.
 func (a *Archive) File(name string) *zip.File { return a.files[name] }
 
-// Put gives a file another content, or makes it. Nil leaves it out.
+// Put replaces or creates a file. A nil text deletes it.
 func (a *Archive) Put(name string, text []byte) {
 	a.changed[name] = text
 	delete(a.trees, name)
 }
 
-// PutFile gives a file that is there the content that a file of another archive has been read from.
+// PutFile replaces the existing file name with f, a file of another archive, and discards pending changes to
+// it.
 func (a *Archive) PutFile(name string, f *zip.File) {
 	if at := slices.Index(a.order, a.files[name]); at >= 0 {
 		a.order = slices.Clone(a.order)
@@ -79,20 +81,21 @@ func (a *Archive) PutFile(name string, f *zip.File) {
 	}
 }
 
-// AllNames returns the names of all files, ascending.
+// AllNames returns the sorted names of all files in the original archive.
 func (a *Archive) AllNames() []string { return slices.Sorted(maps.Keys(a.files)) }
 
-// Has reports whether a file is there, or has been.
+// Has reports whether the named file was in the original archive, or has been added.
 func (a *Archive) Has(name string) bool { return a.files[name] != nil || a.changed[name] != nil }
 
-// Names returns those of the files whose names begin so, ascending.
+// Names returns the sorted names of the original files that begin with prefix, omitting directories and
+// relationship files.
 func (a *Archive) Names(prefix string) []string {
 	return slices.DeleteFunc(a.AllNames(), func(name string) bool {
 		return !strings.HasPrefix(name, prefix) || strings.HasSuffix(name, ".rels") || strings.HasSuffix(name, "/")
 	})
 }
 
-// Part returns a file of the workbook, nil if there is none.
+// Part returns the contents of the named file, or nil if there is none.
 func (a *Archive) Part(name string) []byte {
 	f := a.files[name]
 	if text, ok := a.changed[name]; ok || f == nil {
@@ -108,7 +111,7 @@ func (a *Archive) Part(name string) []byte {
 		return nil
 	}
 	var text bytes.Buffer
-	const maxRatio = 100 // a damaged size reserves no more than that
+	const maxRatio = 100 // limits the allocation if the stated size is corrupt
 	text.Grow(int(min(f.UncompressedSize64, min(f.CompressedSize64, largeBytes)*maxRatio)) + bytes.MinRead)
 	_, err = text.ReadFrom(r)
 	if err = errors.Join(err, r.Close()); err != nil {
@@ -118,7 +121,8 @@ func (a *Archive) Part(name string) []byte {
 	return text.Bytes()
 }
 
-// Tree returns a file of XML, nil if there is none. What is changed in it will be written.
+// Tree returns the parsed XML of the named file, or nil if there is none. Changes to the tree are included
+// when the archive is written.
 func (a *Archive) Tree(name string) *xmledit.Node {
 	if t, ok := a.trees[name]; ok {
 		return t.root
@@ -128,7 +132,7 @@ func (a *Archive) Tree(name string) *xmledit.Node {
 		return nil
 	}
 	root, err := xmledit.Parse(text)
-	// Excel writes the drawings of notes in a way that is not always XML. They may stay as they are.
+	// The VML drawings that Excel writes for notes are not always valid XML. They are left unchanged.
 	if err != nil && !strings.HasSuffix(name, ".vml") {
 		a.Fail(a.damaged(fmt.Errorf("%s: %w", name, err)))
 	}
@@ -145,7 +149,7 @@ func (a *Archive) Write(out io.Writer) error {
 	return w.Close()
 }
 
-// WriteParts writes the files of a workbook. Those that are not changed are copied as they are.
+// WriteParts writes the files of the workbook to w. Unchanged files are copied without recompression.
 func (a *Archive) WriteParts(w *zip.Writer) error {
 	if a.err != nil {
 		return a.err
@@ -177,7 +181,8 @@ func (a *Archive) WriteParts(w *zip.Writer) error {
 	return nil
 }
 
-// largeBytes is from which length on a file is deflated quickly, at the cost of a few per cent of its size.
+// largeBytes is the size from which a file is compressed at a faster level, at the cost of a few percent of
+// its size.
 const largeBytes = 1 << 20
 
 func add(w *zip.Writer, header *zip.FileHeader, text []byte) error {
@@ -193,11 +198,11 @@ func add(w *zip.Writer, header *zip.FileHeader, text []byte) error {
 	return err
 }
 
-// readBytes is how much of a long file is read at a time.
+// readBytes is the number of bytes that Elements reads at a time.
 const readBytes = 256 << 10
 
-// Elements gives the elements with a name of a file that may be long, one after the other, until fn wants no
-// more. inner is what stands between the element's tags. Both are valid until fn returns.
+// Elements streams a possibly large file, and calls fn for each element with the given name until fn returns
+// false. open is the element's start tag and inner its content. Both are valid only during the call.
 func (a *Archive) Elements(file, name string, fn func(open, inner []byte) (more bool, err error)) error {
 	if a.files[file] == nil {
 		return a.damaged(errors.New(file + " is missing"))

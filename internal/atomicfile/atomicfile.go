@@ -32,7 +32,7 @@ func Commit(fs FS, temp, name string, err error) error {
 		err = fs.Rename(temp, name)
 	}
 	if err != nil {
-		_ = fs.Remove(temp) // the first error says more
+		_ = fs.Remove(temp) // the first error is the more useful one
 	}
 	return err
 }

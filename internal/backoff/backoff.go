@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// Delay returns first doubled n times, but at most limit. It does not overflow, however large n is.
+// Delay returns the duration first multiplied by 2^n, but at most limit. It does not overflow, however large
+// n is.
 func Delay(first, limit time.Duration, n int) time.Duration {
 	n = max(n, 0)
 	if first > limit>>n {

@@ -13,16 +13,16 @@ type Flip struct {
 // Undo corrects the bit; a second call flips it back.
 func (f Flip) Undo(data []byte) { data[f.At] ^= f.Mask }
 
-// Find returns the bit of data that has to change for its CRC-32C to be sum. ok is false if there is none,
-// and if the checksum fits as it is. The time is that of a few checksums.
+// Find returns the bit of data that must be flipped for its CRC-32C to equal sum. ok is false if no single
+// bit does that, or if the checksum already matches. Find takes about as long as a few checksums.
 func Find(data []byte, sum uint32) (f Flip, ok bool) {
 	table := crc32.MakeTable(crc32.Castagnoli)
 	wanted := crc32.Checksum(data, table) ^ sum
 	if wanted == 0 {
 		return Flip{}, false
 	}
-	// The checksum is linear: a changed bit changes it by an amount that depends on the distance to the end
-	// only.
+	// The checksum is linear: flipping a bit changes it by an amount that depends only on the bit's distance
+	// from the end of the data.
 	var change [8]uint32
 	for bit := range change {
 		change[bit] = table[1<<bit]

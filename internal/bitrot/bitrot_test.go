@@ -9,7 +9,8 @@ import (
 	"aergo/internal/test/random"
 )
 
-// TestFind flips one bit of random data, which is found, and then a second one, which is not taken for one.
+// TestFind flips one bit of random data and expects Find to locate it. It then flips a second bit, and checks
+// that the damage is not mistaken for a single flip.
 func TestFind(t *testing.T) {
 	rng := random.New(t)
 	for range 300 {

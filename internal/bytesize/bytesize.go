@@ -1,4 +1,4 @@
-// Package bytesize reads and writes sizes as settings have them, such as 500MB or 2GiB.
+// Package bytesize parses and formats sizes in bytes, such as 500MB or 2GiB.
 package bytesize
 
 import (
@@ -12,14 +12,14 @@ type unit struct {
 	bytes int64
 }
 
-// units are those of sizes, the largest first.
+// units returns the units of size, largest first.
 func units() []unit {
 	return []unit{
 		{"TiB", 1 << 40}, {"TB", 1e12}, {"GiB", 1 << 30}, {"GB", 1e9}, {"MiB", 1 << 20}, {"MB", 1e6}, {"KiB", 1 << 10}, {"kB", 1e3}, {"B", 1},
 	}
 }
 
-// Parse reads a whole number above 0 with its unit, in any case of its letters.
+// Parse parses a positive integer followed by a unit. The unit is case-insensitive.
 func Parse(typed string) (sizeBytes int64, err error) {
 	for _, u := range units() {
 		digits, ok := strings.CutSuffix(strings.ToLower(strings.TrimSpace(typed)), strings.ToLower(u.name))
@@ -31,7 +31,7 @@ func Parse(typed string) (sizeBytes int64, err error) {
 	return 0, fmt.Errorf("%q is not a size, such as 500MB or 2GiB", typed)
 }
 
-// Format writes a size exactly, in the largest unit that allows it.
+// Format returns sizeBytes as an exact multiple of the largest unit that divides it.
 func Format(sizeBytes int64) string {
 	for _, u := range units() {
 		if sizeBytes%u.bytes == 0 {

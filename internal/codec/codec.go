@@ -11,9 +11,9 @@ import (
 // ErrMalformed means that a message does not have the expected layout.
 var ErrMalformed = errors.New("malformed message")
 
-// Codec writes the values that it is given, or overwrites them with the values that it reads.
+// Codec either encodes the values passed to it, or decodes a message into them.
 type Codec struct {
-	data        []byte // written so far, or not read yet
+	data        []byte // the output so far, or the unread input
 	isReading   bool
 	isMalformed bool
 }
@@ -25,7 +25,8 @@ func Encode(layout func(*Codec)) []byte {
 	return c.data
 }
 
-// Decode reads a whole message into the zero values that layout names. Byte slices refer to data.
+// Decode decodes all of data into the variables that layout passes to the Codec, which must hold zero values.
+// Decoded byte slices alias data.
 func Decode(data []byte, layout func(*Codec)) error {
 	c := Codec{data: data, isReading: true}
 	layout(&c)
@@ -42,7 +43,7 @@ func (c *Codec) Check(ok bool) {
 	}
 }
 
-// IsReading reports whether c overwrites the values.
+// IsReading reports whether c is decoding.
 func (c *Codec) IsReading() bool { return c.isReading }
 
 // Int writes or reads an integer.

@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// Span is the time that a text names, both ends included: a month, a day, or an instant, whose ends are
-// equal.
+// Span is an inclusive range of time: a month, a day, or an instant, for which First equals Last.
 type Span struct{ First, Last time.Time }
 
-// Example says how to write a point in time.
+// Example lists some accepted ways to write a time, for help and error messages.
 const Example = `2026-01-31, "2026-01-31 12:00" or "2 weeks ago"`
 
-// Parse reads a text. now is what "ago" counts from. It reports whether the text names any time.
+// Parse returns the span of time that text names, and reports whether text is valid. Relative times, such as
+// "2 weeks ago", count from now.
 func Parse(text string, now time.Time) (Span, bool) {
 	for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05", "2006-01-02 15:04", "2006-01-02T15:04:05", "2006-01-02T15:04"} {
 		if t, err := time.ParseInLocation(layout, text, time.Local); err == nil {
@@ -47,14 +47,14 @@ func Parse(text string, now time.Time) (Span, bool) {
 	return Span{}, false
 }
 
-// IsCalendar reports whether a text is a month, a day, or a time on a day, and nothing that depends on when
-// it is read.
+// IsCalendar reports whether text is an absolute month, day, or date and time, as opposed to a relative time
+// such as "yesterday".
 func IsCalendar(text string) bool {
 	_, ok := Parse(text, time.Time{})
 	return ok && len(text) >= len("2006-01") && text[4] == '-'
 }
 
-// spanUntil returns the span from a time to the millisecond before another one.
+// spanUntil returns the span from first to the millisecond before next.
 func spanUntil(first, next time.Time) Span { return Span{first, next.Add(-time.Millisecond)} }
 
 func midnight(t time.Time) time.Time {
@@ -62,7 +62,8 @@ func midnight(t time.Time) time.Time {
 	return time.Date(year, month, day, 0, 0, 0, 0, time.Local)
 }
 
-// subtract goes back by a number of units, whose name may be abbreviated or plural.
+// subtract returns the time n units before now, or false if the unit is unknown. The unit may be abbreviated
+// or plural.
 func subtract(now time.Time, n int, unit string) (time.Time, bool) {
 	if len(unit) > 1 {
 		unit = strings.TrimSuffix(unit, "s")

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// TestParse reads points in time in all the ways that are offered.
+// TestParse parses dates and times in every supported notation.
 func TestParse(t *testing.T) {
 	now := time.Date(2026, 3, 31, 15, 30, 0, 0, time.Local)
 	day := func(month time.Month, day int) time.Time { return time.Date(2026, month, day, 0, 0, 0, 0, time.Local) }

@@ -1,4 +1,4 @@
-// Package e2e holds the tests that need a whole repository or host, grouped by the way in:
+// Package e2e holds the tests that need a whole repository or host, grouped by entry point:
 //
 //	api     operations, through the Go API
 //	bridge  ledgers that are linked to other ledgers, chains and databases

@@ -4,8 +4,8 @@
 // implement that method itself.
 package hint
 
-// With returns err with advice on what to type, and nil for nil. The text of err stays as it is, and
-// errors.Is and errors.As still find what it wraps.
+// With wraps err with advice on what to type next. It returns nil if err is nil. The error's text is
+// unchanged, and errors.Is and errors.As still see the wrapped error.
 func With(err error, advice string) error {
 	if err == nil {
 		return nil

@@ -3,10 +3,10 @@ package inorder
 
 import "runtime"
 
-// Queue holds work that was given and not taken back yet. It is used by one goroutine.
+// Queue holds the tasks whose results have not been delivered yet. It must be used by one goroutine only.
 type Queue[T any] struct {
-	do, take func(T)
-	jobs     []job[T] // oldest first
+	do, deliver func(T)
+	jobs        []job[T] // oldest first
 }
 
 type job[T any] struct {
@@ -14,14 +14,15 @@ type job[T any] struct {
 	done chan struct{}
 }
 
-// New returns an empty queue. do does a piece of work, on a goroutine of its own; take gets it afterwards, on
-// the caller's.
-func New[T any](do, take func(T)) *Queue[T] { return &Queue[T]{do: do, take: take} }
+// New returns an empty queue. For each task, the queue calls do on a separate goroutine, and later deliver on
+// the caller's goroutine.
+func New[T any](do, deliver func(T)) *Queue[T] { return &Queue[T]{do: do, deliver: deliver} }
 
-// Give starts a piece of work in the background. If all processors are busy, it first waits for the oldest.
+// Give starts a task in the background. If two tasks per processor are outstanding, it first waits for the
+// oldest and delivers its result.
 func (q *Queue[T]) Give(work T) {
 	if len(q.jobs) >= 2*runtime.GOMAXPROCS(0) {
-		q.takeOldest()
+		q.deliverOldest()
 	}
 	j := job[T]{work, make(chan struct{})}
 	q.jobs = append(q.jobs, j)
@@ -31,24 +32,24 @@ func (q *Queue[T]) Give(work T) {
 	}()
 }
 
-// Now does a piece of work synchronously, after all others. It is for work that is too small to be worth a
-// goroutine, or so large that several at once would take too much memory.
+// Now runs a task synchronously, after all earlier tasks have been delivered. It is for tasks that are too
+// small to be worth a goroutine, or so large that running several concurrently would use too much memory.
 func (q *Queue[T]) Now(work T) {
 	q.Finish()
 	q.do(work)
-	q.take(work)
+	q.deliver(work)
 }
 
-// Finish waits for all work, and takes it back.
+// Finish waits for all outstanding tasks and delivers their results.
 func (q *Queue[T]) Finish() {
 	for len(q.jobs) > 0 {
-		q.takeOldest()
+		q.deliverOldest()
 	}
 }
 
-func (q *Queue[T]) takeOldest() {
+func (q *Queue[T]) deliverOldest() {
 	j := q.jobs[0]
 	q.jobs = q.jobs[1:]
 	<-j.done
-	q.take(j.work)
+	q.deliver(j.work)
 }

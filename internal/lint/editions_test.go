@@ -17,7 +17,7 @@ var (
 )
 
 // comparableConstants may be compared with an edition. The first three mean "the newest edition that this
-// program knows", and so need no change for a new one. The others are no editions of blocks.
+// program knows", and so need no change for a new one. The others are not block editions.
 var comparableConstants = []string{
 	"editions.Latest", "branch.Edition", "plumbing.NewEdition",
 	"syntax.First", "syntax.Second", "syntax.Third", "consensus.MaxDelegatesEdition2",

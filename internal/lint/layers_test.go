@@ -92,7 +92,7 @@ func TestImportsRunDownwards(t *testing.T) {
 			t.Errorf("%s is in no layer", s.path)
 		}
 		for _, spec := range s.file.Imports {
-			path, _ := strconv.Unquote(spec.Path.Value) // the parser has checked it
+			path, _ := strconv.Unquote(spec.Path.Value) // the parser has validated the literal
 			isForwarder := slices.Contains(forwarders, strings.TrimPrefix(path, "aergo/"))
 			if reason := checkImport(s.folder(), path); reason != "" && (!s.isTest() || isForwarder) {
 				t.Errorf("%s imports %s: %s", s.path, path, reason)

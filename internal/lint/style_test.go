@@ -19,7 +19,7 @@ import (
 // maxCommentWidth bounds a line that holds only a comment. A tab counts as four columns.
 const maxCommentWidth = 110
 
-// bannedPackageNames say nothing about what is inside.
+// bannedPackageNames are names that say nothing about a package's contents.
 var bannedPackageNames = []string{
 	"util", "utils", "common", "helper", "helpers", "misc", "shared", "global", "globals", "lib", "tools", "types", "base", "data",
 }
@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 
 // source is one parsed Go file.
 type source struct {
-	path  string // from the root of the module, with slashes
+	path  string // relative to the module's root, with slashes
 	file  *ast.File
 	fset  *token.FileSet
 	text  string
@@ -49,7 +49,7 @@ func (s *source) at(p token.Pos) string {
 	return fmt.Sprintf("%s:%d", s.path, s.fset.Position(p).Line)
 }
 
-// textBefore returns what a line has before a position.
+// textBefore returns the text between the start of p's line and p.
 func (s *source) textBefore(p token.Pos) string {
 	at := s.fset.Position(p)
 	return s.text[at.Offset-at.Column+1 : at.Offset]
@@ -63,7 +63,7 @@ func walkModule(t *testing.T, fn func(path string)) {
 	}
 }
 
-// eachFile calls fn for every file of the module, testdata and all, but for hidden folders.
+// eachFile calls fn for every file of the module, including testdata but excluding hidden folders.
 func eachFile(fn func(path string) error) error {
 	return filepath.WalkDir(".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -151,12 +151,13 @@ func TestEveryPackageIsNamedAndExplained(t *testing.T) {
 	}
 }
 
-// TestNothingRunsBeforeMain keeps start-up free of work and packages free of state.
+// TestNothingRunsBeforeMain forbids init functions and mutable package variables, so that no work runs at
+// start-up and packages have no state.
 func TestNothingRunsBeforeMain(t *testing.T) {
 	tables := map[string]map[string]bool{} // folder -> package variables
 	var all []*source
 	for _, s := range sources(t) {
-		if s.isTest() || s.path == "internal/problem/sentinel.go" { // which collects the errors of all packages
+		if s.isTest() || s.path == "internal/problem/sentinel.go" { // this file registers all packages' errors
 			continue
 		}
 		all = append(all, s)
@@ -186,8 +187,8 @@ func TestNothingRunsBeforeMain(t *testing.T) {
 	}
 }
 
-// checkVariable refuses a package variable that is neither an error, nor embedded, nor a
-// table of constants; it returns the names of the last two kinds.
+// checkVariable reports a package variable that is not an error, an embedded file or a table of constants. It
+// returns the names of all variables in spec that are not errors.
 func checkVariable(t *testing.T, s *source, d *ast.GenDecl, spec *ast.ValueSpec) []string {
 	t.Helper()
 	var names []string
@@ -198,7 +199,7 @@ func checkVariable(t *testing.T, s *source, d *ast.GenDecl, spec *ast.ValueSpec)
 		embedded := d.Doc != nil && slices.ContainsFunc(d.Doc.List, func(c *ast.Comment) bool {
 			return strings.HasPrefix(c.Text, "//go:embed ")
 		})
-		if !embedded && (i >= len(spec.Values) || !constant(spec.Values[i])) {
+		if !embedded && (i >= len(spec.Values) || !isConstantExpr(spec.Values[i])) {
 			t.Errorf("%s: package variable %s is not a table of constants", s.at(n.Pos()), n.Name)
 		}
 		names = append(names, n.Name)
@@ -206,20 +207,20 @@ func checkVariable(t *testing.T, s *source, d *ast.GenDecl, spec *ast.ValueSpec)
 	return names
 }
 
-// constant says whether an expression is a literal, or a conversion of one.
-func constant(e ast.Expr) bool {
+// isConstantExpr reports whether e is a literal or an identifier, or the conversion of one to a slice type.
+func isConstantExpr(e ast.Expr) bool {
 	switch e := e.(type) {
 	case *ast.CompositeLit, *ast.BasicLit, *ast.Ident:
 		return true
 	case *ast.CallExpr:
 		_, slice := e.Fun.(*ast.ArrayType)
-		return slice && len(e.Args) == 1 && constant(e.Args[0])
+		return slice && len(e.Args) == 1 && isConstantExpr(e.Args[0])
 	}
 	return false
 }
 
-// checkNotChanged refuses assignments to package variables. It goes by names: a function
-// that declares the name itself is left alone.
+// checkNotChanged reports assignments to package variables. It matches by name only, so it skips a name in
+// any declaration that also declares that name locally.
 func checkNotChanged(t *testing.T, s *source, names map[string]bool) {
 	t.Helper()
 	for _, d := range s.file.Decls {
@@ -229,7 +230,7 @@ func checkNotChanged(t *testing.T, s *source, names map[string]bool) {
 			case *ast.AssignStmt:
 				if n.Tok == token.DEFINE {
 					for _, e := range n.Lhs {
-						local[root(e)] = true
+						local[rootIdentifier(e)] = true
 					}
 				}
 			case *ast.ValueSpec:
@@ -244,7 +245,7 @@ func checkNotChanged(t *testing.T, s *source, names map[string]bool) {
 			return true
 		})
 		refuse := func(e ast.Expr) {
-			if name := root(e); names[name] && !local[name] {
+			if name := rootIdentifier(e); names[name] && !local[name] {
 				t.Errorf("%s: package variable %s is changed", s.at(e.Pos()), name)
 			}
 		}
@@ -262,8 +263,8 @@ func checkNotChanged(t *testing.T, s *source, names map[string]bool) {
 	}
 }
 
-// root returns x for x, x.y, x[i] and what is made of these.
-func root(e ast.Expr) string {
+// rootIdentifier returns "x" for x, x.y, x[i] and combinations of these, and "" for other expressions.
+func rootIdentifier(e ast.Expr) string {
 	for {
 		switch x := e.(type) {
 		case *ast.IndexExpr:
@@ -278,9 +279,10 @@ func root(e ast.Expr) string {
 	}
 }
 
-// TestOnlyTheCommandSeesTheTerminal keeps the library away from what belongs to the process.
+// TestOnlyTheCommandSeesTheTerminal checks that library code does not use the process's arguments,
+// environment, standard streams, working directory or exit.
 func TestOnlyTheCommandSeesTheTerminal(t *testing.T) {
-	ours := []string{
+	processAPIs := []string{
 		"os.Args", "os.Exit", "os.Getenv", "os.LookupEnv", "os.Environ", "os.Stdin", "os.Stdout", "os.Stderr", "os.Getwd", "os.Chdir",
 		"fmt.Print", "fmt.Printf", "fmt.Println",
 	}
@@ -290,10 +292,10 @@ func TestOnlyTheCommandSeesTheTerminal(t *testing.T) {
 		}
 		ast.Inspect(s.file, func(n ast.Node) bool {
 			name := selector(n)
-			// The keys of object stores are the process's, as its proxy is: no caller holds them, or could
-			// store them.
+			// Object store credentials belong to the process, like its proxy settings: no caller holds them,
+			// so no caller can store them.
 			isForKeys := name == "os.Getenv" && s.path == "repo/store/bucket/s3/client.go"
-			if slices.Contains(ours, name) && !isForKeys {
+			if slices.Contains(processAPIs, name) && !isForKeys {
 				t.Errorf("%s: %s is for cmd/aergo", s.at(n.Pos()), name)
 			}
 			return true
@@ -316,8 +318,8 @@ func TestTestsNeitherSkipNorSleep(t *testing.T) {
 	}
 }
 
-// TestRandomTestsCanBeRunAgain has random numbers come from a seed: internal/test/random logs it, and takes
-// it back.
+// TestRandomTestsCanBeRunAgain forbids unseeded random numbers in tests. Tests use internal/test/random,
+// which logs its seed and can rerun with it.
 func TestRandomTestsCanBeRunAgain(t *testing.T) {
 	drawn := regexp.MustCompile(`^rand\.(Uint|Int|Float|Perm|Shuffle)`)
 	for _, s := range sources(t) {
@@ -346,7 +348,7 @@ func TestNothingIsLeftOpen(t *testing.T) {
 	}
 }
 
-// selector returns x.y for such a node, otherwise nothing.
+// selector returns "x.y" if n is a selector on the identifier x, and "" otherwise.
 func selector(n ast.Node) string {
 	sel, ok := n.(*ast.SelectorExpr)
 	if !ok {
@@ -359,8 +361,8 @@ func selector(n ast.Node) string {
 	return x.Name + "." + sel.Sel.Name
 }
 
-// TestDocumentsNameWhatExists follows the relative links of the documents, and looks for the
-// files that they name in backticks.
+// TestDocumentsNameWhatExists checks that the documents' relative links, and the files that they name in
+// backticks, exist.
 func TestDocumentsNameWhatExists(t *testing.T) {
 	link := regexp.MustCompile(`\]\(([^)#:, ]+)(#[^)]*)?\)`)
 	named := regexp.MustCompile("`([a-z0-9_./-]+/[a-zA-Z0-9_.-]+\\.(?:go|md|json|csv|jsonl))`")
@@ -390,8 +392,8 @@ func TestDocumentsNameWhatExists(t *testing.T) {
 	}
 }
 
-// TestDocumentsNameWhatIsDeclared looks for the functions, methods, types and errors that the
-// documents name in backticks, such as store.Writer.Commit.
+// TestDocumentsNameWhatIsDeclared checks that the Go names that the documents write in backticks, such as
+// store.Writer.Commit, are declared somewhere.
 func TestDocumentsNameWhatIsDeclared(t *testing.T) {
 	declared := map[string]bool{}
 	for _, s := range sources(t) {
@@ -405,7 +407,7 @@ func TestDocumentsNameWhatIsDeclared(t *testing.T) {
 				for _, name := range n.Names {
 					declared[name.Name] = true
 				}
-			case *ast.Field: // methods of interfaces among them
+			case *ast.Field: // includes the methods of interfaces
 				for _, name := range n.Names {
 					declared[name.Name] = true
 				}

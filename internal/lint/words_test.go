@@ -17,19 +17,19 @@ const glossaryPage = "docs/reference/glossary.md"
 
 // otherWords are the paths whose texts need not follow the glossary.
 var otherWords = []string{
-	"contract/", "table/", "format/", "branch/", "merge/", "consensus/", // their messages may be stored in blocks; their pages do follow it
-	"cmd/aergo/suggest/", "server/postgres/", "server/ethereum/", // they speak the words of other programs
+	"contract/", "table/", "format/", "branch/", "merge/", "consensus/", // their messages may be stored in blocks; their pages are checked
+	"cmd/aergo/suggest/", "server/postgres/", "server/ethereum/", // these use the vocabulary of other programs
 	"internal/", "testdata/",
 }
 
 var (
 	fencedCode   = regexp.MustCompile("(?ms)^```.*?^```")
 	indentedCode = regexp.MustCompile(`\n(\n {4}.*)+`)
-	inlineCode   = regexp.MustCompile("`[^`]*`|\\]\\([^)]*\\)") // and the targets of links
+	inlineCode   = regexp.MustCompile("`[^`]*`|\\]\\([^)]*\\)") // also matches link targets
 	markup       = regexp.MustCompile(`(?s)\{\{.*?\}\}|<[^>]*>`)
 )
 
-// pages returns the text of every file with an extension, by its path.
+// pages returns the text of every file outside testdata that has the given extension, by path.
 func pages(t *testing.T, extension string) map[string]string {
 	t.Helper()
 	all := map[string]string{}
@@ -46,8 +46,8 @@ func pages(t *testing.T, extension string) map[string]string {
 	return all
 }
 
-// userTexts returns what people read, by where it is: the prose of documents and web pages, and the strings
-// of the program that have several words.
+// userTexts returns the texts that users read, by location: the prose of documents and web pages, and the
+// program's string literals that have several words.
 func userTexts(t *testing.T) map[string]string {
 	t.Helper()
 	texts := map[string]string{}
@@ -76,7 +76,7 @@ func userTexts(t *testing.T) map[string]string {
 	return texts
 }
 
-// glossary returns the terms that the glossary defines, and for each word to avoid what to write instead.
+// glossary returns the terms that the glossary defines, and a map from each word to avoid to its replacement.
 func glossary(t *testing.T) (terms []string, instead map[string]string) {
 	t.Helper()
 	text, err := os.ReadFile(glossaryPage)
@@ -106,9 +106,9 @@ func glossary(t *testing.T) (terms []string, instead map[string]string) {
 	return terms, instead
 }
 
-// spaced returns the words of a text in lower case, each between single spaces. Names such as ops/edit and
-// repo.API are one word.
-func spaced(text string) string {
+// normalizeWords returns the words of a text in lower case, each between single spaces. Names such as
+// ops/edit and repo.API are one word.
+func normalizeWords(text string) string {
 	words := strings.FieldsFunc(strings.ToLower(text), func(r rune) bool {
 		return (r < 'a' || r > 'z') && !strings.ContainsRune("/._", r)
 	})
@@ -122,12 +122,12 @@ func TestTermsAreDefinedOnceAndUsed(t *testing.T) {
 	var used strings.Builder
 	for name, text := range pages(t, ".md") {
 		if name != glossaryPage {
-			used.WriteString(spaced(text))
+			used.WriteString(normalizeWords(text))
 		}
 	}
 	for _, s := range sources(t) {
 		for _, comment := range s.file.Comments {
-			used.WriteString(spaced(comment.Text()))
+			used.WriteString(normalizeWords(comment.Text()))
 		}
 	}
 
@@ -136,7 +136,7 @@ func TestTermsAreDefinedOnceAndUsed(t *testing.T) {
 		if slices.Contains(terms[:i], term) {
 			t.Errorf("%s defines %q twice", glossaryPage, term)
 		}
-		word := strings.TrimSuffix(spaced(strings.TrimPrefix(term, "to ")), " ")
+		word := strings.TrimSuffix(normalizeWords(strings.TrimPrefix(term, "to ")), " ")
 		if !strings.Contains(used.String(), word+" ") && !strings.Contains(used.String(), word+"s ") {
 			t.Errorf("%s defines %q, which no page or comment uses", glossaryPage, term)
 		}
@@ -146,7 +146,7 @@ func TestTermsAreDefinedOnceAndUsed(t *testing.T) {
 func TestTextsFollowTheGlossary(t *testing.T) {
 	_, instead := glossary(t)
 	for at, text := range userTexts(t) {
-		words := spaced(text)
+		words := normalizeWords(text)
 		for word, better := range instead {
 			if strings.Contains(words, " "+word+" ") || strings.Contains(words, " "+word+"s ") {
 				t.Errorf("%s: has %q; %s says to write %q", at, word, glossaryPage, better)
@@ -172,7 +172,8 @@ func anchors(page string) map[string]bool {
 	return names
 }
 
-// TestLinksReachHeadings complements TestDocumentsNameWhatExists, which looks for the files.
+// TestLinksReachHeadings checks that the anchor of each link names a heading. TestDocumentsNameWhatExists
+// checks the linked files.
 func TestLinksReachHeadings(t *testing.T) {
 	all := pages(t, ".md")
 	headings := map[string]map[string]bool{}

@@ -1,5 +1,6 @@
-// Package pieces cuts a text at line ends that depend on its content, so that two versions of it have the
-// same pieces except around their differences. Versions can then share storage, and be compared by hashes.
+// Package pieces cuts a text into pieces at line ends, which it chooses by the lines' content. Two versions
+// of a text therefore have the same pieces except around their differences, and so can share storage and be
+// compared by hashes.
 package pieces
 
 import (
@@ -15,19 +16,20 @@ import (
 type Scale struct {
 	// Size is the average length of a piece.
 	Size int `json:"size"`
-	// LeadRows is how many rows at the top of a file show how it is laid out and spelled.
+	// LeadRows is the number of rows at the top of a file from which the file's layout, and the way in which
+	// it writes values, are inferred.
 	LeadRows int `json:"lead_rows"`
 }
 
 type scaleKey struct{}
 
-// WithScale returns a context in which files are divided in another way. Tests use it to give small files
-// many pieces.
+// WithScale returns a context that carries s in place of the default scale. Tests use it to cut small files
+// into many pieces.
 func WithScale(ctx context.Context, s Scale) context.Context {
 	return context.WithValue(ctx, scaleKey{}, s)
 }
 
-// ScaleIn returns the scale of a context.
+// ScaleIn returns the scale that ctx carries, or the default scale.
 func ScaleIn(ctx context.Context) Scale {
 	if s, ok := ctx.Value(scaleKey{}).(Scale); ok {
 		return s
@@ -35,7 +37,7 @@ func ScaleIn(ctx context.Context) Scale {
 	return Scale{Size: 128 << 10, LeadRows: 200}
 }
 
-// IsWorthCutting reports whether a text of some length has several pieces.
+// IsWorthCutting reports whether a text of the given length is long enough to be cut into several pieces.
 func (s Scale) IsWorthCutting(length int) bool { return length >= 4*s.Size }
 
 // Piece is a part of a text.
@@ -55,9 +57,9 @@ func (s Scale) Cut(text []byte) (all []Piece) {
 	return all
 }
 
-// firstLength returns the length of a text's first piece. From half of Size on, each line ends the piece with
-// a chance in proportion to its length, which its checksum decides. An insertion therefore moves only the
-// nearest cuts.
+// firstLength returns the length of the first piece of text. After the first Size/2 bytes, each line ends the
+// piece with a probability proportional to its length, as decided by the line's checksum. An insertion
+// therefore moves only the nearest cuts.
 func (s Scale) firstLength(text []byte, table *crc32.Table) int {
 	text = text[:min(len(text), 8*s.Size)]
 	half := s.Size / 2
@@ -77,7 +79,7 @@ func (s Scale) firstLength(text []byte, table *crc32.Table) int {
 	}
 }
 
-// Append appends a list of pieces: the hash and the length of each.
+// Append appends the hash and length of each piece to dst, and returns the extended slice.
 func Append(dst []byte, all []Piece) []byte {
 	for _, p := range all {
 		dst = binary.BigEndian.AppendUint32(append(dst, p.Sum[:]...), uint32(p.To-p.From))
@@ -85,7 +87,7 @@ func Append(dst []byte, all []Piece) []byte {
 	return dst
 }
 
-// ErrDamaged is returned for bytes that are no list of pieces.
+// ErrDamaged is returned by Decode for data that is not a valid list of pieces.
 var ErrDamaged = errors.New("the list of pieces is damaged")
 
 // Decode is the inverse of Append.
@@ -102,21 +104,21 @@ func Decode(data []byte) (all []Piece, err error) {
 	return all, nil
 }
 
-// Run is a range of an old text that a new text has too.
+// Run is a byte range of an old text that also occurs in a new text.
 type Run struct {
-	From, To int // in the old text
-	Shift    int // of its place in the new text
+	From, To int // offsets in the old text
+	Shift    int // offset in the new text minus offset in the old
 }
 
-// Common returns the longest runs of pieces that two texts have in the same order, ascending.
-func Common(old, now []Piece) (runs []Run) {
-	places := make(map[[sha256.Size]byte]int, len(old))
+// Common returns the maximal runs of pieces that occur in both texts in the same order, sorted by offset.
+func Common(old, updated []Piece) (runs []Run) {
+	indexBySum := make(map[[sha256.Size]byte]int, len(old))
 	for i, p := range old {
-		places[p.Sum] = i
+		indexBySum[p.Sum] = i
 	}
 	next := 0
-	for _, p := range now {
-		i, found := places[p.Sum]
+	for _, p := range updated {
+		i, found := indexBySum[p.Sum]
 		if next < len(old) && old[next].Sum == p.Sum { // a piece may occur twice
 			i = next
 		}

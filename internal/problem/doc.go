@@ -1,14 +1,13 @@
-// Package problem is the one place that says what an error means to the caller: the exit code of the command
-// line, the word that scripts and clients branch on, the status of an answer over HTTP, and a hint with what
-// to try.
+// Package problem classifies errors for their callers. It maps each error to an exit code, a code word on
+// which scripts and clients can branch, an HTTP status, and a hint on what to try next.
 //
-// An error is of the first Kind whose sentinel it wraps. The identifiers of kinds go over
-// the wire, too: net/rpc sends those of all sentinels that an error wraps, and the other side
-// makes an error that wraps the same.
+// An error has the first Kind whose sentinel it wraps. Kind IDs are also sent over the wire: net/rpc sends
+// the IDs of all sentinels that an error wraps, and the receiver builds an error that wraps the same
+// sentinels.
 //
-// Each package declares its sentinels with New, under the ID of a kind. So this package imports none of
-// them, and every layer can use it.
+// Each package declares its own sentinels with New, under the ID of a kind. This package therefore imports
+// none of those packages, and every layer can use it.
 //
-// The code where an error happens writes its text. Kind.Message puts a summary in the user's words before
-// texts that are only technical, such as those of damaged data and of invalid commits.
+// An error's text is written where the error occurs. Kind.Message puts a plain-language summary before texts
+// that are purely technical, such as those about damaged data and invalid commits.
 package problem

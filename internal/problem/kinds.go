@@ -7,18 +7,18 @@ import (
 	"syscall"
 )
 
-// groups returns the kinds in the order in which errors are compared with them.
+// groups returns the kinds, in groups, in the order in which errors are matched against them.
 func groups() [][]Kind {
 	return [][]Kind{
-		machineKinds(), namedKinds(), partialKinds(), objectStoreKinds(), fileKinds(), usageKinds(), answerKinds(),
-		missingKinds(), proposalKinds(), linkKinds(), witnessKinds(), hostKinds(), permissionKinds(), networkKinds(),
+		evmKinds(), nameLookupKinds(), partialKinds(), objectStoreKinds(), fileKinds(), usageKinds(), declinedKinds(),
+		notFoundKinds(), proposalKinds(), linkKinds(), witnessKinds(), hostKinds(), permissionKinds(), networkKinds(),
 		integrityKinds(), contractKinds(), storageKinds(),
 	}
 }
 
-// namedKinds are failures to find a repository by its name in a network. They take precedence over the errors
-// of its addresses.
-func namedKinds() []Kind {
+// nameLookupKinds returns the kinds for failures to find a repository by its name in a network. They take
+// precedence over the errors from the repository's individual addresses.
+func nameLookupKinds() []Kind {
 	return []Kind{
 		{ID: "repo.no-name", Exit: ExitNotFound, Code: "no-name", Hint: "aergo directory show --of NETWORK lists the network's repositories"},
 		{ID: "repo.other-lineage", Exit: ExitIntegrity, Code: "other-lineage", Hint: "ask the person who registered the name where the repository is now"},
@@ -26,7 +26,7 @@ func namedKinds() []Kind {
 	}
 }
 
-// fileKinds are problems with working files, stored files and imports from git.
+// fileKinds returns the kinds for problems with working files, stored files and imports from git.
 func fileKinds() []Kind {
 	return []Kind{
 		{ID: "fromgit.failed", Exit: ExitNotFound, Code: "no-file", Hint: "check that git is installed, and give a git repository's folder, bundle or URL: aergo import-git PATH"},
@@ -61,8 +61,8 @@ func fileKinds() []Kind {
 	}
 }
 
-// partialKinds are about what a partial clone lacks. They come early, since such errors also wrap more
-// general ones.
+// partialKinds returns the kinds for data that a partial clone lacks. They are matched early, because such
+// errors also wrap more general sentinels.
 func partialKinds() []Kind {
 	const whole = "use the repository that it was cloned from, or run aergo fetch --unshallow in it"
 	return []Kind{
@@ -75,7 +75,7 @@ func partialKinds() []Kind {
 	}
 }
 
-// usageKinds are mistakes in a command line or in an input file.
+// usageKinds returns the kinds for mistakes in a command line or in an input file.
 func usageKinds() []Kind {
 	const (
 		input   = "correct the input and try again; nothing was changed"
@@ -139,8 +139,9 @@ func usageKinds() []Kind {
 	}
 }
 
-// answerKinds are requests that make sense, to which the answer is no.
-func answerKinds() []Kind {
+// declinedKinds returns the kinds for valid requests that cannot be carried out in the repository's current
+// state.
+func declinedKinds() []Kind {
 	return []Kind{
 		{ID: "directory.key-taken", Exit: ExitNo, Code: "exists", Hint: "each identity needs its own key; aergo directory key prints yours"},
 		{ID: "founding.pending", Exit: ExitNo, Code: "pending", Hint: "commit or discard the changes first, with aergo commit or aergo restore"},
@@ -190,8 +191,9 @@ func answerKinds() []Kind {
 	}
 }
 
-// missingKinds are things that are not there.
-func missingKinds() []Kind {
+// notFoundKinds returns the kinds for names that do not exist, and for changes that a rule or contract
+// refuses.
+func notFoundKinds() []Kind {
 	return []Kind{
 		{ID: "directory.unknown", Exit: ExitNotFound, Code: "no-identity", Hint: "aergo directory show lists the identities and their permissions"},
 		{ID: "repo.no-remote", Exit: ExitNotFound, Code: "no-remote", Hint: "aergo remote lists the remotes; you can also give the path of a repository"},
@@ -215,7 +217,7 @@ func missingKinds() []Kind {
 	}
 }
 
-// permissionKinds are missing rights and keys.
+// permissionKinds returns the kinds for missing permissions and keys.
 func permissionKinds() []Kind {
 	return []Kind{
 		{ID: "key.missing", Exit: ExitNotPermitted, Code: "no-key", Hint: "restore the key to the keys folder, or set AERGO_IDENTITY to an identity whose key you have; if the owner's key is lost, continue in a clone: aergo clone REPOSITORY"},
@@ -231,7 +233,7 @@ func permissionKinds() []Kind {
 	}
 }
 
-// networkKinds are failed connections, and refusals by the other side.
+// networkKinds returns the kinds for failed connections and for refusals by the remote side.
 func networkKinds() []Kind {
 	const versions = "use the same version of aergo on both sides"
 	return []Kind{
@@ -265,8 +267,8 @@ func networkKinds() []Kind {
 	}
 }
 
-// objectStoreKinds are the errors of object stores. They take precedence over errors of files, which a folder
-// in a store also wraps.
+// objectStoreKinds returns the kinds for errors of object stores. They take precedence over file system
+// errors, which the errors of a folder in an object store also wrap.
 func objectStoreKinds() []Kind {
 	return []Kind{
 		{ID: "bucket.address", Exit: ExitUsage, Code: "bad-address", Hint: "aergo help object-stores shows the format of addresses"},
@@ -284,7 +286,7 @@ func objectStoreKinds() []Kind {
 	}
 }
 
-// integrityKinds are damaged or invalid data.
+// integrityKinds returns the kinds for damaged or invalid data.
 func integrityKinds() []Kind {
 	const (
 		damaged = "the repository's data is damaged"
@@ -334,7 +336,7 @@ func integrityKinds() []Kind {
 	}
 }
 
-// contractKinds are refusals by resolvers, and mistakes in contracts.
+// contractKinds returns the kinds for refusals by resolvers and for mistakes in contracts.
 func contractKinds() []Kind {
 	const test = "correct the source, and check it with aergo contract test FILE"
 	return []Kind{
@@ -345,7 +347,7 @@ func contractKinds() []Kind {
 	}
 }
 
-// storageKinds are timeouts, and errors of the operating system.
+// storageKinds returns the kinds for busy resources, timeouts and operating system errors.
 func storageKinds() []Kind {
 	const full = "free some disk space and try again; nothing was changed"
 	return []Kind{
@@ -379,30 +381,32 @@ func storageKinds() []Kind {
 	}
 }
 
-// refusedKind is a transaction that its table refuses. The error supplies a more exact hint.
+// refusedKind returns the kind for a transaction that its table refuses. The error itself supplies a more
+// specific hint.
 func refusedKind() Kind {
 	return Kind{ID: "table.refused", Exit: ExitUsage, Code: "refused", Hint: "aergo schema TABLE shows the table's columns and types"}
 }
 
-// remoteKind is what went wrong on the other side, which does not say what.
+// remoteKind returns the kind for a failure that the remote side reported without identifying its kind.
 func remoteKind() Kind {
 	return Kind{ID: "transfer.remote", Exit: ExitNetwork, Code: "remote", Hint: "ask the remote's operator to check its log"}
 }
 
-// interruptedKind is what was cancelled.
+// interruptedKind returns the kind for a canceled operation.
 func interruptedKind() Kind {
 	return Kind{ID: "interrupted", Exit: ExitInterrupted, Code: "interrupted", Hint: "nothing was changed; run it again", Status: statusClosed}
 }
 
-// unforeseenKind is what nobody foresaw.
-func unforeseenKind() Kind {
+// unexpectedKind returns the kind for errors that match no other kind, which are treated as bugs.
+func unexpectedKind() Kind {
 	return Kind{ID: "bug", Exit: ExitBug, Code: "bug", Summary: Unexpected,
 		Hint: "run aergo doctor to check the repository; if it finds nothing, report this as a bug, with your command and the output of aergo version"}
 }
 
-// machineKinds are failures to run Ethereum's machine. They say nothing about the block that has needed it,
-// whatever other error they are wrapped in.
-func machineKinds() []Kind {
+// evmKinds returns the kinds for failures to run the Ethereum virtual machine. They are matched first,
+// because such a failure does not make the block that needed the machine invalid, whatever other error wraps
+// it.
+func evmKinds() []Kind {
 	const install = "install aergo-evm from the same release next to aergo, and try again; see aergo help ethereum"
 	return []Kind{
 		{ID: "evm.no-program", Exit: ExitStorage, Code: "no-program", Hint: install},
@@ -414,14 +418,14 @@ func machineKinds() []Kind {
 // HintQuota is the hint for a repository that has reached its quota.
 const HintQuota = "ask the host's operator for a higher quota, or to run aergo gc, which frees the space of deleted branches"
 
-// hostKinds are limits that the operator of a host has set.
+// hostKinds returns the kinds for exceeding a limit that a host's operator has set.
 func hostKinds() []Kind {
 	return []Kind{
 		{ID: "repo.quota", Exit: ExitNo, Code: "quota", Hint: HintQuota, Status: statusRequestEntityTooLarge},
 	}
 }
 
-// linkKinds are problems with links to other ledgers.
+// linkKinds returns the kinds for problems with links to other ledgers.
 func linkKinds() []Kind {
 	return []Kind{
 		{ID: "links.no-link", Exit: ExitNotFound, Code: "no-link", Hint: "aergo link lists the links; aergo link add NAME ADDRESS adds one"},
@@ -444,7 +448,7 @@ func linkKinds() []Kind {
 	}
 }
 
-// witnessKinds are problems with links to databases and Bitcoin.
+// witnessKinds returns the kinds for problems with links to databases, Bitcoin and Ethereum.
 func witnessKinds() []Kind {
 	return []Kind{
 		{ID: "witness.needed", Exit: ExitNo, Code: "witnessed", Hint: "its witnesses must run aergo link witness NAME TABLE, or aergo link witness NAME --messages"},
@@ -460,7 +464,7 @@ func witnessKinds() []Kind {
 	}
 }
 
-// proposalKinds are what protected branches and proposals refuse.
+// proposalKinds returns the kinds for refusals by protected branches and proposals.
 func proposalKinds() []Kind {
 	const propose = "run aergo propose to request a merge; in the repository itself, first commit on another branch: aergo checkout -b NAME"
 	return []Kind{

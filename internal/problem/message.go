@@ -20,20 +20,22 @@ func (k Kind) Message(err error) string {
 	}
 	const colon = ": "
 	details := colon + err.Error() + colon
-	if k.Sentinel != nil { // its text says the same as the summary
+	if k.Sentinel != nil { // the sentinel's text repeats the summary
 		details = strings.Replace(details, colon+k.Sentinel.Error()+colon, colon, 1)
 	}
 	return k.Summary + strings.TrimSuffix(details, colon)
 }
 
-// explainer is an error that can be more precise than its kind. An empty summary means that it is not.
+// explainer is an error that can supply a more precise summary and hint than its kind. An empty summary means
+// that it has none.
 type explainer interface {
 	error
 	Explain() (summary, hint string)
 }
 
-// explain returns k with the summary and the hint of the outermost explainer in err. An explainer knows
-// nothing of the errors around it, so it is ignored if one of those has decided the kind.
+// explain returns k with the summary and hint of the outermost explainer in err's chain. The explainer is
+// ignored if the kind was determined by an error that wraps it, since an explainer knows nothing about the
+// errors around it.
 func explain(k Kind, err error) Kind {
 	e, ok := errors.AsType[explainer](err)
 	if !ok || k.Exit != ExitBug && !errors.Is(e, k.Sentinel) {

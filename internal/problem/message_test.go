@@ -32,7 +32,7 @@ func TestSummaryAndHint(t *testing.T) {
 		message, hint string
 		exit          Exit
 	}{
-		{"unforeseen", plain, Unexpected + ": slot 3", unforeseenKind().Hint, ExitBug},
+		{"unforeseen", plain, Unexpected + ": slot 3", unexpectedKind().Hint, ExitBug},
 		{"with a hint", WithHint("wait", plain), "slot 3", "wait", ExitBug},
 		{"explained", fmt.Errorf("block: %w", explained), "a node broke the rules: block: slot 3", "check the node", ExitBug},
 		{"explained, with a hint", WithHint("wait", explained), "a node broke the rules: slot 3", "wait", ExitBug},

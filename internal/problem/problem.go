@@ -7,13 +7,13 @@ import (
 	"slices"
 )
 
-// Exit is the exit code of a process, part of the interface (docs/reference/json.md).
+// Exit is a process exit code. The codes are part of the public interface (docs/reference/json.md).
 type Exit int
 
 // The exit codes.
 const (
 	ExitDone         Exit = 0
-	ExitNo           Exit = 1 // the answer is no
+	ExitNo           Exit = 1 // the request was valid, but was declined
 	ExitUsage        Exit = 2
 	ExitNotFound     Exit = 3
 	ExitNotPermitted Exit = 4
@@ -21,50 +21,50 @@ const (
 	ExitNetwork      Exit = 6
 	ExitBusy         Exit = 7
 	ExitStorage      Exit = 8
-	ExitRejected     Exit = 9  // by a contract
-	ExitBug          Exit = 70 // an error that nobody foresaw
+	ExitRejected     Exit = 9  // a contract rejected the change
+	ExitBug          Exit = 70 // an unexpected error
 	ExitInterrupted  Exit = 130
 )
 
-// Kind is a kind of error: what it is recognised by, and what it means.
+// Kind describes a class of errors: how to recognize them, and how to report them.
 type Kind struct {
-	// ID names the kind in a protocol. No two kinds share one, and none is given twice.
+	// ID identifies the kind in protocols. IDs are unique and are never reused.
 	ID string
-	// Sentinel is what errors of the kind wrap; nil for kinds that are recognised otherwise.
+	// Sentinel is the error that all errors of the kind wrap. It is nil for kinds that are recognized in
+	// another way.
 	Sentinel error
-	// Exit is the exit code of a command that ends so.
+	// Exit is the exit code of a command that fails with this kind.
 	Exit Exit
 	// Code is a word that scripts branch on; several kinds may share one.
 	Code string
-	// Summary says in the user's words what happened, if errors of the kind have only technical details to
-	// tell. See Message.
+	// Summary says in plain language what happened. It is set for kinds whose errors contain only technical
+	// details. See Message.
 	Summary string
 	// Hint says what to try; it may be empty.
 	Hint string
-	// Status is the status of an answer over HTTP, 0 for the usual one of Exit.
+	// Status is the HTTP status code, or 0 for the default status of Exit.
 	Status int
 }
 
 var (
-	// ErrUsage is wrapped by requests that make no sense.
+	// ErrUsage is wrapped by errors about invalid requests.
 	ErrUsage = New("usage", "usage")
-	// ErrLost is wrapped when the process that serves a repository goes away before it has
-	// answered. What was asked may have happened.
+	// ErrLost is wrapped when the process that serves a repository disconnects before it has answered. The
+	// request may or may not have taken effect.
 	ErrLost = New("rpc.lost", "lost the connection to the daemon before it answered")
-	// ErrStopping is wrapped when that process is about to stop. What was asked has not
-	// happened.
+	// ErrStopping is wrapped when the process that serves a repository is shutting down. The request has not
+	// taken effect.
 	ErrStopping = New("rpc.stopping", "the daemon is stopping")
 )
 
-// Of returns the kind of an error, with the hint that the error has of its own, if any: the
-// outermost method Hint() string that answers. Cancellation counts as an interruption if
-// ctx, which is that of the work that failed, is done. An error that nobody foresaw is of
-// the kind whose ID is "bug". err is not nil.
+// Of returns the kind of err, which must not be nil. If err carries its own hint (see HintOf), that hint
+// replaces the kind's. ctx is the context of the failed operation: cancellation counts as an interruption
+// only if ctx is done. An error that matches no kind gets the kind whose ID is "bug".
 func Of(ctx context.Context, err error) Kind {
-	k := recognise(ctx, err)
+	k := classify(ctx, err)
 	hint := HintOf(err)
 	if hint != "" && k.Exit == ExitBug {
-		k.Summary = "" // an error with advice of its own was foreseen
+		k.Summary = "" // an error with its own hint is not unexpected
 	}
 
 	k = explain(k, err)
@@ -74,7 +74,7 @@ func Of(ctx context.Context, err error) Kind {
 	return k
 }
 
-func recognise(ctx context.Context, err error) Kind {
+func classify(ctx context.Context, err error) Kind {
 	if errors.Is(err, context.Canceled) && ctx.Err() != nil {
 		return interruptedKind()
 	}
@@ -91,7 +91,7 @@ func recognise(ctx context.Context, err error) Kind {
 	if _, ok := errors.AsType[remoteFailure](err); ok {
 		return remoteKind()
 	}
-	return unforeseenKind()
+	return unexpectedKind()
 }
 
 // refusal is an error about a transaction that its table refuses.
@@ -115,10 +115,10 @@ func Kinds() []Kind {
 			all[i].Sentinel = sentinels[all[i].ID]
 		}
 	}
-	return append(all, refusedKind(), remoteKind(), interruptedKind(), unforeseenKind())
+	return append(all, refusedKind(), remoteKind(), interruptedKind(), unexpectedKind())
 }
 
-// HTTP returns the status of an answer that reports an error of this kind.
+// HTTP returns the HTTP status code for an error of this kind.
 func (k Kind) HTTP() int {
 	if k.Status != 0 {
 		return k.Status
@@ -146,7 +146,7 @@ func (k Kind) HTTP() int {
 	return statusInternalServerError
 }
 
-// usageError is a request that makes no sense.
+// usageError reports an invalid request. It matches ErrUsage.
 type usageError struct{ message string }
 
 func (e *usageError) Error() string        { return e.message }
@@ -157,7 +157,7 @@ func Usagef(hint, format string, args ...any) error {
 	return WithHint(hint, &usageError{fmt.Sprintf(format, args...)})
 }
 
-// hintedError is an error with a better hint than its kind has.
+// hintedError is an error with a more specific hint than that of its kind.
 type hintedError struct {
 	hint string
 	err  error
@@ -167,7 +167,7 @@ func (e *hintedError) Error() string { return e.err.Error() }
 func (e *hintedError) Unwrap() error { return e.err }
 func (e *hintedError) Hint() string  { return e.hint }
 
-// WithHint gives an error a hint of its own, and nil for nil.
+// WithHint wraps err with a hint. It returns nil if err is nil.
 func WithHint(hint string, err error) error {
 	if err == nil {
 		return nil
@@ -175,7 +175,7 @@ func WithHint(hint string, err error) error {
 	return &hintedError{hint, err}
 }
 
-// HintOf returns the outermost hint among an error and what it wraps.
+// HintOf returns the outermost non-empty hint in err's chain, or "" if there is none.
 func HintOf(err error) string {
 	var h interface {
 		error
@@ -203,5 +203,5 @@ const (
 	statusBadGateway            = 502
 	statusServiceUnavailable    = 503
 	statusInsufficientStorage   = 507
-	statusClosed                = 499 // the client has gone away
+	statusClosed                = 499 // the client has disconnected
 )

@@ -17,8 +17,8 @@ import (
 	"aergo/table"
 )
 
-// TestKindsAreWhole keeps the table sound: identifiers are unique, words are words, and every
-// kind has a hint and a status that says that something failed.
+// TestKindsAreWhole checks the table of error kinds: identifiers are unique, identifiers and codes are well
+// formed, and every kind has a hint, a failing exit code and an HTTP error status.
 func TestKindsAreWhole(t *testing.T) {
 	word := regexp.MustCompile(`^[a-z]+(-[a-z]+)*$`)
 	id := regexp.MustCompile(`^[a-z]+(\.[a-z]+(-[a-z]+)*)?$`)
@@ -50,7 +50,7 @@ func TestOf(t *testing.T) {
 		id     string
 		exit   problem.Exit
 		status int
-		hint   string // if not the kind's
+		hint   string // expected only where it overrides the kind's hint
 	}{
 		{"nobody foresaw it", t.Context(), errors.New("never seen"), "bug", problem.ExitBug, 500, ""},
 		{"interrupted", gone, fmt.Errorf("%w: %w", lock.ErrBusy, context.Canceled), "interrupted", problem.ExitInterrupted, 499, ""},

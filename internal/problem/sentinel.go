@@ -2,13 +2,13 @@ package problem
 
 import "errors"
 
-// sentinels has the declared errors by the ID of their kind. It is written only while packages are
-// initialized. Keeping the errors themselves lets a client rebuild, from an ID on the wire, an error that is
-// identical to the server's.
+// sentinels maps the ID of a kind to its declared error. It is written only during package initialization.
+// Keeping the errors themselves lets a client rebuild, from an ID on the wire, an error that is identical to
+// the server's.
 var sentinels = map[string]error{}
 
-// New is errors.New for an error that users meet. id names its Kind. Call it only to initialize a package
-// variable.
+// New is like errors.New, for a sentinel that users may see. id names its Kind. Call New only to initialize a
+// package variable.
 func New(id, text string) error { return Register(id, errors.New(text)) }
 
 // Register is New for an error that wraps a more general one. It returns err.

@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// The shape of a network puzzle. Each hidden unit has a weight for each input, and one towards the output.
+// The dimensions of a neural network puzzle. Each hidden unit has one weight per input, and one output
+// weight.
 const (
 	inputs    = 4
 	units     = 4
@@ -15,14 +16,14 @@ const (
 	scale     = 256 // of the output, which is a product of two weights
 )
 
-// trainingSteps is the effort for one attempt. Attempts differ in how well any network can fit them, so going
-// on to the next is better than training for long.
+// trainingSteps is the number of steps spent on one attempt. Attempts differ in how well any network can fit
+// them, so moving on to the next attempt is better than training longer.
 const trainingSteps = 30_000
 
-// sample is the inputs of the network, followed by the target.
+// sample holds the inputs of the network, followed by the target output.
 type sample [inputs + 1]int64
 
-// unit is the weights of a hidden unit: those of the inputs, followed by that towards the output.
+// unit holds the weights of a hidden unit: the input weights, followed by the output weight.
 type unit [inputs + 1]int64
 
 // output returns the unit's part of the network's output.
@@ -56,16 +57,16 @@ func deriveSamples(text []byte) *[samples]sample {
 	return &all
 }
 
-// train returns weights within a distance of the targets, or nil. It searches by threshold accepting: a
-// random change of one weight is kept unless it adds more to the distance than a threshold, which falls to
-// zero. Early on that lets the search leave local minima.
+// train returns weights whose total distance from the targets is at most allowed, or nil if it finds none. It
+// searches by threshold accepting: a random change of one weight is kept unless it increases the distance by
+// more than a threshold, which falls to zero. Early on, the threshold lets the search escape local minima.
 func train(all *[samples]sample, allowed int64, rng *rand.Rand) []int64 {
 	var network [units]unit
-	var misses, changed [samples]int64 // output minus target
+	var residuals, changed [samples]int64 // output minus target
 	distance := int64(0)
 	for i := range all {
-		misses[i] = -scale * all[i][inputs]
-		distance += abs(misses[i])
+		residuals[i] = -scale * all[i][inputs]
+		distance += abs(residuals[i])
 	}
 
 	for left := int64(trainingSteps); left > 0 && distance > allowed; left-- {
@@ -76,11 +77,11 @@ func train(all *[samples]sample, allowed int64, rng *rand.Rand) []int64 {
 
 		sum := int64(0)
 		for i := range all {
-			changed[i] = misses[i] + next.output(&all[i]) - old.output(&all[i])
+			changed[i] = residuals[i] + next.output(&all[i]) - old.output(&all[i])
 			sum += abs(changed[i])
 		}
 		if sum-distance <= 2*scale*left/trainingSteps {
-			*old, misses, distance = next, changed, sum
+			*old, residuals, distance = next, changed, sum
 		}
 	}
 

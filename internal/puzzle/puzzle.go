@@ -62,7 +62,8 @@ func (p Puzzle) Solve(ctx context.Context, first int64) (Solution, error) {
 	return Solution{}, ctx.Err()
 }
 
-// appendText appends the text whose hash decides an attempt.
+// appendText appends the puzzle's challenge and the number of an attempt. The hash of this text determines
+// whether the attempt can succeed.
 func (p Puzzle) appendText(dst []byte, attempt int64) []byte {
 	return strconv.AppendInt(append(append(dst, p.Challenge...), ':'), attempt, 10)
 }

@@ -19,20 +19,22 @@ import (
 	"aergo/table/operation"
 )
 
-// The short path for sides that work apart. If the source has changed only a span of keys in which the target
-// still equals the merge base, its transactions find on the target what they found on the source. So all rows
-// are plain, and the result is known: the target's state, with that span taken from the source.
+// Adoption is a fast path that copies the source's rows when the two sides have changed separate ranges
+// (spans) of keys. If the source has changed only a span in which the target still equals the merge base, its
+// transactions find the same rows on the target as they found on the source. So no row needs a cell-by-cell
+// merge, and the result is known: the target's state, with that span taken from the source.
 //
-// The span is that of the rows which the transactions name, and not of those whose values differ, since a
-// value that was set and set back counts too. Anything that plain.go would look at more closely leaves the
-// merge to the general path. The invariant is that both paths give the same Reconciliation, apart from its
-// Adoption; the tests compare them.
+// The span covers the rows that the transactions name, not just the rows whose values differ, since a value
+// that was set and set back counts too. If there is anything that plain.go would examine more closely, the
+// merge takes the general path instead. The invariant is that both paths give the same Reconciliation, apart
+// from its Adoption; the tests compare them.
 
-// errNotApart ends the search for an adoption.
-var errNotApart = errors.New("the sides do not work apart")
+// errNotAdoptable ends the search for an adoption.
+var errNotAdoptable = errors.New("the sides do not work apart")
 
-// maxNamedRows is how many rows an adoption looks for in the target's history. With more, it reads all opaque
-// headers.
+// maxNamedRows is the largest number of rows that an adoption looks for individually in the target's history.
+// With more rows, it reads the headers of all blocks that increment, delete or resolve a conflict (see
+// [branch.IsOpaque]).
 const maxNamedRows = 1024
 
 // adopter examines the incoming transactions for an adoption.
@@ -43,7 +45,7 @@ type adopter struct {
 	branch.Adoption
 
 	first, last []byte   // the least and the greatest key so far
-	hashes      []uint64 // of all keys
+	hashes      []uint64 // hashes of all keys, to find duplicates
 	rows        []string // all keys, unless there are more than maxNamedRows
 	seed        maphash.Seed
 	isUnordered bool
@@ -51,7 +53,8 @@ type adopter struct {
 	doubtful    []doubtfulTx
 }
 
-// doubtfulTx is a transaction whose verdict on the source does not prove that it found what its author saw.
+// doubtfulTx is a transaction whose verdict on the source does not prove that it found the values that its
+// author saw.
 type doubtfulTx struct {
 	row  touchedRow
 	tx   *object.Transaction
@@ -68,7 +71,7 @@ func (p *planner) adopt(spans []branch.Span) bool {
 	if a.tables == nil {
 		return false
 	}
-	if err := a.examine(spans); errors.Is(err, errNotApart) || p.fail(err) {
+	if err := a.examine(spans); errors.Is(err, errNotAdoptable) || p.fail(err) {
 		return false
 	}
 
@@ -80,8 +83,8 @@ func (p *planner) adopt(spans []branch.Span) bool {
 	return true
 }
 
-// mayAdopt reports whether the source is a line of applied transactions on top of the merge base, and no side
-// has a conflict or a change that values would not show.
+// mayAdopt reports whether the source is a linear chain of applied transactions on top of the merge base, and
+// neither side has a conflict, or a change that comparing values would miss.
 func (p *planner) mayAdopt(spans []branch.Span) bool {
 	if p.hasNoShortPath || len(spans) == 0 || p.Mode != object.ModeExclude || len(p.common) != 1 || p.err != nil ||
 		len(p.ledger.Erased.Now().Replaced()) > 0 {
@@ -107,7 +110,7 @@ func (p *planner) mayAdopt(spans []branch.Span) bool {
 	return !p.fail(err) && len(earlier) == 0
 }
 
-// examine returns errNotApart unless the transactions of spans can be adopted.
+// examine returns errNotAdoptable unless the transactions of spans can be adopted.
 func (a *adopter) examine(spans []branch.Span) error {
 	schemas := state.Span{From: []byte{byte(key.KindSchema)}, To: []byte{byte(key.KindSchema) + 1}}
 	if err := a.checkUnchanged(a.ours, schemas); err != nil {
@@ -122,7 +125,7 @@ func (a *adopter) examine(spans []branch.Span) error {
 	}
 	if a.isUnordered {
 		if slices.Sort(a.hashes); len(slices.Compact(a.hashes)) < len(a.hashes) {
-			return errNotApart
+			return errNotAdoptable
 		}
 	}
 
@@ -131,7 +134,7 @@ func (a *adopter) examine(spans []branch.Span) error {
 		func() error { return a.checkUnchanged(a.ours, span) },
 		func() error { return a.checkUnchanged(a.theirs, state.Span{To: span.From}) },
 		func() error { return a.checkUnchanged(a.theirs, state.Span{From: span.To}) },
-		a.checkTransparent,
+		a.checkNotOpaque,
 		a.checkDoubtful,
 	}
 	for _, check := range checks {
@@ -142,14 +145,14 @@ func (a *adopter) examine(spans []branch.Span) error {
 	return nil
 }
 
-// span returns the span of the rows so far.
+// span returns the smallest span that covers the rows seen so far.
 func (a *adopter) span() state.Span {
 	return state.Span{From: a.first, To: append(slices.Clip(a.last), 0)}
 }
 
-// checkUnchanged returns errNotApart if a side differs from the merge base within span.
+// checkUnchanged returns errNotAdoptable if a side differs from the merge base within span.
 func (a *adopter) checkUnchanged(side *blockView, span state.Span) error {
-	return state.DiffWithin(a.ctx, a.base.state, side.state, span, func(_, _, _ []byte) error { return errNotApart })
+	return state.DiffWithin(a.ctx, a.base.state, side.state, span, func(_, _, _ []byte) error { return errNotAdoptable })
 }
 
 func (a *adopter) addTx(_ uint64, tx *object.Transaction, dict any) error {
@@ -162,9 +165,9 @@ func (a *adopter) addTx(_ uint64, tx *object.Transaction, dict any) error {
 		})
 	}
 	if !isPlain {
-		return errNotApart
+		return errNotAdoptable
 	}
-	// Sides that work in the same span usually show it early, so look whenever the count has doubled.
+	// An overlap between the sides usually shows early, so check for it whenever the count has doubled.
 	if n := len(a.hashes); n >= 64 && n&(n-1) == 0 {
 		return a.checkUnchanged(a.ours, a.span())
 	}
@@ -189,7 +192,7 @@ func (a *adopter) isPlainEdit(op *operation.Op) bool {
 	return row == nil || err == nil && !schema.HasRules()
 }
 
-// addEdit records a transaction of one operation.
+// addEdit records a transaction that consists of one operation.
 func (a *adopter) addEdit(ops []operation.Op, tx *object.Transaction, dict any) {
 	op := &ops[0]
 	if bytes.Compare(op.Key, a.last) > 0 {
@@ -211,21 +214,22 @@ func (a *adopter) addEdit(ops []operation.Op, tx *object.Transaction, dict any) 
 
 	// A put applies even if some of its fields have their new values already, but not if all have.
 	if op.Code != operation.Put || !op.SawRow || len(op.Fields) != 1 {
-		a.doubtful = append(a.doubtful, doubtfulTx{row: touchedRow{key: string(op.Key), ops: 1}, tx: tx, dict: dict})
+		a.doubtful = append(a.doubtful, doubtfulTx{row: touchedRow{key: string(op.Key), opsLeft: 1}, tx: tx, dict: dict})
 	}
 }
 
-// checkTransparent returns errNotApart if the target has additions, deletions or choices, which may have
-// cancelled out in one of the rows.
-func (a *adopter) checkTransparent() error {
+// checkNotOpaque returns errNotAdoptable if the target may have changed one of a.rows in a way that comparing
+// values would miss: by increments, deletions or conflict resolutions that cancel out.
+func (a *adopter) checkNotOpaque() error {
 	opaque, err := ancestry.Opaque(a.ctx, a.ledger.Node, a.Target.Node(), a.Sides.Source.Node(), ancestry.NewRowSet(a.rows...))
 	if err == nil && len(opaque) > 0 {
-		return errNotApart
+		return errNotAdoptable
 	}
 	return err
 }
 
-// checkDoubtful returns errNotApart unless the doubtful transactions find what their authors saw.
+// checkDoubtful returns errNotAdoptable unless each transaction in a.doubtful finds on the target the values
+// that its author saw.
 func (a *adopter) checkDoubtful() error {
 	slices.SortFunc(a.doubtful, func(x, y doubtfulTx) int { return strings.Compare(x.row.key, y.row.key) })
 	rows := make([]*touchedRow, len(a.doubtful))
@@ -234,10 +238,10 @@ func (a *adopter) checkDoubtful() error {
 	}
 	for i, now := range a.rowsAt(a.ours, rows) {
 		d, isPlain := &a.doubtful[i], false
-		d.row.now = now
+		d.row.current = now
 		a.ledger.Runtime.Operations(d.tx, d.dict, func(ops []operation.Op) { isPlain = d.row.applyIfPlain(&ops[0]) })
 		if !isPlain {
-			return errNotApart
+			return errNotAdoptable
 		}
 	}
 	return a.err

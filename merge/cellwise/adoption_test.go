@@ -21,9 +21,10 @@ func putLines(from, to int, fields string) (lines []string) {
 	return lines
 }
 
-// mergeSides commits the lines of two sides on a table of the given size, merges them, and reports whether
-// the merge has adopted the source's rows. It checks the result against the general path and a validator.
-func (p *product) mergeSides(rows int, ours, theirs []string) bool {
+// mergeSides commits the lines ours and theirs on two branches of a table with the given number of rows,
+// merges them, and reports whether the merge adopted the source's rows. It checks the result against the
+// general path, and validates the blocks.
+func (p *repoSubject) mergeSides(rows int, ours, theirs []string) bool {
 	ctx := p.t.Context()
 	repotest.Apply(p.t, p.r, putLines(0, rows, `"a":1,"b":1`)...)
 	start := repotest.Commit(p.t, p.r, "start").Block
@@ -66,7 +67,7 @@ func TestAMergeAdoptsRowsOnlyIfTheSidesWorkApart(t *testing.T) {
 		{"a new field", 9, []string{edit(0, put)}, []string{edit(2, `"put","fields":{"c":1}`)}, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if got := newProduct(t).mergeSides(c.rows, c.ours, c.theirs); got != c.want {
+			if got := newRepoSubject(t).mergeSides(c.rows, c.ours, c.theirs); got != c.want {
 				t.Errorf("adopted is %v, want %v", got, c.want)
 			}
 		})
@@ -74,7 +75,7 @@ func TestAMergeAdoptsRowsOnlyIfTheSidesWorkApart(t *testing.T) {
 }
 
 func TestAMergeAdoptsNoRowsOfATableWithRules(t *testing.T) {
-	p := newProduct(t)
+	p := newRepoSubject(t)
 	_, err := p.r.SetContract(t.Context(), "c", []byte("CREATE TABLE t (id TEXT PRIMARY KEY, a INTEGER CHECK (a > 0), b INTEGER);"))
 	p.must(err)
 	if p.mergeSides(9, putLines(0, 1, `"a":2`), putLines(5, 6, `"a":2`)) {
@@ -93,13 +94,13 @@ func TestAdoptionAgreesWithTheGeneralPath(t *testing.T) {
 		draw := rand.New(rand.NewPCG(seed, 0))
 		var lines [2][]string
 		for side := range lines {
-			from := draw.IntN(rows - 3) // so that a row near the end may be new
+			from := draw.IntN(rows - 3) // lets rows near the end be new
 			for range 1 + draw.IntN(3) {
 				op := fmt.Sprintf(edits[draw.IntN(len(edits))], 2+draw.IntN(1000))
 				lines[side] = append(lines[side], fmt.Sprintf(`{"table":"t","key":"k%04d","op":%s}`, from+draw.IntN(6), op))
 			}
 		}
-		if newProductOf(t, editions.Edition2+seed%2).mergeSides(rows, lines[0], lines[1]) {
+		if newRepoSubjectOf(t, editions.Edition2+seed%2).mergeSides(rows, lines[0], lines[1]) {
 			adopted++
 		}
 	}

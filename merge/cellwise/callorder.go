@@ -12,31 +12,33 @@ import (
 	"aergo/table/value"
 )
 
-// A value that is put after a call may include what the call did:
+// A value that is put after a call may include the call's effect:
 //
-//	theirs: t1: call pay(c, b, 52)   c: 48
-//	        t2: call pay(c, a, 6)    c: 42
-//	        t3: put c=48             to refund the 6
+//	theirs:  t1: call pay(c, b, 52)   c: 48
+//	         t2: call pay(c, a, 6)    c: 42
+//	         t3: put c=48             to refund the 6
 //
 // If t1 waits on the target, t3 would take 52 from c and give them to nobody. If t1 ran after t3, it would
 // take them twice. And if t3 ran after a call that followed it, it would undo a part of that call. So from
-// edition 3 on, a put into a table that calls write keeps its place among the calls, or waits.
+// edition 3 on, a put into a table that calls write keeps its position among the calls, or waits.
 //
-// It waits, too, if a call gives another result on the target than its author saw. Had the target paid 10
-// to c, t2 would leave 52 there, and t3 would destroy that payment. The cells of the two sides do not show
-// that, since the call has not run yet, so the trial compares the values as it goes.
+// The put also waits if a call gives a different result on the target than its author saw. Had the target
+// paid 10 to c, t2 would leave 52 there, and t3 would destroy that payment. The cells of the two sides do not
+// show that, since the call has not run yet, so the trial compares the values as it goes.
 
-// callOrder records where the incoming transactions stand among the calls, during one trial.
+// callOrder records the position of each incoming transaction relative to the contract calls, during one
+// in-memory [trial] run of the merge.
 type callOrder struct {
-	followsWaiting map[cellmerge.Tx]bool // an earlier call does not run in its place
+	followsWaiting map[cellmerge.Tx]bool // an earlier call waits instead of running
 	precedesCall   map[cellmerge.Tx]bool // a later call runs
-	lastCalled     map[rowField]bool     // a call is the last to have changed the cell so far
+	lastCalled     map[rowField]bool     // the cell was last changed by a call
 }
 
 // rowField names a cell by its row's state key and its field.
 type rowField struct{ row, field string }
 
-// findCallOrder returns the order for the transactions that the merge currently includes.
+// findCallOrder returns the [callOrder] of the incoming transactions, given which calls the merge currently
+// runs and which it holds back.
 func (t *trial) findCallOrder() callOrder {
 	if !t.rules.WritesAfterCalls || !t.hasCalls || t.isReplay() {
 		return callOrder{}
@@ -46,13 +48,13 @@ func (t *trial) findCallOrder() callOrder {
 	for i := range t.txs {
 		in := &t.txs[i]
 		order.followsWaiting[in.Tx] = isWaiting
-		isWaiting = isWaiting || in.isCall && !in.isOut && t.merge.Left[in.Tx]
+		isWaiting = isWaiting || in.isCall && !in.isOmitted && t.merge.Left[in.Tx]
 	}
 	runs := false
 	for i := len(t.txs) - 1; i >= 0; i-- {
 		in := &t.txs[i]
 		order.precedesCall[in.Tx] = runs
-		runs = runs || in.isCall && !in.isOut && !t.merge.Left[in.Tx]
+		runs = runs || in.isCall && !in.isOmitted && !t.merge.Left[in.Tx]
 	}
 	return order
 }
@@ -74,8 +76,9 @@ func (o callOrder) recordEffects(in *incomingTx, effects []execution.Effect) {
 	}
 }
 
-// checkCalledPuts returns an exclusion if the transaction would replace a value other than its author saw in
-// a table that calls write, and must not. Otherwise it returns nil.
+// checkCalledPuts returns an exclusion if the transaction would overwrite a value other than the value that
+// its author saw, either because an earlier contract call is held back or because a call has changed the
+// cell. Otherwise it returns nil. It checks only tables that contracts write.
 func (t *trial) checkCalledPuts(in *incomingTx) *object.Exclusion {
 	if !in.followsCall || t.merge.Forced[in.Tx] {
 		return nil
@@ -88,9 +91,9 @@ func (t *trial) checkCalledPuts(in *incomingTx) *object.Exclusion {
 	})
 }
 
-// findChangedCell returns an exclusion for the first cell of a called table that passes isChecked, and in
-// which a put of the transaction would not make the change that its author made. It returns nil if there is
-// none.
+// findChangedCell returns an exclusion for the first cell in which a put of the transaction would not make
+// the change that its author made, or nil if there is no such cell. It considers only cells that pass
+// isChecked, in tables that contracts write.
 func (t *trial) findChangedCell(in *incomingTx, isChecked func(rowField) bool) *object.Exclusion {
 	for i, op := range in.ops {
 		for _, f := range op.Fields {
@@ -98,7 +101,7 @@ func (t *trial) findChangedCell(in *incomingTx, isChecked func(rowField) bool) *
 				continue
 			}
 			now, _, err := t.overlay.Field(op.Key, f.Name)
-			if !t.fail(err) && !t.changesAlike(in, op.Key, f, now) {
+			if !t.fail(err) && !t.makesSameChange(in, op.Key, f, now) {
 				return &object.Exclusion{
 					Reason: object.ReasonFieldChanged, Op: uint64(i), Key: op.Key, Field: f.Name, Found: operation.SeenHash(now),
 				}
@@ -108,9 +111,11 @@ func (t *trial) findChangedCell(in *incomingTx, isChecked func(rowField) bool) *
 	return nil
 }
 
-// changesAlike reports whether the transaction's share turns now into the value f, and now is the value that
-// its author saw. Both may be greater by the same amount, which the target has added.
-func (t *trial) changesAlike(in *incomingTx, row []byte, f operation.Arg, now []byte) bool {
+// makesSameChange reports whether the transaction would make the change that its author made to the field f.
+// That requires the current value, now, to be the value that the author saw. A number may differ by an amount
+// that the target has added, if the value that the merge has the transaction write differs from the author's
+// by the same amount.
+func (t *trial) makesSameChange(in *incomingTx, row []byte, f operation.Arg, now []byte) bool {
 	share, hasShare := t.shareOf(in.Tx, rowField{string(row), f.Name})
 	if !hasShare || value.Same(share, f.Value) || !value.IsNumber(share) || !value.IsNumber(f.Value) || !value.IsNumber(now) {
 		return operation.SeenMatches(f.Seen, now)
@@ -127,7 +132,8 @@ func (t *trial) changesAlike(in *incomingTx, row []byte, f operation.Arg, now []
 	return err == nil && operation.SeenMatches(f.Seen, seen)
 }
 
-// shareOf returns the value that the ruling of tx gives a cell, and whether it changes the cell.
+// shareOf returns the value that the merge has tx write to a cell, according to its [execution.Ruling], and
+// whether tx changes the cell at all.
 func (t *trial) shareOf(tx cellmerge.Tx, cell rowField) ([]byte, bool) {
 	ruling := cmp.Or(t.found.Rulings[tx], &execution.Ruling{})
 	for _, e := range ruling.Effects {
@@ -139,7 +145,8 @@ func (t *trial) shareOf(tx cellmerge.Tx, cell rowField) ([]byte, bool) {
 	return nil, false
 }
 
-// listsValueOf reports whether the merged cell is open, and lists the value that tx wrote.
+// listsValueOf reports whether the merged cell has an unresolved conflict, and lists the value that tx wrote
+// as an alternative to the shown value.
 func (t *trial) listsValueOf(tx cellmerge.Tx, cell rowField) bool {
 	open := t.merge.Row(cell.row).Open[cell.field]
 	return open != nil && slices.ContainsFunc(open.Listed(), func(a cellmerge.Alternative) bool { return a.By == tx })

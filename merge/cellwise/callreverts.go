@@ -13,7 +13,7 @@ import (
 )
 
 // A contract keeps invariants between cells, such as the sum of all balances. The revert of a call puts the
-// old values back, which keeps them only if every cell has the value that the call left:
+// old values back, which preserves the invariants only if every cell has the value that the call left:
 //
 //	base:   a: 100, b: 100, c: 100
 //	ours:   t1: call pay(c, b, 52)   b: 152, c: 48
@@ -22,15 +22,16 @@ import (
 //
 // On the target t2 leaves 202 in b. Merged cell by cell, t3 would restore a and either destroy t1's payment
 // or leave b alone. So from edition 3 on such a revert is marked, and merges exactly like a call: it has no
-// cell operations, runs again in its place by its preconditions, applies whole or waits, cannot be forced,
-// and stays where it has run. Every rule that keeps a call whole thus covers its revert too.
+// cell operations, runs again at its position by its preconditions, applies in full or waits, cannot be
+// forced, and cannot be undone once it has run. Every rule that keeps a call atomic thus covers its revert
+// too.
 //
-// If the call is incoming too, as t2 is, there is a better answer than waiting: the merge knows the rows from
-// before the call ran on the target, and the revert puts those back. The call then might as well not have
-// run, whatever the contract does. That needs its rows to be as it left them.
+// If the call is incoming too, as t2 is, the revert need not wait: the merge knows the rows from before the
+// call ran on the target, and the revert restores them. The call then has no lasting effect, whatever the
+// contract does. This requires that no later transaction has changed the call's rows.
 
-// overtakenRevert is the text of the exclusion for the revert of a call.
-const overtakenRevert = "it reverts a call whose rows have changed since; drop it, and reverse the call by another call"
+// outdatedRevertText is the text of the exclusion for the revert of a call whose rows have changed since.
+const outdatedRevertText = "it reverts a call whose rows have changed since; drop it, and reverse the call by another call"
 
 // revertsCall reports whether tx is the marked revert of a call.
 func (h *history) revertsCall(tx *object.Transaction) bool {
@@ -52,8 +53,8 @@ func (h *history) withOperations(tx *object.Transaction, dict any, fn func([]ope
 	h.ledger.Runtime.Operations(tx, dict, fn)
 }
 
-// recordRevert notes the call that an incoming revert names, and adds the revert's tables to those that calls
-// may change. The contract that wrote them may be gone.
+// recordRevert records the call that an incoming revert names, and adds the revert's tables to the tables
+// that calls may change, because the contract that wrote these tables may no longer exist.
 func (p *planner) recordRevert(in *incomingTx) {
 	if call, ok := revertedCall(in); ok {
 		p.revertedCalls[call] = true
@@ -65,7 +66,8 @@ func (p *planner) recordRevert(in *incomingTx) {
 	})
 }
 
-// revertedCall returns the call that in has taken back on the source, if any.
+// revertedCall returns the contract call that the incoming transaction has reverted on the source, and
+// whether there is such a call.
 func revertedCall(in *incomingTx) (cellmerge.Tx, bool) {
 	batch, index, ok := in.tx.RevertedCall()
 	return cellmerge.Tx{Batch: batch, Index: index}, ok && in.span.Merged && in.span.Verdict == object.VerdictApplied
@@ -79,7 +81,7 @@ type calledRow struct {
 // readCalledRows returns the rows of tables that effects are about to change.
 func (t *trial) readCalledRows(effects []execution.Effect) (rows []calledRow) {
 	for _, e := range effects {
-		if key.Kind(e.Key[0]) != key.KindSystem { // the rules maintain their own records from the rows
+		if key.Kind(e.Key[0]) != key.KindSystem { // rules derive their system records from the table rows
 			rows = append(rows, calledRow{key: bytes.Clone(e.Key), before: t.copyRow(e.Key)})
 		}
 	}
@@ -95,7 +97,8 @@ func (t *trial) copyRow(k []byte) []byte {
 	return append([]byte{}, row...)
 }
 
-// runAndRecord runs a transaction on the overlay. If an incoming revert names it, it records its rows.
+// runAndRecord runs a transaction on the overlay. If the transaction is a call that an incoming revert names,
+// its rows are recorded in t.calledRows.
 func (t *trial) runAndRecord(span *branch.Span, in *incomingTx, keep bool) (*execution.Outcome, error) {
 	overlay := t.overlay.WithAuthor(span.Batch.Actor(), t.Directory)
 	if !keep || !in.isCall || !t.revertedCalls[in.Tx] {
@@ -114,9 +117,9 @@ func (t *trial) runAndRecord(span *branch.Span, in *incomingTx, keep bool) (*exe
 	return out, err
 }
 
-// findRestoration returns the ruling by which a revert puts back the rows from before its call, or nil if the
-// call has not run in this trial, or has changed a row that the revert does not name or that has changed
-// since.
+// findRestoration returns the effects, as a ruling, by which the revert of a call restores the rows to their
+// values from before the call. It returns nil if the call has not run in this trial, or if one of the call's
+// changed rows is not named by the revert or has changed again since.
 func (t *trial) findRestoration(in *incomingTx) (ruling *execution.Ruling) {
 	call, ok := revertedCall(in)
 	rows, hasRun := t.calledRows[call]
@@ -145,7 +148,8 @@ func (t *trial) findRestoration(in *incomingTx) (ruling *execution.Ruling) {
 }
 
 // checkWholeRevert returns an exclusion if the revert of a call would restore only some fields of its row.
-// Execution sees to that for several operations, but lets a single put skip the values that are there.
+// Execution already prevents that for a transaction of several operations, but lets a single put skip fields
+// that have the new value.
 func (t *trial) checkWholeRevert(in *incomingTx) (x *object.Exclusion) {
 	if !t.revertsCall(in.tx) || t.found.Rulings[in.Tx] != nil {
 		return nil
@@ -162,15 +166,16 @@ func (t *trial) checkWholeRevert(in *incomingTx) (x *object.Exclusion) {
 			}
 		}
 		if restored > 0 && restored < len(ops[0].Fields) {
-			x = explainOvertaken(&object.Exclusion{Key: ops[0].Key})
+			x = explainOutdatedRevert(&object.Exclusion{Key: ops[0].Key})
 		}
 	})
 	return x
 }
 
-// explainOvertaken turns a failed precondition into a refusal by the contract, which nobody can override.
-func explainOvertaken(x *object.Exclusion) *object.Exclusion {
+// explainOutdatedRevert turns a failed precondition into a refusal by the contract, which users cannot
+// override.
+func explainOutdatedRevert(x *object.Exclusion) *object.Exclusion {
 	return &object.Exclusion{
-		Reason: object.ReasonContract, Op: x.Op, Key: bytes.Clone(x.Key), Field: x.Field, Found: []byte(overtakenRevert),
+		Reason: object.ReasonContract, Op: x.Op, Key: bytes.Clone(x.Key), Field: x.Field, Found: []byte(outdatedRevertText),
 	}
 }

@@ -8,9 +8,10 @@ import (
 	"aergo/table/rowcodec"
 )
 
-// A row that a call creates has no origin, so cellmerge cannot tell it from another new row under its key.
-// The call itself runs again, and its contract decides what to do about the row that is there. But an edit
-// that was meant for one of the two rows must not land in the other:
+// No table operation records the creation of a row by a contract call, so cellmerge cannot distinguish such a
+// row from another new row under the same key. The call itself runs again, and its contract decides how to
+// handle the existing row. But an edit that was meant for one of the two rows must not be applied to the
+// other:
 //
 //	ours:   t1: call add(Cy)             creates customers/1 {name: Cy}
 //	theirs: t2: call add(Bo)             creates customers/1 {name: Bo}, and customers/2 when it runs again
@@ -18,10 +19,11 @@ import (
 //
 // So t3 waits, until a user applies it or gives it up.
 
-// contestRowsOfCalls marks the edited rows that both sides may have created, at least one by a call.
+// contestRowsOfCalls adds to p.contested each edited row that both sides may have created independently, at
+// least one side by a contract call.
 func (p *planner) contestRowsOfCalls() {
 	for _, row := range p.sortedRows {
-		if row.was != nil && p.mayBeCalled(row.key) && p.mayHaveRivals(row.key) && p.isNewOnBothSides(row.key) {
+		if row.onTarget != nil && p.mayBeCalled(row.key) && p.mayHaveRivals(row.key) && p.isNewOnBothSides(row.key) {
 			p.contested[row.key] = true
 		}
 	}
@@ -42,15 +44,15 @@ func (p *planner) showDifferentRows(row string) bool {
 	return ours != nil && theirs != nil && !cellmerge.SameFields(ours, theirs)
 }
 
-// checkRowsOfCalls returns an exclusion if the transaction would mix two new rows of which a call has created
-// one, and nil otherwise.
+// checkRowsOfCalls returns an exclusion if the transaction would mix up two new rows under one key, at least
+// one of which a call has created. Otherwise it returns nil.
 func (p *planner) checkRowsOfCalls(in *incomingTx) *object.Exclusion {
 	if p.isReplay() || p.merge.Forced[in.Tx] {
 		return nil
 	}
 	for i, op := range in.ops {
 		row := string(op.Key)
-		isCounter := op.Code.IsDelta() && makesRow(&op) // it is meant for whichever row is there
+		isCounter := op.Code.IsDelta() && makesRow(&op) // an increment that creates its row applies to any row under the key
 		if isCounter || !p.mayHaveRivals(row) || !p.mayBeCalled(row) {
 			continue
 		}
@@ -63,8 +65,8 @@ func (p *planner) checkRowsOfCalls(in *incomingTx) *object.Exclusion {
 	return nil
 }
 
-// isEitherMadeByCall reports whether one of two blocks has a call that the other lacks, and no operation that
-// explains its new row.
+// isEitherMadeByCall reports whether the new row in either block must come from a call: the block has a call
+// that the other block lacks, and no operation that creates the row.
 func (p *planner) isEitherMadeByCall(a, b cellmerge.Block, row string) bool {
 	isMadeByCall := func(own, other cellmerge.Block) bool {
 		makes := func(op *cellmerge.CellOp) bool { return op.Makes }
@@ -73,8 +75,9 @@ func (p *planner) isEitherMadeByCall(a, b cellmerge.Block, row string) bool {
 	return isMadeByCall(a, b) || isMadeByCall(b, a)
 }
 
-// waitsForRowOfCall reports whether an earlier merge has found the same obstacle for the transaction. That
-// merge has made the source's row part of the merge base, so the question is asked of the blocks before it.
+// waitsForRowOfCall reports whether an earlier merge has already held the transaction back because both sides
+// had created row, at least one side by a contract call. That merge has made the source's row part of the
+// merge base, so the check uses the blocks before that merge.
 func (p *planner) waitsForRowOfCall(in *incomingTx, row string) bool {
 	s := p.status(p.ours, in.Tx)
 	if !s.Waits() || s.Row != row || s.Field != cellmerge.Existence || !p.showDifferentRows(row) {

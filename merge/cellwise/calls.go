@@ -34,10 +34,10 @@ func (p *planner) Call(in, notIn cellmerge.Block, row string) cellmerge.Tx {
 
 // findCallLackedBySource returns a call that a merge base has, and that waits or was given up on the source.
 //
-// Such a call sets the source's values apart from the base just as a new call does. Suppose that a call has
+// Such a call makes the source's values differ from the base just as a new call does. Suppose that a call has
 // taken 50 of 100 from an account on the target. The source has taken 52 and then merged the target, so the
-// call waits there. Compared with the base of 50, the source's 48 looks like its own change. But to copy it
-// would undo the call, which the target goes on counting as applied.
+// call waits there. Compared with the base of 50, the source's 48 looks like its own change. But copying it
+// would undo the call, which the target still counts as applied.
 func (p *planner) findCallLackedBySource() cellmerge.Tx {
 	for _, base := range p.common {
 		if call := p.difference(base.ID, p.theirs.ID).call; call != (cellmerge.Tx{}) {

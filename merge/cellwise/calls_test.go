@@ -17,7 +17,7 @@ import (
 	"aergo/repo/store"
 )
 
-// payroll looks up whom it pays, so that its calls cannot tell what they touch.
+// payroll is a contract that looks up its payee, so its calls cannot declare the rows that they touch.
 const payroll = `CREATE TABLE staff (id TEXT PRIMARY KEY, payee TEXT);
 CREATE TABLE paid (payee TEXT PRIMARY KEY, total INTEGER NOT NULL);
 CREATE FUNCTION pay(who TEXT) AS
@@ -25,13 +25,13 @@ CREATE FUNCTION pay(who TEXT) AS
   UPDATE paid SET total = total + 1 WHERE payee = receiver;
 END;`
 
-// agent cannot even tell which contract it calls.
+// agent is a contract whose calls cannot even declare which contract they call.
 const agent = `CREATE FUNCTION forward(target TEXT, who TEXT) AS CALL target.pay(who); END;`
 
 const payment = `{"call":"agent.forward","args":["payroll","ann"]}`
 
-// withCalls makes a product call the payroll through the agent before each edit.
-func (p *product) withCalls() *product {
+// withCalls makes the repository call the payroll contract through the agent before each edit, and returns p.
+func (p *repoSubject) withCalls() *repoSubject {
 	_, err := p.r.SetContract(p.t.Context(), "payroll", []byte(payroll))
 	p.must(err)
 	_, err = p.r.SetContract(p.t.Context(), "agent", []byte(agent))
@@ -43,15 +43,16 @@ func (p *product) withCalls() *product {
 	return p
 }
 
-// Edits of a table that no contract writes keep to the act log as strictly beside calls as without them.
+// Edits of a table that no contract writes must follow the reference model as strictly when calls accompany
+// them as when they do not.
 func TestHistoriesBesideCalls(t *testing.T) {
 	first := random.Seed(t)
 	for _, opts := range []historycheck.Options{{}, {Back: true}, {Groups: true}} {
 		for seed := first; seed < first+uint64(max(1, histories.For(t)/50)); seed++ {
-			var p *product
+			var p *repoSubject
 			opts.NoRivals = true
 			_, err := historycheck.Play(func() historycheck.Subject {
-				p = newProduct(t).withCalls()
+				p = newRepoSubject(t).withCalls()
 				return p
 			}, seed, opts)
 			must.Do(t, err)
@@ -61,9 +62,9 @@ func TestHistoriesBesideCalls(t *testing.T) {
 	}
 }
 
-// The edit is of a row that the target has deleted, and that somebody else has kept.
+// The edit is of a row that the target has deleted, and that the source has kept.
 func TestAnEditDoesNotWaitForACallElsewhere(t *testing.T) {
-	p := newProduct(t).withCalls()
+	p := newRepoSubject(t).withCalls()
 	start := p.Start()
 	deleted := p.commit(start, historycheck.Act{Kind: historycheck.Delete, Field: historycheck.Existence})
 	kept := p.commit(p.Merge(p.commit(start, put(105)), deleted), historycheck.Act{Kind: historycheck.Put, Value: 112})
@@ -72,10 +73,10 @@ func TestAnEditDoesNotWaitForACallElsewhere(t *testing.T) {
 	}
 }
 
-// The sides have decided one cell by different merge logics. No transaction comes for it, and it is compared
-// all the same.
+// The two sides have resolved one cell with different merge logic. No incoming transaction touches the cell,
+// but the merge must still compare it.
 func TestWhatMergesHaveDecidedIsComparedBesideACall(t *testing.T) {
-	p := newProduct(t).withCalls()
+	p := newRepoSubject(t).withCalls()
 	start := p.Start()
 	ann, bob := p.commit(start, put(1)), p.commit(start, put(2))
 	decide := func(logic string, ours, theirs *historycheck.View) *historycheck.View {
@@ -90,7 +91,7 @@ func TestWhatMergesHaveDecidedIsComparedBesideACall(t *testing.T) {
 	p.wantNumber(p.Merge(high, p.commit(low, historycheck.Act{Kind: historycheck.Put, Row: 1, Value: 7})), 2, 1)
 }
 
-// readCounter is a store that counts what is read.
+// readCounter counts the objects that are read from a store.
 type readCounter struct {
 	store.Reader
 	reads *atomic.Int64
@@ -101,11 +102,11 @@ func (c readCounter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	return c.Reader.Get(ctx, h)
 }
 
-// A merge with a call that cannot tell what it touches reads as much of large tables as of small ones, but
-// for the height of their trees. Who validates it does all that its maker does.
+// A merge with a call that cannot declare its rows reads no more of large tables than of small ones, apart
+// from the height of their trees. The test measures validation, which repeats all the work of the merge.
 func TestAMergeWithACallCostsWhatHasChanged(t *testing.T) {
 	reads := func(rows int) int64 {
-		p := newProduct(t).withCalls()
+		p := newRepoSubject(t).withCalls()
 		var lines []string
 		for i := range rows {
 			lines = append(lines, repotest.PutLine(fmt.Sprint("k", i), i),

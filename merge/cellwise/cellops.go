@@ -11,7 +11,7 @@ import (
 	"aergo/table/value"
 )
 
-// batchOps holds the calls of a batch, and its transactions that touch the wanted rows.
+// batchOps holds the contract calls of a batch, and its transactions that touch the rows in history.wanted.
 type batchOps struct{ txs []txOps }
 
 // txOps holds the cell operations of a transaction that some block has applied. byRow is nil for a call.
@@ -43,7 +43,7 @@ func (h *history) eachTransaction(
 
 // operations returns a transaction and its table operations. Calls and malformed transactions have none.
 func (h *history) operations(id cellmerge.Tx) (ops []operation.Op, body *object.Transaction) {
-	h.origin(id) // extends the horizon to its batch
+	h.origin(id) // called to extend the horizon to the transaction's batch
 	body = &object.Transaction{}
 	h.eachTransaction(&h.chunks, h.batch(id.Batch), id.Index, 1, func(_ cellmerge.Tx, tx *object.Transaction, dict any) {
 		ops, body = h.decode(tx, dict), tx
@@ -62,7 +62,7 @@ func (h *history) decode(tx *object.Transaction, dict any) (ops []operation.Op) 
 	return ops
 }
 
-// loadBatchOps returns the cell operations of a batch on the wanted rows. The result is cached.
+// loadBatchOps returns the cell operations of a batch on the rows in h.wanted. The result is cached.
 func (h *history) loadBatchOps(id object.Hash) *batchOps {
 	if b := h.opsByBatch[id]; b != nil {
 		return b
@@ -77,18 +77,18 @@ func (h *history) loadBatchOps(id object.Hash) *batchOps {
 				if !h.runsAgain(tx) && !slices.ContainsFunc(ops, isWanted) {
 					return
 				}
-				place, isDone := h.origin(id)
-				if !isDone {
+				position, wasApplied := h.origin(id)
+				if !wasApplied {
 					return
 				}
-				t := txOps{Tx: id, position: place}
-				like := cellmerge.CellOp{Tx: id, Place: place, Whole: groupHash(id, batch, ops)}
-				if batch.ByMerge() && h.origins.choosing[place.Block] {
-					like.Chooses = true
-					like.ChosenSide = h.chosenSide(place.Block)
+				t := txOps{Tx: id, position: position}
+				template := cellmerge.CellOp{Tx: id, Place: position, Whole: groupHash(id, batch, ops)}
+				if batch.ByMerge() && h.origins.choosing[position.Block] {
+					template.Chooses = true
+					template.ChosenSide = h.chosenSide(position.Block)
 				}
 				if ops != nil {
-					t.byRow = cellOpsOf(like, ops, isWanted)
+					t.byRow = cellOpsOf(template, ops, isWanted)
 				}
 				if mark, ok := tx.Revert(); ok {
 					h.marks[id] = mark
@@ -99,28 +99,28 @@ func (h *history) loadBatchOps(id object.Hash) *batchOps {
 	return out
 }
 
-// cellOpsOf converts the table operations that pass keep into cell operations, by row: one on the row's
-// existence, and one per field. like is the template for their common fields.
-func cellOpsOf(like cellmerge.CellOp, ops []operation.Op, keep func(operation.Op) bool) map[string][]*cellmerge.CellOp {
+// cellOpsOf converts the table operations that pass keep into cell operations, by row: one for the row's
+// existence, and one per field. template supplies their common fields.
+func cellOpsOf(template cellmerge.CellOp, ops []operation.Op, keep func(operation.Op) bool) map[string][]*cellmerge.CellOp {
 	kinds := [...]cellmerge.Kind{
 		operation.Incr: cellmerge.Add, operation.Append: cellmerge.Append, operation.Remove: cellmerge.Remove, operation.Define: cellmerge.Write,
 	}
 	byRow := map[string][]*cellmerge.CellOp{}
-	whole, dropped := like.Whole, droppedTables(ops)
+	whole, dropped := template.Whole, droppedTables(ops)
 	for _, op := range ops {
 		if !keep(op) {
 			continue
 		}
-		like.Whole = whole
+		template.Whole = whole
 		if dropped[op.Table] { // a drop never waits: its cells are opened, and decided together
-			like.Whole = object.Hash{}
+			template.Whole = object.Hash{}
 		}
-		like.Exact, like.Replaces = op.Flags&operation.Exact != 0, op.Code == operation.Replace
-		like.Makes = op.Code != operation.Del && makesRow(&op)
+		template.Exact, template.Replaces = op.Flags&operation.Exact != 0, op.Code == operation.Replace
+		template.Makes = op.Code != operation.Del && makesRow(&op)
 		cellOps := make([]cellmerge.CellOp, 1+len(op.Fields))
 		for i := range cellOps {
-			like.Place.Number++
-			cellOps[i] = like
+			template.Place.Number++
+			cellOps[i] = template
 			if i > 0 {
 				cellOps[i].Field, cellOps[i].Kind, cellOps[i].Value = op.Fields[i-1].Name, kinds[op.Code], nilIfAbsent(op.Fields[i-1].Value)
 			} else if op.Code != operation.Del {
@@ -145,10 +145,11 @@ func nilIfAbsent(v []byte) []byte {
 	return v
 }
 
-// groupHash returns cellmerge.CellOp.Whole for a transaction: zero if its cells are independent, and
-// otherwise a hash that identifies it as an atomic group. Two transactions that write the same values get the
-// same hash and count as one. A transaction that adds or is exact gets a unique hash, since each occurrence
-// counts. The cells in a batch that a merge generated are independent.
+// groupHash returns cellmerge.CellOp.Whole for a transaction: zero if its cells can be merged independently,
+// and otherwise a hash that identifies it as an atomic group. Two transactions that write the same values get
+// the same hash and count as the same group. A transaction with an addition (incr, append, remove) or with
+// the flag [operation.Exact] gets a unique hash, since each occurrence counts. The cells in a batch that a
+// merge generated are independent.
 func groupHash(id cellmerge.Tx, batch branch.Batch, ops []operation.Op) object.Hash {
 	isExact := func(op operation.Op) bool { return op.Flags&operation.Exact != 0 }
 	if batch.ByMerge() || len(ops) == 1 && !isExact(ops[0]) {

@@ -29,12 +29,13 @@ import (
 // t2 is excluded. So clashes leave p.contested before the rows are merged. Anything that could change that
 // outcome, such as a rule, a call or a list, leaves the row to cellmerge. The tests compare the two paths.
 
-// clash is a row that may be one, with the target's put.
+// clash is a row that may turn out to be a simple conflict between two puts: the source's only put on the
+// row, and the target's put.
 type clash struct {
 	row    *touchedRow
 	in     *incomingTx
 	ours   cellmerge.Tx
-	values [][]byte // that ours has put, in the order of its fields; nil if the target has done anything else
+	values [][]byte // values of the target's put, parallel to fields; nil if the target did anything else
 	fields []string
 }
 
@@ -90,14 +91,14 @@ func (p *planner) mayHaveClashes() bool {
 	return len(p.decided) == 0 && !p.mayBeRefused() && !p.mayNeedMisfits()
 }
 
-// findSinglePuts returns the contested rows to which the source has done nothing but one put, by an author
-// who had seen the merge base.
+// findSinglePuts returns the contested rows on which the source's only operation is one put, by an author who
+// had seen the merge base.
 func (p *planner) findSinglePuts() map[string]*clash {
 	byRow := make(map[string]*clash, len(p.contested))
 	var slab []clash
 	for i := range p.txs {
 		in := &p.txs[i]
-		if len(in.rows) != 1 || in.rows[0].all != 1 || in.isOut || in.span.Verdict != object.VerdictApplied {
+		if len(in.rows) != 1 || in.rows[0].opCount != 1 || in.isOmitted || in.span.Verdict != object.VerdictApplied {
 			continue
 		}
 		row := in.rows[0]
@@ -110,14 +111,15 @@ func (p *planner) findSinglePuts() map[string]*clash {
 	return byRow
 }
 
-// isEdit reports whether tx was applied as its author's own work, and not as a choice in an open cell of row.
+// isEdit reports whether tx was applied as an ordinary edit by its author, and not to resolve a conflict in
+// row.
 func (p *planner) isEdit(tx cellmerge.Tx, row string) bool {
 	_, isDone := p.origin(tx)
 	return isDone && !p.batch(tx.Batch).ByMerge() && p.Open(p.Before(tx), row) == nil
 }
 
-// readTargetPuts fills in the target's put of each row that has no other transaction there. It returns false
-// if the target has a call.
+// readTargetPuts fills in the target's put for each row on which the target has no other transaction. It
+// returns false if the target has a call.
 func (p *planner) readTargetPuts(byRow map[string]*clash) bool {
 	hasCall, chunks := false, &branch.ChunkReader{Chain: p.ledger.Chain}
 	p.eachRunOnlyIn(p.ours, p.theirs, func(id object.Hash, run object.Run) {
@@ -155,8 +157,9 @@ func isPlainPut(op *operation.Op) bool {
 	return op.Code == operation.Put && op.Flags == 0 && op.SawRow && len(op.Fields) > 0
 }
 
-// isConfirmed reports whether the base and the two puts have three different values in each field of the
-// source's put, which no merge would join. results are the formula results of the target and the source.
+// isConfirmed reports whether c really is a simple conflict: in each field of the source's put, the base and
+// the two puts have three different values, which no merge could combine. results record which values on the
+// target and on the source are results of formulas.
 func (c *clash) isConfirmed(put *operation.Op, base []byte, results [2]*derived.Records) bool {
 	if base == nil || !isPlainPut(put) {
 		return false
@@ -165,7 +168,7 @@ func (c *clash) isConfirmed(put *operation.Op, base []byte, results [2]*derived.
 	return !slices.ContainsFunc(put.Fields, func(f operation.Arg) bool {
 		at := slices.Index(c.fields, f.Name)
 		was, _ := rowcodec.Lookup(base, f.Name)
-		ours, _ := rowcodec.Lookup(c.row.was, f.Name)
+		ours, _ := rowcodec.Lookup(c.row.onTarget, f.Name)
 		return at < 0 || !bytes.Equal(ours, c.values[at]) || !isScalar(ours) || !isScalar(f.Value) ||
 			value.Equal(ours, f.Value) || value.Equal(ours, was) || value.Equal(f.Value, was) ||
 			results[0].IsResult(put.Key, f.Name, ours) || results[1].IsResult(put.Key, f.Name, f.Value)
@@ -178,7 +181,8 @@ func leadsTo(put *operation.Op, before, after []byte) bool {
 	return err == nil && bytes.Equal(row, after)
 }
 
-// addClash opens the cells of a clash, and records the ruling of the source's put.
+// addClash records an unresolved conflict in each cell of a [clash], and the ruling that excludes the
+// source's put.
 func (p *planner) addClash(c *clash, put *operation.Op) {
 	open := make(map[string]cellmerge.Cell, len(put.Fields))
 	for _, f := range put.Fields {

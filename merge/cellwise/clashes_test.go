@@ -15,12 +15,12 @@ import (
 	"aergo/repo/ref"
 )
 
-func (p *product) sides(target, source branch.Block) branch.Sides {
+func (p *repoSubject) sides(target, source branch.Block) branch.Sides {
 	return branch.Sides{Target: target, Source: source, Nodes: p.ledger.Objects, Directory: p.ledger.Directory}
 }
 
-// comparePaths checks that a merge has the same result with the short paths and without.
-func (p *product) comparePaths(target, source branch.Block) {
+// comparePaths checks that a merge has the same result with and without the short paths.
+func (p *repoSubject) comparePaths(target, source branch.Block) {
 	p.t.Helper()
 	rules := editions.Of(p.ledger.Edition)
 	var found []branch.Reconciliation
@@ -41,7 +41,8 @@ func (p *product) comparePaths(target, source branch.Block) {
 
 var randomValues = []string{`1`, `2`, `3`, `4`, `5`, `6`, `7`, `1.0`, `2.00`, `"x"`, `null`, `[1,2]`, `[0,1]`, `[1]`}
 
-// randomEdit returns an edit that is a clash more often than not, if the other side makes one too.
+// randomEdit returns a random edit of a row. More often than not it conflicts with a random edit of that row
+// on the other side.
 func randomEdit(draw *rand.Rand, row int) string {
 	value := func() string { return randomValues[draw.IntN(len(randomValues))] }
 	op := func(text string) string { return fmt.Sprintf(`{"table":"t","key":"k%d","op":%s}`, row, text) }
@@ -66,16 +67,17 @@ func TestTheShortPathForConflictsAgreesWithCellmerge(t *testing.T) {
 	const rows = 40
 	first, merges, clashes := random.Seed(t), max(histories.For(t)/4, 8), 0
 	for seed := first; seed < first+uint64(merges); seed++ {
-		p, draw, ctx := newProductOf(t, editions.Edition2+seed%2), rand.New(rand.NewPCG(seed, 0)), t.Context()
+		p, draw, ctx := newRepoSubjectOf(t, editions.Edition2+seed%2), rand.New(rand.NewPCG(seed, 0)), t.Context()
 		for row := range rows {
 			repotest.Apply(t, p.r, fmt.Sprintf(`{"table":"t","key":"k%d","op":"put","fields":{"a":%s,"b":1}}`, row, []string{"1", "[1]"}[row%8/7]))
 		}
-		for _, v := range randomValues { // the columns' types widen now, so that no side changes the schema
+		for _, v := range randomValues { // widens the column types now, so that neither side changes the schema
 			repotest.Apply(t, p.r, fmt.Sprintf(`{"table":"t","key":"types","op":"put","fields":{"a":%[1]s,"b":%[1]s}}`, v))
 		}
 		start := repotest.Commit(t, p.r, "start").Block
 
-		// Each side is one branch or two that are merged, which work on different halves of the table.
+		// Each side is either one branch, or the merge of two branches that edit different halves of the
+		// table.
 		var heads [2]branch.Block
 		for side := range heads {
 			for half := range 2 {

@@ -12,9 +12,10 @@ import (
 	"aergo/table/value"
 )
 
-// convertEdition1 presents the open conflicts that edition 1 recorded in b in the form of edition 2. A
-// transaction that was excluded as a whole waits, until the next merge of a branch that has it. For a partly
-// applied transaction, the cell lists the value of the head that it was merged from.
+// convertEdition1 converts the unresolved conflicts that edition 1 recorded in b to the form of edition 2. A
+// transaction that was excluded as a whole is marked as waiting, until the next merge of a branch that has
+// it. For a partly applied transaction, the conflicting cell gets an alternative value: its value at the
+// source head of the merge that brought the transaction.
 func (h *history) convertEdition1(b *blockView) {
 	list, err := conflictsv1.List(h.ctx, b.state)
 	if h.fail(err) || len(list) == 0 {
@@ -34,7 +35,8 @@ func (h *history) convertEdition1(b *blockView) {
 		}
 	}
 
-	// cellmerge may be in the middle of other rows, so their caches are restored afterwards.
+	// cellmerge may be in the middle of merging other rows, so the caches for these rows are restored
+	// afterwards.
 	wanted, read, diffs := h.wanted, h.opsByBatch, h.diffs
 	h.setWantedRows(rows)
 	for _, at := range parts {
@@ -43,8 +45,8 @@ func (h *history) convertEdition1(b *blockView) {
 	h.wanted, h.opsByBatch, h.diffs = wanted, read, diffs
 }
 
-// convertExcluded marks tx as waiting. An edit of the cell gives it up only if it is a single operation that
-// conflicts in no other cell; otherwise its other values would be lost with it.
+// convertExcluded marks tx as waiting. A later edit of the cell abandons tx only if tx is a single operation
+// that conflicts in no other cell; otherwise the other values that tx writes would be lost too.
 func (h *history) convertExcluded(b *blockView, cell conflictsv1.Cell, tx cellmerge.Tx) {
 	b.convertedTxs = append(b.convertedTxs, tx)
 	if s := h.status(b, tx); s != (conflicts.Status{}) {
@@ -59,12 +61,13 @@ func (h *history) convertExcluded(b *blockView, cell conflictsv1.Cell, tx cellme
 	b.statuses[tx] = conflicts.Status{IsAbsent: true, EndsByEdit: isSingle, Row: cell.Key, Field: cell.Field}
 }
 
-// convertPartial lists head's value in the cell, unless b has overwritten it. Edition 1 does not record the
-// writer of either value, so both are looked up: a value without a writer would yield to any other.
+// convertPartial adds the cell's value at the block head to the cell's conflicting values in b, unless b has
+// overwritten that value. Edition 1 does not record which transactions wrote the conflicting values, so both
+// writers are looked up: a value without a writer would lose against any other value.
 func (h *history) convertPartial(b *blockView, cell conflictsv1.Cell, tx cellmerge.Tx, head object.Hash) {
 	h.extendHorizon(h.header(head).TimeMillis)
-	row, is := b.converted[cell.Key]
-	if !is {
+	row, isConverted := b.converted[cell.Key]
+	if !isConverted {
 		row = h.Row(b.ID, cell.Key)
 	}
 	theirs := cellmerge.Row{Fields: h.shownRow(h.view(head), cell.Key)}
@@ -102,8 +105,8 @@ func (h *history) opsOnCell(in, notIn cellmerge.Block, cell conflictsv1.Cell) []
 }
 
 // writerOf returns the transaction to which the value v is attributed, given the operations on its cell,
-// latest first: the latest write of v, else the latest write, else the latest operation. It is zero if there
-// are none.
+// latest first. It prefers the latest write of v, then the latest write, then the latest operation. The
+// result is zero if there are no operations.
 func writerOf(cellOps []*cellmerge.CellOp, v []byte) cellmerge.Tx {
 	for _, fits := range [...]func(*cellmerge.CellOp) bool{
 		func(a *cellmerge.CellOp) bool { return a.Kind == cellmerge.Write && value.Equal(a.Value, v) },

@@ -8,7 +8,8 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// PlainRows returns what the law makes of the rows that a merge takes for plain, and does not ask it about.
+// PlainRows returns the results that cellmerge would give for the rows that a merge treats as uncontested,
+// and so does not pass to cellmerge.
 func PlainRows(ctx context.Context, l *branch.Ledger, target, source branch.Block) (map[string]cellmerge.Row, error) {
 	sides := branch.Sides{Target: target, Source: source, Nodes: l.Objects, Directory: l.Directory}
 	p, err := newPlanner(ctx, l, editions.Of(l.Edition), sides)

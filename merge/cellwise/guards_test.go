@@ -16,11 +16,11 @@ import (
 	"aergo/table/value"
 )
 
-// diverge returns the sides of a merge after each has run a statement. In the base, row a of table t has 0 in
-// the integer columns n and m. The target is checked out.
-func diverge(t *testing.T, ours, theirs string) (*product, branch.Sides) {
+// diverge runs the statement ours on the target and theirs on the source, and returns the sides of their
+// merge. In the base, row a of table t has 0 in the integer columns n and m. The target is checked out.
+func diverge(t *testing.T, ours, theirs string) (*repoSubject, branch.Sides) {
 	t.Helper()
-	p := newProduct(t)
+	p := newRepoSubject(t)
 	commit := func(statements ...string) branch.Block {
 		for _, sql := range statements {
 			_, err := p.r.Execute(t.Context(), repo.ExecuteRequest{SQL: sql}, nil)
@@ -53,7 +53,7 @@ func TestDropOfAnEditedColumnWaits(t *testing.T) {
 	}
 }
 
-// swappedObject reads one object in the place of another.
+// swappedObject is a store that returns the object given when the object asked is read.
 type swappedObject struct {
 	store.Reader
 	asked, given object.Hash
@@ -66,7 +66,7 @@ func (s swappedObject) Get(ctx context.Context, id object.Hash) ([]byte, error) 
 	return s.Reader.Get(ctx, id)
 }
 
-// The source's verdict tree has a batch that the body of its block lacks.
+// A merge is refused if the source's verdict tree has a batch that the body of the source's block lacks.
 func TestVerdictThatNoBlockGaveIsRefused(t *testing.T) {
 	p, sides := diverge(t, "UPDATE t SET m = 1", "UPDATE t SET n = 1")
 	_, err := cellwise.Merger{}.Reconcile(t.Context(), p.ledger, sides)

@@ -28,15 +28,15 @@ import (
 
 var histories = tier.Flag("histories", 67, "how many random histories of each kind")
 
-// TestHistories holds the product to the act log: people edit, merge and decide through the API, and in the
-// end every block is executed again.
+// TestHistories checks a real repository against the reference model. People edit, merge and resolve
+// conflicts through the API, and at the end every block is executed again.
 func TestHistories(t *testing.T) {
 	for name, opts := range map[string]historycheck.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
 		t.Run(name, func(t *testing.T) {
 			eachSeed(t, histories.For(t), func(t *testing.T, seed uint64) {
 				opts, edition := opts, editions.Edition2+seed%2
 				opts.NoRivals = editions.Of(edition).RivalRows
-				play(t, edition, func(subject func() historycheck.Subject) (historycheck.Result, error) {
+				checkHistory(t, edition, func(subject func() historycheck.Subject) (historycheck.Result, error) {
 					return historycheck.Play(subject, seed, opts)
 				})
 			})
@@ -44,10 +44,10 @@ func TestHistories(t *testing.T) {
 	}
 }
 
-// TestHistoriesOfRivals does the same for people who create different rows under one key.
+// TestHistoriesOfRivals is like TestHistories, for people who create different rows with the same key.
 func TestHistoriesOfRivals(t *testing.T) {
 	eachSeed(t, histories.For(t), func(t *testing.T, seed uint64) {
-		play(t, editions.Latest, func(subject func() historycheck.Subject) (historycheck.Result, error) {
+		checkHistory(t, editions.Latest, func(subject func() historycheck.Subject) (historycheck.Result, error) {
 			return historycheck.PlayRivals(subject, seed, historycheck.Options{Back: seed%3 == 1, Groups: seed%3 == 2})
 		})
 	})
@@ -61,11 +61,11 @@ func eachSeed(t *testing.T, count int, test func(t *testing.T, seed uint64)) {
 	}
 }
 
-// play runs a history in a repository of an edition, and then executes its blocks again.
-func play(t *testing.T, edition uint64, history func(func() historycheck.Subject) (historycheck.Result, error)) {
-	var p *product
+// checkHistory runs a history in a repository of the given edition, and then executes all its blocks again.
+func checkHistory(t *testing.T, edition uint64, history func(func() historycheck.Subject) (historycheck.Result, error)) {
+	var p *repoSubject
 	_, err := history(func() historycheck.Subject {
-		p = newProductOf(t, edition)
+		p = newRepoSubjectOf(t, edition)
 		return p
 	})
 	must.Do(t, err)
@@ -73,18 +73,18 @@ func play(t *testing.T, edition uint64, history func(func() historycheck.Subject
 	must.Do(t, err)
 }
 
-// product is a repository as a historycheck.Subject. Each view is a branch of its own.
-type product struct {
+// repoSubject adapts a real repository to historycheck.Subject. Each view is a branch of its own.
+type repoSubject struct {
 	t        *testing.T
 	r        *repo.Repo
 	ledger   *branch.Ledger
 	txs      map[cellmerge.Tx]int
 	branches int
-	// call, if it is not empty, is a line that comes before each edit.
+	// call, if it is not empty, is a transaction in JSON that is applied before each edit.
 	call string
-	// ignored are transactions that waited before the history began.
+	// ignored holds the transactions that were already waiting when the history began.
 	ignored map[cellmerge.Tx]conflicts.Status
-	seen    []string // each view so far
+	views   []string // a description of each view so far
 }
 
 var (
@@ -92,37 +92,37 @@ var (
 	fieldNames = [historycheck.Fields]string{"v", "n", "w"}
 )
 
-func newProduct(t *testing.T) *product { return newProductOf(t, editions.Latest) }
+func newRepoSubject(t *testing.T) *repoSubject { return newRepoSubjectOf(t, editions.Latest) }
 
-func newProductOf(t *testing.T, edition uint64) *product {
+func newRepoSubjectOf(t *testing.T, edition uint64) *repoSubject {
 	opts := repotest.Options(t)
 	opts.Edition = &edition
 	r := repotest.Init(t, faultfs.New(), opts)
 	l := repotest.Ledger(t, r, repotest.Chain(r).Objects)
 	l.Edition = edition
-	return &product{t: t, r: r, ledger: l, txs: map[cellmerge.Tx]int{}}
+	return &repoSubject{t: t, r: r, ledger: l, txs: map[cellmerge.Tx]int{}}
 }
 
-func (p *product) must(err error) {
+func (p *repoSubject) must(err error) {
 	p.t.Helper()
 	must.Do(p.t, err)
 }
 
-// goOn checks out a new branch at a view.
-func (p *product) goOn(from *historycheck.View) {
+// branchFrom creates a branch at a view's head and checks it out.
+func (p *repoSubject) branchFrom(from *historycheck.View) {
 	p.branches++
 	_, err := p.r.CheckoutNew(p.t.Context(), ref.Name(fmt.Sprint("b", p.branches)), from.Head.(object.Hash).String())
 	p.must(err)
 }
 
-func (p *product) Start() *historycheck.View {
+func (p *repoSubject) Start() *historycheck.View {
 	for _, row := range rowNames {
 		repotest.Apply(p.t, p.r, fmt.Sprintf(`{"op":"put","table":"t","key":%q,"fields":{"v":10,"n":20,"w":30}}`, row))
 	}
 	return p.view(repotest.Commit(p.t, p.r, "start").Block)
 }
 
-func (p *product) Do(on *historycheck.View, tx int, acts []historycheck.Act) *historycheck.View {
+func (p *repoSubject) Do(on *historycheck.View, tx int, acts []historycheck.Act) *historycheck.View {
 	var ops []string
 	for len(acts) > 0 {
 		first, isWhole := acts[0], len(acts) == historycheck.Fields
@@ -150,7 +150,7 @@ func (p *product) Do(on *historycheck.View, tx int, acts []historycheck.Act) *hi
 		}
 		ops = append(ops, fmt.Sprintf(`{%s,"table":"t","key":%q}`, op, rowNames[first.Row]))
 	}
-	p.goOn(on)
+	p.branchFrom(on)
 	if p.call != "" {
 		repotest.Apply(p.t, p.r, p.call)
 	}
@@ -162,8 +162,8 @@ func (p *product) Do(on *historycheck.View, tx int, acts []historycheck.Act) *hi
 	return p.view(done.Block)
 }
 
-func (p *product) Merge(ours, theirs *historycheck.View) *historycheck.View {
-	p.goOn(ours)
+func (p *repoSubject) Merge(ours, theirs *historycheck.View) *historycheck.View {
+	p.branchFrom(ours)
 	merged, err := p.r.Merge(p.t.Context(), repo.MergeRequest{Source: theirs.Head.(object.Hash).String()})
 	p.must(err)
 	v := p.view(merged.Block)
@@ -173,9 +173,9 @@ func (p *product) Merge(ours, theirs *historycheck.View) *historycheck.View {
 	return v
 }
 
-// checkPlain holds the rows of a merge that have gone past the law to it. So all that the many histories of
-// the law alone show holds for the product, too.
-func (p *product) checkPlain(merge object.Hash) error {
+// checkPlain checks that cellmerge gives the same result for the rows that a merge has decided without it. So
+// the results of the many histories that test cellmerge alone also apply to a real repository.
+func (p *repoSubject) checkPlain(merge object.Hash) error {
 	ctx := p.t.Context()
 	block := func(id object.Hash) branch.Block {
 		b, err := p.ledger.Block(ctx, id)
@@ -196,8 +196,8 @@ func (p *product) checkPlain(merge object.Hash) error {
 	return nil
 }
 
-func (p *product) Decide(on *historycheck.View, tx int, do bool) *historycheck.View {
-	p.goOn(on)
+func (p *repoSubject) Decide(on *historycheck.View, tx int, do bool) *historycheck.View {
+	p.branchFrom(on)
 	decide, next := p.r.DropExcluded, 0
 	if do {
 		decide = p.r.ReplayExcluded
@@ -215,8 +215,8 @@ func (p *product) Decide(on *historycheck.View, tx int, do bool) *historycheck.V
 	return v
 }
 
-// choices returns the transactions that a replay has added to its block, and gives them numbers.
-func (p *product) choices(block object.Hash, next int) (txs [][]historycheck.Act) {
+// choices returns the transactions that a replay has added to its block, and numbers them starting at next.
+func (p *repoSubject) choices(block object.Hash, next int) (txs [][]historycheck.Act) {
 	ctx, chain := p.t.Context(), repotest.Chain(p.r)
 	b, err := chain.Block(ctx, block)
 	p.must(err)
@@ -244,7 +244,7 @@ func (p *product) choices(block object.Hash, next int) (txs [][]historycheck.Act
 	return txs
 }
 
-func (p *product) key(row string) string {
+func (p *repoSubject) key(row string) string {
 	k, err := key.Row("t", key.Text(row))
 	p.must(err)
 	return string(k)
@@ -255,7 +255,7 @@ func number(v []byte) int {
 	return int(n)
 }
 
-func (p *product) view(head object.Hash) *historycheck.View {
+func (p *repoSubject) view(head object.Hash) *historycheck.View {
 	ctx, chain := p.t.Context(), repotest.Chain(p.r)
 	b, err := chain.Block(ctx, head)
 	p.must(err)
@@ -296,6 +296,6 @@ func (p *product) view(head object.Hash) *historycheck.View {
 			}
 		}
 	}
-	p.seen = append(p.seen, describeView(v))
+	p.views = append(p.views, describeView(v))
 	return v
 }

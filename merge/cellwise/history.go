@@ -21,7 +21,7 @@ import (
 type history struct {
 	ctx    context.Context
 	ledger *branch.Ledger
-	rules  editions.Rules // of the block that is being made or validated
+	rules  editions.Rules // rules of the block that is being made or validated
 	nodes  state.NodeReader
 	err    error
 	// horizonMillis is the time of the oldest block that was needed, or 0; see branch.Horizon.
@@ -33,9 +33,9 @@ type history struct {
 	chunks         branch.ChunkReader
 	origins        originIndex
 	reverts        map[object.Hash][]revertTx       // by batch; see loadReverts
-	marks          map[cellmerge.Tx]object.Revert   // of the reverts whose cell operations have been loaded
+	marks          map[cellmerge.Tx]object.Revert   // marks of the reverts whose cell operations have been loaded
 	givenUpReverts map[object.Revert][]cellmerge.Tx // cache of planner.findGivenUpReverts
-	// wanted are the rows whose cell operations are loaded. The two caches below depend on it.
+	// wanted holds the rows whose cell operations are loaded. The caches opsByBatch and diffs depend on it.
 	wanted     map[string]bool
 	opsByBatch map[object.Hash]*batchOps
 	diffs      map[[2]cellmerge.Block]*difference
@@ -47,10 +47,10 @@ type blockView struct {
 	state        state.Tree
 	verdictTree  branch.VerdictTree
 	verdicts     map[object.Hash][]object.Run
-	rows         map[string][]byte                 // shown values
-	statuses     map[cellmerge.Tx]conflicts.Status // all, unless hasIndex; see status
+	rows         map[string][]byte                 // cache of shownRow
+	statuses     map[cellmerge.Tx]conflicts.Status // all statuses, unless hasIndex is set; see status
 	hasIndex     bool
-	convertedTxs []cellmerge.Tx // whose statuses convertEdition1 has set
+	convertedTxs []cellmerge.Tx // transactions whose statuses convertEdition1 has set
 	anyOpen      bool
 	converted    map[string]cellmerge.Row // open conflicts of edition 1; see convertEdition1
 }
@@ -237,8 +237,9 @@ func (h *history) Only(in, notIn cellmerge.Block, row string) []*cellmerge.CellO
 	return h.difference(in, notIn).ops[row]
 }
 
-// difference returns the operations of the transactions that the block in has and notIn lacks. The cost is
-// proportional to their number. A transaction that edition 1 dropped counts as seen, but has no operations.
+// difference returns the operations of the transactions that the first block (in) has and the second block
+// (notIn) lacks. The cost is proportional to their number. A transaction that edition 1 dropped counts as
+// seen, but has no operations.
 func (h *history) difference(in, notIn cellmerge.Block) *difference {
 	if d := h.diffs[[2]cellmerge.Block{in, notIn}]; d != nil {
 		return d
@@ -263,8 +264,8 @@ func (h *history) difference(in, notIn cellmerge.Block) *difference {
 	return d
 }
 
-// eachRunOnlyIn calls add for the transactions that block a has decided and b lacks, except dropped ones. The
-// runs may include transactions that wait on a.
+// eachRunOnlyIn calls add for the transactions that block a has decided and block b lacks, except for dropped
+// transactions. The runs may include transactions that wait on a.
 func (h *history) eachRunOnlyIn(a, b *blockView, add func(batch object.Hash, run object.Run)) {
 	h.fail(branch.EachMissing(h.ctx, b.verdictTree, a.verdictTree, func(e branch.BatchVerdicts) error {
 		for _, run := range e.Runs {

@@ -15,16 +15,16 @@ import (
 // incomingTx is a transaction that the source has decided, and that is undecided or waiting on the target.
 type incomingTx struct {
 	cellmerge.Tx
-	span *branch.Span // has the source's verdict, and the block that excluded it there
+	span *branch.Span // holds the source's verdict, and the block that excluded the transaction there
 	tx   *object.Transaction
 	dict any
 	rows []*touchedRow // row of each operation
 
-	// isOut is set if the merge omits the transaction regardless of its effects: it is not in effect on the
-	// source either, it was given up, or its author's key is revoked.
-	isOut bool
-	ops   []operation.Op // nil unless its rows are contested
-	// isCall is set for a call, and for a revert that merges like one: see callreverts.go.
+	// isOmitted is set if the merge omits the transaction regardless of its effects: it is not in effect on
+	// the source either, it was given up, or its author's key is revoked.
+	isOmitted bool
+	ops       []operation.Op // nil unless the transaction's rows are contested
+	// isCall is set for a call, and for a revert that merges like a call; see callreverts.go.
 	isCall bool
 	// followsCall is set, from edition 3 on, if the merge runs a call before this transaction.
 	followsCall bool
@@ -43,17 +43,17 @@ func (t *incomingTx) rowKeys() []string {
 
 // touchedRow is a row that incoming transactions operate on.
 type touchedRow struct {
-	key string
-	was []byte // value on the target
-	now []byte // value after the operations so far, while the row is plain
-	ops int    // number of operations still to be examined
-	all int    // number of operations in all
-	// needsBase is set if one of the transactions was made before the source had the merge base, or deletes
-	// the row. Such a row is plain only if the target has not changed it.
+	key      string
+	onTarget []byte // value on the target
+	current  []byte // value after the operations so far, while the row is plain
+	opsLeft  int    // number of operations still to be examined
+	opCount  int    // number of operations in all
+	// needsBase is set if one of the row's transactions was made before the source had the merge base, or
+	// deletes the row. Such a row can skip the cell-by-cell merge only if the target has not changed it.
 	needsBase bool
 	// isWritten is set if one of the operations is not an addition.
 	isWritten bool
-	isDeleted bool     // by a plain deletion
+	isDeleted bool     // deleted by a plain deletion
 	added     []string // fields that the operations increment
 }
 
@@ -100,17 +100,17 @@ func (p *planner) findIncoming() []branch.Span {
 	return spans
 }
 
-// decidedBy returns, in reverse order, the spans of wanted that the entry e of b decides.
+// decidedBy returns, in reverse order, the spans of the transactions in wanted that the entry e of b decides.
 func (p *planner) decidedBy(b branch.Block, e *object.Entry, wanted []object.Run) (spans []branch.Span) {
 	reasons := e.Excluded
 	for _, run := range e.Runs {
-		for _, took := range runset.Clip(wanted, run) {
-			s := branch.Span{Batch: p.batch(e.Batch), First: took.First, Count: took.Count, Merged: true, Verdict: run.Verdict}
+		for _, part := range runset.Clip(wanted, run) {
+			s := branch.Span{Batch: p.batch(e.Batch), First: part.First, Count: part.Count, Merged: true, Verdict: run.Verdict}
 			if run.Verdict != object.VerdictExcluded {
 				spans = append(spans, s)
 				continue
 			}
-			for _, x := range reasons[took.First-run.First:][:took.Count] {
+			for _, x := range reasons[part.First-run.First:][:part.Count] {
 				if s.First, s.Count, s.Block = x.Index, 1, b.ID; x.Reason == object.ReasonInherited {
 					s.Block = x.Block
 				}
@@ -125,8 +125,9 @@ func (p *planner) decidedBy(b branch.Block, e *object.Entry, wanted []object.Run
 	return spans
 }
 
-// readIncoming loads the transactions of spans into p.txs, and their rows into p.touched. It contests the
-// rows whose additions may not count, which their values would not show.
+// readIncoming loads the transactions of spans into p.txs, and their rows into p.touched. If an addition
+// (incr, append, remove) may have to be skipped, it adds the row to p.contested, since comparing values would
+// not reveal that.
 func (p *planner) readIncoming(spans []branch.Span) {
 	count := min(branch.CountTransactions(spans), branch.StageTransactions)
 	p.txs, p.touched = make([]incomingTx, 0, count), make(map[string]*touchedRow, count)
@@ -138,9 +139,9 @@ func (p *planner) readIncoming(spans []branch.Span) {
 		isRevoked := p.Directory.KeyState(s.Batch.Actor()) == directory.Revoked
 		p.eachTransaction(chunks, s.Batch, s.First, s.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
 			t := incomingTx{Tx: id, span: s, tx: tx, dict: dict, isCall: p.runsAgain(tx)}
-			t.isOut = isRevoked || s.Merged && (s.Verdict == object.VerdictDropped || p.status(p.theirs, id).IsAbsent)
+			t.isOmitted = isRevoked || s.Merged && (s.Verdict == object.VerdictDropped || p.status(p.theirs, id).IsAbsent)
 			t.followsCall = p.hasCalls && p.rules.WritesAfterCalls
-			p.hasCalls = p.hasCalls || t.isCall && !t.isOut
+			p.hasCalls = p.hasCalls || t.isCall && !t.isOmitted
 			if p.revertsCall(tx) {
 				p.recordRevert(&t)
 			}
@@ -153,8 +154,8 @@ func (p *planner) readIncoming(spans []branch.Span) {
 						row.key = string(ops[j].Key)
 						p.touched[row.key], p.sortedRows = row, append(p.sortedRows, row)
 					}
-					row.ops++
-					row.all++
+					row.opsLeft++
+					row.opCount++
 					row.noteAdditions(&ops[j])
 					t.rows[j] = row
 				}
@@ -168,7 +169,7 @@ func (p *planner) readIncoming(spans []branch.Span) {
 	}
 }
 
-// allocate returns n zero values from a slab. They all live as long as the merge, so allocating in bulk
+// allocate returns n zero values from a slab. All values live as long as the merge, so allocating in bulk
 // wastes nothing.
 func allocate[T any](slab *[]T, n int) []T {
 	if len(*slab) < n {

@@ -12,24 +12,25 @@ import (
 )
 
 // originIndex finds the origin of a transaction: the block that first applied it other than by a merge. The
-// author is taken to have seen everything that precedes the transaction there. That can be more than the
-// batch's mark implies, since a submitted batch runs after others that were accepted before it.
+// author is taken to have seen everything that precedes the transaction there. That can go beyond the block
+// that the batch names as seen (its [object.Mark]), since a submitted batch runs after other batches that
+// were accepted before it.
 //
 // The index walks back from the heads, latest block first, and only as far as needed: an origin is never
-// older than the block that the batch is marked with.
+// older than the block in the batch's mark.
 type originIndex struct {
 	queue  []branch.Block // blocks to visit, latest last
 	queued map[object.Hash]bool
 	runs   map[object.Hash][]originRun // by batch
-	// choosing are the blocks that merge or replay. A batch generated in such a block holds its signer's
-	// choices.
+	// choosing holds the blocks that merge or replay. A batch generated in such a block holds the values that
+	// the block's signer has chosen to resolve conflicts.
 	choosing map[object.Hash]bool
 }
 
 // originRun is a run of transactions that a block has applied other than by a merge.
 type originRun struct {
 	object.Run
-	position cellmerge.Position // of the first transaction; Number counts transactions, not cell operations
+	position cellmerge.Position // position of the first transaction; Number counts transactions, not cell operations
 }
 
 // cellOpBits is the number of low bits in a position's Number that count the cell operations of one
@@ -106,7 +107,7 @@ func (r *originRun) positionOf(index uint64) (cellmerge.Position, bool) {
 }
 
 // origin returns the position at which tx was first applied, and whether it ever was.
-func (h *history) origin(tx cellmerge.Tx) (first cellmerge.Position, is bool) {
+func (h *history) origin(tx cellmerge.Tx) (first cellmerge.Position, wasApplied bool) {
 	h.indexBackTo(h.header(h.batch(tx.Batch).Mark.Block).TimeMillis)
 	for _, run := range slices.Backward(h.origins.runs[tx.Batch]) {
 		if pos, in := run.positionOf(tx.Index); in {

@@ -45,7 +45,7 @@ type bank struct {
 }
 
 func newBank(t *testing.T) *bank {
-	r := newProduct(t).r
+	r := newRepoSubject(t).r
 	_, err := r.SetContract(t.Context(), "bank", []byte(bankSource))
 	must.Do(t, err)
 	for _, name := range accounts {
@@ -59,8 +59,8 @@ func newBank(t *testing.T) *bank {
 	return &bank{t: t, r: r}
 }
 
-// play carries out a step such as "ann pay a b 50" or "ben merge ann", and returns the branch's balances,
-// with what is locked. A step that the product refuses has no effect.
+// play runs a step such as "ann pay a b 50" or "ben merge ann", and returns the branch's balances, including
+// locked amounts. A step that the repository refuses has no effect.
 func (b *bank) play(step string) (balances [3]int) {
 	b.played = append(b.played, step)
 	words, ctx := strings.Fields(step), b.t.Context()
@@ -273,7 +273,8 @@ func TestPutsKeepTheirPlaceAmongCalls(t *testing.T) {
 	}
 }
 
-// Amounts are drawn from a few, so that balances often coincide.
+// Random payments, reverts and merges must keep the sum of the balances. Amounts are drawn from a few values,
+// so that balances often coincide.
 func TestPaymentsAndTheirRevertsKeepTheSum(t *testing.T) {
 	first := random.Seed(t)
 	for seed := first; seed < first+uint64(histories.For(t)/6); seed++ {
@@ -302,8 +303,8 @@ func TestPaymentsAndTheirRevertsKeepTheSum(t *testing.T) {
 	}
 }
 
-// The target attributes the deletion to its last call. After the first merge, that is the source's call,
-// which has seen the transfer but has deleted nothing.
+// The target attributes the deletion to its last call. After the first merge that is the source's call, which
+// has seen the transfer but has deleted nothing. The transfer must keep waiting all the same.
 func TestTransferFromRowThatCallHasDeletedKeepsWaiting(t *testing.T) {
 	b := newBank(t)
 	repotest.Checkout(t, b.r, "ann")

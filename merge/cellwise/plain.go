@@ -25,13 +25,15 @@ import (
 
 // A row is plain if simply running its transactions gives the same result as cellmerge would. That is the
 // case if there is one merge base, all authors had seen it, and each operation finds on the target the value
-// that its author saw, which takes one comparison per cell. Older transactions qualify too, if the target has
-// not changed the row and they lead to the source's row.
+// that its author saw, which takes one comparison per cell. Transactions older than the merge base qualify
+// too, if the target has not changed the row and running them produces the source's row. Every row that is
+// not plain is contested: cellmerge merges it.
 //
-// Values do not reveal choices, or additions and deletions that cancel out, so rows with any of these are
-// contested like all other rows. The tests check each plain row against cellmerge.
+// Comparing values does not reveal conflict resolutions, or additions and deletions that cancel out, so rows
+// with any of these are contested too. The tests check each plain row against cellmerge.
 
-// findContested fills p.contested with the rows that are not plain.
+// findContested fills p.contested with the rows that need a cell-by-cell merge, because simply running their
+// transactions might give another result.
 func (p *planner) findContested() {
 	slices.SortFunc(p.sortedRows, func(a, b *touchedRow) int { return strings.Compare(a.key, b.key) })
 	rows := p.rowsAt(p.ours, p.sortedRows)
@@ -39,7 +41,7 @@ func (p *planner) findContested() {
 		return
 	}
 	for i, row := range p.sortedRows {
-		if row.was, row.now = rows[i], rows[i]; p.conflicts.Row(row.key).Open != nil {
+		if row.onTarget, row.current = rows[i], rows[i]; p.conflicts.Row(row.key).Open != nil {
 			p.contested[row.key] = true
 		}
 	}
@@ -49,7 +51,7 @@ func (p *planner) findContested() {
 	sawBase := p.descendantsOfBase()
 	for i := range p.txs {
 		t := &p.txs[i]
-		isPlain := len(p.common) == 1 && t.span.Verdict == object.VerdictApplied && !t.isOut && !p.Lacks(p.ours.ID, t.Tx)
+		isPlain := len(p.common) == 1 && t.span.Verdict == object.VerdictApplied && !t.isOmitted && !p.Lacks(p.ours.ID, t.Tx)
 		p.withOperations(t.tx, t.dict, func(ops []operation.Op) {
 			for j := range ops {
 				row := t.rows[j]
@@ -66,8 +68,8 @@ func (p *planner) findContested() {
 	p.contestUnaccounted()
 }
 
-// contestOpenInBase marks the rows that had open cells in the merge base. The target may have resolved such a
-// cell to the very value that an author of the source saw.
+// contestOpenInBase adds to p.contested the rows that had unresolved conflicts in the merge base. The target
+// may have resolved such a conflict to the very value that an author of the source saw.
 func (p *planner) contestOpenInBase() {
 	if len(p.common) != 1 {
 		return
@@ -85,8 +87,9 @@ func (p *planner) contestOpenInBase() {
 	p.fail(open.Err())
 }
 
-// contestLackedBySource marks the rows of transactions that the target has and that are not in effect on the
-// source. The source's authors have not seen them, even if the merge base has them.
+// contestLackedBySource adds to p.contested the rows of transactions that the target has and that are not in
+// effect on the source. The source's authors have not seen these transactions, even if the merge base has
+// them.
 func (p *planner) contestLackedBySource() {
 	if len(p.sortedRows) == 0 {
 		return
@@ -101,26 +104,27 @@ func (p *planner) contestLackedBySource() {
 	}
 }
 
-// contestHiddenChanges marks the rows that the source writes, and that the target has added to, deleted or
-// decided although their values do not show it. An addition applies to any write whose author did not see it,
-// whatever happened afterwards.
+// contestHiddenChanges adds to p.contested the rows that the source writes, if the target has changed them in
+// a way that comparing values may miss: by an addition (incr, append, remove), a deletion or a conflict
+// resolution. An addition must be applied on top of any write whose author did not see the addition, whatever
+// happened afterwards.
 func (p *planner) contestHiddenChanges() {
-	isAsked := func(row *touchedRow) bool { return row != nil && row.isWritten && !p.contested[row.key] }
-	var asked []string
+	isCandidate := func(row *touchedRow) bool { return row != nil && row.isWritten && !p.contested[row.key] }
+	var candidates []string
 	for _, row := range p.sortedRows {
-		if isAsked(row) {
-			asked = append(asked, row.key)
+		if isCandidate(row) {
+			candidates = append(candidates, row.key)
 		}
 	}
-	if len(asked) == 0 {
+	if len(candidates) == 0 {
 		return
 	}
-	for _, batch := range p.opaqueBatches(asked) {
+	for _, batch := range p.opaqueBatches(candidates) {
 		p.eachTransaction(&p.chunks, batch, 0, batch.Count, func(id cellmerge.Tx, tx *object.Transaction, dict any) {
 			p.withOperations(tx, dict, func(ops []operation.Op) {
 				for i := range ops {
 					op, row := &ops[i], p.touched[string(ops[i].Key)]
-					if isAsked(row) && (op.Code.IsDelta() || op.Code == operation.Del || batch.ByMerge() || p.Open(p.Before(id), row.key) != nil) {
+					if isCandidate(row) && (op.Code.IsDelta() || op.Code == operation.Del || batch.ByMerge() || p.Open(p.Before(id), row.key) != nil) {
 						p.contested[row.key] = true
 					}
 				}
@@ -129,8 +133,9 @@ func (p *planner) contestHiddenChanges() {
 	}
 }
 
-// opaqueBatches returns the batches of the opaque blocks that only the target has and that may concern one
-// of rows, sorted by ID. Blocks of earlier editions are not marked, so all of them count as opaque.
+// opaqueBatches returns, sorted by ID, the batches that may have changed one of rows in a way that comparing
+// values would miss. They come from the blocks that only the target has and that are opaque (see
+// [branch.IsOpaque]). Blocks of earlier editions lack that flag, so all of them count as opaque.
 func (p *planner) opaqueBatches(rows []string) []branch.Batch {
 	opaque, err := ancestry.Opaque(p.ctx, p.ledger.Node, p.Target.Node(), p.Source.Node(), ancestry.NewRowSet(rows...))
 	p.fail(err)
@@ -159,8 +164,9 @@ func (p *planner) rowsAt(b *blockView, rows []*touchedRow) [][]byte {
 	return values
 }
 
-// contestOutdated marks the rows with a deletion or with transactions older than the merge base, if the
-// target has changed the row or the transactions do not lead to the source's row.
+// contestOutdated examines the rows that incoming transactions delete, or that have transactions older than
+// the merge base. It adds such a row to p.contested if the target has changed it, or if running the
+// transactions does not produce the source's row.
 func (p *planner) contestOutdated() {
 	older := slices.DeleteFunc(slices.Clone(p.sortedRows), func(row *touchedRow) bool { return !row.needsBase || p.contested[row.key] })
 	if len(older) == 0 {
@@ -168,7 +174,7 @@ func (p *planner) contestOutdated() {
 	}
 	base, theirs := p.rowsAt(p.view(p.common[0].ID), older), p.rowsAt(p.theirs, older)
 	for i := 0; i < len(older) && p.err == nil; i++ {
-		if row := older[i]; !bytes.Equal(row.was, base[i]) || !bytes.Equal(row.now, theirs[i]) {
+		if row := older[i]; !bytes.Equal(row.onTarget, base[i]) || !bytes.Equal(row.current, theirs[i]) {
 			p.contested[row.key] = true
 		}
 	}
@@ -185,7 +191,7 @@ func (p *planner) descendantsOfBase() map[object.Hash]bool {
 		since += runset.Count(e.Runs)
 		return nil
 	}))
-	if since != p.undecidedCount { // the target got some by another way, such as a pick
+	if since != p.undecidedCount { // the target got some transactions in another way, such as a pick
 		return nil
 	}
 	out := map[object.Hash]bool{base: true}
@@ -197,33 +203,33 @@ func (p *planner) descendantsOfBase() map[object.Hash]bool {
 	return out
 }
 
-// applyIfPlain reports whether op finds the values that its author saw, and if so applies it to row.now. It
-// leaves deletions to deleteIfPlain.
+// applyIfPlain reports whether op finds the values that its author saw, and if so applies it to row.current.
+// It leaves deletions to deleteIfPlain.
 func (row *touchedRow) applyIfPlain(op *operation.Op) bool {
 	if op.Flags != 0 || op.Code == operation.Del || op.Code == operation.Replace || changesRules(op) {
 		return false
 	}
-	if hadRow := op.SawRow || op.Code.IsDelta(); hadRow != (row.now != nil) {
+	if hadRow := op.SawRow || op.Code.IsDelta(); hadRow != (row.current != nil) {
 		return false
 	}
 	row.isWritten = row.isWritten || !op.Code.IsDelta()
 	var fields rowcodec.Finder
 	for i := range op.Fields {
 		f := &op.Fields[i]
-		switch now, _ := fields.Lookup(row.now, f.Name); {
+		switch now, _ := fields.Lookup(row.current, f.Name); {
 		case op.Code == operation.Incr && !fieldeffect.CanAdd(true, now):
 			return false
 		case op.Code.IsFieldwise() && !operation.SeenMatches(f.Seen, now):
 			return false
-		case op.Code == operation.Append, op.Code == operation.Remove: // an element that was added and removed again would not show
+		case op.Code == operation.Append, op.Code == operation.Remove: // values would hide an element added and then removed
 			return false
 		}
 	}
-	if row.ops--; row.ops == 0 && !row.needsBase {
+	if row.opsLeft--; row.opsLeft == 0 && !row.needsBase {
 		return true
 	}
 	var err error
-	row.now, err = applyOp(op, row.now)
+	row.current, err = applyOp(op, row.current)
 	return err == nil
 }
 
@@ -237,14 +243,15 @@ func applyOp(op *operation.Op, row []byte) ([]byte, error) {
 	return row, err
 }
 
-// deleteIfPlain is applyIfPlain for a deletion. That conflicts with any edit of the target, so it is plain
-// only as the last operation on a row that the target has left alone. Two later checks prove this:
-// contestOutdated compares the values, and contestHiddenChanges finds additions that cancel out.
+// deleteIfPlain is the counterpart of applyIfPlain for a deletion. A deletion conflicts with any edit of the
+// target, so it is plain only as the last operation on a row that the target has not changed. Two later
+// checks prove this: contestOutdated compares the values, and contestHiddenChanges finds additions that
+// cancel out.
 func (p *planner) deleteIfPlain(row *touchedRow, op *operation.Op) bool {
-	if !p.rules.PlainDeletions || op.Code != operation.Del || op.Flags != 0 || row.ops > 1 || p.hasCalls || !p.mayHaveRivals(row.key) {
+	if !p.rules.PlainDeletions || op.Code != operation.Del || op.Flags != 0 || row.opsLeft > 1 || p.hasCalls || !p.mayHaveRivals(row.key) {
 		return false
 	}
-	if row.now == nil || !bytes.Equal(op.RowSeen, rowcodec.VersionOf(row.now)) {
+	if row.current == nil || !bytes.Equal(op.RowSeen, rowcodec.VersionOf(row.current)) {
 		return false
 	}
 	// The deletions of a dropped table are decided together with its schema.
@@ -252,7 +259,7 @@ func (p *planner) deleteIfPlain(row *touchedRow, op *operation.Op) bool {
 		return false
 	}
 
-	row.now = nil
+	row.current = nil
 	row.needsBase, row.isWritten, row.isDeleted = true, true, true
 	return true
 }
@@ -265,8 +272,8 @@ func changesRules(op *operation.Op) bool {
 	}))
 }
 
-// contestDifferingRecords marks the rows whose conflict records differ between the sides and, if the merge
-// chooses a side, all rows with open cells.
+// contestDifferingRecords adds to p.contested the rows whose conflict records differ between the sides and,
+// with --ours or --theirs, all rows with unresolved conflicts.
 func (p *planner) contestDifferingRecords() {
 	rows := p.rowsWithDifferingRecords()
 	if p.choosesSide() {
@@ -278,7 +285,8 @@ func (p *planner) contestDifferingRecords() {
 }
 
 // rowsWithDifferingRecords returns the rows whose conflict records differ between the sides. If there is one
-// merge base, cells that only the target has opened or decided stay as they are, and are not even read.
+// merge base, conflicts that only the target has recorded or resolved stay as they are, and are not even
+// read.
 func (p *planner) rowsWithDifferingRecords() []string {
 	if len(p.common) != 1 {
 		rows, err := conflicts.Differing(p.ctx, p.ours.state, p.theirs.state)
@@ -288,8 +296,9 @@ func (p *planner) rowsWithDifferingRecords() []string {
 
 	rows, err := conflicts.Differing(p.ctx, p.view(p.common[0].ID).state, p.theirs.state)
 	p.fail(err)
-	// A touched row that is open on the target or in the base is contested already. If it is open only on
-	// the source, it is among the rows that the source has changed.
+	// If an incoming transaction touches a row that has an unresolved conflict on the target or in the base,
+	// the row is in p.contested already. If only the source has the conflict, the row is among the rows that
+	// the source has changed.
 	slices.Sort(rows)
 	ours, theirs := conflicts.Cached(p.ours.state), conflicts.Cached(p.theirs.state)
 	return slices.DeleteFunc(slices.Compact(rows), func(row string) bool {
@@ -298,9 +307,9 @@ func (p *planner) rowsWithDifferingRecords() []string {
 	})
 }
 
-// contestUnaccounted marks the rows that merges on the source have changed, although no incoming transaction
-// touches them. It skips rows that incoming calls may change, and rows of closed tables, which on each branch
-// are whatever the calls make of them.
+// contestUnaccounted adds to p.contested the rows that merges on the source have changed, although no
+// incoming transaction touches them. It skips rows that incoming contract calls may change. It also skips
+// tables that only a contract may change, since each branch derives their rows from the calls alone.
 func (p *planner) contestUnaccounted() {
 	isMerge := func(b ancestry.Block) bool { return !b.Absorbed.IsZero() }
 	if len(p.common) < 2 && !slices.ContainsFunc(slices.Collect(maps.Values(p.sourceOnly)), isMerge) {
@@ -333,9 +342,9 @@ func (p *planner) schemaRow(b *blockView, name string) []byte {
 	return p.shownRow(b, string(k))
 }
 
-// spreadContested marks all rows of a transaction as contested if one is, since the transaction may have to
-// wait as a whole, and repeats that to a fixed point. It decodes the transactions on contested rows, and
-// returns them by row, in order.
+// spreadContested marks all rows of a transaction as contested if any of them is, since the transaction may
+// have to wait as a whole, and repeats that to a fixed point. It decodes the transactions on contested rows,
+// and returns them by row, in order.
 func (p *planner) spreadContested() map[string][]*incomingTx {
 	byRow := map[string][]*incomingTx{}
 	if len(p.contested) == 0 {
@@ -375,15 +384,15 @@ func (p *planner) spreadContested() map[string][]*incomingTx {
 	return byRow
 }
 
-// mayBeRefused reports whether a contract, a table's rules or a changed schema could reject a plain
-// transaction. If so, plain transactions have to take part in the trial.
+// mayBeRefused reports whether a contract, a table's rules or a changed schema could reject a transaction on
+// rows that need no cell-by-cell merge. If so, such transactions have to run in the [trial] too.
 func (p *planner) mayBeRefused() bool {
 	if p.hasCalls || p.isReplay() {
 		return true
 	}
 	last := ""
 	for _, row := range p.sortedRows {
-		if row.isDeleted { // the rules of any table may refer to it
+		if row.isDeleted { // a rule of any table may refer to the deleted row
 			return true
 		}
 		if last != "" && strings.HasPrefix(row.key, last) {

@@ -18,34 +18,35 @@ func add(n int) historycheck.Act {
 	return historycheck.Act{Kind: historycheck.Add, Field: historycheck.Number, Value: n}
 }
 
-// commit makes a block of each act.
-func (p *product) commit(on *historycheck.View, acts ...historycheck.Act) *historycheck.View {
+// commit commits each act in a block of its own, and returns the last view.
+func (p *repoSubject) commit(on *historycheck.View, acts ...historycheck.Act) *historycheck.View {
 	for _, a := range acts {
 		on = p.Do(on, len(p.txs)+1, []historycheck.Act{a})
 	}
 	return on
 }
 
-func (p *product) wantNumber(v *historycheck.View, want ...int) {
+func (p *repoSubject) wantNumber(v *historycheck.View, want ...int) {
 	p.t.Helper()
 	if got := v.Cell(0, historycheck.Number); !slices.Equal(got, want) || v.Fault != nil {
 		p.t.Errorf("the number is %v, want %v (%v)", got, want, v.Fault)
 	}
 }
 
-// The target shows what the source's author saw, and has had a payment meanwhile that he did not see.
+// The target shows the value that the source's author saw, but has meanwhile had an addition that this author
+// did not see. The addition must count for the source's value.
 func TestAnAdditionThatIsSetBackCountsForTheOtherValue(t *testing.T) {
-	p := newProduct(t)
+	p := newRepoSubject(t)
 	start := p.Start()
 	ann, bob := p.commit(start, add(1000), put(20)), p.commit(start, put(30))
 	p.wantNumber(p.Merge(ann, bob), 20, 1030)
 	p.wantNumber(p.Merge(bob, ann), 1030, 20)
 }
 
-// The same, where the payment has reached the target by a merge, whose header does not list the row, and lies
-// in the region of a shortcut.
+// An addition that the source's author did not see is also found if it reached the target through a merge,
+// whose header does not list the row, and lies in the region of a shortcut.
 func TestAnAdditionIsFoundBehindAMergeAndAShortcut(t *testing.T) {
-	p := newProduct(t)
+	p := newRepoSubject(t)
 	start := p.Start()
 	elsewhere := historycheck.Act{Kind: historycheck.Add, Row: 1, Field: historycheck.Number, Value: 1}
 	bob := p.commit(start, put(30))
@@ -54,18 +55,19 @@ func TestAnAdditionIsFoundBehindAMergeAndAShortcut(t *testing.T) {
 	p.wantNumber(p.Merge(p.commit(ann, slices.Repeat([]historycheck.Act{elsewhere}, 18)...), bob), 20, 1030)
 }
 
-// The target shows what the source's author saw, since it has chosen that.
+// The target shows the value that the source's author saw, but only because it has chosen that value in a
+// conflict. The choice counts as a change.
 func TestAChoiceOfWhatIsShownIsAChange(t *testing.T) {
-	p := newProduct(t)
+	p := newRepoSubject(t)
 	start := p.Start()
 	open := p.Merge(p.commit(start, put(1)), p.commit(start, put(2)))
 	p.wantNumber(p.Merge(p.commit(open, put(1)), p.commit(open, put(2))), 1, 2)
 }
 
-// The same, where the cell was opened and decided on the target alone. Of the two who had written the chosen
-// value the source's author knew one, so a doubt is left.
+// A choice also counts as a change if the conflict arose and was resolved on the target alone. The source's
+// author knew only one of the two writes of the chosen value, so the merge leaves a conflict.
 func TestAChoiceOnTheTargetAloneIsSeen(t *testing.T) {
-	p := newProduct(t)
+	p := newRepoSubject(t)
 	start := p.Start()
 	bob := p.commit(start, put(1))
 	both := p.Merge(p.commit(start, put(1)), bob)
@@ -74,7 +76,7 @@ func TestAChoiceOnTheTargetAloneIsSeen(t *testing.T) {
 }
 
 func TestAMergeReadsOnlyBlocksOfTheTargetThatAddOrDelete(t *testing.T) {
-	p := newProductOf(t, editions.Edition2)
+	p := newRepoSubjectOf(t, editions.Edition2)
 	start := p.Start()
 	bob, elsewhere := p.commit(start, put(30)), historycheck.Act{Kind: historycheck.Put, Row: 1, Value: 7}
 	horizon := func(ours *historycheck.View) uint64 {
@@ -97,9 +99,10 @@ func TestAMergeReadsOnlyBlocksOfTheTargetThatAddOrDelete(t *testing.T) {
 	}
 }
 
-// The block that the sides have in common has a move, which waits on the source. There the row was kept.
+// The block that both sides share has a transaction that moves a row. On the source that transaction waits,
+// and the row was kept. The merge must leave the row's existence in conflict.
 func TestARowThatIsKeptAgainstAWaitingMoveIsOpen(t *testing.T) {
-	p := newProduct(t)
+	p := newRepoSubject(t)
 	start := p.Start()
 	remove := historycheck.Act{Kind: historycheck.Delete, Field: historycheck.Existence}
 	ann := p.commit(start, add(1000))
@@ -114,7 +117,8 @@ func TestARowThatIsKeptAgainstAWaitingMoveIsOpen(t *testing.T) {
 	}
 }
 
-// A deletion finds the row that its author saw in each case, but conflicts with any change that counts.
+// In each case the deletion finds the row as its author saw it. It must still conflict with additions that
+// cancel out, but not with a value that was set and set back.
 func TestADeletionOfARowThatLooksUnchanged(t *testing.T) {
 	for _, test := range []struct {
 		ours []historycheck.Act
@@ -123,7 +127,7 @@ func TestADeletionOfARowThatLooksUnchanged(t *testing.T) {
 		{[]historycheck.Act{put(7), put(20)}, []int{historycheck.Gone}},
 		{[]historycheck.Act{add(1000), add(-1000)}, []int{historycheck.There, historycheck.Gone}},
 	} {
-		p := newProduct(t)
+		p := newRepoSubject(t)
 		start := p.Start()
 		bob := p.commit(start, historycheck.Act{Kind: historycheck.Delete, Field: historycheck.Existence})
 		merged := p.Merge(p.commit(start, test.ours...), bob)
@@ -134,7 +138,7 @@ func TestADeletionOfARowThatLooksUnchanged(t *testing.T) {
 }
 
 func TestADeletionWaitsForARowThatRefersToIt(t *testing.T) {
-	p := newProduct(t)
+	p := newRepoSubject(t)
 	p.commitOn("master", createParent, createChild, "INSERT INTO p VALUES (1, 'x')")
 	p.commitOn("theirs", "DELETE FROM p")
 	p.commitOn("master", "INSERT INTO c VALUES (1, 1)")
@@ -146,9 +150,10 @@ func TestADeletionWaitsForARowThatRefersToIt(t *testing.T) {
 	p.wantCell("-", "p", "v", key.Int(1))
 }
 
-// An addition to a field that the target has set to 0 leads to the row that the deletion expects.
+// The source's addition, applied to a field that the target has set to 0, gives exactly the row that the
+// deletion expects. The deletion must conflict all the same.
 func TestADeletionConflictsWithAnEditThatItsPreconditionMisses(t *testing.T) {
-	p := newProduct(t)
+	p := newRepoSubject(t)
 	p.commitOn("master", `{"op":"put","table":"t","key":"a","fields":{"v":1}}`)
 	p.commitOn("theirs", `{"op":"incr","table":"t","key":"a","fields":{"n":5}}`)
 	p.commitOn("theirs", `{"op":"del","table":"t","key":"a"}`)

@@ -61,14 +61,14 @@ type planner struct {
 	ours, theirs *blockView
 	common       []ancestry.Block               // merge bases
 	sourceOnly   map[object.Hash]ancestry.Block // blocks that only the source has
-	conflicts    *conflicts.Set                 // starts as the target's, and ends as the result's
+	conflicts    *conflicts.Set                 // conflict records: initially the target's, finally the result's
 	found        *branch.Reconciliation
 
 	txs            []incomingTx
 	undecidedCount uint64 // number of txs without a verdict on the target
 	hasCalls       bool
 	callable       *callableTables // computed on demand
-	revertedTables map[string]bool // by incoming reverts of calls
+	revertedTables map[string]bool // tables that incoming reverts of calls write
 	revertedCalls  map[cellmerge.Tx]bool
 	touched        map[string]*touchedRow
 	sortedRows     []*touchedRow
@@ -78,8 +78,8 @@ type planner struct {
 
 	decided   []cellmerge.DecidedTx
 	decisions map[cellmerge.Tx]cellmerge.Decision
-	undone    map[cellmerge.Tx][]string // given up but in effect on the target, with their rows
-	kept      map[cellmerge.Tx]bool     // given up but impossible to undo
+	undone    map[cellmerge.Tx][]string // given-up transactions that are in effect on the target, with their rows
+	kept      map[cellmerge.Tx]bool     // given-up transactions that cannot be undone
 
 	reviews    map[string]*tableReview  // by table; nil before edition 3
 	ourSchemas map[string]cellmerge.Row // cache of mergedSchema
@@ -160,13 +160,14 @@ func (p *planner) isReplay() bool { return len(p.Spans) > 0 && p.Spans[0].Replay
 // choosesSide reports whether the merge was ordered with --ours or --theirs.
 func (p *planner) choosesSide() bool { return p.Mode == object.ModeOurs || p.Mode == object.ModeTheirs }
 
-// needsRuling reports whether cellmerge determines the effects of t. In a replay, a transaction that does not
-// wait or was never applied anywhere runs by its preconditions instead.
+// needsRuling reports whether cellmerge determines the effects of t. In a replay it does so only for a
+// transaction that is waiting and was applied somewhere; any other transaction simply runs, subject to its
+// preconditions.
 func (p *planner) needsRuling(t *incomingTx) bool {
 	return t.ops != nil && (!p.isReplay() || p.merge.Forced[t.Tx])
 }
 
-// contestWaiting marks the rows of the waiting transactions that a replay names.
+// contestWaiting adds to p.contested the rows of the waiting transactions that a replay names.
 func (p *planner) contestWaiting() {
 	for i := range p.txs {
 		if t := &p.txs[i]; p.hasWaited(t) {
@@ -178,8 +179,8 @@ func (p *planner) contestWaiting() {
 }
 
 func (p *planner) hasWaited(t *incomingTx) bool {
-	_, isDone := p.origin(t.Tx)
-	return isDone && !t.isOut && p.Lacks(p.ours.ID, t.Tx)
+	_, wasApplied := p.origin(t.Tx)
+	return wasApplied && !t.isOmitted && p.Lacks(p.ours.ID, t.Tx)
 }
 
 // findDecided finds the transactions on which the sides have recorded different decisions. Their rows are
@@ -193,7 +194,7 @@ func (p *planner) findDecided() {
 		d := cellmerge.DecidedTx{IncomingTx: cellmerge.IncomingTx{Tx: tx}, Ours: ours.Decision, Theirs: theirs.Decision}
 		if has := p.Has(p.ours.ID, tx); has != p.Has(p.theirs.ID, tx) {
 			ops, body := p.operations(tx)
-			p.kept[tx] = has && p.runsAgain(body) // it cannot be undone
+			p.kept[tx] = has && p.runsAgain(body) // a call that has run cannot be undone
 			for _, op := range ops {
 				d.Rows, p.contested[string(op.Key)] = append(d.Rows, string(op.Key)), true
 			}
@@ -202,8 +203,8 @@ func (p *planner) findDecided() {
 	}
 }
 
-// mergeContested merges the contested rows and finds the transactions that have to wait. It sets
-// t.mustRestart if it has to be called again.
+// mergeContested merges the rows in p.contested cell by cell, and finds the transactions that have to wait.
+// It sets t.mustRestart if it has to be called again.
 func (p *planner) mergeContested(t *trial) {
 	t.mustRestart, t.late, t.refusals = false, nil, map[cellmerge.Tx]*object.Exclusion{}
 	t.byRow, t.byTx = p.spreadContested(), map[cellmerge.Tx]*incomingTx{}
@@ -212,9 +213,9 @@ func (p *planner) mergeContested(t *trial) {
 	for i := range p.txs {
 		in := &p.txs[i]
 		switch {
-		case in.isOut && (in.span.Verdict != object.VerdictDropped || p.Lacks(p.theirs.ID, in.Tx)):
+		case in.isOmitted && (in.span.Verdict != object.VerdictDropped || p.Lacks(p.theirs.ID, in.Tx)):
 			p.merge.Left[in.Tx] = true
-		case in.isOut: // dropped by edition 1, so it counts as seen
+		case in.isOmitted: // dropped by edition 1, so the transaction counts as seen
 		case p.merge.Left[in.Tx] || p.isInherited(in) || p.hasOriginal(in):
 		case in.ops != nil || t.includesPlain:
 			t.byTx[in.Tx] = in
@@ -229,7 +230,8 @@ func (p *planner) mergeContested(t *trial) {
 	}
 
 	p.waiting = p.merge.FindBlocked(all, t)
-	// --theirs forces the transactions that only conflicts block. That may unblock or block others.
+	// --theirs forces the transactions that are blocked by nothing but conflicts. That may unblock or block
+	// other transactions.
 	for p.Mode == object.ModeTheirs && !t.mustRestart && p.forceBlocked(t) {
 		t.late = nil
 		p.waiting = p.merge.FindBlocked(all, t)
@@ -242,15 +244,15 @@ func (p *planner) isInherited(t *incomingTx) bool {
 	if !t.span.Merged || t.span.Verdict != object.VerdictExcluded {
 		return false
 	}
-	_, isDone := p.origin(t.Tx)
-	return !isDone || t.ops == nil
+	_, wasApplied := p.origin(t.Tx)
+	return !wasApplied || t.ops == nil
 }
 
 // resetMerge sets up p.merge for the rows that are currently contested.
 func (p *planner) resetMerge() {
 	p.setWantedRows(maps.Clone(p.contested))
 	p.resolver = &resolver{
-		planner: p, answers: map[[2]string]answer{}, resolved: map[string][]string{}, results: map[*blockView]*derived.Records{},
+		planner: p, answers: map[[2]string]logicAnswer{}, resolved: map[string][]string{}, results: map[*blockView]*derived.Records{},
 	}
 	p.merge = &cellmerge.Merge{
 		History: p, Ours: p.ours.ID, Theirs: p.theirs.ID, Join: p.resolver.join, Left: map[cellmerge.Tx]bool{}, Forced: map[cellmerge.Tx]bool{},
@@ -287,8 +289,8 @@ func (p *planner) resetMerge() {
 	}
 }
 
-// forceBlocked forces the transactions that wait because of a conflict, and reports whether there were any
-// new ones. If so, all waiting transactions get another try.
+// forceBlocked forces the transactions that wait because of a conflict, and reports whether any of them was
+// not forced before. If so, all waiting transactions get another try.
 func (p *planner) forceBlocked(t *trial) (more bool) {
 	for tx := range p.waiting {
 		if p.isInConflict(t, tx) && !p.merge.Forced[tx] {

@@ -8,7 +8,8 @@ import (
 	"aergo/repo/object"
 )
 
-// A merge may need only a part of a run of exclusions, if the target has decided the rest.
+// A merge may need only part of a run of exclusions, because the target has decided the rest. Each
+// transaction must keep its own exclusion.
 func TestPartOfARunKeepsItsOwnReasons(t *testing.T) {
 	batch, block := branch.Batch{ID: object.Hash{1}}, branch.Block{ID: object.Hash{2}}
 	entry := object.Entry{

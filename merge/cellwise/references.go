@@ -13,21 +13,22 @@ import (
 	"aergo/table/value"
 )
 
-// A reference means the row that its author saw under the key. If the other side has meanwhile decided for a
-// rival of that row, the key stands for something else, and the merge opens the reference:
+// A reference means the row that its author saw under the key. If the other side has meanwhile replaced that
+// row by a rival (a row created independently under the same key), the key stands for something else. The
+// merge then records a conflict in the cell that holds the reference:
 //
 //	ours:   t1: replace customers 7 {name: Cy}   keeps Cy, and gives up Bo
 //	        t2: insert customers 8 {name: Bo}    only with resolve --both
 //	theirs: t3: put orders 1 customer=7          where 7 is still Bo
 //	merged: the customer of order 1 shows 8 (t1) and lists 7 (t3)
 //
-// Without t2 the other value is absent. A reference that is part of its row's key has no cell of its own, so
-// the existence of that row is opened.
+// Without t2, the cell would be empty instead of showing 8. A reference that is part of its row's key has no
+// cell of its own, so the conflict is then about whether that row exists.
 
-// foreignKey is a rule by which the rows of a table refer to those of a parent table.
+// foreignKey is a rule by which the rows of a table refer to the rows of a parent table.
 type foreignKey struct {
 	parent  string
-	columns []string // IDs, in the order of the parent's key
+	columns []string // column IDs, in the order of the parent's key
 	ownKey  []string // the IDs of the key columns of the referring table
 }
 
@@ -59,15 +60,16 @@ func (f *foreignKey) parentRow(tuple, fields []byte) string {
 	return string(key.RowFromEncoded(f.parent, key.Append(nil, components...)))
 }
 
-// reference is one side's reference to a row that the other side may have replaced by a rival.
+// reference is one side's reference to a row that the other side may have replaced by a different row with
+// the same key.
 type reference struct {
 	*foreignKey
-	side         int // that has written the reference
+	side         int // the side that wrote the reference: 0 for the target, 1 for the source
 	from, to     string
 	by, decision cellmerge.Tx
 }
 
-// referenceReview holds what a merge has found out about references.
+// referenceReview holds the foreign keys of a merge, and the references that may have become stale.
 type referenceReview struct {
 	rules      map[string][]*foreignKey // by referring table
 	candidates []*reference
@@ -92,7 +94,7 @@ func (p *planner) listReferences(wanted map[string]bool) *referenceReview {
 		}
 		for _, row := range p.changedRows(name, 0) {
 			p.addReferences(v, 0, row, func(to string) bool {
-				_, parent, _, _ := key.Split([]byte(to)) // the rule has made the key
+				_, parent, _, _ := key.Split([]byte(to)) // parentRow has built the key, so it is well-formed
 				return replaced[parent][to] && p.showDifferentRows(to)
 			})
 		}
@@ -104,7 +106,8 @@ func (p *planner) listReferences(wanted map[string]bool) *referenceReview {
 	return v
 }
 
-// readForeignKeys returns the rules of the tables that refer to others, on the target or else on the source.
+// readForeignKeys returns the foreign keys of each table. For a table with foreign keys on both sides, the
+// target's take precedence.
 func (p *planner) readForeignKeys() map[string][]*foreignKey {
 	rules := map[string][]*foreignKey{}
 	prefix := []byte{byte(key.KindSchema)}
@@ -120,7 +123,7 @@ func (p *planner) readForeignKeys() map[string][]*foreignKey {
 	return rules
 }
 
-// foreignKeysOf returns the references that are in force in a schema row.
+// foreignKeysOf returns the foreign keys that are in force in a schema row.
 func foreignKeysOf(row []byte) (found []*foreignKey) {
 	for _, f := range table.FieldList(row) {
 		parent := table.ReferencedTable(f.Name, f.Enc)
@@ -131,7 +134,7 @@ func foreignKeysOf(row []byte) (found []*foreignKey) {
 		schema := table.ReadStoredSchema(row)
 		rule := &foreignKey{parent: parent, ownKey: schema.Key()}
 		isInForce := !schema.IsDropped()
-		for e := range value.Elements(slices.Collect(value.Elements(f.Enc))[1]) { // its kind, columns and table
+		for e := range value.Elements(slices.Collect(value.Elements(f.Enc))[1]) { // the rule's elements are its kind, columns and table
 			id, _ := value.AsText(e)
 			column, _ := schema.Column(string(id))
 			isInForce = isInForce && !column.Dropped
@@ -144,8 +147,8 @@ func foreignKeysOf(row []byte) (found []*foreignKey) {
 	return found
 }
 
-// findReplacedRows returns the rows that incoming transactions replace, by table. Each decision between
-// rivals does so.
+// findReplacedRows returns the rows that incoming transactions replace, by table. Every decision between
+// rival rows is such a replacement.
 func (p *planner) findReplacedRows() map[string]map[string]bool {
 	rows := map[string]map[string]bool{}
 	for i := range p.txs {
@@ -163,8 +166,8 @@ func (p *planner) findReplacedRows() map[string]map[string]bool {
 	return rows
 }
 
-// addReferences adds the references of a row on one side to the candidates, if the rows that they refer to
-// pass keep.
+// addReferences adds the references in one side's version of a row to the candidates, if the rows that they
+// refer to pass keep.
 func (p *planner) addReferences(v *referenceReview, side int, row string, keep func(to string) bool) {
 	kind, name, tuple, err := key.Split([]byte(row))
 	if p.fail(err) || kind != key.KindRow || v.rules[name] == nil {
@@ -182,10 +185,10 @@ func (p *planner) addReferences(v *referenceReview, side int, row string, keep f
 	}
 }
 
-// findStaleReferences keeps the candidates that were written without knowledge of a replacement of their row,
-// and contests the rows at both ends.
+// findStaleReferences keeps the candidate references whose authors did not know that the referenced row was
+// replaced, and adds the referring and the referenced rows to p.contested.
 func (p *planner) findStaleReferences(v *referenceReview) {
-	decisions := [2]map[string]cellmerge.Tx{{}, {}} // by the side of the reference, and row
+	decisions := [2]map[string]cellmerge.Tx{{}, {}} // first replacement of each row, by the side of the reference
 	for _, r := range v.candidates {
 		to := r.to
 		if _, isKnown := decisions[r.side][to]; !isKnown {
@@ -207,10 +210,10 @@ func (p *planner) findStaleReferences(v *referenceReview) {
 	}
 }
 
-// addStaleReference adds r to the review of its table, which it starts if the schema is the same on both
-// sides.
+// addStaleReference adds r to the [tableReview] of the referring table. It creates the review if necessary: a
+// table whose schema is the same on both sides has none yet.
 func (p *planner) addStaleReference(r *reference) {
-	_, name, _, _ := key.Split([]byte(r.from)) // addReferences has checked it
+	_, name, _, _ := key.Split([]byte(r.from)) // addReferences has checked the key
 	if p.reviews[name] == nil {
 		schemaKey, err := key.Schema(name)
 		p.fail(err)
@@ -223,8 +226,8 @@ func (p *planner) addStaleReference(r *reference) {
 	review.references[r.from] = append(review.references[r.from], r)
 }
 
-// firstReplacement returns the first transaction that replaces a row, among those that only the given side
-// has. It returns the zero Tx if there is none.
+// firstReplacement returns the first transaction that replaces row and that only the given side has. It
+// returns the zero Tx if there is none.
 func (p *planner) firstReplacement(side int, row string) cellmerge.Tx {
 	var first *cellmerge.CellOp
 	for _, op := range p.Only(p.side(side).ID, p.side(1-side).ID, row) {
@@ -238,7 +241,8 @@ func (p *planner) firstReplacement(side int, row string) cellmerge.Tx {
 	return first.Tx
 }
 
-// openStaleReferences opens each reference of a merged row whose author meant a row that is given up.
+// openStaleReferences records a conflict for each reference in a merged row whose author meant a row that has
+// been discarded in favour of another row with the same key.
 func (p *planner) openStaleReferences(references []*reference, merged *cellmerge.RowResult) {
 	for _, r := range references {
 		own := [2]cellmerge.Row{merged.Ours, merged.Theirs}[r.side]
@@ -257,8 +261,9 @@ func (p *planner) openStaleReferences(references []*reference, merged *cellmerge
 	}
 }
 
-// findRedirection returns the values, by field, with which a reference points to the new key of its row. If
-// there are none, it returns an absent value for one of its columns, or else for the row's existence.
+// findRedirection returns the values, by field, that make a reference point to the new key of its row. If no
+// such values exist, it returns an absent value for one of the reference's columns or, if all of them are key
+// columns, for the row's existence.
 func (p *planner) findRedirection(r *reference) map[string][]byte {
 	at := slices.IndexFunc(r.columns, r.isField)
 	if at < 0 {
@@ -287,8 +292,9 @@ func (p *planner) findRedirection(r *reference) map[string][]byte {
 	return fields
 }
 
-// findNewKey returns the old and the new key of the row that a reference means, or nil unless the decision
-// has kept both of two rivals. Such a decision inserts the other row with its next transaction.
+// findNewKey returns the old and the new key of the row that a reference means. Both are nil unless two rows
+// competed for the old key and the user kept both. In that case the transaction that follows the decision
+// inserts the displaced row under the new key.
 func (p *planner) findNewKey(r *reference) (was, now []key.Component) {
 	rivals := p.Open(p.Before(r.decision), r.to)[cellmerge.Existence]
 	next := cellmerge.Tx{Batch: r.decision.Batch, Index: r.decision.Index + 1}

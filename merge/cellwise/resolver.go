@@ -21,14 +21,14 @@ import (
 // parts, and a field of a row by the target's merge logic, unless one value is the result of a formula.
 type resolver struct {
 	*planner
-	answers  map[[2]string]answer // latest answer, by row and field
-	resolved map[string][]string  // fields with answers, by row
+	answers  map[[2]string]logicAnswer // latest answer, by row and field
+	resolved map[string][]string       // fields with answers, by row
 	times    map[string]map[string]uint64
 	results  map[*blockView]*derived.Records
 }
 
-// answer is the decision of merge logic on the value that tx wrote.
-type answer struct {
+// logicAnswer is the decision of merge logic on the value that tx wrote.
+type logicAnswer struct {
 	tx cellmerge.Tx
 	execution.Resolution
 }
@@ -61,7 +61,7 @@ func (r *resolver) join(c cellmerge.Conflict) ([]byte, bool) {
 	if r.fail(err) || resolution.Unruled {
 		return nil, false
 	}
-	r.answers[[2]string{c.Row, c.Field}], r.resolved[c.Row] = answer{c.Writer.Tx, resolution}, append(r.resolved[c.Row], c.Field)
+	r.answers[[2]string{c.Row, c.Field}], r.resolved[c.Row] = logicAnswer{c.Writer.Tx, resolution}, append(r.resolved[c.Row], c.Field)
 	if resolution.Exclude {
 		return nil, false
 	}
@@ -75,9 +75,10 @@ func (r *resolver) join(c cellmerge.Conflict) ([]byte, bool) {
 	return nilIfAbsent(resolution.Value), true
 }
 
-// joinResults returns the value to which the result of a formula gives way (see package derived). Of two
-// results it returns the target's. The cell is stale unless a spreadsheet has calculated that value from the
-// merged row.
+// joinResults resolves a conflict in which a value is the result of a formula (see package derived): the
+// other value wins. If both values are results, the target's wins. The cell is then stale unless a
+// spreadsheet has calculated that value from the merged row. The boolean is false if neither value is a
+// result.
 func (r *resolver) joinResults(c cellmerge.Conflict) ([]byte, bool) {
 	if !r.rules.DerivedResults {
 		return nil, false

@@ -44,8 +44,8 @@ func (p *planner) buildResult(t *trial) {
 	slices.SortFunc(p.found.Edits, func(a, b state.Edit) int { return bytes.Compare(a.Key, b.Key) })
 }
 
-// addExclusion adds an exclusion to the ruling of a transaction that waits, or whose value an open cell lists
-// but does not show.
+// addExclusion adds an exclusion to the ruling of a transaction that waits, or whose value is only listed as
+// an alternative in a cell with an unresolved conflict.
 func (p *planner) addExclusion(t *trial, in *incomingTx) {
 	obstacle, waits := p.waiting[in.Tx]
 	switch {
@@ -72,11 +72,11 @@ func (p *planner) addExclusion(t *trial, in *incomingTx) {
 	}
 }
 
-// cellExclusion returns the exclusion for a transaction that waits, or is not shown, because of the given
-// cell.
+// cellExclusion returns the exclusion for a transaction that a conflict in the given cell affects: the
+// transaction waits, or its value is not the value that the cell shows.
 func (p *planner) cellExclusion(in *incomingTx, row, field string) *object.Exclusion {
 	shown := p.merge.Row(row).Shown()
-	if _, waits := p.waiting[in.Tx]; !waits && field != cellmerge.Existence { // its value is listed, perhaps in a hidden row
+	if _, waits := p.waiting[in.Tx]; !waits && field != cellmerge.Existence { // the value is listed, perhaps in a hidden row
 		shown = p.merge.Row(row).Fields
 	}
 	x := &object.Exclusion{Reason: object.ReasonFieldChanged, Key: []byte(row), Field: field}
@@ -100,9 +100,10 @@ func (p *planner) cellExclusion(in *incomingTx, row, field string) *object.Exclu
 	return x
 }
 
-// addChoices adds the choices in row that the merge's author has to sign: the values of forced transactions
-// and, with --ours or --theirs, that side's value wherever the two sides show different ones. Conflicts
-// between third parties stay open, unless Sides.StaysDeleted decides them.
+// addChoices adds the conflict resolutions in row that the merge's author has to sign. These are the values
+// of forced transactions and, with --ours or --theirs, that side's value wherever the two sides show
+// different values. Conflicts that the sides have only inherited from other branches stay unresolved, unless
+// Sides.StaysDeleted decides them.
 func (p *planner) addChoices(row string, merged *cellmerge.RowResult) {
 	p.chooseRival(row, merged)
 	chosen := map[string][]byte{}
@@ -123,9 +124,9 @@ func (p *planner) addChoices(row string, merged *cellmerge.RowResult) {
 			}
 		}
 	}
-	there, isChosen := chosen[cellmerge.Existence]
+	existence, isChosen := chosen[cellmerge.Existence]
 	switch {
-	case isChosen && there == nil:
+	case isChosen && existence == nil:
 		p.found.Carried = append(p.found.Carried, execution.Effect{Key: []byte(row), Kind: execution.EffectDelete})
 		return
 	case isChosen && merged.IsHidden():
@@ -151,8 +152,8 @@ func (p *planner) recordStatuses(t *trial) {
 		if d, is := p.decisions[tx]; is {
 			s.Decision = d
 		}
-		isNowhere := p.status(p.ours, tx).IsAbsent && !p.Has(p.theirs.ID, tx) || p.status(p.theirs, tx).IsAbsent && !p.Has(p.ours.ID, tx)
-		s.IsAbsent = isNowhere || p.merge.Left[tx]
+		isAbsentOnBoth := p.status(p.ours, tx).IsAbsent && !p.Has(p.theirs.ID, tx) || p.status(p.theirs, tx).IsAbsent && !p.Has(p.ours.ID, tx)
+		s.IsAbsent = isAbsentOnBoth || p.merge.Left[tx]
 		p.conflicts.SetStatus(tx, p.completeStatus(t, tx, s))
 	}
 }
@@ -185,8 +186,9 @@ func (p *planner) completeStatus(t *trial, tx cellmerge.Tx, s conflicts.Status) 
 	return s
 }
 
-// orderSpans lists the block's transactions: first those that run in the source's order, then those that had
-// to wait for later ones, and last those that the target had decided and that are now given up.
+// orderSpans lists the block's transactions in three groups: the transactions that run in the source's order,
+// the transactions that had to wait for later ones, and the transactions that the target had decided and that
+// this merge gives up.
 func (p *planner) orderSpans(t *trial) {
 	isLate := map[*incomingTx]bool{}
 	for _, in := range t.late {
@@ -236,9 +238,9 @@ func (p *planner) addTx(in *incomingTx) {
 	switch excludedThere := s.Merged && in.span.Verdict == object.VerdictExcluded; {
 	case s.Merged && in.span.Verdict == object.VerdictDropped:
 		s.Decided, s.Verdict = true, object.VerdictDropped
-	case excludedThere && (in.isOut || isIdle || p.isInherited(in)):
+	case excludedThere && (in.isOmitted || isIdle || p.isInherited(in)):
 		s.Decided, s.Verdict, s.Block = true, object.VerdictExcluded, in.span.Block
-	case in.isOut: // its author's key is revoked
+	case in.isOmitted: // the author's key is revoked
 		s.Decided, s.Verdict = true, object.VerdictExcluded
 	case p.merge.Left[in.Tx] && !waits:
 		s.Decided, s.Verdict = true, object.VerdictDropped

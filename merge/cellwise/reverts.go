@@ -13,12 +13,13 @@ import (
 
 // Two reverts of one write are equal writes, and merge. Two reverts of one addition would both count, so a
 // revert that adds names its original (object.Revert). The invariant is that on every branch an original is
-// in effect once or not at all: one, less its reverts, plus the reverts of those, is 0 or 1.
+// in effect once or not at all: its count, which is one minus its reverts plus the reverts of these reverts,
+// is 0 or 1.
 //
 // Suppose a sale takes 5 from 100, and Ann and Bob each revert it. When Ann merges Bob the count would be -1,
 // so the merge gives up Bob's revert, and the stock stays 100. That decision travels like any other: when Bob
-// merges Ann, her revert takes the place of his. Had Ann also reverted her revert, the count would be 0 with
-// Bob's, and so his would apply.
+// merges Ann, her revert replaces Bob's. Had Ann also reverted her revert, the count would be 0 with Bob's
+// revert, which would therefore apply.
 
 // revertTx is a transaction that is marked as a revert.
 type revertTx struct {
@@ -58,12 +59,13 @@ func (p *planner) findRepeatedReverts() {
 	}
 }
 
-// contestedOriginals returns the transactions whose count the merge may put out of range: both sides have
-// reverts of them that the other lacks, or the sides disagree about giving up such a revert.
+// contestedOriginals returns the reverted transactions that the merge might undo twice, or restore twice.
+// That is possible if each side has reverts of the transaction that the other side lacks, or if the sides
+// disagree about giving up such a revert.
 func (p *planner) contestedOriginals() []object.Original {
 	incoming, found := map[object.Original]bool{}, map[object.Original]bool{}
 	for i := range p.txs {
-		if r, ok := p.txs[i].tx.Revert(); ok && !p.txs[i].isOut {
+		if r, ok := p.txs[i].tx.Revert(); ok && !p.txs[i].isOmitted {
 			incoming[r.Original] = true
 		}
 	}
@@ -81,7 +83,8 @@ func (p *planner) contestedOriginals() []object.Original {
 		}
 	}
 
-	// An author can name anything, so only an original that the target knows is looked up.
+	// A revert's author can name any transaction as the original, so only an original that the target knows
+	// is looked up.
 	maps.DeleteFunc(found, func(o object.Original, isContested bool) bool {
 		_, isKnown := p.verdictOf(o)
 		return !isContested || !isKnown
@@ -91,8 +94,9 @@ func (p *planner) contestedOriginals() []object.Original {
 	})
 }
 
-// findSurplus returns those reverts of one original without which its count is in range. It takes the
-// source's before the target's, and the latest first.
+// findSurplus returns the reverts of one original transaction that must be given up so that the original is
+// in effect either once or not at all. It picks the source's reverts before the target's, and the latest
+// first.
 func (p *planner) findSurplus(reverts []revertTx) (surplus []cellmerge.Tx) {
 	count := 1
 	for _, r := range reverts {
@@ -162,8 +166,9 @@ func (h *history) revertOf(tx cellmerge.Tx) (object.Revert, bool) {
 	return reverts[at].Revert, true
 }
 
-// Saw implements cellmerge.History. An author who had a revert that is now given up has also seen the revert
-// that takes its place: a number written after the one must not get the addition of the other.
+// Saw implements cellmerge.History. An author who saw a revert that is given up also counts as having seen
+// the revert that replaces it: a number written after the first revert must not get the addition of the
+// second.
 func (p *planner) Saw(by, tx cellmerge.Tx) bool {
 	if p.history.Saw(by, tx) {
 		return true
@@ -177,7 +182,8 @@ func (p *planner) Saw(by, tx cellmerge.Tx) bool {
 	})
 }
 
-// findGivenUpReverts returns the reverts with the given mark that are given up after the merge.
+// findGivenUpReverts returns the transactions that carry the given [object.Revert], and that are given up
+// after the merge.
 func (p *planner) findGivenUpReverts(mark object.Revert) []cellmerge.Tx {
 	if p.givenUpReverts != nil {
 		return p.givenUpReverts[mark]

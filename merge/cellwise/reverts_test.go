@@ -14,16 +14,16 @@ import (
 	"aergo/repo/object"
 )
 
-// revertBranch is a branch with the model's knowledge of it. The number of each row is its first value, plus
-// 1 if the original is in effect, plus an even number for the other additions.
+// revertBranch is a branch together with the model's record of it. The number in the first row is its initial
+// value, plus 1 if the original transfer is in effect, plus an even number for the other additions.
 type revertBranch struct {
 	*historycheck.View
-	others  int           // the bits of the other additions that it has
-	reverts []object.Hash // the batches of the reverts that it knows, and of the original
+	others  int           // the sum of the other additions, one bit each
+	reverts []object.Hash // the original's batch, then the batches of the known reverts
 }
 
-// isInEffect reports whether the original, a transfer of 1, counts. It fails the test if it counts twice, or
-// in one row only.
+// isInEffect reports whether the original transaction, a transfer of 1, is in effect. It fails the test if
+// the transfer counts twice, or in only one row.
 func (b revertBranch) isInEffect(t *testing.T) bool {
 	t.Helper()
 	first := historycheck.First(historycheck.Number)
@@ -35,11 +35,11 @@ func (b revertBranch) isInEffect(t *testing.T) bool {
 	return count == 1
 }
 
-// TestHistoriesOfReverts has people revert one transfer, revert their own and others' reverts, add to the
-// same number, and merge.
+// TestHistoriesOfReverts lets three people revert one transfer, revert their own and each other's reverts,
+// add to the same number, and merge. The transfer must always count once or not at all.
 func TestHistoriesOfReverts(t *testing.T) {
 	eachSeed(t, histories.For(t), func(t *testing.T, seed uint64) {
-		r, p := rand.New(rand.NewPCG(seed, 0)), newProduct(t)
+		r, p := rand.New(rand.NewPCG(seed, 0)), newRepoSubject(t)
 		add := func(row, n int) historycheck.Act {
 			return historycheck.Act{Kind: historycheck.Add, Row: row, Field: historycheck.Number, Value: n}
 		}
@@ -72,7 +72,7 @@ func TestHistoriesOfReverts(t *testing.T) {
 	})
 }
 
-func (p *product) mergeReverts(ours, theirs revertBranch) revertBranch {
+func (p *repoSubject) mergeReverts(ours, theirs revertBranch) revertBranch {
 	merged := revertBranch{View: p.Merge(ours.View, theirs.View), others: ours.others | theirs.others}
 	p.must(merged.Fault)
 	merged.reverts = append(slices.Clip(ours.reverts), theirs.reverts...)
@@ -80,9 +80,10 @@ func (p *product) mergeReverts(ours, theirs revertBranch) revertBranch {
 	return merged
 }
 
-// revertOne reverts one of the branch's batches. That either switches the original on or off, or is refused.
-func (p *product) revertOne(b revertBranch, which int) revertBranch {
-	p.goOn(b.View)
+// revertOne reverts one of the branch's batches. The revert must either toggle the original transfer, or be
+// refused.
+func (p *repoSubject) revertOne(b revertBranch, which int) revertBranch {
+	p.branchFrom(b.View)
 	was := b.isInEffect(p.t)
 	done, err := p.r.Revert(p.t.Context(), b.reverts[which].String(), "")
 	if errors.Is(err, repo.ErrNothing) && (which > 0 || !was) {
@@ -97,10 +98,11 @@ func (p *product) revertOne(b revertBranch, which int) revertBranch {
 	return b
 }
 
-// The reverts of a call or of a change of a list count once, too.
+// If two branches revert the same call or the same change of a list, their merge applies the revert only
+// once.
 func TestTwoRevertsOfOneCall(t *testing.T) {
 	for _, edition := range []uint64{editions.Edition2, editions.Edition3} {
-		p := newProductOf(t, edition).withCalls()
+		p := newRepoSubjectOf(t, edition).withCalls()
 		p.Start()
 		total := repotest.Field(t, p.r, "paid", "bank", "total")
 		repotest.Apply(t, p.r, p.call, `{"op":"append","table":"t","key":"r","fields":{"tags":"red"}}`)
@@ -108,7 +110,7 @@ func TestTwoRevertsOfOneCall(t *testing.T) {
 
 		var sides [2]*historycheck.View
 		for i := range sides {
-			p.goOn(p.view(paid.Block))
+			p.branchFrom(p.view(paid.Block))
 			done, err := p.r.Revert(t.Context(), paid.Batch.String(), fmt.Sprint("revert ", i))
 			p.must(err)
 			sides[i] = p.view(done.Block)
@@ -125,12 +127,13 @@ func TestTwoRevertsOfOneCall(t *testing.T) {
 	}
 }
 
-// The merge runs the call again, so it has to run the revert too, although the sides have the same rows.
+// The merge runs the call again, so it must also run the revert, although the source's rows are the same as
+// before the call.
 func TestCallAndItsRevertAreMergedTogether(t *testing.T) {
-	p := newProduct(t).withCalls()
+	p := newRepoSubject(t).withCalls()
 	start := p.Start()
 	total := repotest.Field(t, p.r, "paid", "bank", "total")
-	p.goOn(start)
+	p.branchFrom(start)
 	repotest.Apply(t, p.r, p.call)
 	reverted, err := p.r.Revert(t.Context(), repotest.Commit(t, p.r, "pay").Batch.String(), "")
 	p.must(err)

@@ -31,8 +31,8 @@ func (p *planner) Options(row string) cellmerge.RowOptions {
 	}
 }
 
-// mayHaveRivals reports whether two new rows under this key are different things. In aergo's own tables, such
-// as those of contracts and views, the key says what a row is.
+// mayHaveRivals reports whether two new rows under this key count as different things. They do not in aergo's
+// own tables, such as the tables of contracts and views, where the key determines the meaning of a row.
 func (p *planner) mayHaveRivals(row string) bool {
 	if !p.rules.RivalRows {
 		return false
@@ -41,9 +41,10 @@ func (p *planner) mayHaveRivals(row string) bool {
 	return err == nil && kind == key.KindRow && !strings.HasPrefix(name, "aergo.") && !strings.HasPrefix(name, "aergo-")
 }
 
-// contestReplacedRows marks the rows that the source adds to, if the target may have given them up for a
-// rival. An addition has no precondition that would reveal that. The target's usual change is an addition of
-// its own, so rows that differ from the base only in the fields that the source adds to stay plain.
+// contestReplacedRows adds to p.contested the rows that the source increments, if the target may have
+// replaced them by a different row with the same key. An increment has no precondition that would reveal
+// that. The target's usual change is an increment of its own, so a row is not added if it differs from the
+// base only in the fields that the source increments.
 func (p *planner) contestReplacedRows() {
 	if !p.rules.RivalRows || len(p.common) != 1 {
 		return
@@ -70,7 +71,7 @@ func (row *touchedRow) noteAdditions(op *operation.Op) {
 	}
 }
 
-// withoutFields returns the concatenated names and values of a row's other fields.
+// withoutFields returns the concatenated names and values of the fields of row that are not in names.
 func withoutFields(row []byte, names []string) (rest []byte) {
 	for c := rowcodec.CursorOf(row); c.Next(); {
 		if !slices.Contains(names, string(c.Name)) {
@@ -80,7 +81,8 @@ func withoutFields(row []byte, names []string) (rest []byte) {
 	return rest
 }
 
-// chooseRival adds the choice of the shown row if the merge prefers a side, and the sides show rivals.
+// chooseRival resolves, with --ours or --theirs, the conflict between different rows that the two sides have
+// created under one key. It adds an effect that keeps the row which the merged result shows.
 func (p *planner) chooseRival(row string, merged *cellmerge.RowResult) {
 	if p.choosesSide() && merged.SidesAreRivals() {
 		p.found.Carried = append(p.found.Carried, execution.Effect{Key: []byte(row), Kind: execution.EffectPut, Row: merged.Fields})
@@ -99,8 +101,9 @@ func (h *history) chosenSide(id cellmerge.Block) cellmerge.Block {
 	}
 }
 
-// KeepsShownRivals reports whether a merge of source into its ancestor target would show the same row as the
-// source, for each key that has rivals there. If not, the target must not be fast-forwarded.
+// KeepsShownRivals checks the keys under which the source has several independently created rows (rivals). It
+// reports whether a merge of source into its ancestor target would show, for each such key, the same row as
+// the source shows. If not, the target must not be fast-forwarded.
 func KeepsShownRivals(ctx context.Context, l *branch.Ledger, target, source branch.Block) (bool, error) {
 	rules := editions.Of(l.Edition)
 	if !rules.RivalRows {

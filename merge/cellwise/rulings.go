@@ -13,9 +13,9 @@ import (
 	"aergo/table/value"
 )
 
-// Package cellmerge gives the merged value of a row, but a block has to say what each transaction does:
+// Package cellmerge gives the merged value of a row, but a block has to state the effect of each transaction:
 // rules, calls, blame and revert depend on that. So a row's change is divided into shares. Each transaction
-// does what it says as far as that leads to the merged row, and the last writer of a field makes up the
+// keeps its own operations as far as they lead to the merged row, and the last writer of a field makes up the
 // difference.
 
 // rowSplit divides the change of one row among transactions.
@@ -25,12 +25,14 @@ type rowSplit struct {
 	merged   *cellmerge.RowResult
 	txs      []*incomingTx // the merge's transactions on the row, in order
 	shares   map[*incomingTx]*execution.Effect
-	// rest is the part that no transaction accounts for, or nil. It is applied before all transactions.
+	// rest is the part of the change that no transaction accounts for, or nil. It is applied before all
+	// transactions.
 	rest *execution.Effect
-	// carrier, if not nil, gets the part that would otherwise go to rest.
+	// carrier, if not nil, is the transaction that gets the part of the change that would otherwise go to
+	// rest.
 	carrier *incomingTx
-	// mustRun reports whether a transaction's writes have to run in their place, because calls depend on the
-	// values in between: see callorder.go.
+	// mustRun reports whether a transaction's writes have to run at their original position, because calls
+	// depend on the intermediate values; see callorder.go.
 	mustRun func(*incomingTx) bool
 }
 
@@ -71,9 +73,9 @@ func valuesOf(row []byte) map[string][]byte {
 	return out
 }
 
-// divide fills s.shares and s.rest. If mayMake is set, an operation that expects the row to exist may create
-// it.
-func (s *rowSplit) divide(mayMake bool) {
+// divide fills s.shares and s.rest. If mayCreate is set, an operation that expects the row to exist may
+// create it.
+func (s *rowSplit) divide(mayCreate bool) {
 	s.shares = map[*incomingTx]*execution.Effect{}
 	if s.to == nil {
 		s.shareDeletion()
@@ -91,11 +93,11 @@ func (s *rowSplit) divide(mayMake bool) {
 	}
 
 	if s.rest == nil && len(s.shares) == 0 {
-		s.shareOf(s.carrier) // the row has no fields
+		s.shareOf(s.carrier) // the row has no fields, but something must create it
 	}
 	for _, t := range s.txs {
 		if e := s.shares[t]; e != nil {
-			e.Ensure = mayMake || slices.ContainsFunc(t.ops, func(op operation.Op) bool { return string(op.Key) == s.key && makesRow(&op) })
+			e.Ensure = mayCreate || slices.ContainsFunc(t.ops, func(op operation.Op) bool { return string(op.Key) == s.key && makesRow(&op) })
 		}
 	}
 	if s.rest != nil {
@@ -103,7 +105,7 @@ func (s *rowSplit) divide(mayMake bool) {
 	}
 }
 
-// shareOf returns the effect of t on the row, creating it if necessary. For nil it returns the rest.
+// shareOf returns the effect of t on the row, creating it if necessary. If t is nil, it returns s.rest.
 func (s *rowSplit) shareOf(t *incomingTx) *execution.Effect {
 	if t == nil {
 		if s.rest == nil {
@@ -133,7 +135,7 @@ func (s *rowSplit) shareDeletion() {
 }
 
 // steps returns the steps of the transactions, by field. An operation that writes the whole row also unsets
-// each of fields that it does not name and that ends up absent.
+// each field in fields that it does not name and that ends up absent.
 func (s *rowSplit) steps(fields map[string][]byte) map[string][]step {
 	out := map[string][]step{}
 	for _, t := range s.txs {
@@ -216,9 +218,9 @@ func (s *rowSplit) shareField(name string, from, to []byte, steps []step) {
 		guess = nilIfAbsent(steps[last].effect.Value)
 	}
 	later := slices.DeleteFunc(slices.Clone(steps[last+1:]), func(x step) bool { return !x.adds() })
-	written, is := undoAdditions(to, guess, later)
+	written, isFound := undoAdditions(to, guess, later)
 	switch {
-	case !is:
+	case !isFound:
 		s.assignSteps(from, []step{{tx: later[len(later)-1].tx, effect: setEffect(name, to)}})
 	case last < 0:
 		s.assignSteps(from, slices.Concat([]step{{tx: s.carrier, effect: setEffect(name, written)}}, later))
@@ -228,9 +230,9 @@ func (s *rowSplit) shareField(name string, from, to []byte, steps []step) {
 	}
 }
 
-// needsWrites reports whether the field's merged value comes from an incoming write, and a write must run.
-// The writes then run even if the target has the value already, because a call runs again and may change it
-// first.
+// needsWrites reports whether the field's merged value comes from an incoming write, and s.mustRun is true
+// for one of the field's writes. The writes then run even if the target already has the value, because a
+// contract call runs again and may change the value first.
 func (s *rowSplit) needsWrites(name string, to []byte, steps []step) bool {
 	if !slices.ContainsFunc(steps, func(x step) bool { return !x.adds() && s.mustRun(x.tx) }) {
 		return false
@@ -240,15 +242,15 @@ func (s *rowSplit) needsWrites(name string, to []byte, steps []step) bool {
 		return false
 	}
 	isShown := func(a cellmerge.Alternative) bool { return a.By == steps[last].tx.Tx && value.Equal(a.Value, to) }
-	if slices.ContainsFunc(s.merged.Cells[name], isShown) { // perhaps with additions of the target
+	if slices.ContainsFunc(s.merged.Cells[name], isShown) { // the value may include additions by the target
 		return true
 	}
 	sum, fits := applyAdditions(nilIfAbsent(steps[last].effect.Value), steps[last+1:])
 	return fits && value.Same(sum, to)
 }
 
-// lastWrite returns the index of the step that wrote the field's shown value, or else of the last write whose
-// value the cell does not list, or -1.
+// lastWrite returns the index of the step that wrote the value which the merged field shows. Failing that, it
+// returns the index of the last write that is not among the merged cell's values, or -1.
 func (s *rowSplit) lastWrite(name string, steps []step) int {
 	cell, found := s.merged.Cells[name], -1
 	for i, x := range slices.Backward(steps) {
@@ -264,9 +266,10 @@ func (s *rowSplit) lastWrite(name string, steps []step) int {
 	return found
 }
 
-// consistentSteps returns the steps that apply in sequence from the value now: additions that fit, and writes
-// that find what their authors saw. A later write replaces them, but rules and calls may need the
-// intermediate values. A write that must run is always among them, and the trial checks it.
+// consistentSteps returns the steps that apply in sequence, starting from the value now: additions that can
+// be applied, and writes that find the values that their authors saw. A later write overwrites their results,
+// but rules and calls may need the intermediate values. A write for which s.mustRun is true is included
+// whatever value it finds, and the [trial] checks it.
 func (s *rowSplit) consistentSteps(name string, now []byte, steps []step) (out []step) {
 	for _, x := range steps {
 		isListed := slices.ContainsFunc(s.merged.Cells[name], func(a cellmerge.Alternative) bool { return a.By == x.tx.Tx })

@@ -13,7 +13,7 @@ import (
 	"aergo/table/value"
 )
 
-// mergeSchemasByCell sets up p.merge for the schemas of edition 3, if the edition has them.
+// mergeSchemasByCell configures p.merge to merge schemas cell by cell. It does nothing before edition 3.
 func (p *planner) mergeSchemasByCell() {
 	if !p.rules.SchemaCells {
 		return
@@ -28,17 +28,18 @@ func (p *planner) mergeSchemasByCell() {
 
 func isSchemaKey(row string) bool { return key.Kind(row[0]) == key.KindSchema }
 
-// allowsMisfits reports whether values arrive although their columns are dropped or have other types. A
-// replay is the user's own decision, and is refused instead.
+// allowsMisfits reports whether values are merged even if their columns are dropped or have changed type. A
+// replay refuses such values, because a user has explicitly asked for it.
 func (p *planner) allowsMisfits() bool { return p.rules.SchemaCells && !p.isReplay() }
 
-// mayNeedMisfits reports whether a plain transaction may not fit the merged schema. The trial finds it, and
-// contests its rows so that it gets a ruling.
+// mayNeedMisfits reports whether a transaction on rows outside p.contested might write a value that does not
+// fit the merged schema. The [trial] then finds the transaction, and adds its rows to p.contested so that the
+// merge prescribes its effects.
 func (p *planner) mayNeedMisfits() bool {
 	return p.allowsMisfits() && slices.ContainsFunc(slices.Collect(maps.Keys(p.contested)), isSchemaKey)
 }
 
-// amendRow implements cellmerge.Merge.Amend, by the findings of reviewSchemas.
+// amendRow implements cellmerge.Merge.Amend. It applies the findings of reviewSchemas to a merged row.
 func (p *planner) amendRow(row string, merged *cellmerge.RowResult) {
 	kind, name, _, err := key.Split([]byte(row))
 	if p.fail(err) {
@@ -46,7 +47,7 @@ func (p *planner) amendRow(row string, merged *cellmerge.RowResult) {
 	}
 	r := cmp.Or(p.reviews[name], &tableReview{})
 	if kind == key.KindRow && merged.Open[cellmerge.Existence].HasRivals() {
-		p.fillDefaultsOfRivals(merged, r) // the row's existence is taken up by its rivals
+		p.fillDefaultsOfRivals(merged, r) // the existence cell already holds the rivals
 		return
 	}
 	if kind == key.KindRow {
@@ -73,8 +74,9 @@ func (p *planner) amendRow(row string, merged *cellmerge.RowResult) {
 	p.followReferencedTables(name, merged)
 }
 
-// keepShown makes each open cell of a schema show the target's value if the target stands behind it. An
-// objection is no write of its cell, so cellmerge would take the target for a bystander.
+// keepShown makes each conflicting cell of a schema show the target's value, if a transaction of the target
+// supports that value. Such a transaction may be only an [objection], which does not write the cell, so
+// cellmerge would otherwise treat the target as uninvolved.
 func (p *planner) keepShown(merged *cellmerge.RowResult) {
 	for _, field := range slices.Sorted(maps.Keys(merged.Open)) {
 		shown := merged.Ours.Cell(field).Shown()
@@ -87,7 +89,8 @@ func (p *planner) keepShown(merged *cellmerge.RowResult) {
 	}
 }
 
-// raise opens the objection's cell in the merged schema row, if that has the value which it objects to.
+// raise records a conflict in the cell of the merged schema row that the objection is about, if the cell has
+// the value that the objection opposes.
 func (o *objection) raise(merged *cellmerge.RowResult, r *tableReview) {
 	var sides [2]cellmerge.Alternative
 	sides[o.side].By, sides[1-o.side].By = o.by, o.against
@@ -117,8 +120,9 @@ func (o *objection) raise(merged *cellmerge.RowResult, r *tableReview) {
 	}
 }
 
-// raise opens the names of both columns, if the merged schema row gives both the name. Each side stands for
-// the names that it has, and for a substitute where it does not have the column.
+// raise records a conflict in the name of each of the two columns, if the merged schema row gives both the
+// same name. Each side's alternative is the name that the column has on that side, or a substitute if the
+// side does not have the column.
 func (c nameClash) raise(merged *cellmerge.RowResult, r *tableReview) {
 	schema := table.ReadStoredSchema(merged.Fields)
 	for _, id := range c.ids {
@@ -145,8 +149,8 @@ func (c nameClash) raise(merged *cellmerge.RowResult, r *tableReview) {
 	}
 }
 
-// mergedSchema returns the schema row of a table after the merge, if it is contested, and otherwise the
-// target's. The merge does not change the open cells of the latter.
+// mergedSchema returns the merged schema row of a table if that row is contested, and otherwise the target's
+// schema row, whose open cells the merge does not change.
 func (p *planner) mergedSchema(name string) cellmerge.Row {
 	k, err := key.Schema(name)
 	if p.fail(err) {
@@ -164,16 +168,17 @@ func (p *planner) mergedSchema(name string) cellmerge.Row {
 	return row
 }
 
-// tableDispute is the open existence of a table.
+// tableDispute is an open conflict about whether a table is dropped.
 type tableDispute struct {
 	cell cellmerge.Cell
-	// dropper and keeper are writers of its two values.
+	// dropper and keeper are transactions that support dropping and keeping the table.
 	dropper, keeper cellmerge.Tx
 	// isDropped holds, by side, whether the side showed the table as dropped before the merge.
 	isDropped [2]bool
 }
 
-// findTableDispute returns nil unless the existence of a table is open after the merge.
+// findTableDispute returns the conflict about whether a table is dropped, or nil if there is none after the
+// merge.
 func (p *planner) findTableDispute(name string) *tableDispute {
 	cell := p.mergedSchema(name).Open[table.DroppedField]
 	if cell == nil {
@@ -181,7 +186,7 @@ func (p *planner) findTableDispute(name string) *tableDispute {
 	}
 
 	d := &tableDispute{cell: cell}
-	for _, a := range cell.Showing(nil) { // an order that does not depend on the direction of the merge
+	for _, a := range cell.Showing(nil) { // sorted independently of the merge's direction
 		if a.Value == nil {
 			d.keeper = cmp.Or(d.keeper, a.By)
 		} else {
@@ -194,9 +199,10 @@ func (p *planner) findTableDispute(name string) *tableDispute {
 	return d
 }
 
-// followTable makes a row follow its table, while it is open whether that is dropped. Unlike a column, a
-// table is dropped together with the deletion of its rows. These deletions are in dispute too, and so are the
-// rows that the dropping side has never had. So each side goes on showing what it did, and no row is lost.
+// followTable ties the existence of a row to that of its table, while the table's drop is in dispute. Unlike
+// a column, a table is dropped together with the deletion of its rows. These deletions are in dispute too,
+// and so are the rows that the dropping side has never had. So each side keeps showing the rows that it
+// showed before, and no row is lost.
 func (p *planner) followTable(name string, merged *cellmerge.RowResult) {
 	d := p.findTableDispute(name)
 	if d == nil {
@@ -222,8 +228,9 @@ func (p *planner) followTable(name string, merged *cellmerge.RowResult) {
 	}
 }
 
-// bind sets an open cell that has the value kept while the table exists, and is absent otherwise. Each side
-// stands for the value that goes with its view of the table, so that choosing a side decides both alike.
+// bind records a conflict in a cell that depends on the disputed table: the cell has the value in the
+// argument kept if the table exists, and no value if the table is dropped. Each side's alternative is the
+// value that matches its view of the table, so that choosing a side decides the table and the cell alike.
 func (d *tableDispute) bind(merged *cellmerge.RowResult, field string, cell cellmerge.Cell, kept []byte) {
 	valueIf := map[bool][]byte{false: kept, true: nil}
 	merged.SetCell(field, cell)
@@ -231,8 +238,8 @@ func (d *tableDispute) bind(merged *cellmerge.RowResult, field string, cell cell
 	merged.SetCell(field, cell.Showing(valueIf[d.cell.Shown() != nil]))
 }
 
-// followReferencedTables opens the rules of a schema row that refer to a table whose existence is open. Such
-// a rule is in force only where that table is.
+// followReferencedTables records a conflict in each rule of a schema row that refers to a table whose drop is
+// in dispute. Such a rule is in force only if that table exists.
 func (p *planner) followReferencedTables(name string, merged *cellmerge.RowResult) {
 	fields := slices.Concat(slices.Collect(maps.Keys(table.ReadStoredSchema(merged.Fields))), slices.Collect(maps.Keys(merged.Open)))
 	slices.Sort(fields)
@@ -255,8 +262,8 @@ func (p *planner) followReferencedTables(name string, merged *cellmerge.RowResul
 	}
 }
 
-// refreshDependents has the rows merged again that follow the existence or name of a table whose schema
-// row was merged again, because one of its transactions has to wait.
+// refreshDependents invalidates the merged rows that depend on the existence or name of a table, if the
+// table's schema row has been merged again because one of its transactions has to wait.
 func (p *planner) refreshDependents() {
 	for _, name := range slices.Sorted(maps.Keys(p.reviews)) {
 		r := p.reviews[name]
@@ -279,8 +286,8 @@ func (p *planner) fillDefaults(merged *cellmerge.RowResult, r *tableReview) {
 	}
 }
 
-// fillDefaultsOfRivals is fillDefaults for each of the rows that compete for a key. A side has such a row if
-// it has the transaction that created it.
+// fillDefaultsOfRivals is like fillDefaults for each of the rows that compete for a key. A side has such a
+// row if it has the transaction that created the row.
 func (p *planner) fillDefaultsOfRivals(merged *cellmerge.RowResult, r *tableReview) {
 	for side := range 2 {
 		defaults := p.addedDefaults(r, side)
@@ -303,7 +310,7 @@ func (p *planner) addedDefaults(r *tableReview, side int) []value.Field {
 	})
 }
 
-// fillFields sets those of the fields in which a merged row has no value.
+// fillFields sets each of the given fields in which the merged row has neither a value nor a conflict.
 func fillFields(merged *cellmerge.RowResult, fields []value.Field) {
 	for _, f := range fields {
 		cell := merged.Cell(f.Name)
@@ -313,8 +320,8 @@ func fillFields(merged *cellmerge.RowResult, fields []value.Field) {
 	}
 }
 
-// ignoreDefaults lets the deletion of a row win over a side that has only given it the defaults of new
-// columns. Nobody has edited such a row.
+// ignoreDefaults lets the deletion of a row win over a side that has only filled in the defaults of new
+// columns. No user has edited such a row.
 func (p *planner) ignoreDefaults(row string, merged *cellmerge.RowResult, r *tableReview) {
 	cell := merged.Open[cellmerge.Existence]
 	if cell == nil || merged.Ours.Open != nil || merged.Theirs.Open != nil {
@@ -322,8 +329,8 @@ func (p *planner) ignoreDefaults(row string, merged *cellmerge.RowResult, r *tab
 	}
 
 	for side, own := range [2]cellmerge.Row{merged.Ours, merged.Theirs} {
-		here, there := p.side(side).ID, p.side(1-side).ID
-		if own.Fields == nil || len(r.defaults[side]) == 0 || p.Call(here, there, row) != (cellmerge.Tx{}) {
+		ownID, otherID := p.side(side).ID, p.side(1-side).ID
+		if own.Fields == nil || len(r.defaults[side]) == 0 || p.Call(ownID, otherID, row) != (cellmerge.Tx{}) {
 			continue
 		}
 		isEdit := func(op *cellmerge.CellOp) bool {
@@ -331,13 +338,14 @@ func (p *planner) ignoreDefaults(row string, merged *cellmerge.RowResult, r *tab
 			return op.Makes || op.Field != cellmerge.Existence && (op.Kind != cellmerge.Write || !slices.ContainsFunc(r.defaults[side], isDefault))
 		}
 		deletions := slices.DeleteFunc(slices.Clone(cell), func(a cellmerge.Alternative) bool { return a.Value != nil })
-		if len(deletions) > 0 && !slices.ContainsFunc(p.Only(here, there, row), isEdit) {
+		if len(deletions) > 0 && !slices.ContainsFunc(p.Only(ownID, otherID, row), isEdit) {
 			merged.SetCell(cellmerge.Existence, deletions)
 		}
 	}
 }
 
-// orderChoices returns the choices of a merge in an order that the rules allow: see table.ChoiceStage.
+// orderChoices sorts the effects that resolve a merge's conflicts into an order that the tables' rules allow:
+// see [table.ChoiceStage].
 func orderChoices(choices []execution.Effect) []execution.Effect {
 	var stages [table.AddsRule + 1][]execution.Effect
 	for _, e := range choices {
@@ -353,7 +361,8 @@ func orderChoices(choices []execution.Effect) []execution.Effect {
 	return slices.Concat(stages[:]...)
 }
 
-// droppedTables returns the tables that a transaction marks as dropped, which no edition before 3 applies.
+// droppedTables returns the tables that a transaction marks as dropped. Editions before 3 never apply such a
+// mark.
 func droppedTables(ops []operation.Op) (names map[string]bool) {
 	isMark := func(f operation.Arg) bool { return f.Name == table.DroppedField && !value.Absent(f.Value) }
 	for _, op := range ops {

@@ -29,42 +29,45 @@ import (
 // and the work, its cell is open already or was decided, and cellmerge carries that along. The same holds for
 // a new type and the values that do not fit it.
 
-// tableReview holds what a merge has found out about a table whose schema differs between the sides. Arrays
-// are indexed by side: 0 for ours, 1 for theirs.
+// tableReview holds the merge's findings about a table whose schema differs between the sides. Arrays are
+// indexed by side: 0 for ours, 1 for theirs.
 type tableReview struct {
 	name, key string
 	schemas   [2]table.StoredSchema
-	// defaults are the defaults of the columns that only the side has.
+	// defaults holds, for each side, the defaults of the columns that only that side has.
 	defaults   [2][]value.Field
 	objections []*objection
 	clashes    []nameClash
-	// tableClashes are the disputes about a name that may open the name of this table.
+	// tableClashes are the cases in which both sides claim one table name, and which may put the name of this
+	// table in conflict.
 	tableClashes []*tableClash
-	// references are those of the table's rows that may mean a row which is given up, by referring row.
+	// references holds the foreign key values in the table's rows whose referenced row may have been replaced
+	// by a different row with the same key. It is indexed by referring row.
 	references map[string][]*reference
-	// dependents are the rows that follow the table's existence or name, and merged is the schema row that
+	// dependents are the rows that depend on the table's existence or name, and merged is the schema row that
 	// they were last merged with.
 	dependents []string
 	merged     *cellmerge.RowResult
 }
 
-// objection is work by one side that conflicts with the other side's value in a cell of the schema.
+// objection is a change by one side that conflicts with the other side's value in a cell of the schema, such
+// as an edit of a column that the other side has dropped.
 type objection struct {
 	side int
 	// part and id name the cell. Both are empty for the table's existence.
 	part table.Part
 	id   string
-	// by is the transaction that did the work, and against the one that wrote the other side's value. by is
-	// zero while no such work has been found.
+	// by is the transaction that made the objecting change, and against is the transaction that wrote the
+	// other side's value. by is zero until such a change has been found.
 	by, against cellmerge.Tx
 	misfit      []byte // a value that the other side's type does not accept
 
-	rows, fields []string // the rows of the table and the fields of its schema that may hold such work
+	rows, fields []string // table rows and schema fields that may hold conflicting work
 }
 
 func (o *objection) field() string { return cmp.Or(o.part.Field(o.id), table.DroppedField) }
 
-// nameClash is a name that each side has given to another column.
+// nameClash is a name that the two sides have given to different columns.
 type nameClash struct {
 	name string
 	ids  [2]string
@@ -73,8 +76,8 @@ type nameClash struct {
 
 func (p *planner) side(number int) *blockView { return [2]*blockView{p.ours, p.theirs}[number] }
 
-// reviewSchemas fills p.reviews, and marks the rows as contested that need to be amended. It also finds the
-// other conflicts that no single cell shows: see tablenames.go and references.go.
+// reviewSchemas fills p.reviews, and marks as contested the rows that need to be amended. It also finds the
+// other conflicts that no single cell shows; see tablenames.go and references.go.
 func (p *planner) reviewSchemas() {
 	p.reviews = map[string]*tableReview{}
 	var reviews []*tableReview
@@ -121,8 +124,8 @@ func (p *planner) reviewSchemas() {
 	p.findStaleReferences(references)
 }
 
-// listPossibleObjections adds an objection without an author for each drop and each type of the other side
-// that the given side may have worked against.
+// listPossibleObjections adds an [objection] for each drop and each type change of the other side that may
+// conflict with a change of the given side. The transaction that objects is looked up later.
 func (p *planner) listPossibleObjections(r *tableReview, side int) {
 	own, other := r.schemas[side], r.schemas[1-side]
 	if other.IsDropped() && !own.IsDropped() && p.mayBeNew(r, 1-side, table.DroppedField) {
@@ -130,24 +133,25 @@ func (p *planner) listPossibleObjections(r *tableReview, side int) {
 	}
 
 	for _, id := range other.ColumnIDs() {
-		mine, isDeclared := own.Column(id)
-		theirs, _ := other.Column(id)
-		if mine.Dropped || own.IsDropped() || !isDeclared && !takesAnyField(own) {
+		ownColumn, isDeclared := own.Column(id)
+		otherColumn, _ := other.Column(id)
+		if ownColumn.Dropped || own.IsDropped() || !isDeclared && !takesAnyField(own) {
 			continue
 		}
-		if theirs.Dropped && p.mayBeNew(r, 1-side, table.DroppedPart.Field(id), table.ColumnField(id)) {
+		if otherColumn.Dropped && p.mayBeNew(r, 1-side, table.DroppedPart.Field(id), table.ColumnField(id)) {
 			r.objections = append(r.objections, &objection{side: side, part: table.DroppedPart, id: id, fields: p.fieldsUsing(r, side, id)})
 		}
-		if table.TypePart.Differs(mine, theirs) && p.mayBeNew(r, 1-side, table.TypePart.Field(id), table.ColumnField(id)) {
+		if table.TypePart.Differs(ownColumn, otherColumn) && p.mayBeNew(r, 1-side, table.TypePart.Field(id), table.ColumnField(id)) {
 			r.objections = append(r.objections, &objection{side: side, part: table.TypePart, id: id})
 		}
 
-		// A transaction of an earlier edition changes the definition itself, which a part would override.
+		// A transaction of an earlier edition changes the column's whole definition. If the other side has
+		// set the same attribute in a field of its own ([table.Part]), that field would override the change.
 		myBase, _ := own.Definition(id)
 		theirBase, _ := other.Definition(id)
 		for _, part := range []table.Part{table.NamePart, table.TypePart} {
 			isOverridden := other[part.Field(id)] != nil && own[part.Field(id)] == nil
-			if isDeclared && isOverridden && part.Differs(myBase, theirBase) && part.Differs(mine, theirs) {
+			if isDeclared && isOverridden && part.Differs(myBase, theirBase) && part.Differs(ownColumn, otherColumn) {
 				r.objections = append(r.objections, &objection{side: side, part: part, id: id, fields: []string{table.ColumnField(id)}})
 			}
 		}
@@ -162,8 +166,8 @@ func takesAnyField(s table.StoredSchema) bool {
 	})
 }
 
-// mayBeNew reports whether a side may have changed or decided one of these fields of the schema since the
-// merge bases. If not, the other side's values win, and nothing can object to this side's.
+// mayBeNew reports whether a side may have changed or decided any of the given schema fields since the merge
+// bases. If not, the other side's values win, so there is nothing to object to.
 func (p *planner) mayBeNew(r *tableReview, side int, fields ...string) bool {
 	now := p.Row(p.side(side).ID, r.key)
 	for _, base := range p.common {
@@ -177,13 +181,14 @@ func (p *planner) mayBeNew(r *tableReview, side int, fields ...string) bool {
 	return len(p.common) == 0
 }
 
-// differingFields returns the sorted fields that own has, with another value than in other.
+// differingFields returns the sorted fields of own whose values differ in other.
 func differingFields(own, other table.StoredSchema) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(own)), func(field string) bool { return value.Same(own[field], other[field]) })
 }
 
-// fieldsUsing returns the fields in which a side's schema differs from the other's, and that define or use a
-// column. Its position does not count, since reordering a table's columns changes the positions of all.
+// fieldsUsing returns the schema fields that define or use the column id, and in which the given side differs
+// from the other side. The column's position does not count, since reordering a table's columns changes the
+// position of every column.
 func (p *planner) fieldsUsing(r *tableReview, side int, id string) []string {
 	own, other := r.schemas[side], r.schemas[1-side]
 	mine, _ := own.Column(id)
@@ -216,8 +221,9 @@ func newDefaults(own, other table.StoredSchema) (defaults []value.Field) {
 	return defaults
 }
 
-// examineRows goes through the rows that a side has changed. It gives each objection the rows that may hold
-// work against it and adds those to wanted, and marks the new rows as contested that lack a default.
+// examineRows scans the rows that a side has changed. It gives each objection the rows that may hold
+// conflicting work, and adds these rows to wanted. It also marks as contested the new rows that lack a
+// default.
 func (p *planner) examineRows(r *tableReview, side int, wanted map[string]bool) {
 	defaults := r.defaults[1-side]
 	if len(defaults) == 0 && !slices.ContainsFunc(r.objections, func(o *objection) bool { return o.side == side }) {
@@ -226,7 +232,7 @@ func (p *planner) examineRows(r *tableReview, side int, wanted map[string]bool) 
 
 	for _, row := range p.changedRows(r.name, side) {
 		own, other := p.shownRow(p.side(side), row), p.shownRow(p.side(1-side), row)
-		if own != nil && len(defaults) > 0 && (other == nil || p.contested[row]) { // the other row may be a rival
+		if own != nil && len(defaults) > 0 && (other == nil || p.contested[row]) { // the other side's row may be a rival
 			p.contested[row], p.contested[r.key] = true, true
 		}
 		for _, o := range r.objections {
@@ -237,8 +243,8 @@ func (p *planner) examineRows(r *tableReview, side int, wanted map[string]bool) 
 	}
 }
 
-// isWork reports whether a row of the objecting side holds anything that the other side's schema would lose.
-// other is the row on that side.
+// isWork reports whether own, a row of the objecting side, holds data that would be lost under the other
+// side's schema. other is the same row on the other side.
 func (o *objection) isWork(r *tableReview, own, other []byte) bool {
 	if o.part == "" {
 		return own != nil
@@ -253,7 +259,7 @@ func (o *objection) isWork(r *tableReview, own, other []byte) bool {
 }
 
 // changedRows returns the sorted rows of a table that a side may have changed without the other side's
-// knowledge: those that differ from a merge base, and those of transactions that wait on the other side.
+// knowledge: rows that differ from a merge base, and rows of transactions that wait on the other side.
 func (p *planner) changedRows(name string, side int) []string {
 	own, other := p.side(side), p.side(1-side)
 	var rows []string
@@ -296,7 +302,7 @@ func (p *planner) findObjector(r *tableReview, o *objection) {
 	o.by = p.lastWriter(o.side, r.key, o.fields...)
 	for i := 0; i < len(o.rows) && o.by == (cellmerge.Tx{}); i++ {
 		row := o.rows[i]
-		o.by = p.lastWriter(o.side, row, o.id) // for a table, that is the row's existence, which every edit writes
+		o.by = p.lastWriter(o.side, row, o.id) // for a table, o.id is the row's existence, which every edit writes
 		if o.by == (cellmerge.Tx{}) && p.differsFromBases(own, row, o.id) {
 			o.by = p.Call(own.ID, other.ID, row)
 		}
@@ -314,8 +320,8 @@ func (p *planner) findObjector(r *tableReview, o *objection) {
 	o.against = p.lastWriter(1-o.side, r.key, o.field(), table.ColumnField(o.id))
 }
 
-// objectForParents extends an objection to the drop of a table to the drops of the tables that it refers to,
-// directly or through others. A table cannot come back without them.
+// objectForParents extends an objection against dropping a table to the dropped tables that this table refers
+// to, directly or indirectly. The table cannot be restored without these parent tables.
 func (p *planner) objectForParents(r *tableReview) {
 	for side := range 2 {
 		own := r.findDropObjection(side)
@@ -375,8 +381,9 @@ func (p *planner) differsFromBases(b *blockView, row, field string) bool {
 	return true
 }
 
-// lastWriter returns the last transaction that has changed one of these cells of a row, among those that only
-// the given side has and that the other has not given up. It returns the zero Tx if there is none.
+// lastWriter returns the last transaction that has changed any of the given fields of a row. It considers
+// only transactions that the given side has, and that the other side lacks and has not given up. It returns
+// the zero Tx if there is none.
 func (p *planner) lastWriter(side int, row string, fields ...string) cellmerge.Tx {
 	if len(fields) == 0 {
 		return cellmerge.Tx{}
@@ -391,8 +398,8 @@ func (p *planner) lastWriter(side int, row string, fields ...string) cellmerge.T
 	return last.Tx
 }
 
-// newReferences returns the rules by which a side's schema refers to another table, and the other side's does
-// not.
+// newReferences returns the rule fields by which a side's schema refers to the table to, and that differ in
+// the other side's schema.
 func (r *tableReview) newReferences(side int, to string) []string {
 	own := r.schemas[side]
 	return slices.DeleteFunc(differingFields(own, r.schemas[1-side]), func(field string) bool {
@@ -400,7 +407,7 @@ func (r *tableReview) newReferences(side int, to string) []string {
 	})
 }
 
-// findNameClashes fills r.clashes with the names that both sides have given, each to another column.
+// findNameClashes fills r.clashes with the names that the two sides have given to different columns.
 func (p *planner) findNameClashes(r *tableReview) {
 	ours, theirs := columnsByName(r.schemas[0]), columnsByName(r.schemas[1])
 	for _, name := range slices.Sorted(maps.Keys(ours)) {
@@ -417,7 +424,7 @@ func (p *planner) findNameClashes(r *tableReview) {
 	}
 }
 
-// columnsByName returns the IDs of the columns that are not dropped.
+// columnsByName returns the IDs of the columns that are not dropped, by name.
 func columnsByName(s table.StoredSchema) map[string][]string {
 	ids := map[string][]string{}
 	for _, id := range s.ColumnIDs() {
@@ -428,8 +435,9 @@ func columnsByName(s table.StoredSchema) map[string][]string {
 	return ids
 }
 
-// contestReviewed marks the schema row of a table as contested if it has to be amended, or if a rule may
-// refuse its drops. If the table's existence may be open, it also marks the rows that depend on that.
+// contestReviewed adds the schema row of a table to p.contested if the review's findings must be applied to
+// it, or if a rule may refuse one of its drops. If the table's drop may be in dispute, it also adds the rows
+// that depend on the table.
 func (p *planner) contestReviewed(r *tableReview) {
 	changesDrop := func(own, other table.StoredSchema) bool {
 		return slices.ContainsFunc(differingFields(own, other), table.IsDropField)

@@ -18,12 +18,12 @@ import (
 	"aergo/table/value"
 )
 
-// commitOn commits edits on a branch, which begins at master if it is new. Each edit is a statement of SQL,
-// or a transaction in JSON.
-func (p *product) commitOn(name ref.Name, edits ...string) {
+// commitOn commits edits on the named branch, which it creates from master if necessary. Each edit is an SQL
+// statement, or a transaction in JSON.
+func (p *repoSubject) commitOn(name ref.Name, edits ...string) {
 	p.t.Helper()
 	if _, err := p.r.CreateBranch(p.t.Context(), name, "master"); err != nil {
-		repotest.Branch(p.t, p.r, name) // it has to exist already
+		repotest.Branch(p.t, p.r, name) // fails unless the branch exists
 	}
 	repotest.Checkout(p.t, p.r, name)
 	for _, edit := range edits {
@@ -37,7 +37,7 @@ func (p *product) commitOn(name ref.Name, edits ...string) {
 	repotest.Commit(p.t, p.r, "edit")
 }
 
-func (p *product) mergeInto(target ref.Name, source string) repo.MergeResult {
+func (p *repoSubject) mergeInto(target ref.Name, source string) repo.MergeResult {
 	p.t.Helper()
 	repotest.Checkout(p.t, p.r, target)
 	m, err := p.r.Merge(p.t.Context(), repo.MergeRequest{Source: source})
@@ -45,9 +45,9 @@ func (p *product) mergeInto(target ref.Name, source string) repo.MergeResult {
 	return m
 }
 
-// wantCell checks the values of a cell at the checked-out branch, written as "shown|listed" with "-" for an
-// absent value. Without a key it is a cell of the table's schema.
-func (p *product) wantCell(want, tableID, field string, k ...key.Component) {
+// wantCell checks the values of a cell on the checked-out branch. The format of want is "shown|listed", with
+// "-" for an absent value. Without a key it checks a cell of the table's schema.
+func (p *repoSubject) wantCell(want, tableID, field string, k ...key.Component) {
 	p.t.Helper()
 	row, err := key.Schema(tableID)
 	if len(k) > 0 {
@@ -90,7 +90,7 @@ func TestTablesThatClaimOneName(t *testing.T) {
 		{"ALTER TABLE q RENAME TO x; DROP TABLE x", "x", "x"},
 	} {
 		t.Run(test.theirs, func(t *testing.T) {
-			p := newProduct(t)
+			p := newRepoSubject(t)
 			p.commitOn("master", createParent, "CREATE TABLE q (id INTEGER PRIMARY KEY)")
 			p.commitOn("theirs", test.theirs)
 			p.commitOn("master", rename)
@@ -101,9 +101,10 @@ func TestTablesThatClaimOneName(t *testing.T) {
 	}
 }
 
-// Deciding for one side's name of a table must not leave that name with another table too.
+// Resolving a conflict in favour of one side's name for a table must not leave another table with the same
+// name.
 func TestSwappedNamesAreDecidedTogether(t *testing.T) {
-	p := newProduct(t)
+	p := newRepoSubject(t)
 	p.commitOn("master", createParent, "CREATE TABLE q (id INTEGER PRIMARY KEY)", "CREATE TABLE r (id INTEGER PRIMARY KEY)")
 	p.commitOn("master", "ALTER TABLE p RENAME TO y")
 	p.commitOn("theirs", "ALTER TABLE q RENAME TO x")
@@ -114,9 +115,9 @@ func TestSwappedNamesAreDecidedTogether(t *testing.T) {
 	p.wantCell("y|-", "r", table.NameField)
 }
 
-// A table whose drop is open may come back, and its first name with it.
+// A table whose drop is in conflict may be restored, and its original name with it.
 func TestClaimOfTheNameOfADroppedTable(t *testing.T) {
-	p := newProduct(t)
+	p := newRepoSubject(t)
 	p.commitOn("master", createParent, "CREATE TABLE q (id INTEGER PRIMARY KEY)")
 	p.commitOn("theirs", "INSERT INTO q VALUES (1)")
 	p.commitOn("master", "DROP TABLE q", "ALTER TABLE p RENAME TO q")
@@ -146,7 +147,7 @@ func TestReferenceToARowThatHasLostItsKey(t *testing.T) {
 		"kept":           {createParent, createChild, "7", repo.ResolveRequest{Side: object.ModeTheirs}, false, "pid", "7"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := newProduct(t)
+			p := newRepoSubject(t)
 			p.commitOn("master", test.parent, test.child)
 			p.commitOn("theirs", "INSERT INTO p VALUES ("+test.key+", 'Bo')")
 			p.commitOn("master", "INSERT INTO p VALUES ("+test.key+", 'Cy')")
@@ -166,9 +167,9 @@ func TestReferenceToARowThatHasLostItsKey(t *testing.T) {
 	}
 }
 
-// A row that is edited keeps its identity, and so do the references to it.
+// An edited row keeps its identity, so references to it cause no conflict.
 func TestReferenceToAnEditedRowIsNotOpened(t *testing.T) {
-	p := newProduct(t)
+	p := newRepoSubject(t)
 	p.commitOn("master", createParent, createChild, "INSERT INTO p VALUES (7, 'Bo')")
 	p.commitOn("theirs", "INSERT INTO c VALUES (1, 7)")
 	p.commitOn("master", `{"op":"replace","table":"p","key":7,"fields":{"v":"Cy"}}`)
@@ -177,7 +178,7 @@ func TestReferenceToAnEditedRowIsNotOpened(t *testing.T) {
 }
 
 func TestWorkOnATableKeepsItsParent(t *testing.T) {
-	p := newProduct(t)
+	p := newRepoSubject(t)
 	p.commitOn("master", createParent, createChild, "INSERT INTO p VALUES (1, 'x')")
 	p.commitOn("theirs", "INSERT INTO c VALUES (1, 1)")
 	p.commitOn("master", "DROP TABLE c", "DROP TABLE p")
@@ -208,7 +209,7 @@ END;`
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := newProduct(t)
+			p := newRepoSubject(t)
 			_, err := p.r.SetContract(t.Context(), "desk", []byte(contract))
 			p.must(err)
 			p.commitOn("master", test.base...)
@@ -230,10 +231,11 @@ END;`
 	}
 }
 
-// indexedProduct is a product whose histories begin with enough waiting transactions for an index.
-type indexedProduct struct{ *product }
+// indexedSubject is a repoSubject whose histories begin with enough waiting transactions for the state to
+// index them.
+type indexedSubject struct{ *repoSubject }
 
-func (p indexedProduct) Start() *historycheck.View {
+func (p indexedSubject) Start() *historycheck.View {
 	lines := func(n int) (all []string) {
 		for i := range 257 {
 			all = append(all, fmt.Sprintf(`{"op":"put","exact":true,"table":"other","key":"k%d","fields":{"n":%d}}`, i, n))
@@ -251,18 +253,18 @@ func (p indexedProduct) Start() *historycheck.View {
 
 	p.ignored, err = conflicts.Statuses(p.t.Context(), p.ledger.State(head))
 	p.must(err)
-	return p.product.Start()
+	return p.repoSubject.Start()
 }
 
 // Each step of a history has the same result with an index of waiting transactions as without.
 func TestHistoriesBesideAnIndexOfWaitingTransactions(t *testing.T) {
 	first := random.Seed(t)
 	for seed := first; seed < first+uint64(max(2, histories.For(t)/10)); seed++ {
-		plain, indexed := newProduct(t), newProduct(t)
-		for _, subject := range []historycheck.Subject{plain, indexedProduct{indexed}} {
+		plain, indexed := newRepoSubject(t), newRepoSubject(t)
+		for _, subject := range []historycheck.Subject{plain, indexedSubject{indexed}} {
 			isFirst := true
 			_, err := historycheck.Play(func() historycheck.Subject {
-				if !isFirst { // the history has failed, and is to be shortened
+				if !isFirst { // a second call means that the history failed and is being shrunk
 					t.Fatalf("history %d fails with %T", seed, subject)
 				}
 				isFirst = false
@@ -270,14 +272,15 @@ func TestHistoriesBesideAnIndexOfWaitingTransactions(t *testing.T) {
 			}, seed, historycheck.Options{Groups: true, NoRivals: true})
 			plain.must(err)
 		}
-		if !slices.Equal(indexed.seen, plain.seen) {
-			t.Errorf("history %d has the states\n%q\nwith an index, and without one\n%q", seed, indexed.seen, plain.seen)
+		if !slices.Equal(indexed.views, plain.views) {
+			t.Errorf("history %d has the states\n%q\nwith an index, and without one\n%q", seed, indexed.views, plain.views)
 		}
 		repotest.Verify(t, indexed.r)
 	}
 }
 
-// describeView returns a view as a text in which listed values, which are ordered by hashes, are sorted.
+// describeView formats a view as text. It sorts the listed values of each cell, because their order depends
+// on hashes.
 func describeView(v *historycheck.View) string {
 	var cells [][]int
 	for _, row := range v.Cells {

@@ -6,8 +6,9 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// A call that was signed again stands in for its original, which is given up. A call cannot be undone, so a
-// branch on which the original has run must not run the stand-in too: the author wanted it to happen once.
+// A call that was signed again is a stand-in for its original, which is given up. A call cannot be undone, so
+// a branch on which the original has run must not run the stand-in too: the author wanted the call to happen
+// once.
 
 // settledOtherwise is the text of the exclusion for a stand-in that waits because of isSettledOtherwise.
 const settledOtherwise = "the call that it stands in for has been given up or signed anew here, too"
@@ -23,8 +24,9 @@ func (p *planner) hasOriginal(in *incomingTx) bool {
 	return false
 }
 
-// isSettledOtherwise reports whether the target has given up an original of the call without knowing its
-// successor. The target may then have a different stand-in, so a user has to decide.
+// isSettledOtherwise reports whether the target has given up an earlier version of a call that was signed
+// again, without knowing the version that replaced it. The target may then have signed a replacement of its
+// own, so a user has to decide.
 func (p *planner) isSettledOtherwise(in *incomingTx) bool {
 	originals := originalsOf(in)
 	if len(originals) == 0 || p.isReplay() {

@@ -10,9 +10,9 @@ import (
 )
 
 // A block may have any number of transactions that wait or have waited. A merge reads only the statuses that
-// differ between two blocks, and those of the transactions that it meets.
+// differ between two blocks, and the statuses of the transactions that it encounters.
 
-// loadStatuses reads all statuses of b, unless they are so many that its state has an index.
+// loadStatuses reads all statuses of b, unless there are so many that its state has an index of them.
 func (h *history) loadStatuses(b *blockView) {
 	var err error
 	b.statuses = map[cellmerge.Tx]conflicts.Status{}
@@ -75,7 +75,7 @@ func (h *history) lackedBy(b, other *blockView) []cellmerge.Tx {
 }
 
 // statusesToMerge returns the transactions whose statuses the merge may have to change, ascending. If the
-// target is indexed, that excludes the batches that the source does not know.
+// target's state has an index of its statuses, the result omits the batches that the source does not know.
 func (p *planner) statusesToMerge() []cellmerge.Tx {
 	return p.differingStatuses(p.ours, p.theirs, p.ours.hasIndex)
 }

@@ -7,8 +7,9 @@ import (
 	"aergo/internal/test/stories"
 )
 
-// TestStoriesOfEdition1 plays the stories in which merges of edition 1 went wrong once. Rows may differ here,
-// and so a cell that a story decides may not be open. Every other step works, and every block verifies.
+// TestStoriesOfEdition1 plays the regression stories of edition 1's merges in edition 2. The rows may differ
+// there, so a cell that a story resolves need not be in conflict. Every other step must succeed, and every
+// block must verify.
 func TestStoriesOfEdition1(t *testing.T) {
 	stories.Each(t, "../edition1/testdata", func(t *testing.T, steps []stories.Step) {
 		p := stories.NewPlayer(t, 2)

@@ -26,18 +26,18 @@ import (
 // tableClash is a name that one side has given to a table, and by which the other side knows another table.
 type tableClash struct {
 	name    string
-	side    int          // that has renamed a table
-	renamed *tableReview // that table
-	holder  *tableReview // the other side's table, which has the name or has it as its ID
-	// firstRow is a row of the holder if that has no schema, and so exists only by its rows.
+	side    int          // the side that has renamed a table
+	renamed *tableReview // the renamed table
+	holder  *tableReview // the other side's table, whose name or ID is the disputed name
+	// firstRow is a row of the holder if the holder has no schema, and so exists only through its rows.
 	firstRow string
-	by       [2]cellmerge.Tx // by side
+	by       [2]cellmerge.Tx // transaction that claims the name, by side
 }
 
 func (c *tableClash) isReserved() bool { return c.holder.name == c.name }
 
-// listNameClaims returns the possible clashes without their writers, and adds the rows that tell these to
-// wanted.
+// listNameClaims returns the possible clashes between table names, without the transactions that claim the
+// names. It adds to wanted the rows that are needed to find these transactions.
 func (p *planner) listNameClaims(reviews []*tableReview, wanted map[string]bool) (claims []*tableClash) {
 	for _, r := range reviews {
 		for side := range 2 {
@@ -61,8 +61,8 @@ func (p *planner) listNameClaims(reviews []*tableReview, wanted map[string]bool)
 	return claims
 }
 
-// findHolder returns the table that has the given ID or name on a side, among those whose schemas differ
-// between the sides. It returns nil if there is none.
+// findHolder returns the table that has the given ID or name on a side. It considers only tables whose
+// schemas differ between the sides, and returns nil if none matches.
 func (p *planner) findHolder(side int, name string) (holder *tableReview) {
 	if r := p.reviews[name]; r != nil && len(r.schemas[side]) > 0 && !r.schemas[side].IsDropped() {
 		return r
@@ -85,8 +85,8 @@ func (p *planner) findFirstRow(side int, tableID string) string {
 	return ""
 }
 
-// findTableClashes keeps the claims that the sides have made without knowing of each other, and contests the
-// schema rows whose names they may open.
+// findTableClashes keeps the clashes in which the two sides have claimed a table name without knowing of each
+// other. It adds to p.contested the schema rows of the tables whose names may end up in conflict.
 func (p *planner) findTableClashes(claims []*tableClash) {
 	for _, c := range claims {
 		c.by[c.side] = p.lastWriter(c.side, c.renamed.key, table.NameField)
@@ -112,8 +112,8 @@ func (p *planner) findTableClashes(claims []*tableClash) {
 	}
 }
 
-// findHolderWriter returns the transaction by which the holder's side claims the name, and which the other
-// side lacks: it has renamed or created the holder, or objects to its drop.
+// findHolderWriter returns the transaction by which the table c.holder claims the disputed name, and which
+// the other side lacks. That transaction has renamed or created the table, or conflicts with its drop.
 func (p *planner) findHolderWriter(c *tableClash) cellmerge.Tx {
 	side, r := 1-c.side, c.holder
 	if c.firstRow != "" {
@@ -130,8 +130,9 @@ func (p *planner) findHolderWriter(c *tableClash) cellmerge.Tx {
 	return p.lastWriter(side, r.key, table.NameField, table.DroppedField)
 }
 
-// findEntangled returns the tables whose names are decided with a clash: the two that claim the name, and
-// each table that one side has given a name which such a table has on the other.
+// findEntangled returns the tables whose names are decided together with a clash. It starts with the renamed
+// table. For each table found, it takes the table's name on one side, and adds the table that has this name
+// on the other side.
 func (p *planner) findEntangled(c *tableClash) []*tableReview {
 	tables := []*tableReview{c.renamed}
 	for i := 0; i < len(tables); i++ {
@@ -149,8 +150,8 @@ func (p *planner) findEntangled(c *tableClash) []*tableReview {
 	return tables
 }
 
-// raiseTableClash opens the name in the merged schema row of r, if both tables of the clash may end up with
-// its name.
+// raiseTableClash records a conflict in the table's name in the merged schema row of r, if both tables of the
+// clash may end up with the disputed name.
 func (p *planner) raiseTableClash(c *tableClash, merged *cellmerge.RowResult, r *tableReview) {
 	name := value.AppendText(nil, c.name)
 	mayExist := func(t *tableReview) bool {

@@ -23,12 +23,12 @@ import (
 type trial struct {
 	*planner
 	byRow         map[string][]*incomingTx     // transactions on each contested row
-	byTx          map[cellmerge.Tx]*incomingTx // transactions that take part
+	byTx          map[cellmerge.Tx]*incomingTx // transactions that take part in the trial
 	includesPlain bool                         // plain transactions take part too
 
 	overlay  *branch.Overlay
 	rest     map[string]state.Edit // changes that no transaction accounts for, with the system rows of rules
-	frozen   map[string]bool       // rows that keep the target's value, since a rule rejects their rest
+	frozen   map[string]bool       // rows that keep the target's value, since a rule rejects their unaccounted change
 	refusals map[cellmerge.Tx]*object.Exclusion
 	late     []*incomingTx // transactions that run after all others
 	order    callOrder
@@ -57,7 +57,7 @@ func (t *trial) All() (refused []cellmerge.Tx) {
 			continue
 		}
 		refused = append(refused, in.Tx)
-		for _, row := range in.rows { // later transactions on these rows would miss its changes
+		for _, row := range in.rows { // later transactions on these rows would lack the refused changes
 			if !t.contested[row.key] && !t.isReplay() {
 				t.mustRestart, t.contested[row.key] = true, true
 			}
@@ -69,8 +69,8 @@ func (t *trial) All() (refused []cellmerge.Tx) {
 	return refused
 }
 
-// makeRulings gives a ruling to each transaction on contested rows, and returns the effects that none
-// accounts for.
+// makeRulings prescribes the effects of each transaction on the rows in p.contested. It returns the remaining
+// effects: the parts of the rows' merged changes that belong to no transaction.
 func (t *trial) makeRulings() (rest []execution.Effect) {
 	for _, row := range slices.Sorted(maps.Keys(t.contested)) {
 		merged := t.merge.Row(row)
@@ -91,9 +91,11 @@ func (t *trial) makeRulings() (rest []execution.Effect) {
 	return rest
 }
 
-// addShares divides the change of a row, and adds the shares to the rulings.
+// addShares divides the merged change of a row among the row's transactions, and adds each transaction's
+// share to its ruling.
 func (t *trial) addShares(s *rowSplit) {
-	// A row that a call has created is created by that call, or not at all.
+	// If only a contract call has created the row on the source, no other transaction may create it: the row
+	// appears when that call runs again, or not at all.
 	isKnown := func(b cellmerge.Block) bool { return t.Row(b, s.key).Fields != nil }
 	s.mustRun = func(in *incomingTx) bool { return in.followsCall && t.mayBeCalled(s.key) }
 	s.divide(s.from != nil || !t.hasCalls || !t.mayBeCalled(s.key) || isKnown(t.ours.ID) ||
@@ -111,10 +113,11 @@ func (t *trial) addShares(s *rowSplit) {
 	}
 }
 
-// restRows is the number of unaccounted rows that are changed together, so that they fit in one transaction.
+// restRows is how many rows runRest changes at a time, so that their effects fit in one transaction.
 const restRows = 64
 
-// runRest applies the effects that no transaction accounts for, subject to the rules of their tables.
+// runRest applies the parts of the rows' merged changes that belong to no transaction, subject to the rules
+// of their tables.
 func (t *trial) runRest(effects []execution.Effect) {
 	t.rest = map[string]state.Edit{}
 	t.overlay.WithAuthor([object.PublicSize]byte{}, t.Directory)
@@ -149,9 +152,9 @@ func (t *trial) runRest(effects []execution.Effect) {
 	}
 }
 
-// restSpan returns the span in which the transaction runs that has the given effects. They run before any
-// change of a schema, so from edition 3 on a ruling lets them write the columns that the merge is yet to
-// bring.
+// restSpan returns the span in which to run a transaction with the given effects, which belong to no incoming
+// transaction. The effects run before any change of a schema, so from edition 3 on the span has a ruling that
+// lets them write columns that the merge has yet to add.
 func (t *trial) restSpan(effects []execution.Effect) *branch.Span {
 	if !t.allowsMisfits() {
 		return &branch.Span{}
@@ -167,16 +170,17 @@ func (t *trial) restSpan(effects []execution.Effect) *branch.Span {
 	}
 }
 
-// refuseRest handles a row whose unaccounted change was rejected. If the change undoes a transaction, that
-// transaction stays in effect; otherwise the row is frozen.
+// refuseRest handles a row for which the part of the merged change that belongs to no transaction was
+// rejected. If that part undoes a transaction, the transaction stays in effect; otherwise the row is added to
+// t.frozen.
 func (t *trial) refuseRest(row string) {
 	if !t.keepUndone(row) {
 		t.mustRestart, t.frozen[row] = true, true
 	}
 }
 
-// keepUndone lets a transaction on row that the merge would undo stay in effect, and reports whether there
-// was one.
+// keepUndone lets a transaction on row that the merge would undo stay in effect, and reports whether it found
+// such a transaction.
 func (t *trial) keepUndone(row string) bool {
 	for _, tx := range sortedTxs(t.undone) {
 		if slices.Contains(t.undone[tx], row) {
@@ -220,7 +224,7 @@ func (t *trial) run(in *incomingTx, keep bool) bool {
 		}
 		return true
 	case t.revertsCall(in.tx) && out.Exclusion.Reason.Conflict():
-		t.refusals[in.Tx] = explainOvertaken(out.Exclusion)
+		t.refusals[in.Tx] = explainOutdatedRevert(out.Exclusion)
 	default:
 		t.refusals[in.Tx] = out.Exclusion
 	}
@@ -252,7 +256,7 @@ func (t *trial) checkColumnDrop(in *incomingTx) *object.Exclusion {
 					return nil
 				})
 			ours, _ := rowcodec.Lookup(t.shownRow(t.ours, string(op.Key)), f.Name)
-			if _, isToo := table.DroppedColumn(f.Name, ours); errors.Is(err, errEdited) && !isToo {
+			if _, isDroppedOnTarget := table.DroppedColumn(f.Name, ours); errors.Is(err, errEdited) && !isDroppedOnTarget {
 				return &object.Exclusion{Reason: object.ReasonFieldChanged, Op: uint64(i), Key: op.Key, Field: f.Name, Found: operation.SeenHash(ours)}
 			}
 			if !errors.Is(err, errEdited) {
@@ -263,8 +267,9 @@ func (t *trial) checkColumnDrop(in *incomingTx) *object.Exclusion {
 	return nil
 }
 
-// Might implements cellmerge.Trial. A transaction that only adds is tried directly, without merging its rows.
-// Otherwise a thousand overdrafts of one account would merge that row a thousand times.
+// Might implements cellmerge.Trial. A transaction that consists only of additions (incr, append, remove) is
+// tried directly, without merging its rows. Otherwise a thousand overdrafts of one account would merge that
+// row a thousand times.
 func (t *trial) Might(id cellmerge.IncomingTx) bool {
 	in := t.byTx[id.Tx]
 	if t.mustRestart || t.err != nil {
@@ -293,7 +298,7 @@ func (t *trial) Late(id cellmerge.IncomingTx, before []*cellmerge.RowResult) boo
 	}
 	refusal := t.refusals[in.Tx]
 	if !t.run(in, true) {
-		if refusal != nil { // keep the reason from its position in the source's order
+		if refusal != nil { // keep the reason from the first try, in the source's order
 			t.refusals[in.Tx] = refusal
 		}
 		return false

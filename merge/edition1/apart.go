@@ -17,8 +17,8 @@ import (
 
 func newCellHistory() *cellHistory { return &cellHistory{without: [2]map[object.Hash]bool{{}, {}}} }
 
-// findDisputes finds the cells that are in open dispute on either side, and the transactions
-// that the target has left out and the source applies.
+// findDisputes finds the cells that have an unresolved conflict (a dispute) on either side, and the
+// transactions that the target has excluded and the source applies.
 func (r *comparison) findDisputes(ctx context.Context) (err error) {
 	if r.open, err = conflictsv1.List(ctx, r.common.state(r.target)); err != nil {
 		return err
@@ -72,8 +72,8 @@ func (r *comparison) findDisputes(ctx context.Context) (err error) {
 	return r.findRetries(ctx)
 }
 
-// findDecisions finds the cells on which either side has decided a dispute since the common state. For a row
-// in dispute, that is the row's own common state.
+// findDecisions finds the cells on which either side has decided a dispute since the common state. A row that
+// is itself in dispute is compared with its own common state.
 func (r *comparison) findDecisions(ctx context.Context) error {
 	rows := map[string][2]map[object.Hash]bool{"": {}} // the empty key stands for all rows
 	for row, cells := range r.apart {
@@ -156,8 +156,8 @@ func (r *comparison) findRetries(ctx context.Context) error {
 	return nil
 }
 
-// watchCrissCross watches the rows that the source has changed since the merge bases, if there are several.
-// The sides have then merged each other, and may have got different results.
+// watchCrissCross has the reconciler compare the rows that the source has changed since the merge bases, if
+// there are several bases. The sides have then merged each other, and may have got different results.
 func (r *comparison) watchCrissCross(ctx context.Context) error {
 	blocks, _, err := r.common.mergeBases(ctx, [2]map[object.Hash]bool{})
 	if err != nil || len(blocks) < 2 {
@@ -181,7 +181,8 @@ func (r *comparison) watchCrissCross(ctx context.Context) error {
 	return nil
 }
 
-// inheritRowHeads adds to each cell the heads that its row leaves out.
+// inheritRowHeads copies cellHistory.without from each whole row to its cells: a merged head that the row's
+// value does not reflect is not reflected in its cells either.
 func inheritRowHeads(rows map[string]map[string]*cellHistory) {
 	for _, cells := range rows {
 		for _, c := range cells {
@@ -193,7 +194,8 @@ func inheritRowHeads(rows map[string]map[string]*cellHistory) {
 	}
 }
 
-// setCellBases fills rows[i].Apart with the bases of the cells that have a history of their own.
+// setCellBases fills rows[i].Apart with the base values of the cells that need a merge base of their own (see
+// [cellHistory]).
 func (r *comparison) setCellBases(ctx context.Context, keys [][]byte, rows []execution.RowVersions) error {
 	type cellRef struct {
 		row   int
@@ -226,7 +228,7 @@ func (r *comparison) setCellBases(ctx context.Context, keys [][]byte, rows []exe
 			if row.Apart == nil {
 				row.Apart = map[string]execution.CellBase{}
 			}
-			if p.field == "" { // the other fields use the same base
+			if p.field == "" { // the row's other fields use the same base
 				maps.DeleteFunc(row.Apart, func(field string, _ execution.CellBase) bool { return cells[field] == nil })
 			}
 			if row.Apart[p.field], err = r.cellBase(ctx, conflictsv1.Cell{Key: string(keys[p.row]), Field: p.field}, p.cell, b); err != nil {
@@ -253,7 +255,7 @@ func (r *comparison) cellBase(
 		if row := r.apart[at.Key][""]; row != nil && len(row.ours) > 0 {
 			field, heads = "", slices.Concat(row.ours, heads) // the whole row is in dispute
 		}
-		if out.Open, err = r.stillHolds(ctx, []byte(at.Key), field, heads); err != nil {
+		if out.Open, err = r.matchesExcludedHead(ctx, []byte(at.Key), field, heads); err != nil {
 			return out, err
 		}
 	}
@@ -285,9 +287,10 @@ func (r *comparison) cellBase(
 	return out, err
 }
 
-// stillHolds reports whether the target's value of a cell equals that of one of heads, which the source has
-// left out. The dispute then continues, and the source's value does not decide it.
-func (r *comparison) stillHolds(ctx context.Context, row []byte, field string, heads []object.Hash) (bool, error) {
+// matchesExcludedHead reports whether the target's value of a cell equals its value at one of heads. These
+// are blocks that the source has merged without taking their value of the cell. If so, the dispute continues,
+// and the source's value does not decide it.
+func (r *comparison) matchesExcludedHead(ctx context.Context, row []byte, field string, heads []object.Hash) (bool, error) {
 	rows, err := r.common.rowsAt(ctx, r.target, [][]byte{row})
 	if err != nil {
 		return false, err
@@ -307,8 +310,8 @@ func (r *comparison) stillHolds(ctx context.Context, row []byte, field string, h
 	return false, nil
 }
 
-// passUnknownHeads adds to the target's continuing dispute at c the heads that the source has left out there,
-// so that merging the source does not make them count as merged.
+// passUnknownHeads extends the target's continuing dispute at c with the heads that the source has merged
+// without taking their value of c. Otherwise merging the source would make their values count as merged.
 func (r *comparison) passUnknownHeads(ctx context.Context, c conflictsv1.Cell, out *branch.Reconciliation) error {
 	for i := range r.theirs {
 		if at := r.theirs[i].Cell(); at != c && at != c.Row() {
@@ -327,11 +330,11 @@ func (r *comparison) passUnknownHeads(ctx context.Context, c conflictsv1.Cell, o
 	return nil
 }
 
-// leftAt returns the transaction that the merge leaves out at a cell: the one that d names or, if no
-// transaction produced the source's value, the one from an earlier dispute. If there is neither, as after
-// picks and reverts on both sides, the merge's last transaction stands in, preferably on the same row. The
-// result is false if the merge has no transactions.
-func (r *comparison) leftAt(c conflictsv1.Cell, d execution.DisputedCell) (branch.DisputedTx, bool) {
+// excludedTxAt returns the transaction that the merge excludes at cell c. That is the transaction that d
+// names or, if no transaction produced the source's value, a transaction from an earlier dispute. If there is
+// neither, as after picks and reverts on both sides, it is the merge's last transaction, preferably on the
+// same row. The boolean is false if the merge has no transactions.
+func (r *comparison) excludedTxAt(c conflictsv1.Cell, d execution.DisputedCell) (branch.DisputedTx, bool) {
 	left := branch.DisputedTx{Head: r.source.ID}
 	name := func(number int) (branch.DisputedTx, bool) {
 		left.Batch, left.Index = r.ids[number].Batch, r.ids[number].Index
@@ -358,14 +361,13 @@ func (r *comparison) leftAt(c conflictsv1.Cell, d execution.DisputedCell) (branc
 	return left, false
 }
 
-// remainingCells returns the cells in which the merged row still conflicts with the transaction left out at
-// p.
+// remainingCells returns the cells in which the merged row still conflicts with the excluded transaction p.
 func (r *comparison) remainingCells(ctx context.Context, p conflictsv1.CellTx, rowsAfter map[string][]byte) ([]conflictsv1.Cell, error) {
 	if p.Head.IsZero() {
 		return []conflictsv1.Cell{p.Cell}, nil
 	}
 	id := conflictsv1.CellTx{Cell: p.Cell, ExcludedTx: branch.DisputedTx{Head: p.Head}}
-	if open, found := r.wanted[id]; found {
+	if open, found := r.remaining[id]; found {
 		return open, nil
 	}
 	at := r.cell(p.Cell)
@@ -373,7 +375,7 @@ func (r *comparison) remainingCells(ctx context.Context, p conflictsv1.CellTx, r
 		return l.Head != p.Head || l.Batch.IsZero() || slices.Contains(r.ids, branch.TxID{Batch: l.Batch, Index: l.Index}) // this merge runs it
 	})
 	open, err := r.common.unresolvedCells(ctx, p.Cell, rowsAfter[p.Cell.Key], p.Head, slices.Compact(left), at.without)
-	r.wanted[id] = open
+	r.remaining[id] = open
 	return open, err
 }
 
@@ -383,14 +385,14 @@ type disputeUpdate struct {
 	out         *branch.Reconciliation
 	choosesSide bool // the merge chooses a side
 	cells       map[conflictsv1.Cell]bool
-	rows        map[string]bool   // rows of cells, which are the new disputes
+	rows        map[string]bool   // the rows that contain cells, the new disputes
 	after       map[string][]byte // merged rows
 }
 
 // addNew handles a new dispute between the two sides.
 func (s *disputeUpdate) addNew(d execution.DisputedCell) {
 	c := conflictsv1.Cell{Key: string(d.Key), Field: d.Field}
-	left, named := s.leftAt(c, d)
+	left, named := s.excludedTxAt(c, d)
 	if !named {
 		return
 	}
@@ -406,9 +408,9 @@ func (s *disputeUpdate) addNew(d execution.DisputedCell) {
 	}
 }
 
-// updateTarget handles an existing dispute of the target.
+// updateTarget ends, continues or moves a dispute that is already open on the target.
 func (s *disputeUpdate) updateTarget(ctx context.Context, d *branch.Dispute) error {
-	goesOn := false
+	continues := false
 	for _, left := range d.Left {
 		p := conflictsv1.CellTx{Cell: d.Cell(), ExcludedTx: left}
 		var open []conflictsv1.Cell
@@ -420,7 +422,7 @@ func (s *disputeUpdate) updateTarget(ctx context.Context, d *branch.Dispute) err
 			return err
 		}
 		if slices.Contains(open, p.Cell) {
-			goesOn = true
+			continues = true
 			continue
 		}
 		s.out.Over = append(s.out.Over, p)
@@ -431,13 +433,13 @@ func (s *disputeUpdate) updateTarget(ctx context.Context, d *branch.Dispute) err
 		}
 		passDispute(s.out, left, open)
 	}
-	if !goesOn {
+	if !continues {
 		return nil
 	}
 	return s.passUnknownHeads(ctx, d.Cell(), s.out)
 }
 
-// updateSource handles a dispute that comes with the source.
+// updateSource passes a dispute of the source to the target, in the cells where it is still unresolved.
 func (s *disputeUpdate) updateSource(ctx context.Context, p conflictsv1.CellTx) error {
 	between := s.cells[p.Cell] || s.cells[p.Cell.Row()] || p.Cell.Field == "" && s.rows[p.Cell.Key]
 	if between && s.choosesSide {

@@ -16,32 +16,33 @@ import (
 
 // incomingTx is a transaction that a merge brings.
 type incomingTx struct {
-	span  *branch.Span
-	index uint64
-	tx    *object.Transaction
-	dict  any
-	apart bool // it is a call, or touches a row that calls change
+	span            *branch.Span
+	index           uint64
+	tx              *object.Transaction
+	dict            any
+	skipsComparison bool // tx is a call, or touches a row that calls change
 }
 
 // calledRows is the set of rows that calls may change, as keys and key prefixes.
 type calledRows struct {
-	keys  map[string]bool
-	below []string
+	keys     map[string]bool
+	prefixes []string
 }
 
 func (c *calledRows) has(k string) bool {
-	return c.keys[k] || slices.ContainsFunc(c.below, func(prefix string) bool { return strings.HasPrefix(k, prefix) })
+	return c.keys[k] || slices.ContainsFunc(c.prefixes, func(prefix string) bool { return strings.HasPrefix(k, prefix) })
 }
 
-// filterOut returns the disputes that are not on these rows.
+// filterOut removes from list the disputes on rows that calls may change, and returns the rest.
 func (c *calledRows) filterOut(list []branch.Dispute) []branch.Dispute {
-	if len(c.keys)+len(c.below) == 0 {
+	if len(c.keys)+len(c.prefixes) == 0 {
 		return list
 	}
 	return slices.DeleteFunc(list, func(d branch.Dispute) bool { return c.has(string(d.Key)) })
 }
 
-// readIncoming reads the merge's transactions, and finds those that are not compared.
+// readIncoming reads the merge's transactions into r.incoming. It marks the calls, and the transactions that
+// share rows with calls, so that their rows are not compared.
 func (r *comparison) readIncoming(ctx context.Context, spans []branch.Span) error {
 	calls := false
 	isAgain := func(s branch.Span) bool { return s.Again }
@@ -58,13 +59,13 @@ func (r *comparison) readIncoming(ctx context.Context, spans []branch.Span) erro
 	touches := branch.NewDeclarer(ctx, r.Runtime, r.common.state(r.target), r.Directory)
 	for i := range r.incoming {
 		t := &r.incoming[i]
-		if t.apart = t.tx.Kind == object.TransactionCall; !t.apart {
+		if t.skipsComparison = t.tx.Kind == object.TransactionCall; !t.skipsComparison {
 			continue
 		}
 		err := touches.Declare(t.tx, t.dict, nil, func(a execution.Access) {
 			switch {
 			case a.Part == execution.PartAll:
-				r.called.below = append(r.called.below, string(a.Key))
+				r.called.prefixes = append(r.called.prefixes, string(a.Key))
 			case a.Mode != execution.Read:
 				r.called.keys[string(a.Key)] = true
 			}
@@ -73,13 +74,13 @@ func (r *comparison) readIncoming(ctx context.Context, spans []branch.Span) erro
 			return err
 		}
 	}
-	slices.Sort(r.called.below)
-	r.called.below = slices.Compact(r.called.below)
+	slices.Sort(r.called.prefixes)
+	r.called.prefixes = slices.Compact(r.called.prefixes)
 	for again := true; again; {
 		again = false
 		for i := range r.incoming {
-			if t := &r.incoming[i]; !t.apart && r.spreadCalled(t) {
-				t.apart, again = true, true
+			if t := &r.incoming[i]; !t.skipsComparison && r.spreadCalled(t) {
+				t.skipsComparison, again = true, true
 			}
 		}
 	}
@@ -89,16 +90,16 @@ func (r *comparison) readIncoming(ctx context.Context, spans []branch.Span) erro
 // spreadCalled reports whether t changes a row in r.called, and if so adds its other rows.
 func (r *comparison) spreadCalled(t *incomingTx) bool {
 	var keys []string
-	on := false
+	overlaps := false
 	r.Runtime.Declare(t.tx, t.dict, nil, func(a execution.Access) {
 		if k := string(a.Key); a.Mode != execution.Read && (len(keys) == 0 || keys[len(keys)-1] != k) {
-			keys, on = append(keys, k), on || r.called.has(k)
+			keys, overlaps = append(keys, k), overlaps || r.called.has(k)
 		}
 	})
 	for _, k := range keys {
-		if on {
+		if overlaps {
 			r.called.keys[k] = true
 		}
 	}
-	return on
+	return overlaps
 }

@@ -23,7 +23,7 @@ type baseFinder struct {
 	*branch.Ledger
 	nodes          state.NodeReader // reads states
 	target, source branch.Block
-	found          map[string]walkResult // by the heads of the walk and those that it left out
+	walks          map[string]walkResult // keyed by the walk's heads and the heads that it ignored
 	ancestors      map[string]bool       // results of includes
 	disputes       map[object.Hash][]branch.Dispute
 }
@@ -36,7 +36,7 @@ type walkResult struct {
 
 func newBaseFinder(l *branch.Ledger, nodes state.NodeReader, target, source branch.Block) *baseFinder {
 	return &baseFinder{
-		Ledger: l, nodes: nodes, target: target, source: source, found: map[string]walkResult{},
+		Ledger: l, nodes: nodes, target: target, source: source, walks: map[string]walkResult{},
 		ancestors: map[string]bool{}, disputes: map[object.Hash][]branch.Dispute{},
 	}
 }
@@ -44,14 +44,15 @@ func newBaseFinder(l *branch.Ledger, nodes state.NodeReader, target, source bran
 // state returns the state after a block.
 func (c *baseFinder) state(b branch.Block) state.Tree { return state.New(c.nodes, b.Header.State) }
 
-// rowsAt returns rows as they are after a block, nil for none.
+// rowsAt returns the rows with the given keys in the state after block b. An absent row is nil.
 func (c *baseFinder) rowsAt(ctx context.Context, b branch.Block, keys [][]byte) ([][]byte, error) {
 	return c.state(b).GetAll(ctx, keys, c.Workers.Workers())
 }
 
-// expectedRows returns the source's rows, nil for absent ones. It first applies the expected values to the
-// common state in memory. That usually reproduces most of the source's nodes, which is cheaper than reading
-// them, and safe since nodes are found by hash.
+// expectedRows returns the source's rows with the given keys, nil for absent rows. expected holds the values
+// that these rows probably have, and is first applied to the common state in memory. That usually reproduces
+// most nodes of the source's state tree, which is cheaper than reading them, and safe since nodes are found
+// by hash.
 func (c *baseFinder) expectedRows(ctx context.Context, keys, expected [][]byte) ([][]byte, error) {
 	base, err := c.singleBase(ctx)
 	if err != nil {
@@ -102,21 +103,23 @@ func (c *baseFinder) mergeBases(
 // walk is a cached ancestry.Common.
 func (c *baseFinder) walk(ctx context.Context, ours, theirs ancestry.Head) ([]ancestry.Block, map[object.Hash]ancestry.Block, error) {
 	id := ours.ID.String() + ancestry.SetKey(ours.Without) + "/" + theirs.ID.String() + ancestry.SetKey(theirs.Without)
-	w, known := c.found[id]
+	w, known := c.walks[id]
 	if !known {
 		var err error
 		if w.common, w.alone, err = ancestry.Common(ctx, c.Chain.Node, ours, theirs); err != nil {
 			return nil, nil, err
 		}
-		c.found[id] = w
+		c.walks[id] = w
 	}
 	return w.common, w.alone, nil
 }
 
-// unresolvedCells returns the cells in which head, which a side has left out at cell, would still change row
-// (nil if absent), or has decided otherwise. The base is what either side has in common with head. A dispute
-// on a whole row that both have becomes disputes on its fields. Additions by the transactions in left count
-// even if the row has reached the same number by itself.
+// unresolvedCells returns the cells in which row (nil if absent) still conflicts with head, a block that one
+// side has merged without taking its value of cell. A cell conflicts if head would still change it, or has
+// resolved a dispute there in favour of another value. The base of the comparison is the history that either
+// side shares with head. A dispute on a whole row that exists on both sides becomes disputes on its fields.
+// Additions by the excluded transactions in left count even if the row has reached the same number without
+// them.
 func (c *baseFinder) unresolvedCells(
 	ctx context.Context, cell conflictsv1.Cell, row []byte, head object.Hash, left []branch.DisputedTx, without [2]map[object.Hash]bool,
 ) ([]conflictsv1.Cell, error) {
@@ -170,8 +173,8 @@ func (c *baseFinder) unresolvedCells(
 	return cells, nil
 }
 
-// missingSums returns the fields in which the row has the same value as the additions in left would give, but
-// without them.
+// missingSums returns the fields in which row has the value that the additions of the excluded transactions
+// in left would give, although these additions were never applied to the row.
 func (c *baseFinder) missingSums(ctx context.Context, left []branch.DisputedTx, key []byte, row execution.RowVersions) ([]string, error) {
 	with := newReconciler(c.Runtime)
 	for _, l := range left {
@@ -190,8 +193,8 @@ func (c *baseFinder) missingSums(ctx context.Context, left []branch.DisputedTx, 
 	return with.MissingSums(key, row), nil
 }
 
-// decidedOtherwise reports whether a dispute on cell was decided after the blocks before and up to b, for
-// another value than row has.
+// decidedOtherwise reports whether b has decided a dispute on cell since the blocks in before, and has
+// another value there than row.
 func (c *baseFinder) decidedOtherwise(
 	ctx context.Context, cell conflictsv1.Cell, b branch.Block, row []byte, before []ancestry.Block,
 ) (bool, error) {
@@ -220,7 +223,8 @@ func (c *baseFinder) recordsAt(ctx context.Context, cell conflictsv1.Cell, block
 	return conflictsv1.Lookup(ctx, cell, trees...)
 }
 
-// sharedWith returns the newest blocks that cell reflects both at head and on either side.
+// sharedWith returns the newest common ancestors of head and either side of the merge. It does not follow the
+// merges whose value for cell was excluded.
 func (c *baseFinder) sharedWith(
 	ctx context.Context, cell conflictsv1.Cell, head branch.Block, without [2]map[object.Hash]bool,
 ) ([]ancestry.Block, error) {
@@ -239,7 +243,8 @@ func (c *baseFinder) sharedWith(
 	return ancestry.Newest(ctx, c.Chain.Node, all)
 }
 
-// headAt returns b as a head for walks that ignore the merges left out at cell.
+// headAt returns b as the start of an ancestry walk that does not follow the merges whose value for cell is
+// excluded at b.
 func (c *baseFinder) headAt(ctx context.Context, b branch.Block, cell conflictsv1.Cell) (ancestry.Head, error) {
 	head := ancestry.Head{Block: b.Node(), Without: map[object.Hash]bool{}}
 	list, err := c.disputesAt(ctx, b)
@@ -261,8 +266,9 @@ func (c *baseFinder) disputesAt(ctx context.Context, b branch.Block) (list []bra
 	return list, err
 }
 
-// authorBases classifies the blocks with which the source's batches may be marked, by their relation to the
-// merge base. Blocks that are not in the result are execution.BasisOther.
+// authorBases classifies the blocks that the source's batches may name as seen by their authors
+// ([object.Mark]), by each block's relation to the merge base. A block that is missing from the result is
+// execution.BasisOther.
 func (c *baseFinder) authorBases(ctx context.Context) (map[object.Hash]execution.Basis, error) {
 	base, err := c.singleBase(ctx)
 	if err != nil || base == nil {
@@ -280,15 +286,17 @@ func (c *baseFinder) authorBases(ctx context.Context) (map[object.Hash]execution
 		}
 	}
 	// If the source has changed a verdict of the merge base, the two have conflicted in some row.
-	met := false
+	hasConflicted := false
 	err = branch.EachDecidedInBoth(ctx, c.Chain.Verdicts(*base), c.Chain.Verdicts(c.source),
 		func(_ uint64, _ object.Hash, ours, theirs []object.Run) error {
 			for _, run := range ours {
-				met = met || slices.ContainsFunc(runset.Clip(theirs, run), func(other object.Run) bool { return other.Verdict != run.Verdict })
+				hasConflicted = hasConflicted || slices.ContainsFunc(runset.Clip(theirs, run), func(other object.Run) bool {
+					return other.Verdict != run.Verdict
+				})
 			}
 			return nil
 		})
-	for at := c.source.Node(); err == nil && !met; at, err = c.Chain.Node(ctx, at.Parent) {
+	for at := c.source.Node(); err == nil && !hasConflicted; at, err = c.Chain.Node(ctx, at.Parent) {
 		if _, after := out[at.ID]; !after {
 			out[at.ID] = execution.BasisOlder
 		}
@@ -309,12 +317,12 @@ func (c *baseFinder) baseRows(ctx context.Context, keys [][]byte, without [2]map
 	return c.rowsOf(ctx, keys, blocks, 0)
 }
 
-// deepestBase bounds the recursion in which disagreeing merge bases are compared with their own bases. Beyond
-// it they count as conflicting.
-const deepestBase = 8
+// maxBaseDepth bounds the recursion in which disagreeing merge bases are compared with their own bases.
+// Beyond that depth they count as conflicting.
+const maxBaseDepth = 8
 
-// rowsOf returns the rows of blocks merged with each other. A change by one of them since their own base
-// counts, and different changes by several are a conflict.
+// rowsOf returns the rows with the given keys, merged across blocks. A change that one block has made since
+// the blocks' own base is kept, and different changes by several blocks are a conflict.
 func (c *baseFinder) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestry.Block, depth int) ([]execution.RowVersions, error) {
 	out := make([]execution.RowVersions, len(keys))
 	if len(keys) == 0 {
@@ -344,7 +352,8 @@ func (c *baseFinder) rowsOf(ctx context.Context, keys [][]byte, blocks []ancestr
 	return out, nil
 }
 
-// join merges the rows of one more common block into those of the others.
+// join merges rows, read from the merge base pair[1], into out, which holds the merged rows of the earlier
+// bases. pair[0] is the first base.
 func (c *baseFinder) join(
 	ctx context.Context, keys [][]byte, out []execution.RowVersions, rows [][]byte, pair [2]branch.Block, depth int,
 ) error {
@@ -356,7 +365,7 @@ func (c *baseFinder) join(
 			continue
 		}
 		var common []ancestry.Block
-		if depth < deepestBase {
+		if depth < maxBaseDepth {
 			var err error
 			if common, err = c.cellBases(ctx, conflictsv1.Cell{Key: string(keys[i])}, first, next); err != nil {
 				return err
@@ -396,7 +405,7 @@ func (c *baseFinder) withFields(ctx context.Context, row, base []byte, first, ne
 		}
 		for i := range list {
 			cell := list[i].Cell()
-			if cell.Key != string(row) || cell.Field == "" || base == nil || depth >= deepestBase {
+			if cell.Key != string(row) || cell.Field == "" || base == nil || depth >= maxBaseDepth {
 				continue
 			}
 			blocks, err := c.cellBases(ctx, cell, first, next)
@@ -415,7 +424,8 @@ func (c *baseFinder) withFields(ctx context.Context, row, base []byte, first, ne
 	return base, nil
 }
 
-// cellBases returns the newest blocks that cell reflects in both a and b.
+// cellBases returns the newest common ancestors of a and b. It does not follow the merges whose value for
+// cell is excluded at either block.
 func (c *baseFinder) cellBases(ctx context.Context, cell conflictsv1.Cell, a, b branch.Block) ([]ancestry.Block, error) {
 	ours, err := c.headAt(ctx, a, cell)
 	if err != nil {

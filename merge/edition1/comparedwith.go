@@ -58,7 +58,7 @@ func ComparedWith(ctx context.Context, chain branch.Chain, target, source branch
 			}
 		}
 	}
-	for _, w := range slices.Collect(maps.Values(c.found)) {
+	for _, w := range slices.Collect(maps.Values(c.walks)) {
 		if err := c.addBases(ctx, w.common, out, 0); err != nil {
 			return nil, err
 		}
@@ -78,11 +78,11 @@ func (c *baseFinder) addBases(ctx context.Context, blocks []ancestry.Block, to m
 		if err != nil {
 			return err
 		}
-		if i == 0 || depth == deepestBase {
+		if i == 0 || depth == maxBaseDepth {
 			first = b
 			continue
 		}
-		rows := []conflictsv1.Cell{{}} // a cell without a dispute, and then those with one
+		rows := []conflictsv1.Cell{{}} // an undisputed cell, followed by the disputed cells
 		for _, b := range []branch.Block{first, b} {
 			list, err := c.disputesAt(ctx, b)
 			if err != nil {

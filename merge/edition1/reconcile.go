@@ -17,9 +17,9 @@ import (
 )
 
 // A merge compares its two sides with their common state cell by cell, before any of the source's
-// transactions runs (see reconcile.Reconciler). The common state is the merge base, except for cells in open
-// dispute. Their values do not reflect the merges that were left out there, so each has a base of its own,
-// found by a walk that does not follow those merges.
+// transactions runs (see reconcile.Reconciler). The common state is the merge base, except for cells with an
+// unresolved conflict (an open dispute). Such a cell does not reflect the earlier merges whose value for it
+// was excluded. So it has a merge base of its own, found by a walk that does not follow these merges.
 
 // comparison is the state of one call of Reconcile.
 type comparison struct {
@@ -31,22 +31,23 @@ type comparison struct {
 	again          []branch.Span
 	incoming       []incomingTx
 	called         calledRows
-	open           []branch.Dispute                   // of the target
-	theirs         []branch.Dispute                   // of the source
+	open           []branch.Dispute                   // the target's open disputes
+	theirs         []branch.Dispute                   // the source's open disputes
 	passed         []conflictsv1.CellTx               // disputes of the source that are new to the target
-	apart          map[string]map[string]*cellHistory // by row and field
+	apart          map[string]map[string]*cellHistory // cells with a base of their own, by row and field
 	common         *baseFinder
-	wanted         map[conflictsv1.CellTx][]conflictsv1.Cell // cache of remainingCells, by cell and head
+	remaining      map[conflictsv1.CellTx][]conflictsv1.Cell // cache of remainingCells, by cell and head
 	sourceDecided  bool                                      // the source has decided disputes since the common state
 }
 
-// cellHistory describes a cell that needs a base of its own.
+// cellHistory describes a cell that cannot be compared with the ordinary merge base, because it is or was in
+// dispute.
 type cellHistory struct {
 	without [2]map[object.Hash]bool // heads that the target's and the source's value do not reflect
-	open    bool                    // in dispute on the source with a head that the target lacks
+	open    bool                    // the source disputes the cell with a head that the target lacks
 	ours    []object.Hash           // heads of the target that the source has left out
-	left    []branch.DisputedTx     // in open dispute on the target
-	out     []branch.DisputedTx     // in open dispute on either side
+	left    []branch.DisputedTx     // transactions in open dispute on the target
+	out     []branch.DisputedTx     // transactions in open dispute on either side
 	about   []branch.DisputedTx     // transactions of other disputes on the cell
 }
 
@@ -59,7 +60,7 @@ func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (
 	r := &comparison{
 		Ledger: l, target: target, source: source, reconciler: newReconciler(l.RuntimeOf(1)),
 		apart: map[string]map[string]*cellHistory{}, common: newBaseFinder(l, nodes, target, source),
-		wanted: map[conflictsv1.CellTx][]conflictsv1.Cell{},
+		remaining: map[conflictsv1.CellTx][]conflictsv1.Cell{},
 	}
 	blocks, alone, err := r.common.mergeBases(ctx, [2]map[object.Hash]bool{})
 	if err != nil {
@@ -96,8 +97,8 @@ func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (
 	}
 	for i := range r.incoming {
 		t := &r.incoming[i]
-		if t.apart {
-			addTx(t.span, t.index, &object.Transaction{Kind: object.TransactionCall}, nil) // it runs by its preconditions
+		if t.skipsComparison {
+			addTx(t.span, t.index, &object.Transaction{Kind: object.TransactionCall}, nil) // the transaction runs by its preconditions
 		} else {
 			addTx(t.span, t.index, t.tx, t.dict)
 		}
@@ -117,7 +118,8 @@ func (Merger) Reconcile(ctx context.Context, l *branch.Ledger, m branch.Sides) (
 	return out, nil
 }
 
-// compareRows compares the rows that need it, and returns the result.
+// compareRows compares the two sides in the rows that may conflict. It returns the rulings on the source's
+// transactions, and the changes to the dispute records.
 func (r *comparison) compareRows(
 	ctx context.Context, mode object.Mode, spans []branch.Span, resolving *branch.ResolverSession,
 ) (*branch.Reconciliation, error) {
@@ -185,8 +187,8 @@ func (r *comparison) compareRows(
 	return out, r.updateDisputes(ctx, keys, ours, mode == object.ModeOurs || mode == object.ModeTheirs, disputes, out)
 }
 
-// bringsAll reports whether spans has all transactions that the source has decided since the merge base, so
-// that the target got none by another way, such as a pick.
+// bringsAll reports whether spans has all transactions that the source has decided since the merge base. If
+// so, the target has not received any of them in another way, such as a cherry-pick.
 func (r *comparison) bringsAll(ctx context.Context, spans []branch.Span) (bool, error) {
 	base, err := r.common.singleBase(ctx)
 	if err != nil || base == nil {
@@ -332,7 +334,8 @@ func (r *comparison) rowsAfter(keys, ours [][]byte, out *branch.Reconciliation) 
 	return rows, nil
 }
 
-// adoptDecisions finds the source's decisions that the target adopts.
+// adoptDecisions finds the conflict resolutions that the source has recorded and the target lacks, and adds
+// them to out.Said. It skips cells that stay in dispute.
 func (r *comparison) adoptDecisions(ctx context.Context, keys [][]byte, out *branch.Reconciliation) error {
 	for row, cells := range r.apart {
 		for field := range cells {

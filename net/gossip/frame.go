@@ -31,7 +31,7 @@ const (
 )
 
 const (
-	headBytes    = 13       // length of the data: 4, kind: 1, number: 8
+	headerBytes  = 13       // the data length (4), kind (1) and number (8)
 	growBytes    = 64 << 10 // smallest step by which a buffer grows
 	failureBytes = 1 << 10
 )
@@ -64,16 +64,16 @@ type timeoutReader struct{ peer.Stream }
 
 // Read implements io.Reader.
 func (r timeoutReader) Read(p []byte) (int, error) {
-	if err := r.SetReadDeadline(time.Now().Add(silentWait)); err != nil {
+	if err := r.SetReadDeadline(time.Now().Add(idleTimeout)); err != nil {
 		return 0, err
 	}
 	return r.Stream.Read(p)
 }
 
-// readFrame reads a frame whose kind is in a range. Its buffer is never larger than twice the data
-// received, whatever length the frame claims.
+// readFrame reads a frame whose kind must be between from and to. Its buffer grows only with the data
+// received, to at most about twice that size, whatever length the frame claims.
 func readFrame(r io.Reader, limits Limits, from, to kind) (frame, error) {
-	var head [headBytes]byte
+	var head [headerBytes]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		return frame{}, err
 	}
@@ -88,7 +88,7 @@ func readFrame(r io.Reader, limits Limits, from, to kind) (frame, error) {
 		return frame{}, fmt.Errorf("%w: a message with a number", errFrame)
 	}
 	for left := int(size); left > 0; {
-		step := min(left, max(growBytes, len(f.data))) // double it each time
+		step := min(left, max(growBytes, len(f.data))) // double the buffer each time
 		at := len(f.data)
 		f.data = slices.Grow(f.data, step)[:at+step]
 		if _, err := io.ReadFull(r, f.data[at:]); err != nil {
@@ -108,13 +108,14 @@ const (
 	writeWait = 20 * time.Second
 )
 
-// writeFrames writes frames one after the other, small ones in one piece. Its timeout grows with their size.
+// writeFrames writes frames in order, coalescing small ones into one write. The deadline is renewed for every
+// writeStep bytes.
 func writeFrames(s peer.Stream, all ...frame) error {
 	size := 0
 	for i := range all {
-		size += headBytes + len(all[i].data)
+		size += headerBytes + len(all[i].data)
 	}
-	buf := make([]byte, 0, min(size, writeStep+headBytes))
+	buf := make([]byte, 0, min(size, writeStep+headerBytes))
 	write := func() error {
 		if err := s.SetWriteDeadline(time.Now().Add(writeWait)); err != nil {
 			return err
@@ -144,8 +145,8 @@ func writeFrames(s peer.Stream, all ...frame) error {
 	return write()
 }
 
-// envelopeBytes is the size of the prefix of a message that is spread: two numbers that make it
-// unique, so that the router does not drop a message that equals an earlier one.
+// envelopeBytes is the size of the prefix of a broadcast message. The prefix is two numbers that make the
+// message unique, so that the router does not drop it as a duplicate of an earlier one.
 const envelopeBytes = 16
 
 func envelope(run, counter uint64, message []byte) []byte {

@@ -11,7 +11,7 @@ import (
 	"aergo/internal/test/must"
 )
 
-// buffer is a stream that ends where it began.
+// buffer is an in-memory stream that reads back the bytes written to it.
 type buffer struct{ bytes.Buffer }
 
 func (*buffer) Close() error                     { return nil }
@@ -19,7 +19,7 @@ func (*buffer) Reset() error                     { return nil }
 func (*buffer) SetReadDeadline(time.Time) error  { return nil }
 func (*buffer) SetWriteDeadline(time.Time) error { return nil }
 
-func head(size uint32, k kind, number uint64) []byte {
+func frameHeader(size uint32, k kind, number uint64) []byte {
 	out := binary.BigEndian.AppendUint32(nil, size)
 	return binary.BigEndian.AppendUint64(append(out, byte(k)), number)
 }
@@ -46,15 +46,15 @@ func TestBadFrames(t *testing.T) {
 		want error
 	}{
 		"nothing":                {nil, io.EOF},
-		"half a head":            {head(0, kindPing, 1)[:5], io.ErrUnexpectedEOF},
-		"more than comes":        {append(head(5, kindMessage, 0), 1, 2), io.ErrUnexpectedEOF},
-		"a lie about the length": {head(16<<20, kindMessage, 0), io.ErrUnexpectedEOF},
-		"too long a message":     {head(16<<20+1, kindMessage, 0), errFrame},
-		"too long a request":     {head(1<<20+1, kindRequest, 1), errFrame},
+		"half a head":            {frameHeader(0, kindPing, 1)[:5], io.ErrUnexpectedEOF},
+		"more than comes":        {append(frameHeader(5, kindMessage, 0), 1, 2), io.ErrUnexpectedEOF},
+		"a lie about the length": {frameHeader(16<<20, kindMessage, 0), io.ErrUnexpectedEOF},
+		"too long a message":     {frameHeader(16<<20+1, kindMessage, 0), errFrame},
+		"too long a request":     {frameHeader(1<<20+1, kindRequest, 1), errFrame},
 		"all ones":               {bytes.Repeat([]byte{0xff}, 64), errFrame},
-		"a ping with data":       {append(head(1, kindPing, 1), 1), errFrame},
-		"a message with number":  {head(0, kindMessage, 1), errFrame},
-		"an answer to nothing":   {head(0, kindAnswer, 1), errFrame},
+		"a ping with data":       {append(frameHeader(1, kindPing, 1), 1), errFrame},
+		"a message with number":  {frameHeader(0, kindMessage, 1), errFrame},
+		"an answer to nothing":   {frameHeader(0, kindAnswer, 1), errFrame},
 	} {
 		if _, err := readFrame(bytes.NewReader(c.data), limits, kindMessage, kindPing); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v", name, err)
@@ -63,9 +63,9 @@ func TestBadFrames(t *testing.T) {
 }
 
 func FuzzFrame(f *testing.F) {
-	f.Add(head(0, kindPing, 1), false)
-	f.Add(append(head(3, kindMessage, 0), "abc"...), false)
-	f.Add(append(head(3, kindFailure, 9), "abc"...), true)
+	f.Add(frameHeader(0, kindPing, 1), false)
+	f.Add(append(frameHeader(3, kindMessage, 0), "abc"...), false)
+	f.Add(append(frameHeader(3, kindFailure, 9), "abc"...), true)
 	f.Add(bytes.Repeat([]byte{0xff}, 20), true)
 	limits := Limits{MessageBytes: 1 << 10, RequestBytes: 1 << 8}.withDefaults()
 	f.Fuzz(func(t *testing.T, data []byte, answers bool) {

@@ -27,7 +27,8 @@ var (
 	ErrTooLarge = hint.With(errors.New("message too large"), "compare aergo version on both nodes, and upgrade the older one")
 	// ErrBusy says that there are too many concurrent requests.
 	ErrBusy = hint.With(errors.New("too many requests at once"), "try again in a moment")
-	// ErrRefused says that a member has answered a request with an error. Its text follows.
+	// ErrRefused says that a member has answered a request with an error. The member's error text is
+	// appended.
 	ErrRefused = hint.With(errors.New("the member refused the request"), "ask that node's operator to check its log")
 	// ErrClosed says that the Net is closed.
 	ErrClosed = hint.With(errors.New("this node has left the network"), "start aergo daemon again to rejoin the network")
@@ -36,9 +37,9 @@ var (
 // Verdict is the receiver's assessment of a message.
 type Verdict int
 
-// The possible values of Worth.
+// The possible verdicts.
 const (
-	Stale  Verdict = iota // known or not usable yet; not forwarded
+	Stale  Verdict = iota // already known, or not usable yet; not forwarded
 	Useful                // forwarded
 	Bad                   // invalid; counts against the sender
 )
@@ -46,18 +47,18 @@ const (
 // Handler handles messages and requests of members. Its methods are called concurrently. They must
 // not call Net.Close.
 type Handler interface {
-	// Receive handles a message to this node or to all members. from is the member that has sent or
-	// forwarded it, and Bad counts against that one. No other message of that member is read until
-	// Receive returns. The handler may keep the message but not change it.
+	// Receive handles a message sent to this node or to all members. from is the member that sent or
+	// forwarded it, and a Bad verdict counts against that member. No other message from that member is read
+	// until Receive returns. The handler may retain the message but must not modify it.
 	Receive(from peer.ID, message []byte) Verdict
-	// Answer answers a request. The sender gets the text of an error.
+	// Answer answers a request. If it returns an error, the sender receives the error's text.
 	Answer(ctx context.Context, from peer.ID, request []byte) ([]byte, error)
 }
 
 // Member is a node that belongs to the network.
 type Member struct {
 	ID        peer.ID
-	Addresses []string // HOST:PORT each; none if the member connects to this node
+	Addresses []string // HOST:PORT addresses; empty if the member dials this node
 }
 
 // Options configure a Net.
@@ -80,9 +81,9 @@ type Net struct {
 	topic   *peer.Topic
 	ctx     context.Context
 	cancel  context.CancelFunc
-	running sync.WaitGroup // goroutines and handlers of streams
+	running sync.WaitGroup // counts background goroutines and stream handlers
 
-	run     uint64 // random number for the prefixes of messages
+	runID   uint64 // a random number for message envelopes
 	counter atomic.Uint64
 
 	mu      sync.RWMutex
@@ -103,7 +104,7 @@ func Join(o Options) (*Net, error) {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
 	n := &Net{host: o.Host, name: o.Name, handler: o.Handler, limits: o.Limits.withDefaults(), log: o.Log, members: map[peer.ID]*member{}}
-	n.run = rand.Uint64()
+	n.runID = rand.Uint64()
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	var err error
 	n.topic, err = o.Host.Join(peer.TopicOptions{
@@ -129,15 +130,15 @@ func isName(s string) bool {
 	return s != "" && len(s) <= 128
 }
 
-// member returns a member, and nil if the peer is none.
+// member returns the member with the given ID, or nil if the peer is not a member.
 func (n *Net) member(id peer.ID) *member {
 	n.mu.RLock()
 	defer n.mu.RUnlock()
 	return n.members[id]
 }
 
-// all returns the members.
-func (n *Net) all() []*member {
+// memberList returns a snapshot of the members.
+func (n *Net) memberList() []*member {
 	n.mu.RLock()
 	defer n.mu.RUnlock()
 	return slices.Collect(maps.Values(n.members))
@@ -146,36 +147,36 @@ func (n *Net) all() []*member {
 // SetMembers replaces the members of the network. It connects to new members in the background, and
 // disconnects removed ones unless they are members of another network of this host. Calls of the
 // handler that have begun continue. A Handler may call SetMembers.
-func (n *Net) SetMembers(now []Member) {
+func (n *Net) SetMembers(members []Member) {
 	n.mu.Lock()
 	if n.closed {
 		n.mu.Unlock()
 		return
 	}
 	listed := map[peer.ID]bool{}
-	for _, is := range now {
-		if is.ID == n.host.ID() || listed[is.ID] {
+	for _, spec := range members {
+		if spec.ID == n.host.ID() || listed[spec.ID] {
 			continue
 		}
-		listed[is.ID] = true
-		if m := n.members[is.ID]; m != nil {
-			m.setAddresses(is.Addresses)
+		listed[spec.ID] = true
+		if m := n.members[spec.ID]; m != nil {
+			m.setAddresses(spec.Addresses)
 			continue
 		}
-		m := n.newMember(is)
-		n.members[is.ID] = m
-		n.host.Protect(is.ID, n.name)
+		m := n.newMember(spec)
+		n.members[spec.ID] = m
+		n.host.Protect(spec.ID, n.name)
 		n.running.Go(m.run)
 	}
-	var out []*member
+	var removed []*member
 	for id, m := range n.members {
 		if !listed[id] {
 			delete(n.members, id)
-			out = append(out, m)
+			removed = append(removed, m)
 		}
 	}
 	n.mu.Unlock()
-	for _, m := range out {
+	for _, m := range removed {
 		n.disconnect(m)
 	}
 }
@@ -185,17 +186,18 @@ func (n *Net) disconnect(m *member) {
 	m.leave()
 	n.topic.RemovePeer(m.id)
 	if n.host.Unprotect(m.id, n.name) {
-		return // it is a member of another network
+		return // the peer is still a member of another network
 	}
 	if err := n.host.Disconnect(m.id); err != nil {
 		n.log.Debug("disconnect", "peer", string(m.id), "error", err)
 	}
 }
 
-// Spread sends a message to all members. It does not block, and the message may be lost, delayed or
-// duplicated. A member that is not connected gets it from others, or when it connects within
-// Limits.MessageTTL. While all members are present nobody has to forward anything. The caller must not
-// change the message afterwards. The error wraps ErrTooLarge or ErrClosed.
+// Spread broadcasts a message to all members. It does not block, and the message may be lost, delayed or
+// duplicated. A disconnected member receives it through other members, or when it reconnects within
+// Limits.MessageTTL. While all members are connected and have recently sent messages, the message is only
+// sent directly, and no member forwards it. The caller must not modify the message afterwards. The error
+// wraps ErrTooLarge or ErrClosed.
 func (n *Net) Spread(message []byte) error {
 	if err := n.check(message, n.limits.MessageBytes); err != nil {
 		return err
@@ -205,12 +207,12 @@ func (n *Net) Spread(message []byte) error {
 		for _, id := range n.topic.Peers() {
 			reached[id] = true
 		}
-		if err := n.topic.Publish(n.ctx, envelope(n.run, n.counter.Add(1), message)); err != nil {
+		if err := n.topic.Publish(n.ctx, envelope(n.runID, n.counter.Add(1), message)); err != nil {
 			return fmt.Errorf("gossip: %w: %w", ErrClosed, err)
 		}
 	}
-	for _, m := range n.all() {
-		// The router notices a lost connection only after a while.
+	for _, m := range n.memberList() {
+		// The gossipsub router notices a lost connection only after a while.
 		if reached[m.id] && m.isConnected() {
 			m.sent.Add(1)
 			continue
@@ -220,7 +222,8 @@ func (n *Net) Spread(message []byte) error {
 	return nil
 }
 
-// areAllPresent reports whether a message that this node sends to each member itself reaches them all.
+// areAllPresent reports whether every member is connected and has recently sent a message, so that sending a
+// message directly reaches them all.
 func (n *Net) areAllPresent(now time.Time) bool {
 	n.mu.RLock()
 	defer n.mu.RUnlock()
@@ -286,18 +289,18 @@ func (n *Net) check(data []byte, limit int) error {
 // State is the state of the connection to a member.
 type State struct {
 	ID         peer.ID
-	Connected  bool          // whether it answers
+	Connected  bool          // the member answers pings
 	RoundTrip  time.Duration // round trip time of the last ping; 0 if there was none
-	Silent     time.Duration // since its last message, answer or pong; a lost connection can look open for minutes
-	Score      int           // 0, or the negative number of bad messages that still count
-	MutedUntil time.Time     // end of the last muting; zero if there was none
-	In, Out    uint64        // number of messages received from and sent to it
+	Silent     time.Duration // the time since its last message, answer or pong; a dead connection can look open for minutes
+	Score      int           // minus the number of recent bad messages
+	MutedUntil time.Time     // the end of the latest mute; zero if the member was never muted
+	In, Out    uint64        // the numbers of messages received from and sent to the member
 }
 
 // Members returns the states of all other members, sorted by ID.
 func (n *Net) Members() []State {
 	var out []State
-	for _, m := range n.all() {
+	for _, m := range n.memberList() {
 		out = append(out, m.state(time.Now()))
 	}
 	slices.SortFunc(out, func(a, b State) int { return cmp.Compare(a.ID, b.ID) })

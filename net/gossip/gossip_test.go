@@ -14,7 +14,7 @@ import (
 	"aergo/net/peer"
 )
 
-// Messages right after the start reach all members without warnings in the log.
+// Messages sent right after the nodes start must reach all members, without warnings in the log.
 func TestFirstMessagesReachAll(t *testing.T) {
 	nodes := start(t, 5, Limits{})
 	for i, n := range nodes {
@@ -28,7 +28,7 @@ func TestFirstMessagesReachAll(t *testing.T) {
 		}
 	}
 	for _, n := range nodes {
-		if said := n.complaints.String(); said != "" {
+		if said := n.warnings.String(); said != "" {
 			t.Errorf("a log of messages that all came:\n%s", said)
 		}
 	}
@@ -36,20 +36,20 @@ func TestFirstMessagesReachAll(t *testing.T) {
 
 func TestEqualMessagesAllArrive(t *testing.T) {
 	nodes := start(t, 3, Limits{})
-	settled(t, nodes)
+	awaitConnected(t, nodes)
 	for range 3 {
 		must.Do(t, nodes[0].net.Spread([]byte("again")))
 	}
 	for _, to := range nodes[1:] {
-		to.await("three equal messages", func(all []got) bool { return len(all) >= 3 })
+		to.await("three equal messages", func(all []receivedMessage) bool { return len(all) >= 3 })
 	}
 	if nodes[0].has("again") {
 		t.Error("a node receives what it has spread itself")
 	}
 }
 
-// A stranger can neither receive nor send messages, even if it believes to be a member. Other
-// protocols of the host still work for it.
+// A non-member can neither receive nor send messages, even if it considers itself a member. It can still use
+// the host's other protocols.
 func TestNobodyElse(t *testing.T) {
 	inside := []*node{newNode(t), newNode(t), newNode(t)}
 	outsider := newNode(t)
@@ -64,7 +64,7 @@ func TestNobodyElse(t *testing.T) {
 	outsider.join(network, Limits{}, append(who, outsider.member()))
 	must.Do(t, outsider.net.Spread([]byte("from outside")))
 	must.Do(t, outsider.net.Send(inside[0].host.ID(), []byte("from outside")))
-	settled(t, inside)
+	awaitConnected(t, inside)
 
 	s, err := outsider.net.Open(t.Context(), inside[0].host.ID(), "/aergo/test-echo/1")
 	must.Do(t, err)
@@ -103,8 +103,8 @@ func TestNobodyElse(t *testing.T) {
 	}
 	outsider.mu.Lock()
 	defer outsider.mu.Unlock()
-	if len(outsider.got) > 0 {
-		t.Errorf("%d messages went outside", len(outsider.got))
+	if len(outsider.received) > 0 {
+		t.Errorf("%d messages went outside", len(outsider.received))
 	}
 }
 
@@ -123,7 +123,7 @@ func TestMembersPassMessagesOn(t *testing.T) {
 	b.awaitText("through")
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if from := b.got[0].from; from != between.host.ID() {
+	if from := b.received[0].from; from != between.host.ID() {
 		t.Errorf("it came from %s", from)
 	}
 }
@@ -150,7 +150,7 @@ func TestLargeMessages(t *testing.T) {
 func TestRequests(t *testing.T) {
 	nodes := start(t, 2, Limits{Requests: 2})
 	asker, other := nodes[0].net, nodes[1].host.ID()
-	settled(t, nodes)
+	awaitConnected(t, nodes)
 	if out, err := asker.Ask(t.Context(), other, []byte("what")); err != nil || string(out) != "re: what" {
 		t.Fatalf("%q, %v", out, err)
 	}
@@ -186,14 +186,14 @@ func TestRequests(t *testing.T) {
 	}
 	answers := make(chan error, 2)
 	wait := func() {
-		for { // for a moment after an answer has come its place is taken still
+		for { // a request's slot stays occupied briefly after its answer arrives
 			if _, err := asker.Ask(t.Context(), other, []byte("wait")); err == nil || !strings.Contains(err.Error(), ErrBusy.Error()) {
 				answers <- err
 				return
 			}
 		}
 	}
-	// Two wait; a third one is turned away, and messages go by.
+	// Two requests occupy both slots, so a third is refused. Messages are still delivered.
 	for range 2 {
 		go wait()
 		<-entered
@@ -207,7 +207,8 @@ func TestRequests(t *testing.T) {
 	close(release)
 	must.Do(t, <-answers)
 	must.Do(t, <-answers)
-	// Who goes leaves nobody waiting, and may have the time to say so.
+	// A member that closes must not leave a request waiting. It may have time to refuse the request before it
+	// disconnects.
 	release = make(chan struct{})
 	go wait()
 	<-entered
@@ -219,7 +220,7 @@ func TestRequests(t *testing.T) {
 
 func TestStates(t *testing.T) {
 	nodes := start(t, 3, Limits{})
-	settled(t, nodes)
+	awaitConnected(t, nodes)
 	must.Do(t, nodes[0].net.Spread([]byte("one")))
 	nodes[1].awaitText("one")
 	states := nodes[0].net.Members()

@@ -22,16 +22,16 @@ func TestHostileStreams(t *testing.T) {
 	}
 	places := victim.member().Addresses
 	for name, data := range map[string][]byte{
-		"all ones": bytes.Repeat([]byte{0xff}, 100), "noise": noise, "an answer to nothing": head(3, kindAnswer, 1),
-		"a long ping": append(head(1000, kindPing, 1), noise[:1000]...),
+		"all ones": bytes.Repeat([]byte{0xff}, 100), "noise": noise, "an answer to nothing": frameHeader(3, kindAnswer, 1),
+		"a long ping": append(frameHeader(1000, kindPing, 1), noise[:1000]...),
 	} {
 		for _, protocol := range []string{directProtocol + network, spreadProtocol + network} {
 			s, err := bad.host.OpenTo(t.Context(), victim.host.ID(), places, protocol)
 			must.Do(t, err)
-			// The victim may have reset the stream before all of it is written, or before it is closed.
+			// The victim may reset the stream before Write or Close completes, so their errors are ignored.
 			_, _ = s.Write(data)
 			if protocol == spreadProtocol+network && name != "all ones" {
-				_ = s.Close() // or the victim may wait for the rest
+				_ = s.Close() // otherwise the victim may wait for more bytes
 			}
 			if _, err := s.Read(make([]byte, 1)); err == nil {
 				t.Errorf("%s: %s answers", name, protocol)
@@ -49,7 +49,7 @@ func TestFloodsAreBounded(t *testing.T) {
 	limits := Limits{QueueBytes: 4 << 20}
 	victim, flooder, honest := newNode(t), newNode(t), newNode(t)
 	release := make(chan struct{})
-	victim.worth = func(text string) Verdict {
+	victim.judge = func(text string) Verdict {
 		if text[0] == 'f' {
 			<-release
 		}
@@ -59,7 +59,7 @@ func TestFloodsAreBounded(t *testing.T) {
 	for _, n := range []*node{victim, flooder, honest} {
 		n.join(network, limits, who)
 	}
-	settled(t, []*node{victim, flooder, honest})
+	awaitConnected(t, []*node{victim, flooder, honest})
 	to := victim.host.ID()
 	flood := bytes.Repeat([]byte("f"), 1<<20)
 	for range 500 {
@@ -77,7 +77,7 @@ func TestFloodsAreBounded(t *testing.T) {
 	victim.awaitText("meanwhile")
 	victim.awaitText("meanwhile to all")
 	victim.mu.Lock()
-	came := len(victim.got)
+	came := len(victim.received)
 	victim.mu.Unlock()
 	if came != 2 {
 		t.Errorf("%d messages were taken at once", came)
@@ -86,7 +86,7 @@ func TestFloodsAreBounded(t *testing.T) {
 	victim.awaitText(string(flood))
 }
 
-// A new stream of a member replaces the old one.
+// A member's new stream replaces its previous stream.
 func TestOneStreamEach(t *testing.T) {
 	victim, bad := newNode(t), newNode(t)
 	victim.join(network, Limits{}, members(victim, bad))

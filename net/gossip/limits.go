@@ -2,7 +2,7 @@ package gossip
 
 import "time"
 
-// Limits bound the resources that members can use. A zero field stands for its default.
+// Limits bounds the resources that members can use. A zero field selects the default.
 type Limits struct {
 	// MessageBytes bounds a message or answer. Default: 16 MiB.
 	MessageBytes int

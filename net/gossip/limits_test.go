@@ -48,7 +48,7 @@ func TestQueueOrder(t *testing.T) {
 	if f, ok := q.pop(now); ok {
 		t.Errorf("%d is left", f.number)
 	}
-	for range maxAsked {
+	for range maxPendingRequests {
 		if !q.pushUrgent(frame{}) {
 			t.Fatal("full too early")
 		}
@@ -70,7 +70,7 @@ func TestAccountSlowsFloods(t *testing.T) {
 			}
 			now = now.Add(wait)
 		}
-		// 1,000 of ten a second, 40 of which were saved up.
+		// 1,000 messages at ten a second take 100 s, less 4 s for the initial burst of 40.
 		if took := now.Sub(epoch).Round(time.Second); took != 96*time.Second {
 			t.Errorf("%s: it took %s", name, took)
 		}
@@ -104,14 +104,14 @@ func TestFaultsMuteForLonger(t *testing.T) {
 // A member that sends bad messages is muted for a while. Other members are not affected.
 func TestBadMessagesMute(t *testing.T) {
 	nodes := start(t, 3, Limits{})
-	settled(t, nodes)
-	nodes[0].worth = func(text string) Verdict {
+	awaitConnected(t, nodes)
+	nodes[0].judge = func(text string) Verdict {
 		if text == "honest" {
 			return Useful
 		}
 		return Bad
 	}
-	nodes[1].worth = func(string) Verdict { return Stale }
+	nodes[1].judge = func(string) Verdict { return Stale }
 	bad := nodes[2]
 	for i := range 12 {
 		text := fmt.Sprintf("bad %d", i)
@@ -124,7 +124,7 @@ func TestBadMessagesMute(t *testing.T) {
 	must.Become(t, "muted", func() bool {
 		for _, s := range nodes[0].net.Members() {
 			if s.ID == bad.host.ID() {
-				return !s.MutedUntil.IsZero() && s.Score < -faultsFree // its second may be over by now
+				return !s.MutedUntil.IsZero() && s.Score < -toleratedFaults // the one-second mute may have expired already
 			}
 			if s.Score != 0 {
 				t.Errorf("an honest member has %d", s.Score)

@@ -12,8 +12,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// BenchmarkSpread says how long a message takes to all members, and how many are lost, alone
-// and in bursts.
+// BenchmarkSpread measures how long messages take to reach all members and how many are lost, for single
+// messages and for bursts.
 func BenchmarkSpread(b *testing.B) {
 	for _, count := range []int{4, 12} {
 		for _, burst := range []int{1, 100, 1000} {
@@ -22,13 +22,13 @@ func BenchmarkSpread(b *testing.B) {
 	}
 }
 
-// arrivals is when the messages of a round came to a node first.
+// arrivals records when each message of a round first reached a node.
 type arrivals struct {
 	mu    sync.Mutex
 	round int
 	at    []time.Time
 	left  int
-	all   chan struct{} // closed when all have come
+	all   chan struct{} // closed when all messages have arrived
 }
 
 func (a *arrivals) begin(round, burst int) {
@@ -37,7 +37,7 @@ func (a *arrivals) begin(round, burst int) {
 	a.round, a.at, a.left, a.all = round, make([]time.Time, burst), burst, make(chan struct{})
 }
 
-func (a *arrivals) note(text string) {
+func (a *arrivals) record(text string) {
 	words := strings.SplitN(text, " ", 3)
 	round, _ := strconv.Atoi(words[0])
 	i, _ := strconv.Atoi(words[1])
@@ -55,10 +55,10 @@ func (a *arrivals) note(text string) {
 func measure(b *testing.B, count, burst int) {
 	nodes := start(b, count, Limits{})
 	came := make([]arrivals, count)
-	settled(b, nodes)
+	awaitConnected(b, nodes)
 	for i, n := range nodes {
 		came[i].round = -1
-		n.quiet = came[i].note
+		n.intercept = came[i].record
 	}
 	var took []time.Duration
 	lost, sent := 0, 0
@@ -80,7 +80,7 @@ func measure(b *testing.B, count, burst int) {
 			timer := time.NewTimer(5 * time.Second)
 			select {
 			case <-came[j].all:
-			case <-timer.C: // what has not come by now is lost
+			case <-timer.C: // messages that are still missing count as lost
 			}
 			timer.Stop()
 			sent += burst

@@ -13,42 +13,42 @@ import (
 )
 
 const (
-	pingEvery  = time.Second     // so that a member that is gone is missed within seconds
-	silentWait = 2 * time.Minute // a stream without data for so long is broken
+	pingInterval = time.Second     // short, so that a lost member is noticed within seconds
+	idleTimeout  = 2 * time.Minute // a stream with no data for this long is considered broken
 
 	firstRetry = 50 * time.Millisecond
 	lastRetry  = 5 * time.Second
 
-	maxAsked = 256 // unanswered requests to one member
+	maxPendingRequests = 256 // the limit on unanswered requests to one member
 )
 
-// member is another node of the network with the stream to it.
+// member is another node of the network, with the state of the streams to and from it.
 type member struct {
-	net     *Net
-	id      peer.ID
-	ctx     context.Context // cancelled when it is removed
-	leave   context.CancelFunc
-	queue   *queue
-	account *rateLimiter
-	wake    chan struct{} // receives a value when a new attempt to connect may succeed
-	answers chan struct{} // semaphore for requests of this member
+	net          *Net
+	id           peer.ID
+	ctx          context.Context // canceled when the member is removed
+	leave        context.CancelFunc
+	queue        *queue
+	limiter      *rateLimiter
+	wake         chan struct{} // receives a value when a new attempt to connect may succeed
+	requestSlots chan struct{} // limits the member's concurrent requests
 
 	serving sync.Mutex // held while a stream of the member is served
 
 	sent, received atomic.Uint64
-	lastMessageAt  atomic.Int64 // time of its last message, in nanoseconds since 1970
+	lastMessageAt  atomic.Int64 // in Unix nanoseconds
 
 	mu        sync.Mutex
 	addresses []string
 	connected bool
 	roundTrip time.Duration
 	number    uint64                 // number of the last request or ping
-	asked     map[uint64]chan answer // requests without an answer
-	inbound   peer.Stream            // newest stream that it has opened
+	pending   map[uint64]chan answer // the unanswered requests, by number
+	inbound   peer.Stream            // the newest stream that the member has opened
 
-	pinged     time.Time // time of the last ping
-	pingNumber uint64
-	answered   time.Time // time of the last pong or answer
+	lastPingAt   time.Time
+	pingNumber   uint64
+	lastAnswerAt time.Time // time of the last pong or answer
 }
 
 // answer is the result of a request.
@@ -57,20 +57,20 @@ type answer struct {
 	err  error
 }
 
-func (n *Net) newMember(is Member) *member {
+func (n *Net) newMember(spec Member) *member {
 	m := &member{
-		net: n, id: is.ID, addresses: slices.Clone(is.Addresses), queue: newQueue(n.limits), account: newRateLimiter(n.limits, time.Now()),
-		wake: make(chan struct{}, 1), answers: make(chan struct{}, n.limits.Requests), asked: map[uint64]chan answer{},
+		net: n, id: spec.ID, addresses: slices.Clone(spec.Addresses), queue: newQueue(n.limits), limiter: newRateLimiter(n.limits, time.Now()),
+		wake: make(chan struct{}, 1), requestSlots: make(chan struct{}, n.limits.Requests), pending: map[uint64]chan answer{},
 	}
 	m.ctx, m.leave = context.WithCancel(n.ctx)
 	return m
 }
 
 // setAddresses replaces the addresses of the member.
-func (m *member) setAddresses(places []string) {
+func (m *member) setAddresses(addresses []string) {
 	m.mu.Lock()
-	changed := !slices.Equal(m.addresses, places)
-	m.addresses = slices.Clone(places)
+	changed := !slices.Equal(m.addresses, addresses)
+	m.addresses = slices.Clone(addresses)
 	m.mu.Unlock()
 	if changed {
 		m.retryNow()
@@ -89,16 +89,16 @@ func (m *member) isConnected() bool {
 	return m.connected
 }
 
-// presentFor is how long a member counts as present after a message. A connection can be lost for minutes
-// before a write fails; what members of a network with work to do have to say is never that far apart.
-const presentFor = time.Second
+// presenceWindow is how long a member counts as present after its last message. A connection can be dead for
+// minutes before a write fails, whereas the members of a busy network send messages more often than this.
+const presenceWindow = time.Second
 
-// isPresent reports whether the member is connected, and was so a moment ago.
+// isPresent reports whether the member is connected and has sent a message within presenceWindow.
 func (m *member) isPresent(now time.Time) bool {
-	return now.UnixNano()-m.lastMessageAt.Load() < int64(presentFor) && m.isConnected()
+	return now.UnixNano()-m.lastMessageAt.Load() < int64(presenceWindow) && m.isConnected()
 }
 
-// retryNow retries to connect now.
+// retryNow cuts short the backoff before the next connection attempt.
 func (m *member) retryNow() {
 	select {
 	case m.wake <- struct{}{}:
@@ -107,12 +107,12 @@ func (m *member) retryNow() {
 }
 
 func (m *member) state(now time.Time) State {
-	score, muted := m.account.status(now)
+	score, muted := m.limiter.status(now)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return State{
 		ID: m.id, Connected: m.connected, RoundTrip: m.roundTrip, Score: score, MutedUntil: muted, In: m.received.Load(), Out: m.sent.Load(),
-		Silent: min(now.Sub(m.answered), now.Sub(time.Unix(0, m.lastMessageAt.Load()))),
+		Silent: min(now.Sub(m.lastAnswerAt), now.Sub(time.Unix(0, m.lastMessageAt.Load()))),
 	}
 }
 
@@ -157,28 +157,28 @@ func (m *member) runStream() error {
 	m.setConnected(true)
 	defer m.setConnected(false)
 	m.net.topic.AddPeer(m.id)
-	heard := make(chan error, 1)
-	m.net.running.Go(func() { heard <- m.receiveLoop(s, 0) })
-	return m.sendLoop(s, heard)
+	readErr := make(chan error, 1)
+	m.net.running.Go(func() { readErr <- m.receiveLoop(s, 0) })
+	return m.sendLoop(s, readErr)
 }
 
 // sendLoop sends the messages in the queue.
-func (m *member) sendLoop(s peer.Stream, heard <-chan error) error {
-	ticker := time.NewTicker(pingEvery)
+func (m *member) sendLoop(s peer.Stream, readErr <-chan error) error {
+	ticker := time.NewTicker(pingInterval)
 	defer ticker.Stop()
 	for {
 		for f, ok := m.queue.pop(time.Now()); ok; f, ok = m.queue.pop(time.Now()) {
-			together := []frame{f}
+			batch := []frame{f}
 			for size := len(f.data); size < writeStep; size += len(f.data) {
 				if f, ok = m.queue.pop(time.Now()); !ok {
 					break
 				}
-				together = append(together, f)
+				batch = append(batch, f)
 			}
-			if err := writeFrames(s, together...); err != nil {
+			if err := writeFrames(s, batch...); err != nil {
 				return err
 			}
-			for _, f := range together {
+			for _, f := range batch {
 				if f.kind == kindMessage {
 					m.sent.Add(1)
 				}
@@ -186,7 +186,7 @@ func (m *member) sendLoop(s peer.Stream, heard <-chan error) error {
 		}
 		select {
 		case <-m.queue.ready:
-		case err := <-heard:
+		case err := <-readErr:
 			return err
 		case <-ticker.C:
 			if err := m.ping(s); err != nil {
@@ -201,12 +201,12 @@ func (m *member) ping(s peer.Stream) error {
 	m.mu.Lock()
 	m.number++
 	f := frame{kind: kindPing, number: m.number}
-	m.pinged, m.pingNumber = time.Now(), m.number
+	m.lastPingAt, m.pingNumber = time.Now(), m.number
 	m.mu.Unlock()
 	return writeFrames(s, f)
 }
 
-// receiveLoop reads a number of answers, or all if it is 0.
+// receiveLoop reads count answers, or reads until the stream fails if count is 0.
 func (m *member) receiveLoop(s peer.Stream, count int) error {
 	for i := 0; count == 0 || i < count; i++ {
 		f, err := readFrame(timeoutReader{s}, m.net.limits, kindAnswer, kindPong)
@@ -222,18 +222,18 @@ func (m *member) receiveLoop(s peer.Stream, count int) error {
 func (m *member) receiveAnswer(f frame) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.answered = time.Now()
+	m.lastAnswerAt = time.Now()
 	if f.kind == kindPong {
 		if f.number == m.pingNumber {
-			m.roundTrip = time.Since(m.pinged)
+			m.roundTrip = time.Since(m.lastPingAt)
 		}
 		return
 	}
-	waiting := m.asked[f.number]
+	waiting := m.pending[f.number]
 	if waiting == nil {
 		return
 	}
-	delete(m.asked, f.number)
+	delete(m.pending, f.number)
 	if f.kind == kindFailure {
 		waiting <- answer{err: fmt.Errorf("%w: %q", ErrRefused, f.data)}
 		return
@@ -241,16 +241,16 @@ func (m *member) receiveAnswer(f frame) {
 	waiting <- answer{data: f.data}
 }
 
-// setConnected records whether the member answers. If it no longer does, all waiting requests fail.
-func (m *member) setConnected(is bool) {
+// setConnected records whether the member is connected. On a disconnect, all pending requests fail.
+func (m *member) setConnected(connected bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.connected = is
-	if is {
+	m.connected = connected
+	if connected {
 		return
 	}
-	for number, waiting := range m.asked {
-		delete(m.asked, number)
+	for number, waiting := range m.pending {
+		delete(m.pending, number)
 		waiting <- answer{err: fmt.Errorf("%w any more", ErrNotConnected)}
 	}
 	m.queue.dropUrgent()
@@ -266,11 +266,11 @@ func (m *member) ask(ctx context.Context, request []byte) ([]byte, error) {
 	}
 	m.number++
 	number := m.number
-	if len(m.asked) >= maxAsked || !m.queue.pushUrgent(frame{kind: kindRequest, number: number, data: request}) {
+	if len(m.pending) >= maxPendingRequests || !m.queue.pushUrgent(frame{kind: kindRequest, number: number, data: request}) {
 		m.mu.Unlock()
 		return nil, ErrBusy
 	}
-	m.asked[number] = waiting
+	m.pending[number] = waiting
 	m.mu.Unlock()
 	select {
 	case a := <-waiting:
@@ -278,7 +278,7 @@ func (m *member) ask(ctx context.Context, request []byte) ([]byte, error) {
 	case <-ctx.Done():
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		delete(m.asked, number)
+		delete(m.pending, number)
 		return nil, ctx.Err()
 	}
 }

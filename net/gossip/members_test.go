@@ -11,10 +11,10 @@ import (
 	"aergo/net/peer"
 )
 
-// A removed member is disconnected at once, and can send again when it is added.
+// A removed member is cut off immediately, and can send again after it is added back.
 func TestMembersGoAndComeBack(t *testing.T) {
 	nodes := start(t, 3, Limits{})
-	settled(t, nodes)
+	awaitConnected(t, nodes)
 	out := nodes[2]
 	for _, n := range nodes[:2] {
 		n.net.SetMembers(members(nodes[:2]...))
@@ -39,8 +39,8 @@ func TestMembersGoAndComeBack(t *testing.T) {
 	out.awaitText("welcome")
 }
 
-// A member that restarts at another port reconnects to the others, and others with the new address
-// connect to it.
+// A member that restarts on another port reconnects to the other members, and a member that learns the new
+// address connects to it.
 func TestMembersMove(t *testing.T) {
 	for _, finds := range []bool{true, false} {
 		first, moving := newNode(t), newNode(t)
@@ -49,7 +49,7 @@ func TestMembersMove(t *testing.T) {
 		who := members(first, moving)
 		first.join(network, Limits{}, who)
 		moving.join(network, Limits{}, who)
-		settled(t, []*node{first, moving})
+		awaitConnected(t, []*node{first, moving})
 		must.Do(t, moving.net.Close())
 		must.Do(t, moving.host.Close())
 		must.Become(t, "gone", func() bool { return !first.net.Members()[0].Connected })
@@ -64,13 +64,14 @@ func TestMembersMove(t *testing.T) {
 			first.net.SetMembers(members(again))
 		}
 		again.awaitText("while it was away")
-		settled(t, []*node{first, again})
+		awaitConnected(t, []*node{first, again})
 		must.Do(t, again.net.Spread([]byte("here")))
 		first.awaitText("here")
 	}
 }
 
-// Two networks of the same hosts are separate. One continues after the other is closed.
+// Two networks on the same hosts are independent. Removing a member from one network does not disconnect it
+// from the other.
 func TestTwoNetworks(t *testing.T) {
 	a, b := newNode(t), newNode(t)
 	who := members(a, b)
@@ -79,8 +80,8 @@ func TestTwoNetworks(t *testing.T) {
 	otherA, otherB := &node{t: t, host: a.host, changed: make(chan struct{})}, &node{t: t, host: b.host, changed: make(chan struct{})}
 	otherA.join("other", Limits{}, who)
 	otherB.join("other", Limits{}, who)
-	settled(t, []*node{a, b})
-	settled(t, []*node{otherA, otherB})
+	awaitConnected(t, []*node{a, b})
+	awaitConnected(t, []*node{otherA, otherB})
 	must.Do(t, a.net.Spread([]byte("first network")))
 	must.Do(t, otherA.net.Spread([]byte("second network")))
 	b.awaitText("first network")
@@ -110,7 +111,8 @@ func TestTwoNetworks(t *testing.T) {
 	s, err = a.host.OpenTo(t.Context(), b.host.ID(), nil, "/aergo/test-echo/1")
 	must.Do(t, err)
 	otherA.net.SetMembers(nil)
-	// The other host does not know, and may be back at once, but by another connection.
+	// The other host is unaware of its removal and may reconnect immediately, but this stream's connection
+	// must be closed.
 	if _, err := s.Read(make([]byte, 1)); err == nil {
 		t.Error("connected, though no network has it")
 	}
@@ -119,9 +121,9 @@ func TestTwoNetworks(t *testing.T) {
 // A handler may call SetMembers, even to remove the sender of the message.
 func TestHandlerChangesMembers(t *testing.T) {
 	nodes := start(t, 3, Limits{})
-	settled(t, nodes)
+	awaitConnected(t, nodes)
 	changed := make(chan struct{})
-	nodes[0].worth = func(text string) Verdict {
+	nodes[0].judge = func(text string) Verdict {
 		if text == "I go" {
 			nodes[0].net.SetMembers(members(nodes[:2]...))
 			close(changed)
@@ -136,7 +138,7 @@ func TestHandlerChangesMembers(t *testing.T) {
 
 func TestClosedNetworks(t *testing.T) {
 	nodes := start(t, 2, Limits{})
-	settled(t, nodes)
+	awaitConnected(t, nodes)
 	n := nodes[0].net
 	must.Do(t, n.Close())
 	must.Do(t, n.Close())
@@ -155,7 +157,7 @@ func TestClosedNetworks(t *testing.T) {
 	})
 	// The host can join again.
 	nodes[0].join(network, Limits{}, members(nodes...))
-	settled(t, nodes)
+	awaitConnected(t, nodes)
 	must.Do(t, nodes[1].net.Spread([]byte("again")))
 	nodes[0].awaitText("again")
 }
@@ -163,7 +165,7 @@ func TestClosedNetworks(t *testing.T) {
 // A node that leaves and joins again before the other has noticed gets all its streams back.
 func TestRejoinAtOnce(t *testing.T) {
 	nodes := start(t, 2, Limits{})
-	settled(t, nodes)
+	awaitConnected(t, nodes)
 	must.Do(t, nodes[0].net.Close())
 	nodes[0].join(network, Limits{}, members(nodes...))
 	reconnected(t, nodes)
@@ -173,8 +175,8 @@ func TestRejoinAtOnce(t *testing.T) {
 	nodes[0].awaitText("welcome")
 }
 
-// Nobody forwards messages while all members have been heard lately. One that is silent or gone may be
-// reached by others.
+// Members do not forward messages while all of them have been heard from recently. Forwarding is needed when
+// a member is silent or disconnected, because other members may still reach it.
 func TestPresence(t *testing.T) {
 	now := time.Now()
 	heard := func(connected bool, since time.Duration) *member {
@@ -186,8 +188,8 @@ func TestPresence(t *testing.T) {
 		second  *member
 		present bool
 	}{
-		"all":    {heard(true, presentFor-1), true},
-		"silent": {heard(true, presentFor), false},
+		"all":    {heard(true, presenceWindow-1), true},
+		"silent": {heard(true, presenceWindow), false},
 		"gone":   {heard(false, 0), false},
 	} {
 		n := &Net{members: map[peer.ID]*member{"first": heard(true, 0), "second": c.second}}

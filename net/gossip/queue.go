@@ -5,9 +5,8 @@ import (
 	"time"
 )
 
-// queue holds frames that wait to be sent to a member. Messages expire, and the oldest are dropped
-// if the queue is full. Urgent frames, requests and pings, are sent first and dropped when the
-// stream breaks.
+// queue holds the frames that wait to be sent to a member. Messages expire, and the oldest are dropped if the
+// queue is full. Requests are urgent frames: they are sent first, and dropped when the stream breaks.
 type queue struct {
 	limits Limits
 	ready  chan struct{} // receives a value when there may be frames
@@ -47,7 +46,7 @@ func (q *queue) push(f frame, now time.Time) {
 // drop removes the oldest message. The caller holds the lock.
 func (q *queue) drop() {
 	q.bytes -= len(q.messages[0].data)
-	q.messages[0] = queuedFrame{} // so that it can be collected
+	q.messages[0] = queuedFrame{} // let the garbage collector free the data
 	q.messages = q.messages[1:]
 }
 
@@ -55,7 +54,7 @@ func (q *queue) drop() {
 func (q *queue) pushUrgent(f frame) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(q.urgent) >= maxAsked {
+	if len(q.urgent) >= maxPendingRequests {
 		return false
 	}
 	q.urgent = append(q.urgent, f)

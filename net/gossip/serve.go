@@ -11,12 +11,12 @@ import (
 )
 
 // admit applies the rate limits to a message from the router.
-func (n *Net) admit(from peer.ID, messages, sizeBytes int) (wait time.Duration, heard bool) {
+func (n *Net) admit(from peer.ID, messages, sizeBytes int) (wait time.Duration, accepted bool) {
 	m := n.member(from)
 	if m == nil {
 		return 0, false
 	}
-	return m.account.admit(time.Now(), messages, sizeBytes)
+	return m.limiter.admit(time.Now(), messages, sizeBytes)
 }
 
 // receiveSpread handles a message to all members, and reports whether to forward it.
@@ -37,16 +37,16 @@ func (n *Net) receiveSpread(from peer.ID, data []byte) bool {
 func (m *member) receive(message []byte) Verdict {
 	m.received.Add(1)
 	m.lastMessageAt.Store(time.Now().UnixNano())
-	worth := m.net.handler.Receive(m.id, message)
-	m.score(worth)
-	return worth
+	verdict := m.net.handler.Receive(m.id, message)
+	m.score(verdict)
+	return verdict
 }
 
-func (m *member) score(worth Verdict) {
-	if worth != Bad {
+func (m *member) score(verdict Verdict) {
+	if verdict != Bad {
 		return
 	}
-	if muted := m.account.recordFault(time.Now()); muted > 0 {
+	if muted := m.limiter.recordFault(time.Now()); muted > 0 {
 		m.net.log.Warn("temporarily ignoring a member that sent invalid messages", "network", m.net.name, "peer", string(m.id), "for",
 			muted)
 	}
@@ -79,7 +79,8 @@ func (n *Net) serve(ctx context.Context, from peer.ID, s peer.Stream) {
 	n.log.Debug("stream of member ended", "network", n.name, "peer", string(from), "error", err)
 }
 
-// replaceStream closes the previous stream of the member. A member has one at a time.
+// replaceStream records s as the member's inbound stream, and resets the previous one. A member has only one
+// inbound stream at a time.
 func (m *member) replaceStream(s peer.Stream) {
 	m.mu.Lock()
 	before := m.inbound
@@ -110,13 +111,13 @@ func (c *inboundStream) serve(ctx context.Context) error {
 			m.retryNow() // the member is online
 			m.net.topic.AddPeer(m.id)
 		}
-		wait, heard := m.account.admit(time.Now(), 1, headBytes+len(f.data))
+		wait, accepted := m.limiter.admit(time.Now(), 1, headerBytes+len(f.data))
 		switch {
 		case f.kind == kindPing:
 			err = c.write(frame{kind: kindPong, number: f.number})
 		case f.kind == kindRequest:
-			err = c.request(ctx, f, heard)
-		case heard && m.ctx.Err() == nil:
+			err = c.handleRequest(ctx, f, accepted)
+		case accepted && m.ctx.Err() == nil:
 			m.receive(f.data)
 		}
 		if err != nil {
@@ -130,18 +131,19 @@ func (c *inboundStream) serve(ctx context.Context) error {
 	}
 }
 
-// request answers a request in the background, unless the member has too many concurrent ones.
-func (c *inboundStream) request(ctx context.Context, f frame, heard bool) error {
-	if !heard {
+// handleRequest answers a request in the background. It refuses the request if the member is muted or has too
+// many concurrent requests.
+func (c *inboundStream) handleRequest(ctx context.Context, f frame, accepted bool) error {
+	if !accepted {
 		return c.write(failureFrame(f.number, "muted"))
 	}
 	select {
-	case c.member.answers <- struct{}{}:
+	case c.member.requestSlots <- struct{}{}:
 	default:
 		return c.write(failureFrame(f.number, ErrBusy.Error()))
 	}
 	c.answering.Go(func() {
-		defer func() { <-c.member.answers }()
+		defer func() { <-c.member.requestSlots }()
 		out, err := c.member.net.handler.Answer(ctx, c.member.id, f.data)
 		if limit := c.member.net.limits.MessageBytes; err == nil && len(out) > limit {
 			err = fmt.Errorf("%w: an answer of %d bytes", ErrTooLarge, len(out))
@@ -157,8 +159,8 @@ func (c *inboundStream) request(ctx context.Context, f frame, heard bool) error 
 	return nil
 }
 
-func failureFrame(number uint64, words string) frame {
-	return frame{kind: kindFailure, number: number, data: []byte(words[:min(len(words), failureBytes)])}
+func failureFrame(number uint64, text string) frame {
+	return frame{kind: kindFailure, number: number, data: []byte(text[:min(len(text), failureBytes)])}
 }
 
 func (c *inboundStream) write(f frame) error {

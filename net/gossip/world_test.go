@@ -19,60 +19,60 @@ import (
 // waitLimit is how long a test waits for a condition.
 const waitLimit = 10 * time.Minute
 
-// got is a message that came.
-type got struct {
+// receivedMessage is a message that a node has received.
+type receivedMessage struct {
 	from peer.ID
 	text string
 	at   time.Time
 }
 
-// node is a host in a network, and what has come to it.
+// node is a host in a test network, with the messages that it has received.
 type node struct {
 	t    testing.TB
 	host *peer.Host
 	net  *Net
 
-	mu      sync.Mutex
-	changed chan struct{} // closed at each message
-	got     []got
+	mu       sync.Mutex
+	changed  chan struct{} // closed and replaced whenever a message arrives
+	received []receivedMessage
 
-	complaints complaints
+	warnings warningLog
 
-	quiet  func(text string) // takes messages instead of got
-	worth  func(text string) Verdict
-	answer func(ctx context.Context, request []byte) ([]byte, error)
+	intercept func(text string) // if set, gets each message, which is then not recorded
+	judge     func(text string) Verdict
+	answer    func(ctx context.Context, request []byte) ([]byte, error)
 }
 
-// complaints is the log of a node, as far as it should worry anybody. It is an io.Writer.
-type complaints struct {
+// warningLog is an io.Writer that collects the warnings and errors that a node logs.
+type warningLog struct {
 	mu   sync.Mutex
 	text strings.Builder
 }
 
-func (c *complaints) Write(line []byte) (int, error) {
+func (c *warningLog) Write(line []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.text.Write(line)
 }
 
-func (c *complaints) String() string {
+func (c *warningLog) String() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.text.String()
 }
 
 func (n *node) Receive(from peer.ID, message []byte) Verdict {
-	if n.quiet != nil {
-		n.quiet(string(message))
+	if n.intercept != nil {
+		n.intercept(string(message))
 		return Useful
 	}
 	worth := Useful
-	if n.worth != nil {
-		worth = n.worth(string(message))
+	if n.judge != nil {
+		worth = n.judge(string(message))
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.got = append(n.got, got{from, string(message), time.Now()})
+	n.received = append(n.received, receivedMessage{from, string(message), time.Now()})
 	close(n.changed)
 	n.changed = make(chan struct{})
 	return worth
@@ -85,15 +85,15 @@ func (n *node) Answer(ctx context.Context, _ peer.ID, request []byte) ([]byte, e
 	return append([]byte("re: "), request...), nil
 }
 
-// await waits until what has come fulfils a condition.
-func (n *node) await(what string, ok func([]got) bool) {
+// await waits until ok returns true for the messages received so far. It fails the test after waitLimit.
+func (n *node) await(what string, ok func([]receivedMessage) bool) {
 	n.t.Helper()
 	deadline := time.NewTimer(waitLimit)
 	defer deadline.Stop()
 	for {
 		n.mu.Lock()
-		done, changed := ok(n.got), n.changed
-		count := len(n.got)
+		done, changed := ok(n.received), n.changed
+		count := len(n.received)
 		n.mu.Unlock()
 		if done {
 			return
@@ -108,15 +108,15 @@ func (n *node) await(what string, ok func([]got) bool) {
 
 func (n *node) awaitText(text string) {
 	n.t.Helper()
-	n.await(fmt.Sprintf("%.40q", text), func(all []got) bool {
-		return slices.ContainsFunc(all, func(g got) bool { return g.text == text })
+	n.await(fmt.Sprintf("%.40q", text), func(all []receivedMessage) bool {
+		return slices.ContainsFunc(all, func(g receivedMessage) bool { return g.text == text })
 	})
 }
 
 func (n *node) has(text string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return slices.ContainsFunc(n.got, func(g got) bool { return g.text == text })
+	return slices.ContainsFunc(n.received, func(g receivedMessage) bool { return g.text == text })
 }
 
 func newHost(t testing.TB, identity peer.Identity, limits peer.Limits) *peer.Host {
@@ -154,7 +154,7 @@ func members(nodes ...*node) []Member {
 
 const network = "0123abcd"
 
-// newNode returns a node that has not joined yet.
+// newNode returns a node that has not joined a network yet.
 func newNode(t testing.TB) *node {
 	t.Helper()
 	return &node{t: t, host: newHost(t, newIdentity(t), peer.Limits{}), changed: make(chan struct{})}
@@ -162,18 +162,18 @@ func newNode(t testing.TB) *node {
 
 func (n *node) join(name string, limits Limits, who []Member) {
 	n.t.Helper()
-	limits.MessageTTL = waitLimit // however long a busy machine takes to connect
+	limits.MessageTTL = waitLimit // a busy machine may be slow to connect
 	var err error
 	n.net, err = Join(Options{
 		Host: n.host, Name: name, Handler: n, Members: who, Limits: limits,
-		Log: slog.New(slog.NewTextHandler(&n.complaints, &slog.HandlerOptions{Level: slog.LevelWarn})),
+		Log: slog.New(slog.NewTextHandler(&n.warnings, &slog.HandlerOptions{Level: slog.LevelWarn})),
 	})
 	must.Do(n.t, err)
 	joined := n.net
 	n.t.Cleanup(func() { must.Do(n.t, joined.Close()) })
 }
 
-// start returns nodes that have joined a network of them all.
+// start returns count nodes that have joined one network, with all of them as members.
 func start(t testing.TB, count int, limits Limits) []*node {
 	t.Helper()
 	nodes := make([]*node, count)
@@ -187,8 +187,9 @@ func start(t testing.TB, count int, limits Limits) []*node {
 	return nodes
 }
 
-// settled waits until all nodes are connected with each other, and spread to each other.
-func settled(t testing.TB, nodes []*node) {
+// awaitConnected waits until every node is connected to every other, both directly and through the gossip
+// topic.
+func awaitConnected(t testing.TB, nodes []*node) {
 	t.Helper()
 	must.Become(t, "all connected", func() bool {
 		for _, n := range nodes {
@@ -217,5 +218,5 @@ func reconnected(t testing.TB, nodes []*node) {
 			})
 		}
 	}
-	settled(t, nodes)
+	awaitConnected(t, nodes)
 }

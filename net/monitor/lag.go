@@ -7,18 +7,18 @@ import (
 )
 
 // finalityTimer measures how long an accepted block takes to become final, by tracking one block at a time.
-// That latency is not a backlog: an admission limit below it would throttle a slow network to less than it
-// can carry.
+// The mempool's admission limit must allow for this latency. If the latency were treated as a backlog, a slow
+// network would be throttled to less than it can carry.
 type finalityTimer struct {
 	average time.Duration // 0 before the first block
-	height  uint64        // of the block that is followed
-	since   time.Time     // zero if none is
+	height  uint64        // the height of the block being timed
+	since   time.Time     // when timing began; zero if no block is being timed
 }
 
 const (
 	// minQueueTime is how long transactions may wait for a block, unless a round is longer.
 	minQueueTime = 3 * time.Second
-	// maxLag bounds what one very large block does to the average.
+	// maxLag caps each measurement, so that one very large block cannot distort the average.
 	maxLag = 15 * time.Second
 )
 
@@ -42,8 +42,8 @@ func (l *finalityTimer) update(s *replica.Status, quorum bool, now time.Time) {
 	}
 }
 
-// window returns the time within which what is accepted is to become final: its wait for a block, and the way
-// of that block.
+// window returns the time within which an accepted submission should become final: the wait for a block, plus
+// the time for that block to become final.
 func (l *finalityTimer) window(s *replica.Status) time.Duration {
 	round := time.Duration(len(s.Coming)) * s.SlotLength
 	if l.average == 0 {

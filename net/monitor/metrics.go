@@ -6,14 +6,14 @@ import (
 	"aergo/ops/health"
 )
 
-// Collector returns the metrics of networks. samples returns their latest samples, by the names of their
-// repositories.
+// Collector returns a Prometheus collector for the metrics of networks. samples returns the latest sample of
+// each network, by repository name.
 func Collector(samples func() map[string]Sample) prometheus.Collector { return collector(samples) }
 
 type collector func() map[string]Sample
 
-// Describe implements prometheus.Collector. It names nothing, which is how a collector says that its metrics
-// come and go.
+// Describe implements prometheus.Collector. It sends no descriptors, which marks the collector as one whose
+// metrics vary over time.
 func (collector) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.
@@ -48,15 +48,15 @@ func (e emitter) chain(s Sample) {
 	e.gauge("final_height", "Height of the newest final block of the delegates' chain.", float64(n.Final))
 	e.counter("reorganisations_total", "Times that this node abandoned accepted blocks for another fork.", float64(n.Reorganisations))
 
-	there, seats, needed := n.Presence()
+	present, seats, needed := n.Presence()
 	e.gauge("delegates", "Elected delegates.", float64(seats))
-	e.gauge("delegates_present", "Delegates that this node can reach, including itself.", float64(there))
+	e.gauge("delegates_present", "Delegates that this node can reach, including itself.", float64(present))
 	e.gauge("delegates_needed", "Delegates needed to make a block final.", float64(needed))
 
-	told := map[string]bool{} // an identity has two seats while its key is replaced
+	emitted := map[string]bool{} // an identity has two seats while its key is replaced
 	for _, d := range n.Delegates {
-		if name := d.Label(); d.Sits && !told[name] {
-			told[name] = true
+		if name := d.Label(); d.Sits && !emitted[name] {
+			emitted[name] = true
 			e.gauge("delegate_present", "1 if this node can reach the delegate, else 0.", boolToFloat(n.Reaches(d)), "delegate", name)
 			e.counter("missed_turns_total", "Turns that a delegate has missed since all delegates were first online.", float64(d.Lost), "delegate", name)
 		}
@@ -101,7 +101,8 @@ func (e emitter) counter(name, help string, value float64, label ...string) {
 	e.emit(prometheus.CounterValue, name, help, value, label)
 }
 
-// emit sends a metric. label is empty, or the name and the value of a label beside that of the repository.
+// emit sends a metric with the repository label. label is empty, or holds the name and value of one more
+// label.
 func (e emitter) emit(kind prometheus.ValueType, name, help string, value float64, label []string) {
 	labels := prometheus.Labels{"repository": e.repository}
 	if len(label) > 0 {

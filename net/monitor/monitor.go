@@ -1,6 +1,6 @@
-// Package monitor watches the network node that a daemon runs. It collects the facts that package ops/health
-// evaluates, logs each change of the verdict, sets how much the mempool accepts, and exports metrics for
-// Prometheus.
+// Package monitor watches the network node that a daemon runs. It collects the facts from which package
+// ops/health judges the network's health, logs each change of that verdict, limits how much work the mempool
+// accepts, and exports metrics for Prometheus.
 //
 // It does not evaluate health itself, and has no influence on consensus.
 package monitor
@@ -28,38 +28,38 @@ type Node struct {
 // Monitor watches the nodes that a daemon runs for one repository, one after the other. It is safe for
 // concurrent use.
 type Monitor struct {
-	mu      sync.Mutex
-	watch   *watcher // nil while no node runs
-	latest  Sample
-	failure string // of the last node, until the next one has run for settleTime
-	journal verdictLog
-	marks   markTally // has a lock of its own
+	mu       sync.Mutex
+	watch    *watcher // nil while no node runs
+	latest   Sample
+	failure  string // the last node's error, until the next node has run for startupGrace
+	verdicts verdictLog
+	marks    markTally // has a lock of its own
 }
 
-// Sample is a network at one time. Its Info has no branches.
+// Sample is a snapshot of a network's state. Its Info lists no branches.
 type Sample struct {
 	Info          repo.NetworkInfo
 	Flow          mempool.Flow
 	Stages        []pipeline.Reading
-	Inputs, Tasks int // that wait for the node's loop, and for its worker
+	Inputs, Tasks int // the queue lengths of the node's loop and of its worker
 }
 
 const (
-	sampleEvery = 500 * time.Millisecond
-	// settleTime is how long a node that starts may take to find the others. Until then nothing is logged, or
-	// turned away.
-	settleTime = 5 * time.Second
+	sampleInterval = 500 * time.Millisecond
+	// startupGrace is how long a starting node may take to find the other nodes. During that time, problems
+	// are not logged and do not cause submissions to be rejected.
+	startupGrace = 5 * time.Second
 )
 
 // New returns the monitor of a node that is about to start.
 func New(log *slog.Logger) *Monitor {
-	return &Monitor{latest: Sample{Info: repo.NetworkInfo{Joining: true}}, journal: verdictLog{log: log}}
+	return &Monitor{latest: Sample{Info: repo.NetworkInfo{Joining: true}}, verdicts: verdictLog{log: log}}
 }
 
-// Watch begins to watch a node, until stop is called. The error is about the file that lists the delegates it
-// has seen.
+// Watch starts watching a node, until stop is called. It fails if the node's folder, which holds the list of
+// delegates seen, cannot be opened.
 func (m *Monitor) Watch(ctx context.Context, node Node) (stop func(), err error) {
-	w, err := newWatcher(node, m.journal.log)
+	w, err := newWatcher(node, m.verdicts.log)
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +71,7 @@ func (m *Monitor) Watch(ctx context.Context, node Node) (stop func(), err error)
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() {
-		ticks := time.NewTicker(sampleEvery)
+		ticks := time.NewTicker(sampleInterval)
 		defer ticks.Stop()
 		for ctx.Err() == nil {
 			m.takeSample(ctx, w)
@@ -92,24 +92,24 @@ func (m *Monitor) Watch(ctx context.Context, node Node) (stop func(), err error)
 	}, nil
 }
 
-// Fail notes that a node has ended by an error, or could not start.
+// Fail records that a node has stopped with an error, or could not start.
 func (m *Monitor) Fail(err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
 	m.failure = err.Error()
 	m.latest = Sample{Info: repo.NetworkInfo{Failure: m.failure}}
-	m.journal.logChanges(health.Of(m.latest.Info))
+	m.verdicts.logChanges(health.Of(m.latest.Info))
 }
 
-// Latest returns the last sample, without waiting for anything. Nobody may change its lists.
+// Latest returns the most recent sample, without waiting for the node. The caller must not modify its slices.
 func (m *Monitor) Latest() Sample {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.latest
 }
 
-// Info returns what the files of the repository say about the network, with what the node knows now.
+// Info returns the network's description from the repository's files, combined with the node's current state.
 func (m *Monitor) Info(ctx context.Context, r *repo.Repo) (repo.NetworkInfo, error) {
 	m.mu.Lock()
 	w := m.watch
@@ -127,7 +127,7 @@ func (m *Monitor) Info(ctx context.Context, r *repo.Repo) (repo.NetworkInfo, err
 	return withNode(files, m.Latest().Info), ctx.Err()
 }
 
-// withNode adds what a node knows to what the files say.
+// withNode returns n, which was read from the repository's files, with the runtime fields copied from node.
 func withNode(n, node repo.NetworkInfo) repo.NetworkInfo {
 	n.Joining, n.Failure, n.Running, n.Self, n.Seated = node.Joining, node.Failure, node.Running, node.Self, node.Seated
 	n.Slot, n.SlotBegan, n.Round, n.Term, n.Coming = node.Slot, node.SlotBegan, node.Round, node.Term, node.Coming
@@ -140,9 +140,9 @@ func withNode(n, node repo.NetworkInfo) repo.NetworkInfo {
 	return n
 }
 
-// takeSample takes a sample, and acts on its verdict.
+// takeSample samples the node, logs changes of the health verdict, and adjusts the mempool's admission gate.
 func (m *Monitor) takeSample(ctx context.Context, w *watcher) {
-	status, err := w.ask(ctx)
+	status, err := w.queryStatus(ctx)
 	if ctx.Err() != nil {
 		return
 	}
@@ -155,10 +155,10 @@ func (m *Monitor) takeSample(ctx context.Context, w *watcher) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.watch != w {
-		return // the node has ended meanwhile
+		return // the node has stopped in the meantime
 	}
 
-	settled := time.Since(w.began) >= settleTime
+	settled := time.Since(w.began) >= startupGrace
 	if settled {
 		m.failure = ""
 	}
@@ -170,7 +170,7 @@ func (m *Monitor) takeSample(ctx context.Context, w *watcher) {
 
 	halt := ""
 	if w.isReporting {
-		m.journal.logChanges(v)
+		m.verdicts.logChanges(v)
 		halt = haltReason(v)
 	}
 

@@ -23,8 +23,9 @@ import (
 	"aergo/repo/key"
 )
 
-// network returns four delegates, a to d, as a sees them. there has the names of the others that are there.
-func network(there string, lost ...uint64) repo.NetworkInfo {
+// network returns the status of a network of four delegates, a to d, as a sees it. The string connected lists
+// the delegates that a is connected to. If lost is given, it holds each delegate's count of lost slots.
+func network(connected string, lost ...uint64) repo.NetworkInfo {
 	var n repo.NetworkInfo
 	n.Running, n.Self, n.Rests = true, "a", true
 
@@ -34,12 +35,13 @@ func network(there string, lost ...uint64) repo.NetworkInfo {
 			d.Lost = lost[i]
 		}
 		n.Delegates = append(n.Delegates, d)
-		n.Peers = append(n.Peers, repo.NetworkPeer{Name: name, Connected: strings.Contains(there, name)})
+		n.Peers = append(n.Peers, repo.NetworkPeer{Name: name, Connected: strings.Contains(connected, name)})
 	}
 	return n
 }
 
-// A node that keeps up under load always lacks a block, and never the same one for long.
+// Under load, even a node that keeps up is always some blocks behind, but never misses the same block for
+// long. The timer must measure only the latter.
 func TestChase(t *testing.T) {
 	var c catchUpTimer
 	now := time.Now()
@@ -85,10 +87,10 @@ func TestNobodyIsBlamedBeforeAllWereThere(t *testing.T) {
 		{network("bd", 0, 0, 0, 0), "a 0, b 0, c 0, d 0"},
 		{network("b", 0, 0, 1, 2), "a 0, b 0, c 1, d 2"},
 	} {
-		now = now.Add(arrivalTime)
+		now = now.Add(catchUpGrace)
 		must.Do(t, r.update(&step.n, now))
-		if r.allMet.IsZero() || r.Complete {
-			r = loadSeenDelegates(folder) // as if the daemon were started anew
+		if r.allSeenAt.IsZero() || r.Complete {
+			r = loadSeenDelegates(folder) // simulate a restart of the daemon
 		}
 
 		var got []string
@@ -164,7 +166,7 @@ func TestANodeThatFailsIsRed(t *testing.T) {
 	}
 }
 
-// The manual has every metric, and the alerts name none that is not there.
+// The manual must document every metric, and the alert rules must refer only to metrics that exist.
 func TestMetricsAreThoseOfManualAndAlerts(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	sample := Sample{Info: network("b"), Stages: new(pipeline.Meter).Read()}

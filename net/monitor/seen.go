@@ -12,23 +12,24 @@ import (
 	"aergo/repo/durable"
 )
 
-// seenFile, in the folder of a node, holds its seenDelegates as JSON.
+// seenFile is the file in a node's folder that holds its seenDelegates as JSON.
 const seenFile = "met"
 
 // seenDelegates lists the delegates that a node has seen online. The founders of a network may start their
-// daemons hours apart, and an engine counts all that time against the late starters. So turns that were
-// missed before every delegate had been online once are excused.
+// daemons hours apart, and the consensus engine counts the late starters' turns during that time as missed.
+// So reports excuse, that is, do not count, the turns that were missed before every delegate had been online
+// once.
 type seenDelegates struct {
-	// Excused has the delegates that were there once, by their keys in hex, with the turns that do not count.
+	// Excused maps the hex key of each delegate that has been seen online to its number of excused turns.
 	Excused  map[string]uint64 `json:"excused"`
-	Complete bool              `json:"complete"` // all were there once
+	Complete bool              `json:"complete"` // every delegate has been seen online
 
-	folder billy.Filesystem
-	allMet time.Time // since when; zero if one is awaited
+	folder    billy.Filesystem
+	allSeenAt time.Time // when all delegates had been seen; zero while any is awaited
 }
 
-// arrivalTime is how long the last delegate who comes has to catch up before turns count.
-const arrivalTime = 10 * time.Second
+// catchUpGrace is how long the last delegate to arrive has to catch up before missed turns count.
+const catchUpGrace = 10 * time.Second
 
 // loadSeenDelegates reads a node's list. A lost or damaged list starts out empty, because it affects only
 // reports.
@@ -40,9 +41,9 @@ func loadSeenDelegates(folder billy.Filesystem) *seenDelegates {
 	return r
 }
 
-// update records which delegates are online, marks the delegates that never were, and subtracts the excused
-// turns from the missed turns. An error means that a change was not saved; saving is retried only at the next
-// change.
+// update records which delegates in n are online, marks the delegates that have never been seen online as
+// Awaited, and subtracts the excused turns from the missed turns. An error means that a change was not saved;
+// saving is retried only at the next change.
 func (r *seenDelegates) update(n *repo.NetworkInfo, now time.Time) error {
 	changed, all := false, true
 	for i := range n.Delegates {
@@ -52,8 +53,8 @@ func (r *seenDelegates) update(n *repo.NetworkInfo, now time.Time) error {
 		}
 
 		id := hex.EncodeToString(d.Key[:])
-		excused, met := r.Excused[id]
-		if !met && !n.Reaches(*d) {
+		excused, seen := r.Excused[id]
+		if !seen && !n.Reaches(*d) {
 			d.Awaited, all = true, false
 			if !r.Complete {
 				d.Lost, d.Missed, d.Excluded = 0, 0, 0
@@ -64,20 +65,20 @@ func (r *seenDelegates) update(n *repo.NetworkInfo, now time.Time) error {
 		switch {
 		case !r.Complete:
 			excused = d.Lost
-		case d.Lost < excused: // the engine counts anew, or has followed another fork
+		case d.Lost < excused: // the engine has restarted its count, or followed another fork
 			excused, changed = d.Lost, true
 		}
-		r.Excused[id], changed = excused, changed || !met
+		r.Excused[id], changed = excused, changed || !seen
 		d.Lost -= excused
 		d.Missed = min(d.Missed, d.Lost)
 	}
 
 	switch {
 	case r.Complete || !all:
-		r.allMet = time.Time{}
-	case r.allMet.IsZero():
-		r.allMet = now
-	case now.Sub(r.allMet) >= arrivalTime:
+		r.allSeenAt = time.Time{}
+	case r.allSeenAt.IsZero():
+		r.allSeenAt = now
+	case now.Sub(r.allSeenAt) >= catchUpGrace:
 		r.Complete, changed = true, true
 	}
 	if !changed {

@@ -10,9 +10,9 @@ import (
 // verdictLog logs the differences between successive health verdicts: each problem once when it begins, and
 // once when it ends.
 type verdictLog struct {
-	log      *slog.Logger
-	red      health.State // empty while the network is green
-	warnings []health.Warning
+	log            *slog.Logger
+	unhealthyState health.State // empty while the network is healthy
+	warnings       []health.Warning
 }
 
 func (j *verdictLog) logChanges(v health.Verdict) {
@@ -22,7 +22,8 @@ func (j *verdictLog) logChanges(v health.Verdict) {
 		}
 	}
 
-	// A node that has stopped knows nothing of the others, which is no sign that they are back.
+	// A stopped or joining node knows nothing about the other nodes, so a missing warning does not mean that
+	// they are back.
 	if v.State != health.Stopped && v.State != health.Joining {
 		for _, w := range j.warnings {
 			if !containsWarning(v.Warnings, w) {
@@ -33,17 +34,17 @@ func (j *verdictLog) logChanges(v health.Verdict) {
 	}
 
 	switch {
-	case !v.Green() && v.State != j.red:
+	case !v.Green() && v.State != j.unhealthyState:
 		j.log.Warn("network is not healthy", "state", string(v.State), "what", v.Summary, "hint", v.Hint)
-		j.red = v.State
-	case v.Green() && j.red != "":
-		j.log.Info("network is healthy again", "was", string(j.red))
-		j.red = ""
+		j.unhealthyState = v.State
+	case v.Green() && j.unhealthyState != "":
+		j.log.Info("network is healthy again", "was", string(j.unhealthyState))
+		j.unhealthyState = ""
 	}
 }
 
-// containsWarning reports whether a warning is among others. Its text may have changed, unless only the text
-// distinguishes it from them.
+// containsWarning reports whether w is among all. It ignores the text, which may have changed, except for
+// governance warnings, which differ only in their text.
 func containsWarning(all []health.Warning, w health.Warning) bool {
 	return slices.ContainsFunc(all, func(other health.Warning) bool {
 		return other.Code == w.Code && other.Delegate == w.Delegate && (w.Code != health.Governance || other.Text == w.Text)

@@ -26,26 +26,26 @@ type watcher struct {
 	gate  *mempool.Gate
 	began time.Time
 
-	mu          sync.Mutex
-	isReporting bool           // the verdict goes to the log and the gate
-	running     bool           // the node has answered once
-	status      replica.Status // its last answer
-	names       map[key.Public]string
-	replaced    map[key.Public]bool // keys of identities that have another one now
-	ranking     []consensus.Candidate
-	readAt      object.Hash // the block of the Directory that names and ranking are from
-	roll        *seenDelegates
-	lag         finalityTimer
-	chase       catchUpTimer
-	chases      map[string]catchUpTimer // of other nodes, by their ids
-	progress    time.Time               // when something has last become final, or nothing has waited
+	mu             sync.Mutex
+	isReporting    bool           // the verdict is being logged and applied to the gate
+	running        bool           // the node has answered at least once
+	status         replica.Status // the node's last answer
+	names          map[key.Public]string
+	replaced       map[key.Public]bool // the keys that have been rotated
+	ranking        []consensus.Candidate
+	directoryHead  object.Hash // the Directory block from which names and ranking were read
+	seen           *seenDelegates
+	lag            finalityTimer
+	catchUp        catchUpTimer
+	peerCatchUp    map[string]catchUpTimer // the timers of the other nodes, by ID
+	lastProgressAt time.Time               // when a block last became final, or nothing was waiting
 }
 
 const (
-	// statusWait is how long a node is asked where it stands before its last answer has to do.
-	statusWait = time.Second
-	// busyFor is how long a node counts as busy after it has turned a submission away.
-	busyFor = 5 * time.Second
+	// statusTimeout is how long to wait for a node's status before using its previous status.
+	statusTimeout = time.Second
+	// busyWindow is how long a node counts as busy after it has rejected a submission.
+	busyWindow = 5 * time.Second
 )
 
 func newWatcher(node Node, log *slog.Logger) (*watcher, error) {
@@ -56,25 +56,26 @@ func newWatcher(node Node, log *slog.Logger) (*watcher, error) {
 
 	now := time.Now()
 	return &watcher{
-		node: node, log: log, gate: mempool.Of(node.Repo.Inside()).Gate(), began: now, progress: now, roll: loadSeenDelegates(folder),
+		node: node, log: log, gate: mempool.Of(node.Repo.Inside()).Gate(), began: now, lastProgressAt: now, seen: loadSeenDelegates(folder),
 	}, nil
 }
 
-func (w *watcher) ask(ctx context.Context) (replica.Status, error) {
-	ctx, cancel := context.WithTimeout(ctx, statusWait)
+func (w *watcher) queryStatus(ctx context.Context) (replica.Status, error) {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	return w.node.Status(ctx)
 }
 
-// sample returns the network as it is now. status counts if the node has answered. The caller holds mu.
+// sample returns the current state of the network. status is used only if answered is true. The caller holds
+// mu.
 func (w *watcher) sample(ctx context.Context, status replica.Status, answered bool) Sample {
 	if answered {
 		if status.FinalTree != w.status.FinalTree {
-			w.progress = time.Now()
+			w.lastProgressAt = time.Now()
 		}
 		w.running, w.status = true, status
 		w.readDirectory(ctx)
-		if len(status.Candidates) == 0 { // an engine need not keep them
+		if len(status.Candidates) == 0 { // not every engine tracks candidates
 			w.status.Candidates = w.ranking
 		}
 	}
@@ -95,7 +96,7 @@ func (w *watcher) sample(ctx context.Context, status replica.Status, answered bo
 	if e := s.Election; e != nil {
 		n.Election = &repo.NetworkElection{IsRanked: e.IsRanked, Seats: e.Seats, End: e.End, BySlot: e.BySlot}
 	}
-	n.Behind, n.BehindFor = w.chase.update(s.HeadHeight, s.FinalElsewhere, time.Now())
+	n.Behind, n.BehindFor = w.catchUp.update(s.HeadHeight, s.FinalElsewhere, time.Now())
 	for _, k := range s.Coming {
 		n.Coming = append(n.Coming, w.names[k])
 	}
@@ -104,8 +105,8 @@ func (w *watcher) sample(ctx context.Context, status replica.Status, answered bo
 	for i, d := range n.Delegates {
 		n.Delegates[i].Replaced = w.replaced[d.Key] && key.Public(d.Key) != s.Self
 	}
-	w.chases = markLagging(n.Peers, s, w.chases, time.Now())
-	if err := w.roll.update(n, time.Now()); err != nil {
+	w.peerCatchUp = markLagging(n.Peers, s, w.peerCatchUp, time.Now())
+	if err := w.seen.update(n, time.Now()); err != nil {
 		w.log.Warn("cannot save the list of delegates seen", "error", err.Error())
 	}
 
@@ -114,31 +115,31 @@ func (w *watcher) sample(ctx context.Context, status replica.Status, answered bo
 	return out
 }
 
-// addQueue adds what waits, and for how long nothing has become final.
+// addQueue fills in n.Queue: the waiting work, and how long it has been stalled.
 func (w *watcher) addQueue(n *repo.NetworkInfo, flow mempool.Flow, answered bool) {
 	q := &n.Queue
 	q.Transactions, q.Limit, q.Rate = flow.Waiting, flow.Limit, flow.Rate
-	q.Busy = time.Since(flow.LastBusy) < busyFor
+	q.Busy = time.Since(flow.LastBusy) < busyWindow
 	q.Changes = w.status.Calls
-	q.Unsettled = w.status.Unsettled || !answered // a node that hangs makes nothing final
+	q.Unsettled = w.status.Unsettled || !answered // a hung node finalizes nothing
 
-	if n.Seated { // others never look which of those batches still need a block
+	if n.Seated { // only delegates track which relayed batches still need a block
 		q.Relayed = mempool.RelayedTo(w.node.Repo.Inside()).FromOthers()
 	}
 
-	// Delegates who have just come back have not stalled.
+	// Time spent idle or without enough delegates does not count as a stall.
 	if idle := q.Transactions == 0 && q.Changes == 0 && !q.Unsettled; idle || !n.Ready() || n.Waits {
-		w.progress = time.Now()
+		w.lastProgressAt = time.Now()
 	}
-	q.Stalled = time.Since(w.progress).Truncate(time.Millisecond)
+	q.Stalled = time.Since(w.lastProgressAt).Truncate(time.Millisecond)
 }
 
-// readDirectory reads the names of keys and the candidates, if the Directory has changed. After an error the
-// old ones have to do.
+// readDirectory reloads the names of keys and the candidates if the Directory has changed. After an error,
+// the old values remain in use.
 func (w *watcher) readDirectory(ctx context.Context) {
 	r := w.node.Repo
 	head := r.Inside().Config().DirectoryHead()
-	if w.names != nil && w.readAt == head {
+	if w.names != nil && w.directoryHead == head {
 		return
 	}
 
@@ -151,14 +152,15 @@ func (w *watcher) readDirectory(ctx context.Context) {
 		return
 	}
 
-	w.names, w.ranking, w.readAt = map[key.Public]string{}, l.Directory.Electorate().Ranking(), head
+	w.names, w.ranking, w.directoryHead = map[key.Public]string{}, l.Directory.Electorate().Ranking(), head
 	w.replaced = map[key.Public]bool{}
 	for _, k := range info.Keys {
 		w.names[k.Key], w.replaced[k.Key] = k.Identity, k.State == directory.Rotated
 	}
 }
 
-// listDelegates lists who sits, and who can be elected: by the governor's ranking, and then by votes.
+// listDelegates lists the sitting delegates and the candidates, ordered by the governor's ranking and then by
+// votes.
 func listDelegates(s *replica.Status, names map[key.Public]string) []repo.NetworkDelegate {
 	var all []repo.NetworkDelegate
 	at := map[key.Public]int{}
@@ -174,10 +176,10 @@ func listDelegates(s *replica.Status, names map[key.Public]string) []repo.Networ
 			i, at[seat.Key] = len(all), len(all)
 			all = append(all, repo.NetworkDelegate{Name: names[seat.Key], Key: directory.Key(seat.Key)})
 		}
-		one := &all[i]
-		one.Sits, one.Lost, one.Missed, one.Jailed = true, seat.Lost, seat.Missed, one.Jailed || seat.Jailed
-		if seat.Place < 0 && seat.ExcludeTo > s.Round { // not all whom a round could do without are left out
-			one.Excluded = seat.ExcludeTo
+		delegate := &all[i]
+		delegate.Sits, delegate.Lost, delegate.Missed, delegate.Jailed = true, seat.Lost, seat.Missed, delegate.Jailed || seat.Jailed
+		if seat.Place < 0 && seat.ExcludeTo > s.Round { // an excluded delegate may still be given a turn
+			delegate.Excluded = seat.ExcludeTo
 		}
 	}
 	for _, k := range s.Next {

@@ -15,24 +15,24 @@ import (
 	"aergo/repo/ref"
 )
 
-// Scheme begins every address.
+// Scheme is the prefix of every address.
 const Scheme = "aergo://"
 
-// ErrBadAddress says that a text is not an address.
+// ErrBadAddress is returned for a string that is not a valid address.
 var ErrBadAddress = problem.New("peer.bad-address", "invalid address")
 
-// Address is where a repository is to be found, in one of four forms:
+// Address is the location of a repository, in one of four forms:
 //
-//	aergo://HOST:PORT/REPOSITORY             any peer that answers there
-//	aergo://PEER@HOST:PORT/REPOSITORY        the peer with this key, there
-//	aergo://PEER@RELAY@HOST:PORT/REPOSITORY  the peer with this key, through the relay there
-//	aergo://PEER/REPOSITORY                  the peer with this key, where it was last or on the LAN
+//	aergo://HOST:PORT/REPOSITORY             any peer that answers at HOST:PORT
+//	aergo://PEER@HOST:PORT/REPOSITORY        the peer with this key, at HOST:PORT
+//	aergo://PEER@RELAY@HOST:PORT/REPOSITORY  the peer with this key, through the relay at HOST:PORT
+//	aergo://PEER/REPOSITORY                  the peer with this key, at a saved address or on the LAN
 //
-// Without a repository it is the address of a host.
+// An address without a repository names a host.
 type Address struct {
 	Peer       ID     // empty if the key is not stated
-	Relay      ID     // the peer at HostPort, if that passes connections on to Peer
-	HostPort   string // as net.JoinHostPort writes it; empty if it is not stated
+	Relay      ID     // the relay at HostPort; empty for a direct address
+	HostPort   string // in the format of net.JoinHostPort; empty if not stated
 	Repository string
 }
 
@@ -45,7 +45,7 @@ func (a Address) Place() string {
 	return string(a.Relay) + "@" + a.HostPort
 }
 
-// String writes the address as ParseAddress reads it.
+// String formats the address in the syntax that ParseAddress accepts.
 func (a Address) String() string {
 	var b strings.Builder
 	b.WriteString(Scheme)
@@ -64,9 +64,8 @@ func (a Address) String() string {
 // maxAddressBytes bounds an address.
 const maxAddressBytes = 2 << 10
 
-// ParseAddress reads an address. What it accepts, String writes again as it was, but for
-// upper-case letters in HOST and another way to write an IP. The error wraps
-// ErrBadAddress.
+// ParseAddress parses an address. String reproduces any accepted input, except that it lower-cases HOST and
+// writes an IP address in canonical form. The error wraps ErrBadAddress.
 func ParseAddress(s string) (Address, error) {
 	a, err := parseAddress(s)
 	if err != nil {
@@ -130,7 +129,7 @@ func ParseHost(s string) (Address, error) {
 	return a, err
 }
 
-// cleanHostPort checks a host and port, and writes them in one way.
+// cleanHostPort validates a HOST:PORT string and returns its canonical form.
 func cleanHostPort(s string) (string, error) {
 	host, port, err := net.SplitHostPort(s)
 	if err != nil {
@@ -156,7 +155,7 @@ func cleanHostPort(s string) (string, error) {
 	return net.JoinHostPort(host, port), nil
 }
 
-// isHostName reports whether s is a name as RFC 1123 has it, and no number.
+// isHostName reports whether s is a lower-case RFC 1123 host name with at least one letter.
 func isHostName(s string) bool {
 	if s == "" || len(s) > 253 {
 		return false
@@ -179,7 +178,7 @@ func isHostName(s string) bool {
 	return letter
 }
 
-// multiaddrs returns how to reach a host and port: by TCP and by QUIC.
+// multiaddrs returns the TCP and QUIC multiaddresses of a HOST:PORT.
 func multiaddrs(hostPort string) (tcp, quic multiaddr.Multiaddr, err error) {
 	host, port, err := net.SplitHostPort(hostPort)
 	if err != nil {

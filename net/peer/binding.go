@@ -2,9 +2,9 @@ package peer
 
 import "aergo/repo/object"
 
-// Bind returns a stream that has a method Binding, as transfer.BoundStream requires. server is the peer that
-// accepted the stream. Only that peer can accept a stream under its ID, so a signature over the binding is of
-// no use to any other.
+// Bind wraps s in a stream with a Binding method, as transfer.BoundStream requires. The binding is a value
+// that identifies server, the peer that accepted the stream. Only that peer can accept a stream under its ID,
+// so no other peer can reuse a signature over the binding.
 func Bind(s Stream, server ID) Stream { return boundStream{s, server} }
 
 type boundStream struct {

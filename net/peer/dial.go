@@ -21,19 +21,19 @@ import (
 )
 
 var (
-	// ErrUnreachable says that a peer could not be reached in time.
+	// ErrUnreachable is returned when a peer cannot be reached in time.
 	ErrUnreachable = problem.New("peer.unreachable", "cannot reach the peer")
-	// ErrUnknownPeer says that it is not known where a peer is.
+	// ErrUnknownPeer is returned when no address of a peer is known.
 	ErrUnknownPeer = problem.New("peer.unknown", "the address of this peer is unknown")
-	// ErrRefused says that a peer was reached and opened no stream.
+	// ErrRefused is returned when a peer is reached but does not accept the stream.
 	ErrRefused = problem.New("peer.refused", "the peer does not support this kind of request")
 )
 
 // Open opens a stream of a protocol to the peer at an address, and returns that peer's ID. The error wraps
 // ErrUnreachable, ErrUnknownPeer or ErrRefused, or is a *ChangedKeyError.
 //
-// That there is a stream does not mean that the peer wants to talk: it may have ended the connection already.
-// Only the first reply shows that.
+// An open stream does not mean that the peer accepts the caller: the peer may already have closed the
+// connection. Only its first reply shows that it has not.
 func (h *Host) Open(ctx context.Context, to Address, protocolName string) (Stream, ID, error) {
 	ctx, cancel := context.WithTimeout(ctx, h.opts.DialTimeout)
 	defer cancel()
@@ -48,9 +48,9 @@ func (h *Host) Open(ctx context.Context, to Address, protocolName string) (Strea
 	return s, id, nil
 }
 
-// OpenTo opens a stream of a protocol to a peer whose key is certain: over the connection that there is, or
-// else over a new one to one of the given places, as Address.Place writes them. The file of known peers is
-// neither read nor changed. The error is one of Open.
+// OpenTo opens a stream of a protocol to the peer with the given ID. It uses the existing connection, or
+// dials one of places, which have the format of Address.Place. It neither reads nor changes the file of known
+// peers. It returns the same errors as Open.
 func (h *Host) OpenTo(ctx context.Context, id ID, places []string, protocolName string) (Stream, error) {
 	ctx, cancel := context.WithTimeout(ctx, h.opts.DialTimeout)
 	defer cancel()
@@ -60,17 +60,17 @@ func (h *Host) OpenTo(ctx context.Context, id ID, places []string, protocolName 
 	return h.open(ctx, id, protocolName, string(id))
 }
 
-// open opens a stream to a peer that is connected. The error calls it what the caller does.
-func (h *Host) open(ctx context.Context, id ID, protocolName, called string) (Stream, error) {
+// open opens a stream to a connected peer. Errors refer to the peer as peerName.
+func (h *Host) open(ctx context.Context, id ID, protocolName, peerName string) (Stream, error) {
 	p, err := id.raw()
 	if err != nil {
 		return nil, err
 	}
 	if h.puncher == nil && h.net.Connectedness(p) == network.Limited {
-		return nil, limitedError(called)
+		return nil, limitedError(peerName)
 	}
 
-	s, err := h.net.open(ctx, p, protocol.ID(protocolName)) // over a limited connection, it waits for a direct one
+	s, err := h.net.open(ctx, p, protocol.ID(protocolName)) // waits for a direct connection if the current one is limited
 	if errors.Is(ctx.Err(), context.Canceled) {
 		if err == nil {
 			_ = s.Reset()
@@ -78,10 +78,10 @@ func (h *Host) open(ctx context.Context, id ID, protocolName, called string) (St
 		return nil, ctx.Err()
 	}
 	if err != nil && h.net.Connectedness(p) == network.Limited {
-		return nil, limitedError(called)
+		return nil, limitedError(peerName)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w: %w", called, ErrRefused, err)
+		return nil, fmt.Errorf("%s: %w: %w", peerName, ErrRefused, err)
 	}
 	return s, nil
 }
@@ -113,7 +113,7 @@ func (h *Host) connect(ctx context.Context, to Address) (ID, error) {
 	return known.id, err
 }
 
-// connectKnown goes where a peer was met before.
+// connectKnown connects to a peer at its addresses in the file of known peers, or on the LAN.
 func (h *Host) connectKnown(ctx context.Context, id ID) error {
 	places, err := h.opts.Known.Addresses(id)
 	if err != nil {
@@ -126,8 +126,9 @@ func (h *Host) connectKnown(ctx context.Context, id ID) error {
 	return h.connectTo(ctx, id, places...)
 }
 
-// connectStated goes to a host whose key the address states, and notes it if nobody is known
-// there: what is stated comes from the user, so it holds against what is noted.
+// connectStated connects to an address that states the peer's key, and pins the key unless another is pinned
+// there. A different pinned key is not an error, because the stated key comes from the user and takes
+// precedence.
 func (h *Host) connectStated(ctx context.Context, to Address) error {
 	if err := h.connectTo(ctx, to.Peer, to.HostPort); err != nil {
 		return err
@@ -142,11 +143,11 @@ func (h *Host) connectStated(ctx context.Context, to Address) error {
 // connectNew connects to an address that has no pinned key.
 func (h *Host) connectNew(ctx context.Context, hostPort string) (ID, error) {
 	// libp2p dials only known keys. Dialling a random one fails with an error that names the real key.
-	nobody, err := NewIdentity(nil)
+	throwaway, err := NewIdentity(nil)
 	if err != nil {
 		return "", err
 	}
-	err = h.connectTo(ctx, nobody.ID(), hostPort)
+	err = h.connectTo(ctx, throwaway.ID(), hostPort)
 	var found *ChangedKeyError
 	if !errors.As(err, &found) {
 		return "", err
@@ -162,8 +163,9 @@ func (h *Host) connectNew(ctx context.Context, hostPort string) (ID, error) {
 	return found.Found, h.opts.Known.Pin(hostPort, found.Found)
 }
 
-// connectTo makes a connection to a peer, unless there is one: on the LAN if mDNS is on, else at the direct
-// places, else through the relays. If another peer answers, the error is a *ChangedKeyError without a file.
+// connectTo connects to a peer, unless it is already connected. It tries the LAN if mDNS is on, then the
+// direct addresses in places, and then the relays. If a different peer answers, the error is a
+// *ChangedKeyError with an empty File.
 func (h *Host) connectTo(ctx context.Context, id ID, places ...string) error {
 	p, err := id.raw()
 	if err != nil {
@@ -186,38 +188,38 @@ func (h *Host) connectTo(ctx context.Context, id ID, places ...string) error {
 		}
 	}
 
-	var ways []func(context.Context) error
+	var dialers []func(context.Context) error
 	if h.opts.MDNS {
-		ways = append(ways, func(ctx context.Context) error { return h.dialOnLAN(ctx, id) })
+		dialers = append(dialers, func(ctx context.Context) error { return h.dialOnLAN(ctx, id) })
 	}
 	if len(direct) > 0 {
-		ways = append(ways, func(ctx context.Context) error { return h.dialDirect(ctx, id, direct, h.isPunchingRelay(id)) })
+		dialers = append(dialers, func(ctx context.Context) error { return h.dialDirect(ctx, id, direct, h.isPunchingRelay(id)) })
 	}
 	for _, relay := range relays {
-		ways = append(ways, func(ctx context.Context) error { return h.dialRelayed(ctx, id, relay) })
+		dialers = append(dialers, func(ctx context.Context) error { return h.dialRelayed(ctx, id, relay) })
 	}
-	if len(ways) == 0 {
+	if len(dialers) == 0 {
 		return fmt.Errorf("%s: %w: %w", id, ErrUnreachable, ErrUnknownPeer)
 	}
-	return h.tryInTurn(ctx, ways)
+	return h.tryInTurn(ctx, dialers)
 }
 
-// tryInTurn tries ways to connect until one works, and otherwise returns the last error. A firewall lets an
-// attempt wait for ever, so all ways but the last share two thirds of the time.
-func (h *Host) tryInTurn(ctx context.Context, ways []func(context.Context) error) error {
-	last := len(ways) - 1
-	for _, way := range ways[:last] {
+// tryInTurn calls dialers in order until one succeeds, and returns the last error if none does. A firewall
+// can make an attempt hang, so all dialers but the last share two thirds of the dial timeout.
+func (h *Host) tryInTurn(ctx context.Context, dialers []func(context.Context) error) error {
+	last := len(dialers) - 1
+	for _, dial := range dialers[:last] {
 		limited, cancel := context.WithTimeout(ctx, h.opts.DialTimeout*2/3/time.Duration(max(last, 2)))
-		err := way(limited)
+		err := dial(limited)
 		cancel()
 		if err == nil {
 			return nil
 		}
 	}
-	return ways[last](ctx)
+	return dialers[last](ctx)
 }
 
-// quicTimeout is how long QUIC may take where it is tried before TCP.
+// quicTimeout limits a QUIC dial that is tried before TCP.
 const quicTimeout = 2 * time.Second
 
 // dialDirect makes a connection to a peer at one of the given endpoints, HOST:PORT each.
@@ -247,7 +249,7 @@ func (h *Host) dialDirect(ctx context.Context, id ID, places []string, preferQUI
 	if err != nil && !isWrongKeyError(err) && ctx.Err() == nil {
 		timeout := ctx
 		if errors.Is(err, syscall.ECONNREFUSED) {
-			// The machine is there, and where TCP is refused, silence by UDP means the same.
+			// The machine is up but refuses TCP. So give up on QUIC quickly if no UDP reply arrives.
 			limited, cancel := context.WithTimeout(ctx, refusedTimeout)
 			defer cancel()
 			var stop func()
@@ -267,24 +269,24 @@ func (h *Host) dialDirect(ctx context.Context, id ID, places []string, preferQUI
 	case errors.Is(ctx.Err(), context.Canceled):
 		return ctx.Err()
 	case errors.Is(err, syscall.ECONNREFUSED):
-		err = syscall.ECONNREFUSED // which says all, in one line
+		err = syscall.ECONNREFUSED // shorter than libp2p's multi-line error
 	}
 	return fmt.Errorf("%s: %w: %w", places[0], ErrUnreachable, err)
 }
 
-// refusedTimeout is how long QUIC may take to answer where TCP was refused.
+// refusedTimeout limits a QUIC dial to an endpoint that has refused TCP.
 const refusedTimeout = time.Second
 
-// untilRefused returns a context that ends as soon as all endpoints refuse packets by UDP, as machines do for
-// ports at which nobody listens. QUIC does not notice that, and would keep retrying. The caller calls stop at
-// the end.
+// untilRefused returns a context that is canceled as soon as all endpoints have refused a UDP packet, as
+// machines do for closed ports. QUIC does not notice such refusals, and would keep retrying. The caller must
+// call stop.
 func untilRefused(ctx context.Context, places []string) (timeout context.Context, stop func()) {
 	timeout, cancel := context.WithCancel(ctx)
-	var asked sync.WaitGroup
+	var probes sync.WaitGroup
 	var open atomic.Int64
 	open.Store(int64(len(places)))
 	for _, place := range places {
-		asked.Go(func() {
+		probes.Go(func() {
 			if refusesPackets(timeout, place) && open.Add(-1) == 0 {
 				cancel()
 			}
@@ -292,11 +294,12 @@ func untilRefused(ctx context.Context, places []string) (timeout context.Context
 	}
 	return timeout, func() {
 		cancel()
-		asked.Wait()
+		probes.Wait()
 	}
 }
 
-// refusesPackets reports whether a machine refuses a packet. It waits until ctx ends if none comes back.
+// refusesPackets sends a UDP packet to an endpoint, and reports whether it is refused. If nothing comes back,
+// it blocks until ctx is done.
 func refusesPackets(ctx context.Context, place string) bool {
 	conn, err := new(net.Dialer).DialContext(ctx, "udp", place)
 	if err != nil {
@@ -304,7 +307,7 @@ func refusesPackets(ctx context.Context, place string) bool {
 	}
 	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })()
-	if _, err := conn.Write([]byte{0}); err != nil { // which is no packet of QUIC
+	if _, err := conn.Write([]byte{0}); err != nil { // a byte that is not a valid QUIC packet
 		return false
 	}
 	_, err = conn.Read(make([]byte, 1))

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestMachineWithoutAFamily passes over [::] alone, and only for want of such addresses.
+// TestMachineWithoutAFamily checks that a failure to listen is ignored only for the wildcard address [::],
+// and only if the machine has no IPv6.
 func TestMachineWithoutAFamily(t *testing.T) {
 	failed := func(errno syscall.Errno) error {
 		return &net.OpError{Op: "listen", Err: os.NewSyscallError("socket", errno)}

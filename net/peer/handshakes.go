@@ -26,8 +26,8 @@ type handshakeQueue struct {
 // pendingConn is a connection in a handshakeQueue.
 type pendingConn struct {
 	manet.Conn
-	all         *handshakeQueue
-	hasReceived atomic.Bool // something has come
+	queue       *handshakeQueue
+	hasReceived atomic.Bool // the peer has sent at least one byte
 }
 
 // Read implements net.Conn.
@@ -41,34 +41,34 @@ func (c *pendingConn) Read(b []byte) (int, error) {
 
 // Close implements net.Conn.
 func (c *pendingConn) Close() error {
-	c.all.remove(func(other *pendingConn) bool { return other == c })
+	c.queue.remove(func(other *pendingConn) bool { return other == c })
 	return c.Conn.Close()
 }
 
 func (a *handshakeQueue) add(conn manet.Conn) *pendingConn {
-	c := &pendingConn{Conn: conn, all: a}
-	var leaves *pendingConn
+	c := &pendingConn{Conn: conn, queue: a}
+	var evicted *pendingConn
 	a.mu.Lock()
 	if len(a.conns) >= a.limit {
 		i := max(0, slices.IndexFunc(a.conns, func(c *pendingConn) bool { return !c.hasReceived.Load() }))
-		leaves = a.conns[i]
+		evicted = a.conns[i]
 		a.conns = slices.Delete(a.conns, i, i+1)
 	}
 	a.conns = append(a.conns, c)
 	a.mu.Unlock()
-	if leaves != nil {
-		_ = leaves.Conn.Close()
+	if evicted != nil {
+		_ = evicted.Conn.Close()
 	}
 	return c
 }
 
-func (a *handshakeQueue) remove(is func(*pendingConn) bool) {
+func (a *handshakeQueue) remove(match func(*pendingConn) bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.conns = slices.DeleteFunc(a.conns, is)
+	a.conns = slices.DeleteFunc(a.conns, match)
 }
 
-// markAuthenticated notes that a connection has shown its key.
+// markAuthenticated removes a connection from the queue once its peer has authenticated.
 func (a *handshakeQueue) markAuthenticated(_ network.Network, conn network.Conn) {
 	from := conn.RemoteMultiaddr()
 	a.remove(func(c *pendingConn) bool { return c.RemoteMultiaddr().Equal(from) })
@@ -78,7 +78,7 @@ func (a *handshakeQueue) markAuthenticated(_ network.Network, conn network.Conn)
 type trackingTransport struct {
 	*tcp.TcpTransport
 	upgrader transport.Upgrader
-	all      *handshakeQueue
+	queue    *handshakeQueue
 }
 
 // Listen implements transport.Transport.
@@ -87,13 +87,13 @@ func (t trackingTransport) Listen(at multiaddr.Multiaddr) (transport.Listener, e
 	if err != nil {
 		return nil, err
 	}
-	return t.upgrader.UpgradeGatedMaListener(t, trackingListener{t.upgrader.GateMaListener(l), t.all}), nil
+	return t.upgrader.UpgradeGatedMaListener(t, trackingListener{t.upgrader.GateMaListener(l), t.queue}), nil
 }
 
 // trackingListener is the listener of a trackingTransport.
 type trackingListener struct {
 	transport.GatedMaListener
-	all *handshakeQueue
+	queue *handshakeQueue
 }
 
 // Accept implements transport.GatedMaListener.
@@ -107,12 +107,12 @@ func (l trackingListener) Accept() (manet.Conn, network.ConnManagementScope, err
 		SetKeepAlive(on bool) error
 		SetKeepAlivePeriod(d time.Duration) error
 	}); ok {
-		_ = c.SetLinger(0) // so that nothing lingers of a connection that is closed
+		_ = c.SetLinger(0) // free the socket as soon as it is closed
 		_ = c.SetKeepAlive(true)
 		_ = c.SetKeepAlivePeriod(keepAlive)
 	}
-	return l.all.add(conn), scope, nil
+	return l.queue.add(conn), scope, nil
 }
 
-// keepAlive is how often the system asks whether the other side is still there.
+// keepAlive is the interval between TCP keep-alive probes.
 const keepAlive = 30 * time.Second

@@ -17,7 +17,7 @@ func newIdentity(t testing.TB) Identity {
 	return i
 }
 
-// start returns a host with an own identity and file of known peers, unless they are given.
+// start starts a host. If opts has no identity or no file of known peers, start creates them.
 func start(t testing.TB, opts Options) *Host {
 	t.Helper()
 	if opts.Identity.key == nil {
@@ -34,7 +34,7 @@ func start(t testing.TB, opts Options) *Host {
 
 const echo = "/aergo/test-echo/1"
 
-// startEcho returns a host that sends back what it is sent.
+// startEcho starts a host that echoes the data it receives.
 func startEcho(t testing.TB, opts Options) *Host {
 	t.Helper()
 	if opts.Listen == nil {
@@ -48,8 +48,8 @@ func startEcho(t testing.TB, opts Options) *Host {
 	return h
 }
 
-// says sends a word through an echo and reads it back.
-func says(t testing.TB, h *Host, to Address) (ID, error) {
+// roundTrip sends a word to the echo server at the address to, reads it back, and returns the server's ID.
+func roundTrip(t testing.TB, h *Host, to Address) (ID, error) {
 	t.Helper()
 	s, id, err := h.Open(t.Context(), to, echo)
 	if err != nil {

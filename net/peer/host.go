@@ -25,7 +25,7 @@ import (
 	"aergo/internal/problem"
 )
 
-// Stream is a two-way stream of bytes to a peer. Close ends it in order, Reset at once.
+// Stream is a two-way byte stream to a peer. Close shuts it down gracefully, and Reset aborts it.
 type Stream interface {
 	io.ReadWriteCloser
 	SetReadDeadline(time.Time) error
@@ -36,15 +36,15 @@ type Stream interface {
 // Options configure a Host.
 type Options struct {
 	Identity Identity
-	// Listen has the addresses at which the host accepts TCP and QUIC, HOST:PORT each. Port 0 picks a free
-	// one. It may be empty.
+	// Listen lists the HOST:PORT addresses at which the host accepts TCP and QUIC connections. Port 0 picks a
+	// free port. The list may be empty.
 	Listen []string
 	// Public allows addresses in Listen that other machines can reach.
 	Public bool
-	// Relays are the hosts, as ParseHost returns them, that pass connections on to this one. It stays
+	// Relays lists the hosts, as ParseHost returns them, that relay connections to this host. It stays
 	// connected to each.
 	Relays []Address
-	// RelayFor lists the peers to which this host passes connections on.
+	// RelayFor lists the peers to which this host relays connections.
 	RelayFor []ID
 	// HolePunching makes the host replace relayed connections to protected peers with direct ones.
 	HolePunching bool
@@ -52,10 +52,10 @@ type Options struct {
 	MDNS bool
 	// Known is the file of known peers.
 	Known *KnownPeers
-	// Trust is asked before a peer that is met for the first time, at an address that does
-	// not state its key, is noted as known; nil trusts.
+	// Trust is called before the host pins the key of a new peer whose address states no key. An error
+	// rejects the peer. If Trust is nil, every new peer is trusted.
 	Trust func(hostPort string, id ID) error
-	// Limits bound what peers may take.
+	// Limits bounds the resources that peers may use.
 	Limits Limits
 	// Log receives the log of libp2p; nil discards it. It is global to the process, and a part of libp2p that
 	// has logged once keeps its handler.
@@ -63,14 +63,14 @@ type Options struct {
 	// DialTimeout bounds how long it takes to reach a peer: 15 seconds if it is 0.
 	DialTimeout time.Duration
 
-	negotiation time.Duration // that a peer may take to say what a stream is for: negotiationWait if it is 0
+	negotiationTimeout time.Duration // limits protocol negotiation on a stream; 0 means negotiationWait
 }
 
-// ErrNotLoopback says that a host was to listen where others can reach it, and was not told
-// that it may.
+// ErrNotLoopback is returned for a listen address that other machines can reach, unless Options.Public is
+// set.
 var ErrNotLoopback = problem.New("peer.not-loopback", "this address would accept connections from other machines")
 
-// Host is this machine among its peers. It is safe for concurrent use.
+// Host is this machine's endpoint in the peer-to-peer network. It is safe for concurrent use.
 type Host struct {
 	opts   Options
 	net    *connections
@@ -108,11 +108,11 @@ func New(opts Options) (*Host, error) {
 	}
 	out := &Host{opts: opts, net: n, log: slog.New(opts.Log)}
 	out.ctx, out.cancel = context.WithCancel(context.Background())
-	var without error // a family of addresses that this machine does not have
+	var unsupported error // the error for an address family that this machine lacks
 	for _, hostPort := range opts.Listen {
 		err := out.listen(hostPort)
 		if isUnsupportedWildcard(hostPort, err) {
-			without = err
+			unsupported = err
 			out.log.Warn("cannot listen: this machine has no address of that kind", "listen", hostPort, "error", err.Error())
 			continue
 		}
@@ -120,8 +120,8 @@ func New(opts Options) (*Host, error) {
 			return nil, errors.Join(err, out.Close())
 		}
 	}
-	if without != nil && len(out.net.ListenAddresses()) == 0 {
-		return nil, errors.Join(without, out.Close())
+	if unsupported != nil && len(out.net.ListenAddresses()) == 0 {
+		return nil, errors.Join(unsupported, out.Close())
 	}
 	if err := out.startServices(); err != nil {
 		return nil, errors.Join(fmt.Errorf("peer: %w", err), out.Close())
@@ -147,8 +147,8 @@ func (h *Host) startServices() error {
 	return h.startRelayClient()
 }
 
-// isUnsupportedWildcard reports whether a host was to listen at all addresses of a family, such as [::], of
-// which the machine has none.
+// isUnsupportedWildcard reports whether hostPort is a wildcard address, such as [::], and err says that the
+// machine has no address of that family.
 func isUnsupportedWildcard(hostPort string, err error) bool {
 	at, parseErr := netip.ParseAddrPort(hostPort)
 	return parseErr == nil && at.Addr().IsUnspecified() && (errors.Is(err, syscall.EAFNOSUPPORT) || errors.Is(err, syscall.EADDRNOTAVAIL))
@@ -168,7 +168,7 @@ func checkListen(opts Options) error {
 	return nil
 }
 
-// anyPortAttempts is how many free ports of TCP are tried until one is free for UDP, too.
+// anyPortAttempts limits the search for a port that is free for both TCP and UDP.
 const anyPortAttempts = 16
 
 // listen listens by TCP and by QUIC on one port.
@@ -220,7 +220,7 @@ func (h *Host) listenOnce(at netip.AddrPort) error {
 // checkPortFree returns an error if a port cannot be listened on. Unlike the swarm's errors, it can be
 // inspected with errors.Is.
 func checkPortFree(at netip.AddrPort) error {
-	version := "6" // alone: 0.0.0.0 and [::] are different endpoints
+	version := "6" // one family only: 0.0.0.0 and [::] are different endpoints
 	if at.Addr().Unmap().Is4() {
 		version = "4"
 	}
@@ -238,8 +238,8 @@ func checkPortFree(at netip.AddrPort) error {
 // ID returns the host's own ID.
 func (h *Host) ID() ID { return h.opts.Identity.ID() }
 
-// Addresses returns where the host can be reached: directly, and then through its relays. They state its
-// key, and no repository.
+// Addresses returns the host's direct addresses, followed by those through its relays. Each states the host's
+// key and no repository.
 func (h *Host) Addresses() []Address {
 	all := h.directAddresses()
 	for _, relay := range h.opts.Relays {
@@ -257,7 +257,7 @@ func (h *Host) directAddresses() []Address {
 	}
 	for _, a := range all {
 		if _, err := a.ValueForProtocol(multiaddr.P_TCP); err != nil {
-			continue // its port is that of the TCP listener beside it
+			continue // a QUIC listener has the same port as its TCP listener
 		}
 		if at, err := manet.ToNetAddr(a); err == nil {
 			found = append(found, Address{Peer: h.ID(), HostPort: at.String()})
@@ -267,8 +267,8 @@ func (h *Host) directAddresses() []Address {
 	return slices.Compact(found)
 }
 
-// Handle calls fn for every stream of a protocol that a peer opens, each in a goroutine
-// of its own. fn closes the stream. ctx ends when the host is closed, which waits for fn.
+// Handle registers fn for the streams that peers open with the named protocol. Each call runs in its own
+// goroutine, and must close its stream. Closing the host cancels ctx and waits for fn to return.
 func (h *Host) Handle(name string, fn func(ctx context.Context, from ID, s Stream)) {
 	h.handle(protocol.ID(name), func(ctx context.Context, s network.Stream) {
 		fn(ctx, ID(s.Conn().RemotePeer().String()), s)
@@ -290,7 +290,7 @@ func (h *Host) handle(id protocol.ID, fn func(ctx context.Context, s network.Str
 	})
 }
 
-// Unhandle refuses streams of a protocol from now on. Those that are open go on.
+// Unhandle removes the handler of a protocol, so that new streams are refused. Open streams are not affected.
 func (h *Host) Unhandle(name string) { h.net.protocols.RemoveHandler(protocol.ID(name)) }
 
 // Protect protects the connections to a peer, for a named reason, from being closed when there are too many.
@@ -335,10 +335,10 @@ func (h *Host) RelayedPeers() int {
 // Closing it again does nothing.
 func (h *Host) Close() error {
 	h.mu.Lock()
-	before := h.closed
+	wasClosed := h.closed
 	h.closed = true
 	h.mu.Unlock()
-	if before {
+	if wasClosed {
 		return nil
 	}
 	h.cancel()

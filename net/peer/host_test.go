@@ -24,11 +24,11 @@ func TestStreamsByEveryFormOfAddress(t *testing.T) {
 		t.Fatalf("addresses %v", at)
 	}
 	client := start(t, Options{})
-	if _, err := says(t, client, Address{Peer: server.ID()}); !errors.Is(err, ErrUnknownPeer) {
+	if _, err := roundTrip(t, client, Address{Peer: server.ID()}); !errors.Is(err, ErrUnknownPeer) {
 		t.Errorf("a peer that was never met: %v", err)
 	}
 	for _, to := range []Address{{HostPort: at[0].HostPort}, {Peer: server.ID(), HostPort: at[0].HostPort}, {Peer: server.ID()}} {
-		id, err := says(t, client, to)
+		id, err := roundTrip(t, client, to)
 		if err != nil || id != server.ID() {
 			t.Errorf("%s: %s, %v", to, id, err)
 		}
@@ -56,10 +56,10 @@ func TestTransports(t *testing.T) {
 			t.Errorf("does not listen at %s, only at %v", a, server.net.ListenAddresses())
 		}
 	}
-	// Where nothing listens by TCP, QUIC gets through, to a peer that is not known, too.
+	// If nothing listens on TCP, the client connects over QUIC, even to an unknown peer.
 	server.net.ListenClose(byTCP)
 	client := start(t, Options{})
-	if id, err := says(t, client, Address{HostPort: at}); err != nil || id != server.ID() {
+	if id, err := roundTrip(t, client, Address{HostPort: at}); err != nil || id != server.ID() {
 		t.Errorf("by QUIC: %s, %v", id, err)
 	}
 }
@@ -70,14 +70,14 @@ func TestChangedKeyIsRefused(t *testing.T) {
 	at := first.Addresses()[0].HostPort
 	known := OpenKnownPeers(memfs.New(), "known")
 	client := start(t, Options{Known: known})
-	if _, err := says(t, client, Address{HostPort: at}); err != nil {
+	if _, err := roundTrip(t, client, Address{HostPort: at}); err != nil {
 		t.Fatal(err)
 	}
 	must.Do(t, first.Close())
 	second := startEcho(t, Options{Listen: []string{at}})
 	for _, to := range []Address{{HostPort: at}, {Peer: first.ID(), HostPort: at}, {Peer: first.ID()}} {
-		client := start(t, Options{Known: known}) // another process
-		_, err := says(t, client, to)
+		client := start(t, Options{Known: known}) // simulate another process
+		_, err := roundTrip(t, client, to)
 		var changed *ChangedKeyError
 		if !errors.As(err, &changed) || !errors.Is(err, ErrChangedKey) || changed.Known != first.ID() || changed.Found != second.ID() {
 			t.Errorf("%s: %v", to, err)
@@ -90,8 +90,8 @@ func TestChangedKeyIsRefused(t *testing.T) {
 	if got, err := known.Peer(at); err != nil || got != first.ID() {
 		t.Errorf("known now: %s, %v", got, err)
 	}
-	// Who states the key means it.
-	if id, err := says(t, start(t, Options{Known: known}), Address{Peer: second.ID(), HostPort: at}); err != nil || id != second.ID() {
+	// An address that names the new key explicitly overrides the pinned key.
+	if id, err := roundTrip(t, start(t, Options{Known: known}), Address{Peer: second.ID(), HostPort: at}); err != nil || id != second.ID() {
 		t.Errorf("%s, %v", id, err)
 	}
 }
@@ -110,14 +110,14 @@ func TestTrustIsAskedOnce(t *testing.T) {
 		}
 		return answer
 	}})
-	if _, err := says(t, client, to); !errors.Is(err, refused) {
+	if _, err := roundTrip(t, client, to); !errors.Is(err, refused) {
 		t.Errorf("not trusted: %v", err)
 	}
 	if got, _ := client.opts.Known.Peer(to.HostPort); got != "" {
 		t.Errorf("noted all the same: %s", got)
 	}
 	for range 2 {
-		if _, err := says(t, client, to); err != nil {
+		if _, err := roundTrip(t, client, to); err != nil {
 			t.Error(err)
 		}
 	}
@@ -126,12 +126,12 @@ func TestTrustIsAskedOnce(t *testing.T) {
 	}
 }
 
-// Who hopes for QUIC stops as soon as every place refuses packets.
+// Waiting for a QUIC connection stops as soon as every address has refused UDP packets.
 func TestPacketsAreRefused(t *testing.T) {
 	open, err := net.ListenPacket("udp", "127.0.0.1:0")
 	must.Do(t, err)
 	defer open.Close()
-	refusing, err := net.Dial("udp", open.LocalAddr().String()) // it takes packets from there only
+	refusing, err := net.Dial("udp", open.LocalAddr().String()) // a connected socket refuses other senders
 	must.Do(t, err)
 	defer refusing.Close()
 	ctx, stop := untilRefused(t.Context(), []string{refusing.LocalAddr().String()})
@@ -150,7 +150,7 @@ func TestNobodyThere(t *testing.T) {
 	t.Parallel()
 	at := loopback.FreePort(t)
 	client := start(t, Options{})
-	if _, err := says(t, client, Address{HostPort: at}); !errors.Is(err, ErrUnreachable) || !errors.Is(err, syscall.ECONNREFUSED) {
+	if _, err := roundTrip(t, client, Address{HostPort: at}); !errors.Is(err, ErrUnreachable) || !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("nobody listens: %v", err)
 	}
 	server := startEcho(t, Options{})
@@ -164,14 +164,14 @@ func TestNobodyThere(t *testing.T) {
 	}
 }
 
-// Somebody who takes a connection and says nothing must not hold a client up for long.
+// A server that accepts a connection and then sends nothing must not block the client for long.
 func TestSilentHost(t *testing.T) {
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must.Do(t, err)
 	defer l.Close()
 	client := start(t, Options{DialTimeout: 200 * time.Millisecond})
-	if _, err := says(t, client, Address{HostPort: l.Addr().String()}); !errors.Is(err, ErrUnreachable) {
+	if _, err := roundTrip(t, client, Address{HostPort: l.Addr().String()}); !errors.Is(err, ErrUnreachable) {
 		t.Errorf("silence: %v", err)
 	}
 }
@@ -221,7 +221,7 @@ func TestLimitsHold(t *testing.T) {
 			continue
 		}
 		if _, err := s.Read(make([]byte, 1)); err == nil {
-			taken++ // it is held, not refused
+			taken++ // the server accepted the stream
 		}
 	}
 	if taken == 0 || taken > 8 || len(entered) > 8 {
@@ -252,7 +252,8 @@ func TestDisconnect(t *testing.T) {
 	}
 }
 
-// Those who connect and say nothing get no more than half of what there is, and are let go.
+// Clients that connect and send nothing may occupy at most half of the connection limit, and are eventually
+// dropped.
 func TestConnectionFlood(t *testing.T) {
 	t.Parallel()
 	const limit = 16
@@ -265,7 +266,8 @@ func TestConnectionFlood(t *testing.T) {
 		defer c.Close()
 		conns[i] = c
 	}
-	// What the system has queued and the host has not taken costs the host nothing.
+	// Count only the connections that the host has accepted. Connections in the kernel's backlog cost it
+	// nothing.
 	held := 0
 	must.Do(t, server.net.ResourceManager().ViewSystem(func(s network.ResourceScope) error {
 		held = s.Stat().NumConnsInbound
@@ -277,10 +279,10 @@ func TestConnectionFlood(t *testing.T) {
 	for _, c := range conns {
 		must.Do(t, c.Close())
 	}
-	// The host may still be letting go of those when somebody comes, and refuse him until it has.
+	// The host may refuse a new client until it has released the closed connections, so retry.
 	client := start(t, Options{})
 	must.Become(t, "the host is reached afterwards", func() bool {
-		_, err := says(t, client, Address{HostPort: at})
+		_, err := roundTrip(t, client, Address{HostPort: at})
 		return err == nil
 	})
 }
@@ -293,7 +295,7 @@ func TestOpenTo(t *testing.T) {
 		t.Errorf("nowhere: %v", err)
 	}
 	at := server.Addresses()[0].HostPort
-	for _, places := range [][]string{{at}, nil, {"127.0.0.1:1"}} { // once connected, places do not matter
+	for _, places := range [][]string{{at}, nil, {"127.0.0.1:1"}} { // once connected, addresses are ignored
 		s, err := client.OpenTo(t.Context(), server.ID(), places, echo)
 		if err != nil {
 			t.Fatalf("%v: %v", places, err)
@@ -312,7 +314,7 @@ func TestOpenTo(t *testing.T) {
 	}
 }
 
-// A host that was away is reached by the next try, however soon that is.
+// A host that was down must be reached by the very next attempt, without a backoff.
 func TestTryingAgainAtOnce(t *testing.T) {
 	t.Parallel()
 	at := loopback.FreePort(t)

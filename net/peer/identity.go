@@ -26,17 +26,17 @@ import (
 type ID string
 
 var (
-	// ErrBadID says that something is not the ID of a peer.
+	// ErrBadID is returned for a string that is not a peer ID.
 	ErrBadID = problem.New("peer.bad-id", "not a valid peer ID")
-	// ErrNoIdentity says that there is no identity file.
+	// ErrNoIdentity is returned when the identity file does not exist.
 	ErrNoIdentity = problem.New("peer.no-identity", "the peer identity does not exist")
-	// ErrIdentityExists says that an identity file is in the way of a new one.
+	// ErrIdentityExists is returned when writing an identity file would overwrite another.
 	ErrIdentityExists = problem.New("peer.identity-exists", "the peer identity already exists")
-	// ErrBadIdentity says that a file is not an identity file, or is open to others.
+	// ErrBadIdentity is returned for an identity file that is malformed or accessible to other users.
 	ErrBadIdentity = problem.New("peer.bad-identity", "invalid identity file")
 )
 
-// ParseID reads the ID of a peer with an Ed25519 key. There is one way to write an ID.
+// ParseID parses the ID of a peer with an Ed25519 key. It accepts only the canonical form.
 func ParseID(s string) (ID, error) {
 	id, err := libp2p.Decode(s)
 	if err != nil || id.String() != s {
@@ -49,7 +49,7 @@ func ParseID(s string) (ID, error) {
 	return ID(s), nil
 }
 
-// raw returns the ID as libp2p has it in memory.
+// raw returns the ID in libp2p's binary form.
 func (id ID) raw() (libp2p.ID, error) {
 	p, err := libp2p.Decode(string(id))
 	if err != nil {
@@ -61,10 +61,10 @@ func (id ID) raw() (libp2p.ID, error) {
 // Identity is the key of this machine, or of one host on it. It prints as its ID.
 type Identity struct {
 	id  ID
-	key func() crypto.PrivKey // a function: fmt cannot look inside
+	key func() crypto.PrivKey // a function, so that fmt cannot print the key
 }
 
-// NewIdentity makes an identity from 32 bytes of random; nil is the system's.
+// NewIdentity generates an identity from 32 bytes of random. If random is nil, it uses crypto/rand.
 func NewIdentity(random io.Reader) (Identity, error) {
 	if random == nil {
 		random = rand.Reader
@@ -89,28 +89,28 @@ func identityFromSeed(seed [ed25519.SeedSize]byte) (Identity, error) {
 	return Identity{id: ID(id.String()), key: func() crypto.PrivKey { return private }}, nil
 }
 
-// ID returns the name of the public key.
+// ID returns the peer ID of the identity's public key.
 func (i Identity) ID() ID { return i.id }
 
 // String returns the ID.
 func (i Identity) String() string { return string(i.id) }
 
-// An identity file is text, three lines, each ended by a line feed:
+// An identity file has three lines of text, each ended by a line feed:
 //
 //	aergo-peer 1
 //	id ID
 //	seed HEX
 //
-// HEX is 64 lower-case digits, the RFC 8032 seed. The ID is redundant: it tells a damaged
-// seed, and people which peer this is.
+// HEX is the RFC 8032 seed, as 64 lower-case digits. The ID is redundant: it reveals a damaged seed, and
+// shows a reader which peer the file belongs to.
 const (
 	identityHeader   = "aergo-peer 1"
 	identityMaxBytes = 512
 	identityMode     = 0o600
 )
 
-// ReadIdentity reads an identity file. The error wraps ErrNoIdentity if there is none, and
-// ErrBadIdentity if it is damaged, or others than its owner may read it.
+// ReadIdentity reads an identity file. The error wraps ErrNoIdentity if the file does not exist, and
+// ErrBadIdentity if it is damaged or accessible to anyone but its owner.
 func ReadIdentity(fs billy.Filesystem, name string) (Identity, error) {
 	f, err := fs.Open(name)
 	if errors.Is(err, os.ErrNotExist) {
@@ -134,7 +134,8 @@ func ReadIdentity(fs billy.Filesystem, name string) (Identity, error) {
 	return i, nil
 }
 
-// checkMode asks the open file where it can, so that nobody swaps it in between.
+// checkMode returns an error if anyone but the owner can access f. It stats the open file if possible, so
+// that the file cannot be swapped between the check and the read.
 func checkMode(fs billy.Filesystem, f billy.File, name string) error {
 	stat := func() (os.FileInfo, error) { return fs.Stat(name) }
 	if s, ok := f.(interface{ Stat() (os.FileInfo, error) }); ok {
@@ -150,7 +151,7 @@ func checkMode(fs billy.Filesystem, f billy.File, name string) error {
 	return nil
 }
 
-// decodeIdentity is strict: what it accepts encodes again to the same text. Its errors
+// decodeIdentity parses an identity file. It accepts only the text that encodeIdentity writes, and its errors
 // never show the seed.
 func decodeIdentity(text string) (Identity, error) {
 	lines := strings.Split(text, "\n")
@@ -192,9 +193,9 @@ func encodeIdentity(i Identity) ([]byte, error) {
 	return fmt.Appendf(nil, "%s\nid %s\nseed %x\n", identityHeader, i.id, raw[:ed25519.SeedSize]), nil
 }
 
-// WriteIdentity writes a new identity file, readable by its owner only, and returns when it
-// is durable. A file that exists is never touched: the error wraps ErrIdentityExists. The
-// file appears whole or not at all; until then it is name + ".new".
+// WriteIdentity writes a new identity file that only its owner can read, and returns once the file is
+// durable. If the file exists, it is left unchanged and the error wraps ErrIdentityExists. The file appears
+// atomically: it is first written as name + ".new".
 func WriteIdentity(fs billy.Filesystem, name string, i Identity) error {
 	text, err := encodeIdentity(i)
 	if err != nil {
@@ -228,7 +229,7 @@ func LoadIdentity(fs billy.Filesystem, name string) (Identity, error) {
 	}
 	err = WriteIdentity(fs, name, i)
 	if errors.Is(err, ErrIdentityExists) {
-		return ReadIdentity(fs, name) // another process was faster
+		return ReadIdentity(fs, name) // another process created the file first
 	}
 	return i, err
 }

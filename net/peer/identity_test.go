@@ -16,14 +16,14 @@ import (
 	"aergo/internal/test/must"
 )
 
-// everywhere runs a test in memory and on disk.
-func everywhere(t *testing.T, test func(t *testing.T, fs billy.Filesystem)) {
+// onEachFilesystem runs test on an in-memory file system and on disk.
+func onEachFilesystem(t *testing.T, test func(t *testing.T, fs billy.Filesystem)) {
 	t.Run("memory", func(t *testing.T) { test(t, memfs.New()) })
 	t.Run("disk", func(t *testing.T) { test(t, osfs.New(t.TempDir(), osfs.WithBoundOS())) })
 }
 
 func TestIdentityFile(t *testing.T) {
-	everywhere(t, func(t *testing.T, fs billy.Filesystem) {
+	onEachFilesystem(t, func(t *testing.T, fs billy.Filesystem) {
 		if _, err := ReadIdentity(fs, "peer"); !errors.Is(err, ErrNoIdentity) {
 			t.Errorf("nothing there: %v", err)
 		}
@@ -54,7 +54,7 @@ func TestIdentityIsMadeOnce(t *testing.T) {
 	for i := range ids {
 		all.Go(func() {
 			for ids[i] == "" {
-				// A file that another one is just making is as good as none.
+				// Retry while another goroutine is still creating the file.
 				if one, err := LoadIdentity(fs, "peer"); err == nil {
 					ids[i] = one.ID()
 				} else if !errors.Is(err, ErrNoIdentity) && !errors.Is(err, ErrIdentityExists) {

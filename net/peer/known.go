@@ -16,9 +16,9 @@ import (
 	"aergo/repo/durable"
 )
 
-// KnownPeers is the file of peers that were met: lines of HOST:PORT, a space, and the peer's ID,
-// in the order in which they were met. Empty lines and lines that begin with # are left
-// alone. The first line about a HOST:PORT counts. Several processes may use one file.
+// KnownPeers is the file of pinned peer keys. Each line has a HOST:PORT, a space and a peer ID, in order of
+// first contact. Empty lines and lines that begin with # are ignored. If a HOST:PORT has several lines, the
+// first wins. Several processes may share the file.
 type KnownPeers struct {
 	fs   billy.Filesystem
 	name string
@@ -26,18 +26,18 @@ type KnownPeers struct {
 }
 
 var (
-	// ErrBadKnown says that the file of known peers has an invalid line.
+	// ErrBadKnown is returned when the file of known peers is malformed.
 	ErrBadKnown = problem.New("peer.bad-known", "invalid file of known peers")
 	// ErrChangedKey is matched by every ChangedKeyError.
 	ErrChangedKey = problem.New("peer.changed-key", "an unexpected key")
 )
 
-// ChangedKeyError says that a host answers with another key than it did.
+// ChangedKeyError reports that a host presented a key other than the pinned or stated one.
 type ChangedKeyError struct {
 	HostPort     string
 	Known, Found ID
-	File         string // of known peers; empty if the address states the key
-	Line         int    // in it, from 1
+	File         string // the file of known peers; empty if the address states the key
+	Line         int    // the line in File, from 1
 }
 
 // Error states both keys.
@@ -52,7 +52,7 @@ func (e *ChangedKeyError) Error() string {
 // Is makes errors.Is(err, ErrChangedKey) true.
 func (e *ChangedKeyError) Is(target error) bool { return target == ErrChangedKey }
 
-// Hint says what to do.
+// Hint returns advice for the user.
 func (e *ChangedKeyError) Hint() string {
 	if e.File == "" {
 		return "someone may be intercepting the connection; ask the host's operator for its key"
@@ -61,13 +61,13 @@ func (e *ChangedKeyError) Hint() string {
 		e.Line, e.File)
 }
 
-// OpenKnownPeers returns the file by this name in fs, which need not be there yet.
+// OpenKnownPeers returns the file of known peers with the given name in fs. The file need not exist yet.
 func OpenKnownPeers(fs billy.Filesystem, name string) *KnownPeers {
 	return &KnownPeers{fs: fs, name: name}
 }
 
-// entry is a line of the file.
-type entry struct {
+// knownEntry is a line of the file of known peers.
+type knownEntry struct {
 	hostPort string
 	id       ID
 	line     int
@@ -75,9 +75,9 @@ type entry struct {
 
 const maxKnownBytes = 4 << 20
 
-// read returns the entries, the first one for each HOST:PORT, and the length of the lines
-// that are whole. A last line without an end is being written, or was when it was stopped.
-func (k *KnownPeers) read() (all []entry, whole int64, err error) {
+// read returns the first entry for each HOST:PORT, and the total length of the complete lines. It ignores a
+// last line without a line feed, which is still being written or was interrupted.
+func (k *KnownPeers) read() (all []knownEntry, validBytes int64, err error) {
 	f, err := k.fs.Open(k.name)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, 0, nil
@@ -96,11 +96,11 @@ func (k *KnownPeers) read() (all []entry, whole int64, err error) {
 	return parseKnown(k.name, string(text))
 }
 
-func parseKnown(name, text string) (all []entry, whole int64, err error) {
-	whole = int64(strings.LastIndexByte(text, '\n') + 1)
+func parseKnown(name, text string) (all []knownEntry, validBytes int64, err error) {
+	validBytes = int64(strings.LastIndexByte(text, '\n') + 1)
 	seen := map[string]bool{}
 	number := 0
-	for line := range strings.Lines(text[:whole]) {
+	for line := range strings.Lines(text[:validBytes]) {
 		number++
 		line = strings.TrimRight(line, "\r\n")
 		if line == "" || line[0] == '#' {
@@ -117,24 +117,24 @@ func parseKnown(name, text string) (all []entry, whole int64, err error) {
 		}
 		if !seen[hostPort] {
 			seen[hostPort] = true
-			all = append(all, entry{hostPort, parsed, number})
+			all = append(all, knownEntry{hostPort, parsed, number})
 		}
 	}
-	return all, whole, nil
+	return all, validBytes, nil
 }
 
-// lookup returns the entry of a HOST:PORT, one without an ID if there is none.
-func (k *KnownPeers) lookup(hostPort string) (entry, error) {
+// lookup returns the entry for a HOST:PORT, or the zero entry if there is none.
+func (k *KnownPeers) lookup(hostPort string) (knownEntry, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	all, _, err := k.read()
 	if err != nil {
-		return entry{}, err
+		return knownEntry{}, err
 	}
-	if i := slices.IndexFunc(all, func(e entry) bool { return e.hostPort == hostPort }); i >= 0 {
+	if i := slices.IndexFunc(all, func(e knownEntry) bool { return e.hostPort == hostPort }); i >= 0 {
 		return all[i], nil
 	}
-	return entry{}, nil
+	return knownEntry{}, nil
 }
 
 // Peer returns the peer that is pinned at a HOST:PORT, and an empty ID for none.
@@ -157,8 +157,8 @@ func (k *KnownPeers) Addresses(id ID) ([]string, error) {
 	return found, err
 }
 
-// Pin notes, durably, who was met at a HOST:PORT. If somebody else is known there the error
-// is a *ChangedKeyError, and nothing is noted.
+// Pin durably records id as the peer at a HOST:PORT. If another peer is pinned there, that pin stays and the
+// error is a *ChangedKeyError.
 func (k *KnownPeers) Pin(hostPort string, id ID) error {
 	if clean, err := cleanHostPort(hostPort); err != nil || clean != hostPort {
 		return fmt.Errorf("%q: %w", hostPort, ErrBadAddress)
@@ -169,7 +169,7 @@ func (k *KnownPeers) Pin(hostPort string, id ID) error {
 	if done, err := k.pin(hostPort, id); done || err != nil {
 		return err
 	}
-	// Another process may have noted somebody else just before: what stands first holds.
+	// Another process may have just pinned a different peer. The first line in the file wins.
 	e, err := k.lookup(hostPort)
 	if err != nil {
 		return err
@@ -177,11 +177,12 @@ func (k *KnownPeers) Pin(hostPort string, id ID) error {
 	return k.changedKeyError(e, id)
 }
 
-// pin says that nothing is left to do, or appends a line.
+// pin appends a line for hostPort. If the file already has one, it appends nothing and returns true, with an
+// error if that line names another peer.
 func (k *KnownPeers) pin(hostPort string, id ID) (done bool, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	all, whole, err := k.read()
+	all, validBytes, err := k.read()
 	if err != nil {
 		return false, err
 	}
@@ -190,15 +191,15 @@ func (k *KnownPeers) pin(hostPort string, id ID) (done bool, err error) {
 			return true, k.changedKeyError(e, id)
 		}
 	}
-	if err := k.append(whole, hostPort+" "+string(id)+"\n"); err != nil {
+	if err := k.append(validBytes, hostPort+" "+string(id)+"\n"); err != nil {
 		return false, fmt.Errorf("known peers: %w", err)
 	}
 	return false, nil
 }
 
-// append appends a line, in one piece, so that lines of several processes do not mix.
-func (k *KnownPeers) append(whole int64, line string) error {
-	if err := k.truncateTornLine(whole); err != nil {
+// append appends a line in a single write, so that the lines of several processes do not interleave.
+func (k *KnownPeers) append(validBytes int64, line string) error {
+	if err := k.truncateTornLine(validBytes); err != nil {
 		return err
 	}
 	f, err := k.fs.OpenFile(k.name, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
@@ -214,9 +215,9 @@ func (k *KnownPeers) append(whole int64, line string) error {
 	return durable.Folder(k.fs, path.Dir(k.name))
 }
 
-// truncateTornLine removes what a process left of a line when it was stopped, behind the lines that
-// were whole. What ends like a line has been appended by another process meanwhile.
-func (k *KnownPeers) truncateTornLine(whole int64) error {
+// truncateTornLine removes a partial line that an interrupted process left after the first validBytes bytes.
+// If the file ends in a line feed, another process has appended to it meanwhile, and it is left alone.
+func (k *KnownPeers) truncateTornLine(validBytes int64) error {
 	f, err := k.fs.OpenFile(k.name, os.O_RDWR, 0o600)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
@@ -226,16 +227,16 @@ func (k *KnownPeers) truncateTornLine(whole int64) error {
 	}
 	end, err := f.Seek(0, io.SeekEnd)
 	var last [1]byte
-	if err == nil && end > whole {
+	if err == nil && end > validBytes {
 		if _, err = f.ReadAt(last[:], end-1); err == nil && last[0] != '\n' {
-			err = f.Truncate(whole)
+			err = f.Truncate(validBytes)
 		}
 	}
 	return errors.Join(err, f.Close())
 }
 
-// changedKeyError is the error of an entry with another ID.
-func (k *KnownPeers) changedKeyError(e entry, found ID) error {
+// changedKeyError returns a *ChangedKeyError if found differs from the ID that e pins, and nil otherwise.
+func (k *KnownPeers) changedKeyError(e knownEntry, found ID) error {
 	if e.id == found {
 		return nil
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 func TestKnownPeers(t *testing.T) {
-	everywhere(t, func(t *testing.T, fs billy.Filesystem) {
+	onEachFilesystem(t, func(t *testing.T, fs billy.Filesystem) {
 		k := OpenKnownPeers(fs, "known")
 		a, b := newIdentity(t).ID(), newIdentity(t).ID()
 		if id, err := k.Peer("h:1"); id != "" || err != nil {
@@ -61,7 +61,7 @@ func TestKnownPeersByHand(t *testing.T) {
 	if id, err := k.Peer("h:1"); id != a || err != nil {
 		t.Errorf("%s, %v: what stands first holds", id, err)
 	}
-	// The last line was not ended: it was being written when that was stopped.
+	// The last line has no newline, so it counts as an interrupted write and is ignored.
 	if id, err := k.Peer("h:2"); id != "" || err != nil {
 		t.Errorf("%s, %v", id, err)
 	}
@@ -83,7 +83,8 @@ func TestKnownPeersByHand(t *testing.T) {
 	}
 }
 
-// Of several that meet different peers at one place at once, one is right and all agree.
+// When several callers concurrently pin different peers to one address, exactly one succeeds, and the rest
+// get ErrChangedKey.
 func TestOnePinWins(t *testing.T) {
 	fs := osfs.New(t.TempDir(), osfs.WithBoundOS())
 	const n = 8

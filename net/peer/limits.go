@@ -8,19 +8,21 @@ import (
 	"github.com/libp2p/go-libp2p/x/rate"
 )
 
-// Limits bound what peers may take of this machine. A zero field means its default. libp2p
-// has limits of its own, made for large open networks: fifteen connections in a row and then
-// one in five seconds from one address, 75 streams of one protocol and peer. Those bite a
-// farm of build machines behind one address, so none of them is left as it is.
+// Limits bounds the resources that peers may use on this machine. A zero field means the default, which its
+// comment gives.
+//
+// libp2p's own limits are meant for large open networks: a burst of fifteen connections from one address and
+// then one every five seconds, and 75 streams per protocol and peer. They would throttle a farm of build
+// machines behind one address, so all of them are overridden.
 type Limits struct {
-	Conns          int     // in and out: 512
-	ConnsPerIP     int     // from one address that is not this machine's: 128
-	ConnsPerPeer   int     // 128
-	StreamsPerPeer int     // 128
-	Streams        int     // 2,048
-	ConnsPerSecond float64 // new ones from one such address, beyond ConnsPerIP at once: 32
-	MemoryBytes    int64   // of what connections and streams buffer: 512 MiB
-	StreamBytes    int     // that one stream buffers at most: 8 MiB
+	Conns          int     // inbound and outbound connections: 512
+	ConnsPerIP     int     // connections from one address of another machine: 128
+	ConnsPerPeer   int     // connections with one peer: 128
+	StreamsPerPeer int     // streams with one peer: 128
+	Streams        int     // streams in total: 2,048
+	ConnsPerSecond float64 // new connections from one such address, after a burst of ConnsPerIP: 32
+	MemoryBytes    int64   // buffers of all connections and streams: 512 MiB
+	StreamBytes    int     // buffer of one stream: 8 MiB
 }
 
 func (l Limits) withDefaults() Limits {
@@ -44,11 +46,11 @@ func (l Limits) withDefaults() Limits {
 	return l
 }
 
-// transient is how many connections may be on their way, of peers that are not known yet.
+// transient returns the limit on connections whose peer has not authenticated yet.
 func (l Limits) transient() int { return l.Conns / 2 }
 
-// scope is what one scope of the resource manager may hold.
-func scope(conns, streams int, memoryBytes int64) rcmgr.ResourceLimits {
+// scopeLimits returns the limits for one scope of the resource manager.
+func scopeLimits(conns, streams int, memoryBytes int64) rcmgr.ResourceLimits {
 	return rcmgr.ResourceLimits{
 		Conns: rcmgr.LimitVal(conns), ConnsInbound: rcmgr.LimitVal(conns), ConnsOutbound: rcmgr.LimitVal(conns),
 		Streams: rcmgr.LimitVal(streams), StreamsInbound: rcmgr.LimitVal(streams), StreamsOutbound: rcmgr.LimitVal(streams),
@@ -58,14 +60,14 @@ func scope(conns, streams int, memoryBytes int64) rcmgr.ResourceLimits {
 
 // manager returns a resource manager with these limits and no others.
 func (l Limits) manager() (network.ResourceManager, error) {
-	all := scope(l.Conns, l.Streams, l.MemoryBytes)
-	transient := scope(l.transient(), l.Streams/4, l.MemoryBytes/4)
-	one := scope(l.ConnsPerPeer, l.StreamsPerPeer, l.MemoryBytes/4)
+	all := scopeLimits(l.Conns, l.Streams, l.MemoryBytes)
+	transient := scopeLimits(l.transient(), l.Streams/4, l.MemoryBytes/4)
+	perPeer := scopeLimits(l.ConnsPerPeer, l.StreamsPerPeer, l.MemoryBytes/4)
 	config := rcmgr.PartialLimitConfig{
 		System: all, Transient: transient, AllowlistedSystem: all, AllowlistedTransient: transient,
 		ServiceDefault: all, ProtocolDefault: all,
-		PeerDefault: one, ServicePeerDefault: one, ProtocolPeerDefault: one,
-		Conn: scope(1, l.StreamsPerPeer, l.MemoryBytes/4), Stream: scope(1, 1, l.MemoryBytes/4),
+		PeerDefault: perPeer, ServicePeerDefault: perPeer, ProtocolPeerDefault: perPeer,
+		Conn: scopeLimits(1, l.StreamsPerPeer, l.MemoryBytes/4), Stream: scopeLimits(1, 1, l.MemoryBytes/4),
 	}.Build(rcmgr.InfiniteLimits)
 	perIP := []rcmgr.ConnLimitPerSubnet{{PrefixLength: 32, ConnCount: l.ConnsPerIP}}
 	perNet := []rcmgr.ConnLimitPerSubnet{{PrefixLength: 56, ConnCount: l.ConnsPerIP}, {PrefixLength: 48, ConnCount: 4 * l.ConnsPerIP}}
@@ -73,7 +75,7 @@ func (l Limits) manager() (network.ResourceManager, error) {
 		rcmgr.WithLimitPerSubnet(perIP, perNet), rcmgr.WithConnRateLimiters(l.rates()))
 }
 
-// rates bounds new connections, but not those from this machine.
+// rates returns the rate limiter for new connections. Loopback connections are exempt.
 func (l Limits) rates() *rate.Limiter {
 	limit := rate.Limit{RPS: l.ConnsPerSecond, Burst: l.ConnsPerIP}
 	return &rate.Limiter{

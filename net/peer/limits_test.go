@@ -19,13 +19,13 @@ import (
 	"aergo/internal/test/must"
 )
 
-// One machine holds so many connections, and makes so many new ones after another; others are not kept out by
-// it. Nothing is connected here.
+// Both the open connections and the rate of new connections are limited for each IP address, and one address
+// cannot lock out others. The test uses only the resource manager and opens no sockets.
 func TestMachinesHaveTheirShare(t *testing.T) {
 	for name, c := range map[string]struct {
 		limits Limits
 		keep   bool
-		taken  int // of 100
+		taken  int // connections accepted out of 100
 	}{
 		"at the same time":      {Limits{ConnsPerIP: 5, ConnsPerSecond: 1e9}, true, 5},
 		"one after the other":   {Limits{ConnsPerIP: 7, ConnsPerSecond: 1e-9}, false, 7},
@@ -53,8 +53,8 @@ func TestMachinesHaveTheirShare(t *testing.T) {
 	}
 }
 
-// Those who connect and say nothing, or nothing of use, keep nobody out, though they are more than there is
-// room for.
+// Clients that connect and send nothing useful must not lock out other clients, even if they exceed the
+// connection limit.
 func TestSilentConnectionsKeepNobodyOut(t *testing.T) {
 	t.Parallel()
 	server := startEcho(t, Options{Limits: Limits{Conns: 40}})
@@ -65,7 +65,7 @@ func TestSilentConnectionsKeepNobodyOut(t *testing.T) {
 		must.Do(t, err)
 		defer conn.Close()
 		if i%2 == 0 {
-			_, err = conn.Write([]byte("x")) // may have been closed by now
+			_, err = conn.Write([]byte("x")) // the server may have closed the connection
 			var closed net.Error
 			if err != nil && !errors.As(err, &closed) {
 				t.Fatal(err)
@@ -73,12 +73,12 @@ func TestSilentConnectionsKeepNobodyOut(t *testing.T) {
 		}
 	}
 	client := start(t, Options{})
-	if _, err := says(t, client, server.Addresses()[0]); err != nil {
+	if _, err := roundTrip(t, client, server.Addresses()[0]); err != nil {
 		t.Errorf("with 100 silent connections: %v", err)
 	}
 }
 
-// tcpAddress returns where a host listens by TCP.
+// tcpAddress returns the multiaddress at which a host listens for TCP.
 func tcpAddress(t *testing.T, h *Host) string {
 	t.Helper()
 	for _, at := range h.net.ListenAddresses() {
@@ -90,8 +90,8 @@ func tcpAddress(t *testing.T, h *Host) string {
 	return ""
 }
 
-// ends fails the test unless the other side ends a stream.
-func ends(t *testing.T, s interface {
+// wantStreamEnd fails the test unless the remote side ends the stream.
+func wantStreamEnd(t *testing.T, s interface {
 	io.Reader
 	SetReadDeadline(at time.Time) error
 }) {
@@ -104,25 +104,26 @@ func ends(t *testing.T, s interface {
 	}
 }
 
-// A peer that opens a stream has to say soon what it is for.
+// A stream is closed if the peer that opened it does not negotiate a protocol in time.
 func TestStreamsForNothingEnd(t *testing.T) {
 	t.Parallel()
-	server := startEcho(t, Options{negotiation: 50 * time.Millisecond})
+	server := startEcho(t, Options{negotiationTimeout: 50 * time.Millisecond})
 	client := start(t, Options{})
-	_, err := client.connect(t.Context(), server.Addresses()[0]) // a busy machine could not open a stream in time
+	_, err := client.connect(t.Context(), server.Addresses()[0]) // only connect: on a busy machine, negotiation would time out
 	must.Do(t, err)
 	peers := client.net.Peers()
 	s, err := client.net.NewStream(t.Context(), peers[0])
 	must.Do(t, err)
-	ends(t, s)
+	wantStreamEnd(t, s)
 }
 
-// A member of a topic is given no message that is larger than the topic's, and no room for a larger one.
+// A topic ignores messages above its size limit, and ends a stream that announces an oversized message
+// instead of buffering it.
 func TestTopicsHaveALimit(t *testing.T) {
 	t.Parallel()
 	const name = "/aergo/test-topic/1"
 	server, client := startEcho(t, Options{}), start(t, Options{})
-	_, err := says(t, client, server.Addresses()[0])
+	_, err := roundTrip(t, client, server.Addresses()[0])
 	must.Do(t, err)
 	topic, err := server.Join(TopicOptions{
 		Name: name, MaxBytes: 100, Member: func(ID) bool { return true },
@@ -140,18 +141,18 @@ func TestTopicsHaveALimit(t *testing.T) {
 	must.Do(t, err)
 	_, err = s.Write(binary.AppendUvarint(nil, 100+uint64(len(name))+topicControlBytes+1))
 	must.Do(t, err)
-	ends(t, s)
+	wantStreamEnd(t, s)
 }
 
-// endless is a folder whose files have no end.
-type endless struct{ billy.Filesystem }
+// endlessFS is a file system whose files never reach EOF.
+type endlessFS struct{ billy.Filesystem }
 
 type endlessFile struct {
 	billy.File
 	left int
 }
 
-func (e endless) Open(name string) (billy.File, error) {
+func (e endlessFS) Open(name string) (billy.File, error) {
 	f, err := e.Filesystem.Open(name)
 	return &endlessFile{f, 10 * identityMaxBytes}, err
 }
@@ -165,12 +166,12 @@ func (f *endlessFile) Read(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// What is no identity is not read as a whole.
+// An oversized identity file is rejected without being read in full.
 func TestLongIdentityIsNotRead(t *testing.T) {
 	fs := memfs.New()
 	_, err := LoadIdentity(fs, "identity")
 	must.Do(t, err)
-	if _, err := ReadIdentity(endless{fs}, "identity"); !errors.Is(err, ErrBadIdentity) {
+	if _, err := ReadIdentity(endlessFS{fs}, "identity"); !errors.Is(err, ErrBadIdentity) {
 		t.Errorf("%v", err)
 	}
 }

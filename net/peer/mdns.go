@@ -15,15 +15,16 @@ import (
 	"aergo/internal/hint"
 )
 
-// A host is the DNS-SD instance PEER._aergo._udp.local. libp2p's own mDNS service collects every peer that it
-// hears of, and needs an address to announce; this one asks only for a peer that is being dialled.
+// A host announces itself as the DNS-SD instance PEER._aergo._udp.local. libp2p's own mDNS service collects
+// every peer that it hears of, and needs an address to announce. The code in this file instead queries only
+// for a peer that is being dialled.
 const (
 	mdnsService = "_aergo._udp"
 	mdnsDomain  = "local."
 
-	mdnsWait        = time.Second     // for answers to a question
-	mdnsCheckEvery  = 2 * time.Second // whether the machine's addresses have changed
-	maxLANAddresses = 8               // that are dialled for one answer
+	mdnsWait        = time.Second     // how long to wait for answers to a query
+	mdnsCheckEvery  = 2 * time.Second // how often to check this machine's addresses for changes
+	maxLANAddresses = 8               // the most addresses to dial from one answer
 )
 
 // lanAddress is an IPv4 address of this machine on a network with multicast.
@@ -34,7 +35,7 @@ type lanAddress struct {
 
 // lanAddresses lists the machine's addresses on which mDNS can be used.
 func lanAddresses() (all []lanAddress) {
-	devices, _ := net.Interfaces() // without them there is no LAN
+	devices, _ := net.Interfaces() // an error is treated as having no LAN
 	for _, device := range devices {
 		if device.Flags&(net.FlagUp|net.FlagMulticast|net.FlagLoopback) != net.FlagUp|net.FlagMulticast {
 			continue
@@ -49,7 +50,7 @@ func lanAddresses() (all []lanAddress) {
 	return all
 }
 
-// devicesOf returns the network interfaces that have some addresses.
+// devicesOf returns the network interfaces of the given addresses.
 func devicesOf(all []lanAddress) (devices []net.Interface) {
 	for _, a := range all {
 		devices = append(devices, a.device)
@@ -57,10 +58,10 @@ func devicesOf(all []lanAddress) (devices []net.Interface) {
 	return slices.CompactFunc(devices, func(a, b net.Interface) bool { return a.Index == b.Index })
 }
 
-// announcement is what a host says about itself on the LAN.
+// announcement holds the addresses that a host advertises by mDNS.
 type announcement struct {
 	ips     []string
-	port    uint16 // a record has one, so listeners at other ports are left out
+	port    uint16 // a record has one port, so listeners on other ports are left out
 	devices []net.Interface
 }
 
@@ -81,7 +82,8 @@ func (h *Host) currentAnnouncement() (out announcement) {
 	return out
 }
 
-// announceOnLAN answers questions by mDNS until the host is closed, and follows changes of its addresses.
+// announceOnLAN answers mDNS queries until the host is closed, and updates the announcement when the host's
+// addresses change.
 func (h *Host) announceOnLAN() {
 	var announced []string
 	stop, warned := func() {}, false
@@ -114,7 +116,8 @@ func (h *Host) announce(a announcement) (*zeroconf.Server, error) {
 	return zeroconf.RegisterProxy(name, mdnsService, mdnsDomain, int(a.port), name, a.ips, []string{"txtvers=1"}, a.devices)
 }
 
-// dialOnLAN asks the LAN where a peer is, and connects to it. An answer proves nothing: the handshake does.
+// dialOnLAN looks up a peer by mDNS and connects to it. Answers are not authenticated; the handshake verifies
+// the peer's key.
 func (h *Host) dialOnLAN(ctx context.Context, id ID) error {
 	own := lanAddresses()
 	places := findOnLAN(ctx, id, own)
@@ -125,10 +128,11 @@ func (h *Host) dialOnLAN(ctx context.Context, id ID) error {
 	return h.dialDirect(ctx, id, places, h.isPunchingRelay(id))
 }
 
-// findOnLAN returns the places in the first usable answer about a peer, or none if none comes in time.
+// findOnLAN returns the endpoints in the first usable mDNS answer for a peer, or nil if none arrives within
+// mdnsWait.
 func findOnLAN(ctx context.Context, id ID, own []lanAddress) (places []string) {
 	if len(own) == 0 {
-		return nil // the library would take all interfaces
+		return nil // given no interfaces, zeroconf would use all of them
 	}
 	ctx, cancel := context.WithTimeout(ctx, mdnsWait)
 	defer cancel()
@@ -155,8 +159,8 @@ func findOnLAN(ctx context.Context, id ID, own []lanAddress) (places []string) {
 	}
 }
 
-// placesOnLAN returns the announced addresses that lie in a subnet of this machine. Anybody on the LAN can
-// answer, and must not send this host elsewhere.
+// placesOnLAN returns the announced addresses that lie in a subnet of this machine. Any machine on the LAN
+// can answer, and must not be able to direct this host to another network.
 func placesOnLAN(ips []net.IP, port int, own []lanAddress) (places []string) {
 	for _, ip := range ips {
 		at, _ := netip.AddrFromSlice(ip.To4())

@@ -35,24 +35,23 @@ import (
 	"github.com/quic-go/quic-go"
 )
 
-// connections is the parts of libp2p that the host is made of: a swarm with two transports,
-// and the negotiation of protocols. libp2p's own constructor brings WebRTC, port mapping and
-// more, which every command of the program would have to load, and hosts that tell each other
-// about themselves, which ours need not.
+// connections holds the parts of libp2p that a Host uses: a swarm with TCP and QUIC transports, and protocol
+// negotiation. It replaces libp2p's own host, which links in WebRTC, port mapping and more that every command
+// would have to load, and runs the identify protocol, which aergo does not need.
 type connections struct {
 	*swarm.Swarm
 	protocols *multistream.MultistreamMuxer[protocol.ID]
 	trimmer   *connmgr.BasicConnMgr
 	upgrader  transport.Upgrader // secures and multiplexes TCP and relayed connections
-	timeout   time.Duration      // for what a stream is for
-	closers   []io.Closer        // what the swarm does not close itself, the last one first
+	timeout   time.Duration      // limits protocol negotiation on an incoming stream
+	closers   []io.Closer        // closed after the swarm, in reverse order
 }
 
-// negotiationWait is how long a peer may take to say what a stream is for.
+// negotiationWait limits how long a peer may take to negotiate the protocol of a stream.
 const negotiationWait = 10 * time.Second
 
 func newConnections(opts Options) (_ *connections, err error) {
-	n := &connections{protocols: multistream.NewMultistreamMuxer[protocol.ID](), timeout: cmp.Or(opts.negotiation, negotiationWait)}
+	n := &connections{protocols: multistream.NewMultistreamMuxer[protocol.ID](), timeout: cmp.Or(opts.negotiationTimeout, negotiationWait)}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, n.Close())
@@ -81,13 +80,14 @@ func newConnections(opts Options) (_ *connections, err error) {
 	if err := errors.Join(peers.AddPrivKey(self, private), peers.AddPubKey(self, private.GetPublic())); err != nil {
 		return nil, err
 	}
-	how := []swarm.Option{
+	swarmOptions := []swarm.Option{
 		swarm.WithResourceManager(resources), swarm.WithDialTimeout(opts.DialTimeout), swarm.WithDialTimeoutLocal(opts.DialTimeout),
 	}
 	if opts.HolePunching {
-		how = append(how, swarm.WithUDPBlackHoleSuccessCounter(nil)) // failed punches would make it give up on UDP
+		// otherwise failed punches would make the swarm stop dialling UDP
+		swarmOptions = append(swarmOptions, swarm.WithUDPBlackHoleSuccessCounter(nil))
 	}
-	n.Swarm, err = swarm.NewSwarm(self, peers, eventbus.NewBus(), how...)
+	n.Swarm, err = swarm.NewSwarm(self, peers, eventbus.NewBus(), swarmOptions...)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +100,7 @@ func newConnections(opts Options) (_ *connections, err error) {
 	return n, n.addQUIC(private, resources)
 }
 
-// forgetPeer drops what is noted about a peer that has gone: there may be many of them.
+// forgetPeer removes a disconnected peer from the peerstore, which would otherwise grow without bound.
 func forgetPeer(n network.Network, c network.Conn) {
 	if p := c.RemotePeer(); n.Connectedness(p) != network.Connected {
 		n.Peerstore().RemovePeer(p)
@@ -119,7 +119,7 @@ func (n *connections) addTCP(private crypto.PrivKey, resources network.ResourceM
 	if err != nil {
 		return err
 	}
-	// TLS before Noise: it carries about twice as much.
+	// TLS is preferred to Noise because it has about twice the throughput.
 	up, err := upgrader.New([]sec.SecureTransport{byTLS, byNoise}, muxers, nil, resources, nil)
 	if err != nil {
 		return err
@@ -129,7 +129,7 @@ func (n *connections) addTCP(private crypto.PrivKey, resources network.ResourceM
 	if err != nil {
 		return err
 	}
-	all := &handshakeQueue{limit: max(1, limits.transient()*3/4)} // the rest is for those that are just leaving
+	all := &handshakeQueue{limit: max(1, limits.transient()*3/4)} // the rest is left for connections that are being evicted
 	n.Notify(&network.NotifyBundle{ConnectedF: all.markAuthenticated})
 	return n.AddTransport(trackingTransport{t, up, all})
 }
@@ -154,13 +154,13 @@ func (n *connections) addQUIC(private crypto.PrivKey, resources network.Resource
 	return n.AddTransport(t)
 }
 
-// socketKeys returns the keys by which a host that was started again ends the connections
-// that it had. They are new ones where the secret is not shown.
+// socketKeys derives QUIC's stateless reset key and token key from the host's key, so that a restarted host
+// can reset its earlier connections. If the private key cannot be exported, the keys are random.
 func socketKeys(private crypto.PrivKey) (keys [2][32]byte, err error) {
 	raw, err := private.Raw()
 	if err != nil {
 		raw = make([]byte, 32)
-		_, _ = rand.Read(raw) // it never fails
+		_, _ = rand.Read(raw) // rand.Read never fails
 	}
 	for i, purpose := range [...]string{"aergo/quic/stateless-reset/v1", "aergo/quic/token/v1"} {
 		derived, err := hkdf.Key(sha256.New, raw, nil, purpose, len(keys[i]))
@@ -172,27 +172,28 @@ func socketKeys(private crypto.PrivKey) (keys [2][32]byte, err error) {
 	return keys, nil
 }
 
-// admitQUIC asks before the handshake whether the limits allow one more connection.
+// admitQUIC reserves resources for an incoming QUIC connection before its handshake. It fails if the limits
+// allow no more connections.
 func admitQUIC(ctx context.Context, from *quic.ClientInfo, resources network.ResourceManager) (context.Context, error) {
 	at, err := quicreuse.ToQuicMultiaddr(from.RemoteAddr, quic.Version1)
 	if err != nil {
-		at = nil // which counts for what has no address
+		at = nil // counted as a connection without an address
 	}
-	room, err := resources.OpenConnection(network.DirInbound, false, at)
+	connScope, err := resources.OpenConnection(network.DirInbound, false, at)
 	if err != nil {
 		return ctx, err
 	}
-	ctx = network.WithConnManagementScope(ctx, room)
-	context.AfterFunc(ctx, room.Done)
+	ctx = network.WithConnManagementScope(ctx, connScope)
+	context.AfterFunc(ctx, connScope.Done)
 	return ctx, nil
 }
 
-// connect makes a connection to a peer at one of these addresses, and at no other one that
-// may be remembered, unless there is a connection.
+// connect connects to a peer, unless it is already connected. It dials only addrs, and forgets the peer's
+// other addresses.
 func (n *connections) connect(ctx context.Context, p libpeer.ID, addrs []multiaddr.Multiaddr) error {
 	n.Peerstore().ClearAddrs(p)
 	n.Peerstore().AddAddrs(p, addrs, peerstore.TempAddrTTL)
-	n.Backoff().Clear(p) // who tries again knows when
+	n.Backoff().Clear(p) // callers do their own backoff
 	_, err := n.DialPeer(ctx, p)
 	return err
 }
@@ -206,7 +207,7 @@ func (n *connections) open(ctx context.Context, p libpeer.ID, id protocol.ID) (n
 	return selectProtocol(ctx, s, id)
 }
 
-// selectProtocol tells the peer what a new stream is for. It resets the stream if that fails.
+// selectProtocol negotiates the protocol of a new outgoing stream. It resets the stream on failure.
 func selectProtocol(ctx context.Context, s network.Stream, id protocol.ID) (network.Stream, error) {
 	stop := context.AfterFunc(ctx, func() { _ = s.ResetWithError(network.StreamProtocolNegotiationFailed) })
 	_, err := multistream.SelectOneOf([]protocol.ID{id}, s)
@@ -223,7 +224,7 @@ func selectProtocol(ctx context.Context, s network.Stream, id protocol.ID) (netw
 	return s, nil
 }
 
-// serve has fn called for streams of a protocol.
+// serve registers fn as the handler for the streams of a protocol.
 func (n *connections) serve(id protocol.ID, fn func(s network.Stream)) {
 	n.protocols.AddHandler(id, func(_ protocol.ID, rwc io.ReadWriteCloser) error {
 		s, ok := rwc.(network.Stream)
@@ -235,7 +236,7 @@ func (n *connections) serve(id protocol.ID, fn func(s network.Stream)) {
 	})
 }
 
-// handle learns what a stream that a peer has opened is for, and passes it on.
+// handle negotiates the protocol of an incoming stream, and calls that protocol's handler.
 func (n *connections) handle(s network.Stream) {
 	_ = s.SetDeadline(time.Now().Add(n.timeout))
 	id, fn, err := n.protocols.Negotiate(s)

@@ -21,14 +21,14 @@ import (
 )
 
 const (
-	punchTimeout      = 5 * time.Second  // for one attempt
-	punchEvery        = 30 * time.Second // while a peer stays relayed
-	switchDelay       = time.Second      // until both ends have the direct connection
+	punchTimeout      = 5 * time.Second  // the time limit of one attempt
+	punchEvery        = 30 * time.Second // the retry interval while a peer stays relayed
+	switchDelay       = time.Second      // time for both ends to see the direct connection
 	maxPunchAddresses = 8
 	maxIdentifyBytes  = 8 << 10
 )
 
-// errNoPunch says why a hole is not punched.
+// errNoPunch is returned when this host must not initiate a hole punch to a peer.
 var errNoPunch = errors.New("the peer is not protected, or it is the peer's turn to begin")
 
 // puncher replaces relayed connections with direct ones, by libp2p's DCUtR protocol.
@@ -66,7 +66,8 @@ func (h *Host) startPuncher() (err error) {
 	return nil
 }
 
-// isPunchingRelay reports whether the host learns its address for hole punching from a peer.
+// isPunchingRelay reports whether hole punching is enabled and id is one of this host's relays. The host
+// learns its external address from these relays.
 func (h *Host) isPunchingRelay(id ID) bool { return h.puncher != nil && h.isOwnRelay(id) }
 
 // retry punches again for peers that are still relayed. The service tries only when a connection is new.
@@ -82,7 +83,8 @@ func (p *puncher) retry() {
 	}
 }
 
-// learnAddress asks a connected relay where this host's packets come from.
+// learnAddress asks a connected relay for the source address that it sees on this host's packets, and records
+// the answer.
 func (p *puncher) learnAddress(ctx context.Context, relay ID) {
 	id, err := relay.raw()
 	if err != nil {
@@ -106,7 +108,8 @@ func (p *puncher) learnAddress(ctx context.Context, relay ID) {
 	}
 }
 
-// forgetAddress drops what a relay has seen: without the connection, the NAT frees the port.
+// forgetAddress drops the address that a relay has observed once the relay is disconnected, because the NAT
+// then frees the port.
 func (p *puncher) forgetAddress(n network.Network, c network.Conn) {
 	if n.Connectedness(c.RemotePeer()) == network.NotConnected {
 		p.mu.Lock()
@@ -115,8 +118,9 @@ func (p *puncher) forgetAddress(n network.Network, c network.Conn) {
 	}
 }
 
-// ownAddresses returns the addresses that relays have seen, and then those of this machine, at which a peer
-// behind the same NAT reaches it. The list is never empty, because the service would wait for an entry.
+// ownAddresses returns the addresses to offer for hole punching: this host's addresses as relays have
+// observed them, and then its local addresses, which a peer behind the same NAT can reach. The list is never
+// empty, because the DCUtR service would wait for an entry.
 func (p *puncher) ownAddresses() []multiaddr.Multiaddr {
 	all := []multiaddr.Multiaddr{circuitAddress()}
 	p.mu.Lock()
@@ -125,7 +129,7 @@ func (p *puncher) ownAddresses() []multiaddr.Multiaddr {
 	}
 	p.mu.Unlock()
 
-	local, _ := p.host.net.InterfaceListenAddresses() // without them, the observed ones remain
+	local, _ := p.host.net.InterfaceListenAddresses() // on error, the observed addresses suffice
 	return append(all, local...)
 }
 
@@ -139,8 +143,8 @@ func (p *puncher) FilterRemote(_ libpeer.ID, all []multiaddr.Multiaddr) []multia
 	return punchable(all, p.host.opts.Public)
 }
 
-// punchable returns the first few QUIC addresses that name another machine by its IP, or for a host that is
-// not public, this machine.
+// punchable returns up to maxPunchAddresses distinct QUIC addresses from all: global unicast IP addresses if
+// public is set, and loopback addresses otherwise.
 func punchable(all []multiaddr.Multiaddr, public bool) (usable []multiaddr.Multiaddr) {
 	for _, at := range all {
 		ip, err := manet.ToIP(at)
@@ -155,8 +159,9 @@ func punchable(all []multiaddr.Multiaddr, public bool) (usable []multiaddr.Multi
 	return usable
 }
 
-// signallingConn returns the relayed connection over which this host begins a punch, or nil. The end that
-// accepted a connection begins. If each end has dialled the other, only the lower ID does.
+// signallingConn returns the relayed connection over which this host initiates a hole punch to the peer
+// other, or nil if it must not. The peer that accepted the connection initiates. If each peer has dialled the
+// other, only the peer with the lower ID initiates.
 func (p *puncher) signallingConn(other libpeer.ID) network.Conn {
 	if !p.admits(other) || !p.host.net.isOnlyRelayed(other) {
 		return nil
@@ -197,7 +202,8 @@ func (p *puncher) Connect(ctx context.Context, to libpeer.AddrInfo) error {
 	}
 	p.host.log.Info("replaced a relayed connection with a direct one", "peer", to.ID.String())
 
-	// New streams prefer the direct connection, but a network's streams last, and would stay on the relay.
+	// New streams prefer the direct connection, but the streams between nodes are long-lived and would stay
+	// on the relay. So close the relayed connections.
 	relayed := slices.DeleteFunc(p.host.net.ConnsToPeer(to.ID), func(c network.Conn) bool { return !isRelayed(c) })
 	time.AfterFunc(switchDelay, func() {
 		for _, c := range relayed {

@@ -13,7 +13,8 @@ import (
 	"github.com/multiformats/go-multiaddr"
 )
 
-// relayReason protects the connections between a relay and the peers behind it.
+// relayReason is the reason given to Host.Protect for the connections between a relay and the peers behind
+// it.
 const relayReason = "relay"
 
 // relayBufferBytes is how much a relay copies at a time, in each direction of a connection.
@@ -37,7 +38,7 @@ func (h *Host) startRelay() error {
 	service, err := relay.New(serviceHost{h}, relay.WithACL(listed), relay.WithResources(relay.Resources{
 		ReservationTTL: time.Hour, BufferSize: relayBufferBytes,
 		MaxReservations: len(listed), MaxReservationsPerIP: len(listed), MaxReservationsPerASN: len(listed),
-		MaxCircuits: h.opts.Limits.StreamsPerPeer * 3 / 4, // each is a stream; the peer needs some for itself
+		MaxCircuits: h.opts.Limits.StreamsPerPeer * 3 / 4, // each circuit uses a stream, and the peer needs some for itself
 	}))
 	if err != nil {
 		return err
@@ -55,7 +56,8 @@ func (l relayList) AllowReserve(p libpeer.ID, _ multiaddr.Multiaddr) bool {
 	return slices.Contains(l, p)
 }
 
-// AllowConnect implements relay.ACLFilter. Anybody may call: the peer behind the relay checks permissions.
+// AllowConnect implements relay.ACLFilter. Any peer may connect to a listed peer, which checks permissions
+// itself.
 func (l relayList) AllowConnect(_ libpeer.ID, _ multiaddr.Multiaddr, to libpeer.ID) bool {
 	return slices.Contains(l, to)
 }

@@ -35,7 +35,7 @@ func (l logLines) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// await returns the next line that has a text.
+// await returns the next log line that contains text.
 func (l logLines) await(t *testing.T, text string) string {
 	t.Helper()
 	for timeout := time.After(time.Minute); ; {
@@ -50,8 +50,9 @@ func (l logLines) await(t *testing.T, text string) string {
 	}
 }
 
-// startBehind starts an echo behind a relay, and returns it with its log and its address through the relay.
-func startBehind(t *testing.T, through *Host, opts Options) (*Host, logLines, Address) {
+// startBehindRelay starts an echo server behind the relay through, and returns the server, its log and its
+// relayed address.
+func startBehindRelay(t *testing.T, through *Host, opts Options) (*Host, logLines, Address) {
 	log := make(logLines, 1000)
 	opts.Relays, opts.Log = through.Addresses(), slog.NewTextHandler(log, nil)
 	h := startEcho(t, opts)
@@ -87,11 +88,12 @@ func TestNothingIsServedByDefault(t *testing.T) {
 	}
 }
 
-// The message is eight times what libp2p's relays pass by default.
+// The relay must carry a message eight times the default limit of libp2p's relays, and the peer must be
+// reachable again after the relay restarts.
 func TestRelayCarriesMuchAndReturns(t *testing.T) {
 	hidden, own := newIdentity(t), newIdentity(t)
 	through := start(t, Options{Identity: own, Listen: []string{"127.0.0.1:0"}, RelayFor: []ID{hidden.ID()}})
-	h, log, at := startBehind(t, through, Options{Identity: hidden, Listen: []string{}})
+	h, log, at := startBehindRelay(t, through, Options{Identity: hidden, Listen: []string{}})
 	log.await(t, "reachable through the relay")
 
 	caller := start(t, Options{})
@@ -112,7 +114,7 @@ func TestRelayCarriesMuchAndReturns(t *testing.T) {
 	start(t, Options{Identity: own, Listen: []string{at.HostPort}, RelayFor: []ID{hidden.ID()}})
 	log.await(t, "reachable through the relay")
 
-	// A direct address at which another key answers does not keep a caller from the relay.
+	// If a direct address answers with the wrong key, the caller still tries the relay.
 	wrong := startEcho(t, Options{}).Addresses()[0].Place()
 	_, err = start(t, Options{}).OpenTo(t.Context(), h.ID(), []string{wrong, at.Place()}, echo)
 	must.Do(t, err)
@@ -121,23 +123,23 @@ func TestRelayCarriesMuchAndReturns(t *testing.T) {
 func TestRelayServesOnlyListedPeers(t *testing.T) {
 	listed := newIdentity(t).ID()
 	through := start(t, Options{Listen: []string{"127.0.0.1:0"}, RelayFor: []ID{listed}})
-	_, log, unlisted := startBehind(t, through, Options{})
+	_, log, unlisted := startBehindRelay(t, through, Options{})
 	if line := log.await(t, "through the relay"); !strings.Contains(line, "PERMISSION_DENIED") {
 		t.Error(line)
 	}
 
 	absent := Address{Peer: listed, Relay: through.ID(), HostPort: unlisted.HostPort}
 	for _, from := range []*Host{start(t, Options{}), through} {
-		if _, err := says(t, from, absent); !errors.Is(err, ErrUnreachable) || !strings.Contains(err.Error(), "not connected to the relay") {
+		if _, err := roundTrip(t, from, absent); !errors.Is(err, ErrUnreachable) || !strings.Contains(err.Error(), "not connected to the relay") {
 			t.Errorf("a peer that is not there: %v", err)
 		}
 	}
-	if _, err := says(t, start(t, Options{}), unlisted); !errors.Is(err, ErrUnreachable) {
+	if _, err := roundTrip(t, start(t, Options{}), unlisted); !errors.Is(err, ErrUnreachable) {
 		t.Errorf("a peer that is not listed: %v", err)
 	}
 
 	absent.Relay = newIdentity(t).ID()
-	if _, err := says(t, start(t, Options{}), absent); !errors.Is(err, ErrChangedKey) {
+	if _, err := roundTrip(t, start(t, Options{}), absent); !errors.Is(err, ErrChangedKey) {
 		t.Errorf("a relay with another key: %v", err)
 	}
 }
@@ -150,16 +152,16 @@ func TestHostIsNotItsOwnRelay(t *testing.T) {
 	}
 }
 
-// A stranger can neither act as a host's relay nor have it punch a hole.
+// An unknown peer can neither act as a host's relay nor make the host start hole punching.
 func TestServicesHearNoStrangers(t *testing.T) {
 	hidden := newIdentity(t)
 	through := start(t, Options{Listen: []string{"127.0.0.1:0"}, RelayFor: []ID{hidden.ID()}})
-	h, log, at := startBehind(t, through, Options{Identity: hidden, HolePunching: true})
+	h, log, at := startBehindRelay(t, through, Options{Identity: hidden, HolePunching: true})
 	log.await(t, "reachable through the relay")
 
 	stranger := start(t, Options{Listen: []string{"127.0.0.1:0"}, HolePunching: true})
 	stranger.Protect(h.ID(), "test")
-	_, err := says(t, stranger, at)
+	_, err := roundTrip(t, stranger, at)
 	must.Do(t, err)
 	if h.puncher.signallingConn(stranger.net.LocalPeer()) != nil {
 		t.Error("the host would begin a punch with a stranger")
@@ -175,7 +177,7 @@ func TestServicesHearNoStrangers(t *testing.T) {
 	}
 }
 
-// awaitPuncher waits until a host's service has started, which it does in the background.
+// awaitPuncher waits until the host's hole-punching service, which starts in the background, is running.
 func awaitPuncher(t *testing.T, h *Host) {
 	_ = h.puncher.service.DirectConnect(h.net.LocalPeer())
 	if !slices.Contains(h.net.protocols.Protocols(), holepunch.Protocol) {
@@ -183,7 +185,7 @@ func awaitPuncher(t *testing.T, h *Host) {
 	}
 }
 
-// A relay with libp2p's limits serves only to punch a hole.
+// A relay with libp2p's default limits is used only for hole punching.
 func TestLimitedRelay(t *testing.T) {
 	through := start(t, Options{Listen: []string{"127.0.0.1:0"}})
 	service, err := relay.New(serviceHost{through})
@@ -191,9 +193,10 @@ func TestLimitedRelay(t *testing.T) {
 	defer service.Close()
 	through.net.serve(identify.ID, reportObservedAddress)
 
-	h, log, at := startBehind(t, through, Options{HolePunching: true})
+	h, log, at := startBehindRelay(t, through, Options{HolePunching: true})
 	log.await(t, "limited=true")
-	if _, err := says(t, start(t, Options{}), at); !errors.Is(err, ErrUnreachable) || !strings.Contains(err.Error(), "limits connections") {
+	if _, err := roundTrip(t, start(t, Options{}), at); !errors.Is(err, ErrUnreachable) ||
+		!strings.Contains(err.Error(), "limits connections") {
 		t.Errorf("without hole punching: %v", err)
 	}
 
@@ -202,7 +205,7 @@ func TestLimitedRelay(t *testing.T) {
 	h.Protect(member.ID(), "test")
 	awaitPuncher(t, h)
 	awaitPuncher(t, member)
-	if _, err := says(t, member, at); err != nil || member.RelayedPeers() != 0 {
+	if _, err := roundTrip(t, member, at); err != nil || member.RelayedPeers() != 0 {
 		t.Errorf("with hole punching: %d relayed peers, %v", member.RelayedPeers(), err)
 	}
 }

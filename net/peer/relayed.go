@@ -19,14 +19,14 @@ import (
 	"aergo/internal/hint"
 )
 
-// How long a host waits before it asks a relay again.
+// The intervals at which a host renews its reservation at a relay, and retries a failed one.
 const (
 	renewEvery        = time.Minute
 	firstReserveRetry = 100 * time.Millisecond
 	lastReserveRetry  = 10 * time.Second
 )
 
-// circuitAddress returns the address that stands for all relays.
+// circuitAddress returns the listen address for connections through any relay.
 func circuitAddress() multiaddr.Multiaddr { return multiaddr.StringCast("/p2p-circuit") }
 
 // isRelayed reports whether a connection runs through a relay.
@@ -75,7 +75,8 @@ func (h *Host) startRelayClient() error {
 	return nil
 }
 
-// keepReservation keeps the host connected to a relay, and known there, until the host is closed.
+// keepReservation maintains the host's connection to a relay and its reservation there, until the host is
+// closed.
 func (h *Host) keepReservation(relay Address, p libpeer.ID) {
 	lost := make(chan struct{}, 1)
 	h.net.Notify(&network.NotifyBundle{DisconnectedF: func(_ network.Network, c network.Conn) {
@@ -141,17 +142,17 @@ func (h *Host) connectRelay(ctx context.Context, relay Address) error {
 	return nil
 }
 
-// dialRelayed makes a connection to a peer through a relay. The handshake is between the two ends, so the
-// relay can neither read nor forge what they say.
+// dialRelayed connects to a peer through a relay. The handshake is end to end, so the relay can neither read
+// nor forge the traffic.
 func (h *Host) dialRelayed(ctx context.Context, id ID, relay Address) error {
 	p, err := id.raw()
 	if err != nil {
 		return err
 	}
-	absent := hint.With(fmt.Errorf("%s: %w: it is not connected to the relay at %s", id, ErrUnreachable, relay.HostPort),
+	errAbsent := hint.With(fmt.Errorf("%s: %w: it is not connected to the relay at %s", id, ErrUnreachable, relay.HostPort),
 		"check that its daemon runs with that relay in the setting relay, and that the relay lists it in relay_for")
 	if relay.Peer == h.ID() {
-		return absent // a peer behind this host connects by itself
+		return errAbsent // a peer behind this host connects by itself
 	}
 	if err := h.connectRelay(ctx, relay); err != nil {
 		return err
@@ -167,21 +168,23 @@ func (h *Host) dialRelayed(ctx context.Context, id ID, relay Address) error {
 	case errors.Is(ctx.Err(), context.Canceled):
 		return ctx.Err()
 	case hasStatus(err, circuitpb.Status_NO_RESERVATION), hasStatus(err, circuitpb.Status_PERMISSION_DENIED):
-		return absent
+		return errAbsent
 	}
 	if failed, ok := errors.AsType[*swarm.DialError](err); ok && len(failed.DialErrors) > 0 {
-		err = failed.DialErrors[0].Cause // which fits in one line
+		err = failed.DialErrors[0].Cause // the cause alone fits on one line
 	}
 	return fmt.Errorf("%s through the relay at %s: %w: %w", id, relay.HostPort, ErrUnreachable, err)
 }
 
-// hasStatus reports whether a dial failed with a relay's status. libp2p has it only in the error's text.
+// hasStatus reports whether a dial failed with the given relay status. libp2p exposes the status only in the
+// error's text.
 func hasStatus(err error, status circuitpb.Status) bool {
 	return strings.Contains(err.Error(), status.String())
 }
 
-// limitedError is the error for a peer behind a relay that would cut the connection after a few kilobytes.
-func limitedError(called string) error {
-	return hint.With(fmt.Errorf("%s: %w: its relay limits connections, and there is no direct one", called, ErrUnreachable),
+// limitedError returns the error for a peer behind a relay that would cut the connection after a few
+// kilobytes.
+func limitedError(peerName string) error {
+	return hint.With(fmt.Errorf("%s: %w: its relay limits connections, and there is no direct one", peerName, ErrUnreachable),
 		"use an aergo daemon as the relay; its setting relay_for lists the peers that it serves without limits")
 }

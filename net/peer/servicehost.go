@@ -14,11 +14,12 @@ import (
 	"github.com/multiformats/go-multiaddr"
 )
 
-// errNoDial is the answer to a service that wants a connection of its own.
+// errNoDial is returned when a libp2p service tries to open a connection.
 var errNoDial = errors.New("this service cannot open connections")
 
-// serviceHost is a Host as libp2p's services see it. It uses the connections that exist, and cannot dial, so
-// no service contacts anybody on its own. It implements as much of a libp2p host as they need.
+// serviceHost is the restricted view of a Host that is given to libp2p's services. It uses existing
+// connections and cannot dial, so no service contacts anybody on its own. It implements only as much of a
+// libp2p host as the services need.
 type serviceHost struct{ host *Host }
 
 var _ host.Host = serviceHost{}
@@ -59,16 +60,16 @@ func (v serviceHost) SetStreamHandlerMatch(id protocol.ID, _ func(protocol.ID) b
 // RemoveStreamHandler implements host.Host.
 func (v serviceHost) RemoveStreamHandler(id protocol.ID) { v.host.Unhandle(string(id)) }
 
-// Close implements host.Host. The host is not a service's to close.
+// Close implements host.Host. It does nothing, because a service must not close the host.
 func (v serviceHost) Close() error { return nil }
 
 // ConnManager implements host.Host.
 func (v serviceHost) ConnManager() connmgr.ConnManager { return v.host.net.trimmer }
 
-// EventBus implements host.Host. Only a topic has events.
+// EventBus implements host.Host. It returns nil, because only the router of a [Topic] needs an event bus.
 func (v serviceHost) EventBus() event.Bus { return nil }
 
-// restrictedHost is a serviceHost whose service hears only some peers.
+// restrictedHost is a serviceHost that resets incoming streams unless admits accepts their peer.
 type restrictedHost struct {
 	serviceHost
 	admits func(libpeer.ID) bool

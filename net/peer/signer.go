@@ -51,10 +51,10 @@ func (id ID) Key() (key.Public, error) {
 	return key.PublicFromBytes(raw)
 }
 
-// errSecret says that a key was to be shown.
+// errSecret is returned for an attempt to export a signer's private key.
 var errSecret = errors.New("an identity's private key cannot be exported")
 
-// signer is a signing key as libp2p uses it, which is for handshakes.
+// signer adapts a signing key to libp2p's crypto.PrivKey. It signs only handshakes.
 type signer struct{ private key.Private }
 
 // Sign implements crypto.PrivKey.
@@ -68,7 +68,7 @@ func (s signer) GetPublic() crypto.PubKey {
 	public := s.private.Public()
 	k, err := crypto.UnmarshalEd25519PublicKey(public[:])
 	if err != nil {
-		return nil // its length is always right
+		return nil // unreachable: the key always has the right length
 	}
 	return k
 }

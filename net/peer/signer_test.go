@@ -10,7 +10,8 @@ import (
 	"aergo/repo/key"
 )
 
-// A peer that connects with a signing key is known by that key at the other end.
+// If a peer connects with a signing key as its identity, the remote side can recover the public key from the
+// peer's ID.
 func TestSignersAreKnownByTheirKeys(t *testing.T) {
 	private, err := key.Generate(nil)
 	must.Do(t, err)
@@ -18,7 +19,7 @@ func TestSignersAreKnownByTheirKeys(t *testing.T) {
 	must.Do(t, err)
 	server := startEcho(t, Options{})
 	client := start(t, Options{Identity: identity})
-	if _, err := says(t, client, server.Addresses()[0]); err != nil {
+	if _, err := roundTrip(t, client, server.Addresses()[0]); err != nil {
 		t.Fatal(err)
 	}
 	seen := server.Peers()
@@ -34,9 +35,9 @@ func TestSignersAreKnownByTheirKeys(t *testing.T) {
 	if _, err := ID("nonsense").Key(); !errors.Is(err, ErrBadID) {
 		t.Errorf("nonsense: %v", err)
 	}
-	// It listens, too, though its sockets cannot derive keys from a secret.
+	// Such a host can listen too, although it has no secret from which to derive keys for its sockets.
 	listening := startEcho(t, Options{Identity: identity})
-	if _, err := says(t, start(t, Options{}), listening.Addresses()[0]); err != nil {
+	if _, err := roundTrip(t, start(t, Options{}), listening.Addresses()[0]); err != nil {
 		t.Error(err)
 	}
 }

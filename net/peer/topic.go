@@ -17,14 +17,15 @@ import (
 // TopicOptions configure a Topic. Its functions are called from several
 // goroutines, and must not call the Topic.
 type TopicOptions struct {
-	// Name is that of the protocol, and of the topic in it.
+	// Name is the name of both the stream protocol and the gossipsub topic.
 	Name string
-	// MaxBytes bounds a message.
+	// MaxBytes is the maximum size of a message.
 	MaxBytes int
-	// Member says who takes part. Nothing is exchanged with other peers.
+	// Member reports whether a peer belongs to the topic. Nothing is exchanged with other peers.
 	Member func(ID) bool
-	// Admit is called with the traffic received from a member: messages, new or not, and bytes. It returns
-	// how long to wait before more is read from there, and whether the messages count at all.
+	// Admit rate-limits the traffic from a member. It is called with the number of messages received,
+	// including duplicates, and the number of bytes. It returns how long to wait before reading more from
+	// that member, and false if the messages must be dropped.
 	Admit func(from ID, messages, sizeBytes int) (wait time.Duration, heard bool)
 	// Receive is called once for each message, with the peer that has forwarded it. It returns whether this
 	// host forwards it, too.
@@ -33,11 +34,11 @@ type TopicOptions struct {
 	Log *slog.Logger
 }
 
-// Topic is messages that some peers spread among themselves by gossipsub: each forwards a message, so that it
-// also reaches peers that its author cannot reach.
+// Topic spreads messages among a set of peers by gossipsub. Members forward each message, so it also reaches
+// peers that its author cannot reach.
 //
-// Each topic has a router of its own, which knows of no other peers than its members. They
-// share the host's connections, not what is known about them.
+// Each topic has its own router, which sees only the topic's members. Topics share the host's connections,
+// but no other state about peers.
 type Topic struct {
 	opts   TopicOptions
 	view   *topicHost
@@ -46,20 +47,20 @@ type Topic struct {
 	mesh   meshTracer
 	cancel context.CancelFunc
 
-	mu       sync.RWMutex // held while messages are received
+	mu       sync.RWMutex // guards closed, and additions to received
 	closed   bool
 	received sync.WaitGroup
 }
 
-// The parameters are for networks of 4 to 64 members that are all connected to each other. An
-// author sends to everybody; what is passed on is there for those that this does not reach, so
-// a few neighbours do.
+// The gossip parameters suit fully connected networks of 4 to 64 members. An author sends each message to
+// every member. Forwarding only serves the members that the author cannot reach, so a few neighbours are
+// enough.
 const (
 	topicHeartbeat     = 500 * time.Millisecond
-	topicQueueMessages = 1024 // that wait to be sent to one peer
+	topicQueueMessages = 1024 // the length of each peer's outbound queue
 	topicValidators    = 4
 	topicControlBytes  = 64 << 10
-	topicMemory        = time.Minute // for how long a message that comes again is known
+	topicSeenTTL       = time.Minute // how long a repeated message is recognized as a duplicate
 )
 
 func topicParameters() pubsub.GossipSubParams {
@@ -68,11 +69,11 @@ func topicParameters() pubsub.GossipSubParams {
 	p.HeartbeatInterval, p.HeartbeatInitialDelay = topicHeartbeat, topicHeartbeat/5
 	p.HistoryLength, p.HistoryGossip = 10, 6
 	p.PruneBackoff, p.UnsubscribeBackoff, p.GraftFloodThreshold = 10*time.Second, time.Second, 2*time.Second
-	p.Connectors = 0 // whom to connect to is not the router's business
+	p.Connectors = 0 // the router must not open connections
 	return p
 }
 
-// Join makes the host take part in a topic. The caller closes it before the host.
+// Join joins a topic. The caller must close the topic before the host.
 func (h *Host) Join(opts TopicOptions) (*Topic, error) {
 	if opts.Log == nil {
 		opts.Log = slog.New(slog.DiscardHandler)
@@ -81,7 +82,7 @@ func (h *Host) Join(opts TopicOptions) (*Topic, error) {
 	ctx, cancel := context.WithCancel(h.ctx)
 	t.cancel = cancel
 	t.view = newTopicHost(ctx, h, opts)
-	context.AfterFunc(ctx, t.view.close) // the host waits for those who handle streams
+	context.AfterFunc(ctx, t.view.close) // Host.Close waits for the stream handlers
 	id := protocol.ID(opts.Name)
 	var err error
 	t.router, err = pubsub.NewGossipSub(ctx, t.view,
@@ -90,9 +91,9 @@ func (h *Host) Join(opts TopicOptions) (*Topic, error) {
 			return f == pubsub.GossipSubFeatureMesh || f == pubsub.GossipSubFeatureIdontwant
 		}),
 		pubsub.WithGossipSubParams(topicParameters()), pubsub.WithFloodPublish(true),
-		// What messages say is signed by itself, or need not be. Their names are their hashes.
+		// Messages carry their own signatures where they need any. A message's ID is its hash.
 		pubsub.WithNoAuthor(), pubsub.WithMessageSignaturePolicy(pubsub.StrictNoSign), pubsub.WithMessageIdFn(messageID),
-		pubsub.WithSeenMessagesTTL(topicMemory),
+		pubsub.WithSeenMessagesTTL(topicSeenTTL),
 		pubsub.WithPeerOutboundQueueSize(topicQueueMessages), pubsub.WithValidateQueueSize(topicQueueMessages),
 		pubsub.WithValidateWorkers(topicValidators),
 		pubsub.WithMaxMessageSize(opts.MaxBytes+len(opts.Name)+topicControlBytes), pubsub.WithMaxControlMessageSize(topicControlBytes),
@@ -110,7 +111,8 @@ func (h *Host) Join(opts TopicOptions) (*Topic, error) {
 }
 
 func (t *Topic) join() error {
-	// Inline: a message that finds the queue full is not noted as seen, and may come again.
+	// The validator runs inline, so that a message dropped from a full queue is not marked as seen, and can
+	// be delivered again.
 	err := t.router.RegisterTopicValidator(t.opts.Name, t.receive, pubsub.WithValidatorInline(true))
 	if err != nil {
 		return err
@@ -118,7 +120,7 @@ func (t *Topic) join() error {
 	if t.topic, err = t.router.Join(t.opts.Name); err != nil {
 		return err
 	}
-	_, err = t.topic.Relay() // receive has taken the messages already
+	_, err = t.topic.Relay() // no subscription is needed: receive delivers the messages
 	return err
 }
 
@@ -127,14 +129,15 @@ func messageID(m *pubsub_pb.Message) string {
 	return string(sum[:])
 }
 
-// inspect sees what a peer sends before the router does.
+// inspect filters each incoming RPC before the router handles it. It rejects non-members, and strips messages
+// that Admit refuses.
 func (t *Topic) inspect(from libpeer.ID, rpc *pubsub.RPC) error {
 	id := t.view.encodeID(from)
 	if !t.opts.Member(id) {
 		return errNoMember
 	}
-	if _, heard := t.opts.Admit(id, len(rpc.GetPublish()), 0); !heard {
-		// Before the router notes them as seen: others may bring the same ones.
+	if _, admitted := t.opts.Admit(id, len(rpc.GetPublish()), 0); !admitted {
+		// Drop the messages before the router marks them as seen, because other peers may deliver them too.
 		rpc.Publish = nil
 	}
 	return nil
@@ -162,7 +165,7 @@ func (t *Topic) receive(_ context.Context, from libpeer.ID, m *pubsub.Message) p
 	return pubsub.ValidationIgnore
 }
 
-// Publish spreads a message. One that is the same as another of the last minute goes nowhere.
+// Publish sends a message to the topic. A message identical to one seen in the last minute is dropped.
 func (t *Topic) Publish(ctx context.Context, message []byte) error {
 	return t.topic.Publish(ctx, message)
 }
@@ -186,8 +189,8 @@ func (t *Topic) ForwardsTo(id ID) bool {
 	return err == nil && t.mesh.has(p)
 }
 
-// AddPeer tells the router that a member is connected, and takes part in the topic. Saying so
-// again does no harm, and helps if the streams with it are lost.
+// AddPeer tells the gossipsub router that the member id is connected and subscribes to the topic. Calling it
+// again is harmless, and reopens the router's stream to that member if the stream was lost.
 func (t *Topic) AddPeer(id ID) {
 	if p, err := id.raw(); err == nil {
 		t.view.addPeer(p)

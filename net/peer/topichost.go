@@ -17,17 +17,17 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/host/eventbus"
 )
 
-// errNoMember says that somebody does not take part in a topic.
+// errNoMember is returned for a peer that does not belong to a topic.
 var errNoMember = errors.New("the peer is not a member of the topic")
 
 // topicHost is the host as seen by the router of one topic: it shows only the topic's members, and cannot
 // dial. It implements as much of a libp2p host as the router needs.
 type topicHost struct {
 	serviceHost
-	opts TopicOptions
-	ctx  context.Context
-	bus  event.Bus
-	met  event.Emitter
+	opts       TopicOptions
+	ctx        context.Context
+	bus        event.Bus
+	identified event.Emitter
 
 	names sync.Map // libpeer.ID -> ID
 
@@ -44,7 +44,7 @@ func newTopicHost(ctx context.Context, h *Host, opts TopicOptions) *topicHost {
 		serviceHost: serviceHost{h}, opts: opts, ctx: ctx, bus: eventbus.NewBus(),
 		streams: map[network.Stream]bool{}, inbound: map[ID]*pacedStream{},
 	}
-	v.met, _ = v.bus.Emitter(new(event.EvtPeerIdentificationCompleted)) // it fails for what is no pointer only
+	v.identified, _ = v.bus.Emitter(new(event.EvtPeerIdentificationCompleted)) // fails only if the argument is not a pointer
 	return v
 }
 
@@ -57,22 +57,23 @@ func (v *topicHost) encodeID(p libpeer.ID) ID {
 		return known.(ID)
 	}
 	id := ID(p.String())
-	if v.opts.Member(id) { // of others there may be any number
+	if v.opts.Member(id) { // cache only members, since other peers are unbounded in number
 		v.names.Store(p, id)
 	}
 	return id
 }
 
-// addPeer makes the router open a stream to a peer, unless it has one. libp2p's own hosts tell
-// each other which protocols they speak; here it is known.
+// addPeer makes the router open a stream to a peer, unless it has one. It emits the event by which libp2p's
+// identify service would announce the peer's protocols.
 func (v *topicHost) addPeer(p libpeer.ID) {
 	if v.outboundStreams()[p] != nil {
 		return
 	}
-	_ = v.met.Emit(event.EvtPeerIdentificationCompleted{Peer: p, Protocols: []protocol.ID{protocol.ID(v.opts.Name)}}) // it fails when closed
+	_ = v.identified.Emit(event.EvtPeerIdentificationCompleted{Peer: p, Protocols: []protocol.ID{protocol.ID(v.opts.Name)}})
 }
 
-// track notes a stream, or says that there is no use in it.
+// track registers a stream, so that resetStreams can find it. It returns false if the topic is closed or the
+// peer is not a member.
 func (v *topicHost) track(s network.Stream) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -89,17 +90,17 @@ func (v *topicHost) untrack(s network.Stream) {
 	delete(v.streams, s)
 }
 
-// resetStreams resets the streams with some peers.
-func (v *topicHost) resetStreams(whose func(libpeer.ID) bool) {
-	var over []network.Stream
+// resetStreams resets the streams of every peer for which match returns true.
+func (v *topicHost) resetStreams(match func(libpeer.ID) bool) {
+	var matched []network.Stream
 	v.mu.Lock()
 	for s := range v.streams {
-		if whose(s.Conn().RemotePeer()) {
-			over = append(over, s)
+		if match(s.Conn().RemotePeer()) {
+			matched = append(matched, s)
 		}
 	}
 	v.mu.Unlock()
-	for _, s := range over {
+	for _, s := range matched {
 		_ = s.Reset()
 	}
 }
@@ -110,7 +111,7 @@ func (v *topicHost) close() {
 	v.closed = true
 	v.mu.Unlock()
 	v.resetStreams(func(libpeer.ID) bool { return true })
-	_ = v.met.Close()
+	_ = v.identified.Close()
 }
 
 // SetStreamHandler implements host.Host.
@@ -149,7 +150,8 @@ func (v *topicHost) NewStream(ctx context.Context, p libpeer.ID, ids ...protocol
 	return tracked, nil
 }
 
-// trackedStream is one that the router writes to. It resets every stream at last.
+// trackedStream is an outgoing stream of the router. The router eventually resets every such stream, which
+// untracks it.
 type trackedStream struct {
 	network.Stream
 	view *topicHost
@@ -166,7 +168,7 @@ func (s *trackedStream) Reset() error {
 	return s.Stream.Reset()
 }
 
-// pacedStream is one that the router reads from, no faster than the topic admits.
+// pacedStream is an incoming stream of the router. Reads are delayed as TopicOptions.Admit demands.
 type pacedStream struct {
 	network.Stream
 	view *topicHost
@@ -199,13 +201,13 @@ func (v *topicHost) SetStreamHandlerMatch(id protocol.ID, _ func(protocol.ID) bo
 	v.SetStreamHandler(id, fn)
 }
 
-// ConnManager implements host.Host. Which connections to keep is not the router's to say.
+// ConnManager implements host.Host. The router has no influence on which connections are retained.
 func (v *topicHost) ConnManager() connmgr.ConnManager { return nopConnManager{} }
 
 // EventBus implements host.Host.
 func (v *topicHost) EventBus() event.Bus { return v.bus }
 
-// topicNetwork is the host's connections to members.
+// topicNetwork is a view of the host's network that shows only the connections to the topic's members.
 type topicNetwork struct {
 	network.Network
 	view *topicHost

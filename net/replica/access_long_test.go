@@ -13,7 +13,7 @@ import (
 	"aergo/repo"
 )
 
-// lookup makes a key of the note of row x.
+// lookup is a contract that uses the note of row x as a key, so that the note appears in access lists.
 const lookup = `CREATE TABLE t (id TEXT PRIMARY KEY, note TEXT);
 CREATE TABLE seen (id INTEGER PRIMARY KEY, note TEXT);
 CREATE FUNCTION look(n INTEGER) AS
@@ -23,10 +23,10 @@ CREATE FUNCTION look(n INTEGER) AS
   INSERT INTO seen (id) VALUES (n);
 END;`
 
-// Delegates agree on a block with access lists, and on the erasure of a value that is in them. One is away
-// meanwhile.
+// Delegates must agree on a block with access lists, and on the erasure of a value that appears in these
+// lists. One delegate is offline during both.
 func TestLongAccessListsInANetwork(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
 		for _, name := range w.names {
 			w.member(name).start()

@@ -10,8 +10,8 @@ import (
 	"aergo/repo/object"
 )
 
-// baseState returns the block state on which the journal's records build: the state of the leading
-// RecordState, if any, and otherwise of the genesis.
+// baseState returns the block state from which the journal's records start. If the first record is a
+// RecordState, that is the state of the record's block; otherwise it is the genesis state.
 func baseState(genesis consensus.Genesis, base *journalBase, entries []journalEntry) (*blockState, error) {
 	s := &blockState{id: genesis.ID, height: genesis.Height, tree: base.tree, history: base.history, roll: base.roll, idle: true}
 	if len(entries) == 0 || entries[0].Kind != consensus.RecordState {
@@ -52,7 +52,8 @@ func (n *Node) replay(e journalEntry) error {
 	return err
 }
 
-// stateToExecute returns stateAfter with a roll that has counted the block's header.
+// stateToExecute is like stateAfter, but also sets the state's record of terms and seats ([term.Roll]),
+// updated with the block's header.
 func (n *Node) stateToExecute(parent *blockState, b *consensus.Block) (*blockState, error) {
 	s, err := n.stateAfter(parent, b)
 	if err == nil {
@@ -61,8 +62,8 @@ func (n *Node) stateToExecute(parent *blockState, b *consensus.Block) (*blockSta
 	return s, err
 }
 
-// stateAfter returns the state after a block, without its roll. If the block's content is not cached, the
-// error wraps errNoContent.
+// stateAfter returns the state after a block, without its record of terms and seats ([term.Roll]). If the
+// block's content is not cached, the error wraps errNoContent.
 func (n *Node) stateAfter(parent *blockState, b *consensus.Block) (*blockState, error) {
 	s := &blockState{
 		id: b.ID, height: b.Height, raw: b.Raw, parent: parent,

@@ -122,14 +122,14 @@ func (q *callQueue) withdraw(c *call) bool {
 
 // answerUnchanged answers calls that found nothing to change. The answer must wait until the newest block
 // with content is final, because that block may be the reason that nothing was left to change.
-func (n *Node) answerUnchanged(all []*call, on *blockState) {
+func (n *Node) answerUnchanged(calls []*call, on *blockState) {
 	on = n.newestWork(on) // an idle chain never finalizes its trailing idle blocks
 	if on.height > n.final.height {
-		n.calls.markInBlock(all, on.id)
+		n.calls.markInBlock(calls, on.id)
 		return
 	}
-	if len(all) > 0 {
-		n.calls.markFinal(all)
+	if len(calls) > 0 {
+		n.calls.markFinal(calls)
 		n.queueRefUpdate()
 	}
 }
@@ -177,7 +177,7 @@ func (q *callQueue) requeueBlock(block object.Hash) {
 // reclassify re-sorts the open calls after the chain has changed. A call in a final block becomes final, a
 // call in a block for which isLive holds stays in inBlocks, and any other call waits for a turn. It reports
 // whether any call became final.
-func (q *callQueue) reclassify(isFinal, isLive func(block object.Hash) bool) (settled bool) {
+func (q *callQueue) reclassify(isFinal, isLive func(block object.Hash) bool) (anyFinal bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	all := append(q.inBlocks, q.waiting...)
@@ -186,14 +186,14 @@ func (q *callQueue) reclassify(isFinal, isLive func(block object.Hash) bool) (se
 	for _, c := range all {
 		switch {
 		case slices.ContainsFunc(c.blocks, isFinal):
-			q.final, settled = append(q.final, c), true
+			q.final, anyFinal = append(q.final, c), true
 		case slices.ContainsFunc(c.blocks, isLive):
 			q.inBlocks = append(q.inBlocks, c)
 		default:
 			q.waiting = append(q.waiting, c)
 		}
 	}
-	return settled
+	return anyFinal
 }
 
 // takeFinal removes and returns the final calls whose callers can be answered once the refs have moved.

@@ -7,8 +7,8 @@ import (
 	"aergo/repo/object"
 )
 
-// TestCallsFollowTheFork sorts a call that was in blocks of two forks. It is executed again while neither
-// counts, and only then.
+// TestCallsFollowTheFork checks the state of a call as the head switches between forks. The call waits to run
+// again only while none of the blocks that contain it is on the current fork.
 func TestCallsFollowTheFork(t *testing.T) {
 	one, other := object.Hash{1}, object.Hash{2}
 	among := func(all ...object.Hash) func(object.Hash) bool {
@@ -38,7 +38,7 @@ func TestCallsFollowTheFork(t *testing.T) {
 	q.markInBlock([]*call{x}, one)
 	q.reclassify(among(), among())
 	q.markInBlock(q.take(), other)
-	q.requeueBlock(other) // the engine has refused it
+	q.requeueBlock(other) // the engine has refused the block
 	if !q.hasWaiting() {
 		t.Error("a call in a block that was refused does not wait")
 	}

@@ -30,12 +30,12 @@ func (n *Node) catchUpIfBehind(from peer.ID, s consensus.PeerStatus) {
 
 // catchUp fetches and verifies the snapshot of a peer that reports a greater height, and restarts the engine
 // from it. Attempts are at least a slot apart.
-func (n *Node) catchUp(from peer.ID, theirs uint64) {
+func (n *Node) catchUp(from peer.ID, peerHeight uint64) {
 	if n.catchingUp || n.opts.Clock().Sub(n.caughtUpAt).Abs() < n.slotDuration() {
 		return
 	}
 	n.catchingUp = true
-	n.log.Info("this node is far behind, and is catching up", "final", n.final.height, "peer", string(from), "theirs", theirs)
+	n.log.Info("this node is far behind, and is catching up", "final", n.final.height, "peer", string(from), "theirs", peerHeight)
 
 	n.worker.enqueue(func(ctx context.Context) func() {
 		ahead, err := n.joinFrom(ctx, from)

@@ -10,16 +10,16 @@ import (
 
 const year = 365 * 24 * time.Hour
 
-// TestDelegateAhead has one of four delegates date its blocks a year ahead. None of them becomes final, and
-// the others take over what it has accepted.
+// TestDelegateAhead sets the clock of one of four delegates a year ahead. None of its blocks may become
+// final, and the other delegates must include the submissions that it has accepted.
 func TestDelegateAhead(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
 		w.member("d3").skew = year
-		w.begin()
+		w.startAll()
 		for i, k := range []string{"a", "b", "c", "d"} {
 			w.member("d3").submit(k)
-			w.agree(i + 2)
+			w.awaitAgreement(i + 2)
 		}
 
 		head, err := w.member("d0").repo.Resolve(t.Context(), "master")
@@ -30,29 +30,31 @@ func TestDelegateAhead(t *testing.T) {
 	})
 }
 
-// TestDelegateBehind has one of four delegates take all blocks for ones of the future. It gets what is final.
+// TestDelegateBehind sets the clock of one of four delegates a year back, so that all blocks seem to it to
+// come from the future. It must still apply the final blocks.
 func TestDelegateBehind(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
 		w.member("d3").skew = -year
-		w.begin()
+		w.startAll()
 		w.member("d0").submit("a")
-		w.agree(2)
+		w.awaitAgreement(2)
 
 		w.member("d3").stop()
 		w.member("d0").submit("b")
 		w.member("d3").start()
-		w.agree(3)
+		w.awaitAgreement(3)
 	})
 }
 
-// TestDelegateAheadWasNotHeard has it accept a row while the others are away. No block of its own will ever
-// bring them that.
+// TestDelegateAheadWasNotHeard submits a row to a delegate whose clock is a year ahead, while the other
+// delegates are offline. They will never accept its blocks, so the submission itself must reach them when
+// they return.
 func TestDelegateAheadWasNotHeard(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
 		w.member("d3").skew = year
-		w.begin()
+		w.startAll()
 
 		others := w.names[:3]
 		for _, name := range others {
@@ -63,6 +65,6 @@ func TestDelegateAheadWasNotHeard(t *testing.T) {
 		for _, name := range others {
 			w.member(name).start()
 		}
-		w.agree(2)
+		w.awaitAgreement(2)
 	})
 }

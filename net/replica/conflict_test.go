@@ -13,15 +13,16 @@ import (
 	"aergo/table/value"
 )
 
-// TestConflictsOfTwoForks has each half of a split network merge and accept other values for the same cells.
-// One fork is lost, and its work is done again on the other: no value is lost, and no addition counts twice.
+// TestConflictsOfTwoForks partitions a network, and has each half merge and accept different values for the
+// same cells. After the partition heals, the work of the abandoned fork is redone on the winning fork. No
+// value may be lost, and no increment may count twice.
 func TestConflictsOfTwoForks(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
-		w.begin()
+		w.startAll()
 		ctx, first := t.Context(), w.member("d0")
 		first.submit("submitted")
-		w.agree(2)
+		w.awaitAgreement(2)
 		sides := map[string]int{"d0": 10, "d3": 20}
 		for name, n := range sides {
 			must.Do(t, first.node.Do(ctx, first.repo, func(r *repo.Repo) error {
@@ -53,7 +54,7 @@ func TestConflictsOfTwoForks(t *testing.T) {
 		}
 		for name, n := range sides {
 			must.Become(t, "its own work in the fork of "+name, func() bool {
-				return w.member(name).shows("network/master", "merged") == n && w.member(name).shows("network/master", "submitted") == n
+				return w.member(name).intAt("network/master", "merged") == n && w.member(name).intAt("network/master", "submitted") == n
 			})
 		}
 		w.split(nil)
@@ -63,21 +64,21 @@ func TestConflictsOfTwoForks(t *testing.T) {
 
 		for _, name := range w.names {
 			m := w.member(name)
-			must.Become(t, "two conflicts at "+name, func() bool { return len(m.conflicts()) == 2 && m.shows("master", "first") == 31 })
+			must.Become(t, "two conflicts at "+name, func() bool { return len(m.conflicts()) == 2 && m.intAt("master", "first") == 31 })
 			if got := m.conflicts(); !slices.Equal(got, []string{"merged", "submitted"}) {
 				t.Errorf("%s lists %v", name, got)
 			}
 		}
-		w.agree(3)
+		w.awaitAgreement(3)
 
-		// What is listed is the other side's value, whichever fork has won.
+		// Whichever fork has won, each conflict must offer the value of the other side.
 		for _, row := range first.conflicts() {
-			shown := first.shows("master", row)
+			shown := first.intAt("master", row)
 			must.Do(t, first.node.Do(ctx, first.repo, func(r *repo.Repo) error {
 				_, err := r.Decide(ctx, repo.ResolveRequest{Table: "t", Key: row, Side: object.ModeTheirs})
 				return err
 			}))
-			if chosen := first.shows("master", row); shown+chosen != 30 {
+			if chosen := first.intAt("master", row); shown+chosen != 30 {
 				t.Errorf("%s has shown %d, and the other value is %d", row, shown, chosen)
 			}
 		}
@@ -86,8 +87,8 @@ func TestConflictsOfTwoForks(t *testing.T) {
 	})
 }
 
-// shows returns the number in a row at a revision, 0 if there is none.
-func (m *member) shows(rev, key string) int {
+// intAt returns the integer in the first field of a row at a revision, or 0 if the row does not exist.
+func (m *member) intAt(rev, key string) int {
 	row, err := m.repo.Get(m.w.t.Context(), "t", key, rev)
 	if err != nil {
 		return 0
@@ -96,7 +97,7 @@ func (m *member) shows(rev, key string) int {
 	return int(n)
 }
 
-// conflicts returns the keys of the rows in which something is left to decide, ascending.
+// conflicts returns the sorted keys of the rows that have an unresolved conflict.
 func (m *member) conflicts() (keys []string) {
 	must.Do(m.w.t, m.repo.Conflicts(m.w.t.Context(), "master", func(c repo.Conflict) error {
 		if !c.Exclusion.Decided {

@@ -20,7 +20,7 @@ func (m *member) kill(rng *rand.Rand) {
 	m.w.mu.Lock()
 	m.node = nil
 	m.w.mu.Unlock()
-	m.end()
+	m.cancel()
 	if err := <-m.ended; err != nil && !errors.Is(err, faultfs.ErrCrashed) {
 		m.w.t.Errorf("%s: %v", m.name, err)
 	}
@@ -30,17 +30,17 @@ func (m *member) kill(rng *rand.Rand) {
 
 // TestNodesSurviveCrashes crashes a node repeatedly.
 func TestNodesSurviveCrashes(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) { crashNode(t, *crashes) })
+	withSimulatedTime(t, func(t *testing.T) { crashNode(t, *crashes) })
 }
 
-// crashNode crashes one of four nodes at random writes while there is work. After each restart the
-// node keeps its promises, and in the end it has the same heads as the others.
+// crashNode crashes one of four nodes at random writes while rows are being submitted. The node must never
+// contradict its earlier votes after a restart, and in the end it must have the same head as the other nodes.
 func crashNode(t *testing.T, crashes int) {
 	rng := random.New(t)
 	w := newWorld(t, 4)
 	m := w.member("d2")
-	m.condense = 4 << 10 // condense the journal very often
-	w.begin()
+	m.compactBytes = 4 << 10 // condense the journal very often
+	w.startAll()
 	rows := 1
 	for i := range crashes {
 		at := m.disk.Ops() + rng.IntN(200)
@@ -55,29 +55,29 @@ func crashNode(t *testing.T, crashes int) {
 		m.kill(rng)
 		m.start()
 	}
-	w.agree(rows)
+	w.awaitAgreement(rows)
 	must.Become(t, "it takes part again", func() bool { return m.node.Seated() })
 	m.submit("after all that")
-	w.agree(rows + 1)
-	w.sound()
+	w.awaitAgreement(rows + 1)
+	w.checkIntact()
 }
 
 // TestLostFiles restarts nodes without their journal, with an old backup of the repository, and with
 // corrupt files.
 func TestLostFiles(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
-		w.begin()
+		w.startAll()
 		w.member("d0").submit("one")
-		w.agree(2)
+		w.awaitAgreement(2)
 		m := w.member("d2")
-		m.condense = 4 << 10
+		m.compactBytes = 4 << 10
 		m.stop()
 		copied := m.disk.Clone()
 		m.start()
 		for i := range 3 {
 			m.submit(fmt.Sprintf("later %d", i))
-			w.agree(3 + i)
+			w.awaitAgreement(3 + i)
 		}
 
 		t.Log("the journal is there, and the repository is older")
@@ -86,21 +86,21 @@ func TestLostFiles(t *testing.T) {
 		m.disk = copied
 		m.write(journalFile, now)
 		m.start()
-		m.takesPart("from an old copy", 6)
+		m.wantParticipates("from an old copy", 6)
 
 		t.Log("the repository is there, and the journal is lost")
 		m.stop()
 		must.Do(t, m.disk.Remove("network/"+journalFile))
-		m.lost = true
+		m.journalLost = true
 		m.start()
-		m.takesPart("without a journal", 7)
+		m.wantParticipates("without a journal", 7)
 
 		t.Log("what others join by is damaged")
 		m.stop()
 		m.write(snapshotFile, []byte("damaged"))
 		m.start()
-		m.takesPart("without a snapshot", 8)
-		w.sound()
+		m.wantParticipates("without a snapshot", 8)
+		w.checkIntact()
 
 		t.Log("the journal is damaged")
 		m.stop()
@@ -116,7 +116,7 @@ func TestLostFiles(t *testing.T) {
 	})
 }
 
-// read returns the content of a file in the node's folder, and write replaces it.
+// read returns the content of a file in the node's network folder.
 func (m *member) read(name string) []byte {
 	m.w.t.Helper()
 	data, err := util.ReadFile(m.disk, "network/"+name)
@@ -129,14 +129,14 @@ func (m *member) write(name string, data []byte) {
 	must.Do(m.w.t, util.WriteFile(m.disk, "network/"+name, data, 0o600))
 }
 
-// takesPart waits until a restarted node has its seat again, submits a row that becomes final as one
-// of so many at all nodes, and proves that.
-func (m *member) takesPart(k string, rows int) {
+// wantParticipates waits until a restarted node has its seat again, and submits a row with the key k. It then
+// waits until all nodes have the given number of rows, and this node has a proof that its head is final.
+func (m *member) wantParticipates(k string, rows int) {
 	t := m.w.t
 	t.Helper()
 	must.Become(t, "it has its seat", func() bool { return m.node.Seated() })
 	m.submit(k)
-	m.w.agree(rows)
+	m.w.awaitAgreement(rows)
 	now, err := m.repo.Resolve(t.Context(), "master")
 	must.Do(t, err)
 	must.Become(t, "it shows that this is final", func() bool {

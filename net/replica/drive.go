@@ -71,7 +71,8 @@ func (n *Node) handleOutputs(all []consensus.Output) {
 	}
 }
 
-// newEntry returns the journal entry for a record, with the content and the roll of the record's block.
+// newEntry returns the journal entry for an engine record. The entry includes the content of the record's
+// block, and the [term.Roll] after that block.
 func (n *Node) newEntry(r consensus.Record) journalEntry {
 	e := journalEntry{Record: r}
 	data, err := r.Block()
@@ -92,7 +93,8 @@ func (n *Node) newEntry(r consensus.Record) journalEntry {
 	return e
 }
 
-// findState returns the state after a valid block, and nil if the block is neither live nor recently final.
+// findState returns the state after a valid block. It returns nil unless the block is the last final block,
+// one of its descendants, or a recent final block.
 func (n *Node) findState(id object.Hash) *blockState {
 	if s := n.states[id]; s != nil {
 		return s
@@ -118,7 +120,7 @@ func (n *Node) tick() {
 	}
 	n.step(consensus.Tick{NowMillis: uint64(now.UnixMilli())})
 
-	// Seats may change with a round, even if the chain is idle by then.
+	// The set of seated delegates may change at the start of each round, even if the chain is idle by then.
 	if round := (max(n.slotNow(), 1) - 1) / n.genesis.RoundSlots; round != n.seatCheckRound {
 		n.seatCheckRound = round
 		n.seated.Store(n.hasSeat())
@@ -222,8 +224,8 @@ func (n *Node) receiveConsensus(from peer.ID, m *peerMessage) {
 	n.step(consensus.Delivery{From: n.peerNumber(from), Message: m.consensus})
 }
 
-// pastBlocks is the number of final blocks whose states stay in memory. It exceeds the number of blocks that
-// Engine.Records reaches back.
+// pastBlocks is the number of final blocks whose states stay in memory. It is large enough to cover the
+// oldest block to which Engine.Records can refer.
 const pastBlocks = 1100
 
 // compactJournal replaces the journal's entries with Engine.Records.

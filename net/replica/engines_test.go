@@ -15,14 +15,14 @@ import (
 func TestEngines(t *testing.T) {
 	for _, engine := range directory.Engines() {
 		t.Run(engine, func(t *testing.T) {
-			inOwnTime(t, func(t *testing.T) {
-				w := newWorldBy(t, engine, 3)
+			withSimulatedTime(t, func(t *testing.T) {
+				w := newWorldWithEngine(t, engine, 3)
 				for _, name := range w.names {
 					w.member(name).start()
 				}
 				for i, name := range w.names {
 					w.member(name).submit("from " + name)
-					w.agree(2 + i)
+					w.awaitAgreement(2 + i)
 				}
 				rng, first := random.New(t), w.member("d0")
 				must.Do(t, first.node.Do(t.Context(), first.repo, func(r *repo.Repo) error {
@@ -34,7 +34,7 @@ func TestEngines(t *testing.T) {
 					m.kill(rng)
 					m.start()
 					m.submit("from " + name + ", which was away")
-					w.agree(5 + i)
+					w.awaitAgreement(5 + i)
 				}
 				must.Become(t, "a certificate", func() bool {
 					f, err := first.repo.Finality(t.Context())
@@ -44,8 +44,8 @@ func TestEngines(t *testing.T) {
 				w.join("late")
 				w.names = append(w.names, "late")
 				w.member("d1").submit("one more")
-				w.agree(8)
-				w.sound()
+				w.awaitAgreement(8)
+				w.checkIntact()
 			})
 		})
 	}
@@ -53,8 +53,8 @@ func TestEngines(t *testing.T) {
 
 // TestLeaderIsVotedOut elects another leader in a network with a single block producer.
 func TestLeaderIsVotedOut(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
-		w := newWorldBy(t, directory.Solo, 3)
+	withSimulatedTime(t, func(t *testing.T) {
+		w := newWorldWithEngine(t, directory.Solo, 3)
 		for _, name := range w.names {
 			w.member(name).start()
 		}
@@ -69,7 +69,7 @@ func TestLeaderIsVotedOut(t *testing.T) {
 		after.submit("without the founder")
 		must.Become(t, "the others go on", func() bool { return after.rows() == 2 && w.member("d2").rows() == 2 })
 		before.start()
-		w.agree(2)
+		w.awaitAgreement(2)
 		s, err := before.node.Status(t.Context())
 		must.Do(t, err)
 		if len(s.Seats) != 1 || s.Seats[0].Key != after.key.Public() || s.Handover {
@@ -87,6 +87,6 @@ func TestLeaderIsVotedOut(t *testing.T) {
 		if shown == w.protocol.Genesis().Delegates {
 			t.Error("the founder has certified what another one has made")
 		}
-		w.sound()
+		w.checkIntact()
 	})
 }

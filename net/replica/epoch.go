@@ -41,7 +41,7 @@ func slotLength(p consensus.Protocol) time.Duration {
 	return time.Duration(p.Genesis().SlotMillis) * time.Millisecond
 }
 
-// rulesAt returns the rules of the epoch that a journal base belongs to.
+// rulesAt returns the rules of the epoch in which a journal with the given base begins.
 func (n *Node) rulesAt(ctx context.Context, base *journalBase) (*epochRules, error) {
 	if base.opening == nil {
 		return firstEpochRules(n.opts.Protocol), nil
@@ -83,7 +83,8 @@ func (s *blockState) checkDueAmendment() error {
 		"install a newer version of aergo, and start aergo daemon again")
 }
 
-// loadCharters loads the charters of the block states that were restored from the journal.
+// loadCharters loads the governance rules ([governance.Charter]) for each block state that was restored from
+// the journal.
 func (n *Node) loadCharters(ctx context.Context) error {
 	for _, m := range n.states {
 		var err error
@@ -143,7 +144,8 @@ func (n *Node) startTransitionIfClosed() {
 	n.voteForOpening(next.began)
 }
 
-// commitOpening returns the field Engine of an opening's content. An opening has no engine state.
+// commitOpening returns the hash for the Engine field in the content of an epoch's first block. That block
+// has no engine state, so the hash covers only roll, and is zero if roll is nil.
 func commitOpening(roll *term.Roll) object.Hash {
 	if roll == nil {
 		return object.Hash{}
@@ -151,7 +153,8 @@ func commitOpening(roll *term.Roll) object.Hash {
 	return term.Commit(nil, roll)
 }
 
-// openingTerms returns the terms of the next epoch. roll is the roll after the closing block, and may be nil.
+// openingTerms returns the settings and the restrictions on delegates with which the next epoch begins. roll
+// is the record of election terms and seats after the block that closes the current epoch, and may be nil.
 func (n *Node) openingTerms(roll *term.Roll) epoch.Terms {
 	c := n.final.charter
 	terms := epoch.Terms{Directory: c.Directory.ID}
@@ -160,13 +163,14 @@ func (n *Node) openingTerms(roll *term.Roll) epoch.Terms {
 		return terms
 	}
 
-	// A new governor that needs terms unseats delegates only by an election, which shows who is present.
+	// If the new governor contract needs elections by package term, the delegates that it denies are not
+	// removed here. They lose their seats only in an election, which shows which candidates are online.
 	if !c.NeedsTerms() {
 		terms.Denied = c.Denied
 	}
 
-	// Blocks after the closing block hold no convictions, so every node computes the same list regardless of
-	// its head.
+	// Blocks after the closing block convict no delegate of misbehaviour, so every node computes the same
+	// list regardless of its head.
 	terms.Convicted = slices.Clone(n.rules.Load().convicted)
 	for _, candidate := range n.engine.View().Candidates {
 		if candidate.Jailed {
@@ -213,8 +217,8 @@ func (n *Node) receiveInEpoch(from peer.ID, m *peerMessage) {
 
 	switch {
 	case m.epoch > here:
-		// The votes that certified the opening for the peer are usually under way, so wait for them briefly
-		// before fetching a snapshot.
+		// The peer has seen enough votes for the next epoch's first block. These votes are usually on their
+		// way to this node too, so wait for them briefly before fetching a snapshot.
 		if n.transition == nil || !n.transition.saving && n.opts.Clock().Sub(n.transition.began) > min(n.slotDuration(), time.Second)/2 {
 			n.catchUp(from, m.epoch)
 		}

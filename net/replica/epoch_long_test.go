@@ -17,8 +17,9 @@ import (
 	"aergo/table"
 )
 
-// tour returns engines in an order in which each follows each, itself included.
-func tour() []string {
+// engineTransitions returns a sequence of engines in which every engine is directly followed by every engine,
+// including itself.
+func engineTransitions() []string {
 	var order []string
 	all := directory.Engines()
 	for i, a := range all {
@@ -30,24 +31,25 @@ func tour() []string {
 	return append(order, all[0])
 }
 
-// TestLongEveryEngineFollowsEvery changes between all engines while rows come. A light client that has seen
-// one epoch follows into the next, and a node joins in the end.
+// TestLongEveryEngineFollowsEvery switches between every pair of engines while rows are submitted. A light
+// client that has verified one epoch must be able to verify the next, and a new node must be able to join at
+// the end.
 func TestLongEveryEngineFollowsEvery(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
-		engines := tour()
+	withSimulatedTime(t, func(t *testing.T) {
+		engines := engineTransitions()
 		w := newGoverned(t, engines[0], 3)
 		w.member("d1").submit("at first")
-		w.agree(2)
-		seen := w.member("d2").proves()
+		w.awaitAgreement(2)
+		seen := w.member("d2").awaitProof()
 
 		for i, engine := range engines[1:] {
 			number := w.propose(0, "engine="+engine, fmt.Sprint("slot_millis=", 100+20*(i%3)), fmt.Sprint("seats=", 3+i%2))
 			w.adopt(number)
 			w.member(w.names[i%3]).submit(fmt.Sprint("during change ", number))
 			w.awaitEpoch(number)
-			w.agree(3 + i)
+			w.awaitAgreement(3 + i)
 
-			now := w.member("d2").proves()
+			now := w.member("d2").awaitProof()
 			if _, err := now.Since(seen.Follow().Height).Verify(seen.Follow()); err != nil {
 				t.Fatalf("from %s to %s: %v", engines[i], engine, err)
 			}
@@ -60,26 +62,27 @@ func TestLongEveryEngineFollowsEvery(t *testing.T) {
 		late := w.join("late")
 		w.names = append(w.names, "late")
 		w.member("d1").submit("one more")
-		w.agree(2 + len(engines))
-		late.proves()
-		w.sound()
+		w.awaitAgreement(2 + len(engines))
+		late.awaitProof()
+		w.checkIntact()
 	})
 }
 
-// TestLongGovernorBars takes the founder's seat, with every engine. He stays out when the settings change.
+// TestLongGovernorBars has the governor contract bar the founder from its seat, with every engine. The
+// founder must stay unseated when the settings change.
 func TestLongGovernorBars(t *testing.T) {
 	for _, engine := range directory.Engines() {
 		t.Run(engine, func(t *testing.T) {
-			inOwnTime(t, func(t *testing.T) {
+			withSimulatedTime(t, func(t *testing.T) {
 				w := newCouncil(t, engine)
 				barred := w.member("d0")
-				must.Do(t, barred.chair("bar", "d0", "true"))
+				must.Do(t, barred.callCouncil("bar", "d0", "true"))
 				must.Become(t, "he loses his seat", func() bool { return !barred.node.Seated() })
 
 				w.amend("seats=4")
 				barred.submit("by the others")
-				w.agree(2)
-				if _, producer := barred.head(); producer == "d0" || slices.Contains(barred.proves().Last.Keys, barred.key.Public()) {
+				w.awaitAgreement(2)
+				if _, producer := barred.head(); producer == "d0" || slices.Contains(barred.awaitProof().Last.Keys, barred.key.Public()) {
 					t.Errorf("%s has made the block, or d0 has a seat", producer)
 				}
 			})
@@ -87,18 +90,19 @@ func TestLongGovernorBars(t *testing.T) {
 	}
 }
 
-// TestLongGovernorHoldsAChange lets the contract keep a setting, until the delegates vote the contract out.
+// TestLongGovernorHoldsAChange has the governor contract block an adopted change of a setting, until the
+// delegates vote to remove the governor.
 func TestLongGovernorHoldsAChange(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newCouncil(t, directory.Solo)
 		first := w.member("d0")
-		must.Do(t, first.chair("freeze", "seats", "true"))
-		must.Do(t, first.chair("freeze", "governor", "true"))
+		must.Do(t, first.callCouncil("freeze", "seats", "true"))
+		must.Do(t, first.callCouncil("freeze", "governor", "true"))
 
 		held := w.propose(0, "seats=5")
 		w.adopt(held)
 		first.submit("it goes on")
-		w.agree(2)
+		w.awaitAgreement(2)
 		if got := first.notices(); first.directory().Network.Seats != 3 || !strings.Contains(got, "does not allow seats=5") {
 			t.Fatalf("notices: %s", got)
 		}
@@ -108,11 +112,11 @@ func TestLongGovernorHoldsAChange(t *testing.T) {
 	})
 }
 
-// TestLongGovernorWithoutAnswer goes through the ways to give none. Rows become final all the same, and the
-// notices say why.
+// TestLongGovernorWithoutAnswer covers the ways in which a governor contract can fail to give a usable
+// answer. Rows must still become final, and the network's notices must give the reason.
 func TestLongGovernorWithoutAnswer(t *testing.T) {
 	const sits, produces = "CREATE FUNCTION may_sit(who TEXT) RETURNS BOOLEAN AS ", "CREATE FUNCTION may_produce(who TEXT, h INTEGER) RETURNS BOOLEAN AS "
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newGoverned(t, directory.Instant, 3)
 		w.setGovernor("CREATE TABLE seats (name TEXT PRIMARY KEY) CLOSED; " + sits + "RETURN true; END;")
 		w.amend("governor=council")
@@ -138,7 +142,7 @@ func TestLongGovernorWithoutAnswer(t *testing.T) {
 				w.setGovernor(test.source)
 			}
 			w.member("d1").submit(fmt.Sprint("row ", i))
-			w.agree(2 + i)
+			w.awaitAgreement(2 + i)
 			if got := w.member("d2").notices(); !strings.Contains(got, "council failed, so the network continues") ||
 				!strings.Contains(got, test.want) {
 				t.Errorf("%s\nnotices: %s", test.source, got)

@@ -17,17 +17,19 @@ import (
 	"aergo/repo"
 )
 
-// newGoverned founds and starts a network whose delegates may read it, and so propose and vote.
+// newGoverned founds and starts a network in which anyone may write, so that its delegates can propose
+// amendments and vote on them.
 func newGoverned(t *testing.T, engine string, n int) *world {
 	t.Helper()
-	w := newWorldBy(t, engine, n, directory.Change{Grant: &directory.Grant{Subject: directory.Anyone, Pattern: "*", May: directory.Write}})
+	w := newWorldWithEngine(t, engine, n, directory.Change{Grant: &directory.Grant{Subject: directory.Anyone, Pattern: "*",
+		May: directory.Write}})
 	for _, name := range w.names {
 		w.member(name).start()
 	}
 	return w
 }
 
-// govern makes a change of the Directory as the member's delegate.
+// govern changes the Directory, signing as the member.
 func (m *member) govern(c directory.Change) error {
 	_, err := m.node.Govern(m.w.t.Context(), m.repo, repo.DirectoryChange{As: m.name, Changes: []directory.Change{c}})
 	return err
@@ -40,7 +42,8 @@ func (m *member) directory() repo.DirectoryInfo {
 	return d
 }
 
-// propose has d0 propose settings for a height, and returns the number of the amendment.
+// propose has d0 propose an amendment of the settings that takes effect at the height at, and returns the
+// amendment's number.
 func (w *world) propose(at uint64, settings ...string) uint64 {
 	w.t.Helper()
 	p := &directory.Amendment{At: at, Until: math.MaxInt64}
@@ -53,7 +56,7 @@ func (w *world) propose(at uint64, settings ...string) uint64 {
 	return uint64(len(w.member("d0").directory().Amendments))
 }
 
-// adopt has the next delegates vote for an amendment of d0, as many as it takes.
+// adopt has just enough other delegates vote for an amendment that d0 proposed.
 func (w *world) adopt(number uint64) {
 	w.t.Helper()
 	a := w.member("d0").directory().Amendments[number-1]
@@ -64,7 +67,8 @@ func (w *world) adopt(number uint64) {
 	}
 }
 
-// amend changes settings at once, and waits until all nodes that run go by them.
+// amend proposes and adopts settings with immediate effect, and waits until they are in force at all running
+// nodes.
 func (w *world) amend(settings ...string) {
 	w.t.Helper()
 	number := w.propose(0, settings...)
@@ -84,8 +88,9 @@ func (w *world) awaitEpoch(number uint64) {
 	}
 }
 
-// proves waits until a member proves its head to a light client that trusts the founders alone.
-func (m *member) proves() *lightclient.Finality {
+// awaitProof waits until the member has a finality proof for its head, and returns the proof after verifying
+// it as a light client that trusts only the founding delegates.
+func (m *member) awaitProof() *lightclient.Finality {
 	t := m.w.t
 	t.Helper()
 	head, err := m.repo.Resolve(t.Context(), "master")
@@ -105,10 +110,10 @@ func (m *member) proves() *lightclient.Finality {
 	return f
 }
 
-// TestChangeAtAHeight adopts fewer seats for a later height. One node is away meanwhile, and all crash
-// afterwards.
+// TestChangeAtAHeight adopts an amendment that reduces the number of seats at a later height. One node is
+// offline when it takes effect, and the other nodes crash afterwards.
 func TestChangeAtAHeight(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newGoverned(t, directory.DPoS, 4)
 		first, away := w.member("d0"), w.member("d3")
 		must.Do(t, first.govern(directory.Change{Allot: &directory.Allotment{Name: "d3", Amount: 1}}))
@@ -116,7 +121,7 @@ func TestChangeAtAHeight(t *testing.T) {
 		w.adopt(number)
 
 		first.submit("at height 2")
-		w.agree(2)
+		w.awaitAgreement(2)
 		if n := first.directory().Network; n.Seats != 4 {
 			t.Fatalf("below the height it has %d seats", n.Seats)
 		}
@@ -130,22 +135,23 @@ func TestChangeAtAHeight(t *testing.T) {
 			w.member(name).start()
 		}
 		away.start()
-		w.agree(3)
+		w.awaitAgreement(3)
 		w.awaitEpoch(number)
-		away.proves()
+		away.awaitProof()
 
 		away.submit("from the node that has lost its seat")
-		w.agree(4)
-		if f := away.proves(); len(f.Last.Keys) != 3 || away.node.Seated() {
+		w.awaitAgreement(4)
+		if f := away.awaitProof(); len(f.Last.Keys) != 3 || away.node.Seated() {
 			t.Errorf("%d delegates have certified it", len(f.Last.Keys))
 		}
-		w.sound()
+		w.checkIntact()
 	})
 }
 
-// TestCrashesDuringAChange crashes nodes again and again between the last vote and the next epoch.
+// TestCrashesDuringAChange crashes nodes repeatedly between the last vote for an amendment and the start of
+// the next epoch.
 func TestCrashesDuringAChange(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) { crashDuringChanges(t, 1) })
+	withSimulatedTime(t, func(t *testing.T) { crashDuringChanges(t, 1) })
 }
 
 func crashDuringChanges(t *testing.T, changes int) {
@@ -162,20 +168,20 @@ func crashDuringChanges(t *testing.T, changes int) {
 
 		w.awaitEpoch(number)
 		w.member("d2").submit(fmt.Sprint("after change ", number))
-		w.agree(2 + i)
+		w.awaitAgreement(2 + i)
 	}
 	for _, name := range w.names {
-		w.member(name).proves()
+		w.member(name).awaitProof()
 	}
-	w.sound()
+	w.checkIntact()
 }
 
-// TestUnknownChangeStops adopts what no node knows. Each stops at the height, says why, and does so again at
-// its next start.
+// TestUnknownChangeStops adopts a setting that no node supports. Each node must stop at the amendment's
+// height with an error that gives the reason, and must stop again after a restart.
 func TestUnknownChangeStops(t *testing.T) {
 	for _, setting := range []string{"engine=later", "colour=blue"} {
 		t.Run(setting, func(t *testing.T) {
-			inOwnTime(t, func(t *testing.T) {
+			withSimulatedTime(t, func(t *testing.T) {
 				w := newGoverned(t, directory.DPoS, 2)
 				w.adopt(w.propose(2, setting))
 				w.member("d0").submit("the last row")
@@ -199,9 +205,10 @@ func TestUnknownChangeStops(t *testing.T) {
 	}
 }
 
-// TestNobodyEnactsEarly has a delegate send the enactment of an amendment that is not due.
+// TestNobodyEnactsEarly checks that a delegate cannot enact an amendment before it is due, whether it submits
+// the enactment to a node, proposes it in a block or broadcasts it.
 func TestNobodyEnactsEarly(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newGoverned(t, directory.DPoS, 2)
 		w.adopt(w.propose(100, "seats=5"))
 		m := w.member("d1")
@@ -228,16 +235,17 @@ func TestNobodyEnactsEarly(t *testing.T) {
 
 		m.node.broadcastSubmissions([]repo.Submission{signed})
 		m.submit("it goes on")
-		w.agree(2)
+		w.awaitAgreement(2)
 		if n := m.directory().Network; n.Seats != 2 {
 			t.Errorf("%d seats", n.Seats)
 		}
 	})
 }
 
-// TestExpiry lets the time of a proposal pass. A vote that was signed in time and comes later does not count.
+// TestExpiry lets a proposed amendment expire. A vote that was signed before the deadline but arrives after
+// it must be refused.
 func TestExpiry(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newGoverned(t, directory.Instant, 2)
 		first, until := w.member("d0"), time.Now().Add(2*time.Second)
 		p := &directory.Amendment{Settings: []directory.Setting{{Name: directory.SettingSeats, Value: "5"}}, Until: uint64(until.UnixMilli())}

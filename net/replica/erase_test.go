@@ -14,7 +14,7 @@ import (
 
 const secret = "hunter2-hunter2"
 
-// submitNote has a member submit a row, and waits until it is final there.
+// submitNote submits a row with a note to a member, and waits until the row is final at that member.
 func submitNote(t *testing.T, m *member, key, text string) {
 	t.Helper()
 	line := fmt.Sprintf(`{"op":"put","table":"t","key":%q,"fields":{"note":%q}}`, key, text)
@@ -27,7 +27,7 @@ func submitNote(t *testing.T, m *member, key, text string) {
 	}
 }
 
-// eraseAt erases the note of row x by the node of a member.
+// eraseAt erases the note of row x through the member's node.
 func eraseAt(t *testing.T, m *member) (out repo.EraseResult) {
 	t.Helper()
 	must.Do(t, m.node.DoAlone(t.Context(), m.repo, func(r *repo.Repo) (err error) {
@@ -37,7 +37,8 @@ func eraseAt(t *testing.T, m *member) (out repo.EraseResult) {
 	return out
 }
 
-// wantErased waits until a member has no trace of the secret, and all else.
+// wantErased waits until a member has the row with the given key. It then checks that the member's disk has
+// no trace of the secret, and that the rest of the repository is intact.
 func wantErased(t *testing.T, m *member, key string) {
 	t.Helper()
 	must.Become(t, m.name+" has row "+key, func() bool {
@@ -55,11 +56,12 @@ func wantErased(t *testing.T, m *member, key string) {
 	}
 }
 
-// TestEraseInANetwork erases a secret at one of four delegates, while one is away that has the secret, and
-// one that has missed it. All of them drop it, and go on together.
+// TestEraseInANetwork erases a secret while two of seven delegates are offline: one that has stored the
+// secret, and one that never received it. In the end no delegate may have the secret, and all must keep
+// agreeing on new blocks.
 func TestEraseInANetwork(t *testing.T) {
 	for name, far := range map[string]uint64{"block by block": 0, "by a snapshot": 5} {
-		t.Run(name, func(t *testing.T) { inOwnTime(t, func(t *testing.T) { eraseInANetwork(t, far) }) })
+		t.Run(name, func(t *testing.T) { withSimulatedTime(t, func(t *testing.T) { eraseInANetwork(t, far) }) })
 	}
 }
 
@@ -69,15 +71,15 @@ func eraseInANetwork(t *testing.T, far uint64) {
 		w.member(name).farBehind = far
 		w.member(name).start()
 	}
-	d0, knows, missed := w.member("d0"), w.member("d1"), w.member("d2")
+	d0, hasSecret, missed := w.member("d0"), w.member("d1"), w.member("d2")
 	submitNote(t, d0, "y", "first")
 	missed.stop()
 	submitNote(t, d0, "x", secret)
-	submitNote(t, knows, "z", "beside it")
-	if len(repotest.Holders(t, knows.disk, secret)) == 0 {
+	submitNote(t, hasSecret, "z", "beside it")
+	if len(repotest.Holders(t, hasSecret.disk, secret)) == 0 {
 		t.Fatal("the secret is nowhere")
 	}
-	knows.stop()
+	hasSecret.stop()
 	submitNote(t, d0, "x", "call back")
 	out := eraseAt(t, d0)
 	if out.Values != 1 || out.Blocks < 2 || len(out.Tags) != 1 {
@@ -85,16 +87,16 @@ func eraseInANetwork(t *testing.T, far uint64) {
 	}
 	submitNote(t, d0, "later", "1")
 	for _, name := range w.names {
-		if m := w.member(name); m != knows && m != missed {
+		if m := w.member(name); m != hasSecret && m != missed {
 			wantErased(t, m, "later")
 		}
 	}
-	knows.start()
+	hasSecret.start()
 	missed.start()
-	wantErased(t, knows, "later")
+	wantErased(t, hasSecret, "later")
 	wantErased(t, missed, "later")
 	submitNote(t, missed, "last", "1")
-	submitNote(t, knows, "very last", "1")
+	submitNote(t, hasSecret, "very last", "1")
 	for _, name := range w.names {
 		wantErased(t, w.member(name), "very last")
 	}

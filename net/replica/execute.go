@@ -158,7 +158,7 @@ func (n *Node) followErasures(ctx context.Context, from []peer.ID) {
 		if err != nil {
 			continue
 		}
-		var followed atomic.Bool // the worker goes on if ctx ends
+		var followed atomic.Bool // atomic, because the worker may still run after ctx is done
 		err = n.runOnWorker(ctx, func(ctx context.Context) error {
 			did, err := n.opts.Repo.FollowErasures(ctx, other.remote)
 			followed.Store(did)
@@ -237,7 +237,7 @@ func (n *Node) executeFromPeer(
 		return n.runOnWorker(ctx, func(ctx context.Context) error {
 			onProgress()
 			if attemptCtx.Err() != nil {
-				return attemptCtx.Err() // another node was faster
+				return attemptCtx.Err() // the attempt with another peer finished first
 			}
 			sandbox, err := n.sandboxForTurn(ctx, parent, next.roll)
 			if err != nil {
@@ -327,9 +327,10 @@ func (n *Node) fetchState(ctx context.Context, b *consensus.Block, parent *block
 	return state, err
 }
 
-// checkBody checks that a block's operations match its change of the Directory or its election, and that its
-// content commits to the engine's state and the roll after the parent. state is nil if the engine no longer
-// has the parent.
+// checkBody checks that the changes to candidates, votes and seats in a block's body match the block's change
+// of the Directory or its election. It also checks that the block's content has the hash of the engine's
+// state and the [term.Roll] after the parent. state is that engine state, or nil if the engine no longer has
+// the parent.
 func (n *Node) checkBody(b *consensus.Block, parent *blockState, v executionResult, state []byte) error {
 	if want := n.engine.Body(parent.id, b.EngineBody(), v.effect.change(v.state.roll)); !bytes.Equal(want, b.EngineBody()) {
 		return fmt.Errorf("block %s: %w: its changes to candidates, votes or seats are not the due ones", b.ID.Short(), consensus.ErrInvalid)

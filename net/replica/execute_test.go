@@ -10,21 +10,21 @@ import (
 	"aergo/repo/object"
 )
 
-// stuck is a source that blocks until the end of the test, even if its context is cancelled.
-type stuck struct {
+// blockingSource is a source that blocks until the end of the test, even if its context is cancelled.
+type blockingSource struct {
 	repo.Source
 	end chan struct{}
 }
 
 var errOver = errors.New("the test is over")
 
-func (s stuck) Get(context.Context, object.Hash) ([]byte, error) {
+func (s blockingSource) Get(context.Context, object.Hash) ([]byte, error) {
 	<-s.end
 	return nil, errOver
 }
 
 // Gather implements repo.Gatherer.
-func (s stuck) Gather(context.Context, repo.Walk) error {
+func (s blockingSource) Gather(context.Context, repo.Walk) error {
 	<-s.end
 	return errOver
 }
@@ -32,9 +32,9 @@ func (s stuck) Gather(context.Context, repo.Walk) error {
 // TestProducerFallsSilent has a producer send the objects of its block to one other node only. The rest
 // get them from that node without waiting for the producer.
 func TestProducerFallsSilent(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
-		w.begin()
+		w.startAll()
 		end := make(chan struct{})
 		t.Cleanup(func() { close(end) })
 		silent := w.member("d3")
@@ -42,7 +42,7 @@ func TestProducerFallsSilent(t *testing.T) {
 			if to == "d0" {
 				return from
 			}
-			return stuck{from, end}
+			return blockingSource{from, end}
 		})
 		must.Do(t, silent.node.Do(t.Context(), silent.repo, func(r *repo.Repo) error {
 			_, err := r.CreateTag(t.Context(), "v1", "master", "")

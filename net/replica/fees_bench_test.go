@@ -20,15 +20,16 @@ import (
 	"aergo/repo"
 )
 
-// feeLoad is some batches of equal shape, from authors who take turns.
+// feeLoad describes a workload: batches of the same shape, signed by the authors in turn.
 type feeLoad struct {
 	name                    string
 	authors, batches, lines int
-	line                    string // with %d for a unique number
+	line                    string // a format in which %d stands for a unique number
 }
 
-// BenchmarkFees reports the share of its rate that a network of four delegates keeps with fees. A saturated
-// network's rate is the inverse of the processor time for a transaction, which other programs disturb less.
+// BenchmarkFees reports the percentage of its throughput that a network of four delegates retains when it
+// charges fees. It measures processor time per transaction, which is the inverse of a saturated network's
+// throughput and is less affected by other programs than elapsed time.
 func BenchmarkFees(b *testing.B) {
 	const (
 		put      = `{"op":"put","table":"t","key":"%d","fields":{"n":1}}`
@@ -57,7 +58,7 @@ func processorTime(b *testing.B) time.Duration {
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
-// run returns the processor time of all nodes until the load is final.
+// run submits the workload and returns the processor time that all nodes use until it is final.
 func (l feeLoad) run(b *testing.B, hasFees bool) time.Duration {
 	const clients = 128
 	var users []string
@@ -69,9 +70,9 @@ func (l feeLoad) run(b *testing.B, hasFees bool) time.Duration {
 	if hasFees {
 		w.amend("governor=governor")
 	}
-	// Each node compiles the contracts when they are first called.
+	// Warm up, because each node compiles the contracts at their first call.
 	w.member("d0").call("d0", "treasury.transfer", "first", 1)
-	w.settled()
+	w.awaitSameHead()
 
 	signed := make([]repo.Submission, l.batches)
 	for i := range signed {
@@ -79,10 +80,10 @@ func (l feeLoad) run(b *testing.B, hasFees bool) time.Duration {
 		for j := range lines {
 			lines[j] = fmt.Sprintf(l.line, i*l.lines+j)
 		}
-		signed[i] = w.member("d0").hold(users[i%len(users)], lines...)
+		signed[i] = w.member("d0").signBatch(users[i%len(users)], lines...)
 	}
 
-	runtime.GC() // the garbage of signing is not the load's
+	runtime.GC() // do not measure collecting the garbage from signing
 	began := processorTime(b)
 	var group sync.WaitGroup
 	for c := range clients {
@@ -106,8 +107,8 @@ func (w *world) stopAll() {
 	}
 }
 
-// hold returns a signed batch without submitting it.
-func (m *member) hold(author string, lines ...string) repo.Submission {
+// signBatch returns a signed batch without submitting it.
+func (m *member) signBatch(author string, lines ...string) repo.Submission {
 	out, err := m.repo.SubmitLines(m.w.t.Context(), strings.NewReader(strings.Join(lines, "\n")), repo.SubmitRequest{As: author, Hold: true})
 	must.Do(m.w.t, err)
 	return *out.Signed
@@ -131,16 +132,16 @@ func (m *member) submitAll(ctx context.Context, all ...repo.Submission) error {
 	return nil
 }
 
-// BenchmarkFlood reports the median time until a paid batch is final, alone and while the same node gets
-// 1,000 batches a second from an account without funds. The two take turns.
+// BenchmarkFlood reports the median time until a paid batch is final, both on an idle node and on a node that
+// receives 1,000 batches a second from an account without funds. The two measurements alternate.
 func BenchmarkFlood(b *testing.B) {
 	w := newTreasury(b, directory.Instant, "ann")
 	w.amend("governor=governor")
-	w.settled()
+	w.awaitSameHead()
 	m := w.member("d1")
 	var unpaid []repo.Submission
 	for i := range 100 {
-		unpaid = append(unpaid, m.hold("poor", repotest.PutLine(fmt.Sprint("flood ", i), 1)))
+		unpaid = append(unpaid, m.signBatch("poor", repotest.PutLine(fmt.Sprint("flood ", i), 1)))
 	}
 
 	var times [2][]time.Duration
@@ -151,7 +152,7 @@ func BenchmarkFlood(b *testing.B) {
 			if kind == 1 {
 				flood.Go(func() { m.flood(ctx, unpaid) })
 			}
-			s, began := m.hold("ann", repotest.PutLine(fmt.Sprint(kind, " ", len(times[kind])), 1)), time.Now()
+			s, began := m.signBatch("ann", repotest.PutLine(fmt.Sprint(kind, " ", len(times[kind])), 1)), time.Now()
 			must.Do(b, m.submitAll(b.Context(), s))
 			times[kind] = append(times[kind], time.Since(began))
 			stop()
@@ -164,7 +165,7 @@ func BenchmarkFlood(b *testing.B) {
 	}
 }
 
-// flood submits a batch for each millisecond until ctx ends. All have to be refused.
+// flood submits one batch per millisecond until ctx is done. Each must be refused for lack of funds.
 func (m *member) flood(ctx context.Context, unpaid []repo.Submission) {
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()

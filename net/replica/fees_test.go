@@ -15,15 +15,16 @@ import (
 	"aergo/table/value"
 )
 
-// newTreasury starts four delegates with the templates of the economy, which do not govern yet. Of the
-// delegates only d0 has tokens. The users have some too, and may write, as poor may.
+// newTreasury starts four delegates and installs the contracts treasury, stake and governor, without making
+// the governor active. It mints tokens for d0 and for the given users. Anyone may write, including the
+// identity "poor", which has no tokens.
 func newTreasury(t testing.TB, engine string, users ...string) *world {
 	t.Helper()
 	changes := []directory.Change{repotest.Granted(directory.Anyone, "*", directory.Write), repotest.Added("poor")}
 	for _, name := range users {
 		changes = append(changes, repotest.Added(name))
 	}
-	w := newWorldBy(t, engine, 4, changes...)
+	w := newWorldWithEngine(t, engine, 4, changes...)
 	w.ring = repotest.Keyring(t, append(append([]string{"poor"}, w.names...), users...)...)
 	for _, name := range w.names {
 		w.member(name).start()
@@ -55,16 +56,16 @@ func (m *member) balance(holder string) uint64 {
 func TestFeesOnWholeNodes(t *testing.T) {
 	for _, engine := range []string{directory.DPoS, directory.Instant} {
 		t.Run(engine, func(t *testing.T) {
-			inOwnTime(t, func(t *testing.T) {
+			withSimulatedTime(t, func(t *testing.T) {
 				ctx, w := t.Context(), newTreasury(t, engine, "ann")
 				w.amend("governor=governor", "term_rounds=1")
-				w.settled()
+				w.awaitSameHead()
 				first, other := w.member("d0"), w.member("d2")
 				pays := func(what string, do func()) {
 					before := first.balance("ann")
 					do()
 					must.Become(t, "a fee for "+what, func() bool { return first.balance("ann") < before })
-					w.settled()
+					w.awaitSameHead()
 				}
 
 				pays("a submission", func() { other.submitFinal("ann", repotest.PutLine("submitted", 1)) })

@@ -95,7 +95,7 @@ func (n *Node) sendFiles(ctx context.Context, to key.Public, files []object.File
 }
 
 func (n *Node) sendFilesTo(ctx context.Context, id peer.ID, files []object.FileRef) error {
-	other, err := n.opts.Remote(ctx, id) // a connection of its own, because this may take long
+	other, err := n.opts.Remote(ctx, id) // a separate connection, because the transfer may take long
 	if err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ func (n *Node) sendFilesTo(ctx context.Context, id peer.ID, files []object.FileR
 func (n *Node) fetchFiles(ctx context.Context, from peer.ID, files []object.FileRef, wait time.Duration) error {
 	opening, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	other, err := n.opts.Remote(opening, from) // a connection of its own, because this may take long
+	other, err := n.opts.Remote(opening, from) // a separate connection, because the transfer may take long
 	if err != nil {
 		return err
 	}
@@ -169,7 +169,7 @@ func (n *Node) isFinalElsewhere(height uint64) bool {
 const (
 	// backfillSlots is the number of slots between checks for missing files.
 	backfillSlots = 16
-	// maxBackfillPause is the longest pause after failed attempts to fetch them.
+	// maxBackfillPause is the longest pause after failed attempts to fetch missing files.
 	maxBackfillPause = time.Hour
 )
 

@@ -23,16 +23,16 @@ import (
 	"aergo/repo/store"
 )
 
-// newFileWorld is newWorld with delegates that know files.
+// newFileWorld is like newWorld, but its delegates declare an edition that supports stored files.
 func newFileWorld(t testing.TB, n int) *world {
 	var known []directory.Change
 	for i := range n {
 		known = append(known, directory.KnownEdition(fmt.Sprintf("d%d", i), branch.Edition))
 	}
-	return newWorldBy(t, directory.DPoS, n, known...)
+	return newWorldWithEngine(t, directory.DPoS, n, known...)
 }
 
-// picture returns what a file holds: several pieces.
+// picture returns 3 MiB of pseudorandom file content, enough for several pieces.
 func picture(seed byte) string {
 	data := make([]byte, 3<<20)
 	at := object.Sum([]byte{seed})
@@ -45,29 +45,29 @@ func picture(seed byte) string {
 	return string(data)
 }
 
-// putFile makes a pending file.
-func putFile(t testing.TB, r *repo.Repo, path, holds string) {
+// putFile adds a file to the repository without committing it.
+func putFile(t testing.TB, r *repo.Repo, path, content string) {
 	t.Helper()
 	var in bytes.Buffer
 	p := filetable.NewPacker(&in)
-	must.Do(t, p.Add(filetable.Header{Path: path}, strings.NewReader(holds)))
+	must.Do(t, p.Add(filetable.Header{Path: path}, strings.NewReader(content)))
 	must.Do(t, p.Close())
 	_, err := r.PutFiles(t.Context(), &in, filetable.PutRequest{})
 	must.Do(t, err)
 }
 
 // commitFile commits a file.
-func commitFile(t testing.TB, r *repo.Repo, path, holds string) object.FileRef {
+func commitFile(t testing.TB, r *repo.Repo, path, content string) object.FileRef {
 	t.Helper()
-	putFile(t, r, path, holds)
+	putFile(t, r, path, content)
 	_, err := r.Commit(t.Context(), repo.CommitRequest{Message: path})
 	must.Do(t, err)
-	ref, err := object.CutFile(strings.NewReader(holds), func(object.Hash, []byte) error { return nil })
+	ref, err := object.CutFile(strings.NewReader(content), func(object.Hash, []byte) error { return nil })
 	must.Do(t, err)
 	return ref
 }
 
-// readFile returns what a file of the branch master holds.
+// readFile returns the content of a file on the branch master.
 func readFile(t testing.TB, r *repo.Repo, path string) (string, error) {
 	t.Helper()
 	var out strings.Builder
@@ -83,12 +83,12 @@ func readFile(t testing.TB, r *repo.Repo, path string) (string, error) {
 	return out.String(), err
 }
 
-// wantFile waits until a node's repository has a file.
-func (m *member) wantFile(path, holds string) {
+// wantFile waits until the member's repository has a file with the given path and content.
+func (m *member) wantFile(path, content string) {
 	m.w.t.Helper()
 	must.Become(m.w.t, fmt.Sprintf("%s at %s", path, m.name), func() bool {
 		got, err := readFile(m.w.t, m.repo, path)
-		return err == nil && got == holds
+		return err == nil && got == content
 	})
 }
 
@@ -107,7 +107,7 @@ func (m *member) clone(who string) *repo.Repo {
 	return r
 }
 
-// push pushes the branch master of a clone to a node, as a daemon takes it.
+// push pushes the branch master of a clone to the member, in the same steps as a daemon that receives a push.
 func (m *member) push(from *repo.Repo) error {
 	head, err := from.Resolve(m.w.t.Context(), "master")
 	must.Do(m.w.t, err)
@@ -117,7 +117,7 @@ func (m *member) push(from *repo.Repo) error {
 	return m.merge(m.w.t.Context(), from)
 }
 
-// merge is push without having anybody take files.
+// merge is like push, but does not first distribute the contents of files to the delegates.
 func (m *member) merge(ctx context.Context, from *repo.Repo) error {
 	head, err := from.Resolve(ctx, "master")
 	must.Do(m.w.t, err)
@@ -128,12 +128,13 @@ func (m *member) merge(ctx context.Context, from *repo.Repo) error {
 	})
 }
 
-// TestFilesSurviveADelegate pushes a file to one of four delegates, which is lost as soon as the push is
-// final. The others have what the file holds, and so has a clone of each.
+// TestFilesSurviveADelegate pushes a file to one of four delegates, and stops that delegate as soon as the
+// push is final. The other delegates must have the file's content, and a clone must be able to get it from
+// them.
 func TestFilesSurviveADelegate(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newFileWorld(t, 4)
-		w.begin()
+		w.startAll()
 		author := w.member("d0").clone("d0")
 		commitFile(t, author, "a.png", picture(1))
 		must.Do(t, w.member("d0").push(author))
@@ -151,9 +152,9 @@ func TestFilesSurviveADelegate(t *testing.T) {
 
 // TestFilesAreSubmitted submits a row with a file to a node.
 func TestFilesAreSubmitted(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newFileWorld(t, 4)
-		w.begin()
+		w.startAll()
 		m := w.member("d1")
 		putFile(t, m.repo, "b.png", picture(2))
 		_, _, err := m.repo.HandOver(t.Context(), repo.CommitRequest{As: "d0", Message: "Another picture"})
@@ -169,11 +170,12 @@ func TestFilesAreSubmitted(t *testing.T) {
 	})
 }
 
-// TestFilesOfAMerge merges at a node what was fetched there. A quorum has the file before the merge.
+// TestFilesOfAMerge fetches a commit with a file at one node and merges it there. A quorum of delegates must
+// have the file before the merge.
 func TestFilesOfAMerge(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newFileWorld(t, 4)
-		w.begin()
+		w.startAll()
 		author, m := w.member("d0").clone("d0"), w.member("d1")
 		f := commitFile(t, author, "a.png", picture(1))
 		head, err := author.Resolve(t.Context(), "master")
@@ -204,11 +206,12 @@ func TestFilesOfAMerge(t *testing.T) {
 	})
 }
 
-// TestFilesForWhoWasAway pushes a file while one of four delegates is away. It gets it when it is back.
+// TestFilesForWhoWasAway pushes a file while one of four delegates is offline. That delegate must fetch the
+// file when it restarts.
 func TestFilesForWhoWasAway(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newFileWorld(t, 4)
-		w.begin()
+		w.startAll()
 		author := w.member("d0").clone("d0")
 		w.member("d3").stop()
 		commitFile(t, author, "a.png", picture(1))
@@ -216,18 +219,19 @@ func TestFilesForWhoWasAway(t *testing.T) {
 		w.member("d3").start()
 		w.member("d3").wantFile("a.png", picture(1))
 		w.member("d3").stop()
-		must.Do(t, util.RemoveAll(w.member("d3").disk, "contents")) // as an earlier version leaves it
+		must.Do(t, util.RemoveAll(w.member("d3").disk, "contents")) // as left by a version that stored no files
 		w.member("d3").start()
 		w.member("d3").wantFile("a.png", picture(1))
 	})
 }
 
-// TestFilesNobodyElseHas has a delegate propose a file that it keeps from the others: they do not vote for
-// it, and go on. When they can get the file, they do.
+// TestFilesNobodyElseHas has a delegate propose a block with a file whose content it withholds. The other
+// delegates must not vote for that block, and must keep making their own. They accept the file once its
+// content is available.
 func TestFilesNobodyElseHas(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newFileWorld(t, 4)
-		w.begin()
+		w.startAll()
 		author, liar := w.member("d0").clone("d0"), w.member("d3")
 		f := commitFile(t, author, "a.png", picture(1))
 		must.Do(t, (statemachine.Machine{Repo: liar.repo}).TakeFiles(t.Context(), repo.AsRemote(author).Objects(), []object.FileRef{f}))
@@ -256,7 +260,7 @@ func TestFilesNobodyElseHas(t *testing.T) {
 	})
 }
 
-// withholdingSource is a source without one object.
+// withholdingSource is a source that claims not to have one object.
 type withholdingSource struct {
 	repo.Source
 	what object.Hash
@@ -269,12 +273,13 @@ func (s withholdingSource) Get(ctx context.Context, h object.Hash) ([]byte, erro
 	return s.Source.Get(ctx, h)
 }
 
-// TestFilesNeedAQuorumThatTakesThem pushes a file to a network half of which runs an earlier version.
+// TestFilesNeedAQuorumThatTakesThem checks that pushing a file fails if half of the delegates run a version
+// that does not support files.
 func TestFilesNeedAQuorumThatTakesThem(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newFileWorld(t, 4)
 		w.member("d2").takesNoFiles, w.member("d3").takesNoFiles = true, true
-		w.begin()
+		w.startAll()
 		author := w.member("d0").clone("d0")
 		commitFile(t, author, "a.png", picture(1))
 		if err := w.member("d0").push(author); !errors.Is(err, statemachine.ErrNetworkFiles) {

@@ -21,8 +21,9 @@ func (n *Node) Govern(ctx context.Context, by *repo.Repo, req repo.DirectoryChan
 	for {
 		moved := n.directoryChanged.changed()
 
-		// Signing again while a block can still include the last attempt would apply the change twice. The
-		// check precedes findDecided because it also fails for a change that has just been decided.
+		// Signing again while a block can still include the last attempt would apply the change twice.
+		// checkChange must run before findDecided, because checkChange also fails for a change that has just
+		// been decided.
 		open := len(signed) > 0 && n.checkChange(ctx, signed[len(signed)-1]) == nil
 		if out, done, err := findDecided(ctx, by, signed); err != nil || done {
 			return out, err
@@ -69,8 +70,8 @@ func (n *Node) GovernSigned(ctx context.Context, s repo.Submission) (repo.Direct
 	}
 }
 
-// sign signs a change of the Directory. If a governor has seated the delegates, they are the voters of an
-// amendment that the change proposes.
+// sign signs a change of the Directory. If the change proposes an amendment, and the delegates were elected
+// under a governor contract, these delegates become the amendment's voters.
 func (n *Node) sign(ctx context.Context, by *repo.Repo, req repo.DirectoryChange) (repo.Submission, error) {
 	if seated := n.headRoll.Load().Delegates(); seated != nil {
 		d, err := admin.CurrentDirectory(ctx, by.Inside())

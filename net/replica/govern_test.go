@@ -11,15 +11,15 @@ import (
 	"aergo/repo"
 )
 
-// tokens returns a change of d1's tokens.
+// tokens returns a Directory change that sets the tokens of d1 to n.
 func tokens(n uint64) repo.DirectoryChange {
 	return repo.DirectoryChange{As: "d0", Changes: []directory.Change{{Allot: &directory.Allotment{Name: "d1", Amount: n}}}}
 }
 
-// TestContradictingChanges makes contradicting changes of the Directory at several nodes at once. All
+// TestContradictingChanges makes conflicting changes to the Directory at several nodes concurrently. All must
 // become final, each in its own block.
 func TestContradictingChanges(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 3)
 		const callers = 6
 		type answer struct {
@@ -62,13 +62,14 @@ func TestContradictingChanges(t *testing.T) {
 	})
 }
 
-// TestChangeIsMadeOnce wakes a caller of Govern whose change is still open, as the start of a node or an
-// unrelated change does. A second signature would put the same change into a second block.
+// TestChangeIsMadeOnce spuriously wakes a caller of Govern whose change is not final yet, as a node's start
+// or an unrelated change does. The caller must not sign the change again, which would put it into a second
+// block.
 func TestChangeIsMadeOnce(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 3)
 		d0 := w.member("d0")
-		d0.start() // alone, so that nothing becomes final
+		d0.start() // without a quorum, nothing becomes final
 		before, err := d0.repo.Directory(t.Context())
 		must.Do(t, err)
 
@@ -77,14 +78,14 @@ func TestChangeIsMadeOnce(t *testing.T) {
 			_, err := d0.node.Govern(t.Context(), d0.repo, tokens(200))
 			governed <- err
 		}()
-		letPass(t, time.Second)
+		advanceTime(t, time.Second)
 		d0.node.directoryChanged.notify()
-		letPass(t, time.Second)
+		advanceTime(t, time.Second)
 
 		w.member("d1").start()
 		w.member("d2").start()
 		must.Do(t, <-governed)
-		letPass(t, 3*time.Second)
+		advanceTime(t, 3*time.Second)
 		after, err := d0.repo.Directory(t.Context())
 		must.Do(t, err)
 		if after.Height != before.Height+1 {
@@ -93,10 +94,10 @@ func TestChangeIsMadeOnce(t *testing.T) {
 	})
 }
 
-// TestGovernSigned submits changes that were signed elsewhere. One is accepted once, and a contradicting
-// one is refused.
+// TestGovernSigned submits Directory changes that were signed in advance. Submitting a change twice applies
+// it once, and a conflicting change or a wrong signature is refused.
 func TestGovernSigned(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 2)
 		for _, name := range w.names {
 			w.member(name).start()

@@ -18,7 +18,7 @@ import (
 	"aergo/repo"
 )
 
-// commit commits what fn makes pending as d0, in the turn of a member.
+// commit runs fn and commits its changes as d0, during the member's turn to make a block.
 func (m *member) commit(fn func(r *repo.Repo) error) error {
 	ctx := m.w.t.Context()
 	opts := m.options()
@@ -44,8 +44,8 @@ func (w *world) setGovernor(source string) {
 	}))
 }
 
-// chair calls a function of the contract council in the turn of a member.
-func (m *member) chair(function string, words ...string) error {
+// callCouncil calls a function of the contract council during the member's turn to make a block.
+func (m *member) callCouncil(function string, words ...string) error {
 	return m.commit(func(r *repo.Repo) error {
 		req := repo.CallRequest{Words: words}
 		req.Contract, req.Function = "council", function
@@ -54,7 +54,7 @@ func (m *member) chair(function string, words ...string) error {
 	})
 }
 
-// newCouncil starts a network of three delegates that the template council governs.
+// newCouncil starts a network of three delegates whose governor is the contract template council.
 func newCouncil(t *testing.T, engine string) *world {
 	t.Helper()
 	w := newGoverned(t, engine, 3)
@@ -65,7 +65,7 @@ func newCouncil(t *testing.T, engine string) *world {
 	return w
 }
 
-// head returns the height of the member's final master, and who has made that block.
+// head returns the height and the producer of the member's newest final block on master.
 func (m *member) head() (height uint64, producer string) {
 	b, err := m.repo.Resolve(m.w.t.Context(), "master")
 	must.Do(m.w.t, err)
@@ -76,37 +76,37 @@ func (m *member) head() (height uint64, producer string) {
 	return block.Height, block.Producer.Name
 }
 
-// TestGovernorNamesProducers has the contract give heights to delegates, with each engine in which they take
-// turns.
+// TestGovernorNamesProducers has the governor contract assign heights to delegates, and checks who produces
+// each block. It runs with every engine in which delegates take turns.
 func TestGovernorNamesProducers(t *testing.T) {
 	for _, engine := range directory.Engines() {
 		if (directory.Network{Engine: engine}).HasLeader() {
 			continue
 		}
 		t.Run(engine, func(t *testing.T) {
-			inOwnTime(t, func(t *testing.T) {
+			withSimulatedTime(t, func(t *testing.T) {
 				w := newCouncil(t, engine)
 				first, turns := w.member("d0"), []string{"d2", "d2", "d1"}
 				height, _ := first.head()
 				for i, name := range turns {
-					must.Do(t, first.chair("assign", fmt.Sprint(int(height)+len(turns)+1+i), name))
+					must.Do(t, first.callCouncil("assign", fmt.Sprint(int(height)+len(turns)+1+i), name))
 				}
 
-				if err := first.chair("prefer", "d0", "1"); !errors.Is(err, governance.ErrDenied) {
+				if err := first.callCouncil("prefer", "d0", "1"); !errors.Is(err, governance.ErrDenied) {
 					t.Errorf("in the turn of another: %v", err)
 				}
 				if s, err := first.node.Status(t.Context()); err != nil || !slices.Equal(s.Producers, turns[:1]) {
 					t.Errorf("the status names the producers %v: %v", s.Producers, err)
 				}
-				first.refusedByAll()
-				must.Do(t, first.node.Do(t.Context(), first.repo, func(r *repo.Repo) error { // the rest goes on
+				first.wantBlockRefused()
+				must.Do(t, first.node.Do(t.Context(), first.repo, func(r *repo.Repo) error { // tags are not restricted
 					_, err := r.CreateTag(t.Context(), "meanwhile", "master", "")
 					return err
 				}))
 
 				for i, want := range turns {
 					first.submit(fmt.Sprint("row ", i))
-					w.agree(2 + i)
+					w.awaitAgreement(2 + i)
 					if _, got := first.head(); got != want {
 						t.Errorf("%s has made block %d, want %s", got, i, want)
 					}
@@ -116,8 +116,9 @@ func TestGovernorNamesProducers(t *testing.T) {
 	}
 }
 
-// refusedByAll makes a block of master that the member may not make, and checks that no node takes it.
-func (m *member) refusedByAll() {
+// wantBlockRefused makes a block on master that the governor does not allow the member to produce, and checks
+// that every node refuses it.
+func (m *member) wantBlockRefused() {
 	t, machine := m.w.t, m.node.opts.Repo
 	before, err := machine.Tree(t.Context())
 	must.Do(t, err)
@@ -152,12 +153,13 @@ func (m *member) refusedByAll() {
 
 // TestGovernorOrders has the contract put the later of two waiting submissions first.
 func TestGovernorOrders(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newCouncil(t, directory.Solo)
 		leader := w.member("d0")
-		must.Do(t, leader.chair("prefer", "d2", "5"))
+		must.Do(t, leader.callCouncil("prefer", "d2", "5"))
 
-		// Both wait at the leader itself: what others relay can reach it in two turns.
+		// Queue both submissions at the stopped leader, because submissions relayed by other nodes could
+		// arrive in different turns.
 		leader.stop()
 		stopped, err := repo.Open(leader.disk, leader.options())
 		must.Do(t, err)
@@ -170,7 +172,7 @@ func TestGovernorOrders(t *testing.T) {
 		rest()
 		must.Do(t, stopped.Close())
 		leader.start()
-		w.agree(3)
+		w.awaitAgreement(3)
 
 		l, err := leader.repo.Inside().Ledger(t.Context())
 		must.Do(t, err)
@@ -194,7 +196,7 @@ func TestGovernorOrders(t *testing.T) {
 }
 
 func TestAnOpenGovernorIsNotProposed(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newGoverned(t, directory.Solo, 1)
 		settings := []directory.Setting{{Name: directory.SettingGovernor, Value: "council"}}
 		err := w.member("d0").govern(directory.Change{Propose: &directory.Amendment{Settings: settings, Until: math.MaxInt64}})

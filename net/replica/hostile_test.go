@@ -24,14 +24,14 @@ type liar struct {
 	lie      lie
 	serve    func(to string, from repo.Source) repo.Source
 	lieCount int                              // number of lies
-	bent     map[object.Hash]*consensus.Block // manipulated blocks by the ids of the honest ones
+	forged   map[object.Hash]*consensus.Block // forged blocks, by the ID of the honest block
 	data     map[object.Hash][]byte           // contents of manipulated blocks
 }
 
-// lie manipulates a block.
-type lie func(told *contentReply)
+// lie manipulates the draft of a forged block.
+type lie func(told *blockDraft)
 
-type contentReply struct {
+type blockDraft struct {
 	content  *directorytree.Content
 	data     []byte // replaces the encoded content unless it is nil
 	withheld bool   // whether the content is not sent
@@ -52,11 +52,12 @@ func (l *liar) lies() int {
 	return l.lieCount
 }
 
-// bend manipulates a message of the engine. The node's loop calls it.
-func (l *liar) bend(m *member, message []byte) []byte {
+// tamper returns an outgoing message of the engine with the member's own blocks replaced by forged blocks. It
+// runs on the node's event loop.
+func (l *liar) tamper(m *member, message []byte) []byte {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.lie == nil && len(l.bent) == 0 {
+	if l.lie == nil && len(l.forged) == 0 {
 		return message
 	}
 	heard, err := readMessage(consensus.DecodeHeader, message)
@@ -72,10 +73,10 @@ func (l *liar) bend(m *member, message []byte) []byte {
 		if b.Producer != m.key.Public() || b.Content.IsZero() {
 			continue
 		}
-		if l.bent[b.ID] == nil && l.lie != nil {
-			l.make(m, b)
+		if l.forged[b.ID] == nil && l.lie != nil {
+			l.forgeBlock(m, b)
 		}
-		if other := l.bent[b.ID]; other != nil {
+		if other := l.forged[b.ID]; other != nil {
 			blocks[i] = other
 			if data := l.data[other.ID]; data != nil {
 				contents = append(contents, data)
@@ -85,7 +86,7 @@ func (l *liar) bend(m *member, message []byte) []byte {
 	return wrapInEpoch(heard.epoch, consensusMessage(consensus.Announce{Blocks: blocks}, contents))
 }
 
-func (l *liar) make(m *member, b *consensus.Block) {
+func (l *liar) forgeBlock(m *member, b *consensus.Block) {
 	at := m.node.states[b.ID]
 	if at == nil || at.parent == nil {
 		return
@@ -94,7 +95,7 @@ func (l *liar) make(m *member, b *consensus.Block) {
 	must.Do(m.w.t, err)
 	ops, err := dpos.DecodeOperations(b.EngineBody())
 	must.Do(m.w.t, err)
-	x := &contentReply{content: content, body: ops, parent: at.parent, by: b.Producer}
+	x := &blockDraft{content: content, body: ops, parent: at.parent, by: b.Producer}
 	l.lie(x)
 	if x.data == nil {
 		x.data = x.content.Encode()
@@ -105,17 +106,17 @@ func (l *liar) make(m *member, b *consensus.Block) {
 	raw := h.Encode()
 	bent, err := consensus.NewBlock(consensus.DecodeHeader, raw, m.key.Sign(key.DomainBlock, h.Lineage, object.Sum(raw)), body)
 	must.Do(m.w.t, err)
-	if l.bent == nil {
-		l.bent, l.data = map[object.Hash]*consensus.Block{}, map[object.Hash][]byte{}
+	if l.forged == nil {
+		l.forged, l.data = map[object.Hash]*consensus.Block{}, map[object.Hash][]byte{}
 	}
-	l.bent[b.ID] = bent
+	l.forged[b.ID] = bent
 	if !x.withheld {
 		l.data[bent.ID] = x.data
 	}
 	l.lieCount++
 }
 
-// remote returns the copy of the repository that a node gets from the liar.
+// remote returns the liar's repository as the node named to sees it.
 func (l *liar) remote(to string, r repo.Remote) repo.Remote {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -133,16 +134,16 @@ type sourceRemote struct {
 
 func (s sourceRemote) Objects() repo.Source { return s.from }
 
-// silence is a source that never answers.
-type silence struct{ repo.Source }
+// silentSource is a source that never answers.
+type silentSource struct{ repo.Source }
 
-func (silence) Get(ctx context.Context, _ object.Hash) ([]byte, error) {
+func (silentSource) Get(ctx context.Context, _ object.Hash) ([]byte, error) {
 	<-ctx.Done()
 	return nil, ctx.Err()
 }
 
 // Gather implements repo.Gatherer.
-func (silence) Gather(ctx context.Context, _ repo.Walk) error {
+func (silentSource) Gather(ctx context.Context, _ repo.Walk) error {
 	<-ctx.Done()
 	return ctx.Err()
 }
@@ -154,9 +155,9 @@ func (u badSealSource) Seal(context.Context, object.Hash) ([]byte, error) {
 	return make([]byte, object.SealSize), nil
 }
 
-// change returns a lie that moves the branch master to another head.
-func change(head object.Hash) lie {
-	return func(x *contentReply) {
+// moveMaster returns a lie that moves the branch master to another head.
+func moveMaster(head object.Hash) lie {
+	return func(x *blockDraft) {
 		b, _ := x.parent.tree.Branch("master")
 		b.Head = head
 		next := x.parent.tree.With(directorytree.Change{Branches: []ref.Branch{b}})
@@ -167,11 +168,11 @@ func change(head object.Hash) lie {
 // TestLyingDelegate has one of four delegates send manipulated blocks. The others refuse them and
 // continue. When the delegate is honest again, its pending calls succeed.
 func TestLyingDelegate(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
-		w.begin()
+		w.startAll()
 		w.member("d0").submit("one")
-		w.agree(2)
+		w.awaitAgreement(2)
 		bad := w.member("d3")
 		first, _ := w.first.Branch("master")
 		rows := 2
@@ -180,27 +181,27 @@ func TestLyingDelegate(t *testing.T) {
 			lie   lie
 			serve func(to string, from repo.Source) repo.Source
 		}{
-			{name: "a tree that does not follow from the change", lie: func(x *contentReply) { x.content.Tree[0] ^= 1 }},
-			{name: "another history", lie: func(x *contentReply) { x.content.History[0] ^= 1 }},
-			{name: "another state of the engine", lie: func(x *contentReply) { x.content.Engine[0] ^= 1 }},
-			{name: "a content that cannot be read", lie: func(x *contentReply) { x.data = []byte("content") }},
-			{name: "a content that nobody has", lie: func(x *contentReply) { x.data, x.withheld = []byte("withheld"), true }},
-			{name: "stakes that nobody has changed", lie: func(x *contentReply) {
+			{name: "a tree that does not follow from the change", lie: func(x *blockDraft) { x.content.Tree[0] ^= 1 }},
+			{name: "another history", lie: func(x *blockDraft) { x.content.History[0] ^= 1 }},
+			{name: "another state of the engine", lie: func(x *blockDraft) { x.content.Engine[0] ^= 1 }},
+			{name: "a content that cannot be read", lie: func(x *blockDraft) { x.data = []byte("content") }},
+			{name: "a content that nobody has", lie: func(x *blockDraft) { x.data, x.withheld = []byte("withheld"), true }},
+			{name: "stakes that nobody has changed", lie: func(x *blockDraft) {
 				x.body = append(x.body, dpos.Operation{Kind: dpos.OpStake, Key: x.by, Amount: 1})
 			}},
-			{name: "a branch that goes back", lie: change(first.Head)},
-			{name: "a head that nobody has", lie: change(object.Hash{1})},
-			{name: "no answer", serve: func(_ string, from repo.Source) repo.Source { return silence{from} }},
+			{name: "a branch that goes back", lie: moveMaster(first.Head)},
+			{name: "a head that nobody has", lie: moveMaster(object.Hash{1})},
+			{name: "no answer", serve: func(_ string, from repo.Source) repo.Source { return silentSource{from} }},
 			{name: "wrong seals", serve: func(_ string, from repo.Source) repo.Source { return badSealSource{from} }},
 			{name: "an answer for one alone", serve: func(to string, from repo.Source) repo.Source {
 				if to == "d0" {
 					return from
 				}
-				return silence{from}
+				return silentSource{from}
 			}},
 		} {
 			t.Log(c.name)
-			for _, m := range w.nodes { // so that all nodes connect again
+			for _, m := range w.nodes { // force the nodes to reconnect
 				must.Do(t, m.node.awaitInLoop(t.Context(), func() { m.node.remotes.close() }))
 			}
 			bad.lies.setLie(c.lie, c.serve)
@@ -219,14 +220,15 @@ func TestLyingDelegate(t *testing.T) {
 			}
 			bad.lies.setLie(nil, nil)
 			must.Do(t, <-done)
-			w.agree(rows)
+			w.awaitAgreement(rows)
 		}
-		w.sound()
+		w.checkIntact()
 	})
 }
 
-// sound checks that all repositories are intact, and that nobody was convicted.
-func (w *world) sound() {
+// checkIntact checks that all repositories are intact, and that no delegate has been jailed for double
+// signing.
+func (w *world) checkIntact() {
 	w.t.Helper()
 	for _, name := range w.names {
 		m := w.member(name)

@@ -103,8 +103,8 @@ func (n *Node) joinFrom(ctx context.Context, id peer.ID) (*startingPoint, error)
 	return out, n.checkEpoch(ctx, out)
 }
 
-// checkEpoch checks that a snapshot's opening belongs to the epoch of its tree. The blocks of the tree must
-// have been fetched.
+// checkEpoch checks that the snapshot's opening block, the first block of an epoch, starts the epoch that the
+// snapshot's tree belongs to. The blocks of the tree must have been fetched.
 func (n *Node) checkEpoch(ctx context.Context, s *startingPoint) error {
 	if o := s.opening; o != nil && (o.Height > uint64(len(s.blocks)) || s.blocks[o.Height-1] != o.ID) {
 		return fmt.Errorf("snapshot: %w: its opening block is not on the chain", consensus.ErrInvalid)
@@ -175,7 +175,7 @@ func (n *Node) fetchTree(ctx context.Context, tree *directorytree.Tree, from pee
 	_, err = n.opts.Repo.FollowErasures(ctx, other) // no peer can serve erased values any more
 	var floor []object.Hash
 	if err == nil && isFinal && n.opts.Repo.Inside().Boundary() != nil {
-		refs, _ := other.Refs(ctx) // without them the peer is asked for all blocks
+		refs, _ := other.Refs(ctx) // on error, the peer is asked for all blocks
 		floor = refs.Boundary
 	}
 	if err == nil {

@@ -52,7 +52,8 @@ func (base *journalBase) epoch() uint64 {
 	return base.opening.Height
 }
 
-// journalEntry is an engine record together with the content of its block, and the roll after it.
+// journalEntry is an engine record together with the content of its block, and the record of terms and seats
+// ([term.Roll]) after that block.
 type journalEntry struct {
 	consensus.Record
 	content []byte
@@ -134,7 +135,7 @@ func readBase(payload []byte) (*journalBase, error) {
 	return base, err
 }
 
-// readRoll reads a roll that must not be empty.
+// readRoll decodes a [term.Roll], whose encoding must not be empty.
 func readRoll(r *object.Reader) *term.Roll {
 	roll, err := term.DecodeRoll(r.Bytes(term.MaxRollBytes))
 	if roll == nil {
@@ -223,11 +224,11 @@ func (j *journal) read() (*journalBase, []journalEntry, error) {
 	var entries []journalEntry
 	for {
 		rest := data[j.sizeBytes:]
-		payload, whole := nextFrame(rest)
-		if !whole && hasIntactTail(rest) {
+		payload, intact := nextFrame(rest)
+		if !intact && hasIntactTail(rest) {
 			return nil, nil, fmt.Errorf("%w at byte %d, before its end", ErrDamaged, j.sizeBytes)
 		}
-		if !whole {
+		if !intact {
 			break
 		}
 		if base == nil {
@@ -282,8 +283,8 @@ func hasIntactTail(data []byte) bool {
 
 func allFramesIntact(data []byte) bool {
 	for len(data) > 0 {
-		payload, whole := nextFrame(data)
-		if !whole {
+		payload, intact := nextFrame(data)
+		if !intact {
 			return false
 		}
 		data = data[frameHeaderBytes+len(payload):]

@@ -26,8 +26,8 @@ func entryNamed(s string) journalEntry {
 	return journalEntry{Record: consensus.Record{Kind: consensus.RecordBlock, Data: []byte(s)}, content: []byte("content of " + s)}
 }
 
-// listed returns the names of the entries in a journal.
-func listed(t *testing.T, fs billy.Filesystem) (string, error) {
+// journalNames opens the journal in fs and returns the names of its entries, separated by spaces.
+func journalNames(t *testing.T, fs billy.Filesystem) (string, error) {
 	t.Helper()
 	j, _, entries, err := openJournal(fs)
 	if err != nil {
@@ -81,21 +81,22 @@ func TestJournalCrash(t *testing.T) {
 			}
 			done = err == nil
 			after := fs.CrashClone(rng)
-			got, err := listed(t, after)
+			got, err := journalNames(t, after)
 			if err != nil || !strings.HasPrefix(got, kept) || !strings.HasPrefix(all, got) {
 				t.Fatalf("crash at %d: %q, %v, want %q to %q", n, got, err, kept, all)
 			}
 			j, _, _, err = openJournal(after)
 			must.Do(t, err)
 			must.Do(t, j.append([]journalEntry{entryNamed("more")}))
-			if now, err := listed(t, after.SyncedClone()); err != nil || now != got+" more" {
+			if now, err := journalNames(t, after.SyncedClone()); err != nil || now != got+" more" {
 				t.Fatalf("crash at %d: %q, %v, want %q and more", n, now, err, got)
 			}
 		}
 	}
 }
 
-// TestDamagedJournal changes each byte of a journal. Only a broken frame at the end is dropped.
+// TestDamagedJournal corrupts each byte of a journal in turn. A damaged last frame is dropped as an
+// interrupted write, and any other damage must be reported.
 func TestDamagedJournal(t *testing.T) {
 	fs := faultfs.New()
 	j, _, _, err := openJournal(fs)
@@ -113,7 +114,7 @@ func TestDamagedJournal(t *testing.T) {
 		bent := append([]byte(nil), whole...)
 		bent[at] ^= 0x55
 		must.Do(t, util.WriteFile(fs, journalFile, bent, 0o600))
-		got, err := listed(t, fs)
+		got, err := journalNames(t, fs)
 		last := int64(at) >= ends[len(ends)-1]
 		switch {
 		case last && (err != nil || got != "a b"):
@@ -125,7 +126,7 @@ func TestDamagedJournal(t *testing.T) {
 	}
 	for _, tail := range [][]byte{make([]byte, 4096), whole[:5], whole[len(whole)-9:]} { // possible remains of an interrupted write
 		must.Do(t, util.WriteFile(fs, journalFile, append(append([]byte(nil), whole...), tail...), 0o600))
-		if got, err := listed(t, fs); err != nil || got != "a b c" {
+		if got, err := journalNames(t, fs); err != nil || got != "a b c" {
 			t.Errorf("with a tail of %d bytes: %q, %v", len(tail), got, err)
 		}
 	}

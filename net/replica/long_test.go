@@ -20,7 +20,8 @@ func TestLongCrashes(t *testing.T) {
 	crashNode(t, 20)
 }
 
-// TestLongCrashesDuringChanges is TestCrashesDuringAChange for many changes between random engines.
+// TestLongCrashesDuringChanges is like TestCrashesDuringAChange, but with several changes between random
+// engines.
 func TestLongCrashesDuringChanges(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) { crashDuringChanges(t, 4) })
+	withSimulatedTime(t, func(t *testing.T) { crashDuringChanges(t, 4) })
 }

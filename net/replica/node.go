@@ -58,8 +58,8 @@ type Options struct {
 	Others func() []peer.ID
 	// Remote opens another node's copy of the repository. The Node closes it.
 	Remote func(ctx context.Context, at peer.ID) (repo.Remote, error)
-	// Governed is called after the final Directory, or the servers that the governor excludes, have changed.
-	// It may be nil.
+	// Governed is called after the final Directory has changed, or after the governor contract has changed
+	// the set of servers that it excludes. It may be nil.
 	Governed func(ctx context.Context) error
 	// Clock returns the time; nil for the system's clock.
 	Clock func() time.Time
@@ -124,7 +124,7 @@ type Node struct {
 	// The following fields are accessed only by the worker.
 	sandbox      *statemachine.Sandbox
 	appliedTrees [2]*directorytree.Tree // accepted and final tree that the refs were last moved to
-	excluded     []key.Public           // servers that the governor excluded then
+	excluded     []key.Public           // servers that the governor excluded at that last move
 	trust        lightclient.Trust      // verifies the next finality proof; zero for the founding delegates
 
 	remotes      remoteCache
@@ -220,7 +220,7 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 	n.worker.start(ctx, n.runInLoop)
 	n.hasOpenSubmissions.Store(true)
-	if n.silentUntil > 0 { // count from now, because only now can messages arrive
+	if n.silentUntil > 0 { // count the silent slots from here, since messages could not arrive earlier
 		n.silentUntil = n.slotNow() + max(2*n.genesis.RoundSlots, minSilentSlots)
 	}
 
@@ -330,7 +330,7 @@ func (n *Node) start(ctx context.Context) error {
 	}
 
 	earlier, err := n.loadSnapshot()
-	if errors.Is(err, ErrDamaged) { // the next final block replaces it
+	if errors.Is(err, ErrDamaged) { // the next final block replaces the damaged snapshot
 		n.log.Warn("cannot load the snapshot for joining nodes", "error", err)
 	} else if err != nil {
 		return err

@@ -20,9 +20,9 @@ import (
 
 // TestDelegatesAgree submits a row to each of four delegates.
 func TestDelegatesAgree(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
-		w.begin()
+		w.startAll()
 		for _, name := range w.names {
 			m := w.member(name)
 			out, err := m.repo.SubmitLines(t.Context(), strings.NewReader(repotest.PutLine("from "+name, 1)),
@@ -43,8 +43,8 @@ func TestDelegatesAgree(t *testing.T) {
 	})
 }
 
-// begin starts all nodes and waits until they have seats.
-func (w *world) begin() {
+// startAll starts all nodes and waits until they have seats.
+func (w *world) startAll() {
 	w.t.Helper()
 	for _, name := range w.names {
 		w.member(name).start()
@@ -71,8 +71,8 @@ func (m *member) rows() int {
 	return n
 }
 
-// agree waits until all nodes have a number of rows and the same head.
-func (w *world) agree(rows int) {
+// awaitAgreement waits until all nodes have the given number of rows and the same head.
+func (w *world) awaitAgreement(rows int) {
 	w.t.Helper()
 	first := w.member(w.names[0])
 	for _, name := range w.names {
@@ -90,29 +90,29 @@ func (w *world) agree(rows int) {
 
 // TestOneIsAway stops one of four delegates. The others continue, and it catches up when it restarts.
 func TestOneIsAway(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
-		w.begin()
+		w.startAll()
 		w.member("d1").submit("all are there")
-		w.agree(2)
+		w.awaitAgreement(2)
 		w.member("d3").stop()
 		for i := range 5 {
 			w.member("d0").submit(fmt.Sprintf("without d3, %d", i))
 		}
 		must.Become(t, "three go on", func() bool { return w.member("d0").rows() == 7 })
 		w.member("d3").start()
-		w.agree(7)
+		w.awaitAgreement(7)
 	})
 }
 
 // TestCutOff partitions four delegates into halves. Nothing becomes final on either side. After the
 // partition all agree, and no row is lost.
 func TestCutOff(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
-		w.begin()
+		w.startAll()
 		w.member("d0").submit("before")
-		w.agree(2)
+		w.awaitAgreement(2)
 		w.split(map[string]bool{"d0": true, "d1": true})
 		w.member("d0").submit("on one side")
 		w.member("d3").submit("on the other side")
@@ -128,18 +128,18 @@ func TestCutOff(t *testing.T) {
 			}
 		}
 		w.split(nil)
-		w.agree(4)
+		w.awaitAgreement(4)
 	})
 }
 
 // TestJoin adds a node to a running network, from a snapshot.
 func TestJoin(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 3)
-		w.begin()
+		w.startAll()
 		for i := range 3 {
 			w.member("d0").submit(fmt.Sprintf("row %d", i))
-			w.agree(2 + i)
+			w.awaitAgreement(2 + i)
 		}
 		must.Become(t, "a certificate", func() bool {
 			f, err := w.member("d0").repo.Finality(t.Context())
@@ -148,20 +148,20 @@ func TestJoin(t *testing.T) {
 		})
 		late := w.join("late")
 		w.names = append(w.names, "late")
-		w.agree(4)
+		w.awaitAgreement(4)
 		w.member("d1").submit("one more")
-		w.agree(5)
+		w.awaitAgreement(5)
 		if s, err := late.node.Status(t.Context()); err != nil || late.node.Seated() || s.Status.FinalHeight == 0 {
 			t.Errorf("who has joined: %+v, %v", s.Status, err)
 		}
 	})
 }
 
-// TestAcceptedAndFinal waits until a submission is in a block, and until that is final.
+// TestAcceptedAndFinal waits first until a submission is in a block, and then until that block is final.
 func TestAcceptedAndFinal(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
-		w.begin()
+		w.startAll()
 		m := w.member("d2")
 		out, err := m.repo.SubmitLines(t.Context(), strings.NewReader(repotest.PutLine("x", 1)),
 			repo.SubmitRequest{As: "d0", Branch: "master", Wait: repo.UntilBlock})
@@ -179,11 +179,11 @@ func TestAcceptedAndFinal(t *testing.T) {
 
 // TestFarBehind restarts a node that is too far behind to fetch all blocks.
 func TestFarBehind(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
-		w.begin()
+		w.startAll()
 		w.member("d0").submit("all are there")
-		w.agree(2)
+		w.awaitAgreement(2)
 		w.member("d3").stop()
 		for i := range 8 {
 			w.member("d0").submit(fmt.Sprintf("without d3, %d", i))
@@ -192,18 +192,18 @@ func TestFarBehind(t *testing.T) {
 		m := w.member("d3")
 		m.farBehind = 3
 		m.start()
-		w.agree(10)
+		w.awaitAgreement(10)
 		m.submit("from who was away")
-		w.agree(11)
+		w.awaitAgreement(11)
 	})
 }
 
-// TestLargeTurn has a call take longer than a round while other delegates have work, too. They wait for
-// the block, and it becomes final.
+// TestLargeTurn runs a call that takes longer than a round, while another delegate also has work. The other
+// delegates must wait for the slow block, so that it becomes final.
 func TestLargeTurn(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
-		w.begin()
+		w.startAll()
 		m, other := w.member("d1"), w.member("d2")
 		began, submitted := make(chan struct{}), make(chan struct{})
 		go func() {
@@ -217,25 +217,25 @@ func TestLargeTurn(t *testing.T) {
 			tries++
 			once.Do(func() { close(began) })
 			pause := time.NewTimer(8 * slotMillis * time.Millisecond)
-			<-pause.C // as long as it takes to execute a large merge
+			<-pause.C // simulate a large merge
 			_, err := r.CreateTag(t.Context(), "large", "master", "")
 			return err
 		})
 		must.Do(t, err)
 		<-submitted
-		w.agree(2)
+		w.awaitAgreement(2)
 		if tries > 2 {
 			t.Errorf("it took %d turns", tries)
 		}
 	})
 }
 
-// TestManyVerbs makes more calls at once than fit into a turn. They are spread over several turns, and
-// the first callers are answered before the last calls run.
+// TestManyVerbs makes more concurrent calls than fit into one turn. They must be spread over several turns,
+// and the first callers must be answered before the last calls run.
 func TestManyVerbs(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
-		w.begin()
+		w.startAll()
 		m := w.member("d1")
 		const callers = 12
 		var began [callers]atomic.Bool // a call runs again if its block is lost
@@ -248,7 +248,7 @@ func TestManyVerbs(t *testing.T) {
 						did.Add(1)
 					}
 					pause := time.NewTimer(slotMillis / 2 * time.Millisecond)
-					<-pause.C // as long as it takes to execute a merge
+					<-pause.C // simulate a merge
 					_, err := r.CreateTag(t.Context(), ref.Name(fmt.Sprintf("t%d", i)), "master", "")
 					return err
 				})
@@ -272,9 +272,9 @@ func TestManyVerbs(t *testing.T) {
 	})
 }
 
-// TestStopped stops a node while it works. Run returns no error.
+// TestStopped checks that Run returns no error when a busy node is stopped.
 func TestStopped(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 1)
 		m := w.member("d0")
 		for i := range 12 {
@@ -287,9 +287,9 @@ func TestStopped(t *testing.T) {
 			m.start()
 			m.submit(fmt.Sprint(i))
 			<-began
-			busy := make(chan struct{}) // so that the loop sees the cancellation and the cancelled task at once
+			busy := make(chan struct{}) // block the loop until both the cancellation and the cancelled task are ready
 			m.node.runInLoop(func() { <-busy })
-			m.end()
+			m.cancel()
 			must.Become(t, "what was under way is stopped", func() bool { return len(m.node.inputs) > 0 })
 			close(busy)
 			m.stop() // fails the test if Run has returned an error
@@ -299,7 +299,7 @@ func TestStopped(t *testing.T) {
 
 // TestHashChainIsRenewed has a delegate register another hash chain because few values are left.
 func TestHashChainIsRenewed(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 1)
 		m := w.member("d0")
 		renewed := make(chan error, 9)
@@ -313,7 +313,7 @@ func TestHashChainIsRenewed(t *testing.T) {
 		m.submit("so that it has a turn")
 		must.Do(t, <-renewed)
 		m.submit("and another one")
-		w.agree(3)
+		w.awaitAgreement(3)
 		if len(renewed) > 0 {
 			t.Error("another hash chain is registered twice")
 		}
@@ -322,7 +322,7 @@ func TestHashChainIsRenewed(t *testing.T) {
 
 // TestCallerLeaves cancels calls while they are executed. Their changes still become final.
 func TestCallerLeaves(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 1)
 		m := w.member("d0")
 		m.start()
@@ -346,10 +346,11 @@ func TestCallerLeaves(t *testing.T) {
 	})
 }
 
-// TestUndecided has too few delegates online for a final block. A caller that stops waiting gets
-// ErrUndecided. A caller whose change is in the chain already gets repo.ErrNothing only once it is final.
+// TestUndecided runs with too few delegates online to make a block final. A caller that stops waiting gets
+// ErrUndecided. A caller that repeats a change that is already in the chain gets repo.ErrNothing, but only
+// after that change is final.
 func TestUndecided(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newWorld(t, 4)
 		for _, name := range w.names[:2] {
 			w.member(name).start()

@@ -17,7 +17,7 @@ import (
 
 const slot = slotMillis * time.Millisecond
 
-// takesAtMost fails if something takes longer than so much of the nodes' time.
+// takesAtMost fails the test if do takes longer than most on the nodes' clock.
 func takesAtMost(t *testing.T, most time.Duration, what string, do func()) {
 	t.Helper()
 	began := time.Now()
@@ -44,51 +44,51 @@ func (m *member) tag(name string) {
 	}))
 }
 
-func (m *member) stands() Status {
+func (m *member) currentStatus() Status {
 	m.w.t.Helper()
 	s, err := m.node.Status(m.w.t.Context())
 	must.Do(m.w.t, err)
 	return s
 }
 
-// letPass lets some of the nodes' time pass.
-func letPass(t *testing.T, d time.Duration) {
+// advanceTime waits until d has passed on the nodes' clock.
+func advanceTime(t *testing.T, d time.Duration) {
 	t.Helper()
 	until := time.Now().Add(d)
 	must.Become(t, "time passes", func() bool { return time.Now().After(until) })
 }
 
-// TestInstantWaitsForNoSlot has rows and calls at every node final within a slot, each in one block, and no
-// block made without work.
+// TestInstantWaitsForNoSlot checks that with the engine instant, a row or a call at any node becomes final
+// within one slot and in a single block, and that an idle network makes no blocks.
 func TestInstantWaitsForNoSlot(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
-		w := newWorldBy(t, directory.Instant, 4)
-		w.begin()
+	withSimulatedTime(t, func(t *testing.T) {
+		w := newWorldWithEngine(t, directory.Instant, 4)
+		w.startAll()
 		for _, name := range w.names {
-			letPass(t, 3*slot)
+			advanceTime(t, 3*slot)
 			takesAtMost(t, slot, "a row at "+name, func() { w.member(name).finalise("from " + name) })
-			letPass(t, 3*slot)
+			advanceTime(t, 3*slot)
 			takesAtMost(t, slot, "a tag at "+name, func() { w.member(name).tag("by-" + name) })
 		}
 
-		letPass(t, 20*slot)
+		advanceTime(t, 20*slot)
 		for _, name := range w.names {
-			if s := w.member(name).stands(); !s.Rests || s.HeadHeight != 8 {
+			if s := w.member(name).currentStatus(); !s.Rests || s.HeadHeight != 8 {
 				t.Errorf("%s is at height %d, and rests: %t", name, s.HeadHeight, s.Rests)
 			}
 		}
-		w.sound()
+		w.checkIntact()
 	})
 }
 
 // TestVanishedWorkMakesNoBlock clears a submission outside the loop, as repeatSubmissions does when it finds
 // the submission final. An engine that is not told would ask for a turn and get an idle block.
 func TestVanishedWorkMakesNoBlock(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
-		w := newWorldBy(t, directory.Instant, 4)
-		w.begin()
+	withSimulatedTime(t, func(t *testing.T) {
+		w := newWorldWithEngine(t, directory.Instant, 4)
+		w.startAll()
 		for _, name := range w.names {
-			letPass(t, 2*slot)
+			advanceTime(t, 2*slot)
 			n := w.member(name).node
 			must.Do(t, n.awaitInLoop(t.Context(), func() {
 				n.hasOpenSubmissions.Store(true)
@@ -97,19 +97,20 @@ func TestVanishedWorkMakesNoBlock(t *testing.T) {
 			}))
 		}
 
-		letPass(t, 2*slot)
-		if height := w.member("d0").stands().HeadHeight; height != 0 {
+		advanceTime(t, 2*slot)
+		if height := w.member("d0").currentStatus().HeadHeight; height != 0 {
 			t.Errorf("%d blocks were made without work", height)
 		}
 	})
 }
 
-// TestInstantReplacesItsLeader kills the leader. That costs one timeout, and the next blocks none.
+// TestInstantReplacesItsLeader kills the leader. The next block may be delayed by one timeout, and later
+// blocks must not be delayed.
 func TestInstantReplacesItsLeader(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
-		w := newWorldBy(t, directory.Instant, 4)
-		w.begin()
-		leads := w.member("d0").stands().Coming[0]
+	withSimulatedTime(t, func(t *testing.T) {
+		w := newWorldWithEngine(t, directory.Instant, 4)
+		w.startAll()
+		leads := w.member("d0").currentStatus().Coming[0]
 		i := slices.IndexFunc(w.names, func(name string) bool { return w.member(name).key.Public() == leads })
 		leader, other := w.member(w.names[i]), w.member(w.names[(i+1)%4])
 
@@ -120,16 +121,17 @@ func TestInstantReplacesItsLeader(t *testing.T) {
 		}
 
 		leader.start()
-		w.agree(6)
-		w.sound()
+		w.awaitAgreement(6)
+		w.checkIntact()
 	})
 }
 
-// TestInstantChangesDelegates lets one of four resign. The other three go on, and light clients can follow.
+// TestInstantChangesDelegates has one of four delegates resign. The other three must keep making blocks, and
+// the change must be provable to light clients.
 func TestInstantChangesDelegates(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
-		w := newWorldBy(t, directory.Instant, 4)
-		w.begin()
+	withSimulatedTime(t, func(t *testing.T) {
+		w := newWorldWithEngine(t, directory.Instant, 4)
+		w.startAll()
 		first, leaving := w.member("d0"), w.member("d3")
 		_, err := first.node.Govern(t.Context(), first.repo, repo.DirectoryChange{
 			As: "d0", Changes: []directory.Change{{Candidate: &directory.Candidate{Name: "d3", Resigned: true}}},
@@ -147,20 +149,20 @@ func TestInstantChangesDelegates(t *testing.T) {
 				return f != nil && len(f.Changes) == 1 && len(f.Last.Keys) == 3
 			})
 		}
-		w.sound()
+		w.checkIntact()
 	})
 }
 
-// TestMarkAhead submits a batch to a node that has not got the block yet that the batch was signed on.
+// TestMarkAhead submits a batch to a node that has not yet received the block on which the batch was signed.
 func TestMarkAhead(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
-		w := newWorldBy(t, directory.Instant, 4)
-		w.begin()
+	withSimulatedTime(t, func(t *testing.T) {
+		w := newWorldWithEngine(t, directory.Instant, 4)
+		w.startAll()
 		ahead, behind := w.member("d0"), w.member("d1")
 		w.split(map[string]bool{"d1": true})
 		ahead.finalise("the block of the mark")
 
-		w.split(map[string]bool{"d0": true, "d1": true}) // no quorum, but one can catch up with the other
+		w.split(map[string]bool{"d0": true, "d1": true}) // no quorum, but d1 can catch up with d0
 		ahead.submit("on it")
 		open, err := ahead.node.opts.Repo.OpenSubmissions(t.Context())
 		must.Do(t, err)
@@ -168,6 +170,6 @@ func TestMarkAhead(t *testing.T) {
 		must.Do(t, err)
 
 		w.split(nil)
-		w.agree(3)
+		w.awaitAgreement(3)
 	})
 }

@@ -21,11 +21,12 @@ type proofStore struct {
 	savedHeight uint64                        // height of the last saved finality
 	unsaved     bool
 	nextSave    time.Time // earliest time for the next save
-	isMending   bool      // fetchChanges is running
+	isRepairing bool      // fetchChanges is running
 	restored    *snapshot // snapshot of an earlier run; nil once there is a newer snapshot
 }
 
-// load restores the snapshot of an earlier run and the finality in the repository. Both may be nil.
+// load initializes the store from s, the snapshot of an earlier run, and f, the finality proof saved in the
+// repository. Either may be nil.
 func (p *proofStore) load(s *snapshot, f *lightclient.Finality) {
 	if f != nil {
 		p.changes = f.Changed()
@@ -58,8 +59,8 @@ func (p *proofStore) add(m *blockState, c lightclient.CertifiedHeader, contents 
 	if m.idle || m.parentSnapshot == nil || p.last != nil && p.last.height >= m.height {
 		return
 	}
-	// After a restart the last certificate may arrive again. It is saved again, since files beside the
-	// repository may have been lost.
+	// After a restart the last certificate may arrive again. Save it again, since the files in which it was
+	// saved, beside the repository, may have been lost.
 	p.last = m
 	p.proof = c
 	p.content = contents.known[h.Content]

@@ -15,9 +15,9 @@ import (
 	"aergo/repo/ref"
 )
 
-// TestWhatWasNotKept has a node fail to save a finality, for instance because the certificate of an
-// earlier change of delegates is missing. The next attempt includes all blocks since the last
-// success.
+// TestWhatWasNotKept simulates a node that fails to save a finality proof, for instance because the
+// certificate of an earlier change of delegates is missing. The next attempt must include all blocks since
+// the last successful save.
 func TestWhatWasNotKept(t *testing.T) {
 	c := chains.New(object.Sum([]byte("lineage")), key.FromSeed([key.SeedSize]byte{1}))
 	var p proofStore
@@ -49,7 +49,7 @@ func TestWhatWasNotKept(t *testing.T) {
 	}
 	final(1)
 	final(1, 2)
-	p.savedHeight = 2 // success
+	p.savedHeight = 2 // the save has succeeded
 	final(3)
 	final(3, 4)
 	if again, _ := p.takeUnsaved(past); again != nil {
@@ -70,8 +70,8 @@ func TestWhatWasNotKept(t *testing.T) {
 // TestWriteOfAStalledChainIsProven lets one delegate build many idle blocks on a write while the others are
 // away. All of them then become final at once, and no later write brings a new certificate.
 func TestWriteOfAStalledChainIsProven(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
-		w := newWorldBy(t, directory.DPoS, 4)
+	withSimulatedTime(t, func(t *testing.T) {
+		w := newWorldWithEngine(t, directory.DPoS, 4)
 		alone := w.member("d0")
 		alone.start()
 		alone.submit("a")
@@ -80,7 +80,7 @@ func TestWriteOfAStalledChainIsProven(t *testing.T) {
 		for _, name := range w.names[1:] {
 			w.member(name).start()
 		}
-		w.agree(2)
-		alone.proves()
+		w.awaitAgreement(2)
+		alone.awaitProof()
 	})
 }

@@ -9,34 +9,34 @@ import (
 	"aergo/repo"
 )
 
-// TestRaftGoesOnWithTwoOfThree cuts the power of each leader in turn. A row or a call at another node then
-// takes a timeout, and the next one none.
+// TestRaftGoesOnWithTwoOfThree crashes each leader in turn. The next write at another node may be delayed by
+// one timeout, and the write after that must not be delayed.
 func TestRaftGoesOnWithTwoOfThree(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
-		w, rng := newWorldBy(t, directory.Raft, 3), random.New(t)
-		w.begin()
+	withSimulatedTime(t, func(t *testing.T) {
+		w, rng := newWorldWithEngine(t, directory.Raft, 3), random.New(t)
+		w.startAll()
 		for i, name := range w.names {
 			leader, other := w.member(name), w.member(w.names[(i+2)%3])
 			leader.tag("led-by-" + name)
-			letPass(t, slot)
+			advanceTime(t, slot)
 
 			leader.kill(rng)
 			takesAtMost(t, 5*slot/2, "the first row", func() { other.finalise("without " + name) })
 			takesAtMost(t, slot, "a tag after it", func() { other.tag("without-" + name) })
 			leader.start()
-			w.agree(2 + i)
-			leader.tag("back-" + name) // the others find out that their connections to it are dead
+			w.awaitAgreement(2 + i)
+			leader.tag("back-" + name) // makes the other nodes notice their dead connections
 		}
-		w.sound()
+		w.checkIntact()
 	})
 }
 
-// TestRaftChangesDelegates lets the leader of five resign. Three of the other four go on, and light clients
-// follow.
+// TestRaftChangesDelegates has the leader of five delegates resign. Three of the remaining four must be
+// enough to make blocks, and the change must be provable to light clients.
 func TestRaftChangesDelegates(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
-		w := newWorldBy(t, directory.Raft, 5)
-		w.begin()
+	withSimulatedTime(t, func(t *testing.T) {
+		w := newWorldWithEngine(t, directory.Raft, 5)
+		w.startAll()
 		first, leaving := w.member("d0"), w.member("d4")
 		leaving.tag("in-the-lead")
 		_, err := first.node.Govern(t.Context(), first.repo, repo.DirectoryChange{
@@ -54,10 +54,10 @@ func TestRaftChangesDelegates(t *testing.T) {
 			must.Do(t, err)
 			return f != nil && len(f.Changes) == 1 && len(f.Last.Keys) == 4 && len(f.Last.Certificate.Signed) == 3
 		})
-		leaving.proves()
+		leaving.awaitProof()
 
 		w.member("d3").start()
-		w.agree(2)
-		w.sound()
+		w.awaitAgreement(2)
+		w.checkIntact()
 	})
 }

@@ -19,7 +19,8 @@ type remoteCache struct {
 	known map[peer.ID]*connection
 }
 
-// connection gives a remote an identity, since values of an interface may not be comparable.
+// connection wraps a remote so that it can be compared by pointer, since interface values may not be
+// comparable.
 type connection struct{ remote repo.Remote }
 
 // open returns the cached connection to a peer, dialing it if necessary.

@@ -21,12 +21,12 @@ import (
 	"aergo/repo/object"
 )
 
-// snapshot is the data that a node needs to join a network: the engine's state, the roll, the tree and the
-// history after some block. The next block commits to the hashes of them all, and finality proves that this
-// next block is final.
+// snapshot is the data that a node needs to join a network: the engine's state, the [term.Roll], the tree and
+// the history after some block. The next block commits to the hashes of them all, and the field finality
+// proves that this next block is final.
 //
-// There are two special cases. Before the first certificate, a snapshot holds only the first tree. At the
-// opening of an epoch it has no engine state, and finality proves the opening itself.
+// There are two special cases. Before the first certificate, a snapshot holds only the network's first tree.
+// A snapshot taken at the first block of an epoch has no engine state, and finality proves that block itself.
 type snapshot struct {
 	finality *lightclient.Finality // nil before the first certificate
 	state    []byte
@@ -196,7 +196,7 @@ func (n *Node) saveFinalityTask(ctx context.Context) func() {
 	began := time.Now()
 	err := n.saveFinality(ctx, s, blocks)
 	if errors.Is(err, errUnproven) {
-		return func() { n.mendProof(s.finality.Height()) }
+		return func() { n.repairProof(s.finality.Height()) }
 	}
 	if err != nil && ctx.Err() == nil {
 		n.log.Error("cannot save the certificate of a final block", "error", err)
@@ -208,21 +208,21 @@ func (n *Node) saveFinalityTask(ctx context.Context) func() {
 
 var errUnproven = errors.New("the certificate of a change of delegates is missing")
 
-// maxMendPause is the longest pause between two requests for missing certificates.
-const maxMendPause = time.Minute
+// maxRepairPause is the longest pause between two requests for missing certificates.
+const maxRepairPause = time.Minute
 
-// mendProof takes the changes of delegates below a height from a peer's snapshot. Delegates repeat their
+// repairProof fetches the changes of delegates below a height from a peer's snapshot. Delegates repeat their
 // attestations only briefly, so a node that was down during a handover cannot collect its certificate, and
-// could never prove a later block.
-func (n *Node) mendProof(height uint64) {
-	if n.proofs.isMending {
+// could otherwise never prove a later block.
+func (n *Node) repairProof(height uint64) {
+	if n.proofs.isRepairing {
 		return
 	}
-	n.proofs.isMending = true
+	n.proofs.isRepairing = true
 	n.inBackground(func(ctx context.Context) func() {
 		changes := n.fetchChanges(ctx, height)
 		return func() {
-			n.proofs.isMending = false
+			n.proofs.isRepairing = false
 			for _, c := range changes {
 				n.proofs.addChange(c)
 			}
@@ -233,9 +233,9 @@ func (n *Node) mendProof(height uint64) {
 }
 
 // fetchChanges returns the changes of delegates in the first verified snapshot that reaches a height. It
-// asks all peers again and again, until ctx ends.
+// retries all peers until ctx is done, and then returns nil.
 func (n *Node) fetchChanges(ctx context.Context, height uint64) []lightclient.CertifiedHeader {
-	for attempt := 0; backoff.Sleep(ctx, backoff.Delay(n.slotDuration(), maxMendPause, attempt)) == nil; attempt++ {
+	for attempt := 0; backoff.Sleep(ctx, backoff.Delay(n.slotDuration(), maxRepairPause, attempt)) == nil; attempt++ {
 		for _, id := range n.opts.Others() {
 			if s, err := n.fetchSnapshot(ctx, id); err == nil && s.finality != nil && s.finality.Height() >= height {
 				return s.finality.Changed()

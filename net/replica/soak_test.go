@@ -40,19 +40,19 @@ type soakNetwork struct {
 
 // TestSoak runs a network with random faults.
 func TestSoak(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) { soakNodes(t, *soak) })
+	withSimulatedTime(t, func(t *testing.T) { soakNodes(t, *soak) })
 }
 
 // soakNodes crashes, restarts and partitions five nodes at random. Callers submit rows and create tags at
 // any of them, and some cancel their calls. In the end all nodes have the same heads, every accepted row
 // exists once, and so does every tag whose caller was told that it is final.
-func soakNodes(t *testing.T, long time.Duration) {
+func soakNodes(t *testing.T, duration time.Duration) {
 	s := &soakNetwork{world: newWorld(t, 5), rng: random.New(t), down: map[string]bool{}}
 	for _, name := range s.names {
-		s.member(name).condense = 64 << 10
+		s.member(name).compactBytes = 64 << 10
 	}
-	s.begin()
-	ctx, cancel := context.WithTimeout(t.Context(), long)
+	s.startAll()
+	ctx, cancel := context.WithTimeout(t.Context(), duration)
 	defer cancel()
 	var callers sync.WaitGroup
 	for i := 0; ctx.Err() == nil; i++ {
@@ -66,9 +66,9 @@ func soakNodes(t *testing.T, long time.Duration) {
 	}
 	callers.Wait()
 	t.Logf("%d rows accepted; %d of %d tags final", len(s.accepted), len(s.done), s.asked)
-	s.agree(1 + len(s.accepted))
-	s.accounted()
-	s.sound()
+	s.awaitAgreement(1 + len(s.accepted))
+	s.checkResults()
+	s.checkIntact()
 }
 
 // step makes one random fault or call.
@@ -115,7 +115,8 @@ func (s *soakNetwork) step(i int, callers *sync.WaitGroup) {
 	}
 }
 
-// tag creates a tag. The result may only be unknown if the node stops or the caller cancels.
+// tag creates a tag and records it if it becomes final. The call may fail only if the node stops or has no
+// seat, or if the caller cancels.
 func (s *soakNetwork) tag(ctx context.Context, node *Node, r *repo.Repo, name string) {
 	err := node.Do(ctx, r, func(r *repo.Repo) error {
 		_, err := r.CreateTag(ctx, ref.Name(name), "master", "")
@@ -130,8 +131,8 @@ func (s *soakNetwork) tag(ctx context.Context, node *Node, r *repo.Repo, name st
 	}
 }
 
-// accounted checks all results that callers got at all nodes.
-func (s *soakNetwork) accounted() {
+// checkResults checks that every node has all the accepted rows and all the tags that were reported as final.
+func (s *soakNetwork) checkResults() {
 	for _, name := range s.names {
 		r := s.member(name).repo
 		for _, key := range s.accepted {

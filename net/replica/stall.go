@@ -8,20 +8,22 @@ import (
 )
 
 const (
-	// minProgressBytes must arrive within each wait for a download to go on. Keep-alives are less.
+	// minProgressBytes is the least that a download must receive within each wait period to count as
+	// progress. It exceeds the traffic of keep-alives.
 	minProgressBytes = 16 << 10
-	// maxDownload ends even a download that advances, since a faulty peer could send just enough for ever.
-	// The next attempt resumes it.
+	// maxDownload limits the total time of a download, since a faulty peer could send just enough to prolong
+	// it forever. The next attempt resumes the download.
 	maxDownload = 10 * time.Minute
-	// progressChecks is how often a download is looked at within each wait.
+	// progressChecks is the number of times per wait period that a download's progress is checked.
 	progressChecks = 16
 )
 
 // meteredRemote is a remote that counts bytes while they arrive, as a transfer.Client does.
 type meteredRemote interface{ ReceivedBytes() uint64 }
 
-// untilStalled returns a context that ends when a download from a remote has made no progress for the time
-// wait. So a large block gets through a slow connection, and a silent peer is still given up soon.
+// untilStalled returns a context that is canceled when a download from a remote has made no progress for the
+// duration wait. A large block can thus cross a slow connection, while a silent peer is abandoned quickly. If
+// the remote does not count bytes, wait is a plain timeout.
 func untilStalled(ctx context.Context, from repo.Remote, wait time.Duration) (context.Context, context.CancelFunc) {
 	meter, isMetered := from.(meteredRemote)
 	if !isMetered {

@@ -34,13 +34,13 @@ type Status struct {
 	Election       *Election         // nil while the engine holds the elections
 }
 
-// Election describes the current term of a chain whose elections package term holds, as of the head.
+// Election describes the current term as of the head, for a chain whose elections are run by package term.
 type Election struct {
 	Term     uint64
 	End      uint64       // last slot or height of the term
 	BySlot   bool         // End is a slot
 	Seats    int          // number of seats to fill
-	IsRanked bool         // Ranking is the governor's, and not by the Directory's votes
+	IsRanked bool         // Ranking comes from the governor, not from the Directory's votes
 	Ranking  []key.Public // best first, with the backups
 }
 
@@ -94,7 +94,8 @@ func (n *Node) status() Status {
 	return s
 }
 
-// addElection replaces the engine's view of terms and candidates, which it no longer keeps up to date.
+// addElection fills in the term and the candidates from the [term.Roll] of head. These replace the engine's
+// values, which are out of date once package term runs the elections.
 func (s *Status) addElection(head *blockState) {
 	roll := head.roll
 	e := &Election{BySlot: roll.BySlot, IsRanked: len(roll.Ranking) > 0}
@@ -109,8 +110,8 @@ func (s *Status) addElection(head *blockState) {
 	}
 }
 
-// finalElsewhere returns the greatest height that so many delegates report as final that an honest delegate
-// is among them.
+// finalElsewhere returns the greatest height that at least one honest delegate must have reported as final.
+// That is certain if more delegates report the height than can be faulty.
 func (n *Node) finalElsewhere(seats []consensus.Seat) uint64 {
 	if len(seats) == 0 {
 		return 0

@@ -11,7 +11,7 @@ import (
 	"aergo/repo/key"
 )
 
-// No liar alone makes a node believe that it is behind.
+// A single lying peer cannot make a node believe that it is behind.
 func TestFinalElsewhere(t *testing.T) {
 	for want, said := range map[uint64][]uint64{9: {9}, 8: {0, 8, 0}, 0: {0, 99, 0, 0}, 7: {7, 99, 0, 3}} {
 		n := &Node{peerFinals: map[peer.ID]uint64{}}
@@ -27,9 +27,10 @@ func TestFinalElsewhere(t *testing.T) {
 	}
 }
 
-// A node without a seat has no turn in which it would drop the changes of the Directory that it has heard of.
+// A node without a seat never has a turn in which to drop relayed Directory changes, so they must not stay in
+// its queue.
 func TestNothingWaitsAtAFollower(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newGoverned(t, directory.Solo, 2)
 		w.adopt(w.propose(100, "seats=5"))
 
@@ -40,7 +41,7 @@ func TestNothingWaitsAtAFollower(t *testing.T) {
 	})
 }
 
-// Only a head that leaves changes behind is a reorganisation.
+// A move of the head counts as a reorganisation only if it abandons a block that has changes.
 func TestReorganisationsAreCounted(t *testing.T) {
 	after := func(parent *blockState, idle bool) *blockState {
 		return &blockState{parent: parent, height: parent.height + 1, idle: idle}

@@ -17,20 +17,23 @@ import (
 	"aergo/repo/key"
 )
 
-// Once a governor needs terms, the node and not the engine holds the elections, by package term. Each block
-// state then has a roll. The roll is treated like the engine's own state: the next block with content commits
-// to it, and the journal and snapshots carry it. A chain keeps its roll for good, even without the governor,
-// so that terms only grow and the seats never fall back to delegates who have left.
+// If the governor contract influences seats or is notified of terms, the node runs the elections through
+// package term, in place of the engine. Each block state then has a roll (a term.Roll, the record of terms
+// and seats). The roll is treated like the engine's own state: the next block with content commits to it, and
+// the journal and snapshots carry it. A chain retains its roll permanently, even without the governor, so
+// that term numbers only grow and the seats never revert to delegates who have left.
 
 // errAbandoned is returned for a block on which the engine can no longer build.
 var errAbandoned = errors.New("its fork has been abandoned")
 
-// countsTerms reports whether the children of a block have a roll.
+// countsTerms reports whether the children of a block have a [term.Roll], that is, whether package term runs
+// their elections.
 func (s *blockState) countsTerms() bool {
 	return s.roll != nil || s.charter != nil && s.charter.NeedsTerms()
 }
 
-// countBlock returns the roll after the header of a child of parent, and nil if the chain has no terms.
+// countBlock returns the [term.Roll] of parent updated with h, the header of a child block. It returns nil if
+// the chain has no election terms.
 func (n *Node) countBlock(parent *blockState, h *consensus.Header) (*term.Roll, error) {
 	if !parent.countsTerms() {
 		return nil, nil
@@ -47,20 +50,22 @@ func (n *Node) countBlock(parent *blockState, h *consensus.Header) (*term.Roll, 
 	return roll.Count(h, turn), nil
 }
 
-// termSchedule returns the length of a network's terms. Only dpos has a block for each slot.
+// termSchedule returns the length of a network's election terms. The length is counted in slots only for the
+// dpos engine, because only dpos has a block for each slot.
 func termSchedule(n *directory.Network) term.Schedule {
 	return term.Schedule{Length: n.TermRounds * uint64(n.Seats+1), BySlot: n.EngineName() == directory.DPoS}
 }
 
-// blockEffect is the effect of a block with content on the governing of the network.
+// blockEffect describes how a block with content changes the network's governance rules, electorate and
+// election.
 type blockEffect struct {
 	charter    *governance.Charter // governs the next block
 	electorate consensus.Change    // without Seated
 	outcome    term.Outcome        // zero if the block has no roll
 }
 
-// effectOf returns the effect of a valid block that leads from one tree to another. roll has counted the
-// block's header, and may be nil.
+// effectOf returns the [blockEffect] of a valid block that changes the tree from before to after. roll must
+// already be updated with the block's header, or be nil.
 func (n *Node) effectOf(ctx context.Context, before, after *directorytree.Tree, roll *term.Roll) (*blockEffect, error) {
 	old, err := n.opts.Repo.CharterOf(ctx, before)
 	if err != nil {
@@ -87,7 +92,8 @@ func (n *Node) effectOf(ctx context.Context, before, after *directorytree.Tree, 
 		return e, nil
 	}
 
-	// The state machine lets the default branch move only together with the calls that are due.
+	// The state machine lets the default branch advance only in a turn that also makes the due calls of the
+	// governor contract. So a moved head shows that the calls were made.
 	from, _ := before.Branch(before.Default)
 	to, _ := after.Branch(before.Default)
 	isCalled := from.Head != to.Head || len(old.TermCalls(roll.Due())) == 0
@@ -102,8 +108,8 @@ func (n *Node) effectOf(ctx context.Context, before, after *directorytree.Tree, 
 	return e, err
 }
 
-// change returns the change that the engine is told of. roll is the roll after the block, and may be nil.
-// So may e, for an idle block.
+// change returns the change of the electorate to pass to the engine. roll is the roll after the block, and
+// may be nil. e is nil for an idle block.
 func (e *blockEffect) change(roll *term.Roll) consensus.Change {
 	if e == nil {
 		return consensus.Change{}
@@ -116,8 +122,8 @@ func (e *blockEffect) change(roll *term.Roll) consensus.Change {
 	return c
 }
 
-// sandboxForTurn returns the sandbox after a block, with the governor's calls that are due in the next block.
-// roll has counted the header of that next block, and may be nil.
+// sandboxForTurn returns a sandbox at the tree of parent, set up with the calls of the governor contract that
+// the next block must make. roll must already be updated with the header of that next block, or be nil.
 func (n *Node) sandboxForTurn(ctx context.Context, parent *blockState, roll *term.Roll) (*statemachine.Sandbox, error) {
 	sandbox, err := n.sandboxAt(ctx, parent.tree)
 	if err != nil {
@@ -136,8 +142,9 @@ func (n *Node) sandboxForTurn(ctx context.Context, parent *blockState, roll *ter
 	return sandbox, nil
 }
 
-// applyRider verifies the rider of a block, and completes the roll of s, the state after that block. effect
-// is nil for an idle block.
+// applyRider verifies a block's rider, the part of its body that carries candidates' signed heartbeats and
+// evidence against delegates. It then applies the rider and effect to the [term.Roll] of s, the state after
+// that block. effect is nil for an idle block.
 func (n *Node) applyRider(b *consensus.Block, s *blockState, effect *blockEffect) error {
 	rider, _ := consensus.SplitBody(b.Body)
 	if s.roll == nil || effect == nil {
@@ -154,7 +161,8 @@ func (n *Node) applyRider(b *consensus.Block, s *blockState, effect *blockEffect
 	return err
 }
 
-// electionWatch collects the presences and the evidence of the current epoch. Only the loop accesses it.
+// electionWatch collects the candidates' signed heartbeats ([term.Presence]) and the evidence of double
+// signing in the current epoch. Only the event loop accesses it.
 type electionWatch struct {
 	pool        *term.Pool
 	verifier    consensus.Verifier
@@ -177,7 +185,7 @@ func (n *Node) hasElectionWork(s *blockState, atMillis uint64) bool {
 // maxPresentLag is the number of final blocks that a candidate's node may lack and still count as present.
 const maxPresentLag = 64
 
-// announcePresence tells the other nodes, every term.PresenceSlots, that this candidate could take a seat.
+// announcePresence broadcasts, every term.PresenceSlots slots, that this candidate could take a seat.
 func (n *Node) announcePresence(now time.Time) {
 	if n.opts.Signer == nil || n.head == nil || n.head.charter == nil || !n.head.countsTerms() {
 		return
@@ -195,7 +203,7 @@ func (n *Node) announcePresence(now time.Time) {
 	n.receivePresence(presence)
 }
 
-// receivePresence adds a presence to the pool.
+// receivePresence adds a candidate's signed heartbeat to the heartbeats that this node has collected.
 func (n *Node) receivePresence(p term.Presence) {
 	if n.head == nil || n.head.charter == nil || !n.head.countsTerms() {
 		return

@@ -19,8 +19,8 @@ import (
 	"aergo/table/value"
 )
 
-// newStaking starts a network that the templates govern. It has four seats, of which the first is a tier of
-// its own, and the founders' stakes descend from d0 to d3.
+// newStaking starts a network that is governed by the templates treasury, stake and governor. It has four
+// seats, the first of which forms a tier of its own. The founders' stakes decrease from d0 to d3.
 func newStaking(t *testing.T, engine string) *world {
 	t.Helper()
 	w := newElecting(t, engine)
@@ -48,37 +48,39 @@ func newStaking(t *testing.T, engine string) *world {
 	return w
 }
 
-// TestLongStakes follows a newcomer to a seat and a reward, and then punishes double signing and absence.
+// TestLongStakes has a new candidate win a seat and earn a reward, and then checks the penalties for double
+// signing and for absence.
 func TestLongStakes(t *testing.T) {
 	for _, engine := range []string{directory.DPoS, directory.Instant} {
 		t.Run(engine, func(t *testing.T) {
-			inOwnTime(t, func(t *testing.T) {
+			withSimulatedTime(t, func(t *testing.T) {
 				w := newStaking(t, engine)
 				first := w.member("d0")
 				first.call("d4", "stake.nominate", 1000, 10)
 				first.call("d0", "stake.back", "d4", 9000, 100)
 				first.writeUntilSeated("d0 d1 d2 d4")
-				first.writeUntil("a reward for the backers", func() bool { return first.has("stake_rewards", "d4", "backers", "!0") })
+				first.writeUntil("a reward for the backers", func() bool { return first.hasRow("stake_rewards", "d4", "backers", "!0") })
 
 				first.signTwice("d1")
 				must.Become(t, "the backup sits", func() bool { return first.delegates() == "d0 d2 d3 d4" })
-				must.Become(t, "longer locks", func() bool { return first.has("stake_candidates", "d1", "penalty", "1000") })
+				must.Become(t, "longer locks", func() bool { return first.hasRow("stake_candidates", "d1", "penalty", "1000") })
 
-				if !first.has("stake_ranks", "d4", "tier", "1") {
+				if !first.hasRow("stake_ranks", "d4", "tier", "1") {
 					t.Fatalf("the newcomer is not in the first tier: %v", first.table("stake_ranks"))
 				}
 				w.member("d4").stop()
-				first.writeUntil("a lower tier", func() bool { return first.has("stake_ranks", "d4", "tier", "2") })
+				first.writeUntil("a lower tier", func() bool { return first.hasRow("stake_ranks", "d4", "tier", "2") })
 
 				first.checkTokens()
-				w.settled()
-				first.proves()
+				w.awaitSameHead()
+				first.awaitProof()
 			})
 		})
 	}
 }
 
-// checkTokens checks that the supply adds up, and that the contract stake has all that it owes.
+// checkTokens checks that the balances add up to the supply, and that the contract stake holds all the tokens
+// that it owes.
 func (m *member) checkTokens() {
 	for _, contract := range [][2]string{{"treasury", "check_supply"}, {"stake", "check_funds"}} {
 		req := repo.CallRequest{DryRun: true}
@@ -90,16 +92,17 @@ func (m *member) checkTokens() {
 	}
 }
 
-// TestLongBackupReplacesAbsentDelegate stops a delegate of the lowest tier in a term that does not end.
+// TestLongBackupReplacesAbsentDelegate stops a delegate of the lowest tier. A backup must take its seat
+// within the same term.
 func TestLongBackupReplacesAbsentDelegate(t *testing.T) {
 	for _, engine := range []string{directory.DPoS, directory.Instant} {
 		t.Run(engine, func(t *testing.T) {
-			inOwnTime(t, func(t *testing.T) {
+			withSimulatedTime(t, func(t *testing.T) {
 				w := newStaking(t, engine)
 				first := w.member("d0")
 				first.call("d4", "stake.nominate", 1000, 10)
 				w.amend("term_rounds=1000")
-				first.writeUntil("a backup", func() bool { return first.has("stake_ranks", "d4", "rank", "5") })
+				first.writeUntil("a backup", func() bool { return first.hasRow("stake_ranks", "d4", "rank", "5") })
 				first.writeUntilSeated("d0 d1 d2 d3")
 				began := first.status().Election.Term
 
@@ -109,18 +112,19 @@ func TestLongBackupReplacesAbsentDelegate(t *testing.T) {
 					t.Errorf("the delegate has stopped in term %d, and the backup sits in term %d", began, now)
 				}
 
-				w.amend("term_rounds=2") // which ends the term
-				first.writeUntil("it leaves", func() bool { return first.has("stake_candidates", "d3", "standing", `"absent"`) })
+				w.amend("term_rounds=2") // this ends the current term
+				first.writeUntil("it leaves", func() bool { return first.hasRow("stake_candidates", "d3", "standing", `"absent"`) })
 				first.checkTokens()
 			})
 		})
 	}
 }
 
-// TestLongPublicNetworkLosesAThird founds ten delegates from the preset public, and stops any three. The
-// others go on naming repositories for a fee, and share the rewards. In the end the three lose their seats.
+// TestLongPublicNetworkLosesAThird founds a network of ten delegates from the preset public, and stops three
+// at random. The other seven must still register repository names for a fee and earn rewards, and the three
+// must eventually lose their seats.
 func TestLongPublicNetworkLosesAThird(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		file, err := founding.Load("", "public", func(string) string { return "" })
 		must.Do(t, err)
 		w := newWorldFrom(t, file, directory.DPoS, 10)
@@ -129,7 +133,7 @@ func TestLongPublicNetworkLosesAThird(t *testing.T) {
 		}
 		must.Become(t, "the founder has a seat", w.member("d0").node.Seated)
 		w.member("d0").call("d0", "treasury.configure", "allowance", 0)
-		w.settled()
+		w.awaitSameHead()
 
 		order := slices.Clone(w.names)
 		random.New(t).Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
@@ -154,18 +158,18 @@ func TestLongPublicNetworkLosesAThird(t *testing.T) {
 			t.Errorf("%s have stopped, and these are the numbers of rewards: %v", gone, paid)
 		}
 		m.checkTokens()
-		w.settled()
-		m.proves()
+		w.awaitSameHead()
+		m.awaitProof()
 	})
 }
 
 // TestLongSeatsGrow stops a network for a year, after which it has one more seat.
 func TestLongSeatsGrow(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newStaking(t, directory.DPoS)
 		first := w.member("d0")
 		first.call("d4", "stake.nominate", 1000, 10)
-		first.writeUntil("a backup", func() bool { return first.has("stake_ranks", "d4", "rank", "5") })
+		first.writeUntil("a backup", func() bool { return first.hasRow("stake_ranks", "d4", "rank", "5") })
 		first.writeUntilSeated("d0 d1 d2 d3")
 
 		for _, name := range w.names {
@@ -183,7 +187,7 @@ func TestLongSeatsGrow(t *testing.T) {
 func TestLongElectionsSurviveCrashes(t *testing.T) {
 	for _, engine := range []string{directory.DPoS, directory.Instant, directory.Raft} {
 		t.Run(engine, func(t *testing.T) {
-			inOwnTime(t, func(t *testing.T) {
+			withSimulatedTime(t, func(t *testing.T) {
 				w, rng := newRecorded(t, engine), random.New(t)
 				first, ranking := w.member("d0"), slices.Clone(w.names)
 				for range 6 {
@@ -201,11 +205,11 @@ func TestLongElectionsSurviveCrashes(t *testing.T) {
 
 				first.writeUntilSeated(strings.Join(slices.Sorted(slices.Values(ranking[:4])), " "))
 				first.submitFinal("d0", repotest.PutLine("the last row", 1))
-				w.settled()
+				w.awaitSameHead()
 				for _, name := range w.names {
-					w.member(name).proves()
+					w.member(name).awaitProof()
 				}
-				w.sound()
+				w.checkIntact()
 			})
 		})
 	}

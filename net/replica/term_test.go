@@ -25,7 +25,8 @@ import (
 	"aergo/table/value"
 )
 
-// recorder is a governor that ranks the candidates as it is told, and stores its calls.
+// recorder is a governor contract that returns the ranking set by its function choose, and records the
+// reports and convictions that it receives.
 const recorder = `
 CREATE TABLE ranks (id INTEGER PRIMARY KEY, names LIST) CLOSED;
 CREATE TABLE reports (term INTEGER, name TEXT, made INTEGER, missed INTEGER, convicted BOOLEAN, originated INTEGER,
@@ -60,21 +61,22 @@ CREATE FUNCTION convict(who TEXT) AS
 END;
 `
 
-// newElecting starts a network of five candidates, of whom d4 has no votes.
+// newElecting starts a network of five candidates, in which d4 has no votes.
 func newElecting(t *testing.T, engine string) *world {
 	t.Helper()
-	w := newWorldBy(t, engine, 5,
+	w := newWorldWithEngine(t, engine, 5,
 		directory.Change{Grant: &directory.Grant{Subject: directory.Anyone, Pattern: "*", May: directory.Write}},
 		directory.Change{Vote: &directory.Vote{Name: "d4", For: "d4"}})
 	for _, name := range w.names {
-		w.member(name).condense = 16 << 10
+		w.member(name).compactBytes = 16 << 10
 		w.member(name).start()
 	}
 	must.Become(t, "the founder has a seat", w.member("d0").node.Seated)
 	return w
 }
 
-// newRecorded returns newElecting under the governor recorder, with four seats and terms of one round.
+// newRecorded is like newElecting, but the network has recorder as its governor, four seats, and terms of one
+// round.
 func newRecorded(t *testing.T, engine string) *world {
 	t.Helper()
 	w := newElecting(t, engine)
@@ -104,10 +106,12 @@ func (m *member) submitFinal(author, line string) {
 	})
 }
 
-// maxWrites is more than a rotation of four leaders of the engine instant.
+// maxWrites bounds writeUntil. It exceeds the blocks in a full rotation of four leaders with the engine
+// instant.
 const maxWrites = 300
 
-// writeUntil has the member's node take one row after another, since terms end only in blocks with content.
+// writeUntil submits one row after another until holds returns true. The writes are needed because terms end
+// only in blocks with content.
 func (m *member) writeUntil(what string, holds func() bool) {
 	m.w.t.Helper()
 	for i := 0; !holds(); i++ {
@@ -142,7 +146,8 @@ func (m *member) writeUntilSeated(names string) {
 	m.writeUntil(names+" sit", func() bool { return m.delegates() == names })
 }
 
-// table returns the rows of a final table. The last part of the key is under "key", and values are JSON.
+// table returns the final rows of a table. Each row maps the names of its fields to JSON values, and "key" to
+// the last component of its key.
 func (m *member) table(name string) []map[string]string {
 	var all []map[string]string
 	must.Do(m.w.t, m.repo.Rows(m.w.t.Context(), name, "master", func(r repo.Row) error {
@@ -159,17 +164,17 @@ func (m *member) table(name string) []map[string]string {
 	return all
 }
 
-// has reports whether a final table has a row whose key ends with a name, and in which a column has a value.
-// A value that begins with ! stands for any other.
-func (m *member) has(in, name, column, want string) bool {
+// hasRow reports whether the table in has a final row whose key ends with name, and whose column has the
+// value want. If want begins with !, the column must have a value other than the rest of want.
+func (m *member) hasRow(in, name, column, want string) bool {
 	unwanted, isNegated := strings.CutPrefix(want, "!")
 	return slices.ContainsFunc(m.table(in), func(row map[string]string) bool {
 		return row["key"] == name && row[column] != "" && (row[column] == unwanted) != isNegated
 	})
 }
 
-// settled waits until all running nodes have the same final master.
-func (w *world) settled() {
+// awaitSameHead waits until all running nodes have the same final master.
+func (w *world) awaitSameHead() {
 	w.t.Helper()
 	must.Become(w.t, "all nodes agree", func() bool {
 		heads := map[object.Hash]bool{}
@@ -184,7 +189,7 @@ func (w *world) settled() {
 	})
 }
 
-// signTwice sends a member's node two contradicting statements of a delegate.
+// signTwice sends the member's node evidence that a delegate has signed two contradictory statements.
 func (m *member) signTwice(delegate string) {
 	rules, signer := m.node.rules.Load(), repotest.Key(delegate)
 	g := rules.Genesis()
@@ -202,17 +207,18 @@ func (m *member) signTwice(delegate string) {
 	m.node.Receive(m.w.member(delegate).id, wrapInEpoch(rules.height, consensusMessage(accuse, nil)))
 }
 
-// forEngines runs a test with each of some engines in the long tier, and otherwise with the first.
+// forEngines runs test with each of the engines in the long tier, and with only the first engine in other
+// tiers.
 func forEngines(t *testing.T, test func(t *testing.T, engine string), engines ...string) {
 	for _, engine := range engines[:tier.Rounds(t, len(engines))] {
 		t.Run(engine, func(t *testing.T) {
-			inOwnTime(t, func(t *testing.T) { test(t, engine) })
+			withSimulatedTime(t, func(t *testing.T) { test(t, engine) })
 		})
 	}
 }
 
-// TestGovernorElects has a governor seat a candidate without votes, with each engine. The roll survives
-// crashes, a snapshot and the next epoch.
+// TestGovernorElects has a governor seat a candidate that has no votes, with each engine. The elected set of
+// delegates must survive crashes, a join from a snapshot, and a change of epoch.
 func TestGovernorElects(t *testing.T) {
 	forEngines(t, func(t *testing.T, engine string) {
 		w, rng := newRecorded(t, engine), random.New(t)
@@ -228,13 +234,13 @@ func TestGovernorElects(t *testing.T) {
 			w.member(name).start()
 		}
 		must.Become(t, "the newcomer is back", newcomer.node.Seated)
-		must.Do(t, newcomer.chair("choose", `["d4","d0","d1","d2"]`))
-		newcomer.writeUntil("a report names the newcomer", func() bool { return newcomer.has("reports", "d4", "made", "!0") })
-		newcomer.writeUntil("its submissions count", func() bool { return newcomer.has("reports", "d4", "originated", "!0") })
-		if first.has("reports", "d2", "originated", "!0") {
+		must.Do(t, newcomer.callCouncil("choose", `["d4","d0","d1","d2"]`))
+		newcomer.writeUntil("a report names the newcomer", func() bool { return newcomer.hasRow("reports", "d4", "made", "!0") })
+		newcomer.writeUntil("its submissions count", func() bool { return newcomer.hasRow("reports", "d4", "originated", "!0") })
+		if first.hasRow("reports", "d2", "originated", "!0") {
 			t.Errorf("a delegate without submissions is credited: %v", first.table("reports"))
 		}
-		if f := newcomer.proves(); len(f.Changes) == 0 {
+		if f := newcomer.awaitProof(); len(f.Changes) == 0 {
 			t.Error("a light client sees no change of delegates")
 		}
 
@@ -249,14 +255,14 @@ func TestGovernorElects(t *testing.T) {
 		if got := late.delegates(); got != want {
 			t.Errorf("in the next epoch %s sit, want %s", got, want)
 		}
-		w.settled()
+		w.awaitSameHead()
 	}, directory.Instant, directory.DPoS, directory.Raft, directory.Solo)
 }
 
 // lastHandover returns the height of the last block of the previous delegates, as a light client sees it.
 func (m *member) lastHandover() uint64 {
 	m.submitFinal("d0", repotest.PutLine(fmt.Sprint("row ", m.rows()), 1)) // a proof ends with a block that has content
-	changes := m.proves().Changes
+	changes := m.awaitProof().Changes
 	h, err := consensus.DecodeHeader(changes[len(changes)-1].Raw)
 	must.Do(m.w.t, err)
 	return h.Height
@@ -277,10 +283,11 @@ func (w *world) awaitPresences() {
 	}
 }
 
-// TestSeatsChangeAtExactBlocks has the engine instant hand over in the block after an election: in the second
-// block of a term for a new ranking, and within a term for a delegate that the governor unseats.
+// TestSeatsChangeAtExactBlocks checks that the engine instant hands over to new delegates in the block after
+// an election. For a new ranking that is the second block of a term. If the governor unseats a delegate, the
+// handover happens within the term.
 func TestSeatsChangeAtExactBlocks(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newRecorded(t, directory.Instant)
 		w.amend("term_rounds=3")
 		w.awaitPresences()
@@ -303,10 +310,10 @@ func TestSeatsChangeAtExactBlocks(t *testing.T) {
 	})
 }
 
-// TestAbsentNodeProvesAHandover starts a node long after a handover that it has missed. It catches up block
-// by block.
+// TestAbsentNodeProvesAHandover restarts a node long after a handover that it has missed. The node catches up
+// block by block, and must then be able to prove its head.
 func TestAbsentNodeProvesAHandover(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newRecorded(t, directory.DPoS)
 		first, absent := w.member("d0"), w.member("d3")
 		absent.stop()
@@ -317,13 +324,13 @@ func TestAbsentNodeProvesAHandover(t *testing.T) {
 
 		absent.start()
 		first.call("d0", "council.choose", []string{})
-		w.settled()
-		absent.proves()
+		w.awaitSameHead()
+		absent.awaitProof()
 	})
 }
 
-// TestDoubleSigningCostsTheSeat convicts a delegate of a resting network. The first backup takes over
-// without any write.
+// TestDoubleSigningCostsTheSeat convicts a delegate of double signing in an idle network. The first backup
+// must take over the seat although nothing is written.
 func TestDoubleSigningCostsTheSeat(t *testing.T) {
 	forEngines(t, func(t *testing.T, engine string) {
 		w := newRecorded(t, engine)
@@ -334,21 +341,22 @@ func TestDoubleSigningCostsTheSeat(t *testing.T) {
 		first.signTwice("d1")
 		must.Become(t, "the backup sits", func() bool { return first.delegates() == "d0 d2 d3 d4" })
 		must.Become(t, "the governor is told", func() bool { return len(first.table("convicts")) == 1 })
-		first.writeUntil("the report repeats it", func() bool { return first.has("reports", "d1", "convicted", "true") })
+		first.writeUntil("the report repeats it", func() bool { return first.hasRow("reports", "d1", "convicted", "true") })
 
-		// Once all nodes have seen that their submissions are final, the end of a term makes no block.
+		// Once all nodes have seen that their submissions are final, the network is idle, and the end of a
+		// term must not produce a block.
 		<-time.After(30 * slot)
 		before := first.status().FinalWork
 		<-time.After(30 * slot)
 		if after := first.status().FinalWork; after != before {
 			t.Errorf("a resting network has gone from block %d to %d", before, after)
 		}
-		w.settled()
+		w.awaitSameHead()
 	}, directory.Instant, directory.DPoS)
 }
 
-// TestNoGovernorStalls goes through governors that would stop the network if it obeyed them, and votes the
-// last one out.
+// TestNoGovernorStalls installs several governors that would halt the network if it obeyed them, and checks
+// that terms keep ending. The delegates then vote to remove the last governor.
 func TestNoGovernorStalls(t *testing.T) {
 	const spin = "FOR i IN 1..1000000000 LOOP LET x = i; END LOOP;"
 	governors := []string{
@@ -372,7 +380,7 @@ func TestNoGovernorStalls(t *testing.T) {
 		first := w.member("d0")
 		must.Do(t, first.govern(directory.Change{Vote: &directory.Vote{Name: "d4", Stake: 1, For: "d4"}}))
 		w.member("d4").stop()
-		<-time.After(20 * slot) // its last presence expires
+		<-time.After(20 * slot) // wait until d4 no longer counts as present
 		for i, source := range governors {
 			w.setGovernor("CREATE TABLE ranks (id INTEGER PRIMARY KEY, names LIST) CLOSED;\n" + source)
 			last := first.status().Election.Term + 2
@@ -384,14 +392,14 @@ func TestNoGovernorStalls(t *testing.T) {
 
 		w.amend("governor=")
 		first.writeUntilSeated("d0 d1 d2 d3")
-		w.settled()
+		w.awaitSameHead()
 	}, directory.Instant, directory.DPoS)
 }
 
-// TestGovernorIsVotedOutWithoutVotes removes a governor after all founders have withdrawn their votes in the
-// Directory. The delegates stay.
+// TestGovernorIsVotedOutWithoutVotes removes a governor after all founders have lost their voting tokens in
+// the Directory. The current delegates must keep their seats.
 func TestGovernorIsVotedOutWithoutVotes(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newRecorded(t, directory.Instant)
 		first := w.member("d0")
 		first.call("d0", "council.choose", []string{"d4", "d0", "d1", "d2"})
@@ -408,16 +416,17 @@ func TestGovernorIsVotedOutWithoutVotes(t *testing.T) {
 	})
 }
 
-// TestFalseRollIsRefused has a delegate appoint itself, and then overstate its blocks in a report.
+// TestFalseRollIsRefused has a delegate appoint itself in a block, and then inflate its own figures in a
+// term's report. The other delegates must refuse both.
 func TestFalseRollIsRefused(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newRecorded(t, directory.DPoS)
 		first, bad := w.member("d0"), w.member("d3")
 		first.writeUntil("a report", func() bool { return len(first.table("reports")) > 0 })
 
-		bad.lies.setLie(func(x *contentReply) { x.body = []dpos.Operation{{Kind: dpos.OpSeat, Key: x.by}} }, nil)
+		bad.lies.setLie(func(x *blockDraft) { x.body = []dpos.Operation{{Kind: dpos.OpSeat, Key: x.by}} }, nil)
 		done := make(chan error, 1)
-		go func() { done <- bad.chair("choose", "[]") }()
+		go func() { done <- bad.callCouncil("choose", "[]") }()
 		must.Become(t, "a false appointment", func() bool { return bad.lies.lies() > 0 })
 		first.submitFinal("d0", repotest.PutLine("after the appointment", 1))
 		bad.lies.setLie(nil, nil)
@@ -433,10 +442,10 @@ func TestFalseRollIsRefused(t *testing.T) {
 			bad.node.head.roll = &roll
 		}))
 		height := bad.status().HeadHeight
-		go func() { done <- bad.chair("choose", `["d3"]`) }()
+		go func() { done <- bad.callCouncil("choose", `["d3"]`) }()
 		must.Become(t, "a false report", func() bool { return bad.status().HeadHeight > height })
 		first.submitFinal("d0", repotest.PutLine("after the report", 1))
-		if first.has("reports", "d3", "originated", "1000") || first.has("ranks", "", "names", `["d3"]`) {
+		if first.hasRow("reports", "d3", "originated", "1000") || first.hasRow("ranks", "", "names", `["d3"]`) {
 			t.Errorf("the others have accepted the report: %v", first.table("reports"))
 		}
 		bad.stop()
@@ -456,10 +465,10 @@ func TestOnlyAnElectionHasARider(t *testing.T) {
 	}
 }
 
-// TestSnapshotCommitsToTheRoll offers a joining node snapshots with another roll: of the genesis, of an
-// opening, and of an ordinary block.
+// TestSnapshotCommitsToTheRoll checks that a snapshot is invalid if its election state has been altered. It
+// tries snapshots of an ordinary block, of the start of an epoch, and of the genesis.
 func TestSnapshotCommitsToTheRoll(t *testing.T) {
-	inOwnTime(t, func(t *testing.T) {
+	withSimulatedTime(t, func(t *testing.T) {
 		w := newRecorded(t, directory.Instant)
 		first := w.member("d0")
 		fetch := func(isOpening bool) (s *snapshot) {

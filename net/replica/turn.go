@@ -19,7 +19,7 @@ import (
 type turn struct {
 	consensus.Produce
 	parent *blockState
-	roll   *term.Roll // has counted the header; nil if the chain has no terms
+	roll   *term.Roll // the roll after counting the header; nil if the chain has no terms
 	// isElectionDue is set if the block needs content even if the tree stays as it is.
 	isElectionDue bool
 }
@@ -31,7 +31,8 @@ type turnResult struct {
 	calls  []*call
 }
 
-// produce answers a Produce with a block of the waiting work, with an idle block, or with no block.
+// produce handles the engine's request for a block. It builds a block with the waiting work or an idle block,
+// or declines to build any.
 func (n *Node) produce(p consensus.Produce) {
 	parent := n.states[p.Header.Parent]
 	if parent == nil || p.Header.Slot <= n.silentUntil && !n.genesis.Prompt {
@@ -53,8 +54,8 @@ func (n *Node) produce(p consensus.Produce) {
 		s := n.states[id]
 		return s != nil && parent.descendsFrom(s)
 	}
-	// An idle chain never finalizes anything that would rule out other forks, so calls must not keep waiting
-	// for blocks on such forks.
+	// An idle chain finalizes no block that would rule out other forks. So requeue the calls whose blocks are
+	// on other forks, or they would wait forever.
 	if n.newestWork(parent).height <= n.final.height && n.calls.reclassify(n.isRecentFinal, isOnThisFork) {
 		n.queueRefUpdate()
 	}
@@ -85,8 +86,8 @@ func (n *Node) produce(p consensus.Produce) {
 	})
 }
 
-// newestWork returns the newest block with content among the block on and its ancestors. It stops at the last
-// final block.
+// newestWork returns the newest block with content, searching from the given block back through its
+// ancestors. It stops at the last final block.
 func (n *Node) newestWork(on *blockState) *blockState {
 	for on.idle && on.parent != nil {
 		on = on.parent
@@ -127,7 +128,7 @@ func (n *Node) runTurn(ctx context.Context, t *turn, deadline time.Time) (result
 	}
 	if err != nil {
 		n.calls.requeue(result.calls)
-		n.sandbox = nil // its state is unknown after an error
+		n.sandbox = nil // the sandbox's state is unknown after an error
 		return turnResult{}, err
 	}
 	return result, nil
@@ -137,9 +138,10 @@ func (n *Node) runTurn(ctx context.Context, t *turn, deadline time.Time) (result
 // need the rest of the slot to execute them.
 const turnShare = 3
 
-// submissionTime returns how long the submissions of a turn may take. With Genesis.Prompt no slot ends before
-// peers have executed them, and larger blocks rewrite fewer tree nodes for each row. From half a slot on,
-// peers would have to be told that this node is busy.
+// submissionTime returns how long the submissions of a turn may take to execute. An engine with
+// Genesis.Prompt allows half a slot: it ends no slot before peers have executed the submissions, and larger
+// blocks rewrite fewer tree nodes per row. If the turn took longer, peers would have to be told that this
+// node is busy.
 func (n *Node) submissionTime() time.Duration {
 	if n.rules.Load().Genesis().Prompt {
 		return n.slotDuration() / 2
@@ -177,7 +179,7 @@ func (n *Node) moveSandbox(ctx context.Context, tree *directorytree.Tree) (err e
 		err = n.sandbox.MoveTo(ctx, tree)
 	}
 	if err != nil {
-		n.sandbox = nil // its state is unknown after an error
+		n.sandbox = nil // the sandbox's state is unknown after an error
 	}
 	return err
 }
@@ -234,7 +236,7 @@ func (n *Node) buildBlock(t *turn, result turnResult) {
 		return
 	}
 	if _, known := n.engine.State(id); !known {
-		delete(n.states, id) // the engine has refused it because the slot is over
+		delete(n.states, id) // the engine has refused the block because the slot is over
 		n.calls.requeueBlock(id)
 	}
 }

@@ -62,7 +62,7 @@ func wrapInEpoch(height uint64, message []byte) []byte {
 	return object.AppendBytes(b, message)
 }
 
-// voteMessage encodes a vote for an opening.
+// voteMessage encodes a vote for the first block of the next epoch.
 func voteMessage(v *epoch.Vote) []byte {
 	b := object.AppendArray(nil, 3)
 	b = object.AppendUint(b, wireVersion)
@@ -70,7 +70,7 @@ func voteMessage(v *epoch.Vote) []byte {
 	return object.AppendBytes(b, v.Encode())
 }
 
-// presenceMessage encodes the presence of a candidate.
+// presenceMessage encodes a candidate's signed heartbeat.
 func presenceMessage(p term.Presence) []byte {
 	b := object.AppendArray(nil, 3)
 	b = object.AppendUint(b, wireVersion)
@@ -96,7 +96,7 @@ func consensusMessage(m consensus.Message, contents [][]byte) []byte {
 
 // submissionsMessage encodes submissions.
 func submissionsMessage(all []repo.Submission) []byte {
-	const headBytes = 24 // of the arrays and strings of a submission, as a rule
+	const headBytes = 24 // typical encoding overhead of one submission
 	size := headBytes
 	for i := range all {
 		size += headBytes + len(all[i].Branch) + len(all[i].Seal) + all[i].SizeBytes()
@@ -139,9 +139,9 @@ func readInEpoch(read consensus.HeaderDecoder, data []byte, height uint64) (*pee
 	items := r.Array(4)
 	r.Version(wireVersion)
 	m := &peerMessage{epoch: height}
-	switch about := r.UintMax(msgPresence); {
+	switch msgType := r.UintMax(msgPresence); {
 	case r.Err() != nil:
-	case about == msgConsensus && items == 4:
+	case msgType == msgConsensus && items == 4:
 		inner := r.Bytes(consensus.MaxMessageBytes)
 		m.contents = readByteStrings(r, consensus.MaxRun, directorytree.MaxContentBytes)
 		if r.Err() == nil {
@@ -151,15 +151,15 @@ func readInEpoch(read consensus.HeaderDecoder, data []byte, height uint64) (*pee
 				return nil, err
 			}
 		}
-	case about == msgOpening && items == 3:
+	case msgType == msgOpening && items == 3:
 		var err error
 		m.vote, err = epoch.DecodeVote(r.Bytes(consensus.MaxBodyBytes))
 		if err != nil {
 			return nil, err
 		}
 	case height > 0:
-		r.Fail("message %d in an epoch", about)
-	case about == msgEpoch && items == 4:
+		r.Fail("message %d in an epoch", msgType)
+	case msgType == msgEpoch && items == 4:
 		m.epoch = r.Uint()
 		inner := r.Bytes(maxMessageBytes)
 		if m.epoch == 0 {
@@ -168,18 +168,18 @@ func readInEpoch(read consensus.HeaderDecoder, data []byte, height uint64) (*pee
 		if r.End() == nil && len(inner) > 0 {
 			return readInEpoch(read, inner, m.epoch)
 		}
-	case about == msgSubmissions && items == 3:
+	case msgType == msgSubmissions && items == 3:
 		m.submissions = readSubmissions(r)
-	case about == msgPresence && items == 3:
+	case msgType == msgPresence && items == 3:
 		presence := term.ReadPresence(r)
 		m.presence = &presence
-	case about == msgBusy && items == 3:
+	case msgType == msgBusy && items == 3:
 		m.busy = r.Uint()
 		if m.busy == 0 {
 			r.Fail("no slot")
 		}
 	default:
-		r.Fail("message %d with %d items", about, items)
+		r.Fail("message %d with %d items", msgType, items)
 	}
 	if err := r.End(); err != nil {
 		return nil, err
@@ -219,7 +219,7 @@ func readByteStrings(r *object.Reader, most, maxBytes int) [][]byte {
 type request struct {
 	kind   uint64
 	hashes []object.Hash // for reqContents
-	height uint64        // of reqBlocks
+	height uint64        // for reqBlocks
 }
 
 func (q *request) encode() []byte {

@@ -20,7 +20,7 @@ type workWatch struct {
 	foundNothing bool // the last turn found nothing to do, and nothing has arrived since
 	sweeping     bool // sweepTask is queued
 	sweptAt      time.Time
-	fullSweepAt  time.Time // of the last sweep that looked at all submissions
+	fullSweepAt  time.Time // time of the last sweep of all submissions
 }
 
 // sweepsPerSlot is how often per slot a node checks whether its submissions still need a block. It must be
@@ -28,8 +28,10 @@ type workWatch struct {
 // it.
 const sweepsPerSlot = 4
 
-// fullSweepSlots is the time between sweeps of all submissions while some of them do need a block. Final
-// blocks drop their own submissions, so only those are left that came after their block, or can enter none.
+// fullSweepSlots is the number of slots between checks of all waiting submissions, while some of them still
+// need a block. These checks drop stale submissions, and can be rare, because the submissions in a block are
+// dropped when it becomes final. A submission is stale only if it arrived after its block, or cannot enter
+// any block.
 const fullSweepSlots = 16
 
 // hasWork reports whether any call, submission, amendment or election may need a block.
@@ -55,9 +57,10 @@ func (n *Node) reportNewWork() {
 	n.reportWork()
 }
 
-// reportWork sends the engine a Work input, except during this node's turn to build a block, which may
-// consume all the work. After a turn that found nothing to do, it stays silent until new work arrives or the
-// next sweep: work that cannot be included yet must not keep the delegates spinning.
+// reportWork tells the engine that work is waiting, except during this node's turn to build a block, which
+// may consume all the work. After a turn that found nothing to do, it reports nothing until new work arrives
+// or the next sweepTask runs. Otherwise work that cannot be included yet would keep the delegates busy with
+// empty turns.
 func (n *Node) reportWork() {
 	if n.engine == nil || !n.genesis.Prompt || n.work.foundNothing || !n.pacemaker.turnBegan.IsZero() {
 		return

@@ -31,11 +31,11 @@ import (
 	"aergo/repo/object"
 )
 
-// inOwnTime runs a test with simulated time, which only passes while all goroutines wait. So slots and
-// timeouts take no real time, and the test does not depend on the speed of the machine.
-func inOwnTime(t *testing.T, story func(t *testing.T)) {
+// withSimulatedTime runs a test with simulated time, which advances only while all goroutines are blocked.
+// Slots and timeouts therefore take no real time, and the test does not depend on the speed of the machine.
+func withSimulatedTime(t *testing.T, test func(t *testing.T)) {
 	t.Parallel()
-	synctest.Test(t, story)
+	synctest.Test(t, test)
 }
 
 // world is a network in one process, whose nodes exchange messages by function calls.
@@ -48,33 +48,33 @@ type world struct {
 
 	mu    sync.Mutex
 	nodes map[peer.ID]*member
-	side  map[string]bool // one side of a partition; nil without one
+	side  map[string]bool // the members on one side of a partition; nil if there is none
 	rng   *rand.Rand      // for the delays of messages
 }
 
 // member is one node with its repository.
 type member struct {
-	w     *world
-	name  string
-	id    peer.ID
-	key   key.Private
-	disk  *faultfs.FS // disk with its repository
-	repo  *repo.Repo
-	node  *Node
-	end   context.CancelFunc
-	ended chan error
+	w      *world
+	name   string
+	id     peer.ID
+	key    key.Private
+	disk   *faultfs.FS // holds the repository
+	repo   *repo.Repo
+	node   *Node
+	cancel context.CancelFunc
+	ended  chan error
 
-	farBehind uint64                                   // see Node; 0 for the default
-	renew     func(context.Context, object.Hash) error // see Options.Renew
-	governed  func(context.Context) error              // likewise
-	condense  int64                                    // likewise
-	lock      *lock.Memory                             // of its repository
-	intake    *lock.Memory                             // likewise
-	lost      bool                                     // whether the journal is lost, so that the node joins again
-	lies      liar
+	farBehind    uint64                                   // overrides Node.farBehind unless zero
+	renew        func(context.Context, object.Hash) error // see Options.Renew
+	governed     func(context.Context) error              // see Options.Governed
+	compactBytes int64                                    // overrides Node.compactBytes unless zero
+	lock         *lock.Memory                             // the repository's write lock
+	intake       *lock.Memory                             // the lock for accepting submissions
+	journalLost  bool                                     // whether the node must rejoin without its journal
+	lies         liar
 
-	takesNoFiles bool          // as an earlier version
-	skew         time.Duration // of the clock of its repository
+	takesNoFiles bool          // simulates a version without stored files
+	skew         time.Duration // offset of the repository's clock
 }
 
 const (
@@ -85,16 +85,17 @@ const (
 // newWorld founds a network of n delegates with the default engine, and makes a repository for each.
 func newWorld(t testing.TB, n int) *world {
 	t.Helper()
-	return newWorldBy(t, *engine, n)
+	return newWorldWithEngine(t, *engine, n)
 }
 
-// newWorldBy is newWorld with another engine, and with further changes of the Directory.
-func newWorldBy(t testing.TB, engine string, n int, more ...directory.Change) *world {
+// newWorldWithEngine is like newWorld, but uses the given engine and applies more changes to the Directory.
+func newWorldWithEngine(t testing.TB, engine string, n int, more ...directory.Change) *world {
 	t.Helper()
 	return newWorldFrom(t, nil, engine, n, more...)
 }
 
-// newWorldFrom is newWorldBy with the contracts and the governor of a founding file, which may be nil.
+// newWorldFrom is like newWorldWithEngine, but also installs the contracts and the governor of a founding
+// file, which may be nil.
 func newWorldFrom(t testing.TB, file *founding.File, engine string, n int, more ...directory.Change) *world {
 	t.Helper()
 	w := &world{t: t, nodes: map[peer.ID]*member{}, rng: random.New(t)}
@@ -115,13 +116,13 @@ func newWorldFrom(t testing.TB, file *founding.File, engine string, n int, more 
 	w.found(r, engine, more)
 	must.Do(t, r.Close())
 	for _, name := range w.names {
-		w.settle(name, first.Clone())
+		w.addMember(name, first.Clone())
 	}
 	return w
 }
 
-// settle adds a member with a disk to the network.
-func (w *world) settle(name string, disk *faultfs.FS) *member {
+// addMember adds a member with the given disk to the network, without starting it.
+func (w *world) addMember(name string, disk *faultfs.FS) *member {
 	w.t.Helper()
 	identity, err := peer.IdentityOf(repotest.Key(name))
 	must.Do(w.t, err)
@@ -176,7 +177,7 @@ func shortenChains(of consensus.Protocol) {
 	}
 }
 
-// start starts the node. The end of the test stops it.
+// start starts the member's node, which is stopped when the test ends.
 func (m *member) start() {
 	w, t := m.w, m.w.t
 	t.Helper()
@@ -196,13 +197,13 @@ func (m *member) start() {
 		Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: level})).With("node", m.name),
 	})
 	must.Do(t, err)
-	node.farBehind, node.compactBytes = cmp.Or(m.farBehind, node.farBehind), cmp.Or(m.condense, node.compactBytes)
+	node.farBehind, node.compactBytes = cmp.Or(m.farBehind, node.farBehind), cmp.Or(m.compactBytes, node.compactBytes)
 	node.tune = shortenChains
 	ctx, cancel := context.WithCancel(context.Background())
 	w.mu.Lock()
-	m.repo, m.node, m.end, m.ended = r, node, cancel, make(chan error, 1)
+	m.repo, m.node, m.cancel, m.ended = r, node, cancel, make(chan error, 1)
 	w.mu.Unlock()
-	rest := (statemachine.Machine{Repo: r}).SuspendSealing() // so that callers can submit at once
+	rest := (statemachine.Machine{Repo: r}).SuspendSealing() // lets callers submit before Run has started
 	go func() {
 		defer rest()
 		m.ended <- node.Run(ctx)
@@ -220,7 +221,7 @@ func (m *member) options() repo.Options {
 
 // first returns the first tree of the network for founding members, and nil for others.
 func (m *member) first() *directorytree.Tree {
-	if slices.Contains(m.w.names, m.name) && m.name != "late" && !m.lost {
+	if slices.Contains(m.w.names, m.name) && m.name != "late" && !m.journalLost {
 		return m.w.first
 	}
 	return nil
@@ -235,7 +236,7 @@ func (m *member) stop() {
 	if node == nil {
 		return
 	}
-	m.end()
+	m.cancel()
 	if err := <-m.ended; err != nil {
 		m.w.t.Errorf("%s: %v", m.name, err)
 	}
@@ -300,7 +301,7 @@ func (w *world) join(name string) *member {
 	r, _, err := repo.Replicate(t.Context(), disk, opts, "d0", 0)
 	must.Do(t, err)
 	must.Do(t, r.Close())
-	m := w.settle(name, disk)
+	m := w.addMember(name, disk)
 	m.start()
 	return m
 }
@@ -319,7 +320,7 @@ func (m *member) others() []peer.ID {
 
 // Spread implements Peers.
 func (m *member) Spread(message []byte) error {
-	message = m.lies.bend(m, message)
+	message = m.lies.tamper(m, message)
 	for _, id := range m.others() {
 		_ = m.Send(id, message)
 	}
@@ -328,7 +329,7 @@ func (m *member) Spread(message []byte) error {
 
 // Send implements Peers.
 func (m *member) Send(to peer.ID, message []byte) error {
-	message = m.lies.bend(m, message)
+	message = m.lies.tamper(m, message)
 	if _, node := m.reach(to); node != nil {
 		time.AfterFunc(m.w.delay(), func() { node.Receive(m.id, message) })
 	}

@@ -11,8 +11,8 @@ import (
 	"aergo/repo/state/key"
 )
 
-// benchmark serves an API for a benchmark and returns a client of it.
-func benchmark(b *testing.B, api repo.API) *Client {
+// serveForBenchmark serves api until the benchmark ends, and returns a client connected to it.
+func serveForBenchmark(b *testing.B, api repo.API) *Client {
 	b.Helper()
 	folder := b.TempDir()
 	l, err := Listen(folder)
@@ -33,9 +33,9 @@ func benchmark(b *testing.B, api repo.API) *Client {
 	return c
 }
 
-// BenchmarkCall is a call there and back.
+// BenchmarkCall measures the round trip of one call.
 func BenchmarkCall(b *testing.B) {
-	c := benchmark(b, &fake{})
+	c := serveForBenchmark(b, &fakeAPI{})
 	defer c.Close()
 	for b.Loop() {
 		if _, err := c.Status(b.Context()); err != nil {
@@ -44,9 +44,9 @@ func BenchmarkCall(b *testing.B) {
 	}
 }
 
-// BenchmarkDial is what a command pays before its call: connecting, and hello.
+// BenchmarkDial measures the cost that a command pays before its first call: connecting and the greeting.
 func BenchmarkDial(b *testing.B) {
-	c := benchmark(b, &fake{})
+	c := serveForBenchmark(b, &fakeAPI{})
 	defer c.Close()
 	for b.Loop() {
 		n, err := c.connect(b.Context())
@@ -55,11 +55,11 @@ func BenchmarkDial(b *testing.B) {
 	}
 }
 
-// BenchmarkRows is a walk over rows of 60 bytes.
+// BenchmarkRows measures streaming rows of 60 bytes.
 func BenchmarkRows(b *testing.B) {
 	row := repo.Row{Table: "accounts", Tuple: make([]byte, 8), Data: make([]byte, 60)}
 	n := 0
-	c := benchmark(b, &fake{rows: func(_ context.Context, fn func(repo.Row) error) error {
+	c := serveForBenchmark(b, &fakeAPI{rows: func(_ context.Context, fn func(repo.Row) error) error {
 		for range n {
 			if err := fn(row); err != nil {
 				return err
@@ -77,10 +77,10 @@ func BenchmarkRows(b *testing.B) {
 	}
 }
 
-// BenchmarkImport is a reader of 64 MiB on its way.
+// BenchmarkImport measures streaming 64 MiB from a reader to the server.
 func BenchmarkImport(b *testing.B) {
 	const sizeBytes = 64 << 20
-	c := benchmark(b, &fake{importing: func(_ context.Context, in io.Reader) (repo.ImportResult, error) {
+	c := serveForBenchmark(b, &fakeAPI{importing: func(_ context.Context, in io.Reader) (repo.ImportResult, error) {
 		n, err := io.Copy(io.Discard, in)
 		return repo.ImportResult{Rows: uint64(n)}, err
 	}})
@@ -94,7 +94,7 @@ func BenchmarkImport(b *testing.B) {
 	}
 }
 
-// zeros is a reader without an end.
+// zeros is a reader that returns zero bytes forever.
 type zeros struct{}
 
 func (zeros) Read(b []byte) (int, error) {
@@ -102,7 +102,7 @@ func (zeros) Read(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// BenchmarkMerge is the answer to a merge that has left out 10,000 transactions.
+// BenchmarkMerge measures returning the result of a merge that has excluded 10,000 transactions.
 func BenchmarkMerge(b *testing.B) {
 	m := repo.MergeResult{Excluded: make([]repo.Exclusion, 10_000)}
 	for i := range m.Excluded {
@@ -111,7 +111,7 @@ func BenchmarkMerge(b *testing.B) {
 			Table: "accounts", Key: []key.Component{key.Int(int64(i))}, Field: "balance",
 		}
 	}
-	c := benchmark(b, &fake{merge: func(context.Context) (repo.MergeResult, error) { return m, nil }})
+	c := serveForBenchmark(b, &fakeAPI{merge: func(context.Context) (repo.MergeResult, error) { return m, nil }})
 	defer c.Close()
 	for b.Loop() {
 		if out, err := c.Merge(b.Context(), repo.MergeRequest{}); err != nil || len(out.Excluded) != len(m.Excluded) {

@@ -20,40 +20,41 @@ import (
 	"aergo/repo/store/backend"
 )
 
-// Names in a repository's folder, and in the folder around it.
+// Names of files and folders in and around a repository.
 const (
 	RepositoryFolder = ".aergo"
 	LockFile         = "lock"
 	intakeFile       = "intake"  // locked by the process that accepts submissions
-	derivedFolder    = "derived" // data that can be worked out again
-	KeysFolder       = "keys"    // in a home
+	derivedFolder    = "derived" // data that can be recomputed
+	KeysFolder       = "keys"    // in Caller.Home
 )
 
-// Caller is the user of an API, as the command line knows it.
+// Caller describes the command on whose behalf an API acts.
 type Caller struct {
 	// Home is the folder of the caller's keys and known peers, an absolute path.
 	Home string `json:"home"`
 	// Identity is the name of the identity that signs.
 	Identity string `json:"identity"`
-	// Folder is where relative paths begin, an absolute path.
+	// Folder is the absolute path against which relative paths are resolved.
 	Folder string `json:"folder"`
 	// Verb is the command, such as "op log", and Args are its arguments. The operation log records them, and
 	// processes that wait for the lock are shown them.
 	Verb string   `json:"verb"`
 	Args []string `json:"args"`
-	// Whole makes all changes of the caller one operation, and Daemon marks them as the work of a daemon: see
-	// repo.Options.
+	// Whole logs all changes of the caller as one operation, and Daemon marks them as the work of a daemon.
+	// See repo.Options.
 	Whole  bool `json:"whole,omitempty"`
 	Daemon bool `json:"daemon,omitempty"`
 	// Process is the caller's process ID, shown to those waiting for the lock; 0 means this process.
 	Process int `json:"process"`
 	// Wait is how long to wait for other commands; a negative value means no limit.
 	Wait Timeout `json:"wait_ms"`
-	// Program is what the caller runs, with its version.
+	// Program is the name and version of the caller's program.
 	Program string `json:"program"`
 }
 
-// Timeout is how long to wait for others; a negative value means no limit. JSON has it in milliseconds.
+// Timeout limits the wait for other commands; a negative value means no limit. It is encoded in JSON as
+// milliseconds.
 type Timeout time.Duration
 
 // MarshalJSON implements json.Marshaler. It rounds up, so that a short wait does not become zero.
@@ -80,15 +81,15 @@ func (p *Timeout) UnmarshalJSON(data []byte) error {
 type Notes struct {
 	// Waiting is called when another process holds the lock, with a description of it.
 	Waiting func(holder string)
-	// Progress is called now and then during long work.
+	// Progress is called periodically during long work.
 	Progress func(repo.Progress)
-	// Note is called with a line that the caller should see, Detail with one for verbose output.
+	// Note is called with a line for the user, and Detail with a line of verbose output.
 	Note, Detail func(line string)
 }
 
 // Options returns the options with which the repository at an absolute path acts for the caller. Clock,
 // Random, Dial and OpenPath are left for the code that opens it to set.
-func (c Caller) Options(path string, tell Notes) repo.Options {
+func (c Caller) Options(path string, notes Notes) repo.Options {
 	process := cmp.Or(c.Process, os.Getpid())
 	command := ""
 	if c.Whole {
@@ -103,9 +104,9 @@ func (c Caller) Options(path string, tell Notes) repo.Options {
 		Intake:      lock.NewFileFor(filepath.Join(path, intakeFile), c.command(), process),
 		Who:         c.Identity,
 		Args:        c.Args,
-		Waiting:     tell.Waiting,
-		Progress:    tell.Progress,
-		Note:        tell.Note,
+		Waiting:     notes.Waiting,
+		Progress:    notes.Progress,
+		Note:        notes.Note,
 		DerivedPath: filepath.Join(path, derivedFolder),
 	}
 }
@@ -116,9 +117,9 @@ func (c Caller) command() string {
 	return strings.TrimSpace(program + " " + c.Verb)
 }
 
-// OpenPath opens another repository for the caller. typed is the path of its folder or of the one around it,
-// and may be relative to the caller's folder. options returns the options to open it with. Errors do not
-// repeat the path: the caller adds it.
+// OpenPath opens another repository for the caller. typed is the path of the repository's folder or of the
+// folder that contains it, and may be relative to c.Folder. options returns the options to open it with.
+// Errors do not include the path; the caller adds it.
 func (c Caller) OpenPath(typed string, options func(path string) repo.Options) (*repo.Repo, error) {
 	path := filepath.Clean(strings.TrimPrefix(typed, "file://"))
 	if !filepath.IsAbs(path) {
@@ -130,13 +131,13 @@ func (c Caller) OpenPath(typed string, options func(path string) repo.Options) (
 	return openAt(path, options(path))
 }
 
-// openAt opens the folder of a repository, or a backup or a bundle, which are not changed.
+// openAt opens the repository at path. A backup or a bundle is opened read-only.
 func openAt(path string, opts repo.Options) (*repo.Repo, error) {
-	held, err := archive.OpenPath(path)
+	archived, err := archive.OpenPath(path)
 	if err != nil {
 		return nil, err
 	}
-	if held == nil {
+	if archived == nil {
 		files, err := backend.Open(path, nil)
 		if err != nil {
 			return nil, err
@@ -145,19 +146,19 @@ func openAt(path string, opts repo.Options) (*repo.Repo, error) {
 	}
 	opts.Lock, opts.Intake, opts.DerivedPath = nil, nil, ""
 	opts.Packs.ReadOnly = true
-	return repo.Open(held, opts)
+	return repo.Open(archived, opts)
 }
 
-// Folder opens a folder so that what is written there can be made durable.
+// Folder returns a file system for the folder at path, with support for durable writes.
 func Folder(path string) billy.Filesystem { return durable.Disk(path) }
 
 // timedLock is a lock with a limit on how long Acquire waits.
 type timedLock struct {
 	lock.Lock
-	limit time.Duration // below 0 is forever
+	limit time.Duration // negative means no limit
 }
 
-// Around returns a lock with the same limit that wraps fn's result.
+// Around returns a timedLock that has the same time limit, and whose underlying lock is fn(p.Lock).
 func (p timedLock) Around(fn func(lock.Lock) lock.Lock) lock.Lock {
 	return timedLock{fn(p.Lock), p.limit}
 }

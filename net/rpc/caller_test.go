@@ -14,11 +14,11 @@ import (
 	"aergo/repo/lock"
 )
 
-// Who has little time gets what is free, is told who is in the way, and gives up; who has none is
-// told nothing.
+// A caller with a short timeout gets the lock if it is free. If the lock is held, the caller is notified of
+// the holder and then gives up. With a timeout of zero it gives up without a notification.
 func TestTimeout(t *testing.T) {
 	for _, limit := range []time.Duration{0, time.Nanosecond} {
-		path := filepath.Join(t.TempDir(), "lock") // who gives up stays in the kernel's line for another moment
+		path := filepath.Join(t.TempDir(), "lock") // a fresh file: a cancelled waiter lingers in the kernel
 		release, err := timedLock{lock.NewFile(path, "first"), limit}.Acquire(t.Context(), nil)
 		if err != nil {
 			t.Fatalf("nobody has it: %v", err)
@@ -32,7 +32,8 @@ func TestTimeout(t *testing.T) {
 	}
 }
 
-// What another program says of a caller's timeout is neither forever nor over, however much it is.
+// A timeout that a client sends as JSON must not overflow, however large it is, and a negative timeout must
+// stay negative.
 func TestTimeoutHasALimit(t *testing.T) {
 	for text, want := range map[string]func(Timeout) bool{
 		"9223372036854775807": func(p Timeout) bool { return time.Duration(p) > 100*365*24*time.Hour },
@@ -46,8 +47,8 @@ func TestTimeoutHasALimit(t *testing.T) {
 	}
 }
 
-// TestWaitersAreToldOfAProcess has a caller who names no process hold the lock, as a daemon does for its
-// peers.
+// TestWaitersAreToldOfAProcess takes the lock for a caller without a process ID, as a daemon does for its
+// peers. Waiters must then be given the ID of the current process.
 func TestWaitersAreToldOfAProcess(t *testing.T) {
 	folder := t.TempDir()
 	release, err := Caller{Verb: "daemon"}.Options(folder, Notes{}).Lock.Acquire(t.Context(), nil)

@@ -20,7 +20,7 @@ import (
 // Client is the API of a repository in another process. It is safe for concurrent use, even from the
 // callbacks of its own methods: overlapping calls get separate connections.
 type Client struct {
-	path   string // of the socket
+	path   string // path of the socket
 	caller Caller
 	notes  Notes
 
@@ -34,8 +34,8 @@ var _ repo.API = (*Client)(nil)
 // Dial returns the API of the repository at an absolute path, on behalf of a caller. The error wraps
 // ErrNoServer unless a server of this user answers in time and speaks this version of the protocol; the
 // caller can then open the repository itself. The caller closes the client.
-func Dial(ctx context.Context, repository string, caller Caller, tell Notes) (*Client, error) {
-	c := &Client{path: filepath.Join(repository, SocketFile), caller: caller, notes: tell}
+func Dial(ctx context.Context, repository string, caller Caller, notes Notes) (*Client, error) {
+	c := &Client{path: filepath.Join(repository, SocketFile), caller: caller, notes: notes}
 	first, err := c.connect(ctx)
 	if err != nil {
 		return nil, cmp.Or(ctx.Err(), fmt.Errorf("%w: %w", ErrNoServer, err))
@@ -44,19 +44,20 @@ func Dial(ctx context.Context, repository string, caller Caller, tell Notes) (*C
 	return c, nil
 }
 
-// connection is a connection that both sides have agreed to talk on.
+// connection is a client's connection to the server. It carries one call at a time.
 type connection struct {
-	conn net.Conn
-	in   *bufio.Reader
-	out  *sender
-	last uint32 // number of the last call
+	conn     net.Conn
+	in       *bufio.Reader
+	out      *sender
+	lastCall uint32 // number of the last call
 }
 
 func newConnection(conn net.Conn) *connection {
 	return &connection{conn: conn, in: bufio.NewReader(conn), out: &sender{conn: conn}}
 }
 
-// connect makes a connection. A server that does not answer in time counts as absent.
+// connect opens a connection and performs the handshake. A server that does not answer in time counts as
+// absent.
 func (c *Client) connect(ctx context.Context) (*connection, error) {
 	conn, err := connect(ctx, c.path)
 	if err != nil {
@@ -102,8 +103,8 @@ func (n *connection) greet(caller Caller) error {
 	}
 }
 
-// take returns an idle connection, or a new one.
-func (c *Client) take(ctx context.Context) (_ *connection, wasIdle bool, _ error) {
+// acquireConn returns an idle connection, or opens a new one.
+func (c *Client) acquireConn(ctx context.Context) (_ *connection, wasIdle bool, _ error) {
 	c.mu.Lock()
 	if c.closed {
 		c.mu.Unlock()
@@ -123,16 +124,17 @@ func (c *Client) take(ctx context.Context) (_ *connection, wasIdle bool, _ error
 	return n, false, nil
 }
 
-// sendCall sends a call, and returns its connection. An idle connection may belong to a server that has
-// restarted since. A server runs no call that it has not received in full, so it is safe to try the next.
-func (c *Client) sendCall(ctx context.Context, asked call) (*connection, error) {
+// sendCall sends a call, and returns the connection that carries it. An idle connection may be broken because
+// the server has restarted, and sendCall then tries the next one. That is safe, because a server runs no call
+// that it has not received in full.
+func (c *Client) sendCall(ctx context.Context, req call) (*connection, error) {
 	for {
-		n, wasIdle, err := c.take(ctx)
+		n, wasIdle, err := c.acquireConn(ctx)
 		if err != nil {
 			return nil, err
 		}
-		n.last++
-		if err = n.out.sendJSON(kindCall, n.last, asked); err == nil {
+		n.lastCall++
+		if err = n.out.sendJSON(kindCall, n.lastCall, req); err == nil {
 			return n, nil
 		}
 
@@ -144,8 +146,8 @@ func (c *Client) sendCall(ctx context.Context, asked call) (*connection, error) 
 	}
 }
 
-// give keeps a connection for the next call.
-func (c *Client) give(n *connection) {
+// releaseConn returns a connection to the idle list, or closes it if the client is closed.
+func (c *Client) releaseConn(n *connection) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
@@ -168,92 +170,92 @@ func (c *Client) Close() error {
 	return err
 }
 
-// request is a call as the client makes it.
+// request describes one call of a Client method.
 type request struct {
 	verb  string
 	args  []any
-	in    io.Reader                  // an argument, nil for none
-	items func(payload []byte) error // takes an array of items
+	in    io.Reader                  // the method's reader argument; nil if it has none
+	items func(payload []byte) error // handles each JSON array of streamed items
 	out   []any                      // pointers to the results
 }
 
-// do makes a call and waits until it is over, even if ctx ends: the server is then asked to cancel, and
-// reports the outcome.
+// do performs a call and waits for its result. If ctx is done first, do asks the server to cancel, and still
+// waits for the outcome.
 func (c *Client) do(ctx context.Context, r request) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	asked, err := callOf(r.verb, r.args)
+	encoded, err := encodeCall(r.verb, r.args)
 	if err != nil {
 		return err
 	}
 
-	n, err := c.sendCall(ctx, asked)
+	n, err := c.sendCall(ctx, encoded)
 	if err != nil {
 		return err
 	}
-	told := make(chan struct{})
+	cancelSent := make(chan struct{})
 	cancel := context.AfterFunc(ctx, func() {
-		defer close(told)
-		_ = n.out.send(message{kind: kindCancel, call: n.last}) // reading finds out
+		defer close(cancelSent)
+		_ = n.out.send(message{kind: kindCancel, call: n.lastCall}) // wait notices a broken connection
 	})
 	e := &clientCall{request: r, client: c, connection: n}
 	done, err := e.wait()
 	if !cancel() {
-		<-told
+		<-cancelSent
 	}
-	if err != nil { // of the connection, or on this side
+	if err != nil { // a connection or protocol failure, not the call's own error
 		return errors.Join(err, n.conn.Close())
 	}
-	c.give(n)
+	c.releaseConn(n)
 	return e.decodeResults(ctx, done)
 }
 
-// callOf encodes a call. If any of its texts is not UTF-8, all of them are escaped.
-func callOf(verb string, args []any) (asked call, err error) {
-	asked = call{Verb: verb, Args: make([]json.RawMessage, len(args))}
+// encodeCall encodes a call. If any string in args is not valid UTF-8, all strings are escaped.
+func encodeCall(verb string, args []any) (c call, err error) {
+	c = call{Verb: verb, Args: make([]json.RawMessage, len(args))}
 	for i, a := range args {
-		if asked.Args[i], err = encode(a); err != nil {
-			return asked, err
+		if c.Args[i], err = encode(a); err != nil {
+			return c, err
 		}
-		asked.Escaped = asked.Escaped || mayHideBytes(asked.Args[i])
+		c.Escaped = c.Escaped || mayHideBytes(c.Args[i])
 	}
 
-	for i := 0; asked.Escaped && err == nil && i < len(args); i++ {
-		asked.Args[i], err = encode(escaped(args[i]))
+	for i := 0; c.Escaped && err == nil && i < len(args); i++ {
+		c.Args[i], err = encode(escaped(args[i]))
 	}
-	return asked, err
+	return c, err
 }
 
-// connectionLost is the error of a call whose connection has failed.
+// connectionLost wraps the error of a failed connection in problem.ErrLost.
 func connectionLost(err error) error { return fmt.Errorf("%w: %w", problem.ErrLost, err) }
 
-// clientCall is a call under way, on the side of the client.
+// clientCall is the client's state for a call in progress.
 type clientCall struct {
 	request
 	client     *Client
 	connection *connection
 	buf        []byte
 	values     [][]byte
-	stopped    error // by the function that takes the items
-	unread     error // the reader's error, other than io.EOF
+	stopErr    error // the error with which the item callback stopped the stream
+	readErr    error // the reader's error, other than io.EOF
 }
 
-// wait answers what the server says until it says that the call is over.
+// wait handles the server's messages until the call's result arrives.
 func (e *clientCall) wait() (*result, error) {
 	for {
 		m, err := readMessage(e.connection.in)
 		if err != nil {
 			return nil, connectionLost(unexpected(err))
 		}
-		if m.call != e.connection.last {
+		if m.call != e.connection.lastCall {
 			return nil, fmt.Errorf("%w: %w: an answer to call %d", problem.ErrLost, ErrProtocol, m.call)
 		}
 		switch m.kind {
 		case kindItems:
-			err = e.take(m.payload)
+			err = e.handleItems(m.payload)
 		case kindWant:
-			err = e.read()
+			err = e.sendInput()
 		case kindNote:
 			err = e.handleNote(m.payload)
 		case kindValue:
@@ -275,22 +277,23 @@ func (e *clientCall) wait() (*result, error) {
 	}
 }
 
-// take passes items to the callback, until that returns an error.
-func (e *clientCall) take(payload []byte) error {
-	if e.stopped != nil {
+// handleItems passes streamed items to the callback. Once the callback returns an error, it asks the server
+// to stop, and discards further items.
+func (e *clientCall) handleItems(payload []byte) error {
+	if e.stopErr != nil {
 		return nil
 	}
 	if e.items == nil {
 		return fmt.Errorf("%w: items of %s", ErrProtocol, e.verb)
 	}
-	if e.stopped = e.items(payload); e.stopped == nil {
+	if e.stopErr = e.items(payload); e.stopErr == nil {
 		return nil
 	}
-	return e.connection.out.send(message{kind: kindStop, call: e.connection.last})
+	return e.connection.out.send(message{kind: kindStop, call: e.connection.lastCall})
 }
 
-// read reads the reader once, and sends what it gives.
-func (e *clientCall) read() error {
+// sendInput reads once from the reader argument, and sends the data, or the end of the stream, to the server.
+func (e *clientCall) sendInput() error {
 	if e.in == nil {
 		return fmt.Errorf("%w: %s takes no reader", ErrProtocol, e.verb)
 	}
@@ -300,18 +303,18 @@ func (e *clientCall) read() error {
 	for {
 		n, err := e.in.Read(e.buf)
 		if n > 0 {
-			// An error comes back with the next read.
-			return e.connection.out.send(message{kindData, e.connection.last, e.buf[:n]})
+			// If err is set too, the next Read is expected to return it again.
+			return e.connection.out.send(message{kindData, e.connection.lastCall, e.buf[:n]})
 		}
 		if err == nil {
 			continue
 		}
 		var end streamEnd
 		if !errors.Is(err, io.EOF) {
-			e.unread = err
+			e.readErr = err
 			end.Error = faultOf(context.Background(), err)
 		}
-		return e.connection.out.sendJSON(kindEnd, e.connection.last, end)
+		return e.connection.out.sendJSON(kindEnd, e.connection.lastCall, end)
 	}
 }
 
@@ -335,10 +338,10 @@ func (e *clientCall) handleNote(payload []byte) error {
 	return nil
 }
 
-// decodeResults fills in the results of a call that is over.
+// decodeResults stores the results of a finished call in e.out, and returns the call's error.
 func (e *clientCall) decodeResults(ctx context.Context, done *result) error {
-	if e.stopped != nil {
-		return e.stopped
+	if e.stopErr != nil {
+		return e.stopErr
 	}
 	err := done.Error.err()
 	if err == nil && len(e.values) != len(e.out) {
@@ -352,20 +355,21 @@ func (e *clientCall) decodeResults(ctx context.Context, done *result) error {
 	if err == nil {
 		return nil
 	}
-	if e.unread != nil {
-		return &unreadError{err, e.unread}
+	if e.readErr != nil {
+		return &echoedError{err, e.readErr}
 	}
 	if cause := ctx.Err(); cause != nil && errors.Is(err, context.Canceled) && !errors.Is(err, cause) {
-		return &unreadError{err, cause}
+		return &echoedError{err, cause}
 	}
 	return err
 }
 
-// unreadError is what the other side says about an error that happened on this one.
-type unreadError struct{ said, cause error }
+// echoedError joins the server's report of an error with its local cause: a failure of the reader argument,
+// or the end of the context.
+type echoedError struct{ remote, cause error }
 
-// Error returns what the other side says.
-func (e *unreadError) Error() string { return e.said.Error() }
+// Error returns the server's message.
+func (e *echoedError) Error() string { return e.remote.Error() }
 
-// Unwrap lets errors.Is and errors.As find the error itself.
-func (e *unreadError) Unwrap() []error { return []error{e.said, e.cause} }
+// Unwrap returns both the server's error and the local cause.
+func (e *echoedError) Unwrap() []error { return []error{e.remote, e.cause} }

@@ -15,24 +15,23 @@ import (
 
 // exchange carries the data that is streamed during a call, besides its arguments and results.
 type exchange struct {
-	out *sender
-	now *activeCall
+	out  *sender
+	call *activeCall
 
-	valueBytes int // of the largest value that may be sent
+	maxValueBytes int // the size limit of one result
 
-	items []byte // a JSON array that is not closed yet
-	sent  time.Time
+	items     []byte // a JSON array that is not closed yet
+	lastFlush time.Time
 
-	rest []byte // of a chunk
-	end  error
+	unread  []byte // the rest of the last chunk from the caller's reader
+	readErr error
 }
 
-// errStopped ends a walk whose caller wants no more. It never leaves this side.
+// errStopped ends an iteration whose consumer wants no more items. It is never sent over the socket.
 var errStopped = errors.New("rpc: stopped")
 
-// dispatch calls the method of an API that a call names. Besides a context, the method may take
-// one reader and one function that is called for each item, both of which are the caller's.
-// The values are in JSON.
+// dispatch calls the API method that c names, and returns its results encoded as JSON. Besides a context, the
+// method may take one reader and one per-item callback, which x connects to the client.
 func dispatch(ctx context.Context, api repo.API, c call, x *exchange) (values [][]byte, err error) {
 	method, known := reflect.TypeFor[repo.API]().MethodByName(c.Verb)
 	if !known || c.Verb == "Close" {
@@ -50,11 +49,11 @@ func dispatch(ctx context.Context, api repo.API, c call, x *exchange) (values []
 		case t.Kind() == reflect.Func:
 			err = x.sendAll(v)
 		default:
-			data, failed := encode(onWire(v.Interface()))
+			data, failed := encode(toWire(v.Interface()))
 			if failed != nil {
 				return nil, failed
 			}
-			if len(data) > x.valueBytes {
+			if len(data) > x.maxValueBytes {
 				return nil, hint.With(fmt.Errorf("%w: the response has %d bytes", repo.ErrTooLarge, len(data)),
 					"the daemon cannot send that much in one answer; ask for fewer rows at a time, for example with LIMIT in SQL")
 			}
@@ -70,7 +69,7 @@ func dispatch(ctx context.Context, api repo.API, c call, x *exchange) (values []
 	return values, err
 }
 
-// arguments returns what the method is called with.
+// arguments builds the argument list of a method from a call.
 func arguments(ctx context.Context, method reflect.Type, c call, x *exchange) ([]reflect.Value, error) {
 	var in []reflect.Value
 	rest := c.Args
@@ -95,7 +94,7 @@ func arguments(ctx context.Context, method reflect.Type, c call, x *exchange) ([
 				return nil, fmt.Errorf("%s: %w", c.Verb, err)
 			}
 			if c.Escaped {
-				v.Elem().Set(changeTexts(v.Elem(), unescapeText))
+				v.Elem().Set(mapStrings(v.Elem(), unescapeText))
 			}
 			in, rest = append(in, v.Elem()), rest[1:]
 		}
@@ -114,7 +113,7 @@ func errorValue(err error) reflect.Value {
 	return v
 }
 
-// sendAll sends what an iter.Seq2 of items and errors yields, up to the first error.
+// sendAll sends the items of seq, an iter.Seq2 of items and errors. It stops at the first error.
 func (x *exchange) sendAll(seq reflect.Value) (err error) {
 	yield := reflect.MakeFunc(seq.Type().In(0), func(args []reflect.Value) []reflect.Value {
 		if failed, _ := reflect.TypeAssert[error](args[1]); failed != nil {
@@ -131,15 +130,16 @@ func (x *exchange) sendAll(seq reflect.Value) (err error) {
 const (
 	// itemsBytes is the size at which buffered items are sent.
 	itemsBytes = 32 << 10
-	// itemsInterval is the time after which they are sent anyway.
+	// itemsInterval is the time since the last flush after which buffered items are sent regardless of their
+	// size.
 	itemsInterval = 10 * time.Millisecond
 )
 
-// send sends an item, together with others if they follow soon. It waits while the caller
-// is busy with those before.
+// send streams an item to the client. Items that follow each other quickly are batched. It blocks while the
+// client is still busy with earlier items.
 func (x *exchange) send(item any) error {
 	return x.sendWith(func(to []byte) ([]byte, error) {
-		data, err := encode(onWire(item))
+		data, err := encode(toWire(item))
 		return append(to, data...), err
 	})
 }
@@ -150,10 +150,10 @@ func (x *exchange) sendRow(row repo.Row) error {
 }
 
 func (x *exchange) sendWith(write func(to []byte) ([]byte, error)) error {
-	if x.now.stopped.Load() {
+	if x.call.stopped.Load() {
 		return errStopped
 	}
-	if err := x.now.ctx.Err(); err != nil {
+	if err := x.call.ctx.Err(); err != nil {
 		return err
 	}
 	mark := byte(',')
@@ -167,7 +167,7 @@ func (x *exchange) sendWith(write func(to []byte) ([]byte, error)) error {
 		return err
 	}
 	x.items = all
-	if len(x.items) >= itemsBytes || time.Since(x.sent) >= itemsInterval {
+	if len(x.items) >= itemsBytes || time.Since(x.lastFlush) >= itemsInterval {
 		return x.flush()
 	}
 	return nil
@@ -177,32 +177,33 @@ func (x *exchange) flush() error {
 	if len(x.items) == 0 {
 		return nil
 	}
-	err := x.out.send(message{kindItems, x.now.id, append(x.items, ']')})
-	x.items, x.sent = x.items[:0], time.Now()
+	err := x.out.send(message{kindItems, x.call.id, append(x.items, ']')})
+	x.items, x.lastFlush = x.items[:0], time.Now()
 	return err
 }
 
-// Read implements io.Reader: it asks the caller for what one read of its reader gives.
+// Read implements io.Reader. When its buffer is empty, it asks the client for one read from the client's
+// reader.
 func (x *exchange) Read(p []byte) (int, error) {
-	for len(x.rest) == 0 {
-		if x.end != nil {
-			return 0, x.end
+	for len(x.unread) == 0 {
+		if x.readErr != nil {
+			return 0, x.readErr
 		}
 		if len(p) == 0 {
 			return 0, nil
 		}
-		x.now.asked.Store(true)
-		if err := x.out.send(message{kind: kindWant, call: x.now.id}); err != nil {
+		x.call.wantsInput.Store(true)
+		if err := x.out.send(message{kind: kindWant, call: x.call.id}); err != nil {
 			return 0, err
 		}
 		select {
-		case c := <-x.now.bytes:
-			x.rest, x.end = c.data, c.err
-		case <-x.now.ctx.Done():
-			return 0, x.now.ctx.Err()
+		case c := <-x.call.bytes:
+			x.unread, x.readErr = c.data, c.err
+		case <-x.call.ctx.Done():
+			return 0, x.call.ctx.Err()
 		}
 	}
-	n := copy(p, x.rest)
-	x.rest = x.rest[n:]
+	n := copy(p, x.unread)
+	x.unread = x.unread[n:]
 	return n, nil
 }

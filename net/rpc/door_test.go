@@ -15,9 +15,8 @@ import (
 	"aergo/repo"
 )
 
-// TestClientHasEveryVerb calls every method of the API on a client, whose other side
-// checks what arrives and answers something: verb, arguments, items and results are the
-// same on both sides, whatever the verb.
+// TestClientHasEveryVerb calls every method of the API on a client that is connected to a scripted server.
+// The method's name, arguments, streamed items and results must be the same on both sides.
 func TestClientHasEveryVerb(t *testing.T) {
 	f := newFiller(t)
 	api := reflect.TypeFor[repo.API]()
@@ -33,38 +32,38 @@ func TestClientHasEveryVerb(t *testing.T) {
 	}
 }
 
-// callOne calls one method once.
+// callOne calls the method m once with random arguments, and checks the results.
 func callOne(t *testing.T, f filler, m reflect.Method) {
-	far := &otherSide{t: t, verb: m.Name}
-	var got []reflect.Value // items
+	server := &scriptedServer{t: t, verb: m.Name}
+	var got []reflect.Value // the streamed items
 	in := []reflect.Value{reflect.ValueOf(t.Context())}
 	for i := 1; i < m.Type.NumIn(); i++ {
 		switch p := m.Type.In(i); {
 		case p == reflect.TypeFor[io.Reader]():
-			far.bytes = strings.Repeat("row\n", 1000)
-			in = append(in, reflect.ValueOf(strings.NewReader(far.bytes)))
+			server.bytes = strings.Repeat("row\n", 1000)
+			in = append(in, reflect.ValueOf(strings.NewReader(server.bytes)))
 		case p.Kind() == reflect.Func:
-			far.fillItems(f, p.In(0))
+			server.fillItems(f, p.In(0))
 			in = append(in, reflect.MakeFunc(p, func(args []reflect.Value) []reflect.Value {
 				got = append(got, args[0])
 				return []reflect.Value{errorValue(nil)}
 			}))
 		default:
 			typed := f
-			typed.notUTF8 = true // it is for the api to say what is wrong with it
+			typed.notUTF8 = true // the API, not the transport, must reject invalid UTF-8
 			v := typed.value(p)
 			in = append(in, v)
-			far.args = append(far.args, v.Interface())
+			server.args = append(server.args, v.Interface())
 		}
 	}
 	for out := range m.Type.Outs() {
 		if out.Kind() == reflect.Func {
-			far.fillItems(f, out.In(0).In(0))
+			server.fillItems(f, out.In(0).In(0))
 		} else if out != reflect.TypeFor[error]() {
-			far.values = append(far.values, f.value(out).Interface())
+			server.values = append(server.values, f.value(out).Interface())
 		}
 	}
-	client := far.client()
+	client := server.client()
 	results := reflect.ValueOf(client).MethodByName(m.Name).Call(in)
 	for i, v := range results {
 		switch v.Type().Kind() {
@@ -82,17 +81,17 @@ func callOne(t *testing.T, f filler, m reflect.Method) {
 				t.Fatalf("%s: %v", m.Name, v)
 			}
 		default:
-			if !sameValue(v.Interface(), far.values[i]) {
-				t.Errorf("%s: result is\n%+v, want\n%+v", m.Name, v, far.values[i])
+			if !sameValue(v.Interface(), server.values[i]) {
+				t.Errorf("%s: result is\n%+v, want\n%+v", m.Name, v, server.values[i])
 			}
 		}
 	}
-	if len(got) != len(far.items) {
-		t.Fatalf("%s: %d items, want %d", m.Name, len(got), len(far.items))
+	if len(got) != len(server.items) {
+		t.Fatalf("%s: %d items, want %d", m.Name, len(got), len(server.items))
 	}
 	for i := range got {
-		if !sameValue(got[i].Interface(), far.items[i]) {
-			t.Errorf("%s: item is\n%+v, want\n%+v", m.Name, got[i], far.items[i])
+		if !sameValue(got[i].Interface(), server.items[i]) {
+			t.Errorf("%s: item is\n%+v, want\n%+v", m.Name, got[i], server.items[i])
 		}
 	}
 	if err := client.Close(); err != nil {
@@ -100,8 +99,9 @@ func callOne(t *testing.T, f filler, m reflect.Method) {
 	}
 }
 
-// otherSide is the other side of one call.
-type otherSide struct {
+// scriptedServer serves a single call. It checks the method and its arguments, and replies with prepared
+// items and values.
+type scriptedServer struct {
 	t             *testing.T
 	verb          string
 	args          []any
@@ -109,14 +109,14 @@ type otherSide struct {
 	items, values []any
 }
 
-func (o *otherSide) fillItems(f filler, t reflect.Type) {
+func (o *scriptedServer) fillItems(f filler, t reflect.Type) {
 	for range f.IntN(4) {
 		o.items = append(o.items, f.value(t).Interface())
 	}
 }
 
-// client returns a client of this side.
-func (o *otherSide) client() *Client {
+// client starts the server on a pipe and returns a client connected to it.
+func (o *scriptedServer) client() *Client {
 	here, there := net.Pipe()
 	go o.serve(there)
 	return clientOn(here)
@@ -127,7 +127,7 @@ func clientOn(conn net.Conn) *Client {
 	return &Client{path: "nowhere", idle: []*connection{newConnection(conn)}}
 }
 
-func (o *otherSide) serve(conn net.Conn) {
+func (o *scriptedServer) serve(conn net.Conn) {
 	defer conn.Close()
 	out := &sender{conn: conn}
 	m, err := readMessage(conn)
@@ -144,7 +144,7 @@ func (o *otherSide) serve(conn net.Conn) {
 		v := reflect.New(reflect.TypeOf(o.args[i]))
 		err := decode(arg, v.Interface())
 		if c.Escaped {
-			v.Elem().Set(changeTexts(v.Elem(), unescapeText))
+			v.Elem().Set(mapStrings(v.Elem(), unescapeText))
 		}
 		if err != nil || !sameValue(v.Elem().Interface(), o.args[i]) {
 			o.t.Errorf("%s: argument is\n%s, want\n%+v", c.Verb, arg, o.args[i])
@@ -156,12 +156,12 @@ func (o *otherSide) serve(conn net.Conn) {
 	if len(o.items) > 0 {
 		var items []any
 		for _, item := range o.items {
-			items = append(items, onWire(item))
+			items = append(items, toWire(item))
 		}
 		_ = out.sendJSON(kindItems, m.call, items)
 	}
 	for _, v := range o.values {
-		data, err := encode(onWire(v))
+		data, err := encode(toWire(v))
 		if err != nil {
 			o.t.Error(err)
 		}
@@ -170,8 +170,9 @@ func (o *otherSide) serve(conn net.Conn) {
 	_ = out.sendJSON(kindResult, m.call, result{})
 }
 
-// readBytes asks for everything in the reader.
-func (o *otherSide) readBytes(conn net.Conn, out *sender, id uint32) bool {
+// readBytes requests the whole content of the call's reader and compares it with o.bytes. It reports whether
+// the connection is still usable.
+func (o *scriptedServer) readBytes(conn net.Conn, out *sender, id uint32) bool {
 	var got strings.Builder
 	for {
 		_ = out.send(message{kind: kindWant, call: id})
@@ -186,9 +187,9 @@ func (o *otherSide) readBytes(conn net.Conn, out *sender, id uint32) bool {
 	}
 }
 
-// TestServerHasEveryVerb looks at the shape of every method of the API: context, then
-// plain values, at most one reader and one function of one item, and an error at the end.
-// That is what dispatch serves.
+// TestServerHasEveryVerb checks that every method of the API has a signature that dispatch supports: a
+// context first, then plain values, at most one reader and at most one callback for items, and an error or an
+// iterator with errors as the last result.
 func TestServerHasEveryVerb(t *testing.T) {
 	api := reflect.TypeFor[repo.API]()
 	for m := range api.Methods() {
@@ -221,7 +222,8 @@ func TestServerHasEveryVerb(t *testing.T) {
 	}
 }
 
-// TestNobodyServes takes whatever stands in the place of a socket for none.
+// TestNobodyServes checks that a missing or stale socket counts as no server, that Listen replaces a stale
+// socket, and that it refuses a socket in use.
 func TestNobodyServes(t *testing.T) {
 	folder := t.TempDir()
 	if _, err := Dial(t.Context(), folder, Caller{}, Notes{}); !errors.Is(err, ErrNoServer) {

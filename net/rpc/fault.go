@@ -20,30 +20,30 @@ import (
 // fault is an error in transit. The error rebuilt from it has the same text and hint, wraps the same
 // sentinels of internal/problem, and holds the same typed errors.
 type fault struct {
-	Code    string `json:"code,omitempty"` // a word as with --json; of the outermost only
+	Code    string `json:"code,omitempty"` // the error code, as with --json; outermost fault only
 	Message string `json:"message"`
-	Summary string `json:"summary,omitempty"` // problem.Kind.Summary; of the outermost only
-	Hint    string `json:"hint,omitempty"`    // of a cause, only one that it gives itself
-	// Kinds are the identifiers of all kinds whose sentinel the error wraps, and "canceled".
+	Summary string `json:"summary,omitempty"` // problem.Kind.Summary; outermost fault only
+	Hint    string `json:"hint,omitempty"`    // for a cause, only the hint that the cause itself provides
+	// Kinds lists the IDs of the problem kinds whose sentinel the error wraps, and canceledKind if it wraps
+	// context.Canceled.
 	Kinds []string `json:"kinds,omitempty"`
 	// Fault is the rule that a block breaks (branch.FaultOf), if the error is about that.
 	Fault branch.Fault `json:"fault,omitempty"`
-	// Type names the error's type if the other side knows it, and Detail is what it holds
-	// beside the first of Causes.
+	// Type names the error's type, if it is one that the protocol preserves. Detail holds that type's fields,
+	// except the wrapped error, which is the first of Causes.
 	Type   string          `json:"type,omitempty"`
 	Detail json.RawMessage `json:"detail,omitempty"`
-	// Causes are the errors of known types inside.
+	// Causes are the wrapped errors of preserved types, or the error that a preserved type wraps.
 	Causes []fault `json:"causes,omitempty"`
 }
 
-// canceledKind stands among the kinds of what a cancelled context has stopped.
+// canceledKind is the entry in fault.Kinds for context.Canceled.
 const canceledKind = "canceled"
 
 // maxCauseDepth bounds how deeply errors are nested.
 const maxCauseDepth = 16
 
-// faultOf puts an error, which is not nil, in the words of the protocol. ctx is that of the
-// work that failed.
+// faultOf converts a non-nil error to a fault. ctx is the context of the work that failed.
 func faultOf(ctx context.Context, err error) *fault {
 	k := problem.Of(ctx, err)
 	f := encodeFault(err, 0)
@@ -51,7 +51,7 @@ func faultOf(ctx context.Context, err error) *fault {
 	return &f
 }
 
-// Types of errors that keep their type.
+// Values of fault.Type, for the error types that the protocol preserves.
 const (
 	typeApply   = "apply"
 	typeInput   = "input"
@@ -92,11 +92,11 @@ func encodeFault(err error, depth int) fault {
 	case *mempool.BusyError:
 		f.Type, detail = typeBusy, e
 	default:
-		// Commands take a cause out of what wraps it, so it needs its own hint.
+		// Commands may unwrap a cause and report it alone, so it needs its own hint.
 		if hinted := interface{ Hint() string }(nil); errors.As(err, &hinted) {
 			f.Hint = hinted.Hint()
 		}
-		f.Causes = typedInside(err, depth)
+		f.Causes = typedCauses(err, depth)
 		return f
 	}
 	var failed error
@@ -106,7 +106,8 @@ func encodeFault(err error, depth int) fault {
 	return f
 }
 
-// causesOf returns the only cause of a typed error.
+// causesOf encodes err, the error that a typed error wraps, as a list of one fault. It returns nil if err is
+// nil or nested too deeply.
 func causesOf(err error, depth int) []fault {
 	if err == nil || depth >= maxCauseDepth {
 		return nil
@@ -114,8 +115,8 @@ func causesOf(err error, depth int) []fault {
 	return []fault{encodeFault(err, depth+1)}
 }
 
-// typedInside returns the outermost errors of known types that an error wraps.
-func typedInside(err error, depth int) []fault {
+// typedCauses returns the outermost errors of preserved types that err wraps.
+func typedCauses(err error, depth int) []fault {
 	if depth >= maxCauseDepth {
 		return nil
 	}
@@ -153,7 +154,7 @@ func kindsOf(err error) []string {
 	return ids
 }
 
-// err returns the error that the other side had, nil for nil.
+// err rebuilds the error that f encodes. It returns nil if f is nil.
 func (f *fault) err() error {
 	if f == nil {
 		return nil
@@ -168,7 +169,7 @@ func (f *fault) err() error {
 	return err
 }
 
-// decodeFault makes the error. A type that it does not know becomes a plain error with the same text.
+// decodeFault rebuilds an error from f. An unknown type becomes a plain error with the same text.
 func decodeFault(f *fault, depth int) error {
 	plain := &remoteError{text: f.Message, is: sentinels(f.Kinds), fault: f.Fault}
 	if depth >= maxCauseDepth {
@@ -190,7 +191,7 @@ func decodeFault(f *fault, depth int) error {
 	case typeInput:
 		var d inputDetail
 		if json.Unmarshal(f.Detail, &d) == nil && len(plain.causes) == 1 {
-			wider, _ := value.ParseType(d.Wider) // an older daemon says nothing
+			wider, _ := value.ParseType(d.Wider) // an older daemon omits Wider
 			return &format.Error{Line: d.Line, Column: d.Column, Name: d.Name, Wider: wider, Err: plain.causes[0]}
 		}
 	case typeColumns:
@@ -213,8 +214,8 @@ func decodeFault(f *fault, depth int) error {
 	return plain
 }
 
-// sentinels returns the errors that identifiers stand for; those of a later version are
-// left out.
+// sentinels returns the sentinel errors with the given kind IDs. It skips IDs that this version does not
+// know.
 func sentinels(ids []string) []error {
 	var all []error
 	for _, id := range ids {
@@ -230,18 +231,18 @@ func sentinels(ids []string) []error {
 	return all
 }
 
-// remoteError is an error that happened on the other side and is of no type known here.
+// remoteError is an error from the other end of the socket whose type is not preserved.
 type remoteError struct {
 	text   string
-	is     []error // sentinels
-	causes []error // of known types
+	is     []error // the sentinels that the original error wrapped
+	causes []error // wrapped errors of preserved types
 	fault  branch.Fault
 }
 
-// Error returns what the other side says.
+// Error returns the text of the original error.
 func (e *remoteError) Error() string { return e.text }
 
-// Is makes errors.Is find what the error wrapped on the other side.
+// Is reports whether the original error wrapped the sentinel target.
 func (e *remoteError) Is(target error) bool {
 	return slices.ContainsFunc(e.is, func(s error) bool { return errors.Is(s, target) })
 }

@@ -17,8 +17,8 @@ import (
 	"aergo/table"
 )
 
-// travel sends an error there and back.
-func travel(t *testing.T, err error) error {
+// roundTripError encodes an error for the wire and decodes it again.
+func roundTripError(t *testing.T, err error) error {
 	t.Helper()
 	data, failed := encode(faultOf(t.Context(), err))
 	if failed != nil {
@@ -31,8 +31,8 @@ func travel(t *testing.T, err error) error {
 	return f.err()
 }
 
-// TestErrorsOfEveryKindTravel sends an error of every kind, and finds the same text, word,
-// exit code, hint and sentinels on the other side.
+// TestErrorsOfEveryKindTravel checks that errors of every kind keep their text, ID, exit code, hint and
+// sentinels when they are sent over the wire.
 func TestErrorsOfEveryKindTravel(t *testing.T) {
 	errs := []error{
 		errors.New("never seen"),
@@ -59,7 +59,7 @@ func TestErrorsOfEveryKindTravel(t *testing.T) {
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()
 	for _, err := range errs {
-		got := travel(t, err)
+		got := roundTripError(t, err)
 		if got.Error() != err.Error() || branch.FaultOf(got) != branch.FaultOf(err) {
 			t.Errorf("%q (%s) arrives as %q (%s)", err, string(branch.FaultOf(err)), got, string(branch.FaultOf(got)))
 		}
@@ -83,10 +83,11 @@ func TestErrorsOfEveryKindTravel(t *testing.T) {
 	}
 }
 
-// TestTypedErrorsTravel finds typed errors on the other side, with what they hold and wrap.
+// TestTypedErrorsTravel checks that typed errors keep their type, their fields and the errors that they wrap
+// when they are sent over the wire.
 func TestTypedErrorsTravel(t *testing.T) {
 	refused := &table.RefusedError{Reason: object.ReasonType, Op: 1, Code: table.Put, Table: "t", Field: "f"}
-	err := travel(t, fmt.Errorf("x: %w", &repo.ApplyError{
+	err := roundTripError(t, fmt.Errorf("x: %w", &repo.ApplyError{
 		Index: 4, Exclusion: &object.Exclusion{Index: 2}, Err: fmt.Errorf("%w: %w", repo.ErrRefused, refused),
 	}))
 	var apply *repo.ApplyError
@@ -96,23 +97,24 @@ func TestTypedErrorsTravel(t *testing.T) {
 		t.Errorf("%#v", err)
 	}
 	var input *format.Error
-	err = travel(t, errors.Join(errors.New("y"), &format.Error{Line: 3, Column: 2, Name: "n", Err: format.ErrType}))
+	err = roundTripError(t, errors.Join(errors.New("y"), &format.Error{Line: 3, Column: 2, Name: "n", Err: format.ErrType}))
 	if !errors.As(err, &input) || input.Line != 3 || input.Column != 2 || input.Name != "n" || !errors.Is(input.Err, format.ErrType) {
 		t.Errorf("%#v", err)
 	}
 	var unknown *repo.UnknownColumnsError
-	err = travel(t, &repo.UnknownColumnsError{Table: "t", Columns: []string{"a"}})
+	err = roundTripError(t, &repo.UnknownColumnsError{Table: "t", Columns: []string{"a"}})
 	if !errors.As(err, &unknown) || unknown.Table != "t" || len(unknown.Columns) != 1 {
 		t.Errorf("%#v", err)
 	}
 	var remote *transfer.RemoteError
-	err = travel(t, &transfer.RemoteError{Code: transfer.CodeDenied, Text: "no"})
+	err = roundTripError(t, &transfer.RemoteError{Code: transfer.CodeDenied, Text: "no"})
 	if !errors.As(err, &remote) || remote.Code != transfer.CodeDenied || remote.Text != "no" {
 		t.Errorf("%#v", err)
 	}
 }
 
-// TestFaultsOfOthers takes faults as another program, or a later version, may send them.
+// TestFaultsOfOthers decodes errors with unknown types or malformed details, as another program or a later
+// version may send them. The message must survive.
 func TestFaultsOfOthers(t *testing.T) {
 	for _, text := range []string{
 		`{"message":"x","type":"apply"}`, `{"message":"x","type":"apply","detail":{"index":"no"},"causes":[{"message":"y"}]}`,
@@ -134,8 +136,8 @@ func TestFaultsOfOthers(t *testing.T) {
 	}
 }
 
-// Errors that lie in each other without end cost no more than some levels of them. What is deeper is in
-// the words, and in what the error is.
+// A deeply nested error is sent with a bounded number of causes. The deeper causes survive only in the
+// message and in the sentinels that errors.Is matches.
 func TestDeepErrorsAreCut(t *testing.T) {
 	typed := error(&repo.UnknownColumnsError{Table: "t"})
 	nested, wrapped := typed, typed
@@ -149,7 +151,7 @@ func TestDeepErrorsAreCut(t *testing.T) {
 			levels++
 		}
 		var unknown *repo.UnknownColumnsError
-		got := travel(t, err)
+		got := roundTripError(t, err)
 		if levels > maxCauseDepth || errors.As(got, &unknown) || !errors.Is(got, repo.ErrColumns) || got.Error() != err.Error() {
 			t.Errorf("%s: %d levels of causes, %v", name, levels, got)
 		}

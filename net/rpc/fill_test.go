@@ -19,10 +19,10 @@ import (
 	"aergo/table"
 )
 
-// filler fills values of any type with what may stand there.
+// filler generates random values of any type that the API uses.
 type filler struct {
 	*rand.Rand
-	notUTF8 bool // some text is not
+	notUTF8 bool // whether some strings are invalid UTF-8
 }
 
 func newFiller(t *testing.T) filler {
@@ -49,8 +49,8 @@ func (f filler) bytes() []byte {
 	return b
 }
 
-// special fills the types that have no plain fields.
-func (f filler) special(v reflect.Value) bool {
+// fillSpecial fills v if its type cannot be filled field by field, and reports whether it did.
+func (f filler) fillSpecial(v reflect.Value) bool {
 	var x any
 	switch v.Interface().(type) {
 	case time.Time:
@@ -59,7 +59,7 @@ func (f filler) special(v reflect.Value) bool {
 		x = json.RawMessage([]string{`null`, `{"a":1}`, `[1,"x"]`}[f.IntN(3)])
 	case key.Component:
 		x = []any{key.Text(f.text()), key.Int(f.Int64() - f.Int64()), key.Bytes(f.bytes())}[f.IntN(3)]
-	case signing.Public: // not all bytes are one
+	case signing.Public: // random bytes may not be a valid key
 		x = signing.FromSeed(object.Sum(f.bytes())).Public()
 	case table.Schema:
 		data, _ := json.Marshal(map[string]any{"Key": []string{f.text()}, "Columns": []table.Column{{Name: f.text()}}})
@@ -76,9 +76,10 @@ func (f filler) special(v reflect.Value) bool {
 	return true
 }
 
-// fill sets v, which is settable, to something. depth bounds trees.
+// fill sets v, which must be settable, to a random value. The parameter depth limits the nesting of recursive
+// types.
 func (f filler) fill(v reflect.Value, depth int) {
-	if f.special(v) {
+	if f.fillSpecial(v) {
 		return
 	}
 	switch v.Kind() {
@@ -127,13 +128,13 @@ func (f filler) fill(v reflect.Value, depth int) {
 	case reflect.Struct:
 		for i := range v.NumField() {
 			tag := v.Type().Field(i).Tag.Get("json")
-			if tag == "-" { // it stays in one process
+			if tag == "-" { // the field is not sent
 				continue
 			}
 			if field := v.Field(i); field.CanSet() {
 				f.fill(field, depth-1)
 				if strings.HasSuffix(tag, ",omitempty") && field.Kind() == reflect.Slice && field.Len() == 0 {
-					field.SetZero() // an empty list does not travel, and there is none
+					field.SetZero() // an omitted empty slice arrives as nil
 				}
 			} else {
 				panic(fmt.Sprintf("%s hides field %s: how does it travel?", v.Type(), v.Type().Field(i).Name))
@@ -144,18 +145,18 @@ func (f filler) fill(v reflect.Value, depth int) {
 	}
 }
 
-// value returns a value of a type, filled.
+// value returns a random value of the type t.
 func (f filler) value(t reflect.Type) reflect.Value {
 	v := reflect.New(t).Elem()
 	f.fill(v, 8)
 	return v
 }
 
-// sameValue compares values that have travelled with what they were.
+// sameValue reports whether a value that was sent over the wire equals the original.
 func sameValue(got, want any) bool {
 	switch want.(type) {
-	case oplog.Entry, []oplog.Entry, repo.ExecuteResult: // whose empty lists and none are one
-		return reflect.DeepEqual(tidy(reflect.ValueOf(got)).Interface(), tidy(reflect.ValueOf(want)).Interface())
+	case oplog.Entry, []oplog.Entry, repo.ExecuteResult: // empty and nil slices count as equal
+		return reflect.DeepEqual(withNilSlices(reflect.ValueOf(got)).Interface(), withNilSlices(reflect.ValueOf(want)).Interface())
 	}
 	g, ok := got.(repo.PushResult)
 	if !ok {
@@ -172,20 +173,20 @@ func sameValue(got, want any) bool {
 	return reflect.DeepEqual(g, w)
 }
 
-// tidy returns a copy of a value whose empty lists are nil.
-func tidy(v reflect.Value) reflect.Value {
+// withNilSlices returns a copy of v in which empty slices are nil.
+func withNilSlices(v reflect.Value) reflect.Value {
 	out := reflect.New(v.Type()).Elem()
 	out.Set(v)
 	switch v.Kind() {
 	case reflect.Slice:
 		out.SetZero()
 		for i := range v.Len() {
-			out.Set(reflect.Append(out, tidy(v.Index(i))))
+			out.Set(reflect.Append(out, withNilSlices(v.Index(i))))
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {
 			if f := out.Field(i); f.CanSet() {
-				f.Set(tidy(v.Field(i)))
+				f.Set(withNilSlices(v.Field(i)))
 			}
 		}
 	}

@@ -13,40 +13,41 @@ import (
 var ErrProtocol = hint.With(errors.New("protocol error between this command and the daemon"),
 	"restart aergo daemon, so that it runs the same version as this command")
 
-// kind is what a message is.
+// kind is the type of a message.
 type kind uint8
 
 // The kinds of message: those of a client first, then those of a server.
 const (
-	kindHello  kind = 1 + iota // greeting
-	kindCall                   // call
-	kindData                   // bytes of a reader that is an argument
-	kindEnd                    // streamEnd: that reader has no more
-	kindStop                   // no more items, please
-	kindCancel                 // the client has given up
+	kindHello  kind = 1 + iota // a greeting
+	kindCall                   // a call
+	kindData                   // bytes from the reader argument
+	kindEnd                    // a streamEnd: the reader argument is exhausted
+	kindStop                   // asks the server to send no more items
+	kindCancel                 // asks the server to cancel the call
 
-	kindWelcome // welcome
-	kindRefuse  // fault: the connection is over
-	kindItems   // array of items
-	kindWant    // more bytes of the reader, please
-	kindNote    // note
+	kindWelcome // a welcome
+	kindRefuse  // a fault that ends the connection
+	kindItems   // a JSON array of streamed items
+	kindWant    // asks for more bytes from the reader argument
+	kindNote    // a note
 	kindValue   // one result of the method
-	kindResult  // result: the call is over
+	kindResult  // a result, which ends the call
 
 	kindLimit
 )
 
 const (
-	// frameHeaderBytes: payload's length, 4 bytes big-endian; call's number, 4 bytes; kind, 1.
+	// frameHeaderBytes is the size of a frame header: the payload length and the call number, as 4 big-endian
+	// bytes each, and one byte for the kind.
 	frameHeaderBytes = 9
-	// framePayloadBytes is the most that one frame holds. A longer message is several frames:
-	// all but the last are this long and have continued set in their kind.
+	// framePayloadBytes is the maximum payload of a frame. A longer message is split into frames, of which
+	// all but the last are full and have the bit continued set in their kind.
 	framePayloadBytes = 256 << 10
 	continued         = 0x80
 
-	maxSmallBytes = 64 << 10  // of a message that has few words
-	maxCallBytes  = 256 << 20 // of a call, an array of items, or a result, which has errors only
-	maxValueBytes = 512 << 20 // of a value
+	maxSmallBytes = 64 << 10  // limit of a handshake message, note or streamEnd
+	maxCallBytes  = 256 << 20 // limit of a call, an array of items, or a result with its error
+	maxValueBytes = 512 << 20 // limit of one returned value
 )
 
 // maxMessageBytes returns how long a message of a kind may be.
@@ -65,7 +66,7 @@ func maxMessageBytes(k kind) int {
 	return maxSmallBytes
 }
 
-// message is one message.
+// message is a protocol message, which may span several frames.
 type message struct {
 	kind    kind
 	call    uint32 // the number of the call that it belongs to, from 1; 0 for none
@@ -96,7 +97,8 @@ func appendMessage(to []byte, m message) ([]byte, error) {
 }
 
 // readMessage reads one message. It allocates at most one frame more than it has received. The error is
-// io.EOF before the first byte, wraps io.ErrUnexpectedEOF within, or wraps ErrProtocol.
+// io.EOF if the stream ends before the message, wraps io.ErrUnexpectedEOF if it ends within the message, and
+// wraps ErrProtocol for an invalid frame.
 func readMessage(from io.Reader) (message, error) {
 	var m message
 	for first := true; ; first = false {

@@ -38,7 +38,7 @@ func TestMessagesComeBack(t *testing.T) {
 	}
 }
 
-// frame returns one frame as it stands.
+// frame returns a raw frame with the given header fields, which need not be valid.
 func frame(size uint32, call uint32, k byte, payload ...byte) []byte {
 	b := binary.BigEndian.AppendUint32(nil, size)
 	b = binary.BigEndian.AppendUint32(b, call)
@@ -75,7 +75,7 @@ func TestBadFrames(t *testing.T) {
 	}
 }
 
-// FuzzMessage reads what may be a message: what is accepted frames to the same bytes.
+// FuzzMessage checks that any input that is accepted as a message encodes to the same bytes again.
 func FuzzMessage(f *testing.F) {
 	for _, m := range []message{{kindHello, 0, []byte(`{"protocol":"aergo-rpc"}`)}, {kindWant, 1, nil}, {kindItems, 2, []byte("[1]")}} {
 		framed, _ := appendMessage(nil, m)
@@ -95,7 +95,7 @@ func FuzzMessage(f *testing.F) {
 	})
 }
 
-// One large message does not make a connection hold as much for as long as it lasts.
+// A connection must not retain the buffer of one large message for the rest of its life.
 func TestLargeBuffersAreNotKept(t *testing.T) {
 	here, there := net.Pipe()
 	defer here.Close()

@@ -14,11 +14,11 @@ import (
 	"aergo/repo"
 )
 
-// Whoever connects and says nothing is let go, be it a caller or what it takes for a server.
+// Both the server and the client drop a connection on which the other side sends no greeting.
 func TestSilenceEndsConnections(t *testing.T) {
 	for name, speak := range map[string]func(t *testing.T, conn net.Conn) error{
 		"caller": func(t *testing.T, conn net.Conn) error {
-			s := &Server{Open: func(context.Context, Caller, Notes) (repo.API, error) { return &fake{}, nil }}
+			s := &Server{Open: func(context.Context, Caller, Notes) (repo.API, error) { return &fakeAPI{}, nil }}
 			s.serve(t.Context(), conn)
 			return nil
 		},
@@ -49,14 +49,14 @@ func TestSilenceEndsConnections(t *testing.T) {
 	}
 }
 
-// pipes is a listener to which connections are handed.
-type pipes struct {
+// pipeListener is a listener that accepts connections from a channel.
+type pipeListener struct {
 	waiting chan net.Conn
 	taken   atomic.Int64
 	end     context.Context
 }
 
-func (p *pipes) Accept() (net.Conn, error) {
+func (p *pipeListener) Accept() (net.Conn, error) {
 	select {
 	case conn := <-p.waiting:
 		p.taken.Add(1)
@@ -65,15 +65,15 @@ func (p *pipes) Accept() (net.Conn, error) {
 		return nil, net.ErrClosed
 	}
 }
-func (p *pipes) Addr() net.Addr { return &net.UnixAddr{} }
-func (p *pipes) Close() error   { return nil }
+func (p *pipeListener) Addr() net.Addr { return &net.UnixAddr{} }
+func (p *pipeListener) Close() error   { return nil }
 
-// So many callers are served at once, and another one when one of them has left.
+// The server accepts only a limited number of callers at a time, and accepts another when one disconnects.
 func TestCallersWaitForEachOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
-		p := &pipes{waiting: make(chan net.Conn, 3), end: ctx}
+		p := &pipeListener{waiting: make(chan net.Conn, 3), end: ctx}
 		var callers []net.Conn
 		for range 3 {
 			here, there := net.Pipe()
@@ -96,20 +96,21 @@ func TestCallersWaitForEachOther(t *testing.T) {
 	})
 }
 
-// A result that is too large is an error of its call, and the connection goes on.
+// An oversized result fails its call, but the connection stays usable.
 func TestLargeResultsAreRefused(t *testing.T) {
-	api := &fake{merge: func(context.Context) (repo.MergeResult, error) {
+	api := &fakeAPI{merge: func(context.Context) (repo.MergeResult, error) {
 		return repo.MergeResult{Target: "master", Excluded: []repo.Exclusion{{Table: strings.Repeat("t", 10000)}}}, nil
 	}}
-	folder, _, _ := start(t, api, func(s *Server) { s.valueBytes = 10000 })
+	folder, _, _ := start(t, api, func(s *Server) { s.maxValueBytes = 10000 })
 	c := dial(t, folder, Notes{})
 	if _, err := c.Merge(t.Context(), repo.MergeRequest{}); !errors.Is(err, repo.ErrTooLarge) {
 		t.Errorf("%v", err)
 	}
-	alive(t, c)
+	wantUsable(t, c)
 }
 
-// A caller may give up right after its call, before the server has begun to answer it.
+// A cancellation that arrives before the server has begun to handle the call must still cancel the call's
+// context.
 func TestAnEarlyCancellationIsNotLost(t *testing.T) {
 	here, there := net.Pipe()
 	defer here.Close()
@@ -122,8 +123,8 @@ func TestAnEarlyCancellationIsNotLost(t *testing.T) {
 		return nil, repo.ErrClosed
 	}}
 	n := &session{server: server, work: t.Context(), out: &sender{conn: there}, calls: make(chan message, 1)}
-	n.take(message{kindCall, 1, []byte(`{"verb":"Status"}`)})
-	n.take(message{kind: kindCancel, call: 1})
+	n.handleMessage(message{kindCall, 1, []byte(`{"verb":"Status"}`)})
+	n.handleMessage(message{kind: kindCancel, call: 1})
 	n.answerOne(<-n.calls)
 
 	if !errors.Is(seen, context.Canceled) {

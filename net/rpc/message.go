@@ -18,13 +18,13 @@ type greeting struct {
 	Caller   Caller `json:"caller"`
 }
 
-// welcome is the answer to it.
+// welcome is the server's answer to a greeting that it accepts.
 type welcome struct {
 	Version int    `json:"version"`
 	Program string `json:"program"`
 }
 
-// protocolName stands in every greeting.
+// protocolName is the value of greeting.Protocol.
 const protocolName = "aergo-rpc"
 
 // call asks for a method of the API. Args are its arguments in order, without context,
@@ -32,8 +32,8 @@ const protocolName = "aergo-rpc"
 type call struct {
 	Verb string            `json:"verb"`
 	Args []json.RawMessage `json:"args"`
-	// Escaped says that a byte of a text in Args that is no UTF-8 stands as the code point
-	// U+10FF00 + byte.
+	// Escaped is set if the strings in Args are escaped: each byte that is not valid UTF-8 is written as the
+	// code point U+10FF00 + byte.
 	Escaped bool `json:"escaped,omitempty"`
 }
 
@@ -44,18 +44,19 @@ type streamEnd struct {
 
 // note is sent while a call runs, and invokes one of the caller's Notes.
 type note struct {
-	Waiting  *string        `json:"waiting,omitempty"` // for whom
+	Waiting  *string        `json:"waiting,omitempty"` // describes the holder of the lock
 	Progress *repo.Progress `json:"progress,omitempty"`
 	Note     *string        `json:"note,omitempty"`
 	Detail   *string        `json:"detail,omitempty"`
 }
 
-// result ends a call, after its values: the results of the method in order, without the error.
+// result is the last message of a call, and carries its error. The method's other results precede it, in
+// order, as kindValue messages.
 type result struct {
 	Error *fault `json:"error"`
 }
 
-// encode returns v as JSON, with text as it is.
+// encode returns v as JSON, without HTML escaping.
 func encode(v any) ([]byte, error) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
@@ -66,7 +67,7 @@ func encode(v any) ([]byte, error) {
 	return bytes.TrimSuffix(b.Bytes(), []byte{'\n'}), nil
 }
 
-// decode reads what the other side has sent.
+// decode unmarshals a JSON payload. The error wraps ErrProtocol.
 func decode(data []byte, to any) error {
 	if err := json.Unmarshal(data, to); err != nil {
 		return fmt.Errorf("%w: %w", ErrProtocol, err)

@@ -4,6 +4,6 @@ package rpc
 
 import "io/fs"
 
-// isOurs reports whether a file belongs to the user of this process. Where files have no owner
-// in the sense of Unix, no socket is trusted.
-func isOurs(fs.FileInfo) bool { return false }
+// isOwnedByUser reports whether a file belongs to the user of this process. On systems without Unix file
+// owners it returns false, so that no socket is trusted.
+func isOwnedByUser(fs.FileInfo) bool { return false }

@@ -23,8 +23,8 @@ import (
 
 var update = flag.Bool("update", false, "write the lists of PROTOCOL.md anew")
 
-// TestProtocolIsWritten compares the page about the protocol with every method of the API and
-// every type that its arguments and results have.
+// TestProtocolIsWritten checks that PROTOCOL.md lists every method of the API, and every type in their
+// arguments and results.
 func TestProtocolIsWritten(t *testing.T) {
 	const file, begin, end = "PROTOCOL.md", "<!-- begin -->\n", "<!-- end -->\n"
 	text, err := os.ReadFile(file)
@@ -59,18 +59,18 @@ func verbsAndTypes() string {
 			case p == reflect.TypeFor[io.Reader]():
 				args = append(args, "*reader*")
 			case p.Kind() == reflect.Func:
-				items = append(items, word(p.In(0), structs))
+				items = append(items, describeType(p.In(0), structs))
 			default:
-				args = append(args, word(p, structs))
+				args = append(args, describeType(p, structs))
 			}
 		}
 		for r := range m.Type.Outs() {
 			switch {
 			case r == reflect.TypeFor[error]():
 			case r.Kind() == reflect.Func:
-				items = append(items, word(r.In(0).In(0), structs))
+				items = append(items, describeType(r.In(0).In(0), structs))
 			default:
-				values = append(values, word(r, structs))
+				values = append(values, describeType(r, structs))
 			}
 		}
 		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", m.Name, strings.Join(args, ", "), strings.Join(items, ", "), strings.Join(values, ", "))
@@ -89,12 +89,12 @@ func verbsAndTypes() string {
 	return b.String() + strings.Join(lines, "")
 }
 
-// members returns the members of a struct in JSON, those of embedded ones among them.
+// members returns the JSON members of a struct, including the members of embedded structs.
 func members(t reflect.Type, structs map[string]reflect.Type) []string {
 	var all []string
 	for f := range t.Fields() {
 		tag, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-		if tag == "-" { // it stays in one process
+		if tag == "-" { // the field is not sent
 			continue
 		}
 		inner := f.Type
@@ -105,16 +105,17 @@ func members(t reflect.Type, structs map[string]reflect.Type) []string {
 		case f.Anonymous && tag == "" && inner.Kind() == reflect.Struct:
 			all = append(all, members(inner, structs)...)
 		case f.IsExported() && tag != "":
-			all = append(all, fmt.Sprintf("`%s` %s", tag, word(f.Type, structs)))
+			all = append(all, fmt.Sprintf("`%s` %s", tag, describeType(f.Type, structs)))
 		case f.IsExported():
-			all = append(all, fmt.Sprintf("`%s` %s", f.Name, word(f.Type, structs)))
+			all = append(all, fmt.Sprintf("`%s` %s", f.Name, describeType(f.Type, structs)))
 		}
 	}
 	return all
 }
 
-// word names a type, and notes the structs that need a line of their own.
-func word(t reflect.Type, structs map[string]reflect.Type) string {
+// describeType returns the name of a type in PROTOCOL.md. It adds struct types, which get their own line
+// there, to structs.
+func describeType(t reflect.Type, structs map[string]reflect.Type) string {
 	switch t {
 	case reflect.TypeFor[object.Hash]():
 		return "hash"
@@ -136,16 +137,16 @@ func word(t reflect.Type, structs map[string]reflect.Type) string {
 		structs[name] = t
 		return name
 	case reflect.Pointer:
-		return word(t.Elem(), structs) + " or null"
+		return describeType(t.Elem(), structs) + " or null"
 	case reflect.Slice:
 		if t.Elem().Kind() == reflect.Uint8 {
 			return "bytes"
 		}
-		return "[" + word(t.Elem(), structs) + "]"
+		return "[" + describeType(t.Elem(), structs) + "]"
 	case reflect.Array:
 		return fmt.Sprintf("[%d numbers]", t.Len())
 	case reflect.Map:
-		return "{" + word(t.Key(), structs) + ": " + word(t.Elem(), structs) + "}"
+		return "{" + describeType(t.Key(), structs) + ": " + describeType(t.Elem(), structs) + "}"
 	case reflect.String:
 		return "text"
 	case reflect.Bool:
@@ -155,8 +156,8 @@ func word(t reflect.Type, structs map[string]reflect.Type) string {
 	}
 }
 
-// apiName returns the name by which a program knows a type: package repo has all that its API speaks of,
-// wherever it is declared.
+// apiName returns the name by which callers know a type. Package repo has aliases for the types in its API,
+// wherever they are declared.
 func apiName(t reflect.Type) string {
 	if t == reflect.TypeFor[repo.RemoteInfo]() {
 		return "repo.RemoteInfo"

@@ -7,8 +7,8 @@ import (
 	"aergo/repo"
 )
 
-// Rows come by the million. What follows writes and reads the very JSON that encoding/json
-// would, for rows as Rows of the API gives them, in a fraction of the time.
+// A call may stream millions of rows. The functions in this file write and read the same JSON as
+// encoding/json for the rows that API.Rows yields, in a fraction of the time.
 
 const (
 	rowTable  = `{"Table":`
@@ -40,7 +40,7 @@ func appendRow(to []byte, row repo.Row) ([]byte, error) {
 	return append(to, rowFields...), nil
 }
 
-// isPlain reports whether text stands in JSON as it is.
+// isPlain reports whether s is printable ASCII that needs no escaping in JSON.
 func isPlain(s string) bool {
 	for i := range len(s) {
 		if c := s[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
@@ -67,8 +67,8 @@ func eachRow(items []byte, fn func(repo.Row) error) error {
 	return nil
 }
 
-// scanRows reads an array of rows as appendRow writes most of them, all of one table. It returns false for
-// any other array, which may still be valid.
+// scanRows is the fast path for decoding an array of rows that belong to one table and have the layout of
+// appendRow's fast path. It returns false for any other array, which may still be valid JSON.
 func scanRows(items []byte) ([]repo.Row, bool) {
 	first, found := bytes.CutPrefix(items, []byte("["+rowTable))
 	name, _, named := bytes.Cut(first, []byte(rowTuple))
@@ -105,7 +105,9 @@ func scanRows(items []byte) ([]repo.Row, bool) {
 	}
 }
 
-// scanBytes reads bytes as base64 up to a mark. It appends them to plain, which must have enough capacity.
+// scanBytes decodes the base64 text at the start of from, which must be followed by mark. It appends the
+// bytes to plain, which must have enough capacity, and returns them, the extended buffer and the input after
+// mark.
 func scanBytes(from []byte, mark string, plain []byte) (found, all, rest []byte, ok bool) {
 	end := bytes.IndexByte(from, '"')
 	if end < 0 {
@@ -118,6 +120,6 @@ func scanBytes(from []byte, mark string, plain []byte) (found, all, rest []byte,
 	was := len(plain)
 	all, err := base64.StdEncoding.AppendDecode(plain, from[:end])
 	found = all[was:len(all):len(all)]
-	// Line breaks are passed over by base64, but not by JSON.
+	// The base64 decoder skips line breaks, which JSON forbids. The length check rejects them.
 	return found, all, rest, err == nil && base64.StdEncoding.EncodedLen(len(found)) == end
 }

@@ -10,7 +10,7 @@ import (
 	"aergo/repo"
 )
 
-// TestRowsAreJSON compares the fast way with encoding/json.
+// TestRowsAreJSON compares the hand-written encoder and decoder of rows with encoding/json.
 func TestRowsAreJSON(t *testing.T) {
 	f := newFiller(t)
 	for range 500 {
@@ -42,8 +42,8 @@ func TestRowsAreJSON(t *testing.T) {
 	}
 }
 
-// FuzzRows gives the fast way arrays that are none, or not as it writes them: what it
-// accepts means the same to encoding/json.
+// FuzzRows feeds arbitrary input to the hand-written decoder of rows. Any input that it accepts must decode
+// to the same rows with encoding/json.
 func FuzzRows(f *testing.F) {
 	f.Add([]byte(`[{"Table":"t","Key":null,"Tuple":"AQI=","Data":"","Fields":null}]`))
 	f.Add([]byte(`[{"Table":"t","Key":null,"Tuple":"AQI=","Data":"","Fields":null},{"Table":"t","Key":null,"Tuple":"","Data":"AQ==","Fields":null}]`))

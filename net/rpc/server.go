@@ -14,43 +14,43 @@ import (
 
 // Server answers callers of one repository.
 type Server struct {
-	// Open gives the API of a caller, once for each connection; the server closes it when
-	// the caller leaves. The callbacks in tell reach the caller. repo.Repo.As returns such an API, given the
-	// result of Caller.Options.
+	// Open returns the API for a caller. It is called once per connection, and the server closes the API when
+	// the caller disconnects. The callbacks in the Notes argument reach the caller. repo.Repo.As returns such
+	// an API, given the result of Caller.Options.
 	Open func(ctx context.Context, caller Caller, tell Notes) (repo.API, error)
 	// Program is the server's name and version, for display.
 	Program string
-	// Grace is how long callers may go on when the server is told to stop.
+	// Grace is how long connected callers may continue after the server is asked to stop.
 	Grace time.Duration
 	// Called, if it is not nil, is invoked after each call. It must not block.
 	Called func(caller Caller, verb string, took time.Duration, err error)
-	// Callers is how many are served at once, 512 by default. Further ones wait.
+	// Callers limits the number of concurrent connections, 512 by default. Further callers wait.
 	Callers int
 
-	valueBytes int // of the largest value that is sent: maxValueBytes if it is 0
+	maxValueBytes int // the size limit of one result; 0 means the constant maxValueBytes
 }
 
-// Serve answers callers until ctx ends. Then it closes the listener, lets callers go on for
-// as long as Grace says, and returns nil when they have left. It returns early with an error
-// if the listener fails.
+// Serve answers callers until ctx is done. It then closes the listener, gives connected callers the Grace
+// period to finish, and returns nil once they have disconnected. It returns early with an error if the
+// listener fails.
 func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	// Callers outlive ctx by the grace.
+	// Sessions outlive ctx by the grace period.
 	work, kill := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer kill(nil)
-	var closed error
-	closing := sync.OnceFunc(func() { closed = l.Close() })
+	var closeErr error
+	closeListener := sync.OnceFunc(func() { closeErr = l.Close() })
 	defer context.AfterFunc(ctx, func() {
-		closing()
+		closeListener()
 		time.AfterFunc(s.Grace, func() { kill(problem.ErrStopping) })
 	})()
 	var sessions sync.WaitGroup
-	free := make(chan struct{}, cmp.Or(s.Callers, 512))
+	slots := make(chan struct{}, cmp.Or(s.Callers, 512))
 	for {
-		free <- struct{}{}
+		slots <- struct{}{}
 		conn, err := l.Accept()
-		if ours, ok := l.(*listener); err == nil && ok && !Listens(ours) {
+		if own, ok := l.(*listener); err == nil && ok && !Listens(own) {
 			// The repository has moved, and its socket still leads here. Stop, so that callers open it
 			// themselves.
 			err = errors.Join(net.ErrClosed, conn.Close())
@@ -59,15 +59,15 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 		if err != nil {
 			stopped := ctx.Err() != nil
 			stop()
-			closing()
+			closeListener()
 			sessions.Wait()
 			if stopped {
-				return closed
+				return closeErr
 			}
-			return errors.Join(err, closed)
+			return errors.Join(err, closeErr)
 		}
 		sessions.Go(func() {
-			defer func() { <-free }()
+			defer func() { <-slots }()
 			s.serve(work, conn)
 		})
 	}
@@ -94,15 +94,15 @@ func (s *Server) serve(work context.Context, conn net.Conn) {
 	n.close()
 }
 
-// sender writes messages, each as a whole.
+// sender writes messages to a connection without interleaving their frames.
 type sender struct {
 	conn net.Conn
 	mu   sync.Mutex
 	buf  []byte
-	err  error // the first one: nothing is written after it
+	err  error // the first write error; nothing is written after it
 }
 
-// maxKeptBytes is up to which size a buffer is kept for the next message.
+// maxKeptBytes is the largest buffer that a sender reuses for the next message.
 const maxKeptBytes = 1 << 20
 
 func (s *sender) send(m message) error {
@@ -113,7 +113,7 @@ func (s *sender) send(m message) error {
 	}
 	framed, err := appendMessage(s.buf[:0], m)
 	if err != nil {
-		return err // of this message alone
+		return err // only this message fails; the connection stays usable
 	}
 	if cap(framed) <= maxKeptBytes {
 		s.buf = framed

@@ -22,8 +22,8 @@ import (
 	"aergo/repo/oplog"
 )
 
-// fake is an API whose few methods are functions.
-type fake struct {
+// fakeAPI implements a few methods of the API by calling its function fields.
+type fakeAPI struct {
 	repo.API
 	rows       func(ctx context.Context, fn func(repo.Row) error) error
 	importing  func(ctx context.Context, in io.Reader) (repo.ImportResult, error)
@@ -33,33 +33,33 @@ type fake struct {
 	closed     chan struct{}
 }
 
-func (f *fake) Rows(ctx context.Context, _, _ string, fn func(repo.Row) error) error {
+func (f *fakeAPI) Rows(ctx context.Context, _, _ string, fn func(repo.Row) error) error {
 	return f.rows(ctx, fn)
 }
 
-func (f *fake) Import(ctx context.Context, in io.Reader, _ repo.ImportRequest) (repo.ImportResult, error) {
+func (f *fakeAPI) Import(ctx context.Context, in io.Reader, _ repo.ImportRequest) (repo.ImportResult, error) {
 	return f.importing(ctx, in)
 }
-func (f *fake) Merge(ctx context.Context, _ repo.MergeRequest) (repo.MergeResult, error) {
+func (f *fakeAPI) Merge(ctx context.Context, _ repo.MergeRequest) (repo.MergeResult, error) {
 	return f.merge(ctx)
 }
 
-func (f *fake) Status(ctx context.Context) (repo.Status, error) {
+func (f *fakeAPI) Status(ctx context.Context) (repo.Status, error) {
 	if f.status == nil {
 		return repo.Status{Height: 7}, nil
 	}
 	return f.status(ctx)
 }
-func (f *fake) Operations(context.Context) iter.Seq2[oplog.Entry, error] { return f.operations }
-func (f *fake) Close() error {
+func (f *fakeAPI) Operations(context.Context) iter.Seq2[oplog.Entry, error] { return f.operations }
+func (f *fakeAPI) Close() error {
 	if f.closed != nil {
 		close(f.closed)
 	}
 	return nil
 }
 
-// start serves an API on a socket in a new folder and returns the folder, what tells the
-// server to stop, and what says when it has.
+// start serves an API on a socket in a new folder. It returns the folder, a function that stops the server,
+// and a channel that receives the result of Serve.
 func start(t *testing.T, api repo.API, with func(*Server)) (folder string, stop func(), stopped <-chan error) {
 	t.Helper()
 	folder = t.TempDir()
@@ -83,9 +83,9 @@ func start(t *testing.T, api repo.API, with func(*Server)) (folder string, stop 
 	return folder, cancel, done
 }
 
-func dial(t *testing.T, folder string, tell Notes) *Client {
+func dial(t *testing.T, folder string, notes Notes) *Client {
 	t.Helper()
-	c, err := Dial(t.Context(), folder, Caller{}, tell)
+	c, err := Dial(t.Context(), folder, Caller{}, notes)
 	must.Do(t, err)
 	t.Cleanup(func() {
 		if err := c.Close(); err != nil {
@@ -95,20 +95,21 @@ func dial(t *testing.T, folder string, tell Notes) *Client {
 	return c
 }
 
-// alive checks that a client's connection is still of use.
-func alive(t *testing.T, c *Client) {
+// wantUsable checks that a client can still make calls.
+func wantUsable(t *testing.T, c *Client) {
 	t.Helper()
 	if st, err := c.Status(t.Context()); err != nil || st.Height != 7 {
 		t.Errorf("afterwards: %+v, %v", st, err)
 	}
 }
 
-// endless gives rows until it is stopped, and says by what.
-func endless(why *error) *fake {
-	return &fake{rows: func(_ context.Context, fn func(repo.Row) error) error {
+// endlessRows returns an API whose Rows method emits rows until the callback fails. It stores that error in
+// *stopReason.
+func endlessRows(stopReason *error) *fakeAPI {
+	return &fakeAPI{rows: func(_ context.Context, fn func(repo.Row) error) error {
 		for {
 			if err := fn(repo.Row{Table: "t", Tuple: []byte{1}, Data: []byte{2}}); err != nil {
-				*why = err
+				*stopReason = err
 				return fmt.Errorf("rows: %w", err)
 			}
 		}
@@ -117,7 +118,7 @@ func endless(why *error) *fake {
 
 func TestWalkEndsWhenItsCallerHasEnough(t *testing.T) {
 	var why error
-	folder, _, _ := start(t, endless(&why), nil)
+	folder, _, _ := start(t, endlessRows(&why), nil)
 	c := dial(t, folder, Notes{})
 	errEnough := errors.New("enough")
 	n := 0
@@ -130,12 +131,12 @@ func TestWalkEndsWhenItsCallerHasEnough(t *testing.T) {
 	if !errors.Is(err, errEnough) || n != 1000 || !errors.Is(why, errStopped) {
 		t.Errorf("%v after %d rows, the other side was stopped by %v", err, n, why)
 	}
-	alive(t, c)
+	wantUsable(t, c)
 }
 
 func TestCancelledCallEndsOnBothSides(t *testing.T) {
 	var why error
-	folder, _, _ := start(t, endless(&why), nil)
+	folder, _, _ := start(t, endlessRows(&why), nil)
 	c := dial(t, folder, Notes{})
 	ctx, cancel := context.WithCancel(t.Context())
 	err := c.Rows(ctx, "t", "", func(repo.Row) error {
@@ -145,7 +146,7 @@ func TestCancelledCallEndsOnBothSides(t *testing.T) {
 	if !errors.Is(err, context.Canceled) || problem.Of(ctx, err).Exit != problem.ExitInterrupted || !errors.Is(why, context.Canceled) {
 		t.Errorf("%v, and on the other side %v", err, why)
 	}
-	alive(t, c)
+	wantUsable(t, c)
 	if _, err := c.Status(ctx); !errors.Is(err, context.Canceled) {
 		t.Errorf("a call that was cancelled before: %v", err)
 	}
@@ -153,7 +154,7 @@ func TestCancelledCallEndsOnBothSides(t *testing.T) {
 
 func TestCallEndsWithItsCaller(t *testing.T) {
 	begun, ended := make(chan struct{}), make(chan struct{})
-	api := &fake{closed: make(chan struct{}), status: func(ctx context.Context) (repo.Status, error) {
+	api := &fakeAPI{closed: make(chan struct{}), status: func(ctx context.Context) (repo.Status, error) {
 		close(begun)
 		<-ctx.Done()
 		close(ended)
@@ -177,24 +178,24 @@ func TestCallEndsWithItsCaller(t *testing.T) {
 }
 
 func TestClientOutlivesRestartOfServer(t *testing.T) {
-	folder, stop, stopped := start(t, &fake{}, nil)
+	folder, stop, stopped := start(t, &fakeAPI{}, nil)
 	c := dial(t, folder, Notes{})
-	alive(t, c)
+	wantUsable(t, c)
 	stop()
 	must.Do(t, <-stopped)
 
-	other, _, _ := start(t, &fake{}, nil)
+	other, _, _ := start(t, &fakeAPI{}, nil)
 	c.path = filepath.Join(other, SocketFile)
-	alive(t, c)
+	wantUsable(t, c)
 }
 
-// TestSlowCallersHoldWalksUp counts, on a connection that holds nothing, how far a walk gets
-// ahead of its caller.
+// TestSlowCallersHoldWalksUp checks backpressure: on an unbuffered connection, the server may stream only a
+// bounded number of rows ahead of the caller.
 func TestSlowCallersHoldWalksUp(t *testing.T) {
 	const rows, rowBytes = 2000, 1 << 10
-	const ahead = 2 * (itemsBytes/rowBytes + 1) // one message is read, another one is written
+	const ahead = 2 * (itemsBytes/rowBytes + 1) // one message being read, one being written
 	var got atomic.Int64
-	api := &fake{rows: func(_ context.Context, fn func(repo.Row) error) error {
+	api := &fakeAPI{rows: func(_ context.Context, fn func(repo.Row) error) error {
 		for sent := range int64(rows) {
 			if taken := got.Load(); sent > taken+ahead {
 				t.Errorf("row %d is written when %d were taken", sent, taken)
@@ -239,7 +240,7 @@ func (r *countingReader) Read(b []byte) (int, error) {
 
 func TestReadersAreReadOnDemand(t *testing.T) {
 	errBad := fmt.Errorf("line 1: %w", repo.ErrColumns)
-	api := &fake{importing: func(_ context.Context, in io.Reader) (repo.ImportResult, error) {
+	api := &fakeAPI{importing: func(_ context.Context, in io.Reader) (repo.ImportResult, error) {
 		if _, err := io.ReadFull(in, make([]byte, 10)); err != nil {
 			return repo.ImportResult{}, err
 		}
@@ -252,7 +253,7 @@ func TestReadersAreReadOnDemand(t *testing.T) {
 	if !errors.Is(err, repo.ErrColumns) || err.Error() != errBad.Error() || out.Rows != 3 || in.reads != 1 {
 		t.Errorf("%+v, %v after %d reads", out, err, in.reads)
 	}
-	alive(t, c)
+	wantUsable(t, c)
 	api.importing = func(_ context.Context, in io.Reader) (repo.ImportResult, error) {
 		n, err := io.Copy(io.Discard, in)
 		return repo.ImportResult{Rows: uint64(n)}, err
@@ -266,7 +267,7 @@ func TestReadersAreReadOnDemand(t *testing.T) {
 	if out, err := c.Import(t.Context(), broken, repo.ImportRequest{}); !errors.Is(err, errBroken) || out.Rows != 4 {
 		t.Errorf("a reader that fails: %d bytes, %v", out.Rows, err)
 	}
-	alive(t, c)
+	wantUsable(t, c)
 }
 
 type failingReader struct{ err error }
@@ -275,7 +276,7 @@ func (f *failingReader) Read([]byte) (int, error) { return 0, f.err }
 
 func TestNotesComeBeforeTheAnswer(t *testing.T) {
 	var tell Notes
-	api := &fake{status: func(context.Context) (repo.Status, error) {
+	api := &fakeAPI{status: func(context.Context) (repo.Status, error) {
 		tell.Waiting("aergo import (process 7)")
 		tell.Progress(repo.Progress{Phase: "merging", Done: 1, Total: 2})
 		tell.Progress(repo.Progress{Phase: "merging", Done: 2, Total: 2})
@@ -292,14 +293,14 @@ func TestNotesComeBeforeTheAnswer(t *testing.T) {
 	var got []string
 	add := func(s string) { got = append(got, s) }
 	c := dial(t, folder, Notes{Waiting: add, Note: add, Detail: add, Progress: func(p repo.Progress) { add(fmt.Sprint(p)) }})
-	alive(t, c)
+	wantUsable(t, c)
 	if want := "aergo import (process 7)|{merging 1 2}|{merging 2 2}|a line|more"; strings.Join(got, "|") != want {
 		t.Errorf("told %q, want %q", got, want)
 	}
 }
 
 func TestResultsComeWithErrors(t *testing.T) {
-	folder, _, _ := start(t, &fake{merge: func(context.Context) (repo.MergeResult, error) {
+	folder, _, _ := start(t, &fakeAPI{merge: func(context.Context) (repo.MergeResult, error) {
 		return repo.MergeResult{Applied: 3, Excluded: []repo.Exclusion{{Table: "t"}}}, fmt.Errorf("1 transaction: %w", repo.ErrConflict)
 	}}, nil)
 	m, err := dial(t, folder, Notes{}).Merge(t.Context(), repo.MergeRequest{})
@@ -309,17 +310,17 @@ func TestResultsComeWithErrors(t *testing.T) {
 }
 
 func TestPanicIsAnErrorOfOneCall(t *testing.T) {
-	folder, _, _ := start(t, &fake{merge: func(context.Context) (repo.MergeResult, error) { panic("oh") }}, nil)
+	folder, _, _ := start(t, &fakeAPI{merge: func(context.Context) (repo.MergeResult, error) { panic("oh") }}, nil)
 	c := dial(t, folder, Notes{})
 	if _, err := c.Merge(t.Context(), repo.MergeRequest{}); err == nil ||
 		!strings.Contains(err.Error(), "oh") || problem.Of(t.Context(), err).ID != "bug" {
 		t.Errorf("%v", err)
 	}
-	alive(t, c)
+	wantUsable(t, c)
 }
 
 func TestCallsInsideOfCalls(t *testing.T) {
-	api := &fake{operations: func(yield func(oplog.Entry, error) bool) {
+	api := &fakeAPI{operations: func(yield func(oplog.Entry, error) bool) {
 		for n := range uint64(3) {
 			if !yield(oplog.Entry{N: n}, nil) {
 				return
@@ -339,7 +340,7 @@ func TestCallsInsideOfCalls(t *testing.T) {
 			t.Errorf("entry %d, want %d", e.N, n)
 		}
 		n++
-		alive(t, c)
+		wantUsable(t, c)
 	}
 	if n != 3 || !errors.Is(last, oplog.ErrDamaged) {
 		t.Errorf("%d entries, then %v", n, last)
@@ -347,12 +348,12 @@ func TestCallsInsideOfCalls(t *testing.T) {
 	for range c.Operations(t.Context()) {
 		break
 	}
-	alive(t, c)
+	wantUsable(t, c)
 }
 
-// A repository that is renamed takes its socket along, which nobody answers from then on.
+// If a repository's folder is renamed, the socket moves with it, but the server must stop answering and exit.
 func TestNobodyServesARepositoryThatHasMoved(t *testing.T) {
-	folder, _, stopped := start(t, &fake{}, nil)
+	folder, _, stopped := start(t, &fakeAPI{}, nil)
 	moved := folder + "-moved"
 	must.Do(t, os.Rename(folder, moved))
 	t.Cleanup(func() { must.Do(t, os.RemoveAll(moved)) })
@@ -364,7 +365,7 @@ func TestNobodyServesARepositoryThatHasMoved(t *testing.T) {
 
 func TestStoppingServer(t *testing.T) {
 	begun := make(chan struct{})
-	api := &fake{merge: func(ctx context.Context) (repo.MergeResult, error) {
+	api := &fakeAPI{merge: func(ctx context.Context) (repo.MergeResult, error) {
 		close(begun)
 		<-ctx.Done()
 		return repo.MergeResult{}, ctx.Err()
@@ -392,10 +393,10 @@ func TestStoppingServer(t *testing.T) {
 	}
 }
 
-// TestGrace lets a call end that runs when the server is told to stop.
+// TestGrace checks that a running call may finish within the grace period after the server is stopped.
 func TestGrace(t *testing.T) {
 	begun, end := make(chan struct{}), make(chan struct{})
-	api := &fake{merge: func(context.Context) (repo.MergeResult, error) {
+	api := &fakeAPI{merge: func(context.Context) (repo.MergeResult, error) {
 		close(begun)
 		<-end
 		return repo.MergeResult{Applied: 1}, nil

@@ -18,7 +18,7 @@ import (
 	"aergo/repo"
 )
 
-// greetingTimeout bounds how long a caller may take to say who it is.
+// greetingTimeout limits how long a caller may take to send its greeting.
 const greetingTimeout = 10 * time.Second
 
 // session is one caller's connection. It has one call at a time.
@@ -27,31 +27,31 @@ type session struct {
 	caller Caller
 	out    *sender
 	work   context.Context // ends when the caller is gone, or the server stops
-	calls  chan message    // what receive hands to answer; closed when the caller is gone
+	calls  chan message    // passes calls from receive to answer; closed when the caller is gone
 
 	api repo.API // opened with the first call
 
-	mu  sync.Mutex
-	now *activeCall // the call under way
+	mu      sync.Mutex
+	current *activeCall // the call under way
 }
 
 // activeCall is a call under way.
 type activeCall struct {
-	id      uint32
-	ctx     context.Context
-	cancel  context.CancelFunc
-	stopped atomic.Bool // the caller wants no more items
-	asked   atomic.Bool // for bytes of the reader
-	bytes   chan chunk
+	id         uint32
+	ctx        context.Context
+	cancel     context.CancelFunc
+	stopped    atomic.Bool // the caller wants no more items
+	wantsInput atomic.Bool // the server has asked for bytes from the reader argument
+	bytes      chan chunk
 }
 
-// chunk is what one read of the caller's reader gave.
+// chunk is the result of one read from the caller's reader.
 type chunk struct {
 	data []byte
 	err  error
 }
 
-// greet reads who the caller is, and reports whether both sides can talk.
+// greet performs the server's half of the handshake, and reports whether it succeeded.
 func (n *session) greet(conn net.Conn) bool {
 	_ = conn.SetReadDeadline(time.Now().Add(greetingTimeout))
 	m, err := readMessage(conn)
@@ -82,48 +82,50 @@ func (n *session) receive(conn net.Conn) {
 	in := bufio.NewReader(conn)
 	for {
 		m, err := readMessage(in)
-		if err != nil || !n.take(m) {
+		if err != nil || !n.handleMessage(m) {
 			return
 		}
 	}
 }
 
-// take takes one message. It returns false for one that breaks the protocol.
-func (n *session) take(m message) bool {
+// handleMessage handles one message from the caller. It returns false if the message violates the protocol.
+func (n *session) handleMessage(m message) bool {
 	n.mu.Lock()
-	now := n.now
-	if m.kind == kindCall && now == nil {
-		// The context is made here, since a cancellation may arrive before answer has taken the call up.
+	current := n.current
+	if m.kind == kindCall && current == nil {
+		// Create the context here, since a cancellation may arrive before the method answer starts to run the
+		// call.
 		ctx, cancel := context.WithCancel(n.work)
-		n.now = &activeCall{id: m.call, ctx: ctx, cancel: cancel, bytes: make(chan chunk, 1)}
+		n.current = &activeCall{id: m.call, ctx: ctx, cancel: cancel, bytes: make(chan chunk, 1)}
 	}
 	n.mu.Unlock()
 	if m.kind == kindCall {
-		if now != nil {
+		if current != nil {
 			return false
 		}
 		n.calls <- m
 		return true
 	}
-	if now == nil || now.id != m.call {
-		return m.kind == kindStop || m.kind == kindCancel // too late, which happens
+	if current == nil || current.id != m.call {
+		return m.kind == kindStop || m.kind == kindCancel // these may race with the end of their call
 	}
 	switch m.kind {
 	case kindStop:
-		now.stopped.Store(true)
+		current.stopped.Store(true)
 	case kindCancel:
-		now.cancel()
+		current.cancel()
 	case kindData, kindEnd:
-		return now.supply(m)
+		return current.supply(m)
 	default:
 		return false
 	}
 	return true
 }
 
-// supply takes the bytes that were asked for, or why there are none.
+// supply passes requested bytes, or the end of the caller's reader, to the running call. It returns false if
+// the message is malformed or was not requested.
 func (r *activeCall) supply(m message) bool {
-	if !r.asked.CompareAndSwap(true, false) {
+	if !r.wantsInput.CompareAndSwap(true, false) {
 		return false
 	}
 	c := chunk{data: m.payload}
@@ -158,16 +160,16 @@ func (n *session) answer() {
 // answerOne answers a call. It returns false if the answer cannot be sent.
 func (n *session) answerOne(m message) bool {
 	n.mu.Lock()
-	now := n.now
+	current := n.current
 	n.mu.Unlock()
-	ctx := now.ctx
-	defer now.cancel()
+	ctx := current.ctx
+	defer current.cancel()
 	begun := time.Now()
 	var c call
 	err := decode(m.payload, &c)
 	var values [][]byte
 	if err == nil {
-		values, err = n.perform(ctx, now, c)
+		values, err = n.perform(ctx, current, c)
 	}
 	if err != nil && errors.Is(context.Cause(n.work), problem.ErrStopping) {
 		err = fmt.Errorf("%w: %w", problem.ErrStopping, err)
@@ -180,7 +182,7 @@ func (n *session) answerOne(m message) bool {
 		n.server.Called(n.caller, c.Verb, time.Since(begun), err)
 	}
 	n.mu.Lock()
-	n.now = nil
+	n.current = nil
 	n.mu.Unlock()
 	for _, v := range values {
 		if n.out.send(message{kindValue, m.call, v}) != nil {
@@ -191,7 +193,7 @@ func (n *session) answerOne(m message) bool {
 }
 
 // perform runs a call on the caller's API. A panic is an error of this call alone.
-func (n *session) perform(ctx context.Context, now *activeCall, c call) (values [][]byte, err error) {
+func (n *session) perform(ctx context.Context, current *activeCall, c call) (values [][]byte, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			values, err = nil, fmt.Errorf("rpc: panic in %s: %v\n%s", c.Verb, p, debug.Stack())
@@ -200,27 +202,27 @@ func (n *session) perform(ctx context.Context, now *activeCall, c call) (values 
 	if n.api == nil {
 		api, err := n.server.Open(ctx, n.caller, n.notes())
 		if err != nil {
-			return nil, err // API may be a nil *repo.Repo, which nobody can close
+			return nil, err // api may hold a nil *repo.Repo, which must not be closed
 		}
 		n.api = api
 	}
-	return dispatch(ctx, n.api, c, &exchange{out: n.out, now: now, valueBytes: cmp.Or(n.server.valueBytes, maxValueBytes)})
+	return dispatch(ctx, n.api, c, &exchange{out: n.out, call: current, maxValueBytes: cmp.Or(n.server.maxValueBytes, maxValueBytes)})
 }
 
-// close gives the caller's API back.
+// close closes the caller's API, if it was opened.
 func (n *session) close() {
 	if n.api != nil {
-		_ = n.api.Close() // it has nothing to say that a call has not said
+		_ = n.api.Close() // each call has already reported its own errors
 	}
 }
 
 // sendNote sends a note about the call under way.
-func (n *session) sendNote(what note) {
+func (n *session) sendNote(payload note) {
 	n.mu.Lock()
-	now := n.now
+	current := n.current
 	n.mu.Unlock()
-	if now != nil {
-		_ = n.out.sendJSON(kindNote, now.id, what) // the call finds out
+	if current != nil {
+		_ = n.out.sendJSON(kindNote, current.id, payload) // the call will see the same write error
 	}
 }
 
@@ -236,8 +238,8 @@ func (n *session) notes() Notes {
 // progressInterval is the minimum time between progress reports.
 const progressInterval = 50 * time.Millisecond
 
-// progress returns a function that passes on as much progress as a person can follow: each
-// phase's beginning and end, and now and then what is in between.
+// progress returns a callback that forwards progress to the caller at a limited rate: the start and end of
+// each phase, and at most one report per progressInterval in between.
 func (n *session) progress() func(repo.Progress) {
 	var mu sync.Mutex
 	var phase string

@@ -17,13 +17,13 @@ import (
 // is too long for a socket, the file only points to the socket.
 const SocketFile = "daemon.sock"
 
-// maxSocketPathBytes is what every operating system takes as the path of a socket.
+// maxSocketPathBytes is the longest socket path that every operating system accepts.
 const maxSocketPathBytes = 96
 
-// ErrServed says that another process serves the repository already.
+// ErrServed is returned when another process already serves the repository.
 var ErrServed = hint.With(errors.New("another process already serves the repository"), "use the running daemon, or stop it first")
 
-// ErrNoServer says that no process serves the repository that would answer this user.
+// ErrNoServer is returned when no server of this user answers for the repository.
 var ErrNoServer = hint.With(errors.New("no daemon serves the repository"), "start one with aergo daemon")
 
 // IsServed reports whether a process listens on the socket of the repository whose folder is at a path.
@@ -35,9 +35,9 @@ func IsServed(repository string) bool {
 	return err == nil
 }
 
-// Listen makes the socket of a repository, whose folder is at an absolute path, so that only
-// this user can connect. A socket that nobody listens on is replaced; if somebody does, the
-// error wraps ErrServed. Closing the listener removes the socket.
+// Listen creates the socket of the repository whose folder is at an absolute path. Only this user can connect
+// to it. A stale socket is replaced; if another process is listening on it, the error wraps ErrServed.
+// Closing the listener removes the socket.
 func Listen(repository string) (net.Listener, error) {
 	path := filepath.Join(repository, SocketFile)
 	if conn, err := connect(context.Background(), path); err == nil {
@@ -70,7 +70,7 @@ func Listen(repository string) (net.Listener, error) {
 	return newListener(l, path, folder)
 }
 
-// removeSocket removes what a server that was killed has left.
+// removeSocket removes a stale socket or link that a killed server left at path.
 func removeSocket(path string) error {
 	info, err := os.Lstat(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -86,12 +86,12 @@ func removeSocket(path string) error {
 	return os.Remove(path)
 }
 
-// listener removes what it has made when it is closed.
+// listener is a net.Listener that removes its socket file and folder when it is closed.
 type listener struct {
 	net.Listener
 	path   string
-	made   fs.FileInfo // at that path
-	folder string      // of the socket, if that is elsewhere
+	info   fs.FileInfo // identifies the file that Listen created at path
+	folder string      // the socket's temporary folder; empty if the socket is at path
 }
 
 func newListener(l net.Listener, path, folder string) (net.Listener, error) {
@@ -99,23 +99,23 @@ func newListener(l net.Listener, path, folder string) (net.Listener, error) {
 	if err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
-	return &listener{Listener: l, path: path, made: made, folder: folder}, nil
+	return &listener{Listener: l, path: path, info: made, folder: folder}, nil
 }
 
 // Listens reports whether a socket made by Listen is still where callers look for it. It is not if, for
 // example, the repository has been moved.
 func Listens(l net.Listener) bool {
-	ours, ok := l.(*listener)
+	own, ok := l.(*listener)
 	if !ok {
 		return false
 	}
-	now, err := os.Lstat(ours.path)
-	return err == nil && os.SameFile(now, ours.made)
+	now, err := os.Lstat(own.path)
+	return err == nil && os.SameFile(now, own.info)
 }
 
 // Close implements net.Listener.
 func (l *listener) Close() error {
-	// First the name: nobody is to find a socket that does not listen.
+	// Remove the name first, so that callers never find a socket without a listener.
 	var err error
 	if Listens(l) {
 		err = os.Remove(l.path)
@@ -126,12 +126,10 @@ func (l *listener) Close() error {
 	return errors.Join(err, l.Listener.Close())
 }
 
-// connectTimeout bounds how long a server may take to say that it is there. One that is stopped or stuck
-// counts as absent.
+// connectTimeout limits both dialling and the handshake. A suspended or stuck server counts as absent.
 const connectTimeout = 5 * time.Second
 
-// connect connects to the socket at a path, or where the link there leads. Sockets of other
-// users are left alone.
+// connect connects to the socket at path, following a link there. It refuses the sockets of other users.
 func connect(ctx context.Context, path string) (net.Conn, error) {
 	socket, err := resolveSocket(path)
 	if err != nil {

@@ -9,16 +9,16 @@ import (
 	"os"
 )
 
-// besideRepository says that a socket may stand in the repository's folder.
+// besideRepository is true if the socket may be placed in the repository's folder.
 const besideRepository = true
 
-// newFolder makes a folder for a socket, which nobody else can enter.
+// newFolder creates a folder for a socket that only this user can enter.
 func newFolder() (string, error) { return os.MkdirTemp("", "aergo-*") }
 
 // linkSocket makes a path point to a socket.
 func linkSocket(path, socket string) error { return os.Symlink(socket, path) }
 
-// resolveSocket returns the socket to which a path leads, if it is one of this user's.
+// resolveSocket returns the socket that path is or links to. It fails unless the socket belongs to this user.
 func resolveSocket(path string) (string, error) {
 	info, err := os.Lstat(path)
 	if err != nil {
@@ -32,16 +32,17 @@ func resolveSocket(path string) (string, error) {
 			return "", err
 		}
 	}
-	if info.Mode()&fs.ModeSocket == 0 || !isOurs(info) {
+	if info.Mode()&fs.ModeSocket == 0 || !isOwnedByUser(info) {
 		return "", ErrNoServer
 	}
 	return path, nil
 }
 
-// isSocketOrLink reports whether a file may be what Listen has left: a socket, or what leads to one.
+// isSocketOrLink reports whether a file could have been created by Listen: a socket, or a link to one.
 func isSocketOrLink(info fs.FileInfo) bool { return info.Mode()&(fs.ModeSocket|fs.ModeSymlink) != 0 }
 
-// listenAt listens on a socket that appears at a path once nobody else may use it.
+// listenAt listens on a socket at path. The socket is created under a temporary name, and renamed once only
+// its owner can use it.
 func listenAt(path string) (net.Listener, error) {
 	temp := path + ".new"
 	if err := removeSocket(temp); err != nil {

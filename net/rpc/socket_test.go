@@ -14,7 +14,8 @@ import (
 	"aergo/repo"
 )
 
-// TestSocketsAreForTheirUserOnly looks at sockets in folders with short paths and long ones.
+// TestSocketsAreForTheirUserOnly checks that only the owner can access a socket, both in a folder with a
+// short path and in a folder whose path is too long for a socket.
 func TestSocketsAreForTheirUserOnly(t *testing.T) {
 	short := t.TempDir()
 	long := filepath.Join(short, strings.Repeat("long/", 40))
@@ -23,7 +24,7 @@ func TestSocketsAreForTheirUserOnly(t *testing.T) {
 		l, err := Listen(folder)
 		must.Do(t, err)
 		path := filepath.Join(folder, SocketFile)
-		info, err := os.Stat(path) // of what a link leads to
+		info, err := os.Stat(path) // follows a symbolic link
 		if err != nil || info.Mode() != fs.ModeSocket|0o600 {
 			t.Errorf("%s is %v, %v", path, info.Mode(), err)
 		}
@@ -79,7 +80,8 @@ func TestNothingElseIsTakenForASocket(t *testing.T) {
 	}
 }
 
-// TestSocketOfAnother leaves alone what another server has made in the place of a socket.
+// TestSocketOfAnother checks that closing a listener does not remove a socket that another server has since
+// created at the same path.
 func TestSocketOfAnother(t *testing.T) {
 	folder := t.TempDir()
 	first, err := Listen(folder)
@@ -87,7 +89,7 @@ func TestSocketOfAnother(t *testing.T) {
 	if !Listens(first) {
 		t.Error("a new socket is not there")
 	}
-	if err := os.Remove(filepath.Join(folder, SocketFile)); err != nil { // as with the repository
+	if err := os.Remove(filepath.Join(folder, SocketFile)); err != nil { // as if the repository were deleted
 		t.Fatal(err)
 	}
 	if Listens(first) {
@@ -109,13 +111,13 @@ func TestSocketOfAnother(t *testing.T) {
 	}
 }
 
-// TestStrangersAreTurnedAway sends a server what is no greeting, or not one that it
-// understands, and then what has no place in a conversation.
+// TestStrangersAreTurnedAway checks that the server ends a connection with a missing or unsupported greeting,
+// or with a message that is out of place.
 func TestStrangersAreTurnedAway(t *testing.T) {
 	opened := false
 	s := &Server{Open: func(context.Context, Caller, Notes) (repo.API, error) {
 		opened = true
-		return &fake{}, nil
+		return &fakeAPI{}, nil
 	}}
 	hello := func(versions ...int) message {
 		payload, err := encode(greeting{Protocol: protocolName, Versions: versions})
@@ -155,7 +157,7 @@ func TestStrangersAreTurnedAway(t *testing.T) {
 			framed, err := appendMessage(nil, m)
 			must.Do(t, err)
 			if _, err := here.Write(framed); err != nil {
-				break // it was turned away already
+				break // the server has already closed the connection
 			}
 		}
 		<-served
@@ -168,7 +170,7 @@ func TestStrangersAreTurnedAway(t *testing.T) {
 }
 
 func TestBadCalls(t *testing.T) {
-	folder, _, _ := start(t, &fake{}, nil)
+	folder, _, _ := start(t, &fakeAPI{}, nil)
 	c := dial(t, folder, Notes{})
 	for _, r := range []request{
 		{verb: "Nothing"}, {verb: "Close"}, {verb: "Get", args: []any{"t"}},
@@ -177,6 +179,6 @@ func TestBadCalls(t *testing.T) {
 		if err := c.do(t.Context(), r); err == nil {
 			t.Errorf("%s with %d arguments is answered", r.verb, len(r.args))
 		}
-		alive(t, c)
+		wantUsable(t, c)
 	}
 }

@@ -9,20 +9,20 @@ import (
 	"strings"
 )
 
-// On Windows anyone who may write in a folder can connect to the sockets in it, and it takes a privilege to
-// make a link. So sockets are in a folder of the user's own data, and a file in the repository's folder says
-// where.
+// On Windows, anyone who may write to a folder can connect to the sockets in it, and creating a link requires
+// a privilege. So sockets live in the user's cache folder, and a file in the repository's folder holds the
+// socket's path.
 
-// besideRepository says that a socket may stand in the repository's folder.
+// besideRepository is true if the socket may be placed in the repository's folder.
 const besideRepository = false
 
-// socketsFolder is where this user's sockets are.
+// socketsFolder returns the folder that holds this user's sockets.
 func socketsFolder() (string, error) {
 	own, err := os.UserCacheDir()
 	return filepath.Join(own, "aergo-sockets"), err
 }
 
-// newFolder makes a folder for a socket, which nobody else can enter.
+// newFolder creates a folder for a socket that only this user can enter.
 func newFolder() (string, error) {
 	parent, err := socketsFolder()
 	if err == nil {
@@ -37,7 +37,8 @@ func newFolder() (string, error) {
 // linkSocket makes a path point to a socket.
 func linkSocket(path, socket string) error { return os.WriteFile(path, []byte(socket), 0o600) }
 
-// resolveSocket returns the socket to which a path leads, if it is one of this user's.
+// resolveSocket returns the socket path stored in the file at path. It fails unless that socket is in this
+// user's socketsFolder.
 func resolveSocket(path string) (string, error) {
 	info, err := os.Lstat(path)
 	if err != nil {
@@ -61,10 +62,11 @@ func resolveSocket(path string) (string, error) {
 	return socket, nil
 }
 
-// maxLeadBytes bounds a file that says where a socket is.
+// maxLeadBytes is the maximum size of a file that holds a socket's path.
 const maxLeadBytes = 1 << 10
 
-// isSocketOrLink reports whether a file may be what Listen has left: a socket, or what leads to one.
+// isSocketOrLink reports whether a file could have been created by Listen: a socket, or a small file with a
+// socket's path.
 func isSocketOrLink(info fs.FileInfo) bool {
 	return info.Mode()&fs.ModeSocket != 0 || info.Mode().IsRegular() && info.Size() <= maxLeadBytes
 }

@@ -16,9 +16,9 @@ type wirePushResult struct {
 	Behind *fault
 }
 
-// onWire returns what stands for a value in JSON: the value itself, but for the few that
-// JSON cannot hold.
-func onWire(v any) any {
+// toWire returns the value to encode as JSON in place of v. That is v itself, except for a repo.PushResult,
+// whose error JSON cannot represent.
+func toWire(v any) any {
 	if p, ok := v.(repo.PushResult); ok {
 		w := wirePushResult{PushResult: p}
 		if p.Behind != nil {
@@ -36,7 +36,7 @@ func (w wirePushResult) value() repo.PushResult {
 	return w.PushResult
 }
 
-// shareRows makes rows of a schedule that are equal one row, as they are on the other side.
+// shareRows makes the equal rows of a decoded schedule share one pointer, as they do on the server.
 func shareRows(s *repo.Schedule) {
 	known := map[string]*repo.ScheduleRow{}
 	share := func(row **repo.ScheduleRow) {
@@ -45,7 +45,7 @@ func shareRows(s *repo.Schedule) {
 		}
 		name, err := encode(*row)
 		if err != nil {
-			return // what has been decoded can be encoded
+			return // unreachable: a decoded value can be encoded
 		}
 		if first := known[string(name)]; first != nil {
 			*row = first
@@ -71,16 +71,16 @@ func shareRows(s *repo.Schedule) {
 	walk(&s.Root)
 }
 
-// Text that was typed need not be UTF-8, and what is wrong with it is for the API to say.
-// JSON cannot hold it, so invalid bytes travel as private-use code points.
+// User input need not be valid UTF-8, and it must reach the API unchanged, so that the API can report the
+// problem. JSON cannot carry invalid bytes, so each travels as the private-use code point firstEscape + byte.
 const firstEscape = 0x10ff00
 
-// mayHideBytes reports whether there may be text in JSON that was not UTF-8: encoding/json
-// writes U+FFFD for it, escaped.
+// mayHideBytes reports whether JSON data may have been encoded from a string with invalid UTF-8.
+// encoding/json writes an escaped U+FFFD for each invalid byte.
 func mayHideBytes(data []byte) bool { return bytes.Contains(data, []byte(`\ufffd`)) }
 
-// escaped returns a copy of v whose texts are UTF-8.
-func escaped(v any) any { return changeTexts(reflect.ValueOf(v), escapeText).Interface() }
+// escaped returns a copy of v whose strings are escaped to valid UTF-8.
+func escaped(v any) any { return mapStrings(reflect.ValueOf(v), escapeText).Interface() }
 
 func escapeText(s string) string {
 	var b strings.Builder
@@ -110,8 +110,8 @@ func unescapeText(s string) string {
 	return b.String()
 }
 
-// changeTexts returns a copy of v with every string in its exported fields changed.
-func changeTexts(v reflect.Value, change func(string) string) reflect.Value {
+// mapStrings returns a deep copy of v with change applied to every string, except in unexported fields.
+func mapStrings(v reflect.Value, change func(string) string) reflect.Value {
 	out := reflect.New(v.Type()).Elem()
 	out.Set(v)
 	switch v.Kind() {
@@ -120,29 +120,29 @@ func changeTexts(v reflect.Value, change func(string) string) reflect.Value {
 	case reflect.Pointer:
 		if !v.IsNil() {
 			out.Set(reflect.New(v.Type().Elem()))
-			out.Elem().Set(changeTexts(v.Elem(), change))
+			out.Elem().Set(mapStrings(v.Elem(), change))
 		}
 	case reflect.Slice:
 		if !v.IsNil() && v.Type().Elem().Kind() != reflect.Uint8 {
 			out.Set(reflect.MakeSlice(v.Type(), v.Len(), v.Len()))
 			for i := range v.Len() {
-				out.Index(i).Set(changeTexts(v.Index(i), change))
+				out.Index(i).Set(mapStrings(v.Index(i), change))
 			}
 		}
 	case reflect.Map:
 		if !v.IsNil() {
 			out.Set(reflect.MakeMap(v.Type()))
 			for k, e := range v.Seq2() {
-				out.SetMapIndex(changeTexts(k, change), changeTexts(e, change))
+				out.SetMapIndex(mapStrings(k, change), mapStrings(e, change))
 			}
 		}
 	case reflect.Struct:
 		for i := range v.NumField() {
 			if f := out.Field(i); f.CanSet() {
-				f.Set(changeTexts(v.Field(i), change))
+				f.Set(mapStrings(v.Field(i), change))
 			}
 		}
-	default: // nothing else holds text
+	default: // other kinds are copied unchanged
 	}
 	return out
 }

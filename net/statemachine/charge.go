@@ -20,15 +20,16 @@ import (
 	"aergo/repo/state"
 )
 
-// A producer has to know that every payer of its turn can pay before it makes the system block, because only
-// the submissions in that block can still be left out then. So each earlier step is taken back unless its
-// payers have the funds, in the state on which the system block will open:
+// The last block of a turn on the default branch, the system block, charges the fees of the whole turn. The
+// producer must know that every payer can pay before it makes that block, because by then only the
+// submissions in that block can still be left out. So each earlier step is rolled back unless its payers have
+// the funds in the state from which the system block will start. The earlier steps are:
 //
-//  1. the operations of Execute, such as pushes, which are the only steps that move the default branch,
-//  2. the submissions to other branches,
-//  3. the changes of the Directory.
+//	1. the operations of Execute, such as pushes, which are the only steps that move the default branch,
+//	2. the submissions to other branches,
+//	3. the changes of the Directory.
 
-// measureTurn returns a meter with the items of the changes so far.
+// measureTurn returns a meter with the fee items for the turn's changes so far.
 func (s *Sandbox) measureTurn(ctx context.Context, tariff *fees.Tariff, payments []payment) (*meter, error) {
 	now, err := s.current(ctx)
 	if err != nil {
@@ -53,8 +54,8 @@ func (s *Sandbox) measureTurn(ctx context.Context, tariff *fees.Tariff, payments
 	return t.measure(ctx, tariff, &change, nil, payments)
 }
 
-// chargeCaller has the caller of the latest operation sign for it where that is needed, and returns why the
-// turn could not be paid for.
+// chargeCaller has the caller of the latest operation sign any payments that the operation needs. It returns
+// an error if a payer cannot afford the turn so far.
 func (s *Sandbox) chargeCaller(ctx context.Context, caller *plumbing.Repository, after *directorytree.Tree) error {
 	tariff, err := fees.At(ctx, s.home, s.at)
 	if err != nil || tariff == nil {
@@ -94,7 +95,7 @@ func (s *Sandbox) chargeCaller(ctx context.Context, caller *plumbing.Repository,
 // accounts holds the amounts that the payers of a turn owe so far.
 type accounts struct {
 	*meter
-	state state.Tree // on which the system block will open
+	state state.Tree // the state on which the system block will open
 	owed  map[string]uint64
 }
 
@@ -117,7 +118,7 @@ func (a *accounts) record(items []fees.Item) {
 	}
 }
 
-// checkFunds fails with fees.ErrFunds unless a payer has an amount.
+// checkFunds fails with fees.ErrFunds if a payer has less than amount.
 func (a *accounts) checkFunds(ctx context.Context, payer string, amount uint64) error {
 	funds, err := a.tariff.FundsIn(ctx, a.state, nil, payer)
 	if err == nil && funds < amount {
@@ -126,8 +127,8 @@ func (a *accounts) checkFunds(ctx context.Context, payer string, amount uint64) 
 	return err
 }
 
-// checkItems returns a *mempool.RetryError for the batches that their authors cannot pay on top of the
-// amounts that they owe. Earlier batches come first.
+// checkItems returns a *mempool.RetryError for the batches whose authors cannot pay for them on top of the
+// amounts that they already owe. Funds go to earlier batches first.
 func (a *accounts) checkItems(ctx context.Context, items []fees.Item) error {
 	refusals, left := map[object.Hash]error{}, map[string]uint64{}
 	for _, it := range items {
@@ -158,8 +159,9 @@ func retryWithout(refusals map[object.Hash]error) error {
 	return &mempool.RetryError{Refusals: refusals}
 }
 
-// measureSubmissions returns the priced items of a block of submissions, whose chunks are in objects. The
-// error is a *mempool.RetryError if some are over their limits, or are in the network already.
+// measureSubmissions returns the fee items of a block of submitted batches, whose chunks are read from
+// objects. The error is a *mempool.RetryError if some batches exceed their fee limits, or are already known
+// to the network.
 func (m *meter) measureSubmissions(
 	ctx context.Context, objects object.Getter, b *newBlock, receipts *object.Receipts,
 ) ([]fees.Item, error) {
@@ -198,11 +200,11 @@ func (m *meter) measureDraft(ctx context.Context, d *mempool.Draft, x *branch.Ex
 	return m.measureSubmissions(ctx, d.Writer, b, x.Receipts())
 }
 
-// sideFrame keeps the batches that cannot be paid for out of a block of another branch than the default one.
-// It implements mempool.Frame.
+// sideFrame is the [mempool.Frame] for a block on any branch other than the default branch. It keeps the
+// batches whose fees cannot be paid out of the block.
 type sideFrame struct {
 	*accounts
-	taken []fees.Item // of the last attempt
+	lastItems []fees.Item // the fee items of the last attempt to close the block
 }
 
 // Open implements mempool.Frame.
@@ -210,10 +212,10 @@ func (*sideFrame) Open(context.Context, *mempool.Draft) ([]branch.Span, error) {
 
 // Close implements mempool.Frame.
 func (f *sideFrame) Close(ctx context.Context, d *mempool.Draft, x *branch.Executor) (err error) {
-	if f.taken, err = f.measureDraft(ctx, d, x); err != nil {
+	if f.lastItems, err = f.measureDraft(ctx, d, x); err != nil {
 		return err
 	}
-	return f.checkItems(ctx, f.taken)
+	return f.checkItems(ctx, f.lastItems)
 }
 
 // sealWithFees makes the blocks of the waiting submissions and of the Directory's changes in a network with
@@ -232,25 +234,25 @@ func (s *Sandbox) sealWithFees(ctx context.Context, tariff *fees.Tariff, changes
 		return err
 	}
 
-	// Other branches leave the default one up to half of the room.
-	governed, room := open[s.at.Default], s.pace.startTurn(within)
-	kept := min(room/2, countTransactions(governed))
-	room -= kept
+	// Reserve up to half of the turn's transaction budget for the default branch.
+	governed, budget := open[s.at.Default], s.sizer.startTurn(within)
+	reserved := min(budget/2, countTransactions(governed))
+	budget -= reserved
 	delete(open, s.at.Default)
 	for _, name := range slices.Sorted(maps.Keys(open)) {
 		frame := &sideFrame{accounts: a}
-		out, err := s.sealOn(ctx, name, open[name], &room, frame)
+		out, err := s.sealOn(ctx, name, open[name], &budget, frame)
 		if err != nil {
 			return fmt.Errorf("branch %s: %w", name, err)
 		}
 		if !out.Block.IsZero() {
-			a.record(frame.taken)
+			a.record(frame.lastItems)
 		}
 	}
 	if err := s.sealPaidDirectory(ctx, a, changes); err != nil {
 		return err
 	}
-	return s.sealSystemBlock(ctx, tariff, governed, room+kept)
+	return s.sealSystemBlock(ctx, tariff, governed, budget+reserved)
 }
 
 func countTransactions(batches []*branch.AcceptedBatch) (count uint64) {
@@ -299,8 +301,9 @@ func (a *accounts) checkDirectoryBlock(ctx context.Context, id object.Hash) erro
 	return a.checkItems(ctx, items)
 }
 
-// sealSystemBlock makes the block with the submissions to the default branch and the bill of the turn.
-func (s *Sandbox) sealSystemBlock(ctx context.Context, tariff *fees.Tariff, open []*branch.AcceptedBatch, room uint64) (err error) {
+// sealSystemBlock makes the turn's last block on the default branch. The block holds the submissions to that
+// branch, and the calls that charge the turn's fees.
+func (s *Sandbox) sealSystemBlock(ctx context.Context, tariff *fees.Tariff, open []*branch.AcceptedBatch, budget uint64) (err error) {
 	m, err := s.measureTurn(ctx, tariff, s.payments)
 	if err != nil {
 		return err
@@ -310,7 +313,7 @@ func (s *Sandbox) sealSystemBlock(ctx context.Context, tariff *fees.Tariff, open
 		return err
 	}
 
-	// Like all blocks of the turn, this one cites the Directory as it was before.
+	// Like every block of the turn, the system block must refer to the Directory as it was before the turn.
 	if m.to.Service != s.at.Service {
 		if err := s.setDirectory(s.at.Service); err != nil {
 			return err
@@ -328,7 +331,7 @@ func (s *Sandbox) sealSystemBlock(ctx context.Context, tariff *fees.Tariff, open
 	}
 
 	frame := &systemFrame{charter: tariff.Charter, due: s.due, meter: m, payments: s.payments}
-	out, err := s.sealOn(ctx, s.at.Default, open, &room, frame)
+	out, err := s.sealOn(ctx, s.at.Default, open, &budget, frame)
 	if err == nil && out.Block.IsZero() && len(s.due)+len(m.items) > 0 {
 		_, err = s.seal(ctx, s.at.Default, nil, frame)
 	}

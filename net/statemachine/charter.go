@@ -20,12 +20,12 @@ import (
 	"aergo/repo/ref"
 )
 
-// errEnacts says that somebody else than the delegate who has the turn wants to enact an amendment.
+// errEnacts is returned when anyone but the delegate whose turn it is tries to enact an amendment.
 var errEnacts = hint.With(
 	fmt.Errorf("directory: %w: a change of the settings takes effect automatically when it is due", plumbing.ErrNotPermitted),
 	"no action is needed; aergo network changes shows when it is due")
 
-// CharterOf returns what governs the block after the one that has led to a tree.
+// CharterOf returns the governance rules that apply to the next block after the tree t.
 func (m Machine) CharterOf(ctx context.Context, t *directorytree.Tree) (*governance.Charter, error) {
 	return charterOf(ctx, m.Inside(), t)
 }
@@ -35,8 +35,8 @@ func charterOf(ctx context.Context, r *plumbing.Repository, t *directorytree.Tre
 	return governance.At(ctx, r, t.Service, governed.Head)
 }
 
-// Enact puts an amendment in force that is due at the sandbox's tree, and returns the tree that this node's
-// delegate proposes. That proposal has nothing else.
+// Enact enacts an amendment that is due at the sandbox's tree, and returns the tree that this node's delegate
+// proposes. The proposal contains no other change.
 func (s *Sandbox) Enact(ctx context.Context, amendment uint64) (*directorytree.Tree, error) {
 	signed, err := admin.SignDirectory(ctx, s.repo, admin.DirectoryChange{
 		As: s.repo.Config().Owner, Message: fmt.Sprintf("Change %d", amendment), Changes: []directory.Change{{Enact: amendment}},
@@ -59,8 +59,8 @@ func (s *Sandbox) Enact(ctx context.Context, amendment uint64) (*directorytree.T
 	return s.commit(ctx)
 }
 
-// mayEnact reports whether a signed change may enact an amendment. A block with it would be refused unless
-// that is due.
+// mayEnact reports whether a signed change might enact an amendment. A block with such a change is rejected
+// unless the amendment is due.
 func mayEnact(s repo.Submission) bool {
 	return slices.ContainsFunc(s.Chunks, func(data []byte) bool {
 		chunk, err := object.DecodeChunk(data)
@@ -86,7 +86,8 @@ func (s *Sandbox) mayContinue(ctx context.Context, c *governance.Charter, l *bra
 	return err == nil, plumbing.Ignore(err, governance.ErrDenied)
 }
 
-// checkGovernorInputs refuses a step from one tree to the next in which a writer changes the governor.
+// checkGovernorInputs fails if, between the trees before and after, an ordinary writer has changed anything
+// on the default branch on which the governor contract's answers depend.
 func (s *Sandbox) checkGovernorInputs(ctx context.Context, before, after *directorytree.Tree) error {
 	old, _ := before.Branch(s.at.Default)
 	moved, exists := after.Branch(s.at.Default)
@@ -113,8 +114,8 @@ func (s *Sandbox) checkGovernorInputs(ctx context.Context, before, after *direct
 	return c.CheckBlocks(ctx, l, from, to, s.repo.Now())
 }
 
-// prioritise sorts batches by the priorities that the governor gives their authors. Those of equal ones keep
-// their order.
+// prioritise sorts batches by the priority that the governor gives their authors, highest first. The sort is
+// stable.
 func prioritise(ctx context.Context, c *governance.Charter, batches []*branch.AcceptedBatch) error {
 	if c.Directory.Network().Governor == "" {
 		return nil
@@ -124,17 +125,17 @@ func prioritise(ctx context.Context, c *governance.Charter, batches []*branch.Ac
 		authors[i] = a.Batch.Author.Key
 	}
 
-	of, err := c.Priorities(ctx, authors)
-	if of != nil {
+	priorities, err := c.Priorities(ctx, authors)
+	if priorities != nil {
 		slices.SortStableFunc(batches, func(a, b *branch.AcceptedBatch) int {
-			return cmp.Compare(of[b.Batch.Author.Key], of[a.Batch.Author.Key])
+			return cmp.Compare(priorities[b.Batch.Author.Key], priorities[a.Batch.Author.Key])
 		})
 	}
 	return err
 }
 
-// checkCharter checks that a change has the amendment that is due, and no other, and that the governor allows
-// its blocks.
+// checkCharter checks that a change enacts exactly the amendment that is due, if any, and that the governor
+// allows its blocks.
 func (t *transition) checkCharter(ctx context.Context, change *directorytree.Change) error {
 	c, err := charterOf(ctx, t.repo, t.from)
 	if err != nil {

@@ -12,8 +12,9 @@ import (
 	"aergo/repo"
 )
 
-// TestDelegatesWaitForTheTime has a client sign a call five seconds ahead of the delegate, who is a minute
-// ahead of another node.
+// TestDelegatesWaitForTheTime has a client sign a call with a clock that is five seconds ahead of the
+// delegate's, so the delegate must wait before it includes the call. A node whose clock is a minute behind
+// must refuse the proposal as too early, but accept it once it is final.
 func TestDelegatesWaitForTheTime(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()

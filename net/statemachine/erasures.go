@@ -17,19 +17,18 @@ import (
 	"aergo/repo/ref"
 )
 
-// What a block gives can depend on what older states hold: a merge looks at the common ancestor, a revert at
-// what was there before. So all nodes have to read the same values, whether or not they have applied an
-// erasure yet. Three rules ensure that:
-//
-//   - an erasure comes alone in a block of the delegates' chain,
-//   - nothing but idle blocks follows until it is final,
-//   - and a node looks at a later block only after it has erased the values.
+// A block's result can depend on older states: a merge reads the common ancestor, and a revert reads the
+// earlier values. All nodes must read the same values, whether or not they have applied an erasure yet. Three
+// rules ensure that:
+//   - An erasure is alone in its block of the delegates' chain.
+//   - Only idle blocks follow until it is final.
+//   - A node checks a later block only after it has erased the values.
 
-// ErrUnsettled says that the values of an erasure on which the delegates have agreed are still here.
+// ErrUnsettled is returned while this node still holds values that the delegates have agreed to erase.
 var ErrUnsettled = hint.With(errors.New("an erasure is not yet final on this node"),
 	"no action is needed: this node is still removing values that aergo erase deleted, and then continues; see aergo network status")
 
-// erasuresIn returns the erasures among some tags, whose records are here.
+// erasuresIn returns the erasures among tags. The tags' objects must be present in objects.
 func erasuresIn(ctx context.Context, objects object.Getter, tags []ref.Tag) ([]erasure.SignedRecord, error) {
 	var all []erasure.SignedRecord
 	for _, t := range tags {
@@ -55,7 +54,7 @@ func checkErasureAlone(change *directorytree.Change, erased []erasure.SignedReco
 	return fmt.Errorf("%w: an erasure must be alone in its block", directorytree.ErrInvalid)
 }
 
-// checkErasures checks the erasures among the tags of a proposal, which are here.
+// checkErasures validates the erasures among the tags of a proposal, which must have been fetched.
 func (s *Sandbox) checkErasures(ctx context.Context, c *plumbing.Change, objects object.Getter, change *directorytree.Change) error {
 	erased, err := erasuresIn(ctx, objects, change.Tags)
 	if err != nil || len(erased) == 0 {
@@ -88,8 +87,8 @@ func (s *Sandbox) checkErasures(ctx context.Context, c *plumbing.Change, objects
 	return nil
 }
 
-// IsErasing reports whether the tree at which the sandbox stands has erasures that are not final here yet.
-// Then no changes may follow, nor be checked.
+// IsErasing reports whether the sandbox's tree has erasures that are not final on this node yet. While it
+// has, no further change may be proposed or checked.
 func (s *Sandbox) IsErasing(ctx context.Context) (bool, error) {
 	left := s.erasing[:0]
 	for _, t := range s.erasing {
@@ -108,8 +107,8 @@ func (s *Sandbox) IsErasing(ctx context.Context) (bool, error) {
 	return len(left) > 0, nil
 }
 
-// erase applies the erasures among new final tags in a change. It reports whether there are any: then
-// erase.Finish has to follow.
+// erase applies the erasures among newly final tags, as part of the change c. It reports whether there were
+// any, in which case the caller must then call redact.Finish.
 func erase(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, tags []ref.Tag, final *directorytree.Tree) (bool, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -135,12 +134,13 @@ func erase(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, tags
 	return true, redact.ApplyAgreed(ctx, c, fresh, heads)
 }
 
-// CheckNonePending fails if transactions are pending here, which could hold what is to be erased.
+// CheckNonePending fails if this repository has uncommitted transactions, which could contain the values to
+// erase.
 func (m Machine) CheckNonePending() error { return redact.CheckNonePending(m.Inside()) }
 
-// FollowErasures erases what another node has erased, and reports whether there was anything. A node that was
-// away needs that before it gets the blocks that it has missed: nobody has the values any more with which
-// they were made. The tags are ahead of the final tree then, and stay.
+// FollowErasures applies the erasures of another node, and reports whether any were new. A node that was
+// offline must do so before it fetches the blocks that it missed, because no node has their erased values any
+// more. The erasures' tags are then ahead of the final tree, and are retained.
 func (m Machine) FollowErasures(ctx context.Context, other repo.Remote) (bool, error) {
 	return remote.FollowErasures(ctx, m.Inside(), other)
 }

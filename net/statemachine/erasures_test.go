@@ -20,10 +20,11 @@ import (
 	"aergo/repo/store"
 )
 
-// TestErasuresThatNobodyTakes has ada propose erasures which are not what they say, or not hers.
+// TestErasuresThatNobodyTakes checks that a node refuses proposed erasures that misstate their changes, lack
+// authorization, or share a block with other changes.
 func TestErasuresThatNobodyTakes(t *testing.T) {
 	t.Parallel()
-	x := newLeague(t)
+	x := newTestNetwork(t)
 	erase := func(r *repo.Repo) {
 		_, err := r.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "a", Reason: "asked for"})
 		must.Do(t, err)
@@ -35,7 +36,7 @@ func TestErasuresThatNobodyTakes(t *testing.T) {
 	}
 	signed, err := plumbing.ReadErasure(t.Context(), repotest.Chain(x.ada).Objects, tags[0].Object)
 	must.Do(t, err)
-	// forged returns the tree with a changed copy of the erasure, signed by somebody.
+	// forged returns the tree with a modified copy of the erasure, signed by the identity named by.
 	forged := func(by string, change func(g *object.Tag, e *erasure.Record)) *directorytree.Tree {
 		g, e := *signed.Tag, *signed.Record
 		e.States, e.Blocks, e.Chunks = slices.Clone(e.States), slices.Clone(e.Blocks), slices.Clone(e.Chunks)

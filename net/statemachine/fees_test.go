@@ -24,7 +24,7 @@ import (
 	"aergo/repo/store"
 )
 
-// setTreasury sets the templates that charge fees, and gives some holders a million each.
+// setTreasury installs the contract templates that charge fees, and mints a million tokens for each holder.
 func setTreasury(t testing.TB, r *repo.Repo, holders ...string) {
 	for _, name := range []string{"treasury", "stake", "governor"} {
 		source, _ := templates.Source(name, name)
@@ -36,44 +36,45 @@ func setTreasury(t testing.TB, r *repo.Repo, holders ...string) {
 	}
 }
 
-// newPaidLeague returns a league with the templates' fees, in which ada and bob have a million each, and
-// mallory has nothing.
-func newPaidLeague(t *testing.T) *league {
-	return newLeagueOf(t, func(r *repo.Repo) { setTreasury(t, r, "ada", "bob") })
+// newPaidNetwork returns a test network that charges fees by the templates. In it ada and bob have a million
+// tokens each, and mallory has none.
+func newPaidNetwork(t *testing.T) *testNetwork {
+	return newNetworkWithContracts(t, func(r *repo.Repo) { setTreasury(t, r, "ada", "bob") })
 }
 
-func (x *league) balance(holder string) uint64 {
+func (x *testNetwork) balance(holder string) uint64 {
 	x.t.Helper()
 	n, _ := strconv.ParseUint(repotest.Field(x.t, x.node, "treasury_balances", holder, "balance"), 10, 64) // 0 without a row
 	return n
 }
 
 // paidBy finalizes a turn, and returns the amount by which a holder's balance has fallen.
-func (x *league) paidBy(holder string, next *directorytree.Tree) uint64 {
+func (x *testNetwork) paidBy(holder string, next *directorytree.Tree) uint64 {
 	x.t.Helper()
 	before := x.balance(holder)
 	x.finalize(next)
 	return before - x.balance(holder)
 }
 
-// sign returns a batch of an author for master.
-func (x *league) sign(author string, offer repo.Offer, lines ...string) repo.Submission {
+// sign returns a batch for master that author has signed, without submitting it.
+func (x *testNetwork) sign(author string, offer repo.Offer, lines ...string) repo.Submission {
 	x.t.Helper()
 	out, err := x.ada.SubmitLines(x.t.Context(), repotest.Lines(lines...), repo.SubmitRequest{As: author, Offer: offer, Hold: true})
 	must.Do(x.t, err)
 	return *out.Signed
 }
 
-func (x *league) price(s repo.Submission) repo.Price {
+func (x *testNetwork) price(s repo.Submission) repo.Price {
 	x.t.Helper()
 	q, err := x.ada.Price(x.t.Context(), repo.PriceRequest{Signed: &s})
 	must.Do(x.t, err)
 	return q
 }
 
-// execute runs an operation of a caller in a turn, and returns the proposal and the refusal. A peer is known
-// by name, but its key is not on the node.
-func (x *league) execute(caller string, isPeer bool, op func(r *repo.Repo) error) (*directorytree.Tree, error) {
+// execute runs op for a caller in one turn, and returns the proposed tree and the error with which op was
+// refused, if any. If isPeer is set, the caller is a remote peer, whose name the node knows but whose key it
+// cannot sign with.
+func (x *testNetwork) execute(caller string, isPeer bool, op func(r *repo.Repo) error) (*directorytree.Tree, error) {
 	x.t.Helper()
 	ctx, opts := x.t.Context(), x.w.Options(caller, "ada")
 	if isPeer {
@@ -90,8 +91,9 @@ func (x *league) execute(caller string, isPeer bool, op func(r *repo.Repo) error
 	return next, refusal
 }
 
-// charged returns what bob pays for an operation in the node's folder, which must cost the delegate nothing.
-func (x *league) charged(op func(r *repo.Repo) error) uint64 {
+// charged runs op as bob, a local user of the node, and returns the fee that bob pays. It checks that the
+// delegate pays nothing.
+func (x *testNetwork) charged(op func(r *repo.Repo) error) uint64 {
 	x.t.Helper()
 	next, err := x.execute("bob", false, op)
 	must.Do(x.t, err)
@@ -104,7 +106,7 @@ func (x *league) charged(op func(r *repo.Repo) error) uint64 {
 }
 
 // batchesIn returns the batches in the last block of master, without the system batches.
-func (x *league) batchesIn(t *directorytree.Tree) (ids []object.Hash) {
+func (x *testNetwork) batchesIn(t *directorytree.Tree) (ids []object.Hash) {
 	x.t.Helper()
 	ctx, chain := x.t.Context(), repotest.Chain(x.ada)
 	b, err := chain.Block(ctx, x.head(t, "master"))
@@ -125,7 +127,7 @@ func transferLine(to string, amount int) string {
 
 func TestAuthorsPayTheQuotedFee(t *testing.T) {
 	t.Parallel()
-	x := newPaidLeague(t)
+	x := newPaidNetwork(t)
 	for i, offer := range []repo.Offer{{}, {Tip: 7}, {MaxFee: 900_000, Tip: 7}} {
 		s := x.sign("bob", offer, repotest.PutLine("a", i), transferLine("bob", 1))
 		q := x.price(s)
@@ -142,7 +144,7 @@ func TestAuthorsPayTheQuotedFee(t *testing.T) {
 
 func TestCallsPayForWhatTheyStoreAndAlsoIfRefused(t *testing.T) {
 	t.Parallel()
-	x := newPaidLeague(t)
+	x := newPaidNetwork(t)
 	if q := x.price(x.sign("ada", repo.Offer{}, transferLine(strings.Repeat("n", 150), 1))); q.Usage.Stored < 150 {
 		t.Errorf("a new row with a long key: %+v", q)
 	}
@@ -157,10 +159,11 @@ func TestCallsPayForWhatTheyStoreAndAlsoIfRefused(t *testing.T) {
 	}
 }
 
-// TestUnpaidBatchesEnterNoBlock submits each batch, and also has a node relay it that checks nothing.
+// TestUnpaidBatchesEnterNoBlock checks that a batch whose fee cannot be paid is refused when it is submitted,
+// and enters no block even if another node relays it unchecked.
 func TestUnpaidBatchesEnterNoBlock(t *testing.T) {
 	t.Parallel()
-	x := newPaidLeague(t)
+	x := newPaidNetwork(t)
 	x.charged(func(r *repo.Repo) error { return errorOf(r.CreateBranch(t.Context(), "side", "")) })
 	line := repotest.PutLine("a", 1)
 	onSide := x.sign("mallory", repo.Offer{}, line)
@@ -195,7 +198,7 @@ func errorOf[T any](_ T, err error) error { return err }
 
 func TestAMaximumIsHeldWhileTheBatchRuns(t *testing.T) {
 	t.Parallel()
-	x := newPaidLeague(t)
+	x := newPaidNetwork(t)
 	repotest.Submit(t, x.ada, x.sign("bob", repo.Offer{MaxFee: 5000}, transferLine("mallory", 1_000_000)))
 	if paid := x.paidBy("bob", x.prepare()); paid == 0 || paid >= 5000 || x.balance("mallory") != 0 {
 		t.Errorf("bob has paid %d, and mallory has %d", paid, x.balance("mallory"))
@@ -204,7 +207,7 @@ func TestAMaximumIsHeldWhileTheBatchRuns(t *testing.T) {
 
 func TestABatchThatCannotBePaidAnyMoreIsRefused(t *testing.T) {
 	t.Parallel()
-	x := newPaidLeague(t)
+	x := newPaidNetwork(t)
 	offer := repo.Offer{Tip: 600_000}
 	first, second := x.sign("bob", offer, repotest.PutLine("a", 1)), x.sign("bob", offer, repotest.PutLine("b", 1))
 	repotest.Submit(t, x.ada, first)
@@ -212,7 +215,8 @@ func TestABatchThatCannotBePaidAnyMoreIsRefused(t *testing.T) {
 	x.finalize(x.prepare())
 	repotest.WantField(t, x.node, "a", "n", "1")
 
-	// The other node drops its copy before the author hears of the refusal, and signs the change again.
+	// The other node must drop its copy of the batch before the author learns of the refusal, because the
+	// author may then sign the change again.
 	machine(x.node).AddRelayed([]repo.Submission{second})
 	for want := 1; want >= 0; want-- {
 		open, err := machine(x.ada).OpenSubmissions(t.Context())
@@ -232,7 +236,7 @@ func TestABatchThatCannotBePaidAnyMoreIsRefused(t *testing.T) {
 
 func TestHigherTipsGoFirst(t *testing.T) {
 	t.Parallel()
-	x := newPaidLeague(t)
+	x := newPaidNetwork(t)
 	var ids []object.Hash
 	for i, c := range []struct {
 		author string
@@ -250,7 +254,7 @@ func TestSerialCallsWaitUnlessTheyTip(t *testing.T) {
 	const relay = `CREATE TABLE relay_to (id INTEGER PRIMARY KEY, name TEXT);
 CREATE FUNCTION ask() AS LET target = (SELECT name FROM relay_to WHERE id = 1); CALL target.setting('seats'); END;`
 	for _, tip := range []uint64{0, 1} {
-		x := newLeagueOf(t, func(r *repo.Repo) {
+		x := newNetworkWithContracts(t, func(r *repo.Repo) {
 			setTreasury(t, r, "ada", "bob")
 			must.Do(t, errorOf(r.SetContract(t.Context(), "relay", []byte(relay))))
 		})
@@ -266,14 +270,14 @@ CREATE FUNCTION ask() AS LET target = (SELECT name FROM relay_to WHERE id = 1); 
 
 func TestValidatorsRefuseUnpaidTurns(t *testing.T) {
 	t.Parallel()
-	x := newPaidLeague(t)
+	x := newPaidNetwork(t)
 	ctx := t.Context()
 	for name, change := range map[string]func(r *repo.Repo){
 		"a commit":    func(r *repo.Repo) { repotest.Put(t, r, "a", "n", 1) },
 		"a branch":    func(r *repo.Repo) { must.Do(t, errorOf(r.CreateBranch(ctx, "side", ""))) },
 		"a tag":       func(r *repo.Repo) { must.Do(t, errorOf(r.CreateTag(ctx, "v1", "", ""))) },
 		"a new user":  func(r *repo.Repo) { x.w.Change(r, repotest.Added("carol")) },
-		"a side line": func(r *repo.Repo) { x.on(r, "side", func() { repotest.Put(t, r, "a", "n", 1) }) },
+		"a side line": func(r *repo.Repo) { x.onBranch(r, "side", func() { repotest.Put(t, r, "a", "n", 1) }) },
 	} {
 		if err := x.validate(x.turn(x.at, change)); !errors.Is(err, directorytree.ErrInvalid) {
 			t.Errorf("%s: %v", name, err)
@@ -281,10 +285,11 @@ func TestValidatorsRefuseUnpaidTurns(t *testing.T) {
 	}
 }
 
-// TestADelegateCannotForgeABill signs a system block again with changed batches.
+// TestADelegateCannotForgeABill has a delegate tamper with the system batches that charge fees and seal the
+// block again. Validators must refuse each forgery.
 func TestADelegateCannotForgeABill(t *testing.T) {
 	t.Parallel()
-	x := newPaidLeague(t)
+	x := newPaidNetwork(t)
 	honest, err := x.execute("bob", false, func(r *repo.Repo) error { return errorOf(r.CreateBranch(t.Context(), "side", "")) })
 	must.Do(t, err)
 
@@ -335,7 +340,7 @@ func TestADelegateCannotForgeABill(t *testing.T) {
 
 func TestBranchesTagsAndMergesAreCharged(t *testing.T) {
 	t.Parallel()
-	x := newPaidLeague(t)
+	x := newPaidNetwork(t)
 	ctx := t.Context()
 	createSide := func(r *repo.Repo) error { return errorOf(r.CreateBranch(ctx, "side", "")) }
 	if next, err := x.execute("mallory", false, createSide); !errors.Is(err, repo.ErrFunds) || next != x.at {
@@ -348,7 +353,8 @@ func TestBranchesTagsAndMergesAreCharged(t *testing.T) {
 		t.Error("a branch or a tag is free")
 	}
 
-	// The tokens that ada mints on the branch are not the network's, and she pays from master.
+	// Tokens that ada mints on a side branch do not count for the network. Her fee is paid from her balance
+	// on master.
 	s := x.sign("ada", repo.Offer{}, `{"call":"treasury.mint","args":["mallory",5]}`)
 	s = repotest.Resign(t, "ada", s, func(b *object.Batch) {
 		root, err := x.ada.Resolve(ctx, "side")
@@ -361,7 +367,8 @@ func TestBranchesTagsAndMergesAreCharged(t *testing.T) {
 		t.Error("the batch is free, or has minted on master")
 	}
 
-	// Nobody can make her pay again; whoever merges does.
+	// Submitting or relaying the batch to master must not charge ada again. The identity that merges the
+	// branch pays for the merge.
 	s.Branch = "master"
 	if _, err := x.ada.Submit(ctx, s); !errors.Is(err, repo.ErrUnsigned) {
 		t.Errorf("the batch is submitted to another branch: %v", err)
@@ -378,7 +385,7 @@ func TestBranchesTagsAndMergesAreCharged(t *testing.T) {
 
 func TestPushesAreCharged(t *testing.T) {
 	t.Parallel()
-	x := newPaidLeague(t)
+	x := newPaidNetwork(t)
 	ctx := t.Context()
 	push := func(who string, from *repo.Repo, to repo.RemoteMerge) (*directorytree.Tree, error) {
 		to.Head = repotest.Head(t, from)
@@ -416,7 +423,7 @@ func TestPushesAreCharged(t *testing.T) {
 // delegate's key has sealed.
 func TestNewBranchesOfClonesArePaidFor(t *testing.T) {
 	t.Parallel()
-	x := newPaidLeague(t)
+	x := newPaidNetwork(t)
 	ctx := t.Context()
 	for i, c := range []struct {
 		who  string
@@ -439,7 +446,7 @@ func TestNewBranchesOfClonesArePaidFor(t *testing.T) {
 // is relayed as well. The delegate has no funds.
 func TestPushesAndSubmissionsShareATurn(t *testing.T) {
 	t.Parallel()
-	x := newLeagueOf(t, func(r *repo.Repo) { setTreasury(t, r, "bob", "mallory") })
+	x := newNetworkWithContracts(t, func(r *repo.Repo) { setTreasury(t, r, "bob", "mallory") })
 	ctx, sandbox := t.Context(), x.sandbox()
 	first := x.w.Clone("ada", "bob", "bob")
 	repotest.Put(t, first, "a", "n", 1)
@@ -468,8 +475,9 @@ func TestPushesAndSubmissionsShareATurn(t *testing.T) {
 	must.Do(t, errorOf(x.node.Get(ctx, "t", "c", "new")))
 }
 
-// govern returns the proposal with a change of the Directory, and the node's early answer to that.
-func (x *league) govern(author string, c directory.Change) (*directorytree.Tree, error) {
+// govern returns the tree proposed for a Directory change by author, and the result of the node's early check
+// of that change.
+func (x *testNetwork) govern(author string, c directory.Change) (*directorytree.Tree, error) {
 	x.t.Helper()
 	ctx := x.t.Context()
 	s, err := admin.SignDirectory(ctx, x.ada.Inside(), admin.DirectoryChange{As: author, Changes: []directory.Change{c}})
@@ -481,7 +489,7 @@ func (x *league) govern(author string, c directory.Change) (*directorytree.Tree,
 
 func TestDirectoryChangesAreCharged(t *testing.T) {
 	t.Parallel()
-	x := newPaidLeague(t)
+	x := newPaidNetwork(t)
 	name := directory.Change{Name: &directory.Name{Name: "stock", Addresses: []string{"host:1"}}}
 	if next, err := x.govern("mallory", name); !errors.Is(err, repo.ErrFunds) || next != x.at {
 		t.Errorf("a change without funds: %v", err)
@@ -494,7 +502,7 @@ func TestDirectoryChangesAreCharged(t *testing.T) {
 	rule, err := proposal.RuleChange(t.Context(), x.ada.Inside(), proposal.RuleRequest{Branch: "master", Approvals: 1})
 	must.Do(t, err)
 	repotest.Submit(t, x.ada, x.sign("bob", repo.Offer{}, repotest.PutLine("a", 1)))
-	for range 2 { // the second bill follows one that the rule has not seen
+	for range 2 { // the second bill follows a bill made before the rule applied
 		next, err = x.govern("ada", rule.Changes[0])
 		if err != nil || x.paidBy("ada", next) == 0 {
 			t.Errorf("the change is free: %v", err)
@@ -504,7 +512,8 @@ func TestDirectoryChangesAreCharged(t *testing.T) {
 	repotest.Verify(t, x.node)
 }
 
-// feeHooks returns a governor with some bodies for price and reserve, under which all have a thousand.
+// feeHooks returns the source of a governor with the given bodies for the functions price and reserve. It
+// reports funds of 1,000 for every identity.
 func feeHooks(price, reserve string) string {
 	return `CREATE TABLE charges (author TEXT PRIMARY KEY) CLOSED;
 CREATE FUNCTION price(steps INTEGER, stored INTEGER, sent INTEGER) RETURNS INTEGER AS ` + price + ` END;
@@ -523,7 +532,7 @@ func TestABrokenGovernorChargesNothing(t *testing.T) {
 	for _, source := range []string{
 		feeHooks(fails+" RETURN 1;", fails), feeHooks("RETURN -1;", fails), feeHooks("RETURN 1;", fails), private,
 	} {
-		x := newGovernedLeague(t, source)
+		x := newGovernedNetwork(t, source)
 		repotest.Submit(t, x.ada, x.sign("bob", repo.Offer{}, repotest.PutLine("a", 1)))
 		repotest.Submit(t, x.ada, x.sign("mallory", repo.Offer{MaxFee: 9}, repotest.PutLine("b", 1)))
 		x.finalize(x.prepare())
@@ -536,7 +545,7 @@ func TestABrokenGovernorChargesNothing(t *testing.T) {
 
 func TestAGovernorCannotPriceItsRemoval(t *testing.T) {
 	t.Parallel()
-	x := newGovernedLeague(t, feeHooks("RETURN 100000000000000000000000;", "REQUIRE bill[1][2] <= 1000 ELSE 'too much';"))
+	x := newGovernedNetwork(t, feeHooks("RETURN 100000000000000000000000;", "REQUIRE bill[1][2] <= 1000 ELSE 'too much';"))
 	if _, err := x.ada.Submit(t.Context(), x.sign("ada", repo.Offer{}, repotest.PutLine("a", 1))); !errors.Is(err, repo.ErrFunds) {
 		t.Errorf("a price above 63 bits: %v", err)
 	}
@@ -551,10 +560,11 @@ func TestAGovernorCannotPriceItsRemoval(t *testing.T) {
 	repotest.Submit(t, x.ada, x.sign("ada", repo.Offer{}, repotest.PutLine("a", 1)))
 }
 
-// TestFreeChangesAreBounded has a delegate without funds propose and vote.
+// TestFreeChangesAreBounded checks that a delegate without funds can propose amendments and vote for free,
+// but only within limits on size and number.
 func TestFreeChangesAreBounded(t *testing.T) {
 	t.Parallel()
-	x := newGovernedLeague(t, feeHooks("RETURN 2000;", "REQUIRE bill[1][2] <= 1000 ELSE 'too much';"))
+	x := newGovernedNetwork(t, feeHooks("RETURN 2000;", "REQUIRE bill[1][2] <= 1000 ELSE 'too much';"))
 	ctx := t.Context()
 	try := func(what string, isFree bool, all ...repo.Submission) {
 		t.Helper()
@@ -592,7 +602,7 @@ func TestFreeChangesAreBounded(t *testing.T) {
 // TestReviewersPay has peers, whose keys are not on the node, open and merge a proposal.
 func TestReviewersPay(t *testing.T) {
 	t.Parallel()
-	x := newLeagueOf(t, func(r *repo.Repo) { setTreasury(t, r, "bob") })
+	x := newNetworkWithContracts(t, func(r *repo.Repo) { setTreasury(t, r, "bob") })
 	ctx := t.Context()
 	x.charged(func(r *repo.Repo) error { return errorOf(r.CheckoutNew(ctx, "side", "master")) })
 	onSide := x.sign("bob", repo.Offer{}, repotest.PutLine("a", 1))
@@ -626,7 +636,7 @@ func TestReviewersPay(t *testing.T) {
 
 func TestTurnsBeforeAnErasureAreAcceptedAfterIt(t *testing.T) {
 	t.Parallel()
-	x := newPaidLeague(t)
+	x := newPaidNetwork(t)
 	repotest.Submit(t, x.ada, x.sign("bob", repo.Offer{}, `{"op":"put","table":"t","key":"a","fields":{"n":"a secret of some length"}}`))
 	before, written := x.at, x.prepare()
 	x.finalize(written)
@@ -650,7 +660,8 @@ func TestTurnsBeforeAnErasureAreAcceptedAfterIt(t *testing.T) {
 	must.Do(t, x.validate(written))
 }
 
-// TestTransfersOfStrangersRunInParallel has each of many authors pay a fee, and send tokens to a new holder.
+// TestTransfersOfStrangersRunInParallel has many unrelated authors each pay a fee and send tokens to a new
+// holder. Charging the fees must not force their calls to run serially.
 func TestTransfersOfStrangersRunInParallel(t *testing.T) {
 	t.Parallel()
 	const count = 256
@@ -660,7 +671,7 @@ func TestTransfersOfStrangersRunInParallel(t *testing.T) {
 		names = append(names, fmt.Sprint("user", i))
 		holders = append(holders, fmt.Sprintf("key:%x", repotest.Identity(names[i]).Key))
 	}
-	x := newLeagueOf(t, func(r *repo.Repo) { setTreasury(t, r, append(holders, "ada")...) })
+	x := newNetworkWithContracts(t, func(r *repo.Repo) { setTreasury(t, r, append(holders, "ada")...) })
 	next, err := x.govern("ada", repotest.Granted(directory.Anyone, "*", directory.Write))
 	must.Do(t, err)
 	x.finalize(next)

@@ -17,7 +17,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// ErrAbsent says that a tree names blocks that are not in the repository. FetchTree gets them.
+// ErrAbsent is returned when a tree names blocks that are not in the repository. FetchTree fetches them.
 var ErrAbsent = hint.With(errors.New("this node does not have the blocks"),
 	"no action is needed: the node keeps trying to fetch these commits; "+
 		"if this lasts, see which nodes are online with aergo network status")
@@ -25,8 +25,9 @@ var ErrAbsent = hint.With(errors.New("this node does not have the blocks"),
 // FetchTree fetches the blocks that a tree names, with all their ancestors, and verifies them. The refs stay
 // as they are.
 //
-// floor is the boundary of a source that has pruned its history, and may only be given for a final tree. A
-// shallow node then skips the blocks before it. A node with the whole history keeps that, and fails.
+// If the source has pruned its history, floor lists the blocks at which its history is cut off. floor may
+// only be given for a final tree. A shallow node then skips the blocks before floor. A node with the whole
+// history ignores floor, so the fetch fails if it needs a pruned block.
 func (m Machine) FetchTree(ctx context.Context, t *directorytree.Tree, from exchange.Source, floor ...object.Hash) error {
 	r := m.Inside()
 	all := directorytree.Change{Service: t.Service, Branches: slices.Collect(t.Branches()), Tags: slices.Collect(t.Tags())}
@@ -61,7 +62,7 @@ func receive(
 	return rc, remote.Admit(ctx, r, c, rc, headsOf(change)...)
 }
 
-// receiveTags fetches the tags of a change, and returns those whose blocks are here.
+// receiveTags fetches the tags of a change, and returns the tags whose blocks are in the repository.
 func receiveTags(ctx context.Context, rc *remote.Receiver, change *directorytree.Change) ([]ref.Tag, error) {
 	noneKnown := func(ref.Name) (object.Hash, bool, error) { return object.Hash{}, false, nil }
 	tags, _, err := rc.Tags(ctx, change.Tags, noneKnown)
@@ -69,8 +70,8 @@ func receiveTags(ctx context.Context, rc *remote.Receiver, change *directorytree
 }
 
 // PrefetchPush fetches the objects of a pushed block ahead of the delegate's turn, so that the turn does not
-// wait for them. They are neither verified nor stored yet. Only the contents of files are, here and at other
-// delegates.
+// wait for them. It neither verifies nor stores these objects. It does store the contents of files, on this
+// node and on other delegates.
 func (m Machine) PrefetchPush(ctx context.Context, from exchange.Source, head object.Hash) error {
 	if err := remote.PrefetchChecked(ctx, m.Inside(), from, head); err != nil {
 		return err
@@ -78,9 +79,9 @@ func (m Machine) PrefetchPush(ctx context.Context, from exchange.Source, head ob
 	return remote.FetchPushedFiles(ctx, m.Inside(), from, head)
 }
 
-// PrefetchProposal has a source load the objects that ProcessProposal will ask it for on the way from one
-// tree to the next. It locks nothing, however long it takes, and neither verifies nor stores the objects. It
-// calls progress now and then while objects arrive.
+// PrefetchProposal makes a source load the objects that ProcessProposal will request to get from the tree at
+// to the tree next. It takes no lock, and neither verifies nor stores the objects. It calls progress
+// repeatedly while objects arrive.
 func (m Machine) PrefetchProposal(ctx context.Context, at, next *directorytree.Tree, from exchange.Source, progress func()) error {
 	defer pipeline.Of(m.Inside()).Begin(pipeline.Fetch)()
 
@@ -100,7 +101,7 @@ func (m Machine) PrefetchProposal(ctx context.Context, at, next *directorytree.T
 	return exchange.Gather(ctx, mempool.RelayedTo(r).Over(from), w)
 }
 
-// checkPresent returns an error that wraps ErrAbsent if a block or tag of a change is not here.
+// checkPresent returns an error that wraps ErrAbsent if a block or tag of a change is not in the repository.
 func checkPresent(ctx context.Context, r *plumbing.Repository, change *directorytree.Change) error {
 	l, err := r.Ledger(ctx)
 	if err != nil {

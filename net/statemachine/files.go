@@ -16,14 +16,14 @@ import (
 // The contents of files are not part of a proposal, and travel separately. A node stores them before it votes
 // for the proposal, so that losing one delegate loses nothing that a quorum has voted for.
 
-// AbsentFilesError says that a proposal names files whose contents are not here.
+// AbsentFilesError reports that a proposal names files whose contents this node lacks.
 type AbsentFilesError = remote.AbsentFilesError
 
-// ErrNetworkFiles says that too many delegates run versions that take no files.
+// ErrNetworkFiles is returned when too many delegates run versions that do not support files.
 var ErrNetworkFiles = remote.ErrNetworkFiles
 
-// partitionByFiles returns the batches whose files are here, and the others, which are left to delegates that
-// have theirs.
+// partitionByFiles splits batches by whether this node has all their files. The others are left to delegates
+// that have the files. Batches whose files cannot be determined are dropped.
 func partitionByFiles(r *plumbing.Repository, all []*branch.AcceptedBatch) (ready, others []*branch.AcceptedBatch, err error) {
 	if !slices.ContainsFunc(all, func(a *branch.AcceptedBatch) bool { return a.Batch.NamesValues() }) {
 		return all, nil, nil
@@ -31,7 +31,7 @@ func partitionByFiles(r *plumbing.Repository, all []*branch.AcceptedBatch) (read
 	for _, a := range all {
 		files, err := mempool.FilesOf(a.Batch.Batch, a.Data)
 		if err != nil {
-			continue // the node that accepted it informs its author
+			continue // the node that accepted the batch informs its author
 		}
 		absent, err := blobstore.FindAbsent(r, files)
 		switch {
@@ -46,14 +46,14 @@ func partitionByFiles(r *plumbing.Repository, all []*branch.AcceptedBatch) (read
 	return ready, others, nil
 }
 
-// SpreadMerged brings the files of a merge to enough delegates, before the turn in which it is made.
+// SpreadMerged sends to enough delegates the files that merging source would add. It is called before the
+// turn that makes the merge.
 func (m Machine) SpreadMerged(ctx context.Context, source object.Hash) error {
 	return remote.SpreadMerged(ctx, m.Inside(), source)
 }
 
-// SpreadFilesBy registers a function that is called with new files whose contents are here, before a proposal
-// of this node names them. The function returns when enough delegates have them. The node calls end when it
-// stops.
+// SpreadFilesBy registers fn to be called with new, locally stored files before a proposal of this node names
+// them. fn must return once enough delegates have the files. The node calls end when it stops.
 func (m Machine) SpreadFilesBy(fn func(ctx context.Context, files []object.FileRef) error) (end func()) {
 	return blobstore.SetSpreader(m.Inside(), fn)
 }
@@ -63,7 +63,8 @@ func (m Machine) TakeFiles(ctx context.Context, from exchange.Source, files []ob
 	return remote.Local(m.Inside()).(exchange.FileTaker).TakeFiles(ctx, from, "", files)
 }
 
-// FindLackingFiles looks for contents that an earlier version did not fetch, so that LacksFiles reports them.
+// FindLackingFiles looks for file contents that an earlier version of the program did not fetch, so that
+// LacksFiles reports them.
 func (m Machine) FindLackingFiles(ctx context.Context) error {
 	return remote.MarkLackingFiles(ctx, m.Inside())
 }
@@ -71,8 +72,8 @@ func (m Machine) FindLackingFiles(ctx context.Context) error {
 // LacksFiles reports whether final blocks name files whose contents are still missing.
 func (m Machine) LacksFiles() bool { return blobstore.IsIncomplete(m.Inside()) }
 
-// CompleteFiles fetches the missing contents from another node, and returns how many files that one lacks,
-// too.
+// CompleteFiles fetches missing file contents from another node, and returns the number of files that are
+// still missing.
 func (m Machine) CompleteFiles(ctx context.Context, from exchange.Source) (missing int, err error) {
 	return remote.CompleteFiles(ctx, m.Inside(), from)
 }

@@ -23,39 +23,39 @@ import (
 	"aergo/table/value"
 )
 
-// net is a repository that delegates run, as far as others see: its owner has founded the network
-// alone, and others have joined.
-type net struct {
+// networkRepo is a repository that appears to its clones to be run by delegates. Its owner has founded the
+// network alone, and other delegates have then taken over.
+type networkRepo struct {
 	*repotest.World
 	*repo.Repo
 	path  string
 	chain *chains.Chain
-	sent  int // blocks that the repository has been told of
+	sent  int // number of final blocks passed to SetFinality so far
 }
 
-func newNet(w *repotest.World, path string) *net {
+func newNetworkRepo(w *repotest.World, path string) *networkRepo {
 	r := w.Init(path, "ada")
 	info, err := r.Directory(w.T.Context())
 	must.Do(w.T, err)
-	n := &net{World: w, Repo: r, path: path}
+	n := &networkRepo{World: w, Repo: r, path: path}
 	n.chain = chains.New(info.Lineage, repotest.Key("ada"))
-	n.agree(key.FromSeed([32]byte{1}), key.FromSeed([32]byte{2}), key.FromSeed([32]byte{3}), key.FromSeed([32]byte{4}))
+	n.finalize(key.FromSeed([32]byte{1}), key.FromSeed([32]byte{2}), key.FromSeed([32]byte{3}), key.FromSeed([32]byte{4}))
 	return n
 }
 
-// folder is where the repository is.
-func (n *net) folder() billy.Filesystem { return n.Paths[n.path] }
+// folder returns the repository's file system.
+func (n *networkRepo) folder() billy.Filesystem { return n.Paths[n.path] }
 
-// tree is where the repository stands.
-func (n *net) tree() *directorytree.Tree {
+// tree returns the tree of the repository's current refs.
+func (n *networkRepo) tree() *directorytree.Tree {
 	n.T.Helper()
 	refs, err := n.Offer(n.T.Context())
 	must.Do(n.T, err)
 	return directorytree.NewTree(refs.Directory, refs.Head.Branch, refs.Branches, refs.Tags)
 }
 
-// agree makes what the repository holds final.
-func (n *net) agree(next ...key.Private) *lightclient.Finality {
+// finalize makes the repository's current refs final. If next is given, these keys become the new delegates.
+func (n *networkRepo) finalize(next ...key.Private) *lightclient.Finality {
 	n.T.Helper()
 	f := n.chain.Add(n.tree(), next...)
 	must.Do(n.T, n.SetFinality(n.T.Context(), f, n.chain.Blocks[n.sent:]))
@@ -67,10 +67,10 @@ func (n *net) agree(next ...key.Private) *lightclient.Finality {
 func TestFinalityIsKept(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorldOnDisk(t)
-	n := newNet(w, "up")
+	n := newNetworkRepo(w, "up")
 	fs := w.Paths["up"]
 	repotest.Put(t, n.Repo, "a", "n", 1)
-	last := n.agree()
+	last := n.finalize()
 	check := func(want *lightclient.Finality, blocks int) {
 		t.Helper()
 		got, err := n.Finality(t.Context())
@@ -83,8 +83,8 @@ func TestFinalityIsKept(t *testing.T) {
 	}
 	check(last, 3)
 
-	// A crash tears the end; what is missing is written again with the next ones, and what is
-	// there may be among them.
+	// Simulate a crash that tears the end of the file. The next call rewrites the missing blocks, and may
+	// repeat blocks that are already stored.
 	data, err := util.ReadFile(fs, "network/blocks")
 	must.Do(t, err)
 	must.Do(t, util.WriteFile(fs, "network/blocks", data[:len(data)-5], 0o644))
@@ -121,14 +121,14 @@ func TestFinalityIsKept(t *testing.T) {
 	}
 }
 
-// What shows that a block is final grows with every change of delegates. One that could not be read back is
-// refused, and the last one stays.
+// A finality proof grows with every change of delegates. A proof that is too large to be read back is
+// refused, and the previous proof is kept.
 func TestFinalityHasALimit(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	w := repotest.NewWorld(t)
 	w.Opts.Limits = repo.Limits{FinalityBytes: 10000}
-	n := newNet(w, "up")
+	n := newNetworkRepo(w, "up")
 	for changes := byte(0); ; changes++ {
 		before, err := n.Finality(ctx)
 		must.Do(t, err)
@@ -154,13 +154,13 @@ func TestFinalityHasALimit(t *testing.T) {
 	}
 }
 
-// TestFinalityOutlivesFaults makes every write fail, and goes on from what is left as a node does that
-// starts again.
+// TestFinalityOutlivesFaults fails each write of SetFinality in turn, and then continues from the stored
+// state, as a restarted node does.
 func TestFinalityOutlivesFaults(t *testing.T) {
 	t.Parallel()
 	for n, done := 0, false; !done; n++ {
 		w := repotest.NewWorld(t)
-		up := newNet(w, "up")
+		up := newNetworkRepo(w, "up")
 		disk := w.Paths["up"].(*faultfs.FS)
 		up.chain.Idle()
 		f := up.chain.Add(up.tree())
@@ -185,8 +185,9 @@ func TestFinalityOutlivesFaults(t *testing.T) {
 	}
 }
 
-// pretend makes the repository show another chain than before.
-func (n *net) pretend(c *chains.Chain) {
+// replaceChain overwrites the repository's finality files, so that it presents the chain c instead of its
+// own.
+func (n *networkRepo) replaceChain(c *chains.Chain) {
 	n.T.Helper()
 	f := c.Add(n.tree())
 	var blocks []byte
@@ -198,7 +199,7 @@ func (n *net) pretend(c *chains.Chain) {
 }
 
 // rollBack moves a branch back by a block.
-func (n *net) rollBack() {
+func (n *networkRepo) rollBack() {
 	n.T.Helper()
 	b := repotest.Branch(n.T, n, "master")
 	back, err := n.Resolve(n.T.Context(), "master~1")
@@ -210,39 +211,43 @@ func (n *net) rollBack() {
 
 func TestClonesHoldTheirRemoteToWhatItHasShown(t *testing.T) {
 	t.Parallel()
-	grow := func(n *net) { repotest.Put(n.T, n.Repo, "a", "n", 3) }
+	grow := func(n *networkRepo) { repotest.Put(n.T, n.Repo, "a", "n", 3) }
 	for name, test := range map[string]struct {
-		next func(n *net, fork *chains.Chain)
+		next func(n *networkRepo, fork *chains.Chain)
 		want error
 	}{
-		"it stays":                     {func(*net, *chains.Chain) {}, nil},
-		"it goes on":                   {func(n *net, _ *chains.Chain) { grow(n); n.agree() }, nil},
-		"it is ahead of its delegates": {func(n *net, _ *chains.Chain) { grow(n) }, nil},
-		"it has other delegates":       {func(n *net, _ *chains.Chain) { n.agree(key.FromSeed([32]byte{9})); grow(n); n.agree() }, nil},
-		"it shows nothing": {func(n *net, _ *chains.Chain) {
+		"it stays":                     {func(*networkRepo, *chains.Chain) {}, nil},
+		"it goes on":                   {func(n *networkRepo, _ *chains.Chain) { grow(n); n.finalize() }, nil},
+		"it is ahead of its delegates": {func(n *networkRepo, _ *chains.Chain) { grow(n) }, nil},
+		"it has other delegates": {func(n *networkRepo, _ *chains.Chain) {
+			n.finalize(key.FromSeed([32]byte{9}))
+			grow(n)
+			n.finalize()
+		}, nil},
+		"it shows nothing": {func(n *networkRepo, _ *chains.Chain) {
 			must.Do(n.T, n.folder().Remove("network/finality"))
 		}, lightclient.ErrRolledBack},
-		"it shows less": {func(n *net, _ *chains.Chain) {
-			n.pretend(chains.New(n.chain.Lineage, repotest.Key("ada")))
+		"it shows less": {func(n *networkRepo, _ *chains.Chain) {
+			n.replaceChain(chains.New(n.chain.Lineage, repotest.Key("ada")))
 		}, lightclient.ErrRolledBack},
-		"two histories, equally long":   {func(n *net, fork *chains.Chain) { grow(n); n.pretend(fork) }, lightclient.ErrSplit},
-		"two histories, and one longer": {func(n *net, fork *chains.Chain) { fork.Idle(); n.pretend(fork) }, lightclient.ErrSplit},
-		"a branch that is rolled back":  {func(n *net, _ *chains.Chain) { n.rollBack() }, lightclient.ErrSplit},
-		"delegates that nobody elected": {func(n *net, _ *chains.Chain) {
+		"two histories, equally long":   {func(n *networkRepo, fork *chains.Chain) { grow(n); n.replaceChain(fork) }, lightclient.ErrSplit},
+		"two histories, and one longer": {func(n *networkRepo, fork *chains.Chain) { fork.Idle(); n.replaceChain(fork) }, lightclient.ErrSplit},
+		"a branch that is rolled back":  {func(n *networkRepo, _ *chains.Chain) { n.rollBack() }, lightclient.ErrSplit},
+		"delegates that nobody elected": {func(n *networkRepo, _ *chains.Chain) {
 			c := chains.New(n.chain.Lineage, key.FromSeed([32]byte{7}))
 			for range 9 {
 				c.Idle()
 			}
-			n.pretend(c)
+			n.replaceChain(c)
 		}, lightclient.ErrUnproven},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := repotest.NewWorld(t)
-			n := newNet(w, "up")
+			n := newNetworkRepo(w, "up")
 			repotest.Put(t, n.Repo, "a", "n", 1)
 			repotest.Put(t, n.Repo, "a", "n", 2)
 			fork := n.chain.Fork()
-			n.agree()
+			n.finalize()
 			clone := w.Clone("up", "down", "bob")
 			saved, err := clone.Attested(t.Context(), repo.DefaultRemote)
 			must.Do(t, err)
@@ -288,18 +293,19 @@ func TestClonesHoldTheirRemoteToWhatItHasShown(t *testing.T) {
 func TestClonesBelieveTheFounderOnly(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
-	n := newNet(w, "up")
-	n.pretend(chains.New(n.chain.Lineage, key.FromSeed([32]byte{7})))
+	n := newNetworkRepo(w, "up")
+	n.replaceChain(chains.New(n.chain.Lineage, key.FromSeed([32]byte{7})))
 	if _, _, err := w.TryClone("down", "bob", repo.CloneRequest{From: "up"}); !errors.Is(err, lightclient.ErrUnproven) {
 		t.Errorf("clone: %v", err)
 	}
 }
 
-// TestCallsAreProvedToOthers has delegates vouch for what a call has answered and emitted.
+// TestCallsAreProvedToOthers checks that the result and the events of a final call can be proved to a light
+// client.
 func TestCallsAreProvedToOthers(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
-	n := newNet(w, "up")
+	n := newNetworkRepo(w, "up")
 	_, err := n.SetContract(t.Context(), "till", []byte("CREATE FUNCTION sell(what TEXT) AS EMIT sold(what); RETURN 7; END;"))
 	must.Do(t, err)
 	repotest.Commit(t, n.Repo, "Till")
@@ -311,7 +317,7 @@ func TestCallsAreProvedToOthers(t *testing.T) {
 	if _, err := n.ProveCall(t.Context(), "HEAD", tx); !errors.Is(err, repo.ErrNoFinality) {
 		t.Errorf("before it is final: %v", err)
 	}
-	n.agree()
+	n.finalize()
 	repotest.Put(t, n.Repo, "a", "n", 3)
 	data, err := n.ProveCall(t.Context(), "HEAD", tx)
 	must.Do(t, err)
@@ -330,10 +336,10 @@ func TestRowsAreProvedToOthers(t *testing.T) {
 	alone := w.Init("alone", "ada")
 	first := repotest.Put(t, alone, "a", "n", 1)
 	repotest.Put(t, alone, "a", "n", 2)
-	n := newNet(w, "up")
+	n := newNetworkRepo(w, "up")
 	agreed := repotest.Put(t, n.Repo, "a", "n", 1)
 	repotest.Put(t, n.Repo, "a", "n", 2)
-	n.agree()
+	n.finalize()
 	open := repotest.Put(t, n.Repo, "a", "n", 3)
 	fork := w.Clone("alone", "fork", "bob")
 	own := repotest.Put(t, fork, "a", "n", 4)
@@ -379,11 +385,11 @@ func TestRowsAreProvedToOthers(t *testing.T) {
 	}
 }
 
-// TestDelegatesAnswerForTheirBlocks has nobody else vouch for what delegates have made, also before they
-// have certified anything: the word of one of them is not theirs.
+// TestDelegatesAnswerForTheirBlocks checks that a block made by delegates can be proved only with their
+// certificate, even before they have certified anything. One delegate's signature is not enough.
 func TestDelegatesAnswerForTheirBlocks(t *testing.T) {
 	t.Parallel()
-	x := newLeague(t)
+	x := newTestNetwork(t)
 	clone := x.w.Clone("ada", "down", "bob")
 	repotest.Put(t, clone, "a", "n", 4)
 	for name, test := range map[string]struct {
@@ -406,12 +412,12 @@ func TestDelegatesAnswerForTheirBlocks(t *testing.T) {
 func TestCheckpointsGoOn(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
-	n := newNet(w, "up")
+	n := newNetworkRepo(w, "up")
 	old, err := n.Checkpoint(t.Context(), 0)
 	must.Do(t, err)
 	was, err := lightclient.ReadCheckpoint(old)
 	must.Do(t, err)
-	n.agree()
+	n.finalize()
 	data, err := n.Checkpoint(t.Context(), was.Log.Size)
 	must.Do(t, err)
 	q, err := lightclient.DecodeRequest(data)

@@ -16,18 +16,18 @@ import (
 	"aergo/repo/ref"
 )
 
-// FinalizeBlock moves the repository's refs to what its delegates have agreed on: branches, tags and
-// Directory to the final tree, and the remote branches of NetworkRemote to the accepted one, whose block may
-// still lose against another. It then resolves the submissions that the final blocks have decided.
+// FinalizeBlock moves the repository's refs to the trees that its delegates have agreed on. Branches, tags
+// and the Directory move to the final tree. The remote branches of NetworkRemote move to the accepted tree,
+// whose block may still be abandoned. It then resolves the submissions that the final blocks have decided.
 //
-// The error wraps ErrAbsent if blocks of the two trees are not here. Pending transactions of a branch are
-// moved onto its new head if they still apply there, and stay where they are otherwise. A ref that is ahead
-// of the final tree stays there until the tree catches up.
+// The error wraps ErrAbsent if blocks of either tree are not in the repository. Pending transactions of a
+// branch move onto its new head if they still apply there, and are left in place otherwise. A ref that is
+// ahead of the final tree stays there until the tree catches up.
 //
-// The cost depends on what has changed since the last call, not on the number of refs: those are read again
+// The cost depends on the changes since the last call, not on the number of refs. The refs are read again
 // only if another program has moved one of them in between.
 //
-// Values that have been erased by the final tree are gone afterwards.
+// Values that the final tree has erased are gone when FinalizeBlock returns.
 func (m Machine) FinalizeBlock(ctx context.Context, accepted, final *directorytree.Tree) (err error) {
 	defer pipeline.Of(m.Inside()).Begin(pipeline.Commit)()
 
@@ -42,7 +42,7 @@ func (m Machine) FinalizeBlock(ctx context.Context, accepted, final *directorytr
 			return err
 		}
 	}
-	if redact.IsInterrupted(r) { // the node was stopped before it had removed everything
+	if redact.IsInterrupted(r) { // the node stopped in the middle of an erasure
 		if err := redact.Finish(ctx, r); err != nil {
 			return err
 		}
@@ -54,7 +54,7 @@ func (m Machine) FinalizeBlock(ctx context.Context, accepted, final *directorytr
 	return moveRefs(ctx, r, now, accepted, final)
 }
 
-// refTrees are the trees that the refs of a repository stand for.
+// refTrees holds the accepted and the final tree that a repository's refs represent.
 type refTrees struct{ accepted, final *directorytree.Tree }
 
 // knownRefs holds the trees that the last FinalizeBlock has moved all refs to; nil if the refs have to be
@@ -85,7 +85,7 @@ func (m Machine) readRefs(ctx context.Context) (*refTrees, error) {
 	return &refTrees{accepted: directorytree.NewTree(object.Hash{}, "", accepted, nil), final: final}, nil
 }
 
-// moveRefs moves the refs from the trees that they stand for to others. What is final moves in one atomic
+// moveRefs moves the refs from the trees in now to accepted and final. All final refs move in one atomic
 // change.
 func moveRefs(ctx context.Context, r *plumbing.Repository, now *refTrees, accepted, final *directorytree.Tree) error {
 	if change := directorytree.Diff(now.final, final); change.IsEmpty() {
@@ -183,9 +183,9 @@ func moveDirectory(ctx context.Context, r *plumbing.Repository, c *plumbing.Chan
 	return true, nil
 }
 
-// isBelow reports whether a block is lower than another one, which is final. That happens to a node that
-// joins: it may have been given newer blocks than the network's newest certificate vouches for. No block is
-// lower than, or above, the zero hash.
+// isBelow reports whether the block id has a lower height than the block final. That can happen on a joining
+// node, which may have received blocks newer than the network's newest certificate. It returns false if
+// either hash is zero.
 func isBelow(ctx context.Context, r *plumbing.Repository, id, final object.Hash) (bool, error) {
 	if id.IsZero() || final.IsZero() {
 		return false, nil
@@ -250,7 +250,8 @@ func moveAcceptedRefs(ctx context.Context, r *plumbing.Repository, now, next *re
 	return nil
 }
 
-// acceptedEdits are what leads the remote branches of NetworkRemote from one tree to another.
+// acceptedEdits returns the edits that move the remote branches of NetworkRemote from the tree now to the
+// tree accepted.
 func acceptedEdits(now, accepted *directorytree.Tree) (edits []plumbing.RefEdit[ref.RemoteBranch]) {
 	remoteBranch := func(t *directorytree.Tree, name ref.Name) ref.RemoteBranch {
 		b, known := t.Branch(name)

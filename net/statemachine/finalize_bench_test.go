@@ -7,8 +7,8 @@ import (
 	"aergo/repo/durable"
 )
 
-// BenchmarkFinalizeBlock is a delegate's round with one new row on one branch: it makes a block in its turn
-// and moves its refs there. It costs as much where there are many branches as where there are few.
+// BenchmarkFinalizeBlock measures a delegate's round with one new row on one branch: making the block and
+// moving the refs to it. The cost should not depend on the number of branches.
 func BenchmarkFinalizeBlock(b *testing.B) {
 	for _, branches := range []int{1, 100, 10_000} {
 		b.Run(fmt.Sprintf("branches=%d", branches), func(b *testing.B) { benchFinalizeBlock(b, branches) })
@@ -18,7 +18,7 @@ func BenchmarkFinalizeBlock(b *testing.B) {
 func benchFinalizeBlock(b *testing.B, branches int) {
 	f := newFollower(b, durable.Disk(b.TempDir()), branches)
 	for i := 0; b.Loop(); i++ {
-		f.make(i + 2)
-		f.follow()
+		f.makeBlock(i + 2)
+		f.finalize()
 	}
 }

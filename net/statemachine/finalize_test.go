@@ -65,8 +65,8 @@ func newFollowerWith(t testing.TB, fs billy.Filesystem, opts repo.Options, branc
 	return f
 }
 
-// make has one row come in, and makes a block of it. It returns what was answered.
-func (f *follower) make(i int) repo.SubmitResult {
+// makeBlock submits one row, makes a block of it in the sandbox, and returns the result of the submission.
+func (f *follower) makeBlock(i int) repo.SubmitResult {
 	f.t.Helper()
 	ctx := f.t.Context()
 	out, err := f.repo.Submit(ctx, repotest.Draft(f.t, f.repo, "master", repotest.PutLine("a", i)))
@@ -80,13 +80,13 @@ func (f *follower) make(i int) repo.SubmitResult {
 	return out
 }
 
-// follow moves the refs to where the sandbox has come to.
-func (f *follower) follow() {
+// finalize makes the sandbox's last tree final, which moves the repository's refs.
+func (f *follower) finalize() {
 	f.t.Helper()
 	must.Do(f.t, machine(f.repo).FinalizeBlock(f.t.Context(), f.at, f.at))
 }
 
-// accessCounter counts how often files are opened and looked at, in all folders.
+// accessCounter counts the calls of Open and Lstat on a file system and its subfolders.
 type accessCounter struct {
 	billy.Filesystem
 	times *atomic.Int64
@@ -107,18 +107,18 @@ func (l accessCounter) Chroot(name string) (billy.Filesystem, error) {
 	return accessCounter{inside, l.times}, err
 }
 
-// A block of one branch makes a delegate look at as many files where there are many branches as where
-// there are few.
+// The number of files that a delegate accesses for a block on one branch must not depend on the number of
+// branches.
 func TestFollowingCostsWhatHasChanged(t *testing.T) {
 	t.Parallel()
 	files := func(branches int) int64 {
 		fs := accessCounter{memfs.New(), new(atomic.Int64)}
 		f := newFollower(t, fs, branches)
-		f.make(2)
-		f.follow()
+		f.makeBlock(2)
+		f.finalize()
 		before := fs.times.Load()
-		f.make(3)
-		f.follow()
+		f.makeBlock(3)
+		f.finalize()
 		return fs.times.Load() - before
 	}
 	if few, many := files(2), files(300); few != many {
@@ -126,7 +126,8 @@ func TestFollowingCostsWhatHasChanged(t *testing.T) {
 	}
 }
 
-// Whatever somebody has done to the refs in between, those that the next block moves end up right.
+// Finalizing a block must set the refs that the block changes correctly, even if they were moved or deleted
+// since the previous block.
 func TestFollowingRefsThatWereMoved(t *testing.T) {
 	t.Parallel()
 	for name, meddle := range map[string]func(t *testing.T, refs *ref.Store, master ref.Branch){
@@ -146,13 +147,13 @@ func TestFollowingRefsThatWereMoved(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFollower(t, memfs.New(), 5)
-			f.make(2)
-			f.follow()
+			f.makeBlock(2)
+			f.finalize()
 			master, _ := f.at.Branch("master")
-			f.make(3)
+			f.makeBlock(3)
 			refs := repotest.Refs(t, f.fs)
 			meddle(t, refs, master)
-			f.follow()
+			f.finalize()
 			now, err := machine(f.repo).Tree(t.Context())
 			must.Do(t, err)
 			if c := directorytree.Diff(now, f.at); !c.IsEmpty() {
@@ -167,12 +168,12 @@ func TestFollowingRefsThatWereMoved(t *testing.T) {
 	}
 }
 
-// What the delegates have led to is not undone by one who follows them, be it final or only accepted.
+// A node cannot undo a move of refs that the delegates have agreed on, whether it is final or only accepted.
 func TestFollowingIsNotUndone(t *testing.T) {
 	t.Parallel()
-	x := newLeague(t)
+	x := newTestNetwork(t)
 	next := x.turn(x.at, func(r *repo.Repo) { repotest.Put(t, r, "a", "n", 4) })
-	for _, final := range []*directorytree.Tree{x.at, next} { // it is accepted first, and then final
+	for _, final := range []*directorytree.Tree{x.at, next} { // next is first accepted, then final
 		must.Do(t, machine(x.ada).FinalizeBlock(t.Context(), next, final))
 		if _, err := x.ada.Undo(t.Context()); !errors.Is(err, repo.ErrDelegated) {
 			t.Errorf("the last operation can be undone: %v", err)
@@ -180,12 +181,12 @@ func TestFollowingIsNotUndone(t *testing.T) {
 	}
 }
 
-// A node that joins may be told of more by another one than what the newest certificate is of: its refs
-// wait until that has come to them.
+// A joining node may have copied refs that are ahead of the newest certificate that it has. Its refs must not
+// move back, and stay in place until finality reaches them.
 func TestFollowingNeverGoesBack(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	x := newLeague(t)
+	x := newTestNetwork(t)
 	first := x.turn(x.at, func(r *repo.Repo) { repotest.Put(t, r, "a", "n", 4) })
 	ahead := x.turn(first, func(r *repo.Repo) {
 		repotest.Put(t, r, "a", "n", 5)
@@ -207,10 +208,10 @@ func TestFollowingNeverGoesBack(t *testing.T) {
 	}
 }
 
-// What is only accepted moves with each block, and leaves nothing behind in the operation log.
+// A block that is only accepted adds no entry to the operation log. A final block adds one.
 func TestOnlyFinalBlocksAreOperations(t *testing.T) {
 	t.Parallel()
-	x := newLeague(t)
+	x := newTestNetwork(t)
 	operations := func() uint64 {
 		last, err := machine(x.ada).Inside().Log.Last(t.Context())
 		must.Do(t, err)
@@ -228,16 +229,17 @@ func TestOnlyFinalBlocksAreOperations(t *testing.T) {
 	}
 }
 
-// A delegate accepts submissions on top of its newest block, though it does not look for that each time.
+// Each receipt must name the delegate's newest block as its base, although the delegate does not look up its
+// head for every submission.
 func TestReceiptsFollowTheHead(t *testing.T) {
 	t.Parallel()
 	f := newFollower(t, memfs.New(), 1)
 	defer machine(f.repo).SuspendSealing()()
 	for i := range 4 {
 		before, _ := f.at.Branch("master")
-		if out := f.make(2 + i); out.Receipt.Base.Block != before.Head {
+		if out := f.makeBlock(2 + i); out.Receipt.Base.Block != before.Head {
 			t.Errorf("the receipt after %d blocks is for another block than the head", i)
 		}
-		f.follow()
+		f.finalize()
 	}
 }

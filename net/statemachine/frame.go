@@ -11,13 +11,14 @@ import (
 	"aergo/repo/state"
 )
 
-// systemFrame adds the system batches to the system block. It implements mempool.Frame.
+// systemFrame adds the network's own calls of the governor contract (system batches) to the turn's last block
+// on the default branch. It implements mempool.Frame.
 type systemFrame struct {
 	charter *governance.Charter
 	due     []governance.SystemCall
 
-	// These are for a network with fees.
-	meter     *meter // with the items of the turn's other blocks; nil without fees
+	// The following fields are used only in a network with fees.
+	meter     *meter // holds the items of the turn's other blocks; nil without fees
 	payments  []payment
 	canCharge bool // the governor has its hooks in the parent's state
 }
@@ -80,8 +81,9 @@ func (f *systemFrame) Close(ctx context.Context, d *mempool.Draft, x *branch.Exe
 	return f.checkFunds(ctx, x.State(), bill.Late, submitted, true)
 }
 
-// checkFunds returns a *mempool.RetryError for the submissions of the payers who have made the governor
-// refuse a group, because they lack the funds in a state.
+// checkFunds finds the payers who lack the funds, in the given state, for one of groups, so that the governor
+// contract has refused that group of fees. It returns a *mempool.RetryError for the submissions of these
+// payers.
 func (f *systemFrame) checkFunds(ctx context.Context, in state.Tree, groups []fees.Group, submitted []fees.Item, isLate bool) error {
 	short, err := f.meter.tariff.FindShortfalls(ctx, in, groups)
 	if err != nil {
@@ -94,8 +96,8 @@ func (f *systemFrame) checkFunds(ctx context.Context, in state.Tree, groups []fe
 	return retryWithout(refusals)
 }
 
-// putCalls writes a system batch with the calls whose functions exist in a state, and returns its span. data
-// goes into its extension.
+// putCalls writes a system batch with calls, omitting any whose function does not exist in the given state.
+// It stores data in the batch's extension, and returns a span that covers the whole batch.
 func (f *systemFrame) putCalls(
 	ctx context.Context, d *mempool.Draft, in state.Tree, calls []governance.SystemCall, data []byte,
 ) ([]branch.Span, error) {

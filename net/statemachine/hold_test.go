@@ -10,11 +10,12 @@ import (
 	"aergo/repo"
 )
 
-// Clean-ups leave the blocks of a tree that delegates may come to agree on, until it is an old one.
+// Garbage collection keeps the blocks of a proposed tree, on which the delegates may still agree, until
+// enough newer trees have displaced it.
 func TestHeldTreesOutliveCleanUps(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	x := newLeagueWithin(t, repo.Limits{HeldTrees: 4})
+	x := newTestNetworkWithLimits(t, repo.Limits{HeldTrees: 4})
 	next := x.turn(x.at, func(r *repo.Repo) { repotest.Put(t, r, "a", "n", 4) })
 	block := x.head(next, "master")
 	hold := func(trees int) {

@@ -20,7 +20,7 @@ import (
 // Machine is a repository that the delegates of a network run together.
 type Machine struct{ *repo.Repo }
 
-// Tree returns the tree that the repository's refs stand for.
+// Tree returns the tree that the repository's refs represent.
 func (m Machine) Tree(ctx context.Context) (*directorytree.Tree, error) {
 	r := m.Inside()
 	d, err := admin.CurrentDirectory(ctx, r)
@@ -74,12 +74,12 @@ func (m Machine) DirectoryOf(ctx context.Context, t *directorytree.Tree) (*direc
 	return r.Directories.At(ctx, l.Objects, t.Service)
 }
 
-// Hold keeps the garbage collector from the blocks that a tree leads to, until the repository is closed or
+// Hold protects the blocks that a tree references from garbage collection, until the repository is closed or
 // many other trees have been held.
 func (m Machine) Hold(t *directorytree.Tree) { walk.Retain(m.Inside(), t) }
 
-// AwaitSubmissions waits until batches are accepted here, and returns those since the last call, for one
-// caller who sends them to the other nodes. The error is that of ctx.
+// AwaitSubmissions waits until this node accepts batches, and returns the batches accepted since the last
+// call. It is meant for a single caller, which relays them to the other nodes. The error is that of ctx.
 func (m Machine) AwaitSubmissions(ctx context.Context) ([]repo.Submission, error) {
 	return mempool.AwaitSubmissions(ctx, m.Inside())
 }
@@ -89,15 +89,15 @@ func (m Machine) OpenSubmissions(ctx context.Context) ([]repo.Submission, error)
 	return mempool.OpenSubmissions(ctx, m.Inside())
 }
 
-// AddRelayed adds batches for branches that another node has accepted to the mempool. If it is full, the
-// oldest are evicted.
+// AddRelayed adds batches that another node has accepted for branches to the mempool. If the mempool is full,
+// the oldest batches are evicted.
 func (m Machine) AddRelayed(all []repo.Submission) { mempool.RelayedTo(m.Inside()).Add(all) }
 
 // HasRelayed reports whether the mempool holds batches of other nodes that may still need a block.
 func (m Machine) HasRelayed() bool { return !mempool.RelayedTo(m.Inside()).IsEmpty() }
 
-// IsNewestRelayedOpen reports whether the batch that was relayed last is known to need a block. HasRelayed
-// would then be true after DropDecided, too, which takes much longer.
+// IsNewestRelayedOpen reports whether the most recently relayed batch is known to need a block. If so,
+// HasRelayed would still be true after DropDecided, so the caller can skip that much slower call.
 func (m Machine) IsNewestRelayedOpen(ctx context.Context) bool {
 	return mempool.RelayedTo(m.Inside()).IsNewestOpen(ctx, m.Inside())
 }
@@ -128,12 +128,11 @@ func (m Machine) DropDecided(ctx context.Context) error {
 	return nil
 }
 
-// SuspendSealing leaves it to the network to make blocks of accepted batches: until end is called, callers
-// that wait for a block do not make one themselves.
+// SuspendSealing leaves the sealing of accepted batches to the network: until end is called, callers that
+// wait for a block do not make one themselves.
 func (m Machine) SuspendSealing() (end func()) { return mempool.Of(m.Inside()).AddSealer() }
 
-// CheckDirectoryChange returns nil if the next block of the Directory could hold a signed change, and else
-// why it could not.
+// CheckDirectoryChange returns an error if the next block of the Directory could not include a signed change.
 func (m Machine) CheckDirectoryChange(ctx context.Context, s repo.Submission) error {
 	if mayEnact(s) {
 		return errEnacts
@@ -144,7 +143,7 @@ func (m Machine) CheckDirectoryChange(ctx context.Context, s repo.Submission) er
 	return mempool.CheckDirectoryFee(ctx, m.Inside(), s)
 }
 
-// StoreEvidence stores verified evidence against a delegate, once.
+// StoreEvidence stores verified evidence against a delegate, unless it is already stored.
 func (m Machine) StoreEvidence(ctx context.Context, delegate key.Public, e consensus.Evidence) error {
 	return admin.StoreEvidence(ctx, m.Inside(), delegate, e)
 }
@@ -155,7 +154,7 @@ func (m Machine) StoreFinalBlocks(ctx context.Context, ids []object.Hash) error 
 	return finality.SetBlocks(ctx, m.Inside(), ids)
 }
 
-// FinalBlocksFrom returns the ids of at most so many final blocks of the delegates' chain, from a height on.
-func (m Machine) FinalBlocksFrom(ctx context.Context, height uint64, most int) ([]object.Hash, error) {
-	return finality.BlocksFrom(ctx, m.Inside(), height, most)
+// FinalBlocksFrom returns the IDs of up to limit final blocks of the delegates' chain, starting at height.
+func (m Machine) FinalBlocksFrom(ctx context.Context, height uint64, limit int) ([]object.Hash, error) {
+	return finality.BlocksFrom(ctx, m.Inside(), height, limit)
 }

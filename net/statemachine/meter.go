@@ -18,16 +18,19 @@ import (
 	"aergo/repo/ref"
 )
 
-// meter lists the items of a turn, and finds who pays for each.
+// meter lists the fee items of a turn, and determines who pays for each.
 //
-// The invariant is that a payer has signed something for each item, and that no signature pays twice. So a
-// delegate cannot invent a fee, and a stranger cannot drain an author by merging one batch again and again:
-//
-//   - The author of a batch pays when the network first gets it, and the signer of a tag pays for that.
-//   - The overhead of a block is everything else: batches that run again, orders, and pushed history. The
-//     signer of a payment for the block pays it, or else the signer of a merge's source if that is new.
-//   - A person's signed act on a proposal is a payment for the block that records it, and for its merge.
-//   - The delegate pays whatever is left. So an honest delegate refuses a change that leaves something.
+// The invariant is that each item's payer has signed something for it, and that no signature pays twice. So a
+// delegate cannot invent a fee, and a stranger cannot drain an author by merging one batch repeatedly:
+//   - The author of a batch pays when the network first receives the batch, and the signer of a tag pays for
+//     the tag.
+//   - The rest of a block's cost is its overhead: batches that run again, orders ([object.Order]), and pushed
+//     history. The signer of a [payment] for the block pays the overhead. Without a payment, the signer of
+//     the merged source block pays, if that block is new.
+//   - A person's signed action on a proposal counts as a payment for the block that records the action and,
+//     if the action is a merge, for the merge block.
+//   - The delegate pays for any remaining item. So an honest delegate refuses a change that leaves an item
+//     without a payer.
 type meter struct {
 	*transition
 	tariff *fees.Tariff
@@ -40,11 +43,12 @@ type meter struct {
 	unsigned []object.Hash          // subjects without a payment, for which the delegate may have to pay
 }
 
-// refBytes is the size that counts for a branch or tag, besides its name.
+// refBytes is the size that is charged for a branch or tag, in addition to its name.
 const refBytes = 128
 
-// measure returns a meter with the priced items of a change that has passed check. system is its system
-// block, or nil. The error wraps fees.ErrLimit or directorytree.ErrInvalid if the change breaks a rule.
+// measure returns a meter with the fee items of a change, which t.check must have accepted. system is the
+// block that holds the turn's system batches, or nil. The error wraps fees.ErrLimit or
+// directorytree.ErrInvalid if the change breaks a rule.
 func (t *transition) measure(
 	ctx context.Context, tariff *fees.Tariff, change *directorytree.Change, system *newBlock, payments []payment,
 ) (*meter, error) {
@@ -65,7 +69,7 @@ func (t *transition) measure(
 		return nil, err
 	}
 
-	// A later push may contain an earlier one, whose signer pays for it.
+	// Go in order of time: a later push may contain an earlier push, whose own signer must pay for it.
 	byTime := func(a, b *newBlock) int { return cmp.Compare(a.TimeMillis, b.TimeMillis) }
 	for _, b := range slices.SortedStableFunc(slices.Values(t.blocks), byTime) {
 		if b == system {
@@ -96,7 +100,8 @@ func (t *transition) measure(
 	return m, nil
 }
 
-// readActs notes the signers of the acts in the new blocks of the branch of proposals as payers.
+// readActs reads the new blocks on the branch that records actions on proposals. It makes the signer of each
+// action the payer for that block and, if the action is a merge, for the merge block.
 func (m *meter) readActs(ctx context.Context) error {
 	acts, exists := m.to.Branch(proposal.Branch)
 	for _, b := range m.blocks {
@@ -122,7 +127,7 @@ func (m *meter) readActs(ctx context.Context) error {
 	return nil
 }
 
-// checkTargets refuses a new branch or tag that would keep blocks for which nobody pays.
+// checkTargets rejects a new branch or tag that would retain blocks that no payer has paid for.
 func (m *meter) checkTargets(ctx context.Context, change *directorytree.Change) error {
 	var targets []object.Hash
 	for _, b := range change.Branches {
@@ -180,7 +185,8 @@ func (m *meter) addBlock(ctx context.Context, b *newBlock) error {
 		if err != nil {
 			return err
 		}
-		// The delegate signs the batches that a merge or a decision makes for somebody else.
+		// The delegate signs the batches that a merge or a decision creates on behalf of a user. They count
+		// as overhead.
 		if !e.IsNew || hasOverhead && e.Batch.Author.Key == m.producer && !e.isMerged {
 			overhead.Add(usage)
 		} else if err := m.addBatch(e.Batch, usage); err != nil {
@@ -204,10 +210,10 @@ func (m *meter) addBatch(b branch.Batch, usage fees.Usage) error {
 	return err
 }
 
-// blockEntry is all that a block has of one batch.
+// blockEntry combines all entries of one batch in a block.
 type blockEntry struct {
 	fees.Entry
-	isMerged bool // it comes from the source of a merge
+	isMerged bool // the batch comes from the source of a merge
 }
 
 // readEntries returns the entries of a block, one for each batch. It leaves out the network's own calls,
@@ -220,10 +226,10 @@ func (m *meter) readEntries(ctx context.Context, b *newBlock, receipts *object.R
 
 	var entries []blockEntry
 	var batches []branch.Batch
-	places, left := map[object.Hash]int{}, receiptReader{runs: receipts.Runs}
+	indexOf, reader := map[object.Hash]int{}, receiptReader{runs: receipts.Runs}
 	for i, batch := range b.batches {
 		e := &b.body.Entries[i]
-		total := left.sumNext(runset.Count(e.Runs))
+		total := reader.sumNext(runset.Count(e.Runs))
 		if batch.IsSystem() && e.Order == 0 {
 			continue
 		}
@@ -237,19 +243,20 @@ func (m *meter) readEntries(ctx context.Context, b *newBlock, receipts *object.R
 			}
 		}
 
-		if _, found := places[batch.ID]; !found {
-			places[batch.ID] = len(entries)
+		if _, found := indexOf[batch.ID]; !found {
+			indexOf[batch.ID] = len(entries)
 			entries = append(entries, blockEntry{Entry: fees.Entry{Batch: batch}, isMerged: e.Order > 0 && !b.Absorbed.IsZero()})
 			batches = append(batches, batch)
 		}
 
-		joined := &entries[places[batch.ID]]
+		joined := &entries[indexOf[batch.ID]]
 		joined.Runs = append(joined.Runs, e.Runs...)
 		joined.Total.Cost += total.Cost
 		joined.Total.Written += total.Written
 	}
 
-	// Without an order, only undecided transactions enter a block. So its own branch needs no lookup.
+	// A block without an order ([object.Order]) can hold only transactions that its branch has not decided
+	// yet. So that branch need not be searched for the block's batches.
 	except := b.Branch
 	if len(b.body.Orders) > 0 {
 		except = object.Hash{}
@@ -265,7 +272,8 @@ func (m *meter) readEntries(ctx context.Context, b *newBlock, receipts *object.R
 	return entries, err
 }
 
-// findExemptions returns the exemptions in a block of the Directory, and nil for a block of a branch.
+// findExemptions returns the data that decides which batches in a block of the Directory are free of fees. It
+// returns nil for a block of a branch.
 func (m *meter) findExemptions(ctx context.Context, b *newBlock) (*fees.Exemptions, error) {
 	if !b.Branch.IsZero() {
 		return nil, nil
@@ -285,7 +293,7 @@ func (m *meter) findExemptions(ctx context.Context, b *newBlock) (*fees.Exemptio
 // receiptReader reads the receipts of a block in order.
 type receiptReader struct {
 	runs []object.ReceiptRun
-	used uint64 // of runs[0]
+	used uint64 // the number of receipts already read from runs[0]
 }
 
 // sumNext returns the sums of Cost and Written over the next receipts.
@@ -304,7 +312,8 @@ func (r *receiptReader) sumNext(count uint64) (total object.Receipt) {
 	return total
 }
 
-// addOverhead adds the overhead of a block, whose items begin at first. usage is that of its batches.
+// addOverhead charges the costs of a block that no batch author pays. first is the index in m.items of the
+// block's first item, and usage is the part of the overhead that comes from the block's batches.
 func (m *meter) addOverhead(ctx context.Context, b *newBlock, usage fees.Usage, first int) error {
 	own, err := m.blockBytes(ctx, b.Block)
 	if err != nil {
@@ -330,7 +339,7 @@ func (m *meter) addOverhead(ctx context.Context, b *newBlock, usage fees.Usage, 
 		return err
 	}
 
-	// The overhead joins the pusher's last batch, so that the limits which were signed there cover it.
+	// Add the overhead to the pusher's last batch, so that the limits signed in that batch cover it.
 	payer, at := m.tariff.PayerOf(source.Producer.Key), len(m.items)-1
 	for at >= first && m.items[at].Payer != payer {
 		at--
@@ -344,8 +353,8 @@ func (m *meter) addOverhead(ctx context.Context, b *newBlock, usage fees.Usage, 
 	return nil
 }
 
-// isFoundedForMerge reports whether a block only gives a new branch its merge logic, and a merge follows. A
-// push makes these two blocks.
+// isFoundedForMerge reports whether b is the first block of a new branch, only declares the branch's merge
+// logic, and is followed by a merge block. A push makes these two blocks.
 func (m *meter) isFoundedForMerge(b *newBlock) bool {
 	_, isFounding := object.FindExtension(b.Extensions, object.ExtensionFounding)
 	isMergeOnIt := func(next *newBlock) bool {
@@ -360,7 +369,8 @@ func (m *meter) noteOverhead(b *newBlock, item int) {
 	}
 }
 
-// addSubject adds an item for the signer of a subject's payment, or for the delegate, and returns its index.
+// addSubject adds a fee item for subject, the hash of a block, branch or tag, and returns the item's index.
+// The payer is the signer of a payment for subject, or else the delegate.
 func (m *meter) addSubject(subject object.Hash, usage fees.Usage) int {
 	payer, hasPayment := m.payers[subject]
 	if !hasPayment {
@@ -388,8 +398,8 @@ func (m *meter) blockBytes(ctx context.Context, b branch.Block) (uint64, error) 
 	return size, nil
 }
 
-// pushedBytes returns the size of those blocks up to the source of a merge that the network did not have. It
-// is 0 if source is zero.
+// pushedBytes returns the total size of the block source and its ancestors, counting only blocks that the
+// network did not have. It is 0 if source is zero.
 func (m *meter) pushedBytes(ctx context.Context, source object.Hash) (uint64, error) {
 	total := uint64(0)
 	for left := []object.Hash{source}; len(left) > 0; {
@@ -428,7 +438,7 @@ func (m *meter) addRefs(ctx context.Context, change *directorytree.Change) error
 			continue
 		}
 		usage := refUsage(b.Name)
-		usage.Sent *= 2 // it pays for its deletion, which nobody signs
+		usage.Sent *= 2 // prepay the branch's deletion, which is not signed
 		_, hasPayment := m.payers[b.ID]
 		if at, found := m.overhead[b.ID]; found && !hasPayment {
 			m.items[at].Usage.Add(usage)

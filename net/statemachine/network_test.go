@@ -12,8 +12,9 @@ import (
 	"aergo/repo/object"
 )
 
-// network founds a network of ada's repository, with bob as a server and mallory as a client.
-func network(w *repotest.World) *repo.Repo {
+// foundNetwork founds a network from a new repository of ada's, with bob as a server and mallory as a client.
+// It returns the repository in a sandbox.
+func foundNetwork(w *repotest.World) *repo.Repo {
 	w.T.Helper()
 	r := w.Init("origin", "ada")
 	n := directory.Network{SlotMillis: 1000, ToleranceMillis: 100, Seats: 3, TermRounds: 10, WindowRounds: 2, CertifyEvery: 8}
@@ -22,15 +23,16 @@ func network(w *repotest.World) *repo.Repo {
 		repo.DirectoryChange{Changes: []directory.Change{repotest.Granted("ada", "*", directory.Admin)}}); !errors.Is(err, repo.ErrDelegated) {
 		w.T.Errorf("the owner changes the Directory alone: %v", err)
 	}
-	r = turn(w, r)
+	r = sandboxRepo(w, r)
 	bob := repotest.Added("bob")
 	bob.Add.Kind = directory.Server
 	w.Change(r, bob, repotest.Added("mallory"), repotest.Granted("bob", "*", directory.Read), repotest.Granted("mallory", "*", directory.Read))
 	return r
 }
 
-// turn returns a repository that delegates run as it is in the turn of one of them.
-func turn(w *repotest.World, r *repo.Repo) *repo.Repo {
+// sandboxRepo returns a network's repository in a sandbox, where it can be changed as during a delegate's
+// turn.
+func sandboxRepo(w *repotest.World, r *repo.Repo) *repo.Repo {
 	w.T.Helper()
 	tree, err := machine(r).Tree(w.T.Context())
 	must.Do(w.T, err)
@@ -39,12 +41,12 @@ func turn(w *repotest.World, r *repo.Repo) *repo.Repo {
 	return sandbox.Repo()
 }
 
-// The story of a network's Directory: it is founded, tokens are given out, a candidate comes and
-// goes, and people stake, vote and name their repositories.
+// This test follows a network's Directory through its life: the founding, the allotment of tokens, a
+// candidate that registers and resigns, and users who stake, vote and register names.
 func TestNetworksDirectory(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
-	r := network(w)
+	r := foundNetwork(w)
 	as := func(who string, changes ...directory.Change) error {
 		_, err := r.ChangeDirectory(t.Context(), repo.DirectoryChange{Changes: changes, As: who})
 		return err
@@ -81,7 +83,7 @@ func TestNetworksDirectory(t *testing.T) {
 			t.Errorf("mallory writes %s: %v", name, err)
 		}
 	}
-	// Fewer tokens take the stake back.
+	// Reducing an identity's tokens also reduces its stake.
 	w.Change(r, directory.Change{Allot: &directory.Allotment{Name: "mallory", Amount: 2}})
 	if info, err = r.Directory(t.Context()); err != nil || info.Votes[1] != (directory.Vote{Name: "mallory", Stake: 2, For: "bob"}) {
 		t.Errorf("the votes are %+v, %v", info.Votes, err)
@@ -91,7 +93,7 @@ func TestNetworksDirectory(t *testing.T) {
 	}
 }
 
-// What was committed before there is a network holds afterwards, and in clones.
+// Commits made before a network was founded must still verify afterwards, also in clones.
 func TestHistoryFromBeforeTheNetwork(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
@@ -107,7 +109,7 @@ func TestHistoryFromBeforeTheNetwork(t *testing.T) {
 	n := directory.Network{SlotMillis: 1000, Seats: 1, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}
 	w.Change(r, repotest.Added("ada")) // as a client
 	w.Change(r, directory.Change{Found: &directory.NetworkSpec{Network: n, Tokens: 1}})
-	r = turn(w, r)
+	r = sandboxRepo(w, r)
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"c","fields":{"n":1}}`)
 	repotest.Commit(t, r, "in the network")
 	clone := w.Clone("origin", "clone", "bob")

@@ -14,8 +14,8 @@ import (
 )
 
 // sortByTips sorts the batches of each branch by descending tip per transaction. A batch without a tip comes
-// last if it holds up all others while it runs, so it waits when a block is full. No batch overtakes an
-// earlier one of its author, on which it may build.
+// last if it must run serially, so it waits when a block is full. No batch overtakes an earlier batch of the
+// same author, on which it may depend.
 func (s *Sandbox) sortByTips(ctx context.Context, tariff *fees.Tariff, l *branch.Ledger, waiting map[ref.Name][]*branch.AcceptedBatch) {
 	serial := serialFinder{
 		runtime: l.Runtime, declarer: branch.NewDeclarer(ctx, l.Runtime, tariff.State(), l.Directory),
@@ -31,7 +31,7 @@ func (f *serialFinder) sort(batches []*branch.AcceptedBatch) {
 	ranks := make(map[object.Hash]float64, len(batches))
 	lowest := map[[object.PublicSize]byte]float64{} // by author
 	for _, a := range batches {
-		offer, _ := a.Batch.Offer() // none if it is malformed
+		offer, _ := a.Batch.Offer() // a malformed offer counts as no tip
 		rank := float64(offer.Tip) / float64(max(a.Batch.Count, 1))
 		if offer.Tip == 0 && len(batches) > 1 && f.isSerialBatch(a) {
 			rank = -1
@@ -45,8 +45,9 @@ func (f *serialFinder) sort(batches []*branch.AcceptedBatch) {
 	slices.SortStableFunc(batches, func(a, b *branch.AcceptedBatch) int { return cmp.Compare(ranks[b.Batch.ID], ranks[a.Batch.ID]) })
 }
 
-// serialFinder finds the calls that cannot name their rows before they run. It judges all calls of a function
-// by the first, since a prediction takes as long as the call.
+// serialFinder finds the contract calls that must run serially, because the rows that they access cannot be
+// declared in advance. It tests only the first call of each function and assumes the same for the others,
+// since predicting a call's rows takes as long as running the call.
 type serialFinder struct {
 	runtime  branch.Runtime
 	declarer execution.Declarer
@@ -55,7 +56,8 @@ type serialFinder struct {
 	earlier, judged map[object.Hash]bool // by batch, in the last turn and in this turn
 }
 
-// isSerialBatch is hasSerialCall, which decodes a batch only once however many turns it waits.
+// isSerialBatch is hasSerialCall with a cache, so that a batch is decoded only once however many turns it
+// waits.
 func (f *serialFinder) isSerialBatch(a *branch.AcceptedBatch) bool {
 	isSerial, known := f.earlier[a.Batch.ID]
 	if !known {
@@ -65,8 +67,8 @@ func (f *serialFinder) isSerialBatch(a *branch.AcceptedBatch) bool {
 	return isSerial
 }
 
-// hasSerialCall reports whether a batch has such a call.
-// It passes over malformed parts, which no block takes.
+// hasSerialCall reports whether a batch has a call that cannot declare its rows. It skips malformed chunks,
+// which no block accepts.
 func (f *serialFinder) hasSerialCall(a *branch.AcceptedBatch) bool {
 	for _, data := range a.Data {
 		chunk, err := object.DecodeChunk(data)

@@ -7,8 +7,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Small letters are batches that were accepted here. One that is not relayed yet does not overtake those
-// before it.
+// Lowercase letters stand for batches that this node has accepted, and uppercase letters for batches of other
+// nodes. A batch that has not been relayed yet must not overtake the batches accepted before it.
 func TestBatchesKeepTheOrderOfTheirReceipts(t *testing.T) {
 	t.Parallel()
 	batches := func(letters string) (all []*branch.AcceptedBatch) {

@@ -13,7 +13,8 @@ import (
 )
 
 // payment is a caller's signed consent to pay for a block, branch or tag that a delegate has made for them.
-// It covers the head of the default branch before the turn, so it counts in no other turn.
+// The signature also covers the head of the default branch before the turn, so the payment is valid in no
+// other turn.
 type payment struct {
 	subject   object.Hash // the ID of a block or branch, or the hash of a tag's name
 	payer     key.Public
@@ -22,18 +23,20 @@ type payment struct {
 
 const (
 	domainPayment key.Domain = "aergo/payment/v1"
-	// maxPayments fit into the extension of a system batch.
+	// maxPayments is the number of payments that fit into the extension of a system batch.
 	maxPayments = 400
 )
 
-// paymentID returns the hash that is signed to pay for a subject in the turn after a tree.
+// paymentID returns the hash that a caller signs to pay for subject, which identifies a block, branch or tag.
+// from is the tree before the turn.
 func paymentID(subject object.Hash, from *directorytree.Tree) object.Hash {
 	governed, _ := from.Branch(from.Default)
 	return object.Sum(append(subject[:], governed.Head[:]...))
 }
 
-// signPayments returns the payments of a caller for some subjects. It fails with fees.ErrUnsigned if the
-// caller is a peer, whose key is not here: the node would sign, and pay, in the peer's place.
+// signPayments returns the caller's payments for the blocks, branches and tags in m.unsigned. It fails with
+// fees.ErrUnsigned if the caller is a peer, whose key this node lacks: the node would otherwise sign, and
+// pay, in the peer's place.
 func (s *Sandbox) signPayments(ctx context.Context, caller *plumbing.Repository, m *meter) ([]payment, error) {
 	if len(s.payments)+len(m.unsigned) > maxPayments {
 		return nil, hint.With(fmt.Errorf("%w: one turn takes at most %d paid commits, branches and tags", plumbing.ErrTooLarge, maxPayments),
@@ -53,7 +56,8 @@ func (s *Sandbox) signPayments(ctx context.Context, caller *plumbing.Repository,
 	return payments, nil
 }
 
-// encodePayments returns the data of an opening system batch: nothing, or [[subject, key, signature]*].
+// encodePayments encodes payments for the first system batch of a block. The result is empty, or [[subject,
+// key, signature]*].
 func encodePayments(payments []payment) []byte {
 	if len(payments) == 0 {
 		return nil

@@ -24,15 +24,16 @@ import (
 	"aergo/repo/store"
 )
 
-// Execute runs an operation of the repository in the sandbox, with the keys, the identity and the checked out
-// branch of a caller. The next PrepareProposal proposes what the operation has changed.
+// Execute runs the operation op in the sandbox, with the caller's keys, identity and checked-out branch. The
+// next PrepareProposal proposes the operation's changes.
 //
-// refusal is the operation's own error, governance.ErrGovernorInput or an error of package fees, or wraps
-// repo.ErrDelegated if other delegates would refuse its change, and with it the whole proposal. Then the
-// sandbox is as it was before.
-// ctx is the node's, not the caller's: if a caller cancels, only the operation stops, and its change is still
-// taken back.
-func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, verb func(r *repo.Repo) error) (refusal, err error) {
+// refusal is the operation's own error, governance.ErrGovernorInput or an error of package fees. It wraps
+// repo.ErrDelegated if other delegates would reject the change, and with it the whole proposal. After a
+// refusal the sandbox is unchanged.
+//
+// ctx is the node's context, not the caller's: if a caller cancels, only the operation stops, and its change
+// is still rolled back.
+func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, op func(r *repo.Repo) error) (refusal, err error) {
 	if err := s.checkout(ctx, caller.Inside()); err != nil {
 		return nil, err
 	}
@@ -40,7 +41,7 @@ func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, verb func(r *r
 	if err != nil {
 		return nil, err
 	}
-	refusal = verb(repo.Over(s.repo.WithOptions(caller.Inside().Opts, s.repo.Config())))
+	refusal = op(repo.Over(s.repo.WithOptions(caller.Inside().Opts, s.repo.Config())))
 	after, err := s.current(ctx)
 	if err != nil {
 		return refusal, err
@@ -65,7 +66,7 @@ func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, verb func(r *r
 		return refusal, nil
 	}
 	parent, due, payments := s.at, s.due, s.payments
-	s.repo = nil // has MoveTo make new files: the operation may have changed more than the difference of trees shows
+	s.repo = nil // rebuild all files: op may have changed more than the trees show
 	err = s.MoveTo(ctx, before)
 	s.at, s.due, s.payments = parent, due, payments
 	return refusal, err
@@ -73,22 +74,22 @@ func (s *Sandbox) Execute(ctx context.Context, caller *repo.Repo, verb func(r *r
 
 // checkout checks out the branch that a caller has checked out, if the sandbox has it.
 func (s *Sandbox) checkout(ctx context.Context, caller *plumbing.Repository) error {
-	theirs, err := caller.Refs.Head(ctx)
+	callerHead, err := caller.Refs.Head(ctx)
 	if err != nil {
 		return err
 	}
-	ours, err := s.repo.Refs.Head(ctx)
-	if err != nil || ours == theirs {
+	sandboxHead, err := s.repo.Refs.Head(ctx)
+	if err != nil || sandboxHead == callerHead {
 		return err
 	}
-	if _, err := s.repo.Refs.Branch(ctx, theirs.Branch); err != nil {
+	if _, err := s.repo.Refs.Branch(ctx, callerHead.Branch); err != nil {
 		return plumbing.Ignore(err, ref.ErrNotFound)
 	}
-	return s.repo.Refs.SetHead(ctx, ours, theirs)
+	return s.repo.Refs.SetHead(ctx, sandboxHead, callerHead)
 }
 
-// checkProposal returns why other delegates would refuse a proposal of the next tree. They would accept one
-// of the tree before, which the operations executed so far have led to.
+// checkProposal returns an error if other delegates would reject a proposal of the tree next. The tree
+// before, which is the result of the turn's earlier operations, must already have passed this check.
 func (s *Sandbox) checkProposal(ctx context.Context, before, next *directorytree.Tree) error {
 	change, latest := directorytree.Diff(s.at, next), directorytree.Diff(before, next)
 	if change.IsEmpty() {
@@ -97,7 +98,8 @@ func (s *Sandbox) checkProposal(ctx context.Context, before, next *directorytree
 	if _, err := s.at.Apply(change); err != nil {
 		return err
 	}
-	// The rest was checked after earlier operations.
+	// Check only the refs that the latest operation changed. The others were checked after earlier
+	// operations.
 	change.Branches = slices.DeleteFunc(change.Branches, func(b ref.Branch) bool { return !slices.Contains(latest.Branches, b) })
 	change.Tags = slices.DeleteFunc(change.Tags, func(t ref.Tag) bool { return !slices.Contains(latest.Tags, t) })
 	change.Removed = slices.DeleteFunc(change.Removed, func(name ref.Name) bool { return !slices.Contains(latest.Removed, name) })
@@ -128,12 +130,12 @@ func (s *Sandbox) checkProposal(ctx context.Context, before, next *directorytree
 	return t.checkSystemCalls(ctx, &change)
 }
 
-// PrepareProposal makes blocks of the submissions in the mempool and of signed changes of the Directory, on
-// top of what Execute has changed. It returns the tree that this node's delegate proposes: the one that the
-// sandbox was moved to, if nothing has changed.
+// PrepareProposal makes blocks from the submissions in the mempool and from signed changes of the Directory,
+// on top of the changes made by Execute. It returns the tree that this node's delegate proposes. If nothing
+// has changed, that is the tree to which the sandbox was moved.
 //
-// It takes as many submissions as are likely to be executed within a time, but at least one batch for each
-// branch. Changes that are invalid by now are left out.
+// It takes as many submissions as are likely to execute in the time within, but at least one batch for each
+// branch. Changes that have become invalid are left out.
 func (s *Sandbox) PrepareProposal(ctx context.Context, changes []repo.Submission, within time.Duration) (*directorytree.Tree, error) {
 	defer pipeline.Of(s.home).Begin(pipeline.Propose)()
 
@@ -145,7 +147,7 @@ func (s *Sandbox) PrepareProposal(ctx context.Context, changes []repo.Submission
 	if err != nil {
 		return nil, err
 	}
-	if len(erased) > 0 { // which come alone
+	if len(erased) > 0 { // an erasure must be alone in its block
 		return s.commit(ctx)
 	}
 	if err := s.sealWaiting(ctx, changes, within); err != nil {
@@ -173,7 +175,8 @@ func (s *Sandbox) sealWaiting(ctx context.Context, changes []repo.Submission, wi
 	if _, err := s.sealBatches(ctx, within); err != nil {
 		return err
 	}
-	// Blocks of branches would cite a new block of the Directory if it were made before them.
+	// The Directory's block comes last. Branch blocks made after it would refer to the new Directory, but
+	// must refer to the Directory from before the turn.
 	return s.sealDirectory(ctx, changes)
 }
 
@@ -227,7 +230,7 @@ func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batche
 		return 0, err
 	}
 
-	room := s.pace.startTurn(within)
+	budget := s.sizer.startTurn(within)
 	var system mempool.Frame
 	if len(s.due) > 0 {
 		system = &systemFrame{charter: c, due: s.due}
@@ -244,7 +247,7 @@ func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batche
 		if name == s.at.Default {
 			frame = system
 		}
-		out, err := s.sealOn(ctx, name, open[name], &room, frame)
+		out, err := s.sealOn(ctx, name, open[name], &budget, frame)
 		if err != nil {
 			return batches, fmt.Errorf("branch %s: %w", name, err)
 		}
@@ -257,26 +260,26 @@ func (s *Sandbox) sealBatches(ctx context.Context, within time.Duration) (batche
 	return batches, err
 }
 
-// mergeByArrival merges the batches that this node has accepted with those that were relayed to it, each once
-// and in the order in which they came here: if blocks are full, nobody's batches wait longer than those of
-// others. A batch that was accepted here is among the relayed ones, too, unless that was long ago or just
-// now. Those keep the order of their receipts in any case, since each may be written on the one before.
+// mergeByArrival merges the batches that this node has accepted with the batches relayed to it, without
+// duplicates and in order of arrival, so that no author waits longer than others when blocks are full. An
+// accepted batch is also in relayed, unless it is very old or very new. Accepted batches always stay in the
+// order of their receipts, since each may depend on the previous one.
 func mergeByArrival(accepted, relayed []*branch.AcceptedBatch) []*branch.AcceptedBatch {
-	places := make(map[object.Hash]int, len(accepted))
+	indexOf := make(map[object.Hash]int, len(accepted))
 	for i, a := range accepted {
-		places[a.Batch.ID] = i
+		indexOf[a.Batch.ID] = i
 	}
 
-	taken := len(accepted) // of those, from the first on
+	taken := len(accepted) // the length of the prefix of accepted that is in out
 	for _, a := range relayed {
-		if i, own := places[a.Batch.ID]; own {
+		if i, own := indexOf[a.Batch.ID]; own {
 			taken = min(taken, i)
 		}
 	}
 
 	out := slices.Clone(accepted[:taken])
 	for _, a := range relayed {
-		if i, own := places[a.Batch.ID]; !own {
+		if i, own := indexOf[a.Batch.ID]; !own {
 			out = append(out, a)
 		} else if i >= taken {
 			out, taken = append(out, accepted[taken:i+1]...), i+1
@@ -285,9 +288,10 @@ func mergeByArrival(accepted, relayed []*branch.AcceptedBatch) []*branch.Accepte
 	return append(out, accepted[taken:]...)
 }
 
-// sealOn makes a block of batches on one branch, up to the limit of transactions.
+// sealOn makes a block of batches on one branch, and subtracts its transactions from budget. It stays within
+// the budget, except that it takes at least one batch.
 func (s *Sandbox) sealOn(
-	ctx context.Context, name ref.Name, open []*branch.AcceptedBatch, room *uint64, frame mempool.Frame,
+	ctx context.Context, name ref.Name, open []*branch.AcceptedBatch, budget *uint64, frame mempool.Frame,
 ) (out repo.SealedSubmissions, err error) {
 	var postponed []*branch.AcceptedBatch
 	defer func() { mempool.RelayedTo(s.home).Forget(open, postponed) }()
@@ -310,11 +314,11 @@ func (s *Sandbox) sealOn(
 	early := earlyCalls{ledger: l, now: s.repo.Now, authors: map[[object.PublicSize]byte]bool{}}
 	for len(undecided) > 0 && out.Block.IsZero() && err == nil { // batches that no block can hold do not count against the limit
 		var batches []*branch.AcceptedBatch
-		left := *room
+		left := *budget
 		for ; len(undecided) > 0 && (undecided[0].Batch.Count <= left || len(batches) == 0); undecided = undecided[1:] {
 			switch a := withReceipt(undecided[0], b); {
-			case a == nil: // the node that accepted it informs its author
-			case early.holdsBack(a):
+			case a == nil: // the node that accepted the batch informs its author
+			case early.mustWait(a):
 				postponed = append(postponed, a)
 			default:
 				batches, left = append(batches, a), left-min(a.Batch.Count, left)
@@ -322,7 +326,7 @@ func (s *Sandbox) sealOn(
 		}
 
 		if out, err = s.seal(ctx, name, batches, frame); out.Batches > 0 {
-			*room = left
+			*budget = left
 		}
 		postponed = append(postponed, batches[uint64(len(batches))-out.Postponed:]...)
 	}
@@ -330,8 +334,8 @@ func (s *Sandbox) sealOn(
 	return out, err
 }
 
-// withReceipt returns a batch as the mempool seals it on a branch, and nil for a relayed one that cannot be
-// read.
+// withReceipt returns a batch with the receipt that the mempool needs to seal it on a branch. It returns nil
+// for a relayed batch that cannot be decoded.
 func withReceipt(a *branch.AcceptedBatch, on ref.Branch) *branch.AcceptedBatch {
 	if a.Receipt.PoolReceipt != nil {
 		return a
@@ -344,7 +348,8 @@ func withReceipt(a *branch.AcceptedBatch, on ref.Branch) *branch.AcceptedBatch {
 	return a
 }
 
-// seal makes a block of batches in a frame, unless it would be empty, and notes how long that takes.
+// seal makes a block of batches on the named branch, unless the block would be empty, and records how long
+// that takes. frame, if not nil, may add the network's own batches to the block.
 func (s *Sandbox) seal(
 	ctx context.Context, name ref.Name, batches []*branch.AcceptedBatch, frame mempool.Frame,
 ) (out repo.SealedSubmissions, err error) {
@@ -355,7 +360,7 @@ func (s *Sandbox) seal(
 	for _, a := range batches {
 		transactions += a.Batch.Count
 	}
-	defer func() { s.pace.record(transactions, time.Since(began)) }()
+	defer func() { s.sizer.record(transactions, time.Since(began)) }()
 
 	err = s.repo.Update(ctx, "seal", func(c *plumbing.Change) (err error) {
 		if err = beginBlocks(ctx, c); err == nil {
@@ -366,7 +371,7 @@ func (s *Sandbox) seal(
 	return out, err
 }
 
-// beginBlocks readies a change for the objects of a proposal.
+// beginBlocks starts the change c, and tells its object writer to expect the objects of a network block.
 func beginBlocks(ctx context.Context, c *plumbing.Change) error {
 	_, w, err := c.Begin(ctx)
 	if err == nil {
@@ -375,17 +380,18 @@ func beginBlocks(ctx context.Context, c *plumbing.Change) error {
 	return err
 }
 
-// earlyCalls finds the batches that wait for a later block because a call is signed ahead of this node's
-// clock. If the block took their time, every client could bring it to the edge of what other delegates vote
-// for.
+// earlyCalls finds the batches that must wait for a later block because one of their calls is signed with a
+// time ahead of this node's clock. If the block adopted that time, any client could push the block's time to
+// the limit of what other delegates accept.
 type earlyCalls struct {
 	ledger  *branch.Ledger
 	now     func() uint64
-	authors map[[object.PublicSize]byte]bool // of those batches
+	authors map[[object.PublicSize]byte]bool // the authors of the batches that must wait
 }
 
-// holdsBack reports whether a batch waits. Its author's later ones do, too: they may build on it.
-func (e *earlyCalls) holdsBack(a *branch.AcceptedBatch) bool {
+// mustWait reports whether a batch must wait for a later block. Later batches of the same author must wait
+// too, because they may depend on it.
+func (e *earlyCalls) mustWait(a *branch.AcceptedBatch) bool {
 	if e.authors[a.Batch.Author.Key] {
 		return true
 	}
@@ -426,9 +432,9 @@ const (
 	maxTurnTransactions   = 1 << 15
 )
 
-// A block of up to firstTurnTransactions may take leisure times as long as a larger one. Most of its time
-// does not depend on how many they are, and more blocks with fewer of them would take more in all.
-const leisure = 3
+// smallBlockSlack multiplies the time limit for a block of up to firstTurnTransactions. Most of such a
+// block's time is fixed overhead, so more and smaller blocks would take longer in total.
+const smallBlockSlack = 3
 
 // blockSizer adapts the number of transactions in a proposal. The limit shrinks after each block, of any
 // delegate, that took too long to execute, and grows after each large block that did not.
@@ -446,11 +452,11 @@ func (p *blockSizer) startTurn(within time.Duration) uint64 {
 	return p.capacity
 }
 
-// record records how long the execution of so many transactions has taken.
+// record adapts the capacity to the time that a number of transactions took to execute.
 func (p *blockSizer) record(transactions uint64, took time.Duration) {
 	within := p.within
 	if transactions <= firstTurnTransactions {
-		within *= leisure
+		within *= smallBlockSlack
 	}
 	switch {
 	case p.within == 0:

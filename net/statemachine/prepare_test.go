@@ -10,22 +10,23 @@ import (
 	"aergo/repo/object"
 )
 
-// A delegate takes more while blocks are done in time, and less when they are not.
+// A delegate raises the number of transactions per turn while its blocks finish in time, and lowers it when
+// they do not.
 func TestPaceOfTurns(t *testing.T) {
 	t.Parallel()
 	var p blockSizer
-	p.record(1000, time.Hour) // before the first turn nobody knows what is too long
+	p.record(1000, time.Hour) // ignored: there is no time limit before the first turn
 	for _, step := range []struct {
 		transactions uint64
 		took         time.Duration
-		room         uint64 // afterwards
+		room         uint64 // expected capacity after the step
 	}{
-		{10, time.Millisecond, 1024}, // says little
+		{10, time.Millisecond, 1024}, // too small a sample to change the capacity
 		{600, time.Millisecond, 1536},
 		{1000, time.Second, 750},
 		{10, time.Second, minTurnTransactions},
-		{200, leisure * 100 * time.Millisecond, 384}, // small blocks may take longer
-		{380, leisure*100*time.Millisecond + 1, 285},
+		{200, smallBlockSlack * 100 * time.Millisecond, 384}, // small blocks may take longer
+		{380, smallBlockSlack*100*time.Millisecond + 1, 285},
 		{firstTurnTransactions + 1, 100*time.Millisecond + 1, minTurnTransactions},
 	} {
 		p.startTurn(100 * time.Millisecond)
@@ -42,7 +43,7 @@ func TestPaceOfTurns(t *testing.T) {
 	}
 }
 
-// Own batches and those of others are taken in the order in which they came.
+// A delegate takes its own batches and relayed batches in the order of their arrival.
 func TestOrderOfTurns(t *testing.T) {
 	t.Parallel()
 	batch := func(id byte, own bool) *branch.AcceptedBatch {

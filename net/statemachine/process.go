@@ -22,14 +22,14 @@ import (
 	"aergo/repo/ref"
 )
 
-// ProcessProposal checks whether a delegate may lead from the sandbox's tree to the next one; nil if so. It
-// fetches missing blocks from a source, which it does not trust, executes them all, and stores them if the
-// proposal is valid. The sandbox stays where it is.
+// ProcessProposal returns nil if producer may lead from the sandbox's tree to the tree next. It fetches
+// missing blocks from an untrusted source, executes them all, and stores them if the proposal is valid. The
+// sandbox does not move.
 //
 // An error that wraps directorytree.ErrInvalid proves that the proposal is invalid, and no other source can
-// help. After any other error the proposal may still be valid. If it is an AbsentFilesError, the proposal
-// names files whose contents are not here: TakeFiles brings them. If it wraps branch.ErrAhead, the proposal
-// has to wait for its time.
+// help. After any other error the proposal may still be valid. An AbsentFilesError means that the proposal
+// names files whose contents this node lacks; TakeFiles fetches them. An error that wraps branch.ErrAhead
+// means that the proposal is dated in the future, and must be retried later.
 func (s *Sandbox) ProcessProposal(ctx context.Context, next *directorytree.Tree, producer key.Public, from exchange.Source) error {
 	return s.process(ctx, next, producer, from, func(rc *remote.Receiver, heads []object.Hash) error {
 		if err := rc.CheckTimes(ctx, s.home, heads...); err != nil {
@@ -39,13 +39,14 @@ func (s *Sandbox) ProcessProposal(ctx context.Context, next *directorytree.Tree,
 	})
 }
 
-// ProcessFinal is ProcessProposal for a proposal that other nodes have made final without this one. It is
-// taken whatever the clock here says, and the contents of files may come later: see Machine.CompleteFiles.
+// ProcessFinal is ProcessProposal for a proposal that other nodes have made final without this one. It
+// ignores the local clock, and the contents of files may be fetched later: see Machine.CompleteFiles.
 func (s *Sandbox) ProcessFinal(ctx context.Context, next *directorytree.Tree, producer key.Public, from exchange.Source) error {
 	return s.process(ctx, next, producer, from, func(rc *remote.Receiver, _ []object.Hash) error { return rc.DeferFiles(s.home) })
 }
 
-// process checks a proposal. ready reports whether what has come, up to its heads, can be taken now.
+// process checks a proposal. ready is called with the received blocks and their heads, and returns an error
+// if they cannot be accepted yet.
 func (s *Sandbox) process(
 	ctx context.Context, next *directorytree.Tree, producer key.Public, from exchange.Source, ready func(
 		*remote.Receiver, []object.Hash,
@@ -107,7 +108,7 @@ func (s *Sandbox) process(
 			return err
 		}
 		walk.Retain(r, next)
-		s.pace.record(t.transactions, time.Since(began))
+		s.sizer.record(t.transactions, time.Since(began))
 		return nil
 	})
 	switch {
@@ -123,8 +124,8 @@ func (s *Sandbox) process(
 	return err
 }
 
-// putRelayed stores the relayed batches that the new heads of branches hold. It only saves time: receive gets
-// all that it leaves out, and reports a block that cannot be read.
+// putRelayed stores the relayed batches that the new heads of branches contain. It is only an optimization:
+// receive fetches every batch that putRelayed skips, and reports unreadable blocks.
 func putRelayed(ctx context.Context, c *plumbing.Change, from exchange.Source, branches []ref.Branch) error {
 	r := c.Repo
 	if r.Partial() != nil {
@@ -157,8 +158,8 @@ func putRelayed(ctx context.Context, c *plumbing.Change, from exchange.Source, b
 // pass for proof that a proposal is invalid.
 func sourceError(err error) error { return errors.New("source: " + err.Error()) }
 
-// isInvalid reports whether an error proves that an object is invalid. Its hash was right, so that every
-// source has the same object.
+// isInvalid reports whether err proves that an object is invalid. The object matched its hash, so every other
+// source would serve the same bytes.
 func isInvalid(err error) bool {
 	return errors.Is(err, directorytree.ErrInvalid) || errors.Is(err, branch.ErrInvalid) ||
 		branch.FaultOf(err) != "" || errors.Is(err, object.ErrMalformed) ||

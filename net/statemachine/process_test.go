@@ -22,24 +22,25 @@ import (
 	"aergo/repo/store"
 )
 
-// league is a network in which it is ada's turn, and another node, which examines what she makes.
-type league struct {
+// testNetwork is a network with two nodes: the delegate ada, who proposes trees, and another node, which
+// validates them.
+type testNetwork struct {
 	t       *testing.T
 	w       *repotest.World
 	ada     *repo.Repo
 	node    *repo.Repo
-	disk    *faultfs.FS // the node's
+	disk    *faultfs.FS // the disk of the validating node
 	at      *directorytree.Tree
-	earlier *directorytree.Tree // at, but for the newest block of the Directory
+	earlier *directorytree.Tree // the tree before the Directory's newest block
 }
 
-func newLeague(t *testing.T) *league { return newLeagueWithin(t, repo.Limits{}) }
+func newTestNetwork(t *testing.T) *testNetwork { return newTestNetworkWithLimits(t, repo.Limits{}) }
 
-func newLeagueWithin(t *testing.T, l repo.Limits) *league {
+func newTestNetworkWithLimits(t *testing.T, l repo.Limits) *testNetwork {
 	t.Helper()
 	w := repotest.NewWorld(t)
 	w.Opts.Limits = l
-	x := &league{t: t, w: w, ada: w.Init("ada", "ada")}
+	x := &testNetwork{t: t, w: w, ada: w.Init("ada", "ada")}
 	repotest.Put(t, x.ada, "a", "n", 1)
 	n := directory.Network{SlotMillis: 1000, ToleranceMillis: 100, Seats: 3, TermRounds: 10, WindowRounds: 2, CertifyEvery: 8}
 	w.Change(x.ada, directory.Change{Found: &directory.NetworkSpec{Network: n, Tokens: 100}})
@@ -58,7 +59,7 @@ func newLeagueWithin(t *testing.T, l repo.Limits) *league {
 		must.Do(t, err)
 		_, err = r.CreateBranch(t.Context(), "merged", "")
 		must.Do(t, err)
-		x.on(r, "side", func() { repotest.Put(t, r, "side", "n", 1) })
+		x.onBranch(r, "side", func() { repotest.Put(t, r, "side", "n", 1) })
 		repotest.Put(t, r, "a", "n", 3)
 	})
 	x.at = x.turn(x.earlier, func(r *repo.Repo) {
@@ -72,8 +73,8 @@ func newLeagueWithin(t *testing.T, l repo.Limits) *league {
 	return x
 }
 
-// on does something on a branch, which is made if there is none.
-func (x *league) on(r *repo.Repo, name ref.Name, fn func()) {
+// onBranch runs fn with the named branch checked out, creating it if necessary, and then returns to master.
+func (x *testNetwork) onBranch(r *repo.Repo, name ref.Name, fn func()) {
 	x.t.Helper()
 	if _, err := r.Checkout(x.t.Context(), name); err != nil {
 		_, err = r.CheckoutNew(x.t.Context(), name, "")
@@ -84,8 +85,9 @@ func (x *league) on(r *repo.Repo, name ref.Name, fn func()) {
 	must.Do(x.t, err)
 }
 
-// turn returns where a turn of ada's leads to from a tree. She heeds no rule but that of her code.
-func (x *league) turn(from *directorytree.Tree, fn func(r *repo.Repo)) *directorytree.Tree {
+// turn runs fn in a sandbox of ada's that starts at the tree from, and returns the resulting tree. It skips
+// the checks of whether other delegates would accept that tree.
+func (x *testNetwork) turn(from *directorytree.Tree, fn func(r *repo.Repo)) *directorytree.Tree {
 	x.t.Helper()
 	sandbox, err := machine(x.ada).Sandbox(x.t.Context(), from)
 	must.Do(x.t, err)
@@ -103,15 +105,15 @@ type editableTree struct {
 	Tags     []ref.Tag
 }
 
-// edit returns where the tree leads to if only what it says changes.
-func (x *league) edit(change func(t *editableTree)) *directorytree.Tree {
+// edit returns a copy of the current tree as modified by change. It creates no blocks.
+func (x *testNetwork) edit(change func(t *editableTree)) *directorytree.Tree {
 	next := &editableTree{x.at.Service, x.at.Default, slices.Collect(x.at.Branches()), slices.Collect(x.at.Tags())}
 	change(next)
 	return directorytree.NewTree(next.Service, next.Default, next.Branches, next.Tags)
 }
 
-// branch changes one branch of the tree.
-func (x *league) branch(name ref.Name, change func(b *ref.Branch)) *directorytree.Tree {
+// withBranchChanged returns a copy of the current tree in which change has modified one branch.
+func (x *testNetwork) withBranchChanged(name ref.Name, change func(b *ref.Branch)) *directorytree.Tree {
 	return x.edit(func(t *editableTree) {
 		i := slices.IndexFunc(t.Branches, func(b ref.Branch) bool { return b.Name == name })
 		change(&t.Branches[i])
@@ -119,7 +121,7 @@ func (x *league) branch(name ref.Name, change func(b *ref.Branch)) *directorytre
 }
 
 // head returns the head of a branch of the tree.
-func (x *league) head(t *directorytree.Tree, name ref.Name) object.Hash {
+func (x *testNetwork) head(t *directorytree.Tree, name ref.Name) object.Hash {
 	b, known := t.Branch(name)
 	if !known {
 		x.t.Fatalf("no branch %s", name)
@@ -127,8 +129,8 @@ func (x *league) head(t *directorytree.Tree, name ref.Name) object.Hash {
 	return b.Head
 }
 
-// created returns the tree with a new branch from one block to another.
-func (x *league) created(root, head object.Hash) *directorytree.Tree {
+// withNewBranch returns a copy of the current tree with a branch "new" that has the given root and head.
+func (x *testNetwork) withNewBranch(root, head object.Hash) *directorytree.Tree {
 	return x.edit(func(t *editableTree) {
 		info, err := x.ada.Directory(x.t.Context())
 		must.Do(x.t, err)
@@ -137,14 +139,15 @@ func (x *league) created(root, head object.Hash) *directorytree.Tree {
 	})
 }
 
-// write stores what an operation would never make, in ada's repository.
-func (x *league) write(fn func(l *branch.Ledger, w store.Writer)) {
+// write lets fn store forged objects directly in ada's repository.
+func (x *testNetwork) write(fn func(l *branch.Ledger, w store.Writer)) {
 	x.t.Helper()
 	repotest.Forge(x.t, x.w.Paths["ada"], func(w store.Writer) { fn(repotest.Ledger(x.t, x.ada, w), w) })
 }
 
-// forged returns a changed copy of master's next block, which ada has sealed, as its head.
-func (x *league) forged(change func(w store.Writer, h *object.Header)) *directorytree.Tree {
+// withForgedHead makes the next block of master, modifies its header, and has ada seal it again. It returns a
+// tree with that block as the head of master.
+func (x *testNetwork) withForgedHead(change func(w store.Writer, h *object.Header)) *directorytree.Tree {
 	x.t.Helper()
 	next := x.turn(x.at, func(r *repo.Repo) { repotest.Put(x.t, r, "a", "n", 4) })
 	var id object.Hash
@@ -157,11 +160,11 @@ func (x *league) forged(change func(w store.Writer, h *object.Header)) *director
 		sig := repotest.Key("ada").Sign(key.DomainBlock, h.Lineage, id)
 		must.Do(x.t, w.PutSealed(object.KindHeader, id, h.Encode(), sig[:]))
 	})
-	return x.branch("master", func(b *ref.Branch) { b.Head = id })
+	return x.withBranchChanged("master", func(b *ref.Branch) { b.Head = id })
 }
 
-// unauthorised returns master with a block that takes a batch of mallory's, who may only read.
-func (x *league) unauthorised() *directorytree.Tree {
+// withUnauthorisedBatch returns a tree in which the head of master has a batch by mallory, who may only read.
+func (x *testNetwork) withUnauthorisedBatch() *directorytree.Tree {
 	x.t.Helper()
 	ctx := x.t.Context()
 	var block branch.Block
@@ -179,12 +182,12 @@ func (x *league) unauthorised() *directorytree.Tree {
 		block, err = l.Seal(ctx, w, branch.Draft{Branch: head.Branch, Run: run}, repotest.Signer("ada"))
 		must.Do(x.t, err)
 	})
-	return x.branch("master", func(b *ref.Branch) { b.Head = block.ID })
+	return x.withBranchChanged("master", func(b *ref.Branch) { b.Head = block.ID })
 }
 
-// examine has the node say whether ada may lead to a tree. It has to keep it if she may, and to be as
-// it was if not.
-func (x *league) examine(next *directorytree.Tree, by string, from repo.Source) error {
+// examine has the validating node process the tree next as a proposal of the delegate by, and returns the
+// result. It checks that a refused tree leaves the node's disk unchanged.
+func (x *testNetwork) examine(next *directorytree.Tree, by string, from repo.Source) error {
 	x.t.Helper()
 	before := repotest.Snapshot(x.t, x.disk)
 	sandbox, err := machine(x.node).Sandbox(x.t.Context(), x.at)
@@ -196,10 +199,11 @@ func (x *league) examine(next *directorytree.Tree, by string, from repo.Source) 
 	return err
 }
 
-// TestTreesThatNobodyTakes breaks each rule by which trees follow each other, alone.
+// TestTreesThatNobodyTakes breaks each rule for the transition from one tree to the next in isolation, and
+// checks that the proposal is refused.
 func TestTreesThatNobodyTakes(t *testing.T) {
 	t.Parallel()
-	x := newLeague(t)
+	x := newTestNetwork(t)
 	onMaster := func(r *repo.Repo) { repotest.Put(t, r, "a", "n", 9) }
 	parentOf := func(id object.Hash) object.Hash {
 		b, err := repotest.Chain(x.ada).Block(t.Context(), id)
@@ -209,26 +213,26 @@ func TestTreesThatNobodyTakes(t *testing.T) {
 	for name, c := range map[string]struct {
 		next func() *directorytree.Tree
 		by   string // ada if empty
-		want string // in the error
+		want string // a substring of the error
 	}{
 		"a branch is rolled back": {want: "does not descend", next: func() *directorytree.Tree {
-			return x.branch("master", func(b *ref.Branch) { b.Head = parentOf(b.Head) })
+			return x.withBranchChanged("master", func(b *ref.Branch) { b.Head = parentOf(b.Head) })
 		}},
 		"a head that does not descend": {want: "does not descend", next: func() *directorytree.Tree {
-			at := x.branch("master", func(b *ref.Branch) { b.Head = parentOf(parentOf(b.Head)) })
+			at := x.withBranchChanged("master", func(b *ref.Branch) { b.Head = parentOf(parentOf(b.Head)) })
 			next := x.turn(at, onMaster)
-			return x.branch("master", func(b *ref.Branch) { b.Head = x.head(next, "master") })
+			return x.withBranchChanged("master", func(b *ref.Branch) { b.Head = x.head(next, "master") })
 		}},
 		"a block of somebody whose turn it is not": {want: "produced by another delegate", by: "bob", next: func() *directorytree.Tree {
 			return x.turn(x.at, onMaster)
 		}},
 		"a head of another branch": {want: "belongs to another branch", next: func() *directorytree.Tree {
-			next := x.turn(x.at, func(r *repo.Repo) { x.on(r, "merged", func() { onMaster(r) }) })
-			return x.branch("master", func(b *ref.Branch) { b.Head = x.head(next, "merged") })
+			next := x.turn(x.at, func(r *repo.Repo) { x.onBranch(r, "merged", func() { onMaster(r) }) })
+			return x.withBranchChanged("master", func(b *ref.Branch) { b.Head = x.head(next, "merged") })
 		}},
 		"a block by what the Directory said before": {want: "not in effect", next: func() *directorytree.Tree {
 			next := x.turn(x.earlier, onMaster)
-			return x.branch("master", func(b *ref.Branch) { b.Head = x.head(next, "master") })
+			return x.withBranchChanged("master", func(b *ref.Branch) { b.Head = x.head(next, "master") })
 		}},
 		"a block by what the Directory says from now on": {want: "not in effect", next: func() *directorytree.Tree {
 			return x.turn(x.at, func(r *repo.Repo) {
@@ -237,13 +241,13 @@ func TestTreesThatNobodyTakes(t *testing.T) {
 			})
 		}},
 		"a branch with another name": {want: "its ID does not match", next: func() *directorytree.Tree {
-			return x.branch("side", func(b *ref.Branch) { b.Name = "renamed" })
+			return x.withBranchChanged("side", func(b *ref.Branch) { b.Name = "renamed" })
 		}},
 		"a branch with another id": {want: "another branch with the same name", next: func() *directorytree.Tree {
-			return x.branch("side", func(b *ref.Branch) { b.ID[0] ^= 1 })
+			return x.withBranchChanged("side", func(b *ref.Branch) { b.ID[0] ^= 1 })
 		}},
 		"a branch with another root": {want: "only its head may change", next: func() *directorytree.Tree {
-			return x.branch("side", func(b *ref.Branch) { b.Root = b.Head })
+			return x.withBranchChanged("side", func(b *ref.Branch) { b.Root = b.Head })
 		}},
 		"a new branch with a wrong id": {want: "its ID does not match", next: func() *directorytree.Tree {
 			return x.edit(func(t *editableTree) {
@@ -251,11 +255,11 @@ func TestTreesThatNobodyTakes(t *testing.T) {
 			})
 		}},
 		"a new branch that begins with the Directory": {want: "starts at a block of the Directory", next: func() *directorytree.Tree {
-			return x.created(x.at.Service, x.at.Service)
+			return x.withNewBranch(x.at.Service, x.at.Service)
 		}},
 		"a new branch of blocks made aside": {want: "a block that is on no branch", next: func() *directorytree.Tree {
 			aside := x.head(x.turn(x.earlier, onMaster), "master")
-			return x.created(aside, aside)
+			return x.withNewBranch(aside, aside)
 		}},
 		"a tag that moves": {want: "cannot move", next: func() *directorytree.Tree {
 			return x.edit(func(t *editableTree) { t.Tags[0].Block = x.head(x.at, "master") })
@@ -286,10 +290,10 @@ func TestTreesThatNobodyTakes(t *testing.T) {
 			return x.edit(func(t *editableTree) { t.Service = fork.Service })
 		}},
 		"a wrong state": {want: "state", next: func() *directorytree.Tree {
-			return x.forged(func(_ store.Writer, h *object.Header) { h.State = h.Account })
+			return x.withForgedHead(func(_ store.Writer, h *object.Header) { h.State = h.Account })
 		}},
 		"a wrong verdict": {want: "verdict", next: func() *directorytree.Tree {
-			return x.forged(func(w store.Writer, h *object.Header) {
+			return x.withForgedHead(func(w store.Writer, h *object.Header) {
 				b, err := repotest.Chain(x.ada).Body(t.Context(), branch.Block{Header: h})
 				must.Do(t, err)
 				b.Entries[0].Runs[0].Verdict = object.VerdictNoop
@@ -301,9 +305,9 @@ func TestTreesThatNobodyTakes(t *testing.T) {
 				h.Entries = pieces[len(pieces)-1].Hash
 			})
 		}},
-		"a batch of somebody who may only read": {want: "has no write access", next: x.unauthorised},
+		"a batch of somebody who may only read": {want: "has no write access", next: x.withUnauthorisedBatch},
 		"a record that cannot be read": {want: "", next: func() *directorytree.Tree {
-			return x.forged(func(w store.Writer, h *object.Header) {
+			return x.withForgedHead(func(w store.Writer, h *object.Header) {
 				h.Entries = h.Receipts
 			})
 		}},
@@ -322,7 +326,7 @@ func TestTreesThatNobodyTakes(t *testing.T) {
 	repotest.Sound(t, x.node)
 	next := x.turn(x.at, func(r *repo.Repo) {
 		onMaster(r)
-		x.on(r, "another", func() { repotest.Put(t, r, "b", "n", 1) })
+		x.onBranch(r, "another", func() { repotest.Put(t, r, "b", "n", 1) })
 		_, err := r.DeleteBranch(t.Context(), "merged", false)
 		must.Do(t, err)
 		_, err = r.CreateTag(t.Context(), "v2", "", "two")
@@ -334,52 +338,54 @@ func TestTreesThatNobodyTakes(t *testing.T) {
 	repotest.Sound(t, x.node)
 }
 
-// liar is a source that does not say what is there.
-type liar struct {
+// lyingSource is a source whose objects or seals can be replaced with false answers.
+type lyingSource struct {
 	repo.Source
 	get  func(ctx context.Context, h object.Hash) ([]byte, error)
 	seal func(ctx context.Context, h object.Hash) ([]byte, error)
 }
 
-func (l liar) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+func (l lyingSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	if l.get != nil {
 		return l.get(ctx, h)
 	}
 	return l.Source.Get(ctx, h)
 }
 
-func (l liar) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
+func (l lyingSource) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 	if l.seal != nil {
 		return l.seal(ctx, h)
 	}
 	return l.Source.Seal(ctx, h)
 }
 
-// TestSourcesAreNoFaultOfATree has sources lie about a tree that is right: that must not count
-// against it, since a refusal is for good.
+// TestSourcesAreNoFaultOfATree fetches a valid tree from sources that lie. The failure must not mark the tree
+// as invalid, because that verdict is permanent.
 func TestSourcesAreNoFaultOfATree(t *testing.T) {
 	t.Parallel()
-	x := newLeague(t)
+	x := newTestNetwork(t)
 	next := x.turn(x.at, func(r *repo.Repo) {
 		repotest.Put(t, r, "a", "n", 9)
 		_, err := r.CreateTag(t.Context(), "v2", "", "two")
 		must.Do(t, err)
 	})
 	honest := repo.AsRemote(x.ada).Objects()
-	// What another node answers may wrap anything.
+	// An error from another node may wrap any sentinel, even ErrInvalid.
 	refusal := fmt.Errorf("the other side says: %w",
 		fmt.Errorf("%w: %w: %w", directorytree.ErrInvalid, branch.FaultStateRoot, object.ErrMalformed))
 	for name, from := range map[string]repo.Source{
-		"it has nothing":   liar{Source: honest, get: func(context.Context, object.Hash) ([]byte, error) { return nil, store.ErrNotFound }},
-		"it refuses":       liar{Source: honest, get: func(context.Context, object.Hash) ([]byte, error) { return nil, refusal }},
-		"it refuses seals": liar{Source: honest, seal: func(context.Context, object.Hash) ([]byte, error) { return nil, refusal }},
-		"it gives other objects": liar{Source: honest, get: func(ctx context.Context, _ object.Hash) ([]byte, error) {
+		"it has nothing": lyingSource{Source: honest, get: func(context.Context, object.Hash) ([]byte, error) {
+			return nil, store.ErrNotFound
+		}},
+		"it refuses":       lyingSource{Source: honest, get: func(context.Context, object.Hash) ([]byte, error) { return nil, refusal }},
+		"it refuses seals": lyingSource{Source: honest, seal: func(context.Context, object.Hash) ([]byte, error) { return nil, refusal }},
+		"it gives other objects": lyingSource{Source: honest, get: func(ctx context.Context, _ object.Hash) ([]byte, error) {
 			return honest.Get(ctx, x.at.Service)
 		}},
-		"it gives other seals": liar{Source: honest, seal: func(ctx context.Context, _ object.Hash) ([]byte, error) {
+		"it gives other seals": lyingSource{Source: honest, seal: func(ctx context.Context, _ object.Hash) ([]byte, error) {
 			return honest.Seal(ctx, x.at.Service)
 		}},
-		"it gives no seals": liar{Source: honest, seal: func(context.Context, object.Hash) ([]byte, error) { return nil, nil }},
+		"it gives no seals": lyingSource{Source: honest, seal: func(context.Context, object.Hash) ([]byte, error) { return nil, nil }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if err := x.examine(next, "ada", from); err == nil || errors.Is(err, directorytree.ErrInvalid) {
@@ -390,11 +396,11 @@ func TestSourcesAreNoFaultOfATree(t *testing.T) {
 	must.Do(t, x.examine(next, "ada", honest))
 }
 
-// TestVerbsThatOthersWouldRefuse has callers ask a delegate for what no tree may do: they are told, and
-// the rest of the turn is not lost with it.
+// TestVerbsThatOthersWouldRefuse asks a delegate for operations that would make its tree invalid. Each must
+// be refused without discarding the other work of the turn.
 func TestVerbsThatOthersWouldRefuse(t *testing.T) {
 	t.Parallel()
-	x := newLeague(t)
+	x := newTestNetwork(t)
 	sandbox, err := machine(x.ada).Sandbox(t.Context(), x.at)
 	must.Do(t, err)
 	do := func(fn func(r *repo.Repo) error) error {
@@ -426,7 +432,10 @@ func TestVerbsThatOthersWouldRefuse(t *testing.T) {
 		}
 	}
 	must.Do(t, do(func(r *repo.Repo) error { _, err := r.CreateBranch(t.Context(), "more", ""); return err }))
-	must.Do(t, do(func(r *repo.Repo) error { x.on(r, "more", func() { repotest.Put(t, r, "b", "n", 9) }); return nil }))
+	must.Do(t, do(func(r *repo.Repo) error {
+		x.onBranch(r, "more", func() { repotest.Put(t, r, "b", "n", 9) })
+		return nil
+	}))
 	must.Do(t, do(func(r *repo.Repo) error {
 		_, err := r.FoundBranch(t.Context(), "founded", "", "newest")
 		return err
@@ -439,10 +448,10 @@ func TestVerbsThatOthersWouldRefuse(t *testing.T) {
 	must.Do(t, x.examine(next, "ada", repo.AsRemote(x.ada).Objects()))
 }
 
-// TestTurnsHaveALimit has a delegate add as many blocks as it may, and one more.
+// TestTurnsHaveALimit checks that a turn may add the maximum number of blocks, but not one more.
 func TestTurnsHaveALimit(t *testing.T) {
 	t.Parallel()
-	x := newLeagueWithin(t, repo.Limits{TurnBlocks: 3})
+	x := newTestNetworkWithLimits(t, repo.Limits{TurnBlocks: 3})
 	puts := func(n int) *directorytree.Tree {
 		return x.turn(x.at, func(r *repo.Repo) {
 			for i := range n {
@@ -459,7 +468,7 @@ func TestTurnsHaveALimit(t *testing.T) {
 	}
 	aside := func(n int) *directorytree.Tree {
 		root := x.head(puts(n), "master")
-		return x.created(root, root)
+		return x.withNewBranch(root, root)
 	}
 	for name, make := range map[string]func(n int) *directorytree.Tree{
 		"a branch": puts, "the Directory": changes, "a branch that begins with them": aside,
@@ -473,12 +482,12 @@ func TestTurnsHaveALimit(t *testing.T) {
 	}
 }
 
-// TestVerbsLeaveRoomInATurn has callers ask for more than a turn may hold: what was submitted has room in
-// it all the same.
+// TestVerbsLeaveRoomInATurn runs operations until a turn refuses more. The turn must still have room for a
+// block of submitted batches.
 func TestVerbsLeaveRoomInATurn(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	x := newLeagueWithin(t, repo.Limits{TurnBlocks: 3})
+	x := newTestNetworkWithLimits(t, repo.Limits{TurnBlocks: 3})
 	repotest.Submit(t, x.ada, repotest.Draft(t, x.ada, "master", repotest.PutLine("b", 1)))
 	sandbox, err := machine(x.ada).Sandbox(ctx, x.at)
 	must.Do(t, err)

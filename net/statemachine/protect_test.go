@@ -17,8 +17,8 @@ import (
 	"aergo/repo/store"
 )
 
-// protecting returns the tree after a turn in which ada does something, and then protects a branch.
-func (x *league) protecting(name string, before func(r *repo.Repo)) *directorytree.Tree {
+// protecting returns the tree after a turn in which ada calls before and then protects the named branch.
+func (x *testNetwork) protecting(name string, before func(r *repo.Repo)) *directorytree.Tree {
 	return x.turn(x.at, func(r *repo.Repo) {
 		before(r)
 		_, err := r.SetRule(x.t.Context(), proposal.RuleRequest{Branch: name, Approvals: 1})
@@ -26,13 +26,14 @@ func (x *league) protecting(name string, before func(r *repo.Repo)) *directorytr
 	})
 }
 
-// wantFault has the other node examine a tree.
-func (x *league) wantFault(next *directorytree.Tree, want branch.Fault) {
+// wantFault has the validating node process a tree, and checks that it is refused with the given fault. An
+// empty fault means that the tree must be accepted.
+func (x *testNetwork) wantFault(next *directorytree.Tree, want branch.Fault) {
 	x.t.Helper()
 	sandbox, err := machine(x.node).Sandbox(x.t.Context(), x.at)
 	must.Do(x.t, err)
 
-	ada, err := repo.Open(x.w.Paths["ada"], x.w.Options("ada")) // which sees what was forged
+	ada, err := repo.Open(x.w.Paths["ada"], x.w.Options("ada")) // reopened to see forged objects
 	must.Do(x.t, err)
 	defer ada.Close()
 	err = sandbox.ProcessProposal(x.t.Context(), next, repotest.Key("ada").Public(), repo.AsRemote(ada).Objects())
@@ -43,10 +44,10 @@ func (x *league) wantFault(next *directorytree.Tree, want branch.Fault) {
 
 func TestDelegatesKeepProtectedBranches(t *testing.T) {
 	t.Parallel()
-	x := newLeague(t)
+	x := newTestNetwork(t)
 	nothing := func(*repo.Repo) {}
 
-	// A rule that begins elsewhere than at the head would lock its branch.
+	// A protection rule must start at the branch's head. Otherwise the branch could never move again.
 	moved := x.protecting("master", func(r *repo.Repo) { repotest.Put(t, r, "a", "n", 4) })
 	x.wantFault(moved, "")
 	x.wantFault(x.edit(func(t *editableTree) { t.Service = moved.Service }), chain.FaultProtected)
@@ -58,7 +59,7 @@ func TestDelegatesKeepProtectedBranches(t *testing.T) {
 		t.Branches = slices.DeleteFunc(t.Branches, func(b ref.Branch) bool { return b.Name == "merged" })
 	}), chain.FaultProtected)
 
-	// A delegate commits on it past all checks of her own.
+	// The delegate commits directly on the protected branch, bypassing its own checks.
 	var made object.Hash
 	x.write(func(l *branch.Ledger, w store.Writer) {
 		b, _ := x.at.Branch("merged")
@@ -74,5 +75,5 @@ func TestDelegatesKeepProtectedBranches(t *testing.T) {
 		must.Do(t, err)
 		made = block.ID
 	})
-	x.wantFault(x.branch("merged", func(b *ref.Branch) { b.Head = made }), chain.FaultUnapproved)
+	x.wantFault(x.withBranchChanged("merged", func(b *ref.Branch) { b.Head = made }), chain.FaultUnapproved)
 }

@@ -15,23 +15,23 @@ import (
 	"aergo/repo/object"
 )
 
-// without is a source that lacks some objects.
-type without struct {
+// partialSource is a source that lacks some objects.
+type partialSource struct {
 	repo.Source
 	lacks map[object.Hash]bool
 }
 
 // Get implements Source.
-func (s without) Get(ctx context.Context, h object.Hash) ([]byte, error) {
+func (s partialSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	if s.lacks[h] {
 		return nil, fmt.Errorf("%s was asked for, and had been relayed", h.Short())
 	}
 	return s.Source.Get(ctx, h)
 }
 
-// delegateAt founds a network in which ada is the only delegate, and returns her repository and a sandbox
-// on it.
-func delegateAt(w *repotest.World, path string) (*repo.Repo, *statemachine.Sandbox) {
+// newSoleDelegate founds a network in which ada is the only delegate, and returns its repository and a
+// sandbox on it.
+func newSoleDelegate(w *repotest.World, path string) (*repo.Repo, *statemachine.Sandbox) {
 	w.T.Helper()
 	r := w.Init(path, "ada")
 	repotest.Apply(w.T, r, repotest.PutLine("first", 1))
@@ -46,12 +46,12 @@ func delegateAt(w *repotest.World, path string) (*repo.Repo, *statemachine.Sandb
 	return r, sandbox
 }
 
-// TestRelayedBatches has a delegate take what others have accepted, once each, and another one
-// execute the block without asking for the batches that were relayed to it.
+// TestRelayedBatches checks that a delegate includes each batch that other nodes have relayed exactly once,
+// and that another node can execute the block without fetching the batches that were relayed to it.
 func TestRelayedBatches(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
-	r, sandbox := delegateAt(w, "origin")
+	r, sandbox := newSoleDelegate(w, "origin")
 	ours, theirs, bad := repotest.Draft(t, r, "master", repotest.PutLine("ours", 1)),
 		repotest.Draft(t, r, "master", repotest.PutLine("theirs", 1)), repotest.Draft(t, r, "master", repotest.PutLine("bad", 1))
 	bad.Seal = theirs.Seal
@@ -78,16 +78,16 @@ func TestRelayedBatches(t *testing.T) {
 	machine(other).AddRelayed([]repo.Submission{theirs, bad, ours})
 	there, err := machine(other).Sandbox(t.Context(), before)
 	must.Do(t, err)
-	must.Do(t, there.ProcessProposal(t.Context(), after, repotest.Key("ada").Public(), without{repo.AsRemote(r).Objects(), lacks}))
+	must.Do(t, there.ProcessProposal(t.Context(), after, repotest.Key("ada").Public(), partialSource{repo.AsRemote(r).Objects(), lacks}))
 }
 
-// Whoever tells a node of batches without end fills no memory: the newest are kept, as far as there is
-// room, and none makes way for one that nobody may submit.
+// The memory for relayed batches is bounded. The newest batches that fit are kept, and a batch that is too
+// large to be submitted evicts none.
 func TestRelayedBatchesHaveALimit(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
 	w.Opts.Limits = repo.Limits{RelayedBytes: 5000}
-	r, sandbox := delegateAt(w, "origin")
+	r, sandbox := newSoleDelegate(w, "origin")
 	large := repotest.Draft(t, r, "master", repotest.PutLine("large", 1))
 	large.Chunks = [][]byte{make([]byte, repo.MaxSubmissionBytes)}
 	machine(r).AddRelayed([]repo.Submission{repotest.Draft(t, r, "master", repotest.PutLine("small", 1)), large})
@@ -108,12 +108,12 @@ func TestRelayedBatchesHaveALimit(t *testing.T) {
 	repotest.WantField(t, r, "5", "text", fmt.Sprintf("%q", strings.Repeat("x", 2000)))
 }
 
-// Batches that were signed for another repository take no room from those for this one.
+// Relayed batches that were signed for another repository must not use up a turn's capacity.
 func TestRelayedBatchesOfAnotherRepository(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
-	elsewhere, _ := delegateAt(w, "elsewhere")
-	r, sandbox := delegateAt(w, "origin")
+	elsewhere, _ := newSoleDelegate(w, "elsewhere")
+	r, sandbox := newSoleDelegate(w, "origin")
 	var lines []string
 	for i := range 1 << 10 {
 		lines = append(lines, repotest.PutLine(fmt.Sprint(i), i))
@@ -126,12 +126,12 @@ func TestRelayedBatchesOfAnotherRepository(t *testing.T) {
 	}
 }
 
-// A final block drops its relayed batches and no others. A relayed batch whose chunk or signature is not the
-// author's is not stored with the block: it comes from the proposer.
+// Finalizing a block drops the relayed batches that it contains, and no others. If the relayed copy of a
+// batch has a wrong chunk or signature, the node stores the proposer's copy instead.
 func TestFinalBlocksDropRelayedBatches(t *testing.T) {
 	t.Parallel()
 	w, ctx := repotest.NewWorld(t), t.Context()
-	r, sandbox := delegateAt(w, "origin")
+	r, sandbox := newSoleDelegate(w, "origin")
 	draft := func(key string) repo.Submission { return repotest.Draft(t, r, "master", repotest.PutLine(key, 1)) }
 	whole, chunk, seal, later := draft("whole"), draft("chunk"), draft("seal"), draft("later")
 	other, _, err := repo.Replicate(ctx, w.Folder(), w.Options("bob", "other"), "origin", 0)

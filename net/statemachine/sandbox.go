@@ -22,26 +22,27 @@ import (
 	"aergo/repo/ref"
 )
 
-// Sandbox is the repository as it stands at some tree, whatever its own refs say. Changes in it move refs in
-// memory only, and write new objects to the repository's store. So delegates make and check blocks by the
-// same code as everybody else, and nothing has to be undone if the others decide against a block.
+// Sandbox is a view of the repository at some tree, regardless of the repository's own refs. Changes in it
+// move refs only in memory, and write new objects to the repository's store. So delegates make and check
+// blocks with the same code as any other user, and nothing has to be undone if the other delegates reject a
+// block.
 //
-// It is used by one goroutine. After an error it is in no defined state, and has to be replaced.
+// A Sandbox is not safe for concurrent use. After an error its state is undefined, and it must be replaced.
 type Sandbox struct {
 	home *plumbing.Repository
 	repo *plumbing.Repository // home's objects, with refs in memory
 	at   *directorytree.Tree
 	uses int // calls of MoveTo since the files in memory were made
 
-	erasing  []ref.Tag               // that may hold erasures which are not final here, see IsErasing
+	erasing  []ref.Tag               // tags of erasures that may not be final here; see IsErasing
 	due      []governance.SystemCall // see SetDue
 	seated   []key.Public            // see SetSeated
 	payments []payment               // for the operations of this turn
 
-	refs      *directorytree.Tree // the refs when current has last read them
+	refs      *directorytree.Tree // the refs as current last read them
 	edited    []ref.Name          // refs that may have changed since then
 	headTimes map[object.Hash]uint64
-	pace      blockSizer
+	sizer     blockSizer
 	isSerial  map[object.Hash]bool // by waiting batch; see sortByTips
 }
 
@@ -51,10 +52,10 @@ func (m Machine) Sandbox(ctx context.Context, at *directorytree.Tree) (*Sandbox,
 	return s, s.MoveTo(ctx, at)
 }
 
-// MoveTo moves the sandbox to another tree, and so discards what it holds besides. The error wraps ErrAbsent
-// if the tree names blocks that are not here.
+// MoveTo moves the sandbox to another tree, and discards the turn's due calls and payments. The error wraps
+// ErrAbsent if the tree names blocks that are not in the repository.
 func (s *Sandbox) MoveTo(ctx context.Context, to *directorytree.Tree) error {
-	// The operation log in memory grows with each use.
+	// Start afresh periodically, because the in-memory operation log grows with each use.
 	if s.repo == nil || s.uses == s.home.Opts.Limits.SandboxUses {
 		if err := s.clear(ctx, to); err != nil {
 			return err
@@ -86,7 +87,8 @@ func (s *Sandbox) MoveTo(ctx context.Context, to *directorytree.Tree) error {
 	return nil
 }
 
-// clear makes new files in memory, without branches and tags, and with the Directory of a tree.
+// clear replaces the sandbox's in-memory files with fresh ones. Afterwards the sandbox has no branches or
+// tags, and has the Directory of the given tree.
 func (s *Sandbox) clear(ctx context.Context, to *directorytree.Tree) error {
 	var err error
 	if s.repo, err = s.home.Overlay(ctx, &overlay{Filesystem: s.home.FS, memory: memfs.New()}, s.datedHeads); err != nil {
@@ -143,7 +145,7 @@ func (s *Sandbox) setRefs(ctx context.Context, to *directorytree.Tree, change *d
 	return refs.SetHead(ctx, now, ref.Head{Branch: to.Default})
 }
 
-// commit makes the sandbox's present refs the tree that it stands at, and returns that.
+// commit sets the sandbox's tree to its current refs, and returns that tree.
 func (s *Sandbox) commit(ctx context.Context) (*directorytree.Tree, error) {
 	next, err := s.current(ctx)
 	if err != nil {
@@ -157,8 +159,8 @@ func (s *Sandbox) commit(ctx context.Context) (*directorytree.Tree, error) {
 	return s.at, nil
 }
 
-// current returns the tree that the sandbox's refs stand for. It reads those that have changed since its last
-// call.
+// current returns the tree that the sandbox's refs represent. It rereads only the refs that have changed
+// since the last call.
 func (s *Sandbox) current(ctx context.Context) (*directorytree.Tree, error) {
 	refs, c := s.repo.Refs, directorytree.Change{Service: s.repo.Config().DirectoryHead(), Default: s.at.Default}
 	s.edited = append(s.edited, refs.Edited()...)
@@ -212,19 +214,20 @@ func (s *Sandbox) datedHeads(ctx context.Context, l *branch.Ledger) ([]plumbing.
 	return out, nil
 }
 
-// overlay is a repository's folder, in which the files that change with every operation lie in memory.
+// overlay is a repository's folder with an in-memory replacement for the files that change with every
+// operation.
 type overlay struct {
 	billy.Filesystem
 	memory billy.Filesystem
 }
 
-// inMemory lists the files and folders at the top of the repository that lie in memory.
+// inMemory lists the top-level files and folders that an overlay holds in memory.
 var inMemory = [...]string{
 	plumbing.RefsFolder, plumbing.PoolsFolder, plumbing.InboxesFolder, plumbing.OperationsFile,
 	plumbing.OperationsNote, plumbing.IntentFile, plumbing.ConfigFile,
 }
 
-// fsFor returns the file system that a file lies in.
+// fsFor returns the file system that holds the named file.
 func (o *overlay) fsFor(name string) billy.Filesystem {
 	first, _, _ := strings.Cut(strings.TrimPrefix(path.Clean("/"+name), "/"), "/")
 	if slices.Contains(inMemory[:], strings.TrimSuffix(first, ".new")) {

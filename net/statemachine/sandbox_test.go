@@ -10,15 +10,15 @@ import (
 	"github.com/go-git/go-billy/v5/memfs"
 )
 
-// A delegate makes blocks for years on one sandbox, whose log of operations must not grow as long.
+// A delegate may use one sandbox for years, so the sandbox's operation log must not grow without bound.
 func TestSandboxesBeginAnew(t *testing.T) {
 	t.Parallel()
 	opts := repotest.Options(t)
 	opts.Limits = repo.Limits{SandboxUses: 3}
 	f := newFollowerWith(t, memfs.New(), opts, 1)
 	for i := range 10 {
-		f.make(i + 2)
-		f.follow()
+		f.makeBlock(i + 2)
+		f.finalize()
 		operations := 0
 		refusal, err := f.sandbox.Execute(t.Context(), f.repo, func(r *repo.Repo) error {
 			for _, err := range r.Operations(t.Context()) {

@@ -48,8 +48,9 @@ func (t *transition) checkVoters(ctx context.Context) error {
 	return nil
 }
 
-// CountOrigins returns how many batches of a valid turn name each server as their origin. Batches that come
-// by a merge were counted on the branch to which they were submitted.
+// CountOrigins returns, for each server, how many batches of a valid turn name that server as their origin.
+// It skips batches that a merge brings in, since they were counted on the branch to which they were
+// submitted.
 func (m Machine) CountOrigins(ctx context.Context, from, to *directorytree.Tree) (map[key.Public]uint64, error) {
 	l, err := m.Inside().Ledger(ctx)
 	if err != nil {
@@ -77,7 +78,8 @@ func (m Machine) CountOrigins(ctx context.Context, from, to *directorytree.Tree)
 
 func (b *newBlock) countOrigins(counts map[key.Public]uint64) {
 	for i, batch := range b.batches {
-		// A batch may be spread over several entries or blocks, and counts with its first transaction.
+		// A batch may be spread over several entries or blocks. Count it only in the entry that holds its
+		// first transaction.
 		entry := &b.body.Entries[i]
 		if entry.Order != 0 || len(entry.Runs) == 0 || entry.Runs[0].First != 0 {
 			continue

@@ -15,10 +15,11 @@ import (
 	"aergo/repo/object"
 )
 
-// TestOnlyTheDelegatesVote has ada, the only delegate, name another candidate as the voter of her proposal.
+// TestOnlyTheDelegatesVote checks that an amendment is refused if it lists a candidate without a seat as a
+// voter.
 func TestOnlyTheDelegatesVote(t *testing.T) {
 	t.Parallel()
-	x := newGovernedLeague(t, clockSource)
+	x := newGovernedNetwork(t, clockSource)
 	cyd := repotest.Key("cyd").Public()
 	x.finalize(x.turn(x.at, func(r *repo.Repo) {
 		x.w.Change(r, directory.Change{Add: &directory.Identity{Name: "cyd", Kind: directory.Server, Key: cyd}},

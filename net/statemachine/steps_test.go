@@ -11,8 +11,8 @@ import (
 	"aergo/repo"
 )
 
-// TestDelegatesKeepToTheLimitOfSteps has a batch wait in front that fits no block any more, and would fill a
-// turn.
+// TestDelegatesKeepToTheLimitOfSteps lowers the step limit while a large batch, which would fill a turn, is
+// first in the queue. That batch then fits no block, and must not hold up the batches behind it.
 func TestDelegatesKeepToTheLimitOfSteps(t *testing.T) {
 	t.Parallel()
 	ctx, w := t.Context(), repotest.NewWorld(t)

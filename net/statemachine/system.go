@@ -16,17 +16,19 @@ import (
 	"aergo/repo/store"
 )
 
-// The network calls the hooks of its governor by system batches. They are all in the turn's last block of the
-// default branch, the system block, which also has the turn's submissions for that branch.
+// The network calls the functions (hooks) of its governor contract through batches of its own, the system
+// batches. They are all in the system block, the turn's last block on the default branch, which also holds
+// the turn's submissions for that branch.
 //
-// The invariant is that a hook runs on the default branch only when it is due. So transition recomputes the
-// system batches of the system block, and refuses all others there. Any other branch may get a system batch
-// only by a merge, and only one that the default branch has: the call then runs again on that branch's copy
-// of the tables, which keeps later calls from conflicting, and has no way back.
+// The invariant is that a hook runs on the default branch only when it is due. So [transition] recomputes the
+// system batches of the system block, and rejects any other system batch on that branch. Another branch may
+// receive a system batch only by a merge, and only if the default branch has that batch. The call then runs
+// again on that branch's copy of the tables, which prevents conflicts with later calls. The repeated call
+// cannot be merged back into the default branch.
 
-// SetDue sets the system calls that the turn after the sandbox's tree has to make, until the next MoveTo. The
-// producer and the validators of a turn must set the same. A turn that enacts an amendment or erases values
-// makes none, so the calls stay due.
+// SetDue sets the system calls that the turn after the sandbox's tree must make, until the next MoveTo. The
+// producer and the validators of a turn must set the same calls. A turn that enacts an amendment or erases
+// values makes no system calls, so they stay due.
 func (s *Sandbox) SetDue(calls []governance.SystemCall) { s.due = calls }
 
 // newBlock is a block of a turn, with the batch of each entry.
@@ -59,8 +61,8 @@ func (b *newBlock) isOnlySystem() bool {
 		!slices.ContainsFunc(b.batches, func(batch branch.Batch) bool { return !batch.IsSystem() })
 }
 
-// checkSystemEntries checks the system batches of a new block other than the system block: they come by a
-// merge from the default branch.
+// checkSystemEntries checks that the system batches of a new block, which is not the system block, come from
+// the default branch by a merge.
 func (t *transition) checkSystemEntries(ctx context.Context, b *newBlock) error {
 	governed, _ := t.from.Branch(t.from.Default)
 	for i, batch := range b.batches {
@@ -82,8 +84,8 @@ func (t *transition) checkSystemEntries(ctx context.Context, b *newBlock) error 
 	return nil
 }
 
-// checkSystemCalls checks that the turn has the system batches that are due, and no others. It follows
-// check, and needs the records of the change's tags.
+// checkSystemCalls checks that the turn has the system batches that are due, and no others. It must be called
+// after t.check, and needs the stored objects of the change's tags.
 func (t *transition) checkSystemCalls(ctx context.Context, change *directorytree.Change) error {
 	governed, _ := t.to.Branch(t.from.Default)
 	var system *newBlock
@@ -125,9 +127,10 @@ func (t *transition) checkSystemCalls(ctx context.Context, change *directorytree
 	return err
 }
 
-// isBeforeErasure reports whether this node has applied an erasure that comes after the turn, as a node does
-// that catches up. The erasure has changed the sizes of batches, so the turn's bill cannot be recomputed. It
-// need not be: the erasure is final, so the turn is final too, or never will be.
+// isBeforeErasure reports whether this node has already applied an erasure that comes after the turn, which
+// happens when a node catches up. The erasure has changed the sizes of batches, so the turn's fees cannot be
+// recomputed. That is harmless: the erasure is final, so the turn is either final too, or will never become
+// final.
 func (t *transition) isBeforeErasure() bool {
 	applied, earlier := t.repo.Erasures(), 0
 	for tag := range t.from.Tags() {
@@ -146,7 +149,7 @@ type systemCheck struct {
 	block   *newBlock    // nil if the turn has no system block
 }
 
-// runWithFees is run with the bill of a change.
+// runWithFees computes the fees of a change, and calls c.run with the resulting bill.
 func (c systemCheck) runWithFees(ctx context.Context, change *directorytree.Change) error {
 	payments, err := c.readPayments(c.block)
 	if err != nil {
@@ -159,8 +162,8 @@ func (c systemCheck) runWithFees(ctx context.Context, change *directorytree.Chan
 	return c.run(ctx, c.due, fees.MakeBill(m.items))
 }
 
-// run checks that the system block opens with the reserves of a bill and the due calls, closes with the rest
-// of the bill, and has no other system batch.
+// run checks the system batches of the system block. The first must reserve the funds for bill and make the
+// calls in due. The last must make the remaining calls of bill. The block must have no other system batch.
 func (c systemCheck) run(ctx context.Context, due []governance.SystemCall, bill fees.Bill) error {
 	governed, _ := c.to.Branch(c.from.Default)
 	b := &newBlock{}
@@ -201,7 +204,7 @@ func (c systemCheck) run(ctx context.Context, due []governance.SystemCall, bill 
 	return c.checkFunds(ctx, after, bill.Late)
 }
 
-// filterChargeable returns a bill, or an empty one if the governor lacks its hooks in a state.
+// filterChargeable returns bill, or an empty bill if the governor lacks its fee hooks in the given state.
 func (c systemCheck) filterChargeable(ctx context.Context, in state.Tree, bill fees.Bill) (fees.Bill, error) {
 	if len(bill.Held)+len(bill.Late) == 0 {
 		return bill, nil
@@ -212,8 +215,9 @@ func (c systemCheck) filterChargeable(ctx context.Context, in state.Tree, bill f
 	return bill, nil
 }
 
-// checkBatch checks that an entry of the system block has those of some calls whose functions exist in a
-// state. It returns 1, or 0 if there are none and so no entry.
+// checkBatch checks that an entry of the system block is the system batch for calls, leaving out calls whose
+// functions do not exist in the given state. It returns the number of entries that it has checked: 1, or 0 if
+// no call remains.
 func (c systemCheck) checkBatch(
 	ctx context.Context, entry int, in state.Tree, parent branch.Block, calls []governance.SystemCall,
 ) (entries int, err error) {
@@ -234,7 +238,8 @@ func (c systemCheck) checkBatch(
 	return 1, nil
 }
 
-// checkFunds checks that no group was refused for lack of funds in a state.
+// checkFunds fails if, in the given state, a payer lacks the funds for one of the groups of fees, so that the
+// governor has refused that group.
 func (c systemCheck) checkFunds(ctx context.Context, in state.Tree, groups []fees.Group) error {
 	short, err := c.tariff.FindShortfalls(ctx, in, groups)
 	if err == nil && len(short) > 0 {

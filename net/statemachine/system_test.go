@@ -23,21 +23,21 @@ import (
 	"aergo/table/value"
 )
 
-// newGovernedLeague returns a league whose only delegate is ada, in which bob and mallory may write, and
-// whose governor has a source.
-func newGovernedLeague(t *testing.T, source string) *league {
+// newGovernedNetwork returns a test network whose only delegate is ada, in which bob and mallory may write,
+// and whose governor contract has the given source.
+func newGovernedNetwork(t *testing.T, source string) *testNetwork {
 	t.Helper()
-	return newLeagueOf(t, func(r *repo.Repo) {
+	return newNetworkWithContracts(t, func(r *repo.Repo) {
 		_, err := r.SetContract(t.Context(), "governor", []byte(source))
 		must.Do(t, err)
 	})
 }
 
-// newLeagueOf is newGovernedLeague with a function that sets the contracts.
-func newLeagueOf(t *testing.T, setContracts func(r *repo.Repo)) *league {
+// newNetworkWithContracts is like newGovernedNetwork, but calls setContracts to install the contracts.
+func newNetworkWithContracts(t *testing.T, setContracts func(r *repo.Repo)) *testNetwork {
 	t.Helper()
 	w := repotest.NewWorld(t)
-	x := &league{t: t, w: w, ada: w.Init("ada", "ada")}
+	x := &testNetwork{t: t, w: w, ada: w.Init("ada", "ada")}
 	setContracts(x.ada)
 	repotest.Commit(t, x.ada, "A governor")
 	w.Change(x.ada, repotest.Added("bob"), repotest.Added("mallory"),
@@ -64,15 +64,15 @@ func newLeagueOf(t *testing.T, setContracts func(r *repo.Repo)) *league {
 }
 
 // sandbox returns the sandbox of ada's next turn.
-func (x *league) sandbox() *statemachine.Sandbox {
+func (x *testNetwork) sandbox() *statemachine.Sandbox {
 	x.t.Helper()
 	sandbox, err := machine(x.ada).Sandbox(x.t.Context(), x.at)
 	must.Do(x.t, err)
 	return sandbox
 }
 
-// prepare returns the tree that ada proposes if some calls are due.
-func (x *league) prepare(due ...governance.SystemCall) *directorytree.Tree {
+// prepare returns the tree that ada proposes when the given system calls are due.
+func (x *testNetwork) prepare(due ...governance.SystemCall) *directorytree.Tree {
 	x.t.Helper()
 	sandbox := x.sandbox()
 	sandbox.SetDue(due)
@@ -81,21 +81,22 @@ func (x *league) prepare(due ...governance.SystemCall) *directorytree.Tree {
 	return next
 }
 
-// validate returns the other node's answer to ada's proposal if some calls are due.
-func (x *league) validate(next *directorytree.Tree, due ...governance.SystemCall) error {
+// validate has the other node process ada's proposal when the given system calls are due, and returns the
+// result.
+func (x *testNetwork) validate(next *directorytree.Tree, due ...governance.SystemCall) error {
 	x.t.Helper()
 	sandbox, err := machine(x.node).Sandbox(x.t.Context(), x.at)
 	must.Do(x.t, err)
 	sandbox.SetDue(due)
 
-	ada, err := repo.Open(x.w.Paths["ada"], x.w.Options("ada")) // which sees what was forged
+	ada, err := repo.Open(x.w.Paths["ada"], x.w.Options("ada")) // reopened to see forged objects
 	must.Do(x.t, err)
 	defer ada.Close()
 	return sandbox.ProcessProposal(x.t.Context(), next, repotest.Key("ada").Public(), repo.AsRemote(ada).Objects())
 }
 
 // finalize has the other node accept ada's proposal, and makes it final on both nodes.
-func (x *league) finalize(next *directorytree.Tree, due ...governance.SystemCall) {
+func (x *testNetwork) finalize(next *directorytree.Tree, due ...governance.SystemCall) {
 	x.t.Helper()
 	must.Do(x.t, x.validate(next, due...))
 	for _, r := range []*repo.Repo{x.ada, x.node} {
@@ -122,7 +123,7 @@ func tick(amount uint64) governance.SystemCall {
 	return governance.SystemCall{Function: "tick", Args: [][]byte{value.AppendUint(nil, amount)}, Steps: 500_000}
 }
 
-func (x *league) wantTicks(r *repo.Repo, want string) {
+func (x *testNetwork) wantTicks(r *repo.Repo, want string) {
 	x.t.Helper()
 	if got := repotest.Field(x.t, r, "ticks", "all", "n"); got != want {
 		x.t.Errorf("%s ticks, want %s", got, want)
@@ -131,7 +132,7 @@ func (x *league) wantTicks(r *repo.Repo, want string) {
 
 func TestTurnHasExactlyTheSystemCallsThatAreDue(t *testing.T) {
 	t.Parallel()
-	x := newGovernedLeague(t, clockSource)
+	x := newGovernedNetwork(t, clockSource)
 	ticked := x.prepare(tick(1))
 	plain := x.turn(x.at, func(r *repo.Repo) { repotest.Put(t, r, "a", "n", 1) })
 	tagged := x.turn(x.at, func(r *repo.Repo) {
@@ -157,7 +158,7 @@ func TestTurnHasExactlyTheSystemCallsThatAreDue(t *testing.T) {
 
 func TestFailedSystemCallsStopNothing(t *testing.T) {
 	t.Parallel()
-	x := newGovernedLeague(t, clockSource)
+	x := newGovernedNetwork(t, clockSource)
 	x.finalize(x.turn(x.at, func(r *repo.Repo) {
 		x.w.Change(r, directory.Change{Limit: &directory.Limit{Name: directory.BlockSteps, Steps: 1000}})
 		_, err := r.SetRule(t.Context(), proposal.RuleRequest{Branch: "master", Approvals: 1})
@@ -172,7 +173,7 @@ func TestFailedSystemCallsStopNothing(t *testing.T) {
 
 func TestSystemCallsShareTheBlockOfSubmissions(t *testing.T) {
 	t.Parallel()
-	x := newGovernedLeague(t, clockSource)
+	x := newGovernedNetwork(t, clockSource)
 	repotest.Submit(t, x.ada, repotest.Draft(t, x.ada, "master", repotest.PutLine("a", 1)))
 	repotest.Submit(t, x.ada, repotest.DraftCalls(t, x.ada, "master", `{"call":"governor.tick","args":[5]}`))
 	before := repotest.Head(t, x.ada)
@@ -187,9 +188,9 @@ func TestSystemCallsShareTheBlockOfSubmissions(t *testing.T) {
 
 func TestOnlyTheNetworkMakesSystemCalls(t *testing.T) {
 	t.Parallel()
-	x := newGovernedLeague(t, clockSource)
+	x := newGovernedNetwork(t, clockSource)
 	ctx := t.Context()
-	x.finalize(x.turn(x.at, func(r *repo.Repo) { x.on(r, "side", func() { repotest.Put(t, r, "side", "n", 1) }) }))
+	x.finalize(x.turn(x.at, func(r *repo.Repo) { x.onBranch(r, "side", func() { repotest.Put(t, r, "side", "n", 1) }) }))
 
 	submitted := repotest.Resign(t, "ada", repotest.DraftCalls(t, x.ada, "master", `{"call":"governor.tick","args":[5]}`),
 		func(b *object.Batch) { b.Extensions = []object.Extension{{ID: object.ExtensionSystem, Critical: true}} })
@@ -214,7 +215,7 @@ func TestOnlyTheNetworkMakesSystemCalls(t *testing.T) {
 		forged, err = l.Seal(ctx, w, branch.Draft{Branch: side.ID, Run: run}, repotest.Signer("ada"))
 		must.Do(t, err)
 	})
-	next := x.branch("side", func(b *ref.Branch) { b.Head = forged.ID })
+	next := x.withBranchChanged("side", func(b *ref.Branch) { b.Head = forged.ID })
 	if err := x.validate(next); !errors.Is(err, directorytree.ErrInvalid) || !strings.Contains(err.Error(), "has not made") {
 		t.Errorf("a system call on a side branch: %v", err)
 	}
@@ -222,13 +223,13 @@ func TestOnlyTheNetworkMakesSystemCalls(t *testing.T) {
 
 func TestMergesRepeatSystemCallsOnlyAwayFromTheDefaultBranch(t *testing.T) {
 	t.Parallel()
-	x := newGovernedLeague(t, clockSource)
+	x := newGovernedNetwork(t, clockSource)
 	ctx := t.Context()
-	x.finalize(x.turn(x.at, func(r *repo.Repo) { x.on(r, "side", func() { repotest.Put(t, r, "side", "n", 1) }) }))
+	x.finalize(x.turn(x.at, func(r *repo.Repo) { x.onBranch(r, "side", func() { repotest.Put(t, r, "side", "n", 1) }) }))
 	x.finalize(x.prepare(tick(1)), tick(1))
 
 	x.finalize(x.turn(x.at, func(r *repo.Repo) {
-		x.on(r, "side", func() {
+		x.onBranch(r, "side", func() {
 			merged, err := r.Merge(ctx, repo.MergeRequest{Source: "master", Strict: true})
 			if err != nil || len(merged.Excluded) > 0 {
 				t.Fatalf("%+v, %v", merged, err)

@@ -25,14 +25,14 @@ type transition struct {
 	ledger    *branch.Ledger
 	from, to  *directorytree.Tree
 	producer  key.Public // the delegate whose turn it is
-	maxBlocks int        // new blocks on one branch
+	maxBlocks int        // the limit on new blocks per branch
 	due       []governance.SystemCall
 	seated    []key.Public // see Sandbox.SetSeated
 	// isUnfinished is set if the producer is yet to add submissions and the system block.
 	isUnfinished bool
 
-	blocks       []*newBlock // of all branches and of the Directory, collected by check
-	transactions uint64      // in those blocks
+	blocks       []*newBlock // the new blocks of all branches and of the Directory, collected by check
+	transactions uint64      // the number of transactions in blocks
 }
 
 // check returns an error that wraps directorytree.ErrInvalid if the change breaks a rule, or
@@ -81,8 +81,9 @@ func (t *transition) checkChains(ctx context.Context, change *directorytree.Chan
 	return t.checkBlocks(ctx, change.Service, t.from.Service, object.Hash{})
 }
 
-// checkProtected checks that protected branches stay, and that a new rule begins at the head of its branch.
-// The blocks that such a branch gets cite the Directory in force, and have been held to it.
+// checkProtected checks that protected branches still exist, and that a new rule begins at the head of its
+// branch. New blocks on such a branch cite the Directory in force, and have already been validated against
+// it.
 func (t *transition) checkProtected(ctx context.Context) error {
 	d, err := t.ledger.DirectoryAt(ctx, t.to.Service)
 	if err != nil {
@@ -116,7 +117,8 @@ func (t *transition) checkBranch(ctx context.Context, b ref.Branch) error {
 }
 
 func (t *transition) checkNewBranch(ctx context.Context, b ref.Branch) error {
-	// Only branches from before the network was founded may begin with a block of their own.
+	// A new branch's ID must be derived from its root, name and nonce. Only branches from before the network
+	// was founded may begin with a block of their own instead.
 	if b.ID != object.BranchID(t.ledger.Directory.Genesis, b.Root, string(b.Name), b.Nonce) {
 		return fmt.Errorf("%w: its ID does not match its root and name", directorytree.ErrInvalid)
 	}
@@ -143,9 +145,9 @@ func (t *transition) checkNewBranch(ctx context.Context, b ref.Branch) error {
 	return t.checkBlocks(ctx, b.Head, b.Root, b.ID)
 }
 
-// checkRoot checks that a new branch begins on a branch or tag, with a block of this turn, or with one from
-// before the network was founded. Otherwise a delegate could make blocks in secret that cite an outdated
-// Directory, and begin a branch with those.
+// checkRoot checks the root of a new branch. The root must be reachable from a branch or tag, be a block of
+// this turn, or predate the founding of the network. Otherwise a delegate could secretly make blocks that
+// cite an outdated Directory, and start a branch on them.
 func (t *transition) checkRoot(ctx context.Context, root branch.Block) error {
 	at := root
 	for n := 0; n < t.maxBlocks && at.Producer.Key == t.producer && at.Directory == t.from.Service && !at.Parent.IsZero(); n++ {
@@ -166,9 +168,9 @@ func (t *transition) checkRoot(ctx context.Context, root branch.Block) error {
 		"nothing was changed; start the branch at a commit that is on one of the network's branches; aergo log shows them")
 }
 
-// checkBlocks checks the blocks of a branch after one block up to a new head: the delegate whose turn it is
-// has made them all, and they cite the Directory as it was before the turn. The branch of the Directory has
-// the zero id.
+// checkBlocks checks the blocks of the branch id from the block after, exclusive, up to head. The delegate
+// whose turn it is must have made them all, and they must cite the Directory as it was before the turn. The
+// Directory's own branch has the zero id.
 func (t *transition) checkBlocks(ctx context.Context, head, after, id object.Hash) error {
 	start, err := t.ledger.Block(ctx, after)
 	if err != nil {
@@ -200,7 +202,7 @@ func (t *transition) checkBlocks(ctx context.Context, head, after, id object.Has
 	return nil
 }
 
-// addBlock notes a new block.
+// addBlock appends a new block to t.blocks, and counts its transactions.
 func (t *transition) addBlock(ctx context.Context, b branch.Block) error {
 	added, err := readNewBlock(ctx, t.repo, t.ledger, b)
 	if err != nil {

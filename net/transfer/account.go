@@ -11,23 +11,24 @@ import (
 // nonceBytes is the length of the nonce that identifies a merge.
 const nonceBytes = 16
 
-// merge asks for a merge. From then on the server asks for objects, until it answers with a mergeReply.
+// merge is the message that requests a merge. The server then requests objects from the client, and finally
+// answers with a mergeReply.
 type merge struct {
-	Nonce [nonceBytes]byte // the same when it is asked again after a cut
+	Nonce [nonceBytes]byte // unchanged when the request is repeated after a lost connection
 	repo.RemoteMerge
 }
 
-// mergeReply answers a merge: with what became of it, or with why it failed. An account may
-// come with a failure.
+// mergeReply answers a merge with its result, or with the reason why it failed. A failure may come with a
+// report of the attempt.
 type mergeReply struct {
-	Failed refusal // no code if it did not fail
+	Failed refusal // Code is empty on success
 	repo.RemoteMergeResult
 }
 
 func (m *merge) size() int { return 8 }
 
 func (m *merge) append(b []byte) []byte {
-	b = object.AppendBytes(head(b, m, numberMerge), m.Nonce[:])
+	b = object.AppendBytes(appendHead(b, m, numberMerge), m.Nonce[:])
 	b = object.AppendText(b, string(m.Branch))
 	b = object.AppendHash(b, m.Head)
 	b = appendTags(b, m.Tags)
@@ -50,11 +51,11 @@ func (m *merge) read(r *object.Reader) {
 func (m *mergeReply) size() int { return 10 }
 
 func (m *mergeReply) append(b []byte) []byte {
-	b = head(b, m, numberMerged)
+	b = appendHead(b, m, numberMerged)
 	b = m.Failed.appendTo(b)
 	b = appendMergeReport(b, &m.Merged)
 	b = appendExclusions(b, m.Merged.Excluded)
-	// A merge that failed may have reached no branch.
+	// A failed merge may have no branch to report.
 	if m.Branch.Name == "" {
 		b = object.AppendArray(b, 0)
 	} else {
@@ -105,7 +106,7 @@ func appendMergeReport(b []byte, m *repo.MergeResult) []byte {
 }
 
 const (
-	maxBases      = 1 << 12  // of two heads
+	maxBases      = 1 << 12  // merge bases of two heads
 	maxExclusions = 64 << 20 // in the report of a merge
 )
 
@@ -144,10 +145,12 @@ func appendExclusions(b []byte, all []repo.Exclusion) []byte {
 	return b
 }
 
-// versionWords is the first version in which exclusions have the words of rules and contracts.
+// versionWords is the first protocol version in which a merge reply includes, for each excluded transaction,
+// the message of the rule or contract that refused it (the field Words).
 const versionWords = 6
 
-// forOldClient returns the answer for a client of an earlier version.
+// forOldClient returns a copy of the reply for a client before versionWords. The copy omits the messages
+// (Words) that explain why transactions were excluded.
 func (m *mergeReply) forOldClient() *mergeReply {
 	out := *m
 	out.Merged.Excluded = slices.Clone(m.Merged.Excluded)

@@ -11,11 +11,12 @@ import (
 	"aergo/repo/object"
 )
 
-// maxDescent bounds how far a server goes down for one ancestor.
+// maxDescent limits the number of parent links that a server follows for one ancestor request.
 const maxDescent = 1 << 16
 
-// ancestor asks for the block at a height on the way to a later one, and is answered by an ancestor with the
-// block that the server has come to. There is none before versionWatch.
+// ancestor is the message that requests the ancestor of Block at Height. The server answers with another
+// ancestor message for the block that it has reached, which is higher if it stopped at maxDescent. The
+// message exists from versionWatch on.
 type ancestor struct {
 	Block  object.Hash
 	Height uint64
@@ -23,12 +24,12 @@ type ancestor struct {
 
 func (m *ancestor) size() int { return 3 }
 func (m *ancestor) append(b []byte) []byte {
-	return object.AppendUint(object.AppendHash(head(b, m, numberAncestor), m.Block), m.Height)
+	return object.AppendUint(object.AppendHash(appendHead(b, m, numberAncestor), m.Block), m.Height)
 }
 func (m *ancestor) read(r *object.Reader) { m.Block, m.Height = r.Hash(), r.Uint() }
 
-// Ancestor returns the block at a height that the parents of a block lead to, on the server's word. The error
-// wraps errors.ErrUnsupported if the server is of an earlier version.
+// Ancestor returns the ancestor of block at the given height, following parent links. The server's answer is
+// not verified. The error wraps errors.ErrUnsupported if the server is too old.
 func (c *Client) Ancestor(ctx context.Context, block object.Hash, height uint64) (object.Hash, error) {
 	at, isKnown := ancestor{Block: block, Height: math.MaxUint64}, false
 	err := c.withStream(ctx, func(w *wire) error {
@@ -51,7 +52,7 @@ func (c *Client) Ancestor(ctx context.Context, block object.Hash, height uint64)
 	return at.Block, err
 }
 
-// ancestor goes down from a block towards a height.
+// ancestor answers an ancestor request by following parent links down to the requested height.
 func (s *Server) ancestor(ctx context.Context, w *wire, from repo.Source, m *ancestor) error {
 	for id, steps := m.Block, 0; ; steps++ {
 		raw, err := from.Get(ctx, id)

@@ -21,33 +21,34 @@ type objectServer struct {
 
 	sent func(objects int) // called with the number of objects in each part; may be nil
 
-	// parcels are being compressed, the oldest first; spare ones are not in use.
-	parcels, spare []*parcel
+	// queue holds the parts that are being compressed or wait to be sent, oldest first. spare holds unused
+	// parts for reuse.
+	queue, spare []*outgoingPart
 }
 
-// maxParcels is how many parts of answers are compressed ahead of what is sent.
-const maxParcels = 3
+// maxQueuedParts limits how many parts of answers are compressed ahead of sending.
+const maxQueuedParts = 3
 
-// parcel is a part of an answer.
-type parcel struct {
+// outgoingPart is one objects message of an answer, with its buffers.
+type outgoingPart struct {
 	part          objects
 	plain, packed []byte
-	ready         chan struct{} // closed when it is compressed
+	ready         chan struct{} // closed when compression has finished
 }
 
-// request is a message that came, or the error that ended the messages.
+// request is a received message, or the error that ended receiving.
 type request struct {
 	m   message
 	err error
 }
 
-// serve answers for objects and history until another message comes, and returns that.
-// The error is io.EOF at an orderly end. Requests are read ahead, so that the other side need not wait for
-// answers; no more than maxAhead of them are held.
+// serve answers want and history requests until a message of another type arrives, and returns that message.
+// The error is io.EOF if the stream ends cleanly. Up to maxAhead requests are read ahead, so that the other
+// side can pipeline them.
 func (a *objectServer) serve(ctx context.Context, maxBytes int, wait time.Duration) (message, error) {
 	first, err := a.w.receive(maxBytes, wait)
 	switch first.(type) {
-	case *submit, *follow: // they come by the thousand, and need no goroutine that reads ahead
+	case *submit, *follow: // these are frequent, and need no read-ahead goroutine
 		return first, nil
 	}
 
@@ -59,7 +60,7 @@ func (a *objectServer) serve(ctx context.Context, maxBytes int, wait time.Durati
 			switch m.(type) {
 			case *want, *history:
 			case *refusal:
-				a.w.endWrites() // nobody takes the answers any more
+				a.w.endWrites() // the other side has stopped reading answers
 				return
 			default:
 				return
@@ -73,7 +74,7 @@ func (a *objectServer) serve(ctx context.Context, maxBytes int, wait time.Durati
 			if failed == nil {
 				err := a.want(ctx, m.Hashes)
 				if err == nil && len(requests) == 0 {
-					err = a.flush(0) // the other side waits for it
+					err = a.flush(0) // no further request is queued, so send everything now
 				}
 				failed = a.endReading(err)
 			}
@@ -82,7 +83,7 @@ func (a *objectServer) serve(ctx context.Context, maxBytes int, wait time.Durati
 				failed = a.endReading(a.history(ctx, m))
 			}
 		case *refusal:
-			return m, nil // why nobody takes the answers
+			return m, nil // the refusal explains any failed write
 		default:
 			if failed == nil && m != nil {
 				failed = a.flush(0)
@@ -96,33 +97,35 @@ func (a *objectServer) serve(ctx context.Context, maxBytes int, wait time.Durati
 	return nil, failed
 }
 
-// lastWords is how long the other side may take to say why it hangs up.
-const lastWords = 5 * time.Second
+// refusalWait is how long to wait, after a failed write, for a refusal that explains why the other side hung
+// up.
+const refusalWait = 5 * time.Second
 
-// endReading stops waiting for requests after an error.
+// endReading makes the read-ahead goroutine stop if err is not nil, and returns err.
 func (a *objectServer) endReading(err error) error {
 	if err == nil {
 		return nil
 	}
 	if errors.Is(err, ErrCut) {
-		a.w.endReads(lastWords)
+		a.w.endReads(refusalWait)
 	} else {
 		a.w.endReads(0)
 	}
 	return err
 }
 
-// want queues objects in parts that both sides can hold, and sends the oldest parts if the queue is full.
+// want answers a want request. It groups the objects into parts of about partBytes and queues them, sending
+// the oldest parts when the queue is full.
 func (a *objectServer) want(ctx context.Context, hashes []object.Hash) error {
-	p := a.newParcel()
+	p := a.newPart()
 	for i, h := range hashes {
-		if alone := a.packed(ctx, h); alone != nil {
-			for _, next := range [...]*parcel{p, alone} {
+		if stored := a.storedPart(ctx, h); stored != nil {
+			for _, next := range [...]*outgoingPart{p, stored} {
 				if err := a.enqueue(next); err != nil {
 					return err
 				}
 			}
-			p = a.newParcel()
+			p = a.newPart()
 			continue
 		}
 		data, seal, err := lookup(ctx, a.source, h)
@@ -140,14 +143,14 @@ func (a *objectServer) want(ctx context.Context, hashes []object.Hash) error {
 		if err := a.enqueue(p); err != nil {
 			return err
 		}
-		p = a.newParcel()
+		p = a.newPart()
 	}
 	return a.enqueue(p)
 }
 
-// packed returns a parcel of one object as it is stored, compressed by itself; nil if it is not, or if the
-// other side cannot read that.
-func (a *objectServer) packed(ctx context.Context, h object.Hash) *parcel {
+// storedPart returns a part that holds one object in the compressed form in which it is stored. It returns
+// nil if the object is not compressed individually, or if the other side cannot decode that form.
+func (a *objectServer) storedPart(ctx context.Context, h object.Hash) *outgoingPart {
 	source, ok := a.source.(repo.StoredSource)
 	if !ok {
 		return nil
@@ -157,14 +160,14 @@ func (a *objectServer) packed(ctx context.Context, h object.Hash) *parcel {
 		codecOf(packed) == codecColumns && a.w.version < versionColumns {
 		return nil
 	}
-	p := a.newParcel()
+	p := a.newPart()
 	p.part = objects{Sizes: append(p.part.Sizes, uint64(sizeBytes), 0), Codec: codecOf(packed), PlainBytes: uint64(sizeBytes), Stored: packed}
 	return p
 }
 
-// enqueue queues a parcel, starts to compress it if need be, and sends the oldest ones if the queue is full.
-// It does nothing with an empty one.
-func (a *objectServer) enqueue(p *parcel) error {
+// enqueue queues a part, starts compressing it if necessary, and sends the oldest parts if the queue is full.
+// An empty part is recycled instead.
+func (a *objectServer) enqueue(p *outgoingPart) error {
 	switch {
 	case len(p.part.Sizes) == 0:
 		a.spare = append(a.spare, p)
@@ -177,19 +180,19 @@ func (a *objectServer) enqueue(p *parcel) error {
 	if a.sent != nil {
 		a.sent(len(p.part.Sizes) / 2)
 	}
-	a.parcels = append(a.parcels, p)
-	return a.flush(maxParcels - 1)
+	a.queue = append(a.queue, p)
+	return a.flush(maxQueuedParts - 1)
 }
 
-// pack compresses a parcel.
-func (a *objectServer) pack(p *parcel) {
+// pack compresses a part, and marks it as ready.
+func (a *objectServer) pack(p *outgoingPart) {
 	p.packed = a.codec.pack(&p.part, p.plain, p.packed)
 	close(p.ready)
 }
 
-// newParcel returns a parcel to fill.
-func (a *objectServer) newParcel() *parcel {
-	p := &parcel{}
+// newPart returns an empty part, reusing a spare one if possible.
+func (a *objectServer) newPart() *outgoingPart {
+	p := &outgoingPart{}
 	if n := len(a.spare); n > 0 {
 		p, a.spare = a.spare[n-1], a.spare[:n-1]
 	}
@@ -197,11 +200,11 @@ func (a *objectServer) newParcel() *parcel {
 	return p
 }
 
-// flush sends the oldest parcels until no more than so many are left.
-func (a *objectServer) flush(left int) error {
-	for len(a.parcels) > left {
-		p := a.parcels[0]
-		a.parcels = a.parcels[1:]
+// flush sends the oldest queued parts until at most keep remain.
+func (a *objectServer) flush(keep int) error {
+	for len(a.queue) > keep {
+		p := a.queue[0]
+		a.queue = a.queue[1:]
 		<-p.ready
 		if err := a.w.send(&p.part); err != nil {
 			return err
@@ -211,7 +214,8 @@ func (a *objectServer) flush(left int) error {
 	return nil
 }
 
-// lookup returns an object and its seal, and nothing if the source does not have it.
+// lookup returns an object and its seal, the signature that is stored beside it. All results are nil if the
+// source does not have the object.
 func lookup(ctx context.Context, source repo.Source, h object.Hash) (data, seal []byte, err error) {
 	data, err = source.Get(ctx, h)
 	if errors.Is(err, store.ErrNotFound) && !repo.IsLacking(err) {
@@ -230,7 +234,8 @@ func lookup(ctx context.Context, source repo.Source, h object.Hash) (data, seal 
 	return data, seal, err
 }
 
-// history lists blocks, breadth first. What is no block is left out.
+// history answers a history request with the blocks reachable from its heads, breadth first. It skips objects
+// that are missing or are not blocks.
 func (a *objectServer) history(ctx context.Context, m *history) error {
 	if err := a.flush(0); err != nil {
 		return err
@@ -252,7 +257,7 @@ func (a *objectServer) history(ctx context.Context, m *history) error {
 		at++
 		data, err := a.source.Get(ctx, h)
 		if errors.Is(err, store.ErrNotFound) {
-			continue // a partial clone, too, has the headers of what it has
+			continue // even a partial clone has its headers, so the block is unknown
 		}
 		if err != nil {
 			return err
@@ -269,10 +274,11 @@ func (a *objectServer) history(ctx context.Context, m *history) error {
 	return a.w.send(out)
 }
 
-// blockLinks returns the blocks that a header leads to; some of them may be zero.
+// blockLinks returns the blocks that a header refers to: its parent, its merge source and its Directory
+// block. Each may be zero.
 func blockLinks(b *object.Header) [3]object.Hash {
 	return [...]object.Hash{b.Parent, b.Absorbed, b.Directory}
 }
 
-// isEnd reports whether a conversation has ended in order.
+// isEnd reports whether err marks the clean end of a conversation.
 func isEnd(err error) bool { return errors.Is(err, io.EOF) && !errors.Is(err, ErrCut) }

@@ -14,19 +14,19 @@ type objectRequester struct {
 	w     *wire
 	codec *codec
 
-	unanswered []int // how many objects each request waits for, in order
+	unanswered []int // the number of objects still due for each open request, oldest first
 	scratch    []byte
 }
 
-// reply is one object of an answer. The bytes belong to the objectRequester, and are valid until it receives
-// again.
+// reply is one object of an answer. Its slices belong to the objectRequester, and are valid until the next
+// receive.
 type reply struct {
-	data, seal []byte // no data if the other side does not have it
-	packed     []byte // data as it came, if it was compressed by itself
+	data, seal []byte // data is empty if the other side lacks the object
+	packed     []byte // the compressed form of data, if it was compressed individually
 }
 
-// want asks for objects and does not wait for the answer. There are at most maxAhead
-// requests that wait.
+// want requests objects without waiting for the answer. The caller must not have more than maxAhead requests
+// open.
 func (a *objectRequester) want(hashes []object.Hash) error {
 	if err := a.w.send(&want{hashes}); err != nil {
 		return err
@@ -35,10 +35,10 @@ func (a *objectRequester) want(hashes []object.Hash) error {
 	return nil
 }
 
-// receive waits for a part of the answer to the oldest request, and calls fn for each
-// object in it, in the order in which they were asked for.
+// receive waits for the next part of the answer to the oldest open request, and calls fn for each object in
+// it, in the order of the request.
 func (a *objectRequester) receive(fn func(reply) error) error {
-	part, err := expect[*objects](a.message(maxPartBytes + 16*maxWant))
+	part, err := expect[*objects](a.receiveAnswer(maxPartBytes + 16*maxWant))
 	if err != nil {
 		return err
 	}
@@ -72,12 +72,12 @@ func (a *objectRequester) receive(fn func(reply) error) error {
 	return nil
 }
 
-// history asks for the blocks that the heads lead to.
+// history requests the IDs of up to limit blocks that are reachable from heads.
 func (a *objectRequester) history(heads []object.Hash, limit int) ([]object.Hash, error) {
 	if err := a.w.send(&history{Heads: heads, Limit: uint64(limit)}); err != nil {
 		return nil, err
 	}
-	b, err := expect[*blocks](a.message(maxHistory*object.HashSize + 64))
+	b, err := expect[*blocks](a.receiveAnswer(maxHistory*object.HashSize + 64))
 	if err != nil {
 		return nil, err
 	}
@@ -87,8 +87,8 @@ func (a *objectRequester) history(heads []object.Hash, limit int) ([]object.Hash
 	return b.IDs, nil
 }
 
-// message receives a message that has been asked for.
-func (a *objectRequester) message(maxBytes int) (message, error) {
+// receiveAnswer receives the answer to a request. If the stream ends instead, the error wraps ErrCut.
+func (a *objectRequester) receiveAnswer(maxBytes int) (message, error) {
 	m, err := a.w.receive(maxBytes, a.w.timeouts.Turn)
 	if errors.Is(err, io.EOF) {
 		err = fmt.Errorf("%w: the other side closed the connection", ErrCut)
@@ -96,8 +96,8 @@ func (a *objectRequester) message(maxBytes int) (message, error) {
 	return m, err
 }
 
-// unexpected is the error of a message that is not allowed at this point: what the other side says, if it
-// says why.
+// unexpected returns the error for a message that is not allowed at this point. If the message is a refusal,
+// the error is its *RemoteError.
 func unexpected(m message) error {
 	if r, ok := m.(*refusal); ok {
 		return r.err()
@@ -105,7 +105,7 @@ func unexpected(m message) error {
 	return fmt.Errorf("%w: unexpected message of type %T", ErrProtocol, m)
 }
 
-// checkReply checks that an object is what was asked for.
+// checkReply checks that a received object has the requested hash.
 func checkReply(h object.Hash, r reply) error {
 	if actual := object.Sum(r.data); actual != h {
 		return fmt.Errorf("object %s: %w: the received data has the hash %s", h.Short(), ErrProtocol, actual.Short())
@@ -113,7 +113,8 @@ func checkReply(h object.Hash, r reply) error {
 	return nil
 }
 
-// interrupted prefers the reason why ctx ended to what came of it.
+// interrupted returns ctx.Err() in place of a non-nil err if ctx is done, since err is then only a
+// consequence.
 func interrupted(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return ctx.Err()

@@ -9,25 +9,25 @@ import (
 	"aergo/repo/object"
 )
 
-// attest asks what the network that runs a repository vouches for, and is answered by an attestReply. There
-// is neither before version 2.
+// attest is the message that requests the finality proof of the network that runs a repository. It is
+// answered by an attestReply. Both exist from versionAttest on.
 type attest struct{ repo.AttestRequest }
 
 // attestReply is the answer to an attest message.
 type attestReply struct {
-	Finality []byte // record of consensus/lightclient; empty if no network vouches
+	Finality []byte // an encoded lightclient.Finality; empty if there is no proof
 	Then     lightclient.Consistency
 }
 
 func (m *attest) size() int { return 3 }
 func (m *attest) append(b []byte) []byte {
-	return object.AppendUint(object.AppendUint(head(b, m, numberAttest), m.Changes), m.Size)
+	return object.AppendUint(object.AppendUint(appendHead(b, m, numberAttest), m.Changes), m.Size)
 }
 func (m *attest) read(r *object.Reader) { m.Changes, m.Size = r.Uint(), r.Uint() }
 
 func (m *attestReply) size() int { return 3 }
 func (m *attestReply) append(b []byte) []byte {
-	return m.Then.Append(object.AppendBytes(head(b, m, numberAttested), m.Finality))
+	return m.Then.Append(object.AppendBytes(appendHead(b, m, numberAttested), m.Finality))
 }
 
 func (m *attestReply) read(r *object.Reader) {
@@ -35,8 +35,8 @@ func (m *attestReply) read(r *object.Reader) {
 	m.Then = lightclient.ReadConsistency(r)
 }
 
-// Attest implements repo.Attester. A server that speaks no version in which that can be asked
-// runs no network.
+// Attest implements repo.Attester. A server before versionAttest runs no network, so its attestation is
+// empty.
 func (c *Client) Attest(ctx context.Context, known repo.AttestRequest) (repo.Attestation, error) {
 	var out repo.Attestation
 	err := c.withStream(ctx, func(w *wire) error {
@@ -59,7 +59,7 @@ func (c *Client) Attest(ctx context.Context, known repo.AttestRequest) (repo.Att
 	return out, err
 }
 
-// attest says what the network vouches for, if one runs the repository.
+// attest answers an attest request. The answer is empty unless a network runs the repository.
 func (s *Server) attest(ctx context.Context, w *wire, r Repository, m *attest) error {
 	answer := &attestReply{}
 	if by, ok := r.(repo.Attester); ok {

@@ -14,8 +14,8 @@ import (
 	"aergo/repo/object"
 )
 
-// agree makes what a repository holds final.
-func agree(t *testing.T, r *repo.Repo, c *chains.Chain) *lightclient.Finality {
+// finalize makes the current refs of a repository final.
+func finalize(t *testing.T, r *repo.Repo, c *chains.Chain) *lightclient.Finality {
 	t.Helper()
 	refs, err := r.Offer(t.Context())
 	must.Do(t, err)
@@ -24,15 +24,16 @@ func agree(t *testing.T, r *repo.Repo, c *chains.Chain) *lightclient.Finality {
 	return f
 }
 
-func founded(t *testing.T, w *world, r *repo.Repo) *chains.Chain {
+func newChain(t *testing.T, w *world, r *repo.Repo) *chains.Chain {
 	t.Helper()
 	info, err := r.Directory(t.Context())
 	must.Do(t, err)
 	return chains.New(info.Lineage, repotest.Key("ada"))
 }
 
-// remoteAttest asks for what a network vouches for, and for what is new of it.
-func remoteAttest(t *testing.T, w *world, y way) {
+// remoteAttest requests a remote's finality proof, first in full and then with a proof that it extends an
+// earlier height.
+func remoteAttest(t *testing.T, w *world, y transport) {
 	up := w.init("up", "ada")
 	repotest.Put(t, up, "a", "n", 1)
 	r, err := w.remote(y, "up")
@@ -44,11 +45,11 @@ func remoteAttest(t *testing.T, w *world, y way) {
 	if got.Finality != nil {
 		t.Errorf("nobody vouches, and there is height %d", got.Finality.Height())
 	}
-	c := founded(t, w, up)
-	old := agree(t, up, c)
+	c := newChain(t, w, up)
+	old := finalize(t, up, c)
 	c.Idle()
 	repotest.Put(t, up, "a", "n", 2)
-	now := agree(t, up, c)
+	now := finalize(t, up, c)
 	got, err = from.Attest(t.Context(), repo.AttestRequest{Size: old.Height()})
 	must.Do(t, err)
 	if got.Finality.ID() != now.ID() || got.Finality.Tree.Hash() != now.Tree.Hash() {
@@ -60,12 +61,12 @@ func remoteAttest(t *testing.T, w *world, y way) {
 func TestClonesOverTheWireKnowTheirNetwork(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")
-	c := founded(t, w, up)
+	c := newChain(t, w, up)
 	repotest.Put(t, up, "a", "n", 1)
-	agree(t, up, c)
+	finalize(t, up, c)
 	down := w.clone("up", "bob")
 	repotest.Put(t, up, "a", "n", 2)
-	want := agree(t, up, c)
+	want := finalize(t, up, c)
 	_, err := down.Fetch(t.Context(), "", "")
 	must.Do(t, err)
 	got, err := down.Attested(t.Context(), repo.DefaultRemote)
@@ -75,11 +76,12 @@ func TestClonesOverTheWireKnowTheirNetwork(t *testing.T) {
 	}
 }
 
-// TestOldServersAttestNothing meets one of version 1, which has never heard of attesting.
+// TestOldServersAttestNothing checks that a client sends no request for finality to a server of protocol
+// version 1, which does not support it.
 func TestOldServersAttestNothing(t *testing.T) {
 	w := newWorld(t)
 	home := welcome{Version: 1, Home: repo.Home{Lineage: object.Sum([]byte("lineage"))}}
-	w.script(func(s *wire, _ Stream) {
+	w.scriptServer(func(s *wire, _ Stream) {
 		_ = s.send(&home)
 		if m, err := s.receive(1<<20, time.Minute); err == nil {
 			_ = s.send(refuse(errors.New("nothing is to come")))

@@ -20,13 +20,12 @@ import (
 	"aergo/repo/object"
 )
 
-// benchRows is how many rows the repository has that is cloned.
+// benchRows is the number of rows in the benchmarks' repository.
 const benchRows = 200_000
 
-// BenchmarkClone compares, in one run, through libp2p on the loopback: what a bare stream
-// carries, what moving all objects of a repository carries (plain bytes), and the same with
-// everything that a clone checks and stores; and the bytes on the wire with those of the
-// repository's packs, which are compressed.
+// BenchmarkClone compares three rates over libp2p on the loopback interface: a bare stream, fetching all
+// objects of a repository (in uncompressed bytes), and a full clone, which also verifies and stores them. It
+// also compares the bytes on the wire with the size of the repository's compressed packs.
 func BenchmarkClone(b *testing.B) {
 	w := newWorld(b)
 	w.OnDisk = true
@@ -64,7 +63,7 @@ func BenchmarkClone(b *testing.B) {
 
 const zeros = "/aergo/test-zeros/1"
 
-// serveZeros has a host send without end.
+// serveZeros makes a host send zero bytes forever on each stream of the protocol zeros.
 func serveZeros(h *peer.Host) {
 	h.Handle(zeros, func(_ context.Context, _ peer.ID, s peer.Stream) {
 		defer s.Close()
@@ -76,7 +75,7 @@ func serveZeros(h *peer.Host) {
 	})
 }
 
-// rawStream returns how many bytes a second a stream carries.
+// rawStream returns the throughput of a bare stream in bytes per second.
 func rawStream(b *testing.B, w *world, server *peer.Host, size int64) float64 {
 	b.Helper()
 	id, err := peer.NewIdentity(nil)
@@ -105,8 +104,8 @@ func folderBytes(b *testing.B, folder string) (total int64) {
 	return total
 }
 
-// BenchmarkPush is a push of some rows, scattered over a repository of many, and the bytes
-// on the wire beside those that the change takes in the packs of who pushes.
+// BenchmarkPush measures a push of rows that are scattered over a large table. It also compares the bytes on
+// the wire with the growth of the sender's packs.
 func BenchmarkPush(b *testing.B) {
 	for _, rows := range []int{1, 1000} {
 		b.Run(fmt.Sprint(rows), func(b *testing.B) {
@@ -139,7 +138,7 @@ func BenchmarkPush(b *testing.B) {
 	}
 }
 
-// scatter changes rows from all over the table, and commits.
+// scatter changes evenly spaced rows of the table and commits them.
 func scatter(t testing.TB, r *repo.Repo, rows, round int) {
 	t.Helper()
 	var lines strings.Builder

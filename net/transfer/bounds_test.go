@@ -17,25 +17,24 @@ import (
 	"aergo/repo/store"
 )
 
-// endless is a repository of large chunks that are made when they are asked for, under one
-// batch.
-type endless struct {
+// generatedRepo is a repository with one batch, whose large chunks are generated on demand.
+type generatedRepo struct {
 	refs   repo.RemoteRefs
 	batch  []byte
 	number map[object.Hash]uint32
 }
 
-const endlessBytes = 900 << 10
+const generatedChunkBytes = 900 << 10
 
-// chunk is noise, that does not compress.
-func (e *endless) chunk(n uint32) []byte {
-	noise := make([]byte, endlessBytes)
+// chunk returns the nth chunk, which is incompressible pseudorandom data.
+func (e *generatedRepo) chunk(n uint32) []byte {
+	noise := make([]byte, generatedChunkBytes)
 	_, _ = rand.NewChaCha8([32]byte{byte(n), byte(n >> 8)}).Read(noise)
 	return noise
 }
 
-func newEndless(chunks int) *endless {
-	e := &endless{number: map[object.Hash]uint32{}}
+func newGeneratedRepo(chunks int) *generatedRepo {
+	e := &generatedRepo{number: map[object.Hash]uint32{}}
 	b := &object.Batch{Lineage: object.Sum([]byte("l")), Author: object.Identity{Name: "ada"}, Count: uint64(chunks)}
 	for i := range chunks {
 		h := object.Sum(e.chunk(uint32(i)))
@@ -47,14 +46,14 @@ func newEndless(chunks int) *endless {
 	return e
 }
 
-func (e *endless) Home(context.Context) (repo.Home, error)       { return e.refs.Home, nil }
-func (e *endless) Refs(context.Context) (repo.RemoteRefs, error) { return e.refs, nil }
-func (e *endless) Objects() repo.Source                          { return e }
-func (e *endless) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMergeResult, error) {
+func (e *generatedRepo) Home(context.Context) (repo.Home, error)       { return e.refs.Home, nil }
+func (e *generatedRepo) Refs(context.Context) (repo.RemoteRefs, error) { return e.refs, nil }
+func (e *generatedRepo) Objects() repo.Source                          { return e }
+func (e *generatedRepo) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMergeResult, error) {
 	return repo.RemoteMergeResult{}, ErrDenied
 }
 
-func (e *endless) Get(_ context.Context, h object.Hash) ([]byte, error) {
+func (e *generatedRepo) Get(_ context.Context, h object.Hash) ([]byte, error) {
 	if h == object.Sum(e.batch) {
 		return e.batch, nil
 	}
@@ -65,15 +64,16 @@ func (e *endless) Get(_ context.Context, h object.Hash) ([]byte, error) {
 	return e.chunk(n), nil
 }
 
-func (e *endless) Seal(context.Context, object.Hash) ([]byte, error) { return nil, nil }
+func (e *generatedRepo) Seal(context.Context, object.Hash) ([]byte, error) { return nil, nil }
 
-// Both sides, in one process here, hold a few messages, however much goes by.
+// The client and the server, which share this process, must hold only a few messages in memory, however much
+// data is transferred.
 func TestMemoryIsBounded(t *testing.T) {
 	const chunks = 120
-	e := newEndless(chunks)
+	e := newGeneratedRepo(chunks)
 	w := newWorld(t)
 	w.repos["endless"] = w.init("up", "ada")
-	w.lie("endless", func(Repository) Repository { return e })
+	w.wrapRepository("endless", func(Repository) Repository { return e })
 	w.client.Spool = osfs.New(t.TempDir(), osfs.WithBoundOS())
 	c, err := w.open(t.Context(), "bob", "endless")
 	must.Do(t, err)
@@ -96,15 +96,15 @@ func TestMemoryIsBounded(t *testing.T) {
 		t.Errorf("%d objects came", c.objects)
 	}
 	if peak > before.HeapAlloc+48<<20 {
-		t.Errorf("%d MiB in use while %d went by", (peak-before.HeapAlloc)>>20, chunks*endlessBytes>>20)
+		t.Errorf("%d MiB in use while %d went by", (peak-before.HeapAlloc)>>20, chunks*generatedChunkBytes>>20)
 	}
 }
 
-// slowSource serves nothing until it may.
+// slowSource blocks every Get until release is closed.
 type slowSource struct {
 	repo.Source
-	asked chan struct{}
-	may   chan struct{}
+	asked   chan struct{}
+	release chan struct{}
 }
 
 func (s slowSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
@@ -112,11 +112,11 @@ func (s slowSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	case s.asked <- struct{}{}:
 	default:
 	}
-	<-s.may
+	<-s.release
 	return s.Source.Get(ctx, h)
 }
 
-// Who pushes slowly keeps nobody from working in the repository.
+// A slow push must not block local changes to the repository.
 func TestSlowPushHoldsNobodyUp(t *testing.T) {
 	w := newWorld(t)
 	w.OnDisk = true
@@ -134,24 +134,24 @@ func TestSlowPushHoldsNobodyUp(t *testing.T) {
 	}()
 	<-from.asked
 	for i := range 3 {
-		repotest.Put(t, up, fmt.Sprintf("local-%d", i), "n", i) // would wait for ever for the lock
+		repotest.Put(t, up, fmt.Sprintf("local-%d", i), "n", i) // would hang if the push held the lock
 	}
-	close(from.may)
+	close(from.release)
 	must.Do(t, <-done)
 	repotest.WantField(t, up, "b", "n", "2")
 	repotest.WantField(t, up, "local-2", "n", "2")
 	repotest.Sound(t, up)
 }
 
-// writes counts what is written: a message at a time.
-type writes struct {
+// writeCounter counts the calls of Write on a stream. Each call carries one message.
+type writeCounter struct {
 	Stream
 	count *int
 }
 
-func (w writes) Write(b []byte) (int, error) { *w.count++; return w.Stream.Write(b) }
+func (w writeCounter) Write(b []byte) (int, error) { *w.count++; return w.Stream.Write(b) }
 
-// A fetch of little from a long history is told little.
+// Fetching one block from a long history must cause little traffic beyond that block's objects.
 func TestFetchOfOneBlockIsSmall(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")

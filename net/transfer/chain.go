@@ -8,16 +8,16 @@ import (
 	"aergo/repo/object"
 )
 
-// firstHistory is how many blocks are listed at first. Each time four times as many are, so that a peer that
-// lacks few blocks gets a short list, and a long chain takes few requests.
+// firstHistory is the limit of the first history request. Each further request has four times the limit, so
+// that a peer that lacks few blocks gets a short list, and a long chain takes few requests.
 const firstHistory = 16
 
-// advance brings the headers of some blocks of the edge and of those that they lead to, as
-// far as the other side lists them, and moves the edge on.
+// advance fetches the headers of some blocks of the frontier g.edge, and of as many of their ancestors as the
+// other side lists. It then replaces these blocks in the frontier with the missing blocks that come next.
 func (g *gatherer) advance(ctx context.Context) error {
 	at := max(0, len(g.edge)-maxHeads)
 	part := g.edge[at:]
-	next, err := g.segment(ctx, part, max(1, g.limit>>(2*g.shrink)))
+	next, err := g.fetchSegment(ctx, part, max(1, g.limit>>(2*g.shrink)))
 	if err != nil {
 		return err
 	}
@@ -26,9 +26,9 @@ func (g *gatherer) advance(ctx context.Context) error {
 	return nil
 }
 
-// segment is advance, and returns the blocks that are next. It may be called again after a
-// cut.
-func (g *gatherer) segment(ctx context.Context, edge []object.Hash, limit int) ([]object.Hash, error) {
+// fetchSegment fetches headers for advance, and returns the next blocks of the frontier. It may be called
+// again after a lost connection.
+func (g *gatherer) fetchSegment(ctx context.Context, edge []object.Hash, limit int) ([]object.Hash, error) {
 	var lacking []object.Hash
 	for _, h := range edge {
 		if !g.spool.has(h) {
@@ -40,16 +40,16 @@ func (g *gatherer) segment(ctx context.Context, edge []object.Hash, limit int) (
 		if err != nil {
 			return nil, err
 		}
-		if err := g.headers(ctx, lacking, listed); err != nil {
+		if err := g.fetchHeaders(ctx, lacking, listed); err != nil {
 			return nil, err
 		}
 	}
-	return g.findMissing(ctx, edge) // asks for nothing, so that nothing is left half done
+	return g.findMissing(ctx, edge) // sends no request, so a lost connection cannot interrupt it
 }
 
-// headers brings the headers of the blocks that are lacking, and of those that were listed
-// when that was asked. It refuses a block that nothing leads to.
-func (g *gatherer) headers(ctx context.Context, lacking, listed []object.Hash) error {
+// fetchHeaders fetches the headers of the blocks in lacking, and of the blocks that the other side listed as
+// their history. It rejects a listed block that no earlier block links to.
+func (g *gatherer) fetchHeaders(ctx context.Context, lacking, listed []object.Hash) error {
 	linked := map[object.Hash]bool{}
 	link := func(data []byte) {
 		if b, err := object.DecodeHeader(data); err == nil {
@@ -65,7 +65,7 @@ func (g *gatherer) headers(ctx context.Context, lacking, listed []object.Hash) e
 	asked := maps.Clone(linked)
 	for _, h := range listed {
 		if data, ok := g.readSpooled(ctx, h); ok {
-			link(data) // something led to it when it came
+			link(data) // already spooled, so its link was checked when it arrived
 			continue
 		}
 		known, err := g.walk.Known(ctx, h)
@@ -101,9 +101,10 @@ func (g *gatherer) headers(ctx context.Context, lacking, listed []object.Hash) e
 	return nil
 }
 
-// findMissing walks from the given blocks through the headers in the spool, and returns the reachable blocks
-// that are not in it. A block of the edge that is still missing is unavailable, which the repository reports
-// when it gets there.
+// findMissing follows the block headers in the spool, starting from the blocks in edge, and returns the
+// reachable blocks whose headers are not in the spool. It omits the blocks in edge themselves: if such a
+// block is still missing, the other side does not have it, and the repository reports that when it needs the
+// block.
 func (g *gatherer) findMissing(ctx context.Context, edge []object.Hash) (next []object.Hash, err error) {
 	queue := append([]object.Hash(nil), edge...)
 	for i := 0; i < len(queue); i++ {

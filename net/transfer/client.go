@@ -20,7 +20,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Dialer opens a stream to the other side, which must be the same one each time.
+// Dialer opens a stream to a server. Every call must reach the same server.
 type Dialer func(ctx context.Context) (Stream, error)
 
 // ClientOptions configure a Client.
@@ -28,20 +28,22 @@ type ClientOptions struct {
 	// Spool is an existing folder for received objects that the repository has not stored yet. Transfers may
 	// share it, even concurrently, and resume from the objects that an interrupted one has left.
 	Spool billy.Filesystem
-	// MaxBytes bounds what the spool holds: 64 GiB if it is 0.
+	// MaxBytes limits the size of the spool; 0 means 64 GiB.
 	MaxBytes int64
-	// Lineage is the required lineage of the repository; zero for any.
+	// Lineage is the hash that identifies the expected repository and all its clones. The server's repository
+	// must have this lineage, unless it is zero.
 	Lineage object.Hash
 	// Signer, if not zero, signs a Warrant for each push. It is the key by which the server knows the client.
 	Signer key.Private
 	// ExtraDial, if not nil, opens a further stream for a large transfer with a distant server. It must use a
 	// connection of its own, and be safe for concurrent use.
 	ExtraDial Dialer
-	// Timeouts bound the waiting for the other side.
+	// Timeouts limit the waits for the server.
 	Timeouts Timeouts
-	// Attempts bounds the reconnections in a row that bring no object: 5 if it is 0, none if it is negative.
+	// Attempts limits consecutive reconnections without a received object. 0 means 5, and a negative value
+	// disables reconnecting.
 	Attempts int
-	// Wait passes the time between two attempts; nil is a real wait.
+	// Wait pauses between two attempts. If it is nil, the client sleeps.
 	Wait func(ctx context.Context, d time.Duration) error
 	// Progress is called from time to time with the totals received; it may be nil.
 	Progress func(objects, bytes uint64)
@@ -68,9 +70,8 @@ func (o ClientOptions) withDefaults() ClientOptions {
 	return o
 }
 
-// Client is a repository on the other side of a stream. It is a repo.Remote. When the
-// stream is lost it opens another one and goes on from where it was. It is safe for
-// concurrent use; requests wait for each other.
+// Client is a repo.Remote for a repository at the other end of a stream. If the stream is lost, the client
+// opens a new one and resumes. It is safe for concurrent use; requests are serialized.
 type Client struct {
 	dial       Dialer
 	repository string
@@ -78,32 +79,32 @@ type Client struct {
 	codec      *codec
 	spool      *spool
 	source     *remoteSource
-	received   atomic.Uint64 // bytes
+	received   atomic.Uint64 // bytes received so far
 
-	mu      sync.Mutex
-	w       *wire // nil if it is lost
-	home    welcome
-	keep    bool // the spool, for the next transfer
-	objects uint64
-	bytes   uint64
-	wire    Traffic // of streams that are over
+	mu          sync.Mutex
+	w           *wire // the main stream; nil after it was lost
+	home        welcome
+	keepSpool   bool // Close leaves the spool for the next transfer
+	objects     uint64
+	bytes       uint64
+	pastTraffic Traffic // traffic of earlier main streams
 
-	roundTrip time.Duration // the shortest that a greeting or a listing has taken
+	roundTrip time.Duration // the fastest handshake or listing of refs so far
 	extras    extraStreams
 }
 
-// Traffic is what has gone over streams, in bytes.
+// Traffic counts the bytes sent and received over streams.
 type Traffic struct{ Sent, Received uint64 }
 
 // add adds the traffic of a wire, which may be nil.
 func (t *Traffic) add(w *wire) {
 	if w != nil {
-		t.Sent, t.Received = t.Sent+w.sent, t.Received+w.got
+		t.Sent, t.Received = t.Sent+w.sent, t.Received+w.bytesRead
 	}
 }
 
-// Open begins a conversation about a repository. The error wraps ErrCut if the other side
-// is silent, is a *RemoteError if it refuses, or is the Dialer's.
+// Open connects to a server and begins a conversation about a repository. The error wraps ErrCut if the
+// server does not answer, is a *RemoteError if it refuses, or comes from dial.
 func Open(ctx context.Context, dial Dialer, repository string, opts ClientOptions) (*Client, error) {
 	if err := CheckRepository(repository); err != nil {
 		return nil, err
@@ -125,14 +126,14 @@ func Open(ctx context.Context, dial Dialer, repository string, opts ClientOption
 		c.w.abort()
 		return nil, err
 	}
-	c.source = &remoteSource{c: c, source: source{spool: c.spool, came: c.count, turn: c.ask}}
+	c.source = &remoteSource{c: c, source: source{spool: c.spool, onReceived: c.count, withRequester: c.ask}}
 	return c, nil
 }
 
-// connect opens the main stream. The caller holds the lock, but in Open.
+// connect opens the main stream. The caller must hold c.mu, except during Open.
 func (c *Client) connect(ctx context.Context) error {
 	var dialed time.Time
-	w, home, err := c.converse(ctx, func(ctx context.Context) (Stream, error) {
+	w, home, err := c.openConversation(ctx, func(ctx context.Context) (Stream, error) {
 		defer func() { dialed = time.Now() }()
 		return c.dial(ctx)
 	})
@@ -143,8 +144,8 @@ func (c *Client) connect(ctx context.Context) error {
 	return nil
 }
 
-// converse opens a stream, and a conversation on it. It does not change the client.
-func (c *Client) converse(ctx context.Context, dial Dialer) (*wire, *welcome, error) {
+// openConversation dials a stream and performs the handshake. It does not modify the client.
+func (c *Client) openConversation(ctx context.Context, dial Dialer) (*wire, *welcome, error) {
 	s, err := dial(ctx)
 	if err != nil {
 		return nil, nil, interrupted(ctx, err)
@@ -197,11 +198,11 @@ func (c *Client) greet(ctx context.Context, w *wire) (*welcome, error) {
 	return home, nil
 }
 
-// Traffic returns what has gone over the wire so far.
+// Traffic returns the bytes sent and received so far, over all streams.
 func (c *Client) Traffic() Traffic {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	t := c.wire
+	t := c.pastTraffic
 	t.add(c.w)
 	for _, x := range c.extras.all {
 		t.Sent, t.Received = t.Sent+x.past.Sent, t.Received+x.past.Received
@@ -210,16 +211,17 @@ func (c *Client) Traffic() Traffic {
 	return t
 }
 
-// ReceivedBytes returns how much has come so far. Unlike Traffic, it does not wait for a request to end.
+// ReceivedBytes returns the number of bytes received so far. Unlike Traffic, it does not wait for the current
+// request to end.
 func (c *Client) ReceivedBytes() uint64 { return c.received.Load() }
 
-// dropStream gives the stream up.
+// dropStream aborts the main stream, if there is one.
 func (c *Client) dropStream() {
 	if c.w == nil {
 		return
 	}
 	c.w.abort()
-	c.wire.add(c.w)
+	c.pastTraffic.add(c.w)
 	c.w = nil
 }
 
@@ -257,15 +259,15 @@ func markRetryable(err error) error {
 	return fmt.Errorf("%w: %w", ErrCut, err)
 }
 
-// withStream runs fn with a stream, and again with another one when that is cut. It sends nothing if ctx has
-// ended.
+// withStream calls fn with the main stream. If the stream is lost, it reconnects and calls fn again. It sends
+// nothing if ctx is already done.
 func (c *Client) withStream(ctx context.Context, fn func(w *wire) error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if c.w == nil { // the last turn lost it
+	if c.w == nil { // an earlier request lost the stream
 		if err := c.connect(ctx); err != nil {
 			if err := c.reconnect(ctx, 1, markRetryable(err)); err != nil {
 				return err
@@ -277,7 +279,7 @@ func (c *Client) withStream(ctx context.Context, fn func(w *wire) error) error {
 		stop := c.w.guard(ctx)
 		err := fn(c.w)
 		if !stop() {
-			c.dropStream() // it has been ended, or is just being ended
+			c.dropStream() // ctx is done, so the guard is aborting the stream
 		}
 		if err == nil {
 			return nil
@@ -291,7 +293,8 @@ func (c *Client) withStream(ctx context.Context, fn func(w *wire) error) error {
 	}
 }
 
-// Home implements repo.Remote. It is what the other side said when the conversation began.
+// Home implements repo.Remote. It returns the repository's lineage and newest Directory block, as the server
+// stated them in the latest handshake.
 func (c *Client) Home(context.Context) (repo.Home, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -307,8 +310,8 @@ func (c *Client) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 		if err != nil {
 			return err
 		}
-		c.roundTrip = min(c.roundTrip, time.Since(began)) // the greeting may have waited for the disk
-		if r.Lineage != c.home.Lineage {                  // its Directory may have grown
+		c.roundTrip = min(c.roundTrip, time.Since(began)) // the handshake may have waited for the server's disk
+		if r.Lineage != c.home.Lineage {                  // compare only the lineage: the Directory may have grown
 			return fmt.Errorf("%w: the remote listed the branches of another repository", ErrProtocol)
 		}
 		out = r.RemoteRefs
@@ -320,17 +323,17 @@ func (c *Client) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 // Objects implements repo.Remote. The source is a repo.Gatherer.
 func (c *Client) Objects() repo.Source { return c.source }
 
-// Merge implements repo.Remote. A merge that is asked for again after a cut is made once
-// only, as long as the other side remembers it.
+// Merge implements repo.Remote. If the request is repeated after a lost connection, the server makes the
+// merge only once, provided that it still remembers the outcome.
 func (c *Client) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (repo.RemoteMergeResult, error) {
 	return c.merge(ctx, from, req, nil)
 }
 
-// merge asks for a merge under another pusher's warrant, or in the client's own name if that is nil.
+// merge requests a merge under by, another pusher's warrant, or in the client's own name if by is nil.
 func (c *Client) merge(ctx context.Context, from repo.Source, req repo.RemoteMerge, by *Warrant) (repo.RemoteMergeResult, error) {
 	m := &merge{RemoteMerge: req}
-	_, _ = rand.Read(m.Nonce[:]) // it never fails
-	if size := len(m.append(nil)); size > c.opts.limits.askedBytes {
+	_, _ = rand.Read(m.Nonce[:]) // rand.Read never fails
+	if size := len(m.append(nil)); size > c.opts.limits.requestBytes {
 		return repo.RemoteMergeResult{}, fmt.Errorf("%w: %d tags at once", ErrTooLarge, len(req.Tags))
 	}
 	var out *mergeReply
@@ -339,7 +342,7 @@ func (c *Client) merge(ctx context.Context, from repo.Source, req repo.RemoteMer
 		if m.RemoteMerge, err = mergeFor(c.home.Version, req); err != nil {
 			return err
 		}
-		addressed, err := c.address(w, from)
+		addressed, err := c.sourceFor(w, from)
 		if err != nil {
 			return err
 		}
@@ -366,8 +369,8 @@ func (c *Client) serveObjects(ctx context.Context, w *wire, from, public repo.So
 	defer func() {
 		cancel()
 		u.running.Wait()
-		c.wire.Sent += u.traffic.Sent
-		c.wire.Received += u.traffic.Received
+		c.pastTraffic.Sent += u.traffic.Sent
+		c.pastTraffic.Received += u.traffic.Received
 	}()
 
 	a := &objectServer{w: w, codec: c.codec, source: from, sent: u.countSent}
@@ -391,7 +394,8 @@ func (c *Client) serveObjects(ctx context.Context, w *wire, from, public repo.So
 	}
 }
 
-// Close implements repo.Remote. The spool is kept for the next transfer if this one was cut.
+// Close implements repo.Remote. If the transfer was interrupted, the spool is left for the next transfer to
+// resume from.
 func (c *Client) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -407,10 +411,10 @@ func (c *Client) Close() error {
 		return nil, hint.With(errors.New("transfer: the connection is closed"),
 			"check your connection, and run the command again")
 	}
-	return c.spool.close(c.keep)
+	return c.spool.close(c.keepSpool)
 }
 
-// The pauses before reconnecting after a cut double from firstRetry to lastRetry.
+// The pause before reconnecting after a lost connection doubles from firstRetry up to lastRetry.
 const (
 	firstRetry = 100 * time.Millisecond
 	lastRetry  = 10 * time.Second

@@ -9,15 +9,15 @@ import (
 	"aergo/repo"
 )
 
-// older is a stream on which the client says that it speaks only up to an earlier version.
-type older struct {
+// downgradingStream is a stream on which the client says that it speaks only up to an earlier version.
+type downgradingStream struct {
 	Stream
 	version byte
 	greeted bool
 }
 
-func (s *older) Write(b []byte) (int, error) {
-	const newestAt = 7 // in a hello: behind the frame's head, the array's, the number of the message and the lowest version
+func (s *downgradingStream) Write(b []byte) (int, error) {
+	const newestAt = 7 // offset of the highest version in a hello frame
 	if !s.greeted && b[newestAt] == Version {
 		s.greeted = true
 		b = bytes.Clone(b)
@@ -26,13 +26,14 @@ func (s *older) Write(b []byte) (int, error) {
 	return s.Stream.Write(b)
 }
 
-// What is stored in columns travels so, unless the other side is of a version that cannot read it.
+// Objects that are stored in columnar form are sent in that form, unless the receiver's version cannot read
+// it.
 func TestColumnsTravelToWhoReadsThem(t *testing.T) {
 	w := newWorld(t)
 	fill(t, w.init("up", "ada"), 0, 10000)
 	repotest.Put(t, w.repos["up"], "k", "n", 1)
 	w.client.limits.fastTime, w.client.limits.fastBytes = time.Hour, 1
-	between := w.between
+	between := w.wrapStream
 	for _, copyFrom := range []int64{0, 1} {
 		clone := func(path string) uint64 {
 			before := w.received()
@@ -44,9 +45,9 @@ func TestColumnsTravelToWhoReadsThem(t *testing.T) {
 			}
 			return w.received() - before
 		}
-		w.between = between
+		w.wrapStream = between
 		now := clone("now")
-		w.between = func(s Stream) Stream { return &older{Stream: between(s), version: versionColumns - 1} }
+		w.wrapStream = func(s Stream) Stream { return &downgradingStream{Stream: between(s), version: versionColumns - 1} }
 		if then := clone("then"); then < now*11/10 {
 			t.Errorf("%d bytes came in columns, %d without", now, then)
 		}

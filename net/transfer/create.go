@@ -12,23 +12,23 @@ import (
 	"aergo/repo/store"
 )
 
-// create opens a conversation in place of a hello, and asks for a new repository. The server asks for a list,
-// and for objects as in a merge, until it answers with a createReply.
+// create is the message that requests a new repository. It opens a conversation in place of a hello. The
+// server then requests the client's refs and objects, as in a merge, and finally answers with a createReply.
 type create struct {
-	Version    uint64 // the newest that the client speaks
+	Version    uint64 // the newest version that the client supports
 	Repository string
-	Empty      bool // otherwise it is a clone of the client's
+	Empty      bool // create an empty repository, not a clone of the client's
 }
 
-// createReply says that the repository is there, or why not.
-type createReply struct{ Failed refusal } // no code if it is
+// createReply reports whether the repository was created.
+type createReply struct{ Failed refusal } // Code is empty on success
 
 // versionCreate is the first version in which repositories can be made.
 const versionCreate = 7
 
 func (m *create) size() int { return 4 }
 func (m *create) append(b []byte) []byte {
-	b = object.AppendText(object.AppendUint(head(b, m, numberCreate), m.Version), m.Repository)
+	b = object.AppendText(object.AppendUint(appendHead(b, m, numberCreate), m.Version), m.Repository)
 	return appendBool(b, m.Empty)
 }
 
@@ -36,15 +36,17 @@ func (m *create) read(r *object.Reader) {
 	m.Version, m.Repository, m.Empty = r.Uint(), r.Text(maxPathBytes), readBool(r)
 }
 
-func (m *createReply) size() int              { return 3 }
-func (m *createReply) append(b []byte) []byte { return m.Failed.appendTo(head(b, m, numberCreated)) }
-func (m *createReply) read(r *object.Reader)  { m.Failed.readFrom(r) }
+func (m *createReply) size() int { return 3 }
+func (m *createReply) append(b []byte) []byte {
+	return m.Failed.appendTo(appendHead(b, m, numberCreated))
+}
+func (m *createReply) read(r *object.Reader) { m.Failed.readFrom(r) }
 
 // Creator is a Host that makes repositories for peers.
 type Creator interface {
-	// Create makes a repository by a name, which CheckRepository has passed: a clone of another one, or an
-	// empty one if that is nil. It reads nothing of from unless the peer may, and otherwise fails with an
-	// error that wraps ErrNoCreator. If it fails, nothing is left.
+	// Create creates a repository with the given name, which has passed CheckRepository. It clones from, or
+	// creates an empty repository if from is nil. If the peer may not create repositories, it reads nothing
+	// from the peer, and fails with an error that wraps ErrNoCreator. A failure leaves nothing behind.
 	Create(ctx context.Context, peer, name string, from repo.Remote) error
 }
 
@@ -76,13 +78,14 @@ func Create(ctx context.Context, s Stream, name string, from repo.Remote, opts C
 	return out.Failed.failure()
 }
 
-// offer answers for a repository, which may be nil, until the other side says what has become of a create.
+// offer serves the refs and objects of from, which may be nil, until the server reports the outcome of a
+// create. It returns that message.
 func (c *Client) offer(ctx context.Context, w *wire, from repo.Remote) (message, error) {
 	began := time.Now()
-	came, err := c.serveObjects(ctx, w, noObjects{}, noObjects{})
+	m, err := c.serveObjects(ctx, w, noObjects{}, noObjects{})
 	c.roundTrip = time.Since(began)
-	if _, lists := came.(*list); !lists || from == nil {
-		return came, err
+	if _, lists := m.(*list); !lists || from == nil {
+		return m, err
 	}
 
 	all, err := from.Refs(ctx)
@@ -103,7 +106,7 @@ type noObjects struct{}
 func (noObjects) Get(context.Context, object.Hash) ([]byte, error)  { return nil, store.ErrNotFound }
 func (noObjects) Seal(context.Context, object.Hash) ([]byte, error) { return nil, store.ErrNotFound }
 
-// create asks the host to make a repository, whose objects come from the other side of the wire.
+// create handles a create request: it has the host create a repository from the client's objects.
 func (s *Server) create(ctx context.Context, w *wire, peer string, m *create) error {
 	creator, ok := s.opts.Host.(Creator)
 	switch {
@@ -137,19 +140,19 @@ func (s *Server) create(ctx context.Context, w *wire, peer string, m *create) er
 // offeredRepository is a client's repository while the server clones it. It is used by one goroutine.
 type offeredRepository struct {
 	source *pushedSource
-	listed *refs // nil until it has been asked for
+	listed *refs // nil until the refs have been requested
 }
 
-// Refs implements repo.Remote. The client is asked once.
+// Refs implements repo.Remote. It asks the client only once, and caches the answer.
 func (o *offeredRepository) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 	if o.listed != nil {
 		return o.listed.RemoteRefs, nil
 	}
 
-	err := o.source.turn(ctx, func(a *objectRequester) error {
+	err := o.source.withRequester(ctx, func(a *objectRequester) error {
 		err := a.w.send(&list{})
 		if err == nil {
-			o.listed, err = expect[*refs](a.message(a.w.limits.askedBytes))
+			o.listed, err = expect[*refs](a.receiveAnswer(a.w.limits.requestBytes))
 		}
 		return err
 	})
@@ -168,10 +171,10 @@ func (o *offeredRepository) Home(ctx context.Context) (repo.Home, error) {
 // Objects implements repo.Remote.
 func (o *offeredRepository) Objects() repo.Source { return o.source }
 
-// Merge implements repo.Remote: a client takes none.
+// Merge implements repo.Remote. It always fails, because a client accepts no merges.
 func (o *offeredRepository) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMergeResult, error) {
 	return repo.RemoteMergeResult{}, errors.ErrUnsupported
 }
 
-// Close implements repo.Remote. The stream is the conversation's.
+// Close implements repo.Remote. It leaves the stream open, because the conversation owns it.
 func (o *offeredRepository) Close() error { return nil }

@@ -15,7 +15,7 @@ import (
 	"aergo/repo/object"
 )
 
-// cutter is a stream that is lost after so many bytes, in either direction.
+// cutter is a stream that breaks after a given number of bytes have been read or written.
 type cutter struct {
 	Stream
 	mu           sync.Mutex
@@ -54,9 +54,9 @@ func (c *cutter) Write(b []byte) (int, error) {
 
 const plenty = 1 << 40
 
-// cutAfter has every stream lost after so many bytes.
+// cutAfter makes every new stream break after the numbers of bytes that reads and writes return.
 func (w *world) cutAfter(reads, writes func() int) {
-	w.between = func(s Stream) Stream { return &cutter{Stream: s, reads: reads(), write: writes()} }
+	w.wrapStream = func(s Stream) Stream { return &cutter{Stream: s, reads: reads(), write: writes()} }
 }
 
 func always(n int) func() int { return func() int { return n } }
@@ -68,7 +68,7 @@ func (w *world) received() (n uint64) {
 	return n
 }
 
-// A stream that is lost time and again costs little more than one that is not.
+// A clone over a stream that breaks repeatedly must transfer little more than a clone without interruptions.
 func TestCloneOverBadLine(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")
@@ -83,14 +83,14 @@ func TestCloneOverBadLine(t *testing.T) {
 	w.client.Attempts = 5
 	w.cutAfter(func() int { connections++; return 300 << 10 }, always(plenty))
 	bobs := w.clone("test://up", "bob")
-	// Each time at most the part is lost that was just coming.
+	// Each interruption may waste at most the part that was in transit.
 	if got := w.received(); got > whole+uint64(connections)*partBytes/2 || connections < int(whole/(300<<10)) {
 		t.Errorf("received %d bytes by %d connections, %d in one go", got, connections, whole)
 	}
 	repotest.Sound(t, bobs)
 }
 
-// Wherever a stream is lost, everything is as before or done.
+// Wherever a stream breaks, a clone or a push either completes or fails with ErrCut and can be repeated.
 func TestCutAnywhere(t *testing.T) {
 	random := random.New(t)
 	w := newWorld(t)
@@ -106,7 +106,7 @@ func TestCutAnywhere(t *testing.T) {
 			t.Errorf("cut: %v", err)
 		}
 	}
-	w.between = func(s Stream) Stream { return s }
+	w.wrapStream = func(s Stream) Stream { return s }
 	bobs := w.clone("test://up", "bob")
 	for i := range 25 {
 		head := repotest.Put(t, bobs, "b", "n", i)
@@ -118,11 +118,11 @@ func TestCutAnywhere(t *testing.T) {
 		case err == nil && p.Target != "master":
 			t.Errorf("pushed %+v", p)
 		case err == nil:
-			// The answer was taken in, or it says why not.
+			// The push has succeeded, even if its result could not be fetched back.
 		case !errors.Is(err, ErrCut):
 			t.Errorf("cut: %v", err)
 		}
-		w.between = func(s Stream) Stream { return s }
+		w.wrapStream = func(s Stream) Stream { return s }
 		_, err = bobs.Push(t.Context(), repo.PushRequest{})
 		must.Do(t, err)
 		if got, err := up.Resolve(t.Context(), head.String()); err != nil {
@@ -133,7 +133,7 @@ func TestCutAnywhere(t *testing.T) {
 	repotest.Sound(t, bobs)
 }
 
-// A merge whose answer is lost is made once, and its account is told all the same.
+// If the reply to a merge is lost, the retry must return the original result without merging again.
 func TestLostAnswer(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")
@@ -143,11 +143,11 @@ func TestLostAnswer(t *testing.T) {
 	repotest.Put(t, bobs, "a", "n", 3)
 	head := repotest.Put(t, bobs, "b", "n", 4)
 	merges := 0
-	w.lie("up", func(r Repository) Repository { return mergeCounter{r, &merges} })
-	// The first stream is lost when the merge has been made.
+	w.wrapRepository("up", func(r Repository) Repository { return mergeCounter{r, &merges} })
+	// Break the first stream just as the reply to the merge arrives.
 	w.client.Attempts = 5
 	first := true
-	w.between = func(s Stream) Stream {
+	w.wrapStream = func(s Stream) Stream {
 		if !first {
 			return s
 		}
@@ -161,7 +161,7 @@ func TestLostAnswer(t *testing.T) {
 	if merges != 1 || m.Merged.Applied != 1 || len(m.Merged.Excluded) != 1 || m.Merged.UpToDate {
 		t.Errorf("%d merges, account %+v", merges, m.Merged)
 	}
-	// Another merge of the same thing is another merge.
+	// A new request with the same arguments is not a retry, so it runs again.
 	if m, err = c.Merge(t.Context(), repo.AsRemote(bobs).Objects(), repo.RemoteMerge{Branch: "master", Head: head}); err != nil ||
 		!m.Merged.UpToDate || merges != 2 {
 		t.Errorf("again: %+v, %v, %d merges", m.Merged, err, merges)
@@ -180,8 +180,8 @@ func (c mergeCounter) Merge(ctx context.Context, from repo.Source, req repo.Remo
 	return c.Repository.Merge(ctx, from, req)
 }
 
-// tap is a stream that is asked about the number of each message that comes, and is lost
-// if so told.
+// tap is a stream that calls lose with the type number of each incoming message, and breaks if lose returns
+// true.
 type tap struct {
 	Stream
 	lose    func(number uint64) bool
@@ -204,7 +204,7 @@ func (p *tap) Read(b []byte) (int, error) {
 			p.Stream.Close()
 			return 0, io.ErrUnexpectedEOF
 		}
-		p.pending = whole(m)
+		p.pending = singleFrame(m)
 	}
 	n := copy(b, p.pending)
 	p.pending = p.pending[n:]

@@ -26,16 +26,17 @@ import (
 	"aergo/repo/object"
 )
 
-// apartVariable tells the test that it is alone in its network namespace.
+// apartVariable is the environment variable that is set when the test runs in its own network namespace.
 const apartVariable = "AERGO_DISTANCE_APART"
 
-// A line is the way of packets between a client and its server.
-type line struct {
-	congestion      string // TCP's algorithm
+// linkConditions describes a simulated network path between a client and its server, and the transfer to
+// measure on it.
+type linkConditions struct {
+	congestion      string // TCP congestion control algorithm
 	roundTrip       time.Duration
-	lost, reordered float64 // shares of the packets
-	sizeBytes       int     // of the file that is fetched
-	minGain         float64 // of several connections over one; 0 where the processor may be the limit
+	lost, reordered float64 // fractions of all packets
+	sizeBytes       int     // size of the fetched file
+	minGain         float64 // minimum speedup from several connections; 0 if it may be CPU-bound
 }
 
 // TestDistance moves files and rows over the kernel's TCP, on lines that delay, reorder and lose packets, and
@@ -50,8 +51,8 @@ func TestDistance(t *testing.T) {
 		return
 	}
 
-	way := newLoop(t)
-	for _, l := range []line{
+	way := newDelayDevice(t)
+	for _, l := range []linkConditions{
 		{"reno", 100 * time.Millisecond, 0.002, 0.01, 12 << 20, 1.5},
 		{"reno", 100 * time.Millisecond, 0, 0.01, 16 << 20, 0},
 		{"bbr", 100 * time.Millisecond, 0.002, 0.01, 16 << 20, 0},
@@ -78,7 +79,7 @@ func TestDistance(t *testing.T) {
 
 // compareCloneAndPush logs how long a push of a file and a clone of many rows take, with one stream and with
 // several. The clone begins to download packs, as the clone of a large repository does.
-func compareCloneAndPush(t *testing.T, l line) {
+func compareCloneAndPush(t *testing.T, l linkConditions) {
 	var pushes, clones [2]time.Duration
 	for i, usesSeveral := range []bool{false, true} {
 		w := newWorld(t)
@@ -120,7 +121,8 @@ func storeNoise(t *testing.T, r *repo.Repo, sizeBytes int) object.FileRef {
 	return stored
 }
 
-// serveFile serves a repository with a file that does not compress, and returns the server's far address.
+// serveFile serves a repository with an incompressible file, and returns the server's address through the
+// simulated link.
 func serveFile(t *testing.T, sizeBytes int) (*world, object.FileRef, peer.Address) {
 	w := newWorld(t)
 	w.OnDisk = true
@@ -159,7 +161,8 @@ func dialerOf(h *peer.Host, at peer.Address) Dialer {
 	}
 }
 
-// fetchRate returns the MB/s at which a file arrives, from the first dial on, and checks that it is whole.
+// fetchRate fetches a file, checks that it is complete, and returns the rate in MB/s, including the time to
+// connect.
 func fetchRate(t *testing.T, w *world, file object.FileRef, dial, extra Dialer) float64 {
 	began := time.Now()
 	c, err := Open(t.Context(), dial, "up", ClientOptions{Spool: w.Folder(), ExtraDial: extra})
@@ -189,15 +192,16 @@ func spooledBytes(t *testing.T, s *spool, ref object.BlobRef) (total uint64) {
 	return total
 }
 
-// The addresses of a loop.
+// The addresses of the two ends of a delayDevice.
 const nearIP, farIP = "10.77.0.1", "10.77.0.2"
 
-// loop is a TUN device that returns each packet late, with its addresses swapped. A connection to farIP thus
-// reaches nearIP on the same machine. Swapping keeps the checksums, which are sums.
-type loop struct {
+// delayDevice is a TUN device that returns each packet after a delay, with its source and destination
+// swapped. A connection to farIP thus reaches nearIP on the same machine. The checksums stay valid, because
+// they are sums that do not depend on the order of the addresses.
+type delayDevice struct {
 	device *os.File
 	mu     sync.Mutex
-	line   line
+	line   linkConditions
 }
 
 // reorderTime is how much later a reordered packet arrives.
@@ -208,7 +212,7 @@ type packet struct {
 	due  time.Time
 }
 
-func newLoop(t *testing.T) *loop {
+func newDelayDevice(t *testing.T) *delayDevice {
 	fd, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 	must.Do(t, err)
 	request, err := unix.NewIfreq("loop")
@@ -220,21 +224,21 @@ func newLoop(t *testing.T) *loop {
 			t.Fatalf("ip %s: %v: %s", args, err, out)
 		}
 	}
-	must.Do(t, os.WriteFile("/proc/sys/net/ipv4/tcp_no_metrics_save", []byte("1"), 0o644)) // no run learns from the last
+	must.Do(t, os.WriteFile("/proc/sys/net/ipv4/tcp_no_metrics_save", []byte("1"), 0o644)) // keep runs independent
 
-	l := &loop{device: os.NewFile(uintptr(fd), "tun")}
+	l := &delayDevice{device: os.NewFile(uintptr(fd), "tun")}
 	t.Cleanup(func() { l.device.Close() })
 	go l.carry(random.New(t))
 	return l
 }
 
-func (l *loop) set(to line) {
+func (l *delayDevice) set(to linkConditions) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.line = to
 }
 
-func (l *loop) carry(rng *rand.Rand) {
+func (l *delayDevice) carry(rng *rand.Rand) {
 	punctual, late := make(chan packet, 1<<16), make(chan packet, 1<<16)
 	for _, queue := range []chan packet{punctual, late} {
 		defer close(queue)
@@ -266,7 +270,7 @@ func (l *loop) carry(rng *rand.Rand) {
 	}
 }
 
-func (l *loop) deliver(queue <-chan packet) {
+func (l *delayDevice) deliver(queue <-chan packet) {
 	for p := range queue {
 		if wait := time.Until(p.due); wait > 0 {
 			<-time.After(wait)

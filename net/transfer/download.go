@@ -13,26 +13,27 @@ import (
 	"aergo/repo/store"
 )
 
-// versionDownload is the first version in which a history can be had as it lies in packs.
+// versionDownload is the first protocol version in which a history can be downloaded as raw frames of packs.
 const versionDownload = 4
 
-// download asks for what the heads lead to, as frames of packs, and is answered by frames until one of those
-// has none.
+// download is the message that requests everything reachable from Heads, as frames of packs. It is answered
+// by a series of frames messages, of which the last is empty.
 type download struct {
 	Heads     []object.Hash
-	FromBytes uint64 // if the packs have fewer, there is nothing to come
-	Skip      uint64 // frames that have come before the stream was cut
+	FromBytes uint64 // the server sends nothing if its packs are smaller than this
+	Skip      uint64 // frames already received before the stream was lost
 }
 
-// frames are some of the frames of an answer, as repo/store/FORMAT.md specifies them.
+// frames is the message that carries some of the pack frames of a download. repo/store/FORMAT.md specifies
+// their format.
 type frames struct{ Frames [][]byte }
 
-// maxFrameBytes is above the largest frame of a pack.
+// maxFrameBytes exceeds the size of the largest frame of a pack.
 const maxFrameBytes = 3 << 20
 
 func (m *download) size() int { return 4 }
 func (m *download) append(b []byte) []byte {
-	b = appendHashes(head(b, m, numberDownload), m.Heads)
+	b = appendHashes(appendHead(b, m, numberDownload), m.Heads)
 	return object.AppendUint(object.AppendUint(b, m.FromBytes), m.Skip)
 }
 
@@ -42,7 +43,7 @@ func (m *download) read(r *object.Reader) {
 
 func (m *frames) size() int { return 2 }
 func (m *frames) append(b []byte) []byte {
-	b = object.AppendArray(head(b, m, numberFrames), len(m.Frames))
+	b = object.AppendArray(appendHead(b, m, numberFrames), len(m.Frames))
 	for _, f := range m.Frames {
 		b = object.AppendBytes(b, f)
 	}
@@ -56,7 +57,7 @@ func (m *frames) read(r *object.Reader) {
 	}
 }
 
-// download sends what a source has of a history, as it lies in its packs.
+// download answers a download request with the frames of the source's packs.
 func (s *Server) download(ctx context.Context, w *wire, from repo.Source, m *download) error {
 	packs, ok := from.(repo.FrameSource)
 	if !ok {
@@ -64,14 +65,14 @@ func (s *Server) download(ctx context.Context, w *wire, from repo.Source, m *dow
 	}
 
 	part, sizeBytes := &frames{}, 0
-	plainer := store.WithoutColumns()
+	withoutColumns := store.WithoutColumns()
 	add := func(frame []byte) (err error) {
 		if m.Skip > 0 {
 			m.Skip--
 			return nil
 		}
 		if w.version < versionColumns {
-			if frame, err = plainer(frame); err != nil {
+			if frame, err = withoutColumns(frame); err != nil {
 				return err
 			}
 		}
@@ -84,7 +85,7 @@ func (s *Server) download(ctx context.Context, w *wire, from repo.Source, m *dow
 		return err
 	}
 
-	err := keepWaiting(ctx, w, func(ctx context.Context) error { // finding out what the heads lead to takes a while
+	err := keepWaiting(ctx, w, func(ctx context.Context) error { // finding the reachable objects is slow
 		return packs.Frames(ctx, m.Heads, int64(min(m.FromBytes, 1<<62)), add)
 	})
 	if err == nil && len(part.Frames) > 0 {
@@ -96,18 +97,19 @@ func (s *Server) download(ctx context.Context, w *wire, from repo.Source, m *dow
 	return w.send(&frames{})
 }
 
-// A connection is slow if it carries less than fastBytes in fastTime. Then only signed objects are fetched:
-// states are several times as large, and a download of packs cannot be resumed by a later process.
+// A connection is slow if it carries less than fastBytes in fastTime. The client then abandons the download
+// of packs, and fetches only the signed objects. Packs also hold the table states, which are several times as
+// large, and a later process cannot resume a download of packs.
 const (
 	fastBytes = 4 << 20
 	fastTime  = 400 * time.Millisecond
 )
 
-// errSlow says that a connection is slow.
+// errSlow ends a download over a slow connection.
 var errSlow = hint.With(errors.New("the connection is slow"), "check your connection, and run the command again")
 
-// Frames implements repo.FrameSource. Over a slow connection, and from a server of an earlier version,
-// nothing comes.
+// Frames implements repo.FrameSource. It delivers no frames if the connection is slow, the server is too old,
+// or there are more than maxDownloadHeads heads.
 func (s *remoteSource) Frames(ctx context.Context, heads []object.Hash, fromBytes int64, fn func(frame []byte) error) error {
 	if len(heads) > maxDownloadHeads {
 		return nil
@@ -117,7 +119,7 @@ func (s *remoteSource) Frames(ctx context.Context, heads []object.Hash, fromByte
 		if s.c.home.Version < versionDownload {
 			return nil
 		}
-		err := d.run(w, &download{Heads: heads, FromBytes: uint64(fromBytes), Skip: d.given})
+		err := d.run(w, &download{Heads: heads, FromBytes: uint64(fromBytes), Skip: d.delivered})
 		if errors.Is(err, errSlow) || d.failed != nil {
 			s.c.dropStream()
 			return nil
@@ -132,20 +134,20 @@ func (s *remoteSource) Frames(ctx context.Context, heads []object.Hash, fromByte
 
 // downloadJob is a download in progress, which may span several streams.
 type downloadJob struct {
-	c      *Client
-	fn     func(frame []byte) error
-	failed error  // of fn
-	given  uint64 // frames that fn has
+	c         *Client
+	fn        func(frame []byte) error
+	failed    error  // the error from fn
+	delivered uint64 // the number of frames passed to fn
 
-	fast  bool     // the connection is
-	early [][]byte // what has come before that is known
-	bytes int
-	began time.Time
+	fast     bool     // the connection has proved to be fast
+	buffered [][]byte // frames that have not been passed to fn yet
+	bytes    int
+	began    time.Time
 }
 
 func (d *downloadJob) run(w *wire, m *download) error {
-	if !d.fast { // nothing has been given: it begins anew
-		d.early, d.bytes = nil, 0
+	if !d.fast { // nothing was delivered, so the download starts over
+		d.buffered, d.bytes = nil, 0
 	}
 	if err := w.send(m); err != nil {
 		return err
@@ -155,44 +157,45 @@ func (d *downloadJob) run(w *wire, m *download) error {
 		if err != nil {
 			return err
 		}
-		if err := d.take(part.Frames); err != nil {
+		if err := d.handleFrames(part.Frames); err != nil {
 			return err
 		}
 		if len(part.Frames) == 0 {
-			return d.give()
+			return d.deliver()
 		}
 	}
 }
 
-// take gives frames on, once it is known that the connection is fast.
-func (d *downloadJob) take(came [][]byte) error {
+// handleFrames buffers received frames, and delivers them once the connection has proved to be fast. It
+// returns errSlow if that takes too long.
+func (d *downloadJob) handleFrames(received [][]byte) error {
 	if d.bytes == 0 {
 		d.began = time.Now()
 	}
-	for _, f := range came {
+	for _, f := range received {
 		d.bytes += len(f)
 		d.c.count(len(f))
 	}
-	d.early = append(d.early, came...)
+	d.buffered = append(d.buffered, received...)
 	limits := d.c.opts.limits
-	if !d.fast && len(came) > 0 && time.Since(d.began) > limits.fastTime {
+	if !d.fast && len(received) > 0 && time.Since(d.began) > limits.fastTime {
 		return errSlow
 	}
 	if !d.fast && d.bytes < limits.fastBytes {
 		return nil
 	}
-	return d.give()
+	return d.deliver()
 }
 
-func (d *downloadJob) give() error {
+func (d *downloadJob) deliver() error {
 	d.fast = true
-	for _, f := range d.early {
+	for _, f := range d.buffered {
 		if d.failed = d.fn(f); d.failed != nil {
 			return fmt.Errorf("%w: %w", store.ErrRefused, d.failed)
 		}
-		d.given++
+		d.delivered++
 	}
-	d.early = d.early[:0]
+	d.buffered = d.buffered[:0]
 	return nil
 }
 

@@ -12,7 +12,7 @@ import (
 	"aergo/repo/object"
 )
 
-// largeWorld has a repository that takes several messages.
+// largeWorld returns a world whose repository is too large for a single message.
 func largeWorld(t *testing.T) *world {
 	t.Helper()
 	w := newWorld(t)
@@ -23,8 +23,8 @@ func largeWorld(t *testing.T) *world {
 	return w
 }
 
-// copied makes a clone, and reports whether its history came as it lies in packs.
-func (w *world) copied(path string) bool {
+// clonesAsPacks makes a clone, and reports whether its history was copied directly from the server's packs.
+func (w *world) clonesAsPacks(path string) bool {
 	w.T.Helper()
 	r, c := w.CloneOf(path, "bob", repo.CloneRequest{From: "test://up", CopyFromBytes: 1})
 	repotest.Sound(w.T, r)
@@ -34,19 +34,19 @@ func (w *world) copied(path string) bool {
 
 func TestLargeHistoriesComeAsTheyLie(t *testing.T) {
 	w := largeWorld(t)
-	if !w.copied("down") {
+	if !w.clonesAsPacks("down") {
 		t.Error("it came object by object")
 	}
 	if c := w.clients[len(w.clients)-1]; c.source.singles.Load() > 0 {
 		t.Errorf("%d objects were asked for one by one", c.source.singles.Load())
 	}
-	nothingLeft(t, w.client.Spool)
+	wantEmptySpool(t, w.client.Spool)
 }
 
-// TestOldServersSendNoPacks meets one of version 3.
+// TestOldServersSendNoPacks checks that a client requests no packs from a server of protocol version 3.
 func TestOldServersSendNoPacks(t *testing.T) {
 	w := newWorld(t)
-	w.script(func(s *wire, _ Stream) {
+	w.scriptServer(func(s *wire, _ Stream) {
 		_ = s.send(&welcome{Version: 3, Home: repo.Home{Lineage: object.Sum([]byte("lineage"))}})
 		if m, err := s.receive(1<<20, time.Minute); err == nil {
 			_ = s.send(refuse(errors.New("nothing is to come")))

@@ -27,15 +27,15 @@ import (
 	"aergo/table/execution"
 )
 
-// Code says what kind of refusal a RemoteError is. Codes are part of the protocol.
+// Code classifies a RemoteError. Codes are part of the protocol.
 type Code string
 
 // The codes of refusals.
 const (
-	CodeVersion      Code = "version"       // no version in common
-	CodeNoRepository Code = "no-repository" // or none that the peer may know of
+	CodeVersion      Code = "version"       // no protocol version in common
+	CodeNoRepository Code = "no-repository" // missing, or hidden from the peer
 	CodeDenied       Code = "denied"
-	CodeNoTurn       Code = "no-turn" // the contract that governs a network gives the block to another node
+	CodeNoTurn       Code = "no-turn" // the governor gives the block to another node
 	CodeBusy         Code = "busy"    // too many conversations; try later
 	CodeProtocol     Code = "protocol"
 	CodeTooLarge     Code = "too-large"
@@ -51,54 +51,54 @@ const (
 	CodeBadName      Code = "bad-name"
 	CodeStale        Code = "stale"
 	CodeMalformed    Code = "malformed"
-	CodeLacking      Code = "lacking" // a partial clone was asked for what it does not have
+	CodeLacking      Code = "lacking" // a partial clone lacks the requested data
 	CodeFull         Code = "full"
-	CodeNoSpace      Code = "no-space"  // on the disk
-	CodeReadOnly     Code = "read-only" // the disk is
-	CodeErased       Code = "erased"    // what was sent holds a value that has been erased
+	CodeNoSpace      Code = "no-space"  // the remote's disk is full
+	CodeReadOnly     Code = "read-only" // the remote's disk is read-only
+	CodeErased       Code = "erased"    // the pushed data holds an erased value
 	CodeNoContent    Code = "no-content"
-	CodeNoFiles      Code = "no-files" // too many delegates run versions that take none
+	CodeNoFiles      Code = "no-files" // too many delegates do not support files
 	CodeUnmergeable  Code = "unmergeable"
-	CodeUpgrade      Code = "upgrade"    // what was sent is of a later edition than the repository
+	CodeUpgrade      Code = "upgrade"    // the pushed data needs a later edition
 	CodeNoCreator    Code = "no-creator" // the peer may not make repositories
-	CodeTaken        Code = "taken"      // the name of a new repository
-	CodeQuota        Code = "quota"      // the host takes no more
-	CodeAhead        Code = "ahead"      // what was sent lies in the future, by the receiver's clock
-	CodeProtected    Code = "protected"  // the branch moves by proposals alone
-	CodeProposal     Code = "proposal"   // does not allow the act as it stands
-	CodeUnmerged     Code = "unmerged"   // the deletion of a branch would lose work
-	CodeInUse        Code = "in-use"     // others rely on the branch or the repository that is to be deleted or renamed
-	CodeNoFunds      Code = "no-funds"   // for the fee of a network
-	CodeOverLimit    Code = "over-limit" // of the offer that a batch's author has signed
-	CodeNoPayer      Code = "no-payer"   // nobody has signed for the fee
+	CodeTaken        Code = "taken"      // the new repository's name is in use
+	CodeQuota        Code = "quota"      // the host's quota is used up
+	CodeAhead        Code = "ahead"      // the pushed data is dated in the future
+	CodeProtected    Code = "protected"  // the branch changes only through proposals
+	CodeProposal     Code = "proposal"   // the proposal's state forbids the act
+	CodeUnmerged     Code = "unmerged"   // deleting the branch would lose work
+	CodeInUse        Code = "in-use"     // the branch or repository is in use
+	CodeNoFunds      Code = "no-funds"   // the payer cannot afford the network's fee
+	CodeOverLimit    Code = "over-limit" // the fee exceeds the author's signed offer
+	CodeNoPayer      Code = "no-payer"   // no payer has signed for the fee
 )
 
 var (
-	// ErrDenied says that a peer may not do what it asked. It is what a Host's Allow wraps.
+	// ErrDenied is wrapped by Host.Allow when a peer lacks permission for a request.
 	ErrDenied = problem.New("transfer.denied", "denied")
-	// ErrNoCreator says that a peer may not make repositories.
+	// ErrNoCreator is returned when a peer may not create repositories.
 	ErrNoCreator = problem.New("transfer.no-creator", "may not create repositories on this host")
-	// ErrTaken says that the name of a new repository, or a prefix of it, is in use.
+	// ErrTaken is returned when the name of a new repository, or a prefix of it, is in use.
 	ErrTaken = problem.New("transfer.taken", "already exists on the host")
-	// ErrBusy says that a server has reached its limit of conversations.
+	// ErrBusy is returned when a server has reached its limit of conversations.
 	ErrBusy = problem.New("transfer.busy", "the remote is busy")
-	// ErrTooLarge says that a transfer exceeds a limit.
+	// ErrTooLarge is returned when a transfer exceeds a limit.
 	ErrTooLarge = problem.New("transfer.too-large", "transfer too large")
-	// ErrVersion says that two sides speak no version of the protocol in common.
+	// ErrVersion is returned when client and server have no protocol version in common.
 	ErrVersion = problem.New("transfer.version", "the two sides have no protocol version in common")
 )
 
-// HintQuota says what helps when a quota is used up.
+// HintQuota is the hint for a quota that is used up.
 const HintQuota = problem.HintQuota
 
 // hintDamaged is for damage that the remote reports. It may be in the data of either side.
 const hintDamaged = "run aergo fsck here; if it finds nothing, ask the remote's owner to run it there"
 
-// codeMapping is what a code stands for on both sides.
+// codeMapping pairs a refusal code with the error that it represents, and with a hint for the user.
 type codeMapping struct {
-	code Code
-	is   error
-	hint string
+	code     Code
+	sentinel error
+	hint     string
 }
 
 // codeMappings lists the more specific errors first, since the first match decides.
@@ -170,7 +170,7 @@ func codeMappings() []codeMapping {
 	}
 }
 
-// RemoteError is a refusal by the other side. It matches the error that its code stands for, such as
+// RemoteError is a refusal by the other side. It matches the errors that its code represents, such as
 // repo.ErrConflict, and branch.FaultOf finds its fault.
 type RemoteError struct {
 	Code  Code
@@ -181,7 +181,7 @@ type RemoteError struct {
 // IsRemote marks the error for package problem.
 func (*RemoteError) IsRemote() {}
 
-// Error returns what the other side said.
+// Error returns the other side's message, or the code if there is no message.
 func (e *RemoteError) Error() string {
 	if e.Text == "" {
 		return string(e.Code)
@@ -189,10 +189,10 @@ func (e *RemoteError) Error() string {
 	return e.Text
 }
 
-// Is makes errors.Is find the errors that the code stands for.
+// Is reports whether target is one of the errors that the code represents.
 func (e *RemoteError) Is(target error) bool {
 	for _, m := range codeMappings() {
-		if m.code == e.Code && m.is == target {
+		if m.code == e.Code && m.sentinel == target {
 			return true
 		}
 	}
@@ -216,19 +216,19 @@ func (e *RemoteError) As(target any) bool {
 	return false
 }
 
-// noSeat ends what a node of a network answers to a push that only a delegate can take. Its code has always
-// been CodeDenied.
-const noSeat = "has no seat among the delegates"
+// noSeatSuffix ends the message with which a node refuses a push that only a delegate can accept. That
+// refusal has the general code CodeDenied, so only its text identifies it.
+const noSeatSuffix = "has no seat among the delegates"
 
 // Explain returns the explanation of the fault, if the other side named one.
 func (e *RemoteError) Explain() (summary, hint string) { return e.Fault.Explain() }
 
-// IsNoSeat reports whether a node of a network has refused only because it is no delegate.
+// IsNoSeat reports whether a node of a network refused only because it is not a delegate.
 func (e *RemoteError) IsNoSeat() bool {
-	return e.Code == CodeDenied && strings.HasSuffix(e.Text, noSeat)
+	return e.Code == CodeDenied && strings.HasSuffix(e.Text, noSeatSuffix)
 }
 
-// Hint returns what may help, or nothing.
+// Hint returns advice for the user, or "" if there is none.
 func (e *RemoteError) Hint() string {
 	if e.IsNoSeat() {
 		return "push to a delegate's node; run aergo network status on any node to see their addresses"
@@ -256,10 +256,10 @@ func refuse(err error) *refusal {
 		return &refusal{Code: remote.Code, Fault: remote.Fault, Text: remote.Text}
 	}
 	for _, m := range codeMappings() {
-		if !errors.Is(err, m.is) {
+		if !errors.Is(err, m.sentinel) {
 			continue
 		}
-		switch m.code { // their texts name files
+		switch m.code { // these errors' texts would reveal file paths
 		case CodeNoSpace:
 			return &refusal{Code: m.code, Text: "the remote's disk is full"}
 		case CodeReadOnly:

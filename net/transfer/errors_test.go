@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// TestFullDisksAreSaid has the other side know that a disk is full or cannot be written, and no path there.
+// TestFullDisksAreSaid checks that the remote side learns that a disk is full or read-only, but not the path
+// of the file.
 func TestFullDisksAreSaid(t *testing.T) {
 	for _, is := range []syscall.Errno{syscall.ENOSPC, syscall.EDQUOT, syscall.EROFS} {
 		err := refuse(fmt.Errorf("append: %w", &fs.PathError{Op: "write", Path: "/srv/ledger", Err: is})).err()

@@ -23,15 +23,15 @@ import (
 	"aergo/repo/store"
 )
 
-// TestMessagesHaveLimits has messages state more than they may hold of each thing. None of it is there, and
-// nobody waits for it.
+// TestMessagesHaveLimits declares each variable-length field at its limit and just above it, without sending
+// the data. Only the second must be rejected as above the limit, and both must fail as malformed.
 func TestMessagesHaveLimits(t *testing.T) {
 	const mark = "mark"
 	hash := object.Hash([]byte(strings.Repeat(mark, object.HashSize/len(mark))))
 	hashes := []object.Hash{hash}
 	for name, c := range map[string]struct {
 		m      message
-		before int // bytes between the head of what is to be long and the mark
+		before int // distance in bytes from the field's length prefix to the mark
 		most   int
 	}{
 		"name of a repository":    {&hello{Max: 1, Repository: mark}, 1, maxPathBytes},
@@ -62,7 +62,7 @@ func TestMessagesHaveLimits(t *testing.T) {
 			at := bytes.Index(b, []byte(mark)) - c.before
 			for _, n := range []int{c.most, c.most + 1} {
 				long := object.AppendArray(bytes.Clone(b[:at]), n)
-				long[at] = long[at]&0x1f | b[at]&0xe0 // what it is the length of
+				long[at] = long[at]&0x1f | b[at]&0xe0 // keep the original item's type bits
 				_, err := decode(append(long, make([]byte, 16)...))
 				if refused := strings.Contains(fmt.Sprint(err), "above the limit"); refused != (n > c.most) || !errors.Is(err, object.ErrMalformed) {
 					t.Errorf("%d of at most %d: %v", n, c.most, err)
@@ -72,13 +72,14 @@ func TestMessagesHaveLimits(t *testing.T) {
 	}
 }
 
-// Messages that are longer than they may be where they come are refused by their heads.
+// A message that exceeds the size limit for its place in the conversation is refused from its frame header
+// alone.
 func TestLongMessagesAreNotRead(t *testing.T) {
 	head := func(n int) []byte { return binary.BigEndian.AppendUint32(nil, uint32(n)) }
 	t.Run("server", func(t *testing.T) {
 		w := newWorld(t)
 		repotest.Put(t, w.init("up", "ada"), "a", "n", 1)
-		w.server.opts.limits.askedBytes = 5000
+		w.server.opts.limits.requestBytes = 5000
 		for _, c := range []struct {
 			greeted bool
 			bytes   int
@@ -91,7 +92,7 @@ func TestLongMessagesAreNotRead(t *testing.T) {
 				_, err := p.receive(1<<20, time.Minute)
 				must.Do(t, err)
 			}
-			raw(t, s, head(c.bytes))
+			writeRaw(t, s, head(c.bytes))
 			if m, err := p.receive(1<<20, time.Minute); err != nil || m.(*refusal).Code != CodeProtocol {
 				t.Errorf("%d bytes, greeted %v: %+v, %v", c.bytes, c.greeted, m, err)
 			}
@@ -117,7 +118,7 @@ func TestLongMessagesAreNotRead(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
 			w.client.limits.answerBytes = 5000
-			w.script(func(p *wire, s Stream) {
+			w.scriptServer(func(p *wire, s Stream) {
 				_ = p.send(&home)
 				_, _ = p.receive(1<<20, time.Minute)
 				_, _ = s.Write(head(c.bytes))
@@ -132,11 +133,11 @@ func TestLongMessagesAreNotRead(t *testing.T) {
 	}
 }
 
-// What a server would not take is not sent, and the conversation goes on.
+// A client does not send a request that exceeds the server's limit, and the connection stays usable.
 func TestLongRequestsAreNotSent(t *testing.T) {
 	w := newWorld(t)
 	repotest.Put(t, w.init("up", "ada"), "a", "n", 1)
-	w.client.limits.askedBytes = 5000
+	w.client.limits.requestBytes = 5000
 	c, err := w.open(t.Context(), "bob", "up")
 	must.Do(t, err)
 	if _, err := c.Merge(t.Context(), c.Objects(),
@@ -150,13 +151,13 @@ func TestLongRequestsAreNotSent(t *testing.T) {
 	must.Do(t, err)
 }
 
-// A buffer grows with what comes, not with what is announced, and a large one is not kept.
+// A buffer grows with the bytes that arrive, not with the announced size, and a large buffer is not retained.
 func TestBuffersAreSmall(t *testing.T) {
 	w := newWire(&recordedStream{r: bytes.NewReader(framed(MaxFrameBytes, make([]byte, 100)))}, Timeouts{}, limits{})
 	if _, err := w.receive(MaxFrameBytes, time.Minute); !errors.Is(err, ErrCut) || cap(w.in) > 2*growBytes {
 		t.Errorf("%d bytes are held for 100 that came, %v", cap(w.in), err)
 	}
-	w = newWire(&recordedStream{r: bytes.NewReader(whole(&list{}))}, Timeouts{}, limits{})
+	w = newWire(&recordedStream{r: bytes.NewReader(singleFrame(&list{}))}, Timeouts{}, limits{})
 	w.in, w.out = make([]byte, 0, 3*MaxFrameBytes), make([]byte, 0, 3*MaxFrameBytes)
 	must.Do(t, w.send(&list{}))
 	if _, err := w.receive(MaxFrameBytes, time.Minute); err != nil || cap(w.in)+cap(w.out) > 2*growBytes {
@@ -164,17 +165,17 @@ func TestBuffersAreSmall(t *testing.T) {
 	}
 }
 
-// wordy answers merges with a long account.
-type wordy struct {
+// manyExclusionsRepo answers every merge with a result that lists the given number of exclusions.
+type manyExclusionsRepo struct {
 	Repository
 	exclusions int
 }
 
-func (r wordy) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMergeResult, error) {
+func (r manyExclusionsRepo) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMergeResult, error) {
 	return repo.RemoteMergeResult{Merged: repo.MergeResult{Excluded: make([]repo.Exclusion, r.exclusions)}}, nil
 }
 
-// A server remembers what became of merges, but no long accounts.
+// A server caches the results of merges for retries, but not large results.
 func TestLongAccountsAreNotRemembered(t *testing.T) {
 	w := newWorld(t)
 	repotest.Put(t, w.init("up", "ada"), "a", "n", 1)
@@ -182,7 +183,7 @@ func TestLongAccountsAreNotRemembered(t *testing.T) {
 	c, err := w.open(t.Context(), "bob", "up")
 	must.Do(t, err)
 	for _, exclusions := range []int{1, 100} {
-		w.lie("up", func(r Repository) Repository { return wordy{r, exclusions} })
+		w.wrapRepository("up", func(r Repository) Repository { return manyExclusionsRepo{r, exclusions} })
 		c, err := w.open(t.Context(), "bob", "up")
 		must.Do(t, err)
 		out, err := c.Merge(t.Context(), c.Objects(), repo.RemoteMerge{Branch: "master"})
@@ -194,15 +195,15 @@ func TestLongAccountsAreNotRemembered(t *testing.T) {
 	must.Do(t, c.Close())
 }
 
-// Who asks for much and takes nothing has the server hold so many requests and no more, and a client does
-// not ask for more ahead.
+// The server reads only a bounded number of pipelined requests from a client that reads no answers, and a
+// client never has more than that number outstanding.
 func TestRequestsAheadAreBounded(t *testing.T) {
 	t.Run("server", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			here, there := net.Pipe()
 			c, err := newCodec()
 			must.Do(t, err)
-			from := slowSource{newEndless(0), make(chan struct{}, 1), make(chan struct{})}
+			from := slowSource{newGeneratedRepo(0), make(chan struct{}, 1), make(chan struct{})}
 			a := &objectServer{w: newWire(there, Timeouts{}, limits{}), codec: c, source: from}
 			ended := make(chan struct{})
 			go func() {
@@ -215,12 +216,12 @@ func TestRequestsAheadAreBounded(t *testing.T) {
 				}
 			}()
 			synctest.Wait()
-			if sent < maxAhead || sent > maxAhead+2 { // one is answered, and one is being read
+			if sent < maxAhead || sent > maxAhead+2 { // plus one being answered and one being read
 				t.Errorf("%d requests are taken", sent)
 			}
 			here.Close()
 			there.Close()
-			close(from.may)
+			close(from.release)
 			<-ended
 		})
 	})
@@ -261,11 +262,12 @@ func TestRequestsAheadAreBounded(t *testing.T) {
 	})
 }
 
-// A spool reads some of the files that others have left, and goes on with a file of its own.
+// A spool reads only a limited number of the files left by earlier transfers, and writes new objects to a
+// file of its own.
 func TestSpoolsReadFewFiles(t *testing.T) {
 	fs := faultfs.New()
 	for i := range 4 {
-		s := openTest(t, fs, gigabyte)
+		s := openTestSpool(t, fs, gigabyte)
 		h, data, seal := item(i)
 		must.Do(t, s.put(h, reply{data: data, seal: seal}))
 		must.Do(t, s.close(true))
@@ -289,13 +291,14 @@ func TestSpoolsReadFewFiles(t *testing.T) {
 	must.Do(t, s.close(false))
 }
 
-// A damaged spool does not make anybody hold what no object can be.
+// A damaged spool record that claims more than the maximum size of an object is rejected without allocating
+// that size.
 func TestSpoolsStateNoHugeObjects(t *testing.T) {
 	long := binary.BigEndian.AppendUint32(make([]byte, object.HashSize), store.MaxObjectBytes+1)
 	if _, err := readRecord(bytes.NewReader(append(long, 0, 0)), 0); !errors.Is(err, errRecord) {
 		t.Errorf("a record of more than an object: %v", err)
 	}
-	s := openTest(t, faultfs.New(), gigabyte)
+	s := openTestSpool(t, faultfs.New(), gigabyte)
 	defer func() { _ = s.close(false) }()
 	body := binary.BigEndian.AppendUint32(nil, store.MaxObjectBytes+1)
 	if _, err := s.plain(record{body: append(body, 1), packed: true}); !errors.Is(err, errRecord) {
@@ -303,7 +306,8 @@ func TestSpoolsStateNoHugeObjects(t *testing.T) {
 	}
 }
 
-// What leads on from a large body is asked for later, so that nobody has to hold the body.
+// A block body above the size limit is not decoded while gathering, so that it need not be held in memory.
+// The objects that it refers to are requested later.
 func TestLargeBodiesAreNotOpened(t *testing.T) {
 	body := &object.Body{}
 	for i := range 30000 {
@@ -312,7 +316,7 @@ func TestLargeBodiesAreNotOpened(t *testing.T) {
 	}
 	pieces, err := object.Split(object.KindBody, body.Encode())
 	must.Do(t, err)
-	s := openTest(t, faultfs.New(), gigabyte)
+	s := openTestSpool(t, faultfs.New(), gigabyte)
 	defer func() { _ = s.close(false) }()
 	for _, p := range pieces {
 		must.Do(t, s.put(p.Hash, reply{data: p.Data}))
@@ -323,14 +327,14 @@ func TestLargeBodiesAreNotOpened(t *testing.T) {
 		must.Do(t, err)
 		g.ask = &objectRequester{w: newWire(&recordedStream{r: io.MultiReader()}, Timeouts{}, limits{bodyBytes: most})}
 		g.bodies = []object.Hash{pieces[len(pieces)-1].Hash}
-		must.Do(t, g.openBodies(t.Context()))
+		must.Do(t, g.expandBodies(t.Context()))
 		if len(g.stack) > 0 != opened {
 			t.Errorf("with a limit of %d bytes %d links lead on from %d pieces", most, len(g.stack), len(pieces))
 		}
 	}
 }
 
-// Who connects has to say soon what for, however long clients may be idle later.
+// A client must send its hello soon after it connects, regardless of the longer timeout for idle clients.
 func TestSilentClientsAreLetGo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, err := NewServer(ServerOptions{Host: &world{}, Spool: (&world{}).spool})
@@ -344,22 +348,23 @@ func TestSilentClientsAreLetGo(t *testing.T) {
 	})
 }
 
-// hoard has objects that are larger than any may be, plain and packed.
-type hoard struct{ repo.Source }
+// oversizedSource returns objects above the maximum size, both uncompressed and compressed.
+type oversizedSource struct{ repo.Source }
 
-func (hoard) Get(context.Context, object.Hash) ([]byte, error) {
+func (oversizedSource) Get(context.Context, object.Hash) ([]byte, error) {
 	return make([]byte, store.MaxObjectBytes+1), nil
 }
-func (hoard) Seal(context.Context, object.Hash) ([]byte, error) { return nil, nil }
-func (hoard) Stored(context.Context, object.Hash) (zstd []byte, sizeBytes int) {
+func (oversizedSource) Seal(context.Context, object.Hash) ([]byte, error) { return nil, nil }
+func (oversizedSource) Stored(context.Context, object.Hash) (zstd []byte, sizeBytes int) {
 	return []byte("frame"), store.MaxObjectBytes + 1
 }
 
-// What the other side would take for a breach of the protocol is damage on this one.
+// The server reports an oversized object as local corruption instead of sending it, which the client would
+// treat as a protocol error.
 func TestHugeObjectsAreNotSent(t *testing.T) {
 	c, err := newCodec()
 	must.Do(t, err)
-	a := &objectServer{w: newWire(&recordedStream{}, Timeouts{}, limits{}), codec: c, source: hoard{}}
+	a := &objectServer{w: newWire(&recordedStream{}, Timeouts{}, limits{}), codec: c, source: oversizedSource{}}
 	if err := a.want(t.Context(), make([]object.Hash, 1)); !errors.Is(err, store.ErrCorrupt) {
 		t.Errorf("%v", err)
 	}

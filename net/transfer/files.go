@@ -10,22 +10,22 @@ import (
 	"aergo/repo/ref"
 )
 
-// versionFiles is the first version in which files can be brought ahead of what names them.
+// versionFiles is the first protocol version in which files can be sent ahead of the batches that name them.
 const versionFiles = 5
 
-// bring asks the server to take what files hold, for which it asks as in a merge. It is answered by a
-// bringReply.
+// bring is the message that asks the server to store the contents of files. The server requests their objects
+// as in a merge, and answers with a bringReply.
 type bring struct {
-	Branch ref.Name // to which the files are going to be submitted; empty between nodes of a network
+	Branch ref.Name // the branch that the files are for; empty between nodes of a network
 	Files  []object.FileRef
 }
 
-// bringReply says that all files have come, or why not.
-type bringReply struct{ Failed refusal } // no code if they have
+// bringReply reports whether all files have arrived.
+type bringReply struct{ Failed refusal } // Code is empty on success
 
 func (m *bring) size() int { return 3 }
 func (m *bring) append(b []byte) []byte {
-	b = object.AppendText(head(b, m, numberBring), string(m.Branch))
+	b = object.AppendText(appendHead(b, m, numberBring), string(m.Branch))
 	b = object.AppendArray(b, len(m.Files))
 	for _, f := range m.Files {
 		b = object.AppendFileRef(object.AppendArray(b, 2), f)
@@ -41,9 +41,11 @@ func (m *bring) read(r *object.Reader) {
 	}
 }
 
-func (m *bringReply) size() int              { return 3 }
-func (m *bringReply) append(b []byte) []byte { return m.Failed.appendTo(head(b, m, numberBrought)) }
-func (m *bringReply) read(r *object.Reader)  { m.Failed.readFrom(r) }
+func (m *bringReply) size() int { return 3 }
+func (m *bringReply) append(b []byte) []byte {
+	return m.Failed.appendTo(appendHead(b, m, numberBrought))
+}
+func (m *bringReply) read(r *object.Reader) { m.Failed.readFrom(r) }
 
 // TakeFiles implements repo.FileTaker.
 func (c *Client) TakeFiles(ctx context.Context, from repo.Source, branch ref.Name, files []object.FileRef) error {
@@ -53,7 +55,7 @@ func (c *Client) TakeFiles(ctx context.Context, from repo.Source, branch ref.Nam
 			if c.home.Version < versionFiles {
 				return fmt.Errorf("%w: it uses protocol version %d", repo.ErrTakesNoFiles, c.home.Version)
 			}
-			addressed, err := c.address(w, from)
+			addressed, err := c.sourceFor(w, from)
 			if err != nil {
 				return err
 			}
@@ -73,7 +75,7 @@ func (c *Client) TakeFiles(ctx context.Context, from repo.Source, branch ref.Nam
 	return nil
 }
 
-// bring takes files of a client that may write to the branch.
+// bring handles a bring request. The client must have permission to write to the branch.
 func (s *Server) bring(ctx context.Context, w *wire, r Repository, peer, name string, m *bring) error {
 	if err := s.opts.Host.Allow(ctx, peer, name, Write, m.Branch); err != nil {
 		return err

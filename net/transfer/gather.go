@@ -9,18 +9,19 @@ import (
 	"aergo/repo/state"
 )
 
-// role is what a link leads to, as far as the walk minds.
+// role is the kind of object that a [link] refers to. It determines how a gatherer finds the further links in
+// that object.
 type role uint8
 
 const (
-	roleAny   role = iota // whatever its kind says
-	roleEnd               // something that leads no further
-	roleBody              // a body, or the list of its pieces
-	roleState             // a node of a state, of which not all rows may be wanted
-	roleWhole             // whatever its kind says, with all that a filtered clone leaves out
+	roleAny        role = iota // expand it according to its kind
+	roleLeaf                   // an object without links
+	roleBody                   // a body, or the list of its pieces
+	roleState                  // a state node, of which only some rows may be needed
+	roleUnfiltered             // like roleAny, but ignoring a filtered clone's filter
 )
 
-// link leads from one object to another.
+// link is a reference to an object that the walk has to visit.
 type link struct {
 	hash object.Hash
 	role role
@@ -29,36 +30,36 @@ type link struct {
 // gatherer fetches into a spool every object that is reachable from some roots and missing from the
 // repository.
 //
-// It first lists the blocks, then walks what each leads to, with a stack: it asks for many
-// objects from its top, and puts what they lead to on it when they come. So the stack
-// holds a few levels of trees at a time, however large they are. Beyond that it keeps the
-// ids of the blocks and eight bytes for each object.
+// It first fetches the headers of the missing blocks, and then walks the objects of each block with a stack:
+// it requests many objects from the top of the stack, and pushes their links as they arrive. So the stack
+// holds only a few levels of trees at a time, however large the trees are. Beyond that, the gatherer holds
+// the IDs of the blocks and eight bytes for each object.
 type gatherer struct {
 	ask   *objectRequester
 	spool *spool
 	walk  repo.Walk
-	// came is called for each object received.
-	came func(sizeBytes int)
+	// onReceived is called for each object received.
+	onReceived func(sizeBytes int)
 
-	seen   map[uint64]struct{} // first bytes of what has been an edge, or on the stack
-	edge   []object.Hash       // blocks that are to be listed, with those that they lead to
-	limit  int                 // how many are listed next time
-	chain  []object.Hash       // blocks that came and were not entered, heads first
+	seen   map[uint64]struct{} // hash prefixes of the objects already considered
+	edge   []object.Hash       // the frontier: missing blocks whose history is yet to be listed
+	limit  int                 // the limit of the next history request
+	chain  []object.Hash       // received blocks that are not expanded yet, heads first
 	stack  []link
-	asked  []link        // requests that are not answered yet, in order
-	bodies []object.Hash // that are to be looked into when their pieces are there
+	asked  []link        // requested objects that have not arrived, in order
+	bodies []object.Hash // split bodies, to be expanded once their pieces have arrived
 
 	fetchBulk bulkFetcher  // nil if there is only one stream
-	bulk      []bulkObject // that wait for it
-	bulkBytes int64        // of all chunks and pieces so far
+	bulk      []bulkObject // objects set aside for fetchBulk
+	bulkBytes int64        // estimated size of all chunks and pieces so far
 
-	kept   bool // something has come since run was called
-	shrink uint // how often it was not: so much less is asked for at once, by powers of 4
+	progressed bool // an object has arrived during this call of run
+	shrink     uint // runs without progress; each divides the request size by 4
 }
 
 // newGatherer begins a walk.
-func newGatherer(ctx context.Context, s *spool, w repo.Walk, came func(int)) (*gatherer, error) {
-	g := &gatherer{spool: s, walk: w, came: came, seen: map[uint64]struct{}{}, limit: firstHistory}
+func newGatherer(ctx context.Context, s *spool, w repo.Walk, onReceived func(int)) (*gatherer, error) {
+	g := &gatherer{spool: s, walk: w, onReceived: onReceived, seen: map[uint64]struct{}{}, limit: firstHistory}
 	for _, part := range []struct {
 		as     role
 		hashes []object.Hash
@@ -67,7 +68,7 @@ func newGatherer(ctx context.Context, s *spool, w repo.Walk, came func(int)) (*g
 			return nil, err
 		}
 	}
-	slices.Reverse(g.stack) // the first is needed first
+	slices.Reverse(g.stack) // so that the first root is on top
 	for _, h := range w.Heads {
 		fresh, err := g.isNewlyMissing(ctx, h)
 		if err != nil {
@@ -80,12 +81,13 @@ func newGatherer(ctx context.Context, s *spool, w repo.Walk, came func(int)) (*g
 	return g, nil
 }
 
-// run gathers. After a cut it may be called again, with another objectRequester, and goes on.
+// run fetches all missing objects. After a lost connection it may be called again with a new objectRequester,
+// and resumes.
 func (g *gatherer) run(ctx context.Context, ask *objectRequester) error {
-	if g.ask != nil && !g.kept {
-		g.shrink++ // a line that is lost sooner than an answer fits through
+	if g.ask != nil && !g.progressed {
+		g.shrink++ // the connection broke before even one answer got through
 	}
-	g.ask, g.kept = ask, false
+	g.ask, g.progressed = ask, false
 	g.stack, g.asked = append(g.stack, g.asked...), nil
 	for {
 		var err error
@@ -97,7 +99,7 @@ func (g *gatherer) run(ctx context.Context, ask *objectRequester) error {
 		case len(g.stack)+len(g.asked) > 0:
 			err = g.step(ctx)
 		case len(g.bodies) > 0:
-			err = g.openBodies(ctx)
+			err = g.expandBodies(ctx)
 		case len(g.bulk) > 0:
 			err = g.gatherBulk(ctx)
 		default:
@@ -109,12 +111,12 @@ func (g *gatherer) run(ctx context.Context, ask *objectRequester) error {
 	}
 }
 
-// enterAtOnce is how many blocks are walked side by side.
-const enterAtOnce = 64
+// blocksPerPush is the number of blocks whose objects are pushed on the stack together.
+const blocksPerPush = 64
 
-// pushOldestBlocks puts what the oldest blocks lead to on the stack.
+// pushOldestBlocks expands the oldest blocks in g.chain, which pushes their links on the stack.
 func (g *gatherer) pushOldestBlocks(ctx context.Context) error {
-	n := min(len(g.chain), enterAtOnce)
+	n := min(len(g.chain), blocksPerPush)
 	at := len(g.chain) - n
 	for _, id := range g.chain[at:] {
 		if data, ok := g.readSpooled(ctx, id); ok {
@@ -127,7 +129,7 @@ func (g *gatherer) pushOldestBlocks(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// step asks for as much as may be asked for, and takes in one part of the answers.
+// step sends requests until maxAhead are open or the stack is empty, and then handles one part of an answer.
 func (g *gatherer) step(ctx context.Context) error {
 	for len(g.ask.unanswered) < maxAhead && len(g.stack) > 0 {
 		if err := g.request(ctx); err != nil {
@@ -147,18 +149,18 @@ func (g *gatherer) step(ctx context.Context) error {
 	})
 }
 
-// request takes links off the stack. What is in the spool it follows at once; for the
-// rest it asks.
+// request pops links off the stack. It expands the objects that are already in the spool, and sends one
+// request for the others.
 func (g *gatherer) request(ctx context.Context) error {
-	// A stack that is not deep is shared out among requests: one that waits for all of it
-	// would leave nothing to be asked for meanwhile.
+	// If the stack holds few links, split them among several requests. A single request for all of them would
+	// leave nothing to ask for while its answer is under way.
 	limit := min(g.requestSize(), max(64, len(g.stack)/4))
 	hashes := make([]object.Hash, 0, limit)
 	from := len(g.asked)
 	for len(g.stack) > 0 && len(hashes) < limit {
 		l := g.stack[len(g.stack)-1]
 		g.stack = g.stack[:len(g.stack)-1]
-		if l.role == roleEnd && g.spool.has(l.hash) {
+		if l.role == roleLeaf && g.spool.has(l.hash) {
 			continue
 		}
 		if data, ok := g.readSpooled(ctx, l.hash); ok {
@@ -184,7 +186,7 @@ func (g *gatherer) request(ctx context.Context) error {
 // requestSize returns the maximum number of objects per request.
 func (g *gatherer) requestSize() int { return max(1, maxWant>>(2*g.shrink)) }
 
-// readSpooled returns an object that came before, if its bytes are still right.
+// readSpooled returns an object from the spool, and false if it is absent or does not match its hash.
 func (g *gatherer) readSpooled(ctx context.Context, h object.Hash) ([]byte, bool) {
 	if !g.spool.has(h) {
 		return nil, false
@@ -193,8 +195,8 @@ func (g *gatherer) readSpooled(ctx context.Context, h object.Hash) ([]byte, bool
 	return data, err == nil && object.Sum(data) == h
 }
 
-// store puts an object that came into the spool. What the other side does not have is left
-// out: the repository asks for it when it gets there, and says what it was needed for.
+// store verifies a received object and adds it to the spool. It skips an object that the other side lacks:
+// the repository requests it again when it needs it, and can then report what it was needed for.
 func (g *gatherer) store(h object.Hash, r reply) error {
 	if len(r.data) == 0 {
 		return nil
@@ -202,13 +204,13 @@ func (g *gatherer) store(h object.Hash, r reply) error {
 	if err := checkReply(h, r); err != nil {
 		return err
 	}
-	g.kept = true
-	g.came(len(r.data))
+	g.progressed = true
+	g.onReceived(len(r.data))
 	return g.spool.put(h, r)
 }
 
-// push puts links on the stack that were not there before and are not known. The last one
-// is followed first.
+// push pushes links for the hashes that are missing from the repository and have not been seen before. The
+// last one is followed first.
 func (g *gatherer) push(ctx context.Context, as role, hashes ...object.Hash) error {
 	for _, h := range hashes {
 		if g.walk.InPlaceOf != nil {
@@ -235,10 +237,10 @@ func (g *gatherer) isNewlyMissing(ctx context.Context, h object.Hash) (bool, err
 	return err == nil && !known, err
 }
 
-// expand puts what an object leads to on the stack. An object that cannot be read leads
-// nowhere: the repository says what is wrong with it.
+// expand pushes an object's links on the stack. An object that cannot be decoded has no links; the repository
+// reports the error later.
 func (g *gatherer) expand(ctx context.Context, l link, data []byte) error {
-	if l.role == roleEnd {
+	if l.role == roleLeaf {
 		return nil
 	}
 	kind, err := object.KindOf(data)
@@ -247,15 +249,15 @@ func (g *gatherer) expand(ctx context.Context, l link, data []byte) error {
 	}
 	switch kind {
 	case object.KindHeader:
-		return g.header(ctx, data)
+		return g.expandHeader(ctx, data)
 	case object.KindBody:
-		return g.body(ctx, l, data)
+		return g.expandBody(ctx, l, data)
 	case object.KindOrder:
-		return g.order(ctx, data)
+		return g.expandOrder(ctx, data)
 	case object.KindBatch:
-		return g.batch(ctx, l, data)
+		return g.expandBatch(ctx, l, data)
 	case object.KindStateNode:
-		return g.node(ctx, l, data)
+		return g.expandNode(ctx, l, data)
 	case object.KindBlob:
 		pieces, err := object.BlobChildren(data)
 		if err != nil {
@@ -264,31 +266,31 @@ func (g *gatherer) expand(ctx context.Context, l link, data []byte) error {
 		if l.role == roleBody {
 			g.bodies = append(g.bodies, l.hash)
 		}
-		return g.blobs(ctx, pieces)
+		return g.pushBlobs(ctx, pieces)
 	case object.KindPrivate:
 		pieces, err := object.FileParts(data)
 		if err != nil {
 			return nil //nolint:nilerr // see above
 		}
-		return g.blobs(ctx, pieces)
+		return g.pushBlobs(ctx, pieces)
 	case object.KindChunk:
 		values, err := object.NamedValues(data)
 		if err != nil {
 			return nil //nolint:nilerr // see above
 		}
-		return g.blobs(ctx, values)
+		return g.pushBlobs(ctx, values)
 	}
 	return nil
 }
 
-// blobs puts pieces of large records and of long values on the stack.
-func (g *gatherer) blobs(ctx context.Context, refs []object.BlobRef) error {
+// pushBlobs pushes links to the pieces of large records and long values.
+func (g *gatherer) pushBlobs(ctx context.Context, refs []object.BlobRef) error {
 	for _, ref := range refs {
 		var err error
 		if ref.Level > 0 {
 			err = g.push(ctx, roleAny, ref.Hash)
 		} else {
-			err = g.pushBulk(ctx, roleEnd, ref.Hash, ref.SizeBytes)
+			err = g.pushBulk(ctx, roleLeaf, ref.Hash, ref.SizeBytes)
 		}
 		if err != nil {
 			return err
@@ -297,7 +299,7 @@ func (g *gatherer) blobs(ctx context.Context, refs []object.BlobRef) error {
 	return nil
 }
 
-func (g *gatherer) node(ctx context.Context, l link, data []byte) error {
+func (g *gatherer) expandNode(ctx context.Context, l link, data []byte) error {
 	all := g.walk.Rows
 	if l.role != roleState || all == nil {
 		all = []state.Span{{}}
@@ -308,12 +310,12 @@ func (g *gatherer) node(ctx context.Context, l link, data []byte) error {
 	}
 	as := l.role
 	if level == 1 {
-		as = roleEnd
+		as = roleLeaf
 	}
 	return g.push(ctx, as, children...)
 }
 
-func (g *gatherer) header(ctx context.Context, data []byte) error {
+func (g *gatherer) expandHeader(ctx context.Context, data []byte) error {
 	b, err := object.DecodeHeader(data)
 	if err != nil {
 		return nil //nolint:nilerr // see expand
@@ -323,11 +325,11 @@ func (g *gatherer) header(ctx context.Context, data []byte) error {
 		return err
 	}
 	rows, body := roleState, roleBody
-	switch whole := b.Branch.IsZero(); { // a Directory's, which everybody has all of
-	case g.walk.Headers && !whole:
+	switch isDirectory := b.Branch.IsZero(); { // every clone has all of the Directory
+	case g.walk.Headers && !isDirectory:
 		return nil
-	case g.walk.Rows != nil && whole:
-		rows, body = roleAny, roleWhole
+	case g.walk.Rows != nil && isDirectory:
+		rows, body = roleAny, roleUnfiltered
 	}
 	if g.walk.Rows == nil || rows == roleAny {
 		if err := g.push(ctx, roleAny, b.Records()...); err != nil {
@@ -345,14 +347,14 @@ func (g *gatherer) header(ctx context.Context, data []byte) error {
 	return g.push(ctx, body, b.Entries)
 }
 
-func (g *gatherer) body(ctx context.Context, l link, data []byte) error {
+func (g *gatherer) expandBody(ctx context.Context, l link, data []byte) error {
 	body, err := object.DecodeBody(data)
 	if err != nil {
 		return nil //nolint:nilerr // see expand
 	}
 	as := roleAny
-	if l.role == roleWhole {
-		as = roleWhole
+	if l.role == roleUnfiltered {
+		as = roleUnfiltered
 	}
 	for i := range body.Entries {
 		e := &body.Entries[i]
@@ -368,7 +370,7 @@ func (g *gatherer) body(ctx context.Context, l link, data []byte) error {
 	return g.push(ctx, roleAny, body.Orders...)
 }
 
-func (g *gatherer) order(ctx context.Context, data []byte) error {
+func (g *gatherer) expandOrder(ctx context.Context, data []byte) error {
 	o, err := object.DecodeOrder(data)
 	if err != nil {
 		return nil //nolint:nilerr // see expand
@@ -381,17 +383,17 @@ func (g *gatherer) order(ctx context.Context, data []byte) error {
 	return g.push(ctx, roleAny, o.Mark.Block, o.Source)
 }
 
-func (g *gatherer) batch(ctx context.Context, l link, data []byte) error {
+func (g *gatherer) expandBatch(ctx context.Context, l link, data []byte) error {
 	b, err := object.DecodeBatch(data)
 	if err != nil {
 		return nil //nolint:nilerr // see expand
 	}
-	as := roleEnd
+	as := roleLeaf
 	if b.NamesValues() {
 		as = roleAny
 	}
 	for _, chunk := range b.Chunks {
-		if g.walk.Rows != nil && l.role != roleWhole {
+		if g.walk.Rows != nil && l.role != roleUnfiltered {
 			break
 		}
 		if err := g.pushBulk(ctx, as, chunk.Hash, chunk.Count*transactionBytes); err != nil {
@@ -401,14 +403,15 @@ func (g *gatherer) batch(ctx context.Context, l link, data []byte) error {
 	return g.push(ctx, roleAny, b.Mark.Block)
 }
 
-// openBodies looks into bodies whose pieces have come.
-func (g *gatherer) openBodies(ctx context.Context) error {
+// expandBodies reassembles the block bodies that were split into pieces, once all their pieces have arrived,
+// and pushes their links on the stack.
+func (g *gatherer) expandBodies(ctx context.Context) error {
 	bodies := g.bodies
 	g.bodies = nil
 	for _, h := range bodies {
 		data, err := object.Join(ctx, spoolGetter{g.spool}, h, g.ask.w.limits.bodyBytes)
 		if err != nil {
-			continue // a piece is missing, or known already: the repository asks for the rest
+			continue // a piece is missing or already stored; the repository fetches the rest
 		}
 		if err := g.expand(ctx, link{h, roleAny}, data); err != nil {
 			return err
@@ -417,7 +420,7 @@ func (g *gatherer) openBodies(ctx context.Context) error {
 	return nil
 }
 
-// spoolGetter is a spool as object.Join reads it.
+// spoolGetter adapts a spool to object.Getter, and verifies hashes.
 type spoolGetter struct{ spool *spool }
 
 // Get implements object.Getter.

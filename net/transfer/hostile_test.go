@@ -21,13 +21,13 @@ import (
 	"aergo/repo/ref"
 )
 
-// hasty are timeouts for those who are silent on purpose.
-func hasty() Timeouts {
+// shortTimeouts returns timeouts for tests in which a peer is deliberately silent.
+func shortTimeouts() Timeouts {
 	return Timeouts{Frame: 100 * time.Millisecond, Turn: 100 * time.Millisecond, Idle: 100 * time.Millisecond}
 }
 
-// raw sends bytes as they are.
-func raw(t *testing.T, s Stream, b []byte) {
+// writeRaw writes bytes to a stream without framing. It ignores a closed pipe.
+func writeRaw(t *testing.T, s Stream, b []byte) {
 	t.Helper()
 	if _, err := s.Write(b); err != nil && !errors.Is(err, io.ErrClosedPipe) {
 		t.Error(err)
@@ -38,20 +38,20 @@ func framed(head uint32, b []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, head), b...)
 }
 
-// whole is a message in one frame.
-func whole(m message) []byte {
+// singleFrame returns the encoding of a message as one frame.
+func singleFrame(m message) []byte {
 	b := m.append(nil)
 	return framed(uint32(len(b)), b)
 }
 
-// strayMessage is bytes that no message encodes to.
+// strayMessage is a message that encodes to arbitrary bytes.
 type strayMessage []byte
 
 func (m strayMessage) append(b []byte) []byte { return append(b, m...) }
 func (m strayMessage) read(*object.Reader)    {}
 func (m strayMessage) size() int              { return 0 }
 
-// badFrames are bytes that are no message, or none that may come here.
+// badFrames returns, by name, inputs that are either malformed or valid messages that are out of place.
 func badFrames() map[string][]byte {
 	hash := object.Sum(nil)
 	array := func(items ...[]byte) []byte {
@@ -71,39 +71,40 @@ func badFrames() map[string][]byte {
 		"short frame goes on":    framed(moreFlag|1, []byte{0x80}),
 		"no message":             framed(1, []byte{0xff}),
 		"empty message":          framed(1, []byte{0x80}),
-		"unknown number":         whole(strayMessage(array(number(15)))),
-		"huge number":            whole(strayMessage(array(number(1 << 60)))),
-		"too few elements":       whole(strayMessage(array(number(numberWant)))),
-		"too many elements":      whole(strayMessage(array(number(numberList), number(1)))),
-		"left over":              whole(strayMessage(append(array(number(numberList)), 0))),
-		"head that is not short": whole(strayMessage([]byte{0x98, 1, numberList})),
-		"indefinite array":       whole(strayMessage([]byte{0x9f, numberList, 0xff})),
-		"nothing wanted":         whole(strayMessage(array(number(numberWant), bytes(0)))),
-		"half a hash wanted":     whole(strayMessage(array(number(numberWant), bytes(48)))),
-		"too much wanted":        whole(strayMessage(array(number(numberWant), bytes(32*(maxWant+1))))),
-		"history too long":       whole(strayMessage(array(number(numberHistory), bytes(32), number(maxHistory+1)))),
-		"history of too many":    whole(strayMessage(array(number(numberHistory), bytes(32*(maxHeads+1)), number(1)))),
-		"merge into a folder":    whole(&merge{RemoteMerge: repo.RemoteMerge{Branch: "../x"}}),
-		"merge into nothing":     whole(&merge{}),
-		"merge of an unsafe tag": whole(&merge{RemoteMerge: repo.RemoteMerge{Branch: "x", Tags: []ref.Tag{{Name: "/etc/passwd"}}}}),
-		"merge in no mode":       whole(&merge{RemoteMerge: repo.RemoteMerge{Branch: "x", Mode: 9}}),
-		"merge with a long text": whole(&merge{
+		"unknown number":         singleFrame(strayMessage(array(number(15)))),
+		"huge number":            singleFrame(strayMessage(array(number(1 << 60)))),
+		"too few elements":       singleFrame(strayMessage(array(number(numberWant)))),
+		"too many elements":      singleFrame(strayMessage(array(number(numberList), number(1)))),
+		"left over":              singleFrame(strayMessage(append(array(number(numberList)), 0))),
+		"head that is not short": singleFrame(strayMessage([]byte{0x98, 1, numberList})),
+		"indefinite array":       singleFrame(strayMessage([]byte{0x9f, numberList, 0xff})),
+		"nothing wanted":         singleFrame(strayMessage(array(number(numberWant), bytes(0)))),
+		"half a hash wanted":     singleFrame(strayMessage(array(number(numberWant), bytes(48)))),
+		"too much wanted":        singleFrame(strayMessage(array(number(numberWant), bytes(32*(maxWant+1))))),
+		"history too long":       singleFrame(strayMessage(array(number(numberHistory), bytes(32), number(maxHistory+1)))),
+		"history of too many":    singleFrame(strayMessage(array(number(numberHistory), bytes(32*(maxHeads+1)), number(1)))),
+		"merge into a folder":    singleFrame(&merge{RemoteMerge: repo.RemoteMerge{Branch: "../x"}}),
+		"merge into nothing":     singleFrame(&merge{}),
+		"merge of an unsafe tag": singleFrame(&merge{RemoteMerge: repo.RemoteMerge{Branch: "x", Tags: []ref.Tag{{Name: "/etc/passwd"}}}}),
+		"merge in no mode":       singleFrame(&merge{RemoteMerge: repo.RemoteMerge{Branch: "x", Mode: 9}}),
+		"merge with a long text": singleFrame(&merge{
 			RemoteMerge: repo.RemoteMerge{Branch: "x", Message: strings.Repeat("x", object.MaxMessageBytes+1)},
 		}),
-		"text that is not":         whole(&merge{RemoteMerge: repo.RemoteMerge{Branch: "x", Message: "\xff"}}),
-		"hello again":              whole(&hello{Max: 1, Repository: "up"}),
-		"welcome":                  whole(&welcome{Version: 1}),
-		"refs":                     whole(&refs{repo.RemoteRefs{Head: ref.Head{Branch: "x"}}}),
-		"blocks":                   whole(&blocks{IDs: []object.Hash{hash}}),
-		"objects":                  whole(&objects{Sizes: []uint64{1, 0}, PlainBytes: 1, Stored: []byte{1}}),
-		"working":                  whole(&keepAlive{}),
-		"merged":                   whole(&mergeReply{}),
-		"sizes that do not add up": whole(&objects{Sizes: []uint64{2, 0}, PlainBytes: 1, Stored: []byte{1}}),
-		"seal of nothing":          whole(&objects{Sizes: []uint64{0, 1}, PlainBytes: 1, Stored: []byte{1}}),
+		"text that is not":         singleFrame(&merge{RemoteMerge: repo.RemoteMerge{Branch: "x", Message: "\xff"}}),
+		"hello again":              singleFrame(&hello{Max: 1, Repository: "up"}),
+		"welcome":                  singleFrame(&welcome{Version: 1}),
+		"refs":                     singleFrame(&refs{repo.RemoteRefs{Head: ref.Head{Branch: "x"}}}),
+		"blocks":                   singleFrame(&blocks{IDs: []object.Hash{hash}}),
+		"objects":                  singleFrame(&objects{Sizes: []uint64{1, 0}, PlainBytes: 1, Stored: []byte{1}}),
+		"working":                  singleFrame(&keepAlive{}),
+		"merged":                   singleFrame(&mergeReply{}),
+		"sizes that do not add up": singleFrame(&objects{Sizes: []uint64{2, 0}, PlainBytes: 1, Stored: []byte{1}}),
+		"seal of nothing":          singleFrame(&objects{Sizes: []uint64{0, 1}, PlainBytes: 1, Stored: []byte{1}}),
 	}
 }
 
-// A server answers every one of them with a refusal or hangs up, and goes on serving others.
+// A server must answer each bad frame with a refusal or by closing the stream, and must keep serving other
+// clients.
 func TestHostileClients(t *testing.T) {
 	w := newWorld(t)
 	repotest.Put(t, w.init("up", "ada"), "a", "n", 1)
@@ -121,7 +122,7 @@ func TestHostileClients(t *testing.T) {
 					t.Fatalf("%s: %T, %v", name, m, err)
 				}
 			}
-			w.serving.Go(func() { _, _ = s.Write(bad) }) // they may answer before they have read it all
+			w.serving.Go(func() { _, _ = s.Write(bad) }) // the server may answer before reading everything
 			m, err := c.receive(1<<20, time.Minute)
 			r, refused := m.(*refusal)
 			if err == nil && (!refused || r.Code == CodeInternal || r.Code == "") ||
@@ -143,8 +144,8 @@ func TestHostileClients(t *testing.T) {
 	w.clone("test://up", "bob")
 }
 
-// script is a server that says what it is told to, after a hello.
-func (w *world) script(play func(c *wire, s Stream)) {
+// scriptServer replaces the server with one that reads the hello and then calls play.
+func (w *world) scriptServer(play func(c *wire, s Stream)) {
 	w.dial = func(string) Dialer {
 		return func(context.Context) (Stream, error) {
 			here, there := net.Pipe()
@@ -166,12 +167,12 @@ func hostileServers(t *testing.T) {
 	home := welcome{Version: 1, Home: repo.Home{Lineage: object.Sum([]byte("lineage")), Directory: object.Sum([]byte("directory"))}}
 	for name, bad := range badFrames() {
 		w := newWorld(t)
-		w.client.Timeouts = hasty()
-		w.script(func(_ *wire, s Stream) { _, _ = s.Write(bad) })
+		w.client.Timeouts = shortTimeouts()
+		w.scriptServer(func(_ *wire, s Stream) { _, _ = s.Write(bad) })
 		if _, err := w.open(t.Context(), "bob", "up"); !errors.Is(err, ErrProtocol) && !errors.Is(err, ErrCut) {
 			t.Errorf("%s for a welcome: %v", name, err)
 		}
-		w.script(func(c *wire, s Stream) {
+		w.scriptServer(func(c *wire, s Stream) {
 			_ = c.send(&home)
 			for {
 				if _, err := c.receive(1<<20, time.Minute); err != nil {
@@ -208,7 +209,7 @@ func hostileServers(t *testing.T) {
 	}
 }
 
-// Objects that nobody asked for, and blocks that nothing leads to, are not taken.
+// A client rejects objects that it did not request, and blocks that are not ancestors of the requested heads.
 func TestUnaskedObjects(t *testing.T) {
 	home := welcome{Version: 1, Home: repo.Home{Lineage: object.Sum([]byte("lineage")), Directory: object.Sum([]byte("directory"))}}
 	known := func(context.Context, object.Hash) (bool, error) { return false, nil }
@@ -243,7 +244,7 @@ func TestUnaskedObjects(t *testing.T) {
 		},
 	} {
 		w := newWorld(t)
-		w.script(func(c *wire, _ Stream) {
+		w.scriptServer(func(c *wire, _ Stream) {
 			_ = c.send(&home)
 			for {
 				m, err := c.receive(1<<20, time.Minute)
@@ -304,14 +305,14 @@ func TestBombs(t *testing.T) {
 	}
 }
 
-// A peer that says nothing, or too little at a time, holds nobody up for long. The time is simulated, so that
-// only such peers miss the short timeouts.
+// A peer that is silent or too slow is cut off after a timeout. Time is simulated, so that well-behaved peers
+// never miss the short timeouts.
 func TestSlowPeers(t *testing.T) { synctest.Test(t, slowPeers) }
 
 func slowPeers(t *testing.T) {
 	w := newWorld(t)
 	repotest.Put(t, w.init("up", "ada"), "a", "n", 1)
-	w.client.Timeouts = hasty()
+	w.client.Timeouts = shortTimeouts()
 	for name, play := range map[string]func(*wire, Stream){
 		"silence":      func(_ *wire, s Stream) { _, _ = s.Read(make([]byte, 1)) },
 		"half a head":  func(_ *wire, s Stream) { _, _ = s.Write([]byte{0, 0}); _, _ = s.Read(make([]byte, 1)) },
@@ -319,7 +320,7 @@ func slowPeers(t *testing.T) {
 		"byte by byte": func(_ *wire, s Stream) {
 			ticker := time.NewTicker(20 * time.Millisecond)
 			defer ticker.Stop()
-			for _, c := range whole(&welcome{Version: 1}) {
+			for _, c := range singleFrame(&welcome{Version: 1}) {
 				<-ticker.C
 				if _, err := s.Write([]byte{c}); err != nil {
 					return
@@ -329,22 +330,22 @@ func slowPeers(t *testing.T) {
 		},
 	} {
 		w := newWorld(t)
-		w.client.Timeouts = hasty()
-		w.script(play)
+		w.client.Timeouts = shortTimeouts()
+		w.scriptServer(play)
 		if _, err := w.open(t.Context(), "bob", "up"); !errors.Is(err, ErrCut) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	w.server.opts.Timeouts = hasty()
+	w.server.opts.Timeouts = shortTimeouts()
 	for name, play := range map[string]func(Stream){
 		"silence":     func(Stream) {},
-		"half a head": func(s Stream) { raw(t, s, []byte{0}) },
+		"half a head": func(s Stream) { writeRaw(t, s, []byte{0}) },
 		"idle": func(s Stream) {
-			raw(t, s, whole(&hello{Min: 1, Max: 1, Repository: "up"}))
+			writeRaw(t, s, singleFrame(&hello{Min: 1, Max: 1, Repository: "up"}))
 			_, _ = io.ReadFull(s, make([]byte, 10))
 		},
 		"who does not read": func(s Stream) {
-			raw(t, s, whole(&hello{Min: 1, Max: 1, Repository: "up"}))
+			writeRaw(t, s, singleFrame(&hello{Min: 1, Max: 1, Repository: "up"}))
 			_, _ = io.ReadFull(s, make([]byte, 4))
 		},
 	} {

@@ -10,45 +10,49 @@ import (
 	"aergo/repo/object"
 )
 
-// A server knows its client by a key, but a client knows its server only by an address or by the key of a
-// daemon, which is nobody's in the Directory. Before a client lets a server ask for the contents of private
-// files, the server proves whose node it is: it signs the stream's binding with that person's key.
+// A server knows its client by a key. A client knows its server only by an address, or by a daemon's key,
+// which belongs to no identity in the Directory. So before a client lets a server request the contents of
+// private files, the server must prove which person owns it. It does so by signing the stream's binding (see
+// [BoundStream]) with that person's key.
 
-// versionIdentify is the first version in which a server proves whose node it is.
+// versionIdentify is the first protocol version in which a server proves which person owns it.
 const versionIdentify = 9
 
-// domainNode is the purpose of the signature in an identity.
+// domainNode is the signing domain of an identity message.
 const domainNode key.Domain = "aergo/node/v1"
 
-// BoundStream is a Stream that can tell its server from all others.
+// BoundStream is a Stream that can distinguish its server from all other servers.
 type BoundStream interface {
 	Stream
 	// Binding returns a value that both ends know, and that no stream to another server has.
 	Binding() (object.Hash, error)
 }
 
-// Identifier is a Repository that can prove whose node it is.
+// Identifier is a Repository that can prove which person owns the node that serves it.
 type Identifier interface {
-	// NodeSigner returns the key of the person whose node the repository is, or the zero key for none.
+	// NodeSigner returns the key of the person who owns the node that serves the repository, or the zero key
+	// if there is none.
 	NodeSigner(ctx context.Context) (key.Private, error)
 }
 
-// identify asks whose node the server is, and is answered by an identity.
+// identify is the message that asks the server to prove which person owns it. It is answered by an identity
+// message.
 type identify struct{}
 
-// identity has a key and its signature, or zeros if the server has no key.
+// identity is the message with the key of the server's owner, and that key's signature over the stream's
+// binding. Both are zero if the server has no such key.
 type identity struct {
 	Key       key.Public
 	Signature key.Signature
 }
 
 func (m *identify) size() int              { return 1 }
-func (m *identify) append(b []byte) []byte { return head(b, m, numberIdentify) }
+func (m *identify) append(b []byte) []byte { return appendHead(b, m, numberIdentify) }
 func (m *identify) read(*object.Reader)    {}
 
 func (m *identity) size() int { return 3 }
 func (m *identity) append(b []byte) []byte {
-	return object.AppendBytes(object.AppendBytes(head(b, m, numberIdentity), m.Key[:]), m.Signature[:])
+	return object.AppendBytes(object.AppendBytes(appendHead(b, m, numberIdentity), m.Key[:]), m.Signature[:])
 }
 
 func (m *identity) read(r *object.Reader) {
@@ -59,8 +63,10 @@ func (m *identity) read(r *object.Reader) {
 	}
 }
 
-// address returns a source as the server of a stream may have it.
-func (c *Client) address(w *wire, from repo.Source) (repo.Source, error) {
+// sourceFor returns the view of from that the stream's server may read. If from has private files, it asks
+// the server to prove its identity, and returns the view for that key. Otherwise, or without a proof, it
+// returns from.
+func (c *Client) sourceFor(w *wire, from repo.Source) (repo.Source, error) {
 	source, isPrivate := from.(remote.PrivateSource)
 	stream, isBound := w.stream.(BoundStream)
 	if !isPrivate || !isBound || w.version < versionIdentify || !source.HasFiles() {
@@ -81,7 +87,7 @@ func (c *Client) address(w *wire, from repo.Source) (repo.Source, error) {
 	return source.For(answer.Key), nil
 }
 
-// identify proves whose node a repository is.
+// identify answers an identify request with the proof of which person owns the repository's node.
 func (s *Server) identify(ctx context.Context, w *wire, r Repository) error {
 	node, identifies := r.(Identifier)
 	stream, isBound := w.stream.(BoundStream)

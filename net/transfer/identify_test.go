@@ -25,7 +25,7 @@ type nodeOfAda struct{ Repository }
 
 func (nodeOfAda) NodeSigner(context.Context) (key.Private, error) { return repotest.Key("ada"), nil }
 
-// addressedSource notes whom it is told to serve.
+// addressedSource is a source that records the recipient passed to its method For.
 type addressedSource struct {
 	noObjects
 	recipient key.Public
@@ -38,11 +38,12 @@ func (s *addressedSource) For(recipient key.Public) repo.Source {
 	return s
 }
 
-// A server that relays the conversation to Ada's node has a proof for another stream.
+// A server's proof of identity is bound to its stream. A server that relays the conversation to Ada's node
+// can therefore not pass as that node.
 func TestAServerProvesWhoseNodeItIs(t *testing.T) {
 	w := newWorld(t)
 	w.init("up", "ada")
-	w.lie("up", func(r Repository) Repository { return nodeOfAda{r} })
+	w.wrapRepository("up", func(r Repository) Repository { return nodeOfAda{r} })
 
 	for dialed, want := range map[string]error{"ada's": nil, "mallory's": ErrProtocol} {
 		c, err := Open(t.Context(), func(ctx context.Context) (Stream, error) {
@@ -53,7 +54,7 @@ func TestAServerProvesWhoseNodeItIs(t *testing.T) {
 		must.Do(t, err)
 
 		source := &addressedSource{}
-		_, err = c.address(c.w, source)
+		_, err = c.sourceFor(c.w, source)
 		if isAda := source.recipient == repotest.Key("ada").Public(); !errors.Is(err, want) || isAda != (want == nil) {
 			t.Errorf("at %s node the source serves %s: %v", dialed, source.recipient.Short(), err)
 		}

@@ -32,19 +32,21 @@ type join struct{ Token joinToken }
 
 func (m *invite) size() int { return 2 }
 func (m *invite) append(b []byte) []byte {
-	return object.AppendBytes(head(b, m, numberInvite), m.Token[:])
+	return object.AppendBytes(appendHead(b, m, numberInvite), m.Token[:])
 }
 func (m *invite) read(r *object.Reader) { m.Token = readToken(r) }
 
 func (m *inviteReply) size() int { return 2 }
 func (m *inviteReply) append(b []byte) []byte {
-	return object.AppendUint(head(b, m, numberInvited), m.Streams)
+	return object.AppendUint(appendHead(b, m, numberInvited), m.Streams)
 }
 func (m *inviteReply) read(r *object.Reader) { m.Streams = r.UintMax(maxStreams - 1) }
 
-func (m *join) size() int              { return 2 }
-func (m *join) append(b []byte) []byte { return object.AppendBytes(head(b, m, numberJoin), m.Token[:]) }
-func (m *join) read(r *object.Reader)  { m.Token = readToken(r) }
+func (m *join) size() int { return 2 }
+func (m *join) append(b []byte) []byte {
+	return object.AppendBytes(appendHead(b, m, numberJoin), m.Token[:])
+}
+func (m *join) read(r *object.Reader) { m.Token = readToken(r) }
 
 func readToken(r *object.Reader) (token joinToken) {
 	if n := copy(token[:], r.Bytes(len(token))); n != len(token) {
@@ -112,7 +114,7 @@ func (v *invitation) send(main *objectRequester) error {
 	if err := main.w.send(&invite{v.key.token}); err != nil {
 		return err
 	}
-	answer, err := expect[*inviteReply](main.message(2 * maxTextBytes))
+	answer, err := expect[*inviteReply](main.receiveAnswer(2 * maxTextBytes))
 	if err == nil {
 		v.extras.limit = int(answer.Streams)
 	}

@@ -151,7 +151,7 @@ func TestSomePushesUseOneStream(t *testing.T) {
 		"near":  {func(p *distantPush) { p.client.limits.farTime = time.Hour }, true},
 		"small": {func(p *distantPush) { p.server.opts.limits.streamBytes = 1 << 20 }, false},
 		"of an earlier version": {func(p *distantPush) {
-			p.between = func(s Stream) Stream { return &older{Stream: s, version: versionJoin - 1} }
+			p.wrapStream = func(s Stream) Stream { return &downgradingStream{Stream: s, version: versionJoin - 1} }
 		}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -270,7 +270,7 @@ func TestClientDistrustsAnInvite(t *testing.T) {
 }
 
 func TestInvitesAreBounded(t *testing.T) {
-	short := object.AppendBytes(head(nil, &join{}, numberJoin), []byte("short"))
+	short := object.AppendBytes(appendHead(nil, &join{}, numberJoin), []byte("short"))
 	for _, b := range [][]byte{short, (&inviteReply{Streams: maxStreams}).append(nil)} {
 		if m, err := decode(b); !errors.Is(err, object.ErrMalformed) {
 			t.Errorf("%x is read as %+v, %v", b, m, err)

@@ -12,13 +12,13 @@ import (
 	"aergo/repo"
 )
 
-// Over a slow connection only what was signed travels.
+// Over a slow connection a clone fetches only the signed objects and computes the states itself.
 func TestLongSlowConnectionsCarryNoStates(t *testing.T) {
 	w := largeWorld(t)
-	w.copied("fast")
+	w.clonesAsPacks("fast")
 	fast := w.received()
 	w.client.limits.fastTime = 1
-	if w.copied("down") {
+	if w.clonesAsPacks("down") {
 		t.Error("it came as it lies")
 	}
 	if slow := w.received() - fast; slow > fast {
@@ -26,10 +26,10 @@ func TestLongSlowConnectionsCarryNoStates(t *testing.T) {
 	}
 }
 
-// After a cut it goes on with the frames that have not come.
+// After an interruption, a download of packs resumes with the frames that are still missing.
 func TestLongDownloadOverBadLine(t *testing.T) {
 	w := largeWorld(t)
-	w.copied("whole")
+	w.clonesAsPacks("whole")
 	whole := w.received()
 	streams := 0
 	w.cutAfter(func() int {
@@ -39,7 +39,7 @@ func TestLongDownloadOverBadLine(t *testing.T) {
 		}
 		return plenty
 	}, always(plenty))
-	if !w.copied("down") {
+	if !w.clonesAsPacks("down") {
 		t.Error("it came object by object")
 	}
 	if came := w.received() - whole; streams < 4 || came > 2*whole {
@@ -47,7 +47,8 @@ func TestLongDownloadOverBadLine(t *testing.T) {
 	}
 }
 
-// Who starts again, as a new process would, takes up from what the last one has left.
+// A clone that is started again, as by a new process, reuses the objects that the failed attempt left in the
+// spool.
 func TestLongCloneIsTakenUp(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")
@@ -76,7 +77,7 @@ func TestLongCloneIsTakenUp(t *testing.T) {
 	}
 }
 
-// The same for a push, of which the server keeps what came.
+// An interrupted push resumes from the objects that the server has kept in its spool.
 func TestLongPushIsTakenUp(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")
@@ -104,7 +105,7 @@ func TestLongPushIsTakenUp(t *testing.T) {
 			t.Fatalf("try %d: %v", tries, err)
 		}
 	}
-	w.between = func(s Stream) Stream { return s }
+	w.wrapStream = func(s Stream) Stream { return s }
 	w.clients = nil
 	w.clone("test://up", "bob")
 	if whole := w.received(); tries < 2 || sent > whole+uint64(tries)*partBytes/2 {
@@ -114,7 +115,7 @@ func TestLongPushIsTakenUp(t *testing.T) {
 	repotest.Sound(t, up)
 }
 
-// A clone asks far less often than there are blocks, let alone objects.
+// A clone makes far fewer requests than there are blocks, let alone objects.
 func TestLongCloneAsksSeldom(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")
@@ -123,7 +124,7 @@ func TestLongCloneAsksSeldom(t *testing.T) {
 		repotest.Put(t, up, fmt.Sprintf("k-%d", i), "n", i)
 	}
 	asked := 0
-	w.between = func(s Stream) Stream { return writes{s, &asked} }
+	w.wrapStream = func(s Stream) Stream { return writeCounter{s, &asked} }
 	_, c, err := w.tryClone("test://up", "bob")
 	must.Do(t, err)
 	t.Logf("asked %d times for %d blocks of %d objects", asked, c.Height, c.Transfer.Objects)

@@ -40,7 +40,7 @@ func (l liar) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 
 type liarSource struct {
 	repo.Source
-	get  func(h object.Hash, data []byte) []byte // nil to withhold it
+	get  func(h object.Hash, data []byte) []byte // returns nil to withhold the object
 	seal func(h object.Hash, seal []byte) []byte
 }
 
@@ -63,14 +63,15 @@ func (s liarSource) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 	return s.seal(h, slices.Clone(seal)), nil
 }
 
-// lieTest is one lie about the objects of a kind, and what it comes to.
+// lieTest describes one lie about objects or seals, and the errors that may result from it.
 type lieTest struct {
 	name   string
 	source func(lied *int) liarSource
 	wants  []error
 }
 
-// lieTests are about what a full clone asks for. States and accounts are not: see stateLies.
+// lieTests returns lies about the kinds of objects that a full clone requests. A full clone requests no state
+// nodes; TestLyingServerOfStates covers them.
 func lieTests() []lieTest {
 	tests := liesAbout(object.KindHeader, object.KindBody, object.KindBatch, object.KindChunk, object.KindTree, object.KindReceipts)
 	for name, lie := range map[string]func([]byte) []byte{
@@ -127,7 +128,7 @@ func isOneOf(err error, wants []error) bool {
 	return false
 }
 
-// A server that lies is found out, nothing of it is kept, and the truth gets through after.
+// A client detects a server's lies and stores nothing from that fetch. A later honest fetch succeeds.
 func TestLyingServer(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")
@@ -141,24 +142,24 @@ func TestLyingServer(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			lied := 0
 			w.client.Spool = faultfs.New()
-			w.lie("up", func(r Repository) Repository { return liar{Repository: r, source: test.source(&lied)} })
+			w.wrapRepository("up", func(r Repository) Repository { return liar{Repository: r, source: test.source(&lied)} })
 			_, err := bobs.Fetch(t.Context(), "", "")
 			if lied == 0 || !isOneOf(err, test.wants) {
 				t.Errorf("after %d lies: %v", lied, err)
 			}
-			unchanged(t, bobs, before)
-			nothingLeft(t, w.client.Spool)
+			wantUnchanged(t, bobs, before)
+			wantEmptySpool(t, w.client.Spool)
 		})
 	}
-	w.lie("up", nil)
+	w.wrapRepository("up", nil)
 	_, err = bobs.Pull(t.Context(), repo.PullRequest{})
 	must.Do(t, err)
 	repotest.WantField(t, bobs, "b", "n", "2")
 	repotest.Sound(t, bobs)
 }
 
-// Who executes a history makes its states. Only a shallow clone has to be told the one that it
-// begins with, and lies about that are found out.
+// A full clone computes its states by executing the history. Only a shallow clone must fetch the state that
+// it starts from, and it must detect lies about that state.
 func TestLyingServerOfStates(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")
@@ -167,12 +168,12 @@ func TestLyingServerOfStates(t *testing.T) {
 	for i, test := range liesAbout(object.KindStateNode) {
 		t.Run(test.name, func(t *testing.T) {
 			w.client.Spool = faultfs.New()
-			w.lie("up", nil)
+			w.wrapRepository("up", nil)
 			bobs, _, err := repo.Clone(t.Context(), faultfs.New(), w.Options("bob"), repo.CloneRequest{From: "test://up", Depth: 1})
 			must.Do(t, err)
 			defer bobs.Close()
 			lied := 0
-			w.lie("up", func(r Repository) Repository { return liar{Repository: r, source: test.source(&lied)} })
+			w.wrapRepository("up", func(r Repository) Repository { return liar{Repository: r, source: test.source(&lied)} })
 			_, _, err = repo.Clone(t.Context(), faultfs.New(), w.Options("bob"), repo.CloneRequest{From: "test://up", Depth: 1})
 			if lied == 0 || !isOneOf(err, test.wants) {
 				t.Errorf("after %d lies: %v", lied, err)
@@ -183,12 +184,13 @@ func TestLyingServerOfStates(t *testing.T) {
 			if lied == 0 || !isOneOf(err, test.wants) {
 				t.Errorf("fetched after %d lies: %v", lied, err)
 			}
-			nothingLeft(t, w.client.Spool)
+			wantEmptySpool(t, w.client.Spool)
 		})
 	}
 }
 
-// The same for a client that pushes, whose conversation goes on where that makes sense.
+// A server detects the lies of a client that pushes, and stores nothing from that push. A later honest push
+// succeeds.
 func TestLyingClient(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")
@@ -213,12 +215,12 @@ func TestLyingClient(t *testing.T) {
 				t.Errorf("nobody foresaw it: %v", err)
 			}
 			must.Do(t, c.Close())
-			w.serving.Wait() // folders in memory do not bear two at once
-			unchanged(t, up, before)
+			w.serving.Wait() // in-memory folders do not support concurrent use
+			wantUnchanged(t, up, before)
 		})
 	}
 	w.serving.Wait()
-	nothingLeft(t, w.spools["up"])
+	wantEmptySpool(t, w.spools["up"])
 	_, err = bobs.Push(t.Context(), repo.PushRequest{})
 	must.Do(t, err)
 	repotest.WantField(t, up, "b", "n", "2")
@@ -247,12 +249,12 @@ func TestLiesAboutRefs(t *testing.T) {
 		"no lineage":         func(r *repo.RemoteRefs) { r.Lineage = object.Hash{} },
 	} {
 		w.client.Spool = faultfs.New()
-		w.lie("up", func(r Repository) Repository { return liar{Repository: r, refs: lie} })
+		w.wrapRepository("up", func(r Repository) Repository { return liar{Repository: r, refs: lie} })
 		if _, err := bobs.Fetch(t.Context(), "", ""); !isOneOf(err, []error{ErrProtocol, branch.ErrForeign, store.ErrCorrupt}) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	w.lie("up", nil)
+	w.wrapRepository("up", nil)
 	_, err := bobs.Pull(t.Context(), repo.PullRequest{})
 	must.Do(t, err)
 	repotest.Sound(t, bobs)

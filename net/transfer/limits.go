@@ -5,27 +5,26 @@ import (
 	"time"
 )
 
-// limits bounds what one side holds of the other, beside what the messages themselves may be. Tests set
-// them low.
+// limits holds the resource limits and thresholds that the message format does not fix. Tests lower them.
 type limits struct {
-	askedBytes  int // of a message that a server takes from a client
-	answerBytes int // of the largest answer that a client takes
-	merges      int // that a server remembers, for clients that ask again
-	mergeBytes  int // of the largest account of one that it remembers
-	// The largest body that is looked into. The objects that a larger body names are requested when the
-	// repository reaches them.
+	requestBytes int // the largest message that a server accepts from a client
+	answerBytes  int // the largest answer that a client accepts
+	merges       int // merge outcomes that a server remembers for repeated requests
+	mergeBytes   int // the largest merge outcome that a server remembers
+	// bodyBytes is the size of the largest block body whose links a gatherer follows. The objects that a
+	// larger body refers to are requested later, when the repository needs them.
 	bodyBytes   int
-	spoolFiles  int           // that a spool reads; their numbers have 16 bits, and one is its own
-	heartbeat   time.Duration // between two words to a client that waits for a merge
-	fastBytes   int           // that come over a fast connection in fastTime
+	spoolFiles  int           // files that a spool reads; file numbers have 16 bits, and one is its own
+	heartbeat   time.Duration // interval between keep-alives to a waiting client
+	fastBytes   int           // bytes that a fast connection carries in fastTime
 	fastTime    time.Duration
-	farTime     time.Duration // of a round trip, from which a client uses several streams
+	farTime     time.Duration // round-trip time from which a client uses several streams
 	streamBytes int64         // of a transfer, for each further stream
 }
 
 func (l limits) withDefaults() limits {
 	return limits{
-		askedBytes: cmp.Or(l.askedBytes, 8<<20), answerBytes: cmp.Or(l.answerBytes, 64<<20),
+		requestBytes: cmp.Or(l.requestBytes, 8<<20), answerBytes: cmp.Or(l.answerBytes, 64<<20),
 		merges: cmp.Or(l.merges, 256), mergeBytes: cmp.Or(l.mergeBytes, 256<<10),
 		bodyBytes: cmp.Or(l.bodyBytes, 64<<20), spoolFiles: cmp.Or(l.spoolFiles, 1<<15), heartbeat: cmp.Or(l.heartbeat, 5*time.Second),
 		fastBytes: cmp.Or(l.fastBytes, fastBytes), fastTime: cmp.Or(l.fastTime, fastTime),

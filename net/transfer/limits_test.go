@@ -18,7 +18,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// What a peer may not read is as if it were not there, and what it may not write it can read.
+// A repository that a peer may not read is indistinguishable from one that does not exist. A peer that may
+// not write can still read.
 func TestWhoMayDoWhat(t *testing.T) {
 	w := newWorld(t)
 	repotest.Put(t, w.init("open", "ada"), "a", "n", 1)
@@ -39,7 +40,7 @@ func TestWhoMayDoWhat(t *testing.T) {
 	if len(texts) != 1 {
 		t.Errorf("what is hidden can be told from what is not there: %v", texts)
 	}
-	// A lineage is no way to find out, either.
+	// Sending a lineage must not reveal a hidden repository either.
 	w.client.Lineage = object.Sum([]byte("guess"))
 	if _, err := w.open(t.Context(), "bob", "hidden"); errors.Is(err, repo.ErrConflict) || !errors.Is(err, repo.ErrNoRepository) {
 		t.Errorf("hidden, with a lineage: %v", err)
@@ -56,7 +57,7 @@ func TestWhoMayDoWhat(t *testing.T) {
 	if _, err := c.Objects().Get(t.Context(), head); errors.Is(err, ErrDenied) {
 		t.Errorf("an object of another repository: %v", err)
 	}
-	// A right that ends while they talk.
+	// Revoking a permission takes effect during a conversation.
 	w.mu.Lock()
 	w.denied["bob open read"] = ErrDenied
 	w.mu.Unlock()
@@ -65,7 +66,7 @@ func TestWhoMayDoWhat(t *testing.T) {
 	}
 	w.serving.Wait()
 	denials := 0
-	for _, r := range w.ended() {
+	for _, r := range w.reportsSoFar() {
 		if errors.Is(r.Err, ErrDenied) {
 			denials++
 		}
@@ -99,7 +100,7 @@ func TestVersions(t *testing.T) {
 	repotest.Put(t, w.init("up", "ada"), "a", "n", 1)
 	for _, test := range []struct {
 		min, max uint64
-		want     uint64 // 0 for none
+		want     uint64 // 0 if there is no common version
 	}{{0, 0, 0}, {0, 1, 1}, {1, 1, 1}, {1, 99, Version}, {2, 2, 2}, {3, 99, Version}, {Version + 1, 99, 0}} {
 		s, err := w.dial("bob")(t.Context())
 		must.Do(t, err)
@@ -112,13 +113,13 @@ func TestVersions(t *testing.T) {
 		}
 		s.Close()
 	}
-	w.script(func(c *wire, _ Stream) { _ = c.send(refuse(ErrVersion)) })
+	w.scriptServer(func(c *wire, _ Stream) { _ = c.send(refuse(ErrVersion)) })
 	if _, err := w.open(t.Context(), "bob", "up"); !errors.Is(err, ErrVersion) {
 		t.Errorf("no version in common: %v", err)
 	}
 }
 
-// gate holds merges up until it is opened.
+// gate is a repository whose merges block until a value is sent on open.
 type gate struct {
 	Repository
 	entered chan struct{}
@@ -135,7 +136,8 @@ func (g gate) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge)
 	return g.Repository.Merge(ctx, from, req)
 }
 
-// A merge may take longer than a client waits for a word; who has left is noticed.
+// The server sends heartbeats during a merge, so that it may take longer than the client's timeout. The
+// server also notices a client that disconnects meanwhile.
 func TestLongMerge(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")
@@ -143,10 +145,10 @@ func TestLongMerge(t *testing.T) {
 	bobs := w.clone("test://up", "bob")
 	head := repotest.Put(t, bobs, "b", "n", 2)
 	g := gate{entered: make(chan struct{}), open: make(chan struct{})}
-	w.lie("up", func(r Repository) Repository { g := g; g.Repository = r; return g })
+	w.wrapRepository("up", func(r Repository) Repository { g := g; g.Repository = r; return g })
 	w.server.opts.limits.heartbeat = 25 * time.Millisecond
 	words := make(chan struct{}, 1000)
-	w.between = func(s Stream) Stream {
+	w.wrapStream = func(s Stream) Stream {
 		return &tap{Stream: s, lose: func(number uint64) bool {
 			if number == numberWorking {
 				words <- struct{}{}
@@ -171,7 +173,7 @@ func TestLongMerge(t *testing.T) {
 	if err := <-done; !errors.Is(err, context.Canceled) {
 		t.Errorf("left: %v", err)
 	}
-	w.serving.Wait() // the server has noticed
+	w.serving.Wait() // wait until the server has noticed
 	done = merge(t.Context(), c)
 	for range 5 {
 		select {
@@ -224,13 +226,13 @@ func TestTooLargePush(t *testing.T) {
 		bobs := w.clone("test://up", "bob")
 		fill(t, bobs, 0, 6000)
 		w.server.opts.MaxPushBytes = 200 << 10
-		conversations := len(w.ended())
+		conversations := len(w.reportsSoFar())
 		_, err := bobs.Push(t.Context(), repo.PushRequest{})
 		var remote *RemoteError
 		if !errors.Is(err, ErrTooLarge) || !errors.As(err, &remote) {
 			t.Errorf("push: %v", err)
 		}
-		if got := len(w.ended()) - conversations; got > 2 {
+		if got := len(w.reportsSoFar()) - conversations; got > 2 {
 			t.Errorf("tried %d times", got)
 		}
 		w.client.MaxBytes, w.client.Spool = 200<<10, faultfs.New()
@@ -244,8 +246,8 @@ func TestTooLargePush(t *testing.T) {
 	}
 }
 
-// Many who ask for much and read nothing, who hang up in the midst, and who do as they
-// should, all at once, through libp2p.
+// TestFlood connects many misbehaving clients concurrently over libp2p. Some request much and read nothing,
+// and some disconnect early. A well-behaved client must still be served.
 func TestFlood(t *testing.T) {
 	w := newWorld(t)
 	w.OnDisk = true
@@ -266,7 +268,7 @@ func TestFlood(t *testing.T) {
 				return // refused, as it should be
 			}
 			defer s.Close()
-			c := newWire(s, hasty(), limits{})
+			c := newWire(s, shortTimeouts(), limits{})
 			if c.send(&hello{Min: 1, Max: 1, Repository: "up"}) != nil {
 				return
 			}
@@ -302,7 +304,7 @@ func TestAnswersAreForgottenInTime(t *testing.T) {
 		if turn.answer != nil {
 			t.Fatalf("merge %d has an answer already", i)
 		}
-		if i%3 > 0 { // the others failed
+		if i%3 > 0 { // every third merge fails
 			turn.answer = &mergeReply{}
 		}
 		turn.end()
@@ -310,7 +312,7 @@ func TestAnswersAreForgottenInTime(t *testing.T) {
 	if len(a.attempts) != most || len(a.order) != most {
 		t.Errorf("%d answers, %d in order", len(a.attempts), len(a.order))
 	}
-	// Who asks for a merge that is being made waits for it, as long as they care to.
+	// A retry of a merge that is still running waits for its result, or until the retry's context is done.
 	key := mergeKey{peer: "bob"}
 	first, err := a.begin(t.Context(), key)
 	must.Do(t, err)

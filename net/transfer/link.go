@@ -8,30 +8,33 @@ import (
 	"aergo/repo/ref"
 )
 
-// versionLink is the first version in which a server can be told of a link.
+// versionLink is the first protocol version in which a server can be told that another ledger follows one of
+// its branches.
 const versionLink = 9
 
-// linkNote says that another ledger follows a branch. It is answered by a linkReply.
+// linkNote is the message that announces that another ledger follows a branch. It is answered by a linkReply.
 type linkNote struct{ Branch ref.Name }
 
-// linkReply has the role of the repository.
+// linkReply answers a linkNote. Its [exchange.Role] says where the blocks of the server's repository come
+// from.
 type linkReply struct{ Role exchange.Role }
 
 func (m *linkNote) size() int { return 2 }
 func (m *linkNote) append(b []byte) []byte {
-	return object.AppendText(head(b, m, numberLink), string(m.Branch))
+	return object.AppendText(appendHead(b, m, numberLink), string(m.Branch))
 }
 func (m *linkNote) read(r *object.Reader) { m.Branch = readName(r) }
 
 func (m *linkReply) size() int { return 2 }
 func (m *linkReply) append(b []byte) []byte {
-	return object.AppendUint(head(b, m, numberLinked), uint64(m.Role))
+	return object.AppendUint(appendHead(b, m, numberLinked), uint64(m.Role))
 }
 func (m *linkReply) read(r *object.Reader) {
 	m.Role = exchange.Role(r.UintMax(uint64(exchange.RoleClone)))
 }
 
-// NoteLink implements exchange.Linkable. A server of an earlier version is not told, and counts as an origin.
+// NoteLink implements exchange.Linkable. A server before versionLink is not notified, and its role is
+// reported as exchange.RoleOrigin.
 func (c *Client) NoteLink(ctx context.Context, branch ref.Name) (role exchange.Role, err error) {
 	err = c.withStream(ctx, func(w *wire) error {
 		if w.version < versionLink {
@@ -46,7 +49,7 @@ func (c *Client) NoteLink(ctx context.Context, branch ref.Name) (role exchange.R
 	return role, err
 }
 
-// noteLink tells a repository of a link.
+// noteLink handles a linkNote by recording the link in the repository.
 func (s *Server) noteLink(ctx context.Context, w *wire, r Repository, m *linkNote) (err error) {
 	var answer linkReply
 	if to, ok := r.(exchange.Linkable); ok {

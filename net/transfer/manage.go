@@ -15,7 +15,7 @@ import (
 // versionManage is the first version in which branches and repositories can be deleted and renamed.
 const versionManage = 9
 
-// The actions of a manage.
+// Values of manage.Action.
 const (
 	deleteBranch = iota
 	deleteBranchAnyway
@@ -24,7 +24,8 @@ const (
 	renameRepository
 )
 
-// manage asks to delete or rename a branch, or the repository. It is answered by a manageReply.
+// manage is the message that requests the deletion or renaming of a branch or of the repository. It is
+// answered by a manageReply.
 type manage struct {
 	Action  uint64
 	Branch  ref.Name // empty for the repository
@@ -33,7 +34,7 @@ type manage struct {
 
 func (m *manage) size() int { return 4 }
 func (m *manage) append(b []byte) []byte {
-	b = object.AppendUint(head(b, m, numberManage), m.Action)
+	b = object.AppendUint(appendHead(b, m, numberManage), m.Action)
 	return object.AppendText(object.AppendText(b, string(m.Branch)), m.NewName)
 }
 
@@ -45,7 +46,7 @@ func (m *manage) read(r *object.Reader) {
 	}
 }
 
-// manageReply has the branch that was deleted, or the branch under its new name, or says why there is none.
+// manageReply answers a manage with the deleted or renamed branch, or with the reason for a failure.
 type manageReply struct {
 	Failed refusal
 	Branch ref.Branch
@@ -53,7 +54,7 @@ type manageReply struct {
 
 func (m *manageReply) size() int { return 4 }
 func (m *manageReply) append(b []byte) []byte {
-	b = m.Failed.appendTo(head(b, m, numberManaged))
+	b = m.Failed.appendTo(appendHead(b, m, numberManaged))
 	if m.Branch.Name == "" {
 		return object.AppendArray(b, 0)
 	}
@@ -67,11 +68,11 @@ func (m *manageReply) read(r *object.Reader) {
 	}
 }
 
-// Manager is a Repository whose branches, and which itself, can be deleted and renamed. It checks the rights
-// of the conversation's peer.
+// Manager is a Repository that supports deleting and renaming its branches and itself. It checks the
+// permissions of the conversation's peer.
 type Manager interface {
 	exchange.BranchEditor
-	// DeleteRepository deletes the repository for good.
+	// DeleteRepository deletes the repository permanently.
 	DeleteRepository(ctx context.Context) error
 	// RenameRepository gives the repository another name on its host.
 	RenameRepository(ctx context.Context, name string) error
@@ -104,8 +105,8 @@ func (c *Client) RenameRepository(ctx context.Context, name string) error {
 	return err
 }
 
-// manage sends a request once. After a cut it may have been carried out, and the name may be another's by
-// now.
+// manage sends a request, and never repeats it. If the connection is lost, the request may have been carried
+// out, and the name may by then refer to another branch or repository.
 func (c *Client) manage(ctx context.Context, m *manage) (ref.Branch, error) {
 	var out *manageReply
 	var cut error

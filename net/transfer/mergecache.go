@@ -7,8 +7,8 @@ import (
 	"aergo/repo/object"
 )
 
-// mergeKey names a merge. A client that asks again after a cut uses the same nonce; the
-// hash of the request sees to it that it asks for the same thing.
+// mergeKey identifies a merge request. A client that repeats a request after a lost connection uses the same
+// nonce, and the hash ensures that the request itself is unchanged.
 type mergeKey struct {
 	peer, repository string
 	nonce            [nonceBytes]byte
@@ -20,20 +20,20 @@ type mergeKey struct {
 type mergeCache struct {
 	mu       sync.Mutex
 	attempts map[mergeKey]*mergeAttempt
-	order    []mergeKey // of the answers, the oldest first
-	most     int
+	order    []mergeKey // keys of the stored answers, oldest first
+	capacity int
 }
 
 // mergeAttempt is a merge that is in progress or finished.
 type mergeAttempt struct {
-	all    *mergeCache
+	cache  *mergeCache
 	key    mergeKey
 	ended  chan struct{}
 	answer *mergeReply // nil while there is none
 }
 
-func newMergeCache(most int) *mergeCache {
-	return &mergeCache{attempts: map[mergeKey]*mergeAttempt{}, most: most}
+func newMergeCache(capacity int) *mergeCache {
+	return &mergeCache{attempts: map[mergeKey]*mergeAttempt{}, capacity: capacity}
 }
 
 // begin waits until no other attempt at the same merge is in progress. If the returned attempt has an answer,
@@ -43,7 +43,7 @@ func (a *mergeCache) begin(ctx context.Context, key mergeKey) (*mergeAttempt, er
 		a.mu.Lock()
 		t, taken := a.attempts[key]
 		if !taken {
-			t = &mergeAttempt{all: a, key: key, ended: make(chan struct{})}
+			t = &mergeAttempt{cache: a, key: key, ended: make(chan struct{})}
 			a.attempts[key] = t
 			a.mu.Unlock()
 			return t, nil
@@ -62,12 +62,12 @@ func (a *mergeCache) begin(ctx context.Context, key mergeKey) (*mergeAttempt, er
 
 // end publishes the attempt's answer, or forgets the attempt if there is none.
 func (t *mergeAttempt) end() {
-	a := t.all
+	a := t.cache
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	select {
 	case <-t.ended:
-		return // it was somebody else's turn
+		return // begin returned an attempt that had already ended
 	default:
 		close(t.ended)
 	}
@@ -76,7 +76,7 @@ func (t *mergeAttempt) end() {
 		return
 	}
 	a.order = append(a.order, t.key)
-	if len(a.order) > a.most {
+	if len(a.order) > a.capacity {
 		delete(a.attempts, a.order[0])
 		a.order = a.order[1:]
 	}

@@ -11,32 +11,33 @@ import (
 	"aergo/repo/ref"
 )
 
-// Version is the newest version of the protocol that this package speaks. It speaks all from
-// version 1 on, in which nobody attests.
+// Version is the newest protocol version that this package supports. It also supports all earlier versions,
+// down to 1.
 const Version = 10
 
 const versionAttest = 2
 
-// versionColumns is the first version in which what is stored in columns travels so.
+// versionColumns is the first protocol version in which objects that are stored in columnar form are also
+// sent in that form.
 const versionColumns = 7
 
-// Limits of messages. What is beyond them breaks the protocol.
+// Limits of messages. Exceeding one violates the protocol.
 const (
-	maxWant    = 512     // objects that are asked for at once
-	maxAhead   = 16      // requests that wait for their answers
-	maxHistory = 4 << 10 // blocks that are listed at once
-	maxFiles   = 1 << 14 // that are brought at once
-	maxHeads   = 64      // from which they are listed
-	maxFrames  = 256     // of packs that are sent at once
+	maxWant    = 512     // objects in one want
+	maxAhead   = 16      // requests that may be unanswered at a time
+	maxHistory = 4 << 10 // blocks in one answer to a history
+	maxFiles   = 1 << 14 // files in one bring
+	maxHeads   = 64      // heads in one history
+	maxFrames  = 256     // pack frames in one frames message
 
-	maxDownloadHeads = 1 << 16 // from which a history is sent as it lies in packs
-	maxRefs          = 1 << 18 // branches, and tags, of a repository
+	maxDownloadHeads = 1 << 16 // heads in one download
+	maxRefs          = 1 << 18 // branches, or tags, in one list
 	maxTextBytes     = 4 << 10
 	maxCodeBytes     = 64
 	maxPathBytes     = 8 * (ref.NameMaxBytes + 1)
 )
 
-// The numbers of messages, which are never used again.
+// Message numbers. A number is never reused.
 const (
 	numberHello   = 0
 	numberWelcome = 1
@@ -84,22 +85,22 @@ const (
 	numberJoin    = 35
 )
 
-// message is one of the types below, in a pointer.
+// message is implemented by a pointer to each message type of the protocol.
 type message interface {
-	// append appends the one encoding of the message, which begins with its number.
+	// append appends the canonical encoding of the message, which begins with its number.
 	append(b []byte) []byte
-	// read reads what follows the number. It must not keep the reader's bytes, but in an
-	// objects.
+	// read decodes the fields after the number. It must not retain the reader's bytes; only the objects
+	// message does.
 	read(r *object.Reader)
-	// size returns the number of elements.
+	// size returns the number of elements in the encoded array, including the message number.
 	size() int
 }
 
 // hello opens a conversation.
 type hello struct {
-	Min, Max   uint64 // versions that the client speaks
+	Min, Max   uint64 // the range of versions that the client supports
 	Repository string
-	Lineage    object.Hash // that it must be of; zero for any
+	Lineage    object.Hash // the lineage that the repository must have; zero for any
 }
 
 // welcome answers a hello.
@@ -115,27 +116,28 @@ type refusal struct {
 	Text  string
 }
 
-// list asks where the repository stands, and is answered by a refs.
+// list is the message that requests a repository's refs. It is answered by a refs message.
 type list struct{}
 
-// history asks for the blocks that the heads lead to, and is answered by a blocks.
+// history is the message that requests the IDs of blocks reachable from Heads. It is answered by a blocks
+// message.
 type history struct {
 	Heads []object.Hash
 	Limit uint64
 }
 
-// blocks lists blocks, breadth first: each is one of the heads, or one before it leads
-// to it.
+// blocks answers a history with block IDs in breadth-first order: each is a head, or is linked from an
+// earlier block in the list.
 type blocks struct{ IDs []object.Hash }
 
-// want asks for objects, and is answered by one or more objects.
+// want is the message that requests objects. It is answered by one or more objects messages.
 type want struct{ Hashes []object.Hash }
 
-// keepAlive says that a merge goes on.
+// keepAlive is the message by which a server shows that it is still working on a request.
 type keepAlive struct{}
 
-// kindOf returns an empty message of the number, or nil if there is none.
-func kindOf(number uint64) message {
+// newMessage returns an empty message of the number, or nil if there is none.
+func newMessage(number uint64) message {
 	if number >= uint64(len(kinds)) {
 		return nil
 	}
@@ -182,12 +184,12 @@ var kinds = [...]func() message{
 	numberJoin:       func() message { return &join{} },
 }
 
-// decode reads a message, strictly: what it accepts encodes again to the same bytes.
+// decode decodes a message. It accepts only the canonical encoding.
 func decode(b []byte) (message, error) {
 	r := object.NewReader(b)
 	elements := r.Array(16)
 	number := r.Uint()
-	m := kindOf(number)
+	m := newMessage(number)
 	switch {
 	case r.Err() != nil:
 	case m == nil:
@@ -203,14 +205,14 @@ func decode(b []byte) (message, error) {
 	return m, nil
 }
 
-// head appends the beginning of a message.
-func head(b []byte, m message, number uint64) []byte {
+// appendHead appends the array header and the number of a message.
+func appendHead(b []byte, m message, number uint64) []byte {
 	return object.AppendUint(object.AppendArray(b, m.size()), number)
 }
 
 func (m *hello) size() int { return 5 }
 func (m *hello) append(b []byte) []byte {
-	b = head(b, m, numberHello)
+	b = appendHead(b, m, numberHello)
 	b = object.AppendUint(b, m.Min)
 	b = object.AppendUint(b, m.Max)
 	b = object.AppendText(b, m.Repository)
@@ -226,7 +228,7 @@ func (m *hello) read(r *object.Reader) {
 
 func (m *welcome) size() int { return 4 }
 func (m *welcome) append(b []byte) []byte {
-	b = object.AppendUint(head(b, m, numberWelcome), m.Version)
+	b = object.AppendUint(appendHead(b, m, numberWelcome), m.Version)
 	return object.AppendHash(object.AppendHash(b, m.Lineage), m.Directory)
 }
 
@@ -236,10 +238,10 @@ func (m *welcome) read(r *object.Reader) {
 
 func (m *refusal) size() int { return 3 }
 func (m *refusal) append(b []byte) []byte {
-	return m.appendTo(head(b, m, numberRefusal))
+	return m.appendTo(appendHead(b, m, numberRefusal))
 }
 
-// appendTo appends the code, with the fault behind a slash if there is one, and the words.
+// appendTo appends the refusal's code, followed by a slash and the fault if there is one, and then its text.
 func (m *refusal) appendTo(b []byte) []byte {
 	code := string(m.Code)
 	if m.Fault != "" {
@@ -259,12 +261,12 @@ func (m *refusal) readFrom(r *object.Reader) {
 }
 
 func (m *list) size() int              { return 1 }
-func (m *list) append(b []byte) []byte { return head(b, m, numberList) }
+func (m *list) append(b []byte) []byte { return appendHead(b, m, numberList) }
 func (m *list) read(*object.Reader)    {}
 
 func (m *history) size() int { return 3 }
 func (m *history) append(b []byte) []byte {
-	return object.AppendUint(appendHashes(head(b, m, numberHistory), m.Heads), m.Limit)
+	return object.AppendUint(appendHashes(appendHead(b, m, numberHistory), m.Heads), m.Limit)
 }
 
 func (m *history) read(r *object.Reader) {
@@ -272,11 +274,11 @@ func (m *history) read(r *object.Reader) {
 }
 
 func (m *blocks) size() int              { return 2 }
-func (m *blocks) append(b []byte) []byte { return appendHashes(head(b, m, numberBlocks), m.IDs) }
+func (m *blocks) append(b []byte) []byte { return appendHashes(appendHead(b, m, numberBlocks), m.IDs) }
 func (m *blocks) read(r *object.Reader)  { m.IDs = readHashes(r, maxHistory) }
 
 func (m *want) size() int              { return 2 }
-func (m *want) append(b []byte) []byte { return appendHashes(head(b, m, numberWant), m.Hashes) }
+func (m *want) append(b []byte) []byte { return appendHashes(appendHead(b, m, numberWant), m.Hashes) }
 func (m *want) read(r *object.Reader) {
 	if m.Hashes = readHashes(r, maxWant); len(m.Hashes) == 0 {
 		r.Fail("nothing is wanted")
@@ -284,10 +286,10 @@ func (m *want) read(r *object.Reader) {
 }
 
 func (m *keepAlive) size() int              { return 1 }
-func (m *keepAlive) append(b []byte) []byte { return head(b, m, numberWorking) }
+func (m *keepAlive) append(b []byte) []byte { return appendHead(b, m, numberWorking) }
 func (m *keepAlive) read(*object.Reader)    {}
 
-// Hashes travel as one string of bytes, one after the other.
+// appendHashes appends hashes, concatenated into one byte string.
 func appendHashes(b []byte, all []object.Hash) []byte {
 	joined := make([]byte, 0, len(all)*object.HashSize)
 	for _, h := range all {
@@ -318,7 +320,7 @@ func appendBool(b []byte, yes bool) []byte {
 
 func readBool(r *object.Reader) bool { return r.UintMax(1) == 1 }
 
-// clip makes text fit, and valid.
+// clip returns s as valid UTF-8, truncated to maxTextBytes.
 func clip(s string) string {
 	s = strings.ToValidUTF8(s, "?")
 	if len(s) <= maxTextBytes {
@@ -327,9 +329,9 @@ func clip(s string) string {
 	return strings.ToValidUTF8(s[:maxTextBytes-3], "") + "..."
 }
 
-// CheckRepository refuses what is no name of a repository: one to eight names in the sense
-// of ref.ParseName with slashes between them. Such a name stays below the folder that it
-// is looked up in. The error wraps ref.ErrBadName.
+// CheckRepository validates a repository name: one to eight parts, separated by slashes, each valid for
+// ref.ParseName. Such a name cannot escape the folder in which it is looked up. The error wraps
+// ref.ErrBadName.
 func CheckRepository(name string) error {
 	parts := strings.Split(name, "/")
 	if len(parts) > 8 {

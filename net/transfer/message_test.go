@@ -24,7 +24,7 @@ import (
 	"aergo/repo/store"
 )
 
-// samples is one message or more of every number, with as much in it as can be.
+// samples returns at least one message of every type, with as many fields set as possible.
 func samples() []message {
 	h := func(s string) object.Hash { return object.Sum([]byte(s)) }
 	b := ref.Branch{Name: "master", ID: h("id"), Root: h("root"), Head: h("head"), Nonce: 1 << 40, Parent: "other", Logic: h("logic")}
@@ -142,14 +142,15 @@ func TestMessagesSurvive(t *testing.T) {
 			}
 		}
 	}
-	for n := uint64(0); kindOf(n) != nil; n++ {
-		if !seen[reflect.TypeOf(kindOf(n))] {
-			t.Errorf("no sample of %T", kindOf(n))
+	for n := uint64(0); newMessage(n) != nil; n++ {
+		if !seen[reflect.TypeOf(newMessage(n))] {
+			t.Errorf("no sample of %T", newMessage(n))
 		}
 	}
 }
 
-// TestFormatIsFixed fails when the bytes of a message change: other versions are out there.
+// TestFormatIsFixed fails if the encoding of a message changes, which would break compatibility with released
+// versions.
 func TestFormatIsFixed(t *testing.T) {
 	var earlier, creating, watching, version9, version10 []byte
 	for _, m := range samples() {
@@ -175,7 +176,8 @@ func TestFormatIsFixed(t *testing.T) {
 	}
 }
 
-// TestWordsTravel has an exclusion with its words, which only those are told who speak version 6.
+// TestWordsTravel checks that the explanation of an exclusion is sent, but only to clients of protocol
+// version 6 or later.
 func TestWordsTravel(t *testing.T) {
 	answer := func(words string) *mergeReply {
 		x := repo.Exclusion{Transaction: repo.TxID{Index: 3}, Reason: object.ReasonContract, Words: words}
@@ -205,7 +207,7 @@ func FuzzMessage(f *testing.F) {
 	})
 }
 
-// FuzzObjects decompresses whatever a message of objects holds.
+// FuzzObjects decompresses arbitrary payloads of an objects message. The result must have the declared size.
 func FuzzObjects(f *testing.F) {
 	codec, err := newCodec()
 	must.Do(f, err)
@@ -226,10 +228,10 @@ func FuzzObjects(f *testing.F) {
 	})
 }
 
-// FuzzFrames reads whatever comes over a stream.
+// FuzzFrames reads arbitrary bytes from a stream as messages.
 func FuzzFrames(f *testing.F) {
 	for _, m := range samples() {
-		f.Add(whole(m))
+		f.Add(singleFrame(m))
 	}
 	f.Add(append(framed(moreFlag|MaxFrameBytes, make([]byte, 100)), 1, 2, 3))
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -249,7 +251,7 @@ func FuzzFrames(f *testing.F) {
 	})
 }
 
-// recordedStream is a stream that somebody has recorded.
+// recordedStream is a stream that reads from r and discards all writes.
 type recordedStream struct{ r io.Reader }
 
 func (p *recordedStream) Read(b []byte) (int, error)       { return p.r.Read(b) }
@@ -258,7 +260,7 @@ func (p *recordedStream) Close() error                     { return nil }
 func (p *recordedStream) SetReadDeadline(time.Time) error  { return nil }
 func (p *recordedStream) SetWriteDeadline(time.Time) error { return nil }
 
-// A message of many frames arrives whole, and one that is too large is not read.
+// A message that spans several frames arrives intact, and a message above the limit is refused.
 func TestLongMessages(t *testing.T) {
 	long := &mergeReply{Failed: refusal{Code: CodeConflict}}
 	for i := range 60000 {
@@ -292,7 +294,8 @@ func TestLongMessages(t *testing.T) {
 	}
 }
 
-// An error means the same on both sides, and nothing that nobody foresaw is told.
+// Known errors keep their identity and text across the wire. The text of an unexpected error is not revealed
+// to the peer.
 func TestErrorsCross(t *testing.T) {
 	for _, err := range []error{
 		repo.ErrConflict, repo.ErrNotPermitted, repo.ErrNoRepository, branch.ErrForeign,
@@ -314,7 +317,7 @@ func TestErrorsCross(t *testing.T) {
 		t.Errorf("%v crosses as %v", fault, there)
 	}
 	for _, code := range []string{"/", "invalid/", "/height"} {
-		half := object.AppendText(object.AppendText(head(nil, &refusal{}, numberRefusal), code), "")
+		half := object.AppendText(object.AppendText(appendHead(nil, &refusal{}, numberRefusal), code), "")
 		if m, err := decode(half); err == nil {
 			t.Errorf("%q is taken for %+v", code, m)
 		}

@@ -11,22 +11,24 @@ import (
 )
 
 const (
-	// partBytes is the size of plain data at which a message of objects is sent.
+	// partBytes is the uncompressed size at which an objects message is sent.
 	partBytes = 512 << 10
-	// maxPartBytes is above the largest: one that lacked a byte, and an object.
+	// maxPartBytes bounds the payload of an objects message: one byte short of partBytes, plus the largest
+	// object and seal.
 	maxPartBytes = partBytes + store.MaxObjectBytes + store.MaxSealBytes
-	// packFromBytes is the size of plain data that is worth compressing.
+	// packFromBytes is the smallest payload that is worth compressing.
 	packFromBytes = 128
 )
 
-// How the payload of a message of objects travels.
+// Encodings of the payload of an objects message.
 const (
 	codecPlain   = 0
 	codecZstd    = 1
 	codecColumns = 2
 )
 
-// codecOf returns the codec of an object as a store has packed it.
+// codecOf returns the payload encoding for an object that is already in the compressed form in which a store
+// holds it.
 func codecOf(packed []byte) uint64 {
 	if compress.HowPacked(packed) == compress.Columns {
 		return codecColumns
@@ -34,25 +36,25 @@ func codecOf(packed []byte) uint64 {
 	return codecZstd
 }
 
-// lackingSeal comes as the seal of an object that is not there, if a shallow repository need not have it. The
-// asker can often do without such an object, so the conversation goes on.
+// lackingSeal is a marker that is sent in place of the seal (signature) of an object that is missing because
+// the repository is shallow. The requester can often do without such an object, so the conversation
+// continues.
 const lackingSeal = "L"
 
-// objects holds some of the objects that a want asked for, in its order.
+// objects is the message that carries some of the objects requested by a want, in the order of the request.
 type objects struct {
-	// Sizes has two numbers for each object: its size, 0 if it is not there, and that of
-	// its seal.
+	// Sizes has two numbers for each object: its size, or 0 if it is missing, and the size of its seal.
 	Sizes      []uint64
 	Codec      uint64
 	PlainBytes uint64
-	// Stored is the objects, each with its seal behind it.
+	// Stored is the payload in the encoding Codec: the objects, each followed by its seal.
 	Stored []byte
 }
 
 func (m *objects) size() int { return 5 }
 
 func (m *objects) append(b []byte) []byte {
-	b = object.AppendArray(head(b, m, numberObjects), len(m.Sizes))
+	b = object.AppendArray(appendHead(b, m, numberObjects), len(m.Sizes))
 	for _, n := range m.Sizes {
 		b = object.AppendUint(b, n)
 	}
@@ -107,8 +109,8 @@ func newCodec() (*codec, error) {
 	return &codec{encoder, compress.New(false, true, maxPartBytes)}, nil
 }
 
-// pack fills in the payload of a message, compressed into scratch if that makes it
-// smaller. It returns the scratch for next time.
+// pack sets the payload of m to plain, compressed into scratch if that makes it smaller. It returns the
+// scratch buffer for reuse.
 func (c *codec) pack(m *objects, plain, scratch []byte) []byte {
 	m.Codec, m.PlainBytes, m.Stored = codecPlain, uint64(len(plain)), plain
 	if len(plain) < packFromBytes {
@@ -121,8 +123,8 @@ func (c *codec) pack(m *objects, plain, scratch []byte) []byte {
 	return scratch
 }
 
-// unpack returns the plain payload of a message, in scratch if that is large enough. No more is allocated
-// than the message states, and that has been bounded.
+// unpack returns the decompressed payload of m, in scratch if that is large enough. It allocates at most
+// m.PlainBytes, which decoding has already bounded.
 func (c *codec) unpack(m *objects, scratch []byte) ([]byte, error) {
 	how := byte(compress.Zstd)
 	switch m.Codec {

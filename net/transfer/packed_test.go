@@ -14,7 +14,8 @@ import (
 	"aergo/repo/store"
 )
 
-// packer is a repository that has objects as frames, which it may lie about.
+// packer is a repository that serves its chunks as stored zstd frames. The function pack produces the frames,
+// and may lie.
 type packer struct {
 	Repository
 	pack func(h object.Hash, data []byte) (zstd []byte, sizeBytes int)
@@ -35,7 +36,7 @@ func (s packerSource) Stored(ctx context.Context, h object.Hash) (zstd []byte, s
 	return s.pack(h, data)
 }
 
-// A frame that travels as it is stored is believed no more than anything else.
+// A compressed frame that is sent as stored is verified like any other object.
 func TestLyingServerOfFrames(t *testing.T) {
 	w := newWorld(t)
 	w.OnDisk = true
@@ -72,15 +73,15 @@ func TestLyingServerOfFrames(t *testing.T) {
 		"no frame": func(_ object.Hash, data []byte) ([]byte, int) { return []byte("nothing"), len(data) },
 	} {
 		w.client.Spool = faultfs.New()
-		w.lie("up", func(r Repository) Repository { return packer{r, lie} })
+		w.wrapRepository("up", func(r Repository) Repository { return packer{r, lie} })
 		if _, err := bobs.Fetch(t.Context(), "", ""); !errors.Is(err, ErrProtocol) {
 			t.Errorf("%s: %v", name, err)
 		}
-		unchanged(t, bobs, before)
-		nothingLeft(t, w.client.Spool)
+		wantUnchanged(t, bobs, before)
+		wantEmptySpool(t, w.client.Spool)
 	}
 	sent := 0
-	w.lie("up", func(r Repository) Repository {
+	w.wrapRepository("up", func(r Repository) Repository {
 		return packer{r, func(h object.Hash, data []byte) ([]byte, int) { sent++; return honest(h, data) }}
 	})
 	_, err = bobs.Pull(t.Context(), repo.PullRequest{})

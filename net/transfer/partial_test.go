@@ -13,8 +13,9 @@ import (
 	"aergo/repo/object"
 )
 
-// part clones a part of a repository, and returns what went over the wire.
-func (w *world) part(who string, req repo.CloneRequest) (*repo.Repo, *Client, error) {
+// partialClone clones a repository as req specifies. It returns the clone and the client that fetched it,
+// which has counted the traffic.
+func (w *world) partialClone(who string, req repo.CloneRequest) (*repo.Repo, *Client, error) {
 	w.client.Spool = faultfs.New()
 	r, _, err := w.TryClone("part", who, req)
 	if err != nil {
@@ -37,13 +38,13 @@ func importRows(t testing.TB, r *repo.Repo, table string, from, count int) {
 	must.Do(t, err)
 }
 
-// longUp makes a repository with a history that is much larger than its state.
-func longUp(t testing.TB, w *world) *repo.Repo {
+// newLongHistory creates the repository "up" with a history that is much larger than its state.
+func newLongHistory(t testing.TB, w *world) *repo.Repo {
 	t.Helper()
 	up := w.init("up", "ada")
 	importRows(t, up, "u", 0, 1500)
 	for i := range 6 {
-		importRows(t, up, "v", i, 1500) // each changes the rows of the last
+		importRows(t, up, "v", i, 1500) // mostly overwrites the previous import
 	}
 	_, err := up.CreateTag(t.Context(), "v1", "master~3", "")
 	must.Do(t, err)
@@ -52,17 +53,18 @@ func longUp(t testing.TB, w *world) *repo.Repo {
 	return up
 }
 
-// What is left out does not travel, and what is wanted is not asked for one by one.
+// A partial clone does not download the omitted data, and fetches the rest in batches rather than object by
+// object.
 func TestPartsOverTheWire(t *testing.T) {
 	w := newWorld(t)
-	up := longUp(t, w)
-	_, c, err := w.part("bob", repo.CloneRequest{From: "test://up"})
+	up := newLongHistory(t, w)
+	_, c, err := w.partialClone("bob", repo.CloneRequest{From: "test://up"})
 	must.Do(t, err)
 	all := c.Traffic()
 	for _, test := range []struct {
 		name  string
 		req   repo.CloneRequest
-		share uint64 // of the bytes, in percent, at most
+		share uint64 // maximum traffic, in percent of a full clone's
 	}{
 		{"depth", repo.CloneRequest{Depth: 2}, 35},
 		{"filter", repo.CloneRequest{Tables: []string{"u"}}, 30},
@@ -72,7 +74,7 @@ func TestPartsOverTheWire(t *testing.T) {
 		{"at a tag, of some depth", repo.CloneRequest{At: "v1", Depth: 1}, 60},
 	} {
 		test.req.From = "test://up"
-		r, c, err := w.part("bob", test.req)
+		r, c, err := w.partialClone("bob", test.req)
 		if err != nil {
 			t.Fatalf("%s: %v", test.name, err)
 		}
@@ -85,8 +87,8 @@ func TestPartsOverTheWire(t *testing.T) {
 		repotest.Sound(t, r)
 	}
 
-	// A shallow clone works over the wire as it does beside its remote.
-	r, _, err := w.part("bob", repo.CloneRequest{From: "test://up", Depth: 1})
+	// A shallow clone can pull, push and deepen over the wire, as it can with a local remote.
+	r, _, err := w.partialClone("bob", repo.CloneRequest{From: "test://up", Depth: 1})
 	must.Do(t, err)
 	repotest.Put(t, up, "b", "n", 3)
 	repotest.Put(t, r, "c", "n", 4)
@@ -110,7 +112,7 @@ func TestPartsOverTheWire(t *testing.T) {
 	repotest.Sound(t, r)
 }
 
-// A lie is found out in whatever part is taken.
+// Every kind of partial clone detects lies about the objects that it fetches.
 func TestLiesToPartialClones(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")
@@ -123,43 +125,44 @@ func TestLiesToPartialClones(t *testing.T) {
 	} {
 		for _, test := range lieTests() {
 			lied := 0
-			w.lie("up", func(r Repository) Repository { return liar{Repository: r, source: test.source(&lied)} })
-			_, _, err := w.part("bob", req)
+			w.wrapRepository("up", func(r Repository) Repository { return liar{Repository: r, source: test.source(&lied)} })
+			_, _, err := w.partialClone("bob", req)
 			if lied > 0 && !isOneOf(err, test.wants) || lied == 0 && err != nil {
 				t.Errorf("%s: %s, after %d lies: %v", name, test.name, lied, err)
 			}
-			nothingLeft(t, w.client.Spool)
+			wantEmptySpool(t, w.client.Spool)
 		}
-		w.lie("up", nil)
-		r, _, err := w.part("bob", req)
+		w.wrapRepository("up", nil)
+		r, _, err := w.partialClone("bob", req)
 		must.Do(t, err)
 		repotest.Sound(t, r)
 	}
 }
 
-// A partial clone that serves says what it does not have.
+// A partial clone that acts as a server reports that it is partial when a client needs objects that it lacks.
 func TestServedPartially(t *testing.T) {
 	w := newWorld(t)
 	ctx := t.Context()
-	up := longUp(t, w)
+	up := newLongHistory(t, w)
 	for name, req := range map[string]repo.CloneRequest{
 		"shallow": {From: "test://up", Depth: 1}, "filtered": {From: "test://up", Tables: []string{"u"}},
 	} {
-		r, _, err := w.part("bob", req)
+		r, _, err := w.partialClone("bob", req)
 		must.Do(t, err)
 		w.repos[name] = r
 		var remote *RemoteError
-		_, _, err = w.part("bob", repo.CloneRequest{From: "test://" + name})
+		_, _, err = w.partialClone("bob", repo.CloneRequest{From: "test://" + name})
 		if !errors.Is(err, repo.ErrRemotePartial) || !errors.As(err, &remote) || remote.Code != CodeLacking {
 			t.Errorf("a clone of a %s one: %v", name, err)
 		}
 	}
-	less, _, err := w.part("bob", repo.CloneRequest{From: "test://shallow", Depth: 1})
+	less, _, err := w.partialClone("bob", repo.CloneRequest{From: "test://shallow", Depth: 1})
 	must.Do(t, err)
 	repotest.Sound(t, less)
 
-	// To one that lacks the rest a push fails, and says why.
-	old, _, err := w.part("ada", repo.CloneRequest{From: "test://up", At: "master@1"})
+	// A push from a shallow clone fails, with the right error, if the target lacks the history that the clone
+	// omits.
+	old, _, err := w.partialClone("ada", repo.CloneRequest{From: "test://up", At: "master@1"})
 	must.Do(t, err)
 	w.repos["old"] = old
 	shallow := w.repos["shallow"]

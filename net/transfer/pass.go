@@ -5,11 +5,12 @@ import (
 	"io"
 )
 
-// pass calls fn, and forgets what has come meanwhile. After an error it stays for the next transfer.
+// pass calls fn, and then discards the objects that were spooled during the call. If fn fails, they stay for
+// the next transfer.
 func (s *spool) pass(fn func() error) error {
 	s.mu.Lock()
 	if s.own == nil {
-		if err := s.begin(); err != nil {
+		if err := s.createFile(); err != nil {
 			s.mu.Unlock()
 			return err
 		}
@@ -22,8 +23,8 @@ func (s *spool) pass(fn func() error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	own := uint64(len(s.files)-1) << 48
-	for h, place := range s.index {
-		if place >= own+uint64(mark) {
+	for h, location := range s.index {
+		if location >= own+uint64(mark) {
 			delete(s.index, h)
 		}
 	}

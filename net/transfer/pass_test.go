@@ -11,7 +11,8 @@ import (
 	"aergo/repo/store"
 )
 
-// TestPassForgets has a spool forget what came while somebody stored it, and nothing else.
+// TestPassForgets checks that a spool discards the objects that were added during a call of pass, and keeps
+// all others.
 func TestPassForgets(t *testing.T) {
 	ctx := t.Context()
 	codec, err := newCodec()
@@ -26,7 +27,7 @@ func TestPassForgets(t *testing.T) {
 		return h
 	}
 	kept := put(1)
-	for i := range 20 { // more than the spool takes
+	for i := range 20 { // in total more than the spool's capacity
 		var passing object.Hash
 		must.Do(t, s.pass(func() error {
 			passing = put(byte(2 + i))

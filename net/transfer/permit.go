@@ -5,30 +5,30 @@ import (
 	"time"
 )
 
-// RightsWatcher is a Host that learns when the rights in a repository change. A server then need not ask it
-// again for each of the many submissions that come over one stream.
+// RightsWatcher is a Host that can signal changes of the permissions in a repository. A server then need not
+// call Allow for each of the many submissions that arrive over one stream.
 type RightsWatcher interface {
 	// RightsChanged returns a channel that is closed when the repository's Directory next changes, or nil if
 	// the host would not learn of that.
 	RightsChanged(name string) <-chan struct{}
 }
 
-// permitLifetime bounds how long a permit holds. Rights also end without a change of the Directory, as when a
-// key expires.
+// permitLifetime limits how long a permit is valid. Permissions can also end without a change of the
+// Directory, for example when a key expires.
 const permitLifetime = 250 * time.Millisecond
 
-// permit is a host's answer that the peer of a conversation may read. The zero permit does not hold.
+// permit caches a host's answer that the peer of a conversation may read. The zero permit is not valid.
 type permit struct {
-	changed <-chan struct{}
-	given   time.Time
+	changed   <-chan struct{}
+	grantedAt time.Time
 }
 
-func (p *permit) holds() bool {
+func (p *permit) isValid() bool {
 	select {
 	case <-p.changed:
 		return false
 	default:
-		return p.changed != nil && time.Since(p.given) < permitLifetime
+		return p.changed != nil && time.Since(p.grantedAt) < permitLifetime
 	}
 }
 
@@ -39,11 +39,11 @@ func (s *Server) checkRequest(ctx context.Context, peer, name string, m message,
 	if _, submits := m.(*submit); !submits || !watches {
 		return s.mayRead(ctx, peer, name)
 	}
-	if last.holds() {
+	if last.isValid() {
 		return nil
 	}
 
-	next := permit{changed: watcher.RightsChanged(name), given: time.Now()} // first, so that no change is missed
+	next := permit{changed: watcher.RightsChanged(name), grantedAt: time.Now()} // before the check, so that no change is missed
 	if err := s.mayRead(ctx, peer, name); err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// watchingHost is a RightsWatcher that gives one answer to every question.
+// watchingHost is a RightsWatcher whose Allow method always returns answer.
 type watchingHost struct {
 	Host
 	answer  error
@@ -22,7 +22,8 @@ func (h *watchingHost) Allow(context.Context, string, string, Action, ref.Name) 
 }
 func (h *watchingHost) RightsChanged(string) <-chan struct{} { return h.changed }
 
-// A permit serves the next submissions only, and ends with a change of the Directory or after a moment.
+// A cached permission applies only to further submissions, and expires after a short time or when the
+// Directory changes.
 func TestPermitsEnd(t *testing.T) {
 	for name, c := range map[string]struct {
 		unwatched, changes bool

@@ -6,12 +6,12 @@ import (
 	"aergo/repo/ref"
 )
 
-// refs answers a list.
+// refs is the message that answers a list with a repository's branches and tags.
 type refs struct{ repo.RemoteRefs }
 
 func (m *refs) size() int { return 7 }
 
-func (m *refs) append(b []byte) []byte { return m.appendTo(head(b, m, numberRefs)) }
+func (m *refs) append(b []byte) []byte { return m.appendTo(appendHead(b, m, numberRefs)) }
 
 func (m *refs) appendTo(b []byte) []byte {
 	b = object.AppendHash(b, m.Directory)
@@ -38,20 +38,22 @@ func (m *refs) read(r *object.Reader) {
 	m.Tags = readTags(r)
 }
 
-// versionPruned is the first version in which a repository can say which history it lacks: by prunedRefs,
-// and by lackingSeal.
+// versionPruned is the first protocol version in which a shallow repository can state which history it lacks,
+// through prunedRefs and lackingSeal.
 const versionPruned = 9
 
-// maxBoundary is the most blocks that the boundary of a repository has.
+// maxBoundary is the maximum number of blocks in the boundary at which a shallow repository's history is cut
+// off.
 const maxBoundary = 1 << 13
 
-// prunedRefs answers a list for a repository that has a Boundary.
+// prunedRefs is the message that answers a list request for a shallow repository, whose history is cut off at
+// Boundary.
 type prunedRefs struct{ refs }
 
 func (m *prunedRefs) size() int { return 8 }
 
 func (m *prunedRefs) append(b []byte) []byte {
-	return appendHashes(m.appendTo(head(b, m, numberPrunedRefs)), m.Boundary)
+	return appendHashes(m.appendTo(appendHead(b, m, numberPrunedRefs)), m.Boundary)
 }
 
 func (m *prunedRefs) read(r *object.Reader) {
@@ -70,7 +72,7 @@ func refsMessage(version uint64, all repo.RemoteRefs) message {
 	return &m
 }
 
-// listRefs sends a list, and returns the answer.
+// listRefs asks the other side for its branches and tags, and returns the answer.
 func listRefs(w *wire) (*refs, error) {
 	m, err := call[message](w, &list{})
 	if pruned, ok := m.(*prunedRefs); ok {

@@ -21,24 +21,24 @@ import (
 	"aergo/repo/store"
 )
 
-// way is one implementation of repo.Remote.
-type way struct {
+// transport is one implementation of repo.Remote.
+type transport struct {
 	name   string
-	prefix string // of addresses
-	// begin readies a world.
-	begin func(*world)
+	prefix string // the prefix of its addresses
+	// setUp prepares a world to use this transport.
+	setUp func(*world)
 }
 
-func ways() []way {
-	return []way{
-		{name: "path", begin: func(*world) {}},
-		{name: "pipe", prefix: "test://", begin: func(*world) {}},
-		{name: "libp2p", prefix: "test://", begin: func(w *world) { w.overLibp2p(peer.Limits{}) }},
+func transports() []transport {
+	return []transport{
+		{name: "path", setUp: func(*world) {}},
+		{name: "pipe", prefix: "test://", setUp: func(*world) {}},
+		{name: "libp2p", prefix: "test://", setUp: func(w *world) { w.overLibp2p(peer.Limits{}) }},
 	}
 }
 
-// overLibp2p has the world's server listen on the loopback, and clients come from hosts of
-// their own.
+// overLibp2p makes the world's server listen on the loopback interface, and makes clients connect from a
+// separate libp2p host. It returns the server's host.
 func (w *world) overLibp2p(limits peer.Limits) *peer.Host {
 	w.T.Helper()
 	start := func(listen ...string) *peer.Host {
@@ -61,14 +61,14 @@ func (w *world) overLibp2p(limits peer.Limits) *peer.Host {
 			if err != nil {
 				return nil, err
 			}
-			return w.between(s), nil
+			return w.wrapStream(s), nil
 		}
 	}
 	return server
 }
 
 // remote opens a repository as bob.
-func (w *world) remote(y way, name string) (repo.Remote, error) {
+func (w *world) remote(y transport, name string) (repo.Remote, error) {
 	o := w.Options("bob")
 	if y.prefix != "" {
 		return o.Dial(w.T.Context(), y.prefix+name)
@@ -82,15 +82,15 @@ func (w *world) remote(y way, name string) (repo.Remote, error) {
 
 // TestRemotes is the suite that every implementation of repo.Remote passes.
 func TestRemotes(t *testing.T) {
-	for _, y := range ways() {
+	for _, y := range transports() {
 		t.Run(y.name, func(t *testing.T) {
-			for name, test := range map[string]func(*testing.T, *world, way){
+			for name, test := range map[string]func(*testing.T, *world, transport){
 				"refs": remoteRefs, "objects": remoteObjects, "merge": remoteMerge, "refusals": remoteRefusals,
 				"cancelled": remoteCancelled, "verbs": remoteVerbs, "many jobs": remoteManyJobs, "attest": remoteAttest,
 			} {
 				t.Run(name, func(t *testing.T) {
 					w := newWorld(t)
-					y.begin(w)
+					y.setUp(w)
 					test(t, w, y)
 				})
 			}
@@ -98,7 +98,7 @@ func TestRemotes(t *testing.T) {
 	}
 }
 
-func remoteRefs(t *testing.T, w *world, y way) {
+func remoteRefs(t *testing.T, w *world, y transport) {
 	up := w.init("team/up", "ada")
 	for i := range 60 {
 		_, err := up.CreateTag(t.Context(), ref.Name(fmt.Sprintf("tag-%03d", i)), "", "")
@@ -122,7 +122,7 @@ func remoteRefs(t *testing.T, w *world, y way) {
 	}
 }
 
-func remoteObjects(t *testing.T, w *world, y way) {
+func remoteObjects(t *testing.T, w *world, y transport) {
 	up := w.init("up", "ada")
 	fill(t, up, 0, 3000)
 	head := repotest.Put(t, up, "a", "n", 1)
@@ -151,7 +151,7 @@ func remoteObjects(t *testing.T, w *world, y way) {
 	all.Wait()
 }
 
-func remoteMerge(t *testing.T, w *world, y way) {
+func remoteMerge(t *testing.T, w *world, y transport) {
 	ctx := t.Context()
 	up := w.init("up", "ada")
 	repotest.Put(t, up, "a", "n", 1)
@@ -168,7 +168,7 @@ func remoteMerge(t *testing.T, w *world, y way) {
 	if !errors.Is(err, repo.ErrConflict) || len(m.Merged.Excluded) != 1 || repotest.Head(t, up) != before {
 		t.Errorf("strict: %+v, %v", m, err)
 	}
-	// The conversation goes on after that.
+	// The conversation stays usable after a refused merge.
 	m, err = r.Merge(ctx, from, repo.RemoteMerge{Branch: "master", Head: head, Message: "from bob"})
 	must.Do(t, err)
 	x := m.Merged.Excluded
@@ -198,7 +198,7 @@ func remoteMerge(t *testing.T, w *world, y way) {
 	repotest.Sound(t, up)
 }
 
-func remoteRefusals(t *testing.T, w *world, y way) {
+func remoteRefusals(t *testing.T, w *world, y transport) {
 	ctx := t.Context()
 	up := w.init("up", "ada")
 	repotest.Put(t, up, "a", "n", 1)
@@ -215,7 +215,8 @@ func remoteRefusals(t *testing.T, w *world, y way) {
 	defer r.Close()
 	before := repotest.Head(t, up)
 	from := repo.AsRemote(other).Objects()
-	// A block of another lineage, one that is nowhere, a bad name.
+	// The remote must refuse a block of another lineage, a block that does not exist, and an unsafe branch
+	// name.
 	if _, err := r.Merge(ctx, from, repo.RemoteMerge{Branch: "master", Head: repotest.Head(t, other)}); !errors.Is(err, branch.ErrForeign) {
 		t.Errorf("foreign: %v", err)
 	}
@@ -232,7 +233,7 @@ func remoteRefusals(t *testing.T, w *world, y way) {
 	repotest.Sound(t, up)
 }
 
-func remoteCancelled(t *testing.T, w *world, y way) {
+func remoteCancelled(t *testing.T, w *world, y transport) {
 	up := w.init("up", "ada")
 	repotest.Put(t, up, "a", "n", 1)
 	r, err := w.remote(y, "up")
@@ -249,7 +250,7 @@ func remoteCancelled(t *testing.T, w *world, y way) {
 	}
 }
 
-func remoteVerbs(t *testing.T, w *world, y way) {
+func remoteVerbs(t *testing.T, w *world, y transport) {
 	ctx := t.Context()
 	up := w.init("up", "ada")
 	fill(t, up, 0, 3000)
@@ -300,8 +301,9 @@ func remoteVerbs(t *testing.T, w *world, y way) {
 	repotest.Sound(t, bobs)
 }
 
-// Many clones push at once, and each is told what became of its work.
-func remoteManyJobs(t *testing.T, w *world, y way) {
+// remoteManyJobs has many clones push concurrently. Each must get the correct result for its own
+// transactions.
+func remoteManyJobs(t *testing.T, w *world, y transport) {
 	const jobs = 8
 	w.OnDisk, w.client.Spool = true, osfs.New(t.TempDir(), osfs.WithBoundOS())
 	up := w.init("up", "ada")
@@ -336,7 +338,7 @@ func remoteManyJobs(t *testing.T, w *world, y way) {
 	repotest.Sound(t, up)
 }
 
-// Whoever waits for a push is told how far it is.
+// A push reports its progress through the callback Sent.
 func TestPushTellsWhatIsSent(t *testing.T) {
 	w := newWorld(t)
 	w.init("up", "ada")

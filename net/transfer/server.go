@@ -16,23 +16,23 @@ import (
 	"aergo/repo/ref"
 )
 
-// Action is what a peer wants to do with a repository.
+// Action is a kind of access to a repository.
 type Action string
 
 // The actions.
 const (
-	Read  Action = "read"  // its refs and all its objects
+	Read  Action = "read"  // read its refs and all its objects
 	Write Action = "write" // merge into its branches
 )
 
 // Host provides the repositories that a Server serves.
 type Host interface {
-	// Repository returns a repository by its name, which CheckRepository has passed, or fails
-	// with an error that wraps repo.ErrNoRepository. ctx ends with the conversation.
+	// Repository returns the repository with the given name, which has passed CheckRepository, or an error
+	// that wraps repo.ErrNoRepository. ctx ends with the conversation.
 	Repository(ctx context.Context, name string) (Repository, error)
-	// Allow reports whether a peer may do something with a repository: nil if so, otherwise an
-	// error that wraps ErrDenied. A peer that may not read is told that there is no such repository.
-	// Writing is about a branch; reading is about none.
+	// Allow returns nil if a peer may perform an action on a repository, and otherwise an error that wraps
+	// ErrDenied. branch is the target of a write, and empty for a read. A peer that may not read is told that
+	// the repository does not exist.
 	Allow(ctx context.Context, peer, name string, verb Action, branch ref.Name) error
 }
 
@@ -51,16 +51,16 @@ type ServerOptions struct {
 	// Spool returns an existing folder for objects that are pushed to a repository, or to a new one if the
 	// name is empty.
 	Spool func(repository string) (billy.Filesystem, error)
-	// Quota says how many bytes a push may bring to a repository, or to a new one if the name is empty, and
-	// the error with which more is refused, nil for no bound. It may be nil.
+	// Quota returns the number of bytes that a push may add to a repository, or to a new one if the name is
+	// empty, and the error for exceeding it. A nil error means no quota. Quota may be nil.
 	Quota func(repository string) (leftBytes int64, full error)
-	// MaxPushBytes bounds what a push brings: 16 GiB if it is 0.
+	// MaxPushBytes limits the size of a push; 0 means 16 GiB.
 	MaxPushBytes int64
-	// MaxConversations bounds how many go on at the same time: 256 if it is 0.
+	// MaxConversations limits the number of concurrent conversations; 0 means 256.
 	MaxConversations int
-	// MaxPerPeer bounds how many of them are one peer's: 64 if it is 0.
+	// MaxPerPeer limits the number of concurrent conversations with one peer; 0 means 64.
 	MaxPerPeer int
-	// Timeouts bound the waiting for clients.
+	// Timeouts limit the waits for clients.
 	Timeouts Timeouts
 	// Report is called at the end of each conversation, and may be nil. It must be safe for
 	// concurrent use.
@@ -72,8 +72,8 @@ type ServerOptions struct {
 // Report is the outcome of a conversation.
 type Report struct {
 	Peer       string
-	Repository string // empty if it was not named
-	Err        error  // nil if it ended in order
+	Repository string // empty if the peer named no repository
+	Err        error  // nil if the conversation ended cleanly
 	Traffic    Traffic
 	Elapsed    time.Duration
 }
@@ -123,12 +123,12 @@ func NewServer(opts ServerOptions) (*Server, error) {
 	}, nil
 }
 
-// helloWait is how long a client may take to say what it wants.
+// helloWait limits how long a client may take to send its first message.
 const helloWait = 10 * time.Second
 
-// Serve holds one conversation with a peer, which the caller has authenticated, and
-// closes the stream. It returns why the conversation ended, nil if in order; ctx ends it
-// at once. It does not recover from a panic in a repository.
+// Serve conducts one conversation with a peer, which the caller has authenticated, and then closes the
+// stream. It returns nil if the conversation ended cleanly. Cancelling ctx aborts it. Serve does not recover
+// from a panic in a repository.
 func (s *Server) Serve(ctx context.Context, stream Stream, peer string) error {
 	w := newWire(stream, s.opts.Timeouts, s.opts.limits)
 	began := time.Now()
@@ -141,7 +141,7 @@ func (s *Server) Serve(ctx context.Context, stream Stream, peer string) error {
 	}
 	stop()
 	stream.Close()
-	report.Err, report.Elapsed, report.Traffic = err, time.Since(began), Traffic{Sent: w.sent, Received: w.got}
+	report.Err, report.Elapsed, report.Traffic = err, time.Since(began), Traffic{Sent: w.sent, Received: w.bytesRead}
 	s.opts.Report(report)
 	return err
 }
@@ -149,7 +149,7 @@ func (s *Server) Serve(ctx context.Context, stream Stream, peer string) error {
 func (s *Server) converse(ctx context.Context, w *wire, peer string, report *Report) error {
 	leave, err := s.admit(peer)
 	if err != nil {
-		_, _ = w.receive(2*maxTextBytes, min(time.Second, w.timeouts.Turn)) // they listen when they have said hello
+		_, _ = w.receive(2*maxTextBytes, min(time.Second, w.timeouts.Turn)) // the client reads only after its hello
 		return err
 	}
 	defer leave()
@@ -184,7 +184,7 @@ func (s *Server) serveRequests(ctx context.Context, w *wire, r Repository, peer,
 	a := &objectServer{w: w, codec: s.codec, source: r.Objects()}
 	var last permit
 	for {
-		m, err := a.serve(ctx, w.limits.askedBytes, w.timeouts.Idle)
+		m, err := a.serve(ctx, w.limits.requestBytes, w.timeouts.Idle)
 		if isEnd(err) {
 			return nil
 		}
@@ -238,8 +238,9 @@ func (s *Server) serveRequests(ctx context.Context, w *wire, r Repository, peer,
 	}
 }
 
-// admit counts a conversation in, unless there are too many.
-func (s *Server) admit(peer string) (leave func(), err error) {
+// admit registers a new conversation with a peer, or fails with ErrBusy if there are too many. The caller
+// must call release when the conversation ends.
+func (s *Server) admit(peer string) (release func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.total >= s.opts.MaxConversations || s.perPeer[peer] >= s.opts.MaxPerPeer {
@@ -257,7 +258,8 @@ func (s *Server) admit(peer string) (leave func(), err error) {
 	}, nil
 }
 
-// greet shakes hands.
+// greet handles the client's hello: it checks the version and the peer's permission, opens the repository,
+// and sends the welcome.
 func (s *Server) greet(ctx context.Context, w *wire, peer string, m message) (r Repository, name string, err error) {
 	h, ok := m.(*hello)
 	switch {
@@ -293,7 +295,8 @@ func (s *Server) greet(ctx context.Context, w *wire, peer string, m message) (r 
 	return r, name, w.send(&welcome{Version: w.version, Home: home})
 }
 
-// mayRead tells a peer that may not read that there is no such repository.
+// mayRead checks that a peer may read a repository. A denial is reported as a missing repository, so that it
+// does not reveal which names exist.
 func (s *Server) mayRead(ctx context.Context, peer, name string) error {
 	err := s.opts.Host.Allow(ctx, peer, name, Read, "")
 	if errors.Is(err, ErrDenied) {
@@ -302,7 +305,7 @@ func (s *Server) mayRead(ctx context.Context, peer, name string) error {
 	return err
 }
 
-// absentError reaches the other side with the same text, whatever its cause.
+// absentError reports a missing or forbidden repository. The peer sees the same text for both causes.
 type absentError struct {
 	name  string
 	cause error
@@ -323,7 +326,7 @@ func (e *absentError) As(target any) bool {
 	return ok
 }
 
-// merge makes a merge, whose objects come from the other side of the wire.
+// merge handles a merge request, fetching the objects from the client.
 func (s *Server) merge(ctx context.Context, w *wire, r Repository, peer, name string, m *merge) error {
 	if err := s.opts.Host.Allow(ctx, peer, name, Write, m.Branch); err != nil {
 		return err
@@ -343,16 +346,16 @@ func (s *Server) merge(ctx context.Context, w *wire, r Repository, peer, name st
 	return w.send(answer)
 }
 
-// mergeOnce makes a merge, or returns what became of it when it was asked for before. The
-// error is one that ends the conversation.
+// mergeOnce makes a merge, or returns the stored outcome if the same request was made before. A failed merge
+// is reported in the reply; the error is for failures that end the conversation.
 func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key mergeKey, req repo.RemoteMerge) (*mergeReply, error) {
-	turn, err := s.answers.begin(ctx, key)
+	attempt, err := s.answers.begin(ctx, key)
 	if err != nil {
 		return nil, err
 	}
-	defer turn.end()
-	if turn.answer != nil {
-		return turn.answer, nil
+	defer attempt.end()
+	if attempt.answer != nil {
+		return attempt.answer, nil
 	}
 
 	answer := &mergeReply{}
@@ -364,7 +367,7 @@ func (s *Server) mergeOnce(ctx context.Context, w *wire, r Repository, key merge
 		return nil, err
 	}
 	if len(answer.append(nil)) <= s.opts.limits.mergeBytes {
-		turn.answer = answer
+		attempt.answer = answer
 	}
 	return answer, nil
 }
@@ -383,7 +386,7 @@ func (s *Server) withClientObjects(
 		return refusal{}, err
 	}
 	if s.opts.Quota != nil {
-		sp.capacityBytes, sp.full = s.opts.Quota(repository)
+		sp.capacityBytes, sp.errFull = s.opts.Quota(repository)
 	}
 
 	from := newPushedSource(sp, objectRequester{w: w, codec: s.codec})
@@ -393,15 +396,15 @@ func (s *Server) withClientObjects(
 		from.fetchBulk = v.fetchBulk
 	}
 	err = fn(from)
-	_ = sp.close(from.cut) // a file that stays does no harm, and changes nothing about the outcome
+	_ = sp.close(from.keepSpool) // a leftover file is harmless, and does not affect the outcome
 	if err == nil {
 		return refusal{}, nil
 	}
 	return *refuse(err), cmp.Or(from.failed, ctx.Err())
 }
 
-// keepWaiting calls fn, and meanwhile tells the client from time to time that the server is working. If the
-// client no longer listens, the context of fn ends, and an error of fn is replaced by the cause.
+// keepWaiting calls fn, and meanwhile sends periodic keep-alives to the client. If the client has stopped
+// listening, the context of fn is canceled, and an error from fn is replaced by that cause.
 func keepWaiting(ctx context.Context, w *wire, fn func(context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -414,14 +417,15 @@ func keepWaiting(ctx context.Context, w *wire, fn func(context.Context) error) e
 	return err
 }
 
-// heartbeat sends a keepAlive message at intervals until stop is called. It cancels if that fails.
+// heartbeat sends keepAlive messages periodically until stop is called. If a send fails, it calls cancel with
+// the error.
 func heartbeat(w *wire, cancel context.CancelCauseFunc) (stop func()) {
 	every := min(w.limits.heartbeat, w.timeouts.Turn/4)
 	var mu sync.Mutex
 	var timer *time.Timer
 	stopped := false
 	mu.Lock()
-	timer = time.AfterFunc(every, func() { // a timer costs less than a goroutine: most answers come before it ends
+	timer = time.AfterFunc(every, func() { // cheaper than a goroutine, as most answers come before it fires
 		mu.Lock()
 		defer mu.Unlock()
 		if stopped {

@@ -10,8 +10,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// versionSlashes is the first version in which branches and tags may have a slash in their names. A side that
-// speaks an earlier one takes such a name for a mistake: they are hidden from it.
+// versionSlashes is the first protocol version in which the names of branches and tags may contain a slash.
+// Earlier versions reject such names, so these refs are hidden from them.
 const versionSlashes = 3
 
 func hasSlash(name ref.Name) bool { return strings.Contains(string(name), "/") }
@@ -41,7 +41,8 @@ func refsFor(version uint64, all repo.RemoteRefs) repo.RemoteRefs {
 	return all
 }
 
-// mergeFor returns a request as a server of a version understands it. The error wraps ErrVersion.
+// mergeFor adapts a merge request to a server of the given version, by dropping tags whose names it would
+// reject. The error wraps ErrVersion if it would reject the branch's name.
 func mergeFor(version uint64, req repo.RemoteMerge) (repo.RemoteMerge, error) {
 	if version >= versionSlashes {
 		return req, nil

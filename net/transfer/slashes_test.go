@@ -13,8 +13,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// TestOldClientsHearOfNoSlashes has a client of version 2 list a repository: one name that it takes for a
-// mistake would cost it all others.
+// TestOldClientsHearOfNoSlashes checks that refs with a slash in their names are hidden from a client of
+// protocol version 2, which would reject the whole list because of one such name.
 func TestOldClientsHearOfNoSlashes(t *testing.T) {
 	w := newWorld(t)
 	up := w.init("up", "ada")
@@ -50,11 +50,12 @@ func TestOldClientsHearOfNoSlashes(t *testing.T) {
 	}
 }
 
-// TestOldServersAreAskedForNoSlashes pushes to one of version 2.
+// TestOldServersAreAskedForNoSlashes checks that a push to a server of protocol version 2 refuses a branch
+// with a slash in its name, and omits such tags.
 func TestOldServersAreAskedForNoSlashes(t *testing.T) {
 	w := newWorld(t)
 	asked := make(chan message, 1)
-	w.script(func(s *wire, _ Stream) {
+	w.scriptServer(func(s *wire, _ Stream) {
 		_ = s.send(&welcome{Version: 2, Home: repo.Home{Lineage: object.Sum([]byte("lineage"))}})
 		if m, err := s.receive(1<<20, time.Minute); err == nil {
 			asked <- m

@@ -15,23 +15,23 @@ import (
 
 // source is the objects of the other side of a stream, by way of a spool.
 type source struct {
-	spool *spool
-	came  func(sizeBytes int)                                              // called for each object gathered
-	turn  func(ctx context.Context, fn func(*objectRequester) error) error // runs fn with the stream
+	spool         *spool
+	onReceived    func(sizeBytes int)                                              // called for each object gathered
+	withRequester func(ctx context.Context, fn func(*objectRequester) error) error // runs fn with the stream
 
-	singles atomic.Uint64 // objects that were not gathered, and were asked for one by one
+	singles atomic.Uint64 // objects requested individually, because they were not gathered
 }
 
 func (s *source) gather(ctx context.Context, w repo.Walk, fetchBulk bulkFetcher) error {
-	g, err := newGatherer(ctx, s.spool, w, s.came)
+	g, err := newGatherer(ctx, s.spool, w, s.onReceived)
 	if err != nil {
 		return err
 	}
 	g.fetchBulk = fetchBulk
-	return s.turn(ctx, func(a *objectRequester) error { return g.run(ctx, a) })
+	return s.withRequester(ctx, func(a *objectRequester) error { return g.run(ctx, a) })
 }
 
-// Get implements repo.Source: it asks for an object that was not gathered.
+// Get implements repo.Source. It reads the spool, and requests the object if it was not gathered.
 func (s *source) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	data, _, err := s.object(ctx, h)
 	return data, err
@@ -55,7 +55,7 @@ func (s *source) object(ctx context.Context, h object.Hash) (data, seal []byte, 
 	if data, seal, err = s.spool.get(ctx, h); !errors.Is(err, store.ErrNotFound) {
 		return data, seal, err
 	}
-	err = s.turn(ctx, func(a *objectRequester) error {
+	err = s.withRequester(ctx, func(a *objectRequester) error {
 		data, seal, err = fetchOne(a, s.spool, h)
 		return err
 	})
@@ -73,7 +73,7 @@ func (s *source) object(ctx context.Context, h object.Hash) (data, seal []byte, 
 	return data, seal, nil
 }
 
-// lackingError reports an object that lies beyond the boundary of the other side.
+// lackingError reports an object that the other side lacks because its repository is shallow.
 type lackingError struct{}
 
 func (lackingError) Error() string { return "it is older than the history there" }
@@ -82,7 +82,7 @@ func (e lackingError) Unwrap() []error {
 	return []error{&RemoteError{Code: CodeLacking, Text: e.Error()}, store.ErrNotFound}
 }
 
-// fetchOne asks for one object, and returns none if the other side does not have it.
+// fetchOne requests one object, and adds it to the spool. data is nil if the other side does not have it.
 func fetchOne(a *objectRequester, s *spool, h object.Hash) (data, seal []byte, err error) {
 	if err := a.want([]object.Hash{h}); err != nil {
 		return nil, nil, err
@@ -101,7 +101,7 @@ func fetchOne(a *objectRequester, s *spool, h object.Hash) (data, seal []byte, e
 	return data, seal, err
 }
 
-// remoteSource is the objects of a server, for its Client.
+// remoteSource provides a server's objects to its Client.
 type remoteSource struct {
 	source
 	c *Client
@@ -112,10 +112,10 @@ func (s *remoteSource) Gather(ctx context.Context, w repo.Walk) error {
 	return s.gather(ctx, w, s.c.bulkFetcher())
 }
 
-// progressEvery is how many objects come between two reports of progress.
+// progressEvery is the number of objects between two progress reports.
 const progressEvery = 256
 
-// count counts an object that came. The lock is held, as in every call of withStream.
+// count counts a received object. The caller must hold c.mu, as every callback of withStream does.
 func (c *Client) count(sizeBytes int) {
 	c.bytes += uint64(sizeBytes)
 	if c.objects++; c.objects%progressEvery == 0 {
@@ -123,30 +123,31 @@ func (c *Client) count(sizeBytes int) {
 	}
 }
 
-// ask runs a request for objects through withStream. After a cut the spool is kept for the next transfer.
+// ask runs a request for objects through withStream. If the request is interrupted, the spool is retained for
+// the next transfer.
 func (c *Client) ask(ctx context.Context, fn func(*objectRequester) error) error {
 	err := c.withStream(ctx, func(w *wire) error { return fn(&objectRequester{w: w, codec: c.codec}) })
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.keep = err != nil && (errors.Is(err, ErrCut) || ctx.Err() != nil)
+	c.keepSpool = err != nil && (errors.Is(err, ErrCut) || ctx.Err() != nil)
 	return err
 }
 
-// pushedSource is the objects of a client that pushes, for the server.
+// pushedSource provides the objects of a pushing client to the server.
 type pushedSource struct {
 	source
 	fetchBulk bulkFetcher // nil if the client knows no further streams
 
-	mu     sync.Mutex
-	asker  objectRequester
-	failed error // first error of the stream, which is useless from then on
-	cut    bool  // the spool is worth keeping
+	mu        sync.Mutex
+	requester objectRequester
+	failed    error // the first error on the stream, which is unusable afterwards
+	keepSpool bool  // the push was interrupted, so a retry can resume from the spool
 }
 
 func newPushedSource(sp *spool, a objectRequester) *pushedSource {
-	s := &pushedSource{asker: a}
-	s.source = source{spool: sp, came: func(int) {}, turn: s.ask}
+	s := &pushedSource{requester: a}
+	s.source = source{spool: sp, onReceived: func(int) {}, withRequester: s.ask}
 	return s
 }
 
@@ -155,7 +156,8 @@ func (s *pushedSource) Gather(ctx context.Context, w repo.Walk) error {
 	return s.gather(ctx, w, s.fetchBulk)
 }
 
-// ask runs fn with the stream, unless that has failed.
+// ask calls fn with the stream's requester. Once a call has failed, ask returns that error without calling
+// fn.
 func (s *pushedSource) ask(ctx context.Context, fn func(*objectRequester) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -163,10 +165,10 @@ func (s *pushedSource) ask(ctx context.Context, fn func(*objectRequester) error)
 		return s.failed
 	}
 
-	defer s.asker.w.guard(ctx)()
-	if err := fn(&s.asker); err != nil {
+	defer s.requester.w.guard(ctx)()
+	if err := fn(&s.requester); err != nil {
 		s.failed = interrupted(ctx, err)
-		s.cut = errors.Is(err, ErrCut) || ctx.Err() != nil
+		s.keepSpool = errors.Is(err, ErrCut) || ctx.Err() != nil
 	}
 	return s.failed
 }

@@ -20,50 +20,51 @@ import (
 	"aergo/repo/store"
 )
 
-// A spool file is records, one after the other, each an object as it came:
+// A spool file is a sequence of records, one for each received object:
 //
 //	hash (32 bytes), size (4), size of the seal (2), the object, the seal
 //
-// Sizes are big-endian. An object that was compressed by itself when it came stays so: then the seal's
-// size is packedFlag, and the size is that of what follows, the plain size (4) and what came. A reader stops
-// at the first invalid record, such as one torn by a crash.
+// The seal is the object's signature, if it has one. Sizes are big-endian. An object that arrived
+// individually compressed is stored that way. The field for the seal's size then holds packedFlag, and the
+// object is replaced by its uncompressed size (4 bytes) and the compressed data. The size field counts both.
+// A reader stops at the first invalid record, such as one torn by a crash.
 const (
 	spoolSuffix      = ".spool"
 	spoolRecordBytes = object.HashSize + 6
 	spoolBufferBytes = 1 << 20
 
 	packedFlag = 1 << 15
-	// packedHeadBytes is the length of the plain size before a frame.
+	// packedHeadBytes is the length of the uncompressed size that precedes compressed data.
 	packedHeadBytes = 4
 )
 
-// spool keeps objects whose hashes are right, but of which nothing else is known yet,
-// until the repository takes them. It lets the next transfer resume one that was cut, and is not needed
-// afterwards. Several processes may use one folder: each writes a file of its own, and reads those that it
-// finds.
+// spool holds received objects, verified only against their hashes, until the repository stores them. It lets
+// the next transfer resume an interrupted one, and is not needed afterwards. Several processes may share one
+// folder: each writes its own file, and reads the files that it finds there.
 //
-// Its memory is a buffer and some 30 bytes for each object.
+// It uses memory for a write buffer, and about 30 bytes for each object.
 type spool struct {
-	capacityBytes int64 // that may still be written, as they are packed
-	full          error // refuses more; nil for no such bound
+	capacityBytes int64 // remaining quota, in stored bytes
+	errFull       error // returned when the quota is exceeded; nil for no quota
 
 	fs       billy.Filesystem
 	maxBytes int64
 	codec    *codec
 
 	mu    sync.Mutex
-	files []billy.File // the last one is our own, once there is one
-	// index leads from the first eight bytes of a hash to a location: the file's number in the upper 16 bits,
-	// the offset below. Of two objects with the same eight bytes, which only somebody who tries hard can
-	// make, one is as good as absent, and is asked for again.
+	files []billy.File // the last is own, once that exists
+	// index maps the first eight bytes of a hash to a location: the file's number in the upper 16 bits, and
+	// the offset in the rest. If two objects share these bytes, which takes a deliberate search, one of them
+	// appears absent and is requested again.
 	index map[uint64]uint64
 	own   billy.File
-	buf   []byte // what has not been written yet, of our own file
-	start int64  // offset of buf
-	bytes int64  // of all files
+	buf   []byte // data not yet written to own
+	start int64  // the offset of buf in own
+	bytes int64  // the size of all files, counted against maxBytes
 }
 
-// openSpool reads what earlier transfers have left in the root of fs, in at most so many files.
+// openSpool opens the spool in the root of fs, and indexes up to maxFiles files that earlier transfers have
+// left there.
 func openSpool(fs billy.Filesystem, maxBytes int64, maxFiles int, c *codec) (*spool, error) {
 	s := &spool{fs: fs, maxBytes: maxBytes, codec: c, index: map[uint64]uint64{}}
 	infos, err := durable.List(fs, "")
@@ -106,7 +107,7 @@ func (s *spool) scan(number uint64, f billy.File) {
 
 func prefix(h object.Hash) uint64 { return binary.BigEndian.Uint64(h[:]) }
 
-// errRecord says that no record is where one was looked for.
+// errRecord is returned when a spool file has no valid record at an offset.
 var errRecord = errors.New("invalid record in the temporary transfer file")
 
 // unreadableError returns the error for an object that a spool has, but cannot read back.
@@ -118,7 +119,7 @@ func unreadableError(h object.Hash, cause error) error {
 // record is an object in a spool.
 type record struct {
 	hash object.Hash
-	// body is the object, or its plain size and what it was compressed to.
+	// body is the object or, if packed is set, its uncompressed size followed by the compressed data.
 	body, seal []byte
 	packed     bool
 }
@@ -145,7 +146,7 @@ func readRecord(f io.ReaderAt, offset int64) (record, error) {
 	return r, nil
 }
 
-// unpacked returns what the object of a packed record was compressed to, and the plain size that it states.
+// unpacked splits the body of a packed record into the compressed data and the stated uncompressed size.
 func (r record) unpacked() (packed []byte, sizeBytes int) {
 	return r.body[packedHeadBytes:], int(binary.BigEndian.Uint32(r.body))
 }
@@ -171,8 +172,8 @@ func (s *spool) put(h object.Hash, r reply) error {
 	return s.add(h, len(r.data)+len(r.seal), len(r.data), len(r.seal), r.data, r.seal)
 }
 
-// add adds a record, whose sizes are as they are written, and whose contents are in two parts. It
-// counts as so many bytes.
+// add appends a record with the given size fields, whose contents are the concatenation of parts. counted is
+// the uncompressed size, which counts against maxBytes.
 func (s *spool) add(h object.Hash, counted, size, sealSize int, parts ...[]byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -183,11 +184,11 @@ func (s *spool) add(h object.Hash, counted, size, sealSize int, parts ...[]byte)
 	for _, part := range parts {
 		s.capacityBytes -= int64(len(part))
 	}
-	if s.full != nil && s.capacityBytes < 0 {
-		return s.full
+	if s.errFull != nil && s.capacityBytes < 0 {
+		return s.errFull
 	}
 	if s.own == nil {
-		if err := s.begin(); err != nil {
+		if err := s.createFile(); err != nil {
 			return fmt.Errorf("spool: %w", err)
 		}
 	}
@@ -207,10 +208,10 @@ func (s *spool) add(h object.Hash, counted, size, sealSize int, parts ...[]byte)
 	return nil
 }
 
-// begin makes our own file.
-func (s *spool) begin() error {
+// createFile creates the file that this spool writes to.
+func (s *spool) createFile() error {
 	var name [8]byte
-	_, _ = rand.Read(name[:]) // it never fails
+	_, _ = rand.Read(name[:]) // rand.Read never fails
 	f, err := s.fs.OpenFile(hex.EncodeToString(name[:])+spoolSuffix, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
@@ -222,7 +223,7 @@ func (s *spool) begin() error {
 func (s *spool) flush() error {
 	n, err := s.own.Write(s.buf)
 	if err != nil {
-		// What the file holds now is not what the index says: nothing more may follow.
+		// The file no longer matches the index, so refuse all further records.
 		s.maxBytes = 0
 		return fmt.Errorf("spool: %w", err)
 	}
@@ -231,8 +232,8 @@ func (s *spool) flush() error {
 	return nil
 }
 
-// get returns an object and its seal, or store.ErrNotFound. The bytes are the caller's.
-// The file may have been damaged or changed since, so the caller checks the hash.
+// get returns an object and its seal, or store.ErrNotFound. The caller owns the bytes, and must check the
+// hash, because the file may have been damaged or changed.
 func (s *spool) get(ctx context.Context, h object.Hash) (data, seal []byte, err error) {
 	r, err := s.read(ctx, h)
 	if err != nil {
@@ -244,7 +245,8 @@ func (s *spool) get(ctx context.Context, h object.Hash) (data, seal []byte, err 
 	return data, r.seal, nil
 }
 
-// packed returns an object as it came, and its plain size; nil if it was not compressed by itself.
+// packed returns the compressed form in which an object arrived, and its uncompressed size. It returns nil if
+// the object was not compressed individually.
 func (s *spool) packed(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int) {
 	if r, err := s.read(ctx, h); err == nil && r.packed {
 		return r.unpacked()
@@ -257,11 +259,11 @@ func (s *spool) read(ctx context.Context, h object.Hash) (record, error) {
 		return record{}, err
 	}
 	s.mu.Lock()
-	place, ok := s.index[prefix(h)]
+	location, ok := s.index[prefix(h)]
 	var f io.ReaderAt
-	offset := int64(place & (1<<48 - 1))
+	offset := int64(location & (1<<48 - 1))
 	if ok {
-		f = s.files[place>>48]
+		f = s.files[location>>48]
 		if f == s.own && offset >= s.start {
 			if err := s.flush(); err != nil {
 				s.mu.Unlock()
@@ -290,7 +292,7 @@ func (s *spool) has(h object.Hash) bool {
 	return ok
 }
 
-// close releases the files, which stay for the next transfer if they are to be kept.
+// close closes the spool's files. If keep is set they stay for the next transfer; otherwise they are removed.
 func (s *spool) close(keep bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -312,5 +314,5 @@ func (s *spool) close(keep bool) error {
 	return err
 }
 
-// baseName is the last part of a name: some filesystems name files by whole paths.
+// baseName returns the last element of a file's name. Some file systems report a file's name as a full path.
 func baseName(name string) string { return name[strings.LastIndexAny(name, "/\\")+1:] }

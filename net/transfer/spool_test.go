@@ -21,7 +21,7 @@ import (
 
 const gigabyte = 1 << 30
 
-func openTest(t testing.TB, fs billy.Filesystem, maxBytes int64) *spool {
+func openTestSpool(t testing.TB, fs billy.Filesystem, maxBytes int64) *spool {
 	t.Helper()
 	c, err := newCodec()
 	must.Do(t, err)
@@ -30,7 +30,7 @@ func openTest(t testing.TB, fs billy.Filesystem, maxBytes int64) *spool {
 	return s
 }
 
-// item is an object and a seal for tests.
+// item returns the hash, the data and the seal of the ith test object. Only every third object has a seal.
 func item(i int) (h object.Hash, data, seal []byte) {
 	data = bytes.Repeat(fmt.Appendf(nil, "object %d;", i), 1+i*37%2000)
 	if i%3 == 0 {
@@ -57,7 +57,7 @@ func onEveryFS(t *testing.T, test func(t *testing.T, fs billy.Filesystem)) {
 
 func TestSpoolKeeps(t *testing.T) {
 	onEveryFS(t, func(t *testing.T, fs billy.Filesystem) {
-		s := openTest(t, fs, gigabyte)
+		s := openTestSpool(t, fs, gigabyte)
 		for i := range 300 {
 			h, data, seal := item(i)
 			must.Do(t, s.put(h, reply{data: data, seal: seal}))
@@ -73,9 +73,9 @@ func TestSpoolKeeps(t *testing.T) {
 		if _, _, err := s.get(ctx, object.Sum(nil)); !errors.Is(err, context.Canceled) {
 			t.Errorf("cancelled: %v", err)
 		}
-		// Another transfer reads it while it is written, and adds to it.
+		// Two later transfers can read the kept file and add objects concurrently.
 		must.Do(t, s.close(true))
-		one, two := openTest(t, fs, gigabyte), openTest(t, fs, gigabyte)
+		one, two := openTestSpool(t, fs, gigabyte), openTestSpool(t, fs, gigabyte)
 		for i := 300; i < 310; i++ {
 			h, data, seal := item(i)
 			must.Do(t, one.put(h, reply{data: data, seal: seal}))
@@ -86,8 +86,8 @@ func TestSpoolKeeps(t *testing.T) {
 		must.Do(t, one.close(true))
 		wantItems(t, two, 0, 310)
 		must.Do(t, two.close(false))
-		last := openTest(t, fs, gigabyte)
-		wantItems(t, last, 300, 310) // of the one that was kept
+		last := openTestSpool(t, fs, gigabyte)
+		wantItems(t, last, 300, 310) // from the file that was kept
 		must.Do(t, last.close(false))
 		if infos, err := fs.ReadDir(""); err == nil && len(infos) != 0 {
 			t.Errorf("%d files are left", len(infos))
@@ -95,23 +95,23 @@ func TestSpoolKeeps(t *testing.T) {
 	})
 }
 
-// What came as a zstd frame stays one, and what is read of it is the object.
+// An object that arrives as a zstd frame is stored compressed, and get returns it decompressed.
 func TestSpoolKeepsFrames(t *testing.T) {
 	onEveryFS(t, func(t *testing.T, fs billy.Filesystem) {
 		c, err := newCodec()
 		must.Do(t, err)
-		s := openTest(t, fs, gigabyte)
+		s := openTestSpool(t, fs, gigabyte)
 		packed := 0
 		for i := range 100 {
 			h, data, _ := item(i)
 			r := reply{data: data, packed: c.encoder.EncodeAll(data, nil)}
 			if i%2 == 0 {
-				r.seal = []byte("seal") // and then it is kept plain
+				r.seal = []byte("seal") // an object with a seal is stored uncompressed
 			}
 			must.Do(t, s.put(h, r))
 		}
 		must.Do(t, s.close(true))
-		s = openTest(t, fs, gigabyte)
+		s = openTestSpool(t, fs, gigabyte)
 		for i := range 100 {
 			h, data, _ := item(i)
 			got, seal, err := s.get(t.Context(), h)
@@ -136,7 +136,7 @@ func TestSpoolKeepsFrames(t *testing.T) {
 }
 
 func TestSpoolIsBounded(t *testing.T) {
-	s := openTest(t, faultfs.New(), 10<<10)
+	s := openTestSpool(t, faultfs.New(), 10<<10)
 	stored := 0
 	for i := range 300 {
 		h, data, seal := item(i)
@@ -153,10 +153,10 @@ func TestSpoolIsBounded(t *testing.T) {
 	must.Do(t, s.close(false))
 }
 
-// What a crash or somebody else has left of a file is used as far as it holds.
+// A spool uses the intact records of a truncated or corrupted file, and never returns wrong data.
 func TestDamagedSpool(t *testing.T) {
 	fs := faultfs.New()
-	s := openTest(t, fs, gigabyte)
+	s := openTestSpool(t, fs, gigabyte)
 	for i := range 20 {
 		h, data, seal := item(i)
 		must.Do(t, s.put(h, reply{data: data, seal: seal, packed: s.codec.encoder.EncodeAll(data, nil)}))
@@ -173,7 +173,7 @@ func TestDamagedSpool(t *testing.T) {
 		flipped(good, len(good)/2), bytes.Repeat([]byte{0xff}, 100),
 	} {
 		must.Do(t, util.WriteFile(fs, name, bad, 0o600))
-		s := openTest(t, fs, gigabyte)
+		s := openTestSpool(t, fs, gigabyte)
 		for j := range 20 {
 			h, data, _ := item(j)
 			got, _, err := s.get(t.Context(), h)
@@ -183,9 +183,9 @@ func TestDamagedSpool(t *testing.T) {
 		}
 		must.Do(t, s.close(true))
 	}
-	// Damage under one's hands.
+	// The file is truncated while the spool has it open.
 	must.Do(t, util.WriteFile(fs, name, good, 0o600))
-	s = openTest(t, fs, gigabyte)
+	s = openTestSpool(t, fs, gigabyte)
 	must.Do(t, util.WriteFile(fs, name, good[:40], 0o600))
 	h, _, _ := item(5)
 	if _, _, err := s.get(t.Context(), h); !errors.Is(err, store.ErrNotFound) {
@@ -203,12 +203,12 @@ func flipped(b []byte, at int) []byte {
 	return b
 }
 
-// full is a filesystem on which nothing can be written any more.
-type full struct{ billy.Filesystem }
+// fullFS is a file system on which every write fails halfway, as on a full disk.
+type fullFS struct{ billy.Filesystem }
 
 type fullFile struct{ billy.File }
 
-func (f full) OpenFile(name string, flag int, mode os.FileMode) (billy.File, error) {
+func (f fullFS) OpenFile(name string, flag int, mode os.FileMode) (billy.File, error) {
 	file, err := f.Filesystem.OpenFile(name, flag, mode)
 	return fullFile{file}, err
 }
@@ -221,7 +221,7 @@ func (f fullFile) Write(b []byte) (int, error) {
 }
 
 func TestSpoolOnFullDisk(t *testing.T) {
-	s := openTest(t, full{faultfs.New()}, gigabyte)
+	s := openTestSpool(t, fullFS{faultfs.New()}, gigabyte)
 	var err error
 	for i := 0; i < 3000 && err == nil; i++ {
 		h, data, seal := item(i)
@@ -239,7 +239,7 @@ func TestSpoolOnFullDisk(t *testing.T) {
 
 func FuzzSpool(f *testing.F) {
 	h, data, seal := item(3)
-	s := openTest(f, faultfs.New(), gigabyte)
+	s := openTestSpool(f, faultfs.New(), gigabyte)
 	must.Do(f, s.put(h, reply{data: data, seal: seal}))
 	f.Add(bytes.Clone(s.buf))
 	f.Add([]byte{})

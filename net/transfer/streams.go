@@ -17,23 +17,25 @@ import (
 // the main stream for those that are missing. So an extra stream may be refused or fail at any time.
 const (
 	maxStreams = 4
-	// maxBulk bounds the objects that are set aside for several streams.
+	// maxBulk limits the number of objects that are set aside to be fetched over several streams in parallel.
 	maxBulk = 1 << 18
-	// transactionBytes is a guess, since a batch states only the number of transactions in a chunk.
+	// transactionBytes is the assumed size of a transaction. A batch states only the number of transactions
+	// in each chunk, not the chunk's size.
 	transactionBytes = 40
 )
 
-// bulkObject is an object that is set aside for several streams.
+// bulkObject is an object that is set aside to be fetched later, when several streams are used in parallel.
 type bulkObject struct {
 	link
-	sizeBytes int // about
+	sizeBytes int // an estimate
 }
 
 // bulkFetcher fetches as many objects of the queue as it can. An error is that of the main stream.
 type bulkFetcher func(ctx context.Context, main *objectRequester, q *bulkQueue) error
 
-// pushBulk is like push for an object of about the given size, which may be set aside. The first objects are
-// not, so that a small transfer takes no more round trips than with one stream.
+// pushBulk is like push, but may set the object aside to be fetched over several streams. sizeBytes is the
+// object's approximate size. The first objects of a transfer are never set aside, so that a small transfer
+// takes no more round trips than with one stream.
 func (g *gatherer) pushBulk(ctx context.Context, as role, h object.Hash, sizeBytes uint64) error {
 	before := len(g.stack)
 	if err := g.push(ctx, as, h); err != nil || g.fetchBulk == nil || len(g.stack) == before {
@@ -48,9 +50,10 @@ func (g *gatherer) pushBulk(ctx context.Context, as role, h object.Hash, sizeByt
 	return nil
 }
 
-// gatherBulk fetches the objects that were set aside, and returns them to the walk.
+// gatherBulk fetches the objects that pushBulk has set aside, and puts their links back on the gatherer's
+// stack.
 func (g *gatherer) gatherBulk(ctx context.Context) error {
-	if g.shrink == 0 { // else the line is too poor for large requests
+	if g.shrink == 0 { // otherwise the connection is too poor for large requests
 		q := &bulkQueue{minWindow: g.ask.w.limits.streamBytes / 2, store: g.store}
 		for _, o := range g.bulk {
 			if !g.spool.has(o.hash) {
@@ -84,7 +87,7 @@ func (c *Client) bulkFetcher() bulkFetcher {
 
 // openExtra begins a further conversation with the server.
 func (c *Client) openExtra(ctx context.Context) (*wire, error) {
-	w, _, err := c.converse(ctx, c.opts.ExtraDial)
+	w, _, err := c.openConversation(ctx, c.opts.ExtraDial)
 	return w, err
 }
 
@@ -98,7 +101,7 @@ type extraStreams struct {
 
 type extraStream struct {
 	w    *wire   // nil if there is none
-	past Traffic // of earlier wires
+	past Traffic // the traffic of its earlier wires
 }
 
 // fetchBulk is a bulkFetcher.
@@ -124,7 +127,7 @@ func (e *extraStreams) fetchBulk(ctx context.Context, main *objectRequester, q *
 	}
 
 	err := q.drain(main)
-	stopOpening() // nothing is left for a stream that is not ready yet
+	stopOpening() // no work is left for a stream that is still dialling
 	if err != nil {
 		abort()
 	}
@@ -146,10 +149,10 @@ func (x *extraStream) drain(ctx context.Context, q *bulkQueue, codec *codec) {
 // bulkQueue shares out objects among streams. It is safe for concurrent use.
 type bulkQueue struct {
 	mu        sync.Mutex
-	objects   []bulkObject // that no stream has asked for
-	leftBytes int64        // of them
+	objects   []bulkObject // objects that no stream has requested yet
+	leftBytes int64        // the estimated size of objects
 	streams   int          // that work, or are being opened
-	minWindow int64        // bytes
+	minWindow int64        // the smallest window of a stream, in bytes
 	store     func(object.Hash, reply) error
 }
 
@@ -159,9 +162,9 @@ func (q *bulkQueue) leave() {
 	q.streams--
 }
 
-// take returns the objects of the next request of a stream that awaits so many bytes, or none if that is
-// enough. A stream's window is half of its share of the rest. The windows thus shrink, and the streams end at
-// about the same time even if their speeds differ.
+// take returns the objects for the next request of a stream that is still waiting for awaitedBytes, or nil if
+// its window is full. A stream's window is half of its share of the remaining bytes. The windows thus shrink,
+// and the streams finish at about the same time even if their speeds differ.
 func (q *bulkQueue) take(awaitedBytes int64) []bulkObject {
 	q.mu.Lock()
 	defer q.mu.Unlock()

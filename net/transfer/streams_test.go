@@ -14,7 +14,8 @@ import (
 	"aergo/repo/object"
 )
 
-// distantWorld has a repository of many chunks, and a client for which any server is far away.
+// distantWorld returns a world with a repository of many chunks, and a client that treats every server as
+// distant.
 func distantWorld(t *testing.T) *world {
 	w := newWorld(t)
 	up := w.init("up", "ada")
@@ -46,12 +47,13 @@ func (s heldSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	return data, err
 }
 
-// delayMainStream makes the first conversation serve one chunk, which the client has not set aside, and the
-// next only after release. So the chunks of other streams overtake it. They call onChunk.
+// delayMainStream makes the first conversation serve one chunk, which the client has not reserved for other
+// streams, and then block until release is called. Chunks on the other streams therefore overtake it. The
+// other conversations call onChunk before each chunk.
 func (w *world) delayMainStream(onChunk func()) (release func()) {
 	released := make(chan struct{})
 	var conversations, chunks atomic.Int32
-	w.lie("up", func(r Repository) Repository {
+	w.wrapRepository("up", func(r Repository) Repository {
 		if conversations.Add(1) > 1 {
 			return chunkHolder{r, onChunk}
 		}

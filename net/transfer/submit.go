@@ -11,24 +11,25 @@ import (
 	"aergo/repo/ref"
 )
 
-// submit hands a signed batch over, and is answered by a submitReply before a block holds it. A batch without
-// a branch is a change of the Directory, and is answered when nobody takes it back.
+// submit is the message that submits a signed batch. It is answered by a submitReply before the batch is in a
+// block. A batch without a branch is a change of the Directory, and is answered only once it is final.
 type submit struct{ repo.Submission }
 
-// follow asks what became of a batch, and is answered by a submitReply: at once, or when it is decided.
+// follow is the message that requests the status of a submitted batch. It is answered by a submitReply,
+// immediately or when the batch reaches the state in Wait.
 type follow struct {
 	Branch ref.Name
 	Batch  object.Hash
 	Wait   repo.Until
 }
 
-// submitReply says what became of a batch, or why it was not taken.
+// submitReply reports the status of a batch, or why it was rejected.
 type submitReply struct {
-	Failed refusal // no code if it did not fail
+	Failed refusal // Code is empty on success
 	repo.SubmitResult
 }
 
-// states are those of a submission, by their numbers.
+// states returns the states of a submission, indexed by their numbers on the wire.
 func states() []repo.SubmissionState {
 	return []repo.SubmissionState{
 		"", repo.SubmissionAccepted, repo.SubmissionSealed, repo.SubmissionRefused, repo.SubmissionTakenBack, repo.SubmissionFinal,
@@ -37,7 +38,7 @@ func states() []repo.SubmissionState {
 
 func (m *submit) size() int { return 5 }
 func (m *submit) append(b []byte) []byte {
-	b = object.AppendText(head(b, m, numberSubmit), string(m.Branch))
+	b = object.AppendText(appendHead(b, m, numberSubmit), string(m.Branch))
 	b = object.AppendBytes(object.AppendBytes(b, m.Batch), m.Seal)
 	b = object.AppendArray(b, len(m.Chunks))
 	for _, c := range m.Chunks {
@@ -56,7 +57,7 @@ func (m *submit) read(r *object.Reader) {
 
 func (m *follow) size() int { return 4 }
 func (m *follow) append(b []byte) []byte {
-	b = object.AppendHash(object.AppendText(head(b, m, numberFollow), string(m.Branch)), m.Batch)
+	b = object.AppendHash(object.AppendText(appendHead(b, m, numberFollow), string(m.Branch)), m.Batch)
 	return object.AppendUint(b, uint64(m.Wait))
 }
 func (m *follow) read(r *object.Reader) {
@@ -65,7 +66,7 @@ func (m *follow) read(r *object.Reader) {
 
 func (m *submitReply) size() int { return 13 }
 func (m *submitReply) append(b []byte) []byte {
-	b = head(b, m, numberSubmitted)
+	b = appendHead(b, m, numberSubmitted)
 	b = m.Failed.appendTo(b)
 	b = object.AppendText(b, string(m.Branch))
 	b = object.AppendHash(b, m.Batch)
@@ -117,8 +118,8 @@ func submitTo(ctx context.Context, to repo.Submitter, s repo.Submission) (repo.S
 	return repo.SubmitResult{Batch: done.Batch, State: repo.SubmissionFinal, Block: done.Block, Height: done.Height}, err
 }
 
-// submit takes a batch, or says what became of one. The batch's author answers for it, not the
-// peer that brings it: a peer needs no right but to read.
+// submit handles a submit or follow request by calling do. The peer needs only read permission, because the
+// batch's author is responsible for the batch, not the peer that delivers it.
 func (s *Server) submit(
 	ctx context.Context, w *wire, r Repository, do func(context.Context, repo.Submitter) (repo.SubmitResult, error),
 ) error {
@@ -141,16 +142,17 @@ func (s *Server) submit(
 	return w.send(&answer)
 }
 
-// Submit implements repo.Submitter. A submission that is made again after a cut is taken once.
+// Submit implements repo.Submitter. A submission that is repeated after a lost connection is accepted only
+// once.
 func (c *Client) Submit(ctx context.Context, s repo.Submission) (repo.SubmitResult, error) {
 	m := &submit{s}
-	if size := len(m.append(nil)); size > c.opts.limits.askedBytes {
+	if size := len(m.append(nil)); size > c.opts.limits.requestBytes {
 		return repo.SubmitResult{}, fmt.Errorf("%w: a submission of %d bytes", ErrTooLarge, size)
 	}
-	return c.submitted(ctx, m)
+	return c.requestSubmission(ctx, m)
 }
 
-// Govern implements repo.Governor. A change that is handed over again after a cut is made once.
+// Govern implements repo.Governor. A change that is repeated after a lost connection is applied only once.
 func (c *Client) Govern(ctx context.Context, s repo.Submission) (repo.DirectoryChangeResult, error) {
 	s.Branch = ""
 	out, err := c.Submit(ctx, s)
@@ -162,10 +164,10 @@ func (c *Client) Govern(ctx context.Context, s repo.Submission) (repo.DirectoryC
 
 // Submission implements repo.Submitter.
 func (c *Client) Submission(ctx context.Context, name ref.Name, batch object.Hash, until repo.Until) (repo.SubmitResult, error) {
-	return c.submitted(ctx, &follow{name, batch, until})
+	return c.requestSubmission(ctx, &follow{name, batch, until})
 }
 
-func (c *Client) submitted(ctx context.Context, m message) (repo.SubmitResult, error) {
+func (c *Client) requestSubmission(ctx context.Context, m message) (repo.SubmitResult, error) {
 	var out *submitReply
 	err := c.withStream(ctx, func(w *wire) error {
 		err := w.send(m)

@@ -20,7 +20,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// keepSealing has a loop make blocks of what a repository accepts, until the test is over.
+// keepSealing seals the repository's accepted submissions into blocks in the background, until the test ends.
 func keepSealing(t *testing.T, r *repo.Repo) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
@@ -40,7 +40,7 @@ func TestSubmissionsOverAStream(t *testing.T) {
 	repotest.Put(t, up, "a", "n", 1)
 	clone := w.clone("test://up", "ada")
 
-	// Nobody seals: it is sealed at once.
+	// Without a background sealer, the submission is sealed immediately.
 	out, err := clone.SubmitLines(ctx, strings.NewReader(repotest.PutLine("a", 2)), repo.SubmitRequest{Remote: "origin", Branch: "master"})
 	if err != nil || out.State != repo.SubmissionSealed || out.Changed || out.Receipt == nil {
 		t.Fatalf("submitted %+v, %v", out, err)
@@ -64,8 +64,8 @@ func TestSubmissionsOverAStream(t *testing.T) {
 	repotest.Sound(t, up)
 }
 
-// TestFilesComeWithSubmissions submits a row with a file that the other side lacks. Who may not write to the
-// branch brings none.
+// TestFilesComeWithSubmissions submits a row with a file that the server lacks, so that the client must send
+// it too. A client that may not write to the branch cannot upload the file.
 func TestFilesComeWithSubmissions(t *testing.T) {
 	ctx := t.Context()
 	w := newWorld(t)
@@ -108,7 +108,8 @@ func TestFilesComeWithSubmissions(t *testing.T) {
 	repotest.Sound(t, up)
 }
 
-// TestSubmissionsAreTakenOnce loses the stream at every byte of a submission.
+// TestSubmissionsAreTakenOnce breaks the stream at many offsets during a submission. The retries must get the
+// same receipt, and the batch must enter only one block.
 func TestSubmissionsAreTakenOnce(t *testing.T) {
 	ctx := t.Context()
 	w := newWorld(t)
@@ -131,7 +132,7 @@ func TestSubmissionsAreTakenOnce(t *testing.T) {
 		w.cutAfter(once, once)
 		c, err := w.open(ctx, "ada", "up")
 		if err != nil {
-			continue // lost while it greets: the next one is another conversation
+			continue // the stream broke during the greeting; try the next offset
 		}
 		out, err := c.Submit(ctx, s)
 		if err != nil {
@@ -158,7 +159,8 @@ func TestSubmissionsAreTakenOnce(t *testing.T) {
 	}
 }
 
-// TestDirectoryChangesAreMadeOnce loses the stream at every byte of a change of the Directory.
+// TestDirectoryChangesAreMadeOnce breaks the stream at many offsets during a change of the Directory. The
+// change must be applied only once.
 func TestDirectoryChangesAreMadeOnce(t *testing.T) {
 	ctx := t.Context()
 	w := newWorld(t)
@@ -179,7 +181,7 @@ func TestDirectoryChangesAreMadeOnce(t *testing.T) {
 		w.cutAfter(once, once)
 		c, err := w.open(ctx, "ada", "up")
 		if err != nil {
-			continue // lost while it greets: the next one is another conversation
+			continue // the stream broke during the greeting; try the next offset
 		}
 		done, err := c.Govern(ctx, s)
 		if err != nil || made.Height > 0 && done != made {
@@ -192,8 +194,8 @@ func TestDirectoryChangesAreMadeOnce(t *testing.T) {
 	}
 }
 
-// TestSubmissionsAreRefusedInTheirWords: errors cross, the conversation goes on, and who may
-// not read learns nothing.
+// TestSubmissionsAreRefusedInTheirWords checks that the reason for a refusal reaches the client, that the
+// conversation stays usable, and that a peer without read access learns nothing.
 func TestSubmissionsAreRefusedInTheirWords(t *testing.T) {
 	ctx := t.Context()
 	w := newWorld(t)
@@ -233,8 +235,8 @@ func TestSubmissionsAreRefusedInTheirWords(t *testing.T) {
 	if _, err := w.open(ctx, "eve", "up"); !errors.Is(err, repo.ErrNoRepository) {
 		t.Errorf("who may not read: %v", err)
 	}
-	// A repository that takes none says so.
-	w.lie("up", func(r Repository) Repository { return onlyMerges{r} })
+	// A repository that does not support submissions answers with an error.
+	w.wrapRepository("up", func(r Repository) Repository { return onlyMerges{r} })
 	c, err = w.open(ctx, "ada", "up")
 	must.Do(t, err)
 	if _, err := c.Submit(ctx, good); !errors.Is(err, ErrProtocol) {
@@ -248,5 +250,5 @@ func fillChunks(chunks [][]byte) {
 	}
 }
 
-// onlyMerges is a repository without the rest of it.
+// onlyMerges hides a repository's optional interfaces, such as the one for submissions.
 type onlyMerges struct{ Repository }

@@ -10,15 +10,15 @@ import (
 	"aergo/repo/object"
 )
 
-// A node without a seat cannot merge a push, so it passes the push on to a delegate. The delegate must not
-// take the node's word for who has pushed, since the node may have no more than read access. So a client
-// signs each push. The signature covers the whole request, and the Directory of the server that it was meant
-// for: a push to a colleague's clone cannot be turned into a push to the network.
+// A node that is not a delegate cannot merge a push, so it passes the push on to a delegate. The delegate
+// must not take the node's word for who has pushed, since the node may have no more than read access. So a
+// client signs each push. The signature covers the whole request, and the Directory of the server that it was
+// meant for: a push to a colleague's clone cannot be turned into a push to the network.
 
 // versionWarrant is the first version in which a push can come with a warrant.
 const versionWarrant = 9
 
-// domainPush is the purpose of a warrant's signature.
+// domainPush is the signing domain of warrants.
 const domainPush key.Domain = "aergo/push/v1"
 
 // warrantLifetime bounds how long a node can hold a push back, or repeat it.
@@ -27,14 +27,14 @@ const warrantLifetime = 10 * time.Minute
 // Warrant is a pusher's signature under a request for a merge.
 type Warrant struct {
 	Key         key.Public
-	Directory   object.Hash // a block of the Directory of the repository that the pusher has addressed
-	UntilMillis uint64      // after which it does not count, since the Unix epoch
+	Directory   object.Hash // a Directory block of the repository that the pusher addressed
+	UntilMillis uint64      // the expiry time, since the Unix epoch
 	Signature   key.Signature
 }
 
 func (m *Warrant) size() int { return 5 }
 func (m *Warrant) append(b []byte) []byte {
-	b = object.AppendHash(object.AppendBytes(head(b, m, numberWarrant), m.Key[:]), m.Directory)
+	b = object.AppendHash(object.AppendBytes(appendHead(b, m, numberWarrant), m.Key[:]), m.Directory)
 	return object.AppendBytes(object.AppendUint(b, m.UntilMillis), m.Signature[:])
 }
 
@@ -54,20 +54,22 @@ func (m *Warrant) digest(req repo.RemoteMerge) object.Hash {
 
 type warrantKey struct{}
 
-// WarrantOf returns the warrant of the push that a Host or a Repository is asked about, or nil if it has
-// none. Its signature has been checked. The caller checks its Directory and its time before it relies on it.
+// WarrantOf returns the warrant of the push for which a Host or a Repository was called with ctx, or nil if
+// the push has none. The signature has been verified. The caller must check the warrant's Directory and
+// expiry before relying on it.
 func WarrantOf(ctx context.Context) *Warrant {
 	w, _ := ctx.Value(warrantKey{}).(*Warrant)
 	return w
 }
 
-// Forward is like Merge for a push that somebody else has signed. The error wraps ErrVersion if the server
-// knows no warrants.
+// Forward is like Merge for a push that another pusher has signed. The error wraps ErrVersion if the server
+// does not support warrants.
 func (c *Client) Forward(ctx context.Context, from repo.Source, req repo.RemoteMerge, by *Warrant) (repo.RemoteMergeResult, error) {
 	return c.merge(ctx, from, req, by)
 }
 
-// sendWarrant sends another pusher's warrant for a request or, if that is nil, the client's own.
+// sendWarrant sends the signature for a merge request. It sends the given [Warrant] of another pusher or, if
+// that is nil, a warrant signed by this client.
 func (c *Client) sendWarrant(w *wire, req repo.RemoteMerge, by *Warrant) error {
 	switch {
 	case by != nil && w.version < versionWarrant:
@@ -84,9 +86,9 @@ func (c *Client) sendWarrant(w *wire, req repo.RemoteMerge, by *Warrant) error {
 	return w.send(own)
 }
 
-// mergeWarranted makes the merge that follows a warrant.
+// mergeWarranted handles the merge request that a client sends after a [Warrant].
 func (s *Server) mergeWarranted(ctx context.Context, w *wire, r Repository, peer, name string, by *Warrant) error {
-	m, err := expect[*merge](w.receive(w.limits.askedBytes, w.timeouts.Turn))
+	m, err := expect[*merge](w.receive(w.limits.requestBytes, w.timeouts.Turn))
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 	"aergo/repo/object"
 )
 
-// warrantKeeper takes pushes without merging them, and keeps the last warrant.
+// warrantKeeper accepts pushes without merging them, and records the last warrant.
 type warrantKeeper struct {
 	Repository
 	last **Warrant
@@ -27,7 +27,7 @@ func TestAWarrantCoversOnePush(t *testing.T) {
 	w := newWorld(t)
 	w.init("up", "ada")
 	var last *Warrant
-	w.lie("up", func(r Repository) Repository { return warrantKeeper{r, &last} })
+	w.wrapRepository("up", func(r Repository) Repository { return warrantKeeper{r, &last} })
 	req := repo.RemoteMerge{Branch: "draft", Head: object.Hash{1}}
 
 	w.client.Signer = repotest.Key("bob")

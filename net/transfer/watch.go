@@ -17,13 +17,15 @@ const versionWatch = 8
 // watchWait is how long a server waits for a change before it answers that there is none.
 const watchWait = 20 * time.Second
 
-// watch waits until the count of a repository's changes is another one, and is answered by a watch with the
-// count.
+// watch is the message that waits until a repository's change counter differs from Changes. It is answered by
+// a watch with the current counter.
 type watch struct{ Changes uint64 }
 
-func (m *watch) size() int              { return 2 }
-func (m *watch) append(b []byte) []byte { return object.AppendUint(head(b, m, numberWatch), m.Changes) }
-func (m *watch) read(r *object.Reader)  { m.Changes = r.Uint() }
+func (m *watch) size() int { return 2 }
+func (m *watch) append(b []byte) []byte {
+	return object.AppendUint(appendHead(b, m, numberWatch), m.Changes)
+}
+func (m *watch) read(r *object.Reader) { m.Changes = r.Uint() }
 
 // Watch implements exchange.Watcher.
 func (c *Client) Watch(ctx context.Context, known uint64) (changes uint64, err error) {
@@ -44,7 +46,8 @@ func (c *Client) Watch(ctx context.Context, known uint64) (changes uint64, err e
 	return changes, err
 }
 
-// watch answers when the repository has changed, or in time for the client to go on waiting.
+// watch answers a watch request when the repository changes. If there is no change before the client would
+// time out, it answers with the unchanged counter.
 func (s *Server) watch(ctx context.Context, w *wire, r Repository, m *watch) error {
 	by, ok := r.(exchange.Watcher)
 	if !ok {

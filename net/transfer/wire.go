@@ -18,8 +18,8 @@ import (
 // of the frames and of the first message, which negotiates everything else.
 const Protocol = "/aergo/transfer/1"
 
-// Stream is a two-way stream of bytes, such as a net.Conn. If it has a Reset, that ends
-// both directions at once; otherwise Close is assumed to do so.
+// Stream is a two-way byte stream, such as a net.Conn. If it has a Reset method, that must abort both
+// directions immediately; otherwise Close is assumed to do so.
 type Stream interface {
 	io.ReadWriteCloser
 	SetReadDeadline(time.Time) error
@@ -38,15 +38,15 @@ const (
 	MaxFrameBytes = 4 << 20
 
 	headBytes = 4
-	moreFlag  = 1 << 31 // of a frame's head: the message goes on in the next one
+	moreFlag  = 1 << 31 // set in a frame's head if the message continues in the next frame
 
-	growBytes = 256 << 10 // how far ahead of what has come a buffer grows
+	growBytes = 256 << 10 // the most that a buffer grows ahead of the received data
 )
 
 // Timeouts bound how long one side waits for the other. A zero field means its default.
 type Timeouts struct {
-	Frame time.Duration // for the rest of a frame once it has begun, and to write one; a minute
-	Turn  time.Duration // for the other side to say something when it is its turn; a minute
+	Frame time.Duration // for writing a frame, or reading the rest of one; a minute
+	Turn  time.Duration // for the other side's next message in an exchange; a minute
 	Idle  time.Duration // for a client's next request; ten minutes
 }
 
@@ -65,19 +65,19 @@ type wire struct {
 	stream   Stream
 	timeouts Timeouts
 	limits   limits
-	version  uint64 // of the protocol; it is known from the welcome on
+	version  uint64 // the protocol version, set by the handshake
 
-	in       []byte         // of the message that was received last
-	got      uint64         // bytes
-	received *atomic.Uint64 // counts them too, for other goroutines; may be nil
+	in        []byte         // the bytes of the last received message
+	bytesRead uint64         // total bytes received
+	received  *atomic.Uint64 // also counts received bytes, for other goroutines; may be nil
 
-	limitMu   sync.Mutex
-	lastRead  time.Time // no read waits longer; zero for no such time
-	lastWrite time.Time // no write
+	limitMu    sync.Mutex
+	readLimit  time.Time // caps all read deadlines; zero for no cap
+	writeLimit time.Time // caps all write deadlines; zero for no cap
 
 	mu   sync.Mutex
 	out  []byte
-	sent uint64 // bytes
+	sent uint64 // total bytes sent
 }
 
 func newWire(s Stream, t Timeouts, l limits) *wire {
@@ -87,13 +87,14 @@ func newWire(s Stream, t Timeouts, l limits) *wire {
 // abort ends the stream at once, which unblocks reads and writes.
 func (w *wire) abort() {
 	if r, ok := w.stream.(interface{ Reset() error }); ok {
-		_ = r.Reset() // it is over either way
+		_ = r.Reset() // the stream is unusable even if Reset fails
 		return
 	}
 	w.stream.Close()
 }
 
-// guard ends the stream when ctx does. The caller calls the function it returns at last.
+// guard aborts the stream when ctx is done. The caller must call stop, which returns false if the abort has
+// already begun.
 func (w *wire) guard(ctx context.Context) (stop func() bool) { return context.AfterFunc(ctx, w.abort) }
 
 // send sends a message, in as many frames as it takes.
@@ -103,7 +104,7 @@ func (w *wire) send(m message) error {
 	w.out = m.append(append(w.out[:0], 0, 0, 0, 0))
 	defer func() {
 		if cap(w.out) > 2*MaxFrameBytes {
-			w.out = nil // it was an exception
+			w.out = nil // do not retain an unusually large buffer
 		}
 	}()
 	for rest := w.out[headBytes:]; ; {
@@ -112,7 +113,7 @@ func (w *wire) send(m message) error {
 		if n < len(rest) {
 			head |= moreFlag
 		}
-		// The head goes where the bytes before the frame's were, which have been sent.
+		// Write the head over the bytes just before the frame, which have already been sent.
 		frame := w.out[len(w.out)-len(rest)-headBytes:][:headBytes+n]
 		binary.BigEndian.PutUint32(frame, head)
 		if err := w.write(frame); err != nil {
@@ -125,16 +126,16 @@ func (w *wire) send(m message) error {
 }
 
 func (w *wire) write(frame []byte) error {
-	if err := w.writeFor(w.timeouts.Frame); err != nil {
+	if err := w.setWriteTimeout(w.timeouts.Frame); err != nil {
 		return err
 	}
 	n, err := w.stream.Write(frame)
 	w.sent += uint64(n)
-	return cut(err)
+	return wrapCut(err)
 }
 
-// refuse tells the other side why a conversation ends, unless it is lost. It waits at most a second for a
-// side that does not read.
+// refuse sends the other side the reason why the conversation ends, unless the connection is lost. It waits
+// at most a second for a peer that does not read.
 func (w *wire) refuse(err error) {
 	if errors.Is(err, ErrCut) {
 		return
@@ -143,7 +144,7 @@ func (w *wire) refuse(err error) {
 	_ = w.send(refuse(err))
 }
 
-// answer returns the message that answers what was sent. Without one the conversation is cut.
+// answer receives the answer to a request. If the stream ends instead, the error wraps ErrCut.
 func (w *wire) answer() (message, error) {
 	m, err := w.receive(w.limits.answerBytes, w.timeouts.Turn)
 	if isEnd(err) {
@@ -160,8 +161,7 @@ func call[T message](w *wire, request message) (T, error) {
 	return expect[T](w.answer())
 }
 
-// await returns the next message but those that say that the other side is still working. It has to be of
-// type T.
+// await returns the next message that is not a keepAlive. The message must be of type T.
 func await[T message](w *wire) (T, error) {
 	for {
 		m, err := w.answer()
@@ -180,16 +180,15 @@ func expect[T message](m message, err error) (T, error) {
 	return got, err
 }
 
-// receive waits at most so long for a message to begin, and returns it. What it holds may
-// lie in memory that the next receive uses again. The error of an orderly end between two
-// messages is io.EOF.
+// receive waits up to wait for a message to begin, and returns it. The message may refer to a buffer that the
+// next receive reuses. The error is io.EOF if the stream ends cleanly between messages.
 func (w *wire) receive(maxBytes int, wait time.Duration) (message, error) {
 	w.in = w.in[:0]
 	if cap(w.in) > 2*MaxFrameBytes {
 		w.in = nil
 	}
 	for {
-		more, err := w.frame(maxBytes, wait)
+		more, err := w.readFrame(maxBytes, wait)
 		if err != nil {
 			return nil, err
 		}
@@ -205,18 +204,18 @@ func (w *wire) receive(maxBytes int, wait time.Duration) (message, error) {
 	return m, nil
 }
 
-// readFor bounds the next reads.
-func (w *wire) readFor(wait time.Duration) error {
+// setReadTimeout sets the read deadline to wait from now, but no later than readLimit.
+func (w *wire) setReadTimeout(wait time.Duration) error {
 	w.limitMu.Lock()
 	defer w.limitMu.Unlock()
-	return cut(w.stream.SetReadDeadline(earlier(time.Now().Add(wait), w.lastRead)))
+	return wrapCut(w.stream.SetReadDeadline(earlier(time.Now().Add(wait), w.readLimit)))
 }
 
-// writeFor bounds the next writes.
-func (w *wire) writeFor(wait time.Duration) error {
+// setWriteTimeout sets the write deadline to wait from now, but no later than writeLimit.
+func (w *wire) setWriteTimeout(wait time.Duration) error {
 	w.limitMu.Lock()
 	defer w.limitMu.Unlock()
-	return cut(w.stream.SetWriteDeadline(earlier(time.Now().Add(wait), w.lastWrite)))
+	return wrapCut(w.stream.SetWriteDeadline(earlier(time.Now().Add(wait), w.writeLimit)))
 }
 
 func earlier(t, limit time.Time) time.Time {
@@ -226,28 +225,28 @@ func earlier(t, limit time.Time) time.Time {
 	return t
 }
 
-// endReads bounds all reads, one that waits already among them.
+// endReads makes all reads fail after wait, including a read that is already blocked.
 func (w *wire) endReads(wait time.Duration) {
 	w.limitMu.Lock()
 	defer w.limitMu.Unlock()
-	w.lastRead = time.Now().Add(wait)
-	if err := w.stream.SetReadDeadline(w.lastRead); err != nil {
+	w.readLimit = time.Now().Add(wait)
+	if err := w.stream.SetReadDeadline(w.readLimit); err != nil {
 		w.abort()
 	}
 }
 
-// endWrites ends all writes, one that waits already among them.
+// endWrites makes all writes fail immediately, including a write that is already blocked.
 func (w *wire) endWrites() {
 	w.limitMu.Lock()
 	defer w.limitMu.Unlock()
-	w.lastWrite = time.Now()
-	if err := w.stream.SetWriteDeadline(w.lastWrite); err != nil {
+	w.writeLimit = time.Now()
+	if err := w.stream.SetWriteDeadline(w.writeLimit); err != nil {
 		w.abort()
 	}
 }
 
-// cut makes an error of the stream one that wraps ErrCut.
-func cut(err error) error {
+// wrapCut wraps a stream's error in ErrCut. It returns nil if err is nil.
+func wrapCut(err error) error {
 	if err != nil {
 		err = fmt.Errorf("%w: %w", ErrCut, err)
 	}
@@ -257,16 +256,16 @@ func cut(err error) error {
 // Read reads from the stream, and counts the bytes.
 func (w *wire) Read(p []byte) (int, error) {
 	n, err := w.stream.Read(p)
-	w.got += uint64(n)
+	w.bytesRead += uint64(n)
 	if w.received != nil {
 		w.received.Add(uint64(n))
 	}
 	return n, err
 }
 
-// frame appends the next frame to the message.
-func (w *wire) frame(maxBytes int, wait time.Duration) (more bool, err error) {
-	if err := w.readFor(wait); err != nil {
+// readFrame reads the next frame and appends its payload to w.in. more reports whether the message continues.
+func (w *wire) readFrame(maxBytes int, wait time.Duration) (more bool, err error) {
+	if err := w.setReadTimeout(wait); err != nil {
 		return false, err
 	}
 	var head [headBytes]byte
@@ -275,7 +274,7 @@ func (w *wire) frame(maxBytes int, wait time.Duration) (more bool, err error) {
 		return false, io.EOF
 	}
 	if err != nil {
-		return false, cut(err)
+		return false, wrapCut(err)
 	}
 	size := binary.BigEndian.Uint32(head[:])
 	more = size&moreFlag != 0
@@ -286,7 +285,7 @@ func (w *wire) frame(maxBytes int, wait time.Duration) (more bool, err error) {
 	case len(w.in)+int(size) > maxBytes:
 		return false, fmt.Errorf("%w: message of more than %d bytes", ErrProtocol, maxBytes)
 	}
-	if err := w.readFor(w.timeouts.Frame); err != nil {
+	if err := w.setReadTimeout(w.timeouts.Frame); err != nil {
 		return false, err
 	}
 	for left := int(size); left > 0; {
@@ -294,7 +293,7 @@ func (w *wire) frame(maxBytes int, wait time.Duration) (more bool, err error) {
 		at := len(w.in)
 		w.in = slices.Grow(w.in, step)[:at+step]
 		if _, err := io.ReadFull(w, w.in[at:]); err != nil {
-			return false, cut(err)
+			return false, wrapCut(err)
 		}
 		left -= step
 	}

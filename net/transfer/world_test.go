@@ -21,25 +21,25 @@ import (
 	"aergo/repo/ref"
 )
 
-// world is a server for repositories, and ways to it.
+// world is a test server with its repositories, and the options with which clients connect to it.
 type world struct {
 	*repotest.World
 	repos map[string]*repo.Repo
 
 	server *Server
-	spools map[string]billy.Filesystem // of the server
+	spools map[string]billy.Filesystem // the server's spools, by repository
 	client ClientOptions
 
 	lies    map[string]func(Repository) Repository
 	mu      sync.Mutex
-	denied  map[string]error // by "peer name verb"
+	denied  map[string]error // keyed by "peer repository action"
 	reports []Report
 	serving sync.WaitGroup
-	// dial begins a conversation with the server.
+	// dial returns a Dialer with which peer connects to the server.
 	dial func(peer string) Dialer
-	// between may put something between the two ends of each stream.
-	between func(Stream) Stream
-	clients []*Client
+	// wrapStream wraps the client's end of each new stream, for instance to inject faults.
+	wrapStream func(Stream) Stream
+	clients    []*Client
 }
 
 func newWorld(t testing.TB) *world {
@@ -47,10 +47,12 @@ func newWorld(t testing.TB) *world {
 	w := &world{
 		World: repotest.NewWorld(t), repos: map[string]*repo.Repo{}, spools: map[string]billy.Filesystem{},
 		denied: map[string]error{}, lies: map[string]func(Repository) Repository{},
-		client:  ClientOptions{Spool: faultfs.New(), Attempts: -1, Wait: func(ctx context.Context, _ time.Duration) error { return ctx.Err() }},
-		between: func(s Stream) Stream { return s },
+		client: ClientOptions{Spool: faultfs.New(), Attempts: -1, Wait: func(ctx context.Context, _ time.Duration) error {
+			return ctx.Err()
+		}},
+		wrapStream: func(s Stream) Stream { return s },
 	}
-	w.World.Dial, w.dial = w.reach, w.pipe
+	w.World.Dial, w.dial = w.dialAddress, w.pipe
 	var err error
 	w.server, err = NewServer(ServerOptions{Host: w, Spool: w.spool, Report: w.report})
 	must.Do(t, err)
@@ -73,8 +75,8 @@ func (w *world) report(r Report) {
 	w.reports = append(w.reports, r)
 }
 
-// ended returns what was reported of conversations so far.
-func (w *world) ended() []Report {
+// reportsSoFar returns the server's reports on the conversations that have ended.
+func (w *world) reportsSoFar() []Report {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Clone(w.reports)
@@ -91,8 +93,9 @@ func (w *world) Repository(_ context.Context, name string) (Repository, error) {
 	return nil, fmt.Errorf("%s: %w", name, repo.ErrNoRepository)
 }
 
-// lie has something else answer by the name of a repository.
-func (w *world) lie(name string, as func(Repository) Repository) { w.lies[name] = as }
+// wrapRepository makes the server pass the named repository through the function as before serving it. A nil
+// function removes the wrapper.
+func (w *world) wrapRepository(name string, as func(Repository) Repository) { w.lies[name] = as }
 
 // Allow implements Host.
 func (w *world) Allow(_ context.Context, peer, name string, verb Action, _ ref.Name) error {
@@ -101,8 +104,8 @@ func (w *world) Allow(_ context.Context, peer, name string, verb Action, _ ref.N
 	return w.denied[fmt.Sprint(peer, " ", name, " ", verb)]
 }
 
-// reach opens a repository by its address.
-func (w *world) reach(ctx context.Context, who, address string) (repo.Remote, error) {
+// dialAddress opens the repository at a test:// address.
+func (w *world) dialAddress(ctx context.Context, who, address string) (repo.Remote, error) {
 	name, ok := strings.CutPrefix(address, "test://")
 	if !ok {
 		return nil, errors.New("not an address of this world")
@@ -110,12 +113,12 @@ func (w *world) reach(ctx context.Context, who, address string) (repo.Remote, er
 	return w.open(ctx, who, name)
 }
 
-// pipe begins a conversation with the server through a pipe.
+// pipe returns a Dialer that connects peer to the server through an in-memory pipe.
 func (w *world) pipe(peer string) Dialer {
 	return func(ctx context.Context) (Stream, error) {
 		here, there := net.Pipe()
 		w.serving.Go(func() { _ = w.server.Serve(context.WithoutCancel(ctx), there, peer) })
-		return w.between(here), nil
+		return w.wrapStream(here), nil
 	}
 }
 
@@ -132,7 +135,7 @@ func (w *world) open(ctx context.Context, peer, name string) (*Client, error) {
 	return c, nil
 }
 
-// init makes a repository that the server has.
+// init creates a repository and serves it under name.
 func (w *world) init(name, who string) *repo.Repo {
 	w.T.Helper()
 	w.repos[name] = w.Init(name, who)
@@ -150,7 +153,7 @@ func (w *world) clone(from, who string) *repo.Repo {
 	return r
 }
 
-// fill commits many rows at once.
+// fill imports count rows into the table t and commits them.
 func fill(t testing.TB, r *repo.Repo, from, count int) {
 	t.Helper()
 	var csv strings.Builder
@@ -164,16 +167,16 @@ func fill(t testing.TB, r *repo.Repo, from, count int) {
 	must.Do(t, err)
 }
 
-// unchanged checks that a repository holds as much as it did, and nothing that is broken.
-func unchanged(t testing.TB, r *repo.Repo, before repo.FsckReport) {
+// wantUnchanged checks that a repository has as many objects as before, and no problems.
+func wantUnchanged(t testing.TB, r *repo.Repo, before repo.FsckReport) {
 	t.Helper()
 	if after, err := r.Fsck(t.Context()); err != nil || after.Objects != before.Objects || len(after.Problems) > 0 {
 		t.Errorf("holds %d objects, before %d; %v, %v", after.Objects, before.Objects, after.Problems, err)
 	}
 }
 
-// nothingLeft checks that a spool is empty.
-func nothingLeft(t testing.TB, spool billy.Filesystem) {
+// wantEmptySpool checks that a spool has no files.
+func wantEmptySpool(t testing.TB, spool billy.Filesystem) {
 	t.Helper()
 	if infos, err := spool.ReadDir(""); err == nil && len(infos) > 0 {
 		t.Errorf("%d files are left in the spool", len(infos))

@@ -7,11 +7,11 @@ import (
 	"strings"
 )
 
-// Address is where a repository is over HTTP: https://HOST[:PORT][/MOUNT][/r]/NAME. Only the server knows
-// where the name begins.
+// Address is the HTTP location of a repository: https://HOST[:PORT][/MOUNT][/r]/NAME. Only the server knows
+// where NAME begins.
 type Address struct{ url url.URL }
 
-// IsAddress reports whether a text is meant to be an Address.
+// IsAddress reports whether typed has the scheme http or https, and so is meant as an Address.
 func IsAddress(typed string) bool {
 	scheme, _, _ := strings.Cut(strings.ToLower(typed), "://")
 	return scheme == "https" || scheme == "http"
@@ -28,8 +28,8 @@ func ParseAddress(typed string) (Address, error) {
 			fmt.Errorf("%w: it must not contain a user name or password, because it is stored and displayed", ErrAddress))
 	case u.RawQuery != "" || u.Fragment != "" || strings.Contains(u.Path, "/-/"):
 		path, _, _ := strings.Cut(u.Path, "/-/")
-		whole := url.URL{Scheme: u.Scheme, Host: u.Host, Path: path}
-		return Address{}, withHint("the repository is at "+whole.String(), fmt.Errorf("%w: it points to a web page", ErrAddress))
+		repository := url.URL{Scheme: u.Scheme, Host: u.Host, Path: path}
+		return Address{}, withHint("the repository is at "+repository.String(), fmt.Errorf("%w: it points to a web page", ErrAddress))
 	}
 	return Address{url.URL{Scheme: u.Scheme, Host: u.Host, Path: strings.TrimRight(u.Path, "/")}}, nil
 }
@@ -46,7 +46,7 @@ func (a Address) isAuthenticated() bool {
 	return a.url.Scheme == "https" || a.url.Hostname() == "localhost" || err == nil && ip.IsLoopback()
 }
 
-// matchesName reports whether the address can be that of a repository with this name.
+// matchesName reports whether the address could refer to a repository with the given name.
 func (a Address) matchesName(repository string) bool {
 	return repository == "" || strings.HasSuffix(a.url.Path, "/"+repository)
 }

@@ -21,10 +21,10 @@ type ClientOptions struct {
 	// Key authenticates the client, unless it has a Token.
 	Key   key.Private
 	Token string
-	// Authorities are those whose certificates are accepted; nil is the system's.
+	// Authorities are the trusted certificate authorities; nil means the system's.
 	Authorities *x509.CertPool
-	// Proxy returns the proxy for a request, or nil for none. If it is nil, HTTPS_PROXY, HTTP_PROXY and
-	// NO_PROXY say which.
+	// Proxy returns the proxy for a request, or nil for none. If Proxy is nil, HTTPS_PROXY, HTTP_PROXY and
+	// NO_PROXY are used.
 	Proxy func(*http.Request) (*url.URL, error)
 }
 
@@ -53,17 +53,18 @@ func NewClient(to Address, opts ClientOptions) *Client {
 		TLSClientConfig:     &tls.Config{RootCAs: opts.Authorities, ClientSessionCache: tls.NewLRUClientSessionCache(2)},
 		TLSHandshakeTimeout: connectWait, ResponseHeaderTimeout: answerWait, DisableCompression: true,
 	}
-	stay := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	return &Client{to: to, opts: opts, http: &http.Client{Transport: transport, CheckRedirect: stay}}
+	noRedirects := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	return &Client{to: to, opts: opts, http: &http.Client{Transport: transport, CheckRedirect: noRedirects}}
 }
 
-// checkConnect keeps the status with which a forward proxy refuses, which net/http would drop.
+// checkConnect returns an error with the status by which a forward proxy refuses CONNECT. net/http would drop
+// that status.
 func checkConnect(_ context.Context, proxy *url.URL, _ *http.Request, resp *http.Response) error {
 	if resp.StatusCode == http.StatusOK {
 		return nil
 	}
 
-	err := &statusError{who: "the proxy " + proxy.Host, status: resp.StatusCode}
+	err := &statusError{responder: "the proxy " + proxy.Host, status: resp.StatusCode}
 	if resp.StatusCode == http.StatusProxyAuthRequired {
 		return err
 	}
@@ -76,18 +77,19 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// Open opens a stream of a protocol. ctx bounds the opening only. The error wraps one of this package's.
+// Open opens a stream of a protocol. ctx applies only to opening it. The error wraps one of this package's
+// errors.
 func (c *Client) Open(ctx context.Context, protocol string) (*Stream, error) {
 	if c.opts.Token != "" && !c.to.isAuthenticated() {
 		return nil, withHint("use an address that starts with https://", fmt.Errorf("%w: it would be sent without TLS, where it could be intercepted", ErrToken))
 	}
-	id, err := c.begin(ctx)
+	id, err := c.openStream(ctx)
 	if err != nil {
 		return nil, err
 	}
 
 	k := startCourier(c, id)
-	stream := &Stream{Conn: tls.Client(k.conn, innerClient()), raw: k.conn, leave: k.leave}
+	stream := &Stream{Conn: tls.Client(k.conn, innerClient()), raw: k.conn, release: k.shutDown}
 	stop := context.AfterFunc(ctx, func() { k.conn.end(ctx.Err()) })
 	defer stop()
 	if err := c.greet(stream, protocol); err != nil {
@@ -97,8 +99,8 @@ func (c *Client) Open(ctx context.Context, protocol string) (*Stream, error) {
 	return stream, nil
 }
 
-// begin asks the server for a new stream, and returns its name.
-func (c *Client) begin(ctx context.Context) (id streamID, err error) {
+// openStream asks the server for a new stream, and returns its ID.
+func (c *Client) openStream(ctx context.Context) (id streamID, err error) {
 	outcome, rest, err := c.post(ctx, request{verb: verbOpen}, nil)
 	if err != nil {
 		return id, err
@@ -114,9 +116,9 @@ func (c *Client) begin(ctx context.Context) (id streamID, err error) {
 	return id, nil
 }
 
-// greet says who the client is, and notes which repository the server takes the address for.
+// greet authenticates the client, and records the repository to which the server resolves the address.
 func (c *Client) greet(stream *Stream, protocol string) error {
-	_ = stream.SetDeadline(time.Now().Add(greetingWait)) // it never fails
+	_ = stream.SetDeadline(time.Now().Add(greetingWait)) // conn.SetDeadline never fails
 	answer, err := c.introduce(stream, protocol)
 	switch {
 	case err != nil:
@@ -136,7 +138,7 @@ func (c *Client) greet(stream *Stream, protocol string) error {
 	return stream.SetDeadline(time.Time{})
 }
 
-// introduce shakes hands, and returns the reply to the client's greeting.
+// introduce performs the inner TLS handshake, sends the client's greeting, and returns the reply.
 func (c *Client) introduce(stream *Stream, protocol string) (answer reply, err error) {
 	if err := stream.Handshake(); err != nil {
 		return reply{}, err
@@ -168,11 +170,11 @@ func (c *Client) post(ctx context.Context, head request, data []byte) (state, io
 	}
 	req.Header.Set("Content-Type", mediaType)
 	req.Header.Set("User-Agent", "aergo")
-	req.Header["Idempotency-Key"] = nil // is not sent, and lets net/http try again when an idle connection was closed
+	req.Header["Idempotency-Key"] = nil // not sent, but lets net/http retry on a closed idle connection
 
 	resp, err := c.http.Do(req)
 	if err != nil {
-		proxy, _ := c.opts.Proxy(req) // its error is the one that is explained
+		proxy, _ := c.opts.Proxy(req) // if Proxy fails, err already reports that
 		return 0, nil, explainNoAnswer(err, c.to, proxy)
 	}
 	if resp.StatusCode != http.StatusOK || resp.Header.Get("Content-Type") != mediaType {

@@ -10,29 +10,29 @@ import (
 	"time"
 )
 
-// errOffset says that the other end names an offset in the stream which it cannot have reached.
+// errOffset is returned when the other end names a stream offset that it cannot have reached.
 var errOffset = errors.New("the offset lies outside the stream")
 
-// conn is one end of a stream. To its user it is a net.Conn; requests fill and empty its buffers by offsets,
-// so that a request which comes twice does no harm.
+// conn is one end of a stream. To its user it is a net.Conn. HTTP requests fill and drain its buffers by
+// stream offset, so a repeated request is harmless.
 type conn struct {
 	mu      sync.Mutex
-	changed chan struct{} // is closed, and replaced, whenever a field changes
+	changed chan struct{} // closed and replaced whenever a field changes
 
-	in       []byte // has come, and has not been read
-	received uint64 // offset behind in
-	inErr    error  // what Read returns behind in; io.EOF after an orderly end
+	in       []byte // received bytes that have not been read
+	received uint64 // the stream offset of the end of in
+	inErr    error  // returned by Read once in is empty; io.EOF after a clean end
 
-	out       []byte // has been written, and the other end may lack it
-	confirmed uint64 // offset of out
-	outErr    error  // what Write returns
+	out       []byte // written bytes that the other end has not confirmed
+	confirmed uint64 // the stream offset of the start of out
+	outErr    error  // returned by Write
 
-	readBy, writeBy time.Time
+	readDeadline, writeDeadline time.Time
 }
 
 func newConn() *conn { return &conn{changed: make(chan struct{})} }
 
-// change runs fn with the lock, and wakes those who wait.
+// change calls fn with the lock held, and wakes all waiters.
 func (c *conn) change(fn func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -45,8 +45,8 @@ func (c *conn) wake() {
 	c.changed = make(chan struct{})
 }
 
-// await waits until ready says so, ctx ends or a deadline has passed. The deadline may be nil or zero, and
-// may move meanwhile. The caller holds the lock.
+// await blocks until ready returns true, ctx is done or the deadline passes. deadline may be nil or zero, and
+// may change during the wait. The caller must hold c.mu.
 func (c *conn) await(ctx context.Context, deadline *time.Time, ready func() bool) error {
 	for {
 		bounded := deadline != nil && !deadline.IsZero()
@@ -78,7 +78,7 @@ func (c *conn) await(ctx context.Context, deadline *time.Time, ready func() bool
 func (c *conn) Read(b []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if err := c.await(context.Background(), &c.readBy, func() bool { return len(c.in) > 0 || c.inErr != nil }); err != nil {
+	if err := c.await(context.Background(), &c.readDeadline, func() bool { return len(c.in) > 0 || c.inErr != nil }); err != nil {
 		return 0, err
 	}
 	if len(c.in) == 0 {
@@ -96,7 +96,7 @@ func (c *conn) Write(b []byte) (written int, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for written < len(b) {
-		err := c.await(context.Background(), &c.writeBy, func() bool { return len(c.out) < maxBufferBytes || c.outErr != nil })
+		err := c.await(context.Background(), &c.writeDeadline, func() bool { return len(c.out) < maxBufferBytes || c.outErr != nil })
 		if err == nil {
 			err = c.outErr
 		}
@@ -112,27 +112,29 @@ func (c *conn) Write(b []byte) (written int, err error) {
 	return written, nil
 }
 
-// Close implements net.Conn. What has been written can still be fetched; what comes is dropped.
+// Close implements net.Conn. The other end can still fetch the data already written. Incoming data is
+// dropped.
 func (c *conn) Close() error {
 	c.change(func() { c.in, c.inErr, c.outErr = nil, net.ErrClosed, net.ErrClosed })
 	return nil
 }
 
-// end says that nothing more comes or goes, and why. What has come can still be read.
-func (c *conn) end(why error) {
+// end ends the stream in both directions with the given cause, unless it has already ended. Data already
+// received can still be read.
+func (c *conn) end(cause error) {
 	c.change(func() {
 		if c.inErr != nil {
 			return
 		}
-		c.inErr, c.outErr = why, why
-		if errors.Is(why, io.EOF) {
+		c.inErr, c.outErr = cause, cause
+		if errors.Is(cause, io.EOF) {
 			c.outErr = io.ErrClosedPipe
 		}
 	})
 }
 
-// put takes bytes that begin at an offset, less those that have come before. It waits for buffer space until
-// ctx ends.
+// put appends received data that begins at offset, skipping bytes that have arrived before. It waits for
+// buffer space until ctx is done.
 func (c *conn) put(ctx context.Context, offset uint64, data []byte) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -153,8 +155,9 @@ func (c *conn) put(ctx context.Context, offset uint64, data []byte) error {
 	return nil
 }
 
-// take forgets what was written before an offset, and returns at most so many of the bytes behind it, which
-// nobody may change. It waits for some until ctx ends. The error is io.EOF if there will be no more.
+// take discards the written data before offset, and returns up to maxBytes of the data after it, which the
+// caller must not modify. If there is none yet, it waits until ctx is done. The error is io.EOF if no more
+// data will be written.
 func (c *conn) take(ctx context.Context, offset uint64, maxBytes int) ([]byte, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -178,23 +181,24 @@ func (c *conn) take(ctx context.Context, offset uint64, maxBytes int) ([]byte, e
 
 // SetDeadline implements net.Conn.
 func (c *conn) SetDeadline(t time.Time) error {
-	c.change(func() { c.readBy, c.writeBy = t, t })
+	c.change(func() { c.readDeadline, c.writeDeadline = t, t })
 	return nil
 }
 
 // SetReadDeadline implements net.Conn.
 func (c *conn) SetReadDeadline(t time.Time) error {
-	c.change(func() { c.readBy = t })
+	c.change(func() { c.readDeadline = t })
 	return nil
 }
 
 // SetWriteDeadline implements net.Conn.
 func (c *conn) SetWriteDeadline(t time.Time) error {
-	c.change(func() { c.writeBy = t })
+	c.change(func() { c.writeDeadline = t })
 	return nil
 }
 
-// LocalAddr implements net.Conn. A stream has no addresses: its requests have.
+// LocalAddr implements net.Conn. It returns an empty address, because only a stream's requests have
+// addresses.
 func (c *conn) LocalAddr() net.Addr { return &net.TCPAddr{} }
 
 // RemoteAddr implements net.Conn.

@@ -15,27 +15,27 @@ const (
 	firstSendBytes  = 128 << 10
 	modestSendBytes = 32 << 10
 	minSendBytes    = 2 << 10
-	// briskSend is the time within which a request has to be answered for the next one to be larger. Over a
-	// slow line they stay small, so that nobody on the way tires of waiting for their ends.
-	briskSend = 2 * time.Second
+	// fastSendTime is the time within which a request must be answered for the next one to be larger. Over a
+	// slow connection requests thus stay small, so that no proxy times out waiting for their bodies.
+	fastSendTime = 2 * time.Second
 
 	minHold     = 250 * time.Millisecond
-	maxFailures = 4 // of requests in a row
+	maxFailures = 4 // consecutive failed requests that are retried
 	retryPause  = 50 * time.Millisecond
 	leaveWait   = 2 * time.Second
 )
 
-// courier carries a client's stream: one request at a time brings the server what was written, and another
-// one waits there for what is to be read.
+// courier moves the data of a client's stream. One request at a time uploads written data, while another
+// long-polls the server for data to read.
 type courier struct {
 	client *Client
 	id     streamID
 	conn   *conn
 
-	stop    context.CancelFunc
-	sent    chan struct{} // is closed when nothing more is sent
-	running sync.WaitGroup
-	left    sync.Once
+	stop         context.CancelFunc
+	sent         chan struct{} // closed when the send loop has ended
+	running      sync.WaitGroup
+	shutDownOnce sync.Once
 }
 
 func startCourier(c *Client, id streamID) *courier {
@@ -52,9 +52,10 @@ func startCourier(c *Client, id streamID) *courier {
 	return k
 }
 
-// leave ends the requests, and tells the server, which would otherwise keep the stream for a while.
-func (k *courier) leave(orderly bool) {
-	k.left.Do(func() {
+// shutDown ends the courier's requests and notifies the server, which would otherwise retain the stream for a
+// while. If orderly is set, it first waits briefly for written data to be sent.
+func (k *courier) shutDown(orderly bool) {
+	k.shutDownOnce.Do(func() {
 		if orderly {
 			select {
 			case <-k.sent:
@@ -62,7 +63,7 @@ func (k *courier) leave(orderly bool) {
 			}
 		}
 
-		// The server ends the request that waits, so that no proxy logs one that was broken off.
+		// Let the server end the pending long poll, so that no proxy logs an aborted request.
 		ctx, cancel := context.WithTimeout(context.Background(), leaveWait)
 		defer cancel()
 		if _, rest, err := k.client.post(ctx, request{verb: verbEnd, stream: k.id}, nil); err == nil {
@@ -73,10 +74,10 @@ func (k *courier) leave(orderly bool) {
 	})
 }
 
-// send brings the server what is written, until the stream is closed and all has gone.
+// send uploads written data to the server, until the stream is closed and all data has been sent.
 func (k *courier) send(ctx context.Context) error {
 	var offset uint64
-	pace := retryState{hold: maxHold}
+	retry := retryState{hold: maxHold}
 	sizeBytes, maxBytes := firstSendBytes, maxSendBytes
 	for {
 		data, err := k.conn.take(ctx, offset, sizeBytes)
@@ -88,23 +89,23 @@ func (k *courier) send(ctx context.Context) error {
 		}
 
 		began := time.Now()
-		outcome, rest, err := k.client.post(ctx, request{verbSend, k.id, offset, pace.hold}, data)
+		outcome, rest, err := k.client.post(ctx, request{verbSend, k.id, offset, retry.hold}, data)
 		if err != nil {
 			if isTooLarge(err, len(data)) {
 				maxBytes = max(len(data)/2, minSendBytes)
 				sizeBytes = maxBytes
-			} else if !pace.shouldRetry(ctx, err, began) {
+			} else if !retry.shouldRetry(ctx, err, began) {
 				return err
 			}
 			continue
 		}
 		rest.Close()
-		pace.failures = 0
+		retry.failures = 0
 
 		switch outcome {
 		case stateDone:
 			offset += uint64(len(data))
-			if len(data) == sizeBytes && time.Since(began) < briskSend {
+			if len(data) == sizeBytes && time.Since(began) < fastSendTime {
 				sizeBytes = min(2*sizeBytes, maxBytes)
 			}
 		case stateLater:
@@ -114,8 +115,9 @@ func (k *courier) send(ctx context.Context) error {
 	}
 }
 
-// isTooLarge reports whether a request has failed for its size. A proxy says so, or hangs up while the body
-// is on its way; but that may have other reasons, which are not to leave the stream with tiny requests.
+// isTooLarge reports whether a request failed because of its size. A proxy either answers with status 413, or
+// hangs up during the upload. A hang-up can have other causes, so it counts only for requests above
+// modestSendBytes, lest the stream be left with tiny requests.
 func isTooLarge(err error, sizeBytes int) bool {
 	if errors.Is(err, ErrUnreachable) {
 		return sizeBytes > modestSendBytes
@@ -123,25 +125,26 @@ func isTooLarge(err error, sizeBytes int) bool {
 	return sizeBytes > minSendBytes && statusIs(err, http.StatusRequestEntityTooLarge)
 }
 
-// receive fetches what the server writes, and returns why there is no more: io.EOF after an orderly end.
+// receive fetches the data that the server writes, until the stream ends. It returns the cause, which is
+// io.EOF after a clean end.
 func (k *courier) receive(ctx context.Context) error {
 	var offset uint64
-	pace := retryState{hold: maxHold}
+	retry := retryState{hold: maxHold}
 	buffer := make([]byte, 64<<10)
 	for {
 		began, before := time.Now(), offset
-		outcome, rest, err := k.client.post(ctx, request{verbReceive, k.id, offset, pace.hold}, nil)
+		outcome, rest, err := k.client.post(ctx, request{verbReceive, k.id, offset, retry.hold}, nil)
 		if err == nil {
 			offset, err = k.deliver(ctx, rest, offset, buffer)
 			rest.Close()
 		}
 		if err == nil || offset > before {
-			pace.failures = 0
+			retry.failures = 0
 		}
 
 		switch {
 		case err != nil:
-			if !pace.shouldRetry(ctx, err, began) {
+			if !retry.shouldRetry(ctx, err, began) {
 				return err
 			}
 		case outcome == stateEnded:
@@ -152,7 +155,7 @@ func (k *courier) receive(ctx context.Context) error {
 	}
 }
 
-// deliver passes the bytes of an answer on as they come, and returns the offset behind them.
+// deliver copies the bytes of an answer to the stream as they arrive, and returns the offset after them.
 func (k *courier) deliver(ctx context.Context, answer io.Reader, offset uint64, buffer []byte) (uint64, error) {
 	for {
 		n, err := answer.Read(buffer)
@@ -172,19 +175,19 @@ func (k *courier) deliver(ctx context.Context, answer io.Reader, offset uint64, 
 
 // retryState tracks the failures of the requests in one direction.
 type retryState struct {
-	hold     time.Duration // that the server may keep the next one
-	failures int           // in a row
+	hold     time.Duration // how long the server may hold the next request
+	failures int           // consecutive failures
 }
 
-// shouldRetry reports whether a request that has failed is to be made again, and waits a moment if so.
+// shouldRetry reports whether a failed request should be retried, and pauses briefly if so.
 func (p *retryState) shouldRetry(ctx context.Context, err error, began time.Time) bool {
-	passing := errors.Is(err, ErrUnreachable) || statusIs(err, http.StatusRequestTimeout, http.StatusTooManyRequests,
+	transient := errors.Is(err, ErrUnreachable) || statusIs(err, http.StatusRequestTimeout, http.StatusTooManyRequests,
 		http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout)
-	if p.failures++; !passing || p.failures > maxFailures {
+	if p.failures++; !transient || p.failures > maxFailures {
 		return false
 	}
 
-	// A proxy that has given up after some time will do so again.
+	// A proxy that has timed out will do so again, so ask the server to hold requests for less time.
 	if waited := time.Since(began); waited > minHold {
 		p.hold = min(p.hold, max(waited/2, minHold))
 	}

@@ -17,26 +17,27 @@ import (
 )
 
 var (
-	// ErrAddress says that a text is not the address of a repository.
+	// ErrAddress is returned for a string that is not the address of a repository.
 	ErrAddress = problem.New("tunnel.address", "invalid repository address")
-	// ErrUnreachable says that a host, or the proxy on the way to it, does not answer.
+	// ErrUnreachable is returned when a host, or a proxy on the way to it, does not answer.
 	ErrUnreachable = problem.New("tunnel.unreachable", "cannot connect")
-	// ErrCertificate says that the certificate of a host or a proxy does not hold.
+	// ErrCertificate is returned when the certificate of a host or a proxy cannot be verified.
 	ErrCertificate = problem.New("tunnel.certificate", "the server's certificate was rejected")
-	// ErrIntercepted says that something else than a Server has answered: as a rule, a proxy.
+	// ErrIntercepted is returned when the answer does not come from a Server. Usually a proxy has answered.
 	ErrIntercepted = problem.New("tunnel.intercepted", "the request did not reach an aergo daemon")
-	// ErrToken says that a token is not known, or cannot be used.
+	// ErrToken is returned when a token is unknown or cannot be used.
 	ErrToken = problem.New("tunnel.token", "the token was rejected")
-	// ErrBusy says that a server has as many streams as it holds, or stops.
+	// ErrBusy is returned when a server has reached its limit of streams, or is stopping.
 	ErrBusy = problem.New("tunnel.busy", "the host is busy")
-	// ErrRefused says that a server does not speak a protocol, or takes no stream for another reason.
+	// ErrRefused is returned when a server does not support a protocol, or rejects a stream for another
+	// reason.
 	ErrRefused = problem.New("tunnel.refused", "the host refused the connection")
 
 	errGone = withHint("try again; if several daemons share the address, the proxy must use sticky sessions",
 		fmt.Errorf("%w: the daemon closed the connection, or was restarted", ErrUnreachable))
 )
 
-// hintedError is an error that knows what may help.
+// hintedError is an error with advice for the user.
 type hintedError struct {
 	error
 	hint string
@@ -51,17 +52,17 @@ func tokenHint(host string) string {
 	return "remove the token to sign in with your key, or set AERGO_TOKENS=TOKEN@" + host
 }
 
-// statusError is an answer that is not the server's.
+// statusError is an HTTP response that does not come from a Server.
 type statusError struct {
-	who      string // has answered
-	status   int
-	words    string // of a gateway, if they are its
-	location string
+	responder string // the host or proxy that answered
+	status    int
+	message   string // the error message, if a gateway answered
+	location  string
 }
 
-// statusOf reads what an answer that is not the server's has to say.
-func statusOf(who string, resp *http.Response) *statusError {
-	e := &statusError{who: who, status: resp.StatusCode}
+// statusOf builds a statusError from a response that does not come from a Server.
+func statusOf(responder string, resp *http.Response) *statusError {
+	e := &statusError{responder: responder, status: resp.StatusCode}
 	if to, err := resp.Location(); err == nil {
 		to.RawQuery, to.User, to.Path = "", nil, strings.TrimSuffix(to.Path, pathSuffix)
 		e.location = to.String()
@@ -69,7 +70,7 @@ func statusOf(who string, resp *http.Response) *statusError {
 
 	var problem struct{ Error struct{ Message string } }
 	if resp.Header.Get("Content-Type") == "application/json" && json.NewDecoder(io.LimitReader(resp.Body, 1<<10)).Decode(&problem) == nil {
-		e.words = problem.Error.Message
+		e.message = problem.Error.Message
 	}
 	return e
 }
@@ -77,19 +78,19 @@ func statusOf(who string, resp *http.Response) *statusError {
 func (e *statusError) Unwrap() error { return ErrIntercepted }
 
 func (e *statusError) Error() string {
-	text := strings.TrimSpace(fmt.Sprintf("%v: %s returned %d %s", ErrIntercepted, e.who, e.status, http.StatusText(e.status)))
+	text := strings.TrimSpace(fmt.Sprintf("%v: %s returned %d %s", ErrIntercepted, e.responder, e.status, http.StatusText(e.status)))
 	switch {
 	case e.location != "":
 		return fmt.Sprintf("%s, redirecting to %q", text, e.location)
-	case e.words != "":
-		return fmt.Sprintf("%s: %q", text, e.words)
+	case e.message != "":
+		return fmt.Sprintf("%s: %q", text, e.message)
 	case e.status == http.StatusOK:
 		return text + " with unexpected content, such as a web page"
 	}
 	return text
 }
 
-// Hint says what may help.
+// Hint returns advice for the user.
 func (e *statusError) Hint() string {
 	const exempt = "ask the proxy's operator to forward POST requests for addresses that end in " + pathSuffix + " unchanged"
 	switch {
@@ -109,10 +110,11 @@ func (e *statusError) Hint() string {
 	return exempt
 }
 
-// explainNoAnswer explains why a request has had no answer. proxy is the one that it went to, or nil.
+// explainNoAnswer returns a descriptive error for a request that got no answer. proxy is the proxy that the
+// request went through, or nil.
 func explainNoAnswer(err error, to Address, proxy *url.URL) error {
 	if wrapped := new(url.Error); errors.As(err, &wrapped) {
-		err = wrapped.Err // which does not repeat the address
+		err = wrapped.Err // drop the wrapper, which repeats the address
 	}
 
 	var unverified *tls.CertificateVerificationError
@@ -144,7 +146,7 @@ func badCertificate(e *tls.CertificateVerificationError) error {
 	return fmt.Errorf("%w: %w", ErrCertificate, e.Err)
 }
 
-// statusIs reports whether an error is an answer with one of some statuses.
+// statusIs reports whether err is a statusError with one of the given statuses.
 func statusIs(err error, statuses ...int) bool {
 	var answer *statusError
 	return errors.As(err, &answer) && slices.Contains(statuses, answer.status)

@@ -16,13 +16,14 @@ import (
 	"aergo/repo/object"
 )
 
-// domain is what a client signs for, and the label under which TLS exports what it signs.
+// domain is the signing domain of a client's greeting, and the label for the TLS keying material that the
+// client signs.
 const domain key.Domain = "aergo/tunnel/v1"
 
 // greetingWait bounds the handshake and the greeting together.
 const greetingWait = 30 * time.Second
 
-// greeting is what a client says first: what it wants to speak, and who it is.
+// greeting is a client's first message. It names the protocol of the stream, and authenticates the client.
 type greeting struct {
 	Protocol  string `json:"protocol"`
 	Key       string `json:"key,omitempty"`
@@ -33,10 +34,10 @@ type greeting struct {
 // reply answers a greeting.
 type reply struct {
 	Refusal    string `json:"refusal,omitempty"`
-	Repository string `json:"repository"` // that the path of the request names
+	Repository string `json:"repository"` // the repository that the request's path names
 }
 
-// Why a greeting is refused.
+// Values of reply.Refusal.
 const (
 	refusedProtocol  = "protocol"
 	refusedSignature = "signature"
@@ -44,32 +45,34 @@ const (
 	refusedInternal  = "internal"
 )
 
-// Stream is a two-way stream of bytes that nobody between its ends can read or change.
+// Stream is a two-way byte stream that no intermediary can read or modify.
 type Stream struct {
 	*tls.Conn
-	// Repository is the name that the address has at the server, which may be empty, or of no repository.
+	// Repository is the name to which the server resolves the address. It may be empty, or name a repository
+	// that does not exist.
 	Repository string
 
-	raw   *conn
-	leave func(orderly bool) // ends the requests that carry it
+	raw     *conn
+	release func(orderly bool) // ends the HTTP requests that carry the stream
 }
 
-// Close ends the stream, behind what has been written.
+// Close ends the stream after the data already written.
 func (s *Stream) Close() error {
-	_ = s.Conn.Close() // it fails if the other end has gone already
-	s.leave(true)
+	_ = s.Conn.Close() // fails only if the other end is already gone
+	s.release(true)
 	return nil
 }
 
-// Reset ends the stream at once.
+// Reset aborts the stream.
 func (s *Stream) Reset() error {
 	_ = s.raw.Close()
-	s.leave(false)
+	s.release(false)
 	return nil
 }
 
-// Binding returns what a client signs. Both ends of one handshake have the same, and no other handshake has:
-// a signature is of no use to an eavesdropper, or to a host that passes it on to another one.
+// Binding returns the channel binding that a client signs. It is the same at both ends of a TLS handshake,
+// and unique to that handshake. So the signature is useless to an eavesdropper, or to a host that forwards it
+// to another host.
 func (s *Stream) Binding() (object.Hash, error) {
 	state := s.ConnectionState()
 	secret, err := state.ExportKeyingMaterial(string(domain), nil, object.HashSize)
@@ -80,8 +83,8 @@ func (s *Stream) Binding() (object.Hash, error) {
 }
 
 // writeMessage writes a greeting or a reply.
-func (s *Stream) writeMessage(what any) error {
-	text, err := json.Marshal(what)
+func (s *Stream) writeMessage(message any) error {
+	text, err := json.Marshal(message)
 	if err != nil {
 		return err
 	}
@@ -105,13 +108,15 @@ func (s *Stream) readMessage(into any) error {
 	return json.Unmarshal(text, into)
 }
 
-// innerClient returns the settings of the TLS inside a stream. It is there to tie the client's proof to the
-// stream. The TLS of the requests has already identified the server, so its certificate says nothing.
+// innerClient returns the client's configuration for the TLS session inside a stream. That session only binds
+// the client's proof to the stream. The outer TLS of the requests has already authenticated the server, so
+// the inner certificate is not verified.
 func innerClient() *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, DynamicRecordSizingDisabled: true}
 }
 
-// innerServer returns the server's settings, with a certificate that is made up.
+// innerServer returns the server's configuration for the TLS session inside a stream, with a throwaway
+// self-signed certificate.
 func innerServer() (*tls.Config, error) {
 	public, private, err := ed25519.GenerateKey(nil)
 	if err != nil {

@@ -8,13 +8,14 @@ import (
 const (
 	// pathSuffix follows the address of a repository in every request.
 	pathSuffix = "/-/transfer"
-	// mediaType is that of requests and answers. An answer of another type is not the server's.
+	// mediaType is the content type of requests and answers. An answer of another type does not come from a
+	// Server.
 	mediaType = "application/vnd.aergo.tunnel.v1"
 
-	maxSendBytes   = 768 << 10 // of the stream in one request; nginx takes 1 MiB unless it is told otherwise
-	maxBufferBytes = 2 << 20   // that one end holds in each direction, and so of the stream in one answer
+	maxSendBytes   = 768 << 10 // stream bytes per request; nginx accepts 1 MiB by default
+	maxBufferBytes = 2 << 20   // buffered per direction at each end, and so the most in one answer
 
-	maxHold = 20 * time.Second // that a request waits at the server; few proxies give up before 30
+	maxHold = 20 * time.Second // the longest wait of a request at the server; proxies mostly allow 30s
 )
 
 // operation is the type of a request.
@@ -22,12 +23,12 @@ type operation byte
 
 const (
 	verbOpen    operation = iota + 1
-	verbSend              // here are bytes from the offset on
-	verbReceive           // all before the offset has come; give what follows
+	verbSend              // carries stream bytes that start at the offset
+	verbReceive           // confirms the bytes before the offset, and asks for the next
 	verbEnd
 )
 
-// streamID names a stream. The server draws it.
+// streamID identifies a stream. The server chooses it at random.
 type streamID [16]byte
 
 // request is the head of a request's body.
@@ -35,7 +36,7 @@ type request struct {
 	verb   operation
 	stream streamID
 	offset uint64
-	hold   time.Duration // in whole milliseconds
+	hold   time.Duration // how long the server may hold the request; sent in milliseconds
 }
 
 const requestBytes = 1 + len(streamID{}) + 8 + 4
@@ -66,8 +67,8 @@ func parseRequest(body []byte) (r request, data []byte, ok bool) {
 type state byte
 
 const (
-	stateDone  state = iota // a stream's name follows after an open, and its bytes after a receive
+	stateDone  state = iota // followed by the stream's ID after an open, or by data after a receive
 	stateLater              // the buffer is full, or there are too many streams
-	stateEnded              // the server has closed the stream, and all its bytes have come
+	stateEnded              // the server has closed the stream, and all its bytes were delivered
 	stateGone               // the server knows no such stream
 )

@@ -26,17 +26,19 @@ type Handler func(ctx context.Context, from key.Public, stream *Stream)
 type ServerOptions struct {
 	// Handlers serve streams, by the names of their protocols.
 	Handlers map[string]Handler
-	// Token returns the key for which a token stands, or an error that wraps ErrToken. It is asked again
-	// while the stream lasts. If it is nil, no token is known.
+	// Token returns the key that a token represents, or an error that wraps ErrToken. It is called again
+	// periodically while the stream is open. If Token is nil, all tokens are rejected.
 	Token func(ctx context.Context, token string) (key.Public, error)
-	// MaxStreams bounds how many there are at a time: 512 if it is 0. Each holds up to 4 MiB.
+	// MaxStreams limits the number of open streams; 0 means 512. Each buffers up to 4 MiB.
 	MaxStreams int
 }
 
 const (
-	// abandonedAfter is how long a stream outlives its last request. A client always has one under way.
+	// abandonedAfter is how long a stream outlives its last request. A live client always has a request in
+	// progress.
 	abandonedAfter = 2 * time.Minute
-	// tokenCheckEvery is how long a token that was revoked may go on working in a stream.
+	// tokenCheckEvery is the interval at which a stream's token is checked again, and so how long a revoked
+	// token may still work.
 	tokenCheckEvery = time.Second
 )
 
@@ -61,7 +63,7 @@ type Server struct {
 	sessions map[streamID]*session
 }
 
-// session is a stream as its requests find it. The server's lock guards the fields below idle.
+// session is the server's state for one stream. Server.mu guards the fields after idle.
 type session struct {
 	*conn
 	id     streamID
@@ -70,7 +72,7 @@ type session struct {
 
 	greeted bool
 	token   string
-	checked time.Time // the token
+	checked time.Time // when the token was last checked
 }
 
 // NewServer returns a server, which the caller closes.
@@ -96,13 +98,13 @@ func (s *Server) Close() {
 	s.serving.Wait()
 }
 
-// Answer answers a request if it is a tunnel's, and reports whether it is. That may take 20 seconds.
+// Answer serves r if it is a tunnel request, and reports whether it was. It may block for up to 20 seconds.
 func (s *Server) Answer(w http.ResponseWriter, r *http.Request) bool {
 	path, ok := strings.CutSuffix(r.URL.Path, pathSuffix)
 	if !ok || r.Method != http.MethodPost {
 		return false
 	}
-	if r.Header.Get("Content-Type") != mediaType { // which no page of another site can have a browser send
+	if r.Header.Get("Content-Type") != mediaType { // browsers cannot send this type across sites
 		http.Error(w, "this address accepts only "+mediaType, http.StatusUnsupportedMediaType)
 		return true
 	}
@@ -135,7 +137,7 @@ func (s *Server) Answer(w http.ResponseWriter, r *http.Request) bool {
 	return true
 }
 
-// repositoryAt returns the name in the path of a repository, which is /NAME, or /r/NAME as its pages have it.
+// repositoryAt returns the repository name in a URL path, which is /NAME or, as for web pages, /r/NAME.
 func repositoryAt(path string) string {
 	if name, ok := strings.CutPrefix(path, "/r/"); ok {
 		return name
@@ -143,7 +145,7 @@ func repositoryAt(path string) string {
 	return strings.TrimPrefix(path, "/")
 }
 
-// open begins a stream, and returns its name.
+// open creates a stream, and returns its ID.
 func (s *Server) open(repository string) (state, []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -152,15 +154,15 @@ func (s *Server) open(repository string) (state, []byte) {
 	}
 
 	ses := &session{conn: newConn(), opened: time.Now()}
-	_, _ = rand.Read(ses.id[:]) // it never fails
+	_, _ = rand.Read(ses.id[:]) // rand.Read never fails
 	ses.idle = time.AfterFunc(abandonedAfter, func() { s.end(ses, errAbandoned) })
 	s.sessions[ses.id] = ses
 	s.serving.Go(func() { s.serve(ses, repository) })
 	return stateDone, ses.id[:]
 }
 
-// evictUngreeted ends the oldest stream that has had no greeting, if there is one: bare requests keep nobody
-// out.
+// evictUngreeted ends the oldest stream whose client has not authenticated, and reports whether there was
+// one. Unauthenticated requests therefore cannot lock other clients out.
 func (s *Server) evictUngreeted() bool {
 	var oldest *session
 	for _, ses := range s.sessions {
@@ -174,20 +176,20 @@ func (s *Server) evictUngreeted() bool {
 	return oldest != nil
 }
 
-func (s *Server) end(ses *session, why error) {
+func (s *Server) end(ses *session, cause error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.endLocked(ses, why)
+	s.endLocked(ses, cause)
 }
 
 // endLocked is end for a caller that holds the lock.
-func (s *Server) endLocked(ses *session, why error) {
+func (s *Server) endLocked(ses *session, cause error) {
 	delete(s.sessions, ses.id)
 	ses.idle.Stop()
-	ses.end(why)
+	ses.end(cause)
 }
 
-// serveStreamRequest answers a request about a stream. It waits until ctx ends at most.
+// serveStreamRequest answers a send, receive or end request. It blocks at most until ctx is done.
 func (s *Server) serveStreamRequest(ctx context.Context, req request, data []byte) (state, []byte) {
 	ses := s.find(ctx, req.stream)
 	if ses == nil {
@@ -202,7 +204,7 @@ func (s *Server) serveStreamRequest(ctx context.Context, req request, data []byt
 	case verbReceive:
 		out, err = ses.take(ctx, req.offset, maxBufferBytes)
 	default:
-		s.end(ses, io.ErrUnexpectedEOF) // an orderly end has come in the stream before
+		s.end(ses, io.ErrUnexpectedEOF) // a clean end has already been signalled inside the stream
 	}
 
 	switch {
@@ -216,7 +218,7 @@ func (s *Server) serveStreamRequest(ctx context.Context, req request, data []byt
 	return stateLater, nil
 }
 
-// find returns the session of a stream, or nil if there is none, or its token holds no longer.
+// find returns the session of a stream, or nil if there is none or its token is no longer valid.
 func (s *Server) find(ctx context.Context, id streamID) *session {
 	s.mu.Lock()
 	ses, token := s.sessions[id], ""
@@ -238,7 +240,7 @@ func (s *Server) find(ctx context.Context, id streamID) *session {
 	return ses
 }
 
-// serve finds out who has opened a stream, and hands it to the handler of its protocol.
+// serve authenticates the client of a stream, and passes the stream to the handler of its protocol.
 func (s *Server) serve(ses *session, repository string) {
 	config, err := s.inner()
 	if err != nil {
@@ -246,7 +248,7 @@ func (s *Server) serve(ses *session, repository string) {
 		return
 	}
 	stream := &Stream{Conn: tls.Server(ses.conn, config), Repository: repository, raw: ses.conn}
-	stream.leave = func(orderly bool) {
+	stream.release = func(orderly bool) {
 		if !orderly { // otherwise the client has yet to fetch the last bytes
 			s.end(ses, io.ErrClosedPipe)
 		}
@@ -254,7 +256,7 @@ func (s *Server) serve(ses *session, repository string) {
 	defer func() { _ = stream.Close() }()
 
 	var hello greeting
-	_ = stream.SetDeadline(time.Now().Add(greetingWait)) // it never fails
+	_ = stream.SetDeadline(time.Now().Add(greetingWait)) // conn.SetDeadline never fails
 	if err := stream.readMessage(&hello); err != nil {
 		s.end(ses, err)
 		return

@@ -26,18 +26,18 @@ import (
 
 var ada, ben = key.FromSeed([32]byte{1}), key.FromSeed([32]byte{2})
 
-// echo says who has come, and then repeats what it hears.
+// echo writes the client's public key, and then echoes the data that it reads.
 func echo(_ context.Context, from key.Public, s *Stream) {
 	s.Write(from[:])
 	io.Copy(s, s)
 }
 
-// site is a server behind whatever a test puts in front of it.
+// site is a tunnel server over HTTPS, optionally behind a proxy that the test supplies.
 type site struct {
 	*httptest.Server
 	t       *testing.T
 	tunnel  *Server
-	revoked atomic.Bool // ben's token
+	revoked atomic.Bool // whether ben's token is revoked
 }
 
 func newSite(t *testing.T, front func(next http.Handler) http.Handler) *site {
@@ -79,7 +79,7 @@ func (s *site) client(path string, opts ClientOptions) *Client {
 	return c
 }
 
-// open opens an echo, and checks whom the server takes the client for.
+// open opens an echo stream, and checks that the server identifies the client by the key want.
 func (s *site) open(path string, opts ClientOptions, want key.Private) *Stream {
 	s.t.Helper()
 	stream, err := s.client(path, opts).Open(s.t.Context(), "echo")
@@ -110,8 +110,9 @@ func wantEcho(t *testing.T, s *Stream, sizeBytes int) {
 	}
 }
 
-// each is a proxy that has a function look at every request, with its body.
-func each(fn func(w http.ResponseWriter, body []byte, pass func(w http.ResponseWriter))) func(http.Handler) http.Handler {
+// proxyWith returns middleware that calls fn with the body of every request. The function may call pass to
+// forward the request.
+func proxyWith(fn func(w http.ResponseWriter, body []byte, pass func(w http.ResponseWriter))) func(http.Handler) http.Handler {
 	return func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)
@@ -130,20 +131,20 @@ func TestBytesPassEveryProxy(t *testing.T) {
 		front     func(http.Handler) http.Handler
 	}{
 		"none, and more than the buffers hold": {3 * maxBufferBytes, nil},
-		"small bodies": {300 << 10, each(func(w http.ResponseWriter, body []byte, pass func(http.ResponseWriter)) {
+		"small bodies": {300 << 10, proxyWith(func(w http.ResponseWriter, body []byte, pass func(http.ResponseWriter)) {
 			if len(body) > 16<<10 {
 				w.WriteHeader(http.StatusRequestEntityTooLarge)
 				return
 			}
 			pass(w)
 		})},
-		"every send twice": {300 << 10, each(func(w http.ResponseWriter, body []byte, pass func(http.ResponseWriter)) {
+		"every send twice": {300 << 10, proxyWith(func(w http.ResponseWriter, body []byte, pass func(http.ResponseWriter)) {
 			if operation(body[0]) == verbSend {
 				pass(httptest.NewRecorder())
 			}
 			pass(w)
 		})},
-		"answers that are lost": {300 << 10, each(func(w http.ResponseWriter, body []byte, pass func(http.ResponseWriter)) {
+		"answers that are lost": {300 << 10, proxyWith(func(w http.ResponseWriter, body []byte, pass func(http.ResponseWriter)) {
 			if operation(body[0]) == verbSend && sends.Add(1)%3 == 0 || operation(body[0]) == verbReceive && receives.Add(1)%3 == 0 {
 				pass(httptest.NewRecorder())
 				w.WriteHeader(http.StatusGatewayTimeout)
@@ -151,7 +152,7 @@ func TestBytesPassEveryProxy(t *testing.T) {
 			}
 			pass(w)
 		})},
-		"answers that break off": {100 << 10, each(func(w http.ResponseWriter, _ []byte, pass func(http.ResponseWriter)) {
+		"answers that break off": {100 << 10, proxyWith(func(w http.ResponseWriter, _ []byte, pass func(http.ResponseWriter)) {
 			whole := httptest.NewRecorder()
 			pass(whole)
 			w.Header().Set("Content-Type", mediaType)
@@ -243,10 +244,10 @@ func TestAProofHoldsForOneStream(t *testing.T) {
 	c := newSite(t, nil).client("/prices", ClientOptions{})
 	var signature []byte
 	for _, want := range []string{"", refusedSignature} {
-		id, err := c.begin(t.Context())
+		id, err := c.openStream(t.Context())
 		must.Do(t, err)
 		k := startCourier(c, id)
-		stream := &Stream{Conn: tls.Client(k.conn, innerClient()), raw: k.conn, leave: k.leave}
+		stream := &Stream{Conn: tls.Client(k.conn, innerClient()), raw: k.conn, release: k.shutDown}
 		must.Do(t, stream.Handshake())
 		if signature == nil {
 			binding, err := stream.Binding()
@@ -267,7 +268,7 @@ func TestAProofHoldsForOneStream(t *testing.T) {
 func TestAProxyThatEndsTLSReadsNothing(t *testing.T) {
 	var mu sync.Mutex
 	var seen []byte
-	s := newSite(t, each(func(w http.ResponseWriter, body []byte, pass func(http.ResponseWriter)) {
+	s := newSite(t, proxyWith(func(w http.ResponseWriter, body []byte, pass func(http.ResponseWriter)) {
 		mu.Lock()
 		seen = append(seen, body...)
 		mu.Unlock()
@@ -285,8 +286,8 @@ func TestAProxyThatEndsTLSReadsNothing(t *testing.T) {
 func TestStreamsAreBounded(t *testing.T) {
 	s := newSite(t, nil)
 	c := s.client("/prices", ClientOptions{Key: ada})
-	for range 3 { // those who say nothing make room
-		_, err := c.begin(t.Context())
+	for range 3 { // silent streams are evicted for new ones
+		_, err := c.openStream(t.Context())
 		must.Do(t, err)
 	}
 	first := s.open("/prices", ClientOptions{Key: ada}, ada)
@@ -315,7 +316,7 @@ func TestWhatProxiesSayIsTold(t *testing.T) {
 		http.StatusForbidden:  "403 Forbidden",
 		http.StatusBadGateway: "502 Bad Gateway",
 	} {
-		s := newSite(t, each(func(w http.ResponseWriter, _ []byte, _ func(http.ResponseWriter)) {
+		s := newSite(t, proxyWith(func(w http.ResponseWriter, _ []byte, _ func(http.ResponseWriter)) {
 			if status == http.StatusFound {
 				w.Header().Set("Location", "https://login.invalid/in?state=1")
 			}

@@ -18,8 +18,8 @@ func processorTime(b *testing.B, who int) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// benchmarkDaemon reports the processor time that the work takes in this process, without workers and with
-// two. It also prints the workers' time, which includes their start and the preparation.
+// benchmarkDaemon reports the processor time that the work takes in this process, both without workers and
+// with two. It also prints the workers' processor time, which includes their startup and the preparation.
 func benchmarkDaemon(b *testing.B, prepare func(b *testing.B, p *Pool) (work func())) {
 	for _, workers := range []int{0, 2} {
 		before := processorTime(b, syscall.RUSAGE_CHILDREN)

@@ -9,10 +9,10 @@ import (
 	"aergo/repo/object"
 )
 
-// entry is a cached column, or the last answer to a question of a call.
+// entry is a cached column, or the daemon's last answer to a read that a contract call has made.
 type entry struct {
 	data     []byte
-	sum      object.Hash // of an answer
+	sum      object.Hash // the hash of data, if it is an answer
 	isStable bool        // the daemon has given this answer twice in a row
 }
 
@@ -29,7 +29,7 @@ type cache struct {
 func newCache(maxBytes int64) *cache {
 	c := &cache{freeBytes: maxBytes}
 	release := func(name string, e entry) { c.freeBytes += e.sizeBytes(name) }
-	c.entries, _ = simplelru.NewLRU(math.MaxInt, release) // it fails only for a size below 1
+	c.entries, _ = simplelru.NewLRU(math.MaxInt, release) // fails only for a size below 1
 	return c
 }
 

@@ -11,10 +11,11 @@ import (
 	"aergo/table/execution"
 )
 
-// A call runs in the middle of a block, on rows that no root names yet. So the worker reads through the
-// daemon's view: each read is a question. To save the round trip, the worker guesses the answer if it has got
-// the same answer twice in a row, as it does for contracts, schemas and settings. Its next message lists the
-// guesses, and the daemon checks them in order. After a wrong guess the call starts again, without guesses.
+// A contract call runs in the middle of a block, on rows that are not yet part of any stored state. So the
+// worker reads through the call's execution.View in the daemon, and sends each read as a question. To save
+// the round trip, the worker guesses the answer if it has got the same answer twice in a row, as it does for
+// contracts, schemas and settings. Its next message lists the guesses, and the daemon checks them in order.
+// After a wrong guess the call starts again, without guesses.
 //
 // The invariant is that the view sees only reads that a local run would make, in the same order. It holds
 // because a call is deterministic: if its first n answers were right, its next question is that of a local
@@ -52,7 +53,8 @@ type guess struct {
 	sum      object.Hash
 }
 
-// callMessage is the worker's turn: the guesses since its last turn, and a question or the outcome.
+// callMessage is a message from the worker during a call. It holds the answers that the worker has guessed
+// since its last message, followed by either a question or the call's outcome.
 type callMessage struct {
 	guesses []guess
 	body    []byte
@@ -68,8 +70,8 @@ func (m *callMessage) layout(c *codec.Codec) {
 
 var errWrongGuess = errors.New("the worker has guessed a wrong answer")
 
-// RunCall implements vm.CallRunner. Cheap calls run in this process. So does a call that meets any error on
-// the way, also of the view: its error is then that of a daemon without workers.
+// RunCall implements vm.CallRunner. Cheap calls run in this process. So does any call whose remote run fails,
+// even with an error of the view, so that the caller sees the same error as without workers.
 func (p *Pool) RunCall(
 	rt *vm.Runtime, tx *object.Transaction, dict any, view execution.View, m *execution.MergeContext, out *execution.Outcome,
 ) error {
@@ -108,7 +110,7 @@ func (p *Pool) sendCall(job callJob, view execution.View, m *execution.MergeCont
 		defer func() { roundTrips = s.roundTrips }()
 		job.mayGuess = true
 		err := s.runCall(&job, from, out)
-		if s.broken != nil || !errors.Is(err, errWrongGuess) && !errors.Is(err, errFailed) { // a guess may cause a failure
+		if s.broken != nil || !errors.Is(err, errWrongGuess) && !errors.Is(err, errFailed) { // a wrong guess can make the call fail
 			return err
 		}
 		job.mayGuess = false
@@ -183,7 +185,7 @@ type callCosts struct {
 
 type callCost struct {
 	steps uint64
-	pause int // calls that are to run in the daemon
+	pause int // the number of further calls to run in the daemon
 }
 
 // maxFunctions bounds callCosts, which starts afresh when it is full.
@@ -196,9 +198,10 @@ func (c *callCosts) isWorthSending(digest [32]byte, minSteps uint64) bool {
 	return last.steps >= minSteps && last.pause == 0
 }
 
-// record notes a call, which took no round trips if it ran in the daemon. Each minSteps of a call pay for one
-// round trip. For every round trip beyond these, one later call stays in the daemon. So a function that reads
-// thousands of scattered rows is hardly ever sent, but is tried again in case it has changed.
+// record notes the cost of a finished call. roundTrips is 0 if the call ran in the daemon. One round trip is
+// considered worthwhile for every minSteps steps of the call. For each round trip beyond that, one later call
+// of the function runs in the daemon. So a function that reads thousands of scattered rows is hardly ever
+// sent to a worker, but is occasionally tried again in case its behaviour has changed.
 func (c *callCosts) record(digest [32]byte, steps uint64, roundTrips int, minSteps uint64) {
 	if minSteps == 0 {
 		return

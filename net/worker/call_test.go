@@ -18,8 +18,8 @@ import (
 	"aergo/table/execution"
 )
 
-// bankSource reads its view in all ways. The rows of pay depend on the table routes, so a block with many of
-// these calls publishes access lists.
+// bankSource is a contract that uses every kind of read. The rows that pay touches depend on the table
+// routes, so a block with many such calls publishes access lists.
 const bankSource = `CREATE TABLE accounts (id INTEGER PRIMARY KEY, amount INTEGER NOT NULL CHECK (amount >= 0), note TEXT);
 CREATE TABLE routes (id INTEGER PRIMARY KEY, shift INTEGER);
 
@@ -94,7 +94,8 @@ func openBank(t testing.TB, opts repo.Options) *repo.Repo {
 	return r
 }
 
-// diverge prepares a merge of the branch side, whose calls run again. One breaks a rule, and one is refused.
+// diverge prepares a branch, side, whose calls run again when it is merged. During the merge one call breaks
+// a rule, and another is refused by the contract.
 func diverge(t *testing.T, r *repo.Repo) {
 	t.Helper()
 	repotest.CheckoutNew(t, r, "side")
@@ -177,7 +178,7 @@ func TestLosingWorkersChangesNoBlock(t *testing.T) {
 			wantUp(t, p, len(c.fates))
 			p.opts.Timeout = c.timeout
 			for _, w := range p.workers {
-				w.closeIdle() // they have the old timeout
+				w.closeIdle() // idle connections have the old timeout
 			}
 
 			if got := merge(t, r); got != want {
@@ -191,7 +192,7 @@ func TestLosingWorkersChangesNoBlock(t *testing.T) {
 	}
 }
 
-// logRunner notes the reads of the calls that it passes on.
+// logRunner forwards calls to a Pool, and records the keys of the rows that they read.
 type logRunner struct {
 	*Pool
 	reads []string
@@ -215,7 +216,8 @@ func (v logView) Row(key []byte) ([]byte, bool, error) {
 	return v.View.Row(key)
 }
 
-// After the route has changed, the worker guesses the old route and asks for the wrong payee.
+// After the route has changed, the worker guesses the old route and requests the wrong payee. That read must
+// not reach the execution view.
 func TestWrongGuessLeavesNoTraceInTheView(t *testing.T) {
 	readsWith := func(p *Pool) []string {
 		log, opts := &logRunner{Pool: p}, repotest.Options(t)
@@ -234,7 +236,7 @@ func TestWrongGuessLeavesNoTraceInTheView(t *testing.T) {
 	}
 }
 
-// Of the reads of pay, only those of the two accounts need the daemon.
+// Of the rows that pay reads, only the two accounts change, so only they require a round trip to the daemon.
 func TestChangedRowsAreNotGuessed(t *testing.T) {
 	p := startPool(t, startWorker(t))
 	r := newBank(t, p)
@@ -316,7 +318,7 @@ func TestLayoutsCoverAllFields(t *testing.T) {
 
 	var got, want all
 	fill(reflect.ValueOf(&want).Elem())
-	want.Outcome.Memory = nil // only a buffer
+	want.Outcome.Memory = nil // a scratch buffer, which is not encoded
 	must.Do(t, codec.Decode(codec.Encode(layout(&want)), layout(&got)))
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v\nwant %+v", got, want)

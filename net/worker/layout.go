@@ -6,7 +6,8 @@ import (
 	"aergo/table/execution"
 )
 
-// The layouts of the types of package execution. TestLayoutsCoverAllFields fails when a type gains a field.
+// The functions in this file encode and decode the types of package execution, field by field.
+// TestLayoutsCoverAllFields fails when a type gains a field.
 
 func layoutBlock(c *codec.Codec, b *execution.Block) {
 	codec.Int(c, &b.Height)

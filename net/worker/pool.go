@@ -24,11 +24,11 @@ type PoolOptions struct {
 	// Addresses are HOST:PORT. Every IP address of a host counts as a worker.
 	Addresses []string
 	Secret    Secret
-	Version   string // of the program
-	// MinSteps is the cost from which a call is worth a round trip, and MinRows the size from which an
-	// aggregate is sent.
+	Version   string // the program's version
+	// MinSteps is the minimum cost, in execution steps, of a contract call that is sent to a worker. MinRows
+	// is the minimum number of rows of an aggregate that is sent to a worker.
 	MinSteps, MinRows uint64
-	// Jobs is the number of jobs that one block or aggregate runs at once.
+	// Jobs is the number of jobs that one block or aggregate runs concurrently.
 	Jobs int
 	// Timeout is how long a worker may be silent during a job.
 	Timeout time.Duration
@@ -55,17 +55,17 @@ type Pool struct {
 
 	mu       sync.Mutex
 	workers  map[string]*worker  // by IP:PORT
-	resolved map[string][]string // the last IP:PORT of each address in the options
+	resolved map[string][]string // the last lookup result, as IP:PORT, for each address in the options
 }
 
 // worker is one IP address and port. Pool.mu guards its fields.
 type worker struct {
-	address string
-	isUp    bool
-	isGone  bool   // its address no longer resolves to it, or the pool is closed
-	trouble string // the last reason that was logged
-	idle    []*wire
-	running int // jobs
+	address   string
+	isUp      bool
+	isGone    bool   // its address no longer resolves to it, or the pool is closed
+	lastError string // the last failure that was logged
+	idle      []*wire
+	running   int // the number of running jobs
 }
 
 // maxIdle bounds the connections to one worker that wait for a job.
@@ -96,8 +96,8 @@ func (p *Pool) Run(ctx context.Context) {
 // Close closes the idle connections. Running jobs finish, and later jobs run in this process.
 func (p *Pool) Close() { p.setWorkers(nil) }
 
-// Refresh resolves the addresses, and pings every worker to learn whether it is up. Only Refresh takes a
-// worker back after a failure, so jobs do not wait again and again for a worker that hangs.
+// Refresh resolves the addresses, and pings every worker to learn whether it is up. Only Refresh marks a
+// failed worker as up again, so that jobs do not wait repeatedly for a worker that hangs.
 func (p *Pool) Refresh(ctx context.Context) {
 	var all []string
 	for _, address := range p.opts.Addresses {
@@ -145,7 +145,8 @@ func (p *Pool) resolve(ctx context.Context, address string) []string {
 	return workers
 }
 
-// setWorkers adds and removes workers, so that the pool has those at the addresses, and returns them.
+// setWorkers adds and removes workers, so that the pool has exactly the given addresses. It returns the
+// pool's workers.
 func (p *Pool) setWorkers(addresses []string) []*worker {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -171,7 +172,7 @@ func (w *worker) closeIdle() {
 	w.idle = nil
 }
 
-// closeWire closes a connection without the farewell of TLS, which could wait for a worker that hangs.
+// closeWire closes a connection without sending TLS's close_notify, which could block on a worker that hangs.
 func closeWire(w *wire) { _ = w.Conn.(*tls.Conn).NetConn().Close() }
 
 func (p *Pool) markUp(w *worker) {
@@ -180,21 +181,21 @@ func (p *Pool) markUp(w *worker) {
 	if !w.isUp {
 		p.opts.Log.Info("worker is up", "worker", w.address)
 	}
-	w.isUp, w.trouble = true, ""
+	w.isUp, w.lastError = true, ""
 }
 
 func (p *Pool) markDown(w *worker, cause error) {
-	trouble := cause.Error()
+	reason := cause.Error()
 	if op, ok := errors.AsType[*net.OpError](cause); ok {
-		trouble = op.Err.Error() // without the local port, which differs each time
+		reason = op.Err.Error() // without the local port, which differs each time
 	}
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if trouble != w.trouble {
-		p.opts.Log.Warn("worker is down", "worker", w.address, "error", trouble)
+	if reason != w.lastError {
+		p.opts.Log.Warn("worker is down", "worker", w.address, "error", reason)
 	}
-	w.isUp, w.trouble = false, trouble
+	w.isUp, w.lastError = false, reason
 	w.closeIdle()
 }
 
@@ -233,7 +234,7 @@ func (p *Pool) pick(affinity []byte) *worker {
 	return best
 }
 
-// Errors that leave a job to the daemon.
+// Errors after which a job is retried, or runs in the daemon.
 var (
 	errLost     = errors.New("the worker was lost")
 	errFailed   = errors.New("the job failed on the worker")

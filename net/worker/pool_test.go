@@ -22,7 +22,7 @@ func TestUnfitWorkersAreNotUsed(t *testing.T) {
 	otherVersion := serverOptions(testSecret)
 	otherVersion.Version = "aergo 2"
 	impostor := serverOptions("another secret")
-	impostor.Secret.tls.VerifyConnection = nil // it would serve anybody
+	impostor.Secret.tls.VerifyConnection = nil // the impostor accepts any client
 
 	for reason, opts := range map[error]ServerOptions{errOtherVersion: otherVersion, errOtherSecret: impostor} {
 		address, _ := serve(t, "127.0.0.1:0", opts)
@@ -74,7 +74,7 @@ func TestCheckAddress(t *testing.T) {
 	}
 }
 
-// A name stands for all its addresses, as that of a headless Kubernetes service does.
+// The pool uses every address that a host name resolves to, as is needed for a headless Kubernetes service.
 func TestPoolFollowsAName(t *testing.T) {
 	first, stop := serve(t, "127.0.0.1:0", serverOptions(testSecret))
 	_, port, _ := net.SplitHostPort(first)

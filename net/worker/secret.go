@@ -16,8 +16,8 @@ import (
 	"aergo/internal/problem"
 )
 
-// minSecretBytes keeps passwords out. Anyone who can reach a worker gets its certificate, and can test
-// guesses against that at leisure.
+// minSecretBytes rules out short passwords. Anyone who can reach a worker receives its certificate, and can
+// test guesses against it offline.
 const minSecretBytes = 32
 
 var errOtherSecret = errors.New("the other side has a different secret")

@@ -23,7 +23,7 @@ import (
 // ServerOptions configure a Server.
 type ServerOptions struct {
 	Secret     Secret
-	Version    string // of the program
+	Version    string // the program's version
 	CacheBytes int64
 	Log        *slog.Logger
 }
@@ -32,7 +32,7 @@ type ServerOptions struct {
 type Server struct {
 	opts     ServerOptions
 	cache    *cache
-	runtimes [editions.Latest + 1]*vm.Runtime // they keep compiled contracts; edition 0 has none
+	runtimes [editions.Latest + 1]*vm.Runtime // by edition, caching compiled contracts; nil for edition 0
 }
 
 // NewServer returns a server with an empty cache.
@@ -44,7 +44,7 @@ func NewServer(opts ServerOptions) *Server {
 	return s
 }
 
-// greetingTimeout bounds the time that a stranger can hold a connection.
+// greetingTimeout limits how long an unauthenticated client can hold a connection.
 const greetingTimeout = 10 * time.Second
 
 // Serve accepts daemons until ctx ends. It then closes l and all connections, and waits for running jobs,
@@ -79,7 +79,7 @@ func (s *Server) serveDaemon(conn net.Conn) {
 		err = w.greet(s.opts.Version, false)
 	}
 	if err != nil {
-		if !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) { // a probe only connects
+		if !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) { // health probes connect and hang up
 			s.opts.Log.Warn("refused a connection", "from", conn.RemoteAddr().String(), "error", err.Error())
 		}
 		return
@@ -141,7 +141,7 @@ type job struct {
 	wire   *wire
 	cache  *cache
 	report report
-	ended  error // why the daemon can no longer be asked
+	ended  error // the error that ended the exchange with the daemon
 }
 
 // Ask sends a question to the daemon, and returns the answer.
@@ -161,7 +161,7 @@ func (j *job) Ask(question []byte) ([]byte, error) {
 	return answer, err
 }
 
-// Cached returns the data that a job has kept under a name.
+// Cached returns the data that a job has stored under name with Keep.
 func (j *job) Cached(name string) ([]byte, bool) {
 	e, ok := j.cache.get(name)
 	j.count(ok)

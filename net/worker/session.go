@@ -12,7 +12,7 @@ type session struct {
 	wire       *wire
 	metrics    *metrics
 	roundTrips int
-	broken     error // why the connection is of no further use
+	broken     error // the error that made the connection unusable
 	isReusable bool
 }
 

@@ -51,7 +51,8 @@ func TestAggregates(t *testing.T) {
 	p := startPool(t, startWorker(t), startWorker(t))
 	with, without := newOrders(t, p, rows), newOrders(t, nil, rows)
 
-	// compare returns the number of jobs that workers ran, and of the columns that they lacked.
+	// compare checks that a query has the same result with and without workers. It returns the number of jobs
+	// that the workers ran, and the number of columns that were missing from their caches.
 	compare := func(t *testing.T, sql string) (jobs, misses int) {
 		t.Helper()
 		jobs, misses = counter(t, p, "done"), counter(t, p, "miss")
@@ -98,7 +99,7 @@ func TestAggregates(t *testing.T) {
 	})
 
 	t.Run("a killed worker", func(t *testing.T) {
-		p.opts.Addresses = []string{startProcess(t, "kill 6")} // its first job's question or result
+		p.opts.Addresses = []string{startProcess(t, "kill 6")} // dies on a request or the result of its first job
 		p.Refresh(t.Context())
 		wantUp(t, p, 1)
 		compare(t, byCity)

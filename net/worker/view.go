@@ -11,7 +11,8 @@ import (
 	"aergo/table/execution"
 )
 
-// method names a method of execution.View, or the reader of a merge's source.
+// method identifies the kind of read that a worker requests: a method of execution.View, or a read of a row
+// from the source of a merge.
 type method uint8
 
 const (
@@ -25,14 +26,14 @@ const (
 	methodMember
 )
 
-// question is a read of a view.
+// question is a worker's request to read from the execution.View of a call in the daemon.
 type question struct {
 	method method
-	key    []byte // of a row or a person, or the prefix of a scan
-	name   string // of a field or a member
+	key    []byte // the key of a row or a person, or the prefix of a scan
+	name   string // the name of a field or a member
 
 	seek  *execution.Seek // where a scan continues; nil at its start
-	limit int             // of its rows
+	limit int             // the most rows to return for a scan
 }
 
 func (q *question) layout(c *codec.Codec) {
@@ -48,7 +49,7 @@ func (q *question) layout(c *codec.Codec) {
 	c.Check(q.method != methodIdentity && q.method != methodBearer || len(q.key) == object.PublicSize)
 }
 
-// answer has the results of a method. Those that the method lacks are zero.
+// answer holds the results of a method. Fields that the method does not return are zero.
 type answer struct {
 	ok     bool // for a scan: more rows may follow
 	data   []byte
@@ -72,8 +73,8 @@ func (a *answer) layout(c *codec.Codec) {
 	})
 }
 
-// A scan begins with a short page, since a call often wants one row, or seeks at the first. Each further page
-// is pageGrowth times as long.
+// A scan begins with a short page, since a call often wants only one row, or seeks to another key after the
+// first row. Each further page is pageGrowth times as long.
 const (
 	firstPageRows = 4
 	pageGrowth    = 8
@@ -159,7 +160,7 @@ func (v *answerer) readPage(q *question) (rows []row, more bool, err error) {
 type remoteView struct {
 	job     *job
 	call    *callJob
-	guesses []guess // that the daemon has not seen yet
+	guesses []guess // guesses that have not been sent to the daemon yet
 	err     error   // the first failure, which some methods cannot return
 
 	reads     map[string]read // by their names in the cache; a call often repeats a read
@@ -222,8 +223,9 @@ func (v *remoteView) guessOrAsk(name string, question []byte) ([]byte, error) {
 	return data, err
 }
 
-// forgetChanged drops the cached answers that the call's effects outdate. A call runs twice on the same rows,
-// when it is accepted and in its block, so these answers would look stable, and be wrong for the next call.
+// forgetChanged drops the cached answers that the call's effects make stale. A call runs twice on the same
+// rows: once when it is accepted, and again in its block. Getting the same answers twice would otherwise make
+// the worker reuse them as guesses, which would be wrong for the next call.
 func (v *remoteView) forgetChanged(effects []execution.Effect) {
 	var changed []string
 	for i := range effects {

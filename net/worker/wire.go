@@ -40,10 +40,10 @@ const maxBodyBytes = 64 << 20
 
 var errTooLarge = fmt.Errorf("a message has more than %d bytes", maxBodyBytes)
 
-// wire sends and receives messages. It is for one goroutine.
+// wire sends and receives messages. It is not safe for concurrent use.
 type wire struct {
 	net.Conn
-	timeout time.Duration // for a message; 0 for none
+	timeout time.Duration // the time limit per message; 0 for none
 }
 
 func (w *wire) deadline() time.Time {
@@ -107,7 +107,7 @@ func (w *wire) greet(version string, isDaemon bool) error {
 // report is the body of a message of kindDone.
 type report struct {
 	result       []byte
-	hits, misses uint64 // of the worker's cache, in this job
+	hits, misses uint64 // this job's hits and misses in the worker's cache
 }
 
 func (r *report) layout(c *codec.Codec) {

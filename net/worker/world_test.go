@@ -26,8 +26,8 @@ import (
 
 const testSecret = "0123456789abcdef0123456789abcdef"
 
-// fateVariable makes the test program a worker. Its value is "kill N" or "hang N": that happens in place of
-// the worker's Nth write.
+// fateVariable is the environment variable that makes the test binary run as a worker. Its value is "kill N"
+// or "hang N": the worker dies or hangs instead of making its Nth write.
 const fateVariable = "AERGO_TEST_WORKER"
 
 func TestMain(m *testing.M) {
@@ -52,7 +52,7 @@ func TestMain(m *testing.M) {
 		}
 		select {}
 	}})
-	io.Copy(io.Discard, os.Stdin) // until the test ends
+	io.Copy(io.Discard, os.Stdin) // blocks until the parent test closes stdin
 }
 
 // hookedListener calls hook before each write to one of its connections.
@@ -131,7 +131,7 @@ func startWorker(t testing.TB) string {
 	return address
 }
 
-// newPool returns a pool that sends all work. No worker is up before Refresh.
+// newPool returns a pool that offloads all work, however small. No worker is up until Refresh is called.
 func newPool(t testing.TB, addresses ...string) *Pool {
 	p := NewPool(PoolOptions{
 		Addresses: addresses, Secret: secretOf(testSecret), Version: "aergo 1", Jobs: 4, Timeout: time.Minute,
@@ -175,8 +175,8 @@ func counter(t testing.TB, p *Pool, value string) (n int) {
 	return n
 }
 
-// optionsWith returns options with a fixed clock and fixed nonces, so that equal work gives equal blocks. p
-// may be nil.
+// optionsWith returns options with a fixed clock and fixed nonces, so that the same work produces the same
+// blocks. If p is not nil, work is offloaded to it.
 func optionsWith(t testing.TB, p *Pool) repo.Options {
 	opts := repotest.Options(t)
 	if p != nil {

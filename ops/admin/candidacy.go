@@ -10,9 +10,9 @@ import (
 	"aergo/repo/object"
 )
 
-// fillDefaults returns changes with the defaults filled in: the author's name, and the anchor of the author's
-// hash chain. It fails unless the author is an administrator at time atMillis, or has an identity in the
-// Directory of a network.
+// fillDefaults returns changes with the defaults filled in: the author's name, and the first value (the
+// anchor) of the author's hash chain; see package hashchain. It fails unless the author is an administrator
+// at time atMillis, or has an identity in the Directory of a network.
 func fillDefaults(d *directory.Directory, author branch.Signer, atMillis uint64, changes []directory.Change) ([]directory.Change, error) {
 	if d.Network() == nil && !slices.ContainsFunc(changes, func(c directory.Change) bool { return c.Found != nil }) &&
 		slices.ContainsFunc(changes, func(c directory.Change) bool { return c.NeedsNetwork() }) {
@@ -25,7 +25,8 @@ func fillDefaults(d *directory.Directory, author branch.Signer, atMillis uint64,
 		name = d.Owner.Name
 	}
 	admin := d.Permission(author.Identity.Key, directory.AnyBranch, atMillis) >= directory.Admin
-	// Delegates would drop other changes, and the author would wait for ever.
+	// Refuse the change here: delegates would drop a change by an author without permission, and the author
+	// would wait forever.
 	if !admin && d.WritesOwn(author.Identity.Key, atMillis) == nil {
 		return nil, notAdminError(author.Identity)
 	}
@@ -65,8 +66,9 @@ func fillDefaults(d *directory.Directory, author branch.Signer, atMillis uint64,
 	return out, nil
 }
 
-// currentAnchor returns the present anchor of a candidate if it belongs to a hash chain of the author's key.
-// Otherwise, for example after a key rotation, it returns the anchor of the key's first chain.
+// currentAnchor returns the anchor (the first value of a hash chain) that the named candidate has registered,
+// if that chain is derived from the author's key. Otherwise, for example after a key rotation, it returns the
+// anchor of the first chain derived from that key.
 func currentAnchor(d *directory.Directory, author branch.Signer, name string) object.Hash {
 	first := hashchain.AnchorOf(author.Private, d.Lineage, 0)
 	for _, c := range d.Candidates() {

@@ -17,19 +17,20 @@ import (
 	"aergo/repo/store"
 )
 
-// A change of the Directory can be signed at one place and sealed at another, by a delegate or the owner. In
-// between it is a batch that names no branch.
+// A change to the Directory can be signed on one machine and sealed on another, by a delegate or the owner.
+// In transit it is a batch that names no branch.
 
-// Governor accepts signed changes of its Directory. Repositories that their owners run implement it, and some
+// Governor accepts signed changes to its Directory. It is implemented by owner-run repositories and by some
 // remotes.
 type Governor interface {
-	// Govern makes a signed change of the Directory, and returns when the change is final. The rights of its
-	// author count, not those of the caller. It is idempotent. The errors are those of ChangeDirectory.
+	// Govern applies a signed change to the Directory, and returns when the change is final. It checks the
+	// permissions of the change's author, not of the caller. It is idempotent, and returns the same errors as
+	// ChangeDirectory.
 	Govern(ctx context.Context, s mempool.Submission) (DirectoryChangeResult, error)
 }
 
-// SignDirectory signs a change on top of the newest Directory that is known here, for the producer of its
-// next block. It changes nothing here. The errors are those of ChangeDirectory.
+// SignDirectory signs a change on top of the newest Directory known locally, to be sent to the producer of
+// the next block. It does not modify the repository. It returns the same errors as ChangeDirectory.
 func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryChange) (mempool.Submission, error) {
 	if len(req.Message) > object.MaxMessageBytes {
 		return mempool.Submission{}, hint.With(fmt.Errorf("commit message of %d bytes: %w: the limit is %d",
@@ -39,7 +40,9 @@ func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryCha
 	if err != nil {
 		return mempool.Submission{}, err
 	}
-	// A daemon signs its automatic announcement again after each other change, which may be its owner's vote.
+	// A daemon signs its automatic announcement of an edition again after every other change to the
+	// Directory. That other change may be a vote by the daemon's owner for a later edition, which the
+	// announcement must not undo.
 	if slices.ContainsFunc(req.Changes, l.Directory.LowersEdition) {
 		return mempool.Submission{}, hint.With(fmt.Errorf("directory: %w: it already has a later edition", plumbing.ErrNothing),
 			"no action is needed: the repository has already been upgraded further than this change asks")
@@ -65,7 +68,7 @@ func SignDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryCha
 	if err != nil {
 		return mempool.Submission{}, err
 	}
-	// The author would not learn later that the next block cannot hold the change.
+	// Validate the change now: the author would not be told later that the next block cannot hold it.
 	if err := l.CheckDirectory(ctx, scratch, head, batch, now); err != nil {
 		return mempool.Submission{}, permissionError(err, batch.Author)
 	}
@@ -85,8 +88,8 @@ func notAdminError(who object.Identity) error {
 	return plumbing.WithGrantHint("admin", fmt.Errorf("directory: %w: %s is not an administrator", plumbing.ErrNotPermitted, who.Name))
 }
 
-// CheckSigned returns nil if the next block of the Directory could hold a signed change, and else why it
-// could not.
+// CheckSigned returns nil if the next block of the Directory could hold a signed change, and otherwise the
+// reason why not.
 func CheckSigned(ctx context.Context, r *plumbing.Repository, s mempool.Submission) error {
 	a, err := mempool.ReadBatch(ctx, r, s)
 	if err != nil {
@@ -113,7 +116,7 @@ func CheckSigned(ctx context.Context, r *plumbing.Repository, s mempool.Submissi
 }
 
 // checkGovernorVotes fails with governance.ErrOpenGovernor if a signed change proposes or approves a governor
-// that writers can change.
+// (the contract that governs a network) that ordinary writers can change.
 func checkGovernorVotes(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, a *branch.AcceptedBatch) error {
 	votes := func(c *object.Chunk) bool {
 		return slices.Contains(c.Names, directory.TableAmendments) || slices.Contains(c.Names, directory.TableBallots)
@@ -153,7 +156,8 @@ func CheckVoters(ctx context.Context, r *plumbing.Repository, a *branch.Accepted
 	return governance.CheckVoters(l.Directory, after.Amendments(), seated)
 }
 
-// WithVoters returns a request in which the delegates with some keys vote on the proposed amendments.
+// WithVoters returns a copy of req in which the delegates with the given keys are the voters on each proposed
+// amendment.
 func WithVoters(req DirectoryChange, d *directory.Directory, delegates []key.Public) DirectoryChange {
 	req.Changes = slices.Clone(req.Changes)
 	for i, c := range req.Changes {
@@ -186,7 +190,7 @@ func loadSubmission(ctx context.Context, from store.Reader, batch branch.Batch) 
 	return s, nil
 }
 
-// DirectoryDecided returns the final block of the Directory that holds a signed change; false if there is
+// DirectoryDecided returns the final block of the Directory that holds a signed change, or false if there is
 // none yet.
 func DirectoryDecided(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (DirectoryChangeResult, bool, error) {
 	record, err := object.DecodeBatch(s.Batch)
@@ -206,8 +210,8 @@ func DirectoryDecided(ctx context.Context, r *plumbing.Repository, s mempool.Sub
 	return DirectoryChangeResult{Block: by.Block, Height: by.Height, Batch: batch.ID}, err == nil, err
 }
 
-// SealDirectory makes a block of the Directory with those of the signed changes that are valid, and no block
-// if none is. refused has the reason for each change that is left out, and nil for the others.
+// SealDirectory makes a block of the Directory from the valid changes in all. It makes no block if none is
+// valid. refused has the reason for each change that was left out, and nil for the others.
 func SealDirectory(ctx context.Context, c *plumbing.Change, all []*branch.AcceptedBatch) (refused []error, err error) {
 	r := c.Repo
 	l, w, err := c.Begin(ctx)
@@ -239,8 +243,8 @@ func SealDirectory(ctx context.Context, c *plumbing.Change, all []*branch.Accept
 	return refused, fenceRevokedSealers(ctx, c, sealer)
 }
 
-// Govern makes a signed change in a repository that its owner runs. It refuses changes of the owner's key and
-// of the network: the owner has to make them in the repository's own folder.
+// Govern applies a signed change in an owner-run repository. It refuses to change the owner's key or to found
+// a network: the owner must do that in the repository's own folder.
 func Govern(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (DirectoryChangeResult, error) {
 	a, err := mempool.ReadBatch(ctx, r, s)
 	if err != nil {
@@ -254,7 +258,7 @@ func Govern(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (
 	}
 	err = r.Update(ctx, "directory", func(c *plumbing.Change) error {
 		if _, done, err := DirectoryDecided(ctx, r, s); done || err != nil {
-			return err // the caller has lost the first answer
+			return err // a retry after the first response was lost
 		}
 		refused, err := SealDirectory(ctx, c, []*branch.AcceptedBatch{a})
 		if err == nil {

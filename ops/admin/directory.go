@@ -27,39 +27,39 @@ type DirectoryInfo struct {
 	Lineage    object.Hash
 	Upstream   object.Hash // block of another Directory that this one was forked from; zero for none
 	Owner      object.Identity
-	Identities []directory.Identity  // by name
-	Keys       []directory.KeyRecord // present and former keys, by identity
-	Grants     []directory.Grant     // by subject and pattern
-	Limits     *directory.Limits     // nil in a repository of an edition that has none
-	Edition    uint64                `json:",omitempty"` // of the repository's next block
+	Identities []directory.Identity  // sorted by name
+	Keys       []directory.KeyRecord // current and former keys, sorted by identity
+	Grants     []directory.Grant     // sorted by subject and pattern
+	Limits     *directory.Limits     // nil if the repository's edition has no limits
+	Edition    uint64                `json:",omitempty"` // edition of the repository's next block
 
 	Network    *directory.Network    // nil if the owner runs the repository alone; then the fields below are empty
-	Tokens     []directory.Allotment // by name
-	Candidates []directory.Candidate // by name
-	Votes      []directory.Vote      // by name
-	Names      []directory.Name      // of other repositories, by identity and name
+	Tokens     []directory.Allotment // sorted by name
+	Candidates []directory.Candidate // sorted by name
+	Votes      []directory.Vote      // sorted by name
+	Names      []directory.Name      // names of other repositories, sorted by identity and name
 
-	Amendments  []directory.Amendment  `json:",omitempty"` // by number
-	Protections []directory.Protection `json:",omitempty"` // by branch
+	Amendments  []directory.Amendment  `json:",omitempty"` // sorted by number
+	Protections []directory.Protection `json:",omitempty"` // sorted by branch
 
-	Volumes      []string                   `json:",omitempty"` // listed here, or else by the source of a clone
+	Volumes      []string                   `json:",omitempty"` // listed here or by a clone's source
 	Settings     *directory.GenesisSettings `json:",omitempty"`
 	FoundingFile string                     `json:",omitempty"`
 
-	// Former are the changes that copy the access rights of the repository that this one was cloned from.
-	// There are some only if both have the same owner, and this Directory knows nobody else yet.
+	// Former holds the changes that would copy the access rights of the repository that this one was cloned
+	// from. It is empty unless both have the same owner and this Directory has no identities or grants yet.
 	Former []directory.Change
 }
 
-// DirectoryChange asks for changes of the Directory. Either all of them are made or none.
+// DirectoryChange requests changes to the Directory. They are applied atomically.
 type DirectoryChange struct {
-	// Changes may leave out the signer's own name in a candidacy, a vote or the name of a repository, and the
-	// anchor of the signer's hash chain.
+	// Changes may omit values that have defaults: the signer's own name where a change declares a candidacy,
+	// casts a vote or names a repository, and the anchor (first value) of the signer's hash chain.
 	Changes []directory.Change
 	Message string
 	As      string // identity that signs; empty for the repository's usual one
-	// Owner is the new name of the owner's key in the keyring, for a rotation of that key; empty to keep the
-	// name.
+	// Owner is the keyring name of the owner's new key when that key is rotated. If it is empty, the name is
+	// unchanged.
 	Owner string
 }
 
@@ -70,7 +70,7 @@ type DirectoryChangeResult struct {
 	Batch  object.Hash
 }
 
-// Directory describes the present Directory.
+// Directory describes the current Directory.
 func Directory(ctx context.Context, r *plumbing.Repository) (DirectoryInfo, error) {
 	l, head, err := directoryHead(ctx, r)
 	if err != nil {
@@ -104,7 +104,7 @@ func Directory(ctx context.Context, r *plumbing.Repository) (DirectoryInfo, erro
 	return out, nil
 }
 
-// formerGrants returns the changes of DirectoryInfo.Former.
+// formerGrants computes DirectoryInfo.Former.
 func formerGrants(d *directory.Directory) []directory.Change {
 	if len(d.Identities())+len(d.Grants()) > 0 || d.Network() != nil {
 		return nil
@@ -136,8 +136,8 @@ func formerGrants(d *directory.Directory) []directory.Change {
 	return nil
 }
 
-// CurrentDirectory returns the present Directory, which another process may have changed since the repository
-// was opened.
+// CurrentDirectory returns the current Directory, including changes that other processes have made since the
+// repository was opened.
 func CurrentDirectory(ctx context.Context, r *plumbing.Repository) (*directory.Directory, error) {
 	l, err := RefreshedLedger(ctx, r)
 	if err != nil {
@@ -146,7 +146,7 @@ func CurrentDirectory(ctx context.Context, r *plumbing.Repository) (*directory.D
 	return l.Directory, nil
 }
 
-// RefreshedLedger returns the ledger with the present Directory.
+// RefreshedLedger rereads the repository's configuration and returns the ledger with the current Directory.
 func RefreshedLedger(ctx context.Context, r *plumbing.Repository) (*branch.Ledger, error) {
 	if err := r.RefreshConfig(); err != nil {
 		return nil, err
@@ -154,7 +154,7 @@ func RefreshedLedger(ctx context.Context, r *plumbing.Repository) (*branch.Ledge
 	return r.Ledger(ctx)
 }
 
-// directoryHead returns RefreshedLedger with the newest block of its Directory.
+// directoryHead returns the result of RefreshedLedger and the newest block of its Directory.
 func directoryHead(ctx context.Context, r *plumbing.Repository) (*branch.Ledger, branch.Block, error) {
 	l, err := RefreshedLedger(ctx, r)
 	if err != nil {
@@ -164,10 +164,10 @@ func directoryHead(ctx context.Context, r *plumbing.Repository) (*branch.Ledger,
 	return l, head, err
 }
 
-// ChangeDirectory makes a block of the Directory with changes. An administrator may sign all changes; in a
-// network other identities may sign changes of their own votes, candidacies and names. The block is sealed by
-// the owner, or by a delegate of the network. The error wraps ErrNotPermitted, or an error of package
-// directory.
+// ChangeDirectory adds a block with the requested changes to the Directory. An administrator may sign any
+// change. In a network, other identities may sign changes to their own votes, candidacies and names. The
+// block is sealed by the owner, or by a delegate of the network. The error wraps ErrNotPermitted, or an error
+// of package directory.
 func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryChange) (DirectoryChangeResult, error) {
 	var out DirectoryChangeResult
 	if len(req.Message) > object.MaxMessageBytes {
@@ -223,7 +223,8 @@ func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req DirectoryC
 	return out, err
 }
 
-// pendingDirectoryChanges returns pending transactions with changes on top of the Directory's head.
+// pendingDirectoryChanges converts changes to a pending batch on top of the Directory's head. It fails with
+// ErrNothing if they have no effect.
 func pendingDirectoryChanges(
 	ctx context.Context, l *branch.Ledger, head branch.Block, changes []directory.Change,
 ) (*branch.PendingBatch, error) {

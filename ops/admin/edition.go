@@ -13,9 +13,10 @@ import (
 	"aergo/repo/key"
 )
 
-// EditionAnnouncement returns the change of the Directory that announces the edition that this node's
-// candidate is ready for without being asked: the network's own, or the one that comes by itself. needed is
-// false if that was announced before, or the identity here is no candidate.
+// EditionAnnouncement returns the Directory change with which this node's candidate automatically announces
+// the edition that it is ready for: the network's current edition or the repository's automatic edition,
+// whichever is newer. needed is false if that edition has already been announced, or if the local identity is
+// not a candidate.
 func EditionAnnouncement(ctx context.Context, r *plumbing.Repository) (req DirectoryChange, needed bool, err error) {
 	l, err := RefreshedLedger(ctx, r)
 	if err != nil {
@@ -32,13 +33,14 @@ func EditionAnnouncement(ctx context.Context, r *plumbing.Repository) (req Direc
 	return editionChange(r, name, edition), true, nil
 }
 
-// editionChange returns the change by which the candidate of this repository publishes an edition.
+// editionChange returns the change with which this node's candidate announces that it is ready for an
+// edition.
 func editionChange(r *plumbing.Repository, name string, edition uint64) DirectoryChange {
 	return DirectoryChange{As: r.Config().Owner, Message: "Edition", Changes: []directory.Change{directory.KnownEdition(name, edition)}}
 }
 
-// localCandidate returns the name of the candidate whose node this repository is. The error wraps
-// ErrNotPermitted if it is nobody's, or if the caller does not have the key.
+// localCandidate returns the name of the candidate who runs this node. The error wraps ErrNotPermitted if the
+// node's owner is not a candidate, or if the caller does not have the owner's key.
 func localCandidate(ctx context.Context, r *plumbing.Repository, d *directory.Directory) (string, error) {
 	s, err := r.Signer(ctx, r.Config().Owner)
 	if errors.Is(err, key.ErrNoKey) {
@@ -56,8 +58,9 @@ func localCandidate(ctx context.Context, r *plumbing.Repository, d *directory.Di
 	return who.Name, nil
 }
 
-// VoteForEdition is Upgrade in a network: it publishes, by calling govern, that the candidate of this node is
-// ready for the newest edition. The network goes over with the last vote.
+// VoteForEdition is the equivalent of Upgrade for a network. It calls govern to announce that this node's
+// candidate is ready for the newest edition. The network switches to that edition with the last required
+// vote.
 func VoteForEdition(
 	ctx context.Context, r *plumbing.Repository, req UpgradeRequest, govern func(
 		context.Context, DirectoryChange,

@@ -37,7 +37,8 @@ type SealedHeader struct {
 	Seal   []byte
 }
 
-// StoreEvidence stores verified evidence against a delegate, unless some is stored already.
+// StoreEvidence stores verified evidence against a delegate, unless evidence against that delegate is already
+// stored.
 func StoreEvidence(_ context.Context, r *plumbing.Repository, delegate key.Public, e consensus.Evidence) error {
 	name := path.Join(evidenceFolder, fmt.Sprintf("%x", delegate[:]))
 	if _, err := r.FS.Stat(name); !errors.Is(err, os.ErrNotExist) {
@@ -49,7 +50,7 @@ func StoreEvidence(_ context.Context, r *plumbing.Repository, delegate key.Publi
 	return durable.Replace(r.FS, name, consensus.EncodeEvidence(e), 0o644)
 }
 
-// Evidence returns the stored evidence against delegates, by their keys, after verifying it again.
+// Evidence verifies and returns the stored evidence against delegates, sorted by key.
 func Evidence(ctx context.Context, r *plumbing.Repository) ([]Contradiction, error) {
 	l, err := RefreshedLedger(ctx, r)
 	if err != nil {
@@ -68,7 +69,7 @@ func Evidence(ctx context.Context, r *plumbing.Repository) ([]Contradiction, err
 	}
 	var all []Contradiction
 	for _, f := range files {
-		if strings.Trim(f.Name(), "0123456789abcdef") != "" { // another program has left it there
+		if strings.Trim(f.Name(), "0123456789abcdef") != "" { // skip files of other programs
 			continue
 		}
 		data, err := plumbing.ReadFile(r.FS, path.Join(evidenceFolder, f.Name()), 1<<20)

@@ -8,9 +8,9 @@ import (
 	"aergo/ops/plumbing"
 )
 
-// fenceRevokedSealers completes a change of the Directory in a shared folder. If it takes the right to seal
-// from somebody, every branch gets an empty block that cites the new Directory, so that no later block there
-// can cite an older one.
+// fenceRevokedSealers completes a change to the Directory in a shared folder. If the change revokes an
+// identity's right to seal, every branch gets an empty block that cites the new Directory, so that no later
+// block on the branch can cite an older Directory.
 func fenceRevokedSealers(ctx context.Context, c *plumbing.Change, owner branch.Signer) error {
 	r := c.Repo
 	if !c.Config.Shared {

@@ -11,20 +11,22 @@ import (
 	"aergo/repo/object"
 )
 
-// Contracts in a clone know people by the names of the repository that it came from. To let them learn of
-// people who are added later, a fetch from there makes the clone's Directory absorb the newest block of the
-// source's.
+// Contracts in a clone identify people by their names in the source repository. People may be added there
+// after the clone was made. A fetch from the source therefore adds a block to the clone's Directory that
+// takes in the newest block of the source's Directory.
 
-// CanFollow reports whether the Directory of a ledger might follow the block that a remote shows as the
-// newest of its own. Follow can tell once the block is here.
+// CanFollow reports whether [Follow] might take shown into the ledger's Directory. shown is the newest
+// Directory block that a remote advertises. Only Follow can decide for certain, once the block has been
+// fetched.
 func CanFollow(l *branch.Ledger, shown object.Hash) bool {
 	d := l.Directory
 	return editions.Of(l.Edition).FollowsUpstream && d.Network() == nil && d.Upstream != nil && d.Source().ID != shown
 }
 
-// Follow brings the Directory up to a block that a change has received and checked. It does nothing if that
-// block is of another repository than the clone's source, if it gives contracts nothing new, or if the caller
-// cannot make blocks here.
+// Follow adds a block to a clone's Directory that takes in shown, a block of the source repository's
+// Directory, so that contracts know the people added there. c must have received and validated shown. Follow
+// does nothing if the block is not from the clone's source, if it changes nothing that contracts can see, or
+// if the caller cannot seal blocks in this repository.
 func Follow(ctx context.Context, c *plumbing.Change, shown object.Hash) error {
 	r, l := c.Repo, c.Ledger
 	source, err := r.Directories.At(ctx, c.Writer, shown)
@@ -41,7 +43,7 @@ func Follow(ctx context.Context, c *plumbing.Change, shown object.Hash) error {
 		}
 	}
 	head, known, newest := blocks[0], blocks[1], blocks[2]
-	if newest.TimeMillis <= known.TimeMillis { // a backup, or a node that is behind
+	if newest.TimeMillis <= known.TimeMillis { // the remote is a backup or a lagging node
 		return nil
 	}
 

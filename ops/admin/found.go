@@ -15,22 +15,22 @@ import (
 	"aergo/repo/object"
 )
 
-// ErrBadTicket says that a ticket cannot be read.
+// ErrBadTicket is returned for a ticket that cannot be parsed.
 var ErrBadTicket = problem.New("repo.bad-ticket", "invalid delegate ticket")
 
-// Ticket is the application of a future delegate to the founder of a network. Nothing in it is secret.
+// Ticket holds the details that a future delegate gives to the founder of a network. Nothing in it is secret.
 type Ticket struct {
 	Name    string
 	Key     key.Public
 	Anchor  object.Hash // anchor of the key's first hash chain
 	Address string      // address of the delegate's daemon: aergo://PEER@HOST:PORT/REPOSITORY
-	More    []string    // its other addresses
+	More    []string    // the daemon's other addresses
 }
 
 // Addresses returns all addresses of the delegate's daemon.
 func (t Ticket) Addresses() []string { return append([]string{t.Address}, t.More...) }
 
-// String returns the ticket in one word, for ParseTicket.
+// String returns the ticket as a single word, which ParseTicket accepts.
 func (t Ticket) String() string {
 	return strings.Join(append([]string{t.Name, hex.EncodeToString(t.Key[:]), hex.EncodeToString(t.Anchor[:])}, t.Addresses()...), ",")
 }
@@ -55,7 +55,8 @@ func ParseTicket(s string) (Ticket, error) {
 	return t, nil
 }
 
-// TicketOf returns the ticket of a key for the networks of this repository's lineage.
+// TicketOf returns the ticket of a key, valid for any network that is founded from this repository or its
+// clones.
 func TicketOf(ctx context.Context, r *plumbing.Repository, name string, signer consensus.Signer, address string) (Ticket, error) {
 	d, err := CurrentDirectory(ctx, r)
 	if err != nil {
@@ -64,8 +65,8 @@ func TicketOf(ctx context.Context, r *plumbing.Repository, name string, signer c
 	return NewTicket(d.Lineage, name, signer, address), nil
 }
 
-// NewTicket returns the ticket of a key for the networks of a lineage. With a zero lineage it is for any
-// network.
+// NewTicket returns the ticket of a key for the networks of a lineage, which is the identifier that a
+// repository shares with its clones. If lineage is zero, the ticket is valid for any network.
 func NewTicket(lineage object.Hash, name string, signer consensus.Signer, address string) Ticket {
 	return Ticket{Name: name, Key: signer.Public(), Anchor: hashchain.AnchorOf(signer, lineage, 0), Address: address}
 }
@@ -96,7 +97,7 @@ func (req FoundRequest) Change(owner directory.Identity) DirectoryChange {
 	for _, t := range req.Delegates {
 		changes = append(changes,
 			directory.Change{Add: &directory.Identity{Name: t.Name, Kind: directory.Server, Key: directory.Key(t.Key), Addresses: t.Addresses()}},
-			// Without the right to read a delegate could neither copy the repository nor change its own vote.
+			// Without read access a delegate could neither copy the repository nor change its own vote.
 			directory.Change{Grant: &directory.Grant{Subject: t.Name, Pattern: "*", May: directory.Read}},
 			directory.Change{Allot: &directory.Allotment{Name: t.Name, Amount: req.Tokens}},
 			directory.Change{Candidate: &directory.Candidate{Name: t.Name, Anchor: t.Anchor}},

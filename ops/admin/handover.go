@@ -15,10 +15,10 @@ import (
 	"aergo/repo/store"
 )
 
-// HandOver signs the pending transactions of the checked out branch, as Commit does, and submits them to the
+// HandOver signs the pending transactions of the checked-out branch, as Commit does, and submits them to the
 // repository's delegates. It returns the receipt and the number of transactions, and leaves nothing pending.
-// If an earlier call was interrupted after its submission, the same batch is not signed again. The errors are
-// those of Commit and Submit.
+// If an earlier call was interrupted after its submission, that submission is reused. HandOver returns the
+// same errors as Commit and Submit.
 func HandOver(ctx context.Context, r *plumbing.Repository, req edit.CommitRequest) (mempool.SubmitResult, uint64, error) {
 	b, err := r.CurrentBranch(ctx)
 	if err != nil {
@@ -46,8 +46,8 @@ func HandOver(ctx context.Context, r *plumbing.Repository, req edit.CommitReques
 	})
 }
 
-// signPending signs pending transactions for a branch. It returns the submission of an earlier call if that
-// has the same transactions.
+// signPending signs the pending transactions of a branch. If the mempool already has the author's submission
+// of the same transactions, it returns that submission instead.
 func signPending(
 	ctx context.Context, r *plumbing.Repository, b ref.Branch, p *branch.PendingBatch, req edit.CommitRequest,
 ) (mempool.Submission, error) {
@@ -74,7 +74,7 @@ func signPending(
 	}
 	batch, err := l.SignPending(scratch, p, branch.CommitRequest{
 		Head: head, Author: author, Message: req.Message, Authored: authored, Now: now, Offer: req.Offer,
-	}, object.Hash{}) // merges take it to other branches
+	}, object.Hash{}) // no branch, as merges may carry the batch elsewhere
 	if err != nil {
 		return mempool.Submission{}, err
 	}

@@ -12,8 +12,8 @@ import (
 	"aergo/repo/store"
 )
 
-// branchMarker puts empty blocks on branches, by which they go over to the edition and the Directory of a
-// ledger.
+// branchMarker appends an empty block to each given branch, so that the branch's head has the edition and
+// cites the Directory of a ledger.
 type branchMarker struct {
 	change *plumbing.Change
 	owner  branch.Signer
@@ -21,8 +21,8 @@ type branchMarker struct {
 	to     store.Writer
 }
 
-// appendEmptyBlock puts an empty block on a branch, and what is pending behind it. What no longer applies
-// stays as it is.
+// appendEmptyBlock appends an empty block to a branch, and rebases the branch's pending transactions onto it.
+// If they no longer apply, they are left unchanged.
 func (m *branchMarker) appendEmptyBlock(ctx context.Context, b ref.Branch) error {
 	r := m.change.Repo
 	head, err := m.ledger.Block(ctx, b.Head)

@@ -62,8 +62,8 @@ func ProtocolOf(ctx context.Context, l *branch.Ledger, d *directory.Directory) (
 	return epoch.FoundingProtocol(founded, at.TimeMillis)
 }
 
-// SealAs makes another identity of the keyring the sealer of new blocks. A copy of a repository needs that to
-// become the node of another delegate.
+// SealAs makes the named identity in the keyring the sealer of new blocks. This turns a copy of a repository
+// into the node of another delegate.
 func SealAs(ctx context.Context, r *plumbing.Repository, name string) error {
 	if _, err := r.Signer(ctx, name); err != nil {
 		return err
@@ -82,8 +82,8 @@ func SealAs(ctx context.Context, r *plumbing.Repository, name string) error {
 // Sealer returns the name of the identity that seals new blocks.
 func Sealer(r *plumbing.Repository) string { return r.Config().Owner }
 
-// ThisDelegate returns the identity that makes blocks here if it is elected. The error wraps key.ErrNoKey if
-// its key is not in the keyring.
+// ThisDelegate returns the identity that makes this node's blocks if it is elected. The error wraps
+// key.ErrNoKey if its key is not in the keyring.
 func ThisDelegate(ctx context.Context, r *plumbing.Repository) (branch.Signer, error) {
 	return r.Signer(ctx, r.Config().Owner)
 }

@@ -18,19 +18,19 @@ import (
 type NetworkInfo struct {
 	Settings directory.Network
 	Genesis  object.Hash // block of the Directory that founds the network
-	Trust    object.Hash // of the founding delegates, with which proofs are checked
+	Trust    object.Hash // hash of the founding delegates, for checking proofs
 	Branches []NetworkBranch
-	Notices  []string              // about amendments and the governing contract: see governance.Charter
-	Changes  []directory.Amendment // that are open, or adopted and not in force yet
+	Notices  []string              // messages about amendments and the governor; see governance.Charter
+	Changes  []directory.Amendment // amendments that are open, or adopted but not yet in force
 
-	Joining bool   // a node runs here, and waits for a snapshot of another node
-	Failure string // the error by which the node here has ended a moment ago; empty if there is none
+	Joining bool   // the local node is waiting for another node's snapshot
+	Failure string // the error that recently stopped the local node, if any
 
 	// Only a running node knows the fields below.
 
 	Running   bool
-	Self      string    // identity that makes blocks here
-	Seated    bool      // this identity is a delegate
+	Self      string    // identity that makes this node's blocks
+	Seated    bool      // Self is a delegate
 	Slot      uint64    // present slot
 	SlotBegan time.Time // time at which the slot began
 	Round     uint64
@@ -38,19 +38,19 @@ type NetworkInfo struct {
 	Height    uint64 // height of the newest accepted block
 	Final     uint64 // height of the newest final block
 	Rests     bool   // no blocks are made, since there is nothing to do
-	Waits     bool   // too few delegates are connected to make blocks final
+	Waits     bool   // too few delegates are connected to finalize blocks
 	Handover  bool   // other delegates are about to take over
 	Delegates []NetworkDelegate
 	Coming    []string // producers of the next slots, beginning with the present one
 	Peers     []NetworkPeer
 
-	Quorum          int    // delegates that it takes to make a block final; 0 for more than two thirds
-	Reorganisations uint64 // times at which accepted changes were left for another fork, since the node started
+	Quorum          int    // delegates needed to finalize a block; 0 for more than two thirds
+	Reorganisations uint64 // switches to another fork that abandoned changes, since the node started
 	Queue           NetworkQueue
 
-	Behind    uint64        // blocks that are final at other delegates, and not here
-	BehindFor time.Duration // since the node has learned of a final block that it still lacks
-	Producers []string      // to whom the governing contract gives the next block of the default branch; nil for all
+	Behind    uint64        // blocks that are final at other delegates but not locally
+	BehindFor time.Duration // time since the node learned of a final block that it still lacks
+	Producers []string      // the governor's choice for the default branch's next block; nil for all
 
 	Election *NetworkElection `json:",omitempty"` // nil unless the network counts terms for a governor
 
@@ -60,31 +60,32 @@ type NetworkInfo struct {
 	Writers int `json:",omitempty"`
 }
 
-// NetworkElection describes the current term of a network that counts terms for a governor.
+// NetworkElection describes the current term, the period for which delegates are elected. It applies to a
+// network that counts terms for a governing contract (the governor).
 type NetworkElection struct {
 	IsRanked bool   // the governor ranks the candidates; otherwise the Directory's votes do
-	Seats    int    // to fill in this term
+	Seats    int    // number of seats to fill in this term
 	End      uint64 // last slot of the term, or its last height
 	BySlot   bool   // End is a slot
 }
 
-// NetworkQueue is what waits at a node to become final.
+// NetworkQueue describes the work that is waiting at a node to become final.
 type NetworkQueue struct {
-	Transactions uint64        // that this node has accepted
+	Transactions uint64        // transactions that this node has accepted
 	Relayed      uint64        // transactions that other nodes have accepted, and that may need a block
 	Changes      int           // pushes, merges and changes of the Directory
 	Unsettled    bool          // an accepted block with changes is not final
-	Stalled      time.Duration // for which work has waited, with enough delegates there, and nothing has become final
+	Stalled      time.Duration // how long nothing has become final despite waiting work and a quorum
 
-	Limit uint64  // of Transactions, at which submissions are asked to wait; 0 while all are
-	Rate  float64 // at which Transactions have lately become final, a second
-	Busy  bool    // a submission was asked to wait a moment ago, since the limit was reached
+	Limit uint64  // queue length at which submissions must wait; 0 if all or none must
+	Rate  float64 // recent rate of finalized Transactions per second
+	Busy  bool    // a submission recently had to wait because of Limit
 }
 
 // NetworkBranch has the accepted and the final head of a branch.
 type NetworkBranch struct {
 	Name           ref.Name
-	Accepted       object.Hash // may still lose against another block
+	Accepted       object.Hash // may still be replaced by a competing block
 	AcceptedHeight uint64
 	Final          object.Hash // can never be undone
 	FinalHeight    uint64
@@ -94,17 +95,17 @@ type NetworkBranch struct {
 type NetworkDelegate struct {
 	Name     string // identity; empty if the Directory no longer has it
 	Key      directory.Key
-	Sits     bool   // is a delegate
+	Sits     bool   // is currently a delegate
 	Comes    bool   // becomes a delegate at the end of the handover
-	Weight   uint64 // stake of all votes for it
-	Lost     uint64 // slots missed since it has become a delegate, and all were there once
-	Missed   uint64 // newest slots missed in a row
-	Excluded uint64 // first round in which it has turns again; 0 if it has turns
+	Weight   uint64 // total stake of the votes for it
+	Lost     uint64 // slots missed since it became a delegate and all delegates were first present
+	Missed   uint64 // consecutive slots missed most recently
+	Excluded uint64 // first round in which it has slots again; 0 if it is not excluded
 	Resigned bool
 	Jailed   bool // convicted by evidence
 	Awaited  bool // the node has never been in touch with it
-	Replaced bool // the identity has another key now, so its node does not vote with this one
-	Rank     int  `json:",omitempty"` // in the governor's ranking, from 1; 0 if that does not name it
+	Replaced bool // the identity has a new key, so its node does not vote with Key
+	Rank     int  `json:",omitempty"` // position in the governor's ranking, from 1; 0 if unranked
 }
 
 // Label returns the name, or the first digits of the key if there is none.
@@ -121,8 +122,8 @@ type NetworkPeer struct {
 	Address   string
 	Connected bool
 	RoundTrip time.Duration // 0 if unknown
-	ID        string        // of its daemon
-	Lags      bool          // it is connected, and has long lacked changes that are final here
+	ID        string        // ID of its daemon
+	Lags      bool          // connected, but has long lacked changes that are final locally
 }
 
 // Ready reports whether the node is connected to enough delegates to make blocks final.
@@ -131,28 +132,28 @@ func (n NetworkInfo) Ready() bool {
 	return n.Running && there >= needed
 }
 
-// Presence counts the delegates that the node reaches, all of them, and those that it takes to make a block
-// final.
-func (n NetworkInfo) Presence() (there, seats, needed int) {
+// Presence returns the number of delegates that the node reaches, the total number of delegates, and the
+// number needed to finalize a block.
+func (n NetworkInfo) Presence() (reachable, seats, needed int) {
 	for _, d := range n.Delegates {
 		if d.Sits {
 			seats++
 		}
 		if d.Sits && n.Reaches(d) {
-			there++
+			reachable++
 		}
 	}
-	return there, seats, cmp.Or(n.Quorum, 2*seats/3+1)
+	return reachable, seats, cmp.Or(n.Quorum, 2*seats/3+1)
 }
 
-// Reaches reports whether the node is that of a delegate, or is connected to one of its nodes.
+// Reaches reports whether the node belongs to delegate d, or is connected to one of d's nodes.
 func (n NetworkInfo) Reaches(d NetworkDelegate) bool {
 	connected := func(p NetworkPeer) bool { return p.Connected && p.Name == d.Name }
 	return d.Name != "" && !d.Replaced && (d.Name == n.Self || slices.ContainsFunc(n.Peers, connected))
 }
 
-// Network returns the state of the repository's network as far as the repository's files have it. A daemon
-// with a node of the network knows more. The error wraps directory.ErrNoNetwork if the owner runs the
+// Network returns the state of the repository's network that is recorded in the repository's files. A daemon
+// that runs a node of the network knows more. The error wraps directory.ErrNoNetwork if the owner runs the
 // repository alone.
 func Network(ctx context.Context, r *plumbing.Repository) (NetworkInfo, error) {
 	var out NetworkInfo
@@ -198,7 +199,8 @@ func Network(ctx context.Context, r *plumbing.Repository) (NetworkInfo, error) {
 	return out, nil
 }
 
-// charterNotices returns those of the charter after the last final block.
+// charterNotices returns the warnings about the network's governance as of the last final block, such as that
+// the governing contract does not answer; see [governance.Charter].
 func charterNotices(ctx context.Context, r *plumbing.Repository, d *directory.Directory) ([]string, error) {
 	if !d.MayBeGoverned() {
 		return nil, nil

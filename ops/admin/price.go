@@ -11,8 +11,8 @@ import (
 
 // PriceRequest asks for the fee of a batch.
 type PriceRequest struct {
-	// Signed is the batch, as SubmitRequest.Hold returns it. If it is nil, the batch is the one that Commit
-	// would sign for the uncommitted changes.
+	// Signed is the signed batch, as returned by a submission with SubmitRequest.Hold set. If it is nil,
+	// Price uses the batch that Commit would sign for the uncommitted changes.
 	Signed *mempool.Submission `json:",omitempty"`
 	Commit edit.CommitRequest
 }

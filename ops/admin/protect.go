@@ -11,8 +11,9 @@ import (
 	"aergo/repo/store"
 )
 
-// CheckRules fails with directory.ErrBadChange if a signed change protects a branch that has moved since. A
-// delegate has to know that of each change beforehand, or one of them would spoil the block of all.
+// CheckRules fails with directory.ErrBadChange if a signed change protects a branch that has moved since the
+// change was signed. A delegate must check each change beforehand, because one such change would invalidate
+// the whole block.
 func CheckRules(ctx context.Context, r *plumbing.Repository, a *branch.AcceptedBatch) error {
 	protects := func(c *object.Chunk) bool { return slices.Contains(c.Names, directory.TableProtections) }
 	if !slices.ContainsFunc(a.Chunks, protects) {
@@ -25,7 +26,7 @@ func CheckRules(ctx context.Context, r *plumbing.Repository, a *branch.AcceptedB
 	}
 	after, err := previewDirectory(ctx, r, l, a)
 	if err != nil {
-		return plumbing.Ignore(err, directory.ErrInvalid) // which the ledger refuses
+		return plumbing.Ignore(err, directory.ErrInvalid) // the ledger will refuse an invalid change
 	}
 	return r.CheckNewRules(ctx, l.ProtectionChecker(), l.Directory, after.Protections())
 }

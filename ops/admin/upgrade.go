@@ -20,20 +20,20 @@ import (
 
 // UpgradeRequest has the settings of an upgrade.
 type UpgradeRequest struct {
-	DryRun bool // say what would happen, and change nothing
+	DryRun bool // report the effects without changing anything
 }
 
 // UpgradeResult describes an upgrade, or a vote for one.
 type UpgradeResult struct {
 	From, To uint64 // editions
 	DryRun   bool
-	Already  bool       // the repository was of the edition before, or the vote had been given
-	Branches []ref.Name // that have got a block of the edition
-	Remotes  []ref.Name // which take no pushes from here unless they are upgraded, too
+	Already  bool       // the repository already had the edition, or the vote was already cast
+	Branches []ref.Name // branches that got a block of the new edition
+	Remotes  []ref.Name // remotes that will refuse pushes until they are upgraded too
 
 	Network bool     // delegates run the repository
-	Voter   string   // the candidate whose vote it is; empty if the network needs none
-	Missing []string // candidates whose votes are missing besides
+	Voter   string   // the candidate who voted; empty if no vote is needed
+	Missing []string // other candidates who have not voted yet
 }
 
 // upgradeDeniedError reports that the caller is not allowed to upgrade the repository.
@@ -44,12 +44,13 @@ type upgradeDeniedError struct {
 
 func (e upgradeDeniedError) Unwrap() error { return e.error }
 
-// Hint says who has to type what.
+// Hint says who has to run which command.
 func (e upgradeDeniedError) Hint() string { return e.hint }
 
-// Upgrade brings a repository to the newest edition, in one operation that an undo takes back. Branches get
-// an empty block of that edition, by which clones learn of it, and what is pending is executed again. It
-// takes the owner's key: the error wraps ErrNotPermitted without it. For a network see VoteForEdition.
+// Upgrade moves a repository to the newest edition, in a single operation that can be undone. Branches get an
+// empty block of that edition, from which clones learn of the upgrade, and pending transactions are executed
+// again. Upgrade requires the owner's key; without it the error wraps ErrNotPermitted. For a network, see
+// VoteForEdition.
 func Upgrade(ctx context.Context, r *plumbing.Repository, req UpgradeRequest) (UpgradeResult, error) {
 	if err := r.RefreshConfig(); err != nil {
 		return UpgradeResult{}, err
@@ -99,7 +100,7 @@ func upgrade(ctx context.Context, c *plumbing.Change, req UpgradeRequest) (Upgra
 	}
 
 	next.Edition, out.Remotes = out.To, slices.Sorted(maps.Keys(next.Remotes))
-	if !r.IsFiltered() { // which makes no blocks, and has nothing pending
+	if !r.IsFiltered() { // a filtered clone has no blocks to make and nothing pending
 		u := upgradeJob{branchMarker{change: c, owner: owner}}
 		if out.Branches, err = u.run(ctx, next, req.DryRun); err != nil {
 			return UpgradeResult{}, err
@@ -113,9 +114,9 @@ func upgrade(ctx context.Context, c *plumbing.Change, req UpgradeRequest) (Upgra
 	return out, nil
 }
 
-// checkReservedTables refuses a branch with a table that passes for one of a built-in contract. Before there
-// were any, any writer could make such a table, whose rows the contract and other ledgers would believe from
-// now on.
+// checkReservedTables fails if a branch has a table whose name is reserved for a built-in contract. In
+// editions without built-in contracts any writer could create such a table, and after the upgrade the
+// contract and other ledgers would trust its rows.
 func checkReservedTables(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) error {
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil || r.IsFiltered() {
@@ -148,7 +149,8 @@ func checkReservedTables(ctx context.Context, r *plumbing.Repository, l *branch.
 // upgradeJob brings the branches of a repository to the edition of a ledger.
 type upgradeJob struct{ branchMarker }
 
-// run returns the branches that get a block. next is the configuration after the upgrade.
+// run upgrades the branches, and returns the names of the branches that get a new block. next is the
+// configuration after the upgrade.
 func (u *upgradeJob) run(ctx context.Context, next plumbing.Config, dry bool) (marked []ref.Name, err error) {
 	r := u.change.Repo
 	if u.ledger, err = r.WithOptions(r.Opts, next).Ledger(ctx); err != nil {
@@ -167,7 +169,7 @@ func (u *upgradeJob) run(ctx context.Context, next plumbing.Config, dry bool) (m
 		return nil, err
 	}
 	for _, b := range branches {
-		if b.Name == plumbing.ProposalsBranch { // it takes no block but those of aergo proposals
+		if b.Name == plumbing.ProposalsBranch { // this branch accepts only the blocks of aergo proposals
 			continue
 		}
 		stays, err := u.keepAtHead(ctx, b)
@@ -181,12 +183,12 @@ func (u *upgradeJob) run(ctx context.Context, next plumbing.Config, dry bool) (m
 	return marked, nil
 }
 
-// keepAtHead leaves a branch at its head if it has nothing of its own, and executes what is pending there
-// again. With a block, a branch that is merged would no longer be, and that of a clone could never again just
-// move forward to its remote's.
+// keepAtHead reports whether a branch can be upgraded without a new block, because it has no commits of its
+// own. If so, it executes the branch's pending transactions again. A new block would make a merged branch
+// unmerged, and would prevent a clone's branch from ever fast-forwarding to the remote's branch.
 func (u *upgradeJob) keepAtHead(ctx context.Context, b ref.Branch) (bool, error) {
 	r := u.change.Repo
-	if held, err := u.isHeldElsewhere(ctx, b); err != nil || !held {
+	if held, err := u.isContainedElsewhere(ctx, b); err != nil || !held {
 		return false, err
 	}
 	contents, err := r.LoadPending(ctx, b)
@@ -194,12 +196,12 @@ func (u *upgradeJob) keepAtHead(ctx context.Context, b ref.Branch) (bool, error)
 		return true, err
 	}
 	err = edit.MoveBranch(ctx, u.change, u.ledger, u.to, b, b)
-	return err == nil, plumbing.Ignore(err, branch.ErrStale) // a new head voids what was executed of it
+	return err == nil, plumbing.Ignore(err, branch.ErrStale) // a stale pool needs a new head, which voids its results
 }
 
-// isHeldElsewhere reports whether the default branch has the head of another branch, or, in a clone, the
-// branch of that name at a remote has it.
-func (u *upgradeJob) isHeldElsewhere(ctx context.Context, b ref.Branch) (bool, error) {
+// isContainedElsewhere reports whether the head of b is in the history of the default branch (if b is not
+// that branch) or, in a clone, of a remote's branch with the same name.
+func (u *upgradeJob) isContainedElsewhere(ctx context.Context, b ref.Branch) (bool, error) {
 	r := u.change.Repo
 	var heads []object.Hash
 	if b.Name != plumbing.DefaultBranch {

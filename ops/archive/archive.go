@@ -32,11 +32,11 @@ import (
 )
 
 var (
-	// ErrIncomplete says that a file is not an archive, or only the beginning of one.
+	// ErrIncomplete is returned for a file that is not an archive, or is a truncated archive.
 	ErrIncomplete = problem.New("archive.incomplete", "not a complete backup or bundle")
-	// ErrDamaged says that a file of an archive is not what the manifest says.
+	// ErrDamaged is returned if a file in an archive does not match the manifest.
 	ErrDamaged = problem.New("archive.damaged", "damaged archive")
-	// ErrTaken says that writing an archive would overwrite something else.
+	// ErrTaken is returned if writing an archive would overwrite a file that is not an archive.
 	ErrTaken = problem.New("archive.taken", "a different file already exists there")
 )
 
@@ -50,13 +50,13 @@ const (
 // Backup is the kind of an archive that holds all files of a repository.
 const Backup = "backup"
 
-// Manifest says what is in an archive.
+// Manifest lists the contents of an archive.
 type Manifest struct {
 	Version int       `json:"version"`
-	Kind    string    `json:"kind"` // what it is for: a backup or a bundle
+	Kind    string    `json:"kind"` // backup or bundle
 	Made    time.Time `json:"made"`
 	Files   []Entry   `json:"files"`
-	IsNode  bool      `json:"node,omitempty"` // it holds a node of a network; earlier releases do not say so
+	IsNode  bool      `json:"node,omitempty"` // the archive is of a network node; unset by earlier releases
 }
 
 // Entry is a file of the repository.
@@ -64,7 +64,7 @@ type Entry struct {
 	Name   string `json:"name"`
 	Bytes  int64  `json:"bytes"`
 	SHA256 string `json:"sha256"`
-	Beside string `json:"beside,omitempty"` // where it lies, from the archive's folder; empty if it is in the archive
+	Beside string `json:"beside,omitempty"` // path from the archive's folder; empty if inside the archive
 }
 
 // Writer writes an archive.
@@ -76,11 +76,11 @@ type Writer struct {
 	manifest Manifest
 }
 
-// partSuffix ends the name of an archive that is being written.
+// partSuffix is appended to the name of an archive while it is being written.
 const partSuffix = ".part"
 
-// Create begins an archive. It gets its name when it is complete, and takes the place of an earlier archive,
-// but of nothing else.
+// Create starts writing an archive, which gets its final name once it is complete. It replaces an earlier
+// archive of that name, but no other kind of file.
 func Create(fs billy.Filesystem, name, kind string, made time.Time) (*Writer, error) {
 	if err := checkReplaceable(fs, name); err != nil {
 		return nil, err
@@ -95,7 +95,7 @@ func Create(fs billy.Filesystem, name, kind string, made time.Time) (*Writer, er
 	}, nil
 }
 
-// checkReplaceable fails with ErrTaken if there is anything but an archive, or an empty file.
+// checkReplaceable fails with ErrTaken if name exists and is neither an archive nor an empty file.
 func checkReplaceable(fs billy.Filesystem, name string) error {
 	info, err := fs.Stat(name)
 	if errors.Is(err, os.ErrNotExist) {
@@ -104,7 +104,7 @@ func checkReplaceable(fs billy.Filesystem, name string) error {
 	if err != nil {
 		return err
 	}
-	if !info.Mode().IsRegular() { // a device, say, which only looks like a file
+	if !info.Mode().IsRegular() { // for example, a device
 		return fmt.Errorf("%s: %w", name, ErrTaken)
 	}
 	if info.Size() == 0 {
@@ -135,7 +135,7 @@ func (w *Writer) Add(name string, from io.Reader, sizeBytes int64) error {
 	return nil
 }
 
-// WriteSharedFile writes a file that archives refer to, durably.
+// WriteSharedFile durably writes a file that is stored outside the archives that refer to it.
 func WriteSharedFile(fs billy.Filesystem, name string, from io.Reader, sizeBytes int64) (Entry, error) {
 	f, err := fs.OpenFile(name+partSuffix, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
@@ -152,10 +152,10 @@ func WriteSharedFile(fs billy.Filesystem, name string, from io.Reader, sizeBytes
 // MarkAsNode sets Manifest.IsNode.
 func (w *Writer) MarkAsNode() { w.manifest.IsNode = true }
 
-// AddReference names a file that lies beside the archive.
+// AddReference adds to the manifest a file that is stored outside the archive.
 func (w *Writer) AddReference(e Entry) { w.manifest.Files = append(w.manifest.Files, e) }
 
-// Close completes the archive, durably.
+// Close writes the manifest, syncs the archive and gives it its final name.
 func (w *Writer) Close() error {
 	data, err := json.Marshal(w.manifest)
 	if err != nil {
@@ -176,7 +176,7 @@ func (w *Writer) Abort() error { return errors.Join(w.file.Close(), w.fs.Remove(
 
 func hexSum(sum hash.Hash) string { return hex.EncodeToString(sum.Sum(nil)) }
 
-// Open returns the folder that an archive holds.
+// Open opens an archive as a read-only Folder.
 func Open(fs billy.Filesystem, name string) (*Folder, error) {
 	f, err := fs.Open(name)
 	if err != nil {
@@ -228,8 +228,8 @@ func Open(fs billy.Filesystem, name string) (*Folder, error) {
 	return out, nil
 }
 
-// Copy hands a file of the archive to a writer, and fails with ErrDamaged if it is not what the manifest
-// says.
+// Copy writes a file of the archive to a writer. It fails with ErrDamaged if the file does not match the
+// manifest.
 func (f *Folder) Copy(to io.Writer, e Entry) error {
 	from, err := f.Open(e.Name)
 	if err != nil {

@@ -19,7 +19,8 @@ import (
 	"aergo/repo/object"
 )
 
-// write makes an archive with a ref inside and a pack beside it, and returns its bytes.
+// write creates an archive that contains a ref and refers to a pack in a separate shared file. It returns the
+// archive's bytes.
 func write(t *testing.T, folder billy.Filesystem, name, head string) []byte {
 	t.Helper()
 	pack, err := archive.WriteSharedFile(folder, "shared", strings.NewReader("objects"), 7)

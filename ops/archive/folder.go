@@ -15,10 +15,10 @@ import (
 	"aergo/internal/hint"
 )
 
-// Folder is the folder that an archive holds, as a file system that can only be read.
+// Folder presents the contents of an archive as a read-only file system.
 type Folder struct {
 	*archiveData
-	base string // the folder in the archive, without a slash at its end; empty for all of it
+	base string // subfolder within the archive, without a trailing slash; empty for the root
 }
 
 var _ billy.Filesystem = (*Folder)(nil)
@@ -176,7 +176,7 @@ func (i fileInfo) Mode() fs.FileMode {
 	return 0o444
 }
 
-// Filter returns the folder with no other files than those for which keep is true.
+// Filter returns a view of the folder with only the files for which keep returns true.
 func (f *Folder) Filter(keep func(name string) bool) *Folder {
 	out := *f.archiveData
 	out.files = map[string]fileLocation{}

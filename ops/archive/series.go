@@ -12,11 +12,11 @@ import (
 	"aergo/repo/durable"
 )
 
-// A series is a folder of archives with numbers as names, which share the packs beside them.
+// A series is a folder of numbered archives that share the packs stored next to them.
 
 const seriesSuffix = ".tar"
 
-// SeriesName returns the name of an archive of a series.
+// SeriesName returns the file name of archive number n in a series.
 func SeriesName(n uint64) string { return fmt.Sprintf("%08d%s", n, seriesSuffix) }
 
 // SeriesNumbers returns the numbers of the archives in a folder, ascending.
@@ -52,7 +52,7 @@ func OpenNewest(fs billy.Filesystem) (*Folder, error) {
 func OpenPath(path string) (*Folder, error) {
 	info, err := os.Stat(path)
 	if err != nil {
-		return nil, nil // for others to judge
+		return nil, nil // not an archive; the caller reports the bad path
 	}
 	if info.Mode().IsRegular() {
 		return Open(durable.Disk(filepath.Dir(path)), filepath.Base(path))

@@ -40,28 +40,29 @@ const Kind = archive.Backup
 
 // Result describes a backup.
 type Result struct {
-	Archive     string // its name
+	Archive     string // file name of the archive
 	Files       int
-	Bytes       int64 // of all of them
-	CopiedBytes int64 // of those that earlier backups in the folder did not have
-	Removed     int   // older backups
+	Bytes       int64 // total size of the files
+	CopiedBytes int64 // size of the files that earlier backups in the folder lacked
+	Removed     int   // number of older backups that were removed
 }
 
-// ToFile copies a repository into one file. Others wait only while its small files are copied.
+// ToFile backs up a repository to a single file. Writers are blocked only while its small files are copied.
 func ToFile(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, name string) (Result, error) {
 	c := backupJob{repo: r, fs: fs, out: Result{Archive: name}}
 	err := c.run(ctx)
 	return c.out, err
 }
 
-// ToFolder copies a repository into a folder beside earlier backups. It copies only the packs that those
-// lack, or that are damaged there. It removes the backups before the newest keep intact ones; 0 keeps all.
+// ToFolder adds a backup of a repository to a folder of earlier backups. It copies only the packs that are
+// missing or damaged there. keep is the number of intact backups to retain: ToFolder keeps that many of the
+// newest, and removes all older backups. If keep is 0, it removes none.
 func ToFolder(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, keep int) (Result, error) {
 	numbers, err := archive.SeriesNumbers(fs)
 	if err != nil {
 		return Result{}, err
 	}
-	c := backupJob{repo: r, fs: fs, shares: true, earlier: map[string]sharedPack{}, out: Result{Archive: archive.SeriesName(1)}}
+	c := backupJob{repo: r, fs: fs, sharesPacks: true, earlier: map[string]sharedPack{}, out: Result{Archive: archive.SeriesName(1)}}
 	for _, n := range numbers {
 		c.out.Archive = archive.SeriesName(n + 1)
 		before, err := archive.Open(fs, archive.SeriesName(n))
@@ -86,7 +87,7 @@ func ToFolder(ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, 
 	return c.out, err
 }
 
-// sharedPack is a pack that lies beside an earlier backup.
+// sharedPack is a pack that an earlier backup stores outside its archive.
 type sharedPack struct {
 	backup *archive.Folder
 	entry  archive.Entry
@@ -94,19 +95,20 @@ type sharedPack struct {
 
 // backupJob is a backup that is being made.
 type backupJob struct {
-	repo     *plumbing.Repository
-	fs       billy.Filesystem
-	to       *archive.Writer
-	shares   bool                  // packs lie beside the archive
-	earlier  map[string]sharedPack // by the names beside the archive
-	verifier archive.Verifier
-	fresh    []string // packs that have been copied
-	last     string   // the pack that may still grow
-	out      Result
-	progress plumbing.Progress // of copying the packs
+	repo        *plumbing.Repository
+	fs          billy.Filesystem
+	to          *archive.Writer
+	sharesPacks bool                  // packs are stored outside the archive
+	earlier     map[string]sharedPack // by their file names in the backup folder
+	verifier    archive.Verifier
+	copied      []string // packs that have been copied
+	lastPack    string   // the pack that may still grow
+	out         Result
+	progress    plumbing.Progress // progress of copying the packs
 }
 
-// openPack is a pack that is to be copied: what it holds stays, even if its name is removed meanwhile.
+// openPack is a pack that is to be copied. Because the file is open, its contents stay readable even if it is
+// deleted meanwhile.
 type openPack struct {
 	name  string
 	file  billy.File
@@ -143,8 +145,8 @@ func (j *backupJob) run(ctx context.Context) error {
 	return nil
 }
 
-// snapshot copies the small files and the pack that still grows while nobody changes them, and opens the
-// other packs.
+// snapshot locks the repository, and copies the small files and the pack that is still growing. It opens the
+// other packs and returns them, to be copied without the lock.
 func (j *backupJob) snapshot(ctx context.Context) (packs []openPack, err error) {
 	r := j.repo
 	unlock, err := r.Acquire(ctx)
@@ -154,11 +156,12 @@ func (j *backupJob) snapshot(ctx context.Context) (packs []openPack, err error) 
 			defer unlock()
 		}
 	}
-	if errors.Is(err, os.ErrPermission) { // so others cannot be kept from changing it meanwhile
+	if errors.Is(err, os.ErrPermission) { // without the lock, concurrent changes cannot be excluded
 		return nil, hint.With(err,
 			"a backup needs write access to the repository's folder; without it, make a copy with aergo clone REPOSITORY")
 	}
-	// On a disk that became read-only nobody changes them anyway, and its repositories should leave it.
+	// A disk that has become read-only needs no lock, since nothing can change, and its repositories are the
+	// ones that most need a backup.
 	if err = plumbing.Ignore(err, syscall.EROFS); err != nil {
 		return nil, err
 	}
@@ -201,11 +204,11 @@ func (j *backupJob) snapshot(ctx context.Context) (packs []openPack, err error) 
 		j.progress.Total += uint64(p.bytes)
 	}
 	last := packs[len(packs)-1]
-	j.last = last.name
+	j.lastPack = last.name
 	return packs[:len(packs)-1], errors.Join(j.copyPack(last), last.file.Close())
 }
 
-// fileSize returns the size of a file that has just been opened, and leaves it at its start.
+// fileSize returns the size of a newly opened file, and seeks back to its start.
 func fileSize(f billy.File) (sizeBytes int64, err error) {
 	if sizeBytes, err = f.Seek(0, io.SeekEnd); err == nil {
 		_, err = f.Seek(0, io.SeekStart)
@@ -219,8 +222,9 @@ type sourceFile struct {
 	file, name string
 }
 
-// listSources returns the files that belong in a backup. File contents come from one of the volumes, and are
-// restored into the repository's own folder, since the volumes belong to the original.
+// listSources returns the files that belong in a backup. The contents of stored files are read from one of
+// the volumes, the locations that hold copies of them. They are restored into the repository's own folder,
+// since the volumes belong to the original repository.
 func (j *backupJob) listSources(ctx context.Context) ([]sourceFile, error) {
 	r := j.repo
 	stored := crypt.Stored(r.FS)
@@ -275,7 +279,8 @@ func (j *backupJob) listSources(ctx context.Context) ([]sourceFile, error) {
 	return all, nil
 }
 
-// checkLargeValues fails if a volume lacks long values of tables: no repository is whole without them.
+// checkLargeValues fails if the storage volume at the location place lacks table values that are stored
+// outside their rows. Without them, a restored repository would be incomplete.
 func checkLargeValues(ctx context.Context, r *plumbing.Repository, held *blobstore.Volumes, place string) error {
 	if r.Config().Values != plumbing.InVolumes {
 		return nil
@@ -297,7 +302,7 @@ func (j *backupJob) addFile(name string, from io.Reader, sizeBytes int64) error 
 	return j.to.Add(name, from, sizeBytes)
 }
 
-// advance reports that so many more bytes of packs are in the backup.
+// advance reports the progress of another sizeBytes bytes of packs.
 func (j *backupJob) advance(sizeBytes int64) {
 	j.progress.Done += uint64(sizeBytes)
 	j.repo.Opts.Progress(j.progress)
@@ -311,8 +316,8 @@ func (c copyCounter) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// saltOf returns the random bytes at the start of a pack. Those of an encrypted pack are in its first nonce,
-// which changes when a new key rewrites the pack.
+// saltOf returns the random bytes at the start of a pack. For an encrypted pack it uses the first nonce,
+// which changes when the pack is rewritten with a new key.
 func (j *backupJob) saltOf(p openPack) ([]byte, error) {
 	salt, offset := make([]byte, 8), int64(12)
 	if j.repo.Cipher() != nil {
@@ -325,15 +330,15 @@ func (j *backupJob) saltOf(p openPack) ([]byte, error) {
 // copyPack copies a pack, unless an earlier backup has an intact copy. Replacing a damaged copy repairs the
 // earlier backups, too.
 func (j *backupJob) copyPack(p openPack) error {
-	if !j.shares {
-		j.fresh = append(j.fresh, p.name)
+	if !j.sharesPacks {
+		j.copied = append(j.copied, p.name)
 		return j.addFile(p.name, io.TeeReader(p.file, copyCounter{j}), p.bytes)
 	}
 	salt, err := j.saltOf(p)
 	if err != nil {
 		return fmt.Errorf("%s: %w", p.name, err)
 	}
-	// A pack only grows, so its number, its salt and its length say what is in it.
+	// A pack is append-only, so its number, salt and length identify its contents.
 	beside := fmt.Sprintf("%s-%s-%d", strings.TrimSuffix(p.name, path.Ext(p.name)), hex.EncodeToString(salt), p.bytes)
 	earlier, isShared := j.earlier[beside]
 	e := earlier.entry
@@ -341,7 +346,7 @@ func (j *backupJob) copyPack(p openPack) error {
 		if e, err = archive.WriteSharedFile(j.fs, beside, io.TeeReader(p.file, copyCounter{j}), p.bytes); err != nil {
 			return err
 		}
-		j.fresh = append(j.fresh, p.name)
+		j.copied = append(j.copied, p.name)
 		j.out.CopiedBytes += p.bytes
 	} else {
 		j.advance(p.bytes)
@@ -353,8 +358,8 @@ func (j *backupJob) copyPack(p openPack) error {
 	return nil
 }
 
-// verify reads the backup again, computes the hash of every object in the packs that were copied, and checks
-// that no object is missing.
+// verify reads the backup back, checks the hash of every object in the newly copied packs, and checks that no
+// object is missing.
 func (j *backupJob) verify(ctx context.Context) error {
 	all, err := archive.Open(j.fs, j.out.Archive)
 	if err != nil {
@@ -365,10 +370,10 @@ func (j *backupJob) verify(ctx context.Context) error {
 	}
 
 	for _, folder := range [...]string{plumbing.PacksFolder, plumbing.ContentsFolder} {
-		if !slices.ContainsFunc(j.fresh, func(name string) bool { return path.Dir(name) == folder }) {
+		if !slices.ContainsFunc(j.copied, func(name string) bool { return path.Dir(name) == folder }) {
 			continue
 		}
-		packs, err := all.Filter(func(name string) bool { return name == j.last || slices.Contains(j.fresh, name) }).Chroot(folder)
+		packs, err := all.Filter(func(name string) bool { return name == j.lastPack || slices.Contains(j.copied, name) }).Chroot(folder)
 		if err != nil {
 			return err
 		}
@@ -376,9 +381,10 @@ func (j *backupJob) verify(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		// A volume of contents can end with a write in progress, which the repository does not refer to yet.
+		// The packs that hold file contents may end with a write in progress, which the repository does not
+		// refer to yet.
 		if tornBytes > 0 && folder == plumbing.PacksFolder {
-			return &store.CorruptError{File: path.Base(j.last), Reason: fmt.Sprintf("the last %d bytes are an incomplete write", tornBytes)}
+			return &store.CorruptError{File: path.Base(j.lastPack), Reason: fmt.Sprintf("the last %d bytes are an incomplete write", tornBytes)}
 		}
 	}
 
@@ -388,7 +394,7 @@ func (j *backupJob) verify(ctx context.Context) error {
 	return nil
 }
 
-// checkObjects computes the hash of every object in a folder of packs.
+// checkObjects verifies the hash of every object in a folder of packs, and returns the size of any torn tail.
 func checkObjects(ctx context.Context, packs billy.Filesystem) (tornBytes int64, err error) {
 	disk, err := store.Open(packs, store.Options{ReadOnly: true})
 	if err != nil {
@@ -423,8 +429,8 @@ func listFiles(fs billy.Filesystem, folder string) ([]string, error) {
 	return out, nil
 }
 
-// isExcluded reports whether a file or a folder can be made again, belongs to a process, or must not be
-// copied.
+// isExcluded reports whether a file or folder is left out of backups, because it can be regenerated, belongs
+// to a running process, or must not be copied.
 func isExcluded(name string) bool {
 	switch name {
 	case "lock", "intake", "incoming", "erasing", "spool", "derived", "files", plumbing.VolumesFolder,

@@ -30,8 +30,8 @@ type BundleResult struct {
 	Bytes    int64
 }
 
-// Bundle writes branches and all tags on their history into one file, from which others clone, fetch and
-// pull. If no branch is named, it takes all.
+// Bundle writes branches, and all tags in their history, to a single file from which others can clone, fetch
+// and pull. If no branch is named, it includes all branches.
 func Bundle(
 	ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, name string, branches ...ref.Name,
 ) (BundleResult, error) {
@@ -39,11 +39,12 @@ func Bundle(
 }
 
 // BundleFor is like Bundle, but encrypts the bundle for recipients. The bundle of an encrypted repository is
-// always encrypted, for its recipients too. It gets a data key of its own, which opens nothing else.
+// always encrypted, and the repository's recipients can open it too. The bundle gets its own data key, which
+// decrypts nothing else.
 func BundleFor(
 	ctx context.Context, r *plumbing.Repository, fs billy.Filesystem, name string, recipients []string, branches ...ref.Name,
 ) (out BundleResult, err error) {
-	const suffix = ".objects" // of the folder in which it is put together
+	const suffix = ".objects" // names the temporary folder for the bundle
 	defer func() { err = errors.Join(err, util.RemoveAll(fs, name+suffix)) }()
 	if err := util.RemoveAll(fs, name+suffix); err != nil {
 		return out, err
@@ -80,7 +81,7 @@ func BundleFor(
 	return b.out, w.Close()
 }
 
-// bundleJob puts a bundle together in a folder, as a repository.
+// bundleJob assembles a bundle as a repository in a temporary folder.
 type bundleJob struct {
 	repo *plumbing.Repository
 	to   billy.Filesystem
@@ -128,12 +129,12 @@ func (b *bundleJob) run(ctx context.Context, names []ref.Name) error {
 		return err
 	}
 	refs := ref.NewStore(folder)
-	here := false
+	hasHeadBranch := false
 	for _, br := range b.out.Branches {
 		if err := refs.SetBranch(ctx, ref.Branch{}, br); err != nil {
 			return err
 		}
-		here = here || br.Name == head.Branch
+		hasHeadBranch = hasHeadBranch || br.Name == head.Branch
 	}
 	tags, err := r.Refs.Tags(ctx)
 	if err != nil {
@@ -148,7 +149,7 @@ func (b *bundleJob) run(ctx context.Context, names []ref.Name) error {
 		}
 		b.out.Tags = append(b.out.Tags, t)
 	}
-	if !here {
+	if !hasHeadBranch {
 		head = ref.Head{Branch: b.out.Branches[0].Name}
 	}
 	if err := refs.SetHead(ctx, ref.Head{}, head); err != nil {
@@ -178,8 +179,8 @@ func (b *bundleJob) selectBranches(ctx context.Context, names []ref.Name) ([]ref
 	return out, nil
 }
 
-// copyObjects copies what the branches, the Directory and the tags on their history lead to, and returns the
-// set of it.
+// copyObjects copies the objects that are reachable from the branches, the Directory and the tags in their
+// history, and returns the set of their hashes.
 func (b *bundleJob) copyObjects(ctx context.Context, directory object.Hash) (walk.HashSet, error) {
 	packs, err := b.to.Chroot(plumbing.PacksFolder)
 	if err != nil {
@@ -189,7 +190,7 @@ func (b *bundleJob) copyObjects(ctx context.Context, directory object.Hash) (wal
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = disk.Close() }() // what is written is committed below
+	defer func() { _ = disk.Close() }() // the writes are committed below
 	w, err := disk.Begin(ctx)
 	if err != nil {
 		return nil, err

@@ -12,8 +12,8 @@ import (
 	"aergo/repo/durable"
 )
 
-// prune removes the backups of a folder that are older than the newest keep intact ones. A damaged backup
-// does not count, so that it never takes the place of one that can be restored.
+// prune retains the newest intact backups in a folder, as many as keep says, and removes all older backups. A
+// damaged backup does not count, so that it never takes the place of a backup that can be restored.
 func prune(fs billy.Filesystem, keep int, verifier *archive.Verifier) (removed int, err error) {
 	numbers, err := archive.SeriesNumbers(fs)
 	if err != nil {
@@ -42,8 +42,8 @@ func prune(fs billy.Filesystem, keep int, verifier *archive.Verifier) (removed i
 	return RemoveBefore(fs, "")
 }
 
-// RemoveBefore removes the backups of a folder that are older than the archive of a name, and the packs that
-// the remaining backups do not need.
+// RemoveBefore removes the backups in a folder that are older than the archive named oldest, and the packs
+// that the remaining backups do not need.
 func RemoveBefore(fs billy.Filesystem, oldest string) (removed int, err error) {
 	numbers, err := archive.SeriesNumbers(fs)
 	if err != nil {
@@ -60,7 +60,7 @@ func RemoveBefore(fs billy.Filesystem, oldest string) (removed int, err error) {
 		}
 		a, err := archive.Open(fs, archive.SeriesName(n))
 		if archive.IsBroken(err) {
-			continue // nothing can be restored from it
+			continue // a broken backup needs no packs
 		}
 		if err != nil {
 			return removed, err

@@ -20,11 +20,11 @@ import (
 	"aergo/repo/durable"
 )
 
-// stageSuffix ends the name of a repository's folder until all of it is restored.
+// stageSuffix is appended to the name of a repository's folder until the restore is complete.
 const stageSuffix = ".restoring"
 
-// Restore writes the repository that a backup holds into an empty folder, and checks every file. The
-// configuration comes last: a folder without it is no repository.
+// Restore restores a backup into an empty folder, and verifies every file. The configuration is written last,
+// because a folder without it is not recognized as a repository.
 func Restore(ctx context.Context, from *archive.Folder, to billy.Filesystem) error {
 	if err := plumbing.CheckUnused(to); err != nil {
 		return err
@@ -39,11 +39,11 @@ func RestoreInto(ctx context.Context, from *archive.Folder, folder string) error
 	if err := os.MkdirAll(stage, 0o777); err != nil {
 		return err
 	}
-	err := removeStrangers(from, stage)
+	err := removeForeignFiles(from, stage)
 	if err == nil {
 		err = restoreFiles(ctx, from, durable.Disk(stage))
 	}
-	if archive.IsBroken(err) { // another attempt would end in the same way
+	if archive.IsBroken(err) { // a retry would fail in the same way
 		return errors.Join(err, os.RemoveAll(stage))
 	}
 	if err != nil {
@@ -56,8 +56,8 @@ func RestoreInto(ctx context.Context, from *archive.Folder, folder string) error
 	return durable.Folder(durable.Disk(filepath.Dir(folder)), ".")
 }
 
-// removeStrangers removes the files that the interrupted restore of another backup has left in a folder.
-func removeStrangers(from *archive.Folder, stage string) error {
+// removeForeignFiles removes the files that the interrupted restore of another backup has left in a folder.
+func removeForeignFiles(from *archive.Folder, stage string) error {
 	return fs.WalkDir(os.DirFS(stage), ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || name == "." {
 			return err
@@ -110,7 +110,7 @@ func restoreFiles(ctx context.Context, from *archive.Folder, to billy.Filesystem
 	return durable.Folder(to, ".")
 }
 
-// restoreFile copies a file durably, unless the folder has it already.
+// restoreFile durably copies a file from the backup, unless the folder already has an intact copy.
 func restoreFile(from *archive.Folder, to billy.Filesystem, e archive.Entry) error {
 	if f, err := to.OpenFile(e.Name, os.O_RDWR, 0); err == nil {
 		sum := sha256.New()
@@ -137,13 +137,13 @@ func IsOfNode(from *archive.Folder) bool {
 const DelegateWarning = "a backup lacks a delegate's votes, so a restored delegate can contradict them and lose its seat; " +
 	"give it a new key with aergo network replace, unless all delegates are being restored"
 
-// TakeRestoreMark returns the time of the backup from which a network's node was restored. It does so once:
-// for later calls, and for other repositories, it returns "".
+// TakeRestoreMark returns the time of the backup from which a network node was restored, and removes that
+// record. It returns "" on later calls, and for other repositories.
 func TakeRestoreMark(r *plumbing.Repository) (made string) {
 	text, err := plumbing.ReadFile(crypt.Stored(r.FS), plumbing.RestoredFile, 64)
 	if err != nil {
 		return ""
 	}
-	_ = r.FS.Remove(plumbing.RestoredFile) // if it stays, the caller warns once more
+	_ = r.FS.Remove(plumbing.RestoredFile) // on failure, the caller just warns again
 	return string(text)
 }

@@ -21,12 +21,12 @@ import (
 	"aergo/repo/oplog"
 )
 
-// damagedSuffix ends the name of a file that cannot be read and is kept.
+// damagedSuffix is appended to the name of an unreadable file that is set aside.
 const damagedSuffix = ".damaged"
 
-// RepairSettings replaces a lost or damaged configuration by the newest one in the operation log, or else by
-// that of a backup. It returns the source, empty if there was nothing to do. Until then such a repository
-// cannot be opened.
+// RepairSettings replaces a lost or damaged configuration with the newest one in the operation log or,
+// failing that, with one from a backup. It returns a description of the source, or "" if no repair was
+// needed. A repository with such damage cannot be opened until it is repaired.
 func RepairSettings(ctx context.Context, fs billy.Filesystem, keys *key.Keyring, from ...*archive.Folder) (source string, err error) {
 	isKeyFileRestored, err := encrypt.RepairKeyFile(fs, keys)
 	if err != nil {
@@ -55,7 +55,7 @@ func repairConfig(ctx context.Context, fs billy.Filesystem, keys *key.Keyring, f
 	var found plumbing.Config
 	for entry, err := range oplog.New(fs, plumbing.OperationsFile).List(ctx) {
 		if err != nil {
-			break // a backup may have it
+			break // a backup may still have the configuration
 		}
 		for _, ch := range entry.Refs {
 			if ch.Name == plumbing.ConfigFile && source == "" && json.Unmarshal(ch.After, &found) == nil {
@@ -85,8 +85,8 @@ func repairConfig(ctx context.Context, fs billy.Filesystem, keys *key.Keyring, f
 	return source, errors.Join(plumbing.WriteConfig(fs, found), durable.Folder(fs, "."))
 }
 
-// withBlockEdition returns a configuration with the edition of the repository's blocks, which may have been
-// upgraded since. It fails if the repository does not have the Directory that the configuration names.
+// withBlockEdition returns c with its edition set to that of the repository's blocks, which may have been
+// upgraded since c was saved. It fails if the repository does not have the Directory that c names.
 func withBlockEdition(ctx context.Context, fs billy.Filesystem, c plumbing.Config) (plumbing.Config, error) {
 	r, err := plumbing.OpenConfigured(fs, plumbing.Options{}, c)
 	if err != nil {
@@ -101,7 +101,7 @@ func withBlockEdition(ctx context.Context, fs billy.Filesystem, c plumbing.Confi
 		}
 	}
 	if err == nil {
-		_ = r.FitConfig(ctx, branch.Chain{Objects: objects}) // what else is damaged is repaired afterwards
+		_ = r.FitConfig(ctx, branch.Chain{Objects: objects}) // other damage is repaired afterwards
 	}
 	return r.Config(), errors.Join(err, r.Close())
 }

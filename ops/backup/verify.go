@@ -24,7 +24,7 @@ import (
 // Verdict says whether a backup can be restored.
 type Verdict struct {
 	Path     string   `json:"path"`
-	Problems []string `json:"problems"` // empty if it can
+	Problems []string `json:"problems"` // empty if the backup is intact
 	// Locked says that only the checksums were compared, because the caller cannot decrypt the backup.
 	Locked bool `json:"locked,omitempty"`
 }
@@ -50,17 +50,17 @@ func List(path string) (folder string, names []string, err error) {
 	return path, names, err
 }
 
-// Verify reads every byte of a repository's backup, and returns the damage. If followRefs is set, it also
-// checks that the backup has every object that its refs lead to, for which an encrypted backup needs keys.
-// The error is a failure that says nothing about the backup.
+// Verify reads every byte of a backup, and returns any damage that it finds. If followRefs is set, it also
+// checks that the backup has every object that is reachable from its refs, which requires keys if the backup
+// is encrypted. err reports a failure that says nothing about the backup's condition.
 func Verify(ctx context.Context, folder, name string, verifier *archive.Verifier, followRefs bool, keys *key.Keyring) (damage, err error) {
-	held, err := archive.Open(durable.Disk(folder), name)
+	backupFS, err := archive.Open(durable.Disk(folder), name)
 	if err == nil {
-		err = verifier.Verify(held)
+		err = verifier.Verify(backupFS)
 	}
 	isDamage := archive.IsBroken(err) || errors.Is(err, fs.ErrNotExist)
 	if err == nil && followRefs {
-		err = checkComplete(ctx, held, keys)
+		err = checkComplete(ctx, backupFS, keys)
 		isDamage = !errors.Is(err, object.ErrLater) && !errors.Is(err, crypt.ErrNoKey) && !errors.Is(err, crypt.ErrPassphrase)
 	}
 	switch {
@@ -72,10 +72,11 @@ func Verify(ctx context.Context, folder, name string, verifier *archive.Verifier
 	return nil, err
 }
 
-// checkComplete fails if a backup lacks an object that its refs or pools lead to.
-// Checksums cannot show that: the repository may have lost a whole pack before it was copied.
-func checkComplete(ctx context.Context, held billy.Filesystem, keys *key.Keyring) error {
-	r, err := plumbing.Open(held, plumbing.Options{Keys: keys, Objects: blobstore.OpenObjects})
+// checkComplete fails if a backup lacks an object that is reachable from its refs or its pending
+// transactions. Checksums cannot reveal such a loss: the repository may have lost a whole pack before it was
+// copied.
+func checkComplete(ctx context.Context, backupFS billy.Filesystem, keys *key.Keyring) error {
+	r, err := plumbing.Open(backupFS, plumbing.Options{Keys: keys, Objects: blobstore.OpenObjects})
 	if err != nil {
 		return err
 	}

@@ -7,44 +7,45 @@ import (
 )
 
 const (
-	// gatherBytes is how much is buffered before a write begins, and writeBytes how much one write takes: the
-	// repository is locked meanwhile.
+	// gatherBytes is the amount of data that is buffered before a write begins. writeBytes limits the size of
+	// one write, during which the repository is locked.
 	gatherBytes = 8 << 20
 	writeBytes  = 64 << 20
-	// streamBytes is writeBytes for a single volume, which need not hold it all in memory. An object store
-	// has nothing left to do at the end of a write but to answer.
+	// streamBytes replaces writeBytes when there is only one volume, because the data can then be streamed
+	// instead of held in memory. When a streamed write ends, its data has already been sent, and only the
+	// object store's response remains to be awaited.
 	streamBytes = 256 << 20
-	// idleTime is how long a write waits for the next object, and writeTime how long it accepts more at most.
+	// idleTime is how long a write waits for the next object. writeTime is the longest that it keeps
+	// accepting objects.
 	idleTime  = 200 * time.Millisecond
 	writeTime = 2 * time.Second
 )
 
-// batch is what is written at a time. More may come while it is being written.
+// batch is a queue of objects for one write. More objects can be added while it is being written.
 type batch struct {
-	taken chan struct{} // gets one when there is room for more
-	came  chan struct{} // gets one when more has come
-	most  int           // bytes
+	drained  chan struct{} // signaled when the queue has room
+	added    chan struct{} // signaled when an object is added
+	maxBytes int           // size limit of the write
 
 	mu     sync.Mutex
 	queue  []piece
-	bytes  int  // in queue
-	ended  bool // no more come
-	closed bool // no more are taken
+	bytes  int  // total size of queue
+	ended  bool // the producer will add no more objects
+	closed bool // the batch accepts no more objects
 }
 
-func newBatch(first []piece, most int) *batch {
-	return &batch{taken: make(chan struct{}, 1), came: make(chan struct{}, 1), most: most, queue: first}
+func newBatch(first []piece, maxBytes int) *batch {
+	return &batch{drained: make(chan struct{}, 1), added: make(chan struct{}, 1), maxBytes: maxBytes, queue: first}
 }
 
 func signal(to chan struct{}) {
 	select {
 	case to <- struct{}{}:
-	default: // it has one
+	default: // a signal is already pending
 	}
 }
 
-// add adds an object, or returns false if the batch takes no more. It waits while there are many that are not
-// written yet.
+// add queues an object, or returns false if the batch is closed. It blocks while the queue is full.
 func (b *batch) add(p piece) bool {
 	for {
 		b.mu.Lock()
@@ -57,43 +58,44 @@ func (b *batch) add(p piece) bool {
 		case closed:
 			return false
 		case !full:
-			signal(b.came)
+			signal(b.added)
 			return true
 		}
-		<-b.taken
+		<-b.drained
 	}
 }
 
-// markDone says that no more come.
+// markDone signals that no more objects will be added.
 func (b *batch) markDone() {
 	b.mu.Lock()
 	b.ended = true
 	b.mu.Unlock()
-	signal(b.came)
+	signal(b.added)
 }
 
-// close takes no more, and returns what was not taken.
+// close makes the batch reject further objects, and returns the objects that are still queued.
 func (b *batch) close() []piece {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	left := b.queue
 	b.closed, b.queue, b.bytes = true, nil, 0
-	signal(b.taken)
+	signal(b.drained)
 	return left
 }
 
-// drain returns what has come since the last time, and whether more may come.
-func (b *batch) drain() (some []piece, more bool) {
+// drain removes and returns the queued objects, and reports whether more may be added.
+func (b *batch) drain() (objects []piece, more bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	some = b.queue
+	objects = b.queue
 	b.queue, b.bytes = nil, 0
-	signal(b.taken)
-	return some, !b.ended
+	signal(b.drained)
+	return objects, !b.ended
 }
 
-// collect returns the objects, each once, until there are enough of them, no more come, or others have waited
-// for long enough.
+// collect returns a single-use iterator over the objects of the batch. It ends when the batch reaches
+// maxBytes, when no more objects arrive, or after writeTime, so that other users of the lock do not wait too
+// long.
 func (b *batch) collect() iter.Seq[piece] {
 	return func(yield func(piece) bool) {
 		defer b.close()
@@ -108,18 +110,18 @@ func (b *batch) collect() iter.Seq[piece] {
 			}
 			return true
 		}
-		for more := true; more && bytes < b.most && time.Now().Before(end); {
-			var some []piece
-			some, more = b.drain()
-			if !pass(some) {
+		for more := true; more && bytes < b.maxBytes && time.Now().Before(end); {
+			var drained []piece
+			drained, more = b.drain()
+			if !pass(drained) {
 				return
 			}
-			if len(some) > 0 || !more {
+			if len(drained) > 0 || !more {
 				continue
 			}
 			idle.Reset(idleTime)
 			select {
-			case <-b.came:
+			case <-b.added:
 			case <-idle.C:
 				more = false
 			}

@@ -22,23 +22,23 @@ import (
 	"aergo/table/value"
 )
 
-// ErrNotHere says that a repository has the name of a file, but not its content.
+// ErrNotHere is returned if a repository refers to a file but does not have its content.
 var ErrNotHere = problem.New("contents.not-here", "file contents are not in this repository")
 
-// ErrPrivate says that somebody may not have the content of a private file.
+// ErrPrivate is returned if the recipient is not allowed to read a private file.
 var ErrPrivate = problem.New("contents.private", "the file is private")
 
 const (
 	cacheBytes = 16 << 20
-	// onceBytes is the amount after which a reader is expected to read the file to its end, once.
+	// onceBytes is the length from which a read is treated as a single sequential pass over the file.
 	onceBytes = 4 << 20
-	// longBytes is the amount after which object stores are told to expect that.
+	// longBytes is the length from which object stores are told to expect a sequential read.
 	longBytes = 32 << 20
 )
 
-// PresenceFunc returns a function for many lookups, which says whether an object of a file is here now. If
-// the root of a file is here, all of it is. A volume that cannot be read counts as empty, if there is another
-// one.
+// PresenceFunc returns a function, suitable for many lookups, that reports whether an object of a file is
+// currently stored. If the root of a file is stored, so is the whole file. An unreadable volume counts as
+// empty, provided that another volume is readable.
 func PresenceFunc(r *plumbing.Repository) (func(object.Hash) bool, error) {
 	volumes, err := Open(r)
 	if err != nil {
@@ -61,7 +61,8 @@ func PresenceFunc(r *plumbing.Repository) (func(object.Hash) bool, error) {
 	}, nil
 }
 
-// walkParts calls fn for an object of a file and all below it that are not done yet, children before parents.
+// walkParts calls fn for an object of a file and its descendants, children before parents. It skips the
+// subtrees for which done returns true.
 func walkParts(ctx context.Context, from object.Getter, ref object.BlobRef, done func(object.Hash) bool, fn func(object.Hash) error) error {
 	if done(ref.Hash) {
 		return nil
@@ -84,7 +85,8 @@ func walkParts(ctx context.Context, from object.Getter, ref object.BlobRef, done
 	return fn(ref.Hash)
 }
 
-// walkFile is walkParts for a whole file. The content of a private file belongs to it only if it is here.
+// walkFile is walkParts for a whole file. For a private file, it visits the content only if that is stored
+// locally.
 func (s *Volumes) walkFile(ctx context.Context, ref object.FileRef, done func(object.Hash) bool, fn func(object.Hash) error) error {
 	if err := walkParts(ctx, getterFunc(s.get), object.RootOf(ref), done, fn); err != nil {
 		return err
@@ -99,8 +101,9 @@ func (s *Volumes) walkFile(ctx context.Context, ref object.FileRef, done func(ob
 	return walkParts(ctx, getterFunc(s.get), object.RootOf(head.Content), done, fn)
 }
 
-// FindIncomplete returns the files of a set that are not complete here: true for those that are absent, false
-// for those that have lost a part. A private file is complete with its head alone.
+// FindIncomplete returns the files in a set that are not stored completely. The map's value is true for a
+// file that is absent, and false for a file that has lost a part. A private file counts as complete if its
+// public header ([object.PrivateHead]) is stored.
 func FindIncomplete(ctx context.Context, r *plumbing.Repository, files Set) (map[object.FileRef]bool, error) {
 	disk, err := Open(r)
 	if err != nil {
@@ -137,7 +140,7 @@ func FindIncomplete(ctx context.Context, r *plumbing.Repository, files Set) (map
 	return out, nil
 }
 
-// CheckNamed is CheckPresent for the values of fields.
+// CheckNamed calls CheckPresent for the value of each field.
 func CheckNamed(ctx context.Context, r *plumbing.Repository, fields []value.Field) error {
 	for i := range fields {
 		if err := CheckPresent(ctx, r, fields[i].Enc); err != nil {
@@ -147,8 +150,9 @@ func CheckNamed(ctx context.Context, r *plumbing.Repository, fields []value.Fiel
 	return nil
 }
 
-// CheckPresent fails with ErrNotHere if an encoded value names a file of which nothing is here, unless this
-// is a clone without some files. Its caller is about to store the value, and holds the lock.
+// CheckPresent fails with ErrNotHere if an encoded value refers to a file that is absent, unless the
+// repository is a clone that omits some files. The caller must hold the lock, and is about to store the
+// value.
 func CheckPresent(ctx context.Context, r *plumbing.Repository, enc []byte) error {
 	ref, ok := value.AsFile(enc)
 	if !ok || r.Config().Files != "" {

@@ -3,16 +3,17 @@ package blobstore
 import "sync"
 
 const (
-	// bufferBytes is how much memory objects of files share. Small objects have their own.
+	// bufferBytes is the size of a buffer that several file objects share. Objects of up to ownMaxBytes are
+	// allocated separately.
 	bufferBytes = 4 << 20
 	ownMaxBytes = 64 << 10
 )
 
-// bufferPool provides memory for file objects and reuses it once they are written: memory that a process has
-// not touched yet is slow.
+// bufferPool allocates memory for file objects and reuses it once they are written, because the first access
+// to fresh memory is slow.
 type bufferPool struct {
-	now  *sharedBuffer // where the next object lies
-	last *sharedBuffer // of the object that has just got its memory
+	current *sharedBuffer // the buffer from which the next object is allocated
+	last    *sharedBuffer // the buffer of the most recent allocation
 
 	mu   sync.Mutex
 	free []*sharedBuffer
@@ -20,10 +21,10 @@ type bufferPool struct {
 
 // sharedBuffer is memory for several objects.
 type sharedBuffer struct {
-	of      *bufferPool
+	pool    *bufferPool
 	data    []byte
-	waiting int  // objects that are not written yet; this and full are guarded by the pool's mu
-	full    bool // no more come
+	waiting int  // unwritten objects; guarded by the pool's mu, as is full
+	full    bool // no more objects will be allocated here
 }
 
 // get implements object.FileCutter.Memory.
@@ -32,55 +33,56 @@ func (p *bufferPool) get(sizeBytes int) []byte {
 		p.last = nil
 		return make([]byte, 0, sizeBytes)
 	}
-	if p.now == nil || cap(p.now.data)-len(p.now.data) < sizeBytes {
+	if p.current == nil || cap(p.current.data)-len(p.current.data) < sizeBytes {
 		p.nextBuffer()
 	}
-	at := len(p.now.data)
-	p.now.data = p.now.data[:at+sizeBytes]
+	at := len(p.current.data)
+	p.current.data = p.current.data[:at+sizeBytes]
 	p.mu.Lock()
-	p.now.waiting++
+	p.current.waiting++
 	p.mu.Unlock()
-	p.last = p.now
-	return p.now.data[at : at : at+sizeBytes]
+	p.last = p.current
+	return p.current.data[at : at : at+sizeBytes]
 }
 
 // nextBuffer starts a new buffer.
 func (p *bufferPool) nextBuffer() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.now != nil {
-		p.now.full = true
-		p.now.reuse()
+	if p.current != nil {
+		p.current.full = true
+		p.current.reuse()
 	}
 	if n := len(p.free); n > 0 {
-		p.now, p.free = p.free[n-1], p.free[:n-1]
+		p.current, p.free = p.free[n-1], p.free[:n-1]
 		return
 	}
-	p.now = &sharedBuffer{of: p, data: make([]byte, 0, bufferBytes)}
+	p.current = &sharedBuffer{pool: p, data: make([]byte, 0, bufferBytes)}
 }
 
-// lastBuffer returns where the object lies that has got its memory last, once; nil if that is its own.
-func (p *bufferPool) lastBuffer() *sharedBuffer {
+// takeLastBuffer returns and forgets the buffer of the most recent allocation. It returns nil if that object
+// was allocated separately.
+func (p *bufferPool) takeLastBuffer() *sharedBuffer {
 	last := p.last
 	p.last = nil
 	return last
 }
 
-// release says that an object is needed no more.
+// release marks the object's memory as no longer in use.
 func (p *piece) release() {
-	if p.in == nil {
+	if p.buffer == nil {
 		return
 	}
-	p.in.of.mu.Lock()
-	defer p.in.of.mu.Unlock()
-	p.in.waiting--
-	p.in.reuse()
+	p.buffer.pool.mu.Lock()
+	defer p.buffer.pool.mu.Unlock()
+	p.buffer.waiting--
+	p.buffer.reuse()
 }
 
 // reuse returns the buffer to the pool once it is no longer needed. The caller holds mu.
 func (b *sharedBuffer) reuse() {
 	if b.full && b.waiting == 0 {
 		b.data, b.full = b.data[:0], false
-		b.of.free = append(b.of.free, b)
+		b.pool.free = append(b.pool.free, b)
 	}
 }

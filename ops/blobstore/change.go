@@ -24,11 +24,11 @@ import (
 type Volume struct {
 	Place     string
 	There     bool
-	Shared    bool // with other copies of the repository, as far as anybody knows: a garbage collection removes nothing there
+	Shared    bool // other copies of the repository may use it, so gc removes nothing there
 	Objects   uint64
-	Lacking   uint64 // objects that other volumes have
-	SizeBytes uint64 // of its files
-	Values    bool   // whether it has long values of tables, too
+	Lacking   uint64 // objects that only other volumes have
+	SizeBytes uint64 // total size of the volume's files
+	Values    bool   // the volume also stores the long values of tables
 }
 
 // List describes the volumes.
@@ -90,8 +90,8 @@ func Add(ctx context.Context, r *plumbing.Repository, location string) error {
 	return err
 }
 
-// create makes the folder of a volume, whose location has to be there, or notes its owner. An object store is
-// tried before anything is trusted to it.
+// create creates the folder of a volume at an existing location or, if owner is not nil, records the volume's
+// owner. An object store is tested before any data is entrusted to it.
 func (v *volume) create(ctx context.Context, owner *fileIdentity) error {
 	text := []byte("contents of a repository of aergo\n")
 	if owner != nil {
@@ -114,15 +114,15 @@ func CheckLocation(ctx context.Context, location string) error {
 	}
 	info, err := os.Stat(location)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !info.IsDir() {
-		// It is not made here: the disk that belongs there may be absent.
+		// Do not create the folder: the disk that is usually mounted there may be absent.
 		return hint.With(fmt.Errorf("%w: %s is not a folder", ErrVolume, location),
 			"mount the volume's disk, or create the folder: mkdir DIR")
 	}
 	return err
 }
 
-// Remove stops keeping a copy of the contents at a location. The files there are left for somebody to delete.
-// It fails if no other volume has everything.
+// Remove stops keeping a copy of the contents at a location. It leaves the files there for the user to
+// delete. It fails unless another volume has a complete copy.
 func Remove(ctx context.Context, r *plumbing.Repository, location string) error {
 	if !slices.Contains(volumeLocations(r), location) {
 		return hint.With(fmt.Errorf("%w: %s is not among the volumes (%s)", ErrVolume, location, strings.Join(volumeLocations(r), ", ")),
@@ -157,9 +157,9 @@ func setVolumeLocations(ctx context.Context, r *plumbing.Repository, change func
 	})
 }
 
-// Repair copies to each volume the objects that others have and that it lacks or has damaged, and returns how
-// many. If a location is named and was lost entirely, it is recreated. If it belongs to another copy of the
-// repository, this one gets a folder of its own there.
+// Repair copies to each volume the objects that are missing or damaged there but exist in another volume, and
+// returns their number. If location is given and its volume was lost entirely, the volume is recreated. If
+// the volume belongs to another copy of the repository, this repository gets its own folder at that location.
 func Repair(ctx context.Context, r *plumbing.Repository, location string) (uint64, error) {
 	if location != "" {
 		if !slices.Contains(volumeLocations(r), location) {
@@ -177,7 +177,7 @@ func Repair(ctx context.Context, r *plumbing.Repository, location string) (uint6
 	}
 	for _, v := range s.all {
 		if s.checkWritable(v) != nil {
-			continue // its owner repairs it
+			continue // only the volume's owner may repair it
 		}
 		if err := s.repairPacks(ctx, v); err != nil {
 			return 0, fmt.Errorf("volume %s: %w", v.location, err)
@@ -186,7 +186,7 @@ func Repair(ctx context.Context, r *plumbing.Repository, location string) (uint6
 	return fillAll(ctx, r)
 }
 
-// repairPacks rewrites the damaged packs of a volume, with all that can be read of them.
+// repairPacks rewrites the damaged packs of a volume, salvaging every object that is still readable.
 func (s *Volumes) repairPacks(ctx context.Context, v *volume) error {
 	unlock, err := s.repo.Acquire(ctx)
 	if err != nil {
@@ -201,7 +201,7 @@ func (s *Volumes) repairPacks(ctx context.Context, v *volume) error {
 	})
 }
 
-// fillAll copies to each volume what others have and it lacks.
+// fillAll calls fill for each writable volume.
 func fillAll(ctx context.Context, r *plumbing.Repository) (copied uint64, err error) {
 	s, err := Open(r)
 	if err != nil {
@@ -219,7 +219,7 @@ func fillAll(ctx context.Context, r *plumbing.Repository) (copied uint64, err er
 	return copied, nil
 }
 
-// fill copies to a volume what others have and it lacks.
+// fill copies to v the objects that it lacks and other volumes have. It calls lock around each write.
 func (s *Volumes) fill(ctx context.Context, v *volume, lock func(context.Context) (func(), error)) (copied uint64, err error) {
 	has := map[object.Hash]bool{}
 	if err := v.disk.Each(ctx, func(i store.Info) error { has[i.Hash] = true; return nil }); err != nil && !errors.Is(err, store.ErrCorrupt) {

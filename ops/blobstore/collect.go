@@ -17,7 +17,7 @@ import (
 // Set is a set of files.
 type Set map[object.FileRef]struct{}
 
-// SetOf returns the set of some files.
+// SetOf returns a set of the given files.
 func SetOf(files ...object.FileRef) Set {
 	s := make(Set, len(files))
 	for _, ref := range files {
@@ -32,10 +32,12 @@ func (s Set) Add(ref object.FileRef) error {
 	return nil
 }
 
-// ErrCollected says that a garbage collection has removed what was being stored, since nothing names it yet.
+// ErrCollected is returned if a garbage collection removed objects that were still being stored, and that
+// nothing referred to yet.
 var ErrCollected = problem.New("contents.collected", "garbage collection removed parts of the files while they were being stored")
 
-// collectedFile changes when a collection removes something. A Writer checks it before each of its steps.
+// collectedFile changes whenever a garbage collection removes objects. A Writer checks it before each of its
+// steps.
 const collectedFile = plumbing.ContentsFolder + "/collected"
 
 func readGCMarker(r *plumbing.Repository) (string, error) {
@@ -43,23 +45,23 @@ func readGCMarker(r *plumbing.Repository) (string, error) {
 	return string(text), plumbing.Ignore(err, os.ErrNotExist)
 }
 
-// Check fails with ErrCollected if what was stored so far may be gone. The caller holds the lock of the
-// repository.
+// Check fails with ErrCollected if a garbage collection may have removed objects that w has stored. The
+// caller must hold the repository's lock.
 func (w *Writer) Check() error {
 	now, err := readGCMarker(w.repo)
 	switch {
 	case err != nil:
 		return err
 	case !w.begun:
-		w.begun, w.since = true, now
-	case w.since != now:
+		w.begun, w.gcMarker = true, now
+	case w.gcMarker != now:
 		return ErrCollected
 	}
 	return nil
 }
 
-// Collect removes the objects that no live file needs and for which others is false. The caller holds the
-// lock of the repository.
+// Collect removes unneeded objects. An object is kept if it belongs to a file in the set live, or if the
+// function others returns true for it. The caller must hold the repository's lock.
 func Collect(ctx context.Context, r *plumbing.Repository, live Set, others func(object.Hash) bool) error {
 	if _, err := r.FS.Stat(plumbing.ContentsFolder); err != nil && len(r.Config().Volumes) == 0 {
 		return plumbing.Ignore(err, os.ErrNotExist)
@@ -78,7 +80,7 @@ func Collect(ctx context.Context, r *plumbing.Repository, live Set, others func(
 			keep[h] = struct{}{}
 			return nil
 		})
-		if err := plumbing.Ignore(err, store.ErrNotFound); err != nil { // what is not here cannot go
+		if err := plumbing.Ignore(err, store.ErrNotFound); err != nil { // absent parts need no protection
 			return fmt.Errorf("file %s: %w", ref.Hash.Short(), err)
 		}
 	}

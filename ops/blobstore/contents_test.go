@@ -21,7 +21,8 @@ import (
 	"aergo/table/value"
 )
 
-// severalPieces is the size of a file with a node above its pieces, none of which has more than 1 MiB.
+// severalPieces is a file size that needs more than one piece, and so a node above the pieces, because a
+// piece has at most 1 MiB.
 const severalPieces = 1<<20 + 1
 
 func options() plumbing.Options {
@@ -138,7 +139,8 @@ func TestCollectKeepsWhatIsNeeded(t *testing.T) {
 	wantAbsent(t, r, dead)
 }
 
-// Nothing names a file while it is being stored, so a collection may remove it. Its writer has to find out.
+// Nothing refers to a file while it is being stored, so garbage collection may remove it. The file's writer
+// must detect that.
 func TestWritersNoticeACollection(t *testing.T) {
 	r := create(t, faultfs.New())
 	w, err := blobstore.NewWriter(t.Context(), r)
@@ -156,17 +158,17 @@ func TestWritersNoticeACollection(t *testing.T) {
 	}
 }
 
-// source is another repository that has some files.
+// source is a fake remote repository that serves the objects of some files.
 type source struct {
 	objects map[object.Hash][]byte
 	order   []object.Hash // children before parents
 	asked   []object.Hash
-	fails   object.Hash // the connection breaks when this one is asked for
+	failAt  object.Hash // a request for this object breaks the connection
 }
 
 var errCut = errors.New("the connection is cut")
 
-func offering(t *testing.T, data []byte) (*source, object.FileRef) {
+func newSource(t *testing.T, data []byte) (*source, object.FileRef) {
 	s := &source{objects: map[object.Hash][]byte{}}
 	ref, err := object.CutFile(bytes.NewReader(data), func(h object.Hash, data []byte) error {
 		s.objects[h], s.order = data, append(s.order, h)
@@ -179,7 +181,7 @@ func offering(t *testing.T, data []byte) (*source, object.FileRef) {
 func (s *source) Get(_ context.Context, h object.Hash) ([]byte, error) {
 	s.asked = append(s.asked, h)
 	switch data, ok := s.objects[h]; {
-	case h == s.fails:
+	case h == s.failAt:
 		return nil, errCut
 	case ok:
 		return data, nil
@@ -191,10 +193,10 @@ func (*source) Seal(context.Context, object.Hash) ([]byte, error) { return nil, 
 
 func TestFetchResumes(t *testing.T) {
 	r, data := create(t, faultfs.New()), noise(1, severalPieces)
-	from, ref := offering(t, data)
+	from, ref := newSource(t, data)
 	first, files := from.order[0], blobstore.SetOf(ref)
 
-	from.fails = from.order[1]
+	from.failAt = from.order[1]
 	if _, err := blobstore.Fetch(t.Context(), r, from, files); !errors.Is(err, errCut) {
 		t.Fatalf("a fetch that is cut: %v", err)
 	}
@@ -202,7 +204,7 @@ func TestFetchResumes(t *testing.T) {
 		t.Errorf("half a file counts as here: %v", err)
 	}
 
-	from.fails, from.asked = object.Hash{}, nil
+	from.failAt, from.asked = object.Hash{}, nil
 	missing, err := blobstore.Fetch(t.Context(), r, from, files)
 	if err != nil || len(missing) > 0 || slices.Contains(from.asked, first) {
 		t.Errorf("the second fetch misses %v, and asks for %v after %s came: %v", missing, from.asked, first, err)
@@ -217,8 +219,8 @@ func TestFetchResumes(t *testing.T) {
 
 func TestFetchReturnsWhatTheSourceLacks(t *testing.T) {
 	r := create(t, faultfs.New())
-	from, there := offering(t, []byte("there"))
-	_, nowhere := offering(t, []byte("nowhere"))
+	from, there := newSource(t, []byte("there"))
+	_, nowhere := newSource(t, []byte("nowhere"))
 
 	missing, err := blobstore.Fetch(t.Context(), r, from, blobstore.SetOf(there, nowhere))
 	if err != nil || !slices.Equal(missing, []object.FileRef{nowhere}) {
@@ -229,8 +231,8 @@ func TestFetchReturnsWhatTheSourceLacks(t *testing.T) {
 
 func TestFetchStoresNoWrongBytes(t *testing.T) {
 	r := create(t, faultfs.New())
-	from, ref := offering(t, []byte("right"))
-	other, wrong := offering(t, []byte("wrong"))
+	from, ref := newSource(t, []byte("right"))
+	other, wrong := newSource(t, []byte("wrong"))
 	from.objects[ref.Hash] = other.objects[wrong.Hash]
 
 	if _, err := blobstore.Fetch(t.Context(), r, from, blobstore.SetOf(ref)); !errors.Is(err, store.ErrCorrupt) {
@@ -241,7 +243,7 @@ func TestFetchStoresNoWrongBytes(t *testing.T) {
 
 func TestFetchAsksForRoomFirst(t *testing.T) {
 	r := create(t, faultfs.New())
-	from, small := offering(t, []byte("small"))
+	from, small := newSource(t, []byte("small"))
 	r.Opts.CheckQuota = func(moreBytes int64) error {
 		if moreBytes > 100 {
 			return plumbing.ErrQuota
@@ -249,12 +251,13 @@ func TestFetchAsksForRoomFirst(t *testing.T) {
 		return nil
 	}
 
-	// Sizes are the other side's word, and their sum must not wrap around.
+	// The sizes come from the remote side and are untrusted, so their sum must not overflow.
 	files := blobstore.SetOf(small, object.FileRef{Hash: object.Hash{1}, SizeBytes: 1 << 63},
 		object.FileRef{Hash: object.Hash{2}, SizeBytes: 1 << 63})
 	_, err := blobstore.Fetch(t.Context(), r, from, files)
 
-	// Only the roots of the large files are asked for, since a private file would take no room.
+	// Only the root objects of the two large files are requested. They are needed to see whether a file is
+	// private, in which case it would not count against the quota.
 	if !errors.Is(err, plumbing.ErrQuota) || len(from.asked) != 2 || slices.Contains(from.asked, small.Hash) {
 		t.Errorf("after %d requests: %v", len(from.asked), err)
 	}
@@ -262,7 +265,7 @@ func TestFetchAsksForRoomFirst(t *testing.T) {
 
 func TestFetchRestoresALostPiece(t *testing.T) {
 	r, data := create(t, faultfs.New()), noise(1, severalPieces)
-	from, ref := offering(t, data)
+	from, ref := newSource(t, data)
 	put(t, r, data)
 	lost := from.order[0]
 	must.Do(t, blobstore.Collect(t.Context(), r, nil, func(h object.Hash) bool { return h != lost }))

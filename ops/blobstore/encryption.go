@@ -11,11 +11,11 @@ import (
 	"aergo/repo/crypt"
 )
 
-// Volumes are encrypted with the keys of their repository. The files that say who owns a volume are not,
-// since rewriting them would give them another identity.
+// Volumes are encrypted with the keys of their repository. The files that record a volume's owner are not,
+// because rewriting them would change their fileIdentity.
 
-// OwnedFolders returns the stored files of all volumes outside the repository's folder. It fails if one of
-// them is offline, or may serve another copy of the repository.
+// OwnedFolders returns the raw file system of each volume outside the repository's folder. It fails if a
+// volume is offline, or may be in use by another copy of the repository.
 func OwnedFolders(r *plumbing.Repository) ([]billy.Filesystem, error) {
 	var all []billy.Filesystem
 	for _, location := range volumeLocations(r) {
@@ -49,8 +49,8 @@ func RewriteVolume(ctx context.Context, w crypt.Rewriter, stored billy.Filesyste
 	return w.Rewrite(ctx, stored, ".")
 }
 
-// encryptLeftovers encrypts what a volume still holds from a time when the repository was plain, or had
-// another key.
+// encryptLeftovers encrypts any data that a volume still holds from a time when the repository was
+// unencrypted, or had another key.
 func encryptLeftovers(ctx context.Context, r *plumbing.Repository, location string) error {
 	if r.Cipher() == nil || location == OwnLocation {
 		return nil

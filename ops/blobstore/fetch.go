@@ -15,15 +15,16 @@ import (
 	"aergo/repo/store"
 )
 
-// Fetch gets the contents of files from another repository, and returns the files that it does not have. It
-// asks only for what is missing, so after an interruption the same call resumes. The caller does not hold the
-// lock. Of a private file it gets only the head.
+// Fetch copies the contents of files from another repository, and returns the files that the source lacks. It
+// requests only missing objects, so repeating an interrupted call resumes it. The caller must not hold the
+// lock. For a private file, Fetch gets only the public header ([object.PrivateHead]).
 func Fetch(ctx context.Context, r *plumbing.Repository, from exchange.Source, files Set) (missing []object.FileRef, err error) {
 	return fetch(ctx, r, from, files, nil)
 }
 
-// FetchPrivate is Fetch for the contents of the private files in a set whose heads are here. The gate stands
-// for this repository. The other one decides for itself, and a content that it withholds counts as missing.
+// FetchPrivate is like Fetch, but gets the contents of the private files in a set. It covers only files whose
+// public headers ([object.PrivateHead]) are already stored. gate checks this repository's access. The source
+// makes its own check, and any content that it withholds is reported as missing.
 func FetchPrivate(ctx context.Context, r *plumbing.Repository, from exchange.Source, files Set, gate Gate) ([]object.FileRef, error) {
 	lacking, err := FindLackingPrivate(ctx, r, files, gate)
 	if err != nil {
@@ -42,23 +43,24 @@ func FetchPrivate(ctx context.Context, r *plumbing.Repository, from exchange.Sou
 	return missing, err
 }
 
-// fetch gets public files, or else the contents of private files, for which heads has the heads.
+// fetch gets public files or, if heads is not nil, the contents of private files. heads maps each content to
+// its head.
 func fetch(
 	ctx context.Context, r *plumbing.Repository, from exchange.Source, files Set, heads map[object.FileRef]*object.PrivateHead,
 ) (missing []object.FileRef, err error) {
 	if len(files) == 0 {
 		return nil, nil
 	}
-	here, err := PresenceFunc(r)
+	isStored, err := PresenceFunc(r)
 	if err != nil {
 		return nil, err
 	}
-	w, err := NewWriter(context.WithoutCancel(ctx), r) // what has come is kept
+	w, err := NewWriter(context.WithoutCancel(ctx), r) // keep received data on cancellation
 	if err != nil {
 		return nil, err
 	}
 	defer w.Close()
-	f := fetchJob{ctx: ctx, repo: r, from: from, writer: w, here: here, came: map[object.Hash]struct{}{}, heads: heads}
+	f := fetchJob{ctx: ctx, repo: r, from: from, writer: w, isStored: isStored, fetched: map[object.Hash]struct{}{}, heads: heads}
 	lacking, err := FindIncomplete(ctx, r, files)
 	if err != nil {
 		return nil, err
@@ -66,8 +68,8 @@ func fetch(
 	if err := f.checkQuota(lacking); err != nil {
 		return nil, err
 	}
-	for ref, whole := range lacking {
-		f.deep = f.deep || !whole
+	for ref, isAbsent := range lacking {
+		f.deep = f.deep || !isAbsent
 		f.group = append(f.group, ref)
 		if f.bytes += ref.SizeBytes; f.bytes >= groupBytes {
 			if err := f.fetchGroup(); err != nil {
@@ -80,15 +82,15 @@ func fetch(
 }
 
 // checkQuota fails if the files would exceed the repository's quota. It runs before any of them is
-// transferred. Only the root of a file shows that it is private, and so takes no more than its head: the
-// roots of large files are read before they are refused.
+// transferred. A private file needs space only for its small public header. Only a file's root object shows
+// that it is private, so the roots of large files are read before the fetch is refused.
 func (f *fetchJob) checkQuota(files map[object.FileRef]bool) error {
 	if len(files) == 0 {
 		return nil
 	}
-	full := f.repo.CheckQuota(totalBytes(files))
-	if full == nil || !editions.Of(f.repo.Config().Edition).PrivateFiles {
-		return full
+	quotaErr := f.repo.CheckQuota(totalBytes(files))
+	if quotaErr == nil || !editions.Of(f.repo.Config().Edition).PrivateFiles {
+		return quotaErr
 	}
 
 	public := maps.Clone(files)
@@ -103,42 +105,42 @@ func (f *fetchJob) checkQuota(files map[object.FileRef]bool) error {
 }
 
 func totalBytes(files map[object.FileRef]bool) int64 {
-	const most = 1 << 61 // others have stated the sizes
+	const limit = 1 << 61 // the sizes are untrusted; avoid overflow
 	var sum uint64
 	for ref := range files {
-		sum = min(sum+min(ref.SizeBytes, most), most)
+		sum = min(sum+min(ref.SizeBytes, limit), limit)
 	}
 	return int64(sum)
 }
 
-// groupBytes is how much is requested together.
+// groupBytes is the amount of data that is requested at a time.
 const groupBytes = 32 << 20
 
 type fetchJob struct {
-	ctx     context.Context
-	repo    *plumbing.Repository
-	from    exchange.Source
-	writer  *Writer
-	here    func(object.Hash) bool
-	came    map[object.Hash]struct{}
-	group   []object.FileRef // that are asked for together
-	bytes   uint64           // of them
-	total   uint64
-	missing []object.FileRef
-	deep    bool // some files have lost a part: that a node is here does not say that all below it is
+	ctx      context.Context
+	repo     *plumbing.Repository
+	from     exchange.Source
+	writer   *Writer
+	isStored func(object.Hash) bool
+	fetched  map[object.Hash]struct{}
+	group    []object.FileRef // files to be requested together
+	bytes    uint64           // total size of group
+	total    uint64
+	missing  []object.FileRef
+	deep     bool // some files have lost a part, so a stored node may lack descendants
 
-	heads   map[object.FileRef]*object.PrivateHead // by their contents; nil if the files are public
-	readers string                                 // of the content that is being fetched; empty if it is public
+	heads   map[object.FileRef]*object.PrivateHead // keyed by content; nil if the files are public
+	readers string                                 // readers of the content being fetched; empty if it is public
 }
 
 func (f *fetchJob) has(h object.Hash) bool {
-	_, came := f.came[h]
-	return came || f.here(h)
+	_, fetched := f.fetched[h]
+	return fetched || f.isStored(h)
 }
 
 func (f *fetchJob) isKnown(_ context.Context, h object.Hash) (bool, error) { return f.has(h), nil }
 
-// fetchGroup takes the files of the group.
+// fetchGroup fetches the files in f.group, and empties the group.
 func (f *fetchJob) fetchGroup() error {
 	group := f.group
 	f.group, f.bytes = nil, 0
@@ -166,7 +168,8 @@ func (f *fetchJob) fetchGroup() error {
 	})
 }
 
-// withPrefetch prefetches objects and runs fn. A source that keeps what it has received drops it afterwards.
+// withPrefetch prefetches the objects that the walk ahead describes, and then runs fn. If the source caches
+// objects, it evicts them afterwards.
 func (f *fetchJob) withPrefetch(ahead exchange.Walk, fn func() error) error {
 	run := func() error {
 		if err := exchange.Gather(f.ctx, f.from, ahead); err != nil {
@@ -180,7 +183,7 @@ func (f *fetchJob) withPrefetch(ahead exchange.Walk, fn func() error) error {
 	return run()
 }
 
-// fetchPart takes an object, after those that it names.
+// fetchPart fetches an object, and stores it after the objects that it refers to.
 func (f *fetchJob) fetchPart(ref object.BlobRef) error {
 	if f.has(ref.Hash) && (!f.deep || ref.Level == 0) {
 		return nil
@@ -199,7 +202,7 @@ func (f *fetchJob) fetchPart(ref object.BlobRef) error {
 	if err != nil {
 		return err
 	}
-	if readersOf(data) != f.readers { // somebody's row or head claims a piece that is not for this repository
+	if readersOf(data) != f.readers { // a row or head claims a piece that is meant for other readers
 		return store.ErrNotFound
 	}
 	if err := f.fetchParts(children); err != nil {
@@ -209,7 +212,7 @@ func (f *fetchJob) fetchPart(ref object.BlobRef) error {
 		f.total += uint64(len(data))
 		f.repo.Opts.Progress(plumbing.Progress{Phase: "fetching files", Done: f.total >> 20})
 	}
-	f.came[ref.Hash] = struct{}{}
+	f.fetched[ref.Hash] = struct{}{}
 	return f.writer.Put(ref.Hash, slices.Clone(data))
 }
 
@@ -225,7 +228,7 @@ func readersOf(data []byte) string {
 	return p.Readers
 }
 
-// fetchParts takes what a node names, as much at a time as a group has.
+// fetchParts fetches the children of a tree node, prefetching up to groupBytes at a time.
 func (f *fetchJob) fetchParts(children []object.BlobRef) error {
 	for len(children) > 0 {
 		ahead, n, bytes := exchange.Walk{Known: f.isKnown}, 0, uint64(0)
@@ -234,7 +237,7 @@ func (f *fetchJob) fetchParts(children []object.BlobRef) error {
 			bytes += children[n].SizeBytes
 			n++
 		}
-		if bytes > groupBytes { // one that is itself too much: its own parts are asked for
+		if bytes > groupBytes { // a single oversized child prefetches its own parts
 			ahead.Parts = nil
 		}
 		err := f.withPrefetch(ahead, func() error {

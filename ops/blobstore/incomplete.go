@@ -19,7 +19,8 @@ func IsIncomplete(r *plumbing.Repository) bool {
 	return err == nil
 }
 
-// SetIncomplete notes whether file contents have yet to be fetched. The note stays while files are deferred.
+// SetIncomplete records whether file contents have yet to be fetched. The record is not cleared while any
+// files are deferred.
 func SetIncomplete(r *plumbing.Repository, yes bool) error {
 	d := deferredOf(r)
 	d.mu.Lock()
@@ -37,8 +38,9 @@ func SetIncomplete(r *plumbing.Repository, yes bool) error {
 	return f.Close()
 }
 
-// deferredFiles are the files that a node has put off fetching. It takes their block before a ref leads to
-// it, so a search for missing files in between would find none, and end the search for good.
+// deferredFiles holds the files whose fetch a node has postponed. The node accepts the block that refers to
+// these files before that block is reachable from any ref. Without this set, a search for missing files in
+// that interval would find none, and would mark the repository as complete.
 type deferredFiles struct {
 	mu    sync.Mutex
 	files Set
@@ -67,8 +69,8 @@ func WithDeferred(r *plumbing.Repository, files Set) Set {
 	return all
 }
 
-// Settle notes that all files of a set have been fetched, and that the repository is complete unless others
-// have been deferred meanwhile.
+// Settle records that the given files have been fetched. It marks the repository as complete unless other
+// files have been deferred meanwhile.
 func Settle(r *plumbing.Repository, files Set) error {
 	d := deferredOf(r)
 	d.mu.Lock()

@@ -14,8 +14,9 @@ import (
 	"aergo/repo/store/backend"
 )
 
-// FetchListed is Fetch from a volume of another repository, whose Directory begins with genesis and lists the
-// place. It only reads there.
+// FetchListed is like Fetch, but reads directly from a volume of another repository. place is a volume
+// location that the other repository's Directory lists, and genesis is the first block of that Directory.
+// FetchListed does not write to the volume.
 func FetchListed(
 	ctx context.Context, r *plumbing.Repository, place string, genesis object.Hash, files Set,
 ) (missing []object.FileRef, err error) {

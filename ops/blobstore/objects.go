@@ -16,19 +16,19 @@ import (
 	"aergo/repo/store"
 )
 
-// objectStore holds the objects of a repository. All are in its packs, except long values that were moved to
-// the volumes: those are looked for there, and only when the packs lack them. Each, Prefix and the methods
-// that change the packs ignore the volumes.
+// objectStore holds the objects of a repository. All are in its packs, except for long values that were moved
+// to the volumes, which are searched only when the packs lack an object. Each, Prefix and the methods that
+// change the packs ignore the volumes.
 //
-// It never finds the objects of private files. Otherwise a writer could name a piece as a long value, and
-// have it sent to everybody.
+// It never finds the objects of private files. Otherwise a writer could refer to a private piece as a long
+// value, and have it sent to everyone.
 type objectStore struct {
 	*store.Disk
-	repo *plumbing.Repository // with settings of its own, since any process may change where values are kept
-	now  atomic.Pointer[searchedVolumes]
+	repo   *plumbing.Repository // has its own config, since any process may move the values
+	cached atomic.Pointer[searchedVolumes]
 }
 
-// searchedVolumes are the volumes in which objects were found last.
+// searchedVolumes caches the volumes that were most recently opened to search for objects.
 type searchedVolumes struct {
 	*Volumes
 	locations []string
@@ -47,44 +47,44 @@ func OpenObjects(r *plumbing.Repository, packs billy.Filesystem, opts store.Opti
 	return o, nil
 }
 
-// offlineError says that a value may be in a volume that is not there.
+// offlineError reports that a value may be in a volume that is offline.
 type offlineError struct{ locations []string }
 
 func (e *offlineError) Error() string {
 	return fmt.Sprintf("%v: long values are stored in %s, which is offline", ErrVolume, strings.Join(e.locations, ", "))
 }
 
-// Hint says what to type.
+// Hint says how to recover.
 func (e *offlineError) Hint() string {
 	return fmt.Sprintf("reconnect it; or recreate it with aergo store repair %s, then run aergo fsck --repair to fetch its data from the remotes", e.locations[0])
 }
 
-// Is makes errors.Is true for ErrVolume, and for store.ErrNotFound: a caller that can do without the object
-// goes on.
+// Is makes the error match both ErrVolume and store.ErrNotFound, so that a caller that does not need the
+// object can continue.
 func (*offlineError) Is(target error) bool { return target == ErrVolume || target == store.ErrNotFound }
 
-// hasCached says, of what is in memory, whether a volume has an object.
+// hasCached reports whether the cached indexes of the volumes list an object. It does not open any volume.
 func (o *objectStore) hasCached(h object.Hash) bool {
-	now := o.now.Load()
-	return now != nil && slices.ContainsFunc(now.holds, func(has func(object.Hash) bool) bool { return has(h) })
+	volumes := o.cached.Load()
+	return volumes != nil && slices.ContainsFunc(volumes.holds, func(has func(object.Hash) bool) bool { return has(h) })
 }
 
-// valuesInVolumes reports whether long values are in volumes now.
+// valuesInVolumes rereads the configuration and reports whether long values are stored in volumes.
 func (o *objectStore) valuesInVolumes() (bool, error) {
 	err := o.repo.RefreshConfig()
-	return o.repo.Config().Values == plumbing.InVolumes, plumbing.Ignore(err, plumbing.ErrNoRepository) // which is being made
+	return o.repo.Config().Values == plumbing.InVolumes, plumbing.Ignore(err, plumbing.ErrNoRepository) // being created
 }
 
-// volumes returns the volumes if long values lie there, else nil. Those that were used last are returned
+// volumes returns the volumes if they store long values, and nil otherwise. It reuses the cached volumes
 // unless fresh is true.
 func (o *objectStore) volumes(fresh bool) (*searchedVolumes, error) {
 	if yes, err := o.valuesInVolumes(); !yes || err != nil {
-		o.now.Store(nil)
+		o.cached.Store(nil)
 		return nil, err
 	}
 	all := volumeLocations(o.repo)
-	if now := o.now.Load(); now != nil && !fresh && slices.Equal(now.locations, all) {
-		return now, nil
+	if cached := o.cached.Load(); cached != nil && !fresh && slices.Equal(cached.locations, all) {
+		return cached, nil
 	}
 	found, err := Open(o.repo)
 	if errors.Is(err, ErrVolume) {
@@ -95,11 +95,11 @@ func (o *objectStore) volumes(fresh bool) (*searchedVolumes, error) {
 	}
 	next := &searchedVolumes{Volumes: found, locations: all}
 	for _, v := range found.all {
-		if has, err := v.disk.Holds(); err == nil { // else it is asked for each object
+		if has, err := v.disk.Holds(); err == nil { // on error, objects are looked up one by one
 			next.holds = append(next.holds, func(h object.Hash) bool { return has(h) && isPublicIn(v.disk, h) })
 		}
 	}
-	o.now.Store(next)
+	o.cached.Store(next)
 	return next, nil
 }
 
@@ -110,7 +110,7 @@ func isPublicIn(disk *store.Disk, h object.Hash) bool {
 	return err == nil && info.Kind != object.KindPrivate
 }
 
-// offline returns the locations of volumes that are not there.
+// offline returns the locations of the volumes that are unavailable.
 func (s *searchedVolumes) offline() (all []string) {
 	for _, location := range s.locations {
 		if !slices.ContainsFunc(s.all, func(v *volume) bool { return v.location == location && !v.isBackingOff() }) {
@@ -120,29 +120,31 @@ func (s *searchedVolumes) offline() (all []string) {
 	return all
 }
 
-// readWithFallback reads an object from the volumes if the packs have failed to give it because they lack it.
-// If sure is set and the volumes used last lack it, they are opened again.
+// readWithFallback reads an object from the volumes after reading it from the packs has failed. The parameter
+// failed is the error of that read; unless it means that the object was not found, it is returned as is. If
+// reopen is set and the cached volumes lack the object, the volumes are opened again.
 func readWithFallback[T any](
-	o *objectStore, h object.Hash, failed error, sure bool, read func(disk *store.Disk) (T, error),
+	o *objectStore, h object.Hash, failed error, reopen bool, read func(disk *store.Disk) (T, error),
 ) (out T, err error) {
 	if !errors.Is(failed, store.ErrNotFound) {
 		return out, failed
 	}
 	known := o.hasCached(h)
-	if out, err = readFromVolumes(o, h, failed, sure, read); err == nil || !known || !errors.Is(err, store.ErrNotFound) {
+	if out, err = readFromVolumes(o, h, failed, reopen, read); err == nil || !known || !errors.Is(err, store.ErrNotFound) {
 		return out, err
 	}
-	o.now.Store(nil) // another process has moved it back to the packs, whose files were not looked at
+	o.cached.Store(nil) // another process has moved the object back to the packs
 	if out, again := read(o.Disk); again == nil {
 		return out, nil
 	}
 	return out, err
 }
 
-// readFromVolumes reads from the volumes what the packs lack. missing is their error.
-func readFromVolumes[T any](o *objectStore, h object.Hash, missing error, sure bool, read func(disk *store.Disk) (T, error)) (T, error) {
+// readFromVolumes reads an object that the packs lack from the volumes. missing is the error that the packs
+// returned.
+func readFromVolumes[T any](o *objectStore, h object.Hash, missing error, reopen bool, read func(disk *store.Disk) (T, error)) (T, error) {
 	var none T
-	for fresh := o.now.Load() == nil; ; fresh = true {
+	for fresh := o.cached.Load() == nil; ; fresh = true {
 		in, err := o.volumes(fresh)
 		if err != nil {
 			return none, err
@@ -160,12 +162,12 @@ func readFromVolumes[T any](o *objectStore, h object.Hash, missing error, sure b
 		if err == nil {
 			return out, nil
 		}
-		away := in.offline()
-		if !fresh && (sure || len(away) > 0) {
+		offline := in.offline()
+		if !fresh && (reopen || len(offline) > 0) {
 			continue
 		}
-		if len(away) > 0 && !errors.Is(err, store.ErrCorrupt) && !errors.Is(err, context.Canceled) {
-			err = &offlineError{away}
+		if len(offline) > 0 && !errors.Is(err, store.ErrCorrupt) && !errors.Is(err, context.Canceled) {
+			err = &offlineError{offline}
 		}
 		return none, err
 	}
@@ -198,7 +200,7 @@ func (o *objectStore) Stat(ctx context.Context, h object.Hash) (store.Info, erro
 	return readWithFallback(o, h, err, false, func(disk *store.Disk) (store.Info, error) { return disk.Stat(ctx, h) })
 }
 
-// Has implements store.Reader. What may be in a volume that is not there counts as missing.
+// Has implements store.Reader. An object that may be in an offline volume counts as missing.
 func (o *objectStore) Has(ctx context.Context, h object.Hash) (bool, error) {
 	_, err := o.Stat(ctx, h)
 	return err == nil, plumbing.Ignore(err, store.ErrNotFound)
@@ -209,7 +211,7 @@ func (o *objectStore) Stored(ctx context.Context, h object.Hash) (packed []byte,
 	if packed, sizeBytes = o.Disk.Stored(ctx, h); packed != nil || !o.hasCached(h) {
 		return packed, sizeBytes
 	}
-	for _, v := range o.now.Load().online() {
+	for _, v := range o.cached.Load().online() {
 		if packed, sizeBytes = v.disk.Stored(ctx, h); packed != nil {
 			break
 		}
@@ -217,7 +219,7 @@ func (o *objectStore) Stored(ctx context.Context, h object.Hash) (packed []byte,
 	return packed, sizeBytes
 }
 
-// online returns the volumes that answer.
+// online returns the volumes that are responding.
 func (s *searchedVolumes) online() []*volume {
 	if s == nil {
 		return nil
@@ -225,10 +227,10 @@ func (s *searchedVolumes) online() []*volume {
 	return slices.DeleteFunc(slices.Clone(s.all), (*volume).isBackingOff)
 }
 
-// Forget drops the caches, so that objects are read from the present files, and checked again.
+// Forget drops the caches, so that objects are read from the current files and verified again.
 func (o *objectStore) Forget() {
 	o.Disk.Forget()
-	o.now.Swap(nil).dropCaches()
+	o.cached.Swap(nil).dropCaches()
 }
 
 // StoredBytes implements store.FrameReader.
@@ -241,13 +243,13 @@ func (o *objectStore) StoredBytes() (int64, error) {
 	if err != nil {
 		return sum, plumbing.Ignore(err, ErrVolume)
 	}
-	most := int64(0)
+	largest := int64(0)
 	for _, v := range in.online() {
 		if n, err := v.disk.StoredBytes(); err == nil {
-			most = max(most, n)
+			largest = max(largest, n)
 		}
 	}
-	return sum + most, nil
+	return sum + largest, nil
 }
 
 // Share implements store.Sharer. Values in volumes are not shared.
@@ -258,8 +260,8 @@ func (o *objectStore) Share() (*store.SharedPacks, error) {
 	return o.Disk.Share()
 }
 
-// Frames implements store.FrameReader. What a volume fails to give is left out: the receiver asks for it by
-// its hash.
+// Frames implements store.FrameReader. Frames that a volume fails to supply are omitted; the receiver then
+// requests their objects by hash.
 func (o *objectStore) Frames(ctx context.Context, wanted func(object.Hash) bool, fn func(frame []byte) error) error {
 	if err := o.Disk.Frames(ctx, wanted, fn); err != nil {
 		return err
@@ -311,9 +313,9 @@ func (o *objectStore) Begin(ctx context.Context) (store.Writer, error) {
 		return nil, errors.Join(err, w.Rollback())
 	}
 	if inner, ok := w.(packsWriter); yes && ok {
-		return &writer{packsWriter: inner, of: o}, nil
+		return &writer{packsWriter: inner, objects: o}, nil
 	}
-	o.now.Store(nil)
+	o.cached.Store(nil)
 	return w, nil
 }
 
@@ -325,8 +327,8 @@ type packsWriter interface {
 // writer writes to the packs, and reads from the volumes, too.
 type writer struct {
 	packsWriter
-	of   *objectStore
-	once sync.Once
+	objects *objectStore
+	once    sync.Once
 }
 
 // Get implements store.Reader.
@@ -335,7 +337,7 @@ func (w *writer) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	if !errors.Is(err, store.ErrNotFound) {
 		return data, err
 	}
-	return w.of.Get(ctx, h)
+	return w.objects.Get(ctx, h)
 }
 
 // Seal implements store.Reader.
@@ -344,21 +346,21 @@ func (w *writer) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 	if !errors.Is(err, store.ErrNotFound) {
 		return seal, err
 	}
-	return w.of.Seal(ctx, h)
+	return w.objects.Seal(ctx, h)
 }
 
-// Has implements store.Reader. A receiver stores no object that is here, so the volumes are read again once,
-// as another process may have removed something there before this one had the lock.
+// Has implements store.Reader. A receiver skips objects that are already stored, so the first lookup in the
+// volumes rereads them: another process may have removed objects before this process took the lock.
 func (w *writer) Has(ctx context.Context, h object.Hash) (bool, error) {
 	if has, err := w.packsWriter.Has(ctx, h); has || err != nil {
 		return has, err
 	}
 	w.once.Do(func() {
-		if in, err := w.of.volumes(true); err == nil {
+		if in, err := w.objects.volumes(true); err == nil {
 			in.dropCaches()
 		}
 	})
-	return w.of.hasCached(h), nil
+	return w.objects.hasCached(h), nil
 }
 
 // dropCaches makes the volumes read their files again.

@@ -20,47 +20,49 @@ import (
 	"aergo/repo/object"
 )
 
-// A copy of a repository has the settings of the original, and names the same volumes. So each volume beside
-// the repository's own folder has an owner: the repository with the file, below plumbing.VolumesFolder, by
-// which the volume's own file knows it. Of copies only the owner writes to the volume and removes what it
-// needs no more; the others read it until Repair gives them a folder of their own at that place.
+// A copy of a repository has the same settings as the original, and so names the same volumes. Each volume
+// outside the repository's folder therefore has an owner. The volume records the fileIdentity of a claim file
+// below plumbing.VolumesFolder, and the repository with that very file is the owner. Only the owner writes to
+// the volume and removes garbage from it. Other copies only read it, until Repair gives them their own folder
+// at that location.
 //
-// Volumes of earlier versions have no owner. All copies write to them, and none removes anything.
+// Volumes created by earlier versions have no owner. All copies write to them, and none removes anything.
 
-// volumeAccess is what a repository may do with a volume.
+// volumeAccess is a repository's level of access to a volume.
 type volumeAccess int
 
 const (
 	mayRead volumeAccess = iota
 	mayWrite
-	mayFree // and write
+	mayFree // may remove garbage as well as write
 )
 
-// claimFile has the end of the name of the repository's folder at a location. Backups leave it out.
+// claimFile returns the path of the file that holds the name suffix of the repository's folder at a location.
+// Backups omit this file.
 func claimFile(location string) string {
 	return path.Join(plumbing.VolumesFolder, object.Sum([]byte(location)).String()[:16])
 }
 
-// claimedSuffix returns the end of the name of a repository's folder at a location, which is empty for most.
-func claimedSuffix(r *plumbing.Repository, location string) (end string, err error) {
+// claimedSuffix returns the name suffix of a repository's folder at a location. It is usually empty.
+func claimedSuffix(r *plumbing.Repository, location string) (suffix string, err error) {
 	text, err := plumbing.ReadFile(crypt.Stored(r.FS), claimFile(location), 64)
 	if errors.Is(err, os.ErrNotExist) {
 		return "", nil
 	}
-	end = strings.TrimSpace(string(text))
-	if err == nil && strings.ContainsAny(end, `/\.`) {
-		err = fmt.Errorf("%s: %w: %q is not a name", claimFile(location), object.ErrMalformed, end)
+	suffix = strings.TrimSpace(string(text))
+	if err == nil && strings.ContainsAny(suffix, `/\.`) {
+		err = fmt.Errorf("%s: %w: %q is not a name", claimFile(location), object.ErrMalformed, suffix)
 	}
-	return end, err
+	return suffix, err
 }
 
-// fileIdentity distinguishes a file from its copies: two of its three parts differ in each copy, and at most
-// one changes when a repository is moved or gets another owner. A file in an object store is known by its
-// path alone.
+// fileIdentity distinguishes a file from its copies. At least two of the three fields differ in a copy,
+// whereas at most one changes when a repository is moved or gets another owner. A file in an object store is
+// identified by its path alone.
 type fileIdentity struct {
 	Path    string `json:"path"`
 	Inode   string `json:"inode"`
-	Changed string `json:"changed"` // when its inode has changed last, or when it was made
+	Changed string `json:"changed"` // inode change time, or creation time
 }
 
 func identityOf(r *plumbing.Repository, file string) (fileIdentity, error) {
@@ -69,7 +71,7 @@ func identityOf(r *plumbing.Repository, file string) (fileIdentity, error) {
 		return fileIdentity{}, err
 	}
 	id := fileIdentity{Path: path.Join(r.FS.Root(), file)}
-	if stat := reflect.Indirect(reflect.ValueOf(info.Sys())); stat.Kind() == reflect.Struct { // each system has another type
+	if stat := reflect.Indirect(reflect.ValueOf(info.Sys())); stat.Kind() == reflect.Struct { // the type depends on the OS
 		for _, name := range [...]string{"Ctim", "Ctimespec", "CreationTime"} {
 			if f := stat.FieldByName(name); f.IsValid() {
 				id.Changed = fmt.Sprint(f)
@@ -98,7 +100,7 @@ func (i fileIdentity) matches(b fileIdentity) bool {
 	return same >= 2
 }
 
-// accessTo returns what a repository may do with a volume that is there.
+// accessTo returns a repository's access to a volume, which must be present.
 func accessTo(r *plumbing.Repository, v *volume) (volumeAccess, error) {
 	if v.location == OwnLocation {
 		return mayFree, nil
@@ -135,8 +137,8 @@ func (s *Volumes) checkWritable(v *volume) error {
 }
 
 // claimFolder makes a repository the owner of its folder at a location, and recreates the folder if it is
-// lost. If that folder may serve copies of the repository as well, claim makes another one, and fills it from
-// the volumes.
+// lost. If copies of the repository may also be using that folder, claimFolder creates a new folder and fills
+// it from the volumes.
 func claimFolder(ctx context.Context, r *plumbing.Repository, location string) error {
 	if location == OwnLocation {
 		return nil
@@ -145,12 +147,12 @@ func claimFolder(ctx context.Context, r *plumbing.Repository, location string) e
 	if err != nil {
 		return err
 	}
-	end, err := claimedSuffix(r, location)
+	suffix, err := claimedSuffix(r, location)
 	if err != nil {
 		return err
 	}
-	there := v.isPresent()
-	if there {
+	isPresent := v.isPresent()
+	if isPresent {
 		if may, err := accessTo(r, v); err != nil || may == mayFree {
 			return err
 		}
@@ -158,9 +160,9 @@ func claimFolder(ctx context.Context, r *plumbing.Repository, location string) e
 		if err != nil {
 			return err
 		}
-		end = object.Sum(n[:]).String()[:16]
+		suffix = object.Sum(n[:]).String()[:16]
 	}
-	next, err := reopenVolume(r, location, end)
+	next, err := reopenVolume(r, location, suffix)
 	if err != nil {
 		return err
 	}
@@ -168,7 +170,7 @@ func claimFolder(ctx context.Context, r *plumbing.Repository, location string) e
 		return err
 	}
 	unlocked := func(context.Context) (func(), error) { return func() {}, nil }
-	used := there && slices.Contains(volumeLocations(r), location)
+	used := isPresent && slices.Contains(volumeLocations(r), location)
 	if used {
 		if err := fillOne(ctx, r, next, r.Acquire); err != nil {
 			return err
@@ -179,12 +181,14 @@ func claimFolder(ctx context.Context, r *plumbing.Repository, location string) e
 		return err
 	}
 	defer unlock()
-	if used { // what came meanwhile
+	if used { // copy the objects that were added meanwhile
 		if err := fillOne(ctx, r, next, unlocked); err != nil {
 			return err
 		}
 	}
-	err = r.Atomically(ctx, func() error { return durable.Replace(crypt.Stored(r.FS), claimFile(location), []byte(end+"\n"), 0o644) })
+	err = r.Atomically(ctx, func() error {
+		return durable.Replace(crypt.Stored(r.FS), claimFile(location), []byte(suffix+"\n"), 0o644)
+	})
 	if err != nil {
 		return err
 	}
@@ -203,17 +207,18 @@ func fillOne(ctx context.Context, r *plumbing.Repository, v *volume, lock func(c
 	return err
 }
 
-// IsStored reports whether a file in a repository's folder is one in which its own volume keeps objects.
+// IsStored reports whether a file in a repository's folder belongs to the object storage of the repository's
+// own volume.
 func IsStored(name string) bool {
 	return path.Dir(name) == plumbing.ContentsFolder && (path.Ext(name) != "" || path.Base(name) == lastFile)
 }
 
-// TruncateTornTails removes what an interrupted command has left at the end of the volumes, and fails if they
-// are damaged.
+// TruncateTornTails removes incomplete writes that an interrupted command left at the end of the volumes. It
+// fails if a volume is damaged.
 func (s *Volumes) TruncateTornTails(ctx context.Context) error {
 	for _, v := range s.all {
 		if s.checkWritable(v) != nil {
-			continue // its owner may be writing
+			continue // the volume's owner may be writing
 		}
 		w, err := v.disk.Begin(ctx)
 		if err == nil {

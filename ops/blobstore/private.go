@@ -12,21 +12,21 @@ import (
 	"aergo/repo/store"
 )
 
-// A private file has a head, which is stored and transferred like the content of any file, and pieces that
-// only its readers get; see package object. So a repository that has the head has all that it must have.
+// A private file has a head, which is stored and transferred like the content of any file, and pieces, which
+// only its readers get; see package object. A repository that has the head is therefore complete.
 //
-// A piece leaves this package only through a Reader, and a Reader asks its Gate about each piece. The gate
-// judges by the readers in the piece itself, which its hash covers: a row or a head that names somebody
-// else's content under other readers gets nothing.
+// A piece leaves this package only through a Reader, which consults its Gate for each piece. The gate uses
+// the list of readers in the piece itself, which the piece's hash covers. So a row or a head that claims
+// another user's content with a different list of readers gains no access.
 
 // PrivateFile describes the private file that a Gate is asked about.
 type PrivateFile struct {
-	Readers string      // separated by commas
-	Hash    object.Hash // as rows have it; zero for a piece that only the file's readers can know of
+	Readers string      // comma-separated names
+	Hash    object.Hash // as stored in rows; zero for a piece known only to the file's readers
 }
 
-// A Gate returns nil if the person or node for which it stands may have the content of a private file.
-// Otherwise the error wraps ErrPrivate, unless the gate could not find out.
+// A Gate returns nil if the person or node that it represents may read the content of a private file.
+// Otherwise the error wraps ErrPrivate, unless the check itself failed.
 type Gate func(ctx context.Context, f PrivateFile) error
 
 // Reader reads the contents of files for one recipient.
@@ -35,7 +35,7 @@ type Reader struct {
 	gate    Gate
 }
 
-// NewReader returns a reader for the recipient that a gate stands for.
+// NewReader returns a reader for the recipient that gate represents.
 func NewReader(r *plumbing.Repository, gate Gate) (*Reader, error) {
 	volumes, err := Open(r)
 	return &Reader{volumes, gate}, err
@@ -71,8 +71,8 @@ func (rd *Reader) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	return data, nil
 }
 
-// Copy writes length bytes of a file from an offset on, as far as it has them. The error wraps ErrPrivate if
-// the recipient may not have them, and ErrNotHere if they are not here.
+// Copy writes up to length bytes of a file, starting at offset. The error wraps ErrPrivate if the recipient
+// may not read the file, and ErrNotHere if its content is not stored locally.
 func (rd *Reader) Copy(ctx context.Context, to io.Writer, ref object.FileRef, offset, length uint64) error {
 	var from object.Getter = getterFunc(rd.volumes.get)
 	if min(length, ref.SizeBytes) >= onceBytes {
@@ -88,7 +88,7 @@ func (rd *Reader) Copy(ctx context.Context, to io.Writer, ref object.FileRef, of
 	content := ref
 	if head != nil {
 		content = head.Content
-		from = rd.unwrapping(from, PrivateFile{head.Readers, ref.Hash})
+		from = rd.newPrivateGetter(from, PrivateFile{head.Readers, ref.Hash})
 	}
 
 	err = object.CopyFile(ctx, to, from, content, offset, length)
@@ -98,12 +98,13 @@ func (rd *Reader) Copy(ctx context.Context, to io.Writer, ref object.FileRef, of
 	return err
 }
 
-// unwrapping returns a getter for the blobs in the pieces of a private file. It asks the gate before each
-// piece, so a download ends when its right does.
+// newPrivateGetter returns a getter for the blobs inside the pieces of a private file. It consults the gate
+// before each piece, so a download stops as soon as access is revoked.
 //
-// All pieces must have the salt of the first. Otherwise a reader from whom a governor withholds a file could
-// put a piece of their own on top of its content, and read that under a new hash.
-func (rd *Reader) unwrapping(from object.Getter, f PrivateFile) object.Getter {
+// All pieces must have the same salt as the first. Otherwise a reader from whom the governing contract
+// withholds a file could create a root piece of their own that refers to the file's pieces, and read the
+// content under a new hash.
+func (rd *Reader) newPrivateGetter(from object.Getter, f PrivateFile) object.Getter {
 	var first atomic.Pointer[object.Label]
 	return getterFunc(func(ctx context.Context, h object.Hash) ([]byte, error) {
 		if err := rd.gate(ctx, f); err != nil {
@@ -125,14 +126,14 @@ func (rd *Reader) unwrapping(from object.Getter, f PrivateFile) object.Getter {
 	})
 }
 
-// Privacy says what a recipient can have of a private file.
+// Privacy describes a recipient's access to a private file.
 type Privacy struct {
-	object.Label      // Readers is empty if the file is not private. Salt is set if IsHere is
-	IsWithheld   bool // the recipient may not have the content
-	IsHere       bool // the recipient may have the content, and it is here
+	object.Label      // Readers is empty for a public file; Salt is set only if IsHere
+	IsWithheld   bool // the recipient may not read the content
+	IsHere       bool // the recipient may read the content, and it is stored locally
 }
 
-// Describe returns the privacy of a file. It is zero for a file that is public, or of which nothing is here.
+// Describe returns the recipient's access to a file. The result is zero if the file is public or absent.
 func (rd *Reader) Describe(ctx context.Context, ref object.FileRef) (Privacy, error) {
 	head, err := rd.volumes.headOf(ctx, ref)
 	if head == nil {
@@ -153,8 +154,8 @@ func (rd *Reader) Describe(ctx context.Context, ref object.FileRef) (Privacy, er
 	return out, err
 }
 
-// topPieceOf returns the piece that a head names. It returns nil if that is absent, or belongs to another
-// head: any writer can make up a head for somebody else's content.
+// topPieceOf returns the root piece of the private file with the given header. It returns nil if the piece is
+// absent or belongs to a different header, since any writer can forge a header for another user's content.
 func (s *Volumes) topPieceOf(ctx context.Context, head *object.PrivateHead) (*object.PrivatePiece, error) {
 	data, err := s.get(ctx, head.Content.Hash)
 	if err != nil {
@@ -168,8 +169,8 @@ func (s *Volumes) topPieceOf(ctx context.Context, head *object.PrivateHead) (*ob
 	return nil, nil
 }
 
-// headOf returns the head of a private file. It returns nil for a file that is public or absent, and reads no
-// object for those.
+// headOf returns the head of a private file. If the file is public or absent, it returns nil without reading
+// any object.
 func (s *Volumes) headOf(ctx context.Context, ref object.FileRef) (*object.PrivateHead, error) {
 	if !s.isPrivate(ctx, ref.Hash) {
 		return nil, ctx.Err()
@@ -185,14 +186,14 @@ func (s *Volumes) headOf(ctx context.Context, ref object.FileRef) (*object.Priva
 	return head, nil
 }
 
-// isPrivate reports whether a volume has an object as the head or a piece of a private file.
+// isPrivate reports whether a volume stores h as the head or a piece of a private file.
 func (s *Volumes) isPrivate(ctx context.Context, h object.Hash) bool {
 	info, err := readFirst(s, func(disk *store.Disk) (store.Info, error) { return disk.Stat(ctx, h) })
 	return err == nil && info.Kind == object.KindPrivate
 }
 
-// FindLackingPrivate returns the private files of a set whose heads are here, but not their whole contents.
-// It leaves out the files that the gate withholds.
+// FindLackingPrivate returns the private files in a set whose heads are stored but whose contents are
+// incomplete. It omits the files that the gate withholds.
 func FindLackingPrivate(ctx context.Context, r *plumbing.Repository, files Set, gate Gate) (map[object.FileRef]*object.PrivateHead, error) {
 	if len(files) == 0 {
 		return nil, nil
@@ -232,7 +233,7 @@ func FindLackingPrivate(ctx context.Context, r *plumbing.Repository, files Set, 
 	return lacking, nil
 }
 
-// getterFunc is a function as an object.Getter.
+// getterFunc adapts a function to object.Getter.
 type getterFunc func(ctx context.Context, h object.Hash) ([]byte, error)
 
 // Get implements object.Getter.

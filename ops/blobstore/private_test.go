@@ -33,8 +33,9 @@ func readerFor(t *testing.T, r *plumbing.Repository, name string) *blobstore.Rea
 	return rd
 }
 
-// offeringPrivate returns a source that gives everybody the objects of a file for Ada, and the file's head.
-func offeringPrivate(t *testing.T, data []byte) (*source, *object.PrivateHead) {
+// newPrivateSource stores data as a private file that only ada may read. It returns a source that serves the
+// file's objects to anyone, and the file's head.
+func newPrivateSource(t *testing.T, data []byte) (*source, *object.PrivateHead) {
 	s := &source{objects: map[object.Hash][]byte{}}
 	ref, err := object.NewFileCutter().CutPrivate(bytes.NewReader(data), object.Label{Readers: "ada"}, func(h object.Hash, data []byte) error {
 		s.objects[h], s.order = data, append(s.order, h)
@@ -46,7 +47,8 @@ func offeringPrivate(t *testing.T, data []byte) (*source, *object.PrivateHead) {
 	return s, head
 }
 
-// fetchFor fetches a file for the node of a person, and returns how many contents are missing.
+// fetchFor fetches the file ref into r on behalf of the named person, and returns the number of contents that
+// are still missing.
 func fetchFor(t *testing.T, r *plumbing.Repository, from *source, ref object.FileRef, name string) int {
 	t.Helper()
 	missing, err := blobstore.Fetch(t.Context(), r, from, blobstore.SetOf(ref))
@@ -58,7 +60,7 @@ func fetchFor(t *testing.T, r *plumbing.Repository, from *source, ref object.Fil
 
 func TestOnlyReadersGetPieces(t *testing.T) {
 	ctx, data := t.Context(), noise(1, severalPieces)
-	from, head := offeringPrivate(t, data)
+	from, head := newPrivateSource(t, data)
 	r := create(t, faultfs.New())
 	must.Do(t, r.Update(ctx, "store", func(c *plumbing.Change) error {
 		next := r.Config()
@@ -67,7 +69,8 @@ func TestOnlyReadersGetPieces(t *testing.T) {
 	}))
 	fetchFor(t, r, from, head.Ref(), "ada")
 
-	// Mallory names Ada's content under herself, and as a public file.
+	// Mallory tries to read Ada's content through a forged head that lists Mallory as its reader, and by
+	// referring to the content as a public file.
 	forged := &object.PrivateHead{Readers: "mallory", Content: head.Content}
 	from.objects[forged.Ref().Hash] = forged.Encode()
 	fetchFor(t, r, from, forged.Ref(), "ada")
@@ -112,7 +115,7 @@ func TestOnlyReadersGetPieces(t *testing.T) {
 }
 
 func TestANodeStoresNoPiecesOfOthers(t *testing.T) {
-	from, head := offeringPrivate(t, noise(1, 2*severalPieces))
+	from, head := newPrivateSource(t, noise(1, 2*severalPieces))
 	forged := &object.PrivateHead{Readers: "ben", Content: head.Content}
 	from.objects[forged.Ref().Hash] = forged.Encode()
 
@@ -142,17 +145,18 @@ func TestANodeStoresNoPiecesOfOthers(t *testing.T) {
 	}
 }
 
-// A reader from whom one file is withheld puts a piece of their own on top of its content.
+// A person from whom one file is withheld forges a new top piece above that file's content, so that the
+// content gets another hash. Reading it must still fail.
 func TestAWithheldContentCannotBeReadUnderAnotherHash(t *testing.T) {
 	ctx, data := t.Context(), noise(1, severalPieces)
-	from, head := offeringPrivate(t, data)
+	from, head := newPrivateSource(t, data)
 	r := create(t, faultfs.New())
 	fetchFor(t, r, from, head.Ref(), "ada")
 
 	top := bytes.Clone(from.objects[head.Content.Hash])
 	piece, err := object.DecodePrivatePiece(top)
 	must.Do(t, err)
-	top[len(top)-len(piece.Blob)-1]++ // the salt
+	top[len(top)-len(piece.Blob)-1]++ // change the salt
 	forged := &object.PrivateHead{Readers: "ada", Content: object.FileRef{Hash: object.Sum(top), SizeBytes: head.Content.SizeBytes}}
 	from.objects[forged.Content.Hash], from.objects[forged.Ref().Hash] = top, forged.Encode()
 	fetchFor(t, r, from, forged.Ref(), "ada")

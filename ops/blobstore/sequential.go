@@ -10,10 +10,10 @@ import (
 // sequentialGetter is an object.Getter for reading a file from start to end. A result is valid until the next
 // call. While the caller uses one object, the next is read and checked.
 type sequentialGetter struct {
-	from   *Volumes
-	memory [2]store.Passage // of what was returned last, and of what is being read
-	rest   []object.BlobRef // what the last node names and nobody has asked for yet
-	coming chan readResult  // the first one of rest; nil if nothing is being read
+	from     *Volumes
+	memory   [2]store.Passage // buffers of the last result and of the prefetch
+	rest     []object.BlobRef // children of the last tree node that have not been requested yet
+	prefetch chan readResult  // delivers rest[0]; nil if no read is in progress
 }
 
 type readResult struct {
@@ -21,8 +21,8 @@ type readResult struct {
 	err  error
 }
 
-// newSequentialGetter returns a getter for one file. For a long file it notifies the volumes in object
-// stores.
+// newSequentialGetter returns a getter for one file. If long is set, it tells the volumes in object stores to
+// expect a sequential read.
 func newSequentialGetter(from *Volumes, long bool) *sequentialGetter {
 	for _, v := range from.all {
 		if s := v.bucketFolder(); s != nil && long {
@@ -34,10 +34,10 @@ func newSequentialGetter(from *Volumes, long bool) *sequentialGetter {
 
 // Get implements object.Getter.
 func (g *sequentialGetter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
-	got, came := g.wait()
+	got, prefetched := g.wait()
 	g.memory[0], g.memory[1] = g.memory[1], g.memory[0]
 	follows := len(g.rest) > 0 && g.rest[0].Hash == h
-	if !came || !follows {
+	if !prefetched || !follows {
 		got = g.read(ctx, h, &g.memory[0])
 	}
 	if got.err != nil {
@@ -54,7 +54,7 @@ func (g *sequentialGetter) Get(ctx context.Context, h object.Hash) ([]byte, erro
 	}
 	if len(g.rest) > 0 {
 		next, memory := make(chan readResult, 1), &g.memory[1]
-		g.coming = next
+		g.prefetch = next
 		go func(h object.Hash) { next <- g.read(ctx, h, memory) }(g.rest[0].Hash)
 	}
 	return got.data, nil
@@ -65,12 +65,12 @@ func (g *sequentialGetter) read(ctx context.Context, h object.Hash, memory *stor
 	return readResult{data, err}
 }
 
-// wait returns what was being read, and whether anything was.
-func (g *sequentialGetter) wait() (got readResult, came bool) {
-	if g.coming == nil {
+// wait waits for the prefetch and returns its result. ok is false if none was in progress.
+func (g *sequentialGetter) wait() (got readResult, ok bool) {
+	if g.prefetch == nil {
 		return readResult{}, false
 	}
-	got = <-g.coming
-	g.coming = nil
+	got = <-g.prefetch
+	g.prefetch = nil
 	return got, true
 }

@@ -32,9 +32,9 @@ func SetSpreader(r *plumbing.Repository, fn func(ctx context.Context, files []ob
 	return func() { set(nil) }
 }
 
-// Spread returns when enough delegates have the contents of some files, which are here, to survive the loss
-// of a few. Code that accepts files for a network calls it before a transaction that names them can get into
-// a block. It does nothing for a repository that its owner runs alone.
+// Spread blocks until enough delegates have the contents of the files, which must be stored locally, to
+// survive the loss of a few delegates. Code that accepts files for a network calls it before a transaction
+// that refers to them can enter a block. It does nothing in an owner-run repository.
 func Spread(ctx context.Context, r *plumbing.Repository, files Set) error {
 	s := spreaderOf(r)
 	s.mu.Lock()
@@ -46,7 +46,7 @@ func Spread(ctx context.Context, r *plumbing.Repository, files Set) error {
 	return fn(ctx, slices.Collect(maps.Keys(files)))
 }
 
-// FindAbsent returns those of the files that are entirely missing.
+// FindAbsent returns the files in a set that are entirely missing.
 func FindAbsent(r *plumbing.Repository, files Set) ([]object.FileRef, error) {
 	if len(files) == 0 {
 		return nil, nil

@@ -12,15 +12,16 @@ import (
 	"aergo/repo/store"
 )
 
-// ErrNoVolume says that no volume takes long values: each belongs to another copy of the repository, or is
-// not there.
+// ErrNoVolume is returned if no volume can store long values, because each is offline or belongs to another
+// copy of the repository.
 var ErrNoVolume = hint.With(fmt.Errorf("%w: no volume is available for long values", ErrVolume),
 	"long values (those of rows above 63 KiB) are kept in volumes; run aergo store volumes, then mount one that is offline, or "+
 		"run aergo store repair PLACE for one of another copy")
 
-// CopyValues copies objects of long values from the packs to the volumes, if they are to be kept there. It
-// returns those that are now durable in a volume and may leave the packs, and whether long values belong in
-// volumes. In values each object follows those that it names. The caller holds the lock of the repository.
+// CopyValues copies the objects of long values from the packs to the volumes, if the repository is configured
+// to keep them there. It returns the objects that are now durable in a volume and may leave the packs, and
+// reports whether long values belong in volumes. In values, each object must follow the objects that it
+// refers to. The caller must hold the repository's lock.
 func CopyValues(ctx context.Context, r *plumbing.Repository, values []object.Hash) (taken map[object.Hash]bool, inVolumes bool, err error) {
 	if r.Config().Values != plumbing.InVolumes {
 		return nil, false, nil
@@ -29,7 +30,7 @@ func CopyValues(ctx context.Context, r *plumbing.Repository, values []object.Has
 	if err != nil {
 		return nil, true, err
 	}
-	t := valueCopier{ctx: ctx, repo: r, taken: map[object.Hash]bool{}}
+	t := valueCopier{ctx: ctx, repo: r, copied: map[object.Hash]bool{}}
 	for _, h := range values {
 		if !inPacks(h) {
 			continue
@@ -41,17 +42,17 @@ func CopyValues(ctx context.Context, r *plumbing.Repository, values []object.Has
 			return nil, true, err
 		}
 	}
-	return t.taken, true, t.flush()
+	return t.copied, true, t.flush()
 }
 
 // valueCopier copies values to volumes.
 type valueCopier struct {
-	ctx   context.Context
-	repo  *plumbing.Repository
-	to    *Volumes // that the repository may write to; nil until the first value comes
-	next  []piece
-	bytes int // of next
-	taken map[object.Hash]bool
+	ctx     context.Context
+	repo    *plumbing.Repository
+	to      *Volumes // the writable volumes; nil until the first value
+	pending []piece
+	bytes   int // total size of pending
+	copied  map[object.Hash]bool
 }
 
 func (c *valueCopier) copyObject(h object.Hash) error {
@@ -61,11 +62,11 @@ func (c *valueCopier) copyObject(h object.Hash) error {
 		}
 	}
 	switch _, err := c.to.get(c.ctx, h); {
-	case err == nil: // an earlier command was stopped, or a file holds the same
-		c.taken[h] = true
+	case err == nil: // copied by an interrupted command, or shared with a file
+		c.copied[h] = true
 		return nil
 	case errors.Is(err, store.ErrCorrupt):
-		return nil // it stays in the packs until the volume is repaired
+		return nil // keep the object in the packs until the volume is repaired
 	case !errors.Is(err, store.ErrNotFound):
 		return err
 	}
@@ -73,7 +74,7 @@ func (c *valueCopier) copyObject(h object.Hash) error {
 	if err != nil {
 		return err
 	}
-	c.next, c.bytes = append(c.next, piece{hash: h, data: data}), c.bytes+len(data)
+	c.pending, c.bytes = append(c.pending, piece{hash: h, data: data}), c.bytes+len(data)
 	if c.bytes < writeBytes {
 		return nil
 	}
@@ -88,7 +89,7 @@ func (c *valueCopier) open() error {
 	c.to = &Volumes{repo: c.repo}
 	for _, v := range all.all {
 		if all.checkWritable(v) == nil {
-			v.disk.Forget() // another process may have removed something there
+			v.disk.Forget() // another process may have removed objects
 			c.to.all = append(c.to.all, v)
 		}
 	}
@@ -98,21 +99,21 @@ func (c *valueCopier) open() error {
 	return nil
 }
 
-// CheckCanStoreValues fails with ErrNoVolume if no volume can take long values now.
+// CheckCanStoreValues fails with ErrNoVolume if no volume can currently store long values.
 func CheckCanStoreValues(r *plumbing.Repository) error { return (&valueCopier{repo: r}).open() }
 
-// flush returns when what was taken is durable.
+// flush durably writes the pending objects to the volumes.
 func (c *valueCopier) flush() error {
-	if len(c.next) == 0 {
+	if len(c.pending) == 0 {
 		return nil
 	}
-	if err := c.to.put(c.ctx, slices.Values(c.next)); err != nil {
+	if err := c.to.put(c.ctx, slices.Values(c.pending)); err != nil {
 		return err
 	}
-	for _, o := range c.next {
-		c.taken[o.hash] = true
+	for _, o := range c.pending {
+		c.copied[o.hash] = true
 	}
-	c.next, c.bytes = nil, 0
+	c.pending, c.bytes = nil, 0
 	return nil
 }
 
@@ -141,7 +142,7 @@ func (s *Volumes) CheckValues(r *plumbing.Repository, location string, values []
 	return nil
 }
 
-// Unpacked returns those of the objects that the packs lack.
+// Unpacked returns the hashes in values that are not in the packs. It modifies values.
 func Unpacked(r *plumbing.Repository, values []object.Hash) ([]object.Hash, error) {
 	inPacks, err := r.Store.Holds()
 	if err != nil {

@@ -28,34 +28,34 @@ import (
 // OwnLocation names the repository's own folder among its volumes.
 const OwnLocation = "own"
 
-// ErrVolume says that a volume is absent, or cannot be used as requested.
+// ErrVolume is returned if a volume is absent, or cannot be used as requested.
 var ErrVolume = problem.New("contents.volume", "cannot use the volume")
 
-// Volumes are the locations that keep a repository's contents. Each has all of them, except what was stored
-// while it was away.
+// Volumes is the set of locations that store a repository's file contents. Each volume has all contents,
+// except for any that were stored while it was offline.
 type Volumes struct {
 	repo *plumbing.Repository
 	all  []*volume
 }
 
 type volume struct {
-	location string
-	fs       billy.Filesystem
-	disk     *store.Disk
-	failed   atomic.Int64 // when it did not answer last, in nanoseconds since 1970
+	location    string
+	fs          billy.Filesystem
+	disk        *store.Disk
+	lastFailure atomic.Int64 // when it last failed to respond, in Unix nanoseconds
 }
 
-// restTime is how long a volume that did not answer is taken for one that is not there: asking again takes
-// long.
-const restTime = 10 * time.Second
+// backoffTime is how long a volume that failed to respond is treated as offline, since each failed attempt is
+// slow.
+const backoffTime = 10 * time.Second
 
-// volumeFile lies in each volume beside the repository's own: a folder without it is an empty mount point.
+// volumeFile marks every volume other than the repository's own. A folder without it is an empty mount point.
 const volumeFile = "volume"
 
 // volumeCache holds the volumes that an open repository has used.
 type volumeCache struct {
 	mu  sync.Mutex
-	all map[string]*volume // by place and the end of the folder's name
+	all map[string]*volume // keyed by location and folder name suffix
 }
 
 // Close implements io.Closer.
@@ -85,24 +85,24 @@ func volumeLocations(r *plumbing.Repository) []string {
 	return []string{OwnLocation}
 }
 
-// Open returns the volumes that are there. It fails if none is.
+// Open returns the volumes that are online. It fails if none is.
 func Open(r *plumbing.Repository) (*Volumes, error) {
 	out := &Volumes{repo: r}
-	var far []*volume // which are read last
-	for _, rested := range [...]bool{false, true} {
+	var remote []*volume // object stores, which are read last
+	for _, ignoreBackoff := range [...]bool{false, true} {
 		for _, location := range volumeLocations(r) {
 			v, err := openVolume(r, location)
 			switch {
 			case err != nil:
 				return nil, err
-			case v.isBackingOff() && !rested || !v.isPresent():
+			case v.isBackingOff() && !ignoreBackoff || !v.isPresent():
 			case v.bucketFolder() != nil:
-				far = append(far, v)
+				remote = append(remote, v)
 			default:
 				out.all = append(out.all, v)
 			}
 		}
-		if out.all = append(out.all, far...); len(out.all) > 0 {
+		if out.all = append(out.all, remote...); len(out.all) > 0 {
 			return out, nil
 		}
 	}
@@ -118,7 +118,7 @@ type bucketFolder interface {
 	Close() error
 }
 
-// bucketFolder returns the folder of a volume in an object store, nil for one on this machine.
+// bucketFolder returns the volume's folder in an object store, or nil for a local volume.
 func (v *volume) bucketFolder() bucketFolder {
 	s, _ := crypt.Stored(v.fs).(bucketFolder)
 	return s
@@ -130,45 +130,45 @@ func volumeCacheOf(r *plumbing.Repository) *volumeCache {
 }
 
 func openVolume(r *plumbing.Repository, location string) (*volume, error) {
-	end := ""
+	suffix := ""
 	if location != OwnLocation {
 		var err error
-		if end, err = claimedSuffix(r, location); err != nil {
+		if suffix, err = claimedSuffix(r, location); err != nil {
 			return nil, err
 		}
 	}
-	return openNamed(r, location, end)
+	return openNamed(r, location, suffix)
 }
 
-func openNamed(r *plumbing.Repository, location, end string) (*volume, error) {
+func openNamed(r *plumbing.Repository, location, suffix string) (*volume, error) {
 	o := volumeCacheOf(r)
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if v := o.all[location+"\n"+end]; v != nil {
+	if v := o.all[location+"\n"+suffix]; v != nil {
 		return v, nil
 	}
-	fs, err := folderOf(r, location, end)
+	fs, err := folderOf(r, location, suffix)
 	if err != nil {
 		return nil, err
 	}
-	// Much of it is compressed already, and it is more than is worth much time.
+	// Use quick compression: file contents are large, and often compressed already.
 	disk, err := store.Open(fs, store.Options{Quick: true, SealPackBytes: writeBytes, CacheBytes: cacheBytes, Named: namedIn(fs)})
 	if err != nil {
 		return nil, err
 	}
 	v := &volume{location: location, fs: fs, disk: disk}
-	o.all[location+"\n"+end] = v
+	o.all[location+"\n"+suffix] = v
 	return v, nil
 }
 
-// cachesFolder holds what was read from volumes in object stores.
+// cachesFolder caches the data that was read from volumes in object stores.
 const cachesFolder = "volumes"
 
 // folderName returns the name of a repository's folder at a location, which several repositories may share.
 // genesis is the first block of its Directory.
 func folderName(genesis object.Hash) string { return "aergo-" + genesis.String()[:16] }
 
-func folderOf(r *plumbing.Repository, location, end string) (billy.Filesystem, error) {
+func folderOf(r *plumbing.Repository, location, suffix string) (billy.Filesystem, error) {
 	if location == OwnLocation {
 		return r.FS.Chroot(plumbing.ContentsFolder)
 	}
@@ -177,8 +177,8 @@ func folderOf(r *plumbing.Repository, location, end string) (billy.Filesystem, e
 		caches = filepath.Join(caches, cachesFolder)
 	}
 	name := folderName(r.Config().Directory)
-	if end != "" {
-		name += "-" + end
+	if suffix != "" {
+		name += "-" + suffix
 	}
 	fs, err := backend.OpenBelow(location, name, caches)
 	if s, ok := fs.(bucketFolder); ok {
@@ -188,15 +188,15 @@ func folderOf(r *plumbing.Repository, location, end string) (billy.Filesystem, e
 }
 
 // reopenVolume opens a volume again, so that its files are read afresh.
-func reopenVolume(r *plumbing.Repository, location, end string) (*volume, error) {
+func reopenVolume(r *plumbing.Repository, location, suffix string) (*volume, error) {
 	o := volumeCacheOf(r)
 	o.mu.Lock()
-	if v := o.all[location+"\n"+end]; v != nil {
+	if v := o.all[location+"\n"+suffix]; v != nil {
 		_ = v.close() // nothing is being written
-		delete(o.all, location+"\n"+end)
+		delete(o.all, location+"\n"+suffix)
 	}
 	o.mu.Unlock()
-	return openNamed(r, location, end)
+	return openNamed(r, location, suffix)
 }
 
 func (v *volume) isPresent() bool {
@@ -208,7 +208,8 @@ func (v *volume) isPresent() bool {
 	return err == nil
 }
 
-// OfflineVolumes returns the locations on this machine whose volumes are not there. It asks no object store.
+// OfflineVolumes returns the locations of the local volumes that are offline. It does not contact object
+// stores.
 func OfflineVolumes(r *plumbing.Repository) (all []string) {
 	for _, location := range r.Config().Volumes {
 		if backend.IsStore(location) {
@@ -221,26 +222,28 @@ func OfflineVolumes(r *plumbing.Repository) (all []string) {
 	return all
 }
 
-// isBackingOff reports whether the volume did not answer a moment ago.
-func (v *volume) isBackingOff() bool { return time.Since(time.Unix(0, v.failed.Load())) < restTime }
+// isBackingOff reports whether the volume failed to respond within the last backoffTime.
+func (v *volume) isBackingOff() bool {
+	return time.Since(time.Unix(0, v.lastFailure.Load())) < backoffTime
+}
 
-// recordResponse notes whether the volume has answered.
+// recordResponse starts the volume's backoff if err means that the volume did not respond.
 func (v *volume) recordResponse(err error) {
 	if err != nil && !errors.Is(err, os.ErrNotExist) && !errors.Is(err, store.ErrNotFound) &&
 		!errors.Is(err, store.ErrCorrupt) && !errors.Is(err, context.Canceled) {
-		v.failed.Store(time.Now().UnixNano())
+		v.lastFailure.Store(time.Now().UnixNano())
 	}
 }
 
-// atomically runs fn so that what it changes in the volume happens as one change, where files can change so.
+// atomically runs fn, and makes its changes to the volume atomic if the volume is in an object store.
 func (v *volume) atomically(ctx context.Context, fn func() error) error {
 	s := v.bucketFolder()
-	if s == nil || v.location == OwnLocation { // whose changes belong to those of the repository
+	if s == nil || v.location == OwnLocation { // the own volume is part of the repository's change
 		return fn()
 	}
 	err := s.Whole(ctx, "", fn)
 	if err != nil {
-		v.disk.Forget() // it may take for written what is not
+		v.disk.Forget() // the cache may list objects that were not written
 	}
 	return err
 }
@@ -250,7 +253,7 @@ func (s *Volumes) get(ctx context.Context, h object.Hash) ([]byte, error) {
 	return readFirst(s, func(disk *store.Disk) ([]byte, error) { return disk.Get(ctx, h) })
 }
 
-// readFirst reads something from the first volume that has it.
+// readFirst calls read on each volume in turn, and returns the first successful result.
 func readFirst[T any](s *Volumes, read func(disk *store.Disk) (T, error)) (T, error) {
 	var none T
 	var first error
@@ -286,7 +289,7 @@ func (s *Volumes) Has(ctx context.Context, h object.Hash) (bool, error) {
 	return false, failed
 }
 
-// Each calls fn for the objects of all volumes, for some several times.
+// Each calls fn for the objects of every volume, so an object is visited once per volume that has it.
 func (s *Volumes) Each(ctx context.Context, fn func(store.Info) error) error {
 	for _, v := range s.all {
 		if err := v.disk.Each(ctx, fn); err != nil {
@@ -296,7 +299,7 @@ func (s *Volumes) Each(ctx context.Context, fn func(store.Info) error) error {
 	return nil
 }
 
-// EachStore calls fn for the store of each volume, with a name for people.
+// EachStore calls fn with the display name and the store of each volume.
 func (s *Volumes) EachStore(fn func(name string, disk *store.Disk) error) error {
 	for _, v := range s.all {
 		name := v.location
@@ -310,7 +313,7 @@ func (s *Volumes) EachStore(fn func(name string, disk *store.Disk) error) error 
 	return nil
 }
 
-// Folders returns the folders of the volumes that are there, without the repository's own.
+// Folders returns the folders of the online volumes, except the repository's own.
 func (s *Volumes) Folders() []billy.Filesystem {
 	var all []billy.Filesystem
 	for _, v := range s.all {
@@ -321,7 +324,7 @@ func (s *Volumes) Folders() []billy.Filesystem {
 	return all
 }
 
-// put writes objects to all volumes. It fails if none takes them. The caller holds the lock.
+// put writes objects to all volumes. It fails only if no volume accepts them. The caller must hold the lock.
 func (s *Volumes) put(ctx context.Context, objects iter.Seq[piece]) error {
 	each := func(yield func(piece) bool) {
 		for o := range objects {
@@ -341,7 +344,7 @@ func (s *Volumes) put(ctx context.Context, objects iter.Seq[piece]) error {
 		each = slices.Values(all)
 	}
 	var failed error
-	taken := 0
+	written := 0
 	for _, v := range s.all {
 		err := s.checkWritable(v)
 		if err == nil {
@@ -351,9 +354,9 @@ func (s *Volumes) put(ctx context.Context, objects iter.Seq[piece]) error {
 			failed = errors.Join(failed, fmt.Errorf("volume %s: %w", v.location, err))
 			continue
 		}
-		taken++
+		written++
 	}
-	if taken == 0 || ctx.Err() != nil {
+	if written == 0 || ctx.Err() != nil {
 		return failed
 	}
 	if failed != nil {
@@ -393,11 +396,13 @@ func (v *volume) write(ctx context.Context, objects iter.Seq[piece]) error {
 	return v.recordLastObject(last)
 }
 
-// lastFile names an object of the last commit to a volume. A tail of the packs is damage if it holds that
-// object, and otherwise the remains of an interrupted commit.
+// lastFile is the file that records the hash of one object from the last committed write to a volume. An
+// unreadable tail of the packs counts as damage if that object lies in it. Otherwise the tail is the remains
+// of an interrupted write.
 const lastFile = "last"
 
-// recordLastObject notes an object of the last commit, or that all packs are sealed if it is zero.
+// recordLastObject records h, an object of the last commit, in lastFile. A zero h means that all packs are
+// sealed, and removes the file.
 func (v *volume) recordLastObject(h object.Hash) error {
 	if h.IsZero() {
 		return plumbing.Ignore(v.fs.Remove(lastFile), os.ErrNotExist)
@@ -419,18 +424,18 @@ func namedIn(fs billy.Filesystem) func(context.Context, *store.Tail) (string, er
 	}
 }
 
-// TruncateAllTornTails removes what an interrupted command has left in the packs of objects and of contents,
-// and fails if they are damaged.
+// TruncateAllTornTails removes incomplete writes that an interrupted command left in the repository's packs
+// and in its volumes. It fails if any of them is damaged.
 func TruncateAllTornTails(ctx context.Context, r *plumbing.Repository) error {
 	disk, err := r.OpenStore()
 	if err != nil {
 		return err
 	}
-	held, err := Open(r)
+	volumes, err := Open(r)
 	if err != nil {
 		return err
 	}
-	if err := held.TruncateTornTails(ctx); err != nil {
+	if err := volumes.TruncateTornTails(ctx); err != nil {
 		return err
 	}
 	w, err := disk.Begin(ctx)

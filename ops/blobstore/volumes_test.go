@@ -14,8 +14,9 @@ import (
 	"aergo/repo/object"
 )
 
-// lacks returns, by place, how many objects each volume lacks that is there.
-func lacks(t *testing.T, r *plumbing.Repository) map[string]uint64 {
+// missingByVolume returns the number of objects that each online volume lacks, keyed by the volume's
+// location.
+func missingByVolume(t *testing.T, r *plumbing.Repository) map[string]uint64 {
 	t.Helper()
 	all, err := blobstore.List(t.Context(), r)
 	must.Do(t, err)
@@ -42,7 +43,7 @@ func TestEachVolumeHasEverything(t *testing.T) {
 	wantContent(t, r, after, []byte("after"))
 
 	copied, err := blobstore.Repair(t.Context(), r, "")
-	if left := lacks(t, r)[blobstore.OwnLocation]; err != nil || copied != 2 || left != 0 {
+	if left := missingByVolume(t, r)[blobstore.OwnLocation]; err != nil || copied != 2 || left != 0 {
 		t.Errorf("a repair copies %d objects and leaves %d out: %v", copied, left, err)
 	}
 }
@@ -61,11 +62,11 @@ func TestAVolumeCatchesUpWhenItIsBack(t *testing.T) {
 	}
 
 	must.Do(t, os.Rename(location+".away", location))
-	if n := lacks(t, r)[location]; n != 1 {
+	if n := missingByVolume(t, r)[location]; n != 1 {
 		t.Errorf("it lacks %d objects, want 1", n)
 	}
-	must.Do(t, blobstore.Remove(t.Context(), r, blobstore.OwnLocation)) // which fills the other one first
-	if now := lacks(t, r); len(now) != 1 || now[location] != 0 {
+	must.Do(t, blobstore.Remove(t.Context(), r, blobstore.OwnLocation)) // first copies the missing object to the other volume
+	if now := missingByVolume(t, r); len(now) != 1 || now[location] != 0 {
 		t.Errorf("the volumes lack %v", now)
 	}
 }
@@ -82,7 +83,8 @@ func TestPlacesThatAreRefused(t *testing.T) {
 	}
 }
 
-// A copy of a repository's folder names the same volume. It may read there, and must not change anything.
+// A copy of a repository's folder refers to the same volume as the original. The copy may read from that
+// volume, but must not change it.
 func TestCopiesLeaveTheVolumeToItsOwner(t *testing.T) {
 	folder, copied, location := t.TempDir(), t.TempDir(), t.TempDir()
 	owner := create(t, durable.Disk(folder))
@@ -101,7 +103,8 @@ func TestCopiesLeaveTheVolumeToItsOwner(t *testing.T) {
 	}
 	must.Do(t, blobstore.Collect(t.Context(), other, nil, nothingElse))
 
-	// With a folder of its own it is free.
+	// Repair gives the copy its own folder on the volume. The copy can then collect garbage there without
+	// affecting the original.
 	_, err = blobstore.Repair(t.Context(), other, location)
 	must.Do(t, err)
 	wantContent(t, other, ref, []byte("the owner's"))

@@ -10,26 +10,26 @@ import (
 
 // Writer stores objects of files, many at a time. It holds the lock of the repository only while it writes.
 type Writer struct {
-	ctx     context.Context
-	repo    *plumbing.Repository
-	cutter  *object.FileCutter
-	buffers bufferPool
-	objects []piece    // for the next write
-	bytes   int        // of them
-	open    *batch     // that takes more; nil if there is none
-	writing chan error // of the write under way; nil if nothing is being written
-	begun   bool
-	since   string // see collectedFile
+	ctx      context.Context
+	repo     *plumbing.Repository
+	cutter   *object.FileCutter
+	buffers  bufferPool
+	objects  []piece    // buffered for the next write
+	bytes    int        // total size of objects
+	open     *batch     // the batch that still accepts objects, or nil
+	writing  chan error // delivers the result of the write in progress, or is nil
+	begun    bool
+	gcMarker string // contents of collectedFile at the first write
 }
 
 // piece is an object of a file.
 type piece struct {
-	hash object.Hash
-	data []byte
-	in   *sharedBuffer // nil for memory of its own
+	hash   object.Hash
+	data   []byte
+	buffer *sharedBuffer // nil if data was allocated separately
 }
 
-// NewWriter returns a writer, which has to be flushed.
+// NewWriter returns a new Writer. The caller must call Flush to make its writes durable.
 func NewWriter(ctx context.Context, r *plumbing.Repository) (*Writer, error) {
 	_, err := Open(r)
 	w := &Writer{ctx: ctx, repo: r, cutter: object.NewFileCutter()}
@@ -37,9 +37,9 @@ func NewWriter(ctx context.Context, r *plumbing.Repository) (*Writer, error) {
 	return w, err
 }
 
-// Put implements object.PutBlob. The writer owns the data from then on.
+// Put implements object.PutBlob. The writer takes ownership of data.
 func (w *Writer) Put(h object.Hash, data []byte) error {
-	p := piece{h, data, w.buffers.lastBuffer()}
+	p := piece{h, data, w.buffers.takeLastBuffer()}
 	if w.open != nil && w.open.add(p) {
 		return nil
 	}
@@ -51,7 +51,7 @@ func (w *Writer) Put(h object.Hash, data []byte) error {
 	return w.write()
 }
 
-// Store cuts a file and stores it.
+// Store splits a file into objects and stores them.
 func (w *Writer) Store(from io.Reader) (object.FileRef, error) {
 	return w.cutter.Cut(from, w.putWithinQuota)
 }
@@ -68,7 +68,7 @@ func (w *Writer) putWithinQuota(h object.Hash, data []byte) error {
 	return w.Put(h, data)
 }
 
-// Flush returns when all that was put is durable.
+// Flush blocks until all objects that were put are durable.
 func (w *Writer) Flush() error {
 	if err := w.write(); err != nil {
 		return err
@@ -76,7 +76,7 @@ func (w *Writer) Flush() error {
 	return w.wait()
 }
 
-// wait waits for what is being written.
+// wait waits for the write in progress, if any, and returns its error.
 func (w *Writer) wait() error {
 	if w.open != nil {
 		w.open.markDone()
@@ -90,16 +90,16 @@ func (w *Writer) wait() error {
 	return err
 }
 
-// write begins to write what was put, after what was put before.
+// write waits for the previous write, and then starts writing the buffered objects in the background.
 func (w *Writer) write() error {
 	if err := w.wait(); err != nil || len(w.objects) == 0 {
 		return err
 	}
-	most := streamBytes
+	maxBytes := streamBytes
 	if len(volumeLocations(w.repo)) > 1 {
-		most = writeBytes
+		maxBytes = writeBytes
 	}
-	b := newBatch(w.objects, most)
+	b := newBatch(w.objects, maxBytes)
 	w.objects, w.bytes, w.open, w.writing = nil, 0, b, make(chan error, 1)
 	go func(done chan<- error) {
 		err := w.commit(b)
@@ -109,7 +109,7 @@ func (w *Writer) write() error {
 	return nil
 }
 
-// Close waits for what is being written. What was put and not flushed is lost.
+// Close waits for the write in progress. Objects that have not been flushed are lost.
 func (w *Writer) Close() { _ = w.wait() }
 
 func (w *Writer) commit(b *batch) (err error) {
@@ -121,7 +121,7 @@ func (w *Writer) commit(b *batch) (err error) {
 	if err := w.Check(); err != nil {
 		return err
 	}
-	if err := w.repo.RefreshConfig(); err != nil { // a volume may have come or gone
+	if err := w.repo.RefreshConfig(); err != nil { // volumes may have been added or removed
 		return err
 	}
 	to, err := Open(w.repo)

@@ -9,14 +9,14 @@ import (
 	"aergo/table/value"
 )
 
-// MaxBatchBytes bounds a batch: a vector counts its bytes in 32 bits.
+// MaxBatchBytes limits the size of a batch, because a vector's offsets have 32 bits.
 const MaxBatchBytes = 1 << 30
 
-// Vector is the values of some rows in one column, encoded, with null where a row has none.
+// Vector holds the encoded values of one column for a number of rows. A missing value is stored as null.
 type Vector struct {
 	data      []byte
 	ends      []uint32
-	irregular bool // some of the values may be
+	irregular bool // some values may be irregular
 }
 
 // At returns the value of a row. The caller must not change it.
@@ -48,7 +48,7 @@ func (v *Vector) Clone() Vector {
 	return Vector{data: slices.Clone(v.data), ends: slices.Clone(v.ends), irregular: v.irregular}
 }
 
-// Batch is some rows of a table.
+// Batch holds some rows of a table, column by column.
 type Batch struct {
 	Keys    Vector // encoded as tuples
 	Columns []Vector
@@ -86,18 +86,18 @@ func (b *Batch) add(from *Batch, row int) {
 	}
 }
 
-// IsIrregular reports whether the value of a row in a column is irregular. The batch has been read with these
-// fields.
+// IsIrregular reports whether the value of a row in a column is irregular. fields must be the fields with
+// which the batch was read.
 func (b *Batch) IsIrregular(fields []Field, column, row int) bool {
 	v := &b.Columns[column]
 	return v.irregular && !fields[column].isRegular(v.At(row))
 }
 
-// Splitter takes rows apart into columns. It is for one goroutine.
+// Splitter splits rows into columns. It is not safe for concurrent use.
 type Splitter struct {
 	fields  []Field
-	stored  []int // the fields that are no parts of the key, in the order in which rows have them
-	keyed   []int // the others
+	stored  []int // indexes of the non-key fields, in their order within a row
+	keyed   []int // indexes of the key fields
 	parts   []key.Component
 	scratch []byte
 }
@@ -125,7 +125,7 @@ func (s *Splitter) Split(to *Batch, tuple, row []byte) {
 	s.add(to, tuple, row)
 }
 
-// add appends a row to a batch. It walks through the row once, and no further than it has to.
+// add appends a row to a batch. It scans the row once, and stops after the last requested field.
 func (s *Splitter) add(to *Batch, tuple, row []byte) {
 	to.Keys.Append(tuple)
 	if len(s.keyed) > 0 {
@@ -152,7 +152,7 @@ func (s *Splitter) add(to *Batch, tuple, row []byte) {
 }
 
 func (s *Splitter) addKey(to *Batch, tuple []byte) {
-	s.parts, _ = key.AppendDecoded(s.parts[:0], tuple) // a damaged key is an error where it is shown
+	s.parts, _ = key.AppendDecoded(s.parts[:0], tuple) // a damaged key is reported when it is displayed
 	for _, i := range s.keyed {
 		if part := s.fields[i].Part; part < len(s.parts) {
 			s.scratch = appendComponent(s.scratch[:0], s.parts[part])
@@ -169,8 +169,8 @@ func (s *Splitter) put(to *Batch, column int, enc []byte) {
 	v.irregular = v.irregular || !s.fields[column].isRegular(enc)
 }
 
-// appendComponent appends the value that a part of a key is. An integer of more than 64 bits becomes the
-// bytes of its digits, which are irregular.
+// appendComponent appends a key component as an encoded value. An integer of more than 64 bits becomes the
+// bytes of its digits, which is an irregular value.
 func appendComponent(dst []byte, c key.Component) []byte {
 	if n, ok := c.Int(); ok {
 		return value.AppendInt(dst, n)

@@ -12,8 +12,9 @@ import (
 // CacheBytes bounds the columns that a process caches, over all its open repositories.
 const CacheBytes = 128 << 20
 
-// sharedCache keeps the columns of several caches within one bound. It has two generations: a column that is
-// used moves to the young one, which becomes the old one when it has half of the memory.
+// sharedCache keeps the columns of several caches within one memory limit. It has two generations. A column
+// moves to the young generation when it is used, and the young generation replaces the old one when it
+// reaches half of the limit.
 type sharedCache struct {
 	maxBytes int
 
@@ -22,19 +23,20 @@ type sharedCache struct {
 	youngBytes int
 }
 
-var processShelf = sharedCache{maxBytes: CacheBytes}
+var processCache = sharedCache{maxBytes: CacheBytes}
 
 type sharedCacheKey struct {
 	owner *cache
 	cacheKey
 }
 
-// cache keeps the columns of a repository by the hashes of the parts that they were read from, so that they
-// serve every revision with these rows. It is safe for concurrent use: the lock of its shelf guards it.
+// cache caches a repository's columns by the hashes of the subtrees ([state.Part]) that they were read from.
+// A cached column thus serves every revision that has the same rows. The cache is safe for concurrent use:
+// shared.mu guards it.
 type cache struct {
-	shelf    *sharedCache
-	erasures *erasure.Set // under which they were read
-	isUsed   bool         // the shelf may have some of them
+	shared   *sharedCache
+	erasures *erasure.Set // the erasures in force when the columns were read
+	isUsed   bool         // shared may hold columns of this cache
 }
 
 // cacheKey names a column of a part. The zero field stands for the keys of its rows.
@@ -44,48 +46,49 @@ type cacheKey struct {
 	field Field
 }
 
-// cacheOverheadBytes is what a column takes in a map.
+// cacheOverheadBytes is the approximate overhead of a column's map entry.
 const cacheOverheadBytes = 256
 
 func cacheOf(r *plumbing.Repository) *cache {
-	return plumbing.Shared(r, func(*plumbing.Repository) *cache { return &cache{shelf: &processShelf} })
+	return plumbing.Shared(r, func(*plumbing.Repository) *cache { return &cache{shared: &processCache} })
 }
 
-// DropCache drops the columns that an open repository keeps.
+// DropCache drops the cached columns of an open repository.
 func DropCache(r *plumbing.Repository) { _ = cacheOf(r).Close() }
 
 // Close drops all columns. The repository calls it when it is closed. It never fails.
 func (c *cache) Close() error {
-	c.shelf.mu.Lock()
-	defer c.shelf.mu.Unlock()
+	c.shared.mu.Lock()
+	defer c.shared.mu.Unlock()
 	c.drop()
 	return nil
 }
 
 func (c *cache) drop() {
 	if c.isUsed {
-		c.shelf.drop(c)
+		c.shared.drop(c)
 		c.isUsed = false
 	}
 }
 
-// get returns a column, if it was read under these erasures.
-func (c *cache) get(k cacheKey, under *erasure.Set) (Vector, bool) {
-	c.shelf.mu.Lock()
-	defer c.shelf.mu.Unlock()
-	if c.erasures != under { // erasures put other rows instead of a hash
+// get returns a cached column. erasures is the set of erasures (removals of values from history) now in
+// effect. If it has changed since the columns were read, get first drops all cached columns.
+func (c *cache) get(k cacheKey, erasures *erasure.Set) (Vector, bool) {
+	c.shared.mu.Lock()
+	defer c.shared.mu.Unlock()
+	if c.erasures != erasures { // an erasure changes the rows that a hash refers to
 		c.drop()
-		c.erasures = under
+		c.erasures = erasures
 	}
-	return c.shelf.get(sharedCacheKey{c, k})
+	return c.shared.get(sharedCacheKey{c, k})
 }
 
-// put keeps a column, which nobody changes any more.
-func (c *cache) put(k cacheKey, v Vector, under *erasure.Set) {
-	c.shelf.mu.Lock()
-	defer c.shelf.mu.Unlock()
-	if _, has := c.shelf.young[sharedCacheKey{c, k}]; !has && c.erasures == under {
-		c.shelf.add(sharedCacheKey{c, k}, v)
+// put caches a column, which must not be modified afterwards.
+func (c *cache) put(k cacheKey, v Vector, erasures *erasure.Set) {
+	c.shared.mu.Lock()
+	defer c.shared.mu.Unlock()
+	if _, has := c.shared.young[sharedCacheKey{c, k}]; !has && c.erasures == erasures {
+		c.shared.add(sharedCacheKey{c, k}, v)
 		c.isUsed = true
 	}
 }
@@ -112,7 +115,7 @@ func (s *sharedCache) add(k sharedCacheKey, v Vector) {
 	s.youngBytes += size
 }
 
-// drop takes the columns of one cache away.
+// drop removes all columns that belong to owner.
 func (s *sharedCache) drop(owner *cache) {
 	maps.DeleteFunc(s.old, func(k sharedCacheKey, _ Vector) bool { return k.owner == owner })
 	for k, v := range s.young {

@@ -15,7 +15,8 @@ import (
 	"aergo/table/value"
 )
 
-// Keys of a column of anything sort as the collation of exact numbers does, and none begins with another one.
+// The sort keys of a column of type any have the same order as the exact-number collation, and no key is a
+// prefix of a different key.
 func TestKeysSortAsValues(t *testing.T) {
 	rng := random.New(t)
 	pieces := []string{"", "", "-", "0", "1", "9", "10", ".", ".", "99999999999999999999", "a", "\x00"}
@@ -43,7 +44,7 @@ func TestKeysSortAsValues(t *testing.T) {
 
 func TestCacheIsBounded(t *testing.T) {
 	all := &sharedCache{maxBytes: 100 << 10}
-	c, other := &cache{shelf: all}, &cache{shelf: all}
+	c, other := &cache{shared: all}, &cache{shared: all}
 	keyOf := func(i int) cacheKey { return cacheKey{part: object.Sum(fmt.Append(nil, i))} }
 	for i := range 1000 {
 		c.put(keyOf(i), Vector{data: make([]byte, 1<<10)}, nil)
@@ -86,13 +87,13 @@ func TestSummaryIsBounded(t *testing.T) {
 	}
 }
 
-// A hash finds what looking at each row does, however full it is.
+// A Hash finds the same rows as a linear scan, at any load factor.
 func TestHashFindsRows(t *testing.T) {
 	rng := random.New(t)
 	fields := []Field{{Name: "n", Type: value.TypeInteger}}
 	for rows := range 70 {
 		b := newBatch(1)
-		values := make([]int, rows) // -1 is an irregular one
+		values := make([]int, rows) // -1 means a value that is not an integer
 		for row := range values {
 			b.Keys.Append(fmt.Append(nil, row))
 			values[row] = rng.IntN(rows+1) - 1

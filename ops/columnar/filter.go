@@ -29,10 +29,10 @@ func (o Operator) IsLowerBound() bool { return o == Greater || o == AtLeast }
 
 // Condition compares the values of a column with given ones. Null never satisfies it.
 type Condition struct {
-	Column   int // among the fields that are read
+	Column   int // index into the fields that are read
 	Operator Operator
-	// Keys are those of the other values, ascending: see Field.AppendKey. Equal takes any number of them, and
-	// asks for one of these. The other operators take one.
+	// Keys are the sort keys of the values to compare with, in ascending order; see Field.AppendKey. Equal
+	// accepts any number of keys and matches any of them. The other operators take exactly one.
 	Keys [][]byte
 }
 
@@ -59,7 +59,7 @@ func (c *Condition) matches(key []byte) bool {
 	return order == 0
 }
 
-// filter chooses rows. It is for one goroutine.
+// filter selects the rows that satisfy some conditions. It is not safe for concurrent use.
 type filter struct {
 	fields []Field
 	where  []Condition
@@ -84,9 +84,9 @@ func (f *filter) passes(b *Batch, row int) bool {
 	return true
 }
 
-// apply returns the rows among from <= row < to that pass: the batch itself if that is all of it.
+// apply returns the rows with from <= row < to that pass. If every row of b qualifies, it returns b itself.
 func (f *filter) apply(b *Batch, from, to int) *Batch {
-	first := from // that does not pass
+	first := from // the first row that does not pass
 	if len(f.where) == 0 {
 		first = to
 	}

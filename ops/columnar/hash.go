@@ -7,19 +7,20 @@ import (
 	"slices"
 )
 
-// Hash finds the rows of a batch by their values in some columns. A join probes it at random, and mostly
-// waits for memory. So it holds only row numbers, which take a fraction of the space of a map.
+// Hash is a hash index that finds the rows of a batch by their values in some columns. A join probes it at
+// random and is limited by memory latency, so it stores only row numbers, which take a fraction of the space
+// of a map.
 type Hash struct {
 	Batch *Batch
 
-	keys      Vector // of each row: the keys of its values, concatenated
+	keys      Vector // for each row, the concatenated keys of its values
 	seed      maphash.Seed
-	firsts    []int32 // for each key 1 + its first row, at its slot; a power of two of them, at least half of which are 0
-	next      []int32 // 1 + the row that follows each among those with its key; nil if no two have the same
+	firsts    []int32 // by slot, 1 + a key's first row, or 0; a power of two, at most half full
+	next      []int32 // by row, 1 + the next row with its key; nil if keys are unique
 	irregular []int32
 }
 
-// HashRowBytes is what a Hash takes for each row, at most, beside the keys of its values.
+// HashRowBytes is the most memory that a Hash needs per row, not counting the keys.
 const HashRowBytes = 64
 
 // NewHash indexes a batch that was read with these fields by the columns in by, or by the rows' encoded
@@ -48,7 +49,8 @@ func NewHash(b *Batch, fields []Field, by []int) *Hash {
 	return h
 }
 
-// rowKeys returns for each row the keys of its regular values in some columns, concatenated.
+// rowKeys returns, for each row, the concatenated sort keys of its values in the given columns. It skips
+// values that do not fit their column's type.
 func rowKeys(b *Batch, fields []Field, by []int) (keys Vector) {
 	var key []byte
 	for row := range b.Len() {
@@ -63,8 +65,8 @@ func rowKeys(b *Batch, fields []Field, by []int) (keys Vector) {
 	return keys
 }
 
-// slot returns the place of a key among the firsts: the next one, from where its hash points, that has it or
-// is free.
+// slot returns the entry of h.firsts that holds key, or the free entry where it belongs. It uses linear
+// probing.
 func (h *Hash) slot(key []byte) *int32 {
 	mask := uint64(len(h.firsts) - 1)
 	for i := maphash.Bytes(h.seed, key); ; i++ {
@@ -74,8 +76,9 @@ func (h *Hash) slot(key []byte) *int32 {
 	}
 }
 
-// appendFirstRows appends for each key its first row, or -1 if it has none. A probe waits for memory at each
-// step. Taking one step for all keys before the next lets the processor overlap the waits.
+// appendFirstRows appends the first row for each key, or -1 if there is none. Each step of a probe is a
+// likely cache miss, so it performs one step for all keys before the next, which lets the processor overlap
+// the misses.
 func (h *Hash) appendFirstRows(dst []int32, keys *Vector) []int32 {
 	mask, start := uint64(len(h.firsts)-1), len(dst)
 	for i := range keys.Len() {
@@ -93,8 +96,9 @@ func (h *Hash) appendFirstRows(dst []int32, keys *Vector) []int32 {
 	return dst
 }
 
-// AppendRows appends, in order, the rows whose concatenated value keys equal key, and those with an
-// irregular value in one of the columns.
+// AppendRows appends, in ascending order, the numbers of the rows that match key, which is the concatenated
+// sort keys of the indexed columns. It also includes every row in which an indexed column has a value that
+// does not fit its type.
 func (h *Hash) AppendRows(dst []int32, key []byte) []int32 {
 	start := len(dst)
 	for n := *h.slot(key); n != 0; n = h.next[n-1] {

@@ -13,56 +13,58 @@ import (
 // or the rows are too large.
 var ErrNoJoin = errors.New("rows cannot be joined in batches")
 
-// PointWork is the cost of finding a row by its key, in rows that are read sequentially, if the nodes on its
-// way are at hand.
+// PointWork is the cost of looking up one row by key when the tree nodes on its path are cached. The unit is
+// the cost of reading one row sequentially.
 const PointWork = 4
 
-// Join adds to each row of a search the rows of other tables that it names by their keys. It is for one
-// goroutine.
+// Join extends each row that a [Reader] returns with the rows of other tables that the row refers to by key.
+// It is not safe for concurrent use.
 //
-// It takes a batch of rows through one table after the other. At first it reads only the rows that a batch
-// names, so that the first results are cheap. Once that has cost as much as reading a whole table, it reads
-// that table into a hash.
+// It passes a batch of rows through one table after another. At first it reads only the rows that the batch
+// refers to, so that the first results are cheap. Once these lookups have cost as much as a full scan of a
+// table, it reads that table into a [Hash].
 type Join struct {
-	First    *Reader // its search has begun
+	First    *Reader // its search must already have begun
 	Lookups  []Lookup
-	Columns  []JoinColumn // of the result
-	MaxBytes int          // of all hashes
+	Columns  []JoinColumn // the columns of the result
+	MaxBytes int          // memory limit for all hashes together
 
 	null    []byte
-	batches []*Batch  // of each table
-	rows    [][]int32 // for each table, its row in each result; noRow if it has none
-	keys    Vector    // for each result, the encoded key that it names in the next table; empty for none
-	cells   []byte    // of some results
-	ends    []int     // of each value in cells, from the start of its result
+	batches []*Batch  // the current batch of each table
+	rows    [][]int32 // by table and result, the matching row, or noRow
+	keys    Vector    // by result, the key to look up in the next table; empty for none
+	cells   []byte    // the values of the gathered results
+	ends    []int     // end of each value in cells, relative to the start of its result
 }
 
-// JoinColumn is a field of the first table of a join, which has the number 0, or of one of its lookups.
+// JoinColumn identifies a field of a join. Table 0 is the first table, and the lookups follow from 1.
 type JoinColumn struct{ Table, Field int }
 
 // Lookup is a table in which a join finds rows by their keys.
 type Lookup struct {
 	Reader *Reader
-	Count  uint64 // rows of the table
+	Count  uint64 // number of rows in the table
 	Where  []Condition
-	// Key has the values of the key's parts, which are integers or texts in earlier tables.
+	// Key lists the columns of earlier tables that supply the key's components, which must be integers or
+	// texts.
 	Key []JoinColumn
 	// IsOptional keeps the results for which the table has no row, as LEFT JOIN does.
 	IsOptional bool
 
-	work       uint64 // so far, in rows that are read sequentially
-	hash       *Hash  // of the whole table
-	isTooLarge bool   // for a hash
+	work       uint64 // cost of the lookups so far; see PointWork
+	hash       *Hash  // the whole table, once it has been read
+	isTooLarge bool   // the table does not fit in a hash
 }
 
 const noRow = -1
 
-// maxLookupBytes bounds the rows that one batch names in a table.
+// maxLookupBytes limits the size of the rows that one batch looks up in a table.
 const maxLookupBytes = 32 << 20
 
-// Each calls fn for each result, in the order of the first table's search. The values are concatenated in
-// cells and end at ends; both are valid during the call. Each fails with ErrNoJoin before the first result
-// that a value of another type could affect.
+// Each calls fn for each result row, in the order in which the first table's rows are read. cells holds the
+// row's concatenated values, and ends holds their end offsets; both are valid only during the call. If a
+// value has an unexpected type, Each fails with ErrNoJoin before passing fn any result that the value could
+// affect.
 func (j *Join) Each(fn func(cells []byte, ends []int) error) error {
 	defer j.First.Stop()
 	j.batches, j.rows = make([]*Batch, 1+len(j.Lookups)), make([][]int32, 1+len(j.Lookups))
@@ -90,8 +92,9 @@ func (j *Join) Each(fn func(cells []byte, ends []int) error) error {
 // gatherBytes is how many bytes of results are copied together.
 const gatherBytes = 16 << 10
 
-// gather copies the values of some results into cells, from the given one on, and returns their number. The
-// values lie at random places, and a loop without calls lets the processor fetch several at a time.
+// gather copies the values of consecutive results, starting at from, into j.cells, and returns the number of
+// results. The values are scattered in memory, and a loop without calls lets the processor fetch several at a
+// time.
 func (j *Join) gather(from int) (results int) {
 	cells, ends := j.cells[:0], j.ends[:0]
 	for ; from+results < len(j.rows[0]) && len(cells) < gatherBytes; results++ {
@@ -135,7 +138,8 @@ func (j *Join) joinBatch() (bool, error) {
 	return true, nil
 }
 
-// lookUp adds the rows of a table to the results, and drops the results that need a row and have none.
+// lookUp adds the matching rows of a table to the results. Unless the lookup is optional, it drops the
+// results without a match.
 func (j *Join) lookUp(l *Lookup, table int) error {
 	j.keys.Reset()
 	for result := range j.rows[0] {
@@ -164,8 +168,8 @@ func (j *Join) lookUp(l *Lookup, table int) error {
 	return nil
 }
 
-// addKey appends to keys the encoded key that a result names. Null names no row, and neither does the empty
-// key that stands for it.
+// addKey appends to j.keys the encoded key that a result refers to. If a component is null, it appends an
+// empty key, which matches no row.
 func (j *Join) addKey(parts []JoinColumn, result int) {
 	data := j.keys.data
 	for _, c := range parts {
@@ -182,7 +186,7 @@ func (j *Join) addKey(parts []JoinColumn, result int) {
 	j.keys.data, j.keys.ends = data, append(j.keys.ends, uint32(len(data)))
 }
 
-// readRows returns a hash of at least those rows of a table that keys names.
+// readRows returns a hash that contains at least the table's rows for the keys in j.keys.
 func (j *Join) readRows(l *Lookup) (_ *Hash, err error) {
 	if l.hash == nil && !l.isTooLarge && l.work >= l.Count {
 		l.Reader.Range(nil, nil, false, l.Where)
@@ -228,8 +232,8 @@ func (l *Lookup) readHash(maxBytes int) (*Hash, error) {
 	return NewHash(all, nil, nil), nil
 }
 
-// fits reports whether all values of a batch are null or have the types of their fields. That is stricter
-// than being regular, which a number in a column of texts is.
+// fits reports whether every value in a batch is null or has the type of its field. This is stricter than
+// being regular: a number in a text column is regular, but does not fit.
 func (b *Batch) fits(fields []Field) bool {
 	for column, f := range fields {
 		v := &b.Columns[column]

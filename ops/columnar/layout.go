@@ -9,17 +9,17 @@ import (
 	"aergo/table/decimal"
 )
 
-// shareJob asks a worker for the summary of some parts.
+// shareJob asks a worker to group and aggregate the rows in some subtrees ([state.Part]) of a table.
 type shareJob struct {
 	fields   []Field
 	where    []Condition
 	by       []int
 	measures []Measure
 	maxBytes int
-	from, to []byte // encoded keys of rows; a nil to is the end
+	from, to []byte // range of encoded row keys; a nil to means no upper bound
 
-	table    []byte      // the prefix of its state keys
-	erasures object.Hash // their fingerprint: erasures put other rows in the place of a hash
+	table    []byte      // prefix of the table's state keys
+	erasures object.Hash // fingerprint of the erasures, which change the rows behind a hash
 	parts    []object.Hash
 }
 
@@ -45,8 +45,8 @@ func (j *shareJob) layout(c *codec.Codec) {
 
 // shareResult is the result of a shareJob.
 type shareResult struct {
-	groups *summary // nil if the rows cannot be added up
-	read   uint64   // rows, with those that have not passed
+	groups *summary // nil if the rows cannot be aggregated
+	read   uint64   // rows examined, including filtered ones
 }
 
 func (r *shareResult) layout(c *codec.Codec, of *shareJob) {
@@ -110,7 +110,7 @@ func layoutNumber(c *codec.Codec, n *decimal.Number) {
 	*n = decimal.NewFromBig(coefficient, scale)
 }
 
-// layoutIndexes describes indexes into a slice of the given length.
+// layoutIndexes encodes or decodes indexes into a slice of the given length, and checks their range.
 func layoutIndexes(c *codec.Codec, indexes *[]int, length int) {
 	codec.Slice(c, indexes, func(i *int) {
 		codec.Int(c, i)

@@ -10,23 +10,25 @@ import (
 	"aergo/repo/state"
 )
 
-// A large summary is cut into shares of consecutive parts, which workers add up. The daemon merges their
-// groups in key order, so the first row of a group and the first of equal extremes are those of a single
-// pass. Sums are exact, so their order does not matter.
+// A large aggregation is split into shares, which are runs of consecutive subtrees (parts; see [state.Part]),
+// and workers aggregate the shares. The daemon merges their groups in key order. The first row of each group,
+// and the first of several equal minimums or maximums, are therefore the same as in a single pass. Sums are
+// exact, so their order does not matter.
 //
-// A worker caches columns by the hashes of their parts, and asks the daemon only for the parts that it lacks.
-// A share ends after a part whose last key has a hash divisible by shareParts. So an edit leaves the other
-// shares as they are, and they go to the same workers again.
+// A worker caches columns by the hashes of their parts, and requests only the missing parts from the daemon.
+// A share ends after a part whose last key has a hash divisible by shareParts. An edit therefore leaves the
+// other shares unchanged, and they go to the same workers again.
 const (
 	shareParts    = 16
 	maxShareParts = 64
-	// maxShareBytes bounds the columns that are sent for a share. Larger values are added up in the daemon.
+	// maxShareBytes limits the column data that is sent for a share. Larger shares are aggregated in the
+	// daemon.
 	maxShareBytes = 16 << 20
 )
 
 var errShareTooLarge = errors.New("the columns are too large to send")
 
-// share is a part of a summary that is in progress.
+// share is a run of tree parts that is being aggregated for a summary.
 type share struct {
 	parts []state.Part
 	done  chan struct{}
@@ -35,8 +37,8 @@ type share struct {
 	err    error
 }
 
-// offloadSummary has workers add the rest of the search to s. If that does not apply or pay, it leaves the
-// search as it is.
+// offloadSummary has workers aggregate the rows that r has not yet returned, and adds the result to s. If
+// offloading is impossible or not worthwhile, it leaves these rows unread.
 func (r *Reader) offloadSummary(s *summary) error {
 	rows := r.table.rows
 	workers := rows.Repository().Offloader()
@@ -103,12 +105,12 @@ func (s *scan) nextShare() (*share, error) {
 	return sh, nil
 }
 
-// runShare adds up a share for a summary like of, on a worker if possible.
-func (s *scan) runShare(sh *share, of *summary) {
+// runShare aggregates a share with the grouping and measures of model, on a worker if possible.
+func (s *scan) runShare(sh *share, model *summary) {
 	defer close(sh.done)
 	_, all := s.table.rows.State()
 	job := &shareJob{
-		fields: s.fields, where: s.where, by: of.by, measures: of.measures, maxBytes: of.maxBytes,
+		fields: s.fields, where: s.where, by: model.by, measures: model.measures, maxBytes: model.maxBytes,
 		from: s.from, to: s.to, table: all.From, erasures: s.erasures.Sum(),
 	}
 	var affinity []byte
@@ -126,7 +128,7 @@ func (s *scan) runShare(sh *share, of *summary) {
 	sh.result, sh.err = job.run(load)
 }
 
-// run adds up the parts, whose rows load returns.
+// run aggregates the job's parts, calling load for the rows of each.
 func (j *shareJob) run(load func(part int) (*Batch, error)) (shareResult, error) {
 	result := shareResult{groups: j.newSummary()}
 	choose := filter{fields: j.fields, where: j.where}
@@ -174,7 +176,7 @@ func (j *shareJob) encodeParts(question []byte, load func(part int) (*Batch, err
 type Daemon interface {
 	// Ask sends a question to the daemon, and returns the answer.
 	Ask(question []byte) ([]byte, error)
-	// Cached returns the data that Keep has stored under a name, if it is still there.
+	// Cached returns the data that Keep stored under a name, unless it has been evicted.
 	Cached(name string) ([]byte, bool)
 	Keep(name string, data []byte)
 }
@@ -204,7 +206,7 @@ func RunSummary(job []byte, d Daemon) ([]byte, error) {
 
 // fetchParts returns the encoded keys and columns of each part. It asks the daemon at most once.
 func (j *shareJob) fetchParts(d Daemon) ([][][]byte, error) {
-	var columns []string // the names in the cache, without the part; the zero field stands for the keys
+	var columns []string // cache name prefix of each column; the zero field is the keys
 	for _, f := range slices.Concat([]Field{{}}, j.fields) {
 		columns = append(columns, "column "+string(j.erasures[:])+string(codec.Encode(f.layout))+string(j.table))
 	}

@@ -10,9 +10,9 @@ import (
 
 // Field is a column to read.
 type Field struct {
-	Name  string // in rows; empty for a part of the key
+	Name  string // name of the field in rows; empty for a key component
 	InKey bool
-	Part  int // of the key
+	Part  int // index of the key component
 	Type  value.Type
 }
 
@@ -22,7 +22,7 @@ func IsNull(enc []byte) bool {
 	return k == value.KindNull || k == value.KindAbsent || k == value.KindInvalid
 }
 
-// isRegular reports whether a value is null, or has its place in the order of the column.
+// isRegular reports whether a value is null, or has a defined position in the column's sort order.
 func (f *Field) isRegular(enc []byte) bool {
 	switch kind := value.KindOf(enc); {
 	case kind == value.KindLong:
@@ -33,12 +33,12 @@ func (f *Field) isRegular(enc []byte) bool {
 	case f.InKey && f.Type == value.TypeAny:
 		return kind != value.KindBytes
 	case !f.InKey && (f.Type == value.TypeText || f.Type == value.TypeList || f.Type == value.TypeFile):
-		return true // whatever it is, it counts as its text
+		return true // any value sorts as its text
 	}
 	return f.Type.Fits(enc)
 }
 
-// The first byte of a key.
+// Tags, which form the first byte of a sort key.
 const (
 	tagNull = iota
 	tagNegative
@@ -47,7 +47,7 @@ const (
 	tagText
 )
 
-// FirstKey is above the key of null, and below all others.
+// FirstKey sorts after the key of null, and before all other keys.
 const FirstKey = "\x01"
 
 // AppendKey appends the sort key of a regular value. Keys sort as their values do, equal values have equal
@@ -83,8 +83,8 @@ func (f *Field) IsByAmount() bool {
 	return f.Type.IsNumber() || f.Type == value.TypeAny || f.Type == value.TypeBool
 }
 
-// AppendTextKey appends the key of a text that is compared with the values of the column: digits are a number
-// where it sorts by amount.
+// AppendTextKey appends the sort key of a text that is compared with the column's values. In a column that
+// sorts numerically, a text of digits is treated as a number.
 func (f *Field) AppendTextKey(dst, text []byte) []byte {
 	if f.Type.IsDate() {
 		var buf [MaxDateBytes]byte
@@ -98,8 +98,8 @@ func (f *Field) AppendTextKey(dst, text []byte) []byte {
 	return appendEscaped(dst, text)
 }
 
-// appendAmount appends the key of coefficient / 10^scale: its sign, the place of its first digit, and its
-// digits up to the last that is not 0. Those of negative numbers are inverted.
+// appendAmount appends the sort key of coefficient / 10^scale: its sign, the position of its first digit, and
+// its digits without trailing zeros. For a negative number, the bytes after the sign are inverted.
 func appendAmount(dst, coefficient []byte, scale int) []byte {
 	if coefficient[0] == '0' {
 		return append(dst, tagZero)
@@ -135,8 +135,8 @@ func appendEscaped(dst, text []byte) []byte {
 // MaxDateBytes is the maximum length of the canonical form of any date.
 const MaxDateBytes = 40
 
-// SortableDate returns the shortest canonical form of a date in UTC, written into buf, and any other text as
-// it is.
+// SortableDate returns the shortest canonical form of a date in UTC, using buf for storage. Any other text is
+// returned unchanged.
 func SortableDate(buf, text []byte) []byte {
 	if len(text) == len("2024-03-01") && text[4] == '-' {
 		return text

@@ -13,13 +13,13 @@ type Table struct {
 	shown bool
 }
 
-// NewTable returns a table whose fields are named by column IDs or, if shown, as the schema shows them.
-// Columns that are read as shown are not cached.
+// NewTable returns a Table that reads rows. Its fields are named by column IDs or, if shown is set, by the
+// column names that the schema shows to users. With shown set, the columns are not cached.
 func NewTable(rows *query.TableReader, shown bool) *Table {
 	return &Table{rows: rows, shown: shown && rows.Schema != nil}
 }
 
-// renameFields returns the fields of a row as they are named here.
+// renameFields returns a stored row with its fields named as this Table names them.
 func (t *Table) renameFields(stored []byte) []byte {
 	if t.shown {
 		return t.rows.Schema.Show(stored)
@@ -27,15 +27,15 @@ func (t *Table) renameFields(stored []byte) []byte {
 	return stored
 }
 
-// A reader begins with few rows, since a question may want no more, and takes twice as many each time. After
-// lastBatchRows it takes whole parts of the tree.
+// A reader starts with a small batch, since a query may need only a few rows, and doubles the size each time.
+// Beyond lastBatchRows it reads whole parts of the tree.
 const (
 	firstBatchRows = 8
 	lastBatchRows  = 128
 )
 
-// Reader reads some columns of a table in key order. Each search continues from where the last one ended,
-// so the searches of a join reuse most nodes. It is for one goroutine.
+// Reader reads some columns of a table in key order. Each search continues from where the last one ended, so
+// the searches of a join reuse most tree nodes. It is not safe for concurrent use.
 type Reader struct {
 	ctx      context.Context
 	table    *Table
@@ -45,15 +45,16 @@ type Reader struct {
 	batch    *Batch
 	read     uint64
 
-	// Of the search:
-	size   int      // rows of the next batch
-	tuples [][]byte // that are still to be found
+	// State of the current search:
+	size   int      // number of rows in the next batch
+	tuples [][]byte // keys that remain to be looked up
 	ok     bool     // the cursor is at a row of the range
 	back   bool
 	to     []byte
-	parts  *scan // nil unless it has come to whole parts
-	// refusal is set if the search is of quotes that cannot be relied on.
-	refusal error
+	parts  *scan // nil until the reader switches to whole parts
+	// quoteErr is set if the search covers rows that were copied from another ledger (quotes) and cannot be
+	// trusted.
+	quoteErr error
 }
 
 // NewReader returns a reader of some fields. It returns no rows until Range or Keys is called. ctx bounds
@@ -65,12 +66,12 @@ func (t *Table) NewReader(ctx context.Context, fields []Field) *Reader {
 	}
 }
 
-// Range begins a search for the rows with from <= key < to that pass all conditions. A nil to is the end. The
-// arguments must not change until the next search or Stop.
+// Range begins a search for the rows with from <= key < to that pass all conditions. A nil to means no upper
+// bound. The arguments must not change until the next search or Stop.
 func (r *Reader) Range(from, to []byte, backwards bool, where []Condition) {
 	r.Stop()
 	r.filter.where, r.back, r.to = where, backwards, to
-	if r.refusal = r.table.rows.CheckQuotes(r.ctx, from, to); r.refusal != nil {
+	if r.quoteErr = r.table.rows.CheckQuotes(r.ctx, from, to); r.quoteErr != nil {
 		return
 	}
 	if backwards {
@@ -84,18 +85,18 @@ func (r *Reader) Range(from, to []byte, backwards bool, where []Condition) {
 func (r *Reader) Keys(tuples [][]byte, where []Condition) {
 	r.Stop()
 	r.filter.where, r.tuples = where, tuples
-	for i := 0; i < len(tuples) && r.refusal == nil; i++ {
-		r.refusal = r.table.rows.CheckQuote(r.ctx, tuples[i])
+	for i := 0; i < len(tuples) && r.quoteErr == nil; i++ {
+		r.quoteErr = r.table.rows.CheckQuote(r.ctx, tuples[i])
 	}
 }
 
-// Stop ends a search, and waits for what is being read ahead.
+// Stop ends a search, and waits for any read-ahead to finish.
 func (r *Reader) Stop() {
 	if r.parts != nil {
 		r.parts.stop()
 	}
 	r.size, r.tuples, r.ok, r.parts = firstBatchRows, nil, false, nil
-	r.refusal = nil
+	r.quoteErr = nil
 }
 
 // Read returns how many rows the reader has looked at in all searches.
@@ -116,8 +117,8 @@ func (r *Reader) Next() (*Batch, error) {
 
 // next is like Next, but may return an empty batch.
 func (r *Reader) next() (*Batch, error) {
-	if r.refusal != nil {
-		return nil, r.refusal
+	if r.quoteErr != nil {
+		return nil, r.quoteErr
 	}
 	if r.ok && !r.back && r.size > lastBatchRows {
 		r.parts, r.ok = newScan(r, r.cursor.Tuple(), r.to), false
@@ -147,7 +148,7 @@ func (r *Reader) next() (*Batch, error) {
 	return r.filter.apply(r.batch, 0, r.batch.Len()), r.cursor.Err()
 }
 
-// All returns the rest of the search as one batch, and false if that takes more than maxBytes.
+// All returns the rest of the search as one batch, or false if that would exceed maxBytes.
 func (r *Reader) All(maxBytes int) (*Batch, bool, error) {
 	all := newBatch(len(r.filter.fields))
 	for all.SizeBytes() <= min(maxBytes, MaxBatchBytes) {

@@ -11,16 +11,16 @@ import (
 	"aergo/repo/state"
 )
 
-// maxTaskParts is how many parts a goroutine reads. Neighbours lie in the same frames of a pack, so that they
-// are best read together.
+// maxTaskParts is the most parts that one goroutine reads. Neighboring parts share the frames of a pack, so
+// they are best read together.
 const maxTaskParts = 8
 
-// maxTaskBytes bounds the columns of a task that has more than one part, if these are as large as the one
-// before.
+// maxTaskBytes limits the column data of a task with several parts, estimated from the size of the previous
+// part.
 const maxTaskBytes = 2 << 20
 
-// scan reads a range of keys part by part. Goroutines work ahead of the caller, and the further the more it
-// has taken.
+// scan reads a range of keys part by part. Goroutines read ahead of the caller, and the read-ahead grows as
+// the caller consumes more parts.
 type scan struct {
 	ctx    context.Context
 	cancel func()
@@ -30,22 +30,22 @@ type scan struct {
 	erasures *erasure.Set
 	fields   []Field
 	where    []Condition
-	from, to []byte // encoded keys of rows; a nil to is the end
+	from, to []byte // range of encoded row keys; a nil to means no upper bound
 
-	rest      state.Span // that no task has yet
+	rest      state.Span // state keys not yet assigned to a task
 	ended     bool
 	started   int
-	partBytes int     // of the last batch
+	partBytes int     // size of the last batch
 	tasks     []*task // oldest first
 }
 
-// task is some parts that follow each other.
+// task is a run of consecutive parts that one goroutine reads.
 type task struct {
 	parts []state.Part
 	done  chan struct{}
 
 	batches []*Batch
-	read    int // rows, with those that have not passed
+	read    int // rows examined, including filtered ones
 	err     error
 }
 
@@ -65,7 +65,8 @@ func newScan(r *Reader, from, to []byte) *scan {
 	return s
 }
 
-// next returns the rows of the next part, nil after the last, and how many more rows were looked at.
+// next returns the rows of the next part, or nil after the last part. read is the number of rows examined
+// since the previous call.
 func (s *scan) next() (b *Batch, read int, err error) {
 	for {
 		if err := s.startTasks(); err != nil || len(s.tasks) == 0 {
@@ -152,7 +153,7 @@ func (s *scan) loadPart(part state.Part, scratch *Batch) (*Batch, error) {
 	return s.readPart(part, scratch)
 }
 
-// ranks returns the range of the rows with from <= key < to. A nil to is the end.
+// ranks returns the index range of the rows with from <= key < to. A nil to means no upper bound.
 func (b *Batch) ranks(from, to []byte) (first, end int) {
 	if to == nil {
 		return b.rank(from), b.Len()
@@ -160,7 +161,7 @@ func (b *Batch) ranks(from, to []byte) (first, end int) {
 	return b.rank(from), b.rank(to)
 }
 
-// rank returns how many rows have keys below an encoded one.
+// rank returns the number of rows whose encoded key is less than tuple.
 func (b *Batch) rank(tuple []byte) int {
 	return sort.Search(b.Len(), func(row int) bool { return bytes.Compare(b.Keys.At(row), tuple) >= 0 })
 }

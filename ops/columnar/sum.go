@@ -13,16 +13,16 @@ import (
 // value remains.
 type Function uint8
 
-// The functions.
+// The aggregate functions.
 const (
-	Rows  Function = iota // how many there are
-	Count                 // how many have a value
+	Rows  Function = iota // the number of rows
+	Count                 // the number of non-null values
 	Sum
-	Min // of a column; the first of equal values
+	Min // applies to a column; the first of equal values wins
 	Max
 )
 
-// Measure is a value that each group has.
+// Measure is an aggregate that is computed for each group.
 type Measure struct {
 	Function Function
 	Of       *Formula // nil for Rows
@@ -32,11 +32,11 @@ type Measure struct {
 type Formula struct {
 	Operator    byte // '+', '-' or '*'; 0 for none
 	Left, Right *Formula
-	Column      int // among the fields that are read; -1 for the number
+	Column      int // index into the fields that are read; -1 to use Number
 	Number      decimal.Number
 }
 
-// Bounds of a summary. Beyond them little is gained by it.
+// Size limits of a summary. Beyond them, aggregating early gains little.
 const (
 	maxGroups     = 1 << 18
 	maxGroupBytes = 64 << 20
@@ -45,9 +45,10 @@ const (
 // ErrNoSummary says that rows cannot be aggregated: they have irregular values, or form too many groups.
 var ErrNoSummary = errors.New("the rows cannot be added up")
 
-// Summary reads the rest of the search, and returns one row for each group of rows whose values in the
-// columns by are identical. It is the first row of its group, with a column for each measure after the
-// fields. Groups come in the order of these rows. The summary takes at most about maxBytes.
+// Summary reads the remaining rows of the search, and groups them by their values in the columns whose
+// indexes the parameter by lists. It returns one row per group: the group's first row, followed by a column
+// for each measure. Groups are in the order of their first rows. Summary uses at most about maxBytes of
+// memory.
 func (r *Reader) Summary(by []int, measures []Measure, maxBytes int) (*Batch, error) {
 	s := newSummary(r.filter.fields, by, measures, maxBytes)
 	if err := r.offloadSummary(s); err != nil {
@@ -67,7 +68,7 @@ func (r *Reader) Summary(by []int, measures []Measure, maxBytes int) (*Batch, er
 	}
 }
 
-// summary is the groups of the rows so far.
+// summary holds the groups of the rows that have been added so far.
 type summary struct {
 	fields   []Field
 	by       []int
@@ -75,13 +76,13 @@ type summary struct {
 	maxBytes int
 
 	firsts       *Batch
-	groupIndexes map[string]int // of groups among those, by their values
+	groupIndexes map[string]int // each group's row in firsts, by its values
 	totals       []total        // for each group, one for each measure
 	extremeBytes int
 	key          []byte
 }
 
-// total is a measure of a group so far.
+// total is the running value of one measure for one group.
 type total struct {
 	count   int64
 	sum     decimal.Number
@@ -118,7 +119,8 @@ func (s *summary) add(b *Batch) error {
 	return s.checkSize()
 }
 
-// merge adds the groups of later rows. If they are nil, those rows could not be added up.
+// merge adds to s the groups of another summary, later, which covers subsequent rows. If later is nil, these
+// rows could not be aggregated, and merge returns ErrNoSummary.
 func (s *summary) merge(later *summary) error {
 	if later == nil {
 		return ErrNoSummary
@@ -145,7 +147,7 @@ func (s *summary) checkSize() error {
 	return nil
 }
 
-// groupIndex returns the index of a row's group, which may be a new one.
+// groupIndex returns the index of a row's group, creating the group if necessary.
 func (s *summary) groupIndex(b *Batch, row int) int {
 	s.key = s.key[:0]
 	for _, column := range s.by {
@@ -161,7 +163,7 @@ func (s *summary) groupIndex(b *Batch, row int) int {
 	return index
 }
 
-// accumulate takes a row into a total.
+// accumulate adds a row to the total of measure m.
 func (s *summary) accumulate(m *Measure, t *total, b *Batch, row int) {
 	switch {
 	case m.Function == Rows:
@@ -194,7 +196,7 @@ func (s *summary) updateExtremum(m *Measure, t *total, enc []byte) {
 	s.extremeBytes += cap(e.key) + cap(e.enc)
 }
 
-// eval returns what a formula is for a row, and false for null.
+// eval returns the value of the formula for a row, or false if it is null.
 func (f *Formula) eval(b *Batch, row int) (decimal.Number, bool) {
 	if f.Operator == 0 {
 		if f.Column < 0 {
@@ -227,8 +229,8 @@ func numberOf(enc []byte) (decimal.Number, bool) {
 	return decimal.NewFromBig(n.Coefficient, n.Scale), true
 }
 
-// hasTies reports whether the least or greatest values of two groups are equal and written differently, as
-// 1.1 and 1.10 are. Once the groups are taken together, nothing tells which of them came first.
+// hasTies reports whether the minimum or maximum values of two groups are equal but written differently, like
+// 1.1 and 1.10. If the caller combined such groups, it could not tell which value came first.
 func (s *summary) hasTies() bool {
 	written := map[string]string{}
 	for i, t := range s.totals {
@@ -244,7 +246,7 @@ func (s *summary) hasTies() bool {
 	return false
 }
 
-// finish writes the measures after the first rows.
+// finish returns the first row of each group, with the measures appended as columns.
 func (s *summary) finish() (*Batch, error) {
 	if s.hasTies() {
 		return nil, ErrNoSummary
@@ -263,7 +265,7 @@ func (s *summary) finish() (*Batch, error) {
 		default:
 			var err error
 			if enc, err = value.AppendDecimal(enc[:0], t.sum.Coefficient(), t.sum.Scale()); err != nil {
-				return nil, ErrNoSummary // no value has that many digits
+				return nil, ErrNoSummary // too many digits for a value
 			}
 		}
 		s.firsts.Columns[len(s.fields)+at].Append(enc)

@@ -19,7 +19,8 @@ func lookupBuiltin(name string) (languages.Builtin, bool) {
 	return languages.Builtin{}, false
 }
 
-// builtinContract returns a built-in contract with a list of its functions for a source.
+// builtinContract returns a Contract for a built-in contract. Its source is a generated list of its
+// functions.
 func builtinContract(b languages.Builtin) Contract {
 	offered := b.New(b.Name).Describe()
 	source := fmt.Appendf(nil, "-- %s\n-- It is built in: every repository has it, and nobody changes it.\n", offered.Comment)

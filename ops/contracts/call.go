@@ -21,24 +21,26 @@ import (
 // CallRequest asks for a call of a contract.
 type CallRequest struct {
 	table.Call
-	Words  []string // arguments as people write them, in place of Args: the function says of which types they are
+	Words  []string // arguments as text, instead of Args; parsed by the parameters' types
 	DryRun bool
-	// Trace makes it a dry run that reports its steps, and says by Called.Refusal that it is refused.
+	// Trace makes the call a dry run that reports its steps. A refusal is then reported in the result, not as
+	// an error.
 	Trace bool `json:",omitempty"`
-	// Record makes the call pending even if the function writes nothing, so that its answer can be proved.
+	// Record adds the call to the pending transactions even if the function writes nothing, so that its
+	// result can be proved.
 	Record bool `json:",omitempty"`
 	// Caller is the caller's key in a dry run; nil for the usual identity.
 	Caller *[object.PublicSize]byte `json:",omitempty"`
-	At     string                   // revision on which a dry run calls; empty for what is checked out, with what is pending
+	At     string                   // revision for a dry run; empty for the checkout with pending changes
 }
 
-// ErrArguments says that a function takes other arguments.
+// ErrArguments is returned if the arguments do not match a function's parameters.
 var ErrArguments = problem.New("repo.arguments", "wrong arguments")
 
-// Call calls a function of a contract, and makes the call pending, unless it is a dry run or the function
-// only answers. The error wraps edit.ErrRefused if the contract or a rule refuses it.
+// Call calls a function of a contract and adds the call to the pending transactions, unless it is a dry run
+// or the function is read-only. The error wraps edit.ErrRefused if the contract or a rule refuses the call.
 func (v Service) Call(ctx context.Context, req CallRequest) (edit.CallResult, error) {
-	s, err := query.StateNow(ctx, v.in, req.At)
+	s, err := query.StateNow(ctx, v.repo, req.At)
 	if err != nil {
 		return edit.CallResult{}, err
 	}
@@ -50,26 +52,26 @@ func (v Service) Call(ctx context.Context, req CallRequest) (edit.CallResult, er
 	return out, addModuleHint(err, c, req.Function)
 }
 
-// call is Call on a state that has the contract c, or with nil none of its name.
+// call implements Call on the state s. c is the contract, or nil if s has no program of that name.
 func (v Service) call(ctx context.Context, s query.Snapshot, c *vm.Contract, req CallRequest) (out edit.CallResult, err error) {
 	if c != nil && c.Function(req.Function) != nil && c.HasRun(c.Function(req.Function)) {
 		return edit.CallResult{}, upgradedError{req.Contract, req.Function, c.Language.Number == languages.WebAssembly}
 	}
 	if len(req.Words) > 0 {
-		if req.Args, err = parseArguments(ctx, v.in, c, &req); err != nil {
+		if req.Args, err = parseArguments(ctx, v.repo, c, &req); err != nil {
 			return edit.CallResult{}, err
 		}
 	}
 
 	if req.Trace {
-		return edit.TraceCall(ctx, v.in, s, &req.Call, req.Caller)
+		return edit.TraceCall(ctx, v.repo, s, &req.Call, req.Caller)
 	}
-	if req.DryRun || !req.Record && c != nil && MayBeReadOnly(c.Function(req.Function)) { // which takes no lock
-		if out, err := edit.TryCall(ctx, v.in, s, &req.Call, req.Caller); err != nil || req.DryRun || out.IsAnswer {
+	if req.DryRun || !req.Record && c != nil && MayBeReadOnly(c.Function(req.Function)) { // a trial needs no lock
+		if out, err := edit.TryCall(ctx, v.repo, s, &req.Call, req.Caller); err != nil || req.DryRun || out.IsAnswer {
 			return out, err
 		}
 	}
-	prepared, err := edit.RunScript(ctx, v.in, "call", false, func(s *edit.Script) (err error) {
+	prepared, err := edit.RunScript(ctx, v.repo, "call", false, func(s *edit.Script) (err error) {
 		out, err = s.Call(&req.Call)
 		return err
 	})
@@ -77,7 +79,8 @@ func (v Service) call(ctx context.Context, s query.Snapshot, c *vm.Contract, req
 	return out, err
 }
 
-// upgradedError says that an upgrade function has run. A block would take another call of it, and do nothing.
+// upgradedError reports a call of an upgrade function that has already run. A block would accept the call,
+// but it would have no effect.
 type upgradedError struct {
 	contract, function string
 	isModule           bool
@@ -92,7 +95,7 @@ func (upgradedError) Unwrap() error { return edit.ErrContractRefuses }
 // Is makes errors.Is(err, edit.ErrRefused) true.
 func (upgradedError) Is(target error) bool { return target == edit.ErrRefused }
 
-// Hint says what to type.
+// Hint says how to run an upgrade.
 func (e upgradedError) Hint() string {
 	if e.isModule {
 		return "aergo contract set NAME FILE MESSAGE runs instantiate for a new contract, and migrate when it replaces a module"
@@ -100,12 +103,12 @@ func (e upgradedError) Hint() string {
 	return "to run it again, rename the function and run aergo contract set NAME FILE"
 }
 
-// MayBeReadOnly reports whether a function, which may be nil, writes and emits nothing itself. The contracts
+// MayBeReadOnly reports whether f is not nil, and neither writes rows nor emits events itself. The contracts
 // that it calls still may.
 func MayBeReadOnly(f *lang.Function) bool { return f != nil && len(f.Writes) == 0 && !f.Tells }
 
-// parseArguments reads arguments as the parameters of a function say. The contract is nil if it is not a
-// program.
+// parseArguments parses req.Words according to the types of the function's parameters. c is nil if the
+// contract is not a program.
 func parseArguments(ctx context.Context, r *plumbing.Repository, c *vm.Contract, req *CallRequest) ([][]byte, error) {
 	if c == nil {
 		if _, err := readContract(ctx, r, req.Contract, req.At); err != nil {

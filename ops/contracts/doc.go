@@ -7,7 +7,7 @@ package contracts
 import "aergo/ops/plumbing"
 
 // Service provides the operations of this package for one repository.
-type Service struct{ in *plumbing.Repository }
+type Service struct{ repo *plumbing.Repository }
 
 // Of returns the operations for a repository.
 func Of(r *plumbing.Repository) Service { return Service{r} }

@@ -17,11 +17,11 @@ import (
 
 // EventsRequest asks for the events that calls have emitted on a branch, the earliest first.
 type EventsRequest struct {
-	At       string // revision up to which; empty for the head of what is checked out
-	After    string // place of the last event that is known already, or the id of a block; empty for none
+	At       string // last revision to include; empty for HEAD
+	After    string // Place of the last known event, or a block ID; empty for none
 	Contract string // empty for all
 	Event    string // empty for all
-	// Partly lets a shallow clone begin at its boundary, and so leave out the events before that.
+	// Partly allows a shallow clone to start at its boundary, omitting earlier events.
 	Partly bool `json:",omitempty"`
 }
 
@@ -30,18 +30,19 @@ type TracedEvent struct {
 	execution.Event
 	Block       object.Hash
 	Height      uint64
-	Time        time.Time // of the block
+	Time        time.Time // time of the block
 	Transaction exchange.TxID
 	Author      object.Identity
-	// Place names the event: a request for what comes after it misses no event and repeats none.
+	// Place is the event's position. A request with After set to it resumes without missing or repeating an
+	// event.
 	Place string
 }
 
-// Events calls fn for events, in the order in which they were emitted. The blocks with calls run again for
-// that. The error wraps plumbing.ErrBeyond, before any event, if a shallow clone lacks blocks that may have
-// some, unless the request says Partly.
+// Events calls fn for each matching event, in the order in which they were emitted. It executes the blocks
+// that contain calls again. Unless req.Partly is set, it fails with plumbing.ErrBeyond, before the first
+// event, if a shallow clone lacks blocks that may have events.
 func (v Service) Events(ctx context.Context, req EventsRequest, fn func(TracedEvent) error) error {
-	head, err := v.in.Resolve(ctx, plumbing.RevisionOrHead(req.At))
+	head, err := v.repo.Resolve(ctx, plumbing.RevisionOrHead(req.At))
 	if err != nil {
 		return err
 	}
@@ -50,7 +51,7 @@ func (v Service) Events(ctx context.Context, req EventsRequest, fn func(TracedEv
 		return err
 	}
 
-	t := &eventStream{EventsRequest: req, repo: v.in, ledger: v.in.Loaded(), fn: fn}
+	t := &eventStream{EventsRequest: req, repo: v.repo, ledger: v.repo.Loaded(), fn: fn}
 	from, err := t.resumePosition(ctx, head, positions)
 	if err != nil {
 		return err
@@ -78,18 +79,19 @@ type eventStream struct {
 	repo   *plumbing.Repository
 	ledger *branch.Ledger
 	fn     func(TracedEvent) error
-	left   []mergedChain
+	merged []mergedChain
 }
 
-// mergedChain is a chain whose events were emitted up to a position, and that the branch has merged since.
+// mergedChain is a chain of blocks that the branch used to follow and has since merged. Its events up to a
+// position have already been delivered to the caller.
 type mergedChain struct {
 	eventPosition
-	before branch.Block          // the last block of which all was emitted
-	inPart map[exchange.TxID]int // how many events were emitted of the calls behind it
+	before branch.Block          // the last block whose events were all emitted
+	inPart map[exchange.TxID]int // events already emitted, per call in the following block
 }
 
-// resumePosition returns the position on the chain of a head behind which events are new; zero for its
-// beginning.
+// resumePosition returns the position, on the chain that ends at head, after which the caller has not yet
+// received the events. The zero position is the start of the chain.
 func (s *eventStream) resumePosition(ctx context.Context, head branch.Block, positions []eventPosition) (from eventPosition, err error) {
 	for i, at := range positions {
 		isKnown, err := s.repo.IsAncestor(ctx, at.block, head.ID)
@@ -137,7 +139,8 @@ func lastCommonBlock(ctx context.Context, l *branch.Ledger, a, b branch.Block) (
 	return a.ID, nil
 }
 
-// recordMergedChain notes what was emitted of the chain of a block.
+// recordMergedChain records that the caller has already received the events of the chain that ends at b, up
+// to the given position.
 func (s *eventStream) recordMergedChain(ctx context.Context, b branch.Block, at eventPosition) (err error) {
 	chain := mergedChain{eventPosition: at, before: b, inPart: map[exchange.TxID]int{}}
 	if at.emitted != allEmitted && !b.Parent.IsZero() {
@@ -151,11 +154,12 @@ func (s *eventStream) recordMergedChain(ctx context.Context, b branch.Block, at 
 			return nil
 		})
 	}
-	s.left = append(s.left, chain)
+	s.merged = append(s.merged, chain)
 	return err
 }
 
-// blocksSince returns the blocks of a chain that may have events behind a position, the newest first.
+// blocksSince returns the blocks on the chain of b that may have events after the position from, newest
+// first.
 func (s *eventStream) blocksSince(ctx context.Context, b branch.Block, from eventPosition) (blocks []branch.Block, err error) {
 	boundary := s.repo.Boundary()
 	for !b.Parent.IsZero() && (b.ID != from.block || from.emitted != allEmitted) {
@@ -184,19 +188,20 @@ func (s *eventStream) blocksSince(ctx context.Context, b branch.Block, from even
 	return blocks, nil
 }
 
-// emitBlock calls fn for the events of a block behind the first ones.
+// emitBlock calls s.fn for the matching events of a block. emitted is the number of events to skip at the
+// start of the block. Events that were already delivered on a [mergedChain] are skipped too.
 func (s *eventStream) emitBlock(ctx context.Context, b branch.Block, emitted int) error {
-	var left []mergedChain
-	for _, chain := range s.left {
+	var merged []mergedChain
+	for _, chain := range s.merged {
 		isPassed, err := s.repo.IsAncestor(ctx, chain.block, b.Parent)
 		if err != nil {
 			return err
 		}
 		if !isPassed {
-			left = append(left, chain)
+			merged = append(merged, chain)
 		}
 	}
-	s.left = left
+	s.merged = merged
 
 	return eachEvent(ctx, s.ledger, b, func(n, ofCall int, e TracedEvent) error {
 		if n <= emitted || s.Contract != "" && e.Contract != s.Contract || s.Event != "" && e.Name != s.Event {
@@ -205,14 +210,14 @@ func (s *eventStream) emitBlock(ctx context.Context, b branch.Block, emitted int
 		if was, err := s.wasEmitted(ctx, e.Transaction, ofCall); was || err != nil {
 			return err
 		}
-		e.Place = formatPositions(eventPosition{b.ID, n}, s.left)
+		e.Place = formatPositions(eventPosition{b.ID, n}, s.merged)
 		return s.fn(e)
 	})
 }
 
-// wasEmitted reports whether the n-th event of a call was emitted on a chain that the branch has left.
+// wasEmitted reports whether the n-th event of a call was already delivered to the caller on a [mergedChain].
 func (s *eventStream) wasEmitted(ctx context.Context, tx exchange.TxID, n int) (bool, error) {
-	for _, chain := range s.left {
+	for _, chain := range s.merged {
 		batch, err := s.ledger.Batch(ctx, tx.Batch)
 		if err != nil {
 			return false, err
@@ -228,8 +233,8 @@ func (s *eventStream) wasEmitted(ctx context.Context, tx exchange.TxID, n int) (
 	return false, nil
 }
 
-// eachEvent runs a block again and calls fn for its events, which have no position yet. Each is the n-th of
-// the block and the ofCall-th of its call, counted from 1.
+// eachEvent executes a block again and calls fn for its events, without setting their Place. n is the event's
+// number within the block and ofCall its number within the call, both counted from 1.
 func eachEvent(ctx context.Context, l *branch.Ledger, b branch.Block, fn func(n, ofCall int, e TracedEvent) error) error {
 	n := 0
 	return l.Trace(ctx, b, func(t branch.TxTrace) error {

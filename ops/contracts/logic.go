@@ -31,8 +31,8 @@ const (
 	contractTable  = vm.ContractTable
 	contractSource = vm.SourceField
 	contractKind   = vm.KindField
-	// rulesLanguage is the field with the language of a resolver's rules; those from before there was a
-	// second one lack it.
+	// rulesLanguage is the field that holds the language of a resolver's rules. It is absent for resolvers
+	// that are written in the oldest version of the rule language.
 	rulesLanguage = vm.LanguageField
 	kindResolver  = "resolver"
 	kindBuiltin   = "built-in"
@@ -41,7 +41,7 @@ const (
 // MaxBytes bounds the source of a contract.
 const MaxBytes = branch.MaxLogicBytes
 
-// ErrNoContract says that no contract or built-in merge logic has a name.
+// ErrNoContract is returned if no contract or built-in merge logic has the requested name.
 var ErrNoContract = problem.New("repo.no-contract", "contract not found")
 
 // Contract is a resolver, whose rules in SQL decide the conflicts of merges, or a program, whose functions
@@ -49,26 +49,28 @@ var ErrNoContract = problem.New("repo.no-contract", "contract not found")
 type Contract struct {
 	Name   string
 	Kind   string      // resolver, program or built-in
-	Source []byte      // a text, or a module of WebAssembly
+	Source []byte      // text, or a WebAssembly module
 	Hash   object.Hash // hash of the source
 
-	// Language is the one that the rules of a resolver are in, as contract/resolver counts, or that a program
-	// is in, as contract/languages does.
+	// Language is the number of the source's language, as defined by contract/resolver for a resolver and by
+	// contract/languages for a program.
 	Language uint64
-	// Closed says that only an administrator changes the program.
+	// Closed is set if only an administrator may change the program.
 	Closed bool
-	// Waits is the upgrade function that has to run before the program takes other calls; empty for none.
+	// Waits names the upgrade function that must run before the program accepts other calls. It is empty if
+	// there is none.
 	Waits string `json:",omitempty"`
 }
 
 // IsProgram reports whether the contract has functions.
 func (c *Contract) IsProgram() bool { return c.Kind == vm.KindProgram }
 
-// Closing returns the edit that closes the program, so that only an administrator changes it, or opens it
-// again. The tables that it has closed stay so, and keep it closed.
+// Closing returns the edit that closes the program, so that only an administrator can change it. If closed is
+// false, the edit reopens the program instead. Tables that the program has closed to direct writes remain
+// closed, and keep the program closed.
 func (c *Contract) Closing(closed bool) table.Spec { return closeSpec(c.Name, closed) }
 
-// Describe returns what a program offers. The error wraps edit.ErrNoFunction if the contract is not a
+// Describe returns the interface of a program. The error wraps edit.ErrNoFunction if the contract is not a
 // program.
 func (c *Contract) Describe() (*lang.Interface, error) {
 	if b, ok := lookupBuiltin(c.Name); ok && c.Kind == kindBuiltin {
@@ -96,8 +98,8 @@ func detectLanguage(source []byte, edition uint64) (languages.Language, bool) {
 	return languages.Of(max(edition, 1)).ForSource(string(source))
 }
 
-// languageOfRules returns the language for new rules: the delegates of a network may not know the newest one
-// yet.
+// languageOfRules returns the language for new resolver rules. It depends on the edition, because the
+// delegates of a network may not know the newest language yet.
 func languageOfRules(edition uint64) uint64 {
 	if !editions.Of(edition).LogicLanguages {
 		return resolver.LanguageSQLite
@@ -105,15 +107,15 @@ func languageOfRules(edition uint64) uint64 {
 	return resolver.LanguageExact
 }
 
-// SetContract adds pending transactions that store a contract under a name, and make the tables of a program.
-// The source must compile and pass the test cases in its comments.
+// SetContract adds pending transactions that store a contract under a name and, for a program, create its
+// tables. The source must compile, and must pass the test cases in its comments.
 func (v Service) SetContract(ctx context.Context, name string, source []byte) (edit.PendingSummary, error) {
 	return v.SetContractWith(ctx, name, source, "")
 }
 
-// SetContractWith is SetContract with the message for a module's instantiate, if the contract is new, or else
-// for its migrate. The empty one stands for {}. The error wraps ErrArguments if there is a message and
-// nothing takes it.
+// SetContractWith is like SetContract, but passes message to a module's instantiate function if the contract
+// is new, and otherwise to its migrate function. An empty message means {}. The error wraps ErrArguments if a
+// message is given but neither function is called.
 func (v Service) SetContractWith(ctx context.Context, name string, source []byte, message string) (edit.PendingSummary, error) {
 	if _, builtin := resolver.BuiltinSource(name); builtin {
 		return edit.PendingSummary{}, hint.With(fmt.Errorf("contract %q: %w: a built-in contract has this name", name, ref.ErrBadName),
@@ -122,7 +124,7 @@ func (v Service) SetContractWith(ctx context.Context, name string, source []byte
 	if name == "" || len(name) > branch.MaxLogicNameBytes || value.CheckName(name) != nil {
 		return edit.PendingSummary{}, fmt.Errorf("contract %q: %w", name, ref.ErrBadName)
 	}
-	l, err := v.in.Ledger(ctx)
+	l, err := v.repo.Ledger(ctx)
 	if err != nil {
 		return edit.PendingSummary{}, err
 	}
@@ -151,7 +153,7 @@ func (v Service) SetContractWith(ctx context.Context, name string, source []byte
 		}
 	}
 	if isProgram {
-		return setProgram(ctx, v.in, name, language, string(source), message)
+		return setProgram(ctx, v.repo, name, language, string(source), message)
 	}
 	if message != "" {
 		return edit.PendingSummary{}, unusedMessageError(name)
@@ -160,10 +162,10 @@ func (v Service) SetContractWith(ctx context.Context, name string, source []byte
 	if rules := languageOfRules(l.Edition); rules != resolver.LanguageSQLite {
 		row.Fields = append(row.Fields, value.Field{Name: rulesLanguage, Enc: value.AppendUint(nil, rules)})
 	}
-	return edit.Apply(ctx, v.in, "contract", [][]table.Spec{{row}})
+	return edit.Apply(ctx, v.repo, "contract", [][]table.Spec{{row}})
 }
 
-// contractRow returns what stores a contract.
+// contractRow returns the operation that stores a contract's row.
 func contractRow(name, kind string, source ...value.Field) table.Spec {
 	return table.Spec{
 		Code: table.Put, Table: contractTable, Key: []rowkey.Component{rowkey.Text(name)},
@@ -177,11 +179,11 @@ func (v Service) Contract(ctx context.Context, name, at string) (Contract, error
 		return builtinContract(b), nil
 	}
 
-	c, err := readContract(ctx, v.in, name, at)
+	c, err := readContract(ctx, v.repo, name, at)
 	if err != nil {
 		return c, err
 	}
-	now, err := query.StateAt(ctx, v.in, at)
+	now, err := query.StateAt(ctx, v.repo, at)
 	if err != nil {
 		return c, err
 	}
@@ -189,7 +191,7 @@ func (v Service) Contract(ctx context.Context, name, at string) (Contract, error
 	return c, err
 }
 
-// setStatus sets what a state says of a program beside its source.
+// setStatus sets c.Closed and c.Waits from the state s.
 func (c *Contract) setStatus(ctx context.Context, s query.Snapshot) error {
 	found, closed, err := findProgram(ctx, s, c.Name)
 	if c.Closed = closed; found != nil && len(found.Waits) > 0 {
@@ -243,13 +245,13 @@ func contractOf(name string, row query.Row) (Contract, error) {
 	return Contract{Name: name, Kind: string(word), Source: source, Hash: object.Sum(source), Language: language}, nil
 }
 
-// Contracts calls fn for every contract, by name.
+// Contracts calls fn for every contract, in name order.
 func (v Service) Contracts(ctx context.Context, at string, fn func(Contract) error) error {
-	now, err := query.StateAt(ctx, v.in, at)
+	now, err := query.StateAt(ctx, v.repo, at)
 	if err != nil {
 		return err
 	}
-	err = query.Rows(ctx, v.in, contractTable, at, func(row query.Row) error {
+	err = query.Rows(ctx, v.repo, contractTable, at, func(row query.Row) error {
 		components, err := rowkey.Decode(row.Tuple)
 		if err != nil {
 			return err
@@ -272,10 +274,10 @@ func (v Service) Contracts(ctx context.Context, at string, fn func(Contract) err
 	return err
 }
 
-// FoundBranch makes a branch with a merge logic: a built-in one, or a contract as it is at the start of the
-// branch. The branch begins with a block of its own, which fixes the logic for good.
+// FoundBranch creates a branch with merge logic: either built-in logic, or a contract as of the branch's
+// starting point. The branch begins with a founding block, which fixes the logic permanently.
 func (v Service) FoundBranch(ctx context.Context, name ref.Name, at, logic string) (ref.Branch, error) {
-	r := v.in
+	r := v.repo
 	var b ref.Branch
 	err := r.Update(ctx, "branch", func(c *plumbing.Change) (err error) {
 		if b, err = edit.PrepareBranch(ctx, r, name, at); err != nil {
@@ -316,7 +318,7 @@ func (v Service) FoundBranch(ctx context.Context, name ref.Name, at, logic strin
 // MergeLogicOf returns the merge logic of a branch; nil if the branch has none.
 func MergeLogicOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (*MergeLogic, error) {
 	b, err := r.Refs.Branch(ctx, name)
-	if err != nil || b.Head == b.Root && b.Parent != "" { // a branch that founds merge logic has a block of its own
+	if err != nil || b.Head == b.Root && b.Parent != "" { // a branch with merge logic has a founding block
 		return nil, err
 	}
 	l, err := r.Ledger(ctx)
@@ -336,5 +338,5 @@ func MergeLogicOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (*
 
 // MergeLogic returns the merge logic of a branch; nil if the branch has none.
 func (v Service) MergeLogic(ctx context.Context, name ref.Name) (*MergeLogic, error) {
-	return MergeLogicOf(ctx, v.in, name)
+	return MergeLogicOf(ctx, v.repo, name)
 }

@@ -39,7 +39,8 @@ func (c *Contract) Text() string {
 	return text.String()
 }
 
-// checkModule refuses a module that blocks of an edition would not take. It has no cases.
+// checkModule returns an error if blocks of the given edition would not accept a module. Modules have no test
+// cases to run.
 func checkModule(source string, edition uint64) error {
 	language, ok := languages.Of(edition).ByNumber(languages.WebAssembly)
 	if !ok {
@@ -55,7 +56,7 @@ func checkModule(source string, edition uint64) error {
 	return programError(err)
 }
 
-// initModule calls a module's instantiate or migrate, which takes the message.
+// initModule calls a module's instantiate or migrate function, and consumes s.message as its argument.
 func (s *deployment) initModule(function string) error {
 	message := s.message
 	s.message = ""
@@ -68,7 +69,8 @@ func (s *deployment) initModule(function string) error {
 	return err
 }
 
-// addModuleHint gives the refusal of a call a hint that fits a module, whose source says nothing to people.
+// addModuleHint adds a hint to the error of a call to a WebAssembly module, whose source the user cannot
+// read.
 func addModuleHint(err error, c *vm.Contract, function string) error {
 	if err == nil || c == nil || c.Language.Number != languages.WebAssembly {
 		return err
@@ -88,7 +90,7 @@ func addModuleHint(err error, c *vm.Contract, function string) error {
 	return err
 }
 
-// unusedMessageError is the error for a contract that is set with a message which nothing takes.
+// unusedMessageError returns the error for setting a contract with a message that no function receives.
 func unusedMessageError(contract string) error {
 	err := fmt.Errorf("%w: a message is only used to instantiate a new module, or to migrate to a different one", ErrArguments)
 	return hint.With(err, "omit the message: aergo contract set "+contract+" FILE")

@@ -10,22 +10,23 @@ import (
 	"aergo/repo/object"
 )
 
-// ErrPosition says that a position is not one of an event of the branch.
+// ErrPosition is returned for a position that does not belong to an event of the branch.
 var ErrPosition = problem.New("repo.place", "no event has this position")
 
-// eventPosition is a point among the events of a chain: BLOCK.N is behind the N-th event of a block, and
-// BLOCK behind all of them.
+// eventPosition is a position in the events of a chain. BLOCK.N is just after the N-th event of a block, and
+// BLOCK is after all of its events.
 type eventPosition struct {
 	block   object.Hash
 	emitted int
 }
 
-// allEmitted is the count of a position behind all events of its block.
+// allEmitted is the event count of a position after all events of its block.
 const allEmitted = math.MaxInt
 
-// A branch can move to a merge that has absorbed its head, as it does after a push. Its chain is then another
-// one, on which the calls whose events were already emitted appear again. Until that merge is passed, a
-// position names where the earlier chains were left, too: PLACE-PLACE.
+// A branch can move to a merge block whose second parent is the branch's former head, as it does after a
+// push. The branch then has a different first-parent chain, on which calls whose events were already
+// delivered appear again. Until reading has passed that merge, a position therefore also lists how far the
+// earlier chains were read, in the form POSITION-POSITION.
 const (
 	positionSeparator = "-"
 	maxPositions      = 64
@@ -38,16 +39,16 @@ func (p eventPosition) String() string {
 	return fmt.Sprintf("%s.%d", p.block, p.emitted)
 }
 
-// formatPositions writes a position with those at which earlier chains were left.
-func formatPositions(at eventPosition, left []mergedChain) string {
+// formatPositions formats a position, followed by the positions reached on merged chains.
+func formatPositions(at eventPosition, merged []mergedChain) string {
 	parts := []string{at.String()}
-	for _, l := range left {
+	for _, l := range merged {
 		parts = append(parts, l.String())
 	}
 	return strings.Join(parts, positionSeparator)
 }
 
-// parsePositions reads what formatPositions writes, and nothing of an empty text.
+// parsePositions parses the output of formatPositions. It returns nil for an empty text.
 func parsePositions(text string) ([]eventPosition, error) {
 	if text == "" {
 		return nil, nil

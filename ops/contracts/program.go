@@ -12,7 +12,7 @@ type nameChecker interface {
 	CheckNames(source string, columnsOf func(table string) ([]string, error)) error
 }
 
-// checkNames refuses undefined names in a program, if its language can tell.
+// checkNames returns an error if a program uses undefined names, provided that its language can detect them.
 func checkNames(p lang.Program, source string, columnsOf func(table string) ([]string, error)) error {
 	if checker, ok := p.(nameChecker); ok {
 		return programError(checker.CheckNames(source, columnsOf))
@@ -20,12 +20,12 @@ func checkNames(p lang.Program, source string, columnsOf func(table string) ([]s
 	return nil
 }
 
-// ProgramError says what is wrong with the source of a program, and what to write instead.
+// ProgramError describes a mistake in the source of a program, and suggests a correction.
 type ProgramError struct{ At *lang.Error }
 
 func (e *ProgramError) Error() string { return "contract: " + e.At.Error() }
 
-// Unwrap returns where it is wrong.
+// Unwrap returns the underlying error, which has the position in the source.
 func (e *ProgramError) Unwrap() error { return e.At }
 
 // Is makes errors.Is(err, resolver.ErrProgram) true.

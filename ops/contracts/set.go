@@ -22,7 +22,7 @@ type deployment struct {
 	ctx     context.Context
 	script  *edit.Script
 	name    string
-	message string // for an upgrade that takes one
+	message string // argument for a module's instantiate or migrate
 	*lang.Interface
 }
 
@@ -52,7 +52,7 @@ func setProgram(
 		if before != nil && before.Language.Number == languages.WebAssembly && language.Number != languages.WebAssembly {
 			row.Unset = []string{vm.ChecksumField}
 		}
-		if err := script.Write([]table.Spec{row}); err != nil { // before it closes tables
+		if err := script.Write([]table.Spec{row}); err != nil { // must precede the closing of its tables
 			return err
 		}
 		if err := s.runUpgrades(); err != nil {
@@ -73,7 +73,8 @@ func setProgram(
 	})
 }
 
-// findContract returns a contract as it is by now, nil if there is none, and whether it is closed.
+// findContract returns the named contract as of the writes made so far, or nil if there is none. It also
+// reports whether the contract is closed, so that only an administrator can change it.
 func (s *deployment) findContract(name string) (c *vm.Contract, closed bool, err error) {
 	now, err := s.script.State()
 	if err != nil {
@@ -82,8 +83,8 @@ func (s *deployment) findContract(name string) (c *vm.Contract, closed bool, err
 	return findProgram(s.ctx, now, name)
 }
 
-// runUpgrades calls the upgrade functions that have not run. They find the new columns, and fill them before
-// the new rules hold.
+// runUpgrades calls the upgrade functions that have not run yet. It first adds the new columns, so that the
+// functions can fill them before the new rules apply.
 func (s *deployment) runUpgrades() error {
 	c, _, err := s.findContract(s.name)
 	if c == nil || len(c.Waits) == 0 {
@@ -104,7 +105,8 @@ func (s *deployment) runUpgrades() error {
 	return nil
 }
 
-// makeTables gives the tables of the program their columns, and those of their rules that are wanted.
+// makeTables creates or updates the program's tables with their columns, and with the rules for which
+// isWanted returns true.
 func (s *deployment) makeTables(isWanted func(edit.Rule) bool) error {
 	for _, t := range s.Tables {
 		req, err := schemaChangeFor(s.script, t, s.name)
@@ -122,8 +124,9 @@ func (s *deployment) makeTables(isWanted func(edit.Rule) bool) error {
 	return nil
 }
 
-// closeCallees makes sure that every contract that a closed one calls by name, directly or not, is closed
-// too. It closes those without tables, which affects nobody's rows, and refuses open ones with tables.
+// closeCallees handles a closed contract, which only an administrator can change. It ensures that every
+// contract that this contract calls by name, directly or indirectly, is closed too. It closes callees without
+// tables, which affects no rows, and fails for an open callee with tables.
 func (s *deployment) closeCallees(name string, seen map[string]bool) error {
 	c, closed, err := s.findContract(name)
 	if !closed || seen[name] {
@@ -144,7 +147,8 @@ func (s *deployment) closeCallees(name string, seen map[string]bool) error {
 	return nil
 }
 
-// closeCallee closes a contract that a closed one calls, or refuses it.
+// closeCallee closes a contract that the closed contract caller calls. It fails if the callee does not exist,
+// or is open and has tables.
 func (s *deployment) closeCallee(caller string, out lang.ExternalFunction) error {
 	called, closed, err := s.findContract(out.Contract)
 	refusal := &lang.Error{Message: caller + " " + vm.CallsOpen + ": "}
@@ -163,7 +167,7 @@ func (s *deployment) closeCallee(caller string, out lang.ExternalFunction) error
 	return &ProgramError{refusal}
 }
 
-// closeSpec returns what closes a contract by its row, or opens it again.
+// closeSpec returns the operation that closes or reopens a contract.
 func closeSpec(name string, closed bool) table.Spec {
 	spec := table.Spec{Code: table.Put, Table: contractTable, Key: []rowkey.Component{rowkey.Text(name)}}
 	if closed {
@@ -187,7 +191,8 @@ func (s *deployment) columnNames(name string) ([]string, error) {
 	return names, nil
 }
 
-// schemaChangeFor returns what a table lacks of what a program says of it.
+// schemaChangeFor returns the schema change that gives a table the key, columns and rules that a program
+// declares for it.
 func schemaChangeFor(s *edit.Script, t *lang.Table, contractName string) (edit.SchemaChange, error) {
 	req := edit.SchemaChange{Table: t.Name}
 	schema, err := s.Schema(t.Name)

@@ -20,11 +20,12 @@ import (
 	"aergo/table"
 )
 
-// TestRequest asks for the cases in the comments of a contract to be run.
+// TestRequest requests a run of the test cases in a contract's comments.
 type TestRequest struct {
 	Name   string
 	Source []byte
-	// With are other programs by their names, in place of those that the repository has.
+	// With has the sources of other programs by name. They replace the repository's programs of the same
+	// names.
 	With map[string][]byte
 }
 
@@ -34,7 +35,7 @@ type TestResult struct {
 	Warnings []lang.Warning
 }
 
-// Surroundings is what cases see of a repository. repo.API implements it.
+// Surroundings gives test cases access to the contracts and schemas of a repository. repo.API implements it.
 type Surroundings interface {
 	Contracts(ctx context.Context, at string, fn func(Contract) error) error
 	Schema(ctx context.Context, tableName, at string) (*table.Schema, error)
@@ -45,10 +46,11 @@ type repoSurroundings struct{ Service }
 
 // Schema implements Surroundings.
 func (s repoSurroundings) Schema(ctx context.Context, tableName, at string) (*table.Schema, error) {
-	return query.Schema(ctx, s.in, tableName, at)
+	return query.Schema(ctx, s.repo, tableName, at)
 }
 
-// Test compiles a contract and runs its cases, which reach the contracts of a repository, if that is not nil.
+// Test compiles a contract and runs its test cases. If in is not nil, the cases can call the repository's
+// contracts.
 func Test(ctx context.Context, in Surroundings, req TestRequest) (TestResult, error) {
 	return testAtEdition(ctx, in, req, branch.Edition)
 }
@@ -64,7 +66,8 @@ func Compile(ctx context.Context, source []byte) ([]sql.CaseResult, error) {
 	return out, err
 }
 
-// Plain returns a line of a case in the form that resolvers use, in which Want equals Got if the case holds.
+// Plain converts the result of a program's test case to a [sql.CaseResult], the type used for the tests of
+// resolvers. There, Want equals Got if the case passes.
 func Plain(t cases.LineResult) sql.CaseResult {
 	out := sql.CaseResult{
 		Line: t.Line, Case: t.Case, Want: strings.TrimPrefix(t.Want, "answers "), Got: strings.TrimPrefix(t.Got, "answers "), Steps: t.Steps,
@@ -96,35 +99,35 @@ func testAtEdition(ctx context.Context, in Surroundings, req TestRequest, editio
 	if err := checkNames(p, source, ownColumns(p.Describe())); err != nil {
 		return TestResult{}, err
 	}
-	around, err := loadSurroundings(ctx, in, req.With)
+	env, err := loadSurroundings(ctx, in, req.With)
 	if err != nil {
 		return TestResult{}, err
 	}
 
-	out := TestResult{Warnings: findWarnings(p, around)}
-	out.Result, err = cases.Run(cases.Source{Name: req.Name, Text: source, Language: language.Number}, around)
+	out := TestResult{Warnings: findWarnings(p, env)}
+	out.Result, err = cases.Run(cases.Source{Name: req.Name, Text: source, Language: language.Number}, env)
 	return out, programError(err)
 }
 
 // findWarnings returns the likely mistakes in a program, if its language looks for any.
-func findWarnings(p lang.Program, around cases.Environment) []lang.Warning {
+func findWarnings(p lang.Program, env cases.Environment) []lang.Warning {
 	inspector, ok := p.(*aergosql.Program)
 	if !ok {
 		return nil
 	}
 	return inspector.InspectWith(func(name string) []string {
-		if around.Schema == nil {
+		if env.Schema == nil {
 			return nil
 		}
-		schema, err := around.Schema(name)
-		if err != nil || schema == nil { // a case that reads the table reports the error
+		schema, err := env.Schema(name)
+		if err != nil || schema == nil { // a case that reads the table will report the error
 			return nil
 		}
 		return schema.Key
 	})
 }
 
-// ownColumns returns a function that gives the columns of the tables that a program makes itself.
+// ownColumns returns a function that returns the columns of a table that the program itself declares.
 func ownColumns(p *lang.Interface) func(name string) ([]string, error) {
 	return func(name string) (columns []string, _ error) {
 		for _, t := range p.Tables {
@@ -138,31 +141,32 @@ func ownColumns(p *lang.Interface) func(name string) ([]string, error) {
 	}
 }
 
-// loadSurroundings returns the programs and tables of a repository, which may be nil, and other programs on
-// top of them.
+// loadSurroundings returns a test environment. If the repository, in, is not nil, the environment has its
+// programs and tables. The map with holds further program sources by name, which replace the repository's
+// programs of the same names.
 func loadSurroundings(ctx context.Context, in Surroundings, with map[string][]byte) (cases.Environment, error) {
-	var around cases.Environment
+	var env cases.Environment
 	if in != nil {
-		around.Schema = cachedSchemas(ctx, in)
+		env.Schema = cachedSchemas(ctx, in)
 		err := in.Contracts(ctx, "", func(c Contract) error {
 			if c.IsProgram() && with[c.Name] == nil {
-				around.Contracts = append(around.Contracts, cases.Source{Name: c.Name, Text: string(c.Source), Language: c.Language, Closed: c.Closed})
+				env.Contracts = append(env.Contracts, cases.Source{Name: c.Name, Text: string(c.Source), Language: c.Language, Closed: c.Closed})
 			}
 			return nil
 		})
-		if err != nil && !errors.Is(err, plumbing.ErrOtherTable) { // a clone of some tables has no contracts
-			return around, err
+		if err != nil && !errors.Is(err, plumbing.ErrOtherTable) { // a filtered clone may lack the contracts
+			return env, err
 		}
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(with)) {
 		language, err := compiledLanguage(with[name])
 		if err != nil {
-			return around, &ProgramError{&lang.Error{Message: name + ": " + err.Error()}}
+			return env, &ProgramError{&lang.Error{Message: name + ": " + err.Error()}}
 		}
-		around.Contracts = append(around.Contracts, cases.Source{Name: name, Text: string(with[name]), Language: language.Number})
+		env.Contracts = append(env.Contracts, cases.Source{Name: name, Text: string(with[name]), Language: language.Number})
 	}
-	return around, nil
+	return env, nil
 }
 
 // cachedSchemas returns a function that asks the repository once for each table's schema. Cases look for the
@@ -181,7 +185,7 @@ func cachedSchemas(ctx context.Context, in Surroundings) func(name string) (*tab
 	}
 }
 
-// compiledLanguage returns the language of a program that compiles.
+// compiledLanguage returns the language of a program, or an error if the program does not compile.
 func compiledLanguage(source []byte) (languages.Language, error) {
 	language, ok := detectLanguage(source, branch.Edition)
 	if !ok {

@@ -9,7 +9,8 @@ import (
 )
 
 // Summarize returns the author and the first line of the message that a history shows for a commit. For a
-// merge with the default message they are those of the merged commits, unless showsMerged is set.
+// merge with the default message it returns the authors and message of the merged commits instead. It does
+// not do so if showsMerged is set, which means that the history lists these commits too.
 func Summarize(b query.Block, showsMerged bool) (author, message string) {
 	if len(b.Parents) == 0 {
 		return b.Producer.Name, "Create the repository"
@@ -34,7 +35,7 @@ func Summarize(b query.Block, showsMerged bool) (author, message string) {
 	if len(b.Batches) > 1 {
 		message += " and " + words.Count(int64(len(b.Batches)-1), "commit", "") + " more"
 	}
-	if !isHash(from) { // a branch's name says something
+	if !isHash(from) { // a branch name is informative, a hash is not
 		message = "Merge " + from + ": " + message
 	}
 	return listAuthors(b.Batches), message

@@ -21,7 +21,7 @@ import (
 	"aergo/table/value"
 )
 
-// Revision reads the formats of tables at a revision, each once. It is for one goroutine.
+// Revision reads and caches the formats of tables at a revision. It is not safe for concurrent use.
 type Revision struct {
 	cache  *Cache
 	reader *query.Reader
@@ -39,11 +39,11 @@ type Table struct {
 	Schema *table.Schema // nil if the table has none
 	Form   object.Hash   // changes whenever the formats do
 
-	// All by field, since columns can be renamed after the form was stored.
+	// These maps are keyed by stored field name, since columns can be renamed after the form was stored.
 	notations map[string]locale.Style
-	positions map[string]int // negative, so that the fields that the file lacks come last
+	positions map[string]int // negative, so that fields missing from the file sort last
 	numbers   map[string]*workbook.ColumnFormat
-	hasComma  bool // as its decimal mark
+	hasComma  bool // the file uses a decimal comma
 }
 
 // Table returns the formats of a table. A table that does not exist has none.
@@ -64,15 +64,15 @@ func (r *Revision) Table(ctx context.Context, name string) (*Table, error) {
 	return t, nil
 }
 
-// readForm finds the file that shows a table. A file's row names only its main table, so the other sheets of
-// workbooks are searched last.
+// readForm fills t from the form of the file that shows the named table. A file's row names only its main
+// table, so the other sheets of workbooks are searched last.
 func (r *Revision) readForm(ctx context.Context, name string, t *Table) error {
 	files, err := r.reader.Table(ctx, query.TrackedFilesTable, r.rev)
 	if err != nil {
 		return err
 	}
 
-	// A file's row keeps the name that the table had then. For a renamed table, that is its ID.
+	// A file's row keeps the table's original name, which for a renamed table is its ID.
 	state, err := r.reader.State(ctx, r.rev)
 	if err != nil {
 		return err
@@ -129,7 +129,8 @@ func (t *Table) useLayout(l form.Layout) {
 // Column holds the formats of a column's cells. The zero value shows them plain. It is safe for concurrent
 // use.
 type Column struct {
-	// Position orders the columns as their CSV file does. It is the same for all columns of other tables.
+	// Position orders the columns as their CSV file does. For a table without a CSV file, it is the same for
+	// all columns.
 	Position int
 
 	notation locale.Style
@@ -147,14 +148,14 @@ func (t *Table) Column(name string) Column {
 	if t.hasComma && c.notation == (locale.Style{}) && stated.Type.IsNumber() {
 		c.notation.Decimal = ","
 	}
-	if stated.Type == value.TypeText { // whose values stay as typed, even if they look like dates
+	if stated.Type == value.TypeText { // texts stay as typed, even if they look like dates
 		c.numbers = nil
 	}
 	return c
 }
 
-// CompareColumns orders two columns as the table's file does, or else as its schema does. Other fields come
-// last, and are equal.
+// CompareColumns orders two columns as the table's file does or, failing that, as its schema does. Unknown
+// fields sort last, and compare equal.
 func (t *Table) CompareColumns(a, b string) int {
 	return cmp.Or(cmp.Compare(t.Column(a).Position, t.Column(b).Position), cmp.Compare(t.schemaPosition(a), t.schemaPosition(b)))
 }
@@ -163,10 +164,11 @@ func (t *Table) schemaPosition(name string) uint {
 	if t.Schema == nil {
 		return 0
 	}
-	return uint(slices.IndexFunc(t.Schema.Columns, func(c table.Column) bool { return c.Name == name })) // -1 is the largest
+	return uint(slices.IndexFunc(t.Schema.Columns, func(c table.Column) bool { return c.Name == name })) // -1 wraps to the maximum
 }
 
-// Format returns the format of the cell in the row with an encoded key. For nil, that is a new row.
+// Format returns the format of the column's cell in the row with the encoded key tuple. A nil tuple means a
+// new row.
 func (c Column) Format(tuple []byte) Format {
 	if c.numbers == nil {
 		return Format{Notation: c.notation}
@@ -174,5 +176,5 @@ func (c Column) Format(tuple []byte) Format {
 	return Format{Number: c.numbers.Of(tuple), TextDates: c.numbers.TextDates}
 }
 
-// HasFormats reports whether any cell of the column has another format than the zero Format.
+// HasFormats reports whether any cell of the column has a non-zero Format.
 func (c Column) HasFormats() bool { return c.numbers != nil || c.notation != locale.Style{} }

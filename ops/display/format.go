@@ -16,15 +16,16 @@ import (
 //
 // In a CSV file the three are the same, since its notations lose nothing.
 type Format struct {
-	Notation  locale.Style   // of a CSV file's column
-	Number    *numfmt.Format // of a workbook's cell
-	TextDates locale.Layout  // of a workbook's column that holds dates as texts
+	Notation  locale.Style   // for a column of a CSV file
+	Number    *numfmt.Format // for a cell of a workbook
+	TextDates locale.Layout  // for a workbook column that stores dates as text
 }
 
-// IsPlain reports whether a value's three texts are the same.
+// IsPlain reports whether the text, shown and exact forms of every value are identical in this format.
 func (f Format) IsPlain() bool { return f.Number == nil && f.TextDates == "" }
 
-// Plain returns the format whose three texts are all the text of f.
+// Plain returns a format in which AppendText, AppendShown and AppendExact all give the same result as
+// f.AppendText.
 func (f Format) Plain() Format { return Format{Notation: f.Notation} }
 
 // AppendText appends the text of an encoded value.
@@ -98,8 +99,8 @@ func (f Format) Contrast(values ...[]byte) []string {
 	return shown
 }
 
-// Unformat prepares a text that a person has typed into a column of a type. It removes what only the number
-// format understands, and returns the notation in which to read the rest.
+// Unformat prepares text that a user typed into a column of type t for parsing. It strips the decoration that
+// belongs to the number format, and returns the notation in which to parse the rest.
 func (f Format) Unformat(typed string, t value.Type) (string, locale.Style) {
 	switch {
 	case f.TextDates != "":

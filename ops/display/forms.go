@@ -8,7 +8,7 @@ import (
 	"aergo/table/value"
 )
 
-// DescribeForms returns a difference with the parts of a workbook's form in words.
+// DescribeForms returns d with the fields that hold a workbook's form replaced by readable descriptions.
 func DescribeForms(d query.Difference) query.Difference {
 	if d.Table != query.TrackedFilesTable {
 		return d
@@ -23,7 +23,7 @@ func DescribeForms(d query.Difference) query.Difference {
 		if ok {
 			f.New = value.AppendText(nil, words)
 		}
-		if ok && f.Name == form.WorkbookField { // whose words say how it differs
+		if ok && f.Name == form.WorkbookField { // the new description already states the change
 			f.Old = nil
 		}
 		f.Name = form.FieldName(f.Name)

@@ -31,10 +31,11 @@ func DifferenceName(d query.Difference, get func(key string) (query.Row, error))
 	return RowName(FieldsOf(d, get), keytext.Format(d.Key))
 }
 
-// FieldsOf returns all fields of a row that differs: as they are now, or were before the row was removed.
+// FieldsOf returns all fields of the row that d describes: its current values, or its last values if it was
+// removed.
 func FieldsOf(d query.Difference, get func(key string) (query.Row, error)) (fields []value.Field) {
 	if d.Kind == query.Changed {
-		row, _ := get(keytext.Format(d.Key)) // the difference is complete without them
+		row, _ := get(keytext.Format(d.Key)) // on error, use only the difference's fields
 		fields = row.Fields
 	}
 	for _, f := range d.Fields {

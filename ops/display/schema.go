@@ -11,13 +11,13 @@ import (
 	"aergo/table/value"
 )
 
-// columnPrefix begins the fields of a schema that describe a column: [type, position, what else there is to
-// say].
+// columnPrefix begins the names of the schema fields that describe a column. Their value is [type, position,
+// further attributes].
 const columnPrefix = "col."
 
 // schemaColumn is the description of a column in a schema.
 type schemaColumn struct {
-	typed    string
+	typeName string
 	position int
 	name     string
 	dropped  bool
@@ -40,16 +40,16 @@ func DescribeSchemaField(f query.FieldDifference) string {
 		return "dropped " + first
 	case was == nil || was.dropped && !now.dropped:
 		if now.counter {
-			now.typed += ", counter"
+			now.typeName += ", counter"
 		}
-		return "new column " + now.name + ", " + now.typed
+		return "new column " + now.name + ", " + now.typeName
 	}
 	var changes []string
 	if was.name != now.name {
 		changes = append(changes, "renamed to "+now.name)
 	}
-	if was.typed != now.typed {
-		changes = append(changes, now.typed+" instead of "+was.typed)
+	if was.typeName != now.typeName {
+		changes = append(changes, now.typeName+" instead of "+was.typeName)
 	}
 	if now.counter && !was.counter {
 		changes = append(changes, "now a counter")
@@ -65,7 +65,8 @@ func DescribeSchemaField(f query.FieldDifference) string {
 	return was.name + ": " + strings.Join(changes, ", ")
 }
 
-// parseColumn reads what a schema says about a column whose first name was this; nil if it says nothing.
+// parseColumn decodes enc, the schema field that describes a column. The parameter first is the column's
+// original name. It returns nil if enc is missing or malformed.
 func parseColumn(first string, enc []byte) *schemaColumn {
 	var parts []json.RawMessage
 	if enc == nil || json.Unmarshal([]byte(plainText(enc)), &parts) != nil || len(parts) < 2 {
@@ -77,7 +78,7 @@ func parseColumn(first string, enc []byte) *schemaColumn {
 		Dropped bool   `json:"dropped"`
 		Counter bool   `json:"counter"`
 	}
-	if json.Unmarshal(parts[0], &c.typed) != nil || json.Unmarshal(parts[1], &c.position) != nil {
+	if json.Unmarshal(parts[0], &c.typeName) != nil || json.Unmarshal(parts[1], &c.position) != nil {
 		return nil
 	}
 	if len(parts) > 2 && json.Unmarshal(parts[2], &more) == nil {
@@ -86,7 +87,8 @@ func parseColumn(first string, enc []byte) *schemaColumn {
 	return c
 }
 
-// formatList is a value as people read it: the names in a list with commas between them.
+// formatList formats an encoded list of names with commas between them. Any other value is returned as plain
+// text.
 func formatList(enc []byte) string {
 	var names []string
 	text := plainText(enc)

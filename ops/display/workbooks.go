@@ -79,7 +79,7 @@ func (c *Cache) numberFormats(ctx context.Context, reader *query.Reader, file tr
 	return tables, nil
 }
 
-// readBook returns nil for a damaged workbook.
+// readBook returns the number formats of the workbook in f, or nil if the workbook is damaged.
 func readBook(kind workbook.Format, mainTable string, f *form.Form) bookFormats {
 	m, err := kind.ReadManifest(f.Workbook)
 	if err != nil {

@@ -15,12 +15,13 @@ import (
 	"aergo/repo/ref"
 )
 
-// Draft is what one person has typed into the tables of one branch.
+// Draft holds one person's uncommitted edits to the tables of one branch.
 type Draft struct {
 	Who object.Identity
-	// Sent is the batch that a commit has made of the draft. If the branch has it, the draft is over.
+	// Sent is the batch that a commit has made from the draft. Once the branch contains that batch, the draft
+	// is finished.
 	Sent   object.Hash
-	SentTo ref.Name // the branch of a proposal, if it has gone there
+	SentTo ref.Name // the proposal's branch, if the batch was sent as a proposal
 	// Rows are in the order in which they were first edited, which is the order of their transactions.
 	Rows []*Row
 }
@@ -28,24 +29,24 @@ type Draft struct {
 // NewPrefix begins the ID of a row that a draft adds.
 const NewPrefix = "new-"
 
-// Row is what is typed into one row.
+// Row holds the edits to one row.
 type Row struct {
 	Table   string
 	ID      string      // the encoded key in hex, or NewPrefix and any word
-	Key     []byte      // of a new row: the encoded key that is typed into it, if that is whole
-	Deleted object.Hash // the block in which the author saw the row that they have deleted
-	Unsent  bool        // the batch that is Sent does not have the row, so it stays
+	Key     []byte      // for a new row, its encoded key once that is complete
+	Deleted object.Hash // for a deleted row, the block in which the author saw it
+	Unsent  bool        // the row is not part of the Sent batch, so it stays in the draft
 	Cells   []Cell
 }
 
-// Cell is a value, and the block in which its author saw what it replaces.
+// Cell is an edited value, with the block in which its author saw the previous value.
 type Cell struct {
 	Field string
 	Value []byte
 	At    object.Hash
 }
 
-// Size counts the cells, and one for each row that has none.
+// Size returns the number of edited cells, counting a row without cells as one.
 func (d *Draft) Size() (n int) {
 	for _, r := range d.Rows {
 		n += max(len(r.Cells), 1)
@@ -66,7 +67,7 @@ func (d *Draft) SizeBytes() (n int) {
 	return n
 }
 
-// DropSent removes the rows that the batch in Sent has.
+// DropSent removes the rows that are part of the batch d.Sent.
 func (d *Draft) DropSent() {
 	d.Rows = slices.DeleteFunc(d.Rows, func(r *Row) bool { return !r.Unsent })
 }
@@ -74,7 +75,7 @@ func (d *Draft) DropSent() {
 // IsNew reports whether the draft adds the row.
 func (r *Row) IsNew() bool { return strings.HasPrefix(r.ID, NewPrefix) }
 
-// Cell returns what is typed into a field.
+// Cell returns the edit to a field, and whether there is one.
 func (r *Row) Cell(field string) (_ Cell, typed bool) {
 	for _, c := range r.Cells {
 		if c.Field == field {
@@ -84,16 +85,16 @@ func (r *Row) Cell(field string) (_ Cell, typed bool) {
 	return Cell{}, false
 }
 
-// Unset takes back what is typed into a field.
+// Unset discards the edit to a field.
 func (r *Row) Unset(field string) {
 	r.Cells = slices.DeleteFunc(r.Cells, func(c Cell) bool { return c.Field == field })
 }
 
-// version is that of the file, which is two items in the encoding of records. A block that is not set has no
-// bytes.
+// version is the version of the draft file format. A file consists of two items in the record encoding, in
+// which an unset block hash is an empty byte string:
 //
 //	[1, name, key, sent, sent to, [[table, id, key, deleted, unsent, [[field, value, at]...]]...]],
-//	CRC-32 of that
+//	CRC-32 of the first item
 const version = 1
 
 func (d *Draft) encode() []byte {
@@ -128,21 +129,21 @@ func appendOptional(b []byte, h object.Hash) []byte {
 
 // decode returns a draft whose values share memory with data.
 func decode(data []byte) (*Draft, error) {
-	in, most := object.NewReader(data), len(data)
-	in.Array(most)
+	in, limit := object.NewReader(data), len(data)
+	in.Array(limit)
 	if v := in.Uint(); v > version {
 		return nil, fmt.Errorf("%w: it has version %d, but this aergo reads version %d", object.ErrLater, v, version)
 	}
 
 	d := &Draft{}
-	d.Who.Name, d.Who.Key = in.Text(most), [32]byte(in.Hash())
-	d.Sent, d.SentTo = readOptional(in), ref.Name(in.Text(most))
-	for n := in.Array(most); n > 0 && in.Err() == nil; n-- {
+	d.Who.Name, d.Who.Key = in.Text(limit), [32]byte(in.Hash())
+	d.Sent, d.SentTo = readOptional(in), ref.Name(in.Text(limit))
+	for n := in.Array(limit); n > 0 && in.Err() == nil; n-- {
 		in.ArrayOf(6)
-		r := &Row{Table: in.Text(most), ID: in.Text(most), Key: in.Bytes(most), Deleted: readOptional(in), Unsent: in.UintMax(1) == 1}
-		for n := in.Array(most); n > 0 && in.Err() == nil; n-- {
+		r := &Row{Table: in.Text(limit), ID: in.Text(limit), Key: in.Bytes(limit), Deleted: readOptional(in), Unsent: in.UintMax(1) == 1}
+		for n := in.Array(limit); n > 0 && in.Err() == nil; n-- {
 			in.ArrayOf(3)
-			r.Cells = append(r.Cells, Cell{Field: in.Text(most), Value: in.Bytes(most), At: in.Hash()})
+			r.Cells = append(r.Cells, Cell{Field: in.Text(limit), Value: in.Bytes(limit), At: in.Hash()})
 		}
 		d.Rows = append(d.Rows, r)
 	}

@@ -22,18 +22,18 @@ import (
 	"aergo/repo/object"
 )
 
-// Folder has the drafts of a repository.
+// Folder stores the drafts of a repository.
 type Folder struct {
-	fs    billy.Filesystem // in which plumbing.DraftsFolder lies
-	locks string           // the same for their locks, on the disk; empty if no other process has the repository
+	fs    billy.Filesystem // contains plumbing.DraftsFolder
+	locks string           // disk folder for the lock files; empty if no other process has access
 }
 
 // Of returns the drafts of a repository.
 func Of(r *plumbing.Repository) Folder {
 	f := Folder{crypt.Stored(r.FS), r.Opts.DerivedPath}
 	if !r.IsDurableWhenSynced() && f.locks != "" {
-		// An object store takes changes only under its lock, and too slowly for each cell. Drafts stay on
-		// this machine.
+		// An object store accepts changes only under its lock, and is too slow for a write per cell, so
+		// drafts stay on the local disk.
 		f.fs = durable.Disk(filepath.Dir(f.locks))
 	}
 	f.fs = r.Cipher().WrapMixed(f.fs) // another machine may have encrypted the object store
@@ -43,23 +43,23 @@ func Of(r *plumbing.Repository) Folder {
 // Name is the path of a draft's file in the repository's folder.
 type Name string
 
-const ending = ".draft"
+const fileSuffix = ".draft"
 
-// NameOf names somebody's draft by the ID of the branch, which stays when that gets another name.
+// NameOf returns the name of a person's draft on a branch. It uses the branch's ID, which survives a rename.
 func NameOf(branch object.Hash, who object.Identity) Name {
-	return Name(prefixOf(branch) + hex.EncodeToString(who.Key[:16]) + ending)
+	return Name(prefixOf(branch) + hex.EncodeToString(who.Key[:16]) + fileSuffix)
 }
 
 func prefixOf(branch object.Hash) string {
 	return plumbing.DraftsFolder + "/" + hex.EncodeToString(branch[:16]) + "-"
 }
 
-// Names returns the drafts on a branch in order; for the zero ID, those on all.
+// Names returns the sorted names of the drafts on a branch, or on all branches if the ID is zero.
 func (f Folder) Names(branch object.Hash) (names []Name, err error) {
 	files, err := durable.Names(f.fs, plumbing.DraftsFolder)
 	for _, file := range files {
 		file = path.Join(plumbing.DraftsFolder, file)
-		if path.Ext(file) == ending && (branch.IsZero() || strings.HasPrefix(file, prefixOf(branch))) {
+		if path.Ext(file) == fileSuffix && (branch.IsZero() || strings.HasPrefix(file, prefixOf(branch))) {
 			names = append(names, Name(file))
 		}
 	}
@@ -67,13 +67,14 @@ func (f Folder) Names(branch object.Hash) (names []Name, err error) {
 	return names, plumbing.Ignore(err, fs.ErrNotExist)
 }
 
-// Bytes returns the file of a draft; nothing if there is none, as after a commit.
+// Bytes returns the contents of a draft's file. The result is empty if there is no such file, as after a
+// commit.
 func (f Folder) Bytes(name Name) ([]byte, error) {
 	data, err := util.ReadFile(f.fs, string(name))
 	return data, plumbing.Ignore(err, fs.ErrNotExist)
 }
 
-// Read returns a draft; an empty one of nobody if there is none.
+// Read returns the named draft, or an empty draft without an author if there is none.
 func (f Folder) Read(name Name) (*Draft, error) {
 	data, err := f.Bytes(name)
 	if err != nil || len(data) == 0 {
@@ -95,10 +96,10 @@ type damagedError Name
 func (d damagedError) Error() string { return "the draft " + string(d) + " is damaged" }
 func (damagedError) Unwrap() error   { return object.ErrMalformed }
 
-// Hint says what to try.
+// Hint suggests removing the damaged file.
 func (damagedError) Hint() string { return "remove that file from the repository's folder" }
 
-// Lock keeps other processes on this machine from changing a draft. Take it before any lock of the
+// Lock prevents other local processes from changing a draft. It must be taken before any lock of the
 // repository.
 func (f Folder) Lock(ctx context.Context, name Name) (unlock func(), err error) {
 	if f.locks == "" {

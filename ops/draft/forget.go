@@ -12,19 +12,19 @@ import (
 	"aergo/repo/object"
 )
 
-// ErasedValues are values of one row that no draft may keep.
+// ErasedValues identifies values of one row that must be removed from all drafts.
 type ErasedValues struct {
 	Table string
 	Tuple []byte // the encoded key
 	Is    func(field string, enc []byte) bool
 }
 
-// patience is how long Erase waits for a draft. Its caller holds locks for which a commit of that draft may
-// be waiting.
-const patience = 5 * time.Second
+// lockTimeout is how long Erase waits for a draft's lock. The timeout avoids a deadlock: the caller holds
+// locks that a commit of that draft may be waiting for.
+const lockTimeout = 5 * time.Second
 
-// Erase takes values out of all drafts, and returns the names of those who had typed them.
-func (f Folder) Erase(ctx context.Context, u ErasedValues) (whose []string, err error) {
+// Erase removes values from all drafts, and returns the names of the authors whose drafts contained them.
+func (f Folder) Erase(ctx context.Context, u ErasedValues) (authors []string, err error) {
 	names, err := f.Names(object.Hash{})
 	if err != nil {
 		return nil, err
@@ -33,22 +33,22 @@ func (f Folder) Erase(ctx context.Context, u ErasedValues) (whose []string, err 
 	for _, name := range names {
 		d, err := f.Read(name)
 		if err != nil {
-			return whose, err
+			return authors, err
 		}
 		if !u.removeFrom(d) {
 			continue
 		}
 		if err := f.eraseIn(ctx, name, u); err != nil {
-			return whose, hint.With(fmt.Errorf("cannot erase the value from the draft of %s: %w", d.Who.Name, err),
+			return authors, hint.With(fmt.Errorf("cannot erase the value from the draft of %s: %w", d.Who.Name, err),
 				"the value is still in that person's uncommitted edits; fix the cause above, then run aergo gc to finish erasing it")
 		}
-		whose = append(whose, d.Who.Name)
+		authors = append(authors, d.Who.Name)
 	}
-	return whose, nil
+	return authors, nil
 }
 
 func (f Folder) eraseIn(ctx context.Context, name Name, u ErasedValues) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
 	unlock, err := f.Lock(ctx, name)
 	if err != nil {
@@ -64,7 +64,7 @@ func (f Folder) eraseIn(ctx context.Context, name Name, u ErasedValues) error {
 	return f.Write(name, d)
 }
 
-// removeFrom takes the values out of a draft, and reports whether it had any.
+// removeFrom removes the values from a draft, and reports whether it had any.
 func (u ErasedValues) removeFrom(d *Draft) (had bool) {
 	id := hex.EncodeToString(u.Tuple)
 	d.Rows = slices.DeleteFunc(d.Rows, func(r *Row) bool {

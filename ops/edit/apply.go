@@ -74,9 +74,9 @@ func (e *ApplyError) Error() string {
 
 func (e *ApplyError) Unwrap() error { return e.Err }
 
-// UpdatePending calls fn with a copy of the checked-out branch's pending transactions, and adds the extended
-// pool to c. It fills in the counts of out. A large pool is executed and its state stored, so that later
-// commands need not execute it again.
+// UpdatePending calls fn to add to a copy of the checked-out branch's pending transactions (its pool), and
+// records the extended pool in c. It fills in the counts of out. A large pool is executed and its state
+// stored, so that later commands need not execute it again.
 func UpdatePending(
 	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, out *PendingSummary,
 	fn func(*branch.Ledger, *branch.PendingBatch, branch.Block) error,
@@ -205,7 +205,8 @@ type specAuthor struct {
 	out        *PendingSummary
 }
 
-// newAuthor returns a specAuthor that adds to on.Pending. tree is the state after those transactions.
+// newAuthor returns a specAuthor that adds to on.Pending. tree is the state after the transactions that are
+// already pending.
 func newAuthor(ctx context.Context, c *plumbing.Change, on Base, tree state.Tree, out *PendingSummary) (*specAuthor, error) {
 	overlay := branch.NewOverlay(ctx, on.Ledger.Runtime, tree).WithBlock(on.Pending.Next(on.Head))
 	write, err := newSpecWriter(ctx, c, on, tree, overlay)
@@ -336,7 +337,7 @@ func (w *specWriter) write(i int, specs []table.Spec) (changed bool, err error) 
 		w.dict = l.Runtime.Prepare(p.Open.Names())
 		w.names = n
 	}
-	if specs[0].Code == table.Define || specs[0].Table == vm.ContractTable { // these may require an administrator
+	if specs[0].Code == table.Define || specs[0].Table == vm.ContractTable { // such changes may require an administrator
 		if k, err := w.callWriter().caller(); err == nil {
 			w.overlay.WithAuthor(k, l.Directory)
 		}

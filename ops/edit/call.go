@@ -37,7 +37,8 @@ type CallResult struct {
 	Trace   []vm.Step          `json:",omitempty"`
 	Refusal string             `json:",omitempty"`
 	Changes []query.Difference // in the order in which the rows were first changed
-	// Reads lists the distinct reads of a traced call in tables that may be quoted.
+	// Reads lists the distinct reads that a traced call made in tables that may hold rows copied from another
+	// ledger (quotes).
 	Reads []vm.GuardedRead `json:",omitempty"`
 }
 

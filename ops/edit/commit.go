@@ -23,7 +23,7 @@ type CommitRequest struct {
 	Author     string    // name of the real author, if that is not the signer; only the signer vouches for it
 	Date       time.Time // author date; zero for now
 	AllowEmpty bool
-	Offer      object.Offer `json:",omitzero"` // for a network with fees
+	Offer      object.Offer `json:",omitzero"` // fee offer, for a network that charges fees
 }
 
 // TimeMillis returns Date in Unix milliseconds, or now if Date is zero.
@@ -144,7 +144,7 @@ func commit(ctx context.Context, c *plumbing.Change, on Current, req CommitReque
 }
 
 // Signers returns the identity that seals blocks in this repository, and the identity that signs batches. The
-// latter is as, or the default identity if as is empty.
+// parameter as names the second identity; if it is empty, the default identity is used.
 func Signers(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, as string) (sealer, author branch.Signer, err error) {
 	sealer, err = r.Sealer(ctx, l)
 	if err != nil {

@@ -127,7 +127,7 @@ func joinType(types map[string]value.Type, name string, t value.Type) value.Type
 func (ch *schemaChanger) convertValue(c table.Column, enc []byte) (now []byte, fits bool) {
 	t := c.Type
 	if d := ch.dates[c.Name]; d != nil && !t.Fits(enc) {
-		if iso, ok := d.reading.AppendISO(nil, value.AppendPlain(nil, enc)); ok {
+		if iso, ok := d.parser.AppendISO(nil, value.AppendPlain(nil, enc)); ok {
 			return value.AppendText(nil, string(iso)), true
 		}
 	}

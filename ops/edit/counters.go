@@ -13,11 +13,12 @@ import (
 // A CounterWriter rewrites edits of counter columns as additions, so that concurrent edits add up in a merge.
 // For example, changing a stock of 20 to 18 is written as "add -2".
 type CounterWriter struct {
-	counting table.CounterRewriter
+	rewriter table.CounterRewriter
 	last     [][]table.Spec // the rewritten last transaction; nil if it gained no additions
 }
 
-// NewCounterWriter returns a CounterWriter for the output of s. tree is the state under s's overlay.
+// NewCounterWriter returns a CounterWriter for the transactions that s has normalized. tree is the state to
+// which the overlay of s adds its writes.
 func NewCounterWriter(ctx context.Context, s *Normalizer, tree state.Tree) *CounterWriter {
 	var openCells *conflicts.Set // opened when the first counter is edited
 	isOpen := func(row []byte, field string) (is bool, err error) {
@@ -29,7 +30,7 @@ func NewCounterWriter(ctx context.Context, s *Normalizer, tree state.Tree) *Coun
 		}
 		return openCells.Row(string(row)).Open[field] != nil, openCells.Err()
 	}
-	return &CounterWriter{counting: table.CounterRewriter{View: s.view, Schema: s.schemas.Of, IsOpen: isOpen}}
+	return &CounterWriter{rewriter: table.CounterRewriter{View: s.view, Schema: s.schemas.Of, IsOpen: isOpen}}
 }
 
 // Write rewrites a normalized transaction, and calls write with each resulting transaction. It reports
@@ -39,7 +40,7 @@ func NewCounterWriter(ctx context.Context, s *Normalizer, tree state.Tree) *Coun
 // by field. So when a single put turns into a put and an addition, they are written as two transactions,
 // unless a rule needs both at once.
 func (c *CounterWriter) Write(specs []table.Spec, write func([]table.Spec) (changed bool, err error)) (bool, error) {
-	counted, err := c.counting.Count(specs)
+	counted, err := c.rewriter.Count(specs)
 	c.last = nil
 	if err != nil || len(counted) == 0 && len(specs) > 0 {
 		return false, err
@@ -68,14 +69,14 @@ func countAdditions(specs []table.Spec) (n int) {
 }
 
 // lastWritten returns the last transaction as it was rewritten, with column names in place of stored field
-// names. If it was not rewritten, it returns the argument asked.
-func (c *CounterWriter) lastWritten(asked []table.Spec) [][]table.Spec {
+// names. If it was not rewritten, it returns requested.
+func (c *CounterWriter) lastWritten(requested []table.Spec) [][]table.Spec {
 	if c.last == nil {
-		return [][]table.Spec{asked}
+		return [][]table.Spec{requested}
 	}
 	for _, specs := range c.last {
 		for i := range specs {
-			schema, _ := c.counting.Schema(specs[i].Table) // cached since Write
+			schema, _ := c.rewriter.Schema(specs[i].Table) // cached since Write
 			specs[i].Fields = slices.Clone(specs[i].Fields)
 			for j, f := range specs[i].Fields {
 				specs[i].Fields[j].Name = schema.Names(f.Name)[0]
@@ -98,7 +99,7 @@ func MarkLiteral(transactions [][]table.Spec) [][]table.Spec {
 
 // Take returns the tallies of counter edits since the last call, and resets them.
 func (c *CounterWriter) Take() (done table.Tallies) {
-	done = c.counting.Tallies
-	c.counting.Tallies = nil
+	done = c.rewriter.Tallies
+	c.rewriter.Tallies = nil
 	return done
 }

@@ -17,7 +17,7 @@ import (
 type dateColumn struct {
 	seen    locale.Dates
 	example []byte // a cell that is not in ISO 8601
-	reading locale.DateParser
+	parser  locale.DateParser
 }
 
 // inferDateLayouts determines how the dates are written in each column that becomes a date column. It fails
@@ -75,12 +75,12 @@ func (ch *schemaChanger) chooseDateLayout(name string, order locale.Order) error
 		}
 	}
 	c, _ := ch.next.Column(name)
-	d.reading = d.seen.Parser(c.Type, order)
+	d.parser = d.seen.Parser(c.Type, order)
 
 	if only[locale.NoOrder].N > 0 { // prefer an ambiguous date, which would reveal a wrong order
 		d.example = []byte(only[locale.NoOrder].First.Text)
 	}
-	if iso, ok := d.reading.AppendISO(nil, d.example); ok {
+	if iso, ok := d.parser.AppendISO(nil, d.example); ok {
 		ch.out.Read = append(ch.out.Read, fmt.Sprintf("column %s: converted %q to %s", name, d.example, iso))
 	}
 	return nil
@@ -110,7 +110,7 @@ func (ch *schemaChanger) cells(tuple, row []byte) iter.Seq2[[]byte, []byte] {
 // unchanged.
 func (ch *schemaChanger) dateKey(name string, c rowkey.Component) rowkey.Component {
 	if d := ch.dates[name]; d != nil {
-		if iso, ok := d.reading.AppendISO(nil, []byte(c.String())); ok {
+		if iso, ok := d.parser.AppendISO(nil, []byte(c.String())); ok {
 			return rowkey.Text(string(iso))
 		}
 	}

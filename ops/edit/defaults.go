@@ -11,8 +11,8 @@ import (
 )
 
 // fillDefaults gives the existing rows the defaults of the columns that the change adds. It declares these
-// columns first, in a transaction of their own: the other new rules, such as that a value is required, hold
-// only once the rows are filled. Rows that other branches have added get the defaults from the merge.
+// columns first, in a separate transaction, because the other new rules, such as that a value is required,
+// hold only once the rows are filled. Rows that other branches have added get the defaults in the merge.
 func (ch *schemaChanger) fillDefaults() error {
 	var defaults []value.Field
 	declared := ch.before.Copy()

@@ -1,7 +1,7 @@
 package edit
 
-// Results embed these types under their names of aergo 0.3, because the names of the embedded fields are part
-// of the Go API. Use the aliases for nothing else.
+// Results embed these types under their names from aergo 0.3, because the names of embedded fields are part
+// of the Go API. Do not use the aliases for anything else.
 type (
 	// Prepared is the name of an embedded PendingSummary.
 	Prepared = PendingSummary

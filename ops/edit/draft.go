@@ -119,9 +119,9 @@ func (t *level) hasWrites() bool { return len(t.rows)+len(t.schemas)+len(t.rewri
 // isSchemaOrCall reports whether a transaction changes columns or calls a contract.
 func isSchemaOrCall(specs []table.Spec) bool { return len(specs[0].Key) == 0 }
 
-// IsUnaffected reports whether two states agree on the rows that the draft changes or rewrites, and on the
-// schemas of their tables. It returns false if the draft changes columns or calls a contract, since such
-// writes may depend on any row.
+// IsUnaffected reports whether two states agree on the rows that the draft changes or sets to their current
+// values (see [Rewrite]), and on the schemas of their tables. It returns false if the draft changes columns
+// or calls a contract, since such writes may depend on any row.
 func (d *Draft) IsUnaffected(before, now query.Snapshot) (bool, error) {
 	if d.rewriteCount > maxRewrites {
 		return false, nil

@@ -34,12 +34,12 @@ type draftReplay struct {
 	asOne            bool
 	defersReferences bool
 
-	rows    [][]table.Spec // that have not been written yet
+	rows    [][]table.Spec // transactions that have not been written yet
 	isSplit bool
 }
 
-// changeSchema writes the rows so far, and then a schema change. Rows that still lack their parents wait
-// until after the change, if that is about another table.
+// changeSchema writes the queued rows, and then a schema change. Rows whose referenced rows are still missing
+// are postponed until after the change, provided that it affects a different table.
 func (r *draftReplay) changeSchema(req schemaStep) error {
 	if refusal := r.flush(); refusal != nil {
 		if !r.defersReferences || !errors.Is(refusal, ErrBreaksRule) {
@@ -61,7 +61,7 @@ func (r *draftReplay) changeSchema(req schemaStep) error {
 	return err
 }
 
-// flush writes the rows. If a rule refuses them, those that were not written remain.
+// flush writes the queued rows. If a rule refuses them, the unwritten rows stay in the queue.
 func (r *draftReplay) flush() error {
 	hasCalls := slices.ContainsFunc(r.rows, isCall)
 	if r.asOne && len(r.rows) > 1 && !hasCalls {
@@ -135,7 +135,7 @@ func (r *draftReplay) writeInPasses() error {
 		"make the changes in several smaller transactions")
 }
 
-// rowOf returns a name for the row of an operation.
+// rowOf returns a string that uniquely identifies the row of an operation.
 func rowOf(spec table.Spec) string {
 	return string(rowkey.Append(rowkey.TablePrefix(spec.Table), spec.Key...))
 }

@@ -17,7 +17,7 @@ import (
 
 const (
 	maxDuplicates = 10
-	// duplicateBatchKeys is the number of keys that are looked up at once.
+	// duplicateBatchKeys is the number of keys that are looked up in one batch.
 	duplicateBatchKeys = 8 << 10
 )
 

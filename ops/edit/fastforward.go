@@ -60,12 +60,13 @@ func forkState(ctx context.Context, l *branch.Ledger, target, source branch.Bloc
 	return state.Tree{}, err
 }
 
-// leavesItsChain reports whether fast-forwarding would move the target to a block that was made on another
-// branch or in a clone, although the ledger has links, or another ledger's link follows the target.
+// leavesItsChain reports whether a fast-forward must be avoided because of links between ledgers (see package
+// link). That is so if the target would move to a block that was made on another branch or in a clone, while
+// this ledger links to another or another ledger's link follows the target.
 //
 // Linked ledgers trust only the blocks of the branch itself, and rely on their outcomes. On another branch, a
-// message that timed out here may have run, or may have been sent under another number. A clone may still
-// fast-forward to blocks from its upstream repositories.
+// message between the ledgers that timed out here may have run, or may have been sent under another number. A
+// clone may still fast-forward to blocks from its upstream repositories.
 func (m *mergeJob) leavesItsChain(ctx context.Context, target, source branch.Block) (bool, error) {
 	l := m.ledger
 	if !editions.Of(l.Edition).BuiltinContracts {
@@ -85,7 +86,8 @@ func (m *mergeJob) leavesItsChain(ctx context.Context, target, source branch.Blo
 		return true, nil
 	}
 
-	// The repository that was shared in a folder keeps the ids of its branches, so only the Directory tells.
+	// A repository that was shared in a folder keeps the IDs of its branches, so only the Directory
+	// distinguishes its blocks from local ones.
 	cited, err := l.DirectoryAt(ctx, source.Header.Directory)
 	if err != nil || isLinked && source.Branch == m.target.ID && cited.Genesis == l.Directory.Genesis {
 		return false, err

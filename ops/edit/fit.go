@@ -31,7 +31,7 @@ type WidenedColumn struct {
 // Grown returns the columns that have been widened.
 func (s *Normalizer) Grown() []WidenedColumn { return s.grown }
 
-// Exceptions returns the values that were written as exceptions.
+// Exceptions returns the values that did not fit their column's type, and were stored as text.
 func (s *Normalizer) Exceptions() []table.Exceptions { return s.exceptions }
 
 // fit converts a value to its column's type. If the value does not fit an inferred type, the column is
@@ -130,9 +130,9 @@ func parseAs(t value.Type, text, enc []byte) []byte {
 	return enc
 }
 
-// widenDateType returns the date type that a column of type t needs for a value, or other if there is none.
-// Dates widen to timestamps. The first row of a table may select any date type, because CREATE TABLE has one
-// name for several of them.
+// widenDateType returns the date type that a column of type t needs in order to hold the value enc. If no
+// date type suits, it returns the fallback, other. Dates widen to timestamps. The first row of a table may
+// select any date type, because CREATE TABLE uses a single type name for several date types.
 func (s *Normalizer) widenDateType(t value.Type, enc []byte, other value.Type) value.Type {
 	text, _ := value.AsText(enc)
 	if _, is, ok := value.ParseDate(text); ok && (s.firstRow || t.Join(is) == is) {

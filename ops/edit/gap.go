@@ -10,9 +10,10 @@ import (
 	"aergo/repo/object"
 )
 
-// forwardOverGap handles a pull whose plan has failed with the error lacking, because the remote has pruned
-// blocks that this clone never received. No merge is possible then. But if the source descends from the
-// target, the remote has decided all of the target's transactions, and the branch can move to it.
+// forwardOverGap handles a pull that could not be planned because the remote has pruned blocks that this
+// clone never received. The parameter lacking is the planning error. No merge is possible then. But if the
+// source descends from the target, the remote has applied or excluded all of the target's transactions, and
+// the branch can move to the source.
 func (m *mergeJob) forwardOverGap(ctx context.Context, c *plumbing.Change, source branch.Block, lacking error) error {
 	l := m.ledger
 	if m.IsPushed || m.Strict || m.DryRun || m.Mode != object.ModeExclude || m.repo.Config().Network {

@@ -22,8 +22,9 @@ import (
 	"aergo/table/value"
 )
 
-// people makes a repository with a table of three people, whose key is id, and a branch pr.
-func people(t *testing.T) *repo.Repo {
+// newPeopleRepo returns a repository with a table of three people, keyed by id. The new branch pr is checked
+// out.
+func newPeopleRepo(t *testing.T) *repo.Repo {
 	t.Helper()
 	r := repotest.New(t)
 	_, err := r.Import(t.Context(), strings.NewReader("id,name,qty,pay\n1,Ada,5,50\n2,Bo,6,60\n3,Cy,7,70\n"),
@@ -41,8 +42,8 @@ func setKey(t *testing.T, r *repo.Repo, columns ...string) {
 	repotest.Commit(t, r, "key")
 }
 
-// peopleNow returns the rows of table people, one per line.
-func peopleNow(t *testing.T, r *repo.Repo) string {
+// dumpPeople returns the rows of the table people, one per line.
+func dumpPeople(t *testing.T, r *repo.Repo) string {
 	t.Helper()
 	var out strings.Builder
 	must.Do(t, r.Rows(t.Context(), "people", "", func(row repo.Row) error {
@@ -66,7 +67,7 @@ func TestRowsMoveToAChangedKey(t *testing.T) {
 	for _, keyOn := range []ref.Name{"master", "pr"} {
 		for _, mode := range []object.Mode{object.ModeExclude, object.ModeOurs, object.ModeTheirs} {
 			t.Run(fmt.Sprintf("key on %s, mode %d", keyOn, mode), func(t *testing.T) {
-				r := people(t)
+				r := newPeopleRepo(t)
 				for _, side := range []ref.Name{"master", "pr"} {
 					repotest.Checkout(t, r, side)
 					if side == keyOn {
@@ -81,15 +82,15 @@ func TestRowsMoveToAChangedKey(t *testing.T) {
 				m, err := r.Merge(t.Context(), repo.MergeRequest{Source: "pr", Mode: mode})
 				must.Do(t, err)
 				want := "Ada id=1 pay=50 qty=9\nCy id=3 pay=71 qty=7\nDi id=4 pay=80 qty=8\n"
-				if got := peopleNow(t, r); got != want || len(m.Excluded) > 0 {
+				if got := dumpPeople(t, r); got != want || len(m.Excluded) > 0 {
 					t.Errorf("%d excluded, and the rows are\n%s", len(m.Excluded), got)
 				}
 				repotest.Apply(t, r, `{"op":"put","table":"people","key":"Ada","fields":{"qty":10}}`)
 				repotest.Commit(t, r, "later")
-				repotest.Checkout(t, r, "pr") // which follows
+				repotest.Checkout(t, r, "pr") // the result must also merge back into pr
 				_, err = r.Merge(t.Context(), repo.MergeRequest{Source: "master"})
 				must.Do(t, err)
-				if got := peopleNow(t, r); got != strings.Replace(want, "qty=9", "qty=10", 1) {
+				if got := dumpPeople(t, r); got != strings.Replace(want, "qty=9", "qty=10", 1) {
 					t.Errorf("on the branch the rows are\n%s", got)
 				}
 				repotest.Verify(t, r)
@@ -100,21 +101,21 @@ func TestRowsMoveToAChangedKey(t *testing.T) {
 
 // Conflicting rows cannot move to a new key. The merge lists them, and changes nothing.
 func TestAChangedKeyAndADispute(t *testing.T) {
-	r := people(t)
+	r := newPeopleRepo(t)
 	setKey(t, r, "name")
 	repotest.Apply(t, r, `{"op":"put","table":"people","key":"Bo","fields":{"qty":1}}`)
 	repotest.Commit(t, r, "one")
 	repotest.Checkout(t, r, "master")
 	repotest.Apply(t, r, `{"op":"put","table":"people","key":2,"fields":{"qty":2}}`)
 	repotest.Commit(t, r, "two")
-	before := peopleNow(t, r)
+	before := dumpPeople(t, r)
 	_, err := r.Merge(t.Context(), repo.MergeRequest{Source: "pr"})
-	if !errors.Is(err, edit.ErrKeyChanged) || !strings.Contains(err.Error(), "2 qty") || peopleNow(t, r) != before {
-		t.Fatalf("%v, and the rows are\n%s", err, peopleNow(t, r))
+	if !errors.Is(err, edit.ErrKeyChanged) || !strings.Contains(err.Error(), "2 qty") || dumpPeople(t, r) != before {
+		t.Fatalf("%v, and the rows are\n%s", err, dumpPeople(t, r))
 	}
 	_, err = r.Merge(t.Context(), repo.MergeRequest{Source: "pr", Mode: object.ModeTheirs})
 	must.Do(t, err)
-	if got := peopleNow(t, r); got != "Ada id=1 pay=50 qty=5\nBo id=2 pay=60 qty=1\nCy id=3 pay=70 qty=7\n" {
+	if got := dumpPeople(t, r); got != "Ada id=1 pay=50 qty=5\nBo id=2 pay=60 qty=1\nCy id=3 pay=70 qty=7\n" {
 		t.Errorf("the rows are\n%s", got)
 	}
 	repotest.Verify(t, r)
@@ -122,7 +123,7 @@ func TestAChangedKeyAndADispute(t *testing.T) {
 
 // If the two sides choose different keys, the user must decide.
 func TestTwoChangedKeys(t *testing.T) {
-	r := people(t)
+	r := newPeopleRepo(t)
 	setKey(t, r, "name")
 	repotest.Checkout(t, r, "master")
 	setKey(t, r, "qty")
@@ -131,13 +132,14 @@ func TestTwoChangedKeys(t *testing.T) {
 	}
 	_, err := r.Merge(t.Context(), repo.MergeRequest{Source: "pr", Mode: object.ModeTheirs})
 	must.Do(t, err)
-	if got := peopleNow(t, r); got != "Ada id=1 pay=50 qty=5\nBo id=2 pay=60 qty=6\nCy id=3 pay=70 qty=7\n" {
+	if got := dumpPeople(t, r); got != "Ada id=1 pay=50 qty=5\nBo id=2 pay=60 qty=6\nCy id=3 pay=70 qty=7\n" {
 		t.Errorf("the rows are\n%s", got)
 	}
 	repotest.Verify(t, r)
 }
 
-// Changing the key does not affect the merged rows, whatever the two sides do to them.
+// Changing a table's key on one side before a merge gives the same rows as changing it after the merge, for
+// random edits on both sides.
 func TestAChangedKeyChangesNoMerge(t *testing.T) {
 	merges := 0
 	random.Each(t, tier.Rounds(t, 40), func(t *testing.T, seed uint64) {
@@ -145,7 +147,7 @@ func TestAChangedKeyChangesNoMerge(t *testing.T) {
 		for i, changes := range []bool{false, true} {
 			rng := rand.New(rand.NewPCG(seed, 5))
 			keyOn := []ref.Name{"master", "pr"}[rng.IntN(2)]
-			r := people(t)
+			r := newPeopleRepo(t)
 			for _, side := range []ref.Name{"master", "pr"} {
 				repotest.Checkout(t, r, side)
 				for n := range 3 {
@@ -171,7 +173,7 @@ func TestAChangedKeyChangesNoMerge(t *testing.T) {
 			if !changes {
 				setKey(t, r, "name")
 			}
-			ends[i] = strings.Split(peopleNow(t, r), "\n")
+			ends[i] = strings.Split(dumpPeople(t, r), "\n")
 		}
 		if !slices.Equal(ends[0], ends[1]) {
 			t.Errorf("without a change of the key\n%s\nand with one\n%s", ends[0], ends[1])
@@ -185,7 +187,7 @@ func TestAChangedKeyChangesNoMerge(t *testing.T) {
 	}
 }
 
-// The same between two repositories of two owners, in both directions.
+// Edited rows also move to a changed key when two repositories with different owners pull from each other.
 func TestRowsMoveToAKeyChangedInAClone(t *testing.T) {
 	w := repotest.NewWorld(t)
 	up := w.Init("up", "ada")
@@ -203,7 +205,7 @@ func TestRowsMoveToAKeyChangedInAClone(t *testing.T) {
 	_, err = r.Pull(t.Context(), repo.PullRequest{})
 	must.Do(t, err)
 	for _, side := range []*repo.Repo{up, r} {
-		if got := peopleNow(t, side); got != "Ada id=1 qty=5\nBo id=2 qty=9\n" {
+		if got := dumpPeople(t, side); got != "Ada id=1 qty=5\nBo id=2 qty=9\n" {
 			t.Errorf("the rows are\n%s", got)
 		}
 		repotest.Verify(t, side)

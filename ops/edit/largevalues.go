@@ -59,7 +59,7 @@ func (s *LargeValueWriter) shortenAll(overlay *branch.Overlay, specs []table.Spe
 		}
 		k, err := rowkey.Row(specs[i].Table, specs[i].Key...)
 		if err != nil {
-			continue // encoding the operation reports it
+			continue // encoding the operation will report the error
 		}
 		row, _, err := overlay.Row(k)
 		// Execution needs a contract's source inline.
@@ -81,7 +81,7 @@ func (s *LargeValueWriter) compactLists(overlay *branch.Overlay, spec *table.Spe
 	}
 	k, err := rowkey.Row(spec.Table, spec.Key...)
 	if err != nil {
-		return nil, nil // encoding the operation reports it
+		return nil, nil // encoding the operation will report the error
 	}
 	row, _, err := overlay.Row(k)
 	if err != nil {

@@ -19,8 +19,8 @@ import (
 	"aergo/table/value"
 )
 
-// Appends and removals on two branches combine for a list that is stored in pieces as for any other list,
-// even though each branch has stored it again meanwhile.
+// Appends and removals on two branches merge for a long list, which is stored in pieces, just as for a short
+// one. This holds even though each branch has rewritten the stored list in the meantime.
 func TestLongListsMergeWhatWasAppended(t *testing.T) {
 	random.Each(t, 5, func(t *testing.T, seed uint64) {
 		rng := rand.New(rand.NewPCG(seed, 1))
@@ -91,7 +91,7 @@ func TestLongListsMergeWhatWasAppended(t *testing.T) {
 		}
 		repotest.Sound(t, r)
 
-		// A file with the same list changes nothing.
+		// Importing a file with the same list changes nothing.
 		var file bytes.Buffer
 		w := format.NewJSONLinesWriter(&file)
 		must.Do(t, r.Rows(t.Context(), "t", "", func(row repo.Row) error { return w.WriteRow(row.Tuple, whole.Data) }))

@@ -40,8 +40,8 @@ type MergeRequest struct {
 	IsPushed bool `json:"-"`
 	// KeepsEmpty makes a merge block even if the source only adds commits without transactions.
 	KeepsEmpty bool `json:"-"`
-	// Orderer, if not nil, signs the order to merge in place of the key that seals the block. It must be
-	// allowed to write on every branch.
+	// Orderer, if not nil, signs the instruction that authorizes the merge ([object.Order]), which the
+	// block's sealer signs by default. Orderer must be allowed to write on every branch.
 	Orderer *branch.Signer `json:"-"`
 	// Approvals are the approvals of the source's head, which the merge block will carry. A protected branch
 	// requires them.
@@ -51,9 +51,9 @@ type MergeRequest struct {
 // strictMergeError returns the error of a strict merge that leaves transactions unresolved, or nil if there
 // are none.
 //
-// A merge is judged by the transactions that it brings, so an old conflict blocks no other work. Only a merge
-// that brings nothing is judged by the source's transactions that were excluded before: it blocks no work
-// either, and repeating a merge must not make it look clean.
+// Normally only the transactions that the merge brings count, so that an old conflict does not block other
+// work. If the merge brings nothing, the source's transactions that an earlier merge excluded count too.
+// Failing then holds up no work, and keeps a repeated merge from looking clean.
 func strictMergeError(left explain.UndecidedCounts, bringsNothing bool) error {
 	if !bringsNothing {
 		left.Before = 0
@@ -124,8 +124,8 @@ type mergeJob struct {
 	resolvedFields map[merge.SchemaField]bool
 }
 
-// choosesSide reports whether the merge resolves conflicts with --ours or --theirs, including those of
-// earlier merges. Edition 0 never revisits earlier conflicts.
+// choosesSide reports whether the merge resolves conflicts with --ours or --theirs, including the conflicts
+// left by earlier merges. Edition 0 never revisits earlier conflicts.
 func (m *mergeJob) choosesSide() bool {
 	return editions.Of(m.ledger.Edition).RevisitsExclusions && (m.Mode == object.ModeOurs || m.Mode == object.ModeTheirs)
 }
@@ -183,7 +183,7 @@ func (m *mergeJob) makePlan(ctx context.Context, source branch.Block) error {
 		return err
 	}
 	m.out.Height = head.Height
-	// A source from the future is harmless if the target is at least as late already.
+	// A source whose timestamp lies in the future is harmless if the target's timestamp is at least as late.
 	if err := branch.CheckTime(source, m.repo.Now()); err != nil && source.TimeMillis > head.TimeMillis {
 		return err
 	}
@@ -287,25 +287,25 @@ func (m *mergeJob) makeBlocks(ctx context.Context) error {
 		return err
 	}
 
-	made := WithWriter(l, m.writer)
-	if len(out.Overruled) > 0 { // the merge may have resolved some of them
-		out.Overruled, err = explain.Overruled(ctx, made, res.Block, m.plan.Overruled)
+	withWrites := WithWriter(l, m.writer)
+	if len(out.Overruled) > 0 { // the merge may have resolved some of these exclusions
+		out.Overruled, err = explain.Overruled(ctx, withWrites, res.Block, m.plan.Overruled)
 		if err != nil {
 			return err
 		}
 	}
 	AddResult(out, res)
 	if m.List {
-		if err := listMerged(ctx, made, res.Entries, out); err != nil {
+		if err := listMerged(ctx, withWrites, res.Entries, out); err != nil {
 			return err
 		}
 	}
-	out.Doubled, err = findDuplicateKeys(ctx, l.Runtime, m.repo.Workers.Workers(), l.State(m.plan.Target), made.State(res.Block))
+	out.Doubled, err = findDuplicateKeys(ctx, l.Runtime, m.repo.Workers.Workers(), l.State(m.plan.Target), withWrites.State(res.Block))
 	if err != nil {
 		return err
 	}
 	if m.choosesSide() {
-		out.Overruled = nil // choosing a side has resolved them
+		out.Overruled = nil // choosing a side has resolved the exclusions
 	}
 	out.Block, out.Height = res.Block.ID, res.Block.Height
 	return nil
@@ -318,7 +318,8 @@ func (m *mergeJob) canFastForward(ctx context.Context, sameBranch bool) (bool, e
 	head := m.plan.Target
 	source := m.plan.Source
 
-	// Delegates make every block of their branches themselves, and approvals need a block to carry them.
+	// In a network, only the delegates may make a branch's blocks. A merge with approvals also needs a new
+	// block, to carry them.
 	if !m.plan.FastForward || m.Mode != object.ModeExclude || r.Config().Network || len(m.Approvals) > 0 {
 		return false, nil
 	}
@@ -413,7 +414,7 @@ func AddResult(m *exchange.MergeResult, res *merge.Result) {
 		e := exchange.ExclusionOf(x.Batch, x.Exclusion)
 		e.Partial = x.Partial
 		if e.Partial {
-			m.Applied++ // applied except for some cells
+			m.Applied++ // the transaction was applied except for some cells
 		}
 		m.Excluded = append(m.Excluded, e)
 	}

@@ -38,30 +38,31 @@ var ErrKeyChanged = problem.New("edit.key-changed", "its key was changed")
 type keyChange struct {
 	table      string
 	base, next []string
-	// ours and theirs are the table's schemas on the two sides. isOurs is set if the target has changed the
-	// key, and isTheirs if the source has.
-	ours, theirs     *table.Schema
-	isOurs, isTheirs bool
+	// ours and theirs are the table's schemas on the target and the source. oursRekeyed is set if the target
+	// has changed the key, and theirsRekeyed if the source has.
+	ours, theirs               *table.Schema
+	oursRekeyed, theirsRekeyed bool
 }
 
 // name returns the name by which the target knows the table.
 func (t *keyChange) name() string { return cmp.Or(t.ours.Name, t.table) }
 
-// command returns the command that gives the table, whose schema is s, a key.
+// command returns the command line that sets the table's key to the given fields. s is the table's schema.
 func (t *keyChange) command(s *table.Schema, fields []string) string {
 	columns := strings.Join(columnNames(s, fields), ",")
 	return "aergo schema " + merge.QuoteArgument(cmp.Or(s.Name, t.table)) + " --key " + merge.QuoteArgument(columns)
 }
 
-// adviseOldKey returns the steps by which the conflicts of a refused merge can be decided one by one. The
-// merge has to go into the side that has moved its rows: in the other direction each move of a row in
-// conflict would wait. If both sides have, there is no such way.
+// adviseOldKey returns instructions for resolving the conflicts of a refused merge individually. The
+// instructions merge into the side that changed the table's key. In the other direction, each transaction
+// that moves a conflicting row to its new key would be held back by the conflict. If both sides changed the
+// key, there is no such procedure.
 func (t *keyChange) adviseOldKey(p *merge.Plan) string {
 	const commit, rest = " && aergo commit -m 'Old key' && aergo merge ", "; then resolve, and change the key again"
 	switch {
-	case !t.isTheirs:
+	case !t.theirsRekeyed:
 		return t.command(t.ours, t.base) + commit + p.Source.ID.Short() + rest
-	case !t.isOurs:
+	case !t.oursRekeyed:
 		return "aergo checkout -b old-key " + p.Source.ID.Short() + " && " + t.command(t.theirs, t.base) + commit + p.Target.ID.Short() +
 			rest + ", commit, and merge old-key into your branch"
 	}
@@ -140,7 +141,7 @@ func findKeyChange(ctx context.Context, name string, base, ours, theirs state.Tr
 		}
 	}
 	out := &keyChange{
-		table: name, base: keys[0], next: keys[1], ours: schemas[1], theirs: schemas[2], isOurs: oursRekeyed, isTheirs: theirsRekeyed,
+		table: name, base: keys[0], next: keys[1], ours: schemas[1], theirs: schemas[2], oursRekeyed: oursRekeyed, theirsRekeyed: theirsRekeyed,
 	}
 	switch {
 	case !oursRekeyed, theirsRekeyed && mode == object.ModeTheirs:
@@ -232,7 +233,7 @@ func (m mergeJob) mergeByBaseKeys(ctx context.Context, tables []keyChange) error
 			tables[0].adviseOldKey(m.plan))
 	}
 
-	l := WithWriter(m.ledger, m.writer) // also reads the intermediate blocks
+	l := WithWriter(m.ledger, m.writer) // l also reads the intermediate blocks
 	k := keySetter{ctx: ctx, repo: m.repo, ledger: l, writer: m.writer, tables: tables, plan: m.plan}
 	head, err := k.setKeys(m.target.ID, m.plan.Target, false)
 	if err != nil {
@@ -271,7 +272,7 @@ type keySetter struct {
 	ledger *branch.Ledger
 	writer store.Writer
 	tables []keyChange
-	plan   *merge.Plan // of the merge that the user has asked for
+	plan   *merge.Plan // the plan of the merge that the user requested
 }
 
 // setKeys makes a block on top of head that gives the tables their final keys if isMerged is set, and their
@@ -318,8 +319,8 @@ func (k *keySetter) setKeys(onBranch object.Hash, head branch.Block, isMerged bo
 	return k.seal(onBranch, head, p, message)
 }
 
-// dropsGeneratedKey reports whether a side has replaced the generated key by other columns, and dropped it.
-// The merge has to bring that column back for a while.
+// dropsGeneratedKey reports whether one side has replaced the generated key with other columns, and dropped
+// its column. The merge has to restore that column temporarily.
 func (t *keyChange) dropsGeneratedKey() bool {
 	_, inOurs := t.ours.Column(keyless.Column)
 	_, inTheirs := t.theirs.Column(keyless.Column)
@@ -335,8 +336,8 @@ func (k *keySetter) dropGeneratedKey(change *plumbing.Change, on Base, tableName
 	return changeSchema(k.ctx, change, on, tree, drop, new(SchemaChangeResult))
 }
 
-// explainMisfits returns the error of a merge whose rows could not be moved to the given key. The user has
-// asked for no change of columns, so it does not wrap ErrColumns.
+// explainMisfits returns the error of a merge whose rows could not be moved to the given key. The error does
+// not wrap ErrColumns, because the user requested no schema change.
 func (k *keySetter) explainMisfits(t *keyChange, key []string, cause error) error {
 	if !errors.Is(cause, ErrColumns) {
 		return fmt.Errorf("table %s: %w on one side, and both sides changed rows: %w", t.name(), ErrKeyChanged, cause)
@@ -348,7 +349,8 @@ func (k *keySetter) explainMisfits(t *keyChange, key []string, cause error) erro
 	)
 }
 
-// checkNoConflicts fails if rows of the table have open conflicts at head, which moving them would resolve.
+// checkNoConflicts fails if rows of the table have open conflicts at head, because moving the rows would
+// silently resolve them.
 func (k *keySetter) checkNoConflicts(head branch.Block, t *keyChange) error {
 	rows, err := describeConflicts(k.ctx, k.ledger.State(head), t.table, t.ours, nil)
 	if err != nil || rows == "" {

@@ -79,8 +79,8 @@ func (m mergeJob) mergeSchemaConflicts(ctx context.Context, refused *merge.Schem
 	return nil
 }
 
-// planSchemaEdits returns the edits to commit before and after the merge. Its error lists the conflicts that
-// the user must resolve.
+// planSchemaEdits returns the schema edits to commit before the merge, and the edits to commit after it. Its
+// error lists the conflicts that the user must resolve.
 func (m *mergeJob) planSchemaEdits(refused *merge.SchemaConflictError) (before, after schemaEdits, err error) {
 	if len(m.Approvals) > 0 || plumbing.CheckUnprotected(m.ledger.Directory, m.target) != nil {
 		return nil, nil, refused // a protected branch takes the approved merge and no other block
@@ -93,7 +93,7 @@ func (m *mergeJob) planSchemaEdits(refused *merge.SchemaConflictError) (before, 
 		if fields == nil && !m.IsPushed { // the remote's key would sign the pusher's choice
 			fields = map[object.Mode][]value.Field{object.ModeOurs: c.Ours, object.ModeTheirs: c.Theirs}[m.Mode]
 		}
-		if fields == nil || m.resolvedFields[c.SchemaField] { // a second attempt would end like the first
+		if fields == nil || m.resolvedFields[c.SchemaField] { // a second attempt would fail too
 			undecided = append(undecided, c)
 			continue
 		}
@@ -110,8 +110,9 @@ func (m *mergeJob) planSchemaEdits(refused *merge.SchemaConflictError) (before, 
 	return before, after, nil
 }
 
-// checkSourceApplied fails if the edits in after assume a change from the source that the merge did not
-// apply. With --ours it puts the target's value into after instead.
+// checkSourceApplied checks after, the schema edits that are to follow the merge. It fails if they assume a
+// change from the source that the merge did not apply. With --ours it does not fail, but changes the edit to
+// the target's value.
 func (m *mergeJob) checkSourceApplied(ctx context.Context, merged state.Tree, refused *merge.SchemaConflictError, after schemaEdits) error {
 	for _, c := range refused.Conflicts {
 		_, row, err := readSchemaRow(ctx, merged, c.Table)

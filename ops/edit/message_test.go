@@ -12,7 +12,8 @@ import (
 	"aergo/table/value"
 )
 
-// A record with such a message could not be decoded, and its block would be invalid for ever.
+// Every operation must refuse a message that is too long or is not valid UTF-8. A signed record with such a
+// message could not be decoded, so its block would be permanently invalid.
 func TestNoVerbSignsAMessageThatCannotBeRead(t *testing.T) {
 	ctx, r := t.Context(), repotest.New(t)
 	repotest.Put(t, r, "a", "n", 1)

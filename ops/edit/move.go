@@ -28,7 +28,7 @@ func MoveBranch(ctx context.Context, c *plumbing.Change, l *branch.Ledger, w sto
 		return err
 	}
 	if pool.Pending != nil {
-		if pool.Pending.Count() == 0 { // all were results of formulas, or quotes
+		if pool.Pending.Count() == 0 { // only formula results or quotes were pending
 			pool.Pending = nil
 		}
 		c.Pools = slices.DeleteFunc(c.Pools, isRewriteOf(from.Name))
@@ -61,8 +61,9 @@ func rebasePending(
 	return pool, nil
 }
 
-// currentPool returns the pool of b as an edit: the rewrite that c already holds, as it does if a push brings
-// an erasure, or else an edit that changes nothing.
+// currentPool returns the pending transactions of b as a [plumbing.PoolEdit]. If c already holds an edit that
+// rewrites them, as when a push brings an erasure of values, it returns that edit. Otherwise it returns an
+// edit that changes nothing.
 func currentPool(ctx context.Context, c *plumbing.Change, b ref.Branch) (plumbing.PoolEdit, error) {
 	if i := slices.IndexFunc(c.Pools, isRewriteOf(b.Name)); i >= 0 {
 		return c.Pools[i], nil
@@ -75,8 +76,8 @@ func isRewriteOf(name ref.Name) func(plumbing.PoolEdit) bool {
 	return func(e plumbing.PoolEdit) bool { return e.IsRewrite && e.Branch == name }
 }
 
-// CanAdopt reports whether a branch of this repository may be moved to source. Otherwise its transactions
-// must come in by a merge. See walk.Validator.
+// CanAdopt reports whether source may become the head of a branch of this repository. If not, the
+// transactions of source must come in by a merge. See walk.Validator.
 func CanAdopt(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, source branch.Block) (bool, error) {
 	v, err := walk.NewValidator(ctx, r, l)
 	if err != nil {

@@ -82,7 +82,7 @@ type touchedRow struct {
 // attributes that the author does not write, such as column IDs.
 func (s *Normalizer) normalizeDefine(spec *table.Spec) error {
 	if rowkey.CheckTable(spec.Table) != nil {
-		return nil // refused later
+		return nil // the invalid name is refused later
 	}
 	schema, err := s.schemas.Of(spec.Table)
 	if err != nil {
@@ -110,7 +110,7 @@ func (s *Normalizer) normalizeDefine(spec *table.Spec) error {
 // is nil if it has only one.
 func (s *Normalizer) normalizeOp(spec *table.Spec, touched map[string]touchedRow) error {
 	if len(spec.Key) == 0 || rowkey.CheckTable(spec.Table) != nil {
-		return nil // refused later
+		return nil // the invalid operation is refused later
 	}
 	schema, err := s.schemas.Of(spec.Table)
 	if err == nil {
@@ -166,7 +166,7 @@ func (s *Normalizer) normalizeOp(spec *table.Spec, touched map[string]touchedRow
 	return err
 }
 
-// replaceDroppedTable queues the start of a new table, if spec writes a row of a dropped one.
+// replaceDroppedTable queues an operation that starts a new table, if spec writes a row of a dropped table.
 func (s *Normalizer) replaceDroppedTable(spec *table.Spec, schema *table.Schema) {
 	if schema == nil || !schema.IsDropped || spec.Code == table.Del {
 		return
@@ -214,8 +214,8 @@ func (s *Normalizer) normalizeFields(spec *table.Spec, row []byte) error {
 	return s.checkForced(spec)
 }
 
-// checkForced refuses a forced operation with a value that does not fit its column. Execution refuses other
-// operations for that, but from edition 3 on it accepts a forced one.
+// checkForced refuses a forced operation with a value that does not fit its column. Execution refuses such
+// values in other operations, but from edition 3 on it accepts them in a forced one.
 func (s *Normalizer) checkForced(spec *table.Spec) error {
 	if spec.Flags&table.Force == 0 || !editions.Of(s.edition).SchemaCells {
 		return nil
@@ -248,7 +248,7 @@ func (s *Normalizer) columnOf(tableName, name string) (table.Column, bool, error
 		return column, false, hint.With(fmt.Errorf("table %s: %w: column %s was renamed to %s", tableName, ErrColumns, name, column.Name),
 			"use the new name; aergo schema TABLE shows the columns")
 	case !schema.IsOpen():
-		return column, false, nil // refused when the transaction runs
+		return column, false, nil // the field is refused when the transaction runs
 	}
 	column = table.Column{Name: name, ID: schema.NewID(name), Position: schema.Next(), Open: true}
 	s.define(tableName, schema, column)

@@ -11,7 +11,7 @@ import (
 	"aergo/table"
 )
 
-// changeNotes sets and removes the requested notes.
+// changeNotes sets and removes the schema's notes, such as column comments, as ch.req.Notes requests.
 func (ch *schemaChanger) changeNotes() error {
 	for _, name := range slices.Sorted(maps.Keys(ch.req.Notes)) {
 		text := ch.req.Notes[name]

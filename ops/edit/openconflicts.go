@@ -66,7 +66,7 @@ func (u *openConflicts) restoreHiddenRows(specs []table.Spec, schemas *query.Sch
 					slices.ContainsFunc(s.Fields, func(g value.Field) bool { return g.Name == f.Name })
 			}
 			hidden = slices.DeleteFunc(hidden, isNamed)
-			schema, _ := schemas.Of(s.Table) // the write reports a schema that cannot be read
+			schema, _ := schemas.Of(s.Table) // the write will report an unreadable schema
 			if HasMisfits(schema, hidden) && !HasMisfits(schema, s.Fields) {
 				s.Flags = table.Force
 			}

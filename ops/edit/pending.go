@@ -32,16 +32,16 @@ func eachPending(
 	return visit(object.DecodeChunk(p.Open.Encode()))
 }
 
-// FilterPending returns the pending transactions for which stays is true. It gets the number of each, from 0,
-// and its chunk.
+// FilterPending returns the pending transactions for which keep returns true. keep receives each transaction
+// with its index and its chunk.
 func FilterPending(
 	ctx context.Context, l *branch.Ledger, w store.Writer, p *branch.PendingBatch,
-	stays func(n uint64, tx *object.Transaction, in *object.Chunk) (bool, error),
+	keep func(n uint64, tx *object.Transaction, in *object.Chunk) (bool, error),
 ) (*branch.PendingBatch, error) {
 	out := &branch.PendingBatch{Base: p.Base, Open: object.NewChunkBuilder(), Values: p.Values, Calls: p.Calls, TimeMillis: p.TimeMillis}
 	var last *object.Chunk
 	return out, eachPending(ctx, l, p, func(n uint64, tx *object.Transaction, in *object.Chunk) error {
-		if in != last { // transactions name things by the dictionary of their chunk
+		if in != last { // transactions refer to names in their own chunk's dictionary
 			if err := out.CloseChunk(w, true); err != nil {
 				return err
 			}
@@ -51,7 +51,7 @@ func FilterPending(
 			}
 			last = in
 		}
-		stay, err := stays(n, tx, in)
+		stay, err := keep(n, tx, in)
 		if stay && err == nil {
 			out.Open.Add(tx)
 		}

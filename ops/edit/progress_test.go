@@ -30,7 +30,7 @@ func TestMergeReportsProgress(t *testing.T) {
 	repotest.Apply(t, r, strings.Join(lines, "\n"))
 	repotest.Commit(t, r, "many")
 	repotest.Checkout(t, r, "master")
-	repotest.Apply(t, r, `{"op":"put","table":"t","key":"15x","fields":{"n":1}}`) // among the others, so that they have to run
+	repotest.Apply(t, r, `{"op":"put","table":"t","key":"15x","fields":{"n":1}}`) // a key amid the others forces them to run
 	repotest.Commit(t, r, "elsewhere")
 	if m, err := r.Merge(t.Context(), repo.MergeRequest{Source: "feature"}); err != nil || m.Applied != rows {
 		t.Fatalf("merged %+v, %v", m, err)

@@ -8,9 +8,10 @@ import (
 	"aergo/table/value"
 )
 
-// matchReferencedKeys turns columns of integers into text before they refer to a key of texts. A rule looks
-// for the key as its column has it, so customer 1 would miss the row "1" in a table whose keys are 1, 2 and
-// A3. The conversion is a change of its own, since rows must keep a rule from the moment that it is written.
+// matchReferencedKeys converts integer columns to text before a new rule makes them refer to a text key. A
+// rule looks up the key with the type of the referring column, so customer 1 would miss the row "1" in a
+// table whose keys are 1, 2 and A3. The conversion is a separate change, because rows must satisfy a rule
+// from the moment it is written.
 func (ch *schemaChanger) matchReferencedKeys() error {
 	columns := ch.integersReferringToText()
 	if len(columns) == 0 || len(ch.req.Key) > 0 || ch.req.MergeKeys {
@@ -30,8 +31,8 @@ func (ch *schemaChanger) matchReferencedKeys() error {
 	return nil
 }
 
-// integersReferringToText returns those columns with their new type. addRule reports what is wrong with a
-// rule.
+// integersReferringToText returns the integer columns that the requested rules make refer to a text key, with
+// their type changed to text. It skips invalid rules, which addRule reports.
 func (ch *schemaChanger) integersReferringToText() (columns []table.Column) {
 	for _, r := range ch.req.Rules {
 		if r.Kind != string(lang.RuleReferences) || ch.before == nil {

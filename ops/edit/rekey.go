@@ -92,8 +92,9 @@ func (ch *schemaChanger) rekey() ([][]table.Spec, error) {
 	return ch.moveRows(old)
 }
 
-// declareGeneratedKey gives the table the column of generated keys, if the request makes that its key. If the
-// table has had the column before, it returns with its values, so that rows get their former keys.
+// declareGeneratedKey adds the column of generated keys to the table, if the request makes that column the
+// key. If the table had the column before, it is restored with its values, so that rows get their former
+// keys.
 func (ch *schemaChanger) declareGeneratedKey() error {
 	if _, has := ch.next.Column(keyless.Column); has || !keyless.Is(ch.req.Key) || ch.next.IsOpen() {
 		return nil
@@ -108,13 +109,13 @@ func (ch *schemaChanger) declareGeneratedKey() error {
 	return nil
 }
 
-// generatedKeys gives keys to the rows of a table that loses its own key.
+// generatedKeys assigns keys to the rows of a table that loses its own key.
 type generatedKeys struct {
 	next  func() string
-	byRow map[string]string // by the encoded former key
+	byRow map[string]string // generated key by encoded former key
 }
 
-// keyFor returns the key for a row, which is the same each time.
+// keyFor returns the generated key for the row with the given former key. Repeated calls return the same key.
 func (g *generatedKeys) keyFor(former []rowkey.Component) string {
 	if g.next == nil {
 		g.next = keyless.KeysAfter("")
@@ -200,7 +201,7 @@ func (ch *schemaChanger) moveRows(old []string) ([][]table.Spec, error) {
 func (ch *schemaChanger) rekeyRow(
 	old []string, comps []rowkey.Component, row []byte,
 ) (key []rowkey.Component, fields []value.Field, ok bool) {
-	fields = slices.DeleteFunc(table.FieldList(row), func(f value.Field) bool { // by ID: a new column may have the name
+	fields = slices.DeleteFunc(table.FieldList(row), func(f value.Field) bool { // match by ID, as names are reused
 		return slices.ContainsFunc(ch.next.Dropped, func(c table.Column) bool { return c.Field() == f.Name })
 	})
 	for i, f := range fields {

@@ -14,7 +14,7 @@ import (
 	"aergo/table/value"
 )
 
-// systemPrefix begins the names of the tables that aergo itself keeps.
+// systemPrefix begins the names of the tables that aergo itself maintains.
 const systemPrefix = "aergo."
 
 // renameTable gives the table the requested name, if there is one. Its rows stay where they are: see
@@ -50,7 +50,7 @@ func (ch *schemaChanger) renameTable() error {
 	return err
 }
 
-// checkNameIsFree fails if another table has the name, or had it first.
+// checkNameIsFree fails if name is the current or the original name of another table.
 func (ch *schemaChanger) checkNameIsFree(name string) error {
 	other, err := ch.schemas.TableID(name)
 	if err != nil || other == ch.req.Table {

@@ -15,12 +15,13 @@ import (
 	"aergo/table/execution"
 )
 
-// A workbook's results of formulas are written by transactions of their own. Where such a transaction meets
-// another value or no row, it is left out instead of being a conflict: the cell is then stale, and the next
-// save in a spreadsheet calculates it (see package derived).
+// The results of a workbook's formulas are written by separate transactions. If such a transaction finds a
+// different value or no row, it is dropped instead of causing a conflict. The cell is then stale, and the
+// next save in a spreadsheet recalculates it (see package derived).
 
-// resultFinder finds the transactions of a batch that write only results. It has to see all of them, since
-// the record of the results is among them.
+// resultFinder finds the transactions of a batch that write only the results of workbook formulas. It must
+// observe every transaction of the batch, because one of them holds the record that says which cells are
+// formula results (see package derived).
 type resultFinder struct {
 	records    *derived.Records
 	candidates map[uint64][]table.Op
@@ -52,7 +53,7 @@ func (f *resultFinder) observe(index uint64, tx *object.Transaction, in *object.
 	return err
 }
 
-// results returns the candidates that write only results.
+// results returns the set of candidates that write only formula results.
 func (f *resultFinder) results() (map[uint64]bool, error) {
 	found := map[uint64]bool{}
 	for index, ops := range f.candidates {
@@ -63,7 +64,8 @@ func (f *resultFinder) results() (map[uint64]bool, error) {
 	return found, f.records.Err()
 }
 
-// FindResultWrites returns the transactions among some of a batch that write only results of formulas.
+// FindResultWrites checks some transactions of the batch id, whose indexes the parameter among lists. It
+// returns the set of indexes of the transactions that write only the results of workbook formulas.
 func FindResultWrites(ctx context.Context, l *branch.Ledger, at branch.Block, id object.Hash, among []uint64) (map[uint64]bool, error) {
 	batch, err := l.Batch(ctx, id)
 	if err != nil {
@@ -76,9 +78,10 @@ func FindResultWrites(ctx context.Context, l *branch.Ledger, at branch.Block, id
 	return f.results()
 }
 
-// MaterialisePending executes pending transactions on head, and returns them without the results of formulas
-// and the quotes that no longer apply. Both can be made again, and neither is anybody's edit. The error wraps
-// branch.ErrStale if other transactions do not apply.
+// MaterialisePending executes pending transactions on head. It returns them without the transactions that no
+// longer apply and only write formula results or copy rows from another ledger (quotes). Both kinds can be
+// regenerated, and neither is a user's edit. The error wraps branch.ErrStale if any other transaction does
+// not apply.
 func MaterialisePending(
 	ctx context.Context, l *branch.Ledger, w store.Writer, p *branch.PendingBatch, head branch.Block,
 ) (*branch.PendingBatch, error) {
@@ -118,7 +121,8 @@ func MaterialisePending(
 	return p, l.Materialise(ctx, w, p, head)
 }
 
-// wroteOnlyResults reports whether an applied transaction did nothing but give cells of a row their results.
+// wroteOnlyResults reports whether an applied transaction did nothing but write formula results to the cells
+// of one row.
 func wroteOnlyResults(records *derived.Records, t *branch.TxTrace) bool {
 	if len(t.Effects) != 1 || t.Effects[0].Kind != execution.EffectFields || t.Before[0] == nil {
 		return false

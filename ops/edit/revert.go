@@ -89,7 +89,7 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, s
 				continue
 			}
 			if skipChanged && (errors.Is(err, ErrConflict) || errors.Is(err, ErrRefused)) {
-				out.Kept = append(out.Kept, newKept(&applied[i], err))
+				out.Kept = append(out.Kept, newSkippedTx(&applied[i], err))
 				continue
 			}
 			if err != nil {
@@ -117,7 +117,7 @@ func revert(ctx context.Context, r *plumbing.Repository, name, message string, s
 	return out, err
 }
 
-func newKept(t *branch.TxTrace, why error) SkippedTx {
+func newSkippedTx(t *branch.TxTrace, why error) SkippedTx {
 	out := SkippedTx{Transaction: exchange.TxID{Batch: t.Batch.ID, Index: t.Index}, Why: why.Error()}
 	if changed := new(ChangedError); errors.As(why, &changed) {
 		out.Why = "changed since"
@@ -229,7 +229,7 @@ func (u *reverter) revert(t *branch.TxTrace) error {
 		return nil
 	}
 
-	// A number may be at its old value by chance, so one such row does not show that additions were undone.
+	// A number may have its old value by chance, so additions count as undone only if all rows are as before.
 	isUndone, err := u.isUndone(t)
 	if err != nil || isUndone {
 		return err
@@ -259,7 +259,9 @@ func (u *reverter) revert(t *branch.TxTrace) error {
 	if isMarked {
 		tx.Extensions = []object.Extension{mark.Extension()}
 	}
-	// Additions alone keep the sums of a contract in any merge, and one cell cannot be restored by half.
+	// Mark the transaction as the revert of a contract call only if it overwrites values and touches several
+	// cells. A revert that only adds to numbers preserves a contract's sums in any merge, and a single cell
+	// cannot be partly restored.
 	if t.IsOfContract && overwrites && cells > 1 && editions.Of(u.ledger.Edition).WritesAfterCalls {
 		tx.Extensions = append(tx.Extensions, object.CallRevertExtension(t.Batch.ID, t.Index))
 	}
@@ -294,8 +296,9 @@ func (u *reverter) isUndone(t *branch.TxTrace) (bool, error) {
 	return true, nil
 }
 
-// invertEffect returns the operations that undo e. It returns none if the row already equals before, unless
-// isCounted says that the branch's log has shown e to be in effect.
+// invertEffect returns the operations that undo e. before and after are the row as it was before and after e.
+// If the row already equals before, it returns no operations, unless isCounted is set, which means that the
+// branch's revertLog shows e to be still in effect.
 func (u *reverter) invertEffect(e *execution.Effect, before, after []byte, isCounted bool) ([]table.Op, error) {
 	kind, name, tuple, err := rowkey.Split(e.Key)
 	if err != nil {
@@ -312,8 +315,8 @@ func (u *reverter) invertEffect(e *execution.Effect, before, after []byte, isCou
 	if bytes.Equal(current, before) && (current == nil) == (before == nil) && !isInEffect {
 		return nil, nil
 	}
-	whole := kind == rowkey.KindRow && (e.Kind != execution.EffectFields || before == nil)
-	if whole && bytes.Equal(current, after) && (current == nil) == (after == nil) {
+	isWholeRow := kind == rowkey.KindRow && (e.Kind != execution.EffectFields || before == nil)
+	if isWholeRow && bytes.Equal(current, after) && (current == nil) == (after == nil) {
 		op, _ := table.DiffRows(name, tuple, current, before)
 		if current == nil {
 			err = u.keepMisfits(&op, before)
@@ -331,8 +334,8 @@ func (u *reverter) invertEffect(e *execution.Effect, before, after []byte, isCou
 	return u.invertFields(e, put, current, before, after)
 }
 
-// keepMisfits forces op, which restores a deleted row, if the row has values in columns that have been
-// dropped or retyped since. They return with the row.
+// keepMisfits forces op, which restores a deleted row, if the row has values in columns that have since been
+// dropped or retyped. These values are restored with the row.
 func (u *reverter) keepMisfits(op *table.Op, row []byte) error {
 	schema, err := query.NewSchemas(u.ctx, u.overlay).Of(op.Table)
 	if HasMisfits(schema, table.FieldList(row)) {

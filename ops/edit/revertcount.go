@@ -13,12 +13,12 @@ import (
 	"aergo/table/execution"
 )
 
-// A revert of a write can tell from the row whether it has been done already. A revert of an addition cannot,
-// so it is marked with its original, and a branch counts these marks. Package merge/cellwise does the same
-// for merges.
+// A row's value shows whether an overwrite has already been reverted, but not whether an addition to a number
+// has. The revert of an addition therefore carries a mark that names the original transaction, and a branch
+// counts these marks. Package merge/cellwise does the same for merges.
 
-// revertLog holds the reverts that are in effect on a branch, by original and newest first. It has an entry
-// for each original that the branch has.
+// revertLog maps an original transaction to its reverts that are in effect on a branch, newest first. An
+// original has an entry only if the branch contains it.
 type revertLog map[object.Original][]markedTx
 
 type markedTx struct {
@@ -26,7 +26,7 @@ type markedTx struct {
 	object.Revert
 }
 
-// isDone reports whether the branch is already as the revert would leave it.
+// isDone reports whether the branch is already in the state that r would produce.
 func (log revertLog) isDone(r object.Revert) bool {
 	reverts, isKnown := log[r.Original]
 	count := 1
@@ -42,10 +42,10 @@ func (log revertLog) add(tx markedTx) {
 	}
 }
 
-// readRevertLog walks back from head to the given originals, and returns their reverts. In a shallow clone it
-// returns those that are there.
+// readRevertLog walks back from head to the given original transactions, and returns their reverts. In a
+// shallow clone it returns only the reverts in the available history.
 func readRevertLog(ctx context.Context, l *branch.Ledger, head branch.Block, originals []object.Original) (revertLog, error) {
-	log, ahead, decided := revertLog{}, map[object.Hash][]object.Run{}, map[object.Hash][]object.Run{}
+	log, unreached, decided := revertLog{}, map[object.Hash][]object.Run{}, map[object.Hash][]object.Run{}
 	for _, o := range originals {
 		runs, known := decided[o.Batch]
 		if !known {
@@ -57,18 +57,18 @@ func readRevertLog(ctx context.Context, l *branch.Ledger, head branch.Block, ori
 		}
 		if runset.Has(runs, o.Index) {
 			log[o] = nil
-			ahead[o.Batch] = append(ahead[o.Batch], object.Run{First: o.Index, Count: 1})
+			unreached[o.Batch] = append(unreached[o.Batch], object.Run{First: o.Index, Count: 1})
 		}
 	}
-	for batch, runs := range ahead {
-		ahead[batch] = runset.Union(runs)
+	for batch, runs := range unreached {
+		unreached[batch] = runset.Union(runs)
 	}
 
 	statuses, err := conflicts.Statuses(ctx, l.State(head))
 	seen := map[branch.TxID]bool{}
-	for b := head; err == nil && len(ahead) > 0; {
+	for b := head; err == nil && len(unreached) > 0; {
 		var found []markedTx
-		found, err = revertsOfBlock(ctx, l, b, ahead)
+		found, err = revertsOfBlock(ctx, l, b, unreached)
 		for _, tx := range slices.Backward(found) {
 			if _, isWanted := log[tx.Original]; isWanted && !seen[tx.TxID] && !statuses[tx.TxID].IsAbsent {
 				log[tx.Original] = append(log[tx.Original], tx)
@@ -86,8 +86,9 @@ func readRevertLog(ctx context.Context, l *branch.Ledger, head branch.Block, ori
 	return log, err
 }
 
-// revertsOfBlock returns the reverts that a block has decided, and removes its transactions from ahead.
-func revertsOfBlock(ctx context.Context, l *branch.Ledger, b branch.Block, ahead map[object.Hash][]object.Run) ([]markedTx, error) {
+// revertsOfBlock returns the reverts among the transactions that a block has applied or excluded. It also
+// removes the block's transactions from unreached, the set that the caller's walk has yet to reach.
+func revertsOfBlock(ctx context.Context, l *branch.Ledger, b branch.Block, unreached map[object.Hash][]object.Run) ([]markedTx, error) {
 	body, err := l.Body(ctx, b)
 	if err != nil {
 		return nil, err
@@ -97,8 +98,8 @@ func revertsOfBlock(ctx context.Context, l *branch.Ledger, b branch.Block, ahead
 		for _, run := range e.Runs {
 			items = append(items, object.Selection{Batch: e.Batch, First: run.First, Count: run.Count})
 		}
-		if ahead[e.Batch] = runset.Subtract(ahead[e.Batch], e.Runs); len(ahead[e.Batch]) == 0 {
-			delete(ahead, e.Batch)
+		if unreached[e.Batch] = runset.Subtract(unreached[e.Batch], e.Runs); len(unreached[e.Batch]) == 0 {
+			delete(unreached, e.Batch)
 		}
 	}
 	return findReverts(ctx, l, items)
@@ -125,8 +126,8 @@ func findReverts(ctx context.Context, l *branch.Ledger, items []object.Selection
 	return found, nil
 }
 
-// WithoutRepeatedReverts returns the transactions of a pick, less the reverts whose work another revert has
-// done on the branch.
+// WithoutRepeatedReverts returns the transactions of a cherry-pick, except for reverts whose effect another
+// revert on the branch has already had.
 func WithoutRepeatedReverts(
 	ctx context.Context, l *branch.Ledger, head branch.Block, items []object.Selection,
 ) ([]object.Selection, error) {
@@ -149,7 +150,7 @@ func WithoutRepeatedReverts(
 	var repeated []object.Selection
 	for _, r := range reverts {
 		switch {
-		case slices.Contains(log[r.Original], r): // the pick skips it anyway
+		case slices.Contains(log[r.Original], r): // the cherry-pick skips r anyway
 		case log.isDone(r.Revert):
 			repeated = append(repeated, object.Selection{Batch: r.Batch, First: r.Index, Count: 1})
 		default:
@@ -159,9 +160,10 @@ func WithoutRepeatedReverts(
 	return runset.Without(items, repeated), nil
 }
 
-// retraceReverts returns the traces of the chosen transactions of a merge, with those of reverts replaced by
-// the effects that their authors saw. A revert that a merge exchanges for another has no effect in that
-// block, but it can still be reverted.
+// retraceReverts takes the traces (the recorded effects) of the chosen transactions of a merge. It returns
+// them with the trace of each revert replaced by the effects that the revert had for its author. A merge may
+// substitute another revert for it, so that it has no effect in the merge block, but it can still be
+// reverted.
 func retraceReverts(ctx context.Context, l *branch.Ledger, traces []branch.TxTrace, chosen []object.Selection) ([]branch.TxTrace, error) {
 	reverts, err := findReverts(ctx, l, chosen)
 	if err != nil || reverts == nil {
@@ -199,7 +201,8 @@ func retraceReverts(ctx context.Context, l *branch.Ledger, traces []branch.TxTra
 	return traces, nil
 }
 
-// markOfInverse returns the mark for the revert of t, and false if t has added nothing.
+// markOfInverse returns the record with which a revert of t names its original transaction. It also reports
+// whether the revert needs that record, because t added to a number or edited a list.
 func markOfInverse(t *branch.TxTrace) (object.Revert, bool) {
 	adds := slices.ContainsFunc(t.Effects, func(e execution.Effect) bool {
 		return slices.ContainsFunc(e.Fields, func(f execution.FieldEffect) bool { return f.Kind > execution.FieldUnset })
@@ -210,7 +213,7 @@ func markOfInverse(t *branch.TxTrace) (object.Revert, bool) {
 	return object.Revert{Original: object.Original{MarkHeight: t.Batch.Mark.Height, Batch: t.Batch.ID, Index: t.Index}}, adds
 }
 
-// readLogFor returns the branch's log for the reverts of some transactions, or nil before edition 3.
+// readLogFor returns the branch's revertLog for the given transactions, or nil before edition 3.
 func readLogFor(ctx context.Context, l *branch.Ledger, head branch.Block, traces []branch.TxTrace) (revertLog, error) {
 	if !editions.Of(l.Edition).MarkedReverts {
 		return nil, nil

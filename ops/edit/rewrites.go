@@ -9,8 +9,9 @@ import (
 	"aergo/table/value"
 )
 
-// Rewrite is a write that sets columns of a row to the values that they already have. It adds nothing to the
-// history, but if another transaction changes the row first, the values must be set back.
+// Rewrite is a write that sets columns of a row to the values that they already have. It normally adds
+// nothing to the history. But if another transaction changes the row before this write is applied, the
+// columns must be set back to these values.
 type Rewrite struct {
 	Table   string
 	Key     []rowkey.Component

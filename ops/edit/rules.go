@@ -207,13 +207,13 @@ func (e refusedError) Hint() string {
 }
 
 // commandHint formats a hint that runs command on name. It returns "" if name would need shell quoting.
-func commandHint(command, name, does string) string {
+func commandHint(command, name, effect string) string {
 	if name == "" || strings.ContainsFunc(name, func(c rune) bool {
 		return !unicode.IsLetter(c) && !unicode.IsDigit(c) && !strings.ContainsRune("._-", c)
 	}) {
 		return ""
 	}
-	return command + " " + name + " " + does
+	return command + " " + name + " " + effect
 }
 
 // Is matches the sentinel errors that describe the refusal.

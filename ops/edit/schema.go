@@ -39,19 +39,19 @@ type SchemaChange struct {
 	Order      []string // these columns come first, in this order
 	Key        []string // new key columns; empty for no change
 	MergeKeys  bool     // combine rows whose keys are spellings of the same key
-	DropRules  []string // by name or by text
-	Rules      []Rule   // to add
+	DropRules  []string // rules to drop, by name or by text
+	Rules      []Rule   // rules to add
 	// DropIndexes names the indexes to drop. Indexes lists the indexes to add, with column names.
 	DropIndexes []string      `json:",omitempty"`
 	Indexes     []table.Index `json:",omitempty"`
-	// Notes sets notes of the schema, by name. An empty text removes a note.
+	// Notes sets the named texts that a schema holds, such as column comments. An empty text removes a note.
 	Notes map[string]string
 	// RenameTo is the table's new name, or empty.
 	RenameTo string `json:",omitempty"`
 }
 
-// schemaStep is a SchemaChange with the keys that it has made up. A draft applies a change more than once,
-// and its later writes name the rows by these keys.
+// schemaStep is a SchemaChange together with the keys that it has generated. A draft applies a change more
+// than once, and its later writes refer to the rows by these keys.
 type schemaStep struct {
 	SchemaChange
 	generated *generatedKeys
@@ -81,7 +81,7 @@ func ChangeSchema(ctx context.Context, r *plumbing.Repository, req SchemaChange)
 			if err != nil {
 				return err
 			}
-			if len(req.Key) > 0 { // the request may be meant to start a table
+			if len(req.Key) > 0 { // the request may be meant to create a table
 				if _, err := (query.Snapshot{Ledger: l, Tree: tree}).Schemas(ctx).CurrentTableID(req.Table); err != nil {
 					return err
 				}
@@ -163,7 +163,7 @@ func (ch *schemaChanger) run() error {
 	values = slices.DeleteFunc(values, func(specs []table.Spec) bool { // a row that moves is converted as it is inserted
 		return ch.moving[string(rowkey.Append(nil, specs[0].Key...))]
 	})
-	if err := ch.checkDecidesNothing(values, len(rows) > 0); err != nil {
+	if err := ch.checkResolvesNoConflicts(values, len(rows) > 0); err != nil {
 		return err
 	}
 	for _, step := range []func() error{ch.changeRules, ch.changeIndexes, ch.changeNotes, ch.fillDefaults, ch.writeSchema, ch.renameTable} {
@@ -253,20 +253,20 @@ func (ch *schemaChanger) findColumn(name string) (table.Column, error) {
 
 // requireEdition1 refuses a feature that edition 0 lacks. Only networks with old delegates still use that
 // edition.
-func (ch *schemaChanger) requireEdition1(what string) error {
+func (ch *schemaChanger) requireEdition1(feature string) error {
 	if editions.Of(ch.edition).ColumnMetadata {
 		return nil
 	}
 	return hint.With(fmt.Errorf("table %s: %w: a delegate runs a version of aergo that does not support %s",
-		ch.req.Table, ErrColumns, what), "try again once all delegates run a newer version of aergo; aergo network status lists them")
+		ch.req.Table, ErrColumns, feature), "try again once all delegates run a newer version of aergo; aergo network status lists them")
 }
 
 // requireTypes refuses dates and counters if the edition lacks them.
-func (ch *schemaChanger) requireTypes(what string) error {
+func (ch *schemaChanger) requireTypes(feature string) error {
 	if editions.Of(ch.edition).ExtendedTypes {
 		return nil
 	}
-	return fmt.Errorf("this repository uses edition %d, which does not support %s: %w", ch.edition, what, branch.ErrUpgrade)
+	return fmt.Errorf("this repository uses edition %d, which does not support %s: %w", ch.edition, feature, branch.ErrUpgrade)
 }
 
 // protectHiddenKey refuses to rename or drop the generated key of a keyless table. Its files do not show that
@@ -332,8 +332,9 @@ func (ch *schemaChanger) dropColumns() error {
 		c.Dropped = true
 		ch.next = ch.next.With(c)
 
-		// From edition 3 on the drop suspends the column's rules and indexes, which return with the column.
-		// A handover is never suspended: execution refuses its removal, and with that the drop.
+		// From edition 3 on, dropping a column suspends its rules and indexes, which are restored with the
+		// column. The rule that keeps out rows which have moved to other ledgers (rule.HandedOver) is never
+		// suspended. Execution refuses its removal, so the drop fails.
 		suspends := editions.Of(ch.edition).SchemaCells && table.HasRoomForParts(c.Field())
 		ch.next.Rules = slices.DeleteFunc(ch.next.Rules, func(f value.Field) bool { // rules on a dropped column are meaningless
 			r, err := rule.Parse(f)

@@ -22,8 +22,9 @@ import (
 	"aergo/table/value"
 )
 
-// Three branches change the schema of one table, edit it and merge each other. A merge either leaves the
-// table sound or is refused without a trace, and choosing a side gets past a refusal.
+// Three branches randomly change the schema of one table, edit its rows and merge each other. Each merge must
+// either leave a valid table or be refused without any change. A refused merge must succeed once a side is
+// chosen.
 func TestRandomSchemaMergesLeaveTablesSound(t *testing.T) {
 	refusals := 0
 	random.Each(t, tier.Rounds(t, 40), func(t *testing.T, seed uint64) {
@@ -122,8 +123,8 @@ func changeAtRandom(t *testing.T, r *repo.Repo, rng *rand.Rand) {
 	}
 }
 
-// mergeOrChoose merges a branch, with a side chosen if it has to. It reports whether the merge was refused
-// for a conflict of schemas.
+// mergeOrChoose merges source, and retries with a randomly chosen side if a schema conflict refuses the
+// merge. It reports whether that happened, not counting conflicts about the key.
 func mergeOrChoose(t *testing.T, r *repo.Repo, rng *rand.Rand, source ref.Name) bool {
 	t.Helper()
 	head := repotest.Head(t, r)

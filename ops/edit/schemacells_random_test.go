@@ -27,9 +27,9 @@ import (
 
 var schemaHistories = tier.Flag("schema-histories", 150, "histories of TestRandomSchemaConflicts")
 
-// Three branches change the schemas and rows of two tables, merge each other and decide conflicts. No merge
-// is refused, every table stays readable, no value is lost behind its author's back, and the branches
-// converge.
+// Three branches randomly change the schemas and rows of two tables, merge each other and resolve conflicts.
+// No merge may be refused, every table must stay readable, no value may be lost unless a user removed it, and
+// the branches must converge.
 func TestRandomSchemaConflicts(t *testing.T) {
 	seen := map[string]bool{}
 	random.Each(t, schemaHistories.For(t), func(t *testing.T, seed uint64) {
@@ -54,14 +54,15 @@ func TestRandomSchemaConflicts(t *testing.T) {
 		repotest.Verify(t, h.r)
 	})
 	for _, kind := range []string{"name", "type", "dropped", "dropped table"} {
-		if !seen[kind] && schemaHistories.For(t) >= 100 { // fewer may miss a kind by chance
+		if !seen[kind] && schemaHistories.For(t) >= 100 { // fewer histories may miss a kind by chance
 			t.Errorf("no history had a conflict of the kind %q", kind)
 		}
 	}
 }
 
-// schemaHistory plays one random history. Every value that it writes is unique, so its model is two sets for
-// each branch: the values that have reached it, and those that somebody has knowingly removed.
+// schemaHistory plays one random history. Every value that it writes is unique, so its model needs only two
+// sets per branch: the values that have reached the branch, and the values that a user has deliberately
+// removed.
 type schemaHistory struct {
 	t        *testing.T
 	r        *repo.Repo
@@ -70,10 +71,10 @@ type schemaHistory struct {
 	on       ref.Name
 	written  map[ref.Name]map[string]bool
 	removed  map[ref.Name]map[string]bool
-	rows     int // keys in use
+	rows     int // number of keys in use
 	values   int
 	steps    []string
-	seen     map[string]bool // kinds of conflict
+	seen     map[string]bool // kinds of conflict seen so far
 }
 
 func newSchemaHistory(t *testing.T, seed uint64, seen map[string]bool) *schemaHistory {
@@ -106,11 +107,11 @@ func (h *schemaHistory) execute(sql string) error {
 	return err
 }
 
-// knowingly runs a step of the user's own, and notes the values that it removes.
-func (h *schemaHistory) knowingly(step func()) {
-	before := h.accounted()
+// trackRemovals runs step, a deliberate action of the user, and records the values that it removes.
+func (h *schemaHistory) trackRemovals(step func()) {
+	before := h.reachableValues()
 	step()
-	after := h.accounted()
+	after := h.reachableValues()
 	for v := range before {
 		h.removed[h.on][v] = h.removed[h.on][v] || !after[v]
 	}
@@ -123,7 +124,7 @@ func (h *schemaHistory) change() {
 	h.values++
 	fresh := fmt.Sprint(h.values)
 
-	h.knowingly(func() {
+	h.trackRemovals(func() {
 		description, err := h.makeChange(s, fresh)
 		if errors.Is(err, object.ErrMalformed) {
 			h.t.Fatalf("%s: %v", description, err)
@@ -135,7 +136,7 @@ func (h *schemaHistory) change() {
 			repotest.Commit(h.t, h.r, "change")
 		}
 	})
-	if h.accounted()[fresh] {
+	if h.reachableValues()[fresh] {
 		h.written[h.on][fresh] = true
 	}
 }
@@ -200,7 +201,7 @@ func (h *schemaHistory) merge(source ref.Name, mode object.Mode) {
 	}
 
 	if mode != object.ModeExclude {
-		accounted := h.accounted()
+		accounted := h.reachableValues()
 		for v := range h.written[h.on] {
 			h.removed[h.on][v] = h.removed[h.on][v] || !accounted[v]
 		}
@@ -222,7 +223,7 @@ func (h *schemaHistory) decideOne() bool {
 	if len(cells) == 0 {
 		return false
 	}
-	c := cells[0] // a schema's, if there is one
+	c := cells[0] // a schema conflict, if there is one
 	req := repo.ResolveRequest{Table: c.Table, Schema: len(c.Key) == 0, Field: c.Field, Side: object.ModeOurs}
 	if !req.Schema {
 		req.Key = c.Key[0].String()
@@ -238,14 +239,14 @@ func (h *schemaHistory) decideOne() bool {
 		if errors.Is(err, edit.ErrRefused) && req.Of != "" { // the value breaks a rule
 			h.log("refused: %v", err)
 			req.Side, req.Of = object.ModeOurs, ""
-			h.knowingly(func() { _, err = h.r.Decide(h.t.Context(), req) })
+			h.trackRemovals(func() { _, err = h.r.Decide(h.t.Context(), req) })
 		}
 		must.Do(h.t, err)
 	}
 	if isKept := req.Schema && table.IsDropField(c.Field) && !chosen.Exists; isKept && !slices.ContainsFunc(c.Others, waits) {
 		decide()
 	} else {
-		h.knowingly(decide)
+		h.trackRemovals(decide)
 	}
 	h.check()
 	return true
@@ -253,8 +254,9 @@ func (h *schemaHistory) decideOne() bool {
 
 func waits(c repo.Claim) bool { return c.Waits }
 
-// accounted returns the values that the current branch shows, lists, or hides behind a drop that is open.
-func (h *schemaHistory) accounted() map[string]bool {
+// reachableValues returns the values that are not lost on the current branch, because they are in its rows,
+// listed in its conflicts, or hidden by a drop that is still in conflict.
+func (h *schemaHistory) reachableValues() map[string]bool {
 	ctx, out := h.t.Context(), map[string]bool{}
 	add := func(enc []byte) { out[strings.TrimPrefix(string(value.AppendPlain(nil, enc)), "v")] = true }
 	s, err := query.StateAt(ctx, h.r.Inside(), "")
@@ -300,7 +302,7 @@ func (h *schemaHistory) accounted() map[string]bool {
 // check checks the current branch against the model.
 func (h *schemaHistory) check() {
 	h.t.Helper()
-	accounted := h.accounted()
+	accounted := h.reachableValues()
 	for _, v := range slices.Sorted(maps.Keys(h.written[h.on])) {
 		if !accounted[v] && !h.removed[h.on][v] {
 			h.t.Fatalf("%s has lost the value %s\n%s", h.on, v, h.dump())
@@ -320,7 +322,8 @@ func (h *schemaHistory) check() {
 	h.dump()
 }
 
-// dump reads every table with its schema. It fails if a row refers to one that does not exist.
+// dump reads every table with its schema, and returns them as text. It fails the test if a dropped table is
+// listed, or if a rule refers to a table that cannot be read.
 func (h *schemaHistory) dump() string {
 	ctx := h.t.Context()
 	tables, err := h.r.Tables(ctx, "")
@@ -353,7 +356,8 @@ func (h *schemaHistory) dump() string {
 	return out.String()
 }
 
-// converge has x merge the others and decide everything, and the others merge x, until nothing is open.
+// converge merges the other branches into x, resolves all conflicts there, and merges x back into the others.
+// It repeats this once if conflicts remain, and checks that all branches end up equal.
 func (h *schemaHistory) converge() {
 	for round := 0; ; round++ {
 		h.checkout("x")

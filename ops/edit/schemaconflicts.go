@@ -14,9 +14,10 @@ import (
 	"aergo/table/keytext"
 )
 
-// checkDecidesNothing refuses a change of the schema that would write open cells, by the given conversions
-// or by moving rows to another key. A write decides a cell, so the other values would be lost unseen.
-func (ch *schemaChanger) checkDecidesNothing(conversions [][]table.Spec, movesRows bool) error {
+// checkResolvesNoConflicts refuses a schema change that would write to cells in conflict, either through the
+// given conversions or by moving rows to a new key. A write resolves a cell's conflict, so the other values
+// would be lost without the user seeing them.
+func (ch *schemaChanger) checkResolvesNoConflicts(conversions [][]table.Spec, movesRows bool) error {
 	if len(conversions) == 0 && !movesRows {
 		return nil
 	}
@@ -39,8 +40,8 @@ func (ch *schemaChanger) checkDecidesNothing(conversions [][]table.Spec, movesRo
 	)
 }
 
-// describeConflicts names the first few open cells in the rows of a table, or returns "" if there are none.
-// The table's schema and the filter keep may be nil.
+// describeConflicts names the first few cells with unresolved conflicts in the rows of a table, or returns ""
+// if there are none. The table's schema and the filter keep may be nil.
 func describeConflicts(
 	ctx context.Context, tree state.Tree, tableID string, schema *table.Schema, keep func(tuple []byte, field string) bool,
 ) (string, error) {

@@ -45,8 +45,8 @@ type level struct {
 	isCurrent bool // tree is up to date with pending
 
 	schemas []schemaStep
-	rows    [][]table.Spec // as requested
-	counted [][]table.Spec // the same, with counter edits rewritten as additions
+	rows    [][]table.Spec // the transactions as requested
+	counted [][]table.Spec // like rows, with counter edits rewritten as additions
 
 	rewrites []Rewrite // only in a Draft
 }
@@ -76,7 +76,7 @@ func RunScript(ctx context.Context, r *plumbing.Repository, op string, dryRun bo
 	return out, err
 }
 
-// ReportProgress passes on how far the script has come.
+// ReportProgress reports the script's progress to the repository's progress callback.
 func (s *Script) ReportProgress(p plumbing.Progress) { s.repo.Opts.Progress(p) }
 
 func (s *Script) top() *level { return s.levels[len(s.levels)-1] }
@@ -121,7 +121,7 @@ func (s *Script) storeState(t *level) error {
 	if err := t.pending.CloseChunk(w, t.pending.Open.SizeBytes() > object.ChunkTargetBytes/8); err != nil {
 		return err
 	}
-	t.author = nil // it may refer to names in the closed chunk
+	t.author = nil // the author may refer to names in the closed chunk
 	s.readOwnWrites()
 	return s.ledger.Materialise(s.ctx, w, t.pending, s.head)
 }
@@ -179,9 +179,9 @@ func (s *Script) Write(specs []table.Spec) error {
 		return err
 	}
 	if len(s.levels) > 1 {
-		asked := slices.Clone(specs) // shared by rows and counted, and never modified
-		t.rows = append(t.rows, asked)
-		t.counted = append(t.counted, a.counter.lastWritten(asked)...)
+		requested := slices.Clone(specs) // shared by rows and counted, and never modified
+		t.rows = append(t.rows, requested)
+		t.counted = append(t.counted, a.counter.lastWritten(requested)...)
 	}
 	a.finish()
 	return nil
@@ -196,8 +196,8 @@ func (s *Script) Schema(tableName string) (*table.Schema, error) {
 	return a.normalizer.schemas.Named(tableName)
 }
 
-// Schemas returns the current schemas, which also know the tables' names and IDs. Find, Row and
-// DropTable take IDs, and so does Refers for the referenced table.
+// Schemas returns the current schemas, which also map between the tables' names and IDs. Find, Row and
+// DropTable expect a table's ID rather than its name, and so does Refers for the referenced table.
 func (s *Script) Schemas() (*query.Schemas, error) {
 	a, err := s.author()
 	if err != nil {
@@ -289,7 +289,8 @@ func (s *Script) DropTable(tableName string, deleteRows func() error) error {
 		return s.dropColumns(tableName)
 	}
 
-	// Merges recognize the deletions of a drop by their position: they follow the mark in its batch.
+	// Mark the table as dropped before deleting its rows. Merges recognize the deletions that belong to a
+	// drop because they follow this mark in the same batch.
 	mark := value.Field{Name: table.DroppedField, Enc: value.AppendBool(nil, true)}
 	if err := s.Write([]table.Spec{{Code: table.Define, Table: tableName, Fields: []value.Field{mark}}}); err != nil {
 		return err

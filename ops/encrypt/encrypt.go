@@ -1,9 +1,9 @@
 // Package encrypt adds encryption to an existing repository, rotates its data key, and changes who can
-// decrypt it. It never removes encryption; a clone can do without.
+// decrypt it. It never removes encryption, but a clone can be made without it.
 //
 // A change first replaces the key file, which records that files are being rewritten, and then rewrites them
-// one at a time. So an interrupted rotation leaves a usable repository, and a repository that was interrupted
-// while adding encryption is finished by the next command that opens it.
+// one at a time. An interrupted rotation therefore leaves a usable repository. If adding encryption is
+// interrupted, the next command that opens the repository completes it.
 package encrypt
 
 import (
@@ -40,7 +40,7 @@ type Status struct {
 	Unfinished bool     `json:"unfinished,omitempty"` // some files may not have the data key yet
 }
 
-// StatusOf returns the status of a folder with a cipher, which may be nil.
+// StatusOf returns the Status for a folder's cipher and state. A nil cipher means an unencrypted folder.
 func StatusOf(c *crypt.Cipher, state crypt.State) Status {
 	if c == nil {
 		return Status{}
@@ -48,7 +48,8 @@ func StatusOf(c *crypt.Cipher, state crypt.State) Status {
 	return Status{true, c.KeyID(), c.Recipients(), state != crypt.Complete}
 }
 
-// Plan returns the cipher and the state with which a change begins. now is nil for a plain folder.
+// Plan returns the cipher and the state with which the change begins. now is the current cipher, or nil for
+// an unencrypted folder.
 func (ch Change) Plan(now *crypt.Cipher, state crypt.State, opts plumbing.Options) (*crypt.Cipher, crypt.State, error) {
 	for _, recipient := range ch.Remove {
 		if !slices.Contains(now.Recipients(), recipient) {
@@ -94,7 +95,7 @@ func Apply(ctx context.Context, stored billy.Filesystem, opts plumbing.Options, 
 	}
 	defer unlock()
 
-	now, state, err := plumbing.LoadCipher(stored, opts.Keys) // again, now under the lock
+	now, state, err := plumbing.LoadCipher(stored, opts.Keys) // reload under the lock
 	if err != nil {
 		return Status{}, err
 	}
@@ -103,7 +104,7 @@ func Apply(ctx context.Context, stored billy.Filesystem, opts plumbing.Options, 
 	}
 	next, nextState, err := ch.Plan(now, state, r.Opts)
 	if err == nil {
-		_, err = next.Encode(nextState) // a bad recipient must not leave anything behind
+		_, err = next.Encode(nextState) // reject a bad recipient before writing anything
 	}
 	if err != nil {
 		return Status{}, err
@@ -144,8 +145,9 @@ func open(stored billy.Filesystem, opts plumbing.Options) (*plumbing.Repository,
 	return plumbing.OpenConfigured(fs, opts, c)
 }
 
-// prepare leaves the repository without interrupted work, and fails if its packs are damaged. It also gives a
-// plain repository its encrypted configuration, which counts for nothing until there is a key file.
+// prepare recovers any interrupted work in the repository, and fails if its packs are damaged. For an
+// unencrypted repository it also writes the encrypted configuration, which is ignored until a key file
+// exists.
 func prepare(ctx context.Context, r *plumbing.Repository, next *crypt.Cipher) error {
 	r.RefreshErasures(ctx)
 	if err := r.Recover(ctx); err != nil {

@@ -21,17 +21,17 @@ import (
 	"aergo/repo/store/bucket"
 )
 
-// Names in a repository's folder that other packages write without its FS.
+// Names in a repository's folder that other packages write directly, bypassing Repository.FS.
 const (
-	copiesFolder  = "files" // of working files
+	copiesFolder  = "files" // copies of working files
 	copiesLock    = copiesFolder + "/lock"
 	derivedFolder = "derived"
 	spoolFolder   = "spool"
-	cacheFolder   = "cache" // of an object store
+	cacheFolder   = "cache" // local cache of an object store
 )
 
-// staysPlain reports whether a file or folder of a repository is read without decryption. Those hold no
-// data of tables or files.
+// staysPlain reports whether a file or folder of a repository is read without decryption. Such files hold no
+// table data or file contents.
 func staysPlain(name string) bool {
 	switch name {
 	case crypt.KeyFile, crypt.KeyFileCopy, "lock", "intake", copiesLock, "daemon.sock", "store", "maker",
@@ -75,7 +75,8 @@ func lockAll(ctx context.Context, r *plumbing.Repository) (func(), error) {
 	return unlock, nil
 }
 
-// rewriteAll encrypts all files with the newest key, and removes the caches and leftovers of the old ones.
+// rewriteAll encrypts all files with the newest key, and removes the caches and leftovers that were written
+// with older keys.
 func rewriteAll(ctx context.Context, r *plumbing.Repository, cipher *crypt.Cipher, volumes []billy.Filesystem) error {
 	progress := plumbing.Progress{Phase: "encrypting"}
 	w := crypt.Rewriter{Cipher: cipher, Skip: staysPlain, Done: func(sizeBytes int64) {
@@ -83,7 +84,8 @@ func rewriteAll(ctx context.Context, r *plumbing.Repository, cipher *crypt.Ciphe
 		r.Opts.Progress(progress)
 	}}
 
-	// The configuration comes first: other processes learn from its change that their key is old.
+	// Rewrite the configuration first: when other processes see that it has changed, they learn that their
+	// key is outdated.
 	stored := crypt.Stored(r.FS)
 	for _, name := range [...]string{crypt.SealedConfig, "."} {
 		if err := w.Rewrite(ctx, stored, name); err != nil {
@@ -112,7 +114,7 @@ func rewriteAll(ctx context.Context, r *plumbing.Repository, cipher *crypt.Ciphe
 }
 
 // deleteOldParts deletes the replaced files of a folder in an object store. Garbage collection would keep
-// them for a day, for readers; but those have to open the repository again anyway.
+// them for a day for the sake of readers, but after a key change readers must reopen the repository anyway.
 func deleteOldParts(ctx context.Context, r *plumbing.Repository, folder billy.Filesystem) error {
 	store, ok := folder.(*bucket.FS)
 	if !ok {
@@ -133,21 +135,21 @@ func deleteOldParts(ctx context.Context, r *plumbing.Repository, folder billy.Fi
 	return nil
 }
 
-// removeCaches removes what can be rebuilt or fetched again. The counters of sequences cannot, and the locks
-// of drafts may be held.
+// removeCaches removes the local data that can be rebuilt or fetched again. It keeps the counters of
+// sequences, which cannot be rebuilt, and the lock files of drafts, which may be in use.
 func removeCaches(local billy.Filesystem) error {
-	doomed := []string{spoolFolder, cacheFolder}
+	obsolete := []string{spoolFolder, cacheFolder}
 	names, err := durable.Names(local, derivedFolder)
 	if err := plumbing.Ignore(err, fs.ErrNotExist); err != nil {
 		return err
 	}
 	for _, name := range names {
 		if name != "sequences" && name != plumbing.DraftsFolder {
-			doomed = append(doomed, path.Join(derivedFolder, name))
+			obsolete = append(obsolete, path.Join(derivedFolder, name))
 		}
 	}
 
-	for _, name := range doomed {
+	for _, name := range obsolete {
 		if err := util.RemoveAll(local, name); err != nil {
 			return err
 		}

@@ -15,15 +15,14 @@ import (
 	"aergo/repo/store"
 )
 
-// Delegates agree on the tag of an erasure as on every other tag. All of them have the values still, so each
-// finds out by itself what the erasure has to say, and refuses it if it says anything else.
+// Delegates agree on the tag of an erasure as on any other tag. They all still have the values, so each
+// delegate recomputes the erasure independently, and refuses a proposal that differs.
 
-// ErrOther says that an erasure does not say what erasing its values gives.
+// ErrOther is returned if an erasure's record differs from the result of erasing its values.
 var ErrOther = errors.New("the erasure changes more than the values that it lists")
 
-// Check fails if delegates may not agree on an erasure, which another one proposes: its signer may not erase
-// the values, or its record is not the one that they lead to. r is the repository as it is without the
-// erasure.
+// Check validates an erasure that another delegate proposes. It fails if the signer may not erase the values,
+// or if the record differs from the one that erasing them produces. r is the repository without the erasure.
 func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasure.SignedRecord, nowMillis uint64) error {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -40,16 +39,16 @@ func Check(ctx context.Context, r *plumbing.Repository, w store.Writer, e erasur
 		return err
 	}
 	if r.Erasures().Contains(e.ID) {
-		return nil // the values are gone here
+		return nil // already applied, so it cannot be recomputed
 	}
 	found, err := recomputeErasure(ctx, r, l, w, e)
 	if err != nil {
 		return err
 	}
 	want, got := sortedRecord(e.Record), sortedRecord(&found.Record)
-	whole := r.Partial() == nil
-	if !isCoveredBy(want.Values, got.Values, whole) || !isCoveredBy(want.States, got.States, whole) ||
-		!isCoveredBy(want.Chunks, got.Chunks, whole) || !isCoveredBy(want.Blocks, got.Blocks, whole) {
+	isFullClone := r.Partial() == nil
+	if !isCoveredBy(want.Values, got.Values, isFullClone) || !isCoveredBy(want.States, got.States, isFullClone) ||
+		!isCoveredBy(want.Chunks, got.Chunks, isFullClone) || !isCoveredBy(want.Blocks, got.Blocks, isFullClone) {
 		return ErrOther
 	}
 	return nil
@@ -67,7 +66,7 @@ func recomputeErasure(
 	return RewriteRow(ctx, r, l, w, r.Erasures(), rows[0])
 }
 
-// rowTargets returns what an erasure wants of each row.
+// rowTargets returns a Target for each row that an erasure covers.
 func rowTargets(e erasure.SignedRecord) []Target { return rowsWith(e.Record.Values, e.Message) }
 
 func rowsWith(erased []erasure.Value, reason string) []Target {
@@ -105,16 +104,17 @@ func sortedRecord(r *erasure.Record) erasure.Record {
 	}
 }
 
-// isCoveredBy reports whether what was found is what a record says. A partial clone may find fewer.
-func isCoveredBy[T comparable](record, found []T, whole bool) bool {
-	if whole {
+// isCoveredBy reports whether found, the list that this node has computed, equals the list in an erasure's
+// record. In a partial clone, found may be a subset.
+func isCoveredBy[T comparable](record, found []T, isFullClone bool) bool {
+	if isFullClone {
 		return slices.Equal(record, found)
 	}
 	return !slices.ContainsFunc(found, func(x T) bool { return !slices.Contains(record, x) })
 }
 
-// ApplyAgreed adds to a change the erasures that the delegates have agreed on, in the history of some heads.
-// Finish has to follow.
+// ApplyAgreed applies the erasures that the delegates have agreed on, as part of c. It also searches the
+// history of the given heads. The caller must call Finish afterwards.
 func ApplyAgreed(ctx context.Context, c *plumbing.Change, fresh []erasure.SignedRecord, heads []object.Hash) error {
 	l, w, err := c.Begin(ctx)
 	if err != nil {

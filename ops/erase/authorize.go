@@ -16,13 +16,13 @@ import (
 	"aergo/repo/ref"
 )
 
-// Authorize fails with ErrNotYours if the signer of a new erasure may not erase what one of its blocks holds,
-// or if it replaces what another block holds. It looks at the blocks and objects that are here, which are
-// those that refs lead to, and received.
+// Authorize fails with ErrNotYours if the signer of a new erasure may not erase from one of its blocks, or if
+// the erasure replaces an object of a block that it does not list. It considers only local blocks and
+// objects: the ones reachable from refs or from the blocks in received.
 //
-// The newest version of each Directory decides, whether this repository or the tag knows it. So a clone
-// accepts the erasure of an administrator who is newer than the clone, and a former administrator gains
-// nothing by citing an old version.
+// The newest version of each Directory decides, whether that comes from this repository or from the tag. So a
+// clone accepts an erasure by an administrator who was appointed after the clone was made, and a former
+// administrator gains nothing by citing an old version.
 func Authorize(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e erasure.SignedRecord, received ...object.Hash) error {
 	signers, err := signersDirectory(ctx, l, e)
 	if err != nil {
@@ -33,9 +33,9 @@ func Authorize(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e 
 	})
 }
 
-// AuthorizeStored is like Authorize for an erasure that is in effect already, here or in the repository that
-// is being cloned. It stays valid after its signer has ceased to be an administrator: the values are gone, so
-// the history could otherwise never be cloned or verified again.
+// AuthorizeStored is like Authorize, but for an erasure that is already in effect, in this repository or in
+// the one being cloned. Such an erasure stays valid after its signer stops being an administrator: the values
+// are gone, so the history could otherwise never be cloned or verified again.
 func AuthorizeStored(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e erasure.SignedRecord, received ...object.Hash) error {
 	signers, err := signersDirectory(ctx, l, e)
 	if err != nil {
@@ -46,7 +46,7 @@ func AuthorizeStored(ctx context.Context, r *plumbing.Repository, l *branch.Ledg
 	})
 }
 
-// signersDirectory returns the Directory that an erasure's tag cites, or nil if that is not here.
+// signersDirectory returns the Directory that an erasure's tag cites, or nil if it is not available locally.
 func signersDirectory(ctx context.Context, l *branch.Ledger, e erasure.SignedRecord) (*directory.Directory, error) {
 	d, err := l.DirectoryAt(ctx, e.Block)
 	if errors.Is(err, branch.FaultCitation) {
@@ -60,9 +60,9 @@ func authorize(
 	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, e erasure.SignedRecord, received []object.Hash,
 	mayErase func(cited *directory.Directory) bool,
 ) error {
-	known := map[object.Hash]bool{}         // by Directory
-	holds := map[object.Hash]bool{{}: true} // states and chunks of the blocks
-	whole := true                           // not a partial clone, which lacks some of them
+	known := map[object.Hash]bool{}           // results of mayErase, by Directory
+	covered := map[object.Hash]bool{{}: true} // states and chunks of the listed blocks
+	isComplete := true                        // false if a partial clone lacks some of them
 	for _, id := range e.Record.Blocks {
 		if has, err := l.Objects.Has(ctx, id); err != nil {
 			return err
@@ -85,23 +85,24 @@ func authorize(
 		if !may {
 			return fmt.Errorf("commit %s: %w: key %x is not an administrator's", id.Short(), ErrNotYours, e.Tagger.Key[:4])
 		}
-		err = addObjects(ctx, l.Chain, b, holds)
+		err = addObjects(ctx, l.Chain, b, covered)
 		if plumbing.IsLacking(err) {
-			whole = false
+			isComplete = false
 		} else if err != nil {
 			return err
 		}
 	}
-	if !whole {
-		return nil // what was replaced otherwise, executing the blocks that are here finds out
+	if !isComplete {
+		return nil // executing the local blocks will detect any other replacement
 	}
 	var others map[object.Hash]bool
 	for _, list := range [...][]erasure.Replacement{e.Record.States, e.Record.Chunks} {
 		for _, p := range list {
-			if holds[p.Object] {
+			if covered[p.Object] {
 				continue
 			}
-			// An object that is not here seems to be if what replaces it is here for another reason.
+			// Has also returns true for an absent object whose replacement is stored for another reason. So
+			// confirm that a local block really uses the object.
 			has, err := l.Objects.Has(ctx, p.Object)
 			if err == nil && has && others == nil {
 				others, err = localObjects(ctx, r, l, received)
@@ -119,7 +120,7 @@ func authorize(
 	return nil
 }
 
-// localObjects returns the states and chunks of all blocks that are here.
+// localObjects returns the states, access lists and chunks of all local blocks.
 func localObjects(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, received []object.Hash) (map[object.Hash]bool, error) {
 	heads, err := walk.Heads(ctx, r)
 	if plumbing.Ignore(err, plumbing.ErrNoRepository) != nil { // a clone has no refs yet
@@ -161,8 +162,9 @@ func addObjects(ctx context.Context, c branch.Chain, b branch.Block, to map[obje
 	return nil
 }
 
-// canAdminister reports whether the signer of e may administer the repository of the Directory cited, or a
-// repository that it was cloned from. The Directories in others may know newer versions of these.
+// canAdminister reports whether the signer of e is an administrator of a repository, or of a repository that
+// it was cloned from. cited is the Directory of the first repository. If others contains a newer version of
+// any of these Directories, that version decides.
 func canAdminister(e erasure.SignedRecord, cited *directory.Directory, others ...*directory.Directory) bool {
 	for at := cited; at != nil; at = at.Upstream {
 		if newestVersion(at, others).Permission(e.Tagger.Key, directory.AnyBranch, e.TimeMillis) >= directory.Admin {
@@ -172,7 +174,8 @@ func canAdminister(e erasure.SignedRecord, cited *directory.Directory, others ..
 	return false
 }
 
-// newestVersion returns the newest version of d among d, others, and the Directories upstream of others.
+// newestVersion returns the newest known version of the Directory d. It looks for newer versions in others,
+// and in the Directories of the repositories that these were cloned from.
 func newestVersion(d *directory.Directory, others []*directory.Directory) *directory.Directory {
 	for _, other := range others {
 		for at := other; at != nil; at = at.Source() {
@@ -184,8 +187,8 @@ func newestVersion(d *directory.Directory, others []*directory.Directory) *direc
 	return d
 }
 
-// Sign puts the tags of an erasure into a change, which name the newest block of the Directory. It counts
-// after those that are known.
+// Sign signs the tags of an erasure and adds them to c. The tags cite the newest block of the Directory, and
+// are dated so that the erasure is ordered after the erasures in known.
 func Sign(
 	ctx context.Context, c *plumbing.Change, known *erasure.Set, signer branch.Signer, reason string, all erasure.Record,
 ) ([]erasure.SignedRecord, error) {

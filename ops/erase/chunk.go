@@ -10,14 +10,14 @@ import (
 	"aergo/table/value"
 )
 
-// fixedNames are the names of a chunk, which stay as they are.
+// fixedNames is a table.Namer for the existing dictionary of a chunk. It never adds a name.
 type fixedNames map[string]int
 
 // Name implements table.Namer.
 func (n fixedNames) Name(name string) int { return n[name] }
 
-// redactChunk returns a chunk without the values, nil if it has none. Preconditions that named them name what
-// is in their places.
+// redactChunk returns a chunk with the erased values removed, or nil if it has none. Preconditions on these
+// values are changed to match their replacements.
 func (d *redaction) redactChunk(data []byte) ([]byte, error) {
 	c, err := object.DecodeChunk(data)
 	if err != nil {
@@ -33,7 +33,7 @@ func (d *redaction) redactChunk(data []byte) ([]byte, error) {
 		tx := &c.Transactions[i]
 		ops, err := decoder.Decode(tx.Payload)
 		if tx.Kind != object.TransactionOperations || err != nil {
-			continue // which no branch has applied
+			continue // not row operations, or undecodable and so never applied
 		}
 		touched := false
 		for j := range ops {
@@ -61,7 +61,7 @@ func (d *redaction) redactChunk(data []byte) ([]byte, error) {
 	if !changed {
 		return nil, nil
 	}
-	for i, name := range c.Names { // what the dictionary names is kept
+	for i, name := range c.Names { // a name in the dictionary would keep its object alive
 		if object.IsStored(name) && !long[name] && !isArgument(c, name) {
 			c.Names[i] = fmt.Sprintf("erased.%d", i)
 		}
@@ -69,8 +69,8 @@ func (d *redaction) redactChunk(data []byte) ([]byte, error) {
 	return c.Encode(), nil
 }
 
-// isArgument reports whether a name is that of a file which a call of the chunk is given. Calls stay as they
-// are.
+// isArgument reports whether name refers to a file that is an argument of a call in the chunk. Calls are
+// never rewritten.
 func isArgument(c *object.Chunk, name string) bool {
 	ref, ok := object.ParseFileName(name)
 	return ok && slices.ContainsFunc(c.Transactions, func(tx object.Transaction) bool {
@@ -78,7 +78,7 @@ func isArgument(c *object.Chunk, name string) bool {
 	})
 }
 
-// redactOperation takes the values out of an operation, and reports whether that has changed it.
+// redactOperation removes the erased values from an operation, and reports whether it changed anything.
 func (d *redaction) redactOperation(op *table.Op) bool {
 	if !bytes.Equal(op.Key, d.key) || op.Code == table.Define {
 		return false

@@ -34,38 +34,41 @@ import (
 )
 
 var (
-	// ErrReason says that a reason is missing, or is no line of text.
+	// ErrReason is returned if the reason is missing, too long, or not a single line of text.
 	ErrReason = problem.New("repo.erase-reason", "the reason must be one line of 1 to 200 bytes")
-	// ErrFinal says that the tag of an erasure cannot be deleted.
+	// ErrFinal is returned for an attempt to delete the tag of an erasure.
 	ErrFinal = plumbing.ErrErasure
-	// ErrErased says that blocks were made on a state of which a value has been erased here since.
+	// ErrErased is returned for blocks that were built on a state with a value that this repository has since
+	// erased.
 	ErrErased = problem.New("repo.erased-since", "based on a value that has since been erased here")
-	// ErrWaiting says that transactions wait for a block, and could hold what is to be erased.
+	// ErrWaiting is returned if there are uncommitted transactions, which could contain the values to be
+	// erased.
 	ErrWaiting = problem.New("repo.erase-pending", "there are uncommitted changes")
 )
 
-// Request says what is to be erased.
+// Request identifies the values to erase.
 type Request struct {
 	Table, Key string
-	Fields     []string // none for all
+	Fields     []string // empty for all fields
 	Reason     string
 }
 
-// Result says what has been erased.
+// Result describes a completed erasure.
 type Result struct {
-	Tags   []ref.Name // that say so, and travel with the history
+	Tags   []ref.Name // tags that record the erasure and travel with the history
 	Values uint64
-	Blocks uint64 // that can no longer be executed
-	Here   bool   // only here: the network that runs the repository still has the values
+	Blocks uint64 // blocks that can no longer be executed
+	Here   bool   // erased only locally: the repository's network still has the values
 }
 
 const maxReasonBytes = 200
 
-// Erase removes the earlier values of a row's fields from the whole history, but not those that they have now
-// on the checked out branch. A signed record keeps the hash of each value, and the reason.
+// Erase removes the earlier values of a row's fields from the whole history. The current values on the
+// checked-out branch are kept. A signed record retains the hash of each erased value, and the reason.
 //
-// It then erases the same values from the forms of workbooks. In the turn of a delegate it makes the row's
-// record only: every node erases the values itself once the record is final.
+// It then erases the same values from the stored workbooks that keep the formatting of the table's files (see
+// package form). When a delegate calls Erase to prepare a block, it only makes the row's record: every node
+// erases the values itself once the record is final.
 func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Result, error) {
 	var out Result
 	if n := len(req.Reason); n == 0 || n > maxReasonBytes || !utf8.ValidString(req.Reason) ||
@@ -93,13 +96,13 @@ func Erase(ctx context.Context, r *plumbing.Repository, req Request) (Result, er
 	return out, err
 }
 
-// errNoValues says that no block has a value of a target.
+// errNoValues is returned if no block contains a value of the target.
 var errNoValues = errors.New("nothing to erase")
 
-// targetResolver finds a target, once the repository is locked.
+// targetResolver determines the target of an erasure. It is called with the repository locked.
 type targetResolver func(context.Context, *plumbing.Repository) (Target, error)
 
-// eraseRow makes one erasure.
+// eraseRow performs a single erasure.
 func eraseRow(ctx context.Context, r *plumbing.Repository, reason string, resolve targetResolver) (out Result, found Findings, err error) {
 	if r.Lower != nil {
 		err := r.Update(ctx, "erase", func(c *plumbing.Change) error {
@@ -129,7 +132,8 @@ func eraseRow(ctx context.Context, r *plumbing.Repository, reason string, resolv
 		if err != nil {
 			return err
 		}
-		// What was typed goes first: after a crash nobody knows the words any more.
+		// Erase the values from the operation log and the drafts first: once the erasure is recorded, the
+		// values could not be found again after a crash.
 		if err := eraseTypedValues(ctx, r, found); err != nil {
 			return err
 		}
@@ -142,18 +146,18 @@ func eraseRow(ctx context.Context, r *plumbing.Repository, reason string, resolv
 	switch {
 	case err == nil:
 		return out, found, Purge(ctx, r)
-	case wasInterrupted: // the mark is that of an earlier erasure, whose values are still stored
+	case wasInterrupted: // keep the marker of the earlier, unfinished erasure
 		return out, found, err
 	}
 	return out, found, errors.Join(err, unmarkErasing(r))
 }
 
-// eraseTypedValues takes what was found out of what people have typed: the arguments in the operation log,
-// and the drafts of sheets.
+// eraseTypedValues removes the found values from records of user input: the command arguments in the
+// operation log, and the drafts of sheets.
 func eraseTypedValues(ctx context.Context, r *plumbing.Repository, found Findings) error {
 	for _, want := range rowsWith(found.Record.Values, "") {
-		whose, err := draft.Of(r).Erase(ctx, draft.ErasedValues{Table: want.Table, Tuple: want.Tuple, Is: want.Is})
-		for _, name := range whose {
+		authors, err := draft.Of(r).Erase(ctx, draft.ErasedValues{Table: want.Table, Tuple: want.Tuple, Is: want.Is})
+		for _, name := range authors {
 			r.Opts.Note(fmt.Sprintf("removed an erased value from the draft of %q", name))
 		}
 		if err != nil {
@@ -175,19 +179,19 @@ func hasNetwork(d *directory.Directory) bool {
 
 // AcquireAll acquires the lock of a repository and that of its mempool, in this order.
 func AcquireAll(ctx context.Context, r *plumbing.Repository) (unlock func(), err error) {
-	changing, err := r.Acquire(ctx)
+	unlockRepo, err := r.Acquire(ctx)
 	if err != nil {
 		return nil, err
 	}
-	accepting, err := r.Opts.MempoolLock.Acquire(ctx, r.Opts.Waiting)
+	unlockMempool, err := r.Opts.MempoolLock.Acquire(ctx, r.Opts.Waiting)
 	if err != nil {
-		changing()
+		unlockRepo()
 		return nil, err
 	}
-	return func() { accepting(); changing() }, nil
+	return func() { unlockMempool(); unlockRepo() }, nil
 }
 
-// findAndRewrite looks for what is to be erased, and rewrites the objects that hold it.
+// findAndRewrite finds the values to erase, and rewrites the objects that hold them.
 func findAndRewrite(ctx context.Context, c *plumbing.Change, resolve targetResolver) (Findings, error) {
 	want, err := resolve(ctx, c.Repo)
 	if err != nil {
@@ -207,10 +211,11 @@ func findAndRewrite(ctx context.Context, c *plumbing.Change, resolve targetResol
 	return found, err
 }
 
-// checkAfterBoundary fails if a pruned repository has found a value on or before its boundary. The record
-// could not list the pruned blocks that it affects, and these would then fail to verify in other clones.
+// checkAfterBoundary fails if a value to be erased occurs in the part of the history that this repository has
+// pruned, or at its boundary. The erasure's record could not list the pruned blocks that it affects, and
+// these would then fail to verify in other clones.
 func checkAfterBoundary(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, found erasure.Record) error {
-	whole, err := walk.WholeBlocks(ctx, r)
+	unpruned, err := walk.WholeBlocks(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -230,7 +235,7 @@ func checkAfterBoundary(ctx context.Context, r *plumbing.Repository, l *branch.L
 	for _, id := range found.Blocks {
 		affected[id] = struct{}{}
 	}
-	for _, id := range slices.DeleteFunc(ids, func(id object.Hash) bool { return whole[id] }) {
+	for _, id := range slices.DeleteFunc(ids, func(id object.Hash) bool { return unpruned[id] }) {
 		b, err := l.Block(ctx, id)
 		if err != nil {
 			return err
@@ -244,7 +249,7 @@ func checkAfterBoundary(ctx context.Context, r *plumbing.Repository, l *branch.L
 	return nil
 }
 
-// sign signs what was found, and notes it.
+// sign signs found, the record of an erasure, and fills in e.
 func (e *Result) sign(ctx context.Context, c *plumbing.Change, reason string, found erasure.Record) error {
 	signer, err := c.Repo.Signer(ctx, c.Repo.Opts.Identity)
 	if err != nil {
@@ -258,7 +263,7 @@ func (e *Result) sign(ctx context.Context, c *plumbing.Change, reason string, fo
 	return err
 }
 
-// erasingFile exists from before an erasure is recorded until all that it replaces is gone.
+// erasingFile exists from just before an erasure is recorded until all replaced objects have been removed.
 const erasingFile = "erasing"
 
 func markErasing(r *plumbing.Repository) error { return durable.Touch(r.FS, erasingFile) }
@@ -267,13 +272,15 @@ func unmarkErasing(r *plumbing.Repository) error {
 	return plumbing.Ignore(r.FS.Remove(erasingFile), fs.ErrNotExist)
 }
 
-// IsInterrupted reports whether an erasure has not yet removed all that it replaces. Purge completes it.
+// IsInterrupted reports whether an erasure has not yet removed all the objects that it replaces. Purge
+// completes it.
 func IsInterrupted(r *plumbing.Repository) bool {
 	_, err := r.FS.Stat(erasingFile)
 	return err == nil
 }
 
-// resolveTarget finds the row and its present values.
+// resolveTarget returns the Target for a request. The target matches every value of the requested fields
+// except their current values.
 func resolveTarget(ctx context.Context, r *plumbing.Repository, req Request) (Target, error) {
 	out := Target{Table: req.Table, Reason: req.Reason, Nulls: map[string]bool{}}
 	now, err := query.StateAt(ctx, r, "HEAD")
@@ -316,8 +323,8 @@ func resolveTarget(ctx context.Context, r *plumbing.Repository, req Request) (Ta
 	return out, nil
 }
 
-// CheckNonePending fails with ErrWaiting if transactions are pending or submitted, which could hold what is
-// to be erased.
+// CheckNonePending fails with ErrWaiting if there are pending or submitted transactions, which could contain
+// the values to be erased.
 func CheckNonePending(r *plumbing.Repository) error {
 	names, err := r.PendingBranches()
 	if err != nil {
@@ -341,8 +348,8 @@ func CheckNonePending(r *plumbing.Repository) error {
 	})
 }
 
-// emptyPools adds to a change the emptying of pools with nothing pending, whose files still hold earlier
-// work.
+// emptyPools empties, as part of c, the pools with no pending transactions, because their files still hold
+// earlier transactions.
 func emptyPools(c *plumbing.Change) error {
 	names, err := c.Repo.PendingBranches()
 	if err != nil {
@@ -384,9 +391,9 @@ func eachInbox(r *plumbing.Repository, fn func(box *inbox.Inbox, contents *inbox
 }
 
 // Purge removes the objects that a repository's erasures have replaced, and everything else that may hold the
-// values: earlier pools, submissions that are in blocks, spooled objects, indexes, and damaged files that a
-// repair has kept. The blocks in keep stay, though no ref leads to them yet. The caller holds both locks: see
-// AcquireAll.
+// values: old pool files, submissions that are already in blocks, spooled objects, indexes, and damaged files
+// that a repair has set aside. The blocks in keep are retained even though no ref reaches them yet. The
+// caller must hold both locks; see AcquireAll.
 func Purge(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) error {
 	if _, err := r.Ledger(ctx); err != nil { // opens the store
 		return err
@@ -412,10 +419,10 @@ func Purge(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) err
 			}
 		}
 	}
-	condense := func(box *inbox.Inbox, contents *inbox.Contents, _ string) error {
+	compact := func(box *inbox.Inbox, contents *inbox.Contents, _ string) error {
 		return box.Compact(contents)
 	}
-	if err := eachInbox(r, condense); err != nil {
+	if err := eachInbox(r, compact); err != nil {
 		return err
 	}
 	if err := errors.Join(util.RemoveAll(r.FS, "spool"), index.DropAll(r)); err != nil {

@@ -12,12 +12,12 @@ import (
 	"aergo/repo/store"
 )
 
-// Two erasures can replace one object. If the signer of the later one knew the earlier one, what is in the
-// object's place lacks the values of both. If they did not, since both were made at the same time in two
-// repositories, it has those of the earlier one still. A repository that gets both erases those values once
-// more, in a further record.
+// Two erasures can replace the same object. If the signer of the later erasure knew of the earlier erasure,
+// the final replacement lacks the values of both. If the erasures were made concurrently in two repositories,
+// the final replacement still has the values of the earlier erasure. A repository that receives both erases
+// these values again, in an additional record.
 
-// Combine returns the erasures of a repository and further ones, in the order in which they count.
+// Combine returns the erasures of a repository together with fresh, in the order in which they apply.
 func Combine(ctx context.Context, r *plumbing.Repository, fresh []erasure.SignedRecord) (*erasure.Set, error) {
 	known, err := plumbing.ReadErasures(ctx, r)
 	all := slices.Concat(known, fresh)
@@ -26,9 +26,9 @@ func Combine(ctx context.Context, r *plumbing.Repository, fresh []erasure.Signed
 	return none.With(all...), err
 }
 
-// ApplyToLocalBlocks applies the erasures of others to the blocks that only this repository has, and to its
-// pending transactions. Blocks from which its owner may not erase wait for a person who may. Purge has to
-// follow. It returns all erasures that count from then on.
+// ApplyToLocalBlocks applies erasures from other repositories to the blocks that only this repository has,
+// and to its pending transactions. Blocks from which the repository's owner may not erase are left for an
+// authorized user. It returns all erasures that are in effect afterwards. The caller must then call Purge.
 func ApplyToLocalBlocks(ctx context.Context, c *plumbing.Change, fresh []erasure.SignedRecord) (*erasure.Set, error) {
 	r := c.Repo
 	l, w, err := c.Begin(ctx)
@@ -43,7 +43,7 @@ func ApplyToLocalBlocks(ctx context.Context, c *plumbing.Change, fresh []erasure
 	if err != nil {
 		return nil, err
 	}
-	back, err := reintroducedErasures(ctx, l, w, final, known)
+	reintroduced, err := reintroducedErasures(ctx, l, w, final, known)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func ApplyToLocalBlocks(ctx context.Context, c *plumbing.Change, fresh []erasure
 	if err != nil {
 		return nil, err
 	}
-	for _, e := range slices.Concat(erasure.Join(fresh), back) {
+	for _, e := range slices.Concat(erasure.Join(fresh), reintroduced) {
 		for _, want := range rowTargets(e) {
 			want.Done = final
 			found, err := newRedaction(l, w, final, want).rewriteLocalWork(ctx, r, pools)
@@ -75,8 +75,8 @@ func ApplyToLocalBlocks(ctx context.Context, c *plumbing.Change, fresh []erasure
 	return final, markErasing(r)
 }
 
-// rewriteLocalWork takes the values out of a repository's blocks, its pending transactions, and its records
-// of typed input.
+// rewriteLocalWork removes the values from a repository's blocks, its pending transactions, and its records
+// of user input.
 func (d *redaction) rewriteLocalWork(ctx context.Context, r *plumbing.Repository, pools []*branch.PendingBatch) (Findings, error) {
 	if err := d.rewriteHistory(ctx, r); err != nil {
 		return d.out, err
@@ -89,7 +89,7 @@ func (d *redaction) rewriteLocalWork(ctx context.Context, r *plumbing.Repository
 	return d.out, eraseTypedValues(ctx, r, d.out)
 }
 
-// reintroducedErasures returns those of the known erasures whose values are still in the final replacement of
+// reintroducedErasures returns the known erasures whose values are still present in the final replacement of
 // one of their objects.
 func reintroducedErasures(
 	ctx context.Context, l *branch.Ledger, w store.Writer, final *erasure.Set, known []erasure.SignedRecord,
@@ -111,10 +111,10 @@ func reintroducedErasures(
 	return out, nil
 }
 
-// isInReplacements reports whether one of the values is in what others have put in the places of a record's
-// objects.
+// isInReplacements looks at the objects that the erasure r has replaced and that another erasure has replaced
+// too. It reports whether any of the values to be erased occurs in the final replacement of such an object.
 func (d *redaction) isInReplacements(ctx context.Context, r *erasure.Record) (bool, error) {
-	others := func(list []erasure.Replacement, has func(object.Hash) (bool, error)) (bool, error) {
+	anyReplacementHas := func(list []erasure.Replacement, has func(object.Hash) (bool, error)) (bool, error) {
 		for _, p := range list {
 			by := d.erased.Resolve(p.Object)
 			if by == p.By {
@@ -132,14 +132,14 @@ func (d *redaction) isInReplacements(ctx context.Context, r *erasure.Record) (bo
 		}
 		return false, nil
 	}
-	found, err := others(r.States, func(root object.Hash) (bool, error) {
+	found, err := anyReplacementHas(r.States, func(root object.Hash) (bool, error) {
 		edits, err := d.stateEdits(ctx, d.writer, root)
 		return len(edits) > 0, err
 	})
 	if err != nil || found {
 		return found, err
 	}
-	return others(r.Chunks, func(h object.Hash) (bool, error) {
+	return anyReplacementHas(r.Chunks, func(h object.Hash) (bool, error) {
 		data, err := d.loadRedactedChunk(ctx, d.writer, h)
 		return data != nil, err
 	})

@@ -14,8 +14,9 @@ import (
 	"aergo/table/value"
 )
 
-// eraseFromForms erases the values that were found from the forms of the workbooks that show their table: see
-// form.Search. Of text files it looks at the frame and the template. Each file takes an erasure of its own.
+// eraseFromForms erases the found values from the stored parts of their table's files other than the rows.
+// For a workbook that is its form; see form.Search. For a text file it is the text around the rows (package
+// frame) and the stored template of a YAML, TOML or JSON file. Each file gets a separate erasure.
 func (e *Result) eraseFromForms(ctx context.Context, r *plumbing.Repository, reason string, found Findings) error {
 	targets, err := formTargets(ctx, r, reason, found)
 	if err != nil {
@@ -34,17 +35,17 @@ func (e *Result) eraseFromForms(ctx context.Context, r *plumbing.Repository, rea
 
 func formTargets(ctx context.Context, r *plumbing.Repository, reason string, found Findings) (targets []Target, err error) {
 	erased, words := found.Record.Values[0], wordPattern(found.Words)
-	whole := func(enc []byte) ([]byte, error) { return query.ReadValue(ctx, r, enc) }
+	readValue := func(enc []byte) ([]byte, error) { return query.ReadValue(ctx, r, enc) }
 	err = query.Rows(ctx, r, query.TrackedFilesTable, "HEAD", func(row query.Row) error {
 		enc, _ := table.Lookup(row.Data, query.TrackedTableField)
 		main, _ := value.AsText(enc)
 		path, _ := rowkey.Decode(row.Tuple)
-		current, damage := form.FromRow(row.Data, whole)
+		current, damage := form.FromRow(row.Data, readValue)
 		if damage != nil || len(path) != 1 {
 			return nil //nolint:nilerr // no file is written in such a form
 		}
 		if current.Workbook == nil && string(main) == erased.Table && words != nil {
-			want := frameTarget(r, path[0].String(), row, words, whole)
+			want := frameTarget(r, path[0].String(), row, words, readValue)
 			want.Reason = reason
 			targets = append(targets, want)
 		}
@@ -62,7 +63,7 @@ func formTargets(ctx context.Context, r *plumbing.Repository, reason string, fou
 			if now, _ := table.Lookup(data, field); value.Same(now, enc) && !search.IsRowLink(field) {
 				return false
 			}
-			enc, err := whole(enc)
+			enc, err := readValue(enc)
 			return err == nil && search.Matches(field, enc)
 		}
 		targets = append(targets, Target{Table: query.TrackedFilesTable, Tuple: append([]byte{}, row.Tuple...), Is: memoize(is), Reason: reason})
@@ -74,14 +75,15 @@ func formTargets(ctx context.Context, r *plumbing.Repository, reason string, fou
 	return targets, err
 }
 
-// memoize spares opening a stored workbook again for each block that has it.
+// memoize returns a version of the given predicate that caches its results, so that a stored workbook is not
+// opened again for each block that contains it.
 func memoize(is func(field string, enc []byte) bool) func(string, []byte) bool {
 	known := map[[2]string]bool{}
 	return func(field string, enc []byte) bool {
-		asked := [2]string{field, string(enc)}
-		if _, ok := known[asked]; !ok {
-			known[asked] = is(field, enc)
+		key := [2]string{field, string(enc)}
+		if _, ok := known[key]; !ok {
+			known[key] = is(field, enc)
 		}
-		return known[asked]
+		return known[key]
 	}
 }

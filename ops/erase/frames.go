@@ -15,14 +15,15 @@ import (
 	"aergo/table/value"
 )
 
-// A text file may repeat a value of its table outside the rows: in a title, a footer, an envelope, or a
-// comment of a registry. The earlier versions of those that have an erased value are erased as a whole.
+// A text file may repeat a value of its table outside the rows: in a title, a footer, the JSON members around
+// the rows, or a comment in a YAML or TOML file. Earlier versions of these parts are erased entirely if they
+// contain an erased value.
 
 // minWordBytes keeps short values such as "no" from matching by chance.
 const minWordBytes = 4
 
-// wordPattern matches erased values as whole words. Numbers and short values are left out, since they occur
-// by chance. It returns nil if no value is left.
+// wordPattern returns a pattern that matches erased values as whole words. Numbers and short values are left
+// out, since they occur by chance. It returns nil if no value is left.
 func wordPattern(words []string) *regexp.Regexp {
 	var quoted []string
 	for _, word := range words {
@@ -34,7 +35,7 @@ func wordPattern(words []string) *regexp.Regexp {
 	if quoted == nil {
 		return nil
 	}
-	pattern, _ := regexp.Compile(`(^|[^\pL\pN])(` + strings.Join(quoted, "|") + `)($|[^\pL\pN])`) // nil if too large
+	pattern, _ := regexp.Compile(`(^|[^\pL\pN])(` + strings.Join(quoted, "|") + `)($|[^\pL\pN])`) // nil if the pattern is too large
 	return pattern
 }
 
@@ -44,7 +45,7 @@ func surroundingText(field string, enc []byte) []byte {
 	switch {
 	case field == form.LayoutField:
 		row, _ := table.AppendRow(nil, []value.Field{{Name: field, Enc: enc}})
-		layout, _ := form.LayoutIn(row) // empty if it is none
+		layout, _ := form.LayoutIn(row) // empty if the field is not a valid layout
 		return []byte(layout.Preamble)
 	case field != form.TemplateField && !frame.IsField(field) || field == frame.RowsPath:
 		return nil
@@ -54,10 +55,11 @@ func surroundingText(field string, enc []byte) []byte {
 	return []byte(strings.Join(frame.Frame{field: enc}.Lines(field), "\n"))
 }
 
-// frameTarget returns the target for the row of a text file, and notes where the file has a value still.
-func frameTarget(r *plumbing.Repository, path string, row query.Row, words *regexp.Regexp, whole func([]byte) ([]byte, error)) Target {
+// frameTarget returns the Target for the row that tracks a text file. It warns the user if the current
+// version of the file still contains an erased value.
+func frameTarget(r *plumbing.Repository, path string, row query.Row, words *regexp.Regexp, readValue func([]byte) ([]byte, error)) Target {
 	hasWord := func(field string, enc []byte) bool {
-		enc, err := whole(enc)
+		enc, err := readValue(enc)
 		return err == nil && words.Match(surroundingText(field, enc))
 	}
 	data := bytes.Clone(row.Data)

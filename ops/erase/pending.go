@@ -8,9 +8,9 @@ import (
 	"aergo/repo/object"
 )
 
-// An erasure that arrives from another repository also reaches the pending transactions, in three ways. They
-// may hold an erased value. Their preconditions may name it, and would then fail on the erased state. And
-// their stored result is a state that has the value, even if they change other rows only.
+// An erasure that arrives from another repository affects the pending transactions in three ways. They may
+// contain an erased value. Their preconditions may refer to one, and would then fail on the erased state. And
+// their stored result is a state that contains the value, even if they only change other rows.
 
 // rewritePools adds to c a rewrite of every pool, without its stored result, and returns the pools' new
 // contents for redactPending.
@@ -36,8 +36,8 @@ func rewritePools(c *plumbing.Change) ([]*branch.PendingBatch, error) {
 	return pools, nil
 }
 
-// redactPending takes the values out of pending transactions. It must follow rewriteHistory, which learns
-// the hashes by which preconditions name the values.
+// redactPending removes the values from pending transactions. It must be called after rewriteHistory, which
+// collects the hashes by which preconditions refer to the values.
 func (d *redaction) redactPending(ctx context.Context, p *branch.PendingBatch) error {
 	for i, chunk := range p.Closed {
 		data, err := d.loadRedactedChunk(ctx, d.writer, chunk.Hash)

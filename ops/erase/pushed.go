@@ -13,12 +13,12 @@ import (
 	"aergo/repo/store"
 )
 
-// CheckPushed returns ErrErased if a push would bring back an erased value: one of its blocks holds a value
-// of an erasure that is not among the pusher's tags. A pull erases the value from that block too.
+// CheckPushed returns ErrErased if a push would bring back an erased value, that is, if one of its blocks
+// holds a value of an erasure that is not among the pusher's tags. A pull erases the value from such a block.
 //
-// Most such blocks fail validation, since they were made on a state that has been replaced. A block that only
-// enters the value again, as the choice of a side in a conflict does, is valid. A pusher who has the erasure
-// has entered the value on purpose, and is not refused.
+// Most such blocks fail validation, since they were built on a state that has been replaced. But a block that
+// only enters the value again, as choosing a side in a conflict does, is valid. A pusher who has the erasure
+// entered the value deliberately, and is not refused.
 func CheckPushed(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, blocks []object.Hash, tags []ref.Tag) error {
 	if r.Erasures() == nil {
 		return nil

@@ -26,7 +26,8 @@ import (
 	"aergo/table/value"
 )
 
-// ErrNotYours says that a block is of a repository which the signer of an erasure may not administer.
+// ErrNotYours is returned if the signer of an erasure is not an administrator of the repository that made a
+// block.
 var ErrNotYours = problem.New("repo.not-yours", "only an administrator of the repository where a commit was made can erase from it")
 
 // Target says which values of a row are to be erased.
@@ -36,12 +37,13 @@ type Target struct {
 	// Is reports whether an earlier value of a field is to be erased.
 	Is     func(field string, enc []byte) bool
 	Reason string
-	// Nulls are the fields that cannot hold text.
+	// Nulls is the set of fields whose type cannot hold the placeholder text of an erasure. Their erased
+	// values become null instead.
 	Nulls map[string]bool
-	// Done are erasures that are being adopted. An object that they put in the place of another is rewritten
-	// only if it still has one of the values.
+	// Done holds the erasures that are being adopted from another repository. An object that they have put in
+	// place of an original is rewritten only if it still has one of the values.
 	Done *erasure.Set
-	// Heads are blocks whose history is looked at beside that of the refs.
+	// Heads are additional blocks whose history is searched, besides that of the refs.
 	Heads []object.Hash
 }
 
@@ -51,7 +53,7 @@ type Findings struct {
 	Words  []string // the values as people type them
 }
 
-// redaction finds the values of one row.
+// redaction finds the erased values of one row, and rewrites the objects that contain them.
 type redaction struct {
 	ledger *branch.Ledger
 	writer store.Writer
@@ -59,17 +61,17 @@ type redaction struct {
 	Target
 	key []byte
 
-	out    Findings
-	states map[object.Hash]object.Hash // roots that have been looked at, with what is in their places
-	chunks map[object.Hash]object.Hash
-	fresh  map[object.Hash]bool // states, chunks and access lists that the record replaces
-	values map[erasure.Value]bool
-	seen   map[string][]byte // what preconditions name: fields and rows with a value, and without it
-	short  bool              // nulls stand in the place of all values
+	out       Findings
+	states    map[object.Hash]object.Hash // replacement of each visited root; zero if unchanged
+	chunks    map[object.Hash]object.Hash
+	replaced  map[object.Hash]bool // states, chunks and access lists that the record replaces
+	values    map[erasure.Value]bool
+	newHashes map[string][]byte // maps precondition hashes of values and rows to their erased versions
+	useNulls  bool              // replace all values with null, to keep a chunk small enough
 }
 
-// RewriteRow looks for the values in every block that refs lead to, and rewrites the objects that hold them.
-// Known is what other erasures say, whose objects are left as they are.
+// RewriteRow searches every block that is reachable from a ref for the values, and rewrites the objects that
+// hold them. known holds the existing erasures, whose replacement values are left unchanged.
 func RewriteRow(
 	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, w store.Writer, known *erasure.Set, want Target,
 ) (Findings, error) {
@@ -107,12 +109,12 @@ func (d *redaction) rewriteHistory(ctx context.Context, r *plumbing.Repository) 
 func newRedaction(l *branch.Ledger, w store.Writer, known *erasure.Set, want Target) *redaction {
 	return &redaction{
 		ledger: l, writer: w, erased: known, Target: want, key: rowkey.RowFromEncoded(want.Table, want.Tuple),
-		states: map[object.Hash]object.Hash{}, chunks: map[object.Hash]object.Hash{}, fresh: map[object.Hash]bool{},
-		values: map[erasure.Value]bool{}, seen: map[string][]byte{},
+		states: map[object.Hash]object.Hash{}, chunks: map[object.Hash]object.Hash{}, replaced: map[object.Hash]bool{},
+		values: map[erasure.Value]bool{}, newHashes: map[string][]byte{},
 	}
 }
 
-// rewriteState rewrites a block's state, if the row there, or what is open in it, has one of the values.
+// rewriteState rewrites a block's state if the row, or one of its open conflicts, has one of the values.
 func (d *redaction) rewriteState(ctx context.Context, b branch.Block) error {
 	root := b.Header.State
 	if _, done := d.states[root]; done {
@@ -137,13 +139,13 @@ func (d *redaction) rewriteState(ctx context.Context, b branch.Block) error {
 	if err != nil {
 		return err
 	}
-	d.states[root], d.fresh[root] = next.Root(), true
+	d.states[root], d.replaced[root] = next.Root(), true
 	d.out.Record.States = append(d.out.Record.States, erasure.Replacement{Object: root, By: next.Root()})
 	return nil
 }
 
-// stateEdits returns the edits that take the values out of a state, in the order of keys: out of the row, out
-// of its open cells, and out of its fields if it is hidden.
+// stateEdits returns the edits, in key order, that remove the values from a state: from the row, from its
+// cells in conflict, and from its retained fields if the row is hidden.
 func (d *redaction) stateEdits(ctx context.Context, from store.Reader, root object.Hash) ([]state.Edit, error) {
 	tree := state.New(from, root)
 	open, err := conflicts.RecordedRow(ctx, tree, string(d.key))
@@ -179,8 +181,9 @@ func (d *redaction) stateEdits(ctx context.Context, from store.Reader, root obje
 	return edits, nil
 }
 
-// recountEdits returns the edit that keeps a state's number of listed transactions right after edits of its
-// records. A cell whose values are all erased is no longer open.
+// recountEdits returns the edit that corrects a state's count of transactions with values listed in conflicts
+// (see [conflicts.ListedCount]), after edits have changed its conflict records. A cell whose values are all
+// erased is no longer in conflict.
 func recountEdits(ctx context.Context, from store.Reader, root object.Hash, edits []state.Edit) ([]state.Edit, error) {
 	if len(edits) == 0 {
 		return nil, nil
@@ -215,8 +218,7 @@ func (d *redaction) redactRow(row []byte) ([]byte, error) {
 	return out, err
 }
 
-// redactValue returns what stands in a field in the place of a value, which is that value itself unless it is
-// to be erased.
+// redactValue returns the replacement for a field's value, or enc itself if the value is not to be erased.
 func (d *redaction) redactValue(field string, enc []byte) []byte {
 	if value.Absent(enc) || value.KindOf(enc) == value.KindNull || d.isErasureText(enc) || !d.Is(field, enc) {
 		return enc
@@ -228,41 +230,42 @@ func (d *redaction) redactValue(field string, enc []byte) []byte {
 		d.out.Words = append(d.out.Words, string(value.AppendPlain(nil, enc)))
 	}
 	fresh := value.AppendNull(nil)
-	if !d.Nulls[field] && !d.short {
+	if !d.Nulls[field] && !d.useNulls {
 		fresh = value.AppendText(nil, erasure.Text(d.Reason))
 	}
 	d.recordHash(enc, fresh)
 	return fresh
 }
 
-// isErasureText reports whether a value is the text of an erasure.
+// isErasureText reports whether a value is the placeholder text that an erasure leaves.
 func (d *redaction) isErasureText(enc []byte) bool {
 	text, ok := value.AsText(enc)
 	return ok && (string(text) == erasure.Text(d.Reason) || d.erased.IsText(string(text)))
 }
 
-// recordHash remembers how preconditions name a value or a row, with it and without it.
+// recordHash records the precondition hashes of a value or row before and after the erasure.
 func (d *redaction) recordHash(before, after []byte) {
 	old, fresh := value.Seen(before), value.Seen(after)
-	d.seen[string(old[:])] = fresh[:]
+	d.newHashes[string(old[:])] = fresh[:]
 }
 
-// replacementHash returns how a precondition names what it named before.
+// replacementHash translates a precondition hash to the hash of the erased version. It returns any other hash
+// unchanged.
 func (d *redaction) replacementHash(seen []byte) []byte {
-	if fresh, ok := d.seen[string(seen)]; ok {
+	if fresh, ok := d.newHashes[string(seen)]; ok {
 		return fresh
 	}
 	return seen
 }
 
-// rewriteTransactions rewrites the chunks of a block's batches, and notes whether the block can be executed
-// again.
+// rewriteTransactions rewrites the chunks of a block's batches, and adds the block to the record if it can no
+// longer be executed.
 func (d *redaction) rewriteTransactions(ctx context.Context, b branch.Block) error {
 	body, err := d.ledger.Body(ctx, b)
 	if err != nil {
 		return ignoreLacking(err)
 	}
-	touched, replaced := !d.states[b.Header.State].IsZero(), d.fresh[b.Header.State]
+	touched, replaced := !d.states[b.Header.State].IsZero(), d.replaced[b.Header.State]
 	for _, id := range [...]object.Hash{b.Parent, b.Absorbed} {
 		if id.IsZero() {
 			continue
@@ -283,14 +286,14 @@ func (d *redaction) rewriteTransactions(ctx context.Context, b branch.Block) err
 			if err != nil {
 				return err
 			}
-			touched, replaced = touched || !by.IsZero(), replaced || d.fresh[chunk.Hash]
+			touched, replaced = touched || !by.IsZero(), replaced || d.replaced[chunk.Hash]
 		}
 	}
 	if touched {
 		if err := d.dropAccessLists(b.Header.Access); err != nil {
 			return err
 		}
-		replaced = replaced || d.fresh[b.Header.Access]
+		replaced = replaced || d.replaced[b.Header.Access]
 	}
 	if replaced || touched && d.Done.Of(b.ID) == nil {
 		d.out.Record.Blocks = append(d.out.Record.Blocks, b.ID)
@@ -298,15 +301,15 @@ func (d *redaction) rewriteTransactions(ctx context.Context, b branch.Block) err
 	return nil
 }
 
-// dropAccessLists puts an empty record in the place of a block's access lists, if it has any. Calls make keys
-// of the values that they read, in ways that nobody can tell from the keys.
+// dropAccessLists replaces a block's access lists, if it has any, with an empty record. Calls derive keys
+// from the values that they read, in ways that cannot be recognized from the keys.
 func (d *redaction) dropAccessLists(h object.Hash) error {
-	if h.IsZero() || d.fresh[h] {
+	if h.IsZero() || d.replaced[h] {
 		return nil
 	}
 	by, data := erasure.NoLists()
 	if d.Done.Resolve(h) == h && d.erased.Resolve(h) == h {
-		d.fresh[h] = true
+		d.replaced[h] = true
 		d.out.Record.Chunks = append(d.out.Record.Chunks, erasure.Replacement{Object: h, By: by})
 	}
 	return d.writer.Put(object.KindAccess, by, data)
@@ -319,7 +322,8 @@ func ignoreLacking(err error) error {
 	return err
 }
 
-// rewriteChunk rewrites a chunk if it holds one of the values, and returns what is in its place.
+// rewriteChunk rewrites a chunk if it holds one of the values, and returns the hash of its replacement, or
+// zero if there is none.
 func (d *redaction) rewriteChunk(ctx context.Context, h object.Hash) (object.Hash, error) {
 	if by, done := d.chunks[h]; done {
 		return by, nil
@@ -339,12 +343,13 @@ func (d *redaction) rewriteChunk(ctx context.Context, h object.Hash) (object.Has
 	if err := d.writer.Put(object.KindChunk, by, data); err != nil {
 		return object.Hash{}, err
 	}
-	d.chunks[h], d.fresh[h] = by, true
+	d.chunks[h], d.replaced[h] = by, true
 	d.out.Record.Chunks = append(d.out.Record.Chunks, erasure.Replacement{Object: h, By: by})
 	return by, nil
 }
 
-// loadRedactedChunk returns a chunk without the values, nil if it has none or is not here.
+// loadRedactedChunk returns a chunk with the values removed, or nil if the chunk has none or is not stored
+// locally.
 func (d *redaction) loadRedactedChunk(ctx context.Context, from store.Reader, h object.Hash) ([]byte, error) {
 	data, err := from.Get(ctx, h)
 	if err != nil {
@@ -354,9 +359,9 @@ func (d *redaction) loadRedactedChunk(ctx context.Context, from store.Reader, h 
 		return nil, nil
 	}
 	fresh, err := d.redactChunk(data)
-	if d.short = len(fresh) > object.MaxSizeBytes; d.short {
+	if d.useNulls = len(fresh) > object.MaxSizeBytes; d.useNulls {
 		fresh, err = d.redactChunk(data)
-		d.short = false
+		d.useNulls = false
 	}
 	return fresh, err
 }

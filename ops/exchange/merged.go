@@ -33,20 +33,20 @@ type Operation struct {
 	Code   table.Code
 	Flags  table.Flags
 	Table  string
-	Key    []rowkey.Component // none with define
-	Fields []value.Field      // by name; an absent value removes the field
-	// Call is the call of a contract that the transaction is; then there is nothing else.
+	Key    []rowkey.Component // empty if Code is table.Define
+	Fields []value.Field      // sorted by name; an absent value removes the field
+	// Call is set if the transaction is a contract call. The other fields are then empty.
 	Call *table.Call `json:",omitempty"`
 }
 
-// maxShownBytes bounds the arguments of type bytes that CallText writes out.
+// maxShownBytes is the length of the longest byte string that CallText prints in full.
 const maxShownBytes = 256
 
-// CallText returns the call as somebody would type it, with long byte strings replaced by their length.
+// CallText returns the call as a user would type it, with long byte strings replaced by their length.
 func (o *Operation) CallText() string {
 	text := []byte("call " + o.Call.Contract + "." + o.Call.Function)
 	for _, a := range o.Call.Args {
-		if data, ok := value.AsBytes(a); ok && len(data) > maxShownBytes { // such as a proof
+		if data, ok := value.AsBytes(a); ok && len(data) > maxShownBytes { // for example, a proof
 			text = fmt.Appendf(text, " (%d bytes)", len(data))
 			continue
 		}
@@ -60,7 +60,7 @@ type MergeResult struct {
 	Target      ref.Name
 	Source      object.Hash
 	Bases       []object.Hash
-	Block       object.Hash // the target's head afterwards
+	Block       object.Hash // the target's head after the merge
 	Height      uint64
 	UpToDate    bool
 	FastForward bool
@@ -72,37 +72,40 @@ type MergeResult struct {
 	Inherited   uint64
 	Dropped     uint64
 	Already     uint64
-	Forced      uint64 // transactions that a merge in mode theirs applied in spite of a conflict; Excluded has the others
-	// Again counts, of all these, the transactions that an earlier merge excluded here, and that apply
-	// now, since the source has decided their conflicts.
+	Forced      uint64 // conflicting transactions applied by mode theirs; the other conflicts are in Excluded
+	// Again is how many of the transactions in the counts above had been excluded on the target by an earlier
+	// merge. This merge applies them because their conflicts have been resolved on the source.
 	Again uint64
 	// Open counts the transactions with undecided conflicts on the target after the merge, as far as
 	// that is cheap to find. It is 0 on a dry run, and if the merge excluded nothing.
 	Open uint64
-	// Overruled are the transactions that the source has applied and that earlier merges excluded on the
-	// target, the oldest first, unless somebody has decided them since. They are not counted in Already.
-	// Of a cherry-pick they are the requested transactions that are excluded here.
+	// Overruled lists, oldest first, the transactions that the source has applied, that earlier merges
+	// excluded on the target, and that are still undecided. They are not counted in Already. For a
+	// cherry-pick it lists the requested transactions that are excluded on the target.
 	Overruled []Exclusion
 	// Needs are the transactions that a conflicting cherry-pick builds on and does not include.
 	Needs []Need
-	// Doubled are rows that the merge has brought, though the target has them under keys that are written
-	// differently: the first few.
+	// Doubled lists the first few rows that the merge has added although the target already has them under a
+	// different spelling of the key.
 	Doubled []RowKey
 	// Incoming lists the transactions that the merge brings, in the order in which it decides them, if the
 	// request asks for that. The list is bounded, and Unlisted counts the transactions after its end.
 	Incoming []IncomingRun `json:",omitempty"`
 	Unlisted uint64        `json:",omitempty"`
 
-	// The rest is set from edition 2 on.
+	// The remaining fields are set from edition 2 on.
 
-	// Cells are the first of the cells that are open afterwards, of those that the merge opens or brings, and
-	// those of Overruled. CellCount counts them all.
+	// Cells lists the first few cells with unresolved conflicts after the merge. It covers the conflicts that
+	// the merge created or brought from the source, and the conflicts of the transactions in Overruled.
+	// CellCount is their total number.
 	Cells     []OpenCell
 	CellCount uint64
-	// GivenUp are the cells that a drop, a replay or a chosen side has decided, each with what was given up.
+	// GivenUp lists the cells whose conflicts were resolved by dropping a transaction, by replaying a
+	// transaction or by choosing a side. Each cell has the values that lost.
 	GivenUp []OpenCell
-	// TakenBack are the transactions that the target had, and that somebody has given up. Staying are such
-	// ones that cannot be taken back.
+	// TakenBack lists the transactions that the target had and that the merge has undone, because a user has
+	// rejected them in resolving a conflict. Staying lists the transactions that were rejected but cannot be
+	// undone.
 	TakenBack, Staying []Claim
 }
 
@@ -129,15 +132,15 @@ type Exclusion struct {
 	Table       string
 	Key         []rowkey.Component // empty if no row is in conflict
 	Field       string
-	Block       object.Hash // the block that excluded it first, if it is not the one asked about
+	Block       object.Hash // the block that first excluded the transaction, unless that is the queried block
 	Words       string      // the message of the resolver, if it excluded the transaction
-	// OtherFields are the further fields of the row that are open for the transaction, if they have no
-	// Exclusion of their own.
+	// OtherFields lists the row's other fields that are open for the transaction and have no Exclusion of
+	// their own.
 	OtherFields []string `json:",omitempty"`
 	// Partial says that only the write to this cell was excluded, and the rest of the transaction applies.
 	Partial bool
-	// Decided says that the conflict is over: somebody has edited the cell since, or confirmed its
-	// value. Its JSON name differs because a Conflict, which embeds this type, uses the name Decided.
+	// Decided is true if the conflict is resolved: a user has since edited the cell or confirmed its value.
+	// Its JSON name differs because Conflict, which embeds this type, has a field named Decided.
 	Decided bool `json:"Settled"`
 }
 
@@ -154,9 +157,11 @@ func ExclusionOf(batch object.Hash, x object.Exclusion) Exclusion {
 	return out
 }
 
-// ByCell returns an exclusion for each cell in open, the undecided cells of the transaction, and x itself if
-// there are none. A transaction that was excluded as a whole has one exclusion, for the cell of x, until that
-// cell is decided. A new rule is in dispute itself, and x names a row that breaks it.
+// ByCell splits x into one exclusion for each element of open, which lists the transaction's cells with
+// unresolved conflicts. It returns x alone if open is empty.
+//
+// A transaction that was excluded as a whole is not split as long as the cell that x names is unresolved. If
+// the conflict is about a new rule, x is not split either, since it names a row that breaks the rule.
 func (x Exclusion) ByCell(open []branch.Dispute) []Exclusion {
 	isOfRow := func(d branch.Dispute) bool { return len(d.Key) > 0 && rowkey.Kind(d.Key[0]) == rowkey.KindRow }
 	if len(open) == 0 || x.Reason == object.ReasonRule && !slices.ContainsFunc(open, isOfRow) {
@@ -183,7 +188,7 @@ func (x Exclusion) ByCell(open []branch.Dispute) []Exclusion {
 	return out
 }
 
-// otherFields returns the fields that are open beside the field of open[i], in the same row.
+// otherFields returns the other open fields of the row of open[i].
 func otherFields(open []branch.Dispute, i int) (fields []string) {
 	for j := range open {
 		if j != i && open[i].Field != "" && open[j].Field != "" && bytes.Equal(open[j].Key, open[i].Key) {
@@ -193,13 +198,13 @@ func otherFields(open []branch.Dispute, i int) (fields []string) {
 	return fields
 }
 
-// Need is a transaction on which another one builds: it created the row, or wrote the field,
-// that the author of the other one had seen.
+// Need records that Transaction depends on the transaction On, which created the row or wrote the field that
+// Transaction's author saw.
 type Need struct {
-	Transaction TxID // the one that builds on On
+	Transaction TxID // the dependent transaction
 	On          TxID
-	Author      object.Identity // of On
-	Message     string          // of On's batch
+	Author      object.Identity // author of On
+	Message     string          // message of On's batch
 	Table       string
 	Key         []rowkey.Component
 	Field       string // empty if On created the row
@@ -212,7 +217,7 @@ func RowLabel(tableName string, comps []rowkey.Component) string {
 	}
 	k, err := rowkey.Row(tableName, comps...)
 	if err != nil {
-		return tableName // no row has such a key
+		return tableName // the key is invalid, so no row has it
 	}
 	return string(k)
 }

@@ -18,7 +18,7 @@ func TestAnExclusionIsListedByItsOpenCells(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		isPartial bool
-		open      string // fields
+		open      string // the fields that are in conflict
 		want      string
 	}{
 		{"a part", true, "m n", "[t.m t.n]"},

@@ -12,12 +12,13 @@ import (
 	"aergo/table/value"
 )
 
-// OpenCell is a cell with the value that a branch shows, and the claims against that value.
+// OpenCell is a cell with an unresolved conflict. It holds the value that a branch shows, and the competing
+// alternatives ([Claim]).
 type OpenCell struct {
-	Table  string             // empty if no row is in the way of a transaction that waits
+	Table  string             // empty for a waiting transaction that no row blocks
 	Key    []rowkey.Component // empty for the table's schema
-	Name   string             // what the row has in a field called name or title
-	Field  string             // empty for whether the row is there
+	Name   string             // value of the row's field "name" or "title"
+	Field  string             // empty if the cell is the row's existence
 	Ours   Version
 	Others []Claim
 	// Summary puts a conflict of schemas into words: "ann renamed qty to count, ben to amount". It is empty
@@ -46,10 +47,11 @@ func (c *OpenCell) Fingerprint() string {
 	return object.Sum(append(data, c.Field...)).String()
 }
 
-// Claim is a value that a branch does not show, or a transaction of which it has nothing.
+// Claim is an alternative in an open cell: a value that the branch does not show, or a transaction that it
+// has not applied.
 type Claim struct {
-	Version // of a transaction only By is set
-	// Waits says that it is a transaction, which is done as a whole or not at all.
+	Version // only By is set if Waits is true
+	// Waits is true if the claim is a waiting transaction, which must be applied as a whole or not at all.
 	Waits      bool
 	Operations []Operation
 }
@@ -58,13 +60,13 @@ type Claim struct {
 type Writer struct {
 	Author      object.Identity
 	Time        time.Time   // time that the author's batch states
-	Transaction TxID        // zero if no transaction of the block declares to write the cell
+	Transaction TxID        // zero if no transaction of the block declares a write to the cell
 	Block       object.Hash // the block with the transaction; zero for the excluded transaction itself
 }
 
 // Version is the content of a cell on one side of a conflict.
 type Version struct {
-	// Known is false if only a hash of the content is here.
+	// Known is false if only a hash of the content is available.
 	Known  bool
 	Exists bool          // whether the field or row exists
 	Value  []byte        // value of the field, encoded
@@ -74,8 +76,8 @@ type Version struct {
 	Edited []value.Field `json:",omitempty"`
 	// Words describe a Value that people cannot read, such as a workbook or a chart.
 	Words string `json:",omitempty"`
-	// Delta says that Value is added to a number (table.Incr), or appended to or removed from a list;
-	// otherwise it is table.Put.
+	// Delta says how Value is applied: added to a number (table.Incr), or appended to or removed from a list.
+	// For a plain value it is table.Put.
 	Delta table.Code
 	By    *Writer // nil if the content was never written, or its writer was not searched for
 }

@@ -18,24 +18,26 @@ type Remote interface {
 	Home(ctx context.Context) (Home, error)
 	// Refs identifies the repository, and returns its branches and tags.
 	Refs(ctx context.Context) (RemoteRefs, error)
-	// Objects returns the source of its objects. The receiver trusts none of them: it checks hashes,
-	// signatures and blocks.
+	// Objects returns a source of the repository's objects. The receiver must not trust them: it verifies
+	// hashes, signatures and blocks.
 	Objects() Source
-	// Merge asks the repository to fetch the objects that it lacks of a head from the source, and to merge
-	// the head into one of its branches.
+	// Merge asks the repository to fetch the missing objects of req.Head from the source, and to merge that
+	// head into one of its branches.
 	Merge(ctx context.Context, from Source, req RemoteMerge) (RemoteMergeResult, error)
 	// Close ends the connection.
 	Close() error
 }
 
-// ErrTakesNoFiles says that a FileTaker is of an earlier version, which cannot receive files in advance.
+// ErrTakesNoFiles is returned by a FileTaker whose repository runs a version of aergo that cannot receive
+// files in advance.
 var ErrTakesNoFiles = hint.With(errors.New("the remote does not accept files in advance"),
 	"the remote's aergo is too old to receive stored files ahead of a change; ask its operator to install a newer version")
 
 // FileTaker is a Remote that accepts the contents of files before the transactions that name them.
 type FileTaker interface {
-	// TakeFiles asks the repository to fetch what it lacks of some files from a source, for a batch that is
-	// about to be submitted to a branch. Other nodes of the repository's network name no branch.
+	// TakeFiles asks the repository to fetch the missing contents of files from a source, for a batch that is
+	// about to be submitted to branch. The branch is empty if the caller is another node of the repository's
+	// network.
 	TakeFiles(ctx context.Context, from Source, branch ref.Name, files []object.FileRef) error
 }
 
@@ -43,37 +45,40 @@ type FileTaker interface {
 type BranchEdit struct {
 	Branch  ref.Name
 	NewName ref.Name // empty to delete the branch
-	Force   bool     // delete it even if no other branch has its commits
+	Force   bool     // delete the branch even if no other branch has its commits
 }
 
-// BranchEditor is a Remote that deletes and renames its branches for those who may.
+// BranchEditor is a Remote that lets authorized callers delete and rename its branches.
 type BranchEditor interface {
-	// EditBranch returns the branch that was deleted, or the branch under its new name.
+	// EditBranch deletes or renames a branch. It returns the deleted branch, or the branch under its new
+	// name.
 	EditBranch(ctx context.Context, req BranchEdit) (ref.Branch, error)
 }
 
-// Role is how a repository gets its blocks, as far as that matters to a link.
+// Role says where a repository's blocks come from. A repository reports its role to a ledger that links to
+// it; see [Linkable].
 type Role uint8
 
-// The roles.
+// The roles of a linked repository.
 const (
-	RoleOrigin Role = iota // its owner or its delegates seal them
-	RoleShared             // it is a shared folder, where each writer seals the merge of their push
-	RoleClone              // it pulls them from a remote, and may replace its own blocks by those
+	RoleOrigin Role = iota // the owner or the delegates seal the blocks
+	RoleShared             // a shared folder, where each writer seals the merge of their push
+	RoleClone              // blocks are pulled from a remote, and may replace local blocks
 )
 
-// Linkable is a Remote that can be told of a link to it.
+// Linkable is a Remote that can be notified that another ledger links to it.
 type Linkable interface {
-	// NoteLink tells the repository that a link follows one of its branches, and returns its role. Unless it
-	// is a clone, it no longer fast-forwards that branch to blocks that were made elsewhere.
+	// NoteLink notifies the repository that a link follows one of its branches, and returns the repository's
+	// role. From then on the repository, unless it is a clone, does not fast-forward that branch to blocks
+	// made elsewhere.
 	NoteLink(ctx context.Context, branch ref.Name) (Role, error)
 }
 
-// Watcher is a Remote that can say when it changes.
+// Watcher is a Remote that can notify callers of changes.
 type Watcher interface {
-	// Watch waits until the repository's change counter differs from known, and returns it; after a while it
-	// returns known. The counter is never 0, and has no other meaning. The error wraps errors.ErrUnsupported
-	// if there is none.
+	// Watch waits until the repository's change counter differs from known, and returns the counter. After a
+	// timeout it returns known. The counter is opaque and never 0. The error wraps errors.ErrUnsupported if
+	// the repository has no counter.
 	Watch(ctx context.Context, known uint64) (uint64, error)
 }
 
@@ -81,7 +86,7 @@ type Watcher interface {
 type Source interface {
 	// Get returns the bytes of an object, which the caller must not change.
 	Get(ctx context.Context, h object.Hash) ([]byte, error)
-	// Seal returns the seal beside an object, nil if it has none.
+	// Seal returns the seal that is stored with an object, or nil if the object has none.
 	Seal(ctx context.Context, h object.Hash) ([]byte, error)
 }
 
@@ -98,7 +103,8 @@ type PackedSource interface {
 // StoredSource is a Source that returns objects in whichever way they are compressed.
 type StoredSource interface {
 	Source
-	// Stored is Packed that returns an object in columns, too, as store.StoredReader does.
+	// Stored is like Packed, but may also return an object in the columnar encoding, as store.StoredReader
+	// does.
 	Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int)
 }
 
@@ -106,16 +112,15 @@ type StoredSource interface {
 // by object.
 type FrameSource interface {
 	Source
-	// Frames calls fn with frames of packs, as store.FrameWriter takes them, until fn fails. They hold
-	// what the heads lead to, and nothing else. It does not call fn if the packs have fewer than fromBytes,
-	// or if the other side cannot send frames.
+	// Frames calls fn with pack frames in the format of store.FrameWriter, and stops at fn's first error. The
+	// frames contain exactly the objects reachable from heads. Frames does not call fn if the packs are
+	// smaller than fromBytes, or if the peer cannot send frames.
 	Frames(ctx context.Context, heads []object.Hash, fromBytes int64, fn func(frame []byte) error) error
 }
 
-// CachingSource is a Source that keeps what it has received until the connection ends, in case it is asked
-// again.
+// CachingSource is a Source that caches received objects until the connection ends.
 type CachingSource interface {
-	// Pass calls fn, and then drops what was received meanwhile: the caller has stored it.
+	// Pass calls fn, and then evicts the objects received during the call, which the caller has stored.
 	Pass(fn func() error) error
 }
 
@@ -123,26 +128,27 @@ type CachingSource interface {
 // walk which objects the walk will need, so that it can fetch them ahead, many at a time.
 type Gatherer interface {
 	Source
-	// Gather fetches the objects of a walk ahead. It may leave out objects that it cannot get: Get will
-	// report the error. It stores nothing in the repository, and Get's caller checks the objects.
+	// Gather prefetches the objects of a walk. It may skip objects that it cannot fetch; Get then reports the
+	// error. It stores nothing in the repository, and leaves verification to Get's caller.
 	Gather(ctx context.Context, w Walk) error
 }
 
-// Walk describes the objects that will be needed: those that some objects lead to and that are not known.
+// Walk describes the objects that a caller will need: all objects reachable from the given roots for which
+// Known returns false.
 type Walk struct {
 	Heads []object.Hash // blocks, or objects that refer to no others
-	Parts []object.Hash // of blocks: their accounts, trees and receipts
-	// States and Bodies are parts of blocks, too.
+	Parts []object.Hash // verdict trees, transaction trees and receipts of blocks
+	// States and Bodies are the state roots and the bodies of blocks.
 	States, Bodies []object.Hash
 
 	Known func(ctx context.Context, h object.Hash) (bool, error)
-	// InPlaceOf returns the object that is stored in the place of one that held an erased value, and else the
-	// object itself.
+	// InPlaceOf returns the hash of the object that replaces h after an erasure, or h itself if there is
+	// none.
 	InPlaceOf func(h object.Hash) object.Hash
 	// Headers says that only the headers of blocks are needed.
 	Headers bool
-	// Rebuilt says that the states and accounts of blocks are not needed, except those of Directories:
-	// executing the blocks makes them.
+	// Rebuilt says that the states and verdict trees of blocks are not needed, because executing the blocks
+	// rebuilds them. Blocks of the Directory are an exception.
 	Rebuilt bool
 	// Rows are the keys of the rows that are needed, nil for all of them. If it is set, neither the
 	// transactions of batches nor the trees and receipts of blocks are needed.
@@ -161,7 +167,8 @@ type RemoteRefs struct {
 	Head     ref.Head
 	Branches []ref.Branch
 	Tags     []ref.Tag
-	// Boundary is set if the repository has pruned its history: it has only the headers of earlier blocks.
+	// Boundary is set if the repository has pruned its history. It has only the headers of the blocks before
+	// the boundary.
 	Boundary []object.Hash
 }
 
@@ -169,7 +176,7 @@ type RemoteRefs struct {
 type RemoteMerge struct {
 	Branch  ref.Name // the target, which is created if it does not exist
 	Head    object.Hash
-	Tags    []ref.Tag // to be copied there
+	Tags    []ref.Tag // tags to copy to the remote
 	Mode    object.Mode
 	Strict  bool
 	Message string
@@ -178,11 +185,12 @@ type RemoteMerge struct {
 // RemoteMergeResult is the answer to a RemoteMerge.
 type RemoteMergeResult struct {
 	Merged  MergeResult
-	Branch  ref.Branch // afterwards
+	Branch  ref.Branch // the branch after the merge
 	Created bool
-	// Left is the remote's branch on which the push waits, since nobody who can merge it is there.
+	// Left names the remote branch on which the pushed commits were left unmerged, because the remote has no
+	// identity available that can merge them.
 	Left     string
-	Tags     []ref.Tag // copied
+	Tags     []ref.Tag // the tags that were copied
 	Refused  []TagConflict
 	Transfer Transfer
 }
@@ -190,15 +198,15 @@ type RemoteMergeResult struct {
 // Transfer counts the objects that one repository sent to another.
 type Transfer struct {
 	Objects uint64
-	Bytes   uint64 // plain, before compression
-	Blocks  uint64 // of the objects
+	Bytes   uint64 // size before compression
+	Blocks  uint64 // how many of the objects are blocks
 }
 
 // TagConflict is a tag that was not copied, since the receiver has a tag or branch of the same name at
 // another block.
 type TagConflict struct {
 	Name         ref.Name
-	Ours, Theirs object.Hash // the blocks
+	Ours, Theirs object.Hash // the block that each side names
 }
 
 // Gather makes a source prefetch the objects of a walk, if the source is a Gatherer.

@@ -14,7 +14,7 @@ import (
 	"aergo/table/execution"
 )
 
-// setBases sets the rows that the authors of transactions saw.
+// setBases reconstructs, for each conflict, the rows that the transaction's author saw.
 func (s *cellSearch) setBases(ctx context.Context, open []*conflictBuilder) error {
 	byBatch := map[object.Hash][]*conflictBuilder{}
 	for _, d := range open {
@@ -26,22 +26,22 @@ func (s *cellSearch) setBases(ctx context.Context, open []*conflictBuilder) erro
 		slices.SortFunc(list, func(a, b *conflictBuilder) int { return cmp.Compare(a.Transaction.Index, b.Transaction.Index) })
 		err := s.setBatchBases(ctx, list[0].batch, list)
 		if err != nil && !errors.Is(err, store.ErrNotFound) {
-			return err // objects that are not found were never sent here
+			return err // a missing object was never fetched, and is no error
 		}
 	}
 	return nil
 }
 
-// setBatchBases sets the rows that the author of one batch saw: those of the block that the batch marks,
-// changed by the batch's own earlier transactions. If that is not the row that a transaction names, an
-// ancestor of the block may have it.
+// setBatchBases reconstructs the rows that the author of a batch saw. It starts from the block that the batch
+// names as seen by its author (its [object.Mark]), and applies the batch's earlier transactions. If a
+// resulting row does not match a transaction's preconditions, it searches the block's ancestors.
 func (s *cellSearch) setBatchBases(ctx context.Context, batch branch.Batch, list []*conflictBuilder) error {
 	l := s.ledger
 	mark, err := l.Block(ctx, batch.Mark.Block)
 	if err != nil {
 		return err
 	}
-	earlier, err := earlierOnRows(ctx, l, batch, list)
+	earlier, err := earlierDependencies(ctx, l, batch, list)
 	if err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func (s *cellSearch) setBatchBases(ctx context.Context, batch branch.Batch, list
 		}
 		for i := range d.ops {
 			key := string(d.ops[i].Key)
-			d.seen[key] = rows[key].clone()
+			d.authorRows[key] = rows[key].clone()
 		}
 		if err := s.searchBase(ctx, d, mark); err != nil {
 			return err
@@ -91,9 +91,9 @@ type earlierTx struct {
 	keys  [][]byte
 }
 
-// earlierOnRows returns, in order, the transactions of a batch that the rows before the listed ones depend
-// on: earlier writes to the same rows, and the writes that those depend on in turn.
-func earlierOnRows(ctx context.Context, l *branch.Ledger, batch branch.Batch, list []*conflictBuilder) ([]earlierTx, error) {
+// earlierDependencies returns, in order, the transactions of a batch that the transactions in list depend on:
+// earlier writes to the same rows and, transitively, the writes that these depend on.
+func earlierDependencies(ctx context.Context, l *branch.Ledger, batch branch.Batch, list []*conflictBuilder) ([]earlierTx, error) {
 	relevant := map[string]bool{}
 	var out []earlierTx
 	last, next := list[len(list)-1].Transaction.Index, len(list)-1
@@ -137,16 +137,18 @@ func earlierOnRows(ctx context.Context, l *branch.Ledger, batch branch.Batch, li
 	return out, nil
 }
 
-// maxBaseBlocks bounds the ancestors of the marked block in which searchBase looks for a row. An author may
-// have seen an older row than that block has, since transactions stay pending while their branch moves on.
+// maxBaseBlocks limits how many blocks searchBase goes back from the block that a batch names as seen by its
+// author. The author may have seen an older row than that block has, since transactions stay pending while
+// their branch moves on.
 const maxBaseBlocks = 1 << 10
 
-// searchBase searches a block's ancestors for the rows that a transaction names, if the block itself has
-// others. Rows that it does not find stay as they are.
+// searchBase handles the rows that do not match a transaction's preconditions in mark, the block that its
+// batch names as seen. It searches the ancestors of that block for versions of these rows that do match. A
+// row without a match is left unchanged.
 func (s *cellSearch) searchBase(ctx context.Context, d *conflictBuilder, mark branch.Block) error {
 	var open []*table.Op
 	for i := range d.ops {
-		if op := &d.ops[i]; d.first[string(op.Key)] == i && !matchesPreconditions(op, d.seen[string(op.Key)].row) {
+		if op := &d.ops[i]; d.first[string(op.Key)] == i && !matchesPreconditions(op, d.authorRows[string(op.Key)].row) {
 			open = append(open, op)
 		}
 	}
@@ -163,7 +165,7 @@ func (s *cellSearch) searchBase(ctx context.Context, d *conflictBuilder, mark br
 					return err
 				}
 				if ok && matchesPreconditions(open[i], row) {
-					d.seen[string(open[i].Key)] = &heldRow{row: row, by: map[string]exchange.TxID{}, at: &parent}
+					d.authorRows[string(open[i].Key)] = &trackedRow{row: row, by: map[string]exchange.TxID{}, at: &parent}
 					open = slices.Delete(open, i, i+1)
 				}
 			}
@@ -173,8 +175,8 @@ func (s *cellSearch) searchBase(ctx context.Context, d *conflictBuilder, mark br
 	return nil
 }
 
-// matchesPreconditions reports whether a row can be the one that the author of an operation saw, by the
-// hashes in the operation.
+// matchesPreconditions reports whether row matches the hashes in op, and so may be the row that op's author
+// saw.
 func matchesPreconditions(op *table.Op, row []byte) bool {
 	switch {
 	case op.Flags&table.Force != 0:
@@ -190,7 +192,8 @@ func matchesPreconditions(op *table.Op, row []byte) bool {
 	})
 }
 
-// setBaseWriters sets the writers of all known base versions.
+// setBaseWriters finds out who wrote each cell's base value, the value that the transaction's author saw, if
+// that value is known.
 func (s *cellSearch) setBaseWriters(ctx context.Context, open []*conflictBuilder) error {
 	from := map[object.Hash]*writerSearch{}
 	for _, d := range open {
@@ -200,7 +203,7 @@ func (s *cellSearch) setBaseWriters(ctx context.Context, open []*conflictBuilder
 				continue
 			}
 			key := d.ops[c.Op].Key
-			held := d.seen[string(key)]
+			held := d.authorRows[string(key)]
 			at := d.batch.Mark.Block
 			if held.at != nil {
 				at = held.at.ID

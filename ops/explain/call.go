@@ -17,8 +17,9 @@ type CallOutcome struct {
 	Steps  uint64
 }
 
-// addCalls adds to the fates of a call what it has answered, emitted and taken. Blocks hold only a hash of
-// the first two, so each block runs again, once. A clone that lacks what that reads says nothing.
+// addCalls adds a contract call's result, events and steps to each [Fate] in s, that is, to the call's
+// verdict on each branch. Blocks store only a hash of the result and events, so each block is executed again,
+// once. The outcome stays nil if a partial clone lacks the data for that.
 func addCalls(ctx context.Context, l *branch.Ledger, s *Story) error {
 	if len(s.Operations) == 0 || s.Operations[0].Call == nil {
 		return nil
@@ -42,8 +43,8 @@ func addCalls(ctx context.Context, l *branch.Ledger, s *Story) error {
 	return nil
 }
 
-// callOutcome returns the outcome of a call in a block; nil if it did not run there, or if the outcome no
-// longer matches its receipt, as it may where a value has been erased.
+// callOutcome returns the outcome of a call in a block. It returns nil if the call did not run there, or if
+// the outcome does not match its receipt, as can happen after an erasure.
 func callOutcome(ctx context.Context, l *branch.Ledger, block object.Hash, tx exchange.TxID) (*CallOutcome, error) {
 	b, err := l.Block(ctx, block)
 	if err != nil {

@@ -22,8 +22,8 @@ type Location struct {
 	isWholeRow bool
 }
 
-// findDisagreements returns every location in which the held rows contradict the operations of the
-// transaction, by the rules of table.Runner.Run. Of several operations on one row only the first counts,
+// findDisagreements returns every location in which the branch's rows contradict the operations of the
+// transaction, by the rules of table.Runner.Run. Of several operations on one row only the first is checked,
 // since the others work on its result.
 func (b *conflictBuilder) findDisagreements() []Location {
 	var out []Location
@@ -33,7 +33,7 @@ func (b *conflictBuilder) findDisagreements() []Location {
 		if b.first[string(op.Key)] != i {
 			continue
 		}
-		for _, p := range Disagreements(op, b.held[string(op.Key)].row, lenient) {
+		for _, p := range Disagreements(op, b.branchRows[string(op.Key)].row, lenient) {
 			p.op = i
 			out = append(out, p)
 		}
@@ -98,7 +98,8 @@ func exactDisagreements(op *table.Op, row []byte) []Location {
 	return out
 }
 
-// isValueHash reports whether a hash is that of an encoded value. An empty hash stands for no value.
+// isValueHash reports whether hash is the hash of the encoded value enc. An empty hash matches an absent
+// value.
 func isValueHash(hash, enc []byte) bool {
 	if len(hash) == 0 || value.Absent(enc) {
 		return len(hash) == 0 && value.Absent(enc)
@@ -107,14 +108,14 @@ func isValueHash(hash, enc []byte) bool {
 	return bytes.Equal(hash, h[:])
 }
 
-// isRowHash reports whether a hash is that of a whole row.
+// isRowHash reports whether hash is the hash of the whole row.
 func isRowHash(hash, row []byte) bool {
 	v := table.Version(row)
 	return row != nil && bytes.Equal(hash, v[:])
 }
 
-// conflictLocations returns the locations in conflict. The first one is the location that the block names;
-// the others are only returned if all is set.
+// conflictLocations returns the locations in conflict. The first is the location that the block gives as the
+// cause of the exclusion. The others are returned only if the parameter all is set.
 func (b *conflictBuilder) conflictLocations(all bool) []Location {
 	if b.Op >= uint64(len(b.ops)) {
 		return nil
@@ -131,7 +132,7 @@ func (b *conflictBuilder) conflictLocations(all bool) []Location {
 		case b.waits && first.reason == object.ReasonRowChanged && found[at].reason == object.ReasonRowExists:
 			first.isWholeRow = true
 		default:
-			first = found[at] // has the reason of the rule, which an order may have replaced
+			first = found[at] // use the original reason; an order may have replaced it in the block
 		}
 		found = slices.Delete(found, at, at+1)
 	}
@@ -141,7 +142,7 @@ func (b *conflictBuilder) conflictLocations(all bool) []Location {
 	return append([]Location{first}, found...)
 }
 
-// isCompared reports whether a reason comes from comparing cells, in a merge that does so.
+// isCompared reports whether r is a reason that a merge gives after comparing the cells of both sides.
 func isCompared(r object.Reason) bool {
 	switch r {
 	case object.ReasonFieldChanged, object.ReasonRowChanged, object.ReasonRowGone, object.ReasonOurs, object.ReasonSuperseded:
@@ -150,9 +151,9 @@ func isCompared(r object.Reason) bool {
 	return false
 }
 
-// comparedLocations is conflictLocations for a merge that has compared cells: the cell that the block names,
-// and the others that it has left open. Cells in which the branch still holds what the author saw are no
-// conflict: they were only left open because the transaction is atomic.
+// comparedLocations is conflictLocations for a merge that compared cells. It returns the cell that the block
+// names, followed by the other cells that the merge left open. It omits cells that still have the value that
+// the author saw: they are open only because the transaction is atomic.
 func (b *conflictBuilder) comparedLocations(first Location) []Location {
 	if first.reason == object.ReasonOurs || first.reason == object.ReasonSuperseded {
 		first.reason = b.changeReason(first.op, first.Field)
@@ -164,7 +165,7 @@ func (b *conflictBuilder) comparedLocations(first Location) []Location {
 		if !touched || cell.Field == first.Field && bytes.Equal(cell.Key, b.ops[first.op].Key) {
 			continue
 		}
-		if seen := b.seen[string(cell.Key)]; seen != nil && sameCell(seen.row, b.held[string(cell.Key)].row, cell.Field) {
+		if seen := b.authorRows[string(cell.Key)]; seen != nil && sameCell(seen.row, b.branchRows[string(cell.Key)].row, cell.Field) {
 			continue
 		}
 		for j := range b.ops {
@@ -183,7 +184,7 @@ func (b *conflictBuilder) changeReason(op int, field string) object.Reason {
 	switch {
 	case field != "":
 		return object.ReasonFieldChanged
-	case b.held[string(b.ops[op].Key)].row == nil:
+	case b.branchRows[string(b.ops[op].Key)].row == nil:
 		return object.ReasonRowGone
 	}
 	return object.ReasonRowChanged
@@ -208,24 +209,24 @@ func (b *conflictBuilder) addCells(locations []Location) error {
 		for _, field := range b.shownFields(op, p) {
 			b.Cells = append(b.Cells, Cell{
 				Op: p.op, Table: op.Table, Key: comps, Field: field, Reason: p.reason,
-				Base: b.baseVersion(op, field), Ours: versionIn(b.held[string(op.Key)].row, field), Theirs: writtenVersion(op, field),
+				Base: b.baseVersion(op, field), Ours: versionIn(b.branchRows[string(op.Key)].row, field), Theirs: writtenVersion(op, field),
 			})
 		}
 	}
 	return nil
 }
 
-// shownFields returns the names of the fields to show for a location. For a row that has changed these are
-// the fields that differ, if they are known; the empty name stands for the row as a whole.
+// shownFields returns the names of the fields to show for a location. For a changed row these are the fields
+// that differ, if they are known. The empty name means the row as a whole.
 func (b *conflictBuilder) shownFields(op *table.Op, p Location) []string {
 	if p.Field != "" || p.isWholeRow {
 		return []string{p.Field}
 	}
 	var fields []string
-	ours := b.held[string(op.Key)].row
+	ours := b.branchRows[string(op.Key)].row
 	switch {
 	case p.reason == object.ReasonRowChanged && b.baseVersion(op, "").Known:
-		for _, f := range query.FieldDifferences(table.FieldList(b.seen[string(op.Key)].row), table.FieldList(ours)) {
+		for _, f := range query.FieldDifferences(table.FieldList(b.authorRows[string(op.Key)].row), table.FieldList(ours)) {
 			fields = append(fields, f.Name)
 		}
 	case p.reason == object.ReasonRowExists:
@@ -275,9 +276,10 @@ func writtenVersion(op *table.Op, field string) Version {
 }
 
 // baseVersion returns the version of a field, or of the row as a whole, that the author of an operation saw
-// before the transaction. It is only known if the row found here has the hash that the operation names.
+// before the transaction. The version is known only if the reconstructed row in b.authorRows matches the hash
+// in the operation's precondition.
 func (b *conflictBuilder) baseVersion(op *table.Op, field string) Version {
-	held := b.seen[string(op.Key)]
+	held := b.authorRows[string(op.Key)]
 	if held == nil {
 		return Version{}
 	}
@@ -285,10 +287,11 @@ func (b *conflictBuilder) baseVersion(op *table.Op, field string) Version {
 	fieldwise := op.Code == table.Put || op.Code == table.Define
 	switch first := &b.ops[b.first[string(op.Key)]]; {
 	case first != op:
-		// This operation names the result of an earlier one, which has started from the row that first names.
+		// The preconditions of op describe the result of an earlier operation, so check the row against the
+		// first operation on it.
 		v.Known = matchesPreconditions(first, held.row)
 	case op.Flags&table.Force != 0, !fieldwise && op.Code != table.Insert && op.Code != table.Replace && op.Code != table.Del:
-		// The operation names no hash: whatever was there is what the author saw.
+		// The operation has no precondition, so assume that the author saw the row found here.
 	case op.Code == table.Insert, fieldwise && !op.SawRow:
 		return versionIn(nil, field)
 	case !fieldwise:
@@ -306,7 +309,7 @@ func (b *conflictBuilder) baseVersion(op *table.Op, field string) Version {
 	return v
 }
 
-// LimitTo returns operations with their effects on some cells only. The cells are in one row.
+// LimitTo returns ops with their effects restricted to the given cells, which must be in one row.
 func LimitTo(ops []exchange.Operation, cells []branch.Dispute) []exchange.Operation {
 	if len(ops) != 1 || slices.ContainsFunc(cells, func(d branch.Dispute) bool { return d.Field == "" }) {
 		return ops
@@ -322,7 +325,7 @@ func LimitTo(ops []exchange.Operation, cells []branch.Dispute) []exchange.Operat
 		switch {
 		case at >= 0:
 			o.Fields = append(o.Fields, ops[0].Fields[at])
-		case isWhole: // it leaves nothing there; others say nothing about it
+		case isWhole: // a whole-row write removes the fields that it does not name
 			o.Fields = append(o.Fields, value.Field{Name: cell.Field, Enc: value.AppendAbsent(nil)})
 		}
 	}

@@ -16,12 +16,14 @@ import (
 // Circumstances describe how a branch came to its verdict on a transaction.
 type Circumstances struct {
 	Time  time.Time    // time of the deciding block
-	Order *query.Order // the order by which the block took the transaction; nil if its author may write on the branch
-	// Promised is the earlier verdict of a receipt; nil if there was none, or it is forgotten.
+	Order *query.Order // the order that brought the transaction; nil if its author may write on the branch
+	// Promised is the verdict that an earlier receipt stated. It is nil if there was no receipt, or the
+	// receipt has been discarded.
 	Promised *ReceiptVerdict
 	// Conflict explains why the transaction is excluded, or was before it was dropped or replayed.
 	Conflict *Conflict
-	// Settled is the end of the transaction's dispute; nil if the dispute is open, or there was none.
+	// Settled is the block that resolved the transaction's dispute. It is nil if the dispute is open, or
+	// there was none.
 	Settled *Settlement
 }
 
@@ -33,8 +35,8 @@ type Settlement struct {
 	By     object.Identity // author of the block's only batch, or else the producer of the block
 }
 
-// findResolution returns the block between a later head and an earlier block that has resolved the dispute
-// about a transaction; nil if none has.
+// findResolution returns the block after from, up to head, that resolved the dispute about tx. It returns nil
+// if there is no such block.
 func findResolution(ctx context.Context, l *branch.Ledger, head, from branch.Block, tx exchange.TxID) (*Settlement, error) {
 	for at := head; at.ID != from.ID && !at.Parent.IsZero(); {
 		parent, err := l.Block(ctx, at.Parent)
@@ -73,7 +75,7 @@ func describeResolution(ctx context.Context, l *branch.Ledger, b branch.Block) (
 	return out, err
 }
 
-// addCircumstances adds to a story how each branch came to its verdict.
+// addCircumstances fills in the [Circumstances] of each branch's verdict on the transaction that s describes.
 func addCircumstances(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, s *Story) error {
 	for i := range s.Fates {
 		f := &s.Fates[i]
@@ -98,7 +100,7 @@ func addCircumstances(ctx context.Context, r *plumbing.Repository, l *branch.Led
 	return nil
 }
 
-// addConflict adds to a fate what is in the way of the transaction, or was.
+// addConflict sets f.Conflict to the conflict that blocks, or once blocked, the transaction on f.Branch.
 func addConflict(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, f *Fate, decided branch.Block, tx exchange.TxID) error {
 	b, err := r.Refs.Branch(ctx, f.Branch)
 	if err != nil {
@@ -118,7 +120,7 @@ func addConflict(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 		if f.Settled, err = findResolution(ctx, l, now.block, decided, tx); plumbing.IsLacking(err) {
 			err = nil
 		}
-	case len(listing) > 0: // it was shown when it came
+	case len(listing) > 0: // the value was applied, and a conflict opened later
 		reason = &exchange.Exclusion{Transaction: tx, Reason: object.ReasonInherited, Field: listing[0].Field, Partial: true}
 		reason.Table, reason.Key = splitStateKey(listing[0].Row)
 	default:
@@ -134,8 +136,9 @@ func addConflict(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	return err
 }
 
-// formerReason returns why a transaction was excluded before it was dropped or replayed here, or dropped on
-// the source of a merge. It returns nil if no block of that chain has excluded it.
+// formerReason returns why a transaction was originally excluded, if it was later dropped or replayed on this
+// branch, or dropped on the source of a merge. It returns nil if no earlier block of the branch or source in
+// question has excluded it.
 func formerReason(ctx context.Context, l *branch.Ledger, f *Fate, decided branch.Block, tx exchange.TxID) (*exchange.Exclusion, error) {
 	switch {
 	case f.Order == nil:
@@ -157,7 +160,8 @@ func entryDecides(e *object.Entry, tx exchange.TxID) bool {
 	return e.Batch == tx.Batch && runset.Has(e.Runs, tx.Index)
 }
 
-// orderOf returns the order by which a block took a transaction; nil if there was none.
+// orderOf returns the signed instruction, such as a merge, that brought tx into block b, or nil if there was
+// none.
 func orderOf(ctx context.Context, l *branch.Ledger, b branch.Block, tx exchange.TxID) (*query.Order, error) {
 	body, err := l.Body(ctx, b)
 	if err != nil {

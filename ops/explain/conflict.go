@@ -37,8 +37,8 @@ type Cell struct {
 	Theirs Version // content that the transaction writes
 }
 
-// Conflict explains in full why a transaction is excluded. Ours, in its cells, includes the effects of
-// earlier transactions in the same block.
+// Conflict explains in full why a transaction is excluded. In each of its cells, Cell.Ours includes the
+// effects of earlier transactions in the same block.
 type Conflict struct {
 	exchange.Exclusion // as the deciding block states it
 	Height             uint64
@@ -47,19 +47,20 @@ type Conflict struct {
 	Written            time.Time       // time that the author states
 	Message            string
 	Operations         []exchange.Operation // empty if the transaction cannot be decoded
-	// Cells are the cells in conflict. The first one is named by the block, and its rule has decided. Each of
-	// the others would have excluded the transaction, too.
+	// Cells are the cells in conflict. The first is the cell that the block names as the cause of the
+	// exclusion. Each of the others would have excluded the transaction, too.
 	Cells []Cell
-	// IsListed says that the branch has seen the transaction, and that these cells list its values or used
-	// to.
+	// IsListed is true if the branch has merged the transaction, but keeps or once kept its values as
+	// alternatives in cells with a conflict. Cells then holds these cells.
 	IsListed bool
 }
 
-// maxConflictGroup bounds the conflicts that are searched together.
+// maxConflictGroup is the maximum number of conflicts that are analyzed together.
 const maxConflictGroup = 1 << 14
 
-// Conflicts calls fn with the conflict of every transaction that is excluded at a revision, the latest
-// decision first. An inherited exclusion has the conflict of the block that decided first.
+// Conflicts calls fn with the conflict of every transaction that is excluded at a revision, the most recent
+// exclusion first. If a merge has taken over an exclusion from its source, the conflict is described as of
+// the block that first excluded the transaction.
 func Conflicts(ctx context.Context, r *plumbing.Repository, rev string, fn func(Conflict) error) error {
 	names := fieldNamerAt(ctx, r, rev)
 	head, err := r.Resolve(ctx, plumbing.RevisionOrHead(rev))
@@ -75,7 +76,7 @@ func Conflicts(ctx context.Context, r *plumbing.Repository, rev string, fn func(
 		var list []Conflict
 		var err error
 		if group[0].Block.IsZero() {
-			list, err = conflictsBeyond(ctx, r.Loaded(), group, now)
+			list, err = conflictsBeyondBoundary(ctx, r.Loaded(), group, now)
 		} else {
 			list, err = conflictsOf(ctx, r.Loaded(), group[0].Block, group, true, now)
 		}
@@ -90,7 +91,7 @@ func Conflicts(ctx context.Context, r *plumbing.Repository, rev string, fn func(
 	}
 	err = Excluded(ctx, r, rev, func(x exchange.Exclusion) error {
 		if n := len(group); n > 0 && group[n-1].Transaction == x.Transaction {
-			return nil // another cell of the same conflict
+			return nil // another cell of the previous conflict
 		}
 		if len(group) > 0 && (group[0].Block != x.Block || len(group) == maxConflictGroup) {
 			if err := flush(); err != nil {
@@ -107,8 +108,8 @@ func Conflicts(ctx context.Context, r *plumbing.Repository, rev string, fn func(
 }
 
 // InTheWay returns the conflicts of the first excluded transactions of a merge, at most limit of them. It is
-// cheaper than Conflicts: each conflict has at most one cell, with Ours and its writer alone. After a dry run
-// it compares with the head of the target.
+// cheaper than Conflicts: each conflict has at most one cell, in which only the branch's own value (Ours) and
+// its writer are set. After a dry run it compares with the head of the target.
 func InTheWay(ctx context.Context, r *plumbing.Repository, m exchange.MergeResult, limit int) ([]Conflict, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -122,9 +123,10 @@ func InTheWay(ctx context.Context, r *plumbing.Repository, m exchange.MergeResul
 	return list, err
 }
 
-// conflictsOf returns the conflicts of transactions that a block has excluded, or that would be excluded
-// after it. deep asks for all cells, and for all three versions of each. Listed values are read from the
-// first of some blocks that has them, or else from that block.
+// conflictsOf returns the conflicts of transactions that the given block has excluded, or that would be
+// excluded if they ran after it. If deep is set, each conflict has all its cells, each with the base, our and
+// their version. Values that a cell keeps as alternatives are read from the first block in later that has
+// them, or else from the given block.
 func conflictsOf(
 	ctx context.Context, l *branch.Ledger, block object.Hash, list []exchange.Exclusion, deep bool, later ...*lazyRecords,
 ) ([]Conflict, error) {
@@ -150,16 +152,16 @@ func conflictsOf(
 	read := NewOperationReader(l)
 	open := make([]*conflictBuilder, len(list))
 	for i, x := range list {
-		d := &conflictBuilder{seen: map[string]*heldRow{}, held: map[string]*heldRow{}}
+		d := &conflictBuilder{authorRows: map[string]*trackedRow{}, branchRows: map[string]*trackedRow{}}
 		d.Exclusion, d.Block = x, block
 		if own, partial := exclusionIn(body, x.Transaction); own != nil {
 			d.Exclusion = exchange.ExclusionOf(x.Transaction.Batch, *own)
 			d.Block, d.found, d.Partial, d.Exclusion.Decided = block, own.Found, partial, x.Decided
 			d.compared, d.disputes = compares && isCompared(own.Reason), disputed[x.Transaction]
 			if editions.Of(edition).RetriesWaiting && own.Reason.Conflict() {
-				d.compared, d.waits = false, true // it waits: all that is in its way counts
+				d.compared, d.waits = false, true // the transaction waits, so report every cell that blocks it
 			}
-			d.isOwn = true
+			d.isExcludedByBlock = true
 		}
 		d.Height, d.Decided = b.Height, exchange.TimeOf(b.TimeMillis)
 		if err := d.load(ctx, read); err != nil {
@@ -173,11 +175,13 @@ func conflictsOf(
 		}
 	}
 	for _, within := range []bool{true, false} {
-		group := slices.DeleteFunc(slices.Clone(open), func(d *conflictBuilder) bool { return d.IsListed || d.isOwn != within })
+		group := slices.DeleteFunc(slices.Clone(open), func(d *conflictBuilder) bool { return d.IsListed || d.isExcludedByBlock != within })
 		if len(group) == 0 {
 			continue
 		}
-		s := &cellSearch{ledger: l, block: b, body: body, deep: deep, within: within, cellMerge: compares && editions.Of(edition).CellMerge}
+		s := &cellSearch{
+			ledger: l, block: b, body: body, deep: deep, excludedInBlock: within, cellMerge: compares && editions.Of(edition).CellMerge,
+		}
 		if err := s.addCells(ctx, group); err != nil {
 			return nil, err
 		}
@@ -185,9 +189,10 @@ func conflictsOf(
 	return conflictsIn(open), nil
 }
 
-// conflictsBeyond returns the conflicts of transactions that were excluded beyond the depth of a shallow
-// clone. They have the cells that list their values now, and no block.
-func conflictsBeyond(ctx context.Context, l *branch.Ledger, list []exchange.Exclusion, now *lazyRecords) ([]Conflict, error) {
+// conflictsBeyondBoundary returns the conflicts of transactions that were excluded before the history of a
+// shallow clone begins. The conflicts have no block. Their cells are the unresolved cells that keep the
+// transactions' values as alternatives, according to the conflict records in now.
+func conflictsBeyondBoundary(ctx context.Context, l *branch.Ledger, list []exchange.Exclusion, now *lazyRecords) ([]Conflict, error) {
 	read := NewOperationReader(l)
 	out := make([]*conflictBuilder, len(list))
 	var here []*conflictBuilder
@@ -218,14 +223,14 @@ type conflictBuilder struct {
 	ops   []table.Op
 	first map[string]int // number of the first operation on each row, by state key
 	found []byte         // hash of the conflicting content that the block states
-	// compared says that the block is a merge that has compared cells of both sides, instead of executing the
-	// transaction. disputes are the cells that it has left open.
-	compared bool
-	isOwn    bool // the block has excluded it; otherwise it would be excluded after it
-	waits    bool // by the cell merge rules, whose reason is final
-	disputes []branch.Dispute
-	held     map[string]*heldRow // rows of the branch before the transaction, by state key
-	seen     map[string]*heldRow // rows that the author saw before the transaction, by state key
+	// compared is true if the block is a merge that compared the cells of both sides instead of executing the
+	// transaction. disputes are the cells that the merge left open.
+	compared          bool
+	isExcludedByBlock bool // false if the transaction would only be excluded after the block
+	waits             bool // the cell merge rules make the transaction wait; their reason is final
+	disputes          []branch.Dispute
+	branchRows        map[string]*trackedRow // rows of the branch before the transaction, by state key
+	authorRows        map[string]*trackedRow // rows that the author saw before the transaction, by state key
 }
 
 // load reads and decodes the transaction.
@@ -257,18 +262,18 @@ func NewOperationReader(l *branch.Ledger) *OperationReader {
 	return &OperationReader{chunks: branch.ChunkReader{Chain: l.Chain}}
 }
 
-// Read returns the operations of a transaction, as executed and in words. There are none if the transaction
-// is malformed, which excludes it on every branch.
+// Read returns the operations of a transaction, both in executable form and decoded for display. A malformed
+// transaction, which every branch excludes, has no operations.
 func (r *OperationReader) Read(
 	ctx context.Context, batch branch.Batch, index uint64,
-) (ops []table.Op, words []exchange.Operation, err error) {
+) (ops []table.Op, decodedOps []exchange.Operation, err error) {
 	err = r.chunks.Transactions(ctx, batch, index, 1, func(_ uint64, tx *object.Transaction, chunk *object.Chunk) error {
 		if chunk != r.last {
 			r.last, r.dict = chunk, table.NewDict(chunk.Names)
 		}
 		if tx.Kind == object.TransactionCall {
 			if c, err := vm.ReadCall(tx, r.dict); err == nil {
-				words = []exchange.Operation{{Call: &table.Call{Contract: c.Contract, Function: c.Function, Args: c.Args, Steps: tx.CostLimit}}}
+				decodedOps = []exchange.Operation{{Call: &table.Call{Contract: c.Contract, Function: c.Function, Args: c.Args, Steps: tx.CostLimit}}}
 			}
 		}
 		if tx.Kind != object.TransactionOperations {
@@ -291,12 +296,12 @@ func (r *OperationReader) Read(
 		for _, arg := range op.Fields {
 			o.Fields = append(o.Fields, value.Field{Name: arg.Name, Enc: arg.Value})
 		}
-		words = append(words, o)
+		decodedOps = append(decodedOps, o)
 	}
-	return ops, words, nil
+	return ops, decodedOps, nil
 }
 
-// keyOf returns the key of an operation's row; none for a schema.
+// keyOf returns the key of an operation's row, or nil if the operation defines a schema.
 func keyOf(op *table.Op) ([]rowkey.Component, error) {
 	if op.Code == table.Define {
 		return nil, nil

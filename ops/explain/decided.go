@@ -16,9 +16,10 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// DecidedCells returns the cells that are open at the block from, and in which something is decided at the
-// block to. Each has the value that it shows there, and the values and transactions that were given up.
-// Waiting transactions for which isDone is true are left out.
+// DecidedCells compares two blocks, from and to. It returns the cells that have an unresolved conflict in the
+// first block and have lost one of their alternatives in the second. Each cell has the value shown in the
+// second block, and the values and transactions that were rejected. Transactions that a conflict was holding
+// back are omitted if isDone returns true for them.
 func DecidedCells(
 	ctx context.Context, l *branch.Ledger, from, to branch.Block, isDone func(exchange.TxID) bool,
 ) ([]exchange.OpenCell, error) {
@@ -64,8 +65,9 @@ func DecidedCells(
 	return DescribeSince(ctx, l, from, to, cells)
 }
 
-// decidedCell returns a cell with the value that row has in it, and with the options that have lost: of those
-// that are gone from the cell was, and of the one that it showed.
+// decidedCell returns a new record for the cell of the earlier record was, with its shown value taken from
+// row. gone lists the alternatives that the cell no longer has. The new record's Others are the alternatives
+// that lost, chosen from gone and the previously shown value.
 func decidedCell(was *OpenRecord, row []byte, gone []Option, isDone func(exchange.TxID) bool) *OpenRecord {
 	o := &OpenRecord{Row: was.Row, Field: was.Field}
 	o.setRow(row, cellmerge.Row{})
@@ -83,12 +85,12 @@ func decidedCell(was *OpenRecord, row []byte, gone []Option, isDone func(exchang
 		return x.Waits && isDone(x.Tx) || !x.Waits && (isShown(x) || x.Tx == (exchange.TxID{}) && x.Value == nil)
 	})
 	if o.Fields == nil {
-		o.Fields = was.Fields // for its name
+		o.Fields = was.Fields // needed to show the row's name
 	}
 	return o
 }
 
-// ReportChosenSide adds to the report of a merge with --ours or --theirs what the choice has given up.
+// ReportChosenSide adds the values that lost to the report of a merge with --ours or --theirs.
 //
 // Such a merge opens and decides its cells within one block, so no state records the values that lost. They
 // are found by merging once more, in memory and without a choice, and comparing the two results.
@@ -129,7 +131,7 @@ func (g MergeBlocks) mergeWithoutChoice(ctx context.Context, l *branch.Ledger, w
 	if err != nil {
 		return branch.Block{}, err
 	}
-	// Nobody sees the block, so any key will do for its seal.
+	// The block is never stored or published, so any key can seal it.
 	signer := branch.Signer{Identity: g.After.Producer, Private: key.FromSeed(g.After.ID)}
 	made, err := merge.Merge(ctx, l, w, plan, merge.Request{Branch: g.After.Branch, Now: g.After.TimeMillis, Signer: signer})
 	if errors.Is(err, merge.ErrNothing) || errors.Is(err, merge.ErrSchemaConflict) {

@@ -20,19 +20,23 @@ import (
 	"aergo/table/value"
 )
 
-// describer puts the records of a block into words.
+// describer converts the conflict records of a block to open cells for display, with current names and
+// writers.
 type describer struct {
 	ledger  *branch.Ledger
 	at      branch.Block
-	earlier branch.Block // that has shown the values without a transaction which stand against those of at
+	earlier branch.Block // the block that showed the alternatives for which no transaction is recorded
 	names   fieldNamer
 	read    *OperationReader
 	batches map[object.Hash]branch.Batch
-	// searches find the writers that no record names, by the block from which they look back.
+	// searches holds the history searches for the authors of values that no conflict record attributes, keyed
+	// by the block where each search starts.
 	searches map[object.Hash]*writerSearch
-	// placed has, for writers that a record names, the ones that a search finds: only those know their block.
-	placed map[*Writer]**Writer
-	nodes  *state.Cache
+	// blockLookups maps a Writer that was built from a conflict record to the result of a history search for
+	// the same Writer. Conflict records do not say in which block a value was written, so the block is copied
+	// from that result.
+	blockLookups map[*Writer]**Writer
+	nodes        *state.Cache
 }
 
 // describerCacheBytes is the size of the cache for the earlier states in which a describer looks up rows.
@@ -42,7 +46,7 @@ func newDescriber(ctx context.Context, l *branch.Ledger, at branch.Block) *descr
 	return &describer{
 		ledger: l, at: at, names: fieldNamer{query.NewSchemas(ctx, branch.NewOverlay(ctx, l.Runtime, l.State(at)))},
 		read: NewOperationReader(l), batches: map[object.Hash]branch.Batch{}, searches: map[object.Hash]*writerSearch{},
-		placed: map[*Writer]**Writer{}, nodes: state.NewCache(nil, describerCacheBytes),
+		blockLookups: map[*Writer]**Writer{}, nodes: state.NewCache(nil, describerCacheBytes),
 	}
 }
 
@@ -51,7 +55,8 @@ func Describe(ctx context.Context, l *branch.Ledger, at branch.Block, cells []*O
 	return DescribeSince(ctx, l, at, at, cells)
 }
 
-// DescribeSince is Describe for cells of a later block whose other values come from an earlier one.
+// DescribeSince is like Describe, but the cells' alternatives come from an earlier block than the block that
+// is described. The parameters earlier and at are these two blocks.
 func DescribeSince(ctx context.Context, l *branch.Ledger, earlier, at branch.Block, cells []*OpenRecord) ([]exchange.OpenCell, error) {
 	d := newDescriber(ctx, l, at)
 	d.earlier = earlier
@@ -93,7 +98,7 @@ func (d *describer) describeCell(ctx context.Context, o *OpenRecord, to *exchang
 	}
 
 	to.Field = d.names.fieldName(to.Table, o.Field)
-	d.setWords(ctx, o, to)
+	d.describeFormCell(ctx, o, to)
 	for _, v := range versionsOf(to) {
 		v.Fields = d.names.renameFields(to.Table, v.Fields)
 		v.Edited = d.names.renameFields(to.Table, v.Edited)
@@ -103,7 +108,7 @@ func (d *describer) describeCell(ctx context.Context, o *OpenRecord, to *exchang
 	return nil
 }
 
-// splitStateKey returns the table and the key that a state key stands for.
+// splitStateKey splits a state key into the table name and the row's key.
 func splitStateKey(row string) (string, []rowkey.Component) {
 	x := exchange.ExclusionOf(object.Hash{}, object.Exclusion{Key: []byte(row)})
 	return x.Table, x.Key
@@ -125,7 +130,7 @@ func (d *describer) describeClaim(ctx context.Context, o *OpenRecord, x Option) 
 	return c, ignoreMissing(err)
 }
 
-// setShown sets the version that a cell shows. It may lack its writer until finish.
+// setShown stores the version that a cell shows in *to. Its writer may be nil until resolveWriters is called.
 func (d *describer) setShown(ctx context.Context, o *OpenRecord, to *Version) (err error) {
 	*to = versionOf(o.Field, o.Shown.Value)
 	if to.By, err = d.findWriter(ctx, o.Shown.Tx); err == nil && o.Shown.Tx == (exchange.TxID{}) {
@@ -141,7 +146,7 @@ func versionOf(field string, enc []byte) Version {
 	return Version{Known: true, Exists: enc != nil, Value: enc}
 }
 
-// findWriter returns the author of a transaction, nil if that is not here.
+// findWriter returns the author of tx, or nil if tx is zero or its batch is missing.
 func (d *describer) findWriter(ctx context.Context, tx exchange.TxID) (*Writer, error) {
 	if tx == (exchange.TxID{}) {
 		return nil, nil
@@ -172,7 +177,7 @@ func (d *describer) resolveWriters(ctx context.Context) error {
 			return err
 		}
 	}
-	for w, found := range d.placed {
+	for w, found := range d.blockLookups {
 		if *found != nil {
 			w.Block = (*found).Block
 		}
@@ -180,7 +185,7 @@ func (d *describer) resolveWriters(ctx context.Context) error {
 	return nil
 }
 
-// ignoreMissing returns nil for an error that says that an object was never sent here.
+// ignoreMissing returns nil if err means that an object was never fetched, and err otherwise.
 func ignoreMissing(err error) error {
 	if errors.Is(err, store.ErrNotFound) || plumbing.IsLacking(err) {
 		return nil
@@ -194,7 +199,7 @@ type lazyRecords struct {
 	records *Records
 }
 
-// cellsListing returns the cells that list values of a transaction.
+// cellsListing returns the unresolved cells that keep a value of tx as an alternative.
 func (r *lazyRecords) cellsListing(ctx context.Context, l *branch.Ledger, tx exchange.TxID) ([]*OpenRecord, error) {
 	if r.records == nil {
 		r.records = &Records{}
@@ -211,7 +216,8 @@ func (r *lazyRecords) cellsListing(ctx context.Context, l *branch.Ledger, tx exc
 	return r.records.Listing(tx), nil
 }
 
-// addListedCells adds the cells to the conflicts whose values the block lists.
+// addListedCells sets the cells of each conflict whose transaction has values listed in the block's open
+// cells.
 func (r *lazyRecords) addListedCells(ctx context.Context, l *branch.Ledger, open []*conflictBuilder) error {
 	d := newDescriber(ctx, l, r.block)
 	for _, c := range open {
@@ -229,8 +235,8 @@ func (r *lazyRecords) addListedCells(ctx context.Context, l *branch.Ledger, open
 	return d.resolveWriters(ctx)
 }
 
-// addListedCells gives a conflict the cells that list values of its transaction. Their fields keep the names
-// of rows.
+// addListedCells sets the cells of c from the open cells that list values of its transaction. Fields keep
+// their stored names.
 func (d *describer) addListedCells(ctx context.Context, c *conflictBuilder, cells []*OpenRecord) error {
 	c.IsListed, c.Cells = true, make([]Cell, len(cells))
 	for i, o := range cells {
@@ -252,7 +258,7 @@ func (d *describer) addListedCells(ctx context.Context, c *conflictBuilder, cell
 		if to.Ours.By != nil {
 			found := new(*Writer)
 			d.queueWriterSearch(d.at, o, found)
-			d.placed[to.Ours.By] = found
+			d.blockLookups[to.Ours.By] = found
 		}
 		if err := ignoreMissing(d.setBase(ctx, o, c.batch, &to.Base)); err != nil {
 			return err
@@ -261,8 +267,8 @@ func (d *describer) addListedCells(ctx context.Context, c *conflictBuilder, cell
 	return nil
 }
 
-// setBase sets a cell's value in the newest block that two authors have both seen: that of the shown value,
-// and that of the batch theirs.
+// setBase stores in *to the cell's value at the merge base of two blocks: the block seen by the author of the
+// shown value, and the block seen by the author of the competing batch, theirs.
 func (d *describer) setBase(ctx context.Context, o *OpenRecord, theirs branch.Batch, to *Version) error {
 	common, err := d.ledger.Block(ctx, theirs.Mark.Block)
 	if err != nil {

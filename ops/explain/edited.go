@@ -11,8 +11,9 @@ import (
 	"aergo/table/value"
 )
 
-// If one side deletes a row and the other edits it, the open cell is whether the row exists. To decide that,
-// people need to see the edit. The records do not have it, so this file finds it in the history.
+// If one side deletes a row and the other edits it, the open cell is the row's existence. To decide such a
+// conflict, users need to see the edit. The conflict records do not include it, so this file finds it in the
+// history.
 
 // versionsOf returns the shown version of a cell, followed by the others.
 func versionsOf(c *exchange.OpenCell) []*Version {
@@ -51,7 +52,8 @@ func (d *describer) setEdited(ctx context.Context, o *OpenRecord, c *exchange.Op
 	return nil
 }
 
-// rowSeenBy returns a row as it was in the block on which a writer has built, or nil if that is not known.
+// rowSeenBy returns a row as of the block that the writer's batch names as seen by its author, or nil if the
+// writer is unknown.
 func (d *describer) rowSeenBy(ctx context.Context, w *Writer, row string) ([]byte, error) {
 	if w == nil {
 		return nil, nil
@@ -65,7 +67,8 @@ func (d *describer) rowSeenBy(ctx context.Context, w *Writer, row string) ([]byt
 	return fields, err
 }
 
-// changedFields returns the fields of now that differ from those of before, and the removed ones as absent.
+// changedFields returns the fields of now that differ from before. A removed field is returned with the
+// absent value.
 func changedFields(before, now []value.Field) (out []value.Field) {
 	for _, f := range query.FieldDifferences(before, now) {
 		if f.New == nil {
@@ -76,8 +79,8 @@ func changedFields(before, now []value.Field) (out []value.Field) {
 	return out
 }
 
-// fieldsWrittenBy returns the fields of a row's version that its writer's transaction names. That is only the
-// newest edit, but a shallow clone has it even without the state that the deletion was made on.
+// fieldsWrittenBy returns the fields of the row version v that its writer's transaction names. This covers
+// only the newest edit, but works in a shallow clone that lacks the state in which the row was deleted.
 func (d *describer) fieldsWrittenBy(ctx context.Context, v *Version, row string) ([]value.Field, error) {
 	if v.By == nil {
 		return nil, nil

@@ -47,9 +47,9 @@ func Excluded(ctx context.Context, r *plumbing.Repository, rev string, fn func(e
 	return report(inherited)
 }
 
-// inheritedDisputes returns the transactions in dispute at a block that no block of the chain has excluded: a
-// merge brought the dispute from its source. Each exclusion names the merge. It takes the transactions out of
-// left.
+// inheritedDisputes returns exclusions for the transactions in the set left, and removes them from the set.
+// These transactions have unresolved conflicts at b although no block of b's chain has excluded them, because
+// a merge brought the conflicts from its source. Each exclusion names that merge.
 func inheritedDisputes(ctx context.Context, l *branch.Ledger, b branch.Block, left map[exchange.TxID]bool) ([]exchange.Exclusion, error) {
 	var out []exchange.Exclusion
 	for len(left) > 0 && !b.Parent.IsZero() {
@@ -113,7 +113,7 @@ func LeftOutAt(
 	return all, disputed, err
 }
 
-// ignoreLacking returns nil for an error that says that an object is not in a partial clone.
+// ignoreLacking returns nil if err means that a partial clone lacks an object, and err otherwise.
 func ignoreLacking(err error) error {
 	if plumbing.IsLacking(err) {
 		return nil
@@ -121,8 +121,8 @@ func ignoreLacking(err error) error {
 	return err
 }
 
-// MarkPartial marks the transactions that another repository has excluded in part. Its answer does not say
-// so, but its block does.
+// MarkPartial sets Partial on the exclusions in a remote's merge result. The result does not carry the flag,
+// so it is read from the merge's block.
 func MarkPartial(ctx context.Context, r *plumbing.Repository, m *exchange.MergeResult) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -137,15 +137,15 @@ func MarkPartial(ctx context.Context, r *plumbing.Repository, m *exchange.MergeR
 	}
 }
 
-// Overruled is ExclusionsOf without the transactions that have been decided since.
+// Overruled is like ExclusionsOf, but omits the transactions whose conflicts have since been resolved.
 func Overruled(ctx context.Context, l *branch.Ledger, at branch.Block, entries []branch.BatchVerdicts) ([]exchange.Exclusion, error) {
 	list, err := ExclusionsOf(ctx, l, at, entries)
 	return slices.DeleteFunc(list, func(x exchange.Exclusion) bool { return x.Decided }), err
 }
 
-// findExclusions calls fn for each block that has excluded some of the open transactions, the latest block
-// first, with the exclusions in the block's order. It takes them out of open. Those that were excluded beyond
-// the depth of a shallow clone come last, and name no block.
+// findExclusions calls fn for each block that has excluded transactions in open, the latest block first, with
+// the exclusions in block order. It removes these transactions from open. Transactions excluded before the
+// boundary of a shallow clone come last, and name no block.
 func findExclusions(
 	ctx context.Context, l *branch.Ledger, b branch.Block, open map[exchange.TxID]bool, fn func([]exchange.Exclusion) error,
 ) error {
@@ -172,8 +172,9 @@ func findExclusions(
 	return nil
 }
 
-// takeFromRecords describes the open transactions by the records of head, because the body of the block
-// missing, and of all before it, is not here. It takes them out of open.
+// takeFromRecords returns exclusions for the transactions in the set open, and clears the set. It builds them
+// from the conflict records of head. The parameter missing is a block whose body the clone lacks, along with
+// the bodies of its ancestors.
 func takeFromRecords(
 	ctx context.Context, l *branch.Ledger, head, missing branch.Block, open map[exchange.TxID]bool,
 ) ([]exchange.Exclusion, error) {
@@ -206,7 +207,8 @@ func takeFromRecords(
 	return list, nil
 }
 
-// takeExclusions returns the open transactions that a block has excluded, and takes them out of open.
+// takeExclusions returns b's exclusions of the transactions in open, and removes these transactions from
+// open.
 func takeExclusions(ctx context.Context, l *branch.Ledger, b branch.Block, open map[exchange.TxID]bool) ([]exchange.Exclusion, error) {
 	body, err := l.Body(ctx, b)
 	if err != nil {
@@ -231,8 +233,8 @@ func takeExclusions(ctx context.Context, l *branch.Ledger, b branch.Block, open 
 	return list, nil
 }
 
-// describeExclusion describes an exclusion of a block in words. The row and field of an inherited exclusion
-// come from the block that decided first, if that is here.
+// describeExclusion decodes an exclusion of block b. The row and field of an inherited exclusion come from
+// the block that first excluded the transaction, if the clone has that block.
 func describeExclusion(
 	ctx context.Context, l *branch.Ledger, b branch.Block, id exchange.TxID, x object.Exclusion,
 ) (exchange.Exclusion, error) {
@@ -258,7 +260,7 @@ func describeExclusion(
 	return e, nil
 }
 
-// bodyOf returns the body of a block; an empty one with an error.
+// bodyOf returns the body of a block. On error it returns an empty body, not nil.
 func bodyOf(ctx context.Context, l *branch.Ledger, id object.Hash) (*object.Body, error) {
 	b, err := l.Block(ctx, id)
 	if err != nil {
@@ -271,8 +273,8 @@ func bodyOf(ctx context.Context, l *branch.Ledger, id object.Hash) (*object.Body
 	return body, nil
 }
 
-// exclusionIn returns why a body excludes a transaction, and whether it excludes only a part; nil if it does
-// not.
+// exclusionIn returns the body's exclusion of a transaction, or nil if there is none, and whether the
+// exclusion is partial.
 func exclusionIn(body *object.Body, id exchange.TxID) (reason *object.Exclusion, partial bool) {
 	for i := range body.Entries {
 		e := &body.Entries[i]
@@ -291,8 +293,8 @@ func isPartial(e *object.Entry, index uint64) bool {
 	return verdict == object.VerdictPartial
 }
 
-// ExclusionsOf returns the reasons why the transactions of account entries are excluded, the oldest decision
-// first.
+// ExclusionsOf returns the exclusions of the transactions in the given entries of a verdict tree, the oldest
+// decision first.
 func ExclusionsOf(ctx context.Context, l *branch.Ledger, at branch.Block, entries []branch.BatchVerdicts) ([]exchange.Exclusion, error) {
 	open := map[exchange.TxID]bool{}
 	for i := range entries {
@@ -316,8 +318,8 @@ func ExclusionsOf(ctx context.Context, l *branch.Ledger, at branch.Block, entrie
 	return list, err
 }
 
-// OldestFirst returns the exclusions of open transactions at a block, the oldest decision first, and then the
-// disputes that merges have brought.
+// OldestFirst returns the exclusions, as of a block, of the transactions in the set open, the oldest
+// exclusion first. They are followed by the conflicts that merges have brought from their sources.
 func OldestFirst(ctx context.Context, l *branch.Ledger, at branch.Block, open map[exchange.TxID]bool) ([]exchange.Exclusion, error) {
 	var lists [][]exchange.Exclusion
 	err := findExclusions(ctx, l, at, open, func(list []exchange.Exclusion) error {

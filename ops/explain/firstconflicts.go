@@ -13,16 +13,17 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// firstConflicts sums up the open cells after a merge of two branches that had no conflicts, if nothing waits
-// and no schema is in conflict. Every cell is then the merge's own, so there is nothing to compare, and one
-// pass over the records finds all that the report needs without keeping them.
+// firstConflicts summarizes the open cells after a merge of two branches that had no conflicts before,
+// provided that no transaction waits and no schema is in conflict. The merge has then opened every cell
+// itself, so there is nothing to compare, and one streaming pass over the records is enough for the report.
 type firstConflicts struct {
 	listed  map[exchange.TxID]bool
 	count   uint64
 	leading []*OpenRecord // the first cells in the order of rows and fields, without their values
 }
 
-// findFirstConflicts returns nil if the merge is of another kind.
+// findFirstConflicts summarizes the merge's open cells. It returns nil if the merge does not meet the
+// conditions of firstConflicts.
 func (g MergeBlocks) findFirstConflicts(ctx context.Context, l *branch.Ledger) (*firstConflicts, error) {
 	for i, b := range [...]branch.Block{g.Before, g.Source, g.After} {
 		tree := l.State(b)

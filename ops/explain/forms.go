@@ -9,8 +9,10 @@ import (
 	"aergo/table/value"
 )
 
-// setWords describes the sides of a cell in the form of a working file, and says where the cell is there.
-func (d *describer) setWords(ctx context.Context, o *OpenRecord, c *exchange.OpenCell) {
+// describeFormCell handles a conflict about the formatting or other non-table parts of a tracked file (see
+// package form). It adds readable descriptions to the cell's versions, and the location of the conflict in
+// the file. It ignores cells outside the table of tracked files.
+func (d *describer) describeFormCell(ctx context.Context, o *OpenRecord, c *exchange.OpenCell) {
 	if c.Table != query.TrackedFilesTable {
 		return
 	}

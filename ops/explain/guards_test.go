@@ -40,7 +40,7 @@ func ledgerOf(t *testing.T, r *plumbing.Repository) *branch.Ledger {
 	return l
 }
 
-// commit commits a transaction for each line. There may be none.
+// commit applies one transaction per line and commits them. Without lines it makes an empty commit.
 func commit(t *testing.T, r *plumbing.Repository, lines ...string) edit.CommitResult {
 	t.Helper()
 	if len(lines) > 0 {
@@ -52,7 +52,7 @@ func commit(t *testing.T, r *plumbing.Repository, lines ...string) edit.CommitRe
 	return c
 }
 
-// hasError reports whether err is want, and contains words unless it is nil.
+// hasError reports whether err matches want and, if it is not nil, has a message that contains words.
 func hasError(err, want error, words string) bool {
 	return errors.Is(err, want) && (err == nil || strings.Contains(err.Error(), words))
 }
@@ -122,7 +122,8 @@ func TestStatusNamesAMissingHead(t *testing.T) {
 	}
 }
 
-// The function looks up the row that it changes, so its call declares only the table.
+// The function pay first looks up which row to change, so a call of it can declare only the table. Its writes
+// must still be attributed to the right row.
 func TestWritesOfACallThatCannotTellItsRows(t *testing.T) {
 	r := newRepository(t)
 	_, err := contracts.Of(r).SetContract(t.Context(), "payroll", []byte(`

@@ -19,18 +19,20 @@ import (
 // maxMergedCells bounds the open cells that the report of a merge describes.
 const maxMergedCells = 10
 
-// UndecidedCounts counts the transactions of a merge that are left waiting, or whose value is not shown.
+// UndecidedCounts counts the transactions that have unresolved conflicts after a merge: either they are held
+// back as a whole, or the branch shows another value than theirs.
 type UndecidedCounts struct {
-	Fresh     uint64 // by this merge
-	Inherited uint64 // as on the source
-	Before    uint64 // as on the target before, although the source has applied them
+	Fresh     uint64 // left undecided by this merge
+	Inherited uint64 // already undecided on the source
+	Before    uint64 // already undecided on the target, although the source has applied them
 }
 
-// MergeBlocks names the blocks of a merge from edition 2 on. After may be Before or Source.
+// MergeBlocks holds the blocks of a merge in edition 2 or later: the target's head before and after the
+// merge, and the source. After may equal Before or Source.
 type MergeBlocks struct{ Before, Source, After branch.Block }
 
-// Report adds to the report of a merge what is open because of it, and what it has taken back. It reads no
-// open cells but those that the merge has changed, and those of the exclusions in m.
+// Report adds to m the cells that the merge leaves open and the transactions that it has taken back. It reads
+// only the open cells that the merge has changed or that the exclusions in m name.
 func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) (UndecidedCounts, error) {
 	first, err := g.findFirstConflicts(ctx, l)
 	if err != nil {
@@ -42,7 +44,7 @@ func (g MergeBlocks) Report(ctx context.Context, l *branch.Ledger, m *exchange.M
 	return g.compareRecords(ctx, l, m)
 }
 
-// compareRecords is Report for any merge: it compares the records of the three blocks.
+// compareRecords is the general case of Report: it compares the conflict records of the three blocks.
 func (g MergeBlocks) compareRecords(ctx context.Context, l *branch.Ledger, m *exchange.MergeResult) (UndecidedCounts, error) {
 	var u UndecidedCounts
 	rows, err := conflicts.Differing(ctx, l.State(g.Before), l.State(g.After))
@@ -113,7 +115,8 @@ func (g MergeBlocks) compareRecords(ctx context.Context, l *branch.Ledger, m *ex
 	return u, g.reportGivenUp(ctx, l, changed, m)
 }
 
-// markDecided marks the exclusions of m whose transactions are not open, and removes such overruled ones.
+// markDecided sets Decided on the exclusions of m whose transactions are not open, and removes such
+// transactions from m.Overruled.
 func markDecided(m *exchange.MergeResult, isOpen func(exchange.TxID) bool) {
 	isDecided := func(x exchange.Exclusion) bool { return x.Table != "" && !isOpen(x.Transaction) }
 	m.Overruled = slices.DeleteFunc(m.Overruled, isDecided)
@@ -146,15 +149,15 @@ func rowsOf(list []exchange.Exclusion) (rows []string) {
 		if len(x.Key) > 0 {
 			row, err = rowkey.Row(x.Table, x.Key...)
 		}
-		if err == nil { // otherwise it names no table
+		if err == nil { // an error means that the exclusion names no table
 			rows = append(rows, string(row))
 		}
 	}
 	return rows
 }
 
-// reportGivenUp adds the transactions that the target had, and that somebody has given up. changed are
-// the transactions whose statuses the merge has changed.
+// reportGivenUp adds to m the transactions that the target had and that a user has rejected in resolving a
+// conflict. changed lists the transactions whose statuses the merge has changed.
 func (g MergeBlocks) reportGivenUp(ctx context.Context, l *branch.Ledger, changed []cellmerge.Tx, m *exchange.MergeResult) error {
 	d, onTarget := newDescriber(ctx, l, g.After), verdictsAt(l, g.Before)
 	reverts := repeatedRevertFinder{MergeBlocks: g, chunks: branch.ChunkReader{Chain: l.Chain}}
@@ -194,7 +197,7 @@ func (g MergeBlocks) reportGivenUp(ctx context.Context, l *branch.Ledger, change
 	return nil
 }
 
-// verdictReader reads the account of a block, each batch once.
+// verdictReader reads the verdict tree of a block, and caches the verdicts by batch.
 type verdictReader struct {
 	ledger  *branch.Ledger
 	block   branch.Block
@@ -205,13 +208,13 @@ func verdictsAt(l *branch.Ledger, b branch.Block) verdictReader {
 	return verdictReader{l, b, map[object.Hash][]object.Run{}}
 }
 
-// has reports whether the account has a transaction.
+// has reports whether the verdict tree has a verdict for tx.
 func (v verdictReader) has(ctx context.Context, tx exchange.TxID) (bool, error) {
 	runs, known := v.byBatch[tx.Batch]
 	if !known && tx != (exchange.TxID{}) {
 		batch, err := v.ledger.Batch(ctx, tx.Batch)
 		if err != nil {
-			return true, ignoreMissing(err) // it is older than a shallow clone, and so than both sides
+			return true, ignoreMissing(err) // the batch predates the shallow clone, so both sides have it
 		}
 		if runs, err = v.ledger.Verdicts(v.block).Runs(ctx, batch.Mark.Height, batch.ID); err != nil {
 			return false, err
@@ -222,8 +225,8 @@ func (v verdictReader) has(ctx context.Context, tx exchange.TxID) (bool, error) 
 	return has, nil
 }
 
-// ReportPush adds to the answer of a push what is open there, if the block of the answer is here. The push is
-// done already, so an error leaves the answer as it is.
+// ReportPush adds the remote's open cells to m, the result of a push, if the result's block is available
+// locally. The push has already succeeded, so errors are ignored.
 func ReportPush(ctx context.Context, r *plumbing.Repository, head object.Hash, hasFollowed bool, m *exchange.MergeResult) {
 	l, err := r.Ledger(ctx)
 	if err != nil || !editions.Of(l.Edition).CellMerge {

@@ -12,13 +12,13 @@ import (
 	"aergo/table/value"
 )
 
-// Transactions and blocks use the name that a column or table had at first. People use its present name.
+// Transactions and blocks refer to a column or table by its original name. Users know it by its current name.
 
 // fieldNamer gives fields the names that their columns have at a revision.
 type fieldNamer struct{ schemas *query.Schemas }
 
-// fieldNamerAt returns the names at a revision. The empty revision includes pending transactions. Where the
-// state is not here, as in a shallow clone, the names are those of the rows.
+// fieldNamerAt returns a fieldNamer for a revision. The empty revision includes pending transactions. If the
+// state is unavailable, as in a shallow clone, the namer leaves the stored names unchanged.
 func fieldNamerAt(ctx context.Context, r *plumbing.Repository, rev string) fieldNamer {
 	schemas, err := query.SchemasAt(ctx, r, rev)
 	if err != nil {
@@ -70,7 +70,7 @@ func (n fieldNamer) renameConflict(c *Conflict) {
 		x := &c.Cells[i]
 		x.Table = n.tableName(x.Table)
 		if len(x.Key) == 0 {
-			continue // it is a column
+			continue // the cell belongs to a schema, not to a row
 		}
 		x.Field = n.fieldName(x.Table, x.Field)
 		for _, v := range []*Version{&x.Base, &x.Ours, &x.Theirs} {

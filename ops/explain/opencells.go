@@ -16,15 +16,16 @@ type OpenCellsRequest struct {
 	Table string // empty for all tables
 }
 
-// pageRows is the number of rows that OpenCells reads and describes at once.
+// pageRows is the number of rows that OpenCells reads and describes at a time.
 const pageRows = 512
 
-// OpenCells calls fn for every open cell at a revision, ordered by row and field. Schemas come first. A
-// transaction that waits without a row in its way, or that edition 0 has excluded, comes as a cell of its own
-// without a table.
+// OpenCells calls fn for every cell with an unresolved conflict at a revision, ordered by row and field, with
+// schemas first. A transaction that is held back but not by any row, or that was excluded under edition 0, is
+// reported as a cell without a table.
 //
-// It holds only the keys of all rows in memory, and the values of one page of them. It needs only the state
-// at the revision, so in a shallow clone at most an author or a value of edition 1 is missing.
+// It keeps in memory the keys of all rows with conflicts, but the values of only one page. It needs only the
+// state at the revision. In a shallow clone, the result can therefore lack only authors, and the values of
+// conflicts from edition 1.
 func OpenCells(ctx context.Context, r *plumbing.Repository, req OpenCellsRequest, fn func(exchange.OpenCell) error) error {
 	head, err := r.Resolve(ctx, plumbing.RevisionOrHead(req.At))
 	if err != nil {

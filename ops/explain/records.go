@@ -18,10 +18,10 @@ import (
 	"aergo/table/value"
 )
 
-// OpenRecord is what a state records about an undecided cell.
+// OpenRecord is a state's record of an undecided cell.
 type OpenRecord struct {
-	Row   string // state key; empty for transactions that wait though no row is in their way
-	Field string // as rows have it; empty for whether the row is there
+	Row   string // state key; empty for waiting transactions that no row blocks
+	Field string // stored name of the field; empty for the row's existence
 	// Fields is the encoded row as the branch shows it, or would if it were not hidden; nil if there is none.
 	Fields   []byte
 	IsHidden bool
@@ -33,13 +33,14 @@ type OpenRecord struct {
 
 // Option is a value of an open cell, or a transaction that waits because of the cell.
 type Option struct {
-	Tx exchange.TxID // zero if the record does not name it
-	// Value is encoded, and nil if it is absent. That of a row as a whole is the encoded row.
+	Tx exchange.TxID // zero if the record names no transaction
+	// Value is the encoded value, or nil if the value is absent. For a row as a whole it is the encoded row.
 	Value []byte
 	Waits bool
-	// IsEarlier says that edition 1 has recorded it.
+	// IsEarlier is true if the option comes from a dispute of edition 1.
 	IsEarlier bool
-	// IsUnknown says that the value is in a block that a shallow clone lacks. Only listings accept that.
+	// IsUnknown says that the value is in a block that a shallow clone lacks. It is set only when conflicts
+	// are listed; other readers fail instead.
 	IsUnknown bool
 }
 
@@ -54,7 +55,7 @@ func (o *OpenRecord) Same(a, b Option) bool {
 	return value.Equal(a.Value, b.Value)
 }
 
-// reason returns the reason that an exclusion because of the cell most likely states.
+// reason guesses the [object.Reason] that a block gives for excluding a transaction because of this cell.
 func (o *OpenRecord) reason() object.Reason {
 	switch {
 	case o.Row == "":
@@ -76,7 +77,7 @@ func (o *OpenRecord) Compare(other *OpenRecord) int {
 	return cmp.Or(cmp.Compare(o.Row, other.Row), cmp.Compare(o.Field, other.Field))
 }
 
-// Records are open cells and waiting transactions of a block: all, or those of some rows.
+// Records holds the open cells and waiting transactions of a block, for all rows or a subset.
 type Records struct {
 	Cells     []*OpenRecord                     // in the order of rows and fields
 	Standings map[cellmerge.Tx]conflicts.Status // complete only in the result of RecordsAt
@@ -84,15 +85,16 @@ type Records struct {
 	byTx      map[exchange.TxID][]*OpenRecord
 }
 
-// Cell returns what is open in a cell, nil if nothing is.
+// Cell returns the record of a cell, or nil if the cell is not open.
 func (r *Records) Cell(row, field string) *OpenRecord {
 	return r.byCell[conflictsv1.Cell{Key: row, Field: field}]
 }
 
-// Against returns the cells that do not show a transaction's value, or are in its way.
+// Against returns the unresolved cells that hold tx back, or that show a different value than tx wrote.
 func (r *Records) Against(tx exchange.TxID) []*OpenRecord { return r.byTx[tx] }
 
-// Listing returns the cells that list a value of a transaction under the cell merge rules.
+// Listing returns the cells in which a cell-by-cell merge has kept a value of tx as an alternative. It omits
+// cells that hold tx back as a whole, and conflicts from edition 1.
 func (r *Records) Listing(tx exchange.TxID) []*OpenRecord {
 	return slices.DeleteFunc(slices.Clone(r.byTx[tx]), func(o *OpenRecord) bool {
 		x, _ := o.Of(tx)
@@ -108,7 +110,7 @@ func (o *OpenRecord) Of(tx exchange.TxID) (Option, bool) {
 	return Option{}, false
 }
 
-// RecordsAt reads all records of a block, by whichever edition they were made.
+// RecordsAt reads all conflict records of a block, regardless of the edition under which they were made.
 func RecordsAt(ctx context.Context, l *branch.Ledger, b branch.Block) (*Records, error) {
 	reader, err := newRecordReader(ctx, l, b, false)
 	if err != nil {
@@ -127,8 +129,8 @@ func RecordsOf(ctx context.Context, l *branch.Ledger, b branch.Block, rows ...st
 	return readRecordsOf(ctx, l, b, rows, false)
 }
 
-// readRecordsOf is RecordsOf. With skipsShown it does not read the rows of tables for the sake of their open
-// fields, which then lack Fields and their shown value.
+// readRecordsOf implements RecordsOf. If skipsShown is set, it does not read table rows for open fields,
+// whose records then lack Fields and the shown value.
 func readRecordsOf(ctx context.Context, l *branch.Ledger, b branch.Block, rows []string, skipsShown bool) (*Records, error) {
 	isIndexed, err := conflicts.IsIndexed(ctx, l.State(b))
 	if err != nil {
@@ -167,24 +169,25 @@ func blockingRows(ctx context.Context, l *branch.Ledger, txs []cellmerge.Tx, blo
 
 // recordReader reads the records of a block, row by row.
 type recordReader struct {
-	ledger     *branch.Ledger
-	block      branch.Block
-	tree       state.Tree
-	operations *OperationReader
-	statuses   map[cellmerge.Tx]conflicts.Status
-	waiting    map[string][]cellmerge.Tx        // by the row in their way, ascending
-	earlier    map[string][]conflictsv1.Dispute // by row
-	excluded   map[exchange.TxID]bool           // nil unless there are earlier disputes
-	// allowsUnknown makes a value that is not here an Option with IsUnknown, instead of an error.
+	ledger           *branch.Ledger
+	block            branch.Block
+	tree             state.Tree
+	operations       *OperationReader
+	statuses         map[cellmerge.Tx]conflicts.Status
+	waiting          map[string][]cellmerge.Tx        // keyed by the blocking row; each list is sorted
+	edition1Disputes map[string][]conflictsv1.Dispute // keyed by row
+	excluded         map[exchange.TxID]bool           // nil unless there are disputes of edition 1
+	// allowsUnknown makes the reader return a missing value as an Option with IsUnknown, instead of an error.
 	allowsUnknown bool
 	skipsShown    bool // see readRecordsOf
 }
 
-// newRecordReader reads all statuses, unless isLazy is set: the caller then uses loadWaiting.
+// newRecordReader returns a reader for block b. It loads the statuses of all transactions, unless isLazy is
+// set: the caller must then call loadWaiting.
 func newRecordReader(ctx context.Context, l *branch.Ledger, b branch.Block, isLazy bool) (*recordReader, error) {
 	r := &recordReader{
 		ledger: l, block: b, tree: conflicts.Cached(l.State(b)), operations: NewOperationReader(l),
-		waiting: map[string][]cellmerge.Tx{}, earlier: map[string][]conflictsv1.Dispute{},
+		waiting: map[string][]cellmerge.Tx{}, edition1Disputes: map[string][]conflictsv1.Dispute{},
 	}
 	var err error
 	if isLazy {
@@ -203,7 +206,7 @@ func newRecordReader(ctx context.Context, l *branch.Ledger, b branch.Block, isLa
 		return r, err
 	}
 	for _, d := range disputes {
-		r.earlier[string(d.Key)] = append(r.earlier[string(d.Key)], d)
+		r.edition1Disputes[string(d.Key)] = append(r.edition1Disputes[string(d.Key)], d)
 	}
 	r.excluded, err = ExcludedAt(ctx, l, b)
 	return r, err
@@ -219,8 +222,8 @@ func (r *recordReader) loadWaiting(ctx context.Context, row string) error {
 	return err
 }
 
-// newListReader returns a reader that tolerates what a shallow clone lacks, and all rows that it has records
-// of, ascending.
+// newListReader returns a reader that tolerates the objects missing from a shallow clone, and the sorted keys
+// of all rows that have records.
 func newListReader(ctx context.Context, l *branch.Ledger, b branch.Block) (*recordReader, []string, error) {
 	r, err := newRecordReader(ctx, l, b, false)
 	if err != nil {
@@ -234,13 +237,13 @@ func newListReader(ctx context.Context, l *branch.Ledger, b branch.Block) (*reco
 // withBlockingRows returns rows together with the rows that keep a transaction waiting or have a dispute of
 // edition 1, ascending and without duplicates.
 func (r *recordReader) withBlockingRows(rows []string) []string {
-	all := slices.Concat(rows, slices.Collect(maps.Keys(r.waiting)), slices.Collect(maps.Keys(r.earlier)))
+	all := slices.Concat(rows, slices.Collect(maps.Keys(r.waiting)), slices.Collect(maps.Keys(r.edition1Disputes)))
 	slices.Sort(all)
 	return slices.Compact(all)
 }
 
-// read returns the records of some distinct rows. The empty row stands for the transactions that wait though
-// no row is in their way.
+// read returns the records of the given rows, which must be distinct. The empty key selects the waiting
+// transactions that no row blocks.
 func (r *recordReader) read(ctx context.Context, rows []string) (*Records, error) {
 	out := &Records{Standings: r.statuses, byCell: map[conflictsv1.Cell]*OpenRecord{}, byTx: map[exchange.TxID][]*OpenRecord{}}
 	recorded, err := conflicts.RecordedRows(ctx, r.tree, rows)
@@ -253,7 +256,7 @@ func (r *recordReader) read(ctx context.Context, rows []string) (*Records, error
 			o := out.cell(row, r.statuses[tx].Field)
 			o.Others = append(o.Others, Option{Tx: exchange.TxID(tx), Waits: true})
 		}
-		if err := r.addEarlier(ctx, out, r.earlier[row]); err != nil {
+		if err := r.addEdition1Disputes(ctx, out, r.edition1Disputes[row]); err != nil {
 			return nil, err
 		}
 	}
@@ -297,7 +300,7 @@ func (r *Records) cell(row, field string) *OpenRecord {
 	return r.byCell[at]
 }
 
-// readCellRows reads the rows of some cells, which ascend, in one pass.
+// readCellRows reads the rows of the given cells in one pass. The cells must be sorted by row.
 func readCellRows(ctx context.Context, l *branch.Ledger, b branch.Block, cells []*OpenRecord) (map[string][]byte, error) {
 	var keys [][]byte
 	for i, o := range cells {
@@ -313,7 +316,8 @@ func readCellRows(ctx context.Context, l *branch.Ledger, b branch.Block, cells [
 	return rows, err
 }
 
-// setRow completes a cell by its row: as the table has it, and as it is recorded.
+// setRow fills in the cell's row and values from shown, the row in the table, and from recorded, the row's
+// conflict record.
 func (o *OpenRecord) setRow(shown []byte, recorded cellmerge.Row) {
 	if o.Row == "" {
 		return
@@ -331,7 +335,7 @@ func (o *OpenRecord) setRow(shown []byte, recorded cellmerge.Row) {
 	}
 }
 
-// cellOf returns a field of an encoded row, or the row.
+// cellOf returns a field of an encoded row, or the whole row if field is cellmerge.Existence.
 func cellOf(row []byte, field string) []byte {
 	if field == cellmerge.Existence {
 		return row
@@ -340,13 +344,14 @@ func cellOf(row []byte, field string) []byte {
 	return v
 }
 
-// addEarlier adds disputes of edition 1. They hold no values: a transaction's is that of the head by which it
-// came. One that came by none, or was left out because it belongs together, waits.
-func (r *recordReader) addEarlier(ctx context.Context, to *Records, disputes []conflictsv1.Dispute) error {
+// addEdition1Disputes adds disputes of edition 1 to the records. Such disputes store no values, so a
+// transaction's value is read from the merged head that brought it. A transaction without such a head, or an
+// excluded atomic transaction, is recorded as waiting.
+func (r *recordReader) addEdition1Disputes(ctx context.Context, to *Records, disputes []conflictsv1.Dispute) error {
 	for _, d := range disputes {
 		o := to.cell(string(d.Key), d.Field)
 		for _, left := range d.Left {
-			x, err := r.earlierOption(ctx, &d, left)
+			x, err := r.edition1Option(ctx, &d, left)
 			x.IsUnknown = err != nil
 			if err != nil && (!r.allowsUnknown || ignoreMissing(err) != nil) {
 				return err
@@ -357,7 +362,7 @@ func (r *recordReader) addEarlier(ctx context.Context, to *Records, disputes []c
 	return nil
 }
 
-func (r *recordReader) earlierOption(ctx context.Context, d *conflictsv1.Dispute, left conflictsv1.ExcludedTx) (x Option, err error) {
+func (r *recordReader) edition1Option(ctx context.Context, d *conflictsv1.Dispute, left conflictsv1.ExcludedTx) (x Option, err error) {
 	x = Option{Tx: exchange.TxID{Batch: left.Batch, Index: left.Index}, IsEarlier: true, Waits: left.Head.IsZero()}
 	if !x.Waits && r.excluded[x.Tx] {
 		if x.Waits, err = isAtomic(ctx, r.operations, x.Tx); err != nil {
@@ -370,7 +375,7 @@ func (r *recordReader) earlierOption(ctx context.Context, d *conflictsv1.Dispute
 	return x, err
 }
 
-// isAtomic reports whether a transaction is done as a whole or not at all.
+// isAtomic reports whether a transaction must be applied as a whole or not at all.
 func isAtomic(ctx context.Context, read *OperationReader, tx exchange.TxID) (bool, error) {
 	batch, err := read.chunks.Chain.Batch(ctx, tx.Batch)
 	if err != nil {

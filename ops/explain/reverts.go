@@ -8,8 +8,8 @@ import (
 	"aergo/repo/object"
 )
 
-// repeatedRevertFinder recognizes a revert that a merge has given up for another revert of the same
-// transaction. The rows stay as they are then, so nothing has been taken back.
+// repeatedRevertFinder recognizes a revert that a merge has given up in favor of another revert of the same
+// transaction. The rows do not change in that case, so the revert is not reported as taken back.
 type repeatedRevertFinder struct {
 	MergeBlocks
 	chunks  branch.ChunkReader
@@ -39,7 +39,8 @@ func (f *repeatedRevertFinder) isRepeated(ctx context.Context, tx exchange.TxID)
 	return f.brought[marks[0]], err
 }
 
-// eachMark calls fn with the mark of each revert in a run. It skips a batch that a shallow clone lacks.
+// eachMark calls fn for each revert in run, a range of transactions of the batch id. It passes the
+// [object.Revert] that identifies the undone transaction. It skips a batch that a shallow clone lacks.
 func (f *repeatedRevertFinder) eachMark(ctx context.Context, id object.Hash, run object.Run, fn func(object.Revert)) error {
 	batch, err := f.chunks.Chain.Batch(ctx, id)
 	if err != nil {

@@ -16,8 +16,9 @@ import (
 	"aergo/table/value"
 )
 
-// summarizeSchemaCell returns what the authors of an open cell of a schema have done, as in "ann renamed qty
-// to count, ben to amount". It returns "" if the cell has only one value, and no change of it waits.
+// summarizeSchemaCell describes the changes in an undecided conflict about a field of a schema, as in "ann
+// renamed qty to count, ben to amount". It returns "" if the field has only one value and no change is
+// waiting to be applied.
 func (d *describer) summarizeSchemaCell(ctx context.Context, o *OpenRecord) (string, error) {
 	options := o.options()
 	if o.Field == cellmerge.Existence {
@@ -42,7 +43,7 @@ func (d *describer) summarizeSchemaCell(ctx context.Context, o *OpenRecord) (str
 	var order [][2]string // authors and values
 	phrases := map[[2]string]phrase{}
 	for _, x := range options {
-		author, did, err := d.findPhrase(ctx, o, x)
+		author, change, err := d.findPhrase(ctx, o, x)
 		if err != nil {
 			return "", err
 		}
@@ -51,27 +52,27 @@ func (d *describer) summarizeSchemaCell(ctx context.Context, o *OpenRecord) (str
 		if !isKnown {
 			order = append(order, claim)
 		}
-		if !isKnown || first.isElsewhere && !did.isElsewhere {
-			phrases[claim] = did
+		if !isKnown || first.isOtherTable && !change.isOtherTable {
+			phrases[claim] = change
 		}
 	}
 
 	var clauses []string
 	var previous phrase
 	for _, claim := range order {
-		author, did := claim[0], phrases[claim]
-		if did.outcome != "" && did.action == previous.action {
-			clauses = append(clauses, author+" "+did.outcome)
+		author, change := claim[0], phrases[claim]
+		if change.outcome != "" && change.action == previous.action {
+			clauses = append(clauses, author+" "+change.outcome)
 		} else {
-			clauses = append(clauses, strings.TrimSpace(author+" "+did.action+" "+did.outcome))
+			clauses = append(clauses, strings.TrimSpace(author+" "+change.action+" "+change.outcome))
 		}
-		previous = did
+		previous = change
 	}
 	return strings.Join(clauses, ", "), nil
 }
 
-// setDefinedName fills in the versions of a column's name that are stored as absent. Such a version stands
-// for the name in the column's definition, which is where edition 2 stores a new name.
+// setDefinedName fills in the versions of a column's name that are stored as absent. An absent name means the
+// name in the column's definition, which is where edition 2 stores a new name.
 func setDefinedName(o *OpenRecord, c *exchange.OpenCell) {
 	part, id, _ := table.SplitPartField(o.Field)
 	if part != table.NamePart {
@@ -86,7 +87,8 @@ func setDefinedName(o *OpenRecord, c *exchange.OpenCell) {
 	}
 }
 
-// summarizeWaiting describes the changes that wait at a cell of a schema, such as a rule that a row breaks.
+// summarizeWaiting describes the changes to a field of a schema that a merge could not apply yet, such as a
+// new rule that an existing row breaks.
 func (d *describer) summarizeWaiting(ctx context.Context, o *OpenRecord) (string, error) {
 	tableID, _ := splitStateKey(o.Row)
 	var clauses []string
@@ -106,11 +108,11 @@ func (d *describer) summarizeWaiting(ctx context.Context, o *OpenRecord) (string
 		if v := argOf(&ops[at], o.Field).Value; !value.Absent(v) {
 			x.Value = v
 		}
-		author, did, err := d.findPhrase(ctx, o, x)
+		author, change, err := d.findPhrase(ctx, o, x)
 		if err != nil {
 			return "", err
 		}
-		clauses = append(clauses, strings.TrimSpace(author+" "+did.action+" "+did.outcome))
+		clauses = append(clauses, strings.TrimSpace(author+" "+change.action+" "+change.outcome))
 	}
 	return strings.Join(clauses, ", "), nil
 }
@@ -119,17 +121,18 @@ func (d *describer) summarizeWaiting(ctx context.Context, o *OpenRecord) (string
 // qty" and "to count".
 type phrase struct {
 	action, outcome string
-	// isElsewhere is set for a change of another table. It is told only if its author has not changed this
-	// one.
-	isElsewhere bool
+	// isOtherTable is true for a change to another table. Such a change is shown only if its author has not
+	// also changed this table.
+	isOtherTable bool
 }
 
-// findPhrase returns the author of a value of a schema's cell, and that author's change. A value that
-// stands for an objection was not written by its transaction, which has worked on the table in another way.
-func (d *describer) findPhrase(ctx context.Context, o *OpenRecord, x Option) (author string, did phrase, err error) {
+// findPhrase returns the author of x, an alternative in a conflict about a field of a schema, and a
+// description of that author's change. The transaction of x need not have written the field: it may be listed
+// as an objection, because it changed the table in another way.
+func (d *describer) findPhrase(ctx context.Context, o *OpenRecord, x Option) (author string, change phrase, err error) {
 	tableID, _ := splitStateKey(o.Row)
-	w := schemaPhraser{tableID: tableID, now: table.ReadStoredSchema(o.Fields), row: o.Fields}
-	w.before = w.now
+	w := schemaPhraser{tableID: tableID, current: table.ReadStoredSchema(o.Fields), row: o.Fields}
+	w.before = w.current
 	by, err := d.findWriter(ctx, x.Tx)
 	if err != nil || by == nil {
 		return "somebody", w.describeField(o.Field, x.Value), err
@@ -142,9 +145,9 @@ func (d *describer) findPhrase(ctx context.Context, o *OpenRecord, x Option) (au
 		row, _, err = d.ledger.State(seen).Get(ctx, []byte(o.Row))
 	}
 	if ignoreMissing(err) != nil {
-		return "", did, err
+		return "", change, err
 	}
-	w.before = table.ReadStoredSchema(row) // without it, things are called by their first names
+	w.before = table.ReadStoredSchema(row) // if the row is missing, the original names are used
 
 	ops, words, err := d.read.Read(ctx, batch, x.Tx.Index)
 	if o.Field == table.NameField && len(ops) > 0 {
@@ -153,11 +156,11 @@ func (d *describer) findPhrase(ctx context.Context, o *OpenRecord, x Option) (au
 	return by.Author.Name, w.describeTransaction(o.Field, x.Value, ops, words), ignoreMissing(err)
 }
 
-// schemaPhraser puts changes of one table into words.
+// schemaPhraser describes the changes to one table in words.
 type schemaPhraser struct {
-	tableID     string
-	before, now table.StoredSchema // as the author saw it, and as the branch shows it
-	row         []byte             // encodes now
+	tableID         string
+	before, current table.StoredSchema // the schema that the author saw, and the schema on the branch
+	row             []byte             // the encoding of current
 }
 
 func (w schemaPhraser) tableName() string {
@@ -168,13 +171,14 @@ func (w schemaPhraser) tableName() string {
 // columnName returns the name by which the author knew a column.
 func (w schemaPhraser) columnName(id string) string {
 	c, isKnown := w.before.Column(id)
-	if !isKnown && strings.Contains(id, "~") { // otherwise the ID is the name under which the column began
-		c, _ = w.now.Column(id)
+	if !isKnown && strings.Contains(id, "~") { // an ID without "~" is the column's original name
+		c, _ = w.current.Column(id)
 	}
 	return c.Name
 }
 
-// describeTransaction describes a transaction that stands for the value v in a field of the schema.
+// describeTransaction describes a transaction that a conflict lists in support of the value v for a field of
+// the schema.
 func (w schemaPhraser) describeTransaction(field string, v []byte, ops []table.Op, words []exchange.Operation) phrase {
 	_, id, _ := table.SplitPartField(field)
 	subject := "table " + w.tableName()
@@ -199,17 +203,17 @@ func (w schemaPhraser) describeTransaction(field string, v []byte, ops []table.O
 		}
 	}
 	if len(phrases) == 0 && field == table.DroppedField && v == nil && len(ops) > 0 && ops[0].Table != w.tableID {
-		return phrase{action: "changed table " + ops[0].Table + ", which depends on it", isElsewhere: true}
+		return phrase{action: "changed table " + ops[0].Table + ", which depends on it", isOtherTable: true}
 	}
 	return append(phrases, w.describeField(field, v))[0]
 }
 
-// describeNameClaim describes a transaction that stands for a value of the table's name. It has renamed this
-// table, or has claimed the same name for another.
+// describeNameClaim describes a transaction that is listed in a conflict about the table's name. The
+// transaction has either renamed this table or claimed the same name for another table.
 func (w schemaPhraser) describeNameClaim(ops []table.Op) phrase {
-	did := phrase{action: "created table " + ops[0].Table}
+	change := phrase{action: "created table " + ops[0].Table}
 	if ops[0].Code != table.Define {
-		did = describeEdit(&ops[0], "table "+ops[0].Table, "")
+		change = describeEdit(&ops[0], "table "+ops[0].Table, "")
 	}
 	for i := range ops {
 		name := argOf(&ops[i], table.NameField)
@@ -218,16 +222,17 @@ func (w schemaPhraser) describeNameClaim(ops []table.Op) phrase {
 		case ops[i].Table == w.tableID:
 			return w.describeField(table.NameField, name.Value)
 		default:
-			did = schemaPhraser{tableID: ops[i].Table}.describeField(table.NameField, name.Value)
+			change = schemaPhraser{tableID: ops[i].Table}.describeField(table.NameField, name.Value)
 		}
 	}
-	did.isElsewhere = true
-	return did
+	change.isOtherTable = true
+	return change
 }
 
-// describeEdit describes an operation on a row. id is the column that matters, or "" for the table.
+// describeEdit describes an operation on a row. id is the column in conflict, or "" if the conflict is about
+// the table.
 func describeEdit(op *table.Op, subject, id string) phrase {
-	key, _ := rowkey.Decode(op.Tuple) // the decoder has checked it
+	key, _ := rowkey.Decode(op.Tuple) // the decoder has validated the key
 	row := "row " + keytext.Format(key)
 	switch {
 	case id == "" && op.MakesRow():
@@ -253,7 +258,7 @@ func (w schemaPhraser) describeDefinition(op *table.Op, id string) []phrase {
 		case op.Table != w.tableID && table.ReferencedTable(f.Name, v) == w.tableID:
 			first = append(first, phrase{action: "made " + op.Table + " refer to " + w.tableName()})
 		case op.Table != w.tableID || part == table.WasPart:
-		case id != "" && of == id: // before its definition, which an undeclared field gets along with any change
+		case id != "" && of == id: // put a part before the definition, which any change to an undeclared field also writes
 			first = slices.Insert(first, 0, w.describeField(f.Name, v))
 		case id != "" && f.Name == table.ColumnField(id):
 			first = append(first, w.describeField(f.Name, v))
@@ -264,7 +269,7 @@ func (w schemaPhraser) describeDefinition(op *table.Op, id string) []phrase {
 	return slices.Concat(first, later)
 }
 
-// describeField returns the phrase of setting a field of the schema to v, which is nil to remove it.
+// describeField describes setting a field of the schema to v. A nil v removes the field.
 func (w schemaPhraser) describeField(field string, v []byte) phrase {
 	if part, id, ok := table.SplitPartField(field); ok {
 		return w.describePart(part, id, v)
@@ -313,7 +318,7 @@ func (w schemaPhraser) describeRule(field string, v []byte) string {
 }
 
 func (w schemaPhraser) describePart(part table.Part, id string, v []byte) phrase {
-	base, _ := w.now.Definition(id)
+	base, _ := w.current.Definition(id)
 	c, name := part.Apply(base, v), w.columnName(id)
 	switch {
 	case part == table.NamePart && c.Name == name:
@@ -334,7 +339,8 @@ func (w schemaPhraser) describePart(part table.Part, id string, v []byte) phrase
 	return phrase{action: "changed " + table.DescribeSchemaField(part.Field(name))}
 }
 
-// describeColumn returns the phrase of defining a column as a whole, which adds it from edition 3 on.
+// describeColumn describes writing a column's whole definition. From edition 3 on, that always adds the
+// column.
 func (w schemaPhraser) describeColumn(c table.Column) phrase {
 	was, isKnown := w.before.Column(c.Field())
 	switch {

@@ -16,18 +16,19 @@ import (
 	"aergo/table"
 )
 
-// heldRow is a row on one side of a conflict.
-type heldRow struct {
-	row []byte // nil if it does not exist
-	// by has the transaction that has written a field last, by the field's name; the empty name stands for
-	// the row as a whole. It only has transactions that were replayed: other fields were written earlier.
+// trackedRow is a row on one side of a conflict, with the last writer of each field.
+type trackedRow struct {
+	row []byte // nil if the row does not exist
+	// by maps a field's name to the last replayed transaction that wrote the field. The empty name means the
+	// row as a whole. Fields that are missing from the map were written before the replay.
 	by map[string]exchange.TxID
-	// at is the block in which searchBase has found the row; nil for the block that the batch marks.
+	// at is the block in which searchBase has found the row. It is nil if the row comes from the block that
+	// the batch's author saw when signing (see [object.Mark]).
 	at *branch.Block
 }
 
 // write replaces the row by the result of a transaction.
-func (h *heldRow) write(after []byte, tx exchange.TxID) {
+func (h *trackedRow) write(after []byte, tx exchange.TxID) {
 	for _, f := range query.FieldDifferences(table.FieldList(h.row), table.FieldList(after)) {
 		h.by[f.Name] = tx
 	}
@@ -37,19 +38,21 @@ func (h *heldRow) write(after []byte, tx exchange.TxID) {
 	h.row = after
 }
 
-func (h *heldRow) clone() *heldRow { return &heldRow{row: h.row, by: maps.Clone(h.by), at: h.at} }
-
-// cellSearch finds the cells of conflicts that one block has decided.
-type cellSearch struct {
-	ledger    *branch.Ledger
-	block     branch.Block
-	body      *object.Body
-	deep      bool // find all cells, and all three versions of each
-	within    bool // the block has excluded the transactions; otherwise they would be excluded after it
-	cellMerge bool // the block is a merge in which no transaction has met what an earlier one has left
+func (h *trackedRow) clone() *trackedRow {
+	return &trackedRow{row: h.row, by: maps.Clone(h.by), at: h.at}
 }
 
-// addCells adds the cells to conflicts.
+// cellSearch finds the conflicting cells of the transactions on which one block has given a verdict.
+type cellSearch struct {
+	ledger          *branch.Ledger
+	block           branch.Block
+	body            *object.Body
+	deep            bool // find all cells, and all three versions of each
+	excludedInBlock bool // false if the transactions would only be excluded after the block
+	cellMerge       bool // the block is a cell merge, whose transactions do not see each other's writes
+}
+
+// addCells adds the conflicting cells, with their writers, to each conflict in open.
 func (s *cellSearch) addCells(ctx context.Context, open []*conflictBuilder) error {
 	from, err := s.setBranchRows(ctx, open)
 	if err != nil {
@@ -69,7 +72,7 @@ func (s *cellSearch) addCells(ctx context.Context, open []*conflictBuilder) erro
 			c := &d.Cells[i]
 			key := d.ops[c.Op].Key
 			c.Theirs.By = writerOf(d.batch, d.Transaction.Index)
-			if err := ours.addCell(ctx, key, c.Field, d.held[string(key)], &s.block, &c.Ours.By); err != nil {
+			if err := ours.addCell(ctx, key, c.Field, d.branchRows[string(key)], &s.block, &c.Ours.By); err != nil {
 				return err
 			}
 		}
@@ -83,7 +86,7 @@ func (s *cellSearch) addCells(ctx context.Context, open []*conflictBuilder) erro
 	return s.setBaseWriters(ctx, open)
 }
 
-// stateKeys returns the state keys of all rows with operations, ascending.
+// stateKeys returns the sorted, distinct state keys of the rows that the conflicts' operations touch.
 func stateKeys(open []*conflictBuilder) (keys [][]byte) {
 	for _, d := range open {
 		for i := range d.ops {
@@ -95,20 +98,21 @@ func stateKeys(open []*conflictBuilder) (keys [][]byte) {
 }
 
 // rowsAt returns rows of a block's state, by state key. The keys must be ascending.
-func rowsAt(ctx context.Context, l *branch.Ledger, b branch.Block, keys [][]byte) (map[string]*heldRow, error) {
+func rowsAt(ctx context.Context, l *branch.Ledger, b branch.Block, keys [][]byte) (map[string]*trackedRow, error) {
 	values, err := l.State(b).GetAll(ctx, keys, 1)
-	rows := make(map[string]*heldRow, len(keys))
+	rows := make(map[string]*trackedRow, len(keys))
 	for i, row := range values {
-		rows[string(keys[i])] = &heldRow{row: row, by: map[string]exchange.TxID{}}
+		rows[string(keys[i])] = &trackedRow{row: row, by: map[string]exchange.TxID{}}
 	}
 	return rows, err
 }
 
-// setBranchRows sets the rows of the branch before each transaction. It returns the block whose state they
-// come from, except for writes of the deciding block itself.
+// setBranchRows records for each conflict the branch's rows just before the conflicting transaction. It
+// returns the block from whose state the rows were read. The earlier writes of s.block, which gave the
+// verdicts, are replayed on top of that state.
 func (s *cellSearch) setBranchRows(ctx context.Context, open []*conflictBuilder) (branch.Block, error) {
 	from := s.block
-	if s.within {
+	if s.excludedInBlock {
 		var err error
 		if from, err = s.ledger.Block(ctx, s.block.Parent); err != nil {
 			return from, err
@@ -121,7 +125,7 @@ func (s *cellSearch) setBranchRows(ctx context.Context, open []*conflictBuilder)
 	for _, d := range open {
 		d.captureRows(rows)
 	}
-	if !s.within || s.cellMerge {
+	if !s.excludedInBlock || s.cellMerge {
 		return from, nil
 	}
 	if !s.deep && !slices.ContainsFunc(open, func(d *conflictBuilder) bool { return !d.matchesRecorded() }) {
@@ -137,19 +141,19 @@ func (s *cellSearch) setBranchRows(ctx context.Context, open []*conflictBuilder)
 }
 
 // captureRows copies the rows that the transaction has operations on.
-func (b *conflictBuilder) captureRows(rows map[string]*heldRow) {
+func (b *conflictBuilder) captureRows(rows map[string]*trackedRow) {
 	for i := range b.ops {
 		key := string(b.ops[i].Key)
-		b.held[key] = rows[key].clone()
+		b.branchRows[key] = rows[key].clone()
 	}
 }
 
-// matchesRecorded reports whether the held row has the conflicting content that the block states.
+// matchesRecorded reports whether the branch's row has the conflicting content that the block records.
 func (b *conflictBuilder) matchesRecorded() bool {
 	if b.Op >= uint64(len(b.ops)) {
 		return true
 	}
-	row := b.held[string(b.ops[b.Op].Key)].row
+	row := b.branchRows[string(b.ops[b.Op].Key)].row
 	switch {
 	case b.Field != "":
 		current, _ := table.Lookup(row, b.Field)
@@ -162,7 +166,7 @@ func (b *conflictBuilder) matchesRecorded() bool {
 
 // replay executes the deciding block again, and copies the rows before each transaction that the block has
 // excluded.
-func (s *cellSearch) replay(ctx context.Context, open []*conflictBuilder, rows map[string]*heldRow) error {
+func (s *cellSearch) replay(ctx context.Context, open []*conflictBuilder, rows map[string]*trackedRow) error {
 	order := newBlockOrder(s.body)
 	waiting := slices.Clone(open)
 	slices.SortFunc(waiting, func(a, b *conflictBuilder) int {
@@ -196,19 +200,20 @@ func (s *cellSearch) replay(ctx context.Context, open []*conflictBuilder, rows m
 }
 
 // captureRowsBefore copies the rows as they are before the transaction. A merge that compares cells does so
-// before it executes any transaction, so that the rows held already may be the right ones.
-func (b *conflictBuilder) captureRowsBefore(rows map[string]*heldRow) {
+// before it executes any transaction, so rows captured earlier are kept if they match the block's record.
+func (b *conflictBuilder) captureRowsBefore(rows map[string]*trackedRow) {
 	if !b.compared || !b.matchesRecorded() {
 		b.captureRows(rows)
 	}
 }
 
-// blockOrder is the order in which a block executes transactions: its runs, by batch.
+// blockOrder records the order in which a block executes transactions. It maps each batch to its ranges of
+// consecutive transactions, with their positions in the block.
 type blockOrder map[object.Hash][]positionedRun
 
 type positionedRun struct {
 	object.Run
-	position int // of its first transaction in the block
+	position int // position of the run's first transaction in the block
 }
 
 func newBlockOrder(body *object.Body) blockOrder {
@@ -223,7 +228,8 @@ func newBlockOrder(body *object.Body) blockOrder {
 	return o
 }
 
-// position returns how many transactions of the block come before one, and -1 if the block does not hold it.
+// position returns the number of transactions that precede id in the block, or -1 if the block does not
+// contain id.
 func (o blockOrder) position(id exchange.TxID) int {
 	for _, r := range o[id.Batch] {
 		if id.Index >= r.First && id.Index-r.First < r.Count {

@@ -52,7 +52,7 @@ func tryStatus(ctx context.Context, r *plumbing.Repository) (query.Status, error
 	}
 	b, err := chain.Block(ctx, st.Head)
 	if errors.Is(err, store.ErrNotFound) && !plumbing.IsLacking(err) {
-		// A folder that was copied while somebody committed is like that.
+		// This happens to a folder that was copied during a commit.
 		return st, fmt.Errorf("commit %s, %w %s, is missing: %w", st.Head.Short(), ErrNewest, h.Branch+h.Tag, err)
 	}
 	if err != nil {
@@ -65,14 +65,14 @@ func tryStatus(ctx context.Context, r *plumbing.Repository) (query.Status, error
 	if st.Outdated, err = r.Outdated(ctx); err != nil {
 		return st, err
 	}
-	names, err := r.PendingBranches() // few of many branches have ever had anything pending
+	names, err := r.PendingBranches() // usually far fewer than all branches
 	if err != nil {
 		return st, err
 	}
 	for _, name := range names {
 		b, err := r.Refs.Branch(ctx, name)
 		if errors.Is(err, ref.ErrNotFound) {
-			continue // it is deleted
+			continue // the branch has been deleted
 		}
 		if err != nil {
 			return st, err

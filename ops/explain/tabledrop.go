@@ -11,17 +11,18 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// While it is open whether a table is dropped, the same is open for its rows and for the rules that refer to
-// it. For users that is one conflict: listings show only the table's cell, and deciding it decides the
-// others.
+// A conflict about whether a table is dropped also causes conflicts about whether its rows exist, and the
+// rules that refer to it. Users see a single conflict: listings show only the conflict about the table, and
+// deciding it decides the dependent conflicts too.
 
-// IsExistenceIn reports whether o is the existence of a row of the table.
+// IsExistenceIn reports whether o is a conflict about whether a row of the table exists.
 func IsExistenceIn(o *OpenRecord, tableID string) bool {
 	name, key := splitStateKey(o.Row)
 	return name == tableID && len(key) > 0 && o.Field == cellmerge.Existence
 }
 
-// FollowsTable reports whether o is open only because drop is, the existence of a table.
+// FollowsTable reports whether the conflict o is undecided only because of drop, the conflict about whether
+// the table exists.
 func FollowsTable(o *OpenRecord, tableID string, drop *OpenRecord) bool {
 	var cell cellmerge.Cell
 	for _, x := range drop.options() {
@@ -35,7 +36,7 @@ func (o *OpenRecord) options() []Option {
 	return slices.DeleteFunc(append([]Option{o.Shown}, o.Others...), func(x Option) bool { return x.Waits })
 }
 
-// dependsOn returns the ID of the table whose existence the cell may follow, or "".
+// dependsOn returns the ID of the table whose drop may have opened the cell, or "" if there is none.
 func (o *OpenRecord) dependsOn() string {
 	name, key := splitStateKey(o.Row)
 	if len(key) > 0 && o.Field == cellmerge.Existence {
@@ -49,13 +50,15 @@ func (o *OpenRecord) dependsOn() string {
 	return ""
 }
 
-// isRemovedBy reports whether the cell has an absent value, and only by the drops that a table's cell lists.
+// isRemovedBy reports whether some alternatives of the conflict o remove the value, and all of these come
+// from the transactions that drop lists as dropping the table.
 func (o *OpenRecord) isRemovedBy(drop cellmerge.Cell) bool {
 	removals := slices.DeleteFunc(o.options(), func(x Option) bool { return x.Value != nil })
 	return len(removals) > 0 && !slices.ContainsFunc(removals, func(x Option) bool { return !drop.IsPartOfDrop(cellmerge.Tx(x.Tx)) })
 }
 
-// withoutFollowers returns the cells of a block except those that only follow the existence of a table.
+// withoutFollowers returns cells without the cells that are open only because a table's existence is in
+// conflict.
 func withoutFollowers(ctx context.Context, l *branch.Ledger, at branch.Block, cells []*OpenRecord) ([]*OpenRecord, error) {
 	drops := map[string]cellmerge.Cell{"": nil}
 	var kept []*OpenRecord

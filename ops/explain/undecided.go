@@ -13,8 +13,8 @@ import (
 	"aergo/repo/editions"
 )
 
-// CountOpen sets the number of open transactions after a merge, unless that failed. The merge is done
-// already, so an error leaves the number at 0.
+// CountOpen sets m.Open to the number of undecided transactions after a merge. It does nothing if failed is
+// not nil, or after a dry run. The merge is already done, so an error just leaves the number at 0.
 func CountOpen(ctx context.Context, r *plumbing.Repository, m *exchange.MergeResult, failed error) {
 	if failed != nil || m.DryRun || m.Block.IsZero() {
 		return
@@ -28,8 +28,8 @@ func CountOpen(ctx context.Context, r *plumbing.Repository, m *exchange.MergeRes
 	}
 }
 
-// CountUndecided counts the transactions that await a decision at a block. It ignores blocks that are not
-// here.
+// CountUndecided counts the transactions that await a decision at a block. It ignores blocks that the clone
+// lacks.
 func CountUndecided(ctx context.Context, chain branch.Chain, b branch.Block) (uint64, error) {
 	l := &branch.Ledger{Chain: chain}
 	n, err := countDisputed(ctx, l, b)
@@ -44,8 +44,9 @@ func CountUndecided(ctx context.Context, chain branch.Chain, b branch.Block) (ui
 	return n + uint64(len(others)), err
 }
 
-// countDisputed counts the transactions that an open cell lists or keeps waiting. It reads all open cells
-// only if the state does not record their number, as before edition 3.
+// countDisputed counts the transactions that are part of an undecided conflict about a cell, or that wait for
+// such a conflict to be decided. It reads all these conflicts only if the state does not record the count, as
+// before edition 3.
 func countDisputed(ctx context.Context, l *branch.Ledger, b branch.Block) (uint64, error) {
 	tree := l.State(b)
 	n, isRecorded, err := conflicts.ListedCount(ctx, tree)
@@ -56,7 +57,7 @@ func countDisputed(ctx context.Context, l *branch.Ledger, b branch.Block) (uint6
 	if err != nil {
 		return 0, err
 	}
-	if isIndexed && !isRecorded { // a block of edition 3 lists nothing, unless edition 1 has left records
+	if isIndexed && !isRecorded { // no count means no listed values, unless records of edition 1 remain
 		earlier, err := conflictsv1.List(ctx, tree)
 		if err != nil {
 			return 0, err
@@ -68,14 +69,15 @@ func countDisputed(ctx context.Context, l *branch.Ledger, b branch.Block) (uint6
 		return uint64(len(disputed)), err
 	}
 
-	// A state with listed values has been through a merge of edition 2 or later, which leaves no records of
-	// edition 1.
+	// A state that lists conflicting values in its cells has been through a merge of edition 2 or later. Such
+	// a merge leaves no conflict records of edition 1.
 	withRow, _, err := conflicts.CountWaiting(ctx, tree)
 	return n + withRow, err
 }
 
-// undecidedWithoutCell returns the transactions that await a decision at a block although no cell is open
-// for them, ascending: those that no row is in the way of, and those of edition 0.
+// undecidedWithoutCell returns, in ascending order, the transactions that await a decision at b but belong to
+// no conflict about a cell. They either wait to be applied without being blocked by a particular row, or were
+// excluded by a block of edition 0.
 func undecidedWithoutCell(ctx context.Context, l *branch.Ledger, b branch.Block) ([]exchange.TxID, error) {
 	found, err := unrecordedExclusions(ctx, l, b)
 	if err != nil {
@@ -93,8 +95,9 @@ func undecidedWithoutCell(ctx context.Context, l *branch.Ledger, b branch.Block)
 // maxOpenBlocks bounds the blocks in which unrecordedExclusions searches.
 const maxOpenBlocks = 1 << 8
 
-// unrecordedExclusions returns undecided transactions that only the bodies of blocks know about. Since
-// edition 2 the state records all of them, so it reads nothing but headers unless an earlier edition is near.
+// unrecordedExclusions returns the undecided transactions that are recorded only in block bodies. From
+// edition 2 on the state records all undecided transactions, so only headers are read unless a recent block
+// has an earlier edition.
 func unrecordedExclusions(ctx context.Context, l *branch.Ledger, b branch.Block) (map[exchange.TxID]bool, error) {
 	found := map[exchange.TxID]bool{}
 	if isNear, err := followsEdition1(ctx, l, b); err != nil || !isNear {

@@ -51,9 +51,9 @@ func receiptVerdict(ctx context.Context, r *plumbing.Repository, name ref.Name, 
 	return out, nil
 }
 
-// Select returns the transactions that a name stands for: one (BATCH.INDEX), all of a batch, or all that a
-// block or a range FROM..TO has applied. The name of a branch or tag means its block, even if it
-// looks like one of the others, as 2026.1 does.
+// Select returns the transactions that name refers to: a single transaction (BATCH.INDEX), a whole batch, or
+// the transactions applied by a block or a range FROM..TO. The name of a branch or tag always means its
+// block, even if it looks like one of the other forms, as 2026.1 does.
 func Select(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, name string) ([]object.Selection, error) {
 	if isRef(ctx, r, ref.Name(name)) {
 		return selectBlock(ctx, r, l, name)
@@ -177,7 +177,7 @@ func selectApplied(ctx context.Context, l *branch.Ledger, b branch.Block) ([]obj
 type Fate struct {
 	Branch  ref.Name
 	Verdict object.Verdict
-	Block   object.Hash // the block with the verdict; zero if it is not here
+	Block   object.Hash // the block with the verdict; zero if the clone lacks it
 	Height  uint64
 	Reason  *exchange.Exclusion // nil unless the transaction is excluded
 	Ran     *CallOutcome        // nil unless the transaction is a call that is applied
@@ -235,8 +235,8 @@ func Why(ctx context.Context, r *plumbing.Repository, name string) (Story, error
 	return s, nil
 }
 
-// DecidedBy returns the transaction that a name stands for, and the last block up to a head that has decided
-// it; the zero hash if none has, or it is not here.
+// DecidedBy returns the transaction that name refers to, and the last block up to head that decided it. The
+// hash is zero if there is no such block, or the clone lacks it.
 func DecidedBy(
 	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, head branch.Block, name string,
 ) (exchange.TxID, object.Hash, error) {
@@ -252,8 +252,8 @@ func DecidedBy(
 	return s.Transaction, f.Block, err
 }
 
-// verdictOn returns the verdict on a transaction on a branch, and the last block that has decided it; false
-// if none has. Unless blocks is nil, that block is one of them, and other bodies are not read.
+// verdictOn returns the verdict on tx on a branch, with the last block that decided it. It returns false if
+// the branch has no verdict. If blocks is not nil, only the bodies of the blocks in it are searched.
 func verdictOn(
 	ctx context.Context, l *branch.Ledger, b ref.Branch, batch branch.Batch, tx exchange.TxID, blocks map[object.Hash]bool,
 ) (Fate, bool, error) {
@@ -277,7 +277,7 @@ func verdictOn(
 			if err != nil {
 				return f, true, ignoreLacking(err) // the block may be beyond the boundary of a shallow clone
 			}
-			if f.fillFrom(at, body, tx) {
+			if f.fillFromBlock(at, body, tx) {
 				return f, true, nil
 			}
 		}
@@ -290,8 +290,8 @@ func verdictOn(
 	}
 }
 
-// fillFrom completes a fate by a block, if that has decided the transaction. It says whether it has.
-func (f *Fate) fillFrom(b branch.Block, body *object.Body, tx exchange.TxID) bool {
+// fillFromBlock reports whether block b decides tx, and if so sets the fate's block, height and reason.
+func (f *Fate) fillFromBlock(b branch.Block, body *object.Body, tx exchange.TxID) bool {
 	if !slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return entryDecides(&e, tx) }) {
 		return false
 	}

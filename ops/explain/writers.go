@@ -23,16 +23,17 @@ type writerSearch struct {
 	open   []*openCell
 }
 
-// openCell is a cell without a writer yet. The empty field stands for the row as a whole.
+// openCell is a cell whose writer has not been found yet. The empty field means the row as a whole.
 type openCell struct {
 	key   []byte
 	field string
 	to    **Writer
 }
 
-// addCell adds a cell of a held row to the search, and sets its writer at once if a replayed transaction of
-// block has written it.
-func (s *writerSearch) addCell(ctx context.Context, key []byte, field string, held *heldRow, block *branch.Block, to **Writer) error {
+// addCell adds a cell of the row held to the search, which will store the cell's writer in *to. If a replayed
+// transaction wrote the cell, addCell sets *to immediately instead, with block as the writer's block unless
+// block is nil.
+func (s *writerSearch) addCell(ctx context.Context, key []byte, field string, held *trackedRow, block *branch.Block, to **Writer) error {
 	tx, known := held.by[field]
 	if !known {
 		s.open = append(s.open, &openCell{key, field, to})
@@ -49,10 +50,11 @@ func (s *writerSearch) addCell(ctx context.Context, key []byte, field string, he
 	return nil
 }
 
-// walkBack walks back until all writers are found. A cell that was never written gets none.
+// walkBack follows the first parents until it has found the writers of all cells. The writer of a cell that
+// was never written stays nil.
 func (s *writerSearch) walkBack(ctx context.Context) error {
 	at := s.from
-	var rows map[string]*heldRow
+	var rows map[string]*trackedRow
 	for len(s.open) > 0 && !at.Parent.IsZero() {
 		parent, err := s.ledger.Block(ctx, at.Parent)
 		if err != nil {
@@ -90,7 +92,7 @@ func (s *writerSearch) keys() [][]byte {
 }
 
 // matchBlock sets the writers of the cells that a block has changed.
-func (s *writerSearch) matchBlock(ctx context.Context, at branch.Block, before, after map[string]*heldRow) error {
+func (s *writerSearch) matchBlock(ctx context.Context, at branch.Block, before, after map[string]*trackedRow) error {
 	changed := map[string][]*openCell{}
 	var left []*openCell
 	for _, q := range s.open {

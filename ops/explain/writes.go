@@ -17,15 +17,15 @@ type declaredWrite struct {
 	access execution.Access
 }
 
-// errStop ends a replay or an iteration whose caller has seen enough. It does not leave the package.
+// errStop ends a replay or an iteration early. It is never returned from the package.
 var errStop = errors.New("stop")
 
 // errUnknownAccess says that a call has no access list, and declares only the tables that it may change.
 var errUnknownAccess = errors.New("a call may change any row")
 
-// eachWrite calls fn, in block order, for all writes to wanted rows that the applied transactions of a body
-// declare. At a call that does not declare its rows it executes the block, and begins again with what that
-// shows. The access is valid until fn returns.
+// eachWrite calls fn, in block order, for each write to a wanted row that the applied transactions of a body
+// declare. If a call does not declare its rows, eachWrite executes the block and starts over with the actual
+// writes, so fn may see a write twice. The access is valid until fn returns.
 func eachWrite(
 	ctx context.Context, l *branch.Ledger, in branch.Block, body *object.Body, wanted func(key []byte) bool, fn func(declaredWrite) error,
 ) error {
@@ -54,7 +54,7 @@ func eachWrite(
 	})
 }
 
-// effectWrites returns what an effect writes.
+// effectWrites returns the write accesses of an effect.
 func effectWrites(e *execution.Effect) (all []execution.Access) {
 	if e.Kind != execution.EffectFields {
 		return []execution.Access{{Key: e.Key, Part: execution.PartRow, Mode: execution.Write}}

@@ -76,7 +76,8 @@ func TestBillChargesOnlyWhatWasReserved(t *testing.T) {
 	}
 }
 
-// TestOnlyPayersWithoutFundsAreLeftOut has the governor refuse the second of two groups.
+// TestOnlyPayersWithoutFundsAreLeftOut simulates the governor refusing the second of two groups of charges.
+// Only the batches that their payer cannot afford may then be refused.
 func TestOnlyPayersWithoutFundsAreLeftOut(t *testing.T) {
 	items := []Item{{Payer: "held", Fee: 1}}
 	for i := range GroupLines + 1 {

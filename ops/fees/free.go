@@ -12,32 +12,34 @@ import (
 	"aergo/table/execution"
 )
 
-// Bounds of the free changes of the Directory.
+// Limits on the changes to the Directory that are free of charge.
 const (
-	maxFreeBytes      = 32 << 10 // of a batch, which is enough for the largest amendment
-	maxFreeAmendments = 8        // of one proposer, that are recent
-	// recentMillis is how long an amendment that is not enacted stays recent after its deadline.
+	maxFreeBytes      = 32 << 10 // size of a batch; enough for the largest amendment
+	maxFreeAmendments = 8        // recent amendments per proposer
+	// recentMillis is how long after its deadline an amendment that was not enacted still counts toward its
+	// proposer's maxFreeAmendments.
 	recentMillis = 24 * 60 * 60 * 1000
 )
 
-// Exemptions finds the free batches in one block of the Directory.
+// Exemptions finds the batches in one block of the Directory that are free of charge.
 //
-// Proposing amendments and voting on them costs nothing, or a governor could price its own removal out of
-// reach. But it must not be a way to write without end. So a free batch is small, and changes each row that
-// it writes. A voter can change a ballot twice, and a proposer has few recent amendments, so the free batches
-// of a day are bounded. Other batches are paid for as usual.
+// Proposing amendments and voting on them costs nothing, or a governor could make its own removal
+// unaffordable. But that must not allow unlimited writes. So a free batch must be small, and must change each
+// row that it writes. A voter can change a ballot twice, and a proposer can have only a few recent
+// amendments, so the free batches of a day are bounded. Other batches are paid for as usual.
 type Exemptions struct {
-	Directory  *directory.Directory // before the block
+	Directory  *directory.Directory // the Directory before the block
 	Runtime    branch.Runtime
 	TimeMillis uint64
-	// Before and After read the rows around the block.
+	// Before and After read the rows before and after the block.
 	Before, After execution.Reader
 
 	taken    map[string]bool // the state keys that free batches have written
-	proposed map[string]int  // the amendments in these batches, by proposer
+	proposed map[string]int  // number of amendments in the free batches, by proposer
 }
 
-// Take reports whether the next batch of the block is free. objects has its chunks.
+// Take reports whether b, the next batch of the block, is free, and counts its writes against the limits. It
+// reads the batch's chunks from objects.
 func (e *Exemptions) Take(ctx context.Context, objects object.Getter, b branch.Batch) (bool, error) {
 	if !e.Directory.MayAmend(b.Author.Key) || b.NamesValues() {
 		return false, nil
@@ -61,7 +63,7 @@ func (e *Exemptions) Take(ctx context.Context, objects object.Getter, b branch.B
 // listWrites returns the state keys that a batch may write, ascending. It returns none if the batch is too
 // large, or has a transaction that may write anything.
 func (e *Exemptions) listWrites(ctx context.Context, objects object.Getter, b branch.Batch) (keys [][]byte, err error) {
-	total, isOpen := SignedBytes(b.Encode()), false
+	total, writesAnything := SignedBytes(b.Encode()), false
 	for _, ref := range b.Chunks {
 		size, chunk, err := readChunk(ctx, objects, ref)
 		if total += size; err != nil || total > maxFreeBytes {
@@ -71,14 +73,14 @@ func (e *Exemptions) listWrites(ctx context.Context, objects object.Getter, b br
 		dict := e.Runtime.Prepare(chunk.Names)
 		for i := range chunk.Transactions {
 			e.Runtime.Declare(&chunk.Transactions[i], dict, nil, func(a execution.Access) {
-				isOpen = isOpen || a.Part == execution.PartAll
+				writesAnything = writesAnything || a.Part == execution.PartAll
 				if a.Mode != execution.Read {
 					keys = append(keys, bytes.Clone(a.Key))
 				}
 			})
 		}
 	}
-	if isOpen {
+	if writesAnything {
 		return nil, nil
 	}
 	slices.SortFunc(keys, bytes.Compare)
@@ -87,7 +89,7 @@ func (e *Exemptions) listWrites(ctx context.Context, objects object.Getter, b br
 
 // takeRow reports whether a row may be written for free, and counts it.
 func (e *Exemptions) takeRow(k []byte) (bool, error) {
-	kind, table, tuple, _ := rowkey.Split(k) // no table if it is malformed
+	kind, table, tuple, _ := rowkey.Split(k) // the table is empty if the key is malformed
 	if kind != rowkey.KindRow || table != directory.TableAmendments && table != directory.TableBallots || e.taken[string(k)] {
 		return false, nil
 	}

@@ -22,18 +22,19 @@ import (
 	"aergo/table/value"
 )
 
-// Tariff holds the prices and funds for the turn after a tree. It is safe for concurrent use.
+// Tariff holds the prices and the payers' funds for one turn of a delegate: the turn that builds on Tree, the
+// network's record of all branches and tags. It is safe for concurrent use.
 type Tariff struct {
 	Charter *governance.Charter
 	Tree    *directorytree.Tree
 
 	ledger *branch.Ledger
-	state  state.Tree // of the default branch
+	state  state.Tree // state of the default branch
 	prices memo[Usage]
 	funds  memo[string]
 
 	headsMu sync.Mutex
-	heads   []head // nil until they are needed
+	heads   []head // nil until first needed
 }
 
 // head is the block of a branch or tag.
@@ -44,13 +45,13 @@ type head struct {
 
 // At returns the tariff of the turn after a tree, or nil if that turn charges no fees.
 func At(ctx context.Context, r *plumbing.Repository, tree *directorytree.Tree) (*Tariff, error) {
-	kept, at := plumbing.Shared(r, newCache), tariffKey{tree, r.Erasures()}
-	if t, ok := kept.Get(at); ok {
+	cache, at := plumbing.Shared(r, newCache), tariffKey{tree, r.Erasures()}
+	if t, ok := cache.Get(at); ok {
 		return t, nil
 	}
 	t, err := readTariff(ctx, r, tree)
 	if err == nil {
-		kept.Add(at, t)
+		cache.Add(at, t)
 	}
 	return t, err
 }
@@ -75,17 +76,17 @@ func readTariff(ctx context.Context, r *plumbing.Repository, tree *directorytree
 	return t, nil
 }
 
-// tariffKey is all that a tariff depends on.
+// tariffKey is the cache key of a tariff. It holds every input that the tariff depends on.
 type tariffKey struct {
 	tree   *directorytree.Tree
 	erased *erasure.Set
 }
 
-// keptTariffs is enough for the trees on which a node accepts, makes and checks blocks at one time.
-const keptTariffs = 8
+// tariffCacheSize is enough for the trees on which a node accepts, makes and checks blocks at the same time.
+const tariffCacheSize = 8
 
 func newCache(*plumbing.Repository) *lru.Cache[tariffKey, *Tariff] {
-	cache, _ := lru.New[tariffKey, *Tariff](keptTariffs) // fails only for a size below 1
+	cache, _ := lru.New[tariffKey, *Tariff](tariffCacheSize) // fails only for a size below 1
 	return cache
 }
 
@@ -127,7 +128,7 @@ func (t *Tariff) SetFee(ctx context.Context, it *Item) error {
 }
 
 // MeasureItem returns the priced item of an entry, whose chunks are in objects. The error wraps ErrLimit if
-// the batch's offer does not allow it.
+// the usage or the fee exceeds the batch's offer.
 func (t *Tariff) MeasureItem(ctx context.Context, objects object.Getter, e Entry) (Item, error) {
 	it, err := t.NewItem(e.Batch)
 	if err != nil {
@@ -145,8 +146,8 @@ func (t *Tariff) Funds(ctx context.Context, payer string) (uint64, error) {
 	return t.funds.get(payer, func() (uint64, error) { return t.FundsIn(ctx, t.state, nil, payer) })
 }
 
-// FundsIn is Funds in a later state with some changed rows, which may be nil. Funds have no limit if the
-// governor gives no answer.
+// FundsIn is like Funds, but reads the state in, overlaid with changes, which may be nil. Funds are unlimited
+// if the governor gives no answer.
 func (t *Tariff) FundsIn(ctx context.Context, in state.Tree, changes *dirtyrows.Rows, payer string) (uint64, error) {
 	funds, err := t.Charter.AskAmount(ctx, in, changes, governance.AskFunds, value.AppendText(nil, payer))
 	if errors.Is(err, governance.ErrNoAnswer) {
@@ -155,14 +156,14 @@ func (t *Tariff) FundsIn(ctx context.Context, in state.Tree, changes *dirtyrows.
 	return funds, err
 }
 
-// FindShortfalls is the function of that name, with the funds in a state.
+// FindShortfalls calls the package-level FindShortfalls with the payers' funds in the given state.
 func (t *Tariff) FindShortfalls(ctx context.Context, in state.Tree, groups []Group) ([]Shortfall, error) {
 	return FindShortfalls(groups, func(payer string) (uint64, error) { return t.FundsIn(ctx, in, nil, payer) })
 }
 
-// FindKnown returns those of some batches that have a verdict on a branch or tag of the tariff's tree. Their
-// authors have paid for them, and must not be made to pay again by anybody who has a copy. It leaves out the
-// branch with the ID except, unless that is zero.
+// FindKnown returns the IDs of the batches that already have a verdict on a branch or tag of the tariff's
+// tree. Their authors have paid for them, and anyone with a copy could otherwise make them pay again. It
+// skips the branch whose ID is except, unless except is zero.
 func (t *Tariff) FindKnown(ctx context.Context, batches []branch.Batch, except object.Hash) (map[object.Hash]bool, error) {
 	heads, err := t.readHeads(ctx)
 	if err != nil {
@@ -195,8 +196,9 @@ func (t *Tariff) FindKnown(ctx context.Context, batches []branch.Batch, except o
 	return known, nil
 }
 
-// filterOlder returns the batches that were signed on a block from before a time. So the many tags and
-// branches that have not moved lately cost no lookups. markTimes remembers the times of those blocks.
+// filterOlder returns the batches that were signed on a block ([object.Mark]) older than timeMillis. A head
+// made at timeMillis can contain no other batches, so the many tags and branches that have not moved lately
+// cost no lookups. markTimes caches the times of the blocks on which the batches were signed.
 func (t *Tariff) filterOlder(
 	ctx context.Context, batches []branch.Batch, timeMillis uint64, markTimes map[object.Hash]uint64,
 ) (older []branch.Batch, err error) {
@@ -206,7 +208,7 @@ func (t *Tariff) filterOlder(
 			mark, err := t.ledger.Block(ctx, b.Mark.Block)
 			if err == nil {
 				at = mark.TimeMillis
-			} else if !errors.Is(err, store.ErrNotFound) { // a push may still be on its way to the store
+			} else if !errors.Is(err, store.ErrNotFound) { // the block may belong to a push that is not stored yet
 				return nil, err
 			}
 			markTimes[b.Mark.Block] = at
@@ -243,13 +245,13 @@ func (t *Tariff) readHeads(ctx context.Context) ([]head, error) {
 	return heads, nil
 }
 
-// memo remembers the governor's answers to one question.
+// memo caches the governor's answers to one query, by argument.
 type memo[K comparable] struct {
 	mu      sync.Mutex
 	answers map[K]uint64
 }
 
-// maxAnswers bounds a memo, whose keys strangers choose.
+// maxAnswers limits the size of a memo, whose keys come from untrusted input.
 const maxAnswers = 1 << 14
 
 func (m *memo[K]) get(k K, ask func() (uint64, error)) (uint64, error) {

@@ -12,7 +12,7 @@ import (
 
 // Usage is the part of a network's resources that a change takes.
 type Usage struct {
-	Steps  uint64 // of calls and operations, also refused ones
+	Steps  uint64 // steps of calls and operations, including refused ones
 	Stored uint64 // bytes that are written to rows, with long values and files
 	Sent   uint64 // bytes that every node has to receive
 }
@@ -32,15 +32,15 @@ const sealBytes = uint64(len(key.Signature{}))
 // SignedBytes returns the bytes that are sent for a signed record.
 func SignedBytes(record []byte) uint64 { return uint64(len(record)) + sealBytes }
 
-// Entry is the part of a batch that a block has decided.
+// Entry holds the transactions of a batch on which one block has given a verdict.
 type Entry struct {
 	Batch branch.Batch
 	Runs  []object.Run
-	Total object.Receipt // the sums of Cost and Written over their receipts
+	Total object.Receipt // the sums of Cost and Written over the receipts of Runs
 	IsNew bool           // no node had the batch before, so all of it is sent
 }
 
-// Measure returns the usage of an entry. objects has its batch's chunks.
+// Measure returns the usage of an entry. It reads the batch's chunks from objects.
 func Measure(ctx context.Context, objects object.Getter, e Entry) (Usage, error) {
 	u := Usage{Steps: e.Total.Cost, Stored: e.Total.Written}
 	if e.IsNew {
@@ -68,8 +68,8 @@ func Measure(ctx context.Context, objects object.Getter, e Entry) (Usage, error)
 	return u, nil
 }
 
-// operationBytes returns the size of the operations that runs apply. first is the index of the chunk's first
-// transaction.
+// operationBytes returns the size of the operations in the chunk's transactions that are applied according to
+// the verdicts in runs. first is the index of the chunk's first transaction.
 func operationBytes(chunk *object.Chunk, first uint64, runs []object.Run) (size uint64) {
 	for _, run := range runs {
 		if run.Verdict == object.VerdictExcluded || run.Verdict == object.VerdictDropped {

@@ -14,14 +14,14 @@ import (
 // ErrPathConflict says that a path would name both a file and a folder, which no disk can hold.
 var ErrPathConflict = problem.New("filetable.clash", "a file and a folder cannot have the same path")
 
-// PathConflictDetector finds paths that would name both a file and a folder. Merges can bring them, since
-// each side may have chosen its own.
+// PathConflictDetector finds paths that would name both a file and a folder. A merge can produce them if one
+// side has created the file and the other the folder.
 type PathConflictDetector struct {
 	folders map[string]bool
 	files   []string
 }
 
-// Add takes in a file.
+// Add records the path of a file.
 func (c *PathConflictDetector) Add(path string) {
 	if c.folders == nil {
 		c.folders = map[string]bool{}
@@ -35,7 +35,7 @@ func (c *PathConflictDetector) Add(path string) {
 	}
 }
 
-// Err fails with ErrPathConflict if a file has the path of a folder in which others are.
+// Err returns an error that wraps ErrPathConflict if an added file has the path of another file's folder.
 func (c *PathConflictDetector) Err() error {
 	for _, f := range c.files {
 		if c.folders[f] {
@@ -56,9 +56,9 @@ func parentFolders(path string) func(yield func(string) bool) {
 	}
 }
 
-// checkPathConflicts fails with ErrPathConflict if a new file would have the path of a folder, or be in what
-// is a file. What clashes already may stay.
-func (req *rowEdits) checkPathConflicts(there *state.Cursor) error {
+// checkPathConflicts fails with ErrPathConflict if a new file would have the path of a folder, or one of its
+// folders is a file. Conflicts that already exist in the table are tolerated.
+func (req *rowEdits) checkPathConflicts(cursor *state.Cursor) error {
 	removed := map[string]bool{}
 	for _, row := range req.rows {
 		if row.data == nil {
@@ -68,13 +68,13 @@ func (req *rowEdits) checkPathConflicts(there *state.Cursor) error {
 	head := rowkey.TablePrefix(req.table)
 	isFile := func(tuple []byte) bool {
 		key := rowkey.RowFromEncoded(req.table, tuple)
-		return !removed[string(tuple)] && there.Seek(key) && bytes.Equal(there.Key(), key)
+		return !removed[string(tuple)] && cursor.Seek(key) && bytes.Equal(cursor.Key(), key)
 	}
 	isFolder := func(path string) bool {
 		inside := rowkey.RowFromEncoded(req.table, tupleOf(path+"/"))
-		inside = inside[:len(inside)-1] // without the end of the text
-		for ok := there.Seek(inside); ok && bytes.HasPrefix(there.Key(), inside); ok = there.Next() {
-			if !removed[string(there.Key()[len(head):])] {
+		inside = inside[:len(inside)-1] // drop the text's terminator to get a prefix
+		for ok := cursor.Seek(inside); ok && bytes.HasPrefix(cursor.Key(), inside); ok = cursor.Next() {
+			if !removed[string(cursor.Key()[len(head):])] {
 				return true
 			}
 		}
@@ -104,5 +104,5 @@ func (req *rowEdits) checkPathConflicts(there *state.Cursor) error {
 		}
 		added.Add(path)
 	}
-	return errors.Join(added.Err(), there.Err())
+	return errors.Join(added.Err(), cursor.Err())
 }

@@ -17,11 +17,11 @@ import (
 	"aergo/table"
 )
 
-// PutRequest says where files go.
+// PutRequest holds the options of PutFiles.
 type PutRequest struct {
 	Table string // empty for DefaultTable
-	// Mirror, if not nil, is a folder, or "" for the whole table, whose files are removed unless the stream
-	// has them.
+	// Mirror, if not nil, names a folder, or the whole table if it is "". Files in it that are not in the
+	// stream are removed.
 	Mirror *string
 	// Readers makes the files private. It lists names, @TEAM and contract:NAME/TOPIC with commas, or is
 	// "anyone". If it is empty, each file gets the readers of the file that it replaces.
@@ -31,14 +31,14 @@ type PutRequest struct {
 // ChangeResult describes the result of a change to files.
 type ChangeResult struct {
 	edit.Prepared
-	Files     uint64 // that came
-	SizeBytes uint64 // of them
+	Files     uint64 // number of files written
+	SizeBytes uint64 // their total size
 	Removed   uint64
-	Private   uint64 // of the files
-	Readers   string // of these, if all have the same
+	Private   uint64 // how many of the files are private
+	Readers   string // readers of the private files, if all have the same
 }
 
-// count counts a file that came.
+// count adds a written file to the totals.
 func (c *ChangeResult) count(f *File) {
 	c.Files++
 	c.SizeBytes += f.SizeBytes
@@ -58,7 +58,7 @@ func (c *ChangeResult) count(f *File) {
 // new or differs. Contents are stored first, so repeating an interrupted call resumes it.
 func (v Verbs) PutFiles(ctx context.Context, in io.Reader, req PutRequest) (ChangeResult, error) {
 	var out ChangeResult
-	name, there, err := tableAt(ctx, v.in, req.Table, "")
+	name, columns, err := tableAt(ctx, v.in, req.Table, "")
 	if err != nil {
 		return out, err
 	}
@@ -68,15 +68,15 @@ func (v Verbs) PutFiles(ctx context.Context, in io.Reader, req PutRequest) (Chan
 	}
 	defer w.Close()
 	edits := rowEdits{table: name, schema: newSchema(), check: w.Check}
-	came := map[string]bool{}
+	received := map[string]bool{}
 	err = unpack(in, func(h Header, from io.Reader) error {
 		if err := CheckPath(h.Path); err != nil {
 			return err
 		}
-		if came[h.Path] {
+		if received[h.Path] {
 			return fmt.Errorf("%w: %s is given twice", ErrPath, h.Path)
 		}
-		came[h.Path] = true
+		received[h.Path] = true
 		f := &File{Path: h.Path, Type: h.Type, Executable: h.Executable}
 		err := w.store(ctx, f, &progressReader{from: from, report: func(n uint64) {
 			v.in.Opts.Progress(plumbing.Progress{Phase: "storing files", Done: (out.SizeBytes + n) >> 20})
@@ -85,7 +85,7 @@ func (v Verbs) PutFiles(ctx context.Context, in io.Reader, req PutRequest) (Chan
 			return fmt.Errorf("%s: %w", h.Path, err)
 		}
 		out.count(f)
-		row, err := there.editFor(f)
+		row, err := columns.editFor(f)
 		edits.rows = append(edits.rows, row)
 		return err
 	})
@@ -97,13 +97,13 @@ func (v Verbs) PutFiles(ctx context.Context, in io.Reader, req PutRequest) (Chan
 	}
 	if req.Mirror != nil {
 		err := eachFile(ctx, v.in, ListRequest{Table: name, Path: *req.Mirror}, nil, func(f File) error {
-			if !came[f.Path] {
+			if !received[f.Path] {
 				out.Removed++
 				edits.rows = append(edits.rows, rowEdit{tuple: tupleOf(f.Path)})
 			}
 			return nil
 		})
-		if err := plumbing.Ignore(err, ErrNoFile); err != nil { // a new folder
+		if err := plumbing.Ignore(err, ErrNoFile); err != nil { // the folder may be new
 			return out, err
 		}
 	}
@@ -125,7 +125,7 @@ func (v Verbs) StoreFile(ctx context.Context, in io.Reader) (object.FileRef, err
 	return ref, err
 }
 
-// progressReader reports how much was read.
+// progressReader is an io.Reader that reports the total number of bytes read so far.
 type progressReader struct {
 	from   io.Reader
 	n      uint64
@@ -144,7 +144,7 @@ func (r *progressReader) Read(p []byte) (int, error) {
 // Selection names files of a table.
 type Selection struct {
 	Table string   // empty for DefaultTable
-	Paths []string // files, folders with all that is in them, or patterns
+	Paths []string // files, whole folders, or patterns
 }
 
 // RemoveFiles adds pending transactions that remove files. It fails with ErrNoFile if a path matches none.
@@ -173,13 +173,14 @@ func (v Verbs) RemoveFiles(ctx context.Context, req Selection) (ChangeResult, er
 	return out, err
 }
 
-// CopyRequest says what is copied, and where to.
+// CopyRequest names the source and destination of CopyFiles.
 type CopyRequest struct {
 	Table string // empty for DefaultTable
-	From  string // a file, or a folder with all that is in it
-	To    string // the path that it gets; a file goes into it if it is a folder or ends in a slash
-	At    string // the revision to copy from; empty for what is pending
-	// Readers are those of the copies, as in a PutRequest. If it is empty, they have the originals' readers.
+	From  string // a file or a whole folder
+	To    string // the new path; if it is a folder or ends in a slash, a file is copied into it
+	At    string // the revision to copy from; empty for the pending state
+	// Readers lists the readers of the copies, as in a PutRequest. If it is empty, the copies keep the
+	// readers of the originals.
 	Readers string
 }
 
@@ -187,7 +188,7 @@ type CopyRequest struct {
 // unless they get other readers.
 func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (ChangeResult, error) {
 	var out ChangeResult
-	name, there, err := tableAt(ctx, v.in, req.Table, "")
+	name, columns, err := tableAt(ctx, v.in, req.Table, "")
 	if err != nil {
 		return out, err
 	}
@@ -225,7 +226,7 @@ func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (ChangeResult, er
 
 	for i := range copies {
 		out.count(&copies[i])
-		row, err := there.editFor(&copies[i])
+		row, err := columns.editFor(&copies[i])
 		if err != nil {
 			return out, err
 		}
@@ -235,10 +236,10 @@ func (v Verbs) CopyFiles(ctx context.Context, req CopyRequest) (ChangeResult, er
 	return out, err
 }
 
-// storeForReaders stores the contents of files again for other readers, and updates the files. It returns
-// the writer's Check.
-func (v Verbs) storeForReaders(ctx context.Context, tableName string, files []File, typed string) (check func() error, err error) {
-	w, err := newContentWriter(ctx, v.in, tableName, "", typed)
+// storeForReaders stores the contents of files again, for the readers in readerList, and updates the elements
+// of files. It returns the Check method of the contentWriter that has stored them.
+func (v Verbs) storeForReaders(ctx context.Context, tableName string, files []File, readerList string) (check func() error, err error) {
+	w, err := newContentWriter(ctx, v.in, tableName, "", readerList)
 	if err != nil {
 		return nil, err
 	}
@@ -268,6 +269,6 @@ func tableAt(ctx context.Context, r *plumbing.Repository, name, at string) (stri
 			return name, fileColumns{}, err
 		}
 	}
-	there, err := findColumns(name, schema)
-	return name, there, err
+	columns, err := findColumns(name, schema)
+	return name, columns, err
 }

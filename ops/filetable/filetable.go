@@ -32,14 +32,14 @@ import (
 var (
 	// ErrPath says that a path cannot name a file.
 	ErrPath = problem.New("filetable.path", "invalid file path")
-	// ErrNoFile says that a table has no file of a path.
+	// ErrNoFile says that a table has no file with the given path.
 	ErrNoFile = problem.New("filetable.no-file", "file not found")
 )
 
 // DefaultTable is the table of files unless another one is named.
 const DefaultTable = "files"
 
-// The columns that a new table of files has.
+// The columns of a new table of files.
 const (
 	pathColumn       = "path"
 	contentColumn    = "content"
@@ -50,8 +50,8 @@ const (
 // maxPathBytes leaves room for the table's name in a state key.
 const maxPathBytes = 1 << 10
 
-// CheckPath fails with ErrPath unless a path is relative, with slashes between its parts, none of which is
-// empty, a dot or two.
+// CheckPath fails with ErrPath unless p is a relative, slash-separated path without empty, "." or ".."
+// elements. It also rejects control characters and paths longer than maxPathBytes.
 func CheckPath(p string) error {
 	switch {
 	case len(p) > maxPathBytes:
@@ -62,7 +62,7 @@ func CheckPath(p string) error {
 	return nil
 }
 
-// newSchema is that of a table that is made for files.
+// newSchema returns the schema of a new table of files.
 func newSchema() *table.Schema {
 	s := &table.Schema{Key: []string{pathColumn}}
 	for i, c := range []table.Column{
@@ -75,10 +75,12 @@ func newSchema() *table.Schema {
 	return s
 }
 
-// fileColumns are the columns of a table that say something of its files. Those that it lacks are empty.
+// fileColumns holds the names of the columns that describe a table's files. A name is empty if the table
+// lacks that column.
 type fileColumns struct{ content, mediaType, executable string }
 
-// findColumns finds the columns, and fails with edit.ErrColumns if a table is not for files.
+// findColumns returns the file columns of a schema. It fails with edit.ErrColumns if the table cannot store
+// files.
 func findColumns(name string, s *table.Schema) (fileColumns, error) {
 	var out fileColumns
 	if s == nil {
@@ -114,19 +116,19 @@ type File struct {
 	Hash       object.Hash
 	Type       string // media type; empty if it is not known
 	Executable bool
-	Here       bool // whether what it holds is here, as far as it was asked for
+	Here       bool // the content is available locally; set only if ListRequest.Here is true
 
-	// The rest is set for a private file, if Here was asked for.
+	// The remaining fields are set for a private file, if ListRequest.Here is true.
 
 	Readers  string // separated by commas
-	Withheld bool   // the caller may not read it, so Here is false
-	Salt     string // in hexadecimal digits, if Here is true; anybody who has it can check a copy against Hash
+	Withheld bool   // the caller may not read the file, so Here is false
+	Salt     string // hexadecimal, set if Here is true; needed to check a copy against Hash
 }
 
-// Ref names what the file holds.
+// Ref returns the reference to the file's content.
 func (f *File) Ref() object.FileRef { return object.FileRef{SizeBytes: f.SizeBytes, Hash: f.Hash} }
 
-// decodeFile reads a row; it says false for one that has no file.
+// decodeFile returns the file in a row, or false if the row has no file.
 func (c fileColumns) decodeFile(row query.Row) (File, bool) {
 	enc, _ := table.Lookup(row.Data, c.content)
 	ref, ok := value.AsFile(enc)
@@ -145,7 +147,7 @@ func (c fileColumns) decodeFile(row query.Row) (File, bool) {
 	return f, true
 }
 
-// editFor returns the edit that makes a row say what a file is.
+// editFor returns the edit that stores f in its row.
 func (c fileColumns) editFor(f *File) (rowEdit, error) {
 	fields := []value.Field{{Name: c.content, Enc: value.AppendFile(nil, f.Ref())}}
 	if c.mediaType != "" && f.Type != "" {
@@ -200,7 +202,7 @@ type Verbs struct{ in *plumbing.Repository }
 // Of returns the operations for a repository.
 func Of(r *plumbing.Repository) Verbs { return Verbs{r} }
 
-// ListFiles is List.
+// ListFiles calls List on the repository.
 func (v Verbs) ListFiles(ctx context.Context, req ListRequest, fn func(File) error) error {
 	return List(ctx, v.in, req, fn)
 }
@@ -220,17 +222,17 @@ func (v Verbs) Volumes(ctx context.Context) ([]blobstore.Volume, error) {
 	return blobstore.List(ctx, v.in)
 }
 
-// AddVolume is blobstore.Add.
+// AddVolume calls blobstore.Add on the repository.
 func (v Verbs) AddVolume(ctx context.Context, location string) error {
 	return blobstore.Add(ctx, v.in, location)
 }
 
-// RemoveVolume is blobstore.Remove.
+// RemoveVolume calls blobstore.Remove on the repository.
 func (v Verbs) RemoveVolume(ctx context.Context, location string) error {
 	return blobstore.Remove(ctx, v.in, location)
 }
 
-// RepairVolumes is blobstore.Repair.
+// RepairVolumes calls blobstore.Repair on the repository.
 func (v Verbs) RepairVolumes(ctx context.Context, location string) (objects uint64, err error) {
 	return blobstore.Repair(ctx, v.in, location)
 }

@@ -20,10 +20,10 @@ import (
 // ListRequest says which files to list.
 type ListRequest struct {
 	Table string // empty for DefaultTable
-	Path  string // a file, a folder, or else a pattern as package path has it; empty for all
-	At    string // a revision; empty for what is checked out, with what is pending
-	Here  bool   // say of each whether what it holds is here
-	After string // begin behind this path; empty for the first
+	Path  string // a file, a folder, or a pattern for path.Match; empty for all files
+	At    string // a revision; empty for the checked-out branch with its pending changes
+	Here  bool   // report for each file whether its content is available locally
+	After string // list only the paths after this one; empty for all
 }
 
 // List calls fn for files in the order of their paths. It fails with ErrNoFile if req.Path is set and matches
@@ -67,18 +67,19 @@ func List(ctx context.Context, r *plumbing.Repository, req ListRequest, fn func(
 // errStop ends a walk.
 var errStop = errors.New("enough")
 
-// eachNamed calls fn for the files that a path names: those that are called so, and else those of a pattern.
+// eachNamed calls fn for the files that req.Path selects. The path is taken literally if such a file or
+// folder exists, and otherwise as a pattern.
 func eachNamed(ctx context.Context, r *plumbing.Repository, req ListRequest, fn func(File) error) error {
 	if !strings.ContainsAny(req.Path, `*?[`) {
 		return eachFile(ctx, r, req, nil, fn)
 	}
-	first, called := req, false
+	first, isLiteral := req, false
 	first.After = ""
 	err := eachFile(ctx, r, first, nil, func(File) error {
-		called = true
+		isLiteral = true
 		return errStop
 	})
-	if called {
+	if isLiteral {
 		return eachFile(ctx, r, req, nil, fn)
 	}
 	if !errors.Is(err, ErrNoFile) {
@@ -91,20 +92,20 @@ func eachNamed(ctx context.Context, r *plumbing.Repository, req ListRequest, fn 
 	return eachFile(ctx, r, req, func(p string) bool { return Matches(pattern, p) }, fn)
 }
 
-// eachFile calls fn for a file or all that is in a folder, or, if matches is not nil, for all files that it
-// accepts.
+// eachFile calls fn for the file at req.Path, or for each file in that folder. If the function matches is not
+// nil, it selects the files instead: fn is called for each file of the table for whose path it returns true.
 func eachFile(ctx context.Context, r *plumbing.Repository, req ListRequest, matches func(string) bool, fn func(File) error) error {
 	schema, err := query.Schema(ctx, r, req.Table, req.At)
 	if err != nil {
 		return err
 	}
-	there, err := findColumns(req.Table, schema)
+	columns, err := findColumns(req.Table, schema)
 	if err != nil {
 		return err
 	}
 	found := false
 	visit := func(row query.Row) error {
-		f, ok := there.decodeFile(row)
+		f, ok := columns.decodeFile(row)
 		if !ok || req.After != "" && f.Path <= req.After || matches != nil && !matches(f.Path) {
 			return nil
 		}
@@ -125,7 +126,7 @@ func eachFile(ctx context.Context, r *plumbing.Repository, req ListRequest, matc
 	return err
 }
 
-// eachWithin calls fn for the row of a file, and for those of what is in a folder.
+// eachWithin calls fn for the row whose path equals folder, and for the rows of all files in that folder.
 func eachWithin(ctx context.Context, r *plumbing.Repository, req ListRequest, folder string, fn func(query.Row) error) error {
 	for _, from := range [...]string{folder, folder + "/"} {
 		err := query.RowsFrom(ctx, r, req.Table, req.At, tupleOf(max(from, req.After)), func(row query.Row) error {
@@ -145,8 +146,8 @@ func eachWithin(ctx context.Context, r *plumbing.Repository, req ListRequest, fo
 	return nil
 }
 
-// Matches reports whether a pattern of package path matches a path, one of its folders or, if the pattern has
-// no slash, its last element.
+// Matches reports whether a pattern, in the syntax of [path.Match], matches the path p or a folder that
+// contains p. A pattern without a slash may also match the last element of p.
 func Matches(pattern, p string) bool {
 	if !strings.Contains(pattern, "/") {
 		if ok, _ := path.Match(pattern, path.Base(p)); ok {
@@ -161,12 +162,12 @@ func Matches(pattern, p string) bool {
 	return false
 }
 
-// ReadRequest names bytes of a file.
+// ReadRequest selects a range of bytes in a file's content.
 type ReadRequest struct {
-	SizeBytes uint64 // of all of the file
+	SizeBytes uint64 // size of the whole file
 	Hash      object.Hash
-	From      uint64 // the first byte
-	Count     uint64 // of bytes; what the file does not have does not come
+	From      uint64 // offset of the first byte
+	Count     uint64 // number of bytes; a range beyond the end of the file is cut short
 	// PublicOnly refuses a private file, for a caller that passes the content on to others.
 	PublicOnly bool
 }
@@ -189,7 +190,7 @@ func (v Verbs) ReadFile(ctx context.Context, req ReadRequest, fn func(part []byt
 	return stored.Copy(ctx, partWriter(fn), ref, req.From, req.Count)
 }
 
-// partWriter is a function as an io.Writer.
+// partWriter adapts a function to io.Writer.
 type partWriter func(part []byte) error
 
 // Write implements io.Writer.

@@ -22,32 +22,32 @@ import (
 
 // rowEdit sets fields of a row, or removes it.
 type rowEdit struct {
-	tuple []byte // its encoded key
+	tuple []byte // the row's encoded key
 	data  []byte // the fields to set, by the names of their columns, encoded as a row; nil removes the row
 }
 
 // rowEdits are edits of many rows of a table.
 type rowEdits struct {
 	table  string
-	schema *table.Schema // for a table that is not there yet
-	rows   []rowEdit     // of each row one at most
-	// check, if not nil, is called before anything changes, and while nobody else changes the repository. An
-	// error ends the edit.
+	schema *table.Schema // used if the table does not exist yet
+	rows   []rowEdit     // at most one edit per row
+	// check, if not nil, is called under the repository's lock before anything changes. An error aborts the
+	// edit.
 	check func() error
 }
 
-// unsupportedError says that the delegates of a network do not know files, as far as is known here.
+// unsupportedError says that, as far as this clone knows, the network's delegates do not support files.
 type unsupportedError struct{ error }
 
 func (e unsupportedError) Unwrap() error { return e.error }
 
-// Hint says what to do.
+// Hint returns advice for the user.
 func (unsupportedError) Hint() string {
 	return "try again once all delegates run a newer version of aergo; in a clone, run aergo pull after the network's next block"
 }
 
-// fewRows is up to how many rows are edited as if each had been typed. More are executed as those of an
-// import are, in portions.
+// fewRows is the maximum number of rows that are edited like individual commands. Larger edits are executed
+// in portions, like an import.
 const fewRows = 256
 
 // editRows adds pending transactions to the checked out branch, one for each row that an edit changes. Either
@@ -65,13 +65,13 @@ func editRows(ctx context.Context, r *plumbing.Repository, operation string, req
 		if err != nil {
 			return err
 		}
-		there, err := req.checkIn(ctx, s)
+		schema, err := req.validate(ctx, s)
 		if err != nil {
 			return err
 		}
 		return edit.UpdatePending(ctx, r, c, &out, func(l *branch.Ledger, p *branch.PendingBatch, head branch.Block) error {
 			if len(req.rows) <= fewRows {
-				return edit.AddTransactions(ctx, c, edit.Base{Ledger: l, Head: head, Pending: p}, req.transactions(there), &out)
+				return edit.AddTransactions(ctx, c, edit.Base{Ledger: l, Head: head, Pending: p}, req.transactions(schema), &out)
 			}
 			_, w, err := c.Begin(ctx)
 			if err != nil {
@@ -82,7 +82,7 @@ func editRows(ctx context.Context, r *plumbing.Repository, operation string, req
 				return err
 			}
 			defer ingest.Abort()
-			e := rowEditor{ctx: ctx, repo: r, req: &req, ingest: ingest, cursor: s.Tree.Cursor(ctx), schema: there, out: &out}
+			e := rowEditor{ctx: ctx, repo: r, req: &req, ingest: ingest, cursor: s.Tree.Cursor(ctx), schema: schema, out: &out}
 			if err := e.run(l.Edition, branch.NewOverlay(ctx, l.Runtime, s.Tree)); err != nil {
 				return err
 			}
@@ -96,8 +96,9 @@ func editRows(ctx context.Context, r *plumbing.Repository, operation string, req
 	return out, err
 }
 
-// checkIn fails if the edits cannot be made in a state. It returns the table's schema there, nil for none.
-func (req *rowEdits) checkIn(ctx context.Context, s query.Snapshot) (*table.Schema, error) {
+// validate checks that the edits can be made in the snapshot s, and replaces req.table by the table's ID. It
+// returns the table's schema in s, or nil if it has none.
+func (req *rowEdits) validate(ctx context.Context, s query.Snapshot) (*table.Schema, error) {
 	if !editions.Of(s.Ledger.Edition).FileColumns {
 		return nil, unsupportedError{
 			fmt.Errorf("table %s: %w: files need edition 1, which some delegates do not support yet", req.table, edit.ErrColumns),
@@ -108,23 +109,24 @@ func (req *rowEdits) checkIn(ctx context.Context, s query.Snapshot) (*table.Sche
 		return nil, err
 	}
 	req.table = id
-	there, err := query.SchemaIn(ctx, s, req.table)
+	schema, err := query.SchemaIn(ctx, s, req.table)
 	if err != nil {
 		return nil, err
 	}
-	return there, req.checkPathConflicts(s.Tree.Cursor(ctx))
+	return schema, req.checkPathConflicts(s.Tree.Cursor(ctx))
 }
 
-// transactions returns the edits as somebody would type them.
-func (req *rowEdits) transactions(there *table.Schema) [][]table.Spec {
+// transactions returns one transaction for each edit, preceded by the table's definition if schema is nil and
+// req.schema is not.
+func (req *rowEdits) transactions(schema *table.Schema) [][]table.Spec {
 	var out [][]table.Spec
-	if there == nil && req.schema != nil {
+	if schema == nil && req.schema != nil {
 		out = append(out, []table.Spec{{Code: table.Define, Table: req.table, Fields: req.schema.Fields()}})
 	}
 	for _, row := range req.rows {
 		comps, err := rowkey.Decode(row.tuple)
 		if err != nil {
-			continue // no caller makes such a key
+			continue // callers only pass valid keys
 		}
 		spec := table.Spec{Code: table.Put, Table: req.table, Key: comps, Fields: table.FieldList(row.data)}
 		if row.data == nil {
@@ -135,14 +137,14 @@ func (req *rowEdits) transactions(there *table.Schema) [][]table.Spec {
 	return out
 }
 
-// rowEditor makes transactions of many edits.
+// rowEditor turns a large number of edits into transactions, and feeds them to an ingest.
 type rowEditor struct {
 	ctx     context.Context
 	repo    *plumbing.Repository
 	req     *rowEdits
 	ingest  *branch.Ingest
 	cursor  *state.Cursor
-	schema  *table.Schema // nil if there is none yet
+	schema  *table.Schema // nil if the table has no schema yet
 	out     *edit.PendingSummary
 	builder *table.Builder
 	payload []byte
@@ -175,7 +177,7 @@ func (e *rowEditor) run(edition uint64, overlay *branch.Overlay) error {
 	return nil
 }
 
-// editRow adds the transaction of an edit, unless the row is so already.
+// editRow adds the transaction for an edit, unless the edit would not change the row.
 func (e *rowEditor) editRow(want rowEdit) error {
 	key := rowkey.RowFromEncoded(e.req.table, want.tuple)
 	var old []byte
@@ -205,7 +207,8 @@ func (e *rowEditor) editRow(want rowEdit) error {
 	return e.add(e.payload)
 }
 
-// mergeFields returns a row with the fields of an edit, nil if that removes it.
+// mergeFields returns the row old updated with the fields in data. It returns nil if data is nil, which
+// removes the row.
 func (e *rowEditor) mergeFields(old, data []byte) ([]byte, error) {
 	if data == nil {
 		return nil, nil

@@ -22,24 +22,24 @@ import (
 type contentWriter struct {
 	*blobstore.Writer
 	repo    *plumbing.Repository
-	stored  *blobstore.Reader // for the caller
-	state   query.Snapshot    // has the files that are replaced
+	stored  *blobstore.Reader // reads with the caller's permissions
+	state   query.Snapshot    // contains the files being replaced
 	tableID string
 	column  string
 
 	keepsReaders bool   // a file gets the readers of the file that it replaces
-	readers      string // of all files otherwise; empty for everybody
+	readers      string // readers of all files unless keepsReaders is set; empty for everybody
 }
 
-// newContentWriter returns a writer for a table as of a revision. typed is a list for readers.Resolve, or
-// empty to keep the readers of each path. The caller flushes and closes the writer.
-func newContentWriter(ctx context.Context, r *plumbing.Repository, tableName, at, typed string) (*contentWriter, error) {
+// newContentWriter returns a writer for a table as of a revision. readerList is a list for readers.Resolve,
+// or empty to keep the readers of each path. The caller must flush and close the writer.
+func newContentWriter(ctx context.Context, r *plumbing.Repository, tableName, at, readerList string) (*contentWriter, error) {
 	name, columns, err := tableAt(ctx, r, tableName, at)
 	if err != nil {
 		return nil, err
 	}
-	w := &contentWriter{repo: r, column: columns.content, keepsReaders: typed == ""}
-	if w.readers, err = readers.Resolve(ctx, r, cmp.Or(typed, readers.Everybody)); err != nil {
+	w := &contentWriter{repo: r, column: columns.content, keepsReaders: readerList == ""}
+	if w.readers, err = readers.Resolve(ctx, r, cmp.Or(readerList, readers.Everybody)); err != nil {
 		return nil, err
 	}
 	if w.state, err = query.StateAt(ctx, r, at); err != nil {
@@ -55,10 +55,10 @@ func newContentWriter(ctx context.Context, r *plumbing.Repository, tableName, at
 	return w, err
 }
 
-// store stores a content for the path of f, and sets the hash, size and readers of f.
+// store stores the content for the path of f, and sets the hash, size and readers of f.
 //
 // A private file gets a new salt whenever it changes: someone who could read an earlier version must not be
-// able to confirm guesses of the next. The content is first cut with the old salt, though, since only that
+// able to confirm guesses of the next. The content is first stored with the old salt, though, since only that
 // shows whether it has changed.
 func (w *contentWriter) store(ctx context.Context, f *File, from io.Reader) (err error) {
 	oldRef, old, err := w.findReplaced(ctx, f.Path)
@@ -88,7 +88,8 @@ func (w *contentWriter) store(ctx context.Context, f *File, from io.Reader) (err
 	return err
 }
 
-// findReplaced returns the file that a path has, and zero if it has none or no file can be private.
+// findReplaced returns the file that is currently at path, and its privacy. It returns zero values if there
+// is no file, or the edition has no private files.
 func (w *contentWriter) findReplaced(ctx context.Context, path string) (object.FileRef, blobstore.Privacy, error) {
 	k, err := rowkey.Row(w.tableID, rowkey.Text(path))
 	if err != nil || !editions.Of(w.state.Ledger.Edition).PrivateFiles {
@@ -134,7 +135,7 @@ func (w *contentWriter) storeSalted(from io.Reader, readers string) (object.File
 	return w.StorePrivate(from, object.Label{Readers: readers, Salt: salt})
 }
 
-// resalt stores a private file that was just stored once more, with a new salt.
+// resalt stores the content of a private file again, with a new salt. The file may still be unflushed.
 func (w *contentWriter) resalt(ctx context.Context, ref object.FileRef, readers string) (out object.FileRef, err error) {
 	if err := w.Flush(); err != nil {
 		return out, err

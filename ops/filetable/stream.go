@@ -12,14 +12,14 @@ import (
 	"aergo/repo/object"
 )
 
-// Files travel to a repository as one stream. Each is a header in JSON, and then what it holds in parts,
-// whose sizes need not be known before:
+// Files are sent to a repository as one stream. Each file is a JSON header followed by its content in parts,
+// so that its size need not be known in advance:
 //
 //	length of the header, header, length of a part, part, ..., 0
 //
 // Lengths are unsigned varints.
 
-// Header says what a file is called.
+// Header holds the path and metadata of a file in a stream.
 type Header struct {
 	Path       string `json:"path"`
 	Type       string `json:"type,omitempty"`
@@ -74,7 +74,7 @@ func (p *Packer) write(part []byte) error {
 // Close ends the stream.
 func (p *Packer) Close() error { return p.out.Flush() }
 
-// unpack calls fn for each file of a stream. fn reads all of it.
+// unpack calls fn for each file of a stream. fn must read the file's content to the end.
 func unpack(in io.Reader, fn func(h Header, from io.Reader) error) error {
 	r := bufio.NewReaderSize(in, partBytes)
 	for {
@@ -104,7 +104,7 @@ func unpack(in io.Reader, fn func(h Header, from io.Reader) error) error {
 	}
 }
 
-// partReader reads what one file holds.
+// partReader reads the content of one file from a stream.
 type partReader struct {
 	in   *bufio.Reader
 	left uint64
@@ -128,7 +128,7 @@ func (p *partReader) Read(to []byte) (int, error) {
 	return n, unexpectedEOF(err)
 }
 
-// unexpectedEOF says that a stream has ended within a file.
+// unexpectedEOF converts io.EOF to io.ErrUnexpectedEOF, for a stream that ends within a file.
 func unexpectedEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF

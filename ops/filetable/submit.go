@@ -9,11 +9,11 @@ import (
 	"aergo/table"
 )
 
-// Placement says where a file goes whose content is stored.
+// Placement describes a file to be put into a table by a submission.
 type Placement struct {
 	File  File
 	Table string // empty for DefaultTable
-	IsNew bool   // it fails with table.ErrRowExists where there is a file of that path
+	IsNew bool   // fail with table.ErrRowExists if the path already has a file
 }
 
 // Store stores the content for the file's path as of a revision, and sets the file's hash, size and readers.
@@ -52,12 +52,12 @@ func (p Placement) Transactions(ctx context.Context, r *plumbing.Repository, at 
 		return nil, err
 	}
 	edits := rowEdits{table: name, schema: newSchema(), rows: []rowEdit{row}}
-	there, err := edits.checkIn(ctx, s)
+	schema, err := edits.validate(ctx, s)
 	if err != nil {
 		return nil, err
 	}
 
-	all := edits.transactions(there)
+	all := edits.transactions(schema)
 	if p.IsNew {
 		all[len(all)-1][0].Code = table.Insert
 	}

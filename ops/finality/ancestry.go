@@ -11,9 +11,9 @@ import (
 
 // Ancestry determines which blocks are final on a walk towards the root, in a repository that delegates run.
 type Ancestry struct {
-	ledger *branch.Ledger
-	heads  []ref.Branch // their heads are final
-	below  bool         // the walk has reached a final block, and all of its ancestors are final
+	ledger       *branch.Ledger
+	heads        []ref.Branch // the local branches, whose heads are final
+	reachedFinal bool         // the walk has reached a final block, and all of its ancestors are final
 }
 
 // NewAncestry returns an Ancestry for one walk, nil if the owner runs the repository alone.
@@ -36,20 +36,21 @@ func (a *Ancestry) IsFinal(ctx context.Context, b branch.Block) (*bool, error) {
 		return nil, nil
 	}
 	for _, head := range a.heads {
-		if a.below {
+		if a.reachedFinal {
 			break
 		}
 		at, err := a.ancestorAt(ctx, head.Head, b)
 		if err != nil {
 			return nil, err
 		}
-		a.below = at == b.ID
+		a.reachedFinal = at == b.ID
 	}
-	final := a.below
+	final := a.reachedFinal
 	return &final, nil
 }
 
-// ancestorAt returns the ancestor of a head at the height of b, the zero hash if it is not here.
+// ancestorAt returns the ancestor of the block id at the height of b. It returns the zero hash if there is
+// none, or the clone lacks it.
 func (a *Ancestry) ancestorAt(ctx context.Context, id object.Hash, b branch.Block) (object.Hash, error) {
 	head, err := a.ledger.Block(ctx, id)
 	if err != nil || head.Height < b.Height {

@@ -9,7 +9,8 @@ import (
 	"aergo/ops/plumbing"
 )
 
-// AttestRequest asks a repository for its newest Finality, without the parts that the caller knows.
+// AttestRequest asks a repository for its newest proof of finality, without the parts of the proof that the
+// caller already has.
 type AttestRequest struct {
 	Changes uint64 // the height up to which the caller knows all changes of delegates
 	Size    uint64 // the size of the log of final blocks that the caller knows; 0 for none
@@ -18,15 +19,16 @@ type AttestRequest struct {
 // Attestation proves the newest final block of a repository's network.
 type Attestation struct {
 	Finality *lightclient.Finality   // without the changes that the caller knows; nil if no network runs the repository
-	Then     lightclient.Consistency // proves that the log still begins with the one that the caller knows; empty if it is not so large
+	Then     lightclient.Consistency // proves that the log extends the known log; empty if that is empty or longer
 }
 
-// Attester is a Remote that a network may run.
+// Attester is a Remote that can prove the newest final block of its network, if it has one.
 type Attester interface {
 	Attest(ctx context.Context, known AttestRequest) (Attestation, error)
 }
 
-// Attest returns the newest Finality for a caller who may know an earlier one.
+// Attest returns the newest proof of finality. known describes an earlier proof that the caller may have,
+// whose parts are omitted.
 func Attest(ctx context.Context, r *plumbing.Repository, known AttestRequest) (Attestation, error) {
 	f, err := Newest(ctx, r)
 	if f == nil || err != nil {

@@ -32,14 +32,14 @@ const (
 // block.
 var ErrNoFinality = problem.New("repo.no-finality", "not certified by delegates")
 
-// Set stores the proof that a block of the Tree of Life is final, in place of the earlier proof, and the ids
-// of the final blocks up to that one, which is the last of newBlocks. newBlocks may begin with ids that are
-// stored already; there must be no gap. When Set returns, all of it is durable.
+// Set replaces the stored proof by f, which proves that a block of the Tree of Life is final, and appends
+// newBlocks to the stored IDs of final blocks. The last of newBlocks must be the block of f. newBlocks may
+// overlap the stored IDs, but must not leave a gap. Both are durable when Set returns.
 //
-// The caller has verified f. If f lacks the Directory's genesis, Set adds it. It refuses a block that
-// contradicts a stored one with an error that wraps lightclient.ErrSplit, and an older f with
-// lightclient.ErrRolledBack; then nothing changes. Only the node that runs the repository calls Set, once at
-// a time.
+// The caller must have verified f. If f lacks the Directory's genesis, Set adds it. The error wraps
+// lightclient.ErrSplit if a block contradicts a stored block, and lightclient.ErrRolledBack if f is older
+// than the stored proof; nothing changes then. Only the node that runs the repository calls Set, and never
+// concurrently.
 func Set(ctx context.Context, r *plumbing.Repository, f *lightclient.Finality, newBlocks []object.Hash) error {
 	known, err := Newest(ctx, r)
 	if err != nil {
@@ -77,14 +77,14 @@ func Set(ctx context.Context, r *plumbing.Repository, f *lightclient.Finality, n
 		return err
 	}
 	proofCache(r).Store(f)
-	if r.Opts.Changed != nil && (known == nil || known.Content.Tree != f.Content.Tree) { // other ledgers believe it only now
+	if r.Opts.Changed != nil && (known == nil || known.Content.Tree != f.Content.Tree) { // linked ledgers trust only final trees
 		r.Opts.Changed()
 	}
 	return nil
 }
 
-// appendBlocks writes those ids of the blocks above a height that are not stored yet. It overwrites an id
-// that a crash has cut short.
+// appendBlocks appends ids, the IDs of the blocks above height, to BlocksFile. It skips IDs that are already
+// stored, and overwrites a partial ID left by a crash.
 func appendBlocks(fs billy.Filesystem, height uint64, ids []object.Hash) (err error) {
 	f, err := fs.OpenFile(BlocksFile, os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
@@ -128,7 +128,7 @@ func appendBlocks(fs billy.Filesystem, height uint64, ids []object.Hash) (err er
 	return durable.Folder(fs, path.Dir(BlocksFile))
 }
 
-// encodeIDs returns ids as BlocksFile has them.
+// encodeIDs returns ids in the format of BlocksFile.
 func encodeIDs(ids []object.Hash) []byte {
 	out := make([]byte, 0, len(ids)*object.HashSize)
 	for _, id := range ids {
@@ -137,7 +137,8 @@ func encodeIDs(ids []object.Hash) []byte {
 	return out
 }
 
-// proofCache holds the last argument of Set, nil if this process has not called it.
+// proofCache returns the cache of the last proof that Set stored. It holds nil if this process has not called
+// Set.
 func proofCache(r *plumbing.Repository) *atomic.Pointer[lightclient.Finality] {
 	return plumbing.Shared(r, func(*plumbing.Repository) *atomic.Pointer[lightclient.Finality] {
 		return &atomic.Pointer[lightclient.Finality]{}

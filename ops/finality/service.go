@@ -14,8 +14,8 @@ type Service struct{ in *plumbing.Repository }
 // Of returns the operations for a repository.
 func Of(r *plumbing.Repository) Service { return Service{r} }
 
-// SetFinality stores the proof that a block of the Tree of Life is final, in place of the earlier proof, and
-// the ids of the final blocks up to that one, which is the last of newBlocks.
+// SetFinality calls Set on the repository: it stores the proof f, and the IDs of the final blocks up to the
+// block of f.
 func (v Service) SetFinality(ctx context.Context, f *lightclient.Finality, newBlocks []object.Hash) error {
 	return Set(ctx, v.in, f, newBlocks)
 }
@@ -28,7 +28,8 @@ func (v Service) Finality(ctx context.Context) (*lightclient.Finality, error) {
 // FinalBlocks returns the stored ids of the final blocks of the Tree of Life, the block of height 1 first.
 func (v Service) FinalBlocks(ctx context.Context) ([]object.Hash, error) { return Blocks(ctx, v.in) }
 
-// Attest returns the newest Finality for a caller who may know an earlier one.
+// Attest returns the newest proof of finality, without the parts that the caller already has from an earlier
+// proof.
 func (v Service) Attest(ctx context.Context, known AttestRequest) (Attestation, error) {
 	return Attest(ctx, v.in, known)
 }

@@ -17,10 +17,11 @@ import (
 	"aergo/table"
 )
 
-// A file has two parts. The lines with $founder or $seats wait for the network, which they are about. All
-// other lines apply when the ledger is founded.
+// A founding file is applied in two steps. The lines that use $founder or $seats are applied when the network
+// is founded. All other lines are applied when the ledger is created.
 
-// directoryChanges returns the changes of the Directory that name no founder.
+// directoryChanges returns the changes that the file makes to the Directory, except for the grants to
+// $founder.
 func (f *File) directoryChanges() []directory.Change {
 	changes := []directory.Change{{FoundingFile: f.Text}}
 	for _, l := range f.limits {

@@ -30,7 +30,7 @@ import (
 // ErrInvalid says that a founding file cannot be used.
 var ErrInvalid = problem.New("founding.invalid", "invalid founding file")
 
-// Placeholders for the values that a file cannot know.
+// Placeholders in a founding file, for values that are not known when the file is written.
 const (
 	ownerName   = "$owner"   // the person who founds the ledger
 	founderName = "$founder" // each founding delegate of the network
@@ -44,7 +44,7 @@ func isPlaceholder(text string) bool {
 // File is a founding file.
 type File struct {
 	Text    string
-	Network []directory.Setting // by name; the governor is among them
+	Network []directory.Setting // sorted by name; includes the governor
 
 	intervalMillis uint64
 	fields         []directory.HeaderField
@@ -53,12 +53,12 @@ type File struct {
 	grants         []directory.Grant
 	volumes        []string
 	contracts      []contract
-	calls          []call // those that mint the tokens come first
+	calls          []call // the calls that mint tokens come first
 }
 
 type contract struct {
 	Name, Template, File, Hash string
-	Message                    string // for the instantiate of a WebAssembly module
+	Message                    string // passed to the instantiate function of a WebAssembly module
 
 	source []byte // set by Load
 }
@@ -72,7 +72,7 @@ func (c call) String() string {
 	return strings.Join(append([]string{c.contract + "." + c.function}, c.words...), " ")
 }
 
-// sections are the parts of a file besides the settings of the network, as TOML has them.
+// sections is the TOML structure of a founding file, except for the network's settings.
 type sections struct {
 	Interval int64 `toml:"directory_interval_millis"`
 	Volumes  []string
@@ -144,7 +144,7 @@ func (f *File) parse() error {
 	return nil
 }
 
-// addSetting takes a key at the top of the file as a setting of the network, unless it is a section.
+// addSetting records a top-level key of the file as a network setting, unless the key names a section.
 func (f *File) addSetting(name string, v any) error {
 	if slices.Contains(sectionNames(), name) {
 		return nil
@@ -279,7 +279,7 @@ func (f *File) addCall(function string, args []any) error {
 	return nil
 }
 
-// wordOf returns an argument as aergo call takes it.
+// wordOf formats a TOML value as an argument for aergo call.
 func wordOf(arg any) (string, error) {
 	if text, isText := arg.(string); isText {
 		if strings.HasPrefix(text, "$") && !strings.HasPrefix(text, "$$") && !isPlaceholder(text) {
@@ -299,7 +299,7 @@ func wordOf(arg any) (string, error) {
 	return strings.TrimSpace(out.String()), err
 }
 
-// isExact reports whether JSON holds a value of TOML without rounding, and it has no placeholder.
+// isExact reports whether the TOML value v converts to JSON without loss, and contains no placeholder.
 func isExact(v any) bool {
 	switch v := v.(type) {
 	case int64, bool:
@@ -334,7 +334,8 @@ func (f *File) Governor() string {
 	return ""
 }
 
-// HasOnlyNetworkSettings reports whether the file says no more than aergo network settings prints.
+// HasOnlyNetworkSettings reports whether the file contains nothing but network settings, like the output of
+// aergo network settings.
 func (f *File) HasOnlyNetworkSettings() bool {
 	lines := len(f.fields) + len(f.limits) + len(f.members) + len(f.grants) + len(f.volumes) + len(f.contracts) + len(f.calls)
 	return f.intervalMillis == 0 && lines == 0

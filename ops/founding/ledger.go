@@ -20,9 +20,9 @@ import (
 
 // LedgerRequest asks for a new ledger.
 type LedgerRequest struct {
-	File *File // from Load
-	// Owner is the identity that owns the repository, if not the signer of the options. The signer then
-	// becomes an administrator, and still sets the contracts.
+	File *File // the result of Load
+	// Owner is the identity that owns the repository, if that is not the default signer of the
+	// [plumbing.Options]. The signer then becomes an administrator, and still installs the contracts.
 	Owner string
 }
 
@@ -74,7 +74,7 @@ func (f *File) genesisSettings() *directory.GenesisSettings {
 	return s
 }
 
-// fill gives an empty ledger all that the file names. author sets the contracts and makes the calls.
+// fill applies the file to an empty ledger. The identity author sets the contracts and makes the calls.
 func (f *File) fill(ctx context.Context, r *plumbing.Repository, author string) error {
 	owner, changes := r.Opts.Identity, f.directoryChanges()
 	if author != owner {
@@ -100,8 +100,8 @@ func (f *File) fill(ctx context.Context, r *plumbing.Repository, author string) 
 	if err := checkGovernor(ctx, r, f.Governor()); err != nil {
 		return err
 	}
-	// The file can never be corrected, so the calls that wait for the network are tried now. They stay
-	// pending, and are not copied.
+	// The file can never be corrected later, so test the calls that need the network now. They stay pending,
+	// and are not copied to the real repository.
 	network, err := NewNetwork(f.Network, DefaultSlot, 1)
 	if err != nil {
 		return err
@@ -127,7 +127,8 @@ func (f *File) addVolumes(ctx context.Context, r *plumbing.Repository) error {
 	return nil
 }
 
-// copyInitializer is the plumbing.Initializer that copies the blocks and the branch of a draft.
+// copyInitializer is the [plumbing.Initializer] that copies the blocks and the branch of draft, the
+// repository that was built in memory.
 type copyInitializer struct{ draft *plumbing.Repository }
 
 func (c copyInitializer) Genesis(ctx context.Context, r *plumbing.Repository, w store.Writer, _ branch.Signer) (branch.Block, error) {

@@ -32,8 +32,8 @@ func Presets() []string {
 	return names
 }
 
-// Load reads the preset of a name or else the file at that path, with the sources of its contracts. A
-// relative path starts at folder, and the paths within a file start at the file's folder.
+// Load reads the preset called name or, if there is none, the file at that path. It also reads the sources of
+// the contracts. A relative path starts at folder, and the paths within a file start at the file's folder.
 func Load(folder, name string, getenv func(string) string) (*File, error) {
 	path := resolvePath(folder, name)
 	text, err := presets.ReadFile("presets/" + name + ".toml")
@@ -57,13 +57,13 @@ func Load(folder, name string, getenv func(string) string) (*File, error) {
 	return f, nil
 }
 
-// resolve checks the network's settings, reads the sources of the contracts, and completes the places of the
-// volumes.
+// resolve validates the network's settings, reads the sources of the contracts, and resolves the locations of
+// the volumes.
 func (f *File) resolve(folder string, getenv func(string) string) error {
 	if strings.TrimSpace(f.Text) == "" {
 		return errors.New("it is empty")
 	}
-	if _, err := NewNetwork(f.Network, DefaultSlot, 1); err != nil { // the file can never be corrected
+	if _, err := NewNetwork(f.Network, DefaultSlot, 1); err != nil { // fail early: the file cannot be corrected later
 		return hint.With(errors.New(err.Error()), SettingsHint())
 	}
 
@@ -123,7 +123,7 @@ func resolvePath(folder, path string) string {
 	return filepath.Join(folder, filepath.FromSlash(path))
 }
 
-// readFile reads one byte more than a limit at most, so that the caller's check of the size fails.
+// readFile reads at most limit+1 bytes of a file, so that the caller can detect a file that is too large.
 func readFile(path string, limit int) ([]byte, error) {
 	in, err := os.Open(path)
 	if err != nil {

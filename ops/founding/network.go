@@ -32,9 +32,9 @@ func FoundNetwork(ctx context.Context, r *plumbing.Repository, req admin.FoundRe
 	return ChangeDirectory(ctx, r, change)
 }
 
-// ChangeDirectory is admin.ChangeDirectory, except for a change that founds a network. That one also checks
-// the governor, and applies the founding file's lines about the founders to the checked-out branch. The
-// branch and the Directory move together, since no later commit could be made without the network.
+// ChangeDirectory is like admin.ChangeDirectory. For a change that founds a network it also checks the
+// governor, and applies the founding file's lines about the founders to the checked-out branch. The branch
+// and the Directory move together, since no later commit could be made without the network.
 func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req admin.DirectoryChange) (out admin.DirectoryChangeResult, err error) {
 	at := slices.IndexFunc(req.Changes, func(c directory.Change) bool { return c.Found != nil })
 	if at < 0 {
@@ -47,7 +47,7 @@ func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req admin.Dire
 	req.Changes = keepRights(d, req.Changes)
 
 	file := &File{}
-	if d.Upstream == nil { // a clone has the original's founders, if any
+	if d.Upstream == nil { // a clone inherits the original's founders, if any
 		if file, err = Parse(d.FoundingFile()); err != nil {
 			return out, err
 		}
@@ -81,8 +81,8 @@ func ChangeDirectory(ctx context.Context, r *plumbing.Repository, req admin.Dire
 	return out, err
 }
 
-// keepRights returns the changes that found a network, without their side effect on a delegate whom the
-// Directory knows already: the loss of roles, or of a higher permission than read.
+// keepRights adjusts the changes that found a network so that a delegate who is already in the Directory
+// keeps their roles, and any permission above read.
 func keepRights(d *directory.Directory, changes []directory.Change) (kept []directory.Change) {
 	for _, c := range changes {
 		if g := c.Grant; g != nil && g.May == directory.Read && slices.ContainsFunc(d.Grants(), func(has directory.Grant) bool {
@@ -100,8 +100,8 @@ func keepRights(d *directory.Directory, changes []directory.Change) (kept []dire
 	return kept
 }
 
-// updateByDraft runs found on an overlay that has only the checked-out branch. Then it gives the repository
-// the overlay's branch and Directory in one change.
+// updateByDraft runs the function found on a scratch repository (an overlay of r) that has only the
+// checked-out branch. It then copies the overlay's branch and Directory to r in one change.
 func updateByDraft(ctx context.Context, r *plumbing.Repository, found func(draft *plumbing.Repository) error) error {
 	return r.Update(ctx, "directory", func(c *plumbing.Change) error {
 		before, err := r.CurrentBranch(ctx)

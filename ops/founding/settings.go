@@ -9,12 +9,12 @@ import (
 	"aergo/consensus/directory"
 )
 
-// DefaultSlot is several times what a message takes around the world.
+// DefaultSlot is the default length of a slot, several times the latency of a message around the world.
 const DefaultSlot = 250 * time.Millisecond
 
 // The other defaults of a new network.
 const (
-	instantSlot        = 300 * time.Millisecond // that a leader of the engine instant has before the next one takes over
+	instantSlot        = 300 * time.Millisecond // the time that a leader of the engine instant has before it is replaced
 	defaultSeats       = 7                      // more delegates can be elected later; each seat makes rounds longer
 	termRounds         = 10
 	windowRounds       = 1
@@ -22,8 +22,9 @@ const (
 	maxToleranceMillis = 100
 )
 
-// NewNetwork returns the parameters of a new network of so many delegates: the settings, and defaults for the
-// rest. slot is the default for most engines. The errors are those of directory.Network.With.
+// NewNetwork returns the parameters of a new network with the given number of delegates: the settings, and
+// defaults for the rest. slot is the default for every engine except instant. It returns the errors of
+// directory.Network.With.
 func NewNetwork(settings []directory.Setting, slot time.Duration, delegates int) (directory.Network, error) {
 	if slices.Contains(settings, directory.Setting{Name: directory.SettingEngine, Value: directory.Instant}) {
 		slot = instantSlot
@@ -35,8 +36,8 @@ func NewNetwork(settings []directory.Setting, slot time.Duration, delegates int)
 	}.With(WithTolerance(settings)...)
 }
 
-// WithTolerance adds the tolerance that suits a slot length to settings that have only the latter. The
-// settings are sorted by name, and so is the result.
+// WithTolerance adds the setting for how early a block may arrive, derived from the slot length, to settings
+// that have a slot length but no such tolerance. The settings must be sorted by name, and so is the result.
 func WithTolerance(settings []directory.Setting) []directory.Setting {
 	find := func(name string) (int, bool) {
 		return slices.BinarySearchFunc(settings, name, func(s directory.Setting, name string) int { return strings.Compare(s.Name, name) })
@@ -47,7 +48,7 @@ func WithTolerance(settings []directory.Setting) []directory.Setting {
 		return settings
 	}
 	millis, err := strconv.ParseUint(settings[slot].Value, 10, 31)
-	if err != nil { // Network.With refuses it
+	if err != nil { // Network.With will reject the value
 		return settings
 	}
 	tolerance := directory.Setting{Name: directory.SettingTolerance, Value: strconv.FormatUint(toleranceOf(millis), 10)}

@@ -5,16 +5,16 @@ import (
 	"unicode/utf8"
 )
 
-// A Finder looks for one text anywhere in others, ignoring case and accents. Unlike a Pattern it has no
-// words and no syntax: every character is literal. It is not safe for concurrent use.
+// A Finder searches texts for a substring, ignoring case and accents. Unlike a Pattern it has no words and no
+// syntax: every character is literal. It is not safe for concurrent use.
 type Finder struct {
 	wanted, folded []byte
 }
 
-// NewFinder returns a Finder of a text.
+// NewFinder returns a Finder that searches for text.
 func NewFinder(text string) *Finder { return &Finder{wanted: AppendFolded(nil, []byte(text))} }
 
-// In reports whether a text contains the one that is looked for.
+// In reports whether text contains the Finder's substring.
 func (f *Finder) In(text []byte) bool {
 	f.folded = AppendFolded(f.folded[:0], text)
 	return bytes.Contains(f.folded, f.wanted)
@@ -22,7 +22,7 @@ func (f *Finder) In(text []byte) bool {
 
 // AppendFolded appends a text as a Finder compares it: in lower case and without accents.
 func AppendFolded(dst, text []byte) []byte {
-	dst, text = appendFoldedASCII(dst, text) // most texts are ASCII, and tables are searched by the million
+	dst, text = appendFoldedASCII(dst, text) // fast path: most texts are ASCII
 	if len(text) == 0 {
 		return dst
 	}

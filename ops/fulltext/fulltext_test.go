@@ -60,7 +60,7 @@ func TestRankPrefersMoreHitsInFewerWords(t *testing.T) {
 	}
 }
 
-// FuzzPatterns has any text find itself.
+// FuzzPatterns checks that each alternative of a parsed pattern matches the pattern's own text.
 func FuzzPatterns(f *testing.F) {
 	f.Add(`Crème "red fo"* OR 東京 e-mail`)
 	f.Fuzz(func(t *testing.T, text string) {

@@ -12,16 +12,16 @@ import (
 // MaxWords bounds the words of a pattern.
 const MaxWords = 64
 
-// Pattern matches if any of its alternatives does, and an alternative if all its phrases do. A pattern
-// without words matches nothing.
+// Pattern is a parsed search query. It matches if any of its alternatives matches, and an alternative matches
+// if all its phrases do. A pattern without words matches nothing.
 type Pattern struct {
 	Alternatives [][]Phrase
 }
 
 // Phrase is one word, or several that follow each other in one text.
 type Phrase struct {
-	Words  []string // folded
-	IsOpen bool     // the last one may go on
+	Words  []string // in lower case and without accents
+	IsOpen bool     // the last word matches as a prefix
 }
 
 // Parse parses a pattern: words, "phrases in quotes", a * after either for a prefix, and OR between them.
@@ -62,8 +62,8 @@ func Parse(text string) (*Pattern, error) {
 	return p, nil
 }
 
-// cutPiece cuts a text after the quotes that it begins with and their star, or else before the next space or
-// quote.
+// cutPiece splits off the first token of text: a quoted phrase with an optional trailing star, or everything
+// up to the next space or quote.
 func cutPiece(text string) (piece, rest string, err error) {
 	if inner, ok := strings.CutPrefix(text, `"`); ok {
 		_, rest, ok = strings.Cut(inner, `"`)
@@ -75,14 +75,15 @@ func cutPiece(text string) (piece, rest string, err error) {
 		rest = text[at:]
 	}
 
-	// Other programs give these a meaning, and taking them for words would find the wrong rows.
+	// Other search engines treat these as operators, so matching them as words would find the wrong rows.
 	if piece = text[:len(text)-len(rest)]; piece == "AND" || piece == "NOT" || len(piece) > 1 && piece[0] == '-' {
 		return "", "", fmt.Errorf("%.40s is not supported in a pattern: all words must match", piece)
 	}
 	return piece, rest, nil
 }
 
-// How a rank grows with the hits of a phrase and falls with the length of the texts, as in BM25.
+// The BM25 parameters, which control how a rank grows with the hits of a phrase and falls with the length of
+// the texts.
 const (
 	saturation  = 1.2
 	lengthShare = 0.75
@@ -92,30 +93,30 @@ const (
 // Rank returns how well the texts of a row match the pattern, or 0 if they do not. More hits in fewer words
 // rank higher.
 func (p *Pattern) Rank(texts ...[]byte) float64 {
-	var searches []phraseMatcher
+	var matchers []phraseMatcher
 	for _, phrases := range p.Alternatives {
 		for _, phrase := range phrases {
-			searches = append(searches, phraseMatcher{Phrase: phrase})
+			matchers = append(matchers, phraseMatcher{Phrase: phrase})
 		}
 	}
 
 	length := 0
 	for _, text := range texts {
-		for i := range searches {
-			searches[i].begun = 0
+		for i := range matchers {
+			matchers[i].matched = 0
 		}
 		for word := range Words(text) {
 			length++
-			for i := range searches {
-				searches[i].addWord(word)
+			for i := range matchers {
+				matchers[i].addWord(word)
 			}
 		}
 	}
 
 	rank, damping := 0.0, saturation*(1-lengthShare+lengthShare*float64(length)/usualWords)
 	for _, phrases := range p.Alternatives {
-		own := searches[:len(phrases)]
-		if searches = searches[len(phrases):]; slices.ContainsFunc(own, func(s phraseMatcher) bool { return s.hits == 0 }) {
+		own := matchers[:len(phrases)]
+		if matchers = matchers[len(phrases):]; slices.ContainsFunc(own, func(s phraseMatcher) bool { return s.hits == 0 }) {
 			continue
 		}
 		for _, s := range own {
@@ -125,22 +126,22 @@ func (p *Pattern) Rank(texts ...[]byte) float64 {
 	return rank
 }
 
-// phraseMatcher counts where a phrase stands, while the words of a text go by.
+// phraseMatcher counts the occurrences of a phrase in a stream of words.
 type phraseMatcher struct {
 	Phrase
-	begun uint64 // bit n says that the text so far ends in its first n + 1 words
-	hits  float64
+	matched uint64 // bit n is set if the text so far ends with the phrase's first n+1 words
+	hits    float64
 }
 
 func (m *phraseMatcher) addWord(word []byte) {
-	due, last := m.begun<<1|1, len(m.Words)-1
-	m.begun = 0
+	due, last := m.matched<<1|1, len(m.Words)-1
+	m.matched = 0
 	for n, want := range m.Words {
 		if due&(1<<n) != 0 && (string(word) == want || m.IsOpen && n == last && bytes.HasPrefix(word, []byte(want))) {
-			m.begun |= 1 << n
+			m.matched |= 1 << n
 		}
 	}
-	if m.begun&(1<<last) != 0 {
+	if m.matched&(1<<last) != 0 {
 		m.hits++
 	}
 }

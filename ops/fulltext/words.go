@@ -15,15 +15,16 @@ import (
 // Version changes whenever texts are split into words differently. Indexes of another version are unusable.
 const Version = "1 " + unicode.Version + " " + norm.Version
 
-// Words returns the words of a text, folded: runs of letters and digits, and each character of scripts that
-// write no spaces. A word is valid until the next one.
+// Words returns an iterator over the words of a text, in lower case and without accents. A word is a run of
+// letters and digits, or a single character of a script that is written without spaces. Each word is valid
+// only until the next iteration.
 func Words(text []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		word := make([]byte, 0, 64)
 		end := func() bool {
-			whole := word
+			finished := word
 			word = word[:0]
-			return len(whole) == 0 || yield(whole)
+			return len(finished) == 0 || yield(finished)
 		}
 
 		for rest := decompose(text); len(rest) > 0; {
@@ -53,7 +54,7 @@ func Words(text []byte) iter.Seq[[]byte] {
 	}
 }
 
-// decompose returns a text in which accents stand after their letters, and ligatures are taken apart.
+// decompose returns text in normal form NFKD, in which accents follow their letters and ligatures are split.
 func decompose(text []byte) []byte {
 	if norm.NFKD.QuickSpan(text) == len(text) {
 		return text
@@ -61,8 +62,8 @@ func decompose(text []byte) []byte {
 	return norm.NFKD.Bytes(text)
 }
 
-// isAccent reports whether a character is a mark of Latin, Greek or Cyrillic letters, or a soft hyphen. Other
-// scripts spell with theirs.
+// isAccent reports whether r is a combining mark of Latin, Greek or Cyrillic letters, or a soft hyphen. The
+// marks of other scripts are significant for spelling, and are kept.
 func isAccent(r rune) bool { return r >= 0x300 && r <= 0x36f || r == 0xad }
 
 func standsAlone(r rune) bool {
@@ -77,7 +78,7 @@ func isVoiced(rest []byte) bool {
 	return isVoicing(r)
 }
 
-// plainLetters are written for small letters that Unicode does not take apart.
+// plainLetters maps lower-case letters that Unicode does not decompose to their ASCII spelling.
 var plainLetters = map[rune]string{'ß': "ss", 'æ': "ae", 'œ': "oe", 'ø': "o", 'ł': "l", 'đ': "d"}
 
 func appendFolded(word []byte, r rune) []byte {

@@ -28,40 +28,42 @@ import (
 	"aergo/repo/object"
 )
 
-// maxAsked is the number of candidates, from the top of the ranking, about whom the governor is asked.
+// maxAsked is the maximum number of identities that the governor is asked about, such as the top candidates
+// of the ranking.
 const maxAsked = 256
 
-// Charter is what governs the block after one of the delegates' chain. It is immutable.
+// Charter holds the rules for the next block of the delegates' chain. It is immutable.
 type Charter struct {
 	Directory *directory.Directory
 	// Due is the amendment that the next block has to enact; nil for none.
 	Due *directory.Amendment
-	// Unknown wraps directory.ErrUnknownSetting if this program cannot go on with the settings of Due; else
-	// it is nil.
+	// Unknown wraps directory.ErrUnknownSetting if this version of aergo does not support the settings of
+	// Due. Otherwise it is nil.
 	Unknown error
-	// Denied are the candidates whom the governor does not let be elected.
+	// Denied lists the candidates that the governor bars from election.
 	Denied []key.Public
-	// Excluded are the servers to which the governor lets no blocks be sent.
+	// Excluded lists the servers that the governor bars from receiving blocks.
 	Excluded []key.Public
-	// Notices are warnings for people: the governor gives no answer, or an adopted amendment is held up.
+	// Notices are warnings for operators, such as that the governor does not answer or that an adopted
+	// amendment is delayed.
 	Notices []string
-	// Producers names the delegates that may make the next block of the default branch; nil if all with a
-	// seat may.
+	// Producers names the delegates that may make the next block of the default branch. It is nil if every
+	// elected delegate may.
 	Producers []string
 	// Election has the candidates and the Directory's votes, without the governor's ranking: see AskElection.
 	// It is nil if the network has never had a governor or an amendment.
 	Election *term.Election
 
-	governor *governor             // nil for none
-	seated   []*directory.Identity // who are elected, or will be at the next election; only with a governor
-	inputs   []input               // of the governor, and of the proposed governors
+	governor *governor             // nil if there is no governor
+	seated   []*directory.Identity // delegates elected now or at the next election; set only with a governor
+	inputs   []input               // inputs of the governor and of the proposed governors
 }
 
 // At returns the charter at a block of the Directory and a head of the default branch.
 func At(ctx context.Context, r *plumbing.Repository, service, head object.Hash) (*Charter, error) {
-	kept := plumbing.Shared(r, newCache)
+	cache := plumbing.Shared(r, newCache)
 	at := charterKey{service, head, r.Erasures()}
-	if c, ok := kept.Get(at); ok {
+	if c, ok := cache.Get(at); ok {
 		return c, nil
 	}
 
@@ -69,7 +71,7 @@ func At(ctx context.Context, r *plumbing.Repository, service, head object.Hash) 
 	if err != nil {
 		return nil, fmt.Errorf("charter: %w", err)
 	}
-	kept.Add(at, c)
+	cache.Add(at, c)
 	return c, nil
 }
 
@@ -111,7 +113,8 @@ func readCharter(ctx context.Context, r *plumbing.Repository, service, head obje
 	return c, c.findDue(ctx, top)
 }
 
-// recordNoAnswer notes an error by which the governor gives no answer, and returns any other.
+// recordNoAnswer adds a notice and returns nil if err wraps ErrNoAnswer. It returns any other error
+// unchanged.
 func (c *Charter) recordNoAnswer(err error) error {
 	if !errors.Is(err, ErrNoAnswer) {
 		return err
@@ -127,7 +130,8 @@ func (c *Charter) describeNoAnswer(err error) string {
 	return fmt.Sprintf("the governing contract %s failed, so the network continues without it: %v", c.Directory.Network().Governor, err)
 }
 
-// askGovernor finds out who can be elected. It asks the other questions for their notices.
+// askGovernor calls the governor contract to learn which keys may be elected, produce the next block and
+// receive blocks. It also calls the governor's priority function, only to record a notice if that call fails.
 func (c *Charter) askGovernor(ctx context.Context, height uint64) error {
 	ranking := c.Directory.Ranking()
 	ranking = ranking[:min(len(ranking), maxAsked)]
@@ -158,7 +162,7 @@ func (c *Charter) askGovernor(ctx context.Context, height uint64) error {
 	return c.recordNoAnswer(err)
 }
 
-// findDue finds the first amendment that is adopted, has its height, and can be put in force.
+// findDue sets c.Due to the first adopted amendment that has reached its height and can take effect.
 func (c *Charter) findDue(ctx context.Context, top branch.Block) error {
 	edition, err := branch.EditionOf(top)
 	if err != nil {
@@ -171,7 +175,7 @@ func (c *Charter) findDue(ctx context.Context, top branch.Block) error {
 		if a.Stage(0) != directory.Adopted {
 			continue
 		}
-		held, err := c.delayReason(ctx, a)
+		delay, err := c.delayReason(ctx, a)
 		if err != nil {
 			return err
 		}
@@ -181,8 +185,8 @@ func (c *Charter) findDue(ctx context.Context, top branch.Block) error {
 		}
 		unknown := errors.Is(err, directory.ErrUnknownSetting)
 		switch {
-		case held != "":
-			c.Notices = append(c.Notices, fmt.Sprintf("change %d is adopted, but cannot take effect yet: %s", a.Number, held))
+		case delay != "":
+			c.Notices = append(c.Notices, fmt.Sprintf("change %d is adopted, but cannot take effect yet: %s", a.Number, delay))
 			continue
 		case unknown:
 			err = fmt.Errorf("the delegates have adopted change %d: %w", a.Number, err)
@@ -198,8 +202,8 @@ func (c *Charter) findDue(ctx context.Context, top branch.Block) error {
 	return nil
 }
 
-// delayReason returns why an adopted amendment has to wait, and an empty string if it need not. The governor
-// has no say about who governs: so the delegates can always get rid of it.
+// delayReason returns why an adopted amendment must wait, or "" if it need not. The governor cannot veto a
+// change of governor, so the delegates can always remove it.
 func (c *Charter) delayReason(ctx context.Context, a *directory.Amendment) (string, error) {
 	if len(c.Directory.Ranking()) == 0 && !c.NeedsTerms() {
 		return "no candidate could be elected", nil
@@ -223,13 +227,14 @@ func (c *Charter) delayReason(ctx context.Context, a *directory.Amendment) (stri
 	return "", nil
 }
 
-// Electorate returns the candidates and votes. Anybody whom the governor denies has resigned there.
+// Electorate returns the candidates and votes. Candidates that the governor denies are marked as resigned,
+// unless no candidate could then be elected.
 func (c *Charter) Electorate() consensus.Electorate {
 	return epoch.ExcludeCandidates(c.Directory.Electorate(), c.Denied)
 }
 
 // MayProduce returns nil if the holder of a key may make the block of the default branch at a height.
-// Otherwise the error wraps ErrDenied, or is about reading.
+// Otherwise it returns an error that wraps ErrDenied, or a read error.
 func (c *Charter) MayProduce(ctx context.Context, k directory.Key, height uint64) error {
 	if c.governor == nil {
 		return nil
@@ -255,7 +260,7 @@ func namesOf(all []*directory.Identity) []string {
 	return names
 }
 
-// producers returns those with a seat who may make the block at a height.
+// producers returns the seated delegates that may make the block at a height.
 func (c *Charter) producers(ctx context.Context, height uint64) ([]*directory.Identity, error) {
 	if n := c.Directory.Network(); n.HasLeader() && c.governor.hasFunction(mayProduce) {
 		return nil, noAnswerError{
@@ -268,37 +273,38 @@ func (c *Charter) producers(ctx context.Context, height uint64) ([]*directory.Id
 	return c.governor.filterAllowed(ctx, mayProduce, c.seated, encodeUint(height))
 }
 
-// Priorities returns the priority of each of some authors: the submissions of the higher ones come first. It
-// is nil if all are the same, as they are when the governor gives no answer about one of them.
+// Priorities returns the priority of each author. Submissions with a higher priority come first. It returns
+// nil, which means equal priorities, if the governor sets none or fails to answer for any author.
 func (c *Charter) Priorities(ctx context.Context, authors []directory.Key) (map[directory.Key]int64, error) {
 	if c.governor == nil || !c.governor.hasFunction(priority) {
 		return nil, nil
 	}
 
-	of := map[directory.Key]int64{}
+	priorities := map[directory.Key]int64{}
 	for _, k := range authors {
 		who, known := c.Directory.Record(k)
-		if _, asked := of[k]; asked || !known || len(of) == maxAsked {
+		if _, asked := priorities[k]; asked || !known || len(priorities) == maxAsked {
 			continue
 		}
 		var err error
-		if of[k], err = c.governor.priority(ctx, who.Identity); err != nil {
+		if priorities[k], err = c.governor.priority(ctx, who.Identity); err != nil {
 			return nil, plumbing.Ignore(err, ErrNoAnswer)
 		}
 	}
-	return of, nil
+	return priorities, nil
 }
 
-// charterKey is all that a charter depends on. An erasure changes what old states hold.
+// charterKey is the cache key of a charter. It includes the erasures, because an erasure changes the contents
+// of old states.
 type charterKey struct {
 	service, head object.Hash
 	erased        *erasure.Set
 }
 
-// keptCharters is enough for the blocks that are not final.
-const keptCharters = 128
+// charterCacheSize is enough for the blocks that are not final yet.
+const charterCacheSize = 128
 
 func newCache(*plumbing.Repository) *lru.Cache[charterKey, *Charter] {
-	cache, _ := lru.New[charterKey, *Charter](keptCharters) // fails only for a size below 1
+	cache, _ := lru.New[charterKey, *Charter](charterCacheSize) // fails only for a size below 1
 	return cache
 }

@@ -33,16 +33,16 @@ func (c *Charter) ChargesFees() bool {
 }
 
 // CanChargeIn reports whether the governor still has the hooks for fees in a later state, in which an
-// administrator may have replaced it. It needs a governor.
+// administrator may have replaced it. The charter must have a governor.
 func (c *Charter) CanChargeIn(ctx context.Context, in state.Tree) (bool, error) {
 	runtime := c.governor.runtime()
 	found, err := runtime.Find(branch.NewOverlay(ctx, runtime, in), c.governor.name)
 	return found != nil && isPublic(found, HookReserve) && isPublic(found, HookCharge), err
 }
 
-// AskAmount returns the answer of a function of the governor in a state with some changed rows, which may be
-// nil. It needs a governor. An amount above math.MaxInt64 counts as that. The error wraps ErrNoAnswer if the
-// function fails, or returns anything but an integer from 0 up.
+// AskAmount calls a function of the governor in the state in, overlaid with changes, which may be nil. It
+// returns the result, capped at math.MaxInt64. The charter must have a governor. The error wraps ErrNoAnswer
+// if the function fails, or returns anything but a non-negative integer.
 func (c *Charter) AskAmount(ctx context.Context, in state.Tree, changes *dirtyrows.Rows, function string, args ...[]byte) (uint64, error) {
 	g, names := c.governor, object.NewChunkBuilder()
 	runtime := g.runtime()
@@ -72,5 +72,6 @@ func (c *Charter) AskAmount(ctx context.Context, in state.Tree, changes *dirtyro
 	return 0, noAnswerError{function + " did not return an amount"}
 }
 
-// runtime returns the runtime of the governor's ledger. Only that kind has contracts.
+// runtime returns the runtime of the governor's ledger. The assertion holds because only a *vm.Runtime can
+// run contracts.
 func (g *governor) runtime() *vm.Runtime { return g.state.Ledger.Runtime.(*vm.Runtime) }

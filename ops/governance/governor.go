@@ -32,8 +32,8 @@ func governorFunctions() []string {
 	return append(names, feeFunctions()...)
 }
 
-// QuestionSteps bounds the work of one answer. It is part of the rules, since a function that takes more
-// gives none.
+// QuestionSteps is the step limit for one call of a governor's function. It is part of the consensus rules,
+// since a function that exceeds it counts as not answering.
 const QuestionSteps = 20_000
 
 // ErrDenied says that the governor does not let a delegate make a block.
@@ -55,7 +55,7 @@ func (deniedError) Unwrap() error { return ErrDenied }
 // noAnswerError says why the governor gives no answer. It is the same on every node.
 type noAnswerError struct{ why string }
 
-// ErrNoAnswer says that a contract has not answered a question.
+// ErrNoAnswer says that a read-only call of a contract has not returned a usable result.
 var ErrNoAnswer = errors.New("no answer")
 
 func (e noAnswerError) Error() string { return e.why }
@@ -70,8 +70,8 @@ type governor struct {
 	state    query.Snapshot
 }
 
-// governorAt returns the contract of a name after a block. The error is a noAnswerError if there is none that
-// governs.
+// governorAt returns the named contract in the state after head. It returns a noAnswerError if the contract
+// is missing, or has none of a governor's functions.
 func governorAt(ctx context.Context, r *plumbing.Repository, d *directory.Directory, head branch.Block, name string) (*governor, error) {
 	g, err := contractAt(ctx, r, d, head, name)
 	functions := slices.Concat(governorFunctions(), termHooks())
@@ -81,9 +81,10 @@ func governorAt(ctx context.Context, r *plumbing.Repository, d *directory.Direct
 	return g, err
 }
 
-// contractAt is governorAt for a contract with any functions.
+// contractAt is like governorAt, but does not require a governor's functions.
 func contractAt(ctx context.Context, r *plumbing.Repository, d *directory.Directory, head branch.Block, name string) (*governor, error) {
-	// No clock has a say: a function that asks for the time gets the earliest that the next block can have.
+	// Answers must not depend on a clock, so a function that reads the time gets the earliest time that the
+	// next block can have.
 	l := r.NewLedger(r.Store, d)
 	next := branch.After(head, head.TimeMillis+1)
 	g := &governor{name: name, repo: r, state: query.Snapshot{Ledger: l, Tree: l.CachedState(head), Next: next}}
@@ -104,7 +105,7 @@ func contractAt(ctx context.Context, r *plumbing.Repository, d *directory.Direct
 
 func (g *governor) hasFunction(function string) bool { return g.contract.Function(function) != nil }
 
-// call returns the encoded answer of a function to nobody's call. What the function writes is dropped.
+// call calls a function anonymously and returns its encoded result. The function's writes are discarded.
 func (g *governor) call(ctx context.Context, function string, args ...[]byte) ([]byte, error) {
 	return g.callWithin(ctx, QuestionSteps, function, args...)
 }
@@ -119,7 +120,8 @@ func (g *governor) callWithin(ctx context.Context, steps uint64, function string
 	return out.Result, err
 }
 
-// callBool returns the answer to a question of yes or no. Without one it is yes.
+// callBool calls a function that returns a boolean. The result is true if the function is missing or gives no
+// answer.
 func (g *governor) callBool(ctx context.Context, function string, args ...[]byte) (bool, error) {
 	if !g.hasFunction(function) {
 		return true, nil
@@ -134,8 +136,8 @@ func (g *governor) callBool(ctx context.Context, function string, args ...[]byte
 	return true, noAnswerError{function + " returned neither true nor false"}
 }
 
-// filterAllowed returns those for whose names a function says yes. All are allowed unless it answers about
-// each, and allows one.
+// filterAllowed returns the identities for whose names function returns true. If the function fails for any
+// name, or allows no identity, it returns all of them with an error.
 func (g *governor) filterAllowed(
 	ctx context.Context, function string, all []*directory.Identity, more ...[]byte,
 ) ([]*directory.Identity, error) {
@@ -156,7 +158,7 @@ func (g *governor) filterAllowed(
 	return allowed, nil
 }
 
-// priority returns that of an identity, and 0 without an answer.
+// priority returns the priority of an identity, or 0 if the governor gives no answer.
 func (g *governor) priority(ctx context.Context, name string) (int64, error) {
 	if !g.hasFunction(priority) {
 		return 0, nil

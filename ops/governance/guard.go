@@ -19,21 +19,21 @@ import (
 	"aergo/table"
 )
 
-// A governor decides who has a seat, so only administrators may change its inputs: the contract, the
-// contracts that it calls, and the tables that it reads. Closing an input makes every node enforce that. But
-// an open governor is valid in edition 2: networks have enacted such governors, and an administrator can open
-// or drop a closed one. Their blocks have to stay valid, and all nodes have to get the same answers as
-// before.
+// A governor decides who is a delegate, so only administrators may change its inputs: the contract, the
+// contracts that it calls, and the tables that it reads. Every node enforces that for an input that is marked
+// as closed; an open input can be changed by writers. But a governor with open inputs is valid in edition 2:
+// networks have enacted such governors, and an administrator can open or drop a closed input. The blocks of
+// these networks have to stay valid, and all nodes have to get the same answers from the governor as before.
 //
-// So the two checks in this file are made by a node when it takes a vote or makes a block, and never when it
+// So a node makes the two checks in this file when it accepts a vote or makes a block, and never when it
 // validates the block of another delegate:
-//
 //   - CheckVotes refuses to propose or approve a governor with an open input.
 //   - Charter.CheckBlocks refuses a block in which a writer changes an input, from the moment that the
 //     governor is proposed.
 
 var (
-	// ErrOpenGovernor says that a contract gets no vote as governor, since writers could change its answers.
+	// ErrOpenGovernor says that a contract cannot be proposed or approved as governor, since writers could
+	// change its answers.
 	ErrOpenGovernor = errors.New("a governor has to be closed")
 	// ErrGovernorInput says that a writer has tried to change the answers of a governor.
 	ErrGovernorInput = errors.New("only an administrator changes a governor and its tables")
@@ -47,11 +47,12 @@ const (
 		"leave that change out, or have an administrator make it; aergo network status lists the governor's open tables"
 )
 
-// input is an input of a governor that is in force or proposed.
+// input is a contract or table on which the answers of a governor depend. The governor may be in force or
+// only proposed.
 type input struct {
 	vm.Input
 	governor  string
-	amendment *directory.Amendment // that proposes the governor; nil if it is in force
+	amendment *directory.Amendment // the amendment that proposes the governor; nil if it is in force
 }
 
 // String returns the name of the input, with its kind.
@@ -115,8 +116,9 @@ func findInputs(ctx context.Context, l *branch.Ledger, head branch.Block, govern
 	if err != nil {
 		return nil, err
 	}
-	// The hooks of terms call optional contracts through a variable. Such a call of a closed contract reaches
-	// only closed contracts.
+	// The hooks end_term and convict call optional contracts whose names are in a variable. These calls do
+	// not count as inputs: from a closed contract, which only administrators can change, such a call reaches
+	// only other closed contracts.
 	ofHooks, err := runtime.NamedInputs(view, governor, termHooks())
 
 	var inputs []input
@@ -128,14 +130,14 @@ func findInputs(ctx context.Context, l *branch.Ledger, head branch.Block, govern
 	return inputs, err
 }
 
-// readInputs finds the inputs of the governor and of the proposed governors, and warns of the open inputs of
-// the former.
+// readInputs finds the contracts and tables on which the current governor and the proposed governors depend.
+// It adds a notice for each input of the current governor that writers can change.
 func (c *Charter) readInputs(ctx context.Context, l *branch.Ledger, head branch.Block) (err error) {
 	if c.inputs, err = findInputs(ctx, l, head, c.Directory.Network().Governor, nil); err != nil {
 		return err
 	}
 	for _, in := range c.inputs {
-		if in.IsOpen && c.governor != nil { // a governor that gives no answer has a notice already
+		if in.IsOpen && c.governor != nil { // a failing governor already has a notice
 			c.Notices = append(c.Notices, "the governing "+in.describeOpen()+": writers can change it through delegates that run an older aergo")
 		}
 	}
@@ -155,7 +157,8 @@ func (c *Charter) readInputs(ctx context.Context, l *branch.Ledger, head branch.
 }
 
 // CheckVotes fails with ErrOpenGovernor if a change of the ledger's Directory proposes or approves a governor
-// that has an open input at head, the head of the default branch. after are the amendments after the change.
+// that has an open input at head, the head of the default branch. after lists the amendments after the
+// change.
 func CheckVotes(ctx context.Context, l *branch.Ledger, head branch.Block, after []directory.Amendment) error {
 	before := l.Directory.Amendments()
 	for i := range after {
@@ -180,9 +183,9 @@ func CheckClosed(ctx context.Context, l *branch.Ledger, head branch.Block, gover
 	return err
 }
 
-// CheckBatch fails with ErrGovernorInput if a writer's batch has changed an open input in a rehearsal. before
-// and after are the rows that the rehearsal has changed. It only gives submitters an early answer: a batch
-// can act differently in its block, so CheckBlocks decides.
+// CheckBatch fails with ErrGovernorInput if a writer's batch has changed an open input in a trial run. before
+// and after are the changed rows before and after that run. The check only gives submitters early feedback: a
+// batch can act differently in its block, so CheckBlocks is authoritative.
 func (c *Charter) CheckBatch(author object.Identity, before, after *dirtyrows.Rows, nowMillis uint64) error {
 	for _, in := range c.inputs {
 		if !in.IsOpen || !in.isGuarded(nowMillis) || c.Directory.Administers(author.Key) {
@@ -197,12 +200,14 @@ func (c *Charter) CheckBatch(author object.Identity, before, after *dirtyrows.Ro
 	return nil
 }
 
-// CheckBlocks fails with ErrGovernorInput if a writer changes an input in the new blocks of the default
-// branch. They lead from the charter's head to a new one, and l can read them.
+// CheckBlocks fails with ErrGovernorInput if a writer changes a governor's input in the new blocks of the
+// default branch. These blocks lead from the charter's head, from, to the new head, to, and l must be able to
+// read them.
 //
-// Closed inputs are checked, too, if the blocks have a batch of an administrator: one merge can bring an
-// administrator's transaction that opens a contract, and a writer's that replaces it. Without such a batch
-// the transactions need not be read, although fees change a closed table in every block.
+// Closed inputs, which writers normally cannot change, are checked too if the blocks contain a batch of an
+// administrator: one merge can bring an administrator's transaction that opens a contract, and a writer's
+// transaction that replaces it. Without such a batch, a change of a closed input is no reason to read the
+// transactions. That matters because fees change a closed table in every block.
 func (c *Charter) CheckBlocks(ctx context.Context, l *branch.Ledger, from, to branch.Block, nowMillis uint64) error {
 	modified, err := c.findModified(ctx, l.CachedState(from), l.CachedState(to), nowMillis)
 	if err != nil || len(modified) == 0 {

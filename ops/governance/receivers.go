@@ -13,11 +13,11 @@ import (
 	"aergo/table/value"
 )
 
-// Contracts can say who receives data. The answers never make a block invalid: each node asks before it sends
-// something, in the state of its own final blocks.
+// Contracts can restrict who receives data. Their answers never make a block invalid: each node asks before
+// it sends data, in the state of its own final blocks.
 
 const (
-	// blocksTopic is what a governor's may_receive is asked about for the ledger as a whole.
+	// blocksTopic is the argument of a governor's may_receive that means the ledger as a whole.
 	blocksTopic = "blocks"
 	// mayRead is the function of a contract that a private file names among its readers:
 	// (name TEXT, topic TEXT) RETURNS BOOLEAN.
@@ -56,8 +56,9 @@ func MayReceiveBlocks(ctx context.Context, r *plumbing.Repository, d *directory.
 	return may, plumbing.Ignore(err, ErrNoAnswer)
 }
 
-// mayReceiveBlocks does not ask about candidates, without whom no block may become final, nor about
-// administrators, who have to be able to correct the governor. A stranger has the empty name.
+// mayReceiveBlocks asks the governor whether the holder of a key may receive blocks. Candidates always may,
+// since no block could become final without them, and so may administrators, who must be able to correct the
+// governor. An unknown key is passed as the empty name.
 func (c *Charter) mayReceiveBlocks(ctx context.Context, who key.Public) (bool, error) {
 	record, _ := c.Directory.Record(who)
 	stands := func(x directory.Candidate) bool { return x.Name == record.Identity && !x.Resigned }
@@ -106,7 +107,7 @@ func AskMayRead(ctx context.Context, r *plumbing.Repository, d *directory.Direct
 		return false, noAnswerError{"it has no function " + mayRead}
 	}
 
-	runtime := g.state.Ledger.Runtime.(*vm.Runtime) // contractAt has found the contract through it
+	runtime := g.state.Ledger.Runtime.(*vm.Runtime) // contractAt has already used this runtime
 	inputs, err := runtime.Inputs(branch.NewOverlay(ctx, runtime, g.state.Tree), contract, []string{mayRead})
 	if err != nil {
 		return false, err

@@ -27,23 +27,26 @@ const (
 
 func termHooks() []string { return []string{hookEndTerm, hookConvict} }
 
-// The budgets of these functions. They are part of the rules.
+// The step limits of the governor's functions for elections. They are part of the consensus rules.
 const (
 	rankingSteps = 100_000
 	endTermSteps = 5_000_000
 	convictSteps = 500_000
 )
 
-// NeedsTerms reports whether the governor has a say in who sits, or is told of terms. From then on package
-// term holds the network's elections, so that the governor cannot seat delegates who are absent.
+// NeedsTerms reports whether the governor influences who is elected as a delegate, or is notified at the end
+// of each term of office. If so, package term runs the network's elections, so that the governor cannot elect
+// delegates that are absent.
 func (c *Charter) NeedsTerms() bool { return c.HasHook(maySit) || c.followsTerms() }
 
-// followsTerms reports whether the governor ranks the candidates of each term, or is told of their conduct.
+// followsTerms reports whether the governor ranks the candidates of each term, or is notified of their
+// conduct.
 func (c *Charter) followsTerms() bool {
 	return c.HasHook(askDelegates) || c.HasHook(hookEndTerm) || c.HasHook(hookConvict)
 }
 
-// newElection returns the candidates that may sit at a time, and the Directory's votes for them.
+// newElection returns the candidates that are eligible as delegates at the given time, and the Directory's
+// votes for them.
 func (c *Charter) newElection(atMillis uint64) *term.Election {
 	d := c.Directory
 	e := &term.Election{Candidates: d.Electable(atMillis), MaxSeats: d.Network().Seats}
@@ -75,7 +78,7 @@ func (c *Charter) AskElection(ctx context.Context) (e *term.Election, notices []
 	}
 	seats, seatsErr := c.governor.seats(ctx)
 	answered.Seats = int(min(seats, int64(answered.MaxSeats)))
-	_, unseatErr := c.askUnseat(ctx, nil) // only for its notice
+	_, unseatErr := c.askUnseat(ctx, nil) // called only to get a notice if it fails
 
 	for _, err := range []error{rankingErr, seatsErr, unseatErr} {
 		if errors.Is(err, ErrNoAnswer) {
@@ -87,8 +90,8 @@ func (c *Charter) AskElection(ctx context.Context) (e *term.Election, notices []
 	return &answered, notices, nil
 }
 
-// Unseated returns the delegates whose seats the governor offers to the backups, given the records of this
-// term so far. Without an answer there are none.
+// Unseated returns the delegates that the governor wants to replace by backup candidates, given the records
+// of the delegates' conduct in this term so far. It returns none if the governor gives no answer.
 func (c *Charter) Unseated(ctx context.Context, records []term.Record) ([]string, error) {
 	names, err := c.askUnseat(ctx, records)
 	return names[:min(len(names), term.MaxRanking)], plumbing.Ignore(err, ErrNoAnswer)
@@ -138,8 +141,8 @@ func (g *governor) seats(ctx context.Context) (int64, error) {
 	return 0, noAnswerError{askSeats + " did not return a positive integer"}
 }
 
-// TermCalls returns the system calls that tell the governor of convictions and of the end of a term. It
-// leaves out the calls of functions that the governor lacks.
+// TermCalls returns the system calls that notify the governor of convictions and of the end of a term. It
+// omits the calls of functions that the governor lacks.
 func (c *Charter) TermCalls(due term.Calls) []SystemCall {
 	var calls []SystemCall
 	for _, k := range due.Convict {
@@ -173,9 +176,9 @@ func (c *Charter) encodeReport(records []term.Record) []byte {
 	return value.AppendList(nil, lines...)
 }
 
-// CheckVoters fails with directory.ErrBadChange unless the delegates are the voters of each amendment that a
-// change of the Directory d proposes. after are the amendments after the change. seated are the delegates
-// that package term has elected, and nil if the chain has no terms.
+// CheckVoters fails with directory.ErrBadChange unless each amendment that a change of the Directory d
+// proposes has the current delegates as its voters. after lists the amendments after the change. seated lists
+// the delegates that package term has elected, and is nil if the chain has no terms.
 func CheckVoters(d *directory.Directory, after []directory.Amendment, seated []key.Public) error {
 	for _, a := range after[min(len(d.Amendments()), len(after)):] {
 		want := d.Voters()

@@ -15,16 +15,17 @@ import (
 	"aergo/table"
 )
 
-// SystemCall is a call that the network makes to a hook of its governor. Unlike a question it is a
-// transaction of the default branch, so it can write. The hook sees 'network:' as its caller.
+// SystemCall is a call that the network makes to a hook of its governor. Unlike the read-only calls that ask
+// the governor for a decision, it is a transaction of the default branch, so it can write. The hook sees
+// 'network:' as its caller.
 type SystemCall struct {
 	Function string
 	Args     [][]byte // encoded values
 	Steps    uint64   // the call's budget; the Directory's limits do not apply
 }
 
-// HasHook reports whether the network makes system calls, and its governor has the function, and not
-// as a private one.
+// HasHook reports whether the network's edition has system calls, and the governor has a public function of
+// that name.
 func (c *Charter) HasHook(function string) bool {
 	return c.governor != nil && editions.Of(c.Directory.Edition()).SystemCalls && isPublic(c.governor.contract, function)
 }
@@ -34,9 +35,10 @@ func isPublic(c *vm.Contract, function string) bool {
 	return f != nil && !f.Private
 }
 
-// DraftSystemCalls returns the transactions of calls to the governor as it is in a state, and writes their
-// chunks to w. It leaves out the calls of functions that the state lacks. The result depends on nothing else,
-// so a validator gets the same chunks as the producer of the block after parent.
+// DraftSystemCalls returns the transactions that make the given calls to the governor, and writes their
+// chunks to w. It uses the governor's code in the state in, and leaves out the calls of functions that this
+// code lacks. The result depends on nothing else, so a validator gets the same chunks as the producer of the
+// block after parent.
 func (c *Charter) DraftSystemCalls(
 	ctx context.Context, w store.Writer, in state.Tree, parent branch.Block, calls []SystemCall,
 ) (*branch.PendingBatch, error) {

@@ -29,7 +29,7 @@ func Cells(finder *fulltext.Finder, found func(tableName, key string, field valu
 		}
 
 		for _, field := range table.FieldList(row.Data) {
-			if value.KindOf(field.Enc) == value.KindNull { // an empty cell does not have the word null
+			if value.KindOf(field.Enc) == value.KindNull { // an empty cell must not match the word "null"
 				continue
 			}
 			if plain = value.AppendPlain(plain[:0], field.Enc); finder.In(plain) {

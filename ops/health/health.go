@@ -18,17 +18,17 @@ import (
 // State is the health of a network in one word. Scripts branch on it.
 type State string
 
-// The states. Those from NoDaemon on are red.
+// The states. AtRest, AtWork and Handover are green (healthy); the others are red.
 const (
-	AtRest   State = "at-rest"   // nothing waits
-	AtWork   State = "at-work"   // what waits is expected to become final
+	AtRest   State = "at-rest"   // no changes are waiting
+	AtWork   State = "at-work"   // waiting changes are expected to become final
 	Handover State = "handover"  // other delegates are taking over
 	NoDaemon State = "no-daemon" // no node runs here
 	Stopped  State = "stopped"   // the node has failed
 	Joining  State = "joining"   // the node does not have the state of the network yet
-	Behind   State = "behind"    // the node lacks blocks that are final at others
-	NoQuorum State = "no-quorum" // too few delegates are there
-	Stalled  State = "stalled"   // enough are there, and blocks do not become final
+	Behind   State = "behind"    // the node lacks blocks that are final on other nodes
+	NoQuorum State = "no-quorum" // too few delegates are online or voting
+	Stalled  State = "stalled"   // there is a quorum, but no block becomes final
 	Forked   State = "forked"    // most writers sign on commits that the node lacks
 )
 
@@ -41,15 +41,14 @@ func States() []State {
 type Verdict struct {
 	State    State
 	Summary  string
-	Hint     string // what to do about a red state; empty for a green one
+	Hint     string // advice for a red state; empty for a green one
 	Warnings []Warning
 }
 
-// Warning is something that an operator should know, and that does not by itself keep anything from becoming
-// final.
+// Warning is a condition that an operator should know about, but that does not by itself prevent finality.
 type Warning struct {
 	Code     string // a word that scripts branch on
-	Delegate string // whom it is about; empty for nobody
+	Delegate string // the delegate concerned; empty if there is none
 	Text     string
 }
 
@@ -57,7 +56,7 @@ type Warning struct {
 // at a time.
 const Governance = "governance"
 
-// Green reports whether what is submitted to the node can become final.
+// Green reports whether the network is healthy, so that submissions to the node can become final.
 func (v Verdict) Green() bool { return v.State == AtRest || v.State == AtWork || v.State == Handover }
 
 // Details returns the summary and the warnings on one line.
@@ -69,7 +68,7 @@ func (v Verdict) Details() string {
 	return strings.Join(parts, "; ")
 }
 
-// Of judges a network.
+// Of assesses the health of a network from a node's view of it.
 func Of(n admin.NetworkInfo) Verdict {
 	v := stateOf(n)
 	if n.Running {
@@ -81,8 +80,8 @@ func Of(n admin.NetworkInfo) Verdict {
 	return v
 }
 
-// A network has stalled when work has waited for this long, and for so many slots, without anything becoming
-// final.
+// A network has stalled when work has waited for both stallTime and stallSlots slots without any block
+// becoming final.
 const (
 	stallTime  = 20 * time.Second
 	stallSlots = 80
@@ -92,7 +91,7 @@ func hasStalled(n admin.NetworkInfo) bool {
 	return n.Queue.Stalled >= max(stallTime, stallSlots*time.Duration(n.Settings.SlotMillis)*time.Millisecond)
 }
 
-// A node is behind when it lacks so many final blocks, or has lacked one for so long.
+// A node is behind when it lacks behindBlocks final blocks, or has lacked any for behindTime.
 const (
 	behindBlocks = 500
 	behindTime   = 10 * time.Second
@@ -119,7 +118,7 @@ func stateOf(n admin.NetworkInfo) Verdict {
 	case !n.Running:
 		return Verdict{State: NoDaemon, Summary: "The daemon is not running; this is the last saved state", Hint: "start it with aergo daemon"}
 	case !n.Ready():
-		return withoutQuorum(n)
+		return noQuorumVerdict(n)
 	case n.Behind >= behindBlocks || n.Behind > 0 && n.BehindFor >= behindTime:
 		return Verdict{
 			State: Behind, Summary: "Behind: this node is missing " + words.Count(int64(n.Behind),
@@ -152,8 +151,8 @@ func stateOf(n admin.NetworkInfo) Verdict {
 	return Verdict{State: AtRest, Summary: "At rest: all blocks are final, and no changes are waiting"}
 }
 
-func withoutQuorum(n admin.NetworkInfo) Verdict {
-	there, seats, needed := n.Presence()
+func noQuorumVerdict(n admin.NetworkInfo) Verdict {
+	online, seats, needed := n.Presence()
 	if seats == 1 {
 		return Verdict{
 			State: NoQuorum, Summary: "Waiting: the only delegate that makes blocks is offline",
@@ -162,13 +161,13 @@ func withoutQuorum(n admin.NetworkInfo) Verdict {
 	}
 	return Verdict{
 		State: NoQuorum, Summary: fmt.Sprintf("Waiting: too few delegates are online to make blocks final: %d of %d, and %d are needed",
-			there, seats, needed),
+			online, seats, needed),
 		Hint: "start the other delegates' daemons, or restore the connections to them; final blocks are safe",
 	}
 }
 
-// describeBacklog lists what is not final. Blocks without content, which an engine makes for its own ends,
-// are no work once it rests.
+// describeBacklog lists the work that is not final yet. Empty blocks, which an engine makes for its own
+// purposes, do not count once the engine is idle.
 func describeBacklog(n admin.NetworkInfo) []string {
 	var work []string
 	if n.Height > n.Final && (!n.Rests || n.Queue.Unsettled) {
@@ -228,8 +227,8 @@ func markWarnings(n admin.NetworkInfo) []Warning {
 	return []Warning{{Code: "foreign-commits", Text: words.Clean(names) + " signed changes on commits that this node does not have"}}
 }
 
-// producerWarnings warns if the governing contract gives the next block only to delegates that cannot make
-// it.
+// producerWarnings warns if none of the delegates that the governing contract allows to produce the next
+// block is able to produce it.
 func producerWarnings(n admin.NetworkInfo) []Warning {
 	can := func(d admin.NetworkDelegate) bool {
 		return d.Sits && n.Reaches(d) && slices.Contains(n.Producers, d.Name)
@@ -243,8 +242,8 @@ func producerWarnings(n admin.NetworkInfo) []Warning {
 	return []Warning{{Code: Governance, Text: text}}
 }
 
-// workWarnings warns of what a green verdict does not cover. Submissions that no block takes do not make it
-// red: one for a branch that is gone would do so for good.
+// workWarnings returns warnings about a backlog of submissions under a green verdict. Submissions that no
+// block includes do not turn the verdict red, or a submission to a deleted branch would keep it red forever.
 func workWarnings(n admin.NetworkInfo, v Verdict) []Warning {
 	var all []Warning
 	if v.Green() && n.Queue.Busy {

@@ -9,8 +9,8 @@ import (
 	"aergo/ops/admin"
 )
 
-// four is a network at rest in which all are there.
-func four() admin.NetworkInfo {
+// healthyNetwork returns the status of an idle network whose four delegates are all connected.
+func healthyNetwork() admin.NetworkInfo {
 	n := admin.NetworkInfo{Settings: directory.Network{SlotMillis: 250}, Running: true, Self: "ada", Rests: true, Height: 9, Final: 7}
 	for _, name := range []string{"ada", "ben", "cyd", "dee"} {
 		n.Delegates = append(n.Delegates, admin.NetworkDelegate{Name: name, Sits: true})
@@ -46,7 +46,7 @@ func TestVerdicts(t *testing.T) {
 		change func(n *info)
 		state  State
 		green  bool
-		ends   string // the details
+		ends   string // expected suffix of the details
 	}{
 		{func(*info) {}, AtRest, true, "no changes are waiting"},
 		{func(n *info) { n.Queue.Transactions, n.Queue.Relayed = 1000, 1 }, AtWork, true, "At work: 1,001 transactions waiting"},
@@ -83,7 +83,7 @@ func TestVerdicts(t *testing.T) {
 		{func(n *info) { *n = info{Joining: true} }, Joining, false, "waiting for other nodes to send the state of the network"},
 		{func(n *info) { *n = info{Joining: true, Failure: "the disk is full"} }, Stopped, false, "the disk is full"},
 	} {
-		n := four()
+		n := healthyNetwork()
 		c.change(&n)
 
 		v := Of(n)

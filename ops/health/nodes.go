@@ -11,12 +11,12 @@ import (
 	"aergo/repo/words"
 )
 
-// Node is a delegate, a candidate or another node, in words for a table.
+// Node describes a delegate, a candidate or another node, formatted for display in a table.
 type Node struct {
 	Name, Seat    string
 	Votes, Missed string // empty for a node that only follows
 	There         bool
-	Reached       string // the round trip, or why there is none
+	Reached       string // the round-trip time, or a status such as "offline"
 	At            string // host and port
 }
 
@@ -40,19 +40,19 @@ func Nodes(n admin.NetworkInfo) []Node {
 			continue
 		}
 
-		one := describeNode(peers[d.Name])
-		one.Name, one.Seat, one.Votes, one.Missed = words.Clean(d.Label()), describeSeat(d), formatNumber(d.Weight), formatNumber(d.Lost)
+		node := describeNode(peers[d.Name])
+		node.Name, node.Seat, node.Votes, node.Missed = words.Clean(d.Label()), describeSeat(d), formatNumber(d.Weight), formatNumber(d.Lost)
 		if n.Election != nil && n.Election.IsRanked {
-			one.Votes = describeRank(d)
+			node.Votes = describeRank(d)
 		}
 		switch {
 		case d.Name == n.Self && n.Self != "":
-			one.There, one.Reached, one.At = true, "this node", ""
+			node.There, node.Reached, node.At = true, "this node", ""
 		case d.Awaited:
-			one.Reached = "not seen yet"
+			node.Reached = "not seen yet"
 		}
 
-		all = append(all, one)
+		all = append(all, node)
 		delete(peers, d.Name)
 	}
 
@@ -66,7 +66,7 @@ func Nodes(n admin.NetworkInfo) []Node {
 
 func formatNumber(n uint64) string { return words.Number(int64(min(n, 1<<63-1))) }
 
-// describeNode says how a node is reached, and where.
+// describeNode returns the table row for a peer, with its connection status and address.
 func describeNode(p admin.NetworkPeer) Node {
 	out := Node{Name: words.Clean(p.Name), Seat: "follows", There: p.Connected}
 	if at, err := url.Parse(p.Address); err == nil && at.Port() != "" {
@@ -86,7 +86,7 @@ func describeNode(p admin.NetworkPeer) Node {
 	return out
 }
 
-// describeSeat reports whether somebody makes blocks.
+// describeSeat returns the text that says whether a candidate has a seat.
 func describeSeat(d admin.NetworkDelegate) string {
 	switch {
 	case d.Jailed:
@@ -107,7 +107,8 @@ func describeSeat(d admin.NetworkDelegate) string {
 	return "candidate"
 }
 
-// describeRank takes the place of the Directory's votes, which do not count while a governor ranks.
+// describeRank returns a candidate's rank. It is shown instead of the Directory's votes, which do not count
+// while a governor ranks the candidates.
 func describeRank(d admin.NetworkDelegate) string {
 	if d.Rank == 0 {
 		return "no rank"
@@ -115,8 +116,8 @@ func describeRank(d admin.NetworkDelegate) string {
 	return fmt.Sprintf("rank %d", d.Rank)
 }
 
-// Election returns a sentence about the seats and the current term. It is empty unless the network counts
-// terms for a governor.
+// Election returns a sentence about the number of delegates and the current term of office. It is empty
+// unless the network holds its elections in terms because it has a governing contract.
 func Election(n admin.NetworkInfo) string {
 	e := n.Election
 	if e == nil {
@@ -133,11 +134,11 @@ func Election(n admin.NetworkInfo) string {
 	return fmt.Sprintf("%s %s; the term ends with %s %s", elector, words.Count(int64(e.Seats), "seat", ""), unit, formatNumber(e.End))
 }
 
-// MaxBranches is how many branches people are shown.
+// MaxBranches is the maximum number of branches that are displayed.
 const MaxBranches = 20
 
-// NotableBranches returns the branches that people look for: all if there are few, otherwise those that are
-// at work, and then the longest.
+// NotableBranches returns at most MaxBranches branches to display. It prefers branches with blocks that are
+// not final yet, and then the longest.
 func NotableBranches(all []admin.NetworkBranch) []admin.NetworkBranch {
 	if len(all) <= MaxBranches {
 		return all

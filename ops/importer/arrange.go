@@ -14,32 +14,38 @@ import (
 	"aergo/table"
 )
 
-// Adoption says which parts of a file follow the shared ones even where those are empty. It is zero for a
-// file that was added before layouts were shared, which keeps its own until one is stored.
+// Adoption records which aspects of a local file follow the [Layout] that all clones share, even if nothing
+// is stored for that aspect yet. It is zero for a file that was added before layouts were shared. Such a file
+// keeps its own row order and formatting until a shared layout is stored.
 type Adoption struct {
 	Order    bool `json:"order,omitempty"`
 	Spelling bool `json:"spelling,omitempty"`
-	// Frame is about the footer or the envelope, which a file keeps until it has shared them.
+	// Frame covers the content around the rows: the lines below a CSV table, or the members around the rows
+	// of a JSON file. A file keeps its own version of that content until it has been stored for all clones.
 	Frame bool `json:"frame,omitempty"`
 }
 
-// HasFrame reports whether a file with the frame own follows the shared one: it has nothing to lose by that.
+// HasFrame reports whether a file should use shared, the frame (the content around the rows) that is stored
+// for all clones, instead of own, its present frame. It should if it has already adopted the shared frame, or
+// would lose nothing by adopting it.
 func (a Adoption) HasFrame(own, shared frame.Frame) bool {
 	own = own.WithoutTitle()
 	return a.Frame || len(own) == 0 || len(frame.Changed(own, shared.WithoutTitle())) == 0
 }
 
-// ArrangeRequest says what a file is to get besides the shared order and spelling.
+// ArrangeRequest holds the inputs of Arrange, other than the row order and the formatting of values, which
+// come from the [Layout].
 type ArrangeRequest struct {
 	Schema   *table.Schema
 	Adoption Adoption
-	// Columns has the fields in their shared order, or is nil. A file in a spelling of its own gets that
-	// order only with IsNewForm.
+	// Columns lists the fields in the column order that all clones share, or is nil. A file that keeps its
+	// own formatting of values is given that order only if IsNewForm is set.
 	Columns   []string
 	IsNewForm bool
-	Frame     frame.Frame // the shared one
-	KeepTitle bool        // no title is shared, not even an empty one
-	// Changes is not nil if the file had all of this before aergo changed these rows.
+	Frame     frame.Frame // the shared frame
+	KeepTitle bool        // keep the file's title, since no title is shared, not even an empty one
+	// Changes lists the rows that aergo has changed in a file that was already in the shared layout. It is
+	// nil if the whole file must be arranged.
 	Changes change.List
 }
 
@@ -47,9 +53,9 @@ type ArrangeRequest struct {
 type Arrangement struct {
 	Data     []byte
 	Reading  ReadSettings
-	Order    []int // of the rows, by their numbers in the earlier version
+	Order    []int // the new order of the rows, as their numbers in the earlier version
 	Adoption Adoption
-	// Before and After are the frames that the file had and has.
+	// Before and After hold the file's content around its rows, before and after the file was arranged.
 	Before, After frame.Frame
 }
 
@@ -84,7 +90,8 @@ func (l *Layout) Arrange(ctx context.Context, f File, req ArrangeRequest) (Arran
 	}
 	if d != nil {
 		to := spelling.Target{Order: out.Order, Columns: req.Columns}
-		// The text between two rows is noted with the first, and so is not in place once rows come or go.
+		// The text between two rows is stored with the first row, so it is misplaced once rows are added or
+		// removed.
 		if hasSameRows || req.Changes != nil && !s.HasRowNotes() {
 			to.Rows = f.rowsIn(req.Changes)
 		}
@@ -98,8 +105,9 @@ func (l *Layout) Arrange(ctx context.Context, f File, req ArrangeRequest) (Arran
 	return out, err
 }
 
-// render gives a file the shared frame and spelling, and reports whether it has. A file that keeps its own
-// spelling is rendered only to get another frame or another order of columns.
+// render rewrites a file with the frame (the content around the rows) and the spelling (the formatting of
+// values) that all clones share, and reports whether it did. A file that keeps its own spelling is rewritten
+// only if its frame or its order of columns must change.
 func (a *Arrangement) render(f File, d spelling.Document, s *spelling.Spelling, to spelling.Target, req ArrangeRequest) (bool, error) {
 	a.Before = d.Frame()
 	a.Adoption.Frame = a.Adoption.HasFrame(a.Before, req.Frame)
@@ -139,7 +147,8 @@ func (a *Arrangement) render(f File, d spelling.Document, s *spelling.Spelling, 
 	return true, err
 }
 
-// rowsIn returns the rows of the file that some changes name, or all if one of them is not found.
+// rowsIn returns the rows of the file that are affected by the given changes. It returns nil, which means all
+// rows, if an added or changed row is not found.
 func (f File) rowsIn(changes change.List) spelling.RowSet {
 	rows := make(spelling.RowSet, f.Rows.Len())
 	for _, c := range f.Keyed(changes) {

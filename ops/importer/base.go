@@ -22,8 +22,8 @@ type Export struct {
 	AddsToCounters bool
 }
 
-// RunSince is like Run for an export. It keeps what others have changed since. If they have changed the same
-// cells, it fails with change.ErrDisputed and changes nothing.
+// RunSince is like Run for an edited export. It keeps the changes that others have made since the export. If
+// they have changed the same cells, it fails with change.ErrDisputed and changes nothing.
 func RunSince(ctx context.Context, api API, file Export, req Request) (out Result, err error) {
 	e, v, err := copyAt(ctx, api, file.Revision, req.Table, req.Format)
 	if err != nil {
@@ -71,10 +71,12 @@ func RunSince(ctx context.Context, api API, file Export, req Request) (out Resul
 	return out, err
 }
 
-// copyAt returns empty edits whose copy is the table at a revision, and the view of that copy. The copy is
-// written as a file and read back, so that columns whose types have changed since are read like the file's.
+// copyAt returns an [Edits] without changes whose Copy, the version that the user started from, is the table
+// at the revision rev. It also returns the [View] for reading that version. The table is written as a file
+// and read back, so that columns whose types have changed since rev are parsed in the same way as in the
+// user's file.
 func copyAt(ctx context.Context, api API, rev, tableName, as string) (*Edits, *View, error) {
-	then, err := Open(ctx, api, tableName, rev)
+	old, err := Open(ctx, api, tableName, rev)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -85,25 +87,25 @@ func copyAt(ctx context.Context, api API, rev, tableName, as string) (*Edits, *V
 	if !formats.CanEdit(as) {
 		as = jsonName
 	}
-	data, _, err := then.Show(ctx, as, form.Form{})
+	data, _, err := old.Show(ctx, as, form.Form{})
 	if err != nil {
 		return nil, nil, err
 	}
 
-	v := &View{Columns: change.NamesIn(then.Schema), Reading: ReadSettings{Format: as}}
-	if v.Reading.Known, err = then.Known(ctx, rev, ""); err != nil { // the file may have been imported before
+	v := &View{Columns: change.NamesIn(old.Schema), Reading: ReadSettings{Format: as}}
+	if v.Reading.Known, err = old.Known(ctx, rev, ""); err != nil { // the file may have been imported before
 		return nil, nil, err
 	}
 	if e.Copy, err = v.ReadOwn(e.Table, data); err != nil {
 		return nil, nil, fmt.Errorf("table %s at %s: %w", tableName, rev, err)
 	}
 
-	// Where texts have become dates since, the file's rows are read as those that the table has now.
-	if slices.ContainsFunc(then.Schema.Columns, func(c table.Column) bool {
+	// If a text column has become a date column since rev, read the file's rows as the table has them now.
+	if slices.ContainsFunc(old.Schema.Columns, func(c table.Column) bool {
 		now, _ := e.Table.Schema.For(c.Field())
 		return now.Type.IsDate() && !c.Type.IsDate()
 	}) {
-		v.Reading.Known, err = then.Known(ctx, "", rev)
+		v.Reading.Known, err = old.Known(ctx, "", rev)
 	}
 	return e, v, err
 }

@@ -11,16 +11,17 @@ import (
 	"aergo/repo/state/key"
 )
 
-// excerpterOf returns the format of workbooks with a name, if excerpts can be taken of them.
+// excerpterOf returns the named workbook format and its Excerpter, which is nil if the format does not
+// support excerpts.
 func excerpterOf(formatName string) (workbook.Format, workbook.Excerpter) {
-	f, _ := formats.Workbook(formatName) // the zero format is no Excerpter
+	f, _ := formats.Workbook(formatName) // an unknown name gives a nil Excerpter
 	cutter, _ := f.Kind.(workbook.Excerpter)
 	return f, cutter
 }
 
-// newBookIndex is NewIndex for a workbook. The rows of its excerpts never come or go, since that would
-// renumber the others.
-func (f File) newBookIndex(scale pieces.Scale) *Index {
+// newWorkbookIndex is NewIndex for a workbook. Rows are never added to or removed from its excerpts, since
+// that would renumber the other rows.
+func (f File) newWorkbookIndex(scale pieces.Scale) *Index {
 	kind, _ := excerpterOf(f.Format)
 	req, err := kind.NewExcerptRequest(f.Data, f.Rows, f.Options, scale.LeadRows)
 	if err != nil {
@@ -54,7 +55,8 @@ func (x *Index) CutBook(formatName string, copied, file []byte, rows change.List
 }
 
 // withNewVersion wraps expand, which turns a workbook of only the edited rows back into the whole workbook.
-// The version mark in the result is then a hash of all rows, and not only of the edited rows.
+// The wrapper recomputes the document property that holds the workbook's version, so that it is a hash of all
+// rows, and not only of the edited rows.
 func withNewVersion(expand func([]byte) ([]byte, error)) func([]byte) ([]byte, error) {
 	return func(edited []byte) ([]byte, error) {
 		whole, err := expand(edited)

@@ -22,21 +22,22 @@ import (
 // the caller decides which of them count.
 type comparison struct {
 	file     File
-	columns  map[string]columnNames // that are compared, by the table's names
+	columns  map[string]columnNames // the compared columns, keyed by their names in the table
 	isPlain  bool                   // rows with equal bytes are equal
-	isPart   bool                   // rows that the file lacks are no changes
+	isPart   bool                   // rows that the file lacks do not count as removed
 	emit     func(*format.Change) error
-	progress func() error // is called for each row of the file
+	progress func() error // called for each row of the file
 
-	seen   []bool // of each row of the file, whether the table has it
+	seen   []bool // for each row of the file, whether the table has it
 	change format.Change
 }
 
-// columnNames has the two names of a column. The file's is empty if it lacks the column.
+// columnNames holds a column's name in the table and in the file. inFile is empty if the file lacks the
+// column.
 type columnNames struct{ inTable, inFile string }
 
-// newComparison compares the columns that the file or any of the other versions has. The change given to emit
-// is valid until it returns.
+// newComparison returns a comparison of the columns that f or any of the other versions has. A change passed
+// to emit is valid only until emit returns.
 func newComparison(f File, emit func(*format.Change) error, others ...File) *comparison {
 	c := &comparison{file: f, columns: map[string]columnNames{}, emit: emit, progress: func() error { return nil }}
 	c.isPlain = len(f.Reading.Dates) == 0
@@ -50,14 +51,15 @@ func newComparison(f File, emit func(*format.Change) error, others ...File) *com
 	return c
 }
 
-// compareExisting compares the rows that the table has: first those whose keys the file writes alike or
-// lacks, ascending, then those that it spells in another way. check, which may be nil, is called in between.
+// compareExisting compares the table's rows with the file. It first handles, in key order, the rows whose
+// keys are identical in the file or missing from it, and then the rows whose keys the file spells
+// differently. It calls check, if not nil, between the two passes.
 func (c *comparison) compareExisting(ctx context.Context, t *Table, check func() error) error {
 	c.seen = make([]bool, c.file.Rows.Len())
 	next, stop := iter.Pull(c.fileRows)
 	defer stop()
 
-	var strays []row // of the table, each with the number of the row that has its key in another spelling
+	var variants []row // table rows, each with the number of the file's row that spells its key differently
 	at, more := next()
 	err := t.from.Rows(ctx, t.Name, t.rev, func(r query.Row) error {
 		for more && bytes.Compare(at.tuple, r.Tuple) < 0 {
@@ -67,7 +69,7 @@ func (c *comparison) compareExisting(ctx context.Context, t *Table, check func()
 			return c.compareRow(r.Tuple, r.Data, &at)
 		}
 		if i, ok := c.file.keys().findVariant(r.Tuple); ok && !c.file.isOtherRow(t.Schema, i, r.Tuple) {
-			strays = append(strays, row{i, bytes.Clone(r.Tuple), bytes.Clone(r.Data)})
+			variants = append(variants, row{i, bytes.Clone(r.Tuple), bytes.Clone(r.Data)})
 		} else if !c.isPart {
 			return c.emitChange(format.Change{Tuple: r.Tuple, Removed: true}, r.Data, nil)
 		}
@@ -77,8 +79,8 @@ func (c *comparison) compareExisting(ctx context.Context, t *Table, check func()
 		err = check()
 	}
 
-	for _, r := range strays {
-		if err == nil && !c.seen[r.at] { // else the table has the row twice
+	for _, r := range variants {
+		if err == nil && !c.seen[r.at] { // if already seen, the table has the row under two keys
 			err = c.compareRow(r.tuple, r.data, c.file.rowAt(r.at, true))
 		}
 	}
@@ -87,16 +89,16 @@ func (c *comparison) compareExisting(ctx context.Context, t *Table, check func()
 
 // fileRows yields the rows of the file, each valid until the next.
 func (c *comparison) fileRows(yield func(row) bool) {
-	_ = c.file.Rows.Each(func(i int, tuple, data []byte) error { // which Sort has read before
+	_ = c.file.Rows.Each(func(i int, tuple, data []byte) error { // cannot fail: Sort has already read the rows
 		if !yield(row{i, tuple, data}) {
-			return errEnough
+			return errStop
 		}
 		return nil
 	})
 }
 
-// errEnough ends a walk through rows.
-var errEnough = errors.New("enough rows")
+// errStop ends an iteration over rows early.
+var errStop = errors.New("enough rows")
 
 // addNewRows runs after compareExisting, and adds the rows that only the file has.
 func (c *comparison) addNewRows() (err error) {
@@ -155,7 +157,7 @@ func (c *comparison) emitChange(head format.Change, inTable, inFile []byte) erro
 // TableChanges holds a table's changes since a block. The zero value means that they are unknown.
 type TableChanges struct {
 	Changes change.List
-	IsAll   bool // the schema has not changed as well
+	IsAll   bool // Changes is complete: the schema has not changed
 }
 
 // ChangedSince returns a table's changes since a block, which may be "". Callers may ignore the error and use
@@ -165,7 +167,7 @@ func ChangedSince(ctx context.Context, api API, tableName, block string) (s Tabl
 		return s, nil
 	}
 	isAll := true
-	err = api.Diff(ctx, block, "", tableName, query.WholeDifferences(ctx, api, func(d query.Difference) error {
+	err = api.Diff(ctx, block, "", tableName, query.ExpandDifferences(ctx, api, func(d query.Difference) error {
 		if d.Schema {
 			isAll = false
 			return nil
@@ -182,8 +184,9 @@ func ChangedSince(ctx context.Context, api API, tableName, block string) (s Tabl
 	return s, err
 }
 
-// Beyond returns the changes that lead from a version of the file to the table, with keys spelled as in that
-// version. It covers the columns of f and of others. If since.IsAll, it reads no rows of the table.
+// Beyond returns the changes that turn f, a version of the file, into the table. Their keys are written as in
+// f. It compares the columns that f or any of the versions in others has. If since.IsAll is set, it reads no
+// rows of the table.
 func (t *Table) Beyond(ctx context.Context, f File, since TableChanges, others ...File) (all change.List, err error) {
 	c := newComparison(f, func(back *format.Change) (err error) {
 		c := format.Change{Tuple: bytes.Clone(back.Tuple), Added: back.Removed, Removed: back.Added}
@@ -215,14 +218,15 @@ func (t *Table) Beyond(ctx context.Context, f File, since TableChanges, others .
 	return f.Keyed(all), err
 }
 
-// rebaseChanges returns the table's changes as they lead on from the file, in the columns that are compared.
+// rebaseChanges rewrites the table's changes so that their old values are the values in the file, and limits
+// them to the compared columns.
 func (c *comparison) rebaseChanges(changed change.List) (all change.List) {
 	for _, now := range c.file.Keyed(changed) {
 		had := c.file.rowAt(c.file.Rows.Find(now.Tuple))
 		switch {
 		case had == nil && now.Removed:
 			continue
-		case now.Removed: // with all cells that the file has
+		case now.Removed: // a removed row loses all cells that the file has
 			now.Fields = nil
 			for _, name := range slices.Sorted(maps.Keys(c.columns)) {
 				now.Fields = append(now.Fields, format.FieldChange{Name: name})

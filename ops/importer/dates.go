@@ -17,7 +17,7 @@ import (
 )
 
 // A column of cells like 01/02/2024 stays text until the user says whether the day or the month comes first.
-// Said of a file that is already imported, this applies to the table's whole column.
+// If the file is already imported, that choice applies to the table's whole column.
 
 // ConvertDates converts the file's columns to dates if they are text only because req.Dates was unknown, and
 // adds the result to out. It is a separate operation that follows the import.
@@ -26,7 +26,7 @@ func ConvertDates(ctx context.Context, api API, req Request, out *Result) error 
 		return nil
 	}
 	t, err := Open(ctx, api, req.Table, "")
-	if errors.Is(err, query.ErrNoTable) || errors.Is(err, ErrKey) { // after a dry run
+	if errors.Is(err, query.ErrNoTable) || errors.Is(err, ErrKey) { // a dry run has not created the table
 		return nil
 	} else if err != nil {
 		return err
@@ -43,7 +43,7 @@ func ConvertDates(ctx context.Context, api API, req Request, out *Result) error 
 			return hint.With(fmt.Errorf("imported the file's rows, but could not convert its dates from text: %w", err),
 				"the dates are stored as text for now; fix the cause above, then run aergo schema TABLE COLUMN=date")
 		}
-		changed = max(out.Changed, min(rows, done.Transactions-1)) // one is for the schema
+		changed = max(out.Changed, min(rows, done.Transactions-1)) // one transaction changes the schema
 		out.Notes, out.Branch, out.Pending = append(out.Notes, done.Read...), done.Branch, done.Pending
 		out.Transactions += done.Transactions
 	}
@@ -58,17 +58,17 @@ func ConvertDates(ctx context.Context, api API, req Request, out *Result) error 
 	return nil
 }
 
-// ambiguousDateColumns returns those of a file's columns that the order of day and month makes dates, with
-// their types.
+// ambiguousDateColumns returns the file's text columns that become date columns once the order of day and
+// month is known, with their new types.
 func (t *Table) ambiguousDateColumns(ctx context.Context, order string, inFile []format.Column) (out []table.Column, err error) {
 	for _, k := range inFile {
 		c, _ := t.Schema.Column(k.Name)
 		if !c.Found || c.Type != value.TypeText {
 			continue
 		}
-		// The first rows spare ordinary texts a reading of the whole table.
+		// Try a sample first, so that a column of ordinary texts does not cost a scan of the whole table.
 		var types [3]value.Type
-		for i, try := range []ReadSettings{{LastRow: sampled}, {LastRow: sampled, Order: order}, {Order: order}} {
+		for i, try := range []ReadSettings{{LastRow: sampleRows}, {LastRow: sampleRows, Order: order}, {Order: order}} {
 			if types[i], err = t.inferType(ctx, c.Name, try); err != nil {
 				return nil, err
 			}
@@ -83,15 +83,15 @@ func (t *Table) ambiguousDateColumns(ctx context.Context, order string, inFile [
 	return out, nil
 }
 
-// inferType returns the type that a column would get if its cells were a new file, and any if that were
-// refused.
+// inferType returns the type that a column would get if its cells were imported as a new file. It returns
+// value.TypeAny if that import would be rejected.
 func (t *Table) inferType(ctx context.Context, column string, r ReadSettings) (value.Type, error) {
 	opt, err := r.options(nil, t.Edition)
 	if err != nil {
 		return value.TypeAny, err
 	}
 	part := slices.Index(t.Schema.Key, column)
-	if opt.Key = []string{column}; part < 0 { // only a key takes no exceptions
+	if opt.Key = []string{column}; part < 0 { // do not read the column as a key, which allows no exceptions
 		opt.Key, opt.Heads = nil, func(byte, []string) bool { return true }
 	}
 	sheet, err := format.NewSheet(opt)
@@ -103,7 +103,7 @@ func (t *Table) inferType(ctx context.Context, column string, r ReadSettings) (v
 	add := func(text string) error {
 		line++
 		if more, err := sheet.Add(line, []format.SheetCell{{Text: text, IsEmpty: text == ""}}); !more || err != nil {
-			return errEnough
+			return errStop
 		}
 		return nil
 	}
@@ -115,7 +115,7 @@ func (t *Table) inferType(ctx context.Context, column string, r ReadSettings) (v
 			return add(change.PlainText(cellIn(row.Data, column)))
 		})
 	}
-	if err != nil && !errors.Is(err, errEnough) {
+	if err != nil && !errors.Is(err, errStop) {
 		return value.TypeAny, err
 	}
 	if rows, refused := sheet.Table(); refused == nil {

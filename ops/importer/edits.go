@@ -16,26 +16,28 @@ import (
 	"aergo/table/normalize"
 )
 
-// Edits are the user's changes to a file since the version that it descends from.
+// Edits are the user's changes to a file, relative to the copy: the stored version of the file from which the
+// user started.
 type Edits struct {
-	Table      *Table // as it is now
-	Copy, File File   // that version, and the file
+	Table      *Table // the current table
+	Copy, File File   // the version that the file descends from, and the file itself
 
-	Changes change.List // from the copy to the file
-	Results change.List // likewise, of the cells of a working file that have formulas
+	Changes change.List // changes from the copy to the file
+	Results change.List // changes in the formula cells of a working file
 	// Calculations are the columns of a working file that have formulas.
 	Calculations []workbook.Calculation
 
 	Fresh   []string       // columns that the table does not have
-	Renamed []ColumnRename // columns that it has under another name
+	Renamed []ColumnRename // columns that the table has under another name
 	// WasCalled maps fields to the outdated column names that the file still uses.
 	WasCalled change.Names
 
-	notes []string // on what a spreadsheet alone has changed
+	notes []string // notes on changes that are only a spreadsheet's reformatting
 }
 
-// Find reads a file and compares it with the copy. With asIs it looks neither for renamed columns nor for
-// keys that have lost their leading zeros. Any error is about the file.
+// Find parses data, the user's version of a file, and compares it with e.Copy, the version from which the
+// user started. If asIs is set, it looks neither for renamed columns nor for keys that have lost their
+// leading zeros. Any error is caused by the user's version.
 func (e *Edits) Find(v *View, r ReadSettings, data []byte, asIs bool) (err error) {
 	e.File, err = readWithEitherDateOrder(r, func(r ReadSettings) (File, error) {
 		return v.Read(e.Table, r, data)
@@ -51,10 +53,11 @@ func (e *Edits) Find(v *View, r ReadSettings, data []byte, asIs bool) (err error
 	if err != nil {
 		return err
 	}
-	return e.find()
+	return e.computeEdits()
 }
 
-// MatchWith matches the rows of a keyless file again, this time against the copy with version applied to it.
+// MatchWith identifies the rows of a file without a key column again. This time it matches them against the
+// rows of e.Copy after the changes in version have been applied.
 func (e *Edits) MatchWith(version change.List) (err error) {
 	if len(version) == 0 || !e.File.HidesKey() || e.Copy.Reading.Known == nil {
 		return nil
@@ -65,11 +68,11 @@ func (e *Edits) MatchWith(version change.List) (err error) {
 	if e.File, err = e.File.Reread(e.File.Data); err != nil {
 		return err
 	}
-	return e.find()
+	return e.computeEdits()
 }
 
-// find finds the edits, once copy and file have been read.
-func (e *Edits) find() (err error) {
+// computeEdits compares the copy and the file, which must both have been read.
+func (e *Edits) computeEdits() (err error) {
 	if e.Copy, err = e.Copy.withKeysOf(e.File); err != nil {
 		return err
 	}
@@ -87,7 +90,7 @@ func (e *Edits) find() (err error) {
 		return err
 	}
 
-	// A column that the table has dropped stays as a new one if somebody has edited it.
+	// If the user has edited a column that the table has dropped, keep it as a new column.
 	for _, c := range all {
 		for _, f := range c.Fields {
 			if !c.Removed && e.File.Names[f.Name] == "" && !e.File.hasFormula(e.Calculations, c.Tuple, f.Name) {
@@ -104,8 +107,8 @@ func (e *Edits) find() (err error) {
 	return nil
 }
 
-// tableChanges returns the changes between copy and file by the table's names of columns. It adds those in
-// the columns that the copy has under another name, or not at all.
+// tableChanges takes the changes between e.Copy and e.File, and gives their columns the table's names. It
+// also adds the changes in columns that e.Copy lacks or has under another name.
 func (e *Edits) tableChanges(all change.List) change.List {
 	before := e.Copy.Names.Reversed()
 	all = all.Where(func(c *format.Change, f *format.FieldChange) bool {
@@ -122,7 +125,7 @@ func (e *Edits) tableChanges(all change.List) change.List {
 			continue
 		}
 		var more change.List
-		_ = e.File.Rows.Each(func(_ int, tuple, data []byte) error { // which Sort has read before
+		_ = e.File.Rows.Each(func(_ int, tuple, data []byte) error { // cannot fail: Sort has already read the rows
 			if had := e.Copy.rowAt(e.Copy.Rows.Find(tuple)); had != nil {
 				f := format.FieldChange{Name: name, Before: e.Copy.plainValue(before[name], cellIn(had.data, before[name]))}
 				if f.After = bytes.Clone(e.Copy.plainValue(before[name], cellIn(data, k.Name))); !normalize.SamePlain(f.Before, f.After) {
@@ -136,8 +139,8 @@ func (e *Edits) tableChanges(all change.List) change.List {
 	return all
 }
 
-// Between returns the rows that differ between two versions, by their own names of the columns that both
-// have.
+// Between returns the changes from version a to version b. It compares the columns that both have, and uses
+// the files' names for them.
 func Between(a, b File) (all change.List, err error) {
 	err = format.Changes(a.Rows, b.Rows, func(c format.Change) error {
 		c.Fields = slices.DeleteFunc(c.Fields, func(f format.FieldChange) bool { return normalize.SamePlain(f.Before, f.After) })
@@ -149,7 +152,8 @@ func Between(a, b File) (all change.List, err error) {
 	return all, err
 }
 
-// withKeysOf returns the file with keys that compare with those of another version, which may be wider.
+// withKeysOf returns f with its key columns widened, if necessary, to the types that other has, so that the
+// keys of the two versions can be compared.
 func (f File) withKeysOf(other File) (File, error) {
 	wide := f
 	wide.Options.Types = maps.Clone(f.Options.Types)
@@ -168,7 +172,8 @@ func (f File) withKeysOf(other File) (File, error) {
 	return wide.Reread(f.Data)
 }
 
-// CheckNeedsConfirmation returns an error if the user has to confirm the edits before they are taken in.
+// CheckNeedsConfirmation returns an error if the user must confirm the edits before they are applied: keys
+// have lost their leading zeros, or most rows are missing.
 func (e *Edits) CheckNeedsConfirmation() error {
 	var removed [][]byte
 	for i := range e.Changes {
@@ -186,12 +191,13 @@ func (e *Edits) CheckNeedsConfirmation() error {
 	return nil
 }
 
-// zerosError names one of the keys that have lost their zeros, and would come in once more.
+// zerosError returns an error that names a key which has lost its leading zeros, and would be added as a
+// second row.
 func zerosError(lost *normalize.LostZeros) error {
 	return fmt.Errorf("%w: %q became %q", normalize.ErrZeros, keytext.Format(lost.Before), keytext.Format(lost.After))
 }
 
-// Merge merges the edits with what the table has changed since the copy.
+// Merge merges the edits with the changes made to the table since the copy.
 func (e *Edits) Merge(ctx context.Context, since TableChanges, add change.Counters) (change.MergeResult, error) {
 	since.IsAll = since.IsAll && len(e.File.columnsMissingFrom(e.Copy)) == 0
 	theirs, err := e.Table.Beyond(ctx, e.Copy, since, e.File)
@@ -200,12 +206,13 @@ func (e *Edits) Merge(ctx context.Context, since TableChanges, add change.Counte
 	return m, err
 }
 
-// DamageNotes returns the notes on changes that only a spreadsheet has made, and that are no edits.
+// DamageNotes returns the notes on changes that are only a spreadsheet's reformatting, and so do not count as
+// edits.
 func (e *Edits) DamageNotes() []string { return e.notes }
 
 // Notes returns notes for the user on how the edits were found.
 func (e *Edits) Notes() []string {
-	notes := slices.Concat(e.notesOnEdits(), e.notesOnDates(), e.File.styles(), e.notes)
+	notes := slices.Concat(e.notesOnEdits(), e.notesOnDates(), e.File.formatNotes(), e.notes)
 	if len(e.Fresh) > 0 {
 		notes = append(notes, e.noteOnColumns())
 	}

@@ -13,29 +13,30 @@ import (
 	"aergo/table/normalize"
 )
 
-// An excerpt is a valid file that lacks some runs of rows, its gaps. The gaps of a copy and of its edited
-// file hold the same rows, so comparing, merging and editing the two excerpts gives the results of the whole
-// files at the cost of the edit. That holds under these conditions:
-//
-//   - Both excerpts have the signature that the whole copy had when it was read last. So the rows in the
-//     gaps are read as they were, and the rows of the excerpt as they would be among them.
-//   - Each gap lies between the same two rows in both, and a row begins right behind it. So no quote is open
-//     across a gap.
+// An excerpt is a valid file that lacks some runs of rows, called gaps. Excerpts are cut in pairs, from the
+// user's edited file and from its copy, the stored version from which the edits started. The gaps of both
+// hold the same rows. So comparing, merging and editing the two excerpts gives the same results as for the
+// whole files, at a cost that depends only on the edit. That holds under these conditions:
+//   - Both excerpts have the signature, a summary of how a file is parsed, that the whole copy had when it
+//     was last read. So the rows in the gaps are parsed as before, and the excerpt's rows are parsed as they
+//     would be in the whole file.
+//   - Each gap lies between the same two rows in both excerpts, and a row begins right after it. So no quoted
+//     cell spans a gap.
 //   - Both have the same keys in the same order, or else the whole copy and the new excerpt are sorted. With
-//     a gap between the rows 100 and 900, a new row 500 is either out of order or parts those two. So keys
-//     stay unique.
+//     a gap between the rows 100 and 900, a new row 500 is either out of order or separates these two rows.
+//     So keys stay unique.
 //
-// Every step that needs more than the excerpt has fails with ErrExcerpt.
+// Every step that needs more than the excerpt contains fails with ErrExcerpt.
 
 // ErrExcerpt says that an excerpt is not enough. The caller then starts again with the whole file.
 var ErrExcerpt = errors.New("the whole file is needed")
 
-// excerpt is what a File that is an excerpt knows of the whole.
+// excerpt holds the information about the whole file that a File needs if it is an excerpt.
 type excerpt struct {
-	isSorted bool   // the whole file is in the order of its keys
-	leadRows int    // that must stand above the first gap
-	gaps     []gap  // of a text, ascending
-	whole    []byte // nil until File.Whole has put it together
+	isSorted bool   // the whole file is sorted by key
+	leadRows int    // minimum number of rows above the first gap
+	gaps     []gap  // ascending; only for a text file
+	whole    []byte // nil until File.Whole has assembled it
 	// expand returns the whole workbook for an edited excerpt. It is nil for a text.
 	expand func(data []byte) ([]byte, error)
 }
@@ -44,11 +45,12 @@ type excerpt struct {
 type gap struct {
 	at            int // the offset in the excerpt
 	text          []byte
-	marks         []Mark // in text
-	before, after []byte // the keys of the rows around it
+	marks         []Mark // the index marks within text
+	before, after []byte // the keys of the rows before and after the gap
 }
 
-// Excerpts is an excerpt of a copy, and the matching excerpt of its file.
+// Excerpts holds two excerpts that omit the same rows: an excerpt of the user's edited file, and an excerpt
+// of the stored copy from which the edits started.
 type Excerpts struct {
 	Copy, File []byte
 	IsEdited   bool // the file differs from the copy
@@ -60,7 +62,7 @@ type Excerpts struct {
 // IsExcerpt reports whether Data and Rows are only a part of the file.
 func (f File) IsExcerpt() bool { return f.excerpt != nil }
 
-// signature returns a text that is equal for two versions which are read alike.
+// signature returns a string that is equal for two versions of a file if they are parsed in the same way.
 func (f File) signature() string {
 	opt := f.Options
 	return fmt.Sprintf("%s %q %#v %#v %t %q %d %d %d %q %#v %d", f.Rows.Signature(), opt.Key, opt.Types, opt.Found, opt.Typed,
@@ -73,18 +75,20 @@ func (e *Edits) ReadCopyExcerpt(v *View, x *Excerpts) (err error) {
 	if err != nil || !x.index.Describes(e.Copy) {
 		return ErrExcerpt
 	}
-	// Later versions are read with the formats of dates that the copy has shown, which changes the notes.
+	// Later versions are read with the date formats detected in the copy, and that affects the notes. So read
+	// the copy with them, too.
 	if !maps.Equal(e.Copy.Reading.Layouts, v.Reading.Layouts) {
 		if e.Copy, err = v.Read(e.Table, e.Copy.Reading, x.Copy); err != nil {
 			return ErrExcerpt
 		}
 	}
 	e.Copy.excerpt = &x.ofCopy
-	return e.Copy.nameGaps()
+	return e.Copy.findGapKeys()
 }
 
-// nameGaps finds the rows around each gap.
-func (f File) nameGaps() error {
+// findGapKeys sets the keys of the rows before and after each gap. It fails with ErrExcerpt if a gap is not
+// between two rows.
+func (f File) findGapKeys() error {
 	gaps, previous := f.excerpt.gaps, -1
 	if len(gaps) == 0 {
 		return nil
@@ -102,9 +106,10 @@ func (f File) nameGaps() error {
 	return nil
 }
 
-// CheckExcerpts follows Find on excerpts. It fails unless the whole files have the same edits and notes.
+// CheckExcerpts must be called after Find on excerpts. It fails with ErrExcerpt unless the whole files would
+// give the same edits and notes.
 func (e *Edits) CheckExcerpts(x *Excerpts) (err error) {
-	if e.File, err = e.Copy.passGaps(e.File); err != nil {
+	if e.File, err = e.Copy.carryGapsTo(e.File); err != nil {
 		return err
 	}
 	isSamePlace := func(a, b gap) bool { return a.at == b.at }
@@ -133,14 +138,15 @@ func (f File) Revise(data []byte) (File, error) {
 	if err != nil {
 		return next, ErrExcerpt
 	}
-	return f.passGaps(next)
+	return f.carryGapsTo(next)
 }
 
-// passGaps returns a later version of an excerpt with the gaps of f, if the conditions above hold.
-func (f File) passGaps(next File) (File, error) {
+// carryGapsTo returns next, a later version of the excerpt f, with the gaps of f. It fails with ErrExcerpt
+// unless the conditions at the top of this file hold.
+func (f File) carryGapsTo(next File) (File, error) {
 	x := f.excerpt
 	staysSorted := x.isSorted && slices.IsSorted(next.Rows.InputOrder())
-	if next.signature() != f.signature() || len(next.keys().odd) > 0 || !staysSorted && !hasSameRows(f, next) {
+	if next.signature() != f.signature() || len(next.keys().nonCanonical) > 0 || !staysSorted && !hasSameRows(f, next) {
 		return next, ErrExcerpt
 	}
 	for row := 0; f.IsWorkbook() && row < f.Rows.Len(); row++ {
@@ -215,7 +221,7 @@ func (f File) notes() []string {
 	})
 }
 
-// checkCovers fails if f is an excerpt, and one of some rows of the table may be in a gap.
+// checkCovers fails with ErrExcerpt if f is an excerpt, and any of the given rows may be in a gap.
 func (f File) checkCovers(rows change.List) error {
 	if f.excerpt == nil {
 		return nil
@@ -230,8 +236,8 @@ func (f File) checkCovers(rows change.List) error {
 	return nil
 }
 
-// checkOrder fails if f is an excerpt that cannot tell where its rows belong in the shared order. The place
-// of a row that comes or goes is known only in the order of the keys.
+// checkOrder fails with ErrExcerpt if f is an excerpt whose rows cannot be placed in the shared order. The
+// position of an added or removed row is known only if that order is by key.
 func (f File) checkOrder(patches []roworder.Patch, a Adoption, hasSameRows bool) error {
 	movesRows := func(p roworder.Patch) bool { return p.Base == roworder.Descending || len(p.Moves) > 0 }
 	if f.excerpt == nil || a.Order && (hasSameRows || f.excerpt.isSorted && !slices.ContainsFunc(patches, movesRows)) {

@@ -18,19 +18,19 @@ import (
 // File is a parsed version of a file. The zero value is unread, and has no Rows.
 type File struct {
 	form.File
-	Reading ReadSettings // its Dates and Layouts are the file's own
+	Reading ReadSettings // with the Dates and Layouts detected in this version
 	// Names maps the file's column names to the table's. It lacks key columns and dropped ones. A column that
 	// is new to the table maps to itself.
 	Names change.Names
 
-	keys func() *keyMatcher // which finds them once
-	// tuples returns the encoded keys in ascending order, which it also finds once.
+	keys func() *keyMatcher // returns the key matcher, which is built on first use
+	// tuples returns the encoded keys in ascending order. They are computed on first use.
 	tuples func() [][]byte
 
 	excerpt *excerpt // nil for a whole file
 }
 
-// View says how a file shows a table whose columns may have been renamed since.
+// View maps a file to its table, whose columns may have been renamed since the file was written.
 type View struct {
 	// Columns maps the table's fields to their names in the file.
 	Columns change.Names `json:"columns"`
@@ -39,25 +39,25 @@ type View struct {
 	Was change.Names `json:"was,omitempty"`
 }
 
-// Read parses a version of the file as r says.
+// Read parses a version of the file with the settings r.
 func (v *View) Read(t *Table, r ReadSettings, data []byte) (File, error) {
-	then, names := &table.Schema{Key: slices.Clone(t.Schema.Key)}, change.Names{}
+	fileSchema, names := &table.Schema{Key: slices.Clone(t.Schema.Key)}, change.Names{}
 	for _, name := range v.Columns {
-		names[name] = "" // unless the table still has it
+		names[name] = "" // filled in below if the table still has the column
 	}
 	for _, c := range t.Schema.Columns {
 		now, old := c.Name, v.Columns[c.Field()]
 		if _, taken := names[now]; old == "" && taken {
-			continue // it is newer than the file, in which another column has its name
+			continue // the column is newer than the file, which uses its name for another column
 		}
 		c.Name, c.Open = cmp.Or(old, now), false
 		if at := slices.Index(t.Schema.Key, now); at >= 0 {
-			then.Key[at] = c.Name
+			fileSchema.Key[at] = c.Name
 		}
-		names[c.Name], then.Columns = now, append(then.Columns, c)
+		names[c.Name], fileSchema.Columns = now, append(fileSchema.Columns, c)
 	}
 
-	opt, err := r.options(then, t.Edition)
+	opt, err := r.options(fileSchema, t.Edition)
 	if err != nil {
 		return File{}, err
 	}
@@ -69,8 +69,8 @@ func (v *View) Read(t *Table, r ReadSettings, data []byte) (File, error) {
 	f.OmitsTitle = HasTitleField(t.Edition)
 	_, hasHeader := f.Rows.FieldNames()
 	for name, now := range names {
-		// JSON without rows leaves no column out.
-		if f.Names[name] != "" || !hasHeader && f.Rows.Len() == 0 && !slices.Contains(then.Key, name) {
+		// A JSON file without rows shows no columns, so treat it as having all of them.
+		if f.Names[name] != "" || !hasHeader && f.Rows.Len() == 0 && !slices.Contains(fileSchema.Key, name) {
 			f.Names[name] = now
 		}
 	}
@@ -78,16 +78,16 @@ func (v *View) Read(t *Table, r ReadSettings, data []byte) (File, error) {
 	return f, nil
 }
 
-// ReadOwn is like Read for a version that aergo has written or taken in. It tolerates columns that had other
-// types then, even declared ones.
+// ReadOwn is like Read for a version that aergo has written or imported. It tolerates columns that had other
+// types at that time, even declared ones.
 func (v *View) ReadOwn(t *Table, data []byte) (File, error) {
 	r := v.Reading
-	r.Order = "" // which is said of the file as it is now
+	r.Order = "" // Order applies only to the current version of the file
 	return v.readLoosely(t, r, data, false)
 }
 
-// ReadCopy is like ReadOwn for an old version. If a column of texts like 01/02/2024 has become one of dates
-// since, the table's rows determine the order of day and month.
+// ReadCopy is like ReadOwn for an old version of the file. If a text column with cells like 01/02/2024 has
+// since become a date column, the table's rows determine the order of day and month.
 func (v *View) ReadCopy(ctx context.Context, t *Table, data []byte) (File, error) {
 	r := v.Reading
 	r.Order = ""
@@ -102,27 +102,28 @@ func (v *View) ReadCopy(ctx context.Context, t *Table, data []byte) (File, error
 	return f, nil
 }
 
-// readLoosely reads a column that does not fit its type by a wider one. With asks, it fails instead where
-// dates do not show their order.
-func (v *View) readLoosely(t *Table, r ReadSettings, data []byte, asks bool) (File, error) {
+// readLoosely is like Read, but retries with a wider type for a column whose cells do not fit its type. If
+// needsDateOrder is set, it fails instead when the order of day and month is ambiguous.
+func (v *View) readLoosely(t *Table, r ReadSettings, data []byte, needsDateOrder bool) (File, error) {
 	f, err := v.Read(t, r, data)
 	var at *format.Error
-	if !errors.As(err, &at) || at.Name == "" || len(r.loose) > 2*len(t.Schema.Columns) || asks && errors.Is(err, format.ErrDateOrder) {
+	if !errors.As(err, &at) || at.Name == "" || len(r.loose) > 2*len(t.Schema.Columns) ||
+		needsDateOrder && errors.Is(err, format.ErrDateOrder) {
 		return f, err
 	}
 	r.loose = append(slices.Clone(r.loose), at.Name)
-	return v.readLoosely(t, r, data, asks)
+	return v.readLoosely(t, r, data, needsDateOrder)
 }
 
-// readWithEitherDateOrder reads a file. Where its cells do not show whether the day or the month comes first,
-// it takes the order in which fewer cells differ from what is known, and fails if there is none.
+// readWithEitherDateOrder reads a file. If its cells do not show whether the day or the month comes first, it
+// tries both orders and picks the one for which differ reports fewer changed cells. It fails if they tie.
 func readWithEitherDateOrder(r ReadSettings, read func(ReadSettings) (File, error), differ func(File) (change.List, error)) (File, error) {
-	f, doubt := read(r)
-	if !errors.Is(doubt, format.ErrDateOrder) {
-		return f, doubt
+	f, firstErr := read(r)
+	if !errors.Is(firstErr, format.ErrDateOrder) {
+		return f, firstErr
 	}
 	var both [2]File
-	lead := 0 // of the first
+	lead := 0 // how many fewer cells differ with dmy than with mdy
 	for i, order := range []string{"dmy", "mdy"} {
 		var all change.List
 		var err error
@@ -131,7 +132,7 @@ func readWithEitherDateOrder(r ReadSettings, read func(ReadSettings) (File, erro
 			all, err = differ(both[i])
 		}
 		if err != nil {
-			return f, doubt
+			return f, firstErr
 		}
 		for j := range all {
 			lead += (2*i - 1) * len(all[j].Fields)
@@ -143,10 +144,10 @@ func readWithEitherDateOrder(r ReadSettings, read func(ReadSettings) (File, erro
 	case lead < 0:
 		return both[1], nil
 	}
-	return f, doubt
+	return f, firstErr
 }
 
-// Reread reads other bytes of the same file, with its options.
+// Reread parses another version of the file with the options of f.
 func (f File) Reread(data []byte) (File, error) {
 	out, err := f.Reading.readBytes(data, f.Options)
 	out.Names, out.OmitsTitle = f.Names, f.OmitsTitle
@@ -156,8 +157,8 @@ func (f File) Reread(data []byte) (File, error) {
 // HidesKey reports whether the rows have keys that the file does not show.
 func (f File) HidesKey() bool { return f.Options.Heads != nil }
 
-// Within returns the changes without the columns that the file lacks, so that columns which the user has
-// removed from it stay out.
+// Within removes from the changes all columns that the file lacks, so that applying them does not bring back
+// a column that the user has deleted from the file.
 func (f File) Within(all change.List) change.List {
 	has := f.Names.Reversed()
 	return all.Where(func(_ *format.Change, c *format.FieldChange) bool { return has[c.Name] != "" })
@@ -179,10 +180,10 @@ type row struct {
 	tuple, data []byte
 }
 
-// rowAt returns row i, or nil if it is not there.
-func (f File) rowAt(i int, there bool) (out *row) {
-	if there {
-		_ = f.Rows.EachIn(i, i+1, func(_ int, tuple, data []byte) error { // which Sort has read before
+// rowAt returns row i, or nil if found is false. It takes the results of a lookup directly.
+func (f File) rowAt(i int, found bool) (out *row) {
+	if found {
+		_ = f.Rows.EachIn(i, i+1, func(_ int, tuple, data []byte) error { // cannot fail: Sort has already read the rows
 			out = &row{i, bytes.Clone(tuple), bytes.Clone(data)}
 			return nil
 		})
@@ -201,7 +202,7 @@ func cellIn(row []byte, name string) []byte {
 	return shownValue(enc)
 }
 
-// shownValue returns a value as a file has it: null and an empty text are nothing.
+// shownValue returns a value as a file shows it: null, an absent value and an empty text all become nil.
 func shownValue(enc []byte) []byte {
 	if text, isText := value.AsText(enc); isText && len(text) == 0 || value.Absent(enc) || value.KindOf(enc) == value.KindNull {
 		return nil

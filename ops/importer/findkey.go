@@ -10,11 +10,11 @@ import (
 	"aergo/ops/edit"
 )
 
-// findKey gives a request without a key the one found in the file, or in the first of several. It consumes
-// in, and returns a reader of the same bytes.
+// findKey detects the key column in the file, or in the first of several files, and sets it in the request.
+// It consumes in, and returns a reader of the same bytes.
 func (im *importer) findKey(in io.Reader) (io.Reader, error) {
 	req, out, plain := &im.req, &im.out, im.req
-	plain.Types = nil // which the key may not have
+	plain.Types = nil // the requested types may not suit the key
 	opt, err := plain.options(nil, 0)
 	if err != nil {
 		return nil, err
@@ -35,7 +35,8 @@ func (im *importer) findKey(in io.Reader) (io.Reader, error) {
 		return nil, err
 	}
 
-	// Rows that were put there have keys already, and only its name says which column holds those.
+	// The table already has rows, so the detected column must hold the same keys as they have. Only a column
+	// that was recognized as the key by its name is trusted to do so.
 	if (im.before.texts || im.before.integers) && !found.Named {
 		return nil, hint.With(fmt.Errorf("table %s: %w: no key column was given", req.Table, edit.ErrColumns),
 			"name the column that identifies each row, with --key COLUMN")

@@ -14,15 +14,17 @@ import (
 	"aergo/table/value"
 )
 
-// FirstNameField of a renamed file's row in TrackedFilesTable has the path that the file was added under. Its
-// layout stays under that path.
+// FirstNameField is the field in TrackedFilesTable that holds the original path of a renamed file. The file's
+// layout stays stored under that path.
 const FirstNameField = "added_as"
 
-// HasTitleField reports whether the title of a CSV file is stored in its frame. In the editions that aergo
-// 0.3 opens it is part of the form, where that release reads and writes it.
+// HasTitleField reports whether an edition stores the title of a CSV file with the other lines around its
+// table, in a [frame.Frame]. In the editions that aergo 0.3 opens, the title is stored in the file's
+// [form.Form] instead, because that release reads and writes it there.
 func HasTitleField(edition uint64) bool { return editions.Of(edition).ListMoves }
 
-// Frame returns the frame of a file. It returns nil for a file that has none, or cannot be taken apart.
+// Frame returns the content of a text file other than its rows, such as the lines above and below a CSV
+// table. It returns nil if the file has no such content, or cannot be parsed as a [spelling.Document].
 func (f File) Frame() frame.Frame {
 	d, err := formats.NewDocument(cmp.Or(f.Format, csvName), f.Data, f.Rows, f.Options, spelling.Names{})
 	if err != nil || d == nil {
@@ -31,8 +33,9 @@ func (f File) Frame() frame.Frame {
 	return d.Frame()
 }
 
-// withLayout returns the transaction that tracks a new file: put, extended by the file's frame, and the
-// entries of its layout. So no crash parts them, and an add has as many transactions as in earlier releases.
+// withLayout returns the transaction that tracks a new file. It consists of put, extended by the file's
+// content around its rows, and of the entries of the file's [Layout]. Using a single transaction means that a
+// crash cannot split these writes, and that aergo add makes as many transactions as in earlier releases.
 func (im *importer) withLayout(ctx context.Context, put table.Spec, schema *table.Schema) ([]table.Spec, error) {
 	if !HasLayout(im.req.Format, im.before.Edition) {
 		return []table.Spec{put}, nil

@@ -26,9 +26,10 @@ import (
 // errDryRun rolls a dry run back.
 var errDryRun = errors.New("dry run")
 
-// Run changes a table to the content of a file that has no base. It adds pending transactions to the checked
-// out branch, one for each row that is new or differs, and with DeleteMissing for each row that the file does
-// not have. It keeps the file in memory once.
+// Run changes a table to the content of a file for which no earlier version is known, so that nothing is
+// merged. It adds pending transactions to the checked out branch: one for each row that is new or differs,
+// and with DeleteMissing one for each row that the file does not have. It holds only a single copy of the
+// file in memory.
 func Run(ctx context.Context, r *plumbing.Repository, in io.Reader, req Request) (Result, error) {
 	im := &importer{req: req, repo: r, restyled: autoconvert.Tally{}}
 	if err := key.CheckTable(req.Table); err != nil {
@@ -66,7 +67,7 @@ func findTableID(ctx context.Context, r *plumbing.Repository, req Request) (stri
 	return schemas.CurrentTableID(req.Table)
 }
 
-// importer makes a table's rows those of a file.
+// importer holds the state of one import, which updates a table to match a file.
 type importer struct {
 	req    Request
 	out    Result
@@ -75,7 +76,7 @@ type importer struct {
 	file   File
 	ingest *ingest
 
-	done     uint64 // rows of the file
+	done     uint64 // rows of the file processed so far
 	restyled autoconvert.Tally
 }
 
@@ -91,7 +92,7 @@ func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
 	if err != nil {
 		return err
 	}
-	// A key whose type no schema states is a text if the table has no others.
+	// If no schema states the key's type, read it as text when all existing keys of the table are texts.
 	if name := opt.Key[0]; len(opt.Key) == 1 && opt.Types[name] == value.TypeAny &&
 		opt.Found[name] == value.TypeAny && im.before.texts && !im.before.integers {
 		opt.Types[name] = value.TypeText
@@ -123,7 +124,7 @@ func (im *importer) read(ctx context.Context, in io.Reader) (err error) {
 	return err
 }
 
-// run adds the transactions to those that are pending.
+// run adds the import's transactions to the pending batch p.
 func (im *importer) run(ctx context.Context, c *plumbing.Change, p *branch.PendingBatch, head branch.Block) (err error) {
 	t, rows, pending := &im.before.Table, im.file.Rows, p.Count()
 	g := t.extendSchema(rows.Columns(), im.req.Types)
@@ -206,23 +207,24 @@ func (im *importer) compare(ctx context.Context) error {
 	return c.addNewRows()
 }
 
-// checkKeys refuses keys that would make a row twice.
+// checkKeys rejects keys that would create a duplicate of a row, because they have lost leading zeros or are
+// different spellings of one key.
 func (im *importer) checkKeys(ctx context.Context, c *comparison) error {
 	had := func(yield func([]byte) bool) {
-		_ = im.before.Rows(ctx, "", "", func(r query.Row) error { // which the comparison has read before
+		_ = im.before.Rows(ctx, "", "", func(r query.Row) error { // cannot fail: the comparison has read these rows
 			if !yield(r.Tuple) {
-				return errEnough
+				return errStop
 			}
 			return nil
 		})
 	}
 	wasKey := func(tuple []byte) bool { i, _ := im.file.Rows.Find(tuple); return c.seen[i] }
-	isFound := func(i int) bool { _, stated := im.req.Types[im.out.Columns[i].Name]; return !stated } // who states it means it
+	isFound := func(i int) bool { _, stated := im.req.Types[im.out.Columns[i].Name]; return !stated } // a stated type is intended
 	if lost := normalize.FindLostZeros(2, had, wasKey, im.file.hasRow); lost != nil && slices.ContainsFunc(lost.Columns, isFound) {
 		return zerosError(lost)
 	}
 
-	for _, two := range im.file.keys().doubled {
+	for _, two := range im.file.keys().duplicates {
 		if (!c.seen[two[0]] || !c.seen[two[1]]) && !im.file.isOtherRow(im.before.Schema, two[0], im.file.tuples()[two[1]]) {
 			return im.file.Rows.DuplicateKeyError(two[0], two[1])
 		}
@@ -230,7 +232,7 @@ func (im *importer) checkKeys(ctx context.Context, c *comparison) error {
 	return nil
 }
 
-// addRow adds the transaction for a row, without what the file only writes differently.
+// addRow adds the transaction for a changed row. It ignores cells that the file only spells differently.
 func (im *importer) addRow(c *format.Change) error {
 	switch {
 	case c.Added:
@@ -256,10 +258,10 @@ func (im *importer) addRow(c *format.Change) error {
 	return im.ingest.addRow(spec, c.Added)
 }
 
-// isSameCell reports whether a cell of the file is the one that the table has.
+// isSameCell reports whether a cell of the file has the same value as the table's cell.
 func (im *importer) isSameCell(f format.FieldChange) bool {
 	t, was, is := im.ingest.columns[f.Name].Type, f.Before, f.After
-	isTyped := im.req.Format == jsonName // types, and null from a missing field and an empty text
+	isTyped := im.req.Format == jsonName // JSON has types, and distinguishes null, a missing field and ""
 	switch {
 	case is == nil:
 		return !isTyped
@@ -272,15 +274,16 @@ func (im *importer) isSameCell(f format.FieldChange) bool {
 		return true
 	}
 	if text, ok := value.AsText(was); ok && !isTyped && t == value.TypeAny && string(text) == "null" && value.KindOf(is) == value.KindNull {
-		return true // the text null and the value are one cell
+		return true // the text "null" and null look the same in the file
 	}
 	a, _ := normalize.Fit(was, t, 0)
 	b, _ := normalize.Fit(is, t, 0)
 	return value.Equal(a, b)
 }
 
-// isLostIn reports whether a value of a column differs from the file's only by what a format cannot hold:
-// Parquet has null for an exception, and timestamps in UTC. That is no edit, with a base or without.
+// isLostIn reports whether a value in the table differs from the file's only because the format cannot
+// represent it: Parquet stores null for a value that does not fit its column's type, and timestamps in UTC.
+// Such a difference is never an edit, whether or not the file's earlier version is known.
 func isLostIn(formatName string, t value.Type, inTable, inFile []byte) bool {
 	if formatName != "parquet" || value.Absent(inTable) {
 		return false
@@ -298,8 +301,8 @@ func isLostIn(formatName string, t value.Type, inTable, inFile []byte) bool {
 	return ok && also && a.Equal(b)
 }
 
-// notes names the columns in which several cells change as if a spreadsheet had only written them anew.
-// Without a base nobody knows, so an import takes them as they are.
+// notes returns a note for each column in which several changed cells look like a spreadsheet's reformatting.
+// Without a base that cannot be verified, so the import applies the changes.
 func (im *importer) notes() (notes []string) {
 	const advice = "if a spreadsheet only reformatted them, import the file with --base HEAD"
 	for _, kind := range im.restyled.Kinds() {

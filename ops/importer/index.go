@@ -12,26 +12,28 @@ import (
 	"aergo/repo/state/key"
 )
 
-// Index is what reading a whole copy has shown, as far as excerpts of it need that (excerpt.go).
+// Index holds the facts about the stored copy of a file that are needed to cut excerpts from it and to parse
+// them. An excerpt is the file without some runs of rows; see excerpt.go.
 type Index struct {
 	pieces.Scale
 	Signature string `json:"signature"`
 	IsSorted  bool   `json:"sorted"` // the rows are in the order of their keys
 	// Marks divide a text into sections. The first has the header and the leading rows.
 	Marks []Mark `json:"marks,omitempty"`
-	// Book is nil for a text.
+	// Book holds the data for cutting excerpts of a workbook. It is nil for a text file.
 	Book *workbook.ExcerptRequest `json:"book,omitempty"`
 }
 
-// Mark is the start of a section, which except for the first is the start of a row.
+// Mark is the start of a section. Every section except the first starts at a row.
 type Mark struct {
 	At  int    `json:"at"`
-	Key []byte `json:"key,omitempty"` // of that row
-	// IsPinned says that the section has one of the table's Witnesses, and so belongs in every excerpt.
+	Key []byte `json:"key,omitempty"` // key of the section's first row
+	// IsPinned says that the section belongs in every excerpt, because it has a row without which the file
+	// would be parsed differently (see the table's Witnesses method).
 	IsPinned bool `json:"pinned,omitempty"`
 }
 
-// CanIndex reports whether excerpts can be taken of a file that is read so.
+// CanIndex reports whether excerpts can be taken of a file with these settings.
 func (r *ReadSettings) CanIndex() bool {
 	_, cutter := excerpterOf(r.Format)
 	return r.IsText() || cutter != nil
@@ -42,11 +44,11 @@ func (r *ReadSettings) CanIndex() bool {
 func (f File) NewIndex(scale pieces.Scale) *Index {
 	dialect := f.Rows.Dialect()
 	hasLineFeeds := dialect.LineEnd != "\r" && !strings.HasPrefix(strings.ToLower(dialect.Encoding), "utf-16")
-	if !f.Reading.CanIndex() || isKeyless(f.Options) || len(f.Reading.loose) > 0 || !hasLineFeeds || len(f.keys().odd) > 0 {
+	if !f.Reading.CanIndex() || isKeyless(f.Options) || len(f.Reading.loose) > 0 || !hasLineFeeds || len(f.keys().nonCanonical) > 0 {
 		return nil
 	}
 	if f.IsWorkbook() {
-		return f.newBookIndex(scale)
+		return f.newWorkbookIndex(scale)
 	}
 
 	x := &Index{Scale: scale, Signature: f.signature(), IsSorted: !dialect.Unsorted, Marks: []Mark{{}}}
@@ -66,7 +68,8 @@ func (f File) NewIndex(scale pieces.Scale) *Index {
 			shift += len(gaps[0].text)
 			gaps = gaps[1:]
 		}
-		// Twice the leading rows, so that some of them may be deleted.
+		// The first section gets twice as many rows as LeadRows, so that enough remain if the user deletes
+		// some.
 		isDue := (rows >= 2*x.LeadRows || shift > 0) && at+shift-x.Marks[len(x.Marks)-1].At >= x.Size/2
 		if isBehindGap || isDue {
 			x.Marks = append(x.Marks, Mark{At: at + shift, Key: f.rowAt(row, true).tuple})
@@ -80,10 +83,10 @@ func (f File) NewIndex(scale pieces.Scale) *Index {
 	return x
 }
 
-// Describes reports whether a reading of the index's copy has come to the same conclusions.
+// Describes reports whether f was parsed in the same way as the copy for which the index was built.
 func (x *Index) Describes(f File) bool { return x.Signature == f.signature() }
 
-// CanFind reports whether it is worth looking for an excerpt in which some changes of the table can be made.
+// CanFind reports whether it is worth cutting an excerpt to apply the given changes of the table.
 func (x *Index) CanFind(rows change.List) bool {
 	// Searching an unsorted text for more keys would cost as much as reading it.
 	const maxSearches = 64
@@ -110,8 +113,8 @@ type StoredText struct {
 	Load   func(p pieces.Piece) ([]byte, error)
 }
 
-// CutText returns excerpts of a copy and of its file that have the rows in which the two differ, and most
-// likely the rows of some changes.
+// CutText returns excerpts of a copy and of its file. They contain the rows in which the two differ and, most
+// likely, the rows that the given changes name.
 func (x *Index) CutText(copied StoredText, file []byte, rows change.List) (*Excerpts, error) {
 	now := x.Cut(file)
 	out := &Excerpts{IsEdited: !slices.Equal(copied.Pieces, now), index: x}
@@ -163,8 +166,8 @@ func (s StoredText) appendRange(dst []byte, from, to int) ([]byte, error) {
 	return dst, nil
 }
 
-// findGaps returns the runs of sections that an excerpt can lack. A section goes only if the file has it and
-// both its neighbours unchanged, so that the rows around each gap are unchanged too.
+// findGaps returns the runs of sections that an excerpt can omit. A section is omitted only if it and both
+// its neighbors are unchanged in the file, so that the rows around each gap are unchanged too.
 func (x *Index) findGaps(common []pieces.Run, wanted map[int]bool) (gaps []pieces.Run) {
 	for i := 1; i+1 < len(x.Marks); i++ {
 		from, to := x.Marks[i].At, x.Marks[i+1].At
@@ -188,7 +191,7 @@ func (x *Index) findGaps(common []pieces.Run, wanted map[int]bool) (gaps []piece
 	return gaps
 }
 
-// sectionAt returns the section that has an offset of the copy.
+// sectionAt returns the number of the section that contains an offset of the copy.
 func (x *Index) sectionAt(offset int) int {
 	return sort.Search(len(x.Marks), func(i int) bool { return x.Marks[i].At > offset }) - 1
 }
@@ -202,8 +205,8 @@ func (x *Index) marksIn(g pieces.Run) []Mark {
 	return marks
 }
 
-// sectionsWith returns the sections that are likely to have some rows, or to get them. File.checkCovers finds
-// out whether they do.
+// sectionsWith returns the sections that are likely to contain the given rows, or to receive them.
+// File.checkCovers verifies the guess later.
 func (x *Index) sectionsWith(rows change.List, file []byte, common []pieces.Run) map[int]bool {
 	wanted := map[int]bool{}
 	for _, c := range rows {
@@ -226,7 +229,7 @@ func (x *Index) sectionsWith(rows change.List, file []byte, common []pieces.Run)
 	return wanted
 }
 
-// longestComponent returns the part of a key that is least likely to stand in other rows too.
+// longestComponent returns the longest part of a key, which is the least likely to occur in other rows too.
 func longestComponent(tuple []byte) (text string) {
 	comps, _ := key.Decode(tuple) // a damaged key is not found
 	for _, c := range comps {
@@ -237,7 +240,7 @@ func longestComponent(tuple []byte) (text string) {
 	return text
 }
 
-// indexCell returns the first offset at which a cell of a text may hold exactly some bytes, or -1.
+// indexCell returns the first offset in text at which cell occurs between delimiters, or -1.
 func indexCell(text, cell []byte) int {
 	isEdge := func(at int) bool {
 		return at < 0 || at >= len(text) || strings.IndexByte(",;|\t\r\n\" ", text[at]) >= 0

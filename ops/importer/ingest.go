@@ -20,15 +20,15 @@ import (
 	"aergo/table/value"
 )
 
-// currentTable is a table as it is before an import, which holds the repository's lock.
+// currentTable is a table as it is before an import. The import holds the repository's lock.
 type currentTable struct {
 	Table
 	query.Snapshot
 	view            *branch.Overlay
 	keys            *query.KeyFinder
-	texts, integers bool // it has rows whose keys begin with such
+	texts, integers bool // whether the table has keys that begin with a text, or with an integer
 
-	atKey, atRow []byte // what Rows is at, as it is stored
+	atKey, atRow []byte // key and stored form of the row that Rows is visiting
 }
 
 func newCurrentTable(ctx context.Context, r *plumbing.Repository, tableName string) (*currentTable, error) {
@@ -47,7 +47,7 @@ func newCurrentTable(ctx context.Context, r *plumbing.Repository, tableName stri
 	return p, err
 }
 
-// Rows calls fn with the rows of the table, or with those of query.LayoutTable.
+// Rows calls fn for each row of query.LayoutTable if tableName names it, and otherwise for each row of t.
 func (t *currentTable) Rows(ctx context.Context, tableName, _ string, fn func(query.Row) error) error {
 	defer func() { t.atKey = nil }()
 	if tableName != query.LayoutTable {
@@ -63,7 +63,7 @@ func (t *currentTable) Rows(ctx context.Context, tableName, _ string, fn func(qu
 	})
 }
 
-// storedRow returns a row as the state has it. That at which Rows is costs nothing.
+// storedRow returns a row in its stored form. The row that Rows is visiting needs no lookup.
 func (t *currentTable) storedRow(ctx context.Context, tuple []byte) ([]byte, error) {
 	if bytes.Equal(tuple, t.atKey) {
 		return t.atRow, nil
@@ -72,7 +72,8 @@ func (t *currentTable) storedRow(ctx context.Context, tuple []byte) ([]byte, err
 	return row, err
 }
 
-// ReadValue returns all that a long value holds, or the value itself if that is erased.
+// ReadValue returns the full content of a long value. If that cannot be read, as after an erasure, it returns
+// enc itself.
 func (t *currentTable) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
 	if whole, err := value.Whole(ctx, t.Ledger.Objects, enc); err == nil {
 		return whole, nil
@@ -80,26 +81,27 @@ func (t *currentTable) ReadValue(ctx context.Context, enc []byte) ([]byte, error
 	return enc, nil
 }
 
-// ingest adds transactions that are each about another row of one table. Unlike edit.Apply it neither keeps
-// nor tries them: they run while the next are made, and memory does not grow with their number.
+// ingest adds transactions that each change a different row of one table. Unlike edit.Apply it neither
+// retains nor pre-executes them: they run while the next ones are built, so memory does not grow with their
+// number.
 type ingest struct {
 	*branch.Ingest
-	ctx      context.Context
-	before   *currentTable
-	columns  map[string]table.Column // after the import, by name
-	defaults []value.Field           // of new rows, in columns that the file does not have
-	asStored bool                    // rows of the file are fields and values as the table has them
-	isMixed  bool                    // the table has keys of other types than the file
-	short    edit.LargeValueWriter
+	ctx         context.Context
+	before      *currentTable
+	columns     map[string]table.Column // the table's columns after the import, by name
+	defaults    []value.Field           // defaults for new rows, in the columns that the file lacks
+	asStored    bool                    // the file's rows need no conversion of field names or values
+	isMixed     bool                    // the table has keys of other types than the file
+	largeValues edit.LargeValueWriter
 
 	tx object.Transaction
-	// Both are nil when a chunk begins, which has a new dictionary of names.
+	// author and template are reset to nil for each chunk, which has its own dictionary of names.
 	author   *table.Author
 	template *table.Template
 }
 
-// newIngest returns the ingest of the file. schema is the table's new one, which has all of the file's
-// columns.
+// newIngest returns the ingest that will add the transactions for the file's rows. schema is the table's new
+// schema, which has all of the file's columns.
 func (im *importer) newIngest(
 	ctx context.Context, c *plumbing.Change, p *branch.PendingBatch, head branch.Block, schema *table.Schema,
 ) (*ingest, error) {
@@ -109,7 +111,8 @@ func (im *importer) newIngest(
 		return nil, err
 	}
 	in := &ingest{
-		ctx: ctx, before: before, columns: map[string]table.Column{}, asStored: true, short: edit.NewLargeValueWriter(ctx, c, before.Edition),
+		ctx: ctx, before: before, columns: map[string]table.Column{}, asStored: true, largeValues: edit.NewLargeValueWriter(ctx, c,
+			before.Edition),
 	}
 	byField := map[string]bool{}
 	for _, c := range columns {
@@ -144,14 +147,14 @@ func (in *ingest) addRow(spec table.Spec, isNew bool) (err error) {
 	} else {
 		old, err = in.before.storedRow(in.ctx, key.Append(nil, spec.Key...))
 	}
-	if isNew && in.isMixed { // it is written like the others
+	if isNew && in.isMixed { // spell the new key like the existing keys
 		spec.Key, _, err = in.before.keys.Find(spec.Table, spec.Key)
 	}
 	if err == nil {
-		err = in.short.Shorten(&spec, old)
+		err = in.largeValues.Shorten(&spec, old)
 	}
 	if err == nil {
-		err = in.add(in.writer().AppendUntried(in.tx.Payload[:0], old, []table.Spec{spec}))
+		err = in.add(in.currentAuthor().AppendUntried(in.tx.Payload[:0], old, []table.Spec{spec}))
 	}
 	if err != nil {
 		return fmt.Errorf("row %s: %w", keytext.Format(spec.Key), err)
@@ -159,14 +162,14 @@ func (in *ingest) addRow(spec table.Spec, isNew bool) (err error) {
 	return nil
 }
 
-// addTransaction adds a transaction that is about no row of the file.
+// addTransaction adds a transaction that changes no row of the file, such as a change of the schema.
 func (in *ingest) addTransaction(specs []table.Spec) error {
 	for i := range specs {
-		if err := in.short.Shorten(&specs[i], nil); err != nil {
+		if err := in.largeValues.Shorten(&specs[i], nil); err != nil {
 			return err
 		}
 	}
-	return in.add(in.writer().AppendPayload(nil, in.before.view, specs))
+	return in.add(in.currentAuthor().AppendPayload(nil, in.before.view, specs))
 }
 
 // canBulkInsert reports whether the rows of a file can go into the table with bulkInsert, which is faster
@@ -183,8 +186,8 @@ func (in *ingest) bulkInsert(rows *format.Table, progress func() error) error {
 		if err := progress(); err != nil {
 			return err
 		}
-		if len(values) > table.ShortRowBytes/2 || value.MayHoldFile(values) { // the dictionary has to name files
-			comps, _ := key.Decode(tuple) // which the file has just encoded
+		if len(values) > table.ShortRowBytes/2 || value.MayHoldFile(values) { // files must be listed in the chunk's dictionary
+			comps, _ := key.Decode(tuple) // cannot fail: the parser has just encoded the key
 			return in.addRow(table.Spec{Code: table.Insert, Table: in.before.Name, Key: comps, Fields: largevalue.JoinFields(names, values)}, true)
 		}
 		if in.template == nil {
@@ -196,14 +199,14 @@ func (in *ingest) bulkInsert(rows *format.Table, progress func() error) error {
 	})
 }
 
-func (in *ingest) writer() *table.Author {
+func (in *ingest) currentAuthor() *table.Author {
 	if in.author == nil {
 		in.author = table.NewAuthor(in.Names()).Follow(in.before.Edition)
 	}
 	return in.author
 }
 
-// add appends a transaction, unless it could not be made.
+// add appends a transaction with the given payload. If err is not nil, it returns err instead.
 func (in *ingest) add(payload []byte, err error) error {
 	if err != nil {
 		return err
@@ -216,7 +219,7 @@ func (in *ingest) add(payload []byte, err error) error {
 	return err
 }
 
-// singleRowView is a view that has one encoded row under every key, or none.
+// singleRowView is a view that returns the same encoded row for every key. The nil value has no rows.
 type singleRowView []byte
 
 func (r singleRowView) Exists([]byte) (bool, error)      { return r != nil, nil }

@@ -11,18 +11,19 @@ import (
 	"aergo/table/normalize"
 )
 
-// keyMatcher finds the rows of a file by keys that its table writes differently: see package normalize.
+// keyMatcher finds a row of a file by the table's key, even if the file writes the same key in another
+// notation: see package normalize.
 type keyMatcher struct {
-	rows    *format.Table
-	types   []key.Type     // of the key's columns; 0 for any
-	tag     byte           // begins the last key that had them, and gives the type of its first part
-	texts   bool           // keys may have texts
-	odd     map[string]int // rows whose keys are not written as most are, by normalize.CanonicalKey
-	doubled [][2]int       // rows that name one row
+	rows         *format.Table
+	types        []key.Type     // types of the key's columns; 0 for any type
+	tag          byte           // first byte of the last key that had these types; it encodes the first part's type
+	texts        bool           // keys may have texts
+	nonCanonical map[string]int // rows whose keys are not in canonical form, by normalize.CanonicalKey
+	duplicates   [][2]int       // pairs of rows whose keys are spellings of the same key
 }
 
 func newKeyMatcher(rows *format.Table) *keyMatcher {
-	s := &keyMatcher{rows: rows, odd: map[string]int{}}
+	s := &keyMatcher{rows: rows, nonCanonical: map[string]int{}}
 	for _, c := range rows.Columns() {
 		if want, stated := table.ComponentType(c.Type); c.Key {
 			s.types, s.texts = append(s.types, want), s.texts || !stated || want == key.TypeText
@@ -38,24 +39,24 @@ func newKeyMatcher(rows *format.Table) *keyMatcher {
 			continue
 		}
 		if j, twice := s.findVariant(tuple); twice {
-			s.doubled = append(s.doubled, [2]int{i, j})
+			s.duplicates = append(s.duplicates, [2]int{i, j})
 		}
-		comps, _ := key.Decode(tuple) // as IsCommon has done
-		s.odd[normalize.CanonicalKey(comps)] = i
+		comps, _ := key.Decode(tuple) // cannot fail: the parser has encoded the key
+		s.nonCanonical[normalize.CanonicalKey(comps)] = i
 	}
 	return s
 }
 
 // findVariant returns the row that has a key in another spelling.
 func (m *keyMatcher) findVariant(tuple []byte) (i int, ok bool) {
-	if len(m.odd) == 0 && m.hasTypes(tuple) && (!m.texts || normalize.IsCanonicalKey(tuple)) {
+	if len(m.nonCanonical) == 0 && m.hasTypes(tuple) && (!m.texts || normalize.IsCanonicalKey(tuple)) {
 		return 0, false
 	}
 	comps, err := key.Decode(tuple)
 	if err != nil {
 		return 0, false
 	}
-	if i, ok = m.odd[normalize.CanonicalKey(comps)]; ok {
+	if i, ok = m.nonCanonical[normalize.CanonicalKey(comps)]; ok {
 		return i, true
 	}
 	for _, other := range normalize.KeyVariants(comps) {
@@ -66,7 +67,8 @@ func (m *keyMatcher) findVariant(tuple []byte) (i int, ok bool) {
 	return 0, false
 }
 
-// isOtherRow reports whether a table tells the key of the file's row i from another spelling of that key.
+// isOtherRow reports whether the table treats two notations of a key as different rows. The first is the key
+// of the file's row i, and the second is tuple.
 func (f File) isOtherRow(schema *table.Schema, i int, tuple []byte) bool {
 	own, _ := key.Decode(f.rowAt(i, true).tuple) // findVariant has decoded both
 	other, _ := key.Decode(tuple)
@@ -75,7 +77,7 @@ func (f File) isOtherRow(schema *table.Schema, i int, tuple []byte) bool {
 
 // hasTypes reports whether the parts of a key have the types that the file's have.
 func (m *keyMatcher) hasTypes(tuple []byte) bool {
-	if len(m.types) == 1 && tuple[0] == m.tag { // which spares most rows of a table the decoding
+	if len(m.types) == 1 && tuple[0] == m.tag { // avoids decoding the keys of most rows
 		return true
 	}
 	comps, _ := key.Decode(tuple)
@@ -86,14 +88,14 @@ func (m *keyMatcher) hasTypes(tuple []byte) bool {
 	return has
 }
 
-// keyForNewRow returns a key as a new row of the file has it: a text where its column has texts, though the
-// key may be an integer, and the other way round.
+// keyForNewRow converts a key to the types of the file's key columns: an integer becomes a text in a text
+// column, and vice versa.
 func (m *keyMatcher) keyForNewRow(tuple []byte) []byte {
 	comps, err := key.Decode(tuple)
 	if err != nil || len(comps) > len(m.types) {
 		return tuple
 	}
-	_, cells := m.rows.FieldNames() // which carry no types, unlike JSON
+	_, cells := m.rows.FieldNames() // such cells carry no types, unlike JSON
 	for i := range comps {
 		if n, ok := normalize.AsInteger(comps[i]); ok && m.types[i] == key.TypeInt {
 			comps[i] = n
@@ -104,7 +106,7 @@ func (m *keyMatcher) keyForNewRow(tuple []byte) []byte {
 	return key.Append(nil, comps...)
 }
 
-// Keyed returns changes of the table with the keys that the file has.
+// Keyed returns changes of the table with their keys spelled as in the file.
 func (f File) Keyed(all change.List) change.List {
 	all = slices.Clone(all)
 	for i := range all {

@@ -28,13 +28,14 @@ const (
 	spellingField = "spelling" // a change of a spelling.Spelling
 )
 
-// Layout is the shared order of rows and the shared spelling of one working file.
+// Layout holds the order of the rows in one working file, and its spelling: the quotes, spaces and notations
+// with which values are written. All clones share it.
 //
 // It is stored as entries in query.LayoutTable, each under the key (table, path, clock, random text). An
-// entry is written once, in a transaction that changes no row of the table, and at most deleted later. So no
-// two branches ever write one cell, and merging them gives the union of their entries without a conflict. The
-// clock is one more than the highest that the author had, so the order of keys puts each entry behind those
-// that it builds on.
+// entry is written once, in a transaction that changes no row of the table, and may later be deleted but
+// never changed. So no two branches ever write the same cell, and merging them gives the union of their
+// entries without a conflict. The clock is one more than the highest clock among the entries that the author
+// had, so in key order each entry follows the entries that it builds on.
 type Layout struct {
 	table, path string
 	values      query.ValueReader
@@ -54,7 +55,7 @@ type Layouts struct {
 	byFile map[[2]string]*Layout // by table and path
 }
 
-// ReadLayouts returns the layouts with pending changes.
+// ReadLayouts reads the layouts of all files, including pending changes.
 func ReadLayouts(ctx context.Context, api rowReader) (*Layouts, error) {
 	all := &Layouts{values: api, byFile: map[[2]string]*Layout{}}
 	err := api.Rows(ctx, query.LayoutTable, "", func(row query.Row) error {
@@ -98,8 +99,8 @@ func (l *Layout) Digest() string {
 	return hex.EncodeToString(h.Sum(nil)[:16])
 }
 
-// each calls fn with the entries of one kind, oldest first. All clones skip an entry that is no bytes, such
-// as an erased one, or that fn cannot decode.
+// each calls fn with the entries of one kind, oldest first. It skips entries that are not bytes, such as
+// erased ones, and fn must skip entries that it cannot decode, so that all clones get the same layout.
 func (l *Layout) each(ctx context.Context, field string, fn func(data []byte)) error {
 	for _, e := range l.entries {
 		if e.field != field {

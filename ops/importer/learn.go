@@ -17,19 +17,22 @@ import (
 	"aergo/table"
 )
 
-// LayoutEdit is a saved version of a file, whose layout is to be shared.
+// LayoutEdit is a version of a file that the user has saved, and whose row order and formatting are to be
+// stored for all clones.
 type LayoutEdit struct {
 	Schema *table.Schema
 	File   File
-	// Copy is the version that the file descends from. It is unread for a new file.
+	// Copy is the stored version of the file from which the user's edits started. It is the zero File if the
+	// file is new.
 	Copy     File
 	Adoption Adoption
-	// IsCurrent says that the copy has the shared layout, and IsStale that the file was saved over it.
+	// IsCurrent is true if Copy has the current shared layout. IsStale is true if the user has edited a
+	// version older than Copy, and saved it in place of Copy.
 	IsCurrent, IsStale bool
 }
 
-// Transactions returns the transactions that share the layout of a file. An edit of cells alone costs a look
-// at the text of each row, and no more.
+// Transactions returns the transactions that share the layout of a file. If only cells were edited, it costs
+// one pass over the text of the rows.
 func (l *Layout) Transactions(ctx context.Context, e LayoutEdit) (all [][]table.Spec, err error) {
 	patches, s, err := l.load(ctx)
 	if err != nil {
@@ -52,13 +55,14 @@ func (l *Layout) Transactions(ctx context.Context, e LayoutEdit) (all [][]table.
 	if errors.Is(err, ErrExcerpt) {
 		return nil, err
 	}
-	if err == nil && change != nil { // the rows of a file that cannot be taken apart are shared all the same
+	if err == nil && change != nil { // if the spelling cannot be parsed, still share the rows
 		all = append(all, l.newEntry(spellingField, change))
 	}
 	return all, nil
 }
 
-// orderChange returns the patch that a file adds to an order, and whether one is needed.
+// orderChange returns the patch that turns the stored order of rows, given as patches, into the order of the
+// file. It also reports whether a patch is needed.
 func (e *LayoutEdit) orderChange(patches []roworder.Patch, old []int, marks func() []roworder.Mark) (p roworder.Patch, needed bool) {
 	order := e.File.Rows.InputOrder()
 	if len(patches) == 0 && slices.IsSorted(order) && (e.Copy.Rows == nil || e.Adoption.Order) {
@@ -84,7 +88,8 @@ func (e *LayoutEdit) orderChange(patches []roworder.Patch, old []int, marks func
 	return roworder.Diff(patches, before, after())
 }
 
-// spellingChange returns the notes that a file adds to a spelling.
+// spellingChange returns the encoded notes to add to s, the stored description of how values are formatted,
+// so that s describes the saved file.
 func (e *LayoutEdit) spellingChange(s *spelling.Spelling, old []int, marks func() []roworder.Mark) ([]byte, error) {
 	d, err := e.File.document(e.Schema, marks)
 	if err != nil || d == nil || e.IsStale {
@@ -123,8 +128,8 @@ func (e *LayoutEdit) spellingChange(s *spelling.Spelling, old []int, marks func(
 	return s.Change(), err
 }
 
-// isPlain reports whether a file is written as aergo writes new ones, and so needs no notes. The rows outside
-// the set are known to be.
+// isPlain reports whether a file is written the way aergo writes new files, and so needs no spelling notes.
+// Rows that are not in the set rows are assumed to be plain.
 func (f File) isPlain(d spelling.Document, rows spelling.RowSet) bool {
 	dialect, opt := f.Rows.Dialect(), f.Options
 	if !f.Reading.IsText() || len(dialect.Notations) > 0 || dialect.Preamble+opt.Encoding != "" || opt.Delimiter+opt.Decimal != 0 {
@@ -134,7 +139,7 @@ func (f File) isPlain(d spelling.Document, rows spelling.RowSet) bool {
 	return err == nil && bytes.Equal(plain.Data, f.Data)
 }
 
-// readingNote names the note with the settings that a file in the shared spelling is read with.
+// readingNote is the name under which the sharedSettings of a file are stored in its [spelling.Spelling].
 const readingNote = "reading"
 
 // sharedSettings holds the settings for reading a file that all clones share.
@@ -143,7 +148,7 @@ type sharedSettings struct {
 	Delimiter    string                   `json:"delimiter,omitempty"`
 	Decimal      string                   `json:"decimal,omitempty"`
 	Sheet        string                   `json:"sheet,omitempty"`
-	HasHeaderRow bool                     `json:"header_row,omitempty"` // the header is not found by its names
+	HasHeaderRow bool                     `json:"header_row,omitempty"` // the header row is given, not detected by its names
 	Layouts      map[string]locale.Layout `json:"layouts,omitempty"`    // by field
 }
 
@@ -182,7 +187,7 @@ func (f File) fields(schema *table.Schema) map[string]string {
 	return fields
 }
 
-// document takes the file apart. marks may be nil if no note is read or written.
+// document parses the file into a spelling.Document. marks may be nil if no note is read or written.
 func (f File) document(schema *table.Schema, marks func() []roworder.Mark) (spelling.Document, error) {
 	names := spelling.Names{Row: func(i int) roworder.Mark { return marks()[i] }, Fields: f.fields(schema)}
 	return formats.NewDocument(cmp.Or(f.Format, csvName), f.Data, f.Rows, f.Options, names)
@@ -198,13 +203,15 @@ func tuplesOf(rows *format.Table) [][]byte {
 	return tuples
 }
 
-// marks returns a function that computes the marks of the rows when it is first called.
+// marks returns a function that computes the hashes that identify the rows ([roworder.Mark]) when it is first
+// called.
 func (f File) marks() func() []roworder.Mark {
 	return sync.OnceValue(func() []roworder.Mark { return f.marksFrom(nil, nil) })
 }
 
-// marksFrom returns the marks of the rows, and takes those that it can from a later version. old is as
-// pairRows returns it.
+// marksFrom returns the hashes that identify the rows of f. later holds these hashes for a later version of
+// the file, and old, a result of pairRows, gives the number in f of each row of that version. The hashes of
+// rows that both versions have are reused.
 func (f File) marksFrom(later []roworder.Mark, old []int) []roworder.Mark {
 	marks := make([]roworder.Mark, f.Rows.Len())
 	for row, was := range old {

@@ -20,17 +20,17 @@ type ColumnRename struct {
 }
 
 const (
-	// sampled is how many rows show whether two columns are one.
-	sampled = 1000
-	// maxPairs bounds the columns that are compared with each other: a file with more that are new is another
-	// one.
+	// sampleRows is the number of rows that are compared to decide whether a column was renamed.
+	sampleRows = 1000
+	// maxPairs limits the pairs of old and new columns that are compared. A file with more is treated as
+	// unrelated, not as renamed.
 	maxPairs = 1000
-	// mostAlike allows one value in this many to differ between a column and its renamed self.
-	mostAlike = 4
+	// mismatchRatio allows one value in this many to differ between a column and its renamed version.
+	mismatchRatio = 4
 )
 
-// findRenamed returns the columns that a has and b lacks, and that b has under a name which its table does
-// not know.
+// findRenamed returns the columns that were renamed between the versions a and b of a file. Such a column is
+// missing from b under its old name, and appears there under a name that is new to the table.
 func findRenamed(a, b File, schema *table.Schema) (out []ColumnRename) {
 	gone, fresh := a.columnsMissingFrom(b), b.UnknownTo(schema)
 	if len(gone) == 0 || len(fresh) == 0 || len(gone)*len(fresh) > maxPairs {
@@ -44,7 +44,7 @@ func findRenamed(a, b File, schema *table.Schema) (out []ColumnRename) {
 		}
 		if best < 0 && len(gone) == 1 && len(fresh) == 1 && a.columnIndex(from) == b.columnIndex(fresh[0]) &&
 			2*alike[0][0].same >= alike[0][0].all {
-			best = 0 // nothing else is new, and it stands where the other one did
+			best = 0 // the only new column is in the old column's position
 		}
 		if best >= 0 && !slices.ContainsFunc(out, func(r ColumnRename) bool { return r.To == fresh[best] }) {
 			out = append(out, ColumnRename{from, fresh[best]})
@@ -53,7 +53,8 @@ func findRenamed(a, b File, schema *table.Schema) (out []ColumnRename) {
 	return out
 }
 
-// mostSimilarColumn returns the column that is likely to be the one that was compared with all; -1 for none.
+// mostSimilarColumn returns the index of the best candidate for a renamed column, given its similarity to
+// each new column. It returns -1 if none is similar enough.
 func mostSimilarColumn(all []columnSimilarity) int {
 	best := -1
 	for j := range all {
@@ -64,7 +65,8 @@ func mostSimilarColumn(all []columnSimilarity) int {
 	return best
 }
 
-// noteOnColumns says which columns the table gets, and which it keeps though the file has left them out.
+// noteOnColumns returns a note that lists the columns that are added to the table, and the columns that the
+// table keeps although the file no longer has them.
 func (e *Edits) noteOnColumns() string {
 	note := "new columns in the table: " + strings.Join(e.Fresh, ", ")
 	if gone := e.Copy.columnsMissingFrom(e.File); len(gone) > 0 {
@@ -73,14 +75,14 @@ func (e *Edits) noteOnColumns() string {
 	return note
 }
 
-// columnIndex returns where a column stands.
+// columnIndex returns the position of a column in the file.
 func (f File) columnIndex(name string) int {
 	columns := f.Rows.Columns()
 	return columns[format.ColumnIndex(columns, name)].Position
 }
 
-// columnsMissingFrom returns the columns that the table knows, or is to, and that another version does not
-// have.
+// columnsMissingFrom returns the columns of f that map to a column of the table, existing or new, and that
+// other lacks.
 func (f File) columnsMissingFrom(other File) (names []string) {
 	has := other.Names.Reversed()
 	for _, k := range f.Rows.Columns() {
@@ -91,23 +93,26 @@ func (f File) columnsMissingFrom(other File) (names []string) {
 	return names
 }
 
-// columnSimilarity counts the rows that have something in one of two columns, and those that have the same in
-// both.
+// columnSimilarity compares two columns: all counts the rows with a value in either, and same the rows with
+// equal values.
 type columnSimilarity struct {
-	same, all int
-	first     string // value that both have
-	several   bool   // values that both have
+	same, all        int
+	first            string // the first value that both columns have
+	hasSeveralValues bool   // the columns agree on more than one distinct value
 }
 
-// isSameColumn reports whether two columns are likely to be one. One value in all rows is no evidence.
-func (s *columnSimilarity) isSameColumn() bool { return s.several && (s.all-s.same)*mostAlike <= s.all }
+// isSameColumn reports whether the two columns are likely to be the same. Agreeing on a single constant value
+// is no evidence.
+func (s *columnSimilarity) isSameColumn() bool {
+	return s.hasSeveralValues && (s.all-s.same)*mismatchRatio <= s.all
+}
 
 func compareColumns(a, b File, gone, fresh []string) [][]columnSimilarity {
 	out := make([][]columnSimilarity, len(gone))
 	for i := range out {
 		out[i] = make([]columnSimilarity, len(fresh))
 	}
-	for at := range min(a.Rows.Len(), sampled) {
+	for at := range min(a.Rows.Len(), sampleRows) {
 		before := a.rowAt(at, true)
 		after := b.rowAt(b.Rows.Find(before.tuple))
 		for i := 0; after != nil && i < len(gone); i++ {
@@ -130,14 +135,14 @@ func (s *columnSimilarity) observe(was, is string) {
 	if s.same++; s.same == 1 {
 		s.first = is
 	}
-	s.several = s.several || is != s.first
+	s.hasSeveralValues = s.hasSeveralValues || is != s.first
 }
 
 // detectRenames finds the columns that have another name in the file, and reads it again with their types.
 func (e *Edits) detectRenames(v *View) (err error) {
 	as := View{Columns: v.Columns.Clone()}
 	e.WasCalled = change.Names{}
-	for field, old := range v.Was { // the file may have been saved over a new name
+	for field, old := range v.Was { // the user may have saved a file that still has the old name
 		if e.File.Names[old] == old && e.Copy.Names[old] == "" && e.File.Names[v.Columns[field]] == "" {
 			as.Columns[field], e.WasCalled[field] = old, old
 		}
@@ -147,7 +152,7 @@ func (e *Edits) detectRenames(v *View) (err error) {
 		if e.WasCalled[column.Field()] != "" {
 			continue
 		}
-		if as.Columns[column.Field()] = r.To; column.Name == r.From { // else others have renamed it first
+		if as.Columns[column.Field()] = r.To; column.Name == r.From { // otherwise another user has renamed it first
 			e.Renamed = append(e.Renamed, r)
 		}
 	}

@@ -24,19 +24,19 @@ var (
 // Request has the settings of an import.
 type Request struct {
 	Table         string
-	Format        string                // name of a format, such as "csv" or "json"; empty for what the file begins like
-	Key           []string              // key columns; empty for those of the table's schema, or to find them
+	Format        string                // name of a format, such as "csv" or "json"; empty to detect it from the content
+	Key           []string              // key columns; empty to use the schema's key, or to detect one
 	Null          *string               // text that stands for null in CSV; nil for none
 	Trim          bool                  // ignore spaces around unquoted cells and column names of CSV
 	Types         map[string]value.Type // types of columns, by name; the others are inferred
 	AddColumns    bool                  // add columns that the schema does not have
 	DeleteMissing bool                  // delete rows that the file does not have
 	IfChanged     bool                  // fail with ErrUnchanged if nothing would change
-	DryRun        bool                  // change nothing, and say what would change
+	DryRun        bool                  // change nothing, and report the changes that would be made
 	Parts         []Part                // the files that the input is made of, if it is several
-	File          string                // path of the working file that shows the table from now on; see TrackedFilesTable
+	File          string                // path of the working file that tracks the table from now on; see TrackedFilesTable
 
-	// What the file does not show; the zero values leave it to the file (see format.Options).
+	// The remaining fields control parsing. Their zero values mean automatic detection (see format.Options).
 	Encoding  string // by its usual name, such as windows-1252
 	Delimiter string // one character between cells of CSV
 	Decimal   string // the mark before decimals, a point or a comma
@@ -44,10 +44,10 @@ type Request struct {
 	HeaderRow int    // line with the columns' names
 	LastRow   int    // last line of the table
 	Sheet     string // sheet, table or member of a file that has several
-	Guarded   bool   // an apostrophe keeps texts of CSV from becoming formulas, and is no part of them
+	Guarded   bool   // a leading apostrophe in CSV only guards against formulas, and is stripped
 }
 
-// Part is one of several files that are imported at once. They come one after the other.
+// Part is one of several files that are imported together. Their contents follow each other in the input.
 type Part struct {
 	Name   string
 	Format string // as in Request
@@ -62,7 +62,7 @@ type Result struct {
 	Changed uint64
 	Removed uint64
 	Columns []format.Column
-	Notes   []string // what people should know of how the file was read
+	Notes   []string // notes for the user on how the file was read
 	// FoundKey is the detected key of a new table, and Sheet the workbook's sheet on which it was found.
 	FoundKey, Sheet string
 	// Sample has the file's first rows, after a dry run.
@@ -103,7 +103,7 @@ func CheckKey(tableName string, schema *table.Schema, asked []string) error {
 	return &otherKeyError{tableName, schema.Key}
 }
 
-// HasKey reports whether a schema, which may be nil, has a key. That of a dropped table has none.
+// HasKey reports whether a schema, which may be nil, has a key. The schema of a dropped table has none.
 func HasKey(schema *table.Schema) bool { return schema != nil && len(schema.Key) > 0 }
 
 type otherKeyError struct {

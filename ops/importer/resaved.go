@@ -17,10 +17,11 @@ import (
 
 // A spreadsheet reformats cells when it saves a file: 2024-01-13 becomes 13.01.2024, 00150 becomes 150, and
 // 9783161484100 becomes 9.78316E+12. A reformatting of most cells of a column is not an edit. For dates and
-// codes the column gets a layout, by which its edited and new cells are read as well.
+// numeric codes, the new format of the column is recorded as its layout, and is used to read its edited and
+// new cells as well.
 
-// userEdits returns the user's changes from a to b, and notes on those that only a spreadsheet has made. It
-// records the layouts that it finds in b.
+// userEdits filters all, the changes from a to b, down to the user's edits. It returns notes on the changes
+// that are only a spreadsheet's reformatting, and records the layouts that it detects in b.
 func userEdits(a, b File, all change.List) (change.List, []string, error) {
 	tally := autoconvert.Tally{}
 	for i := range all {
@@ -30,7 +31,7 @@ func userEdits(a, b File, all change.List) (change.List, []string, error) {
 		return nil, nil, ErrExcerpt
 	}
 	var notes []string
-	spoilt := map[string][]autoconvert.Conversion{}
+	reformatted := map[string][]autoconvert.Conversion{}
 	for _, kind := range tally.Kinds() {
 		layout, is := detectReformatting(a, b, kind, tally[kind])
 		switch {
@@ -38,7 +39,7 @@ func userEdits(a, b File, all change.List) (change.List, []string, error) {
 		case layout != "":
 			b.Reading.Dates[kind.Column] = layout
 		default:
-			spoilt[kind.Column] = append(spoilt[kind.Column], kind.Conversion)
+			reformatted[kind.Column] = append(reformatted[kind.Column], kind.Conversion)
 			before, after := words.Clean(tally[kind].Before), words.Clean(tally[kind].After)
 			notes = append(notes, fmt.Sprintf("%s: %s is read as %s, its previous value", kind.Column, after, before))
 		}
@@ -46,17 +47,17 @@ func userEdits(a, b File, all change.List) (change.List, []string, error) {
 	if len(notes) > 0 {
 		notes = append(notes, "these changes look like a spreadsheet's reformatting, and are ignored; to make one on purpose, use aergo put")
 	}
-	if len(a.Reading.Dates)+len(b.Reading.Dates)+len(spoilt) == 0 {
+	if len(a.Reading.Dates)+len(b.Reading.Dates)+len(reformatted) == 0 {
 		return all, nil, nil
 	}
 
 	return all.Where(func(_ *format.Change, f *format.FieldChange) bool {
-		isSpoilt := slices.ContainsFunc(spoilt[f.Name], func(m autoconvert.Conversion) bool {
+		isReformatted := slices.ContainsFunc(reformatted[f.Name], func(m autoconvert.Conversion) bool {
 			before := change.PlainText(f.Before)
 			return slices.Contains(autoconvert.Conversions(before), m) && m.IsSame(before, change.PlainText(f.After))
 		})
 		f.Before, f.After = a.plainValue(f.Name, f.Before), b.plainValue(f.Name, f.After)
-		return !isSpoilt && !normalize.SamePlain(f.Before, f.After)
+		return !isReformatted && !normalize.SamePlain(f.Before, f.After)
 	}), notes, nil
 }
 
@@ -69,9 +70,10 @@ func countChangedCells(tally autoconvert.Tally, c *format.Change) {
 	}
 }
 
-// detectReformatting reports whether a spreadsheet has reformatted a kind of text between a and b, and in
-// which layout.
-func detectReformatting(a, b File, kind autoconvert.Kind, c *autoconvert.Count) (layout string, is bool) {
+// detectReformatting reports whether a spreadsheet has reformatted one kind of text in a column, such as
+// dates, between the versions a and b of a file. For dates and numeric codes it also returns the detected
+// format.
+func detectReformatting(a, b File, kind autoconvert.Kind, c *autoconvert.Count) (layout string, isReformatted bool) {
 	isOfKind := func(text string) bool { return slices.Contains(autoconvert.Conversions(text), kind.Conversion) }
 	switch kind.Conversion {
 	case autoconvert.Date:
@@ -88,17 +90,17 @@ func detectReformatting(a, b File, kind autoconvert.Kind, c *autoconvert.Count) 
 	}
 	isSignificant := c.Same > 1 ||
 		slices.Contains([]autoconvert.Conversion{autoconvert.LongNumber, autoconvert.LongDecimal, autoconvert.Formula}, kind.Conversion)
-	if kind.Conversion == autoconvert.Moment { // only where the file has no place for what is lost
+	if kind.Conversion == autoconvert.Moment { // only if the file's date format drops the century or seconds
 		written := string(b.Reading.Layouts[kind.Column])
 		isSignificant = strings.Contains(written, "%y") || strings.Contains(written, "%M") && !strings.Contains(written, "%S")
 	}
 	return "", isSignificant && 2*(a.countTexts(kind.Column, isOfKind)-c.Touched) <= c.Same
 }
 
-// countTexts counts the cells of a column whose plain forms are of some kind.
-func (f File) countTexts(name string, is func(text string) bool) (n int) {
-	_ = f.Rows.Each(func(_ int, _, row []byte) error { // which Sort has read before
-		if is(change.PlainText(cellIn(row, name))) {
+// countTexts counts the cells of a column whose plain text satisfies matches.
+func (f File) countTexts(name string, matches func(text string) bool) (n int) {
+	_ = f.Rows.Each(func(_ int, _, row []byte) error { // cannot fail: Sort has already read the rows
+		if matches(change.PlainText(cellIn(row, name))) {
 			n++
 		}
 		return nil
@@ -106,7 +108,7 @@ func (f File) countTexts(name string, is func(text string) bool) (n int) {
 	return n
 }
 
-// plainValue returns a value of a column as the table has it.
+// plainValue converts a value of a column from the file's format of dates or codes to the table's.
 func (f File) plainValue(column string, enc []byte) []byte {
 	if layout := f.Reading.Dates[column]; layout != "" && enc != nil {
 		if text, ok := autoconvert.Plain(layout, change.PlainText(enc)); ok {
@@ -127,8 +129,9 @@ func (f File) AsWritten(all change.List) change.List {
 	})
 }
 
-// styles says how a file writes columns in another way than their table.
-func (f File) styles() (notes []string) {
+// formatNotes returns a note for each column whose dates or codes the file formats differently from the
+// table.
+func (f File) formatNotes() (notes []string) {
 	for _, name := range slices.Sorted(maps.Keys(f.Reading.Dates)) {
 		layout, plain := f.Reading.Dates[name], "2024-01-13"
 		if autoconvert.IsCodes(layout) {
@@ -139,8 +142,8 @@ func (f File) styles() (notes []string) {
 	return notes
 }
 
-// notesOnEdits returns the notes on how the file was read, except those on columns without edits, from which
-// nothing is taken in.
+// notesOnEdits returns the notes on how the file was read. It omits the notes on unedited columns, since none
+// of their values are imported.
 func (e *Edits) notesOnEdits() []string {
 	edited := map[string]bool{}
 	for i := range e.Changes {
@@ -158,7 +161,7 @@ func (e *Edits) notesOnEdits() []string {
 	})
 }
 
-// notesOnDates names dates that somebody has written in another way than the rest of their column, as
+// notesOnDates returns notes on dates that are formatted differently from the rest of their column, as
 // spreadsheets do in new rows.
 func (e *Edits) notesOnDates() (notes []string) {
 	seen := map[string]bool{}
@@ -186,7 +189,8 @@ func (e *Edits) notesOnDates() (notes []string) {
 	return notes
 }
 
-// codeWidths returns how many digits the codes of columns have that the file writes without zeros in front.
+// codeWidths returns the number of digits of each of the given columns whose codes the file writes without
+// leading zeros.
 func (r ReadSettings) codeWidths(columns []string) map[string]int {
 	digits := map[string]int{}
 	for _, name := range columns {
@@ -218,7 +222,7 @@ func (f File) restoreKeyZeros(a File) File {
 		}
 	}
 	as.Options.Digits = as.Reading.codeWidths(f.Options.Key)
-	if again, err := as.Reread(f.Data); err == nil { // else two rows would have one key
+	if again, err := as.Reread(f.Data); err == nil { // fails if two rows would get the same key
 		return again
 	}
 	return f

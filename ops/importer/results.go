@@ -32,7 +32,8 @@ func (e *Edits) findCalculations() (err error) {
 	return err
 }
 
-// hasFormula reports whether a cell of a file has one of some formulas. The column has the file's name.
+// hasFormula reports whether a cell of the file has one of the formulas in all. column is the file's name for
+// the column.
 func (f File) hasFormula(all []workbook.Calculation, tuple []byte, column string) bool {
 	at := slices.IndexFunc(all, func(c workbook.Calculation) bool { return c.Column == column })
 	if at < 0 {
@@ -46,7 +47,7 @@ func (f File) hasFormula(all []workbook.Calculation, tuple []byte, column string
 	return has
 }
 
-// splitResults divides changes into those of typed cells and those of cells in which the file has formulas.
+// splitResults divides changes into the changes of typed cells and the changes of formula cells.
 func (e *Edits) splitResults(all change.List) (typed, results change.List) {
 	if len(e.Calculations) == 0 {
 		return all, nil
@@ -72,9 +73,10 @@ func (e *Edits) WithoutResults(all change.List) change.List {
 	return typed
 }
 
-// SeparateResults returns the edits, followed by the results as changes of their own, which a pick or a stash
-// can leave out. A new row keeps its results, and so do all rows if a rule may compare them with their
-// inputs. The list is not sorted.
+// SeparateResults returns the user's edits, followed by the formula results as separate changes, which a
+// cherry-pick or a stash can leave out. The results in a new row stay in the change that adds the row. The
+// results are not separated at all if the table has rules, since a rule may compare a result with its inputs.
+// The list is not sorted.
 func (e *Edits) SeparateResults(edits, results change.List) change.List {
 	if len(results) == 0 || e.Table.Schema.HasRules() {
 		return edits.Then(results)
@@ -91,14 +93,14 @@ func (e *Edits) SeparateResults(edits, results change.List) change.List {
 	return slices.Concat(edits.Then(ofNewRows), others)
 }
 
-// Disputes returns the disputed cells of a merge with the table's changes, without the rows that the file has
-// deleted and in which the table has only got new results.
+// Disputes returns the disputed cells of a merge with the table's changes. It omits the rows that the file
+// has deleted and in which the table has changed only results of formulas.
 func (e *Edits) Disputes(m change.MergeResult, theirs change.List) change.Cells {
 	if len(e.Calculations) == 0 || len(m.Disputed) == 0 {
 		return m.Disputed
 	}
 	inFile, recalculated := e.File.Names.Reversed(), map[string]bool{}
-	before, _ := e.Copy.Calculations() // without them the rows stay disputed
+	before, _ := e.Copy.Calculations() // on an error the rows stay disputed
 	for _, c := range theirs {
 		isTyped := func(f format.FieldChange) bool { return !e.Copy.hasFormula(before, c.Tuple, inFile[f.Name]) }
 		recalculated[change.KeyText(c.Tuple)] = !slices.ContainsFunc(c.Fields, isTyped)
@@ -106,24 +108,27 @@ func (e *Edits) Disputes(m change.MergeResult, theirs change.List) change.Cells 
 	return slices.DeleteFunc(m.Disputed, func(c change.Cell) bool { return c.Deleted == "file" && recalculated[c.Key] })
 }
 
-// FormAge says how the formulas of a file, and the cells outside its table, relate to the shared ones.
+// FormAge says whether a workbook's formulas, and the cells outside its table, are up to date with the
+// version that all clones share.
 type FormAge int
 
 const (
-	// FormCurrent is the age of a file that has all shared changes.
+	// FormCurrent means that the file has all shared changes.
 	FormCurrent FormAge = iota
-	// FormBehind is the age of a file that lacks shared changes, and may have changes of its own.
+	// FormBehind means that the file lacks shared changes, and may have changes of its own.
 	FormBehind
-	// FormReverted is the age of a file that was saved over shared changes, which it is going to get again.
+	// FormReverted means that the user has saved an older version of the file over a version that had shared
+	// changes. These changes will be applied to the file again.
 	FormReverted
 )
 
-// ResultPlan is what a saved workbook adds to a table besides the user's edits.
+// ResultPlan holds the changes that a saved workbook's formula results make to a table, besides the user's
+// edits.
 type ResultPlan struct {
-	Changes change.List    // of the table's results, to follow the edits
-	Record  [][]table.Spec // the transactions that store from which inputs they were calculated
+	Changes change.List    // changes to the table's results, applied after the edits
+	Record  [][]table.Spec // transactions that record the inputs of the results
 	Notes   []string
-	// IsBehind says that the table keeps results other than the file's.
+	// IsBehind says that some formula results in the table will still differ from the results in the file.
 	IsBehind bool
 }
 
@@ -132,16 +137,16 @@ type resultPlanner struct {
 	*Edits
 	ResultPlan
 	record   *derived.Record
-	fields   map[string]string // by the table's names of columns
+	fields   map[string]string // field names, keyed by the table's column names
 	formulas []fileFormula
-	before   func() ([]workbook.Calculation, error) // of the copy
+	before   func() ([]workbook.Calculation, error) // returns the formulas of the copy
 	noted    map[string]bool                        // columns that have a note
 }
 
 // fileFormula is a column of formulas in a file.
 type fileFormula struct {
 	derived.Formula
-	name string       // in the table
+	name string       // the column's name in the table
 	rows map[int]bool // as in workbook.Calculation
 }
 
@@ -171,7 +176,8 @@ func (e *Edits) PlanResults(ctx context.Context, edits change.List, age FormAge)
 	return p.ResultPlan, err
 }
 
-// readRecord returns the record of the table's derived columns.
+// readRecord returns the stored formulas of the table's calculated columns, with the inputs from which each
+// result was calculated.
 func (t *Table) readRecord(ctx context.Context) (*derived.Record, error) {
 	record := derived.NewRecord(t.Name)
 	err := t.from.Rows(ctx, derived.Table, t.rev, func(row query.Row) error {
@@ -186,7 +192,7 @@ func (t *Table) readRecord(ctx context.Context) (*derived.Record, error) {
 
 // tableName returns the table's name for a column of a file; "" for a key or a dropped column.
 func (p *resultPlanner) tableName(f File, column string) string {
-	if format.ColumnIndex(f.Rows.Columns(), column) < 0 { // it was left out, since its formulas have no results
+	if format.ColumnIndex(f.Rows.Columns(), column) < 0 { // the column was omitted, since its formulas have no results
 		return column
 	}
 	return f.Names[column]
@@ -196,7 +202,7 @@ func (p *resultPlanner) tableName(f File, column string) string {
 func (p *resultPlanner) formulasOf(file File, all []workbook.Calculation) (formulas []fileFormula) {
 	fields := func(columns []string) (out []string) {
 		for _, column := range columns {
-			out = append(out, p.fields[p.tableName(file, column)]) // "" for the key, which each fact has anyway
+			out = append(out, p.fields[p.tableName(file, column)]) // "" for the key, which every fact includes
 		}
 		slices.Sort(out)
 		return slices.Compact(out)
@@ -214,8 +220,9 @@ func (p *resultPlanner) formulasOf(file File, all []workbook.Calculation) (formu
 	return formulas
 }
 
-// updateFormulas gives the record the file's formulas. If the file lacks a colleague's change and has one of
-// its own, the record gets both, so that all results are stale until they are calculated with both changes.
+// updateFormulas stores the file's formulas in p.record. If the file lacks another user's change to a formula
+// and has a change of its own, p.record gets both changes. All results of that formula then count as stale
+// until a spreadsheet calculates them with both changes.
 func (p *resultPlanner) updateFormulas(age FormAge) error {
 	fields := p.record.Fields()
 	for _, f := range p.formulas {
@@ -243,7 +250,8 @@ func (p *resultPlanner) updateFormulas(age FormAge) error {
 	return err
 }
 
-// mergeResults records the file's results, and plans to store those that fit the table's rows.
+// mergeResults records from which inputs the file's formula results were calculated. It then adds to the plan
+// the results that match the inputs in the table's rows.
 func (p *resultPlanner) mergeResults(ctx context.Context, edits change.List) error {
 	saved := p.fileRows()
 	merged, err := p.tableRows(ctx, edits)
@@ -267,26 +275,28 @@ func (p *resultPlanner) mergeResults(ctx context.Context, edits change.List) err
 	return nil
 }
 
-// addFacts records how each cell of a column was saved.
+// addFacts records for each cell of a formula column whether it was saved as a calculated result or as a
+// typed value.
 func (p *resultPlanner) addFacts(f fileFormula, saved []derived.Row, typed map[string]*format.Change) {
-	isWhole := true
+	hasAllResults := true
 	for i, row := range saved {
 		switch hasResult, hasFormula := f.rows[p.File.Rows.Line(i)]; {
 		case hasResult:
 			p.record.AddResult(f.Formula, row)
 		case hasFormula:
-			isWhole = false
+			hasAllResults = false
 		// Another workbook may have a formula in this cell. aergo writes its result here as a plain value.
 		case change.FieldIn(typed[string(row.Tuple)], f.name) != nil || !p.record.IsResult(row, f.Field):
 			p.record.AddTyped(row, f.Field)
 		}
 	}
-	if isWhole {
+	if hasAllResults {
 		p.record.AddColumn(f.Formula, saved)
 	}
 }
 
-// lacksRangeChange reports whether a row of the table differs from the file's in a typed cell of a range.
+// lacksRangeChange reports whether now, a row of the table, differs from saved, the same row in the file, in
+// a column that some formula reads across rows. Columns that are themselves calculated are ignored.
 func (p *resultPlanner) lacksRangeChange(saved, now derived.Row) bool {
 	for _, f := range p.formulas {
 		for _, field := range f.Ranges {
@@ -299,21 +309,23 @@ func (p *resultPlanner) lacksRangeChange(saved, now derived.Row) bool {
 	return false
 }
 
-// mergeRow chooses between the results of a saved row, which is on a line, and those that the table has now.
-// A result that fits the table's inputs wins. If both or neither do, the file's wins if it is new, or if it
-// was calculated from the table's ranges. recalculated has the results that are new since the copy.
+// mergeRow chooses, for each formula, between the result in saved, the row on the given line of the file, and
+// the result in now, the table's row. A result that was calculated from the inputs that the table now has
+// wins. If that holds for both or for neither, the file's result wins if it is in recalculated, the results
+// that have changed since the copy. If it holds for both, the file's result also wins if the formula reads
+// other rows, and these are the same in the file and the table (hasSameRanges).
 func (p *resultPlanner) mergeRow(saved derived.Row, line int, now derived.Row, recalculated *format.Change, hasSameRanges bool) {
-	with := derived.Row{Tuple: now.Tuple, Values: maps.Clone(now.Values)} // the row with the file's results
+	withResults := derived.Row{Tuple: now.Tuple, Values: maps.Clone(now.Values)} // the row with the file's results
 	var differing []fileFormula
 	for _, f := range p.formulas {
 		if f.rows[line] && !derived.IsSame(saved.Values[f.Field], now.Values[f.Field]) && !p.keepsTyped(f, saved, now) {
-			with.Values[f.Field] = saved.Values[f.Field]
+			withResults.Values[f.Field] = saved.Values[f.Field]
 			differing = append(differing, f)
 		}
 	}
 
 	differing = slices.DeleteFunc(differing, func(f fileFormula) bool {
-		fits, fitted := p.record.IsCurrent(with, f.Field), p.record.IsCurrent(now, f.Field)
+		fits, fitted := p.record.IsCurrent(withResults, f.Field), p.record.IsCurrent(now, f.Field)
 		if fits != fitted {
 			return fitted
 		}
@@ -352,8 +364,8 @@ func (p *resultPlanner) keepsTyped(f fileFormula, saved, now derived.Row) bool {
 	return true
 }
 
-// note adds a note about a cell, unless its column has one. The text takes the column, the key and two
-// values.
+// note adds a note about a cell, unless its column already has a note of that kind. text is a format with
+// verbs for the column, the key and two values.
 func (p *resultPlanner) note(f fileFormula, text string, tuple, inFile, inTable []byte) {
 	if !p.noted[f.Field+text] {
 		p.noted[f.Field+text] = true
@@ -364,7 +376,7 @@ func (p *resultPlanner) note(f fileFormula, text string, tuple, inFile, inTable 
 
 // fileRows returns the rows of the file, ascending.
 func (p *resultPlanner) fileRows() (rows []derived.Row) {
-	_ = p.File.Rows.Each(func(_ int, tuple, data []byte) error { // which Sort has read before
+	_ = p.File.Rows.Each(func(_ int, tuple, data []byte) error { // cannot fail: Sort has already read the rows
 		row := derived.Row{Tuple: bytes.Clone(tuple), Values: map[string][]byte{}}
 		for name, enc := range table.Fields(bytes.Clone(data)) {
 			if field := p.fields[p.File.Names[string(name)]]; field != "" {

@@ -35,20 +35,21 @@ type ReadSettings struct {
 	Decimal   string `json:"decimal,omitempty"`
 	HeaderRow int    `json:"header_row,omitempty"`
 	LastRow   int    `json:"-"`
-	// Order reports whether the day or the month comes first in the file as it is now: dmy or mdy.
+	// Order says whether the day or the month comes first in the current version of the file: dmy or mdy.
 	Order string `json:"-"`
-	// Layouts are the date formats that the file's columns had last.
+	// Layouts holds, by column, the date format that the file used most recently.
 	Layouts map[string]locale.Layout `json:"layouts,omitempty"`
 	// Dates are the formats in which a spreadsheet has rewritten dates and codes in text columns: see
 	// autoconvert.Plain.
 	Dates map[string]string `json:"dates,omitempty"`
 	// Below counts the lines below the table. Unlike LastRow it stays right when rows are added.
 	Below int `json:"below,omitempty"`
-	// Known has the rows of the base, if the file shows no key.
+	// Known holds the rows of the file's earlier version, if the file has no key column. Rows get their keys
+	// by being matched against it.
 	Known *keyless.Snapshot `json:"-"`
 
 	once  *Request // the import that reads the file; nil for a working file
-	loose []string // columns that do not fit their types: named once they are read as found, twice as text
+	loose []string // columns that do not fit their types; listed once: infer the type; listed twice: read as text
 }
 
 // IsText reports whether the file is CSV or TSV.
@@ -73,7 +74,8 @@ func (r ReadSettings) Renamed(names map[string]string) ReadSettings {
 	return r
 }
 
-// renameKeys returns what is known of columns, under the new names that some have. The result is never nil.
+// renameKeys returns a copy of a map that is keyed by column name, with the renames in names applied. The
+// result is never nil.
 func renameKeys[T any](of map[string]T, names map[string]string) map[string]T {
 	out := make(map[string]T, len(of))
 	for name, v := range of {
@@ -82,8 +84,9 @@ func renameKeys[T any](of map[string]T, names map[string]string) map[string]T {
 	return out
 }
 
-// options says how a file is read for a table of an edition. Declared columns keep their types; the others
-// are inferred, starting from the types that they have now. stated is nil for a table without a schema.
+// options returns the options for parsing a file for a table of an edition. Declared columns keep their
+// types; the others are inferred, starting from their current types. stated is nil for a table without a
+// schema.
 func (req *Request) options(stated *table.Schema, edition uint64) (opt format.Options, err error) {
 	opt = format.Options{
 		Key: req.Key, Null: req.Null, Trim: req.Trim, Types: map[string]value.Type{}, Found: map[string]value.Type{},
@@ -133,11 +136,11 @@ func (req *Request) options(stated *table.Schema, edition uint64) (opt format.Op
 	return opt, nil
 }
 
-// options says how a file is read that has a base. The schema may be nil.
+// options returns the options for parsing a file whose earlier version is known. The schema may be nil.
 func (r *ReadSettings) options(schema *table.Schema, edition uint64) (format.Options, error) {
-	req, empty := r.Request(), "" // an empty cell is nothing, whatever the column holds
+	req, empty := r.Request(), "" // an empty cell is null in a column of any type
 	opt, err := req.options(schema, edition)
-	opt.Null, opt.AnyCase = cmp.Or(opt.Null, &empty), r.once != nil // other capitals rename a working file's column
+	opt.Null, opt.AnyCase = cmp.Or(opt.Null, &empty), r.once != nil // in a working file, a change of case is a rename
 	opt.Digits, opt.Layouts = r.codeWidths(opt.Key), r.Layouts
 	for _, name := range r.loose {
 		if t, stated := opt.Types[name]; stated && t.HasExceptions() {
@@ -161,12 +164,12 @@ func (r ReadSettings) readBytes(data []byte, opt format.Options) (f File, err er
 		}
 		opt.LastRow = max(last-r.Below, 1)
 	}
-	if opt.Encoding != "" && r.once == nil && ShowsUnicode(data) { // whatever it was, somebody has saved it so
+	if opt.Encoding != "" && r.once == nil && ShowsUnicode(data) { // the user has saved the file as Unicode
 		opt.Encoding = ""
 	}
 
 	var rows *format.Table
-	if r.Format == linesName && isBlank(data) && !isKeyless(opt) { // of a table without rows
+	if r.Format == linesName && isBlank(data) && !isKeyless(opt) { // an empty JSONL file is a table without rows
 		rows, err = format.ReadJSON(bytes.NewReader(data), opt)
 	} else {
 		rows, opt, err = readRows(r.Format, bytes.NewReader(data), opt)
@@ -197,7 +200,7 @@ func (r ReadSettings) buildFile(data []byte, rows *format.Table, opt format.Opti
 	return f, rows.Sort()
 }
 
-// readRows reads one file, and returns the options with which it is edited.
+// readRows parses one file, and also returns the options to use when editing it.
 func readRows(formatName string, in io.Reader, opt format.Options) (*format.Table, format.Options, error) {
 	if !isKeyless(opt) {
 		rows, err := formats.Read(formatName, in, opt)
@@ -210,7 +213,8 @@ func readRows(formatName string, in io.Reader, opt format.Options) (*format.Tabl
 	return keyless.Read(formatName, data, opt)
 }
 
-// readParts reads several files as one. What the first shows of the columns' types holds for the others.
+// readParts reads several files as one table. The column types inferred from the first file apply to the
+// others.
 func readParts(in io.Reader, all []Part, opt format.Options) (*format.Table, error) {
 	opt.Types, opt.Found, opt.Layouts = maps.Clone(opt.Types), maps.Clone(opt.Found), map[string]locale.Layout{}
 	var parts []format.Part
@@ -218,7 +222,7 @@ func readParts(in io.Reader, all []Part, opt format.Options) (*format.Table, err
 		part := io.LimitReader(in, p.Bytes)
 		t, _, err := readRows(p.Format, part, opt)
 		if err == nil {
-			_, err = io.Copy(io.Discard, part) // what stands below the table
+			_, err = io.Copy(io.Discard, part) // skip any text below the table
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", p.Name, err)
@@ -226,7 +230,7 @@ func readParts(in io.Reader, all []Part, opt format.Options) (*format.Table, err
 		for _, c := range t.Columns() {
 			switch _, stated := opt.Types[c.Name]; {
 			case stated || t.Len() == 0:
-			case opt.Typed && !c.Key && c.Type.HasExceptions(): // which the next may have, too
+			case opt.Typed && !c.Key && c.Type.HasExceptions(): // the next file may have exceptions, too
 				opt.Found[c.Name] = c.Type
 			default:
 				opt.Types[c.Name] = c.Type

@@ -20,7 +20,8 @@ import (
 	"aergo/table/value"
 )
 
-// API is the part of repo.API that files with a base need. The repository may be open in another process.
+// API is the part of repo.API that is needed to import a file by comparing it with its earlier version. The
+// repository may be open in another process.
 type API interface {
 	rowReader
 	Status(ctx context.Context) (query.Status, error)
@@ -39,7 +40,7 @@ type rowReader interface {
 type Table struct {
 	Name    string
 	Schema  *table.Schema // as it was when the table was opened
-	Edition uint64        // of the repository
+	Edition uint64        // the repository's edition
 
 	from rowReader
 	rev  string
@@ -63,15 +64,16 @@ func Open(ctx context.Context, api API, name, rev string) (*Table, error) {
 	return t, err
 }
 
-// Known returns the rows of a keyless table at some revisions, each as of the first revision that has it. It
-// returns nil for a table with a key.
+// Known returns all rows that a table without a key column has at any of the revisions revs. A row that
+// exists at several of them is taken from the first in the list. Known returns nil for a table with a key
+// column.
 func (t *Table) Known(ctx context.Context, revs ...string) (*keyless.Snapshot, error) {
 	if t.Schema == nil || !keyless.Is(t.Schema.Key) {
 		return nil, nil
 	}
 	known, seen := keyless.NewSnapshot(t.Schema), map[string]bool{}
 	for i, rev := range revs {
-		err := t.from.Rows(ctx, t.Name, rev, query.WholeRows(ctx, t.from, func(row query.Row) error {
+		err := t.from.Rows(ctx, t.Name, rev, query.ExpandRows(ctx, t.from, func(row query.Row) error {
 			if seen[string(row.Tuple)] {
 				return nil
 			}
@@ -87,22 +89,23 @@ func (t *Table) Known(ctx context.Context, revs ...string) (*keyless.Snapshot, e
 	return known, nil
 }
 
-// Show exports the table in a format and a form, and returns the file and its number of rows.
+// Show exports the table in the format as, with the dialect, titles and styles in f. It returns the file and
+// its number of rows.
 func (t *Table) Show(ctx context.Context, as string, f form.Form) (data []byte, rows uint64, err error) {
 	written := cmp.Or(as, csvName)
 	if as == linesName {
-		written = jsonName // whose rows stand on a line each
+		written = jsonName // the JSON writer puts each row on its own line
 	}
 
-	columns, whole := format.SchemaColumns(t.Schema), func(row []byte) []byte { return row }
+	columns, complete := format.SchemaColumns(t.Schema), func(row []byte) []byte { return row }
 	if !formats.IsSeparated(written) {
-		whole = fillNulls(columns)
+		complete = fillNulls(columns)
 	}
 	each := func(fn func(tuple, row []byte) error) error {
 		rows = 0
-		return t.from.Rows(ctx, t.Name, t.rev, query.WholeRows(ctx, t.from, func(row query.Row) error {
+		return t.from.Rows(ctx, t.Name, t.rev, query.ExpandRows(ctx, t.from, func(row query.Row) error {
 			rows++
-			return fn(row.Tuple, whole(row.Data))
+			return fn(row.Tuple, complete(row.Data))
 		}))
 	}
 	var out bytes.Buffer
@@ -115,12 +118,12 @@ func (t *Table) Show(ctx context.Context, as string, f form.Form) (data []byte, 
 
 	if data = out.Bytes(); as == linesName {
 		data = bytes.ReplaceAll(bytes.TrimSuffix(bytes.TrimPrefix(data, []byte("[\n")), []byte("]\n")), []byte(",\n"), []byte("\n"))
-		data = bytes.TrimPrefix(data, []byte("[")) // of no rows
+		data = bytes.TrimPrefix(data, []byte("[")) // left over if there are no rows
 	}
 	return data, rows, err
 }
 
-// fillNulls returns a function that gives rows null for the fields that they do not have: a file shows all
+// fillNulls returns a function that adds null for the fields that a row lacks, since a file shows all
 // columns.
 func fillNulls(columns []format.Column) func(row []byte) []byte {
 	var names []string

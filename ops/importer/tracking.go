@@ -15,8 +15,9 @@ const (
 	TrackedTableField = query.TrackedTableField
 )
 
-// FormPut returns the put that stores a file's form in its row of TrackedFilesTable. row is nil if there is
-// none yet. The put has no fields if the form is unchanged.
+// FormPut returns the put operation that stores a file's form, everything in the file except the table's
+// values, in the file's row of TrackedFilesTable. row is that row, or nil if there is none yet. The operation
+// sets no fields if the form is unchanged.
 func FormPut(path string, row []byte, file form.File, schema *table.Schema) (table.Spec, error) {
 	put := TrackingPut(path)
 	f, err := form.FromFile(file, schema)
@@ -31,14 +32,14 @@ func TrackingPut(path string) table.Spec {
 	return table.Spec{Code: table.Put, Table: TrackedFilesTable, Key: []key.Component{key.Text(path)}}
 }
 
-// trackingTransaction returns the transaction that notes which file shows the table, and in which form; none
-// if no file does.
+// trackingTransaction returns the transaction that records the table's working file and its form. It returns
+// nil if the import names no working file.
 func (im *importer) trackingTransaction(schema *table.Schema) ([][]table.Spec, error) {
 	if im.req.File == "" {
 		return nil, nil
 	}
 	put := TrackingPut(im.req.File)
-	if editions.Of(im.before.Edition).LongValues { // else rows hold no long values
+	if editions.Of(im.before.Edition).LongValues { // earlier editions cannot store a form
 		row, _, err := im.before.view.Row(key.RowFromEncoded(TrackedFilesTable, key.Append(nil, put.Key...)))
 		if err == nil {
 			put, err = FormPut(im.req.File, row, im.file.File, schema)

@@ -13,22 +13,22 @@ import (
 	"aergo/table/value"
 )
 
-// schemaExtension is what columns of a file make of a table's schema.
+// schemaExtension is a table's schema after it has been extended by the columns of a file.
 type schemaExtension struct {
 	schema *table.Schema
 	fresh  []string             // columns that are new
 	grown  []edit.WidenedColumn // columns that have outgrown their types
 }
 
-// extendSchema returns the table's schema with some columns of a file. Types that somebody has stated stay,
-// and those in byHand count as stated from now on.
-func (t *Table) extendSchema(columns []format.Column, byHand map[string]value.Type) schemaExtension {
+// extendSchema returns the table's schema extended by the given columns of a file. Explicitly stated types
+// are kept, and the types in statedTypes count as stated from now on.
+func (t *Table) extendSchema(columns []format.Column, statedTypes map[string]value.Type) schemaExtension {
 	g, next := schemaExtension{schema: t.Schema.Copy()}, t.Schema.Next()
 	if !HasKey(t.Schema) {
 		g.schema.Key = format.KeyNames(columns)
 	}
 	for _, c := range columns {
-		_, isStated := byHand[c.Name]
+		_, isStated := statedTypes[c.Name]
 		if c.Position < 0 { // a key that the file does not show
 			c.Position, isStated = len(columns)-1, true
 		}
@@ -56,7 +56,8 @@ func (t *Table) extendSchema(columns []format.Column, byHand map[string]value.Ty
 	return g
 }
 
-// schemaTransaction returns the transaction that gives the table another schema; none if it has that one.
+// schemaTransaction returns the transaction that changes the table's schema to the given one, or nil if they
+// are equal.
 func (t *Table) schemaTransaction(schema *table.Schema) [][]table.Spec {
 	had := map[string][]byte{}
 	for _, f := range t.Schema.Copy().Fields() {
@@ -69,8 +70,8 @@ func (t *Table) schemaTransaction(schema *table.Schema) [][]table.Spec {
 	return [][]table.Spec{{{Code: table.Define, Table: t.Name, Fields: fields}}}
 }
 
-// specOf returns the operation that makes a change of a row. Edits of some counters add their differences;
-// all others write their numbers.
+// specOf returns the operation for a change of a row. An edit of a counter in add becomes an increment; any
+// other edit sets the value.
 func (t *Table) specOf(c *format.Change, add change.Counters) (spec table.Spec, err error) {
 	spec = table.Spec{Code: table.Put, Table: t.Name, Literal: add.Columns == nil, KeepsUnits: true}
 	if spec.Key, err = key.Decode(c.Tuple); c.Removed {
@@ -91,7 +92,7 @@ func (t *Table) specOf(c *format.Change, add change.Counters) (spec table.Spec, 
 	return spec, err
 }
 
-// Transactions returns the transactions that rename and add columns as the file has, and then change rows.
+// Transactions returns the transactions that rename and add columns to match the file, and then change rows.
 // grown lists the key columns whose type is widened; other columns are widened when they get their values.
 func (e *Edits) Transactions(rows change.List, add change.Counters) (all [][]table.Spec, grown []edit.WidenedColumn, err error) {
 	t := e.Table

@@ -13,12 +13,12 @@ import (
 	"aergo/repo/object"
 )
 
-// runBytes is how much memory the entries may take that are sorted at once. More of them go through files.
+// runBytes is the memory limit for sorting entries. Beyond it, sorted runs are spilled to temporary files.
 const runBytes = 64 << 20
 
 // build writes the file with all entries that an index has in a table's state.
 func build(ctx context.Context, f folder, d *Definition, t *query.TableReader) error {
-	draft, err := f.createTemp() // first, since a folder that is read-only makes the rest needless
+	draft, err := f.createTemp() // do this first, to fail early in a read-only folder
 	if err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func build(ctx context.Context, f folder, d *Definition, t *query.TableReader) e
 	return f.write(ctx, draft, fileName{state: tree.Root()}, s.all())
 }
 
-// sorter sorts entries.
+// sorter is an external merge sort of entries.
 type sorter struct {
 	folder  folder
 	data    []byte
@@ -67,14 +67,14 @@ type sorter struct {
 	spilled []*file
 }
 
-// entryOffset locates an entry in the sorter's data. Its first bytes decide most comparisons without a look
-// there.
+// entryOffset locates an entry in the sorter's data. It also holds the entry's first 16 bytes, which decide
+// most comparisons without reading the data.
 type entryOffset struct {
 	head     [2]uint64
 	from, to uint32
 }
 
-// add takes the data with one more entry after them, or with none.
+// add registers a new entry. data is s.data with the entry appended, or s.data itself if there is no entry.
 func (s *sorter) add(data []byte) {
 	if len(data) > len(s.data) {
 		var head [16]byte
@@ -89,7 +89,7 @@ func (s *sorter) add(data []byte) {
 
 func (s *sorter) sizeBytes() int { return len(s.data) + 24*len(s.offsets) }
 
-// all returns the entries, ascending.
+// all returns an iterator over all entries, in ascending order.
 func (s *sorter) all() entryIterator {
 	runs := []entryIterator{s.sorted()}
 	for _, spilled := range s.spilled {
@@ -98,7 +98,8 @@ func (s *sorter) all() entryIterator {
 	return mergeAllRuns(runs)
 }
 
-// sorted returns the entries that are in memory. It sorts their halves side by side.
+// sorted returns an iterator over the in-memory entries, in ascending order. It sorts the two halves
+// concurrently.
 func (s *sorter) sorted() entryIterator {
 	var sorting sync.WaitGroup
 	var halves []entryIterator

@@ -18,7 +18,7 @@ import (
 // Origin says why a table has an index.
 type Origin string
 
-// The origins.
+// The reasons for which a table can have an index.
 const (
 	Declared   Origin = "index"
 	Unique     Origin = "unique"
@@ -29,16 +29,16 @@ const (
 // Definition is an index of a table.
 type Definition struct {
 	Table   string
-	Name    string // of a rule's index, that of the rule
+	Name    string // for a rule's index, the rule's name
 	Origin  Origin
-	Columns []string // as they are called now
+	Columns []string // current column names
 
 	fields    []columnar.Field
 	isOfWords bool
 }
 
-// Of returns the indexes of a table: those that its schema declares, then those of its rules. An index
-// whose column is gone, as can happen in a merge, is left out. The schema may be nil.
+// Of returns the indexes of a table: first the declared indexes, then the indexes of its rules. An index
+// whose column no longer exists, as can happen after a merge, is omitted. The schema may be nil.
 func Of(name string, s *table.Schema) []Definition {
 	if s.IsOpen() || len(s.Key) == 0 {
 		return nil
@@ -74,7 +74,7 @@ func Of(name string, s *table.Schema) []Definition {
 }
 
 // OfKey returns an index on the key columns of a table. It serves keys that are stored as texts which do not
-// sort as their values do, such as decimals. Nobody declares it: the first search makes it.
+// sort like their values, such as decimals. It needs no declaration: the first search builds it.
 func OfKey(name string, s *table.Schema) Definition {
 	d := Definition{Table: name, Name: string(Key), Origin: Key, Columns: s.Key}
 	for part, column := range s.Key {
@@ -84,8 +84,8 @@ func OfKey(name string, s *table.Schema) Definition {
 	return d
 }
 
-// version changes whenever files or entries are written in another way. Those of other versions are not
-// found.
+// version must change whenever the format of files or entries does. It is part of an index's ID, so files of
+// other versions are never opened.
 const version = 1
 
 // id names the entries under the sum of some erasures. Indexes of the same columns share them. It takes the
@@ -101,15 +101,17 @@ func (d *Definition) id(tableID string, erased object.Hash) object.Hash {
 	return object.Sum(b)
 }
 
-// An entry is the keys of a row's values (see columnar.Field.AppendKey), each cut to maxKeyBytes, then the
-// encoded key of the row, and its length in two bytes. A row with an irregular value has irregularMark
-// instead of all keys. One with null in the first column has no entry.
+// An entry consists of the sort keys of a row's values (see columnar.Field.AppendKey), each truncated to
+// maxKeyBytes, followed by the row's encoded key and that key's length in two bytes. A row with a value that
+// does not fit the type of its column (an irregular value) has irregularMark instead of the sort keys. A row
+// with null in the first column has no entry.
 const (
 	maxKeyBytes   = 128
 	irregularMark = 0xff
 )
 
-// appendEntry appends the entry of a row in a batch of the index's fields, or nothing if it has none.
+// appendEntry appends the entry for a row of b, a batch of the index's fields. It appends nothing if the row
+// has no entry.
 func (d *Definition) appendEntry(dst []byte, b *columnar.Batch, row int) []byte {
 	if columnar.IsNull(b.Columns[0].At(row)) {
 		return dst
@@ -140,7 +142,7 @@ func (d *Definition) entriesOf(b *columnar.Batch, row int) [][]byte {
 	return nil
 }
 
-// tupleOf returns the encoded key of an entry's row, and false if it is not an entry.
+// tupleOf returns the encoded key of an entry's row, or false if the entry is malformed.
 func tupleOf(entry []byte) ([]byte, bool) {
 	end := len(entry) - 2
 	if end < 0 || int(binary.BigEndian.Uint16(entry[end:])) > end {
@@ -149,7 +151,8 @@ func tupleOf(entry []byte) ([]byte, bool) {
 	return entry[end-int(binary.BigEndian.Uint16(entry[end:])) : end], true
 }
 
-// Search asks for rows by the keys of their values: see columnar.Field.AppendKey.
+// Search selects rows by the values in their indexed columns. The values are given as sort keys: see
+// columnar.Field.AppendKey.
 type Search struct {
 	// Equal lists, for each of the leading columns, the keys that a row may have there.
 	Equal [][][]byte
@@ -157,10 +160,11 @@ type Search struct {
 	From, To []byte
 }
 
-// maxSpans bounds the spans of a search, if columns after the first would make more.
+// maxSpans limits the number of ranges of entries that a search reads. The conditions on columns after the
+// first are ignored if they would need more ranges.
 const maxSpans = 1024
 
-// spans returns where the entries of the rows lie, with those of irregular values.
+// spans returns the ranges of entries that match the search, plus the range of rows with irregular values.
 func (s Search) spans() []state.Span {
 	cut := func(prefix, k []byte) []byte { return slices.Concat(prefix, k[:min(len(k), maxKeyBytes)]) }
 	prefixes := [][]byte{nil}

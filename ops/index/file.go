@@ -17,34 +17,35 @@ import (
 	"aergo/repo/object"
 )
 
-// A file has entries in ascending order, each of which is there or gone:
+// An index file holds entries in ascending order, each marked as present or removed:
 //
-//	blocks      for each entry: how many bytes it shares with the one before in its block; twice the
-//	            number of its other bytes, plus one if it is gone; these bytes
+//	blocks      for each entry: the length of the prefix shared with the previous entry of the block; twice
+//	            the length of the remaining bytes, plus one if the entry is removed; the remaining bytes
 //	directory   for each block: its length, its checksum, the length of its first entry, that entry
 //	trailer     the hash of the file's definition and name; the number of entries and the length of the
-//	            directory, in eight bytes each; the checksum of the directory and all this, in four
+//	            directory, in eight bytes each; the checksum of the directory and these fields, in four
 //
-// Other numbers are unsigned varints. Checksums are CRC-32 (IEEE), and numbers of a fixed length big-endian.
+// Other numbers are unsigned varints. Checksums are CRC-32 (IEEE), and fixed-length numbers are big-endian.
 const (
 	blockBytes   = 8 << 10
 	trailerBytes = object.HashSize + 8 + 8 + 4
 )
 
-// errDamaged says that a file is not what was written.
+// errDamaged says that an index file is corrupt.
 var errDamaged = errors.New("an index file is damaged")
 
-// entry is an entry that is there, or one that is gone.
+// entry is an index entry, or a marker that the entry has been removed.
 type entry struct {
-	bytes []byte
-	gone  bool
+	bytes     []byte
+	isRemoved bool
 }
 
-// entryIterator yields entries in ascending order. Each is valid until the next call. After the last one its
-// bytes are nil.
+// entryIterator yields entries in ascending order. Each is valid until the next call. At the end it returns
+// an entry whose bytes are nil.
 type entryIterator func() (entry, error)
 
-// writeFile writes a file, which is to be opened with the same seal.
+// writeFile writes an index file with the entries of next. seal is a hash that identifies the file; it is
+// stored in the trailer, and opening the file requires the same hash.
 func writeFile(to io.Writer, seal object.Hash, next entryIterator) error {
 	w := bufio.NewWriterSize(to, 16*blockBytes)
 	var block, directory, first, last []byte
@@ -52,7 +53,7 @@ func writeFile(to io.Writer, seal object.Hash, next entryIterator) error {
 		directory = binary.AppendUvarint(directory, uint64(len(block)))
 		directory = binary.AppendUvarint(directory, uint64(crc32.ChecksumIEEE(block)))
 		directory = append(binary.AppendUvarint(directory, uint64(len(first))), first...)
-		_, _ = w.Write(block) // Flush says it again
+		_, _ = w.Write(block) // Flush returns any write error
 		block, last = block[:0], last[:0]
 	}
 
@@ -83,27 +84,28 @@ func writeFile(to io.Writer, seal object.Hash, next entryIterator) error {
 	return w.Flush()
 }
 
-// appendPrefixCompressed appends an entry as it follows another one in a block.
+// appendPrefixCompressed appends e to a block, omitting the prefix that it shares with the previous entry,
+// last.
 func appendPrefixCompressed(block, last []byte, e entry) []byte {
 	shared := 0
 	for shared < len(last) && shared < len(e.bytes) && last[shared] == e.bytes[shared] {
 		shared++
 	}
 	rest := 2 * uint64(len(e.bytes)-shared)
-	if e.gone {
+	if e.isRemoved {
 		rest++
 	}
 	return append(binary.AppendUvarint(binary.AppendUvarint(block, uint64(shared)), rest), e.bytes[shared:]...)
 }
 
-// file is an open file.
+// file is an open index file.
 type file struct {
 	disk   billy.File
-	count  uint64 // of entries
+	count  uint64 // number of entries
 	blocks []block
 }
 
-// block is what the directory says of one.
+// block is the directory's record of one block of entries.
 type block struct {
 	offset, length uint64
 	sum            uint64
@@ -130,7 +132,7 @@ func (f *file) close() {
 	}
 }
 
-// readDirectory reports whether the directory and the trailer are sound.
+// readDirectory loads the file's directory, and reports whether it and the trailer are valid.
 func (f *file) readDirectory(seal object.Hash) bool {
 	size, err := f.disk.Seek(0, io.SeekEnd)
 	if err != nil || size < trailerBytes {
@@ -166,7 +168,7 @@ func (f *file) readDirectory(seal object.Hash) bool {
 	return !r.failed && left == 0
 }
 
-// entriesFrom returns the entries that are not below some bytes. A nil file has none.
+// entriesFrom returns an iterator over the entries that are not less than least. A nil file has no entries.
 func (f *file) entriesFrom(least []byte) entryIterator {
 	if f == nil {
 		return iterate(nil)
@@ -210,7 +212,7 @@ func (f *file) readBlock(buf []byte, b block) ([]byte, error) {
 	return buf, nil
 }
 
-// reader reads numbers and bytes. After a failure nothing is left.
+// reader decodes varints and bytes from a buffer. After a failure it sets failed and is empty.
 type reader struct {
 	rest   []byte
 	failed bool

@@ -25,8 +25,8 @@ func collect(t testing.TB, next entryIterator) (all [][]byte) {
 	}
 }
 
-// Entries that do not fit into memory go through drafts, and come out of a file as they would from a sorted
-// list.
+// Entries that do not fit in memory are spilled to temporary files. The resulting index file must return them
+// in the same order as a sorted slice.
 func TestEntriesAreSortedThroughFiles(t *testing.T) {
 	rng := random.New(t)
 	s := &sorter{folder: folder{path: t.TempDir()}}
@@ -65,7 +65,7 @@ func TestEntriesAreSortedThroughFiles(t *testing.T) {
 	}
 }
 
-// FuzzFile reads files whose checksums are right, whatever their directory and their block say.
+// FuzzFile opens and searches index files that have valid checksums, but an arbitrary block and directory.
 func FuzzFile(f *testing.F) {
 	f.Add([]byte{0, 4, 'a', 'b', 1, 3, 'c'}, []byte{2, 'a', 'b'})
 	f.Fuzz(func(t *testing.T, block, rest []byte) {
@@ -76,7 +76,7 @@ func FuzzFile(f *testing.F) {
 		must.Do(t, os.WriteFile(path, binary.BigEndian.AppendUint32(slices.Concat(block, end), crc32.ChecksumIEEE(end)), 0o644))
 
 		if opened, err := openFile(path, object.Hash{}, nil); err == nil {
-			x := &index{whole: opened}
+			x := &index{base: opened}
 			defer x.close()
 			_, _, _ = x.find(Search{From: []byte{0}}, 100)
 		}

@@ -18,16 +18,16 @@ import (
 	"aergo/repo/object"
 )
 
-// indexesFolder lies in the folder for derived data.
+// indexesFolder is the subfolder of the folder for derived data that holds the indexes.
 const indexesFolder = "indexes"
 
-// keptStates is for how many states an index keeps files, beside those that they are based on.
+// keptStates is the number of states for which an index keeps files, not counting their base files.
 const keptStates = 8
 
-// folder has the files of one definition.
+// folder is the folder that holds the files of one index [Definition].
 type folder struct {
 	repo   *plumbing.Repository
-	erased object.Hash   // the sum of its erasures
+	erased object.Hash   // hash of the erasures under which the files are built
 	cipher *crypt.Cipher // nil unless the repository is encrypted
 	id     object.Hash
 	path   string
@@ -40,17 +40,17 @@ func folderOf(t *query.TableReader, d *Definition) folder {
 	return folder{repo: r, erased: erased, cipher: r.Cipher(), id: id, path: path}
 }
 
-// prefixOf returns what the names of folders begin with under the sum of some erasures.
+// prefixOf returns the prefix of folder names for the given hash of erasures.
 func prefixOf(erased object.Hash) string { return erased.String()[:8] + "-" }
 
-// removeErased removes the folders that were made under other erasures. An erasure does that itself, but not
-// on the other machines that share an object store.
+// removeErased removes the index folders that were built when the repository had a different set of erasures.
+// Erasing data removes them too, but not on the other machines that share an object store.
 func (f folder) removeErased() {
 	root := filepath.Dir(f.path)
 	found, _ := os.ReadDir(root)
 	for _, e := range found {
 		if !strings.HasPrefix(e.Name(), prefixOf(f.erased)) {
-			_ = os.RemoveAll(filepath.Join(root, e.Name())) // or Sweep does
+			_ = os.RemoveAll(filepath.Join(root, e.Name())) // Sweep retries on failure
 		}
 	}
 }
@@ -68,7 +68,7 @@ func (n fileName) String() string {
 	return n.state.String() + "-" + n.base.String()
 }
 
-// baseFile returns the name of the file that has all entries: this one, or the one that it is based on.
+// baseFile returns the name of the full file that n is based on, or n itself if it is a full file.
 func (n fileName) baseFile() fileName {
 	if n.base.IsZero() {
 		return n
@@ -87,7 +87,8 @@ func parseName(text string) (n fileName, ok bool) {
 
 func (f folder) pathOf(n fileName) string { return filepath.Join(f.path, n.String()) }
 
-// seal binds a file to its folder and its name.
+// seal returns a hash of the folder's ID and the file name n. A file stores this hash, so that it cannot be
+// used in another folder or under another name.
 func (f folder) seal(n fileName) object.Hash {
 	return object.Sum(slices.Concat(f.id[:], n.state[:], n.base[:]))
 }
@@ -111,11 +112,11 @@ func (f folder) open(n fileName) (*file, error) {
 	return openFile(f.pathOf(n), f.seal(n), f.cipher)
 }
 
-// remove removes a file if it can. One that stays, as it does on Windows while it is open, goes at another
-// time.
+// remove removes a file if possible. If that fails, as it does on Windows while the file is open, a later
+// call removes it.
 func (f folder) remove(n fileName) { _ = os.Remove(f.pathOf(n)) }
 
-// createTemp makes a file that nobody else looks at. It fails with ErrUnavailable.
+// createTemp creates a temporary file, which readers ignore. Its errors wrap ErrUnavailable.
 func (f folder) createTemp() (billy.File, error) {
 	if err := os.MkdirAll(f.path, 0o755); err != nil {
 		return nil, unavailableError(err)
@@ -129,11 +130,11 @@ func (f folder) createTemp() (billy.File, error) {
 
 func discard(draft billy.File) {
 	_ = draft.Close()
-	_ = os.Remove(draft.Name()) // or Sweep does
+	_ = os.Remove(draft.Name()) // Sweep retries on failure
 }
 
-// write fills a temporary file and gives it a name. Then it removes the oldest files. It fails with
-// ErrUnavailable.
+// write writes entries to the temporary file draft, renames it to n, and removes the oldest files. Its errors
+// wrap ErrUnavailable.
 func (f folder) write(ctx context.Context, draft billy.File, n fileName, all entryIterator) error {
 	err := errors.Join(writeFile(draft, f.seal(n), all), f.inheritPermissions(draft), draft.Close())
 	if err == nil {
@@ -143,7 +144,8 @@ func (f folder) write(ctx context.Context, draft billy.File, n fileName, all ent
 		return unavailableError(err)
 	}
 
-	// An erasure removes all files after it is recorded. If it is not recorded yet, it finds this one.
+	// An erasure is recorded first, and then removes all index files. So either this check sees the erasure,
+	// or the erasure sees this file.
 	if f.repo.RefreshErasures(ctx); f.repo.Erasures().Sum() != f.erased {
 		f.remove(n)
 		return unavailableError(errors.New("values were erased while it was being built"))
@@ -159,12 +161,12 @@ func (f folder) write(ctx context.Context, draft billy.File, n fileName, all ent
 func (f folder) inheritPermissions(draft billy.File) error {
 	info, err := os.Stat(f.path)
 	if err == nil {
-		_ = os.Chmod(draft.Name(), info.Mode().Perm()&^0o111) // some file systems have no such rights
+		_ = os.Chmod(draft.Name(), info.Mode().Perm()&^0o111) // some file systems have no permissions
 	}
 	return err
 }
 
-// removeAllExcept removes all files but some, and those that they are based on.
+// removeAllExcept removes all files except the files in kept and their base files.
 func (f folder) removeAllExcept(kept []fileName) {
 	for _, n := range f.list() {
 		if !slices.ContainsFunc(kept, func(k fileName) bool { return k == n || k.baseFile() == n }) {

@@ -22,37 +22,38 @@ func unavailableError(cause error) error { return fmt.Errorf("%w: %w", ErrUnavai
 // IsSupported reports whether a repository has a place for indexes.
 func IsSupported(r *plumbing.Repository) bool { return r.Opts.DerivedPath != "" }
 
-// Finder searches indexes, and keeps them open. It is for one goroutine. The zero Finder is ready to use.
+// Finder searches indexes, and keeps them open. It is not safe for concurrent use. The zero Finder is ready
+// to use.
 type Finder struct {
 	open map[object.Hash]*index // by the IDs of their definitions
 }
 
-// index is the entries of a state: those of a file, what a second file changes in them, and what is changed
-// in those.
+// index holds the entries of a state in three layers: a full base file, an optional delta file with the
+// changes since the base, and further changes in memory.
 type index struct {
-	def     *Definition
-	name    fileName // of the second file, or of the first if there is none
-	whole   *file
-	since   *file // or nil
-	changes []entry
-	behind  uint64 // rows that were read for these
-	opened  uint64 // how many of them before a finder had the index
-	tree    state.Tree
+	def            *Definition
+	name           fileName // name of the delta file, or of the base file if there is none
+	base           *file
+	delta          *file // nil if there is no delta file
+	changes        []entry
+	rowsRead       uint64 // number of changed rows read to compute changes
+	rowsReadAtOpen uint64 // value of rowsRead when the finder opened the index
+	tree           state.Tree
 }
 
 func (x *index) close() {
-	x.whole.close()
-	x.since.close()
+	x.base.close()
+	x.delta.close()
 }
 
-// changesFrom returns the entries that have come and gone since the first file, from some bytes on.
+// changesFrom returns an iterator over the entries added and removed since the base file, starting at least.
 func (x *index) changesFrom(least []byte) entryIterator {
-	return mergeRuns(x.since.entriesFrom(least), iterateFrom(x.changes, least))
+	return mergeRuns(x.delta.entriesFrom(least), iterateFrom(x.changes, least))
 }
 
-// entriesFrom returns the entries of the state that are not below some bytes.
+// entriesFrom returns an iterator over the state's entries that are not less than least.
 func (x *index) entriesFrom(least []byte) entryIterator {
-	return mergeRuns(x.whole.entriesFrom(least), x.changesFrom(least))
+	return mergeRuns(x.base.entriesFrom(least), x.changesFrom(least))
 }
 
 // Close closes the files. The finder can be used again.
@@ -85,9 +86,9 @@ func (l *Lookup) Prepare(ctx context.Context) error {
 func (l *Lookup) index(ctx context.Context) (*index, error) {
 	f := l.finder
 	if x := f.open[l.folder.id]; x != nil {
-		// A finder that lives long begins again now and then, so that what has changed comes out of memory
-		// into a file.
-		if x.behind < x.opened+moreRows && x.advance(ctx, l.table, fewRows) {
+		// A long-lived finder reopens the index from time to time, so that the changes in memory are written
+		// to a file.
+		if x.rowsRead < x.rowsReadAtOpen+moreRows && x.advance(ctx, l.table, fewRows) {
 			return x, nil
 		}
 		l.close()
@@ -100,7 +101,7 @@ func (l *Lookup) index(ctx context.Context) (*index, error) {
 	if f.open == nil {
 		f.open = map[object.Hash]*index{}
 	}
-	f.open[l.folder.id], x.opened = x, x.behind
+	f.open[l.folder.id], x.rowsReadAtOpen = x, x.rowsRead
 	return x, nil
 }
 
@@ -110,8 +111,9 @@ func (l *Lookup) close() {
 	delete(l.finder.open, l.folder.id)
 }
 
-// Find returns the encoded keys of the rows that may match a search, ascending, and false if there are more
-// than most. Rows with an irregular value are always included.
+// Find returns the encoded keys of the rows that may match a search, in ascending order. ok is false if their
+// number exceeds the limit most. Rows with a value that does not fit the type of its column are always
+// included.
 func (l *Lookup) Find(ctx context.Context, s Search, most int) (tuples [][]byte, ok bool, err error) {
 	for range 2 {
 		x, err := l.index(ctx)
@@ -128,7 +130,7 @@ func (l *Lookup) Find(ctx context.Context, s Search, most int) (tuples [][]byte,
 	return nil, false, unavailableError(errDamaged)
 }
 
-// find fails with errDamaged.
+// find implements Lookup.Find for an open index. Its only error is errDamaged.
 func (x *index) find(s Search, most int) (tuples [][]byte, ok bool, err error) {
 	for _, span := range s.spans() {
 		for next := x.entriesFrom(span.From); ; {
@@ -142,7 +144,7 @@ func (x *index) find(s Search, most int) (tuples [][]byte, ok bool, err error) {
 
 			tuple, sound := tupleOf(e.bytes)
 			switch {
-			case !sound || e.gone:
+			case !sound || e.isRemoved:
 				return nil, false, errDamaged
 			case len(tuples) == most:
 				return nil, false, nil

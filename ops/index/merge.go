@@ -7,7 +7,7 @@ import (
 
 func compareEntries(a, b entry) int { return bytes.Compare(a.bytes, b.bytes) }
 
-// iterate returns the entries of an ascending list.
+// iterate returns an iterator over a sorted list of entries.
 func iterate(all []entry) entryIterator {
 	return func() (entry, error) {
 		if len(all) == 0 {
@@ -19,14 +19,14 @@ func iterate(all []entry) entryIterator {
 	}
 }
 
-// iterateFrom returns those of them that are not below some bytes.
+// iterateFrom is like iterate, but starts at the first entry that is not less than least.
 func iterateFrom(all []entry, least []byte) entryIterator {
 	at, _ := slices.BinarySearchFunc(all, entry{bytes: least}, compareEntries)
 	return iterate(all[at:])
 }
 
-// mergeRuns returns the entries of two runs in one. What both have has come in one and gone in the other, and
-// is left out.
+// mergeRuns merges two sorted runs of entries. An entry that is in both was added in one and removed in the
+// other, so it is omitted.
 func mergeRuns(a, b entryIterator) entryIterator {
 	runs := [2]entryIterator{a, b}
 	var heads [2]entry
@@ -70,7 +70,7 @@ func mergeAllRuns(runs []entryIterator) entryIterator {
 func mergeLists(a, b []entry) []entry {
 	all := make([]entry, 0, len(a)+len(b))
 	next := mergeRuns(iterate(a), iterate(b))
-	for e, _ := next(); e.bytes != nil; e, _ = next() { // lists do not fail
+	for e, _ := next(); e.bytes != nil; e, _ = next() { // iterators over lists cannot fail
 		all = append(all, e)
 	}
 	return all

@@ -14,22 +14,25 @@ import (
 	"aergo/repo/state"
 )
 
-// The size of a difference is unknown until it is read. So all files are tried with a small limit, then
-// with a larger one, and finally the newest with a limit that is still cheaper than reading the table.
+// An index is updated from the file of a similar state, but the number of rows in which two states differ is
+// unknown until the difference is read. So all index files are tried with a small limit on that number, then
+// with a larger limit. Finally the newest file is tried with the largest limit that is still cheaper than
+// reading the table.
 const (
 	fewRows  = 256
 	moreRows = 8192
-	// tableShare is how many times as many rows the table has as such a difference, and how many times as
-	// many entries the first file has as the second, at least.
+	// tableShare is the minimum ratio of a table's rows to the rows of a difference, and of a base file's
+	// entries to the entries of its delta file.
 	tableShare = 16
-	// rewriteShare is how many entries are written again, at most, to save others the reading of one change.
+	// rewriteShare decides when a new index file is worth writing. It is the maximum number of entries to
+	// write for each changed row that later queries then need not read.
 	rewriteShare = 2048
-	// maxChangedRows bounds a difference, which is held in memory.
+	// maxChangedRows limits the number of rows in the difference between two states, which is held in memory.
 	maxChangedRows    = 1 << 18
 	maxChangedEntries = 8 * maxChangedRows
 )
 
-// openIndex returns an index for the state of a table. It fails with ErrUnavailable, or because the table
+// openIndex returns an index for the state of a table. The error wraps ErrUnavailable, unless the table
 // cannot be read.
 func openIndex(ctx context.Context, f folder, d *Definition, t *query.TableReader) (*index, error) {
 	if !IsSupported(f.repo) {
@@ -40,7 +43,7 @@ func openIndex(ctx context.Context, f folder, d *Definition, t *query.TableReade
 		return o.save(ctx, x), nil
 	}
 
-	// Those who ask at once do the long work once.
+	// Take the lock, so that concurrent callers do the expensive work only once.
 	done, err := lockIndex(ctx, f)
 	if err != nil {
 		return nil, err
@@ -54,7 +57,8 @@ type opener struct {
 	def    *Definition
 }
 
-// update returns the index of a state from the files of any other one, or makes it again.
+// update returns the index of a state, derived from the files of another state if one is close enough, and
+// otherwise rebuilt.
 func (o opener) update(ctx context.Context, t *query.TableReader) (*index, error) {
 	count, err := t.Count(ctx, nil, nil)
 	if err != nil {
@@ -67,8 +71,8 @@ func (o opener) update(ctx context.Context, t *query.TableReader) (*index, error
 		}
 	}
 
-	// Nobody could take the difference from a state that is in no pack. What is pending begins with the
-	// committed one.
+	// A file for a state that is not stored would be useless, since no later query could diff against that
+	// state. So for a pending state, build the index of HEAD and apply the pending changes.
 	from := t
 	tree, _ := t.State()
 	if stored, err := isStored(ctx, o.folder.repo, tree.Root()); err != nil {
@@ -104,8 +108,8 @@ func (o opener) build(ctx context.Context, t *query.TableReader) (*index, error)
 	return o.openFiles(fileName{state: tree.Root()}, tree)
 }
 
-// openNearest returns the index of a state from files whose own state differs in up to most rows, or nil if
-// there are none.
+// openNearest returns the index of the table's state, derived from the files of a state that differs in no
+// more than most rows. It returns nil if there are no such files.
 func (o opener) openNearest(ctx context.Context, t *query.TableReader, most int) *index {
 	chain, err := o.folder.repo.Chain()
 	if err != nil {
@@ -133,12 +137,13 @@ func (o opener) openNearest(ctx context.Context, t *query.TableReader, most int)
 	return nil
 }
 
-// openFiles opens the files of a state. It fails with ErrUnavailable, and then removes what is of no use.
+// openFiles opens the files of a state. On failure it removes the file n, and returns an error that wraps
+// ErrUnavailable.
 func (o opener) openFiles(n fileName, tree state.Tree) (*index, error) {
 	x := &index{def: o.def, name: n, tree: tree}
 	var err error
-	if x.whole, err = o.folder.open(n.baseFile()); err == nil && n != n.baseFile() {
-		x.since, err = o.folder.open(n)
+	if x.base, err = o.folder.open(n.baseFile()); err == nil && n != n.baseFile() {
+		x.delta, err = o.folder.open(n)
 	}
 	if err != nil {
 		x.close()
@@ -148,12 +153,12 @@ func (o opener) openFiles(n fileName, tree state.Tree) (*index, error) {
 	return x, nil
 }
 
-// errTooFar ends a difference.
+// errTooFar aborts a diff that exceeds its limit.
 var errTooFar = errors.New("the states differ in too many rows")
 
-// advance brings an index to the state of a table. It returns false if the two states differ in more than
-// most rows, or if its own state is no longer readable. Errors in the table's state surface when its rows
-// are read.
+// advance updates the index x to the state of the table t. It returns false if the number of rows in which
+// the two states differ exceeds the limit most, or if the state of x is no longer readable. Errors in the
+// table's state surface later, when its rows are read.
 func (x *index) advance(ctx context.Context, t *query.TableReader, most int) bool {
 	tree, rows := t.State()
 	if tree.Root() == x.tree.Root() {
@@ -161,13 +166,13 @@ func (x *index) advance(ctx context.Context, t *query.TableReader, most int) boo
 	}
 
 	splitter := columnar.NewSplitter(x.def.fields)
-	var one columnar.Batch
+	var batch columnar.Batch
 	entriesOf := func(k, stored []byte) [][]byte {
 		if stored == nil {
 			return nil
 		}
-		splitter.Split(&one, k[len(rows.From):], stored)
-		return x.def.entriesOf(&one, 0)
+		splitter.Split(&batch, k[len(rows.From):], stored)
+		return x.def.entriesOf(&batch, 0)
 	}
 
 	var changes []entry
@@ -180,7 +185,7 @@ func (x *index) advance(ctx context.Context, t *query.TableReader, most int) boo
 		if len(changes) > maxChangedEntries {
 			return errTooFar
 		}
-		x.behind++
+		x.rowsRead++
 		return nil
 	})
 	if err != nil {
@@ -192,24 +197,25 @@ func (x *index) advance(ctx context.Context, t *query.TableReader, most int) boo
 	return true
 }
 
-// appendMissing appends those entries that others, which ascend, do not have, as gone or as come.
-func appendMissing(changes []entry, all, others [][]byte, gone bool) []entry {
+// appendMissing appends to changes each entry of all that is not in the sorted list others, with the flag
+// isRemoved.
+func appendMissing(changes []entry, all, others [][]byte, isRemoved bool) []entry {
 	for _, e := range all {
 		if _, has := slices.BinarySearchFunc(others, e, bytes.Compare); !has {
-			changes = append(changes, entry{e, gone})
+			changes = append(changes, entry{e, isRemoved})
 		}
 	}
 	return changes
 }
 
-// save writes a file for the state of an index, if that pays and can be done, and returns the index to go on
-// with.
+// save writes a file for the state of an index, if that is worthwhile and possible. It returns the index to
+// use from now on: the reopened files, or x itself.
 func (o opener) save(ctx context.Context, x *index) *index {
 	changed := uint64(len(x.changes))
-	if x.since != nil {
-		changed += x.since.count
+	if x.delta != nil {
+		changed += x.delta.count
 	}
-	if x.behind == 0 || x.behind*rewriteShare < changed {
+	if x.rowsRead == 0 || x.rowsRead*rewriteShare < changed {
 		return x
 	}
 	if stored, err := isStored(ctx, o.folder.repo, x.tree.Root()); err != nil || !stored {
@@ -217,7 +223,7 @@ func (o opener) save(ctx context.Context, x *index) *index {
 	}
 
 	n, all := fileName{state: x.tree.Root(), base: x.name.baseFile().state}, x.changesFrom(nil)
-	if changed*tableShare > x.whole.count || n.state == n.base {
+	if changed*tableShare > x.base.count || n.state == n.base {
 		n.base, all = object.Hash{}, x.entriesFrom(nil)
 	}
 	draft, err := o.folder.createTemp()
@@ -226,7 +232,7 @@ func (o opener) save(ctx context.Context, x *index) *index {
 	}
 	defer discard(draft)
 	if err := o.folder.write(ctx, draft, n, all); err != nil {
-		if errors.Is(err, errDamaged) { // or it would be tried again and again
+		if errors.Is(err, errDamaged) { // otherwise every query would hit the damage again
 			o.folder.removeAllExcept(nil)
 		}
 		return x
@@ -252,8 +258,8 @@ func isStored(ctx context.Context, r *plumbing.Repository, root object.Hash) (bo
 // indexLocks holds one lock per index definition, so that only one goroutine builds an index.
 type indexLocks struct{ sync.Map }
 
-// lockIndex waits until no other caller works on an index, and returns the function that lets the next one.
-func lockIndex(ctx context.Context, f folder) (done func(), err error) {
+// lockIndex acquires the lock of an index, and returns the function that releases it.
+func lockIndex(ctx context.Context, f folder) (unlock func(), err error) {
 	all := plumbing.Shared(f.repo, func(*plumbing.Repository) *indexLocks { return &indexLocks{} })
 	kept, _ := all.LoadOrStore(f.id, make(chan struct{}, 1))
 	sem := kept.(chan struct{})

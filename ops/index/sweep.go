@@ -15,8 +15,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Sweep removes the files of indexes that no branch has, those for states that the repository no longer has,
-// and drafts. What it cannot remove stays.
+// Sweep removes temporary files, the files of indexes that no branch has, and the files for states that are
+// no longer stored. It ignores files that it cannot remove.
 func Sweep(ctx context.Context, r *plumbing.Repository) error {
 	root := filepath.Join(r.Opts.DerivedPath, indexesFolder)
 	if _, err := os.Stat(root); err != nil || !IsSupported(r) {
@@ -51,8 +51,8 @@ func Sweep(ctx context.Context, r *plumbing.Repository) error {
 	})
 }
 
-// liveFolders returns the folders of the indexes that some branch has, or the present state. A state that
-// cannot be read has none.
+// liveFolders returns the folders of the indexes that any branch or the pending state has. It skips states
+// that cannot be read.
 func liveFolders(ctx context.Context, r *plumbing.Repository) (map[object.Hash]folder, error) {
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil {
@@ -91,7 +91,7 @@ func DropAll(r *plumbing.Repository) error {
 	_ = contractIndexesOf(r).Close() // which never fails
 
 	if IsSupported(r) {
-		// Folders stay, since such a query may be about to fill one.
+		// Keep the folders, since a running query may be about to write to one.
 		err := filepath.WalkDir(filepath.Join(r.Opts.DerivedPath, indexesFolder), func(at string, e fs.DirEntry, err error) error {
 			if err == nil && !e.IsDir() {
 				err = os.Remove(at)

@@ -11,17 +11,18 @@ import (
 	"aergo/table/value"
 )
 
-// OfWords returns the index of the words in some fields of a table. Nobody declares it: the first search
-// makes it, and Sweep removes it.
+// OfWords returns the full-text index on some fields of a table. It needs no declaration: the first search
+// builds it, and Sweep removes it.
 func OfWords(name string, fields []columnar.Field) *Definition {
 	return &Definition{Table: name, fields: fields, isOfWords: true}
 }
 
-// wordEntries returns an entry for each word of a row, ascending: the word and a zero instead of keys. A row
-// with a long value, of which it holds the name only, is irregular.
+// wordEntries returns the sorted entries for the words of a row. Each has the word and a zero byte in place
+// of the sort keys. A long value is stored outside the row and is not read here, so its row gets an entry
+// with irregularMark, which every search matches.
 func (d *Definition) wordEntries(b *columnar.Batch, row int) (all [][]byte) {
 	tuple := b.Keys.At(row)
-	var data, text []byte // of all entries, and of a value
+	var data, text []byte // buffers for all entries, and for one value's text
 	add := func(start int) {
 		data = binary.BigEndian.AppendUint16(append(data[:min(len(data), start+maxKeyBytes)], tuple...), uint16(len(tuple)))
 		all = append(all, slices.Clip(data[start:]))
@@ -47,8 +48,9 @@ func (d *Definition) wordEntries(b *columnar.Batch, row int) (all [][]byte) {
 	return slices.CompactFunc(all, bytes.Equal)
 }
 
-// FindWords is like Find, for the rows that may match a pattern in an index of OfWords. A word in more than
-// most rows is ignored, as long as another is rarer.
+// FindWords is like Find, but returns the rows that may match a pattern, in a full-text index from OfWords. A
+// word that occurs in more rows than the limit most does not narrow the search, as long as another word is
+// rarer.
 func (l *Lookup) FindWords(ctx context.Context, p *fulltext.Pattern, most int) (tuples [][]byte, ok bool, err error) {
 	for _, phrases := range p.Alternatives {
 		found, ok, err := l.findAll(ctx, phrases, most)
@@ -61,7 +63,8 @@ func (l *Lookup) FindWords(ctx context.Context, p *fulltext.Pattern, most int) (
 	return slices.CompactFunc(tuples, bytes.Equal), true, nil
 }
 
-// findAll returns the rows that have all words of some phrases, and false if each of these is too common.
+// findAll returns the rows that may contain all words of the phrases. It returns false if every word occurs
+// in more rows than the limit most.
 func (l *Lookup) findAll(ctx context.Context, phrases []fulltext.Phrase, most int) (tuples [][]byte, ok bool, err error) {
 	for _, phrase := range phrases {
 		for i, word := range phrase.Words {

@@ -24,24 +24,24 @@ import (
 
 // Problem is one fault in the stored files.
 type Problem struct {
-	File   string // in the repository's folder; empty if it is about no file
-	Offset int64  // in bytes; -1 if it is about no place in the file
+	File   string // path in the repository's folder; empty if the fault is in no file
+	Offset int64  // in bytes; -1 if the fault has no position
 	What   string
 	Object object.Hash // zero if no object is known to be bad
-	Table  string      `json:",omitempty"` // whose schema is damaged; empty for other faults
+	Table  string      `json:",omitempty"` // the table whose schema is damaged; empty for other faults
 }
 
 // FsckReport counts the stored data, and lists its faults.
 type FsckReport struct {
 	Packs, Objects uint64
-	Bytes          uint64 // of packs and indexes
-	TornBytes      uint64 // left by a crash, of no harm
-	Reachable      uint64 // objects to which refs or pools lead
+	Bytes          uint64 // size of packs and indexes
+	TornBytes      uint64 // harmless torn tails left by a crash
+	Reachable      uint64 // objects reachable from refs or pools
 	Refs           uint64
-	Pools          uint64 // files
+	Pools          uint64 // number of pool and inbox files
 	Operations     uint64
-	Files          uint64 // that branches, tags and pools name
-	FilesElsewhere uint64 // of these, those that a clone without files only names, and private ones without content
+	Files          uint64 // stored files that branches, tags and pools refer to
+	FilesElsewhere uint64 // how many of Files lack content by design: in a clone without files, or private
 	Problems       []Problem
 }
 
@@ -67,8 +67,8 @@ func Fsck(ctx context.Context, r *plumbing.Repository) (FsckReport, error) {
 	return fsckOnce(ctx, r)
 }
 
-// writeStamp returns a text that changes when the packs, the operation log or an inbox are written to, or
-// something is removed.
+// writeStamp returns a string that changes whenever the packs, the operation log or an inbox are written to,
+// or a file is removed.
 func writeStamp(r *plumbing.Repository) string {
 	var sizes strings.Builder
 	look := func(folder string) []os.FileInfo {
@@ -89,7 +89,7 @@ func writeStamp(r *plumbing.Repository) string {
 	return sizes.String()
 }
 
-// fsckOnce is Fsck for files that stay as they are.
+// fsckOnce is one pass of Fsck. It assumes that no files change meanwhile.
 func fsckOnce(ctx context.Context, r *plumbing.Repository) (FsckReport, error) {
 	f := fsck{repo: r}
 	if err := f.checkPacks(ctx); err != nil {
@@ -131,7 +131,7 @@ func fsckOnce(ctx context.Context, r *plumbing.Repository) (FsckReport, error) {
 	return f.out, err
 }
 
-// fsck is a running Fsck with its report.
+// fsck holds the state and the report of one pass of Fsck.
 type fsck struct {
 	repo *plumbing.Repository
 	out  FsckReport
@@ -172,11 +172,11 @@ func (f *fsck) checkPacks(ctx context.Context) error {
 	if err := f.checkPacksIn(ctx, plumbing.PacksFolder, disk); err != nil {
 		return err
 	}
-	held, err := blobstore.Open(f.repo)
+	volumes, err := blobstore.Open(f.repo)
 	if err != nil {
 		return err
 	}
-	return held.EachStore(func(name string, disk *store.Disk) error {
+	return volumes.EachStore(func(name string, disk *store.Disk) error {
 		disk.Forget()
 		return f.checkPacksIn(ctx, name, disk)
 	})
@@ -212,16 +212,17 @@ func describeSharers(r *plumbing.Repository, file string) string {
 	return "; these clones share the file, and have the same damage: " + strings.Join(names, ", ")
 }
 
-// checkOperations reads the operation log, and looks for the branches, tags and pools that it left.
+// checkOperations reads the operation log, and checks that the branches, tags and pools that it records still
+// exist.
 func (f *fsck) checkOperations(ctx context.Context) error {
-	gone := plumbing.NewVanishedFinder(f.repo)
+	vanished := plumbing.NewVanishedFinder(f.repo)
 	for entry, err := range f.repo.Log.List(ctx) {
 		if err != nil {
 			f.report(plumbing.OperationsFile, err)
 			return ctx.Err()
 		}
 		f.out.Operations++
-		files, err := gone.Find(ctx, entry)
+		files, err := vanished.Find(ctx, entry)
 		if err != nil {
 			return err
 		}
@@ -239,7 +240,8 @@ func (f *fsck) checkHead(ctx context.Context) {
 	}
 }
 
-// checkPools reads every file of every pool, and adds the current pools to the roots.
+// checkPools reads every file of every branch's pool of pending transactions. It adds the contents of each
+// pool's newest file to roots, from which reachable objects are checked.
 func (f *fsck) checkPools(roots *walk.Roots) error {
 	names, err := f.repo.PendingBranches()
 	if err != nil {
@@ -267,7 +269,7 @@ func (f *fsck) checkPools(roots *walk.Roots) error {
 	return nil
 }
 
-// checkInboxes reads the accepted batches, and checks their signatures and those of their receipts.
+// checkInboxes reads the accepted batches, and verifies the signatures of the batches and of their receipts.
 func (f *fsck) checkInboxes() error {
 	names, err := mempool.Branches(f.repo)
 	if err != nil {
@@ -332,7 +334,7 @@ func (f *fsck) checkReachable(ctx context.Context, roots *walk.Roots) error {
 	return f.checkFiles(ctx, files)
 }
 
-// checkFiles checks that the contents of all files are here, unless this is a clone without some of them.
+// checkFiles checks that the contents of all files are present, unless the clone omits some on purpose.
 func (f *fsck) checkFiles(ctx context.Context, files blobstore.Set) error {
 	f.out.Files = uint64(len(files))
 	lacking, err := blobstore.FindIncomplete(ctx, f.repo, files)

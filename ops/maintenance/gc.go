@@ -15,10 +15,10 @@ import (
 	"aergo/repo/crypt"
 )
 
-// GC removes unreachable objects: those to which neither branches, tags, the branches of remotes and pools
-// lead, nor the newest operations, so that those can still be undone. It fails, and removes nothing, if a
-// reachable object is missing. A crash loses no reachable object, and the next GC finishes the work. Memory
-// grows with the number of objects that stay.
+// GC removes the objects that are not reachable from branches, tags, remote branches, pools or the newest
+// operations. These operations can still be undone afterwards. GC fails, and removes nothing, if a reachable
+// object is missing. A crash loses no reachable object, and the next GC finishes the work. Memory grows with
+// the number of objects that stay.
 func GC(ctx context.Context, r *plumbing.Repository) (walk.GCReport, error) {
 	if err := finishErasing(ctx, r); err != nil {
 		return walk.GCReport{}, err
@@ -52,8 +52,8 @@ func sweepAll(ctx context.Context, r *plumbing.Repository) error {
 	return sweep(ctx, r, r.FS)
 }
 
-// sweep deletes the objects that no file of a folder in an object store needs any more. Without the right to
-// delete, it leaves that to somebody who has it.
+// sweep deletes the unused objects of a folder in an object store. If the caller lacks the permission, it
+// prints a note and succeeds.
 func sweep(ctx context.Context, r *plumbing.Repository, at billy.Filesystem) error {
 	store, ok := crypt.Stored(at).(interface {
 		Sweep(ctx context.Context, now time.Time) (int, error)

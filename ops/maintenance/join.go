@@ -11,14 +11,14 @@ import (
 const (
 	// smallPackBytes is the size below which a pack counts as small.
 	smallPackBytes = 8 << 20
-	// ManyPacks is how many small packs a repository may have before JoinPacks joins them.
+	// ManyPacks is the number of small packs from which JoinPacks should join them.
 	ManyPacks = 32
 )
 
-// JoinPacks merges the small packs into a few large ones if there are at least many, and reports whether it
-// did. Small commits leave many packs over time, and reading everything opens as many files. Frames that were
-// stored with fast compression are compressed well, and the rest are copied as they are. No object is
-// removed.
+// JoinPacks merges the small packs into a few large packs, and reports whether it did. The parameter many is
+// the minimum number of small packs for it to do so. Small commits leave numerous packs over time, and
+// reading all objects has to open each of them. Frames that were stored with fast compression are
+// recompressed more tightly, and the rest are copied as they are. No object is removed.
 func JoinPacks(ctx context.Context, r *plumbing.Repository, many int) (bool, error) {
 	infos, err := durable.List(r.FS, plumbing.PacksFolder)
 	if err != nil {
@@ -37,7 +37,7 @@ func JoinPacks(ctx context.Context, r *plumbing.Repository, many int) (bool, err
 		return false, err
 	}
 	defer unlock()
-	if _, err := r.Chain(); err != nil { // which opens the store
+	if _, err := r.Chain(); err != nil { // called to open the store
 		return false, err
 	}
 	return true, r.Store.Join(ctx)

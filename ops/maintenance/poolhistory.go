@@ -19,32 +19,33 @@ import (
 	"aergo/repo/ref"
 )
 
-// poolHistory is what the operation log says about the files of a pool. A file only grows, so a backup that
-// has one of these operations in its own log has the same bytes up to where that operation left the file.
+// poolHistory lists the logged operations that wrote to the files of a branch's pool of pending transactions.
+// A pool file only grows. So if a backup's log has one of these operations, the backup's file is identical to
+// the local file up to the position that the operation reached.
 type poolHistory struct {
 	name     ref.Name
-	files    [][]poolWrite // the newest first, each with its newest step first
-	repaired bool          // a repair has given the newest file up
-	moved    bool          // the branch has changed since the newest step
-	ended    bool          // older operations are about files of the same numbers that are gone
+	files    [][]poolWrite // the writes to each file; both levels are newest first
+	repaired bool          // a repair has discarded the newest file
+	moved    bool          // the branch has moved since the newest write
+	ended    bool          // older operations refer to deleted files with the same numbers
 }
 
 // poolWrite is an operation that has written to a pool.
 type poolWrite struct {
 	id     string
-	before wal.Position // where it has found the pool
-	after  wal.Position // where it has left the pool
+	before wal.Position // the pool's position before the operation
+	after  wal.Position // the pool's position after the operation
 }
 
 func (h *poolHistory) folder() string { return path.Join(plumbing.PoolsFolder, h.name.File()) }
 
 // operationKey identifies an operation uniquely. Its number does not, since a repair may change that.
 func operationKey(e oplog.Entry) string {
-	pools, _ := json.Marshal(e.Pools) // which was read as JSON
+	pools, _ := json.Marshal(e.Pools) // cannot fail: the value was decoded from JSON
 	return fmt.Sprintf("%d %q %q %s", e.Time.UnixNano(), e.Who, e.Verb, pools)
 }
 
-// poolHistories returns the trails of all pools.
+// poolHistories reads the histories of all pools from the operation log.
 func poolHistories(ctx context.Context, log *oplog.Log) ([]*poolHistory, error) {
 	var all []*poolHistory
 	byName, moved := map[string]*poolHistory{}, map[string]bool{}
@@ -52,7 +53,7 @@ func poolHistories(ctx context.Context, log *oplog.Log) ([]*poolHistory, error) 
 		if err != nil {
 			return nil, err
 		}
-		if e.Verb == "erase" { // nothing was pending then, and what was before may hold erased values
+		if e.Verb == "erase" { // pools were empty then, and older files may hold erased values
 			break
 		}
 		for _, ch := range e.Pools {
@@ -78,7 +79,7 @@ func poolHistories(ctx context.Context, log *oplog.Log) ([]*poolHistory, error) 
 // addOlder adds the next older operation.
 func (h *poolHistory) addOlder(e oplog.Entry, ch oplog.Change, moved bool) {
 	s := poolWrite{id: operationKey(e)}
-	_ = json.Unmarshal(ch.Before, &s.before) // there is none for a pool without files
+	_ = json.Unmarshal(ch.Before, &s.before) // Before is empty for a pool without files
 	last := len(h.files) - 1
 	switch {
 	case h.ended:
@@ -99,14 +100,14 @@ type poolBackup struct {
 	*archive.Folder
 	files      billy.Filesystem // decrypted
 	path       string
-	operations map[string]bool // by operationKey; nil until they are needed
+	operations map[string]bool // keyed by operationKey; nil until first needed
 }
 
-// backupsAt returns the backups among the places that objects may come from.
+// backupsAt opens the locations in from that are backups, and ignores the others.
 func backupsAt(from []string, keys *key.Keyring) []*poolBackup {
 	var all []*poolBackup
 	for _, place := range from {
-		if !filepath.IsAbs(place) { // the name of a remote, or an address
+		if !filepath.IsAbs(place) { // a remote's name or an address
 			continue
 		}
 		a, err := archive.OpenPath(place)
@@ -134,7 +135,7 @@ func (b *poolBackup) includes(ctx context.Context, s poolWrite) bool {
 		b.operations = map[string]bool{}
 		for e, err := range oplog.New(b.files, plumbing.OperationsFile).List(ctx) {
 			if err != nil {
-				break // what cannot be read vouches for nothing
+				break // treat unreadable operations as absent
 			}
 			b.operations[operationKey(e)] = true
 		}
@@ -142,7 +143,8 @@ func (b *poolBackup) includes(ctx context.Context, s poolWrite) bool {
 	return b.operations[s.id]
 }
 
-// sharedPrefix returns as much of a pool's file as the backup is known to share, nil if that is nothing.
+// sharedPrefix returns the prefix of the backup's pool file that is known to match this repository's file, or
+// nil if there is none.
 func (b *poolBackup) sharedPrefix(ctx context.Context, t *poolHistory, steps []poolWrite) []byte {
 	j := b.journal(t)
 	data, err := j.Read(steps[0].after.File)

@@ -22,8 +22,8 @@ import (
 // Retention says how much history to keep. A block stays if either field asks for it, and the head of a
 // branch always stays.
 type Retention struct {
-	Age     time.Duration // keep the blocks that are no older
-	Commits uint64        // keep so many blocks of each branch, counting back from its head
+	Age     time.Duration // keep the blocks that are at most this old
+	Commits uint64        // keep this many blocks of each branch, counting back from its head
 }
 
 const hintRetention = "give an age in hours, days, weeks or years, such as 90d, or a number of commits, such as 1000"
@@ -49,7 +49,7 @@ func ParseRetention(text string) (Retention, error) {
 // PruneRequest holds the options of Prune.
 type PruneRequest struct {
 	Keep   Retention
-	DryRun bool // only report what would be pruned
+	DryRun bool // report the result without pruning
 	// IfNeeded skips the garbage collection if no block is pruned.
 	IfNeeded bool
 }
@@ -58,22 +58,22 @@ type PruneRequest struct {
 type PruneReport struct {
 	walk.GCReport               // zero if no garbage was collected
 	Commits       uint64        // blocks that have lost their transactions
-	Boundary      []object.Hash // afterwards, sorted; empty if the history is whole
+	Boundary      []object.Hash // the new boundary, sorted; empty if the history is complete
 	Holds         []Hold
 }
 
 // A Hold is history that stays although it is too old, because a merge will need it.
 type Hold struct {
-	Source, Target string // branches; that of a remote is written REMOTE/BRANCH
-	Commits        uint64 // that no earlier Hold counts
+	Source, Target string // branch names; a remote's branch is written REMOTE/BRANCH
+	Commits        uint64 // blocks kept, excluding any that an earlier Hold counts
 }
 
-// Prune removes the transactions and states of old blocks, and collects garbage while others go on writing.
+// Prune removes the transactions and states of old blocks, and collects garbage while other writers continue.
 // The repository becomes shallow: it keeps every header, and the state and the verdict tree of each block on
-// the boundary. Operations before it can no longer be undone.
+// the boundary. Earlier operations can no longer be undone.
 //
-// It keeps the states that tags, stashes and uncommitted changes stand on, and all that is needed to merge a
-// branch into the main branch, to merge an open proposal, and to push to and pull from the remotes.
+// It keeps the states that tags, stashes and uncommitted changes are based on, and everything needed to merge
+// a branch into the main branch, to merge an open proposal, and to push to and pull from the remotes.
 //
 // Moving the boundary is one atomic change. If a crash interrupts the collection, the next one finishes it.
 func Prune(ctx context.Context, r *plumbing.Repository, req PruneRequest) (out PruneReport, err error) {
@@ -83,7 +83,7 @@ func Prune(ctx context.Context, r *plumbing.Repository, req PruneRequest) (out P
 	if err := r.CheckCanExecute(); err != nil {
 		return out, err
 	}
-	if err := walk.EnsureExecuted(ctx, r); err != nil { // it is the last chance
+	if err := walk.EnsureExecuted(ctx, r); err != nil { // pruned blocks cannot be executed later
 		return out, err
 	}
 	if err := finishErasing(ctx, r); err != nil {
@@ -112,15 +112,16 @@ func Prune(ctx context.Context, r *plumbing.Repository, req PruneRequest) (out P
 
 // pruneJob is a running Prune.
 type pruneJob struct {
-	repo    *plumbing.Repository
-	keep    Retention
-	cut     *walk.Cut
-	kept    map[[2]object.Hash]bool // the merges that cut has seen, by their heads
-	isMoved bool
-	out     PruneReport
+	repo       *plumbing.Repository
+	keep       Retention
+	cut        *walk.Cut
+	seenMerges map[[2]object.Hash]bool // the merges already added to cut, by their heads
+	isMoved    bool
+	out        PruneReport
 }
 
-// moveBoundary finds the boundary without the lock, and then takes the lock to add what has changed since.
+// moveBoundary computes the boundary without the lock. It then takes the lock, accounts for any changes made
+// meanwhile, and stores the boundary.
 func (p *pruneJob) moveBoundary(ctx context.Context) error {
 	isFound := p.findCut(ctx) == nil // a concurrent change can make it fail
 	return p.repo.Update(ctx, plumbing.PruneOp, func(c *plumbing.Change) (err error) {
@@ -138,7 +139,7 @@ func (p *pruneJob) moveBoundary(ctx context.Context) error {
 	})
 }
 
-// findCut starts anew, and finds the boundary.
+// findCut computes from scratch the boundary between the blocks to keep and the blocks to prune.
 func (p *pruneJob) findCut(ctx context.Context) (err error) {
 	if err := p.repo.RefreshConfig(); err != nil {
 		return err
@@ -152,7 +153,7 @@ func (p *pruneJob) findCut(ctx context.Context) (err error) {
 		return err
 	}
 
-	p.kept = map[[2]object.Hash]bool{}
+	p.seenMerges = map[[2]object.Hash]bool{}
 	p.out = PruneReport{}
 	if err := p.extend(ctx); err != nil {
 		return err
@@ -161,7 +162,7 @@ func (p *pruneJob) findCut(ctx context.Context) (err error) {
 	return err
 }
 
-// extend makes the cut fit the refs as they are now.
+// extend moves the planned boundary back, so that all history that the current refs need is kept.
 func (p *pruneJob) extend(ctx context.Context) error {
 	heads, merges, err := p.listMerges(ctx)
 	if err != nil {
@@ -173,10 +174,10 @@ func (p *pruneJob) extend(ctx context.Context) error {
 
 	for _, m := range merges {
 		pair := [2]object.Hash{m.source.Head, m.target.Head}
-		if pair[0] == pair[1] || p.kept[pair] && !m.bothWays {
+		if pair[0] == pair[1] || p.seenMerges[pair] && !m.bothWays {
 			continue
 		}
-		p.kept[pair] = true
+		p.seenMerges[pair] = true
 		held, err := p.cut.KeepMerge(ctx, pair[0], pair[1], m.bothWays)
 		if err != nil {
 			return fmt.Errorf("branch %s: %w", m.source.Name, err)
@@ -242,7 +243,8 @@ func (p *pruneJob) listMerges(ctx context.Context) (heads []object.Hash, merges 
 		expect(byName[each.From], each.Into, false)
 	}
 
-	// A remote needs the blocks that it lacks. A push that waits for its merge has no remote behind it.
+	// Keep the blocks that each remote lacks. A remote-tracking branch may also record a push to this
+	// repository that has not been merged yet. Such a branch belongs to no configured remote.
 	tracked, err := r.Refs.AllRemoteBranches(ctx)
 	for _, b := range tracked {
 		heads = append(heads, b.Head)

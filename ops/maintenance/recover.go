@@ -15,8 +15,8 @@ import (
 	"aergo/repo/store"
 )
 
-// Fetch is remote.Fetch that first repairs stored objects that are damaged here, if the remote has all of
-// them.
+// Fetch is like remote.Fetch. If the fetch fails because local objects are damaged, and the remote has all of
+// them, it repairs them and retries.
 func Fetch(ctx context.Context, r *plumbing.Repository, remoteName string, branch ref.Name) (remote.FetchResult, error) {
 	out, err := remote.Fetch(ctx, r, remoteName, branch)
 	repaired := recoverFromDamage(ctx, r, remoteName, err)
@@ -28,7 +28,7 @@ func Fetch(ctx context.Context, r *plumbing.Repository, remoteName string, branc
 	return out, errors.Join(err, finishErasing(ctx, r))
 }
 
-// Pull is remote.Pull that repairs as Fetch does.
+// Pull is like remote.Pull, but repairs damaged objects as Fetch does.
 func Pull(ctx context.Context, r *plumbing.Repository, req remote.PullRequest) (remote.PullResult, error) {
 	out, err := remote.Pull(ctx, r, req)
 	repaired := recoverFromDamage(ctx, r, req.Remote, err)
@@ -48,10 +48,10 @@ func finishErasing(ctx context.Context, r *plumbing.Repository) error {
 	return erase.Finish(ctx, r)
 }
 
-// recoverFromDamage repairs the stored objects if an exchange with a remote has failed for damage to them: it
-// takes what is missing from that remote. It moves no refs, and returns what it has done, a line each; none
-// if the failure has another reason, or if the remote does not have all that is missing. Then Repair is left
-// to the user.
+// recoverFromDamage repairs the local objects from a remote if failure, the error of an exchange with that
+// remote, was caused by damage to them. It moves no refs, and returns one line for each repair. It returns
+// nil if the failure has another cause, or if the remote lacks some of the missing objects; the user must
+// then run Repair.
 func recoverFromDamage(ctx context.Context, r *plumbing.Repository, remoteName string, failure error) []string {
 	if !isDamage(failure) || ctx.Err() != nil {
 		return nil
@@ -76,7 +76,8 @@ func recoverFromDamage(ctx context.Context, r *plumbing.Repository, remoteName s
 	return m.out.Done
 }
 
-// isDamage reports whether an error is one of stored objects that are missing or cannot be read.
+// isDamage reports whether err means that stored objects are missing or unreadable, other than in a partial
+// clone.
 func isDamage(err error) bool {
 	for _, kind := range [...]error{store.ErrCorrupt, store.ErrNotFound, wal.ErrDamaged, object.ErrMalformed} {
 		if errors.Is(err, kind) {

@@ -27,19 +27,21 @@ import (
 
 // RepairReport lists the repairs that Repair has made, and the damage that remains.
 type RepairReport struct {
-	Done     []string // a line for each thing that was repaired, or lost for good
+	Done     []string // one line for each item that was repaired or permanently lost
 	Received uint64   // objects that came from remotes
 	Left     FsckReport
 }
 
-// Repair repairs a damaged repository: first the files, from what can be read of them, then lost refs, from
-// the operation log, then missing objects, from the remotes or from the repositories at the paths in from.
-// Backups among those also restore lost pending work and stashes. Everything received is checked. A file that
-// could not be read in full is kept, with the ending .damaged. A crash loses nothing: the next Repair goes
-// on. Last, each branch with a damaged schema gets a commit that repairs it.
+// Repair repairs a damaged repository. It first salvages the readable parts of damaged files, then restores
+// lost refs from the operation log, and then fetches missing objects from the remotes or from the
+// repositories at the paths in from. Backups in from also restore lost pending work and stashes. Finally,
+// each branch with a damaged schema gets a commit that repairs it.
+//
+// Everything received is verified. A file that could not be read in full is kept, with the suffix .damaged. A
+// crash loses nothing: the next Repair continues the work.
 func Repair(ctx context.Context, r *plumbing.Repository, from ...string) (RepairReport, error) {
-	m := repairJob{repo: r, from: from, cut: map[string]bool{}}
-	if r.Config().Values == plumbing.InVolumes { // what is damaged there may have to come from elsewhere
+	m := repairJob{repo: r, from: from, truncatedPools: map[string]bool{}}
+	if r.Config().Values == plumbing.InVolumes { // first, since damaged values may have to be fetched
 		if err := plumbing.Ignore(m.repairVolumes(ctx), blobstore.ErrVolume); err != nil {
 			return m.out, err
 		}
@@ -64,10 +66,10 @@ type repairJob struct {
 	from []string
 	out  RepairReport
 
-	volumesDone bool
-	backups     []*poolBackup
-	trails      []*poolHistory  // of the pools, if there are backups
-	cut         map[string]bool // the folders of pools of which this repair has dropped a part
+	volumesDone    bool
+	backups        []*poolBackup
+	histories      []*poolHistory  // histories of the pools; set only if there are backups
+	truncatedPools map[string]bool // folders of the pools from which this repair has dropped data
 }
 
 func (rj *repairJob) reportf(format string, args ...any) {
@@ -120,7 +122,7 @@ func (rj *repairJob) run(ctx context.Context) error {
 		return err
 	}
 	if err := erase.Purge(ctx, r); err != nil {
-		rj.reportf("erasing: %v", err) // something is still missing, and fsck says what
+		rj.reportf("erasing: %v", err) // objects are still missing, and Fsck will report them
 		return ctx.Err()
 	}
 	rj.reportf("erasing: completed an interrupted erasure")
@@ -166,7 +168,7 @@ func (rj *repairJob) repairPools() error {
 	for _, fn := range repairs {
 		fixed, err := fn()
 		if fixed != nil && fixed.LostBytes > 0 {
-			rj.cut[path.Dir(fixed.File)] = true
+			rj.truncatedPools[path.Dir(fixed.File)] = true
 		}
 		switch {
 		case err != nil:
@@ -224,12 +226,12 @@ func (rj *repairJob) findSharedDamage(ctx context.Context, disk plumbing.Store) 
 	return lines, err
 }
 
-// restoreRefs sets the refs that are gone to what the newest operation on each says. lost are the files of
-// those that could not be read.
+// restoreRefs recreates each missing ref from the newest logged operation that changed it. lost lists the ref
+// files that could not be read.
 func (rj *repairJob) restoreRefs(ctx context.Context, lost []string) error {
 	r := rj.repo
 	if r.Config().Network {
-		return nil // the delegates determine them
+		return nil // the delegates determine the refs
 	}
 	seen := map[string]bool{}
 	for entry, err := range r.Log.List(ctx) {
@@ -309,8 +311,8 @@ func (rj *repairJob) fetchMissingObjects(ctx context.Context) error {
 	return nil
 }
 
-// rewindLostHeads sets branches whose newest block is lost for good back to the newest operation whose block
-// is here. A folder that was copied while it was in use has such branches.
+// rewindLostHeads resets each branch whose head block is permanently lost to the newest head in the operation
+// log that is still stored. A folder that was copied while in use can have such branches.
 func (rj *repairJob) rewindLostHeads(ctx context.Context) error {
 	r := rj.repo
 	branches, err := r.Refs.Branches(ctx)
@@ -357,16 +359,16 @@ func (rj *repairJob) rewindLostHeads(ctx context.Context) error {
 	return nil
 }
 
-// recordVanished records in the operation log that pending work whose files are gone is lost, so that nobody
-// looks for them any more.
+// recordVanished records in the operation log that the pending work in missing pool files is lost, so that
+// these files are no longer reported as missing.
 func (rj *repairJob) recordVanished(ctx context.Context) error {
-	gone := plumbing.NewVanishedFinder(rj.repo)
+	vanished := plumbing.NewVanishedFinder(rj.repo)
 	var lost []plumbing.VanishedFile
 	for entry, err := range rj.repo.Log.List(ctx) {
 		if err != nil {
 			return err
 		}
-		files, err := gone.Find(ctx, entry)
+		files, err := vanished.Find(ctx, entry)
 		if err != nil {
 			return err
 		}
@@ -376,7 +378,7 @@ func (rj *repairJob) recordVanished(ctx context.Context) error {
 		if v.Pool == "" {
 			continue
 		}
-		// Operations name the files that are gone, so the pool must not use their numbers again.
+		// The log refers to the missing files by number, so the pool must not reuse their numbers.
 		if err := rj.putPool(v.Pool, v.Last+1, nil, true); err != nil {
 			return err
 		}
@@ -393,7 +395,7 @@ func (rj *repairJob) recordVanished(ctx context.Context) error {
 	return nil
 }
 
-// isMissingAny reports whether the roots lead to an object that is not here.
+// isMissingAny reports whether an object that is reachable from the roots is missing or damaged.
 func isMissingAny(ctx context.Context, r *plumbing.Repository, roots *walk.Roots) (bool, error) {
 	err := roots.Walk(ctx, walk.HashSet{}.Stored(r))
 	if errors.Is(err, store.ErrCorrupt) || errors.Is(err, store.ErrNotFound) || errors.Is(err, object.ErrMalformed) {

@@ -11,9 +11,9 @@ import (
 	"aergo/repo/ref"
 )
 
-// restoreClonedBranch brings back the checked-out branch if it is lost and no operation has ever changed it.
-// Then the clone has made it, at the head that the remote's branch of that name had at the time. restored has
-// the files of the refs that the operation log knows; the branch's file is added.
+// restoreClonedBranch recreates the checked-out branch if it is lost and no operation has ever changed it.
+// Such a branch was created by the clone, at the head that the remote's branch of that name had then.
+// restored holds the ref files that the operation log mentions; the branch's file is added to it.
 func (rj *repairJob) restoreClonedBranch(ctx context.Context, restored map[string]bool) error {
 	r := rj.repo
 	head, err := r.Refs.Head(ctx)
@@ -31,7 +31,7 @@ func (rj *repairJob) restoreClonedBranch(ctx context.Context, restored map[strin
 	}
 	l, err := r.Ledger(ctx)
 	if err != nil {
-		return ctx.Err() // objects are missing too: they come next, and the next repair goes on from there
+		return ctx.Err() // objects are missing too; the next repair retries once they are fetched
 	}
 	b := ref.Branch{Name: source.Name, Root: source.Root, Head: source.Head, Nonce: r.Now()}
 	b.ID = object.BranchID(l.Directory.Genesis, b.Root, string(b.Name), b.Nonce)
@@ -43,7 +43,7 @@ func (rj *repairJob) restoreClonedBranch(ctx context.Context, restored map[strin
 	return nil
 }
 
-// findClonedBranch returns the remote's branch with a name as it was before the first operation.
+// findClonedBranch returns the remote branch with the given name as it was before the first logged operation.
 func findClonedBranch(ctx context.Context, r *plumbing.Repository, name ref.Name) (b ref.RemoteBranch, found bool, err error) {
 	present, err := r.Refs.AllRemoteBranches(ctx)
 	if err != nil {

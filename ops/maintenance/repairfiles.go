@@ -10,8 +10,8 @@ import (
 	"aergo/ops/remote"
 )
 
-// repairFiles repairs the contents of files, and fetches missing ones from the same sources as objects. What
-// nobody has stays missing, and Fsck reports it.
+// repairFiles repairs the contents of files, and fetches missing contents from the same sources as objects.
+// Contents that no source has stay missing, and Fsck reports them.
 func (rj *repairJob) repairFiles(ctx context.Context) error {
 	r := rj.repo
 	if _, err := r.FS.Stat(plumbing.ContentsFolder); err != nil && len(r.Config().Volumes) == 0 {
@@ -29,7 +29,8 @@ func (rj *repairJob) repairFiles(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// repairVolumes repairs the volumes, once.
+// repairVolumes repairs the locations that store the contents of files. It does nothing if it has already
+// succeeded in this job.
 func (rj *repairJob) repairVolumes(ctx context.Context) error {
 	if rj.volumesDone {
 		return nil

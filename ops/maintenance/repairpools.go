@@ -20,27 +20,27 @@ import (
 	"aergo/repo/words"
 )
 
-// repairOperation is what the operation log calls the changes of a repair.
+// repairOperation is the name of a repair's changes in the operation log.
 const repairOperation = "repair"
 
-// patchedFile is a file of a pool, put together of a backup and of what is left here.
+// patchedFile is a pool file assembled from a backup and from the remains of the local file.
 type patchedFile struct {
-	data    []byte
-	pending uint64 // transactions
-	whole   bool   // it is what the operation log says, to the byte
-	from    *poolBackup
+	data       []byte
+	pending    uint64 // number of pending transactions
+	isComplete bool   // the file reaches the position that the operation log records
+	from       *poolBackup
 }
 
-// restorePoolFiles puts the files of pools back that are damaged or gone, where a backup makes them whole.
-// That comes before any of them is given up, and leaves everything as it was, undo included.
+// restorePoolFiles restores damaged or missing pool files that a backup can complete. It runs before any pool
+// file is discarded, so that everything, including undo, works as before the damage.
 func (rj *repairJob) restorePoolFiles(ctx context.Context) (err error) {
 	if rj.backups = backupsAt(rj.from, rj.repo.Opts.Keys); len(rj.backups) == 0 {
 		return nil
 	}
-	if rj.trails, err = poolHistories(ctx, rj.repo.Log); err != nil {
+	if rj.histories, err = poolHistories(ctx, rj.repo.Log); err != nil {
 		return err
 	}
-	for _, t := range rj.trails {
+	for _, t := range rj.histories {
 		j := rj.repo.PendingJournal(t.name)
 		files, err := j.Files()
 		if err != nil {
@@ -55,11 +55,11 @@ func (rj *repairJob) restorePoolFiles(ctx context.Context) (err error) {
 			if c, err := j.At(at); err == nil && c.Position == at {
 				continue
 			}
-			p, err := rj.patch(ctx, t, steps)
+			p, err := rj.patchFromBackups(ctx, t, steps)
 			if err != nil {
 				return err
 			}
-			if !p.whole {
+			if !p.isComplete {
 				continue
 			}
 			if err := rj.putPool(t.name, at.File, p.data, isCurrent); err != nil {
@@ -75,13 +75,13 @@ func (rj *repairJob) restorePoolFiles(ctx context.Context) (err error) {
 	return nil
 }
 
-// restoreLostWork gives pools what backups have of the work that this repair or an earlier one has given up.
+// restoreLostWork restores from backups the pending work that this repair or an earlier one has discarded.
 func (rj *repairJob) restoreLostWork(ctx context.Context) error {
-	for _, t := range rj.trails {
+	for _, t := range rj.histories {
 		if len(t.files) == 0 {
 			continue
 		}
-		if err := rj.lostIn(ctx, t); err != nil {
+		if err := rj.restoreLostPool(ctx, t); err != nil {
 			return err
 		}
 		rj.reportSuperseded(ctx, t)
@@ -89,19 +89,19 @@ func (rj *repairJob) restoreLostWork(ctx context.Context) error {
 	return nil
 }
 
-func (rj *repairJob) lostIn(ctx context.Context, t *poolHistory) error {
+func (rj *repairJob) restoreLostPool(ctx context.Context, t *poolHistory) error {
 	j, at := rj.repo.PendingJournal(t.name), t.files[0][0].after
 	n, now, err := j.Newest()
-	if n < at.File { // which is not the pool, but what it was earlier
+	if n < at.File { // the newest file is an earlier state of the pool
 		now = nil
 	}
 	if err != nil || int64(len(now)) >= at.LengthBytes {
 		return err
 	}
-	if _, err := rj.repo.FS.Stat(j.Name(at.File)); err == nil && !rj.cut[t.folder()] {
-		return nil // the pool has gone on from that file, and it is the log that has lost something
+	if _, err := rj.repo.FS.Stat(j.Name(at.File)); err == nil && !rj.truncatedPools[t.folder()] {
+		return nil // the pool has moved on from that file; only the log has lost data
 	}
-	p, err := rj.patch(ctx, t, t.files[0])
+	p, err := rj.patchFromBackups(ctx, t, t.files[0])
 	switch {
 	case err != nil:
 		return err
@@ -110,14 +110,14 @@ func (rj *repairJob) lostIn(ctx context.Context, t *poolHistory) error {
 			rj.reportf("%s: %s has none of the lost changes%s", t.folder(), b, b.describePending(t))
 		}
 		return nil
-	case t.moved && !rj.cut[t.folder()], !hasAllFrames(p.data, now):
+	case t.moved && !rj.truncatedPools[t.folder()], !hasAllFrames(p.data, now):
 		rj.reportf("%s: not restored, because the branch has changed since the loss%s", t.folder(), p.from.describePending(t))
 		return nil
 	}
-	if err := rj.putPool(t.name, max(n, at.File)+1, p.data, true); err != nil { // no operation knows this number
+	if err := rj.putPool(t.name, max(n, at.File)+1, p.data, true); err != nil { // a number that the log does not mention
 		return err
 	}
-	if p.whole {
+	if p.isComplete {
 		rj.reportf("%s: fully restored from %s, with %s", t.folder(), p.from, countTransactions(p.pending))
 	} else {
 		rj.reportf("%s: partly restored from %s, with %s; changes made after the backup are lost",
@@ -126,7 +126,8 @@ func (rj *repairJob) lostIn(ctx context.Context, t *poolHistory) error {
 	return nil
 }
 
-// reportSuperseded says where work is that an earlier repair has given up, if newer work has taken its place.
+// reportSuperseded reports the backups that hold work which an earlier repair discarded, and which newer work
+// has replaced.
 func (rj *repairJob) reportSuperseded(ctx context.Context, t *poolHistory) {
 	for _, b := range rj.backups {
 		c, err := b.journal(t).Load()
@@ -134,7 +135,7 @@ func (rj *repairJob) reportSuperseded(ctx context.Context, t *poolHistory) {
 			continue
 		}
 		for i, steps := range t.files[1:] {
-			next := t.files[i][len(t.files[i])-1] // which has found less than the backup has
+			next := t.files[i][len(t.files[i])-1] // the first write to the next file
 			at := slices.IndexFunc(steps, func(s poolWrite) bool { return s.after == c.Position })
 			if at >= 0 && next.before.LengthBytes < c.Position.LengthBytes && b.includes(ctx, steps[at]) {
 				rj.reportf("%s: not restored, because newer changes have replaced it%s", t.folder(), b.describePending(t))
@@ -143,8 +144,8 @@ func (rj *repairJob) reportSuperseded(ctx context.Context, t *poolHistory) {
 	}
 }
 
-// describePending says how to get at what is pending in a backup, for the end of a line; nothing if nothing
-// is.
+// describePending returns the end of a report line that says how to recover a backup's pending transactions.
+// It returns "" if the backup has none.
 func (b *poolBackup) describePending(t *poolHistory) string {
 	c, err := b.journal(t).Load()
 	p := plumbing.PendingIn(c)
@@ -157,26 +158,27 @@ func (b *poolBackup) describePending(t *poolHistory) string {
 
 func countTransactions(n uint64) string { return words.Count(int64(n), "transaction", "") }
 
-// damagedEnding is behind the name of a file that a repair has given up.
-const damagedEnding = ".damaged"
+// damagedSuffix is appended to the name of a file that a repair has discarded.
+const damagedSuffix = ".damaged"
 
-// patch returns the most that a backup can make of a file: its own beginning, and what is here behind that.
-func (rj *repairJob) patch(ctx context.Context, t *poolHistory, steps []poolWrite) (best patchedFile, err error) {
+// patchFromBackups returns the longest version of a pool file that any backup can restore: the backup's
+// prefix, followed by the rest of the local file.
+func (rj *repairJob) patchFromBackups(ctx context.Context, t *poolHistory, steps []poolWrite) (best patchedFile, err error) {
 	at := steps[0].after
 	name := rj.repo.PendingJournal(t.name).Name(at.File)
-	here, err := util.ReadFile(rj.repo.FS, name)
+	local, err := util.ReadFile(rj.repo.FS, name)
 	if errors.Is(err, os.ErrNotExist) {
-		here, err = util.ReadFile(rj.repo.FS, name+damagedEnding)
+		local, err = util.ReadFile(rj.repo.FS, name+damagedSuffix)
 	}
 	if err := plumbing.Ignore(err, os.ErrNotExist); err != nil {
 		return best, err
 	}
 	for _, b := range rj.backups {
 		data := b.sharedPrefix(ctx, t, steps)
-		if same := min(len(data), intactBytes(here)); len(data) == 0 || !bytes.Equal(data[:same], here[:same]) {
+		if same := min(len(data), intactBytes(local)); len(data) == 0 || !bytes.Equal(data[:same], local[:same]) {
 			continue
 		}
-		p, err := salvage(at, append(data, here[min(len(data), len(here)):]...))
+		p, err := salvage(at, append(data, local[min(len(data), len(local)):]...))
 		if err != nil {
 			return best, err
 		}
@@ -187,7 +189,8 @@ func (rj *repairJob) patch(ctx context.Context, t *poolHistory, steps []poolWrit
 	return best, ctx.Err()
 }
 
-// salvage returns what a repair keeps of a file that should reach a given position.
+// salvage runs a repair on a copy of data, a pool file that should reach the position at, and returns the
+// part that survives.
 func salvage(at wal.Position, data []byte) (patchedFile, error) {
 	fs := memfs.New()
 	j := journal.New(fs, "pool")
@@ -206,7 +209,7 @@ func salvage(at wal.Position, data []byte) (patchedFile, error) {
 	}
 	p := patchedFile{data: data[:c.Position.LengthBytes]}
 	if then, err := j.At(at); err == nil && then.Position == at { // a repair that drops a frame renames the file
-		p.whole = true
+		p.isComplete = true
 	}
 	if pending := plumbing.PendingIn(c); pending != nil {
 		p.pending = pending.Count()
@@ -214,7 +217,7 @@ func salvage(at wal.Position, data []byte) (patchedFile, error) {
 	return p, nil
 }
 
-// intactBytes returns how far the frames of a file can be read from its beginning.
+// intactBytes returns the length of the prefix of data that consists of valid frames.
 func intactBytes(data []byte) (n int) {
 	for {
 		payload, size := wal.Next(data[n:])
@@ -240,7 +243,7 @@ func hasAllFrames(data, other []byte) bool {
 	}
 }
 
-// putPool writes a file of a pool as a whole, durably.
+// putPool durably creates or replaces a file of a pool.
 func (rj *repairJob) putPool(name ref.Name, file uint64, data []byte, isCurrent bool) error {
 	fs, j := rj.repo.FS, rj.repo.PendingJournal(name)
 	folder := path.Dir(j.Name(file))

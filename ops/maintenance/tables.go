@@ -52,8 +52,8 @@ func (f *fsck) checkTables(ctx context.Context) error {
 	return err
 }
 
-// repairTables commits a repair to each branch that has damaged schemas. A branch that cannot take the commit
-// does not keep the others from getting theirs.
+// repairTables commits a repair to each branch that has damaged schemas. A failure on one branch is reported,
+// and does not stop the others.
 func (rj *repairJob) repairTables(ctx context.Context) error {
 	damaged, err := findDamagedBranches(ctx, rj.repo)
 	if err != nil {
@@ -86,7 +86,7 @@ func (rj *repairJob) repairTables(ctx context.Context) error {
 	return nil
 }
 
-// describeRepair says what a damaged field has become.
+// describeRepair describes how a damaged field was repaired.
 func describeRepair(d edit.TableDefect) string {
 	field := table.DescribeSchemaField(d.Field)
 	column, isColumn := table.ParseColumn(d.Field, d.Repaired)

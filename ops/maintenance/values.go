@@ -11,9 +11,9 @@ import (
 	"aergo/repo/object"
 )
 
-// MoveValues moves the long values of tables to where they are to be kept from now on: in the volumes, or
-// beside the rows. New ones are always written beside the rows, and each GC moves them. A crash loses
-// nothing, and the next GC goes on.
+// MoveValues sets where the long values of tables are stored, in the volumes or beside the rows, and moves
+// the existing values there. New values are always written beside the rows, and each GC moves them. A crash
+// loses nothing, and the next GC continues the move.
 func MoveValues(ctx context.Context, r *plumbing.Repository, toVolumes bool) (walk.GCReport, error) {
 	move := moveToRows
 	if toVolumes {
@@ -39,8 +39,8 @@ func scheduleMoveToVolumes(_ context.Context, c *plumbing.Change) error {
 	return setValueLocation(c, plumbing.InVolumes)
 }
 
-// moveToRows copies the values that only the volumes have beside the rows, so that no row needs the volumes
-// any more.
+// moveToRows copies the values that are only in the volumes to the packs that hold the rows, so that no row
+// depends on the volumes.
 func moveToRows(ctx context.Context, c *plumbing.Change) error {
 	r := c.Repo
 	if r.Config().Values == "" {

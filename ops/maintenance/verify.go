@@ -15,41 +15,42 @@ import (
 	"aergo/repo/ref"
 )
 
-// VerifyRequest says what to verify.
+// VerifyRequest selects the history to verify.
 type VerifyRequest struct {
-	All bool   // everything that branches, tags and remotes' branches lead to
-	Rev string // otherwise what this leads to; empty for what is checked out
+	All bool   // verify the history of all branches, tags and remote branches
+	Rev string // otherwise verify this revision's history; empty for HEAD
 }
 
 // VerifyResult counts the blocks, transactions and signatures that a Verify has found valid.
 type VerifyResult struct {
-	Blocks       uint64 // executed again
-	Foreign      uint64 // of other repositories: hashes, links and signatures only
+	Blocks       uint64 // blocks that were executed again
+	Foreign      uint64 // blocks of other repositories: only hashes, links and signatures checked
 	Transactions uint64
-	Signatures   uint64 // of blocks, batches, orders and tags
+	Signatures   uint64 // signatures of blocks, batches, orders and tags
 	Excluded     uint64
 	Tags         uint64
-	Beyond       uint64 // before the boundary of a shallow clone: links and signatures of headers
+	Beyond       uint64 // blocks before a shallow clone's boundary: only headers checked
 	Erased       uint64 // blocks that were made with erased values
-	Proved       uint64 // of a filtered clone: links, signatures and the rows by proof; not executed
+	Proved       uint64 // blocks of a filtered clone: rows checked by proof, not executed
 }
 
-// UnexecutedFile exists in a repository's folder while a clone has blocks that it took on trust.
+// UnexecutedFile exists in a repository's folder while a clone has blocks that it accepted without executing
+// them.
 const UnexecutedFile = plumbing.UnexecutedFile
 
-// EnsureExecuted executes the blocks that a clone took on trust, unless that has been done. The error wraps
-// plumbing.ErrUnexecuted if one is not valid.
+// EnsureExecuted executes the blocks that a clone accepted without executing them, unless that has been done.
+// The error wraps plumbing.ErrUnexecuted if such a block is not valid.
 func EnsureExecuted(ctx context.Context, r *plumbing.Repository) error {
 	return walk.EnsureExecuted(ctx, r)
 }
 
-// Verify executes every block again, from the root, ancestors first and each once:
-// signatures, rights, orders, verdicts and roots. Foreign blocks that merges took in are
-// executed by the rules of their own Directory where that is possible. The first fault
-// ends it: the error names the block and wraps branch.ErrInvalid or store.ErrCorrupt.
+// Verify executes every block again, once each and ancestors first, and checks signatures, rights, orders,
+// verdicts and roots. Foreign blocks that were merged in are executed by the rules of their own Directory
+// where possible. Verify stops at the first fault: the error names the block and wraps branch.ErrInvalid or
+// store.ErrCorrupt.
 //
-// A shallow clone is executed from its boundary, whose states are taken as the headers name
-// them. In a filtered clone nothing is executed: the rows are those that the headers name.
+// A shallow clone is executed from its boundary, whose states are trusted if they match the headers. In a
+// filtered clone nothing is executed: the rows are only checked against the headers.
 func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (VerifyResult, error) {
 	v := verification{repo: r}
 	l, err := r.Ledger(ctx)
@@ -57,16 +58,16 @@ func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Ver
 		return v.out, err
 	}
 	r.RefreshErasures(ctx)
-	r.Store.Forget() // only what is on the disk counts
+	r.Store.Forget() // drop caches, so that the data on disk is verified
 	heads, err := v.startBlocks(ctx, req)
 	if err != nil {
 		return v.out, err
 	}
-	taken, err := r.Unexecuted()
+	unexecuted, err := r.Unexecuted()
 	if err != nil {
 		return v.out, err
 	}
-	if taken != nil { // the first time everything is executed that came with the clone
+	if unexecuted != nil { // the first Verify executes all blocks that the clone took on trust
 		all, err := walk.Heads(ctx, r)
 		if err != nil {
 			return v.out, err
@@ -87,7 +88,7 @@ func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Ver
 		return v.countBlock(ctx, b)
 	})
 	if err != nil {
-		return v.out, walk.WrapUnexecuted(ctx, taken, err)
+		return v.out, walk.WrapUnexecuted(ctx, unexecuted, err)
 	}
 	if err := checkProtectedHeads(ctx, r, l); err != nil {
 		return v.out, err
@@ -95,7 +96,8 @@ func Verify(ctx context.Context, r *plumbing.Repository, req VerifyRequest) (Ver
 	return v.out, walk.MarkExecuted(ctx, r, ids)
 }
 
-// A history of few blocks and many transactions would show no progress for long if it were counted in blocks.
+// Progress is counted in transactions if a history has at most fewBlocks blocks and at least manyTransactions
+// transactions. Counted in blocks, it would seem stuck.
 const (
 	fewBlocks        = 1000
 	manyTransactions = 1 << 16
@@ -130,12 +132,12 @@ func transactionsIn(ctx context.Context, l *branch.Ledger, id object.Hash) uint6
 	return body.Transactions()
 }
 
-// checkProtectedHeads checks that the protected branches stand on blocks that were made under their rules.
-// Those of remotes are checked as they are fetched.
+// checkProtectedHeads checks that the head of each protected branch was made under the branch's rules. The
+// branches of remotes are checked when they are fetched.
 func checkProtectedHeads(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) error {
 	for _, rule := range l.Directory.Protections() {
 		b, err := r.Refs.Branch(ctx, ref.Name(rule.Branch))
-		if errors.Is(err, ref.ErrNotFound) { // as in a bundle of other branches
+		if errors.Is(err, ref.ErrNotFound) { // a bundle may omit the branch
 			continue
 		}
 		if err == nil {
@@ -148,12 +150,12 @@ func checkProtectedHeads(ctx context.Context, r *plumbing.Repository, l *branch.
 	return nil
 }
 
-// verification is a running Verify.
+// verification holds the state of one call of Verify.
 type verification struct {
 	repo      *plumbing.Repository
 	validator *walk.Validator
 	out       VerifyResult
-	nodes     walk.HashSet // of states, that have been read
+	nodes     walk.HashSet // state nodes that have already been read
 }
 
 // setLimits tells the validator which blocks a partial clone cannot execute.
@@ -163,8 +165,8 @@ func (v *verification) setLimits(ctx context.Context) error {
 	if v.repo.Boundary() == nil {
 		return nil
 	}
-	whole, err := walk.WholeBlocks(ctx, v.repo)
-	v.validator.HeadersOnly = func(id object.Hash) bool { return !whole[id] }
+	complete, err := walk.WholeBlocks(ctx, v.repo)
+	v.validator.HeadersOnly = func(id object.Hash) bool { return !complete[id] }
 	return err
 }
 
@@ -208,7 +210,7 @@ func (v *verification) checkTag(ctx context.Context, t ref.Tag) error {
 	if err != nil {
 		return err
 	}
-	// The same checks as for a tag that comes from elsewhere.
+	// Apply the same checks as to a fetched tag.
 	if err := remote.CheckSeal(ctx, l, object.KindTag, t.Object, data); err != nil {
 		return err
 	}
@@ -239,7 +241,7 @@ func (v *verification) countBlock(ctx context.Context, b walk.ClassifiedBlock) e
 			return err
 		}
 		v.countBody(b.Body)
-		v.out.Signatures-- // it has counted the header's, too
+		v.out.Signatures-- // countBody has counted the header's signature again
 		return v.checkRows(ctx, b)
 	case v.repo.Erasures().Of(b.ID) != nil:
 		v.out.Erased++
@@ -266,8 +268,8 @@ func (v *verification) checkHeader(ctx context.Context, b walk.ClassifiedBlock) 
 	return nil
 }
 
-// checkRows reads what a filtered clone has of a block's state and account: nodes whose hashes lead
-// up to the roots in the header.
+// checkRows reads the nodes that a filtered clone has of a block's state and verdict tree, and so verifies
+// their hashes up to the roots in the header.
 func (v *verification) checkRows(ctx context.Context, b walk.ClassifiedBlock) error {
 	objects := v.validator.Ledger.Objects
 	c := walk.Walker{From: objects, Rows: v.repo.Partial().Rows(), Known: v.nodes.Has}
@@ -279,8 +281,9 @@ func (v *verification) checkRows(ctx context.Context, b walk.ClassifiedBlock) er
 	return walk.WithBlock(b.Block, c.States(ctx, b.Block))
 }
 
-// isValidElsewhere reports whether a foreign block is valid under its own Directory. This repository does not
-// depend on the answer, since a merge ran the transactions again.
+// isValidElsewhere reports whether a block that another repository made is valid under that repository's
+// Directory. The validity of this repository does not depend on the answer, since the merge that brought the
+// block executed its transactions again.
 func (v *verification) isValidElsewhere(ctx context.Context, b walk.ClassifiedBlock) bool {
 	l := *v.validator.Ledger
 	l.Directory = b.Origin

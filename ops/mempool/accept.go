@@ -17,7 +17,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// tip is a branch with the block that the next one follows, and the ledger that executes them.
+// tip is a branch, the block on which its next block builds, and the ledger that executes its blocks.
 type tip struct {
 	ledger *branch.Ledger
 	branch ref.Branch
@@ -27,42 +27,44 @@ type tip struct {
 // branchStatus holds the facts about a branch that are needed to accept batches for it.
 type branchStatus struct {
 	tip
-	producer branch.Signer // who signs the receipts
-	lasts    bool          // it holds for other groups, too: the receipts are signed here, and durable when they are synced
-	from     statusInputs
+	producer   branch.Signer // signs the receipts
+	isReusable bool          // later groups may reuse the status: receipts are signed here, and durable once synced
+	inputs     statusInputs
 }
 
 // statusInputs are the values from which a branchStatus is derived. In a network, where only the node in this
 // process moves branches, a branchStatus is valid while they stay the same.
 type statusInputs struct {
 	network   bool
-	sealer    bool   // a loop makes blocks
-	changes   uint64 // of the refs, before they were read
+	sealer    bool   // a loop is making blocks
+	changes   uint64 // the refs' change counter, read before the refs
 	directory object.Hash
 	owner     string
 }
 
-// loadStatus looks up what a group needs. What was looked up for the one before holds while the branch ends
-// where it did: a batch may have been made on a block that is newer.
+// loadStatus returns the status of a branch for a group of requests. It reuses before, the status of the
+// previous group, only if the branch's tip has not moved, since a batch may have been signed on a newer
+// block.
 func (p *Pool) loadStatus(ctx context.Context, name ref.Name, before branchStatus, group []*request) (at branchStatus, err error) {
 	r := p.home
 	if err := r.RefreshConfig(); err != nil {
 		return at, err
 	}
 	now := r.Config()
-	at.from = statusInputs{
+	at.inputs = statusInputs{
 		network: now.Network, sealer: p.HasSealer(), changes: r.Refs.Changes(), directory: now.DirectoryHead(), owner: now.Owner,
 	}
-	if before.lasts && at.from.network && before.from == at.from {
+	if before.isReusable && at.inputs.network && before.inputs == at.inputs {
 		return before, nil
 	}
 	if at.branch, err = r.Refs.Branch(ctx, name); err != nil {
 		return at, err
 	}
-	// The changes may have been of other refs. What delegates have accepted may have moved though this branch
-	// has not.
-	before.from.changes = at.from.changes
-	if before.lasts && before.from == at.from && at.branch == before.branch {
+	// inputs.changes counts the changes of all refs, so it may differ although this branch has not moved. On
+	// the other hand, the newest block that the delegates have accepted can change while the branch does not,
+	// so check that block as well.
+	before.inputs.changes = at.inputs.changes
+	if before.isReusable && before.inputs == at.inputs && at.branch == before.branch {
 		if at.head, err = r.Tip(ctx, before.ledger, at.branch); err != nil || at.head.ID == before.head.ID {
 			return before, err
 		}
@@ -74,12 +76,12 @@ func (p *Pool) loadStatus(ctx context.Context, name ref.Name, before branchStatu
 		return at, err
 	}
 	at.producer, err = receiptSigner(ctx, r, at.ledger, group)
-	at.lasts = at.from.sealer && r.IsDurableWhenSynced()
+	at.isReusable = at.inputs.sealer && r.IsDurableWhenSynced()
 	return at, err
 }
 
-// acceptGroup accepts the batches of a group with one write, and sets the answer or the error of each
-// request. If it fails itself, no batch was accepted.
+// acceptGroup accepts the batches of a group with one write, and sets the result or the error of each
+// request. If acceptGroup itself returns an error, no batch was accepted.
 func acceptGroup(ctx context.Context, r *plumbing.Repository, at branchStatus, q *queue, group []*request) error {
 	if len(group) == 0 {
 		return nil
@@ -108,8 +110,9 @@ func acceptGroup(ctx context.Context, r *plumbing.Repository, at branchStatus, q
 	return nil
 }
 
-// rehearseGroup runs the batches of a group behind the open ones, and sets the answer or the error of each
-// request. It returns the batches that have a new receipt, which is not durable yet.
+// rehearseGroup executes the batches of a group on trial, after the accepted batches that wait for a block,
+// and sets the result or the error of each request. It returns the batches that have a new receipt, which is
+// not durable yet.
 func rehearseGroup(
 	ctx context.Context, r *plumbing.Repository, at branchStatus, q *queue, group []*request,
 ) ([]*branch.AcceptedBatch, error) {
@@ -144,7 +147,7 @@ func rehearseGroup(
 			continue
 		}
 		if req.err != nil {
-			if q.rehearsal == nil { // the next ones run without this batch
+			if q.rehearsal == nil { // restart, so that later batches do not see this one
 				if err := q.rehearse(ctx, at.tip, fresh); err != nil {
 					return nil, err
 				}
@@ -157,8 +160,8 @@ func rehearseGroup(
 	return fresh, nil
 }
 
-// receiptSigner returns the owner, who signs receipts. If r lacks the owner's key, and no loop of r seals the
-// batches, the key of a caller who submits will do.
+// receiptSigner returns the signer of receipts, which is the owner. If r lacks the owner's key and runs no
+// sealing loop, it tries the keys of the submitting callers.
 func receiptSigner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, group []*request) (branch.Signer, error) {
 	producer, err := r.Sealer(ctx, l)
 	if err == nil || !errors.Is(err, key.ErrNoKey) {
@@ -166,7 +169,7 @@ func receiptSigner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 	}
 	if !Of(r).HasSealer() {
 		for _, req := range group {
-			if producer, err := req.by.Sealer(ctx, l); err == nil {
+			if producer, err := req.submitter.Sealer(ctx, l); err == nil {
 				return producer, nil
 			}
 		}
@@ -176,8 +179,8 @@ func receiptSigner(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 		"submit with --to a remote where the owner runs aergo daemon, or use aergo commit and aergo push")
 }
 
-// earlierAnswer returns the status of a batch that was submitted before. The status has no state if the batch
-// is new, or may enter again. fresh are the batches of the same group that were accepted before it.
+// earlierAnswer returns the status of a batch that was submitted before. State is empty if the batch is new,
+// or may be accepted again. fresh lists the batches of the same group that were accepted before it.
 func (t tip) earlierAnswer(
 	ctx context.Context, c *inbox.Contents, fresh []*branch.AcceptedBatch, batch branch.Batch,
 ) (SubmitResult, error) {
@@ -191,13 +194,14 @@ func (t tip) earlierAnswer(
 	}
 	s, err := t.status(ctx, c, batch.ID, &batch)
 	if s.State == SubmissionTakenBack || s.State == SubmissionRefused {
-		return SubmitResult{}, err // it may enter again
+		return SubmitResult{}, err // the batch may be accepted again
 	}
 	return s, err
 }
 
-// rehearse begins a new rehearsal on a head, and runs the open batches in it, followed by more. Those whose
-// rows are as the rehearsal before has found them are not executed again.
+// rehearse starts a new rehearsal, a trial execution of the next block, on top of at. It runs the accepted
+// batches that wait for a block, followed by the batches in more. A batch whose rows are unchanged since the
+// previous rehearsal is not executed again.
 func (q *queue) rehearse(ctx context.Context, at tip, more []*branch.AcceptedBatch) error {
 	l, b, head, earlier := at.ledger, at.branch, at.head, q.rehearsal
 	q.rehearsal, q.rehearsed, q.last = nil, 0, object.Hash{}
@@ -241,22 +245,23 @@ func (q *queue) rehearse(ctx context.Context, at tip, more []*branch.AcceptedBat
 	return nil
 }
 
-// haveSameRules reports whether transactions are known to come out alike under two ledgers. The Directory of
-// a network has a new block for each of a branch, and seldom a new state.
-func haveSameRules(ctx context.Context, was, is *branch.Ledger) bool {
-	if was.Edition != is.Edition || was.Directory.Owner != is.Directory.Owner {
+// haveSameRules reports whether transactions are known to have the same outcome under two ledgers. It
+// compares the states of the Directories, since a network's Directory gets a new block with each block of a
+// branch, but seldom a new state.
+func haveSameRules(ctx context.Context, older, newer *branch.Ledger) bool {
+	if older.Edition != newer.Edition || older.Directory.Owner != newer.Directory.Owner {
 		return false
 	}
-	if was.Directory.ID == is.Directory.ID {
+	if older.Directory.ID == newer.Directory.ID {
 		return true
 	}
 
-	before, err := is.Block(ctx, was.Directory.ID)
+	before, err := newer.Block(ctx, older.Directory.ID)
 	if err != nil {
-		return false // to run all again is always right
+		return false // executing everything again is always safe
 	}
-	now, err := is.Block(ctx, is.Directory.ID)
-	return err == nil && before.Header.State == now.Header.State && is.Directory.Upstream == nil
+	now, err := newer.Block(ctx, newer.Directory.ID)
+	return err == nil && before.Header.State == now.Header.State && newer.Directory.Upstream == nil
 }
 
 func batchesOf(all []*branch.AcceptedBatch) []branch.Batch {
@@ -268,14 +273,14 @@ func batchesOf(all []*branch.AcceptedBatch) []branch.Batch {
 }
 
 // checkAuthor checks that the author of a batch may write on a branch; otherwise the error wraps
-// ErrNotPermitted. byOrder says that the batch needs an order of the owner, since its author may not write on
-// every branch.
+// ErrNotPermitted. byOrder is true if the author may not write on every branch, so that the owner must
+// authorize the batch with a signed [object.Order].
 func checkAuthor(
 	ctx context.Context, l *branch.Ledger, re *branch.Rehearsal, b ref.Branch, batch branch.Batch, now uint64,
 ) (byOrder bool, err error) {
 	if err := l.Directory.MayAct(batch.Author.Key, batch.Author.Name, func() uint64 { return now }); err != nil &&
 		l.Directory.Holder(batch.Author.Key, now) != nil {
-		return false, fmt.Errorf("batch %s: %w: %w", batch.ID.Short(), plumbing.ErrNotPermitted, err) // a server
+		return false, fmt.Errorf("batch %s: %w: %w", batch.ID.Short(), plumbing.ErrNotPermitted, err) // the key belongs to a server
 	}
 	if err := plumbing.CheckUnprotected(l.Directory, b); err != nil {
 		return false, err
@@ -291,8 +296,8 @@ func checkAuthor(
 	return true, nil
 }
 
-// accept runs a batch in the rehearsal and signs its receipt. It returns nil if a block has decided the
-// batch. After an error the rehearsal is nil if it has to begin anew.
+// accept runs a batch in the rehearsal and signs its receipt. It returns nil if a block has already decided
+// the batch. After an error q.rehearsal is nil if the rehearsal must be restarted.
 func accept(
 	ctx context.Context, r *plumbing.Repository, q *queue, b ref.Branch, producer branch.Signer, a *branch.AcceptedBatch,
 ) (*branch.AcceptedBatch, error) {
@@ -317,16 +322,16 @@ func accept(
 		return nil, err
 	}
 
-	guard, err := tip{q.ledger, b, re.Head()}.findCharter(ctx, r)
+	charter, err := tip{q.ledger, b, re.Head()}.findCharter(ctx, r)
 	if err != nil {
 		return nil, err
 	}
 	var before *dirtyrows.Rows
-	if guard != nil {
+	if charter != nil {
 		before = re.Changes()
 	}
 
-	q.rehearsal = nil // unless the batch runs to its end
+	q.rehearsal = nil // signReceipt restores it if the batch is accepted
 	runs, excluded, err := re.Run(a.Batch, a.Chunks, undecided, at)
 	if err != nil {
 		return nil, err
@@ -334,8 +339,8 @@ func accept(
 	if err := re.CheckSteps(); err != nil {
 		return nil, fmt.Errorf("batch %s: %w", a.Batch.ID.Short(), err)
 	}
-	if guard != nil {
-		if err := guard.CheckBatch(a.Batch.Author, before, re.Changes(), now); err != nil {
+	if charter != nil {
+		if err := charter.CheckBatch(a.Batch.Author, before, re.Changes(), now); err != nil {
 			return nil, fmt.Errorf("batch %s: %w", a.Batch.ID.Short(), err)
 		}
 	}
@@ -349,8 +354,8 @@ func accept(
 	return q.signReceipt(re, producer, a, object.PoolReceipt{Runs: runs, Excluded: excluded, TimeMillis: now})
 }
 
-// signReceipt completes and signs the receipt of the batch that a rehearsal has run last, and keeps the
-// rehearsal. outcome has the verdicts and the time.
+// signReceipt completes and signs the receipt of the batch that the trial execution re has run last. It
+// stores re in q, so that the next batch continues from it. outcome has the verdicts and the time.
 func (q *queue) signReceipt(
 	re *branch.Rehearsal, producer branch.Signer, a *branch.AcceptedBatch, outcome object.PoolReceipt,
 ) (*branch.AcceptedBatch, error) {

@@ -10,13 +10,13 @@ import (
 	"aergo/repo/object"
 )
 
-// errNotWhole takes back a block that has not applied all of its batch.
-var errNotWhole = errors.New("not all of the batch applies")
+// errPartlyApplied rolls back a block that has not applied all of its batch.
+var errPartlyApplied = errors.New("not all of the batch applies")
 
-// SealAtomically makes a block of one batch at once, behind the batches that are accepted, if all of its
-// transactions apply there. Otherwise the status is SubmissionRefused, and nothing of the batch is kept. The
-// batch gets no receipt and never waits in the inbox, so that no crash can leave it to a later state. It is
-// for a repository whose owner makes the blocks.
+// SealAtomically first puts the already accepted batches into a block. It then makes a block of the batch in
+// s alone, provided that all of its transactions apply. Otherwise the status is SubmissionRefused, and
+// nothing of the batch is kept. The batch gets no receipt and never waits in the inbox, so a crash cannot
+// cause it to run on a later state. SealAtomically works only in a repository whose owner makes the blocks.
 func SealAtomically(ctx context.Context, r *plumbing.Repository, s Submission) (SubmitResult, error) {
 	a, err := ReadBatch(ctx, r, s)
 	if err == nil {
@@ -25,7 +25,7 @@ func SealAtomically(ctx context.Context, r *plumbing.Repository, s Submission) (
 	if err == nil {
 		err = checkQuota(ctx, r, s, a)
 	}
-	if err == nil { // its author has seen them
+	if err == nil { // seal the accepted batches first, since the author has seen their effects
 		_, err = SealSubmissions(ctx, r, s.Branch)
 	}
 	if err != nil {
@@ -35,15 +35,15 @@ func SealAtomically(ctx context.Context, r *plumbing.Repository, s Submission) (
 	var out SubmitResult
 	err = r.Update(ctx, "seal", func(c *plumbing.Change) (err error) {
 		if out, err = sealAlone(ctx, r, c, s, a); err == nil && !out.Held() {
-			err = errNotWhole
+			err = errPartlyApplied
 		}
 		return err
 	})
-	return out, plumbing.Ignore(err, errNotWhole)
+	return out, plumbing.Ignore(err, errPartlyApplied)
 }
 
-// sealAlone adds a block of one batch to a change. The status is SubmissionRefused if the block leaves
-// something out.
+// sealAlone adds a block of one batch to a change. The status is SubmissionRefused if the block excludes any
+// transaction of the batch.
 func sealAlone(
 	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, s Submission, a *branch.AcceptedBatch,
 ) (SubmitResult, error) {
@@ -57,12 +57,13 @@ func sealAlone(
 	if err != nil {
 		return out, err
 	}
-	// A refusal would invite the caller to try again, which can never succeed.
+	// Return an error, since a refusal would invite a retry that can never succeed.
 	if err := plumbing.CheckUnprotected(l.Directory, b); err != nil {
 		return out, err
 	}
 
-	// With a receipt that predicts nothing, Seal reports all verdicts.
+	// Seal reports only verdicts that differ from the receipt. Give the batch a receipt without verdicts, so
+	// that all are reported.
 	a.Receipt = branch.PoolReceipt{PoolReceipt: &object.PoolReceipt{Branch: b.ID, Batch: a.Batch.ID}}
 	_, settled, err := Seal(ctx, c, s.Branch, []*branch.AcceptedBatch{a}, nil)
 	if err != nil {

@@ -11,16 +11,16 @@ import (
 	"aergo/repo/ref"
 )
 
-// BaseState is the state on which operations are written: a block, and the changes of the batches that wait
-// for the next one.
+// BaseState is the state against which the transactions of a new submission are built: a block, plus the
+// changes of the accepted batches that wait for the next block.
 type BaseState struct {
-	Mark    branch.Block // that the batch names: nobody takes it back
+	Mark    branch.Block // the block that the batch marks; it is never rolled back
 	Head    branch.Block
-	Changes *dirtyrows.Rows // nil for none
-	Origin  directory.Key   // of the node that gets the batch, see OriginAt; zero for none
+	Changes *dirtyrows.Rows // nil if there are no changes
+	Origin  directory.Key   // key of the receiving node (see OriginAt); may be zero
 }
 
-// publishedBase is the base state of the next operations, as far as it is known without the pool's lock.
+// publishedBase is a base state that can be read without the pool's lock.
 type publishedBase struct {
 	branch object.Hash
 	BaseState
@@ -30,7 +30,7 @@ type publishedBase struct {
 // receipt, so that a second write to a row builds on the first.
 func BaseStateOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (BaseState, error) {
 	p := Of(r)
-	if err := p.home.RefreshConfig(); err != nil { // somebody may have upgraded the repository
+	if err := p.home.RefreshConfig(); err != nil { // another process may have upgraded the repository
 		return BaseState{}, err
 	}
 	l, err := p.home.Ledger(ctx)
@@ -43,14 +43,14 @@ func BaseStateOf(ctx context.Context, r *plumbing.Repository, name ref.Name) (Ba
 	}
 
 	q := p.lookupQueue(name)
-	if s := q.shown.Load(); s != nil && s.branch == at.branch.ID && s.Head.ID == g.Head.ID {
+	if s := q.published.Load(); s != nil && s.branch == at.branch.ID && s.Head.ID == g.Head.ID {
 		g.Changes = s.Changes
 		return g, nil
 	}
 
 	err = p.withQueue(ctx, q, func() error {
-		// A block may have decided batches meanwhile, which would be neither open nor in the head that was
-		// read.
+		// Reload the tip. A block may have included batches meanwhile, and these would be missing both from
+		// the waiting batches and from the head that was read above.
 		if at, g, err = tipAndBase(ctx, r, l, name); err != nil {
 			return err
 		}
@@ -84,7 +84,8 @@ func tipAndBase(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, n
 	return at, BaseState{Mark: mark, Head: at.head, Origin: OwnOrigin(r, l.Directory)}, err
 }
 
-// continuesFrom reports whether the rehearsal continues from a tip.
+// continuesFrom reports whether the queue's trial execution of waiting batches is based on the block, branch
+// and ledger in at.
 func (q *queue) continuesFrom(at tip) bool {
 	return q.rehearsal != nil && q.ledger == at.ledger && q.rehearsal.Head().ID == at.head.ID && q.rehearsal.Branch() == at.branch.ID
 }
@@ -98,9 +99,9 @@ func (q *queue) publish(at tip) *dirtyrows.Rows {
 	case q.rehearsal != nil && q.rehearsal.Branch() == b && q.rehearsal.Head().ID == head.ID:
 		s.Changes = q.rehearsal.Changes()
 	case len(q.contents.Open) > 0:
-		q.shown.Store(nil) // it has to be rehearsed first
+		q.published.Store(nil) // the open batches must be rehearsed first
 		return nil
 	}
-	q.shown.Store(s)
+	q.published.Store(s)
 	return s.Changes
 }

@@ -12,7 +12,7 @@ import (
 	"aergo/internal/problem"
 )
 
-// ErrBusy says that a network takes no more submissions for now, since enough of them wait to become final.
+// ErrBusy says that a network temporarily rejects submissions, because too many are waiting to become final.
 var ErrBusy = problem.New("repo.busy", "the network is busy")
 
 // BusyError is ErrBusy with the time to wait. Nothing of the submission was kept.
@@ -21,26 +21,26 @@ type BusyError struct {
 	RetryAfter time.Duration // in whole milliseconds
 }
 
-// retryWords come before the time at the end of the text of a BusyError. They are part of the protocol
-// between repositories.
-const retryWords = "; try again in "
+// retrySeparator precedes the wait time at the end of a BusyError's text. It is part of the protocol between
+// repositories.
+const retrySeparator = "; try again in "
 
 // maxRetryAfter bounds the wait that another machine can ask for.
 const maxRetryAfter = time.Hour
 
-// Error ends with the time to wait.
+// Error returns a message that ends with the time to wait.
 func (e *BusyError) Error() string {
-	return fmt.Sprintf("%v: %s%s%v", ErrBusy, e.Reason, retryWords, e.RetryAfter)
+	return fmt.Sprintf("%v: %s%s%v", ErrBusy, e.Reason, retrySeparator, e.RetryAfter)
 }
 
 // Unwrap returns ErrBusy.
 func (e *BusyError) Unwrap() error { return ErrBusy }
 
-// ParseBusy returns the BusyError with which the text of an error from another machine ends; nil if there is
-// none.
+// ParseBusy parses the BusyError at the end of an error message from another machine. It returns nil if there
+// is none.
 func ParseBusy(text string) *BusyError {
 	_, rest, _ := strings.Cut(text, ErrBusy.Error()+": ")
-	reason, wait, _ := strings.Cut(rest, retryWords)
+	reason, wait, _ := strings.Cut(rest, retrySeparator)
 
 	after, err := time.ParseDuration(wait)
 	if err != nil || after < time.Millisecond || after > maxRetryAfter {
@@ -58,10 +58,10 @@ func RetryAfter(err error) time.Duration {
 	return 0
 }
 
-// Retry calls submit, and again after each wait that a busy network asks for, as long as that wait ends
-// within patience of the first call. It calls waits, unless that is nil, before the first wait. The error is
-// the last one of submit, or that of ctx.
-func Retry(ctx context.Context, patience time.Duration, waits func(*BusyError), submit func() error) error {
+// Retry calls submit, and retries after each wait that a busy network asks for, as long as that wait ends
+// within patience of the first call. It calls onWait, if not nil, before the first wait. It returns the last
+// error of submit, or the error of ctx.
+func Retry(ctx context.Context, patience time.Duration, onWait func(*BusyError), submit func() error) error {
 	began := time.Now()
 	for {
 		err := submit()
@@ -70,12 +70,12 @@ func Retry(ctx context.Context, patience time.Duration, waits func(*BusyError), 
 		if !errors.As(err, &busy) || busy.RetryAfter > patience-time.Since(began) {
 			return err
 		}
-		if waits != nil {
-			waits(busy)
-			waits = nil
+		if onWait != nil {
+			onWait(busy)
+			onWait = nil
 		}
 
-		// Those who were turned away together do not come back together.
+		// Add jitter, so that clients rejected together do not retry together.
 		if err := backoff.Sleep(ctx, busy.RetryAfter+rand.N(busy.RetryAfter/4+1)); err != nil {
 			return err
 		}

@@ -7,12 +7,12 @@ import (
 	"aergo/repo/object"
 )
 
-// A block leaves out a call that is signed later than its own time. A client whose clock is a little ahead
-// must not lose a call by that: where an owner makes the blocks, the block takes the client's time. Delegates
-// wait for it.
+// A block excludes a call that was signed after the block's time. A client whose clock is slightly ahead must
+// not lose a call because of that. So an owner who makes the blocks gives the block the client's time, and
+// delegates wait until that time.
 
-// SignedAt returns the latest time at which a call of a batch says that it was signed, in milliseconds since
-// the Unix epoch. It is 0 if the batch has no call, or if the ledger's blocks do not look at that time.
+// SignedAt returns the latest signing time stated by the calls of a batch, in milliseconds since the Unix
+// epoch. It returns 0 if the batch has no call, or if the ledger's edition ignores that time.
 func SignedAt(l *branch.Ledger, a *branch.AcceptedBatch) uint64 {
 	if !editions.Of(l.Edition).BlockTime {
 		return 0
@@ -29,7 +29,7 @@ func SignedAt(l *branch.Ledger, a *branch.AcceptedBatch) uint64 {
 			if dict == nil {
 				dict = l.Runtime.Prepare(chunk.Names)
 			}
-			if call, err := vm.ReadCall(tx, dict); err == nil { // else its block excludes it
+			if call, err := vm.ReadCall(tx, dict); err == nil { // a malformed call is excluded anyway
 				latest = max(latest, call.TimeMillis)
 			}
 		}
@@ -51,7 +51,8 @@ func earliestBlockTime(l *branch.Ledger, a *branch.AcceptedBatch, now uint64) (u
 func blockTime(l *branch.Ledger, open []*branch.AcceptedBatch, now uint64) uint64 {
 	at := now
 	for _, a := range open {
-		// It is too far ahead only if the clock was set back since. Then the block leaves its calls out.
+		// The time can be too far ahead only if the clock has been set back since the batch was accepted. The
+		// block then excludes the batch's calls.
 		if needed, err := earliestBlockTime(l, a, now); err == nil {
 			at = max(at, needed)
 		}

@@ -15,17 +15,18 @@ import (
 // MaxEachLines bounds the lines of a submission whose lines are independent: see SubmitRequest.Each.
 const MaxEachLines = 4096
 
-// Line is the outcome of an independent line when its batch was signed.
+// Line says whether one line of a request with SubmitRequest.Each went into the signed batch, and which
+// transactions it became.
 type Line struct {
-	// First and Count are its transactions in the batch. It has none if it is refused, or would change
-	// nothing.
+	// First and Count select the line's transactions in the batch. Count is 0 if the line is refused, or
+	// would change nothing.
 	First, Count uint64
-	Refusal      string `json:",omitempty"` // why it cannot be applied
+	Refusal      string `json:",omitempty"` // why the line cannot be applied
 	IsLarge      bool   `json:",omitempty"` // it exceeds a threshold of SubmitRequest.FinalAbove
 }
 
-// ReadEach reads independent lines, and returns them without their ends. The error wraps ErrTooLarge if they
-// are more than one submission takes.
+// ReadEach reads independent lines, and returns them without their newlines. The error wraps ErrTooLarge if
+// they exceed the limits of one submission.
 func ReadEach(in io.Reader) ([][]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(in, MaxSubmissionBytes+1))
 	if err != nil {
@@ -40,11 +41,12 @@ func ReadEach(in io.Reader) ([][]byte, error) {
 	return lines, nil
 }
 
-// writeEach writes the lines that can be applied with a writer from begin, and says what has become of each.
+// writeEach writes the lines that can be applied with a writer from begin, and returns the outcome of each
+// line.
 //
-// A writer cannot take anything back. So one pass finds the lines that are refused, and another one writes
-// the rest: then nothing of a refused line is in the batch, not even a name or a column that has grown for
-// it.
+// A writer cannot roll back. So one pass finds the lines that are refused, and a further pass with a new
+// writer writes the rest. A refused line then leaves no trace in the batch, not even a name or a widened
+// column.
 func writeEach(ctx context.Context, in io.Reader, begin func() (*lineWriter, error)) (*lineWriter, []Line, error) {
 	texts, err := ReadEach(in)
 	if err != nil {
@@ -63,7 +65,7 @@ func writeEach(ctx context.Context, in io.Reader, begin func() (*lineWriter, err
 	}
 }
 
-// writePass writes the lines that have no refusal yet, and reports whether none has got one.
+// writePass writes the lines that have not been refused yet, and reports whether all of them succeeded.
 func (w *lineWriter) writePass(ctx context.Context, texts [][]byte, lines []Line) (clean bool, err error) {
 	clean = true
 	for i, text := range texts {
@@ -82,12 +84,12 @@ func (w *lineWriter) writePass(ctx context.Context, texts [][]byte, lines []Line
 			lines[i] = Line{First: first, Count: w.pending.Count() - first, IsLarge: w.takeIsLarge()}
 			continue
 		case ctx.Err() != nil, w.sizeBytes > MaxSubmissionBytes, errors.Is(err, store.ErrCorrupt), errors.Is(err, store.ErrNotFound):
-			return false, err // it is not this line's fault
+			return false, err // the error is not caused by this line
 		}
 
 		clean, lines[i] = false, Line{Refusal: err.Error()}
 		if w.pending.Count() > first {
-			return false, nil // the next lines would see a part of it
+			return false, nil // later lines would see this line's partial effects
 		}
 		w.dropCaches(ctx)
 	}

@@ -16,10 +16,11 @@ import (
 	"aergo/repo/store"
 )
 
-// The checks in this file give a submitter an early answer, and keep batches that nobody pays for away from
-// the delegates. They bind nobody: package statemachine decides the fees of a block.
+// The checks in this file give a submitter early feedback, and keep unpaid batches away from the delegates.
+// They are not authoritative: package statemachine decides the fees of a block.
 
-// SetTree tells the pool the newest tree that the delegates have accepted, which has the prices and funds.
+// SetTree sets the newest [directorytree.Tree], the record of all branch heads, that the delegates have
+// accepted. The pool reads prices and funds at these heads.
 func (p *Pool) SetTree(t *directorytree.Tree) { p.tree.Store(t) }
 
 // tariff returns the tariff of the next turn, or nil if there are no fees or no node runs here.
@@ -31,8 +32,8 @@ func (p *Pool) tariff(ctx context.Context) (*fees.Tariff, error) {
 	return fees.At(ctx, p.home, tree)
 }
 
-// solventAuthors remembers the authors who could pay for their last batch. They are not worth the early
-// check, which asks the governor once more. It is safe for concurrent use.
+// solventAuthors is the set of authors who could pay for their last batch. Their batches skip checkLeastFee,
+// which would cost another call of the governor. It is safe for concurrent use.
 type solventAuthors struct {
 	mu   sync.Mutex
 	keys map[[object.PublicSize]byte]bool
@@ -56,7 +57,7 @@ func (s *solventAuthors) set(author object.Identity, isSolvent bool) {
 }
 
 // checkLeastFee refuses a batch whose author cannot even pay for sending it. It takes no lock and verifies no
-// signature, so a flood from an account without funds holds up nobody.
+// signature, so a flood from an account without funds does not delay other authors.
 func checkLeastFee(ctx context.Context, r *plumbing.Repository, a *branch.AcceptedBatch) error {
 	tariff, err := Of(r).tariff(ctx)
 	if err != nil || tariff == nil || Of(r).solvent.has(a.Batch.Author) {
@@ -66,7 +67,7 @@ func checkLeastFee(ctx context.Context, r *plumbing.Repository, a *branch.Accept
 	if err != nil {
 		return err
 	}
-	if it.Usage, err = fees.Measure(ctx, chunksOf{a}, fees.Entry{Batch: a.Batch, IsNew: true}); err != nil {
+	if it.Usage, err = fees.Measure(ctx, chunkGetter{a}, fees.Entry{Batch: a.Batch, IsNew: true}); err != nil {
 		return err
 	}
 	price, err := tariff.Price(ctx, it.Usage)
@@ -79,18 +80,18 @@ func checkLeastFee(ctx context.Context, r *plumbing.Repository, a *branch.Accept
 		return err
 	}
 
-	// A client that repeats a submission must not be told that it was refused.
+	// Do not refuse the resubmission of a batch that is already in a block.
 	if known, err := tariff.FindKnown(ctx, []branch.Batch{a.Batch}, object.Hash{}); err != nil || known[a.Batch.ID] {
 		return err
 	}
 	return fmt.Errorf("%w: %s needs at least %d, but has %d", fees.ErrFunds, it.Payer, least, funds)
 }
 
-// chunksOf serves the chunks of a batch.
-type chunksOf struct{ *branch.AcceptedBatch }
+// chunkGetter is an object.Getter for the chunks of a batch.
+type chunkGetter struct{ *branch.AcceptedBatch }
 
 // Get implements object.Getter.
-func (c chunksOf) Get(_ context.Context, id object.Hash) ([]byte, error) {
+func (c chunkGetter) Get(_ context.Context, id object.Hash) ([]byte, error) {
 	at := slices.IndexFunc(c.Batch.Chunks, func(ref object.ChunkRef) bool { return ref.Hash == id })
 	if at < 0 {
 		return nil, store.ErrNotFound
@@ -98,14 +99,16 @@ func (c chunksOf) Get(_ context.Context, id object.Hash) ([]byte, error) {
 	return c.Data[at], nil
 }
 
-// measureRehearsed returns the priced item of the batch that a rehearsal has run last, with these verdicts.
+// measureRehearsed measures and prices a, which must be the batch that the trial execution re has run last.
+// runs holds the batch's verdicts.
 func measureRehearsed(
 	ctx context.Context, tariff *fees.Tariff, re *branch.Rehearsal, a *branch.AcceptedBatch, runs []object.Run,
 ) (fees.Item, error) {
-	return tariff.MeasureItem(ctx, chunksOf{a}, fees.Entry{Batch: a.Batch, Runs: runs, Total: re.Total(), IsNew: true})
+	return tariff.MeasureItem(ctx, chunkGetter{a}, fees.Entry{Batch: a.Batch, Runs: runs, Total: re.Total(), IsNew: true})
 }
 
-// checkFee refuses the batch that a rehearsal has run last if a delegate would leave it out for its fee.
+// checkFee refuses a batch if a delegate would leave it out of a block because of its fee. It must be the
+// batch that the trial execution re has run last.
 func checkFee(ctx context.Context, tariff *fees.Tariff, re *branch.Rehearsal, a *branch.AcceptedBatch, runs []object.Run) error {
 	it, err := measureRehearsed(ctx, tariff, re, a, runs)
 	if err != nil {
@@ -115,7 +118,7 @@ func checkFee(ctx context.Context, tariff *fees.Tariff, re *branch.Rehearsal, a 
 	it.IsInSystemBlock = re.Branch() == governed.ID
 
 	var funds uint64
-	if it.IsLate() && re.Total().Written > 0 { // its calls may have spent them
+	if it.IsLate() && re.Total().Written > 0 { // the batch's calls may have spent the funds
 		funds, err = tariff.FundsIn(ctx, re.Base(), re.Changes(), it.Payer)
 	} else {
 		funds, err = tariff.Funds(ctx, it.Payer)
@@ -135,7 +138,7 @@ func checkUnknown(ctx context.Context, tariff *fees.Tariff, to object.Hash, batc
 	return err
 }
 
-// checkAlone is checkFee for a batch that runs by itself after a block.
+// checkAlone is like checkFee, but first executes the batch by itself on the head block of on.
 func checkAlone(ctx context.Context, tariff *fees.Tariff, on tip, a *branch.AcceptedBatch, now uint64) error {
 	re, runs, err := on.runAlone(ctx, a, now)
 	if err != nil {
@@ -174,7 +177,7 @@ func CheckDirectoryFee(ctx context.Context, r *plumbing.Repository, s Submission
 		Directory: l.Directory, Runtime: l.Runtime, TimeMillis: now,
 		Before: branch.NewOverlay(ctx, l.Runtime, re.Base()), After: branch.NewOverlay(ctx, l.Runtime, re.Base()).WithRows(re.Changes()),
 	}
-	if isFree, err := free.Take(ctx, chunksOf{a}, a.Batch); err != nil || isFree {
+	if isFree, err := free.Take(ctx, chunkGetter{a}, a.Batch); err != nil || isFree {
 		return err
 	}
 	return checkFee(ctx, tariff, re, a, runs)
@@ -182,16 +185,16 @@ func CheckDirectoryFee(ctx context.Context, r *plumbing.Repository, s Submission
 
 // Price is the fee that a batch would cost now.
 type Price struct {
-	IsCharged bool // false if the repository charges no fees; then all else is zero
+	IsCharged bool // false if the repository charges no fees; the other fields are then zero
 	Payer     string
 	Usage     fees.Usage
-	Fee       uint64 // the tip included
-	Funds     uint64 // that the payer has for fees
+	Fee       uint64 // includes the tip
+	Funds     uint64 // the payer's funds for fees
 	Refusal   string // why the network would refuse the batch for its fee; empty if it would not
 }
 
-// PriceOf runs a signed batch on the block that it was signed on, and returns its fee. A node answers by its
-// newest prices and funds, and a clone by those in that block.
+// PriceOf runs a signed batch on the block that it was signed on, and returns its fee. A node uses its newest
+// prices and funds, and a clone uses the prices and funds in that block.
 func PriceOf(ctx context.Context, r *plumbing.Repository, s Submission) (Price, error) {
 	a, err := branch.ReadAcceptedBatch(s.Batch, s.Seal, s.Chunks)
 	if err != nil {
@@ -235,7 +238,8 @@ func PriceOf(ctx context.Context, r *plumbing.Repository, s Submission) (Price, 
 	return out, nil
 }
 
-// tariffFor returns the tariff of the node that runs here, or else that in a block.
+// tariffFor returns the prices and funds that the local node uses. If no node runs here, it returns the
+// prices and funds as of the block on.head.
 func tariffFor(ctx context.Context, r *plumbing.Repository, on tip) (*fees.Tariff, error) {
 	if Of(r).tree.Load() != nil {
 		return Of(r).tariff(ctx)

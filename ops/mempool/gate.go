@@ -13,13 +13,13 @@ import (
 	"aergo/repo/words"
 )
 
-// Gate keeps a node of a network from accepting more than becomes final. It measures the rate at which the
-// transactions that were accepted here become final, and lets as many wait as that rate clears within a
-// window of time. Each node goes by its own share, so that the shares of all add up to what the network does.
-// Until Regulate is called it only counts.
+// Gate is the admission control of a network's node: it stops the node from accepting transactions faster
+// than they become final. It measures the rate at which locally accepted transactions become final, and
+// allows a backlog that this rate clears within a time window. Each node limits only its own share, so that
+// the shares add up to the network's throughput. Until Regulate is called the gate only counts.
 //
-// That rate says what a network can do only while batches queue for blocks. Otherwise it is just the load,
-// and an old one, since finality takes time. So the limit does not apply while blocks keep up.
+// The rate reflects the network's capacity only while batches queue for blocks. Otherwise it merely reflects
+// the load, and with a delay, since finality takes time. So the limit does not apply while blocks keep up.
 //
 // It is safe for concurrent use.
 type Gate struct {
@@ -37,47 +37,49 @@ type Gate struct {
 
 // Counts are numbers of batches since the repository was opened.
 type Counts struct {
-	Kept    uint64 // whose blocks have the verdicts of their receipts
-	Changed uint64 // whose blocks have other verdicts
-	Refused uint64 // that had a receipt, and no block can hold
-	Busy    uint64 // that were turned away with ErrBusy
+	Kept    uint64 // sealed with the verdicts of their receipts
+	Changed uint64 // sealed with other verdicts
+	Refused uint64 // given a receipt, but refused later
+	Busy    uint64 // rejected with ErrBusy
 }
 
-// Flow is what waits at a gate, and what has passed it.
+// Flow is a snapshot of a gate's backlog and throughput.
 type Flow struct {
 	Counts
 	Waiting  uint64    // transactions that were accepted here and are not final
-	Limit    uint64    // of those, at which submissions are turned away; 0 while all are, or none
-	Rate     float64   // transactions a second that have lately become final, while some waited
-	LastBusy time.Time // when a submission was last turned away at the limit; zero if none was
+	Limit    uint64    // the value of Waiting at which submissions are rejected; 0 if halted or unregulated
+	Rate     float64   // recent transactions per second that became final while there was a backlog
+	LastBusy time.Time // when a submission was last rejected at the limit; zero if never
 }
 
 const (
-	// minWaiting transactions may wait whatever the rate is.
+	// minWaiting is the lower bound of the limit on waiting transactions.
 	minWaiting = 1000
-	// A batch that has waited for so many windows does not count against the limit. No block may ever hold
-	// it, as when its branch is gone, and it must not shut the gate for good.
+	// A batch that has waited for staleWindows windows does not count against the limit. It may never enter a
+	// block, as when its branch is deleted, and must not close the gate forever.
 	staleWindows = 10
-	// Blocks keep up if they take batches within one part in promptShare of a window. What one node rehearses
-	// in that time takes the network no more than a few times as long.
+	// Blocks count as keeping up with the load if they include each batch within 1/promptShare of the window
+	// given to Regulate. The batches that one node can execute and accept in that time take the network at
+	// most a few times as long.
 	promptShare = 8
 
 	minRetryAfter  = 250 * time.Millisecond
 	haltRetryAfter = 2 * time.Second
 )
 
-// backlog is the transactions of open batches.
+// backlog counts the transactions of open batches: all of them, and the recent ones, which are not stale.
 type backlog struct {
 	all, recent uint64
 
-	// The number of batches and the last of them, if the backlog is that of one branch.
+	// The number of batches counted, and the last of them. They are set only in the backlog of a single
+	// branch.
 	batches int
 	last    *branch.AcceptedBatch
 }
 
-// Regulate sets the time within which what is accepted is to become final. It has to be longer than finality
-// takes without load. halt says why nothing can become final, and turns all submissions away; it is empty
-// otherwise.
+// Regulate sets window, the time within which accepted batches should become final. It must be longer than
+// finality takes without load. If halt is not empty, it is the reason why nothing can become final, and all
+// submissions are rejected.
 func (g *Gate) Regulate(window time.Duration, halt string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -105,8 +107,8 @@ func (g *Gate) limit() uint64 {
 	return max(minWaiting, uint64(g.rate.perSecond()*g.window.Seconds()))
 }
 
-// advance brings the rate up to the present. Time in which nothing waits, or nothing can become final, says
-// nothing about what the network is able to do. The caller holds mu.
+// advance updates the rate to the current time. It skips periods in which nothing waits or nothing can become
+// final, since they say nothing about the network's capacity. The caller holds mu.
 func (g *Gate) advance() {
 	g.rate.advance(g.clock(), g.window, g.total.recent > 0 && g.halt == "")
 }
@@ -126,9 +128,9 @@ func (g *Gate) keepsUp(open []*branch.AcceptedBatch, nowMillis uint64, isInBlock
 	return late == stale && (due == stale || isInBlock(open[due-1]))
 }
 
-// admit returns a BusyError unless blocks keep up, or there is room for a batch behind so many transactions
-// that are not counted yet. A batch of any size enters while there is some room, or else large ones would
-// never.
+// admit returns a BusyError unless blocks keep up or the backlog is below the limit. ahead is the number of
+// admitted transactions that the backlog does not include yet. The batch's own size is ignored, or a large
+// batch would never be admitted.
 func (g *Gate) admit(ahead uint64, keepsUp bool) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -143,8 +145,9 @@ func (g *Gate) admit(ahead uint64, keepsUp bool) error {
 	case g.window > 0 && waiting >= limit && !keepsUp:
 		g.lastBusy = g.clock()
 
-		// The limit is a window's work, which shows how long the excess takes. But it is too low when the
-		// load has just risen, and blocks must not run empty while clients stay away.
+		// The limit is one window's work, which gives an estimate of how long the excess takes. The estimate
+		// is capped, because the limit is too low just after the load has risen, and blocks must not run
+		// empty while clients wait.
 		excess := time.Duration(min(float64(waiting-limit)/float64(limit), 1.0/promptShare) * float64(g.window))
 		busy = BusyError{
 			Reason:     fmt.Sprintf("%s transactions are waiting to become final", words.Number(int64(waiting))),
@@ -158,14 +161,14 @@ func (g *Gate) admit(ahead uint64, keepsUp bool) error {
 	return &busy
 }
 
-// recordOpen notes the open batches of a branch, which are in the order of their receipts. nowMillis is by
-// the clock of those receipts.
+// recordOpen updates the backlog from the open batches of a branch, which are in the order of their receipts.
+// nowMillis comes from the same clock as the receipts.
 func (g *Gate) recordOpen(name ref.Name, open []*branch.AcceptedBatch, nowMillis uint64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	// This runs for every group, and between blocks batches are only appended: those counted before are
-	// still there if the last of them is in its place.
+	// This runs for every group, so count incrementally. Between blocks batches are only appended: if the
+	// last batch counted before is still in its position, so are all earlier ones.
 	before := g.backlogs[name]
 	now := backlog{batches: len(open)}
 	if n := before.batches; n > 0 && n <= len(open) && open[n-1] == before.last {
@@ -189,7 +192,7 @@ func (g *Gate) recordOpen(name ref.Name, open []*branch.AcceptedBatch, nowMillis
 	g.backlogs[name] = now
 }
 
-// recordOutcomes notes the outcomes of batches, which had so many transactions.
+// recordOutcomes counts the outcomes of batches, and adds their total number of transactions to the rate.
 func (g *Gate) recordOutcomes(outcomes []inbox.Outcome, transactions uint64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -209,15 +212,16 @@ func (g *Gate) recordOutcomes(outcomes []inbox.Outcome, transactions uint64) {
 	}
 }
 
-// rate is a moving average of work in time. Both fade at the same pace, so their quotient is right from the
-// first block on.
+// rate is an exponential moving average of transactions per second. The transactions and the seconds decay at
+// the same pace, so their quotient is unbiased from the first block on.
 type rate struct {
 	done    float64 // transactions
 	seconds float64
 	at      time.Time
 }
 
-// advance lets the time up to now pass, if it counts. What lies a span back weighs 1/e.
+// advance moves the average to now. The elapsed time is included only if counts is set. Data that is span old
+// has the weight 1/e.
 func (r *rate) advance(now time.Time, span time.Duration, counts bool) {
 	if counts && span > 0 {
 		fade := math.Exp(-now.Sub(r.at).Seconds() / span.Seconds())

@@ -17,18 +17,18 @@ import (
 
 const testWindow = 4 * time.Second
 
-// line is a gate before a model of a network. In each slot a block takes the oldest batches, as many as the
-// network has capacity for, and is final after a lag.
-type line struct {
+// simulatedNetwork is a Gate in front of a model of a network. In each slot a block takes as many of the
+// oldest batches as the network's capacity allows, and becomes final after lag.
+type simulatedNetwork struct {
 	Gate
 	slot, lag time.Duration
-	obedient  bool // clients that are turned away stay away for as long as they are told
+	obedient  bool // refused clients wait for the whole RetryAfter
 
 	now, away time.Time
 	open      []*branch.AcceptedBatch
-	finalAt   []time.Time // of the first open batches, which are in blocks
+	finalAt   []time.Time // when each open batch that is in a block becomes final
 	final     int
-	longest   time.Duration // that a batch has waited
+	longest   time.Duration // longest wait of any batch
 }
 
 const (
@@ -36,9 +36,9 @@ const (
 	tick      = 50 * time.Millisecond
 )
 
-func (l *line) millis() uint64 { return uint64(l.now.UnixMilli()) }
+func (l *simulatedNetwork) millis() uint64 { return uint64(l.now.UnixMilli()) }
 
-func (l *line) offer(transactions uint64) error {
+func (l *simulatedNetwork) offer(transactions uint64) error {
 	keepsUp := l.keepsUp(l.open, l.millis(), func(a *branch.AcceptedBatch) bool { return slices.Index(l.open, a) < len(l.finalAt) })
 	if err := l.admit(0, keepsUp); err != nil {
 		return err
@@ -51,8 +51,9 @@ func (l *line) offer(transactions uint64) error {
 	return nil
 }
 
-// run offers transactions for a time. Rates are by the second.
-func (l *line) run(d time.Duration, offered, capacity int) {
+// run simulates the duration d. offered is the load and capacity the network's limit, both in transactions
+// per second.
+func (l *simulatedNetwork) run(d time.Duration, offered, capacity int) {
 	batchesIn := func(d time.Duration, rate int) int { return int(d.Milliseconds()) * rate / 1000 / batchSize }
 	for range d / tick {
 		l.now = l.now.Add(tick)
@@ -80,17 +81,17 @@ func (l *line) run(d time.Duration, offered, capacity int) {
 	}
 }
 
-func newLine() *line {
-	l := &line{now: time.UnixMilli(1e12), slot: 100 * time.Millisecond, lag: time.Second}
+func newSimulatedNetwork() *simulatedNetwork {
+	l := &simulatedNetwork{now: time.UnixMilli(1e12), slot: 100 * time.Millisecond, lag: time.Second}
 	l.clock = func() time.Time { return l.now }
 	l.Regulate(testWindow, "")
 	return l
 }
 
-// Under five times the load that a network carries, it stays at work, and nothing waits much longer than the
-// window.
+// Under five times the load that it can carry, the network stays fully used, and no batch waits much longer
+// than the gate's window.
 func TestGateUnderOverload(t *testing.T) {
-	l := newLine()
+	l := newSimulatedNetwork()
 	l.run(time.Minute, 5000, 1000)
 	if f := l.Flow(); l.final < 58_000 || l.longest > testWindow*5/4 || f.Busy == 0 || f.Rate < 950 || f.Rate > 1050 {
 		t.Errorf("%d became final, after %s at most: %+v", l.final, l.longest, f)
@@ -102,9 +103,9 @@ func TestGateUnderOverload(t *testing.T) {
 	}
 }
 
-// The figures are one node's share in docs/benchmarks/networks.md: slots of 250 ms, which take six slots to
-// become final. A gate that went by the measured rate alone would need many seconds to find out what such a
-// network can do.
+// The figures are one node's share of the load in docs/benchmarks/networks.md, where slots last 250 ms and a
+// block takes six slots to become final. A gate that relied only on the measured rate would need many seconds
+// to discover the capacity of such a network.
 func TestGateLetsASlowlyFinalNetworkWorkAtOnce(t *testing.T) {
 	const lag, window, measured = 1500 * time.Millisecond, 4500 * time.Millisecond, 12 * time.Second
 
@@ -115,7 +116,7 @@ func TestGateLetsASlowlyFinalNetworkWorkAtOnce(t *testing.T) {
 		"batches after a light load":     {200, 20_000, 4800},
 		"batches that just fit":          {200, 4800, 4800},
 	} {
-		l := newLine()
+		l := newSimulatedNetwork()
 		l.slot, l.lag, l.obedient = 250*time.Millisecond, lag, true
 		l.Regulate(window, "")
 		l.run(10*time.Second, c.before, c.capacity)
@@ -130,9 +131,9 @@ func TestGateLetsASlowlyFinalNetworkWorkAtOnce(t *testing.T) {
 	}
 }
 
-// Blocks that take everything at once do not open the gate if they never become final.
+// Blocks that promptly take every batch must not keep the gate open if they never become final.
 func TestGateWhileBlocksAreNotFinal(t *testing.T) {
-	l := newLine()
+	l := newSimulatedNetwork()
 	l.lag = time.Hour
 	l.run(5*testWindow, 1000, 1000)
 	if f := l.Flow(); f.Waiting > uint64((testWindow+tick).Seconds()*1000) {
@@ -141,7 +142,7 @@ func TestGateWhileBlocksAreNotFinal(t *testing.T) {
 }
 
 func TestGateFollowsLoadThatIsCarried(t *testing.T) {
-	l := newLine()
+	l := newSimulatedNetwork()
 	l.run(3*time.Second, 2000, 5000)
 	before := l.Flow().Busy
 
@@ -152,13 +153,13 @@ func TestGateFollowsLoadThatIsCarried(t *testing.T) {
 }
 
 func TestGateWhileNothingBecomesFinal(t *testing.T) {
-	l := newLine()
+	l := newSimulatedNetwork()
 	l.run(20*time.Second, 200, 0)
 	if f := l.Flow(); f.Waiting > minWaiting+batchSize {
 		t.Errorf("%d have piled up", f.Waiting)
 	}
 
-	l = newLine()
+	l = newSimulatedNetwork()
 	l.Regulate(testWindow, "two are away")
 	if err := l.offer(1); RetryAfter(err) != haltRetryAfter || err.Error() != "the network is busy: two are away; try again in 2s" {
 		t.Errorf("halted: %v", err)
@@ -170,15 +171,16 @@ func TestGateWhileNothingBecomesFinal(t *testing.T) {
 	}
 }
 
-// A batch of any size enters, and one that no block ever takes does not keep others out for good.
+// An empty gate admits a batch of any size. A batch that no block ever takes must not shut out other batches
+// indefinitely.
 func TestGateBehindAStuckBatch(t *testing.T) {
-	l := newLine()
+	l := newSimulatedNetwork()
 	first := l.offer(100_000)
 	l.now = l.now.Add(testWindow)
 	second := l.offer(1)
 	l.now = l.now.Add(staleWindows * testWindow)
 	l.recordOpen("master", l.open, l.millis())
-	must.Do(t, l.admit(0, false)) // it takes no room, whether blocks keep up or not
+	must.Do(t, l.admit(0, false)) // a stale batch does not count, even if blocks lag
 	third := l.offer(1)
 
 	if first != nil || !errors.Is(second, ErrBusy) || third != nil || l.Flow().Waiting != 100_001 {
@@ -187,7 +189,7 @@ func TestGateBehindAStuckBatch(t *testing.T) {
 }
 
 func TestGateCountsOutcomes(t *testing.T) {
-	g := newLine()
+	g := newSimulatedNetwork()
 	block := object.Hash{1}
 	g.recordOutcomes([]inbox.Outcome{{Block: block}, {Block: block}, {Block: block, Runs: make([]object.Run, 1)}, {Refusal: "too old"}}, 4)
 

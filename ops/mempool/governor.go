@@ -8,13 +8,14 @@ import (
 	"aergo/repo/ref"
 )
 
-// findCharter returns the charter that guards the next block of the tip's branch. It returns nil unless that
-// is the default branch of a network in which a governor can have been proposed.
+// findCharter returns the governance rules against which the next block of the tip's branch is checked. It
+// returns nil unless that branch is the default branch of a network in which a governor may have been
+// proposed.
 func (t tip) findCharter(ctx context.Context, r *plumbing.Repository) (*governance.Charter, error) {
 	if !t.ledger.Directory.MayBeGoverned() {
 		return nil, nil
 	}
-	if r.Lower != nil { // the sandbox of a turn may have the branch of a caller checked out
+	if r.Lower != nil { // in a turn's sandbox a caller's branch may be checked out instead
 		r = r.Lower.Repository
 	}
 	checkedOut, err := r.Refs.Head(ctx)

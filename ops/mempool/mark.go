@@ -8,14 +8,16 @@ import (
 	"aergo/repo/ref"
 )
 
-// A block is final at one node of a network some milliseconds before it is at another, and a client may have
-// signed on it by then. So a node waits a little for a block that is not far above its head.
+// A block becomes final at one node of a network a few milliseconds before another, and by then a client may
+// have signed a batch that refers to it (see [object.Mark]). So a node that lacks the block waits for it up
+// to markWait, if the block is at most markBlocks above the node's head.
 const (
 	markWait   = time.Second
 	markBlocks = 64
 )
 
-// awaitMark reports whether a branch has reached the height of a mark, or does in time.
+// awaitMark waits briefly until a branch has reached the height of the block on which a batch was signed, and
+// reports whether it has.
 func (p *Pool) awaitMark(ctx context.Context, name ref.Name, mark object.Mark) bool {
 	ctx, cancel := context.WithTimeout(ctx, markWait)
 	defer cancel()

@@ -7,8 +7,9 @@ import (
 	"aergo/repo/object"
 )
 
-// OriginAt returns the origin of a batch that is submitted to a server of the Directory d. It is zero unless
-// a governor can be told of it. server may be nil.
+// OriginAt returns the key to record as the origin of a batch, that is, the key of the server that the batch
+// is submitted to. It is zero unless the network of the Directory d has a governor, and its edition has the
+// system calls that report origins to the governor. server may be nil.
 func OriginAt(d *directory.Directory, server *directory.Identity) directory.Key {
 	if n := d.Network(); server == nil || n == nil || n.Governor == "" || !editions.Of(d.Edition()).SystemCalls {
 		return directory.Key{}
@@ -21,7 +22,8 @@ func OwnOrigin(r *plumbing.Repository, d *directory.Directory) directory.Key {
 	return OriginAt(d, d.Identity(r.Config().Owner))
 }
 
-// AppendOrigin appends the extension that names the origin of a batch, if there is one.
+// AppendOrigin appends the batch extension that holds s.Origin, the key of the node that receives the batch.
+// It appends nothing if that key is zero.
 func (s BaseState) AppendOrigin(extensions []object.Extension) []object.Extension {
 	if s.Origin == (directory.Key{}) {
 		return extensions

@@ -12,9 +12,9 @@ import (
 	"aergo/repo/ref"
 )
 
-// RecordFinalOutcomes records the outcomes of the batches that were accepted here for branches whose final
-// heads have moved, if a final block has decided them, or no later block can hold them. It also drops
-// the relayed batches of those blocks.
+// RecordFinalOutcomes records the outcomes of locally accepted batches for the branches in moved, whose final
+// heads have advanced. A batch has an outcome once a final block has decided it, or no later block can
+// include it. RecordFinalOutcomes also drops the relayed batches that are in the new final blocks.
 func RecordFinalOutcomes(ctx context.Context, r *plumbing.Repository, moved []ref.Name) error {
 	for _, name := range moved {
 		if err := RelayedTo(r).forgetFinal(ctx, r, name); err != nil {
@@ -45,7 +45,7 @@ func RecordFinalOutcomes(ctx context.Context, r *plumbing.Repository, moved []re
 	return nil
 }
 
-// outcomesOn returns the final outcomes of batches on a branch. It leaves out those that may still enter a
+// outcomesOn returns the final outcomes of batches on a branch. It omits the batches that may still enter a
 // block.
 func outcomesOn(ctx context.Context, r *plumbing.Repository, name ref.Name, open []*branch.AcceptedBatch) ([]inbox.Outcome, error) {
 	l, err := r.Ledger(ctx)
@@ -102,7 +102,7 @@ var errBranchGone = hint.With(errors.New("its branch is gone"),
 type decisionSearch struct {
 	ledger    *branch.Ledger
 	head      branch.Block
-	maxBlocks int           // to read for one batch
+	maxBlocks int           // the most blocks to read for one batch
 	at        *branch.Block // the block read last; nil before the first
 	found     map[object.Hash]inbox.Outcome
 }

@@ -20,31 +20,31 @@ import (
 // ErrClosed says that a repository was used after Close.
 var ErrClosed = plumbing.ErrClosed
 
-// Pool holds the submissions that this repository has accepted. It has a lock of its own beside the
+// Pool holds the submissions that this repository has accepted. It has its own lock, separate from the
 // repository's, so that authors wait neither for a long import nor for a block. Code that needs both locks
-// takes the repository's first. Other processes accept and seal, too, so whatever the pool has in memory is
-// checked against its files under the lock.
+// takes the repository's first. Other processes accept and seal batches, too, so the pool checks its
+// in-memory state against its files under the lock.
 type Pool struct {
 	lock     lock.Lock
-	home     *plumbing.Repository // signs receipts: the callers who submit may lack its key
-	maxGroup int                  // submissions that share one write
+	home     *plumbing.Repository // signs the receipts, since the submitting callers may lack its key
+	maxGroup int                  // the most submissions that share one write
 	gate     Gate
 	tree     atomic.Pointer[directorytree.Tree] // see SetTree
 	solvent  solventAuthors
 
 	mu          sync.Mutex
 	queues      map[ref.Name]*queue
-	settled     chan struct{}          // closed, and replaced, when the outcome of a submission is known
+	settled     chan struct{}          // closed and replaced whenever the outcome of a submission is known
 	accepted    chan struct{}          // holds a token when a batch was accepted
-	unsealed    int                    // batches accepted since a sealing loop has last sealed all
+	unsealed    int                    // batches accepted since the sealing loop's last pass
 	unrelayed   []Submission           // batches that AwaitSubmissions has not returned yet
-	withdrawn   map[object.Hash]uint64 // see reviewUnpaid: by batch, since when; replaced as a whole
+	withdrawn   map[object.Hash]uint64 // when each batch was withdrawn (see reviewUnpaid); replaced, never modified
 	relaying    bool                   // AwaitSubmissions was called
-	nextRelay   time.Time              // earliest time of its next answer
-	wanting     int                    // callers who wait for the lock
-	holding     *queue                 // holds the lock while it waits for a group; nil if none does
+	nextRelay   time.Time              // earliest time at which AwaitSubmissions returns again
+	lockWaiters int                    // number of callers waiting for the lock
+	holding     *queue                 // the queue that holds the lock while waiting for a group, or nil
 	unrelayedIn chan struct{}          // holds a token when unrelayed has grown
-	relayNow    chan struct{}          // holds a token when unrelayed is not to wait for nextRelay
+	relayNow    chan struct{}          // holds a token when unrelayed should be sent before nextRelay
 	sealers     int                    // number of loops, here or in the network, that seal accepted batches
 	closed      bool
 	working     sync.WaitGroup
@@ -61,48 +61,48 @@ func newPool(home *plumbing.Repository) *Pool {
 	}
 }
 
-// Gate returns what counts the pool's submissions, and holds back those that a network has no time for.
+// Gate returns the pool's gate, which counts submissions and rejects them when the network is overloaded.
 func (p *Pool) Gate() *Gate { return &p.gate }
 
 // queue holds the submissions to one branch.
 type queue struct {
 	name ref.Name
 
-	// The pool's mu protects these.
-	waiting []*request
-	busy    bool          // a goroutine accepts the waiting requests
-	group   int           // number of requests at the same time lately
-	full    chan struct{} // closed when a whole group waits; nil unless takeGroup waits for that
+	// These fields are guarded by Pool.mu, the in-process mutex.
+	waiting   []*request
+	busy      bool          // a goroutine is accepting the waiting requests
+	groupSize int           // recent number of concurrent requests
+	full      chan struct{} // closed when a full group is waiting; nil unless takeGroup is waiting
 
-	// The pool's lock protects these.
-	at        branchStatus // of the last group
+	// These fields are guarded by the pool's lock, which also excludes other processes.
+	status    branchStatus // the status used for the last group
 	inbox     *inbox.Inbox
 	contents  *inbox.Contents      // nil if not loaded
-	rehearsal *branch.Rehearsal    // execution of the open batches; nil if it has to begin anew
-	ledger    *branch.Ledger       // of the rehearsal
+	rehearsal *branch.Rehearsal    // execution of the open batches; nil if it must be restarted
+	ledger    *branch.Ledger       // the rehearsal's ledger
 	rehearsed uint64               // number of batches in the rehearsal
 	last      object.Hash          // receipt of the last batch in the rehearsal
 	sealed    object.Hash          // newest block that was made for the branch, which may be its head by now
 	inSealed  map[object.Hash]bool // batches in that block
 
-	shown atomic.Pointer[publishedBase] // what the next operations are written on; nil if that has to be looked up
+	published atomic.Pointer[publishedBase] // base state for the next operations; nil if it must be recomputed
 }
 
 // request is a submission that waits for its answer.
 type request struct {
 	*branch.AcceptedBatch
-	by       *plumbing.Repository
-	out      SubmitResult
-	err      error
-	panicked any // value of a panic, which goes on in the caller's goroutine
-	done     chan struct{}
+	submitter *plumbing.Repository
+	out       SubmitResult
+	err       error
+	panicked  any // value of a panic, which is rethrown in the caller's goroutine
+	done      chan struct{}
 }
 
-// submit queues a batch and waits for the answer. If ctx ends before, the batch may still be accepted.
+// submit queues a batch and waits for the result. If ctx ends first, the batch may still be accepted.
 func (p *Pool) submit(ctx context.Context, by *plumbing.Repository, name ref.Name, a *branch.AcceptedBatch) (SubmitResult, error) {
 	defer pipeline.Of(p.home).Begin(pipeline.Intake)()
 
-	req := &request{AcceptedBatch: a, by: by, done: make(chan struct{})}
+	req := &request{AcceptedBatch: a, submitter: by, done: make(chan struct{})}
 	p.mu.Lock()
 	if p.closed {
 		p.mu.Unlock()
@@ -129,12 +129,12 @@ func (p *Pool) submit(ctx context.Context, by *plumbing.Repository, name ref.Nam
 // add appends a request. The caller holds the pool's mu.
 func (q *queue) add(req *request) {
 	q.waiting = append(q.waiting, req)
-	if len(q.waiting) >= q.group {
+	if len(q.waiting) >= q.groupSize {
 		q.endWait()
 	}
 }
 
-// endWait lets takeGroup go on, if it waits. The caller holds the pool's mu.
+// endWait wakes takeGroup if it is waiting. The caller holds the pool's mu.
 func (q *queue) endWait() {
 	if q.full != nil {
 		close(q.full)
@@ -159,24 +159,24 @@ func (p *Pool) lookupQueue(name ref.Name) *queue {
 	return p.queue(name)
 }
 
-// groupWait is the longest time that the first requests of a group wait for the others. It is less than they
-// gain by sharing a write.
+// groupWait is the longest time that the first requests of a group wait for the others. It is less than the
+// time that they save by sharing a write.
 const groupWait = 4 * time.Millisecond
 
-// In a network a group waits for memberWait for each request that it expects, up to maxGroupWait. Callers
-// need longer to come again there, a small group costs all nodes a message, and a block takes longer anyway.
+// In a network a group waits memberWait for each request that it expects, up to maxGroupWait. Callers take
+// longer to submit again there, each group costs a message to every node, and a block takes longer anyway.
 const (
 	memberWait   = 3 * time.Millisecond
 	maxGroupWait = 20 * time.Millisecond
 )
 
-// patience returns the longest time that the next group waits. The caller holds the pool's mu, and is the
-// goroutine that accepts.
-func (q *queue) patience() time.Duration {
-	if !q.at.from.network {
+// groupTimeout returns how long takeGroup may wait for the next group. The caller holds the pool's mu, and is
+// the accepting goroutine.
+func (q *queue) groupTimeout() time.Duration {
+	if !q.status.inputs.network {
 		return groupWait
 	}
-	return min(max(groupWait, time.Duration(q.group-1)*memberWait), maxGroupWait)
+	return min(max(groupWait, time.Duration(q.groupSize-1)*memberWait), maxGroupWait)
 }
 
 // acceptLoop accepts requests in groups until none is waiting.
@@ -187,19 +187,21 @@ func (p *Pool) acceptLoop(ctx context.Context, name ref.Name, q *queue) {
 	}
 }
 
-// takeGroup removes and returns the waiting requests. If several callers submit at the same time, again and
-// again, it waits a little until all of them are there, as databases delay a commit among others
-// (commit_delay in PostgreSQL). A caller who submits alone never waits. again says that a group was just
-// answered, whose callers may come again. The lock is held then, so the wait ends when somebody wants it.
-func (p *Pool) takeGroup(q *queue, again bool) []*request {
+// takeGroup removes and returns the waiting requests. If several callers keep submitting concurrently, it
+// waits briefly for all of them, like a database's group commit (commit_delay in PostgreSQL). A caller who
+// submits alone never waits.
+//
+// isLocked is true if the pool's lock is still held from the previous group, whose callers may submit again.
+// The wait then ends as soon as another caller wants the lock.
+func (p *Pool) takeGroup(q *queue, isLocked bool) []*request {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	n := len(q.waiting)
-	expectsMore := (n > 0 || again && q.group > 1) && n < min(q.group, p.maxGroup)
-	if expectsMore && (!again || p.wanting == 0) {
-		full, timeout := make(chan struct{}), time.After(q.patience())
+	expectsMore := (n > 0 || isLocked && q.groupSize > 1) && n < min(q.groupSize, p.maxGroup)
+	if expectsMore && (!isLocked || p.lockWaiters == 0) {
+		full, timeout := make(chan struct{}), time.After(q.groupTimeout())
 		q.full = full
-		if again {
+		if isLocked {
 			p.holding = q
 		}
 
@@ -211,7 +213,7 @@ func (p *Pool) takeGroup(q *queue, again bool) []*request {
 		p.mu.Lock()
 
 		q.full = nil
-		if again {
+		if isLocked {
 			p.holding = nil
 		}
 	}
@@ -221,11 +223,11 @@ func (p *Pool) takeGroup(q *queue, again bool) []*request {
 	return group
 }
 
-// lockedFor is how long groups that follow each other share the lock, unless somebody else wants it before.
-const lockedFor = 200 * time.Millisecond
+// maxLockTime is how long consecutive groups keep the lock, unless another caller wants it earlier.
+const maxLockTime = 200 * time.Millisecond
 
-// accept accepts the batches of a group, and of those that wait then, and answers their requests. It says
-// whether others may be waiting.
+// accept accepts the batches of a group, and of the groups that arrive meanwhile, and answers their requests.
+// It reports whether more requests may be waiting.
 func (p *Pool) accept(ctx context.Context, name ref.Name, q *queue, group []*request) (more bool) {
 	var err error
 	defer func() {
@@ -236,21 +238,21 @@ func (p *Pool) accept(ctx context.Context, name ref.Name, q *queue, group []*req
 	err = p.withQueue(ctx, q, func() error {
 		defer func() {
 			if panicked := recover(); panicked != nil {
-				q.contents = nil // they may differ from the files
+				q.contents = nil // the contents may differ from the files
 				panic(panicked)
 			}
 		}()
-		at := q.at
-		if !at.from.network {
+		at := q.status
+		if !at.inputs.network {
 			at = branchStatus{}
 		}
 		for began := time.Now(); len(group) > 0; group = p.takeGroup(q, true) {
 			if at, err = p.loadStatus(ctx, name, at, group); err != nil {
 				return err
 			}
-			q.at = at
+			q.status = at
 			err = acceptGroup(ctx, p.home, at, q, p.filterAdmitted(ctx, at.tip, q, group))
-			if err != nil || !at.lasts || p.hasLockWaiters() || time.Since(began) > lockedFor {
+			if err != nil || !at.isReusable || p.hasLockWaiters() || time.Since(began) > maxLockTime {
 				return err
 			}
 			p.answer(q, group, nil, nil)
@@ -261,13 +263,13 @@ func (p *Pool) accept(ctx context.Context, name ref.Name, q *queue, group []*req
 }
 
 // filterAdmitted returns the requests of a group that pass the gate, and sets the error of the others. It
-// comes before all that takes time, so that a node under overload works for those it accepts. A batch that
-// has a receipt always gets it again.
+// runs before any expensive work, so that an overloaded node spends its time on the batches that it accepts.
+// A batch that already has a receipt always passes.
 func (p *Pool) filterAdmitted(ctx context.Context, at tip, q *queue, group []*request) []*request {
 	p.updateGate(q)
 	keepsUp := p.gate.keepsUp(q.contents.Open, p.home.Now(), func(a *branch.AcceptedBatch) bool {
 		undecided, err := at.ledger.Undecided(ctx, at.head, a.Batch)
-		return err == nil && len(undecided) == 0 // the rehearsal reports an error
+		return err == nil && len(undecided) == 0 // the rehearsal will report any error
 	})
 
 	passed, ahead := make([]*request, 0, len(group)), uint64(0)
@@ -286,7 +288,7 @@ func (p *Pool) filterAdmitted(ctx context.Context, at tip, q *queue, group []*re
 // answer answers the requests of a group, each with its own error if it has one.
 func (p *Pool) answer(q *queue, group []*request, err error, panicked any) {
 	p.mu.Lock()
-	q.group = len(group) + len(q.waiting) // before any of them comes again
+	q.groupSize = len(group) + len(q.waiting) // counted before the answered callers submit again
 	p.mu.Unlock()
 	for _, req := range group {
 		if req.panicked = panicked; req.err == nil {
@@ -296,24 +298,25 @@ func (p *Pool) answer(q *queue, group []*request, err error, panicked any) {
 	}
 }
 
-// hasLockWaiters reports whether somebody waits for the lock.
+// hasLockWaiters reports whether any caller is waiting for the pool's lock.
 func (p *Pool) hasLockWaiters() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.wanting > 0
+	return p.lockWaiters > 0
 }
 
-// addLockWaiters counts those who wait for the lock.
+// addLockWaiters adds change to the number of callers waiting for the pool's lock. A new waiter wakes the
+// queue that holds the lock while waiting for a group.
 func (p *Pool) addLockWaiters(change int) {
 	p.mu.Lock()
-	p.wanting += change
+	p.lockWaiters += change
 	if change > 0 && p.holding != nil {
 		p.holding.endWait()
 	}
 	p.mu.Unlock()
 }
 
-// withQueue calls fn under the lock, with the contents of a queue as they are in its files.
+// withQueue calls fn under the pool's lock, after reloading the queue's contents if its files have changed.
 func (p *Pool) withQueue(ctx context.Context, q *queue, fn func() error) error {
 	p.addLockWaiters(1)
 	unlock, err := p.lock.Acquire(ctx, nil)

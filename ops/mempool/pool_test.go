@@ -8,13 +8,13 @@ import (
 	"aergo/ops/plumbing"
 )
 
-// Callers who submit at the same time again and again are accepted together, at most five here, and none
-// waits long for a caller who does not come. A caller who submits alone does not wait.
+// Callers that repeatedly submit concurrently are accepted as a group, here of at most five. The wait for an
+// expected caller that does not arrive is short, and a caller that submits alone does not wait at all.
 func TestGroupsAreTakenTogether(t *testing.T) {
 	for name, c := range map[string]struct {
-		crowd, first int             // of the last time, and of those who are there at once
-		later        []time.Duration // when others come
-		again        bool            // they were just answered
+		crowd, first int             // size of the previous group; requests already queued
+		later        []time.Duration // when further requests arrive
+		again        bool            // the previous group has just been answered
 		network      bool
 		taken        int
 		after        time.Duration
@@ -37,8 +37,8 @@ func TestGroupsAreTakenTogether(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				p, q, began := newPool(&plumbing.Repository{Opts: plumbing.Options{Limits: plumbing.Limits{Together: 5}}}),
-					&queue{group: c.crowd, busy: true}, time.Now()
-				q.at.from.network = c.network
+					&queue{groupSize: c.crowd, busy: true}, time.Now()
+				q.status.inputs.network = c.network
 				for range c.first {
 					q.add(&request{})
 				}
@@ -60,19 +60,19 @@ func TestGroupsAreTakenTogether(t *testing.T) {
 	}
 }
 
-// A group that is waited for under the lock does not keep a block from taking it.
+// Waiting for a group while holding the lock must end as soon as a block needs that lock.
 func TestWaitingEndsWhenTheLockIsWanted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPool(&plumbing.Repository{Opts: plumbing.Options{Limits: plumbing.Limits{Together: 5}}})
 		began := time.Now()
 		time.AfterFunc(time.Microsecond, func() { p.addLockWaiters(1) })
 
-		p.takeGroup(&queue{group: 3, busy: true}, true)
+		p.takeGroup(&queue{groupSize: 3, busy: true}, true)
 		if after := time.Since(began); after != time.Microsecond {
 			t.Errorf("it has waited for %s", after)
 		}
 
-		p.takeGroup(&queue{group: 3, busy: true}, true)
+		p.takeGroup(&queue{groupSize: 3, busy: true}, true)
 		if after := time.Since(began); after != time.Microsecond {
 			t.Errorf("it has waited until %s, though the lock was wanted before", after)
 		}

@@ -19,8 +19,8 @@ import (
 )
 
 // RelayedBatches holds, in memory only, the batches that nodes of the network have accepted and that may need
-// a block. Every delegate takes them into its blocks, so that a batch need not wait for the turn of the node
-// that has accepted it. And nodes that hold a batch need not fetch it with the block.
+// a block. Every delegate includes them in its blocks, so that a batch need not wait for the turn of the node
+// that accepted it. Nodes that hold a batch also need not fetch it with the block.
 type RelayedBatches struct {
 	maxBytes int
 
@@ -36,7 +36,7 @@ type relayedBatch struct {
 	branch.Batch
 	seal     key.Signature
 	verified bool
-	own      bool // it was accepted here
+	own      bool // this node accepted the batch
 	dropped  bool
 
 	hasChunks bool // the submission's chunks are the ones that the batch names
@@ -49,9 +49,9 @@ func RelayedTo(r *plumbing.Repository) *RelayedBatches {
 	})
 }
 
-// Add adds batches that another node has sent, and keeps their bytes. Malformed ones are ignored; signatures
-// are verified later, many at once. If there are too many batches the oldest are dropped. So is a batch that
-// comes again without a seal, which withdraws it.
+// Add adds batches that another node has sent, and retains their bytes. Malformed batches are ignored;
+// signatures are verified later, in bulk. If the size limit is exceeded, the oldest batches are dropped. A
+// batch that is sent again without a seal is withdrawn, and is dropped too.
 func (m *RelayedBatches) Add(all []Submission) { m.add(all, false) }
 
 func (m *RelayedBatches) add(all []Submission, own bool) {
@@ -84,7 +84,7 @@ func (m *RelayedBatches) add(all []Submission, own bool) {
 		m.batches[id], m.order, m.bytes = b, append(m.order, b), m.bytes+b.SizeBytes()
 		b.hasChunks = true
 		for i, data := range s.Chunks {
-			kind, _ := object.KindOf(data) // none if it is malformed
+			kind, _ := object.KindOf(data) // no kind if the data is malformed
 			if kind != object.KindChunk || object.Sum(data) != record.Chunks[i].Hash {
 				b.hasChunks = false
 				continue
@@ -132,7 +132,8 @@ func (m *RelayedBatches) IsNewestOpen(ctx context.Context, r *plumbing.Repositor
 	return err == nil && len(undecided) > 0
 }
 
-// FromOthers returns the number of transactions in the batches that other nodes have accepted. See IsEmpty.
+// FromOthers returns the number of transactions in the batches that other nodes have accepted. As with
+// IsEmpty, a batch that was relayed after its block became final counts until Forget is called.
 func (m *RelayedBatches) FromOthers() (transactions uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -145,7 +146,8 @@ func (m *RelayedBatches) FromOthers() (transactions uint64) {
 	return transactions
 }
 
-// drop removes a batch from all but order. The caller holds mu.
+// drop removes a batch from the maps and marks it as dropped. The caller holds mu, and removes the batch from
+// order.
 func (m *RelayedBatches) drop(b *relayedBatch) {
 	b.dropped = true
 	delete(m.batches, b.ID)
@@ -155,8 +157,8 @@ func (m *RelayedBatches) drop(b *relayedBatch) {
 	m.bytes -= b.SizeBytes()
 }
 
-// Verify verifies the signatures of new batches, all at once, and drops the batches with a bad signature or
-// of another repository.
+// Verify verifies the signatures of new batches in bulk, and drops the batches that have a bad signature or
+// belong to another repository.
 func (m *RelayedBatches) Verify(ctx context.Context, l *branch.Ledger) error {
 	m.mu.Lock()
 	var fresh []*relayedBatch
@@ -208,7 +210,7 @@ func (m *RelayedBatches) Open(ctx context.Context, l *branch.Ledger) (map[ref.Na
 	defer m.mu.Unlock()
 	out := map[ref.Name][]*branch.AcceptedBatch{}
 	for _, b := range m.order {
-		if b.verified { // otherwise it was added since Verify
+		if b.verified { // an unverified batch was added after Verify
 			out[b.Submission.Branch] = append(out[b.Submission.Branch],
 				&branch.AcceptedBatch{Batch: b.Batch, Record: b.Submission.Batch, Seal: b.seal, Data: b.Submission.Chunks})
 		}
@@ -216,7 +218,7 @@ func (m *RelayedBatches) Open(ctx context.Context, l *branch.Ledger) (map[ref.Na
 	return out, nil
 }
 
-// Forget drops batches, except for those that are postponed to a later block.
+// Forget drops the given batches, except for the batches in postponed.
 func (m *RelayedBatches) Forget(batches, postponed []*branch.AcceptedBatch) {
 	gone := make(map[object.Hash]bool, len(batches))
 	for _, a := range batches {
@@ -228,7 +230,7 @@ func (m *RelayedBatches) Forget(batches, postponed []*branch.AcceptedBatch) {
 	m.forget(slices.Collect(maps.Keys(gone)))
 }
 
-// forget drops batches by their IDs, and reports whether it has held any of them.
+// forget drops batches by their IDs, and reports whether any of them was present.
 func (m *RelayedBatches) forget(ids []object.Hash) (found bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -243,8 +245,8 @@ func (m *RelayedBatches) forget(ids []object.Hash) (found bool) {
 	return found
 }
 
-// forgetFinal drops the batches that the newest final blocks of a branch hold. It reads blocks from the head
-// back, up to the first that has none of the batches here.
+// forgetFinal drops the batches that are in the newest final blocks of a branch. It reads blocks backwards
+// from the head, and stops at the first block without a relayed batch.
 func (m *RelayedBatches) forgetFinal(ctx context.Context, r *plumbing.Repository, name ref.Name) error {
 	if m.IsEmpty() {
 		return nil
@@ -270,8 +272,8 @@ func (m *RelayedBatches) forgetFinal(ctx context.Context, r *plumbing.Repository
 	return plumbing.Ignore(err, store.ErrNotFound) // a node that has joined from a snapshot lacks older blocks
 }
 
-// submittedTo returns the batches of a block's entries that were submitted to a branch. A block may also hold
-// a batch that still waits for another branch.
+// submittedTo returns the IDs of the relayed batches that are among a block's entries and were submitted to
+// the branch name. It omits batches submitted to other branches, since they still wait for a block there.
 func (m *RelayedBatches) submittedTo(name ref.Name, entries []object.Entry) []object.Hash {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -295,7 +297,8 @@ func (m *RelayedBatches) object(id object.Hash) (data, seal []byte) {
 	return m.chunks[id], nil
 }
 
-// ReadBatch is Chain.Batch for a batch that is stored. It does not read and decode a batch that is held.
+// ReadBatch is like Chain.Batch for a stored batch. If the batch is among the relayed batches, it is returned
+// without being read and decoded.
 func (m *RelayedBatches) ReadBatch(ctx context.Context, from branch.Chain, id object.Hash) (branch.Batch, error) {
 	m.mu.Lock()
 	held := m.batches[id]
@@ -306,8 +309,8 @@ func (m *RelayedBatches) ReadBatch(ctx context.Context, from branch.Chain, id ob
 	return from.Batch(ctx, id)
 }
 
-// ChunksOver returns a getter of stored chunks that saves reading and hashing the relayed chunks. It gives
-// the same bytes as stored, so a chunk that an erasure has replaced comes from there.
+// ChunksOver returns a getter that serves relayed chunks from memory, and all other chunks from stored. It
+// returns the same bytes as stored would, so a chunk that an erasure has replaced is read from stored.
 func ChunksOver(r *plumbing.Repository, stored object.Getter) object.Getter {
 	return relayedChunks{RelayedTo(r), r.Erasures(), stored}
 }
@@ -326,9 +329,10 @@ func (c relayedChunks) Get(ctx context.Context, id object.Hash) ([]byte, error) 
 	return c.stored.Get(ctx, id)
 }
 
-// Put writes those batches of a block's entries that are held and verified, with their chunks, and so saves
-// receiving them one by one. Whoever finds an object in a store relies on all that it refers to being there.
-// So Put leaves out batches that name long values, whose mark is missing, or of which erased reports a chunk.
+// Put writes the verified relayed batches that a block's entries name, with their chunks, so that they need
+// not be fetched one by one. An object may be stored only if all objects that it refers to are stored. So Put
+// skips a batch if it refers to long values, if the block on which it was signed is missing, or if the
+// function erased returns true for one of its chunks.
 func (m *RelayedBatches) Put(ctx context.Context, w store.Writer, entries []object.Entry, erased func(object.Hash) bool) error {
 	m.mu.Lock()
 	held := make([]*relayedBatch, 0, len(entries))
@@ -401,8 +405,8 @@ func (s relayedSource) Stored(ctx context.Context, id object.Hash) (packed []byt
 	return nil, 0
 }
 
-// Gather implements exchange.Gatherer: relayed batches are not fetched. Neither are the blocks that they
-// refer to, which as a rule are here; the repository asks for the others when it needs them.
+// Gather implements exchange.Gatherer. It does not prefetch relayed batches or the blocks that they refer to.
+// These blocks are usually stored already, and the repository fetches any others on demand.
 func (s relayedSource) Gather(ctx context.Context, w exchange.Walk) error {
 	known := w.Known
 	w.Known = func(ctx context.Context, id object.Hash) (bool, error) {
@@ -414,16 +418,16 @@ func (s relayedSource) Gather(ctx context.Context, w exchange.Walk) error {
 	return exchange.Gather(ctx, s.from, w)
 }
 
-// AwaitSubmissions pauses after an answer, so that many batches are sent in one message: relayPause for each
-// batch of that answer, up to maxRelayPause. A batch that comes alone does not wait.
+// AwaitSubmissions pauses between results, so that many batches are sent in one message: relayPause for each
+// batch of the previous result, up to maxRelayPause. An isolated batch does not wait.
 const (
 	relayPause    = 4 * time.Millisecond
 	maxRelayPause = 80 * time.Millisecond
 )
 
-// AwaitSubmissions waits until batches are accepted here, and returns those since the last call. It is for
-// one caller, who sends them to the other nodes. It also adds them to the relayed batches, since another
-// delegate may make a block of them first. The error is that of ctx.
+// AwaitSubmissions waits until this node accepts batches, and returns all that it has accepted since the last
+// call. It must have a single caller, which sends them to the other nodes. It also adds them to the relayed
+// batches, since another delegate may include them in a block first. It fails only if ctx ends.
 func AwaitSubmissions(ctx context.Context, r *plumbing.Repository) ([]Submission, error) {
 	p := Of(r)
 	p.mu.Lock()
@@ -451,8 +455,8 @@ func AwaitSubmissions(ctx context.Context, r *plumbing.Repository) ([]Submission
 	return fresh, nil
 }
 
-// RelayNow ends the pause of AwaitSubmissions, if batches wait for it. A delegate calls it before it makes a
-// block of them: other nodes would have to fetch them, and check their signatures one by one.
+// RelayNow ends the pause of AwaitSubmissions if batches are waiting. A delegate calls it before making a
+// block of them. Otherwise the other nodes would have to fetch them, and check their signatures one by one.
 func (p *Pool) RelayNow() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -462,8 +466,8 @@ func (p *Pool) RelayNow() {
 	}
 }
 
-// OpenSubmissions returns the batches that were accepted here and are in no final block. A batch that cannot
-// be paid for any more comes as its withdrawal, until it is refused.
+// OpenSubmissions returns the batches that this node has accepted and that are in no final block. A batch
+// whose author can no longer pay is returned as a withdrawal, until it is refused.
 func OpenSubmissions(ctx context.Context, r *plumbing.Repository) ([]Submission, error) {
 	open, err := Of(r).Open(ctx)
 	if err != nil {

@@ -76,7 +76,8 @@ func TestPutRelayed(t *testing.T) {
 	}
 }
 
-// A block that holds a batch does not end its wait for another branch.
+// A relayed batch stops waiting only when a block of the branch that it was submitted to includes it. A block
+// of another branch does not count.
 func TestRelayedBatchesWaitForTheirBranch(t *testing.T) {
 	b := &relayedBatch{Submission: Submission{Branch: "master"}, Batch: branch.Batch{ID: object.Hash{1}}}
 	m := &RelayedBatches{batches: map[object.Hash]*relayedBatch{b.ID: b}}
@@ -87,7 +88,7 @@ func TestRelayedBatchesWaitForTheirBranch(t *testing.T) {
 	}
 }
 
-// RelayNow never blocks, and ends a pause only if batches wait for it.
+// RelayNow never blocks. It cuts the pause between relays short only if batches are waiting to be relayed.
 func TestRelayNow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPool(&plumbing.Repository{})

@@ -42,7 +42,7 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 	q := p.lookupQueue(name)
 	var settled []inbox.Outcome
 	err := r.Update(ctx, "seal", func(c *plumbing.Change) error {
-		open, err := p.OpenOn(ctx, name) // again, now that the repository is locked
+		open, err := p.OpenOn(ctx, name) // reload, now that the repository is locked
 		if err != nil || len(open) == 0 {
 			return err
 		}
@@ -70,9 +70,10 @@ func SealSubmissions(ctx context.Context, r *plumbing.Repository, name ref.Name)
 // Frame adds a network's own batches to a block of submissions. Seal may run a block several times, and calls
 // both methods for each attempt.
 type Frame interface {
-	// Open returns the spans that run before the submissions.
+	// Open returns the ranges of transactions to execute before the submissions.
 	Open(ctx context.Context, b *Draft) ([]branch.Span, error)
-	// Close follows when x has run the submissions, and may run more. It can return a *RetryError.
+	// Close is called after x has executed the submissions, and may execute more transactions with x. It can
+	// return a *RetryError.
 	Close(ctx context.Context, b *Draft, x *branch.Executor) error
 }
 
@@ -84,11 +85,11 @@ type Draft struct {
 	Sealer  branch.Signer
 	Branch  object.Hash
 	Orders  []object.Hash
-	Opening []branch.Span // from Frame.Open
-	Spans   []branch.Span // of the submissions
+	Opening []branch.Span // the spans returned by Frame.Open
+	Spans   []branch.Span // the spans of the submissions
 }
 
-// RetryError makes Seal run a block again, without the batches that it refuses.
+// RetryError makes Seal run a block again, without the batches in Refusals.
 type RetryError struct {
 	Refusals map[object.Hash]error // by batch
 }
@@ -98,16 +99,16 @@ func (e *RetryError) Error() string {
 }
 
 // Seal adds a block of accepted batches to a change of the repository. It returns the outcome of each batch,
-// which holds once the change is made. The block ends before the batch with which calls would take too many
-// steps; one that takes too many by itself is refused. So is a writer's batch that changes the governor.
-// frame may be nil.
+// which is valid once the change is committed. The block ends before the batch that would exceed the block's
+// step limit. A batch that exceeds the limit by itself is refused, as is a writer's batch that changes the
+// governor. frame may be nil.
 func Seal(
 	ctx context.Context, c *plumbing.Change, name ref.Name, open []*branch.AcceptedBatch, frame Frame,
 ) (SealedSubmissions, []inbox.Outcome, error) {
 	var refused []inbox.Outcome
 	for count := len(open); ; { // the block takes open[:count]
 		out, settled, err := sealAllOf(ctx, c, name, open[:count], frame)
-		var many *branch.StepsError
+		var tooManySteps *branch.StepsError
 		var retry *RetryError
 		switch {
 		case errors.As(err, &retry):
@@ -120,14 +121,14 @@ func Seal(
 			})
 			count -= len(retry.Refusals)
 		case errors.Is(err, governance.ErrGovernorInput) && count > 1:
-			count /= 2 // until the batch that changes the governor is alone, or waits for a later block
+			count /= 2 // bisect until the offending batch is alone or postponed
 		case errors.Is(err, governance.ErrGovernorInput):
 			refused = append(refused, inbox.Outcome{Receipt: open[0].Receipt, Refusal: err.Error()})
 			open = open[1:]
 			count = len(open)
-		case errors.As(err, &many):
-			at := slices.IndexFunc(open, func(a *branch.AcceptedBatch) bool { return a.Batch.ID == many.Batch })
-			if many.Before > 0 && at > 0 {
+		case errors.As(err, &tooManySteps):
+			at := slices.IndexFunc(open, func(a *branch.AcceptedBatch) bool { return a.Batch.ID == tooManySteps.Batch })
+			if tooManySteps.Before > 0 && at > 0 {
 				count = at
 				continue
 			}
@@ -142,8 +143,8 @@ func Seal(
 	}
 }
 
-// sealAllOf is Seal that fails with a *RetryError, a *branch.StepsError or governance.ErrGovernorInput if one
-// block cannot hold all the batches.
+// sealAllOf is like Seal, but fails with a *RetryError, a *branch.StepsError or governance.ErrGovernorInput
+// if one block cannot hold all the batches.
 func sealAllOf(
 	ctx context.Context, c *plumbing.Change, name ref.Name, open []*branch.AcceptedBatch, frame Frame,
 ) (SealedSubmissions, []inbox.Outcome, error) {
@@ -185,9 +186,9 @@ func sealAllOf(
 	if err != nil {
 		return out, nil, err
 	}
-	guard, err := at.findCharter(ctx, r)
-	if err == nil && guard != nil {
-		err = guard.CheckBlocks(ctx, edit.WithWriter(l, w), head, block, now)
+	charter, err := at.findCharter(ctx, r)
+	if err == nil && charter != nil {
+		err = charter.CheckBlocks(ctx, edit.WithWriter(l, w), head, block, now)
 	}
 	if err != nil {
 		return out, nil, err
@@ -225,8 +226,8 @@ func SealingHead(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 	return b, head, err
 }
 
-// outcomesIn returns the outcomes of the batches in a new block, with those verdicts that differ from the
-// receipts.
+// outcomesIn returns the outcomes of the batches in a new block. An outcome has verdicts only if they differ
+// from the receipt.
 func outcomesIn(block branch.Block, x *branch.Executor, open []*branch.AcceptedBatch) []inbox.Outcome {
 	receipts := make(map[object.Hash]branch.PoolReceipt, len(open))
 	for _, a := range open {
@@ -247,7 +248,8 @@ func outcomesIn(block branch.Block, x *branch.Executor, open []*branch.AcceptedB
 	return out
 }
 
-// execute executes the transactions of a new block, within its frame if it has one.
+// execute executes the transactions of a new block. If frame is not nil, it adds transactions before and
+// after the submissions.
 func (b *Draft) execute(ctx context.Context, now uint64, frame Frame) (*branch.Executor, error) {
 	x := b.Ledger.NewExecutor(b.Writer, branch.After(b.Parent, now))
 	if frame == nil {
@@ -295,8 +297,8 @@ func findUndeclared(ctx context.Context, l *branch.Ledger, next branch.NextBlock
 	return &RetryError{refusals}
 }
 
-// joinEntries joins the entries of each batch into one. A batch has several if parts of it came by different
-// orders.
+// joinEntries joins the entries of each batch into one. A batch has several entries in a block if different
+// [object.Order] records authorized parts of it.
 func joinEntries(entries []object.Entry) []object.Entry {
 	var out []object.Entry
 	for _, e := range entries {
@@ -310,10 +312,11 @@ func joinEntries(entries []object.Entry) []object.Entry {
 	return out
 }
 
-// needsOrder is the Order of a span that needs one, until orderSpans sets the order's number.
+// needsOrder is a placeholder for Span.Order, until orderSpans sets the order's number.
 const needsOrder = 1
 
-// orderSpans signs as many orders as it takes for the spans that need one, and returns the ids of the orders.
+// orderSpans signs the [object.Order] records that authorize the spans marked with needsOrder, using as many
+// records as these spans require. It returns the IDs of the records.
 func (t tip) orderSpans(w store.Writer, signer branch.Signer, spans []branch.Span, now uint64) ([]object.Hash, error) {
 	var items []object.Selection
 	for i := range spans {
@@ -336,8 +339,8 @@ func (t tip) orderSpans(w store.Writer, signer branch.Signer, spans []branch.Spa
 	return orders, nil
 }
 
-// admit stores the accepted batches that may enter the next block, and returns the spans of their undecided
-// transactions. It returns the outcomes of the other batches.
+// admit stores the accepted batches that may enter the next block, and returns the ranges of their
+// transactions that have no verdict yet. It returns the outcomes of the other batches.
 func (t tip) admit(
 	ctx context.Context, w store.Writer, open []*branch.AcceptedBatch, now uint64,
 ) (spans []branch.Span, settled []inbox.Outcome, err error) {
@@ -369,7 +372,7 @@ func (t tip) admit(
 		if err != nil {
 			return nil, nil, err
 		}
-		if len(runs) == 0 { // another block has decided it
+		if len(runs) == 0 { // another block has already decided the batch
 			s, err := FindDecision(ctx, l, head, a.Batch, &a.Receipt)
 			if err != nil {
 				return nil, nil, err

@@ -15,7 +15,7 @@ import (
 type SealPolicy struct {
 	// Interval is the longest time that a batch waits for others: 200 ms if it is 0.
 	Interval time.Duration
-	// Batches is the number of batches at which a block is made at once: 1,024 if it is 0.
+	// Batches is the number of batches at which a block is made immediately: 1,024 if it is 0.
 	Batches int
 	// Report is called with every block, and with every failure to make one. It may be nil.
 	Report func(SealedSubmissions, error)
@@ -26,7 +26,7 @@ const (
 	defaultSealBatches  = 1 << 10
 	// maxSealPause bounds the pause after failures, which doubles each time.
 	maxSealPause = 10 * time.Second
-	// lastSealWait is the time limit for the last blocks. The next process seals what is left.
+	// lastSealWait is the time limit for sealing at shutdown. The next process seals the remaining batches.
 	lastSealWait = 5 * time.Second
 )
 
@@ -99,7 +99,7 @@ func (p *Pool) countSealers(change int) {
 	p.mu.Lock()
 	p.sealers += change
 	p.mu.Unlock()
-	p.notifyOutcomes() // callers who wait have to look whether a sealer is left
+	p.notifyOutcomes() // waiting callers must recheck whether there is a sealer
 }
 
 // HasSealer reports whether a loop makes blocks of accepted batches.

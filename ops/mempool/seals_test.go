@@ -10,14 +10,14 @@ import (
 	"aergo/repo/object"
 )
 
-// One bad signature among those that are checked together costs its author alone the answer.
+// When the signatures of a group are verified together, one bad signature fails only its own request.
 func TestSealsOfAGroup(t *testing.T) {
 	keys := key.NewCache(8)
 	private, err := key.Generate(nil)
 	must.Do(t, err)
 	by := branch.Signer{Identity: object.Identity{Key: private.Public(), Name: "ada"}, Private: private}
 	for size := range 5 {
-		for bad := range size + 1 { // the last one is nobody
+		for bad := range size + 1 { // bad == size means that all are valid
 			var group []*request
 			for i := range size {
 				batch, _, seal, err := branch.SignBatch(&object.Batch{Lineage: object.Hash{1}, TimeMillis: uint64(100*size + 10*bad + i)}, by)

@@ -37,17 +37,17 @@ type SubmitRequest struct {
 	FinalAbove []Threshold `json:",omitempty"`
 	// Offer has the terms of payment, for a network with fees.
 	Offer object.Offer `json:",omitzero"`
-	// Transactions come before those of the lines.
+	// Transactions come first in the batch, before the transactions that are made from the input lines.
 	Transactions [][]table.Spec `json:",omitempty"`
-	// Patience is how long the batch is submitted again while a network is busy; 0 for not at all.
+	// Patience is how long to keep resubmitting the batch while the network is busy; 0 for no retries.
 	Patience time.Duration `json:",omitempty"`
 	// Each makes the lines independent: one that cannot be applied is left out, and SubmittedLines.Lines says
 	// so. If no line is left there is no batch, and no error. There are at most MaxEachLines.
 	Each bool `json:",omitempty"`
 	// Hold returns the batch as SubmittedLines.Signed instead of submitting it.
 	Hold bool `json:",omitempty"`
-	// Signed is such a batch, to be submitted in the place of lines. However often that is done, a branch
-	// counts it once.
+	// Signed is a batch returned because of Hold, to be submitted instead of lines. A branch applies it once,
+	// however often it is submitted.
 	Signed *Submission `json:",omitempty"`
 }
 
@@ -58,11 +58,12 @@ type SubmittedLines struct {
 	Unchanged    uint64 // lines left out, since they would change nothing
 	// IsLarge is set if the batch exceeds a threshold of FinalAbove, unless the request has Each.
 	IsLarge bool `json:",omitempty"`
-	// Grown are the columns that get another type, since a value does not fit the one they have.
+	// Grown lists the columns whose type is widened to fit a value.
 	Grown []edit.WidenedColumn
 	// Exceptions are the values that do not fit their columns, and go into them as texts.
 	Exceptions []table.Exceptions `json:",omitempty"`
-	// Counters say of each counter that is edited whether differences are added or numbers written.
+	// Counters records, for each edited counter column, whether the edits add a difference to the value or
+	// overwrite it.
 	Counters table.Tallies `json:",omitempty"`
 	// Lines has an element for each line, blank ones too, if the request has Each.
 	Lines []Line `json:",omitempty"`
@@ -80,7 +81,8 @@ func (s *SubmittedLines) Wait(ctx context.Context, to Submitter, until Until) er
 	return nil
 }
 
-// Update takes a later status. It keeps the first receipt, which the submitter may have forgotten since.
+// Update replaces the status by a later one. It keeps the first receipt, which the Submitter may have
+// discarded since.
 func (s *SubmittedLines) Update(after SubmitResult) {
 	if given := s.Receipt; given != nil {
 		after.Receipt = given
@@ -98,8 +100,8 @@ type LineError struct {
 func (e *LineError) Error() string { return fmt.Sprintf("line %d: %v", e.Line, e.Err) }
 func (e *LineError) Unwrap() error { return e.Err }
 
-// SignLines makes a signed batch of operations, one on each line. out has the counts, and no status yet. It
-// also comes with an error that wraps ErrNothing.
+// SignLines makes a signed batch of operations, one on each line. out has the counts, but no status yet. It
+// is also valid if the error wraps ErrNothing.
 func SignLines(
 	ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on BaseState, in io.Reader, req SubmitRequest,
 ) (s Submission, out SubmittedLines, err error) {
@@ -141,7 +143,8 @@ func SignLines(
 	return s, out, err
 }
 
-// sign returns the closed chunks as a submission whose batch names a block and a time.
+// sign signs the finished chunks as a batch with the time atMillis, based on the block on.Mark, and returns
+// the batch as a submission.
 func (w *lineWriter) sign(
 	ctx context.Context, by branch.Signer, req SubmitRequest, on BaseState, atMillis uint64,
 ) (Submission, error) {
@@ -171,7 +174,7 @@ type lineWriter struct {
 	overlay    *branch.Overlay
 	pending    *branch.PendingBatch
 	scratch    *store.Scratch
-	state      state.Tree // beneath the overlay
+	state      state.Tree // the state beneath the overlay
 	schemas    *query.Schemas
 	author     *table.Author
 	normalizer *edit.Normalizer
@@ -186,7 +189,7 @@ type lineWriter struct {
 // up a row, and would decode the upper levels again.
 const lineCacheBytes = 8 << 20
 
-// newLineWriter returns a writer on a base state, which has written the transactions of a request.
+// newLineWriter returns a lineWriter that builds on the state on. The writer already holds req.Transactions.
 func newLineWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, on BaseState, req SubmitRequest) (*lineWriter, error) {
 	scratch, err := store.NewScratch(ctx, l.Objects)
 	if err != nil {
@@ -223,7 +226,7 @@ func newLineWriter(ctx context.Context, r *plumbing.Repository, l *branch.Ledger
 	return w, nil
 }
 
-// dropCaches drops what the writer has cached about tables.
+// dropCaches discards the writer's cached information about tables.
 func (w *lineWriter) dropCaches(ctx context.Context) {
 	w.schemas = query.NewSchemas(ctx, w.overlay)
 	w.normalizer = edit.NewNormalizer(ctx, w.ledger.Edition, w.state, w.overlay)
@@ -264,7 +267,7 @@ func (w *lineWriter) write(specs []table.Spec) error {
 	return err
 }
 
-// add adds the transaction of operations that are written as their tables do, unless it changes nothing.
+// add adds a transaction of normalized operations, unless it changes nothing.
 func (w *lineWriter) add(specs []table.Spec) (changed bool, err error) {
 	p := w.pending
 	payload, err := w.author.AppendPayload(nil, w.overlay, specs)
@@ -281,7 +284,7 @@ func (w *lineWriter) add(specs []table.Spec) (changed bool, err error) {
 	case err != nil:
 		return false, err
 	case excluded != nil && excluded.Reason == object.ReasonRule:
-		return false, edit.Refusal(excluded) // which names the rule
+		return false, edit.Refusal(excluded) // this error names the rule
 	case excluded != nil:
 		return false, fmt.Errorf("%w: %s", edit.ErrRefused, excluded.Reason)
 	case !changed:
@@ -309,7 +312,7 @@ func (w *lineWriter) takeIsLarge() (isLarge bool) {
 	return isLarge
 }
 
-// closeChunk closes the chunk of what is written if it is long enough.
+// closeChunk adds sizeBytes to the size of the submission, and closes the open chunk if it is full.
 func (w *lineWriter) closeChunk(sizeBytes int) error {
 	if w.sizeBytes += sizeBytes; w.sizeBytes > MaxSubmissionBytes {
 		return hint.With(fmt.Errorf("%w: a submission is limited to %d bytes", plumbing.ErrTooLarge, MaxSubmissionBytes),
@@ -332,7 +335,7 @@ func CheckReceipt(l *branch.Ledger, s Submission, out SubmitResult) error {
 		return fmt.Errorf("submit: %w: the reply is for a different submission", branch.FaultReceipt)
 	}
 	if out.Receipt == nil {
-		return nil // decided before, and the receipt is forgotten
+		return nil // the batch was decided earlier, and its receipt discarded
 	}
 	if out.Receipt.Batch != out.Batch || out.Receipt.Lineage != l.Directory.Lineage {
 		return fmt.Errorf("submit: %w: the receipt is for a different batch", branch.FaultReceipt)

@@ -16,8 +16,8 @@ import (
 	"aergo/repo/store"
 )
 
-// Undecided returns the batches of which no block up to a head has decided all transactions. It returns each
-// batch once, even if its author has submitted it to several nodes.
+// Undecided returns the batches that still have undecided transactions at head. It returns each batch once,
+// even if its author has submitted it to several nodes.
 func Undecided(ctx context.Context, l *branch.Ledger, head branch.Block, all []*branch.AcceptedBatch) ([]*branch.AcceptedBatch, error) {
 	seen := make(map[object.Hash]bool, len(all))
 	var once []*branch.AcceptedBatch
@@ -118,8 +118,8 @@ func exclusionsFrom(
 	return out, nil
 }
 
-// status returns the status of a batch on a branch, by its blocks and its inbox. It has no state if neither
-// knows the batch. The batch itself is nil if it is not stored here.
+// status returns the status of a batch on a branch, according to its blocks and its inbox. State is empty if
+// neither has the batch. batch is nil if the batch is not stored locally.
 func (t tip) status(ctx context.Context, c *inbox.Contents, id object.Hash, batch *branch.Batch) (SubmitResult, error) {
 	out := SubmitResult{Branch: t.branch.Name, Batch: id}
 	var settled *inbox.Outcome
@@ -156,8 +156,8 @@ func (t tip) status(ctx context.Context, c *inbox.Contents, id object.Hash, batc
 	return out, nil
 }
 
-// decisionOn returns the outcome of a decided batch: the recorded one if its block is an ancestor of the
-// head, and else that of FindDecision.
+// decisionOn returns the outcome of a decided batch. It uses recorded if that names an ancestor of head, and
+// otherwise calls FindDecision.
 func decisionOn(
 	ctx context.Context, l *branch.Ledger, head branch.Block, batch branch.Batch, receipt *branch.PoolReceipt, recorded *inbox.Outcome,
 ) (inbox.Outcome, error) {
@@ -170,8 +170,8 @@ func decisionOn(
 	return FindDecision(ctx, l, head, batch, receipt)
 }
 
-// Await returns the status of a batch as soon as it has come far enough. If no loop makes blocks of accepted
-// batches, Await makes one.
+// Await waits until a batch has reached the state until, and returns its status. If no loop makes blocks of
+// accepted batches, Await makes one.
 func Await(ctx context.Context, r *plumbing.Repository, name ref.Name, id object.Hash, until Until) (SubmitResult, error) {
 	for {
 		p := Of(r)

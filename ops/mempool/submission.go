@@ -68,7 +68,7 @@ const (
 // Until is how long to wait for a submission.
 type Until uint8
 
-// The ends of a wait. A block of an owner who runs the repository alone is final at once.
+// The states to wait for. In a repository that its owner runs alone, a block is final immediately.
 const (
 	UntilNow   Until = iota // do not wait
 	UntilBlock              // wait for a block that holds the batch
@@ -80,7 +80,7 @@ type SubmitResult struct {
 	Branch  ref.Name
 	Batch   object.Hash
 	State   SubmissionState
-	Receipt *branch.PoolReceipt // nil if there is none, or it is forgotten
+	Receipt *branch.PoolReceipt // nil if there is no receipt, or it has been discarded
 
 	// The block that holds the batch, and its verdicts, ascending.
 	Block    object.Hash
@@ -88,11 +88,12 @@ type SubmitResult struct {
 	Runs     []object.Run
 	Excluded []object.Exclusion
 
-	Changed bool   // the block's verdicts differ from those of the receipt, or no block holds the batch
+	Changed bool   // the verdicts differ from the receipt, or no block holds the batch
 	Refusal string // why no block can hold the batch
 }
 
-// Verdicts returns the verdicts of the block, or else those that the receipt predicts.
+// Verdicts returns the block's verdicts or, if no block holds the batch, the verdicts that the receipt
+// predicts.
 func (s *SubmitResult) Verdicts() ([]object.Run, []object.Exclusion) {
 	if !s.Held() && s.Receipt != nil {
 		return s.Receipt.Runs, s.Receipt.Excluded
@@ -113,10 +114,12 @@ func (s *SubmitResult) Exclusions() []exchange.Exclusion {
 // Held reports whether a block holds the batch.
 func (s *SubmitResult) Held() bool { return s.State == SubmissionSealed || s.State == SubmissionFinal }
 
-// Settled reports whether the batch no longer waits for a block: one holds it, or none can.
+// Settled reports whether the batch has stopped waiting for a block: it is in a block, or can never enter
+// one.
 func (s *SubmitResult) Settled() bool { return s.State != SubmissionAccepted }
 
-// Reached reports whether a wait is over. delegated says whether delegates run the repository.
+// Reached reports whether the submission has reached the state until. delegated says whether delegates run
+// the repository.
 func (s *SubmitResult) Reached(until Until, delegated bool) bool {
 	switch until {
 	case UntilBlock:
@@ -129,20 +132,20 @@ func (s *SubmitResult) Reached(until Until, delegated bool) bool {
 
 // Submitter accepts signed batches. Repositories implement it, and some remotes.
 type Submitter interface {
-	// Submit accepts a batch, and answers with a receipt before a block holds the batch. It is idempotent: a
-	// batch that was submitted before gets the receipt that it has.
+	// Submit accepts a batch, and returns a receipt before any block holds the batch. It is idempotent: a
+	// batch that was submitted before gets its existing receipt.
 	Submit(ctx context.Context, s Submission) (SubmitResult, error)
-	// Submission returns the status of a batch, after waiting for it.
+	// Submission waits until a batch has reached the state until, and returns its status.
 	Submission(ctx context.Context, name ref.Name, batch object.Hash, until Until) (SubmitResult, error)
 }
 
 // Submit verifies a batch, and executes it on top of the branch's head and the batches accepted before it. It
-// stores the batch, and returns a signed receipt with the verdicts. The next block of SealSubmissions holds
-// the batch; readers do not see it earlier. Submissions at the same time share a write.
+// stores the batch, and returns a signed receipt with the verdicts. The next block of SealSubmissions
+// includes the batch; readers do not see it earlier. Concurrent submissions share a write.
 //
-// The error wraps ErrNotPermitted if the author may not write on the branch, ErrFull if too many batches
-// wait, a BusyError if a network has no time for more, branch.ErrAhead if a call is signed too far ahead of
-// the clock, ErrTooLarge, branch.ErrInvalid, object.ErrMalformed, or an error of package fees.
+// The error wraps ErrNotPermitted if the author may not write on the branch, ErrFull if too many batches are
+// waiting, a BusyError if the network is overloaded, branch.ErrAhead if a call is signed too far ahead of the
+// clock, ErrTooLarge, branch.ErrInvalid, object.ErrMalformed, or an error of package fees.
 func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (SubmitResult, error) {
 	a, err := readSubmission(ctx, r, s)
 	if err == nil {
@@ -167,8 +170,9 @@ func Submit(ctx context.Context, r *plumbing.Repository, s Submission) (SubmitRe
 	return out, nil
 }
 
-// readSubmission decodes a submission to a branch, and checks what ReadBatch does. The signature is checked
-// with those of others, in checkSeals, unless more than the batch depends on it.
+// readSubmission decodes and validates a submission to a branch, like ReadBatch. It normally leaves the
+// signature to checkSeals, which verifies a whole group of submissions at once. But it verifies a batch that
+// refers to files immediately, because the files are sent to other delegates before checkSeals runs.
 func readSubmission(ctx context.Context, r *plumbing.Repository, s Submission) (*branch.AcceptedBatch, error) {
 	defer pipeline.Of(r).Begin(pipeline.Decode)()
 
@@ -200,8 +204,8 @@ func checkSeal(keys *key.Cache, a *branch.AcceptedBatch) error {
 	return nil
 }
 
-// checkSeals sets the error of each request whose batch has a bad signature. It checks those of a group at
-// once, which takes half as long as one by one.
+// checkSeals sets the error of each request whose batch has a bad signature. It verifies the group's
+// signatures in bulk, which takes half as long as one by one.
 func checkSeals(ctx context.Context, keys *key.Cache, workers int, group []*request) error {
 	if len(group) > 1 {
 		v := key.NewVerifier(keys)
@@ -218,7 +222,7 @@ func checkSeals(ctx context.Context, keys *key.Cache, workers int, group []*requ
 	return nil
 }
 
-// readUnverified is ReadBatch, but for the signature.
+// readUnverified is like ReadBatch, but does not verify the signature.
 func readUnverified(ctx context.Context, r *plumbing.Repository, s Submission) (*branch.AcceptedBatch, *branch.Ledger, error) {
 	if size := s.SizeBytes(); size > MaxSubmissionBytes {
 		return nil, nil, fmt.Errorf("submission of %d bytes: %w: the limit is %d", size, plumbing.ErrTooLarge, MaxSubmissionBytes)
@@ -227,7 +231,7 @@ func readUnverified(ctx context.Context, r *plumbing.Repository, s Submission) (
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := checkStored(a); err != nil {
+	if err := checkNoLongValues(a); err != nil {
 		return nil, nil, fmt.Errorf("batch %s: %w", a.Batch.ID.Short(), err)
 	}
 	if a.Batch.Count == 0 {
@@ -246,9 +250,10 @@ func readUnverified(ctx context.Context, r *plumbing.Repository, s Submission) (
 	return a, l, nil
 }
 
-// checkStored refuses a batch that names long values, which nothing would bring, or says so and names
-// nothing.
-func checkStored(a *branch.AcceptedBatch) error {
+// checkNoLongValues refuses a batch that refers to long values, which are stored outside its chunks and so
+// cannot travel in a submission. It also refuses a batch whose record says that it refers to long values or
+// files, if no chunk refers to a file.
+func checkNoLongValues(a *branch.AcceptedBatch) error {
 	if !a.Batch.NamesValues() {
 		return nil
 	}
@@ -262,8 +267,8 @@ func checkStored(a *branch.AcceptedBatch) error {
 	return nil
 }
 
-// checkFiles refuses a batch that names files whose contents are not here, and sends the contents to other
-// delegates.
+// checkFiles refuses a batch that names files whose contents are not stored locally. Otherwise it sends the
+// contents to the other delegates.
 func checkFiles(ctx context.Context, r *plumbing.Repository, a *branch.AcceptedBatch) error {
 	files, err := FilesOf(a.Batch.Batch, a.Data)
 	if err != nil {
@@ -300,15 +305,15 @@ func FilesOf(b *object.Batch, chunks [][]byte) (blobstore.Set, error) {
 	return files, nil
 }
 
-// checkQuota refuses a batch that would exceed the repository's quota, unless it has been taken before: a
+// checkQuota refuses a batch that would exceed the repository's quota, unless it has been accepted before: a
 // client that repeats a submission must not be told that it was refused.
 func checkQuota(ctx context.Context, r *plumbing.Repository, s Submission, a *branch.AcceptedBatch) error {
-	full := r.CheckQuota(int64(s.SizeBytes()))
-	if full == nil {
+	quotaErr := r.CheckQuota(int64(s.SizeBytes()))
+	if quotaErr == nil {
 		return nil
 	}
 	if _, err := currentStatus(ctx, r, s.Branch, a.Batch.ID); err == nil {
 		return nil
 	}
-	return full
+	return quotaErr
 }

@@ -13,24 +13,26 @@ import (
 	"aergo/repo/ref"
 )
 
-// An author can run out of funds after a batch was accepted. Delegates leave such a batch out without a word,
-// so it would wait for ever. But it cannot be refused at once: other delegates hold copies, and would take it
-// when funds arrive. An author who has signed the change again would then pay twice, and get it twice.
+// An author can run out of funds after a batch was accepted. Delegates silently skip such a batch, so it
+// would wait forever. But it cannot be refused immediately: other delegates hold copies, and would include it
+// when funds arrive. An author who has signed the change again would then pay twice, and have it applied
+// twice.
 //
 // So the node first withdraws the batch from the other nodes, and refuses it only if it is still undecided
-// and unpaid when the withdrawal has had time to arrive. If funds come meanwhile, the batch is sent again.
+// and unpaid when the withdrawal has had time to arrive. If funds arrive meanwhile, the batch is sent again.
 
 // feePatienceMillis is how long an accepted batch waits for a block before its fee is checked again, and how
 // long a withdrawn batch waits before it is refused.
 const feePatienceMillis = 1000
 
-// withdrawalOf returns the message that makes other nodes drop a batch: its record without a seal.
+// withdrawalOf returns the message that makes other nodes drop a batch: the batch's record without its
+// signature.
 func withdrawalOf(to ref.Name, a *branch.AcceptedBatch) Submission {
 	return Submission{Branch: to, Batch: a.Record}
 }
 
-// reviewUnpaid withdraws or refuses the oldest open batches, as long as they cannot be paid for any more. It
-// returns the batches that are withdrawn, and reports whether it has refused any.
+// reviewUnpaid withdraws or refuses the oldest open batches whose authors can no longer pay. It returns the
+// withdrawn batches with the times of their withdrawal, and reports whether it has refused any.
 func (p *Pool) reviewUnpaid(
 	ctx context.Context, open map[ref.Name][]*branch.AcceptedBatch,
 ) (withdrawn map[object.Hash]uint64, hasRefused bool, err error) {
@@ -88,17 +90,18 @@ func (p *Pool) relay(s Submission) {
 	p.unrelayed = append(p.unrelayed, s)
 	select {
 	case p.unrelayedIn <- struct{}{}:
-	default: // the last token is still there
+	default: // the previous token has not been consumed
 	}
 }
 
-// unpaidBatch is a batch that no delegate would take now.
+// unpaidBatch is a batch that delegates currently skip because of its fee.
 type unpaidBatch struct {
 	*branch.AcceptedBatch
 	why error
 }
 
-// findUnpaid returns the oldest open batches of a branch, up to the first that is young or can be paid for.
+// findUnpaid returns the oldest open batches of a branch whose authors cannot pay. It stops at the first
+// batch that is younger than feePatienceMillis or can be paid for.
 func findUnpaid(
 	ctx context.Context, r *plumbing.Repository, tariff *fees.Tariff, name ref.Name, open []*branch.AcceptedBatch,
 ) (unpaid []unpaidBatch, err error) {

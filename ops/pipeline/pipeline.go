@@ -16,14 +16,14 @@ type Stage int
 // The stages, in the order in which a submission passes them.
 const (
 	Decode   Stage = iota // a submission is read
-	Intake                // it waits for its receipt; this spans the next three stages
+	Intake                // a submission waits for its receipt; this spans the next three stages
 	Verify                // the signatures of a group of submissions are checked
 	Rehearse              // submissions are executed for their receipts
-	Store                 // a group of them is made durable
+	Store                 // a group of submissions is made durable
 	Propose               // this node makes the blocks of its turn
 	Fetch                 // the objects of another node's blocks are fetched
-	Execute               // those blocks are validated
-	Commit                // the branches move to what is accepted and final
+	Execute               // another node's blocks are validated
+	Commit                // the refs move to the accepted and the final blocks
 	count
 )
 
@@ -40,8 +40,8 @@ func Of(r *plumbing.Repository) *Meter {
 	return plumbing.Shared(r, func(*plumbing.Repository) *Meter { return &Meter{} })
 }
 
-// Begin notes that a piece of work enters a stage. The caller calls end once, when it leaves, whether it has
-// failed or not.
+// Begin records that a piece of work enters a stage. The caller must call end once when the work leaves the
+// stage, even if it has failed.
 func (m *Meter) Begin(s Stage) (end func()) {
 	began := time.Now()
 	m[s].active.Add(1)
@@ -53,12 +53,12 @@ func (m *Meter) Begin(s Stage) (end func()) {
 	}
 }
 
-// Reading is the work of a stage since the repository was opened.
+// Reading holds the counters of one stage since the repository was opened.
 type Reading struct {
 	Stage  Stage
 	Active int64         // pieces of work that are in the stage now
-	Done   int64         // pieces that have left it
-	Took   time.Duration // of those, in all
+	Done   int64         // pieces of work that have left the stage
+	Took   time.Duration // total time of the finished pieces
 }
 
 // Read returns the readings of all stages, in their order.

@@ -20,18 +20,19 @@ import (
 	"aergo/repo/oplog"
 )
 
-// asked returns the options of a caller that brings its own lock, as every command does.
-func asked(o repo.Options, folder, who string) repo.Options {
+// callerOptions returns o as the options of the caller who, with a lock of its own, as every command has.
+func callerOptions(o repo.Options, folder, who string) repo.Options {
 	o.Identity, o.Who = who, who
 	o.Lock = lock.NewFile(filepath.Join(folder, "lock"), who)
 	return o
 }
 
-// TestCallersActInTheirOwnNames lets several people work with one open repository at once.
+// TestCallersActInTheirOwnNames has several people use one open repository concurrently, and checks that each
+// operation is logged under its caller's name.
 func TestCallersActInTheirOwnNames(t *testing.T) {
 	folder := t.TempDir()
 	opts := repotest.Options(t, "bob", "carol")
-	r, err := repo.Init(t.Context(), osfs.New(folder, osfs.WithBoundOS()), asked(opts, folder, "ada"))
+	r, err := repo.Init(t.Context(), osfs.New(folder, osfs.WithBoundOS()), callerOptions(opts, folder, "ada"))
 	must.Do(t, err)
 	defer r.Close()
 	const rounds = 10
@@ -39,7 +40,7 @@ func TestCallersActInTheirOwnNames(t *testing.T) {
 	for _, who := range []string{"ada", "bob", "carol"} {
 		wg.Go(func() {
 			for i := range rounds {
-				o := asked(opts, folder, who)
+				o := callerOptions(opts, folder, who)
 				o.Args = []string{"put", fmt.Sprint(i)}
 				told := 0
 				o.Progress = func(repo.Progress) { told++ }
@@ -92,10 +93,10 @@ func TestOpenRepositorySeesWhatOthersDo(t *testing.T) {
 	folder := t.TempDir()
 	fs := osfs.New(folder, osfs.WithBoundOS())
 	opts := repotest.Options(t, "bob")
-	first, err := repo.Init(t.Context(), fs, asked(opts, folder, "ada"))
+	first, err := repo.Init(t.Context(), fs, callerOptions(opts, folder, "ada"))
 	must.Do(t, err)
 	must.Do(t, first.Close())
-	open, err := repo.Open(osfs.New(folder, osfs.WithBoundOS()), asked(opts, folder, "ada"))
+	open, err := repo.Open(osfs.New(folder, osfs.WithBoundOS()), callerOptions(opts, folder, "ada"))
 	must.Do(t, err)
 	defer open.Close()
 	last := ""
@@ -124,14 +125,14 @@ func TestOpenRepositorySeesWhatOthersDo(t *testing.T) {
 		func(r *repo.Repo) error { _, err := r.DeleteBranch(t.Context(), "feature", true); return err },
 		func(r *repo.Repo) error { _, err := r.GC(t.Context()); return err },
 	} {
-		other, err := repo.Open(osfs.New(folder, osfs.WithBoundOS()), asked(opts, folder, "bob"))
+		other, err := repo.Open(osfs.New(folder, osfs.WithBoundOS()), callerOptions(opts, folder, "bob"))
 		must.Do(t, err)
 		must.Do(t, step(other))
-		want := portraitOf(t, other)
+		want := summarize(t, other)
 		must.Do(t, other.Close())
-		seen, err := open.As(t.Context(), asked(opts, folder, "ada"))
+		seen, err := open.As(t.Context(), callerOptions(opts, folder, "ada"))
 		must.Do(t, err)
-		got := portraitOf(t, seen)
+		got := summarize(t, seen)
 		if got != want {
 			t.Errorf("step %d: an open repository sees\n%s\nand a new one\n%s", i, got, want)
 		}
@@ -140,13 +141,13 @@ func TestOpenRepositorySeesWhatOthersDo(t *testing.T) {
 		}
 		last = got
 	}
-	repotest.Put(t, open, "e", "n", 5) // after all that it can still be written to
+	repotest.Put(t, open, "e", "n", 5) // the open repository must still be writable
 	_, err = open.Verify(t.Context(), repo.VerifyRequest{All: true})
 	must.Do(t, err)
 }
 
-// portraitOf summarizes the state of a repository, for comparisons.
-func portraitOf(t *testing.T, r *repo.Repo) string {
+// summarize returns the state of a repository as text, for comparisons.
+func summarize(t *testing.T, r *repo.Repo) string {
 	t.Helper()
 	ctx := t.Context()
 	st, err := r.Status(ctx)
@@ -182,7 +183,7 @@ func TestReplacedRepositoryIsNoticed(t *testing.T) {
 	folder := t.TempDir()
 	fs := osfs.New(folder, osfs.WithBoundOS())
 	opts := repotest.Options(t)
-	r, err := repo.Init(t.Context(), fs, asked(opts, folder, "ada"))
+	r, err := repo.Init(t.Context(), fs, callerOptions(opts, folder, "ada"))
 	must.Do(t, err)
 	defer r.Close()
 	clear := func(fs billy.Filesystem) {
@@ -193,13 +194,13 @@ func TestReplacedRepositoryIsNoticed(t *testing.T) {
 		}
 	}
 	clear(fs)
-	if _, err := r.As(t.Context(), asked(opts, folder, "ada")); !errors.Is(err, repo.ErrNoRepository) {
+	if _, err := r.As(t.Context(), callerOptions(opts, folder, "ada")); !errors.Is(err, repo.ErrNoRepository) {
 		t.Errorf("of a repository that is gone: %v", err)
 	}
-	other, err := repo.Init(t.Context(), fs, asked(opts, folder, "ada"))
+	other, err := repo.Init(t.Context(), fs, callerOptions(opts, folder, "ada"))
 	must.Do(t, err)
 	defer other.Close()
-	if _, err := r.As(t.Context(), asked(opts, folder, "ada")); !errors.Is(err, repo.ErrReplaced) {
+	if _, err := r.As(t.Context(), callerOptions(opts, folder, "ada")); !errors.Is(err, repo.ErrReplaced) {
 		t.Errorf("of another repository: %v", err)
 	}
 }
@@ -210,7 +211,7 @@ func TestCallersTakeBackWhatWasStopped(t *testing.T) {
 	folder := t.TempDir()
 	fs := osfs.New(folder, osfs.WithBoundOS())
 	opts := repotest.Options(t)
-	r, err := repo.Init(t.Context(), fs, asked(opts, folder, "ada"))
+	r, err := repo.Init(t.Context(), fs, callerOptions(opts, folder, "ada"))
 	must.Do(t, err)
 	defer r.Close()
 	before := repotest.Branch(t, r, repo.DefaultBranch)
@@ -225,7 +226,7 @@ func TestCallersTakeBackWhatWasStopped(t *testing.T) {
 	text := encoded(oplog.Entry{N: 1, Verb: "commit", Refs: []oplog.Change{move}})
 	repotest.WriteFile(t, fs, "intent", fmt.Appendf(nil, "%08x %s", crc(string(text)), text))
 	must.Do(t, repotest.Refs(t, fs).SetBranch(t.Context(), before, after))
-	seen, err := r.As(t.Context(), asked(opts, folder, "ada"))
+	seen, err := r.As(t.Context(), callerOptions(opts, folder, "ada"))
 	must.Do(t, err)
 	if now := repotest.Branch(t, seen, repo.DefaultBranch); now != before {
 		t.Errorf("the branch is %+v, want %+v", now, before)

@@ -7,9 +7,9 @@ import (
 	"aergo/repo/object"
 )
 
-// AuthorName returns the name to record for an identity. That is the identity's own name, unless its key
-// belongs to a person for whom a host also holds a key. Such a person has a single name, whatever each of
-// their machines calls them.
+// AuthorName returns the author name to record for an identity. That is normally the identity's own name. But
+// if its key belongs to a person for whom a hosting server also keeps a key, it is that person's name in the
+// Directory, so that all of the person's machines use the same name.
 func AuthorName(d *directory.Directory, who object.Identity) string {
 	p, known := d.Person(d.Bearer(who.Key).Name)
 	isKept := func(k directory.KeyRecord) bool { return k.Kept }

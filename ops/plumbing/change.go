@@ -36,9 +36,10 @@ type Change struct {
 	Delegated bool // the network's delegates have agreed on the change
 	Proposing bool // the change comes from package proposal, and may move ProposalsBranch
 
-	// Discards declares that the transactions of dropped blocks are neither made pending nor signed again.
+	// Discards declares that the transactions of the blocks that the change removes from a branch are thrown
+	// away: they are neither made pending nor signed again.
 	Discards bool
-	// Force allows the change to drop published blocks.
+	// Force allows the change to remove blocks from a branch even if other repositories may have them.
 	Force bool
 
 	undone    []rewind // set by Undo; checked instead of the moves in Branches
@@ -81,7 +82,8 @@ func (r *Repository) UpdateLocked(ctx context.Context, op string, fn func(c *Cha
 }
 
 // commitChange prepares and applies a change, and then calls Options.Changed of the handle that Open
-// returned. releases names a lock in the object store to release with the change; see transactionalFS.Whole.
+// returned. The parameter releases is the name of a lock in the object store that is released together with
+// the change; see transactionalFS.Whole.
 func (r *Repository) commitChange(ctx context.Context, releases, op string, fn func(c *Change) error) error {
 	c := &Change{Repo: r}
 	err := r.atomically(ctx, releases, func() error { return c.run(ctx, op, fn) })
@@ -96,7 +98,7 @@ func (c *Change) run(ctx context.Context, op string, fn func(c *Change) error) (
 	if err := r.Recover(ctx); err != nil {
 		return err
 	}
-	if err := r.RefreshConfig(); err != nil { // another process may have changed it before we got the lock
+	if err := r.RefreshConfig(); err != nil { // another process may have changed the file before we got the lock
 		return err
 	}
 	defer func() { err = errors.Join(err, c.rollback()) }()
@@ -110,8 +112,9 @@ func (c *Change) run(ctx context.Context, op string, fn func(c *Change) error) (
 	return nil
 }
 
-// joinPacks keeps a long series of small changes from leaving ever more packs. A daemon does that in the
-// background instead, and in an object store it would mean to download and upload them.
+// joinPacks joins small packs, so that a long series of small changes does not leave ever more of them. It
+// does nothing in a daemon, which joins packs in the background, or in an object store, where it would have
+// to download and upload them.
 func (c *Change) joinPacks(ctx context.Context) {
 	if r := c.Repo; c.committed && r.Lower == nil && !r.Opts.Daemon && r.IsDurableWhenSynced() {
 		_ = r.Store.JoinSmall(ctx) // the change is durable, and a failed join loses nothing
@@ -238,7 +241,7 @@ func (c *Change) apply(ctx context.Context, op string) error {
 		}
 		c.committed = true
 	}
-	if err := c.informBase(ctx); err != nil {
+	if err := c.notifyBase(ctx); err != nil {
 		return err
 	}
 	if c.isEmpty() {
@@ -345,7 +348,8 @@ func (c *Change) newLogEntry(ctx context.Context, op string) (*oplog.Entry, erro
 // before the refs move, and pools that a commit empties afterwards, so that a reader finds every transaction
 // either pending or committed.
 func (c *Change) writeFiles(ctx context.Context, entry *oplog.Entry) error {
-	// Marking a pool as sealed has no effect until the branch moves; see LoadPending.
+	// Record in each pool that a new block commits its transactions. That record has no effect until the
+	// branch moves to the block; see LoadPending.
 	for i := range c.Pools {
 		if p := &c.Pools[i]; p.Sealed != nil {
 			if err := c.Repo.PendingJournal(p.Branch).MarkSealed(p.From, *p.Sealed); err != nil {
@@ -368,8 +372,8 @@ func (c *Change) writeFiles(ctx context.Context, entry *oplog.Entry) error {
 	return c.applyPools(entry, true)
 }
 
-// applyPools applies either the pool edits that have Sealed set or all the others, and records the new
-// journal positions in entry.
+// applyPools applies the pool edits that belong to a commit (PoolEdit.Sealed is set) if sealed is true, and
+// the other pool edits if it is false. It records the new journal positions in entry.
 func (c *Change) applyPools(entry *oplog.Entry, sealed bool) error {
 	for i := range c.Pools {
 		p := &c.Pools[i]

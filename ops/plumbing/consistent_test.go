@@ -79,8 +79,8 @@ type sharedRepo struct {
 	t              *testing.T
 	opts           repo.Options
 	writer, reader *repo.Repo
-	writes, reads  atomic.Pointer[func(name string) error] // nil when nothing is to happen
-	waiting        atomic.Pointer[context.CancelFunc]      // called when somebody waits for the lock
+	writes, reads  atomic.Pointer[func(name string) error] // file-access hooks of writer and reader; may be nil
+	waiting        atomic.Pointer[context.CancelFunc]      // called when a caller waits for the lock
 }
 
 func newShared(t *testing.T) *sharedRepo {
@@ -88,7 +88,7 @@ func newShared(t *testing.T) *sharedRepo {
 	c := &sharedRepo{t: t}
 	files, opts := faultfs.New(), repotest.Options(t)
 	opts.Lock = lock.NewMemory("aergo")
-	opts.Limits.Patience = time.Hour // a reader that gives up on a slow writer may see half an operation
+	opts.Limits.Patience = time.Hour // a reader that stops waiting may see half an operation
 	opts.Waiting = func(string) {
 		if leave := c.waiting.Load(); leave != nil {
 			(*leave)()
@@ -112,8 +112,8 @@ func newShared(t *testing.T) *sharedRepo {
 	return c
 }
 
-// seen is a reader's view of a repository: the state, a row and the branches.
-func (c *sharedRepo) seen(r *repo.Repo) [4]string {
+// observe returns a reader's view of r: its status, a row, its branches and its uncommitted changes.
+func (c *sharedRepo) observe(r *repo.Repo) [4]string {
 	c.t.Helper()
 	ctx := c.t.Context()
 	st, err := r.Status(ctx)
@@ -145,8 +145,8 @@ func (c *sharedRepo) check(before, seen, after [4]string) {
 	}
 }
 
-// severalAtOnce lists repeatable operations that change several files.
-func severalAtOnce(t *testing.T, r *repo.Repo) map[string]func(i int) {
+// multiFileOperations returns repeatable operations that each change several files.
+func multiFileOperations(t *testing.T, r *repo.Repo) map[string]func(i int) {
 	put := func(i int) { repotest.Apply(t, r, repotest.PutLine("a", i)) }
 	return map[string]func(i int){
 		"commit, and put more": func(i int) {
@@ -176,14 +176,15 @@ func currentBranch(t *testing.T, r *repo.Repo) ref.Name {
 	return current
 }
 
-// TestReadersSeeOneTime changes the repository before each file access of a reader.
+// TestReadersSeeOneTime changes the repository before each file access of a reader in turn. Every read must
+// show the state either before or after the change.
 func TestReadersSeeOneTime(t *testing.T) {
-	for name := range severalAtOnce(t, nil) {
+	for name := range multiFileOperations(t, nil) {
 		t.Run(name, func(t *testing.T) {
 			c := newShared(t)
-			change := severalAtOnce(t, c.writer)[name]
+			change := multiFileOperations(t, c.writer)[name]
 			for at := 1; ; at += tier.Stride(t) {
-				before, looks := c.seen(c.writer), 0
+				before, looks := c.observe(c.writer), 0
 				meddle := func(string) error {
 					if looks++; looks == at {
 						change(at)
@@ -191,12 +192,12 @@ func TestReadersSeeOneTime(t *testing.T) {
 					return nil
 				}
 				c.reads.Store(&meddle)
-				seen := c.seen(c.reader)
+				seen := c.observe(c.reader)
 				c.reads.Store(nil)
 				if looks < at {
 					return
 				}
-				c.check(before, seen, c.seen(c.writer))
+				c.check(before, seen, c.observe(c.writer))
 			}
 		})
 	}
@@ -205,11 +206,11 @@ func TestReadersSeeOneTime(t *testing.T) {
 // TestReadersWaitForWhatIsHalfWay starts a reader at each step of an operation, and resumes the operation
 // once the reader waits for it.
 func TestReadersWaitForWhatIsHalfWay(t *testing.T) {
-	const enough = 100 // times that only who waits looks at the intent
+	const enough = 100 // so many reads of the intent mean that the reader is waiting
 	c := newShared(t)
 	for at, done := 1, false; !done; at += tier.Stride(t) {
 		repotest.Apply(t, c.writer, repotest.PutLine("a", at))
-		before := c.seen(c.writer)
+		before := c.observe(c.writer)
 		seen, waits := make(chan [4]string, 1), make(chan struct{})
 		looks, steps := new(atomic.Int64), 0
 		look := func(name string) error {
@@ -224,7 +225,7 @@ func TestReadersWaitForWhatIsHalfWay(t *testing.T) {
 			}
 			c.reads.Store(&look)
 			answer := make(chan [4]string)
-			go func() { answer <- c.seen(c.reader) }()
+			go func() { answer <- c.observe(c.reader) }()
 			select {
 			case <-waits:
 				go func() { seen <- <-answer }()
@@ -238,7 +239,7 @@ func TestReadersWaitForWhatIsHalfWay(t *testing.T) {
 		c.writes.Store(nil)
 		must.Do(t, err)
 		if done = steps < at; !done {
-			c.check(before, <-seen, c.seen(c.writer))
+			c.check(before, <-seen, c.observe(c.writer))
 		}
 		c.reads.Store(nil)
 	}
@@ -313,7 +314,7 @@ func TestReadersGetOverGarbageCollection(t *testing.T) {
 			opts := repotest.Options(t)
 			opts.Clock = func() time.Time { return time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC) } // later than the writer's blocks
 			opts.Dial = func(ctx context.Context, _ string) (repo.Remote, error) {
-				served, err := r.As(ctx, repotest.Options(t)) // the remote is closed, and r is not
+				served, err := r.As(ctx, repotest.Options(t)) // the clone closes this handle instead of r
 				return repo.AsRemote(served), err
 			}
 			made, _, err := repo.Clone(ctx, faultfs.New(), opts, repo.CloneRequest{From: "aergo://here"})
@@ -367,7 +368,8 @@ func (c *sharedRepo) unlessBusy(do func(ctx context.Context) error) {
 	}
 }
 
-// TestVolumesThatAreBeingFilledLackNothing stores a file before each access of a reader to two volumes.
+// TestVolumesThatAreBeingFilledLackNothing stores a file before each file access of a reader that lists two
+// volumes. The concurrent write must not make a volume appear to lack objects.
 func TestVolumesThatAreBeingFilledLackNothing(t *testing.T) {
 	c := newShared(t)
 	must.Do(t, c.writer.AddVolume(t.Context(), t.TempDir()))

@@ -140,8 +140,8 @@ func (e emptyInitializer) Genesis(_ context.Context, r *Repository, w store.Writ
 
 func (emptyInitializer) Fill(ctx context.Context, r *Repository, w store.Writer, l *branch.Ledger, owner branch.Signer) error {
 	nonce := r.Now()
-	// A branch ID normally covers the root block. Here the root block contains the ID, so the ID covers the
-	// zero hash instead.
+	// A branch ID is normally computed from the hash of the root block. Here the root block contains the ID,
+	// so the ID is computed from the zero hash instead.
 	id := object.BranchID(l.Directory.Genesis, object.Hash{}, string(DefaultBranch), nonce)
 	root, err := l.PutRoot(ctx, w, id, r.Now(), owner)
 	if err != nil {

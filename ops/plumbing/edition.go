@@ -47,12 +47,13 @@ func (r *Repository) explicitEdition(d *directory.Directory) uint64 {
 	return edition
 }
 
-// editionFor returns the edition of new blocks under Directory d. That is the explicit edition, if any.
-// Otherwise it is the automatic edition, lowered to the edition that the delegates support in this repository
-// and in every repository upstream of it, since they must accept the blocks that are pushed to them.
+// editionFor returns the edition of new blocks under Directory d. That is the result of explicitEdition,
+// unless it is 0. Otherwise it is AutomaticEdition, lowered to the edition that the delegates support in this
+// repository and in every repository upstream of it, since they must accept the blocks that are pushed to
+// them.
 //
-// A clone's upstream Directories are frozen when it is made. later, which may be nil, supplies newer versions
-// of them, keyed by genesis.
+// A clone records the Directories of its upstream repositories once, when it is made. The map later, which
+// may be nil, supplies newer versions of these Directories, keyed by genesis.
 func (r *Repository) editionFor(d *directory.Directory, later map[object.Hash]*directory.Directory) uint64 {
 	if chosen := r.explicitEdition(d); chosen != 0 {
 		return chosen
@@ -104,7 +105,7 @@ type OutdatedEdition struct {
 
 // Outdated describes the repository's edition, or returns nil if that is the newest.
 func (r *Repository) Outdated(ctx context.Context) (*OutdatedEdition, error) {
-	if err := r.RefreshConfig(); err != nil { // another process may have upgraded it, or voted
+	if err := r.RefreshConfig(); err != nil { // another process may have upgraded the repository, or voted
 		return nil, err
 	}
 	c := r.Config()

@@ -13,8 +13,8 @@ import (
 	"aergo/repo/object"
 )
 
-// An encrypted repository differs from a plain one only in its FS, which is a view of package crypt. So all
-// that is written through FS is encrypted. Code that stores data elsewhere uses Repository.Cipher.
+// An encrypted repository differs from a plain one only in its FS, which is a view provided by package crypt.
+// So everything written through FS is encrypted. Code that stores data elsewhere must use Repository.Cipher.
 
 var (
 	// ErrEncrypted means that a folder is encrypted, and has to be read through Unlock.
@@ -105,7 +105,7 @@ func (r *Repository) saveKeys(ctx context.Context) error {
 }
 
 // checkEncryptionUnchanged fails with crypt.ErrChanged if another process has encrypted the folder or rotated
-// its key. This handle would then take sound files for damaged ones.
+// its key. This handle would then mistake intact files for damaged ones.
 func (r *Repository) checkEncryptionUnchanged() error {
 	if r.Config().stamp.Holds(r.FS, ConfigFile) {
 		return nil

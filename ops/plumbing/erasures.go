@@ -26,7 +26,8 @@ func (r *Repository) Erasures() *erasure.Set {
 	return r.erased.Load()
 }
 
-// SetErasures makes the store serve the replacement of each object that s erases.
+// SetErasures makes the object store follow the erasures in s: a read of an erased object returns the object
+// that replaces it.
 func (r *Repository) SetErasures(s *erasure.Set) {
 	if r.Store == nil {
 		return

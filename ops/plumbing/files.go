@@ -33,8 +33,8 @@ const (
 	PublishedFolder = "published"
 	// NetworkFolder holds the state of this node of a network.
 	NetworkFolder = "network"
-	// RestoredFile marks a node from its restore until a daemon starts it. It is never encrypted, since a
-	// restore needs no key.
+	// RestoredFile exists from the time that a node is restored from a backup until a daemon starts the node.
+	// It is never encrypted, since a restore needs no key.
 	RestoredFile = NetworkFolder + "/restored"
 	// OperationsFile is the operation log.
 	OperationsFile = "oplog"

@@ -25,7 +25,7 @@ import (
 
 func crc(s string) uint32 { return crc32.Checksum([]byte(s), crc32.MakeTable(crc32.Castagnoli)) }
 
-// laterFrame is a pool or inbox frame with the header of version 2.
+// laterFrame returns a pool or inbox frame whose header claims a later format version.
 func laterFrame() string {
 	payload := string(object.AppendUint(object.AppendUint(object.AppendArray(object.AppendArray(nil, 1), 2), 23), 3))
 	head := binary.BigEndian.AppendUint32(nil, uint32(len(payload)))
@@ -84,7 +84,7 @@ func TestLaterFormatsAreNoDamage(t *testing.T) {
 	}
 }
 
-// useAll opens a repository, and works with all of its files.
+// useAll opens a repository and runs operations that together use all its files. It returns the first error.
 func useAll(t *testing.T, folder billy.Filesystem, opts repo.Options) error {
 	t.Helper()
 	r, err := repo.Open(folder, opts)

@@ -149,7 +149,7 @@ type runtimes [editions.Latest + 1]branch.Runtime
 
 // newRuntimes returns runtimes whose contracts search by indexes, unless that is nil.
 func newRuntimes(r *Repository, indexes vm.Indexes) *runtimes {
-	all := &runtimes{editions.Edition0: table.RuntimeOf(editions.Edition0)} // it has no contracts
+	all := &runtimes{editions.Edition0: table.RuntimeOf(editions.Edition0)} // edition 0 has no contracts
 	for edition := 1; edition < len(all); edition++ {
 		runtime := vm.Of(uint64(edition))
 		runtime.SetCallRunner(r.Offloader())

@@ -8,7 +8,8 @@ import (
 	"aergo/repo/editions"
 )
 
-// A runtime of a later edition would accept transactions that the releases of a block's edition refuse.
+// Each block must run on the runtime of its own edition. A later runtime would accept transactions that the
+// releases of the block's edition refuse.
 func TestEachEditionHasItsOwnRuntime(t *testing.T) {
 	l, err := repotest.New(t).Inside().Ledger(t.Context())
 	must.Do(t, err)

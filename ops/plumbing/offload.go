@@ -10,11 +10,12 @@ import (
 // concurrent use. Package net/worker implements it.
 type Offloader interface {
 	vm.CallRunner
-	// Concurrency returns how many jobs an aggregate over that many rows should run at once, or 0 if it
-	// should stay in this process.
+	// Concurrency returns how many jobs should run at once for an aggregate over the given number of rows, or
+	// 0 if the aggregate should stay in this process.
 	Concurrency(rows uint64) int
-	// Summarize has another process pass job to columnar.RunSummary, and calls answer for its questions. Jobs
-	// with the same affinity go to the same process. If ok is false, the caller must run the job itself.
+	// Summarize makes another process run job with columnar.RunSummary, and calls answer for each request
+	// that the process sends back. Jobs with the same affinity go to the same process. If ok is false, the
+	// caller must run the job itself.
 	Summarize(ctx context.Context, affinity, job []byte, answer func(question []byte) ([]byte, error)) (result []byte, ok bool)
 }
 

@@ -141,10 +141,12 @@ type Limits struct {
 	// TurnBlocks is the number of blocks that a delegate may add to one branch in one turn. Delegates reject
 	// more, so they must all use the same value; see consensus/directorytree/FORMAT.md.
 	TurnBlocks int
-	// HeldTrees is the number of the delegates' most recent trees that garbage collection retains.
+	// HeldTrees is how many of the network's most recent snapshots of all refs (see package directorytree)
+	// garbage collection retains.
 	HeldTrees int
-	// SandboxUses is the number of trees for which a delegate reuses its sandbox. It is then rebuilt, because
-	// its operation log keeps growing.
+	// SandboxUses is the number of the network's snapshots of all refs (see package directorytree) for which
+	// a delegate reuses its scratch repository. That repository is then rebuilt, because its operation log
+	// keeps growing.
 	SandboxUses int
 	// IndexedBlocks is the number of blocks that are added to the transaction index in one write.
 	IndexedBlocks int

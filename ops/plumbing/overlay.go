@@ -56,19 +56,20 @@ func (r *Repository) Overlay(
 	return out, WriteConfig(fs, c)
 }
 
-// overlayRefs are the refs that overlays have set. The refs of their base do not lead to these objects.
+// overlayRefs records the refs that overlays have set. Their objects are not reachable from the refs of the
+// base repository.
 type overlayRefs struct {
 	mu     sync.Mutex
-	byName map[ref.Name]ref.Tag // a branch has no Object
+	byName map[ref.Name]ref.Tag // Object is zero for a branch
 }
 
 func overlayRefsOf(r *Repository) *overlayRefs {
 	return Shared(r, func(*Repository) *overlayRefs { return &overlayRefs{byName: map[ref.Name]ref.Tag{}} })
 }
 
-// informBase tells the base of an overlay about the objects that the change has added to their common store:
-// the refs that lead to them, and the boundary at which they end. It does nothing in other repositories.
-func (c *Change) informBase(ctx context.Context) error {
+// notifyBase passes the change's new refs and shallow boundary from an overlay to its base, since both share
+// one object store. It does nothing in other repositories.
+func (c *Change) notifyBase(ctx context.Context) error {
 	base := c.Repo.Lower
 	if base == nil {
 		return nil
@@ -94,8 +95,8 @@ func (c *Change) informBase(ctx context.Context) error {
 	return base.UpdateLocked(ctx, "network", func(own *Change) error { return own.SetBoundary(c.baseBoundary) })
 }
 
-// OverlayRefs returns the blocks and tag objects that overlays have set refs to since ForgetOverlayRefs.
-// Garbage collection must keep them.
+// OverlayRefs returns the blocks and tag objects to which the refs of overlays have been set since the last
+// call of ForgetOverlayRefs. Garbage collection must keep them.
 func (r *Repository) OverlayRefs() []ref.Tag {
 	refs := overlayRefsOf(r)
 	refs.mu.Lock()

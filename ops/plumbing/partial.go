@@ -44,7 +44,8 @@ var (
 type Partial struct {
 	Boundary []object.Hash `json:"boundary"` // sorted
 	Tables   []string      `json:"tables"`   // sorted; empty means all tables
-	// Pruned is set if the repository has dropped history that it had, so that no remote need have it.
+	// Pruned is set if the repository has dropped history that it once had. That history may not exist on any
+	// remote.
 	Pruned bool `json:"pruned,omitempty"`
 }
 
@@ -259,13 +260,13 @@ func IsLacking(err error) bool {
 	return errors.Is(err, ErrBeyond) || errors.Is(err, ErrLeftOut) || errors.Is(err, ErrOtherTable)
 }
 
-// prunedError is ErrBeyond in the words of a pruned repository.
+// prunedError is ErrBeyond with a message for a pruned repository.
 type prunedError struct{}
 
 func (prunedError) Error() string { return "in the history that gc has pruned" }
 func (prunedError) Unwrap() error { return ErrBeyond }
 
-// Hint says what to type.
+// Hint returns advice for the user.
 func (prunedError) Hint() string {
 	return "use a clone or a backup that has the whole history, or get it back with aergo fetch --unshallow ARCHIVE"
 }

@@ -19,8 +19,8 @@ func (r *Repository) PendingJournal(name ref.Name) *journal.Journal {
 	return journal.New(r.FS, path.Join(PoolsFolder, name.File()))
 }
 
-// LoadPending reads the pool of b. The result has Sealed set only if b contains the commit that sealed the
-// pool.
+// LoadPending reads the pending transactions of b. A commit first records its block in the pool, as Sealed,
+// and then moves the branch. The result has Sealed set only if b contains that block.
 func (r *Repository) LoadPending(ctx context.Context, b ref.Branch) (journal.Contents, error) {
 	c, err := r.PendingJournal(b.Name).Load()
 	if err != nil {

@@ -65,12 +65,12 @@ func (c *Change) checkProtections(ctx context.Context, op string) error {
 	if err != nil {
 		return err
 	}
-	judge := l.ProtectionChecker()
+	checker := l.ProtectionChecker()
 	if c.Writer != nil {
-		judge.Objects = r.Reader(c.Writer)
+		checker.Objects = r.Reader(c.Writer)
 	}
 	for _, e := range c.Branches {
-		if err := checkProtectedMove(ctx, judge, l.Directory, e); err != nil {
+		if err := checkProtectedMove(ctx, checker, l.Directory, e); err != nil {
 			return err
 		}
 	}
@@ -79,16 +79,16 @@ func (c *Change) checkProtections(ctx context.Context, op string) error {
 		return nil
 	}
 
-	next, err := r.Directories.At(ctx, judge.Objects, c.Config.DirectoryHead())
+	next, err := r.Directories.At(ctx, checker.Objects, c.Config.DirectoryHead())
 	if err != nil {
 		return err
 	}
-	return r.CheckNewRules(ctx, judge, l.Directory, next.Protections())
+	return r.CheckNewRules(ctx, checker, l.Directory, next.Protections())
 }
 
 // checkProtectedMove allows a protected branch to advance only by a single block that satisfies its rule in
 // d, the newest Directory.
-func checkProtectedMove(ctx context.Context, judge approval.Checker, d *directory.Directory, e RefEdit[ref.Branch]) error {
+func checkProtectedMove(ctx context.Context, checker approval.Checker, d *directory.Directory, e RefEdit[ref.Branch]) error {
 	rule := d.ProtectionOf(e.Old.ID)
 	if rule == nil || e.Old == e.New {
 		return nil
@@ -97,14 +97,14 @@ func checkProtectedMove(ctx context.Context, judge approval.Checker, d *director
 		return ProtectedError(rule)
 	}
 
-	b, err := judge.Chain.Block(ctx, e.New.Head)
+	b, err := checker.Chain.Block(ctx, e.New.Head)
 	if err != nil {
 		return err
 	}
 	if b.Parent != e.Old.Head || b.Branch != rule.ID || b.Directory != d.ID {
 		return ProtectedError(rule)
 	}
-	if err = judge.CheckBlock(ctx, b, d); errors.Is(err, branch.ErrInvalid) {
+	if err = checker.CheckBlock(ctx, b, d); errors.Is(err, branch.ErrInvalid) {
 		return ProtectedError(rule)
 	}
 	return err
@@ -114,7 +114,7 @@ func checkProtectedMove(ctx context.Context, judge approval.Checker, d *director
 // a rule's branch does not exist, or has moved since the rule was signed: such a branch could never move
 // again.
 func (r *Repository) CheckNewRules(
-	ctx context.Context, judge approval.Checker, d *directory.Directory, rules []*directory.Protection,
+	ctx context.Context, checker approval.Checker, d *directory.Directory, rules []*directory.Protection,
 ) error {
 	for _, rule := range rules {
 		if rule.Equal(d.ProtectionOf(rule.ID)) {
@@ -127,7 +127,7 @@ func (r *Repository) CheckNewRules(
 				"aergo branch lists the branches")
 		}
 		if err == nil {
-			err = judge.CheckHead(ctx, d, rule, b.ID, b.Head)
+			err = checker.CheckHead(ctx, d, rule, b.ID, b.Head)
 		}
 		if errors.Is(err, branch.ErrInvalid) {
 			return hint.With(fmt.Errorf("directory: %w: branch %s changed in the meantime", directory.ErrBadChange, rule.Branch),

@@ -22,7 +22,7 @@ import (
 // intent) and then lists the files. At least one of the two sees the other: either the rewind is refused, or
 // the reader starts again and hands out the new head.
 
-// publication records that a branch was handed out at a head.
+// publication records that a branch head has been sent to another repository.
 type publication struct {
 	branch  string // see publicationKey
 	head    object.Hash
@@ -68,7 +68,8 @@ func (r *Repository) publications() ([]publication, error) {
 // read returns. From then on their blocks can be dropped only by force.
 func (r *Repository) Publish(ctx context.Context, read func() ([]ref.Branch, error)) error {
 	return r.editPublications(ctx, func(known []publication) (edit publicationEdit, err error) {
-		// known is older than the heads, so a head only ever replaces the record of an earlier head.
+		// known was listed before read returns the heads, so a head only ever replaces the record of an
+		// earlier head.
 		branches, err := read()
 		current := make(map[string]publication, len(branches))
 		for _, b := range branches {
@@ -179,8 +180,8 @@ func (r *Repository) editPublications(ctx context.Context, plan func(known []pub
 		return err
 	}
 
-	// An object store shows no intents, and a write outside the lock would commit the unfinished change of
-	// another goroutine.
+	// In an object store readers cannot see intents, and a write outside the lock would commit the unfinished
+	// change of another goroutine. So take the lock.
 	limited, cancel := context.WithTimeout(ctx, r.Opts.Limits.Patience)
 	defer cancel()
 	unlock, err := r.Opts.Lock.Acquire(limited, nil)

@@ -13,8 +13,8 @@ var ErrQuota = problem.New("repo.quota", "storage quota exceeded")
 // CheckQuota fails with ErrQuota if the repository may not grow by moreBytes. Passing 0 measures the folder
 // again. An overlay has no quota, since the delegates decide which blocks are stored.
 func (r *Repository) CheckQuota(moreBytes int64) error {
-	if room := r.opener.Opts.CheckQuota; room != nil && r.Lower == nil {
-		return room(moreBytes)
+	if check := r.opener.Opts.CheckQuota; check != nil && r.Lower == nil {
+		return check(moreBytes)
 	}
 	return nil
 }
@@ -28,7 +28,7 @@ func (c *Change) checkQuota(op string) error {
 	switch op {
 	case "directory", "upgrade": // a full repository can still be administered
 		return nil
-	case "erase", "reset", "restore", "store", "undo": // and made smaller
+	case "erase", "reset", "restore", "store", "undo": // a full repository can still be made smaller
 		return nil
 	case "seal", "network": // batches with a receipt and blocks that delegates agreed on must be stored
 		return nil

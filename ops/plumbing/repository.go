@@ -30,7 +30,7 @@ import (
 type Repository struct {
 	Opts     Options
 	borrowed bool     // made by As or Overlay, so Close does nothing
-	branch   ref.Name // stands in for HEAD, if OnBranch has made the handle
+	branch   ref.Name // used instead of HEAD if OnBranch has made the handle
 	config   atomic.Pointer[Config]
 	ledger   atomic.Pointer[branch.Ledger] // cached result of Ledger; nil until first use
 
@@ -49,8 +49,8 @@ type sharedState struct {
 
 	opener *Repository // the handle that Open returned
 
-	// values holds the results of Shared, keyed by a nil pointer of their type. It is no sync.Map, whose
-	// generic code would be compiled again in every package that imports this one.
+	// values holds the results of Shared, keyed by a nil pointer of their type. It is not a sync.Map, because
+	// that type's generic code would be compiled again in every package that imports this one.
 	values   map[any]any
 	valuesMu sync.RWMutex
 

@@ -10,7 +10,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// exchangeAdvice is the hint for a block that has affected another ledger.
+// exchangeAdvice is the hint for a refused attempt to drop a block that has affected another ledger.
 func exchangeAdvice(exchange string) string {
 	if exchange == handsOverRows {
 		return `neither this command nor aergo revert can bring the rows back; aergo ls aergo.handovers shows where they are`
@@ -18,8 +18,8 @@ func exchangeAdvice(exchange string) string {
 	return "aergo revert cannot recall a message either, so send one that reverses it; aergo messages lists them"
 }
 
-// revertAdvice is the hint for a refused rewind: the command that has the same effect on the data, and keeps
-// the history.
+// revertAdvice returns the hint for a refused attempt to move a branch backwards. It suggests the command
+// that has the same effect on the data, and keeps the history.
 func (g *rewindGuard) revertAdvice(ctx context.Context, w rewind, dropped, own []branch.Block) string {
 	// A command that commits and pulls has also brought in other people's work, which the user wants to keep.
 	commits := slices.DeleteFunc(slices.Clone(own), func(b branch.Block) bool { return !b.Absorbed.IsZero() })

@@ -34,8 +34,8 @@ const hintRevisions = "aergo help revisions lists the ways to name a commit"
 // minPrefix is the minimum number of hex digits in a hash prefix.
 const minPrefix = 4
 
-// minReservedPrefix is the length from which the prefix of a block's hash cannot become a name. Shorter
-// names, such as 2026 or added, match a block by chance too often to be refused.
+// minReservedPrefix is the minimum length at which a new branch or tag name is refused for being a prefix of
+// a block's hash. Shorter names, such as 2026 or added, match a block by chance too often to be refused.
 const minReservedPrefix = 6
 
 // RevisionOrHead returns rev, or "HEAD" if rev is empty. Queries take an empty revision to include the
@@ -122,7 +122,8 @@ func (r *Repository) resolveBase(ctx context.Context, l *branch.Ledger, base str
 		return r.resolveHeight(ctx, l, name, height)
 	}
 
-	// A name can be older than the block, or come from another repository, so CheckNotHash is not enough.
+	// Try the hash first. CheckNotHash refuses new names that look like a block's hash, but a name can be
+	// older than the block, or come from another repository.
 	if IsPrintedHash(base) {
 		if id, err := r.resolvePrefix(ctx, l, base); !errors.Is(err, ErrNoRevision) {
 			return id, err
@@ -271,7 +272,7 @@ func IsHashPrefix(s string) bool {
 }
 
 // IsPrintedHash reports whether s has the form of a hash with at least as many digits as aergo prints. Such a
-// revision means a block before it means a branch or tag.
+// revision is looked up as a block first, and only then as a branch or tag.
 func IsPrintedHash(s string) bool { return len(s) >= len(object.Hash{}.Short()) && IsHashPrefix(s) }
 
 // CheckNotHash returns a *ref.NameError if a new branch or tag would hide a block whose hash begins with its
@@ -291,12 +292,13 @@ func (r *Repository) CheckNotHash(ctx context.Context, name ref.Name) error {
 		"choose a name with other characters too, such as v"+string(name))
 }
 
-// checkNotAmbiguous fails with ErrAmbiguous if the name of a branch or tag, which stands for the block named,
-// is also the start of another block's hash.
+// checkNotAmbiguous fails with ErrAmbiguous if name, a branch or tag that points to the block named, is also
+// a prefix of another block's hash.
 //
-// With a thousand blocks, one name like b440 in 65 matches by chance, and must not break a script. So a name
-// shorter than minReservedPrefix only draws a warning in a command, as in git. A daemon refuses it: its
-// callers see no warning, and any writer may have made the name. A year always means the name.
+// With a thousand blocks, one in 65 names like b440 matches by chance, and that must not break a script. So
+// in a command a name shorter than minReservedPrefix only causes a warning, as in git. A daemon refuses it:
+// its callers see no warning, and any writer may have created the name. A year always means the branch or
+// tag.
 func (r *Repository) checkNotAmbiguous(ctx context.Context, name ref.Name, named object.Hash) error {
 	text := string(name)
 	if !IsHashPrefix(text) || isYear(text) {

@@ -12,8 +12,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// threeBlocks returns a repository whose master has three blocks above its root. Branch old stands on the
-// first.
+// threeBlocks returns a repository whose master has three blocks after its root, and the IDs of these blocks.
+// The branch old points at the first.
 func threeBlocks(t *testing.T) (r *plumbing.Repository, first, second, third object.Hash) {
 	t.Helper()
 	folder, opts := faultfs.New(), repotest.Options(t)
@@ -89,7 +89,7 @@ func TestAChangeHappensAsAWholeAndIsUndoneAsOne(t *testing.T) {
 	want("after an undo", third, true)
 }
 
-// The repository was just opened, so the check has to open the store itself.
+// The repository has just been opened, so CheckNewName must open the object store itself.
 func TestNewNamesDoNotHideBlocks(t *testing.T) {
 	r, _, second, _ := threeBlocks(t)
 	var refused *ref.NameError

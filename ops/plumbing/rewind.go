@@ -145,9 +145,10 @@ func (g *rewindGuard) findDropped(ctx context.Context, w rewind) ([]branch.Block
 	return dropped, err
 }
 
-// findLost returns the blocks of a deleted branch that no other branch has. Deleting a branch signs nothing
-// anew, so a block matters only if a linked ledger may have seen it: the deleted branch, or the branch that
-// made the block, has been published. Tags do not count, since deleting a tag is not checked.
+// findLost returns the blocks that deleting a branch would lose, because no other branch has them. A deletion
+// signs no transaction again, so a block matters only if a linked ledger may have seen it. That is the case
+// if the deleted branch, or the branch that made the block, has been published. A tag does not count as
+// keeping a block, since the tag can be deleted without this check.
 func (g *rewindGuard) findLost(ctx context.Context, deleted ref.Branch) ([]branch.Block, error) {
 	known, err := g.repo.publications()
 	if err != nil || len(known) == 0 {
@@ -301,7 +302,7 @@ func (g *rewindGuard) findPublished(ctx context.Context, w rewind, dropped, own 
 		if h.local || len(candidates) == 0 {
 			continue
 		}
-		// A head that contains any block of the chain contains the oldest.
+		// The candidates form a chain, so a head that contains any of them also contains the oldest.
 		oldest := candidates[len(candidates)-1]
 		if has, err := merge.IsAncestor(ctx, g.chain, oldest, h.head); err != nil || has {
 			return oldest, h.description + " has it", err
@@ -316,8 +317,9 @@ func (g *rewindGuard) findPublished(ctx context.Context, w rewind, dropped, own 
 	return branch.Block{}, "", nil
 }
 
-// findDuplicate returns a dropped block with a batch that the branch loses and another head keeps, and the
-// reason to refuse it. The reason is empty if there is no such block.
+// findDuplicate returns a dropped block with a batch that would disappear from the rewound branch but stay
+// under another head. It also returns the reason for refusing the rewind, which is empty if there is no such
+// block.
 func (g *rewindGuard) findDuplicate(ctx context.Context, w rewind, dropped []branch.Block) (branch.Block, string, error) {
 	head, err := g.chain.Block(ctx, w.to)
 	if err != nil {
@@ -393,13 +395,13 @@ func (g *rewindGuard) hasBatch(ctx context.Context, head branch.Block, batch bra
 	return len(runs) > 0, err
 }
 
-// holder is a head that keeps blocks alive outside the branch that is rewound.
+// holder is a head that still contains blocks after they are dropped from the branch that is rewound.
 type holder struct {
 	description string
 	head        branch.Block
 	local       bool     // a branch or tag of this repository
-	name        ref.Name // of a local branch
-	branch      string   // of a publication: see publicationKey
+	name        ref.Name // set for a local branch
+	branch      string   // set for a publication; see publicationKey
 }
 
 // holders returns the publications, the remote-tracking branches and tags as they are before the change, and
@@ -476,7 +478,8 @@ func (g *rewindGuard) findExchange(ctx context.Context, b branch.Block) (string,
 		return "", nil
 	}
 	if !b.Absorbed.IsZero() {
-		// A pull only repeats the exchanges of the repository that it comes from.
+		// A merge of another repository's head sends or delivers nothing itself: it only repeats the dealings
+		// with other ledgers that took place in that repository.
 		source, err := g.chain.Block(ctx, b.Absorbed)
 		if err != nil {
 			return "", err

@@ -25,7 +25,7 @@ func hintOf(err error) string {
 	return ""
 }
 
-// shop is a clone of hub with one commit of its own, which sells 2 of 20.
+// shop is a clone of the repository hub, with one unpublished commit that decrements a stock of 20 by 2.
 type shop struct {
 	*repo.Repo
 	world *repotest.World
@@ -44,7 +44,7 @@ func newShop(t *testing.T) shop {
 	return s
 }
 
-// rewrites are the commands that drop the newest commit.
+// rewrites holds the commands that drop the newest commit, by name.
 var rewrites = map[string]func(context.Context, *repo.Repo) error{
 	"amend": func(ctx context.Context, r *repo.Repo) error {
 		return errorOf(r.Amend(ctx, repo.CommitRequest{Message: "Better"}, false))
@@ -116,7 +116,7 @@ func TestRefusedPushPublishesNothing(t *testing.T) {
 	must.Do(t, rewrites["amend"](t.Context(), s.Repo))
 }
 
-// lossyRemote merges a push and loses the answer.
+// lossyRemote is a remote that merges a push, but whose response is lost.
 type lossyRemote struct{ repo.Remote }
 
 func (l lossyRemote) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (repo.RemoteMergeResult, error) {
@@ -207,7 +207,8 @@ func TestCommitOfAnotherBranchIsNeverSignedAgain(t *testing.T) {
 	must.Do(t, rewrites["hard reset"](ctx, s.Repo))
 }
 
-// TestRewindNoticesLatePublication lets a reader publish the head after the first check of a rewind.
+// TestRewindNoticesLatePublication has a reader publish the head after a rewind has made its first check. The
+// rewind must still be refused.
 func TestRewindNoticesLatePublication(t *testing.T) {
 	ctx, s := t.Context(), newShop(t)
 	opts := s.world.Options("ada", "shop")

@@ -17,9 +17,10 @@ type transactionalFS interface {
 	Whole(ctx context.Context, releases string, fn func() error) error
 	// Lock extends a local lock to all machines.
 	Lock(name string, local lock.Lock) lock.Lock
-	// Apart makes the files below path commit independently, under the named lock.
+	// Apart makes the writes to the files below path be published separately from all other writes, under the
+	// named lock.
 	Apart(path, lock string)
-	// Passing hints that the files below path are large and rarely read twice.
+	// Passing gives the file system a hint that the files below path are large and rarely read twice.
 	Passing(path string)
 }
 
@@ -40,8 +41,8 @@ func (o Options) withSharedLocks(fs billy.Filesystem) Options {
 	return o
 }
 
-// IsDurableWhenSynced reports whether syncing a file makes it durable at once. In an object store it becomes
-// durable only when the change is published.
+// IsDurableWhenSynced reports whether syncing a file makes it durable immediately. In an object store a file
+// becomes durable only when the change is published.
 func (r *Repository) IsDurableWhenSynced() bool {
 	_, transactional := crypt.Stored(r.FS).(transactionalFS)
 	return !transactional

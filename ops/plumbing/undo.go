@@ -113,7 +113,7 @@ func (c *Change) checkHeadsStored(ctx context.Context) error {
 		}
 		head, err := chain.Block(ctx, e.New.Head)
 		has := err == nil
-		if has && c.Repo.IsPruned() { // which may have the header alone
+		if has && c.Repo.IsPruned() { // pruning may have left only the header
 			has, err = chain.Objects.Has(ctx, head.Header.Account)
 		}
 		if err := Ignore(err, store.ErrNotFound); err != nil {
@@ -170,7 +170,7 @@ func (r *Repository) undoConfig(c *Change, ch oplog.Change, alone bool) error {
 	if now.Values == InVolumes {
 		before.Volumes = now.Volumes
 	}
-	if before.Edition == after.Edition { // only the undo of an upgrade changes it
+	if before.Edition == after.Edition { // only the undo of an upgrade changes the edition
 		before.Edition = now.Edition
 	}
 	c.Config = &before

@@ -60,14 +60,14 @@ func (r *Repository) selectUndone(ctx context.Context, req UndoRequest) ([]oplog
 		return nil, err
 	}
 
-	whole := fmt.Sprintf("run aergo undo --to %d to undo everything after that operation; aergo op log lists the operations", start-1)
+	advice := fmt.Sprintf("run aergo undo --to %d to undo everything after that operation; aergo op log lists the operations", start-1)
 	switch {
 	case req.Count == 0 && start <= req.To:
-		return nil, hint.With(fmt.Errorf("operation %d %w alone: it is part of a larger command", req.To+1, ErrCannotUndo), whole)
+		return nil, hint.With(fmt.Errorf("operation %d %w alone: it is part of a larger command", req.To+1, ErrCannotUndo), advice)
 	case req.Count == 0:
 		return entries, nil
 	case found > req.Count:
-		return nil, hint.With(fmt.Errorf("operation %d %w alone: another command ran at the same time", entries[0].N, ErrCannotUndo), whole)
+		return nil, hint.With(fmt.Errorf("operation %d %w alone: another command ran at the same time", entries[0].N, ErrCannotUndo), advice)
 	}
 	return keepStagedEdits(entries), nil
 }
@@ -99,8 +99,9 @@ func (r *Repository) checkNoDaemon(entries []oplog.Entry) error {
 	return hint.With(err, "aergo revert COMMIT reverses a commit, and aergo restore discards uncommitted changes; aergo log lists the commits")
 }
 
-// undoneRewinds returns a rewind for each branch head that the entries have set. The net effect of the
-// entries is not enough: a commit may have been pushed and its branch deleted since.
+// undoneRewinds returns a backward move to check for each branch head that the log entries have set. Checking
+// only the net effect of the entries is not enough: a commit may have been pushed and its branch deleted
+// since.
 func undoneRewinds(entries []oplog.Entry) ([]rewind, error) {
 	rewinds := []rewind{}
 	oldest := map[object.Hash]object.Hash{} // the earliest head in the entries, by branch ID
@@ -159,7 +160,7 @@ func (c *Change) checkNoPush(ctx context.Context, entries []oplog.Entry) error {
 	}
 	onlyPush := !slices.ContainsFunc(entries, func(e oplog.Entry) bool { return e.Verb != pushOp })
 	if isIncomingPush(entries[i]) || !onlyPush {
-		// The rule for blocks gives the more exact advice, if it applies.
+		// Prefer the error of checkPublished, if any, which has more precise advice.
 		if _, err := c.checkPublished(ctx, undoOp); err != nil {
 			return err
 		}

@@ -12,7 +12,7 @@ import (
 	"aergo/table"
 )
 
-// openAs opens the shop for a command, or for a daemon if the command is empty.
+// openAs returns a handle on the shop that acts as the named command, or as a daemon if command is empty.
 func (s shop) openAs(t *testing.T, command string) *repo.Repo {
 	opts := s.world.Options("ada", "shop")
 	opts.Command = command
@@ -60,7 +60,7 @@ func TestUndoKeepsTheEditsOfCommitAllPending(t *testing.T) {
 func TestUndoLeavesTheWorkOfOthersAlone(t *testing.T) {
 	for _, c := range []struct {
 		other  string
-		resume bool // the command goes on after the other's change
+		resume bool // sync makes another change afterwards
 		want   string
 	}{
 		{"", false, "it was made by a daemon"},

@@ -23,7 +23,7 @@ const UnexecutedFile = "unexecuted.json"
 // hashes and signatures have been checked; the results of their transactions are taken on trust.
 type UnexecutedBlocks struct {
 	Remote    ref.Name      `json:"remote"`
-	Heads     []object.Hash `json:"heads"`     // including their ancestors
+	Heads     []object.Hash `json:"heads"`     // the heads and all their ancestors are unexecuted
 	Certified bool          `json:"certified"` // the delegates of a network have signed the remote's heads
 	// Unchecked is set if the packs are shared with the remote, so that only the objects read so far have
 	// been hashed.

@@ -22,11 +22,13 @@ import (
 	"aergo/table"
 )
 
-// Accept checks a signed act, which travels as a submission to the branch of proposals, does what it asks for
-// and records it, as one operation. The rights of its signer count, not those of the caller. An act that
-// comes again changes nothing. Where delegates run the repository, the caller runs Accept in a node's turn.
+// Accept validates a signed [Act], carries it out and records it, as one operation. The act is passed as a
+// submission to the branch of proposals. The signer's permissions apply, not the caller's. A repeated act
+// changes nothing. If delegates run the repository, the caller must run Accept during a node's turn to
+// produce blocks.
 //
-// The error wraps plumbing.ErrNotPermitted, branch.ErrUpgrade, key.ErrBadSignature, or one of this package.
+// The error wraps plumbing.ErrNotPermitted, branch.ErrUpgrade, key.ErrBadSignature, or an error of this
+// package.
 func Accept(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (mempool.SubmitResult, error) {
 	act, err := decodeAct(s)
 	if err != nil {
@@ -42,8 +44,8 @@ func Accept(ctx context.Context, r *plumbing.Repository, s mempool.Submission) (
 	return out, err
 }
 
-// acceptance is an act on its way into the tables.
-type acceptance struct {
+// acceptJob holds the state of Accept while it validates and records one act.
+type acceptJob struct {
 	*origin
 	change       *plumbing.Change
 	event        Event
@@ -75,10 +77,10 @@ func accept(ctx context.Context, c *plumbing.Change, act Act) (branch.Block, err
 		return branch.Block{}, err
 	}
 
-	a := &acceptance{origin: at, change: c, event: Event{Act: act, Name: who.Name, Time: exchange.TimeOf(c.Repo.Now())}}
-	do := a.add
+	a := &acceptJob{origin: at, change: c, event: Event{Act: act, Name: who.Name, Time: exchange.TimeOf(c.Repo.Now())}}
+	do := a.addToProposal
 	if act.Kind == Open {
-		do = a.open
+		do = a.openProposal
 	}
 	target, err := do(ctx)
 	if err != nil {
@@ -94,7 +96,8 @@ func checkEdition(l *branch.Ledger) error {
 	return nil
 }
 
-// findMember returns who has a key in the Directory of the origin.
+// findMember returns the identity that holds key k in the Directory of the repository that holds the
+// proposals. It fails if the key has no read access.
 func (o *origin) findMember(k directory.Key) (*directory.Identity, error) {
 	who := o.directory.Member(k, o.repo.Now())
 	if who == nil {
@@ -105,7 +108,7 @@ func (o *origin) findMember(k directory.Key) (*directory.Identity, error) {
 }
 
 // checkPermission fails if the signer lacks a permission on a branch.
-func (a *acceptance) checkPermission(may directory.Permission, on ref.Name) error {
+func (a *acceptJob) checkPermission(may directory.Permission, on ref.Name) error {
 	if has := a.directory.Permission(a.event.By, string(on), a.repo.Now()); has < may {
 		err := fmt.Errorf("branch %s: %w: %s has %s access, but needs %s access", on, plumbing.ErrNotPermitted, a.event.Name, has, may)
 		return plumbing.WithGrantHint(may.String(), err)
@@ -117,8 +120,8 @@ func refusedf(number uint64, format string, args ...any) error {
 	return fmt.Errorf("proposal %d: %w: %s", number, ErrRefused, fmt.Sprintf(format, args...))
 }
 
-// open makes a new proposal, and returns its target.
-func (a *acceptance) open(ctx context.Context) (ref.Branch, error) {
+// openProposal creates a new proposal, and returns its target branch.
+func (a *acceptJob) openProposal(ctx context.Context) (ref.Branch, error) {
 	e := &a.event
 	target, err := a.checkProposable(ctx, e.From, e.Into)
 	if err != nil {
@@ -131,9 +134,9 @@ func (a *acceptance) open(ctx context.Context) (ref.Branch, error) {
 	return target, err
 }
 
-// checkProposable checks that a branch may be proposed for another one, which it returns, and sets the
-// event's base.
-func (a *acceptance) checkProposable(ctx context.Context, from, into ref.Name) (ref.Branch, error) {
+// checkProposable checks that the branch from may be proposed for the branch into, and sets the event's base.
+// It returns the branch into.
+func (a *acceptJob) checkProposable(ctx context.Context, from, into ref.Name) (ref.Branch, error) {
 	target, err := a.requireBranch(ctx, into)
 	source, failed := a.requireBranch(ctx, from)
 	if err != nil || failed != nil {
@@ -158,8 +161,8 @@ func (a *acceptance) checkProposable(ctx context.Context, from, into ref.Name) (
 	return target, a.checkSourceUnused(ctx, from)
 }
 
-// checkSourceUnused checks that no proposal comes from a branch but those that an act has ended.
-func (a *acceptance) checkSourceUnused(ctx context.Context, from ref.Name) error {
+// checkSourceUnused fails if a proposal from the branch exists that no act has closed or merged yet.
+func (a *acceptJob) checkSourceUnused(ctx context.Context, from ref.Name) error {
 	number, err := a.log.readNumber(ctx, tableWaiting, rowkey.Text(string(from)))
 	if err != nil || number == 0 {
 		return err
@@ -167,8 +170,9 @@ func (a *acceptance) checkSourceUnused(ctx context.Context, from ref.Name) error
 	return refusedf(number, "it already proposes branch %s", from)
 }
 
-// add adds the act to a proposal, and returns the branch that a new branch of proposals would begin beside.
-func (a *acceptance) add(ctx context.Context) (ref.Branch, error) {
+// addToProposal validates an act on an existing proposal, carries it out, and queues its event. It returns
+// the proposal's target branch, for appendBlock.
+func (a *acceptJob) addToProposal(ctx context.Context) (ref.Branch, error) {
 	e := &a.event
 	p, err := a.readProposal(ctx, e.Number)
 	if err != nil {
@@ -202,15 +206,16 @@ func (a *acceptance) add(ctx context.Context) (ref.Branch, error) {
 	return p.target, err
 }
 
-// checkCanClose lets a proposal be closed or reopened by its author, and by anyone who could merge it.
-func (a *acceptance) checkCanClose(p *proposalState) error {
+// checkCanClose fails unless the signer may close or reopen a proposal: its author may, and so may anyone who
+// could merge it.
+func (a *acceptJob) checkCanClose(p *proposalState) error {
 	if a.event.Name == p.Author {
 		return nil
 	}
 	return a.checkPermission(directory.Write, p.Into)
 }
 
-func (a *acceptance) reopen(ctx context.Context, p *proposalState) error {
+func (a *acceptJob) reopen(ctx context.Context, p *proposalState) error {
 	if p.State != IsClosed {
 		return refusedf(p.Number, "it is %s", p.State)
 	}
@@ -221,9 +226,9 @@ func (a *acceptance) reopen(ctx context.Context, p *proposalState) error {
 	return err
 }
 
-// merge adds the merge to the change, with the approvals that count. It leaves nothing to be decided: on a
-// protected branch that would take another proposal.
-func (a *acceptance) merge(ctx context.Context, p *proposalState) error {
+// merge adds the merge to the change, with the valid approvals. It refuses a merge that would leave
+// conflicts, since on a protected branch resolving them would take another proposal.
+func (a *acceptJob) merge(ctx context.Context, p *proposalState) error {
 	if err := a.checkPermission(directory.Write, p.Into); err != nil {
 		return err
 	}
@@ -252,15 +257,15 @@ func (a *acceptance) merge(ctx context.Context, p *proposalState) error {
 	return a.deleteSourceBranch(ctx, p)
 }
 
-// deleteSourceBranch deletes the branch of a merged proposal if that was made for it, as ben+master is, and
-// nobody works on it.
-func (a *acceptance) deleteSourceBranch(ctx context.Context, p *proposalState) error {
+// deleteSourceBranch deletes the source branch of a merged proposal if it was created for the proposal, like
+// ben+master. It keeps a branch that is protected or checked out, or has pending changes or submissions.
+func (a *acceptJob) deleteSourceBranch(ctx context.Context, p *proposalState) error {
 	r := a.repo
 	source, err := a.requireBranch(ctx, p.From)
 	if err != nil || !strings.HasPrefix(string(p.From), p.Author+"+") || a.directory.ProtectionOf(source.ID) != nil {
 		return err
 	}
-	if r.Lower != nil { // the node's own folder has what is pending
+	if r.Lower != nil { // pending changes are in the node's folder, not in the overlay
 		r = r.Lower.Repository
 	}
 
@@ -279,10 +284,11 @@ func (a *acceptance) deleteSourceBranch(ctx context.Context, p *proposalState) e
 	return err
 }
 
-// explainRefusal says why the rule refuses the block of a merge that seemed to keep it. The merge rules may
-// take more than the plan has shown, and the two sides may have keyed a table differently, which takes
-// several blocks.
-func (a *acceptance) explainRefusal(ctx context.Context, p *proposalState, made object.Hash) error {
+// explainRefusal checks the block of a merge against the target's protection, and returns a readable error if
+// it fails. That can happen although the approvals seemed sufficient: the merge rules may bring more
+// transactions than the plan showed, or the two sides may have keyed a table differently, which takes several
+// blocks.
+func (a *acceptJob) explainRefusal(ctx context.Context, p *proposalState, made object.Hash) error {
 	if a.directory.ProtectionOf(p.target.ID) == nil {
 		return nil
 	}

@@ -16,7 +16,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// Kind is what an act does.
+// Kind is the type of an act.
 type Kind string
 
 // The kinds of acts.
@@ -24,7 +24,7 @@ const (
 	Open           Kind = "open"
 	Comment        Kind = "comment"
 	Approve        Kind = "approve"
-	RequestChanges Kind = "request-changes" // which takes the signer's approval back, too
+	RequestChanges Kind = "request-changes" // also withdraws the signer's approval
 	Close          Kind = "close"
 	Reopen         Kind = "reopen"
 	Merge          Kind = "merge"
@@ -34,35 +34,36 @@ const (
 const (
 	MaxTitleBytes = 256
 	MaxTextBytes  = 16 << 10
-	maxCellBytes  = 2 << 10 // of each part
-	// MaxActs bounds those of one proposal, which are read together. It can still be closed or merged.
+	maxCellBytes  = 2 << 10 // limit for each field of a Cell
+	// MaxActs limits the acts of one proposal, which are all read together. A proposal at the limit can still
+	// be closed or merged.
 	MaxActs = 2000
 )
 
-// domain is what acts are signed for.
+// domain is the signature domain of acts.
 const domain key.Domain = "aergo/proposal/v1"
 
-// Cell is what a comment is about: a table, a row of it, or a field of that.
+// Cell is the subject of a comment: a table, a row of the table, or a field of the row.
 type Cell struct {
 	Table string
-	Row   string // its key, as keytext.Format writes it
+	Row   string // the row's key, as keytext.Format writes it
 	Field string
 }
 
-// Act is something that a person has done with a proposal, and signed.
+// Act is a user's signed action on a proposal.
 type Act struct {
 	Kind       Kind
-	Number     uint64      // of the proposal; 0 in the act that opens it
-	Target     object.Hash // id of the branch that is to take the merge, which identifies the repository, too
-	Into, From ref.Name    // the branches, in the act that opens it
-	Head       object.Hash // of From, as the signer has seen it
-	Title      string      // in the act that opens it
+	Number     uint64      // the proposal's number; 0 in the opening act
+	Target     object.Hash // ID of the target branch, which also identifies the repository
+	Into, From ref.Name    // target and source branch; set only in the opening act
+	Head       object.Hash // the head of From that the signer saw
+	Title      string      // set only in the opening act
 	Text       string
 	Cell       Cell
 	By         key.Public
 	TimeMillis uint64        // by the signer's clock
-	Approval   key.Signature // of an act that approves: what the block of the merge carries
-	Seal       key.Signature // of all the rest
+	Approval   key.Signature // set for Approve; the signature that the merge's block carries
+	Seal       key.Signature // signature of all other fields
 }
 
 // actItems is the length of an act's array, with the version.
@@ -108,13 +109,14 @@ func (a *Act) approval() approval.Approval {
 	return approval.Approval{Key: a.By, Signature: a.Approval}
 }
 
-// submission returns the act as it travels: in the place of a batch for the branch of proposals.
+// submission returns a submission to the branch of proposals, whose Batch field holds the encoded act instead
+// of a batch.
 func (a *Act) submission() mempool.Submission {
 	return mempool.Submission{Branch: Branch, Batch: a.encode(), Seal: a.Seal[:]}
 }
 
-// decodeAct reads what submission has made. It verifies no signature. The error wraps object.ErrMalformed, or
-// is one of check.
+// decodeAct is the inverse of Act.submission. It verifies no signature. The error wraps object.ErrMalformed,
+// or comes from Act.check.
 func decodeAct(s mempool.Submission) (Act, error) {
 	var a Act
 	r := object.NewReader(s.Batch)
@@ -137,7 +139,8 @@ func decodeAct(s mempool.Submission) (Act, error) {
 	return a, a.check()
 }
 
-// check returns an error that wraps ErrBadAct or plumbing.ErrTooLarge if an act is wrong in itself.
+// check validates the fields of an act, without regard to any proposal. The error wraps ErrBadAct or
+// plumbing.ErrTooLarge.
 func (a *Act) check() error {
 	c, opens := a.Cell, a.Kind == Open
 	bad := func(why string) error { return fmt.Errorf("%w: %s", ErrBadAct, why) }

@@ -19,32 +19,32 @@ import (
 	"aergo/table/execution"
 )
 
-// Details are a proposal with all that was said of it, and with what its merge would do now.
+// Details is a proposal with all its events, and a preview of its merge.
 type Details struct {
 	Proposal
 	Events []Event
 
-	// The rest is set while it is open.
+	// The remaining fields are set while the proposal is open.
 
-	Commits []Commit // that the merge would bring, in its order
-	// Conflicts counts the transactions that the merge would bring and leave to be decided, and Cells has the
-	// first of their cells.
+	Commits []Commit // the commits that the merge would bring, in its order
+	// Conflicts counts the transactions that the merge would bring and leave undecided. Cells lists the first
+	// few of their cells.
 	Conflicts uint64
 	Cells     []exchange.OpenCell
 }
 
-// Commit is a batch of which a merge brings something.
+// Commit is a batch from which a merge brings transactions.
 type Commit struct {
 	Batch        object.Hash
-	Author       object.Identity // whose name is what the batch says, which can be any
-	Signer       string          // who has its key, by the Directory; empty for a stranger
+	Author       object.Identity // the name is stated by the batch, and is not verified
+	Signer       string          // the key's holder according to the Directory; empty if unknown
 	Time         time.Time
 	Message      string
-	Transactions uint64 // that come
+	Transactions uint64 // number of transactions that the merge brings
 }
 
-// Proposal returns one proposal of this repository, or of a remote as of the last fetch. It tries the merge
-// of an open one, which takes no lock and no key, and stores nothing.
+// Proposal returns one proposal of this repository, or of a remote as of the last fetch. For an open proposal
+// it runs a trial merge, which takes no lock, needs no key and stores nothing.
 func (v Service) Proposal(ctx context.Context, remote string, number uint64) (Details, error) {
 	at, err := originOf(ctx, v.in, remote)
 	if err != nil {
@@ -87,8 +87,9 @@ func (o *origin) commitsOf(plan *merge.Plan) (out []Commit) {
 	return out
 }
 
-// findConflicts finds the conflicts of the merge. A partial clone cannot, and leaves that to the repository
-// that merges. A pruned repository has kept what the merge needs.
+// findConflicts runs a trial merge and records its conflicts in out. It does nothing in a partial clone,
+// which leaves the check to the repository that merges. A pruned repository is an exception, since it keeps
+// the history that the merge needs.
 func (o *origin) findConflicts(ctx context.Context, p *proposalState, out *Details) error {
 	if o.repo.Partial() != nil && !o.repo.IsPruned() {
 		return nil
@@ -99,7 +100,7 @@ func (o *origin) findConflicts(ctx context.Context, p *proposalState, out *Detai
 		return err
 	}
 
-	// Nobody sees the block, so any key will do for its seal.
+	// The block is never stored or published, so any key can seal it.
 	req := merge.Request{
 		Branch: p.target.ID, Now: o.repo.Now(), Signer: branch.Signer{Identity: o.directory.Owner, Private: key.FromSeed(p.Head)},
 	}
@@ -131,9 +132,9 @@ func (o *origin) findConflicts(ctx context.Context, p *proposalState, out *Detai
 	return err
 }
 
-// Between returns the events that the branch of proposals has got from one of its heads to a later one, by
-// proposal and in their order. from is zero if the branch is new. It is for programs that watch branches
-// move.
+// Between returns the events that were added to the branch of proposals between its heads from and to,
+// ordered by proposal and position. from is zero if the branch is new. It is for programs that watch
+// branches.
 func Between(ctx context.Context, r *plumbing.Repository, from, to object.Hash) ([]Event, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {

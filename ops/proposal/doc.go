@@ -18,16 +18,16 @@ import (
 	"aergo/ops/plumbing"
 )
 
-// Branch has the proposals of a repository.
+// Branch is the branch that stores the proposals of a repository.
 const Branch = plumbing.ProposalsBranch
 
 var (
-	// ErrNotFound says that no proposal has a number.
+	// ErrNotFound says that no proposal has the given number.
 	ErrNotFound = problem.New("proposal.not-found", "proposal not found")
-	// ErrRefused says that a proposal does not allow something as it stands: it is closed, has moved on,
-	// lacks approvals or has conflicts.
+	// ErrRefused says that the state of a proposal does not allow a request: the proposal is closed, has a
+	// new head, lacks approvals or has conflicts.
 	ErrRefused = problem.New("proposal.refused", "request refused")
-	// ErrBadAct means that an act lacks a field, or has one that its kind does not allow.
+	// ErrBadAct means that an act lacks a field, or has a field that its kind does not allow.
 	ErrBadAct = problem.New("proposal.bad-act", "invalid proposal request")
 )
 

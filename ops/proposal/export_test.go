@@ -10,7 +10,8 @@ import (
 	"aergo/table"
 )
 
-// Fill gives an open proposal so many acts, in one block: the new ones are comments that nobody has signed.
+// Fill adds unsigned comments to an open proposal, in one block, until the proposal has the given number of
+// acts.
 func Fill(ctx context.Context, r *plumbing.Repository, number uint64, acts int) error {
 	return r.Update(ctx, "proposal", func(c *plumbing.Change) error {
 		if _, _, err := c.Begin(ctx); err != nil {
@@ -34,8 +35,8 @@ func Fill(ctx context.Context, r *plumbing.Repository, number uint64, acts int) 
 	})
 }
 
-// RecordAgain records the last act of a proposal once more, as a delegate who wants its fee could. change may
-// alter the event, and the operations that record it.
+// RecordAgain records the last act of a proposal a second time, as a dishonest delegate might do to collect
+// the fee again. change may alter the event, and returns the transactions to record.
 func RecordAgain(
 	ctx context.Context, r *plumbing.Repository, number uint64, change func(e *Event, record func() []table.Spec) [][]table.Spec,
 ) error {

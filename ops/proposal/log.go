@@ -21,28 +21,30 @@ import (
 	"aergo/table/value"
 )
 
-// The tables of the branch of proposals. All but the first find rows of the first, by their field number.
+// The tables of the branch of proposals. tableActs holds the events. The others are indexes, whose field
+// "number" holds a proposal's number.
 const (
-	tableActs    = "acts"    // by the number of the proposal, and the place of the act in it
-	tableWaiting = "waiting" // by the branch that an open proposal comes from
-	tableSeen    = "seen"    // by the id of an act, so that nobody can hand it in again
-	tableLast    = "last"    // one row, of the newest proposal
+	tableActs    = "acts"    // keyed by the proposal's number and the act's position
+	tableWaiting = "waiting" // keyed by the source branch of an open proposal
+	tableSeen    = "seen"    // keyed by the ID of an act, to prevent replays
+	tableLast    = "last"    // one row, for the newest proposal
 	fieldNumber  = "number"
 	lastKey      = "proposal"
 )
 
 // Event is an act as the repository has recorded it.
 type Event struct {
-	Act                // whose Number is set in the one that opens, too
-	Name   string      // of its signer then
+	Act                // Number is set in the opening event, too
+	Name   string      // the signer's name at the time
 	Time   time.Time   // by the repository's clock
-	Base   object.Hash // that Head went on from, in the acts that open and end
-	Block  object.Hash // that the merge has led to
-	Signed bool        // the signatures hold; they do not where a text has been erased
+	Base   object.Hash // the merge base of Head, in the acts that open, close or merge
+	Block  object.Hash // the block that the merge produced
+	Signed bool        // the signatures are valid; false if a text has been erased
 
-	// Of the last verdict of each person, which approves or requests changes:
-	Stale  bool            // it is about another head than the proposal's
-	Weight approval.Weight // empty if it is stale, or the proposal is not open
+	// These fields are set for reviews, which approve or request changes. Only each person's last review has
+	// a Weight.
+	Stale  bool            // the review is of another head than the proposal's
+	Weight approval.Weight // empty if the review is stale, or the proposal is not open
 }
 
 // signed returns the act as it was signed.
@@ -65,7 +67,7 @@ func (e *Event) columns() (texts map[string]*string, blobs map[string][]byte) {
 		}
 }
 
-// fields returns the row of an event. What is empty or zero is left out.
+// fields returns the row that stores an event. Empty and zero fields are omitted.
 func (e *Event) fields() []value.Field {
 	out := []value.Field{
 		{Name: "signed_at", Enc: value.AppendUint(nil, e.TimeMillis)},
@@ -86,7 +88,8 @@ func (e *Event) fields() []value.Field {
 	return out
 }
 
-// decodeEvent reads a row. What does not belong there is passed over, and then the signature does not hold.
+// decodeEvent decodes a row of tableActs. It ignores unknown fields and values of a wrong type; a missing
+// value then makes the signature invalid.
 func decodeEvent(number uint64, row []byte) Event {
 	e := Event{Act: Act{Number: number}}
 	texts, blobs := e.columns()
@@ -109,10 +112,11 @@ func decodeEvent(number uint64, row []byte) Event {
 	return e
 }
 
-// eventLog reads the tables at one block. The zero log is that of a repository without proposals.
+// eventLog reads the tables of proposals at one block. The zero value represents a repository without
+// proposals.
 type eventLog struct{ tree *state.Tree }
 
-// readNumber returns the number that a row of a table has, and 0 if there is no such row.
+// readNumber returns the proposal number in a row of an index table, or 0 if there is no such row.
 func (l eventLog) readNumber(ctx context.Context, name string, k rowkey.Component) (uint64, error) {
 	stateKey, err := rowkey.Row(name, k)
 	if err != nil || l.tree == nil {
@@ -144,7 +148,8 @@ func (l eventLog) eachRow(ctx context.Context, prefix []byte, fn func(row []byte
 	return c.Err()
 }
 
-// openNumbers returns the numbers of the proposals that no act has ended, the newest first.
+// openNumbers returns the numbers of the proposals that have not been closed or merged by an [Act], the
+// newest first.
 func (l eventLog) openNumbers(ctx context.Context) (numbers []uint64, err error) {
 	err = l.eachRow(ctx, rowkey.TablePrefix(tableWaiting), func(row []byte) { numbers = append(numbers, numberIn(row)) })
 	slices.Sort(numbers)
@@ -152,7 +157,7 @@ func (l eventLog) openNumbers(ctx context.Context) (numbers []uint64, err error)
 	return numbers, err
 }
 
-// events returns those of a proposal in their order, unverified. The first one opens it.
+// events returns the events of a proposal in order, without verifying them. The first is the opening event.
 func (l eventLog) events(ctx context.Context, number uint64) (all []Event, err error) {
 	prefix, err := rowkey.Row(tableActs, rowkey.Uint(number))
 	if err != nil {
@@ -166,8 +171,8 @@ func (l eventLog) events(ctx context.Context, number uint64) (all []Event, err e
 	return all, err
 }
 
-// appendEventSpecs returns the operations that append an event to those of a proposal that comes from a
-// branch.
+// appendEventSpecs returns the operations that store e at a position in its proposal's events, and update the
+// index tables. from is the proposal's source branch.
 func appendEventSpecs(e *Event, position int, from ref.Name) []table.Spec {
 	set := func(name string, k rowkey.Component) table.Spec {
 		fields := []value.Field{{Name: fieldNumber, Enc: value.AppendUint(nil, e.Number)}}
@@ -190,9 +195,9 @@ func appendEventSpecs(e *Event, position int, from ref.Name) []table.Spec {
 	return specs
 }
 
-// appendBlock adds a block of transactions to the branch of proposals. If that is new, it begins with the
-// empty block that the chain of another branch begins with: delegates take no branch that has a root of its
-// own.
+// appendBlock adds a block of transactions to the branch of proposals. If that branch does not exist yet, it
+// is created at the empty root block of the existing branch given in the parameter beside, because delegates
+// reject a branch with a root of its own.
 func appendBlock(
 	ctx context.Context, c *plumbing.Change, beside ref.Branch, message string, transactions [][]table.Spec,
 ) (branch.Block, error) {
@@ -245,7 +250,8 @@ func newBranch(ctx context.Context, l *branch.Ledger, beside ref.Branch, nonce u
 	}, nil
 }
 
-// buildPending writes transactions, each on what those before it have left.
+// buildPending returns a pending batch of the transactions, each written on the state that the earlier ones
+// leave.
 func buildPending(ctx context.Context, l *branch.Ledger, head branch.Block, transactions [][]table.Spec) (*branch.PendingBatch, error) {
 	p, overlay := branch.NewPendingBatch(head), branch.NewOverlay(ctx, l.Runtime, l.State(head))
 	author := table.NewAuthor(p.Open)

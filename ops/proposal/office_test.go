@@ -12,8 +12,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// office is ada's repository. bob may propose, carol and dan may write, and fay, of finance, may read. master
-// asks for two approvals, one of finance.
+// office is a repository that ada owns. bob may propose, carol and dan may write, and fay, who has the role
+// finance, may read. A merge into master needs two approvals, one of them from finance.
 type office struct {
 	*repotest.World
 	t    *testing.T
@@ -33,17 +33,17 @@ func newOffice(t *testing.T) *office {
 	w.Change(o.home, repotest.Added("bob"), repotest.Added("carol"), repotest.Added("dan"), fay,
 		repotest.Granted("bob", "*", directory.Propose), repotest.Granted("carol", "*", directory.Write),
 		repotest.Granted("dan", "*", directory.Write), repotest.Granted("fay", "*", directory.Read))
-	o.rule(2, "@finance")
+	o.setRule(2, "@finance")
 	return o
 }
 
-func (o *office) rule(approvals uint64, from ...string) {
+func (o *office) setRule(approvals uint64, from ...string) {
 	o.t.Helper()
 	_, err := o.home.SetRule(o.t.Context(), proposal.RuleRequest{Branch: "master", Approvals: approvals, From: from})
 	must.Do(o.t, err)
 }
 
-// commit has somebody set the price of a row on the branch that is checked out.
+// commit sets the price in a row of the checked-out branch, and commits it as the identity who.
 func (o *office) commit(who, row string, price int) {
 	o.t.Helper()
 	repotest.Apply(o.t, o.home, repotest.PutLine(row, price))
@@ -51,7 +51,7 @@ func (o *office) commit(who, row string, price int) {
 	must.Do(o.t, err)
 }
 
-// propose has somebody commit on a new branch, which stays checked out, and propose it.
+// propose checks out a new branch, commits a price on it as the identity who, and opens a proposal for it.
 func (o *office) propose(who, row string, price int) proposal.Proposal {
 	o.t.Helper()
 	_, err := o.home.CheckoutNew(o.t.Context(), ref.Name(who+"+"+row), "master")
@@ -78,8 +78,8 @@ func (o *office) refuse(who string, kind proposal.Kind, number uint64, want erro
 	}
 }
 
-// pass has a proposal approved and merged.
-func (o *office) pass(number uint64) proposal.Proposal {
+// approveAndMerge has dan and fay approve a proposal, and carol merge it.
+func (o *office) approveAndMerge(number uint64) proposal.Proposal {
 	o.t.Helper()
 	o.do("dan", proposal.Approve, number)
 	o.do("fay", proposal.Approve, number)

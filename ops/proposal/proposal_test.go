@@ -68,7 +68,7 @@ func TestApprovalsLapse(t *testing.T) {
 func TestARevocationLeavesThePastAlone(t *testing.T) {
 	o := newOffice(t)
 	o.propose("bob", "nut", 2)
-	o.pass(1)
+	o.approveAndMerge(1)
 	o.Change(o.home, directory.Change{Revoke: "fay"})
 
 	repotest.Sound(t, o.home)
@@ -99,7 +99,7 @@ func TestClosingAndReopening(t *testing.T) {
 	}
 
 	o.do("carol", proposal.Reopen, 1)
-	o.pass(1)
+	o.approveAndMerge(1)
 	o.refuse("bob", proposal.Reopen, 1, proposal.ErrRefused)
 }
 
@@ -107,7 +107,7 @@ func TestConflictsAreDecidedInTheProposal(t *testing.T) {
 	o := newOffice(t)
 	o.propose("carol", "nut", 2)
 	o.propose("bob", "nut", 3)
-	o.pass(1)
+	o.approveAndMerge(1)
 
 	o.do("dan", proposal.Approve, 2)
 	o.do("fay", proposal.Approve, 2)
@@ -118,7 +118,7 @@ func TestConflictsAreDecidedInTheProposal(t *testing.T) {
 
 	_, err := o.home.Merge(t.Context(), repo.MergeRequest{Source: "master", Mode: object.ModeOurs})
 	must.Do(t, err)
-	o.pass(2)
+	o.approveAndMerge(2)
 	repotest.Checkout(t, o.home, "master")
 	repotest.WantField(t, o.home, "nut", "n", "3")
 	repotest.Sound(t, o.home)
@@ -129,14 +129,14 @@ func TestAProposalFromAClone(t *testing.T) {
 	clone := o.Clone("home", "carol", "carol")
 	open := proposal.Request{Remote: "origin", Kind: proposal.Open}
 
-	// A clone's own master is free.
+	// The protection of master does not apply to a clone's own master, so carol can commit there.
 	for _, price := range []int{2, 3} {
 		repotest.Put(t, clone, "nut", "price", price)
 		if p, err := clone.Review(t.Context(), open); err != nil || p.Number != 1 || p.From != "carol+master" || p.Needed != 2 {
 			t.Fatalf("got %+v, %v", p, err)
 		}
 	}
-	o.pass(1)
+	o.approveAndMerge(1)
 
 	must.Do(t, errorOf(clone.Fetch(t.Context(), "", "")))
 	_, err := clone.Pull(t.Context(), repo.PullRequest{})
@@ -158,7 +158,7 @@ func TestAProposalFromAClone(t *testing.T) {
 
 func TestABranchWithoutARuleMayBeMergedByHand(t *testing.T) {
 	o := newOffice(t)
-	o.rule(0)
+	o.setRule(0)
 	p := o.propose("bob", "nut", 2)
 	o.wantStatus(1, "needs no approval")
 

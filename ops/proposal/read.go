@@ -17,7 +17,7 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// State is how far a proposal has come.
+// State is the stage of a proposal's life cycle.
 type State string
 
 // The states.
@@ -34,37 +34,37 @@ type Proposal struct {
 	Author          string
 	State           State
 	From, Into      ref.Name
-	Head, Base      object.Hash // the change leads from Base to Head: the present one, or the one that it has ended with
-	Block           object.Hash // that its merge has led to; zero if it was merged by other means
+	Head, Base      object.Hash // the change leads from Base to Head; frozen once the proposal ends
+	Block           object.Hash // the block that its merge produced; zero if it was merged by other means
 	Opened, Changed time.Time
 	Comments        int
 
-	// The rest is set while it is open.
+	// The remaining fields are set while the proposal is open.
 
-	Needed    int      // approvals that Into asks for
+	Needed    int      // number of approvals that Into requires
 	Approved  []string // people whose approvals of Head count
-	Lacking   []string // identities and roles of the rule from which none has come
-	Objecting []string // people who count, and have requested changes of Head
+	Lacking   []string // identities and roles named by the rule that have not approved
+	Objecting []string // eligible reviewers who have requested changes to Head
 	Strangers bool     // see approval.Tally
-	Waits     string   // for what, in words; empty if only conflicts could keep it from being merged
+	Waits     string   // why it cannot be merged yet; empty if only conflicts could prevent that
 }
 
 // Query says which proposals to list.
 type Query struct {
-	Remote string // whose proposals, as of the last fetch; empty for this repository's
-	All    bool   // those that have ended, too
-	Before uint64 // only those with lower numbers; 0 for no limit
-	Limit  int    // 0 for none
+	Remote string // the remote whose proposals to list, as of the last fetch; empty for local ones
+	All    bool   // include merged and closed proposals
+	Before uint64 // list only lower numbers; 0 for no limit
+	Limit  int    // 0 for no limit
 }
 
-// Proposals lists proposals, the newest first. Its cost follows those that are listed, and what the open ones
-// bring.
+// Proposals lists proposals, newest first. Its cost is proportional to the number listed, and to the changes
+// that the open ones would merge.
 func (v Service) Proposals(ctx context.Context, q Query) ([]Proposal, error) {
 	at, err := originOf(ctx, v.in, q.Remote)
 	if err != nil {
 		return nil, err
 	}
-	numbers, err := at.numbers(ctx, q.All)
+	numbers, err := at.listNumbers(ctx, q.All)
 	if err != nil {
 		return nil, err
 	}
@@ -88,12 +88,12 @@ func (v Service) Proposals(ctx context.Context, q Query) ([]Proposal, error) {
 	return out, nil
 }
 
-// origin is the repository that has the proposals, as this one sees it: itself, or a remote.
+// origin is a local view of the repository that holds the proposals: this repository itself, or a remote.
 type origin struct {
 	repo      *plumbing.Repository
-	remote    ref.Name // empty for itself
+	remote    ref.Name // empty for this repository
 	ledger    *branch.Ledger
-	directory *directory.Directory // the newest of the origin that is known here
+	directory *directory.Directory // the newest locally known Directory of the origin
 	log       eventLog
 }
 
@@ -146,7 +146,8 @@ func (o *origin) branch(ctx context.Context, name ref.Name) (b ref.Branch, has b
 	return b, err == nil, plumbing.Ignore(err, ref.ErrNotFound)
 }
 
-// requireBranch is branch that fails with ref.ErrNotFound.
+// requireBranch is like branch, but fails with ref.ErrNotFound if the branch is missing or is the branch of
+// proposals.
 func (o *origin) requireBranch(ctx context.Context, name ref.Name) (ref.Branch, error) {
 	b, has, err := o.branch(ctx, name)
 	if err == nil && (!has || name == Branch) {
@@ -155,8 +156,9 @@ func (o *origin) requireBranch(ctx context.Context, name ref.Name) (ref.Branch, 
 	return b, err
 }
 
-// numbers returns those of all proposals, or of the ones that no act has ended; the newest first.
-func (o *origin) numbers(ctx context.Context, all bool) (numbers []uint64, err error) {
+// listNumbers returns the numbers of the proposals, newest first. Unless all is set, it omits the proposals
+// that an [Act] has closed or merged.
+func (o *origin) listNumbers(ctx context.Context, all bool) (numbers []uint64, err error) {
 	if !all {
 		return o.log.openNumbers(ctx)
 	}
@@ -171,10 +173,11 @@ func (o *origin) numbers(ctx context.Context, all bool) (numbers []uint64, err e
 	return numbers, err
 }
 
-// maxListed bounds what a number in a remote's table can make a clone allocate.
+// maxListed limits how many proposals are listed. The number of proposals in a remote's table is untrusted,
+// and must not make a clone allocate unlimited memory.
 const maxListed = 1 << 20
 
-// planMerge returns what the merge of one head into another is about.
+// planMerge returns the plan for merging the head source into the head target.
 func (o *origin) planMerge(ctx context.Context, target, source object.Hash) (*merge.Plan, error) {
 	into, err := o.ledger.Block(ctx, target)
 	if err != nil {
@@ -187,18 +190,18 @@ func (o *origin) planMerge(ctx context.Context, target, source object.Hash) (*me
 	return merge.NewPlan(ctx, o.ledger.Chain, o.ledger.Edition, into, from)
 }
 
-// proposalState is a proposal with what it was read from.
+// proposalState is a proposal together with the data from which it was derived.
 type proposalState struct {
 	Proposal
 	events    []Event
-	ended     bool        // by an act
-	target    ref.Branch  // zero unless it is open, and both branches are there
-	plan      *merge.Plan // likewise
+	ended     bool        // an act has closed or merged the proposal
+	target    ref.Branch  // zero unless the proposal is open and both branches exist
+	plan      *merge.Plan // nil if target is zero
 	tally     *approval.Tally
-	approvals []approval.Approval // that count
+	approvals []approval.Approval // the approvals that count
 }
 
-// readProposal returns a proposal as it stands.
+// readProposal returns the current state of a proposal.
 func (o *origin) readProposal(ctx context.Context, number uint64) (*proposalState, error) {
 	events, err := o.log.events(ctx, number)
 	if err != nil {
@@ -223,7 +226,7 @@ func (o *origin) readProposal(ctx context.Context, number uint64) (*proposalStat
 	return p, nil
 }
 
-// applyEvent takes in the next event.
+// applyEvent updates the proposal with its next event.
 func (p *proposalState) applyEvent(e *Event) {
 	p.Changed = e.Time
 	switch e.Kind {
@@ -238,7 +241,8 @@ func (p *proposalState) applyEvent(e *Event) {
 	}
 }
 
-// updateHeads brings a proposal that no act has ended up to its branches.
+// updateHeads updates a proposal from the current heads of its branches. It is for proposals that no [Act]
+// has closed or merged.
 func (o *origin) updateHeads(ctx context.Context, p *proposalState) error {
 	source, hasSource, err := o.branch(ctx, p.From)
 	target, _, failed := o.branch(ctx, p.Into)
@@ -250,7 +254,7 @@ func (o *origin) updateHeads(ctx context.Context, p *proposalState) error {
 		return nil
 	}
 
-	// Somebody may have merged the branch by hand, and deleted it.
+	// A user may have merged the branch manually, and then deleted it.
 	isIn, err := o.repo.IsAncestor(ctx, p.Head, target.Head)
 	if err == nil && isIn && hasSource {
 		isIn, err = o.repo.IsAncestor(ctx, source.Head, target.Head)
@@ -290,7 +294,7 @@ func mergeBase(plan *merge.Plan) object.Hash {
 	return base.ID
 }
 
-// countReviews weighs the last verdict of each person, and says for what the proposal waits.
+// countReviews tallies the last review of each person, and sets p.Waits if the proposal cannot be merged yet.
 func (o *origin) countReviews(p *proposalState) {
 	var verdicts []*Event
 	for i := range p.events {
@@ -338,8 +342,8 @@ func (o *origin) countReviews(p *proposalState) {
 	}
 }
 
-// verifyEvent reports whether the signatures of an event hold. An approval does not depend on its text, which
-// may be erased.
+// verifyEvent reports whether the signatures of an event are valid. For an approval it checks only the
+// approval's own signature, which stays valid if the text is erased.
 func (o *origin) verifyEvent(e *Event) bool {
 	l := o.ledger
 	if e.Kind == Approve {

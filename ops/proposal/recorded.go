@@ -9,15 +9,16 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// A network with fees charges the signer of an act for the block that records it. The delegate makes that
-// block, so these bounds keep it from adding to the fee, and from recording an old act again.
+// A network with fees charges the signer of an act for the block that records it. A delegate makes that
+// block, so these limits stop the delegate from inflating the fee, and from recording an old act again.
 const (
-	recordSlackBytes = 4 << 10        // that the block's batch may have beyond the act
-	freshMillis      = 60 * 60 * 1000 // from the signature to the block
+	recordSlackBytes = 4 << 10        // the most by which the block's batch may exceed the act's size
+	freshMillis      = 60 * 60 * 1000 // the longest time from the signature to the block
 )
 
 // ReadEvent returns the event that a block of the branch of proposals records, with its signatures verified.
-// It returns nil if the block does more than that, or if the act is old or was recorded before.
+// It returns nil if the block does more than record one event, if the act was signed more than freshMillis
+// before the block, or if the act was recorded before.
 func ReadEvent(ctx context.Context, l *branch.Ledger, b branch.Block) (*Event, error) {
 	size, err := measureRecord(ctx, l, b)
 	if err != nil || size == 0 {
@@ -49,8 +50,8 @@ func ReadEvent(ctx context.Context, l *branch.Ledger, b branch.Block) (*Event, e
 	return &events[0], nil
 }
 
-// measureRecord returns the size of a block's batch, or 0 unless all that the block has is one transaction of
-// operations without long values.
+// measureRecord returns the size of a block's batch. It returns 0 unless the block consists of a single
+// transaction of operations without long values.
 func measureRecord(ctx context.Context, l *branch.Ledger, b branch.Block) (int, error) {
 	body, err := l.Body(ctx, b)
 	if err != nil || len(body.Entries) != 1 || !b.Absorbed.IsZero() {
@@ -77,7 +78,7 @@ func diffEvents(ctx context.Context, before, after state.Tree) (events []Event, 
 	err = state.DiffWithin(ctx, before, after, state.Span{From: prefix, To: rowkey.PrefixEnd(prefix)}, func(k, _, row []byte) error {
 		var number int64
 		if parts, err := rowkey.Decode(k[len(prefix):]); err == nil && len(parts) > 0 {
-			number, _ = parts[0].Int() // under another key, the signature does not hold
+			number, _ = parts[0].Int() // a wrong number makes the signature invalid
 		}
 		events = append(events, decodeEvent(uint64(number), row))
 		return nil

@@ -24,28 +24,28 @@ import (
 	"aergo/table/value"
 )
 
-// Request says what to do with a proposal.
+// Request describes an action on a proposal.
 type Request struct {
-	Remote string // that has the proposal; empty for this repository
+	Remote string // the remote that has the proposal; empty for this repository
 	As     string // identity that signs; empty for the usual one
 	Kind   Kind
-	Number uint64 // 0 to open one
+	Number uint64 // 0 to open a new proposal
 	Text   string
-	Cell   Cell // of a comment; its row is a key as people type it
-	// Head is the first digits of the head that the signer has seen. If it is empty, that is the present one,
-	// of a remote as of the last fetch.
+	Cell   Cell // the subject of a comment; Row is a key as a user would type it
+	// Head is a prefix of the hash of the head that the signer has reviewed. If it is empty, the current head
+	// is used; for a remote, as of the last fetch.
 	Head string
 
-	// The rest is for opening a proposal.
+	// The remaining fields are for opening a proposal.
 
-	From  ref.Name // empty for the branch that is checked out, which a clone pushes to one of the signer's own
-	Into  ref.Name // empty for master, or for a protected branch of the remote with the name of the one here
+	From  ref.Name // empty for the checked-out branch, which a clone pushes to the signer's own branch
+	Into  ref.Name // empty for the remote's protected branch with the source's name, or else master
 	Title string   // empty for the message of the first commit
 }
 
-// Review signs an act, has the repository or its remote accept it, and returns the proposal afterwards. From
-// a remote it fetches then. To open a proposal of what is checked out there it pushes first; if the signer
-// has one of that branch open, the push is all. The errors are those of Accept.
+// Review signs an act, has the repository or its remote accept it, and returns the updated proposal. With a
+// remote, it fetches afterwards. To propose the checked-out branch to a remote, it pushes the branch first;
+// if the signer already has an open proposal for it, only the push happens. It returns the errors of Accept.
 func (v Service) Review(ctx context.Context, req Request) (Proposal, error) {
 	r := v.in
 	signer, err := r.Signer(ctx, cmp.Or(req.As, r.Opts.Identity))
@@ -82,7 +82,7 @@ func (v Service) Review(ctx context.Context, req Request) (Proposal, error) {
 	return v.reload(ctx, req.Remote, tableSeen, rowkey.Bytes(id[:]))
 }
 
-// reload returns the proposal that a row names.
+// reload returns the proposal whose number is stored under the key k in an index table.
 func (v Service) reload(ctx context.Context, remote, table string, k rowkey.Component) (Proposal, error) {
 	at, err := originOf(ctx, v.in, remote)
 	if err != nil {
@@ -99,7 +99,8 @@ func (v Service) reload(ctx context.Context, remote, table string, k rowkey.Comp
 	return p.Proposal, nil
 }
 
-// folderError is for those who cannot seal a block, where no daemon does it for them.
+// folderError returns the error for a user who cannot seal a block in a shared folder, where no daemon does
+// it for them.
 func folderError() error {
 	return plumbing.WithGrantHint("write",
 		fmt.Errorf("%w: without a daemon, using proposals needs write access", plumbing.ErrNotPermitted))
@@ -129,7 +130,7 @@ func (v Service) deliver(ctx context.Context, to string, s mempool.Submission) e
 	return nil
 }
 
-// completeAct completes an act about a proposal that is there.
+// completeAct fills in the target, head and cell of an act on an existing proposal.
 func (v Service) completeAct(ctx context.Context, req Request, act *Act) error {
 	at, err := originOf(ctx, v.in, req.Remote)
 	if err != nil {
@@ -158,11 +159,11 @@ func (v Service) completeAct(ctx context.Context, req Request, act *Act) error {
 	return err
 }
 
-// minHeadDigits keeps a head that is named from fitting another one by chance.
+// minHeadDigits is the minimum length of Request.Head, so that it does not match another head by chance.
 const minHeadDigits = 7
 
-// findCell returns a cell with the key of its row as pages write it. It has to be there after the change, or
-// before it.
+// findCell returns c with its row's key in the canonical form that pages use. The cell must exist at the
+// proposal's head or at its base.
 func (v Service) findCell(ctx context.Context, p *proposalState, c Cell) (Cell, error) {
 	found, err := v.findCellAt(ctx, p.Head, c)
 	if err == nil {
@@ -194,7 +195,8 @@ func (v Service) findCellAt(ctx context.Context, block object.Hash, c Cell) (Cel
 	return c, nil
 }
 
-// completeOpenAct completes an act that opens a proposal, unless that is open already.
+// completeOpenAct fills in an act that opens a proposal, and pushes the branch if necessary. isOpen reports
+// whether the branch already has an open proposal.
 func (v Service) completeOpenAct(ctx context.Context, req Request, act *Act) (isOpen bool, err error) {
 	if req.Remote != "" {
 		if _, err := remote.Fetch(ctx, v.in, req.Remote, ""); err != nil {
@@ -209,11 +211,11 @@ func (v Service) completeOpenAct(ctx context.Context, req Request, act *Act) (is
 		return false, err
 	}
 
-	source, err := at.source(ctx, req.From)
+	source, err := at.findSource(ctx, req.From)
 	if err != nil {
 		return false, err
 	}
-	target, err := at.target(ctx, req.Into, source.Name)
+	target, err := at.findTarget(ctx, req.Into, source.Name)
 	if err != nil {
 		return false, err
 	}
@@ -233,16 +235,16 @@ func (v Service) completeOpenAct(ctx context.Context, req Request, act *Act) (is
 	return at.push(ctx, source, target, act)
 }
 
-// source returns the branch of the origin with a name, or else the one that is checked out here.
-func (o *origin) source(ctx context.Context, name ref.Name) (ref.Branch, error) {
+// findSource returns the origin's branch with the given name or, if name is empty, the checked-out branch.
+func (o *origin) findSource(ctx context.Context, name ref.Name) (ref.Branch, error) {
 	if name == "" {
 		return o.repo.CurrentBranch(ctx)
 	}
 	return o.requireBranch(ctx, name)
 }
 
-// target returns the branch that a proposal is for.
-func (o *origin) target(ctx context.Context, name, from ref.Name) (ref.Branch, error) {
+// findTarget returns the target branch of a new proposal. See Request.Into for the default.
+func (o *origin) findTarget(ctx context.Context, name, from ref.Name) (ref.Branch, error) {
 	if name != "" {
 		return o.requireBranch(ctx, name)
 	}
@@ -265,8 +267,8 @@ func titleOf(plan *merge.Plan) string {
 	return "Changes"
 }
 
-// push brings a branch of this clone to one of the signer's own in the remote, which the act names
-// afterwards.
+// push pushes a branch of this clone to one of the signer's own branches in the remote, and sets act.From and
+// act.Head accordingly. isOpen reports whether that branch already has an open proposal.
 func (o *origin) push(ctx context.Context, source, target ref.Branch, act *Act) (isOpen bool, err error) {
 	who, err := o.findMember(act.By)
 	if err != nil {
@@ -277,11 +279,11 @@ func (o *origin) push(ctx context.Context, source, target ref.Branch, act *Act) 
 		first = who.Name + "+" + first
 	}
 
-	for n, fits := 1, false; !fits; n++ {
+	for n, isAccepted := 1, false; !isAccepted; n++ {
 		if act.From = ref.Name(first); n > 1 {
 			act.From += ref.Name("+" + strconv.Itoa(n))
 		}
-		if fits, isOpen, err = o.acceptsPush(ctx, act.From, source.Head, target); err != nil {
+		if isAccepted, isOpen, err = o.acceptsPush(ctx, act.From, source.Head, target); err != nil {
 			return false, err
 		}
 	}
@@ -294,8 +296,9 @@ func (o *origin) push(ctx context.Context, source, target ref.Branch, act *Act) 
 	return isOpen, errors.Join(err, pushed.Behind)
 }
 
-// acceptsPush reports whether a head may be pushed to a branch of the origin: that has an open proposal for
-// the target, or none and nothing that would come along unasked.
+// acceptsPush reports whether head may be pushed to the branch called name in the repository that holds the
+// proposals. That is allowed if the branch has an open proposal to merge it into target. It is also allowed
+// if the branch has no proposal, and holds no unrelated transactions that a new proposal would bring along.
 func (o *origin) acceptsPush(ctx context.Context, name ref.Name, head object.Hash, target ref.Branch) (fits, isOpen bool, err error) {
 	number, err := o.log.readNumber(ctx, tableWaiting, rowkey.Text(string(name)))
 	if err != nil {

@@ -19,10 +19,10 @@ import (
 
 // RuleRequest asks for the protection of a branch.
 type RuleRequest struct {
-	Remote    string // that has the branch, which has been fetched; empty for this repository
+	Remote    string // the remote that has the branch, already fetched; empty for this repository
 	As        string // identity that signs; empty for the usual one
 	Branch    string
-	Approvals uint64   // 0 lifts the protection
+	Approvals uint64   // 0 removes the protection
 	From      []string // names, and teams as @finance or role:finance
 }
 
@@ -39,8 +39,8 @@ func (v Service) Rules(ctx context.Context, remote string) (out []directory.Prot
 	return out, nil
 }
 
-// SetRule protects a branch from its present head on, or lifts that, and returns the rules afterwards. The
-// errors are those of admin.ChangeDirectory.
+// SetRule protects a branch from its current head on, or removes its protection, and returns the resulting
+// rules. It returns the errors of admin.ChangeDirectory.
 func (v Service) SetRule(ctx context.Context, req RuleRequest) ([]directory.Protection, error) {
 	change, err := RuleChange(ctx, v.in, req)
 	switch {

@@ -29,7 +29,7 @@ func TestNoVerbMovesAProtectedBranch(t *testing.T) {
 	picked := repotest.Head(t, r).String()
 	clone := o.Clone("home", "carol", "carol")
 	repotest.Checkout(t, r, "master")
-	merged := o.pass(1).Block
+	merged := o.approveAndMerge(1).Block
 
 	refused := func(what string, err error) {
 		t.Helper()
@@ -64,13 +64,13 @@ func TestAnEmptyBlockPasses(t *testing.T) {
 	o := newOffice(t)
 	must.Do(t, errorOf(o.home.Commit(t.Context(), repo.CommitRequest{AllowEmpty: true})))
 	o.propose("bob", "nut", 2)
-	o.pass(1)
+	o.approveAndMerge(1)
 	repotest.Sound(t, o.home)
 }
 
 func TestARuleBeginsAtTheHead(t *testing.T) {
 	o := newOffice(t)
-	o.rule(0)
+	o.setRule(0)
 	change, err := proposal.RuleChange(t.Context(), o.home.Inside(), proposal.RuleRequest{Branch: "master", Approvals: 1})
 	must.Do(t, err)
 	o.commit("ada", "nut", 2)
@@ -88,10 +88,10 @@ func TestARuleBeginsAtTheHead(t *testing.T) {
 	}
 }
 
-// forgery is a merge into master that the owner seals past all checks.
+// forgery describes a merge into master that the owner seals directly, bypassing all checks.
 type forgery struct {
 	approvers []string
-	onto      ref.Name // its parent is the head of this branch, if not of master
+	onto      ref.Name // if set, this branch's head replaces master's as the parent
 	other     bool     // the approvals are of another head
 	mode      object.Mode
 }
@@ -144,8 +144,8 @@ func (o *office) setMaster(head func(w store.Writer) object.Hash) {
 	must.Do(o.t, in.Refs.SetBranch(ctx, was, next))
 }
 
-// wantFault has all who verify find a fault, or none: the repository itself, an earlier clone that fetches,
-// and new clones of all or a part.
+// wantFault checks that every way of verifying reports the fault want, or no error if want is empty: Verify
+// in the repository itself, a fetch by the clone earlier, a new full clone and a new filtered clone.
 func (o *office) wantFault(earlier *repo.Repo, want branch.Fault) {
 	o.t.Helper()
 	ctx := o.t.Context()
@@ -215,10 +215,11 @@ func TestWhoVerifiesRefusesAHeadOfAnotherBranch(t *testing.T) {
 	o.wantFault(earlier, chain.FaultProtected)
 }
 
-// An author who commits with an unknown key could approve that commit with their known one.
+// A proposal with a commit by an unknown key needs one more approval. Otherwise an author could commit with
+// an unknown key, and approve that commit with their known key.
 func TestAStrangersWorkTakesOneApprovalMore(t *testing.T) {
 	o := newOffice(t)
-	o.rule(1)
+	o.setRule(1)
 	clone := o.Clone("home", "mallory", "mallory")
 	repotest.Put(t, clone, "nut", "price", 2)
 	repotest.CheckoutNew(t, o.home, "found")

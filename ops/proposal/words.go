@@ -8,9 +8,9 @@ import (
 	"aergo/repo/words"
 )
 
-// The command line and the pages say the same of a proposal.
+// This file has the wording that the command line and the web pages share.
 
-// Standing says in a few words where a proposal stands, not counting conflicts.
+// Standing returns a short description of a proposal's status, ignoring conflicts.
 func (p *Proposal) Standing() string {
 	switch {
 	case p.State != IsOpen:
@@ -23,10 +23,10 @@ func (p *Proposal) Standing() string {
 	return "needs no approval"
 }
 
-// Mergeable reports whether the merge would be made now.
+// Mergeable reports whether the proposal can be merged now.
 func (d *Details) Mergeable() bool { return d.State == IsOpen && d.Waits == "" && d.Conflicts == 0 }
 
-// Deed says what the signer has done, to follow their name.
+// Deed describes the signer's action in words that follow their name, such as "approved".
 func (e *Event) Deed() string {
 	deed := map[Kind]string{
 		Open: "proposed", Comment: "commented", Approve: "approved", RequestChanges: "requested changes",
@@ -38,7 +38,8 @@ func (e *Event) Deed() string {
 	return cmp.Or(deed, words.Clean(string(e.Kind)))
 }
 
-// Caveat says why an event counts less than it seems, and is empty if it does not.
+// Caveat explains why an event does not count, or cannot be trusted. It returns "" if there is no such
+// reason.
 func (e *Event) Caveat() string {
 	switch {
 	case e.Stale:
@@ -55,7 +56,8 @@ func (e *Event) Caveat() string {
 	return ""
 }
 
-// By names the author and the signer of a commit, so that no reviewer takes a name on trust.
+// By returns a text that names both the author and the signer of a commit, so that reviewers need not trust
+// the author's name that the commit states.
 func (c Commit) By() string {
 	switch c.Signer {
 	case "":

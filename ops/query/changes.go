@@ -9,13 +9,13 @@ import (
 	"aergo/table"
 )
 
-// Change is what a block has done to a field of a row.
+// Change is a block's change to one field of a row.
 type Change struct {
-	FieldBlame        // Value is what the field has since then, nil if it is gone
-	Before     []byte // encoded, nil if it was not there
+	FieldBlame        // Value is the new value; nil if the field was removed
+	Before     []byte // the old value, encoded; nil if the field did not exist
 }
 
-// History calls fn for every change to the fields of a row, from a revision back to where the row was made.
+// History calls fn for every change to the fields of a row, from revision at back to the root of its chain.
 // The row need not exist any more.
 func History(ctx context.Context, r *plumbing.Repository, tableName, key, at string, fn func(Change) error) error {
 	if err := CheckCanRead(ctx, r, tableName, at); err != nil {
@@ -45,7 +45,7 @@ func History(ctx context.Context, r *plumbing.Repository, tableName, key, at str
 	for {
 		before, parent, same, err := rowBefore(ctx, r, b, tracker)
 		if plumbing.IsLacking(err) {
-			return nil // a shallow clone ends here
+			return nil // the history of a shallow clone ends here
 		}
 		if err != nil {
 			return err
@@ -69,7 +69,7 @@ func History(ctx context.Context, r *plumbing.Repository, tableName, key, at str
 			}
 		}
 		for i, c := range changed {
-			if schema != nil { // which may have given the column another name since
+			if schema != nil { // the column may have been renamed since this change
 				if at := slices.IndexFunc(schema.Columns, func(named table.Column) bool { return named.Field() == c.Field }); at >= 0 {
 					c.Field = schema.Columns[at].Name
 				}

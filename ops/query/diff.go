@@ -12,12 +12,12 @@ import (
 	"aergo/table"
 )
 
-// Diff calls fn for every row that differs between two revisions, in the order of keys. An empty from stands
-// for the head of the checked out branch, an empty to for its pending state. The cost grows with the number
-// of differences, not with the size of the tables.
+// Diff calls fn for every row that differs between two revisions, in key order. An empty from means the head
+// of the checked out branch, and an empty to means its pending state. The cost grows with the number of
+// differences, not with the size of the tables.
 func Diff(ctx context.Context, r *plumbing.Repository, from, to, tableName string, fn func(Difference) error) error {
 	var a, b Snapshot
-	err := r.ReadConsistent(ctx, func() (err error) { // a commit in between would be a difference
+	err := r.ReadConsistent(ctx, func() (err error) { // a commit between the two reads would show as a difference
 		if a, err = StateAt(ctx, r, plumbing.RevisionOrHead(from)); err == nil {
 			b, err = StateAt(ctx, r, to)
 		}
@@ -31,9 +31,9 @@ func Diff(ctx context.Context, r *plumbing.Repository, from, to, tableName strin
 			return err
 		}
 	}
-	schemas := NewSchemas(ctx, branch.NewOverlay(ctx, b.Ledger.Runtime, b.Tree)) // rows of both are shown by the later columns
+	schemas := NewSchemas(ctx, branch.NewOverlay(ctx, b.Ledger.Runtime, b.Tree)) // both sides are shown with the schemas of b
 
-	// A damaged block stays in the history after its repair, and must not stop a log.
+	// A block with a damaged schema stays in the history after the repair, and must not make a diff fail.
 	schemas.parse = table.ParseRepairedSchema
 	only, err := schemas.TableID(tableName)
 	if err != nil {

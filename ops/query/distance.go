@@ -8,20 +8,20 @@ import (
 	"aergo/repo/ref"
 )
 
-// Distance counts the blocks between the branch that is checked out and a remote's of the same name, as it
-// was seen last.
+// Distance counts the blocks by which the checked out branch differs from a remote-tracking branch of the
+// same name.
 type Distance struct {
 	Name   string `json:"name"`           // remote/branch
 	Ahead  uint64 `json:"ahead"`          // blocks that the remote does not have
-	Behind uint64 `json:"behind"`         // blocks that are not here
-	Left   bool   `json:"left,omitempty"` // somebody who could not merge them has pushed them to this folder
+	Behind uint64 `json:"behind"`         // blocks that the local branch does not have
+	Left   bool   `json:"left,omitempty"` // pushed to this folder by a user who could not merge them
 }
 
-// DistanceBlocks is how far Distances counts.
+// DistanceBlocks is the maximum number of blocks that Distances counts in each direction.
 const DistanceBlocks = 100
 
-// Distances returns how far the checked out branch is from the branches of the same name at remotes, where
-// they differ.
+// Distances compares the checked out branch with each remote-tracking branch of the same name, and returns a
+// Distance for each that has a different head.
 func Distances(ctx context.Context, r *plumbing.Repository) ([]Distance, error) {
 	current, err := r.CurrentBranch(ctx)
 	if err != nil {
@@ -35,7 +35,7 @@ func Distances(ctx context.Context, r *plumbing.Repository) ([]Distance, error) 
 	var out []Distance
 	for _, remote := range remotes {
 		if remote == plumbing.NetworkRemote {
-			continue // what delegates have accepted is no other repository's
+			continue // these refs are the heads that delegates have accepted, not a real remote
 		}
 		b, err := r.Refs.RemoteBranch(ctx, remote, current.Name)
 		if errors.Is(err, ref.ErrNotFound) || err == nil && b.Head == head {
@@ -53,14 +53,14 @@ func Distances(ctx context.Context, r *plumbing.Repository) ([]Distance, error) 
 			return nil, err
 		}
 		if d.Left && d.Behind == 0 {
-			continue // it is merged
+			continue // the push has been merged
 		}
 		out = append(out, d)
 	}
 	return out, nil
 }
 
-// countBlocksBetween counts the blocks of a revision that another one does not have.
+// countBlocksBetween counts the blocks of rev that are not reachable from without, up to DistanceBlocks.
 func countBlocksBetween(ctx context.Context, r *plumbing.Repository, without, rev string) (n uint64, err error) {
 	err = SearchLog(ctx, r, LogRequest{Rev: rev, Without: without, Limit: DistanceBlocks}, func(Block) error {
 		n++

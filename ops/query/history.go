@@ -23,7 +23,7 @@ import (
 	"aergo/table/value"
 )
 
-// Batch describes a batch, as a whole or as one block holds it.
+// Batch describes a batch, and the part of it that one block holds.
 type Batch struct {
 	ID           object.Hash
 	Author       object.Identity
@@ -45,14 +45,15 @@ type Block struct {
 	Orders   []Order
 	Batches  []Batch
 	Applied  uint64
-	Steps    uint64 // of its calls of contracts; Show alone sets it
+	Steps    uint64 // steps used by its contract calls; set only by Show
 	Excluded []exchange.Exclusion
 	Final    *bool // whether the network has made the block final; nil in a repository that its owner runs alone
-	// Upgrade is the edition that was chosen, if the block is empty and the first of it on its branch.
+	// Upgrade is the new edition if the block is the empty block that upgrades its branch, and otherwise 0.
 	Upgrade uint64
 }
 
-// Order describes an order, by which somebody who may write on a branch brings in transactions of others.
+// Order describes an order: a signed instruction by which a writer of a branch brings in other people's
+// transactions.
 type Order struct {
 	ID      object.Hash
 	Kind    object.OrderKind
@@ -63,14 +64,14 @@ type Order struct {
 	Time    time.Time
 }
 
-// Log calls fn for the blocks of a chain from a revision back to the root, at most limit of them if limit is
+// Log calls fn for the blocks of a chain from rev back to the root, at most limit of them if limit is
 // positive. Merged blocks are not part of the chain. In a shallow clone the log ends at the boundary, with a
-// block whose parent is not here.
+// block whose parent is not stored.
 func Log(ctx context.Context, r *plumbing.Repository, rev string, limit int, fn func(Block) error) error {
 	return filteredLog(ctx, r, rev, limit, func(branch.Block) (bool, error) { return true, nil }, fn)
 }
 
-// filteredLog is Log of the blocks that are wanted; the others are not looked into.
+// filteredLog is like Log, but skips the blocks that wanted rejects, without reading their bodies.
 func filteredLog(
 	ctx context.Context, r *plumbing.Repository, rev string, limit int, wanted func(branch.Block) (bool, error), fn func(Block) error,
 ) error {
@@ -199,8 +200,8 @@ func describeEntry(ctx context.Context, l *branch.Ledger, out *Block, e *object.
 	return nil
 }
 
-// upgradedEdition returns the edition of a block if that was chosen and its parent is of an earlier one; else
-// 0.
+// upgradedEdition returns the edition of b if it differs from the parent's edition and needs an explicit
+// upgrade. Otherwise it returns 0.
 func upgradedEdition(ctx context.Context, l *branch.Ledger, b branch.Block) uint64 {
 	edition, err := branch.EditionOf(b)
 	if err != nil || !editions.Of(edition).NeedsUpgrade {
@@ -222,7 +223,7 @@ type Difference struct {
 	Key    []rowkey.Component
 	Schema bool // the table's schema differs, not a row
 	Kind   DifferenceKind
-	Fields []FieldDifference // by name
+	Fields []FieldDifference // sorted by name
 }
 
 // FieldDifference has the old and the new value of a field.
@@ -231,7 +232,7 @@ type FieldDifference struct {
 	Old, New []byte // encoded; nil if the field does not exist
 }
 
-// DifferenceKind reports whether a row was added, removed or changed.
+// DifferenceKind says whether a row was added, removed or changed.
 type DifferenceKind string
 
 // The kinds of difference.
@@ -241,8 +242,8 @@ const (
 	Changed DifferenceKind = "changed"
 )
 
-// DifferenceOf describes a row that differs between two states, by its state key. The result has no kind if
-// the row looks the same in both.
+// DifferenceOf describes the row with state key k, given its old and new encoding. The result's Kind is empty
+// if the schema shows both versions alike.
 func DifferenceOf(schemas *Schemas, k, old, new []byte) (Difference, error) {
 	kind, name, tuple, err := rowkey.Split(k)
 	if err != nil {
@@ -317,7 +318,7 @@ func FieldDifferences(old, new []value.Field) []FieldDifference {
 	return out
 }
 
-// FieldBlame is a field of a row with the block and batch that have set its value.
+// FieldBlame is a field of a row, with the block and batch that set its value.
 type FieldBlame struct {
 	Field  string
 	Value  []byte
@@ -328,15 +329,15 @@ type FieldBlame struct {
 	Batch  object.Hash
 	Note   string // the batch's message
 
-	SignedByHost bool `json:",omitzero"` // with a key that it keeps for the author
+	SignedByHost bool `json:",omitzero"` // the host signed with a key that it holds for the author
 }
 
-// Blame finds, for every field of a row, the block and the batch that have set the value it has at a
-// revision. It walks back block by block until all fields are found.
+// Blame finds, for every field of a row, the block and the batch that set its value as of revision at. It
+// walks back block by block until all fields are attributed.
 func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at string) ([]FieldBlame, error) {
 	row, err := Get(ctx, r, tableName, key, plumbing.RevisionOrHead(at))
 	if errors.Is(err, ErrNoRow) {
-		return nil, withDeleter(ctx, r, tableName, key, at, err)
+		return nil, explainDeletion(ctx, r, tableName, key, at, err)
 	}
 	if err != nil {
 		return nil, err
@@ -359,20 +360,20 @@ func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at strin
 	}
 	// Fields are followed under their columns' IDs, and named at the end.
 	out := make([]FieldBlame, len(row.Fields))
-	open := map[string]int{}
+	unattributed := map[string]int{}
 	for i, f := range row.Fields {
 		out[i] = FieldBlame{Field: f.Name, Value: f.Enc}
 		if c, ok := schema.Column(f.Name); ok {
 			out[i].Field = c.Field()
 		}
-		open[out[i].Field] = i
+		unattributed[out[i].Field] = i
 	}
 	b, err := r.Resolve(ctx, plumbing.RevisionOrHead(at))
 	if err != nil {
 		return nil, err
 	}
 	tracker := state.NewTracker(k)
-	for len(open) > 0 {
+	for len(unattributed) > 0 {
 		before, parent, same, err := rowBefore(ctx, r, b, tracker)
 		if err != nil {
 			return nil, err
@@ -382,10 +383,10 @@ func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at strin
 			continue
 		}
 		var changed []int
-		for name, i := range open {
-			if v, ok := table.Lookup(before, name); before == nil || !ok || !sameShown(v, out[i].Value) {
+		for name, i := range unattributed {
+			if v, ok := table.Lookup(before, name); before == nil || !ok || !isShownAs(v, out[i].Value) {
 				changed = append(changed, i)
-				delete(open, name)
+				delete(unattributed, name)
 			}
 		}
 		if len(changed) > 0 {
@@ -404,22 +405,24 @@ func Blame(ctx context.Context, r *plumbing.Repository, tableName, key, at strin
 	return out, nil
 }
 
-// withDeleter extends the error for a missing row with the author and block of its deletion, if there is one.
-func withDeleter(ctx context.Context, r *plumbing.Repository, tableName, key, at string, missing error) error {
+// explainDeletion extends the error for a missing row with the author and block of its deletion, if the row
+// was deleted.
+func explainDeletion(ctx context.Context, r *plumbing.Repository, tableName, key, at string, missing error) error {
 	err := History(ctx, r, tableName, key, at, func(c Change) error {
 		missing = fmt.Errorf("%w: %s deleted it in commit %s, at height %d", missing, c.Author.Name, c.Block.Short(), c.Height)
-		return errEnough
+		return errStopWalk
 	})
-	return cmp.Or(plumbing.Ignore(err, errEnough), missing)
+	return cmp.Or(plumbing.Ignore(err, errStopWalk), missing)
 }
 
-// sameShown reports whether a stored value is shown as another one, which may be its text.
-func sameShown(stored, shown []byte) bool {
+// isShownAs reports whether the value stored is displayed as the value shown, which may be its text form.
+func isShownAs(stored, shown []byte) bool {
 	return (value.KindOf(stored) == value.KindNull) == (value.KindOf(shown) == value.KindNull) && normalize.SamePlain(stored, shown)
 }
 
-// rowBefore returns a row in the state of a block's parent, nil if it does not exist there, and the parent.
-// It says whether the row is the one that the tracker has read last.
+// rowBefore returns the tracked row in the state of b's parent (nil if it does not exist there), and that
+// parent (nil if b is the root). If the boolean is true, the row is known to be unchanged since the tracker's
+// previous read.
 func rowBefore(ctx context.Context, r *plumbing.Repository, b branch.Block, row *state.Tracker) ([]byte, *branch.Block, bool, error) {
 	if b.Parent.IsZero() {
 		return nil, nil, false, nil
@@ -436,7 +439,8 @@ func rowBefore(ctx context.Context, r *plumbing.Repository, b branch.Block, row 
 	return before, &parent, same, err
 }
 
-// setBlame sets the block of some fields, and the last batch in the block that writes them.
+// setBlame attributes the entries of out at the indexes in fields to block b, and to the last batch in b that
+// writes each field.
 func setBlame(ctx context.Context, r *plumbing.Repository, b branch.Block, k []byte, out []FieldBlame, fields []int) error {
 	body, err := r.Loaded().Body(ctx, b)
 	if err != nil {
@@ -452,7 +456,7 @@ func setBlame(ctx context.Context, r *plumbing.Repository, b branch.Block, k []b
 	touches, first := make([]fieldWrite, 1), body.Entries[0].Batch
 	if slices.ContainsFunc(body.Entries, func(e object.Entry) bool { return e.Batch != first }) {
 		touches, err = fieldWrites(ctx, r.Loaded(), b, body, k)
-	} else { // nobody else can have written it
+	} else { // the block has only one batch, so that batch wrote the row
 		touches[0].batch, err = r.Loaded().Batch(ctx, first)
 	}
 	if err != nil {

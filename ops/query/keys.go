@@ -14,29 +14,29 @@ import (
 	"aergo/table/value"
 )
 
-// KeyFinder finds rows by their keys, however these are written: see table/normalize.
+// KeyFinder finds rows by key, accepting any equivalent spelling of the key; see table/normalize.
 type KeyFinder struct {
 	ctx     context.Context
 	tree    state.Tree
-	view    *branch.Overlay // of the tree, with what has been changed since
+	view    *branch.Overlay // tree plus the changes made since
 	schemas *Schemas
 	kinds   map[string]*keyKinds
 }
 
-// keyKinds says of which types the first components of a table's keys are.
+// keyKinds records which types occur as the first component of a table's keys.
 type keyKinds struct {
 	texts, integers bool
-	rows            bool // the state had some, and their keys may be written in any way
-	odd             bool // of those since, some are not written as most are
+	hasRows         bool // the stored state has rows, whose keys may have any spelling
+	hasNonCanonical bool // a key added since is not spelled canonically
 }
 
-// NewKeyFinder returns the keys of a view on a state. ctx bounds all reading.
+// NewKeyFinder returns a KeyFinder for view, which is an overlay on tree. ctx bounds all reading.
 func NewKeyFinder(ctx context.Context, tree state.Tree, view *branch.Overlay, schemas *Schemas) *KeyFinder {
 	return &KeyFinder{ctx: ctx, tree: tree, view: view, schemas: schemas, kinds: map[string]*keyKinds{}}
 }
 
-// Find returns the key of the row that comps name, as the row has it, and true. Without such a row it
-// returns the key that a new one is to have.
+// Find returns the stored spelling of the key comps, and true, if the row exists. Otherwise it returns the
+// key that a new row should get, and false.
 func (k *KeyFinder) Find(tableName string, comps []rowkey.Component) ([]rowkey.Component, bool, error) {
 	if exists, err := k.has(tableName, comps); err != nil || exists {
 		return comps, exists, err
@@ -47,7 +47,7 @@ func (k *KeyFinder) Find(tableName string, comps []rowkey.Component) ([]rowkey.C
 	}
 	var others [][]rowkey.Component
 	isText := comps[0].Type() == rowkey.TypeText
-	if kinds.rows || kinds.odd || isText && kinds.integers || !isText && kinds.texts ||
+	if kinds.hasRows || kinds.hasNonCanonical || isText && kinds.integers || !isText && kinds.texts ||
 		len(comps) > 1 || !normalize.IsCanonicalKey(rowkey.Append(nil, comps...)) {
 		spelling, err := k.Spelling(tableName)
 		if err != nil {
@@ -65,14 +65,14 @@ func (k *KeyFinder) Find(tableName string, comps []rowkey.Component) ([]rowkey.C
 	}
 	comps, err = k.keyForNewRow(tableName, comps, *kinds)
 	if err == nil && comps[0].Type() != rowkey.TypeBytes {
-		kinds.odd = kinds.odd || !normalize.IsCanonicalKey(rowkey.Append(nil, comps...))
+		kinds.hasNonCanonical = kinds.hasNonCanonical || !normalize.IsCanonicalKey(rowkey.Append(nil, comps...))
 		kinds.texts = kinds.texts || comps[0].Type() == rowkey.TypeText
 		kinds.integers = kinds.integers || comps[0].Type() == rowkey.TypeInt
 	}
 	return comps, false, err
 }
 
-// Spelling returns the spelling of a table's keys.
+// Spelling returns the rules that decide which notations of a key name the same row in a table.
 func (k *KeyFinder) Spelling(tableName string) (KeySpelling, error) {
 	schema, err := k.schemas.Of(tableName)
 	return SpellingOf(schema), err
@@ -81,7 +81,7 @@ func (k *KeyFinder) Spelling(tableName string) (KeySpelling, error) {
 func (k *KeyFinder) has(tableName string, comps []rowkey.Component) (bool, error) {
 	key, err := rowkey.Row(tableName, comps...)
 	if err != nil {
-		return false, nil // there is no such row, and none can be made
+		return false, nil // no row can have an invalid key
 	}
 	return k.view.Exists(key)
 }
@@ -90,7 +90,8 @@ func (k keyKinds) has(c rowkey.Component) bool {
 	return c.Type() == rowkey.TypeText && k.texts || c.Type() == rowkey.TypeInt && k.integers || c.Type() == rowkey.TypeBytes
 }
 
-// Kinds reports whether a table has rows whose keys begin with a text, and with an integer.
+// Kinds reports whether a table has keys that begin with a text, and whether it has keys that begin with an
+// integer.
 func (k *KeyFinder) Kinds(tableName string) (texts, integers bool, err error) {
 	kinds, err := k.kindsOf(tableName)
 	if err != nil {
@@ -99,13 +100,13 @@ func (k *KeyFinder) Kinds(tableName string) (texts, integers bool, err error) {
 	return kinds.texts, kinds.integers, nil
 }
 
-// kindsOf counts the rows of the state whose keys begin with a text, and with an integer: these are two
-// ranges of keys.
+// kindsOf returns the cached keyKinds of a table. On first use it counts the keys that begin with a text and
+// the keys that begin with an integer, which form two contiguous ranges.
 func (k *KeyFinder) kindsOf(tableName string) (*keyKinds, error) {
 	if known := k.kinds[tableName]; known != nil {
 		return known, nil
 	}
-	const text, behindText = 0x02, 0x03 // see package key
+	const text, behindText = 0x02, 0x03 // type tags; see package rowkey
 	prefix := rowkey.TablePrefix(tableName)
 	at := func(tag byte) []byte { return append(slices.Clip(prefix), tag) }
 	texts, err := k.tree.CountRange(k.ctx, at(text), at(behindText))
@@ -113,16 +114,16 @@ func (k *KeyFinder) kindsOf(tableName string) (*keyKinds, error) {
 		return nil, err
 	}
 	integers, err := k.tree.CountRange(k.ctx, at(behindText), rowkey.PrefixEnd(prefix))
-	known := &keyKinds{texts: texts > 0, integers: integers > 0, rows: texts+integers > 0}
+	known := &keyKinds{texts: texts > 0, integers: integers > 0, hasRows: texts+integers > 0}
 	k.kinds[tableName] = known
 	return known, err
 }
 
-// maxDoubled bounds the keys that DoubledKeys returns.
-const maxDoubled = 10
+// maxDoubledKeys limits the number of keys that DoubledKeys returns.
+const maxDoubledKeys = 10
 
-// DoubledKeys returns the first few keys that two rows of a table have, once as a text and once as an
-// integer. It reads no row unless the table has keys of both types.
+// DoubledKeys returns the first few keys that occur twice in a table, once as a text and once as an integer.
+// It reads no row unless the table has keys of both types.
 func DoubledKeys(ctx context.Context, r *plumbing.Repository, tableName, at string) ([][]rowkey.Component, error) {
 	if err := CheckCanRead(ctx, r, tableName, at); err != nil {
 		return nil, err
@@ -143,10 +144,10 @@ func DoubledKeys(ctx context.Context, r *plumbing.Repository, tableName, at stri
 	var out [][]rowkey.Component
 	prefix := rowkey.TablePrefix(tableName)
 	c := s.Tree.Cursor(ctx)
-	for ok := c.Seek(prefix); ok && bytes.HasPrefix(c.Key(), prefix) && len(out) < maxDoubled; ok = c.Next() {
+	for ok := c.Seek(prefix); ok && bytes.HasPrefix(c.Key(), prefix) && len(out) < maxDoubledKeys; ok = c.Next() {
 		comps, err := rowkey.Decode(c.Key()[len(prefix):])
 		if err != nil || comps[0].Type() == rowkey.TypeInt {
-			return out, err // texts come first
+			return out, err // text keys sort first, so all have been seen
 		}
 		for _, other := range normalize.KeyVariants(comps) {
 			key, err := rowkey.Row(tableName, other...)
@@ -164,8 +165,8 @@ func DoubledKeys(ctx context.Context, r *plumbing.Repository, tableName, at stri
 	return out, c.Err()
 }
 
-// keyForNewRow returns the key as a new row is to have it: of the types that the schema states, else like the
-// keys that are there.
+// keyForNewRow converts comps to the key types that the schema declares. Without a declared type, a key of
+// one component gets the type of the table's existing keys, if they all have the same type.
 func (k *KeyFinder) keyForNewRow(tableName string, comps []rowkey.Component, kinds keyKinds) ([]rowkey.Component, error) {
 	types, err := k.schemas.KeyTypes(tableName)
 	if err != nil {

@@ -2,10 +2,10 @@ package query
 
 import "aergo/table/derived"
 
-// LayoutTable holds the order of rows and the spelling of working files. The key of each row begins with the
-// table that the file shows.
+// LayoutTable holds, for each working file, the order of its rows and the way in which its values are
+// formatted. The key of each row begins with the table that the file shows.
 const LayoutTable = "aergo-layout"
 
-// IsHidden reports whether the rows of a table mean nothing to people. The API's Diff and Tables leave such a
-// table out unless it is named.
+// IsHidden reports whether a table holds internal bookkeeping. The API's Diff and Tables omit such a table
+// unless the caller names it.
 func IsHidden(tableName string) bool { return tableName == LayoutTable || tableName == derived.Table }

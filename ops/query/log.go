@@ -17,20 +17,20 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// LogRequest selects blocks of a chain. Its zero value selects all of the checked out branch.
+// LogRequest selects blocks of a chain. Its zero value selects all blocks of the checked out branch.
 type LogRequest struct {
 	Rev     string    // the newest block
-	Without string    // a revision whose blocks are left out, with all that they come from
+	Without string    // excludes the blocks that are reachable from this revision
 	Limit   int       // 0 for all
-	Table   string    // only blocks that have changed it
-	Key     string    // only blocks that have changed this row of the table, which need not exist any more
-	Author  string    // only blocks with work of somebody whose name has this text, in any case
+	Table   string    // only blocks that changed this table
+	Key     string    // only blocks that changed this row of Table; the row need not exist any more
+	Author  string    // only blocks with an author whose name contains this text, ignoring case
 	Since   time.Time // only blocks of this time or later
 	Until   time.Time // only blocks of this time or earlier
 }
 
-// errEnough ends a walk that has found all that was asked for.
-var errEnough = errors.New("enough")
+// errStopWalk ends a walk early. It is not a failure.
+var errStopWalk = errors.New("enough")
 
 // SearchLog calls fn for the blocks that match a request, newest first.
 func SearchLog(ctx context.Context, r *plumbing.Repository, req LogRequest, fn func(Block) error) error {
@@ -44,10 +44,10 @@ func SearchLog(ctx context.Context, r *plumbing.Repository, req LogRequest, fn f
 	}
 	wanted := func(b branch.Block) (bool, error) {
 		if exchange.TimeOf(b.TimeMillis).Before(req.Since) {
-			return false, errEnough // no block is older than its parent
+			return false, errStopWalk // no block is older than its parent
 		}
 		if is, err := known(b.ID); err != nil || is {
-			return false, cmp.Or(err, errEnough)
+			return false, cmp.Or(err, errStopWalk)
 		}
 		return changed(b)
 	}
@@ -61,15 +61,15 @@ func SearchLog(ctx context.Context, r *plumbing.Repository, req LogRequest, fn f
 			return err
 		}
 		if n++; n == req.Limit {
-			return errEnough
+			return errStopWalk
 		}
 		return nil
 	})
-	return plumbing.Ignore(err, errEnough)
+	return plumbing.Ignore(err, errStopWalk)
 }
 
-// Authored returns when the work of a block was done, as far as its author says so; else when the block was
-// made.
+// Authored returns the time of the block's batch, as stated by its author, if the block has exactly one batch
+// and no orders. Otherwise it returns the time of the block.
 func (b Block) Authored() time.Time {
 	if len(b.Batches) == 1 && len(b.Orders) == 0 {
 		return b.Batches[0].Time
@@ -77,7 +77,8 @@ func (b Block) Authored() time.Time {
 	return b.Time
 }
 
-// hasAuthor reports whether somebody whose name has a text has signed something in a block.
+// hasAuthor reports whether the name of a batch's author contains text, ignoring case. For a block without
+// batches it checks the producer's name. An empty text matches every block.
 func (b Block) hasAuthor(text string) bool {
 	has := func(name string) bool { return strings.Contains(strings.ToLower(name), strings.ToLower(text)) }
 	if text == "" || has(b.Producer.Name) && len(b.Batches) == 0 {
@@ -86,8 +87,8 @@ func (b Block) hasAuthor(text string) bool {
 	return slices.ContainsFunc(b.Batches, func(x Batch) bool { return has(x.Author.Name) })
 }
 
-// ancestorFilter returns a function that reports whether a block is among those that a revision leads back
-// to.
+// ancestorFilter returns a function that reports whether a block is reachable from rev. If rev is empty, no
+// block is.
 func ancestorFilter(ctx context.Context, r *plumbing.Repository, rev string) (func(object.Hash) (bool, error), error) {
 	if rev == "" {
 		return func(object.Hash) (bool, error) { return false, nil }, nil
@@ -125,7 +126,7 @@ func changeFilter(ctx context.Context, r *plumbing.Repository, req LogRequest) (
 		}
 		before, err := l.Block(ctx, after.Parent)
 		if plumbing.IsLacking(err) {
-			return true, nil // a shallow clone ends here, and cannot tell
+			return true, nil // the parent is beyond a shallow clone's boundary, so assume a change
 		}
 		if err != nil {
 			return false, err
@@ -134,8 +135,8 @@ func changeFilter(ctx context.Context, r *plumbing.Repository, req LogRequest) (
 			return rowDiffers(ctx, row, l.State(before), l.State(after))
 		}
 		for _, span := range spans {
-			err := state.DiffWithin(ctx, l.State(before), l.State(after), span, func(_, _, _ []byte) error { return errEnough })
-			if errors.Is(err, errEnough) {
+			err := state.DiffWithin(ctx, l.State(before), l.State(after), span, func(_, _, _ []byte) error { return errStopWalk })
+			if errors.Is(err, errStopWalk) {
 				return true, nil
 			}
 			if err != nil {
@@ -156,7 +157,8 @@ func rowDiffers(ctx context.Context, row *state.Tracker, before, after state.Tre
 	return !same && (isThere != wasThere || !bytes.Equal(now, then)), err
 }
 
-// spansOf returns where in a state the table of a request is with its columns, or the one row.
+// spansOf returns the spans of state keys that req selects: one row if req.Key is set, and otherwise the
+// table's rows and its schema.
 func spansOf(ctx context.Context, r *plumbing.Repository, req LogRequest) ([]state.Span, error) {
 	s, err := StateAt(ctx, r, plumbing.RevisionOrHead(req.Rev))
 	if err != nil {

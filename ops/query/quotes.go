@@ -20,18 +20,20 @@ import (
 	"aergo/table/value"
 )
 
-// ErrUnreliableQuote says that a query reads a quoted row which a function could not read either.
+// ErrUnreliableQuote means that a query read a quoted row, a copy of a row of a linked ledger, that a
+// contract function would not be allowed to read.
 var ErrUnreliableQuote = problem.New("links.unreliable-quote", "query refused")
 
-// quoteFlaws says which rows of a quoted table cannot be relied on. It is zero for other tables.
+// quoteFlaws lists the rows that cannot be relied on in a quoted table, which holds copies of rows of a
+// linked ledger. It is zero for other tables.
 type quoteFlaws struct {
-	frozen  string      // the refusal of all reads; empty unless a link is frozen
+	frozen  string      // why all reads are refused; empty unless a link is frozen
 	dropped []flawedKey // quoted from a dropped block; ascending
-	gone    []flawedKey // deleted in the other ledger, and kept because rows refer to them; ascending
+	deleted []flawedKey // deleted in the other ledger, and kept because rows refer to them; ascending
 	hint    string      // for UnprovenRead.Hint
 
-	// guard judges a read as that of a function. It is nil if the whole table is proven, or if the edition
-	// has no proofs of searches.
+	// guard checks a read by the rules for contract functions. It is nil if proofs from the other ledger
+	// cover the whole table, or if the edition has no proofs for ranges of keys.
 	guard *vm.TableGuard
 }
 
@@ -40,7 +42,7 @@ type flawedKey struct {
 	text  string
 }
 
-// findFlawed returns the first key with from <= key < to, or nil. A nil to is the end.
+// findFlawed returns the first key with from <= key < to, or nil. A nil to means no upper bound.
 func findFlawed(keys []flawedKey, from, to []byte) *flawedKey {
 	at, _ := slices.BinarySearchFunc(keys, from, func(k flawedKey, from []byte) int { return bytes.Compare(k.tuple, from) })
 	if at == len(keys) || to != nil && bytes.Compare(keys[at].tuple, to) >= 0 {
@@ -49,9 +51,10 @@ func findFlawed(keys []flawedKey, from, to []byte) *flawedKey {
 	return &keys[at]
 }
 
-// CheckQuotes judges a search of a quoted table for the encoded keys from <= key < to. A nil to is the end.
-// If the link is frozen, or one of these keys is quoted from a dropped block, the error wraps
-// ErrUnreliableQuote. If a function would be refused for another reason, the context's QuoteLog gets that.
+// CheckQuotes checks a search for the encoded keys from <= key < to in a table that holds copies of a linked
+// ledger's rows. A nil to means no upper bound. The error wraps ErrUnreliableQuote if the link is frozen, or
+// if one of these rows was copied from a block that the other ledger has since dropped. Any other reason for
+// which a contract function would be refused is only recorded in the context's QuoteLog.
 func (t *TableReader) CheckQuotes(ctx context.Context, from, to []byte) error {
 	return t.checkQuotes(ctx, from, to, func(guard *vm.TableGuard) (string, error) {
 		if end := tightEnd(to); bytes.Compare(from, end) < 0 {
@@ -71,12 +74,14 @@ func (t *TableReader) CheckQuote(ctx context.Context, tuple []byte) error {
 	})
 }
 
-// partlyQuotedRows is the least size that a planner assumes for a table that is not proven as a whole.
+// partlyQuotedRows is the minimum number of rows that a query planner assumes for a table that is copied from
+// a linked ledger, unless proofs cover the whole table.
 const partlyQuotedRows = 1 << 16
 
-// EstimateRows returns the number of rows that a planner should assume, and reports whether that is exact. A
-// quoted table that is not proven as a whole counts as large. A join then looks its rows up by key, which
-// may be proven, instead of reading them all, which cannot be.
+// EstimateRows returns the number of rows that a query planner should assume, and reports whether that is
+// exact. A table that is copied from a linked ledger counts as large unless proofs cover all of it. A join
+// then looks its rows up by key instead of scanning it: proofs may cover these keys, but they do not cover a
+// full scan.
 func (t *TableReader) EstimateRows(ctx context.Context) (n uint64, isExact bool, err error) {
 	if n, err = t.Count(ctx, nil, nil); err != nil {
 		return 0, false, err
@@ -84,7 +89,7 @@ func (t *TableReader) EstimateRows(ctx context.Context) (n uint64, isExact bool,
 	if err := t.loadQuoteFlaws(ctx); err != nil {
 		return 0, false, err
 	}
-	if f := t.flaws; f.frozen != "" || f.guard != nil || len(f.dropped)+len(f.gone) > 0 {
+	if f := t.flaws; f.frozen != "" || f.guard != nil || len(f.dropped)+len(f.deleted) > 0 {
 		return max(n, partlyQuotedRows), false, nil
 	}
 	return n, true, nil
@@ -119,7 +124,7 @@ func (t *TableReader) checkQuotes(ctx context.Context, from, to []byte, ask func
 	if log == nil {
 		return nil
 	}
-	if k := findFlawed(t.flaws.gone, from, to); k != nil {
+	if k := findFlawed(t.flaws.deleted, from, to); k != nil {
 		reason = fmt.Sprintf("%s: %s/%s", link.Gone, t.id, k.text)
 	} else if t.flaws.guard != nil {
 		reason, err = ask(t.flaws.guard)
@@ -130,8 +135,9 @@ func (t *TableReader) checkQuotes(ctx context.Context, from, to []byte, ask func
 	return err
 }
 
-// tightEnd returns the end of a search as quoted ranges write it. A query ends the keys that begin with some
-// components by rowkey.PrefixEnd, and a quoted range by the byte ff behind them. No key lies between the two.
+// tightEnd converts the upper bound of a search to the form that is used for the proven key ranges of a
+// linked ledger. To bound the keys that begin with given components, a query uses rowkey.PrefixEnd, while a
+// proven range appends the byte 0xff. No key lies between the two bounds.
 func tightEnd(to []byte) []byte {
 	if len(to) == 0 {
 		return link.RangeBelow(nil).To
@@ -140,7 +146,7 @@ func tightEnd(to []byte) []byte {
 		return to
 	}
 
-	const maxCarryBytes = 16 // with more, a search only seems wider than it is
+	const maxCarryBytes = 16 // beyond this, the bound stays as it is, which only widens the search
 	prefix := slices.Clone(to)
 	prefix[len(prefix)-1]--
 	for range maxCarryBytes {
@@ -153,11 +159,12 @@ func tightEnd(to []byte) []byte {
 	return to
 }
 
-// readQuoteFlaws reads what the tables of links say about a table of a link.
+// readQuoteFlaws finds out which of the table's rows are unreliable copies from a linked ledger. It reads the
+// system tables of links and quotes.
 func (t *TableReader) readQuoteFlaws(ctx context.Context) (*quoteFlaws, error) {
 	flaws := &quoteFlaws{}
-	name, there, isQualified := strings.Cut(t.id, ".")
-	if !isQualified || t.Schema == nil || t.in.CheckCanRead(link.Table) != nil || t.in.CheckCanRead(link.QuotesTable) != nil {
+	name, remoteTable, isQualified := strings.Cut(t.id, ".")
+	if !isQualified || t.Schema == nil || t.repo.CheckCanRead(link.Table) != nil || t.repo.CheckCanRead(link.QuotesTable) != nil {
 		return flaws, nil
 	}
 	if rules := rule.Of(t.id, t.Schema); rules == nil || rules.By != link.Contract {
@@ -173,29 +180,31 @@ func (t *TableReader) readQuoteFlaws(ctx context.Context) (*quoteFlaws, error) {
 	}
 
 	if enc, ok := table.Lookup(linked, "kind"); ok {
-		flaws.hint = adviseSearchByKey(string(value.AppendPlain(nil, enc)), name, there)
+		flaws.hint = adviseSearchByKey(string(value.AppendPlain(nil, enc)), name, remoteTable)
 	}
 	if err := t.openGuard(ctx, flaws); err != nil {
 		return nil, err
 	}
-	return flaws, t.readFlawedKeys(ctx, name, there, flaws)
+	return flaws, t.readFlawedKeys(ctx, name, remoteTable, flaws)
 }
 
-// openGuard asks the table's guard about the whole table, and keeps it in flaws if that is not proven.
+// openGuard creates the [vm.TableGuard] that checks reads of the table against the proofs from a linked
+// ledger. If these proofs do not cover a scan of the whole table, it stores the guard in flaws, so that each
+// read is checked.
 func (t *TableReader) openGuard(ctx context.Context, flaws *quoteFlaws) error {
-	runtime, ok := t.at.Ledger.Runtime.(*vm.Runtime)
-	if !ok || !t.hasProvenSearches() || t.in.CheckCanRead(link.RangesTable) != nil || t.in.CheckCanRead(link.SplitsTable) != nil {
+	runtime, ok := t.snapshot.Ledger.Runtime.(*vm.Runtime)
+	if !ok || !t.hasProvenSearches() || t.repo.CheckCanRead(link.RangesTable) != nil || t.repo.CheckCanRead(link.SplitsTable) != nil {
 		return nil
 	}
-	next := t.at.Next
-	next.Now = max(next.Now, t.in.Now())
+	next := t.snapshot.Next
+	next.Now = max(next.Now, t.repo.Now())
 	guard, err := runtime.GuardOf(branch.NewOverlay(ctx, runtime, t.tree).WithBlock(next), t.id)
 	if guard == nil {
 		return err
 	}
 
 	why, err := guard.CheckSearch(nil, link.RangeBelow(nil).To)
-	if strings.Contains(why, " "+link.IsFrozen+": ") { // a link on its route
+	if strings.Contains(why, " "+link.IsFrozen+": ") { // a link on the table's route is frozen
 		flaws.frozen = why
 	} else if why != "" {
 		flaws.guard = guard
@@ -204,12 +213,12 @@ func (t *TableReader) openGuard(ctx context.Context, flaws *quoteFlaws) error {
 }
 
 func (t *TableReader) hasProvenSearches() bool {
-	return editions.Of(t.at.Ledger.Edition).CompleteQuotes
+	return editions.Of(t.snapshot.Ledger.Edition).CompleteQuotes
 }
 
-// readFlawedKeys lists the dropped and the gone rows in flaws.
-func (t *TableReader) readFlawedKeys(ctx context.Context, name, there string, flaws *quoteFlaws) error {
-	from, to := link.RangeBelow(rowkey.Append(nil, rowkey.Text(name), rowkey.Text(there))).StateKeys(link.QuotesTable)
+// readFlawedKeys fills in flaws.dropped and flaws.deleted.
+func (t *TableReader) readFlawedKeys(ctx context.Context, name, remoteTable string, flaws *quoteFlaws) error {
+	from, to := link.RangeBelow(rowkey.Append(nil, rowkey.Text(name), rowkey.Text(remoteTable))).StateKeys(link.QuotesTable)
 	yes := value.AppendBool(nil, true)
 	err := t.tree.Range(ctx, from, to, func(quoteKey, row []byte) error {
 		dropped, _ := table.Lookup(row, "dropped")
@@ -229,18 +238,18 @@ func (t *TableReader) readFlawedKeys(ctx context.Context, name, there string, fl
 
 		_, exists, err := t.tree.Get(ctx, rowkey.RowFromEncoded(t.id, k.tuple))
 		if exists {
-			flaws.gone = append(flaws.gone, k)
+			flaws.deleted = append(flaws.deleted, k)
 		}
 		return err
 	})
 
 	byTuple := func(a, b flawedKey) int { return bytes.Compare(a.tuple, b.tuple) }
 	slices.SortFunc(flaws.dropped, byTuple)
-	slices.SortFunc(flaws.gone, byTuple)
+	slices.SortFunc(flaws.deleted, byTuple)
 	return err
 }
 
-// parseQuotedKey returns the key of the table that an encoded row_key of aergo.quotes stands for.
+// parseQuotedKey converts an encoded row_key of aergo.quotes to a key of the quoted table.
 func (t *TableReader) parseQuotedKey(encoded []byte) (flawedKey, error) {
 	comps, err := rowkey.Decode(encoded)
 	if err != nil {

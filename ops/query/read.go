@@ -22,9 +22,9 @@ import (
 )
 
 var (
-	// ErrNoTable says that a table does not exist.
+	// ErrNoTable means that a table does not exist.
 	ErrNoTable = problem.New("repo.no-table", "table not found")
-	// ErrNoRow says that a row does not exist.
+	// ErrNoRow means that a row does not exist.
 	ErrNoRow = problem.New("repo.no-row", "row not found")
 )
 
@@ -34,21 +34,21 @@ type Row struct {
 	Key    []rowkey.Component
 	Tuple  []byte        // the encoded key
 	Data   []byte        // the encoded fields, as the table's columns show them (see table.Schema.Show)
-	Fields []value.Field // by name; values are encoded (see table/value)
+	Fields []value.Field // sorted by name; values are encoded (see table/value)
 }
 
 // Snapshot is a state of the tables, with the ledger to interpret it.
 type Snapshot struct {
 	Ledger *branch.Ledger
 	Tree   state.Tree
-	Next   branch.NextBlock // the block in which a call on it runs; of StateNow
+	Next   branch.NextBlock // the block in which a call on this state would run; see StateNow
 }
 
-// currentStateKey is the key of a context's own present state.
+// currentStateKey is the context key under which WithCurrentState stores its function.
 type currentStateKey struct{}
 
-// WithCurrentState returns a context in which the empty revision is the state that fn returns: one that is
-// being made.
+// WithCurrentState returns a context in which the empty revision resolves to the state that fn returns. It
+// lets queries read a state that is still being built.
 func WithCurrentState(ctx context.Context, fn func() (Snapshot, error)) context.Context {
 	return context.WithValue(ctx, currentStateKey{}, fn)
 }
@@ -59,8 +59,8 @@ func StateAt(ctx context.Context, r *plumbing.Repository, rev string) (Snapshot,
 	return stateAt(ctx, r, rev, 0)
 }
 
-// StateNow is StateAt for a call that is made now: pending calls have run at its time, as they would in its
-// block.
+// StateNow is like StateAt, for a contract call made at the current time. It runs the pending calls at that
+// time too, as they would run if they shared a block with the new call.
 func StateNow(ctx context.Context, r *plumbing.Repository, rev string) (Snapshot, error) {
 	now := r.Now()
 	s, err := stateAt(ctx, r, rev, now)
@@ -68,10 +68,11 @@ func StateNow(ctx context.Context, r *plumbing.Repository, rev string) (Snapshot
 	return s, err
 }
 
-// stateAt is StateAt that runs what is pending at a time, or at its own if that is 0.
+// stateAt implements StateAt. It runs the pending transactions at the time millis, or at their recorded time
+// if millis is 0.
 func stateAt(ctx context.Context, r *plumbing.Repository, rev string, millis uint64) (Snapshot, error) {
-	if present, ok := ctx.Value(currentStateKey{}).(func() (Snapshot, error)); ok && rev == "" {
-		return present()
+	if currentState, ok := ctx.Value(currentStateKey{}).(func() (Snapshot, error)); ok && rev == "" {
+		return currentState()
 	}
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -84,26 +85,26 @@ func stateAt(ctx context.Context, r *plumbing.Repository, rev string, millis uin
 		}
 		return ViewOf(ctx, r, l, b)
 	}
-	now, err := r.CheckoutState(ctx)
+	checkout, err := r.CheckoutState(ctx)
 	if err != nil {
 		return Snapshot{}, err
 	}
-	if now.Head.Tag != "" {
+	if checkout.Head.Tag != "" {
 		return StateAt(ctx, r, "HEAD")
 	}
-	head, err := l.Block(ctx, now.Branch.Head)
+	head, err := l.Block(ctx, checkout.Branch.Head)
 	if err != nil {
 		return Snapshot{}, err
 	}
-	if now.Pending == nil {
+	if checkout.Pending == nil {
 		return Snapshot{l, l.State(head), branch.After(head, 0)}, nil
 	}
-	pending := *now.Pending
+	pending := *checkout.Pending
 	if millis != 0 {
 		l.SetTime(&pending, millis)
 	}
 	tree, err := l.PendingState(ctx, &pending, head)
-	if errors.Is(err, branch.ErrStale) { // others have changed the same rows, so no state has the pending transactions
+	if errors.Is(err, branch.ErrStale) { // the pending transactions no longer apply: others changed the same rows
 		err = hint.With(err, "use --at HEAD to read the committed rows; aergo stash sets the uncommitted changes aside, and aergo restore discards them")
 	}
 	return Snapshot{l, tree, pending.Next(head)}, err
@@ -155,8 +156,8 @@ func Get(ctx context.Context, r *plumbing.Repository, tableName, key, at string)
 	return Row{Table: tableName, Key: comps, Data: data, Fields: table.FieldList(data)}, nil
 }
 
-// ParseKeyAt returns the state key and the components of a key in text form: as the row has it if there is
-// one, however the text writes it, else as a new one is to have it.
+// ParseKeyAt parses a key in text form, and returns its state key and components. If a row exists under an
+// equivalent spelling, the result is that row's key. Otherwise it is the key that a new row would get.
 func ParseKeyAt(ctx context.Context, r *plumbing.Repository, s Snapshot, tableName, key string) ([]byte, []rowkey.Component, error) {
 	view := branch.NewOverlay(ctx, s.Ledger.Runtime, s.Tree)
 	sc := NewSchemas(ctx, view)
@@ -215,7 +216,8 @@ type Table struct {
 	Rows uint64
 }
 
-// Tables returns the tables at a revision, by name. It costs as much as there are tables.
+// Tables returns the tables at a revision, sorted by name. The cost grows with the number of tables, not of
+// rows.
 func Tables(ctx context.Context, r *plumbing.Repository, at string) ([]Table, error) {
 	s, err := StateAt(ctx, r, at)
 	if err != nil {
@@ -292,8 +294,8 @@ func tablesOf(ctx context.Context, tree state.Tree, kind rowkey.Kind) ([]string,
 	return names, c.Err()
 }
 
-// hasDeclaredColumns reports whether a table has a schema with a column or a key. That of a table that was
-// dropped has neither.
+// hasDeclaredColumns reports whether a table has a schema with a column or a key. The schema of a dropped
+// table has neither.
 func hasDeclaredColumns(ctx context.Context, tree state.Tree, name string) (bool, error) {
 	k, err := rowkey.Schema(name)
 	if err != nil {
@@ -331,8 +333,8 @@ func Rows(ctx context.Context, r *plumbing.Repository, tableName, at string, fn 
 	return RowsFrom(ctx, r, tableName, at, nil, fn)
 }
 
-// RowsFrom is Rows from a key on, encoded as in Row.Tuple, which need not exist. It does not read the rows
-// before.
+// RowsFrom is like Rows, but starts at the key tuple, which is encoded as in Row.Tuple and need not exist. It
+// does not read the earlier rows.
 func RowsFrom(ctx context.Context, r *plumbing.Repository, tableName, at string, tuple []byte, fn func(Row) error) error {
 	s, err := StateAt(ctx, r, at)
 	if err != nil {
@@ -370,17 +372,18 @@ type Status struct {
 	Height  uint64
 	Pending uint64              // number of transactions that are not committed
 	Others  map[ref.Name]uint64 // number of pending transactions on other branches
-	Lacking *plumbing.Partial   // what a partial clone does not have; nil if it is complete
-	// Unexecuted says what a clone has taken on trust from its remote; nil if everything has been executed
-	// here.
+	Lacking *plumbing.Partial   // the limits of a partial clone; nil if the clone is complete
+	// Unexecuted describes the blocks that a clone accepted from its remote without executing them. It is nil
+	// if all blocks have been executed locally.
 	Unexecuted *plumbing.UnexecutedBlocks
-	// Open is the number of excluded transactions that wait for a decision. Old ones may be missing: the
-	// search is bounded.
+	// Open is the number of excluded transactions that wait for a decision. The search is bounded, so old
+	// transactions may not be counted.
 	Open uint64
-	// Volumes are the places that keep file contents; without any, they are in the repository's own folder.
+	// Volumes lists the volumes that store file contents. If it is empty, they are in the repository's own
+	// folder.
 	Volumes []string
-	Away    []string // of the volumes on this machine, those that are not there
-	Values  bool     // whether volumes have long values of tables, too
+	Away    []string // local volumes that are currently unavailable
+	Values  bool     // whether the volumes also store long values of tables
 	// Outdated is nil unless the repository is of an earlier edition than the newest.
 	Outdated *plumbing.OutdatedEdition
 }

@@ -11,23 +11,23 @@ import (
 	"aergo/table"
 )
 
-// Reader reads tables in any order and as often as a question wants to. Each revision stays as it was when it
-// was read first. A Reader is for one goroutine.
+// Reader reads tables repeatedly and in any order, as a query needs them. It pins each revision to the state
+// that it had when it was first read. A Reader is not safe for concurrent use.
 type Reader struct {
-	r        *plumbing.Repository
-	nodes    *state.Cache
-	known    map[string]Snapshot
-	erasures *erasure.Set // when it began to read
+	r         *plumbing.Repository
+	nodes     *state.Cache
+	snapshots map[string]Snapshot
+	erasures  *erasure.Set // the erasures at the time of the first read
 
 	resolve func(ctx context.Context, rev string) (string, error) // nil if every revision may be read
 }
 
-// readerCacheBytes bounds the nodes that a Reader keeps.
+// readerCacheBytes limits the size of a Reader's cache of tree nodes.
 const readerCacheBytes = 128 << 20
 
-// NewReader returns a Reader that has read nothing yet.
+// NewReader returns a Reader for r.
 func NewReader(r *plumbing.Repository) *Reader {
-	return &Reader{r: r, known: map[string]Snapshot{}}
+	return &Reader{r: r, snapshots: map[string]Snapshot{}}
 }
 
 // SetResolver makes the reader pass each revision through resolve before it reads it.
@@ -38,17 +38,17 @@ func (q *Reader) SetResolver(resolve func(ctx context.Context, rev string) (stri
 
 // State returns the state at a revision.
 func (q *Reader) State(ctx context.Context, rev string) (Snapshot, error) {
-	if s, ok := q.known[rev]; ok {
+	if s, ok := q.snapshots[rev]; ok {
 		return s, nil
 	}
-	asked := rev
+	resolved := rev
 	if q.resolve != nil {
 		var err error
-		if asked, err = q.resolve(ctx, rev); err != nil {
+		if resolved, err = q.resolve(ctx, rev); err != nil {
 			return Snapshot{}, err
 		}
 	}
-	s, err := StateAt(ctx, q.r, asked)
+	s, err := StateAt(ctx, q.r, resolved)
 	if err != nil {
 		return Snapshot{}, err
 	}
@@ -56,7 +56,7 @@ func (q *Reader) State(ctx context.Context, rev string) (Snapshot, error) {
 		q.nodes, q.erasures = state.NewCache(s.Ledger.Objects, readerCacheBytes), q.r.Erasures()
 	}
 	s.Tree = s.Tree.Cached(q.nodes)
-	q.known[rev] = s
+	q.snapshots[rev] = s
 	return s, nil
 }
 
@@ -87,11 +87,11 @@ func (q *Reader) Table(ctx context.Context, name, rev string) (*TableReader, err
 	prefix := rowkey.TablePrefix(id)
 	return &TableReader{
 		Name: name, Schema: schema, Erasures: q.erasures,
-		in: q.r, at: s, tree: s.Tree, id: id, prefix: prefix, end: rowkey.PrefixEnd(prefix),
+		repo: q.r, snapshot: s, tree: s.Tree, id: id, prefix: prefix, end: rowkey.PrefixEnd(prefix),
 	}, err
 }
 
-// Repository returns what the reader reads.
+// Repository returns the repository that q reads.
 func (q *Reader) Repository() *plumbing.Repository { return q.r }
 
 // ReadValue implements ValueReader.
@@ -103,17 +103,17 @@ func (q *Reader) ReadValue(ctx context.Context, enc []byte) ([]byte, error) {
 type TableReader struct {
 	Name   string
 	Schema *table.Schema // nil if there is none; shared with other readers
-	// Erasures are those that its rows are sure to follow. What is worked out from them is of no use under
-	// others.
+	// Erasures holds the erasures that are known to be applied to the rows. Data derived from the rows is not
+	// valid under a different set.
 	Erasures *erasure.Set
 
-	in     *plumbing.Repository
-	at     Snapshot // of its schema
-	tree   state.Tree
-	id     string
-	prefix []byte
-	end    []byte      // behind all rows
-	flaws  *quoteFlaws // nil until CheckQuotes has read them
+	repo     *plumbing.Repository
+	snapshot Snapshot // the state that Schema was read from
+	tree     state.Tree
+	id       string
+	prefix   []byte
+	end      []byte      // exclusive upper bound of the rows' state keys
+	flaws    *quoteFlaws // nil until CheckQuotes has read them
 }
 
 // NewTableReader returns the stored rows of the table with an ID in any state of r, under the given erasures.
@@ -122,7 +122,7 @@ func NewTableReader(r *plumbing.Repository, tree state.Tree, id string, erasures
 	prefix := rowkey.TablePrefix(id)
 	return &TableReader{
 		Name: id, Erasures: erasures,
-		in: r, tree: tree, id: id, prefix: prefix, end: rowkey.PrefixEnd(prefix), flaws: &quoteFlaws{},
+		repo: r, tree: tree, id: id, prefix: prefix, end: rowkey.PrefixEnd(prefix), flaws: &quoteFlaws{},
 	}
 }
 
@@ -130,23 +130,23 @@ func NewTableReader(r *plumbing.Repository, tree state.Tree, id string, erasures
 func (t *TableReader) ID() string { return t.id }
 
 // Repository returns the repository that the table is in.
-func (t *TableReader) Repository() *plumbing.Repository { return t.in }
+func (t *TableReader) Repository() *plumbing.Repository { return t.repo }
 
-// State returns the state that the table is in, and the state keys of its rows. They all begin with the
-// span's From.
+// State returns the table's state tree, and the span of its rows' state keys. The span's From is a prefix of
+// all these keys.
 func (t *TableReader) State() (state.Tree, state.Span) {
 	return t.tree, state.Span{From: t.prefix, To: t.end}
 }
 
-// In returns the rows that the table has in another state, with the schema that it has here.
+// In returns a reader of the table's rows in the state other. It keeps t's schema.
 func (t *TableReader) In(other state.Tree) *TableReader {
 	out := *t
-	out.tree, out.flaws = other, &quoteFlaws{} // no query sees these rows
+	out.tree, out.flaws = other, &quoteFlaws{} // no query sees these rows, so their quotes need no check
 	return &out
 }
 
-// appendBounds appends the state keys of a range of encoded keys, from <= key < to, to two buffers. A nil to
-// is the end.
+// appendBounds converts the range of encoded keys from <= key < to into state keys, and appends them to first
+// and end. A nil to means the end of the table.
 func (t *TableReader) appendBounds(first, end, from, to []byte) ([]byte, []byte) {
 	if first = append(append(first, t.prefix...), from...); to == nil {
 		return first, append(end, t.end...)
@@ -160,55 +160,57 @@ func (t *TableReader) Count(ctx context.Context, from, to []byte) (uint64, error
 	return t.tree.CountRange(ctx, first, end)
 }
 
-// Rows returns a cursor on the table's rows. It is before the first, and ctx bounds all reading.
+// Rows returns a cursor that is positioned before the table's first row. ctx bounds all reading.
 func (t *TableReader) Rows(ctx context.Context) *RowCursor {
-	return &RowCursor{table: t, in: t.tree.Cursor(ctx)}
+	return &RowCursor{table: t, cursor: t.tree.Cursor(ctx)}
 }
 
-// RowCursor moves over rows in the order of their keys. What it returns is valid until it moves.
+// RowCursor iterates over rows in key order. The slices that it returns are valid until it moves.
 type RowCursor struct {
-	table *TableReader
-	in    *state.Cursor
-	first []byte // of the range
-	end   []byte
-	back  bool
+	table   *TableReader
+	cursor  *state.Cursor
+	first   []byte // the range is first <= state key < end
+	end     []byte
+	reverse bool
 }
 
 // Seek moves to the first row of a range of encoded keys, and reports whether there is one. Next stays in
 // that range.
 func (c *RowCursor) Seek(from, to []byte) bool {
-	c.back = false
+	c.reverse = false
 	c.first, c.end = c.table.appendBounds(c.first[:0], c.end[:0], from, to)
-	return c.in.Seek(c.first) && string(c.in.Key()) < string(c.end)
+	return c.cursor.Seek(c.first) && string(c.cursor.Key()) < string(c.end)
 }
 
-// SeekBack is Seek for a walk from the last row of the range to the first.
+// SeekBack is like Seek, but moves to the last row of the range, and makes Next move backwards.
 func (c *RowCursor) SeekBack(from, to []byte) bool {
-	c.back = true
+	c.reverse = true
 	c.first, c.end = c.table.appendBounds(c.first[:0], c.end[:0], from, to)
-	c.in.Seek(c.end)
+	c.cursor.Seek(c.end)
 	return c.Next()
 }
 
 // Next moves to the next row, and reports whether there is one.
 func (c *RowCursor) Next() bool {
-	if c.back {
-		return c.in.Prev() && string(c.in.Key()) >= string(c.first)
+	if c.reverse {
+		return c.cursor.Prev() && string(c.cursor.Key()) >= string(c.first)
 	}
-	return c.in.Next() && string(c.in.Key()) < string(c.end)
+	return c.cursor.Next() && string(c.cursor.Key()) < string(c.end)
 }
 
 // Err returns the error that has stopped the cursor, or nil.
-func (c *RowCursor) Err() error { return c.in.Err() }
+func (c *RowCursor) Err() error { return c.cursor.Err() }
 
 // Tuple returns the encoded key of the row.
-func (c *RowCursor) Tuple() []byte { return c.in.Key()[len(c.table.prefix):] }
+func (c *RowCursor) Tuple() []byte { return c.cursor.Key()[len(c.table.prefix):] }
 
-// Stored returns the encoded fields of the row as the state has them. They stay valid.
-func (c *RowCursor) Stored() []byte { return c.in.Value() }
+// Stored returns the encoded fields of the row as they are stored in the state. The slice stays valid after
+// the cursor moves.
+func (c *RowCursor) Stored() []byte { return c.cursor.Value() }
 
-// Data returns the encoded fields of the row as the table's columns show them. They may name long values.
-func (c *RowCursor) Data() []byte { return c.Show(c.in.Value()) }
+// Data returns the encoded fields of the row as the table's schema presents them, which may differ from the
+// stored form. They may refer to long values.
+func (c *RowCursor) Data() []byte { return c.Show(c.cursor.Value()) }
 
-// Show returns stored fields as the table's columns show them.
+// Show converts stored fields to the form in which the table's schema presents them.
 func (c *RowCursor) Show(stored []byte) []byte { return c.table.Schema.Show(stored) }

@@ -17,14 +17,14 @@ type Schedule struct {
 	Block        object.Hash
 	Height       uint64
 	Transactions int
-	Meeting      int // transactions that conflict with others: see HotRow
+	Meeting      int // transactions that conflict with others; see HotRow
 	Leaves       int
 	Depth        int
 	Cuts         int
 	Work         uint64         // cost units of all transactions
 	CriticalPath uint64         // cost units of the longest chain of transactions that wait for each other
 	Makespan     map[int]uint64 // cost units until the block is done, by number of workers
-	Hot          []HotRow       // of the whole block, most transactions first
+	Hot          []HotRow       // hot rows of the whole block, most transactions first
 	Root         ScheduleNode
 }
 
@@ -36,29 +36,29 @@ type ScheduleNode struct {
 	Kind     string // "leaf", "series", "parallel" or "cut"
 	First    int    // position of its first transaction in the block
 	Count    int
-	Cost     uint64         // units
-	Span     uint64         // units that it takes with any number of workers
+	Cost     uint64         // cost units of all its transactions
+	Span     uint64         // cost units until it is done, given unlimited workers
 	Critical bool           // on the critical path
 	Hot      []HotRow       // most transactions first
-	Claims   []*ScheduleRow // of a cut: the rows whose content at the start of its second half the block claims
+	Claims   []*ScheduleRow // for a cut: the rows whose content the block claims at the start of the second half
 	Children []ScheduleNode
 }
 
-// ScheduleRow is a row about which transactions conflict. Without a table it stands for the whole state,
-// without a key for the columns of the table.
+// ScheduleRow is a row on which transactions conflict. An empty Table means the whole state, and an empty Key
+// means the table's schema.
 type ScheduleRow struct {
 	Table string
 	Key   []rowkey.Component
-	// Fields are the names of the fields in conflict, ascending, and not more than the first ones; empty for
-	// the row as a whole.
+	// Fields holds the names of the conflicting fields in ascending order, cut off after the first few. It is
+	// empty if the conflict is on the whole row.
 	Fields []string
-	// IsOfRule says that it has no table because it is what a rule keeps beside rows: a value that has to be
-	// unique, or the number of rows that refer to one.
+	// IsOfRule is true if Table is empty because the row is a rule's bookkeeping: an entry for a unique
+	// value, or a count of the references to a row.
 	IsOfRule bool `json:",omitempty"`
 }
 
-// HotRow is a row about which transactions conflict: one writes what another one reads or writes, so that
-// their order matters.
+// HotRow is a row on which transactions conflict: one transaction writes a value that another reads or
+// writes, so their order matters.
 type HotRow struct {
 	*ScheduleRow
 	Transactions int

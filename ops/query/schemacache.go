@@ -9,8 +9,8 @@ import (
 	"aergo/table"
 )
 
-// schemaCache holds parsed schemas by their rows. Without it, parsing them is a fifth of the work of a short
-// SQL statement. It is safe for concurrent use.
+// schemaCache caches parsed schemas, keyed by their encoded rows. Without it, parsing them is a fifth of the
+// work of a short SQL statement. It is safe for concurrent use.
 type schemaCache struct {
 	parsed *lru.Cache[string, *table.Schema]
 }
@@ -25,7 +25,7 @@ func newSchemaCache(*plumbing.Repository) *schemaCache {
 	return &schemaCache{parsed}
 }
 
-// parse is table.ParseSchema. The caller must not change the result.
+// parse is table.ParseSchema with caching. The caller must not modify the result.
 func (c *schemaCache) parse(row []byte) (*table.Schema, error) {
 	if len(row) > maxCachedSchemaBytes {
 		return table.ParseSchema(row)

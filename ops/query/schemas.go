@@ -14,14 +14,14 @@ import (
 type Schemas struct {
 	ctx   context.Context
 	view  *branch.Overlay
-	known map[string]*table.Schema
-	ids   map[string]string // by name: see TableID
+	byID  map[string]*table.Schema
+	ids   map[string]string // table IDs by name; see TableID
 	parse func(row []byte) (*table.Schema, error)
 }
 
 // NewSchemas returns the schemas in a view of a state. ctx bounds all reading.
 func NewSchemas(ctx context.Context, view *branch.Overlay) *Schemas {
-	return &Schemas{ctx: ctx, view: view, known: map[string]*table.Schema{}, ids: map[string]string{}, parse: table.ParseSchema}
+	return &Schemas{ctx: ctx, view: view, byID: map[string]*table.Schema{}, ids: map[string]string{}, parse: table.ParseSchema}
 }
 
 // SchemasAt returns the schemas at a revision. The empty revision includes pending transactions.
@@ -38,7 +38,7 @@ func SchemaIn(ctx context.Context, s Snapshot, name string) (*table.Schema, erro
 	return s.Schemas(ctx).Named(name)
 }
 
-// Named is like Of, but also takes the name of a renamed table.
+// Named is like Of, but also accepts the name of a renamed table.
 func (s *Schemas) Named(name string) (*table.Schema, error) {
 	id, err := s.TableID(name)
 	if err != nil {
@@ -48,11 +48,11 @@ func (s *Schemas) Named(name string) (*table.Schema, error) {
 }
 
 // Set makes later calls of Of return sc for a table.
-func (s *Schemas) Set(name string, sc *table.Schema) { s.known[name] = sc }
+func (s *Schemas) Set(name string, sc *table.Schema) { s.byID[name] = sc }
 
-// Of returns the schema of the table with an ID; nil if the table has none.
+// Of returns the schema of the table with the given ID, or nil if the table has none.
 func (s *Schemas) Of(name string) (*table.Schema, error) {
-	if sc, ok := s.known[name]; ok {
+	if sc, ok := s.byID[name]; ok {
 		return sc, nil
 	}
 	k, err := rowkey.Schema(name)
@@ -69,12 +69,12 @@ func (s *Schemas) Of(name string) (*table.Schema, error) {
 			return nil, err
 		}
 	}
-	s.known[name] = sc
+	s.byID[name] = sc
 	return sc, nil
 }
 
-// NameOf returns the name by which people know a field of a table's rows. Where the schema is not here, as in
-// a clone of other tables, it is that of the rows.
+// NameOf returns the current column name of a stored field. If the schema cannot be read, as in a clone of
+// other tables, it returns field.
 func (s *Schemas) NameOf(name, field string) string {
 	sc, err := s.Named(name)
 	if err != nil || field == "" {
@@ -85,7 +85,7 @@ func (s *Schemas) NameOf(name, field string) string {
 
 // Invalidate makes the next call of Of read a table's schema again.
 func (s *Schemas) Invalidate(name string) {
-	delete(s.known, name)
+	delete(s.byID, name)
 	clear(s.ids)
 }
 

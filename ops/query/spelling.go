@@ -12,12 +12,13 @@ import (
 // TypeNote is the topic of the schema note that holds a column's declared type in SQL.
 const TypeNote = "type"
 
-// KeySpelling tells which keys of a table name the same row. Usually these are all spellings that package
-// normalize knows, such as 1 and 1.0. But in a column that was declared with one of Postgres' text types,
-// different texts are different keys.
-type KeySpelling struct{ isExact []bool } // by key column; nil if none is
+// KeySpelling decides which keys of a table name the same row. Usually all spellings that package normalize
+// knows are equivalent, such as 1 and 1.0. But in a column that was declared with one of Postgres' text
+// types, different texts are different keys.
+type KeySpelling struct{ isExact []bool } // by key column; nil if no column is exact
 
-// SpellingOf returns the spelling of keys under a schema, which may be nil.
+// SpellingOf returns the rules by which a table with this schema treats differently written keys as equal.
+// The schema may be nil.
 func SpellingOf(schema *table.Schema) (s KeySpelling) {
 	if schema == nil || len(schema.Notes) == 0 {
 		return s
@@ -40,7 +41,7 @@ func (s KeySpelling) Variants(key []rowkey.Component) [][]rowkey.Component {
 	return slices.DeleteFunc(normalize.KeyVariants(key), func(other []rowkey.Component) bool { return s.TellsApart(key, other) })
 }
 
-// TellsApart reports whether two keys differ in a column whose texts have only one spelling.
+// TellsApart reports whether two keys differ in a column whose texts are compared exactly.
 func (s KeySpelling) TellsApart(a, b []rowkey.Component) bool {
 	for i := range min(len(s.isExact), len(a), len(b)) {
 		if s.isExact[i] && a[i].String() != b[i].String() {

@@ -14,7 +14,7 @@ import (
 	"aergo/table/derived"
 )
 
-// StaleResults returns the columns of a table at a revision that have stale results of formulas.
+// StaleResults returns the columns of a table whose formula results are stale at a revision.
 func StaleResults(ctx context.Context, r *plumbing.Repository, tableName, at string) ([]derived.Stale, error) {
 	t, err := NewReader(r).Table(ctx, tableName, at)
 	if err != nil {
@@ -23,34 +23,35 @@ func StaleResults(ctx context.Context, r *plumbing.Repository, tableName, at str
 	return t.StaleResults(ctx, func(string) bool { return true })
 }
 
-// staleCache keeps the latest answer for each table, so that a server reads a table once for each state and
-// not for each query.
+// staleCache holds the latest result of StaleResults for each table, so that a server scans a table once per
+// state instead of once per query.
 type staleCache struct {
 	mu      sync.Mutex
-	byTable map[string]staleAnswer
+	byTable map[string]staleEntry
 }
 
-// staleAnswer has the derived fields of a table in a state. stale is nil until a query reads one of them.
-type staleAnswer struct {
+// staleEntry holds the derived fields of a table in one state. Its map of stale results is nil until a query
+// reads one of these fields.
+type staleEntry struct {
 	state  object.Hash
 	fields []string
 	stale  map[string]derived.Stale
 }
 
-func (c *staleCache) get(tableID string) staleAnswer {
+func (c *staleCache) get(tableID string) staleEntry {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.byTable[tableID]
 }
 
-func (c *staleCache) put(tableID string, a staleAnswer) {
+func (c *staleCache) put(tableID string, a staleEntry) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.byTable[tableID] = a
 }
 
-// StaleResults returns the stale results of formulas in the columns that isWanted accepts by name. It reads
-// the table's rows only if one of them is derived.
+// StaleResults returns the stale formula results in the columns whose names isWanted accepts. It reads the
+// table's rows only if one of these columns is derived.
 func (t *TableReader) StaleResults(ctx context.Context, isWanted func(column string) bool) (all []derived.Stale, err error) {
 	if t.Schema == nil {
 		return nil, nil
@@ -60,7 +61,7 @@ func (t *TableReader) StaleResults(ctx context.Context, isWanted func(column str
 		return slices.ContainsFunc(wanted, func(c table.Column) bool { return slices.Contains(fields, c.Field()) })
 	}
 
-	cache := plumbing.Shared(t.in, func(*plumbing.Repository) *staleCache { return &staleCache{byTable: map[string]staleAnswer{}} })
+	cache := plumbing.Shared(t.repo, func(*plumbing.Repository) *staleCache { return &staleCache{byTable: map[string]staleEntry{}} })
 	answer := cache.get(t.id)
 	if answer.state != t.tree.Root() || answer.stale == nil && needsRows(answer.fields) {
 		if answer, err = t.findStale(ctx, needsRows); err != nil {
@@ -78,11 +79,11 @@ func (t *TableReader) StaleResults(ctx context.Context, isWanted func(column str
 	return all, nil
 }
 
-func (t *TableReader) findStale(ctx context.Context, needsRows func(fields []string) bool) (staleAnswer, error) {
-	answer, record := staleAnswer{state: t.tree.Root()}, derived.NewRecord(t.id)
+func (t *TableReader) findStale(ctx context.Context, needsRows func(fields []string) bool) (staleEntry, error) {
+	answer, record := staleEntry{state: t.tree.Root()}, derived.NewRecord(t.id)
 	err := record.Load(ctx, t.tree)
-	if plumbing.IsLacking(err) || errors.Is(err, store.ErrNotFound) && t.in.IsFiltered() {
-		return staleAnswer{}, nil // a clone of some tables cannot tell
+	if plumbing.IsLacking(err) || errors.Is(err, store.ErrNotFound) && t.repo.IsFiltered() {
+		return staleEntry{}, nil // a filtered clone may lack the record of derived fields
 	}
 	answer.fields = record.Fields()
 	if err != nil || !needsRows(answer.fields) {

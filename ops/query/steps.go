@@ -8,9 +8,9 @@ import (
 	"aergo/ops/plumbing"
 )
 
-// countSteps returns the steps that the calls of a block have taken, and 0 in a partial clone that cannot
-// tell. Telling calls from other transactions takes reading them all, so it is left undone where the block
-// leads to a state without contracts.
+// countSteps returns the steps that the contract calls of a block used, or 0 if a partial clone lacks the
+// data. Finding the calls requires reading every transaction, so it skips a block whose resulting state has
+// no contracts.
 func countSteps(ctx context.Context, l *branch.Ledger, b branch.Block) (steps uint64, err error) {
 	contracts, err := countRows(ctx, l.State(b), vm.ContractTable)
 	if err == nil && contracts > 0 {

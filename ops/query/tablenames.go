@@ -21,20 +21,20 @@ import (
 // it only sets a field of its schema, so edits and references that other branches have made under the old
 // name still belong to it.
 //
-// No other table can take the ID of a table that exists. So an ID never stands for a second table, and code
+// No other table can take the ID of an existing table. So an ID is never the name of a second table, and code
 // may convert a name to an ID without knowing whether its caller has done so already.
 
-// TableID returns the ID of the table with the given name or ID. If there is none, it returns name, which is
-// the ID that a new table would get.
+// TableID returns the ID of the table with the given name or ID. If no such table exists, it returns name,
+// which is the ID that a new table would get.
 //
-// A merge makes it a conflict if two tables claim one name, but a pick or a revert does not. A table that was
-// created under the name then keeps it, and otherwise the one with the smallest ID does.
+// A merge reports a conflict if two tables claim one name, but a cherry-pick or a revert does not. The name
+// then belongs to the table that was created under it, or failing that to the table with the smallest ID.
 func (s *Schemas) TableID(name string) (string, error) {
 	if id, isKnown := s.ids[name]; isKnown {
 		return id, nil
 	}
 	id, err := s.findTable(name)
-	if plumbing.IsLacking(err) || errors.Is(err, store.ErrNotFound) { // a clone of some tables knows only their IDs
+	if plumbing.IsLacking(err) || errors.Is(err, store.ErrNotFound) { // a filtered clone may lack the schemas
 		id, err = name, nil
 	}
 	if err == nil {
@@ -68,17 +68,17 @@ func (s *Schemas) findTable(name string) (string, error) {
 		return name, err
 	}
 	err = s.view.Rows(rowkey.TablePrefix(name), func(_, _ []byte) (bool, error) {
-		id = name // a table without columns exists by its rows
+		id = name // a table without a schema exists as long as it has rows
 		return false, nil
 	})
-	if plumbing.IsLacking(err) || errors.Is(err, store.ErrNotFound) { // a clone of some tables has no such rows
+	if plumbing.IsLacking(err) || errors.Is(err, store.ErrNotFound) { // a filtered clone may lack these rows
 		return id, nil
 	}
 	return id, err
 }
 
-// TableName returns the name by which people know the table with the given ID. Where its schema cannot be
-// read, that is the ID.
+// TableName returns the current name of the table with the given ID. If its schema cannot be read, it returns
+// id.
 func (s *Schemas) TableName(id string) string {
 	own, err := s.Of(id)
 	if err != nil || own == nil || own.Name == "" {
@@ -90,8 +90,8 @@ func (s *Schemas) TableName(id string) string {
 	return own.Name
 }
 
-// CurrentTableID is like TableID for a name that a user has typed, and refuses the first name of a renamed
-// table. The user may mean to start a new table under it.
+// CurrentTableID is like TableID for a name that a user has typed. It refuses the original name of a renamed
+// table, because the user may intend to create a new table under that name.
 func (s *Schemas) CurrentTableID(name string) (string, error) {
 	now := s.TableName(name)
 	if now == name {
@@ -103,7 +103,7 @@ func (s *Schemas) CurrentTableID(name string) (string, error) {
 	)
 }
 
-// renamedError means that a table was asked for by its first name. It matches ErrNoTable.
+// renamedError means that a renamed table was requested by its original name. It matches ErrNoTable.
 type renamedError struct{ id, name string }
 
 func (e renamedError) Error() string {
@@ -134,7 +134,8 @@ func CheckCanRead(ctx context.Context, r *plumbing.Repository, name, at string) 
 	return refusal
 }
 
-// NameReferences returns a schema, which may be nil, with the present names of the tables that it refers to.
+// NameReferences returns schema with the tables in its reference rules under their current names. It copies
+// the schema instead of modifying it, and returns nil for nil.
 func (s *Schemas) NameReferences(schema *table.Schema) *table.Schema {
 	if schema == nil {
 		return nil

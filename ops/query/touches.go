@@ -12,9 +12,9 @@ import (
 	"aergo/table/execution"
 )
 
-// EachDeclared calls fn, in block order, for every access declared by those transactions of a block that
-// changed something; for a call with an access list, for the accesses in that list. It executes nothing. The
-// access is valid until fn returns.
+// EachDeclared calls fn, in block order, for every access declared by a transaction of b that changed
+// something. For a call with a published access list, it uses that list. It executes nothing. The access is
+// valid until fn returns.
 func EachDeclared(
 	ctx context.Context, l *branch.Ledger, b branch.Block, body *object.Body, fn func(
 		batch branch.Batch, index uint64, a execution.Access,
@@ -66,46 +66,46 @@ func EachDeclared(
 	return nil
 }
 
-// fieldWrite says that a batch changes a field of a row; the empty name stands for the whole row.
+// fieldWrite records that a batch writes a field of a row. An empty field means the whole row.
 type fieldWrite struct {
 	batch branch.Batch
 	field string
 }
 
-// errUnknownAccess says that only running a block shows what its transactions change.
+// errUnknownAccess means that a block must be executed to learn which rows its transactions change.
 var errUnknownAccess = errors.New("a transaction may change any row")
 
-// fieldWrites returns, in block order, how the transactions of a block change a row. It goes by what they
-// declare and by their access lists, and runs the block if these are not enough.
-func fieldWrites(ctx context.Context, l *branch.Ledger, b branch.Block, body *object.Body, row []byte) (touches []fieldWrite, err error) {
+// fieldWrites returns the writes of b's transactions to a row, in block order. It uses their declared
+// accesses and access lists, and executes the block only if these are not precise enough.
+func fieldWrites(ctx context.Context, l *branch.Ledger, b branch.Block, body *object.Body, row []byte) (writes []fieldWrite, err error) {
 	err = EachDeclared(ctx, l, b, body, func(batch branch.Batch, _ uint64, a execution.Access) error {
 		switch {
 		case a.Part == execution.PartAll && bytes.HasPrefix(row, a.Key):
 			return errUnknownAccess
 		case a.Mode == execution.Read || !bytes.Equal(a.Key, row):
 		case a.Part == execution.PartField || a.Part == execution.PartRow && a.Mode == execution.Write:
-			touches = append(touches, fieldWrite{batch, a.Field})
+			writes = append(writes, fieldWrite{batch, a.Field})
 		}
 		return nil
 	})
 	if !errors.Is(err, errUnknownAccess) {
-		return touches, err
+		return writes, err
 	}
 
-	touches = nil
+	writes = nil
 	err = l.Trace(ctx, b, func(t branch.TxTrace) error {
 		for _, e := range t.Effects {
 			if !bytes.Equal(e.Key, row) {
 				continue
 			}
 			if e.Kind != execution.EffectFields {
-				touches = append(touches, fieldWrite{batch: t.Batch})
+				writes = append(writes, fieldWrite{batch: t.Batch})
 			}
 			for _, f := range e.Fields {
-				touches = append(touches, fieldWrite{t.Batch, f.Name})
+				writes = append(writes, fieldWrite{t.Batch, f.Name})
 			}
 		}
 		return nil
 	})
-	return touches, err
+	return writes, err
 }

@@ -13,8 +13,9 @@ import (
 	"aergo/internal/hint"
 )
 
-// UnprovenRead is a read of a quoted table that a function could not have made, such as a search of keys that
-// are not all quoted. Its answer may differ from the other ledger's.
+// UnprovenRead is a read that a contract function would not be allowed to make, in a table that holds copies
+// of a linked ledger's rows. An example is a search of a range of keys whose rows have not all been copied
+// with a proof. Its result may differ from the result in the other ledger.
 type UnprovenRead struct {
 	Table  string `json:"table"`
 	Reason string `json:"reason"`
@@ -22,7 +23,7 @@ type UnprovenRead struct {
 	Hint string `json:"hint,omitempty"`
 }
 
-// Advice returns how to make such a read proven.
+// Advice returns a hint on how to obtain a proof for the read.
 func (u UnprovenRead) Advice() string {
 	if need, ok := link.NeedOf(": " + u.Reason); ok {
 		return cmp.Or(u.Hint, "run "+need.Command())
@@ -45,7 +46,7 @@ func adviseSearchByKey(kind, linkName, tableName string) string {
 	return ""
 }
 
-// Warning returns the warning about an answer that depends on the read.
+// Warning returns the warning to show with a result that depends on the read.
 func (u UnprovenRead) Warning() string {
 	return fmt.Sprintf("the answer is not proven: %s; %s", u.Reason, u.Advice())
 }
@@ -73,7 +74,7 @@ func quoteLogOf(ctx context.Context) *QuoteLog {
 	return log
 }
 
-// Take returns the reads since the last call.
+// Take returns the reads collected since the last call, and clears the log.
 func (l *QuoteLog) Take() []UnprovenRead {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -82,7 +83,8 @@ func (l *QuoteLog) Take() []UnprovenRead {
 	return reads
 }
 
-// Refuse is Take for a statement that changes rows. If there is a read, the error wraps ErrUnreliableQuote.
+// Refuse clears the log, and returns an error wrapping ErrUnreliableQuote if it held any read. Statements
+// that change rows call it instead of Take.
 func (l *QuoteLog) Refuse() error {
 	reads := l.Take()
 	if len(reads) == 0 {

@@ -12,12 +12,11 @@ import (
 
 // ValueReader reads long values.
 type ValueReader interface {
-	// ReadValue returns the encoding of a value with all that it holds. Only that of a long value is read;
-	// any other is returned as it is.
+	// ReadValue returns the full encoding of a long value. It returns any other value unchanged.
 	ReadValue(ctx context.Context, enc []byte) ([]byte, error)
 }
 
-// ReadValue is the method of ValueReader, for a repository.
+// ReadValue implements ValueReader.ReadValue for a repository.
 func ReadValue(ctx context.Context, r *plumbing.Repository, enc []byte) ([]byte, error) {
 	if !value.IsLong(enc) {
 		return enc, nil
@@ -27,7 +26,7 @@ func ReadValue(ctx context.Context, r *plumbing.Repository, enc []byte) ([]byte,
 		return nil, err
 	}
 	if present, ok := ctx.Value(currentStateKey{}).(func() (Snapshot, error)); ok {
-		now, err := present() // it may have been written just now
+		now, err := present() // the value may exist only in the state that is being built
 		if err != nil {
 			return nil, err
 		}
@@ -40,16 +39,16 @@ func ReadValue(ctx context.Context, r *plumbing.Repository, enc []byte) ([]byte,
 	return out, nil
 }
 
-// WholeRow returns a row with its long values read in full. It is a copy if there are any.
-func WholeRow(ctx context.Context, from ValueReader, row Row) (Row, error) {
+// ExpandRow returns row with its long values read in full. If the row has any, the result is a copy.
+func ExpandRow(ctx context.Context, from ValueReader, row Row) (Row, error) {
 	if !value.MayHoldLong(row.Data) {
 		return row, nil
 	}
-	named := false
+	hasLong := false
 	for _, v := range table.Fields(row.Data) {
-		named = named || value.IsLong(v)
+		hasLong = hasLong || value.IsLong(v)
 	}
-	if !named {
+	if !hasLong {
 		return row, nil
 	}
 	fields := table.FieldList(row.Data)
@@ -66,7 +65,7 @@ func WholeRow(ctx context.Context, from ValueReader, row Row) (Row, error) {
 	return row, nil
 }
 
-func wholeDifference(ctx context.Context, from ValueReader, d Difference) (Difference, error) {
+func expandDifference(ctx context.Context, from ValueReader, d Difference) (Difference, error) {
 	for i := range d.Fields {
 		f := &d.Fields[i]
 		for _, enc := range [...]*[]byte{&f.Old, &f.New} {
@@ -82,10 +81,10 @@ func wholeDifference(ctx context.Context, from ValueReader, d Difference) (Diffe
 	return d, nil
 }
 
-// WholeRows returns a function that calls fn with rows whose long values are read in full.
-func WholeRows(ctx context.Context, from ValueReader, fn func(Row) error) func(Row) error {
+// ExpandRows wraps fn so that it receives rows with their long values read in full.
+func ExpandRows(ctx context.Context, from ValueReader, fn func(Row) error) func(Row) error {
 	return func(row Row) error {
-		row, err := WholeRow(ctx, from, row)
+		row, err := ExpandRow(ctx, from, row)
 		if err != nil {
 			return err
 		}
@@ -93,10 +92,10 @@ func WholeRows(ctx context.Context, from ValueReader, fn func(Row) error) func(R
 	}
 }
 
-// WholeDifferences is WholeRows for differences, whose fields may be changed in place.
-func WholeDifferences(ctx context.Context, from ValueReader, fn func(Difference) error) func(Difference) error {
+// ExpandDifferences is like ExpandRows for differences. It may modify their fields in place.
+func ExpandDifferences(ctx context.Context, from ValueReader, fn func(Difference) error) func(Difference) error {
 	return func(d Difference) error {
-		d, err := wholeDifference(ctx, from, d)
+		d, err := expandDifference(ctx, from, d)
 		if err != nil {
 			return err
 		}

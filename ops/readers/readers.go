@@ -1,10 +1,10 @@
-// Package readers decides who may have the content of a private file. Every path by which a content is read,
-// sent or stored takes its blobstore.Gate from here.
+// Package readers decides who may have the content of a private file. Every code path that reads, sends or
+// stores file contents gets its blobstore.Gate from this package.
 //
-// A file names its readers: people, teams, and contracts that answer for them. The Directory of the
-// repository that holds the content says who bears these names now, and a network's governor can withhold a
-// file from a reader. Administrators have no right of their own to a private file, but they decide who bears
-// a name.
+// A file lists its readers: people, teams, and contracts that decide who may read. The names are resolved in
+// the current Directory of the repository that holds the content, and a network's governor can withhold a
+// file from a reader. Administrators have no access of their own to a private file, but they control which
+// key has which name.
 package readers
 
 import (
@@ -29,7 +29,7 @@ const (
 	contractPrefix = "contract:"
 )
 
-// GateFor returns the gate for the holder of a key. The zero key stands for a stranger.
+// GateFor returns the gate for the holder of the key who. The zero key means an unknown user.
 func GateFor(r *plumbing.Repository, who key.Public) blobstore.Gate {
 	return newGate(r, func() (key.Public, error) { return who, nil })
 }
@@ -39,12 +39,12 @@ func CallerGate(ctx context.Context, r *plumbing.Repository) blobstore.Gate {
 	return newGate(r, func() (key.Public, error) { return CallerKey(ctx, r) })
 }
 
-// NodeGate returns the gate that says which contents a repository may store; see NodeKey.
+// NodeGate returns the gate that decides which contents the repository may store; see NodeKey.
 func NodeGate(ctx context.Context, r *plumbing.Repository) blobstore.Gate {
 	return newGate(r, func() (key.Public, error) { return NodeKey(ctx, r) })
 }
 
-// newGate loads the key only when it meets a private file, as most repositories have none.
+// newGate returns a gate that calls load only for the first private file, since most repositories have none.
 func newGate(r *plumbing.Repository, load func() (key.Public, error)) blobstore.Gate {
 	load = sync.OnceValues(load)
 	return func(ctx context.Context, f blobstore.PrivateFile) error {
@@ -52,7 +52,7 @@ func newGate(r *plumbing.Repository, load func() (key.Public, error)) blobstore.
 		if err != nil {
 			return err
 		}
-		return check(ctx, r, who, f)
+		return checkAccess(ctx, r, who, f)
 	}
 }
 
@@ -64,8 +64,8 @@ func WithCaller(ctx context.Context, who key.Public) context.Context {
 	return context.WithValue(ctx, callerKey{}, who)
 }
 
-// CallerKey returns the key that WithCaller has set, or else that of the identity which has opened the
-// repository. A daemon that names no caller counts as a stranger.
+// CallerKey returns the key set by WithCaller, or by default the key of the identity that opened the
+// repository. In a daemon the default is the zero key, which means an unknown user.
 func CallerKey(ctx context.Context, r *plumbing.Repository) (key.Public, error) {
 	if who, ok := ctx.Value(callerKey{}).(key.Public); ok || r.Opts.Daemon {
 		return who, nil
@@ -74,8 +74,8 @@ func CallerKey(ctx context.Context, r *plumbing.Repository) (key.Public, error) 
 	return s.Identity.Key, plumbing.Ignore(err, key.ErrNoKey)
 }
 
-// NodeKey returns the key of the person whose node a repository is: its owner, or in a network the server
-// that runs this copy. It is zero for a shared folder, whose files everybody reads.
+// NodeKey returns the key of the person who runs this copy of the repository: the owner, or in a network the
+// node's own identity. It is zero for a shared folder, whose files everybody can read.
 func NodeKey(ctx context.Context, r *plumbing.Repository) (key.Public, error) {
 	d, err := currentDirectory(ctx, r)
 	switch {
@@ -99,8 +99,8 @@ func currentDirectory(ctx context.Context, r *plumbing.Repository) (*directory.D
 	return l.Directory, nil
 }
 
-// check fails with blobstore.ErrPrivate unless the holder of a key may have the content of a file.
-func check(ctx context.Context, r *plumbing.Repository, who key.Public, f blobstore.PrivateFile) error {
+// checkAccess fails with blobstore.ErrPrivate unless the holder of the key who may have the content of f.
+func checkAccess(ctx context.Context, r *plumbing.Repository, who key.Public, f blobstore.PrivateFile) error {
 	d, err := currentDirectory(ctx, r)
 	if err != nil {
 		return err
@@ -127,8 +127,9 @@ func check(ctx context.Context, r *plumbing.Repository, who key.Public, f blobst
 	return err
 }
 
-// personOf returns the person for whom a key stands now. Contracts still know a key that was revoked or
-// replaced by its old name, but such a key reads nothing.
+// personOf returns the person who holds a key, and reports whether that person is known and valid at
+// nowMillis. A revoked or rotated key belongs to no one here, although contracts still know it by its old
+// name.
 func personOf(d *directory.Directory, who key.Public, nowMillis uint64) (directory.Person, bool) {
 	for at := d; at != nil; at = at.Source() {
 		if state := at.KeyState(who); state == directory.Revoked || state == directory.Rotated {
@@ -143,8 +144,8 @@ func personOf(d *directory.Directory, who key.Public, nowMillis uint64) (directo
 	return person, isValid
 }
 
-// includes reports whether a person is among the readers. It asks contracts last, and one that gives no
-// answer admits nobody.
+// includes reports whether person is among the readers in all. It asks contracts last. A contract that gives
+// no answer grants no access.
 func includes(ctx context.Context, r *plumbing.Repository, d *directory.Directory, all []string, person directory.Person) (bool, error) {
 	if namesPerson(all, person) {
 		return true, nil
@@ -162,7 +163,7 @@ func includes(ctx context.Context, r *plumbing.Repository, d *directory.Director
 	return false, nil
 }
 
-// namesPerson reports whether the readers have a person's name, or one of the person's teams.
+// namesPerson reports whether all contains the person's name or one of the person's teams.
 func namesPerson(all []string, person directory.Person) bool {
 	return slices.ContainsFunc(all, func(reader string) bool {
 		if role, isTeam := strings.CutPrefix(reader, directory.RolePrefix); isTeam {

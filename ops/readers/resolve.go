@@ -20,18 +20,18 @@ import (
 	"aergo/repo/object"
 )
 
-// Everybody stands for the readers of a file that is not private.
+// Everybody is the list of readers that makes a file public.
 const Everybody = directory.Anyone
 
 // maxContracts bounds the contracts among the readers that Resolve accepts.
 const maxContracts = 4
 
-// ErrInvalid says that a list of readers cannot be used.
+// ErrInvalid means that a list of readers cannot be used.
 var ErrInvalid = problem.New("readers.invalid", "invalid readers")
 
 // Resolve checks a list of readers as the caller has typed it, and returns it as a file stores it: sorted,
-// and with role:NAME for @NAME. It adds the caller and the repository's node unless the list covers them,
-// since both have the content anyway. It returns "" for Everybody.
+// and with role:NAME for @NAME. It adds the caller and the person who runs the repository (see NodeKey)
+// unless the list covers them, since both have the content anyway. It returns "" for Everybody.
 func Resolve(ctx context.Context, r *plumbing.Repository, typed string) (string, error) {
 	if typed == Everybody {
 		return "", nil

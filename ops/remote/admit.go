@@ -16,7 +16,7 @@ func Admit(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc *
 
 // admitDepth is like Admit, but also deepens a shallow clone to depth, if that is not 0.
 func admitDepth(ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc *Receiver, depth uint64, heads ...object.Hash) error {
-	if _, err := r.FreshConfig(); err != nil { // another process may have deepened it
+	if _, err := r.FreshConfig(); err != nil { // another process may have deepened the clone
 		return err
 	}
 	if r.Boundary() == nil && len(rc.Floor) == 0 {

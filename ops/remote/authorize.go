@@ -15,12 +15,14 @@ import (
 	"aergo/repo/ref"
 )
 
-// ErrWaits means that a push has reached a folder, but waits there for a user who may seal the merge. Push
-// reports this in PushResult.Left; it is up to the caller to return the error.
+// ErrWaits means that a push has reached a repository in a shared folder, but is not merged until a user who
+// may sign the merge block does so. Push itself does not return this error: it sets PushResult.Left, and the
+// caller may return the error.
 var ErrWaits = problem.New("remote.waits", "the push was not merged into branch")
 
-// authorizePush checks a push to a shared folder against the Directory, as a daemon would, even if it needs
-// no merge and so no seal. It removes the tags that the caller may not write from req, and returns them.
+// authorizePush checks a push to a shared folder against the Directory, as a daemon would, even if the push
+// needs no merge and therefore no seal. It removes the tags that the caller may not write from req, and
+// returns them.
 func authorizePush(ctx context.Context, r *plumbing.Repository, req *exchange.RemoteMerge) (refused []exchange.TagConflict, err error) {
 	if !r.Config().Shared {
 		return nil, nil
@@ -43,7 +45,8 @@ func authorizePush(ctx context.Context, r *plumbing.Repository, req *exchange.Re
 
 	var tags []ref.Tag
 	for _, t := range req.Tags {
-		// An erasure is authorized by its own signer, and an existing tag is not written.
+		// Two kinds of tags need no permission from the pusher: an erasure tag is authorized by its own
+		// signer, and a tag that already exists is not written.
 		_, absent := r.Refs.Tag(ctx, t.Name)
 		if absent == nil || isErasure(t) || d.MayPush(k, string(t.Name), now) {
 			tags = append(tags, t)

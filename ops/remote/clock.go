@@ -15,12 +15,12 @@ import (
 	"aergo/repo/store"
 )
 
-// CheckTimes fails with branch.ErrAhead if a received head is ahead of the local clock. Every block is later
-// than its ancestors, so checking the heads is enough. Blocks that the repository has accepted before always
-// pass.
+// CheckTimes fails with branch.ErrAhead if the time of a received head is ahead of the local clock. Every
+// block is later than its ancestors, so checking the heads is enough. Blocks that the repository has accepted
+// before always pass.
 //
-// Directory blocks are checked only by the nodes of a network, since no block of a branch has to be later
-// than them.
+// The times of Directory blocks are checked only by the nodes of a network. Elsewhere they do no harm, since
+// a new block on a branch need not be later than the Directory's blocks.
 func (rc *Receiver) CheckTimes(ctx context.Context, r *plumbing.Repository, heads ...object.Hash) error {
 	now := r.Now()
 	for _, id := range heads {
@@ -67,8 +67,8 @@ func wasAccepted(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, 
 }
 
 // checkTimes is CheckTimes for a clone. It accepts blocks of editions 0 and 1 regardless of their times, as
-// the releases that made them did. No contract call has seen these times, and none will before they are
-// reached.
+// the releases that made them did. No contract call has seen these times, and no call will see them before
+// the clock reaches them.
 func (cl *cloneJob) checkTimes(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, start ref.Branch, tags []ref.Tag) error {
 	now := r.Now()
 	for _, id := range slices.Concat(blocksOf(tags), []object.Hash{start.Head}, headsOf(cl.refs.Branches)) {

@@ -80,10 +80,11 @@ const (
 	lockFile    = "lock"
 )
 
-// mayPrecede reports whether a file may exist in a folder that does not hold a repository yet.
-func mayPrecede(name string) bool { return name == lockFile || name == SpoolFolder }
+// isAllowedBeforeInit reports whether a file may exist in a folder that does not hold a repository yet.
+func isAllowedBeforeInit(name string) bool { return name == lockFile || name == SpoolFolder }
 
-// isKeyFile reports whether an encrypted clone writes a file before it marks its folder as unfinished.
+// isKeyFile reports whether name is a key file, which an encrypted clone writes before it marks its folder as
+// unfinished.
 func isKeyFile(name string) bool {
 	name = strings.TrimSuffix(name, ".new")
 	return name == crypt.KeyFile || name == crypt.KeyFileCopy
@@ -91,8 +92,8 @@ func isKeyFile(name string) bool {
 
 // Clone creates a copy of another repository in fs, which must be empty. The clone gets the remote's branches
 // as remote-tracking branches, its tags, and one local branch. Its Directory is a fork of the remote's, owned
-// by opts.Identity. Every block is executed again, at once or later; see CloneRequest.CopyFromBytes. A failed
-// clone leaves the folder empty. The clone of a pruned repository is shallow.
+// by opts.Identity. Every block is executed again, immediately or later; see CloneRequest.CopyFromBytes. A
+// failed clone leaves the folder empty. The clone of a pruned repository is shallow.
 func Clone(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, req CloneRequest) (*plumbing.Repository, CloneResult, error) {
 	req.Remote = cmp.Or(req.Remote, DefaultName)
 	if err := req.check(); err != nil {
@@ -113,7 +114,8 @@ func Clone(ctx context.Context, fs billy.Filesystem, opts plumbing.Options, req 
 		return r, out, err
 	}
 
-	// Rows are stored under the first name of their table, which only the cloned schemas can tell.
+	// Rows are stored under the ID of their table, which is known only once the schemas are cloned. If a
+	// requested table was renamed, clone again with the IDs.
 	ids, err := findTableIDs(ctx, r, req.Tables)
 	if err == nil && slices.Equal(ids, req.Tables) {
 		return r, out, nil
@@ -208,7 +210,7 @@ func prepareFolder(ctx context.Context, fs billy.Filesystem, opts plumbing.Optio
 		return plumbing.Ignore(err, os.ErrNotExist)
 	}
 	for _, info := range infos {
-		if name := info.Name(); !mayPrecede(name) && !isKeyFile(name) {
+		if name := info.Name(); !isAllowedBeforeInit(name) && !isKeyFile(name) {
 			return fmt.Errorf("%w: the folder contains %q", plumbing.ErrExists, name)
 		}
 	}
@@ -223,7 +225,7 @@ func removeContents(fs billy.Filesystem) error {
 		return err
 	}
 	for _, info := range infos {
-		if name := info.Name(); !mayPrecede(name) && name != plumbing.IncomingFile {
+		if name := info.Name(); !isAllowedBeforeInit(name) && name != plumbing.IncomingFile {
 			err = errors.Join(err, util.RemoveAll(fs, name))
 		}
 	}
@@ -236,11 +238,11 @@ func removeContents(fs billy.Filesystem) error {
 // cloneJob is the plumbing.Initializer of a clone.
 type cloneJob struct {
 	*peer
-	begun  bool
-	req    CloneRequest
-	out    CloneResult
-	files  blobstore.Set      // the files that the received blocks refer to
-	shared *store.SharedPacks // packs that can be hard-linked instead of copied
+	started bool
+	req     CloneRequest
+	out     CloneResult
+	files   blobstore.Set      // the files that the received blocks refer to
+	shared  *store.SharedPacks // packs that can be hard-linked instead of copied
 }
 
 // Genesis implements plumbing.Initializer. It forks the remote's Directory.
@@ -258,7 +260,7 @@ func (cl *cloneJob) Genesis(ctx context.Context, r *plumbing.Repository, w store
 
 // fetchDirectory starts the transfer, and receives and validates the remote's Directory.
 func (cl *cloneJob) fetchDirectory(ctx context.Context, r *plumbing.Repository, w store.Writer) (*directory.Directory, error) {
-	cl.begun = true
+	cl.started = true
 	if err := durable.Touch(r.FS, plumbing.IncomingFile); err != nil {
 		return nil, err
 	}
@@ -300,7 +302,7 @@ func receiveDirectory(ctx context.Context, r *plumbing.Repository, w store.Write
 
 // Abandon implements plumbing.Initializer.
 func (cl *cloneJob) Abandon(fs billy.Filesystem) error {
-	if !cl.begun {
+	if !cl.started {
 		return nil
 	}
 	return removeContents(fs) // the folder was empty before
@@ -367,7 +369,7 @@ func (cl *cloneJob) Fill(ctx context.Context, r *plumbing.Repository, w store.Wr
 	return r.LoadErasures(ctx)
 }
 
-// noNames is the result of localNames for a repository that has no refs yet.
+// noNames replaces localNames in a repository that has no refs yet. It reports every name as unused.
 func noNames(ref.Name) (object.Hash, bool, error) { return object.Hash{}, false, nil }
 
 // commit makes the received objects durable, and fills in cl.out.

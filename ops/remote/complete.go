@@ -43,7 +43,7 @@ func Complete(ctx context.Context, r *plumbing.Repository, remote string, roots 
 	}
 	defer w.Rollback()
 	rc := NewReceiver(r, l, w, other.Objects())
-	rc.begin = func() error { return nil } // no IncomingFile: each object is worth keeping even if the rest fails
+	rc.begin = func() error { return nil } // write no IncomingFile: each object is useful even if the rest fails
 
 	seen := walk.HashSet{}
 	to := walk.Walker{From: localFirst{w, rc.From}, Known: seen.Has, Rows: r.Partial().Rows(), Boundary: r.Boundary()}

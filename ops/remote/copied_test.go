@@ -9,8 +9,8 @@ import (
 	"aergo/repo"
 )
 
-// copied makes a repository and a clone of it that has executed nothing.
-func copied(t *testing.T, w *repotest.World) (up, r *repo.Repo) {
+// newCopiedClone returns a repository, and a clone that has copied its objects without executing any block.
+func newCopiedClone(t *testing.T, w *repotest.World) (up, r *repo.Repo) {
 	t.Helper()
 	up = w.Init("up", "ada")
 	repotest.Put(t, up, "a", "n", 1)
@@ -28,8 +28,8 @@ func copied(t *testing.T, w *repotest.World) (up, r *repo.Repo) {
 	return up, r
 }
 
-// unexecuted reports whether a repository has blocks that it has not executed.
-func unexecuted(t *testing.T, r *repo.Repo) bool {
+// hasUnexecuted reports whether r has blocks that it has not executed.
+func hasUnexecuted(t *testing.T, r *repo.Repo) bool {
 	t.Helper()
 	st, err := r.Status(t.Context())
 	must.Do(t, err)
@@ -38,10 +38,10 @@ func unexecuted(t *testing.T, r *repo.Repo) bool {
 
 func TestCopiedCloneIsExecutedByTheFirstVerify(t *testing.T) {
 	repotest.Everywhere(t, func(t *testing.T, w *repotest.World) {
-		_, r := copied(t, w)
+		_, r := newCopiedClone(t, w)
 		repotest.WantField(t, r, "c", "n", "3")
-		repotest.Put(t, r, "d", "n", 4) // own work on it
-		if !unexecuted(t, r) {
+		repotest.Put(t, r, "d", "n", 4) // a local commit on top of the copied history
+		if !hasUnexecuted(t, r) {
 			t.Fatal("everything is said to have been executed")
 		}
 		f, err := r.Fsck(t.Context())
@@ -51,8 +51,8 @@ func TestCopiedCloneIsExecutedByTheFirstVerify(t *testing.T) {
 		}
 		v, err := r.Verify(t.Context(), repo.VerifyRequest{})
 		must.Do(t, err)
-		if v.Blocks != 5 || unexecuted(t, r) {
-			t.Errorf("verified %+v, want the 5 blocks of both branches; unexecuted: %t", v, unexecuted(t, r))
+		if v.Blocks != 5 || hasUnexecuted(t, r) {
+			t.Errorf("verified %+v, want the 5 blocks of both branches; unexecuted: %t", v, hasUnexecuted(t, r))
 		}
 		repotest.Sound(t, r)
 	})
@@ -82,9 +82,9 @@ func TestCopiedCloneIsExecutedBeforeOthersGetIt(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := repotest.NewWorldOnDisk(t)
-			up, r := copied(t, w)
+			up, r := newCopiedClone(t, w)
 			must.Do(t, give(t, w, up, r))
-			if unexecuted(t, r) {
+			if hasUnexecuted(t, r) {
 				t.Error("it has been given away, and not executed")
 			}
 		})
@@ -93,7 +93,7 @@ func TestCopiedCloneIsExecutedBeforeOthersGetIt(t *testing.T) {
 
 func TestCopiedClonePullsMergesAndCollects(t *testing.T) {
 	w := repotest.NewWorldOnDisk(t)
-	up, r := copied(t, w)
+	up, r := newCopiedClone(t, w)
 	ctx := t.Context()
 	repotest.Put(t, up, "e", "n", 5)
 	repotest.Put(t, r, "d", "n", 4)
@@ -106,16 +106,17 @@ func TestCopiedClonePullsMergesAndCollects(t *testing.T) {
 	}
 	_, err = r.GC(ctx)
 	must.Do(t, err)
-	if !unexecuted(t, r) {
+	if !hasUnexecuted(t, r) {
 		t.Error("a merge or a garbage collection has made it executed")
 	}
 	repotest.Sound(t, r)
-	if unexecuted(t, r) {
+	if hasUnexecuted(t, r) {
 		t.Error("it has been verified, and is not said to be executed")
 	}
 }
 
-// Partial clones and small histories are executed or proved at once.
+// Partial clones and clones of small histories are not merely copied: they are executed or proved during the
+// clone.
 func TestClonesThatAreNotCopied(t *testing.T) {
 	w := repotest.NewWorldOnDisk(t)
 	up := w.Init("up", "ada")

@@ -34,8 +34,9 @@ type packCopier struct {
 }
 
 // admitCopied receives everything that is reachable from heads, and defers executing the blocks. shared, if
-// not nil, holds packs to hard-link; unchecked reports that they were used. If the source is smaller than
-// fromBytes or cannot send its packs, copied is false and nothing was received.
+// not nil, holds packs to hard-link. The result unchecked is true if these packs were used, so that their
+// objects have not all been hashed yet. If the source is smaller than fromBytes or cannot send its packs, the
+// result copied is false and nothing was received.
 func admitCopied(
 	ctx context.Context, r *plumbing.Repository, rc *Receiver, fromBytes int64, shared *store.SharedPacks, heads []object.Hash,
 ) (copied, unchecked bool, err error) {
@@ -103,7 +104,7 @@ func (c *packCopier) copyLocal(ctx context.Context, from localSource, fromBytes 
 	}
 
 	kinds := map[object.Hash]object.Kind{}
-	var sealed []object.Hash // in walk order, since checking them reads their frames
+	var sealed []object.Hash // kept in walk order, since checking them reads their frames
 	w := walk.Walker{
 		From: packs, File: c.rc.files.Add,
 		Known: func(_ context.Context, h object.Hash) (bool, error) { return kinds[h] != 0, nil },
@@ -246,8 +247,8 @@ func (c *packCopier) verifySignatures(ctx context.Context) error {
 	return err
 }
 
-// headerCache is a store.Reader that holds the headers which a walk has passed. A header shares its frame
-// with the rest of a small block, so that reading a chain from the packs again would decompress all of it.
+// headerCache is a store.Reader that caches the headers which a walk has visited. A header shares its frame
+// with the rest of a small block, so reading a chain from the packs again would decompress all its blocks.
 type headerCache struct {
 	store.Reader
 	headers map[object.Hash][]byte
@@ -260,7 +261,7 @@ func newHeaderCache(objects store.Reader) headerCache {
 	return headerCache{Reader: objects, headers: map[object.Hash][]byte{}}
 }
 
-// add adds a header, unless the cache is full. Nobody may read meanwhile.
+// add caches a header, unless the cache is full. It must not run concurrently with Get.
 func (c headerCache) add(h object.Hash, data []byte) {
 	if len(c.headers) < maxCachedHeaders {
 		c.headers[h] = bytes.Clone(data)
@@ -310,6 +311,6 @@ func (c *packCopier) checkAuthority(ctx context.Context, r *plumbing.Repository,
 // canCopyPacks reports whether the clone may copy the history without executing it.
 func (cl *cloneJob) canCopyPacks() bool {
 	isWhole := cl.req.Depth == 0 && cl.req.At == "" && len(cl.req.Tables) == 0
-	// A history with erasures must be executed at once.
+	// The execution of a history with erasures cannot be deferred.
 	return cl.req.CopyFromBytes > 0 && isWhole && !slices.ContainsFunc(cl.refs.Tags, isErasure)
 }

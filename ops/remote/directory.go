@@ -121,31 +121,31 @@ func (d *Directory) ChangeDirectory(ctx context.Context, req admin.DirectoryChan
 			"run the command on the machine that has the repository, in its folder")
 	}
 
-	out, err := d.govern(ctx, to, req)
-	// If a governor has seated the delegates, they vote on a proposal. The Directory does not name them, but
-	// the last certificate does.
+	out, err := d.signAndSubmit(ctx, to, req)
+	// The delegates are the voters on a proposal. If a governor has chosen them, the Directory does not list
+	// them, so retry with the delegates' keys from the last certificate.
 	isProposal := slices.ContainsFunc(req.Changes, func(c directory.Change) bool { return c.Propose != nil })
-	if f := d.peer.attestation.Finality; isProposal && f != nil && isAboutVoters(err) {
-		out, err = d.govern(ctx, to, admin.WithVoters(req, d.Newest, f.Last.Keys))
+	if f := d.peer.attestation.Finality; isProposal && f != nil && mayBeVoterError(err) {
+		out, err = d.signAndSubmit(ctx, to, admin.WithVoters(req, d.Newest, f.Last.Keys))
 	}
 	if err != nil || !isProposal && !slices.ContainsFunc(req.Changes, func(c directory.Change) bool { return c.Ballot != nil }) {
 		return out, err
 	}
 
-	// The caller goes on to show the votes.
+	// Fetch the updated Directory, since the caller shows the votes next.
 	if err := d.peer.refresh(ctx); err != nil {
 		return out, err
 	}
 	return out, d.fetch(ctx)
 }
 
-// isAboutVoters reports whether other voters could make a refused proposal valid.
-func isAboutVoters(err error) bool {
+// mayBeVoterError reports whether a proposal that was refused with err could be valid with different voters.
+func mayBeVoterError(err error) bool {
 	return errors.Is(err, directory.ErrBadChange) || errors.Is(err, directory.ErrInvalid)
 }
 
-// govern signs a change and submits it, until no concurrent change conflicts with it.
-func (d *Directory) govern(ctx context.Context, to admin.Governor, req admin.DirectoryChange) (admin.DirectoryChangeResult, error) {
+// signAndSubmit signs a change and submits it. It retries as long as concurrent changes conflict with it.
+func (d *Directory) signAndSubmit(ctx context.Context, to admin.Governor, req admin.DirectoryChange) (admin.DirectoryChangeResult, error) {
 	for {
 		s, err := admin.SignDirectory(ctx, d.scratch, req)
 		if err != nil {
@@ -155,7 +155,7 @@ func (d *Directory) govern(ctx context.Context, to admin.Governor, req admin.Dir
 		if branch.FaultOf(err) != branch.FaultDirectoryConflict {
 			return out, err
 		}
-		// A concurrent change conflicts with ours. Fetch that change, and sign again on top of it.
+		// A concurrent change conflicts with this one. Fetch that change, and sign again on top of it.
 		was := d.Newest.ID
 		if err := errors.Join(d.peer.refresh(ctx), ctx.Err()); err != nil {
 			return admin.DirectoryChangeResult{}, err

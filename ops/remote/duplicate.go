@@ -26,7 +26,8 @@ func Duplicate(
 	rp := replicaJob{cloneJob: cloneJob{peer: &peer{remote: from, refs: refs}}, isShared: true}
 	r, cloned, err := rp.run(ctx, fs, opts)
 	if err == nil {
-		// The original has the same blocks, which would otherwise count as made here and seen by nobody.
+		// Mark the blocks as published, since the original has them too. They would otherwise count as local
+		// and unshared.
 		_ = r.Publish(ctx, func() ([]ref.Branch, error) { return r.Refs.Branches(ctx) })
 	}
 	return r, cloned, err

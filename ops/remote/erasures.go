@@ -22,13 +22,13 @@ import (
 // that has only the original.
 var errNotErased = problem.New("repo.not-erased-there", "the other repository has not received an erasure that this one has")
 
-// incomingErasures are the erasures of another repository that are not known here. An erasure replaces
-// objects that hold an erased value, and the other side no longer has the originals, so the replacements must
-// be known before any object is requested.
+// incomingErasures holds the erasures of another repository that this repository does not know yet. An
+// erasure replaces objects that hold an erased value, and the other side no longer has the originals, so the
+// replacements must be known before any object is requested.
 //
-// They take effect in two stages. Replacements for objects that are not stored here apply at once, since they
-// hide nothing. Replacements for stored objects apply only in finish, after the signers' permissions have
-// been checked and the exchange has succeeded.
+// The erasures take effect in two stages. Replacements for objects that are not stored locally apply
+// immediately, since they hide nothing. Replacements for stored objects apply only in finish, after the
+// signers' permissions have been checked and the exchange has succeeded.
 type incomingErasures struct {
 	repo   *plumbing.Repository
 	fresh  []erasure.SignedRecord
@@ -139,7 +139,8 @@ func (e *incomingErasures) receive(ctx context.Context, rc *Receiver) error {
 	return nil
 }
 
-// erasedWriter reads objects as the store will once the incoming erasures are in effect.
+// erasedWriter wraps a store.Writer, so that its reads already return the replacements that the store will
+// return once the incoming erasures are in effect.
 type erasedWriter struct {
 	store.Writer
 	erased *erasure.Set

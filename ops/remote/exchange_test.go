@@ -115,7 +115,7 @@ func TestPushMakesBothEqual(t *testing.T) {
 		if rb, err := bobs.Resolve(ctx, "origin/master"); err != nil || rb.ID != p.Block {
 			t.Errorf("origin/master is %s, %v", rb.ID.Short(), err)
 		}
-		// Again there is nothing to do.
+		// A second push has nothing to do.
 		if p, err = bobs.Push(ctx, repo.PushRequest{}); err != nil || !p.UpToDate || p.Transfer.Objects != 0 {
 			t.Errorf("pushed again: %+v, %v", p, err)
 		}
@@ -225,8 +225,8 @@ func TestCrissCross(t *testing.T) {
 	})
 }
 
-// TestForeignParentIsNotAdopted: a merge by ada of bob's chain may not take bob's blocks,
-// which were never executed here, into ada's own chain.
+// TestForeignParentIsNotAdopted checks that a push by ada does not fast-forward her upstream to a chain that
+// contains bob's blocks, which the upstream has never executed.
 func TestForeignParentIsNotAdopted(t *testing.T) {
 	w := repotest.NewWorld(t)
 	ctx := t.Context()
@@ -234,7 +234,7 @@ func TestForeignParentIsNotAdopted(t *testing.T) {
 	repotest.Put(t, up, "a", "n", 1)
 	bobs := w.Clone("up", "bobs", "bob")
 	repotest.Put(t, bobs, "b", "n", 2)
-	adas := w.Clone("bobs", "adas", "ada") // bob's blocks are native there
+	adas := w.Clone("bobs", "adas", "ada") // bob's blocks are part of this clone's own chain
 	must.Do(t, adas.AddRemote(ctx, "first", "up"))
 	repotest.Put(t, up, "c", "n", 3)
 	_, err := adas.Pull(ctx, repo.PullRequest{Remote: "first"})
@@ -250,8 +250,8 @@ func TestForeignParentIsNotAdopted(t *testing.T) {
 	}
 }
 
-// TestCloneOfClones: blocks that the owner of an upstream repository made in another clone are valid in a
-// third party's clone.
+// TestCloneOfClones checks that blocks which the owner of an upstream repository made in another clone are
+// valid in a third party's clone.
 func TestCloneOfClones(t *testing.T) {
 	w := repotest.NewWorld(t)
 	ctx := t.Context()
@@ -346,7 +346,8 @@ func TestFetchIsIncremental(t *testing.T) {
 	must.Do(t, err)
 	f, err = r.Fetch(ctx, "origin", "master")
 	must.Do(t, err)
-	// Header, body, DTT, batch, chunk, and a path of nodes in each tree.
+	// The fetch needs only the header, the body, the transaction tree, the batch, its chunk, and one path of
+	// nodes in each Merkle tree.
 	if f.Transfer.Blocks != 1 || f.Transfer.Objects > 16 || f.Branches[0].Head != tip {
 		t.Errorf("fetched %+v", f)
 	}
@@ -411,7 +412,7 @@ func TestUnknownRemotesAndBranches(t *testing.T) {
 	if _, err := r.Resolve(ctx, "origin/master"); !errors.Is(err, repo.ErrNoRevision) {
 		t.Errorf("origin/master: %v", err)
 	}
-	// A path needs no remote.
+	// A pull can name a path instead of a configured remote.
 	repotest.Put(t, up, "a", "n", 2)
 	if p, err := r.Pull(ctx, repo.PullRequest{Remote: "up", Branch: "master"}); err != nil || !p.FastForward {
 		t.Errorf("pull by path: %+v, %v", p, err)
@@ -421,7 +422,8 @@ func TestUnknownRemotesAndBranches(t *testing.T) {
 	repotest.WantField(t, r, "a", "n", "1")
 }
 
-// TestPushToEachOther: the two pushes do not deadlock, and nothing is lost.
+// TestPushToEachOther has two repositories push to each other concurrently, and checks that they do not
+// deadlock and that no change is lost.
 func TestPushToEachOther(t *testing.T) {
 	w := repotest.NewWorldOnDisk(t)
 	var ticks sync.Mutex
@@ -467,8 +469,8 @@ func TestPushToEachOther(t *testing.T) {
 	repotest.Sound(t, two)
 }
 
-// TestManyExchanges: whatever two clones and their upstream do, nothing is lost, and the
-// counters add up.
+// TestManyExchanges runs random commits, pushes and pulls among two clones and their upstream. In the end all
+// three must have the same head, and the counter must include every increment.
 func TestManyExchanges(t *testing.T) {
 	w := repotest.NewWorld(t)
 	ctx := t.Context()
@@ -507,7 +509,7 @@ func TestManyExchanges(t *testing.T) {
 			t.Errorf("repository %d stands elsewhere", i)
 		}
 	}
-	// The graph has no block that any side counts twice.
+	// In the resulting graph, the head must have exactly one merge base with itself.
 	chain := repotest.Chain(up)
 	b, err := chain.Block(ctx, repotest.Head(t, up))
 	must.Do(t, err)

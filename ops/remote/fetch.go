@@ -95,7 +95,8 @@ func (f *fetchJob) run(ctx context.Context, remote string) (FetchResult, error) 
 const hintPruned = "the remote has pruned commits that this clone lacks; fetch them from a clone or a backup that has them, " +
 	"or skip them with aergo fetch --depth 1"
 
-// skipsPruned reports whether the user has agreed to do without the blocks that the remote has pruned.
+// skipsPruned reports whether the fetch has a limited depth, and so may omit the blocks that the remote has
+// pruned.
 func (f *fetchJob) skipsPruned() bool {
 	return f.depth != 0 && f.depth != Unshallow && len(f.refs.Boundary) > 0
 }
@@ -143,7 +144,7 @@ func (f *fetchJob) transfer(ctx context.Context, from exchange.Source) (err erro
 		return err
 	}
 	isIncomplete := false
-	if !f.skipsPruned() { // else some of the new blocks have no transactions to name files
+	if !f.skipsPruned() { // pruned blocks have no transactions to search for files
 		if isIncomplete, err = prefetchFiles(ctx, r, from, f.heads...); err != nil {
 			return err
 		}

@@ -34,8 +34,8 @@ var ErrNetworkFiles = problem.New("remote.network-files", "the network does not 
 type FilesRequest struct {
 	Remote string           // a remote's name, or a path; empty for all remotes
 	Files  []object.FileRef // empty for all that the configuration selects
-	// Volumes reads the volumes that the Directory lists, in place of remotes. Others write that list, so
-	// nothing is sent to its places unless the user asks.
+	// Volumes fetches from the volumes that the Directory lists, instead of from remotes. Other people write
+	// that list, so these volumes are contacted only if the user asks.
 	Volumes bool `json:",omitempty"`
 }
 
@@ -106,7 +106,7 @@ func (v Files) FetchFiles(ctx context.Context, req FilesRequest) (FilesResult, e
 			if ctx.Err() != nil {
 				return out, err
 			}
-			failed = errors.Join(failed, err) // another remote may have them
+			failed = errors.Join(failed, err) // another remote may have the files
 			continue
 		}
 		left = blobstore.SetOf(missing...)
@@ -125,7 +125,8 @@ func (v Files) FetchFiles(ctx context.Context, req FilesRequest) (FilesResult, e
 // fetchFunc fetches files from one source, and returns the files that it lacks.
 type fetchFunc = func(ctx context.Context, source string, files blobstore.Set) ([]object.FileRef, error)
 
-// listedVolumes returns the places that the Directory lists, and the function that fetches from them.
+// listedVolumes returns the locations of the volumes that the Directory lists, and the function that fetches
+// from them.
 func (v Files) listedVolumes(ctx context.Context) ([]string, fetchFunc, error) {
 	l, err := v.repo.Ledger(ctx)
 	if err != nil {
@@ -220,14 +221,15 @@ func baseRepository(r *plumbing.Repository) *plumbing.Repository {
 	return r
 }
 
-// FetchPushedFiles fetches the file contents that a pushed head refers to, and spreads them to the other
-// delegates. It runs before the delegate's turn to merge the head, because a turn blocks all other work.
+// FetchPushedFiles fetches the file contents that a pushed head refers to, and sends them to the other
+// delegates. It runs before the delegate's turn to produce the block that merges the head, because no other
+// work can proceed during a turn.
 func FetchPushedFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, head object.Hash) error {
 	return requireFiles(ctx, r, from, head)
 }
 
 // SpreadMerged sends the other delegates the file contents that merging source into the checked-out branch
-// would bring. Like FetchPushedFiles, it runs before the turn.
+// would bring. Like FetchPushedFiles, it runs before the delegate's turn to produce the merge block.
 func SpreadMerged(ctx context.Context, r *plumbing.Repository, source object.Hash) error {
 	l, err := r.Ledger(ctx)
 	if err != nil {
@@ -325,7 +327,7 @@ func (a *AbsentFilesError) Error() string {
 func (a *AbsentFilesError) Unwrap() error { return blobstore.ErrNotHere }
 
 // fetchNewFiles fetches the file contents that the new blocks under heads refer to, before the blocks are
-// stored. It returns all those files, and the files whose contents the source lacks too.
+// stored. It returns the set of all referenced files, and the files whose contents the source lacks too.
 func fetchNewFiles(
 	ctx context.Context, r *plumbing.Repository, from exchange.Source, heads ...object.Hash,
 ) (files blobstore.Set, missing []object.FileRef, err error) {
@@ -345,8 +347,8 @@ func fetchNewFiles(
 	return files, missing, err
 }
 
-// prefetchFiles calls fetchNewFiles for a fetch, and reports whether contents are missing. These are left to
-// later fetches.
+// prefetchFiles calls fetchNewFiles for a fetch, and reports whether contents are missing. Missing contents
+// are left to later fetches.
 func prefetchFiles(ctx context.Context, r *plumbing.Repository, from exchange.Source, heads ...object.Hash) (isIncomplete bool, err error) {
 	_, missing, err := fetchNewFiles(ctx, r, from, heads...)
 	if err != nil || len(missing) == 0 {

@@ -18,8 +18,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// attestedFolder has a file for each remote with the newest Finality that it has presented. A later Finality
-// must descend from the stored Finality.
+// attestedFolder has a file for each remote, with the newest proof of finality that the remote has presented.
+// A later proof must be for a block that descends from the block of the stored proof.
 const attestedFolder = "finality"
 
 // evidenceFolder has a file for each remote whose delegates have certified two conflicting histories.
@@ -207,7 +207,7 @@ func (a *verifiedFinality) save(r *plumbing.Repository) error {
 		return err
 	}
 	if known != nil && known.Height() >= a.finality.Height() {
-		return nil // nothing new, or a concurrent fetch was faster
+		return nil // the stored Finality is as new, possibly from a concurrent fetch
 	}
 	if err := r.FS.MkdirAll(attestedFolder, 0o777); err != nil {
 		return err

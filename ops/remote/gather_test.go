@@ -11,22 +11,22 @@ import (
 	"aergo/repo/object"
 )
 
-// distant is a remote whose objects are slow to get one by one. It records the requests to prefetch.
-type distant struct {
+// slowRemote is a remote whose objects are slow to get one by one. It records the requests to prefetch them.
+type slowRemote struct {
 	repo.Remote
-	before   func() // called when it is told
+	before   func() // called on each request to prefetch
 	err      error
 	gathered *[][]object.Hash
 }
 
-type distantSource struct {
+type slowSource struct {
 	repo.Source
-	d distant
+	d slowRemote
 }
 
-func (d distant) Objects() repo.Source { return distantSource{d.Remote.Objects(), d} }
+func (d slowRemote) Objects() repo.Source { return slowSource{d.Remote.Objects(), d} }
 
-func (s distantSource) Gather(ctx context.Context, walk repo.Walk) error {
+func (s slowSource) Gather(ctx context.Context, walk repo.Walk) error {
 	*s.d.gathered = append(*s.d.gathered, walk.Heads)
 	s.d.before()
 	if _, err := walk.Known(ctx, walk.Heads[0]); err != nil {
@@ -45,7 +45,7 @@ func TestSlowRemotesAreToldBeforehand(t *testing.T) {
 	_, err := up.CreateTag(ctx, "v1", "", "first")
 	must.Do(t, err)
 	dialled := ""
-	d := distant{gathered: &[][]object.Hash{}, before: func() {}}
+	d := slowRemote{gathered: &[][]object.Hash{}, before: func() {}}
 	opts := w.Options("bob", "bobs")
 	opts.Dial = func(ctx context.Context, address string) (repo.Remote, error) {
 		dialled = address
@@ -71,7 +71,7 @@ func TestSlowRemotesAreToldBeforehand(t *testing.T) {
 		if free {
 			return
 		}
-		unlock, err := opts.Lock.Acquire(ctx, nil) // waits for ever if the fetch holds the lock
+		unlock, err := opts.Lock.Acquire(ctx, nil) // blocks forever if the fetch holds the lock
 		must.Do(t, err)
 		unlock()
 		free = true

@@ -16,8 +16,8 @@ import (
 	"aergo/repo/store"
 )
 
-// Local returns an open repository as an exchange.Remote. Closing the result closes r.
-// It hands out no content of a private file; see PrivateSource.
+// Local returns an open repository as an exchange.Remote. Closing the result closes r. The remote does not
+// serve the contents of private files; see PrivateSource.
 func Local(r *plumbing.Repository) exchange.Remote { return localRemote{repo: r} }
 
 // FolderOf returns the repository behind a result of Local, and nil for any other remote.
@@ -55,14 +55,14 @@ func (l localRemote) Merge(ctx context.Context, from exchange.Source, req exchan
 		return exchange.RemoteMergeResult{}, err
 	}
 
-	out, err := Receive(ctx, l.repo, l.address(ctx, from), req)
+	out, err := Receive(ctx, l.repo, l.bindRecipient(ctx, from), req)
 	out.Refused = append(out.Refused, refused...)
 	return out, err
 }
 
 // TakeFiles implements FileTaker.
 func (l localRemote) TakeFiles(ctx context.Context, from exchange.Source, _ ref.Name, files []object.FileRef) error {
-	missing, _, err := fetchContents(ctx, l.repo, l.address(ctx, from), blobstore.SetOf(files...))
+	missing, _, err := fetchContents(ctx, l.repo, l.bindRecipient(ctx, from), blobstore.SetOf(files...))
 	if err == nil && len(missing) > 0 {
 		err = missingError(missing)
 	}
@@ -127,7 +127,7 @@ func (l localRemote) Submission(ctx context.Context, name ref.Name, batch object
 // the first request.
 type localSource struct {
 	repo *plumbing.Repository
-	gate blobstore.Gate // stands for the recipient; nil for a stranger
+	gate blobstore.Gate // the recipient's access to private files; nil if the recipient is unknown
 }
 
 // Get implements Source.
@@ -138,11 +138,11 @@ func (o localSource) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	}
 	data, err := l.Objects.Get(ctx, h)
 	if errors.Is(err, store.ErrNotFound) {
-		contents, openErr := blobstore.NewReader(o.repo, o.recipient())
+		contents, openErr := blobstore.NewReader(o.repo, o.recipientGate())
 		if openErr != nil {
 			return nil, openErr
 		}
-		// A piece that is withheld counts as absent, so that the transfer goes on without it.
+		// Report a withheld piece of a private file as absent, so that the transfer continues without it.
 		if piece, getErr := contents.Get(ctx, h); !errors.Is(getErr, store.ErrNotFound) && !errors.Is(getErr, blobstore.ErrPrivate) {
 			return piece, getErr
 		}

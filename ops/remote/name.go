@@ -45,8 +45,8 @@ func (e *UnknownNameError) Is(target error) bool { return target == ErrNoName }
 // NameResolution is the repository to which a network resolves a name.
 type NameResolution struct {
 	directory.Name
-	// Certified is set if the network's delegates have certified the entry. Otherwise it is newer than their
-	// last certificate, and rests only on the word of the node that answered.
+	// Certified is set if the network's delegates have certified the entry. Otherwise the entry is newer than
+	// their last certificate, and only the node that answered vouches for it.
 	Certified bool
 }
 
@@ -108,7 +108,7 @@ func connect(ctx context.Context, opts plumbing.Options, address string) (*peer,
 // refresh gets the remote's current Finality and refs.
 func (p *peer) refresh(ctx context.Context) (err error) {
 	p.attestation, err = requestAttestation(ctx, p.remote, finality.AttestRequest{})
-	if err != nil { // before the refs; see fetchFinality
+	if err != nil { // the attestation must be requested before the refs; see fetchFinality
 		return err
 	}
 	p.refs, err = p.remote.Refs(ctx)

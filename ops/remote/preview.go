@@ -55,8 +55,8 @@ func PreviewPush(ctx context.Context, r *plumbing.Repository, req PushRequest) (
 	return out, err
 }
 
-// previewTags returns the local tags that a push of head would create on a remote, and those that name
-// another block there. The remote takes the tags whose blocks it has afterwards.
+// previewTags returns the local tags that a push of head would create on a remote, and the tags that name a
+// different block there. The remote accepts only the tags whose blocks it has after the push.
 func previewTags(
 	ctx context.Context, r *plumbing.Repository, refs exchange.RemoteRefs, head object.Hash,
 ) (created []ref.Tag, conflicts []exchange.TagConflict, err error) {
@@ -83,8 +83,8 @@ func previewTags(
 	return created, conflicts, ctx.Err()
 }
 
-// errTried rolls back the change in which a merge was tried.
-var errTried = errors.New("merge was only tried")
+// errDryRun rolls back the change in which tryMerge ran its merge.
+var errDryRun = errors.New("merge was only tried")
 
 // tryMerge merges a local block into a remote's branch as a dry run. It keeps nothing that it downloads.
 func tryMerge(
@@ -105,7 +105,7 @@ func tryMerge(
 			return err
 		}
 		out, err = edit.MergeBlock(ctx, c, theirs, source, req, true)
-		return cmp.Or(err, errTried)
+		return cmp.Or(err, errDryRun)
 	})
-	return out, plumbing.Ignore(err, errTried)
+	return out, plumbing.Ignore(err, errDryRun)
 }

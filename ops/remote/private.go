@@ -13,16 +13,17 @@ import (
 	"aergo/repo/object"
 )
 
-// No transfer depends on the content of a private file. The receiver asks for a content if it is among the
-// readers, and the sender answers only if the receiver has proved that. A source that has not been told who
-// the receiver is withholds everything.
+// No transfer depends on the content of a private file. The receiver requests the content if it is one of the
+// file's readers, and the sender answers only if the receiver has proved its identity. A source with no known
+// recipient withholds all private contents.
 
-// PrivateSource is a Source that hands the contents of private files to their readers.
+// PrivateSource is a Source that serves the contents of private files to their readers.
 type PrivateSource interface {
 	exchange.Source
-	// HasFiles reports whether the source may have files at all, so that it matters who the recipient is.
+	// HasFiles reports whether the source may have any files. If not, the recipient's identity does not
+	// matter.
 	HasFiles() bool
-	// For returns the source for a recipient who has proved to hold a key.
+	// For returns a source for a recipient who has proved possession of the given key.
 	For(recipient key.Public) exchange.Source
 }
 
@@ -39,16 +40,18 @@ func (o localSource) For(recipient key.Public) exchange.Source {
 	return localSource{o.repo, readers.GateFor(o.repo, recipient)}
 }
 
-// recipient returns the gate for the recipient of the objects.
-func (o localSource) recipient() blobstore.Gate {
+// recipientGate returns the gate for the recipient of the objects.
+func (o localSource) recipientGate() blobstore.Gate {
 	if o.gate == nil {
 		return readers.GateFor(o.repo, key.Public{})
 	}
 	return o.gate
 }
 
-// address tells a source on this machine that its objects go to l.
-func (l localRemote) address(ctx context.Context, from exchange.Source) exchange.Source {
+// bindRecipient returns a version of the source from that serves private files to the person who runs the
+// repository of l (see readers.NodeKey). It returns the source unchanged unless it is a PrivateSource that
+// has files.
+func (l localRemote) bindRecipient(ctx context.Context, from exchange.Source) exchange.Source {
 	source, ok := from.(PrivateSource)
 	if !ok || !source.HasFiles() {
 		return from
@@ -60,11 +63,12 @@ func (l localRemote) address(ctx context.Context, from exchange.Source) exchange
 	return source.For(node)
 }
 
-// fetchContents fetches files, with the contents of the private files that r may hold. It returns the files
-// that the source lacks, and the private files of which it has sent only the head.
+// fetchContents fetches files, including the contents of the private files that r may hold. It returns the
+// files that the source lacks, and the private files for which the source has sent only the public part (the
+// head), and withheld the content.
 //
-// A clone fetches such a content when somebody reads the file. Nobody does that on a node of a network, so
-// the node is marked as incomplete, and keeps asking the other nodes.
+// A clone fetches withheld content later, when a user reads the file. No user reads files on a node of a
+// network, so a node is marked as incomplete instead, and keeps asking the other nodes.
 func fetchContents(
 	ctx context.Context, r *plumbing.Repository, from exchange.Source, files blobstore.Set,
 ) (missing, private []object.FileRef, err error) {

@@ -10,20 +10,20 @@ import (
 	"aergo/repo/ref"
 )
 
-// checkHeads checks a remote's branches against the heads that its delegates have certified. shown is the
-// newest block of the remote's Directory. If that block is stored here, as it is in a clone, the heads must
-// also satisfy its rules for protected branches.
-func (rc *Receiver) checkHeads(ctx context.Context, certified *verifiedFinality, shown object.Hash, branches []ref.Branch) error {
+// checkHeads checks a remote's branches against the heads that its delegates have certified. directoryHead is
+// the newest block of the remote's Directory. If that block is stored locally, as it is in a clone, the heads
+// must also satisfy its rules for protected branches.
+func (rc *Receiver) checkHeads(ctx context.Context, certified *verifiedFinality, directoryHead object.Hash, branches []ref.Branch) error {
 	for _, b := range branches {
 		if err := certified.checkBranch(ctx, rc.Ledger.Chain, b); err != nil {
 			return err
 		}
 	}
 
-	if has, err := rc.to.Has(ctx, shown); err != nil || !has {
+	if has, err := rc.to.Has(ctx, directoryHead); err != nil || !has {
 		return err
 	}
-	d, err := rc.Ledger.DirectoryAt(ctx, shown)
+	d, err := rc.Ledger.DirectoryAt(ctx, directoryHead)
 	if err != nil {
 		return err
 	}
@@ -36,8 +36,9 @@ func (rc *Receiver) checkHeads(ctx context.Context, certified *verifiedFinality,
 	return nil
 }
 
-// Deliver sends a remote a submission that only a higher package can process, such as a proposal. A daemon
-// dispatches it itself. For a repository on this machine, Deliver calls accept.
+// Deliver sends a remote a submission that this package cannot process, such as an action on a proposal. If
+// the remote is a daemon, the daemon passes the submission to the right package. If it is a repository on
+// this machine, Deliver calls accept.
 func Deliver(ctx context.Context, r *plumbing.Repository, remote string, s mempool.Submission,
 	accept func(context.Context, *plumbing.Repository, mempool.Submission) (mempool.SubmitResult, error)) error {
 	to, done, err := dialSubmitter(ctx, r, remote)

@@ -39,7 +39,8 @@ func (v Proofs) ProveCall(ctx context.Context, rev, tx string) ([]byte, error) {
 	return v.MakeProof(ctx, ProofRequest{Rev: rev, Tx: tx})
 }
 
-// proveCall returns the proof of a call, without a voucher for its block.
+// proveCall returns the proof of a call and the call's block. The proof does not authenticate the block yet;
+// see vouch.
 func (v Proofs) proveCall(ctx context.Context, l *branch.Ledger, req ProofRequest) (p *lightclient.Proof, b branch.Block, err error) {
 	r := v.repo
 	if err := r.CheckCanExecute(); err != nil {
@@ -96,7 +97,7 @@ func vouch(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b bran
 		return err
 	}
 	err = vouchDelegates(ctx, l.Chain, finalities, b, p)
-	// The owner vouches if there are no delegates, and in a clone for the blocks that were made there.
+	// The owner vouches for a block if there are no delegates, or if the block was made in this clone.
 	ownerVouches := cited.Network() == nil && (len(finalities) == 0 || !isOurs && cited.Genesis == l.Directory.Genesis)
 	if errors.Is(err, finality.ErrNoFinality) && ownerVouches {
 		err = vouchOwner(ctx, r, l, cited, b, p)
@@ -105,7 +106,7 @@ func vouch(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b bran
 }
 
 // knownFinalities returns the newest Finality of the network that runs r, with isOurs set. If there is no
-// such network, it returns the stored Finality of each remote that has presented a Finality.
+// such network, it returns the stored Finality of each remote that has one.
 func knownFinalities(ctx context.Context, r *plumbing.Repository) (all []*lightclient.Finality, isOurs bool, err error) {
 	own, err := finality.Newest(ctx, r)
 	if err != nil {

@@ -21,16 +21,17 @@ import (
 // ProofRequest asks for the proof of a row, of a range of rows or of a call.
 type ProofRequest struct {
 	Rev   string
-	Tx    string // a call; then Table is empty
+	Tx    string // the transaction of a call to prove; Table is then empty
 	Table string
 	Key   string
 	// IsRange asks for all rows from the key First to the key Last, in place of Key. Either may be empty.
 	IsRange     bool
 	First, Last string
-	// IsStatement has the caller sign the rows, so that the proof needs no part of the state and shows no
-	// other row. The caller must vouch for the block, as its owner or as a delegate.
+	// IsStatement makes the caller sign the rows, so that the proof needs no part of the state and reveals no
+	// other row. The caller must be able to vouch for the block, as its owner or as a delegate.
 	IsStatement bool
-	// Since adds the headers by which a link at that height sees that the block continues its history.
+	// Since, if not nil, is the height up to which a linked ledger has verified this ledger's blocks. The
+	// proof then includes the headers which show that its block descends from the block at that height.
 	Since *uint64
 }
 
@@ -65,7 +66,8 @@ func (v Proofs) MakeProof(ctx context.Context, req ProofRequest) ([]byte, error)
 	return p.Encode(), nil
 }
 
-// proveRows returns the proof of a row or a range, without a voucher for its block.
+// proveRows returns the proof of a row or a range, and the block that it is about. The proof does not
+// authenticate the block yet; see vouch.
 func (v Proofs) proveRows(ctx context.Context, l *branch.Ledger, req ProofRequest) (p *lightclient.Proof, b branch.Block, err error) {
 	if err := query.CheckCanRead(ctx, v.repo, req.Table, req.Rev); err != nil {
 		return nil, b, err
@@ -105,7 +107,7 @@ func (v Proofs) proveRows(ctx context.Context, l *branch.Ledger, req ProofReques
 	return p, b, err
 }
 
-// selectRows gives p the key or the range of a request, and returns it as a range.
+// selectRows sets the key or the range of p from req, and returns the selected keys as a range.
 func (v Proofs) selectRows(ctx context.Context, s query.Snapshot, p *lightclient.Proof, req ProofRequest) (link.Range, error) {
 	if !req.IsRange {
 		_, comps, err := query.ParseKeyAt(ctx, v.repo, s, p.Table, req.Key)
@@ -159,7 +161,8 @@ func copyRows(ctx context.Context, from state.Tree, table string, rows link.Rang
 	return state.New(nodes, root).Update(ctx, nodes, edits, 1)
 }
 
-// sign adds the caller's signature to the statement of p, which is about the block b.
+// sign adds the caller's signature to p.Statement, in which signers vouch for the rows that p shows at the
+// block b.
 func (v Proofs) sign(ctx context.Context, l *branch.Ledger, b branch.Block, p *lightclient.Proof) error {
 	s, err := v.repo.Signer(ctx, v.repo.Opts.Identity)
 	if err != nil {
@@ -173,7 +176,8 @@ func (v Proofs) sign(ctx context.Context, l *branch.Ledger, b branch.Block, p *l
 	switch caller := s.Private.Public(); {
 	case slices.Contains(p.Signers().Keys, caller):
 	case p.Owner != nil && len(p.Statement.Signed) == 0 && caller == cited.Owner.Key:
-		// A writer has made the block, as in a shared folder. Verifiers know the owner, who seals it too.
+		// A user with write permission made the block, as happens in a shared folder. Verifiers know only the
+		// owner's key, so the owner signs the block too.
 		p.Owner.Seal = s.Private.Sign(key.DomainBlock, b.Lineage, b.ID)
 	default:
 		return hint.With(fmt.Errorf("%w: %s does not vouch for this commit, and so cannot sign its rows", plumbing.ErrNotPermitted, s.Identity.Name),
@@ -202,7 +206,7 @@ func (v Proofs) SignProof(ctx context.Context, proof []byte) ([]byte, error) {
 		return nil, err
 	}
 
-	// A stored block need not be valid. It is if this repository could prove it too.
+	// A stored block is not necessarily valid. Accept it only if this repository could prove it too.
 	b, err := l.Block(ctx, object.Sum(p.Headers[len(p.Headers)-1]))
 	if err != nil {
 		return nil, err

@@ -163,9 +163,9 @@ func Push(ctx context.Context, r *plumbing.Repository, req PushRequest) (PushRes
 
 // requestMerge asks a remote to merge the head of b.
 //
-// A network with fees charges only people who have signed, and refuses a push that brings no new commit. That
-// push is repeated with an empty commit on top. The commit is the pusher's consent to pay, and no delegate
-// can use it twice, since the network then has it. b stays where it is.
+// A network with fees charges only people who have signed, and refuses a push that brings no new commit. Such
+// a push is retried with an empty commit on top. The commit is the pusher's consent to pay, and no delegate
+// can use it twice, since it is no longer new to the network afterwards. b does not move.
 func requestMerge(
 	ctx context.Context, r *plumbing.Repository, other exchange.Remote, b ref.Branch, req exchange.RemoteMerge,
 ) (exchange.RemoteMergeResult, error) {
@@ -201,7 +201,7 @@ func requestMerge(
 }
 
 // isRefusal reports whether err proves that the remote has not merged a push. After other errors, such as a
-// lost connection, it may have.
+// lost connection, the outcome is unknown.
 func isRefusal(err error) bool {
 	refusals := []error{
 		edit.ErrConflict, branch.ErrInvalid, branch.ErrUpgrade, branch.ErrStale, branch.ErrAhead, ref.ErrExists, ref.ErrBadName,
@@ -262,13 +262,13 @@ func fetchPushResult(
 
 // followRemote fast-forwards b to the remote's head after a push, and reports whether it did. It leaves b
 // alone if:
-//
 //   - b has moved since the push began;
 //   - b would lose its merge logic;
-//   - the new head may not be adopted by this repository;
+//   - the new head may not become the head of a branch in this repository (see edit.CanAdopt);
 //   - b's pending transactions would no longer apply; or
-//   - the new head overturns one of b's verdicts. Before edition 2, that is accepted if the remote made the
-//     merge for this push, and no earlier decision there overruled it.
+//   - the new head changes the verdict that b has on a transaction. Before edition 2, a changed verdict is
+//     accepted if the remote made the merge for this push, and did not overrule any verdict because of an
+//     earlier decision of its own.
 func followRemote(
 	ctx context.Context, r *plumbing.Repository, c *plumbing.Change, rc *Receiver, b ref.Branch, answer exchange.RemoteMergeResult,
 ) (bool, error) {
@@ -289,7 +289,8 @@ func followRemote(
 	if err != nil || !keeps {
 		return false, err
 	}
-	// From edition 2 on, a branch keeps showing its own values, whatever the remote has made of them.
+	// From edition 2 on, b must keep its own values in conflicting cells, whichever values the remote's merge
+	// shows. So always check that a fast-forward is allowed.
 	if answer.Merged.UpToDate || len(answer.Merged.Overruled) > 0 || editions.Of(rc.Ledger.Edition).CellMerge {
 		plan, err := merge.NewPlan(ctx, rc.Ledger.Chain, rc.Ledger.Edition, ours, head)
 		if err != nil {

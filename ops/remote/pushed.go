@@ -69,7 +69,7 @@ func Receive(
 		return recordPushed(ctx, c, rc, req, &out)
 	})
 	if err == nil && r.Lower == nil && r.Boundary() != nil && r.Config().Files == "" {
-		// The push may stand on a pruned block, and so has brought old rows. Their files may be missing here.
+		// A push that is based on a pruned block brings old rows, whose files may be missing here.
 		if missing, err := blobstore.Fetch(ctx, r, from, received); err != nil || len(missing) > 0 {
 			_ = blobstore.SetIncomplete(r, true) // the push has succeeded in any case
 		}
@@ -139,7 +139,7 @@ func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exc
 	}
 
 	var tags []ref.Tag
-	var hiding []exchange.TagConflict // new tags that are named like a block
+	var hiding []exchange.TagConflict // new tags whose names would hide a block's hash
 	for _, t := range req.Tags {
 		if _, err := r.Refs.Tag(ctx, t.Name); !errors.Is(err, ref.ErrNotFound) || r.CheckNotHash(ctx, t.Name) == nil {
 			tags = append(tags, t)
@@ -157,7 +157,8 @@ func recordPushed(ctx context.Context, c *plumbing.Change, rc *Receiver, req exc
 }
 
 // adoptMergeLogic gives the new branch b the merge logic of the pushed head, if b has to start before the
-// block that founded it. It moves b to a founding block of this repository.
+// block that set this logic. It makes a block in this repository that records the branch and its logic, and
+// moves b to that block.
 func adoptMergeLogic(ctx context.Context, c *plumbing.Change, b *ref.Branch, head branch.Block) error {
 	logic, err := c.Ledger.MergeLogicOf(ctx, head, *b)
 	if err != nil || logic == nil {
@@ -177,7 +178,7 @@ func adoptMergeLogic(ctx context.Context, c *plumbing.Change, b *ref.Branch, hea
 	}
 	signer, err := c.Repo.Sealer(ctx, l)
 	if errors.Is(err, key.ErrNoKey) || errors.Is(err, plumbing.ErrNotPermitted) {
-		return nil // the push is parked
+		return nil // the push will be parked; see parkPush
 	}
 	if err != nil {
 		return err
@@ -205,7 +206,7 @@ func mergeReceived(
 	if errors.Is(err, key.ErrNoKey) || errors.Is(err, plumbing.ErrNotPermitted) {
 		return parkPush(ctx, r, c, out, head, err)
 	}
-	if errors.Is(err, edit.ErrKeyChanged) { // its own advice has commands for this repository, not for the pusher's
+	if errors.Is(err, edit.ErrKeyChanged) { // the original hint has commands for this repository, not for the pusher's
 		return hint.With(err, "run aergo pull to merge here first, then push again")
 	}
 	if err != nil {
@@ -252,7 +253,8 @@ func parkPush(
 }
 
 // pushTarget returns the branch that a push goes to. A new branch starts at the newest block of the pushed
-// chain that this repository may adopt, which is head itself if the repository's owner made it.
+// chain that may be a branch head in this repository without a merge. That is head itself if the repository's
+// owner made it.
 func pushTarget(
 	ctx context.Context, r *plumbing.Repository, rc *Receiver, name ref.Name, head branch.Block,
 ) (b ref.Branch, created bool, err error) {
@@ -310,7 +312,8 @@ func mayChargeFees(l *branch.Ledger) bool {
 	return n != nil && n.Governor != "" && editions.Of(l.Edition).SystemCalls
 }
 
-// isOnBranch reports whether one of the repository's branches has a block, itself or by a merge.
+// isOnBranch reports whether b is reachable from one of the repository's branches, directly or through a
+// merge.
 func isOnBranch(ctx context.Context, r *plumbing.Repository, l *branch.Ledger, b branch.Block) (bool, error) {
 	branches, err := r.Refs.Branches(ctx)
 	if err != nil {

@@ -105,8 +105,8 @@ func (b *rebuilder) run(ctx context.Context) error {
 	}
 }
 
-// next returns the next block for the pipeline. If that block is foreign or affected by an erasure, next
-// stores it in b.foreign and ends the run.
+// next returns the next block for the pipeline. If that block is foreign (see [rebuilder]) or affected by an
+// erasure, next stores it in b.foreign and returns false, which stops the pipeline.
 func (b *rebuilder) next(ctx context.Context) (branch.Block, bool, error) {
 	if len(b.remaining) == 0 {
 		return branch.Block{}, false, nil

@@ -30,8 +30,8 @@ type Receiver struct {
 	begin    func() error // called before the first object is stored
 	rows     []state.Span // the key ranges of a filtered clone; nil for all
 	rebuild  bool         // skip states and verdict trees, which execution recreates
-	// Floor, if not empty, is the boundary of a pruned source. The receiver does not ask for earlier blocks,
-	// and takes the states of these on trust.
+	// Floor, if not empty, holds the boundary blocks of a pruned source. The receiver does not ask for
+	// earlier blocks, and trusts the states of the boundary blocks.
 	Floor []object.Hash
 	// isWithin reports whether a ref may point to a stored block. It is nil unless the clone is shallow.
 	isWithin func(object.Hash) (bool, error)
@@ -42,7 +42,7 @@ type Receiver struct {
 
 	exchange.Transfer
 	blocks []object.Hash // received blocks, ancestors first, except each Directory's genesis
-	files  blobstore.Set // the files that they refer to
+	files  blobstore.Set // the files that the received blocks refer to
 }
 
 // NewReceiver returns a Receiver that copies from a source to w.
@@ -228,7 +228,7 @@ func (rc *Receiver) beginOnce() error {
 }
 
 // fetchSeal fetches and verifies the signature of an object, if objects of its kind are signed. The store
-// never replaces a signature, so an invalid signature must not get in.
+// never replaces a signature, so an invalid signature must never be stored.
 func (rc *Receiver) fetchSeal(ctx context.Context, kind object.Kind, h object.Hash, data []byte) ([]byte, error) {
 	lineage, who, domain, sealed, err := rc.expectedSigner(kind, h, data)
 	if err != nil || !sealed {
@@ -320,9 +320,9 @@ func (rc *Receiver) expectedSigner(
 }
 
 // Tags receives tag objects, and returns the tags that can be set locally because their block is stored and
-// their name is free. held looks up the block of a local name.
+// their name is free. lookUpName returns the block of a local name, and reports whether the name is in use.
 func (rc *Receiver) Tags(
-	ctx context.Context, tags []ref.Tag, held func(ref.Name) (object.Hash, bool, error),
+	ctx context.Context, tags []ref.Tag, lookUpName func(ref.Name) (object.Hash, bool, error),
 ) (set []ref.Tag, conflicts []exchange.TagConflict, err error) {
 	var records []object.Hash
 	for _, t := range tags {
@@ -333,8 +333,8 @@ func (rc *Receiver) Tags(
 		if !has {
 			continue
 		}
-		ours, canStore, err := held(t.Name)
-		if err == nil && canStore && ours == t.Block {
+		ours, isTaken, err := lookUpName(t.Name)
+		if err == nil && isTaken && ours == t.Block {
 			continue
 		}
 		// An erasure tag points to a Directory block, which every clone has in full.
@@ -346,7 +346,7 @@ func (rc *Receiver) Tags(
 			return nil, nil, err
 		case !has:
 			continue
-		case canStore:
+		case isTaken:
 			conflicts = append(conflicts, exchange.TagConflict{Name: t.Name, Ours: ours, Theirs: t.Block})
 			continue
 		}

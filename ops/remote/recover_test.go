@@ -12,7 +12,8 @@ import (
 	"aergo/repo/store"
 )
 
-// TestPullTakesWhatIsMissing loses a state that the remote has, and one that it does not have.
+// TestPullTakesWhatIsMissing deletes the root of a state from a clone, and then pulls. The pull must restore
+// the state if the remote has it, and fail otherwise.
 func TestPullTakesWhatIsMissing(t *testing.T) {
 	for name, there := range map[string]bool{"the remote has it": true, "the remote lacks it": false} {
 		t.Run(name, func(t *testing.T) {

@@ -189,7 +189,7 @@ func openRemote(ctx context.Context, opts plumbing.Options, url string) (exchang
 		if err != nil {
 			return nil, fmt.Errorf("%q: %w", url, err)
 		}
-		if direct, ok := other.(localRemote); ok { // in an object store
+		if direct, ok := other.(localRemote); ok { // the repository is in an object store
 			return localRemote{direct.repo, readers.CallerGate(ctx, direct.repo)}, nil
 		}
 		return other, nil
@@ -238,7 +238,7 @@ func Offer(ctx context.Context, r *plumbing.Repository) (out exchange.RemoteRefs
 		return out.Branches, err
 	})
 	if err == nil {
-		err = r.RefreshConfig() // after the refs, which depend on the boundary
+		err = r.RefreshConfig() // read the boundary after the refs, which depend on it
 	}
 	if p := r.Partial(); p != nil && p.Pruned {
 		out.Boundary = p.Boundary

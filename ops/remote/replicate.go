@@ -99,7 +99,7 @@ func (rp *replicaJob) Fill(ctx context.Context, r *plumbing.Repository, w store.
 	c.Network = !rp.isShared
 	c.Shared = rp.isShared
 	if c.Network {
-		c.Remotes = map[ref.Name]string{DefaultName: rp.address} // the source of the history before a snapshot
+		c.Remotes = map[ref.Name]string{DefaultName: rp.address} // older history than the snapshot is fetched from there
 	}
 	r.SetConfig(c)
 

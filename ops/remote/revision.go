@@ -46,9 +46,9 @@ func (rc *Receiver) chain() branch.Chain { return rc.walker().Chain() }
 // resolveBase resolves a revision without ancestor suffixes. It returns the branch to check out, and the
 // block.
 func (cl *cloneJob) resolveBase(ctx context.Context, rc *Receiver, base string) (ref.Branch, branch.Block, error) {
-	name, height, counted := strings.Cut(base, "@")
+	name, height, hasHeight := strings.Cut(base, "@")
 	b, head, err := cl.findByName(name)
-	if !counted && (err != nil && plumbing.IsHashPrefix(base) || plumbing.IsPrintedHash(base)) {
+	if !hasHeight && (err != nil && plumbing.IsHashPrefix(base) || plumbing.IsPrintedHash(base)) {
 		switch found, missing := cl.findByPrefix(ctx, rc, base); {
 		case missing == nil:
 			head = found
@@ -64,7 +64,7 @@ func (cl *cloneJob) resolveBase(ctx context.Context, rc *Receiver, base string) 
 		return b, branch.Block{}, err
 	}
 	at, err := rc.chain().Block(ctx, head)
-	if err != nil || !counted {
+	if err != nil || !hasHeight {
 		return b, at, err
 	}
 	n, err := strconv.ParseUint(height, 10, 64)

@@ -27,8 +27,8 @@ type DeepenRequest struct {
 // Deepen fetches more of a shallow clone's history, along with the remote's new blocks. Every block that
 // becomes complete is executed. In a clone with the whole history it is the same as Fetch.
 //
-// If the remote has pruned blocks that the clone has never received, a depth other than Unshallow agrees to
-// skip them: the clone then takes the states at the remote's boundary on trust.
+// If the remote has pruned blocks that the clone has never received, any depth other than Unshallow skips
+// them. The clone then trusts the states at the remote's boundary.
 func Deepen(ctx context.Context, r *plumbing.Repository, req DeepenRequest) (FetchResult, error) {
 	if req.Depth == 0 {
 		return FetchResult{}, fmt.Errorf("depth 0: %w", plumbing.ErrDepth)
@@ -37,8 +37,8 @@ func Deepen(ctx context.Context, r *plumbing.Repository, req DeepenRequest) (Fet
 }
 
 // receiveWithin receives in full the blocks within depth of a head, and all blocks that are new since the
-// last fetch. Their incomplete parents become the boundary. It returns the received range and the new
-// boundary.
+// last fetch. Parents of these blocks that are not stored in full become the boundary of the shallow clone.
+// It returns the received range and the new boundary.
 func (rc *Receiver) receiveWithin(
 	ctx context.Context, before *walk.History, depth uint64, heads []object.Hash,
 ) (*walk.Range, map[object.Hash]bool, error) {
@@ -106,22 +106,22 @@ func admitWithin(
 	if err != nil {
 		return nil, err
 	}
-	taken := make(map[object.Hash]bool, len(s.Whole))
+	inFull := make(map[object.Hash]bool, len(s.Whole))
 	for _, b := range s.Whole {
-		taken[b.ID] = true
+		inFull[b.ID] = true
 	}
 	// Validate the header-only blocks first, since the complete blocks build on them.
-	ids := slices.DeleteFunc(slices.Clone(rc.blocks), func(id object.Hash) bool { return taken[id] })
+	ids := slices.DeleteFunc(slices.Clone(rc.blocks), func(id object.Hash) bool { return inFull[id] })
 	for _, b := range s.Whole {
 		ids = append(ids, b.ID)
 	}
 	rc.isWithin = func(id object.Hash) (bool, error) {
-		if taken[id] || boundary[id] {
+		if inFull[id] || boundary[id] {
 			return true, nil
 		}
 		return before.IsWhole(ctx, rc.chain(), id)
 	}
-	return boundary, validateAll(ctx, r, rc, ids, func(id object.Hash) bool { return !taken[id] })
+	return boundary, validateAll(ctx, r, rc, ids, func(id object.Hash) bool { return !inFull[id] })
 }
 
 func setOf(ids []object.Hash) map[object.Hash]bool {
@@ -132,8 +132,9 @@ func setOf(ids []object.Hash) map[object.Hash]bool {
 	return set
 }
 
-// prefetchNewBlocks has a source download the blocks under heads that a shallow clone has no header of, with
-// their prerequisites. The source has gathered their headers.
+// prefetchNewBlocks asks a source to download the blocks that are reachable from base.Heads and whose headers
+// a shallow clone does not have yet. It includes the older objects that executing these blocks may read. The
+// source must already have downloaded the headers.
 func prefetchNewBlocks(ctx context.Context, r *plumbing.Repository, from exchange.Source, base exchange.Walk) error {
 	if _, gathers := from.(exchange.Gatherer); !gathers {
 		return nil
@@ -150,7 +151,7 @@ func prefetchNewBlocks(ctx context.Context, r *plumbing.Repository, from exchang
 		parts, err = s.AsWalk(ctx, w.Chain(), base.Rows != nil)
 	}
 	if err != nil {
-		return ctx.Err() // Admit meets the error again, and knows what it means
+		return ctx.Err() // Admit will hit the same error, and can report it properly
 	}
 	parts.Known, parts.InPlaceOf, parts.Rows = base.Known, base.InPlaceOf, base.Rows
 	return exchange.Gather(ctx, from, parts)

@@ -7,10 +7,10 @@ import (
 	"aergo/repo/store"
 )
 
-// A clone on the same file system hard-links the other repository's packs, which never change. Nothing is
-// transferred, so nothing can be checked on the way. Instead all checksums are compared, the signatures are
-// checked, and each object is hashed when it is first read. The remaining checks run before the clone hands
-// out any data; see plumbing.UnexecutedBlocks.
+// A clone on the same file system hard-links the other repository's packs, which never change. No data is
+// transferred, so none can be checked in transit. Instead all checksums are compared, the signatures are
+// checked, and each object is hashed when it is first read. The remaining checks run before the clone serves
+// any data; see plumbing.UnexecutedBlocks.
 
 // linkPacks hard-links the remote's packs, if possible. It must run before anything is written.
 func (cl *cloneJob) linkPacks(ctx context.Context, w store.Writer) error {

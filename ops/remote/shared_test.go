@@ -16,7 +16,7 @@ import (
 	"aergo/repo/store"
 )
 
-// fill commits more than fits in a pack that is still open, and a small block.
+// fill commits enough data to close the first pack, and then one small block.
 func fill(t *testing.T, up *repo.Repo) {
 	t.Helper()
 	rng := rand.New(rand.NewPCG(1, 1))
@@ -59,19 +59,20 @@ func TestClonesInOneFileSystemSharePacks(t *testing.T) {
 	if w.CloneOf("own", "bob", repo.CloneRequest{From: "up"}); sharesPacks(t, w, "up", "own") {
 		t.Error("a clone that is verified at once shares packs")
 	}
-	for _, r := range []*repo.Repo{r, up} { // each goes its own way
+	for _, r := range []*repo.Repo{r, up} { // the two must be able to change independently
 		repotest.Put(t, r, "b", "n", 2)
 		_, err := r.GC(t.Context())
 		must.Do(t, err)
 	}
 	repotest.Sound(t, up)
 	repotest.Sound(t, r)
-	if unexecuted(t, r) {
+	if hasUnexecuted(t, r) {
 		t.Error("it has been verified, and is not said to be executed")
 	}
 }
 
-// Shared packs are not hashed by the clone. They are hashed before any of their data is handed out.
+// A clone does not hash the packs that it shares with its source. It must hash them before it hands out any
+// of their data.
 func TestSharedObjectsAreHashedBeforeOthersGetThem(t *testing.T) {
 	w := repotest.NewWorldOnDisk(t)
 	wrong := object.Sum([]byte("another"))
@@ -88,7 +89,7 @@ func TestSharedObjectsAreHashedBeforeOthersGetThem(t *testing.T) {
 	if _, err := r.Verify(t.Context(), repo.VerifyRequest{}); !errors.Is(err, store.ErrCorrupt) {
 		t.Errorf("verify: %v", err)
 	}
-	if !unexecuted(t, r) {
+	if !hasUnexecuted(t, r) {
 		t.Error("status says nothing of it")
 	}
 }

@@ -24,7 +24,7 @@ import (
 // branch is local.
 //
 // The result holds the verified receipt. If no process is making blocks for the branch, the batch is put into
-// a block at once.
+// a block immediately.
 func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req mempool.SubmitRequest) (mempool.SubmittedLines, error) {
 	var out mempool.SubmittedLines
 	if len(req.Message) > object.MaxMessageBytes {
@@ -66,10 +66,10 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 		return out, err
 	}
 
-	waits := func(busy *mempool.BusyError) {
+	onBusy := func(busy *mempool.BusyError) {
 		r.Opts.Note(fmt.Sprintf("waiting, because %v: %s", mempool.ErrBusy, words.Clean(busy.Reason)))
 	}
-	err = mempool.Retry(ctx, req.Patience, waits, func() (err error) {
+	err = mempool.Retry(ctx, req.Patience, onBusy, func() (err error) {
 		out.Submitted, err = to.Submit(ctx, s)
 		return err
 	})
@@ -89,8 +89,8 @@ func SubmitLines(ctx context.Context, r *plumbing.Repository, in io.Reader, req 
 	return out, err
 }
 
-// sendFiles sends another repository the file contents that a submission refers to. An older version accepts
-// none, which is not an error because it may already have them.
+// sendFiles sends the file contents that a submission refers to. A receiver that runs an older version
+// accepts no contents. That is not an error, because it may already have them.
 func sendFiles(ctx context.Context, r *plumbing.Repository, to mempool.Submitter, s mempool.Submission) error {
 	taker, ok := to.(exchange.FileTaker)
 	if own, same := to.(localRemote); !ok || same && own.repo == r {

@@ -1,5 +1,5 @@
-// Package remotebranch deletes and renames the branches of other repositories. Edit is the side that asks,
-// and Apply the side that checks the caller's rights and makes the change.
+// Package remotebranch deletes and renames the branches of other repositories. Edit sends the request. Apply
+// runs on the receiving side, where it checks the caller's rights and makes the change.
 package remotebranch
 
 import (
@@ -21,7 +21,7 @@ import (
 )
 
 // Edit asks a remote, given by name or path, to delete or rename a branch. It returns the branch that was
-// deleted, or the branch under its new name. The remote-tracking branch follows.
+// deleted, or the branch under its new name. It also updates the remote-tracking branch.
 func Edit(ctx context.Context, r *plumbing.Repository, remoteName string, req exchange.BranchEdit) (ref.Branch, error) {
 	if err := checkNames(req); err != nil {
 		return ref.Branch{}, err
@@ -32,7 +32,7 @@ func Edit(ctx context.Context, r *plumbing.Repository, remoteName string, req ex
 	}
 	defer other.Close()
 
-	b, err := ask(ctx, other, req)
+	b, err := sendEdit(ctx, other, req)
 	if err != nil {
 		return ref.Branch{}, fmt.Errorf("remote: %w", err)
 	}
@@ -50,8 +50,8 @@ func checkNames(req exchange.BranchEdit) error {
 	return req.NewName.Check()
 }
 
-// ask sends a request to a daemon, or carries it out in a folder with the caller's own key.
-func ask(ctx context.Context, other exchange.Remote, req exchange.BranchEdit) (ref.Branch, error) {
+// sendEdit sends req to a daemon, or applies it directly to a folder with the caller's own key.
+func sendEdit(ctx context.Context, other exchange.Remote, req exchange.BranchEdit) (ref.Branch, error) {
 	if editor, ok := other.(exchange.BranchEditor); ok {
 		return editor.EditBranch(ctx, req)
 	}
@@ -66,7 +66,7 @@ func ask(ctx context.Context, other exchange.Remote, req exchange.BranchEdit) (r
 	return Apply(ctx, folder, by.Identity.Key, req)
 }
 
-// moveTracking removes the remote-tracking branch, and keeps its head under the new name if there is one.
+// moveTracking removes the remote-tracking branch or, if req has a new name, renames it.
 func moveTracking(ctx context.Context, c *plumbing.Change, name ref.Name, req exchange.BranchEdit, now ref.Branch) error {
 	old, err := c.Repo.Refs.RemoteBranch(ctx, name, req.Branch)
 	if err != nil {
@@ -82,9 +82,10 @@ func moveTracking(ctx context.Context, c *plumbing.Change, name ref.Name, req ex
 	return plumbing.Ignore(err, ref.ErrNotFound)
 }
 
-// Apply deletes or renames a branch of r for the holder of a key, who must be allowed to push to both names.
-// A push never loses a commit, so only an administrator may force a deletion, or the person whose own branch
-// it is. The branch that is checked out stays, and so do protected branches and those of open proposals.
+// Apply deletes or renames a branch of r for the holder of the key by, who must be allowed to push to both
+// names. The right to push does not include losing commits, so only an administrator or the branch's own user
+// may force a deletion. Apply refuses the checked out branch, protected branches and the branches of open
+// proposals.
 func Apply(ctx context.Context, r *plumbing.Repository, by key.Public, req exchange.BranchEdit) (ref.Branch, error) {
 	if err := checkNames(req); err != nil {
 		return ref.Branch{}, err

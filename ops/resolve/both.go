@@ -20,11 +20,12 @@ import (
 	"aergo/table/cellmerge"
 )
 
-// A RowMove is a row that got a new key, because a decision has kept both rows of its old key.
+// A RowMove records that a row got a new key, because a decision kept both of the rows that competed for its
+// old key.
 type RowMove struct {
 	Table    string
 	From, To []rowkey.Component
-	Author   object.Identity // who created the row
+	Author   object.Identity // the creator of the row
 	// References is the number of rows that now refer to the new key in place of the old one.
 	References uint64
 }
@@ -32,14 +33,15 @@ type RowMove struct {
 // rival is one of the rows that compete for a key.
 type rival struct {
 	origin exchange.TxID // the transaction that created it
-	batch  branch.Batch  // of the origin
+	batch  branch.Batch  // the batch that holds origin
 	fields []byte
 }
 
-// readRivals returns the rows that compete for a state key, the shown one first, or nil if none do. Of a row
-// that is listed in several versions it returns the first.
+// readRivals returns the different rows that merged branches have created under one state key, starting with
+// the row that the table shows. It returns nil if the key has no such conflict. If the conflict lists several
+// versions of the same row, only the first version is returned.
 func (d *decisionBuilder) readRivals(ctx context.Context, row string) (rivals []rival, err error) {
-	r, err := conflicts.Row(ctx, d.ledger.State(d.at), row)
+	r, err := conflicts.Row(ctx, d.ledger.State(d.head), row)
 	if err != nil || !r.HasRivals() {
 		return nil, err
 	}
@@ -59,19 +61,21 @@ func (d *decisionBuilder) readRivals(ctx context.Context, row string) (rivals []
 	return rivals, nil
 }
 
-// oldest returns the index of the row that was created first. Keeping that row at its key makes two people
-// who keep both rows independently come to the same result.
-func oldest(rivals []rival) int {
+// indexOfOldest returns the index of the rival that was created first. Leaving that row at its key ensures
+// that two people who independently keep both rows get the same result.
+func indexOfOldest(rivals []rival) int {
 	first := slices.MinFunc(rivals, func(a, b rival) int {
 		return cmp.Or(cmp.Compare(a.batch.TimeMillis, b.batch.TimeMillis), a.origin.Compare(b.origin))
 	})
 	return slices.IndexFunc(rivals, func(r rival) bool { return r.origin == first.origin })
 }
 
-// rowsWithRivals returns the rows of the applied waiting transactions that now compete with other rows.
+// rowsWithRivals returns the sorted state keys for which several rows compete, among the keys that the
+// transactions in s.toApply touch. These transactions were waiting for the decision, and have just been
+// applied.
 func (s *rowResolver) rowsWithRivals(ctx context.Context) (rows []string, err error) {
 	reader := explain.NewOperationReader(s.ledger)
-	for _, tx := range slices.SortedFunc(maps.Keys(s.do), exchange.TxID.Compare) {
+	for _, tx := range slices.SortedFunc(maps.Keys(s.toApply), exchange.TxID.Compare) {
 		from, err := s.load(ctx, tx)
 		if err != nil {
 			return nil, err
@@ -81,7 +85,7 @@ func (s *rowResolver) rowsWithRivals(ctx context.Context) (rows []string, err er
 			return nil, err
 		}
 		for i := range ops {
-			open, err := conflicts.Cells(ctx, s.ledger.State(s.at), string(ops[i].Key))
+			open, err := conflicts.Cells(ctx, s.ledger.State(s.head), string(ops[i].Key))
 			if err != nil {
 				return nil, err
 			}
@@ -94,14 +98,15 @@ func (s *rowResolver) rowsWithRivals(ctx context.Context) (rows []string, err er
 	return slices.Compact(rows), nil
 }
 
-// keepApplied decides for the rows of the applied waiting transactions. Applying such a transaction shows its
-// rows, but still lists those that were in its way.
+// keepApplied decides conflicts between rows with the same key in favour of the transactions that were
+// waiting for the decision and have just been applied. Applying such a transaction makes its rows visible,
+// but the rows that it displaced stay listed as candidates until this step.
 func (s *rowResolver) keepApplied(ctx context.Context) error {
 	rows, err := s.rowsWithRivals(ctx)
 	if err != nil || rows == nil {
 		return err
 	}
-	records, err := explain.RecordsOf(ctx, s.ledger, s.at, rows...)
+	records, err := explain.RecordsOf(ctx, s.ledger, s.head, rows...)
 	if err != nil {
 		return err
 	}
@@ -116,17 +121,18 @@ func (s *rowResolver) keepApplied(ctx context.Context) error {
 	return err
 }
 
-// keepBoth applies the transactions that wait for the requested key, and then gives all but one of the rows
-// that compete for it new keys. It does the same for the other keys that those transactions contest.
+// keepBoth applies the transactions that wait because of the requested key, and then gives new keys to all
+// but one of the rows that compete for it. It does the same for the other keys that these transactions
+// contest.
 func (s *rowResolver) keepBoth(ctx context.Context) error {
 	cell := s.cells[0]
 	s.message = cmp.Or(s.message, "Keep both rows of "+s.rowLabel())
 	for _, x := range cell.Others {
 		if x.Waits && cell.Field == cellmerge.Existence {
-			s.do[x.Tx] = true
+			s.toApply[x.Tx] = true
 		}
 	}
-	do, err := s.inExclusionOrder(ctx, s.do)
+	do, err := s.inExclusionOrder(ctx, s.toApply)
 	for i := 0; i < len(do) && err == nil; i++ {
 		err = s.applyWaiting(ctx, do[i])
 	}
@@ -150,8 +156,10 @@ func (s *rowResolver) keepBoth(ctx context.Context) error {
 	return err
 }
 
-// separateNext makes the block that separates the rivals of one of the rows, and returns the other rows. A
-// row that others refer to comes first, because moving them would hide who has written their references.
+// separateNext picks one of the state keys in rows, for each of which several rows compete. It makes the
+// block that gives these rows distinct keys, and returns the remaining state keys. A referenced row is
+// handled before the rows that refer to it, because moving the referring rows would hide which transaction
+// wrote their references.
 func (s *rowResolver) separateNext(ctx context.Context, rows []string) (rest []string, err error) {
 	m, err := s.newRowMover(ctx)
 	if err != nil {
@@ -160,7 +168,7 @@ func (s *rowResolver) separateNext(ctx context.Context, rows []string) (rest []s
 	var parent string
 	for i, row := range rows {
 		rivals, err := s.readRivals(ctx, row)
-		if err != nil || len(rivals) < 2 { // it has moved with a row that it refers to
+		if err != nil || len(rivals) < 2 { // the row has already moved along with a row that it refers to
 			return slices.Delete(rows, i, i+1), err
 		}
 		if parent, err = m.findContestedParent(ctx, row, rivals); err != nil {
@@ -179,7 +187,7 @@ func (s *rowResolver) separateNext(ctx context.Context, rows []string) (rest []s
 	))
 }
 
-// separate makes the block in which one of the rivals keeps its key, and the others get new ones.
+// separate makes the block in which one of the rivals keeps its key, and the others get new keys.
 func (s *rowResolver) separate(ctx context.Context, m *rowMover, row string, rivals []rival) error {
 	stays, err := s.findKeeper(ctx, rivals)
 	if err != nil {
@@ -207,7 +215,7 @@ func (s *rowResolver) separate(ctx context.Context, m *rowMover, row string, riv
 // findKeeper returns the index of the rival that keeps its key.
 func (s *rowResolver) findKeeper(ctx context.Context, rivals []rival) (int, error) {
 	ours := 0
-	if s.do[rivals[0].origin] { // it has taken the place of the row that was shown
+	if s.toApply[rivals[0].origin] { // the first rival was just applied, and displaced the row that was shown
 		ours = 1
 	}
 	var fitting []int
@@ -219,9 +227,9 @@ func (s *rowResolver) findKeeper(ctx context.Context, rivals []rival) (int, erro
 	}
 	switch {
 	case s.Side == object.ModeExclude && s.Of == "":
-		return oldest(rivals), nil
+		return indexOfOldest(rivals), nil
 	case len(fitting) == 0:
-		return 0, s.checkAny(1, 0)
+		return 0, s.checkMatched(1, 0)
 	case len(fitting) > 1:
 		return 0, s.ambiguityError(ctx, s.cells[0])
 	}

@@ -21,16 +21,17 @@ import (
 	"aergo/table/value"
 )
 
-// ErrSeveral says that a choice fits more than one value.
+// ErrSeveral means that a choice matches more than one value.
 var ErrSeveral = problem.New("resolve.several", "the choice is ambiguous")
 
-// choice is the value that an open cell is to have.
+// choice is the value chosen for a cell that has an undecided merge conflict (an open cell).
 type choice struct {
 	cell *explain.OpenRecord
 	explain.Option
 }
 
-// keepShown returns the choice of what a cell shows. Of a hidden row that is its deletion.
+// keepShown returns the choice that keeps the value which a cell shows. If the row is hidden, because one
+// side of a merge deleted it and the other edited it, it chooses the row's deletion.
 func keepShown(records *explain.Records, o *explain.OpenRecord) choice {
 	if o.IsHidden {
 		o = records.Cell(o.Row, cellmerge.Existence)
@@ -40,8 +41,8 @@ func keepShown(records *explain.Records, o *explain.OpenRecord) choice {
 
 func (c choice) deletes() bool { return c.cell.Field == cellmerge.Existence && c.Value == nil }
 
-// choiceSpecs returns the operations that write choices, one for each transaction. Fields have their stored
-// names.
+// choiceSpecs returns the operations that write choices. Each operation is meant to become a transaction of
+// its own. Fields have their stored names.
 func choiceSpecs(choices []choice) ([]table.Spec, error) {
 	choices = slices.Clone(choices)
 	slices.SortStableFunc(choices, func(a, b choice) int { return a.cell.Compare(b.cell) })
@@ -70,10 +71,10 @@ func rowSpecs(choices []choice) ([]table.Spec, error) {
 	}
 
 	var out []table.Spec
-	whole, isThere := s, first.cell.Fields != nil && !first.cell.IsHidden
+	whole, isVisible := s, first.cell.Fields != nil && !first.cell.IsHidden
 	switch {
 	case first.deletes() || first.Value == nil && first.cell.Fields == nil:
-		if s.Code = table.Del; !isThere {
+		if s.Code = table.Del; !isVisible {
 			s.Flags = table.Force
 		}
 		return []table.Spec{s}, nil
@@ -101,7 +102,8 @@ func rowSpecs(choices []choice) ([]table.Spec, error) {
 	return out, nil
 }
 
-// newPut returns an operation that sets fields of the row with a state key, and has none yet.
+// newPut returns an operation without fields for the given state key: a Put for a row, or a Define for a
+// schema.
 func newPut(key []byte) (table.Spec, error) {
 	_, name, tuple, err := rowkey.Split(key)
 	if err != nil {
@@ -118,8 +120,8 @@ func newPut(key []byte) (table.Spec, error) {
 	return table.Spec{Code: table.Put, Table: name, Key: comps}, nil
 }
 
-// writeChoices returns the transactions of some choices as pending ones. Unlike edits, they are written
-// exactly as recorded, even if they change nothing.
+// writeChoices returns a pending batch with the transactions that write choices. Unlike edits, the values are
+// written exactly as recorded, even if they change nothing.
 func (d *decisionBuilder) writeChoices(ctx context.Context, choices []choice) (*branch.PendingBatch, error) {
 	specs, err := d.specsOfChoices(ctx, choices)
 	if err != nil {
@@ -130,7 +132,7 @@ func (d *decisionBuilder) writeChoices(ctx context.Context, choices []choice) (*
 
 // writeSpecs returns a pending transaction for each operation. Fields have their stored names.
 func (d *decisionBuilder) writeSpecs(ctx context.Context, specs []table.Spec) (*branch.PendingBatch, error) {
-	l, p, overlay := d.ledger, branch.NewPendingBatch(d.at), d.view(ctx)
+	l, p, overlay := d.ledger, branch.NewPendingBatch(d.head), d.view(ctx)
 	if err := omitDroppedFields(query.NewSchemas(ctx, overlay), specs); err != nil {
 		return nil, err
 	}
@@ -166,7 +168,8 @@ func (d *decisionBuilder) writeSpecs(ctx context.Context, specs []table.Spec) (*
 	return p, nil
 }
 
-// specsOfChoices returns the operations of a decision, one for each transaction.
+// specsOfChoices returns the operations that carry out a decision. Each operation is meant to become a
+// transaction of its own.
 func (d *decisionBuilder) specsOfChoices(ctx context.Context, choices []choice) ([]table.Spec, error) {
 	if editions.Of(d.ledger.Edition).SchemaCells {
 		return d.completeChoices(ctx, choices)
@@ -179,7 +182,7 @@ func (d *decisionBuilder) specsOfChoices(ctx context.Context, choices []choice) 
 }
 
 // omitDroppedFields removes the values of dropped columns from the operations that write a whole row. A
-// listed row may be older than the drop.
+// candidate row of a conflict may have been written before the column was dropped.
 func omitDroppedFields(schemas *query.Schemas, specs []table.Spec) error {
 	for i := range specs {
 		s := &specs[i]
@@ -195,7 +198,8 @@ func omitDroppedFields(schemas *query.Schemas, specs []table.Spec) error {
 	return nil
 }
 
-// withoutDropped returns choices in which a cell of a dropped column keeps what it shows: nothing.
+// withoutDropped returns a copy of choices in which a choice that keeps the shown value of a dropped column
+// unsets the field instead.
 func withoutDropped(schemas *query.Schemas, choices []choice) ([]choice, error) {
 	choices = slices.Clone(choices)
 	for i := range choices {
@@ -245,12 +249,14 @@ func (d *decisionBuilder) checkAgree(ctx context.Context, choices []choice) erro
 	return nil
 }
 
-// maxNamed bounds the values that an error names, and maxNamedBytes each of them.
-const maxNamed, maxNamedBytes = 8, 60
+// maxListedValues limits the number of values that an error lists, and maxListedValueBytes the length of
+// each.
+const maxListedValues, maxListedValueBytes = 8, 60
 
-// ambiguityError returns the error that names the other values of some cells of a row.
+// ambiguityError returns an ErrSeveral that lists the competing values of the given cells, which belong to
+// one row.
 func (d *decisionBuilder) ambiguityError(ctx context.Context, cells ...*explain.OpenRecord) error {
-	list, err := explain.Describe(ctx, d.ledger, d.at, cells)
+	list, err := explain.Describe(ctx, d.ledger, d.head, cells)
 	if err != nil {
 		return err
 	}
@@ -264,8 +270,8 @@ func (d *decisionBuilder) ambiguityError(ctx context.Context, cells ...*explain.
 			names = append(names, text)
 		}
 	}
-	if len(names) > maxNamed {
-		names = append(names[:maxNamed], fmt.Sprintf("and %d more", len(names)-maxNamed))
+	if len(names) > maxListedValues {
+		names = append(names[:maxListedValues], fmt.Sprintf("and %d more", len(names)-maxListedValues))
 	}
 	return fmt.Errorf("%s: %w: %s", rowName(list[0].Table, list[0].Key), ErrSeveral, strings.Join(names, ", "))
 }
@@ -282,8 +288,8 @@ func claimText(field string, c exchange.Claim) string {
 		return "no " + field
 	}
 	text := string(value.AppendPlain(nil, c.Value))
-	if len(text) > maxNamedBytes {
-		text = strings.ToValidUTF8(text[:maxNamedBytes], "") + "..."
+	if len(text) > maxListedValueBytes {
+		text = strings.ToValidUTF8(text[:maxListedValueBytes], "") + "..."
 	}
 	return field + "=" + text
 }

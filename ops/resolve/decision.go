@@ -15,18 +15,18 @@ import (
 	"aergo/table"
 )
 
-// decisionBuilder is a decision under way: the blocks that one operation adds to the checked out branch. Each
-// step reads the newest of them and builds on it.
+// decisionBuilder builds a decision: the blocks that one operation adds to the checked out branch. Each step
+// reads the newest of these blocks and builds on it.
 type decisionBuilder struct {
 	change   *plumbing.Change
-	ledger   *branch.Ledger // of the change; it also reads the blocks that are not committed yet
-	branch   ref.Branch     // as it was before the decision
-	at       branch.Block   // the newest block so far
+	ledger   *branch.Ledger // the change's ledger, which also reads the blocks not yet committed
+	branch   ref.Branch     // the branch before the decision
+	head     branch.Block   // the newest block so far
 	message  string
-	isDryRun bool // a step sets it to have everything checked, and nothing kept
+	isDryRun bool // set by a step to run all checks but discard the result
 }
 
-// errDryRun rolls back what a dry run has written.
+// errDryRun rolls back the writes of a dry run.
 var errDryRun = errors.New("dry run")
 
 // update calls fn under the repository's lock, and moves the checked out branch to the last block that fn has
@@ -36,8 +36,8 @@ func (v Service) update(ctx context.Context, operation, message string, fn func(
 		return err
 	}
 
-	err := v.in.Update(ctx, operation, func(c *plumbing.Change) error {
-		if err := edit.CheckIdentity(ctx, v.in); err != nil {
+	err := v.repo.Update(ctx, operation, func(c *plumbing.Change) error {
+		if err := edit.CheckIdentity(ctx, v.repo); err != nil {
 			return err
 		}
 		b, head, err := c.OnCurrentBranch(ctx)
@@ -47,13 +47,13 @@ func (v Service) update(ctx context.Context, operation, message string, fn func(
 
 		l := edit.WithWriter(c.Ledger, c.Writer)
 		d := &decisionBuilder{
-			change: &plumbing.Change{Repo: c.Repo, Ledger: l, Writer: c.Writer}, ledger: l, branch: b, at: head, message: message,
+			change: &plumbing.Change{Repo: c.Repo, Ledger: l, Writer: c.Writer}, ledger: l, branch: b, head: head, message: message,
 		}
-		if err := fn(d); err != nil || d.at.ID == head.ID {
+		if err := fn(d); err != nil || d.head.ID == head.ID {
 			return err
 		}
 
-		if err := edit.Advance(ctx, c, b, d.at.ID); err != nil || !d.isDryRun {
+		if err := edit.Advance(ctx, c, b, d.head.ID); err != nil || !d.isDryRun {
 			return err
 		}
 		return errDryRun
@@ -63,7 +63,7 @@ func (v Service) update(ctx context.Context, operation, message string, fn func(
 
 // view returns a fresh overlay on the newest block.
 func (d *decisionBuilder) view(ctx context.Context) *branch.Overlay {
-	return branch.NewOverlay(ctx, d.ledger.Runtime, d.ledger.State(d.at))
+	return branch.NewOverlay(ctx, d.ledger.Runtime, d.ledger.State(d.head))
 }
 
 // schemas returns the schemas of the newest block.
@@ -73,18 +73,18 @@ func (d *decisionBuilder) schemas(ctx context.Context) *query.Schemas {
 
 // readRow reads a row of the newest block by its state key.
 func (d *decisionBuilder) readRow(ctx context.Context, key []byte) (row []byte, exists bool, err error) {
-	return d.ledger.State(d.at).Get(ctx, key)
+	return d.ledger.State(d.head).Get(ctx, key)
 }
 
-// signers returns the identity that seals blocks, and the one that signs new batches.
+// signers returns the identity that seals blocks, and the identity that signs new batches.
 func (d *decisionBuilder) signers(ctx context.Context) (sealer, author branch.Signer, err error) {
 	return edit.Signers(ctx, d.change.Repo, d.ledger, "")
 }
 
-// addTransactions adds transactions to p as if they had been typed, except that counters are set and not
-// added to.
+// addTransactions adds transactions to p as if the user had entered them, except that counters are set
+// instead of incremented.
 func (d *decisionBuilder) addTransactions(ctx context.Context, p *branch.PendingBatch, transactions [][]table.Spec) error {
-	on := edit.Base{Ledger: d.ledger, Head: d.at, Pending: p}
+	on := edit.Base{Ledger: d.ledger, Head: d.head, Pending: p}
 	err := edit.AddTransactions(ctx, d.change, on, edit.MarkLiteral(transactions), new(edit.PendingSummary))
 	if at := (*edit.ApplyError)(nil); errors.As(err, &at) {
 		return at.Err
@@ -98,7 +98,7 @@ type originalTx struct {
 	index uint64
 }
 
-// load returns the transaction with an id.
+// load reads the batch of tx.
 func (d *decisionBuilder) load(ctx context.Context, tx exchange.TxID) (originalTx, error) {
 	batch, err := d.ledger.Batch(ctx, tx.Batch)
 	return originalTx{batch, tx.Index}, err
@@ -106,7 +106,8 @@ func (d *decisionBuilder) load(ctx context.Context, tx exchange.TxID) (originalT
 
 func (o originalTx) id() exchange.TxID { return exchange.TxID{Batch: o.batch.ID, Index: o.index} }
 
-// dropSpan returns the span by which the first order of a block drops the transaction.
+// dropSpan returns the entry for a new block that drops the transaction. The entry refers to the block's
+// first [object.Order], which must authorize the drop.
 func (o originalTx) dropSpan() branch.Span {
 	return branch.Span{Batch: o.batch, Order: 1, First: o.index, Count: 1, Decided: true, Verdict: object.VerdictDropped}
 }
@@ -116,8 +117,9 @@ func selectOne(tx exchange.TxID) object.Selection {
 	return object.Selection{Batch: tx.Batch, First: tx.Index, Count: 1}
 }
 
-// commit signs pending transactions as a batch, and makes the next block of it. The same block drops a
-// transaction unless drop is nil. If the author may not write here, the batch enters by an order.
+// commit signs p as a batch, and makes the next block from it. If drop is not nil, the same block drops that
+// transaction. If the author has no write permission, the signer of the block authorizes the batch with an
+// [object.Order].
 func (d *decisionBuilder) commit(ctx context.Context, p *branch.PendingBatch, message string, drop *originalTx) (branch.Batch, error) {
 	if err := edit.CheckMessage(message); err != nil {
 		return branch.Batch{}, err
@@ -127,8 +129,8 @@ func (d *decisionBuilder) commit(ctx context.Context, p *branch.PendingBatch, me
 		return branch.Batch{}, err
 	}
 
-	next := branch.After(d.at, d.change.Repo.Now())
-	signed := branch.CommitRequest{Head: d.at, Author: author, Message: message, Authored: next.Now}
+	next := branch.After(d.head, d.change.Repo.Now())
+	signed := branch.CommitRequest{Head: d.head, Author: author, Message: message, Authored: next.Now}
 	batch, err := d.ledger.SignPending(d.change.Writer, p, signed, object.Hash{})
 	if err != nil {
 		return batch, err
@@ -149,7 +151,8 @@ func (d *decisionBuilder) commit(ctx context.Context, p *branch.PendingBatch, me
 	return batch, d.seal(ctx, next, orders, append(spans, entry), sealer)
 }
 
-// seal makes the next block of spans, and signs the orders that they name for its branch and its time.
+// seal makes the decision's next block. It executes the transactions in spans, and completes and signs the
+// orders that authorize them, for this branch and time. The block becomes d.head.
 func (d *decisionBuilder) seal(
 	ctx context.Context, next branch.NextBlock, orders []object.Order, spans []branch.Span, sealer branch.Signer,
 ) (err error) {
@@ -169,6 +172,6 @@ func (d *decisionBuilder) seal(
 		draft.Orders = append(draft.Orders, id)
 	}
 
-	d.at, err = l.Seal(ctx, w, draft, sealer)
+	d.head, err = l.Seal(ctx, w, draft, sealer)
 	return err
 }

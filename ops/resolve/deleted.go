@@ -13,14 +13,15 @@ import (
 	"aergo/table/value"
 )
 
-// withDeleted puts an insert before the operations of a transaction for each row that they change and that
-// has been deleted here. The puts to such a row become part of it.
-func (d *decisionBuilder) withDeleted(
-	ctx context.Context, from originalTx, ops []table.Op, words []exchange.Operation,
+// withRestoredRows prepends an insert to a transaction's operations for each row that they change but that
+// this branch has deleted. If the transaction has only puts to such a row, they are folded into the insert.
+// ops and described hold the same operations in two forms, and so do the results.
+func (d *decisionBuilder) withRestoredRows(
+	ctx context.Context, from originalTx, ops []table.Op, described []exchange.Operation,
 ) ([]table.Op, []exchange.Operation, error) {
 	var inserts []table.Op
-	var made []exchange.Operation
-	for i := range words {
+	var insertsDescribed []exchange.Operation
+	for i := range described {
 		op := &ops[i]
 		isKnown := slices.ContainsFunc(ops[:i], func(o table.Op) bool { return bytes.Equal(o.Key, op.Key) })
 		if isKnown || !(op.Code == table.Put && op.SawRow || (op.Code == table.Incr || op.Code == table.Append) && op.Flags&table.Create == 0) {
@@ -39,37 +40,39 @@ func (d *decisionBuilder) withDeleted(
 			continue
 		}
 		inserts = append(inserts, table.Op{Code: table.Insert, Table: op.Table, Tuple: op.Tuple, Key: op.Key})
-		made = append(made, exchange.Operation{Code: table.Insert, Table: words[i].Table, Key: words[i].Key, Fields: table.FieldList(row)})
+		insertsDescribed = append(insertsDescribed, exchange.Operation{Code: table.Insert, Table: described[i].Table, Key: described[i].Key,
+			Fields: table.FieldList(row)})
 	}
 	if len(inserts) == 0 {
-		return ops, words, nil
+		return ops, described, nil
 	}
-	for i, deleted := 0, len(inserts); i < len(words); i++ {
+	for i, deleted := 0, len(inserts); i < len(described); i++ {
 		isSame := func(o table.Op) bool { return bytes.Equal(o.Key, ops[i].Key) }
 		at := slices.IndexFunc(inserts[:deleted], isSame)
 		if at < 0 || slices.ContainsFunc(ops, func(o table.Op) bool { return isSame(o) && o.Code != table.Put }) {
-			inserts, made = append(inserts, ops[i]), append(made, words[i])
+			inserts, insertsDescribed = append(inserts, ops[i]), append(insertsDescribed, described[i])
 			continue
 		}
-		for _, f := range words[i].Fields {
-			fields := slices.DeleteFunc(made[at].Fields, func(o value.Field) bool { return o.Name == f.Name })
-			if made[at].Fields = fields; !value.Absent(f.Enc) {
-				made[at].Fields = append(fields, f)
+		for _, f := range described[i].Fields {
+			fields := slices.DeleteFunc(insertsDescribed[at].Fields, func(o value.Field) bool { return o.Name == f.Name })
+			if insertsDescribed[at].Fields = fields; !value.Absent(f.Enc) {
+				insertsDescribed[at].Fields = append(fields, f)
 			}
 		}
 	}
-	return inserts, made, nil
+	return inserts, insertsDescribed, nil
 }
 
-// rowWithout returns a row as it is on the source of the merge that excluded a transaction, minus what the
-// transaction added to it. If no merge excluded it, that is the row that its author saw. It returns nil if
-// there was no row.
+// rowWithout returns a row as it is in the merged branch from which the excluded transaction came, with the
+// transaction's increments and appends undone. If no merge excluded the transaction, it returns the row that
+// the author saw. If the row is hidden by a conflict between a deletion and an edit, it returns the fields
+// that are stored with that conflict. The result is nil if there was no row.
 func (d *decisionBuilder) rowWithout(ctx context.Context, from originalTx, ops []table.Op, key []byte) ([]byte, error) {
 	l := d.ledger
-	if kept, err := conflicts.Row(ctx, l.State(d.at), string(key)); err != nil || kept.IsHidden() {
+	if kept, err := conflicts.Row(ctx, l.State(d.head), string(key)); err != nil || kept.IsHidden() {
 		return kept.Fields, err
 	}
-	disputes, err := l.Disputes(ctx, d.at)
+	disputes, err := l.Disputes(ctx, d.head)
 	if err != nil {
 		return nil, err
 	}

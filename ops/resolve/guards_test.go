@@ -17,8 +17,8 @@ import (
 	"aergo/table/value"
 )
 
-// fixture is a repository of ada's with a table t whose column n is unique. At first its rows a, b and c
-// have 10, 20 and 30 there.
+// fixture is a repository, owned by ada, with a table t whose column n is unique. Initially n is 10, 20 and
+// 30 in the rows a, b and c.
 type fixture struct {
 	*repo.Repo
 	t *testing.T
@@ -54,7 +54,8 @@ func (f fixture) commit(author string, ops ...table.Spec) string {
 	return c.Batch.String() + ".0"
 }
 
-// fork commits one transaction on a new branch that has the name of its author, and returns its name.
+// fork commits one transaction on a new branch that is named after author, and returns the transaction's
+// name.
 func (f fixture) fork(author string, ops ...table.Spec) string {
 	f.t.Helper()
 	repotest.CheckoutNew(f.t, f.Repo, ref.Name(author))
@@ -72,21 +73,23 @@ func (f fixture) collide(op table.Spec, sources ...string) {
 	}
 }
 
-// listed returns a transaction of bob's whose value 12 is listed in a.n, which shows 11.
-func (f fixture) listed() string {
+// excludeListed creates a conflict in the cell a.n, which shows 11 and lists bob's value 12. It returns the
+// name of bob's transaction.
+func (f fixture) excludeListed() string {
 	tx := f.fork("bob", put("a", 12))
 	f.collide(put("a", 11), "bob")
 	return tx
 }
 
-// waiting returns a transaction of bob's that sets a.n to 12 and b.n to 22. It waits, since a.n shows 11.
-func (f fixture) waiting() string {
+// excludeWaiting creates a transaction by bob that sets a.n to 12 and b.n to 22, and returns its name. The
+// transaction waits, unapplied, because master has set a.n to 11.
+func (f fixture) excludeWaiting() string {
 	tx := f.fork("bob", put("a", 12), put("b", 22))
 	f.collide(put("a", 11), "bob")
 	return tx
 }
 
-// decide decides row a, unless the request has another key.
+// decide resolves a conflict in the table t, in the row a unless req names another key.
 func (f fixture) decide(req resolve.Request) error {
 	req.Table = "t"
 	if req.Key == "" {
@@ -113,7 +116,8 @@ func (f fixture) pick(name string) error {
 	return err
 }
 
-// refuses checks that an operation fails with an error that has some words, and leaves the branch alone.
+// refuses checks that operation fails with the error want and a message that contains words, and that it does
+// not move the branch.
 func (f fixture) refuses(want error, words string, operation func() error) {
 	f.t.Helper()
 	before := repotest.Head(f.t, f.Repo)
@@ -134,7 +138,7 @@ var ours, theirs = resolve.Request{Side: object.ModeOurs}, resolve.Request{Side:
 
 func TestDecideRefusesARequestThatFitsNoValue(t *testing.T) {
 	f := newFixture(t)
-	f.listed()
+	f.excludeListed()
 	for _, test := range []struct {
 		req   resolve.Request
 		want  error
@@ -179,7 +183,7 @@ func TestDecideRefusesWaitingTransactionsOfTwoAuthors(t *testing.T) {
 
 func TestDecideRefusesAValueThatBreaksARule(t *testing.T) {
 	f := newFixture(t)
-	f.listed()
+	f.excludeListed()
 	f.commit("ada", put("c", 12))
 	f.refusesToDecide(edit.ErrRefused, "t/a: ", theirs)
 
@@ -189,7 +193,7 @@ func TestDecideRefusesAValueThatBreaksARule(t *testing.T) {
 
 func TestWaitingTransactionThatBreaksARuleIsRefused(t *testing.T) {
 	f := newFixture(t)
-	tx := f.waiting()
+	tx := f.excludeWaiting()
 	f.commit("ada", put("c", 22))
 	f.refusesToDecide(edit.ErrRefused, tx[:8], theirs)
 	f.refuses(edit.ErrConflict, "1 of 1", func() error { return f.replay(tx) })
@@ -209,7 +213,7 @@ func TestReplayRefusesAValueTogetherWithADeletion(t *testing.T) {
 
 func TestReplayRefusesWhatWasDecidedDifferently(t *testing.T) {
 	f := newFixture(t)
-	tx := f.listed()
+	tx := f.excludeListed()
 	must.Do(t, f.decide(ours))
 	f.refuses(plumbing.ErrNothing, "has no excluded transactions", func() error { return f.replay("") })
 	f.refuses(edit.ErrConflict, "since been resolved differently", func() error { return f.replay(tx) })
@@ -241,7 +245,7 @@ func TestCherryPickRefusesAConflict(t *testing.T) {
 }
 
 func TestRepairRefusesAFieldThatIsNotChanged(t *testing.T) {
-	for name, exclude := range map[string]func(fixture) string{"listed": fixture.listed, "waiting": fixture.waiting} {
+	for name, exclude := range map[string]func(fixture) string{"listed": fixture.excludeListed, "waiting": fixture.excludeWaiting} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)
 			tx := exclude(f)
@@ -259,7 +263,7 @@ func TestRepairRefusesAnAppliedTransaction(t *testing.T) {
 
 func TestRepairRefusesToChangeNothing(t *testing.T) {
 	f := newFixture(t)
-	tx := f.waiting()
+	tx := f.excludeWaiting()
 	f.commit("ada", put("b", 22))
 	f.refuses(plumbing.ErrNothing, "already have these values", func() error { return f.repair(tx, "a", 11) })
 	must.Do(t, f.repair(tx, "a", 13))

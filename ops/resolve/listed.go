@@ -21,15 +21,17 @@ import (
 	"aergo/table/value"
 )
 
-// From edition 2 on, a transaction can be excluded although the branch has seen it: a cell lists its value,
-// or did until somebody decided. No order may name such a transaction.
+// From edition 2 on, a transaction can count as excluded although the branch has already merged it: a
+// conflicting cell lists its value as a candidate, or did so until the conflict was resolved. Such a
+// transaction cannot be replayed or dropped by an [object.Order].
 
-// listedTransactions returns the transactions of a selection that cells list values of, and those that they
-// used to.
+// listedTransactions returns two groups of the selected transactions. The transactions in listed have a
+// candidate value in an undecided conflict. The transactions in decided had such a value until the conflict
+// was resolved.
 func (d *decisionBuilder) listedTransactions(
 	ctx context.Context, records *explain.Records, items []object.Selection,
 ) (listed, decided []exchange.TxID, err error) {
-	candidates, err := explain.ExcludedAt(ctx, d.ledger, d.at)
+	candidates, err := explain.ExcludedAt(ctx, d.ledger, d.head)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -54,11 +56,11 @@ func (d *decisionBuilder) listedTransactions(
 		}
 	}
 
-	decided, err = excludedSinceEdition2(ctx, d.ledger, d.at, closed)
+	decided, err = excludedSinceEdition2(ctx, d.ledger, d.head, closed)
 	return listed, decided, err
 }
 
-// excludedSinceEdition2 returns those of some transactions that a block of edition 2 or later has excluded.
+// excludedSinceEdition2 returns the transactions in txs that were excluded by a block of edition 2 or later.
 func excludedSinceEdition2(
 	ctx context.Context, l *branch.Ledger, head branch.Block, txs map[exchange.TxID]bool,
 ) (out []exchange.TxID, err error) {
@@ -82,14 +84,15 @@ func excludedSinceEdition2(
 	return out, nil
 }
 
-// rewrite returns a transaction that writes the values of one whose cells have been decided since, with the
-// changes in set. All other cells have to be as its author saw them, or as it would leave them.
+// rewrite returns a pending batch that writes the values of tx again, with the changes in set, after its
+// conflicts have been resolved. Every cell that set does not name must have the value that the author of tx
+// saw, or the value that tx would write.
 func (d *decisionBuilder) rewrite(ctx context.Context, tx exchange.TxID, set []RowChange) (*branch.PendingBatch, error) {
 	from, err := d.load(ctx, tx)
 	if err != nil {
 		return nil, err
 	}
-	ops, words, err := explain.NewOperationReader(d.ledger).Read(ctx, from.batch, tx.Index)
+	ops, described, err := explain.NewOperationReader(d.ledger).Read(ctx, from.batch, tx.Index)
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +113,8 @@ func (d *decisionBuilder) rewrite(ctx context.Context, tx exchange.TxID, set []R
 		isKept := func(at explain.Location) bool {
 			return !slices.ContainsFunc(set, func(c RowChange) bool {
 				isNamed := func(f value.Field) bool { return f.Name == names.NameOf(c.Table, at.Field) }
-				return exchange.RowLabel(c.Table, c.Key) == exchange.RowLabel(words[i].Table, words[i].Key) && slices.ContainsFunc(c.Fields, isNamed)
+				return exchange.RowLabel(c.Table, c.Key) == exchange.RowLabel(described[i].Table, described[i].Key) &&
+					slices.ContainsFunc(c.Fields, isNamed)
 			})
 		}
 		if slices.ContainsFunc(explain.Disagreements(&ops[i], row, true), isKept) {
@@ -122,9 +126,9 @@ func (d *decisionBuilder) rewrite(ctx context.Context, tx exchange.TxID, set []R
 	return d.authorRepair(ctx, from, nil, set)
 }
 
-// decideListed makes a block that decides the cells that list values of the named transactions: a drop keeps
-// what the cells show, a replay chooses the listed values. It returns the items that are left for an order. A
-// transaction that has been decided since is replayed only if it is named alone.
+// decideListed makes a block that resolves the cells with candidate values from the selected transactions. A
+// drop keeps the shown values, and a replay chooses the candidates. It returns the items that still need an
+// order. A transaction whose cells are already resolved is replayed only if it is the only one selected.
 func (o orderStep) decideListed(ctx context.Context, records *explain.Records, items []object.Selection) ([]object.Selection, error) {
 	listed, decided, err := o.listedTransactions(ctx, records, items)
 	if err != nil {
@@ -154,7 +158,8 @@ func (o orderStep) decideListed(ctx context.Context, records *explain.Records, i
 	return rest, err
 }
 
-// chooseListed returns the transactions that decide the cells that list values of some transactions.
+// chooseListed returns a pending batch that resolves the cells with candidate values from the transactions in
+// listed.
 func (o orderStep) chooseListed(ctx context.Context, records *explain.Records, listed []exchange.TxID) (*branch.PendingBatch, error) {
 	var choices []choice
 	for _, tx := range listed {
@@ -173,38 +178,38 @@ func (o orderStep) chooseListed(ctx context.Context, records *explain.Records, l
 	return o.writeChoices(ctx, choices)
 }
 
-// repairListed returns the transactions that choose the listed values of a transaction, except for the fields
-// in set. If it added to a field, the new addition replaces its own.
+// repairListed returns a pending batch that chooses the candidate values of tx, except for the fields in set,
+// which get new values. If tx added to such a field, the new addition replaces the original one.
 func (d *decisionBuilder) repairListed(
 	ctx context.Context, cells []*explain.OpenRecord, tx exchange.TxID, set []RowChange,
 ) (*branch.PendingBatch, error) {
-	story, err := explain.Transaction(ctx, d.change.Repo, fmt.Sprintf("%s.%d", tx.Batch, tx.Index))
+	original, err := explain.Transaction(ctx, d.change.Repo, fmt.Sprintf("%s.%d", tx.Batch, tx.Index))
 	if err != nil {
 		return nil, err
 	}
-	described, err := explain.Describe(ctx, d.ledger, d.at, cells)
+	described, err := explain.Describe(ctx, d.ledger, d.head, cells)
 	if err != nil {
 		return nil, err
 	}
 	var choices []choice
-	var typed [][]table.Spec
+	var edits [][]table.Spec
 	isSet := map[*explain.OpenRecord]bool{}
 	for _, change := range set {
 		row := exchange.RowLabel(change.Table, change.Key)
-		put := -1 // where the fields are set, all at once
+		put := -1 // index in edits of the single put that sets this row's fields
 		for _, f := range change.Fields {
-			specs, err := repeatWithValue(story.Operations, change, f)
+			specs, err := repeatWithValue(original.Operations, change, f)
 			if err != nil {
 				return nil, err
 			}
 			switch {
 			case specs[0].Code.IsDelta():
-				typed = append(typed, specs[:1], specs[1:])
+				edits = append(edits, specs[:1], specs[1:])
 				continue
 			case put < 0:
-				put, typed = len(typed), append(typed, specs)
+				put, edits = len(edits), append(edits, specs)
 			default:
-				typed[put][0].Fields = append(typed[put][0].Fields, f)
+				edits[put][0].Fields = append(edits[put][0].Fields, f)
 			}
 			for i, cell := range described {
 				if exchange.RowLabel(cell.Table, cell.Key) == row && cell.Field == f.Name {
@@ -222,7 +227,7 @@ func (d *decisionBuilder) repairListed(
 	if err != nil {
 		return nil, err
 	}
-	return p, d.addTransactions(ctx, p, typed)
+	return p, d.addTransactions(ctx, p, edits)
 }
 
 // repeatWithValue returns the operations that repeat a transaction's change of a field with a new value.

@@ -32,14 +32,15 @@ import (
 //
 // While rivals compete for a key, all references to it look alike. A reference means the row that its author
 // saw there. Suppose Ann adds customer 2 with order 7, and Bob adds another customer 2 with order 8. If Bob's
-// customer moves to 3, so does the reference in order 8, because Bob's branch showed his customer when he
-// wrote it. If both have called their order 7, the orders are rivals too, and are separated as well.
+// customer moves to 3, so does the reference in order 8, because Bob's branch showed that customer when the
+// order was written. If both have called their order 7, the orders are rivals too, and are separated as well.
 //
-// Each operation is a transaction by itself, and their order keeps the tables' rules at every step.
+// Each operation is a transaction by itself, and they are ordered so that the tables' rules hold at every
+// step.
 type rowMover struct {
 	*decisionBuilder
 	tree  state.Tree
-	rules map[string]*rule.Set // of the tables that have rules
+	rules map[string]*rule.Set // by table; only tables that have rules
 
 	specs []table.Spec
 	moves []RowMove
@@ -47,7 +48,7 @@ type rowMover struct {
 }
 
 func (d *decisionBuilder) newRowMover(ctx context.Context) (*rowMover, error) {
-	m := &rowMover{decisionBuilder: d, tree: d.ledger.State(d.at), rules: map[string]*rule.Set{}, done: map[string]bool{}}
+	m := &rowMover{decisionBuilder: d, tree: d.ledger.State(d.head), rules: map[string]*rule.Set{}, done: map[string]bool{}}
 	prefix := []byte{byte(rowkey.KindSchema)}
 	return m, m.tree.Range(ctx, prefix, rowkey.PrefixEnd(prefix), func(k, row []byte) error {
 		_, name, _, err := rowkey.Split(k)
@@ -71,7 +72,8 @@ func (m *rowMover) referencesOf(row string, fields []byte) ([]rule.Reference, er
 	return m.rules[name].References(tuple, fields)
 }
 
-// findContestedParent returns another key with rivals to which one of the given rivals refers, or "".
+// findContestedParent returns the state key of another contested row to which one of rivals refers, or "" if
+// there is none.
 func (m *rowMover) findContestedParent(ctx context.Context, row string, rivals []rival) (string, error) {
 	for _, r := range rivals {
 		references, err := m.referencesOf(row, r.fields)
@@ -87,11 +89,12 @@ func (m *rowMover) findContestedParent(ctx context.Context, row string, rivals [
 	return "", nil
 }
 
-// keyChange is a row on its way to a new key.
+// keyChange describes the move of a row to a new key.
 type keyChange struct {
 	row string // the old state key
 	to  []rowkey.Component
-	// mover is the origin of the row, among rivals. Without rivals, all references to the key follow.
+	// mover is the transaction that created the row that moves, which is one of rivals, the rows that compete
+	// for the old key. If rivals is nil, all references to the old key are updated.
 	mover  exchange.TxID
 	rivals []rival
 }
@@ -162,11 +165,11 @@ type referrer struct {
 	row        string
 	fields     []byte
 	references []rule.Reference
-	rivals     []rival // nil unless it competes for its own key
+	rivals     []rival // nil unless several rows compete for this row's key
 	origin     exchange.TxID
 }
 
-// follow changes the references of r. If they are part of its key, it moves too.
+// follow updates the references of r to the new key. If they are part of r's own key, r moves too.
 func (m *rowMover) follow(ctx context.Context, r referrer, change keyChange) error {
 	spec, err := newPut([]byte(r.row))
 	if err != nil {
@@ -186,7 +189,7 @@ func (m *rowMover) follow(ctx context.Context, r referrer, change keyChange) err
 			return m.separate(ctx, r.row, r.rivals, 1-at, key)
 		}
 		if !isMoved && !m.done[r.row] {
-			return m.separate(ctx, r.row, r.rivals, oldest(r.rivals), nil)
+			return m.separate(ctx, r.row, r.rivals, indexOfOldest(r.rivals), nil)
 		}
 		name := rowName(spec.Table, spec.Key)
 		return hint.With(fmt.Errorf("%s: %w: too many new rows have this key", name, edit.ErrRefused),
@@ -206,8 +209,8 @@ func (m *rowMover) follow(ctx context.Context, r referrer, change keyChange) err
 	return nil
 }
 
-// redirect returns the key and fields of a row after those of the references that are to the old key of
-// change have got the new one.
+// redirect returns the key and fields that a row has once its references to the old key of change point to
+// the new key.
 func (m *rowMover) redirect(row string, fields []byte, references []rule.Reference, change keyChange) ([]rowkey.Component, []byte, error) {
 	spec, err := newPut([]byte(row))
 	if err != nil {
@@ -240,7 +243,7 @@ func (m *rowMover) redirect(row string, fields []byte, references []rule.Referen
 	return spec.Key, fields, err
 }
 
-// keyValues returns the values of a key of a table that others refer to.
+// keyValues converts a key of a referenced table to the values of its columns.
 func (m *rowMover) keyValues(name string, key []rowkey.Component) ([]lang.Value, error) {
 	if m.rules[name] == nil {
 		return nil, hint.With(fmt.Errorf("table %s: %w: other tables refer to it, but it has no declared key", name, edit.ErrRefused),
@@ -269,17 +272,17 @@ func (m *rowMover) findReferrers(ctx context.Context, parent string, change keyC
 	if err != nil {
 		return nil, err
 	}
-	meant := map[exchange.TxID]exchange.TxID{} // by batch
+	intended := map[exchange.TxID]exchange.TxID{} // the rival that each batch's author referred to
 	for i := range found {
 		var following []rule.Reference
 		for j, tx := range writers[i] {
 			batch := exchange.TxID{Batch: tx.Batch}
-			if _, known := meant[batch]; !known {
-				if meant[batch], err = m.findMeant(ctx, tx, change); err != nil {
+			if _, known := intended[batch]; !known {
+				if intended[batch], err = m.findIntendedRival(ctx, tx, change); err != nil {
 					return nil, err
 				}
 			}
-			if meant[batch] == change.mover {
+			if intended[batch] == change.mover {
 				following = append(following, found[i].references[j])
 			}
 		}
@@ -288,8 +291,9 @@ func (m *rowMover) findReferrers(ctx context.Context, parent string, change keyC
 	return slices.DeleteFunc(found, func(r referrer) bool { return r.references == nil }), nil
 }
 
-// readCandidates returns the shown and listed rows of a table that refer to the old key of change. For a
-// rival it reads only the rows that have changed since its creation.
+// readCandidates returns the rows of a table that refer to the old key of change. Where several rows of that
+// table compete for a key, it examines each of them. If the moving row itself competes for its key, it reads
+// only the rows that have changed since the moving row was created.
 func (m *rowMover) readCandidates(ctx context.Context, name string, change keyChange) (found []referrer, err error) {
 	add := func(r referrer) error {
 		references, err := m.referencesOf(r.row, r.fields)
@@ -351,20 +355,20 @@ func (m *rowMover) findWriters(ctx context.Context, rows []referrer) ([][]exchan
 				cells = append(cells, &explain.OpenRecord{Row: r.row, Field: ref.Rule.Columns[at]})
 				targets = append(targets, &writers[i][j])
 			default: // the reference is part of the key, so it is as old as the row
-				search := &writerSearch{ledger: m.ledger, key: []byte(r.row), first: true}
+				search := &writerSearch{ledger: m.ledger, key: []byte(r.row), wantsCreator: true}
 				var err error
-				if writers[i][j], _, err = search.searchBack(ctx, m.at, r.fields); err != nil {
+				if writers[i][j], _, err = search.searchBack(ctx, m.head, r.fields); err != nil {
 					return nil, err
 				}
 			}
 		}
 	}
 
-	described, err := explain.Describe(ctx, m.ledger, m.at, cells)
+	described, err := explain.Describe(ctx, m.ledger, m.head, cells)
 	for i := range described {
 		by := described[i].Ours.By
-		// Of the block at a shallow clone's boundary, the state is known but not the transactions. A guess
-		// could leave the reference pointing at the wrong row.
+		// For the block at a shallow clone's boundary, the state is known but the transactions are not. A
+		// guess could leave the reference pointing at the wrong row.
 		if by == nil || by.Transaction == (exchange.TxID{}) && m.change.Repo.Partial() != nil {
 			return nil, fmt.Errorf("cannot tell who wrote %s of %s, and so which row it refers to: %w",
 				described[i].Field, rowName(described[i].Table, described[i].Key), plumbing.ErrBeyond)
@@ -374,9 +378,9 @@ func (m *rowMover) findWriters(ctx context.Context, rows []referrer) ([][]exchan
 	return writers, err
 }
 
-// findMeant returns the origin of the rival that the author of tx saw under the old key of change, or zero if
-// that cannot be told.
-func (m *rowMover) findMeant(ctx context.Context, tx exchange.TxID, change keyChange) (exchange.TxID, error) {
+// findIntendedRival determines which of the rows that compete for the old key of change the author of tx saw.
+// It returns the transaction that created that row, or zero if the row cannot be determined.
+func (m *rowMover) findIntendedRival(ctx context.Context, tx exchange.TxID, change keyChange) (exchange.TxID, error) {
 	only := func(fits func(r rival) bool) exchange.TxID {
 		if list := slices.DeleteFunc(slices.Clone(change.rivals), func(r rival) bool { return !fits(r) }); len(list) == 1 {
 			return list[0].origin
@@ -409,7 +413,8 @@ func (m *rowMover) findMeant(ctx context.Context, tx exchange.TxID, change keyCh
 		err = cmp.Or(err, failed)
 		return runset.Has(runs, r.origin.Index) && !statuses[cellmerge.Tx(r.origin)].IsAbsent
 	})
-	// A submission may be marked with a block from before its author's row.
+	// A submitted batch may be based on a block from before its author created the row, so fall back to the
+	// rival by the same author.
 	return cmp.Or(had, only(func(r rival) bool { return r.batch.Author.Key == batch.Author.Key })), err
 }
 
@@ -419,9 +424,9 @@ func (m *rowMover) isTaken(ctx context.Context, row []byte) (bool, error) {
 	return r.Fields != nil || r.Open != nil || m.done[string(row)], err
 }
 
-// findFreeKey returns a key for a row that has to leave the given one. Only the last component changes: a
-// number becomes the next after the largest, a text of digits the next free one, and any other text gets a
-// suffix, as in "ann-2".
+// findFreeKey returns an unused key for a row that has to give up key. Only the last component changes: a
+// number becomes the largest number plus one, a text of digits becomes the next unused number, and any other
+// text gets a suffix, as in "ann-2".
 func (m *rowMover) findFreeKey(ctx context.Context, name string, key []rowkey.Component) ([]rowkey.Component, error) {
 	key = slices.Clone(key)
 	last := &key[len(key)-1]
@@ -456,7 +461,7 @@ func (m *rowMover) findFreeKey(ctx context.Context, name string, key []rowkey.Co
 	old := rowName(name, key)
 	for {
 		*last = format(n.Add(n, big.NewInt(1)))
-		if isText && len(types) == len(key) { // dates and decimals are texts in a key, and take no suffix
+		if isText && len(types) == len(key) { // dates and decimals are stored as texts in a key, but cannot take a suffix
 			if _, ok := keytext.ParseComponent(types[len(key)-1], []byte(last.String())); !ok {
 				return nil, noFreeKeyError(old, types[len(key)-1].String())
 			}
@@ -481,8 +486,8 @@ func noFreeKeyError(row, keyType string) error {
 		"choose the key yourself: aergo resolve TABLE KEY --both --new-key KEY")
 }
 
-// findLargest returns the largest number that follows the given components in a key of the table, and at
-// least n.
+// findLargest examines the keys of the table that begin with the components in the parameter first. It
+// returns the largest number in their next component, or n if n is larger.
 func (m *rowMover) findLargest(ctx context.Context, name string, first []rowkey.Component, n *big.Int) (*big.Int, error) {
 	prefix := rowkey.Append(rowkey.TablePrefix(name), first...)
 	c := m.tree.Cursor(ctx)

@@ -16,15 +16,17 @@ import (
 )
 
 const (
-	// maxNeeds bounds the excluded transactions whose dependencies are searched for.
+	// maxNeeds is the maximum number of excluded transactions for which findDependencies searches
+	// dependencies.
 	maxNeeds = 20
-	// maxNeedBlocks bounds the blocks that are read for each of them.
+	// maxNeedBlocks bounds the blocks that the search for one dependency reads.
 	maxNeedBlocks = 1 << 10
 )
 
-// findDependencies returns the transactions that the excluded transactions of a pick depend on, and that are
-// neither applied at the head nor part of the pick. It searches their own batches, and the blocks before
-// those were signed. The search is bounded, so that dependencies may be missing.
+// findDependencies returns the transactions that the excluded transactions of a cherry-pick depend on, and
+// that are neither applied at the head nor part of the cherry-pick. It searches the batch of each excluded
+// transaction, and the blocks on which that batch is based. The search is bounded, so it may miss
+// dependencies.
 func (d *decisionBuilder) findDependencies(
 	ctx context.Context, items []object.Selection, excluded []merge.Exclusion,
 ) ([]exchange.Need, error) {
@@ -36,7 +38,9 @@ func (d *decisionBuilder) findDependencies(
 		if err != nil || kind != rowkey.KindRow || x.Reason == object.ReasonRowExists {
 			continue
 		}
-		s := &writerSearch{ledger: l, key: x.Key, field: x.Field, first: x.Reason == object.ReasonRowGone || x.Reason == object.ReasonRowMissing}
+		s := &writerSearch{
+			ledger: l, key: x.Key, field: x.Field, wantsCreator: x.Reason == object.ReasonRowGone || x.Reason == object.ReasonRowMissing,
+		}
 		on, found, err := s.find(ctx, x.Batch, x.Index)
 		if plumbing.IsLacking(err) {
 			continue
@@ -51,12 +55,12 @@ func (d *decisionBuilder) findDependencies(
 		if err != nil {
 			return nil, err
 		}
-		runs, err := l.Verdicts(d.at).Runs(ctx, batch.Mark.Height, on.Batch)
+		runs, err := l.Verdicts(d.head).Runs(ctx, batch.Mark.Height, on.Batch)
 		if err != nil {
 			return nil, err
 		}
 		if v, decided := runset.VerdictOf(runs, on.Index); decided && v.Applied() {
-			continue // it is applied here, and a later transaction has changed its row
+			continue // the dependency is applied here, but a later transaction changed the row
 		}
 		e := exchange.ExclusionOf(x.Batch, x.Exclusion)
 		out = append(out, exchange.Need{
@@ -67,16 +71,17 @@ func (d *decisionBuilder) findDependencies(
 	return out, nil
 }
 
-// writerSearch finds the transaction that has created a row, or written it or a field of it.
+// writerSearch finds the transaction that created a row, or that last wrote the row or one of its fields.
 type writerSearch struct {
-	ledger *branch.Ledger
-	key    []byte
-	field  string // empty for the row as a whole
-	first  bool   // find the transaction that has created the row, not the last one that has written it
+	ledger       *branch.Ledger
+	key          []byte
+	field        string // empty for the row as a whole
+	wantsCreator bool   // find the row's creator instead of its last writer
 }
 
-// find returns the transaction whose result the author of another one saw. The author of a batch sees the
-// state of the block that the batch marks, changed by the earlier transactions of the batch.
+// find returns the transaction whose result was seen by the author of transaction index in batch id. The
+// author of a batch sees the state of the block that the batch marks, changed by the earlier transactions of
+// the batch.
 func (s *writerSearch) find(ctx context.Context, id object.Hash, index uint64) (exchange.TxID, bool, error) {
 	batch, err := s.ledger.Batch(ctx, id)
 	if err != nil {
@@ -86,22 +91,23 @@ func (s *writerSearch) find(ctx context.Context, id object.Hash, index uint64) (
 	if err != nil {
 		return exchange.TxID{}, false, err
 	}
-	now, err := s.value(ctx, at)
+	current, err := s.value(ctx, at)
 	if err != nil {
 		return exchange.TxID{}, false, err
 	}
-	if now == nil || !s.first {
+	if current == nil || !s.wantsCreator {
 		if n, found, err := s.searchRuns(ctx, batch, []object.Run{{First: 0, Count: index}}); err != nil || found {
 			return exchange.TxID{Batch: id, Index: n}, found, err
 		}
 	}
-	return s.searchBack(ctx, at, now)
+	return s.searchBack(ctx, at, current)
 }
 
-// searchBack searches the chain of a block, in which the row or field is now.
-func (s *writerSearch) searchBack(ctx context.Context, at branch.Block, now []byte) (exchange.TxID, bool, error) {
+// searchBack walks back from block at, in which the row or field has the value current, to the block that
+// wrote it, and searches that block.
+func (s *writerSearch) searchBack(ctx context.Context, at branch.Block, current []byte) (exchange.TxID, bool, error) {
 	for range maxNeedBlocks {
-		if now == nil || at.Parent.IsZero() {
+		if current == nil || at.Parent.IsZero() {
 			break
 		}
 		parent, err := s.ledger.Block(ctx, at.Parent)
@@ -112,21 +118,22 @@ func (s *writerSearch) searchBack(ctx context.Context, at branch.Block, now []by
 		if err != nil {
 			return exchange.TxID{}, false, err
 		}
-		if before == nil || !s.first && !bytes.Equal(before, now) {
+		if before == nil || !s.wantsCreator && !bytes.Equal(before, current) {
 			return s.searchBlock(ctx, at)
 		}
-		at, now = parent, before
+		at, current = parent, before
 	}
 	return exchange.TxID{}, false, nil
 }
 
-// value returns the row or field in the state of a block; nil if it does not exist.
+// value returns the row or field in the state of a block, prefixed with a zero byte, or nil if it does not
+// exist.
 func (s *writerSearch) value(ctx context.Context, at branch.Block) ([]byte, error) {
 	row, ok, err := s.ledger.State(at).Get(ctx, s.key)
 	if err != nil || !ok {
 		return nil, err
 	}
-	if s.field == "" || s.first {
+	if s.field == "" || s.wantsCreator {
 		return append([]byte{0}, row...), nil
 	}
 	v, ok := table.Lookup(row, s.field)
@@ -136,7 +143,8 @@ func (s *writerSearch) value(ctx context.Context, at branch.Block) ([]byte, erro
 	return append([]byte{0}, v...), nil
 }
 
-// searchBlock searches the transactions that a block has applied.
+// searchBlock returns the transaction that created or last wrote the searched row or field, among the
+// transactions that a block applied.
 func (s *writerSearch) searchBlock(ctx context.Context, at branch.Block) (out exchange.TxID, found bool, err error) {
 	body, err := s.ledger.Body(ctx, at)
 	if err != nil {
@@ -159,7 +167,7 @@ func (s *writerSearch) searchBlock(ctx context.Context, at branch.Block) (out ex
 			return exchange.TxID{}, false, err
 		}
 		if here {
-			if out, found = (exchange.TxID{Batch: e.Batch, Index: n}), true; s.first {
+			if out, found = (exchange.TxID{Batch: e.Batch, Index: n}), true; s.wantsCreator {
 				break
 			}
 		}
@@ -167,10 +175,10 @@ func (s *writerSearch) searchBlock(ctx context.Context, at branch.Block) (out ex
 	return out, found, nil
 }
 
-// searchRuns searches runs of a batch.
+// searchRuns returns the index of the matching transaction within the given runs of a batch.
 func (s *writerSearch) searchRuns(ctx context.Context, batch branch.Batch, runs []object.Run) (at uint64, found bool, err error) {
 	look := branch.WithNames(s.ledger.Runtime, func(n uint64, tx *object.Transaction, dict any) error {
-		if s.first && found {
+		if s.wantsCreator && found {
 			return nil
 		}
 		s.ledger.Runtime.Declare(tx, dict, nil, func(a execution.Access) {
@@ -197,7 +205,7 @@ func (s *writerSearch) matches(a *execution.Access) bool {
 	switch {
 	case a.Mode == execution.Read:
 		return false
-	case s.field == "" || s.first:
+	case s.field == "" || s.wantsCreator:
 		return true
 	case a.Part == execution.PartField:
 		return a.Field == s.field

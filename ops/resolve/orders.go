@@ -19,37 +19,38 @@ import (
 	"aergo/repo/object"
 )
 
-// CherryPick brings transactions to the checked out branch: one, all of a batch, or all that a block has
-// applied (see explain.Select). Each keeps its author's signature. If one of them conflicts, or is excluded
-// here, nothing changes and the error is ErrConflict. The report then names the row or field in conflict and,
-// if it is easily found, the missing transaction that has written it.
+// CherryPick applies transactions to the checked out branch: a single transaction, a whole batch, or all that
+// a block applied (see explain.Select). Each keeps its author's signature. If one of them conflicts, or is
+// excluded on this branch, nothing changes and the error is ErrConflict. The report then names the row or
+// field in conflict and, if a bounded search finds it, the missing transaction that wrote it.
 func (v Service) CherryPick(ctx context.Context, name, message string) (exchange.MergeResult, error) {
-	return v.order(ctx, "cherry-pick", cmp.Or(message, "Cherry-pick "+name),
+	return v.runOrder(ctx, "cherry-pick", cmp.Or(message, "Cherry-pick "+name),
 		object.OrderPick, func(d *decisionBuilder) ([]object.Selection, error) {
-			items, err := explain.Select(ctx, v.in, d.ledger, name)
+			items, err := explain.Select(ctx, v.repo, d.ledger, name)
 			if err != nil {
 				return nil, err
 			}
-			return edit.WithoutRepeatedReverts(ctx, d.ledger, d.at, items)
+			return edit.WithoutRepeatedReverts(ctx, d.ledger, d.head, items)
 		})
 }
 
-// DropExcluded drops excluded transactions for good: those that a name stands for, or all if it is empty. A
-// cell that lists the value of one keeps the value that it shows.
+// DropExcluded permanently drops the excluded transactions that name selects, or all of them if name is
+// empty. An open cell with a candidate value from such a transaction keeps the value that it shows.
 func (v Service) DropExcluded(ctx context.Context, name, message string) (exchange.MergeResult, error) {
-	return v.order(ctx, "excluded drop", cmp.Or(message, "Drop excluded transactions"),
+	return v.runOrder(ctx, "excluded drop", cmp.Or(message, "Drop excluded transactions"),
 		object.OrderDrop, func(d *decisionBuilder) ([]object.Selection, error) {
 			return d.selectExcluded(ctx, name)
 		})
 }
 
-// order makes the blocks for an order about the transactions that choose returns.
-func (v Service) order(
+// runOrder makes the blocks that cherry-pick, replay or drop the transactions that choose returns, depending
+// on kind.
+func (v Service) runOrder(
 	ctx context.Context, operation, message string, kind object.OrderKind, choose func(*decisionBuilder) ([]object.Selection, error),
 ) (exchange.MergeResult, error) {
 	var out exchange.MergeResult
 	err := v.update(ctx, operation, message, func(d *decisionBuilder) error {
-		out = exchange.MergeResult{Target: d.branch.Name, Block: d.at.ID, Height: d.at.Height}
+		out = exchange.MergeResult{Target: d.branch.Name, Block: d.head.ID, Height: d.head.Height}
 		items, err := choose(d)
 		if err != nil {
 			return err
@@ -57,22 +58,21 @@ func (v Service) order(
 		if err := (orderStep{d, kind, &out}).run(ctx, items); err != nil {
 			return err
 		}
-		out.Block, out.Height = d.at.ID, d.at.Height
+		out.Block, out.Height = d.head.ID, d.head.Height
 		return nil
 	})
-	explain.CountOpen(ctx, v.in, &out, err)
+	explain.CountOpen(ctx, v.repo, &out, err)
 	return out, err
 }
 
-// orderStep is a step of a decision that picks, replays or drops transactions, with the report that it adds
-// to.
+// orderStep is a step of a decision that picks, replays or drops transactions. It adds its results to out.
 type orderStep struct {
 	*decisionBuilder
 	kind object.OrderKind
 	out  *exchange.MergeResult
 }
 
-// reportDecided reports transactions that a new batch has decided in place of an order.
+// reportDecided adds n transactions to the report that were decided by a new batch instead of an order.
 func (o orderStep) reportDecided(n int) {
 	if o.kind == object.OrderDrop {
 		o.out.Dropped += uint64(n)
@@ -81,14 +81,14 @@ func (o orderStep) reportDecided(n int) {
 	}
 }
 
-// run makes the blocks for the items. From edition 2 on a replay or a drop first decides listed values, and
-// reports what it gives up.
+// run makes the blocks for items. From edition 2 on, a replay or a drop first resolves the open cells with
+// candidate values from the items, and reports the candidates that it discards.
 func (o orderStep) run(ctx context.Context, items []object.Selection) error {
 	if !editions.Of(o.ledger.Edition).CellMerge || o.kind == object.OrderPick {
 		return o.decide(ctx, items)
 	}
 
-	head := o.at
+	head := o.head
 	records, err := explain.RecordsAt(ctx, o.ledger, head)
 	if err != nil {
 		return err
@@ -100,22 +100,22 @@ func (o orderStep) run(ctx context.Context, items []object.Selection) error {
 	if err := o.decide(ctx, rest); err != nil {
 		return err
 	}
-	if o.out.UpToDate = o.at.ID == head.ID; o.out.UpToDate {
+	if o.out.UpToDate = o.head.ID == head.ID; o.out.UpToDate {
 		return nil
 	}
 
 	ordered := runset.ByBatch(rest)
-	cells, err := explain.DecidedCells(ctx, o.ledger, head, o.at, func(tx exchange.TxID) bool {
+	cells, err := explain.DecidedCells(ctx, o.ledger, head, o.head, func(tx exchange.TxID) bool {
 		return o.kind == object.OrderReplay && runset.Has(ordered[tx.Batch], tx.Index)
 	})
 	o.out.GivenUp = slices.DeleteFunc(cells, func(c exchange.OpenCell) bool { return len(c.Others) == 0 })
 	return err
 }
 
-// decide makes the blocks for items that no cell lists a value of. If the error is edit.ErrConflict, it has
-// made none.
+// decide makes the blocks for items that have no candidate value in an open cell. If the error is
+// edit.ErrConflict, it has made no block.
 func (o orderStep) decide(ctx context.Context, items []object.Selection) error {
-	head := o.at
+	head := o.head
 	if o.kind != object.OrderPick {
 		parts, rest, err := o.splitParts(ctx, items)
 		if err != nil {
@@ -135,7 +135,7 @@ func (o orderStep) decide(ctx context.Context, items []object.Selection) error {
 	}
 
 	if left := uint64(len(o.out.Excluded)); left > 0 && (o.kind == object.OrderPick || o.out.Applied == 0) {
-		o.at = head
+		o.head = head
 		advice := "nothing was changed; aergo excluded lists the transactions that merges left out; " +
 			"aergo excluded show TX shows why one conflicts, and aergo excluded drop TX discards it"
 		if o.kind == object.OrderPick {
@@ -145,12 +145,12 @@ func (o orderStep) decide(ctx context.Context, items []object.Selection) error {
 		err := fmt.Errorf("%s: %w: %d of %d transactions cannot be applied", o.kind, edit.ErrConflict, left, left+o.out.Applied)
 		return hint.With(err, advice)
 	}
-	o.out.UpToDate = o.at.ID == head.ID
+	o.out.UpToDate = o.head.ID == head.ID
 	return nil
 }
 
-// decideWhole makes a block of whole transactions, and adds their verdicts to the report. It makes none if
-// there is nothing to decide, or if no transaction applies.
+// decideWhole makes a block that decides entire transactions, and adds their verdicts to the report. It makes
+// no block if there is nothing to decide, or if no transaction applies.
 func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) error {
 	r, out := o.change.Repo, o.out
 	if len(items) > object.MaxOrderItems {
@@ -162,7 +162,7 @@ func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) er
 		return err
 	}
 
-	named := merge.Selection{Target: o.at, Kind: o.kind, Items: items}
+	named := merge.Selection{Target: o.head, Kind: o.kind, Items: items}
 	res, err := merge.Select(ctx, o.ledger, o.change.Writer, named,
 		merge.Request{Branch: o.branch.ID, Message: o.message, Signer: signer, Now: r.Now()})
 	switch {
@@ -171,7 +171,7 @@ func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) er
 		return nil
 	case errors.Is(err, merge.ErrExcluded):
 		out.Already = res.Already
-		if out.Overruled, err = explain.ExclusionsOf(ctx, o.ledger, o.at, res.Overruled); err != nil {
+		if out.Overruled, err = explain.ExclusionsOf(ctx, o.ledger, o.head, res.Overruled); err != nil {
 			return err
 		}
 		return fmt.Errorf("%s: %w: %s", o.kind, edit.ErrConflict, describeExcluded(out.Overruled))
@@ -197,7 +197,7 @@ func (o orderStep) decideWhole(ctx context.Context, items []object.Selection) er
 	}
 	out.Applied, out.Dropped = out.Applied+applied, out.Dropped+dropped
 	if len(res.Excluded) == 0 || res.Applied > 0 {
-		o.at = res.Block
+		o.head = res.Block
 	}
 	return nil
 }
@@ -211,7 +211,7 @@ func (o orderStep) withoutResults(ctx context.Context, items []object.Selection,
 	}
 	var results []object.Selection
 	for batch, indexes := range byBatch {
-		isResult, err := edit.FindResultWrites(ctx, o.ledger, o.at, batch, indexes)
+		isResult, err := edit.FindResultWrites(ctx, o.ledger, o.head, batch, indexes)
 		if err != nil {
 			return nil, err
 		}
@@ -233,17 +233,17 @@ func describeExcluded(list []exchange.Exclusion) string {
 	return fmt.Sprintf("%d transactions are already excluded on this branch", len(list))
 }
 
-// selectExcluded returns the excluded transactions that a name stands for, or all that wait for a decision if
-// it is empty. They are in the order of the chain, since later ones may depend on earlier ones.
+// selectExcluded returns the excluded transactions that name selects, or all that wait for a decision if name
+// is empty. They are in chain order, since later transactions may depend on earlier ones.
 func (d *decisionBuilder) selectExcluded(ctx context.Context, name string) ([]object.Selection, error) {
 	if name != "" {
 		return explain.Select(ctx, d.change.Repo, d.ledger, name)
 	}
-	open, disputed, err := explain.LeftOutAt(ctx, d.ledger, d.at)
+	open, disputed, err := explain.LeftOutAt(ctx, d.ledger, d.head)
 	if err != nil {
 		return nil, err
 	}
-	list, err := explain.OldestFirst(ctx, d.ledger, d.at, open)
+	list, err := explain.OldestFirst(ctx, d.ledger, d.head, open)
 	if err != nil {
 		return nil, err
 	}

@@ -16,23 +16,23 @@ import (
 	"aergo/table/value"
 )
 
-// A merge can apply a transaction except for some cells. Such a transaction counts as applied, so that no
-// order can decide it again. A decision about its cells is a new transaction that sets them, if need be to
-// the values that they have.
+// A merge can apply a transaction except for some cells. Such a transaction counts as applied, so no order
+// can decide it again. Its cells are resolved by a new transaction that sets them, even if only to their
+// current values.
 
-// openPart holds the open cells in one row of a transaction that is applied in part.
+// openPart holds the open cells in one row of a partly applied transaction.
 type openPart struct {
 	tx    exchange.TxID
 	cells []branch.Dispute
 }
 
-// splitParts splits a selection into the open cells of transactions that are applied in part, and the rest.
+// splitParts splits a selection into the open cells of partly applied transactions, and the remaining items.
 func (d *decisionBuilder) splitParts(ctx context.Context, items []object.Selection) (parts []openPart, rest []object.Selection, err error) {
-	disputed, err := explain.DisputedAt(ctx, d.ledger, d.at)
+	disputed, err := explain.DisputedAt(ctx, d.ledger, d.head)
 	if err != nil || len(disputed) == 0 {
 		return nil, items, err
 	}
-	excluded, err := explain.ExcludedAt(ctx, d.ledger, d.at)
+	excluded, err := explain.ExcludedAt(ctx, d.ledger, d.head)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -93,7 +93,7 @@ func (o orderStep) decideParts(ctx context.Context, parts []openPart) error {
 	}
 
 	nameFields(o.schemas(ctx), transactions)
-	p := branch.NewPendingBatch(o.at)
+	p := branch.NewPendingBatch(o.head)
 	if err := o.addTransactions(ctx, p, transactions); err != nil || p.Count() == 0 {
 		return err
 	}
@@ -102,13 +102,13 @@ func (o orderStep) decideParts(ctx context.Context, parts []openPart) error {
 	return err
 }
 
-// reportOpen adds transactions with cells that stay open to the report.
+// reportOpen adds the transactions whose cells stay open to the report's exclusions.
 func (o orderStep) reportOpen(ctx context.Context, cells map[exchange.TxID][]branch.Dispute) error {
 	open := make(map[exchange.TxID]bool, len(cells))
 	for tx := range cells {
 		open[tx] = true
 	}
-	list, err := explain.OldestFirst(ctx, o.ledger, o.at, open)
+	list, err := explain.OldestFirst(ctx, o.ledger, o.head, open)
 	for i := range list {
 		o.out.Excluded = append(o.out.Excluded, list[i].ByCell(cells[list[i].Transaction])...)
 	}
@@ -132,8 +132,8 @@ func nameFields(schemas *query.Schemas, transactions [][]table.Spec) {
 	}
 }
 
-// keepSpec returns the operation that sets the cells to their values in a row, which is nil if it does not
-// exist.
+// keepSpec returns the operation that sets the open cells to their current values in row. If row is nil, the
+// operation deletes the row.
 func (p *openPart) keepSpec(row []byte) (table.Spec, error) {
 	s, err := newPut(p.cells[0].Key)
 	if err != nil {
@@ -156,32 +156,33 @@ func (p *openPart) keepSpec(row []byte) (table.Spec, error) {
 	return s, nil
 }
 
-// retrySpecs returns the transaction's operations on those cells that have the value that its author saw, and
-// the other cells.
+// retrySpecs returns the transaction's operations, limited to the open cells that still have the value that
+// its author saw. It also returns the remaining open cells.
 func (p *openPart) retrySpecs(ctx context.Context, l *branch.Ledger, row []byte) ([]table.Spec, []branch.Dispute, error) {
 	batch, err := l.Batch(ctx, p.tx.Batch)
 	if err != nil {
 		return nil, nil, err
 	}
-	ops, words, err := explain.NewOperationReader(l).Read(ctx, batch, p.tx.Index)
+	ops, described, err := explain.NewOperationReader(l).Read(ctx, batch, p.tx.Index)
 	if err != nil || len(ops) != 1 {
 		return nil, p.cells, err
 	}
-	var free, left []branch.Dispute
+	var unchanged, left []branch.Dispute
 	conflicts := explain.Disagreements(&ops[0], row, true)
 	for _, cell := range p.cells {
-		// A transaction can stand for a cell of its row that it says nothing about.
+		// A conflicting cell can be recorded for a transaction that does not write that field. Such a cell
+		// stays undecided.
 		if !ops[0].Writes(cell.Field) || slices.ContainsFunc(conflicts, func(at explain.Location) bool {
 			return at.Field == "" || at.Field == cell.Field
 		}) {
 			left = append(left, cell)
 			continue
 		}
-		free = append(free, cell)
+		unchanged = append(unchanged, cell)
 	}
-	if len(free) == 0 {
+	if len(unchanged) == 0 {
 		return nil, left, nil
 	}
-	specs, err := adaptSpecs(explain.LimitTo(words, free), func(int) (bool, error) { return row != nil, nil }, nil)
+	specs, err := adaptSpecs(explain.LimitTo(described, unchanged), func(int) (bool, error) { return row != nil, nil }, nil)
 	return specs, left, err
 }

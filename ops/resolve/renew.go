@@ -22,33 +22,33 @@ import (
 	"aergo/table"
 )
 
-// A call names its function by a digest, so it cannot run once the contract is fixed. Its author can sign it
-// again. The new batch depends only on the original, the present function and the key: two clones that sign
-// the same call again make the same batch, and a merge counts that once.
+// A call names its function by a digest, so it cannot run once the function has been changed. Its author can
+// sign it again. The new batch depends only on the original, the current function and the key. So two clones
+// that sign the same call again make the same batch, and a merge counts it once.
 
 // Renewal is an excluded call that could not run as it was signed.
 type Renewal struct {
 	Original exchange.TxID
-	Author   object.Identity // of the original
+	Author   object.Identity // the author of the original
 	Call     table.Call
-	// Why says why it stays excluded, and is empty if it is signed again.
+	// Why is the reason why the call stays excluded. It is empty if the call was signed again.
 	Why string
-	// IsOthers says that it stays excluded because only somebody else may sign it.
+	// IsOthers is true if the call stays excluded because only its author, another user, may sign it.
 	IsOthers bool
 
-	Transaction exchange.TxID   // that stands in for the original; zero if it stays
-	Did         edit.CallResult // what that one answers, emits and changes
+	Transaction exchange.TxID   // the replacement; zero if the call stays excluded
+	Did         edit.CallResult // the replacement's result, events and changes
 }
 
 // excludedCall is an excluded transaction that calls a contract.
 type excludedCall struct {
 	*vm.Call
 	originalTx
-	steps uint64 // that it may take
+	steps uint64 // the call's step limit
 }
 
-// excludedCalls returns the calls that are excluded at a block, by their batches and in their order. It
-// returns none in a repository whose edition cannot sign calls again.
+// excludedCalls returns the calls that are excluded at a block, grouped by batch and in batch order. It
+// returns nil if the repository's edition does not support signing calls again.
 func excludedCalls(ctx context.Context, l *branch.Ledger, at branch.Block) (map[object.Hash][]excludedCall, error) {
 	if !editions.Of(l.Edition).RenewsCalls {
 		return nil, nil
@@ -70,14 +70,14 @@ func excludedCalls(ctx context.Context, l *branch.Ledger, at branch.Block) (map[
 				if tx.Kind != object.TransactionCall {
 					return nil
 				}
-				// A call that names a key other than its author's was never the author's call.
+				// Skip a call whose caller is not the batch's author, since it was never that author's call.
 				if c, err := vm.ReadCall(tx, l.Runtime.Prepare(chunk.Names)); err == nil && c.Caller == batch.Author.Key {
 					calls[id.Batch] = append(calls[id.Batch], excludedCall{c, originalTx{batch, id.Index}, tx.CostLimit})
 				}
 				return nil
 			})
 		}
-		if err != nil && !plumbing.IsLacking(err) { // a shallow clone need not have what was excluded long ago
+		if err != nil && !plumbing.IsLacking(err) { // a shallow clone may lack old excluded transactions
 			return nil, err
 		}
 		err = nil
@@ -85,7 +85,7 @@ func excludedCalls(ctx context.Context, l *branch.Ledger, at branch.Block) (map[
 	return calls, nil
 }
 
-// functionAt returns the function that a call names as it is at a block, and nil if there is none.
+// functionAt returns the function that c calls, as defined at a block, or nil if it does not exist there.
 func functionAt(ctx context.Context, l *branch.Ledger, at branch.Block, c *vm.Call) (*lang.Function, error) {
 	runtime, knowsCalls := l.Runtime.(*vm.Runtime)
 	if !knowsCalls {
@@ -101,11 +101,11 @@ func functionAt(ctx context.Context, l *branch.Ledger, at branch.Block, c *vm.Ca
 	return found.Function(c.Function), nil
 }
 
-// isOutdated reports whether a call needs another signature to run: its function has changed, or the usual
-// identity signed it with a key that is no longer valid.
+// isOutdated reports whether a call needs a new signature to run: either its function has changed, or the
+// repository's default identity signed it with a key that is no longer valid.
 func (s *replayJob) isOutdated(ctx context.Context, call excludedCall) (bool, error) {
 	l := s.ledger
-	f, err := functionAt(ctx, l, s.at, call.Call)
+	f, err := functionAt(ctx, l, s.head, call.Call)
 	if err != nil || f == nil || f.Digest != call.Digest {
 		return f != nil, err
 	}
@@ -117,13 +117,14 @@ func (s *replayJob) isOutdated(ctx context.Context, call excludedCall) (bool, er
 	return err == nil && isEarlierKey(l.Directory, call.Caller, signer.Identity.Key), err
 }
 
-// isEarlierKey reports whether other is a different key that has had the same name as own.
+// isEarlierKey reports whether the keys other and own differ, but belong or belonged to the same name in the
+// Directory.
 func isEarlierKey(d *directory.Directory, other, own directory.Key) bool {
 	name := d.Bearer(own).Name
 	return other != own && name != "" && d.Bearer(other).Name == name
 }
 
-// renewalBlock is a block of calls that are signed again.
+// renewalBlock collects the calls that are signed again for one block.
 type renewalBlock struct {
 	sealer, author branch.Signer
 	overlay        *branch.Overlay
@@ -138,7 +139,7 @@ func (s *replayJob) renew(ctx context.Context, call excludedCall) error {
 		if err != nil {
 			return err
 		}
-		overlay := s.view(ctx).WithBlock(branch.After(s.at, s.change.Repo.Now()))
+		overlay := s.view(ctx).WithBlock(branch.After(s.head, s.change.Repo.Now()))
 		s.renewing = &renewalBlock{sealer: sealer, author: author, overlay: overlay}
 	}
 
@@ -146,7 +147,7 @@ func (s *replayJob) renew(ctx context.Context, call excludedCall) error {
 		Original: call.id(), Author: call.batch.Author,
 		Call: table.Call{Contract: call.Contract, Function: call.Function, Args: call.Args, Steps: call.steps},
 	}
-	err := s.recordObstacle(ctx, call, &out)
+	err := s.checkRenewable(ctx, call, &out)
 	if err == nil && out.Why == "" {
 		err = s.sign(ctx, call, &out)
 	}
@@ -165,8 +166,8 @@ func (s *replayJob) renew(ctx context.Context, call excludedCall) error {
 	return nil
 }
 
-// recordObstacle notes why a call is not signed again, whatever it would do.
-func (s *replayJob) recordObstacle(ctx context.Context, call excludedCall, out *Renewal) error {
+// checkRenewable sets out.Why if the call must not be signed again, regardless of its result.
+func (s *replayJob) checkRenewable(ctx context.Context, call excludedCall, out *Renewal) error {
 	l, own := s.ledger, s.renewing.author.Identity.Key
 	name := call.Contract + "." + call.Function
 	switch isEarlier := isEarlierKey(l.Directory, call.Caller, own); {
@@ -178,19 +179,20 @@ func (s *replayJob) recordObstacle(ctx context.Context, call excludedCall, out *
 		return nil
 	}
 
-	// Types show that arguments no longer fit, unless parameters of one type have changed places.
+	// Type checks catch arguments that no longer fit, but not swapped parameters of the same type. So compare
+	// the parameter names.
 	mark, err := l.Block(ctx, call.batch.Mark.Block)
 	if err != nil {
 		return err
 	}
-	was, err := functionAt(ctx, l, mark, call.Call)
+	before, err := functionAt(ctx, l, mark, call.Call)
 	if err != nil && !plumbing.IsLacking(err) {
 		return err
 	}
-	is, err := functionAt(ctx, l, s.at, call.Call)
-	if err == nil && was != nil && was.Digest == call.Digest && parametersMoved(parametersOf(was), parametersOf(is)) {
+	current, err := functionAt(ctx, l, s.head, call.Call)
+	if err == nil && before != nil && before.Digest == call.Digest && parametersMoved(parametersOf(before), parametersOf(current)) {
 		out.Why = fmt.Sprintf("%s: its parameters have changed from (%s) to (%s)",
-			name, strings.Join(parametersOf(was), ", "), strings.Join(parametersOf(is), ", "))
+			name, strings.Join(parametersOf(before), ", "), strings.Join(parametersOf(current), ", "))
 	}
 	return err
 }
@@ -202,21 +204,22 @@ func parametersOf(f *lang.Function) (names []string) {
 	return names
 }
 
-// parametersMoved reports whether there are more or fewer parameters than there were, or one is at another
-// place.
-func parametersMoved(were, are []string) bool {
-	for i, name := range were {
-		if at := slices.Index(are, name); at >= 0 && at != i {
+// parametersMoved reports whether the number of parameters has changed, or a parameter has moved to another
+// position.
+func parametersMoved(before, after []string) bool {
+	for i, name := range before {
+		if at := slices.Index(after, name); at >= 0 && at != i {
 			return true
 		}
 	}
-	return len(were) != len(are)
+	return len(before) != len(after)
 }
 
-// sign runs a call with the present function and stores its batch, or notes why it is refused.
+// sign runs a call with the current function and stores it as a new batch. If the call is refused, it sets
+// out.Why instead.
 func (s *replayJob) sign(ctx context.Context, call excludedCall, out *Renewal) error {
 	c, block := s.change, s.renewing
-	p := branch.NewPendingBatch(s.at)
+	p := branch.NewPendingBatch(s.head)
 	w := edit.CallWriter{
 		Ctx: ctx, Repo: c.Repo, Ledger: c.Ledger, Overlay: block.overlay, Pending: p,
 		SignedAt: min(call.TimeMillis, block.overlay.Next().Now),
@@ -232,7 +235,7 @@ func (s *replayJob) sign(ctx context.Context, call excludedCall, out *Renewal) e
 
 	originals := append(call.batch.Originals(), object.Original{MarkHeight: call.batch.Mark.Height, Batch: call.batch.ID, Index: call.index})
 	author := block.author
-	author.Identity.Name = call.batch.Author.Name // keyrings may call one key differently
+	author.Identity.Name = call.batch.Author.Name // keyrings may have different names for the same key
 	batch, err := branch.PutBatch(c.Writer, &object.Batch{
 		Lineage: call.batch.Lineage, TimeMillis: call.batch.TimeMillis, Mark: call.batch.Mark,
 		Scope: call.batch.Scope, Count: p.Count(), Chunks: p.Closed,
@@ -243,17 +246,17 @@ func (s *replayJob) sign(ctx context.Context, call excludedCall, out *Renewal) e
 		return err
 	}
 
-	undecided, err := c.Ledger.Undecided(ctx, s.at, batch)
-	if err == nil && len(undecided) == 0 { // it has been picked from another branch
+	undecided, err := c.Ledger.Undecided(ctx, s.head, batch)
+	if err == nil && len(undecided) == 0 { // the same batch was already picked from another branch
 		out.Why = fmt.Sprintf("%s.%s: %s.0 already replaces it on this branch", call.Contract, call.Function, batch.ID.Short())
-		return s.sealRenewed(ctx) // the overlay has run it
+		return s.sealRenewed(ctx) // the overlay has run the call, so start a new one
 	}
 	out.Transaction = exchange.TxID{Batch: batch.ID}
 	block.originals, block.batches = append(block.originals, call), append(block.batches, batch)
 	return err
 }
 
-// sealRenewed makes the block that drops the originals, and takes the calls that stand in for them.
+// sealRenewed makes the block that drops the original calls and applies their replacements.
 func (s *replayJob) sealRenewed(ctx context.Context) error {
 	block := s.renewing
 	if s.renewing = nil; block == nil || len(block.batches) == 0 {

@@ -21,18 +21,18 @@ import (
 	"aergo/table/value"
 )
 
-// ErrNoSuchChange says that a repair sets a field that the transaction does not set.
+// ErrNoSuchChange means that a repair sets a field that the transaction does not set.
 var ErrNoSuchChange = problem.New("repo.no-such-change", "the transaction does not change this field")
 
-// RepairRequest asks for an excluded transaction with other values.
+// RepairRequest asks to replay an excluded transaction with different values.
 type RepairRequest struct {
-	Transaction string // excluded on the checked out branch
+	Transaction string // a transaction that is excluded on the checked out branch
 	Set         []RowChange
 	Message     string // message of the new batch, without the reference to the original
 }
 
-// RowChange has new values for fields of one row. For an incr, append or remove it is the value that is added
-// or removed.
+// RowChange holds new values for fields of one row. For an incr, append or remove, the new value is the
+// amount or item to add or remove.
 type RowChange struct {
 	Table  string
 	Key    []rowkey.Component
@@ -44,25 +44,25 @@ type RepairResult struct {
 	edit.Committed
 	Original exchange.TxID
 	Author   object.Identity // author of the original
-	// Partial says that the original is applied except for the repaired cells, and so was not dropped.
+	// Partial is true if the original was applied except for the repaired cells, and so was not dropped.
 	Partial bool
 }
 
-// Repair makes a new transaction with the operations of an excluded one, some fields changed, on top of the
-// checked out branch. The repository's usual identity signs it, not the author of the original. The same
-// block drops the original, and the message of the new batch names it.
+// Repair commits a new transaction to the checked out branch that repeats the operations of an excluded
+// transaction, with some fields changed. The repository's default identity signs it, not the author of the
+// original. The same block drops the original, and the message of the new batch refers to it.
 //
-// The operations are adapted to the present rows: an insert of an existing row sets its fields, a row that
-// was deleted here is restored as the other side has it, and a delete or remove on a missing row is left out.
-// If the original was applied except for some cells, the new transaction only writes those cells.
+// The operations are adapted to the current rows: an insert of an existing row sets its fields, a row that
+// this branch has deleted is restored as the other side has it, and a delete or remove on a missing row is
+// left out. If the original was applied except for some cells, the new transaction writes only these cells.
 func (v Service) Repair(ctx context.Context, req RepairRequest) (RepairResult, error) {
 	var out RepairResult
 	err := v.update(ctx, "excluded replay", req.Message, func(d *decisionBuilder) error {
-		story, signed, err := explain.FindTransaction(ctx, v.in, req.Transaction)
+		original, signed, err := explain.FindTransaction(ctx, v.repo, req.Transaction)
 		if err != nil {
 			return err
 		}
-		from := originalTx{signed, story.Transaction.Index}
+		from := originalTx{signed, original.Transaction.Index}
 		p, isPartial, err := d.buildReplacement(ctx, from, req.Set)
 		if err != nil {
 			return err
@@ -77,7 +77,7 @@ func (v Service) Repair(ctx context.Context, req RepairRequest) (RepairResult, e
 			return err
 		}
 		out = RepairResult{
-			Committed: edit.CommittedAs(d.branch.Name, d.at, batch), Original: from.id(), Author: signed.Author, Partial: isPartial,
+			Committed: edit.CommittedAs(d.branch.Name, d.head, batch), Original: from.id(), Author: signed.Author, Partial: isPartial,
 		}
 		return nil
 	})
@@ -88,7 +88,7 @@ func (v Service) Repair(ctx context.Context, req RepairRequest) (RepairResult, e
 func (d *decisionBuilder) buildReplacement(ctx context.Context, from originalTx, set []RowChange) (*branch.PendingBatch, bool, error) {
 	l, tx, items := d.ledger, from.id(), []object.Selection{selectOne(from.id())}
 	if editions.Of(l.Edition).CellMerge {
-		records, err := explain.RecordsAt(ctx, l, d.at)
+		records, err := explain.RecordsAt(ctx, l, d.head)
 		if err != nil {
 			return nil, false, err
 		}
@@ -101,13 +101,13 @@ func (d *decisionBuilder) buildReplacement(ctx context.Context, from originalTx,
 		case len(listed) > 0:
 			p, err := d.repairListed(ctx, records.Listing(tx), tx, set)
 			if err == nil && p.Count() == 0 {
-				err = sameError()
+				err = noChangeError()
 			}
 			return p, true, err
 		}
 	}
 
-	runs, err := l.Verdicts(d.at).Runs(ctx, from.batch.Mark.Height, tx.Batch)
+	runs, err := l.Verdicts(d.head).Runs(ctx, from.batch.Mark.Height, tx.Batch)
 	if err != nil {
 		return nil, false, err
 	}
@@ -135,15 +135,16 @@ func repairMessage(message string, from originalTx) string {
 	return fmt.Sprintf("%s\n\nIn place of %s.%d of %s", message, from.batch.ID, from.index, from.batch.Author.Name)
 }
 
-// authorRepair returns the new transaction as a pending one.
+// authorRepair returns a pending batch with one transaction: the operations of from, adapted to the current
+// rows, with the values in set. If cells is not empty, it writes only these cells.
 func (d *decisionBuilder) authorRepair(
 	ctx context.Context, from originalTx, cells []branch.Dispute, set []RowChange,
 ) (*branch.PendingBatch, error) {
-	ops, words, err := explain.NewOperationReader(d.ledger).Read(ctx, from.batch, from.index)
+	ops, described, err := explain.NewOperationReader(d.ledger).Read(ctx, from.batch, from.index)
 	if err != nil {
 		return nil, err
 	}
-	if len(words) == 1 && words[0].Call != nil {
+	if len(described) == 1 && described[0].Call != nil {
 		return nil, hint.With(fmt.Errorf("%w: it calls a contract, and sets no fields itself", edit.ErrRefused),
 			"replay it without --set, or discard it with aergo excluded drop TX")
 	}
@@ -152,13 +153,13 @@ func (d *decisionBuilder) authorRepair(
 	}
 
 	if len(cells) > 0 {
-		words = explain.LimitTo(words, cells)
+		described = explain.LimitTo(described, cells)
 	}
-	if ops, words, err = d.withDeleted(ctx, from, ops, words); err != nil {
+	if ops, described, err = d.withRestoredRows(ctx, from, ops, described); err != nil {
 		return nil, err
 	}
-	explain.NameFields(d.schemas(ctx), words)
-	specs, err := adaptSpecs(words, func(i int) (bool, error) {
+	explain.NameFields(d.schemas(ctx), described)
+	specs, err := adaptSpecs(described, func(i int) (bool, error) {
 		_, ok, err := d.readRow(ctx, ops[i].Key)
 		return ok, err
 	}, set)
@@ -170,20 +171,20 @@ func (d *decisionBuilder) authorRepair(
 			"discard it with aergo excluded drop TX")
 	}
 
-	p := branch.NewPendingBatch(d.at)
+	p := branch.NewPendingBatch(d.head)
 	if err = d.addTransactions(ctx, p, [][]table.Spec{specs}); err == nil && p.Count() == 0 {
-		err = sameError()
+		err = noChangeError()
 	}
 	return p, err
 }
 
-func sameError() error {
+func noChangeError() error {
 	return hint.With(fmt.Errorf("transaction: %w: the rows already have these values", plumbing.ErrNothing),
 		"discard it with aergo excluded drop TX")
 }
 
-// adaptSpecs adapts operations to the present rows, with fields changed. exists says whether the row of an
-// operation exists before the transaction.
+// adaptSpecs applies the values in set to ops, and adapts the operations to the current rows. exists reports
+// whether the row of operation i exists before the transaction.
 func adaptSpecs(ops []exchange.Operation, exists func(i int) (bool, error), set []RowChange) ([]table.Spec, error) {
 	ops, err := withChanges(ops, set)
 	if err != nil {
@@ -220,8 +221,9 @@ func adaptSpecs(ops []exchange.Operation, exists func(i int) (bool, error), set 
 	return specs, nil
 }
 
-// withChanges returns operations with new values. A new value replaces that of the last operation on the row
-// that names the field; if none does, the last one that sets fields sets this one, too.
+// withChanges returns a copy of ops with the values in set. A new value replaces the value in the last
+// operation that names the row and field. If no operation names the field, it is added to the last operation
+// that sets fields of the row.
 func withChanges(ops []exchange.Operation, set []RowChange) ([]exchange.Operation, error) {
 	out := slices.Clone(ops)
 	for i := range out {

@@ -16,30 +16,31 @@ import (
 
 // ReplayRequest names excluded transactions of the checked out branch that are to be tried again.
 type ReplayRequest struct {
-	Name    string // of a transaction, batch or block; empty for all that wait for a decision
+	Name    string // a transaction, batch or block; empty for all that wait for a decision
 	Message string
-	DryRun  bool // say what would happen, and change nothing
+	DryRun  bool // report the outcome, but change nothing
 }
 
 // ReplayResult describes a replay.
 type ReplayResult struct {
 	exchange.Merged
-	// Calls are those that could not run as they were signed, in their order. Merged counts them, too.
+	// Calls lists the calls that could not run as they were signed, in order. Merged counts them, too.
 	Calls []Renewal
 }
 
-// Replay tries to apply excluded transactions again, in the order in which they were excluded. Those that
-// still conflict stay excluded. If none can be applied, nothing changes and the error is ErrConflict. If a
-// cell lists the value of one, that value is chosen.
+// Replay tries to apply excluded transactions again, in the order in which they were excluded. Transactions
+// that still conflict stay excluded. If none can be applied, nothing changes and the error is ErrConflict. If
+// an open cell has a candidate value from a replayed transaction, that value is chosen.
 //
-// From edition 2 on, a call by the repository's usual identity whose function has changed is signed again for
-// the present function, and the same block drops the original. So is a call by an earlier key of that
-// identity, but only if it is named: the key may have been stolen. Other people's calls are never signed.
+// From edition 2 on, a call by the repository's default identity whose function has changed is signed again
+// for the current function, and the same block drops the original. A call by an earlier key of that identity
+// is signed again only if the request names it, since the key may have been stolen. Other people's calls are
+// never signed.
 func (v Service) Replay(ctx context.Context, req ReplayRequest) (ReplayResult, error) {
 	var out ReplayResult
 	err := v.update(ctx, "excluded replay", cmp.Or(req.Message, "Replay excluded transactions"), func(d *decisionBuilder) error {
 		d.isDryRun = req.DryRun
-		out.Merged = exchange.MergeResult{Target: d.branch.Name, Block: d.at.ID, Height: d.at.Height, DryRun: req.DryRun}
+		out.Merged = exchange.MergeResult{Target: d.branch.Name, Block: d.head.ID, Height: d.head.Height, DryRun: req.DryRun}
 		items, err := d.selectExcluded(ctx, req.Name)
 		if err != nil {
 			return err
@@ -56,35 +57,35 @@ func (v Service) Replay(ctx context.Context, req ReplayRequest) (ReplayResult, e
 					"why one conflicts, and aergo excluded drop TX discards it")
 		}
 
-		if out.UpToDate = d.at.ID == d.branch.Head; !req.DryRun {
-			out.Block, out.Height = d.at.ID, d.at.Height
+		if out.UpToDate = d.head.ID == d.branch.Head; !req.DryRun {
+			out.Block, out.Height = d.head.ID, d.head.Height
 		}
 		return nil
 	})
-	explain.CountOpen(ctx, v.in, &out.Merged, err)
+	explain.CountOpen(ctx, v.repo, &out.Merged, err)
 	return out, err
 }
 
-// ReplayExcluded is Replay of the transactions that a name stands for, or of all if it is empty.
+// ReplayExcluded calls Replay for the transactions that name selects, or for all of them if name is empty.
 func (v Service) ReplayExcluded(ctx context.Context, name, message string) (exchange.MergeResult, error) {
 	out, err := v.Replay(ctx, ReplayRequest{Name: name, Message: message})
 	return out.Merged, err
 }
 
-// replayJob is a replay under way. Transactions may build on earlier ones, so blocks of those that run as
-// they are alternate with blocks of calls that are signed again.
+// replayJob holds the state of one replay. Transactions may depend on earlier transactions, so it keeps their
+// order by alternating between blocks of unchanged transactions and blocks of calls that are signed again.
 type replayJob struct {
 	*decisionBuilder
 	isNamed bool // the request names the transactions, rather than asking for all
 	out     *ReplayResult
 
-	asTheyAre []object.Selection // wait for their block
-	renewing  *renewalBlock      // nil unless calls wait for theirs
+	unchanged []object.Selection // transactions queued to run as they were signed
+	renewing  *renewalBlock      // calls queued for the next block; nil if there are none
 }
 
 // run makes the blocks of the replay.
 func (s *replayJob) run(ctx context.Context, items []object.Selection) error {
-	calls, err := excludedCalls(ctx, s.ledger, s.at)
+	calls, err := excludedCalls(ctx, s.ledger, s.head)
 	if err != nil {
 		return err
 	}
@@ -98,7 +99,7 @@ func (s *replayJob) run(ctx context.Context, items []object.Selection) error {
 			if err := s.queueUnchanged(ctx, object.Selection{Batch: item.Batch, First: first, Count: call.index - first}); err != nil {
 				return err
 			}
-			if err := s.addTransaction(ctx, call); err != nil {
+			if err := s.addCall(ctx, call); err != nil {
 				return err
 			}
 			first = call.index + 1
@@ -114,10 +115,10 @@ func (s *replayJob) run(ctx context.Context, items []object.Selection) error {
 	return s.sealUnchanged(ctx)
 }
 
-// addTransaction signs a call again if it cannot run as it is.
-func (s *replayJob) addTransaction(ctx context.Context, call excludedCall) error {
+// addCall signs a call again if it is outdated, and otherwise queues it unchanged.
+func (s *replayJob) addCall(ctx context.Context, call excludedCall) error {
 	isOutdated, err := s.isOutdated(ctx, call)
-	if err == nil && isOutdated && len(s.asTheyAre) > 0 { // one of those may bring its function
+	if err == nil && isOutdated && len(s.unchanged) > 0 { // a queued transaction may install the call's function
 		if err = s.sealUnchanged(ctx); err == nil {
 			isOutdated, err = s.isOutdated(ctx, call)
 		}
@@ -136,25 +137,28 @@ func (s *replayJob) queueUnchanged(ctx context.Context, item object.Selection) e
 	if item.Count == 0 {
 		return nil
 	}
-	s.asTheyAre = runset.Extend(s.asTheyAre, item)
+	s.unchanged = runset.Extend(s.unchanged, item)
 	return s.sealRenewed(ctx)
 }
 
 // sealUnchanged makes the blocks of the transactions that run as they were signed.
 func (s *replayJob) sealUnchanged(ctx context.Context) error {
-	if len(s.asTheyAre) == 0 {
+	if len(s.unchanged) == 0 {
 		return nil
 	}
 
-	var did exchange.MergeResult
-	err := orderStep{s.decisionBuilder, object.OrderReplay, &did}.run(ctx, s.asTheyAre)
-	s.asTheyAre = nil
+	var result exchange.MergeResult
+	err := orderStep{s.decisionBuilder, object.OrderReplay, &result}.run(ctx, s.unchanged)
+	s.unchanged = nil
 
 	m := &s.out.Merged
-	m.Applied, m.Noop, m.Resolved, m.Already = m.Applied+did.Applied, m.Noop+did.Noop, m.Resolved+did.Resolved, m.Already+did.Already
-	m.Excluded, m.Overruled, m.GivenUp = append(m.Excluded, did.Excluded...),
-		append(m.Overruled, did.Overruled...), append(m.GivenUp, did.GivenUp...)
-	if errors.Is(err, edit.ErrConflict) && len(did.Excluded) > 0 { // other parts of the replay may apply
+	m.Applied += result.Applied
+	m.Noop += result.Noop
+	m.Resolved += result.Resolved
+	m.Already += result.Already
+	m.Excluded, m.Overruled, m.GivenUp = append(m.Excluded, result.Excluded...),
+		append(m.Overruled, result.Overruled...), append(m.GivenUp, result.GivenUp...)
+	if errors.Is(err, edit.ErrConflict) && len(result.Excluded) > 0 { // other parts of the replay may apply
 		return nil
 	}
 	return err

@@ -30,14 +30,14 @@ import (
 // unless Both is set.
 type Request struct {
 	Table  string
-	Key    string // as people type it
-	Schema bool   // the row is the table's schema, and there is no key
-	Field  string // or column, or rule; empty for all that is open in the row
+	Key    string // in text form
+	Schema bool   // resolve the table's schema; Key is not used
+	Field  string // a field, column or rule; empty for all open cells of the row
 	// RowOnly limits a request without a Field to the conflict about the row as a whole.
 	RowOnly bool `json:",omitempty"`
 
-	Side    object.Mode // ModeOurs for what is shown, ModeTheirs for the other value
-	Of      string      // the name of an author, or of a transaction
+	Side    object.Mode // ModeOurs for the shown value, ModeTheirs for the other value
+	Of      string      // choose the value of this author or transaction
 	Set     []value.Field
 	Message string
 
@@ -46,13 +46,13 @@ type Request struct {
 	Both   bool   `json:",omitempty"`
 	NewKey string `json:",omitempty"`
 
-	// Seen, if it is not empty, is the Fingerprint of the conflict as the user saw it. A question may stay on
-	// a screen for hours while merges change the cell, and "theirs" would then take a value that the user has
+	// Seen, if it is not empty, is the Fingerprint of the conflict as the user saw it. A prompt may stay on a
+	// screen for hours while merges change the cell, and "theirs" would then choose a value that the user has
 	// never seen. Such a request fails with ErrChanged.
 	Seen string `json:",omitempty"`
 }
 
-// ErrChanged says that a conflict has other values than the user saw.
+// ErrChanged means that a conflict has different values than the user saw.
 var ErrChanged = problem.New("resolve.changed", "the conflict has changed since it was shown")
 
 // check fails unless the request names exactly one way to decide.
@@ -71,15 +71,14 @@ func (req *Request) check() error {
 	return nil
 }
 
-// Decision describes a decision.
+// Decision is the result of Decide.
 type Decision struct {
 	Branch ref.Name
 	Block  object.Hash
 	Height uint64
-	// Cells are the cells that were decided, each with the value that it shows now and those that were given
-	// up.
+	// Cells lists the cells that were decided, each with its chosen value and the discarded candidates.
 	Cells []exchange.OpenCell
-	Done  []exchange.Claim // transactions that waited
+	Done  []exchange.Claim // waiting transactions that were applied
 	Open  uint64           // transactions that are left to decide
 	Moves []RowMove        `json:",omitempty"`
 }
@@ -88,17 +87,17 @@ type Decision struct {
 type rowResolver struct {
 	Request
 	*decisionBuilder
-	cells []*explain.OpenRecord // that are open in the row
-	named []exchange.OpenCell   // the same, as people know them
+	cells     []*explain.OpenRecord // the open cells of the row
+	described []exchange.OpenCell   // the same cells, with their display names and writers
 
-	choices  []choice
-	do, drop map[exchange.TxID]bool
-	moves    []RowMove
+	choices         []choice
+	toApply, toDrop map[exchange.TxID]bool
+	moves           []RowMove
 }
 
-// Decide decides open cells of a row on the checked out branch, and the transactions that wait because of
-// them: a chosen one is applied as a whole, the others are given up. The decision is committed at once;
-// pending transactions stay pending.
+// Decide resolves open cells of a row on the checked out branch, and decides the transactions that wait
+// because of them: a chosen transaction is applied as a whole, and the others are dropped. The decision is
+// committed immediately; pending transactions stay pending.
 func (v Service) Decide(ctx context.Context, req Request) (Decision, error) {
 	var out Decision
 	if err := req.check(); err != nil {
@@ -106,8 +105,8 @@ func (v Service) Decide(ctx context.Context, req Request) (Decision, error) {
 	}
 
 	err := v.update(ctx, "resolve", req.Message, func(d *decisionBuilder) (err error) {
-		head := d.at
-		s := &rowResolver{Request: req, decisionBuilder: d, do: map[exchange.TxID]bool{}, drop: map[exchange.TxID]bool{}}
+		head := d.head
+		s := &rowResolver{Request: req, decisionBuilder: d, toApply: map[exchange.TxID]bool{}, toDrop: map[exchange.TxID]bool{}}
 		steps := []func(context.Context) error{s.findRow, s.choose, s.makeBlocks, s.keepApplied}
 		if req.Both {
 			steps = []func(context.Context) error{s.findRow, s.keepBoth}
@@ -118,23 +117,23 @@ func (v Service) Decide(ctx context.Context, req Request) (Decision, error) {
 			}
 		}
 
-		out = Decision{Branch: d.branch.Name, Block: d.at.ID, Height: d.at.Height, Done: s.describeApplied(), Moves: s.moves}
-		out.Cells, err = explain.DecidedCells(ctx, d.ledger, head, d.at, func(tx exchange.TxID) bool { return s.do[tx] })
+		out = Decision{Branch: d.branch.Name, Block: d.head.ID, Height: d.head.Height, Done: s.describeApplied(), Moves: s.moves}
+		out.Cells, err = explain.DecidedCells(ctx, d.ledger, head, d.head, func(tx exchange.TxID) bool { return s.toApply[tx] })
 		for i := 0; i < len(out.Cells) && req.Both; i++ {
 			if out.Cells[i].Field == cellmerge.Existence {
-				out.Cells[i].Others = nil // they have moved
+				out.Cells[i].Others = nil // the other rows were moved, not discarded
 			}
 		}
 		return err
 	})
 
 	left := exchange.MergeResult{Block: out.Block}
-	explain.CountOpen(ctx, v.in, &left, err)
+	explain.CountOpen(ctx, v.repo, &left, err)
 	out.Open = left.Open
 	return out, err
 }
 
-// findRow finds what is open in the row.
+// findRow loads the open cells of the requested row.
 func (s *rowResolver) findRow(ctx context.Context) (err error) {
 	l := s.ledger
 	if s.Table, err = s.findTableID(ctx, s.Table); err != nil {
@@ -148,12 +147,12 @@ func (s *rowResolver) findRow(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	_, isThere, err := s.readRow(ctx, row)
+	_, exists, err := s.readRow(ctx, row)
 	if err != nil {
 		return err
 	}
 	rows := []string{string(row)}
-	if !isThere && !s.Schema { // a row that is not shown may have its key written in another way
+	if !exists && !s.Schema { // a hidden row may have a different spelling of the key
 		for _, other := range normalize.KeyVariants(key) {
 			if k, err := rowkey.Row(s.Table, other...); err == nil {
 				rows = append(rows, string(k))
@@ -161,7 +160,7 @@ func (s *rowResolver) findRow(ctx context.Context) (err error) {
 		}
 	}
 
-	records, err := explain.RecordsOf(ctx, l, s.at, rows...)
+	records, err := explain.RecordsOf(ctx, l, s.head, rows...)
 	if err != nil {
 		return err
 	}
@@ -172,18 +171,18 @@ func (s *rowResolver) findRow(ctx context.Context) (err error) {
 		return hint.With(fmt.Errorf("%s: %w: it has no unresolved conflict", rowName(s.Table, key), plumbing.ErrNothing),
 			"aergo conflicts lists the unresolved conflicts")
 	}
-	s.named, err = explain.Describe(ctx, l, s.at, s.cells)
+	s.described, err = explain.Describe(ctx, l, s.head, s.cells)
 	isSeen := func(c exchange.OpenCell) bool { return c.Field == s.Field && c.Fingerprint() == s.Seen }
-	if err == nil && s.Seen != "" && !slices.ContainsFunc(s.named, isSeen) {
+	if err == nil && s.Seen != "" && !slices.ContainsFunc(s.described, isSeen) {
 		return fmt.Errorf("%s: %w", s.rowLabel(), ErrChanged)
 	}
 	return err
 }
 
 // parseKey returns the state key and the key of the requested row. A key that does not fit the table is
-// accepted if something waits there: it comes from a branch on which the table has another key.
+// accepted if it has open cells: it then comes from a branch on which the table has a different key.
 func (s *rowResolver) parseKey(ctx context.Context) ([]byte, []rowkey.Component, error) {
-	row, key, misfit := query.ParseKeyAt(ctx, s.change.Repo, query.Snapshot{Ledger: s.ledger, Tree: s.ledger.State(s.at)}, s.Table, s.Key)
+	row, key, misfit := query.ParseKeyAt(ctx, s.change.Repo, query.Snapshot{Ledger: s.ledger, Tree: s.ledger.State(s.head)}, s.Table, s.Key)
 	if misfit == nil {
 		return row, key, nil
 	}
@@ -196,7 +195,7 @@ func (s *rowResolver) parseKey(ctx context.Context) ([]byte, []rowkey.Component,
 		if row, err = rowkey.Row(s.Table, key...); err != nil {
 			continue
 		}
-		records, err := explain.RecordsOf(ctx, s.ledger, s.at, string(row))
+		records, err := explain.RecordsOf(ctx, s.ledger, s.head, string(row))
 		if err != nil || slices.ContainsFunc(records.Cells, func(o *explain.OpenRecord) bool { return o.Row == string(row) }) {
 			return row, key, err
 		}
@@ -204,11 +203,11 @@ func (s *rowResolver) parseKey(ctx context.Context) ([]byte, []rowkey.Component,
 	return nil, nil, misfit
 }
 
-func (s *rowResolver) rowLabel() string { return rowName(s.Table, s.named[0].Key) }
+func (s *rowResolver) rowLabel() string { return rowName(s.Table, s.described[0].Key) }
 
 // isRequested reports whether the request is about cell i.
 func (s *rowResolver) isRequested(i int) bool {
-	field := s.named[i].Field
+	field := s.described[i].Field
 	switch {
 	case s.cells[i].HasRivals && (s.Field != "" || len(s.Set) > 0):
 		return s.namesRivals()
@@ -225,20 +224,21 @@ func (s *rowResolver) isRequested(i int) bool {
 	return short == s.Field || isColumn && column.Name == s.Field
 }
 
-// namesRivals reports whether a request that names fields is about the rows that compete for the key. It is
-// not if one of those fields is open itself. One field stands for the rows only if they differ in no other.
+// namesRivals reports whether a request that names fields should decide the conflict between the rows that
+// compete for the key. It should not if a named field has a conflict of its own. A request with just Field,
+// and no Set, decides that conflict only if the rows differ in no other field.
 func (s *rowResolver) namesRivals() bool {
 	isNamed := func(c exchange.OpenCell) bool {
 		return c.Field == s.Field || slices.ContainsFunc(s.Set, func(f value.Field) bool { return f.Name == c.Field })
 	}
 	differsElsewhere := func(c exchange.Claim) bool {
-		differences := query.FieldDifferences(s.named[0].Ours.Fields, c.Fields)
+		differences := query.FieldDifferences(s.described[0].Ours.Fields, c.Fields)
 		return !c.Waits && (len(differences) != 1 || differences[0].Name != s.Field)
 	}
-	return !slices.ContainsFunc(s.named[1:], isNamed) && (len(s.Set) > 0 || !slices.ContainsFunc(s.named[0].Others, differsElsewhere))
+	return !slices.ContainsFunc(s.described[1:], isNamed) && (len(s.Set) > 0 || !slices.ContainsFunc(s.described[0].Others, differsElsewhere))
 }
 
-// choose finds the values to write, and the transactions to do and to give up.
+// choose determines the values to write, and the transactions to apply and to drop.
 func (s *rowResolver) choose(ctx context.Context) error {
 	if s.Field != "" && s.cells[0].IsHidden && len(s.Set) == 0 {
 		return hint.With(
@@ -247,12 +247,12 @@ func (s *rowResolver) choose(ctx context.Context) error {
 		)
 	}
 	var all []choice
-	meant := 0
+	requested := 0
 	for i, o := range s.cells {
 		if !s.isRequested(i) {
 			continue
 		}
-		meant++
+		requested++
 		chosen, err := s.chooseIn(ctx, i)
 		if err != nil {
 			return err
@@ -262,19 +262,19 @@ func (s *rowResolver) choose(ctx context.Context) error {
 		}
 		all = append(all, chosen...)
 		for _, x := range o.Others {
-			s.drop[x.Tx] = x.Waits
+			s.toDrop[x.Tx] = x.Waits
 		}
 		if o.HasRivals && slices.ContainsFunc(chosen, func(c choice) bool { return !o.Same(c.Option, o.Shown) && !c.Waits }) {
-			break // the other cells are those of the row that is given up
+			break // the remaining cells belong to the discarded row
 		}
 	}
-	if err := s.checkAny(meant, len(all)); err != nil {
+	if err := s.checkMatched(requested, len(all)); err != nil {
 		return err
 	}
 
 	for _, c := range all {
 		if c.Waits {
-			s.do[c.Tx], s.drop[c.Tx] = true, false
+			s.toApply[c.Tx], s.toDrop[c.Tx] = true, false
 		} else if slices.ContainsFunc(c.cell.Others, func(x explain.Option) bool { return !x.Waits }) {
 			s.choices = append(s.choices, c)
 		}
@@ -285,10 +285,11 @@ func (s *rowResolver) choose(ctx context.Context) error {
 	return s.checkAgree(ctx, all)
 }
 
-// checkAny fails if the request is about no open cell, or fits no value.
-func (s *rowResolver) checkAny(meant, chosen int) error {
+// checkMatched fails if the request selects no open cell, or matches no value. Its arguments are the numbers
+// of selected cells and of chosen values.
+func (s *rowResolver) checkMatched(requested, chosen int) error {
 	var open, authors []string
-	for _, cell := range s.named {
+	for _, cell := range s.described {
 		open = append(open, cmp.Or(cell.Field, "whether the row exists"))
 		for _, c := range append([]exchange.Claim{{Version: cell.Ours}}, cell.Others...) {
 			if c.By != nil && !slices.Contains(authors, c.By.Author.Name) {
@@ -297,12 +298,12 @@ func (s *rowResolver) checkAny(meant, chosen int) error {
 		}
 	}
 	switch {
-	case meant == 0 && s.cells[0].HasRivals:
+	case requested == 0 && s.cells[0].HasRivals:
 		return hint.With(
 			fmt.Errorf("%s: %w: the conflict is between whole rows", s.rowLabel(), plumbing.ErrNothing),
 			"to choose a whole row, run the same aergo resolve without the field",
 		)
-	case meant == 0:
+	case requested == 0:
 		return hint.With(
 			fmt.Errorf("%s: %w: its conflicts are in other cells: %s", s.rowLabel(), plumbing.ErrNothing, strings.Join(open, ", ")),
 			"aergo conflicts shows the values",
@@ -316,9 +317,9 @@ func (s *rowResolver) checkAny(meant, chosen int) error {
 	return nil
 }
 
-// chooseIn returns what the request chooses in cell i: a value, or transactions of one author.
+// chooseIn returns the request's choices in cell i: a value, or the waiting transactions of one author.
 func (s *rowResolver) chooseIn(ctx context.Context, i int) ([]choice, error) {
-	o, named := s.cells[i], s.named[i]
+	o, named := s.cells[i], s.described[i]
 	if len(s.Set) > 0 {
 		if o.IsHidden && o.Field == cellmerge.Existence {
 			return []choice{{o, explain.Option{Value: o.Fields}}}, nil
@@ -335,7 +336,7 @@ func (s *rowResolver) chooseIn(ctx context.Context, i int) ([]choice, error) {
 	authors := map[string]bool{}
 	for j, x := range o.Others {
 		if o.HasRivals && j > 0 && o.Others[j-1].Tx == x.Tx {
-			continue // a further version of the same row
+			continue // another version of the same row
 		}
 		if by := named.Others[j].By; s.Side == object.ModeTheirs || s.namesWriter(by) {
 			if out = append(out, choice{o, x}); x.Waits && by != nil {
@@ -368,18 +369,18 @@ func (s *rowResolver) namesWriter(w *exchange.Writer) bool {
 // makeBlocks makes the blocks of the decision.
 func (s *rowResolver) makeBlocks(ctx context.Context) error {
 	s.message = cmp.Or(s.message, strings.TrimSpace("Resolve "+s.rowLabel()+" "+s.Field))
-	drop, err := s.inExclusionOrder(ctx, s.drop)
+	drop, err := s.inExclusionOrder(ctx, s.toDrop)
 	if err != nil {
 		return err
 	}
-	do, err := s.inExclusionOrder(ctx, s.do)
+	do, err := s.inExclusionOrder(ctx, s.toApply)
 	if err != nil {
 		return err
 	}
 
 	p, err := s.writeChoices(ctx, s.choices)
 	if err == nil && len(s.Set) > 0 {
-		err = s.addTransactions(ctx, p, [][]table.Spec{{{Code: table.Put, Table: s.Table, Key: s.named[0].Key, Fields: s.Set}}})
+		err = s.addTransactions(ctx, p, [][]table.Spec{{{Code: table.Put, Table: s.Table, Key: s.described[0].Key, Fields: s.Set}}})
 	}
 	if err == nil && p.Count() > 0 {
 		_, err = s.commit(ctx, p, s.message, nil)
@@ -401,20 +402,21 @@ func (s *rowResolver) makeBlocks(ctx context.Context) error {
 	return nil
 }
 
-// inExclusionOrder returns some transactions one by one, in the order in which they were excluded.
+// inExclusionOrder returns a selection for each transaction that is set in txs, in the order in which they
+// were excluded.
 func (s *rowResolver) inExclusionOrder(ctx context.Context, txs map[exchange.TxID]bool) (out []object.Selection, err error) {
 	open := maps.Clone(txs)
 	maps.DeleteFunc(open, func(_ exchange.TxID, is bool) bool { return !is })
 
-	list, err := explain.OldestFirst(ctx, s.ledger, s.at, open)
+	list, err := explain.OldestFirst(ctx, s.ledger, s.head, open)
 	for i := range list {
 		out = append(out, selectOne(list[i].Transaction))
 	}
 	return out, err
 }
 
-// applyWaiting applies a transaction that waits. If it has to run by its preconditions and they do not hold,
-// the same operations are signed again in its place.
+// applyWaiting applies a waiting transaction. If the transaction still conflicts because its preconditions do
+// not hold, its operations are signed again as a new transaction that replaces it.
 func (s *rowResolver) applyWaiting(ctx context.Context, item object.Selection) error {
 	var tried exchange.MergeResult
 	err := orderStep{s.decisionBuilder, object.OrderReplay, &tried}.decide(ctx, []object.Selection{item})
@@ -440,13 +442,13 @@ func (s *rowResolver) applyWaiting(ctx context.Context, item object.Selection) e
 	return err
 }
 
-// describeApplied returns the transactions that are done, in words.
+// describeApplied returns a description of each waiting transaction that was applied.
 func (s *rowResolver) describeApplied() (out []exchange.Claim) {
 	seen := map[exchange.TxID]bool{}
 	for i, o := range s.cells {
 		for j, x := range o.Others {
-			if s.do[x.Tx] && !seen[x.Tx] {
-				out, seen[x.Tx] = append(out, s.named[i].Others[j]), true
+			if s.toApply[x.Tx] && !seen[x.Tx] {
+				out, seen[x.Tx] = append(out, s.described[i].Others[j]), true
 			}
 		}
 	}

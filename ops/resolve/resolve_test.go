@@ -13,9 +13,9 @@ import (
 	"aergo/table/value"
 )
 
-// disputed returns a repository whose master shows 1 in a.n, and lists 2 by the first of some people, 3 by
-// the next, and so on. Each of them has a branch of their name.
-func disputed(t *testing.T, others ...string) *repo.Repo {
+// newConflictRepo returns a repository with a conflict in the cell a.n. On master the cell shows 1, and lists
+// 2 from the first of others, 3 from the second, and so on. Each of others has a branch named after them.
+func newConflictRepo(t *testing.T, others ...string) *repo.Repo {
 	t.Helper()
 	r := repotest.New(t, others...)
 	repotest.Put(t, r, "a", "n", 0)
@@ -39,9 +39,9 @@ func TestADecisionClosesItsCellAndTravels(t *testing.T) {
 	for want, req := range map[string]resolve.Request{
 		"1": {Side: object.ModeOurs},
 		"2": {Side: object.ModeTheirs},
-		"0": {Set: []value.Field{{Name: "n", Enc: value.AppendInt(nil, 0)}}}, // what it was before both
+		"0": {Set: []value.Field{{Name: "n", Enc: value.AppendInt(nil, 0)}}}, // the value before both edits
 	} {
-		r := disputed(t, "bob")
+		r := newConflictRepo(t, "bob")
 		req.Table, req.Key = "t", "a"
 		d, err := r.Decide(t.Context(), req)
 		if err != nil || len(d.Cells) != 1 || d.Open != 0 {
@@ -50,7 +50,7 @@ func TestADecisionClosesItsCellAndTravels(t *testing.T) {
 		repotest.WantField(t, r, "a", "n", want)
 
 		repotest.Checkout(t, r, "bob")
-		repotest.Put(t, r, "b", "n", 1) // so that the merge is no fast-forward
+		repotest.Put(t, r, "b", "n", 1) // prevents a fast-forward
 		if m, err := r.Merge(t.Context(), repo.MergeRequest{Source: "master"}); err != nil || m.Open != 0 {
 			t.Errorf("%s is merged as %+v, %v", want, m, err)
 		}
@@ -59,7 +59,7 @@ func TestADecisionClosesItsCellAndTravels(t *testing.T) {
 }
 
 func TestAmongSeveralValuesNoneIsGuessed(t *testing.T) {
-	r := disputed(t, "bob", "carol")
+	r := newConflictRepo(t, "bob", "carol")
 	req := resolve.Request{Table: "t", Key: "a", Field: "n", Side: object.ModeTheirs}
 	if _, err := r.Decide(t.Context(), req); !errors.Is(err, resolve.ErrSeveral) {
 		t.Errorf("theirs of two: %v", err)

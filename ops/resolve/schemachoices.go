@@ -20,14 +20,14 @@ import (
 	"aergo/table/value"
 )
 
-// From edition 3 on, one conflict of schemas may consist of several open cells. A user decides the cell that
-// names the conflict, and this file adds the writes that follow from that:
+// From edition 3 on, one conflict of schemas may consist of several open cells. A user decides the main cell
+// (left), and this file adds the writes that the decision implies (right):
 //
-//	a table's existence   its rows, and the rules of other tables that refer to it
-//	a table's name        the other tables that were given the same name
-//	a column's name       the other column that was given the same name
-//	a column's type       the values that have to be converted
-//	a column's definition a later name that would hide the chosen name
+//	a table's existence     its rows, and the rules of other tables that refer to it
+//	a table's name          the other tables that were given the same name
+//	a column's name         the other column that was given the same name
+//	a column's type         the values that have to be converted
+//	a column's definition   a later name that would hide the chosen name
 
 // choiceCompleter collects the operations of one decision, by stage.
 type choiceCompleter struct {
@@ -38,10 +38,10 @@ type choiceCompleter struct {
 	written map[[2]string]bool // cells that have an operation, by state key and field
 }
 
-// completeChoices returns the operations that write the choices and all that follows from them, in an order
+// completeChoices returns the operations that write the choices and the changes that they imply, in an order
 // that the tables' rules allow.
 func (d *decisionBuilder) completeChoices(ctx context.Context, choices []choice) ([]table.Spec, error) {
-	c := &choiceCompleter{decisionBuilder: d, tree: d.ledger.State(d.at), schemas: d.schemas(ctx), written: map[[2]string]bool{}}
+	c := &choiceCompleter{decisionBuilder: d, tree: d.ledger.State(d.head), schemas: d.schemas(ctx), written: map[[2]string]bool{}}
 	if err := c.add(choices); err != nil {
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func (d *decisionBuilder) completeChoices(ctx context.Context, choices []choice)
 
 func isSchemaKey(row string) bool { return rowkey.Kind(row[0]) == rowkey.KindSchema }
 
-// add adds the operations for the choices whose cells have none yet.
+// add adds the operations for the choices whose cells have no operation yet.
 func (c *choiceCompleter) add(choices []choice) error {
 	choices = slices.DeleteFunc(slices.Clone(choices), func(x choice) bool { return c.written[[2]string{x.cell.Row, x.cell.Field}] })
 	for i, x := range choices {
@@ -78,7 +78,8 @@ func (c *choiceCompleter) add(choices []choice) error {
 	return nil
 }
 
-// convertChoice returns the chosen value, converted to its column's present type if it needs that and can be.
+// convertChoice returns the chosen value, converted to its column's current type if that is necessary and
+// possible.
 func (c *choiceCompleter) convertChoice(x choice) []byte {
 	kind, tableID, _, _ := rowkey.Split([]byte(x.cell.Row))
 	schema, err := c.schemas.Of(tableID)
@@ -124,7 +125,7 @@ func (c *choiceCompleter) define(tableID, field string, v []byte) {
 	c.stages[stage] = append(c.stages[stage], s)
 }
 
-// follow adds what follows from a choice in a schema row.
+// follow adds the operations that a choice in a schema row implies.
 func (c *choiceCompleter) follow(ctx context.Context, chosen choice) error {
 	_, tableID, _, err := rowkey.Split([]byte(chosen.cell.Row))
 	if err != nil {
@@ -156,11 +157,13 @@ func (c *choiceCompleter) follow(ctx context.Context, chosen choice) error {
 	return nil
 }
 
-// followDefinition removes a column's name part if it would hide the name in the chosen definition.
+// followDefinition removes a column's separately stored name (table.NamePart) if it would override the name
+// in the chosen definition.
 //
-// Edition 2 renames a column by rewriting its definition. Suppose that ann renamed note to remark and ben to
-// comment in that way, and that ann renamed remark to memo after the upgrade. Her part then overrides either
-// definition. It has to go if ben's is chosen, and stays if hers is, since remark is among its former names.
+// Edition 2 renames a column by rewriting its definition. Suppose that Ann renamed note to remark and Ben
+// renamed it to comment in that way, and that Ann renamed remark to memo after the upgrade. The name memo is
+// stored separately, and overrides either definition. It must be removed if Ben's definition is chosen. It
+// stays if Ann's is chosen, since remark is among the column's former names.
 func (c *choiceCompleter) followDefinition(ctx context.Context, tableID string, schema table.StoredSchema, chosen choice) error {
 	defined, ok := table.ParseColumn(chosen.cell.Field, chosen.Value)
 	id := defined.Field()
@@ -176,8 +179,8 @@ func (c *choiceCompleter) followDefinition(ctx context.Context, tableID string, 
 	return err
 }
 
-// followName chooses the same transaction's value for each column whose name is open because of the same
-// name.
+// followName resolves the other columns that compete for the same name as the chosen column. For each it
+// chooses the value from the same transaction.
 func (c *choiceCompleter) followName(ctx context.Context, schema table.StoredSchema, chosen choice) error {
 	namesOf := func(o *explain.OpenRecord) (names []string) {
 		part, id, _ := table.SplitPartField(o.Field)
@@ -190,7 +193,7 @@ func (c *choiceCompleter) followName(ctx context.Context, schema table.StoredSch
 		return names
 	}
 
-	records, err := explain.RecordsOf(ctx, c.ledger, c.at, chosen.cell.Row)
+	records, err := explain.RecordsOf(ctx, c.ledger, c.head, chosen.cell.Row)
 	if err != nil {
 		return err
 	}
@@ -237,9 +240,10 @@ func (c *choiceCompleter) eachRow(ctx context.Context, tableID string, fn func(k
 	return c.tree.Range(ctx, prefix, rowkey.PrefixEnd(prefix), func(k, row []byte) error { return fn(slices.Clone(k), row) })
 }
 
-// followTable decides the rows of a table, and the rules that refer to it, like the table itself.
+// followTable resolves the open rows of a table, and the rules that refer to it, in the same way as the
+// table's existence: all are kept, or all are dropped.
 func (c *choiceCompleter) followTable(ctx context.Context, tableID string, chosen choice) error {
-	records, err := explain.RecordsAt(ctx, c.ledger, c.at)
+	records, err := explain.RecordsAt(ctx, c.ledger, c.head)
 	if err != nil {
 		return err
 	}
@@ -262,7 +266,7 @@ func (c *choiceCompleter) followTable(ctx context.Context, tableID string, chose
 	return c.dropRemainder(ctx, tableID)
 }
 
-// checkParents fails if the decision would bring back a table that refers to a dropped one.
+// checkParents fails if the decision would restore a table that refers to a dropped table.
 func (c *choiceCompleter) checkParents(ctx context.Context) error {
 	if len(c.stages[table.RevivesDropped]) == 0 {
 		return nil
@@ -288,8 +292,8 @@ func (c *choiceCompleter) checkParents(ctx context.Context) error {
 	return nil
 }
 
-// dropRemainder removes the rows of a table and the references to it that are not open, because they were
-// added or edited after the conflict arose.
+// dropRemainder removes the rows of a dropped table, and the references to it, that the decision has not
+// written yet. They are not part of the conflict, because they were added or edited after it arose.
 func (c *choiceCompleter) dropRemainder(ctx context.Context, tableID string) error {
 	schemas := []byte{byte(rowkey.KindSchema)}
 	err := c.tree.Range(ctx, schemas, rowkey.PrefixEnd(schemas), func(k, row []byte) error {
@@ -316,13 +320,13 @@ func (c *choiceCompleter) dropRemainder(ctx context.Context, tableID string) err
 }
 
 // findTableID returns the ID of the table that a request names. A dropped table has lost its name, perhaps to
-// another table, but its ID still names it while the drop is in dispute.
+// another table, but it can still be named by its ID while the drop is in conflict.
 func (d *decisionBuilder) findTableID(ctx context.Context, name string) (string, error) {
 	k, err := rowkey.Schema(name)
 	if err != nil {
 		return "", err
 	}
-	open, err := conflicts.Cells(ctx, d.ledger.State(d.at), string(k))
+	open, err := conflicts.Cells(ctx, d.ledger.State(d.head), string(k))
 	if err != nil || open[table.DroppedField] != nil {
 		return name, err
 	}

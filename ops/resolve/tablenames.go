@@ -14,10 +14,11 @@ import (
 	"aergo/table"
 )
 
-// followTableName decides the open names of other tables in which a writer of the chosen value has a value
-// too. A merge opens names in that way if two tables claim the same one.
+// followTableName extends the choice of a table's name to the conflicts about the names of other tables. If
+// such a conflict has a candidate from a transaction that also wrote the chosen name, that candidate is
+// chosen. A merge creates such conflicts if two tables claim the same name.
 func (c *choiceCompleter) followTableName(ctx context.Context, chosen choice) error {
-	records, err := explain.RecordsAt(ctx, c.ledger, c.at)
+	records, err := explain.RecordsAt(ctx, c.ledger, c.head)
 	if err != nil {
 		return err
 	}
@@ -38,7 +39,7 @@ func (c *choiceCompleter) followTableName(ctx context.Context, chosen choice) er
 	return c.add(choices)
 }
 
-// checkTableNames fails if the decision would give a table a name that another table has, or had first.
+// checkTableNames fails if the decision would give a table the current or original name of another table.
 func (c *choiceCompleter) checkTableNames(ctx context.Context) error {
 	defines := slices.Concat(c.stages[table.ChangesSchema], c.stages[table.RevivesDropped])
 	isRename := func(s table.Spec) bool { return len(s.Fields) > 0 && s.Fields[0].Name == table.NameField }

@@ -15,7 +15,7 @@ import (
 	"aergo/repo/object"
 )
 
-// hintKeepCommit is the advice for a commit that cannot be taken apart.
+// hintKeepCommit is the advice for a commit that cannot be amended or uncommitted.
 const hintKeepCommit = "this commit cannot be amended or turned back into uncommitted changes; " +
 	"make a new commit instead, or discard it with aergo reset --hard REV"
 
@@ -26,7 +26,7 @@ type commit struct {
 	picked  bool // the batches were signed for another block
 }
 
-// readCommit reads a block as Commit or Amend makes it. Other blocks are ErrShared.
+// readCommit reads a block that was made by Commit or Amend. For any other block the error wraps ErrShared.
 func readCommit(ctx context.Context, l *branch.Ledger, b branch.Block) (commit, error) {
 	body, err := l.Body(ctx, b)
 	if err != nil {
@@ -76,16 +76,16 @@ func readCommit(ctx context.Context, l *branch.Ledger, b branch.Block) (commit, 
 	return out, nil
 }
 
-// Amend replaces the newest block of the checked-out branch, a commit, by a block that also has the pending
-// transactions. The message, the author's name and the stated time stay unless the request has others. With
-// force it replaces a published block, too.
+// Amend replaces the newest block of the checked-out branch, which must be a commit, by a block that also has
+// the pending transactions. The message, the author's name and the stated time are kept unless req overrides
+// them. With force it replaces a published block, too.
 //
 // Normally the old and the new transactions are signed as one new batch. If another branch, a tag or a remote
 // has the old batch, a merge would then count its transactions twice. In that case the new block keeps the
 // old batch as it is, so that every merge recognizes it.
 func (v Service) Amend(ctx context.Context, req edit.CommitRequest, force bool) (edit.CommitResult, error) {
 	var out edit.CommitResult
-	err := v.in.Update(ctx, "commit", func(c *plumbing.Change) error {
+	err := v.repo.Update(ctx, "commit", func(c *plumbing.Change) error {
 		c.Force = force
 		on, err := edit.ReadCurrent(ctx, c)
 		if err != nil {
@@ -127,8 +127,9 @@ func (v Service) Amend(ctx context.Context, req edit.CommitRequest, force bool) 
 	return out, err
 }
 
-// amendKeepingBatches seals a block on on.Head that picks the batches of the old commit, and a new batch with
-// the pending transactions if there are any. The order of the pick carries the new message.
+// amendKeepingBatches makes a block on on.Head that cherry-picks the batches of the old commit, and a new
+// batch with the pending transactions if there are any. The new commit message is stored in the
+// [object.Order] that authorizes the cherry-pick.
 func amendKeepingBatches(
 	ctx context.Context, c *plumbing.Change, on edit.Current, old commit, req edit.CommitRequest,
 ) (edit.CommitResult, error) {

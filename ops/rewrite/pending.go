@@ -13,8 +13,8 @@ import (
 	"aergo/repo/store"
 )
 
-// concatPending returns the pending transactions of first, followed by those of second. One of them may be
-// nil. The result counts as not executed.
+// concatPending returns the pending transactions of first, followed by the pending transactions of second.
+// One of the two may be nil. The result is marked as not executed.
 func concatPending(w store.Writer, first, second *branch.PendingBatch) (*branch.PendingBatch, error) {
 	if first == nil || second == nil {
 		out := plumbing.ClonePending(cmp.Or(first, second))
@@ -31,7 +31,7 @@ func concatPending(w store.Writer, first, second *branch.PendingBatch) (*branch.
 	return out, nil
 }
 
-// pendingFromBatch returns the transactions of a batch as pending ones.
+// pendingFromBatch returns a pending batch with the transactions of b.
 func pendingFromBatch(b branch.Batch) *branch.PendingBatch {
 	return &branch.PendingBatch{Closed: slices.Clone(b.Chunks), Open: object.NewChunkBuilder(), Values: b.NamesValues()}
 }

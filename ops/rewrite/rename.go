@@ -11,13 +11,12 @@ import (
 	"aergo/repo/ref"
 )
 
-// RenameBranch gives a branch another name; old is the checked out one if it is empty. A branch's id is
-// derived from its name, so this makes a new branch with the head and the pending transactions of the old
-// one. The rules of a branch's merge logic belong to its identity: such a branch keeps its name, with
-// ErrShared.
+// RenameBranch renames the branch old, or the checked out branch if old is empty. A branch's ID is derived
+// from its name, so this creates a new branch with the head and the pending transactions of the old branch.
+// Merge logic is tied to a branch's ID, so renaming a branch with merge logic fails with ErrShared.
 func (v Service) RenameBranch(ctx context.Context, old, name ref.Name) (ref.Branch, error) {
 	var out ref.Branch
-	r := v.in
+	r := v.repo
 	err := r.Update(ctx, "branch", func(c *plumbing.Change) error {
 		h, err := r.Refs.Head(ctx)
 		if err != nil {

@@ -17,16 +17,16 @@ import (
 var (
 	// ErrPublished means that a change would drop a block that others rely on.
 	ErrPublished = plumbing.ErrPublished
-	// ErrShared says that a block or transaction also holds work that is not meant to be taken back.
+	// ErrShared means that a block or transaction also holds work that the caller did not ask to undo.
 	ErrShared = problem.New("repo.shared", "other work would be affected")
-	// ErrNotBehind says that a block is not on a branch's own chain.
+	// ErrNotBehind means that a block is not on a branch's own chain.
 	ErrNotBehind = problem.New("repo.not-behind", "the branch does not descend from that commit")
 )
 
-// ResetRequest moves the checked out branch back.
+// ResetRequest holds the options of Reset.
 type ResetRequest struct {
 	To    string // revision on the branch's own chain
-	Hard  bool   // also drop the transactions that were committed since, and those that are pending
+	Hard  bool   // discard the later commits and the pending transactions
 	Force bool   // drop published blocks, too
 }
 
@@ -35,15 +35,15 @@ type ResetResult struct {
 	Branch  ref.Name
 	Block   object.Hash
 	Height  uint64
-	Dropped uint64 // blocks
-	Pending uint64 // transactions
+	Dropped uint64 // number of dropped blocks
+	Pending uint64 // number of transactions that are pending afterwards
 }
 
-// Reset moves the checked out branch back to an earlier block of its chain. What was committed since becomes
-// pending again, unless the request is hard.
+// Reset moves the checked out branch back to an earlier block of its chain. The transactions of the dropped
+// blocks become pending again, unless req.Hard is set.
 func (v Service) Reset(ctx context.Context, req ResetRequest) (ResetResult, error) {
 	var out ResetResult
-	r := v.in
+	r := v.repo
 	err := r.Update(ctx, "reset", func(c *plumbing.Change) error {
 		on, err := edit.ReadCurrent(ctx, c)
 		if err != nil {
@@ -89,9 +89,8 @@ func (v Service) Reset(ctx context.Context, req ResetRequest) (ResetResult, erro
 	return out, err
 }
 
-// Rewind adds to a change the move of a branch back to an earlier block of its chain, whether or not it is
-// checked out. The dropped transactions are discarded. It refuses to move a branch with pending
-// transactions.
+// Rewind adds to c the move of a branch back to an earlier block of its chain, whether or not the branch is
+// checked out. The dropped transactions are discarded. It refuses to move a branch with pending transactions.
 func Rewind(ctx context.Context, c *plumbing.Change, name ref.Name, id object.Hash) error {
 	b, err := c.Repo.Refs.Branch(ctx, name)
 	if err != nil || b.Head == id {
@@ -145,8 +144,8 @@ func blocksSince(ctx context.Context, l *branch.Ledger, to, head branch.Block) (
 	return blocks, nil
 }
 
-// uncommit returns as pending what blocks, given newest first, have committed, followed by what is pending
-// already.
+// uncommit returns a pending batch with the transactions of blocks, which are given newest first, followed by
+// the transactions in pending.
 func uncommit(ctx context.Context, c *plumbing.Change, blocks []branch.Block, pending *branch.PendingBatch) (*branch.PendingBatch, error) {
 	for _, b := range blocks {
 		old, err := readCommit(ctx, c.Ledger, b)

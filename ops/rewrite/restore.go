@@ -22,26 +22,27 @@ import (
 	"aergo/table/execution"
 )
 
-// RestoreRequest says which pending transactions to drop: all, those on a table, or those on one row of it.
+// RestoreRequest selects the pending transactions to drop: all of them, or only the transactions on one table
+// or one row.
 type RestoreRequest struct {
 	Table string // empty for all
-	Key   string // as typed; empty for the whole table
+	Key   string // in text form; empty for the whole table
 }
 
-// RestoreResult counts what Restore has done.
+// RestoreResult is the result of Restore.
 type RestoreResult struct {
 	Branch  ref.Name
-	Dropped uint64 // transactions
-	Pending uint64 // transactions that are left
+	Dropped uint64 // number of dropped transactions
+	Pending uint64 // number of transactions that are still pending
 }
 
-// Restore drops pending transactions of the checked out branch, so that its rows become what they were at the
-// last commit. It fails with ErrShared if a transaction also changes other rows, and with branch.ErrStale if
-// the remaining transactions depend on a dropped one.
+// Restore drops pending transactions of the checked out branch, so that the selected rows return to their
+// state at the last commit. It fails with ErrShared if a transaction also changes other rows, and with
+// branch.ErrStale if the remaining transactions depend on a dropped transaction.
 func (v Service) Restore(ctx context.Context, req RestoreRequest) (RestoreResult, error) {
 	var out RestoreResult
-	r := v.in
-	meant, err := rowFilter(ctx, r, req)
+	r := v.repo
+	matches, err := rowFilter(ctx, r, req)
 	if err != nil {
 		return out, err
 	}
@@ -56,7 +57,7 @@ func (v Service) Restore(ctx context.Context, req RestoreRequest) (RestoreResult
 		}
 		left := &branch.PendingBatch{Base: on.Head.ID, Open: object.NewChunkBuilder()}
 		if req.Table != "" {
-			if left, err = dropMatching(ctx, c, p, on.Head, req, meant); err != nil {
+			if left, err = dropMatching(ctx, c, p, on.Head, req, matches); err != nil {
 				return err
 			}
 		}
@@ -90,7 +91,7 @@ func rowFilter(ctx context.Context, r *plumbing.Repository, req RestoreRequest) 
 		return nil, err
 	}
 	if req.Key == "" {
-		layout := rowkey.RowFromEncoded(query.LayoutTable, rowkey.Append(nil, rowkey.Text(req.Table))) // of the table's files
+		layout := rowkey.RowFromEncoded(query.LayoutTable, rowkey.Append(nil, rowkey.Text(req.Table))) // the table's layout rows
 		results := derived.Prefix(req.Table)
 		return func(op *table.Op) bool {
 			return op.Table == req.Table || bytes.HasPrefix(op.Key, layout) || bytes.HasPrefix(op.Key, results)
@@ -107,12 +108,12 @@ func rowFilter(ctx context.Context, r *plumbing.Repository, req RestoreRequest) 
 	return func(op *table.Op) bool { return op.Table == req.Table && string(op.Key) == string(k) }, nil
 }
 
-// dropMatching returns pending transactions without those that meant is true for.
+// dropMatching returns p without the transactions whose operations satisfy matches.
 func dropMatching(
-	ctx context.Context, c *plumbing.Change, p *branch.PendingBatch, head branch.Block, req RestoreRequest, meant func(*table.Op) bool,
+	ctx context.Context, c *plumbing.Change, p *branch.PendingBatch, head branch.Block, req RestoreRequest, matches func(*table.Op) bool,
 ) (*branch.PendingBatch, error) {
 	tree, err := c.Ledger.PendingState(ctx, p, head)
-	if errors.Is(err, branch.ErrStale) { // what goes may be what stands in the way
+	if errors.Is(err, branch.ErrStale) { // the transactions to be dropped may be the stale ones
 		tree, err = c.Ledger.State(head), nil
 	}
 	if err != nil {
@@ -135,12 +136,12 @@ func dropMatching(
 		}
 		hit := 0
 		for i := range ops {
-			if meant(&ops[i]) {
+			if matches(&ops[i]) {
 				hit++
 			}
 		}
 		if hit < len(ops) && slices.ContainsFunc(ops, func(op table.Op) bool { return op.Table == query.LayoutTable }) {
-			return true, nil // the first layout of a file stays with the row that tracks it
+			return true, nil // keep a file's first layout together with the row that tracks the file
 		}
 		if hit > 0 && hit < len(ops) {
 			return false, hint.With(
@@ -151,12 +152,13 @@ func dropMatching(
 	})
 }
 
-// dropsCall reports whether a call goes: it does as a whole, if its function changes the table that is meant
-// and no other one.
+// dropsCall reports whether req drops a pending call, which it does if the function writes the requested
+// table. A call can only be dropped as a whole, so it fails with ErrShared if the function may write other
+// tables too, or if req names a single row.
 func dropsCall(l *branch.Ledger, view execution.Reader, req RestoreRequest, tx *object.Transaction, names []string) (bool, error) {
 	runtime, ok := l.Runtime.(*vm.Runtime)
 	if !ok {
-		return false, nil // which knows no calls
+		return false, nil // other runtimes have no calls
 	}
 	c, err := vm.ReadCall(tx, runtime.Prepare(names))
 	if err != nil {

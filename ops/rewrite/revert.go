@@ -6,13 +6,14 @@ import (
 	"aergo/ops/edit"
 )
 
-// Revert undoes the effects of transactions on the checked out branch: of one, of all in a batch, or of all
-// that a block has applied (see explain.Select).
+// Revert undoes the effects of transactions on the checked out branch: a single transaction, a whole batch,
+// or all that a block applied (see explain.Select).
 func (v Service) Revert(ctx context.Context, name, message string) (edit.CommitResult, error) {
-	return edit.Revert(ctx, v.in, name, message)
+	return edit.Revert(ctx, v.repo, name, message)
 }
 
-// RevertUnchanged is Revert for what has not changed since.
+// RevertUnchanged is like Revert, but skips a transaction if one of its rows or fields has changed since, or
+// if its inverse would break a rule.
 func (v Service) RevertUnchanged(ctx context.Context, name, message string) (edit.RevertResult, error) {
-	return edit.RevertUnchanged(ctx, v.in, name, message)
+	return edit.RevertUnchanged(ctx, v.repo, name, message)
 }

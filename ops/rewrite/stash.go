@@ -16,26 +16,27 @@ import (
 	"aergo/repo/ref"
 )
 
-// ErrNoStash says that nothing is stashed, or nothing under a number.
+// ErrNoStash means that there is no stash, or no stash with the given number.
 var ErrNoStash = problem.New("repo.no-stash", "no stash found")
 
-// Stash is a set of transactions that were pending, and are kept aside.
+// Stash is a set of pending transactions that have been set aside.
 type Stash struct {
-	N            uint64 // counts from 1; the newest has the highest
+	N            uint64 // the stash's number, from 1; the newest has the highest
 	Transactions uint64
 	Base         object.Hash // block on which they were pending
 	Left         uint64      // transactions that PopStash has left in the stash, since they do not apply
-	InTheWay     string      // the rows that keep them from it, each with the reason
+	InTheWay     string      // the rows that block these transactions, each with the reason
 }
 
-// stashPrefix begins the names under which pools keep stashes. No branch has them.
+// stashPrefix begins the names of the pools that hold stashes. A stash never takes the name of an existing
+// branch.
 const stashPrefix = "stash."
 
 func stashName(n uint64) ref.Name { return ref.Name(stashPrefix + strconv.FormatUint(n, 10)) }
 
-// Stashes returns what is stashed, newest first.
+// Stashes returns the stashes, newest first.
 func (v Service) Stashes(ctx context.Context) ([]Stash, error) {
-	names, err := v.in.PendingBranches()
+	names, err := v.repo.PendingBranches()
 	if err != nil {
 		return nil, err
 	}
@@ -46,10 +47,10 @@ func (v Service) Stashes(ctx context.Context) ([]Stash, error) {
 		if !found || err != nil || stashName(n) != name {
 			continue
 		}
-		if _, err := v.in.Refs.Branch(ctx, name); !errors.Is(err, ref.ErrNotFound) {
+		if _, err := v.repo.Refs.Branch(ctx, name); !errors.Is(err, ref.ErrNotFound) {
 			continue
 		}
-		contents, err := v.in.PendingJournal(name).Load()
+		contents, err := v.repo.PendingJournal(name).Load()
 		if err != nil {
 			return nil, fmt.Errorf("stash %d: %w", n, err)
 		}
@@ -64,7 +65,7 @@ func (v Service) Stashes(ctx context.Context) ([]Stash, error) {
 // StashPending moves the pending transactions of the checked out branch aside.
 func (v Service) StashPending(ctx context.Context) (Stash, error) {
 	var out Stash
-	err := v.in.Update(ctx, "stash", func(c *plumbing.Change) error {
+	err := v.repo.Update(ctx, "stash", func(c *plumbing.Change) error {
 		on, err := edit.ReadCurrent(ctx, c)
 		if err != nil {
 			return err
@@ -93,7 +94,7 @@ func (v Service) nextStash(ctx context.Context) (Stash, error) {
 		next.N = all[0].N + 1
 	}
 	for ; ; next.N++ {
-		if _, err := v.in.Refs.Branch(ctx, stashName(next.N)); errors.Is(err, ref.ErrNotFound) {
+		if _, err := v.repo.Refs.Branch(ctx, stashName(next.N)); errors.Is(err, ref.ErrNotFound) {
 			return next, nil
 		} else if err != nil {
 			return Stash{}, err
@@ -101,11 +102,11 @@ func (v Service) nextStash(ctx context.Context) (Stash, error) {
 	}
 }
 
-// PopStash makes a stash pending on the checked out branch, after what is pending there; 0 is the newest.
-// Transactions that do not apply there stay in the stash. If none applies, nothing changes and the error
-// wraps branch.ErrStale.
+// PopStash appends the transactions of stash n to the pending transactions of the checked out branch. An n of
+// 0 selects the newest stash. Transactions that do not apply stay in the stash. If none applies, nothing
+// changes and the error wraps branch.ErrStale.
 func (v Service) PopStash(ctx context.Context, n uint64) (Stash, error) {
-	var way string
+	var blockingRows string
 	out, err := v.consumeStash(ctx, n, func(c *plumbing.Change, stashed *branch.PendingBatch) (left *branch.PendingBatch, err error) {
 		on, err := edit.ReadCurrent(ctx, c)
 		if err != nil {
@@ -127,7 +128,7 @@ func (v Service) PopStash(ctx context.Context, n uint64) (Stash, error) {
 		}
 		stay := map[uint64]bool{}
 		for _, x := range excluded.Exclusions {
-			if x.Index < first { // which is not from the stash
+			if x.Index < first { // the failing transaction is not from the stash
 				return nil, err
 			}
 			stay[x.Index-first] = true
@@ -135,7 +136,7 @@ func (v Service) PopStash(ctx context.Context, n uint64) (Stash, error) {
 		if uint64(len(stay)) == stashed.Count() {
 			return nil, err
 		}
-		way = excluded.Rows()
+		blockingRows = excluded.Rows()
 		part := func(stays bool) (*branch.PendingBatch, error) {
 			return edit.FilterPending(ctx, c.Ledger, c.Writer, stashed,
 				func(n uint64, _ *object.Transaction, _ *object.Chunk) (bool, error) { return stay[n] == stays, nil })
@@ -153,11 +154,11 @@ func (v Service) PopStash(ctx context.Context, n uint64) (Stash, error) {
 		}
 		return left, setPending(ctx, c, on, p, on.Head)
 	})
-	out.InTheWay = way
+	out.InTheWay = blockingRows
 	return out, err
 }
 
-// DropStash forgets a stash; 0 is the newest.
+// DropStash deletes stash n, or the newest stash if n is 0.
 func (v Service) DropStash(ctx context.Context, n uint64) (Stash, error) {
 	return v.consumeStash(ctx, n, func(*plumbing.Change, *branch.PendingBatch) (*branch.PendingBatch, error) { return nil, nil })
 }
@@ -167,7 +168,7 @@ func (v Service) consumeStash(
 	ctx context.Context, n uint64, fn func(*plumbing.Change, *branch.PendingBatch) (left *branch.PendingBatch, err error),
 ) (Stash, error) {
 	var out Stash
-	err := v.in.Update(ctx, "stash", func(c *plumbing.Change) error {
+	err := v.repo.Update(ctx, "stash", func(c *plumbing.Change) error {
 		all, err := v.Stashes(ctx)
 		if err != nil {
 			return err
@@ -180,7 +181,7 @@ func (v Service) consumeStash(
 			return fmt.Errorf("stash %d: %w", n, ErrNoStash)
 		}
 		out = all[at]
-		contents, err := v.in.PendingJournal(stashName(out.N)).Load()
+		contents, err := v.repo.PendingJournal(stashName(out.N)).Load()
 		if err != nil {
 			return err
 		}

@@ -1,14 +1,14 @@
-// Package sequence hands out the values of SQL sequences, so that they collide neither between branches nor
+// Package sequence generates the values of SQL sequences, so that they collide neither between branches nor
 // between clones.
 //
-// As in Postgres, the position of a sequence is outside transactions. It is outside version control too:
-// each folder of a repository has one counter for a sequence, and all its branches draw from that counter.
+// As in Postgres, the position of a sequence is not transactional. It is outside version control too: each
+// folder of a repository has one counter for a sequence, and all its branches draw from that counter.
 //
-// Folders cannot ask each other, so they count in different places. The folder in which the sequence was
-// created counts from its start, unless it has a remote. Every other folder, including a copy or a restored
-// backup, counts from a random value in the far half of the range. Two of those collide only if one counts
-// up to where the other began: for two clones that each draw 10,000 integers the chance is 1 in 50,000, and
-// for bigints it is negligible. A merge then reports rival rows, and loses nothing.
+// Folders cannot coordinate, so they count in different parts of the range. The folder in which the sequence
+// was created counts from its start, unless it has a remote. Every other folder, including a copy or a
+// restored backup, counts from a random value in the far half of the range. Two such folders collide only if
+// one counts up to the other's starting value: for two clones that each draw 10,000 integers the chance is 1
+// in 50,000, and for bigints it is negligible. A merge then reports rival rows, and loses nothing.
 package sequence
 
 import (
@@ -36,10 +36,10 @@ var (
 	ErrRange     = errors.New("the value is outside the range of the sequence")
 )
 
-// Definition says which values a sequence has.
+// Definition specifies the values of a sequence.
 type Definition struct {
-	// Counter names the counter. Restarting a sequence gives it another counter, so that a rollback of the
-	// restart finds the old one.
+	// Counter names the sequence's counter. Restarting a sequence gives it a new counter, so that a rollback
+	// of the restart returns to the old counter.
 	Counter   string `json:"counter"`
 	Start     int64  `json:"start"`
 	Increment int64  `json:"increment"`
@@ -53,10 +53,10 @@ func (d Definition) IsValid() bool {
 	return d.Increment != 0 && d.Min < d.Max && d.Min <= d.Start && d.Start <= d.Max
 }
 
-// Position is where a counter stands.
+// Position is the current value of a counter.
 type Position struct {
 	Last     int64
-	IsCalled bool // Last has been handed out; otherwise it comes next
+	IsCalled bool // Last has been issued; otherwise it is the next value
 }
 
 // advance returns the position after the next value, and false if there is none.
@@ -80,13 +80,14 @@ func (d Definition) advance(p Position) (Position, bool) {
 // maxExact is the largest integer that JavaScript and spreadsheets hold exactly.
 const maxExact = 1<<53 - 1
 
-// stepsTo returns how many values the sequence takes from its start to n.
+// stepsTo returns the number of increments from the sequence's start to n.
 func (d Definition) stepsTo(n int64) *big.Int {
 	steps := new(big.Int).Sub(big.NewInt(n), big.NewInt(d.Start))
 	return steps.Quo(steps, big.NewInt(d.Increment))
 }
 
-// sixteenth returns a sixteenth of the number of exact values.
+// sixteenth returns a sixteenth of the number of steps from the start to the end of the range, where the
+// range is cut off at ±maxExact.
 func (d Definition) sixteenth() *big.Int {
 	end := max(min(d.Max, maxExact), d.Start)
 	if d.Increment < 0 {
@@ -106,8 +107,8 @@ func (d Definition) IsFar(n int64) bool {
 	return part.IsInt64() && 8 <= part.Int64() && part.Int64() < 15
 }
 
-// randomStart returns a value of the sequence in the far half of its range. The last sixteenth is left as
-// room to count in.
+// randomStart returns a random value of the sequence in the far half of its range. It avoids the last
+// sixteenth, so that there are values left to count.
 func (d Definition) randomStart() (int64, error) {
 	start, increment, sixteenth := big.NewInt(d.Start), big.NewInt(d.Increment), d.sixteenth()
 	if sixteenth.Sign() == 0 {
@@ -124,15 +125,15 @@ func (d Definition) randomStart() (int64, error) {
 
 // counter is the stored state of a sequence in one folder.
 type counter struct {
-	Position          // of the last value that any process has reserved
-	Folder     string // a counter that is found elsewhere has been copied, and is void
-	IsRandom   bool   // it began at a random value
-	Branch     string // on which it was used, if that is only one
-	IsShared   bool   // it was used on several branches
-	generation uint64 // counts the reservations of this process, which grow
+	Position          // the last value that any process has reserved
+	Folder     string // where it was written; a counter found elsewhere is a copy, and is ignored
+	IsRandom   bool   // the counter began at a random value
+	Branch     string // the branch that last used the counter
+	IsShared   bool   // several branches have used the counter
+	generation uint64 // reservations by this process so far; each is larger than the last
 
-	at       Position // of the last value that this process has handed out
-	reserved int      // values after it that this process may hand out
+	issued   Position // the last value that this process has issued
+	reserved int      // number of values after issued that this process has reserved
 }
 
 // Counters are the counters of an open repository. They are safe for concurrent use.
@@ -140,47 +141,48 @@ type Counters struct {
 	folder  string // empty if the counters live only in memory
 	isClone func() bool
 
-	mu    sync.Mutex
-	known map[string]*counter
+	mu   sync.Mutex
+	byID map[string]*counter
 }
 
 // Of returns the counters of a repository.
 func Of(r *plumbing.Repository) *Counters {
 	return plumbing.Shared(r, func(opener *plumbing.Repository) *Counters {
-		c := &Counters{known: map[string]*counter{}, isClone: func() bool { return len(opener.Config().Remotes) > 0 }}
+		c := &Counters{byID: map[string]*counter{}, isClone: func() bool { return len(opener.Config().Remotes) > 0 }}
 		if r.Opts.DerivedPath != "" {
-			c.folder, _ = filepath.Abs(filepath.Join(r.Opts.DerivedPath, "sequences")) // or else in memory
+			c.folder, _ = filepath.Abs(filepath.Join(r.Opts.DerivedPath, "sequences")) // on failure the counters stay in memory
 		}
 		return c
 	})
 }
 
-// A process reserves values with one synced write, and more of them each time. After a restart the sequence
-// skips those that were not used.
+// A process reserves a range of values with one synced write, and doubles the size of the range each time.
+// After a restart the sequence skips the unused values.
 const (
 	firstReservation = 32
 	maxDoublings     = 9
 	maxJumps         = 16
 )
 
-// Next returns the next value of a sequence for a branch. isTaken may be nil. It reports whether a row has
-// the value already, as it can if another folder has counted in the same place.
+// Next returns the next value of a sequence for a branch. isTaken, if not nil, reports whether a row already
+// has the value, which can happen if another folder has counted in the same part of the range. A counter that
+// began at a random value then jumps to a new one.
 func (c *Counters) Next(ctx context.Context, d Definition, branch string, isTaken func(int64) (bool, error)) (int64, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for jumps := 0; ; jumps++ {
-		n := c.known[d.Counter]
+		n := c.byID[d.Counter]
 		if n == nil || n.reserved == 0 || !n.IsShared && n.Branch != branch {
 			if err := c.update(ctx, d.Counter, func(n *counter, exists bool) error { return n.reserve(d, branch, exists) }); err != nil {
 				return 0, err
 			}
-			n = c.known[d.Counter]
+			n = c.byID[d.Counter]
 		}
-		next, ok := d.advance(n.at)
+		next, ok := d.advance(n.issued)
 		if !ok {
 			return 0, ErrExhausted
 		}
-		n.at = next
+		n.issued = next
 		n.reserved--
 
 		if !n.IsRandom || isTaken == nil || jumps == maxJumps {
@@ -209,7 +211,7 @@ func (n *counter) reserve(d Definition, branch string, exists bool) error {
 		return nil
 	}
 
-	n.at = n.Position
+	n.issued = n.Position
 	for want := firstReservation << min(n.generation, maxDoublings); n.reserved < want; n.reserved++ {
 		next, ok := d.advance(n.Position)
 		if !ok {
@@ -237,9 +239,10 @@ func (c *Counters) Set(ctx context.Context, d Definition, to Position) error {
 	})
 }
 
-// SetAfterRow is Set for a position right after the key of a row, for which IsFar holds. A clone has probably
-// drawn that key, and will draw the next ones. So the counter stays at its own random place, or moves to one.
-// Only a counter that Set has already moved into the far half obeys; isSet reports that.
+// SetAfterRow is like Set, for a position right after a row's key for which IsFar is true. A clone has
+// probably generated that key, and will generate the following keys. So the counter keeps its own random
+// position, or moves to a new random position. The exception is a counter that Set has already moved into the
+// far half of the range: it is set to the given position, and isSet is true.
 func (c *Counters) SetAfterRow(ctx context.Context, d Definition, to Position) (isSet bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -257,13 +260,13 @@ func (c *Counters) SetAfterRow(ctx context.Context, d Definition, to Position) (
 	return isSet, err
 }
 
-// Position returns where a sequence stands, and false if this folder has not counted it yet.
+// Position returns the current position of a sequence, and false if this folder has no counter for it yet.
 func (c *Counters) Position(d Definition) (Position, bool, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	n, exists, err := c.read(d.Counter)
-	if n.reserved > 0 && n.Position == c.known[d.Counter].Position {
-		return n.at, true, err
+	if n.reserved > 0 && n.Position == c.byID[d.Counter].Position {
+		return n.issued, true, err
 	}
 	return n.Position, exists, err
 }
@@ -281,7 +284,8 @@ func (c *Counters) Restart(ctx context.Context, name string, start int64) (strin
 	return c.choose(ctx, name, Position{Last: start}, nil)
 }
 
-// choose returns the last counter of a name if that can be kept, and otherwise starts the next one.
+// choose returns the ID of the newest counter with the given name if that counter is unused and at start, or
+// if the function shares returns true for it. Otherwise it returns the ID of a new counter.
 func (c *Counters) choose(ctx context.Context, name string, start Position, shares func(*counter) bool) (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -316,11 +320,11 @@ func fileName(id string) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// read returns a copy of a counter with its stored state, and reports whether it has one.
+// read returns a copy of a counter with its stored state, and reports whether the counter exists.
 func (c *Counters) read(id string) (*counter, bool, error) {
-	n, exists := new(counter), c.known[id] != nil
+	n, exists := new(counter), c.byID[id] != nil
 	if exists {
-		*n = *c.known[id]
+		*n = *c.byID[id]
 	}
 	if c.folder == "" {
 		return n, exists, nil
@@ -358,11 +362,11 @@ func (c *Counters) update(ctx context.Context, id string, change func(n *counter
 	}
 	if c.folder != "" {
 		n.Folder = c.folder
-		data, _ := json.Marshal(n) // it has only texts and numbers
+		data, _ := json.Marshal(n) // cannot fail: it has only strings, numbers and booleans
 		if err := durable.Replace(durable.Disk(c.folder), fileName(id), data, 0o666); err != nil {
 			return err
 		}
 	}
-	c.known[id] = n
+	c.byID[id] = n
 	return nil
 }

@@ -17,17 +17,17 @@ import (
 	"aergo/repo/ref"
 )
 
-// People are those who may use a shared place. The caller closes them.
+// People gives access to the users of a shared folder or object store. The caller must close it.
 type People struct {
-	Address string // of the place; empty if it is the repository itself
+	Address string // address of the shared copy; empty if it is the repository itself
 	admin.DirectoryInfo
 
 	change func(context.Context, admin.DirectoryChange) (admin.DirectoryChangeResult, error)
 	close  func() error
 }
 
-// Open reads the Directory of a remote or, if none is named, that of the repository itself if it is shared,
-// and else that of its default remote.
+// Open reads the Directory of the named remote. If name is empty, it reads the repository's own Directory if
+// the repository is shared, and otherwise the Directory of the default remote.
 func Open(ctx context.Context, r *plumbing.Repository, name ref.Name) (*People, error) {
 	c := r.Config()
 	if name == "" && c.Shared {
@@ -47,22 +47,22 @@ func Open(ctx context.Context, r *plumbing.Repository, name ref.Name) (*People, 
 			"create the shared folder first: aergo share FOLDER")
 	}
 
-	there, err := remote.OpenDirectory(ctx, memfs.New(), r.Opts, address)
+	dir, err := remote.OpenDirectory(ctx, memfs.New(), r.Opts, address)
 	if err != nil {
 		return nil, err
 	}
-	info, err := there.Directory(ctx)
+	info, err := dir.Directory(ctx)
 	if err != nil {
-		return nil, errors.Join(err, there.Close())
+		return nil, errors.Join(err, dir.Close())
 	}
-	return &People{Address: address, DirectoryInfo: info, change: there.ChangeDirectory, close: there.Close}, nil
+	return &People{Address: address, DirectoryInfo: info, change: dir.ChangeDirectory, close: dir.Close}, nil
 }
 
-// Close releases the place.
+// Close closes the connection to the shared copy.
 func (p *People) Close() error { return p.close() }
 
-// Add lets somebody in with a permission on every branch. The key may be zero for a known person, whose roles
-// and validity stay. The errors are those of admin.ChangeDirectory.
+// Add adds a user with a permission on every branch. The key may be zero for a known user, whose roles and
+// validity are kept. It returns the errors of admin.ChangeDirectory.
 func (p *People) Add(ctx context.Context, name string, k key.Public, may directory.Permission) (admin.DirectoryChangeResult, error) {
 	who := directory.Identity{Name: name, Kind: directory.Client}
 	if at := slices.IndexFunc(p.Identities, func(i directory.Identity) bool { return i.Name == name }); at >= 0 {
@@ -76,7 +76,7 @@ func (p *People) Add(ctx context.Context, name string, k key.Public, may directo
 	return p.applyChanges(ctx, "Let "+name+" in", directory.Change{Add: &who}, directory.Change{Grant: &grant})
 }
 
-// Remove revokes somebody's key. The errors are those of admin.ChangeDirectory.
+// Remove revokes a user's key. It returns the errors of admin.ChangeDirectory.
 func (p *People) Remove(ctx context.Context, name string) (admin.DirectoryChangeResult, error) {
 	return p.applyChanges(ctx, "Revoke the key of "+name, directory.Change{Revoke: name})
 }

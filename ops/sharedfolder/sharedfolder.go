@@ -24,18 +24,19 @@ import (
 	"aergo/repo/ref"
 )
 
-// ErrUnfit says that a repository cannot be shared in the way that was asked for.
+// ErrUnfit means that a repository cannot be shared in the requested way.
 var ErrUnfit = problem.New("sharing.unfit", "the repository cannot be shared this way")
 
-// Destination is where a repository is to be shared.
+// Destination is the location of a repository's shared copy.
 type Destination struct {
-	Address string           // as others name it: an absolute path, or the address of an object store
-	Remote  ref.Name         // what the repository is to call it
-	Files   billy.Filesystem // an empty folder, or what an interrupted Move has made of one
-	Lock    lock.Lock        // of that folder; nil if its files have their own, or nobody else uses it
+	Address string           // the address for other users: an absolute path, or an object store
+	Remote  ref.Name         // the name of the new remote
+	Files   billy.Filesystem // an empty folder, or one left by an interrupted Move
+	Lock    lock.Lock        // the lock of Files; nil if it has its own, or has no other user
 }
 
-// CheckMove returns why Move would refuse a repository, as far as that does not depend on the place.
+// CheckMove returns the error with which Move would refuse r, as far as it does not depend on the
+// destination.
 func CheckMove(ctx context.Context, r *plumbing.Repository, name ref.Name) error {
 	if err := name.CheckPart(); err != nil {
 		return err
@@ -47,7 +48,7 @@ func CheckMove(ctx context.Context, r *plumbing.Repository, name ref.Name) error
 	switch c := r.Config(); {
 	case c.Shared:
 		return hint.With(fmt.Errorf("%w: it is already a shared folder", ErrUnfit), "to give someone access, run aergo share add NAME KEY")
-	case len(c.Volumes) > 0: // which know a repository by its Directory
+	case len(c.Volumes) > 0: // volumes identify a repository by its Directory, which Move replaces
 		return hint.With(fmt.Errorf("%w: its files are stored in volumes", ErrUnfit),
 			"share it in place by running aergo share . here, or share a clone of it")
 	case c.Remotes[name] != "":
@@ -57,7 +58,7 @@ func CheckMove(ctx context.Context, r *plumbing.Repository, name ref.Name) error
 	return nil
 }
 
-// checkShareable returns why a repository cannot be shared at all by this caller.
+// checkShareable returns an error if the caller cannot share r in any way.
 func checkShareable(ctx context.Context, r *plumbing.Repository) error {
 	l, err := r.Ledger(ctx)
 	switch {
@@ -81,9 +82,9 @@ func checkShareable(ctx context.Context, r *plumbing.Repository) error {
 	return nil
 }
 
-// Move copies a repository to a place, with its Directory and all that is committed, and makes it a clone of
-// that one. If it is interrupted the repository is as before, and the same call goes on. It needs the owner's
-// key.
+// Move copies a repository to a destination, with its Directory and all its commits, and turns r into a clone
+// of the copy. If it is interrupted, r is unchanged, and repeating the call resumes the move. It needs the
+// owner's key.
 func Move(ctx context.Context, r *plumbing.Repository, to Destination) error {
 	if err := CheckMove(ctx, r, to.Remote); err != nil {
 		return err
@@ -91,27 +92,27 @@ func Move(ctx context.Context, r *plumbing.Repository, to Destination) error {
 
 	opts := r.Opts
 	opts.Lock, opts.MempoolLock, opts.DerivedPath = to.Lock, nil, ""
-	place, err := plumbing.Open(to.Files, opts)
+	shared, err := plumbing.Open(to.Files, opts)
 	if errors.Is(err, plumbing.ErrNoRepository) {
-		place, _, err = remote.Duplicate(ctx, to.Files, opts, r)
+		shared, _, err = remote.Duplicate(ctx, to.Files, opts, r)
 	}
 	if err != nil {
 		return err
 	}
-	defer func() { _ = place.Close() }()
+	defer func() { _ = shared.Close() }()
 
-	return r.Update(ctx, "share", func(c *plumbing.Change) error { return becomeClone(ctx, c, place, to) })
+	return r.Update(ctx, "share", func(c *plumbing.Change) error { return becomeClone(ctx, c, shared, to) })
 }
 
-// becomeClone adds to a change a fork of the Directory, which the place has from now on, and the place as a
-// remote.
-func becomeClone(ctx context.Context, c *plumbing.Change, place *plumbing.Repository, to Destination) error {
+// becomeClone adds two changes to c: it replaces the Directory, which belongs to the shared copy from now on,
+// by a fork of it, and adds the shared copy as a remote.
+func becomeClone(ctx context.Context, c *plumbing.Change, shared *plumbing.Repository, to Destination) error {
 	r := c.Repo
 	next, err := r.FreshConfig()
 	if err != nil {
 		return err
 	}
-	if there := place.Config(); !there.Shared || there.DirectoryHead() != next.DirectoryHead() {
+	if there := shared.Config(); !there.Shared || there.DirectoryHead() != next.DirectoryHead() {
 		return hint.With(fmt.Errorf("%s: %w", to.Address, plumbing.ErrExists),
 			"choose a new folder, or use the existing repository: aergo clone "+to.Address)
 	}
@@ -133,14 +134,14 @@ func becomeClone(ctx context.Context, c *plumbing.Change, place *plumbing.Reposi
 		return err
 	}
 
-	branches, err := place.Refs.Branches(ctx)
+	branches, err := shared.Refs.Branches(ctx)
 	if err != nil {
 		return err
 	}
 	for _, b := range branches {
 		if has, err := w.Has(ctx, b.Head); err != nil {
 			return err
-		} else if has { // else somebody has pushed since a call that was interrupted, and the next fetch brings it
+		} else if has { // otherwise it was pushed after an interrupted Move, and the next fetch gets it
 			c.SetRemote(ref.RemoteBranch{}, ref.RemoteBranch{Remote: to.Remote, Name: b.Name, Head: b.Head, ID: b.ID, Root: b.Root})
 		}
 	}
@@ -150,8 +151,9 @@ func becomeClone(ctx context.Context, c *plumbing.Change, place *plumbing.Reposi
 	return deleteProposals(ctx, c)
 }
 
-// deleteProposals adds the deletion of the proposals to a change; they go on in the place. A clone with
-// proposals of its own would show those, and merge them under no rule.
+// deleteProposals adds the deletion of the proposals branch to c, since the proposals continue in the shared
+// copy. A clone with its own proposals branch would show these stale proposals, and merge them without any
+// rule.
 func deleteProposals(ctx context.Context, c *plumbing.Change) error {
 	b, err := c.Repo.Refs.Branch(ctx, plumbing.ProposalsBranch)
 	if err == nil {
@@ -161,8 +163,8 @@ func deleteProposals(ctx context.Context, c *plumbing.Change) error {
 	return plumbing.Ignore(err, ref.ErrNotFound)
 }
 
-// InPlace makes a repository itself the shared one. It needs the owner's key, and does nothing if it is
-// shared already.
+// InPlace marks a repository itself as the shared copy. It needs the owner's key, and does nothing if the
+// repository is already shared.
 func InPlace(ctx context.Context, r *plumbing.Repository) error {
 	return r.Update(ctx, "share", func(c *plumbing.Change) error {
 		if err := checkShareable(ctx, r); err != nil {

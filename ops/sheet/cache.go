@@ -11,14 +11,14 @@ import (
 
 // Limits of a cache.
 const (
-	cacheBytes   = 128 << 20 // of orders, beside the newest
-	segmentBytes = 256 << 20 // of the segments of all tables
+	cacheBytes   = 128 << 20 // for row orders, not counting the newest entry
+	segmentBytes = 256 << 20 // for the segments of all tables
 	cacheEntries = 64
 )
 
-// Cache is shared by the sessions of a process. It holds the orders of views, the columns of the tables that
-// were sorted or searched, the blocks without open cells, and locks. The zero value is ready. It is safe for
-// concurrent use, also across repositories.
+// Cache is shared by the sessions of a process. It holds the row orders of views, the columns of the tables
+// that were sorted or searched, the blocks known to have no open cells, and locks. The zero value is ready to
+// use. It is safe for concurrent use, also across repositories.
 type Cache struct {
 	formats           display.Cache
 	results, segments lruList
@@ -32,7 +32,7 @@ type Cache struct {
 // lruList holds values by name, and drops the least recently used first.
 type lruList struct {
 	mu      sync.Mutex
-	entries []cacheEntry // the last used last
+	entries []cacheEntry // least recently used first
 }
 
 type cacheEntry struct {
@@ -54,7 +54,7 @@ func (l *lruList) get(name string) any {
 	return e.value
 }
 
-// put adds an entry, and drops others until they take at most othersBytes.
+// put adds an entry, and evicts older entries until they take at most othersBytes in total.
 func (l *lruList) put(e cacheEntry, othersBytes int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -73,7 +73,7 @@ func (c *Cache) lockScans(ctx context.Context) (done func(), err error) {
 	return c.lock(ctx, object.Hash{})
 }
 
-// lock acquires the lock for a name. done gives it back.
+// lock acquires the lock for a name. Calling done releases it.
 func (c *Cache) lock(ctx context.Context, name object.Hash) (done func(), err error) {
 	c.mu.Lock()
 	if c.locks == nil {

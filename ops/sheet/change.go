@@ -23,7 +23,7 @@ import (
 	"aergo/table/value"
 )
 
-// Kind is what happens to a row.
+// Kind is the kind of change to a row.
 type Kind string
 
 // The kinds of changes.
@@ -33,7 +33,7 @@ const (
 	Deleted Kind = "deleted"
 )
 
-// Problem is why a row of a draft cannot be committed.
+// Problem is the reason why a row of a draft cannot be committed.
 type Problem string
 
 // The problems of rows.
@@ -42,33 +42,35 @@ const (
 	Overtaken Problem = "someone changed this row after you deleted it"
 	NoKey     Problem = "this row needs a key"
 	KeyTaken  Problem = "another row has this key"
-	// NoTable holds no commit up: the row stays in the draft.
+	// NoTable does not block a commit: the row just stays in the draft.
 	NoTable Problem = "the table was renamed or deleted, so this row will not be committed"
 )
 
-// Change is what a draft would do to a row of the head.
+// Change is a draft's change to one row, relative to the branch's head.
 type Change struct {
 	Table   string       `json:"table"`
 	Row     string       `json:"row"`             // Row.ID
-	Name    string       `json:"name"`            // the key, or the first cell where the table shows none
+	Name    string       `json:"name"`            // the key, or the first cell if the table shows no key
 	Title   string       `json:"title,omitempty"` // see display.RowName
 	Kind    Kind         `json:"kind"`
 	Cells   []CellChange `json:"cells,omitempty"`
 	Problem Problem      `json:"problem,omitempty"`
 
 	tuple  []byte // empty in a new row without a key
-	stored []byte // the row at the head, or as its author saw it if it is gone
+	stored []byte // the row at the head, or as the author saw it if it was deleted since
 }
 
-// CellChange is what a draft would do to a cell.
+// CellChange is a draft's change to one cell.
 type CellChange struct {
 	Column string `json:"column"`
-	Was    string `json:"was"` // at the head
+	Was    string `json:"was"` // the value at the head
 	Now    string `json:"now"`
-	// WasShown and NowShown are the two as the file shows them, if that differs.
+	// WasShown and NowShown are Was and Now in the working file's display format. Each is empty if the
+	// formatted text is the same.
 	WasShown string `json:"was_shown,omitempty"`
 	NowShown string `json:"now_shown,omitempty"`
-	// Clash says that the author saw another value than Was.
+	// Clash is true if the cell has changed since the draft's author saw it, so that the value they saw is
+	// not Was.
 	Clash bool `json:"clash,omitempty"`
 
 	column *Column
@@ -82,7 +84,7 @@ func newCellChange(c *Column, tuple, was, now []byte) CellChange {
 	return x
 }
 
-// unlessEqual returns shown, or "" if it is the same as the text beside it.
+// unlessEqual returns shown, or "" if it equals text.
 func unlessEqual(shown, text string) string {
 	if shown == text {
 		return ""
@@ -90,12 +92,12 @@ func unlessEqual(shown, text string) string {
 	return shown
 }
 
-// IsBlocked reports whether the author has to look at the row before a commit.
+// IsBlocked reports whether the row has a problem or a clash that its author must review before a commit.
 func (c *Change) IsBlocked() bool {
 	return c.Problem != "" || slices.ContainsFunc(c.Cells, func(x CellChange) bool { return x.Clash })
 }
 
-// Draft is what somebody has pending.
+// Draft holds one user's uncommitted changes.
 type Draft struct {
 	Name    string    `json:"name"`
 	Mine    bool      `json:"mine,omitempty"`
@@ -104,10 +106,11 @@ type Draft struct {
 	Who object.Identity `json:"-"` // zero for the command line
 }
 
-// CommandLine is the name of the draft that Viewer.Local adds.
+// CommandLine is the name under which the branch's pending transactions, made with the command line, are
+// shown as a draft; see Viewer.Local.
 const CommandLine = "the command line"
 
-// Drafts returns the drafts on the branch that would change something, by name.
+// Drafts returns the branch's drafts that would change something, sorted by name.
 func (d *Session) Drafts(ctx context.Context) ([]Draft, error) {
 	names, err := d.visibleDrafts()
 	if err != nil {
@@ -133,7 +136,7 @@ func (d *Session) Drafts(ctx context.Context) ([]Draft, error) {
 	return slices.DeleteFunc(all, func(f Draft) bool { return len(f.Changes) == 0 }), err
 }
 
-// diffDraft sets a draft against the head. What the head has already is left out.
+// diffDraft compares a draft with the head. It omits edits that the head already contains.
 func (d *Session) diffDraft(ctx context.Context, f *draft.Draft) ([]*Change, error) {
 	var out []*Change
 	for _, r := range f.Rows {
@@ -157,8 +160,8 @@ func (d *Session) diffDraft(ctx context.Context, f *draft.Draft) ([]*Change, err
 	return out, d.checkKeys(ctx, out)
 }
 
-// orphanedChange describes a row of a table that the head does not have, so that its author can still read
-// what they have typed.
+// orphanedChange describes a draft's row in a table that does not exist at the head, so that the author can
+// still read the values that they typed.
 func orphanedChange(r *draft.Row) *Change {
 	c := &Change{Table: r.Table, Row: r.ID, Kind: Changed, Problem: NoTable}
 	tuple, _ := hex.DecodeString(r.ID)
@@ -179,15 +182,15 @@ func orphanedChange(r *draft.Row) *Change {
 // describeAdded describes a new row.
 func (g *grid) describeAdded(r *draft.Row) *Change {
 	c := &Change{Table: r.Table, Row: r.ID, Kind: Added}
-	key, lacksKey := make([]rowkey.Component, g.parts), false
+	key, lacksKey := make([]rowkey.Component, g.keyColumns), false
 	for _, column := range g.columns {
 		cell, typed := r.Cell(column.field)
 		if typed {
 			c.Cells = append(c.Cells, newCellChange(column, nil, nil, cell.Value))
 		}
 		if column.Key {
-			part, ok := format.KeyOf(column.stated.Type, cell.Value)
-			key[column.part], lacksKey = part, lacksKey || !typed || !ok
+			part, ok := format.KeyOf(column.declared.Type, cell.Value)
+			key[column.keyIndex], lacksKey = part, lacksKey || !typed || !ok
 		}
 	}
 
@@ -203,7 +206,7 @@ func (g *grid) describeAdded(r *draft.Row) *Change {
 	return c
 }
 
-// checkKeys finds the new rows whose keys others have, however they are written.
+// checkKeys sets the Problem of each new row whose key is invalid, or is used by another row in any spelling.
 func (d *Session) checkKeys(ctx context.Context, changes []*Change) error {
 	tree := d.ledger.State(d.head)
 	view := branch.NewOverlay(ctx, d.ledger.Runtime, tree)
@@ -227,7 +230,7 @@ func (d *Session) checkKeys(ctx context.Context, changes []*Change) error {
 			_, err = rowkey.Row(c.Table, key...)
 		}
 		if err != nil {
-			c.Problem = NoKey // what it has is too long for one
+			c.Problem = NoKey // the values are too long for a key
 			continue
 		}
 
@@ -252,8 +255,8 @@ func (d *Session) checkKeys(ctx context.Context, changes []*Change) error {
 	return nil
 }
 
-// describeEdited describes what happens to a row that its author saw in the table. It leaves Kind empty if
-// that is nothing.
+// describeEdited fills in c for an edit or deletion of an existing row. It leaves c.Kind empty if nothing
+// would change.
 func (g *grid) describeEdited(ctx context.Context, c *Change, r *draft.Row) (err error) {
 	if c.tuple, err = tupleOf(r.ID); err != nil {
 		return err
@@ -284,20 +287,20 @@ func (g *grid) editedCells(ctx context.Context, c *Change, r *draft.Row) (err er
 		if !typed {
 			continue
 		}
-		then := atHead
+		authorRow := atHead
 		if cell.At != g.session.head.ID {
-			if then, err = g.storedRow(ctx, cell.At, c.tuple); err != nil {
+			if authorRow, err = g.storedRow(ctx, cell.At, c.tuple); err != nil {
 				return err
 			}
 		}
 		if atHead == nil {
-			c.stored, c.Problem = then, Gone
+			c.stored, c.Problem = authorRow, Gone
 		}
 
-		seen, _ := table.Lookup(then, column.field)
+		seen, _ := table.Lookup(authorRow, column.field)
 		was, _ := table.Lookup(c.stored, column.field)
 		now := cell.Value
-		if by, counts := table.Difference(column.stated, seen, was, now); counts {
+		if by, counts := table.Difference(column.declared, seen, was, now); counts {
 			if now, err = value.Add(was, by); err != nil {
 				return err
 			}
@@ -314,7 +317,7 @@ func (g *grid) editedCells(ctx context.Context, c *Change, r *draft.Row) (err er
 	return nil
 }
 
-// label is what people know a row by.
+// label returns the text that identifies a row to users: its key, or its first cell if the table is keyless.
 func (g *grid) label(tuple, row []byte) string {
 	if !g.keyless || len(g.columns) == 0 {
 		return keyText(tuple)
@@ -323,7 +326,7 @@ func (g *grid) label(tuple, row []byte) string {
 	return g.columns[0].text(first)
 }
 
-// title returns the name of a row beside its label, if it has one.
+// title returns the descriptive name to show beside a row's label, or "" if the row has none.
 func (g *grid) title(label string, row []byte) string {
 	return inputerr.Abbreviate(display.RowName(table.FieldList(g.Schema.Show(row)), label))
 }
@@ -332,17 +335,17 @@ func (g *grid) rowName(tuple, row []byte) string {
 	return "row " + inputerr.Abbreviate(g.label(tuple, row))
 }
 
-// maxLocalRows bounds what is shown of what is pending on the command line.
+// maxLocalRows limits the number of rows shown for the pending transactions of the command line.
 const maxLocalRows = 1000
 
-// localState returns the state with what is pending on the command line; ok is false if that is nothing to
-// the session.
+// localState returns the state that includes the pending transactions of the command line. ok is false if
+// there are none, if the session may not see them, or if they do not apply to the session's head.
 func (d *Session) localState(ctx context.Context) (_ state.Tree, ok bool, err error) {
 	if !d.Local {
 		return state.Tree{}, false, nil
 	}
 	now, err := d.r.CheckoutState(ctx)
-	if err != nil || now.Pending == nil || now.Branch.ID != d.id || now.Branch.Head != d.head.ID {
+	if err != nil || now.Pending == nil || now.Branch.ID != d.branchID || now.Branch.Head != d.head.ID {
 		return state.Tree{}, false, err
 	}
 
@@ -350,8 +353,9 @@ func (d *Session) localState(ctx context.Context) (_ state.Tree, ok bool, err er
 	return s.Tree, err == nil, plumbing.Ignore(err, branch.ErrStale)
 }
 
-// localChanges returns the first rows that are changed on the command line, in tables that the head has.
-func (d *Session) localChanges(ctx context.Context, most int) (out []*Change, err error) {
+// localChanges returns up to limit rows that the command line's pending transactions change, in tables that
+// exist at the head.
+func (d *Session) localChanges(ctx context.Context, limit int) (out []*Change, err error) {
 	pending, ok, err := d.localState(ctx)
 	if !ok {
 		return nil, err
@@ -359,8 +363,8 @@ func (d *Session) localChanges(ctx context.Context, most int) (out []*Change, er
 
 	rows := state.Span{From: []byte{byte(rowkey.KindRow)}, To: []byte{byte(rowkey.KindRow) + 1}}
 	err = state.DiffWithin(ctx, d.ledger.State(d.head), pending, rows, func(key, before, after []byte) error {
-		if most--; most < 0 {
-			return errEnough
+		if limit--; limit < 0 {
+			return errStopWalk
 		}
 		_, name, tuple, err := rowkey.Split(key)
 		if err != nil || IsReserved(name) {
@@ -373,7 +377,7 @@ func (d *Session) localChanges(ctx context.Context, most int) (out []*Change, er
 		}
 		return plumbing.Ignore(err, query.ErrNoTable)
 	})
-	return out, plumbing.Ignore(err, errEnough)
+	return out, plumbing.Ignore(err, errStopWalk)
 }
 
 func (g *grid) difference(tuple, before, after []byte) *Change {

@@ -16,15 +16,15 @@ type Column struct {
 	Name    string `json:"name"`
 	Type    string `json:"type"`
 	Key     bool   `json:"key,omitempty"`     // can be edited only in new rows
-	Counter bool   `json:"counter,omitempty"` // an edit adds its difference
-	// Checkbox has the texts for false and true, if the column holds those.
+	Counter bool   `json:"counter,omitempty"` // an edit is applied as an increment
+	// Checkbox holds the texts for false and true, if the column holds booleans.
 	Checkbox []string `json:"checkbox,omitempty"`
 
-	stated  table.Column
-	field   string // as rows and drafts name it
-	part    int    // of the key
-	formats display.Column
-	// hasFormats is formats.HasFormats, which a scan would otherwise work out for each cell.
+	declared table.Column
+	field    string // the field name in stored rows and drafts
+	keyIndex int    // position in the key
+	formats  display.Column
+	// hasFormats caches formats.HasFormats, which a scan would otherwise compute for each cell.
 	hasFormats bool
 }
 
@@ -33,7 +33,7 @@ func isBlank(enc []byte) bool {
 	return len(enc) == 0 || kind == value.KindNull || kind == value.KindAbsent
 }
 
-// sameValue reports whether two cells hold the same. There is one way to be empty.
+// sameValue reports whether two cells hold equal values. All blank values count as equal.
 func sameValue(a, b []byte) bool {
 	if isBlank(a) || isBlank(b) {
 		return isBlank(a) && isBlank(b)
@@ -41,16 +41,16 @@ func sameValue(a, b []byte) bool {
 	return bytes.Equal(a, b) || value.Equal(a, b)
 }
 
-// isTypable reports whether the text of a value is all of it.
+// isTypable reports whether a value is fully represented by its text, so that it can be edited as text.
 func isTypable(enc []byte) bool {
 	kind := value.KindOf(enc)
 	return kind != value.KindLong && kind != value.KindFile && len(enc) <= MaxCellBytes+8
 }
 
-// text returns a value as programs read and write it: see display.Format.
+// text returns the plain text of a value, as programs read and write it; see display.Format.
 func (c *Column) text(enc []byte) string { return c.formats.Format(nil).Text(enc) }
 
-// typingFormat returns the format in which to read a text for the row with a key.
+// typingFormat returns the format in which to parse input for the row with the key tuple.
 func (c *Column) typingFormat(tuple []byte, isFormatted bool) display.Format {
 	if isFormatted {
 		return c.formats.Format(tuple)
@@ -58,13 +58,13 @@ func (c *Column) typingFormat(tuple []byte, isFormatted bool) display.Format {
 	return c.formats.Format(nil).Plain()
 }
 
-// parse returns the value of a text that replaces another value. If that value was a text, so is the new one,
-// whatever it looks like.
+// parse converts input text to the value that replaces before. In an untyped column, a text stays a text even
+// if the input looks like a number or a date.
 func (c *Column) parse(f display.Format, text string, before []byte) ([]byte, error) {
 	if len(text) > MaxCellBytes {
 		return nil, userErrorf("use aergo put for longer texts", "a cell can hold at most %d bytes here", MaxCellBytes)
 	}
-	t := c.stated.Type
+	t := c.declared.Type
 	if t == value.TypeAny && value.KindOf(before) == value.KindText {
 		t = value.TypeText
 	}
@@ -75,7 +75,7 @@ func (c *Column) parse(f display.Format, text string, before []byte) ([]byte, er
 	switch {
 	case text == "" && t != value.TypeText:
 		return value.AppendNull(nil), nil
-	case t.HasExceptions() && c.stated.Found && locale.IsGap([]byte(text)):
+	case t.HasExceptions() && c.declared.Found && locale.IsGap([]byte(text)):
 		return value.AppendText(nil, text), nil
 	case t.IsNumber():
 		return c.parseNumber(f, text)
@@ -95,9 +95,9 @@ func (c *Column) parse(f display.Format, text string, before []byte) ([]byte, er
 	return enc, nil
 }
 
-// parseNumber reads a number with the marks of a format. It never rounds.
+// parseNumber parses a number with the decimal and grouping separators of f. It never rounds.
 func (c *Column) parseNumber(f display.Format, text string) ([]byte, error) {
-	typed, w := f.Unformat(text, c.stated.Type)
+	typed, w := f.Unformat(text, c.declared.Type)
 	mark, other := byte('.'), ","
 	if w.Decimal == "," {
 		mark, other = ',', "."
@@ -120,19 +120,19 @@ func (c *Column) parseNumber(f display.Format, text string) ([]byte, error) {
 	if err != nil || !value.IsNumber(enc) {
 		return nil, userErrorf(c.example(f), "%.60q is too large for column %s", text, c.Name)
 	}
-	if fitted, fits := normalize.Fit(enc, c.stated.Type, int(c.stated.Digits)); fits {
+	if fitted, fits := normalize.Fit(enc, c.declared.Type, int(c.declared.Digits)); fits {
 		return fitted, nil
 	}
-	if !c.stated.Found || c.Key { // else the commit makes the column one of decimals
+	if !c.declared.Found || c.Key { // an inferred type is widened to decimal by the commit instead
 		return nil, userErrorf(c.example(f), "%.60q is not a whole number, which column %s requires", text, c.Name)
 	}
 	return enc, nil
 }
 
-// isoDate returns a date in ISO 8601. It returns the text itself if neither the text nor the format tells the
-// day from the month.
+// isoDate converts a date to ISO 8601. It returns the text unchanged if neither the text nor the format
+// determines the order of day and month.
 func (c *Column) isoDate(f display.Format, typed string) []byte {
-	typed, style := f.Unformat(typed, c.stated.Type)
+	typed, style := f.Unformat(typed, c.declared.Type)
 	text := []byte(typed)
 	var seen locale.Dates
 	if _, _, isISO := value.ParseDate(text); isISO {
@@ -143,7 +143,7 @@ func (c *Column) isoDate(f display.Format, typed string) []byte {
 	if seen.Observe(0, text) && order == locale.NoOrder {
 		order, known = seen.Order()
 	}
-	reading := locale.DateParser{Type: c.stated.Type, Order: order, Layout: style.Date}
+	reading := locale.DateParser{Type: c.declared.Type, Order: order, Layout: style.Date}
 	if iso, ok := reading.AppendISO(nil, text); ok && known {
 		return iso
 	}
@@ -156,8 +156,8 @@ func (c *Column) example(f display.Format) string {
 		value.TypeInteger: "1234", value.TypeDecimal: "1234.56", value.TypeBool: "true", value.TypeList: `["a","b"]`,
 		value.TypeDate: "2026-12-31", value.TypeTime: "23:59:00", value.TypeTimestamp: "2026-12-31T23:59:00",
 		value.TypeTimestampZ: "2026-12-31T23:59:00Z",
-	}[c.stated.Type]
-	enc, err := value.ParsePlain(nil, c.stated.Type, []byte(plain))
+	}[c.declared.Type]
+	enc, err := value.ParsePlain(nil, c.declared.Type, []byte(plain))
 	if !known || err != nil {
 		return "use aergo put to enter a value of any type"
 	}

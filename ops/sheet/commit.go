@@ -27,13 +27,14 @@ import (
 type CommitResult struct {
 	Block object.Hash `json:"block"`
 	Rows  int         `json:"rows"`
-	// Excluded counts the transactions that lost against a change which came in the same moment, by another
-	// way than a sheet. They wait among what is excluded.
+	// Excluded counts the transactions that lost to a concurrent change made outside the sheets. They wait
+	// for a decision as excluded transactions.
 	Excluded int `json:"excluded,omitempty"`
-	// Columns are those that somebody has removed since cells were typed into them, as TABLE.COLUMN. Those
-	// cells are left out.
+	// Columns lists, as TABLE.COLUMN, the columns that were removed after the draft edited them. These edits
+	// are not committed.
 	Columns []string `json:"removed_columns,omitempty"`
-	// Proposal is the number of the one that was opened, whose branch has the block. See Session.Proposes.
+	// Proposal is the number of the proposal that was opened for the commit, or 0. Its branch has the block.
+	// See Session.Proposes.
 	Proposal uint64 `json:"proposal,omitempty"`
 }
 
@@ -45,9 +46,9 @@ func (d *Session) Commit(ctx context.Context, to API, message string) (CommitRes
 			fmt.Errorf("message of %d bytes: %w: at most %d", len(message), plumbing.ErrTooLarge, object.MaxMessageBytes),
 			"shorten the message given with -m")
 	}
-	// One after the other, each sees what the last has done. A clash then stays in the draft, out of the
-	// history.
-	done, err := d.cache.lock(ctx, d.id)
+	// Serialize commits on the branch, so that each sees the result of the previous commit. An edit that
+	// conflicts with that commit then stays in the draft instead of entering the history.
+	done, err := d.cache.lock(ctx, d.branchID)
 	if err != nil {
 		return CommitResult{}, err
 	}
@@ -62,7 +63,8 @@ func (d *Session) Commit(ctx context.Context, to API, message string) (CommitRes
 			return err
 		}
 
-		// The draft stays locked until the proposal exists, since an edit meanwhile would keep its rows.
+		// Keep the draft locked until the proposal exists. A concurrent edit would otherwise keep the
+		// submitted rows in the draft.
 		if status, err = awaitBlock(ctx, to, status); err == nil {
 			out.Proposal, err = d.propose(ctx, to, status.Branch, message)
 		}
@@ -74,7 +76,7 @@ func (d *Session) Commit(ctx context.Context, to API, message string) (CommitRes
 	})
 	if err == nil && out.Proposal == 0 {
 		if status, err = awaitBlock(ctx, to, status); err == nil {
-			err = d.updateDraft(ctx, func(*draft.Draft) error { return nil }) // which resolves it
+			err = d.updateDraft(ctx, func(*draft.Draft) error { return nil }) // loading the draft drops the committed rows
 		}
 	}
 	if err != nil {
@@ -97,8 +99,8 @@ func awaitBlock(ctx context.Context, to API, submitted mempool.SubmitResult) (me
 	return status, err
 }
 
-// removedColumns returns the columns that a draft has cells of, and their tables no longer have. Those have
-// been read before.
+// removedColumns returns the columns that f has cells for, but that their tables no longer have. The tables'
+// grids must already be open.
 func (d *Session) removedColumns(f *draft.Draft) []string {
 	removed := map[string]bool{}
 	for _, r := range f.Rows {
@@ -112,7 +114,7 @@ func (d *Session) removedColumns(f *draft.Draft) []string {
 	return slices.Sorted(maps.Keys(removed))
 }
 
-// submit signs a draft, notes its batch in it, and hands that to a branch.
+// submit signs a draft, records the batch's hash in the draft, and submits the batch to a branch.
 func (d *Session) submit(ctx context.Context, to API, f *draft.Draft, message string) (status mempool.SubmitResult, rows int, err error) {
 	s, rows, err := d.sign(ctx, f, message)
 	if err != nil {
@@ -137,7 +139,8 @@ func (d *Session) submit(ctx context.Context, to API, f *draft.Draft, message st
 	return status, rows, err
 }
 
-// sign makes a batch of a draft, on the very head that its cells are compared with.
+// sign signs the changes of a draft as a batch. The batch is based on the same head that the cells are
+// compared with.
 func (d *Session) sign(ctx context.Context, f *draft.Draft, message string) (_ mempool.Submission, rows int, err error) {
 	if err := d.refresh(ctx); err != nil {
 		return mempool.Submission{}, 0, err
@@ -161,8 +164,8 @@ func (d *Session) sign(ctx context.Context, f *draft.Draft, message string) (_ m
 	return s, len(changes), err
 }
 
-// orderedChanges returns the changes of a draft in the order of their transactions, unless one is blocked. It
-// marks the rows that stay.
+// orderedChanges returns the changes of a draft in the order in which they must be applied. It fails if a
+// change is blocked. It marks the rows of missing tables as Unsent, so that they stay in the draft.
 func (d *Session) orderedChanges(ctx context.Context, f *draft.Draft) ([]*Change, error) {
 	changes, err := d.diffDraft(ctx, f)
 	if err != nil {
@@ -193,7 +196,7 @@ func (d *Session) orderedChanges(ctx context.Context, f *draft.Draft) ([]*Change
 			}
 		}
 
-		// A row has to go before another one takes its key.
+		// A row must be deleted before a new row takes its key.
 		key := [2]string{c.Table, string(c.tuple)}
 		if c.Kind == Added {
 			added[key] = c
@@ -204,7 +207,8 @@ func (d *Session) orderedChanges(ctx context.Context, f *draft.Draft) ([]*Change
 	return changes, d.checkLocal(ctx, changes)
 }
 
-// checkLocal refuses changes of what is pending on the command line, which could not be committed afterwards.
+// checkLocal refuses changes that overlap the command line's pending transactions, which could not be
+// committed afterwards.
 func (d *Session) checkLocal(ctx context.Context, changes []*Change) error {
 	pending, ok, err := d.localState(ctx)
 	if !ok {
@@ -221,15 +225,15 @@ func (d *Session) checkLocal(ctx context.Context, changes []*Change) error {
 		if err != nil {
 			return err
 		}
-		meets := !bytes.Equal(row, c.stored)
+		overlaps := !bytes.Equal(row, c.stored)
 		if c.Kind == Changed && row != nil {
-			meets = slices.ContainsFunc(c.Cells, func(x CellChange) bool {
+			overlaps = slices.ContainsFunc(c.Cells, func(x CellChange) bool {
 				was, _ := table.Lookup(c.stored, x.column.field)
 				now, _ := table.Lookup(row, x.column.field)
 				return !sameValue(was, now) && !x.column.Counter
 			})
 		}
-		if meets {
+		if overlaps {
 			message := fmt.Sprintf("row %s of %s also has uncommitted changes on the command line", inputerr.Abbreviate(c.Name), c.Table)
 			return userError{edit.ErrConflict, message, "run aergo commit or aergo restore first"}
 		}
@@ -237,10 +241,10 @@ func (d *Session) checkLocal(ctx context.Context, changes []*Change) error {
 	return nil
 }
 
-// encodeLines writes changes as aergo apply reads them, one on each line.
+// encodeLines encodes changes as the JSON lines that aergo apply reads.
 func (d *Session) encodeLines(ctx context.Context, changes []*Change) ([]byte, error) {
 	var out []byte
-	nextKey := map[string]func() string{} // of tables that show none
+	nextKey := map[string]func() string{} // key generators for keyless tables
 	for _, c := range changes {
 		key, err := rowkey.Decode(c.tuple)
 		if g := d.grids[c.Table]; g.keyless && c.Kind == Added {
@@ -271,7 +275,7 @@ func (d *Session) encodeLines(ctx context.Context, changes []*Change) ([]byte, e
 	return out, nil
 }
 
-// lastKey returns the key of the last row of a table that shows none; nothing if it is empty.
+// lastKey returns the key of the last row of a keyless table, or "" if the table is empty.
 func (g *grid) lastKey(ctx context.Context) string {
 	c := g.Rows(ctx)
 	if !c.SeekBack(nil, nil) {

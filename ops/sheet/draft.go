@@ -15,38 +15,38 @@ import (
 	"aergo/repo/ref"
 )
 
-// ownDraftName names the user's draft.
-func (d *Session) ownDraftName() draft.Name { return draft.NameOf(d.id, d.Who) }
+// ownDraftName returns the name of the user's draft.
+func (d *Session) ownDraftName() draft.Name { return draft.NameOf(d.branchID, d.Who) }
 
-// visibleDrafts names the drafts that the user may see.
+// visibleDrafts returns the names of the drafts that the user may see.
 func (d *Session) visibleDrafts() ([]draft.Name, error) {
 	if d.Who == (object.Identity{}) {
 		return nil, nil
 	}
-	return d.folder.Names(d.id)
+	return d.folder.Names(d.branchID)
 }
 
-// loadDraft returns a draft without what the branch has accepted of it. A commit that stopped half way would
-// else count twice.
+// loadDraft reads a draft, and removes the rows that have already been committed. Otherwise an interrupted
+// commit would be applied twice.
 func (d *Session) loadDraft(ctx context.Context, name draft.Name) (*draft.Draft, error) {
 	f, err := d.folder.Read(name)
 	if err != nil || f.Sent.IsZero() {
 		return f, err
 	}
 
-	isOver, err := d.hasArrived(ctx, f)
-	if isOver {
+	hasArrived, err := d.hasArrived(ctx, f)
+	if hasArrived {
 		f.DropSent()
 	}
 	f.Sent, f.SentTo = object.Hash{}, ""
 	return f, err
 }
 
-// recentProposals is how far back hasArrived looks for the proposal of an interrupted commit.
+// recentProposals is the number of proposals that hasArrived searches for an interrupted commit.
 const recentProposals = 50
 
-// hasArrived reports whether the batch that was made of a draft is where its author will find it: on the
-// branch, or in a proposal. A branch that was made for a proposal is not enough, since nobody is told of it.
+// hasArrived reports whether the batch that was submitted for a draft has reached the branch or a proposal. A
+// branch that was created for a proposal is not enough, since no user would be notified of it.
 func (d *Session) hasArrived(ctx context.Context, f *draft.Draft) (bool, error) {
 	if f.SentTo != "" {
 		recent, err := proposal.Of(d.r).Proposals(ctx, proposal.Query{All: true, Limit: recentProposals})
@@ -58,7 +58,8 @@ func (d *Session) hasArrived(ctx context.Context, f *draft.Draft) (bool, error) 
 	return isHeld, plumbing.Ignore(plumbing.Ignore(err, ref.ErrNotFound), mempool.ErrNoSubmission)
 }
 
-// updateDraft lets fn change the user's draft, and makes the result durable. If fn fails, nothing changes.
+// updateDraft calls fn to modify the user's draft, and makes the result durable. If fn fails, nothing
+// changes.
 func (d *Session) updateDraft(ctx context.Context, fn func(f *draft.Draft) error) error {
 	name := d.ownDraftName()
 	done, err := d.cache.lock(ctx, object.Sum([]byte(name)))
@@ -91,7 +92,8 @@ func (d *Session) Drop(ctx context.Context) error {
 	})
 }
 
-// Stamp changes whenever the branch or a draft does. It costs less than a window.
+// Stamp returns a token that changes whenever the branch or a draft changes. It is cheaper to compute than a
+// Window.
 func (d *Session) Stamp(ctx context.Context) (string, error) {
 	names, err := d.visibleDrafts()
 	if err != nil {

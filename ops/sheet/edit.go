@@ -14,31 +14,31 @@ import (
 	"aergo/table"
 )
 
-// Action is what an edit does.
+// Action is the kind of an Edit.
 type Action string
 
 // The actions of edits.
 const (
-	Set     Action = "set"     // types into a cell; of a new row without a column, makes it empty
-	Revert  Action = "revert"  // takes back what the draft has in a cell, or in a row if there is no column
+	Set     Action = "set"     // sets a cell; without a column, creates an empty new row
+	Revert  Action = "revert"  // discards the draft's edit of a cell, or of a row if there is no column
 	Delete  Action = "delete"  // deletes a row
-	Restore Action = "restore" // takes the deletion of a row back, and leaves its cells as they are typed
+	Restore Action = "restore" // undoes the deletion of a row, and keeps its edited cells
 )
 
 // Edit is one change of a draft.
 type Edit struct {
 	Do     Action `json:"do"`
-	Row    string `json:"row"` // Row.ID; for a new row, new- and any word
+	Row    string `json:"row"` // Row.ID; for a new row, "new-" followed by any name
 	Column string `json:"column,omitempty"`
 	Text   string `json:"text,omitempty"`
-	// Formatted says that Text follows the cell's number format, as when a person types it: in a column of
-	// percentages, 31 is then 31%. See display.Format.
+	// Formatted is true if Text is in the cell's number format, as when a person types it: in a column of
+	// percentages, 31 then means 31%. See display.Format.
 	Formatted bool `json:"formatted,omitempty"`
-	// At is the block in which the author saw the row; zero is the head.
+	// At is the block in which the author saw the row; zero means the head.
 	At object.Hash `json:"at,omitzero"`
 }
 
-// maxIDBytes bounds what a new row is called.
+// maxIDBytes limits the length of a new row's ID.
 const maxIDBytes = 64
 
 // Edit applies edits to the user's draft, all or none, and makes them durable. It returns the edits that undo
@@ -64,11 +64,11 @@ func (d *Session) Edit(ctx context.Context, tableName string, edits []Edit) (und
 			}
 		}
 
-		f.Rows = slices.DeleteFunc(f.Rows, e.isVoid)
+		f.Rows = slices.DeleteFunc(f.Rows, e.isObsolete)
 		if undo = e.undo; f.Size() > MaxCells {
 			return tooMany
 		}
-		if f.SizeBytes() > max(MaxBytes, bytesBefore) { // a draft that is too large already may shrink
+		if f.SizeBytes() > max(MaxBytes, bytesBefore) { // a draft that is already too large may still shrink
 			return userError{plumbing.ErrTooLarge, fmt.Sprintf("a draft can hold at most %d MiB", MaxBytes>>20), tooMany.hint}
 		}
 		return nil
@@ -80,12 +80,12 @@ func (d *Session) Edit(ctx context.Context, tableName string, edits []Edit) (und
 	return undo, nil
 }
 
-// editor applies edits to the rows that a draft has of one table.
+// editor applies edits to a draft's rows of one table.
 type editor struct {
 	*grid
 	draft *draft.Draft
 	rows  map[string]*draft.Row
-	undo  []Edit // the last first
+	undo  []Edit // edits that undo the changes, to be applied in reverse order
 }
 
 func newEditor(g *grid, f *draft.Draft) *editor {
@@ -98,8 +98,8 @@ func newEditor(g *grid, f *draft.Draft) *editor {
 	return e
 }
 
-// isVoid reports whether a row of the draft has been taken back, or says nothing any more.
-func (e *editor) isVoid(r *draft.Row) bool {
+// isObsolete reports whether a row of the draft has been reverted, or has no edits left.
+func (e *editor) isObsolete(r *draft.Row) bool {
 	return r.Table == e.Name && (e.rows[r.ID] != r || !r.IsNew() && len(r.Cells) == 0 && r.Deleted.IsZero())
 }
 
@@ -137,7 +137,7 @@ func (e *editor) apply(ctx context.Context, edit Edit) error {
 	return e.typeInto(ctx, r, c, edit)
 }
 
-// row returns a row of the draft, which it adds if need be.
+// row returns the draft's row with the given ID, adding it if necessary.
 func (e *editor) row(id string) (*draft.Row, error) {
 	if r, known := e.rows[id]; known {
 		return r, nil
@@ -176,7 +176,7 @@ func (e *editor) setDeleted(r *draft.Row, at object.Hash) {
 	r.Deleted = at
 }
 
-// setCell gives the draft a cell, or takes it away if that is nil.
+// setCell sets a cell of a draft's row, or removes it if cell is nil.
 func (e *editor) setCell(r *draft.Row, c *Column, cell *draft.Cell) {
 	if old, had := r.Cell(c.field); had {
 		e.undo = append(e.undo, Edit{Do: Set, Row: r.ID, Column: c.Name, Text: c.text(old.Value), At: old.At})
@@ -189,17 +189,18 @@ func (e *editor) setCell(r *draft.Row, c *Column, cell *draft.Cell) {
 		r.Cells = append(r.Cells, *cell)
 	}
 	if c.Key && r.IsNew() {
-		r.Key = e.describeAdded(r).tuple // by which an erasure finds the row
+		r.Key = e.describeAdded(r).tuple // lets an erasure find the row
 	}
 }
 
-// typeInto parses what is typed into a cell. Typing the value that was seen there leaves nothing pending.
+// typeInto parses the text of an edit and stores it in the draft. Entering the value that the author saw
+// removes the cell from the draft instead.
 func (e *editor) typeInto(ctx context.Context, r *draft.Row, c *Column, edit Edit) error {
 	seen, name, err := e.cellAt(ctx, r, c, edit.At)
 	if err != nil {
 		return err
 	}
-	tuple, _ := hex.DecodeString(r.ID) // nothing for a new row
+	tuple, _ := hex.DecodeString(r.ID) // a new row's ID is not a key
 	f := c.typingFormat(tuple, edit.Formatted)
 	if edit.Text == f.Exact(seen) {
 		e.setCell(r, c, nil)
@@ -226,7 +227,7 @@ func (e *editor) typeInto(ctx context.Context, r *draft.Row, c *Column, edit Edi
 	return err
 }
 
-// cellAt returns what a cell held in a block, and what people call its row.
+// cellAt returns the value of a cell as of block at, and the name of its row for messages.
 func (e *editor) cellAt(ctx context.Context, r *draft.Row, c *Column, at object.Hash) (enc []byte, name string, err error) {
 	if r.IsNew() {
 		return nil, "a new row", nil

@@ -120,7 +120,7 @@ func TestEditingNeverRounds(t *testing.T) {
 		t.Errorf("typing the exact texts has changed %+v", pending)
 	}
 
-	// Both values are shown as 31.0%, so a change shows all digits.
+	// The old and the new value are both displayed as 31.0%, so the history must show all digits.
 	s.edit("Bo", s.typed("A1", "margin", "31%"))
 	must.Do(t, s.commit("Bo"))
 	h, err := s.session("Cy").History(t.Context(), "prices", w.Rows[0].ID, "margin")
@@ -132,7 +132,7 @@ func TestEditingNeverRounds(t *testing.T) {
 	wantCells(t, append(got, h.Title), "Bo|By Bo|31.0497237569061%|31.0%|ada|Add prices||31.0%|Glue")
 }
 
-// FuzzTyping checks that the exact text of every accepted value is read as the same value.
+// FuzzTyping checks that the exact text of every accepted value parses back to the same value.
 func FuzzTyping(f *testing.F) {
 	for _, text := range []string{"9,35", "1.234,5", "15%", "(3)", "2.3.2025", "WAHR", "1e400", "€ 5", "0.00049", "1950-02-03"} {
 		f.Add(text, "")
@@ -146,13 +146,13 @@ func FuzzTyping(f *testing.F) {
 			{Notation: locale.Style{Decimal: ",", Group: ".", After: " €", True: "WAHR", False: "FALSCH"}},
 		}
 		for _, kind := range []value.Type{value.TypeDecimal, value.TypeInteger, value.TypeBool, value.TypeText, value.TypeDate} {
-			c := &Column{stated: table.Column{Type: kind, Found: true}}
+			c := &Column{declared: table.Column{Type: kind, Found: true}}
 			for _, format := range formats {
 				if kind.IsDate() && format.Notation.Decimal != "" {
 					format.Notation.Date = "%d.%m.%Y"
 				}
 				enc, err := c.parse(format, text, nil)
-				if err != nil || kind == value.TypeText && format.Number != nil { // display gives texts no format
+				if err != nil || kind == value.TypeText && format.Number != nil { // number formats do not apply to texts
 					continue
 				}
 				format.Shown(enc)

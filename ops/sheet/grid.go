@@ -22,17 +22,17 @@ import (
 	"aergo/table/value"
 )
 
-// sampleRows are read to find the fields of a table that does not state them all.
+// sampleRows is the number of rows that are read to find the undeclared fields of a table.
 const sampleRows = 1000
 
-// grid is a table at the head of the session's branch, with its columns as a sheet has them.
+// grid is a table at the head of the session's branch, with the columns that its sheet shows.
 type grid struct {
 	*query.TableReader
-	session *Session
-	formats *display.Table
-	columns []*Column
-	parts   int // of the key, which are among them
-	keyless bool
+	session    *Session
+	formats    *display.Table
+	columns    []*Column
+	keyColumns int // number of key columns among columns
+	keyless    bool
 }
 
 func (d *Session) openGrid(ctx context.Context, name string) (*grid, error) {
@@ -58,12 +58,13 @@ func (d *Session) openGrid(ctx context.Context, name string) (*grid, error) {
 	return g, nil
 }
 
-// findColumns returns the parts of the key, the stated columns, and the other fields of the first rows.
+// findColumns returns the key columns, the declared columns, and any other fields that occur in the first
+// rows.
 func (g *grid) findColumns(ctx context.Context) ([]format.Column, error) {
 	schema := g.Schema.Copy()
-	stated := format.SchemaColumns(schema)
+	declared := format.SchemaColumns(schema)
 	if len(schema.Key) > 0 && !schema.IsOpen() {
-		return stated, nil
+		return declared, nil
 	}
 
 	var scan format.ColumnScan
@@ -75,26 +76,26 @@ func (g *grid) findColumns(ctx context.Context) ([]format.Column, error) {
 	}
 
 	for _, seen := range scan.Columns(schema.Key) {
-		isStated := slices.ContainsFunc(stated, func(c format.Column) bool { return c.Name == seen.Name && c.Key == seen.Key })
+		isStated := slices.ContainsFunc(declared, func(c format.Column) bool { return c.Name == seen.Name && c.Key == seen.Key })
 		if !isStated {
-			stated = append(stated, seen)
+			declared = append(declared, seen)
 		}
 	}
-	return stated, c.Err()
+	return declared, c.Err()
 }
 
-// arrangeColumns makes the columns, in the order and with the formats that they have in the file. Without a
-// file the key comes first.
+// arrangeColumns sets g.columns, in the order and with the formats that they have in the working file.
+// Without a file the key comes first.
 func (g *grid) arrangeColumns(found []format.Column) {
 	schema := g.Schema.Copy()
 	g.keyless = keyless.Is(schema.Key)
 	var fields []*Column
 	for _, f := range found {
-		stated, ok := schema.Column(f.Name)
+		declared, ok := schema.Column(f.Name)
 		if !ok {
-			stated = table.Column{Name: f.Name}
+			declared = table.Column{Name: f.Name}
 		}
-		c := &Column{Name: f.Name, Type: f.Type.String(), Key: f.Key, Counter: stated.Counter, stated: stated, field: stated.Field()}
+		c := &Column{Name: f.Name, Type: f.Type.String(), Key: f.Key, Counter: declared.Counter, declared: declared, field: declared.Field()}
 		c.formats = g.formats.Column(f.Name)
 		c.hasFormats = c.formats.HasFormats()
 		if f.Type == value.TypeBool {
@@ -105,17 +106,17 @@ func (g *grid) arrangeColumns(found []format.Column) {
 		case !f.Key:
 			fields = append(fields, c)
 		case !g.keyless:
-			c.part = len(g.columns)
+			c.keyIndex = len(g.columns)
 			g.columns = append(g.columns, c)
 		}
 	}
 
-	for _, c := range g.columns { // a table that names no key may have a field called key
+	for _, c := range g.columns { // the default name of an undeclared key column may clash with a field
 		if slices.ContainsFunc(fields, func(f *Column) bool { return f.Name == c.Name }) {
 			c.Name, c.field = "("+c.Name+")", "("+c.Name+")"
 		}
 	}
-	g.parts = len(g.columns)
+	g.keyColumns = len(g.columns)
 	g.columns = append(g.columns, fields...)
 	slices.SortStableFunc(g.columns, func(a, b *Column) int { return cmp.Compare(a.formats.Position, b.formats.Position) })
 }
@@ -129,20 +130,20 @@ func (g *grid) column(name string) (*Column, error) {
 
 // cacheName identifies the table with its columns and their formats, at any commit of the branch.
 func (g *grid) cacheName() string {
-	name := fmt.Appendf(nil, "%s %q %s", g.session.id, g.Name, g.formats.Form)
+	name := fmt.Appendf(nil, "%s %q %s", g.session.branchID, g.Name, g.formats.Form)
 	for _, c := range g.columns {
-		name = fmt.Appendf(name, " %q %t %d %#v", c.field, c.Key, c.part, c.stated)
+		name = fmt.Appendf(name, " %q %t %d %#v", c.field, c.Key, c.keyIndex, c.declared)
 	}
 	return string(name)
 }
 
-// tree returns the state at the head, and what the keys of the table's rows begin with.
+// tree returns the state at the head, and the prefix of the table's state keys.
 func (g *grid) tree() (state.Tree, []byte) {
 	tree, span := g.State()
 	return tree, slices.Clip(span.From)
 }
 
-// storedRow returns the fields of a row as a block has them; nil if the row, or the block, is not there.
+// storedRow returns the encoded fields of a row as of block at, or nil if the row or the block is missing.
 func (g *grid) storedRow(ctx context.Context, at object.Hash, tuple []byte) ([]byte, error) {
 	tree, prefix := g.tree()
 	if then, known := g.session.states[at]; known {
@@ -150,7 +151,7 @@ func (g *grid) storedRow(ctx context.Context, at object.Hash, tuple []byte) ([]b
 	} else if at != g.session.head.ID {
 		then, err := g.session.reader.State(ctx, at.String())
 		if errors.Is(err, plumbing.ErrNoRevision) || plumbing.IsLacking(err) {
-			return nil, nil // what the author saw is not known, so all of it clashes
+			return nil, nil // the values that the author saw are unknown, so every cell clashes
 		}
 		if err != nil {
 			return nil, err
@@ -162,22 +163,22 @@ func (g *grid) storedRow(ctx context.Context, at object.Hash, tuple []byte) ([]b
 	return row, err
 }
 
-// values returns what each column has in a row.
+// values returns the value of each column in a row.
 func (g *grid) values(tuple, row []byte) ([][]byte, error) {
 	return g.newRowDecoder(nil).decode(tuple, row)
 }
 
-// rowDecoder takes stored rows apart into the values of some columns. It is for one goroutine.
+// rowDecoder decodes stored rows into the values of selected columns. It is not safe for concurrent use.
 type rowDecoder struct {
 	columns []*Column
-	keyed   []int // the wanted columns of the key
-	stored  []int // the other wanted columns, in the order in which rows have their fields
+	keyed   []int // indexes of the wanted key columns
+	stored  []int // indexes of the other wanted columns, in stored field order
 
 	key    []rowkey.Component
 	values [][]byte
 }
 
-// newRowDecoder returns a decoder of the wanted columns; nil wants all.
+// newRowDecoder returns a decoder for the wanted columns, or for all columns if wanted is nil.
 func (g *grid) newRowDecoder(wanted []bool) *rowDecoder {
 	d := &rowDecoder{columns: g.columns, values: make([][]byte, len(g.columns))}
 	for i, c := range g.columns {
@@ -193,8 +194,8 @@ func (g *grid) newRowDecoder(wanted []bool) *rowDecoder {
 	return d
 }
 
-// decode returns the value of each column, or nothing if the column is not wanted or the row lacks it. The
-// values are valid until the next call.
+// decode returns the value of each column. A value is empty if the column is not wanted or the row lacks it.
+// The values are valid until the next call.
 func (d *rowDecoder) decode(tuple, row []byte) (_ [][]byte, err error) {
 	if len(d.keyed) > 0 {
 		if d.key, err = rowkey.AppendDecoded(d.key[:0], tuple); err != nil {
@@ -203,7 +204,7 @@ func (d *rowDecoder) decode(tuple, row []byte) (_ [][]byte, err error) {
 	}
 	for _, i := range d.keyed {
 		d.values[i] = d.values[i][:0]
-		if part := d.columns[i].part; part < len(d.key) {
+		if part := d.columns[i].keyIndex; part < len(d.key) {
 			if d.values[i], err = format.ValueOf(d.values[i], d.key[part]); err != nil {
 				return nil, err
 			}
@@ -236,7 +237,7 @@ func tupleOf(id string) ([]byte, error) {
 	return tuple, nil
 }
 
-// keyText returns a key as people type it.
+// keyText returns the text form of an encoded key.
 func keyText(tuple []byte) string {
 	key, err := rowkey.Decode(tuple)
 	if err != nil || len(key) == 0 {

@@ -11,7 +11,7 @@ import (
 // History lists the commits that changed a row or a cell, newest first.
 type History struct {
 	Name    string          `json:"name"`            // as in Change
-	Title   string          `json:"title,omitempty"` // likewise
+	Title   string          `json:"title,omitempty"` // as in Change
 	Commits []HistoryCommit `json:"commits"`
 	More    bool            `json:"more,omitempty"` // older commits are left out
 }
@@ -52,7 +52,7 @@ func (d *Session) History(ctx context.Context, tableName, rowID, column string) 
 	for _, e := range edits {
 		commit := HistoryCommit{Block: e.Block, Author: e.Author, Time: e.Time, Message: e.Message}
 		for _, f := range e.Fields {
-			c := &Column{Name: f.Name} // if it has been dropped since
+			c := &Column{Name: f.Name} // fallback for a column that has since been dropped
 			at := slices.IndexFunc(g.columns, func(c *Column) bool { return !c.Key && c.Name == f.Name })
 			if at >= 0 {
 				c = g.columns[at]

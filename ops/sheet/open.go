@@ -18,19 +18,19 @@ import (
 	"aergo/table/value"
 )
 
-// Option is one way to decide what a merge has left open.
+// Option is one way to resolve a conflict that a merge has left open.
 type Option struct {
 	Text string `json:"text"`
 	// Shown is Text as the file shows it, if that differs.
 	Shown string `json:"shown,omitempty"`
 	By    string `json:"by,omitempty"`
-	Of    string `json:"of"` // names it in a Decision
+	Of    string `json:"of"` // identifies the option in a Decision
 }
 
-// ours is the Of of what the branch shows.
-const ours = "ours"
+// ofOurs is the Option.Of of the value that the branch shows.
+const ofOurs = "ours"
 
-// openRows returns the open cells of the table by the IDs of their rows.
+// openRows returns the table's cells that have undecided merge conflicts, by the IDs of their rows.
 func (g *grid) openRows(ctx context.Context) (map[string][]*explain.OpenRecord, error) {
 	d := g.session
 	name := "open " + d.head.ID.String()
@@ -42,7 +42,7 @@ func (g *grid) openRows(ctx context.Context) (map[string][]*explain.OpenRecord, 
 		} else if err != nil {
 			return nil, err
 		}
-		if len(records.Cells) == 0 { // values are not kept, since they may be erased
+		if len(records.Cells) == 0 { // cache only empty results, since values may be erased later
 			d.cache.results.put(cacheEntry{name: name, value: records}, cacheBytes)
 		}
 	}
@@ -61,7 +61,7 @@ func (g *grid) openRows(ctx context.Context) (map[string][]*explain.OpenRecord, 
 	return rows, nil
 }
 
-// markOpen adds to a row what is to be decided in it.
+// markOpen adds the options for the row's open conflicts to row.
 func (g *grid) markOpen(ctx context.Context, row *Row, cells []*explain.OpenRecord) error {
 	if len(cells) == 0 {
 		return nil
@@ -83,8 +83,8 @@ func (g *grid) markOpen(ctx context.Context, row *Row, cells []*explain.OpenReco
 	return nil
 }
 
-// cellOptions returns the values of an open cell, the shown one first. Without a column it is open whether
-// the row is there.
+// cellOptions returns the values that can be chosen in a conflict, starting with the value that the table
+// shows. c is nil if the conflict is about the row's existence.
 func cellOptions(cell exchange.OpenCell, c *Column, tuple []byte) []Option {
 	claims := append([]exchange.Claim{{Version: cell.Ours}}, cell.Others...)
 	var shown []string
@@ -98,13 +98,13 @@ func cellOptions(cell exchange.OpenCell, c *Column, tuple []byte) []Option {
 
 	var out []Option
 	for i, claim := range claims {
-		o := Option{Of: ours}
+		o := Option{Of: ofOurs}
 		if claim.By != nil {
 			o.By = claim.By.Author.Name
 		}
 		if i > 0 {
 			if claim.By == nil {
-				continue // which aergo resolve can name, as theirs
+				continue // no transaction identifies it; only aergo resolve --theirs can choose it
 			}
 			o.Of = fmt.Sprintf("%s.%d", claim.By.Transaction.Batch, claim.By.Transaction.Index)
 		}
@@ -125,7 +125,8 @@ func cellOptions(cell exchange.OpenCell, c *Column, tuple []byte) []Option {
 	return out
 }
 
-// describeWaiting says what a transaction that waits would do to a cell, and that it does more.
+// describeWaiting describes the effect on a cell of a transaction that waits for the conflict to be decided,
+// and mentions that the transaction makes other changes too.
 func describeWaiting(claim exchange.Claim, cell exchange.OpenCell, c *Column) string {
 	for _, op := range claim.Operations {
 		at := slices.IndexFunc(op.Fields, func(f value.Field) bool { return f.Name == cell.Field })
@@ -137,23 +138,23 @@ func describeWaiting(claim exchange.Claim, cell exchange.OpenCell, c *Column) st
 	return "Apply the excluded change"
 }
 
-// Decision decides what a merge has left open in a cell, or in a row if there is no column.
+// Decision resolves an open conflict in a cell, or in a row if Column is empty.
 type Decision struct {
 	Row    string `json:"row"`
 	Column string `json:"column,omitempty"`
-	Of     string `json:"of,omitempty"`   // an Option's
-	Text   string `json:"text,omitempty"` // typed, if there is no Of
+	Of     string `json:"of,omitempty"`   // the Of of the chosen Option
+	Text   string `json:"text,omitempty"` // a new value, if Of is empty
 	// Formatted is as in Edit.
 	Formatted bool `json:"formatted,omitempty"`
 }
 
-// Request translates a decision for the API, which applies it to the branch that is checked out.
+// Request converts a decision to a request for the API, which applies it to the checked out branch.
 func (d *Session) Request(ctx context.Context, tableName string, x Decision) (resolve.Request, error) {
 	req := resolve.Request{Table: tableName, Field: x.Column, Of: x.Of}
 	if IsReserved(tableName) {
 		return req, userErrorf("resolve it with aergo resolve", "table %s is internal and cannot be edited", tableName)
 	}
-	if b, err := d.r.CurrentBranch(ctx); err != nil || b.ID != d.id {
+	if b, err := d.r.CurrentBranch(ctx); err != nil || b.ID != d.branchID {
 		return req, userErrorf("aergo checkout "+string(d.Branch), "conflicts can be resolved only on the branch that is checked out")
 	}
 	g, err := d.openGrid(ctx, tableName)
@@ -168,7 +169,7 @@ func (d *Session) Request(ctx context.Context, tableName string, x Decision) (re
 	req.Key = keyText(tuple)
 	req.Message = fmt.Sprintf("Resolve %s/%s, chosen by %s", tableName, req.Key, d.Who.Name)
 	switch x.Of {
-	case ours:
+	case ofOurs:
 		req.Side, req.Of = object.ModeOurs, ""
 	case "":
 		req.Field = ""

@@ -13,25 +13,27 @@ import (
 	"aergo/repo/state"
 )
 
-// Limits of an order.
+// Limits of a rowOrder.
 const (
-	maxSortBytes  = 256       // of a text, by which it is sorted
-	maxOrderBytes = 256 << 20 // of the keys of its rows, and of what they are sorted by
-	maxFollowed   = 10_000    // changed rows, beyond which it is made anew
-	// topRows is the length of a partial order. Most views are only looked at near their top, and picking
-	// these rows takes a fraction of the time and memory of sorting millions.
+	maxSortBytes       = 256       // length of the prefix by which a text is sorted
+	maxOrderBytes      = 256 << 20 // total size of the rows' keys and ranks
+	maxIncrementalRows = 10_000    // with more changed rows, the order is rebuilt
+	// topRows is the length of a partial order. Users rarely scroll far, and selecting the first rows takes a
+	// fraction of the time and memory of sorting millions.
 	topRows = 2 * MaxRows
 )
 
-// rowOrder is the rows of a view in one state: all of them, or only the first. It never changes.
+// rowOrder lists the rows of a view in one state, in sort order: all of them, or only the first. It is
+// immutable.
 type rowOrder struct {
-	root  object.Hash // of the state
-	total int         // rows of the view
+	root  object.Hash // root hash of the state
+	total int         // number of rows in the view
 	data  []byte
 	rows  []span
 }
 
-// span locates a row in rowOrder.data, where its rank is followed by its encoded key.
+// span locates a row in rowOrder.data, where its rank, the bytes by which it sorts, is followed by its
+// encoded key.
 type span struct {
 	start               uint32
 	rankBytes, keyBytes uint16
@@ -40,8 +42,8 @@ type span struct {
 func (o *rowOrder) rank(s span) []byte  { return o.data[s.start:][:s.rankBytes] }
 func (o *rowOrder) tuple(s span) []byte { return o.data[s.start+uint32(s.rankBytes):][:s.keyBytes] }
 
-// has reports whether the order has the first n rows of its view, or all of a shorter view.
-func (o *rowOrder) has(n int) bool { return len(o.rows) >= min(n, o.total) }
+// covers reports whether the order has the first n rows of its view, or all rows of a shorter view.
+func (o *rowOrder) covers(n int) bool { return len(o.rows) >= min(n, o.total) }
 
 // appendRow appends a row to data.
 func (o *rowOrder) appendRow(rank, tuple []byte) span {
@@ -51,12 +53,12 @@ func (o *rowOrder) appendRow(rank, tuple []byte) span {
 	return s
 }
 
-// sortedRows returns at least the first n rows of a view at the head. A new view scans the table's segments,
-// and a known one applies the rows that have changed since.
+// sortedRows returns at least the first n rows of a view at the head. For a new view it scans the table's
+// segments. For a cached view it applies only the rows that have changed since.
 func (g *grid) sortedRows(ctx context.Context, v View, n int) (*rowOrder, error) {
 	cache, root := g.session.cache, g.session.head.Header.State
 	name := fmt.Sprintf("%s %s %#v", g.cacheName(), g.Erasures.Sum(), v)
-	if o, _ := cache.results.get(name).(*rowOrder); o != nil && o.root == root && o.has(n) {
+	if o, _ := cache.results.get(name).(*rowOrder); o != nil && o.root == root && o.covers(n) {
 		return o, nil
 	}
 
@@ -66,7 +68,7 @@ func (g *grid) sortedRows(ctx context.Context, v View, n int) (*rowOrder, error)
 	}
 	defer done()
 	old, _ := cache.results.get(name).(*rowOrder)
-	if old != nil && old.root == root && old.has(n) {
+	if old != nil && old.root == root && old.covers(n) {
 		return old, nil
 	}
 
@@ -74,7 +76,7 @@ func (g *grid) sortedRows(ctx context.Context, v View, n int) (*rowOrder, error)
 	if err != nil {
 		return nil, err
 	}
-	if old == nil || !old.has(n) || s.updateOrder(ctx, old) != nil || !s.has(n) { // also if the old state is gone
+	if old == nil || !old.covers(n) || s.updateOrder(ctx, old) != nil || !s.covers(n) { // the update also fails if the old state is gone
 		limit := cmp.Or(cache.topRows, topRows)
 		if n > limit {
 			limit = math.MaxInt
@@ -88,12 +90,12 @@ func (g *grid) sortedRows(ctx context.Context, v View, n int) (*rowOrder, error)
 	return s.rowOrder, nil
 }
 
-// sorter makes an order.
+// sorter builds a rowOrder.
 type sorter struct {
 	*rowOrder
 	grid       *grid
 	filter     *rowFilter
-	by         int // column; -1 for the key
+	sortColumn int // column index; -1 sorts by key
 	descending bool
 
 	// Buffers.
@@ -106,19 +108,19 @@ type sorter struct {
 func (g *grid) newSorter(v View) (*sorter, error) {
 	ch, err := g.newRowFilter(v)
 	if err != nil || v.Sort == "" {
-		return &sorter{grid: g, filter: ch, by: -1}, err
+		return &sorter{grid: g, filter: ch, sortColumn: -1}, err
 	}
 
 	c, err := g.column(v.Sort)
 	if err != nil {
 		return nil, err
 	}
-	s := &sorter{grid: g, filter: ch, by: slices.Index(g.columns, c), descending: v.Descending}
-	ch.reads[s.by] = true
+	s := &sorter{grid: g, filter: ch, sortColumn: slices.Index(g.columns, c), descending: v.Descending}
+	ch.reads[s.sortColumn] = true
 	return s, nil
 }
 
-// add appends a row to data and its span to a list, if there is such a row and the view has it.
+// add appends a row to s.data and its span to list, unless the row is nil or does not match the view.
 func (s *sorter) add(list []span, d *rowDecoder, tuple, row []byte) ([]span, error) {
 	if row == nil {
 		return list, nil
@@ -128,28 +130,29 @@ func (s *sorter) add(list []span, d *rowDecoder, tuple, row []byte) ([]span, err
 		return list, err
 	}
 	var rank []byte
-	if s.by >= 0 {
-		rank = s.filter.appendRank(nil, s.grid.columns[s.by], values[s.by])
+	if s.sortColumn >= 0 {
+		rank = s.filter.appendRank(nil, s.grid.columns[s.sortColumn], values[s.sortColumn])
 	}
 	return append(list, s.appendRow(rank[:min(len(rank), maxSortBytes)], tuple)), s.checkSize()
 }
 
-// selectRows returns the positions of the rows of a segment that the view has.
+// selectRows returns the positions of the rows of a segment that match the view.
 func (s *sorter) selectRows(in *segment) []int {
 	s.selected = s.filter.selectRows(s.selected[:0], in)
 	s.texts = s.texts[:0]
 	return s.selected
 }
 
-// rankAt returns the rank of a row of the segment that selectRows saw last. It is valid until the next call.
+// rankAt returns the rank of a row in the segment most recently passed to selectRows. The result is valid
+// until the next call.
 func (s *sorter) rankAt(in *segment, row int) []byte {
-	if s.by < 0 {
+	if s.sortColumn < 0 {
 		return nil
 	}
-	rank, isText := appendRankStart(s.rankBuffer[:0], s.grid.columns[s.by].stated.Type, in.values[s.by].At(row))
-	if isText { // which the segment holds folded already
+	rank, isText := appendRankStart(s.rankBuffer[:0], s.grid.columns[s.sortColumn].declared.Type, in.values[s.sortColumn].At(row))
+	if isText { // reuse the folded text from the segment
 		if len(s.texts) == 0 {
-			s.texts = in.appendTexts(s.texts, s.by)
+			s.texts = in.appendTexts(s.texts, s.sortColumn)
 		}
 		text := s.texts[row]
 		if end := bytes.IndexByte(text, textSeparator); end >= 0 {
@@ -168,11 +171,10 @@ func (s *sorter) checkSize() error {
 	return nil
 }
 
-// compare leaves rows with the same value in the order of their keys, and empty cells last in both
-// directions.
+// compare orders two rows by rank, and rows of equal rank by key. Empty cells come last in both directions.
 func (s *sorter) compare(a, b span) int { return s.compareTo(s.rank(a), s.tuple(a), b) }
 
-// compareTo is compare for a row that is not in data.
+// compareTo is like compare, for a row that is given by its rank and key instead of a span.
 func (s *sorter) compareTo(rank, tuple []byte, b span) int {
 	other := s.rank(b)
 	switch by := bytes.Compare(rank, other); {
@@ -185,10 +187,10 @@ func (s *sorter) compareTo(rank, tuple []byte, b span) int {
 	}
 }
 
-// scan makes the order of the first rows of the view, up to a limit.
+// scan builds the order of the first limit rows of the view.
 //
-// Once it has several times as many rows, it sorts them and keeps the first. The last of these is then a
-// bound: a row that sorts after it can never be among the first, and is only counted.
+// Whenever it has collected 4*limit rows, it sorts them and keeps only the first limit rows. The last row
+// kept is then a bound: a row that sorts after it can never be among the first rows, and is only counted.
 func (s *sorter) scan(ctx context.Context, limit int) error {
 	s.rowOrder = &rowOrder{}
 	count, err := s.grid.Count(ctx, nil, nil)
@@ -226,7 +228,7 @@ func (s *sorter) scan(ctx context.Context, limit int) error {
 
 // keepFirst sorts the rows, and drops all but the first n from rows and data.
 func (s *sorter) keepFirst(n int) {
-	if s.by >= 0 {
+	if s.sortColumn >= 0 {
 		s.items = slices.Grow(s.items[:0], 2*len(s.rows))
 		s.sortByRank(s.items[:2*len(s.rows)], s.descending)
 	}
@@ -242,8 +244,9 @@ func (s *sorter) keepFirst(n int) {
 	s.data = first.data
 }
 
-// reserve makes room for n more elements in a list that has come of some of a table's rows. It expects the
-// other rows to add as much each, since growing a list of millions step by step costs as much as filling it.
+// reserve grows list to hold n more elements. The list was built from scanned of the table's total rows, and
+// reserve extrapolates the capacity for the remaining rows, since growing a list of millions step by step
+// costs as much as filling it.
 func reserve[T any](list []T, n, scanned, total int) []T {
 	if cap(list)-len(list) >= n {
 		return list
@@ -252,20 +255,21 @@ func reserve[T any](list []T, n, scanned, total int) []T {
 	return slices.Grow(list, n+min(expected+expected/8, 32*len(list), max(len(list), maxOrderBytes/16)))
 }
 
-// updateOrder derives the order from that of another state, and from the rows in which the two differ.
+// updateOrder derives the order from old, the order in another state, by applying the rows in which the two
+// states differ.
 func (s *sorter) updateOrder(ctx context.Context, old *rowOrder) error {
 	s.rowOrder = &rowOrder{data: slices.Clip(old.data)}
 	now, rows := s.grid.State()
 	d := s.grid.newRowDecoder(s.filter.reads)
 
-	var gone, come []span
+	var removed, added []span
 	changed := 0
 	err := state.DiffWithin(ctx, state.New(s.grid.session.ledger.Objects, old.root), now, rows, func(key, before, after []byte) (err error) {
-		if changed++; changed > maxFollowed {
-			return errEnough
+		if changed++; changed > maxIncrementalRows {
+			return errStopWalk
 		}
-		if gone, err = s.add(gone, d, key[len(rows.From):], before); err == nil {
-			come, err = s.add(come, d, key[len(rows.From):], after)
+		if removed, err = s.add(removed, d, key[len(rows.From):], before); err == nil {
+			added, err = s.add(added, d, key[len(rows.From):], after)
 		}
 		return err
 	})
@@ -273,27 +277,27 @@ func (s *sorter) updateOrder(ctx context.Context, old *rowOrder) error {
 		return err
 	}
 
-	s.total = old.total - len(gone) + len(come)
-	changes := slices.Concat(gone, come)
-	if !old.has(old.total) { // of the rows after its last, a partial order knows only the number
+	s.total = old.total - len(removed) + len(added)
+	changes := slices.Concat(removed, added)
+	if !old.covers(old.total) { // a partial order only counts the rows after its last row
 		changes = slices.DeleteFunc(changes, func(row span) bool {
 			return len(old.rows) == 0 || s.compare(row, old.rows[len(old.rows)-1]) > 0
 		})
 	}
-	slices.SortStableFunc(changes, s.compare) // a row that keeps its place goes before it comes
-	isGone := map[span]bool{}
-	for _, row := range gone {
-		isGone[row] = true
+	slices.SortStableFunc(changes, s.compare) // stable, so a row that keeps its rank is removed before it is added
+	isRemoved := map[span]bool{}
+	for _, row := range removed {
+		isRemoved[row] = true
 	}
 
 	rest := old.rows
-	s.rows = make([]span, 0, len(rest)+len(come))
+	s.rows = make([]span, 0, len(rest)+len(added))
 	for _, row := range changes {
 		at, found := slices.BinarySearchFunc(rest, row, s.compare)
 		s.rows, rest = append(s.rows, rest[:at]...), rest[at:]
 		switch {
-		case found != isGone[row]:
-			return errEnough // an erasure has changed what the old state holds
+		case found != isRemoved[row]:
+			return errStopWalk // an erasure has changed the old state
 		case found:
 			rest = rest[1:]
 		default:

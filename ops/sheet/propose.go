@@ -24,10 +24,11 @@ type API interface {
 // propose.
 func (d *Session) Proposes() bool {
 	dir := d.ledger.Directory
-	return dir.ProtectionOf(d.id) != nil || dir.Permission(d.Who.Key, string(d.Branch), d.r.Now()) == directory.Propose
+	return dir.ProtectionOf(d.branchID) != nil || dir.Permission(d.Who.Key, string(d.Branch), d.r.Now()) == directory.Propose
 }
 
-// checkTitle refuses a message that no proposal can have for its title, before a branch is made for it.
+// checkTitle refuses a message that is not a valid title for a proposal. It runs before the proposal's branch
+// is created.
 func checkTitle(message string) error {
 	if strings.TrimSpace(message) == "" || len(message) > proposal.MaxTitleBytes || strings.ContainsAny(message, "\t\r\n") {
 		return userErrorf("write one short line", "the message becomes the proposal's title, and must have 1 to %d bytes", proposal.MaxTitleBytes)
@@ -35,7 +36,7 @@ func checkTitle(message string) error {
 	return nil
 }
 
-// branchFor makes a branch of the signer's own at the head, for a batch that is to be proposed.
+// branchFor creates a personal branch of the signer at the head, to hold a batch that will be proposed.
 func (d *Session) branchFor(ctx context.Context, to API, batch object.Hash) (ref.Name, error) {
 	b, err := to.CreateBranch(ctx, ref.Name(d.r.Opts.Identity+"+sheet-"+batch.Short()), d.head.ID.String())
 	return b.Name, err

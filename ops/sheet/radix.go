@@ -7,23 +7,24 @@ import (
 	"slices"
 )
 
-// sortItem is a row with a part of its rank. Sorting these items reads memory in order, whereas comparing
-// ranks would miss the processor's caches at every step.
+// sortItem is a row with a few bytes of its rank, the byte string by which it sorts. Sorting these items
+// reads memory in order, whereas comparing whole ranks would miss the processor's caches at every step.
 type sortItem struct {
-	// digits are digitBytes of the rank, padded with zeros, and a last byte that counts how many bytes the
-	// rank has left, up to digitBytes+1. The count sorts "a" before "a\x00", and shows if a tie is final.
+	// digits holds digitBytes bytes of the rank, padded with zeros, and a last byte that counts the remaining
+	// bytes of the rank, up to digitBytes+1. The count sorts "a" before "a\x00", and shows whether two items
+	// with equal digits have further bytes to compare.
 	digits uint64
-	row    span // its start breaks ties
+	row    span // row.start breaks ties
 }
 
 const (
 	digitBytes = 7
-	// minRadixItems is the number of items from which counting is faster than comparing.
+	// minRadixItems is the number of items from which a radix sort is faster than a comparison sort.
 	minRadixItems = 128
 )
 
-// sortByRank sorts the rows as sorter.compare would. Rows with equal ranks must be in the order of their
-// keys, in rows and in data. The buffer has two items for each row.
+// sortByRank sorts the rows as sorter.compare would. Rows with equal ranks must already be in key order, both
+// in o.rows and in o.data. buffer must have two items for each row.
 func (o *rowOrder) sortByRank(buffer []sortItem, descending bool) {
 	items, spare := buffer[:len(o.rows)], buffer[len(o.rows):]
 	for i, row := range o.rows {
@@ -35,7 +36,7 @@ func (o *rowOrder) sortByRank(buffer []sortItem, descending bool) {
 	}
 }
 
-// commonPrefix returns the number of bytes with which all ranks begin, such as "item " in item 1 to item 99.
+// commonPrefix returns the length of the prefix that all ranks share, such as "item " for item 1 to item 99.
 func (o *rowOrder) commonPrefix() int {
 	if len(o.rows) == 0 {
 		return 0
@@ -49,12 +50,13 @@ func (o *rowOrder) commonPrefix() int {
 	return len(prefix)
 }
 
-// sortFrom sorts items whose ranks are equal up to an offset: by the next digits, and each tie by the rest.
+// sortFrom sorts items whose ranks are equal up to offset. It sorts by the next digits, and then each run of
+// ties recursively.
 func (o *rowOrder) sortFrom(offset int, items, spare []sortItem, descending bool) {
 	var flip uint64
 	switch {
 	case descending && offset == 0:
-		flip = 1<<56 - 1 // not the kind of value, so that empty cells stay last
+		flip = 1<<56 - 1 // keep the first byte, so that empty cells stay last
 	case descending:
 		flip = 1<<64 - 1
 	}

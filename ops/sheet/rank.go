@@ -8,8 +8,8 @@ import (
 	"aergo/table/value"
 )
 
-// A rank is a string of bytes that sorts as people expect of a value: numbers by amount, dates by time, and
-// texts in either case. This is its first byte.
+// A rank is a byte string that sorts a value as people expect: numbers by amount, dates by time, and texts
+// ignoring case. These are the values of its first byte.
 const (
 	rankOrdered = iota // numbers and dates
 	rankText
@@ -26,7 +26,7 @@ const (
 
 // appendRank appends the rank of a value.
 func (rf *rowFilter) appendRank(dst []byte, c *Column, enc []byte) []byte {
-	dst, isText := appendRankStart(dst, c.stated.Type, enc)
+	dst, isText := appendRankStart(dst, c.declared.Type, enc)
 	if !isText {
 		return dst
 	}
@@ -50,9 +50,9 @@ func appendRankStart(dst []byte, t value.Type, enc []byte) (_ []byte, isText boo
 	return append(dst, rankText), true
 }
 
-// appendNumberRank appends the sign of a number, the place of its first digit, and its digits up to the last
-// that is not 0, two in a byte. So 12.5 and 12.50 both have the place 2 and the pairs 12, 50. For a negative
-// number these are inverted, and a last byte sorts -12 after -12.5.
+// appendNumberRank appends the sign of a number, the decimal position of its first digit, and its digits
+// without trailing zeros, two in a byte. So 12.5 and 12.50 both have the position 2 and the pairs 12, 50. For
+// a negative number these bytes are inverted, and a final byte sorts -12 after -12.5.
 func appendNumberRank(dst, enc []byte) []byte {
 	var buf [20]byte
 	coefficient, scale, isSmall := value.AsSmall(enc)

@@ -29,7 +29,7 @@ func newSegment(columns int) *segment {
 }
 
 func (s *segment) sizeBytes() int {
-	const overhead = 80 // of a column
+	const overhead = 80 // bytes per column
 	size := s.keys.SizeBytes() + overhead
 	for i := range s.values {
 		size += s.values[i].SizeBytes() + len(s.texts[i]) + overhead
@@ -37,7 +37,8 @@ func (s *segment) sizeBytes() int {
 	return size
 }
 
-// find marks the rows that have a folded word in a column.
+// find sets found[i] for each row i whose searchable text in column contains word. word must be in lower case
+// and without accents.
 func (s *segment) find(found []bool, column int, word []byte) {
 	rest := s.texts[column]
 	for row := 0; len(rest) > 0; row++ {
@@ -62,23 +63,25 @@ func (s *segment) appendTexts(dst [][]byte, column int) [][]byte {
 
 // segmentSet holds the cached segments of a table. Cache.lockScans guards it.
 type segmentSet struct {
-	erasures  object.Hash // under which they were read; an erasure changes the rows behind a hash
+	erasures  object.Hash // the erasures at the time of reading; an erasure changes the rows behind a hash
 	byPart    map[object.Hash]*segment
 	sizeBytes int
 }
 
 const (
-	// partsPerTask are read by one goroutine, since neighbours share the frames of a pack.
+	// partsPerTask is the number of consecutive parts that one goroutine reads, since neighbours share the
+	// frames of a pack.
 	partsPerTask = 16
-	// maxEagerColumns is the width up to which a scan reads the columns that it does not need yet.
+	// maxEagerColumns is the number of columns up to which a scan also reads the columns that it does not
+	// need yet.
 	maxEagerColumns = 64
 )
 
 // eachSegment calls fn for the segments of the table in key order, with at least the wanted columns. The
 // caller holds Cache.lockScans.
 //
-// A table that is larger than the cache keeps its first segments there. Replacing the least recently used
-// ones would drop each segment just before the next scan needs it.
+// If a table is larger than the cache, its first segments stay cached. Evicting the least recently used
+// segments instead would drop each one just before the next scan needs it.
 func (g *grid) eachSegment(ctx context.Context, wanted []bool, fn func(*segment) error) error {
 	parts, err := g.listParts(ctx)
 	if err != nil || len(parts) == 0 {
@@ -92,7 +95,7 @@ func (g *grid) eachSegment(ctx context.Context, wanted []bool, fn func(*segment)
 
 	name := fmt.Sprint(g.cacheName(), wanted)
 	set := g.cachedSegments(name, parts)
-	// Also a cancelled scan keeps its segments: a search is cancelled by the next letter.
+	// Cache the segments even if the scan is cancelled, since each keystroke cancels the previous search.
 	defer func() { cache.segments.put(cacheEntry{name, set, set.sizeBytes}, maxBytes-set.sizeBytes) }()
 
 	for wave := range slices.Chunk(parts, 2*partsPerTask*runtime.GOMAXPROCS(0)) {
@@ -126,7 +129,7 @@ func (g *grid) listParts(ctx context.Context) (parts []state.Part, err error) {
 }
 
 // widenColumns returns all columns if they are likely to fit into the cache, so that the next view is fast
-// whichever columns it needs. Otherwise it returns the wanted ones.
+// whichever columns it needs. Otherwise it returns wanted.
 func (g *grid) widenColumns(ctx context.Context, parts []state.Part, wanted []bool, maxBytes int) ([]bool, error) {
 	if len(g.columns) > maxEagerColumns {
 		return wanted, nil
@@ -143,7 +146,7 @@ func (g *grid) widenColumns(ctx context.Context, parts []state.Part, wanted []bo
 	return all, err
 }
 
-// cachedSegments returns the cached segments of the parts, and drops those of other parts.
+// cachedSegments returns a set with the cached segments of parts. Segments of other parts are dropped.
 func (g *grid) cachedSegments(name string, parts []state.Part) *segmentSet {
 	set := &segmentSet{erasures: g.Erasures.Sum(), byPart: make(map[object.Hash]*segment, len(parts))}
 	old, ok := g.session.cache.segments.get(name).(*segmentSet)

@@ -22,7 +22,7 @@ type modelRow struct {
 	id      int
 	name    string
 	cents   int
-	isEmpty bool // it has no price
+	isEmpty bool // the row has no price
 }
 
 func randomRow(rng *rand.Rand, id int) modelRow {
@@ -39,7 +39,7 @@ func (r modelRow) price() string {
 	return formatCents(r.cents)
 }
 
-// modelView is a view with a bound on the price, in cents.
+// modelView is a View together with the lower bound of its price filter, in cents.
 type modelView struct {
 	View
 	above int
@@ -84,8 +84,8 @@ func (v modelView) compare(a, b modelRow) int {
 	return cmp.Or(by, a.id-b.id)
 }
 
-// rows returns the rows of the view. Edited rows keep the place of their committed values, and those that
-// match only by their edits come last.
+// rows returns the expected rows of the view. An edited row keeps the position of its committed values. Rows
+// that match the view only because of their edits come last.
 func (v modelView) rows(committed, edited map[int]modelRow) (out []modelRow) {
 	for _, r := range committed {
 		if v.has(r) {
@@ -166,7 +166,7 @@ func TestViewsAgreeWithAModel(t *testing.T) {
 			edits = append(edits, Edit{Do: Set, Row: id, Column: "name", Text: r.name}, Edit{Do: Set, Row: id, Column: "price", Text: r.price()})
 		}
 		s.edit("Bo", edits...)
-		for _, v := range followed { // only their top, so that they stay partial from commit to commit
+		for _, v := range followed { // read only their first rows, so they stay partially computed
 			s.checkRows(v.View, 0, v.rows(committed, edited))
 		}
 		for range 8 {

@@ -17,43 +17,44 @@ import (
 	"aergo/repo/state"
 )
 
-// Limits of what is typed and shown.
+// Limits on drafts and windows.
 const (
-	MaxCells     = 20_000   // in a draft; a deleted row counts as one
-	MaxBytes     = 3 << 20  // of a draft, so that its commit stays below mempool.MaxSubmissionBytes
-	MaxCellBytes = 32 << 10 // of a text that is edited
-	MaxRows      = 1000     // of a window
+	MaxCells     = 20_000   // cells in a draft; a deleted row counts as one
+	MaxBytes     = 3 << 20  // size of a draft; keeps its commit below mempool.MaxSubmissionBytes
+	MaxCellBytes = 32 << 10 // size of an edited text
+	MaxRows      = 1000     // rows in a window
 )
 
 // Viewer identifies the user of a Session and the branch that it shows.
 type Viewer struct {
 	Branch ref.Name
-	// At is a block to show instead of the head of Branch. Who must then be zero: it has no drafts.
+	// At, if not zero, is a block to show instead of the head of Branch. Who must then be zero, since an old
+	// block has no drafts.
 	At object.Hash
-	// Who is the user, who has a draft and sees those of others. The zero identity sees only what is
-	// committed.
+	// Who is the user, who has a draft and sees the drafts of other users. The zero identity sees only
+	// committed rows.
 	Who object.Identity
-	// Local shows what is pending on the command line as one more draft.
+	// Local shows the pending transactions of the command line as one more draft.
 	Local bool
 }
 
 // Session is one user's snapshot of a branch. It serves one request, and is not safe for concurrent use.
 type Session struct {
 	Viewer
-	r      *plumbing.Repository
-	folder draft.Folder
-	cache  *Cache
-	id     object.Hash // of the branch
-	ledger *branch.Ledger
-	head   branch.Block
-	reader *query.Reader
-	grids  map[string]*grid
-	states map[object.Hash]state.Tree // of the blocks in which authors saw rows
+	r        *plumbing.Repository
+	folder   draft.Folder
+	cache    *Cache
+	branchID object.Hash
+	ledger   *branch.Ledger
+	head     branch.Block
+	reader   *query.Reader
+	grids    map[string]*grid
+	states   map[object.Hash]state.Tree // by block: the states in which authors saw rows
 }
 
 // Open returns a session at the head of a branch.
-func Open(ctx context.Context, r *plumbing.Repository, cache *Cache, seat Viewer) (*Session, error) {
-	d := &Session{Viewer: seat, r: r, folder: draft.Of(r), cache: cache, reader: query.NewReader(r), states: map[object.Hash]state.Tree{}}
+func Open(ctx context.Context, r *plumbing.Repository, cache *Cache, viewer Viewer) (*Session, error) {
+	d := &Session{Viewer: viewer, r: r, folder: draft.Of(r), cache: cache, reader: query.NewReader(r), states: map[object.Hash]state.Tree{}}
 	return d, d.refresh(ctx)
 }
 
@@ -67,15 +68,15 @@ func (d *Session) refresh(ctx context.Context) error {
 		return err
 	}
 
-	d.id, d.grids = b.ID, map[string]*grid{}
+	d.branchID, d.grids = b.ID, map[string]*grid{}
 	d.head, err = d.ledger.Block(ctx, cmp.Or(d.At, b.Head))
 	return err
 }
 
-// IsReserved reports whether aergo keeps a table for itself, so that no sheet changes it.
+// IsReserved reports whether a table is internal to aergo, and so cannot be edited in a sheet.
 func IsReserved(table string) bool { return display.IsInternal(table) }
 
-// userError is an error worded for the user of a sheet. It wraps one that internal/problem knows.
+// userError is an error worded for the user of a sheet. It wraps an error that internal/problem knows.
 type userError struct {
 	kind          error
 	message, hint string
@@ -84,12 +85,12 @@ type userError struct {
 func (e userError) Error() string { return e.message }
 func (e userError) Unwrap() error { return e.kind }
 
-// Hint says what to try.
+// Hint returns a suggestion for the user.
 func (e userError) Hint() string { return e.hint }
 
 func userErrorf(hint, format string, args ...any) error {
 	return userError{edit.ErrRefused, fmt.Sprintf(format, args...), hint}
 }
 
-// errEnough ends a walk that has found what it was after.
-var errEnough = errors.New("enough")
+// errStopWalk ends a walk early.
+var errStopWalk = errors.New("enough")

@@ -24,7 +24,7 @@ const prices = "sku;name;price;left;since\n" +
 	"b2;Éclair;1.200,50;3;01.02.2024\n" +
 	"c3;007;0,99;;24.12.2023\n"
 
-// shop is a repository with a table that a file shows.
+// shop is a repository with a table that was imported from a file.
 type shop struct {
 	t     *testing.T
 	r     *repo.Repo
@@ -88,7 +88,7 @@ func (s *shop) commit(name string) error {
 	return err
 }
 
-// shows fails unless somebody's window has these rows, whose cells are joined by bars.
+// shows checks that the named person's window has the rows want, in which "|" separates the cells.
 func (s *shop) shows(name string, req Request, want ...string) {
 	s.t.Helper()
 	var got []string
@@ -204,7 +204,7 @@ func TestNobodyOverwritesWhatTheyHaveNotSeen(t *testing.T) {
 	s.edit("Bo", s.set("a1", "price", "1"), Edit{Do: Delete, Row: s.row("Bo", "b2").ID}, s.set("c3", "left", "1"), s.set("new-1", "sku", "d4"))
 	must.Do(t, s.commit("Bo"))
 
-	// Cy's page has not heard of that yet.
+	// Cy's page has not seen Bo's commit yet.
 	late.At = seen
 	s.edit("Cy", late)
 	w := s.window("Cy", Request{Only: "conflicts"})
@@ -236,7 +236,7 @@ func TestAKeyIsTakenOverFromADeletedRow(t *testing.T) {
 	s.shows("Bo", Request{}, "a1|Paste|||", eclair, bond)
 }
 
-// lossy accepts a batch, and its answer does not arrive.
+// lossy is an API that accepts a submitted batch, but whose response is lost.
 type lossy struct{ API }
 
 func (l lossy) Submit(ctx context.Context, s mempool.Submission) (mempool.SubmitResult, error) {
@@ -303,7 +303,8 @@ func TestViews(t *testing.T) {
 	}
 }
 
-// TestOrdersFollowCommits compares views that have followed random commits with those that are made anew.
+// TestOrdersFollowCommits compares cached views, which are updated through random commits, with views that
+// are computed from scratch.
 func TestOrdersFollowCommits(t *testing.T) {
 	s, rng := newShop(t), random.New(t)
 	views := []View{{Sort: "left"}, {Sort: "name", Descending: true}, {Search: "1"}, {Sort: "left", Descending: true, Search: "long"}}
@@ -368,7 +369,7 @@ func TestColumnsStandAsInTheFile(t *testing.T) {
 	_, err := s.session("Bo").Edit(t.Context(), "stock", []Edit{s.set("new-1", "shelf", "1"), s.set("new-1", "hall", "west")})
 	must.Do(t, err)
 
-	// A draft stays with its column under another name.
+	// A draft's edit stays attached to its column when the column is renamed.
 	_, err = s.session("Bo").Edit(t.Context(), "stock", []Edit{s.set("new-1", "count", "7")})
 	must.Do(t, err)
 	_, err = s.r.ChangeSchema(t.Context(), repo.SchemaChange{Table: "stock", Rename: []repo.ColumnRename{{From: "count", To: "left"}}})
@@ -463,13 +464,14 @@ func TestOnAProtectedBranchACommitIsAProposal(t *testing.T) {
 	}
 }
 
-// cutOff is a repository whose process ends just before, or just after, it opens a proposal.
-type cutOff struct {
+// crashingRepo simulates a process that is killed just before it opens a proposal, or just after if opens is
+// set.
+type crashingRepo struct {
 	*repo.Repo
 	opens bool
 }
 
-func (c cutOff) Review(ctx context.Context, req proposal.Request) (p proposal.Proposal, err error) {
+func (c crashingRepo) Review(ctx context.Context, req proposal.Request) (p proposal.Proposal, err error) {
 	if c.opens {
 		p, err = c.Repo.Review(ctx, req)
 	}
@@ -485,7 +487,7 @@ func TestADraftStaysUntilItsProposalExists(t *testing.T) {
 	s.edit("Bo", s.set("a1", "name", "Paste"))
 
 	for proposals, opens := range []bool{false, true} {
-		if _, err := s.session("Bo").Commit(t.Context(), cutOff{s.r, opens}, "Another name"); err == nil {
+		if _, err := s.session("Bo").Commit(t.Context(), crashingRepo{s.r, opens}, "Another name"); err == nil {
 			t.Fatal("the commit has succeeded")
 		}
 		d := s.session("Bo")

@@ -11,16 +11,17 @@ import (
 	"aergo/table/value"
 )
 
-// Summary describes the cells of a selection, with the user's draft on top.
+// Summary describes the cells of a selection, with the user's draft applied.
 type Summary struct {
-	Count   int    `json:"count"`           // of the cells that are not empty
-	Numbers int    `json:"numbers"`         // how many of them hold numbers
-	Sum     string `json:"sum"`             // of the numbers; exact, in plain form
-	Shown   string `json:"shown,omitempty"` // Sum in the numbers' format, if they all have the same
+	Count   int    `json:"count"`           // number of cells that are not empty
+	Numbers int    `json:"numbers"`         // number of cells that hold numbers
+	Sum     string `json:"sum"`             // exact sum of the numbers, in plain form
+	Shown   string `json:"shown,omitempty"` // Sum in the numbers' format, if they share one
 	Exact   string `json:"exact,omitempty"` // see display.Format
 }
 
-// Summarize sums up the rows of a request, which may be more than MaxRows, in the columns from left to right.
+// Summarize sums up the rows of a request, in the columns with indexes left through right. The request may
+// have more than MaxRows rows.
 func (d *Session) Summarize(ctx context.Context, req Request, left, right int) (Summary, error) {
 	g, err := d.openGrid(ctx, req.Table)
 	if err != nil {
@@ -62,8 +63,8 @@ type summer struct {
 
 	count, numbers int
 	sum            decimal.Number
-	format         display.Format // of the first number
-	isMixed        bool           // another number has another format
+	format         display.Format // the format of the first number
+	isMixed        bool           // the numbers have different formats
 }
 
 func (s *summer) addRows(ctx context.Context, ids []string) error {
@@ -73,7 +74,7 @@ func (s *summer) addRows(ctx context.Context, ids []string) error {
 		if err != nil {
 			return err
 		}
-		tuple, _ := hex.DecodeString(id) // nothing for a new row
+		tuple, _ := hex.DecodeString(id) // a new row's ID is not a key
 		if !row.Hidden {
 			s.addRow(s.mine[id], tuple, values)
 		}
@@ -81,8 +82,8 @@ func (s *summer) addRows(ctx context.Context, ids []string) error {
 	return nil
 }
 
-// addRange adds the committed rows of a view from one position to another. Looking up each row would read the
-// tree in random order, so it scans the table for the rows that sort between the two.
+// addRange adds the committed rows at positions first through last of a view. Looking up each row would read
+// the tree in random order, so it scans the table for the rows that sort between these two.
 func (s *summer) addRange(ctx context.Context, v View, first, last int) error {
 	isInside, by, err := s.rangePredicate(ctx, v, first, last)
 	if err != nil {
@@ -141,7 +142,7 @@ func (s *summer) rangePredicate(ctx context.Context, v View, first, last int) (f
 	}, by, err
 }
 
-// addRow adds the cells of a row after a change, which may be nil.
+// addRow adds the cells of a row, after applying the change c if that is not nil.
 func (s *summer) addRow(c *Change, tuple []byte, values [][]byte) {
 	switch {
 	case c == nil:
@@ -157,7 +158,7 @@ func (s *summer) addRow(c *Change, tuple []byte, values [][]byte) {
 		}
 		s.count++
 		n, ok := numberOf(values[i])
-		if !ok || s.columns[i].stated.Type == value.TypeText {
+		if !ok || s.columns[i].declared.Type == value.TypeText {
 			continue
 		}
 		f := s.columns[i].formats.Format(tuple)

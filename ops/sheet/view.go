@@ -10,12 +10,12 @@ import (
 	"aergo/table/value"
 )
 
-// View says which rows a sheet shows, in which order. The zero value is all of them, by key.
+// View selects the rows that a sheet shows, and their order. The zero value shows all rows in key order.
 type View struct {
-	Sort       string // a column; empty cells come last
+	Sort       string // the column to sort by; empty cells come last
 	Descending bool
-	Filters    []Filter // which all hold
-	Search     string   // in any cell, ignoring case and accents
+	Filters    []Filter // a row must match all of them
+	Search     string   // text to find in any cell, ignoring case and accents
 	Formatted  bool     // applies to the texts of the filters, as in Edit
 }
 
@@ -26,16 +26,16 @@ type Filter struct {
 	Text   string `json:"text,omitempty"`
 }
 
-// maxFilters bounds those of a view.
+// maxFilters limits the number of filters in a view.
 const maxFilters = 20
 
 // isAll reports whether the view has all rows, in the order of their keys.
 func (v View) isAll() bool { return v.Sort == "" && len(v.Filters) == 0 && v.Search == "" }
 
-// rowFilter selects the rows of a view. It is for one goroutine.
+// rowFilter selects the rows of a view. It is not safe for concurrent use.
 type rowFilter struct {
 	columns []*Column
-	reads   []bool // for each column, whether a test looks at it
+	reads   []bool // for each column, whether a test reads it
 	words   []wordTest
 	tests   []valueTest
 
@@ -43,14 +43,15 @@ type rowFilter struct {
 	found        []bool
 }
 
-// wordTest asks whether a folded word occurs in one of some columns.
+// wordTest checks whether a word, in lower case and without accents, occurs in any of the given columns. It
+// passes if the result equals want.
 type wordTest struct {
 	columns []int
 	word    []byte
 	want    bool
 }
 
-// valueTest is any other condition on a column.
+// valueTest is a condition on a column's value other than a word search.
 type valueTest struct {
 	column int
 	passes func(enc []byte) bool
@@ -90,7 +91,7 @@ func (g *grid) newRowFilter(v View) (*rowFilter, error) {
 	return rf, nil
 }
 
-// matches reports whether the view has a row.
+// matches reports whether a row passes all tests of the view.
 func (rf *rowFilter) matches(tuple []byte, values [][]byte) bool {
 	for _, t := range rf.tests {
 		if !t.passes(values[t.column]) {
@@ -127,13 +128,14 @@ func (rf *rowFilter) selectRows(rows []int, s *segment) []int {
 	return rows
 }
 
-// These bytes are not part of any folded text, which is valid UTF-8. So no word matches across them.
+// These separators cannot occur in folded text, which is valid UTF-8, so no word matches across them.
 const (
 	textSeparator = 0xfe
 	cellEnd       = 0xff
 )
 
-// appendSearchText appends the folded texts by which a cell is found: its value, and how it is shown.
+// appendSearchText appends the folded texts in which a search looks for a cell: its plain value, and its
+// formatted value.
 func (rf *rowFilter) appendSearchText(dst []byte, c *Column, tuple, enc []byte) []byte {
 	if !c.hasFormats {
 		if value.IsNumber(enc) {
@@ -159,7 +161,7 @@ func (rf *rowFilter) filterPredicate(c *Column, f Filter, isFormatted bool) (fun
 		return func(enc []byte) bool { return isEmpty(enc) == (f.Is == "empty") }, nil
 	}
 
-	holds, known := map[string][3]bool{ // if the cell is less, equal, greater
+	holds, known := map[string][3]bool{ // results for a cell that is less, equal, greater
 		"=": {false, true, false}, "!=": {true, false, true},
 		"<": {true, false, false}, "<=": {true, true, false}, ">": {false, false, true}, ">=": {false, true, true},
 	}[f.Is]

@@ -19,23 +19,23 @@ import (
 type Request struct {
 	Table string
 	View
-	// Only, in place of the view, is "pending" for the rows of drafts, or "conflicts" for those with
-	// something to decide.
+	// Only, if not empty, replaces the view: "pending" selects the rows that drafts change, and "conflicts"
+	// the rows with unresolved conflicts.
 	Only        string
 	From, Count int
 }
 
-// Window is a range of a sheet's rows: the table at the head, with the user's draft on top.
+// Window is a range of a sheet's rows: the table at the head, with the user's draft applied.
 type Window struct {
 	Block     object.Hash `json:"block"`
 	Columns   []*Column   `json:"columns"`
-	Total     int         `json:"total"` // rows of the view; those that only the draft has come last
+	Total     int         `json:"total"` // rows in the view; the draft's new rows come last
 	Rows      []*Row      `json:"rows"`
-	Pending   []Tally     `json:"pending"`   // in all tables
-	Conflicts int         `json:"conflicts"` // rows of this table with something to decide
+	Pending   []Tally     `json:"pending"`   // rows per draft, counted over all tables
+	Conflicts int         `json:"conflicts"` // rows of this table with unresolved conflicts
 }
 
-// Tally counts the rows that somebody has pending.
+// Tally counts the changed rows in one user's draft.
 type Tally struct {
 	Name string `json:"name"`
 	Mine bool   `json:"mine,omitempty"`
@@ -44,30 +44,30 @@ type Tally struct {
 
 // Row is a row of a sheet.
 type Row struct {
-	ID      string        `json:"id"`            // the encoded key in hex, or what a draft calls a new row
-	Key     string        `json:"key,omitempty"` // as commands take it
+	ID      string        `json:"id"`            // the encoded key in hex, or the draft's ID for a new row
+	Key     string        `json:"key,omitempty"` // the key in text form
 	Cells   []string      `json:"cells"`
 	Shown   []string      `json:"shown,omitempty"`   // see display.Format; nil if it equals Cells
 	Exact   []string      `json:"exact,omitempty"`   // nil if it equals Shown
 	Marks   map[int]*Mark `json:"marks,omitempty"`   // by column
-	Kind    Kind          `json:"kind,omitempty"`    // what the draft does to it
-	Problem Problem       `json:"problem,omitempty"` // of the draft
-	Deleter string        `json:"deleter,omitempty"` // somebody else who is about to delete it
-	Hidden  bool          `json:"hidden,omitempty"`  // a merge has deleted it, and that is open
-	Open    []Option      `json:"open,omitempty"`    // whether it is there
+	Kind    Kind          `json:"kind,omitempty"`    // the draft's change to the row
+	Problem Problem       `json:"problem,omitempty"` // why that change cannot be committed
+	Deleter string        `json:"deleter,omitempty"` // another user whose draft deletes the row
+	Hidden  bool          `json:"hidden,omitempty"`  // a merge deleted the row, and that is in conflict
+	Open    []Option      `json:"open,omitempty"`    // options for a conflict about the row's existence
 }
 
-// Mark is what there is to know of a cell beside its text.
+// Mark holds the annotations of a cell.
 type Mark struct {
-	Was      *string  `json:"was,omitempty"`       // what is committed, if the draft has another value
+	Was      *string  `json:"was,omitempty"`       // the committed value, if the draft changes it
 	WasShown string   `json:"was_shown,omitempty"` // see CellChange
 	Clash    bool     `json:"clash,omitempty"`     // see CellChange
-	Cut      bool     `json:"cut,omitempty"`       // the text is not all of the value
-	Others   []Other  `json:"others,omitempty"`    // what others have pending
-	Open     []Option `json:"open,omitempty"`      // what a merge has left to choose from
+	Cut      bool     `json:"cut,omitempty"`       // the text is truncated
+	Others   []Other  `json:"others,omitempty"`    // edits in other users' drafts
+	Open     []Option `json:"open,omitempty"`      // options for an open merge conflict
 }
 
-// Other is what somebody else has typed into a cell.
+// Other is another user's uncommitted edit of a cell.
 type Other struct {
 	Name  string `json:"name"`
 	Text  string `json:"text"`
@@ -84,17 +84,17 @@ func (r *Row) mark(column int) *Mark {
 	return r.Marks[column]
 }
 
-// A window has whole texts up to windowBytes, and then cutBytes of each.
+// Once the texts of a window exceed windowBytes, further texts are truncated to cutBytes each.
 const windowBytes, cutBytes = 4 << 20, 400
 
 // windowBuilder makes the rows of one window.
 type windowBuilder struct {
 	*grid
-	mine   map[string]*Change // by ID
-	others map[string][]authoredChange
-	open   map[string][]*explain.OpenRecord
-	tail   []string // IDs of the rows behind those of the head
-	spent  int      // bytes of text
+	mine      map[string]*Change // the user's changes, by row ID
+	others    map[string][]authoredChange
+	open      map[string][]*explain.OpenRecord
+	tail      []string // IDs of the rows that follow the committed rows
+	textBytes int      // bytes of cell text so far
 }
 
 type authoredChange struct {
@@ -137,7 +137,7 @@ func (d *Session) Window(ctx context.Context, req Request) (Window, error) {
 	return w, nil
 }
 
-// newWindowBuilder reads what drafts and merges say of the table, and counts it into a window.
+// newWindowBuilder loads the drafts and open conflicts of the table, and stores their counts in w.
 func (g *grid) newWindowBuilder(ctx context.Context, w *Window) (*windowBuilder, error) {
 	drafts, err := g.session.Drafts(ctx)
 	if err != nil {
@@ -177,7 +177,7 @@ func (g *grid) newWindowBuilder(ctx context.Context, w *Window) (*windowBuilder,
 	return p, nil
 }
 
-// conflicts returns the IDs of the rows with something to decide.
+// conflicts returns the IDs of the rows with an open merge conflict or a blocked change.
 func (b *windowBuilder) conflicts() []string {
 	ids := slices.Collect(maps.Keys(b.open))
 	for id, c := range b.mine {
@@ -188,8 +188,8 @@ func (b *windowBuilder) conflicts() []string {
 	return ids
 }
 
-// selectRows returns the IDs of those rows of a window that the head has, and how many the view has there. It
-// determines the tail.
+// selectRows returns the IDs of the committed rows in the requested window, and the number of committed rows
+// in the whole view. It also completes b.tail.
 func (b *windowBuilder) selectRows(ctx context.Context, req Request) (ids []string, inHead int, err error) {
 	switch req.Only {
 	case "":
@@ -214,10 +214,10 @@ func (b *windowBuilder) selectRows(ctx context.Context, req Request) (ids []stri
 	for i := req.From; i < len(o.rows) && len(ids) < req.Count; i++ {
 		ids = append(ids, hex.EncodeToString(o.tuple(o.rows[i])))
 	}
-	return ids, o.total, b.addTyped(req.View)
+	return ids, o.total, b.addEditedMatches(req.View)
 }
 
-// selectByKey is selectRows for all rows in the order of their keys. It reads none before the window.
+// selectByKey implements selectRows for a view of all rows in key order. It reads no row before the window.
 func (b *windowBuilder) selectByKey(ctx context.Context, req Request) (ids []string, inHead int, err error) {
 	count, err := b.Count(ctx, nil, nil)
 	if err != nil || uint64(req.From) >= count {
@@ -236,8 +236,9 @@ func (b *windowBuilder) selectByKey(ctx context.Context, req Request) (ids []str
 	return ids, int(count), c.Err()
 }
 
-// addTyped adds the rows to the tail that a view has only by what is typed into them.
-func (b *windowBuilder) addTyped(v View) error {
+// addEditedMatches finds the rows that match a view only because of the user's edits. It adds them to b.tail,
+// the rows that are shown after the committed rows.
+func (b *windowBuilder) addEditedMatches(v View) error {
 	ch, err := b.newRowFilter(v)
 	if err != nil {
 		return err
@@ -261,7 +262,7 @@ func (b *windowBuilder) addTyped(v View) error {
 	return nil
 }
 
-// overlay puts the values of a change in place of those of its row.
+// overlay replaces the values of a row with the values that c sets.
 func (b *windowBuilder) overlay(values [][]byte, c *Change) [][]byte {
 	for _, x := range c.Cells {
 		values[slices.Index(b.columns, x.column)] = x.value
@@ -295,7 +296,7 @@ func (b *windowBuilder) buildRow(ctx context.Context, id string) (*Row, error) {
 
 	for i, c := range b.columns {
 		text := c.text(values[i])
-		if b.spent += len(text); !isTypable(values[i]) || b.spent > windowBytes && len(text) > cutBytes {
+		if b.textBytes += len(text); !isTypable(values[i]) || b.textBytes > windowBytes && len(text) > cutBytes {
 			text, row.mark(i).Cut = strings.ToValidUTF8(text[:min(len(text), cutBytes)], "")+"…", true
 		}
 		row.Cells = append(row.Cells, text)
@@ -306,7 +307,7 @@ func (b *windowBuilder) buildRow(ctx context.Context, id string) (*Row, error) {
 
 // formatCells adds the shown and the exact texts of a row's cells, where they differ from its plain texts.
 func (b *windowBuilder) formatCells(row *Row, values [][]byte) {
-	tuple, _ := hex.DecodeString(row.ID) // nothing for a new row
+	tuple, _ := hex.DecodeString(row.ID) // a new row's ID is not a key
 	shown, exact := slices.Clone(row.Cells), slices.Clone(row.Cells)
 	for i, c := range b.columns {
 		f := c.formats.Format(tuple)
@@ -323,7 +324,7 @@ func (b *windowBuilder) formatCells(row *Row, values [][]byte) {
 	}
 }
 
-// committedValues returns the values of a row without the draft, and gives the row its key.
+// committedValues returns the values of a row without the draft applied. It also sets row.Key and row.Hidden.
 func (b *windowBuilder) committedValues(ctx context.Context, row *Row) ([][]byte, error) {
 	if strings.HasPrefix(row.ID, draft.NewPrefix) {
 		return make([][]byte, len(b.columns)), nil

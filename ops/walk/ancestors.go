@@ -7,8 +7,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Ancestors returns the heads and all blocks that they descend from, over parents, absorbed heads and
-// Directories: each once, and after its own ancestors.
+// Ancestors returns heads and all blocks that are reachable from them through parents, merged heads and cited
+// Directory blocks. Each block appears once, after its own ancestors.
 func Ancestors(ctx context.Context, chain branch.Chain, heads []object.Hash) ([]object.Hash, error) {
 	var order []object.Hash
 	done := map[object.Hash]bool{{}: true}

@@ -8,21 +8,21 @@ import (
 )
 
 const (
-	// validatedTransactions bounds the transactions of the blocks that are executed at once. Larger blocks
-	// keep all workers busy by themselves.
+	// validatedTransactions limits the total number of transactions in the blocks that are executed
+	// concurrently. A block with more transactions keeps all workers busy by itself.
 	validatedTransactions = 1 << 16
 	// groupBlocks and groupTransactions bound a blockGroup of several blocks.
 	groupBlocks       = 256
 	groupTransactions = 1 << 10
-	// groupsPerWorker is the number of groups that each worker gets at least, so that a short history of
-	// costly blocks is shared too.
+	// groupsPerWorker is the minimum number of groups per worker, so that a short history of costly blocks is
+	// also spread over the workers.
 	groupsPerWorker = 4
 )
 
-// CheckAll checks blocks, which are given in an order in which ancestors come first, and calls fn for each
-// in that order. Executing a block takes the states that the headers before it name, and not that those
-// blocks have been checked; so CheckAll checks as many groups of small blocks at once as there are workers.
-// It returns the error of the first invalid block.
+// CheckAll checks the blocks ids, which must be ordered with ancestors first, and calls fn for each in that
+// order. Executing a block needs only the states that its ancestors' headers name, and does not need the
+// ancestors to be checked first. So CheckAll checks groups of small blocks concurrently, one group per
+// worker. It returns the error of the first invalid block.
 func (v *Validator) CheckAll(ctx context.Context, ids []object.Hash, fn func(ClassifiedBlock) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	q := groupQueue{validator: v, report: fn}
@@ -69,7 +69,7 @@ type blockGroup struct {
 
 	done  chan struct{} // closed once the fields below are set
 	valid int           // number of blocks before the first invalid block
-	err   error         // of that block
+	err   error         // the error of the first invalid block
 }
 
 // groupQueue holds the groups that are being checked, and reports their blocks in order.
@@ -77,10 +77,11 @@ type groupQueue struct {
 	validator    *Validator
 	report       func(ClassifiedBlock) error
 	running      []*blockGroup // oldest first
-	transactions uint64        // of the running groups
+	transactions uint64        // total transactions in the running groups
 }
 
-// start begins to check g, after finishing as many groups as are in its way.
+// start begins to check g. It first finishes older groups until g fits within the limits on workers and
+// transactions.
 func (q *groupQueue) start(ctx context.Context, g *blockGroup) error {
 	workers := q.validator.Ledger.Workers.Workers()
 	for len(q.running) >= workers || len(q.running) > 0 && q.transactions+g.transactions > validatedTransactions {
@@ -113,8 +114,8 @@ func (q *groupQueue) finishOldest() error {
 	return g.err
 }
 
-// checkGroup calls Check for blocks until it fails, and returns the number of valid blocks. It first tries to
-// validate our own blocks together, and leaves them to Check only if that fails.
+// checkGroup checks blocks until one fails, and returns the number of valid blocks. It first tries to
+// validate the blocks marked Own together, and calls Check for each of them only if that fails.
 func (v *Validator) checkGroup(ctx context.Context, blocks []ClassifiedBlock) (int, error) {
 	isExecuted := func(b ClassifiedBlock) bool { return b.Own && v.executes(b.ID) }
 	var executed []branch.Block

@@ -17,16 +17,17 @@ import (
 
 // GCReport compares a repository before and after a garbage collection.
 type GCReport struct {
-	BytesBefore, BytesAfter     uint64 // of packs, indexes, pools and file contents
+	BytesBefore, BytesAfter     uint64 // size of packs, indexes, pools and file contents
 	ObjectsBefore, ObjectsAfter uint64
-	Pools                       uint64 // files removed
+	Pools                       uint64 // number of pool files removed
 }
 
 // FreedBytes returns by how much the repository has shrunk.
 func (g GCReport) FreedBytes() uint64 { return g.BytesBefore - min(g.BytesAfter, g.BytesBefore) }
 
-// Collect removes all objects that no ref, no pool, no operation that can still be undone and none of the
-// blocks in keep lead to, and the contents of files that none of these name. The caller holds the lock.
+// Collect removes all objects that are not reachable from a ref, a pool, an operation that can still be
+// undone, or a block in keep. It also removes the contents of files that no remaining object refers to. The
+// caller must hold the lock.
 func Collect(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) (GCReport, error) {
 	var out GCReport
 	if _, err := r.Ledger(ctx); err != nil {
@@ -51,19 +52,19 @@ func Collect(ctx context.Context, r *plumbing.Repository, keep ...object.Hash) (
 	}
 	out.Pools = pools
 	out.ObjectsAfter, out.BytesAfter, err = measureStorage(ctx, r)
-	out.ObjectsAfter += uint64(moved) // which are still there
+	out.ObjectsAfter += uint64(moved) // values that moved to volumes still exist
 	return out, err
 }
 
 // liveSet holds everything that garbage collection must keep.
 type liveSet struct {
 	roots    *Roots
-	walker   *Walker // adds to the set
-	step     func()  // is called for each object
+	walker   *Walker // adds the objects that it visits to the set
+	onObject func()  // reports progress
 	erasures uint64  // the repository's ErasureChanges when the set was made
 
 	live   HashSet
-	values []object.Hash // those of long values, each after the objects that it names
+	values []object.Hash // objects of long values, each after the objects that it refers to
 	files  blobstore.Set
 }
 
@@ -73,12 +74,12 @@ func newLiveSet(ctx context.Context, r *plumbing.Repository, step func()) (*live
 	if err != nil {
 		return nil, err
 	}
-	all := &liveSet{roots: roots, step: step, erasures: r.ErasureChanges(), live: HashSet{}, files: blobstore.Set{}}
+	all := &liveSet{roots: roots, onObject: step, erasures: r.ErasureChanges(), live: HashSet{}, files: blobstore.Set{}}
 	all.walker = all.live.Stored(r)
 
 	add := all.walker.Found
 	all.walker.Found = func(ctx context.Context, kind object.Kind, h object.Hash) error {
-		all.step()
+		all.onObject()
 		return add(ctx, kind, h)
 	}
 	all.walker.File = all.files.Add
@@ -86,7 +87,7 @@ func newLiveSet(ctx context.Context, r *plumbing.Repository, step func()) (*live
 	return all, nil
 }
 
-// mark adds all that has to be kept, and fails if an object of it is missing.
+// mark adds all objects and files that must be kept, and fails if one of the objects is missing.
 func (all *liveSet) mark(ctx context.Context, r *plumbing.Repository) error {
 	if err := addAcceptedFiles(r, all.files); err != nil {
 		return err
@@ -97,10 +98,10 @@ func (all *liveSet) mark(ctx context.Context, r *plumbing.Repository) error {
 	return walkRetained(ctx, r, all.walker)
 }
 
-// sweep removes all that is not in the set. It returns the numbers of long values that have moved to the
-// volumes, and of pool files that were removed.
+// sweep removes everything that is not in the set. It returns the number of long values that were moved to
+// volumes, and the number of pool files that were removed.
 func (all *liveSet) sweep(ctx context.Context, r *plumbing.Repository) (values int, pools uint64, err error) {
-	// A value is durable in a volume before it leaves the packs.
+	// A value must be durable in a volume before it is removed from the packs.
 	moved, inVolumes, err := blobstore.CopyValues(ctx, r, all.values)
 	if err != nil {
 		return 0, 0, err
@@ -119,7 +120,7 @@ func (all *liveSet) sweep(ctx context.Context, r *plumbing.Repository) (values i
 	return len(moved), pools, err
 }
 
-// findReachable returns what to keep, and fails if an object of it is missing.
+// findReachable returns the set of objects to keep, and fails if one of them is missing.
 func findReachable(ctx context.Context, r *plumbing.Repository) (liveSet, error) {
 	all, err := newLiveSet(ctx, r, func() {})
 	if err != nil {
@@ -138,8 +139,8 @@ func CheckComplete(ctx context.Context, r *plumbing.Repository) error {
 	return err
 }
 
-// LiveValues returns the objects of the long values that a repository has to keep, each after those that it
-// names.
+// LiveValues returns the objects of the long values that a repository has to keep, each after the objects
+// that it refers to.
 func LiveValues(ctx context.Context, r *plumbing.Repository) ([]object.Hash, error) {
 	all, err := findReachable(ctx, r)
 	return all.values, err
@@ -165,7 +166,8 @@ func addAcceptedFiles(r *plumbing.Repository, files blobstore.Set) error {
 	return nil
 }
 
-// RootsOf returns what refs, pools and the operations that can still be undone name.
+// RootsOf returns the roots for garbage collection: the objects named by refs, by pools, and by the
+// operations that can still be undone.
 func RootsOf(ctx context.Context, r *plumbing.Repository) (*Roots, error) {
 	roots := &Roots{}
 	if _, err := roots.AddRefs(ctx, r, failOnFault); err != nil {
@@ -240,7 +242,7 @@ func measureStorage(ctx context.Context, r *plumbing.Repository) (objects, bytes
 	return objects, bytes, nil
 }
 
-// sizeBytes adds up the files below a folder.
+// sizeBytes returns the total size of the files below a folder.
 func sizeBytes(fs billy.Filesystem, folder string) (uint64, error) {
 	infos, err := durable.List(fs, folder)
 	if err != nil {

@@ -9,18 +9,19 @@ import (
 	"aergo/repo/store"
 )
 
-// CollectConcurrently is Collect for a caller that does not hold the lock. It takes the lock only for short
-// steps, so that others go on writing:
+// CollectConcurrently is like Collect, for a caller that does not hold the lock. It takes the lock only for
+// short steps, so that other writers can continue:
 //
-//  1. With the lock, it reads the roots.
-//  2. Without it, it marks all objects that they lead to.
-//  3. It copies the marked objects out of the packs that hold garbage, and takes the lock for each new pack.
-//  4. With the lock, it marks from the roots as they are now, and removes all that is not marked.
+//   - Step 1: with the lock, it reads the roots.
+//   - Step 2: without the lock, it marks all objects that are reachable from them.
+//   - Step 3: it copies the marked objects out of the packs that hold garbage, and takes the lock for each
+//     new pack.
+//   - Step 4: with the lock, it marks from the current roots, and removes all unmarked objects.
 //
 // Nothing is removed before step 4, so writers may build on any stored object, as they always do. Step 4 is a
-// whole collection, and relies on the earlier steps for one thing: all that a marked object leads to is
-// marked. Objects never change, so that stays true unless the meaning of "leads to" does, by a new boundary
-// or an erasure. Then, and after any error of step 2, step 4 marks everything again.
+// complete collection, and relies on one invariant from the earlier steps: every object that is reachable
+// from a marked object is marked. Objects never change, so the invariant holds unless a new boundary or an
+// erasure changes reachability. In that case, and after any error in step 2, step 4 marks everything again.
 func CollectConcurrently(ctx context.Context, r *plumbing.Repository) (out GCReport, err error) {
 	var all *liveSet
 	var evacuation *store.Evacuation
@@ -38,8 +39,8 @@ func CollectConcurrently(ctx context.Context, r *plumbing.Repository) (out GCRep
 	}
 
 	boundary, erasures := all.walker.Boundary, all.erasures
-	all.step = r.CountProgress("scanning", int(out.ObjectsBefore))
-	isMarked := all.roots.Walk(ctx, all.walker) == nil // another collection may have removed what it reads
+	all.onObject = r.CountProgress("scanning", int(out.ObjectsBefore))
+	isMarked := all.roots.Walk(ctx, all.walker) == nil // may fail if another collection removes objects meanwhile
 	for isMarked && !evacuation.IsDone() {
 		if err := withLock(ctx, r, func() error { return evacuation.Step(ctx, all.live.Contains) }); err != nil {
 			return out, err
@@ -52,7 +53,7 @@ func CollectConcurrently(ctx context.Context, r *plumbing.Repository) (out GCRep
 			return err
 		}
 		if !isMarked || !maps.Equal(boundary, r.Boundary()) || erasures != r.ErasureChanges() {
-			if all, err = newLiveSet(ctx, r, all.step); err != nil {
+			if all, err = newLiveSet(ctx, r, all.onObject); err != nil {
 				return err
 			}
 		}
@@ -60,7 +61,8 @@ func CollectConcurrently(ctx context.Context, r *plumbing.Repository) (out GCRep
 			return err
 		}
 
-		// A crash between the removal of two packs leaves pruned blocks with parts missing.
+		// Mark the folder for cleanup, because a crash between the removal of two packs leaves pruned blocks
+		// with parts missing.
 		if err := durable.Touch(r.FS, plumbing.IncomingFile); err != nil {
 			return err
 		}
@@ -77,7 +79,7 @@ func CollectConcurrently(ctx context.Context, r *plumbing.Repository) (out GCRep
 	return out, err
 }
 
-// withLock calls fn with the lock, when no change is half done and the store is open.
+// withLock acquires the lock, rolls back any interrupted change, opens the store, and calls fn.
 func withLock(ctx context.Context, r *plumbing.Repository, fn func() error) error {
 	unlock, err := r.Acquire(ctx)
 	if err != nil {

@@ -13,23 +13,24 @@ import (
 
 // A Cut finds the boundary to which a history can be pruned.
 //
-// It keeps the invariant of a shallow clone: every way back from a root passes only whole blocks until it
-// meets the boundary. So an old block that a tag or a stash names joins the boundary, and keeps its state. A
-// cut only ever keeps more, so it can be made without the lock, and extended with it.
+// It maintains the invariant of a shallow clone: every path back from a root passes only complete blocks
+// until it reaches the boundary. So an old block that a tag or a stash names joins the boundary, and keeps
+// its state. The set of kept blocks only grows, so a cut can be computed without the lock, and then extended
+// under the lock.
 type Cut struct {
 	repo        *plumbing.Repository
 	walker      *Walker
 	sinceMillis uint64
 	depth       uint64
 
-	old      map[object.Hash]bool // the repository's boundary
-	wanted   map[object.Hash]bool // blocks that stay whole, whatever their time
+	old      map[object.Hash]bool // the repository's current boundary
+	wanted   map[object.Hash]bool // blocks to keep complete, regardless of their time
 	whole    map[object.Hash]bool
 	boundary map[object.Hash]bool
 }
 
-// NewCut returns a cut that keeps the blocks from a time on, and the last depth blocks of each branch, as a
-// clone of that depth does.
+// NewCut returns a cut that keeps the blocks from the time sinceMillis on, and the last depth blocks of each
+// branch, as a clone of that depth does.
 func NewCut(r *plumbing.Repository, sinceMillis, depth uint64) (*Cut, error) {
 	chain, err := r.Chain()
 	if err != nil {
@@ -47,7 +48,7 @@ func (c *Cut) IsOutdated() bool { return !maps.Equal(c.old, c.repo.Boundary()) }
 // Boundary returns the new boundary.
 func (c *Cut) Boundary() map[object.Hash]bool { return c.boundary }
 
-// KeepHeads keeps the newest blocks of branches.
+// KeepHeads keeps the last c.depth blocks below each of heads.
 func (c *Cut) KeepHeads(ctx context.Context, heads []object.Hash) error {
 	_, err := c.walker.Survey(ctx, heads, func(id object.Hash, distance uint64) (Extent, error) {
 		if distance >= c.depth || c.old[id] || c.whole[id] {
@@ -59,10 +60,10 @@ func (c *Cut) KeepHeads(ctx context.Context, heads []object.Hash) error {
 	return err
 }
 
-// KeepMerge keeps all that a merge of source into target may read: the blocks that only one of the two has.
-// Their bases then lie on the boundary at least. If the target has all of the source, nothing is kept unless
-// both ways is set. It returns the number of blocks that are kept for this merge alone.
-func (c *Cut) KeepMerge(ctx context.Context, source, target object.Hash, bothWays bool) (held uint64, err error) {
+// KeepMerge keeps the blocks that a merge of source into target may read: the blocks that only one of the two
+// sides has. Their merge bases then lie on or after the boundary. If target already contains source, nothing
+// is kept unless bothWays is set. It returns the number of blocks that are kept only for this merge.
+func (c *Cut) KeepMerge(ctx context.Context, source, target object.Hash, bothWays bool) (kept uint64, err error) {
 	chain := c.walker.Chain()
 	var heads [2]ancestry.Head
 	for i, id := range [...]object.Hash{source, target} {
@@ -90,19 +91,19 @@ func (c *Cut) KeepMerge(ctx context.Context, source, target object.Hash, bothWay
 		}
 		if isHere {
 			c.wanted[id] = true
-			held++
+			kept++
 		}
 	}
 
-	// After merges both ways there are several bases, and the merge compares them with each other.
+	// After criss-cross merges there are several bases, and the merge compares them with each other.
 	for _, base := range bases[1:] {
 		more, err := c.KeepMerge(ctx, base.ID, bases[0].ID, true)
 		if err != nil {
 			return 0, err
 		}
-		held += more
+		kept += more
 	}
-	return held, nil
+	return kept, nil
 }
 
 // isStored reports whether a block still has its transactions.
@@ -117,8 +118,8 @@ func (c *Cut) isStored(ctx context.Context, id object.Hash) (bool, error) {
 	return c.repo.Store.Has(ctx, b.Entries)
 }
 
-// Extend moves the boundary back as far as the repository's roots need, and the calls of KeepHeads and
-// KeepMerge. The operations that could be undone do not count.
+// Extend moves the boundary back as far as the repository's roots and the earlier calls of KeepHeads and
+// KeepMerge require. Operations that could be undone are not considered.
 func (c *Cut) Extend(ctx context.Context) error {
 	roots, err := c.roots(ctx)
 	if err != nil {
@@ -150,12 +151,14 @@ func (c *Cut) Extend(ctx context.Context) error {
 	return nil
 }
 
-// keeps reports whether a block stays whole. A first block does: pruning it would free nothing.
+// keeps reports whether a block stays complete. The first block of a chain always does, since pruning it
+// would free nothing.
 func (c *Cut) keeps(b branch.Block) bool {
 	return c.wanted[b.ID] || b.TimeMillis >= c.sinceMillis || b.Parent.IsZero()
 }
 
-// roots returns the blocks that refs, pools and the delegates' undecided trees name.
+// roots returns the blocks that refs and pools name, and the blocks on which the delegates may still agree
+// (see NewestRetained).
 func (c *Cut) roots(ctx context.Context) ([]object.Hash, error) {
 	roots := &Roots{}
 	if _, err := roots.AddRefs(ctx, c.repo, failOnFault); err != nil {
@@ -174,7 +177,7 @@ func (c *Cut) roots(ctx context.Context) ([]object.Hash, error) {
 	return slices.AppendSeq(roots.Blocks, maps.Values(retained)), err
 }
 
-// CountPruned returns the number of blocks that are whole now, and lie on or before the new boundary.
+// CountPruned returns the number of blocks that are still complete, but lie on or before the new boundary.
 func (c *Cut) CountPruned(ctx context.Context) (uint64, error) {
 	s, err := c.walker.Survey(ctx, slices.Collect(maps.Keys(c.boundary)), func(id object.Hash, _ uint64) (Extent, error) {
 		if c.whole[id] || c.old[id] {

@@ -12,13 +12,13 @@ import (
 	"aergo/repo/store"
 )
 
-// executionLock lets one caller at a time execute what a clone has not executed yet; the others wait for the
-// result.
+// executionLock lets only one caller at a time execute a clone's unexecuted blocks. Other callers wait for
+// the result.
 type executionLock struct{ sem chan struct{} }
 
-// EnsureExecuted executes the blocks that a clone has taken on trust, unless that has been done. Code that
-// gives anything of this repository to others calls it first. The error wraps plumbing.ErrUnexecuted if a
-// block is not valid.
+// EnsureExecuted executes the blocks whose execution a clone has deferred, if there are any. Code that serves
+// any data of this repository to others calls it first. The error wraps plumbing.ErrUnexecuted if a block is
+// not valid.
 func EnsureExecuted(ctx context.Context, r *plumbing.Repository) error {
 	if r.Lower != nil {
 		return EnsureExecuted(ctx, r.Lower.Repository)
@@ -55,7 +55,7 @@ func EnsureExecuted(ctx context.Context, r *plumbing.Repository) error {
 	return MarkExecuted(ctx, r, ids)
 }
 
-// ProgressFunc returns a function for CheckAll that reports the progress through so many blocks.
+// ProgressFunc returns a callback for CheckAll that reports progress towards the given number of blocks.
 func ProgressFunc(r *plumbing.Repository, blocks int) func(ClassifiedBlock) error {
 	step := r.CountProgress("verifying", blocks)
 	return func(ClassifiedBlock) error {
@@ -64,7 +64,8 @@ func ProgressFunc(r *plumbing.Repository, blocks int) func(ClassifiedBlock) erro
 	}
 }
 
-// WrapUnexecuted marks an error as coming from blocks that a clone took without executing them, if it does.
+// WrapUnexecuted wraps a validation error in plumbing.ErrUnexecuted if the clone has unexecuted blocks, that
+// is, if u is not nil. It returns other errors unchanged.
 func WrapUnexecuted(ctx context.Context, u *plumbing.UnexecutedBlocks, err error) error {
 	if u == nil || err == nil || ctx.Err() != nil || !errors.Is(err, branch.ErrInvalid) {
 		return err
@@ -72,8 +73,8 @@ func WrapUnexecuted(ctx context.Context, u *plumbing.UnexecutedBlocks, err error
 	return fmt.Errorf("remote %s: %w: %w", u.Remote, plumbing.ErrUnexecuted, err)
 }
 
-// MarkExecuted notes that blocks have been executed. The clone's note of unexecuted blocks is removed once
-// these are all that refs, and the operations that can be undone, lead to.
+// MarkExecuted records that the blocks ids have been executed. It checks any other blocks that are reachable
+// from the repository's roots, and clears the clone's record of unexecuted blocks if they are valid too.
 func MarkExecuted(ctx context.Context, r *plumbing.Repository, ids []object.Hash) error {
 	u, err := r.Unexecuted()
 	if err != nil || u == nil {
@@ -97,19 +98,19 @@ func MarkExecuted(ctx context.Context, r *plumbing.Repository, ids []object.Hash
 	}
 	left = slices.DeleteFunc(left, done.Contains)
 	if len(left) > 0 && NewFullValidator(l).CheckAll(ctx, left, func(ClassifiedBlock) error { return nil }) != nil {
-		return ctx.Err() // no ref leads there; if one is restored, the block is executed then
+		return ctx.Err() // no ref leads to the invalid block; the record stays in case one is restored
 	}
 	if u.Unchecked {
 		if err := checkStored(ctx, r); err != nil {
 			return fmt.Errorf("remote %s: %w", u.Remote, err)
 		}
 	}
-	_ = r.SetUnexecuted(nil) // a user who may not write here executes them again next time
+	_ = r.SetUnexecuted(nil) // if this user may not write here, the blocks are executed again next time
 	return nil
 }
 
-// checkStored hashes all stored objects, and finds out whether any is missing: executing blocks makes states,
-// and does not read those that are stored.
+// checkStored hashes all stored objects, and checks that none is missing. Executing blocks does not check
+// this, because it computes states instead of reading the stored ones.
 func checkStored(ctx context.Context, r *plumbing.Repository) error {
 	if _, err := r.Store.Fsck(ctx, func(damage *store.CorruptError) error { return damage }); err != nil {
 		return err

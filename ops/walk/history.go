@@ -12,15 +12,15 @@ import (
 	"aergo/repo/object"
 )
 
-// History is the part of the history that a repository has. It walks back from the refs, newest first, only
-// as far as its questions need. So a question about a recent block costs little, however long the history is.
-// The zero History is that of a new clone. It is used by one goroutine.
+// History is the part of the history that a repository has in full. It walks back from the refs lazily,
+// newest first, only as far as each query needs. So a query about a recent block is cheap, however long the
+// history is. The zero History represents a new clone. It is not safe for concurrent use.
 type History struct {
 	Boundary map[object.Hash]bool // the boundary of a shallow clone; see Range
 
 	chain    branch.Chain
-	whole    map[object.Hash]bool // the whole blocks that the walk has reached
-	frontier newestFirst          // those of them whose parents it has not looked at
+	whole    map[object.Hash]bool // the complete blocks that the walk has reached
+	frontier newestFirst          // reached blocks whose parents have not been visited yet
 }
 
 // HistoryOf returns the history that the refs of a repository lead to.
@@ -36,7 +36,7 @@ func HistoryOf(ctx context.Context, r *plumbing.Repository) (*History, error) {
 	return h, h.reach(ctx, heads...)
 }
 
-// IsNew reports whether the history is that of a new clone.
+// IsNew reports whether h represents a new clone.
 func (h *History) IsNew() bool { return h.whole == nil }
 
 func (h *History) reach(ctx context.Context, ids ...object.Hash) error {
@@ -48,7 +48,7 @@ func (h *History) reach(ctx context.Context, ids ...object.Hash) error {
 		if err != nil {
 			return err
 		}
-		if !b.Branch.IsZero() { // not a block of a Directory
+		if !b.Branch.IsZero() { // skip Directory blocks
 			h.whole[id] = true
 			heap.Push(&h.frontier, b)
 		}
@@ -56,14 +56,14 @@ func (h *History) reach(ctx context.Context, ids ...object.Hash) error {
 	return nil
 }
 
-// advance looks at the parents of the newest block of the frontier.
+// advance visits the parents of the newest block of the frontier.
 func (h *History) advance(ctx context.Context) error {
 	b := heap.Pop(&h.frontier).(branch.Block)
 	return h.reach(ctx, b.Parent, b.Absorbed)
 }
 
-// IsWhole reports whether the refs lead to a block without passing the boundary, so that the repository has
-// all of its objects. chain has the block's header.
+// IsWhole reports whether a block is reachable from the refs without passing the boundary, which means that
+// the repository has all of its objects. chain must have the block's header.
 func (h *History) IsWhole(ctx context.Context, chain branch.Chain, id object.Hash) (bool, error) {
 	if h.whole[id] || h.Boundary[id] || len(h.frontier) == 0 {
 		return h.whole[id], nil
@@ -104,9 +104,10 @@ func (q *newestFirst) Pop() any {
 	return last
 }
 
-// ExtentAt reports whether a block that is neither whole nor new may belong to the boundary: only if it does
-// already, or is an ancestor of the boundary. Any other header was received because a signer had seen the
-// block; the user has not agreed to trust the state that it names.
+// ExtentAt returns how much to fetch of a block that is not new, but is not stored in full. The result is
+// ExtentBoundary only if the block is already on the boundary, or is an ancestor of a boundary block. The
+// header of any other such block was received only because a batch or an order was signed on it. The user has
+// not agreed to trust its state, so the result is ExtentWhole.
 func (h *History) ExtentAt(ctx context.Context, chain branch.Chain, id object.Hash) (Extent, error) {
 	if h.IsNew() || h.Boundary[id] {
 		return ExtentBoundary, nil
@@ -147,7 +148,7 @@ func CheckWithin(ctx context.Context, r *plumbing.Repository, b branch.Block) er
 	}
 
 	within, err := h.IsWhole(ctx, h.chain, b.ID)
-	if h.Boundary[b.ID] { // garbage collection removes its trees once nothing leads to it
+	if h.Boundary[b.ID] { // garbage collection removes a boundary block's trees once it is unreachable
 		within, err = hasTrees(ctx, h.chain, b)
 	}
 	if err == nil && !within {

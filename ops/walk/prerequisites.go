@@ -15,26 +15,28 @@ import (
 	"aergo/repo/store"
 )
 
-// From edition 2 on a merge or a replay may read more than the states of its two sides: those of their bases,
-// the transactions of the source's own chain, and all that leads to either side since the horizon that its
-// header names. These are its prerequisites. They follow from headers alone, so they can be fetched before
-// anything is executed.
+// From edition 2 on, a merge or a replay may read more than the states of its two sides: the states of their
+// merge bases, the transactions of the source's own chain, and the ancestors of either side back to a time
+// that its header states (see branch.Horizon). These are its prerequisites. They can be computed from headers
+// alone, so they can be fetched before anything is executed.
 //
-// The prerequisites are an upper bound: a merge usually reads less. A shallow clone makes every merge for
-// which it has what is read. So prerequisites beyond the boundary are found as far as they are present, and
-// none is reported as missing: executing the block shows whether they suffice.
+// The prerequisites are an upper bound: a merge usually reads less, and a shallow clone can make any merge
+// for which it has the objects that are actually read. So prerequisites beyond the boundary are visited only
+// if they are present, and none is reported as missing. Executing the block shows whether they suffice.
 
 // prerequisites visits the prerequisites of merge blocks, each once.
 type prerequisites struct {
 	chain branch.Chain
-	// states is called for a block whose state and account may be read, body for one whose transactions may.
+	// states is called for a block whose state and verdict tree may be read, and body for a block whose
+	// transactions may be read.
 	states, body func(branch.Block) error
 
 	hasStates, hasBody map[object.Hash]bool
-	since              map[object.Hash]uint64 // the earliest horizon up to which a block's ancestors are found
+	since              map[object.Hash]uint64 // by block: the earliest horizon to which its ancestors have been visited
 }
 
-// newPrerequisites returns a visitor that skips the parts that a range already includes.
+// newPrerequisites returns a visitor that skips the states and block bodies that the range s already
+// includes.
 func newPrerequisites(chain branch.Chain, s *Range) *prerequisites {
 	g := &prerequisites{chain: chain, hasStates: map[object.Hash]bool{}, hasBody: map[object.Hash]bool{}, since: map[object.Hash]uint64{}}
 	for _, b := range s.Boundary {
@@ -46,8 +48,8 @@ func newPrerequisites(chain branch.Chain, s *Range) *prerequisites {
 	return g
 }
 
-// visitBlock finds the prerequisites of a block that merges a source; one that merges nothing has its parent
-// for a source.
+// visitBlock visits the prerequisites of a block that merges source. For a block that merges nothing, source
+// is its parent.
 func (p *prerequisites) visitBlock(ctx context.Context, b branch.Block, source object.Hash) error {
 	edition, err := branch.EditionOf(b)
 	if err != nil || !editions.Of(edition).CellMerge || b.Parent.IsZero() {
@@ -81,7 +83,7 @@ func (p *prerequisites) visitBlock(ctx context.Context, b branch.Block, source o
 	return nil
 }
 
-// visitDivergence finds the bases of two heads, and the source with its own chain.
+// visitDivergence visits the merge bases of two heads, and the source with its own chain.
 func (p *prerequisites) visitDivergence(ctx context.Context, target, source object.Hash) error {
 	var heads [2]ancestry.Head
 	for i, id := range [...]object.Hash{target, source} {
@@ -107,7 +109,7 @@ func (p *prerequisites) visitDivergence(ctx context.Context, target, source obje
 	return nil
 }
 
-// visitPart reads a block, and finds a part of it unless that is done.
+// visitPart reads a block and calls part for it, unless done already contains the block.
 func (p *prerequisites) visitPart(
 	ctx context.Context, id object.Hash, done map[object.Hash]bool, part func(branch.Block) error,
 ) (branch.Block, error) {
@@ -119,7 +121,7 @@ func (p *prerequisites) visitPart(
 	return b, part(b)
 }
 
-// prerequisiteVisitor returns the visitor that finds the prerequisite objects of a range's blocks.
+// prerequisiteVisitor returns a visitor that walks the prerequisite objects of a range's blocks.
 func (w *Walker) prerequisiteVisitor(ctx context.Context, s *Range) *prerequisites {
 	g := newPrerequisites(w.Chain(), s)
 	g.states = func(b branch.Block) error { return WithBlock(b, w.visitStatesIfPresent(ctx, g.chain, b)) }
@@ -127,8 +129,8 @@ func (w *Walker) prerequisiteVisitor(ctx context.Context, s *Range) *prerequisit
 	return g
 }
 
-// sourceHas reports whether the source of the walk has an object. If so, it has all that the object refers
-// to.
+// sourceHas reports whether the walk's source has an object. If so, the source also has every object that it
+// refers to.
 func (w *Walker) sourceHas(ctx context.Context, h object.Hash) (bool, error) {
 	if known, err := w.Known(ctx, h); err != nil || known {
 		return known, err
@@ -140,8 +142,8 @@ func (w *Walker) sourceHas(ctx context.Context, h object.Hash) (bool, error) {
 	return err == nil, err
 }
 
-// visitStatesIfPresent finds the state and the account of a block among the prerequisites, and what the
-// state's records name.
+// visitStatesIfPresent visits the state and the verdict tree of a prerequisite block, and the batches that
+// its conflict records refer to. It skips objects that the source lacks.
 func (w *Walker) visitStatesIfPresent(ctx context.Context, chain branch.Chain, b branch.Block) error {
 	is, err := w.sourceHas(ctx, b.Header.Account)
 	if is {
@@ -168,7 +170,8 @@ func (w *Walker) visitStatesIfPresent(ctx context.Context, chain branch.Chain, b
 	return err
 }
 
-// visitBodyIfPresent finds the body of a block among the prerequisites with its orders and batches.
+// visitBodyIfPresent visits the body of a prerequisite block, with its orders and batches, if the source has
+// it.
 func (w *Walker) visitBodyIfPresent(ctx context.Context, chain branch.Chain, b branch.Block) error {
 	if is, err := w.sourceHas(ctx, b.Entries); !is {
 		return err
@@ -185,7 +188,7 @@ func (w *Walker) visitBodyIfPresent(ctx context.Context, chain branch.Chain, b b
 	return w.visitBody(ctx, chain, b)
 }
 
-// recordedBatches returns the batches that the records of a block's state name.
+// recordedBatches returns the batches that the conflict records in a block's state refer to.
 func recordedBatches(ctx context.Context, chain branch.Chain, b branch.Block) ([]object.Hash, error) {
 	earlier, err := conflictsv1.List(ctx, chain.State(b))
 	if err != nil {
@@ -200,7 +203,7 @@ func recordedBatches(ctx context.Context, chain branch.Chain, b branch.Block) ([
 	return slices.Compact(batches), err
 }
 
-// visitMarkedBatch finds a batch, and the headers of the blocks that its author had seen.
+// visitMarkedBatch visits a batch, and the headers of the blocks that its author had seen.
 func (w *Walker) visitMarkedBatch(ctx context.Context, chain branch.Chain, id object.Hash) error {
 	if err := w.visitBatch(ctx, chain, id); err != nil {
 		return err

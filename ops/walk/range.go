@@ -14,17 +14,17 @@ import (
 	"aergo/repo/object"
 )
 
-// Range is a shallow part of a history: whole blocks, and the boundary, which are the blocks that they were
-// made on. To execute a block again takes the states and accounts of its parent and of the head that it
-// merges, and not their transactions. So a shallow clone has the states and accounts of the boundary, and
-// the headers of all blocks before it.
+// Range is a shallow part of a history: the complete blocks, and the boundary, which consists of the blocks
+// that they were made on. Executing a block again needs the states and verdict trees of its parent and of the
+// head that it merges, but not their transactions. So a shallow clone has the states and verdict trees of the
+// boundary, and the headers of all blocks before it.
 type Range struct {
-	Whole    []plumbing.DatedBlock // by time, so that each comes after the blocks that it was made on
+	Whole    []plumbing.DatedBlock // sorted by time, so that each follows its parents
 	Boundary []branch.Block
 }
 
-// AsWalk describes the objects of the range to a Gatherer, so that it can fetch them ahead. A filtered clone
-// takes fewer parts of a block.
+// AsWalk describes the objects of the range to a Gatherer, so that it can prefetch them. A filtered clone
+// needs fewer parts of a block.
 func (s *Range) AsWalk(ctx context.Context, chain branch.Chain, filtered bool) (exchange.Walk, error) {
 	w := exchange.Walk{Headers: true}
 	for _, b := range s.Boundary {
@@ -55,21 +55,21 @@ func (s *Range) AsWalk(ctx context.Context, chain branch.Chain, filtered bool) (
 	return w, nil
 }
 
-// Extent says which part of a block belongs to a range, and whether Survey goes on to its ancestors.
+// Extent says which part of a block belongs to a range, and whether Survey continues with its ancestors.
 type Extent uint8
 
 // The extents.
 const (
 	ExtentWhole    Extent = iota // the whole block belongs to the range
-	ExtentSkip                   // the block is here already; its ancestors may not be
-	ExtentStop                   // the block and all of its ancestors are here already
+	ExtentSkip                   // the block is already stored, but its ancestors may not be
+	ExtentStop                   // the block and all of its ancestors are already stored
 	ExtentBoundary               // the block belongs to the boundary
 )
 
-// Survey finds the range that ends in some heads, over parents and absorbed heads. It calls at
-// once for each block, with the number of blocks between it and the nearest head.
+// Survey computes the range that ends in heads, following parents and merged heads. It calls extentOf once
+// for each block, with the block's distance from the nearest head.
 func (w *Walker) Survey(
-	ctx context.Context, heads []object.Hash, at func(id object.Hash, distance uint64) (Extent, error),
+	ctx context.Context, heads []object.Hash, extentOf func(id object.Hash, distance uint64) (Extent, error),
 ) (*Range, error) {
 	type step struct {
 		id       object.Hash
@@ -91,7 +91,7 @@ func (w *Walker) Survey(
 	for len(queue) > 0 {
 		s := queue[0]
 		queue = queue[1:]
-		to, err := at(s.id, s.distance)
+		to, err := extentOf(s.id, s.distance)
 		if err != nil {
 			return nil, err
 		}
@@ -106,7 +106,7 @@ func (w *Walker) Survey(
 			continue
 		}
 		switch {
-		case b.Branch.IsZero(): // a block of a Directory: a shallow clone has all of those
+		case b.Branch.IsZero(): // a shallow clone has all Directory blocks in full
 			continue
 		case to == ExtentBoundary:
 			out.Boundary = append(out.Boundary, b)
@@ -120,8 +120,8 @@ func (w *Walker) Survey(
 	return out, nil
 }
 
-// visitShallowBlocks is Blocks for a shallow clone. A header may be known there although its block is not, so
-// the walker remembers the blocks that it has found.
+// visitShallowBlocks implements Blocks for a shallow clone. There a header may be known although the rest of
+// its block is not, so the walker tracks the visited blocks in w.found.
 func (w *Walker) visitShallowBlocks(ctx context.Context, heads ...object.Hash) error {
 	if err := w.Headers(ctx, heads...); err != nil {
 		return err
@@ -146,7 +146,7 @@ func (w *Walker) visitShallowBlocks(ctx context.Context, heads ...object.Hash) e
 	return nil
 }
 
-// extentOf returns the part of a block that a walk back to the boundary has yet to find.
+// extentOf returns the part of a block that a walk back to the boundary still has to visit.
 func (w *Walker) extentOf(id object.Hash) Extent {
 	switch {
 	case w.found[id]:
@@ -157,17 +157,17 @@ func (w *Walker) extentOf(id object.Hash) Extent {
 	return ExtentWhole
 }
 
-// Headers finds the headers of blocks and of all their ancestors.
+// Headers visits the headers of heads and of all their ancestors.
 func (w *Walker) Headers(ctx context.Context, heads ...object.Hash) error {
 	bare := *w
 	bare.HeadersOnly = true
 	return bare.visitAllBlocks(ctx, heads...)
 }
 
-// Range finds the objects of a range, except the headers of its blocks.
+// Range visits the objects of a range, except the headers of its blocks.
 func (w *Walker) Range(ctx context.Context, s *Range) error {
 	scanning := *w
-	scanning.scan = true
+	scanning.scansRows = true
 	w = &scanning
 	g := w.prerequisiteVisitor(ctx, s)
 	for _, b := range s.Boundary {
@@ -190,7 +190,7 @@ func (w *Walker) Range(ctx context.Context, s *Range) error {
 	return nil
 }
 
-// WithBlock names the block in an error; nil stays nil.
+// WithBlock prefixes err with the block's hash. It returns nil if err is nil.
 func WithBlock(b branch.Block, err error) error {
 	if err != nil {
 		return fmt.Errorf("block %s: %w", b.ID.Short(), err)
@@ -198,10 +198,13 @@ func WithBlock(b branch.Block, err error) error {
 	return nil
 }
 
-// visitWholeBlock finds all objects of a block, and those that executing it again takes beside its parent and
-// the head that it absorbed: the headers of the blocks that the signers of its batches and orders had seen,
-// the states and accounts of the heads that its orders merge, the states that a resolver read, its
-// prerequisites, and the contents of the blocks whose exclusions it repeats.
+// visitWholeBlock visits all objects of a block. It also visits the objects that executing the block needs
+// besides its parent and merged head:
+//   - the headers of the blocks that the signers of its batches and orders had seen;
+//   - the states and verdict trees of the heads that its orders merge;
+//   - the states that merge logic reads in a merge of edition 0 (see branch.ResolverBases);
+//   - the older history that a merge or replay may read (see prerequisites.go);
+//   - the contents of earlier blocks, if this block repeats their exclusion of a transaction.
 func (w *Walker) visitWholeBlock(ctx context.Context, g *prerequisites, b branch.Block) error {
 	chain, source := w.Chain(), cmp.Or(b.Absorbed, b.Parent)
 	body, err := chain.Body(ctx, b)
@@ -258,7 +261,7 @@ func (w *Walker) visitWholeBlock(ctx context.Context, g *prerequisites, b branch
 	return w.visitContents(ctx, chain, b)
 }
 
-// comparedBlocks returns the blocks whose states a merge of edition 1 reads, none for any other block.
+// comparedBlocks returns the blocks whose states b reads if it is a merge of edition 1, and otherwise nil.
 func comparedBlocks(ctx context.Context, chain branch.Chain, b branch.Block) ([]object.Hash, error) {
 	edition, err := branch.EditionOf(b)
 	rules := editions.Of(edition)
@@ -276,8 +279,8 @@ func comparedBlocks(ctx context.Context, chain branch.Chain, b branch.Block) ([]
 	return edition1.ComparedWith(ctx, chain, target, source)
 }
 
-// visitStatesAndRecords finds the state and the account of a block, and the transactions that its records of
-// what is open name: the next merge reads them again, however old they are.
+// visitStatesAndRecords visits the state and the verdict tree of a block, and the batches that its conflict
+// records refer to. The next merge reads these batches again, however old they are.
 func (w *Walker) visitStatesAndRecords(ctx context.Context, b branch.Block) error {
 	if err := w.States(ctx, b); err != nil || w.Rows != nil {
 		return err
@@ -295,7 +298,7 @@ func (w *Walker) visitStatesAndRecords(ctx context.Context, b branch.Block) erro
 	return nil
 }
 
-// visitEntry finds the objects to which an entry of a block refers, except its batch.
+// visitEntry visits the objects to which an entry of a block refers, except its batch.
 func (w *Walker) visitEntry(ctx context.Context, chain branch.Chain, e *object.Entry) error {
 	if err := w.visitMarkedBlock(ctx, chain, e.Batch); err != nil {
 		return err
@@ -315,7 +318,7 @@ func (w *Walker) visitEntry(ctx context.Context, chain branch.Chain, e *object.E
 	return nil
 }
 
-// visitMarkedBlock finds the headers of the newest block that the author of a batch had seen, and of its
+// visitMarkedBlock visits the headers of the newest block that the author of a batch had seen, and of its
 // ancestors.
 func (w *Walker) visitMarkedBlock(ctx context.Context, chain branch.Chain, batch object.Hash) error {
 	b, err := chain.Batch(ctx, batch)
@@ -325,7 +328,8 @@ func (w *Walker) visitMarkedBlock(ctx context.Context, chain branch.Chain, batch
 	return w.Headers(ctx, b.Mark.Block)
 }
 
-// visitBeyondBoundary finds one part of a block that may lie beyond the boundary.
+// visitBeyondBoundary visits the headers up to a block that may lie beyond the boundary, and calls part for
+// that block.
 func (w *Walker) visitBeyondBoundary(
 	ctx context.Context, chain branch.Chain, id object.Hash, part func(context.Context, branch.Block) error,
 ) error {

@@ -12,9 +12,10 @@ import (
 	"aergo/repo/ref"
 )
 
-// retainedTrees are the newest trees that delegates have proposed or accepted here. No ref keeps their
-// objects: refs lead to the blocks of the newest accepted tree only, and not to its tags or its Directory,
-// and the delegates may still agree on another tree, whose blocks no other node may have.
+// retainedTrees holds the newest snapshots of the network's refs ([directorytree.Tree]) that this node has
+// seen delegates propose or accept. No ref protects their objects from garbage collection: refs lead only to
+// the branch heads of the newest accepted tree, not to its tags or its Directory. The delegates may also
+// still agree on another tree, whose blocks might exist only on this node.
 type retainedTrees struct {
 	mu    sync.Mutex
 	trees []*directorytree.Tree // oldest first
@@ -42,10 +43,10 @@ func Retain(r *plumbing.Repository, t *directorytree.Tree) {
 	}
 }
 
-// retainedRefs returns the refs of the retained trees and of the overlays, oldest first. A branch has no
-// Object, and a block of the Directory has no name either.
+// retainedRefs returns the refs of the retained trees and of the overlays as tags, oldest first. The entry
+// for a branch has no Object, and the entry for a Directory block has no Name either.
 func retainedRefs(r *plumbing.Repository) iter.Seq[ref.Tag] {
-	unagreed := r.OverlayRefs() // first, since they are forgotten only after their tree is retained
+	unagreed := r.OverlayRefs() // read these first: they are removed only after their tree is retained
 	h := retainedBy(r)
 	h.mu.Lock()
 	trees := h.trees
@@ -67,8 +68,8 @@ func retainedRefs(r *plumbing.Repository) iter.Seq[ref.Tag] {
 	}
 }
 
-// NewestRetained returns the newest block that is retained for each name of a branch or tag, if it is here.
-// The delegates may yet agree on it.
+// NewestRetained returns the newest retained block for each branch or tag name, omitting blocks that are not
+// stored. The delegates may yet agree on these blocks.
 func NewestRetained(ctx context.Context, r *plumbing.Repository) (map[ref.Name]object.Hash, error) {
 	byName := map[ref.Name]object.Hash{}
 	for t := range retainedRefs(r) {
@@ -86,12 +87,12 @@ func NewestRetained(ctx context.Context, r *plumbing.Repository) (map[ref.Name]o
 	return byName, nil
 }
 
-// walkRetained finds the objects of the retained trees, as far as they are here. w has found all that the
-// repository's own refs lead to.
+// walkRetained visits the objects of the retained trees, as far as they are stored. w must already have
+// visited all objects that are reachable from the repository's own refs.
 func walkRetained(ctx context.Context, r *plumbing.Repository, w *Walker) error {
 	done := map[object.Hash]bool{{}: true}
 	for t := range retainedRefs(r) {
-		// An error means that an object is not here: then other nodes have it.
+		// Ignore errors: they mean that an object is not stored here, and then other nodes have it.
 		if !done[t.Block] {
 			_ = w.visitUnknownBlocks(ctx, t.Block)
 		}
@@ -103,8 +104,8 @@ func walkRetained(ctx context.Context, r *plumbing.Repository, w *Walker) error 
 	return ctx.Err()
 }
 
-// visitUnknownBlocks is Blocks, but ends at known headers in a shallow clone too: an old tree may name a
-// block that has been pruned since.
+// visitUnknownBlocks is like Blocks, but stops at known headers even in a shallow clone, because an old tree
+// may name a block that has since been pruned.
 func (w *Walker) visitUnknownBlocks(ctx context.Context, head object.Hash) error {
 	if w.Boundary == nil {
 		return w.Blocks(ctx, head)

@@ -22,7 +22,7 @@ import (
 // Roots are the blocks, tags and pools from which all objects that a repository needs can be reached.
 type Roots struct {
 	Blocks    []object.Hash
-	tags      []object.Hash // the hashes of their records
+	tags      []object.Hash // the hashes of the tag objects
 	Pools     []Pool
 	poolFiles map[ref.Name]map[uint64]bool // the files of each pool to which an undo may return
 }
@@ -33,19 +33,19 @@ type Pool struct {
 	Contents journal.Contents
 }
 
-// failOnFault is the fault function of callers that tolerate no error.
+// failOnFault is the fault function for callers that tolerate no error.
 func failOnFault(err error) error { return err }
 
-// Heads returns the blocks to which refs point, and the newest block of the Directory. With an error it
-// returns those that it had found until then.
+// Heads returns the blocks to which refs point, and the newest block of the Directory. On error it also
+// returns the blocks found so far.
 func Heads(ctx context.Context, r *plumbing.Repository) ([]object.Hash, error) {
 	var roots Roots
 	_, err := roots.AddRefs(ctx, r, failOnFault)
 	return roots.Blocks, err
 }
 
-// AddRefs adds the blocks and tags to which refs point, and returns the number of refs. It passes each
-// error, nil included, to fault, and goes on if fault returns nil.
+// AddRefs adds the blocks and tags to which refs point, and returns the number of refs. It passes each error,
+// nil included, to fault, and continues if fault returns nil.
 func (roots *Roots) AddRefs(ctx context.Context, r *plumbing.Repository, fault func(error) error) (refs uint64, err error) {
 	roots.Blocks = append(roots.Blocks, r.Config().DirectoryHead())
 	branches, err := r.Refs.Branches(ctx)
@@ -75,17 +75,18 @@ func (roots *Roots) AddRefs(ctx context.Context, r *plumbing.Repository, fault f
 		roots.Blocks = append(roots.Blocks, b.Head)
 	}
 
-	// A fetch writes the boundary of a shallow clone before the refs that depend on it: so the boundary is
-	// read after the refs.
+	// A fetch writes the boundary of a shallow clone before the refs that depend on it, so read the boundary
+	// after the refs.
 	return uint64(len(branches) + len(tags) + len(seen)), fault(r.RefreshConfig())
 }
 
-// addOperations adds the blocks, tags and pools to which an undo of the newest operations would return, as
-// far as they are still here.
+// addOperations adds the blocks, tags and pools that an undo of the newest operations would restore, as far
+// as they are still stored.
 //
-// Under a quota it leaves out the heads of deleted branches. Otherwise deleting a branch would free nothing
-// for plumbing.MaxUndoable operations, which a full repository does not accept. Undo refuses to restore a
-// head that is gone. A partial clone is exempt, unless it is a pruned host.
+// In a repository with a quota it leaves out the heads of deleted branches. Otherwise deleting a branch would
+// free nothing until plumbing.MaxUndoable more operations had run, and a full repository accepts no more
+// operations. Undo refuses to restore a head that is gone. A partial clone keeps these heads even under a
+// quota, unless it became partial by being pruned.
 func (roots *Roots) addOperations(ctx context.Context, r *plumbing.Repository) error {
 	roots.poolFiles = map[ref.Name]map[uint64]bool{}
 	left := plumbing.MaxUndoable
@@ -137,7 +138,7 @@ func (roots *Roots) addUndoRef(ctx context.Context, r *plumbing.Repository, name
 		switch {
 		case err != nil:
 			return err
-		case !has: // an earlier garbage collection removed it, when its operation could no longer be undone
+		case !has: // an earlier garbage collection has already removed the object
 		case h == v.Object:
 			roots.tags = append(roots.tags, h)
 		default:
@@ -161,7 +162,7 @@ func (roots *Roots) addUndoPool(r *plumbing.Repository, name string, state json.
 		return fmt.Errorf("%w: %w", oplog.ErrDamaged, err)
 	}
 	c, err := r.PendingJournal(branchName).At(p)
-	if err != nil { // the file was removed by an earlier garbage collection, or replaced by newer ones
+	if err != nil { // an earlier garbage collection removed the file, or newer files replaced it
 		return plumbing.Ignore(err, os.ErrNotExist)
 	}
 	if roots.poolFiles[branchName] == nil {
@@ -172,7 +173,7 @@ func (roots *Roots) addUndoPool(r *plumbing.Repository, name string, state json.
 	return nil
 }
 
-// Walk finds all objects that the roots lead to.
+// Walk visits all objects that are reachable from the roots.
 func (roots *Roots) Walk(ctx context.Context, w *Walker) error {
 	if err := w.Blocks(ctx, roots.Blocks...); err != nil {
 		return err
@@ -190,7 +191,7 @@ func (roots *Roots) Walk(ctx context.Context, w *Walker) error {
 	return nil
 }
 
-// visitPool finds the objects to which a pool leads.
+// visitPool visits the objects that are reachable from a pool.
 func (w *Walker) visitPool(ctx context.Context, p *branch.PendingBatch) error {
 	if p == nil {
 		return nil
@@ -215,7 +216,8 @@ func (w *Walker) visitPool(ctx context.Context, p *branch.PendingBatch) error {
 	return w.handleFault(w.visitTree(ctx, p.Done.State))
 }
 
-// HashSet is the set of objects that a Walker has found. Has is its Known, and Add its Found.
+// HashSet is a set of objects that a Walker has visited. Its Has and Add methods serve as Walker.Known and
+// Walker.Found.
 type HashSet map[object.Hash]struct{}
 
 // Has reports whether the set contains an object.
@@ -235,8 +237,8 @@ func (s HashSet) Contains(h object.Hash) bool {
 	return ok
 }
 
-// Stored returns a Walker over the objects of a repository, as far as a partial clone has them. It adds each
-// to the set, and fails with a MissingError for one that the store lacks. The store has to be open.
+// Stored returns a Walker over the objects of a repository, limited to the parts that a partial clone has. It
+// adds each object to s, and fails with a MissingError if the store lacks an object. The store must be open.
 func (s HashSet) Stored(r *plumbing.Repository) *Walker {
 	return &Walker{From: r.Store, Known: s.Has, Found: s.addStored(r.Store), Rows: r.Partial().Rows(), Boundary: r.Boundary()}
 }
@@ -257,7 +259,7 @@ func (s HashSet) addStored(objects store.Store) func(context.Context, object.Kin
 	}
 }
 
-// MissingError names an object that another one refers to and that the store lacks.
+// MissingError means that the store lacks an object to which another object refers.
 type MissingError struct {
 	kind object.Kind
 	Hash object.Hash

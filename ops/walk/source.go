@@ -7,10 +7,10 @@ import (
 	"aergo/repo/object"
 )
 
-// sourceReader reads a Source as a store.
+// sourceReader adapts a Source to store.Reader.
 type sourceReader struct{ exchange.Source }
 
-// Has implements store.Reader. It gets the object to find out.
+// Has implements store.Reader by fetching the object.
 func (s sourceReader) Has(ctx context.Context, h object.Hash) (bool, error) {
 	_, err := s.Get(ctx, h)
 	return err == nil, err

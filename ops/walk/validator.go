@@ -14,32 +14,34 @@ import (
 	"aergo/repo/state"
 )
 
-// Validator checks blocks that came from elsewhere.
+// Validator checks blocks that came from another repository.
 //
-// A block is our own if it, and every block before it along parents, may stand in this
-// repository's chains (directory.Directory.Native). Such a block is executed again, and
-// then counts as if it had been made here. Any other block is foreign: its transactions can only come
-// in by a merge, which runs them anew. So the Validator checks what a merge relies on:
-// hashes, links, and the signatures of batches.
+// A block is "own" if it and all its first-parent ancestors may be part of this repository's chains (see
+// directory.Directory.Native). Such a block is executed again, and then counts as if it had been made here.
+// Any other block is foreign: its transactions can enter only through a merge, which runs them again. So for
+// a foreign block the Validator checks only the things that a merge relies on: hashes, links, and the
+// signatures of batches.
 type Validator struct {
 	Ledger *branch.Ledger
-	// HeadersOnly says of which blocks only the header is here, nil for none. They are not executed.
+	// HeadersOnly, if not nil, reports whether only the header of a block is stored. Such a block is not
+	// executed.
 	HeadersOnly func(object.Hash) bool
-	// ByProof is set in a filtered clone, which executes no blocks but those of Directories.
+	// ByProof is set in a filtered clone, which executes only Directory blocks.
 	ByProof bool
 
-	own    map[object.Hash]bool  // by block, as far as IsOwn has found out
-	heads  []plumbing.DatedBlock // how far the chains of our branches have been walked back
-	passed map[object.Hash]bool  // the blocks on those walks
+	own     map[object.Hash]bool  // cached results of IsOwn
+	heads   []plumbing.DatedBlock // current positions of the walks back along the local branches
+	onChain map[object.Hash]bool  // the blocks that these walks have passed
 }
 
-// executes reports whether a block of our own is executed again.
+// executes reports whether a block that may be part of this repository's chains (an own block; see
+// [Validator]) is executed again.
 func (v *Validator) executes(id object.Hash) bool {
 	return !v.ByProof && (v.HeadersOnly == nil || !v.HeadersOnly(id))
 }
 
-// NewValidator returns a Validator that reads through the ledger. It takes the blocks on the chains of this
-// repository's branches for our own without looking further back.
+// NewValidator returns a Validator that reads through l. It assumes that the blocks on the chains of this
+// repository's branches are own blocks, without checking their ancestors.
 func NewValidator(ctx context.Context, r *plumbing.Repository, l *branch.Ledger) (*Validator, error) {
 	v := newValidator(l)
 	if l.Nodes == nil {
@@ -64,39 +66,40 @@ func NewValidator(ctx context.Context, r *plumbing.Repository, l *branch.Ledger)
 	return v, nil
 }
 
-// NewFullValidator returns a Validator that checks everything: it takes no block for valid because a
-// branch of this repository leads to it.
+// NewFullValidator returns a Validator that checks every block, even if it is already on a branch of this
+// repository.
 func NewFullValidator(l *branch.Ledger) *Validator { return newValidator(withNodeCache(l)) }
 
 func newValidator(l *branch.Ledger) *Validator {
-	return &Validator{Ledger: l, own: map[object.Hash]bool{}, passed: map[object.Hash]bool{}}
+	return &Validator{Ledger: l, own: map[object.Hash]bool{}, onChain: map[object.Hash]bool{}}
 }
 
-// validatorCacheBytes bounds the cache of the nodes that the states and accounts of successive blocks share.
+// validatorCacheBytes limits the cache of the nodes that the states and verdict trees of successive blocks
+// share.
 const validatorCacheBytes = 192 << 20
 
-// withNodeCache returns a ledger that keeps nodes from one block to the next.
+// withNodeCache returns a copy of l that caches tree nodes from one block to the next.
 func withNodeCache(l *branch.Ledger) *branch.Ledger {
 	with := *l
 	with.Nodes = state.NewCache(l.Objects, validatorCacheBytes)
 	return &with
 }
 
-// onOwnChain reports whether a block is on the chain of one of our branches. It walks the chains back to the
-// time of the block.
+// onOwnChain reports whether b is on the chain of one of this repository's branches. It walks the chains back
+// as far as the time of b.
 func (v *Validator) onOwnChain(ctx context.Context, b branch.Block) (bool, error) {
-	if v.passed[b.ID] || slices.ContainsFunc(v.heads, func(t plumbing.DatedBlock) bool { return t.ID == b.ID }) {
+	if v.onChain[b.ID] || slices.ContainsFunc(v.heads, func(t plumbing.DatedBlock) bool { return t.ID == b.ID }) {
 		return true, nil
 	}
 	left := v.heads[:0]
 	for _, at := range v.heads {
 		ended := false
 		for at.TimeMillis >= b.TimeMillis && !ended {
-			// Where two chains meet, one walk goes on.
-			if ended = v.passed[at.ID]; ended {
+			// Where two chains meet, only one walk continues.
+			if ended = v.onChain[at.ID]; ended {
 				break
 			}
-			v.passed[at.ID] = true
+			v.onChain[at.ID] = true
 			block, err := v.Ledger.Block(ctx, at.ID)
 			if err != nil {
 				return false, err
@@ -115,10 +118,10 @@ func (v *Validator) onOwnChain(ctx context.Context, b branch.Block) (bool, error
 		}
 	}
 	v.heads = left
-	return v.passed[b.ID], nil
+	return v.onChain[b.ID], nil
 }
 
-// IsOwn reports whether a block is our own: see Validator.
+// IsOwn reports whether b is an own block rather than a foreign block; see Validator.
 func (v *Validator) IsOwn(ctx context.Context, b branch.Block) (bool, error) {
 	var path []object.Hash
 	var verdict bool
@@ -152,9 +155,9 @@ func (v *Validator) IsOwn(ctx context.Context, b branch.Block) (bool, error) {
 	return verdict, nil
 }
 
-// CanBeHead reports whether a branch may be moved to a block, or begin there: the block is our own, and no
-// block that would be new on our chains was sealed by a writer who may no longer seal. Such a block could
-// have been made after the right was taken away, so its transactions come in by a merge.
+// CanBeHead reports whether a branch may be moved to b, or begin there. b must be an own block, and no block
+// that would be new on the local chains may be sealed by a writer who has since lost that right. Such a block
+// could have been made after the right was revoked, so its transactions must enter through a merge.
 func (v *Validator) CanBeHead(ctx context.Context, b branch.Block, now func() uint64) (bool, error) {
 	if own, err := v.IsOwn(ctx, b); err != nil || !own {
 		return false, err
@@ -183,11 +186,11 @@ type ClassifiedBlock struct {
 	branch.Block
 	Body   *object.Body
 	Own    bool
-	Origin *directory.Directory // under which a foreign block was made; nil for our own
+	Origin *directory.Directory // the Directory of a foreign block; nil for an own block
 }
 
-// Classify reads a block and finds out whether it is our own. It fails if a foreign block was not sealed as
-// its Directory allows.
+// Classify reads a block and determines whether it is own or foreign. It fails if the Directory of a foreign
+// block does not allow its producer to seal it.
 func (v *Validator) Classify(ctx context.Context, id object.Hash) (out ClassifiedBlock, err error) {
 	if out.Block, err = v.Ledger.Block(ctx, id); err != nil {
 		return out, err
@@ -207,7 +210,7 @@ func (v *Validator) Classify(ctx context.Context, id object.Hash) (out Classifie
 	return out, nil
 }
 
-// Check checks a block that has been classified. It may run for several blocks at once.
+// Check checks a block that has been classified. It may be called concurrently.
 func (v *Validator) Check(ctx context.Context, b ClassifiedBlock) error {
 	switch {
 	case b.Branch.IsZero() && b.Parent.IsZero(): // the first block of a Directory, which names its owner
@@ -233,7 +236,7 @@ func (v *Validator) checkGenesis(ctx context.Context, id object.Hash) error {
 	return err
 }
 
-// checkForeign checks what a merge relies on.
+// checkForeign checks the properties of a block that a merge relies on, without executing it.
 func (v *Validator) checkForeign(ctx context.Context, b ClassifiedBlock) error {
 	if err := branch.CheckExtensions(b.Block); err != nil {
 		return err

@@ -16,15 +16,17 @@ import (
 	"aergo/table/largevalue"
 )
 
-// Long values are found by the dictionaries of the chunks that name them. A partial clone may have rows
-// without the batches that made them: there the rows are searched.
+// A walk finds long values through the chunks of transactions that wrote them: each chunk lists them in its
+// dictionary of names. A partial clone may have rows without the batches that wrote them, so there the walk
+// scans the rows instead.
 
-// visitChunk finds a chunk of transactions; named says that its dictionary may name long values.
-func (w *Walker) visitChunk(ctx context.Context, h object.Hash, named bool) error {
+// visitChunk visits a chunk of transactions. If hasValues is set, it also visits the long values and files in
+// the chunk's dictionary.
+func (w *Walker) visitChunk(ctx context.Context, h object.Hash, hasValues bool) error {
 	if known, err := w.Known(ctx, h); err != nil || known {
 		return err
 	}
-	if named {
+	if hasValues {
 		data, err := w.From.Get(ctx, h)
 		if err != nil {
 			return err
@@ -52,7 +54,7 @@ func (w *Walker) reportChunkFiles(chunk []byte) error {
 	return w.reportFiles(refs)
 }
 
-// reportFiles reports files to the walker's File.
+// reportFiles calls w.File, if it is set, for each file.
 func (w *Walker) reportFiles(refs []object.FileRef) error {
 	for _, ref := range refs {
 		if w.File == nil {
@@ -65,7 +67,7 @@ func (w *Walker) reportFiles(refs []object.FileRef) error {
 	return nil
 }
 
-// visitValues finds the objects of long values, or of parts of them.
+// visitValues visits the objects of long values, or of parts of long values.
 func (w *Walker) visitValues(ctx context.Context, refs []object.BlobRef) error {
 	for _, ref := range refs {
 		if known, err := w.Known(ctx, ref.Hash); err != nil {
@@ -96,7 +98,7 @@ func (w *Walker) visitValues(ctx context.Context, refs []object.BlobRef) error {
 	return nil
 }
 
-// visitRowLeaf finds a leaf of a state, and the long values of its rows, open cells and hidden rows.
+// visitRowLeaf visits a leaf of a state, and the long values of its rows, open cells and hidden rows.
 func (w *Walker) visitRowLeaf(ctx context.Context, h object.Hash) error {
 	if known, err := w.Known(ctx, h); err != nil || known {
 		return err
@@ -105,7 +107,7 @@ func (w *Walker) visitRowLeaf(ctx context.Context, h object.Hash) error {
 	var files []object.FileRef
 	err := state.New(w.From, h).Range(ctx, nil, nil, func(k, row []byte) error {
 		if of, holds := conflicts.HoldsValues(k, row); holds {
-			if k = of; k == nil && w.Rows == nil { // a filtered clone cannot tell the table of a hidden row
+			if k = of; k == nil && w.Rows == nil { // a filtered clone skips a hidden row, whose table is unknown
 				k = []byte{byte(key.KindRow)}
 			}
 		}
@@ -136,7 +138,7 @@ func inSpans(spans []state.Span, k []byte) bool {
 	return false
 }
 
-// Files returns the files that anything in the repository names, as far back as an undo may go.
+// Files returns all files that the repository refers to, including files that an undo could restore.
 func Files(ctx context.Context, r *plumbing.Repository) (blobstore.Set, error) {
 	if _, err := r.Ledger(ctx); err != nil {
 		return nil, err
@@ -145,8 +147,8 @@ func Files(ctx context.Context, r *plumbing.Repository) (blobstore.Set, error) {
 	return all.files, err
 }
 
-// NewFiles returns the files named by the blocks that are not known, from some heads back. The source has all
-// of those blocks.
+// NewFiles returns the files that new blocks refer to. A block is new if it is reachable from heads and the
+// function known returns false for it. The source must have all of these blocks.
 func NewFiles(
 	ctx context.Context, from exchange.Source, known func(context.Context, object.Hash) (bool, error), heads []object.Hash,
 ) (blobstore.Set, error) {
@@ -172,7 +174,7 @@ func NewFiles(
 		if err != nil {
 			return nil, err
 		}
-		if b.Branch.IsZero() { // a block of a Directory
+		if b.Branch.IsZero() { // skip Directory blocks
 			continue
 		}
 		open = append(slices.Clip(open), b.Parent, b.Absorbed)
@@ -189,7 +191,7 @@ func NewFiles(
 	return files, nil
 }
 
-// BatchFiles returns the files that batches name.
+// BatchFiles returns the files that batches refer to.
 func BatchFiles(ctx context.Context, from exchange.Source, batches []object.Hash) (blobstore.Set, error) {
 	files, seen := blobstore.Set{}, HashSet{}
 	w := Walker{From: from, Known: seen.Has, File: files.Add, Found: seen.Add}
@@ -201,7 +203,7 @@ func BatchFiles(ctx context.Context, from exchange.Source, batches []object.Hash
 	return files, nil
 }
 
-// visitBatchFiles finds the files that a batch names.
+// visitBatchFiles reports the files that a batch refers to.
 func (w *Walker) visitBatchFiles(ctx context.Context, chain branch.Chain, id object.Hash) error {
 	if known, err := w.Known(ctx, id); err != nil || known {
 		return err

@@ -12,44 +12,44 @@ import (
 	"aergo/repo/state"
 )
 
-// Walker finds all objects that blocks lead to. It reports an object after all objects to which that one
-// refers: so a caller that stores the objects as they are found never has one whose references dangle. It
-// reads headers, bodies, batches and inner nodes of trees, and does not look below objects that are known.
+// Walker visits all objects that are reachable from blocks. It reports an object only after all objects that
+// it refers to, so a caller that stores objects as they are reported never has a dangling reference. It reads
+// headers, bodies, batches and inner nodes of trees, and does not descend below known objects.
 //
-// Its memory grows with the number of blocks that it has to put aside, and not otherwise with the history.
+// Its memory grows with the number of blocks on its stack, and not otherwise with the history.
 type Walker struct {
 	From exchange.Source
 	// Known reports whether an object was found before, or need not be found.
 	Known func(ctx context.Context, h object.Hash) (bool, error)
-	// Found is called for each object that is not known, which is known afterwards.
+	// Found is called for each unknown object. Known must report true for the object afterwards.
 	Found func(ctx context.Context, kind object.Kind, h object.Hash) error
-	// Fault is called with each error. The walk goes on if it returns nil. If Fault is nil, the first
-	// error ends the walk.
+	// Fault is called with each error. The walk continues if it returns nil. If Fault is nil, the first error
+	// ends the walk.
 	Fault func(err error) error
 
-	// Boundary is that of a shallow clone, nil if there is none. See Range.
+	// Boundary is the boundary of a shallow clone, or nil for a complete history. See Range.
 	Boundary map[object.Hash]bool
-	// Rows are the keys of a filtered clone, nil for a clone of all tables. A filtered clone has neither
-	// the transactions of batches nor the trees and receipts of blocks.
+	// Rows holds the key spans of a filtered clone, or nil for a clone of all tables. A filtered clone has
+	// neither the transactions of batches nor the transaction trees and receipts of blocks.
 	Rows []state.Span
-	// HeadersOnly restricts the walk to the headers of blocks. Blocks of Directories are found whole
-	// all the same, with all of their rows.
+	// HeadersOnly restricts the walk to the headers of blocks. Directory blocks are still visited in full,
+	// with all of their rows.
 	HeadersOnly bool
-	// Rebuilt leaves out the states and accounts of blocks, except those of Directories: executing the
-	// blocks makes them.
+	// Rebuilt skips the states and verdict trees of blocks, because executing the blocks recreates them. It
+	// does not apply to Directory blocks.
 	Rebuilt bool
 
-	File  func(ref object.FileRef) error // called for each file met, perhaps several times; may be nil
-	Value func(h object.Hash)            // called after each object of a long value is found; may be nil
-	scan  bool                           // finds long values by the rows that hold them: their batches may not be part of the walk
+	File      func(ref object.FileRef) error // called for each file met, perhaps several times; may be nil
+	Value     func(h object.Hash)            // called after each object of a long value is found; may be nil
+	scansRows bool                           // find long values by scanning rows, since their batches may not be in the walk
 
-	found map[object.Hash]bool // the blocks that visitShallowBlocks is done with
+	found map[object.Hash]bool // the blocks that visitShallowBlocks has finished
 }
 
-// Chain reads blocks from the walker's source.
+// Chain returns a Chain that reads blocks from the walker's source.
 func (w *Walker) Chain() branch.Chain { return branch.Chain{Objects: sourceReader{w.From}} }
 
-// handleFault returns the error that ends the walk, nil if the walk goes on.
+// handleFault passes err to w.Fault, and returns the error that ends the walk, or nil to continue.
 func (w *Walker) handleFault(err error) error {
 	if err == nil || w.Fault == nil {
 		return err
@@ -57,14 +57,14 @@ func (w *Walker) handleFault(err error) error {
 	return w.Fault(err)
 }
 
-// visit is a block on the stack of a walk that goes depth first.
+// visit is a block on the stack of a depth-first walk.
 type visit struct {
 	id       object.Hash
 	expanded bool // the blocks that it refers to are on the stack above it, or done
 }
 
-// Blocks finds all objects that the heads lead to, as far back as the boundary of a
-// shallow clone. Ancestors are found before their descendants.
+// Blocks visits all objects that are reachable from heads, as far back as the boundary of a shallow clone.
+// Ancestors are reported before their descendants.
 func (w *Walker) Blocks(ctx context.Context, heads ...object.Hash) error {
 	if w.Boundary == nil {
 		return w.visitAllBlocks(ctx, heads...)
@@ -72,9 +72,9 @@ func (w *Walker) Blocks(ctx context.Context, heads ...object.Hash) error {
 	return w.visitShallowBlocks(ctx, heads...)
 }
 
-// BlocksNewestFirst is Blocks without a boundary, for a caller that needs no order: it may report an object
-// before those to which it refers. It passes each block once instead of twice, and so decompresses half as
-// much of a long history.
+// BlocksNewestFirst is like Blocks, but ignores the boundary, and may report an object before the objects
+// that it refers to. It reads each block once instead of twice, and so decompresses half as much of a long
+// history.
 func (w *Walker) BlocksNewestFirst(ctx context.Context, heads ...object.Hash) error {
 	for stack := slices.Clone(heads); len(stack) > 0; {
 		if err := ctx.Err(); err != nil {
@@ -102,7 +102,7 @@ func (w *Walker) BlocksNewestFirst(ctx context.Context, heads ...object.Hash) er
 	return nil
 }
 
-// visitAllBlocks is Blocks without a boundary.
+// visitAllBlocks implements Blocks for a history without a boundary.
 func (w *Walker) visitAllBlocks(ctx context.Context, heads ...object.Hash) error {
 	var stack []visit
 	for _, head := range heads {
@@ -130,7 +130,7 @@ func (w *Walker) visitAllBlocks(ctx context.Context, heads ...object.Hash) error
 			links, err := w.links(ctx, top.id)
 			if err != nil && w.Fault == nil {
 				return err
-			} // otherwise block runs into the same error, and reports it
+			} // with a Fault, visitBlock hits the same error and reports it
 			for _, id := range links {
 				stack = append(stack, visit{id: id})
 			}
@@ -139,9 +139,9 @@ func (w *Walker) visitAllBlocks(ctx context.Context, heads ...object.Hash) error
 	return nil
 }
 
-// links returns the blocks to which a block refers and that are not known: its
-// parent, the head that it absorbed, its Directory, and the blocks that its orders,
-// batches and exclusions name. With an error it returns those that it could read.
+// links returns the unknown blocks to which a block refers: its parent, its merged head, its Directory, and
+// the blocks that its orders, batches and exclusions name. On error it also returns the links that it could
+// read.
 func (w *Walker) links(ctx context.Context, id object.Hash) ([]object.Hash, error) {
 	chain := w.Chain()
 	b, err := chain.Block(ctx, id)
@@ -168,7 +168,7 @@ func (w *Walker) links(ctx context.Context, id object.Hash) ([]object.Hash, erro
 	return links.list, err
 }
 
-// linkedBlocks collects the blocks to which a block refers and that are not known, each once.
+// linkedBlocks collects the unknown blocks to which a block refers, without duplicates.
 type linkedBlocks struct {
 	w    *Walker
 	ctx  context.Context
@@ -232,7 +232,7 @@ func (l *linkedBlocks) addOrder(chain branch.Chain, id object.Hash) {
 	}
 }
 
-// visitBlock finds the objects of one block. The blocks to which it refers have been found.
+// visitBlock visits the objects of one block. The blocks to which it refers must already have been visited.
 func (w *Walker) visitBlock(ctx context.Context, id object.Hash) error {
 	chain := w.Chain()
 	b, err := chain.Block(ctx, id)
@@ -241,7 +241,7 @@ func (w *Walker) visitBlock(ctx context.Context, id object.Hash) error {
 	}
 	in := func(err error) error { return w.handleFault(WithBlock(b, err)) }
 	of := w
-	if b.Branch.IsZero() { // a block of a Directory, which every repository has whole
+	if b.Branch.IsZero() { // every repository has Directory blocks in full
 		all := *w
 		all.HeadersOnly, all.Rebuilt, all.Rows = false, false, nil
 		of = &all
@@ -259,7 +259,7 @@ func (w *Walker) visitBlock(ctx context.Context, id object.Hash) error {
 	return in(w.Leaf(ctx, object.KindHeader, id))
 }
 
-// States finds the nodes of a block's state and account.
+// States visits the nodes of a block's state and verdict tree.
 func (w *Walker) States(ctx context.Context, b branch.Block) error {
 	if err := w.State(ctx, b.Header.State); err != nil {
 		return err
@@ -267,11 +267,11 @@ func (w *Walker) States(ctx context.Context, b branch.Block) error {
 	return w.visitTree(ctx, b.Header.Account)
 }
 
-// State finds the nodes of a state, or those that hold the wanted rows.
+// State visits the nodes of a state. If w.Rows is set, it visits only the nodes that hold these rows.
 func (w *Walker) State(ctx context.Context, root object.Hash) error {
 	if w.Rows == nil {
 		leaf := w.visitStateLeaf
-		if w.scan {
+		if w.scansRows {
 			leaf = w.visitRowLeaf
 		}
 		return w.visitTreeWith(ctx, root, leaf)
@@ -303,13 +303,13 @@ func (w *Walker) State(ctx context.Context, root object.Hash) error {
 	return w.Found(ctx, object.KindStateNode, root)
 }
 
-// visitStateLeaf finds a leaf of which the values need not be looked for.
+// visitStateLeaf visits a leaf without scanning it for long values.
 func (w *Walker) visitStateLeaf(ctx context.Context, h object.Hash) error {
 	return w.Found(ctx, object.KindStateNode, h)
 }
 
-// visitContents finds the tree, the receipts, the access lists, the orders and the batches of a block, and
-// the body that names them.
+// visitContents visits the transaction tree, the receipts, the access lists, the orders and the batches of a
+// block, and then its body.
 func (w *Walker) visitContents(ctx context.Context, chain branch.Chain, b branch.Block) error {
 	if w.Rows == nil {
 		for _, part := range b.Records() {
@@ -321,7 +321,7 @@ func (w *Walker) visitContents(ctx context.Context, chain branch.Chain, b branch
 	return w.visitBody(ctx, chain, b)
 }
 
-// visitBody finds the orders and the batches of a block, and the body that names them.
+// visitBody visits the orders and the batches of a block, and then its body.
 func (w *Walker) visitBody(ctx context.Context, chain branch.Chain, b branch.Block) error {
 	body, err := chain.Body(ctx, b)
 	if err != nil {
@@ -375,7 +375,7 @@ func (w *Walker) visitBatch(ctx context.Context, chain branch.Chain, id object.H
 	return w.Found(ctx, object.KindBatch, id)
 }
 
-// Leaf finds an object that refers to no other.
+// Leaf visits an object that refers to no other object.
 func (w *Walker) Leaf(ctx context.Context, kind object.Kind, h object.Hash) error {
 	if known, err := w.Known(ctx, h); err != nil || known {
 		return err
@@ -383,7 +383,7 @@ func (w *Walker) Leaf(ctx context.Context, kind object.Kind, h object.Hash) erro
 	return w.Found(ctx, kind, h)
 }
 
-// visitLargeRecord finds a record that may be stored in pieces, and its pieces.
+// visitLargeRecord visits a record that may be stored in pieces, and its pieces.
 func (w *Walker) visitLargeRecord(ctx context.Context, h object.Hash) error {
 	if known, err := w.Known(ctx, h); err != nil || known {
 		return err
@@ -410,7 +410,7 @@ func (w *Walker) visitLargeRecord(ctx context.Context, h object.Hash) error {
 	return w.Found(ctx, kind, h)
 }
 
-// nodeFault marks an error of corrupt tree nodes as such a fault of a block.
+// nodeFault wraps an error about a corrupt tree node in branch.FaultNode. It returns other errors unchanged.
 func nodeFault(err error) error {
 	if errors.Is(err, state.ErrCorrupt) {
 		return branch.FaultNode.Of(err)
@@ -418,17 +418,18 @@ func nodeFault(err error) error {
 	return err
 }
 
-// visitTree finds the nodes of a state or an account that are not known.
+// visitTree visits the unknown nodes of a state or a verdict tree.
 func (w *Walker) visitTree(ctx context.Context, root object.Hash) error {
 	return w.visitTreeWith(ctx, root, w.visitStateLeaf)
 }
 
-// visitTreeWith is visitTree with a function that finds a leaf.
+// visitTreeWith is like visitTree, but calls leaf to visit each leaf.
 func (w *Walker) visitTreeWith(ctx context.Context, root object.Hash, leaf func(context.Context, object.Hash) error) error {
 	if known, err := w.Known(ctx, root); err != nil || known {
 		return err
 	}
-	// Walk gives parents first: a node waits here until what is below it has been found.
+	// Tree.Walk yields parents first, so a node waits on this stack until all nodes below it have been
+	// reported.
 	type openNode struct {
 		h     object.Hash
 		level int

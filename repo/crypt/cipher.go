@@ -16,8 +16,8 @@ import (
 
 const keyBytes = chacha20poly1305.KeySize
 
-// A Cipher holds the data keys of a folder. It encrypts with the newest and decrypts with any. It is
-// immutable, and safe for concurrent use. The nil Cipher stands for no encryption.
+// A Cipher holds the data keys of a folder. It encrypts with the newest key and decrypts with any of them. It
+// is immutable, and safe for concurrent use. A nil Cipher means no encryption.
 type Cipher struct {
 	set   keySet
 	keys  []dataKey
@@ -26,10 +26,10 @@ type Cipher struct {
 
 // keySet is the secret part of a key file.
 type keySet struct {
-	Keys [][]byte `json:"keys"` // the newest first
+	Keys [][]byte `json:"keys"` // newest first
 
-	// Recipients are inside the encrypted part, so that somebody who can only write to the folder cannot add
-	// a key to which the next rotation would encrypt.
+	// Recipients are stored in the encrypted part. Otherwise an attacker with only write access to the folder
+	// could add a public key, and the next rotation would encrypt to it.
 	Recipients []string `json:"recipients"`
 }
 
@@ -38,11 +38,11 @@ type dataKey struct {
 	aead cipher.AEAD
 }
 
-// inUse belongs to the process, because the code that spills rows knows nothing of repositories.
+// inUse backs InUse. It is global because the code that spills rows to disk knows nothing of repositories.
 var inUse = atomic.Bool{}
 
-// InUse reports whether this process has had the keys of an encrypted folder. From then on, code that cannot
-// encrypt its temporary files must do without them.
+// InUse reports whether this process has ever held the keys of an encrypted folder. If so, code that cannot
+// encrypt its temporary files must not write any.
 func InUse() bool { return inUse.Load() }
 
 func newCipher(set keySet) *Cipher {
@@ -107,7 +107,7 @@ func (c *Cipher) Export() []byte {
 	if c == nil {
 		return nil
 	}
-	data, _ := json.Marshal(c.set) // it has only texts and bytes
+	data, _ := json.Marshal(c.set) // cannot fail: the set has only strings and bytes
 	return data
 }
 

@@ -20,14 +20,14 @@ type file struct {
 	cipher  *Cipher
 	name    string
 	stored  atomic.Pointer[billy.File] // changes only in replace
-	folder  billy.Filesystem           // has the stored file under path; nil if that is unknown
+	folder  billy.Filesystem           // contains the stored file at path; nil if unknown
 	path    string
 	appends bool
 
 	mu       sync.Mutex
 	offset   int64
-	end      fileEnd // valid while the stored file has that length
-	unsynced int64   // the stored offset from which this handle has written all bytes, and has synced none
+	end      fileEnd // cached; valid while the stored file's length matches
+	unsynced int64   // the stored bytes from this offset on were all written by this handle, and are not synced
 }
 
 // WrapFile returns the plain view of an open stored file. A nil cipher returns the file itself.
@@ -44,12 +44,12 @@ func (c *Cipher) newFile(stored billy.File, name string) *file {
 	return f
 }
 
-func (f *file) below() billy.File { return *f.stored.Load() }
+func (f *file) storedFile() billy.File { return *f.stored.Load() }
 
 func (f *file) Name() string  { return f.name }
-func (f *file) Close() error  { return f.below().Close() }
-func (f *file) Lock() error   { return f.below().Lock() }
-func (f *file) Unlock() error { return f.below().Unlock() }
+func (f *file) Close() error  { return f.storedFile().Close() }
+func (f *file) Lock() error   { return f.storedFile().Lock() }
+func (f *file) Unlock() error { return f.storedFile().Unlock() }
 
 func (f *file) pathError(op string, err error) error {
 	return &fs.PathError{Op: op, Path: f.name, Err: err}
@@ -60,14 +60,14 @@ func (f *file) Sync() error {
 	f.mu.Lock()
 	f.unsynced = math.MaxInt64
 	f.mu.Unlock()
-	return durable.File(f.below())
+	return durable.File(f.storedFile())
 }
 
 func (f *file) ReadAt(b []byte, offset int64) (int, error) {
 	if offset < 0 {
 		return 0, f.pathError("read", fs.ErrInvalid)
 	}
-	n, err := f.cipher.readAt(f.below(), b, offset)
+	n, err := f.cipher.readAt(f.storedFile(), b, offset)
 	if errors.Is(err, ErrChanged) {
 		err = f.pathError("read", err)
 	}
@@ -106,11 +106,11 @@ func (f *file) Seek(offset int64, whence int) (int64, error) {
 }
 
 func (f *file) refreshEnd() error {
-	storedBytes, err := f.below().Seek(0, io.SeekEnd)
+	storedBytes, err := f.storedFile().Seek(0, io.SeekEnd)
 	if err != nil || storedBytes == f.end.storedBytes {
 		return err
 	}
-	end, err := findEnd(f.below(), storedBytes)
+	end, err := findEnd(f.storedFile(), storedBytes)
 	if err == nil {
 		f.end = end
 	}
@@ -146,20 +146,20 @@ func (f *file) Write(b []byte) (int, error) {
 
 // append writes data after the last segment.
 func (f *file) append(data []byte) (n int, err error) {
-	if _, err := f.below().Seek(f.end.sound.stored, io.SeekStart); err != nil {
+	if _, err := f.storedFile().Seek(f.end.lastBoundary.stored, io.SeekStart); err != nil {
 		return 0, err
 	}
-	f.unsynced = min(f.unsynced, f.end.sound.stored)
+	f.unsynced = min(f.unsynced, f.end.lastBoundary.stored)
 
 	batch := borrowBatch()
 	defer batches.Put(batch)
 	for n < len(data) {
-		at := f.end.sound
-		// The batch ends where a page does, or else it would cost another segment.
+		at := f.end.lastBoundary
+		// End the batch at a page boundary, to avoid the overhead of an extra segment.
 		fits := max(0, pageDataBytes-int(at.stored%pageBytes)) + (batchPages-1)*pageDataBytes
 		part := data[n:min(len(data), n+fits)]
 		stored := f.cipher.appendSegments(batch[:0], part, at)
-		if _, err := f.below().Write(stored); err != nil {
+		if _, err := f.storedFile().Write(stored); err != nil {
 			return n, err
 		}
 
@@ -178,7 +178,7 @@ func (f *file) Truncate(size int64) error {
 	defer f.mu.Unlock()
 	if size == 0 {
 		f.end = fileEnd{}
-		return f.below().Truncate(0)
+		return f.storedFile().Truncate(0)
 	}
 	if err := f.refreshEnd(); err != nil {
 		return err
@@ -186,16 +186,16 @@ func (f *file) Truncate(size int64) error {
 	return f.resize(size)
 }
 
-// resize makes the file end with a complete segment at a plain offset.
+// resize makes the file end with a complete segment at the plain offset size.
 //
-// Usually an earlier write has ended there, and the stored file is just truncated. Otherwise the last segment
-// has to be written again, shorter. If it may be durable, that must not happen in place: a crash would lose
-// bytes before the offset.
+// Usually an earlier write ended at that offset, and the stored file is just truncated. Otherwise the last
+// segment must be rewritten, shorter. If that segment may already be durable, it must not be rewritten in
+// place: a crash would lose bytes before the offset.
 func (f *file) resize(size int64) error {
-	if f.end.sound == (position{f.end.storedBytes, size}) {
+	if f.end.lastBoundary == (position{f.end.storedBytes, size}) {
 		return nil
 	}
-	cut, splits, err := findBoundary(f.below(), f.end.storedBytes, size)
+	cut, splits, err := findBoundary(f.storedFile(), f.end.storedBytes, size)
 	if err != nil {
 		return err
 	}
@@ -208,13 +208,14 @@ func (f *file) resize(size int64) error {
 	if splits && !isPrivate {
 		return f.replace(cut, rest)
 	}
-	if err := f.below().Truncate(cut.stored); err != nil {
+	if err := f.storedFile().Truncate(cut.stored); err != nil {
 		return err
 	}
 	f.end = fileEnd{cut, cut.stored}
 	if size > 0 && !isPrivate {
-		// After a crash, segments that were cut off must not reappear behind new ones with the same offsets.
-		if err := durable.File(f.below()); err != nil {
+		// Make the truncation durable first. Otherwise a crash could bring back the removed segments, after
+		// new segments that have the same offsets.
+		if err := durable.File(f.storedFile()); err != nil {
 			return err
 		}
 	}
@@ -222,7 +223,7 @@ func (f *file) resize(size int64) error {
 	return err
 }
 
-// replace atomically replaces the stored file by its bytes up to cut, followed by rest. Other handles go on
+// replace atomically replaces the stored file with its bytes up to cut, followed by rest. Other handles keep
 // reading the old file.
 func (f *file) replace(cut position, rest []byte) error {
 	if f.folder == nil {
@@ -238,7 +239,7 @@ func (f *file) replace(cut position, rest []byte) error {
 		return err
 	}
 
-	_, err = io.Copy(to, io.NewSectionReader(f.below(), 0, cut.stored))
+	_, err = io.Copy(to, io.NewSectionReader(f.storedFile(), 0, cut.stored))
 	if err == nil {
 		_, err = to.Write(f.cipher.appendSegments(nil, rest, cut))
 	}
@@ -246,7 +247,7 @@ func (f *file) replace(cut position, rest []byte) error {
 		return errors.Join(err, f.folder.Remove(temp))
 	}
 
-	_ = f.below().Close() // Windows does not replace an open file
+	_ = f.storedFile().Close() // Windows does not replace an open file
 	err = durable.Install(f.folder, temp, f.path, nil)
 	reopened, openErr := f.folder.OpenFile(f.path, os.O_RDWR, 0)
 	if openErr != nil {

@@ -19,7 +19,7 @@ import (
 	"aergo/repo/durable"
 )
 
-// noise returns bytes without zeros, which stand for damage.
+// noise returns n random bytes. None is zero, because damaged data reads as zeros.
 func noise(rng *rand.Rand, n int) []byte {
 	data := make([]byte, n)
 	for i := range data {
@@ -28,8 +28,9 @@ func noise(rng *rand.Rand, n int) []byte {
 	return data
 }
 
-// anySize returns the size of a write: tiny, around a page, or more than a batch.
-func anySize(rng *rand.Rand) int {
+// randomWriteSize returns a random size for a write: tiny, around a page, or occasionally larger than a batch
+// of pages.
+func randomWriteSize(rng *rand.Rand) int {
 	limits := []int{3, 3, 100, 100, 100, 100, pageBytes, pageBytes, 3 * pageBytes}
 	if rng.IntN(40) == 0 {
 		return batchPages*pageBytes + rng.IntN(pageBytes)
@@ -78,15 +79,15 @@ func TestFileBehavesLikeAPlainOne(t *testing.T) {
 				must.Do(t, durable.Close(f, nil))
 				f = openFile(t, fs, "f")
 			default:
-				data, offset := noise(rng, anySize(rng)), len(want)
-				if n == 2 { // replaces the end
+				data, offset := noise(rng, randomWriteSize(rng)), len(want)
+				if n == 2 { // overwrite the end of the file
 					offset -= rng.IntN(min(len(data), len(want)) + 1)
 				}
 				must.Do(t, writeAt(f, data, offset))
 				want = append(want[:offset], data...)
 			}
 
-			offset, got := rng.IntN(len(want)+10), make([]byte, anySize(rng))
+			offset, got := rng.IntN(len(want)+10), make([]byte, randomWriteSize(rng))
 			n, err := f.ReadAt(got, int64(offset))
 			part := want[min(offset, len(want)):min(offset+len(got), len(want))]
 			if !bytes.Equal(got[:n], part) || (n < len(got)) != (err == io.EOF) {
@@ -104,7 +105,8 @@ func TestFileBehavesLikeAPlainOne(t *testing.T) {
 	}
 }
 
-// A log is appended to and truncated, as packs and pools are, and the power fails at any write.
+// Synced data survives a power failure at any write. The test appends to a file and truncates it, as is done
+// to packs and pools.
 func TestCrashKeepsWhatWasSynced(t *testing.T) {
 	rng, cipher := random.New(t), New()
 	for range tier.Rounds(t, 200) {
@@ -120,7 +122,7 @@ func TestCrashKeepsWhatWasSynced(t *testing.T) {
 					err = errors.Join(err, durable.File(f))
 					continue
 				}
-				first, second := noise(rng, anySize(rng)), noise(rng, anySize(rng))
+				first, second := noise(rng, randomWriteSize(rng)), noise(rng, randomWriteSize(rng))
 				err = errors.Join(writeAt(f, first, len(durablePart)), writeAt(f, second, len(durablePart)+len(first)), durable.File(f))
 				if err == nil {
 					durablePart = slices.Concat(durablePart, first, second)
@@ -147,9 +149,9 @@ func TestDamageReadsAsZerosAndStaysLocal(t *testing.T) {
 	stored := read(t, disk, "f")
 
 	for at := 0; at < len(stored); at += 1 + rng.IntN(20) {
-		bent := slices.Clone(stored)
-		bent[at] ^= 1 << rng.IntN(8)
-		must.Do(t, util.WriteFile(disk, "f", bent, 0o644))
+		corrupted := slices.Clone(stored)
+		corrupted[at] ^= 1 << rng.IntN(8)
+		must.Do(t, util.WriteFile(disk, "f", corrupted, 0o644))
 		got := read(t, cipher.Wrap(disk), "f")
 		if len(got) != len(want) {
 			t.Fatalf("damage at %d: %d bytes, want %d", at, len(got), len(want))

@@ -16,15 +16,16 @@ import (
 	"aergo/repo/durable"
 )
 
-// filesystem is the plain view of a folder of encrypted files.
+// filesystem shows a folder of encrypted files in decrypted form. This package calls that the plain view.
 type filesystem struct {
-	billy.Filesystem // with the stored files
+	billy.Filesystem // holds the stored files
 	cipher           *Cipher
 	isMixed          bool // see WrapMixed
 	hasKeyFile       bool // see WrapFolder
 }
 
-// Wrap returns the plain view of a folder whose files are all encrypted. A nil cipher returns stored itself.
+// Wrap returns a filesystem that shows the files of stored, which must all be encrypted, in decrypted form.
+// If the cipher is nil, it returns stored itself.
 func (c *Cipher) Wrap(stored billy.Filesystem) billy.Filesystem {
 	if c == nil {
 		return stored
@@ -41,7 +42,7 @@ func (c *Cipher) WrapMixed(stored billy.Filesystem) billy.Filesystem {
 	return &filesystem{Filesystem: stored, cipher: c, isMixed: true}
 }
 
-// Of returns the cipher of a plain view, and nil for any other filesystem.
+// Of returns the cipher of a decrypting filesystem such as [Wrap] returns, and nil for any other filesystem.
 func Of(view billy.Filesystem) *Cipher {
 	if s, ok := view.(*filesystem); ok {
 		return s.cipher
@@ -49,7 +50,8 @@ func Of(view billy.Filesystem) *Cipher {
 	return nil
 }
 
-// Stored returns the filesystem below a plain view. Any other filesystem is returned as it is.
+// Stored returns the filesystem of encrypted files that underlies a decrypting filesystem. Any other
+// filesystem is returned as it is.
 func Stored(view billy.Filesystem) billy.Filesystem {
 	if s, ok := view.(*filesystem); ok {
 		return s.Filesystem
@@ -122,7 +124,7 @@ func (s *filesystem) Stat(name string) (os.FileInfo, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.describe(name, info)
+	return s.plainInfo(name, info)
 }
 
 func (s *filesystem) Lstat(name string) (os.FileInfo, error) {
@@ -130,7 +132,7 @@ func (s *filesystem) Lstat(name string) (os.FileInfo, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.describe(name, info)
+	return s.plainInfo(name, info)
 }
 
 func (s *filesystem) ReadDir(folder string) ([]os.FileInfo, error) {
@@ -145,8 +147,8 @@ func (s *filesystem) ReadDir(folder string) ([]os.FileInfo, error) {
 		if !isVisible {
 			continue
 		}
-		info, err := s.describe(path.Join(folder, name), info)
-		if errors.Is(err, fs.ErrNotExist) { // it has just been removed
+		info, err := s.plainInfo(path.Join(folder, name), info)
+		if errors.Is(err, fs.ErrNotExist) { // the file has just been removed
 			continue
 		}
 		if err != nil {
@@ -184,9 +186,9 @@ func (i fileInfo) Size() int64  { return i.size }
 // Stored is used by durable.Stamp.
 func (i fileInfo) Stored() os.FileInfo { return i.FileInfo }
 
-// describe returns the description of a plain file, given that of the stored one. The size is known only from
-// the last page.
-func (s *filesystem) describe(name string, stored os.FileInfo) (os.FileInfo, error) {
+// plainInfo returns the FileInfo of a plain file, given that of the stored file. Unless the plain size is
+// cached, it must read the last page to find it.
+func (s *filesystem) plainInfo(name string, stored os.FileInfo) (os.FileInfo, error) {
 	if !stored.Mode().IsRegular() {
 		return stored, nil
 	}
@@ -221,15 +223,17 @@ func (s *filesystem) describe(name string, stored os.FileInfo) (os.FileInfo, err
 	return info, nil
 }
 
-// fileVersion identifies the content of a stored file. The zero value identifies none.
+// fileVersion identifies the content of a stored file. The zero value means that the content cannot be
+// identified.
 type fileVersion struct {
 	path        string
 	storedBytes int64
-	changed     int64  // on a disk
-	tag         string // in an object store
+	changed     int64  // modification time, for a file on disk
+	tag         string // version tag, for a file in an object store
 }
 
-// versionOf returns the zero value for a file that could change without looking different.
+// versionOf returns the version of a stored file, or the zero value if the file could change without its
+// metadata changing.
 func versionOf(name string, stored os.FileInfo) fileVersion {
 	const settled = 2 * time.Second // file times are coarse
 	if tag, ok := stored.Sys().(string); ok {

@@ -53,7 +53,7 @@ func ParseIdentities(text []byte) (*Identities, error) {
 	return ids, nil
 }
 
-// GenerateIdentity returns a new key, followed by those of older, which may be nil.
+// GenerateIdentity returns a new key, followed by the keys of older, which may be nil.
 func GenerateIdentity(older *Identities) (*Identities, error) {
 	key, err := age.GenerateX25519Identity() //nolint:staticcheck // a post-quantum recipient is too long to type
 	if err != nil {

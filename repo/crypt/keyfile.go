@@ -13,15 +13,17 @@ import (
 	"aergo/repo/durable"
 )
 
-// The key file takes the place of a repository's configuration. So opening a plain repository reads no other
-// file than before, releases without encryption find a version that they refuse, and one rename turns a
-// plain repository into an encrypted one.
+// The key file has the name of a repository's configuration file, and replaces it. This has three benefits.
+// Opening an unencrypted repository reads no extra file. Releases that do not support encryption find a
+// version number in the file that they refuse. And a single rename turns an unencrypted repository into an
+// encrypted one.
 const (
 	// KeyFile holds the data keys, encrypted to the recipients.
 	KeyFile = "config.json"
-	// KeyFileCopy is a second copy, because all data is lost with the keys.
+	// KeyFileCopy is a second copy of KeyFile, because losing the keys loses all data.
 	KeyFileCopy = "keys.json"
-	// SealedConfig stores the file that the plain view shows under the name of KeyFile.
+	// SealedConfig holds the repository's encrypted configuration. The decrypting filesystem shows it under
+	// the name KeyFile.
 	SealedConfig = "config.sealed"
 )
 
@@ -110,8 +112,8 @@ func readKeyFile(stored billy.Filesystem, name string) (*sealedKeys, error) {
 	return parsed.Encryption, nil
 }
 
-// Load reads a key file: KeyFile or KeyFileCopy. It calls identities only if there is one, and otherwise
-// fails with ErrPlain.
+// Load reads the key file called name, which is KeyFile or KeyFileCopy. If there is no such key file, it
+// fails with ErrPlain without calling identities.
 func Load(stored billy.Filesystem, name string, identities func() (*Identities, error)) (*Cipher, State, error) {
 	sealed, err := readKeyFile(stored, name)
 	if err != nil {
@@ -134,9 +136,10 @@ func Load(stored billy.Filesystem, name string, identities func() (*Identities, 
 	return c, sealed.State, err
 }
 
-// WrapFolder is like Wrap for the top of a folder with a key file, which the view hides. Opening the
-// configuration fails with ErrChanged once the folder has a newer key. A repository does so before each
-// change, and therefore never writes with an old key, or to files that a rotation has replaced.
+// WrapFolder is like Wrap, for the top folder that contains the key file. The view hides the key file.
+// Opening the configuration fails with ErrChanged once the folder has a newer key. A repository opens its
+// configuration before each change, and therefore never writes with an old key, or to files that a rotation
+// has replaced.
 func (c *Cipher) WrapFolder(stored billy.Filesystem) billy.Filesystem {
 	if c == nil {
 		return stored

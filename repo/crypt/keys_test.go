@@ -23,7 +23,7 @@ func newIdentity(t *testing.T) *Identities {
 	return ids
 }
 
-func given(ids *Identities) func() (*Identities, error) {
+func fixedIdentities(ids *Identities) func() (*Identities, error) {
 	return func() (*Identities, error) { return ids, nil }
 }
 
@@ -39,12 +39,12 @@ func TestKeyFileOpensForRecipientsOnly(t *testing.T) {
 	renewed, err := GenerateIdentity(ben)
 	must.Do(t, err)
 	for _, ids := range []*Identities{ada, ben, renewed} {
-		got, state, err := Load(disk, KeyFileCopy, given(ids))
+		got, state, err := Load(disk, KeyFileCopy, fixedIdentities(ids))
 		if err != nil || state != Rotating || !bytes.Equal(got.Export(), cipher.Export()) {
 			t.Errorf("state %q, %v", state, err)
 		}
 	}
-	if _, _, err := Load(disk, KeyFile, given(eve)); !errors.Is(err, ErrNoKey) {
+	if _, _, err := Load(disk, KeyFile, fixedIdentities(eve)); !errors.Is(err, ErrNoKey) {
 		t.Errorf("a stranger: %v", err)
 	}
 
@@ -57,7 +57,7 @@ func TestKeyFileOpensForRecipientsOnly(t *testing.T) {
 		strings.Replace(text, `"format": 1`, `"format": 2`, 1): ErrLater,
 	} {
 		must.Do(t, util.WriteFile(disk, KeyFile, []byte(bent), 0o644))
-		if _, _, err := Load(disk, KeyFile, given(ada)); !errors.Is(err, want) {
+		if _, _, err := Load(disk, KeyFile, fixedIdentities(ada)); !errors.Is(err, want) {
 			t.Errorf("got %v, want %v", err, want)
 		}
 	}

@@ -15,14 +15,14 @@ import (
 	"aergo/repo/durable"
 )
 
-// rewriteTemp is the file into which the other files of its folder are copied.
+// rewriteTemp names the temporary file to which each file of a folder is copied while it is being encrypted.
 const rewriteTemp = ".encrypting.tmp"
 
 // A Rewriter encrypts the files of a folder with the newest key of a cipher.
 //
-// Each file is copied and then replaced by a rename, so after a crash it is whole, in its old form or its
-// new one. Its first segment says which, and a second run goes on where the first has stopped. A plain file
-// that is hard-linked into another clone stays as it is there.
+// Each file is copied and then replaced by a rename, so after a crash it is intact, in either its old or its
+// new form. The first segment shows which, so a second run resumes where the first stopped. If a plain file
+// is hard-linked into another clone, that clone keeps the plain file.
 type Rewriter struct {
 	Cipher *Cipher
 	// Skip, if not nil, reports whether a file or a folder is to stay as it is.
@@ -50,7 +50,7 @@ func (w Rewriter) Rewrite(ctx context.Context, stored billy.Filesystem, name str
 	return durable.Folder(stored, path.Dir(name))
 }
 
-// removeTemp removes what an interrupted run has left in a folder.
+// removeTemp removes the temporary file that an interrupted run may have left in folder.
 func removeTemp(stored billy.Filesystem, folder string) error {
 	temp := path.Join(folder, rewriteTemp)
 	if _, err := stored.Lstat(temp); err != nil {
@@ -63,7 +63,7 @@ func (w Rewriter) rewriteEntry(ctx context.Context, stored billy.Filesystem, nam
 	if w.Skip != nil && w.Skip(name) {
 		return nil
 	}
-	if info.Mode()&fs.ModeSymlink != 0 { // such as to packs on another disk
+	if info.Mode()&fs.ModeSymlink != 0 { // for example, a link to packs on another disk
 		return w.Rewrite(ctx, stored, name)
 	}
 	if !info.IsDir() {
@@ -112,7 +112,7 @@ func (w Rewriter) rewriteFile(stored billy.Filesystem, name string, perm os.File
 	if err != nil {
 		return errors.Join(err, old.Close())
 	}
-	// Without the struct, a file of the operating system would copy itself in small pieces.
+	// The struct hides the WriteTo method of an os.File, which would copy in small pieces.
 	n, err := io.CopyBuffer(w.Cipher.WrapFile(to), struct{ io.Reader }{old}, make([]byte, (batchPages-1)*pageDataBytes))
 	err = errors.Join(durable.Close(to, err), old.Close())
 	if err := atomicfile.Commit(stored, temp, name, err); err != nil {
@@ -125,8 +125,8 @@ func (w Rewriter) rewriteFile(stored billy.Filesystem, name string, perm os.File
 	return nil
 }
 
-// firstKey returns the key with which a stored file begins. It also looks at the second page, so that a
-// damaged first header does not make the whole file pass for a plain one.
+// firstKey returns the ID of the key that encrypts the first segment of a stored file. It also looks at the
+// second page, so that a file with a damaged first header is not mistaken for an unencrypted file.
 func (c *Cipher) firstKey(stored io.ReaderAt) (id uint32, isEncrypted bool, err error) {
 	var start [pageBytes + headerBytes]byte
 	n, err := stored.ReadAt(start[:], 0)

@@ -50,15 +50,16 @@ type position struct{ stored, plain int64 }
 // segment is a parsed header.
 type segment struct {
 	key    uint32
-	offset int64 // in the plain file
+	offset int64 // offset of the data in the plain file
 	length int
-	at     int // of the header, in the buffer that was parsed
+	at     int // offset of the header in the parsed buffer
 }
 
 func (s segment) plainEnd() int64 { return s.offset + int64(s.length) }
 func (s segment) storedEnd() int  { return s.at + overheadBytes + s.length }
 
-// headerSum lets readers skip segments without decrypting them, and without being misled by a damaged offset.
+// headerSum returns the checksum of a segment header. The checksum lets readers skip segments without
+// decrypting them, and without being misled by a damaged offset.
 func headerSum(header []byte) uint32 {
 	return crc32.Checksum(header[:headerBytes-4], crc32.MakeTable(crc32.Castagnoli))
 }
@@ -73,8 +74,8 @@ func parseHeader(b []byte) (s segment, ok bool) {
 	return s, s.offset >= 0 && s.length > 0
 }
 
-// segmentsIn yields the complete segments in pages that were read from a stored offset. It passes over
-// anything else.
+// segmentsIn returns an iterator over the complete segments in pages, which were read at the offset stored.
+// It skips all other bytes.
 func segmentsIn(pages []byte, stored int64) iter.Seq[segment] {
 	return func(yield func(segment) bool) {
 		for at := 0; at < len(pages); {
@@ -164,7 +165,7 @@ func (c *Cipher) readAt(from io.ReaderAt, b []byte, offset int64) (int, error) {
 		return part
 	}
 
-	isSound := true // the bytes that were read last end with a segment
+	endsWithSegment := true // whether the latest read ended with a complete segment
 	for stored := offset / pageDataBytes * pageBytes; done < want; {
 		pages := batch[:min((want-done)/pageDataBytes+2, batchPages)*pageBytes]
 		n, err := from.ReadAt(pages, stored)
@@ -175,7 +176,7 @@ func (c *Cipher) readAt(from io.ReaderAt, b []byte, offset int64) (int, error) {
 		var last segment
 		for s := range segmentsIn(pages[:n], stored) {
 			last = s
-			if s.offset > done { // the segments between are damaged
+			if s.offset > done { // the segments in the gap are damaged
 				clear(advance(min(s.offset, want)))
 			}
 			if start := done; done < min(s.plainEnd(), want) {
@@ -190,16 +191,16 @@ func (c *Cipher) readAt(from io.ReaderAt, b []byte, offset int64) (int, error) {
 
 		stored += int64(n)
 		if n > 0 {
-			isSound = last.length > 0 && n-last.storedEnd() <= overheadBytes
+			endsWithSegment = last.length > 0 && n-last.storedEnd() <= overheadBytes
 		}
 		if n == len(pages) {
-			if isSound {
+			if endsWithSegment {
 				stored += (done - last.plainEnd()) / pageDataBytes * pageBytes
 			}
 			continue
 		}
 
-		if !isSound {
+		if !endsWithSegment {
 			end, err := findEnd(from, stored)
 			if err != nil {
 				return int(done - offset), err
@@ -215,15 +216,16 @@ func (c *Cipher) readAt(from io.ReaderAt, b []byte, offset int64) (int, error) {
 
 // fileEnd describes the end of a stored file.
 type fileEnd struct {
-	sound       position // after the last complete segment
-	storedBytes int64
+	lastBoundary position // the end of the last complete segment
+	storedBytes  int64
 }
 
-// size returns the length of the plain file. Bytes after the last segment count as the zeros of as much data
-// as they could hold: if the file just looked shorter, a damaged end would go unnoticed.
+// size returns the length of the decrypted file. Stored bytes after the last complete segment are counted
+// too, as the amount of data that they could hold, and read as zeros. If they were left out, a file with a
+// damaged end would merely appear shorter, and the damage would go unnoticed.
 func (e fileEnd) size() int64 {
-	size := e.sound.plain
-	for at := e.sound.stored; at < e.storedBytes; {
+	size := e.lastBoundary.plain
+	for at := e.lastBoundary.stored; at < e.storedBytes; {
 		next := min(at-at%pageBytes+pageBytes, e.storedBytes)
 		size += max(0, next-at-overheadBytes)
 		at = next

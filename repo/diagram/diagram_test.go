@@ -13,8 +13,9 @@ import (
 	"aergo/repo"
 )
 
-// TestShiftsKeepTheTree checks what the lanes show: each leaf once, no worker twice at a time,
-// nothing before what it waits for, and no worker idle while a leaf is ready.
+// TestShiftsKeepTheTree checks that the shifts form a valid greedy schedule: each leaf runs once, a worker
+// runs one leaf at a time, no leaf starts before its predecessors end, and no worker idles while a leaf is
+// ready.
 func TestShiftsKeepTheTree(t *testing.T) {
 	g := trees.NewRandom(t)
 	for range 50 {
@@ -60,8 +61,8 @@ func TestShiftsKeepTheTree(t *testing.T) {
 	}
 }
 
-// TestTreeCountsWhatItFolds adds up the branches of the root that are drawn and those that are
-// only counted.
+// TestTreeCountsWhatItFolds checks that the root's children, whether drawn or folded into a count, add up to
+// all the transactions.
 func TestTreeCountsWhatItFolds(t *testing.T) {
 	g := trees.NewRandom(t)
 	for range 50 {
@@ -79,8 +80,8 @@ func TestTreeCountsWhatItFolds(t *testing.T) {
 	}
 }
 
-// drawn returns the drawing of a schedule, which must be sound XML.
-func drawn(t *testing.T, s repo.Schedule, workers int) string {
+// drawXML returns the drawing of a schedule, and fails the test unless it is well-formed XML.
+func drawXML(t *testing.T, s repo.Schedule, workers int) string {
 	t.Helper()
 	var out bytes.Buffer
 	if err := Draw(&out, s, Options{Workers: workers}); err != nil {
@@ -97,10 +98,10 @@ func drawn(t *testing.T, s repo.Schedule, workers int) string {
 
 func TestDrawingsAreSound(t *testing.T) {
 	g := trees.NewRandom(t)
-	drawn(t, repo.Schedule{}, 8)
+	drawXML(t, repo.Schedule{}, 8)
 	for range 30 {
 		s := g.Schedule(g.Rand.IntN(5))
-		out := drawn(t, s, 1+g.Rand.IntN(WorkersMax))
+		out := drawXML(t, s, 1+g.Rand.IntN(WorkersMax))
 		for _, part := range []string{"critical path", "units", "worker 1<", "#d2493a"} {
 			if !strings.Contains(out, part) {
 				t.Errorf("no %s in\n%s", part, out)
@@ -113,8 +114,7 @@ func TestDrawingsAreSound(t *testing.T) {
 	}
 }
 
-// A tree of very many leaves makes no larger drawing than can be seen, also if workers pause
-// between them.
+// The drawing of a tree with very many leaves has a bounded size, even if workers pause between leaves.
 func TestDrawingsAreBounded(t *testing.T) {
 	s := repo.Schedule{Transactions: 300_000, Leaves: 300_000, Work: 300_000, CriticalPath: 1}
 	s.Root = repo.ScheduleNode{Kind: "parallel", Count: 300_000, Cost: 300_000, Span: 1}
@@ -129,7 +129,7 @@ func TestDrawingsAreBounded(t *testing.T) {
 			repo.ScheduleNode{Kind: "parallel", First: i, Count: 2, Cost: 2, Span: 1, Children: s.Root.Children[i : i+2]}, s.Root.Children[i+2])
 	}
 	for _, s := range []repo.Schedule{s, pauses} {
-		if out := drawn(t, s, 4); len(out) > 1_000_000 {
+		if out := drawXML(t, s, 4); len(out) > 1_000_000 {
 			t.Errorf("%d bytes", len(out))
 		}
 		if lines := NewView(s).Lines; len(lines) > 80 {

@@ -9,8 +9,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Ordered puts blocks in an order in which each stands before its parents, and otherwise
-// the later ones first (Kahn's algorithm with a heap).
+// Ordered sorts blocks topologically, starting at first: each block precedes its parents, and otherwise later
+// blocks come first (Kahn's algorithm with a heap).
 func Ordered(blocks map[object.Hash]repo.Block, first object.Hash) []repo.Block {
 	children := map[object.Hash]int{}
 	for _, b := range blocks {
@@ -24,7 +24,7 @@ func Ordered(blocks map[object.Hash]repo.Block, first object.Hash) []repo.Block 
 		b := heap.Pop(ready).(repo.Block)
 		out = append(out, b)
 		for _, p := range b.Parents {
-			if children[p]--; children[p] == 0 && blocks[p].ID == p { // a parent may lie beyond a boundary
+			if children[p]--; children[p] == 0 && blocks[p].ID == p { // a shallow clone may lack the parent
 				heap.Push(ready, blocks[p])
 			}
 		}
@@ -32,18 +32,19 @@ func Ordered(blocks map[object.Hash]repo.Block, first object.Hash) []repo.Block 
 	return out
 }
 
-// Lanes are the columns of lines in the graph: the block that each leads down to.
+// Lanes holds, for each vertical line of a history graph, the block that the line leads down to.
 type Lanes []object.Hash
 
-// Step draws a block: lines where lanes that lead to it come together, its own line, and
-// the line where the lane of a second parent begins.
+// Step draws block b in the history graph and advances the lanes. It returns lines of text: before shows the
+// lanes that lead to b joining, own shows b itself, and after shows the lane of b's second parent branching
+// off.
 func (l *Lanes) Step(b repo.Block) (before []string, own string, after []string) {
 	at := slices.Index(*l, b.ID)
 	if at < 0 {
 		at = len(*l)
 		*l = append(*l, b.ID)
 	}
-	// Other lanes to the same block join the leftmost, and those right of them move left.
+	// Other lanes to the same block join the leftmost lane, and the lanes to their right shift left.
 	for other := len(*l) - 1; other > at; other-- {
 		if (*l)[other] != b.ID {
 			continue

@@ -11,7 +11,7 @@ import (
 
 func TestGraph(t *testing.T) {
 	for _, c := range []struct {
-		blocks string // each with its time and parents, the first one's history
+		blocks string // "name time parents..." for each block, head first
 		want   []string
 	}{
 		{"c 3 b, b 2 a, a 1", []string{

@@ -6,17 +6,18 @@ import (
 	"aergo/repo"
 )
 
-// Shift is a leaf that a worker runs. Times are units from the beginning of the block.
+// Shift is the period in which one worker runs one leaf of a block's transaction tree. Times are in cost
+// units since the start of the block.
 type Shift struct {
 	Leaf       *repo.ScheduleNode
-	Claimed    bool // it begins from what a cut claims
+	Claimed    bool // the leaf starts from the row contents that a cut claims
 	Worker     int
 	Start, End uint64
 }
 
-// Shifts returns what each worker does, in the order of starting times, if a
-// free worker always takes the first leaf in block order that is ready: as
-// dtt.Tree.Makespan counts. Of several free workers the first one takes it.
+// Shifts simulates running the tree on the given number of workers, and returns the shifts in order of start
+// time. As in dtt.Tree.Makespan, a free worker always takes the first ready leaf in block order. If several
+// workers are free, the lowest-numbered worker takes it.
 func Shifts(root *repo.ScheduleNode, workers int) []Shift {
 	var shifts []Shift
 	var ready taskHeap
@@ -64,7 +65,8 @@ func (q *taskHeap) Pop() any {
 	return last
 }
 
-// schedule readies what may run first of a node, and calls done when all of it has run.
+// schedule queues the leaves of n that can run first, and arranges for done to be called when all leaves of n
+// have run.
 func (q *taskHeap) schedule(n *repo.ScheduleNode, claimed bool, done func()) {
 	switch {
 	case len(n.Children) == 0:

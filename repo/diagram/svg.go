@@ -32,23 +32,23 @@ type Options struct {
 const (
 	svgWidth  = 1200.0
 	svgHead   = 56.0
-	svgLabels = 80.0 // left of the lanes
+	svgLabels = 80.0 // width of the labels left of the lanes
 	svgLane   = 24.0
-	svgNarrow = 1.5 // what is narrower is drawn as one with what follows
+	svgNarrow = 1.5 // a narrower bar is merged with the next
 )
 
-// bar is a leaf, or several that are too narrow to be seen apart.
+// bar is a rectangle of the drawing. It shows one leaf, or several leaves that are too narrow to distinguish.
 type bar struct {
 	from, to   uint64
 	first      *repo.ScheduleNode
 	leaves     int
-	count      int    // transactions
-	cost       uint64 // units
+	count      int    // number of transactions
+	cost       uint64 // in cost units
 	isCritical bool
 }
 
-// Draw draws how o.Workers workers run a block, as SVG. It fails only if w does. The colours suit light and
-// dark backgrounds.
+// Draw writes an SVG that shows how o.Workers workers would run a block. It fails only if writing to w fails.
+// The colours suit light and dark backgrounds.
 func Draw(w io.Writer, s repo.Schedule, o Options) error {
 	workers := min(max(o.Workers, 1), WorkersMax)
 	var shifts []Shift

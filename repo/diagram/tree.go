@@ -10,35 +10,35 @@ import (
 	"aergo/table/keytext"
 )
 
-// Limits of the tree in text: what is beyond them is counted.
+// Limits of the text view. Branches beyond them are only counted.
 const (
-	treeLines    = 40  // after these no branch is opened any more
-	treeBranches = 8   // of one branch
-	treeShareMin = 12  // a branch is opened if it has at least 1/n of the work
-	hotShareMin  = 10  // a branch is said to meet at a row if at least 1/n of its transactions do
-	hotListed    = 100 // a row is listed if at least 1/n of all transactions meet there
+	treeLines    = 40  // no branch is expanded after this many lines
+	treeBranches = 8   // children shown per branch
+	treeShareMin = 12  // a branch is expanded if it has at least 1/n of the work
+	hotShareMin  = 10  // a branch's note names a row if at least 1/n of its transactions conflict there
+	hotListed    = 100 // a row is listed if at least 1/n of all transactions conflict there
 	nameMax      = 32  // characters of a row's short name
 )
 
-// View is a tree in text: its costliest branches, and how many others there are.
+// View is the text form of a transaction tree: its costliest branches, and a count of the others.
 type View struct {
 	Lines   []Line
 	Hot     []repo.HotRow                // the rows that have letters, most transactions first
-	Letters map[*repo.ScheduleRow]string // what notes call them
+	Letters map[*repo.ScheduleRow]string // the letters by which notes refer to rows
 	work    uint64
 }
 
-// Line is a branch, or what is left of one.
+// Line describes one branch of the tree, or sums up the children of a branch that are not shown.
 type Line struct {
-	Prefix string // lines that lead to it
-	Label  string // what it is: a leaf by the positions of its transactions
-	Note   string // where its transactions meet, and which rows it starts from by the tree's claims
-	Count  uint64 // transactions
-	Cost   uint64 // units
-	Span   uint64 // units that any number of workers needs
+	Prefix string // the box-drawing characters before the label
+	Label  string // the kind of branch, or the positions of a leaf's transactions
+	Note   string // the row with the most conflicts, and the claimed rows that the branch starts from
+	Count  uint64 // number of transactions
+	Cost   uint64 // total work, in cost units
+	Span   uint64 // running time with unlimited workers, in cost units
 }
 
-// NewView chooses what of a tree is shown.
+// NewView selects the branches and hot rows of a schedule to show.
 func NewView(s repo.Schedule) *View {
 	v := &View{Letters: map[*repo.ScheduleRow]string{}, work: s.Work}
 	for i, row := range s.Hot {
@@ -51,13 +51,14 @@ func NewView(s repo.Schedule) *View {
 	return v
 }
 
-// part is a branch below a node.
+// part is a subtree that is drawn as one branch below a node of the transaction tree.
 type part struct {
 	node   *repo.ScheduleNode
-	claims []*repo.ScheduleRow // which it starts from
+	claims []*repo.ScheduleRow // the claimed rows that the branch starts from
 }
 
-// partsOf returns the branches of a node. Cuts inside a cut are cuts of the whole.
+// partsOf returns the subtrees to draw below a node. Nested cut nodes (see package dtt) are flattened into
+// one list.
 func partsOf(n *repo.ScheduleNode) []part {
 	if n.Kind == "cut" {
 		return cutParts(nil, n, nil)
@@ -69,7 +70,8 @@ func partsOf(n *repo.ScheduleNode) []part {
 	return parts
 }
 
-// cutParts appends what cuts make of a node that starts from claims.
+// cutParts splits n at its cut nodes (see package dtt), and appends the resulting subtrees to the slice to.
+// claims are the rows whose claimed values n starts from.
 func cutParts(to []part, n *repo.ScheduleNode, claims []*repo.ScheduleRow) []part {
 	if n.Kind != "cut" {
 		return append(to, part{n, claims})
@@ -81,7 +83,8 @@ func cutParts(to []part, n *repo.ScheduleNode, claims []*repo.ScheduleRow) []par
 	return to
 }
 
-// addBranch adds the lines of a branch. prefix stands before it, below before what it consists of.
+// addBranch adds the lines of a branch. prefix precedes the branch's own line, and below precedes the lines
+// of its children.
 func (v *View) addBranch(p part, prefix, below string) {
 	n, parts := p.node, partsOf(p.node)
 	v.Lines = append(v.Lines, Line{prefix, label(n, len(parts)), v.note(p), uint64(n.Count), n.Cost, n.Span})
@@ -89,7 +92,7 @@ func (v *View) addBranch(p part, prefix, below string) {
 		return
 	}
 	var rest []part
-	if len(parts) > treeBranches+1 { // one that is left over takes as much room as saying so
+	if len(parts) > treeBranches+1 { // a single leftover branch takes no more room than "and 1 more"
 		slices.SortStableFunc(parts, func(a, b part) int { return cmp.Compare(b.node.Cost, a.node.Cost) })
 		parts, rest = parts[:treeBranches], parts[treeBranches:]
 		slices.SortFunc(parts, func(a, b part) int { return cmp.Compare(a.node.First, b.node.First) })
@@ -117,7 +120,8 @@ func (v *View) addBranch(p part, prefix, below string) {
 	v.Lines = append(v.Lines, more)
 }
 
-// label says what a branch is: a leaf by the positions of its transactions.
+// label returns the kind of a branch and its number of parts or, for a leaf, the positions of its
+// transactions.
 func label(n *repo.ScheduleNode, parts int) string {
 	switch {
 	case n.Kind == "series":
@@ -132,7 +136,8 @@ func label(n *repo.ScheduleNode, parts int) string {
 	return formatNumber(n.First) + "–" + formatNumber(n.First+n.Count-1)
 }
 
-// note says where many transactions of a branch meet others, and what it starts from.
+// note returns the annotation of a subtree: the row on which many of its transactions conflict, and the rows
+// for which it starts from values that a cut claims (see package dtt).
 func (v *View) note(p part) string {
 	var notes []string
 	if hot := p.node.Hot; len(hot) > 0 && hot[0].Transactions*hotShareMin >= p.node.Count {
@@ -148,12 +153,12 @@ func (v *View) note(p part) string {
 	return strings.Join(notes, "; ")
 }
 
-// name is the letter of a row, or else its name.
+// name returns the letter that stands for a row in the view, or the row's short name if it has no letter.
 func (v *View) name(row *repo.ScheduleRow) string { return cmp.Or(v.Letters[row], ShortRowName(row)) }
 
 func formatNumber(n int) string { return words.Number(int64(n)) }
 
-// RowName is a row as people write it.
+// RowName returns the name of a row for display, such as TABLE/KEY.
 func RowName(row *repo.ScheduleRow) string {
 	switch {
 	case row.IsOfRule:
@@ -175,7 +180,7 @@ func ShortRowName(row *repo.ScheduleRow) string {
 	return string(name[:nameMax*2/3]) + "…" + string(name[len(name)-nameMax/4:])
 }
 
-// HotName is a row with the fields at which transactions meet.
+// HotName returns the name of a row, followed by the fields on which transactions conflict.
 func HotName(row *repo.ScheduleRow) string {
 	if len(row.Fields) == 0 {
 		return RowName(row)

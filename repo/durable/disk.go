@@ -12,29 +12,29 @@ import (
 	"github.com/go-git/go-billy/v5/osfs"
 )
 
-// Disk returns a folder of the operating system as a filesystem. Its files have a Sync, and ".." cannot lead
-// out of it. Symbolic links are followed, since only aergo writes to the folders it is meant for. Each access
-// is one system call, where osfs first checks every folder on the way.
+// Disk returns a folder of the operating system as a filesystem. Its files have a Sync method, and ".."
+// cannot lead out of it. Symbolic links are followed, since only aergo writes to the folders it is meant for.
+// Each access is one system call, whereas osfs first checks every folder on the path.
 func Disk(folder string) billy.Filesystem {
 	return &disk{Filesystem: osfs.New(folder, osfs.WithBoundOS()), folder: folder}
 }
 
-// disk leaves what is rarely needed to osfs.
+// disk implements the common operations directly, and leaves the rare ones to osfs.
 type disk struct {
 	billy.Filesystem
 	folder string
 }
 
-// file is an *os.File as billy has it.
+// file adapts an *os.File to billy.File.
 type file struct{ *os.File }
 
 // FileOf returns an open file of the operating system as a billy.File.
 func FileOf(f *os.File) billy.File { return file{f} }
 
-// Lock implements billy.File: locks are those of package lock.
+// Lock implements billy.File. It is unsupported; use package lock.
 func (file) Lock() error { return errors.ErrUnsupported }
 
-// Sync makes the file durable, or the names in a folder.
+// Sync makes the content of a file, or the entries of a folder, durable.
 func (f file) Sync() error { return sync(f.File) }
 
 // Unlock implements billy.File.
@@ -52,7 +52,7 @@ func (d *disk) Create(name string) (billy.File, error) {
 // Open implements billy.Filesystem.
 func (d *disk) Open(name string) (billy.File, error) { return d.OpenFile(name, os.O_RDONLY, 0) }
 
-// OpenFile implements billy.Filesystem. Folders on the way to a new file are made.
+// OpenFile implements billy.Filesystem. It creates the missing parent folders of a new file.
 func (d *disk) OpenFile(name string, flag int, perm os.FileMode) (billy.File, error) {
 	at, open, creates := d.path(name), openFile, flag&os.O_CREATE != 0
 	if creates {
@@ -85,7 +85,7 @@ func (d *disk) Stat(name string) (os.FileInfo, error) { return os.Stat(d.path(na
 // Lstat implements billy.Filesystem.
 func (d *disk) Lstat(name string) (os.FileInfo, error) { return os.Lstat(d.path(name)) }
 
-// Rename implements billy.Filesystem. Folders on the way to the new name are made.
+// Rename implements billy.Filesystem. It creates the missing parent folders of the new name.
 func (d *disk) Rename(from, to string) error {
 	err := rename(d.folder, d.path(from), d.path(to))
 	if errors.Is(err, fs.ErrNotExist) {

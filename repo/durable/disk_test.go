@@ -13,7 +13,7 @@ import (
 	"aergo/repo/durable"
 )
 
-// TestDisk writes and finds files in a folder, and none outside of it.
+// TestDisk checks that Disk writes and finds files inside its folder, and that no path leads outside it.
 func TestDisk(t *testing.T) {
 	around := t.TempDir()
 	folder := filepath.Join(around, "inside")

@@ -8,8 +8,9 @@ import (
 	"syscall"
 )
 
-// On Windows a file that is being read can be replaced or removed only if both sides ask for that. Readers
-// take no lock here, and os.Root does ask, so everything goes through one.
+// On Windows, a file that is open for reading can be replaced or removed only if both the reader and the
+// writer ask for that behaviour. Readers take no lock, so every operation goes through an os.Root, which asks
+// for it.
 
 func openFile(folder, at string, flag int, perm os.FileMode) (f *os.File, err error) {
 	err = within(folder, func(root *os.Root) error {
@@ -46,7 +47,8 @@ func remove(folder, at string) error {
 	})
 }
 
-// orPlainly is within, and then another way for file systems that cannot replace open files.
+// orPlainly calls fn with an os.Root for folder, and falls back to plain on file systems that cannot replace
+// open files.
 func orPlainly(plain func() error, folder string, fn func(root *os.Root) error) error {
 	err := within(folder, fn)
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
@@ -63,9 +65,9 @@ func within(folder string, fn func(root *os.Root) error) error {
 	return errors.Join(fn(root), root.Close())
 }
 
-// sync makes a file, or the names in a folder, durable. A folder is flushed through a handle that may write,
-// which os.Open does not ask for. Not every file system lets that be done: NTFS writes names to its own
-// journal, in their order.
+// sync makes the content of a file, or the entries of a folder, durable. Flushing a folder needs a handle
+// with write access, which os.Open does not request. Not every file system allows the flush; NTFS records
+// entries in its own journal, in order.
 func sync(f *os.File) error {
 	info, err := f.Stat()
 	if err != nil || !info.IsDir() {

@@ -26,19 +26,19 @@ func File(f billy.File) error {
 	return nil
 }
 
-// Folder makes the names in a folder of fs durable: files that were made, renamed or
-// removed. Errors of the operating system are wrapped.
+// Folder makes the entries of a folder durable, after files were created, renamed or removed in it. Errors of
+// the operating system are wrapped.
 func Folder(fs billy.Filesystem, folder string) error {
 	d, err := fs.Open(folder)
 	if err != nil {
 		if errno := syscall.Errno(0); errors.As(err, &errno) {
 			return fmt.Errorf("sync folder %s: %w", folder, err)
 		}
-		return nil // a filesystem in memory, whose folders are no files
+		return nil // an in-memory filesystem cannot open folders
 	}
 	err = File(d)
 	if errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
-		err = nil // some network and user file systems know no sync of a folder
+		err = nil // some network and user-space file systems cannot sync a folder
 	}
 	if err := errors.Join(err, d.Close()); err != nil {
 		return fmt.Errorf("sync folder %s: %w", folder, err)
@@ -75,7 +75,7 @@ func Install(fs billy.Filesystem, temp, name string, err error) error {
 	return Folder(fs, path.Dir(name))
 }
 
-// Touch creates an empty file unless there is one, and makes its name durable.
+// Touch creates an empty file unless the file exists, and makes its name durable.
 func Touch(fs billy.Filesystem, name string) error {
 	f, err := fs.OpenFile(name, os.O_WRONLY|os.O_CREATE, 0o666)
 	if err != nil {

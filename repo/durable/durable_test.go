@@ -20,24 +20,25 @@ type syncCounter struct {
 	syncs *int
 }
 
-// without has folders that cannot be synced for a reason.
-type without struct {
+// failingSyncFS is a file system whose opened files and folders fail to sync with err.
+type failingSyncFS struct {
 	billy.Filesystem
 	err error
 }
 
-func (w without) Open(name string) (billy.File, error) {
+func (w failingSyncFS) Open(name string) (billy.File, error) {
 	f, err := w.Filesystem.Open(name)
 	return countedFile{f, new(int), w.err}, err
 }
 
-// TestFoldersWithoutSync tells a file system that knows no sync of folders from one that fails.
+// TestFoldersWithoutSync checks that Folder ignores errors that mean that the file system cannot sync
+// folders, and returns real failures.
 func TestFoldersWithoutSync(t *testing.T) {
 	fs := osfs.New(t.TempDir(), osfs.WithBoundOS())
 	for errno, fails := range map[syscall.Errno]bool{
 		syscall.EINVAL: false, syscall.ENOTSUP: false, syscall.ENOSYS: false, syscall.EIO: true, syscall.ENOSPC: true,
 	} {
-		if err := durable.Folder(without{fs, errno}, "."); (err != nil) != fails {
+		if err := durable.Folder(failingSyncFS{fs, errno}, "."); (err != nil) != fails {
 			t.Errorf("%v: %v", errno, err)
 		}
 	}
@@ -76,7 +77,7 @@ func TestOnDisk(t *testing.T) {
 	}
 }
 
-// What has nothing to sync is as durable as it can be.
+// Syncing succeeds on a file system that has nothing to sync.
 func TestInMemory(t *testing.T) {
 	fs := memfs.New()
 	f, err := fs.Create("folder/file")

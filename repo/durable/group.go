@@ -7,16 +7,17 @@ import (
 	"path/filepath"
 )
 
-// A folder belongs to a group if that may write in it and it has the setgid bit. Files that a Disk creates
-// there get the folder's rights whatever the umask says, so that the next member can change them. Private
-// files stay private.
+// A folder belongs to a group if it is group-writable and has the setgid bit. Files that a Disk creates in it
+// get the folder's permissions regardless of the umask, so that other members can change them. Private files
+// stay private.
 
 const (
 	groupFolder = fs.ModeSetgid | 0o020
 	groupReads  = 0o040
 )
 
-// groupRights returns the rights of a folder that belongs to a group, and false for any other.
+// groupRights returns the permissions of a folder that belongs to a group. It returns false for any other
+// folder.
 func groupRights(folder string) (fs.FileMode, bool) {
 	info, err := os.Stat(folder)
 	if err != nil || info.Mode()&groupFolder != groupFolder {
@@ -25,19 +26,21 @@ func groupRights(folder string) (fs.FileMode, bool) {
 	return info.Mode().Perm(), true
 }
 
-// createFile is openFile for a file that may be new. It gets the rights of its folder if that is a group's.
+// createFile is like openFile, for a file that may be new. In a group's folder, the file gets the folder's
+// permissions.
 func createFile(root, at string, flag int, perm fs.FileMode) (*os.File, error) {
 	rights, shared := groupRights(filepath.Dir(at))
 	f, err := openFile(root, at, flag, perm)
 	if err == nil && shared && perm&groupReads != 0 {
-		_ = f.Chmod(rights &^ 0o111) // it fails for another member's file, who has done the same
+		_ = f.Chmod(rights &^ 0o111) // fails on another member's file, which already has these permissions
 	}
 	return f, err
 }
 
-// reclaim recreates a file, or its folder, that another member of the group made but was killed before
-// handing over, so it is empty. It reports whether it did. The caller is about to write the file, and so
-// keeps other writers away.
+// reclaim recreates an empty file, or the file's empty folder, that is not group-writable. Another member of
+// the group leaves such an entry if their process is killed between creating it and setting its permissions.
+// reclaim reports whether it succeeded. The caller is about to write the file, and so already excludes other
+// writers.
 func reclaim(root, at string) bool {
 	info, err := os.Lstat(at)
 	if err != nil {
@@ -49,7 +52,7 @@ func reclaim(root, at string) bool {
 	}
 
 	if info.IsDir() {
-		return os.Remove(at) == nil && makeFolders(at, 0o755) == nil // which removes none that holds something
+		return os.Remove(at) == nil && makeFolders(at, 0o755) == nil // Remove fails unless the folder is empty
 	}
 	if !info.Mode().IsRegular() || info.Size() > 0 || os.Remove(at) != nil {
 		return false
@@ -58,7 +61,7 @@ func reclaim(root, at string) bool {
 	return err == nil && f.Close() == nil
 }
 
-// makeFolders is os.MkdirAll that passes on the rights of a group's folder.
+// makeFolders is like os.MkdirAll, but new folders in a group's folder inherit its permissions.
 func makeFolders(at string, perm fs.FileMode) error {
 	if info, err := os.Stat(at); err == nil && info.IsDir() {
 		return nil
@@ -75,7 +78,7 @@ func makeFolders(at string, perm fs.FileMode) error {
 	}
 
 	if rights, shared := groupRights(above); shared && perm&groupReads != 0 {
-		_ = os.Chmod(at, rights|fs.ModeSetgid) // some file systems have no such rights
+		_ = os.Chmod(at, rights|fs.ModeSetgid) // some file systems do not support these permissions
 	}
 	return nil
 }
@@ -99,14 +102,14 @@ func GiveToGroup(folder string, group int) error {
 			err = shareEntry(at, e, group)
 		}
 		if errors.Is(err, fs.ErrNotExist) && at != folder {
-			return nil // another command has removed it meanwhile
+			return nil // another command has just removed the file
 		}
 		return err
 	})
 }
 
-// shareEntry changes group and rights of one file or folder, unless they are right: it may be another
-// member's.
+// shareEntry sets the group and permissions of one file or folder. It does nothing if they are already
+// correct, since the entry may belong to another member.
 func shareEntry(at string, e fs.DirEntry, group int) error {
 	info, err := e.Info()
 	if err != nil {

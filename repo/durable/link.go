@@ -41,13 +41,13 @@ func Link(from, to billy.Filesystem, name string) error {
 		return errors.Join(err, os.Remove(at))
 	}
 
-	noteSharer(filepath.Dir(at), filepath.Dir(there.path(name)))
-	noteSharer(filepath.Dir(there.path(name)), filepath.Dir(at))
+	addSharer(filepath.Dir(at), filepath.Dir(there.path(name)))
+	addSharer(filepath.Dir(there.path(name)), filepath.Dir(at))
 	return nil
 }
 
-// A file does not know its other names. So beside each folder that shares files lies a list of those it has
-// shared with.
+// A file does not record its other hard links. So beside each folder that shares files by hard links there is
+// a file with this suffix, which lists the other folders involved.
 const sharersSuffix = ".shared"
 
 func sharersOf(folder string) []string {
@@ -55,9 +55,9 @@ func sharersOf(folder string) []string {
 	return strings.FieldsFunc(string(text), func(c rune) bool { return c == '\n' })
 }
 
-// noteSharer adds another folder to the list of one, and drops those that are gone. Nothing but a message
-// depends on the list, so a failure to write it fails nothing.
-func noteSharer(folder, other string) {
+// addSharer adds other to the list of folders with which folder shares files, and drops folders that no
+// longer exist. The list is used only for a message, so a failure to write it is ignored.
+func addSharer(folder, other string) {
 	other, err := filepath.Abs(other)
 	known := sharersOf(folder)
 	if err != nil || slices.Contains(known, other) {
@@ -71,8 +71,9 @@ func noteSharer(folder, other string) {
 	_ = os.WriteFile(folder+sharersSuffix, []byte(strings.Join(append(known, other), "\n")+"\n"), 0o644)
 }
 
-// OtherNames returns the paths under which Link has shared a file with other folders, directly or not, in
-// order. more counts its further names, such as those in a folder that has been moved since.
+// OtherNames returns the sorted paths under which Link has shared a file with other folders, directly or
+// indirectly. more counts the file's remaining hard links, such as those in a folder that has since been
+// moved.
 func OtherNames(fs billy.Filesystem, name string) (paths []string, more int) {
 	on, ok := fs.(*disk)
 	if !ok {
@@ -99,7 +100,7 @@ func OtherNames(fs billy.Filesystem, name string) (paths []string, more int) {
 		}
 	}
 	slices.Sort(paths)
-	return paths, max(0, namesOf(file)-1-len(paths))
+	return paths, max(0, linkCount(file)-1-len(paths))
 }
 
 // isSame reports whether two paths lead to one file.

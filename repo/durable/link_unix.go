@@ -13,15 +13,15 @@ func isOwn(info os.FileInfo) bool {
 	return ok && int(stat.Uid) == os.Geteuid()
 }
 
-// namesOf returns how many names a file has.
-func namesOf(info os.FileInfo) int {
+// linkCount returns the number of hard links to a file.
+func linkCount(info os.FileInfo) int {
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
 		return int(stat.Nlink)
 	}
 	return 1
 }
 
-// GroupOf returns the number of a file's group, and KeepGroup where files have none.
+// GroupOf returns the ID of a file's group, or KeepGroup on systems where files have no group.
 func GroupOf(info os.FileInfo) int {
 	if s, ok := info.Sys().(*syscall.Stat_t); ok {
 		return int(s.Gid)

@@ -12,12 +12,12 @@ import (
 	"aergo/internal/hint"
 )
 
-// listTries bounds how often List asks a filesystem whose files keep vanishing.
+// listTries limits the attempts of List to read a folder whose files keep vanishing.
 const listTries = 1000
 
-// List returns the entries of a folder, sorted by name, while others may change it. For a missing folder the
-// error wraps os.ErrNotExist. osfs gives that error, too, if a file disappears while it reads, and callers
-// would take a full folder for a missing one: List then tries again.
+// List returns the entries of a folder, sorted by name, while other processes may change it. For a missing
+// folder the error wraps os.ErrNotExist. osfs also returns that error if a file disappears during the read,
+// and callers would mistake the folder for missing, so List retries in that case.
 func List(from billy.Filesystem, folder string) ([]os.FileInfo, error) {
 	for tries := 1; ; tries++ {
 		infos, err := from.ReadDir(folder)
@@ -53,7 +53,7 @@ func Names(from billy.Filesystem, folder string) ([]string, error) {
 	return names, err
 }
 
-// readSorted returns all that a folder gives, in an order.
+// readSorted returns all entries that read yields for the folder at, sorted by order.
 func readSorted[T any](at string, read func(*os.File, int) ([]T, error), order func(a, b T) int) ([]T, error) {
 	f, err := os.Open(at)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"aergo/repo/durable"
 )
 
-// TestNames lists a folder on a disk as one in memory.
+// TestNames checks that Names lists a folder alike on disk and in memory.
 func TestNames(t *testing.T) {
 	for _, d := range []billy.Filesystem{durable.Disk(t.TempDir()), memfs.New()} {
 		for _, name := range []string{"b", "a", "c"} {
@@ -32,8 +32,8 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// TestFoldersAreListedWhileOthersChangeThem makes and renames files beside one that stays, and looks for that
-// one.
+// TestFoldersAreListedWhileOthersChangeThem checks that a listing always includes a permanent file while
+// other files in its folder are created, renamed and removed.
 func TestFoldersAreListedWhileOthersChangeThem(t *testing.T) {
 	d := durable.Disk(t.TempDir())
 	must.Do(t, util.WriteFile(d, "folder/stays", nil, 0o600))
@@ -60,23 +60,24 @@ func TestFoldersAreListedWhileOthersChangeThem(t *testing.T) {
 	must.Do(t, <-changed)
 }
 
-// busy is a filesystem that fails as osfs does while files vanish.
-type busy struct {
+// vanishingFS fails a given number of ReadDir calls with fs.ErrNotExist, as osfs does when a file is removed
+// during the listing.
+type vanishingFS struct {
 	billy.Filesystem
 	vanishing int
 }
 
-func (b *busy) ReadDir(name string) ([]os.FileInfo, error) {
+func (b *vanishingFS) ReadDir(name string) ([]os.FileInfo, error) {
 	if b.vanishing--; b.vanishing >= 0 {
 		return nil, fs.ErrNotExist
 	}
 	return b.Filesystem.ReadDir(name)
 }
 
-// TestFullFolderIsNeverTakenForNone lists a folder in a filesystem that says there is none when a file
-// vanishes.
+// TestFullFolderIsNeverTakenForNone checks that List never reports an existing folder as missing, although
+// ReadDir does so when a file in it vanishes.
 func TestFullFolderIsNeverTakenForNone(t *testing.T) {
-	b := &busy{memfs.New(), 5}
+	b := &vanishingFS{memfs.New(), 5}
 	must.Do(t, util.WriteFile(b, "folder/file", nil, 0o600))
 	if infos, err := durable.List(b, "folder"); err != nil || len(infos) != 1 {
 		t.Errorf("%d files, %v", len(infos), err)

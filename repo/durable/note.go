@@ -9,13 +9,14 @@ import (
 	"github.com/go-git/go-billy/v5"
 )
 
-// A note is a file of 20 bytes beside a file that grows at its end. It has the number of the newest durable
-// item, the durable length of the file (8 bytes each, big-endian), and their CRC-32C. It is written after the
-// sync and never synced itself, so it may lag behind, or be gone after a crash. A file that ends before the
-// noted length is damaged, not torn by a crash.
+// A note is a 20-byte file beside an append-only file. It holds the number of the newest durable item, the
+// durable length of the file (8 bytes each, big-endian), and their CRC-32C. It is written after the sync and
+// never synced itself, so after a crash it may be outdated or missing. A file that is shorter than the noted
+// length is damaged, not torn by a crash.
 const noteBytes = 8 + 8 + 4
 
-// Note writes a note. A failure loses only the note.
+// Note records in the file name the number of the newest durable item of an append-only file, and that file's
+// durable length. Errors are ignored, since they lose only the note.
 func Note(fs billy.Filesystem, name string, number uint64, lengthBytes int64) {
 	note := binary.BigEndian.AppendUint64(make([]byte, 0, noteBytes), number)
 	note = binary.BigEndian.AppendUint64(note, uint64(lengthBytes))
@@ -28,7 +29,7 @@ func Note(fs billy.Filesystem, name string, number uint64, lengthBytes int64) {
 	_ = f.Close()
 }
 
-// Noted returns what a note says; zeros if there is none that can be read.
+// Noted returns the values that Note has recorded, or zeros if the note is missing or invalid.
 func Noted(fs billy.Filesystem, name string) (number uint64, lengthBytes int64) {
 	f, err := fs.Open(name)
 	if err != nil {

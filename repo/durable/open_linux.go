@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// openFile is os.OpenFile for files on a disk. os.OpenFile tries to register each file with the poller, as
-// for a pipe: four system calls that always come to nothing.
+// openFile is like os.OpenFile, for files on a disk. It avoids the four system calls with which os.OpenFile
+// tries in vain to register each file with the poller.
 func openFile(_, at string, flag int, perm os.FileMode) (*os.File, error) {
 	for {
 		fd, err := syscall.Open(at, flag|syscall.O_CLOEXEC, uint32(perm.Perm()))

@@ -11,12 +11,12 @@ import (
 // be replaced again and look the same, since times are coarse and inode numbers are reused.
 const stampAge = 2 * time.Second
 
-// Stamp is how a file looked before it was read. While the stamp holds, the file is unchanged and need not be
-// read again. The zero Stamp is that of no file.
+// Stamp is the metadata of a file, taken before the file was read. While the stamp holds, the file is
+// unchanged and need not be read again. The zero Stamp matches no file.
 type Stamp struct{ info os.FileInfo }
 
-// StampOf looks at a file that is about to be read. It returns the zero Stamp for one that has
-// changed just now, and for one that no disk holds.
+// StampOf returns the stamp of a file that is about to be read. A file that has changed very recently, or is
+// not on a disk, gets a stamp that never holds.
 func StampOf(fs billy.Filesystem, name string) Stamp {
 	info, err := statStored(fs, name)
 	if err != nil || time.Since(info.ModTime()) < stampAge {
@@ -25,7 +25,7 @@ func StampOf(fs billy.Filesystem, name string) Stamp {
 	return Stamp{info}
 }
 
-// Holds reports whether the file still looks the same.
+// Holds reports whether the file still has the same identity, size and modification time.
 func (s Stamp) Holds(fs billy.Filesystem, name string) bool {
 	if s.info == nil {
 		return false
@@ -34,7 +34,7 @@ func (s Stamp) Holds(fs billy.Filesystem, name string) bool {
 	return err == nil && os.SameFile(s.info, info) && s.info.Size() == info.Size() && s.info.ModTime().Equal(info.ModTime())
 }
 
-// statStored describes a file as the disk does, even if fs is a layer above the disk.
+// statStored returns the FileInfo of the file on disk, even if fs is a layer above the disk.
 func statStored(fs billy.Filesystem, name string) (os.FileInfo, error) {
 	info, err := fs.Stat(name)
 	if layer, ok := info.(interface{ Stored() os.FileInfo }); ok {

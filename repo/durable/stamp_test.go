@@ -10,7 +10,7 @@ import (
 	"aergo/repo/durable"
 )
 
-// TestStamps changes a file in every way that another process may change it.
+// TestStamps checks that a stamp detects every way in which another process can change a file.
 func TestStamps(t *testing.T) {
 	folder := t.TempDir()
 	fs, path := durable.Disk(folder), filepath.Join(folder, "file")

@@ -30,7 +30,8 @@ type Rules struct {
 	// NeedsUpgrade is set if a repository adopts the edition only when its owner asks for it, or its
 	// network votes for it. Repositories move to the other editions automatically.
 	NeedsUpgrade bool
-	// BatchExtensions lets a batch list the long values that it uses, and state that a merge created it.
+	// BatchExtensions lets a batch state that it refers to long values, which are stored outside their rows,
+	// and that a merge created it.
 	BatchExtensions bool
 	// SlashInNames allows a slash in the name of a branch or tag.
 	SlashInNames bool
@@ -87,44 +88,50 @@ type Rules struct {
 	// RetriesWaiting makes every merge retry the transactions that wait because of a conflict, even if the
 	// source has no new blocks.
 	RetriesWaiting bool
-	// CountsConflicts keeps the number of transactions that open cells list in the state.
+	// CountsConflicts stores in the state how many transactions are involved in unresolved conflicts.
 	CountsConflicts bool
-	// IndexesWaiting keeps an index by row in a state that has many transactions which wait or have waited,
-	// and lets a merge ignore those that its source does not know.
+	// IndexesWaiting concerns transactions that wait, unapplied, because of a conflict. If a state has or had
+	// many of them, it gets an index that finds them by row. A merge may also ignore the waiting transactions
+	// that its source does not know.
 	IndexesWaiting bool
 	// Shortcuts links every 16th block to earlier blocks of its chain, so that a merge can skip history.
 	Shortcuts bool
-	// ListsOpaqueRows makes a block that adds, deletes or decides list its rows in its header, so that a
-	// merge of other rows can skip it.
+	// ListsOpaqueRows makes a block list its rows in its header if it increments a value, deletes a row or
+	// resolves a conflict. A merge that concerns only other rows can then skip the block.
 	ListsOpaqueRows bool
 	// PlainDeletions lets a merge delete a row that the target has not changed without reading the target's
 	// commits.
 	PlainDeletions bool
 	// RivalRows makes two different rows that were created under one key a conflict between whole rows.
 	RivalRows bool
-	// MarkedReverts lets a revert name the transaction whose additions it takes back, so that a merge of two
-	// such reverts counts only one.
+	// MarkedReverts lets a revert name the transaction whose additions, such as increments, it takes back. If
+	// two branches revert the same transaction, their merge then counts only one of the reverts.
 	MarkedReverts bool
-	// WritesAfterCalls keeps a put into a table that contracts write in its place among the calls, or makes
-	// it wait. The revert of a call merges like a call.
+	// WritesAfterCalls applies to a put into a table that contracts also write. A merge keeps the put in its
+	// order relative to the contract calls, or else leaves it waiting, unapplied. The revert of a call merges
+	// like a call.
 	WritesAfterCalls bool
 	// ListMoves makes a merge of lists recognize elements that have moved.
 	ListMoves bool
 	// LogicByName stores merge logic under its branch's name as well, so that the copies of the branch in
 	// other repositories have it.
 	LogicByName bool
-	// SchemaCells stores a column's name, type, counter mark and existence as separate cells, and lets a
-	// merge open a cell of a schema whose change conflicts with the other side's rows or definitions.
+	// SchemaCells stores a column's name, type, counter flag and existence as separate cells of the schema.
+	// It also lets a merge record a conflict in such a cell if one side's change of the cell clashes with the
+	// other side's rows or definitions.
 	SchemaCells bool
-	// DerivedResults lets the result of a workbook's formula give way to the other side's value in a merge.
+	// DerivedResults resolves a merge conflict between the result of a workbook's formula and another value
+	// in favour of the other value.
 	DerivedResults bool
-	// KeepsCalls keeps the effects of a call that the target has, when the source goes without that call.
+	// KeepsCalls makes a merge keep the effects of a call that the target has and the source lacks.
 	KeepsCalls bool
-	// KeepsUnseenWrites keeps the target's writes to a row that it has deleted, when a source with calls has
-	// made that row anew.
+	// KeepsUnseenWrites applies when the target of a merge has written to a row and deleted it, while a
+	// source with contract calls has created the row again without having seen these writes. The merge then
+	// keeps the target's writes.
 	KeepsUnseenWrites bool
-	// KeepsJoins keeps the choice of a value that a merge has joined, against a write that has not seen all
-	// the writes that it was joined from.
+	// KeepsJoins applies when a user resolves a conflict by choosing a value that a merge had combined from
+	// several writes. That choice does not give way to another write whose author had not seen all of the
+	// combined writes.
 	KeepsJoins bool
 	// Proposals enables proposals to merge a branch, with their reviews.
 	Proposals bool
@@ -137,24 +144,27 @@ type Rules struct {
 	StepLimits bool
 	// ContractLanguages lets a contract name its language, and store its source in packed form.
 	ContractLanguages bool
-	// GuardedContracts protects the table of contracts: no function may write to it, a contract can be marked
-	// as closed, and a merge cannot bypass the closing by a fast-forward.
+	// GuardedContracts protects the table of contracts. No function may write to it. A contract can be marked
+	// as closed, so that only an administrator may change it, and a fast-forward merge cannot bypass that
+	// restriction.
 	GuardedContracts bool
-	// CautiousPrediction stops assuming that a query finds a row, when it predicts the accesses of a program
-	// in the first version of AERGOSQL. Prediction for the second version never assumes that.
+	// CautiousPrediction affects how the accesses of a program in the first version of AERGOSQL are
+	// predicted: the prediction does not assume that a query finds a row. Prediction for the second version
+	// never assumes that.
 	CautiousPrediction bool
 	// RenewsCalls lets the author of an excluded call sign it again.
 	RenewsCalls bool
 	// BuiltinContracts adds the contracts that are written in Go, such as the one that keeps links to other
 	// ledgers, and reserves their tables.
 	BuiltinContracts bool
-	// Handovers lets a table hand rows over to another ledger, and keeps a schema change from bringing them
+	// Handovers lets rows of a table move to another ledger, and keeps a schema change from bringing them
 	// back.
 	Handovers bool
 	// KeepsEthereumFailures keeps an Ethereum transaction that failed on the source of a merge from running
 	// again on the target.
 	KeepsEthereumFailures bool
-	// BankQueries answers all queries of CosmWasm's bank, not only those for one balance and for the supply.
+	// BankQueries answers all queries of CosmWasm's bank module. Without it, only the queries for one balance
+	// and for the supply are answered.
 	BankQueries bool
 	// RevisedGrammar lets a function of AERGOSQL 2 list in a USES clause all that it may reach. It also keeps
 	// comments out of the text of a CHECK.
@@ -162,28 +172,31 @@ type Rules struct {
 	// CallsByName adds the built-in contract through which a contract calls a function that it names at run
 	// time.
 	CallsByName bool
-	// SystemCalls lets a network call the hooks of its governor in system batches, and so charge fees.
+	// SystemCalls lets a network call functions of its governing contract in batches of its own (system
+	// batches), and so charge fees.
 	SystemCalls bool
 
 	// Links to other ledgers.
 
-	// CompleteQuotes adds proofs of ranges of keys, and refuses a search of a quoted table that no such proof
-	// covers.
+	// CompleteQuotes adds proofs that cover a whole range of keys of another ledger. It also refuses a search
+	// among rows that were copied (quoted) from that ledger, unless such a proof covers the search.
 	CompleteQuotes bool
-	// ContinuousHeads makes a link refuse a block unless it is on one chain with the link's block.
+	// ContinuousHeads makes a link refuse a block of the other ledger unless that block and the block that
+	// the link has recorded lie on the same chain.
 	ContinuousHeads bool
 	// SignedRows lets a link accept rows that the owner or the delegates have signed, in place of a Merkle
 	// proof.
 	SignedRows bool
-	// GuardedReferences refuses a new reference to a quoted row that a function could not read.
+	// GuardedReferences refuses a new reference to a row that was copied (quoted) from another ledger, if a
+	// contract function would not be allowed to read that row.
 	GuardedReferences bool
-	// GuardedSplits refuses to rely on the absence of quoted rows that their ledger may have handed over to
-	// another.
+	// GuardedSplits refuses to rely on a proof that rows are absent from another ledger, if that ledger may
+	// have moved them to a third ledger.
 	GuardedSplits bool
-	// GuardedRoutes stops a link that goes via other links when one of those is frozen.
+	// GuardedRoutes stops a link that is routed through other links when any of them is frozen.
 	GuardedRoutes bool
-	// LinksTrustWriters lets a link trust the writers whom the other ledger's Directory lets seal, and the
-	// block at which it was added.
+	// LinksTrustWriters lets a link trust not only the other ledger's owner, but also the writers whom that
+	// ledger's Directory allows to sign blocks. The link also trusts the block at which it was added.
 	LinksTrustWriters bool
 	// WitnessedChains adds links to Ethereum chains, and lets Bitcoin's witnesses state which outputs are
 	// unspent.
@@ -191,8 +204,9 @@ type Rules struct {
 
 	// The Directory.
 
-	// PermanentNames ties a name to its first holder: the name gets another key only by a rotation or as an
-	// additional key, and contracts identify a caller by that name across keys.
+	// PermanentNames ties the name of an identity to its first holder. The name gets another key only by a
+	// key rotation or as an additional key, and contracts identify a caller by that name, whichever key
+	// signs.
 	PermanentNames bool
 	// AdditionalKeys lets a client have several keys, including one that a host keeps for it.
 	AdditionalKeys bool
@@ -201,19 +215,20 @@ type Rules struct {
 	FollowsUpstream bool
 	// Amendments lets delegates change their network's settings by vote, and adds more consensus engines.
 	Amendments bool
-	// SeatedVoters lets the delegates that a governor has seated vote on amendments, in place of the
-	// candidates with the most votes in the Directory.
+	// SeatedVoters changes who votes on a network's settings: the delegates that the governing contract has
+	// chosen, instead of the candidates with the most votes in the Directory.
 	SeatedVoters bool
 	// ProtectedBranches lets the Directory require approvals for merges into a branch.
 	ProtectedBranches bool
-	// CountsHolders treats a program and the people who can sign as it as one person when approvals are
-	// counted.
+	// CountsHolders counts a program's identity and the people who can sign with it as a single person when
+	// approvals are counted.
 	CountsHolders bool
 	// WritersSeal lets every client who may write to all branches seal blocks, unless a network runs the
 	// repository. Without it, only the owner and delegates seal.
 	WritersSeal bool
-	// FoundingFiles lets a ledger be founded from a file: the Directory holds that file and lists volumes,
-	// headers have extra fields, a new network has a governor, and the governor limits the contracts.
+	// FoundingFiles lets a new ledger be set up from a founding file. The Directory holds that file and lists
+	// the storage volumes, block headers may have extra fields, a new network may have a governing contract,
+	// and that contract limits the other contracts.
 	FoundingFiles bool
 	// LargeNetworks lets a network have up to 128 delegates instead of 64, and lets links follow it.
 	LargeNetworks bool

@@ -12,23 +12,23 @@ import (
 	"aergo/table/value"
 )
 
-// Client submits single lines through a repo.API. It is safe for concurrent use.
+// Client submits operations through a repo.API, one JSON line at a time. It is safe for concurrent use.
 type Client struct {
 	gatherer Gatherer
 	to       *apiTarget
 }
 
-// NewClient returns a client that submits as a request says. Its Transactions are not used.
+// NewClient returns a client that submits with the settings in req. It ignores req.Transactions.
 //
-// Lines for a remote are written on what was fetched from there. So that each sees those before it, the
-// client waits until its last batch is final, and fetches, before it signs the next.
+// Lines for a remote are applied to the state last fetched from that remote. So that each line sees the
+// earlier lines, the client waits until its last batch is final, and fetches, before it signs the next batch.
 func NewClient(api repo.API, req repo.SubmitRequest) *Client {
 	return &Client{to: &apiTarget{api: api, req: req}}
 }
 
-// Submit submits one line of operations, and waits as the client's request says. The error wraps
-// repo.ErrRefused if no block will hold the line. A line that is accepted may still be excluded: the outcome
-// says so.
+// Submit submits one JSON line of operations, and waits for the stage that was requested in [NewClient]. The
+// error wraps repo.ErrRefused if no block will hold the line. A line that is accepted may still be excluded,
+// which the returned Outcome reports.
 func (c *Client) Submit(ctx context.Context, line []byte) (Outcome, error) {
 	out, err := c.Add(ctx, line).Wait(ctx, c.to.req.Wait)
 	if len(out) == 0 {
@@ -41,22 +41,23 @@ func (c *Client) Submit(ctx context.Context, line []byte) (Outcome, error) {
 	return out[0], err
 }
 
-// refusalError is repo.ErrRefused with the words of a line's refusal.
+// refusalError wraps repo.ErrRefused. Its message is the reason why a line was refused.
 type refusalError string
 
 func (r refusalError) Error() string { return string(r) }
 func (refusalError) Unwrap() error   { return repo.ErrRefused }
 
-// Add is Submit that does not wait, for a caller with more lines to come: see Gatherer.Add.
+// Add is like Submit, but does not wait. It is for a caller with more lines to come; see Gatherer.Add.
 func (c *Client) Add(ctx context.Context, line []byte) *Ticket {
 	return c.gatherer.Add(ctx, c.to, line)
 }
 
 // StopAtFailure makes all lines after a failed batch fail, too, so that a stream of lines gets no gap.
-func (c *Client) StopAtFailure() { c.to.stops.Store(true) }
+func (c *Client) StopAtFailure() { c.to.stopsAtFailure.Store(true) }
 
-// Call is Submit for the call of a function, "CONTRACT.FUNCTION", in the version of a digest in hex. The
-// words are its arguments as the command line writes them, and there is a type for each.
+// Call submits the call of a function, given as "CONTRACT.FUNCTION", as Submit does. digest, in hex, selects
+// the version of the contract. words are the arguments in command-line syntax, and types has the type of
+// each.
 func (c *Client) Call(ctx context.Context, function, digest string, types, words []string) (Outcome, error) {
 	if len(words) != len(types) {
 		return Outcome{}, fmt.Errorf("%s: %w: it takes %d arguments", function, repo.ErrRefused, len(types))
@@ -82,14 +83,14 @@ func (c *Client) Call(ctx context.Context, function, digest string, types, words
 	return c.Submit(ctx, line)
 }
 
-// apiTarget is the author and the branch of a request.
+// apiTarget is a Target that submits through a repo.API, for the author and branch of a request.
 type apiTarget struct {
-	api   repo.API
-	req   repo.SubmitRequest
-	stops atomic.Bool
+	api            repo.API
+	req            repo.SubmitRequest
+	stopsAtFailure atomic.Bool
 
-	// Submit alone uses these.
-	last   object.Hash // the batch before, unless it has been waited for
+	// Only Submit uses the following fields.
+	last   object.Hash // the previous batch; zero once it has been waited for
 	failed error
 }
 
@@ -106,13 +107,13 @@ func (t *apiTarget) Submit(ctx context.Context, lines io.Reader) (out repo.Submi
 		t.last = out.Batch
 	}
 
-	if err != nil && t.stops.Load() && !IsTooMuch(err) {
+	if err != nil && t.stopsAtFailure.Load() && !IsTooMuch(err) {
 		t.failed = err
 	}
 	return out, err
 }
 
-// catchUp fetches what the remote has made of the last batch.
+// catchUp waits until the previous batch is final at the remote, and then fetches the branch.
 func (t *apiTarget) catchUp(ctx context.Context) error {
 	if t.req.Remote == "" {
 		return nil

@@ -16,8 +16,8 @@ import (
 	"aergo/repo/gather"
 )
 
-// A refused line leaves nothing in the batch, though its first transaction has applied or a column has grown
-// for it.
+// A refused line leaves nothing in the batch, even if its first operation had applied or a column had been
+// widened for it.
 func TestARefusedLineLeavesNothing(t *testing.T) {
 	r := repotest.New(t)
 	_, err := r.SetContract(t.Context(), "shop", []byte(`CREATE TABLE t (id TEXT PRIMARY KEY, n INTEGER CHECK (n >= 0));`))
@@ -58,7 +58,7 @@ func TestARefusedLineLeavesNothing(t *testing.T) {
 	}
 }
 
-// Each batch for a remote is written on those before it.
+// Each batch for a remote is based on the batches submitted before it.
 func TestLinesForARemoteSeeThoseBefore(t *testing.T) {
 	w := repotest.NewWorld(t)
 	origin := w.Init("a", "ada")

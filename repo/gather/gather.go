@@ -22,49 +22,49 @@ import (
 	"aergo/repo/object"
 )
 
-// Target is one author at one branch. Lines are gathered for targets that are equal, so its type must be
-// comparable.
+// Target is one author on one branch. Lines for equal targets are gathered into one batch, so the dynamic
+// type must be comparable.
 type Target interface {
-	// Submit submits lines as one batch, with SubmitRequest.Each, and returns with the receipt. One call runs
-	// at a time.
+	// Submit submits lines as one batch, with SubmitRequest.Each set, and returns once it has the receipt.
+	// Calls are never concurrent.
 	Submit(ctx context.Context, lines io.Reader) (mempool.SubmittedLines, error)
-	// Follow returns the status of a batch as soon as it has come far enough.
+	// Follow waits until a batch has reached the stage until, and returns its status.
 	Follow(ctx context.Context, batch object.Hash, until mempool.Until) (mempool.SubmitResult, error)
 }
 
 const (
-	// pause lies between two batches of a target while lines come side by side. A caller who is alone never
-	// waits for it.
+	// pause is the delay between two batches of a target while lines arrive concurrently. A single caller
+	// never waits for it.
 	pause = 4 * time.Millisecond
-	// batchBytes of lines fill a batch. As transactions they may take more space, and a submission has four
-	// times as much.
+	// batchBytes is the size of the lines that fill a batch. It is a quarter of the limit of a submission,
+	// because lines may grow when they are encoded as transactions.
 	batchBytes = mempool.MaxSubmissionBytes / 4
 )
 
-// Gatherer submits lines in the order in which they are added. Its zero value is ready, and it is safe for
-// concurrent use. It runs nothing and keeps nothing while no line waits.
+// Gatherer submits lines in the order in which they are added. Its zero value is ready to use, and it is safe
+// for concurrent use. While no line is waiting, it has no goroutines and holds no state.
 type Gatherer struct {
 	mu     sync.Mutex
-	queues map[Target]*queue // each has a goroutine that works on it
+	queues map[Target]*queue // each queue has its own goroutine
 }
 
-// queue holds the tickets of a target that are in no batch yet.
+// queue holds the lines for one Target that are in no batch yet, as a list of Tickets.
 type queue struct {
 	waiting []*Ticket
 	load    load
 	full    chan struct{} // holds a token when a batch is full
 }
 
-// load is an amount of lines.
+// load is a number of lines and their total size.
 type load struct{ lines, sizeBytes int }
 
 func (l load) plus(t *Ticket) load  { return load{l.lines + t.lines, l.sizeBytes + len(t.text)} }
 func (l load) minus(t *Ticket) load { return load{l.lines - t.lines, l.sizeBytes - len(t.text)} }
 func (l load) exceedsLimit() bool   { return l.lines > mempool.MaxEachLines || l.sizeBytes > batchBytes }
 
-// Add queues lines that are to stand in one batch, and returns at once; a caller that does not wait has to
-// bound the tickets under way. No line may hold a line feed. If ctx ends before their turn they are not
-// submitted; if it ends later they may be.
+// Add queues lines that must be in the same batch, and returns immediately. A caller that does not wait must
+// limit its outstanding tickets. No line may contain a line feed. If ctx is done while the lines are queued,
+// they are not submitted; if it is done later, they may be.
 func (g *Gatherer) Add(ctx context.Context, to Target, lines ...[]byte) *Ticket {
 	t := &Ticket{ctx: ctx, lines: len(lines), done: make(chan struct{})}
 	t.text = append(bytes.Join(lines, []byte("\n")), '\n')
@@ -87,21 +87,21 @@ func (g *Gatherer) Add(ctx context.Context, to Target, lines ...[]byte) *Ticket 
 	}
 
 	q.waiting, q.load = append(q.waiting, t), q.load.plus(t)
-	q.noteFull()
+	q.signalIfFull()
 	return t
 }
 
 var errNoLines = hint.With(errors.New("submit: the input is empty, or a change contains a line break"),
 	"send at least one line, and each change on a line of its own")
 
-// noteFull ends the pause if it would gather nothing more. The caller holds the gatherer's mu.
-func (q *queue) noteFull() {
+// signalIfFull ends the pause if the queue already holds a full batch. The caller holds the gatherer's mu.
+func (q *queue) signalIfFull() {
 	if q.load.exceedsLimit() && len(q.full) == 0 {
 		q.full <- struct{}{}
 	}
 }
 
-// submitLoop submits batches until nothing waits.
+// submitLoop submits batches until the queue is empty.
 func (g *Gatherer) submitLoop(to Target, q *queue) {
 	for group := g.takeBatch(to, q); len(group) > 0; group = g.takeBatch(to, q) {
 		crowded := false
@@ -123,7 +123,8 @@ func (g *Gatherer) hasWaiters(q *queue) bool {
 	return len(q.waiting) > 0
 }
 
-// takeBatch removes the tickets of the next batch from a queue. If there are none, the queue is gone.
+// takeBatch removes the tickets of the next batch from q. If there are no tickets, it removes q from the
+// gatherer.
 func (g *Gatherer) takeBatch(to Target, q *queue) (group []*Ticket) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -144,7 +145,7 @@ func (g *Gatherer) takeBatch(to Target, q *queue) (group []*Ticket) {
 	case <-q.full:
 	default:
 	}
-	q.noteFull()
+	q.signalIfFull()
 
 	if len(group) == 0 {
 		delete(g.queues, to)
@@ -152,25 +153,26 @@ func (g *Gatherer) takeBatch(to Target, q *queue) (group []*Ticket) {
 	return group
 }
 
-// IsTooMuch reports whether an error is about the amount of lines, so that fewer of them may be accepted.
+// IsTooMuch reports whether err means that a batch is too large or too costly, so that fewer lines may be
+// accepted.
 func IsTooMuch(err error) bool {
 	return errors.Is(err, plumbing.ErrTooLarge) || errors.Is(err, branch.ErrSteps)
 }
 
-// submit submits the lines of tickets, and answers them. It calls answering before it does, when none of
-// their callers can have come again.
-func submit(to Target, group []*Ticket, answering func()) {
+// submit submits the lines of a group of Tickets, and hands each Ticket its result. It calls beforeAnswer
+// just before that, at which point none of the waiting callers can have queued new lines yet.
+func submit(to Target, group []*Ticket, beforeAnswer func()) {
 	out, err := send(to, group)
 	if IsTooMuch(err) && len(group) > 1 {
-		submit(to, group[:len(group)/2], answering)
-		submit(to, group[len(group)/2:], answering)
+		submit(to, group[:len(group)/2], beforeAnswer)
+		submit(to, group[len(group)/2:], beforeAnswer)
 		return
 	}
 	if IsTooMuch(err) && group[0].lines == 1 {
 		out, err = mempool.SubmittedLines{Lines: []mempool.Line{{Refusal: err.Error()}}}, nil
 	}
 
-	answering()
+	beforeAnswer()
 	b := &batch{to: to, accepted: out, sem: make(chan struct{}, 1)}
 	first := 0
 	for _, t := range group {
@@ -180,7 +182,8 @@ func submit(to Target, group []*Ticket, answering func()) {
 	}
 }
 
-// send submits the lines of tickets as one batch. It gives up when all their callers have.
+// send submits the lines of a group of tickets as one batch. It is canceled once the contexts of all tickets
+// are done.
 func send(to Target, group []*Ticket) (out mempool.SubmittedLines, err error) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(group[0].ctx))
 	defer cancel()
@@ -201,7 +204,7 @@ func send(to Target, group []*Ticket) (out mempool.SubmittedLines, err error) {
 	}
 
 	defer func() {
-		if bug := recover(); bug != nil { // no server guards this goroutine
+		if bug := recover(); bug != nil { // no server recovers panics in this goroutine
 			err = panicError{bug}
 		}
 	}()
@@ -213,7 +216,7 @@ func send(to Target, group []*Ticket) (out mempool.SubmittedLines, err error) {
 	return out, err
 }
 
-// panicError carries the value of a panic to the callers, in whose goroutines it goes on.
+// panicError carries the value of a panic to the callers, whose goroutines panic with it again.
 type panicError struct{ value any }
 
 func (p panicError) Error() string { return fmt.Sprint("panic: ", p.value) }

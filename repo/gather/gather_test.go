@@ -18,14 +18,15 @@ import (
 	"aergo/repo/object"
 )
 
-// script is a target that takes a millisecond for a batch, and notes them. A line is one transaction.
-type script struct {
+// fakeTarget is a target that records its batches and takes a millisecond for each. Each line counts as one
+// transaction.
+type fakeTarget struct {
 	batches  []string
 	followed int
 	block    mempool.SubmitResult
 }
 
-func (s *script) Submit(ctx context.Context, in io.Reader) (out mempool.SubmittedLines, err error) {
+func (s *fakeTarget) Submit(ctx context.Context, in io.Reader) (out mempool.SubmittedLines, err error) {
 	text, _ := io.ReadAll(in)
 	lines := strings.Fields(string(text))
 	elapse(time.Millisecond)
@@ -49,21 +50,21 @@ func (s *script) Submit(ctx context.Context, in io.Reader) (out mempool.Submitte
 	return out, nil
 }
 
-func (s *script) Follow(context.Context, object.Hash, mempool.Until) (mempool.SubmitResult, error) {
+func (s *fakeTarget) Follow(context.Context, object.Hash, mempool.Until) (mempool.SubmitResult, error) {
 	s.followed++
 	return s.block, nil
 }
 
-// elapse moves the clock of a play on, which takes no time.
+// elapse advances the synctest clock by d, which takes no real time.
 func elapse(d time.Duration) { <-time.After(d) }
 
-// play runs a test by a clock of its own. add adds each word as a line, while the batch of the first is under
-// way.
-func play(t *testing.T, test func(t *testing.T, s *script, add func(ctx context.Context, words string) []*Ticket)) {
+// withGatherer runs test with a Gatherer in a synctest bubble. The function add adds each word as a line, and
+// adds the later words while the batch of the first is being submitted.
+func withGatherer(t *testing.T, test func(t *testing.T, s *fakeTarget, add func(ctx context.Context, words string) []*Ticket)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		var g Gatherer
-		s := &script{}
+		s := &fakeTarget{}
 		test(t, s, func(ctx context.Context, words string) (all []*Ticket) {
 			for word := range strings.FieldsSeq(words) {
 				all = append(all, g.Add(ctx, s, []byte(word)))
@@ -90,7 +91,7 @@ func outcome(t *testing.T, ticket *Ticket, until mempool.Until) Outcome {
 }
 
 func TestALoneLineDoesNotWait(t *testing.T) {
-	play(t, func(t *testing.T, _ *script, add func(context.Context, string) []*Ticket) {
+	withGatherer(t, func(t *testing.T, _ *fakeTarget, add func(context.Context, string) []*Ticket) {
 		began := time.Now()
 		for range 10 {
 			outcome(t, add(t.Context(), "a")[0], mempool.UntilNow)
@@ -102,7 +103,7 @@ func TestALoneLineDoesNotWait(t *testing.T) {
 }
 
 func TestLinesAreGatheredInOrder(t *testing.T) {
-	play(t, func(t *testing.T, s *script, add func(context.Context, string) []*Ticket) {
+	withGatherer(t, func(t *testing.T, s *fakeTarget, add func(context.Context, string) []*Ticket) {
 		add(t.Context(), "a b c")
 		elapse(pause)
 		last := outcome(t, add(t.Context(), "d")[0], mempool.UntilNow)
@@ -114,12 +115,12 @@ func TestLinesAreGatheredInOrder(t *testing.T) {
 }
 
 func TestAFullBatchDoesNotPause(t *testing.T) {
-	play(t, func(t *testing.T, s *script, add func(context.Context, string) []*Ticket) {
+	withGatherer(t, func(t *testing.T, s *fakeTarget, add func(context.Context, string) []*Ticket) {
 		began, all := time.Now(), add(t.Context(), strings.Repeat("a ", mempool.MaxEachLines+2))
 		outcome(t, all[mempool.MaxEachLines], mempool.UntilNow)
 		took := time.Since(began)
 
-		outcome(t, all[len(all)-1], mempool.UntilNow) // until then the batches are still written to
+		outcome(t, all[len(all)-1], mempool.UntilNow) // the target appends to s.batches until this returns
 		if len(s.batches[1]) != mempool.MaxEachLines || took != 2*time.Millisecond {
 			t.Errorf("%d lines after %s", len(s.batches[1]), took)
 		}
@@ -127,7 +128,7 @@ func TestAFullBatchDoesNotPause(t *testing.T) {
 }
 
 func TestALineThatIsTooMuchFailsAlone(t *testing.T) {
-	play(t, func(t *testing.T, s *script, add func(context.Context, string) []*Ticket) {
+	withGatherer(t, func(t *testing.T, s *fakeTarget, add func(context.Context, string) []*Ticket) {
 		all := add(t.Context(), "a b c d huge e")
 		outcome(t, all[5], mempool.UntilNow)
 
@@ -138,7 +139,7 @@ func TestALineThatIsTooMuchFailsAlone(t *testing.T) {
 }
 
 func TestEachLineHasItsShareOfTheBlock(t *testing.T) {
-	play(t, func(t *testing.T, s *script, add func(context.Context, string) []*Ticket) {
+	withGatherer(t, func(t *testing.T, s *fakeTarget, add func(context.Context, string) []*Ticket) {
 		s.block = mempool.SubmitResult{
 			State: mempool.SubmissionSealed, Excluded: []object.Exclusion{{Index: 1, Reason: object.ReasonFieldChanged}},
 			Runs: []object.Run{{Count: 1}, {First: 1, Count: 1, Verdict: object.VerdictExcluded}, {First: 2, Count: 1}},
@@ -156,7 +157,7 @@ func TestEachLineHasItsShareOfTheBlock(t *testing.T) {
 }
 
 func TestWhoGivesUpHoldsUpNobody(t *testing.T) {
-	play(t, func(t *testing.T, s *script, add func(context.Context, string) []*Ticket) {
+	withGatherer(t, func(t *testing.T, s *fakeTarget, add func(context.Context, string) []*Ticket) {
 		ctx, cancel := context.WithCancel(t.Context())
 		gone := add(ctx, "hangs never")
 		stays := add(t.Context(), "a")[0]
@@ -170,7 +171,7 @@ func TestWhoGivesUpHoldsUpNobody(t *testing.T) {
 }
 
 func TestAPanicGoesOnInTheCaller(t *testing.T) {
-	play(t, func(t *testing.T, _ *script, add func(context.Context, string) []*Ticket) {
+	withGatherer(t, func(t *testing.T, _ *fakeTarget, add func(context.Context, string) []*Ticket) {
 		defer func() {
 			if got := recover(); got != "a bug" {
 				t.Errorf("recovered %v", got)
@@ -182,7 +183,7 @@ func TestAPanicGoesOnInTheCaller(t *testing.T) {
 
 func TestALineHoldsNoLineFeed(t *testing.T) {
 	var g Gatherer
-	if _, err := g.Add(t.Context(), &script{}, []byte("a\nb")).Wait(t.Context(), mempool.UntilNow); !errors.Is(err, errNoLines) {
+	if _, err := g.Add(t.Context(), &fakeTarget{}, []byte("a\nb")).Wait(t.Context(), mempool.UntilNow); !errors.Is(err, errNoLines) {
 		t.Error(err)
 	}
 }

@@ -13,15 +13,15 @@ import (
 	"aergo/repo/object"
 )
 
-// Ticket stands for lines that were added together.
+// Ticket tracks the submission of lines that were added together.
 type Ticket struct {
-	ctx   context.Context // of the caller that added them
+	ctx   context.Context // the context of the caller that added the lines
 	text  []byte
 	lines int
 
-	done  chan struct{} // closed when the rest is set
+	done  chan struct{} // closed once the following fields are set
 	batch *batch
-	first int // of its lines, among those of the batch
+	first int // index of the ticket's first line in the batch
 	err   error
 }
 
@@ -35,23 +35,24 @@ const Unchanged mempool.SubmissionState = "unchanged"
 
 // Outcome is the result of one line.
 type Outcome struct {
-	// State is that of the line's batch. A line that is in none is Unchanged, or refused.
+	// State is the state of the line's batch. A line that is in no batch is Unchanged or refused.
 	State   mempool.SubmissionState
 	Refusal string // why no block will hold the line
 
-	// First and Count are the line's transactions in the batch: one, or more if it changes a counter or a
-	// column besides.
+	// First and Count locate the line's transactions in the batch. A line has one transaction, or more if it
+	// also changes a counter or a column.
 	First, Count uint64
-	// Applied and Excluded are the verdicts on those: of the block, or else of the receipt.
+	// Applied and Excluded are the verdicts on the line's transactions, from the block or, if there is no
+	// block yet, from the receipt.
 	Applied  uint64
 	Excluded []exchange.Exclusion
-	Changed  bool // they are not what the receipt has promised
+	Changed  bool // the verdicts differ from those in the receipt
 
 	// IsLarge is set if the line exceeds a threshold of the request's FinalAbove.
 	IsLarge bool
 
-	// Batch has the receipt, and all that the line shares with others. Nobody may change it. It is nil if
-	// Count is 0.
+	// Batch is the status of the whole batch, including the receipt. It is shared between lines and must not
+	// be modified. It is nil if Count is 0.
 	Batch *mempool.SubmittedLines
 }
 
@@ -88,18 +89,18 @@ func (t *Ticket) Wait(ctx context.Context, until mempool.Until) ([]Outcome, erro
 	return out, err
 }
 
-// batch is what the tickets of one submission share.
+// batch is the state that the tickets of one submission share.
 type batch struct {
 	to       Target
-	accepted mempool.SubmittedLines // as it came with the receipt
+	accepted mempool.SubmittedLines // the status when the receipt arrived
 
-	sem    chan struct{} // its holder asks for all tickets, and may use the fields below
+	sem    chan struct{} // guards the fields below; its holder calls Follow for all tickets
 	newest *mempool.SubmittedLines
 	waited mempool.Until
 }
 
-// follow returns the status of the batch when it has come far enough; with an error, the one that came with
-// the receipt.
+// follow waits until the batch has reached the stage until, and returns its status. On error, it returns the
+// status that came with the receipt.
 func (b *batch) follow(ctx context.Context, until mempool.Until) (*mempool.SubmittedLines, error) {
 	if b.accepted.Reached(until, true) {
 		return &b.accepted, nil
@@ -125,7 +126,7 @@ func (b *batch) follow(ctx context.Context, until mempool.Until) (*mempool.Submi
 	return b.newest, nil
 }
 
-// outcomeOf returns a line's share of the status of its batch.
+// outcomeOf extracts the outcome of one line from the status of its batch.
 func outcomeOf(line mempool.Line, s *mempool.SubmittedLines) Outcome {
 	switch {
 	case line.Refusal != "":
@@ -160,7 +161,7 @@ func outcomeOf(line mempool.Line, s *mempool.SubmittedLines) Outcome {
 	return out
 }
 
-// verdictsOf returns those of a batch's verdicts that are about a line.
+// verdictsOf narrows the verdicts of a batch, given as runs and exclusions, to the transactions of one line.
 func verdictsOf(line mempool.Line, runs []object.Run, excluded []object.Exclusion) ([]object.Run, []object.Exclusion) {
 	position := func(index uint64) int {
 		i, _ := slices.BinarySearchFunc(excluded, index, func(x object.Exclusion, index uint64) int { return cmp.Compare(x.Index, index) })

@@ -19,28 +19,28 @@ import (
 //
 // It reuses its memory between groups, and is not safe for concurrent use.
 type batchVerifier struct {
-	random  []byte
-	own     []curve.EdwardsPoint // the R
-	factors []scalar.Scalar
-	authors map[Public]int // the places of their terms
-	points  []*curve.EdwardsPoint
-	scalars []*scalar.Scalar // of the points
+	random      []byte
+	commitments []curve.EdwardsPoint // the point R of each signature
+	factors     []scalar.Scalar
+	keyTerms    map[Public]int // the index of each key's term in points
+	points      []*curve.EdwardsPoint
+	scalars     []*scalar.Scalar // the multiplier of each point
 }
 
 const factorBytes = 16
 
 // verify reports whether all the items at the given indices are valid.
-func (t *batchVerifier) verify(c *Cache, items []signedMessage, places []int32) bool {
-	n := len(places)
+func (t *batchVerifier) verify(c *Cache, items []signedMessage, indices []int32) bool {
+	n := len(indices)
 	t.random = slices.Grow(t.random[:0], n*factorBytes)[:n*factorBytes]
-	_, _ = rand.Read(t.random) // which never fails
-	t.own, t.factors = slices.Grow(t.own[:0], n)[:n], slices.Grow(t.factors[:0], 2*n+1)[:2*n+1]
+	_, _ = rand.Read(t.random) // never fails
+	t.commitments, t.factors = slices.Grow(t.commitments[:0], n)[:n], slices.Grow(t.factors[:0], 2*n+1)[:2*n+1]
 	t.points, t.scalars = append(t.points[:0], curve.ED25519_BASEPOINT_POINT), append(t.scalars[:0], t.factors[2*n].Zero())
-	if t.authors == nil {
-		t.authors = make(map[Public]int, n)
+	if t.keyTerms == nil {
+		t.keyTerms = make(map[Public]int, n)
 	}
-	clear(t.authors)
-	for i, at := range places {
+	clear(t.keyTerms)
+	for i, at := range indices {
 		if !t.add(c, i, &items[at]) {
 			return false
 		}
@@ -50,14 +50,15 @@ func (t *batchVerifier) verify(c *Cache, items []signedMessage, places []int32) 
 	return sum.MultiscalarMulVartime(t.scalars, t.points).IsSmallOrder()
 }
 
-// add adds the terms of signature i. It returns false if that can be none.
+// add adds the terms of signature i to the equation. It returns false if the signature or its key is
+// malformed.
 func (t *batchVerifier) add(c *Cache, i int, it *signedMessage) bool {
 	var z, s, k scalar.Scalar
-	if !scalar.ScMinimalVartime(it.sig[32:]) { // else there were two signatures in one
+	if !scalar.ScMinimalVartime(it.sig[32:]) { // a non-canonical s would make signatures malleable
 		return false
 	}
 	compressed := curve.CompressedEdwardsY(it.sig[:32])
-	if _, err := t.own[i].SetCompressedY(&compressed); err != nil {
+	if _, err := t.commitments[i].SetCompressedY(&compressed); err != nil {
 		return false
 	}
 	var wide [scalar.ScalarSize]byte
@@ -70,8 +71,8 @@ func (t *batchVerifier) add(c *Cache, i int, it *signedMessage) bool {
 
 	t.scalars[0].Add(t.scalars[0], s.Mul(&z, &s))
 	k.Mul(&z, &k)
-	t.points, t.scalars = append(t.points, &t.own[i]), append(t.scalars, t.factors[i].Set(&z))
-	if at, known := t.authors[it.pub]; known {
+	t.points, t.scalars = append(t.points, &t.commitments[i]), append(t.scalars, t.factors[i].Set(&z))
+	if at, known := t.keyTerms[it.pub]; known {
 		t.scalars[at].Add(t.scalars[at], &k)
 		return true
 	}
@@ -79,12 +80,13 @@ func (t *batchVerifier) add(c *Cache, i int, it *signedMessage) bool {
 	if point == nil {
 		return false
 	}
-	t.authors[it.pub] = len(t.points)
-	t.points, t.scalars = append(t.points, point), append(t.scalars, t.factors[len(t.own)+i].Set(&k))
+	t.keyTerms[it.pub] = len(t.points)
+	t.points, t.scalars = append(t.points, point), append(t.scalars, t.factors[len(t.commitments)+i].Set(&k))
 	return true
 }
 
-// point returns the point that a key is, nil if it is none, or of small order. Nobody writes to it.
+// point returns the curve point that pub encodes, or nil if pub is invalid or of small order. The caller must
+// not modify the point.
 func (c *Cache) point(pub Public) *curve.EdwardsPoint {
 	if point, known := c.points.Get(pub); known {
 		return point

@@ -20,7 +20,7 @@ const EncryptionFile = "encryption"
 
 const encryptionMaxBytes = 1 << 20
 
-// Secrets says where a keyring finds what its folder does not hold.
+// Secrets tells a keyring where to find secrets that are not in its folder.
 type Secrets struct {
 	// File, if not empty, is the path of an identity file to use in place of EncryptionFile. It is never
 	// written, and its permissions are not checked, since mounted secrets often belong to a group.
@@ -121,7 +121,7 @@ func (k *Keyring) EnsureIdentities() (ids *crypt.Identities, isNew bool, err err
 		return nil, false, err
 	}
 	err = k.createEncryptionFile(ids, "")
-	if errors.Is(err, ErrExists) && k.HasIdentities() { // another process was faster
+	if errors.Is(err, ErrExists) && k.HasIdentities() { // another process created the file first
 		ids, err = k.Identities()
 		return ids, false, err
 	}
@@ -216,7 +216,7 @@ func (k *Keyring) rewriteKeys(ctx context.Context, ids *crypt.Identities, isSeal
 func SealFile(text []byte, recipients []string) ([]byte, error) {
 	name, priv, err := decodeFile(text)
 	if err != nil {
-		return text, nil // it is sealed already, or is no key
+		return text, nil // already sealed, or not a key file
 	}
 	return encodeFor(name, priv, recipients)
 }

@@ -23,7 +23,7 @@ import (
 var (
 	// ErrNoKey is wrapped when a key file does not exist.
 	ErrNoKey = problem.New("key.missing", "no such key")
-	// ErrExists is wrapped when a key file is in the way of a new one.
+	// ErrExists is wrapped when a key file to be created already exists.
 	ErrExists = problem.New("key.exists", "key already exists")
 	// ErrPermissions is wrapped when a key file is readable or writable by the group or
 	// by others.
@@ -35,16 +35,16 @@ var (
 	ErrLater = problem.New("key.later", "key file was created by a newer version of aergo")
 )
 
-// A key file is text, four lines, each ended by a line feed:
+// A key file is four lines of text, each ended by a line feed:
 //
 //	aergo-key 1
 //	name NAME
 //	public HEX
 //	seed HEX
 //
-// HEX is 64 lower-case digits: the RFC 8032 public key and seed. The public key is
-// redundant: it tells a damaged seed, and people which key this is. There is exactly one
-// encoding of a key, and the parser accepts no other.
+// HEX is 64 lower-case digits: the RFC 8032 public key and seed. The public key is redundant: it detects a
+// damaged seed, and shows people which key this is. There is exactly one encoding of a key, and the parser
+// accepts no other.
 
 const (
 	fileKind     = "aergo-key "
@@ -54,17 +54,17 @@ const (
 	openToOthers = 0o077
 )
 
-// WriteFile writes priv to a new file at path, readable by its owner only, and returns
-// when it is durable. A file that exists is never touched: the error wraps ErrExists.
+// WriteFile writes priv to a new file at path, readable by its owner only, and returns when it is durable. An
+// existing file is never modified: the error wraps ErrExists.
 //
-// The file appears whole or not at all. Until then it is path + ".new"; whoever creates
-// that file has the right to path, so that two processes cannot both think it free. A
-// process that dies in between leaves it behind, and later calls name it in an ErrExists.
+// The file appears atomically. It is first written as path + ".new", and creating that temporary file claims
+// path, so two processes cannot both consider path free. A process that dies in between leaves the temporary
+// file behind, and later calls name it in an ErrExists.
 func WriteFile(fs billy.Filesystem, path, name string, priv Private) error {
 	return writeFileFor(fs, path, name, priv, nil)
 }
 
-// writeFileFor is like WriteFile, but seals the key if there are recipients.
+// writeFileFor is like WriteFile, but encrypts the key to the recipients if there are any.
 func writeFileFor(fs billy.Filesystem, path, name string, priv Private, recipients []string) error {
 	if err := CheckName(name); err != nil {
 		return err
@@ -96,15 +96,15 @@ func createPrivate(fs billy.Filesystem, path string, text []byte) error {
 		return fmt.Errorf("write key file %s: %w", path, err)
 	}
 	if err := durable.Folder(fs, slashpath.Dir(path)); err != nil {
-		// A key that may not outlive the machine's next crash must not be used.
+		// A key that a crash could lose must not be used.
 		return errors.Join(err, fs.Remove(path))
 	}
 	return nil
 }
 
-// ReadFile reads the key file at path and returns the name in it and the key. The error
-// wraps ErrNoKey, ErrPermissions or ErrBadKeyFile. Permissions are checked where the
-// filesystem reports them, which is everywhere but on Windows. A sealed key needs a Keyring.
+// ReadFile reads the key file at path and returns the name in it and the key. The error wraps ErrNoKey,
+// ErrPermissions or ErrBadKeyFile. Permissions are checked where the filesystem reports them, which is
+// everywhere but on Windows. An encrypted key can be read only through a [Keyring].
 func ReadFile(fs billy.Filesystem, path string) (name string, priv Private, err error) {
 	return readFileWith(fs, path, (*Keyring)(nil).Identities)
 }
@@ -150,8 +150,8 @@ func readPrivate(fs billy.Filesystem, path string, maxBytes int64) ([]byte, erro
 	return text, nil
 }
 
-// checkMode refuses a file that is not a regular file of its owner alone. It asks the
-// open file where it can, so that nobody swaps the file in between.
+// checkMode returns an error unless f is a regular file that only its owner can access. It stats the open
+// file if possible, so that the file cannot be swapped between opening and checking.
 func checkMode(fs billy.Filesystem, f billy.File, path string) error {
 	stat := func() (os.FileInfo, error) { return fs.Stat(path) }
 	if s, ok := f.(interface{ Stat() (os.FileInfo, error) }); ok {

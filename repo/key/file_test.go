@@ -20,7 +20,7 @@ import (
 // onEveryFS runs a test on disk and in memory.
 func onEveryFS(t *testing.T, test func(t *testing.T, fs billy.Filesystem)) {
 	t.Run("disk", func(t *testing.T) {
-		// A folder that does not exist yet, as on the first use of a repository.
+		// Use a folder that does not exist yet, as on the first use of a repository.
 		test(t, osfs.New(filepath.Join(t.TempDir(), "keys"), osfs.WithBoundOS()))
 	})
 	t.Run("memory", func(t *testing.T) { test(t, memfs.New()) })
@@ -32,7 +32,7 @@ func put(t *testing.T, fs billy.Filesystem, path, text string, mode os.FileMode)
 	must.Do(t, err)
 	_, err = f.Write([]byte(text))
 	must.Do(t, errors.Join(err, f.Close()))
-	// The process's mask must not hide what the test is about.
+	// Set the mode explicitly, because the umask may have cleared some of its bits.
 	must.Do(t, fs.(billy.Chmod).Chmod(path, mode))
 }
 
@@ -171,8 +171,8 @@ func TestOneOfManyCreatorsWins(t *testing.T) {
 	}
 }
 
-// brokenFS fails at one operation that changes something, counted over all files, and
-// at all of them afterwards if dead is set, as if the process had been killed.
+// brokenFS fails one modifying operation, counted across all files by left. If dead is set, all later ones
+// fail too, as if the process had been killed.
 type brokenFS struct {
 	billy.Filesystem
 	left int
@@ -235,8 +235,8 @@ func (f *brokenFile) Sync() error { return f.fs.step() }
 
 func (f *brokenFile) Stat() (os.FileInfo, error) { return f.fs.Stat(f.Name()) }
 
-// At whichever operation the disk fails, there is a whole key and no error, or an error
-// and no key; after a failure (though not after a kill) the next try succeeds.
+// Whichever disk operation fails, Create either succeeds with a complete key, or fails and leaves none. After
+// a failure, though not after a kill, the next attempt succeeds.
 func TestCreateOnABrokenDisk(t *testing.T) {
 	for _, dead := range []bool{false, true} {
 		for at := 1; ; at++ {

@@ -25,12 +25,12 @@ const (
 )
 
 var (
-	// ErrBadPublic is wrapped when something is not a usable public key: wrong length
-	// or digits, not a point of the curve, or a point of small order.
+	// ErrBadPublic is wrapped when an input is not a usable public key: it has the wrong length or digits, is
+	// not a point of the curve, or is a point of small order.
 	ErrBadPublic = problem.New("key.bad-public", "not a public key")
 	// ErrBadSignature is wrapped when a signature does not verify.
 	ErrBadSignature = problem.New("key.bad-signature", "bad signature")
-	// ErrPrivate is wrapped when something tries to marshal a private key.
+	// ErrPrivate is wrapped on an attempt to marshal a private key.
 	ErrPrivate = errors.New("private keys are not marshalled")
 	// ErrNoHandshake says that a message to be signed is not part of a handshake.
 	ErrNoHandshake = errors.New("a key signs only records and handshakes")
@@ -68,7 +68,7 @@ func PublicFromBytes(b []byte) (Public, error) {
 	return p, p.check()
 }
 
-// check refuses what is no point of the curve and what is a point of small order.
+// check returns an error if p is not a point of the curve, or is a point of small order.
 func (p Public) check() error {
 	compressed := curve.CompressedEdwardsY(p)
 	var point curve.EdwardsPoint
@@ -84,10 +84,10 @@ func (p Public) check() error {
 // String returns the key in lower-case hex.
 func (p Public) String() string { return hex.EncodeToString(p[:]) }
 
-// Short returns the first eight hex digits, for people.
+// Short returns the first eight hex digits, for display.
 func (p Public) Short() string { return hex.EncodeToString(p[:4]) }
 
-// IsZero reports whether p stands for "none".
+// IsZero reports whether p is the zero Public, which means no key.
 func (p Public) IsZero() bool { return p == Public{} }
 
 // MarshalText makes a public key a hex string in JSON.
@@ -147,20 +147,20 @@ func (d Domain) appendMessage(b []byte, lineage, id object.Hash) []byte {
 	return append(b, id[:]...)
 }
 
-// messageCap is enough for the message of every domain above; longer ones still fit,
-// by growing.
+// messageCap is a buffer size that fits the signed message of every predefined domain. Longer messages grow
+// the buffer.
 const messageCap = 128
 
 // Private is an identity's signing key. It prints as its public half, whichever verb is
 // used and wherever it is nested, and it cannot be marshalled. The zero Private has the
 // zero Public and signs nothing that verifies.
 type Private struct {
-	// A function, because fmt walks into unexported fields, and through pointers too when
-	// a verb does not fit, without asking for methods. It cannot look inside a function.
+	// secret is a function so that fmt cannot print the key. fmt walks into unexported fields without calling
+	// their methods, and follows pointers when a verb does not fit, but it cannot look inside a function.
 	secret func() *[ed25519.PrivateKeySize]byte
 }
 
-// Generate makes a new key from 32 bytes of random; nil means the system's generator.
+// Generate creates a key from 32 bytes read from random. If random is nil, it uses the system's generator.
 func Generate(random io.Reader) (Private, error) {
 	if random == nil {
 		random = rand.Reader
@@ -189,8 +189,8 @@ func (p Private) Public() Public {
 // IsZero reports whether p is the zero Private.
 func (p Private) IsZero() bool { return p.secret == nil }
 
-// Sign signs the record id for one purpose in one lineage. The signature is
-// deterministic. See Domain for the bytes it covers.
+// Sign signs the record with the hash id. The signature is valid only for the purpose d, and only in
+// repositories of the given lineage. It is deterministic. See Domain for the bytes it covers.
 func (p Private) Sign(d Domain, lineage, id object.Hash) Signature {
 	if p.secret == nil {
 		return Signature{}
@@ -199,9 +199,9 @@ func (p Private) Sign(d Domain, lineage, id object.Hash) Signature {
 	return Signature(ed25519.Sign(p.secret()[:], d.appendMessage(buf[:0], lineage, id)))
 }
 
-// SignHandshake signs the challenge of a secure connection, so that the other end knows whose it is. It signs
-// only the messages of libp2p's handshakes over TLS 1.3 and Noise, which begin differently from that of any
-// record. Otherwise the error wraps ErrNoHandshake.
+// SignHandshake signs the challenge of a secure connection, to prove this identity to the peer. It signs only
+// the messages of libp2p's TLS 1.3 and Noise handshakes, whose prefixes differ from the message of any
+// record. For other messages the error wraps ErrNoHandshake.
 func (p Private) SignHandshake(message []byte) (Signature, error) {
 	text := string(message[:min(len(message), 64)])
 	if p.secret == nil || !strings.HasPrefix(text, "libp2p-tls-handshake:") && !strings.HasPrefix(text, "noise-libp2p-static-key:") {
@@ -210,12 +210,12 @@ func (p Private) SignHandshake(message []byte) (Signature, error) {
 	return Signature(ed25519.Sign(p.secret()[:], message)), nil
 }
 
-// notePrefix begins what SignNote signs.
+// notePrefix begins every text that SignNote signs.
 const notePrefix = "aergo/"
 
-// SignNote signs a checkpoint of a ledger as C2SP's signed notes are signed: Ed25519 over the text and
-// nothing else. It signs only a text that begins like a checkpoint, which neither records' messages nor
-// handshakes do. Otherwise the error wraps ErrNoNote.
+// SignNote signs a checkpoint of a ledger as a C2SP signed note: Ed25519 over the text and nothing else. It
+// signs only a text that begins with the prefix of checkpoints. No signed message of a record or of a
+// handshake has that prefix. For other texts the error wraps ErrNoNote.
 func (p Private) SignNote(text []byte) (Signature, error) {
 	if p.secret == nil || !bytes.HasPrefix(text, []byte(notePrefix)) {
 		return Signature{}, ErrNoNote
@@ -229,8 +229,8 @@ func (p Private) String() string { return "private key of " + p.Public().Short()
 // Format prints String for every verb, so that no verb shows the secret.
 func (p Private) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, p.String()) }
 
-// MarshalText refuses: a private key leaves the process only through its key file.
+// MarshalText always fails: a private key leaves the process only through its key file.
 func (p Private) MarshalText() ([]byte, error) { return nil, ErrPrivate }
 
-// MarshalBinary refuses, as MarshalText does.
+// MarshalBinary always fails, like MarshalText.
 func (p Private) MarshalBinary() ([]byte, error) { return nil, ErrPrivate }

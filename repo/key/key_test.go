@@ -21,7 +21,8 @@ var (
 	testID      = object.Sum([]byte("record"))
 )
 
-// The standard library knows the message from this package's documentation alone.
+// The standard library verifies a signature over a message that is built from this package's documentation
+// alone.
 func TestSignedMessageIsAsDocumented(t *testing.T) {
 	priv := testKey(1)
 	tests := map[Domain]string{
@@ -123,8 +124,7 @@ func TestGenerate(t *testing.T) {
 	}
 }
 
-// smallOrder lists every encoding of every point of small order, the ones that are not
-// canonical included.
+// smallOrder returns every encoding of every point of small order, including the non-canonical ones.
 func smallOrder(t testing.TB) []Public {
 	t.Helper()
 	rep := func(first, middle, last string) string { return first + strings.Repeat(middle, 30) + last }
@@ -194,7 +194,7 @@ func FuzzParsePublic(f *testing.F) {
 	})
 }
 
-// What a connection has signed must be of no use as the signature of a record.
+// A signature made for a connection's handshake must be useless as the signature of a record.
 func TestHandshakesOnly(t *testing.T) {
 	priv := FromSeed([SeedSize]byte{1})
 	for _, d := range []Domain{DomainBatch, DomainOrder, DomainBlock, DomainTag} {

@@ -23,9 +23,9 @@ var ErrBadName = problem.New("key.bad-name", "invalid identity name")
 
 const nameMaxBytes = 64
 
-// CheckName says whether name may name an identity: 1 to 64 characters out of ASCII
-// letters, digits and . _ - @ +, not beginning with a dot or a dash, without "..". Such a
-// name is also a plain file name. The error wraps ErrBadName.
+// CheckName returns an error unless name is a valid identity name: 1 to 64 ASCII letters, digits and . _ - @
+// +, not beginning with a dot or a dash, and without "..". Such a name is also a plain file name. The error
+// wraps ErrBadName.
 func CheckName(name string) error {
 	rule := ""
 	switch {
@@ -55,8 +55,8 @@ func isNameRune(c rune) bool {
 
 const keySuffix = ".key"
 
-// Keyring is a folder of key files, NAME.key for the identity NAME. It holds no state of
-// its own: several of them, in several processes, may use one folder.
+// Keyring is a folder of key files, NAME.key for the identity NAME. It caches nothing, so several keyrings,
+// in several processes, may use one folder.
 type Keyring struct {
 	fs      billy.Filesystem
 	secrets *Secrets // see WithSecrets; may be nil
@@ -65,12 +65,13 @@ type Keyring struct {
 	guestKey *Private // a pointer keeps Keyring comparable
 }
 
-// NewKeyring returns the keyring in the root of fs. The folder need not exist yet. On
-// disk, fs must be osfs.New(dir, osfs.WithBoundOS()): other kinds hide Sync, and then
-// nothing is durable.
+// NewKeyring returns the keyring in the root of fs. The folder need not exist yet. On disk, fs must be
+// osfs.New(dir, osfs.WithBoundOS()): the files of other osfs variants have no Sync method, so nothing would
+// be durable.
 func NewKeyring(fs billy.Filesystem) *Keyring { return &Keyring{fs: fs} }
 
-// With returns a keyring whose Load gives a key for a name, whatever the folder has. Nothing is written.
+// With returns a keyring whose Load returns priv for name, regardless of the folder's content. It writes
+// nothing.
 func (k *Keyring) With(name string, priv Private) *Keyring {
 	return &Keyring{fs: k.fs, secrets: k.secrets, guest: name, guestKey: &priv}
 }
@@ -88,8 +89,8 @@ func (k *Keyring) Create(ctx context.Context, name string, random io.Reader) (Pr
 	return priv, k.Add(ctx, name, priv)
 }
 
-// Add stores a key that exists already under a new name, protected if the encryption key is. The error wraps
-// ErrBadName or ErrExists.
+// Add stores an existing key under a new name. The key is stored encrypted if the keyring's encryption key
+// has a passphrase. The error wraps ErrBadName or ErrExists.
 func (k *Keyring) Add(ctx context.Context, name string, priv Private) error {
 	if err := CheckName(name); err != nil {
 		return err
@@ -97,7 +98,7 @@ func (k *Keyring) Add(ctx context.Context, name string, priv Private) error {
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("key %s: %w", name, err)
 	}
-	// The folder is private as well, if it is ours to make.
+	// A newly created folder is private too.
 	if err := k.fs.MkdirAll(".", 0o700); err != nil {
 		return fmt.Errorf("create keyring: %w", err)
 	}
@@ -128,7 +129,7 @@ func (k *Keyring) Load(ctx context.Context, name string) (Private, error) {
 	return k.load(name, k.Identities)
 }
 
-// Public is like Load for the public key, which needs no passphrase.
+// Public is like Load, but returns only the public key, and so needs no passphrase.
 func (k *Keyring) Public(ctx context.Context, name string) (Public, error) {
 	if CheckName(name) == nil && name != k.guest {
 		text, _ := readPrivate(k.fs, name+keySuffix, sealedMaxBytes) // Load reports a failure
@@ -156,8 +157,8 @@ func (k *Keyring) load(name string, identities func() (*crypt.Identities, error)
 	return priv, nil
 }
 
-// List returns the names of the identities that have a key file, sorted. It reads no
-// key, and passes over files that are not named as one.
+// List returns the names of the identities that have a key file, sorted. It reads no key, and skips files
+// that are not named like key files.
 func (k *Keyring) List(ctx context.Context) ([]string, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("list keys: %w", err)

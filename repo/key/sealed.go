@@ -9,21 +9,22 @@ import (
 	"aergo/repo/crypt"
 )
 
-// A sealed key file has version 2, and in place of the seed an age file of its 32 bytes, in base64:
+// A sealed key file has version 2. In place of the seed it has an age file of the seed's 32 bytes, in base64:
 //
 //	aergo-key 2
 //	name NAME
 //	public HEX
 //	sealed BASE64
 //
-// The last line says how the seed is kept. Other words than "sealed" are left to later releases.
+// The first word of the last line says how the seed is stored. Words other than "sealed" are reserved for
+// later releases.
 const (
 	sealedHeader   = fileKind + "2\n"
 	sealedFormat   = sealedHeader + "name %s\npublic %s\nsealed %s\n"
 	sealedMaxBytes = 1 << 20
 )
 
-// sealedKey is the content of a sealed key file.
+// sealedKey is the content of a key file whose private key is encrypted.
 type sealedKey struct {
 	name   string
 	public Public
@@ -32,7 +33,7 @@ type sealedKey struct {
 
 func isSealed(text []byte) bool { return bytes.HasPrefix(text, []byte(sealedHeader)) }
 
-// encodeFor returns a key file, which is sealed if there are recipients.
+// encodeFor returns the content of a key file. If there are recipients, the private key is encrypted to them.
 func encodeFor(name string, priv Private, recipients []string) ([]byte, error) {
 	if len(recipients) == 0 {
 		return encodeFile(name, priv), nil
@@ -45,7 +46,7 @@ func (s sealedKey) encode() []byte {
 	return fmt.Appendf(nil, sealedFormat, s.name, s.public, base64.StdEncoding.EncodeToString(s.seed))
 }
 
-// decodeSealed is the inverse of encode. Like those of decodeFile, its errors begin with a line's number.
+// decodeSealed is the inverse of encode. As in decodeFile, its errors begin with a line number.
 func decodeSealed(text []byte) (s sealedKey, err error) {
 	invalid := fmt.Errorf("2: %w: want a name, a public key and a sealed seed", ErrBadKeyFile)
 	words := strings.Fields(string(text))

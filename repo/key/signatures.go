@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// maxGood is the number of signatures in a generation of a signatureSet.
+// maxGood is the number of most recently added signatures that a signatureSet is sure to remember.
 const maxGood = 1 << 14
 
 // signatureSet remembers at least the last maxGood signatures that were added, and at most twice as many. It

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// A set knows a signature only with all that it was verified for, and only the newest ones.
+// A signatureSet matches a signature only together with its key, domain, lineage and record, and retains only
+// the newest entries.
 func TestSignatureSet(t *testing.T) {
 	var set signatureSet
 	first := signedMessage{domain: DomainBatch}

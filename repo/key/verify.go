@@ -16,7 +16,8 @@ import (
 	"aergo/repo/object"
 )
 
-// options returns the rules of this package: ZIP-215, less keys of small order.
+// options returns the verification rules of this package: ZIP-215, except that keys of small order are
+// rejected.
 func options() *ed25519.Options {
 	return &ed25519.Options{Verify: &ed25519.VerifyOptions{
 		AllowSmallOrderR:   true,
@@ -36,24 +37,25 @@ func Verify(pub Public, d Domain, lineage, id object.Hash, sig Signature) error 
 	return nil
 }
 
-// Cache keeps recently used public keys as points of the curve: in their expanded form, about 1.5 KiB each,
-// those that single signatures were verified by, and 250 bytes each those of many. It also keeps which
-// signatures were found to be good lately: a node of a network meets the same one again and again. It is
-// bounded and safe for concurrent use. Only keys that are points of the curve enter it.
+// Cache speeds up verification. It holds recently used public keys as curve points: in expanded form (about
+// 1.5 KiB each) for single verification, and in plain form (250 bytes each) for batch verification. Only keys
+// that are points of the curve are added. It also remembers recently verified signatures, because a network
+// node sees the same signature repeatedly. It is bounded and safe for concurrent use.
 type Cache struct {
 	keys   cache.Cache
 	points lruCache[Public, *curve.EdwardsPoint]
 	good   signatureSet
 }
 
-// lruCache is an *lru.Cache. Behind an interface, its generic code is compiled once, and not again in each of
-// the many packages whose types lead to Cache.
+// lruCache is an *lru.Cache. It is declared as an interface so that the generic code is compiled once, and
+// not again in each of the many packages whose types refer to Cache, directly or indirectly.
 type lruCache[K comparable, V any] interface {
 	Get(K) (V, bool)
 	Add(K, V) (evicted bool)
 }
 
-// NewCache returns a cache of at most keys expanded keys, and twice as many points; below 1 counts as 1.
+// NewCache returns a cache of at most keys expanded keys, and twice as many points. A size below 1 counts as
+// 1.
 func NewCache(keys int) *Cache {
 	keys = max(keys, 1)
 	c := &Cache{keys: cache.NewLRUCache(keys)}
@@ -61,7 +63,7 @@ func NewCache(keys int) *Cache {
 	return c
 }
 
-// expanded returns the expanded form of pub, or nil if pub is no point of the curve.
+// expanded returns the expanded form of pub, or nil if pub is not a point of the curve.
 func (c *Cache) expanded(pub Public) *ed25519.ExpandedPublicKey {
 	compressed := curve.CompressedEdwardsY(pub)
 	if key := c.keys.Get(&compressed); key != nil {
@@ -75,8 +77,7 @@ func (c *Cache) expanded(pub Public) *ed25519.ExpandedPublicKey {
 	return key
 }
 
-// Verify is the function Verify with the expanded key taken from the cache: faster from
-// the second signature by one key on.
+// Verify is like the function Verify, but uses the cache, so repeated verifications under one key are faster.
 func (c *Cache) Verify(pub Public, d Domain, lineage, id object.Hash, sig Signature) error {
 	s := signedMessage{pub: pub, domain: d, lineage: lineage, id: id, sig: sig}
 	if c.good.has(&s) {
@@ -111,13 +112,14 @@ func (e *BatchError) Error() string {
 
 func (e *BatchError) Unwrap() error { return ErrBadSignature }
 
-// Verifier checks many signatures at once, about three times as fast as one by one, and faster still if a few
-// keys have made them. It accepts exactly what Verify accepts. A group with a bad signature is checked one by
-// one, too. A Verifier is not safe for concurrent use; the Cache that it shares with others is.
+// Verifier checks signatures in batches, about three times as fast as one by one, and faster still if they
+// come from a few keys. It accepts exactly the signatures that Verify accepts. If a group contains a bad
+// signature, its members are checked individually. A Verifier is not safe for concurrent use, but its shared
+// Cache is.
 type Verifier struct {
 	cache *Cache
 	items []signedMessage
-	index []int // of each item, in the order of Add: those that are known to be good are left out
+	index []int // each item's position in the order of Add; cached signatures are not in items
 	added int
 }
 
@@ -140,26 +142,26 @@ func (v *Verifier) Add(pub Public, d Domain, lineage, id object.Hash, sig Signat
 	v.added++
 }
 
-// Grow reserves capacity for that many more signatures.
+// Grow reserves capacity for n more signatures.
 func (v *Verifier) Grow(n int) { v.items = slices.Grow(v.items, max(n, 0)) }
 
 // Len returns the number of queued signatures.
 func (v *Verifier) Len() int { return v.added }
 
-// Reset forgets the queue and keeps its memory.
+// Reset empties the queue and keeps its memory.
 func (v *Verifier) Reset() { v.items, v.index, v.added = v.items[:0], v.index[:0], 0 }
 
-// A group is what one multiscalar multiplication checks. Larger ones cost less per
-// signature, up to about 1,024; smaller ones are left only to give every worker a share.
+// Bounds on the size of a group, the signatures that one multiscalar multiplication checks. Larger groups
+// cost less per signature, up to about 1,024 signatures. Smaller groups are used only so that every worker
+// has a group to check.
 const (
 	maxGroup = 1024
 	minGroup = 64
 )
 
-// VerifyAll checks everything that was added, with at most workers goroutines (below 1
-// counts as 1). It returns nil if all are good, also when there are none; a *BatchError
-// for the first bad one in the order of Add, the same for any number of workers; or the
-// error of ctx. The queue is kept.
+// VerifyAll checks all added signatures, with at most workers goroutines (below 1 counts as 1). It returns
+// nil if all are valid or there are none. Otherwise it returns a *BatchError for the first invalid signature
+// in the order of Add, regardless of the number of workers, or the error of ctx. The queue is kept.
 func (v *Verifier) VerifyAll(ctx context.Context, workers int) error {
 	workers = max(workers, 1)
 	size := min(max((len(v.items)+workers-1)/workers, minGroup), maxGroup)
@@ -206,8 +208,8 @@ func (v *Verifier) VerifyAll(ctx context.Context, workers int) error {
 	return nil
 }
 
-// byAuthor returns the indices of the items. If there are several groups, those of one key are next to each
-// other, or nearly so: together they cost less.
+// byAuthor returns the indices of the items. If there are several groups, it orders the items so that
+// signatures by the same key are adjacent, or nearly so, since they are cheaper to verify together.
 func (v *Verifier) byAuthor() []int32 {
 	order := make([]int32, len(v.items))
 	if len(v.items) <= maxGroup {
@@ -216,17 +218,17 @@ func (v *Verifier) byAuthor() []int32 {
 		}
 		return order
 	}
-	var places [1 << 12]int32 // of what begins with the same bits
-	place := func(i int) *int32 { return &places[binary.BigEndian.Uint16(v.items[i].pub[:])>>4] }
+	var offsets [1 << 12]int32 // a counting sort by the first 12 bits of the key
+	offsetOf := func(i int) *int32 { return &offsets[binary.BigEndian.Uint16(v.items[i].pub[:])>>4] }
 	for i := range v.items {
-		*place(i)++
+		*offsetOf(i)++
 	}
 	sum := int32(0)
-	for i, n := range places {
-		places[i], sum = sum, sum+n
+	for i, n := range offsets {
+		offsets[i], sum = sum, sum+n
 	}
 	for i := range v.items {
-		at := place(i)
+		at := offsetOf(i)
 		order[*at] = int32(i)
 		*at++
 	}

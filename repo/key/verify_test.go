@@ -17,8 +17,8 @@ import (
 	"github.com/oasisprotocol/curve25519-voi/curve/scalar"
 )
 
-// verdict is a signature together with what every way of verifying must say of it.
-type verdict struct {
+// verifyCase is a signed message, and the result that every method of verification must give for it.
+type verifyCase struct {
 	name string
 	item signedMessage
 	good bool
@@ -28,7 +28,7 @@ type verdict struct {
 // as well. Cofactored verification accepts this; the standard library does not.
 func torsionSignature(t testing.TB) signedMessage {
 	t.Helper()
-	torsion := smallOrder(t)[10] // of order 8
+	torsion := smallOrder(t)[10] // a point of order 8
 	var T, A, R curve.EdwardsPoint
 	compressed := curve.CompressedEdwardsY(torsion)
 	_, err := T.SetCompressedY(&compressed)
@@ -66,17 +66,17 @@ func torsionSignature(t testing.TB) signedMessage {
 	return it
 }
 
-func verdicts(t testing.TB) []verdict {
+func verifyCases(t testing.TB) []verifyCase {
 	t.Helper()
 	sign := func(n byte) signedMessage {
 		priv := testKey(n)
 		return signedMessage{priv.Public(), DomainBatch, testLineage, testID, priv.Sign(DomainBatch, testLineage, testID)}
 	}
-	list := []verdict{{"plain", sign(1), true}, {"torsion in key and R", torsionSignature(t), true}}
+	list := []verifyCase{{"plain", sign(1), true}, {"torsion in key and R", torsionSignature(t), true}}
 	add := func(name string, change func(*signedMessage)) {
 		it := sign(2)
 		change(&it)
-		list = append(list, verdict{name, it, false})
+		list = append(list, verifyCase{name, it, false})
 	}
 	add("other domain", func(s *signedMessage) { s.domain = DomainBlock })
 	add("flipped R", func(s *signedMessage) { s.sig[3] ^= 4 })
@@ -100,11 +100,12 @@ func verdicts(t testing.TB) []verdict {
 	return list
 }
 
-// One rule for all: single, cached, alone in a batch, and in the midst of good ones, in
-// groups below and above the size at which the library changes its algorithm.
+// A signature gets the same result however it is verified: singly, through the cache, alone in a batch, or
+// among valid signatures. The batches are both below and above the size at which the library changes its
+// algorithm.
 func TestSingleAndBatchAgree(t *testing.T) {
 	ctx, fill := t.Context(), testKey(5)
-	for _, v := range verdicts(t) {
+	for _, v := range verifyCases(t) {
 		it, cache := v.item, NewCache(4)
 		ways := map[string]error{
 			"single":       Verify(it.pub, it.domain, it.lineage, it.id, it.sig),
@@ -131,8 +132,8 @@ func TestSingleAndBatchAgree(t *testing.T) {
 	}
 }
 
-// What is wrong with one signature does not make up for what is wrong with another, though the terms of a key
-// are one.
+// Opposite errors in two signatures of a batch do not cancel out, even though the terms of signatures by the
+// same key are combined.
 func TestFaultsDoNotCancelOut(t *testing.T) {
 	priv, one := testKey(1), scalar.One()
 	for _, n := range []int{2, 300} {
@@ -186,7 +187,7 @@ func TestVerifyAllNamesTheFirstBad(t *testing.T) {
 			saved[i] = v.items[i]
 			first = min(first, i)
 			if rng.IntN(2) == 0 {
-				v.items[i].pub = Public{2} // no point of the curve
+				v.items[i].pub = Public{2} // not a point on the curve
 			} else {
 				v.items[i].sig[rng.IntN(SignatureSize)] ^= 1
 			}
@@ -204,7 +205,7 @@ func TestVerifyAllNamesTheFirstBad(t *testing.T) {
 	}
 }
 
-// What is known to be good says nothing of another signature of the same record.
+// A cached valid signature does not make another signature of the same record valid.
 func TestKnownSignatures(t *testing.T) {
 	cache, priv, other := NewCache(4), testKey(1), testKey(2)
 	sig := priv.Sign(DomainBatch, testLineage, testID)

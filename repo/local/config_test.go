@@ -9,7 +9,8 @@ import (
 	"aergo/repo/local"
 )
 
-// TestRelativeConfigHomeIsIgnored: it would be another folder in each working folder.
+// TestRelativeConfigHomeIsIgnored checks that a relative XDG_CONFIG_HOME is ignored, because it would name a
+// different folder in each working folder.
 func TestRelativeConfigHomeIsIgnored(t *testing.T) {
 	home := t.TempDir()
 	t.Setenv("HOME", home)
@@ -24,7 +25,8 @@ func TestRelativeConfigHomeIsIgnored(t *testing.T) {
 	}
 }
 
-// TestConfigHomeOfAJob has no variable that names the home, as under cron: the system knows the user.
+// TestConfigHomeOfAJob checks that without HOME, as under cron, the home folder comes from the system's user
+// database.
 func TestConfigHomeOfAJob(t *testing.T) {
 	t.Setenv("HOME", "")
 	t.Setenv("XDG_CONFIG_HOME", "")

@@ -10,8 +10,8 @@ import (
 	"aergo/repo"
 )
 
-// CreateAt asks a daemon to create the repository at an address: a clone of a local one, or an empty one if
-// from is nil. The daemon's identity owns it, and the user administers it.
+// CreateAt asks a daemon to create a repository at address: a clone of from, or an empty repository if from
+// is nil. The daemon's identity owns it, and the user administers it.
 func CreateAt(ctx context.Context, address string, by User, from *repo.Repo) (err error) {
 	if by, err = by.withDefaults(); err != nil {
 		return err
@@ -78,6 +78,6 @@ func manageAt(ctx context.Context, address string, by User, fn func(*transfer.Cl
 	if err != nil {
 		return err
 	}
-	defer func() { _ = client.Close() }() // it has received nothing
+	defer func() { _ = client.Close() }() // the client has received nothing
 	return fn(client)
 }

@@ -16,15 +16,15 @@ import (
 	"aergo/repo/store/bucket"
 )
 
-// connector connects one repository with others that daemons serve.
+// connector connects a local repository to remotes that daemons or object stores serve.
 type connector struct {
 	user       User
-	repository string // folder
+	repository string // path of the local repository's folder
 	keys       *key.Keyring
 }
 
-// dial opens a repository that a daemon serves. The program's network is started here, so
-// that commands that stay on this machine do without.
+// dial opens the remote repository at the address typed. Networking is started only here, so purely local
+// commands do not pay for it.
 func (c *connector) dial(ctx context.Context, typed string) (repo.Remote, error) {
 	if strings.HasPrefix(typed, backend.StoreScheme) {
 		return c.openStore(typed)
@@ -39,11 +39,11 @@ func (c *connector) dial(ctx context.Context, typed string) (repo.Remote, error)
 		_ = os.Remove(c.spoolFolder())
 		return nil, errors.Join(err, way.Close())
 	}
-	return &daemonRemote{Client: client, way: way, user: c.user, spool: c.spoolFolder()}, nil
+	return &daemonRemote{Client: client, transport: way, user: c.user, spool: c.spoolFolder()}, nil
 }
 
-// openStore opens a repository in an object store. Its cache is in the user's home, for all who fetch from
-// it.
+// openStore opens a repository in an object store. Its cache is in the user's home, shared by all of the
+// user's repositories that fetch from it.
 func (c *connector) openStore(typed string) (repo.Remote, error) {
 	at, err := bucket.ParseAddress(typed)
 	if err != nil {
@@ -55,7 +55,7 @@ func (c *connector) openStore(typed string) (repo.Remote, error) {
 	}
 	files := backend.OpenBucket(at, cache, c.user.Detail)
 	other := c.user
-	other.Progress = nil // which is about this repository
+	other.Progress = nil // progress is reported only for the local repository
 	r, err := repo.Open(files, other.options(cache))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", typed, errors.Join(err, files.Close()))
@@ -94,7 +94,7 @@ func (c *connector) open(ctx context.Context, to transport, extra transfer.Diale
 		Progress:  func(objects, _ uint64) { c.reportProgress("receiving", objects) },
 		Sent:      func(objects uint64) { c.reportProgress("sending", objects) },
 	})
-	if first != nil { // the name was refused before anything was said
+	if first != nil { // Open rejected the name without using the stream
 		first.Close()
 	}
 	return client, err
@@ -116,7 +116,7 @@ func (c *connector) extraDialer(typed string) transfer.Dialer {
 	}
 }
 
-// soleStream is the only stream of a transport, which ends with it.
+// soleStream is the only stream of a transport. Closing it closes the transport.
 type soleStream struct {
 	transfer.Stream
 	closeTransport func() error
@@ -136,18 +136,18 @@ func (c *connector) spoolFolder() string { return filepath.Join(c.repository, re
 // daemonRemote is a repository that a daemon serves.
 type daemonRemote struct {
 	*transfer.Client
-	way   transport
-	user  User
-	spool string
+	transport transport
+	user      User
+	spool     string
 }
 
 // Close implements repo.Remote.
 func (d *daemonRemote) Close() error {
 	sent := d.Traffic()
 	err := d.Client.Close()
-	_ = os.Remove(d.spool) // which keeps what a transfer that was cut has left
+	_ = os.Remove(d.spool) // fails if an interrupted transfer has left files to resume from
 	if d.user.Detail != nil {
 		d.user.Detail(fmt.Sprintf("%d bytes sent, %d bytes received", sent.Sent, sent.Received))
 	}
-	return errors.Join(err, d.way.Close())
+	return errors.Join(err, d.transport.Close())
 }

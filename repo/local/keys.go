@@ -19,7 +19,7 @@ const (
 	passphraseVariable    = "AERGO_PASSPHRASE_FILE"
 )
 
-// Keys returns the keyring of a user whose Home is set.
+// Keys returns the user's keyring. The field Home must be set.
 func (u User) Keys() *key.Keyring {
 	secrets := key.Secrets{File: u.getenv(encryptionKeyVariable), Passphrase: u.Passphrase}
 	if file := u.getenv(passphraseVariable); file != "" {

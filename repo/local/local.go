@@ -17,8 +17,8 @@ import (
 	"aergo/repo/store/bucket"
 )
 
-// Open opens the repository that a folder is in: the one at its path, or else the nearest one in
-// the folders above. The error wraps repo.ErrNoRepository if there is none.
+// Open opens the repository that contains dir: the repository in dir itself, or else in the nearest parent
+// folder. The error wraps repo.ErrNoRepository if there is none.
 func Open(ctx context.Context, dir string, by User) (repo.API, error) {
 	by, err := by.withDefaults()
 	if err != nil {
@@ -46,8 +46,8 @@ func Open(ctx context.Context, dir string, by User) (repo.API, error) {
 	return r, nil
 }
 
-// Find returns the path of the repository's own folder, .aergo, that is nearest to an absolute
-// path: there, or in a folder above. The error wraps repo.ErrNoRepository if there is none.
+// Find returns the path of the nearest .aergo folder, in the absolute path given or in one of its parents.
+// The error wraps repo.ErrNoRepository if there is none.
 func Find(path string) (string, error) {
 	if filepath.Base(path) == rpc.RepositoryFolder {
 		path = filepath.Dir(path)
@@ -67,8 +67,8 @@ func Find(path string) (string, error) {
 	}
 }
 
-// Init makes an empty repository in a folder, and the folder if it is missing. The user's identity
-// owns it, and gets a key if it has none.
+// Init creates an empty repository in folder, creating the folder if necessary. The user's identity owns the
+// repository, and gets a key if it has none.
 func Init(ctx context.Context, folder string, by User) (repo.API, error) {
 	var made *repo.Repo
 	_, err := Make(ctx, folder, by, func(path string, opts repo.Options) (err error) {
@@ -81,7 +81,7 @@ func Init(ctx context.Context, folder string, by User) (repo.API, error) {
 	return made, nil
 }
 
-// InitFrom is Init for a ledger that is founded from a file.
+// InitFrom is like Init, but takes the new ledger's initial settings from a founding file.
 func InitFrom(ctx context.Context, folder string, by User, file *founding.File) (repo.API, error) {
 	var made *repo.Repo
 	_, err := Make(ctx, folder, by, func(path string, opts repo.Options) (err error) {
@@ -141,8 +141,8 @@ func join(ctx context.Context, at bucket.Address, dir string, by User, mayMake b
 	return r, made, err
 }
 
-// Clone makes a repository in a folder, as Init does, from the one that a request names by its
-// path or address.
+// Clone creates a repository in folder, as Init does, by copying the repository whose path or address is in
+// req.
 func Clone(ctx context.Context, folder string, by User, req repo.CloneRequest) (repo.API, repo.CloneResult, error) {
 	var made *repo.Repo
 	var cloned repo.CloneResult
@@ -156,9 +156,9 @@ func Clone(ctx context.Context, folder string, by User, req repo.CloneRequest) (
 	return made, cloned, nil
 }
 
-// Make prepares a new repository in a folder: it gives the user's identity a key if it has none, and calls fn
-// with the path of the repository's own folder and the options for the user. If fn fails, the folders that
-// Make created are removed, except for what an interrupted transfer has saved for the next attempt.
+// Make prepares a new repository in folder. It gives the user's identity a key if it has none, and calls fn
+// with the path of the .aergo folder and the user's options. If fn fails, the folders that Make created are
+// removed, except for the data that an interrupted transfer has saved for the next attempt.
 func Make(ctx context.Context, folder string, by User, fn func(path string, opts repo.Options) error) (string, error) {
 	by, err := by.withDefaults()
 	if err != nil {
@@ -170,7 +170,7 @@ func Make(ctx context.Context, folder string, by User, fn func(path string, opts
 			return err
 		}
 		opts := by.Options(path)
-		if by.Encrypt { // now, so that a clone encrypts its spool
+		if by.Encrypt { // create the encryption key first, so that a clone encrypts its spool
 			if _, err := plumbing.EnsureIdentities(opts.Keys, by.Note); err != nil {
 				return err
 			}
@@ -179,7 +179,7 @@ func Make(ctx context.Context, folder string, by User, fn func(path string, opts
 	})
 }
 
-// absPath returns an absolute path for one that is relative to the user's folder.
+// absPath resolves a path against u.Folder, unless it is absolute.
 func (u User) absPath(typed string) string {
 	if filepath.IsAbs(typed) {
 		return filepath.Clean(typed)
@@ -187,9 +187,9 @@ func (u User) absPath(typed string) string {
 	return filepath.Join(u.Folder, typed)
 }
 
-// inNewFolder runs fn with a folder at path, and with the folders above it. If fn fails,
-// the folder goes again with all that is in it, and those above it, as far as they were
-// not there before. What a transfer that was cut has left for the next one stays.
+// inNewFolder creates the folder path and its missing parents, and calls fn. If fn fails, it removes the
+// folders that it created, and the content of path if that was new. The data that an interrupted transfer has
+// saved (repo.SpoolFolder) is kept for the next attempt.
 func inNewFolder(path string, fn func() error) error {
 	var made []string // deepest first
 	for at := path; ; at = filepath.Dir(at) {
@@ -205,18 +205,19 @@ func inNewFolder(path string, fn func() error) error {
 	if err != nil && len(made) > 0 {
 		_ = removeAllExcept(path, repo.SpoolFolder)
 		for _, at := range made[1:] {
-			_ = os.Remove(at) // which keeps what somebody else has put there
+			_ = os.Remove(at) // fails if another process has put files there
 		}
 	}
 	return err
 }
 
-// removeAllExcept removes a folder with all that is in it, but for what is in one folder there.
+// removeAllExcept removes the folder path and its content, except for the subfolder kept if that is not
+// empty.
 func removeAllExcept(path, kept string) error {
 	entries, err := os.ReadDir(path)
 	for _, e := range entries {
 		if e.Name() == kept {
-			_ = os.Remove(filepath.Join(path, kept)) // if it is empty
+			_ = os.Remove(filepath.Join(path, kept)) // succeeds only if it is empty
 			continue
 		}
 		err = errors.Join(err, os.RemoveAll(filepath.Join(path, e.Name())))

@@ -18,7 +18,7 @@ import (
 	"aergo/repo/lock"
 )
 
-// newLedger makes a repository, and returns its folder and who owns it.
+// newLedger creates a repository, and returns its folder and its owner.
 func newLedger(t *testing.T) (string, local.User) {
 	t.Helper()
 	folder := t.TempDir()
@@ -53,8 +53,7 @@ func TestOpenLooksInTheFoldersAbove(t *testing.T) {
 	}
 }
 
-// TestUsualUser opens a repository as whoever runs the program, with the folder and the identity that
-// the command line would take.
+// TestUsualUser checks that the zero User has the same configuration folder and identity as the command line.
 func TestUsualUser(t *testing.T) {
 	config := t.TempDir()
 	for _, name := range []string{"XDG_CONFIG_HOME", "HOME", "AppData"} {
@@ -105,7 +104,7 @@ func TestChangesWaitForOthers(t *testing.T) {
 	}
 	waits := ""
 	ada.Wait, ada.Waiting = nil, func(holder string) {
-		waits += holder // first of all the import; then it may be the change that has left, which gets the lock too late and gives it back
+		waits += holder // first the import; then perhaps the abandoned attempt, which gets the lock late and releases it
 		release()
 	}
 	if _, err := pay(t.Context(), ledger, ada, "ada", "ben", 1); err != nil || !strings.HasPrefix(waits, "aergo import ") {
@@ -113,7 +112,8 @@ func TestChangesWaitForOthers(t *testing.T) {
 	}
 }
 
-// TestOpenGoesThroughADaemon has a server answer, which knows the caller.
+// TestOpenGoesThroughADaemon checks that Open uses a daemon that serves the repository, and passes it the
+// caller's identity.
 func TestOpenGoesThroughADaemon(t *testing.T) {
 	ledger, ada := newLedger(t)
 	path, err := local.Find(ledger)
@@ -173,7 +173,7 @@ func TestCloneOrNothing(t *testing.T) {
 	}
 }
 
-// TestPageHasTheExample keeps the example that people read the one that is run.
+// TestPageHasTheExample checks that the example in the manual is identical to the example that is run.
 func TestPageHasTheExample(t *testing.T) {
 	page, err := os.ReadFile("../../docs/reference/go.md")
 	if err != nil {
@@ -189,7 +189,8 @@ func TestPageHasTheExample(t *testing.T) {
 	}
 }
 
-// TestClosedRepositories answer nothing, and open nothing again.
+// TestClosedRepositories checks that methods of a closed repository fail with ErrClosed, and that closing it
+// again is harmless.
 func TestClosedRepositories(t *testing.T) {
 	r, err := local.Init(t.Context(), t.TempDir(), local.User{Home: t.TempDir(), Identity: "ada"})
 	if err != nil {

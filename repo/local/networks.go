@@ -16,20 +16,20 @@ import (
 	"aergo/repo/ref"
 )
 
-// networksFile, in a home, has the names that its user has given to networks: lines of NAME, a
-// space, and an address or an absolute path. Empty lines and lines that begin with # are left alone.
+// networksFile is the file in a user's home that lists named networks. Each line has a name, a space, and an
+// address or an absolute path. Empty lines and lines that begin with # are preserved and ignored.
 const networksFile = "networks"
 
 // ErrNetworks says that the file of named networks has a malformed line.
 var ErrNetworks = errors.New("expected NAME ADDRESS")
 
-// Networks are the networks that a user has named.
+// Networks maps the names that a user has given to networks to their addresses or paths.
 type Networks struct {
 	lines []string
 	at    map[string]string // address by name
 }
 
-// ReadNetworks returns the networks that have names in a home.
+// ReadNetworks returns the named networks of the user whose home folder is home.
 func ReadNetworks(home string) (*Networks, error) {
 	path := filepath.Join(home, networksFile)
 	n := &Networks{at: map[string]string{}}
@@ -54,22 +54,22 @@ func ReadNetworks(home string) (*Networks, error) {
 	return n, nil
 }
 
-// Names returns the names in order.
+// Names returns the names of the networks, sorted.
 func (n *Networks) Names() []string { return slices.Sorted(maps.Keys(n.at)) }
 
-// At returns where a network is, "" if none has that name.
+// At returns the address or path of a network, or "" if no network has that name.
 func (n *Networks) At(name string) string { return n.at[name] }
 
-// Add gives a network a name that no other has.
+// Add adds a network. The name must not be in use.
 func (n *Networks) Add(name, address string) { n.lines = append(n.lines, name+" "+address) }
 
-// Remove forgets a name.
+// Remove removes the network with the given name.
 func (n *Networks) Remove(name string) {
 	n.lines = slices.DeleteFunc(n.lines, func(line string) bool { return strings.HasPrefix(line, name+" ") })
 }
 
-// ChangeNetworks changes the named networks of a home atomically, under a lock. who is shown to anybody
-// waiting for that lock.
+// ChangeNetworks changes the named networks in home atomically, under a lock. Processes that wait for the
+// lock are shown the description who.
 func ChangeNetworks(ctx context.Context, home, who string, change func(n *Networks) error) error {
 	if err := os.MkdirAll(home, 0o700); err != nil {
 		return err

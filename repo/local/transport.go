@@ -20,7 +20,7 @@ const MDNSVariable = "AERGO_MDNS"
 
 // transport connects to a repository that a daemon serves.
 type transport interface {
-	// open opens a stream of a protocol, and returns it with the name that the repository has there.
+	// open opens a stream for protocol, and returns it with the repository's name at the daemon.
 	open(ctx context.Context, protocol string) (s transfer.Stream, name string, err error)
 	Close() error
 }
@@ -42,7 +42,7 @@ func (c *connector) transportFor(ctx context.Context, typed string) (transport, 
 	return c.user.newPeerTransport(typed, private)
 }
 
-// noRepositoryError is the error for the address of a daemon that names no repository.
+// noRepositoryError returns the error for a daemon's address that lacks a repository name.
 func noRepositoryError(address fmt.Stringer) error {
 	return problem.Usagef("add the repository's name to the address: "+address.String()+"/REPOSITORY",
 		"%s: the address does not name a repository", address)
@@ -81,7 +81,7 @@ func (u User) newPeerTransport(typed string, private key.Private) (transport, er
 	return peerTransport{host, to, u.Home}, nil
 }
 
-// noteNewHost tells the user about a host that is met for the first time.
+// noteNewHost notifies the user of the first connection to a host.
 func (u User) noteNewHost(hostPort string, id peer.ID) error {
 	if u.Note != nil {
 		u.Note(fmt.Sprintf("first connection to %s; saved its key %s", hostPort, id))
@@ -95,7 +95,7 @@ func (t peerTransport) open(ctx context.Context, protocol string) (transfer.Stre
 		return peer.Bind(s, id), t.to.Repository, nil
 	}
 
-	// The error is to name the file of known peers by its path.
+	// Make the error show the full path of the file of known peers.
 	var changed *peer.ChangedKeyError
 	if errors.As(err, &changed) && changed.File != "" {
 		changed.File = filepath.Join(t.home, changed.File)

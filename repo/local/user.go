@@ -18,30 +18,32 @@ import (
 	"aergo/repo/key"
 )
 
-// Names in a user's configuration.
+// Names of the files and folders that hold a user's configuration.
 const (
-	HomeFolder     = "aergo"       // the usual home, in the folder for the user's configuration
-	IdentityFile   = "identity"    // in the home; it holds the name of the usual identity
-	knownPeersFile = "known_peers" // in the home; it holds the keys of the hosts that were met
-	storesFolder   = "stores"      // in the home; it holds what was read from object stores
+	HomeFolder     = "aergo"       // the default home, in the user's configuration folder
+	IdentityFile   = "identity"    // in the home; holds the name of the default identity
+	knownPeersFile = "known_peers" // in the home; holds the keys of previously contacted hosts
+	storesFolder   = "stores"      // in the home; caches data read from object stores
 )
 
 // User is the person or program that opens a repository. The zero value is the user who runs the program,
 // with the identity and the keys that the command line uses unless environment variables say otherwise.
 type User struct {
-	// Home is the folder of the user's keys and known peers, AERGO_HOME for the command line.
-	// If it is empty, it is the folder aergo where the system keeps the user's configuration.
+	// Home is the folder of the user's keys and known peers; the command line sets it from AERGO_HOME. If it
+	// is empty, it is the folder aergo in the user's configuration folder.
 	Home string
-	// Identity is the name of the key that signs, AERGO_IDENTITY for the command line. If it is
-	// empty, it is what the file identity in Home says, or the user's name.
+	// Identity is the name of the key that signs; the command line sets it from AERGO_IDENTITY. If it is
+	// empty, it is read from IdentityFile in Home, or else is the user's login name.
 	Identity string
-	// Folder is where relative paths begin; if it is empty, the working folder.
+	// Folder is the base of relative paths. If it is empty, the current directory is used.
 	Folder string
 
-	// Program is the program's name, and its version if there is one; if it is empty, the name of its file.
-	// Verb is the command that it runs, if it has several. Others who wait for the repository see both.
+	// Program is the program's name, optionally with its version; the default is the name of its executable.
+	// Verb is the subcommand that it runs, if any. Processes that wait for the repository's lock are shown
+	// both.
 	Program, Verb string
-	// Args are recorded in the operation log; without them, the name of the operation is.
+	// Args are recorded in the operation log. If they are empty, the name of the operation is recorded
+	// instead.
 	Args []string
 	// Whole makes all changes until Close one operation, which Undo takes back as a whole.
 	Whole bool
@@ -49,33 +51,34 @@ type User struct {
 	Daemon bool
 	// Process is the ID of the process that holds the locks; 0 is this process.
 	Process int
-	// Wait is how long to wait for others who change the repository; nil is until they are done.
+	// Wait is how long to wait for other processes that are changing the repository; nil means no limit.
 	Wait *time.Duration
 
-	// Waiting is called when somebody else is changing the repository, with a description of them. Progress
-	// is called now and then during long work. Note is called with a line that the user should see, and
-	// Detail with one for verbose output. Each may be nil.
+	// Waiting is called with a description of the lock's holder when another process is changing the
+	// repository. Progress is called periodically during long operations. Note is called with a line that the
+	// user should see, and Detail with a line of verbose output. Each may be nil.
 	Waiting  func(holder string)
 	Progress func(repo.Progress)
 	Note     func(line string)
 	Detail   func(line string)
 
-	// Getenv gives AERGO_TOKENS and AERGO_AUTHORITIES, for addresses with https://, AERGO_MDNS,
-	// AERGO_ENCRYPTION_KEY and AERGO_PASSPHRASE_FILE, as os.Getenv does; nil gives none.
+	// Getenv looks up environment variables, like os.Getenv: AERGO_TOKENS and AERGO_AUTHORITIES for https://
+	// addresses, AERGO_MDNS, AERGO_ENCRYPTION_KEY and AERGO_PASSPHRASE_FILE. If it is nil, all are treated as
+	// unset.
 	Getenv func(name string) string
-	// Passphrase is called for the passphrase of protected keys, unless a file has it. It may be nil, and may
-	// be called several times.
+	// Passphrase is called for the passphrase of protected keys, unless AERGO_PASSPHRASE_FILE is set. It may
+	// be nil, and may be called several times.
 	Passphrase func() (string, error)
 	// Encrypt makes Init and Clone encrypt the new repository.
 	Encrypt bool
 
-	// Clock, Random and Edition are those of repo.Options. A daemon has its own.
+	// Clock, Random and Edition are as in repo.Options. A daemon uses its own values.
 	Clock   func() time.Time
 	Random  io.Reader
 	Edition *uint64
 }
 
-// withDefaults fills in what was left out.
+// withDefaults returns u with defaults in its unset fields.
 func (u User) withDefaults() (User, error) {
 	var err error
 	if u.Home == "" {
@@ -110,8 +113,8 @@ func (u User) withDefaults() (User, error) {
 }
 
 // ConfigHome returns the folder where the system keeps a user's configuration. A relative path in
-// XDG_CONFIG_HOME is ignored, as its specification says. Where no variable names the user's home, as in many
-// jobs, the system's list of users does.
+// XDG_CONFIG_HOME is ignored, as its specification says. If no variable names the user's home, as in many
+// scheduled jobs, the home is looked up in the system's user database.
 func ConfigHome() (string, error) {
 	config, err := os.UserConfigDir()
 	if err == nil {
@@ -136,8 +139,9 @@ func userName() (string, error) {
 	return u.Username, nil
 }
 
-// UsualIdentity returns the name of the identity that signs if none is given: what the file
-// identity in a home says, else the user's name, else owner.
+// UsualIdentity returns the name of the default signing identity. This is the content of IdentityFile in home
+// if that file exists, otherwise the user's login name if that is a valid identity name, and otherwise
+// "owner".
 func UsualIdentity(home string, userName func() (string, error)) (string, error) {
 	data, err := os.ReadFile(filepath.Join(home, IdentityFile))
 	if err == nil {
@@ -157,13 +161,13 @@ func UsualIdentity(home string, userName func() (string, error)) (string, error)
 	return name, nil
 }
 
-// Options returns the options with which a repository acts for a user whose fields are all set, in the
-// repository whose folder is at an absolute path.
+// Options returns the options for opening a repository as the user u. path is the absolute path of the
+// repository's folder. All fields of u that have defaults must be set.
 func (u User) Options(path string) repo.Options {
 	opts := u.options(path)
 	opts.OpenPath = func(_ context.Context, typed string) (*repo.Repo, error) {
 		other := u
-		other.Progress = nil // which is about this repository
+		other.Progress = nil // progress is reported only for the repository at path
 		return u.caller().OpenPath(typed, other.options)
 	}
 	opts.Dial = (&connector{user: u, repository: path, keys: opts.Keys}).dial
@@ -207,7 +211,8 @@ func (u User) notes() rpc.Notes {
 	return rpc.Notes{Waiting: u.Waiting, Progress: u.Progress, Note: u.Note, Detail: u.Detail}
 }
 
-// Key returns the key of the user's identity. If it has none, one is made, and the user is notified.
+// Key returns the key of the user's identity. If the identity has no key, Key creates one and notifies the
+// user.
 func (u User) Key(ctx context.Context) (key.Private, error) {
 	u, err := u.withDefaults()
 	if err != nil {
@@ -221,7 +226,7 @@ func (u User) Key(ctx context.Context) (key.Private, error) {
 	}
 	made, err := keys.Create(ctx, u.Identity, u.Random)
 	if errors.Is(err, key.ErrExists) {
-		return keys.Load(ctx, u.Identity) // another command was faster
+		return keys.Load(ctx, u.Identity) // another command created the key first
 	}
 	if err == nil && u.Note != nil {
 		u.Note(fmt.Sprintf("created identity %s (key %s) in %s", u.Identity, made.Public().Short(), folder))

@@ -17,13 +17,14 @@ import (
 	"aergo/repo/key"
 )
 
-// What a user has for hosts that are reached over HTTPS: a variable, and a file in the home.
+// The environment variables, and the files in the user's home, that hold tokens and root certificates for
+// HTTPS hosts.
 const (
 	tokensVariable, tokensFile           = "AERGO_TOKENS", "tokens"
 	authoritiesVariable, authoritiesFile = "AERGO_AUTHORITIES", "authorities.pem"
 )
 
-// webTransport connects over HTTP, through whatever proxies there are.
+// webTransport connects over HTTP, through any proxies.
 type webTransport struct {
 	*tunnel.Client
 	to tunnel.Address
@@ -64,8 +65,8 @@ func (u User) getenv(name string) string {
 	return u.Getenv(name)
 }
 
-// tokenFor returns the user's token for HOST or HOST:PORT, or nothing. Each token names its host, so that no
-// other one is shown it.
+// tokenFor returns the user's token for HOST or HOST:PORT, or "" if there is none. Each token names its host,
+// so that it is never sent to another host.
 func (u User) tokenFor(host string) (string, error) {
 	path := filepath.Join(u.Home, tokensFile)
 	kept, err := os.ReadFile(path)
@@ -76,7 +77,7 @@ func (u User) tokenFor(host string) (string, error) {
 	for _, source := range [...]struct{ name, text string }{{tokensVariable, u.getenv(tokensVariable)}, {path, string(kept)}} {
 		for i, entry := range strings.Fields(strings.ReplaceAll(source.text, ",", " ")) {
 			token, at, _ := strings.Cut(entry, "@")
-			if token == "" || at == "" { // the message does not show what may be a secret
+			if token == "" || at == "" { // the message omits the entry, which may be a secret
 				return "", problem.Usagef("write each entry as TOKEN@HOST, such as aergo-...@"+host,
 					"%s: entry %d is not of the form TOKEN@HOST", source.name, i+1)
 			}
@@ -88,7 +89,7 @@ func (u User) tokenFor(host string) (string, error) {
 	return "", nil
 }
 
-// certPool returns those of the system together with the user's own, or nil if the user has none.
+// certPool returns the system's root certificates together with the user's own, or nil if the user has none.
 func (u User) certPool() (*x509.CertPool, error) {
 	path, named := filepath.Join(u.Home, authoritiesFile), u.getenv(authoritiesVariable)
 	if named != "" {
@@ -105,7 +106,7 @@ func (u User) certPool() (*x509.CertPool, error) {
 
 	pool, err := x509.SystemCertPool()
 	if err != nil {
-		pool = x509.NewCertPool() // a system without any
+		pool = x509.NewCertPool() // the system has no root certificates
 	}
 	if !pool.AppendCertsFromPEM(text) {
 		return nil, problem.Usagef("to convert a certificate to PEM, run openssl x509 -inform der -in FILE", "%s contains no PEM certificate", path)

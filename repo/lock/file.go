@@ -14,16 +14,16 @@ import (
 // File is a Lock between processes, on a file of the operating system.
 type File struct {
 	path string
-	// local orders the goroutines that share this File: the kernel would exclude them,
-	// but Go's memory model knows nothing of the kernel's lock.
+	// local serializes the goroutines that share this File. The kernel's lock would exclude them too, but it
+	// does not order memory accesses in Go's memory model.
 	local *Memory
 }
 
-// NewFile returns a lock on the file at path, which is made when it is needed; its folder
-// must exist. command says who holds it, for example "aergo import".
+// NewFile returns a lock on the file at path. The file is created on demand; its folder must exist. command
+// describes the holder, for example "aergo import".
 func NewFile(path, command string) *File { return NewFileFor(path, command, os.Getpid()) }
 
-// NewFileFor is NewFile on behalf of another process, which waiters are told about.
+// NewFileFor is like NewFile, but waiters are shown the given process ID as the holder.
 func NewFileFor(path, command string, process int) *File {
 	return &File{path: path, local: NewMemory(fmt.Sprintf("%s (process %d)", command, process))}
 }
@@ -49,15 +49,15 @@ func (l *File) Acquire(ctx context.Context, wait func(holder string)) (func(), e
 		releaseLocal()
 		return nil, err
 	}
-	l.write(f)
+	l.writeHolder(f)
 	return sync.OnceFunc(func() {
 		unlockAndClose(f)
 		releaseLocal()
 	}), nil
 }
 
-// Try takes the lock if it is free, without queueing. Otherwise the error wraps ErrBusy, and holder says who
-// has it. It ignores goroutines that share this File.
+// Try takes the lock if it is free, without waiting. Otherwise the error wraps ErrBusy, and holder describes
+// the current holder. It bypasses the queue of goroutines that share this File.
 func (l *File) Try() (release func(), holder string, err error) {
 	f, err := l.open()
 	if err != nil {
@@ -72,28 +72,28 @@ func (l *File) Try() (release func(), holder string, err error) {
 		}
 		return nil, holder, ErrBusy
 	}
-	l.write(f)
+	l.writeHolder(f)
 	return sync.OnceFunc(func() { unlockAndClose(f) }), "", nil
 }
 
-// open opens the lock file. Only those who may write in its folder get access, since anyone who can open it
-// can hold the lock.
+// open opens the lock file. Only users who may write in its folder get access, since anyone who can open the
+// file can hold the lock.
 func (l *File) open() (*os.File, error) {
-	may, ofGroup := os.FileMode(0o666), false
+	perm, ofGroup := os.FileMode(0o666), false
 	if folder, err := os.Stat(filepath.Dir(l.path)); err == nil {
 		writable := folder.Mode().Perm() & 0o222
-		may, ofGroup = 0o600|writable|writable<<1, folder.Mode()&os.ModeSetgid != 0
+		perm, ofGroup = 0o600|writable|writable<<1, folder.Mode()&os.ModeSetgid != 0
 	}
-	f, err := os.OpenFile(l.path, os.O_RDWR|os.O_CREATE, may)
+	f, err := os.OpenFile(l.path, os.O_RDWR|os.O_CREATE, perm)
 	if err != nil {
 		return nil, fmt.Errorf("open lock file: %w", err)
 	}
 	switch info, err := f.Stat(); {
 	case err != nil:
-	case ofGroup && info.Mode().Perm() != may:
-		_ = f.Chmod(may) // whatever the umask is: the next member of the group needs it
-	case info.Mode().Perm()&^may != 0:
-		_ = f.Chmod(may & info.Mode().Perm()) // its owner can, and an earlier version made it open to all
+	case ofGroup && info.Mode().Perm() != perm:
+		_ = f.Chmod(perm) // override the umask, since other members of the group need access
+	case info.Mode().Perm()&^perm != 0:
+		_ = f.Chmod(perm & info.Mode().Perm()) // works only for the owner; earlier versions left it open to all
 	}
 	return f, nil
 }
@@ -122,8 +122,8 @@ func (l *File) acquireFile(ctx context.Context, notify func(holder string)) (*os
 	}
 	notify(readHolder(f))
 
-	// The kernel's own queue wakes the next in line at once, but cannot be left: when
-	// ctx ends, the goroutine stays behind and gives back what it gets too late.
+	// The kernel's queue wakes the next waiter immediately, but a wait cannot be canceled. If ctx is done
+	// first, a goroutine keeps waiting and releases the lock as soon as it gets it.
 	got := make(chan error, 1)
 	go func() { got <- waitLock(f) }()
 	select {
@@ -142,14 +142,14 @@ func (l *File) acquireFile(ctx context.Context, notify func(holder string)) (*os
 	}
 }
 
-// write says in the lock file who holds the lock. Errors are ignored: the text is for people, and the lock is
-// held all the same.
-func (l *File) write(f *os.File) {
+// writeHolder writes the holder's description to the lock file. Errors are ignored: the text is only for
+// messages, and the lock is held regardless.
+func (l *File) writeHolder(f *os.File) {
 	_ = f.Truncate(0)
 	_, _ = f.WriteAt([]byte(l.local.command+"\n"), 0)
 }
 
-// readHolder returns the text of the file, safe for a terminal.
+// readHolder returns the holder's description from the lock file, made safe for a terminal.
 func readHolder(f *os.File) string {
 	text, _ := io.ReadAll(io.NewSectionReader(f, 0, holderMaxBytes))
 	line, _, _ := strings.Cut(strings.ToValidUTF8(string(text), ""), "\n")

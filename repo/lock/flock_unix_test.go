@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestReleasedThoughOpenElsewhere has the lock's file open a second time, as it is in a process that is
-// being started while the lock is held.
+// TestReleasedThoughOpenElsewhere checks that a lock is released even while a duplicate of its descriptor is
+// open, as it is in a child process that is started while the lock is held.
 func TestReleasedThoughOpenElsewhere(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "lock")
 	f, err := NewFile(path, "first").acquireFile(t.Context(), func(string) {})
@@ -32,11 +32,12 @@ func TestReleasedThoughOpenElsewhere(t *testing.T) {
 	free()
 }
 
-// Whoever can open the lock's file can hold it, so nobody can who may not write in its folder.
+// Any user who can open the lock file can hold the lock, so only users who may write in its folder may open
+// it.
 func TestOnlyWritersOpenTheLock(t *testing.T) {
 	for folder, want := range map[os.FileMode]os.FileMode{0o755: 0o600, 0o775: 0o660, 0o777: 0o666, 0o700: 0o600} {
 		path := filepath.Join(t.TempDir(), "lock")
-		// as earlier versions made it
+		// Create the lock file with the permissive mode that older releases gave it.
 		if err := errors.Join(os.Chmod(filepath.Dir(path), folder), os.WriteFile(path, nil, 0o600), os.Chmod(path, 0o666)); err != nil {
 			t.Fatal(err)
 		}

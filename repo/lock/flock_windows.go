@@ -7,8 +7,9 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// lockedAt is the byte that is locked, in units of 4 GiB. Nobody else can read a range that Windows has
-// locked, and the description of the holder must stay readable, so the byte is far beyond it.
+// lockedAt is the offset of the locked byte, in units of 4 GiB. Other processes cannot read a range that
+// Windows has locked, and the description of the holder must stay readable, so the byte is far beyond the
+// description.
 const lockedAt = 1 << 30
 
 // tryLock takes the lock if it is free.

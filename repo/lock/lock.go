@@ -16,17 +16,16 @@ import (
 	"aergo/internal/problem"
 )
 
-// ErrBusy is wrapped when a wait ends with its context; the context's error is wrapped
-// too.
+// ErrBusy is wrapped, along with the context's error, when the context is done before the lock is acquired.
 var ErrBusy = problem.New("lock.busy", "locked by another command")
 
 // Lock is a mutual exclusion between commands. It is safe for concurrent use:
 // goroutines of one process that share it exclude each other as processes do.
 type Lock interface {
-	// Acquire returns when the caller holds the lock, which release gives back; release
-	// may be called more than once. If somebody holds it already, Acquire calls wait (which
-	// may be nil) once, with a description of the holder, such as "aergo import (process 4711)",
-	// and waits. When ctx ends first the error wraps ErrBusy and the error of ctx.
+	// Acquire blocks until the caller holds the lock, and returns a function that releases it and may be
+	// called more than once. If the lock is already held, Acquire calls wait (which may be nil) once, with a
+	// description of the holder, such as "aergo import (process 4711)". If ctx is done first, the error wraps
+	// ErrBusy and the error of ctx.
 	Acquire(ctx context.Context, wait func(holder string)) (release func(), err error)
 }
 
@@ -42,7 +41,7 @@ type Memory struct {
 	holder string
 }
 
-// NewMemory returns a free lock. command says who holds it, when somebody does.
+// NewMemory returns an unlocked lock. command describes the holder to waiters.
 func NewMemory(command string) *Memory {
 	return &Memory{token: make(chan struct{}, 1), command: command}
 }

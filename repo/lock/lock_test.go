@@ -17,8 +17,8 @@ import (
 
 const childVariable = "AERGO_LOCK_TEST_CHILD"
 
-// TestMain lets the test binary be the other process: it takes the lock that the
-// variable names, says so, and holds it until it is killed.
+// TestMain lets the test binary act as a second process. If childVariable is set, it takes the lock at that
+// path, prints "held", and waits to be killed.
 func TestMain(m *testing.M) {
 	if path := os.Getenv(childVariable); path != "" {
 		if _, err := NewFile(path, "aergo import").Acquire(context.Background(), nil); err != nil {
@@ -39,7 +39,7 @@ func onEveryLock(t *testing.T, test func(t *testing.T, l Lock)) {
 func TestOneHolderAtATime(t *testing.T) {
 	onEveryLock(t, func(t *testing.T, l Lock) {
 		const n, rounds = 8, 50
-		count := 0 // the race detector watches it
+		count := 0 // unsynchronized except by the lock, for the race detector
 		var wg sync.WaitGroup
 		for range n {
 			wg.Go(func() {
@@ -74,7 +74,7 @@ func TestWaitIsToldWhoHoldsIt(t *testing.T) {
 			release()
 		})
 		must.Do(t, err)
-		release() // again, and not by the holder: it must not free the second one's lock
+		release() // a repeated release must not free the second holder's lock
 		ctx, cancel := context.WithCancel(t.Context())
 		_, err = l.Acquire(ctx, func(string) { cancel() })
 		if !errors.Is(err, ErrBusy) || !errors.Is(err, context.Canceled) || calls != 1 {
@@ -106,8 +106,8 @@ func TestNoFolder(t *testing.T) {
 	}
 }
 
-// The lock of a process that is killed is free at once; its words in the file mislead
-// nobody but people.
+// The lock of a killed process is free immediately. The description of the holder that stays in the file is
+// only informational.
 func TestLockDiesWithItsProcess(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "lock")
 	child := exec.Command(os.Args[0])
@@ -162,8 +162,8 @@ func BenchmarkAcquireFile(b *testing.B) {
 	}
 }
 
-// Two Files are two processes as far as the kernel is concerned: who gives up waiting
-// gets nothing, and what it would have got goes to the next.
+// Two Files compete in the kernel as two processes would. A waiter that gives up must not keep the lock,
+// which passes to the next waiter.
 func TestGivingUpInTheKernelsQueue(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "lock")
 	release, err := NewFile(path, "aergo first").Acquire(t.Context(), nil)
@@ -178,7 +178,7 @@ func TestGivingUpInTheKernelsQueue(t *testing.T) {
 	third()
 }
 
-// Who tries and fails leaves nobody in line who would take the lock when it is free.
+// A failed Try leaves no waiter behind that would take the lock when it becomes free.
 func TestTryLeavesNobodyBehind(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "lock")
 	release, err := NewFile(path, "first").Acquire(t.Context(), nil)

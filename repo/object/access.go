@@ -10,9 +10,9 @@ type Access struct {
 // AccessList lists the rows that one call touches, as indices into Access.Keys.
 type AccessList struct {
 	Place   uint64   // position of the call in the block, from 0
-	Read    []uint64 // rows that it reads, or finds absent
-	Written []uint64 // rows that it may read, create, change and delete
-	Below   []uint64 // key prefixes under which it may read any row
+	Read    []uint64 // rows that the call reads, or finds absent
+	Written []uint64 // rows that the call may read, create, change and delete
+	Below   []uint64 // key prefixes under which the call may read any row
 }
 
 // Limits of access lists.

@@ -1,7 +1,7 @@
 package object
 
-// Mark identifies a recent block that an author saw. A batch or order is valid only within a window of
-// heights around its mark.
+// Mark identifies a recent block that the author of a [Batch] or [Order] saw. The batch or order is valid
+// only in blocks whose height is within a certain distance of that block's.
 type Mark struct {
 	Block  Hash
 	Height uint64
@@ -22,8 +22,8 @@ type Batch struct {
 	Message    string
 	TimeMillis uint64 // since the Unix epoch, by the author's clock
 	Mark       Mark
-	Expiry     uint64 // last height at which it may enter a branch; 0 if it never expires
-	Scope      Hash   // id of the only branch it may enter; zero allows every branch of the lineage
+	Expiry     uint64 // last height at which the batch may enter a branch; 0 if it never expires
+	Scope      Hash   // id of the only branch that the batch may enter; zero allows every branch
 	Count      uint64 // number of transactions: the sum over Chunks
 	Chunks     []ChunkRef
 	Extensions []Extension

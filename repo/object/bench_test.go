@@ -9,8 +9,8 @@ import (
 
 const benchTransactions = 1000
 
-// benchChunk is a chunk as an import writes it: one operation of about 60 bytes a
-// transaction.
+// benchChunk returns a chunk like the ones that an import writes: each transaction is one operation of about
+// 60 bytes.
 func benchChunk() *object.Chunk {
 	c := &object.Chunk{Names: []string{"people", "first", "last", "city", "amount", "date"}}
 	for i := range benchTransactions {
@@ -57,7 +57,7 @@ func BenchmarkChunkDecode(b *testing.B) {
 	perTransaction(b, len(data))
 }
 
-// BenchmarkChunkHash is what hashing costs, to compare the encoding with.
+// BenchmarkChunkHash measures hashing a chunk, as a baseline for encoding it.
 func BenchmarkChunkHash(b *testing.B) {
 	data := benchChunk().Encode()
 	for b.Loop() {
@@ -87,8 +87,8 @@ func BenchmarkHeader(b *testing.B) {
 	}
 }
 
-// BenchmarkBodyDecode reads a body of 100,000 single runs, as a merge of scattered rows
-// with many exclusions has.
+// BenchmarkBodyDecode decodes a body of 100,000 runs of one transaction each, as in a merge of scattered rows
+// with many exclusions.
 func BenchmarkBodyDecode(b *testing.B) {
 	e := object.Entry{Batch: word("batch")}
 	for i := range uint64(100_000) {

@@ -42,8 +42,8 @@ func decodeBlob(data []byte, maxBytes int) (Blob, error) {
 	return b, nil
 }
 
-// BlobList is the list form of a blob. It stands for a record of SizeBytes that is the concatenation of the
-// data of Pieces. Every piece but the last holds exactly 512 KiB.
+// BlobList is the list form of a blob. It stands for a record that is SizeBytes long and consists of the data
+// of Pieces, concatenated. Every piece but the last holds exactly 512 KiB.
 type BlobList struct {
 	SizeBytes uint64 // above MaxSizeBytes, up to MaxLargeBytes
 	Pieces    []Hash

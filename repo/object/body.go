@@ -2,7 +2,7 @@ package object
 
 import "unicode/utf8"
 
-// Run is the verdict of consecutive transactions of one batch.
+// Run is a range of consecutive transactions of one batch that have the same verdict.
 type Run struct {
 	First   uint64
 	Count   uint64
@@ -15,7 +15,7 @@ type Run struct {
 // Excluded has one element for each excluded or partial transaction, in the order of the runs.
 type Entry struct {
 	Batch    Hash
-	Order    uint64 // 1 + index of the order that authorizes it; 0 if its author may write
+	Order    uint64 // 1 + index of the order that authorizes the entry; 0 if the author may write
 	Runs     []Run
 	Excluded []Exclusion
 }
@@ -157,7 +157,8 @@ func (r *Reader) Exclusions(runs []Run) []Exclusion {
 	return list
 }
 
-// matchExclusions checks that list has exactly one exclusion per excluded or partial transaction, in order.
+// matchExclusions checks that list has exactly one exclusion, in order, for each transaction that is excluded
+// or only partly applied.
 func (r *Reader) matchExclusions(runs []Run, list []Exclusion) {
 	next := 0
 	for _, run := range runs {

@@ -19,24 +19,24 @@ func allocatedBytes(f func()) uint64 {
 	return after.TotalAlloc - before.TotalAlloc
 }
 
-// Decoding allocates at most this multiple of the input, and so much besides: the
-// smallest transaction of 7 bytes is the worst, at 88 bytes in memory.
+// Decoding may allocate maxAllocatedPerByte times the size of its input, plus a fixed overhead. The worst
+// case is the smallest transaction, which has 7 bytes and takes 88 in memory.
 const (
-	maxAllocatedPerByte = 20
-	maxAllocatedBesides = 8 << 10
+	maxAllocatedPerByte  = 20
+	maxAllocatedOverhead = 8 << 10
 )
 
 func checkAllocated(t *testing.T, what string, data []byte, decode func([]byte) (encoder, error)) {
 	t.Helper()
 	var err error
 	got := allocatedBytes(func() { _, err = decode(data) })
-	if bound := uint64(maxAllocatedPerByte*len(data) + maxAllocatedBesides); got > bound {
+	if bound := uint64(maxAllocatedPerByte*len(data) + maxAllocatedOverhead); got > bound {
 		t.Errorf("%s: %d bytes allocated for an input of %d, bound %d (%v)", what, got, len(data), bound, err)
 	}
 }
 
-// TestAnnouncedLengthsAllocateNothing puts the head of a huge string or array in place
-// of every byte of good records.
+// TestAnnouncedLengthsAllocateNothing inserts the CBOR head of a huge string or array at every offset of
+// valid records, and checks that decoding stays within the allocation bound.
 func TestAnnouncedLengthsAllocateNothing(t *testing.T) {
 	goods := goodCases()
 	tails := [][]byte{
@@ -58,8 +58,8 @@ func TestAnnouncedLengthsAllocateNothing(t *testing.T) {
 	}
 }
 
-// TestLongArraysAllocateByTheirInput announces arrays that the length of the input
-// allows, with elements that are not what they should be.
+// TestLongArraysAllocateByTheirInput checks the allocation bound for long arrays whose length fits the input
+// but whose elements are invalid.
 func TestLongArraysAllocateByTheirInput(t *testing.T) {
 	const n = 60_000
 	zeros := make([]byte, n)
@@ -85,8 +85,8 @@ func TestLongArraysAllocateByTheirInput(t *testing.T) {
 	}
 }
 
-// TestRefusalAllocatesLittle: a reader's error is all that a hostile head costs, however
-// much it announces. (The race detector adds an allocation or two.)
+// TestRefusalAllocatesLittle checks that a head with a huge length costs no allocations beyond the reader's
+// error. The bound allows for the one or two that the race detector adds.
 func TestRefusalAllocatesLittle(t *testing.T) {
 	hostile := []byte{0x9b, 0x7f, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff}
 	reads := map[string]func(*object.Reader){
@@ -112,7 +112,7 @@ func TestRefusalAllocatesLittle(t *testing.T) {
 	}
 }
 
-// TestMutantsAllocateByTheirInput checks the bound on random damage of every record.
+// TestMutantsAllocateByTheirInput checks the allocation bound on randomly damaged records of every kind.
 func TestMutantsAllocateByTheirInput(t *testing.T) {
 	g := newGen(t)
 	for _, c := range codecs() {
@@ -221,8 +221,8 @@ func excludedBody(x object.Exclusion) *object.Body {
 	}}}
 }
 
-// TestObjectsAboveTheirSizeAreRefused: the parts of a batch can be within their limits
-// and the whole above its own.
+// TestObjectsAboveTheirSizeAreRefused checks that a record above its size limit is refused, even if each of
+// its parts is within its own limit.
 func TestObjectsAboveTheirSizeAreRefused(t *testing.T) {
 	exts := make([]object.Extension, 20)
 	for i := range exts {

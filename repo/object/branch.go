@@ -1,6 +1,7 @@
 package object
 
-// branchDomain separates the preimage of a branch id from all records, whose second element is a number.
+// branchDomain is the second element of the array that is hashed to a branch id. It keeps that array distinct
+// from all records, whose second element is a number.
 const branchDomain = "aergo/branch/v1"
 
 // BranchID returns the id of a branch: the hash of the canonical array

@@ -176,8 +176,8 @@ func (r *Reader) Peek() ItemType {
 	return ItemNone
 }
 
-// shortHead returns the argument of the next head, if that is a single byte and of the given major type, as
-// most heads are. It reads nothing.
+// shortHead returns the argument of the next CBOR head, provided that the head is a single byte, as most are,
+// and has the given major type. It does not advance the Reader.
 func (r *Reader) shortHead(major byte) (n int, ok bool) {
 	if uint(r.pos) >= uint(len(r.buf)) || r.err != nil {
 		return 0, false
@@ -333,8 +333,8 @@ func (r *Reader) Skip(maxDepth int) []byte {
 	return r.buf[start:r.pos:r.pos]
 }
 
-// SkipKnown reports whether the input continues with known, and if so skips it. It saves decoding items again
-// that the caller has read before.
+// SkipKnown reports whether the input continues with the bytes known, and if so skips them. It lets the
+// caller avoid decoding items that it has already decoded.
 func (r *Reader) SkipKnown(known []byte) bool {
 	if r.err != nil || !bytes.HasPrefix(r.Rest(), known) {
 		return false

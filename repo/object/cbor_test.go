@@ -22,7 +22,7 @@ func unhex(t testing.TB, s string) []byte {
 // heads are the numbers at the edges of each size of head, with their encodings.
 var heads = [...]struct {
 	n   uint64
-	hex string // of an unsigned integer
+	hex string // the encoding of n as an unsigned integer
 }{
 	{0, "00"}, {23, "17"}, {24, "1818"}, {255, "18ff"}, {256, "190100"}, {65535, "19ffff"}, {65536, "1a00010000"},
 	{1<<32 - 1, "1affffffff"}, {1 << 32, "1b0000000100000000"}, {math.MaxUint64, "1bffffffffffffffff"},
@@ -177,7 +177,8 @@ func TestReaderErrorSticks(t *testing.T) {
 	}
 }
 
-// TestReaderSharesNoCapacity: appending to what was read must not write into the input.
+// TestReaderSharesNoCapacity checks that appending to a slice returned by a Reader does not overwrite the
+// input.
 func TestReaderSharesNoCapacity(t *testing.T) {
 	data := []byte{0x41, 0xaa, 0x81, 0x05, 0x61, 'x', 0x07}
 	r := object.NewReader(data)

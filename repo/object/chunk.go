@@ -6,11 +6,11 @@ import (
 	"slices"
 )
 
-// TransactionKind says which runtime a payload is for.
+// TransactionKind says how the payload of a transaction is interpreted, and so which runtime executes it.
 type TransactionKind uint64
 
-// The kinds of transaction. Only TransactionOperations is executed. The others are reserved, and such
-// transactions are excluded as malformed.
+// The kinds of transaction. Only TransactionOperations and TransactionCall are executed. The others are
+// reserved, and such transactions are excluded as malformed.
 const (
 	TransactionOperations TransactionKind = 0 // table operations
 	TransactionCall       TransactionKind = 1 // runtime, contract, code hash, method, arguments

@@ -63,7 +63,7 @@ func (f *FileCutter) Cut(from io.Reader, put PutBlob) (FileRef, error) {
 	return f.cut(from, fileTree{put: put}, maxFilePieceBytes)
 }
 
-// cut splits a file into the leaves of a tree, each with at most maxBytes.
+// cut splits a file into pieces of at most maxBytes each, which become the leaves of the tree c.
 func (f *FileCutter) cut(from io.Reader, c fileTree, maxBytes int) (FileRef, error) {
 	c.memory = f.Memory
 	if c.memory == nil {

@@ -12,10 +12,10 @@ import (
 	"aergo/repo/object"
 )
 
-// pieces are stored objects.
-type pieces map[object.Hash][]byte
+// pieceStore is an in-memory store for the objects of a file.
+type pieceStore map[object.Hash][]byte
 
-func (p pieces) Get(_ context.Context, h object.Hash) ([]byte, error) {
+func (p pieceStore) Get(_ context.Context, h object.Hash) ([]byte, error) {
 	data, ok := p[h]
 	if !ok {
 		return nil, errors.New("missing")
@@ -23,7 +23,7 @@ func (p pieces) Get(_ context.Context, h object.Hash) ([]byte, error) {
 	return data, nil
 }
 
-func (p pieces) put(h object.Hash, data []byte) error {
+func (p pieceStore) put(h object.Hash, data []byte) error {
 	parts, err := object.FileParts(data)
 	for _, c := range parts {
 		if _, ok := p[c.Hash]; !ok {
@@ -43,12 +43,12 @@ func noise(t *testing.T, n int) []byte {
 	return out
 }
 
-// TestFilesComeBack cuts files of many sizes, as they are read in parts of many sizes, and reads all and some
-// of them.
+// TestFilesComeBack cuts files of many sizes into objects, and reads back whole files and ranges. The result
+// of cutting must not depend on the sizes of the reads.
 func TestFilesComeBack(t *testing.T) {
 	all := noise(t, 40<<20)
 	for _, size := range []int{0, 1, 128 << 10, 128<<10 + 1, 1 << 20, 5 << 20, len(all)} {
-		stored := pieces{}
+		stored := pieceStore{}
 		ref, err := object.CutFile(bytes.NewReader(all[:size]), stored.put)
 		if err != nil || ref.SizeBytes != uint64(size) {
 			t.Fatalf("%d bytes: %v, %v", size, ref, err)
@@ -69,10 +69,10 @@ func TestFilesComeBack(t *testing.T) {
 	}
 }
 
-// TestEditOfFileIsCheap inserts a byte in the middle of a file: nearly all objects stay.
+// TestEditOfFileIsCheap checks that inserting a byte in the middle of a file creates only a few new objects.
 func TestEditOfFileIsCheap(t *testing.T) {
 	all := noise(t, 32<<20)
-	stored := pieces{}
+	stored := pieceStore{}
 	if _, err := object.CutFile(bytes.NewReader(all), stored.put); err != nil {
 		t.Fatal(err)
 	}
@@ -86,9 +86,9 @@ func TestEditOfFileIsCheap(t *testing.T) {
 	}
 }
 
-// TestFileThatLies reads files whose objects are not what their names say.
+// TestFileThatLies checks that reading a file fails if its reference states the wrong size.
 func TestFileThatLies(t *testing.T) {
-	stored := pieces{}
+	stored := pieceStore{}
 	ref, err := object.CutFile(bytes.NewReader(noise(t, 3<<20)), stored.put)
 	if err != nil {
 		t.Fatal(err)

@@ -8,8 +8,8 @@ import (
 	"aergo/repo/object"
 )
 
-// fuzzCodec checks of one decoder that what it accepts encodes to the same bytes, and
-// that what it refuses is malformed. It starts from the golden vectors.
+// fuzzCodec fuzzes the named decoder, starting from the golden vectors. Accepted input must encode back to
+// the same bytes, and every error must wrap ErrMalformed.
 func fuzzCodec(f *testing.F, name string) {
 	c := codecNamed(name)
 	for _, g := range goodCases()[name] {
@@ -47,7 +47,7 @@ func FuzzPoolReceipt(f *testing.F) { fuzzCodec(f, "poolreceipt") }
 func FuzzReceipts(f *testing.F)    { fuzzCodec(f, "receipts") }
 func FuzzTag(f *testing.F)         { fuzzCodec(f, "tag") }
 
-// FuzzItem checks that whatever Skip accepts is the only encoding of the items in it.
+// FuzzItem checks that any input that Skip accepts is the canonical encoding of its items.
 func FuzzItem(f *testing.F) {
 	for _, c := range heads {
 		f.Add(unhex(f, c.hex))

@@ -12,7 +12,7 @@ type Header struct {
 	Slot          uint64 // time slot of the consensus engine; 0 with a single delegate
 	TimeMillis    uint64 // later than the parent's and the absorbed head's
 	Parent        Hash
-	Absorbed      Hash // head of the merged source; zero if the block is no merge
+	Absorbed      Hash // head of the merged source; zero if the block is not a merge
 	Directory     Hash // the Directory block whose rights apply to this block
 	State         Hash // root of the state after the block
 	Account       Hash // root of the verdict tree after the block

@@ -7,7 +7,7 @@ func ItemSize(b []byte) (head, size int) {
 		return 0, 0
 	}
 	major, n := b[0]>>5, uint64(b[0]&0x1f)
-	if n < 24 && (major == 2 || major == 3) && int(n) < len(b) { // most items of most rows
+	if n < 24 && (major == 2 || major == 3) && int(n) < len(b) { // fast path for short strings
 		return 1, 1 + int(n)
 	}
 	head = 1
@@ -27,7 +27,7 @@ func ItemSize(b []byte) (head, size int) {
 	case major == 4:
 		size = head
 		for ; n > 0; n-- {
-			if size < len(b) && b[size] < 24 { // a small integer, as are a decimal's tag, scale and sign
+			if size < len(b) && b[size] < 24 { // fast path for a small integer, such as a decimal's tag, scale or sign
 				size++
 				continue
 			}

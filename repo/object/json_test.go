@@ -10,9 +10,9 @@ import (
 	"strings"
 )
 
-// The readable form of records in golden vectors: structs are objects with their fields
-// in the order of the Go type, byte strings, keys and hashes are hex ("" is the zero
-// hash), integers are numbers, or decimal strings above 2^53-1.
+// Golden vectors show each record as JSON. A struct is an object with its fields in the order of the Go type.
+// Byte strings, keys and hashes are hex, with "" for the zero hash. Integers are numbers up to
+// maxJSONInteger, and decimal strings above it.
 
 const maxJSONInteger = 1<<53 - 1
 

@@ -16,10 +16,10 @@ const pieceBytes = 512 << 10
 
 var errAbsent = errors.New("absent")
 
-// shelf is a Getter of what was put into it.
-type shelf map[object.Hash][]byte
+// mapGetter is a Getter over a map of objects.
+type mapGetter map[object.Hash][]byte
 
-func (s shelf) Get(_ context.Context, h object.Hash) ([]byte, error) {
+func (s mapGetter) Get(_ context.Context, h object.Hash) ([]byte, error) {
 	data, ok := s[h]
 	if !ok {
 		return nil, fmt.Errorf("%s: %w", h.Short(), errAbsent)
@@ -27,13 +27,13 @@ func (s shelf) Get(_ context.Context, h object.Hash) ([]byte, error) {
 	return data, nil
 }
 
-func (s shelf) put(data []byte) object.Hash {
+func (s mapGetter) put(data []byte) object.Hash {
 	h := object.Sum(data)
 	s[h] = data
 	return h
 }
 
-// largeBlob is a blob whose encoding has exactly sizeBytes.
+// largeBlob returns the encoding of a blob, exactly sizeBytes long.
 func (g *gen) largeBlob(sizeBytes int) []byte {
 	data := make([]byte, sizeBytes-3-5)
 	for i := 0; i < len(data); i += 1000 {
@@ -63,7 +63,7 @@ func TestSplitAndJoin(t *testing.T) {
 		if len(pieces) != want {
 			t.Errorf("%d bytes: %d pieces, want %d", size, len(pieces), want)
 		}
-		s := shelf{}
+		s := mapGetter{}
 		for _, p := range pieces {
 			if h := s.put(p.Data); h != p.Hash || len(p.Data) > object.MaxSizeBytes {
 				t.Errorf("%d bytes: piece %s has hash %s and %d bytes", size, p.Hash.Short(), h.Short(), len(p.Data))
@@ -99,7 +99,7 @@ func TestSplitOfLargeRecords(t *testing.T) {
 	if err != nil || len(pieces) < 3 {
 		t.Fatalf("%d pieces of %d bytes, %v", len(pieces), len(data), err)
 	}
-	s := shelf{}
+	s := mapGetter{}
 	for _, p := range pieces {
 		s.put(p.Data)
 	}
@@ -134,12 +134,12 @@ func TestSplitRefuses(t *testing.T) {
 	}
 }
 
-// TestJoinRefuses stores lists that a hostile peer could make: each object has the
-// right hash, and they do not fit together.
+// TestJoinRefuses checks that Join rejects lists that a hostile peer could make, in which every object has
+// the right hash but the objects do not fit together.
 func TestJoinRefuses(t *testing.T) {
 	g := newGen(t)
 	const size = 3*pieceBytes - 100
-	s := shelf{}
+	s := mapGetter{}
 	pieces, err := object.Split(object.KindBlob, g.largeBlob(size))
 	must.Do(t, err)
 	var good []object.Hash
@@ -183,7 +183,7 @@ func TestJoinRefuses(t *testing.T) {
 
 func TestJoinPassesErrorsOn(t *testing.T) {
 	g := newGen(t)
-	s := shelf{}
+	s := mapGetter{}
 	if _, err := object.Join(t.Context(), s, word("nowhere"), 1); !errors.Is(err, errAbsent) {
 		t.Errorf("absent root: %v", err)
 	}
@@ -197,10 +197,10 @@ func TestJoinPassesErrorsOn(t *testing.T) {
 	}
 }
 
-// TestJoinAllocatesWhatIsThere: a list of a gigabyte whose pieces are missing costs
-// little more than the list.
+// TestJoinAllocatesWhatIsThere checks that Join allocates little for a list that announces a gigabyte but
+// whose pieces are missing.
 func TestJoinAllocatesWhatIsThere(t *testing.T) {
-	s := shelf{}
+	s := mapGetter{}
 	root := s.put((&object.BlobList{SizeBytes: object.MaxLargeBytes, Pieces: make([]object.Hash, 2048)}).Encode())
 	var err error
 	got := allocatedBytes(func() { _, err = object.Join(t.Context(), s, root, object.MaxLargeBytes) })

@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// ExtensionOffer holds the Offer of a batch. It is not critical: only a network with fees reads it.
+// ExtensionOffer holds the Offer of a batch. Readers that do not know it may ignore it, since only a network
+// with fees reads it.
 const ExtensionOffer = 5
 
 // MaxAmount is the largest number in an Offer.
@@ -14,8 +15,8 @@ const MaxAmount = math.MaxInt64
 
 // Offer holds the terms on which the author of a batch pays a network for it. A limit of 0 is no limit.
 type Offer struct {
-	MaxFee    uint64 `json:",omitempty"` // the tip included
-	Tip       uint64 `json:",omitempty"` // paid on top of the price, to go before other batches
+	MaxFee    uint64 `json:",omitempty"` // includes the tip
+	Tip       uint64 `json:",omitempty"` // paid on top of the price, for priority over other batches
 	MaxSteps  uint64 `json:",omitempty"`
 	MaxStored uint64 `json:",omitempty"` // in bytes
 	MaxSent   uint64 `json:",omitempty"` // in bytes

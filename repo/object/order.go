@@ -26,9 +26,9 @@ type Mode uint64
 
 // The modes of a merge.
 const (
-	ModeExclude Mode = 0 // leave it out, with the reason
-	ModeOurs    Mode = 1 // leave it out, because ours wins
-	ModeTheirs  Mode = 2 // leave it out, and force its effects by a batch of the signer's
+	ModeExclude Mode = 0 // exclude the transaction, with the reason
+	ModeOurs    Mode = 1 // exclude the transaction, because the target's value wins
+	ModeTheirs  Mode = 2 // exclude the transaction, and force its effects by a batch of the signer's
 	ModeResolve Mode = 3 // ask the branch's resolver
 	modeCount        = 4
 )
@@ -49,20 +49,20 @@ type Selection struct {
 	Count uint64
 }
 
-// Order authorizes transactions to enter a branch that their authors may not write to. It is sealed by an
-// identity that may.
+// Order authorizes transactions to enter a branch to which their authors may not write. It is signed by an
+// identity that may write to the branch.
 type Order struct {
 	Lineage    Hash
 	Signer     Identity
 	Kind       OrderKind
 	Branch     Hash        // id of the target branch
-	Source     Hash        // head of the source, for a merge; else zero
+	Source     Hash        // head of the source, for a merge; otherwise zero
 	Items      []Selection // for pick, replay and drop; a merge names none
 	Mode       Mode
 	Message    string
 	TimeMillis uint64
 	Mark       Mark
-	Expiry     uint64 // last height at which it may enter the branch; 0 if it never expires
+	Expiry     uint64 // last height at which the order may enter the branch; 0 if it never expires
 	Extensions []Extension
 }
 

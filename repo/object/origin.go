@@ -1,7 +1,8 @@
 package object
 
-// ExtensionOrigin holds the key of the server to which the author of a batch has submitted it. It is not
-// critical. The author's seal covers it, so no other server can claim the batch.
+// ExtensionOrigin holds the key of the server to which the author of a batch has submitted it. Readers that
+// do not know the extension may ignore it. The author's signature covers it, so no other server can claim to
+// have received the batch.
 const ExtensionOrigin = 7
 
 // Origin returns the key in the batch's ExtensionOrigin, and false if there is none.

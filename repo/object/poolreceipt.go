@@ -1,16 +1,16 @@
 package object
 
-// PoolReceipt is a producer's sealed promise for a batch that is not in a block yet. It states the verdicts
-// of the batch's transactions when they run on the head of the branch, after the batches accepted earlier.
-// Two receipts for different batches at the same position prove that the producer equivocated.
+// PoolReceipt is a block producer's signed promise for a batch that is not in a block yet. It states the
+// verdicts of the batch's transactions when they run on the head of the branch, after the batches accepted
+// earlier. Two receipts for different batches at the same position prove that the producer equivocated.
 type PoolReceipt struct {
 	Lineage    Hash
 	Branch     Hash   // id of the branch
 	Base       Mark   // the head that the batch ran on
-	Position   uint64 // how many accepted batches ran before it on that head
+	Position   uint64 // the number of accepted batches that ran before this batch on Base
 	Previous   Hash   // hash of the preceding receipt; zero for none
 	Batch      Hash
-	Runs       []Run       // ascending, of transactions that the branch had not decided yet
+	Runs       []Run       // ascending; covers the transactions that the branch had not decided yet
 	Excluded   []Exclusion // one for each transaction of a run whose verdict is excluded, in order
 	TimeMillis uint64      // since the Unix epoch, by the producer's clock
 	Producer   Identity

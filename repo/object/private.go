@@ -7,13 +7,13 @@ import (
 
 // A private file is a file that names its readers. Its objects have two forms:
 //
-//	head    [version, kind, readers, [size, hash of the content's root]]
-//	piece   [version, kind, readers, salt, leaf or node of the content]
+//	head   [version, kind, readers, [size, hash of the content's root]]
+//	piece  [version, kind, readers, salt, leaf or node of the content]
 //
-// The FileRef names the head, which everybody may have. The content below it is cut like that of any file,
-// but each of its objects is wrapped in a piece. So whoever holds a piece can tell from its bytes alone who
-// may receive it, and no row or head that somebody else writes changes that. The salt is known only to
-// readers, and keeps others from confirming a guess of the content by its hash.
+// The FileRef names the head, which is public. The content below it is cut like that of any file, but each of
+// its objects is wrapped in a piece. So the bytes of a piece alone determine who may receive it, and no row
+// or head written by another author changes that. The salt is known only to readers, and keeps others from
+// confirming a guess of the content by its hash.
 
 const (
 	// MaxReadersBytes bounds the text that names the readers of a private file.
@@ -27,7 +27,7 @@ const (
 	maxPrivatePieceBytes = maxFilePieceBytes - 2*MaxReadersBytes
 )
 
-// Label is what every piece of a private file carries.
+// Label is the list of readers and the salt, which every piece of a private file carries.
 type Label struct {
 	Readers string // separated by commas
 	Salt    [SaltSize]byte
@@ -84,7 +84,8 @@ func DecodePrivatePiece(data []byte) (*PrivatePiece, error) {
 	return p, nil
 }
 
-// Head returns the head of the file whose topmost piece p would be, given the hash of p.
+// Head assumes that p is the root of a private file's content, and returns the PrivateHead of that file. h is
+// the hash of p.
 func (p *PrivatePiece) Head(h Hash) (*PrivateHead, error) {
 	head := &PrivateHead{Readers: p.Readers, Content: FileRef{Hash: h}}
 	if !isBlobNode(p.Blob) {
@@ -138,8 +139,8 @@ func (f *FileCutter) CutPrivate(from io.Reader, label Label, put PutBlob) (FileR
 	return head.Ref(), err
 }
 
-// privateParts is FileParts for an object of a private file. A head has no parts: most who hold it never get
-// the content.
+// privateParts is FileParts for an object of a private file. A head has no parts, because most repositories
+// that hold it never get the content.
 func privateParts(data []byte) ([]BlobRef, error) {
 	if IsPrivateHead(data) {
 		_, err := DecodePrivateHead(data)

@@ -8,10 +8,10 @@ import (
 	"aergo/repo/object"
 )
 
-// encoder is what every record is.
+// encoder is the interface that every record implements.
 type encoder interface{ Encode() []byte }
 
-// codec is one record type as the tests of all records see it.
+// codec describes one record type to the tests that run on all of them.
 type codec struct {
 	name   string
 	kind   object.Kind
@@ -58,7 +58,7 @@ func codecOf[T any, P record[T]](name string, kind object.Kind, decode func([]by
 		decode: func(data []byte) (encoder, error) {
 			rec, err := decode(data)
 			if err != nil {
-				return nil, err // not a typed nil
+				return nil, err // avoid returning a typed nil
 			}
 			return rec, nil
 		},
@@ -233,7 +233,7 @@ func (g *gen) body() *object.Body {
 	return b
 }
 
-// exclusions returns those that belong to runs.
+// exclusions returns a random exclusion for each transaction in runs whose verdict needs one.
 func (g *gen) exclusions(runs []object.Run) []object.Exclusion {
 	var list []object.Exclusion
 	for _, run := range runs {

@@ -7,8 +7,8 @@ type Receipt struct {
 	Cost    uint64 // in cost units
 	Events  Hash   // always zero: Result covers the events
 	Result  Hash   // hash of a call's return value and events; zero if it has neither
-	// Written counts the bytes that a call has written to rows. Only a network with a governor records it, to
-	// charge for them.
+	// Written counts the bytes that a call has written to rows. Only a network with a governing contract
+	// records it, to charge for these bytes.
 	Written uint64
 }
 

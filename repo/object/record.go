@@ -129,11 +129,11 @@ func (r *Reader) extensions() []Extension {
 
 // The extensions of headers. Numbers are part of the format and never reused.
 const (
-	// ExtensionFounding marks the first header of a branch with merge logic. It holds the origin of the
-	// branch's id, and the logic. See package branch.
+	// ExtensionFounding marks the first header of a branch with merge logic. It holds the values from which
+	// the branch's id is derived, and the logic. See package branch.
 	ExtensionFounding = 1
-	// ExtensionResolverBases lists the blocks whose states a merge by a resolver reads to find the values
-	// that its source had. See package branch.
+	// ExtensionResolverBases appears in a merge that uses a resolver. It lists the blocks whose states the
+	// merge reads to find out which values its source branch had. See package branch.
 	ExtensionResolverBases = 2
 	// ExtensionEdition gives the edition of the rules under which the block was made. If it is absent, the
 	// oldest edition applies. See package branch.
@@ -147,12 +147,14 @@ const (
 	// ExtensionShortcuts links every 16th block to earlier blocks of its chain, from edition 3 on. See
 	// package ancestry.
 	ExtensionShortcuts = 6
-	// ExtensionOpaqueRows lists the rows of an opaque block, from edition 3 on. See package branch.
+	// ExtensionOpaqueRows lists the rows of a block that has ExtensionOpaque, from edition 3 on. See package
+	// branch.
 	ExtensionOpaqueRows = 7
-	// ExtensionGenesisSettings has, in the first block of a ledger that was founded from a file, the hash of
-	// that file and its lasting settings. See package directory.
+	// ExtensionGenesisSettings appears in the first block of a ledger that was set up from a founding file.
+	// It holds the hash of that file, and the file's permanent settings. See package directory.
 	ExtensionGenesisSettings = 8
-	// ExtensionFields has the extra header fields of such a ledger, from edition 3 on.
+	// ExtensionFields holds the extra header fields of a ledger that was set up from a founding file, from
+	// edition 3 on.
 	ExtensionFields = 9
 )
 
@@ -160,16 +162,17 @@ const (
 const (
 	// ExtensionValues marks a batch whose chunks refer to long values or files.
 	ExtensionValues = 1
-	// ExtensionMerge marks a batch that a merge generated for its signer, to carry the source's results.
+	// ExtensionMerge marks a batch that a merge has generated to carry the results of its source branch. The
+	// identity that signs the merge also signs the batch.
 	ExtensionMerge = 2
 )
 
-// ExtensionTimed marks a pool receipt whose verdicts may depend on the time of the block, which is not known
-// yet. It is not critical and has no data.
+// ExtensionTimed marks a [PoolReceipt] whose verdicts may depend on the time of the block, which is not known
+// yet. The extension has no data, and readers that do not know it may ignore it.
 const ExtensionTimed = 1
 
-// ExtensionApprovals holds, in a merge order, the approvals of the source. It is not critical. See package
-// branch/approval.
+// ExtensionApprovals appears in the [Order] of a merge, and holds the approvals that were given for merging
+// the source. Readers that do not know it may ignore it. See package branch/approval.
 const ExtensionApprovals = 1
 
 // FindExtension returns the data of the extension with the given id, and reports whether it is present.

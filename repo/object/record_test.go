@@ -9,7 +9,7 @@ import (
 	"aergo/repo/object"
 )
 
-// equalRecords compares records and takes nil and empty slices for the same.
+// equalRecords reports whether two records are equal, treating nil and empty slices alike.
 func equalRecords(a, b any) bool { return reflect.DeepEqual(toJSON(a), toJSON(b)) }
 
 func TestRandomRecordsSurviveTheirEncoding(t *testing.T) {
@@ -118,7 +118,7 @@ func TestKindOf(t *testing.T) {
 	cases := []struct {
 		name string
 		data []byte
-		want object.Kind // 0 is refused
+		want object.Kind // 0 means that KindOf must fail
 	}{
 		{"nothing", nil, 0},
 		{"not an array", []byte{0x01, 0x01, 0x01}, 0},

@@ -1,10 +1,12 @@
 package object
 
-// Extensions of transactions. They are not critical.
+// Extensions of transactions. Readers that do not know them may ignore them.
 const (
-	// ExtensionRevert marks a transaction that takes back the additions of another one.
+	// ExtensionRevert marks a transaction that undoes the additions (such as increments) that another
+	// transaction made to values.
 	ExtensionRevert = 1
-	// ExtensionCallRevert marks the revert of a call, or of such a revert. Its data names that transaction.
+	// ExtensionCallRevert marks the revert of a call, or the revert of such a revert. Its data names the
+	// reverted transaction.
 	ExtensionCallRevert = 2
 )
 
@@ -19,7 +21,8 @@ func CallRevertExtension(batch Hash, index uint64) Extension {
 	return Extension{ID: ExtensionCallRevert, Data: AppendUint(AppendHash(AppendArray(nil, 2), batch), index)}
 }
 
-// RevertedCall reports whether t has an ExtensionCallRevert that names a transaction, and returns that.
+// RevertedCall returns the transaction that the ExtensionCallRevert of t names. ok is false if t has no such
+// extension, or a malformed one.
 func (t *Transaction) RevertedCall() (batch Hash, index uint64, ok bool) {
 	data, found := FindExtension(t.Extensions, ExtensionCallRevert)
 	if !found || t.Kind != TransactionOperations {
@@ -31,14 +34,16 @@ func (t *Transaction) RevertedCall() (batch Hash, index uint64, ok bool) {
 	return batch, index, r.End() == nil
 }
 
-// Revert says which transaction a revert is about. Reverts of reverts name the same transaction as the first.
+// Revert identifies the transaction that a revert undoes. A revert of a revert names the same original as the
+// first revert.
 type Revert struct {
 	Original Original
 	// Restores is set for the revert of a revert, which puts the original into effect again.
 	Restores bool
 }
 
-// Count returns how a revert changes the number of times that its original is in effect: by -1 or 1.
+// Count returns -1 if the revert undoes the original transaction, and 1 if it puts the original into effect
+// again.
 func (r Revert) Count() int {
 	if r.Restores {
 		return 1

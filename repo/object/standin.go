@@ -5,16 +5,17 @@ import (
 	"slices"
 )
 
-// ExtensionStandIn marks a batch whose only transaction is a call that was signed again to replace earlier
-// transactions. It is not critical.
+// ExtensionStandIn marks a batch whose only transaction is a stand-in: a call that was signed again to
+// replace earlier transactions. Readers that do not know the extension may ignore it.
 const ExtensionStandIn = 3
 
-// MaxOriginals is the maximum number of transactions that a stand-in may replace.
+// MaxOriginals is the maximum number of transactions that one call with [ExtensionStandIn] may replace.
 const MaxOriginals = 256
 
-// Original identifies a transaction that a stand-in replaces, by the parts of its key in the verdict tree.
+// Original identifies a transaction that a call with [ExtensionStandIn] replaces. Its fields are the parts of
+// the key under which a branch stores the transaction's verdict.
 type Original struct {
-	MarkHeight uint64 // of its batch
+	MarkHeight uint64 // height of the mark of the transaction's batch
 	Batch      Hash
 	Index      uint64
 }

@@ -1,9 +1,11 @@
 package object
 
-// ExtensionSystem marks a system batch, by which a network calls the hooks of its governor. It is critical.
+// ExtensionSystem marks a system batch, by which a network itself calls functions of its governing contract.
+// Readers that do not know the extension must reject the batch.
 const ExtensionSystem = 4
 
-// NetworkKey is the caller that the calls of a system batch name. Nobody can sign with it.
+// NetworkKey is the key that appears as the caller in the calls of a system batch (see [ExtensionSystem]).
+// Nobody can sign with it.
 var NetworkKey = [PublicSize]byte{'n', 'e', 't', 'w', 'o', 'r', 'k', ':'}
 
 // IsSystem reports whether b is a system batch.

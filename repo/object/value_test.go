@@ -15,10 +15,10 @@ import (
 	"aergo/repo/object"
 )
 
-// heap holds objects by hash.
-type heap map[object.Hash][]byte
+// valueStore is an in-memory store for the objects of long values.
+type valueStore map[object.Hash][]byte
 
-func (s heap) Get(_ context.Context, h object.Hash) ([]byte, error) {
+func (s valueStore) Get(_ context.Context, h object.Hash) ([]byte, error) {
 	data, ok := s[h]
 	if !ok {
 		return nil, errors.New("no such object")
@@ -26,8 +26,8 @@ func (s heap) Get(_ context.Context, h object.Hash) ([]byte, error) {
 	return data, nil
 }
 
-// cut stores a value and returns its root, and how many bytes of objects were not there before.
-func (s heap) cut(t *testing.T, data []byte) (root object.BlobRef, fresh int) {
+// cut stores a value, and returns its root and the total size of the objects that were new to the store.
+func (s valueStore) cut(t *testing.T, data []byte) (root object.BlobRef, fresh int) {
 	t.Helper()
 	root, err := object.CutValue(data, func(h object.Hash, data []byte) error {
 		if object.Sum(data) != h {
@@ -49,15 +49,15 @@ func (s heap) cut(t *testing.T, data []byte) (root object.BlobRef, fresh int) {
 	return root, fresh
 }
 
-func (s heap) read(t *testing.T, root object.BlobRef) []byte {
+func (s valueStore) read(t *testing.T, root object.BlobRef) []byte {
 	t.Helper()
 	var out bytes.Buffer
 	must.Do(t, object.CopyValue(t.Context(), &out, s, root))
 	return out.Bytes()
 }
 
-// edited returns a value with some bytes taken out at one place, and others put in.
-func edited(r *rand.Rand, data []byte) []byte {
+// randomEdit returns a copy of data in which a short random range is replaced by random bytes.
+func randomEdit(r *rand.Rand, data []byte) []byte {
 	at := r.IntN(len(data) + 1)
 	gone := r.IntN(min(2000, len(data)-at) + 1)
 	added := make([]byte, r.IntN(2000))
@@ -67,8 +67,8 @@ func edited(r *rand.Rand, data []byte) []byte {
 	return slices.Concat(data[:at], added, data[at+gone:])
 }
 
-// TestEditCostsWhatItChanges edits long values of several kinds, each in one place: what is stored anew is a
-// few pieces and the nodes above them, however long the value is.
+// TestEditCostsWhatItChanges edits long values of several kinds in one place. Each edit must store only a few
+// new pieces and the nodes above them, however long the value is.
 func TestEditCostsWhatItChanges(t *testing.T) {
 	r := random.New(t)
 	noise := make([]byte, 2<<20)
@@ -83,7 +83,7 @@ func TestEditCostsWhatItChanges(t *testing.T) {
 		"noise": noise, "prose": prose.Bytes(), "zeros": make([]byte, 2<<20), "lines": bytes.Repeat([]byte("one line like all others\n"), 80_000),
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := heap{}
+			s := valueStore{}
 			root, _ := s.cut(t, data)
 			if got := s.read(t, root); !bytes.Equal(got, data) {
 				t.Fatal("the value is another one when it is read")
@@ -91,7 +91,7 @@ func TestEditCostsWhatItChanges(t *testing.T) {
 			sum, worst := 0, 0
 			const edits = 20
 			for range edits {
-				s, next := maps.Clone(s), edited(r, data)
+				s, next := maps.Clone(s), randomEdit(r, data)
 				root, fresh := s.cut(t, next)
 				if got := s.read(t, root); !bytes.Equal(got, next) {
 					t.Fatal("the edited value is another one when it is read")
@@ -113,7 +113,7 @@ func TestValueOfEverySizeIsReadBack(t *testing.T) {
 		long[i] = byte(r.Uint32())
 	}
 	for _, size := range []int{1, 2, 4095, 4096, 4097, 65536, 65537, 300_000} {
-		s := heap{}
+		s := valueStore{}
 		root, _ := s.cut(t, long[:size])
 		if got := s.read(t, root); !bytes.Equal(got, long[:size]) {
 			t.Errorf("a value of %d bytes is another one when it is read", size)
@@ -133,9 +133,10 @@ func TestValueOfEverySizeIsReadBack(t *testing.T) {
 	}
 }
 
-// TestReferencesAreHeldAgainstWhatIsStored reads values by references that say something else than is there.
+// TestReferencesAreHeldAgainstWhatIsStored checks that reading a value fails if the size or level in its
+// reference does not match the stored objects.
 func TestReferencesAreHeldAgainstWhatIsStored(t *testing.T) {
-	s := heap{}
+	s := valueStore{}
 	root, _ := s.cut(t, bytes.Repeat([]byte("0123456789abcdef!"), 20_000))
 	leaf, _ := s.cut(t, []byte("short"))
 	for name, ref := range map[string]object.BlobRef{
@@ -156,7 +157,7 @@ func TestReferencesAreHeldAgainstWhatIsStored(t *testing.T) {
 }
 
 func TestChunkNamesItsLongValues(t *testing.T) {
-	s := heap{}
+	s := valueStore{}
 	a, _ := s.cut(t, []byte("one"))
 	b, _ := s.cut(t, bytes.Repeat([]byte("two"), 100_000))
 	chunk := object.Chunk{Names: []string{"accounts", a.Name(), "note", b.Name()}, Transactions: []object.Transaction{{Payload: []byte("x")}}}

@@ -7,31 +7,32 @@ import (
 	"aergo/repo/object"
 )
 
-// badCase is bytes that no reader may take, why they are bad, and a part of the error
-// that says so.
+// badCase is an input that every decoder must reject, with a description of the defect and a substring of the
+// expected error.
 type badCase struct {
 	reason string
 	data   []byte
 	err    string
 }
 
-// changed is the encoding of a record after a change that Encode does not notice.
-func changed[T any, P record[T]](rec P, change func(P)) []byte {
+// encodeChanged returns the encoding of a copy of rec that change has modified. Encode does not validate, so
+// the result may be malformed.
+func encodeChanged[T any, P record[T]](rec P, change func(P)) []byte {
 	twin := *rec
 	change(&twin)
 	return P(&twin).Encode()
 }
 
-// swap replaces the first occurrence of old.
-func swap(data, old, new []byte) []byte {
+// replaceFirst returns data with the first occurrence of old replaced by new. It panics if there is none.
+func replaceFirst(data, old, new []byte) []byte {
 	if !bytes.Contains(data, old) {
 		panic("swap: nothing to replace")
 	}
 	return bytes.Replace(data, old, new, 1)
 }
 
-// badCases are the bad golden vectors by the name of their codec: the common ones, made
-// from the first good case, and the record's own.
+// badCases returns the invalid golden vectors, by codec name. Each codec has the common defects, applied to
+// its first good case, and the defects specific to its record.
 func badCases() map[string][]badCase {
 	all := map[string][]badCase{
 		"batch": badBatches(), "blob": badBlobs(), "bloblist": badBlobLists(), "body": badBodies(), "chunk": badChunks(),
@@ -44,7 +45,7 @@ func badCases() map[string][]badCase {
 	return all
 }
 
-// badHeads are the common ways to spoil a record.
+// badHeads returns corruptions of the encoded record data that apply to every kind of record.
 func badHeads(data []byte) []badCase {
 	head, rest := data[0], data[3:] // every record has fewer than 24 elements
 	return []badCase{
@@ -62,8 +63,8 @@ func badHeads(data []byte) []badCase {
 	}
 }
 
-// badExtensions spoils the extensions that end a record. empty is its encoding without
-// any, which ends in the empty array.
+// badExtensions returns records whose trailing extensions are malformed. empty is the encoding of a record
+// without extensions, which ends in an empty array.
 func badExtensions(empty []byte) []badCase {
 	with := func(exts ...byte) []byte { return append(bytes.Clone(empty[:len(empty)-1]), exts...) }
 	return []badCase{
@@ -79,25 +80,25 @@ func badBatches() []badCase {
 	good := goodBatches()[0].record.(*object.Batch)
 	data := good.Encode()
 	return append(badExtensions(data),
-		badCase{"count is not the sum of the chunks", changed(good, func(b *object.Batch) { b.Count++ }), "chunks hold 17"},
+		badCase{"count is not the sum of the chunks", encodeChanged(good, func(b *object.Batch) { b.Count++ }), "chunks hold 17"},
 		badCase{
-			"chunk without transactions", changed(good, func(b *object.Batch) { b.Chunks = []object.ChunkRef{{Hash: word("chunk")}} }), "empty",
+			"chunk without transactions", encodeChanged(good, func(b *object.Batch) { b.Chunks = []object.ChunkRef{{Hash: word("chunk")}} }), "empty",
 		},
 		badCase{"chunk of more transactions than a chunk has bytes",
-			changed(good, func(b *object.Batch) { b.Chunks = []object.ChunkRef{{Hash: word("chunk"), Count: 1<<20 + 1}} }), "above the limit"},
+			encodeChanged(good, func(b *object.Batch) { b.Chunks = []object.ChunkRef{{Hash: word("chunk"), Count: 1<<20 + 1}} }), "above the limit"},
 		badCase{
 			"scope of 32 zero bytes",
-			swap(data, []byte{0x00, 0x40, 0x11}, append(append([]byte{0x00, 0x58, 0x20}, make([]byte, 32)...), 0x11)), "optional hash",
+			replaceFirst(data, []byte{0x00, 0x40, 0x11}, append(append([]byte{0x00, 0x58, 0x20}, make([]byte, 32)...), 0x11)), "optional hash",
 		},
-		badCase{"scope of one byte", swap(data, []byte{0x00, 0x40, 0x11}, []byte{0x00, 0x41, 0xaa, 0x11}), "optional hash"},
-		badCase{"message is not UTF-8", changed(good, func(b *object.Batch) { b.Message = "\xff" }), "UTF-8"},
-		badCase{"message is a byte string", swap(data, []byte("\x70count"), []byte("\x50count")), "major type 3"},
-		badCase{"author's key of 31 bytes", swap(data, append([]byte{0x82, 0x58, 0x20}, wordBytes("key of ada")...),
+		badCase{"scope of one byte", replaceFirst(data, []byte{0x00, 0x40, 0x11}, []byte{0x00, 0x41, 0xaa, 0x11}), "optional hash"},
+		badCase{"message is not UTF-8", encodeChanged(good, func(b *object.Batch) { b.Message = "\xff" }), "UTF-8"},
+		badCase{"message is a byte string", replaceFirst(data, []byte("\x70count"), []byte("\x50count")), "major type 3"},
+		badCase{"author's key of 31 bytes", replaceFirst(data, append([]byte{0x82, 0x58, 0x20}, wordBytes("key of ada")...),
 			append([]byte{0x82, 0x58, 0x1f}, wordBytes("key of ada")[1:]...)), "key of 31 bytes"},
-		badCase{"author's name of 257 bytes", changed(good, func(b *object.Batch) { b.Author.Name = strings.Repeat("a", 257) }), "limit of 256"},
+		badCase{"author's name of 257 bytes", encodeChanged(good, func(b *object.Batch) { b.Author.Name = strings.Repeat("a", 257) }), "limit of 256"},
 		badCase{
 			"more chunks announced than there are bytes",
-			swap(data, []byte{0x81, 0x82, 0x58}, []byte{0x99, 0x60, 0x00, 0x82, 0x58}), "runs past the end",
+			replaceFirst(data, []byte{0x81, 0x82, 0x58}, []byte{0x99, 0x60, 0x00, 0x82, 0x58}), "runs past the end",
 		},
 	)
 }
@@ -112,13 +113,13 @@ func badBlobs() []badCase {
 
 func badBlobLists() []badCase {
 	good := goodBlobLists()[0].record.(*object.BlobList)
-	size := func(n uint64) []byte { return changed(good, func(l *object.BlobList) { l.SizeBytes = n }) }
+	size := func(n uint64) []byte { return encodeChanged(good, func(l *object.BlobList) { l.SizeBytes = n }) }
 	return []badCase{
 		{"record that fits one object", size(1 << 20), "3 pieces for 1048576 bytes"},
 		{"a piece too few", size(3*512<<10 + 1), "3 pieces for 1572865 bytes"},
 		{"larger than any record", size(1<<30 + 1), "above the limit"},
-		{"a gigabyte without pieces", changed(good, func(l *object.BlobList) { l.SizeBytes, l.Pieces = 1<<30, nil }), "0 pieces"},
-		{"2,048 pieces announced, 3 present", swap(good.Encode(), []byte{0x83, 0x58}, []byte{0x99, 0x08, 0x00, 0x58}), "runs past the end"},
+		{"a gigabyte without pieces", encodeChanged(good, func(l *object.BlobList) { l.SizeBytes, l.Pieces = 1<<30, nil }), "0 pieces"},
+		{"2,048 pieces announced, 3 present", replaceFirst(good.Encode(), []byte{0x83, 0x58}, []byte{0x99, 0x08, 0x00, 0x58}), "runs past the end"},
 	}
 }
 
@@ -174,17 +175,17 @@ func badChunks() []badCase {
 		return (&object.Chunk{Transactions: []object.Transaction{t}}).Encode()
 	}
 	return append(badExtensions(data),
-		badCase{"a name twice", changed(good, func(c *object.Chunk) { c.Names = []string{"a", "b", "a"} }), "stands twice"},
-		badCase{"name of 257 bytes", changed(good, func(c *object.Chunk) { c.Names = []string{strings.Repeat("a", 257)} }), "limit of 256"},
-		badCase{"name is not UTF-8", changed(good, func(c *object.Chunk) { c.Names = []string{"\xc0\xaf"} }), "UTF-8"},
+		badCase{"a name twice", encodeChanged(good, func(c *object.Chunk) { c.Names = []string{"a", "b", "a"} }), "stands twice"},
+		badCase{"name of 257 bytes", encodeChanged(good, func(c *object.Chunk) { c.Names = []string{strings.Repeat("a", 257)} }), "limit of 256"},
+		badCase{"name is not UTF-8", encodeChanged(good, func(c *object.Chunk) { c.Names = []string{"\xc0\xaf"} }), "UTF-8"},
 		badCase{"unknown kind of transaction", tx(func(t *object.Transaction) { t.Kind = 4 }), "above the limit of 3"},
 		badCase{"fee payer's key of 31 bytes", tx(func(t *object.Transaction) { t.FeePayer = make([]byte, 31) }), "31 bytes"},
 		badCase{"fee payer's key of 33 bytes", tx(func(t *object.Transaction) { t.FeePayer = make([]byte, 33) }), "limit of 32"},
-		badCase{"transaction of version 2", swap(data, []byte{0x81, 0x86, 1, 0}, []byte{0x81, 0x86, 2, 0}), "transaction version 2"},
-		badCase{"transaction of five elements", swap(data, []byte{0x81, 0x86}, []byte{0x81, 0x85}), "array of 5"},
+		badCase{"transaction of version 2", replaceFirst(data, []byte{0x81, 0x86, 1, 0}, []byte{0x81, 0x86, 2, 0}), "transaction version 2"},
+		badCase{"transaction of five elements", replaceFirst(data, []byte{0x81, 0x86}, []byte{0x81, 0x85}), "array of 5"},
 		badCase{
 			"more transactions announced than there are bytes",
-			swap(data, []byte{0x81, 0x86}, []byte{0x9a, 0x00, 0x0f, 0xff, 0xff, 0x86}), "runs past the end",
+			replaceFirst(data, []byte{0x81, 0x86}, []byte{0x9a, 0x00, 0x0f, 0xff, 0xff, 0x86}), "runs past the end",
 		},
 	)
 }
@@ -193,30 +194,30 @@ func badHeaders() []badCase {
 	genesis := goodHeaders()[0].record.(*object.Header)
 	next := goodHeaders()[2].record.(*object.Header)
 	return append(badExtensions(genesis.Encode()),
-		badCase{"height without a parent", changed(genesis, func(h *object.Header) { h.Height = 1 }), "height 1"},
-		badCase{"parent without a height", changed(next, func(h *object.Header) { h.Height = 0 }), "height 0"},
-		badCase{"branch without a lineage", changed(genesis, func(h *object.Header) { h.Branch = word("branch") }), "no lineage"},
-		badCase{"parent without a lineage", changed(genesis, func(h *object.Header) { h.Parent, h.Height = word("parent"), 1 }), "no lineage"},
-		badCase{"unknown mode", changed(next, func(h *object.Header) { h.MergeMode = 4 }), "above the limit of 3"},
+		badCase{"height without a parent", encodeChanged(genesis, func(h *object.Header) { h.Height = 1 }), "height 1"},
+		badCase{"parent without a height", encodeChanged(next, func(h *object.Header) { h.Height = 0 }), "height 0"},
+		badCase{"branch without a lineage", encodeChanged(genesis, func(h *object.Header) { h.Branch = word("branch") }), "no lineage"},
+		badCase{"parent without a lineage", encodeChanged(genesis, func(h *object.Header) { h.Parent, h.Height = word("parent"), 1 }), "no lineage"},
+		badCase{"unknown mode", encodeChanged(next, func(h *object.Header) { h.MergeMode = 4 }), "above the limit of 3"},
 		badCase{
-			"state root is missing", swap(genesis.Encode(), append([]byte{0x58, 0x20}, wordBytes("state")...), []byte{0x40}), "hash of 0 bytes",
+			"state root is missing", replaceFirst(genesis.Encode(), append([]byte{0x58, 0x20}, wordBytes("state")...), []byte{0x40}), "hash of 0 bytes",
 		},
-		badCase{"resolver of 32 zero bytes", swap(next.Encode(), wordBytes("resolver"), make([]byte, 32)), "optional hash"},
+		badCase{"resolver of 32 zero bytes", replaceFirst(next.Encode(), wordBytes("resolver"), make([]byte, 32)), "optional hash"},
 	)
 }
 
 func badOrders() []badCase {
 	merge := goodOrders()[0].record.(*object.Order)
 	pick := goodOrders()[1].record.(*object.Order)
-	items := func(s ...object.Selection) []byte { return changed(pick, func(o *object.Order) { o.Items = s }) }
+	items := func(s ...object.Selection) []byte { return encodeChanged(pick, func(o *object.Order) { o.Items = s }) }
 	return append(badExtensions(merge.Encode()),
-		badCase{"merge without a source", changed(merge, func(o *object.Order) { o.Source = object.Hash{} }), "merge order"},
-		badCase{"merge with items", changed(merge, func(o *object.Order) { o.Items = pick.Items }), "merge order with 2 items"},
+		badCase{"merge without a source", encodeChanged(merge, func(o *object.Order) { o.Source = object.Hash{} }), "merge order"},
+		badCase{"merge with items", encodeChanged(merge, func(o *object.Order) { o.Items = pick.Items }), "merge order with 2 items"},
 		badCase{"pick without items", items(), "pick order with 0 items"},
-		badCase{"pick with a source", changed(pick, func(o *object.Order) { o.Source = word("source") }), "pick order with 2 items"},
-		badCase{"pick with a source for items", changed(pick, func(o *object.Order) { o.Source, o.Items = word("source"), nil }), "pick order"},
-		badCase{"unknown kind of order", changed(pick, func(o *object.Order) { o.Kind = 4 }), "above the limit of 3"},
-		badCase{"unknown mode", changed(pick, func(o *object.Order) { o.Mode = 4 }), "above the limit of 3"},
+		badCase{"pick with a source", encodeChanged(pick, func(o *object.Order) { o.Source = word("source") }), "pick order with 2 items"},
+		badCase{"pick with a source for items", encodeChanged(pick, func(o *object.Order) { o.Source, o.Items = word("source"), nil }), "pick order"},
+		badCase{"unknown kind of order", encodeChanged(pick, func(o *object.Order) { o.Kind = 4 }), "above the limit of 3"},
+		badCase{"unknown mode", encodeChanged(pick, func(o *object.Order) { o.Mode = 4 }), "above the limit of 3"},
 		badCase{"item of no transactions", items(object.Selection{Batch: word("batch")}), "selects nothing"},
 		badCase{
 			"item past the last possible transaction", items(object.Selection{Batch: word("batch"), First: 1<<40 - 1, Count: 2}), "goes beyond",
@@ -261,27 +262,27 @@ func badPoolReceipts() []badCase {
 	first := goodPoolReceipts()[0].record.(*object.PoolReceipt)
 	next := goodPoolReceipts()[1].record.(*object.PoolReceipt)
 	return append(badExtensions(first.Encode()),
-		badCase{"no runs", changed(first, func(p *object.PoolReceipt) { p.Runs = nil }), "promises nothing"},
+		badCase{"no runs", encodeChanged(first, func(p *object.PoolReceipt) { p.Runs = nil }), "promises nothing"},
 		badCase{
-			"runs that do not ascend", changed(first, func(p *object.PoolReceipt) {
+			"runs that do not ascend", encodeChanged(first, func(p *object.PoolReceipt) {
 				p.Runs = []object.Run{{First: 3, Count: 1}, {First: 0, Count: 1}}
 			}), "does not ascend",
 		},
-		badCase{"runs that overlap", changed(first, func(p *object.PoolReceipt) {
+		badCase{"runs that overlap", encodeChanged(first, func(p *object.PoolReceipt) {
 			p.Runs = []object.Run{{Count: 2}, {First: 1, Count: 2, Verdict: object.VerdictNoop}}
 		}), "does not ascend"},
-		badCase{"an exclusion too few", changed(next, func(p *object.PoolReceipt) { p.Excluded = p.Excluded[:1] }), "not where it belongs"},
-		badCase{"an exclusion too many", changed(first, func(p *object.PoolReceipt) { p.Excluded = next.Excluded[:1] }), "too many"},
-		badCase{"previous of 32 zero bytes", swap(next.Encode(), wordBytes("receipt"), make([]byte, 32)), "optional hash"},
-		badCase{"producer's name is not UTF-8", changed(first, func(p *object.PoolReceipt) { p.Producer.Name = "\xff" }), "UTF-8"},
+		badCase{"an exclusion too few", encodeChanged(next, func(p *object.PoolReceipt) { p.Excluded = p.Excluded[:1] }), "not where it belongs"},
+		badCase{"an exclusion too many", encodeChanged(first, func(p *object.PoolReceipt) { p.Excluded = next.Excluded[:1] }), "too many"},
+		badCase{"previous of 32 zero bytes", replaceFirst(next.Encode(), wordBytes("receipt"), make([]byte, 32)), "optional hash"},
+		badCase{"producer's name is not UTF-8", encodeChanged(first, func(p *object.PoolReceipt) { p.Producer.Name = "\xff" }), "UTF-8"},
 	)
 }
 
 func badTags() []badCase {
 	good := goodTags()[0].record.(*object.Tag)
 	return append(badExtensions(good.Encode()),
-		badCase{"name is not UTF-8", changed(good, func(t *object.Tag) { t.Name = "v\x80" }), "UTF-8"},
-		badCase{"no block", swap(good.Encode(), append([]byte{0x58, 0x20}, wordBytes("block")...), []byte{0x40}), "hash of 0 bytes"},
-		badCase{"tagger without a name", swap(good.Encode(), []byte("\x63ada"), nil), ""},
+		badCase{"name is not UTF-8", encodeChanged(good, func(t *object.Tag) { t.Name = "v\x80" }), "UTF-8"},
+		badCase{"no block", replaceFirst(good.Encode(), append([]byte{0x58, 0x20}, wordBytes("block")...), []byte{0x40}), "hash of 0 bytes"},
+		badCase{"tagger without a name", replaceFirst(good.Encode(), []byte("\x63ada"), nil), ""},
 	)
 }

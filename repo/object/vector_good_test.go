@@ -6,7 +6,7 @@ import (
 	"aergo/repo/object"
 )
 
-// word is a hash that is easy to find again: that of a word.
+// word returns the hash of s, which is easy to reproduce.
 func word(s string) object.Hash { return object.Sum([]byte(s)) }
 
 func wordBytes(s string) []byte { h := word(s); return h[:] }
@@ -22,7 +22,7 @@ type goodCase struct {
 	record encoder
 }
 
-// goodCases are the records of the golden vectors, by the name of their codec.
+// goodCases returns the records of the valid golden vectors, by codec name.
 func goodCases() map[string][]goodCase {
 	return map[string][]goodCase{
 		"batch": goodBatches(), "blob": goodBlobs(), "bloblist": goodBlobLists(), "body": goodBodies(), "chunk": goodChunks(),

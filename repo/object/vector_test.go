@@ -37,8 +37,8 @@ type vectorFile struct {
 	Bad  []badVector  `json:"bad"`
 }
 
-// golden compares a file with the vectors that this version of the package makes, or
-// writes it under -update, and returns what is in the file.
+// golden compares the named vector file with the JSON encoding of made, and returns the file's contents. With
+// -update it writes the file first.
 func golden(t *testing.T, name string, made any) []byte {
 	t.Helper()
 	var want bytes.Buffer
@@ -59,8 +59,8 @@ func golden(t *testing.T, name string, made any) []byte {
 	return got
 }
 
-// TestGoldenVectors reads every vector as another implementation would: from its file,
-// with nothing but the readable record to encode from.
+// TestGoldenVectors checks every vector as another implementation would: it reads the file, and encodes each
+// record from its JSON form alone.
 func TestGoldenVectors(t *testing.T) {
 	goods, bads := goodCases(), badCases()
 	for _, c := range codecs() {

@@ -7,11 +7,11 @@ type Verdict uint8
 
 // The verdicts. Numbers are part of the format.
 const (
-	VerdictApplied  Verdict = 0 // its preconditions held and its effects were made
-	VerdictNoop     Verdict = 1 // all its effects held already
-	VerdictResolved Verdict = 2 // the branch's resolver decided, counted as applied
-	VerdictExcluded Verdict = 3 // inconsistent: left out, with a reason
-	VerdictDropped  Verdict = 4 // excluded first, then given up by a drop order
+	VerdictApplied  Verdict = 0 // the preconditions held, and the effects were applied
+	VerdictNoop     Verdict = 1 // the effects were already in place
+	VerdictResolved Verdict = 2 // decided by the branch's resolver; counts as applied
+	VerdictExcluded Verdict = 3 // not applied; an exclusion gives the reason
+	VerdictDropped  Verdict = 4 // excluded, and later abandoned by a drop order
 	VerdictPartial  Verdict = 5 // applied except for conflicting cells; an exclusion names the first
 	verdictCount            = 6
 )
@@ -35,30 +35,31 @@ func (v Verdict) String() string {
 	return fmt.Sprintf("verdict %d", uint8(v))
 }
 
-// Reason says why a transaction is excluded. It is the first failure in a fixed order: by operation, then the
-// row's existence, then fields by name.
+// Reason says why a transaction is excluded. If there are several failures, it is the first in a fixed order:
+// operations are checked in sequence, and within an operation first the row's existence and then the fields
+// by name.
 type Reason uint8
 
 // The reasons. Numbers are part of the format and never reused.
 const (
 	ReasonNone         Reason = 0
 	ReasonFieldChanged Reason = 1  // a field holds another value than the author saw
-	ReasonRowGone      Reason = 2  // the row that the author saw is not there
-	ReasonRowExists    Reason = 3  // a row is there where the author saw none
+	ReasonRowGone      Reason = 2  // the row that the author saw no longer exists
+	ReasonRowExists    Reason = 3  // a row exists where the author saw none
 	ReasonRowChanged   Reason = 4  // the row is another version than the author saw
 	ReasonRowMissing   Reason = 5  // an addition to a row that does not exist
 	ReasonType         Reason = 6  // a value does not fit the column, or the operation does not fit the value
 	ReasonNoColumn     Reason = 7  // the table's schema has no such column
 	ReasonLimit        Reason = 8  // the row would be larger than a row may be
-	ReasonOurs         Reason = 9  // conflicted, and the order said to keep ours
+	ReasonOurs         Reason = 9  // conflicted, and the order said to keep the target's value
 	ReasonSuperseded   Reason = 10 // conflicted, and the order's own batch forces its effects
 	ReasonInherited    Reason = 11 // excluded on the source already
 	ReasonMalformed    Reason = 12 // the transaction's payload cannot be read
 	ReasonBadKey       Reason = 13 // the row's key does not fit the schema's key columns
-	ReasonResolver     Reason = 14 // the branch's resolver left it out
-	ReasonRevoked      Reason = 15 // its author's key is revoked
-	ReasonRule         Reason = 16 // it would break a rule of a table
-	ReasonContract     Reason = 17 // the contract that it calls refuses it
+	ReasonResolver     Reason = 14 // the branch's resolver excluded the transaction
+	ReasonRevoked      Reason = 15 // the author's key is revoked
+	ReasonRule         Reason = 16 // the transaction would break a rule of a table
+	ReasonContract     Reason = 17 // the called contract refuses the call
 	reasonCount               = 18
 )
 
@@ -86,9 +87,9 @@ func (r Reason) String() string {
 	return fmt.Sprintf("reason %d", uint8(r))
 }
 
-// Exclusion is the committed reason why one transaction of an entry is left out.
+// Exclusion records in a block why one transaction of an [Entry] is left out.
 type Exclusion struct {
-	Index  uint64 // of the transaction in its batch
+	Index  uint64 // index of the transaction in its batch
 	Reason Reason
 	Op     uint64 // which operation of the transaction failed, from 0
 	Key    []byte // state key of the conflicting row; empty if none
@@ -96,7 +97,7 @@ type Exclusion struct {
 	// Found is the first FoundSize bytes of the SHA-256 of the value that was found, or empty if there was
 	// none. If Reason.HasWords, it is instead a message of up to MaxReasonBytes of UTF-8.
 	Found []byte
-	Block Hash // for ReasonInherited: the block that decided; else zero
+	Block Hash // for ReasonInherited, the block that decided; otherwise zero
 }
 
 // FoundSize is the length of the hash in Exclusion.Found.

@@ -18,7 +18,8 @@ const (
 	daemonTag  = tagPrefix + "by a daemon"
 )
 
-// packTags returns the entry as the file stores it.
+// packTags returns the entry as the file stores it, with First, Command and Daemon moved to the end of its
+// arguments.
 func (e Entry) packTags() Entry {
 	e.Args = slices.Clip(e.Args)
 	if e.First != 0 {
@@ -105,7 +106,7 @@ func (s *changeSet) prepend(earlier []Change) {
 // newest first. A command appears in several parts if another command ran at the same time.
 func ByCommand(entries iter.Seq2[Entry, error]) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
-		var run []Entry // at most one entry: the sum so far
+		var run []Entry // at most one entry, which combines the run so far
 		flush := func() bool {
 			more := len(run) == 0 || yield(run[0], nil)
 			run = nil

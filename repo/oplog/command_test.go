@@ -27,7 +27,7 @@ func TestCommandTagsNeedNoNewMember(t *testing.T) {
 			t.Errorf("%+v is read as %+v: %v", e, got, err)
 		}
 
-		var released struct { // the members that 0.3 knows
+		var released struct { // the JSON members that aergo 0.3 accepts
 			N, Time, Who, Verb, Args, Refs, Pools json.RawMessage
 		}
 		strict := json.NewDecoder(bytes.NewReader(line[crcDigits+1:]))

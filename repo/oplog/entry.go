@@ -34,25 +34,25 @@ import (
 )
 
 var (
-	// ErrNotFound is wrapped when there is no entry of that number, or none at all.
+	// ErrNotFound is wrapped when the log has no entry with a given number, or is empty.
 	ErrNotFound = problem.New("oplog.not-found", "no such operation")
-	// ErrDamaged is wrapped when the file holds what Append never wrote. The message
-	// names the file and the offset in bytes.
+	// ErrDamaged is wrapped when the file holds bytes that Append cannot have written. The message names the
+	// file and the offset in bytes.
 	ErrDamaged = problem.New("oplog.damaged", "operation log is damaged")
 	// ErrBadEntry is wrapped when an entry cannot be stored: too large, or with a value
 	// that is not JSON.
 	ErrBadEntry = problem.New("oplog.bad-entry", "invalid operation")
 )
 
-// Entry is one operation.
+// Entry records one operation that has changed the repository.
 type Entry struct {
-	N     uint64    `json:"n"`    // from 1; Append gives it
+	N     uint64    `json:"n"`    // sequence number from 1, assigned by Append
 	Time  time.Time `json:"time"` // UTC
 	Who   string    `json:"who"`
 	Verb  string    `json:"verb"`
 	Args  []string  `json:"args,omitempty"`
-	Refs  []Change  `json:"refs,omitempty"`  // refs that it changed, HEAD among them
-	Pools []Change  `json:"pools,omitempty"` // pool pointers that it changed
+	Refs  []Change  `json:"refs,omitempty"`  // changed refs, including HEAD
+	Pools []Change  `json:"pools,omitempty"` // changed pool pointers
 
 	// A command such as sync writes several entries. In all but the first, First is the number of the first
 	// entry, and Command is the name of the command.
@@ -62,8 +62,8 @@ type Entry struct {
 	Daemon bool `json:"daemon,omitempty"`
 }
 
-// Change is the value of something before and after an operation, as JSON that the log
-// does not look into. An absent value is nil.
+// Change is the value of a ref, or of the pointer to a branch's uncommitted transactions, before and after an
+// operation. The values are JSON that the log does not interpret. An absent value is nil.
 type Change struct {
 	Name   string          `json:"name"`
 	Before json.RawMessage `json:"before,omitempty"`
@@ -73,8 +73,8 @@ type Change struct {
 // version is the version of entries that this package reads and writes.
 const version = 1
 
-// CheckVersion returns an error that wraps object.ErrLater if the JSON of an entry is that of a
-// later version, which may mean what this one does not know.
+// CheckVersion returns an error that wraps object.ErrLater if text is the JSON of an entry of a later
+// version, which this version might misinterpret.
 func CheckVersion(text []byte) error {
 	var e struct {
 		Version uint64 `json:"version"`
@@ -90,9 +90,9 @@ const LineMaxBytes = 16 << 20
 
 const crcDigits = 8
 
-// clean returns e with words that JSON can hold: bytes that are not UTF-8, as file names
-// may have them, become U+FFFD.
-func (e Entry) clean() Entry {
+// sanitized returns e with strings that JSON can hold: invalid UTF-8, as may occur in file names, becomes
+// U+FFFD.
+func (e Entry) sanitized() Entry {
 	valid := func(s string) string { return strings.ToValidUTF8(s, "\ufffd") }
 	changes := func(list []Change) []Change {
 		list = slices.Clone(list)
@@ -149,10 +149,11 @@ func decode(line []byte) (Entry, error) {
 	return e, nil
 }
 
-// wholeBytes returns the length of the sound line with which an unsound one begins, and 0 if there is none.
-// No torn append looks like that: the line feed of an acknowledged entry is damaged, and the next entry
-// seems to be part of it.
-func wholeBytes(line []byte) int {
+// validPrefixLen checks whether an invalid line begins with a valid entry. It returns the length of that
+// entry plus one byte for its line feed, or 0 if there is no such entry. An interrupted append never leaves
+// such a line. It arises if the line feed of an acknowledged entry is damaged, so that the next entry appears
+// on the same line.
+func validPrefixLen(line []byte) int {
 	if len(line) <= crcDigits+1 {
 		return 0
 	}

@@ -11,12 +11,12 @@ import (
 // erasedArg replaces an argument that held an erased word.
 const erasedArg = "(erased)"
 
-// minSubstring is the least length at which a word is looked for inside arguments: shorter ones occur in too
-// many.
+// minSubstring is the minimum length of a word that is searched for as a substring of arguments. Shorter
+// words would match too many.
 const minSubstring = 4
 
-// Forget takes arguments with certain words out of the log, such as a password that was typed. Nothing else
-// changes. The caller holds the repository's lock.
+// Forget replaces every logged argument that contains any of words, such as a typed password, with
+// "(erased)". Nothing else changes. The caller holds the repository's lock.
 func (l *Log) Forget(ctx context.Context, words []string) error {
 	var entries []Entry
 	changed := false

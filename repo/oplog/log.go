@@ -26,18 +26,18 @@ type Log struct {
 	mu   sync.Mutex
 }
 
-// NoteEnding ends the name of the file beside a log that says which entry is the newest: see durable.Note.
-// The log works without it, but then a loss at its end goes unnoticed.
+// NoteEnding is the suffix of the file beside a log that records the newest entry; see durable.Note. The log
+// works without that file, but then the loss of its last entries goes unnoticed.
 const NoteEnding = ".durable"
 
-// New returns the log in the file at path, which is made by the first Append. On disk, fs
-// must be osfs.New(dir, osfs.WithBoundOS()): other kinds hide Sync, and then nothing is
-// durable.
+// New returns the log in the file at path, which is made by the first Append. On disk, fs must be
+// osfs.New(dir, osfs.WithBoundOS()): the files of other osfs variants have no Sync method, so nothing would
+// be durable.
 func New(fs billy.Filesystem, path string) *Log { return &Log{fs: fs, path: path} }
 
-// Append adds e at the end, numbered one above the last entry, its time in UTC, and
-// returns it as stored. When it returns nil the entry is durable; otherwise the log is
-// as it was before. The error wraps ErrBadEntry or ErrDamaged, or is the filesystem's.
+// Append adds e to the end of the log, with the next entry number and with its time converted to UTC, and
+// returns the entry as stored. If the error is nil the entry is durable; otherwise the log is as it was
+// before. The error wraps ErrBadEntry or ErrDamaged, or comes from the filesystem.
 func (l *Log) Append(ctx context.Context, e Entry) (Entry, error) {
 	if err := ctx.Err(); err != nil {
 		return Entry{}, fmt.Errorf("operation log: %w", err)
@@ -55,7 +55,7 @@ func (l *Log) Append(ctx context.Context, e Entry) (Entry, error) {
 	if err != nil {
 		return Entry{}, err
 	}
-	e = e.clean()
+	e = e.sanitized()
 	e.N, e.Time = last.N+1, e.Time.UTC()
 	line, err := encode(e)
 	if err != nil {
@@ -63,7 +63,7 @@ func (l *Log) Append(ctx context.Context, e Entry) (Entry, error) {
 	}
 	stored, err := decode(line)
 	if err != nil {
-		// What would be damage to the next reader must not be written.
+		// Never write a line that the next reader would report as damage.
 		return Entry{}, hint.With(fmt.Errorf("operation log: %w: %w", ErrBadEntry, err),
 			"the command could not be recorded for aergo undo; if its arguments contain unusual characters, try again without "+
 				"them; otherwise report this as a bug")
@@ -75,7 +75,7 @@ func (l *Log) Append(ctx context.Context, e Entry) (Entry, error) {
 		}
 	}
 	if err := l.write(f, end, line, isNew); err != nil {
-		// What is left is a torn tail at worst; if it is a whole line, it must go.
+		// A torn tail would be harmless, but a complete line would count as an entry, so remove it.
 		err = errors.Join(err, f.Truncate(end))
 		return Entry{}, hint.With(fmt.Errorf("append to operation log %s: %w", l.path, err),
 			"check the disk's free space and permissions, then run aergo fsck")
@@ -93,8 +93,8 @@ func (l *Log) Last(ctx context.Context) (Entry, error) {
 		"no command has changed this repository yet, so there is nothing to show or undo")
 }
 
-// At returns entry n; the error wraps ErrNotFound. The cost grows with the number of
-// entries after it.
+// At returns entry n. If there is no such entry, the error wraps ErrNotFound. The cost grows with the number
+// of later entries.
 func (l *Log) At(ctx context.Context, n uint64) (Entry, error) {
 	for e, err := range l.List(ctx) {
 		if err != nil || e.N == n {
@@ -107,8 +107,8 @@ func (l *Log) At(ctx context.Context, n uint64) (Entry, error) {
 	return Entry{}, fmt.Errorf("operation %d: %w", n, ErrNotFound)
 }
 
-// List gives the entries, newest first. It sees the log as it was when it began. An error
-// ends it; damage in older entries does not hide the newer ones.
+// List returns an iterator over the entries, newest first, as of the start of the iteration. An error ends
+// the sequence. Damage in older entries does not hide the newer ones.
 func (l *Log) List(ctx context.Context) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		if err := l.each(ctx, func(e Entry) bool { return yield(e, nil) }); err != nil {
@@ -117,9 +117,9 @@ func (l *Log) List(ctx context.Context) iter.Seq2[Entry, error] {
 	}
 }
 
-// each calls fn for the entries, newest first, until it returns false. Then there is no error.
+// each calls fn for the entries, newest first. If fn returns false, each stops and returns nil.
 func (l *Log) each(ctx context.Context, fn func(Entry) bool) error {
-	newest, _ := durable.Noted(l.fs, l.path+NoteEnding) // before the log, which others append to
+	newest, _ := durable.Noted(l.fs, l.path+NoteEnding) // read first, since other processes may be appending
 	f, err := l.fs.Open(l.path)
 	switch {
 	case errors.Is(err, os.ErrNotExist) && newest > 0:
@@ -136,7 +136,7 @@ func (l *Log) each(ctx context.Context, fn func(Entry) bool) error {
 		return err
 	}
 	lines := reverseReader{f: f, at: end}
-	if _, _, err = lines.next(); err != nil { // newer's own
+	if _, _, err = lines.next(); err != nil { // skip the line of the entry that tail returned
 		return l.damageError(0, err)
 	}
 
@@ -166,19 +166,19 @@ func (l *Log) each(ctx context.Context, fn func(Entry) bool) error {
 	return nil
 }
 
-// tail returns the last sound entry, the offset at which its line ends, and the size of
-// the file. The entry is zero, and end 0, if there is none. It is damage if the entry is older than newest,
-// which the log is known to have had.
+// tail returns the last valid entry, the offset at which its line ends, and the size of the file. If there is
+// no valid entry, last and end are zero. It reports damage if the entry's number is below newest, a number
+// that the log is known to have reached.
 func (l *Log) tail(f billy.File, newest uint64) (last Entry, end, size int64, err error) {
-	last, end, size, err = l.lastSound(f)
+	last, end, size, err = l.lastValid(f)
 	if err == nil && last.N < newest {
 		return Entry{}, 0, 0, l.truncatedError(end, newest)
 	}
 	return last, end, size, err
 }
 
-// lastSound is tail for a log of which nothing is known.
-func (l *Log) lastSound(f billy.File) (last Entry, end, size int64, err error) {
+// lastValid is like tail, but does not check for missing entries at the end.
+func (l *Log) lastValid(f billy.File) (last Entry, end, size int64, err error) {
 	size, err = f.Seek(0, io.SeekEnd)
 	if err != nil {
 		return Entry{}, 0, 0, fmt.Errorf("operation log %s: %w", l.path, err)
@@ -198,14 +198,15 @@ func (l *Log) lastSound(f billy.File) (last Entry, end, size int64, err error) {
 			return last, end, size, nil
 		}
 		err = l.damageError(offset, err)
-		if wholeBytes(line) > 0 || errors.Is(err, object.ErrLater) || repairLine(line) != nil {
+		if validPrefixLen(line) > 0 || errors.Is(err, object.ErrLater) || repairLine(line) != nil {
 			break
 		}
 	}
 	return Entry{}, 0, 0, err
 }
 
-// truncatedError returns the error for a log that ends before an entry that it once had.
+// truncatedError returns the error for a log that has lost its last entries: it once reached the entry number
+// newest, but now ends earlier.
 func (l *Log) truncatedError(end int64, newest uint64) error {
 	return l.damageError(end, fmt.Errorf("it is truncated: operation %d is missing", newest))
 }
@@ -218,7 +219,7 @@ func (l *Log) damageError(offset int64, err error) error {
 	return fmt.Errorf("%w: %s at byte %d: %w", ErrDamaged, l.path, offset, err)
 }
 
-// open opens the file for appending, and reports whether this made it.
+// open opens the file for appending, and reports whether it had to create it.
 func (l *Log) open() (f billy.File, isNew bool, err error) {
 	f, err = l.fs.OpenFile(l.path, os.O_RDWR, 0)
 	if errors.Is(err, os.ErrNotExist) {
@@ -245,8 +246,8 @@ func (l *Log) write(f billy.File, offset int64, line []byte, isNew bool) error {
 // reverseReader reads the lines of a file from the end.
 type reverseReader struct {
 	f   io.ReaderAt
-	at  int64  // offset of what has been read but not returned
-	buf []byte // what has been read but not returned: it begins at at
+	at  int64  // file offset of buf
+	buf []byte // bytes read but not yet returned
 }
 
 const backwardsChunkBytes = 16 << 10
@@ -256,11 +257,11 @@ func (b *reverseReader) position() int64 { return b.at + int64(len(b.buf)) }
 
 func (b *reverseReader) more() bool { return b.position() > 0 }
 
-// next returns a line, with its line feed if it has one, and its offset. The line is
-// valid until the next call. What is longer than LineMaxBytes is an error.
+// next returns the previous line of the file, with its line feed if it has one, and its offset. The line is
+// valid until the next call. A line longer than LineMaxBytes is an error.
 func (b *reverseReader) next() (line []byte, offset int64, err error) {
 	for chunk := int64(backwardsChunkBytes); ; chunk *= 2 {
-		// The last byte may be this line's own line feed: the one before it is sought.
+		// The last byte may be this line's own line feed, so search for the line feed before it.
 		if i := bytes.LastIndexByte(b.buf[:max(len(b.buf)-1, 0)], '\n'); i >= 0 || b.at == 0 {
 			line, offset = b.buf[i+1:], b.at+int64(i+1)
 			b.buf = b.buf[:i+1]

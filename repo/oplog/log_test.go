@@ -164,16 +164,16 @@ func threeEntries(t testing.TB) (text string, starts []int) {
 	return text, starts
 }
 
-// Wherever the last line is cut or smeared, the entries before it are read and the next
-// append takes its place.
+// Wherever the last line is truncated or corrupted, the entries before it can be read, and the next append
+// replaces it.
 func TestTornTailHeals(t *testing.T) {
 	text, starts := threeEntries(t)
 	var tails []string
 	for cut := starts[2]; cut < len(text); cut++ {
 		smeared := []byte(text)
-		smeared[cut] ^= 3 // one bit is damage: see TestMend
+		smeared[cut] ^= 3 // two bits, since one flipped bit counts as damage: see TestMend
 		if smeared[cut] == '\n' {
-			continue // this makes two lines of one, which a torn append does not
+			continue // this would split the line in two, which a torn append cannot do
 		}
 		tails = append(tails, text[:cut], string(smeared), text[:cut]+strings.Repeat("\x00", len(text)-cut))
 	}
@@ -195,7 +195,7 @@ func TestTornTailHeals(t *testing.T) {
 	}
 }
 
-// Damage anywhere else is reported, and the entries after it are still read.
+// Damage before the last line is reported, and the entries after it can still be read.
 func TestDamageIsNoticed(t *testing.T) {
 	text, starts := threeEntries(t)
 	for at := range starts[2] {
@@ -205,7 +205,7 @@ func TestDamageIsNoticed(t *testing.T) {
 		if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), path) {
 			t.Fatalf("byte %d: list is %v, %v", at, list, err)
 		}
-		// A line feed that is gone makes one unsound line of two.
+		// A corrupted line feed joins two lines into one invalid line.
 		want := "[3 2]"
 		switch {
 		case at == starts[2]-1:
@@ -237,8 +237,7 @@ func TestDamageIsNoticed(t *testing.T) {
 	}
 }
 
-// Any sequence of appends, reopenings and torn appends reads back as what was
-// acknowledged.
+// After any sequence of appends, reopenings and torn appends, the log holds exactly the acknowledged entries.
 func TestRandomHistory(t *testing.T) {
 	rng := random.New(t)
 	disk := memfs.New()
@@ -266,8 +265,7 @@ func TestRandomHistory(t *testing.T) {
 	}
 }
 
-// brokenFS fails at the changing operation after left others and at all later ones; the
-// write that it fails in is torn.
+// brokenFS lets left modifying operations succeed, and fails all later ones. A failing write is torn.
 type brokenFS struct {
 	billy.Filesystem
 	left int
@@ -305,11 +303,11 @@ func (f *brokenFile) Write(p []byte) (int, error) {
 	return f.File.Write(p)
 }
 
-// A sync that fails must not be reported as an entry, even if the bytes are there.
+// Sync may fail after the bytes were written. The entry must then not appear in the log.
 func (f *brokenFile) Sync() error { return f.fs.step() }
 
 func (f *brokenFile) Truncate(size int64) error {
-	// A torn write stays, as after a kill; after a failed sync the disk still truncates.
+	// A torn write cannot be truncated, as after a kill. After a failed sync, truncation still works.
 	if f.fs.torn {
 		return errBroken
 	}

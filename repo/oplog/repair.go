@@ -16,13 +16,13 @@ import (
 
 // RepairResult describes the repairs that Repair has made.
 type RepairResult struct {
-	Lines int    // in which one bit was corrected
+	Lines int    // lines in which one bit was corrected
 	Lost  int    // lines that could not be read
-	Kept  string // where the damaged log is, if anything was lost; empty if the file was gone
+	Kept  string // path of the saved damaged log; empty if nothing was lost or the file was missing
 }
 
-// Repair repairs a damaged log: it corrects single bits, drops what cannot be read, and renumbers the entries
-// if any is lost. It returns nil for a sound log. The caller holds the repository's lock.
+// Repair repairs a damaged log: it corrects single bits, drops unreadable lines, and renumbers the entries if
+// any is lost. It returns nil for an undamaged log. The caller holds the repository's lock.
 func (l *Log) Repair(ctx context.Context) (*RepairResult, error) {
 	sound := true
 	for _, err := range l.List(ctx) {
@@ -49,7 +49,7 @@ func (l *Log) Repair(ctx context.Context) (*RepairResult, error) {
 	if newest, _ := durable.Noted(l.fs, l.path+NoteEnding); last < newest {
 		out.Lost = int(newest) - len(entries)
 	} else if isTorn(data) {
-		out.Lost-- // it was never acknowledged
+		out.Lost-- // the torn last line was never acknowledged
 	}
 	if renumber(entries) {
 		out.Lost = max(out.Lost, 1)
@@ -100,7 +100,7 @@ func renumber(entries []Entry) (hadGap bool) {
 func isTorn(data []byte) bool {
 	last := data[bytes.LastIndexByte(bytes.TrimSuffix(data, []byte("\n")), '\n')+1:]
 	_, err := decode(last)
-	return len(last) > 0 && err != nil && wholeBytes(last) == 0 && repairLine(last) == nil
+	return len(last) > 0 && err != nil && validPrefixLen(last) == 0 && repairLine(last) == nil
 }
 
 // read returns the entries of a damaged log that can be read.
@@ -110,7 +110,7 @@ func (m *RepairResult) read(data []byte) (entries []Entry) {
 		if end == 0 {
 			end = len(data)
 		}
-		if whole := wholeBytes(data[:end]); whole > 0 { // its line feed has changed
+		if whole := validPrefixLen(data[:end]); whole > 0 { // the entry's line feed is damaged
 			end = whole
 		}
 		line := bytes.Clone(data[:end])
@@ -129,8 +129,8 @@ func (m *RepairResult) read(data []byte) (entries []Entry) {
 	return entries
 }
 
-// repairLine returns the line with the one bit flipped that makes it valid, or nil. An interrupted write
-// never leaves such a line.
+// repairLine looks for a single bit whose flipping makes the line valid. It returns the corrected line, or
+// nil if there is no such bit. An interrupted write never leaves a line that can be corrected in this way.
 func repairLine(line []byte) []byte {
 	if len(line) < crcDigits+2 {
 		return nil
@@ -144,7 +144,7 @@ func repairLine(line []byte) []byte {
 		line[at] ^= mask
 		return false
 	}
-	ends := [...]int{0, 1, 2, 3, 4, 5, 6, 7, crcDigits, len(line) - 1} // what the checksum does not cover
+	ends := [...]int{0, 1, 2, 3, 4, 5, 6, 7, crcDigits, len(line) - 1} // the bytes that the checksum does not cover
 	for _, at := range ends {
 		for bit := range 8 {
 			changed := line[at] ^ 1<<bit

@@ -11,7 +11,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestMend changes every bit of a log, which is noticed, and set right by Repair.
+// TestMend flips each bit of a log in turn, and checks that the damage is detected and that Repair corrects
+// it.
 func TestMend(t *testing.T) {
 	text, starts := threeEntries(t)
 	for bit := range len(text) * 8 {
@@ -43,8 +44,8 @@ func TestMend(t *testing.T) {
 	}
 }
 
-// TestLostAtTheEnd damages the end of a log in ways that an interrupted append might have left, if the log
-// had not been acknowledged that far.
+// TestLostAtTheEnd damages the end of a log in ways that look like an interrupted append. Because the lost
+// entries had been acknowledged, the log must report damage.
 func TestLostAtTheEnd(t *testing.T) {
 	ctx := t.Context()
 	text, starts := threeEntries(t)
@@ -83,7 +84,8 @@ func TestLostAtTheEnd(t *testing.T) {
 			_, err = l.Append(ctx, Entry{Who: "ada", Verb: "put"})
 			must.Do(t, err)
 
-			// The note names no more than was durable: a log that has more is as good.
+			// The file that records the newest durable entry gives only a lower bound, so a log with more
+			// entries is valid too.
 			must.Do(t, util.WriteFile(fs, path, []byte(whole), 0o644))
 			_, err = numbers(t, l)
 			must.Do(t, err)

@@ -9,8 +9,8 @@ import (
 	"github.com/go-git/go-billy/v5/memfs"
 )
 
-// killFS fails for good from the n-th changing operation on, as if the process had died;
-// the write that it dies in is torn.
+// killFS lets left modifying operations succeed, and fails all later ones, as if the process had died. A
+// failing write is torn.
 type killFS struct {
 	billy.Filesystem
 	left int
@@ -98,7 +98,8 @@ func TestKilledAtEveryOperation(t *testing.T) {
 		if err != nil && !errors.Is(err, ErrNotFound) {
 			t.Fatalf("killed at %d: %v", at, err)
 		}
-		// What was acknowledged is there; what was under way is there whole or not at all.
+		// Every acknowledged change is stored, and the interrupted change is stored either completely or not
+		// at all.
 		if got != order[len(done)] && got != order[min(len(done)+1, 3)] {
 			t.Errorf("killed at %d after %d changes: %+v", at, len(done), got)
 		}

@@ -11,11 +11,11 @@ import (
 	"aergo/repo/durable"
 )
 
-// tempPrefix begins the names of files that are not refs yet. No ref's name begins so.
+// tempPrefix begins the names of temporary files. No ref's name can begin with it.
 const tempPrefix = ".new-"
 
-// read returns the bytes of a file, and one more than the limit of a file that is too
-// long, so that the decoder sees it.
+// read returns the content of a file. It reads at most one byte beyond recordMaxBytes, so that the decoder
+// can detect a file that is too long.
 func (s *Store) read(path string) ([]byte, error) {
 	s.files.RLock()
 	defer s.files.RUnlock()
@@ -73,8 +73,8 @@ func (s *Store) replaceUnsynced(path string, data []byte) error {
 	return err
 }
 
-// makeFolder makes a folder and those above it, and makes their names durable before
-// anything is written into them.
+// makeFolder creates a folder and its parents, and makes their names durable before anything is written into
+// them.
 func (s *Store) makeFolder(folder string) error {
 	s.files.Lock()
 	defer s.files.Unlock()
@@ -95,7 +95,7 @@ func (s *Store) makeFolder(folder string) error {
 
 // writeNew makes a file and returns when its content is durable.
 func (s *Store) writeNew(path string, data []byte) error {
-	s.files.Lock() // a folder in memory looks at the sizes of its files when it is listed
+	s.files.Lock() // listing an in-memory folder reads the sizes of its files
 	f, err := s.fs.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 	if err != nil {
 		s.files.Unlock()

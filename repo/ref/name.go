@@ -37,16 +37,18 @@ const forbidden = "\\:~^?*[]{}@\"'<>|"
 
 // Name names a branch, a tag or a remote. It is valid if ParseName accepts it; every function of this package
 // that takes a Name checks it. Names of remotes have no slash: in "origin/master" the remote ends at the
-// first one.
+// first slash.
 type Name string
 
-// ParseName returns s as a Name if it keeps these rules: 1 to 100 bytes of UTF-8; no
-// control character, no character that turns the direction of text, no space of any kind,
-// none of \ : ~ ^ ? * [ ] { } @ " ' < > |; not beginning with "-"; no part between slashes that is
-// empty, begins with "." or ends in "." or ".lock"; no ".."; not "HEAD"; not 64 hex digits, which are a hash.
-// Shorter hex digits are a name ("cafe" is a fair name for a branch): package plumbing keeps it from hiding a
-// block. Names are compared byte by byte; they are not normalised. The error is a
-// *NameError.
+// ParseName returns s as a Name if it is valid, and otherwise a *NameError. A valid name:
+//   - has 1 to 100 bytes of UTF-8;
+//   - has no control character, bidirectional control or space, and none of \ : ~ ^ ? * [ ] { } @ " ' < > |;
+//   - does not begin with "-" or contain "..";
+//   - has no part between slashes that is empty, begins with ".", or ends in "." or ".lock";
+//   - is neither "HEAD" nor 64 hex digits, which would be a hash.
+//
+// Shorter hex strings, such as "cafe", are valid names; package plumbing keeps them from hiding a block.
+// Names are compared byte by byte, without normalization.
 func ParseName(s string) (Name, error) {
 	if rule := brokenRule(s); rule != "" {
 		return "", &NameError{Name: s, Rule: rule}
@@ -60,7 +62,8 @@ func (n Name) Check() error {
 	return err
 }
 
-// CheckPart is Check for a name that has no slash: that of a remote, or a part of a repository's.
+// CheckPart is like Check, but also rejects slashes. It is for the name of a remote, or for one part of a
+// repository's name.
 func (n Name) CheckPart() error {
 	if strings.Contains(string(n), "/") {
 		return &NameError{Name: string(n), Rule: `must not contain '/'`}
@@ -68,13 +71,14 @@ func (n Name) CheckPart() error {
 	return n.Check()
 }
 
-// slashInFiles stands for a slash in the names of files: no name has it. So a and a/b can both be there.
+// slashInFiles replaces a slash in file names, so that the refs a and a/b can coexist. No ref's name contains
+// it.
 const slashInFiles = "~"
 
-// File is the name of the file, or of the folder, that belongs to a valid name.
+// File returns the name of the file or folder for a valid name.
 func (n Name) File() string { return strings.ReplaceAll(string(n), "/", slashInFiles) }
 
-// OfFile returns the name to which a file belongs. The error is a *NameError.
+// OfFile returns the ref name that a file name stands for. The error is a *NameError.
 func OfFile(file string) (Name, error) {
 	if strings.Contains(file, "/") {
 		return "", &NameError{Name: file, Rule: "must be the name of a file"}
@@ -84,7 +88,7 @@ func OfFile(file string) (Name, error) {
 
 func (n Name) String() string { return string(n) }
 
-// brokenRule returns the first rule that s breaks, or nothing.
+// brokenRule returns the first rule that s breaks, or "" if s is valid.
 func brokenRule(s string) string {
 	switch {
 	case s == "":

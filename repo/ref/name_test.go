@@ -73,7 +73,7 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// Each name has a file of its own: a and a/b are both there, and so is what has a slash and what does not.
+// Each name maps to a file name of its own, without slashes, so that the refs a and a/b can coexist.
 func TestFilesOfNames(t *testing.T) {
 	for name, want := range map[Name]string{"master": "master", "feature/x": "feature~x", "a/b/c": "a~b~c"} {
 		got, err := OfFile(name.File())
@@ -91,8 +91,8 @@ func TestFilesOfNames(t *testing.T) {
 	}
 }
 
-// A valid name is one plain component of a path, wherever it is used, and no file of the
-// store's own.
+// The file of a valid name stays inside its folder for every kind of ref, and never collides with the store's
+// own files.
 func FuzzName(f *testing.F) {
 	for _, s := range []string{"master", "..", "a/../b", ".new-0", "a\\b", "C:", "HEAD", "x.lock", "日本", "\u202e", "~"} {
 		f.Add(s)

@@ -13,14 +13,14 @@ import (
 	"aergo/repo/object"
 )
 
-// Branch is a chain of blocks that grows.
+// Branch is the ref of a branch: a named, growing chain of blocks.
 type Branch struct {
 	Name   Name        `json:"name"`
-	ID     object.Hash `json:"id"`     // of the branch; it never changes
+	ID     object.Hash `json:"id"`     // identifies the branch; never changes
 	Root   object.Hash `json:"root"`   // first block
 	Head   object.Hash `json:"head"`   // newest block
-	Nonce  uint64      `json:"nonce"`  // part of what ID is the hash of
-	Parent Name        `json:"parent"` // branch that it was made from; empty for none
+	Nonce  uint64      `json:"nonce"`  // an input to the hash that is ID
+	Parent Name        `json:"parent"` // the branch that this one was created from; empty for none
 	Logic  object.Hash `json:"logic"`  // resolver; zero for none
 }
 
@@ -40,21 +40,21 @@ type RemoteBranch struct {
 	Root   object.Hash `json:"root"`
 }
 
-// Head says what is checked out: a branch, or a tag (then nothing can be committed).
-// Exactly one of the two is set. The branch need not exist yet.
+// Head names the checked-out branch or tag. Exactly one of the two fields is set. The branch need not exist
+// yet. Nothing can be committed while a tag is checked out.
 type Head struct {
 	Branch Name `json:"branch,omitempty"`
 	Tag    Name `json:"tag,omitempty"`
 }
 
-// record is what one file holds. The zero value of each type stands for "no such ref".
+// record is the content of one ref file. The zero value of each type means that the ref does not exist.
 type record interface {
 	comparable
 	// kind is the word on the file's second line.
 	kind() string
 	// check returns an error for a record that may not be stored.
 	check() error
-	// path is where a checked record is stored.
+	// path returns the file in which the record is stored. The record must have passed check.
 	path() string
 	// label names the ref in a message, as in "branch master".
 	label() string
@@ -164,20 +164,20 @@ func (h Head) fields(w *writer) {
 	w.name("tag", h.Tag)
 }
 
-// encode returns the bytes of a checked record.
+// encode returns the file content for a record that has passed its check method.
 func encode[R record](r R) []byte {
 	w := writer{text: fmt.Appendf(nil, "%s\nkind %s\n", fileHeader, r.kind())}
 	r.fields(&w)
 	return fmt.Appendf(w.text, "crc %08x\n", checksum(w.text))
 }
 
-// checksum tells a damaged file; it does not protect against a forger, who can write to
-// the folder anyway.
+// checksum returns the CRC-32C of text. It detects damage, but not forgery: a forger can write to the folder
+// anyway.
 func checksum(text []byte) uint32 {
 	return crc32.Checksum(text, crc32.MakeTable(crc32.Castagnoli))
 }
 
-// reader takes a record's lines one by one; the first error sticks.
+// reader parses the lines of a record one by one. The first error is sticky.
 type reader struct {
 	rest string
 	line int
@@ -253,7 +253,7 @@ func decode[R record](text []byte, parse func(*reader) R) (R, error) {
 	}
 	r := reader{rest: string(text)}
 	if got := r.number("aergo-ref"); r.err == nil && got != version {
-		if got > version && (isWhole(text) || !isFlipped(text, got)) {
+		if got > version && (hasValidChecksum(text) || !hasFlippedVersion(text, got)) {
 			return none, fmt.Errorf("%w: version %d, this program reads version %d", object.ErrLater, got, version)
 		}
 		r.fail("version %d is not known", got)
@@ -273,7 +273,7 @@ func decode[R record](text []byte, parse func(*reader) R) (R, error) {
 	if r.err == nil {
 		r.err = rec.check()
 	}
-	// A hash of 64 zeros would be written as "-".
+	// A line with a hash of 64 zeros is not canonical, since the zero hash is written as "-".
 	if r.err == nil && string(encode(rec)) != string(text) {
 		r.err = errors.New("not in canonical format")
 	}
@@ -283,18 +283,18 @@ func decode[R record](text []byte, parse func(*reader) R) (R, error) {
 	return rec, nil
 }
 
-// isWhole reports whether a file ends with the checksum of the text before it, as those of every
+// hasValidChecksum reports whether a file ends with the checksum of the preceding text, as ref files of every
 // version do.
-func isWhole(text []byte) bool {
+func hasValidChecksum(text []byte) bool {
 	at := bytes.LastIndex(text, []byte("crc "))
 	return at >= 0 && string(text[at:]) == fmt.Sprintf("crc %08x\n", checksum(text[:at]))
 }
 
-// isFlipped reports whether a file that claims another version is damaged: one bit turns "1" into "3", "5" or
-// "9".
-func isFlipped(text []byte, claimed uint64) bool {
+// hasFlippedVersion reports whether a file that claims another version is really a version 1 file with one
+// flipped bit, which can turn "1" into "3", "5" or "9".
+func hasFlippedVersion(text []byte, claimed uint64) bool {
 	return claimed < 10 && bits.OnesCount64(claimed^version) == 1 &&
-		isWhole(bytes.Replace(text, fmt.Appendf(nil, "aergo-ref %d", claimed), []byte(fileHeader), 1))
+		hasValidChecksum(bytes.Replace(text, fmt.Appendf(nil, "aergo-ref %d", claimed), []byte(fileHeader), 1))
 }
 
 func parseBranch(r *reader) Branch {

@@ -19,7 +19,7 @@ func contextCancelled(t *testing.T) (context.Context, context.CancelFunc) {
 	return ctx, cancel
 }
 
-// The format is a promise to other programs and to older versions.
+// The format must not change, because other programs and older versions read it.
 func TestFormatIsFixed(t *testing.T) {
 	zero := strings.Repeat("0", 63)
 	one := branch("master", "1")
@@ -85,7 +85,8 @@ func BenchmarkSetBranch(b *testing.B) {
 	}
 }
 
-// What a later version has written is no damage, and one bit that makes it look so is.
+// A ref written by a later version is not reported as damage, unless its version differs from the current one
+// by a single flipped bit.
 func TestLaterVersionsAreToldFromDamage(t *testing.T) {
 	text := string(encode(Head{Branch: "master"}))
 	for version, later := range map[string]bool{"2": true, "3": false, "7": true, "12": true} {

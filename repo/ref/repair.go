@@ -9,8 +9,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Repair corrects refs in which one bit has changed, and returns their files. It removes those with other
-// damage, and returns them separately. The caller holds the repository's lock.
+// Repair corrects ref files in which one bit has flipped, and removes ref files with other damage. It returns
+// the paths of the corrected files and of the removed files. The caller holds the repository's lock.
 func (s *Store) Repair(ctx context.Context) (repaired, removed []string, err error) {
 	s.change.Lock()
 	defer s.change.Unlock()
@@ -70,7 +70,7 @@ func repairBit(file string, text []byte) bool {
 	return false
 }
 
-// check returns what is wrong with a ref's file.
+// check returns an error unless text is a valid record for the ref file at the path file.
 func check(file string, text []byte) error {
 	switch folderOf(file) {
 	case ".":

@@ -21,43 +21,42 @@ import (
 var (
 	// ErrNotFound is wrapped when a ref does not exist.
 	ErrNotFound = problem.New("ref.not-found", "not found")
-	// ErrExists is wrapped when a ref that is to be made exists.
+	// ErrExists is wrapped when a ref to be created already exists.
 	ErrExists = problem.New("ref.exists", "already exists")
-	// ErrConflict is wrapped when a ref is not what the caller expected it to be.
+	// ErrConflict is wrapped when a ref does not have the value that the caller expected.
 	ErrConflict = problem.New("ref.conflict", "was changed by another command")
-	// ErrDamaged is wrapped when a file is not what the Store would have written. The
-	// message names the file.
+	// ErrDamaged is wrapped when a file's content differs from any that a Store would write. The message
+	// names the file.
 	ErrDamaged = problem.New("ref.damaged", "damaged")
 )
 
-// Store holds the refs of one repository. It is safe for concurrent use, and caches
-// nothing. Each method does a handful of operations on small files.
+// Store holds the refs of one repository. It is safe for concurrent use, and caches nothing. Each method does
+// a handful of operations on small files.
 //
-// The Set methods take the record that they replace: the zero record if the ref must not
-// exist yet (ErrExists if it does); otherwise the ref must be exactly old (ErrConflict if
-// it is not, ErrNotFound if it is gone). old and new must have the same name. When Set or
-// Delete returns nil the change is durable; when it returns an error of the filesystem
-// the ref has its old value or its new one, whole in either case.
+// The Set methods take the record old that they replace. If old is zero, the ref must not exist yet
+// (ErrExists otherwise). If not, the ref must equal old (ErrConflict if it differs, ErrNotFound if it is
+// missing), and old and new must have the same name. When Set or Delete returns nil, the change is durable.
+// After a filesystem error, the ref is intact, with either its old or its new value.
 type Store struct {
 	fs billy.Filesystem
 
-	change sync.Mutex    // held by one writer over the whole of its compare-and-set
-	edited map[Name]bool // since Edited was called; under change, nil if nobody asks
+	change sync.Mutex    // held by a writer throughout its compare-and-set
+	edited map[Name]bool // names edited since the last Edited; guarded by change; nil if not tracked
 
-	files   sync.RWMutex // held by a writer only for the moment in which names change
-	changes uint64       // of names, through this Store; under files
+	files   sync.RWMutex // held by a writer only while it changes directory entries
+	changes uint64       // counts renames and removals by this Store; guarded by files
 }
 
-// NewStore returns the store in the root of fs, whose folders are made when they are
-// needed. On disk, fs must be osfs.New(dir, osfs.WithBoundOS()): other kinds hide Sync,
-// and then nothing is durable.
+// NewStore returns the store in the root of fs, whose folders are made when they are needed. On disk, fs must
+// be osfs.New(dir, osfs.WithBoundOS()): the files of other osfs variants have no Sync method, so nothing
+// would be durable.
 func NewStore(fs billy.Filesystem) *Store { return &Store{fs: fs} }
 
-// NewObserved is NewStore for a caller that asks which refs were edited.
+// NewObserved is like NewStore, but the store tracks the edited refs for Edited.
 func NewObserved(fs billy.Filesystem) *Store { return &Store{fs: fs, edited: map[Name]bool{}} }
 
-// Edited returns the names of branches and tags that were set or deleted through the Store, or may
-// have been, since the last call: sorted, and each once.
+// Edited returns the names of the branches and tags that were, or may have been, set or deleted through the
+// Store since the last call. The names are sorted and unique.
 func (s *Store) Edited() []Name {
 	s.change.Lock()
 	defer s.change.Unlock()
@@ -74,7 +73,7 @@ func (s *Store) Changes() uint64 {
 	return s.changes
 }
 
-// markEdited records that a ref is about to be edited. The caller holds the lock of changes.
+// markEdited records that a ref is about to be edited. The caller holds s.change.
 func (s *Store) markEdited(path string) {
 	folder, name, _ := strings.Cut(path, "/")
 	if s.edited != nil && (folder == branchesFolder || folder == tagsFolder) {
@@ -89,8 +88,8 @@ func (s *Store) Branch(ctx context.Context, name Name) (Branch, error) {
 	return get(ctx, s, Branch{Name: name}, parseBranch)
 }
 
-// Branches returns all branches, by name. A damaged file does not hide the others: the
-// result holds every branch that is sound, and the error names every file that is not.
+// Branches returns all branches, sorted by name. A damaged file does not hide the others: the result holds
+// every intact branch, and the error names every damaged file.
 func (s *Store) Branches(ctx context.Context) ([]Branch, error) {
 	return list(ctx, s, branchesFolder, parseBranch, func(n Name) Branch { return Branch{Name: n} })
 }
@@ -110,7 +109,7 @@ func (s *Store) Tag(ctx context.Context, name Name) (Tag, error) {
 	return get(ctx, s, Tag{Name: name}, parseTag)
 }
 
-// Tags returns all tags, as Branches does.
+// Tags returns all tags, sorted by name. It treats damaged files as Branches does.
 func (s *Store) Tags(ctx context.Context) ([]Tag, error) {
 	return list(ctx, s, tagsFolder, parseTag, func(n Name) Tag { return Tag{Name: n} })
 }
@@ -129,7 +128,8 @@ func (s *Store) RemoteBranch(ctx context.Context, remote, name Name) (RemoteBran
 	return get(ctx, s, RemoteBranch{Remote: remote, Name: name}, parseRemote)
 }
 
-// RemoteBranches returns all branches of one remote, as Branches does.
+// RemoteBranches returns all branches of one remote, sorted by name. It treats damaged files as Branches
+// does.
 func (s *Store) RemoteBranches(ctx context.Context, remote Name) ([]RemoteBranch, error) {
 	if err := remote.CheckPart(); err != nil {
 		return nil, err
@@ -173,8 +173,8 @@ func (s *Store) SetRemoteBranch(ctx context.Context, old, new RemoteBranch) erro
 	return set(ctx, s, old, new, parseRemote)
 }
 
-// ShowRemoteBranch is SetRemoteBranch for a caller that will set the ref again after a crash, which may bring
-// back the old record. It syncs once instead of twice.
+// ShowRemoteBranch is like SetRemoteBranch, but syncs once instead of twice, so a crash may bring back the
+// old record. It is for a caller that sets the ref again after a crash.
 func (s *Store) ShowRemoteBranch(ctx context.Context, old, new RemoteBranch) error {
 	return setBy(ctx, s, s.replaceUnsynced, old, new, parseRemote)
 }
@@ -184,8 +184,7 @@ func (s *Store) DeleteRemoteBranch(ctx context.Context, old RemoteBranch) error 
 	return remove(ctx, s, old, parseRemote)
 }
 
-// Head returns what is checked out; the error wraps ErrNotFound in a new repository, or
-// ErrDamaged.
+// Head returns the checked-out branch or tag. The error wraps ErrNotFound in a new repository, or ErrDamaged.
 func (s *Store) Head(ctx context.Context) (Head, error) {
 	h, err := get(ctx, s, Head{}, parseHead)
 	if errors.Is(err, ErrNotFound) {
@@ -199,8 +198,8 @@ func (s *Store) SetHead(ctx context.Context, old, new Head) error {
 	return set(ctx, s, old, new, parseHead)
 }
 
-// Clean removes what interrupted changes left behind and returns how many files that
-// were. The caller holds the repository's lock.
+// Clean removes the temporary files of interrupted changes, and returns their number. The caller holds the
+// repository's lock.
 func (s *Store) Clean(ctx context.Context) (int, error) {
 	s.change.Lock()
 	defer s.change.Unlock()
@@ -238,10 +237,10 @@ func (s *Store) folders(ctx context.Context) ([]string, error) {
 	return folders, err
 }
 
-// get reads the ref that has the name of want.
+// get reads the stored ref that has the same name as the record want.
 func get[R record](ctx context.Context, s *Store, want R, parse func(*reader) R) (R, error) {
 	var none R
-	// The zero Head is the question for HEAD, though not a record that may be stored.
+	// The zero Head is how callers ask for HEAD, although it is not a valid record.
 	if err := want.check(); err != nil && want.path() != headFile {
 		return none, err
 	}
@@ -260,7 +259,7 @@ func get[R record](ctx context.Context, s *Store, want R, parse func(*reader) R)
 		if s.isTwin(ctx, want.path()) {
 			return none, &TwinError{want.label(), rec.label()}
 		}
-		err = fmt.Errorf("it holds %s", rec.label()) // a copied file
+		err = fmt.Errorf("it holds %s", rec.label()) // the file is a copy of another ref
 	}
 	if errors.Is(err, object.ErrLater) {
 		return none, fmt.Errorf("ref file %s: %w", want.path(), err)
@@ -271,8 +270,7 @@ func get[R record](ctx context.Context, s *Store, want R, parse func(*reader) R)
 	return rec, nil
 }
 
-// list reads all refs in a folder. Missing ones, deleted since the folder was read, are
-// passed over.
+// list reads all refs in a folder. It skips refs that were deleted after the folder was read.
 func list[R record](ctx context.Context, s *Store, folder string, parse func(*reader) R, named func(Name) R) ([]R, error) {
 	files, err := s.entries(ctx, folder)
 	if err != nil {
@@ -296,12 +294,12 @@ func list[R record](ctx context.Context, s *Store, folder string, parse func(*re
 			return nil, err
 		}
 	}
-	slices.SortFunc(records, func(a, b R) int { return cmp.Compare(a.label(), b.label()) }) // "/" is not where it is in files
+	slices.SortFunc(records, func(a, b R) int { return cmp.Compare(a.label(), b.label()) }) // "/" and "~" sort differently
 	return records, errors.Join(damaged...)
 }
 
-// entries returns the sorted names in a folder, without leftovers and stray files; none if there is no such
-// folder.
+// entries returns the sorted names in a folder, without temporary and stray files. It returns nil if the
+// folder does not exist.
 func (s *Store) entries(ctx context.Context, folder string) ([]string, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("list %s: %w", folder, err)
@@ -323,12 +321,13 @@ func (s *Store) entries(ctx context.Context, folder string) ([]string, error) {
 	return names, nil
 }
 
-// set is setBy for changes that last.
+// set calls setBy with a durable write.
 func set[R record](ctx context.Context, s *Store, old, new R, parse func(*reader) R) error {
 	return setBy(ctx, s, s.replace, old, new, parse)
 }
 
-// setBy is the compare-and-set that every change of a value goes through. write gives a file a new content.
+// setBy is the compare-and-set through which every change of a value goes. write replaces the content of a
+// file.
 func setBy[R record](ctx context.Context, s *Store, write func(path string, data []byte) error, old, new R, parse func(*reader) R) error {
 	if err := new.check(); err != nil {
 		return err
@@ -345,7 +344,7 @@ func setBy[R record](ctx context.Context, s *Store, write func(path string, data
 	return nil
 }
 
-// remove is the compare-and-delete.
+// remove deletes a ref if it has the value old.
 func remove[R record](ctx context.Context, s *Store, old R, parse func(*reader) R) error {
 	if err := old.check(); err != nil {
 		return err
@@ -362,8 +361,8 @@ func remove[R record](ctx context.Context, s *Store, old R, parse func(*reader) 
 	return nil
 }
 
-// expect returns nil if the ref that new names has the value old, or does not exist and
-// old is zero.
+// expect checks the precondition for replacing the record old by new. It returns nil if the stored ref with
+// the name of new equals old, or if there is no such ref and old is zero.
 func expect[R record](ctx context.Context, s *Store, old, new R, parse func(*reader) R) error {
 	var none R
 	if old != none && old.path() != new.path() {

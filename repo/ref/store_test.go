@@ -19,7 +19,7 @@ import (
 
 func onEveryFS(t *testing.T, test func(t *testing.T, fs billy.Filesystem)) {
 	t.Run("disk", func(t *testing.T) {
-		// A folder that does not exist yet, as in a new repository.
+		// Use a folder that does not exist yet, as in a new repository.
 		test(t, osfs.New(filepath.Join(t.TempDir(), "refs"), osfs.WithBoundOS()))
 	})
 	t.Run("memory", func(t *testing.T) { test(t, memfs.New()) })
@@ -31,10 +31,11 @@ func branch(name Name, head string) Branch {
 	return Branch{Name: name, ID: hash("id"), Root: hash("root"), Head: hash(head), Nonce: 7, Parent: "dev", Logic: hash("logic")}
 }
 
-// kindTest drives one type of ref through the store, so that all types keep the same promises.
+// kindTest runs the compare-and-set checks on one type of ref, so that all types are held to the same
+// contract.
 type kindTest[R record] struct {
 	name      string
-	a, b      R // one ref, two values
+	a, b      R // two values of the same ref
 	other     R // another ref
 	get       func(*Store, R) (R, error)
 	set       func(*Store, R, R) error
@@ -53,7 +54,7 @@ func (k kindTest[R]) run(t *testing.T, fs billy.Filesystem) {
 	}
 	holds := func(want R) {
 		t.Helper()
-		// A second store sees what is on the disk.
+		// Read through a new Store, which sees only the disk.
 		if got, err := k.get(NewStore(fs), want); err != nil || got != want {
 			t.Errorf("%s: holds %+v, %v; want %+v", k.name, got, err, want)
 		}
@@ -171,8 +172,8 @@ func writeFile(t *testing.T, fs billy.Filesystem, path, text string) {
 	must.Do(t, f.Close())
 }
 
-// Every single-byte change and every cut of a file is noticed, named, never served and
-// never overwritten.
+// Any changed or inserted byte, and any truncation, of a ref file is reported with the file's name. The
+// damaged ref is never returned and never overwritten.
 func TestDamageIsNoticed(t *testing.T) {
 	ctx, fs := t.Context(), memfs.New()
 	s := NewStore(fs)
@@ -229,8 +230,8 @@ func TestBadNamesTouchNothing(t *testing.T) {
 	})
 }
 
-// Of many writers that start from one value exactly one wins, each round, and readers
-// only ever see whole values.
+// When several writers compare-and-set from the same value, exactly one wins, so no update is lost. Readers
+// see only complete values.
 func TestWritersAndReadersTogether(t *testing.T) {
 	onEveryFS(t, func(t *testing.T, fs billy.Filesystem) {
 		ctx, s := t.Context(), NewStore(fs)

@@ -9,10 +9,12 @@ import (
 	"unicode"
 )
 
-// isStray reports whether another program has put an entry among the refs: a file manager, or a sync client.
+// isStray reports whether an entry among the refs was put there by another program, such as a file manager or
+// a sync client.
 //
-// A ref that is taken for a stray file would lose its blocks to the next collection, so an entry that could
-// be a damaged ref never counts. Only a name with a dot or a dash is worth reading the file for.
+// A ref that is mistaken for a stray file would lose its blocks to the next garbage collection, so an entry
+// that could be a damaged ref is never stray. The file is read only if its name contains a dot, a dash or an
+// underscore.
 func (s *Store) isStray(folder string, info os.FileInfo) bool {
 	file := info.Name()
 	if _, err := OfFile(file); err != nil {
@@ -29,14 +31,14 @@ func (s *Store) isStray(folder string, info os.FileInfo) bool {
 	if err != nil {
 		return false
 	}
-	if isWhole(text) {
+	if hasValidChecksum(text) {
 		return isCopy(folder, file, text)
 	}
 	return isDocument(file, text)
 }
 
-// isCopy reports whether a file holds an intact ref of its folder, under that ref's name with something
-// added: master-LAPTOP for master, or v1.sync-conflict-20260302-093612-ABCDEFG.0 for v1.0.
+// isCopy reports whether a file is a copy of an intact ref of its folder, under an extended form of that
+// ref's name: master-LAPTOP for master, or v1.sync-conflict-20260302-093612-ABCDEFG.0 for v1.0.
 func isCopy(folder, file string, text []byte) bool {
 	_, rest, _ := bytes.Cut(text, []byte("\nname "))
 	name, _, _ := bytes.Cut(rest, []byte("\n"))
@@ -45,8 +47,9 @@ func isCopy(folder, file string, text []byte) bool {
 	return isLonger && check(folder+"/"+original, text) == nil
 }
 
-// isDocument reports whether a file is named like desktop.ini, and has no trace of a ref. A failing disk
-// leaves files empty or full of zeros, so those count only under a suffix that other programs use.
+// isDocument reports whether a file has a name like desktop.ini, and no trace of a ref in its content. A
+// failing disk can leave a ref file empty or full of zeros. So a file with such content counts as a document
+// only if its suffix is typical of other programs.
 func isDocument(file string, text []byte) bool {
 	suffix := strings.ToLower(strings.TrimPrefix(path.Ext(file), "."))
 	if suffix == "" || strings.TrimFunc(suffix, unicode.IsLetter) != "" {

@@ -7,8 +7,9 @@ import (
 	"slices"
 )
 
-// TwinError says that a ref is not there, and cannot be made: another one has a name that is the same to the
-// file system. On macOS and Windows these are names that differ in case only, Dev and dev. It is ErrNotFound.
+// TwinError reports that a ref does not exist and cannot be created, because the file system treats its name
+// as equal to another ref's. On macOS and Windows this applies to names that differ only in case, such as Dev
+// and dev. It matches ErrNotFound.
 type TwinError struct {
 	Wanted, There string // "branch Dev", "branch dev"
 }
@@ -20,12 +21,14 @@ func (e *TwinError) Error() string {
 // Is makes errors.Is(err, ErrNotFound) true.
 func (e *TwinError) Is(target error) bool { return target == ErrNotFound }
 
-// Taken is the error for an attempt to create the ref.
+// Taken returns the error for an attempt to create the ref, whose name clashes with another ref's. It wraps
+// ErrExists.
 func (e *TwinError) Taken() error {
 	return fmt.Errorf("%s: %w as %s, and this file system treats the two names as the same", e.Wanted, ErrExists, e.There)
 }
 
-// isTwin reports whether a file that can be opened is listed under another name.
+// isTwin reports whether a file can be opened although its folder lists it under a different name, such as a
+// name in different case.
 func (s *Store) isTwin(ctx context.Context, file string) bool {
 	names, err := s.entries(ctx, folderOf(file))
 	return err == nil && !slices.Contains(names, path.Base(file))

@@ -14,12 +14,11 @@ import (
 	"aergo/repo/object"
 )
 
-// caseFoldingFS is a file system to which names that differ in case only are the same, as those of macOS and
-// Windows.
+// caseFoldingFS is a case-insensitive file system, like the default ones on macOS and Windows.
 type caseFoldingFS struct{ billy.Filesystem }
 
-// known returns the name under which a file is there, or the one that was asked for.
-func (f caseFoldingFS) known(name string) string {
+// storedName returns the spelling under which the file exists, or name if there is no such file.
+func (f caseFoldingFS) storedName(name string) string {
 	infos, _ := f.Filesystem.ReadDir(path.Dir(name))
 	for _, info := range infos {
 		if strings.EqualFold(info.Name(), path.Base(name)) {
@@ -30,19 +29,21 @@ func (f caseFoldingFS) known(name string) string {
 }
 
 func (f caseFoldingFS) Lstat(name string) (os.FileInfo, error) {
-	return f.Filesystem.Lstat(f.known(name))
+	return f.Filesystem.Lstat(f.storedName(name))
 }
-func (f caseFoldingFS) Open(name string) (billy.File, error) { return f.Filesystem.Open(f.known(name)) }
-func (f caseFoldingFS) Remove(name string) error             { return f.Filesystem.Remove(f.known(name)) }
+func (f caseFoldingFS) Open(name string) (billy.File, error) {
+	return f.Filesystem.Open(f.storedName(name))
+}
+func (f caseFoldingFS) Remove(name string) error { return f.Filesystem.Remove(f.storedName(name)) }
 func (f caseFoldingFS) Rename(from, to string) error {
-	return f.Filesystem.Rename(f.known(from), f.known(to))
+	return f.Filesystem.Rename(f.storedName(from), f.storedName(to))
 }
 func (f caseFoldingFS) OpenFile(name string, flag int, perm os.FileMode) (billy.File, error) {
-	return f.Filesystem.OpenFile(f.known(name), flag, perm)
+	return f.Filesystem.OpenFile(f.storedName(name), flag, perm)
 }
 
-// TestNamesThatDifferInCase keeps two names apart that are one to the file system: the second ref cannot be
-// made, and the first stays as it is.
+// TestNamesThatDifferInCase checks two names that a case-insensitive file system treats as one. Creating the
+// second ref fails, and leaves the first unchanged.
 func TestNamesThatDifferInCase(t *testing.T) {
 	s := NewStore(caseFoldingFS{memfs.New()})
 	dev := Branch{Name: "dev", Head: object.Hash{1}}

@@ -7,7 +7,7 @@ import (
 	"aergo/consensus/directory"
 )
 
-// Settings are those of a network that its delegates can change.
+// Settings are the settings of a network that its delegates can change.
 type Settings struct {
 	Engine          string `json:"engine"`
 	SlotMillis      uint64 `json:"slot_millis"`
@@ -18,7 +18,7 @@ type Settings struct {
 	Governor        string `json:"governor"` // a contract; empty for none
 }
 
-// OfSettings is the shape of a network's settings.
+// OfSettings returns the JSON form of a network's settings.
 func OfSettings(n directory.Network) Settings {
 	return Settings{n.EngineName(), n.SlotMillis, n.ToleranceMillis, n.Seats, n.TermRounds, n.WindowRounds, n.Governor}
 }
@@ -29,19 +29,19 @@ type Amendment struct {
 	By       string            `json:"by"`
 	Settings map[string]string `json:"settings"`
 	State    directory.Stage   `json:"state"`
-	At       uint64            `json:"at"`    // height of the default branch that it waits for
+	At       uint64            `json:"at"`    // the amendment waits until the default branch has this height
 	Until    time.Time         `json:"until"` // last time for an approval
 	Voters   []string          `json:"voters"`
 	Needs    int               `json:"needs"`
 	Yes      []string          `json:"yes"`
 	No       []string          `json:"no"`
-	Enacted  uint64            `json:"enacted"` // height of the Directory block that has put it in force; 0 for none
+	Enacted  uint64            `json:"enacted"` // height of the Directory block that enacted the amendment; 0 for none
 }
 
-// lastMillis is the end of the year 9999, after which JSON has no times.
+// lastMillis is the end of the year 9999, the latest time that can be encoded in JSON.
 const lastMillis = 253402300799999
 
-// OfAmendment is the shape of an amendment at a time.
+// OfAmendment returns the JSON form of an amendment, with its state at the time now.
 func OfAmendment(a directory.Amendment, now time.Time) Amendment {
 	out := Amendment{
 		Number: a.Number, By: a.By, Settings: map[string]string{}, State: a.Stage(uint64(now.UnixMilli())), At: a.At,

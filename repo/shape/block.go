@@ -10,7 +10,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// Status is where a repository stands.
+// Status describes the checked-out branch or tag, and its pending transactions.
 type Status struct {
 	Branch  string              `json:"branch"` // empty if a tag is checked out
 	Tag     string              `json:"tag,omitempty"`
@@ -18,19 +18,20 @@ type Status struct {
 	Height  uint64              `json:"height"`
 	Pending uint64              `json:"pending"`
 	Others  map[ref.Name]uint64 `json:"others,omitempty"`
-	Lacking *PartialClone       `json:"lacking,omitempty"` // in a partial clone
-	// Unexecuted is there as long as a clone has blocks on the word of its remote.
+	Lacking *PartialClone       `json:"lacking,omitempty"` // set in a partial clone
+	// Unexecuted is set while a clone has blocks that it took from its remote without executing them to check
+	// their results.
 	Unexecuted *UnexecutedBlocks `json:"unexecuted,omitempty"`
-	Network    *FinalityStatus   `json:"network,omitempty"` // in a repository that delegates run
-	Open       uint64            `json:"open,omitempty"`    // transactions left out, and not decided
-	Upgrade    *Upgrade          `json:"upgrade,omitempty"` // in a repository of an earlier edition
+	Network    *FinalityStatus   `json:"network,omitempty"` // set in a repository that delegates run
+	Open       uint64            `json:"open,omitempty"`    // excluded transactions that are not decided yet
+	Upgrade    *Upgrade          `json:"upgrade,omitempty"` // set in a repository of an earlier edition
 }
 
 // Upgrade says that a repository can be upgraded to a later edition.
 type Upgrade struct {
 	From    uint64   `json:"from"`
 	To      uint64   `json:"to"`
-	Missing []string `json:"votes_missing,omitempty"` // in a network
+	Missing []string `json:"votes_missing,omitempty"` // in a network, the candidates whose votes are missing
 }
 
 // Name is a branch or tag.
@@ -48,7 +49,7 @@ type Logic struct {
 	Hash object.Hash `json:"hash"`
 }
 
-// OfLogic is the shape of a merge logic, nil for none.
+// OfLogic returns the JSON form of a merge logic, or nil if there is none.
 func OfLogic(l *repo.MergeLogic) *Logic {
 	if l == nil {
 		return nil
@@ -56,14 +57,14 @@ func OfLogic(l *repo.MergeLogic) *Logic {
 	return &Logic{l.Name, l.Hash}
 }
 
-// logicCache caches the merge logic of each branch.
-type logicCache interface {
+// logicSource looks up the merge logic of a branch.
+type logicSource interface {
 	MergeLogic(ctx context.Context, name ref.Name) (*repo.MergeLogic, error)
 }
 
-// LogicOf returns the merge logic of a branch in a list; nil if it has none, or if somebody has deleted it
-// since it was listed.
-func LogicOf(ctx context.Context, r logicCache, listed ref.Branch) (*Logic, error) {
+// LogicOf returns the merge logic of a listed branch. It returns nil if the branch has no logic, or was
+// deleted after it was listed.
+func LogicOf(ctx context.Context, r logicSource, listed ref.Branch) (*Logic, error) {
 	l, err := r.MergeLogic(ctx, listed.Name)
 	if errors.Is(err, ref.ErrNotFound) {
 		return nil, nil
@@ -71,18 +72,18 @@ func LogicOf(ctx context.Context, r logicCache, listed ref.Branch) (*Logic, erro
 	return OfLogic(l), err
 }
 
-// Batch is a batch as log and show print it.
+// Batch is a batch of transactions, as the commands log and show print it.
 type Batch struct {
 	ID           object.Hash `json:"id"`
 	Author       string      `json:"author"`
-	Key          string      `json:"key"` // of the author
+	Key          string      `json:"key"` // the author's public key
 	Message      string      `json:"message"`
 	Time         time.Time   `json:"time"`
 	Transactions uint64      `json:"transactions"`
 	Excluded     uint64      `json:"excluded"`
 }
 
-// Order is an order as log and show print it.
+// Order is a signed instruction to merge, cherry-pick, replay or drop, as the commands log and show print it.
 type Order struct {
 	ID      object.Hash  `json:"id"`
 	Kind    string       `json:"kind"`
@@ -93,7 +94,7 @@ type Order struct {
 	Time    time.Time    `json:"time"`
 }
 
-// Block is a line of log.
+// Block is a block as the log command prints it, on one line.
 type Block struct {
 	Block    object.Hash   `json:"block"`
 	Height   uint64        `json:"height"`
@@ -102,10 +103,10 @@ type Block struct {
 	Producer string        `json:"producer"`
 	Orders   []Order       `json:"orders"`
 	Batches  []Batch       `json:"batches"`
-	Final    *bool         `json:"final,omitempty"` // in a repository that delegates run
+	Final    *bool         `json:"final,omitempty"` // set in a repository that delegates run
 }
 
-// OfBlock is the shape of a block in a log.
+// OfBlock returns the JSON form of a block in a log.
 func OfBlock(b repo.Block) Block {
 	return Block{
 		Block: b.ID, Height: b.Height, Parents: cloneNonNil(b.Parents), Time: b.Time, Producer: b.Producer.Name,
@@ -120,7 +121,7 @@ func ofBatch(b repo.Batch) Batch {
 	}
 }
 
-// OfOrder is the shape of an order.
+// OfOrder returns the JSON form of an order.
 func OfOrder(o repo.Order) Order {
 	return Order{
 		ID: o.ID, Kind: o.Kind.String(), Mode: o.Mode.String(), Signer: o.Signer.Name,
@@ -128,23 +129,23 @@ func OfOrder(o repo.Order) Order {
 	}
 }
 
-// BlockExclusions is a line of log --excluded.
+// BlockExclusions is a block with its excluded transactions, as "aergo log --excluded" prints it.
 type BlockExclusions struct {
 	Block
 	Excluded []Exclusion `json:"excluded"`
 }
 
-// BlockDetails is a block in all detail.
+// BlockDetails is a block with its state root and its verdicts.
 type BlockDetails struct {
 	Block
-	Key      string      `json:"key"` // of the producer
+	Key      string      `json:"key"` // the producer's public key
 	State    object.Hash `json:"state"`
 	Applied  uint64      `json:"applied"`
 	Excluded []Exclusion `json:"excluded"`
-	Steps    uint64      `json:"steps,omitempty"` // of its calls
+	Steps    uint64      `json:"steps,omitempty"` // total steps of the block's calls
 }
 
-// OfStatus is the shape of a status.
+// OfStatus returns the JSON form of a status.
 func OfStatus(st repo.Status) Status {
 	out := Status{
 		Branch: string(st.Branch), Tag: string(st.Tag), Head: st.Head, Height: st.Height, Pending: st.Pending, Others: st.Others,
@@ -156,13 +157,13 @@ func OfStatus(st repo.Status) Status {
 	return out
 }
 
-// UnexecutedBlocks is what a clone has taken from its remote and has not executed yet.
+// UnexecutedBlocks describes the blocks that a clone has taken from its remote and has not executed yet.
 type UnexecutedBlocks struct {
 	Remote    string `json:"remote"`
-	Certified bool   `json:"certified"` // the delegates of a network have signed what the remote has
+	Certified bool   `json:"certified"` // the delegates of a network have signed the remote's heads
 }
 
-// OfUnexecutedBlocks is the shape of what has not been executed, nil for nothing.
+// OfUnexecutedBlocks returns the JSON form of u, or nil if u is nil.
 func OfUnexecutedBlocks(u *repo.UnexecutedBlocks) *UnexecutedBlocks {
 	if u == nil {
 		return nil
@@ -170,14 +171,14 @@ func OfUnexecutedBlocks(u *repo.UnexecutedBlocks) *UnexecutedBlocks {
 	return &UnexecutedBlocks{Remote: string(u.Remote), Certified: u.Certified}
 }
 
-// PartialClone is what a partial clone does not have.
+// PartialClone describes the limits of a shallow or filtered clone.
 type PartialClone struct {
-	Boundary []object.Hash `json:"boundary"` // blocks of which there are states, and before which there are headers only
-	Tables   []string      `json:"tables"`   // whose rows alone are here; none for all
+	Boundary []object.Hash `json:"boundary"` // the oldest blocks with states; earlier blocks have only headers
+	Tables   []string      `json:"tables"`   // the only tables whose rows are present; empty for all
 	Pruned   bool          `json:"pruned,omitempty"`
 }
 
-// OfPartialClone is the shape of what a partial clone does not have, nil for nothing.
+// OfPartialClone returns the JSON form of p, or nil if p is nil.
 func OfPartialClone(p *repo.Partial) *PartialClone {
 	if p == nil {
 		return nil
@@ -185,12 +186,12 @@ func OfPartialClone(p *repo.Partial) *PartialClone {
 	return &PartialClone{Boundary: cloneNonNil(p.Boundary), Tables: cloneNonNil(p.Tables), Pruned: p.Pruned}
 }
 
-// OfBlockDetails is the shape of a block in all detail.
+// OfBlockDetails returns the detailed JSON form of a block.
 func OfBlockDetails(b repo.Block) BlockDetails {
 	return BlockDetails{OfBlock(b), PublicKey(b.Producer), b.State, b.Applied, OfExclusions(b.Excluded), b.Steps}
 }
 
-// OfBlockExclusions is the shape of a block with what it excluded.
+// OfBlockExclusions returns the JSON form of a block with its excluded transactions.
 func OfBlockExclusions(b repo.Block) BlockExclusions {
 	return BlockExclusions{OfBlock(b), OfExclusions(b.Excluded)}
 }

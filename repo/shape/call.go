@@ -18,12 +18,13 @@ type CallResult struct {
 	Events  []Event         `json:"events"`
 	Steps   uint64          `json:"steps"`
 	Changes []Difference    `json:"changes"`
-	// Answer says that the function writes nothing, and that nothing of the call is pending.
+	// Answer is set if the function writes nothing. The call is then not recorded as an uncommitted
+	// transaction.
 	Answer bool   `json:"answer,omitempty"`
 	Trace  []Step `json:"trace,omitempty"`
 }
 
-// Step is one thing that a call does in a dry run.
+// Step is one entry in the trace of a call's dry run.
 type Step struct {
 	Kind     string `json:"kind"`
 	Depth    int    `json:"depth"`
@@ -40,7 +41,7 @@ type Event struct {
 	Values   []json.RawMessage `json:"values"`
 }
 
-// OfEvent is the shape of an event.
+// OfEvent returns the JSON form of an event.
 func OfEvent(e repo.Event) Event {
 	return Event{Contract: e.Contract, Event: e.Name, Values: mapSlice(e.Values, Value)}
 }
@@ -51,14 +52,14 @@ func (e Event) String() string {
 	return e.Contract + "." + e.Event + "(" + strings.Join(values, ", ") + ")"
 }
 
-// CallOutput is what a call has answered and emitted.
+// CallOutput is the return value and the events of a call.
 type CallOutput struct {
 	Transaction string          `json:"tx"`
 	Answer      json.RawMessage `json:"answer"`
 	Events      []Event         `json:"events"`
 }
 
-// OfCallOutput is the shape of a call's answer and events.
+// OfCallOutput returns the JSON form of a call's answer and events.
 func OfCallOutput(t *lightclient.VerifiedCall) CallOutput {
 	out := CallOutput{
 		Transaction: fmt.Sprintf("%s.%d", t.Batch, t.Index), Answer: json.RawMessage("null"), Events: mapSlice(t.Events, OfEvent),
@@ -69,7 +70,7 @@ func OfCallOutput(t *lightclient.VerifiedCall) CallOutput {
 	return out
 }
 
-// OfCallResult is the shape of a call.
+// OfCallResult returns the JSON form of a call.
 func OfCallResult(c repo.CallResult) CallResult {
 	out := CallResult{
 		Prepared: OfPendingSummary(c.Prepared), Result: Value(c.Result), Events: mapSlice(c.Events, OfEvent), Steps: c.Steps,
@@ -88,7 +89,7 @@ type CallOutcome struct {
 	Steps  uint64          `json:"steps"`
 }
 
-func ranOf(f repo.Fate) *CallOutcome {
+func ofCallOutcome(f repo.Fate) *CallOutcome {
 	r := f.Ran
 	if r == nil {
 		return nil
@@ -103,11 +104,11 @@ type TracedEvent struct {
 	Author string      `json:"author"`
 	Block  object.Hash `json:"block"`
 	Height uint64      `json:"height"`
-	Time   time.Time   `json:"time"` // of the block
+	Time   time.Time   `json:"time"` // time of the block
 	Place  string      `json:"place"`
 }
 
-// OfTracedEvent is the shape of an event with its call.
+// OfTracedEvent returns the JSON form of an event with its call.
 func OfTracedEvent(e repo.TracedEvent) TracedEvent {
 	return TracedEvent{
 		Event: OfEvent(e.Event), Tx: TxID(e.Transaction), Author: e.Author.Name, Block: e.Block, Height: e.Height, Time: e.Time, Place: e.Place,

@@ -10,7 +10,7 @@ import (
 	"aergo/table/value"
 )
 
-// Exclusion is a transaction that was left out.
+// Exclusion is an excluded transaction.
 type Exclusion struct {
 	Transaction string          `json:"tx"`
 	Reason      string          `json:"reason"`
@@ -19,14 +19,14 @@ type Exclusion struct {
 	Field       string          `json:"field"`
 	Op          uint64          `json:"op"`
 	Block       *object.Hash    `json:"block,omitempty"`
-	Words       string          `json:"words,omitempty"`   // of the resolver that left it out
-	Partial     bool            `json:"partial,omitempty"` // left out in the cell alone
-	Decided     bool            `json:"decided,omitempty"` // nothing of it is open any more
-	// OtherFields are further open fields of the row.
+	Words       string          `json:"words,omitempty"`   // the message of the resolver that excluded the transaction
+	Partial     bool            `json:"partial,omitempty"` // only the conflicting cell was excluded
+	Decided     bool            `json:"decided,omitempty"` // none of the transaction's cells is still open
+	// OtherFields are further fields of the row that have unresolved conflicts.
 	OtherFields []string `json:"other_fields,omitempty"`
 }
 
-// OfExclusions are the shapes of exclusions.
+// OfExclusions returns the JSON form of exclusions.
 func OfExclusions(list []repo.Exclusion) []Exclusion { return mapSlice(list, ofExclusion) }
 
 func ofExclusion(x repo.Exclusion) Exclusion {
@@ -50,13 +50,14 @@ type Operation struct {
 	Args   []json.RawMessage `json:"args,omitempty"`
 }
 
-// Side is what one side has in a cell. Is says what Value holds: the field's value, the row's fields, nothing
-// for absent and unknown, or the amount that is added or removed.
+// Side is the content of a cell on one side of a conflict. The field Is determines the content of Value: the
+// field's value, the row's fields, or the amount that is added or removed. Value is null if Is is "absent" or
+// "unknown".
 type Side struct {
 	Is          string          `json:"is"` // value, row, absent, unknown, incr, append or remove
 	Value       json.RawMessage `json:"value"`
 	Edited      json.RawMessage `json:"edited,omitempty"` // fields of a row that the other side has deleted; null if removed
-	Author      string          `json:"author"`           // empty if nobody wrote it
+	Author      string          `json:"author"`           // empty if no transaction wrote the cell
 	AuthorKey   string          `json:"author_key"`
 	Time        *time.Time      `json:"time"`
 	Transaction string          `json:"tx"`
@@ -70,22 +71,22 @@ type Cell struct {
 	Key    json.RawMessage `json:"key"`
 	Field  string          `json:"field"` // empty for the row as a whole
 	Reason string          `json:"reason"`
-	Rule   string          `json:"rule"` // in words
+	Rule   string          `json:"rule"` // the reason, as a sentence
 	Base   Side            `json:"base"`
 	Ours   Side            `json:"ours"`
 	Theirs Side            `json:"theirs"`
 }
 
-// Dispute is why a transaction is excluded.
+// Dispute explains why a transaction is excluded.
 type Dispute struct {
 	Exclusion
-	Rule   string    `json:"rule"` // in words
+	Rule   string    `json:"rule"` // the reason, as a sentence
 	Height uint64    `json:"height"`
-	Time   time.Time `json:"time"` // of the block
+	Time   time.Time `json:"time"` // time of the block
 	Cells  []Cell    `json:"cells"`
 }
 
-// DisputeDetails is a line of excluded list -v.
+// DisputeDetails is an excluded transaction with its conflict, as "aergo excluded list -v" prints it.
 type DisputeDetails struct {
 	Dispute
 	Author     string      `json:"author"`
@@ -95,7 +96,7 @@ type DisputeDetails struct {
 	Operations []Operation `json:"operations"`
 }
 
-// OfOperations are the shapes of operations.
+// OfOperations returns the JSON form of operations.
 func OfOperations(ops []repo.Operation) []Operation { return mapSlice(ops, ofOperation) }
 
 func ofOperation(o repo.Operation) Operation {
@@ -150,7 +151,7 @@ func ofSide(v repo.Version, field string) Side {
 	return out
 }
 
-// OfConflict is the shape of a conflict.
+// OfConflict returns the JSON form of a conflict.
 func OfConflict(c repo.Conflict) Dispute {
 	out := Dispute{
 		Exclusion: ofExclusion(c.Exclusion), Rule: Rule(c.Reason), Height: c.Height, Time: c.Decided, Cells: []Cell{},
@@ -164,7 +165,7 @@ func OfConflict(c repo.Conflict) Dispute {
 	return out
 }
 
-// Rule describes, for people, why a transaction was excluded.
+// Rule returns a readable explanation of the reason for an exclusion.
 func Rule(r object.Reason) string {
 	switch r {
 	case object.ReasonFieldChanged:
@@ -205,7 +206,7 @@ func Rule(r object.Reason) string {
 	return r.String()
 }
 
-// Fate is what became of a transaction on one branch.
+// Fate says whether one branch has applied, excluded or dropped a transaction.
 type Fate struct {
 	Branch  string      `json:"branch"`
 	Verdict string      `json:"verdict"`
@@ -214,17 +215,18 @@ type Fate struct {
 	Reason  *Exclusion  `json:"reason,omitempty"`
 	Time    time.Time   `json:"time"`
 	Order   *Order      `json:"order,omitempty"`
-	// Promised is what the receipt of a submission said.
+	// Promised is set if the transaction was submitted to the branch. It is the verdict that the receipt for
+	// that submission stated.
 	Promised *ReceiptVerdict `json:"promised,omitempty"`
-	// Conflict is there if the transaction is excluded, or was before it was dropped or replayed.
+	// Conflict is set if the transaction is excluded, or was excluded before it was dropped or replayed.
 	Conflict *Dispute `json:"conflict,omitempty"`
-	// Settled is there if what it left open has been decided since.
+	// Settled is set if the transaction's conflicts have since been resolved.
 	Settled *Settlement `json:"settled,omitempty"`
-	// Call is there if the transaction is a call that is applied.
+	// Call is set if the transaction is an applied call.
 	Call *CallOutcome `json:"call,omitempty"`
 }
 
-// Settlement is the block by which nothing was in dispute any more.
+// Settlement is the block that resolved a transaction's last conflict.
 type Settlement struct {
 	Block  object.Hash `json:"block"`
 	Height uint64      `json:"height"`
@@ -232,7 +234,7 @@ type Settlement struct {
 	By     string      `json:"by"`
 }
 
-// ReceiptVerdict is what a receipt said of a transaction before the block.
+// ReceiptVerdict is the verdict on a transaction in the receipt of its submission, before it was in a block.
 type ReceiptVerdict struct {
 	Verdict string      `json:"verdict"`
 	Reason  string      `json:"reason,omitempty"`
@@ -240,7 +242,7 @@ type ReceiptVerdict struct {
 	Time    time.Time   `json:"time"`
 }
 
-// Story is what became of a transaction.
+// Story describes a transaction and its verdict on every branch.
 type Story struct {
 	Transaction string      `json:"tx"`
 	Author      string      `json:"author"`
@@ -252,14 +254,14 @@ type Story struct {
 	Operations  []Operation `json:"operations"`
 }
 
-// OfStory is the shape of a transaction's story.
+// OfStory returns the JSON form of a transaction's story.
 func OfStory(s repo.Story) Story {
 	out := Story{
 		Transaction: TxID(s.Transaction), Author: s.Author.Name, Batch: s.Transaction.Batch, Message: s.Message, Branches: []Fate{},
 		AuthorKey: PublicKey(s.Author), Written: s.Batch.Time, Operations: OfOperations(s.Operations),
 	}
 	for _, f := range s.Fates {
-		j := Fate{Branch: string(f.Branch), Verdict: f.Verdict.String(), Block: f.Block, Height: f.Height, Time: f.Time, Call: ranOf(f)}
+		j := Fate{Branch: string(f.Branch), Verdict: f.Verdict.String(), Block: f.Block, Height: f.Height, Time: f.Time, Call: ofCallOutcome(f)}
 		if f.Reason != nil {
 			j.Reason = new(ofExclusion(*f.Reason))
 		}
@@ -283,7 +285,8 @@ func OfStory(s repo.Story) Story {
 	return out
 }
 
-// OfDisputeDetails is the shape of a conflict with what the transaction is.
+// OfDisputeDetails returns the JSON form of a conflict, with the transaction's author, message and
+// operations.
 func OfDisputeDetails(c repo.Conflict) DisputeDetails {
 	return DisputeDetails{
 		Dispute: OfConflict(c), Author: c.Author.Name, AuthorKey: PublicKey(c.Author), Written: c.Written, Message: c.Message,

@@ -7,16 +7,16 @@ import (
 	"aergo/table/value"
 )
 
-// Counter says what edits have done to the cells of a column that counts.
+// Counter summarizes the edits of a counter column.
 type Counter struct {
 	Table  string          `json:"table"`
 	Column string          `json:"column"`
 	Added  uint64          `json:"added"`        // cells to which a difference was added
-	By     json.RawMessage `json:"by,omitempty"` // the sum of those differences
-	Set    uint64          `json:"set"`          // cells whose number was written itself
+	By     json.RawMessage `json:"by,omitempty"` // the sum of the added differences
+	Set    uint64          `json:"set"`          // cells that were set to a literal number
 }
 
-// OfCounters is the shape of what edits have done to counters.
+// OfCounters returns the JSON form of the edits of counter columns.
 func OfCounters(all table.Tallies) []Counter {
 	var out []Counter
 	for _, t := range all {

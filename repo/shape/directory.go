@@ -9,7 +9,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Directory is who may do what in a repository.
+// Directory lists the identities of a repository and their permissions.
 type Directory struct {
 	Block      object.Hash  `json:"block"`
 	Height     uint64       `json:"height"`
@@ -28,7 +28,8 @@ type Directory struct {
 	Founding    *Founding    `json:"founding,omitempty"`
 }
 
-// Founding is what the genesis says of the file from which a ledger was founded, with the file's text.
+// Founding describes the file from which a ledger was founded, as recorded in the genesis block, and includes
+// the file's text.
 type Founding struct {
 	Hash           object.Hash        `json:"hash"`
 	Contracts      []FoundingContract `json:"contracts"`
@@ -51,7 +52,8 @@ type HeaderField struct {
 	Mandatory bool   `json:"mandatory"`
 }
 
-// OfFounding returns nil for a ledger that was not founded from a file.
+// OfFounding returns the JSON form of the file from which a ledger was set up, or nil if it was not set up
+// from a file.
 func OfFounding(d repo.DirectoryInfo) *Founding {
 	s := d.Settings
 	if s == nil {
@@ -64,9 +66,9 @@ func OfFounding(d repo.DirectoryInfo) *Founding {
 	}
 }
 
-// Limits is how many steps calls of contracts may take.
+// Limits bounds the cost of contract calls, in execution steps per call and per block.
 type Limits struct {
-	CallSteps  uint64 `json:"call_steps"` // 0 for the bounds of the language
+	CallSteps  uint64 `json:"call_steps"` // 0 means the language's own limits
 	BlockSteps uint64 `json:"block_steps"`
 }
 
@@ -76,35 +78,35 @@ type Person struct {
 	Key  string `json:"key"`
 }
 
-// Identity is somebody whom a Directory knows.
+// Identity is a client or server in a Directory.
 type Identity struct {
 	Name      string      `json:"name"`
 	Kind      string      `json:"kind"` // client or server
-	Key       string      `json:"key"`  // empty if it is revoked
+	Key       string      `json:"key"`  // empty if the key is revoked
 	Roles     []string    `json:"roles"`
 	Addresses []string    `json:"addresses"`
 	Since     *time.Time  `json:"since"`
 	Until     *time.Time  `json:"until"`
-	Keys      []KeyRecord `json:"keys"` // that it has and had
+	Keys      []KeyRecord `json:"keys"` // current and former keys
 }
 
-// KeyRecord is what became of a key.
+// KeyRecord is the state of one key of an identity.
 type KeyRecord struct {
 	Key    string     `json:"key"`
 	State  string     `json:"state"`          // current, rotated or revoked
-	Height uint64     `json:"height"`         // of the Directory block that says so
-	Until  *time.Time `json:"until"`          // to when a rotated key counts for what was marked before
-	Kept   bool       `json:"kept,omitempty"` // a host keeps it, and signs with it for the identity
+	Height uint64     `json:"height"`         // height of the Directory block that set the state
+	Until  *time.Time `json:"until"`          // for a rotated key, the deadline for batches signed before the rotation
+	Kept   bool       `json:"kept,omitempty"` // a host keeps the key, and signs with it for the identity
 }
 
-// Grant permits something.
+// Grant gives a subject a permission on the branches that match a pattern.
 type Grant struct {
-	Subject  string `json:"subject"` // a name, anyone, or role: and a role
+	Subject  string `json:"subject"` // a name, "anyone", or "role:" followed by a role
 	Branches string `json:"branches"`
 	May      string `json:"may"`
 }
 
-// OfDirectory is the shape of a Directory.
+// OfDirectory returns the JSON form of a Directory.
 func OfDirectory(d repo.DirectoryInfo) Directory {
 	out := Directory{
 		Block: d.Block, Height: d.Height, Time: d.Time, Genesis: d.Genesis, Lineage: d.Lineage, Upstream: Optional(d.Upstream),
@@ -132,7 +134,7 @@ func OfDirectory(d repo.DirectoryInfo) Directory {
 	return out
 }
 
-// optionalTime is a time in milliseconds since the Unix epoch, or nil for 0.
+// optionalTime converts milliseconds since the Unix epoch to a time. It returns nil for 0.
 func optionalTime(millis uint64) *time.Time {
 	if millis == 0 {
 		return nil

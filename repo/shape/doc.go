@@ -18,7 +18,7 @@ import (
 	"aergo/table/value"
 )
 
-// Key is the JSON of a row's key, null for none.
+// Key returns the JSON of a row's key, or null for an empty key.
 func Key(comps []rowkey.Component) json.RawMessage {
 	if len(comps) == 0 {
 		return json.RawMessage("null")
@@ -26,10 +26,10 @@ func Key(comps []rowkey.Component) json.RawMessage {
 	return keytext.AppendJSON(nil, comps)
 }
 
-// Value is the JSON of a field's encoded value, null for none.
+// Value returns the JSON of a field's encoded value, or null if there is no value.
 func Value(enc []byte) json.RawMessage { return value.AppendJSON(nil, enc) }
 
-// Optional is a hash, or nil for none.
+// Optional returns a pointer to h, or nil if h is zero.
 func Optional(h object.Hash) *object.Hash {
 	if h.IsZero() {
 		return nil
@@ -37,13 +37,13 @@ func Optional(h object.Hash) *object.Hash {
 	return &h
 }
 
-// TxID writes a transaction's id with its whole hash, which names it everywhere.
+// TxID formats a transaction's id with its batch's full hash, which is unambiguous in every repository.
 func TxID(t repo.TxID) string { return fmt.Sprintf("%s.%d", t.Batch, t.Index) }
 
-// PublicKey is an identity's key in hex.
+// PublicKey returns an identity's key in hex.
 func PublicKey(id object.Identity) string { return hex.EncodeToString(id.Key[:]) }
 
-// mapSlice returns the shapes of a list's elements. The result is never nil, so JSON has [] and not null.
+// mapSlice applies shape to each element of list. The result is never nil, so JSON has [] and not null.
 func mapSlice[T, S any](list []T, shape func(T) S) []S {
 	out := make([]S, len(list))
 	for i, each := range list {

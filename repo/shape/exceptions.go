@@ -14,7 +14,7 @@ import (
 	"aergo/table/value"
 )
 
-// Exceptions are cells of one column that hold a text which does not fit its type.
+// Exceptions are the cells of one column that hold a text which does not fit the column's type.
 type Exceptions struct {
 	Table  string      `json:"table"`
 	Column string      `json:"column"`
@@ -23,19 +23,19 @@ type Exceptions struct {
 	Cells  []Exception `json:"cells"` // the first table.MaxNamedExceptions
 }
 
-// Exception is one such cell.
+// Exception is a cell whose text does not fit its column's type.
 type Exception struct {
 	Key  json.RawMessage `json:"key"`
 	Text string          `json:"text"`
 }
 
-// OfExceptions is the shape of exceptions; nil for none.
+// OfExceptions returns the JSON form of exceptions, or nil if there are none.
 func OfExceptions(list []table.Exceptions) []Exceptions {
 	var out []Exceptions
 	for _, e := range list {
 		one := Exceptions{Table: e.Table, Column: e.Column, Type: e.Type.String(), Count: e.Count, Cells: []Exception{}}
 		for _, cell := range e.First {
-			comps, _ := rowkey.Decode(cell.Tuple) // it is the key of a row
+			comps, _ := rowkey.Decode(cell.Tuple) // cannot fail on the key of a stored row
 			one.Cells = append(one.Cells, Exception{Key(comps), cell.Text})
 		}
 		out = append(out, one)
@@ -43,8 +43,8 @@ func OfExceptions(list []table.Exceptions) []Exceptions {
 	return out
 }
 
-// FindExceptions returns the exceptions of a table at a revision. It reads all rows, unless no column can
-// have any.
+// FindExceptions returns the cells of a table, at a revision, whose text does not fit their column's type. It
+// reads all rows, unless no column can hold such text.
 func FindExceptions(ctx context.Context, r repo.Reader, tableName, at string, s *table.Schema) ([]table.Exceptions, error) {
 	finder := NewExceptionFinder(tableName, s)
 	if len(finder.columns) == 0 {
@@ -57,13 +57,15 @@ func FindExceptions(ctx context.Context, r repo.Reader, tableName, at string, s 
 	return finder.Found, err
 }
 
-// ExceptionFinder collects the exceptions of the rows that it is shown.
+// ExceptionFinder collects the cells whose text does not fit their column's type, from the rows that are
+// passed to See.
 type ExceptionFinder struct {
 	Found []table.Exceptions
 
 	table   string
-	columns map[string]*table.Column // that can have any
-	// endings marks the last bytes of the names in columns, and spares most texts the lookup.
+	columns map[string]*table.Column // the columns that can have exceptions
+	// endings[b] is set if a name in columns ends with the byte b. Checking it first saves the map lookup for
+	// most fields.
 	endings [256]bool
 }
 
@@ -87,14 +89,15 @@ func lastByte(name []byte) byte {
 	return name[len(name)-1]
 }
 
-// See looks at a row. It keeps no reference to it.
+// See records the exceptions in a row. It does not retain the row.
 func (f *ExceptionFinder) See(row repo.Row) {
 	for name, enc := range table.Fields(row.Data) {
 		f.SeeField(row.Tuple, name, enc)
 	}
 }
 
-// SeeField is See for one field of the row with an encoded key, for a caller that walks the row anyway.
+// SeeField is like See, for one field of the row whose encoded key is tuple. It is for a caller that iterates
+// over the fields anyway.
 func (f *ExceptionFinder) SeeField(tuple, name, enc []byte) {
 	if !f.endings[lastByte(name)] {
 		return
@@ -107,11 +110,12 @@ func (f *ExceptionFinder) SeeField(tuple, name, enc []byte) {
 	}
 }
 
-// ExceptionWords names the first few of some exceptions: "n/a" in row 3, "?" in row 7, and 12 more.
+// ExceptionWords describes values that do not fit their column's type. The parameter most limits how many are
+// named, as in: "n/a" in row 3, "?" in row 7, and 12 more.
 func ExceptionWords(e table.Exceptions, most int) string {
 	var words []string
 	for _, cell := range e.First[:min(most, len(e.First))] {
-		comps, _ := rowkey.Decode(cell.Tuple) // it is the key of a row
+		comps, _ := rowkey.Decode(cell.Tuple) // cannot fail on the key of a stored row
 		words = append(words, fmt.Sprintf("%.40q in row %s", cell.Text, keytext.Format(comps)))
 	}
 	if more := e.Count - uint64(len(words)); more > 0 {

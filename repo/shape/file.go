@@ -12,10 +12,10 @@ type File struct {
 	Hash       object.Hash `json:"hash"`
 	Type       string      `json:"type"`
 	Executable bool        `json:"executable"`
-	Readers    string      `json:"readers,omitempty"` // of a private file, separated by commas
+	Readers    string      `json:"readers,omitempty"` // comma-separated readers of a private file
 }
 
-// OfFile is the shape of a file.
+// OfFile returns the JSON form of a file.
 func OfFile(f *filetable.File) File {
 	return File{f.Path, f.SizeBytes, f.Hash, f.Type, f.Executable, f.Readers}
 }

@@ -6,12 +6,13 @@ import (
 	"aergo/repo/object"
 )
 
-// Line is what became of a line that was submitted for itself.
+// Line is the outcome of one submitted JSON line of operations, where each line is accepted or refused
+// individually.
 type Line struct {
 	Line         int          `json:"line"`  // from 1
-	State        string       `json:"state"` // as of a batch, or unchanged
-	Batch        *object.Hash `json:"batch"` // null if it is in none
-	First        uint64       `json:"first"` // of its transactions there
+	State        string       `json:"state"` // the state of the line's batch, or "unchanged"
+	Batch        *object.Hash `json:"batch"` // null if the line is in no batch
+	First        uint64       `json:"first"` // index of the line's first transaction in the batch
 	Transactions uint64       `json:"transactions"`
 	Applied      uint64       `json:"applied"`
 	Excluded     []Exclusion  `json:"excluded"`
@@ -22,7 +23,7 @@ type Line struct {
 	IsLarge      bool         `json:"large,omitempty"` // it exceeds a threshold
 }
 
-// OfLine is the shape of what became of the line with a number.
+// OfLine returns the JSON form of the outcome of the line with the given number.
 func OfLine(number int, o gather.Outcome) Line {
 	out := Line{
 		Line: number, State: string(o.State), First: o.First, Transactions: o.Count, Applied: o.Applied, Excluded: OfExclusions(o.Excluded),
@@ -34,7 +35,7 @@ func OfLine(number int, o gather.Outcome) Line {
 	return out
 }
 
-// BatchSummary is what the lines of one batch have in common.
+// BatchSummary holds the results that all lines of one batch share.
 type BatchSummary struct {
 	Receipt    *PoolReceipt    `json:"receipt,omitempty"`
 	Grown      []WidenedColumn `json:"grown,omitempty"`
@@ -42,19 +43,19 @@ type BatchSummary struct {
 	Counters   []Counter       `json:"counters,omitempty"`
 }
 
-// OfBatchSummary is the shape of what the lines of a batch have in common.
+// OfBatchSummary returns the JSON form of the results that the lines of a batch share.
 func OfBatchSummary(s *repo.SubmittedLines) BatchSummary {
 	whole := OfSubmittedLines(*s)
 	return BatchSummary{whole.Receipt, whole.Grown, whole.Exceptions, whole.Counters}
 }
 
-// Lines is what became of lines that were submitted together, each for itself.
+// Lines holds the individual outcomes of lines that were submitted together.
 type Lines struct {
 	Items []Line `json:"items"`
 	Shared
 }
 
-// OfLines is the shape of the outcomes of one ticket.
+// OfLines returns the JSON form of the outcomes of lines that were submitted together.
 func OfLines(all []gather.Outcome) Lines {
 	var out Lines
 	var batch *repo.SubmittedLines

@@ -10,19 +10,19 @@ import (
 	"aergo/repo/object"
 )
 
-// Interface is what a contract offers to those who call it.
+// Interface describes the tables, functions and events that a contract offers to its callers.
 type Interface struct {
 	Name      string          `json:"name"`
-	Hash      object.Hash     `json:"hash"` // of the source
+	Hash      object.Hash     `json:"hash"` // hash of the source
 	Language  uint64          `json:"language"`
 	Closed    bool            `json:"closed"`
 	Comment   string          `json:"comment"`
 	Tables    []DeclaredTable `json:"tables"`
-	Functions []Function      `json:"functions"` // that others may call
+	Functions []Function      `json:"functions"` // the functions that are not private
 	Events    []DeclaredEvent `json:"events"`
 }
 
-// DeclaredTable is a table as the source of a contract makes it.
+// DeclaredTable is a table as the source of a contract declares it.
 type DeclaredTable struct {
 	Table   string         `json:"table"`
 	Key     []string       `json:"key"`
@@ -35,7 +35,7 @@ type DeclaredTable struct {
 type TypedName struct {
 	Name   string `json:"name"`
 	Type   string `json:"type"`
-	Digits int    `json:"digits,omitempty"` // behind the point, if they are stated
+	Digits int    `json:"digits,omitempty"` // digits after the decimal point, if declared
 }
 
 // DeclaredRule is a rule of a DeclaredTable.
@@ -44,7 +44,7 @@ type DeclaredRule struct {
 	Name    string          `json:"name,omitempty"`
 	Columns []string        `json:"columns,omitempty"`
 	Check   string          `json:"check,omitempty"`
-	Table   string          `json:"table,omitempty"` // that it refers to
+	Table   string          `json:"table,omitempty"` // the table that a reference refers to
 	Default json.RawMessage `json:"default,omitempty"`
 }
 
@@ -53,13 +53,13 @@ type Function struct {
 	Name       string      `json:"name"`
 	Comment    string      `json:"comment"`
 	Parameters []TypedName `json:"parameters"`
-	Returns    string      `json:"returns"` // empty if it is not declared
+	Returns    string      `json:"returns"` // the return type; empty if it is not declared
 	Digest     string      `json:"digest"`
-	// OnlyAnswers says that it changes no row, emits nothing and calls no other contract, whatever it is
-	// given.
+	// OnlyAnswers is set if the function changes no row, emits no event and calls no other contract, for any
+	// arguments.
 	OnlyAnswers bool     `json:"only_answers"`
 	Writes      []string `json:"writes"`
-	Calls       []string `json:"calls"` // CONTRACT.FUNCTION, of other contracts
+	Calls       []string `json:"calls"` // functions of other contracts, as CONTRACT.FUNCTION
 	CallsAny    bool     `json:"calls_any,omitempty"`
 	Reentrant   bool     `json:"reentrant,omitempty"`
 	Upgrade     bool     `json:"upgrade,omitempty"`
@@ -68,10 +68,10 @@ type Function struct {
 // DeclaredEvent is an event that a contract may emit.
 type DeclaredEvent struct {
 	Event  string   `json:"event"`
-	Values []string `json:"values"` // their names; empty where the source gives none
+	Values []string `json:"values"` // names of the values; empty where the source gives no name
 }
 
-// OfInterface is the shape of what a contract offers. It fails as Describe does.
+// OfInterface returns the JSON form of a contract's interface. It fails if c.Describe does.
 func OfInterface(c repo.Contract) (Interface, error) {
 	p, err := c.Describe()
 	if err != nil {
@@ -93,7 +93,8 @@ func OfInterface(c repo.Contract) (Interface, error) {
 	return out, nil
 }
 
-// Function returns a function by its name, and false if others can call none of that name.
+// Function returns the function with the given name. It returns false if there is no such function, or if it
+// is private.
 func (i Interface) Function(name string) (Function, bool) {
 	at := slices.IndexFunc(i.Functions, func(f Function) bool { return f.Name == name })
 	if at < 0 {

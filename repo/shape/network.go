@@ -5,9 +5,9 @@ import (
 	"aergo/repo/object"
 )
 
-// Network is how several delegates run a repository.
+// Network holds the settings, candidates and stakes of the network that runs a repository.
 type Network struct {
-	Founded         uint64           `json:"founded"` // height of the Directory block that has it first
+	Founded         uint64           `json:"founded"` // height of the Directory block that founded the network
 	Seats           int              `json:"seats"`
 	SlotMillis      uint64           `json:"slot_millis"`
 	ToleranceMillis uint64           `json:"tolerance_millis"`
@@ -22,27 +22,28 @@ type Network struct {
 // Candidate is an identity that can be elected to make blocks.
 type Candidate struct {
 	Name     string      `json:"name"`
-	Votes    uint64      `json:"votes"` // all stakes for it
+	Votes    uint64      `json:"votes"` // the sum of the stakes for the candidate
 	Resigned bool        `json:"resigned"`
 	Anchor   object.Hash `json:"anchor"`
 }
 
-// Stake is what somebody may stake, and does.
+// Stake is an identity's tokens, and the part of them that it has staked.
 type Stake struct {
 	Name   string `json:"name"`
 	Tokens uint64 `json:"tokens"`
 	Stake  uint64 `json:"stake"`
-	For    string `json:"for"` // a candidate; empty for nobody
+	For    string `json:"for"` // the candidate voted for; empty for none
 }
 
-// RepositoryName is another repository that an identity vouches for.
+// RepositoryName is a name that an identity has registered for another repository, with that repository's
+// lineage and addresses.
 type RepositoryName struct {
 	Name      string       `json:"name"`    // IDENTITY/NAME
-	Lineage   *object.Hash `json:"lineage"` // null if it is not said
+	Lineage   *object.Hash `json:"lineage"` // null if unspecified
 	Addresses []string     `json:"addresses"`
 }
 
-// OfNetwork is the shape of a Directory's network, nil if there is none.
+// OfNetwork returns the JSON form of a Directory's network, or nil if there is none.
 func OfNetwork(d repo.DirectoryInfo) *Network {
 	n := d.Network
 	if n == nil {

@@ -6,28 +6,30 @@ import (
 	"aergo/repo"
 )
 
-// OpenCell is a cell with the value that a branch shows, and the values that compete with it or once did.
+// OpenCell is a cell with a conflict. It holds the value that a branch shows, and the other values that
+// compete with it, or did so before the conflict was resolved.
 type OpenCell struct {
 	Table  string          `json:"table"`
 	Key    json.RawMessage `json:"key"` // null if it is the table's schema
 	Field  string          `json:"field"`
 	Ours   Side            `json:"ours"`
 	Others []Claim         `json:"others"`
-	Name   string          `json:"name,omitempty"` // of the row, from a field called name or title
-	// Summary puts a conflict of schemas into words.
+	Name   string          `json:"name,omitempty"` // the row's name, from a field called name or title
+	// Summary describes a conflict of schemas in words.
 	Summary string `json:"summary,omitempty"`
 }
 
-// Claim is a value that is not shown. If it is "transaction", it has the operations of one in its place.
+// Claim is a competing value that the branch does not show. If the field Is holds "transaction", the claim is
+// a whole transaction that waits, unapplied, and Operations holds its operations.
 type Claim struct {
 	Side
 	Operations []Operation `json:"operations,omitempty"`
 }
 
-// OfOpenCells are the shapes of open cells.
+// OfOpenCells returns the JSON form of cells with conflicts.
 func OfOpenCells(cells []repo.OpenCell) []OpenCell { return mapSlice(cells, OfOpenCell) }
 
-// OfOpenCell is the shape of an open cell.
+// OfOpenCell returns the JSON form of a cell with a conflict.
 func OfOpenCell(c repo.OpenCell) OpenCell {
 	return OpenCell{
 		Table: c.Table, Key: Key(c.Key), Name: c.Name, Field: c.Field, Ours: ofSide(c.Ours, c.Field), Others: OfClaims(c.Others, c.Field),
@@ -35,7 +37,7 @@ func OfOpenCell(c repo.OpenCell) OpenCell {
 	}
 }
 
-// OfClaims are the shapes of the values that compete with the one shown in a field.
+// OfClaims returns the JSON form of the values that compete with the shown value of a field.
 func OfClaims(list []repo.Claim, field string) []Claim {
 	out := make([]Claim, len(list))
 	for i, c := range list {

@@ -32,7 +32,7 @@ type Proposal struct {
 	Waits     string   `json:"waits,omitempty"`
 }
 
-// OfProposal returns the shape of a proposal.
+// OfProposal returns the JSON form of a proposal.
 func OfProposal(p proposal.Proposal) Proposal {
 	return Proposal{
 		Number: p.Number, Title: p.Title, Author: p.Author, State: p.State, From: p.From, Into: p.Into, Head: p.Head, Base: p.Base,
@@ -41,7 +41,7 @@ func OfProposal(p proposal.Proposal) Proposal {
 	}
 }
 
-// ProposalDetails is one proposal with all that was said of it.
+// ProposalDetails is a proposal with its comments, reviews and commits.
 type ProposalDetails struct {
 	Proposal
 	Acts      []ProposalAct    `json:"acts"`
@@ -49,7 +49,7 @@ type ProposalDetails struct {
 	Conflicts uint64           `json:"conflicts"`
 }
 
-// ProposalAct is something that a person has done with a proposal.
+// ProposalAct is an event in the history of a proposal, such as a comment or an approval.
 type ProposalAct struct {
 	Kind   proposal.Kind   `json:"kind"`
 	By     string          `json:"by"`
@@ -74,7 +74,7 @@ type ProposalCommit struct {
 	Transactions uint64      `json:"transactions"`
 }
 
-// OfProposalDetails returns the shape of one proposal.
+// OfProposalDetails returns the JSON form of one proposal.
 func OfProposalDetails(d proposal.Details) ProposalDetails {
 	out := ProposalDetails{Proposal: OfProposal(d.Proposal), Commits: []ProposalCommit{}, Conflicts: d.Conflicts}
 	for i := range d.Events {
@@ -97,13 +97,13 @@ type Protection struct {
 	From      []string `json:"from"`
 }
 
-// String says what the rule means, as a sentence.
+// String describes the rule in a sentence.
 func (p Protection) String() string {
 	return p.Branch + " can only be changed by proposals, with " + approval.DescribeRule(&directory.Protection{Approvals: p.Approvals,
 		From: p.From})
 }
 
-// OfProtection returns the shape of a rule.
+// OfProtection returns the JSON form of a rule.
 func OfProtection(p directory.Protection) Protection {
 	return Protection{p.Branch, p.Approvals, cloneNonNil(p.From)}
 }

@@ -24,8 +24,9 @@ type Schema struct {
 	Key     []string    `json:"key"`
 	Columns []Column    `json:"columns"`
 	Rules   []TableRule `json:"rules,omitempty"`
-	Indexes []Index     `json:"indexes,omitempty"` // that are declared; those of rules are not among them
-	// Exceptions are there if somebody has looked for them: see FindExceptions.
+	Indexes []Index     `json:"indexes,omitempty"` // declared indexes only, not the indexes of rules
+	// Exceptions lists the cells whose text does not fit their column's type. It is set only if the caller
+	// has searched for them; see FindExceptions.
 	Exceptions []Exceptions `json:"exceptions,omitempty"`
 }
 
@@ -37,7 +38,7 @@ type TableRule struct {
 	Says    string   `json:"says"`
 }
 
-// Rules is the shape of a schema's rules, by their names.
+// Rules returns the JSON form of a schema's rules.
 func Rules(s *table.Schema) []TableRule {
 	var out []TableRule
 	for _, f := range s.Rules {
@@ -56,7 +57,7 @@ type Index struct {
 	Columns []string `json:"columns"`
 }
 
-// Indexes is the shape of a schema's indexes, by their names.
+// Indexes returns the JSON form of a schema's indexes.
 func Indexes(s *table.Schema) []Index {
 	isGone := func(id string) bool {
 		return !slices.ContainsFunc(s.Columns, func(c table.Column) bool { return c.Field() == id })
@@ -64,7 +65,7 @@ func Indexes(s *table.Schema) []Index {
 
 	var out []Index
 	for _, x := range s.Indexes {
-		if slices.ContainsFunc(x.Columns, isGone) { // a merge has dropped its column
+		if slices.ContainsFunc(x.Columns, isGone) { // a merge has dropped a column of the index
 			continue
 		}
 		out = append(out, Index{x.Name, columnNames(s, x.Columns)})
@@ -82,11 +83,12 @@ type Column struct {
 	Name string `json:"name"`
 	Type string `json:"type"`
 	Key  bool   `json:"key"`
-	// Counter says that edits of the column's numbers add up.
+	// Counter is set if concurrent edits of the column's numbers are summed instead of conflicting.
 	Counter bool `json:"counter,omitempty"`
 }
 
-// OfSchema is the shape of a table's schema; columns of the key that it does not state may hold anything.
+// OfSchema returns the JSON form of a table's schema. Key columns that the schema does not declare get the
+// type any.
 func OfSchema(name string, s *table.Schema) Schema {
 	out := Schema{Table: name, Key: cloneNonNil(s.Key), Columns: []Column{}, Rules: Rules(s), Indexes: Indexes(s)}
 	stated := map[string]bool{}
@@ -108,13 +110,13 @@ type Difference struct {
 	Key    json.RawMessage            `json:"key"` // null for the table's schema
 	Kind   string                     `json:"kind"`
 	Fields map[string]json.RawMessage `json:"fields"` // [OLD,NEW]
-	// Fields of a changed row that were missing before, or are missing now: null in
-	// Fields can be a value, too.
+	// FieldsAdded names the fields of a changed row that are missing in the old state, and FieldsRemoved the
+	// fields that are missing in the new state. They are needed because null in Fields can also be a value.
 	FieldsAdded   []string `json:"fields_added,omitempty"`
 	FieldsRemoved []string `json:"fields_removed,omitempty"`
 }
 
-// OfDifference is the shape of a difference.
+// OfDifference returns the JSON form of a difference.
 func OfDifference(d repo.Difference) Difference {
 	out := Difference{Table: d.Table, Key: Key(d.Key), Kind: string(d.Kind), Fields: map[string]json.RawMessage{}}
 	for _, f := range d.Fields {
@@ -138,7 +140,7 @@ type DiffStat struct {
 	Added   uint64 `json:"added"`
 	Removed uint64 `json:"removed"`
 	Changed uint64 `json:"changed"`
-	Schema  bool   `json:"-"` // its columns, key or rules changed
+	Schema  bool   `json:"-"` // the table's columns, key or rules changed
 }
 
 // FieldBlame is the origin of a field's value.
@@ -152,10 +154,10 @@ type FieldBlame struct {
 	Batch   object.Hash     `json:"batch"`
 	Message string          `json:"message"`
 
-	SignedByHost bool `json:"signed_by_host,omitempty"` // with a key that it keeps for the author
+	SignedByHost bool `json:"signed_by_host,omitempty"` // with a key that the host keeps for the author
 }
 
-// OfFieldBlame is the shape of the origin of a field's value.
+// OfFieldBlame returns the JSON form of the origin of a field's value.
 func OfFieldBlame(b repo.FieldBlame) FieldBlame {
 	return FieldBlame{
 		Field: b.Field, Value: Value(b.Value), Block: b.Block, Height: b.Height,
@@ -164,21 +166,22 @@ func OfFieldBlame(b repo.FieldBlame) FieldBlame {
 	}
 }
 
-// Contract is a contract as list and show print it.
+// Contract is a contract as the commands that list and show contracts print it.
 type Contract struct {
 	Name   string      `json:"name"`
 	Kind   string      `json:"kind"`
 	Hash   object.Hash `json:"hash"`
 	Bytes  int         `json:"bytes"`
 	Source string      `json:"source,omitempty"`
-	Module []byte      `json:"module,omitempty"` // in the place of a source
-	// Language is the number of a program's language, and Closed says that only an administrator changes it.
+	Module []byte      `json:"module,omitempty"` // set instead of Source for a WebAssembly contract
+	// Language is the number of a program's language. Closed is set if only an administrator can change the
+	// contract.
 	Language uint64 `json:"language,omitempty"`
 	Closed   bool   `json:"closed,omitempty"`
 	Waits    string `json:"waits,omitempty"` // the upgrade function that has to run first
 }
 
-// OfSource is the shape of a contract with its source.
+// OfSource returns the JSON form of a contract with its source.
 func OfSource(c repo.Contract) Contract {
 	out := OfContract(c)
 	if c.IsModule() {
@@ -189,7 +192,7 @@ func OfSource(c repo.Contract) Contract {
 	return out
 }
 
-// OfContract is the shape of a contract, without its source.
+// OfContract returns the JSON form of a contract, without its source.
 func OfContract(c repo.Contract) Contract {
 	out := Contract{Name: c.Name, Kind: c.Kind, Hash: c.Hash, Bytes: len(c.Source), Closed: c.Closed, Waits: c.Waits}
 	if c.IsProgram() {

@@ -38,7 +38,7 @@ type ScheduleNode struct {
 	Children []ScheduleNode `json:"children,omitempty"`
 }
 
-// HotRow is a row at which transactions meet.
+// HotRow is a row on which transactions conflict.
 type HotRow struct {
 	Table        string          `json:"table"`
 	Key          json.RawMessage `json:"key"`
@@ -46,13 +46,14 @@ type HotRow struct {
 	Transactions int             `json:"transactions"`
 }
 
-// ClaimedRow is a row that a cut claims.
+// ClaimedRow is a row whose content a block states in advance at a cut of its transaction tree (see package
+// dtt), so that the transactions after the cut can start early.
 type ClaimedRow struct {
 	Table string          `json:"table"`
 	Key   json.RawMessage `json:"key"`
 }
 
-// OfSchedule is the shape of a block's tree.
+// OfSchedule returns the JSON form of a block's tree.
 func OfSchedule(s repo.Schedule) Schedule {
 	return Schedule{
 		Block: s.Block, Height: s.Height, Transactions: s.Transactions, Meeting: s.Meeting, Leaves: s.Leaves, Depth: s.Depth,

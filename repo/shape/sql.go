@@ -2,23 +2,23 @@ package shape
 
 import "aergo/repo"
 
-// ExecuteResult is what SQL statements have changed.
+// ExecuteResult describes the changes that SQL statements made.
 type ExecuteResult struct {
 	Prepared
 	Statements []Effect `json:"statements"`
-	Stale      []Stale  `json:"stale,omitempty"` // in the columns that the statements have read
+	Stale      []Stale  `json:"stale,omitempty"` // stale results in the columns that the statements read
 }
 
-// Effect is what a statement has changed.
+// Effect describes the changes that one statement made.
 type Effect struct {
 	Statement string `json:"statement"`
 	Table     string `json:"table"`
 	Rows      uint64 `json:"rows"`
 	Unchanged uint64 `json:"unchanged"`
-	Index     string `json:"index,omitempty"` // that was created or dropped
+	Index     string `json:"index,omitempty"` // the index that was created or dropped
 }
 
-// OfExecuteResult is the shape of what a script has changed.
+// OfExecuteResult returns the JSON form of the changes that a script made.
 func OfExecuteResult(e repo.ExecuteResult) ExecuteResult {
 	out := ExecuteResult{Prepared: OfPendingSummary(e.Prepared), Statements: []Effect{}}
 	for _, s := range e.Effects {

@@ -11,20 +11,20 @@ import (
 	"aergo/table/keytext"
 )
 
-// Stale lists the stale results of formulas in one column.
+// Stale lists the cells of one column that hold outdated results of spreadsheet formulas.
 type Stale struct {
 	Table  string            `json:"table"`
 	Column string            `json:"column"`
 	Count  uint64            `json:"count"`
-	Keys   []json.RawMessage `json:"keys"` // of the first derived.MaxNamed rows
+	Keys   []json.RawMessage `json:"keys"` // keys of the first derived.MaxNamed rows
 }
 
-// OfStale is the shape of stale results; nil for none.
+// OfStale returns the JSON form of stale results, or nil if there are none.
 func OfStale(list []derived.Stale) (out []Stale) {
 	for _, s := range list {
 		one := Stale{Table: s.Table, Column: s.Column, Count: s.Count}
 		for _, tuple := range s.First {
-			comps, _ := rowkey.Decode(tuple) // it is the key of a row
+			comps, _ := rowkey.Decode(tuple) // cannot fail on the key of a stored row
 			one.Keys = append(one.Keys, Key(comps))
 		}
 		out = append(out, one)
@@ -37,7 +37,7 @@ func StaleWords(s derived.Stale) string {
 	const namedRows = 3
 	var keys []string
 	for _, tuple := range s.First[:min(len(s.First), namedRows)] {
-		comps, _ := rowkey.Decode(tuple) // it is the key of a row
+		comps, _ := rowkey.Decode(tuple) // cannot fail on the key of a stored row
 		keys = append(keys, keytext.Format(comps))
 	}
 	rows := "row " + keys[0]

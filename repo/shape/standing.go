@@ -11,48 +11,48 @@ import (
 	"aergo/repo/object"
 )
 
-// FinalityStatus is, in the status of a repository that delegates run, where the branch that is
-// checked out stands with them.
+// FinalityStatus is the part of a Status that says up to which block a network's delegates have accepted the
+// checked-out branch.
 type FinalityStatus struct {
 	Running  bool        `json:"running"`  // a node runs here
 	Accepted object.Hash `json:"accepted"` // the newest block, which may still be lost
 	Height   uint64      `json:"accepted_height"`
 }
 
-// NetworkStatus is where a network stands, as one of its nodes sees it. Running decides whether
-// what follows it is known.
+// NetworkStatus is the state of a network, as one of its nodes sees it. The fields after Running are known
+// only if Running is set.
 type NetworkStatus struct {
 	Genesis    object.Hash       `json:"genesis"` // block of the Directory that founds the network
 	SlotMillis uint64            `json:"slot_millis"`
 	Seats      int               `json:"seats"`
 	Branches   []NetworkBranch   `json:"branches"`
-	Joining    bool              `json:"joining"` // a node runs here, and no other lets it in yet
+	Joining    bool              `json:"joining"` // a node runs here, but no peer has admitted it yet
 	Running    bool              `json:"running"` // a node runs here
-	Ready      bool              `json:"ready"`   // it is in touch with enough delegates to make something final
+	Ready      bool              `json:"ready"`   // the node reaches enough delegates to make blocks final
 	Self       string            `json:"self"`    // identity that makes blocks here
-	Seated     bool              `json:"seated"`  // it is a delegate
+	Seated     bool              `json:"seated"`  // this node is a delegate
 	Slot       uint64            `json:"slot"`
 	SlotBegan  *time.Time        `json:"slot_began"`
 	Round      uint64            `json:"round"`
 	Term       uint64            `json:"term"`
-	Height     uint64            `json:"height"` // of the delegates' chain
+	Height     uint64            `json:"height"` // height of the delegates' chain
 	Final      uint64            `json:"final"`
 	Rests      bool              `json:"rests"`
 	Waits      bool              `json:"waits"`
 	Handover   bool              `json:"handover"`
 	Delegates  []NetworkDelegate `json:"delegates"`
-	Coming     []string          `json:"coming"` // whose the next slots are
+	Coming     []string          `json:"coming"` // the delegates of the next slots
 	Peers      []NetworkPeer     `json:"peers"`
 
-	Trust           object.Hash   `json:"trust"` // of the founding delegates
+	Trust           object.Hash   `json:"trust"` // hash of the founding delegates, against which proofs are checked
 	Health          NetworkHealth `json:"health"`
-	Quorum          int           `json:"quorum"` // delegates that it takes to make a block final
+	Quorum          int           `json:"quorum"` // the number of delegates needed to make a block final
 	Reorganisations uint64        `json:"reorganisations"`
 	Queue           NetworkQueue  `json:"queue"`
 
 	Engine  string      `json:"engine"`
-	Behind  uint64      `json:"behind"`  // blocks that are final at other delegates, and not here
-	Changes []Amendment `json:"changes"` // that are open, or adopted and not in force yet
+	Behind  uint64      `json:"behind"`  // blocks that are final at other delegates, but not here
+	Changes []Amendment `json:"changes"` // amendments that are open, or adopted but not yet in force
 
 	Election *NetworkElection `json:"election"` // null unless the network counts terms for a governor
 
@@ -60,15 +60,16 @@ type NetworkStatus struct {
 	ForeignSigners []string `json:"foreign_signers,omitempty"`
 }
 
-// NetworkElection describes the current term of a network that counts terms for a governor.
+// NetworkElection describes the current term, the period between two elections of delegates. It applies to
+// networks that count such terms for their governing contract.
 type NetworkElection struct {
-	IsRanked bool   `json:"ranked"` // by the governor; otherwise the Directory's votes count
+	IsRanked bool   `json:"ranked"` // the governor ranks the candidates; otherwise the Directory's votes count
 	Seats    int    `json:"seats"`
 	End      uint64 `json:"term_end"` // last slot of the term, or its last height
 	BySlot   bool   `json:"by_slot"`
 }
 
-// NetworkHealth is the verdict on a network.
+// NetworkHealth is an assessment of a network's health.
 type NetworkHealth struct {
 	Healthy  bool             `json:"healthy"`
 	State    string           `json:"state"`
@@ -77,14 +78,14 @@ type NetworkHealth struct {
 	Warnings []NetworkWarning `json:"warnings"`
 }
 
-// NetworkWarning is something that an operator should know.
+// NetworkWarning is a warning for the operator of a node.
 type NetworkWarning struct {
 	Code     string `json:"code"`
-	Delegate string `json:"delegate"` // empty if it is about nobody
+	Delegate string `json:"delegate"` // empty if the warning concerns no particular delegate
 	Text     string `json:"text"`
 }
 
-// NetworkQueue is what waits at a node to become final.
+// NetworkQueue describes the transactions and changes that wait at a node to become final.
 type NetworkQueue struct {
 	Transactions   uint64 `json:"transactions"`
 	Limit          uint64 `json:"limit"`
@@ -102,7 +103,8 @@ func ofHealth(v health.Verdict) NetworkHealth {
 	return out
 }
 
-// NetworkBranch is a branch as its delegates have it.
+// NetworkBranch holds two heads of a branch: the newest block that is final, and the newest block that the
+// delegates have accepted.
 type NetworkBranch struct {
 	Name           string      `json:"name"`
 	Final          object.Hash `json:"final"`
@@ -118,12 +120,12 @@ type NetworkDelegate struct {
 	Sits          bool   `json:"sits"`
 	Comes         bool   `json:"comes"` // takes a seat when the handover is done
 	Votes         uint64 `json:"votes"`
-	Lost          uint64 `json:"lost"`           // slots missed since it sits
-	Missed        uint64 `json:"missed"`         // of them in a row
-	ExcludedUntil uint64 `json:"excluded_until"` // round; 0 if it has turns
+	Lost          uint64 `json:"lost"`           // slots missed since the delegate was seated
+	Missed        uint64 `json:"missed"`         // consecutive slots missed
+	ExcludedUntil uint64 `json:"excluded_until"` // first round in which the delegate has turns again; 0 if it has turns
 	Resigned      bool   `json:"resigned"`
 	Jailed        bool   `json:"jailed"`
-	Rank          int    `json:"rank"` // by the governor, from 1; 0 for none
+	Rank          int    `json:"rank"` // the governor's ranking, from 1; 0 for none
 }
 
 // NetworkPeer is another node.
@@ -134,7 +136,7 @@ type NetworkPeer struct {
 	RoundTripMicros uint64 `json:"round_trip_micros"` // 0 if it is not known
 }
 
-// OfNetworkStatus is the shape of where a network stands.
+// OfNetworkStatus returns the JSON form of a network's state.
 func OfNetworkStatus(n repo.NetworkInfo) NetworkStatus {
 	out := NetworkStatus{
 		Genesis: n.Genesis, SlotMillis: n.Settings.SlotMillis, Seats: n.Settings.Seats, Branches: []NetworkBranch{},
@@ -149,7 +151,7 @@ func OfNetworkStatus(n repo.NetworkInfo) NetworkStatus {
 	}
 	out.Engine, out.Behind, out.Changes = cmp.Or(n.Settings.Engine, directory.DPoS), n.Behind, []Amendment{}
 	for _, a := range n.Changes {
-		out.Changes = append(out.Changes, OfAmendment(a, time.UnixMilli(0))) // none has expired
+		out.Changes = append(out.Changes, OfAmendment(a, time.UnixMilli(0))) // n.Changes has no expired amendments
 	}
 	out.ForeignSigners = n.ForeignSigners
 	out.Election = (*NetworkElection)(n.Election)

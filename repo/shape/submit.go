@@ -13,55 +13,56 @@ type SubmitResult struct {
 	Branch   string       `json:"branch"`
 	Batch    object.Hash  `json:"batch"`
 	State    string       `json:"state"`   // accepted, sealed, refused or taken-back
-	Applied  uint64       `json:"applied"` // no-ops and resolved ones too
+	Applied  uint64       `json:"applied"` // includes no-ops and resolved transactions
 	Excluded []Exclusion  `json:"excluded"`
-	Block    *object.Hash `json:"block"` // that has decided
+	Block    *object.Hash `json:"block"` // the block that decided the batch
 	Height   uint64       `json:"height"`
-	Changed  bool         `json:"changed"` // from what the receipt says
-	Refusal  string       `json:"refusal"` // why no block will have it
-	Receipt  *PoolReceipt `json:"receipt"` // null if it is not known any more
+	Changed  bool         `json:"changed"` // the verdicts differ from the receipt's
+	Refusal  string       `json:"refusal"` // why no block will hold the batch
+	Receipt  *PoolReceipt `json:"receipt"` // null if the receipt is no longer known
 }
 
-// SubmittedLines describes operations that were signed and submitted, and what became of them.
+// SubmittedLines describes operations that were signed and submitted, and their outcome.
 type SubmittedLines struct {
 	Submitted
 	Transactions uint64 `json:"transactions"`
 	Unchanged    uint64 `json:"unchanged"`
-	// Grown are columns that get another type, since a value does not fit.
+	// Grown lists the columns whose type is widened because a value does not fit.
 	Grown []WidenedColumn `json:"grown,omitempty"`
-	// Exceptions are the values that do not fit their columns, and go into them as texts.
+	// Exceptions are the values that do not fit their columns, and are stored as text.
 	Exceptions []Exceptions `json:"exceptions,omitempty"`
 	Counters   []Counter    `json:"counters,omitempty"`
 	// IsLarge is set if the batch exceeds a threshold, and so was waited for until it was final.
 	IsLarge bool `json:"large,omitempty"`
 }
 
-// OfSubmittedLines is the shape of what became of operations.
+// OfSubmittedLines returns the JSON form of the outcome of submitted operations.
 func OfSubmittedLines(s repo.SubmittedLines) SubmittedLines {
 	return SubmittedLines{
-		OfSubmitResult(s.Submitted), s.Transactions, s.Unchanged, mapOrNil(s.Grown, ofGrown), OfExceptions(s.Exceptions), OfCounters(s.Counters),
+		OfSubmitResult(s.Submitted), s.Transactions, s.Unchanged, mapOrNil(s.Grown,
+			ofWidenedColumn), OfExceptions(s.Exceptions), OfCounters(s.Counters),
 		s.IsLarge,
 	}
 }
 
-// PoolReceipt is a signed receipt: what it says, and the bytes that prove it.
+// PoolReceipt is a signed receipt: its decoded content, and the record and seal that prove it.
 type PoolReceipt struct {
 	ID       object.Hash  `json:"id"`
 	Base     object.Hash  `json:"base"` // the head that the batch ran on
 	Height   uint64       `json:"height"`
-	Position uint64       `json:"position"` // how many batches ran before it on that head
-	Previous *object.Hash `json:"previous"` // the receipt before it
+	Position uint64       `json:"position"` // the number of batches that ran before this one on Base
+	Previous *object.Hash `json:"previous"` // the preceding receipt
 	Applied  uint64       `json:"applied"`
 	Excluded []Exclusion  `json:"excluded"`
 	Time     time.Time    `json:"time"`
 	Timed    bool         `json:"timed,omitempty"` // the verdicts may depend on the time of the block, and are no promise
 	Producer string       `json:"producer"`
-	Key      string       `json:"key"` // of the producer
+	Key      string       `json:"key"` // the producer's public key
 	Record   string       `json:"record"`
 	Seal     string       `json:"seal"`
 }
 
-// OfSubmitResult is the shape of what became of a batch.
+// OfSubmitResult returns the JSON form of the outcome of a batch.
 func OfSubmitResult(s repo.SubmitResult) SubmitResult {
 	runs, _ := s.Verdicts()
 	out := SubmitResult{
@@ -108,7 +109,7 @@ type Price struct {
 	Refusal string `json:"refusal,omitempty"`
 }
 
-// OfPrice returns the shape of a price.
+// OfPrice returns the JSON form of a price.
 func OfPrice(q repo.Price) Price {
 	return Price{q.IsCharged, q.Payer, q.Usage.Steps, q.Usage.Stored, q.Usage.Sent, q.Fee, q.Funds, q.Refusal}
 }

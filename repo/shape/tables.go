@@ -12,20 +12,20 @@ import (
 	"aergo/table/keytext"
 )
 
-// PendingSummary is what a command that changes rows has made pending.
+// PendingSummary counts the uncommitted transactions that a command has added.
 type PendingSummary struct {
 	Branch       string `json:"branch"`
 	Transactions uint64 `json:"transactions"`
 	Unchanged    uint64 `json:"unchanged"`
 	Pending      uint64 `json:"pending"`
-	// Grown are columns that have got another type, since a value did not fit.
+	// Grown lists the columns whose type was widened because a value did not fit.
 	Grown []WidenedColumn `json:"grown,omitempty"`
-	// Exceptions are the values that did not fit their columns, and stand in them as texts.
+	// Exceptions are the values that did not fit their columns, and are stored as text.
 	Exceptions []Exceptions `json:"exceptions,omitempty"`
 	Counters   []Counter    `json:"counters,omitempty"`
 }
 
-// WidenedColumn is a column that has got another type.
+// WidenedColumn is a column whose type was widened.
 type WidenedColumn struct {
 	Table  string `json:"table"`
 	Column string `json:"column"`
@@ -39,19 +39,20 @@ type RowKey struct {
 	Key   json.RawMessage `json:"key"`
 }
 
-// OfPendingSummary is the shape of what is pending.
+// OfPendingSummary returns the JSON form of a summary of pending transactions.
 func OfPendingSummary(p repo.PendingSummary) PendingSummary {
 	return PendingSummary{
 		Branch: string(p.Branch), Transactions: p.Transactions, Unchanged: p.Unchanged, Pending: p.Pending,
-		Grown: mapOrNil(p.Grown, ofGrown), Exceptions: OfExceptions(p.Exceptions), Counters: OfCounters(p.Counters),
+		Grown: mapOrNil(p.Grown, ofWidenedColumn), Exceptions: OfExceptions(p.Exceptions), Counters: OfCounters(p.Counters),
 	}
 }
 
-func ofGrown(g repo.WidenedColumn) WidenedColumn {
+func ofWidenedColumn(g repo.WidenedColumn) WidenedColumn {
 	return WidenedColumn{g.Table, g.Column, g.From.String(), g.To.String()}
 }
 
-// SchemaNotes returns what is wrong with a table that two people have changed, in words with a way out.
+// SchemaNotes returns a message, with a remedy, for each problem that concurrent changes have left in a
+// table: clashing column names, and keys that are spelled in two ways.
 func SchemaNotes(ctx context.Context, r repo.Reader, tableName, at string, s *table.Schema) ([]string, error) {
 	var notes []string
 	for _, c := range s.Columns {
@@ -69,13 +70,14 @@ func SchemaNotes(ctx context.Context, r repo.Reader, tableName, at string, s *ta
 		strings.Join(names, ", "), tableName)), nil
 }
 
-// NameFields gives the tables and fields in exclusions their present names.
+// NameFields updates the table and field names in exclusions to the names that these tables and fields have
+// now.
 func NameFields(ctx context.Context, r repo.Reader, list []repo.Exclusion) {
 	schemas := map[string]*table.Schema{}
 	for i := range list {
 		x := &list[i]
 		if _, known := schemas[x.Table]; !known && x.Table != "" {
-			schemas[x.Table], _ = r.Schema(ctx, x.Table, "") // without one the names are those of the rows
+			schemas[x.Table], _ = r.Schema(ctx, x.Table, "") // without a schema, the stored names are kept
 		}
 		schema := schemas[x.Table]
 		if schema != nil && schema.Name != "" {
@@ -97,8 +99,8 @@ func NameFields(ctx context.Context, r repo.Reader, list []repo.Exclusion) {
 	}
 }
 
-// OtherColumns adds to the columns of a schema those that only rows have: they were made before the schema
-// was, or on another branch.
+// OtherColumns appends to columns the fields that occur in rows but not in the schema. Such fields were
+// written before the schema existed, or on another branch.
 func OtherColumns(columns []format.Column, rows func(fn func(repo.Row) error) error) ([]format.Column, error) {
 	known := make(map[string]bool, len(columns))
 	for _, c := range columns {

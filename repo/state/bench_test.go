@@ -49,13 +49,13 @@ func benchBatch(lo, n int) []Edit {
 	return edits
 }
 
-// discard hashes are made, nodes go nowhere; it counts them.
-type discard struct {
+// countingWriter is a NodeWriter that counts nodes and their bytes, and discards them.
+type countingWriter struct {
 	mu           sync.Mutex
 	nodes, bytes int
 }
 
-func (d *discard) Put(_ object.Kind, _ object.Hash, data []byte) error {
+func (d *countingWriter) Put(_ object.Kind, _ object.Hash, data []byte) error {
 	d.mu.Lock()
 	d.nodes++
 	d.bytes += len(data)
@@ -72,12 +72,12 @@ func BenchmarkImport(b *testing.B) {
 				batches[i] = benchBatch(i*10000, 10000)
 			}
 			b.ReportAllocs()
-			var written *discard
+			var written *countingWriter
 			for b.Loop() {
 				tree, store := emptyTree(b)
-				written = &discard{}
+				written = &countingWriter{}
 				for _, edits := range batches {
-					tree = update(b, tree, both{store, written}, edits, workers)
+					tree = update(b, tree, teeWriter{store, written}, edits, workers)
 				}
 			}
 			perRow(b, benchRows)
@@ -86,9 +86,9 @@ func BenchmarkImport(b *testing.B) {
 	}
 }
 
-type both struct{ a, b NodeWriter }
+type teeWriter struct{ a, b NodeWriter }
 
-func (w both) Put(k object.Kind, h object.Hash, data []byte) error {
+func (w teeWriter) Put(k object.Kind, h object.Hash, data []byte) error {
 	if err := w.a.Put(k, h, data); err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func perRow(b *testing.B, rows int) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(rows), "ns/row")
 }
 
-func report(b *testing.B, d *discard) {
+func report(b *testing.B, d *countingWriter) {
 	b.ReportMetric(float64(d.nodes), "nodes")
 	b.ReportMetric(float64(d.bytes)/1e6, "MB")
 	b.ReportMetric(float64(d.bytes)/float64(max(1, d.nodes)), "B/node")
@@ -148,9 +148,9 @@ func BenchmarkScattered(b *testing.B) {
 				b.Run(fmt.Sprintf("%s/n=%d/workers=%d", kind, n, workers), func(b *testing.B) {
 					b.ReportAllocs()
 					t := New(store, tree.Root())
-					var written *discard
+					var written *countingWriter
 					for b.Loop() {
-						written = &discard{}
+						written = &countingWriter{}
 						update(b, t, written, edits, workers)
 					}
 					perRow(b, n)
@@ -228,8 +228,7 @@ func BenchmarkRange(b *testing.B) {
 	perRow(b, benchRows)
 }
 
-// BenchmarkBlocks is blocks one after another, each of scattered changes of rows whose
-// nodes are in memory.
+// BenchmarkBlocks applies a sequence of blocks, each of which changes scattered rows whose nodes are cached.
 func BenchmarkBlocks(b *testing.B) {
 	tree, store := million()
 	for _, n := range []int{20_000, 100_000} {
@@ -245,7 +244,7 @@ func BenchmarkBlocks(b *testing.B) {
 					version++
 					edits := scattered(n, "change", version)
 					b.StartTimer()
-					t = update(b, t, cache.Through(&discard{}), edits, workers)
+					t = update(b, t, cache.Through(&countingWriter{}), edits, workers)
 				}
 				perRow(b, n)
 			})

@@ -47,8 +47,9 @@ type cacheShard struct {
 }
 
 const (
-	// coldGenerations is the number of consecutive cold generations after which a brief cache shrinks. A
-	// merge reads both sides' trees and then the first again; a cache that fits both must survive that.
+	// coldGenerations is the number of consecutive generations with few hits (see coldRatio) after which a
+	// cache from NewBriefCache shrinks. A merge reads the trees of both sides and then the first tree again.
+	// A cache that is large enough for both trees must not shrink before that.
 	coldGenerations = 3
 	// A generation is cold if it has more than coldRatio insertions per leaf hit.
 	coldRatio = 8
@@ -73,8 +74,8 @@ func NewCache(next NodeReader, maxBytes int) *Cache {
 }
 
 // NewBriefCache returns a Cache for a single job. If the job keeps scanning more leaves than fit, so that
-// each is evicted before its reuse, the cache shrinks to an eighth. It retains the reader's buffers without
-// copying them, since a job soon needs most of the other nodes in these buffers too.
+// each is evicted before its reuse, the cache shrinks to an eighth of its size. The cache retains the
+// reader's buffers without copying them, since a job soon needs most of the other nodes in these buffers too.
 func NewBriefCache(next NodeReader, maxBytes int) *Cache {
 	c := NewCache(next, maxBytes)
 	c.noCopy = true
@@ -95,13 +96,13 @@ func (c *Cache) Clear() {
 	}
 }
 
-// Over returns a cache that shares its nodes with c, in front of another reader.
+// Over returns a cache that shares its nodes with c, in front of the reader next.
 func (c *Cache) Over(next NodeReader) *Cache {
 	return &Cache{next: next, shards: c.shards, noCopy: c.noCopy}
 }
 
-// Cached returns t reading through c, or t itself if it already has a cache. Trees of the same store can
-// share c.
+// Cached returns a copy of t that reads its nodes through c, or t itself if it already has a cache. Trees of
+// the same store can share c.
 func (t Tree) Cached(c *Cache) Tree {
 	if _, has := t.reader.(*Cache); has {
 		return t
@@ -220,7 +221,8 @@ func (s *cacheShard) add(h object.Hash, held *cacheEntry) bool {
 	return true
 }
 
-// shrinkIfCold ends a generation's statistics, and shrinks the shard of a brief cache after coldGenerations.
+// shrinkIfCold evaluates and resets the hit statistics at the end of a generation. In a cache from
+// NewBriefCache, it shrinks the shard after coldGenerations consecutive generations with few hits.
 func (s *cacheShard) shrinkIfCold() {
 	if s.leafHits*coldRatio < s.added {
 		s.coldStreak++
@@ -237,7 +239,7 @@ func (s *cacheShard) shrinkIfCold() {
 // Overlay holds written nodes in memory, in front of a NodeReader that it never modifies. It is a NodeReader
 // and a NodeWriter, for dry runs and tests.
 type Overlay struct {
-	next  NodeReader // or nil
+	next  NodeReader // may be nil
 	mu    sync.RWMutex
 	nodes map[object.Hash][]byte
 }

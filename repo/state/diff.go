@@ -21,7 +21,7 @@ func DiffWithin(ctx context.Context, a, b Tree, within Span, fn func(key, old, n
 }
 
 // DiffOnce is like DiffWithin, for a caller that will not read the rows again. A large diff adds no leaves to
-// the trees' cache. The values may be slices of much larger blocks of memory, so fn should copy those it
+// the trees' cache. The values may be slices of much larger buffers, so fn should copy any value that it
 // keeps.
 func DiffOnce(ctx context.Context, a, b Tree, within Span, fn func(key, old, new []byte) error) error {
 	d := differ{trees: [2]Tree{a, b}, isOnce: true}
@@ -83,8 +83,8 @@ type diffCursor struct {
 func (s *diffCursor) done() bool   { return len(s.path) == 0 }
 func (s *diffCursor) head() *frame { return &s.path[len(s.path)-1] }
 
-// normalize moves to the nearest valid head: it pops exhausted nodes, skips items before the span, and ends
-// the walk at the end of the span.
+// normalize moves the cursor forward to the nearest item that can be its current item. It pops exhausted
+// nodes, skips items before the span, and ends the walk at the end of the span.
 func (s *diffCursor) normalize() {
 	for len(s.path) > 0 {
 		h := s.head()
@@ -115,16 +115,16 @@ func (s *diffCursor) isPastSpan(h *frame) bool {
 	return at >= 0 && h.n.compare(at, s.within.To) >= 0
 }
 
-// advance moves past the head.
+// advance moves past the current item.
 func (s *diffCursor) advance() { s.skip(1) }
 
-// skip moves past n items of the head's node.
+// skip moves past n items of the node that holds the current item.
 func (s *diffCursor) skip(n int) {
 	s.head().i += n
 	s.normalize()
 }
 
-// open replaces the head, which must be a subtree, by its items.
+// open descends into the current item, which must be a subtree, so that the subtree's items are visited next.
 func (s *diffCursor) open(ctx context.Context) error {
 	h := s.head()
 	c, err := s.tree.child(ctx, h.n, h.i)
@@ -155,8 +155,8 @@ func (d *differ) run() error {
 	return nil
 }
 
-// stepOneSide handles a head of side i that has no counterpart: it opens a subtree, or reports a row as
-// removed (side 0) or added (side 1).
+// stepOneSide handles the current item of side i when the other side has no counterpart to it. It descends
+// into a subtree, or reports a row as removed (side 0) or added (side 1).
 func (d *differ) stepOneSide(i int) error {
 	s := &d.sides[i]
 	h := *s.head()
@@ -187,7 +187,8 @@ func (d *differ) step(a, b *diffCursor) error {
 	return d.openHigher(x.n.level, y.n.level)
 }
 
-// openHigher opens the higher of the heads, whose levels are x and y, or both if the levels are equal.
+// openHigher descends into the current item of the side that is on the higher level, or of both sides if the
+// levels are equal. x and y are the levels of the two items.
 func (d *differ) openHigher(x, y int) error {
 	if x >= y {
 		if err := d.sides[0].open(d.ctx); err != nil {

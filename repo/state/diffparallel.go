@@ -68,7 +68,7 @@ func (d *differ) runParts(from []byte, fn func(key, old, new []byte) error) erro
 		template.trees = [2]Tree{d.trees[0].withoutFilling(), d.trees[1].withoutFilling()}
 	}
 	parts := inorder.New(func(p *diffPart) {
-		var keys []byte // one after the other, to save allocations
+		var keys []byte // all keys share one buffer, to save allocations
 		p.err = template.forSpan(ctx, p.within, func(key, old, new []byte) error {
 			from := len(keys)
 			keys = append(keys, key...)

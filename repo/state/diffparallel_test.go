@@ -13,8 +13,8 @@ import (
 	"aergo/repo/object"
 )
 
-// TestDiffEnds compares trees with many differences until the caller has enough, and with a node that is
-// missing: the differences before it come, in order, and nothing is read when Diff has returned.
+// TestDiffEnds checks that a large diff ends cleanly when the callback stops it, and when a node is missing.
+// The earlier differences arrive in order, and no node is read after Diff has returned.
 func TestDiffEnds(t *testing.T) {
 	empty, store := emptyTree(t)
 	var edits []Edit
@@ -37,7 +37,7 @@ func TestDiffEnds(t *testing.T) {
 		if !errors.Is(err, errEnough) || seen != most {
 			t.Errorf("%d differences, want %d; %v", seen, most, err)
 		}
-		clear(reads.reads) // the race detector sees who reads now
+		clear(reads.reads) // the race detector reports any read that is still running
 	}
 
 	var last object.Hash
@@ -54,8 +54,8 @@ func TestDiffEnds(t *testing.T) {
 	}
 }
 
-// TestDiffInParts compares trees that differ in many places, here densely and there hardly, with what their
-// rows say.
+// TestDiffInParts diffs trees that differ densely in some ranges and sparsely in others, and compares the
+// result with the models.
 func TestDiffInParts(t *testing.T) {
 	rng := random.New(t)
 	empty, store := emptyTree(t)

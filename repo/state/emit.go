@@ -9,11 +9,11 @@ import (
 	"aergo/repo/object"
 )
 
-// largeRegion is the number of edits from which a single region is written by all workers together.
+// largeRegion is the minimum number of edits in a single [region] for all workers to write it together.
 const largeRegion = 2048
 
-// uncachedRegion is the number of edits from which the new nodes of a region are not cached. They come from
-// an import, and later updates read few of them.
+// uncachedRegion is the minimum number of edits in a [region] for its new nodes to bypass the cache. So many
+// edits come from an import, and later updates read few of these nodes.
 const uncachedRegion = 1 << 15
 
 // writeRegions writes the new nodes of the regions and appends one outcome per region to outcomes.
@@ -226,8 +226,10 @@ func (p *planner) findBoundaries(ctx context.Context, r *region, items []item, w
 	return ends, nil
 }
 
-// restoreFarBoundaries corrects closes on the sides where r was cut off. There markClosers lacked context,
-// but an item farther than the maximum weight from every edit is a closer exactly if it was before.
+// restoreFarBoundaries corrects closes, which marks the items that end a node, on each side where r stopped
+// growing far from its edits ("cut off"; see [region]). On such a side markClosers could not see the
+// neighbouring items. But an item that is farther than the maximum weight from every edit ends a node exactly
+// if it did before the edits.
 func (p *planner) restoreFarBoundaries(r *region, items []item, weights []int32, closes []bool) {
 	limit := maxWeight(p.level)
 	wasEnd := func(i int) bool {

@@ -72,7 +72,7 @@ func (m *multiGet) run(ctx context.Context, l lookup) error {
 	if l.n.level > 0 {
 		return m.split(ctx, l, func(l lookup) error { return m.run(ctx, l) })
 	}
-	few := (l.hi-l.lo)*4 < l.n.len() // then copy the values, so that they do not pin the whole leaf
+	few := (l.hi-l.lo)*4 < l.n.len() // if so, copy the values, so that they do not pin the whole leaf
 	for k := l.lo; k < l.hi; k++ {
 		i, found := l.n.find(m.keys[k])
 		value := []byte(nil)

@@ -9,13 +9,15 @@ import (
 	"aergo/repo/object"
 )
 
-// graftMargin is the number of rows beyond which an edit cannot affect a leaf. An edit moves closers within
-// one maximum of weight. Their leaves reach up to another maximum further, and end with closers that depend
-// on a third (see boundary.go). A row weighs at least 1.
+// graftMargin is the distance, in rows, beyond which an edit cannot affect a leaf. An edit can move node
+// boundaries up to MaxLeafWeight away. The leaves at these boundaries extend up to another MaxLeafWeight, and
+// where they end depends on rows within a third MaxLeafWeight (see boundary.go). A row weighs at least 1, so
+// a distance in weight also bounds the distance in rows.
 const graftMargin = 4 * (MaxLeafWeight + 1)
 
-// Graft returns t with the changes that lead from base to source. These two must differ only within span, and
-// t must equal base there. The reader of t must find the nodes of source, and those written to w at once.
+// Graft returns t with the changes that lead from base to source. base and source must differ only within
+// span, and t must equal base there. The reader of t must find the nodes of source, and must find nodes as
+// soon as they are written to w.
 //
 // Graft reads and writes rows only at the two ends of the span, and takes the leaves in between from source
 // by their hashes. It first applies the changes at the ends to both t and base. The remaining changes are
@@ -62,8 +64,9 @@ func (t Tree) endsOf(ctx context.Context, span Span) ([]Span, error) {
 	return []Span{{From: span.From, To: first}, {From: last, To: span.To}}, cmp.Or(errFirst, errLast)
 }
 
-// diffLeaves returns the edits that turn level 1 of a into that of b. Neither root may be a leaf. It descends
-// level by level into the subtrees that only one tree has, and reads no leaf.
+// diffLeaves returns the edits that turn level 1 of a, the level just above the leaves, into level 1 of b.
+// Neither root may be a leaf. It descends level by level into the subtrees that only one tree has, and reads
+// no leaf.
 func diffLeaves(ctx context.Context, a, b Tree) ([]Edit, error) {
 	trees := [2]Tree{a, b}
 	var nodes [2][]*node
@@ -99,7 +102,7 @@ func diffLeaves(ctx context.Context, a, b Tree) ([]Edit, error) {
 		edits = append(edits, Edit{Key: c.parent.appendKey(nil, c.index), Delete: true})
 	}
 	slices.SortStableFunc(edits, func(x, y Edit) int { return bytes.Compare(x.Key, y.Key) })
-	return slices.CompactFunc(edits, func(x, y Edit) bool { return bytes.Equal(x.Key, y.Key) }), nil // a new leaf comes first, and stays
+	return slices.CompactFunc(edits, func(x, y Edit) bool { return bytes.Equal(x.Key, y.Key) }), nil // a put wins over a deletion
 }
 
 // childRef is an item of an inner node.

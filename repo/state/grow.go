@@ -2,8 +2,8 @@ package state
 
 import "context"
 
-// grow extends r by neighbouring nodes, or cuts it off, until no boundary outside it can move. See region for
-// the conditions.
+// grow adds neighbouring nodes to r until the edits in r cannot move any node boundary outside it. It also
+// stops on a side where r already extends far beyond its edits. See [region] for the conditions.
 func (p *planner) grow(ctx context.Context, r *region) error {
 	for {
 		left, right := p.mustGrow(r)
@@ -52,7 +52,7 @@ func (p *planner) mustGrow(r *region) (left, right bool) {
 	if !hasBefore && !open {
 		return false, false
 	}
-	// Try strong isolation first. It covers the usual case, a row inserted into a node.
+	// Test for strong isolation (see region) first. It holds in the usual case, a row inserted into a node.
 	if open {
 		switch p.rightIsolation(r) {
 		case notIsolated:
@@ -80,12 +80,13 @@ func (p *planner) mustGrow(r *region) (left, right bool) {
 	if bounded && (!hasBefore || p.priorityOfLast(last) >= beforePriority) {
 		return false, open && r.weight+last.end.weight <= p.maximum()
 	}
-	// The weight of the previous closer is unknown here; its key gives a lower bound.
+	// The weight of the item that ends the previous node is unknown here; its key gives a lower bound.
 	return openLeft && r.weight+weight(p.level, len(before), 0) <= p.maximum(), false
 }
 
-// rightIsolation returns how well the item that ends r shields the nodes after r from its edits. It scans r
-// leftwards for a smaller priority. The ending item loses ties, as it comes later.
+// rightIsolation returns how well the last item of r shields the nodes after r from the edits in r. It scans
+// r leftwards for an item with a smaller priority. An equal priority counts as smaller, since the earlier
+// item wins a tie.
 func (p *planner) rightIsolation(r *region) isolation {
 	least, sum := p.priorityOfLast(r.last()), 0
 	for k := len(r.parts) - 1; k >= 0; k-- {
@@ -116,7 +117,7 @@ func (p *planner) leftIsolation(r *region, least uint64) isolation {
 		if part.least < least {
 			return notIsolated
 		}
-		// The last item of a level ends its node without having to be a closer, so check it too.
+		// The last item of a level ends its node whatever its priority, so check its priority too.
 		if !part.closed && !part.isEmpty() && p.priorityOfLast(part) < least {
 			return notIsolated
 		}
@@ -152,7 +153,8 @@ func (p *planner) growLeft(ctx context.Context, r *region) error {
 	return err
 }
 
-// farRight reports whether the items of r after its last edit weigh more than twice the maximum.
+// farRight reports whether the items of r after its last edit weigh more than twice the maximum weight of a
+// node.
 func (p *planner) farRight(r *region) bool {
 	key, sum := p.edits[r.hi-1].Key, 0
 	for k := len(r.parts) - 1; k >= 0; k-- {
@@ -173,7 +175,8 @@ func (p *planner) farRight(r *region) bool {
 	return false
 }
 
-// farLeft reports whether the items of r before its first edit weigh more than twice the maximum.
+// farLeft reports whether the items of r before its first edit weigh more than twice the maximum weight of a
+// node.
 func (p *planner) farLeft(r *region) bool {
 	key, sum := p.edits[r.lo].Key, 0
 	for _, part := range r.parts {

@@ -59,9 +59,9 @@ func (m model) puts() []Edit {
 	return edits
 }
 
-// reference builds the tree of sorted rows by the rule as FORMAT.md states it: it looks,
-// for each item, at the interval around it. It shares only the encoding of nodes with the
-// product, and returns the root and the nodes of every level.
+// reference builds the tree of the sorted rows directly from the rule in FORMAT.md, by examining the interval
+// around each item. It shares only the encoding of nodes with the real implementation. It returns the root,
+// and the nodes of every level.
 func reference(rows []Edit) (object.Hash, map[object.Hash][]byte) {
 	items := make([]item, len(rows))
 	for i, r := range rows {
@@ -115,7 +115,8 @@ func referenceLevel(level int, items []item, nodes map[object.Hash][]byte) []ite
 	return above
 }
 
-// checkTree compares a tree with a model: the root with the reference's, and that it reads.
+// checkTree checks that tree has the same root as the reference tree for m, and that a scan returns the rows
+// of m.
 func checkTree(t testing.TB, tree Tree, m model) {
 	t.Helper()
 	puts := m.puts()
@@ -175,8 +176,8 @@ func shapes() []shape {
 	}
 }
 
-// randomEdits returns up to n edits, sorted, that hit existing keys of m about half of
-// the time, and delete a share of deletes.
+// randomEdits returns up to n sorted edits. About half of them use keys that are in m, and the fraction
+// deletes of them are deletions.
 func (s shape) randomEdits(r *rand.Rand, m model, n int, deletes float64) []Edit {
 	old := m.keys()
 	byKey := make(map[string]Edit)

@@ -11,9 +11,9 @@ import (
 	"aergo/repo/object"
 )
 
-// ground returns n ascending keys whose priorities on level 0 are what want asks for,
-// each found by trying: want says which share of the range, from 0 to 1, the i-th is in.
-func ground(n int, want func(i int) (low, high float64)) []Edit {
+// grindKeys returns n edits with ascending keys, each found by brute force so that its priority on level 0 is
+// in a chosen range. want returns the range for the i-th key, as fractions of the maximum priority.
+func grindKeys(n int, want func(i int) (low, high float64)) []Edit {
 	edits := make([]Edit, n)
 	for i := range edits {
 		low, high := want(i)
@@ -31,23 +31,23 @@ func ground(n int, want func(i int) (low, high float64)) []Edit {
 func hostileKeys() map[string][]Edit {
 	const n = 400
 	return map[string][]Edit{
-		"ascending":  ground(n, func(i int) (float64, float64) { return float64(i) / n, float64(i+1) / n }),
-		"descending": ground(n, func(i int) (float64, float64) { return 1 - float64(i+1)/n, 1 - float64(i)/n }),
-		"no boundary": ground(3*n, func(int) (float64, float64) {
+		"ascending":  grindKeys(n, func(i int) (float64, float64) { return float64(i) / n, float64(i+1) / n }),
+		"descending": grindKeys(n, func(i int) (float64, float64) { return 1 - float64(i+1)/n, 1 - float64(i)/n }),
+		"no boundary": grindKeys(3*n, func(int) (float64, float64) {
 			return 0.7, 1
 		}),
-		"many at once": ground(3*n, func(i int) (float64, float64) { return 0, 0.1 }),
-		"saw": ground(n, func(i int) (float64, float64) {
+		"many at once": grindKeys(3*n, func(i int) (float64, float64) { return 0, 0.1 }),
+		"saw": grindKeys(n, func(i int) (float64, float64) {
 			return float64(i%100) / 100, float64(i%100+1) / 100
 		}),
-		"valley": ground(n, func(i int) (float64, float64) {
+		"valley": grindKeys(n, func(i int) (float64, float64) {
 			k := max(i, n-i)
 			return float64(k-n/2) / (n/2 + 1), float64(k-n/2+1) / (n/2 + 1)
 		}),
 	}
 }
 
-// checkSizes checks that no node is heavier than a run and one item.
+// checkSizes checks that no node, without its last item, exceeds the maximum weight of its level.
 func checkSizes(t *testing.T, nodes map[object.Hash][]byte) {
 	t.Helper()
 	for _, data := range nodes {
@@ -89,8 +89,8 @@ func TestGroundKeysDoNotMakeEditsDear(t *testing.T) {
 	}
 }
 
-// checkOneEdit makes one edit, and compares the nodes of level 0 that it changes with the
-// bound: those that have items within the maximum weight of the edit.
+// checkOneEdit makes one edit, and checks that it rewrites few leaves: only leaves with items within the
+// maximum weight of the edit may change.
 func checkOneEdit(t *testing.T, tree Tree, store *Overlay, rows []Edit, e Edit) {
 	t.Helper()
 	over := NewOverlay(store)
@@ -113,8 +113,8 @@ func checkOneEdit(t *testing.T, tree Tree, store *Overlay, rows []Edit, e Edit) 
 			weightWritten += n.weight(i)
 		}
 	}
-	// At most a maximum on either side, what that stretch's outer nodes hold beyond it, and
-	// the edit; all items are light here.
+	// The bound is one maximum weight on each side of the edit, plus the rest of the two outermost leaves,
+	// plus the edit itself. All items in this test are light.
 	if limit := 4*MaxLeafWeight + 20; weightWritten > limit {
 		t.Errorf("one edit rewrites a weight of %d, bound %d", weightWritten, limit)
 	}
@@ -129,7 +129,8 @@ func TestManyEditsOfGroundKeys(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			tree, store := emptyTree(t)
 			m := model{}
-			// In random batches, and out again: the planner meets the orders from all sides.
+			// Insert the rows in random batches and then delete them, so that the update meets each pattern
+			// of priorities from every side.
 			perm := r.Perm(len(rows))
 			for _, del := range []bool{false, true} {
 				for begin := 0; begin < len(perm); {
@@ -179,7 +180,7 @@ func TestLevelsShrinkWithTheLongestKeys(t *testing.T) {
 	}
 }
 
-// TestUpdateReadsAreLocal makes single edits in a large tree, and bounds what they read.
+// TestUpdateReadsAreLocal checks that a single edit of a large tree reads few nodes.
 func TestUpdateReadsAreLocal(t *testing.T) {
 	r := random.New(t)
 	tree, store := emptyTree(t)

@@ -10,10 +10,10 @@ import (
 	"aergo/repo/object"
 )
 
-// frameBytes is the size of the frames in which framed has its nodes.
+// frameBytes is the size of the buffers in which framedReader returns nodes.
 const frameBytes = 64 << 10
 
-// framedReader gives each node as a piece of something larger, as a store does.
+// framedReader returns each node as a slice of a larger buffer, as a store does.
 type framedReader struct{ NodeReader }
 
 // Get implements NodeReader.
@@ -24,8 +24,8 @@ func (f framedReader) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	return frame[:n:n], err
 }
 
-// TestFewRowsKeepNoFrames reads a row of most leaves, as a merge of scattered changes does, and wants the
-// rows not to hold on to the frames that they came in.
+// TestFewRowsKeepNoFrames reads one row from most leaves, as a merge of scattered changes does, and checks
+// that the rows do not keep their frames in memory.
 func TestFewRowsKeepNoFrames(t *testing.T) {
 	tree, nodes := emptyTree(t)
 	edits := manyRows(100_000)
@@ -46,8 +46,8 @@ func TestFewRowsKeepNoFrames(t *testing.T) {
 	runtime.KeepAlive(rows)
 }
 
-// TestCacheKeepsNoFrames reads all of a tree through a cache that holds a part of it, and wants the cache to
-// take about what it is to hold, and not the frames that its nodes came in.
+// TestCacheKeepsNoFrames scans a tree through a cache that is too small for it, and checks that the cache
+// stays near its size limit instead of keeping its nodes' frames in memory.
 func TestCacheKeepsNoFrames(t *testing.T) {
 	const maxBytes = 1 << 20
 	tree, nodes := emptyTree(t)
@@ -61,8 +61,8 @@ func TestCacheKeepsNoFrames(t *testing.T) {
 	runtime.KeepAlive(c)
 }
 
-// TestBriefCacheShrinks goes over trees that fit into a cache, and that do not: only a brief cache shrinks,
-// and only where it is of no use.
+// TestBriefCacheShrinks scans a tree through caches that are too small or large enough for it. Only a brief
+// cache may shrink, and only if it is too small to be useful.
 func TestBriefCacheShrinks(t *testing.T) {
 	tree, nodes := emptyTree(t)
 	tree = update(t, tree, nodes, manyRows(100_000), 2)

@@ -29,8 +29,9 @@ const (
 // ErrCorrupt is wrapped by errors about nodes that do not form a valid tree.
 var ErrCorrupt = problem.New("state.corrupt", "state tree is corrupt")
 
-// node is an immutable decoded node: its encoding, and the offsets of its items in it. To save a copy, a
-// cached leaf may instead share the encoding of its predecessor and list the changed values; see patch.
+// node is an immutable decoded node: its encoding, and the offsets of its items in that encoding. To save a
+// copy, a cached leaf may instead share the encoding of its previous version and list the changed values; see
+// patch.
 type node struct {
 	entry    cacheEntry // storage for the node's cache entry, which saves an allocation
 	level    int
@@ -45,7 +46,7 @@ type node struct {
 }
 
 // isVerified reports whether child i has been checked against its item in n. The child is named by its hash,
-// so the result holds for good.
+// so the result never becomes stale.
 func (n *node) isVerified(i int) bool { return n.verified[i/64].Load()&(1<<(i%64)) != 0 }
 func (n *node) setVerified(i int)     { n.verified[i/64].Or(1 << (i % 64)) }
 
@@ -185,7 +186,7 @@ func (n *node) readItems(r *object.Reader, count int) {
 	} else {
 		n.rows = uint64(count)
 	}
-	first, end := n.readUsualItems(r.Pos())
+	first, end := n.readShortItems(r.Pos())
 	r.SkipKnown(n.data[r.Pos():end])
 	last := []byte(nil)
 	if first > 0 {
@@ -212,8 +213,9 @@ func (n *node) readItems(r *object.Reader, count int) {
 	n.checkItems(r)
 }
 
-// CBOR heads of byte strings and integers. The one-byte heads hold arguments up to maxShort, and each of the
-// others is followed by one byte that holds a larger argument.
+// First bytes of CBOR heads. A one-byte head, such as shortBytes plus a length, holds an argument up to
+// maxShort. longBytes (for byte strings) and longUint (for integers) are followed by one byte that holds a
+// larger argument.
 const (
 	maxShort   = 23
 	shortBytes = 0x40
@@ -221,10 +223,10 @@ const (
 	longUint   = 0x18
 )
 
-// readUsualItems is the short path of readItems. It reads items from offset at on, for as long as their keys
-// are short and ascend, and their values and counts fit one byte. It returns their number and the offset
-// behind them. It leaves any other item, and so every error, to readItems.
-func (n *node) readUsualItems(at int) (count, end int) {
+// readShortItems is the fast path of readItems. It reads items starting at the offset at, as long as their
+// keys are short and ascending, and their value lengths and counts fit in one byte. It returns the number of
+// items and the offset after them. It leaves any other item, and so every error, to readItems.
+func (n *node) readShortItems(at int) (count, end int) {
 	if len(n.prefix)+maxShort > MaxKeyBytes {
 		return 0, at
 	}
@@ -247,7 +249,7 @@ func (n *node) readUsualItems(at int) (count, end int) {
 		}
 
 		if n.level > 0 {
-			rows, headBytes := usualCount(data[next:])
+			rows, headBytes := shortCount(data[next:])
 			if rows == 0 || size != object.HashSize {
 				break
 			}
@@ -261,8 +263,9 @@ func (n *node) readUsualItems(at int) (count, end int) {
 	return count, at
 }
 
-// usualCount returns the integer that b begins with, and its size. It returns 0 unless that is below 256.
-func usualCount(b []byte) (n uint64, size int) {
+// shortCount decodes the integer at the start of b, and returns it with its encoded size. It returns zeros
+// unless the integer is below 256.
+func shortCount(b []byte) (n uint64, size int) {
 	switch {
 	case len(b) > 0 && b[0] <= maxShort:
 		return uint64(b[0]), 1
@@ -327,7 +330,7 @@ func (n *node) checkItems(r *object.Reader) {
 type item struct {
 	key, val []byte // the value, or the bytes of the child's hash
 	rows     uint64 // number of rows at or below the item
-	from     int32  // index of the region's part that holds it unchanged, or -1
+	from     int32  // index of the region's part that holds the item unchanged, or -1
 }
 
 // Estimates of the CBOR heads of a node and of each of its items, by which a buffer is sized.

@@ -174,8 +174,8 @@ func TestCorruptNodesGiveErrorsNotPanics(t *testing.T) {
 	}
 }
 
-// tolerate accepts what the damage to one byte may lead to: another tree that is in order,
-// or an error that says so.
+// tolerate fails the test unless err is a possible result of damage to one byte: nil, if the tree is
+// different but valid, or an error for a corrupt or missing node.
 func tolerate(t *testing.T, err error) {
 	t.Helper()
 	if err != nil && !errors.Is(err, ErrCorrupt) && !errors.Is(err, ErrNoNode) {
@@ -258,8 +258,9 @@ func TestGoldenTrees(t *testing.T) {
 	}
 }
 
-// TestDecodeAcceptsOnlyCanonicalNodes checks the short path of decode against the encoder. It damages nodes
-// whose sizes lie around the limits of that path: whatever is still accepted must encode to the same bytes.
+// TestDecodeAcceptsOnlyCanonicalNodes checks the fast path of decode against the encoder. It damages nodes
+// whose sizes are near the limits of that path. Any node that is still accepted must encode to the same
+// bytes.
 func TestDecodeAcceptsOnlyCanonicalNodes(t *testing.T) {
 	rng := random.New(t)
 	sizes := []int{0, 1, 22, 23, 24, 25, 255, 256}

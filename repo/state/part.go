@@ -10,7 +10,7 @@ import (
 // the part, so results computed from it can be cached under its hash. It is safe for concurrent use.
 type Part struct {
 	Hash object.Hash
-	Last []byte // its last key
+	Last []byte // the part's last key
 
 	tree   Tree
 	parent *node // nil if the part is the whole tree

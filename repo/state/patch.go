@@ -15,15 +15,16 @@ type change struct {
 	rows  uint64 // number of rows below the item; only in inner nodes
 }
 
-// maxChanges is the number of changes up to which a cached leaf shares its predecessor's encoding. The list
-// is far smaller than a copy, and successive updates touch only a row or two in most leaves.
+// maxChanges is the most changes for which a cached leaf shares the encoding of its previous version and only
+// lists the changes. That list is far smaller than a copy, and successive updates touch only a row or two in
+// most leaves.
 const maxChanges = 8
 
 // patch is the fast path for a region in which no boundary can move: it splices new values of the same weight
 // into the region's single node. It returns the new node's hash and row count.
 func (u *updater) patch(p *planner, r *region, buffer *[]byte) (h object.Hash, rows uint64, err error) {
 	n := r.first().n
-	apart := u.cache != nil && p.level == 0 && len(n.changes)+r.hi-r.lo <= maxChanges
+	sharesData := u.cache != nil && p.level == 0 && len(n.changes)+r.hi-r.lo <= maxChanges
 	changes, before := make([]change, 0, len(n.changes)+r.hi-r.lo), n.changes
 	for k := r.lo; k < r.hi; k++ {
 		e, i := &p.edits[k], r.first().item
@@ -41,7 +42,7 @@ func (u *updater) patch(p *planner, r *region, buffer *[]byte) (h object.Hash, r
 			before = before[1:]
 		}
 		c := change{i, e.Value, e.rows}
-		if apart {
+		if sharesData {
 			c.value = bytes.Clone(e.Value)
 		}
 		changes = append(changes, c)
@@ -56,7 +57,7 @@ func (u *updater) patch(p *planner, r *region, buffer *[]byte) (h object.Hash, r
 	after := n.withChanges(changes)
 	switch {
 	case u.cache == nil:
-	case apart:
+	case sharesData:
 		after.data, after.prefix, after.changes = n.data, n.prefix, changes
 		u.cache.addDecoded(h, after)
 	case n.isAligned(changes):
@@ -70,7 +71,8 @@ func (u *updater) patch(p *planner, r *region, buffer *[]byte) (h object.Hash, r
 }
 
 // withChanges returns a copy of n with the changes applied to its row counts; the caller sets the encoding.
-// The verified bits carry over, because a changed child was derived from the verified old child.
+// Children that are marked as verified in n stay so, because a changed child was derived from the verified
+// old child.
 func (n *node) withChanges(changes []change) *node {
 	p := &node{level: n.level, rows: n.rows, prefixAt: n.prefixAt, spans: n.spans, counts: n.counts}
 	if n.level == 0 {

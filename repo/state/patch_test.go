@@ -9,13 +9,13 @@ import (
 	"aergo/repo/object"
 )
 
-// However often the same rows get other values, a cache gives each node as it is stored.
+// However often the same rows are updated, every node that the cache returns matches its hash.
 func TestPatchedNodesAreWhatTheyAreCalled(t *testing.T) {
 	rng := random.New(t)
 	tree, store := emptyTree(t)
 	m := model{}
 	row := func(i int) Edit {
-		return Edit{Key: fmt.Appendf(nil, "row %03d", i), Value: bytesOf(rng, 1+rng.IntN(22))} // of one weight
+		return Edit{Key: fmt.Appendf(nil, "row %03d", i), Value: bytesOf(rng, 1+rng.IntN(22))} // all these sizes have the same weight
 	}
 	var rows []Edit
 	for i := range 400 {

@@ -19,7 +19,7 @@ func (s *nodePath) compareEnd(key []byte) int {
 	return s.n.compare(s.n.len()-1, key)
 }
 
-// appendEnd appends the last key of the node, nothing if it is empty.
+// appendEnd appends the last key of the node. It appends nothing if the node is empty.
 func (s *nodePath) appendEnd(dst []byte) []byte {
 	switch {
 	case s.parent != nil:

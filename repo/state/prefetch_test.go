@@ -23,8 +23,8 @@ func (l lackingStore) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	return l.next.Get(ctx, h)
 }
 
-// TestReadAheadShowsWhatIsThere scans a tree of many leaves, with one of them missing each time: all rows
-// before it come, and then its error. A scan that ends early has read little more than it came to.
+// TestReadAheadShowsWhatIsThere scans a large tree with one leaf missing at a time. The scan must return all
+// rows before that leaf, and then the error. A scan that stops early must not have prefetched much.
 func TestReadAheadShowsWhatIsThere(t *testing.T) {
 	tree, store := emptyTree(t)
 	var edits []Edit
@@ -34,7 +34,7 @@ func TestReadAheadShowsWhatIsThere(t *testing.T) {
 	tree = update(t, tree, store, edits, 1)
 	type leaf struct {
 		hash   object.Hash
-		before int // rows
+		before int // number of rows before the leaf
 	}
 	var leaves []leaf
 	rows := 0

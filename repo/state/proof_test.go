@@ -26,7 +26,7 @@ func TestProofsProve(t *testing.T) {
 				must.Do(t, err)
 				for _, k := range some {
 					want, there := m[string(k)]
-					v, ok, err := carried(t, p).Verify(tree.Root(), k)
+					v, ok, err := roundTrip(t, p).Verify(tree.Root(), k)
 					if err != nil || ok != there || string(v) != want {
 						t.Fatalf("%x: %v %v", k, ok, err)
 					}
@@ -42,8 +42,8 @@ func TestProofsProve(t *testing.T) {
 	}
 }
 
-// carried sends a proof through its encoding.
-func carried(t *testing.T, p Proof) Proof {
+// roundTrip encodes p and decodes it again.
+func roundTrip(t *testing.T, p Proof) Proof {
 	t.Helper()
 	q, err := DecodeProof(p.Append(nil))
 	must.Do(t, err)
@@ -60,7 +60,7 @@ func checkRangeProof(t *testing.T, tree Tree, m model, from, to []byte) {
 			want++
 		}
 	}
-	err = carried(t, p).VerifyRange(tree.Root(), from, to, func(k, v []byte) error {
+	err = roundTrip(t, p).VerifyRange(tree.Root(), from, to, func(k, v []byte) error {
 		if m[string(k)] != string(v) {
 			return fmt.Errorf("row %x", k)
 		}
@@ -172,7 +172,7 @@ func FuzzProof(f *testing.F) {
 		if err != nil {
 			return
 		}
-		// Whatever the nodes are, reading them ends in rows or in an error.
+		// Reading arbitrary nodes must yield rows in order, or an error.
 		last := []byte(nil)
 		err = opened.Range(context.Background(), nil, nil, func(k, _ []byte) error {
 			if last != nil && bytes.Compare(last, k) >= 0 {

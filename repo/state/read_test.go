@@ -32,7 +32,8 @@ func (c *readCounter) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	return c.next.Get(ctx, h)
 }
 
-// randomTree returns a tree, its model, and keys, sorted, of which half are in it.
+// randomTree returns a random tree, its store, its model, and a sorted list of keys, about half of which are
+// in the tree.
 func randomTree(t testing.TB, s shape, rows int) (Tree, *Overlay, model, [][]byte) {
 	r := random.New(t)
 	tree, store := emptyTree(t)
@@ -298,7 +299,7 @@ func TestWalkVisitsEveryNode(t *testing.T) {
 	if leaves < 50 || len(seen) <= leaves {
 		t.Errorf("%d nodes, %d of them leaves", len(seen), leaves)
 	}
-	// What was visited is enough to read everything.
+	// The visited nodes are enough to read the whole tree.
 	bare := NewOverlay(nil)
 	for h := range seen {
 		must.Do(t, bare.Put(object.KindStateNode, h, store.nodes[h]))

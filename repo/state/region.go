@@ -41,30 +41,31 @@ type region struct {
 
 	changed           bool // some edit has an effect
 	reshaped          bool // some edit adds or removes an item, or changes a weight
-	weight            int  // of the new items, excluding the final closer
+	weight            int  // total weight of the new items, excluding the final closer
 	delta             int  // new weight minus old weight
 	cutLeft, cutRight bool
 }
 
-// part is one node of a region, with a summary of the edits to it. Its interior is all its items except a
-// final closer. The old items of the interior have greater priorities than that closer and the previous
-// closer, so only added items need their priorities computed.
+// part is one node of a region, with a summary of the edits to it. The node's interior is all its items
+// except a final closer, the item that ends a node by the rule in boundary.go. The old items of the interior
+// have greater priorities than the closers of this node and of the previous node, so only added items need
+// their priorities computed.
 type part struct {
 	*nodePath
 	changed, reshaped bool
-	weight            int    // of the interior after the edits
+	weight            int    // weight of the interior after the edits
 	delta             int    // new weight minus old weight
 	least             uint64 // see leastAdded
 	item              int    // index of the item that the last effective edit applies to
 	closed            bool   // another node follows, so the last item is a closer
-	end               closer // if closed
-	lastPriority      uint64 // of the last old item; computed on demand
+	end               closer // valid if closed is set
+	lastPriority      uint64 // priority of the last old item; computed on demand
 	lastKnown         bool
 }
 
-// closer is the last item of a closed part.
+// closer describes the item that ends a part's node by the rule in boundary.go.
 type closer struct {
-	weight int // after the edits; 0 if it is deleted
+	weight int // weight after the edits; 0 if the closer is deleted
 	delta  int
 }
 
@@ -219,7 +220,8 @@ func (p *planner) add(r *region, s *nodePath, front bool) {
 	r.delta += part.delta
 }
 
-// absorbCloser counts the closer of p, which is no longer the last part, towards the weight of r.
+// absorbCloser adds the weight of p's last item to the weight of r. It is called once p is no longer the last
+// part of r.
 func (r *region) absorbCloser(p *part) {
 	r.weight += p.end.weight
 	r.delta += p.end.delta
@@ -291,8 +293,9 @@ func (p *planner) measure(s *nodePath, edits []Edit) part {
 	return out
 }
 
-// leastAdded returns the smallest priority among the items that the edits add to n, whose total weight is
-// added. Items farther than the maximum from both ends cannot affect isolation, and are not hashed.
+// leastAdded returns the smallest priority among the items that the edits add to n. The parameter added is
+// the total weight of these items. Items that are farther than the maximum weight from both ends of the node
+// cannot affect boundaries outside it, and are not hashed.
 func (p *planner) leastAdded(n *node, edits []Edit, added int) uint64 {
 	least, sum := uint64(math.MaxUint64), 0
 	for k := range edits {

@@ -11,7 +11,7 @@ import (
 // reads little more than the roots.
 type Tracker struct {
 	key   []byte
-	path  []object.Hash // from the root to the key in the previous tree
+	path  []object.Hash // the nodes from the root to the key in the previous tree
 	top   int           // level of the previous tree's root
 	value []byte
 	found bool

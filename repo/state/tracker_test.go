@@ -12,7 +12,8 @@ import (
 	"aergo/internal/test/tier"
 )
 
-// A tracker says of every tree what a plain look-up says, whether trees grow, shrink or change elsewhere.
+// A Tracker returns the same value as Get for every tree, whether the trees grow, shrink or change at other
+// keys.
 func TestTrackerAgreesWithGet(t *testing.T) {
 	rng := random.New(t)
 	for _, like := range shapes() {

@@ -50,7 +50,7 @@ func readNode(ctx context.Context, r NodeReader, h object.Hash) (*node, error) {
 		return c.node(ctx, h)
 	}
 	if p, ok := r.(noFillReader); ok {
-		if p.cache.shard(h).get(h) != nil { // it may be decoded already
+		if p.cache.shard(h).get(h) != nil { // the cached node may be decoded already
 			return p.cache.node(ctx, h)
 		}
 		r = p.cache.next

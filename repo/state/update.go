@@ -74,7 +74,7 @@ func newUpdater(t Tree, w NodeWriter, workers int) *updater {
 	return u
 }
 
-// update applies validated edits of the given level, and goes on upwards, one level per pass.
+// update applies validated edits to the given level, and continues upwards, one level per pass.
 //
 // A pass groups its edits into regions, rechunks each region and writes the new nodes. An inner item maps the
 // last key of a child to the child's hash, so replacing nodes is again a sorted list of edits, which is the
@@ -243,8 +243,9 @@ func (u *updater) planWindow(ctx context.Context, p *planner, lo, hi int) ([]*re
 	return all, nil
 }
 
-// rejoin prepends the region that was held back from the previous window. In the rare case that the first
-// region then grows back into a region that is already written, it drops that outcome and plans it again.
+// rejoin prepends held to regions. held is the region that was left unwritten at the end of the previous
+// window of edits (see windowEdits). In rare cases the first region then grows backwards into a region that
+// is already written. rejoin then drops the outcome of the written region, and plans that region again.
 func (u *updater) rejoin(
 	ctx context.Context, p *planner, outcomes []outcome, held *region, regions []*region,
 ) ([]outcome, []*region, error) {

@@ -16,7 +16,7 @@ func TestUpdateIsTheReferenceForRandomEdits(t *testing.T) {
 		t.Run(s.name, func(t *testing.T) {
 			r := random.New(t)
 			tree, store := emptyTree(t)
-			// Trees that read and write through a cache which forgets, and one which does not.
+			// Also update through two caches: one small enough to evict nodes, and one that keeps them all.
 			caches := []*Cache{NewCache(store, 50<<10), NewCache(store, 1<<30)}
 			cached := []Tree{New(caches[0], tree.Root()), New(caches[1].Over(store), tree.Root())}
 			m := model{}
@@ -46,8 +46,8 @@ func TestHistoryDoesNotShow(t *testing.T) {
 			bulk, _ := emptyTree(t)
 			bulk = update(t, bulk, bulk.reader.(*Overlay), rows, 2)
 
-			// Each row comes in a batch of its own choice, some after a wrong value, some with
-			// a stranger that goes again.
+			// Put each row in a random batch. Some rows first get another value, and some get an extra key
+			// beside them that is deleted again.
 			tree, store := emptyTree(t)
 			batches := make([]map[string]Edit, 12)
 			for i := range batches {
@@ -59,10 +59,10 @@ func TestHistoryDoesNotShow(t *testing.T) {
 				if at > 0 && r.IntN(3) == 0 {
 					batches[r.IntN(at)][string(row.Key)] = Edit{Key: row.Key, Value: s.value(r)}
 				}
-				stranger := append(bytes.Clone(row.Key), 'z')
-				if _, ok := m[string(stranger)]; !ok && at > 0 && len(stranger) <= MaxKeyBytes {
-					batches[r.IntN(at)][string(stranger)] = Edit{Key: stranger}
-					batches[at][string(stranger)] = Edit{Key: stranger, Delete: true}
+				extraKey := append(bytes.Clone(row.Key), 'z')
+				if _, ok := m[string(extraKey)]; !ok && at > 0 && len(extraKey) <= MaxKeyBytes {
+					batches[r.IntN(at)][string(extraKey)] = Edit{Key: extraKey}
+					batches[at][string(extraKey)] = Edit{Key: extraKey, Delete: true}
 				}
 			}
 			for _, b := range batches {
@@ -134,8 +134,8 @@ func TestManyWorkersAndWindows(t *testing.T) {
 	}
 }
 
-// TestSmallWindows makes windows and chunks so small that regions meet at their borders
-// all the time, and have to be made again.
+// TestSmallWindows uses windows and chunks so small that regions constantly meet at their borders and have to
+// be rebuilt.
 func TestSmallWindows(t *testing.T) {
 	for _, s := range shapes() {
 		t.Run(s.name, func(t *testing.T) {

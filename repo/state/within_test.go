@@ -11,9 +11,9 @@ import (
 	"aergo/repo/object"
 )
 
-// cutOut copies the nodes that reading some spans of a tree takes, and returns the tree over
-// those alone.
-func cutOut(t testing.TB, tree Tree, spans []Span) (Tree, int) {
+// partialTree copies the nodes that are needed to read the given spans of tree. It returns a tree over only
+// these nodes, and their number.
+func partialTree(t testing.TB, tree Tree, spans []Span) (Tree, int) {
 	t.Helper()
 	some := NewOverlay(nil)
 	copied := 0
@@ -32,7 +32,7 @@ func cutOut(t testing.TB, tree Tree, spans []Span) (Tree, int) {
 	return New(some, tree.Root()), copied
 }
 
-// changes lists a diff in words.
+// changes returns the differences between a and b within a span, as one string each.
 func changes(t testing.TB, a, b Tree, within Span) []string {
 	t.Helper()
 	var out []string
@@ -70,8 +70,8 @@ func TestAPartOfATreeReadsAsTheWhole(t *testing.T) {
 		case 2:
 			spans = append(spans, Span{From: []byte("zzz")})
 		}
-		a, _ := cutOut(t, before, spans)
-		b, _ := cutOut(t, after, spans)
+		a, _ := partialTree(t, before, spans)
+		b, _ := partialTree(t, after, spans)
 		for _, s := range spans {
 			var whole, some bytes.Buffer
 			list := func(to *bytes.Buffer) func(k, v []byte) error {
@@ -116,8 +116,8 @@ func TestAPartOfATreeIsSmallAndSaysWhatIsNotThere(t *testing.T) {
 		edits = append(edits, Edit{Key: fmt.Appendf(nil, "%02d/%05d", i/2000, i), Value: []byte("some value of a row")})
 	}
 	tree := update(t, empty, store, edits, 1)
-	_, all := cutOut(t, tree, []Span{{}})
-	some, n := cutOut(t, tree, []Span{{From: []byte("03/"), To: []byte("030")}})
+	_, all := partialTree(t, tree, []Span{{}})
+	some, n := partialTree(t, tree, []Span{{From: []byte("03/"), To: []byte("030")}})
 	if n*8 > all {
 		t.Errorf("a tenth of the rows takes %d of %d nodes", n, all)
 	}

@@ -19,17 +19,17 @@ import (
 // published. The writer's mu guards it.
 type packAppend struct {
 	pack   *pack
-	fresh  bool            // the writer made the pack
-	shared bool            // its files are another store's, too
-	start  int64           // length before the writer came; 0 for a fresh pack
-	end    int64           // length with all that was appended
-	slots  []*slot         // those of the pack, then the new ones
-	frames []*pendingFrame // of the new slots; none once the table is complete
-	table  *packfile.Table // of the whole pack, once it is complete
+	fresh  bool            // the writer created the pack
+	shared bool            // the pack's files are hard-linked from another store
+	start  int64           // the pack's length before this writer; 0 for a fresh pack
+	end    int64           // the pack's length including the appended data
+	slots  []*slot         // the pack's existing slots, then the new slots
+	frames []*pendingFrame // the frames of the new slots; nil once table is built
+	table  *packfile.Table // index of the whole pack; nil until the pack is complete
 }
 
-// objects calls fn for each new object.
-func (g *packAppend) objects(fn func(h object.Hash, e packfile.Entry)) {
+// eachNewObject calls fn for each object that the writer has appended to the pack.
+func (g *packAppend) eachNewObject(fn func(h object.Hash, e packfile.Entry)) {
 	for _, f := range g.frames {
 		for i := range f.entries {
 			fn(f.entries[i].Hash, f.entry(i))
@@ -37,8 +37,8 @@ func (g *packAppend) objects(fn func(h object.Hash, e packfile.Entry)) {
 	}
 }
 
-// complete makes the table of the whole pack.
-func (g *packAppend) complete() {
+// buildTable builds the index of the whole pack, once nothing more will be appended to it.
+func (g *packAppend) buildTable() {
 	count := 0
 	for _, f := range g.frames {
 		count += len(f.entries)
@@ -53,7 +53,7 @@ func (g *packAppend) complete() {
 			return true
 		})
 	}
-	g.objects(func(h object.Hash, e packfile.Entry) { all = append(all, packfile.IndexedObject{Hash: h, Entry: e}) })
+	g.eachNewObject(func(h object.Hash, e packfile.Entry) { all = append(all, packfile.IndexedObject{Hash: h, Entry: e}) })
 	g.table = packfile.NewTable(g.pack.number, g.pack.salt, g.end, extentsOf(g.slots), all)
 	g.frames = nil
 }
@@ -67,11 +67,11 @@ func (g *packAppend) remove(dir *packDir) error {
 	return errors.Join(err, dir.Remove(g.pack.name))
 }
 
-// findStored returns where an object is that has been appended.
+// findStored returns the location of an object that the writer has already appended to a pack.
 func (w *diskWriter) findStored(h object.Hash) (location, bool) {
 	if p, ok := w.pending[h]; ok {
 		f := w.frames[p.frame]
-		if g := f.grown; g != nil {
+		if g := f.appendedTo; g != nil {
 			return location{g.pack, g.slots[f.number], f.entry(int(p.pos))}, true
 		}
 		return location{}, false
@@ -79,14 +79,14 @@ func (w *diskWriter) findStored(h object.Hash) (location, bool) {
 	return w.findComplete(h)
 }
 
-// findComplete returns where an object is in a pack that does not grow any more.
+// findComplete returns the location of an object in one of the writer's completed or shared packs.
 func (w *diskWriter) findComplete(h object.Hash) (location, bool) {
 	if w.lastFound != nil { // a clone reads its many packs one after the other
 		if at, ok := w.lastFound.find(h); ok {
 			return at, true
 		}
 	}
-	for _, g := range w.grown {
+	for _, g := range w.appends {
 		if g == w.lastFound {
 			continue
 		}
@@ -98,7 +98,8 @@ func (w *diskWriter) findComplete(h object.Hash) (location, bool) {
 	return location{}, false
 }
 
-// find returns where an object is in the pack. It finds none while the pack grows.
+// find returns the location of an object in the pack. It finds nothing while the pack is still being appended
+// to.
 func (g *packAppend) find(h object.Hash) (location, bool) {
 	if g.shared {
 		return g.pack.find(h)
@@ -113,49 +114,51 @@ func (g *packAppend) find(h object.Hash) (location, bool) {
 	return location{g.pack, g.slots[e.Frame], e}, true
 }
 
-// appender writes to the end of the pack that grows. The writer's outMu guards it.
+// appender writes to the end of the writer's current pack. The writer's outMu guards it.
 type appender struct {
 	file   billy.File
-	buf    []byte // behind what has been written to file
-	offset int64  // of the next record: behind file and buf
+	buf    []byte // bytes not yet written to file
+	offset int64  // offset of the next record, counting file and buf
 	group  packfile.CommitRecord
 	last   [packfile.CommitBytes]byte // the commit record written last
-	failed error                      // of a write: how much of it is in the file is not known
+	failed error                      // a write error, after which the file's length is unknown
 
-	ahead   chan error // of the sync under way, nil if there is none
-	unasked int        // bytes written since it began
+	syncDone       chan error // receives the result of the running background sync; nil if there is none
+	bytesSinceSync int        // bytes written since the last background sync began
 }
 
 // syncAheadBytes is how much is written before a background sync starts, so that little is left to wait for
 // at the end of a pack.
 const syncAheadBytes = 4 << 20
 
-// syncAhead syncs what was written in the background, while more is written.
+// syncAhead counts written bytes, and starts a background sync after every syncAheadBytes, so that syncing
+// overlaps with writing.
 func (o *appender) syncAhead(written int) error {
-	if o.unasked += written; o.unasked < syncAheadBytes {
+	if o.bytesSinceSync += written; o.bytesSinceSync < syncAheadBytes {
 		return nil
 	}
 	if err := o.awaitSync(); err != nil {
 		return err
 	}
 	file, done := o.file, make(chan error, 1)
-	o.ahead = done
+	o.syncDone = done
 	go func() { done <- durable.File(file) }()
 	return nil
 }
 
 // awaitSync waits for the background sync and returns its error, which a later sync would not report again.
 func (o *appender) awaitSync() error {
-	o.unasked = 0
-	if o.ahead == nil {
+	o.bytesSinceSync = 0
+	if o.syncDone == nil {
 		return nil
 	}
-	err := <-o.ahead
-	o.ahead = nil
+	err := <-o.syncDone
+	o.syncDone = nil
 	return err
 }
 
-// append appends a frame, in a new pack if the last one is large enough.
+// append appends a frame to the current pack. It first starts a new pack if the current pack has reached
+// SealPackBytes.
 func (w *diskWriter) append(f *pendingFrame, how byte, stored []byte) error {
 	o := &w.out
 	if o.file != nil && o.offset >= w.d.opt.SealPackBytes {
@@ -185,8 +188,8 @@ func (w *diskWriter) append(f *pendingFrame, how byte, stored []byte) error {
 // buffers.
 func (w *diskWriter) recordFrame(f *pendingFrame, s *slot) {
 	w.mu.Lock()
-	g := w.grown[len(w.grown)-1]
-	f.grown, f.number = g, uint32(len(g.slots))
+	g := w.appends[len(w.appends)-1]
+	f.appendedTo, f.number = g, uint32(len(g.slots))
 	g.slots, g.frames = append(g.slots, s), append(g.frames, f)
 	if f.isKept {
 		w.mu.Unlock()
@@ -200,7 +203,7 @@ func (w *diskWriter) recordFrame(f *pendingFrame, s *slot) {
 	}
 }
 
-// openPack opens the pack to append to: the store's last one, or a new one.
+// openPack opens the pack to append to: the store's last pack, or a new pack.
 func (w *diskWriter) openPack() error {
 	w.d.mu.RLock()
 	var last *pack
@@ -224,7 +227,8 @@ func (w *diskWriter) openPack() error {
 	}
 	*o = appender{file: file, buf: o.buf[:0], offset: g.start}
 	if g.fresh {
-		// The header is durable before anything follows it, so a bad one is never torn.
+		// Sync the header before writing anything after it, so that a bad header in a longer file always
+		// means damage, not a torn write.
 		o.buf = packfile.AppendPackHeader(o.buf, g.pack.number, packfile.PackHeader{Version: g.pack.version, Salt: g.pack.salt})
 		o.offset = packfile.PackHeaderBytes
 		if err := errors.Join(w.writeOut(), durable.File(file)); err != nil {
@@ -235,29 +239,30 @@ func (w *diskWriter) openPack() error {
 	return nil
 }
 
-// startAppend records which pack the writer appends to next. It continues the store's last pack only at
-// first, and only if that is not sealed.
+// startAppend records which pack the writer appends to next. That is a new pack, with one exception: a
+// writer's first append continues the store's last pack, if that pack is unsealed (still open to appends) and
+// the writer is not compacting.
 func (w *diskWriter) startAppend(last *pack) *packAppend {
-	if last != nil && !last.sealed && !w.compacting && len(w.grown) == 0 {
+	if last != nil && !last.sealed && !w.compacting && len(w.appends) == 0 {
 		slots := append([]*slot(nil), last.slots.made...)
-		w.grown = append(w.grown, &packAppend{pack: last, start: last.end, slots: slots})
-		return w.grown[0]
+		w.appends = append(w.appends, &packAppend{pack: last, start: last.end, slots: slots})
+		return w.appends[0]
 	}
-	number := w.after + 1
+	number := w.lastLinked + 1
 	if last != nil {
 		number = last.number + 1
 	}
-	if n := len(w.grown); n > 0 {
-		number = w.grown[n-1].pack.number + 1
+	if n := len(w.appends); n > 0 {
+		number = w.appends[n-1].pack.number + 1
 	}
 	p := &pack{number: number, name: packName(number), version: w.d.opt.packVersion(), index: &packfile.LazyIndex{}}
 	_, _ = rand.Read(p.salt[:]) // never fails
-	w.grown = append(w.grown, &packAppend{pack: p, fresh: true})
-	return w.grown[len(w.grown)-1]
+	w.appends = append(w.appends, &packAppend{pack: p, fresh: true})
+	return w.appends[len(w.appends)-1]
 }
 
-// writeOut writes the buffer to the file. After a failure it never writes again: part of the
-// buffer may be in the file, so that what followed would stand in the wrong place.
+// writeOut writes the buffer to the file. After a failure it never writes again: part of the buffer may be in
+// the file, so later data would land at the wrong offset.
 func (w *diskWriter) writeOut() error {
 	o := &w.out
 	if o.failed != nil || len(o.buf) == 0 {
@@ -277,7 +282,7 @@ func (w *diskWriter) writeOut() error {
 	return o.failed
 }
 
-// flush makes what was appended readable from the file.
+// flush writes the buffer to the file, so that all appended frames can be read from it.
 func (w *diskWriter) flush() error {
 	w.outMu.Lock()
 	defer w.outMu.Unlock()
@@ -292,7 +297,7 @@ func (w *diskWriter) endGroup() error {
 	o := &w.out
 	o.group.Offset = o.offset
 	w.mu.Lock()
-	g := w.grown[len(w.grown)-1]
+	g := w.appends[len(w.appends)-1]
 	w.mu.Unlock()
 	before := len(o.buf)
 	o.buf = packfile.AppendCommit(o.buf, o.group, g.pack.salt)
@@ -316,27 +321,28 @@ func (w *diskWriter) endGroup() error {
 	return err
 }
 
-// nextPack completes a large pack: it is durable before the next one exists.
+// nextPack completes a full pack. The pack is durable before the next pack is created.
 func (w *diskWriter) nextPack() error {
 	if err := w.endGroup(); err != nil {
 		return err
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	g := w.grown[len(w.grown)-1]
-	// From now on the table finds its objects, in less memory.
-	g.objects(func(h object.Hash, _ packfile.Entry) { delete(w.pending, h) })
+	g := w.appends[len(w.appends)-1]
+	// From now on these objects are looked up in the pack's index table, which takes less memory than
+	// w.pending.
+	g.eachNewObject(func(h object.Hash, _ packfile.Entry) { delete(w.pending, h) })
 	for _, f := range g.frames {
 		w.frames[f.id] = nil
 	}
-	g.complete()
+	g.buildTable()
 	return nil
 }
 
 // finish makes everything durable, and seals the last pack if it is large enough.
 func (w *diskWriter) finish() error {
 	w.mu.Lock()
-	grown := w.grown
+	grown := w.appends
 	w.mu.Unlock()
 	if w.out.file == nil {
 		return nil
@@ -346,7 +352,7 @@ func (w *diskWriter) finish() error {
 	}
 	used := w.out.buf
 	w.out.buf = nil
-	w.d.outputs.Put(&used) // a store that commits small blocks needs it again soon
+	w.d.outputs.Put(&used) // a store that commits small blocks soon needs the buffer again
 	if slices.ContainsFunc(grown, func(g *packAppend) bool { return g.fresh }) {
 		if err := w.d.dir.SyncNames(); err != nil {
 			return hint.With(fmt.Errorf("sync folder of packs: %w", err),
@@ -354,13 +360,13 @@ func (w *diskWriter) finish() error {
 		}
 	}
 	if last := grown[len(grown)-1]; w.compacting || last.end >= w.d.opt.tailBytes() {
-		last.complete()
+		last.buildTable()
 	}
 	return nil
 }
 
-// publish makes the committed objects visible, forgets the packs they replace, and writes
-// index files. Failing to write one does not fail the commit: the next Begin tries again.
+// publish makes the committed objects visible, forgets the packs that they replace, and writes index files. A
+// failure to write an index file does not fail the commit: the next Begin tries again.
 func (w *diskWriter) publish() {
 	d := w.d
 	d.mu.Lock()
@@ -370,7 +376,7 @@ func (w *diskWriter) publish() {
 		d.retire(w.replaced)
 		d.hint.Store(nil)
 	}
-	for _, g := range w.grown {
+	for _, g := range w.appends {
 		p := g.pack
 		if g.fresh {
 			d.packs = append(d.packs, p)
@@ -389,35 +395,35 @@ func (w *diskWriter) publish() {
 		p.slots, p.size, p.end, p.last = slots{made: g.slots}, g.end, g.end, w.out.last
 		_ = p.writeIndex(&d.dir)
 	}
-	d.writer, d.usual = nil, len(w.pending)
+	d.writer, d.lastPutCount = nil, len(w.pending)
 }
 
-// undo takes back what was appended to the packs, the newest first. Fresh packs must be
-// gone for good before the one they follow is open to appends again: else a crash could
-// bring them back, behind a pack that is torn.
+// undo removes the data that the writer appended, newest first. The removal of the packs that the writer
+// created must be durable before the preceding pack is open to appends again. Otherwise a crash could bring
+// the removed packs back, behind a pack that ends in an incomplete write.
 func (w *diskWriter) undo() error {
 	var errs []error
 	if w.out.file != nil {
-		_ = w.out.awaitSync() // what it has written goes
+		_ = w.out.awaitSync() // the synced data is discarded anyway
 		errs = append(errs, w.out.file.Close())
 		w.out.file = nil
 	}
 	w.mu.Lock()
 	errs = append(errs, w.unlink())
 	w.mu.Unlock()
-	for _, g := range slices.Backward(w.grown) {
+	for _, g := range slices.Backward(w.appends) {
 		if g.fresh {
 			errs = append(errs, g.remove(&w.d.dir))
 		}
 	}
-	if len(w.grown) > 1 {
+	if len(w.appends) > 1 {
 		errs = append(errs, w.d.dir.SyncNames())
 	}
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	if len(w.grown) > 0 && !w.grown[0].fresh {
-		return w.d.dir.Truncate(w.grown[0].pack.name, w.grown[0].start)
+	if len(w.appends) > 0 && !w.appends[0].fresh {
+		return w.d.dir.Truncate(w.appends[0].pack.name, w.appends[0].start)
 	}
 	return nil
 }

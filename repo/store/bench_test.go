@@ -14,8 +14,8 @@ import (
 	"aergo/repo/object"
 )
 
-// benchObjects returns about total bytes of objects like the state nodes of a table of
-// people: 1 to 2 KiB each.
+// benchObjects returns about 64 MiB of objects that resemble the state nodes of a table of people, 1 to 2 KiB
+// each.
 var benchObjects = sync.OnceValue(func() []sampleObject {
 	rng := rand.New(rand.NewPCG(1, 2))
 	words := func(n int) []string {
@@ -76,8 +76,8 @@ func fillDisk(b *testing.B, path string, opt Options, objects []sampleObject, na
 	return d
 }
 
-// BenchmarkWrite writes 64 MiB of nodes in one transaction, at several sizes of frame. The
-// metric ratio is plain bytes to bytes on disk, indexes and all.
+// BenchmarkWrite writes 64 MiB of nodes in one transaction, at several frame sizes. The metric "ratio" is
+// uncompressed bytes per byte on disk, including indexes.
 func BenchmarkWrite(b *testing.B) {
 	objects := benchObjects()
 	names := hashes(objects)
@@ -103,8 +103,8 @@ func diskBytes(b *testing.B, d *Disk) (total int64) {
 	return total
 }
 
-// BenchmarkRawWrite is what BenchmarkWrite is to be compared with: hashing the same bytes
-// and appending them to a file, synced once.
+// BenchmarkRawWrite is the baseline for BenchmarkWrite: it hashes the same bytes, appends them to a file, and
+// syncs once.
 func BenchmarkRawWrite(b *testing.B) {
 	objects := benchObjects()
 	b.SetBytes(plainBytes(objects))
@@ -121,8 +121,8 @@ func BenchmarkRawWrite(b *testing.B) {
 	}
 }
 
-// BenchmarkGet reads single objects at random: cached, with frames that have to be read and
-// decompressed, and next to each other in one frame.
+// BenchmarkGet reads single objects: at random from a warm cache, at random from frames that must be read and
+// decompressed, and sequentially.
 func BenchmarkGet(b *testing.B) {
 	objects := benchObjects()
 	names, rng := hashes(objects), rand.New(rand.NewPCG(1, 3))
@@ -158,7 +158,7 @@ func BenchmarkGet(b *testing.B) {
 	}
 }
 
-// BenchmarkMiss asks for objects that are not there.
+// BenchmarkMiss looks up objects that are not in the store.
 func BenchmarkMiss(b *testing.B) {
 	objects := benchObjects()
 	path := b.TempDir()

@@ -8,8 +8,9 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// slot holds the extent of one frame of a pack, and the decompressed frame while it is cached. Reading a
-// cached frame takes no lock.
+// slot holds the position and size of one frame (a group of objects that are compressed together) in a pack.
+// While the frame is cached, the slot also holds it in decompressed form. Reading a cached frame takes no
+// lock.
 type slot struct {
 	offset int64
 	bytes  int
@@ -26,10 +27,10 @@ func (s *slot) cached() *packfile.Frame {
 	return f
 }
 
-// cache bounds the memory of decompressed frames by second chance (F. J. Corbató, 1968):
-// the frame that came first goes first, but one that was used since it came, or since it
-// was last spared, is spared and goes to the end. Frames that nobody uses any more go after a while, too, so
-// that the memory of a daemon follows what it is asked for, and not how long it has been running.
+// cache bounds the memory of decompressed frames with the second-chance algorithm (F. J. Corbató, 1968).
+// Frames are evicted in FIFO order, but a frame that has been used since it was last queued moves to the end
+// of the queue instead. Idle frames are also dropped after a while, so that a daemon's memory follows its
+// workload and not its uptime.
 type cache struct {
 	maxBytes int64
 	now      func() time.Time // nil for the system's clock
@@ -37,14 +38,14 @@ type cache struct {
 	mu    sync.Mutex
 	bytes int64
 	queue []*slot
-	first int // in queue; what is before has gone
+	first int // index of the oldest live entry in queue
 	swept time.Time
 }
 
-// idleTime is the time between sweeps. A frame that is not used goes after twice that at the latest.
+// idleTime is the minimum time between sweeps. A frame is dropped by the second sweep after its last use.
 const idleTime = 30 * time.Second
 
-// add puts f in s, unless another goroutine was faster, and returns the frame of s.
+// add caches f in s, unless another goroutine has already filled s, and returns the frame that s holds.
 func (c *cache) add(s *slot, f *packfile.Frame) *packfile.Frame {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -62,7 +63,7 @@ func (c *cache) add(s *slot, f *packfile.Frame) *packfile.Frame {
 	return f
 }
 
-// sweep drops the frames that were not used since the sweep before, if that is long ago.
+// sweep drops the frames that have not been used since the previous sweep, if that was at least idleTime ago.
 func (c *cache) sweep() {
 	now := time.Now
 	if c.now != nil {

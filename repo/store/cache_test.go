@@ -7,7 +7,8 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// TestIdleFramesGo reads frames at different times: those that nobody uses any more go, though there is room.
+// TestIdleFramesGo checks that the cache evicts frames that have not been used for a while, even when it is
+// not full.
 func TestIdleFramesGo(t *testing.T) {
 	now := time.Unix(0, 0)
 	c := cache{maxBytes: 1 << 20, now: func() time.Time { return now }}

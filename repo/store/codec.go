@@ -19,8 +19,8 @@ func newCodec(o Options) codec {
 // decodeFrame checks and decompresses the bytes of a whole frame.
 func (c codec) decodeFrame(b []byte) (*packfile.Frame, error) { return c.decodeFrameInto(b, nil) }
 
-// decodeFrameOver is decodeFrame that leaves an uncompressed payload inside b, and decompresses any other
-// into memory that grows if it has to.
+// decodeFrameOver is like decodeFrame, but avoids allocations. An uncompressed payload stays inside b. A
+// compressed payload is decompressed into *memory, which grows as needed.
 func (c codec) decodeFrameOver(b []byte, memory *[]byte) (*packfile.Frame, error) {
 	head, entries, err := checkFrame(b)
 	if err != nil {
@@ -61,7 +61,7 @@ func checkFrame(b []byte) (packfile.FrameHeader, []packfile.DirEntry, error) {
 	return f, entries, err
 }
 
-// decodeFrameInto is decodeFrame with memory for the payload, if that is enough.
+// decodeFrameInto is like decodeFrame, but decompresses the payload into memory if it fits.
 func (c codec) decodeFrameInto(b, memory []byte) (*packfile.Frame, error) {
 	f, entries, err := checkFrame(b)
 	if err != nil {

@@ -11,10 +11,11 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// Compact removes the objects for which keep returns false, and frees their space. It rewrites the packs that
-// hold garbage, used fast or light compression, are unsealed or are small into new sealed packs, and removes
-// the old packs once the new ones are durable. A crash loses nothing: at worst some objects are stored twice
-// until the next Compact. It does nothing if there is nothing to gain.
+// Compact removes the objects for which keep returns false, and frees their space. A pack is rewritten if it
+// holds garbage, was compressed fast or lightly, is still open to appends, or is small. The objects of these
+// packs are copied into new sealed packs, and the old packs are removed once the new ones are durable. A
+// crash loses nothing: at worst some objects are stored twice until the next Compact. It does nothing if
+// there is nothing to gain.
 //
 // The caller must hold the repository's lock, and keep must be deterministic. Every copied object is
 // verified; on the first damage Compact returns a *CorruptError and removes nothing.
@@ -32,15 +33,15 @@ func (d *Disk) Join(ctx context.Context) error {
 func keepAll(object.Hash) bool { return true }
 
 const (
-	// manySmallPacks is the number of small packs from which JoinSmall joins them.
+	// manySmallPacks is the minimum number of small packs that makes JoinSmall join them.
 	manySmallPacks = 16
-	// joinedPacks bounds the work of a JoinSmall: it fills about so many packs at most.
+	// joinedPacks bounds the work of JoinSmall, which fills at most about this many packs.
 	joinedPacks = 4
 )
 
-// JoinSmall is a Join that is cheap enough to follow every commit. It does nothing unless the commit has
-// sealed a small pack and there are many of these. It then rewrites only the newest small packs. Their
-// successors are large, so that an object is usually copied once.
+// JoinSmall is a Join that is cheap enough to run after every commit. It does nothing unless the commit has
+// sealed (closed to appends) a small pack and there are many small packs. It then rewrites only the newest
+// small packs. The resulting packs are large, so an object is usually copied only once.
 func (d *Disk) JoinSmall(ctx context.Context) error {
 	d.mu.RLock()
 	n := len(d.packs)
@@ -77,10 +78,11 @@ func (d *Disk) planSmallJoin(packs []*pack, _ func(object.Hash) bool, _ bool) (k
 	return kept, rewritten
 }
 
-// A compactionPlanner divides packs into those that stay as they are and those to be rewritten, in order.
+// A compactionPlanner divides packs into the packs to keep and the packs to rewrite. It returns the packs to
+// rewrite in order. asTheyLie is set if frames will be copied without recompression.
 type compactionPlanner func(packs []*pack, keep func(object.Hash) bool, asTheyLie bool) (kept, rewritten []*pack)
 
-func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, asTheyLie bool, plan compactionPlanner) error {
+func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, verbatim bool, plan compactionPlanner) error {
 	w, err := d.begin(ctx, true)
 	if err != nil {
 		return err
@@ -90,9 +92,9 @@ func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, asTheyL
 	}
 	keep = d.withReplacements(keep)
 	packs := d.allPacks()
-	kept, rewritten := plan(packs, keep, asTheyLie)
-	// Other processes look at the last pack to see whether something has changed: else they would take what
-	// is gone for stored.
+	kept, rewritten := plan(packs, keep, verbatim)
+	// Always rewrite the last pack too. Other processes check only the last pack for changes, and would
+	// otherwise believe that removed objects are still stored.
 	if last := len(packs) - 1; len(rewritten) > 0 && slices.Contains(kept, packs[last]) {
 		kept = slices.DeleteFunc(kept, func(p *pack) bool { return p == packs[last] })
 		rewritten = append(rewritten, packs[last])
@@ -103,7 +105,7 @@ func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, asTheyL
 		progress.total += p.size
 	}
 	for _, p := range rewritten {
-		if err := w.copyLive(ctx, p, func(h object.Hash) bool { return keep(h) && !holds(kept, h) }, asTheyLie, progress); err != nil {
+		if err := w.copyLive(ctx, p, func(h object.Hash) bool { return keep(h) && !holds(kept, h) }, verbatim, progress); err != nil {
 			return errors.Join(fmt.Errorf("compact: %w", err), w.Rollback())
 		}
 		progress.before += p.size
@@ -112,7 +114,8 @@ func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, asTheyL
 		return errors.Join(fmt.Errorf("compact: %w", err), w.Rollback())
 	}
 	for _, p := range rewritten {
-		// Without its index a pack is still whole, but an index without a pack is nothing.
+		// Remove the index first: a pack without its index is still valid, but an index without its pack is
+		// useless.
 		if err := errors.Join(d.dir.Remove(indexName(p.number)), d.dir.Remove(p.name)); err != nil {
 			return fmt.Errorf("compact: remove %s: %w", p.name, err)
 		}
@@ -123,13 +126,13 @@ func (d *Disk) compact(ctx context.Context, keep func(object.Hash) bool, asTheyL
 	return d.dir.SyncNames()
 }
 
-// planCompaction is the compactionPlanner of Compact and Join.
-// A pack stays if it is sealed, was compressed well, and every object in it lives and lies in no other pack
-// that stays. Small packs stay only if there is no more than one, and nothing else to rewrite.
-func (d *Disk) planCompaction(packs []*pack, keep func(object.Hash) bool, asTheyLie bool) (kept, rewritten []*pack) {
+// planCompaction is the compactionPlanner of Compact and Join. A pack is kept if it is sealed and well
+// compressed, and all its objects are live and in no other kept pack. A small pack is kept only if it is the
+// only small pack and nothing else is rewritten.
+func (d *Disk) planCompaction(packs []*pack, keep func(object.Hash) bool, verbatim bool) (kept, rewritten []*pack) {
 	small := 0
 	for _, p := range packs {
-		if !p.sealed || !allLive(p, kept, keep) || d.wasCompressedFast(p) || !asTheyLie && d.wasCompressedLightly(p) {
+		if !p.sealed || !allLive(p, kept, keep) || d.wasCompressedFast(p) || !verbatim && d.wasCompressedLightly(p) {
 			rewritten = append(rewritten, p)
 			continue
 		}
@@ -164,10 +167,11 @@ func allLive(p *pack, others []*pack, keep func(object.Hash) bool) bool {
 	return live
 }
 
-// copyLive puts the live objects of p, in the order in which they lie there.
-func (w *diskWriter) copyLive(ctx context.Context, p *pack, live func(object.Hash) bool, asTheyLie bool, progress *meter) error {
+// copyLive copies the objects of p for which live returns true to the writer, in their stored order. If
+// verbatim is set, whole frames are copied without recompression where possible.
+func (w *diskWriter) copyLive(ctx context.Context, p *pack, live func(object.Hash) bool, verbatim bool, progress *meter) error {
 	for i, positions := range livePositions(p, live) {
-		if err := w.copyPositions(ctx, p, i, positions, asTheyLie); err != nil {
+		if err := w.copyPositions(ctx, p, i, positions, verbatim); err != nil {
 			return err
 		}
 		if len(positions) > 0 {
@@ -189,8 +193,8 @@ func livePositions(p *pack, live func(object.Hash) bool) [][]uint16 {
 	return frames
 }
 
-// copyPositions puts some objects of one frame of p.
-func (w *diskWriter) copyPositions(ctx context.Context, p *pack, frame int, positions []uint16, asTheyLie bool) error {
+// copyPositions copies the objects at the given positions of one frame of p to the writer.
+func (w *diskWriter) copyPositions(ctx context.Context, p *pack, frame int, positions []uint16, verbatim bool) error {
 	if err := ctx.Err(); err != nil || len(positions) == 0 {
 		return err
 	}
@@ -198,7 +202,7 @@ func (w *diskWriter) copyPositions(ctx context.Context, p *pack, frame int, posi
 	if at == nil {
 		return p.noFrame(frame)
 	}
-	if asTheyLie {
+	if verbatim {
 		if copied, err := w.copyFrame(p, at, len(positions)); err != nil || copied {
 			return err
 		}
@@ -217,10 +221,10 @@ func (w *diskWriter) copyPositions(ctx context.Context, p *pack, frame int, posi
 	return nil
 }
 
-// copyFrame puts a frame as it lies, if so many live objects are all that it has and packing them anew would
-// gain little.
+// copyFrame copies a frame to the writer without recompressing it, provided that all its objects are to be
+// kept and repacking them would gain little. live is the number of its objects that are to be kept.
 func (w *diskWriter) copyFrame(p *pack, s *slot, live int) (copied bool, err error) {
-	b, err := w.d.readWhole(p, s)
+	b, err := w.d.readRawFrame(p, s)
 	if err != nil {
 		return false, err
 	}

@@ -13,12 +13,12 @@ import (
 	"aergo/repo/object"
 )
 
-// tiny makes even a short scenario write several packs and frames.
-func tiny() Options {
+// tinyOptions returns options with which even a short scenario writes several packs and frames.
+func tinyOptions() Options {
 	return Options{FrameBytes: 512, SealPackBytes: 3 << 10, CacheBytes: 4 << 10, bufferBytes: 700}
 }
 
-// history is what a scenario has done to a store.
+// history records the objects that a scenario has written to a store, by outcome.
 type history struct {
 	committed sample // acknowledged, and not dropped by a compaction
 	dropped   sample // given to a compaction to drop
@@ -32,7 +32,7 @@ func scenario(fs *faultfs.FS, seed uint64) (history, error) {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	past := history{sample{}, sample{}, sample{}}
 	for step := range 9 {
-		d, err := Open(fs, tiny())
+		d, err := Open(fs, tinyOptions())
 		if err != nil {
 			return past, err
 		}
@@ -82,11 +82,11 @@ func (past *history) write(d *Disk, objects []sampleObject, commit bool) error {
 	return nil
 }
 
-// checkAfter checks a store after trouble: what was committed is there, what was not is
-// absent or whole, and the store can be written to, and is sound then.
+// checkAfter checks a store after a crash or fault. Committed objects must be present, and all others absent
+// or intact. The store must accept a new commit, and then pass Fsck.
 func (past history) checkAfter(t *testing.T, fs *faultfs.FS) {
 	t.Helper()
-	d := mustOpen(t, fs, tiny())
+	d := mustOpen(t, fs, tinyOptions())
 	defer func() { must.Do(t, d.Close()) }()
 	past.committed.checkReader(t, d)
 	must.Do(t, d.Each(bg, func(i Info) error {
@@ -99,10 +99,10 @@ func (past history) checkAfter(t *testing.T, fs *faultfs.FS) {
 	after := history{past.committed.clone(), sample{}, sample{}}
 	must.Do(t, after.write(d, randomObjects(rand.New(rand.NewPCG(9, 9)), 5), true))
 	after.committed.checkReader(t, d)
-	if found, stats := problems(t, d); len(found) > 0 || stats.TornBytes != 0 {
+	if found, stats := runFsck(t, d); len(found) > 0 || stats.TornBytes != 0 {
 		t.Fatalf("fsck: %v, %+v", found, stats)
 	}
-	again := mustOpen(t, fs, tiny())
+	again := mustOpen(t, fs, tinyOptions())
 	after.committed.checkReader(t, again)
 	must.Do(t, again.Close())
 }
@@ -153,11 +153,12 @@ func TestFaultAtEveryOperation(t *testing.T) {
 	}
 }
 
-// TestFullDisk: a commit that does not fit fails whole, and fits once there is room.
+// TestFullDisk checks that a commit that does not fit fails as a whole, and succeeds once there is enough
+// space.
 func TestFullDisk(t *testing.T) {
 	rng := random.New(t)
 	fs := faultfs.New()
-	d := mustOpen(t, fs, tiny())
+	d := mustOpen(t, fs, tinyOptions())
 	past := history{sample{}, sample{}, sample{}}
 	must.Do(t, past.write(d, randomObjects(rng, 10), true))
 	objects := randomObjects(rng, 50)
@@ -175,11 +176,11 @@ func TestFullDisk(t *testing.T) {
 	must.Do(t, d.Close())
 }
 
-// TestFailedCommitMayBeRetried: the writer that failed does not hinder the next one.
+// TestFailedSync checks that a commit whose sync fails stores nothing, and does not hinder the next writer.
 func TestFailedSync(t *testing.T) {
 	rng := random.New(t)
 	fs := faultfs.New()
-	d := mustOpen(t, fs, small())
+	d := mustOpen(t, fs, smallOptions())
 	past := history{sample{}, sample{}, sample{}}
 	objects := randomObjects(rng, 30)
 	fs.SetPlan(faultfs.FailOp(faultfs.OpSync, syscall.EIO))
@@ -193,14 +194,14 @@ func TestFailedSync(t *testing.T) {
 	must.Do(t, d.Close())
 }
 
-// TestFailedWrite: a reader of what has not been written yet hears why that failed, the next
-// ones hear the same, and nothing of it is committed. Part of the write is in the file, so that
-// to write again would put everything in the wrong place.
+// TestFailedWrite checks that a failed write is sticky: every later Get of the writer's objects, and Commit,
+// return its error, and nothing is committed. The write cannot be retried, because a part of it is in the
+// file and all later offsets would be wrong.
 func TestFailedWrite(t *testing.T) {
 	rng := random.New(t)
 	for short := range 40 {
 		fs := faultfs.New()
-		opt := tiny()
+		opt := tinyOptions()
 		opt.bufferBytes = 1 << 20
 		opt.SealPackBytes = 1 << 20
 		d := mustOpen(t, fs, opt)
@@ -219,7 +220,7 @@ func TestFailedWrite(t *testing.T) {
 		for _, o := range objects {
 			put(t, w, o)
 		}
-		for first { // until one is read that is in no frame of the writer's any more
+		for first { // until a Get has to flush the writer's buffer
 			for _, o := range objects {
 				if _, err := w.Get(bg, o.hash()); err != nil && !errors.Is(err, faultfs.ErrNoSpace) {
 					t.Fatalf("%d bytes: %v", short, err)

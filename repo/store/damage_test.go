@@ -41,12 +41,13 @@ func writeFile(t testing.TB, fs billy.Filesystem, name string, data []byte) {
 	must.Do(t, errors.Join(err, f.Close()))
 }
 
-// severalPacks makes a store of sealed packs and an unsealed one, each commit a sample.
+// severalPacks creates a store with several sealed packs and an unsealed one. It returns the objects of each
+// commit as a sample.
 func severalPacks(t *testing.T) (*faultfs.FS, []sample) {
 	t.Helper()
 	rng := random.New(t)
 	fs := faultfs.New()
-	d := mustOpen(t, fs, tiny())
+	d := mustOpen(t, fs, tinyOptions())
 	var commits []sample
 	for range 6 {
 		past := history{sample{}, sample{}, sample{}}
@@ -57,8 +58,9 @@ func severalPacks(t *testing.T) (*faultfs.FS, []sample) {
 	return fs, commits
 }
 
-// checkDamaged checks that d serves nothing but the truth: each object is right or reported
-// as damaged, or missing if it may: the last commit can look like a torn tail.
+// checkDamaged checks that d never returns wrong data. Each object must be correct, reported as corrupt, or
+// missing if mayMiss allows it, since a damaged last commit can look like a torn tail. It reports whether all
+// objects were correct.
 func checkDamaged(t *testing.T, d *Disk, commits []sample, mayMiss func(object.Hash) bool) (whole bool) {
 	t.Helper()
 	whole = true
@@ -105,14 +107,14 @@ func TestEveryDamageIsFound(t *testing.T) {
 				continue
 			}
 			writeFile(t, clone, name, bad)
-			d := mustOpen(t, clone, tiny())
-			if _, isPack := packNumber(name); isPack && shortened(bad, data) {
+			d := mustOpen(t, clone, tinyOptions())
+			if _, isPack := packNumber(name); isPack && isTruncation(bad, data) {
 				// Whole commits that were cut off the last pack leave no trace.
 				checkDamaged(t, d, commits, func(h object.Hash) bool { return true })
 			} else {
 				checkDamaged(t, d, commits, func(h object.Hash) bool { _, ok := commits[len(commits)-1][h]; return ok })
 			}
-			if found, stats := problems(t, d); len(found) == 0 && stats.TornBytes == 0 && !shortened(bad, data) {
+			if found, stats := runFsck(t, d); len(found) == 0 && stats.TornBytes == 0 && !isTruncation(bad, data) {
 				t.Fatalf("%s: damage not found by fsck", name)
 			}
 			must.Do(t, d.Close())
@@ -120,12 +122,13 @@ func TestEveryDamageIsFound(t *testing.T) {
 	}
 }
 
-// shortened says whether bad is data cut off.
-func shortened(bad, data []byte) bool {
+// isTruncation reports whether bad is a proper prefix of data.
+func isTruncation(bad, data []byte) bool {
 	return len(bad) < len(data) && bytes.Equal(bad, data[:len(bad)])
 }
 
-// TestIndexIsRebuilt: an index file that is missing or bad costs nothing but time.
+// TestIndexIsRebuilt checks that a missing or damaged index file loses no objects, and that the next writer
+// rebuilds it.
 func TestIndexIsRebuilt(t *testing.T) {
 	fs, commits := severalPacks(t)
 	files := contents(t, fs)
@@ -140,7 +143,7 @@ func TestIndexIsRebuilt(t *testing.T) {
 			} else {
 				writeFile(t, clone, name, bad)
 			}
-			d := mustOpen(t, clone, tiny())
+			d := mustOpen(t, clone, tinyOptions())
 			if !checkDamaged(t, d, commits, func(object.Hash) bool { return false }) {
 				t.Fatalf("without %s, objects are missing", name)
 			}
@@ -155,7 +158,7 @@ func TestIndexIsRebuilt(t *testing.T) {
 
 func TestDamageIsNamed(t *testing.T) {
 	fs, commits := severalPacks(t)
-	d := mustOpen(t, fs, tiny())
+	d := mustOpen(t, fs, tinyOptions())
 	defer func() { must.Do(t, d.Close()) }()
 	for h := range commits[0] {
 		at, ok, err := d.find(h)
@@ -171,7 +174,7 @@ func TestDamageIsNamed(t *testing.T) {
 		data := contents(t, fs)[at.pack.name]
 		data[at.slot.offset+int64(at.slot.bytes)-10] ^= 1
 		writeFile(t, clone, at.pack.name, data)
-		bad := mustOpen(t, clone, tiny())
+		bad := mustOpen(t, clone, tinyOptions())
 		_, err = bad.Get(bg, h)
 		var damage *CorruptError
 		if !errors.As(err, &damage) || damage.File != at.pack.name || damage.Offset != at.slot.offset {
@@ -181,10 +184,11 @@ func TestDamageIsNamed(t *testing.T) {
 	}
 }
 
-// TestWrongHashIsNeverServed: Put trusts its caller, Get does not.
+// TestWrongHashIsNeverServed checks that Get, Fsck and Compact detect an object stored under a wrong hash,
+// which Put does not check.
 func TestWrongHashIsNeverServed(t *testing.T) {
 	fs := faultfs.New()
-	d := mustOpen(t, fs, tiny())
+	d := mustOpen(t, fs, tinyOptions())
 	wrong := object.Sum([]byte("right"))
 	w := begin(t, d)
 	must.Do(t, w.Put(object.KindBlob, wrong, []byte("wrong")))
@@ -194,7 +198,7 @@ func TestWrongHashIsNeverServed(t *testing.T) {
 	if !errors.As(err, &damage) || damage.Object != wrong || damage.Actual != object.Sum([]byte("wrong")) {
 		t.Fatalf("Get: %v", err)
 	}
-	if found, _ := problems(t, d); len(found) != 1 || found[0].Object != wrong {
+	if found, _ := runFsck(t, d); len(found) != 1 || found[0].Object != wrong {
 		t.Fatalf("fsck: %v", found)
 	}
 	if err := d.Compact(bg, func(object.Hash) bool { return true }); !errors.Is(err, ErrCorrupt) {
@@ -203,11 +207,12 @@ func TestWrongHashIsNeverServed(t *testing.T) {
 	must.Do(t, d.Close())
 }
 
-// TestOlderDamageIsNotHealed: a bad record before good commits is no torn tail.
+// TestOlderDamageIsNotHealed checks that a bad record followed by good commits is reported as damage, and is
+// not cut off as a torn tail.
 func TestOlderDamageIsNotHealed(t *testing.T) {
 	rng := random.New(t)
 	fs := faultfs.New()
-	opt := small()
+	opt := smallOptions()
 	opt.SealPackBytes = 1 << 20
 	d := mustOpen(t, fs, opt)
 	past := history{sample{}, sample{}, sample{}}

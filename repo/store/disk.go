@@ -16,8 +16,8 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// Disk is a Store in pack files. Several processes may read while one writes: a reader
-// takes what was committed when it first looked, and looks again when it misses an object.
+// Disk is a Store in pack files. Several processes may read while one writes. A reader sees the objects that
+// were committed when it loaded the packs, and checks for new commits when it misses an object.
 type Disk struct {
 	dir   packDir
 	opt   Options
@@ -28,23 +28,22 @@ type Disk struct {
 	buffers sync.Pool // of *[]byte: frames being filled
 	outputs sync.Pool // of *[]byte: the buffers of appenders, which are much larger
 
-	hint     atomic.Pointer[pack]                        // where the last object was found
-	oldHint  atomic.Pointer[pack]                        // the hint before that; it may be no pack of the store any more
+	hint     atomic.Pointer[pack]                        // the pack in which the last object was found
+	oldHint  atomic.Pointer[pack]                        // the previous hint; may no longer be in packs
 	replaced atomic.Pointer[map[object.Hash]object.Hash] // see SetReplaced
 
-	mu      sync.RWMutex
-	loaded  bool
-	closed  bool
-	packs   []*pack   // by number
-	retired [][]*pack // dropped from packs together, perhaps still being read
-	writer  *diskWriter
-	usual   int // objects that the last writer has put: the next one may put as many
+	mu           sync.RWMutex
+	loaded       bool
+	closed       bool
+	packs        []*pack   // sorted by number
+	retired      [][]*pack // groups of packs dropped from packs, which readers may still use
+	writer       *diskWriter
+	lastPutCount int // objects put by the last writer; sizes the next writer's map
 }
 
-// Open returns the store whose packs lie in the root of fs. It reads nothing yet, and
-// makes nothing: a folder that does not exist is an empty store. For durability, fs must
-// hand out files with a Sync method, as osfs.New(path, osfs.WithBoundOS()) does and plain
-// osfs.New does not.
+// Open returns the store whose packs are in the root of fs. It reads and creates nothing yet: a folder that
+// does not exist is an empty store. For durability, the files of fs must have a Sync method. The files of
+// osfs.New(path, osfs.WithBoundOS()) do, but not the files of plain osfs.New.
 func Open(fs billy.Filesystem, opt Options) (*Disk, error) {
 	if fs == nil {
 		return nil, errors.New("open store: no filesystem")
@@ -55,13 +54,13 @@ func Open(fs billy.Filesystem, opt Options) (*Disk, error) {
 	return d, nil
 }
 
-// Forget drops what is cached, so that objects are read from the files that are there now, and checked again.
+// Forget drops the cache, so that objects are read from the current files and verified again.
 func (d *Disk) Forget() {
 	d.cache.clear()
 	d.reload()
 }
 
-// load reads the list of packs and what is in each. The caller holds the lock.
+// load reads the list of packs and their indexes. The caller holds the lock.
 func (d *Disk) load() error {
 	var err error
 	for range 4 {
@@ -80,12 +79,12 @@ func (d *Disk) load() error {
 	return fmt.Errorf("open store: %w", err)
 }
 
-// retiredGenerations is the number of times that packs can be dropped before the oldest dropped packs are
-// closed. A reader that still uses one then fails, and retries its lookup.
+// retiredGenerations is how many sets of dropped packs stay open for readers that may still use them. When a
+// further set is dropped, the oldest set is closed. A reader that still uses a closed pack fails, and retries
+// its lookup.
 const retiredGenerations = 4
 
-// retire keeps packs that have been dropped for those who still read them, for a while. The
-// caller holds the lock.
+// retire keeps dropped packs open for a while, for readers that still use them. The caller holds the lock.
 func (d *Disk) retire(packs []*pack) {
 	if len(packs) == 0 {
 		return
@@ -93,14 +92,13 @@ func (d *Disk) retire(packs []*pack) {
 	d.retired = append(d.retired, packs)
 	for len(d.retired) > retiredGenerations {
 		for _, p := range d.retired[0] {
-			_ = p.close() // nothing was written by it
+			_ = p.close() // the pack was open only for reading
 		}
 		d.retired = slices.Delete(d.retired, 0, 1)
 	}
 }
 
-// listPacks returns the packs of the folder: sealed ones that are already known as they
-// are, the others loaded anew.
+// listPacks returns the packs in the folder. It reuses known sealed packs, and loads all others afresh.
 func (d *Disk) listPacks() ([]*pack, error) {
 	sizes, err := d.dir.List()
 	if err != nil {
@@ -142,13 +140,12 @@ func (d *Disk) refresh() error {
 	case !d.loaded:
 		return d.load()
 	case d.writer != nil:
-		return nil // no other process writes now
+		return nil // no other process can be writing
 	}
 	return d.catchUp()
 }
 
-// catchUp looks at the end of the last pack, and for a pack behind it. The caller holds
-// the lock.
+// catchUp picks up data that was appended to the last pack, and any newer pack. The caller holds the lock.
 func (d *Disk) catchUp() error {
 	if len(d.packs) == 0 {
 		sizes, err := d.dir.List()
@@ -197,8 +194,8 @@ func (d *Disk) refreshLast(last *pack, file billy.File) (bool, error) {
 	return last.scanTail(&d.dir, file, size)
 }
 
-// reload reads anew what has changed, after a read has failed: another process may have
-// rolled back or compacted what this one knew.
+// reload picks up changes to the packs after a read has failed, since another process may have rolled back or
+// compacted them.
 func (d *Disk) reload() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -213,7 +210,7 @@ func (d *Disk) reload() {
 		size, ok := sizes[p.name]
 		return !ok || size < p.size
 	})
-	// Whether this helps shows when the read is tried again.
+	// Errors are ignored, since the retried read reports any remaining problem.
 	if gone {
 		_ = d.load()
 	} else {
@@ -221,7 +218,8 @@ func (d *Disk) reload() {
 	}
 }
 
-// lookup finds h, or fails with ErrNotFound, or with the damage that may hide it.
+// lookup returns the location of h. If h is missing, it fails with ErrNotFound or, if a damaged pack might
+// hold h, with the error for that damage.
 func (d *Disk) lookup(ctx context.Context, h object.Hash) (location, error) {
 	if err := ctx.Err(); err != nil {
 		return location{}, err
@@ -255,8 +253,7 @@ func (d *Disk) lookup(ctx context.Context, h object.Hash) (location, error) {
 	return location{}, notFound(h)
 }
 
-// damage returns the damage of a pack's structure, if there is any: the index of such a
-// pack may lack objects.
+// damage returns an error if the structure of any pack is damaged. The index of such a pack may lack objects.
 func (d *Disk) damage() error {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -278,10 +275,11 @@ func (d *Disk) find(h object.Hash) (location, bool, error) {
 	return at, ok, nil
 }
 
-// findLocked looks first in the two packs where objects were found last, since a diff alternates between two.
-// Then it tries the pack before, where a walk back through history goes on. Next come the two newest packs
-// and the first one: what all commands need lies there, the newest blocks and the Directory. Then it goes
-// from the newest pack back.
+// findLocked searches the packs for h, likeliest first. It starts with the two packs where objects were last
+// found, since a diff alternates between two packs. Then it tries the pack just before the pack of the latest
+// hit, where a walk back through history continues. Next come the two newest packs and the first pack, which
+// hold the newest blocks and the Directory that every command needs. The rest are searched from newest to
+// oldest.
 func (d *Disk) findLocked(h object.Hash) (location, bool) {
 	hint := d.hint.Load()
 	if hint != nil {
@@ -329,7 +327,7 @@ func (d *Disk) findLocked(h object.Hash) (location, bool) {
 
 func (d *Disk) moveHint(p *pack) { d.oldHint.Store(d.hint.Swap(p)) }
 
-// frame returns the frame that holds at, and has checked that h is where it should be.
+// frame returns the frame at a location, after checking that its directory lists h at that position.
 func (d *Disk) frame(at location, h object.Hash) (*packfile.Frame, error) {
 	f := at.slot.cached()
 	if f == nil {
@@ -355,7 +353,7 @@ func (at location) checkHash(f *packfile.Frame, h object.Hash) error {
 	return nil
 }
 
-// check fails if a frame does not have an object where it should be, or other bytes.
+// check returns an error unless the frame has the object h at this location, and its bytes match the hash.
 func (at location) check(f *packfile.Frame, h object.Hash) error {
 	if err := at.checkHash(f, h); err != nil {
 		return err
@@ -390,8 +388,8 @@ func (d *Disk) verifiedFrame(at location, h object.Hash) (*packfile.Frame, error
 	return f, nil
 }
 
-// fetch finds h and reads it with the given function. If that fails it looks again, and
-// tries a second time if the object now lies elsewhere.
+// fetch finds h and reads its frame with read. It returns the frame and the position of h in it. If the read
+// fails, it reloads the packs, and retries if the object has moved.
 func (d *Disk) fetch(
 	ctx context.Context, h object.Hash, read func(location, object.Hash) (*packfile.Frame, error),
 ) (*packfile.Frame, int, error) {

@@ -9,22 +9,23 @@ import (
 	"aergo/repo/object"
 )
 
-// An Evacuation does the copying of a Compact in advance, in steps between which others may write.
+// An Evacuation does the copying of a Compact in advance, in steps between which other writers may commit.
 //
 // It copies the live objects of the packs that Compact would rewrite into new packs, and removes nothing. So
-// it needs no exact knowledge of what is live, and may end after any step. The Compact that follows keeps the
-// new packs, copies only the objects that have become live since, and removes the old packs.
+// it does not need to know exactly which objects are live, and may end after any step. The Compact that
+// follows keeps the new packs, copies only the objects that have become live since, and removes the old
+// packs.
 type Evacuation struct {
 	d *Disk
-	// packs are those that were sealed at the start, and are not done yet. The first is being copied if
+	// packs lists the packs that were sealed at the start and are not done yet. The first is being copied if
 	// frames is not nil.
 	packs  []*pack
-	frames [][]uint16 // the positions of its live objects, by frame
+	frames [][]uint16 // the positions of the live objects in packs[0], by frame
 	next   int        // the first frame that is not copied yet
 }
 
-// Evacuate starts an Evacuation of the objects that are stored now. It has nothing to do in a store that
-// Compact rewrites about as quickly as one step takes.
+// Evacuate starts an Evacuation of the objects that are stored now. If the store is so small that a whole
+// Compact takes about as long as one step, the Evacuation has no steps.
 func (d *Disk) Evacuate() (*Evacuation, error) {
 	if err := d.refresh(); err != nil {
 		return nil, err
@@ -76,7 +77,7 @@ func (e *Evacuation) fill(ctx context.Context, w *diskWriter, keep func(object.H
 	present := e.d.allPacks()
 	for ; len(e.packs) > 0; e.packs, e.frames, e.next = e.packs[1:], nil, 0 {
 		p := e.packs[0]
-		if !slices.Contains(present, p) { // another compaction has replaced it
+		if !slices.Contains(present, p) { // another compaction has replaced the pack
 			continue
 		}
 		if e.frames == nil {
@@ -105,7 +106,8 @@ func (w *diskWriter) appendedBytes() int64 {
 	return w.out.offset
 }
 
-// sealLast seals the pack that still grows, so that another may follow it. The caller has begun a writer.
+// sealLast closes the last pack to appends, so that a new pack may follow it. The caller must have opened the
+// store's writer.
 func (d *Disk) sealLast() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -25,8 +25,8 @@ func UseFastCompression(w Writer) {
 	}
 }
 
-// A block of a network counts as large from largeBlockFrames on, and its writer keeps at most
-// maxKeptBytes of frames in memory.
+// A block that the nodes of a network are waiting for (see ExpectNetworkBlock) counts as large once it fills
+// largeBlockFrames frames. Its writer keeps at most maxKeptBytes of frames in memory.
 const (
 	largeBlockFrames = 4
 	maxKeptBytes     = 32 << 20
@@ -46,8 +46,8 @@ func ExpectNetworkBlock(w Writer) {
 	}
 }
 
-// keepIfNeeded marks a frame that stays in memory because of an object that is added to it. The caller holds
-// mu.
+// keepIfNeeded marks f to stay in memory if the added object e is a batch or chunk, and the writer's
+// keepBytes allows it. The caller holds mu.
 func (w *diskWriter) keepIfNeeded(f *pendingFrame, e packfile.DirEntry) {
 	if !f.isKept && w.keepBytes > 0 && (e.Kind == object.KindBatch || e.Kind == object.KindChunk) {
 		f.isKept = true
@@ -60,9 +60,9 @@ func (w *diskWriter) useFastCompression(f *pendingFrame) bool {
 	return w.fastFrom > 0 && f.id >= w.fastFrom && len(f.entries) > 1
 }
 
-// wasCompressedFast reports whether most of a sealed pack seems to use fast compression although this store
-// would not. It samples only three frames, since each may cost a request to an object store. It ignores
-// damage, which readers of the pack will report.
+// wasCompressedFast reports whether most of a sealed pack seems to use fast compression, although this store
+// is set to compress normally. It samples only three frames, since each may cost a request to an object
+// store. It ignores damage, which readers of the pack will report.
 func (d *Disk) wasCompressedFast(p *pack) bool {
 	n := p.slots.len()
 	if d.opt.Quick || n < fastAfterFrames {
@@ -81,8 +81,9 @@ func (d *Disk) wasCompressedFast(p *pack) bool {
 	return quickly > 1
 }
 
-// lightAfterChunks is the number of large chunks that a writer compresses thoroughly. Further ones belong to
-// a bulk job, of which that would be the largest part. They stay light until Compact rewrites them.
+// lightAfterChunks is the number of large chunks that a writer compresses thoroughly. More chunks indicate a
+// bulk job, whose time would be dominated by thorough compression. They are compressed lightly until Compact
+// rewrites them.
 const lightAfterChunks = 4
 
 func isLargeChunk(kind object.Kind, size uint32) bool {
@@ -99,8 +100,8 @@ func (w *diskWriter) useLightCompression(e packfile.DirEntry) bool {
 	return w.largeChunks > lightAfterChunks
 }
 
-// wasCompressedLightly reports whether the last or the middle one of a sealed pack's large chunks is
-// compressed lightly. Like wasCompressedFast, it reads no others and ignores damage.
+// wasCompressedLightly reports whether the last or the middle large chunk of a sealed pack is compressed
+// lightly. Like wasCompressedFast, it only samples, and ignores damage.
 func (d *Disk) wasCompressedLightly(p *pack) bool {
 	var frames []int
 	p.each(func(_ object.Hash, e packfile.Entry) bool {

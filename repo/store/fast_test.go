@@ -13,8 +13,8 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// many returns distinct objects that can be compressed, enough for so many frames.
-func many(frames int, o Options) sample {
+// compressibleObjects returns enough distinct, compressible objects to fill about the given number of frames.
+func compressibleObjects(frames int, o Options) sample {
 	all := sample{}
 	for i := range frames * 3 {
 		text := strings.Repeat(fmt.Sprintf("object %d ", i), o.FrameBytes/4/len("object 100 "))
@@ -23,8 +23,8 @@ func many(frames int, o Options) sample {
 	return all
 }
 
-// codecs counts how the frames of a store are compressed.
-func codecs(t *testing.T, d *Disk) map[byte]int {
+// countCodecs returns the number of frames in d for each codec.
+func countCodecs(t *testing.T, d *Disk) map[byte]int {
 	t.Helper()
 	counts := map[byte]int{}
 	for _, p := range d.packs {
@@ -37,30 +37,30 @@ func codecs(t *testing.T, d *Disk) map[byte]int {
 	return counts
 }
 
-// A writer in a hurry compresses the first small frames and all large ones well, and a compaction makes up
-// for the rest.
+// A writer with fast compression still compresses its first small frames and all large ones well. A
+// compaction recompresses the others.
 func TestHurryIsMadeUpForByCompaction(t *testing.T) {
-	o := small()
+	o := smallOptions()
 	d := mustOpen(t, faultfs.New(), o)
 	w := begin(t, d)
 	UseFastCompression(w)
-	all := many(3*fastAfterFrames, o)
+	all := compressibleObjects(3*fastAfterFrames, o)
 	for _, object := range all {
 		put(t, w, object)
 	}
 	for i := range 5 {
-		h, data := large(i)
+		h, data := largeChunk(i)
 		put(t, w, sampleObject{kind: object.KindChunk, data: data})
 		all[h] = sampleObject{kind: object.KindChunk, data: data}
 	}
 	must.Do(t, w.Commit(t.Context()))
 	all.check(t, d)
-	if got := codecs(t, d); got[packfile.CodecZstd] < fastAfterFrames+5 || got[packfile.CodecS2] < fastAfterFrames {
+	if got := countCodecs(t, d); got[packfile.CodecZstd] < fastAfterFrames+5 || got[packfile.CodecS2] < fastAfterFrames {
 		t.Errorf("frames by codec: %v", got)
 	}
 	must.Do(t, d.Compact(t.Context(), func(object.Hash) bool { return true }))
 	all.check(t, d)
-	if got := codecs(t, d); got[packfile.CodecS2] > 0 {
+	if got := countCodecs(t, d); got[packfile.CodecS2] > 0 {
 		t.Errorf("frames by codec after a compaction: %v", got)
 	}
 }
@@ -82,7 +82,7 @@ func lightFrames(t *testing.T, d *Disk) (n int) {
 
 func TestCompactionRewritesLightChunks(t *testing.T) {
 	for _, inColumns := range []bool{false, true} {
-		// Each pack is full with one frame, so that only its compression is a reason to rewrite it.
+		// Each pack is filled by one frame, so that its compression is the only reason to rewrite it.
 		d := mustOpen(t, faultfs.New(), Options{Columns: inColumns, SealPackBytes: 1 << 10})
 		w, all := begin(t, d), sample{}
 		for i := range uint64(lightAfterChunks + 2) {
@@ -96,8 +96,8 @@ func TestCompactionRewritesLightChunks(t *testing.T) {
 		must.Do(t, w.Commit(t.Context()))
 		must.Do(t, d.Join(t.Context()))
 		all.check(t, d)
-		if got := lightFrames(t, d); got != 2 || (codecs(t, d)[packfile.CodecColumns] > 0) != inColumns {
-			t.Errorf("%d frames are light, want 2; frames by codec: %v", got, codecs(t, d))
+		if got := lightFrames(t, d); got != 2 || (countCodecs(t, d)[packfile.CodecColumns] > 0) != inColumns {
+			t.Errorf("%d frames are light, want 2; frames by codec: %v", got, countCodecs(t, d))
 		}
 
 		must.Do(t, d.Compact(t.Context(), func(object.Hash) bool { return true }))
@@ -108,14 +108,14 @@ func TestCompactionRewritesLightChunks(t *testing.T) {
 	}
 }
 
-// The writer of a network's block returns batches and chunks from memory that is not written again.
+// The writer for a network's block returns batches and chunks from memory that it never overwrites.
 func TestNetworkBlocksAreReadBack(t *testing.T) {
-	o := small()
+	o := smallOptions()
 	d := mustOpen(t, faultfs.New(), o)
 	w := begin(t, d)
 	ExpectNetworkBlock(w)
 
-	all, early := many(3*largeBlockFrames, o), map[object.Hash][]byte{}
+	all, early := compressibleObjects(3*largeBlockFrames, o), map[object.Hash][]byte{}
 	for _, each := range randomObjects(rand.New(rand.NewPCG(1, 2)), 300) {
 		if _, twice := all[each.hash()]; twice {
 			continue
@@ -141,7 +141,7 @@ func TestNetworkBlocksAreReadBack(t *testing.T) {
 			t.Errorf("%s has changed since it was read", h.Short())
 		}
 	}
-	if got := codecs(t, d); got[packfile.CodecS2] == 0 {
+	if got := countCodecs(t, d); got[packfile.CodecS2] == 0 {
 		t.Errorf("frames by codec: %v", got)
 	}
 }

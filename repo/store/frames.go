@@ -21,15 +21,15 @@ type FrameReader interface {
 	Frames(ctx context.Context, wanted func(object.Hash) bool, fn func(frame []byte) error) error
 }
 
-// FrameWriter is a Writer that takes such frames.
+// FrameWriter is a Writer that accepts the frames of a FrameReader.
 type FrameWriter interface {
 	Writer
-	// PutFrame puts the objects of a frame, each with its seal, and trusts nothing of it: if anything in it
-	// is damaged, or an object has another hash or kind than is stated, all of it is ErrRefused. The writer
-	// keeps the frame, which the caller must not change any more. It is safe for concurrent use, and most of
-	// its work runs side by side. It returns how many objects there are, and their size.
+	// PutFrame puts the objects of an untrusted frame, each with its seal. If the frame is damaged, or an
+	// object does not match its stated hash or kind, the whole frame is rejected with ErrRefused. The writer
+	// retains the frame, which the caller must not modify. PutFrame is safe for concurrent use, and
+	// concurrent calls run mostly in parallel. It returns the number of objects and their total size.
 	PutFrame(frame []byte) (objects, sizeBytes int, err error)
-	// Kind returns the kind of an object that has been put, and 0 for any other.
+	// Kind returns the kind of an object that this writer has put, or 0 for any other object.
 	Kind(h object.Hash) object.Kind
 }
 
@@ -73,9 +73,9 @@ func (d *Disk) Frames(ctx context.Context, wanted func(object.Hash) bool, fn fun
 			case s == nil:
 				err = p.noFrame(n)
 			case found.others:
-				frame, err = d.partOf(p, s, found.wanted)
+				frame, err = d.extractFrame(p, s, found.wanted)
 			default:
-				frame, err = d.readWhole(p, s)
+				frame, err = d.readRawFrame(p, s)
 			}
 			if err == nil {
 				err = fn(frame)
@@ -94,7 +94,8 @@ type wantedFrame struct {
 	others bool
 }
 
-// wantedFrames returns the frames of a pack with what is wanted of each and lies in none of the packs before.
+// wantedFrames returns the slots of pack p and, for each of its frames, the wanted objects in that frame. It
+// leaves out objects that also occur in one of the packs listed in before.
 func (d *Disk) wantedFrames(p *pack, before []*pack, wanted func(object.Hash) bool) (slots, []wantedFrame) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -112,8 +113,8 @@ func (d *Disk) wantedFrames(p *pack, before []*pack, wanted func(object.Hash) bo
 	return p.slots, found
 }
 
-// partOf returns a new frame with some objects of another one.
-func (d *Disk) partOf(p *pack, s *slot, positions []uint16) ([]byte, error) {
+// extractFrame returns a new encoded frame with the objects at the given positions of the frame in s.
+func (d *Disk) extractFrame(p *pack, s *slot, positions []uint16) ([]byte, error) {
 	f, err := d.readFrame(p, s)
 	if err != nil {
 		return nil, err
@@ -160,8 +161,8 @@ func WithoutColumns() func(frame []byte) ([]byte, error) {
 	}
 }
 
-// readWhole returns the stored bytes of a frame, in memory of their own.
-func (d *Disk) readWhole(p *pack, s *slot) (b []byte, err error) {
+// readRawFrame returns the stored bytes of a frame, in a newly allocated buffer.
+func (d *Disk) readRawFrame(p *pack, s *slot) (b []byte, err error) {
 	err = d.readStoredInto(p, s, &b)
 	return b, err
 }
@@ -186,7 +187,7 @@ func (w *diskWriter) PutFrame(b []byte) (objects, sizeBytes int, err error) {
 			return 0, 0, fmt.Errorf("%w: %s is a %s, not a %s", ErrRefused, o.Hash.Short(), actual, o.Kind)
 		}
 	}
-	head, _ := packfile.DecodeFrameHeader(b) // it has been decoded above
+	head, _ := packfile.DecodeFrameHeader(b) // cannot fail: the frame was decoded above
 	full, err := w.addFrame(f, head, b)
 	if err != nil {
 		return 0, 0, err
@@ -196,7 +197,7 @@ func (w *diskWriter) PutFrame(b []byte) (objects, sizeBytes int, err error) {
 		w.jobs <- full
 		return len(f.Objects), head.PlainBytes, nil
 	}
-	for i := range f.Objects { // some are here already: pack the others anew
+	for i := range f.Objects { // the frame cannot be stored as it is, so repack its objects
 		o := &f.Objects[i]
 		if err := w.PutSealed(o.Kind, o.Hash, f.Data(i), f.Seal(i)); err != nil {
 			return 0, 0, err
@@ -205,7 +206,7 @@ func (w *diskWriter) PutFrame(b []byte) (objects, sizeBytes int, err error) {
 	return len(f.Objects), head.PlainBytes, nil
 }
 
-// addFrame is addWhole for a frame that has been unpacked.
+// addFrame is like addWhole, for a frame f that has been decompressed from b.
 func (w *diskWriter) addFrame(f *packfile.Frame, head packfile.FrameHeader, b []byte) (*pendingFrame, error) {
 	entries := make([]packfile.DirEntry, len(f.Objects))
 	sealsAt := 0
@@ -221,8 +222,9 @@ func (w *diskWriter) addFrame(f *packfile.Frame, head packfile.FrameHeader, b []
 	return w.addWhole(out)
 }
 
-// addWhole adds a frame as it is, unless this store has none like it, or the writer or the store hold any of
-// its objects: then it returns nil. The caller sends the frame to jobs, and has been counted in sending.
+// addWhole adds a frame without repacking it. It returns nil if this store does not use the frame's codec, or
+// if any of the frame's objects is already stored, pending, replaced or duplicated. Otherwise the caller must
+// send the result to the channel w.jobs; w.sending already counts that send.
 func (w *diskWriter) addWhole(out *pendingFrame) (*pendingFrame, error) {
 	if out.codec == packfile.CodecColumns && !w.d.opt.Columns {
 		return nil, nil
@@ -245,7 +247,7 @@ func (w *diskWriter) addWhole(out *pendingFrame) (*pendingFrame, error) {
 	for i := range entries {
 		w.pending[entries[i].Hash] = pendingLocation{out.id, uint32(i)}
 	}
-	if len(w.pending) != before+len(entries) { // an object twice in one frame
+	if len(w.pending) != before+len(entries) { // the frame has an object twice
 		for i := range entries {
 			delete(w.pending, entries[i].Hash)
 		}

@@ -14,13 +14,13 @@ import (
 	"github.com/go-git/go-billy/v5/util"
 )
 
-// Whole frames go from store to store, with the seals in them; what is not wanted stays behind.
+// Frames are copied whole from one store to another, including their seals. Unwanted objects are left out.
 func TestFramesGoFromStoreToStore(t *testing.T) {
-	from, fs := mustOpen(t, faultfs.New(), small()), faultfs.New()
+	from, fs := mustOpen(t, faultfs.New(), smallOptions()), faultfs.New()
 	w := begin(t, from)
 	stored := map[object.Hash][]byte{}
 	for i := range 200 {
-		h, data := large(i)
+		h, data := largeChunk(i)
 		if i%2 == 0 {
 			c := object.NewChunkBuilder()
 			c.Add(&object.Transaction{Payload: fmt.Appendf(nil, "small %d", i)})
@@ -31,11 +31,11 @@ func TestFramesGoFromStoreToStore(t *testing.T) {
 		must.Do(t, w.PutSealed(object.KindChunk, h, data, []byte(h.Short())))
 	}
 	must.Do(t, w.Commit(t.Context()))
-	unwanted, _ := large(1)
-	to := mustOpen(t, fs, small())
+	unwanted, _ := largeChunk(1)
+	to := mustOpen(t, fs, smallOptions())
 	out := begin(t, to).(FrameWriter)
-	twice, data := large(3)
-	must.Do(t, out.PutSealed(object.KindChunk, twice, data, []byte(twice.Short()))) // which comes again
+	twice, data := largeChunk(3)
+	must.Do(t, out.PutSealed(object.KindChunk, twice, data, []byte(twice.Short()))) // a frame will bring this object again
 	frames, objects := 0, 0
 	must.Do(t, from.Frames(t.Context(), func(h object.Hash) bool { return h != unwanted }, func(frame []byte) error {
 		n, _, err := out.PutFrame(frame)
@@ -50,7 +50,7 @@ func TestFramesGoFromStoreToStore(t *testing.T) {
 	}
 	must.Do(t, out.Commit(t.Context()))
 	must.Do(t, to.Close())
-	to = mustOpen(t, fs, small())
+	to = mustOpen(t, fs, smallOptions())
 	here := 0
 	for h, want := range stored {
 		got, err := to.Get(t.Context(), h)
@@ -75,10 +75,10 @@ func TestFramesGoFromStoreToStore(t *testing.T) {
 	}
 }
 
-// A frame in which anything is wrong is refused as a whole.
+// A frame with any defect is refused as a whole.
 func TestForgedFramesAreRefused(t *testing.T) {
-	h, data := large(1)
-	other, _ := large(2)
+	h, data := largeChunk(1)
+	other, _ := largeChunk(2)
 	entry := packfile.DirEntry{Hash: h, Kind: object.KindChunk, Size: uint32(len(data))}
 	for name, frame := range map[string][]byte{
 		"hash": packfile.AppendFrame(nil, packfile.CodecRaw,
@@ -91,7 +91,7 @@ func TestForgedFramesAreRefused(t *testing.T) {
 		"zstd": packfile.AppendFrame(nil, packfile.CodecZstd, []packfile.DirEntry{entry}, len(data), data[:100]),
 		"none": nil,
 	} {
-		s := mustOpen(t, faultfs.New(), small())
+		s := mustOpen(t, faultfs.New(), smallOptions())
 		w := begin(t, s).(FrameWriter)
 		if _, _, err := w.PutFrame(frame); !errors.Is(err, ErrRefused) {
 			t.Errorf("%s: %v, want a refusal", name, err)
@@ -103,14 +103,14 @@ func TestForgedFramesAreRefused(t *testing.T) {
 	}
 }
 
-// A store that is to be read by earlier releases has no columns, wherever its frames come from.
+// A store that earlier releases must be able to read holds no columnar frames, even if it receives some.
 func TestColumnsAreForStoresThatWantThem(t *testing.T) {
 	columns := Options{Columns: true, Verify: true}
 	from := mustOpen(t, faultfs.New(), columns)
 	w := begin(t, from)
 	var hashes []object.Hash
 	for i := range 3 {
-		h, data := rowsOf(t, i)
+		h, data := similarRowsChunk(t, i)
 		must.Do(t, w.Put(object.KindChunk, h, data))
 		hashes = append(hashes, h)
 	}
@@ -120,7 +120,7 @@ func TestColumnsAreForStoresThatWantThem(t *testing.T) {
 		frames = append(frames, frame)
 		return nil
 	}))
-	if got := codecs(t, from); got[packfile.CodecColumns] != len(hashes) {
+	if got := countCodecs(t, from); got[packfile.CodecColumns] != len(hashes) {
 		t.Fatalf("codecs are %v, want %d of columns", got, len(hashes))
 	}
 	if packed, _ := from.Stored(t.Context(), hashes[0]); packed == nil {
@@ -149,13 +149,13 @@ func TestColumnsAreForStoresThatWantThem(t *testing.T) {
 			must.Do(t, err)
 		}
 		must.Do(t, out.Commit(t.Context()))
-		if got := codecs(t, to); got[c.want] != len(hashes) {
+		if got := countCodecs(t, to); got[c.want] != len(hashes) {
 			t.Errorf("%s: codecs are %v, want %d of %d", name, got, len(hashes), c.want)
 		}
 		must.Do(t, to.Close())
 		to = mustOpen(t, fs, Options{Verify: true})
 		for i, h := range hashes {
-			_, want := rowsOf(t, i)
+			_, want := similarRowsChunk(t, i)
 			if got, err := to.Get(t.Context(), h); err != nil || !bytes.Equal(got, want) {
 				t.Errorf("%s: %v", name, err)
 			}
@@ -167,8 +167,9 @@ func TestColumnsAreForStoresThatWantThem(t *testing.T) {
 	}
 }
 
-// rowsOf is a chunk of transactions that resemble each other.
-func rowsOf(t testing.TB, n int) (object.Hash, []byte) {
+// similarRowsChunk returns the hash and encoding of a chunk of similar transactions, which differs for each
+// n.
+func similarRowsChunk(t testing.TB, n int) (object.Hash, []byte) {
 	t.Helper()
 	c := object.NewChunkBuilder()
 	for i := range 4000 {
@@ -178,11 +179,12 @@ func rowsOf(t testing.TB, n int) (object.Hash, []byte) {
 	return object.Sum(data), data
 }
 
-// A pack that was begun without columns gets none: whoever could read it can go on.
+// A pack that was started without the columnar codec never gets a columnar frame, so that older releases can
+// still read it.
 func TestPacksOfTheFirstVersionStayThat(t *testing.T) {
 	fs := faultfs.New()
-	h, data := rowsOf(t, 0)
-	later, more := rowsOf(t, 1)
+	h, data := similarRowsChunk(t, 0)
+	later, more := similarRowsChunk(t, 1)
 	for _, c := range []struct {
 		opt  Options
 		h    object.Hash
@@ -202,7 +204,7 @@ func TestPacksOfTheFirstVersionStayThat(t *testing.T) {
 		}
 	}
 	d := mustOpen(t, fs, Options{Columns: true})
-	if found, stats := problems(t, d); len(found) > 0 || stats.Packs != 2 || stats.Objects != 2 {
+	if found, stats := runFsck(t, d); len(found) > 0 || stats.Packs != 2 || stats.Objects != 2 {
 		t.Errorf("%v, %+v", found, stats)
 	}
 }

@@ -11,22 +11,22 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// Stats counts what Fsck has read.
+// Stats counts the data that Fsck has read.
 type Stats struct {
 	Packs, Indexes  int
 	Frames, Objects int
-	PlainBytes      int64 // of objects and seals, before compression
+	PlainBytes      int64 // size of objects and seals, before compression
 	PackBytes       int64
 	IndexBytes      int64
-	// TornBytes lie behind the last commit: the leftovers of a crash, which the next Begin
-	// cuts, or the work of a writer at this moment.
+	// TornBytes counts the bytes after the last commit. Either they belong to a running writer, or they are
+	// left over from a crash and the next Begin cuts them off.
 	TornBytes int64
 	Problems  int
 }
 
-// Fsck reads every byte of the store and checks every checksum and every hash, past the
-// caches and past what this process believes. It calls fn for each problem, and ends with
-// the error of fn if that is not nil. Damage is not an error of Fsck itself.
+// Fsck reads every byte of the store and checks every checksum and every hash, bypassing this process's
+// caches and loaded indexes. It calls fn for each problem, and stops if fn returns an error. Damage is not an
+// error of Fsck itself.
 func (d *Disk) Fsck(ctx context.Context, fn func(problem *CorruptError) error) (Stats, error) {
 	c := &checker{d: d, ctx: ctx, report: fn, progress: newMeter(ctx)}
 	done := map[uint32]bool{}
@@ -38,9 +38,10 @@ func (d *Disk) Fsck(ctx context.Context, fn func(problem *CorruptError) error) (
 	}
 }
 
-// checkPacks checks the packs that are listed now and are not done yet. It returns false where another
-// process has removed one meanwhile: what was in it lies in a new one.
-func (c *checker) checkPacks(done map[uint32]bool) (whole bool, err error) {
+// checkPacks checks the currently listed packs that are not in done. It returns false if another process has
+// removed a pack in the meantime: its objects are then in a new pack, so the caller must list the packs
+// again.
+func (c *checker) checkPacks(done map[uint32]bool) (finished bool, err error) {
 	sizes, err := c.d.dir.List()
 	if err != nil {
 		return false, fmt.Errorf("fsck: %w", err)
@@ -83,8 +84,8 @@ func (c *checker) reportProblem(e *CorruptError) error {
 	return c.report(e)
 }
 
-// checkPack checks one pack: first its structure, then its frames, then its index. One that is written
-// meanwhile describes more than was read.
+// checkPack checks one pack: first its structure, then its frames, then its index. It skips the index unless
+// hasIndex is set, since an index that is written during the check describes more than was read.
 func (c *checker) checkPack(p *pack, hasIndex bool) error {
 	file, err := c.d.dir.Open(p.name)
 	if err != nil {
@@ -122,7 +123,7 @@ func (c *checker) checkPack(p *pack, hasIndex bool) error {
 	if t == nil || err != nil {
 		return err
 	}
-	// Frames that the damaged structure of the pack hides from a scan.
+	// Check the frames that the index lists but that damage hid from the scan.
 	for i := range t.Frames() {
 		if x := t.Extent(i); !seen[int64(x.Offset)] {
 			if err := c.checkFrame(p, &slot{offset: int64(x.Offset), bytes: int(x.Bytes)}); err != nil {
@@ -133,8 +134,8 @@ func (c *checker) checkPack(p *pack, hasIndex bool) error {
 	return nil
 }
 
-// holdsBefore reports whether an object lies elsewhere than behind an offset of a pack, where this process
-// may have seen it before that was damaged.
+// holdsBefore reports whether the store has the object h, ignoring any copy at or after offset in the pack
+// with the given number. This process may have indexed that part of the pack before it was damaged.
 func (d *Disk) holdsBefore(h object.Hash, number uint32, offset int64) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -146,8 +147,8 @@ func (d *Disk) holdsBefore(h object.Hash, number uint32, offset int64) bool {
 	return false
 }
 
-// checkTail distinguishes a damaged commit at the end of the last pack from an interrupted one, and reads its
-// remains.
+// checkTail distinguishes a damaged commit at the end of the last pack from an interrupted commit, and checks
+// the remaining frames of a damaged commit.
 func (c *checker) checkTail(p *pack, s *scanner) error {
 	if err := c.d.refresh(); err != nil {
 		return err
@@ -157,11 +158,11 @@ func (c *checker) checkTail(p *pack, s *scanner) error {
 		return err
 	}
 	if size, err := c.d.dir.Size(p.file); damage == nil || err != nil || size != p.size {
-		c.TornBytes += p.size - s.end // or a writer has gone on since, and committed it
+		c.TornBytes += p.size - s.end // torn, or since committed by a running writer
 		return err
 	}
 	s.damage = append(s.damage, damage)
-	for _, f := range s.behind {
+	for _, f := range s.tailFrames {
 		if err := c.checkFrame(p, &slot{offset: f.offset, bytes: f.bytes}); err != nil {
 			return err
 		}
@@ -194,8 +195,8 @@ func (c *checker) checkFrame(p *pack, s *slot) error {
 	return nil
 }
 
-// checkIndex checks the index file of p against a scan of the pack, and returns it if it can
-// be read. A missing one is no damage.
+// checkIndex checks the index file of p against a scan of the pack, and returns the index if it can be read.
+// A missing index is not damage.
 func (c *checker) checkIndex(p *pack, s *scanner) (*packfile.Table, error) {
 	name := indexName(p.number)
 	raw, err := c.d.dir.ReadAll(name, maxIndexBytes)

@@ -11,7 +11,7 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// FuzzFrameHead: a header and directory that are accepted encode to the same bytes.
+// FuzzFrameHead checks that a frame header and directory that decode also encode to the same bytes.
 func FuzzFrameHead(f *testing.F) {
 	entries := []packfile.DirEntry{
 		{Hash: object.Sum([]byte("a")), Kind: object.KindBlob, Size: 1, SealBytes: 3},
@@ -27,7 +27,7 @@ func FuzzFrameHead(f *testing.F) {
 			return
 		}
 		b = b[:head.HeadBytes()]
-		// Make the checksum right, so that what it covers is tested.
+		// Fix the checksum, so that the fields that it covers are tested.
 		binary.BigEndian.PutUint32(b[16:], packfile.HeadChecksum(b))
 		head.Sum = packfile.HeadChecksum(b)
 		entries, err := packfile.DecodeDirectory(head, b)
@@ -41,7 +41,7 @@ func FuzzFrameHead(f *testing.F) {
 	})
 }
 
-// FuzzFrame: a whole frame that is accepted has the sizes that it states.
+// FuzzFrame checks that the objects and seals of a decoded frame add up to the size of its payload.
 func FuzzFrame(f *testing.F) {
 	c := newCodec(Options{})
 	plain := bytes.Repeat([]byte("row "), 300)
@@ -54,7 +54,7 @@ func FuzzFrame(f *testing.F) {
 		must.Do(f, err)
 		f.Add(packfile.AppendFrame(nil, how, entries, len(plain), stored))
 	}
-	h, rows := rowsOf(f, 0)
+	h, rows := similarRowsChunk(f, 0)
 	how, stored, err := newCodec(Options{Columns: true}).Compress(rows, nil)
 	must.Do(f, err)
 	f.Add(packfile.AppendFrame(nil, how, []packfile.DirEntry{{Hash: h, Kind: object.KindChunk, Size: uint32(len(rows))}}, len(rows), stored))
@@ -78,7 +78,7 @@ func FuzzFrame(f *testing.F) {
 	})
 }
 
-// FuzzIndex: an index that is accepted is what newTable makes of its contents.
+// FuzzIndex checks that rebuilding a decoded index from its entries gives the same bytes.
 func FuzzIndex(f *testing.F) {
 	objects := packfile.MapIndex{}
 	for i := range 9 {
@@ -114,7 +114,7 @@ func FuzzIndex(f *testing.F) {
 	})
 }
 
-// FuzzCommitRecord: a record that is accepted encodes to the same bytes.
+// FuzzCommitRecord checks that a commit record that decodes also encodes to the same bytes.
 func FuzzCommitRecord(f *testing.F) {
 	f.Add(packfile.AppendCommit(nil, packfile.CommitRecord{Frames: 3, GroupStart: 24, Offset: 500, Sums: 77}, packfile.Salt{}), int64(500))
 	f.Fuzz(func(t *testing.T, b []byte, offset int64) {
@@ -133,7 +133,8 @@ func FuzzCommitRecord(f *testing.F) {
 	})
 }
 
-// FuzzPack: a store over any file does not panic, and serves only what matches its hash.
+// FuzzPack checks that a store over an arbitrary pack file does not panic, and returns only objects that
+// match their hashes.
 func FuzzPack(f *testing.F) {
 	fs := faultfs.New()
 	d := mustOpen(f, fs, Options{FrameBytes: 100})
@@ -160,7 +161,7 @@ func FuzzPack(f *testing.F) {
 			}
 			return nil
 		})
-		problems(t, d)
+		runFsck(t, d)
 		if w, err := d.Begin(bg); err == nil {
 			put(t, w, sampleObject{object.KindTag, []byte("new"), nil})
 			must.Do(t, w.Commit(bg))

@@ -68,7 +68,7 @@ func randomObjects(rng *rand.Rand, n int) []sampleObject {
 	return objects
 }
 
-// sample is what a store should hold.
+// sample is the set of objects that a store should hold.
 type sample map[object.Hash]sampleObject
 
 // clone returns a copy that can be added to.
@@ -116,7 +116,7 @@ func (all sample) checkReader(t testing.TB, r Reader) {
 	}
 }
 
-// prefix is Prefix by brute force.
+// prefix computes the expected result of Prefix by brute force.
 func (all sample) prefix(hexPrefix string, limit int, kinds []object.Kind) []object.Hash {
 	var hashes []object.Hash
 	for h, o := range all {
@@ -127,8 +127,8 @@ func (all sample) prefix(hexPrefix string, limit int, kinds []object.Kind) []obj
 	return sortedPrefix(hashes, limit)
 }
 
-// problems runs Fsck.
-func problems(t testing.TB, d *Disk) ([]*CorruptError, Stats) {
+// runFsck runs Fsck on d, and returns the problems that it found and its statistics.
+func runFsck(t testing.TB, d *Disk) ([]*CorruptError, Stats) {
 	t.Helper()
 	var found []*CorruptError
 	stats, err := d.Fsck(bg, func(e *CorruptError) error {

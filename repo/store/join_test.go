@@ -13,7 +13,7 @@ import (
 	"github.com/go-git/go-billy/v5/util"
 )
 
-// smallPacks returns a store of several small packs, and what it holds.
+// smallPacks returns a store of several small packs, and its objects.
 func smallPacks(t testing.TB, fs billy.Filesystem, packs, objects int) (*Disk, sample) {
 	all, rng := sample{}, rand.New(rand.NewPCG(1, 2))
 	d := mustOpen(t, fs, Options{SealPackBytes: 16 << 10})
@@ -34,14 +34,14 @@ func smallPacks(t testing.TB, fs billy.Filesystem, packs, objects int) (*Disk, s
 	return d, all
 }
 
-// storedFrames returns the frames of a store that hold at least so many plain bytes.
+// storedFrames returns the stored bytes of each frame in d whose uncompressed size is at least plainBytes.
 func storedFrames(t *testing.T, d *Disk, plainBytes int) map[string]bool {
 	frames := map[string]bool{}
 	for _, p := range d.packs {
 		for i := range p.slots.len() {
 			head, _, err := d.header(p, i)
 			must.Do(t, err)
-			b, err := d.readWhole(p, p.slots.at(i))
+			b, err := d.readRawFrame(p, p.slots.at(i))
 			must.Do(t, err)
 			if head.PlainBytes >= plainBytes {
 				frames[string(b)] = true
@@ -61,7 +61,7 @@ func TestJoinCopiesFramesAsTheyLie(t *testing.T) {
 
 	d = mustOpen(t, fs, Options{})
 	all.check(t, d)
-	if damage, _ := problems(t, d); len(damage) > 0 || packs < 5 || len(d.packs) != 1 || len(before) == 0 {
+	if damage, _ := runFsck(t, d); len(damage) > 0 || packs < 5 || len(d.packs) != 1 || len(before) == 0 {
 		t.Fatalf("%d packs of %d, with %d frames; %v", len(d.packs), packs, len(before), damage)
 	}
 

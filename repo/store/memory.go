@@ -76,7 +76,7 @@ func (m *Memory) Stat(ctx context.Context, h object.Hash) (Info, error) {
 	return o.info(h), nil
 }
 
-// infos returns a description of every object that keep takes, in no order.
+// infos returns a description of every object for which keep returns true, in no particular order.
 func (m *Memory) infos(keep func(Info) bool) ([]Info, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -128,7 +128,7 @@ func (m *Memory) Each(ctx context.Context, fn func(Info) error) error {
 	return nil
 }
 
-// Compact forgets the objects that keep does not take.
+// Compact removes the objects for which keep returns false.
 func (m *Memory) Compact(ctx context.Context, keep func(object.Hash) bool) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -257,7 +257,7 @@ func (w *memoryWriter) Rollback() error {
 	return nil
 }
 
-// sortedPrefix puts hashes in order, drops repeats and keeps the first limit.
+// sortedPrefix sorts hashes, drops duplicates, and returns at most limit of them if limit is positive.
 func sortedPrefix(hashes []object.Hash, limit int) []object.Hash {
 	slices.SortFunc(hashes, object.Hash.Compare)
 	hashes = slices.Compact(hashes)

@@ -11,8 +11,8 @@ import (
 	"aergo/repo/object"
 )
 
-// TestGetOnce reads objects of all sizes, compressed and not, with one memory for all, and never gives
-// damaged ones.
+// TestGetOnce checks that GetOnce reads objects of all sizes, compressed or not, through one reused buffer,
+// and never returns damaged data.
 func TestGetOnce(t *testing.T) {
 	for _, opt := range []Options{{Quick: true}, {}} {
 		fs := faultfs.New()
@@ -46,8 +46,8 @@ func TestGetOnce(t *testing.T) {
 	}
 }
 
-// TestLargeObjectsKeepTheirOrder has large objects lie in a pack as they were put, though several are
-// compressed at a time.
+// TestLargeObjectsKeepTheirOrder checks that large objects are stored in the order in which they were put,
+// although several are compressed concurrently.
 func TestLargeObjectsKeepTheirOrder(t *testing.T) {
 	rng := random.New(t)
 	d := mustOpen(t, faultfs.New(), Options{Quick: true})

@@ -16,24 +16,24 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// pack is one pack file as a store knows it. Its fields are guarded by the lock of the
-// Disk, but for the open file.
+// pack is the in-memory state of one pack file. The lock of the Disk guards its fields, except for the open
+// file.
 type pack struct {
 	number uint32
 	name   string
 	salt   packfile.Salt
 	index  packfile.Index
 	slots  slots
-	damage *CorruptError // of the pack's structure: objects may be missing from the index
+	damage *CorruptError // structural damage, which may hide objects from the index
 
-	// An unsealed pack is still appended to. There is at most one, the last.
+	// sealed is false for a pack that is still appended to. Only the last pack can be unsealed.
 	sealed  bool
-	version byte  // of its format, if it is not sealed
-	size    int64 // of the file when last looked at
-	end     int64 // behind the last commit record; what follows is torn or not committed yet
+	version byte  // format version; set only if the pack is unsealed
+	size    int64 // file size when last checked
+	end     int64 // offset after the last commit record; later bytes are torn or uncommitted
 	last    [packfile.CommitBytes]byte
-	tail    *Tail // what lies behind end, nil if there is nothing
-	// A sealed pack wants its index file written if that is missing or bad.
+	tail    *Tail // the data after end; nil if there is none
+	// wantsIndex is set for a sealed pack whose index file must be written, because it is missing or bad.
 	wantsIndex bool
 
 	mu      sync.Mutex
@@ -103,7 +103,7 @@ func (p *pack) open(dir *packDir) (billy.File, error) {
 	return p.file, nil
 }
 
-// close closes the files of the pack. The caller holds the lock of the Disk, or is the only one who knows the
+// close closes the files of the pack. The caller holds the lock of the Disk, or has the only reference to the
 // pack.
 func (p *pack) close() error {
 	p.mu.Lock()
@@ -134,12 +134,12 @@ func (p *pack) badObject(offset int64, stated, actual object.Hash) *CorruptError
 	return e
 }
 
-// maxIndexBytes bounds the index files that are read: those of the largest packs are
-// well below it.
+// maxIndexBytes limits the size of an index file that is read. The indexes of the largest packs are well
+// below it.
 const maxIndexBytes = 1 << 30
 
-// load finds out what is in the pack: from its index file if it has a good one, by a scan
-// if not. size is that of the file; last says that no later pack exists.
+// load reads the pack's index from its index file if that is valid, and otherwise builds it by a scan. size
+// is the size of the pack file; last is set if no later pack exists.
 func (p *pack) load(dir *packDir, size int64, hasIndex, last bool) error {
 	p.size, p.sealed = size, hasIndex || !last
 	if hasIndex {
@@ -154,9 +154,9 @@ func (p *pack) load(dir *packDir, size int64, hasIndex, last bool) error {
 		var t *packfile.Table
 		if err == nil {
 			t = s.all()
-			_ = s.close() // nothing was written
+			_ = s.close() // the file was open only for reading
 		}
-		if t != nil { // the pack is what is damaged, and not its index
+		if t != nil { // the index is valid, so the pack is damaged
 			p.index, p.slots, p.salt, p.end = t, slotsOf(t), t.Salt, t.PackSize
 			p.damage = p.corrupt(min(size, t.PackSize), fmt.Sprintf("pack has %d bytes, its index says %d", size, t.PackSize))
 			return nil
@@ -237,7 +237,8 @@ func addFrames(objects *packfile.LazyIndex, slots *[]*slot, frames []scannedFram
 	}
 }
 
-// seal turns the index of a complete pack into its final form, and keeps cached frames.
+// seal marks a pack as complete, and converts its index to the final, sorted form. Cached frames stay in the
+// cache.
 func (p *pack) seal() {
 	if objects, ok := p.index.(*packfile.LazyIndex); ok {
 		p.index = packfile.NewTable(p.number, p.salt, p.end, extentsOf(p.slots.made), objects.Whole().All())
@@ -246,7 +247,8 @@ func (p *pack) seal() {
 	p.sealed = true
 }
 
-// extentsOf returns where frames lie, as an index says it.
+// extentsOf returns the positions and sizes of the frames in slots, in the form in which an index stores
+// them.
 func extentsOf(slots []*slot) []packfile.Extent {
 	extents := make([]packfile.Extent, len(slots))
 	for i, s := range slots {
@@ -261,7 +263,7 @@ func (p *pack) each(fn func(object.Hash, packfile.Entry) bool) {
 	p.index.Scan(low, high, fn)
 }
 
-// writeIndex writes the index file of a sealed pack that wants one.
+// writeIndex writes the index file of a sealed pack, if wantsIndex is set.
 func (p *pack) writeIndex(dir *packDir) error {
 	t, ok := p.index.(*packfile.Table)
 	if !p.wantsIndex || !ok {

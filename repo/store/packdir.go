@@ -23,7 +23,7 @@ type packDir struct {
 	mu sync.RWMutex
 }
 
-// List returns names and sizes; a folder that does not exist is empty.
+// List returns the sizes of the files by name. A folder that does not exist is empty.
 func (d *packDir) List() (map[string]int64, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -83,7 +83,7 @@ func (d *packDir) Size(f billy.File) (int64, error) {
 	return f.Seek(0, io.SeekEnd)
 }
 
-// ReadAt fills b; a file that ends before is io.ErrUnexpectedEOF.
+// ReadAt fills b from offset. It returns io.ErrUnexpectedEOF if the file ends first.
 func (d *packDir) ReadAt(f billy.File, b []byte, offset int64) error {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -97,7 +97,7 @@ func (d *packDir) ReadAt(f billy.File, b []byte, offset int64) error {
 	return err
 }
 
-// ReadSome is ReadAt that reads less where the file ends before.
+// ReadSome is like ReadAt, but returns a short count instead of an error if the file ends first.
 func (d *packDir) ReadSome(f billy.File, b []byte, offset int64) (int, error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -131,7 +131,7 @@ func (d *packDir) Truncate(name string, size int64) error {
 	return durable.Close(f, err)
 }
 
-// SyncNames makes the names in the folder durable. Readers do not wait for the disk meanwhile.
+// SyncNames makes the names in the folder durable. It does not block readers while it waits for the disk.
 func (d *packDir) SyncNames() error { return durable.Folder(lockedFS{d.FS, d}, ".") }
 
 // lockedFS is the filesystem of a packDir. It takes the lock to open a file.
@@ -142,7 +142,7 @@ type lockedFS struct {
 
 func (l lockedFS) Open(name string) (billy.File, error) { return l.of.Open(name) }
 
-// Remove removes a file, if there is one. That is durable after SyncNames.
+// Remove removes a file if it exists. The removal is durable after SyncNames.
 func (d *packDir) Remove(name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -152,14 +152,14 @@ func (d *packDir) Remove(name string) error {
 	return nil
 }
 
-// Rename renames a file. That is durable after SyncNames.
+// Rename renames a file. The new name is durable after SyncNames.
 func (d *packDir) Rename(from, to string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.FS.Rename(from, to)
 }
 
-// Link gives a file of another folder the same name here, without copying it. See durable.Link.
+// Link hard-links a file of another folder into this folder, under the same name. See durable.Link.
 func (d *packDir) Link(from *packDir, name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

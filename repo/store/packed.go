@@ -13,26 +13,26 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// PackedReader is a Reader that can give large objects as they are stored, so that they can be passed to
-// another store without being compressed again.
+// PackedReader is a Reader that can return large objects in their compressed form, so that they can be passed
+// to another store without being compressed again.
 type PackedReader interface {
 	Reader
-	// Packed returns h as one zstd frame (RFC 8878, no dictionary), and its plain size. It
-	// returns nil for an object that is not stored so, has a seal, or cannot be read: Get tells
-	// why. The bytes are the caller's. They are those that were written, but the object's hash
-	// has not been checked.
+	// Packed returns the object h as one zstd frame (RFC 8878, no dictionary), and its plain size. It returns
+	// nil if the object is stored in another way, has a seal, or cannot be read; Get reports the reason for
+	// the last case. The caller owns the bytes. Their checksum has been verified, but not the object's hash.
 	Packed(ctx context.Context, h object.Hash) (zstd []byte, sizeBytes int)
 }
 
-// StoredReader is a Reader that returns large objects in whichever way they are compressed.
+// StoredReader is a Reader that returns large objects in their compressed form, whether that is plain zstd or
+// column by column.
 type StoredReader interface {
 	Reader
-	// Stored is Packed that also returns objects stored in columns, which compress.HowPacked tells from a
-	// zstd frame.
+	// Stored is like Packed, but also returns objects that are stored in columns. compress.HowPacked
+	// distinguishes these from a zstd frame.
 	Stored(ctx context.Context, h object.Hash) (packed []byte, sizeBytes int)
 }
 
-// OnlyZstd turns a result of Stored into that of Packed.
+// OnlyZstd converts a result of Stored to the result that Packed would give.
 func OnlyZstd(packed []byte, sizeBytes int) (zstd []byte, _ int) {
 	if compress.HowPacked(packed) != compress.Zstd {
 		return nil, 0
@@ -40,12 +40,12 @@ func OnlyZstd(packed []byte, sizeBytes int) (zstd []byte, _ int) {
 	return packed, sizeBytes
 }
 
-// PackedWriter is a Writer that takes such objects.
+// PackedWriter is a Writer that accepts objects in their compressed form.
 type PackedWriter interface {
 	Writer
-	// PutPacked is Put of what Packed or Stored has returned, and trusts nothing of it: whatever
-	// does not give the object h, of that kind and size, is ErrRefused. The writer keeps the
-	// bytes, which the caller must not change any more.
+	// PutPacked is like Put for an untrusted result of Packed or Stored. It fails with ErrRefused unless
+	// packed decompresses to the object h, with the given kind and size. The writer retains the bytes, which
+	// the caller must not modify.
 	PutPacked(kind object.Kind, h object.Hash, packed []byte, sizeBytes int) error
 }
 
@@ -89,8 +89,7 @@ func (d *Disk) acceptsCodec(how byte) bool {
 	return how == packfile.CodecZstd || how == packfile.CodecColumns && d.opt.Columns
 }
 
-// readStored calls fn with the bytes of a frame as they lie in its pack. They are good until
-// fn returns.
+// readStored calls fn with the stored bytes of a frame. They are valid until fn returns.
 func (d *Disk) readStored(p *pack, s *slot, fn func(b []byte) error) error {
 	scratch := d.raw.Get().(*[]byte)
 	defer d.raw.Put(scratch)
@@ -100,7 +99,7 @@ func (d *Disk) readStored(p *pack, s *slot, fn func(b []byte) error) error {
 	return fn(*scratch)
 }
 
-// readStoredInto reads the bytes of a frame as they lie in its pack, into memory that grows if it has to.
+// readStoredInto reads the stored bytes of a frame into *memory, which grows as needed.
 func (d *Disk) readStoredInto(p *pack, s *slot, memory *[]byte) error {
 	file, err := p.open(&d.dir)
 	if err != nil {
@@ -134,7 +133,7 @@ func (w *diskWriter) PutPacked(kind object.Kind, h object.Hash, packed []byte, s
 		return fmt.Errorf("%w: %s is a %s, not a %s", ErrRefused, h.Short(), actual, kind)
 	}
 	if sizeBytes < w.d.opt.FrameBytes || !w.d.acceptsCodec(how) {
-		return w.Put(kind, h, plain) // it shares a frame with others, or is compressed again
+		return w.Put(kind, h, plain) // the object must share a frame with others, or be recompressed
 	}
 	return w.put(packfile.DirEntry{Hash: h, Kind: kind, Size: uint32(sizeBytes)}, plain, nil, packed)
 }

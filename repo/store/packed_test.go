@@ -11,8 +11,9 @@ import (
 	"aergo/repo/object"
 )
 
-// large is a chunk that is stored by itself and can be compressed.
-func large(n int) (object.Hash, []byte) {
+// largeChunk returns the hash and encoding of a compressible chunk that is large enough to get a frame of its
+// own.
+func largeChunk(n int) (object.Hash, []byte) {
 	c := object.NewChunkBuilder()
 	for i := range 400 {
 		c.Add(&object.Transaction{Payload: fmt.Appendf(nil, "transaction %d of chunk %d", i, n)})
@@ -21,19 +22,19 @@ func large(n int) (object.Hash, []byte) {
 	return object.Sum(data), data
 }
 
-// What one store has compressed another one takes as it is.
+// An object that one store has compressed is copied to another store without being compressed again.
 func TestPackedObjectsGoFromStoreToStore(t *testing.T) {
-	from, fs := mustOpen(t, faultfs.New(), small()), faultfs.New()
-	to := mustOpen(t, fs, small())
+	from, fs := mustOpen(t, faultfs.New(), smallOptions()), faultfs.New()
+	to := mustOpen(t, fs, smallOptions())
 	w := begin(t, from)
 	for i := range 20 {
-		h, data := large(i)
+		h, data := largeChunk(i)
 		must.Do(t, w.Put(object.KindChunk, h, data))
 	}
 	must.Do(t, w.Commit(t.Context()))
 	out := begin(t, to).(PackedWriter)
 	for i := range 20 {
-		h, data := large(i)
+		h, data := largeChunk(i)
 		zstd, size := from.Packed(t.Context(), h)
 		if zstd == nil || size != len(data) || len(zstd) >= size {
 			t.Fatalf("packed in %d bytes of %d, want %d", len(zstd), size, len(data))
@@ -45,9 +46,9 @@ func TestPackedObjectsGoFromStoreToStore(t *testing.T) {
 	}
 	must.Do(t, out.Commit(t.Context()))
 	must.Do(t, to.Close())
-	to = mustOpen(t, fs, small())
+	to = mustOpen(t, fs, smallOptions())
 	for i := range 20 {
-		h, data := large(i)
+		h, data := largeChunk(i)
 		if got, err := to.Get(t.Context(), h); err != nil || !bytes.Equal(got, data) {
 			t.Fatal(err)
 		}
@@ -59,11 +60,11 @@ func TestPackedObjectsGoFromStoreToStore(t *testing.T) {
 }
 
 func TestPackedIsForWhatIsStoredAlone(t *testing.T) {
-	d := mustOpen(t, faultfs.New(), small())
+	d := mustOpen(t, faultfs.New(), smallOptions())
 	w := begin(t, d)
 	little := []byte("a little object")
 	must.Do(t, w.Put(object.KindBlob, object.Sum(little), little))
-	h, sealed := large(1)
+	h, sealed := largeChunk(1)
 	must.Do(t, w.PutSealed(object.KindChunk, h, sealed, []byte("seal")))
 	must.Do(t, w.Commit(t.Context()))
 	for _, h := range []object.Hash{h, object.Sum(little), object.Sum([]byte("absent"))} {
@@ -74,16 +75,16 @@ func TestPackedIsForWhatIsStoredAlone(t *testing.T) {
 }
 
 func TestPutPackedTrustsNothing(t *testing.T) {
-	d := mustOpen(t, faultfs.New(), small())
-	h, data := large(1)
-	other, _ := large(2)
+	d := mustOpen(t, faultfs.New(), smallOptions())
+	h, data := largeChunk(1)
+	other, _ := largeChunk(2)
 	w := begin(t, d)
 	must.Do(t, w.Put(object.KindChunk, h, data))
 	must.Do(t, w.Commit(t.Context()))
 	zstd, size := d.Packed(t.Context(), h)
 	bent := bytes.Clone(zstd)
 	bent[len(bent)/2] ^= 1
-	into := begin(t, mustOpen(t, faultfs.New(), small())).(PackedWriter)
+	into := begin(t, mustOpen(t, faultfs.New(), smallOptions())).(PackedWriter)
 	for name, c := range map[string]struct {
 		kind object.Kind
 		hash object.Hash

@@ -70,9 +70,9 @@ func (w *diskWriter) read(ctx context.Context, h object.Hash) (data, seal []byte
 	return f.Data(int(at.Pos)), f.Seal(int(at.Pos)), ctx.Err()
 }
 
-func (f *pendingFrame) isInMemory() bool { return f.grown == nil || f.isKept }
+func (f *pendingFrame) isInMemory() bool { return f.appendedTo == nil || f.isKept }
 
-// object returns an object and its seal, in memory that is not written again.
+// object returns the object at pos and its seal, in memory that is never overwritten.
 func (f *pendingFrame) object(pos int) (data, seal []byte) {
 	at, sealAt := 0, 0
 	for _, e := range f.entries[:pos] {

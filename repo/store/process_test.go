@@ -19,12 +19,12 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// Two Disks over one folder stand for two processes.
+// In these tests, two Disks over one folder simulate two processes.
 
 func TestReaderFollowsWriter(t *testing.T) {
 	rng := random.New(t)
 	fs := osfs.New(t.TempDir(), osfs.WithBoundOS())
-	writer, reader := mustOpen(t, fs, small()), mustOpen(t, fs, Options{ReadOnly: true})
+	writer, reader := mustOpen(t, fs, smallOptions()), mustOpen(t, fs, Options{ReadOnly: true})
 	if _, err := reader.Begin(bg); !errors.Is(err, ErrReadOnly) {
 		t.Fatalf("Begin: %v, want ErrReadOnly", err)
 	}
@@ -45,17 +45,17 @@ func TestReaderFollowsWriter(t *testing.T) {
 			all.checkReader(t, reader)
 		}
 	}
-	fresh := mustOpen(t, fs, small())
+	fresh := mustOpen(t, fs, smallOptions())
 	all.check(t, fresh)
 	must.Do(t, errors.Join(writer.Close(), reader.Close(), fresh.Close()))
 }
 
-// TestReaderDuringWrite: a reader that looks while a large commit is under way, and goes
-// on to read after its rollback, is not misled.
+// TestReaderDuringWrite checks that a reader gets correct results while a large commit is in progress, and
+// after that commit is rolled back.
 func TestReaderDuringWrite(t *testing.T) {
 	rng := random.New(t)
 	fs := faultfs.New()
-	opt := tiny()
+	opt := tinyOptions()
 	writer, reader := mustOpen(t, fs, opt), mustOpen(t, fs, opt)
 	all := sample{}
 	for range 20 {
@@ -89,11 +89,11 @@ func TestReaderDuringWrite(t *testing.T) {
 	must.Do(t, errors.Join(writer.Close(), reader.Close()))
 }
 
-// TestCompactTwice: the second time nothing changes on disk.
+// TestCompactTwice checks that a second compaction changes nothing on disk.
 func TestCompactTwice(t *testing.T) {
 	rng := random.New(t)
 	fs := faultfs.New()
-	d := mustOpen(t, fs, tiny())
+	d := mustOpen(t, fs, tinyOptions())
 	past := history{sample{}, sample{}, sample{}}
 	for range 10 {
 		must.Do(t, past.write(d, randomObjects(rng, 8), true))
@@ -110,7 +110,7 @@ func TestCompactTwice(t *testing.T) {
 			t.Fatalf("%s has changed", name)
 		}
 	}
-	if found, stats := problems(t, d); len(found) > 0 || stats.Packs != stats.Indexes || stats.TornBytes > 0 {
+	if found, stats := runFsck(t, d); len(found) > 0 || stats.Packs != stats.Indexes || stats.TornBytes > 0 {
 		t.Fatalf("%v, %+v", found, stats)
 	}
 	must.Do(t, d.Compact(bg, func(object.Hash) bool { return false }))
@@ -120,10 +120,10 @@ func TestCompactTwice(t *testing.T) {
 	must.Do(t, d.Close())
 }
 
-// TestCacheIsBounded: however much is read, no more stays than the option says.
+// TestCacheIsBounded checks that the cache stays within CacheBytes, however much is read.
 func TestCacheIsBounded(t *testing.T) {
 	rng := random.New(t)
-	d := mustOpen(t, faultfs.New(), small())
+	d := mustOpen(t, faultfs.New(), smallOptions())
 	past := history{sample{}, sample{}, sample{}}
 	must.Do(t, past.write(d, randomObjects(rng, 400), true))
 	for range 3 {
@@ -143,12 +143,11 @@ func TestCacheIsBounded(t *testing.T) {
 	must.Do(t, d.Close())
 }
 
-// TestOldPacksAreClosed: a store that stays open while packs come and go holds few of those
-// that are gone.
+// TestOldPacksAreClosed checks that a long-lived store keeps only a few generations of removed packs open.
 func TestOldPacksAreClosed(t *testing.T) {
 	rng := random.New(t)
 	fs := osfs.New(t.TempDir(), osfs.WithBoundOS())
-	writer, reader := mustOpen(t, fs, tiny()), mustOpen(t, fs, tiny())
+	writer, reader := mustOpen(t, fs, tinyOptions()), mustOpen(t, fs, tinyOptions())
 	all := sample{}
 	dropped := map[*pack]bool{}
 	for range 5 * retiredGenerations {
@@ -186,8 +185,8 @@ func TestOldPacksAreClosed(t *testing.T) {
 	must.Do(t, errors.Join(writer.Close(), reader.Close()))
 }
 
-// TestWriterMissesWhatIsGone has another process remove a pack and write nothing in its place, in a
-// compaction and in a repair: who puts one of its objects again has to store it.
+// TestWriterMissesWhatIsGone lets another process remove a pack without writing a replacement, by a
+// compaction and by a repair. A writer that then puts one of the removed objects must store it again.
 func TestWriterMissesWhatIsGone(t *testing.T) {
 	for name, lose := range map[string]func(fs billy.Filesystem, other *Disk, dead map[object.Hash]bool) error{
 		"compaction": func(_ billy.Filesystem, other *Disk, dead map[object.Hash]bool) error {
@@ -216,7 +215,7 @@ func TestWriterMissesWhatIsGone(t *testing.T) {
 			fs := faultfs.New()
 			opt := Options{SealPackBytes: 4 << 10, FrameBytes: 512}
 			writer, other := mustOpen(t, fs, opt), mustOpen(t, fs, opt)
-			var packs [3][]sampleObject // each fills two, which are sealed
+			var packs [3][]sampleObject // each group fills two packs, which are sealed
 			for i := range packs {
 				w := begin(t, writer)
 				for range 16 {

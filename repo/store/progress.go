@@ -4,15 +4,15 @@ import "context"
 
 type progressKey struct{}
 
-// WithProgress returns a context under which Disk.Compact and Disk.Fsck report how many bytes of packs they
-// have read, and of how many.
+// WithProgress returns a context under which Disk.Compact and Disk.Fsck call report with the bytes of packs
+// read so far, and the total.
 func WithProgress(ctx context.Context, report func(done, total int64)) context.Context {
 	return context.WithValue(ctx, progressKey{}, report)
 }
 
 // meter reports the progress of a pass over several packs.
 type meter struct {
-	report func(done, total int64) // nil if nobody has asked
+	report func(done, total int64) // nil if progress was not requested
 	before int64                   // bytes of the packs that are finished
 	total  int64
 }

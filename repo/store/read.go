@@ -22,8 +22,8 @@ func (d *Disk) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 // Passage is reusable memory for reading many objects, each once.
 type Passage struct{ stored, plain []byte }
 
-// GetOnce is Get for a caller that reads much and nothing twice: large objects do not stay in the cache. The
-// bytes are good until the next call with the same memory.
+// GetOnce is like Get, for a caller that reads many objects and none twice: large objects bypass the cache.
+// The bytes are valid until the next call with the same memory.
 func (d *Disk) GetOnce(ctx context.Context, h object.Hash, memory *Passage) ([]byte, error) {
 	f, i, err := d.fetch(ctx, d.replacementOf(h), func(at location, h object.Hash) (*packfile.Frame, error) {
 		if at.slot.cached() != nil || int(at.Size) < d.opt.FrameBytes {
@@ -59,8 +59,8 @@ func (d *Disk) Has(ctx context.Context, h object.Hash) (bool, error) {
 	return hasResult(err)
 }
 
-// Holds returns a function for many lookups, which reports whether an object is here now. It does not see
-// what others write later.
+// Holds returns a function, for many lookups, that reports whether the store has an object. The function does
+// not check for later commits by other processes.
 func (d *Disk) Holds() (func(object.Hash) bool, error) {
 	if err := d.refreshAll(); err != nil {
 		return nil, err
@@ -107,8 +107,7 @@ func (d *Disk) Prefix(ctx context.Context, hexPrefix string, limit int, kinds ..
 	return sortedPrefix(hashes, limit), d.damage()
 }
 
-// Each implements Store. It goes from pack to pack, in the order in which they were
-// written.
+// Each implements Store. It visits the packs in the order in which they were written.
 func (d *Disk) Each(ctx context.Context, fn func(Info) error) error {
 	if err := d.refreshAll(); err != nil {
 		return err
@@ -128,14 +127,14 @@ func (d *Disk) Each(ctx context.Context, fn func(Info) error) error {
 	return d.damage()
 }
 
-// allPacks returns the packs as they are now, by number.
+// allPacks returns a copy of the current list of packs, sorted by number.
 func (d *Disk) allPacks() []*pack {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	return slices.Clone(d.packs)
 }
 
-// infos describes the objects of p that lie in none of the packs before it.
+// infos describes the objects of p that are in none of the packs in before.
 func (d *Disk) infos(p *pack, before []*pack) []Info {
 	d.mu.RLock()
 	defer d.mu.RUnlock()

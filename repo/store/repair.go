@@ -14,19 +14,19 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// RepairResult counts what Repair has done.
+// RepairResult describes the outcome of Repair.
 type RepairResult struct {
-	Packs   int      // that were rewritten
-	Objects int      // that are in them
-	Bits    int      // that had changed, and were corrected
-	Kept    []string // packs of which a part cannot be read: they stay in the folder under these names
+	Packs   int      // packs that were rewritten
+	Objects int      // objects copied from the rewritten packs
+	Bits    int      // flipped bits that were corrected
+	Kept    []string // new file names of the partly unreadable packs, which stay in the folder
 }
 
-// damagedSuffix ends the names of packs that a repair has replaced and that could not be read as a whole.
+// damagedSuffix is appended to the name of a replaced pack that Repair could not read completely.
 const damagedSuffix = ".damaged"
 
-// Repair writes new packs for damaged ones, with all objects that can be read. It corrects frames in which
-// one bit has changed, and rebuilds damaged indexes. The caller holds the repository's lock; a crash loses
+// Repair replaces damaged packs with new packs that hold all readable objects. It corrects frames in which
+// one bit has flipped, and rebuilds damaged indexes. The caller holds the repository's lock; a crash loses
 // nothing.
 func (d *Disk) Repair(ctx context.Context) (RepairResult, error) {
 	var out RepairResult
@@ -72,8 +72,8 @@ func (d *Disk) Repair(ctx context.Context) (RepairResult, error) {
 	return out, d.dir.SyncNames()
 }
 
-// beginRepair opens a writer that replaces the damaged packs, and the last one, by which other processes see
-// that something has changed. Damaged indexes go.
+// beginRepair removes damaged indexes, and opens a writer that replaces the damaged packs. The writer also
+// replaces the last pack, since that is how other processes notice a change.
 func (d *Disk) beginRepair(damaged map[string]bool) (*diskWriter, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -93,7 +93,7 @@ func (d *Disk) beginRepair(damaged map[string]bool) (*diskWriter, error) {
 		}
 	}
 	d.retire(d.packs)
-	d.packs = nil // what this process knows of them may come from a damaged index
+	d.packs = nil // the loaded state may come from a damaged index
 	if err := d.load(); err != nil {
 		return nil, err
 	}
@@ -107,15 +107,16 @@ func (d *Disk) beginRepair(damaged map[string]bool) (*diskWriter, error) {
 	return w, nil
 }
 
-// salvage puts the objects of a pack that can be read, and reports whether that is all of it.
-func (w *diskWriter) salvage(ctx context.Context, p *pack, out *RepairResult) (whole bool, err error) {
+// salvage copies the readable objects of a pack to the writer, and reports whether the whole pack was
+// readable.
+func (w *diskWriter) salvage(ctx context.Context, p *pack, out *RepairResult) (complete bool, err error) {
 	file, err := w.d.dir.Open(p.name)
 	if err != nil {
 		return false, err
 	}
 	defer file.Close()
 	in := window{dir: &w.d.dir, file: file, size: p.size}
-	whole = true
+	complete = true
 	for at := int64(packfile.PackHeaderBytes); at < p.size; {
 		if err := ctx.Err(); err != nil {
 			return false, err
@@ -129,7 +130,7 @@ func (w *diskWriter) salvage(ctx context.Context, p *pack, out *RepairResult) (w
 			if err != nil {
 				return false, err
 			}
-			whole = whole && !skipped
+			complete = complete && !skipped
 			at = next
 			continue
 		}
@@ -141,12 +142,13 @@ func (w *diskWriter) salvage(ctx context.Context, p *pack, out *RepairResult) (w
 		if err != nil {
 			return false, err
 		}
-		whole = whole && good
+		complete = complete && good
 	}
-	return whole, nil
+	return complete, nil
 }
 
-// putFrame puts the objects of a frame whose checksums are right, and reports whether their hashes are, too.
+// putFrame copies the valid objects of a frame to the writer, and reports whether all its objects were valid.
+// The frame's checksums must match.
 func (w *diskWriter) putFrame(stored []byte, out *RepairResult) (bool, error) {
 	f, err := w.d.codec.decodeFrame(stored)
 	if err != nil {
@@ -156,7 +158,7 @@ func (w *diskWriter) putFrame(stored []byte, out *RepairResult) (bool, error) {
 	for i := range f.Objects {
 		o := &f.Objects[i]
 		kind, err := object.KindOf(f.Data(i))
-		if _, ok := f.Verify(i); !ok || err == nil && kind != o.Kind { // a frame may lie in an object that somebody chose
+		if _, ok := f.Verify(i); !ok || err == nil && kind != o.Kind { // an object's data can imitate a frame
 			good = false
 			continue
 		}
@@ -193,11 +195,11 @@ func (w *window) frame(at int64) (frame []byte, repaired bool, err error) {
 	return frame, frame != nil, nil
 }
 
-// nextFrame returns where the next frame may begin, behind an offset. skipped says that more than a commit
-// record lies between.
+// nextFrame returns the first offset after at where a frame may begin. skipped is set if more than a commit
+// record lies in between.
 func (w *window) nextFrame(at int64) (next int64, skipped bool, err error) {
 	if b, err := w.at(at, len(packfile.CommitMagic)); err != nil || string(b) == packfile.CommitMagic {
-		return at + packfile.CommitBytes, false, err // the frame there may have a changed bit in its first bytes
+		return at + packfile.CommitBytes, false, err // do not search: the next frame's magic may have a flipped bit
 	}
 	for next = at + 1; next < w.size; {
 		b, err := w.rest(next)
@@ -217,7 +219,7 @@ func (w *window) nextFrame(at int64) (next int64, skipped bool, err error) {
 const maxFrameBytes = packfile.FrameHeaderBytes + packfile.MaxFrameObjects*packfile.DirEntryBytes +
 	packfile.MaxFramePlainBytes + packfile.ChecksumBytes
 
-// isFrame reports whether a frame is whole, and all of its checksums match.
+// isFrame reports whether b is exactly one frame whose checksums all match.
 func isFrame(b []byte) bool {
 	_, _, err := checkFrame(b)
 	return err == nil
@@ -237,7 +239,7 @@ func repairFrame(b []byte) []byte {
 		flip.Undo(b)
 		return nil
 	}
-	for bit := range packfile.FrameHeaderBytes * 8 { // among them the sizes, on which the rest depends
+	for bit := range packfile.FrameHeaderBytes * 8 { // try the header first: all else depends on its sizes
 		if frame := try(bitrot.Flip{At: bit / 8, Mask: 1 << (bit % 8)}); frame != nil {
 			return frame
 		}

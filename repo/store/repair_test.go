@@ -16,7 +16,8 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// TestRepairSetsBitsRight changes one bit anywhere in a store, and finds all objects again after a repair.
+// TestRepairSetsBitsRight flips one bit anywhere in a store, and checks that every object can be read after a
+// repair.
 func TestRepairSetsBitsRight(t *testing.T) {
 	fs, commits := severalPacks(t)
 	all := sample{}
@@ -32,7 +33,7 @@ func TestRepairSetsBitsRight(t *testing.T) {
 			places = append(places, rng.IntN(len(data)))
 		}
 		for at := range data {
-			if bytes.HasPrefix(data[at:], []byte(packfile.FrameMagic)) { // by which a damaged pack is read
+			if bytes.HasPrefix(data[at:], []byte(packfile.FrameMagic)) { // a scan of a damaged pack finds frames by this marker
 				places = append(places, at+rng.IntN(len(packfile.FrameMagic)))
 			}
 		}
@@ -41,11 +42,11 @@ func TestRepairSetsBitsRight(t *testing.T) {
 			bad, bit := bytes.Clone(data), rng.IntN(8)
 			bad[at] ^= 1 << bit
 			writeFile(t, clone, name, bad)
-			d := mustOpen(t, clone, named(all))
+			d := mustOpen(t, clone, referencedOptions(all))
 			_, err := d.Repair(bg)
 			if err == nil {
 				all.checkReader(t, d)
-				if found, stats := problems(t, d); len(found) > 0 || stats.TornBytes != 0 {
+				if found, stats := runFsck(t, d); len(found) > 0 || stats.TornBytes != 0 {
 					t.Errorf("after the repair: %v, %+v", found, stats)
 				}
 			}
@@ -57,9 +58,9 @@ func TestRepairSetsBitsRight(t *testing.T) {
 	}
 }
 
-// named are options of a store all of whose objects are named by something.
-func named(all sample) Options {
-	opt := tiny()
+// referencedOptions returns options for a store that treats every object in all as referenced by a ref.
+func referencedOptions(all sample) Options {
+	opt := tinyOptions()
 	opt.Named = func(_ context.Context, tail *Tail) (string, error) {
 		for h := range all {
 			if tail.MayHold(h) {
@@ -71,8 +72,8 @@ func named(all sample) Options {
 	return opt
 }
 
-// TestRepairOfSealedPacks damages the index of a store whose last pack is sealed, too: nothing is read of it
-// before.
+// TestRepairOfSealedPacks checks that Repair fixes a damaged index when even the last pack is sealed, so that
+// opening the store has read none of it.
 func TestRepairOfSealedPacks(t *testing.T) {
 	fs := faultfs.New()
 	opt := Options{SealPackBytes: 1}
@@ -86,15 +87,15 @@ func TestRepairOfSealedPacks(t *testing.T) {
 	d = mustOpen(t, fs, opt)
 	_, err := d.Repair(bg)
 	must.Do(t, err)
-	if found, _ := problems(t, d); len(found) > 0 {
+	if found, _ := runFsck(t, d); len(found) > 0 {
 		t.Errorf("after the repair: %v", found)
 	}
 	past.committed.checkReader(t, d)
 	must.Do(t, d.Close())
 }
 
-// TestNamedTailsAreKept damages the last commit: what can be read of it is served, and no writer cuts it off,
-// unless nothing names it.
+// TestNamedTailsAreKept damages the last commit of a pack. If its objects are referenced, the readable ones
+// are still served and no writer truncates the pack. Otherwise the commit is cut off as a torn tail.
 func TestNamedTailsAreKept(t *testing.T) {
 	rng := random.New(t)
 	fs := faultfs.New()
@@ -112,7 +113,7 @@ func TestNamedTailsAreKept(t *testing.T) {
 		bad := bytes.Clone(data)
 		bad[first+rng.IntN(len(bad)-first)] ^= byte(1 + rng.IntN(255))
 		writeFile(t, clone, packName(1), bad)
-		with := named(past.committed)
+		with := referencedOptions(past.committed)
 		with.SealPackBytes, with.FrameBytes = 0, opt.FrameBytes
 		d := mustOpen(t, clone, with)
 		served := 0
@@ -127,7 +128,7 @@ func TestNamedTailsAreKept(t *testing.T) {
 		if _, err := d.Begin(bg); !errors.Is(err, ErrCorrupt) {
 			t.Errorf("a writer begins: %v", err)
 		}
-		if found, stats := problems(t, d); len(found) == 0 || stats.TornBytes != 0 {
+		if found, stats := runFsck(t, d); len(found) == 0 || stats.TornBytes != 0 {
 			t.Errorf("fsck finds %v, %+v", found, stats)
 		}
 		if !bytes.Equal(contents(t, clone)[packName(1)], bad) {
@@ -146,7 +147,8 @@ func TestNamedTailsAreKept(t *testing.T) {
 	}
 }
 
-// TestRepairSurvivesCrashes stops a repair at every operation: the next one finishes it.
+// TestRepairSurvivesCrashes interrupts a repair at every operation, and checks that the next repair completes
+// it.
 func TestRepairSurvivesCrashes(t *testing.T) {
 	fs, commits := severalPacks(t)
 	all := sample{}
@@ -156,7 +158,7 @@ func TestRepairSurvivesCrashes(t *testing.T) {
 	name := packName(2)
 	bad := contents(t, fs)[name]
 	lost := map[object.Hash]bool{}
-	d := mustOpen(t, fs, tiny())
+	d := mustOpen(t, fs, tinyOptions())
 	for h := range all {
 		at, err := d.lookup(bg, h)
 		must.Do(t, err)
@@ -173,12 +175,12 @@ func TestRepairSurvivesCrashes(t *testing.T) {
 	for n, done := 0, false; !done; n++ {
 		clone := fs.Clone()
 		clone.SetPlan(faultfs.CrashAt(n))
-		d := mustOpen(t, clone, named(all))
+		d := mustOpen(t, clone, referencedOptions(all))
 		_, err := d.Repair(bg)
 		done = err == nil
 		_ = d.Close()
 		after := clone.CrashClone(rng)
-		d = mustOpen(t, after, named(all))
+		d = mustOpen(t, after, referencedOptions(all))
 		_, err = d.Repair(bg)
 		must.Do(t, err)
 		for h, o := range all {
@@ -186,7 +188,7 @@ func TestRepairSurvivesCrashes(t *testing.T) {
 				t.Fatalf("stopped at operation %d: object %s: %v", n, h.Short(), err)
 			}
 		}
-		if found, _ := problems(t, d); len(found) > 0 {
+		if found, _ := runFsck(t, d); len(found) > 0 {
 			t.Fatalf("stopped at operation %d: %v", n, found)
 		}
 		must.Do(t, d.Close())

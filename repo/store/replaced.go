@@ -2,8 +2,9 @@ package store
 
 import "aergo/repo/object"
 
-// SetReplaced says which objects are replaced by others: reading one returns the bytes of its replacement,
-// whose hash differs. An object that is replaced cannot be put any more, and the next Compact removes it.
+// SetReplaced sets the map from replaced objects to their replacements. Reading a replaced object returns the
+// bytes of its replacement, whose hash differs. A replaced object can no longer be put, and the next Compact
+// removes it.
 func (d *Disk) SetReplaced(by map[object.Hash]object.Hash) { d.replaced.Store(&by) }
 
 // replacementOf returns the hash of the object that replaces h, or h itself.

@@ -16,21 +16,20 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// Scanning reads a pack that has no index: the headers and directories of its frames, and
-// the commit records between them. Payloads are skipped, except those of the last group
-// of an unsealed pack, which a crash may have torn.
+// A scan reads a pack that has no index: the headers and directories of its frames, and the commit records
+// between them. The payloads of a sealed pack are skipped. In an unsealed pack they are checksummed, because
+// a crash may have torn the last group.
 //
-// A group counts once its commit record is there. What follows the last one is a torn
-// tail, the work of a writer at this moment, or a damaged commit: see Tail. It is damage for
-// certain if a commit record of a later group lies behind it: that group was only begun when
-// what comes before was durable.
+// A group is committed once its commit record is present. The data after the last commit record is a torn
+// tail, the work of a running writer, or a damaged commit; see Tail. A bad record is certainly damage if the
+// commit record of a later group follows it, because a group is begun only after all earlier data is durable.
 
 // scannedFrame is a frame as its header and directory describe it.
 type scannedFrame struct {
 	offset    int64
 	bytes     int
 	directory packfile.Directory
-	torn      bool // its checksum does not match; false in a sealed pack
+	torn      bool // the frame's checksum does not match; always false in a sealed pack
 }
 
 // scanResult is the result of scanning a pack.
@@ -38,18 +37,18 @@ type scanResult struct {
 	salt    packfile.Salt
 	version byte
 	frames  []scannedFrame
-	end     int64                      // offset behind the last group that counts; 0 if the header is bad
+	end     int64                      // offset after the last committed group; 0 if the header is bad
 	last    [packfile.CommitBytes]byte // the commit record before end, if there is one
-	damage  []*CorruptError            // of the structure, in order
+	damage  []*CorruptError            // structural damage, in file order
 	sums    []*CorruptError            // commit records that do not match the checksums before them
 
-	// Of an unsealed pack, behind end: see Tail.
-	behind []scannedFrame
-	broken *CorruptError
-	hidden bool
+	// The following fields describe the data after end in an unsealed pack; see Tail.
+	tailFrames []scannedFrame
+	broken     *CorruptError
+	hidden     bool
 }
 
-// window reads a file forwards in pieces.
+// window is a buffered reader for scanning a file forwards.
 type window struct {
 	dir   *packDir
 	file  billy.File
@@ -58,7 +57,8 @@ type window struct {
 	buf   []byte
 }
 
-// windowBytes is small, since memory that a process has never touched takes longer than another call.
+// windowBytes is the size of a window's buffer. It is small, because faulting in fresh memory takes longer
+// than another read call.
 const windowBytes = 64 << 10
 
 // at returns n bytes at offset, or fewer at the end of the file. They are valid until the
@@ -88,7 +88,7 @@ func (w *window) at(offset int64, n int) ([]byte, error) {
 	return w.buf[from : from+int64(n)], nil
 }
 
-// checksum returns that of what lies between two offsets.
+// checksum returns the CRC-32C of the bytes between two offsets.
 func (w *window) checksum(from, to int64) (sum uint32, err error) {
 	for from < to {
 		b, err := w.rest(from)
@@ -102,8 +102,8 @@ func (w *window) checksum(from, to int64) (sum uint32, err error) {
 	return sum, nil
 }
 
-// rest returns what the window holds from offset on: at least a commit record's length,
-// unless the file ends before.
+// rest returns the buffered bytes from offset on. They are at least as long as a commit record, unless the
+// file ends first.
 func (w *window) rest(offset int64) ([]byte, error) {
 	if b, err := w.at(offset, packfile.CommitBytes); err != nil || len(b) < packfile.CommitBytes {
 		return b, err
@@ -115,18 +115,18 @@ func (w *window) rest(offset int64) ([]byte, error) {
 type scanner struct {
 	window
 	name   string
-	sealed bool // a later pack or an index exists: all of it was once durable
+	sealed bool // a later pack or an index exists, so the whole pack was once durable
 	scanResult
 
-	pos   int64
-	group group
-	kept  []byte // directories
+	pos         int64
+	group       group
+	directories []byte // shared buffer for copies of frame directories
 }
 
 // group is the run of frames since the last commit record.
 type group struct {
 	start int64
-	first int // its first frame in scanned.frames
+	first int // index of the group's first frame in scanResult.frames
 	sums  uint32
 }
 
@@ -135,7 +135,8 @@ func newScan(dir *packDir, file billy.File, p *pack, size int64, sealed bool) *s
 	return &scanner{window: window{dir: dir, file: file, size: size}, name: p.name, sealed: sealed}
 }
 
-// run scans the whole pack. Its error is one of reading; damage is in the result.
+// run scans the whole pack. It returns an error if reading fails or the pack is of a later version. Damage is
+// recorded in the result.
 func (s *scanner) run(number uint32) error {
 	head, err := s.at(0, packfile.PackHeaderBytes)
 	if err != nil {
@@ -150,14 +151,14 @@ func (s *scanner) run(number uint32) error {
 		if s.sealed || s.size > packfile.PackHeaderBytes {
 			s.markCorrupt(0, err.Error())
 		} else {
-			s.breakOff(0, err.Error(), true)
+			s.markBroken(0, err.Error(), true)
 		}
 		return nil
 	}
 	return s.runFrom(packfile.PackHeaderBytes)
 }
 
-// runFrom scans from the boundary of a group.
+// runFrom scans from a position between two groups, where a group is the frames of one commit.
 func (s *scanner) runFrom(start int64) error {
 	s.pos, s.end = start, start
 	s.group = group{start: start, first: len(s.frames)}
@@ -169,11 +170,11 @@ func (s *scanner) runFrom(start int64) error {
 			return err
 		}
 		if bad != nil {
-			goOn, err := s.badRecord(bad)
+			goOn, err := s.skipBadRecord(bad)
 			if err != nil || !goOn {
 				if err == nil && !s.sealed {
-					s.breakOff(s.pos, bad.Error(), true)
-					err = s.laterFrames()
+					s.markBroken(s.pos, bad.Error(), true)
+					err = s.readTailFrames()
 				}
 				return errors.Join(err, s.finish(lastGroup))
 			}
@@ -188,20 +189,20 @@ func (s *scanner) runFrom(start int64) error {
 		return nil
 	}
 	if s.pos > s.group.start {
-		s.breakOff(s.pos, "pack ends without a commit record", false)
+		s.markBroken(s.pos, "pack ends without a commit record", false)
 	}
 	return s.finish(lastGroup)
 }
 
-// readRecord reads the frame or the commit record at pos. The first error is what is wrong
-// with it, the second one of reading.
+// readRecord reads the frame or the commit record at pos. bad says why the record is invalid, and err is an
+// I/O error.
 func (s *scanner) readRecord() (bad, err error) {
 	b, err := s.at(s.pos, packfile.CommitBytes)
 	if err != nil {
 		return nil, err
 	}
 	if len(b) >= 4 && string(b[:4]) == packfile.CommitMagic {
-		return s.commit(b), nil
+		return s.readCommit(b), nil
 	}
 	f, bad := packfile.DecodeFrameHeader(b)
 	if bad != nil {
@@ -220,7 +221,7 @@ func (s *scanner) readRecord() (bad, err error) {
 	}
 	found := scannedFrame{offset: s.pos, bytes: f.FrameBytes(), directory: s.copyDirectory(directory)}
 	actual := uint32(0)
-	if !s.sealed { // its last group may be torn, and what is read once need not be read again
+	if !s.sealed { // the last group may be torn, so verify each frame in this one pass
 		if actual, err = s.checksum(s.pos, end-packfile.ChecksumBytes); err != nil {
 			return nil, err
 		}
@@ -238,15 +239,15 @@ func (s *scanner) readRecord() (bad, err error) {
 
 // copyDirectory copies a frame's directory into a shared buffer.
 func (s *scanner) copyDirectory(d packfile.Directory) packfile.Directory {
-	if cap(s.kept)-len(s.kept) < len(d) {
-		s.kept = make([]byte, 0, max(min(2*cap(s.kept), windowBytes), 4<<10, len(d)))
+	if cap(s.directories)-len(s.directories) < len(d) {
+		s.directories = make([]byte, 0, max(min(2*cap(s.directories), windowBytes), 4<<10, len(d)))
 	}
-	at := len(s.kept)
-	s.kept = append(s.kept, d...)
-	return s.kept[at:len(s.kept):len(s.kept)]
+	at := len(s.directories)
+	s.directories = append(s.directories, d...)
+	return s.directories[at:len(s.directories):len(s.directories)]
 }
 
-func (s *scanner) commit(b []byte) error {
+func (s *scanner) readCommit(b []byte) error {
 	c, err := packfile.DecodeCommit(b, s.pos, s.salt)
 	if err != nil {
 		return err
@@ -254,8 +255,8 @@ func (s *scanner) commit(b []byte) error {
 	if c.GroupStart != s.group.start || int(c.Frames) != len(s.frames)-s.group.first {
 		return errors.New("commit record does not match the frames before it")
 	}
-	// A mismatch is a torn group at the end of the pack; in a group before that, the one
-	// bad frame is found by whoever reads it, and the others are good.
+	// In the last group of the pack, a mismatch means that the write of the group was interrupted. In an
+	// earlier group, the bad frame is detected when it is read, and the other frames are valid.
 	if c.Sums != s.group.sums {
 		s.sums = append(s.sums, &CorruptError{File: s.name, Offset: s.pos, Reason: "commit record does not match the checksums of its frames"})
 	}
@@ -266,9 +267,10 @@ func (s *scanner) commit(b []byte) error {
 	return nil
 }
 
-// badRecord decides what a bad record at pos is. It reports whether to go on.
-func (s *scanner) badRecord(bad error) (bool, error) {
-	next, err := s.laterGroup(s.pos)
+// skipBadRecord handles a bad record at pos. If the pack is sealed or a later group follows, it records the
+// damage and moves to that group. It reports whether the scan can continue.
+func (s *scanner) skipBadRecord(bad error) (bool, error) {
+	next, err := s.findLaterGroup(s.pos)
 	if err != nil {
 		return false, err
 	}
@@ -285,9 +287,9 @@ func (s *scanner) markCorrupt(offset int64, reason string) {
 	s.damage = append(s.damage, &CorruptError{File: s.name, Offset: offset, Reason: reason})
 }
 
-// laterGroup looks behind offset for a commit record of a group that begins behind it,
-// and returns where the group begins, or 0.
-func (s *scanner) laterGroup(offset int64) (int64, error) {
+// findLaterGroup searches for the commit record of a group that begins after offset. It returns the start of
+// that group, or 0 if there is none.
+func (s *scanner) findLaterGroup(offset int64) (int64, error) {
 	for at := offset; at+packfile.CommitBytes <= s.size; {
 		b, err := s.rest(at)
 		if err != nil {
@@ -310,35 +312,36 @@ func (s *scanner) laterGroup(offset int64) (int64, error) {
 	return 0, nil
 }
 
-// finish drops the frames behind the last commit record, and the last group itself if it
-// is torn.
+// finish moves the frames after the last commit record of an unsealed pack to the tail, the data that does
+// not count as committed. It also moves the last group there if that was not written completely.
 func (s *scanner) finish(last group) error {
 	if s.sealed {
 		return nil
 	}
-	s.behind = slices.Clone(s.frames[s.group.first:])
+	s.tailFrames = slices.Clone(s.frames[s.group.first:])
 	s.frames = s.frames[:s.group.first]
 	if len(s.damage) > 0 || last.start == s.group.start {
 		return nil
 	}
 	for _, f := range s.frames[last.first:] {
 		if f.torn {
-			s.broken = nil // this comes first
-			s.breakOff(f.offset, "checksum of the frame does not match", false)
+			s.broken = nil // discard any recorded break, since this one is at a lower offset
+			s.markBroken(f.offset, "checksum of the frame does not match", false)
 			return s.drop(last)
 		}
 	}
 	if last.sums != binary.BigEndian.Uint32(s.last[24:]) {
 		s.broken = nil
-		s.breakOff(s.end-packfile.CommitBytes, "commit record does not match the checksums of its frames", false)
+		s.markBroken(s.end-packfile.CommitBytes, "commit record does not match the checksums of its frames", false)
 		return s.drop(last)
 	}
 	return nil
 }
 
-// drop forgets the last group, and finds the commit record before it.
+// drop moves the frames of the last commit to the tail, the data that does not count as committed, and reads
+// the commit record before them.
 func (s *scanner) drop(last group) error {
-	s.behind = append(slices.Clone(s.frames[last.first:]), s.behind...)
+	s.tailFrames = append(slices.Clone(s.frames[last.first:]), s.tailFrames...)
 	s.frames = s.frames[:last.first]
 	s.sums = slices.DeleteFunc(s.sums, func(e *CorruptError) bool { return e.Offset > last.start })
 	s.end = last.start

@@ -8,12 +8,12 @@ import (
 	"aergo/repo/object"
 )
 
-// Scratch is a writer for executing without keeping: what it is given stays in memory, in
-// front of a store that it never writes to. It is safe for concurrent use.
+// Scratch is a Writer for dry runs. Objects that are put into it stay in memory, and all others are read from
+// an underlying store that it never writes to. It is safe for concurrent use.
 type Scratch struct {
 	Reader
-	// Again says that the work has been executed before, so objects that the store behind has are not kept in
-	// memory.
+	// Again is set if the dry run repeats work that has been executed before. Objects that the underlying
+	// store already has are then not kept in memory.
 	Again bool
 
 	mu      sync.RWMutex
@@ -50,7 +50,7 @@ func (s *Scratch) PutSealed(kind object.Kind, h object.Hash, data, seal []byte) 
 	return nil
 }
 
-// Flush puts all that the scratch holds into w.
+// Flush puts all objects of the scratch into w.
 func (s *Scratch) Flush(w Writer) error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -62,10 +62,10 @@ func (s *Scratch) Flush(w Writer) error {
 	return nil
 }
 
-// Replaces implements Writer: a scratch gives back what it is given.
+// Replaces implements Writer. A scratch never replaces objects.
 func (s *Scratch) Replaces(object.Hash) bool { return false }
 
-// Commit implements Writer; a scratch has nothing to keep.
+// Commit implements Writer. It persists nothing.
 func (s *Scratch) Commit(ctx context.Context) error { return ctx.Err() }
 
 // Rollback implements Writer.

@@ -8,17 +8,18 @@ import (
 	"aergo/repo/object"
 )
 
-// Who executes a block again does not keep in memory what the store has of it.
+// With Again set, as when a block is executed a second time, a Scratch keeps in memory only the objects that
+// the store lacks.
 func TestScratchKeepsOnlyWhatIsNew(t *testing.T) {
-	disk := mustOpen(t, faultfs.New(), small())
+	disk := mustOpen(t, faultfs.New(), smallOptions())
 	w := begin(t, disk)
-	stored, data := large(1)
+	stored, data := largeChunk(1)
 	must.Do(t, w.Put(object.KindChunk, stored, data))
 	must.Do(t, w.Commit(t.Context()))
 	s, err := NewScratch(t.Context(), disk)
 	must.Do(t, err)
 	s.Again = true
-	fresh, other := large(2)
+	fresh, other := largeChunk(2)
 	must.Do(t, s.Put(object.KindChunk, stored, data))
 	must.Do(t, s.Put(object.KindChunk, fresh, other))
 	for _, h := range []object.Hash{stored, fresh} {

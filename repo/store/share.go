@@ -10,38 +10,39 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// SharedPacks is a snapshot of a store, for another store on the same file system that is to hold all of it.
-// Sealed packs never change, so both can have the same files. Small ones are copied: a store that lost their
-// indexes would append to them.
+// SharedPacks is a snapshot of a store, from which another store on the same file system can take all
+// objects. Sealed packs never change, so both stores can share their files by hard links. Small packs are
+// copied instead: if a store lost the index of a small pack, it would take the pack for unsealed and append
+// to the shared file.
 type SharedPacks struct {
 	from  *Disk
 	packs []*pack
 	rest  []copiedPack
 }
 
-// copiedPack is a pack of which the frames are copied.
+// copiedPack is a pack whose frames are copied instead of shared.
 type copiedPack struct {
 	*pack
-	slots slots // at that moment
+	slots slots // as of the snapshot
 }
 
 // Sharer is a Reader that can share its packs.
 type Sharer interface {
 	Reader
-	// Share returns what the store holds now, nil if another one cannot have all of it in this way.
+	// Share returns a snapshot of the store's packs, or nil if they cannot be shared.
 	Share() (*SharedPacks, error)
 }
 
-// SharedWriter is the Writer of a store that can have packs of another one.
+// SharedWriter is the Writer of a store that can share the packs of another store.
 type SharedWriter interface {
 	FrameWriter
-	// Link gives the packs a name here, for PutShared. It has to come before the first Put, since their
-	// numbers must be free. After an error nothing is linked.
+	// Link hard-links the shared packs into this store, for PutShared. It must precede the first Put, since
+	// the packs' numbers must be unused. After an error nothing is linked.
 	Link(s *SharedPacks) error
-	// PutShared puts all objects of the packs that were linked. It compares the checksums of all frames, and
-	// leaves the hashes of the objects to be checked when they are read. After an error none has been put. It
-	// returns how many there are, and their size. The frames of the other packs should be put first, or each
-	// of their objects is looked for in these.
+	// PutShared puts all objects of the linked packs, and returns their number and total size. It verifies
+	// the checksums of all frames, and leaves the hashes of the objects to be checked when they are read.
+	// After an error no object has been put. Put the frames of the copied packs first; otherwise each of
+	// their objects is looked up in the linked packs.
 	PutShared(ctx context.Context) (objects, sizeBytes uint64, err error)
 }
 
@@ -82,7 +83,7 @@ func (s *SharedPacks) Frames(ctx context.Context, fn func(frame []byte) error) e
 			if at == nil {
 				return p.noFrame(i)
 			}
-			frame, err := s.from.readWhole(p.pack, at)
+			frame, err := s.from.readRawFrame(p.pack, at)
 			if err == nil {
 				err = fn(frame)
 			}
@@ -103,7 +104,7 @@ func (w *diskWriter) Link(s *SharedPacks) error {
 	}
 	for _, p := range s.packs {
 		g := &packAppend{pack: &pack{number: p.number, name: p.name}, fresh: true, shared: true, end: p.size}
-		w.linked, w.after = append(w.linked, g), p.number
+		w.linked, w.lastLinked = append(w.linked, g), p.number
 		if err := w.link(s, p, g.pack); err != nil {
 			return errors.Join(err, w.unlink())
 		}
@@ -111,8 +112,8 @@ func (w *diskWriter) Link(s *SharedPacks) error {
 	return nil
 }
 
-// link links a pack and its index, and opens them. Both stores have to seal a pack of its size before they
-// append to any.
+// link hard-links a pack and its index, and opens them. The pack must be large enough that both stores would
+// seal it instead of appending to it.
 func (w *diskWriter) link(s *SharedPacks, from, to *pack) error {
 	if from.size < w.d.opt.tailBytes() {
 		return errors.ErrUnsupported
@@ -124,13 +125,14 @@ func (w *diskWriter) link(s *SharedPacks, from, to *pack) error {
 	if err == nil {
 		err = to.load(&w.d.dir, from.size, true, false)
 	}
-	if _, ok := to.index.(*sparseIndex); err == nil && !ok { // it would want another index
+	if _, ok := to.index.(*sparseIndex); err == nil && !ok { // the index is unusable, and would have to be rewritten
 		err = errors.ErrUnsupported
 	}
 	return err
 }
 
-// unlink removes the packs that were linked and not put. The caller holds mu.
+// unlink removes the packs that Link has hard-linked but PutShared has not added to the store. The caller
+// holds mu.
 func (w *diskWriter) unlink() error {
 	var errs []error
 	for _, g := range w.linked {
@@ -149,15 +151,15 @@ func (w *diskWriter) PutShared(ctx context.Context) (objects, sizeBytes uint64, 
 			return 0, 0, errors.Join(err, w.unlink())
 		}
 	}
-	w.grown, w.linked = append(w.linked, w.grown...), nil
+	w.appends, w.linked = append(w.linked, w.appends...), nil
 	return objects, sizeBytes, nil
 }
 
 // framesPerCheck is how many frames of a pack are read at once to compare their checksums.
 const framesPerCheck = 16
 
-// check compares the checksums of all frames of a pack that has a good index, on all cores. It adds up the
-// objects and their size.
+// check verifies the checksums of all frames of a pack that has a valid index, using all cores. It adds the
+// number and size of the pack's objects to *objects and *sizeBytes.
 func (p *pack) check(ctx context.Context, d *Disk, objects, sizeBytes *uint64) error {
 	n := p.slots.len()
 	extents := p.slots.index.ExtentsOf(0, n)
@@ -165,7 +167,7 @@ func (p *pack) check(ctx context.Context, d *Disk, objects, sizeBytes *uint64) e
 		return p.noFrame(0)
 	}
 	end := int64(packfile.PackHeaderBytes)
-	for i := range n { // nothing but commit records lies between them
+	for i := range n { // only commit records may lie between frames
 		x := packfile.ExtentAt(extents, i)
 		if at := int64(x.Offset); at != end && at != end+packfile.CommitBytes {
 			return p.noFrame(i)

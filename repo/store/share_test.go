@@ -12,13 +12,14 @@ import (
 	"aergo/repo/object"
 )
 
-// sharing makes a store with several packs in a folder, the last of which is small and sealed, or open.
-func sharing(t *testing.T) (*Disk, sample, string) {
+// newSharingSource creates a store on disk with several packs, the last of which is small or unsealed. It
+// returns the store, its objects and its folder.
+func newSharingSource(t *testing.T) (*Disk, sample, string) {
 	t.Helper()
 	folder := t.TempDir()
-	from, all := mustOpen(t, durable.Disk(folder), small()), sample{}
+	from, all := mustOpen(t, durable.Disk(folder), smallOptions()), sample{}
 	w := begin(t, from)
-	for _, o := range chunks(rand.New(rand.NewPCG(1, 1)), 400) {
+	for _, o := range randomChunks(rand.New(rand.NewPCG(1, 1)), 400) {
 		put(t, w, o)
 		all[o.hash()] = o
 	}
@@ -27,8 +28,8 @@ func sharing(t *testing.T) (*Disk, sample, string) {
 	return from, all, folder
 }
 
-// chunks makes objects that are of the kind that their bytes say.
-func chunks(rng *rand.Rand, n int) []sampleObject {
+// randomChunks returns n random objects that are valid chunks, so that their stated kind matches their bytes.
+func randomChunks(rng *rand.Rand, n int) []sampleObject {
 	all := make([]sampleObject, n)
 	for i := range all {
 		c := object.NewChunkBuilder()
@@ -42,14 +43,15 @@ func chunks(rng *rand.Rand, n int) []sampleObject {
 	return all
 }
 
-// takeShared puts all that one store holds into another one, and says whether packs are shared.
+// takeShared puts all objects of from into w by linking its packs, and reports whether the packs could be
+// shared.
 func takeShared(t *testing.T, from *Disk, w SharedWriter) bool {
 	t.Helper()
 	s, err := from.Share()
 	must.Do(t, err)
 	linked := w.Link(s)
-	_, own := large(1)
-	must.Do(t, w.Put(object.KindChunk, object.Sum(own), own)) // it may lie in a pack before the others come
+	_, own := largeChunk(1)
+	must.Do(t, w.Put(object.KindChunk, object.Sum(own), own)) // may be written to a pack before the shared ones arrive
 	if linked != nil {
 		return false
 	}
@@ -77,9 +79,9 @@ func (d *Disk) objects(t *testing.T) (n int) {
 }
 
 func TestStoresSharePacks(t *testing.T) {
-	from, all, folder := sharing(t)
+	from, all, folder := newSharingSource(t)
 	other := t.TempDir()
-	to := mustOpen(t, durable.Disk(other), small())
+	to := mustOpen(t, durable.Disk(other), smallOptions())
 	w := begin(t, to).(SharedWriter)
 	if !takeShared(t, from, w) {
 		t.Fatal("packs of one file system are not shared")
@@ -93,14 +95,14 @@ func TestStoresSharePacks(t *testing.T) {
 	if !os.SameFile(one, two) {
 		t.Error("the first pack was copied")
 	}
-	_, own := large(1)
+	_, own := largeChunk(1)
 	with := all.clone()
 	with[object.Sum(own)] = sampleObject{kind: object.KindChunk, data: own}
 	with.check(t, to)
 	must.Do(t, to.Close())
 
-	// Each goes on as if the other were not there, whatever happens to its indexes.
-	to = mustOpen(t, durable.Disk(other), small())
+	// The two stores are independent afterwards, even if the indexes of the shared packs are deleted.
+	to = mustOpen(t, durable.Disk(other), smallOptions())
 	indexes, err := filepath.Glob(filepath.Join(other, "*"+indexSuffix))
 	must.Do(t, err)
 	for _, name := range indexes {
@@ -113,7 +115,7 @@ func TestStoresSharePacks(t *testing.T) {
 		}
 		mine = mine.clone()
 		w := begin(t, s)
-		for _, o := range chunks(rand.New(rand.NewPCG(2, uint64(i))), 100) {
+		for _, o := range randomChunks(rand.New(rand.NewPCG(2, uint64(i))), 100) {
 			put(t, w, o)
 			mine[o.hash()] = o
 		}
@@ -125,7 +127,7 @@ func TestStoresSharePacks(t *testing.T) {
 		}
 		must.Do(t, s.Compact(bg, func(h object.Hash) bool { _, ok := mine[h]; return ok }))
 		mine.check(t, s)
-		if found, _ := problems(t, s); len(found) > 0 {
+		if found, _ := runFsck(t, s); len(found) > 0 {
 			t.Errorf("store %d: %v", i, found)
 		}
 		if s == to {
@@ -135,7 +137,7 @@ func TestStoresSharePacks(t *testing.T) {
 	must.Do(t, to.Close())
 }
 
-// What cannot be shared leaves nothing behind, so that it can be copied.
+// A failed attempt to share packs leaves nothing behind, so that the objects can be copied instead.
 func TestPacksThatAreNotShared(t *testing.T) {
 	for name, damage := range map[string]func(t *testing.T, folder string){
 		"elsewhere": nil,
@@ -152,12 +154,12 @@ func TestPacksThatAreNotShared(t *testing.T) {
 		"no index": func(t *testing.T, folder string) { must.Do(t, os.Remove(filepath.Join(folder, indexName(2)))) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			from, all, folder := sharing(t)
+			from, all, folder := newSharingSource(t)
 			fs := faultfs.New()
-			to := mustOpen(t, fs, small())
+			to := mustOpen(t, fs, smallOptions())
 			if damage != nil {
-				to = mustOpen(t, durable.Disk(t.TempDir()), small())
-				_, err := from.Share() // the indexes are known
+				to = mustOpen(t, durable.Disk(t.TempDir()), smallOptions())
+				_, err := from.Share() // load the indexes before the damage
 				must.Do(t, err)
 				damage(t, folder)
 			}
@@ -166,7 +168,7 @@ func TestPacksThatAreNotShared(t *testing.T) {
 				t.Fatal("its packs are shared")
 			}
 			must.Do(t, w.Commit(bg))
-			if found, stats := problems(t, to); len(found) > 0 || stats.Packs != 1 || stats.Objects >= len(all) {
+			if found, stats := runFsck(t, to); len(found) > 0 || stats.Packs != 1 || stats.Objects >= len(all) {
 				t.Errorf("%+v: %v", stats, found)
 			}
 			must.Do(t, to.Close())
@@ -175,10 +177,10 @@ func TestPacksThatAreNotShared(t *testing.T) {
 }
 
 func TestSharedPacksAreRolledBack(t *testing.T) {
-	from, all, _ := sharing(t)
+	from, all, _ := newSharingSource(t)
 	for _, put := range []bool{true, false} {
 		folder := t.TempDir()
-		to := mustOpen(t, durable.Disk(folder), small())
+		to := mustOpen(t, durable.Disk(folder), smallOptions())
 		w := begin(t, to).(SharedWriter)
 		if !put {
 			s, err := from.Share()
@@ -198,18 +200,18 @@ func TestSharedPacksAreRolledBack(t *testing.T) {
 	all.check(t, from)
 }
 
-// Packs that were linked and not put are no part of the store.
+// Packs that were linked, but not added with PutShared, do not become part of the store.
 func TestLinkedPacksThatAreNotPut(t *testing.T) {
-	from, _, _ := sharing(t)
-	to := mustOpen(t, durable.Disk(t.TempDir()), small())
+	from, _, _ := newSharingSource(t)
+	to := mustOpen(t, durable.Disk(t.TempDir()), smallOptions())
 	w := begin(t, to).(SharedWriter)
 	s, err := from.Share()
 	must.Do(t, err)
 	must.Do(t, w.Link(s))
-	h, own := large(1)
+	h, own := largeChunk(1)
 	must.Do(t, w.Put(object.KindChunk, h, own))
 	must.Do(t, w.Commit(bg))
-	if _, stats := problems(t, to); stats.Packs != 1 || stats.Objects != 1 {
+	if _, stats := runFsck(t, to); stats.Packs != 1 || stats.Objects != 1 {
 		t.Errorf("%+v", stats)
 	}
 	must.Do(t, to.Close())

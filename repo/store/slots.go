@@ -6,27 +6,28 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// slots holds the slots of a pack's frames. For a pack with an index file they are allocated on first use, so
-// that a command that reads little of a large repository pays only for that.
+// slots holds a [slot] for each frame of a pack. For a pack with an index file they are allocated on first
+// use, so that a command that reads little of a large repository allocates few slots.
 type slots struct {
-	made  []*slot // of a pack without an index file, or one that was written by this store
-	index extents // of any other
+	made  []*slot      // for a pack that has no index file, or that this store wrote
+	index extentSource // for any other pack
 	pages []atomic.Pointer[slotPage]
 }
 
-// extents say where the frames of a pack lie.
-type extents interface {
+// extentSource supplies the positions and sizes (extents) of a pack's frames.
+type extentSource interface {
 	Frames() int
-	// ExtentsOf returns n of them as they stand in an index file, nil if they cannot be read.
+	// ExtentsOf returns n extents, starting at from, encoded as in an index file. It returns nil if they
+	// cannot be read.
 	ExtentsOf(from, n int) []byte
-	// Fits says whether there can be such a frame.
+	// Fits reports whether x is a possible extent of a frame in the pack.
 	Fits(x packfile.Extent) bool
 }
 
-// slotPage is the slots that are made together.
+// slotPage is a group of slots that are allocated together.
 type slotPage [64]slot
 
-func slotsOf(index extents) slots {
+func slotsOf(index extentSource) slots {
 	return slots{index: index, pages: make([]atomic.Pointer[slotPage], (index.Frames()+len(slotPage{})-1)/len(slotPage{}))}
 }
 
@@ -37,7 +38,8 @@ func (s *slots) len() int {
 	return s.index.Frames()
 }
 
-// at returns slot i. It is nil if there is none, or if the index file does not say where the frame lies.
+// at returns slot i. It returns nil if i is out of range, or if the index file has no valid extent for the
+// frame.
 func (s *slots) at(i int) *slot {
 	if i >= s.len() {
 		return nil
@@ -59,7 +61,7 @@ func (s *slots) at(i int) *slot {
 			page[k].offset, page[k].bytes = int64(x.Offset), int(x.Bytes)
 		}
 		if !s.pages[i/n].CompareAndSwap(nil, page) {
-			page = s.pages[i/n].Load() // another goroutine was faster
+			page = s.pages[i/n].Load() // another goroutine loaded the page first
 		}
 	}
 	found := &page[i%n]

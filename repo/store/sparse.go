@@ -22,27 +22,27 @@ import (
 // A hit is reliable, because the frame confirms it. A miss is not, because the file's checksum is unverified,
 // so Disk.checkIndexes runs before any object is reported missing.
 type sparseIndex struct {
-	*packfile.Table // its header, fan-out and first extents; the rest is missing
+	*packfile.Table // only the header, the fan-out and the first extents
 	dir             *packDir
-	file            billy.File // nil once the index is whole, or its pack closed
+	file            billy.File // nil once the full index has replaced this one, or the pack is closed
 
 	reading sync.Mutex // guards memory
 	memory  []byte
 
 	reads atomic.Int32
 	once  sync.Once
-	whole atomic.Pointer[packfile.Table] // once it has been read and checked; nil before, and if it is bad
+	whole atomic.Pointer[packfile.Table] // the full, verified index; nil until it is read, or if it is bad
 }
 
 const (
 	// sparseHeadBytes is how much of an index file is read at first.
 	sparseHeadBytes = 5 << 8
-	// sparseReads is how many objects are looked for in an index file before all of it is read.
+	// sparseReads is the number of lookups in an index file after which the whole file is read.
 	sparseReads = 48
 )
 
-// openSparse reads the head of an index file of the pack with this number. It fails if that is not as it
-// should be.
+// openSparse reads the head of the index file of the pack with the given number. It fails if the head is
+// invalid.
 func openSparse(dir *packDir, number uint32) (_ *sparseIndex, err error) {
 	file, err := dir.Open(indexName(number))
 	if err != nil {
@@ -78,7 +78,7 @@ func openSparse(dir *packDir, number uint32) (_ *sparseIndex, err error) {
 	return &sparseIndex{Table: t, dir: dir, file: file}, nil
 }
 
-// close closes the file. Nobody looks for an object meanwhile.
+// close closes the file. It must not run concurrently with a lookup.
 func (s *sparseIndex) close() error {
 	if s.file == nil {
 		return nil
@@ -88,7 +88,7 @@ func (s *sparseIndex) close() error {
 	return err
 }
 
-// ExtentsOf implements extents.
+// ExtentsOf implements extentSource.
 func (s *sparseIndex) ExtentsOf(from, n int) []byte {
 	if t := s.whole.Load(); t != nil {
 		return t.ExtentsOf(from, n)
@@ -136,7 +136,7 @@ func (s *sparseIndex) Find(h object.Hash) (packfile.Entry, bool) {
 	}
 	s.reading.Lock()
 	defer s.reading.Unlock()
-	// Hashes are as good as random: one lies close to where it would if all had the same distance.
+	// Hashes are uniformly distributed, so interpolate the position and search near it first.
 	near := low + (high-low)*int(binary.BigEndian.Uint16(h[1:]))>>16
 	around := 8 + 3*int(math.Sqrt(float64(high-low)))/2
 	from, to := max(low, near-around), min(high, near+around)
@@ -150,8 +150,8 @@ func (s *sparseIndex) Find(h object.Hash) (packfile.Entry, bool) {
 	return e, e.Size > 0 && int(e.Frame) < s.Frames()
 }
 
-// findIn looks for a hash between two positions. Of one that is not there the entry is zero, and side is
-// below 0 if it belongs before them, and above 0 if it belongs behind them.
+// findIn searches for h between the positions low and high. If h is not found, e is zero, and side is
+// negative if h sorts before that range and positive if it sorts after.
 func (s *sparseIndex) findIn(h object.Hash, low, high int) (e packfile.Entry, side int) {
 	hashesAt := int64(packfile.IndexHeaderBytes + packfile.FanoutBytes + s.Frames()*packfile.ExtentBytes)
 	size := (high - low) * object.HashSize
@@ -182,8 +182,8 @@ func (s *sparseIndex) Scan(low, high object.Hash, fn func(object.Hash, packfile.
 	}
 }
 
-// checkIndexes reads the index files whole of which only parts have been read, and compares their checksums.
-// Packs with a bad one are scanned. It reports whether there were any to read.
+// checkIndexes reads in full the index files that have only been read in part, and verifies their checksums.
+// Packs with a bad index are scanned. It reports whether there were any such files.
 func (d *Disk) checkIndexes() (bool, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -195,13 +195,13 @@ func (d *Disk) checkIndexes() (bool, error) {
 		}
 		read = true
 		t := s.all()
-		_ = s.close() // nothing was written
+		_ = s.close() // the file was open only for reading
 		if t != nil {
 			p.index = t
 			continue
 		}
 		err := p.scan(&d.dir)
-		if errors.Is(err, os.ErrNotExist) { // another process has compacted
+		if errors.Is(err, os.ErrNotExist) { // another process has compacted the store
 			return true, d.load()
 		}
 		if err != nil {
@@ -211,7 +211,7 @@ func (d *Disk) checkIndexes() (bool, error) {
 	return read, nil
 }
 
-// refreshAll is refresh for a caller that goes through all objects.
+// refreshAll is like refresh, but also loads all indexes in full, for a caller that visits all objects.
 func (d *Disk) refreshAll() error {
 	err := d.refresh()
 	if err == nil {

@@ -15,8 +15,8 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// Of an index file only parts are read and compared with nothing. Whichever byte is wrong, every object is
-// found, and no other.
+// An index file that is read only in parts cannot be checked against its checksum. Whichever byte is damaged,
+// every stored object must still be found, and no absent one.
 func TestAnyDamageOfAnIndexIsHarmless(t *testing.T) {
 	fs, commits := severalPacks(t)
 	rng := random.New(t)
@@ -33,13 +33,13 @@ func TestAnyDamageOfAnIndexIsHarmless(t *testing.T) {
 			clone := fs.Clone()
 			writeFile(t, clone, name, bad)
 			for _, objects := range commits {
-				d := mustOpen(t, clone, tiny())
+				d := mustOpen(t, clone, tinyOptions())
 				for h, want := range objects {
 					got, err := d.Get(bg, h)
 					if err != nil || !bytes.Equal(got, want.data) {
 						t.Fatalf("%s: %s: %v", name, h.Short(), err)
 					}
-					break // one by one, so that little of the index is read
+					break // one object per store, so that little of the index is read
 				}
 				if _, err := d.Get(bg, absent); !errors.Is(err, ErrNotFound) {
 					t.Fatalf("%s: %v", name, err)
@@ -50,10 +50,11 @@ func TestAnyDamageOfAnIndexIsHarmless(t *testing.T) {
 	}
 }
 
-// A few look-ups in a store with large indexes read little of them, and many read them whole once.
+// A successful look-up reads only parts of the indexes. An object is reported absent only after the whole
+// indexes have been read.
 func TestFewLookupsReadLittle(t *testing.T) {
 	fs, commits := severalPacks(t)
-	d := mustOpen(t, fs, tiny())
+	d := mustOpen(t, fs, tinyOptions())
 	defer d.Close()
 	for h := range commits[0] {
 		_, err := d.Get(bg, h)
@@ -79,7 +80,7 @@ func TestFewLookupsReadLittle(t *testing.T) {
 	}
 }
 
-// A look-up reads the hashes around the place where one belongs, and finds each one all the same.
+// A look-up reads only the hashes around the predicted position, and must still find every hash.
 func TestEachHashIsFoundInPartsOfAnIndex(t *testing.T) {
 	var objects []packfile.IndexedObject
 	for i := range 1 << 15 {
@@ -87,7 +88,7 @@ func TestEachHashIsFoundInPartsOfAnIndex(t *testing.T) {
 			Hash: object.Sum(binary.BigEndian.AppendUint32(nil, uint32(i))), Entry: packfile.Entry{Kind: object.KindBlob, Size: uint32(i + 1)},
 		})
 	}
-	for i := range 300 { // the worst that an author can do: many that are not where they belong
+	for i := range 300 { // the worst case: many hashes far from their predicted positions
 		h := object.Hash{0x80, byte(i / 100), byte(i)}
 		objects = append(objects, packfile.IndexedObject{Hash: h, Entry: packfile.Entry{Kind: object.KindBlob, Size: uint32(i + 1)}})
 	}
@@ -97,7 +98,7 @@ func TestEachHashIsFoundInPartsOfAnIndex(t *testing.T) {
 	dir := packDir{FS: fs}
 	var s *sparseIndex
 	for i, o := range objects {
-		if i%(sparseReads/2) == 0 { // before it is read whole
+		if i%(sparseReads/2) == 0 { // reopen before the index is read in full
 			if s != nil {
 				must.Do(t, s.close())
 			}

@@ -11,11 +11,12 @@ import (
 	"aergo/repo/store/packfile"
 )
 
-// Limits of what a store takes.
+// Size limits of a store.
 const (
 	// MaxObjectBytes is the size of the largest object.
 	MaxObjectBytes = object.MaxSizeBytes
-	// MaxSealBytes is the size of the largest seal.
+	// MaxSealBytes is the maximum size of a seal, the signature or other short string that is stored beside
+	// an object.
 	MaxSealBytes = packfile.MaxSealBytes
 )
 
@@ -35,9 +36,8 @@ var (
 	ErrRefused = problem.New("store.refused", "object refused")
 )
 
-// CorruptError reports damage: where it is and what was found there. It matches
-// ErrCorrupt. When a single object is known to be bad, Object is its stated hash and,
-// where its bytes could be read, Actual is the hash of what was found.
+// CorruptError reports the position and the nature of damage. It matches ErrCorrupt. If a single object is
+// known to be bad, Object is its stated hash, and Actual is the hash of its bytes if they could be read.
 type CorruptError struct {
 	File   string // name of the file within the folder of packs
 	Offset int64  // in bytes from the start of the file
@@ -60,18 +60,17 @@ func (e *CorruptError) Error() string {
 // Is makes errors.Is(err, ErrCorrupt) true.
 func (e *CorruptError) Is(target error) bool { return target == ErrCorrupt }
 
-// Reader reads objects by hash. Its methods may be called at the same time from many
-// goroutines.
+// Reader reads objects by hash. Its methods are safe for concurrent use.
 type Reader interface {
-	// Get returns the bytes of the object h, whose hash has been checked. The slice is
-	// shared: the caller must not change it, and should copy what it keeps for long, as
-	// the slice may hold a whole decompressed frame in memory. An object that is absent
-	// is ErrNotFound; one that is there but damaged is a *CorruptError.
+	// Get returns the bytes of the object h, whose hash has been checked. The slice is shared: the caller
+	// must not modify it, and should copy any part that it keeps for long, as the slice may pin a whole
+	// decompressed frame. The error is ErrNotFound for an absent object, and a *CorruptError for a damaged
+	// one.
 	Get(ctx context.Context, h object.Hash) ([]byte, error)
-	// Seal returns the seal stored beside h, or nil if it has none. It fails as Get does.
-	// A seal is not covered by the object's hash: its owner checks it.
+	// Seal returns the seal stored beside h, or nil if it has none. It fails as Get does. A seal is not
+	// covered by the object's hash, so the caller must verify it.
 	Seal(ctx context.Context, h object.Hash) ([]byte, error)
-	// Has says whether the store holds h, without reading its bytes.
+	// Has reports whether the store holds h, without reading its bytes.
 	Has(ctx context.Context, h object.Hash) (bool, error)
 }
 
@@ -88,13 +87,13 @@ type Store interface {
 	Reader
 	// Stat describes h without reading its bytes, or fails with ErrNotFound.
 	Stat(ctx context.Context, h object.Hash) (Info, error)
-	// Prefix returns the hashes that begin with the given lower-case hex digits, in
-	// ascending order, at most limit of them (no limit if it is below 1), of the given
-	// kinds (of all, if there are none). Digits that are not hex are object.ErrBadHash.
+	// Prefix returns the hashes that begin with the given lower-case hex digits, in ascending order. It
+	// returns at most limit hashes, if limit is positive, and only objects of the given kinds, if any are
+	// given. A prefix that is not hex fails with object.ErrBadHash.
 	Prefix(ctx context.Context, hexPrefix string, limit int, kinds ...object.Kind) ([]object.Hash, error)
-	// Each calls fn once for every object, in no particular order, until fn fails. It
-	// returns the error of fn as it is. Objects committed meanwhile may be missed. Where
-	// damage may hide objects, Each and Prefix give those they see, and a *CorruptError.
+	// Each calls fn once for every object, in no particular order, until fn fails. It returns the error of fn
+	// unwrapped. Objects committed concurrently may be missed. If damage may hide objects, Each and Prefix
+	// yield the visible objects and also return a *CorruptError.
 	Each(ctx context.Context, fn func(Info) error) error
 	// Begin opens the store's writer. There is one at a time: a second Begin is ErrBusy.
 	// The caller holds the repository's lock, so that no other process writes either.
@@ -104,32 +103,30 @@ type Store interface {
 	Close() error
 }
 
-// Writer adds objects to a store in one transaction. Its methods may be called at the
-// same time from many goroutines. Its Get, Seal and Has see what was put, then the store.
+// Writer adds objects to a store in one transaction. Its methods are safe for concurrent use. Its Get, Seal
+// and Has see the objects that were put, as well as the store's.
 //
-// Nothing that was put is visible to the store's own readers before Commit. Writing is
-// streamed, so a process that dies, or another process that looks, may meet complete
-// objects that were never committed: they are named by their content, and nothing refers
-// to them.
+// Nothing that was put is visible to the store's own readers before Commit. Writing is streamed, so after a
+// crash, or from another process, complete objects may be visible that were never committed. That is
+// harmless: they are named by their content, and nothing refers to them.
 type Writer interface {
 	Reader
-	// Put adds an object whose hash is h. The data is copied before Put returns. Putting
-	// what the store already holds does nothing. Put trusts h, unless the store was told
-	// to verify: the caller has computed it, and a wrong one is found by the first Get,
-	// which never serves such an object. A bad kind, an empty or too large object is
-	// ErrRefused. An error of an earlier write may surface here.
+	// Put adds an object whose hash is h. The data is copied before Put returns. Putting an object that the
+	// store already holds does nothing. Put trusts h unless the store is set to verify hashes; a wrong hash
+	// is detected by the first Get, which never serves such an object. An invalid kind, or an empty or
+	// oversized object, fails with ErrRefused. An error of an earlier write may surface here.
 	Put(kind object.Kind, h object.Hash, data []byte) error
-	// PutSealed is Put with a seal of at most MaxSealBytes beside the object. The first
-	// seal stays: if h is already stored, this one is dropped.
+	// PutSealed is like Put, but also stores a seal of at most MaxSealBytes beside the object. The first seal
+	// wins: if h is already stored, the new seal is dropped.
 	PutSealed(kind object.Kind, h object.Hash, data, seal []byte) error
-	// Replaces says whether another object is read in the place of h, as after an erasure. A Put of h is then
-	// dropped.
+	// Replaces reports whether another object is read in the place of h, as after an erasure. A Put of h is
+	// then dropped.
 	Replaces(h object.Hash) bool
 	// Commit makes everything that was put durable and visible. If it fails, nothing
 	// becomes visible and the writer must be rolled back.
 	Commit(ctx context.Context) error
-	// Rollback forgets everything that was put. After Commit has succeeded, or a second
-	// time, it does nothing, so it can be deferred.
+	// Rollback discards everything that was put. It does nothing after a successful Commit or an earlier
+	// Rollback, so it can be deferred.
 	Rollback() error
 }
 
@@ -159,7 +156,8 @@ func checkPut(kind object.Kind, h object.Hash, data, seal []byte, verify bool) e
 
 func notFound(h object.Hash) error { return fmt.Errorf("%s: %w", h, ErrNotFound) }
 
-// What the user reads when an object does not match its hash. The fault is usually at its source.
+// The summary and the hint for an object that does not match its hash. The fault is usually at the object's
+// source.
 const (
 	summaryAltered = "the data does not match its hash, so it was not stored"
 	hintAltered    = "if it came from a remote, try again, then ask its owner to run aergo fsck there; otherwise run aergo fsck here"

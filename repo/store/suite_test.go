@@ -22,19 +22,19 @@ import (
 	"aergo/repo/store/bucket/s3"
 )
 
-// small makes frames and packs small, so that a test has many of them.
-func small() Options {
+// smallOptions returns options for small frames and packs, so that a test has many of them.
+func smallOptions() Options {
 	return Options{FrameBytes: 2 << 10, SealPackBytes: 32 << 10, CacheBytes: 16 << 10, Verify: true}
 }
 
-// compacter is what both stores offer beyond Store.
+// compacter is a Store with the Compact method that both implementations have.
 type compacter interface {
 	Store
 	Compact(context.Context, func(object.Hash) bool) error
 }
 
-// implementations gives each implementation, and a way to open it again: nil where what
-// was committed is gone with the store.
+// implementations returns a constructor for each kind of store. A constructor also returns a function that
+// reopens the store, or nil if the store is not persistent.
 func implementations() map[string]func(*testing.T) (compacter, func() compacter) {
 	onDisk := func(t *testing.T, open func() *Disk) (compacter, func() compacter) {
 		t.Helper()
@@ -44,22 +44,22 @@ func implementations() map[string]func(*testing.T) (compacter, func() compacter)
 		"memory": func(*testing.T) (compacter, func() compacter) { return NewMemory(), nil },
 		"osfs": func(t *testing.T) (compacter, func() compacter) {
 			path := t.TempDir()
-			return onDisk(t, func() *Disk { return mustOpen(t, osfs.New(path, osfs.WithBoundOS()), small()) })
+			return onDisk(t, func() *Disk { return mustOpen(t, osfs.New(path, osfs.WithBoundOS()), smallOptions()) })
 		},
 		"quick": func(t *testing.T) (compacter, func() compacter) {
-			fs, quick := faultfs.New(), small()
+			fs, quick := faultfs.New(), smallOptions()
 			quick.Quick = true
 			return onDisk(t, func() *Disk { return mustOpen(t, fs, quick) })
 		},
 		"faultfs": func(t *testing.T) (compacter, func() compacter) {
 			fs := faultfs.New()
-			return onDisk(t, func() *Disk { return mustOpen(t, fs, small()) })
+			return onDisk(t, func() *Disk { return mustOpen(t, fs, smallOptions()) })
 		},
 	}
 }
 
-// TestConformanceInObjectStores runs the same tests on packs in object stores, on a way on which every
-// seventh request meets trouble.
+// TestConformanceInObjectStores runs the conformance tests on packs in object stores, through a proxy that
+// injects a fault into every seventh request.
 func TestConformanceInObjectStores(t *testing.T) {
 	trouble := []objectstore.Fault{{Delay: 5 * time.Millisecond}, {Repeat: true}, {Lost: true}, {Mute: true}}
 	objectstore.Each(t, func(t *testing.T, url string) {
@@ -70,11 +70,11 @@ func TestConformanceInObjectStores(t *testing.T) {
 			return trouble[n/7%len(trouble)]
 		})
 		n := 0
-		conform(t, func(t *testing.T) (compacter, func() compacter) {
+		runConformance(t, func(t *testing.T) (compacter, func() compacter) {
 			n++
 			at := bucket.Address{Bucket: objectstore.Bucket, Path: fmt.Sprint("suite/", n), Endpoint: way.URL}
 			open := func() compacter {
-				return mustOpen(t, bucket.New(t.Context(), s3.Open(at), bucket.Options{Cache: t.TempDir()}), small())
+				return mustOpen(t, bucket.New(t.Context(), s3.Open(at), bucket.Options{Cache: t.TempDir()}), smallOptions())
 			}
 			return open(), open
 		})
@@ -83,12 +83,12 @@ func TestConformanceInObjectStores(t *testing.T) {
 
 func TestConformance(t *testing.T) {
 	for name, open := range implementations() {
-		t.Run(name, func(t *testing.T) { conform(t, open) })
+		t.Run(name, func(t *testing.T) { runConformance(t, open) })
 	}
 }
 
-// conform runs what every implementation has to pass.
-func conform(t *testing.T, open func(*testing.T) (compacter, func() compacter)) {
+// runConformance runs the tests that every implementation of Store must pass.
+func runConformance(t *testing.T, open func(*testing.T) (compacter, func() compacter)) {
 	t.Helper()
 	tests := map[string]func(*testing.T, compacter, func() compacter){
 		"empty":       testEmpty,
@@ -150,7 +150,7 @@ func testRoundTrip(t *testing.T, s compacter, reopen func() compacter) {
 		defer func() { must.Do(t, again.Close()) }()
 		all.check(t, again)
 	}
-	// The first seal stays.
+	// Putting an object again with another seal keeps the first seal.
 	for _, o := range all {
 		w := begin(t, s)
 		o.seal = []byte("another seal")
@@ -198,7 +198,7 @@ func testRollback(t *testing.T, s compacter, reopen func() compacter) {
 	}
 }
 
-// testPending: a writer sees what it has put, others do not.
+// testPending checks that uncommitted objects are visible to their writer, and to no other reader.
 func testPending(t *testing.T, s compacter, _ func() compacter) {
 	rng, before, during := random.New(t), sample{}, sample{}
 	w := begin(t, s)
@@ -315,7 +315,7 @@ func testEach(t *testing.T, s compacter, _ func() compacter) {
 			t.Fatalf("Each gives %+v", i)
 		}
 		seen[i.Hash] = true
-		_, err := s.Get(bg, i.Hash) // the store can be used inside
+		_, err := s.Get(bg, i.Hash) // the callback may use the store
 		return err
 	}))
 	if len(seen) != len(all) {

@@ -10,44 +10,47 @@ import (
 )
 
 // Tail is the data after the last commit of the last pack. It may be an interrupted commit, the work of a
-// running writer, or a damaged commit. Only the code that refers to objects can tell which.
+// running writer, or a damaged commit. Only the code that knows the references to objects can distinguish
+// these.
 type Tail struct {
-	index  *packfile.LazyIndex
-	slots  []*slot
-	broken *CorruptError // where it stops being a commit
-	hidden bool          // part of it cannot be read, and may hold more objects
-	kept   func(object.Hash) bool
+	index       *packfile.LazyIndex
+	slots       []*slot
+	broken      *CorruptError // the first place at which the data is not a valid commit
+	hidden      bool          // part of the tail is unreadable, and may hold more objects
+	isCommitted func(object.Hash) bool
 }
 
 // Holds reports whether an object lies in the tail and nowhere else.
 func (t *Tail) Holds(h object.Hash) bool {
 	_, ok := t.index.Find(h)
-	return ok && !t.kept(h)
+	return ok && !t.isCommitted(h)
 }
 
-// MayHold is Holds, and says yes as well if the store lacks the object and part of the tail cannot be read.
-func (t *Tail) MayHold(h object.Hash) bool { return t.Holds(h) || t.hidden && !t.kept(h) }
+// MayHold is like Holds, but also returns true if the store lacks the object and part of the tail is
+// unreadable.
+func (t *Tail) MayHold(h object.Hash) bool { return t.Holds(h) || t.hidden && !t.isCommitted(h) }
 
-// tail returns what the scan has found behind the last commit, nil if there is nothing.
+// tail returns the data that the scan found after the last commit, or nil if there is none.
 func (s *scanner) tail() *Tail {
 	if s.broken == nil {
 		return nil
 	}
 	t := &Tail{index: &packfile.LazyIndex{}, broken: s.broken, hidden: s.hidden}
-	addFrames(t.index, &t.slots, s.behind)
+	addFrames(t.index, &t.slots, s.tailFrames)
 	return t
 }
 
-// breakOff notes where the last commit stops being one.
-func (s *scanner) breakOff(offset int64, reason string, hidden bool) {
+// markBroken records the offset at which the tail stops being a valid commit, unless an offset is already
+// recorded. hidden is set if the data there is unreadable.
+func (s *scanner) markBroken(offset int64, reason string, hidden bool) {
 	if s.broken == nil {
 		s.broken = &CorruptError{File: s.name, Offset: offset, Reason: reason}
 	}
 	s.hidden = s.hidden || hidden
 }
 
-// laterFrames reads the frames behind a bad record that no later commit follows.
-func (s *scanner) laterFrames() error {
+// readTailFrames searches for readable frames after a bad record that no later commit follows.
+func (s *scanner) readTailFrames() error {
 	for at := s.pos + 1; at+packfile.FrameHeaderBytes <= s.size; {
 		b, err := s.rest(at)
 		if err != nil {
@@ -71,7 +74,7 @@ func (s *scanner) laterFrames() error {
 	return nil
 }
 
-// findTail finds an object behind the last commit. Its bytes are checked as those of all others are.
+// findTail looks up an object in the tail. Its bytes are verified on reading, like any other object's.
 func (d *Disk) findTail(h object.Hash) (location, bool) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -89,13 +92,13 @@ func (d *Disk) findTail(h object.Hash) (location, bool) {
 	return location{p, p.tail.slots[e.Frame], e}, true
 }
 
-// checkTailUnreferenced returns a CorruptError if the store's owner refers to an object in the tail. Such a
-// tail is a damaged commit, and must not be cut off.
-func (d *Disk) checkTailUnreferenced(ctx context.Context, t *Tail, kept func(object.Hash) bool) (*CorruptError, error) {
+// checkTailUnreferenced returns a CorruptError if [Options].Named finds a reference to an object in the
+// [Tail]. Such a tail is a damaged commit, and must not be cut off.
+func (d *Disk) checkTailUnreferenced(ctx context.Context, t *Tail, isCommitted func(object.Hash) bool) (*CorruptError, error) {
 	if t == nil || d.opt.Named == nil {
 		return nil, nil
 	}
-	t.kept = kept
+	t.isCommitted = isCommitted
 	by, err := d.opt.Named(ctx, t)
 	if err != nil || by == "" {
 		return nil, err

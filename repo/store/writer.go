@@ -15,15 +15,15 @@ import (
 // compressors is how many frames are compressed at the same time.
 const compressors = compress.Concurrency
 
-// diskWriter is the Writer of a Disk. Put fills a frame; full frames are compressed by
-// workers in the background, which append them to the packs. The queue is short, so a
-// writer holds a few frames in memory, however much is put.
+// diskWriter is the Writer of a Disk. Put fills a frame. Background workers compress full frames and append
+// them to the packs. The queue is short, so a writer holds only a few frames in memory, regardless of how
+// much is put.
 //
 // Locks are taken in this order: endMu, outMu, mu, then the lock of the Disk.
 type diskWriter struct {
 	d *Disk
-	// compacting copies what the store holds: Put does not look for it there. The packs in
-	// replaced go when the copies are committed.
+	// compacting is set for a writer that copies the store's own objects, so Put does not skip stored
+	// objects. The packs in replaced are dropped when the copies are committed.
 	compacting bool
 	replaced   []*pack
 
@@ -33,21 +33,21 @@ type diskWriter struct {
 	ended       bool
 	failed      error // the first failure of a write
 	filling     *pendingFrame
-	pending     map[object.Hash]pendingLocation // what was put, but for what is in complete packs
-	frames      []*pendingFrame                 // nil for those of complete packs
-	linked      []*packAppend                   // packs of another store that have a name here, and are not put yet
-	after       uint32                          // no pack is made with this number or one below
-	grown       []*packAppend                   // packs appended to, in order; only the last one still grows
-	lastFound   *packAppend                     // where findComplete found an object last
-	fastFrom    uint32                          // the frame from which on small ones are compressed quickly; 0 for none
-	largeChunks int                             // how many were put
-	keepBytes   int                             // room for more frames that stay in memory
+	pending     map[object.Hash]pendingLocation // objects that were put, except objects in completed packs
+	frames      []*pendingFrame                 // by id; nil for the frames of completed packs
+	linked      []*packAppend                   // packs hard-linked from another store, and not put yet
+	lastLinked  uint32                          // number of the last linked pack; new packs get higher numbers
+	appends     []*packAppend                   // packs appended to, in order; only the last is still open
+	lastFound   *packAppend                     // the pack of the last hit of findComplete
+	fastFrom    uint32                          // id of the first frame to use fast compression; 0 for never
+	largeChunks int                             // the number of large chunks put so far
+	keepBytes   int                             // remaining budget for frames that stay in memory
 
-	jobs    chan *pendingFrame // nil until the first frame is full
-	sending sync.WaitGroup     // goroutines that send to jobs
-	workers sync.WaitGroup
-	taking  sync.Mutex    // held by the worker that waits for a frame
-	last    chan struct{} // closed when the frame taken last has been appended; guarded by taking
+	jobs     chan *pendingFrame // nil until the first frame is full
+	sending  sync.WaitGroup     // goroutines that send to jobs
+	workers  sync.WaitGroup
+	takeMu   sync.Mutex    // held by the worker that waits for a frame
+	prevDone chan struct{} // closed once the last frame taken is appended; guarded by takeMu
 
 	outMu sync.Mutex
 	out   appender
@@ -56,35 +56,35 @@ type diskWriter struct {
 // pendingFrame is a frame that is being filled, waits to be compressed, or has been appended
 // to a pack.
 type pendingFrame struct {
-	plain   []byte // the objects; behind them the seals, once it is full
-	seals   []byte
-	stored  []byte // plain as it is stored, if it came so
-	codec   byte   // of stored
-	isLight bool   // to be compressed lightly
-	isKept  bool   // plain and seals stay after it is appended, and their memory is never used again
-	entries []packfile.DirEntry
-	id      uint32      // among the frames of the writer
-	grown   *packAppend // where it was appended; then plain and seals are gone, unless it is kept
-	number  uint32      // among the frames there
+	plain      []byte // the objects, followed by the seals once the frame is full
+	seals      []byte
+	stored     []byte // the compressed form of plain, if the caller supplied it
+	codec      byte   // the codec of stored
+	isLight    bool   // to be compressed lightly
+	isKept     bool   // plain and seals are retained after appending, and never recycled
+	entries    []packfile.DirEntry
+	id         uint32      // index in the writer's frames
+	appendedTo *packAppend // set once appended; plain and seals are then nil, unless isKept
+	number     uint32      // index among the frames of the pack
 
-	// packedBytes is the size that plain would have, of a frame that has not been unpacked. Nobody reads from
-	// such a writer.
+	// packedBytes is the plain size of a frame that is copied without being decompressed. A writer with such
+	// frames is never read from.
 	packedBytes int
 }
 
-// entry returns how an index describes object i of a frame that has been appended.
+// entry returns the index entry of object i of a frame that has been appended.
 func (f *pendingFrame) entry(i int) packfile.Entry {
 	e := &f.entries[i]
 	return packfile.Entry{Frame: f.number, Pos: uint16(i), Kind: e.Kind, Size: e.Size, SealBytes: e.SealBytes}
 }
 
-// pendingLocation is the number of one of the writer's frames and a position in it. It has no pointers, so
-// that the garbage collector need not scan the many instances.
+// pendingLocation identifies an object by the number of one of the writer's frames and a position in that
+// frame. It has no pointers, so that the garbage collector need not scan the many instances.
 type pendingLocation struct{ frame, pos uint32 }
 
-// Begin implements Store. It cuts a torn tail off the last pack, and writes index files
-// that are missing. It fails with a *CorruptError if the structure of a pack is damaged, and
-// if something names an object of the tail.
+// Begin implements Store. It cuts a torn tail off the last pack, and writes missing index files. It fails
+// with a *CorruptError if the structure of a pack is damaged, or if Options.Named reports a reference to an
+// object in the tail.
 func (d *Disk) Begin(ctx context.Context) (Writer, error) {
 	w, err := d.begin(ctx, false)
 	if err != nil {
@@ -110,14 +110,16 @@ func (d *Disk) begin(ctx context.Context, compacting bool) (*diskWriter, error) 
 	if err := d.prepare(ctx); err != nil {
 		return nil, fmt.Errorf("begin: %w", err)
 	}
-	d.writer = &diskWriter{d: d, compacting: compacting, pending: make(map[object.Hash]pendingLocation, min(d.usual, maxInitialCapacity))}
+	d.writer = &diskWriter{
+		d: d, compacting: compacting, pending: make(map[object.Hash]pendingLocation, min(d.lastPutCount, maxInitialCapacity)),
+	}
 	return d.writer, nil
 }
 
 // maxInitialCapacity bounds the memory that a writer starts with.
 const maxInitialCapacity = 1 << 15
 
-// prepare makes the packs fit to be appended to. The caller holds the lock.
+// prepare readies the packs for appending. The caller holds the lock.
 func (d *Disk) prepare(ctx context.Context) error {
 	var err error
 	if d.loaded {
@@ -151,7 +153,7 @@ func (d *Disk) prepare(ctx context.Context) error {
 		return damage
 	}
 	if last.end == 0 || last.end == packfile.PackHeaderBytes && last.version < d.opt.packVersion() {
-		// The pack never held anything: perhaps not even the header is whole.
+		// The pack has no committed objects, and perhaps not even a complete header.
 		d.retire([]*pack{last})
 		d.packs = d.packs[:len(d.packs)-1]
 		return d.dir.Remove(last.name)
@@ -180,7 +182,7 @@ func (w *diskWriter) Put(kind object.Kind, h object.Hash, data []byte) error {
 func (w *diskWriter) PutSealed(kind object.Kind, h object.Hash, data, seal []byte) error {
 	if by := w.d.replacementOf(h); by != h {
 		if object.Sum(data) != by {
-			return nil // what was erased does not come back
+			return nil // an erased object must not come back
 		}
 		h = by
 	}
@@ -190,7 +192,8 @@ func (w *diskWriter) PutSealed(kind object.Kind, h object.Hash, data, seal []byt
 	return w.put(packfile.DirEntry{Hash: h, Kind: kind, Size: uint32(len(data)), SealBytes: uint16(len(seal))}, data, seal, nil)
 }
 
-// put adds an object. packed is what Packed returns of a large one, if that is at hand.
+// put adds an object. packed is the compressed form of a large object, as Packed or Stored returns it, or
+// nil.
 func (w *diskWriter) put(e packfile.DirEntry, data, seal, packed []byte) error {
 	full, err := w.add(e, data, seal, packed)
 	if full != nil {
@@ -200,8 +203,8 @@ func (w *diskWriter) put(e packfile.DirEntry, data, seal, packed []byte) error {
 	return err
 }
 
-// add puts an object in the frame being filled. If that makes a frame full, the caller
-// sends it to jobs, and has been counted in sending.
+// add puts an object in the frame being filled. If that completes a frame, add returns it, and the caller
+// must send it to the channel w.jobs; w.sending already counts that send.
 func (w *diskWriter) add(e packfile.DirEntry, data, seal, packed []byte) (full *pendingFrame, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -213,7 +216,7 @@ func (w *diskWriter) add(e packfile.DirEntry, data, seal, packed []byte) (full *
 	}
 	size := len(data) + len(seal)
 	if size >= w.d.opt.FrameBytes {
-		// A large object has a frame of its own, and the one being filled goes on.
+		// A large object gets a frame of its own, and the frame being filled stays open.
 		alone := w.newFrame()
 		alone.codec, alone.stored = compress.HowPacked(packed), packed
 		alone.isLight = w.useLightCompression(e)
@@ -287,19 +290,19 @@ func (w *diskWriter) work() {
 }
 
 // nextJob returns the next frame to store, or nil. Frames are compressed in parallel but appended in order,
-// so that reading objects in the order of writing is sequential. The frame may be appended once before is
-// closed; the caller then closes done.
+// so that reading objects in the order of writing is sequential. The caller waits until the channel before is
+// closed, appends the frame, and then closes the channel done.
 func (w *diskWriter) nextJob() (f *pendingFrame, before <-chan struct{}, done chan struct{}) {
-	w.taking.Lock()
-	defer w.taking.Unlock()
+	w.takeMu.Lock()
+	defer w.takeMu.Unlock()
 	f = <-w.jobs
-	before, done = w.last, make(chan struct{})
-	w.last = done
+	before, done = w.prevDone, make(chan struct{})
+	w.prevDone = done
 	return f, before, done
 }
 
-// store compresses a frame and appends it when it is its turn; nil is now. It does nothing once a write has
-// failed.
+// store compresses a frame, and appends it once turn is closed, or immediately if turn is nil. It does
+// nothing after a write has failed.
 func (w *diskWriter) store(f *pendingFrame, scratch []byte, turn <-chan struct{}) []byte {
 	w.mu.Lock()
 	failed, fast := w.failed != nil, w.useFastCompression(f)
@@ -355,8 +358,7 @@ func (w *diskWriter) newFrame() *pendingFrame {
 	return f
 }
 
-// drain stops the workers after they have stored all that was put. Nothing can be put
-// from then on.
+// drain stops the workers after they have stored every object that was put. Later calls of Put fail.
 func (w *diskWriter) drain() error {
 	w.mu.Lock()
 	w.ended = true

@@ -9,9 +9,8 @@ import (
 	"unicode/utf8"
 )
 
-// Clean returns text with everything escaped, as Go would, that is not a printable
-// character or a space: control characters, invalid UTF-8, characters that turn the
-// direction of text. The result is one line.
+// Clean escapes, in Go syntax, everything in text that is not a printable character or a space: control
+// characters, invalid UTF-8, and characters that change the direction of text. The result is one line.
 func Clean(text string) string {
 	if isClean(text) {
 		return text
@@ -39,10 +38,11 @@ func isClean(text string) bool {
 	return true
 }
 
-// isVisible allows the joiners inside of words and emoji, which do not print.
+// isVisible reports whether r may be shown unescaped. Besides printable characters it allows the zero-width
+// joiner and non-joiner, which occur inside words and emoji.
 func isVisible(r rune) bool { return unicode.IsPrint(r) || r == '\u200c' || r == '\u200d' }
 
-// Number returns a whole number with separators: "1,000,000".
+// Number formats n with thousands separators: "1,000,000".
 func Number(n int64) string {
 	digits := strconv.FormatInt(n, 10)
 	sign := ""
@@ -55,19 +55,19 @@ func Number(n int64) string {
 	return sign + digits
 }
 
-// Count returns the number and the word for it: Count(2, "batch", "batches") is
-// "2 batches". An empty plural is the singular and an s.
-func Count(n int64, one, many string) string {
-	if many == "" {
-		many = one + "s"
+// Count returns n followed by a noun in the singular or plural: Count(2, "batch", "batches") is "2 batches".
+// If plural is empty, it is formed by adding an s to singular.
+func Count(n int64, singular, plural string) string {
+	if plural == "" {
+		plural = singular + "s"
 	}
 	if n == 1 || n == -1 {
-		many = one
+		plural = singular
 	}
-	return Number(n) + " " + many
+	return Number(n) + " " + plural
 }
 
-// FirstLine is a message's subject.
+// FirstLine returns the first non-empty line of a message, which is its subject.
 func FirstLine(message string) string {
 	line, _, _ := strings.Cut(strings.TrimLeft(message, "\n"), "\n")
 	return line

@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 )
 
-// What Clean lets through cannot steer a terminal, and is one line.
+// The output of Clean is a single line, and contains nothing that could control a terminal.
 func FuzzClean(f *testing.F) {
 	for _, s := range []string{"plain", "a\x1b[31m", "\xff\xfe", "日本 👩‍👩‍👧", "\u202eabc", "\u0085\n\r\t", "a\\n"} {
 		f.Add(s)

@@ -17,10 +17,10 @@ import (
 	"aergo/server/jobs"
 )
 
-// A job looks for work twice a second. After an error it waits twice as long each time, up to lastRetry.
+// A job polls for work twice a second. After each consecutive error the delay doubles, up to maxRetryDelay.
 const (
-	lookEvery = 500 * time.Millisecond
-	lastRetry = 5 * time.Minute
+	pollInterval  = 500 * time.Millisecond
+	maxRetryDelay = 5 * time.Minute
 )
 
 // Outcome says how a step has ended.
@@ -28,10 +28,10 @@ type Outcome string
 
 // The outcomes.
 const (
-	Started Outcome = "started" // the agent as a whole; Source is its address, if it has one
-	Done    Outcome = "done"    // the source has answered, or the receiver has taken it
-	Failed  Outcome = "failed"  // the task has failed, and is not tried again
-	Waiting Outcome = "waiting" // the task has failed, and is tried again
+	Started Outcome = "started" // the agent has started; Source is its address, if it listens
+	Done    Outcome = "done"    // the action succeeded
+	Failed  Outcome = "failed"  // the task failed permanently
+	Waiting Outcome = "waiting" // the task failed, and will be retried
 	Written Outcome = "written" // the call is final
 	Refused Outcome = "refused" // the contract has refused the call
 )
@@ -54,14 +54,14 @@ type Agent struct {
 	Settings *Settings
 	// Open opens the repository. Each job opens it separately, and closes it.
 	Open func(ctx context.Context) (repo.API, error)
-	// State is the folder of Settings.State. No other agent may use it meanwhile.
+	// State is the folder named by Settings.State. No other agent may use it at the same time.
 	State billy.Filesystem
-	// Report is called for each step, one at a time.
+	// Report is called for each step, never concurrently.
 	Report func(Report)
-	// Now is the clock of timers and of waiting; nil is the system's.
+	// Now is the clock for timers and delays; nil means time.Now.
 	Now func() time.Time
 
-	reporting sync.Mutex
+	reportMu sync.Mutex
 }
 
 func (a *Agent) now() time.Time {
@@ -72,8 +72,8 @@ func (a *Agent) now() time.Time {
 }
 
 func (a *Agent) report(r Report) {
-	a.reporting.Lock()
-	defer a.reporting.Unlock()
+	a.reportMu.Lock()
+	defer a.reportMu.Unlock()
 
 	r.Error = a.Settings.redact(r.Error)
 	a.Report(r)
@@ -104,8 +104,8 @@ func (a *Agent) loadJobs() (all []*job, err error) {
 	return all, nil
 }
 
-// Once runs what is due, one job after the other, and signs nobody in. A job that cannot go on is reported as
-// waiting, and is no error.
+// Once runs the tasks that are due, one job after another, and does not serve sign-in. A job that cannot
+// continue is reported as Waiting, and causes no error.
 func (a *Agent) Once(ctx context.Context) error {
 	loaded, err := a.loadJobs()
 	for _, j := range loaded {
@@ -162,6 +162,6 @@ func (j *job) run(ctx context.Context) {
 			j.agent.reportWaiting(ctx, j.name, err)
 			failures++
 		}
-		return backoff.Delay(lookEvery, min(lastRetry, j.GiveUp), failures)
+		return backoff.Delay(pollInterval, min(maxRetryDelay, j.GiveUp), failures)
 	})
 }

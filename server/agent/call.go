@@ -12,7 +12,7 @@ import (
 	"aergo/table/value"
 )
 
-// maxCallBytes bounds the line of a call, so that a batch of them is never too large.
+// maxCallBytes limits the size of an encoded call, so that a batch of calls is never too large.
 const maxCallBytes = 256 << 10
 
 // call is a contract call that a job makes, written CONTRACT.FUNCTION(ARGUMENT, ...).
@@ -23,13 +23,13 @@ type call struct {
 
 func (c *call) String() string { return c.contract + "." + c.function }
 
-// parseCall reads a setting, and returns nil for an empty one.
-func (j *jobSettings) parseCall(setting, typed string) (*call, error) {
-	if typed == "" {
+// parseCall parses the call in a setting. It returns nil if the setting is empty.
+func (j *jobSettings) parseCall(setting, text string) (*call, error) {
+	if text == "" {
 		return nil, nil
 	}
 	bad := fmt.Errorf(`%s must have the format "CONTRACT.FUNCTION({name}, 'text', 12, NULL)"`, setting)
-	name, rest, _ := strings.Cut(strings.TrimSpace(typed), "(")
+	name, rest, _ := strings.Cut(strings.TrimSpace(text), "(")
 	rest, isClosed := strings.CutSuffix(rest, ")")
 
 	c := new(call)
@@ -45,11 +45,11 @@ func (j *jobSettings) parseCall(setting, typed string) (*call, error) {
 		}
 		rest = rest[len(found[0]):]
 
-		if constant, ok := decode([]byte(strings.ToLower(found[3]))); ok {
+		if constant, ok := decodeJSON([]byte(strings.ToLower(found[3]))); ok {
 			c.args = append(c.args, func(values) (any, error) { return constant, nil })
 			continue
 		}
-		p, err := j.pattern(setting, strings.ReplaceAll(found[1], "''", "'")+found[2]+found[3], nil)
+		p, err := j.parseSetting(setting, strings.ReplaceAll(found[1], "''", "'")+found[2]+found[3], nil)
 		switch {
 		case err != nil:
 			return nil, err
@@ -65,8 +65,8 @@ func (j *jobSettings) parseCall(setting, typed string) (*call, error) {
 }
 
 // resolve returns the function that c calls, and checks the number of arguments.
-func (c *call) resolve(offered *lang.Interface) (*lang.Function, error) {
-	f := offered.Function(c.function)
+func (c *call) resolve(iface *lang.Interface) (*lang.Function, error) {
+	f := iface.Function(c.function)
 	if f == nil || f.Private {
 		return nil, hint.With(fmt.Errorf("contract %s has no function %s", c.contract, c.function),
 			"correct the call in the agent's file; aergo contract show NAME lists the functions")
@@ -83,8 +83,9 @@ func (c *call) resolve(offered *lang.Interface) (*lang.Function, error) {
 		"correct the call in the agent's file; aergo contract show NAME lists the functions")
 }
 
-// line returns the call as a line to submit. The error is a failure.
-func (c *call) line(f *lang.Function, v values) (string, error) {
+// encodeLine returns the call as a JSON line for SubmitLines. Any error is a *failure, which retrying cannot
+// fix.
+func (c *call) encodeLine(f *lang.Function, v values) (string, error) {
 	args := make([]json.RawMessage, len(c.args))
 	for i, arg := range c.args {
 		given, err := arg(v)
@@ -107,7 +108,7 @@ func (c *call) line(f *lang.Function, v values) (string, error) {
 	return line, nil
 }
 
-// argumentOf encodes a value for a parameter of a type.
+// argumentOf encodes v as an argument for a parameter of the named type.
 func argumentOf(typeName string, v any) ([]byte, error) {
 	typ, err := value.ParseType(typeName)
 	if err != nil {
@@ -122,7 +123,7 @@ func argumentOf(typeName string, v any) ([]byte, error) {
 			v = json.Number(strconv.FormatFloat(f, 'f', -1, 64))
 		}
 	case string:
-		if typ == value.TypeAny { // a text stays a text, even if it looks like a number
+		if typ == value.TypeAny { // keep a string as text, even if it looks like a number
 			typ = value.TypeText
 		}
 	}

@@ -30,14 +30,14 @@ func (a *Agent) Check(ctx context.Context) error {
 		return nil
 	}
 
-	// Signing no lines tries the key, before any action whose result could not be written.
+	// Sign an empty batch to test the key, so that no action is taken whose result could not be written.
 	l.request.Each, l.request.Hold = true, true
 	_, err = l.SubmitLines(ctx, strings.NewReader(""), l.request)
 	return err
 }
 
-// checkRemote does not guess which branch counts: a clone's local branch is not final, and nobody sees
-// answers there.
+// checkRemote requires the setting remote if the repository has remotes. The agent does not guess which
+// branch to follow: a clone's local branch is not final, and answers written there are invisible to others.
 func (a *Agent) checkRemote(ctx context.Context) error {
 	api, err := a.Open(ctx)
 	if err != nil {
@@ -57,27 +57,27 @@ func (j *jobSettings) check(ctx context.Context, l *ledger) error {
 		if c == nil {
 			continue
 		}
-		if _, err := l.function(ctx, c); err != nil {
+		if _, err := l.resolveFunction(ctx, c); err != nil {
 			return err
 		}
 	}
 
-	known, err := j.names(ctx, l)
+	known, err := j.placeholderNames(ctx, l)
 	if err != nil {
 		return err
 	}
 	for _, u := range j.uses {
-		there := slices.Clone(known)
+		available := slices.Clone(known)
 		switch {
 		case u.setting == "failure":
-			there = append(there, "@error")
+			available = append(available, "@error")
 		case u.setting == "answer" && j.hasResult():
-			there = append(there, "@result")
+			available = append(available, "@result")
 		}
 
 		name, _, _ := strings.Cut(u.name, ".")
-		if !slices.Contains(there, name) {
-			return fmt.Errorf("%s: unknown placeholder {%s}; available are {%s}", u.setting, name, strings.Join(there, "}, {"))
+		if !slices.Contains(available, name) {
+			return fmt.Errorf("%s: unknown placeholder {%s}; available are {%s}", u.setting, name, strings.Join(available, "}, {"))
 		}
 	}
 	return nil
@@ -87,8 +87,8 @@ func (j *jobSettings) hasResult() bool {
 	return j.HTTP != nil || j.LDAP != nil || j.OIDC != nil || j.SQL != nil
 }
 
-// names returns the names of the values that a job's trigger gives.
-func (j *jobSettings) names(ctx context.Context, l *ledger) ([]string, error) {
+// placeholderNames returns the names of the values that a job's trigger provides.
+func (j *jobSettings) placeholderNames(ctx context.Context, l *ledger) ([]string, error) {
 	switch {
 	case j.SignIn:
 		return []string{"@hash", "@source"}, nil

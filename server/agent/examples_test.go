@@ -28,12 +28,13 @@ import (
 	"aergo/table"
 )
 
-// These tests run the settings of docs/operating/agents.md, with servers in this process. real_test.go runs
-// them with real ones.
+// These tests run the example settings of docs/operating/agents.md against servers in this process.
+// real_test.go runs them against real servers.
 
-// example gives the agent the block of docs/operating/agents.md that has a job, behind some settings, and
-// with texts replaced.
-func (w *world) example(job, above string, oldNew ...string) {
+// loadExample configures the agent with the TOML block of docs/operating/agents.md that defines job. It
+// prepends the settings in above, and applies the replacements in oldNew, which are pairs of old and new
+// strings.
+func (w *world) loadExample(job, above string, oldNew ...string) {
 	w.t.Helper()
 	page, err := os.ReadFile("../../docs/operating/agents.md")
 	must.Do(w.t, err)
@@ -46,7 +47,8 @@ func (w *world) example(job, above string, oldNew ...string) {
 	w.settings("%s\n%s", above, text)
 }
 
-// ask asks the oracle, runs the agent, and returns the answers and the errors in the order of the questions.
+// ask submits questions to the oracle contract, runs the agent, and returns the answers or errors in the
+// order of the questions.
 func (w *world) ask(topic string, questions ...string) string {
 	w.t.Helper()
 	var calls [][]any
@@ -55,17 +57,17 @@ func (w *world) ask(topic string, questions ...string) string {
 		calls = append(calls, []any{"oracle.ask", strconv.Itoa(first + i), topic, q})
 	}
 	w.call(w.shop, calls...)
-	w.once()
+	w.runOnce()
 
 	var all []string
 	for i := range questions {
-		all = append(all, w.question("result", "ada", strconv.Itoa(first+i)))
+		all = append(all, w.callOracle("result", "ada", strconv.Itoa(first+i)))
 	}
 	return strings.Join(all, "; ")
 }
 
-// question returns what a function of the oracle answers, or the words of its refusal.
-func (w *world) question(function string, words ...string) string {
+// callOracle calls a function of the oracle contract, and returns its result or the reason for its refusal.
+func (w *world) callOracle(function string, words ...string) string {
 	out, err := w.shop.Call(w.t.Context(), repo.CallRequest{Call: table.Call{Contract: "oracle", Function: function}, Words: words})
 	if err != nil {
 		return err.Error()[strings.LastIndex(err.Error(), ": ")+2:]
@@ -73,8 +75,9 @@ func (w *world) question(function string, words ...string) string {
 	return textOf(valueOf(out.Result))
 }
 
-// keepsSecret looks for texts in the ledger, the agent's state and its reports.
-func (w *world) keepsSecret(secrets ...string) {
+// wantNoSecrets checks that none of the secrets appears in the ledger, in the agent's state or in its
+// reports.
+func (w *world) wantNoSecrets(secrets ...string) {
 	w.t.Helper()
 	for _, secret := range secrets {
 		if in := repotest.Holders(w.t, w.Paths["shop"], secret); len(in) > 0 {
@@ -107,17 +110,17 @@ func TestHTTPSource(t *testing.T) {
 	}))
 	defer source.Close()
 
-	w.example("rate", "", "https://rates.example.org", source.URL)
-	w.wants("the answers", w.ask("rate", "USD", "a?b=c#d é", "XXX", "../latest/USD", "", "echo", "large", "moved"),
+	w.loadExample("rate", "", "https://rates.example.org", source.URL)
+	w.wantEqual("the answers", w.ask("rate", "USD", "a?b=c#d é", "XXX", "../latest/USD", "", "echo", "large", "moved"),
 		"0.9250; odd; the server answers 404 Not Found; question is empty, or would lead to another path; "+
 			"question is empty, or would lead to another path; the answer has one of the agent's secrets in it; "+
 			"the answer has more than 1048576 bytes; ")
-	w.wants("the event", w.eventValues("oracle", "Answered")[0], "ada,0,0.9250,"+source.URL)
-	w.keepsSecret(token)
+	w.wantEqual("the event", w.eventValues("oracle", "Answered")[0], "ada,0,0.9250,"+source.URL)
+	w.wantNoSecrets(token)
 
-	w.example("dollar", "", "https://rates.example.org", source.URL)
-	w.once()
-	w.wants("the reading", w.eventValues("oracle", "Published"), "[USD,0.9250,"+source.URL+",1893456000000]")
+	w.loadExample("dollar", "", "https://rates.example.org", source.URL)
+	w.runOnce()
+	w.wantEqual("the reading", w.eventValues("oracle", "Published"), "[USD,0.9250,"+source.URL+",1893456000000]")
 }
 
 func TestWebhook(t *testing.T) {
@@ -132,15 +135,15 @@ func TestWebhook(t *testing.T) {
 	defer chat.Close()
 
 	w.write("chat-secret", secret+"\n")
-	w.example("chat", "", "https://chat.example.org", chat.URL)
+	w.loadExample("chat", "", "https://chat.example.org", chat.URL)
 	w.call(w.shop, []any{"oracle.ask", "a", "b", "c"}, []any{"oracle.answer", "ada", "a", `","x":"`, "me", "here"})
-	w.wants("the job", w.once(), "done")
-	w.wants("the post", <-got, `{"text":"ada is told \",\"x\":\""} true []`)
+	w.wantEqual("the job", w.runOnce(), "done")
+	w.wantEqual("the post", <-got, `{"text":"ada is told \",\"x\":\""} true []`)
 
 	w.settings(`job.sms = {on = "tally.Rung", webhook = {url = %q, headers.X-Words = "{words}", form.Body = "{words}"}}`, chat.URL)
 	w.call(w.shop, ring("a\r\nX-Words: b", 1), ring("a&To=b", 1))
-	w.wants("the job", w.once(), "failed done")
-	w.wants("the form", <-got, "Body=a%26To%3Db false [a&To=b]")
+	w.wantEqual("the job", w.runOnce(), "failed done")
+	w.wantEqual("the form", <-got, "Body=a%26To%3Db false [a&To=b]")
 }
 
 func TestMail(t *testing.T) {
@@ -151,7 +154,7 @@ func TestMail(t *testing.T) {
 	letters := make(chan string, 9)
 	go func() {
 		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
-			takeLetters(textproto.NewConn(conn), letters)
+			serveSMTP(textproto.NewConn(conn), letters)
 		}
 	}()
 
@@ -163,7 +166,7 @@ func TestMail(t *testing.T) {
 	})
 }
 
-func takeLetters(c *textproto.Conn, letters chan<- string) {
+func serveSMTP(c *textproto.Conn, letters chan<- string) {
 	defer c.Close()
 	for line, err := "", c.PrintfLine("220 here"); err == nil && line != "QUIT"; {
 		reply := "250 ok"
@@ -178,30 +181,30 @@ func takeLetters(c *textproto.Conn, letters chan<- string) {
 	}
 }
 
-// checkMail takes a server that refuses nobody@example.org, and what returns the letters that have come since
-// its last call.
+// checkMail tests the mail example against a server that refuses nobody@example.org. The function arrived
+// must return the messages that the server has received since its last call.
 func checkMail(w *world, above, server string, arrived func() []string) {
-	w.example("notice", above, "smtp://mail.example.org", server)
+	w.loadExample("notice", above, "smtp://mail.example.org", server)
 	w.call(w.shop, []any{"oracle.ask", "first", "notice", "x\r\nBcc: eve@example.org"})
-	w.mortal().left = 1
-	w.wants("a death behind the letter", w.dies(), "true")
-	w.wants("the job", w.once()+w.once(), "done written")
+	w.injectCrashes().left = 1
+	w.wantEqual("a death behind the letter", w.runUntilCrash(), "true")
+	w.wantEqual("the job", w.runOnce()+w.runOnce(), "done written")
 
 	letters := arrived()
-	w.wants("the letters", len(letters), "2")
+	w.wantEqual("the letters", len(letters), "2")
 	for _, text := range letters {
 		m, err := mail.ReadMessage(strings.NewReader(text))
 		must.Do(w.t, err)
-		w.wants("a letter", []string{m.Header.Get("Message-Id"), m.Header.Get("To"), m.Header.Get("Bcc")},
+		w.wantEqual("a letter", []string{m.Header.Get("Message-Id"), m.Header.Get("To"), m.Header.Get("Bcc")},
 			"[<"+w.reports[0].ID+"@example.org> <ada@example.org> ]")
 	}
 
-	w.example("notice", above, "smtp://mail.example.org", server, `"{asker}@example.org"`, "'{question}'\nmail.domains = ['example.org']")
+	w.loadExample("notice", above, "smtp://mail.example.org", server, `"{asker}@example.org"`, "'{question}'\nmail.domains = ['example.org']")
 	const none = "mail may not be sent to that address; "
-	w.wants("the answers", w.ask("notice",
+	w.wantEqual("the answers", w.ask("notice",
 		"a@example.com", "a%example.com@example.org", "a@example.org,b@example.org", "nobody@example.org", "b@example.org"),
 		none+none+none+"the mail server rejects this message; sent")
-	w.wants("the letters", len(arrived()), "1")
+	w.wantEqual("the letters", len(arrived()), "1")
 }
 
 func TestDatabase(t *testing.T) {
@@ -223,21 +226,21 @@ func checkDatabase(w *world, address string) {
 
 	const documented = "postgres://agent@db.example.org/stock?sslmode=verify-full"
 	w.write("db-password", databasePassword)
-	w.example("take", "", documented, address)
+	w.loadExample("take", "", documented, address)
 	w.call(w.shop, []any{"oracle.ask", "first", "take", "bolt"})
-	w.mortal().left = 1
-	w.wants("a death behind the statement", w.dies(), "true")
-	w.wants("the answers", w.ask("take", "x' OR 'a'='a", "bolt", "bolt"),
+	w.injectCrashes().left = 1
+	w.wantEqual("a death behind the statement", w.runUntilCrash(), "true")
+	w.wantEqual("the answers", w.ask("take", "x' OR 'a'='a", "bolt", "bolt"),
 		"0; 1; the database refuses these values, or answers too much")
-	w.wants("the answer that was repeated", w.question("result", "ada", "first"), "1")
+	w.wantEqual("the answer that was repeated", w.callOracle("result", "ada", "first"), "1")
 
 	w.settings(`[job.look]
 		on = "oracle.Asked"
 		when.topic = "look"
 		sql = {database = %q, password = "{file:db-password}", query = "SELECT * FROM parts WHERE id = {question}"}
 		answer = "oracle.answer({asker}, {request}, {@result}, {@source}, {@place})"`, address)
-	w.wants("the answers", w.ask("look", "bolt", "x' OR 'a'='a"), `[{"id":"bolt","price":0.25,"since":"2026-01-31","stock":0}]; []`)
-	w.keepsSecret(databasePassword)
+	w.wantEqual("the answers", w.ask("look", "bolt", "x' OR 'a'='a"), `[{"id":"bolt","price":0.25,"since":"2026-01-31","stock":0}]; []`)
+	w.wantNoSecrets(databasePassword)
 }
 
 func staff() (all []accounts.Entry) {
@@ -261,23 +264,25 @@ func TestDirectoryAndSignIn(t *testing.T) {
 
 func checkDirectory(w *world, server, certificate string) {
 	w.write("ldap-password", "search's password")
-	w.example("address", fmt.Sprintf("ca = %q", certificate), "ldap://ldap.example.org", server)
-	w.wants("the answers", w.ask("address", "ben", "*", "ben)(uid=*"), "ben@example.org; nothing is found; nothing is found")
-	w.wants("the event", w.eventValues("oracle", "Answered"), "[ada,0,ben@example.org,"+server+"]")
-	w.keepsSecret("search's password")
+	w.loadExample("address", fmt.Sprintf("ca = %q", certificate), "ldap://ldap.example.org", server)
+	w.wantEqual("the answers", w.ask("address", "ben", "*", "ben)(uid=*"), "ben@example.org; nothing is found; nothing is found")
+	w.wantEqual("the event", w.eventValues("oracle", "Answered"), "[ada,0,ben@example.org,"+server+"]")
+	w.wantNoSecrets("search's password")
 }
 
-// servers are those of a sign-in, and the agent's own address.
+// servers holds the servers and the certificate for a sign-in test, and the address on which the agent
+// listens.
 type servers struct{ directory, certificate, issuer, listen string }
 
-// checkSignIn takes what leads a browser through the provider's pages as cyd.
+// checkSignIn tests the sign-in example. The function visit must lead a browser through the provider's pages
+// as the user cyd.
 func checkSignIn(w *world, at servers, visit func(browser *http.Client, address string) (*http.Response, error)) {
 	w.write("ldap-password", "search's password")
 	w.write("oidc-secret", accounts.Secret)
 	certificate, err := os.ReadFile(at.certificate)
 	must.Do(w.t, err)
 	w.write("ca.pem", string(certificate))
-	w.example("staff", `ca = "ca.pem"`, "ldap://ldap.example.org", at.directory,
+	w.loadExample("staff", `ca = "ca.pem"`, "ldap://ldap.example.org", at.directory,
 		"https://id.example.org", at.issuer, "127.0.0.1:7850", at.listen)
 
 	ctx, stop := context.WithCancel(w.t.Context())
@@ -298,7 +303,7 @@ func checkSignIn(w *world, at servers, visit func(browser *http.Client, address 
 			return strconv.Itoa(res.StatusCode)
 		}
 		tokens = append(tokens, said.Token)
-		return w.question("holder", said.Token)
+		return w.callOracle("holder", said.Token)
 	}
 	by := func(name, password string) string {
 		req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+at.listen+"/staff", nil)
@@ -307,21 +312,21 @@ func checkSignIn(w *world, at servers, visit func(browser *http.Client, address 
 		return holder(http.DefaultClient.Do(req))
 	}
 
-	w.wants("by a password",
+	w.wantEqual("by a password",
 		[]string{by("ben", "ben's password"), by("ben", "wrong"), by("ben", ""), by("*", "ben's password")}, "[ben 401 401 401]")
 	for range 10 {
 		by("search", "wrong")
 	}
-	w.wants("after ten guesses", by("search", "search's password"), "429")
+	w.wantEqual("after ten guesses", by("search", "search's password"), "429")
 
 	jar, _ := cookiejar.New(nil)
-	w.wants("at the provider", holder(visit(&http.Client{Jar: jar}, "http://"+at.listen+"/guests")), "cyd")
-	w.wants("without an attempt", holder(http.Get("http://"+at.listen+"/guests/callback?state=&code=x")), "403")
-	w.wants("the events", w.eventValues("oracle", "Admitted"), "[ben,"+at.directory+" cyd,"+at.issuer+"]")
+	w.wantEqual("at the provider", holder(visit(&http.Client{Jar: jar}, "http://"+at.listen+"/guests")), "cyd")
+	w.wantEqual("without an attempt", holder(http.Get("http://"+at.listen+"/guests/callback?state=&code=x")), "403")
+	w.wantEqual("the events", w.eventValues("oracle", "Admitted"), "[ben,"+at.directory+" cyd,"+at.issuer+"]")
 
 	w.call(w.shop, []any{"oracle.appoint", "bob"})
-	w.wants("when the contract refuses", by("ben", "ben's password"), "403")
+	w.wantEqual("when the contract refuses", by("ben", "ben's password"), "403")
 	stop()
 	must.Do(w.t, <-ended)
-	w.keepsSecret(append(tokens, "ben's password", "search's password", accounts.Secret)...)
+	w.wantNoSecrets(append(tokens, "ben's password", "search's password", accounts.Secret)...)
 }

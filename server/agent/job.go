@@ -18,17 +18,19 @@ const (
 	actTimeout   = time.Minute
 	writeTimeout = 2 * time.Minute
 
-	// Answers are signed together once they reach one of these: a number, a size, or the first one's age.
+	// Answers (the calls that report results to the ledger) are signed as one batch once they reach any of
+	// these limits: count, size, or the age of the first answer.
 	batchAnswers = 64
 	batchBytes   = 256 << 10
 	batchWait    = time.Second
 )
 
-// action is what a job does outside the ledger.
+// action is the work that a job does outside the ledger.
 type action interface {
-	// read checks the settings, and returns a name for the other side that contains no secret.
-	read(s *Settings, j *jobSettings) (source string, err error)
-	// act returns the result. If the error is no failure, it is called again with the same task.
+	// configure validates the settings, and returns a name for the outside system that contains no secret.
+	configure(s *Settings, j *jobSettings) (source string, err error)
+	// act performs the action and returns its result. Unless the error is a *failure, act is retried with the
+	// same task.
 	act(ctx context.Context, t task) (result any, err error)
 }
 
@@ -36,14 +38,14 @@ type action interface {
 type job struct {
 	*jobSettings
 	jobState
-	agent  *Agent
-	ledger *ledger // nil while the repository is not open
-	saved  string  // the state, as its file has it
-	alone  bool    // each answer gets a batch of its own, since a batch of several was too large
+	agent        *Agent
+	ledger       *ledger // nil while the repository is not open
+	saved        string  // the contents of the state file
+	submitSingly bool    // submit each answer in its own batch, because a larger batch was rejected
 }
 
-// runRound does all that is due. After an error the next round resumes there and reopens the repository,
-// since a daemon may have started or stopped.
+// runRound runs all tasks that are due. After an error, the next round resumes at the failed task and reopens
+// the repository, since a daemon may have started or stopped.
 func (j *job) runRound(ctx context.Context) (err error) {
 	if j.Every != 0 && j.ledger != nil && len(j.Answers) == 0 {
 		if due, _ := j.dueTicks(); len(due) == 0 {
@@ -71,12 +73,12 @@ func (j *job) runRound(ctx context.Context) (err error) {
 
 func (j *job) close() {
 	if j.ledger != nil {
-		_ = j.ledger.Close() // all that was written is durable
+		_ = j.ledger.Close() // all writes are already durable
 		j.ledger = nil
 	}
 }
 
-// runPage does some tasks, and says whether more are due.
+// runPage runs one page of due tasks, and reports whether more are due.
 func (j *job) runPage(ctx context.Context) (more bool, err error) {
 	var due []task
 	if j.Every != 0 {
@@ -88,11 +90,11 @@ func (j *job) runPage(ctx context.Context) (more bool, err error) {
 	began := j.agent.now()
 	for _, t := range due {
 		if !t.isWanted {
-			t.pass()
+			t.markDone()
 			continue
 		}
 		if err := j.runTask(ctx, t); err != nil {
-			return false, errors.Join(err, j.submitAnswers(ctx)) // those before it need not wait
+			return false, errors.Join(err, j.submitAnswers(ctx)) // do not delay earlier answers
 		}
 
 		if len(j.Answers) >= batchAnswers || len(j.saved) >= batchBytes || j.agent.now().Sub(began) >= batchWait {
@@ -105,7 +107,7 @@ func (j *job) runPage(ctx context.Context) (more bool, err error) {
 	return more, j.submitAnswers(ctx)
 }
 
-// runTask runs the action of a task, and saves that it is done together with its answer.
+// runTask runs the action of a task, and saves the task's completion and its answer in one write.
 func (j *job) runTask(ctx context.Context, t task) error {
 	replyCall := j.answer
 	line, err := j.runAction(ctx, t)
@@ -117,7 +119,7 @@ func (j *job) runTask(ctx context.Context, t task) error {
 	report := Report{Job: j.name, ID: t.id, Place: t.position, Source: j.Source, Outcome: Done}
 	if failed != nil {
 		replyCall, report.Outcome, report.Error = j.failure, Failed, failed.Error()
-		if line, err = j.answerLine(ctx, replyCall, t, "@error", failed.words); err != nil && !errors.As(err, &failed) {
+		if line, err = j.answerLine(ctx, replyCall, t, "@error", failed.message); err != nil && !errors.As(err, &failed) {
 			return err
 		}
 		if err != nil {
@@ -128,7 +130,7 @@ func (j *job) runTask(ctx context.Context, t task) error {
 	if line != "" {
 		j.Answers = append(j.Answers, answer{ID: t.id, Place: t.position, Call: replyCall.String(), Line: line})
 	}
-	t.pass()
+	t.markDone()
 	j.Failing = time.Time{}
 	if err := j.saveState(); err != nil {
 		return err
@@ -140,17 +142,18 @@ func (j *job) runTask(ctx context.Context, t task) error {
 	return nil
 }
 
-// runAction acts, and returns the line of the answer.
+// runAction runs the job's action, if it has one, and returns the encoded answer call.
 func (j *job) runAction(ctx context.Context, t task) (line string, err error) {
 	var result any
 	if j.action != nil {
 		if j.answer != nil { // take no action whose result could not be written
-			if _, err := j.ledger.function(ctx, j.answer); err != nil {
+			if _, err := j.ledger.resolveFunction(ctx, j.answer); err != nil {
 				return "", err
 			}
 		}
 
-		// A job that is asked to stop finishes what it has begun, or it would be done again.
+		// A job that is asked to stop finishes the action that it has begun, which would otherwise be
+		// repeated.
 		if err := ctx.Err(); err != nil {
 			return "", err
 		}
@@ -165,18 +168,19 @@ func (j *job) runAction(ctx context.Context, t task) (line string, err error) {
 	return j.answerLine(ctx, j.answer, t, "@result", result)
 }
 
-// answerLine returns the line of a call with one more value, and nothing if there is no call.
+// answerLine encodes the call c as a JSON line. Its placeholders are filled from the task's values, and the
+// placeholder called name gets v. It returns "" if c is nil.
 func (j *job) answerLine(ctx context.Context, c *call, t task, name string, v any) (string, error) {
 	if c == nil {
 		return "", nil
 	}
 	all := maps.Clone(t.values)
 	all[name] = v
-	return j.ledger.line(ctx, j.agent.Settings, c, all)
+	return j.ledger.encodeLine(ctx, j.agent.Settings, c, all)
 }
 
-// permanentFailure returns a failure if a task's error is one, or has lasted too long. Nil means that the
-// task is tried again.
+// permanentFailure returns a failure if err is a *failure, or if the task has been failing for j.GiveUp. Nil
+// means that the task should be retried.
 func (j *job) permanentFailure(ctx context.Context, err error) (failed *failure) {
 	if err == nil || errors.As(err, &failed) || ctx.Err() != nil {
 		return failed
@@ -192,7 +196,8 @@ func (j *job) permanentFailure(ctx context.Context, err error) (failed *failure)
 	return &failure{fmt.Sprintf("it has kept failing for %v", j.GiveUp), err}
 }
 
-// submitAnswers submits the answers, and forgets them once they are final.
+// submitAnswers submits the queued calls that report results to the ledger, and removes them from the queue
+// once they are in a final block.
 func (j *job) submitAnswers(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
@@ -212,13 +217,14 @@ func (j *job) submitAnswers(ctx context.Context) error {
 	}
 }
 
-// sign signs the next answers, or drops those among them that their contract refuses.
+// sign signs the next queued answers as one batch. If the contract refuses any of them, sign drops the
+// refused answers and keeps no signed batch.
 func (j *job) sign(ctx context.Context) error {
 	if err := j.ledger.refreshHead(ctx); err != nil {
 		return err
 	}
 	next := j.Answers
-	if j.alone {
+	if j.submitSingly {
 		next = next[:1]
 	}
 
@@ -249,7 +255,7 @@ func (j *job) sign(ctx context.Context) error {
 	return nil
 }
 
-// submit submits the batch that is signed, perhaps not for the first time, and waits until it is final.
+// submit submits the signed batch, possibly again, and waits until it is final.
 func (j *job) submit(ctx context.Context) error {
 	req := j.ledger.request
 	req.Signed = j.Signed
@@ -260,10 +266,11 @@ func (j *job) submit(ctx context.Context) error {
 	case gather.IsTooMuch(err) && j.InBatch == 1:
 		refusals[0] = err.Error()
 	case gather.IsTooMuch(err):
-		j.Signed, j.InBatch, j.alone = nil, 0, true
+		j.Signed, j.InBatch, j.submitSingly = nil, 0, true
 		return nil
 	case errors.Is(err, branch.ErrInvalid), err == nil && !out.Held():
-		// No block will ever hold it, as when the one that it was signed on is taken back.
+		// No block will ever hold the batch, for example because the block on which it was signed was
+		// dropped.
 		j.Signed, j.InBatch = nil, 0
 		return errors.Join(hint.With(
 			fmt.Errorf("%w, and will be signed again: %s", repo.ErrRefused, out.Refusal),
@@ -286,7 +293,7 @@ func (j *job) submit(ctx context.Context) error {
 	return nil
 }
 
-// reportAnswer reports what has become of an answer.
+// reportAnswer reports the outcome of an answer.
 func (j *job) reportAnswer(a answer, r Report) {
 	r.Job, r.ID, r.Place, r.Source, r.Call = j.name, a.ID, a.Place, j.Source, a.Call
 	j.agent.report(r)

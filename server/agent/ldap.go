@@ -13,22 +13,22 @@ import (
 	"aergo/server/people/ldap"
 )
 
-// maxEntries bounds what a search finds.
+// maxEntries is the maximum number of entries that a search may return.
 const maxEntries = 500
 
-// ldapAction searches an LDAP server, or signs people in there.
+// ldapAction searches an LDAP server, or signs people in against it.
 type ldapAction struct {
 	URL, Bind, Password string
 	Base, Filter        string
 	Attributes          []string
-	Name, Groups        string // for signing in
+	Name, Groups        string // used only for sign-in
 
 	server  ldap.Server
 	filter  pattern
 	guesses ldap.GuessLimiter
 }
 
-func (d *ldapAction) readServer(s *Settings) error {
+func (d *ldapAction) configureServer(s *Settings) error {
 	if err := ldap.CheckURL(d.URL); err != nil {
 		return fmt.Errorf("ldap.url: %w", err)
 	}
@@ -41,8 +41,8 @@ func (d *ldapAction) readServer(s *Settings) error {
 	return err
 }
 
-func (d *ldapAction) readForSignIn(s *Settings) (source string, err error) {
-	if err := d.readServer(s); err != nil {
+func (d *ldapAction) configureSignIn(s *Settings) (source string, err error) {
+	if err := d.configureServer(s); err != nil {
 		return "", err
 	}
 	d.server.NameAttribute, d.server.GroupFilter = cmp.Or(d.Name, "uid"), d.Groups
@@ -60,11 +60,11 @@ func (d *ldapAction) readForSignIn(s *Settings) (source string, err error) {
 	return d.URL, nil
 }
 
-func (d *ldapAction) read(s *Settings, j *jobSettings) (source string, err error) {
-	if err := d.readServer(s); err != nil {
+func (d *ldapAction) configure(s *Settings, j *jobSettings) (source string, err error) {
+	if err := d.configureServer(s); err != nil {
 		return "", err
 	}
-	if d.filter, err = j.pattern("ldap.filter", d.Filter, nil); err != nil {
+	if d.filter, err = j.parseSetting("ldap.filter", d.Filter, nil); err != nil {
 		return "", err
 	}
 
@@ -83,13 +83,13 @@ func (d *ldapAction) read(s *Settings, j *jobSettings) (source string, err error
 	return d.URL, nil
 }
 
-// act returns a list of entries. An attribute is null, its one value, or a list of them.
+// act returns a list of entries. Each attribute is null, a single value, or a list of values.
 func (d *ldapAction) act(ctx context.Context, t task) (any, error) {
 	filter, err := d.filter.fill(t.values, ldap.Escape)
 	if err != nil {
 		return nil, err
 	}
-	const maxFilterBytes = 16 << 10 // a server hangs up on a long one, which would look as if it were away
+	const maxFilterBytes = 16 << 10 // servers drop the connection on a long filter, which looks like an outage
 	if len(filter) > maxFilterBytes {
 		return nil, failf("the filter has more than %d bytes", maxFilterBytes)
 	}
@@ -117,7 +117,7 @@ func (d *ldapAction) act(ctx context.Context, t task) (any, error) {
 	return entries, err
 }
 
-// listOf returns texts as a value. A text that is not UTF-8 becomes hexadecimal digits.
+// listOf converts texts to a JSON list. A text that is not valid UTF-8 is hex-encoded.
 func listOf(texts []string) []any {
 	list := make([]any, len(texts))
 	for i, text := range texts {

@@ -14,12 +14,12 @@ import (
 // ledger is the branch that an agent follows and writes to. It is not safe for concurrent use.
 type ledger struct {
 	repo.API
-	request repo.SubmitRequest // names the branch, the remote and the signer
-	head    branch.Block       // as of the last refreshHead
-	offers  map[object.Hash]*lang.Interface
+	request    repo.SubmitRequest // names the branch, the remote and the signer
+	head       branch.Block       // as of the last refreshHead
+	interfaces map[object.Hash]*lang.Interface
 }
 
-// open opens the repository, and looks at the branch.
+// open opens the repository, and resolves the head of the agent's branch.
 func (a *Agent) open(ctx context.Context) (*ledger, error) {
 	api, err := a.Open(ctx)
 	if err != nil {
@@ -27,7 +27,7 @@ func (a *Agent) open(ctx context.Context) (*ledger, error) {
 	}
 
 	s := a.Settings
-	l := &ledger{API: api, offers: map[object.Hash]*lang.Interface{}}
+	l := &ledger{API: api, interfaces: map[object.Hash]*lang.Interface{}}
 	l.request = repo.SubmitRequest{Branch: ref.Name(s.Branch), As: s.Identity, Wait: repo.UntilFinal}
 	if s.Remote != nil {
 		l.request.Remote = *s.Remote
@@ -40,7 +40,8 @@ func (a *Agent) open(ctx context.Context) (*ledger, error) {
 	return l, nil
 }
 
-// refreshHead finds the head of the branch. In a network that is final, at a node and in a clone alike.
+// refreshHead updates l.head, fetching first if there is a remote. In a network the head is final, both at a
+// node and in a clone.
 func (l *ledger) refreshHead(ctx context.Context) (err error) {
 	rev := string(l.request.Branch)
 	if remote := l.request.Remote; remote != "" {
@@ -60,16 +61,16 @@ func (l *ledger) interfaceAt(ctx context.Context, name string, at object.Hash) (
 	if err != nil {
 		return nil, err
 	}
-	if l.offers[c.Hash] == nil {
-		if l.offers[c.Hash], err = c.Describe(); err != nil {
+	if l.interfaces[c.Hash] == nil {
+		if l.interfaces[c.Hash], err = c.Describe(); err != nil {
 			return nil, err
 		}
 	}
-	return l.offers[c.Hash], nil
+	return l.interfaces[c.Hash], nil
 }
 
-// function returns what a call would run now.
-func (l *ledger) function(ctx context.Context, c *call) (*lang.Function, error) {
+// resolveFunction returns the function that c would run at the current head.
+func (l *ledger) resolveFunction(ctx context.Context, c *call) (*lang.Function, error) {
 	offered, err := l.interfaceAt(ctx, c.contract, l.head.ID)
 	if err != nil {
 		return nil, fmt.Errorf("on %s: %w", l.request.Branch, err)
@@ -77,14 +78,14 @@ func (l *ledger) function(ctx context.Context, c *call) (*lang.Function, error) 
 	return c.resolve(offered)
 }
 
-// line returns a call as a line to submit. The error is a failure if the values are to blame.
-func (l *ledger) line(ctx context.Context, s *Settings, c *call, v values) (string, error) {
-	f, err := l.function(ctx, c)
+// encodeLine returns a call as a JSON line for SubmitLines. The error is a *failure if the values caused it.
+func (l *ledger) encodeLine(ctx context.Context, s *Settings, c *call, v values) (string, error) {
+	f, err := l.resolveFunction(ctx, c)
 	if err != nil {
 		return "", err
 	}
 
-	line, err := c.line(f, v)
+	line, err := c.encodeLine(f, v)
 	if s.redact(line) != line {
 		return "", failf("the answer has one of the agent's secrets in it")
 	}

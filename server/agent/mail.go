@@ -25,7 +25,7 @@ type mailAction struct {
 	to, subject, text pattern
 }
 
-func (m *mailAction) read(s *Settings, j *jobSettings) (source string, err error) {
+func (m *mailAction) configure(s *Settings, j *jobSettings) (source string, err error) {
 	m.server = mailer.Server{URL: m.Server, Clear: m.Clear, User: m.User}
 	if err := m.server.Check(); err != nil {
 		return "", fmt.Errorf("mail.server: %w", err)
@@ -41,9 +41,9 @@ func (m *mailAction) read(s *Settings, j *jobSettings) (source string, err error
 
 	var errs [4]error
 	m.server.Password, errs[0] = s.secret("mail.password", m.Password)
-	m.to, errs[1] = j.pattern("mail.to", m.To, nil)
-	m.subject, errs[2] = j.pattern("mail.subject", m.Subject, nil)
-	m.text, errs[3] = j.pattern("mail.text", m.Text, nil)
+	m.to, errs[1] = j.parseSetting("mail.to", m.To, nil)
+	m.subject, errs[2] = j.parseSetting("mail.subject", m.Subject, nil)
+	m.text, errs[3] = j.parseSetting("mail.text", m.Text, nil)
 	if err := cmp.Or(errs[:]...); err != nil {
 		return "", err
 	}
@@ -92,8 +92,8 @@ func (m *mailAction) act(ctx context.Context, t task) (any, error) {
 	return nil, err
 }
 
-// mayWriteTo reports whether a text is an address of one of the domains. Some servers read % and ! as the way
-// to another one.
+// mayWriteTo reports whether address is valid and in an allowed domain. It rejects % and !, which some
+// servers treat as a route to another domain.
 func (m *mailAction) mayWriteTo(address string) bool {
 	_, domain, _ := strings.Cut(address, "@")
 	isListed := slices.ContainsFunc(m.Domains, func(d string) bool { return d == "*" || strings.EqualFold(d, domain) })

@@ -22,7 +22,7 @@ import (
 	"aergo/repo"
 )
 
-// receiver is a server that notes the keys of requests.
+// receiver is an HTTP server that records the idempotency key of each request.
 type receiver struct {
 	*httptest.Server
 	status atomic.Int32
@@ -44,7 +44,7 @@ func newReceiver(t *testing.T) *receiver {
 	return r
 }
 
-// counts returns how many requests have come, and under how many keys.
+// counts returns the number of requests received, and the number of distinct keys among them.
 func (r *receiver) counts() (requests, keys int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -59,23 +59,24 @@ answer = "tally.note({words})"
 failure = "tally.note({@error})"
 `
 
-// fuse kills the agent at its n-th step: before and after each change of its state, and of the ledger.
-type fuse struct{ left int }
+// crashCountdown crashes the agent with a panic after left steps. There is a step before and after each
+// change of the agent's state or of the ledger.
+type crashCountdown struct{ left int }
 
-var errDeath = errors.New("death")
+var errCrash = errors.New("death")
 
-func (f *fuse) step() {
+func (f *crashCountdown) step() {
 	if f.left--; f.left == 0 {
-		panic(errDeath)
+		panic(errCrash)
 	}
 }
 
-type mortalFolder struct {
+type crashingFolder struct {
 	billy.Filesystem
-	*fuse
+	*crashCountdown
 }
 
-func (m mortalFolder) Rename(from, to string) error {
+func (m crashingFolder) Rename(from, to string) error {
 	m.step()
 	defer m.step()
 	return m.Filesystem.Rename(from, to)
@@ -83,10 +84,10 @@ func (m mortalFolder) Rename(from, to string) error {
 
 type crashingRepo struct {
 	repo.API
-	*fuse
+	*crashCountdown
 }
 
-// SubmitLines has a step between the receipt and the block, too.
+// SubmitLines adds a crash point between the receipt and the block, and another after the block.
 func (m crashingRepo) SubmitLines(ctx context.Context, in io.Reader, req repo.SubmitRequest) (repo.SubmittedLines, error) {
 	if req.Signed != nil {
 		early := req
@@ -100,22 +101,22 @@ func (m crashingRepo) SubmitLines(ctx context.Context, in io.Reader, req repo.Su
 	return m.API.SubmitLines(ctx, in, req)
 }
 
-// mortal returns the fuse of the agent.
-func (w *world) mortal() *fuse {
-	f := new(fuse)
-	w.agent.State, w.api = mortalFolder{w.agent.State, f}, crashingRepo{w.api, f}
+// injectCrashes wraps the agent's state and repository with crash points, and returns their countdown.
+func (w *world) injectCrashes() *crashCountdown {
+	f := new(crashCountdown)
+	w.agent.State, w.api = crashingFolder{w.agent.State, f}, crashingRepo{w.api, f}
 	return f
 }
 
-// dies runs the agent, and says whether it has died.
-func (w *world) dies() (died bool) {
+// runUntilCrash runs the agent once, and reports whether it crashed.
+func (w *world) runUntilCrash() (died bool) {
 	defer func() {
 		bug := recover()
-		if died = bug == any(errDeath); bug != nil && !died {
+		if died = bug == any(errCrash); bug != nil && !died {
 			panic(bug)
 		}
 	}()
-	w.once()
+	w.runOnce()
 	return false
 }
 
@@ -135,7 +136,7 @@ func TestDeathAtEveryStep(t *testing.T) {
 			on = "tally.Rung"
 			sql = {database = "stock.db", execute = "INSERT INTO rung VALUES ({words})", done = "done"}`, remote, hook.URL)
 
-		f, steps, repeated := w.mortal(), 0, 0
+		f, steps, repeated := w.injectCrashes(), 0, 0
 		var want []string
 		for died := true; died; {
 			steps++
@@ -144,9 +145,9 @@ func TestDeathAtEveryStep(t *testing.T) {
 			want = append(want, first, first, second)
 
 			f.left = steps
-			died = w.dies()
+			died = w.runUntilCrash()
 			f.left = 0
-			w.once()
+			w.runOnce()
 
 			requests, keys := hook.counts()
 			if keys != len(want) || requests-keys > repeated+1 {
@@ -155,17 +156,18 @@ func TestDeathAtEveryStep(t *testing.T) {
 			repeated = requests - keys
 		}
 
-		w.wants("the answers", w.eventValues("tally", "Noted"), fmt.Sprint(want))
+		w.wantEqual("the answers", w.eventValues("tally", "Noted"), fmt.Sprint(want))
 		found, err := db.Select(t.Context(), 1<<10, "SELECT count(*) FROM rung")
 		must.Do(t, errors.Join(err, db.Close()))
-		w.wants("the rows", found.Rows[0][0], fmt.Sprint(len(want)))
-		if t.Logf("%d steps, %d repeated", steps, repeated); steps < 20 || repeated != 3 { // between each request and its state
+		w.wantEqual("the rows", found.Rows[0][0], fmt.Sprint(len(want)))
+		if t.Logf("%d steps, %d repeated", steps, repeated); steps < 20 || repeated != 3 { // one per request
 			t.Errorf("%d steps, of which %d have repeated a request", steps, repeated)
 		}
 	}
 }
 
-// A push puts the event into another block while the agent is dead.
+// While the agent is down, a push moves the event into another block. The event must keep its idempotency
+// key.
 func TestIDSurvivesMerge(t *testing.T) {
 	t.Parallel()
 	w, hook := newWorld(t), newReceiver(t)
@@ -174,19 +176,19 @@ func TestIDSurvivesMerge(t *testing.T) {
 	w.call(other, ring("theirs", 1))
 	w.call(w.shop, ring("ours", 2))
 
-	w.mortal().left = 3
-	w.wants("a death after the second request", w.dies(), "true")
+	w.injectCrashes().left = 3
+	w.wantEqual("a death after the second request", w.runUntilCrash(), "true")
 	_, err := other.Pull(t.Context(), repo.PullRequest{Remote: "origin"})
 	must.Do(t, err)
 	_, err = other.Push(t.Context(), repo.PushRequest{Remote: "origin"})
 	must.Do(t, err)
 
-	w.once()
-	w.wants("requests and keys", fmt.Sprint(hook.counts()), "4 3")
-	w.wants("the answers", w.eventValues("tally", "Noted"), "[ours theirs ours]")
+	w.runOnce()
+	w.wantEqual("requests and keys", fmt.Sprint(hook.counts()), "4 3")
+	w.wantEqual("the answers", w.eventValues("tally", "Noted"), "[ours theirs ours]")
 }
 
-func (w *world) takeBack() {
+func (w *world) resetHead() {
 	w.t.Helper()
 	_, err := w.shop.Reset(w.t.Context(), repo.ResetRequest{To: "HEAD~1", Hard: true})
 	must.Do(w.t, err)
@@ -202,19 +204,19 @@ func TestBlockIsTakenBackBeforeItIsFinal(t *testing.T) {
 		w.now = time.UnixMilli(int64(head.TimeMillis))
 
 		repotest.Put(t, w.shop, "a", "n", 1)
-		w.wants("without an event", w.once(), "")
-		w.takeBack()
+		w.wantEqual("without an event", w.runOnce(), "")
+		w.resetHead()
 		w.call(w.shop, ring("dropped", 1))
-		w.wants("before it is final", w.once(), "")
-		w.takeBack()
+		w.wantEqual("before it is final", w.runOnce(), "")
+		w.resetHead()
 		w.call(w.shop, ring("kept", 1))
-		w.wants("before it is final", w.once(), "")
+		w.wantEqual("before it is final", w.runOnce(), "")
 
 		repotest.Put(t, w.shop, "a", "n", 2)
 		w.now = w.now.Add(2 * time.Hour)
-		w.wants("when it is final", w.once(), "done written")
-		w.wants("the answers", w.eventValues("tally", "Noted"), "[kept]")
-		w.wants("requests and keys", fmt.Sprint(hook.counts()), "1 1")
+		w.wantEqual("when it is final", w.runOnce(), "done written")
+		w.wantEqual("the answers", w.eventValues("tally", "Noted"), "[kept]")
+		w.wantEqual("requests and keys", fmt.Sprint(hook.counts()), "1 1")
 	}
 }
 
@@ -223,20 +225,21 @@ func TestBlockIsTakenBackAfterwards(t *testing.T) {
 	w, hook := newWorld(t), newReceiver(t)
 	w.settings(bell, hook.URL)
 	w.call(w.shop, ring("dropped", 1))
-	w.once()
-	w.takeBack()
-	w.takeBack()
+	w.runOnce()
+	w.resetHead()
+	w.resetHead()
 	w.call(w.shop, ring("passed over", 1))
 
-	w.wants("the job", w.once(), "waiting")
+	w.wantEqual("the job", w.runOnce(), "waiting")
 	hint := w.reports[len(w.reports)-1].Hint
 	w.settings(bell+hint[strings.Index(hint, "after = "):], hook.URL)
 	w.call(w.shop, ring("kept", 1))
-	w.wants("behind what the hint says", w.once()+w.once(), "done written")
-	w.wants("the answers", w.eventValues("tally", "Noted"), "[kept]")
+	w.wantEqual("behind what the hint says", w.runOnce()+w.runOnce(), "done written")
+	w.wantEqual("the answers", w.eventValues("tally", "Noted"), "[kept]")
 }
 
-// The batch that waits was signed on a block that is gone.
+// The agent's signed but unsubmitted batch refers to a block that is then removed by a reset. The answer must
+// still be written once.
 func TestGroundIsTakenBack(t *testing.T) {
 	t.Parallel()
 	w, hook := newWorld(t), newReceiver(t)
@@ -244,17 +247,17 @@ func TestGroundIsTakenBack(t *testing.T) {
 	w.call(w.shop, ring("kept", 1))
 	repotest.Put(t, w.shop, "a", "n", 1)
 
-	for f := w.mortal(); ; f.left = 0 {
+	for f := w.injectCrashes(); ; f.left = 0 {
 		f.left = 2
-		w.wants("a death", w.dies(), "true")
+		w.wantEqual("a death", w.runUntilCrash(), "true")
 		if jobs, _ := w.agent.loadJobs(); jobs[0].Signed != nil {
 			break
 		}
 	}
-	w.takeBack()
-	w.once()
-	w.once()
-	w.wants("the answers", w.eventValues("tally", "Noted"), "[kept]")
+	w.resetHead()
+	w.runOnce()
+	w.runOnce()
+	w.wantEqual("the answers", w.eventValues("tally", "Noted"), "[kept]")
 }
 
 func TestFailures(t *testing.T) {
@@ -264,16 +267,16 @@ func TestFailures(t *testing.T) {
 	w.call(w.shop, ring("lost", 1), ring("late", 1), ring("rude", 1), ring("last", 1))
 
 	hook.status.Store(http.StatusServiceUnavailable)
-	w.wants("while the receiver is away", w.once()+" "+w.once(), "waiting waiting")
+	w.wantEqual("while the receiver is away", w.runOnce()+" "+w.runOnce(), "waiting waiting")
 	w.now = w.now.Add(time.Hour)
-	w.wants("after an hour", w.once(), "failed written waiting")
+	w.wantEqual("after an hour", w.runOnce(), "failed written waiting")
 	hook.status.Store(http.StatusNoContent)
-	w.wants("when it is back", w.once(), "done done done refused written written")
+	w.wantEqual("when it is back", w.runOnce(), "done done done refused written written")
 
 	hook.status.Store(http.StatusGone)
 	w.call(w.shop, ring("gone", 1))
-	w.wants("when it refuses", w.once(), "failed written")
-	w.wants("the answers", w.eventValues("tally", "Noted"), "[it has kept failing for 1h0m0s late last the server answers 410 Gone]")
+	w.wantEqual("when it refuses", w.runOnce(), "failed written")
+	w.wantEqual("the answers", w.eventValues("tally", "Noted"), "[it has kept failing for 1h0m0s late last the server answers 410 Gone]")
 }
 
 func TestTimers(t *testing.T) {
@@ -283,10 +286,10 @@ func TestTimers(t *testing.T) {
 		w.settings(`job.clock = {every = "1h", missed = %q, answer = "tally.note('{@time} {@missed}')"}`, missed)
 		for _, minutes := range []int{0, 29, 150, -120, 120, 60} {
 			w.now = w.now.Add(time.Duration(minutes) * time.Minute)
-			w.once()
+			w.runOnce()
 		}
 		got := strings.NewReplacer("2030-01-01T", "", ":00Z", "").Replace(strings.Join(w.eventValues("tally", "Noted"), ", "))
-		w.wants("the ticks", got, want)
+		w.wantEqual("the ticks", got, want)
 	}
 }
 
@@ -295,6 +298,6 @@ func TestMoreThanAPage(t *testing.T) {
 	w := newWorld(t)
 	w.settings(`job.echo = {on = "tally.Rung", when.words = "b", answer = "tally.note({1})"}`)
 	w.call(w.shop, ring("a", pageTasks/2), ring("a", pageTasks/2-1), ring("b", batchAnswers+1), ring("b", 1))
-	w.once()
-	w.wants("the answers", len(w.eventValues("tally", "Noted")), fmt.Sprint(batchAnswers+2))
+	w.runOnce()
+	w.wantEqual("the answers", len(w.eventValues("tally", "Noted")), fmt.Sprint(batchAnswers+2))
 }

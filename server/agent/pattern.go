@@ -11,27 +11,28 @@ import (
 	"aergo/table/value"
 )
 
-// values are what braces can name: those of an event by name and by number, and the agent's own, which begin
-// with @. Each is what JSON decodes to, with json.Number for numbers.
+// values holds the values available to placeholders: an event's values by name and by number, and the agent's
+// own values, whose names begin with @. Each is a decoded JSON value, with json.Number for numbers.
 type values map[string]any
 
-// failure says that trying again is of no use. Its words may get into the ledger, so they are our own.
+// failure is an error that retrying cannot fix. Its message may be written to the ledger, so it must not
+// contain text from the outside system.
 type failure struct {
-	words string
-	cause error // for the report; may be nil
+	message string
+	cause   error // shown only in the report; may be nil
 }
 
 func (f *failure) Error() string {
 	if f.cause == nil {
-		return f.words
+		return f.message
 	}
-	return f.words + ": " + f.cause.Error()
+	return f.message + ": " + f.cause.Error()
 }
 
-func failf(format string, args ...any) error { return &failure{words: fmt.Sprintf(format, args...)} }
+func failf(format string, args ...any) error { return &failure{message: fmt.Sprintf(format, args...)} }
 
-// get returns the value of a name. Dots select members, and elements counted from 1. A list of one element
-// stands for that element. The error is a failure.
+// get returns the value with the given name. Dots select object members, and list elements counted from 1. A
+// member of a one-element list is looked up in that element. Any error is a *failure.
 func (v values) get(name string) (any, error) {
 	path := strings.Split(name, ".")
 	at, ok := v[path[0]]
@@ -60,17 +61,17 @@ func (v values) get(name string) (any, error) {
 	return at, nil
 }
 
-// valueOf returns a value of the ledger as one of values. Bytes become their hexadecimal digits.
+// valueOf converts an encoded ledger value for use in values. Bytes are hex-encoded.
 func valueOf(enc []byte) any {
 	plain := value.AppendPlain(nil, enc)
-	if v, ok := decode(plain); ok && bytes.Equal(plain, value.AppendJSON(nil, enc)) {
+	if v, ok := decodeJSON(plain); ok && bytes.Equal(plain, value.AppendJSON(nil, enc)) {
 		return v
 	}
 	return string(plain)
 }
 
-// decode returns what a text of JSON says.
-func decode(text []byte) (v any, ok bool) {
+// decodeJSON decodes text, with json.Number for numbers, and reports whether it is valid JSON.
+func decodeJSON(text []byte) (v any, ok bool) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	ok = json.Valid(text) && d.Decode(&v) == nil
@@ -81,11 +82,11 @@ func jsonOf(v any) string {
 	var text strings.Builder
 	e := json.NewEncoder(&text)
 	e.SetEscapeHTML(false)
-	_ = e.Encode(v) // v holds only what JSON can encode
+	_ = e.Encode(v) // v holds only JSON types
 	return strings.TrimSuffix(text.String(), "\n")
 }
 
-// textOf returns a text as it is, nothing for null, and JSON for all else.
+// textOf returns a string unchanged, "" for null, and JSON for any other value.
 func textOf(v any) string {
 	if text, isText := v.(string); isText || v == nil {
 		return text
@@ -93,36 +94,36 @@ func textOf(v any) string {
 	return jsonOf(v)
 }
 
-// pattern is a text of the settings with names in braces.
+// pattern is a parsed setting that may contain placeholders, which are names in braces.
 type pattern []piece
 
-// piece has a text or a name.
+// piece is a part of a pattern: either literal text or the name of a placeholder.
 type piece struct{ text, name string }
 
 func (p piece) isSecret() bool { return strings.Contains(p.name, ":") }
 
-// parsePattern cuts a text into pieces. Braces around anything but a name are text, and {{ stands for one
+// parsePattern splits text into pieces. Braces around anything but a name are literal, and {{ is an escaped
 // brace.
-func parsePattern(typed string) (p pattern) {
+func parsePattern(text string) (p pattern) {
 	braces := regexp.MustCompile(`\{\{|\{(@?[\pL\pN_][\pL\pN_.-]*|(?:env|file):[^{}]+)\}`)
-	for typed != "" {
-		at := braces.FindStringSubmatchIndex(typed)
+	for text != "" {
+		at := braces.FindStringSubmatchIndex(text)
 		switch {
 		case at == nil:
-			return append(p, piece{text: typed})
+			return append(p, piece{text: text})
 		case at[0] > 0:
-			p, typed = append(p, piece{text: typed[:at[0]]}), typed[at[0]:]
+			p, text = append(p, piece{text: text[:at[0]]}), text[at[0]:]
 		case at[2] < 0:
-			p, typed = append(p, piece{text: "{"}), typed[at[1]:]
+			p, text = append(p, piece{text: "{"}), text[at[1]:]
 		default:
-			p, typed = append(p, piece{name: typed[at[2]:at[3]]}), typed[at[1]:]
+			p, text = append(p, piece{name: text[at[2]:at[3]]}), text[at[1]:]
 		}
 	}
 	return p
 }
 
-// fill returns the text with values in it, each as escape writes it; nil leaves them as they are. The error
-// is a failure.
+// fill returns the text with each placeholder replaced by its value, passed through escape unless that is
+// nil. Any error is a *failure.
 func (p pattern) fill(v values, escape func(string) string) (string, error) {
 	var out strings.Builder
 	for _, each := range p {
@@ -144,7 +145,8 @@ func (p pattern) fill(v values, escape func(string) string) (string, error) {
 	return out.String(), nil
 }
 
-// value is fill, but a name that stands alone gives its value, of whatever type that is.
+// value is like fill, but if the pattern is a single placeholder, it returns the value with its original
+// type.
 func (p pattern) value(v values) (any, error) {
 	if len(p) == 1 && p[0].name != "" {
 		return v.get(p[0].name)
@@ -152,7 +154,7 @@ func (p pattern) value(v values) (any, error) {
 	return p.fill(v, nil)
 }
 
-// withPlaceholder returns the text with the same placeholder for every value.
+// withPlaceholder returns the pattern with every placeholder replaced by text.
 func (p pattern) withPlaceholder(text string) string {
 	var out strings.Builder
 	for _, each := range p {

@@ -24,9 +24,9 @@ import (
 
 const nobody = 65534
 
-// humble returns a folder, and what makes commands that run there as somebody who is not root: servers insist
-// on that.
-func humble(t *testing.T) (folder string, command func(program string, args ...string) *exec.Cmd) {
+// unprivilegedDir returns a folder, and a function that creates commands to run there as a user other than
+// root, as the servers require.
+func unprivilegedDir(t *testing.T) (folder string, command func(program string, args ...string) *exec.Cmd) {
 	folder, err := os.MkdirTemp("", "server") //nolint:usetesting // nobody else may enter the folders of a test
 	must.Do(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(folder) })
@@ -55,7 +55,7 @@ func output(t *testing.T, c *exec.Cmd) string {
 }
 
 func TestRealPostgres(t *testing.T) {
-	folder, command := humble(t)
+	folder, command := unprivilegedDir(t)
 	programs, at := strings.TrimSpace(output(t, exec.Command("pg_config", "--bindir"))), loopback.FreePort(t)
 	must.Do(t, os.WriteFile(folder+"/password", []byte(databasePassword), 0o644))
 	output(t, command(programs+"/initdb", "-D", "data", "-U", "agent", "-A",
@@ -70,11 +70,11 @@ func TestRealPostgres(t *testing.T) {
 	w := newWorld(t)
 	checkDatabase(w, "postgres://agent@"+at+"/postgres?sslmode=disable")
 	w.call(w.shop, []any{"oracle.ask", "odd", "look", "a\x00b"})
-	w.wants("a text that the server does not take", w.once(), "failed")
+	w.wantEqual("a text that the server does not take", w.runOnce(), "failed")
 }
 
-// eximSettings have no router, so that letters stay in the queue. Nothing is taken without TLS and a
-// password.
+// eximSettings configures no router, so that messages stay in the queue. The server accepts mail only with
+// TLS and a password.
 const eximSettings = `spool_directory = %[1]s/spool
 log_file_path = %[1]s/%%slog
 exim_user = %[2]d
@@ -100,7 +100,7 @@ plain:
 `
 
 func TestRealMail(t *testing.T) {
-	folder, command := humble(t)
+	folder, command := unprivilegedDir(t)
 	certificate, key := accounts.Certificate(t)
 	at, user := loopback.FreePort(t), os.Getuid()
 	if user == 0 {

@@ -21,27 +21,28 @@ import (
 
 const (
 	defaultGiveUp = 24 * time.Hour
-	// minSecretBytes is the length from which a secret is looked for in texts. Shorter ones would be found
+	// minSecretBytes is the minimum length of a secret that redact removes. Shorter secrets would match
 	// everywhere.
 	minSecretBytes = 8
 )
 
-// Settings is what an agent's file says. docs/operating/agents.md describes each setting.
+// Settings holds the contents of an agent's configuration file. docs/operating/agents.md describes each
+// setting.
 type Settings struct {
 	Identity      string
 	Remote        *string
 	Branch        string
 	Confirmations uint64
 	Delay         time.Duration
-	State         string // an absolute path once it is read
+	State         string // made absolute by Read
 	CA            string
 	Listen, URL   string
 	Job           map[string]*jobSettings
 
 	file    string
 	getenv  func(name string) string
-	jobs    []*jobSettings // in the order of the file
-	tls     *tls.Config    // nil is the system's
+	jobs    []*jobSettings // in file order
+	tls     *tls.Config    // nil uses the system's root certificates
 	secrets []string
 }
 
@@ -66,16 +67,16 @@ type jobSettings struct {
 	GiveUp          time.Duration `toml:"give_up"`
 
 	name, contract, event string
-	action                action // nil if it only calls, or signs in
+	action                action // nil if the job only makes calls, or signs people in
 	answer, failure       *call
 	uses                  []placeholderUse
 }
 
-// placeholderUse is a name in braces, and the setting that has it.
+// placeholderUse records that a setting uses a placeholder.
 type placeholderUse struct{ setting, name string }
 
-// Read reads the file at an absolute path, and the secrets that it names. It checks all that can be checked
-// without the ledger, and connects to nothing.
+// Read reads the configuration file at an absolute path, and the secrets that it names. It validates
+// everything that can be validated without the ledger, and opens no connection.
 func Read(file string, getenv func(name string) string) (*Settings, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -83,18 +84,18 @@ func Read(file string, getenv func(name string) string) (*Settings, error) {
 	}
 
 	s := &Settings{file: file, getenv: getenv, Branch: "master", State: strings.TrimSuffix(file, ".toml") + ".state"}
-	if err := s.read(string(text)); err != nil {
+	if err := s.configure(string(text)); err != nil {
 		return nil, s.invalidf(err)
 	}
 	return s, nil
 }
 
-// invalidf returns the error for what is wrong with the file.
+// invalidf wraps err as a usage error about the configuration file, with secrets redacted.
 func (s *Settings) invalidf(err error) error {
 	return problem.Usagef("run aergo help agent to see the settings", "%s: %s", filepath.Base(s.file), s.redact(err.Error()))
 }
 
-func (s *Settings) read(text string) error {
+func (s *Settings) configure(text string) error {
 	known, err := toml.Decode(text, s)
 	if err != nil {
 		return errors.New(strings.TrimPrefix(err.Error(), "toml: "))
@@ -112,7 +113,7 @@ func (s *Settings) read(text string) error {
 	if s.Delay != 0 && s.Delay < time.Second {
 		return errors.New(`delay must be at least a second, such as "30s"`)
 	}
-	if err := s.readAuthorities(); err != nil {
+	if err := s.readRootCAs(); err != nil {
 		return fmt.Errorf("ca: %w", err)
 	}
 
@@ -122,7 +123,7 @@ func (s *Settings) read(text string) error {
 		}
 		j := s.Job[key[1]]
 		j.name, s.jobs = key[1], append(s.jobs, j)
-		if err := j.read(s); err != nil {
+		if err := j.configure(s); err != nil {
 			return fmt.Errorf("job %s: %w", j.name, err)
 		}
 	}
@@ -132,7 +133,7 @@ func (s *Settings) read(text string) error {
 	return s.checkAddress()
 }
 
-// path returns where a file is that the settings name.
+// path resolves a path in the settings against the folder of the configuration file.
 func (s *Settings) path(typed string) string {
 	if filepath.IsAbs(typed) {
 		return typed
@@ -140,7 +141,7 @@ func (s *Settings) path(typed string) string {
 	return filepath.Join(filepath.Dir(s.file), typed)
 }
 
-func (s *Settings) readAuthorities() error {
+func (s *Settings) readRootCAs() error {
 	if s.CA == "" {
 		return nil
 	}
@@ -156,8 +157,8 @@ func (s *Settings) readAuthorities() error {
 	return nil
 }
 
-// lookUp returns the secret that "env:NAME" or "file:PATH" stands for.
-func (s *Settings) lookUp(name string) (string, error) {
+// loadSecret returns the secret named by "env:NAME" or "file:PATH", and remembers it for redact.
+func (s *Settings) loadSecret(name string) (string, error) {
 	kind, where, _ := strings.Cut(name, ":")
 	var secret string
 	if kind == "env" {
@@ -175,7 +176,7 @@ func (s *Settings) lookUp(name string) (string, error) {
 	return secret, nil
 }
 
-// secret returns the value of a setting that has to name a secret, unless it is empty.
+// secret resolves a setting that must be empty or consist of a single reference to a secret.
 func (s *Settings) secret(setting, typed string) (string, error) {
 	if typed == "" {
 		return "", nil
@@ -185,14 +186,14 @@ func (s *Settings) secret(setting, typed string) (string, error) {
 		return "", fmt.Errorf(`%s: keep secrets out of this file: write "{file:PATH}" or "{env:NAME}"`, setting)
 	}
 
-	secret, err := s.lookUp(p[0].name)
+	secret, err := s.loadSecret(p[0].name)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", setting, err)
 	}
 	return secret, nil
 }
 
-// redact takes the secrets out of a text.
+// redact replaces the secrets in text with "(secret)".
 func (s *Settings) redact(text string) string {
 	for _, secret := range s.secrets {
 		if len(secret) < minSecretBytes {
@@ -205,7 +206,7 @@ func (s *Settings) redact(text string) string {
 	return text
 }
 
-func (j *jobSettings) read(s *Settings) (err error) {
+func (j *jobSettings) configure(s *Settings) (err error) {
 	if !regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,39}$`).MatchString(j.name) {
 		return errors.New("a job's name must be up to 40 lowercase letters, digits, - and _")
 	}
@@ -263,9 +264,9 @@ func (j *jobSettings) readAction(s *Settings) (err error) {
 	case j.SignIn && j.LDAP == nil && j.OIDC == nil:
 		return errors.New("signin needs ldap or oidc")
 	case j.OIDC != nil:
-		source, err = j.OIDC.read(s, j)
+		source, err = j.OIDC.configure(s, j)
 	case j.SignIn:
-		source, err = j.LDAP.readForSignIn(s)
+		source, err = j.LDAP.configureSignIn(s)
 	case j.HTTP != nil:
 		j.action = j.HTTP
 	case j.Webhook != nil:
@@ -281,15 +282,15 @@ func (j *jobSettings) readAction(s *Settings) (err error) {
 	}
 
 	if j.action != nil {
-		source, err = j.action.read(s, j)
+		source, err = j.action.configure(s, j)
 	}
 	j.Source = cmp.Or(j.Source, source)
 	return err
 }
 
-// pattern reads a setting that may have values in it, and notes which. Secrets are put in from s, and refused
-// if that is nil.
-func (j *jobSettings) pattern(setting, typed string, s *Settings) (pattern, error) {
+// parseSetting parses a setting that may contain placeholders, and records them in j.uses. Secrets are
+// resolved through s, and rejected if s is nil.
+func (j *jobSettings) parseSetting(setting, typed string, s *Settings) (pattern, error) {
 	p := parsePattern(typed)
 	for i, each := range p {
 		switch {
@@ -297,7 +298,7 @@ func (j *jobSettings) pattern(setting, typed string, s *Settings) (pattern, erro
 			return nil, fmt.Errorf("%s: {%s} is a secret, and would be visible to others there; remove it from that setting",
 				setting, each.name)
 		case each.isSecret():
-			secret, err := s.lookUp(each.name)
+			secret, err := s.loadSecret(each.name)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", setting, err)
 			}
@@ -309,7 +310,7 @@ func (j *jobSettings) pattern(setting, typed string, s *Settings) (pattern, erro
 	return p, nil
 }
 
-// cutLast cuts CONTRACT.NAME in two. The name of a contract may have dots.
+// cutLast splits CONTRACT.NAME at the last dot, since a contract's name may contain dots.
 func cutLast(typed string) (contract, name string) {
 	at := strings.LastIndexByte(typed, '.')
 	return typed[:max(at, 0)], typed[at+1:]

@@ -68,7 +68,7 @@ func TestBadSettings(t *testing.T) {
 }
 
 func TestArguments(t *testing.T) {
-	result, _ := decode([]byte(`{"n":1.5e-7,"one":[{"a":"12"}],"two":[{"a":1},{"a":2}],"none":[],"nil":null}`))
+	result, _ := decodeJSON([]byte(`{"n":1.5e-7,"one":[{"a":"12"}],"two":[{"a":1},{"a":2}],"none":[],"nil":null}`))
 	for _, c := range [][3]string{
 		{"{@result.n}", "decimal", "0.00000015"}, {"{@result.one.a}", "any", `"12"`}, {"{@result.one.a}", "integer", "12"},
 		{"{@result.one.a}", "list", `["12"]`}, {"{@result.two.2.a}", "text", `"2"`}, {"{@result.nil}", "text", "null"},
@@ -81,15 +81,15 @@ func TestArguments(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := parsed.line(&lang.Function{Parameters: []lang.Column{{Name: "x", Type: c[1]}}}, values{"@result": result})
+		got, err := parsed.encodeLine(&lang.Function{Parameters: []lang.Column{{Name: "x", Type: c[1]}}}, values{"@result": result})
 		if err == nil && got != `{"args":[`+c[2]+`],"call":"c.f"}` || err != nil && !strings.Contains(err.Error(), c[2]) {
 			t.Errorf("%.50s as %s: got %s, %v", c[0], c[1], got, err)
 		}
 	}
 }
 
-// FuzzAddress holds that no value changes the host of an address that is accepted, or the folder that it
-// names.
+// FuzzAddress checks that no substituted value can change the host of an accepted URL template, or the number
+// of segments in its path.
 func FuzzAddress(f *testing.F) {
 	for _, v := range []string{"a", "..", "@other", "a/b", "a?b#c", "%2e%2e", ""} {
 		f.Add("https://example.org/a/{v}?q={v}", v)

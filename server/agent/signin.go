@@ -25,31 +25,32 @@ import (
 	"aergo/server/people/oidc"
 )
 
-// signInWithin is how long somebody may stay at the provider.
-const signInWithin = 10 * time.Minute
+// signInTimeout is how long a user may take to sign in at the provider.
+const signInTimeout = 10 * time.Minute
 
 // oidcSource signs people in by OpenID Connect.
 type oidcSource struct {
 	Issuer, Client, Secret string
-	Name, Groups           string // the claims with these
+	Name, Groups           string // names of the claims that hold the user's name and groups
 
-	at *oidc.Provider
+	provider *oidc.Provider
 }
 
-func (p *oidcSource) read(s *Settings, j *jobSettings) (source string, err error) {
+func (p *oidcSource) configure(s *Settings, j *jobSettings) (source string, err error) {
 	if u, err := url.Parse(p.Issuer); err != nil || !oidc.IsSafe(u) || p.Client == "" || !j.SignIn {
 		return "", errors.New("oidc needs an https:// issuer, a client, and a job with signin")
 	}
 
 	secret, err := s.secret("oidc.secret", p.Secret)
-	p.at = oidc.New(oidc.Config{
+	p.provider = oidc.New(oidc.Config{
 		Issuer: p.Issuer, Client: p.Client, Secret: secret, TLS: s.tls,
 		NameClaim: cmp.Or(p.Name, "preferred_username"), GroupsClaim: cmp.Or(p.Groups, "groups"),
 	})
 	return p.Issuer, err
 }
 
-// checkAddress allows passwords and tokens in clear text on the loopback only.
+// checkAddress validates the settings "listen" and "url". Passwords and tokens may travel unencrypted only
+// over the loopback interface.
 func (s *Settings) checkAddress() error {
 	if slices.ContainsFunc(s.jobs, func(j *jobSettings) bool { return j.SignIn }) != (s.Listen != "") {
 		return errors.New(`signin and listen must be set together, as in listen = "127.0.0.1:7850"`)
@@ -63,7 +64,7 @@ func (s *Settings) checkAddress() error {
 	return nil
 }
 
-// address returns where others find the agent, and nothing if it does not listen.
+// address returns the URL at which others reach the agent, or "" if it does not listen.
 func (s *Settings) address(listener net.Listener) string {
 	if listener == nil {
 		return ""
@@ -96,8 +97,8 @@ func (a *Agent) serve(ctx context.Context, listener net.Listener) error {
 	}
 }
 
-// signInHandler answers the requests for one job. It keeps no state: a client that gets no token asks again,
-// and a hash that was written without an answer has a token that nobody holds.
+// signInHandler serves the sign-in requests for one job. It keeps no state: a client that gets no token tries
+// again, and if a hash was recorded but the response was lost, no one holds its token.
 type signInHandler struct {
 	*jobSettings
 	agent    *Agent
@@ -123,8 +124,8 @@ func (d signInHandler) checkPassword(w http.ResponseWriter, r *http.Request) {
 	d.issueToken(w, r, account, err)
 }
 
-// cookie returns the cookie in which a browser keeps its attempt. Its prefix stops other hosts from setting
-// it.
+// cookie returns the cookie in which a browser keeps its sign-in attempt. Over HTTPS, the __Host- prefix
+// stops other hosts from setting it.
 func (d signInHandler) cookie(text string, lasts time.Duration) *http.Cookie {
 	c := &http.Cookie{
 		Name: "aergo-agent-" + d.name, Value: text, Path: "/", MaxAge: int(lasts.Seconds()), HttpOnly: true, SameSite: http.SameSiteLaxMode,
@@ -136,13 +137,13 @@ func (d signInHandler) cookie(text string, lasts time.Duration) *http.Cookie {
 }
 
 func (d signInHandler) redirectToProvider(w http.ResponseWriter, r *http.Request) {
-	to, attempt, err := d.OIDC.at.Begin(r.Context(), d.callback)
+	to, attempt, err := d.OIDC.provider.Begin(r.Context(), d.callback)
 	if err != nil {
 		d.issueToken(w, r, people.Account{}, err)
 		return
 	}
 
-	http.SetCookie(w, d.cookie(attempt.State+"."+attempt.Nonce+"."+attempt.Verifier, signInWithin))
+	http.SetCookie(w, d.cookie(attempt.State+"."+attempt.Nonce+"."+attempt.Verifier, signInTimeout))
 	http.Redirect(w, r, to, http.StatusSeeOther)
 }
 
@@ -154,7 +155,7 @@ func (d signInHandler) handleCallback(w http.ResponseWriter, r *http.Request) {
 	}
 	http.SetCookie(w, gone)
 
-	account, err := d.OIDC.at.Finish(r.Context(), attempt, r.URL.Query())
+	account, err := d.OIDC.provider.Finish(r.Context(), attempt, r.URL.Query())
 	if errors.Is(err, oidc.ErrRefused) {
 		reply(w, http.StatusForbidden, "error", d.agent.Settings.redact(err.Error()))
 		return
@@ -162,15 +163,15 @@ func (d signInHandler) handleCallback(w http.ResponseWriter, r *http.Request) {
 	d.issueToken(w, r, account, err)
 }
 
-// issueToken hands out a token once the call with its hash is final. err says that the source could not be
-// asked.
+// issueToken responds with a new token once the call that records its hash is final. A non-nil err means that
+// the identity provider could not be asked, and is reported instead.
 func (d signInHandler) issueToken(w http.ResponseWriter, r *http.Request, account people.Account, err error) {
 	token := rand.Text()
 	sum := sha256.Sum256([]byte(token))
 	hash := hex.EncodeToString(sum[:])
 	report := Report{Job: d.name, Outcome: Written, ID: d.name + "." + hash, Source: d.Source, Call: d.answer.String()}
 	if err == nil {
-		report.Block, err = d.write(r.Context(), values{"@hash": hash, "@source": d.Source, "@result": map[string]any{
+		report.Block, err = d.submitCall(r.Context(), values{"@hash": hash, "@source": d.Source, "@result": map[string]any{
 			"name": account.Name, "email": account.Email, "groups": listOf(account.Groups), "account": account.ID,
 		}})
 	}
@@ -190,8 +191,8 @@ func (d signInHandler) issueToken(w http.ResponseWriter, r *http.Request, accoun
 	}
 }
 
-// write makes the call, and returns its block once that is final.
-func (d signInHandler) write(ctx context.Context, v values) (block string, err error) {
+// submitCall submits the job's answer call, and returns its block once that is final.
+func (d signInHandler) submitCall(ctx context.Context, v values) (block string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	l, err := d.agent.open(ctx)
@@ -200,7 +201,7 @@ func (d signInHandler) write(ctx context.Context, v values) (block string, err e
 	}
 	defer func() { _ = l.Close() }()
 
-	line, err := l.line(ctx, d.agent.Settings, d.answer, v)
+	line, err := l.encodeLine(ctx, d.agent.Settings, d.answer, v)
 	if err != nil {
 		return "", err
 	}
@@ -216,7 +217,7 @@ func (d signInHandler) write(ctx context.Context, v values) (block string, err e
 	return out.Batch.Block.String(), nil
 }
 
-// reply answers with a JSON object, given as pairs of name and text.
+// reply responds with a JSON object, given as alternating names and values.
 func reply(w http.ResponseWriter, status int, members ...string) {
 	all := map[string]string{}
 	for pair := range slices.Chunk(members, 2) {
@@ -227,5 +228,5 @@ func reply(w http.ResponseWriter, status int, members ...string) {
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(status)
-	_, _ = io.WriteString(w, jsonOf(all)+"\n") // the client may have gone
+	_, _ = io.WriteString(w, jsonOf(all)+"\n") // the client may have disconnected
 }

@@ -17,19 +17,19 @@ import (
 	"aergo/bridge/sqlsource"
 )
 
-// sqlAction asks a database, or changes it.
+// sqlAction runs a query or a statement in a database.
 type sqlAction struct {
 	Database, Password string
 	Query, Execute     string
-	Done               string // the table with the ids of what is executed
+	Done               string // the table that records the IDs of executed tasks
 
 	db     *sqlsource.Database
-	text   string   // with parameters
-	params []string // the names of their values
+	text   string   // the SQL, with parameters in place of placeholders
+	params []string // the placeholder name for each parameter
 	job    *jobSettings
 }
 
-func (q *sqlAction) read(s *Settings, j *jobSettings) (source string, err error) {
+func (q *sqlAction) configure(s *Settings, j *jobSettings) (source string, err error) {
 	switch {
 	case countTrue(q.Query != "", q.Execute != "") != 1:
 		return "", errors.New("sql needs either query or execute")
@@ -41,7 +41,7 @@ func (q *sqlAction) read(s *Settings, j *jobSettings) (source string, err error)
 	}
 
 	q.job = j
-	p, err := j.pattern("sql", q.Query+q.Execute, nil)
+	p, err := j.parseSetting("sql", q.Query+q.Execute, nil)
 	for _, each := range p {
 		if q.text += each.text; each.name == "" {
 			continue
@@ -78,7 +78,7 @@ func (q *sqlAction) open(s *Settings) error {
 	if err != nil {
 		return fmt.Errorf("sql.database: %w", err)
 	}
-	q.db.SetMaxIdleConns(0) // a file may be replaced, and a server started again
+	q.db.SetMaxIdleConns(0) // the file may be replaced, or the server restarted
 	return nil
 }
 
@@ -112,10 +112,10 @@ func parameterOf(v any) any {
 			return n
 		}
 	}
-	return textOf(v) // so a decimal keeps its digits
+	return textOf(v) // as text, a decimal keeps all its digits
 }
 
-// query returns a list of rows, each by the names of its columns.
+// query returns a list of rows, each a map from column names to values.
 func (q *sqlAction) query(ctx context.Context, args []any) ([]any, error) {
 	found, err := q.db.Select(ctx, maxResultBytes, q.text, args...)
 	rows := make([]any, len(found.Rows))
@@ -132,21 +132,21 @@ func (q *sqlAction) query(ctx context.Context, args []any) ([]any, error) {
 	return rows, err
 }
 
-// countMark stands between a task's id and the number of rows that it has changed, in the table Done.
+// countMark separates a task's ID from the number of rows that it changed, in the Done table.
 const countMark = " changed "
 
-// execute runs the statement and notes its id in one transaction, unless the id is there. If the job's answer
-// needs it, it returns how many rows the statement has changed. That is noted too, so that a task which is
-// repeated after a crash has the same result.
+// execute runs the statement and records the task's ID in one transaction, unless the ID is already recorded.
+// If the job uses @result, execute returns the number of changed rows. That number is recorded too, so that a
+// task repeated after a crash has the same result.
 func (q *sqlAction) execute(ctx context.Context, id string, args []any) (changed any, err error) {
 	tx, err := q.db.BeginTx(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = tx.Rollback() }() // which does nothing after a commit
+	defer func() { _ = tx.Rollback() }() // a no-op after Commit
 
 	counts := slices.ContainsFunc(q.job.uses, func(u placeholderUse) bool { return u.name == "@result" })
-	isNew, err := q.noteDone(ctx, tx, id)
+	isNew, err := q.recordDone(ctx, tx, id)
 	switch {
 	case err != nil || !isNew && !counts:
 		return nil, err
@@ -166,17 +166,17 @@ func (q *sqlAction) execute(ctx context.Context, id string, args []any) (changed
 		return nil, err
 	}
 	count := strconv.FormatInt(n, 10)
-	if _, err := q.noteDone(ctx, tx, id+countMark+count); err != nil {
+	if _, err := q.recordDone(ctx, tx, id+countMark+count); err != nil {
 		return nil, err
 	}
 	return json.Number(count), tx.Commit()
 }
 
-// noteDone adds a row to the table Done, and reports whether it is new.
-func (q *sqlAction) noteDone(ctx context.Context, tx *sql.Tx, id string) (bool, error) {
+// recordDone inserts id into the Done table, and reports whether it was new.
+func (q *sqlAction) recordDone(ctx context.Context, tx *sql.Tx, id string) (bool, error) {
 	noted, err := tx.ExecContext(ctx, "INSERT INTO "+q.Done+" (id) VALUES ("+q.db.Parameter(1)+") ON CONFLICT (id) DO NOTHING", id)
 	if err != nil {
-		return false, errors.New("sql.done: " + err.Error()) // whatever it is, the values are not to blame
+		return false, errors.New("sql.done: " + err.Error()) // not wrapped, so it never counts as a data error
 	}
 	n, err := noted.RowsAffected()
 	return n > 0, err

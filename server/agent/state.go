@@ -14,25 +14,26 @@ import (
 	"aergo/repo/object"
 )
 
-const memoryVersion = 1
+const stateVersion = 1
 
 // jobState is the durable state of a job. Its file is replaced as a whole, so the finished tasks and the
 // unsent answers never disagree.
 type jobState struct {
 	Version int `json:"version"`
 
-	Began string `json:"began,omitempty"` // the setting after, when it was last looked at
-	Acted string `json:"acted,omitempty"` // the place after the last call whose events it has acted on
-	Seen  string `json:"seen,omitempty"`  // a later place up to which there was nothing to do
-	// Done has the ids of later events that are done while other events of the same calls are not.
+	Began string `json:"began,omitempty"` // the last applied value of the setting after
+	Acted string `json:"acted,omitempty"` // position after the last call whose events were acted on
+	Seen  string `json:"seen,omitempty"`  // a later position, up to which there was nothing to do
+	// Done holds the IDs of events that the job has finished, as long as the contract call that emitted them
+	// has other events that are unfinished.
 	Done []string  `json:"done,omitempty"`
-	Tick time.Time `json:"tick,omitzero"` // the last one of a timer that is done
+	Tick time.Time `json:"tick,omitzero"` // the last finished tick of a timer
 
-	Failing time.Time `json:"failing,omitzero"` // since when the next task has been failing
+	Failing time.Time `json:"failing,omitzero"` // when the next task first failed
 
-	Answers []answer `json:"answers,omitempty"` // that are not final yet, in their order
-	// Signed is the batch of the first InBatch of them. It may have arrived, so no other one is signed for
-	// these.
+	Answers []answer `json:"answers,omitempty"` // answers that are not final yet, in order
+	// Signed is the signed batch of the first InBatch answers. It may already have reached the ledger, so no
+	// other batch is signed for these answers.
 	Signed  *repo.Submission `json:"signed,omitempty"`
 	InBatch int              `json:"in_batch,omitempty"`
 }
@@ -49,7 +50,7 @@ func (j *job) stateFile() string { return j.name + ".json" }
 
 // loadState reads the job's state, which is empty if the job is new.
 func (j *job) loadState() error {
-	j.jobState = jobState{Version: memoryVersion}
+	j.jobState = jobState{Version: stateVersion}
 	j.saved = jsonOf(j.jobState)
 	text, err := util.ReadFile(j.agent.State, j.stateFile())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -62,7 +63,7 @@ func (j *job) loadState() error {
 	if err := json.Unmarshal(text, &j.jobState); err != nil || j.InBatch < 0 || j.InBatch > len(j.Answers) {
 		return fmt.Errorf("%s in %s: %w", j.stateFile(), j.agent.Settings.State, object.ErrMalformed)
 	}
-	if j.Version != memoryVersion {
+	if j.Version != stateVersion {
 		return fmt.Errorf("%s in %s: %w", j.stateFile(), j.agent.Settings.State, object.ErrLater)
 	}
 	j.saved = string(text)

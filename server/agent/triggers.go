@@ -18,10 +18,12 @@ import (
 	"aergo/repo/object"
 )
 
-// pageTasks are found at a time, and more if one call has more events.
+// pageTasks is the number of tasks that are fetched at a time. A page is extended to include all events of
+// its last call.
 const pageTasks = 1024
 
-// What a timer does about the ticks at which the agent was away.
+// Values of the setting "missed": whether a timer runs only the last or all of the ticks that passed while
+// the agent was down.
 const (
 	missedLast = "last"
 	missedAll  = "all"
@@ -29,15 +31,15 @@ const (
 
 // task is an event or a tick.
 type task struct {
-	// id is the same at every try. That of an event names its call, and not its block: the block changes when
-	// a push merges it.
+	// id is the same on every attempt. An event's ID names its call, not its block, because the block changes
+	// when a push merges the call.
 	id       string
-	position string // of an event, in its block
+	position string // an event's position in its block
 	time     time.Time
 	values   values
 
-	isWanted bool   // by the job's when
-	pass     func() // moves the state past it
+	isWanted bool   // the task matches the job's setting when
+	markDone func() // advances the job's state past this task
 }
 
 func (j *job) newTask(id string, at time.Time) task {
@@ -49,7 +51,7 @@ func (j *job) newTask(id string, at time.Time) task {
 
 func number(n int64) json.Number { return json.Number(strconv.FormatInt(n, 10)) }
 
-// dueTicks returns the ticks that are due. They lie at the multiples of the interval since 1970.
+// dueTicks returns the ticks that are due. Ticks fall on multiples of the interval since the Unix epoch.
 func (j *job) dueTicks() (due []task, more bool) {
 	every := int64(j.Every / time.Second)
 	last := j.agent.now().Unix() / every
@@ -64,17 +66,17 @@ func (j *job) dueTicks() (due []task, more bool) {
 	for n := first; n <= last && len(due) < pageTasks; n++ {
 		at := time.Unix(n*every, 0).UTC()
 		t := j.newTask(j.ledger.head.Lineage.Short()+"."+at.Format("20060102T150405Z"), at)
-		t.values["@missed"], t.pass = number(missed), func() { j.Tick = at }
+		t.values["@missed"], t.markDone = number(missed), func() { j.Tick = at }
 		due = append(due, t)
 	}
 	return due, first+int64(len(due)) <= last
 }
 
-// errEnough ends the reading of events.
-var errEnough = errors.New("enough events")
+// errStop ends the iteration over events early.
+var errStop = errors.New("enough events")
 
-// nextEvents returns the next final events. If these are all that the branch has, a last task that nobody
-// wants leads to its head.
+// nextEvents returns the tasks for the next events in final blocks. If the branch has no further events, it
+// appends a task without an action, which only advances the job's position to the head.
 func (j *job) nextEvents(ctx context.Context) (due []task, more bool, err error) {
 	if err := j.seekToStart(ctx); err != nil {
 		return nil, false, err
@@ -85,7 +87,7 @@ func (j *job) nextEvents(ctx context.Context) (due []task, more bool, err error)
 	}
 
 	found, isAll, err := j.readEvents(ctx, cmp.Or(j.Seen, j.Acted))
-	if errors.Is(err, contracts.ErrPosition) && j.Seen != "" { // a block is gone, and nothing was done for it
+	if errors.Is(err, contracts.ErrPosition) && j.Seen != "" { // a block was dropped, but the job never acted on it
 		j.Seen = ""
 		found, isAll, err = j.readEvents(ctx, j.Acted)
 	}
@@ -99,12 +101,13 @@ func (j *job) nextEvents(ctx context.Context) (due []task, more bool, err error)
 	}
 
 	if due, err = j.tasksOf(ctx, found); isAll {
-		due = append(due, task{pass: func() { j.Seen = head }})
+		due = append(due, task{markDone: func() { j.Seen = head }})
 	}
 	return due, !isAll && len(found) >= pageTasks, err
 }
 
-// seekToStart moves the job to where its setting after says, once for each value of that.
+// seekToStart moves the job to the commit named by its setting "after". It does so once for each value of the
+// setting.
 func (j *job) seekToStart(ctx context.Context) error {
 	after := j.After
 	if after == j.Began || after == "" {
@@ -119,7 +122,8 @@ func (j *job) seekToStart(ctx context.Context) error {
 	return j.saveState()
 }
 
-// readEvents returns a page of the final events after a place, and whether the branch has no others.
+// readEvents returns a page of the final events after a position, and reports whether the branch has no
+// further events.
 func (j *job) readEvents(ctx context.Context, after string) (found []repo.TracedEvent, isAll bool, err error) {
 	s, head := j.agent.Settings, j.ledger.head
 	req := repo.EventsRequest{At: head.ID.String(), After: after, Contract: j.contract, Event: j.event}
@@ -127,58 +131,58 @@ func (j *job) readEvents(ctx context.Context, after string) (found []repo.Traced
 	err = j.ledger.Events(ctx, req, func(e repo.TracedEvent) error {
 		isFinal := head.Height-e.Height >= s.Confirmations && (s.Delay == 0 || j.agent.now().Sub(e.Time) >= s.Delay)
 		if !isFinal || len(found) >= pageTasks && e.Transaction != found[len(found)-1].Transaction {
-			return errEnough
+			return errStop
 		}
 		found = append(found, e)
 		return nil
 	})
-	if errors.Is(err, errEnough) {
+	if errors.Is(err, errStop) {
 		return found, false, nil
 	}
 	return found, true, err
 }
 
-// tasksOf returns a task for each event of some whole calls.
+// tasksOf returns a task for each of events, which must include all events of each call.
 func (j *job) tasksOf(ctx context.Context, events []repo.TracedEvent) (tasks []task, err error) {
-	var offered *lang.Interface
-	var offeredIn object.Hash
-	ofCall := 0
+	var iface *lang.Interface
+	var ifaceBlock object.Hash
+	indexInCall := 0
 
 	for i, e := range events {
-		if e.Block != offeredIn {
-			if offered, err = j.interfaceFor(ctx, e); err != nil {
+		if e.Block != ifaceBlock {
+			if iface, err = j.interfaceFor(ctx, e); err != nil {
 				return nil, err
 			}
-			offeredIn = e.Block
+			ifaceBlock = e.Block
 		}
-		if ofCall++; i > 0 && events[i-1].Transaction != e.Transaction {
-			ofCall = 1
+		if indexInCall++; i > 0 && events[i-1].Transaction != e.Transaction {
+			indexInCall = 1
 		}
 
 		call := fmt.Sprintf("%s.%d.", e.Transaction.Batch, e.Transaction.Index)
-		t := j.newTask(call+strconv.Itoa(ofCall), e.Time)
+		t := j.newTask(call+strconv.Itoa(indexInCall), e.Time)
 		t.position, _, _ = strings.Cut(e.Place, "-")
 		t.values["@place"] = t.position
-		t.values.addEvent(e, offered)
+		t.values.addEvent(e, iface)
 		t.isWanted = j.wants(t.values) && !slices.Contains(j.Done, t.id)
 
 		endsCall := i+1 == len(events) || events[i+1].Transaction != e.Transaction
-		t.pass = func() { j.markEventDone(t, e.Place, j.name+"."+call, endsCall) }
+		t.markDone = func() { j.markEventDone(t, e.Place, j.name+"."+call, endsCall) }
 		tasks = append(tasks, t)
 	}
 	return tasks, nil
 }
 
-// interfaceFor returns the interface that names the values of an event: that of its time.
+// interfaceFor returns the contract's interface as of the event's block, which names the event's values.
 func (j *job) interfaceFor(ctx context.Context, e repo.TracedEvent) (*lang.Interface, error) {
 	offered, err := j.ledger.interfaceAt(ctx, j.contract, e.Block)
-	if problem.Of(ctx, err).Exit == problem.ExitNotFound { // its block has removed the contract, too
+	if problem.Of(ctx, err).Exit == problem.ExitNotFound { // the same block removed the contract
 		return j.ledger.interfaceAt(ctx, j.contract, j.ledger.head.ID)
 	}
 	return offered, err
 }
 
-// markEventDone notes that an event needs nothing more. The ids of its call begin with prefix.
+// markEventDone records that an event is finished. The IDs of all events of its call begin with prefix.
 func (j *job) markEventDone(t task, place, prefix string, endsCall bool) {
 	if t.isWanted {
 		j.Done = append(j.Done, t.id)

@@ -22,10 +22,10 @@ import (
 	"aergo/server/people/oidc"
 )
 
-// maxResultBytes bounds what is read of a source's answer.
+// maxResultBytes limits the size of an HTTP response or a query result.
 const maxResultBytes = 1 << 20
 
-// webRequest asks a source by HTTP, or posts to a webhook. It follows no redirect.
+// webRequest queries a server over HTTP, or posts to a webhook. It follows no redirects.
 type webRequest struct {
 	URL, Method, Secret string
 	Headers, Form       map[string]string
@@ -34,11 +34,11 @@ type webRequest struct {
 	isWebhook     bool
 	address       pattern
 	headers, form map[string]pattern
-	body          any // like Body, with patterns for texts
+	body          any // Body, with each string parsed as a pattern
 	client        *http.Client
 }
 
-func (w *webRequest) read(s *Settings, j *jobSettings) (source string, err error) {
+func (w *webRequest) configure(s *Settings, j *jobSettings) (source string, err error) {
 	kind, method, secrets := "http", http.MethodGet, len(s.secrets)
 	if w.isWebhook = j.Webhook != nil; w.isWebhook {
 		kind = "webhook"
@@ -54,10 +54,10 @@ func (w *webRequest) read(s *Settings, j *jobSettings) (source string, err error
 	}
 
 	var errs [4]error
-	w.address, errs[0] = j.pattern(kind+".url", w.URL, s)
-	w.headers, errs[1] = j.patterns(kind+".headers", w.Headers, s)
-	w.form, errs[2] = j.patterns(kind+".form", w.Form, s)
-	w.body, errs[3] = mapLeaves(w.Body, func(text string) (any, error) { return j.pattern(kind+".body", text, s) })
+	w.address, errs[0] = j.parseSetting(kind+".url", w.URL, s)
+	w.headers, errs[1] = j.parseSettings(kind+".headers", w.Headers, s)
+	w.form, errs[2] = j.parseSettings(kind+".form", w.Form, s)
+	w.body, errs[3] = mapLeaves(w.Body, func(text string) (any, error) { return j.parseSetting(kind+".body", text, s) })
 	if err := cmp.Or(errs[:]...); err != nil {
 		return "", err
 	}
@@ -75,7 +75,7 @@ func (w *webRequest) read(s *Settings, j *jobSettings) (source string, err error
 	if len(s.secrets) > secrets && !oidc.IsSafe(host) {
 		return "", fmt.Errorf("%s.url: secrets can only be sent over https://, or to this machine", kind)
 	}
-	if err := w.readSecret(s, kind); err != nil {
+	if err := w.readSigningSecret(s, kind); err != nil {
 		return "", err
 	}
 
@@ -86,8 +86,8 @@ func (w *webRequest) read(s *Settings, j *jobSettings) (source string, err error
 	return host.String(), nil
 }
 
-// host returns the scheme and the host of the address, which no value can influence. Paths often hold a
-// token.
+// host returns the scheme and host of the URL, which no placeholder may influence. It omits the path, which
+// often holds a token.
 func (w *webRequest) host() (*url.URL, error) {
 	if !regexp.MustCompile(`^[^/\x00]*//[^/?#\x00]*([/?]|$)`).MatchString(w.address.withPlaceholder("\x00")) {
 		return nil, errors.New("it must start with http:// or https:// and a host, and values may appear only after the next / or ?")
@@ -103,7 +103,7 @@ func (w *webRequest) host() (*url.URL, error) {
 	return &url.URL{Scheme: u.Scheme, Host: u.Host}, nil
 }
 
-func (w *webRequest) readSecret(s *Settings, kind string) (err error) {
+func (w *webRequest) readSigningSecret(s *Settings, kind string) (err error) {
 	if w.Secret, err = s.secret(kind+".secret", w.Secret); err != nil || w.Secret == "" {
 		return err
 	}
@@ -113,18 +113,19 @@ func (w *webRequest) readSecret(s *Settings, kind string) (err error) {
 	return nil
 }
 
-// patterns is pattern for each text of a table.
-func (j *jobSettings) patterns(setting string, typed map[string]string, s *Settings) (all map[string]pattern, err error) {
+// parseSettings calls parseSetting for each value of a TOML table.
+func (j *jobSettings) parseSettings(setting string, typed map[string]string, s *Settings) (all map[string]pattern, err error) {
 	all = map[string]pattern{}
 	for _, name := range slices.Sorted(maps.Keys(typed)) {
-		if all[name], err = j.pattern(setting, typed[name], s); err != nil {
+		if all[name], err = j.parseSetting(setting, typed[name], s); err != nil {
 			return nil, err
 		}
 	}
 	return all, nil
 }
 
-// mapLeaves returns a copy of tables and lists in which fn has replaced all that is of one type.
+// mapLeaves returns a copy of a tree of maps and lists, with each leaf of type T replaced by the result of
+// fn.
 func mapLeaves[T any](tree any, fn func(T) (any, error)) (_ any, err error) {
 	switch tree := tree.(type) {
 	case T:
@@ -169,14 +170,14 @@ func (w *webRequest) act(ctx context.Context, t task) (any, error) {
 	}
 	defer res.Body.Close()
 
-	// The statuses that are tried again mean that the server is busy, or that the operator has something to
-	// mend.
-	again := []int{401, 403, 407, 408, 409, 425, 429}
-	switch said := fmt.Sprint("the server answers ", res.StatusCode, " ", http.StatusText(res.StatusCode)); {
-	case res.StatusCode/100 == 4 && !slices.Contains(again, res.StatusCode):
-		return nil, &failure{words: said}
+	// These statuses are retried, because they mean that the server is busy or that the operator must fix
+	// something.
+	retryable := []int{401, 403, 407, 408, 409, 425, 429}
+	switch message := fmt.Sprint("the server answers ", res.StatusCode, " ", http.StatusText(res.StatusCode)); {
+	case res.StatusCode/100 == 4 && !slices.Contains(retryable, res.StatusCode):
+		return nil, &failure{message: message}
 	case res.StatusCode/100 != 2:
-		return nil, errors.New(said)
+		return nil, errors.New(message)
 	case w.isWebhook:
 		return nil, nil
 	}
@@ -190,13 +191,13 @@ func (w *webRequest) act(ctx context.Context, t task) (any, error) {
 	case !utf8.Valid(body):
 		return nil, failf("the answer is not UTF-8 text")
 	}
-	if result, isJSON := decode(body); isJSON {
+	if result, isJSON := decodeJSON(body); isJSON {
 		return result, nil
 	}
 	return strings.TrimSpace(string(body)), nil
 }
 
-// request makes the request for a task. The error is a failure.
+// request builds the HTTP request for a task. Any error is a *failure.
 func (w *webRequest) request(ctx context.Context, t task) (*http.Request, error) {
 	address, err := w.fillAddress(t.values)
 	if err != nil {
@@ -229,7 +230,7 @@ func (w *webRequest) request(ctx context.Context, t task) (*http.Request, error)
 	req.Header.Set("Idempotency-Key", t.id)
 	if w.Secret != "" {
 		now := time.Now()
-		signature, _ := webhook.Sign(w.Secret, t.id, now, []byte(body)) // the secret has been tried
+		signature, _ := webhook.Sign(w.Secret, t.id, now, []byte(body)) // the secret was validated earlier
 		req.Header.Set("Webhook-Id", t.id)
 		req.Header.Set("Webhook-Timestamp", strconv.FormatInt(now.Unix(), 10))
 		req.Header.Set("Webhook-Signature", signature)
@@ -239,8 +240,9 @@ func (w *webRequest) request(ctx context.Context, t task) (*http.Request, error)
 
 func escapeURL(text string) string { return strings.ReplaceAll(url.QueryEscape(text), "+", "%20") }
 
-// fillAddress returns the address with values in it. Many servers decode a path before they resolve it, so
-// escaping is not enough there: a value could lead to the folder above, or to the list of all.
+// fillAddress returns the URL with its placeholders filled in. Many servers decode a path before they resolve
+// it, so escaping is not enough in the path: a value could lead to the parent folder, or to the listing of a
+// whole collection.
 func (w *webRequest) fillAddress(v values) (string, error) {
 	for _, each := range w.address {
 		if strings.Contains(each.text, "?") {

@@ -19,13 +19,13 @@ import (
 	"aergo/table/value"
 )
 
-// world is ada's repository with the contracts oracle and tally, and what an agent of hers has around it.
+// world holds ada's repository with the contracts oracle and tally, and an agent that works on it.
 type world struct {
 	*repotest.World
 	t      *testing.T
 	shop   *repo.Repo
-	api    repo.API // of the agent
-	folder string   // of its settings
+	api    repo.API // the repository as the agent opens it
+	folder string   // holds the agent's settings
 	agent  *Agent
 	now    time.Time
 
@@ -33,14 +33,15 @@ type world struct {
 	reports []Report
 }
 
-// tally takes any answer any number of times, so it shows one that is written twice.
+// tally is a contract that accepts the same answer any number of times, so that an answer that is written
+// twice shows.
 const tally = `
 CREATE FUNCTION ring(words TEXT, times INTEGER) AS FOR _i IN 1..times LOOP EMIT Rung(words); END LOOP; END;
 CREATE FUNCTION note(words TEXT) AS REQUIRE words <> 'rude' ELSE 'that is rude'; EMIT Noted(words); END;`
 
 const token = "the token of the rates"
 
-// openRepo is a repository that stays open.
+// openRepo is a repository whose Close does nothing.
 type openRepo struct{ repo.API }
 
 func (openRepo) Close() error { return nil }
@@ -78,7 +79,7 @@ func (w *world) write(name, text string) string {
 	return path
 }
 
-// trySettings gives the agent settings, if they are sound.
+// trySettings loads text as the agent's settings, and returns an error if they are invalid.
 func (w *world) trySettings(text string) (err error) {
 	getenv := func(name string) string { return map[string]string{"RATES_TOKEN": token}[name] }
 	if w.agent.Settings, err = Read(w.write("agent.toml", text), getenv); err != nil {
@@ -92,7 +93,7 @@ func (w *world) settings(format string, args ...any) {
 	must.Do(w.t, w.trySettings(fmt.Sprintf(format, args...)))
 }
 
-// call commits calls, each a function and its arguments.
+// call commits contract calls. Each call is the name of a function, followed by its arguments.
 func (w *world) call(api repo.API, calls ...[]any) {
 	w.t.Helper()
 	for _, c := range calls {
@@ -105,8 +106,8 @@ func (w *world) call(api repo.API, calls ...[]any) {
 
 func ring(words string, times int) []any { return []any{"tally.ring", words, times} }
 
-// once runs the agent, and returns its outcomes.
-func (w *world) once() string {
+// runOnce runs the agent once, and returns the outcomes that it reports, separated by spaces.
+func (w *world) runOnce() string {
 	w.t.Helper()
 	before := len(w.reports)
 	must.Do(w.t, w.agent.Once(w.t.Context()))
@@ -118,7 +119,7 @@ func (w *world) once() string {
 	return strings.Join(outcomes, " ")
 }
 
-// eventValues returns the values of events, with commas between those of one.
+// eventValues returns one string for each matching event, with the event's values joined by commas.
 func (w *world) eventValues(contract, event string) (all []string) {
 	w.t.Helper()
 	must.Do(w.t, w.shop.Events(w.t.Context(), repo.EventsRequest{Contract: contract, Event: event}, func(e repo.TracedEvent) error {
@@ -132,8 +133,8 @@ func (w *world) eventValues(contract, event string) (all []string) {
 	return all
 }
 
-// wants compares how something is printed.
-func (w *world) wants(what string, got any, want string) {
+// wantEqual fails the test unless got, formatted by fmt.Sprint, equals want.
+func (w *world) wantEqual(what string, got any, want string) {
 	w.t.Helper()
 	if fmt.Sprint(got) != want {
 		w.t.Fatalf("%s: got %v, want %s\nreports: %+v", what, got, want, w.reports)

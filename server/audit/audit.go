@@ -1,10 +1,10 @@
-// Package audit reports who did what on a host, and who granted access to whom, across all its repositories:
-// as a page, as a route, and for aergo daemon audit. It reads records that exist anyway, and so cannot
-// disagree with them: the registry of people, each repository's operation log, and the blocks of its branches
-// and its Directory.
+// Package audit reports the changes that each user made on a host, including grants of access, across all its
+// repositories: as a page, as a route, and for aergo daemon audit. It reads records that exist anyway, and so
+// cannot disagree with them: the registry of people, each repository's operation log, and the blocks of its
+// branches and its Directory.
 //
-// It stores nothing, so the record of a removed repository goes with it. It reports changes but not reads,
-// and shows neither cells nor the arguments of commands.
+// It stores nothing, so removing a repository removes its record. It reports changes but not reads, and shows
+// neither cells nor the arguments of commands.
 package audit
 
 import (
@@ -22,37 +22,37 @@ import (
 	"aergo/server/people"
 )
 
-// Kind says what an event is about.
+// Kind is the category of an event.
 type Kind string
 
 // The kinds of events.
 const (
 	Access     Kind = "access"     // people, teams, keys, tokens, grants, and the protection of branches
-	Data       Kind = "data"       // branches, tags and what is committed
+	Data       Kind = "data"       // branches, tags and commits
 	Review     Kind = "review"     // proposals
-	Unreadable Kind = "unreadable" // the rest of a repository's record is missing here; no filter hides that
+	Unreadable Kind = "unreadable" // a repository could not be read fully; no filter hides this event
 )
 
-// Event is something that somebody has done.
+// Event is one action by a user.
 type Event struct {
 	Time       time.Time `json:"time"`
 	Who        string    `json:"who"`
 	Kind       Kind      `json:"kind"`
 	Verb       string    `json:"verb"`
-	Repository string    `json:"repository"` // empty for the host's people
+	Repository string    `json:"repository"` // empty for changes to the host's people
 	Subject    string    `json:"subject"`    // a person, @team, branch or tag
-	What       string    `json:"what"`       // in words
-	Block      string    `json:"block"`      // empty if no block has it
+	What       string    `json:"what"`       // a sentence that describes the event
+	Block      string    `json:"block"`      // empty if no block records the event
 }
 
-// Filter says which events are wanted. Its zero value is all.
+// Filter selects events. The zero value selects all events.
 type Filter struct {
 	Who          string // the actor or the subject, ignoring case
-	Repository   string // a pattern, as of path.Match
+	Repository   string // a pattern for path.Match
 	Kind         Kind
 	Verb         string
 	Since, Until time.Time // Since is inclusive, Until exclusive
-	Limit        int       // how many of the newest, plus ties with the last; 0 is all
+	Limit        int       // maximum number of newest events, plus ties with the last; 0 means no limit
 }
 
 func (f Filter) check() error {
@@ -77,14 +77,14 @@ func (f Filter) matches(e Event) bool {
 		(f.Who == "" || strings.EqualFold(f.Who, e.Who) || strings.EqualFold(f.Who, e.Subject))
 }
 
-// Trail is what Read has found.
+// Trail is the result of Read.
 type Trail struct {
-	Events []Event // the newest first
-	More   bool    // the limit has left older ones out
+	Events []Event // newest first
+	More   bool    // older events were omitted because of the limit
 }
 
-// Read returns the events that a filter wants. Each repository is read back as far as the filter's times and
-// its limit reach. The error wraps problem.ErrUsage if the filter makes no sense.
+// Read returns the events that match a filter. Each repository is read only as far back as the filter's times
+// and limit require. The error wraps problem.ErrUsage if the filter is invalid.
 func Read(ctx context.Context, registry *people.Registry, from service.Repositories, f Filter) (Trail, error) {
 	if err := f.check(); err != nil {
 		return Trail{}, err
@@ -118,10 +118,10 @@ func Read(ctx context.Context, registry *people.Registry, from service.Repositor
 type collector struct {
 	Filter
 	Trail
-	oldest time.Time // that the limit still lets in
+	oldest time.Time // older events fall outside the limit
 }
 
-// isTooOld reports whether nothing of a time, or before it, is wanted.
+// isTooOld reports whether all events at or before t are outside the filter or the limit.
 func (g *collector) isTooOld(t time.Time) bool { return t.Before(g.Since) || t.Before(g.oldest) }
 
 func (g *collector) isTooNew(t time.Time) bool { return !g.Until.IsZero() && !t.Before(g.Until) }
@@ -138,8 +138,8 @@ func (g *collector) add(e Event) {
 	}
 }
 
-// trim sorts the events, and drops those beyond the limit. It cuts between two instants, so that the time of
-// the last event is where the next page begins.
+// trim sorts the events, and drops any beyond the limit. It never separates events with the same time, so
+// that the time of the last event can begin the next page.
 func (g *collector) trim() {
 	slices.SortStableFunc(g.Events, func(a, b Event) int { return b.Time.Compare(a.Time) })
 	if g.Limit == 0 || len(g.Events) <= g.Limit {
@@ -162,7 +162,7 @@ func (g *collector) collectPeople(registry *people.Registry) error {
 		all = append(all, e)
 		return nil
 	})
-	for _, e := range slices.Backward(all) { // their times are whole seconds, within which this order stays
+	for _, e := range slices.Backward(all) { // newest first; the stable sort keeps this order within a second
 		event := Event{Time: e.Time, Who: e.By, Kind: Access, Verb: string(e.Verb), Repository: e.Repository, Subject: e.Person, What: e.Words()}
 		if e.Repository != "" {
 			event.Verb, event.Subject = cmp.Or(e.Act, "webhook"), ""

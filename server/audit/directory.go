@@ -25,7 +25,7 @@ func (l repoCollector) collectDirectory(ctx context.Context) error {
 		return err
 	}
 
-	// A block is emitted when the one before it has been read.
+	// The log runs backwards, so a block's events are emitted once its parent has been read.
 	var later *Event
 	var after state.Tree
 	err = l.repo.Log(ctx, chain.Directory.ID.String(), 0, func(b repo.Block) error {
@@ -126,7 +126,7 @@ func keyDifferences(emit emitFunc, before, after *directory.View) {
 	for _, k := range after.KeyRecords() {
 		now := after.Identity(k.Identity)
 		switch {
-		case now != nil && (before.Identity(k.Identity) == nil || now.Key == directory.Key{}): // its event says all
+		case now != nil && (before.Identity(k.Identity) == nil || now.Key == directory.Key{}): // the identity's own event covers its keys
 		case before.KeyState(k.Key) == k.State:
 		case k.State == directory.Current:
 			emit("add-key", k.Identity, "was given the key %s", key.Public(k.Key).Short())
@@ -157,7 +157,7 @@ func grantDifferences(emit emitFunc, before, after []directory.Grant) {
 	}
 }
 
-// formatRole writes a role as people write a team.
+// formatRole formats a role as a team, @NAME, and returns any other subject unchanged.
 func formatRole(subject string) string {
 	if team, ok := strings.CutPrefix(subject, directory.RolePrefix); ok {
 		return "@" + team

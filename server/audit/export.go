@@ -21,9 +21,9 @@ func WriteLines(to io.Writer, events []Event) error {
 	return nil
 }
 
-// WriteCSV writes events with a heading, escaped so that a spreadsheet takes no cell for a formula.
+// WriteCSV writes events as CSV with a header row, escaped so that a spreadsheet treats no cell as a formula.
 func WriteCSV(to io.Writer, events []Event) error {
-	out := bufio.NewWriter(to) // which keeps the first error for Flush
+	out := bufio.NewWriter(to) // Flush returns the first write error
 	_, _ = out.WriteString("time,who,kind,verb,repository,subject,what,block\r\n")
 	for _, e := range events {
 		cells := []string{e.Time.Format(time.RFC3339Nano), e.Who, string(e.Kind), e.Verb, e.Repository, e.Subject, e.What, e.Block}
@@ -35,9 +35,9 @@ func WriteCSV(to io.Writer, events []Event) error {
 	return out.Flush()
 }
 
-// escapeFormula returns a text on one line, with an apostrophe wherever a formula could begin. That is behind
-// a semicolon, too: a spreadsheet that is set to split there does not see the quotes of a cell in the middle
-// of a line.
+// escapeFormula returns text on one line, with an apostrophe wherever a formula could begin. That includes
+// the position after a semicolon: a spreadsheet that splits at semicolons ignores the quotes of a cell in the
+// middle of a line.
 func escapeFormula(text string) string {
 	parts := strings.Split(words.Clean(text), ";")
 	for i, part := range parts {

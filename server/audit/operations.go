@@ -81,7 +81,8 @@ func statesOf[T any](c oplog.Change) (before, after T, err error) {
 	return before, after, err
 }
 
-// describeMove completes the event of a ref that has gone from one block to another; the zero hash is none.
+// describeMove completes the event for a ref that moved from one block to another. A zero hash means that the
+// ref was created or deleted.
 func describeMove(e Event, kind string, from, to object.Hash) Event {
 	e.Block = cmp.Or(to, from).String()
 	switch {
@@ -95,7 +96,8 @@ func describeMove(e Event, kind string, from, to object.Hash) Event {
 	return e
 }
 
-// describeCommit turns the event of a branch into that of a batch that has arrived on it.
+// describeCommit returns e, an event about a branch, rewritten to describe the commit of a batch on that
+// branch.
 func describeCommit(e Event, block object.Hash, batch repo.Batch) Event {
 	e.Who, e.Verb, e.Block = batch.Author.Name, "commit", block.String()
 	e.What = words.Count(int64(min(batch.Transactions, 1<<62)), "transaction", "") + " on " + e.Subject
@@ -115,12 +117,13 @@ func ignoreReached(err error) error {
 	return err
 }
 
-// collectBranch emits who has moved a branch, and whose signed batches the move has brought to it.
+// collectBranch emits an event for the move of a branch, and one for each signed batch that the move brought
+// to it.
 func (l repoCollector) collectBranch(ctx context.Context, e Event, from, to object.Hash) error {
 	if !l.wants(Data) {
 		return nil
 	}
-	if e.Verb != "commit" && e.Verb != "seal" || from.IsZero() || to.IsZero() { // else the work says all
+	if e.Verb != "commit" && e.Verb != "seal" || from.IsZero() || to.IsZero() { // otherwise the batches' events suffice
 		l.add(describeMove(e, "branch", from, to))
 	}
 	if from.IsZero() || to.IsZero() {
@@ -140,7 +143,7 @@ func (l repoCollector) collectBranch(ctx context.Context, e Event, from, to obje
 		})
 	}
 
-	// gc has taken the blocks of branches that are gone; their moves are still reported.
+	// The blocks of a deleted branch may have been removed by gc, but its moves are still reported.
 	if errors.Is(err, repo.ErrNoRevision) || errors.Is(err, store.ErrNotFound) {
 		if e.Verb == "commit" || e.Verb == "seal" {
 			l.add(describeMove(e, "branch", from, to))
@@ -150,7 +153,7 @@ func (l repoCollector) collectBranch(ctx context.Context, e Event, from, to obje
 	return ignoreReached(err)
 }
 
-// collectReviews emits the acts of proposals, each with its signer.
+// collectReviews emits an event for each action on a proposal, attributed to its signer.
 func (l repoCollector) collectReviews(ctx context.Context, e Event, from, to object.Hash) error {
 	if !l.wants(Review) || to.IsZero() {
 		return nil

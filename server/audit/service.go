@@ -19,13 +19,13 @@ import (
 var files embed.FS
 
 const (
-	pageEvents = 200 // on a page, and in a list unless it is asked for more
-	// MaxEvents bounds the events in one answer.
+	pageEvents = 200 // events per page, and the default limit of the route
+	// MaxEvents is the maximum number of events in one response.
 	MaxEvents = 100_000
 )
 
-// Service has the page and the route, for those in people.Admins and the daemon's own identity. It is a
-// service.Service.
+// Service implements service.Service. It serves the audit page and route to members of people.Admins and to
+// the daemon's own identity.
 type Service struct {
 	host     service.Host
 	registry *people.Registry
@@ -63,7 +63,7 @@ func (s *Service) allow(v gateway.Visit) error {
 		"ask the operator to run aergo people join "+who.Name+" "+people.Admins)
 }
 
-// read returns the trail that a visit asks for.
+// read checks the visitor's access, and returns the trail selected by the request's parameters.
 func (s *Service) read(v gateway.Visit, limit int) (trail Trail, err error) {
 	if err := s.allow(v); err != nil {
 		return Trail{}, err
@@ -93,7 +93,8 @@ func parseTime(typed string) (time.Time, error) {
 	return time.Time{}, problem.Usagef("write 2027-01-31, or 2027-01-31T08:00:00Z", "%q is not a valid time", typed)
 }
 
-// next returns the value of until for the events that follow a trail, nil if there are none.
+// next returns the value that the query parameter "until" must have for the next page, or nil if there are no
+// more events.
 func (t Trail) next() *string {
 	if !t.More {
 		return nil
@@ -118,7 +119,8 @@ func (s *Service) route(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.Answer{}, problem.Usagef("the formats are csv and jsonl", "unknown format %q", v.Param("format"))
 }
 
-// export answers with a file. One that would be cut without being asked to is refused: a file cannot say so.
+// export responds with a file. It fails if the events would be truncated and the request gave no limit,
+// because a file cannot indicate truncation.
 func (s *Service) export(v gateway.Visit, contentType string, write func(io.Writer, []Event) error) (gateway.Answer, error) {
 	trail, err := s.read(v, MaxEvents)
 	if err == nil && trail.More && v.Param("limit") == "" {

@@ -13,16 +13,16 @@ import (
 	"aergo/repo/ref"
 )
 
-// Request is what a peer wants to do.
+// Request describes the access that a peer asks for.
 type Request struct {
 	Who        key.Public // the key that the peer has proved to hold
 	Repository string
 	Action     transfer.Action
-	Branch     ref.Name // that is to be written to
+	Branch     ref.Name // the branch to write to
 }
 
-// Access says who may do what with a repository: nil if so, otherwise an error that wraps
-// transfer.ErrDenied and says why, for the log.
+// Access authorizes requests for a repository. Allow returns nil if a request is allowed, and otherwise an
+// error that wraps transfer.ErrDenied and gives the reason, for the log.
 type Access interface {
 	Allow(ctx context.Context, r *repo.Repo, req Request) error
 }
@@ -30,7 +30,7 @@ type Access interface {
 // Rights is an Access that follows the repository's Directory, and additionally lets everybody read some
 // repositories.
 type Rights struct {
-	Readable []string // patterns of names, as of path.Match
+	Readable []string // repository name patterns, for path.Match
 }
 
 // Allow implements Access.

@@ -15,7 +15,8 @@ import (
 	"aergo/server/people/signin"
 )
 
-// company is a host with people, and the registry as a command on its machine has it.
+// company is a running daemon that manages people. Its registry is opened separately, as a command on the
+// daemon's machine would open it.
 type company struct {
 	*world
 	d        *Daemon
@@ -43,8 +44,8 @@ func (c *company) open(configure func(*signin.Config)) {
 	})
 }
 
-// govern changes a Directory as its owner.
-func (c *company) govern(repository string, changes ...directory.Change) {
+// changeDirectory applies changes to a repository's Directory as its owner.
+func (c *company) changeDirectory(repository string, changes ...directory.Change) {
 	c.t.Helper()
 	must.Do(c.t, c.d.hosting.Use(c.t.Context(), repository, func(r *repo.Repo) error {
 		_, err := r.ChangeDirectory(c.t.Context(), repo.DirectoryChange{Changes: changes})
@@ -54,7 +55,7 @@ func (c *company) govern(repository string, changes ...directory.Change) {
 
 func (c *company) grant(repository, subject string, may directory.Permission) {
 	c.t.Helper()
-	c.govern(repository, directory.Change{Grant: &directory.Grant{Subject: subject, Pattern: "*", May: may}})
+	c.changeDirectory(repository, directory.Change{Grant: &directory.Grant{Subject: subject, Pattern: "*", May: may}})
 }
 
 func (c *company) directory(repository string) (d *directory.Directory) {
@@ -73,7 +74,8 @@ func (c *company) do(req people.Request) people.Result {
 	return done
 }
 
-// hire adds somebody, and returns a client with a token of that one.
+// hire adds a person to the registry and to the teams, and returns an HTTP client that has the person's
+// token.
 func (c *company) hire(name string, teams ...string) *visitor {
 	c.t.Helper()
 	c.do(people.Request{Verb: people.Add, Person: name, Teams: teams})
@@ -82,8 +84,9 @@ func (c *company) hire(name string, teams ...string) *visitor {
 	return v
 }
 
-// followed waits until all repositories have followed the registry, and returns what they could not follow.
-func (c *company) followed() []dirsync.Trouble { return hosttest.Followed(c.t, c.registry) }
+// awaitDirectorySync waits until every repository's Directory has caught up with the registry, and returns
+// the changes that could not be applied.
+func (c *company) awaitDirectorySync() []dirsync.Trouble { return hosttest.Followed(c.t, c.registry) }
 
 func (c *company) person(name string) *people.Person {
 	c.t.Helper()
@@ -92,7 +95,7 @@ func (c *company) person(name string) *people.Person {
 	return p
 }
 
-// visitor is a browser, or a program with a token.
+// visitor is an HTTP client that acts as a browser, or as a program with a token.
 type visitor = hosttest.Visitor
 
 func (c *company) visitor() *visitor {
@@ -105,6 +108,6 @@ const (
 	accountAPI = "/api/v1/account"
 )
 
-func password(name, password string) url.Values {
+func signInForm(name, password string) url.Values {
 	return url.Values{"name": {name}, "password": {password}}
 }

@@ -19,7 +19,7 @@ import (
 // An ordinary change returns with its receipt, and a large change only when it is final.
 func TestLargeChangesWaitUntilFinal(t *testing.T) {
 	t.Parallel()
-	l := newLeague(t, 1)
+	l := newCluster(t, 1)
 	l.wantHealth(l.daemons["d0"], http.StatusOK, health.AtRest, 0)
 	clone := l.clone("d0", "d0")
 	req := repo.SubmitRequest{Remote: "origin", FinalAbove: []repo.Threshold{{Table: "t", Column: "n", Amount: "100"}}}
@@ -47,7 +47,7 @@ func TestLargeChangesWaitUntilFinal(t *testing.T) {
 // A node pauses while most writers sign on commits that it lacks, and resumes when they no longer do.
 func TestForkAlarm(t *testing.T) {
 	t.Parallel()
-	l := newLeague(t, 1)
+	l := newCluster(t, 1)
 	d := l.daemons["d0"]
 	l.wantHealth(d, http.StatusOK, health.AtRest, 0)
 	api, err := rpc.Dial(t.Context(), l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})

@@ -14,30 +14,30 @@ import (
 	"aergo/server/jobs"
 )
 
-// recheckEvery is how often open connections are checked for people who have left. Their new requests are
-// refused at once.
-const recheckEvery = 100 * time.Millisecond
+// recheckInterval is how often open connections are checked for users whose access has ended. Their new
+// requests are refused immediately.
+const recheckInterval = 100 * time.Millisecond
 
 // connTracker tracks the open requests, streams and connections, so that each can be cut when its caller's
 // access ends. The zero value is ready, and safe for concurrent use.
 type connTracker struct {
-	mu  sync.Mutex
-	all map[*trackedConn]func() bool // whether each may go on
+	mu     sync.Mutex
+	checks map[*trackedConn]func() bool // the validity check of each connection
 
-	reads map[*trackedConn][]Request // the rights that each relies on
+	reads map[*trackedConn][]Request // the read rights that each connection relies on
 }
 
 // trackedConn is an open request, stream or connection.
 type trackedConn struct {
 	mu  sync.Mutex
-	cut func() // nil when it is over
+	cut func() // closes the connection; nil once it has ended
 }
 
 type trackedConnKey struct{}
 
-// track returns the context of a connection that the function cut ends. After leave has returned, cut is not
-// called.
-func (p *connTracker) track(ctx context.Context, cut func()) (within context.Context, leave func()) {
+// track registers a connection that cut closes, and returns its context. After untrack has returned, cut is
+// not called.
+func (p *connTracker) track(ctx context.Context, cut func()) (connCtx context.Context, untrack func()) {
 	s := &trackedConn{cut: cut}
 	return context.WithValue(ctx, trackedConnKey{}, s), func() {
 		s.mu.Lock()
@@ -46,26 +46,26 @@ func (p *connTracker) track(ctx context.Context, cut func()) (within context.Con
 
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		delete(p.all, s)
+		delete(p.checks, s)
 		delete(p.reads, s)
 	}
 }
 
-// watch sets the validity check of the connection of ctx: after each change of the people, the connection is
-// cut unless counts returns true. It does nothing if ctx is not from track, or has a check already.
-func (p *connTracker) watch(ctx context.Context, counts func() bool) {
-	s, entered := ctx.Value(trackedConnKey{}).(*trackedConn)
-	if !entered {
+// watch sets the validity check for the connection of ctx: cutInvalid closes the connection once isValid
+// returns false. It does nothing if ctx is not from track, or already has a check.
+func (p *connTracker) watch(ctx context.Context, isValid func() bool) {
+	s, isTracked := ctx.Value(trackedConnKey{}).(*trackedConn)
+	if !isTracked {
 		return
 	}
 
 	s.mu.Lock()
 	p.mu.Lock()
-	if p.all == nil {
-		p.all = map[*trackedConn]func() bool{}
+	if p.checks == nil {
+		p.checks = map[*trackedConn]func() bool{}
 	}
-	if s.cut != nil && p.all[s] == nil {
-		p.all[s] = counts
+	if s.cut != nil && p.checks[s] == nil {
+		p.checks[s] = isValid
 	}
 	p.mu.Unlock()
 	s.mu.Unlock()
@@ -74,11 +74,11 @@ func (p *connTracker) watch(ctx context.Context, counts func() bool) {
 // cutInvalid cuts the connections that fail their validity check.
 func (p *connTracker) cutInvalid() {
 	p.mu.Lock()
-	all := maps.Clone(p.all)
+	all := maps.Clone(p.checks)
 	p.mu.Unlock()
 
-	for s, counts := range all {
-		if !counts() {
+	for s, isValid := range all {
+		if !isValid() {
 			s.end()
 		}
 	}
@@ -113,41 +113,42 @@ func (p *connTracker) handler(next http.Handler) http.Handler {
 	})
 }
 
-// trackPeerAccess lets the stream of a conversation be cut when the key of its peer ends.
+// trackPeerAccess registers a peer's stream, so that it is reset when the peer's key is revoked.
 func (d *Daemon) trackPeerAccess(ctx context.Context, stream peer.Stream) (within context.Context, leave func()) {
-	within, leave = d.present.track(ctx, func() { _ = stream.Reset() })
-	if k, err := keyOf(ctx, peerOf(ctx)); err == nil && !d.isRevoked(k) { // else it is told so, unless it is an owner's
-		d.present.watch(within, func() bool { return !d.isRevoked(k) })
+	within, leave = d.conns.track(ctx, func() { _ = stream.Reset() })
+	if k, err := keyOf(ctx, peerOf(ctx)); err == nil && !d.isRevoked(k) { // a revoked key is refused later, unless it is an owner's
+		d.conns.watch(within, func() bool { return !d.isRevoked(k) })
 	}
 	return within, leave
 }
 
 // cutRevoked cuts the connections of keys, tokens and sessions that are no longer valid, until ctx ends.
 func (d *Daemon) cutRevoked(ctx context.Context) {
-	// Each change is checked twice, to catch a caller that was admitted just before it and registered just
-	// after.
+	// Connections are checked twice after each change of the registry of people, to catch a caller that was
+	// admitted just before the change and whose connection was registered just after the first check.
 	var seen [2]uint64
 	ticks := 0
-	jobs.Every(ctx, recheckEvery, func() {
+	jobs.Every(ctx, recheckInterval, func() {
 		ticks++
 		if last, _ := d.people.Registry().Last(); last != seen[0] {
-			d.present.cutInvalid()
+			d.conns.cutInvalid()
 			d.dropTokensOfLeavers()
 			seen = [2]uint64{seen[1], last}
 		} else if ticks%5 == 0 { // tokens also expire, and the operator's are not in the registry
-			d.present.cutInvalid()
+			d.conns.cutInvalid()
 		}
 	})
 }
 
-// watchRight notes that the connection of ctx has been allowed to read, and must be cut when it no longer is.
+// watchRight records that the connection of ctx was allowed to read, so that it is cut when it loses that
+// right.
 func (d *Daemon) watchRight(ctx context.Context, req Request) {
-	s, entered := ctx.Value(trackedConnKey{}).(*trackedConn)
-	if !entered || req.Action != transfer.Read {
+	s, isTracked := ctx.Value(trackedConnKey{}).(*trackedConn)
+	if !isTracked || req.Action != transfer.Read {
 		return
 	}
 
-	p := &d.present
+	p := &d.conns
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p.mu.Lock()
@@ -160,20 +161,20 @@ func (d *Daemon) watchRight(ctx context.Context, req Request) {
 	}
 }
 
-// cutDenied cuts the connections that have lost a right to read, until ctx ends. It runs beside cutRevoked,
-// because it may have to wait for a Directory.
+// cutDenied cuts the connections that have lost a right to read, until ctx ends. It runs separately from
+// cutRevoked, because it may have to wait for a Directory.
 func (d *Daemon) cutDenied(ctx context.Context) {
-	jobs.Every(ctx, 2*recheckEvery, func() {
+	jobs.Every(ctx, 2*recheckInterval, func() {
 		readers := map[Request][]*trackedConn{}
-		d.present.mu.Lock()
-		for s, rights := range d.present.reads {
+		d.conns.mu.Lock()
+		for s, rights := range d.conns.reads {
 			for _, req := range rights {
 				readers[req] = append(readers[req], s)
 			}
 		}
-		d.present.mu.Unlock()
+		d.conns.mu.Unlock()
 
-		open := d.repositories.Open() // nothing is being sent from the others
+		open := d.repositories.Open() // closed repositories are sending nothing
 		for req, conns := range readers {
 			if !slices.Contains(open, req.Repository) || !errors.Is(d.allowByName(ctx, req), transfer.ErrDenied) {
 				continue

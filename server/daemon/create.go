@@ -24,8 +24,8 @@ import (
 	"aergo/server/provision"
 )
 
-// unfinishedFolder, among the daemon's own, holds repositories until they are whole, and what has come for
-// them.
+// unfinishedFolder is the folder, within the daemon's own folder, that holds repositories and their uploads
+// until they are complete.
 const unfinishedFolder = "unfinished"
 
 // Owner implements service.Host.
@@ -47,10 +47,10 @@ func (h *serviceHost) Create(ctx context.Context, name string, fill func(billy.F
 	if err != nil {
 		return err
 	}
-	made := filepath.Join(unfinished, rand.Text())
-	defer func() { _ = os.RemoveAll(made) }()
+	staged := filepath.Join(unfinished, rand.Text())
+	defer func() { _ = os.RemoveAll(staged) }()
 
-	folder := filepath.Join(made, repositoryFolder)
+	folder := filepath.Join(staged, repositoryFolder)
 	if err := os.MkdirAll(folder, 0o777); err != nil {
 		return err
 	}
@@ -58,9 +58,9 @@ func (h *serviceHost) Create(ctx context.Context, name string, fill func(billy.F
 	if err != nil {
 		return err
 	}
-	opts.Changed = nil // nobody knows of it yet
+	opts.Changed = nil // the repository has no listeners yet
 	opts.Room = h.d.quotas.SpaceCheckForNew(name, folder)
-	if _, err = opts.Keys.Load(ctx, opts.Identity); errors.Is(err, key.ErrNoKey) { // on a new host
+	if _, err = opts.Keys.Load(ctx, opts.Identity); errors.Is(err, key.ErrNoKey) { // a new host has no key yet
 		_, err = opts.Keys.Create(ctx, opts.Identity, opts.Random)
 	}
 	if err != nil && !errors.Is(err, key.ErrExists) {
@@ -76,7 +76,7 @@ func (h *serviceHost) Create(ctx context.Context, name string, fill func(billy.F
 		}
 	}
 
-	if err := h.d.repositories.adopt(name, made); err != nil {
+	if err := h.d.repositories.moveIntoPlace(name, staged); err != nil {
 		return err
 	}
 	h.markChanged(filepath.Join(h.Root(), filepath.FromSlash(name), repositoryFolder))
@@ -110,10 +110,11 @@ func (r *Repositories) checkVacant(name string) error {
 	return fmt.Errorf("%q %w", above, transfer.ErrTaken)
 }
 
-// adopt moves a folder below the root, where it is a repository of a name from then on.
-func (r *Repositories) adopt(name, made string) error {
-	r.adopting.Lock()
-	defer r.adopting.Unlock()
+// moveIntoPlace renames the folder staged to the path of name below the root, which makes it a served
+// repository, and syncs the parent folders.
+func (r *Repositories) moveIntoPlace(name, staged string) error {
+	r.moveMu.Lock()
+	defer r.moveMu.Unlock()
 	if err := r.checkVacant(name); err != nil {
 		return err
 	}
@@ -122,7 +123,7 @@ func (r *Repositories) adopt(name, made string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o777); err != nil {
 		return err
 	}
-	if err := os.Rename(made, to); err != nil {
+	if err := os.Rename(staged, to); err != nil {
 		return err
 	}
 
@@ -144,7 +145,7 @@ func (h transferHost) Create(ctx context.Context, from, name string, source repo
 		return fmt.Errorf("peers %w", transfer.ErrNoCreator)
 	}
 
-	h.d.activeMerges.Add(1) // a daemon that stops waits for it as for a push
+	h.d.activeMerges.Add(1) // Stop waits for this, as for a push
 	defer h.d.activeMerges.Add(-1)
 	defer markAnswerPending(ctx)
 	return creator.Create(ctx, who, name, source)

@@ -22,7 +22,8 @@ import (
 	"aergo/server/provision"
 )
 
-// TestAPersonCreatesUntilTheyLeave has somebody of the host come by a token, over HTTP.
+// TestAPersonCreatesUntilTheyLeave checks that a person with a token can create a repository over HTTP, and
+// can neither read, connect nor create after being revoked.
 func TestAPersonCreatesUntilTheyLeave(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, nil)
@@ -48,7 +49,7 @@ func TestAPersonCreatesUntilTheyLeave(t *testing.T) {
 
 	ben := c.person("ben").Identity()
 	c.do(people.Request{Verb: people.Revoke, Person: "ben"})
-	if troubles := c.followed(); len(troubles) > 0 {
+	if troubles := c.awaitDirectorySync(); len(troubles) > 0 {
 		t.Errorf("the new repository does not follow: %+v", troubles)
 	}
 	if _, err := there.Refs(t.Context()); err == nil {
@@ -88,7 +89,7 @@ func TestANewRepositoryIsWholeOrNotThere(t *testing.T) {
 		t.Errorf("one that fails leaves a folder: %v", err)
 	}
 
-	// Both have found the name free before one of them takes it.
+	// Both callers find the name free before either of them claims it.
 	var filling, racing sync.WaitGroup
 	var outcomes [2]error
 	filling.Add(len(outcomes))

@@ -35,33 +35,33 @@ import (
 
 // Options configure a Daemon.
 type Options struct {
-	Settings Settings // as Load returns them, with a root that is an absolute path
-	// Repository returns the options for opening the repository in a folder. Its keys
-	// sign what a push makes.
+	Settings Settings // as returned by Load; Root must be absolute
+	// Repository returns the options for opening the repository in a folder. The keys in the options sign the
+	// blocks that pushes create.
 	Repository func(folder string) (repo.Options, error)
-	// Caller returns the options with which the repository in a folder acts for a
-	// caller on this machine; nil opens no sockets for them.
+	// Caller returns the options with which the repository in a folder acts for a caller on this machine. If
+	// it is nil, the daemon opens no local sockets.
 	Caller func(caller rpc.Caller, folder string, notes rpc.Notes) repo.Options
 	// Program is the program's name and version.
 	Program string
-	// Access says who may do what; nil is the repository's Directory, with Rights.
+	// Access authorizes requests. Nil means Rights, which follows each repository's Directory.
 	Access Access
 	// NotifySocket is where a service manager listens for the daemon's readiness and shutdown; empty for
 	// none.
 	NotifySocket string
-	// Log is where to log; nil is nowhere.
+	// Log receives the daemon's log; nil discards it.
 	Log io.Writer
 }
 
 const (
-	// ownFolder, in the root, holds the daemon's own files.
+	// ownFolder is the folder in the root that holds the daemon's own files.
 	ownFolder    = ".daemon"
 	identityFile = "identity"
 	knownFile    = "known_peers"
 	rootLockFile = "lock"
 )
 
-// ErrServed says that another daemon serves the root.
+// ErrServed is returned when another daemon already serves the root.
 var ErrServed = errors.New("another daemon already serves this folder")
 
 // Daemon is a running daemon. It is safe for concurrent use.
@@ -78,21 +78,21 @@ type Daemon struct {
 	networks     *networkSet
 	status       *webServer
 	gateway      *webServer
-	routes       func() []string                  // of the gateway
-	postgres     atomic.Pointer[postgresListener] // which metrics may ask for while it starts
+	routes       func() []string                  // lists the gateway's routes
+	postgres     atomic.Pointer[postgresListener] // atomic, because metrics may read it during startup
 	ethereum     *ethereumListener
 	hosting      *serviceHost
-	gatherer     gather.Gatherer // of lines that the gateway has signed
+	gatherer     gather.Gatherer // batches the lines that the daemon signs for the gateway
 	people       *signin.Service
 	quotas       *quota.Service
 	workers      *worker.Pool // nil without workers
-	present      connTracker
+	conns        connTracker
 	loggedReads  readLog
-	cipher       *crypt.Cipher // of the daemon's own files; nil unless the host is encrypted
+	cipher       *crypt.Cipher // encrypts the daemon's own files; nil unless the host is encrypted
 	unlock       func()
 
 	ready               atomic.Bool
-	activeConversations atomic.Int64 // conversations
+	activeConversations atomic.Int64
 	activeMerges        atomic.Int64
 
 	mu      sync.Mutex
@@ -117,8 +117,8 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 		return nil, err
 	}
 	d.repositories = NewRepositories(opts.Settings.Root, opts.Settings.OpenRepositories, d.repositoryOptions)
-	d.repositories.tend = d.runSealer
-	d.repositories.cacheBytes, _ = bytesize.Parse(opts.Settings.StoreCache) // Load has checked it
+	d.repositories.background = d.runSealer
+	d.repositories.cacheBytes, _ = bytesize.Parse(opts.Settings.StoreCache) // Load has validated it
 	d.hosting, d.networks = newServiceHost(d), newNetworkSet(d)
 	d.people = service.Find[*signin.Service](opts.Settings.Services)
 	d.quotas = service.Find[*quota.Service](opts.Settings.Services)
@@ -146,14 +146,14 @@ func Start(ctx context.Context, opts Options) (*Daemon, error) {
 }
 
 func newLogger(opts Options, level slog.Level) *slog.Logger {
-	how := &slog.HandlerOptions{Level: level, ReplaceAttr: explainError}
+	handlerOpts := &slog.HandlerOptions{Level: level, ReplaceAttr: explainError}
 	if opts.Settings.LogFormat == "json" {
-		return slog.New(slog.NewJSONHandler(opts.Log, how))
+		return slog.New(slog.NewJSONHandler(opts.Log, handlerOpts))
 	}
-	return slog.New(slog.NewTextHandler(opts.Log, how))
+	return slog.New(slog.NewTextHandler(opts.Log, handlerOpts))
 }
 
-// start starts the parts, those that others rely on first.
+// start starts the daemon's components in dependency order.
 func (d *Daemon) start(ctx context.Context) error {
 	own, err := d.lockRoot()
 	if err != nil {
@@ -188,7 +188,8 @@ func (d *Daemon) start(ctx context.Context) error {
 		return err
 	}
 
-	// Networks come before the ports and sockets, so that even the first request knows which have a node.
+	// Start the networks before the ports and sockets, so that even the first request knows which
+	// repositories have a node.
 	d.peers.Handle(transfer.Protocol, func(ctx context.Context, from peer.ID, stream peer.Stream) {
 		d.serveStream(ctx, from, peer.Bind(stream, d.peers.ID()))
 	})
@@ -219,9 +220,9 @@ func (d *Daemon) start(ctx context.Context) error {
 	return err
 }
 
-// peerLimits returns what peers may take so that there can be as many conversations: a connection and a
-// stream each, and as many again that come and go. A stream counts with the buffer that it may fill, 256 KiB
-// at first.
+// peerLimits returns resource limits that allow the given number of concurrent sessions with peers: a
+// connection and a stream for each session, and as many again for short-lived use. The memory limit allows
+// for each stream's buffer, which is initially 256 KiB.
 func peerLimits(conversations int) peer.Limits {
 	return peer.Limits{
 		Conns: max(512, 2*conversations), Streams: max(2048, 2*conversations), MemoryBytes: max(512<<20, int64(conversations)<<19),
@@ -242,7 +243,8 @@ func (d *Daemon) repositoryOptions(folder string) (repo.Options, error) {
 	return opts, err
 }
 
-// optionsByName is repositoryOptions by a repository's name. args are what its operation log records.
+// optionsByName is like repositoryOptions, but takes a repository's name. args is recorded in the operation
+// log.
 func (d *Daemon) optionsByName(repository string, args ...string) (repo.Options, error) {
 	folder, err := d.repositories.folder(repository)
 	if err != nil {
@@ -256,8 +258,8 @@ func (d *Daemon) optionsByName(repository string, args ...string) (repo.Options,
 // IdentityPath returns the file in which the daemon of a root keeps its key.
 func IdentityPath(root string) string { return filepath.Join(root, ownFolder, identityFile) }
 
-// IdentityOf returns the name of the key of the daemon that serves a root, or is going to. The key
-// is made if there is none. keys are needed only for an encrypted host.
+// IdentityOf returns the peer ID of the daemon that serves a root, or will serve it. It creates the daemon's
+// key if there is none. keys is needed only for an encrypted host.
 func IdentityOf(root string, keys *key.Keyring) (peer.ID, error) {
 	if _, err := os.Stat(root); err != nil {
 		return "", err
@@ -316,7 +318,7 @@ func (d *Daemon) serveStream(ctx context.Context, from peer.ID, stream peer.Stre
 			d.reportBug(bug, "peer", string(from))
 			_ = stream.Reset()
 			for _, name := range d.repositories.Open() {
-				d.repositories.Forget(name) // one of them is in a state that nobody knows
+				d.repositories.Forget(name) // the panic may have left any of them inconsistent
 			}
 		}
 	}()
@@ -340,7 +342,8 @@ func (d *Daemon) reportTransfer(r transfer.Report) {
 		"received_bytes", r.Traffic.Received, "elapsed", r.Elapsed, "outcome", outcomeLabel(r.Err), "error", errorText(r.Err))
 }
 
-// logLevel returns the log level of a refusal: it is an error if this machine is at fault.
+// logLevel returns the log level for a failed operation: Error if this machine is at fault, and Info
+// otherwise.
 func logLevel(ctx context.Context, err error) slog.Level {
 	switch problem.Of(ctx, err).Exit {
 	case problem.ExitStorage, problem.ExitIntegrity, problem.ExitBug:
@@ -349,8 +352,8 @@ func logLevel(ctx context.Context, err error) slog.Level {
 	return slog.LevelInfo
 }
 
-// outcomeLevel returns the log level of a change that a peer has asked for. A refusal is a warning, but not a
-// busy daemon or a peer that has left.
+// outcomeLevel returns the log level for the outcome of a change that a peer requested. A refusal is at least
+// a warning, unless the daemon was busy or the peer disconnected.
 func outcomeLevel(ctx context.Context, err error) slog.Level {
 	if err == nil {
 		return slog.LevelInfo
@@ -369,8 +372,9 @@ func errorText(err error) string {
 	return err.Error()
 }
 
-// explainError logs an error as a command would print it, with its summary and its hint. An error without
-// either stays as it is: in a log, most of those are failed connections, not bugs.
+// explainError formats an error attribute as a command would print it, with its summary and hint. An error
+// that lacks either is logged as plain text, because in a log most such errors are failed connections, not
+// bugs.
 func explainError(_ []string, a slog.Attr) slog.Attr {
 	if a.Value.Kind() != slog.KindAny {
 		return a
@@ -389,23 +393,23 @@ func explainError(_ []string, a slog.Attr) slog.Attr {
 // Addresses returns where peers reach the daemon.
 func (d *Daemon) Addresses() []peer.Address { return d.peers.Addresses() }
 
-// ID returns the name of the daemon's key.
+// ID returns the daemon's peer ID, which is derived from its key.
 func (d *Daemon) ID() peer.ID { return d.peers.ID() }
 
 // Repositories returns the served repositories.
 func (d *Daemon) Repositories() *Repositories { return d.repositories }
 
-// StatusURL returns where health, readiness and metrics are, empty if nowhere.
+// StatusURL returns the URL that serves health, readiness and metrics, or "" if there is none.
 func (d *Daemon) StatusURL() string { return d.status.url() }
 
-// GatewayURL returns where the HTTP gateway is, empty if nowhere.
+// GatewayURL returns the URL of the HTTP gateway, or "" if there is none.
 func (d *Daemon) GatewayURL() string { return d.gateway.url() }
 
-// Ready reports whether peers are served.
+// Ready reports whether the daemon is serving peers.
 func (d *Daemon) Ready() bool { return d.ready.Load() }
 
-// Stop refuses new conversations, waits for busy ones, and shuts the daemon down. The wait ends with ctx or
-// after Settings.StopWait. Calling it again does nothing.
+// Stop refuses new conversations, waits for the busy ones, and shuts the daemon down. The wait ends with ctx
+// or after Settings.StopWait. Further calls do nothing.
 func (d *Daemon) Stop(ctx context.Context) error {
 	if !d.ready.CompareAndSwap(true, false) {
 		return nil
@@ -423,7 +427,7 @@ func (d *Daemon) Stop(ctx context.Context) error {
 	return err
 }
 
-// close ends the parts, in the order opposite to that of start.
+// close stops the daemon's components, in the reverse order of start.
 func (d *Daemon) close(ctx context.Context) error {
 	d.hosting.stop()
 	err := d.ethereum.stop(ctx)

@@ -73,8 +73,8 @@ func TestCloneAndPush(t *testing.T) {
 	}
 }
 
-// What is submitted is answered at once, and is in a block soon, also when the daemon was stopped
-// in between.
+// A submission is acknowledged immediately and soon ends up in a block, even if the daemon is stopped in
+// between.
 func TestSubmissionsBecomeBlocks(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -104,7 +104,7 @@ func TestSubmissionsBecomeBlocks(t *testing.T) {
 	}))
 }
 
-// Commands on this machine come through a socket, to the repository that is there when they come.
+// Local commands reach a repository through its socket, and each call sees the repository's current state.
 func TestSockets(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -132,7 +132,7 @@ func TestSockets(t *testing.T) {
 	if _, body := get(t, d.StatusURL()+"/metrics"); !strings.Contains(body, "aergo_call_seconds_count{outcome=\"ok\",verb=\"Status\"} 2") {
 		t.Errorf("calls are not counted: %s", body)
 	}
-	// A socket that is there stays, one that has gone with its repository is made anew.
+	// A refresh keeps an existing socket, and recreates a socket that was removed.
 	path := filepath.Join(folder, rpc.SocketFile)
 	before, err := os.Lstat(path)
 	must.Do(t, err)
@@ -151,7 +151,8 @@ func TestSockets(t *testing.T) {
 	}
 }
 
-// Who may not read a repository is told the same as where there is none, and the log knows.
+// A client without read access gets the same error as for a repository that does not exist. The denial is
+// logged.
 func TestDenials(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -182,7 +183,7 @@ func TestDenials(t *testing.T) {
 	}
 }
 
-// hookAccess is an Access that does something before it says yes.
+// hookAccess is an Access that calls itself with each request and then allows the request.
 type hookAccess func(req Request)
 
 // Allow implements Access.
@@ -191,7 +192,8 @@ func (a hookAccess) Allow(_ context.Context, _ *repo.Repo, req Request) error {
 	return nil
 }
 
-// The gateway shows everybody what everybody may read, and who bears a token what that one may.
+// The gateway shows public repositories to anonymous clients, and shows the bearer of a token every
+// repository that the token's identity may read.
 func TestGatewayAndTokens(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -239,7 +241,8 @@ func TestGatewayAndTokens(t *testing.T) {
 		!strings.Contains(body, `"transactions":1`) {
 		t.Errorf("submitted: %d %s", code, body)
 	}
-	// A token for a key that the daemon does not have sees, and signs nothing.
+	// A token whose key the daemon does not have cannot be used to submit, because the daemon cannot sign
+	// with it.
 	elsewhere, err := tokens.Add(object.Identity{Key: repotest.Key("ada").Public(), Name: "elsewhere"})
 	must.Do(t, err)
 	if code, body := submit(elsewhere); code != http.StatusForbidden || !strings.Contains(body, "has no key to sign with") {
@@ -260,8 +263,7 @@ func TestGatewayAndTokens(t *testing.T) {
 	}
 }
 
-// There is an end to how many tokens there are. Nobody loses one by it, and there is room again for others
-// once some have been revoked.
+// Concurrent additions and revocations of tokens do not overwrite each other.
 func TestTokensChangeAtTheSameTime(t *testing.T) {
 	t.Parallel()
 	tokens, public := TokensOf(t.TempDir()), key.FromSeed([32]byte{1}).Public()
@@ -285,12 +287,14 @@ func TestTokensChangeAtTheSameTime(t *testing.T) {
 	}
 }
 
+// The file of tokens has a size limit. Reaching it invalidates no token, and revoking a token makes room for
+// another.
 func TestTokensHaveALimit(t *testing.T) {
 	t.Parallel()
 	tokens := TokensOf(t.TempDir())
 	tokens.maxBytes = 1000
 	public := key.FromSeed([32]byte{1}).Public()
-	made := map[string]string{} // by name
+	made := map[string]string{} // tokens by identity name
 	for {
 		name := fmt.Sprintf("ci-%d", len(made))
 		token, err := tokens.Add(object.Identity{Key: public, Name: name})
@@ -314,13 +318,13 @@ func TestTokensHaveALimit(t *testing.T) {
 	must.Do(t, err)
 	file, err := os.Stat(tokens.path)
 	must.Do(t, err)
-	tokens.maxBytes = int(file.Size())/len(made)*2 - 1 // so that two of the lines are read
+	tokens.maxBytes = int(file.Size())/len(made)*2 - 1 // the limit covers about two lines
 	if _, err := tokens.Revoke("late"); !errors.Is(err, ErrBadTokens) {
 		t.Errorf("what is left of a file that is too large: %v", err)
 	}
 }
 
-// A bug in one conversation ends that conversation, and nothing else.
+// A panic while serving one connection ends only that connection, and is logged.
 func TestPanicEndsOneConversation(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -345,8 +349,9 @@ func TestPanicEndsOneConversation(t *testing.T) {
 	}
 }
 
-// pushing is a push whose merge has begun, and cannot end before the repository is released.
-func pushing(w *world, change func(*Options)) (d *Daemon, pushed chan error, release func()) {
+// startBlockedPush starts a daemon and a push to it, and returns once the merge has begun. The merge waits
+// for the repository's lock until release is called. The push's error arrives on pushed.
+func startBlockedPush(w *world, change func(*Options)) (d *Daemon, pushed chan error, release func()) {
 	w.t.Helper()
 	folder := w.init("a")
 	d = w.start(change)
@@ -364,11 +369,11 @@ func pushing(w *world, change func(*Options)) (d *Daemon, pushed chan error, rel
 	return d, pushed, release
 }
 
-// A merge that goes on when the daemon is asked to stop is finished, and its answer told.
+// A daemon that is asked to stop finishes the merge in progress and sends its result.
 func TestStopWaitsForMerges(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	d, pushed, release := pushing(w, nil)
+	d, pushed, release := startBlockedPush(w, nil)
 	stopped := make(chan error, 1)
 	go func() { stopped <- d.Stop(context.Background()) }()
 	must.Become(w.t, "it stops", func() bool { return !d.Ready() })
@@ -382,11 +387,11 @@ func TestStopWaitsForMerges(t *testing.T) {
 	must.Do(t, <-stopped)
 }
 
-// What does not end is cut after a while, and nothing of it is there.
+// A merge that does not finish within StopWait is cut off, and its push fails.
 func TestStopDoesNotWaitForever(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	d, pushed, release := pushing(w, func(o *Options) { o.Settings.StopWait = 1 })
+	d, pushed, release := startBlockedPush(w, func(o *Options) { o.Settings.StopWait = 1 })
 	must.Do(t, d.Stop(context.Background()))
 	if err := <-pushed; err == nil {
 		t.Error("pushed all the same")
@@ -423,7 +428,8 @@ func TestListensToThisMachineOnly(t *testing.T) {
 	}
 }
 
-// FuzzSettings: whatever a file says, it is either refused or shown as a file that says the same.
+// FuzzSettings checks that a settings file is either refused, or printed in a form that loads to the same
+// settings.
 func FuzzSettings(f *testing.F) {
 	f.Add("root = \"x\"\nlisten = [\"127.0.0.1:1\"]\npublic = true\nopen_repositories = 3\nstop_wait = \"2s\"")
 	f.Add("readable = [\"a\\\"b\", '']")

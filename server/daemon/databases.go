@@ -22,13 +22,13 @@ import (
 	"aergo/server/postgres/database"
 )
 
-// What a client of Postgres may take.
+// Resource limits for a Postgres client.
 const (
 	queryMemoryBytes = 128 << 20
-	anybodyTime      = 10 * time.Second // for a statement without a token, as over HTTP
+	anonymousTimeout = 10 * time.Second // for a statement without a token, as over HTTP
 )
 
-// pgDatabases are the repositories as clients of Postgres see them.
+// pgDatabases presents the repositories as databases to Postgres clients.
 type pgDatabases struct {
 	d *Daemon
 	// writeLocks holds one channel per repository. It serializes writers, so that their transactions do not
@@ -39,7 +39,7 @@ type pgDatabases struct {
 // pgClient is a Postgres client that is connected to a repository. It implements database.Writer.
 type pgClient struct {
 	*pgDatabases
-	token      string // empty for anybody
+	token      string // empty for an anonymous client
 	who        object.Identity
 	repository string
 	end        func(error) // cuts the connection
@@ -48,10 +48,10 @@ type pgClient struct {
 // connect finds the database of a login. A repository that the client may not read is reported as missing.
 func (all *pgDatabases) connect(ctx context.Context, login postgres.Login) (*database.Database, error) {
 	g := &pgClient{pgDatabases: all, token: login.Password, end: login.End}
-	stay, leave := all.d.present.track(ctx, func() { login.End(errToken) })
+	connCtx, leave := all.d.conns.track(ctx, func() { login.End(errToken) })
 	context.AfterFunc(ctx, leave)
 	var err error
-	if g.who, err = g.identify(stay); err != nil {
+	if g.who, err = g.identify(connCtx); err != nil {
 		return nil, err
 	}
 
@@ -70,7 +70,7 @@ func (all *pgDatabases) connect(ctx context.Context, login postgres.Login) (*dat
 			MemoryBytes: queryMemoryBytes, WriteBytes: repo.MaxSubmissionBytes,
 		}
 		if g.token == "" {
-			db.User, db.MaxTime = postgres.Anybody, anybodyTime
+			db.User, db.MaxTime = postgres.Anybody, anonymousTimeout
 		}
 		return db, err
 	}
@@ -84,7 +84,8 @@ func errNoDatabase(name string) error {
 
 var errToken = problem.WithHint("use a token as the password; the operator creates one with aergo daemon token NAME", postgres.ErrPassword)
 
-// identify returns who the token stands for now.
+// identify returns the identity that the client's token currently belongs to, or the zero identity for an
+// anonymous client.
 func (g *pgClient) identify(ctx context.Context) (object.Identity, error) {
 	if g.token == "" {
 		return object.Identity{}, nil
@@ -113,15 +114,17 @@ func (g *pgClient) checkRead(ctx context.Context, r *repo.Repo) error {
 	return err
 }
 
-// open opens the repository for a transaction, as the client if the daemon holds the client's key.
+// open opens the repository for an SQL transaction. If the daemon holds the client's key, the repository
+// signs with that key.
 func (g *pgClient) open(ctx context.Context) (*repo.Repo, func(), error) {
 	r, release, err := g.d.repositories.hold(ctx, g.repository, func(r *repo.Repo) error { return g.checkRead(ctx, r) })
 	if err != nil {
 		return nil, nil, err
 	}
 
-	// Cursors and long answers go on reading without another check.
-	watched, leave := g.d.present.track(ctx, func() { g.end(errNoDatabase(g.repository)) })
+	// Cursors and long results keep reading without another check, so cut the connection if the right to read
+	// ends.
+	watched, leave := g.d.conns.track(ctx, func() { g.end(errNoDatabase(g.repository)) })
 	g.d.watchRight(watched, Request{Who: g.who.Key, Repository: g.repository, Action: transfer.Read})
 	unhold := release
 	release = func() {
@@ -130,7 +133,7 @@ func (g *pgClient) open(ctx context.Context) (*repo.Repo, func(), error) {
 	}
 
 	opts, err := g.d.optionsAs(ctx, g.who, g.repository, "sql")
-	if err != nil { // May reports this if the guest tries to write
+	if err != nil { // May reports this if the client tries to write
 		return r, release, nil
 	}
 	as, err := r.As(ctx, opts)
@@ -214,7 +217,7 @@ func (g *pgClient) Write(
 		return out, database.CheckApplied(submitted)
 	}
 
-	if !r.IsDelegated() { // the client waits, so the block does not wait for more batches
+	if !r.IsDelegated() { // the client is waiting, so seal without waiting for more batches
 		g.d.sealNow(ctx, g.repository, branch)
 	}
 	submitted, err = servedRepo{g.d, g.repository}.Submission(ctx, branch, submitted.Batch, repo.UntilFinal)
@@ -226,20 +229,21 @@ func (g *pgClient) Write(
 	return out, database.CheckApplied(submitted)
 }
 
-// statementPatience is how long a statement waits for a busy network. Clients of Postgres know no time to
-// wait.
-const statementPatience = 10 * time.Second
+// statementBusyTimeout is how long a statement waits for a busy network. Postgres clients cannot be told when
+// to retry.
+const statementBusyTimeout = 10 * time.Second
 
-// submit signs what fn writes, and has the branch accept it. Several transactions go into a block at once, so
-// that none is applied without the others. The status is zero if nothing would change.
+// submit signs the transactions that fn writes, and submits them to the branch. Several transactions are
+// sealed into a block immediately, so that none is applied without the others. The result is zero if nothing
+// would change.
 func (g *pgClient) submit(
 	ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(*edit.Script) error,
 ) (repo.PendingSummary, repo.SubmitResult, error) {
 	found, _ := g.writeLocks.LoadOrStore(g.repository, make(chan struct{}, 1))
-	turn, _ := found.(chan struct{})
+	writeLock, _ := found.(chan struct{})
 	select {
-	case turn <- struct{}{}:
-		defer func() { <-turn }()
+	case writeLock <- struct{}{}:
+		defer func() { <-writeLock }()
 	case <-ctx.Done():
 		return repo.PendingSummary{}, repo.SubmitResult{}, ctx.Err()
 	}
@@ -252,11 +256,11 @@ func (g *pgClient) submit(
 	var submitted repo.SubmitResult
 	switch {
 	case out.Transactions == 1:
-		err = mempool.Retry(ctx, statementPatience, nil, func() (err error) {
+		err = mempool.Retry(ctx, statementBusyTimeout, nil, func() (err error) {
 			submitted, err = servedRepo{g.d, g.repository}.Submit(ctx, s)
 			return err
 		})
-	case r.IsDelegated(): // its blocks decide each transaction by itself, on a state that nobody knows yet
+	case r.IsDelegated(): // a network decides each transaction separately, on a state that is not known yet
 		return out, submitted, database.NotAtomicError(out.Transactions)
 	default:
 		submitted, err = g.d.sealAtomically(ctx, g.repository, s)

@@ -17,9 +17,9 @@ import (
 	"aergo/repo/ref"
 )
 
-// delegatedRepo is the API of a repository that delegates run. Operations that move its branches, its tags or
-// its Directory run in this node's turn to propose, and return when the result is final. All other operations
-// go to the embedded repository.
+// delegatedRepo is the API of a repository that is run by a consensus network of delegates. Operations that
+// change its branches, its tags or its Directory run in this node's turn to propose a block, and return when
+// the result is final. All other operations go to the embedded repository.
 type delegatedRepo struct {
 	*socketRepo
 	member *membership
@@ -93,7 +93,7 @@ func withUndecidedHint(err error) error {
 	return err
 }
 
-// Merge implements repo.API. A dry run waits for nobody.
+// Merge implements repo.API. A dry run does not wait for the node's turn.
 func (d *delegatedRepo) Merge(ctx context.Context, req repo.MergeRequest) (repo.MergeResult, error) {
 	if req.DryRun {
 		return dryRun(ctx, d, func(r *repo.Repo) (repo.MergeResult, error) { return r.Merge(ctx, req) })
@@ -108,15 +108,15 @@ func (d *delegatedRepo) Merge(ctx context.Context, req repo.MergeRequest) (repo.
 	if err := (statemachine.Machine{Repo: d.Repo}).SpreadMerged(ctx, source.ID); err != nil {
 		return repo.MergeResult{}, err
 	}
-	req.Source = source.ID.String() // which means the same in every turn
+	req.Source = source.ID.String() // a hash means the same block in every attempt
 	return writeInTurn(ctx, d, "", func(r *repo.Repo) (repo.MergeResult, error) { return r.Merge(ctx, req) })
 }
 
-// Commit implements repo.API: what is pending goes to the delegates as a submission does.
+// Commit implements repo.API. The uncommitted transactions go to the delegates as a submission.
 func (d *delegatedRepo) Commit(ctx context.Context, req repo.CommitRequest) (repo.CommitResult, error) {
 	var accepted repo.SubmitResult
 	var transactions uint64
-	err := mempool.Retry(ctx, math.MaxInt64, nil, func() (err error) { // it waits for a busy network as it waits for finality
+	err := mempool.Retry(ctx, math.MaxInt64, nil, func() (err error) { // wait for a busy network without limit, as for finality
 		accepted, transactions, err = d.HandOver(ctx, req)
 		return err
 	})
@@ -210,8 +210,8 @@ func (d *delegatedRepo) FoundBranch(ctx context.Context, name ref.Name, at, logi
 	return writeInTurn(ctx, d, name, func(r *repo.Repo) (ref.Branch, error) { return r.FoundBranch(ctx, name, at, logic) })
 }
 
-// DeleteBranch implements repo.API. Delegates refuse if that would lose blocks that no other branch or tag
-// has.
+// DeleteBranch implements repo.API. The delegates refuse to delete a branch with blocks that no other branch
+// or tag contains.
 func (d *delegatedRepo) DeleteBranch(ctx context.Context, name ref.Name, force bool) (ref.Branch, error) {
 	return writeInTurn(ctx, d, name, func(r *repo.Repo) (ref.Branch, error) { return r.DeleteBranch(ctx, name, force) })
 }
@@ -229,7 +229,8 @@ func (d *delegatedRepo) CheckoutNew(ctx context.Context, name ref.Name, at strin
 	return d.Checkout(ctx, name)
 }
 
-// ChangeDirectory implements repo.API. It needs no turn of this node's: others take it, too.
+// ChangeDirectory implements repo.API. It does not wait for this node's turn, because any delegate can
+// include the change.
 func (d *delegatedRepo) ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (done repo.DirectoryChangeResult, err error) {
 	if req.Changes, err = d.daemon.people.Follower().Introduce(ctx, d.Repo, req.Changes); err != nil {
 		return done, err
@@ -238,7 +239,7 @@ func (d *delegatedRepo) ChangeDirectory(ctx context.Context, req repo.DirectoryC
 	return done, withUndecidedHint(err)
 }
 
-// Upgrade implements repo.API: it is the vote of this node's candidate.
+// Upgrade implements repo.API by casting the vote of this node's candidate.
 func (d *delegatedRepo) Upgrade(ctx context.Context, req repo.UpgradeRequest) (repo.UpgradeResult, error) {
 	return admin.VoteForEdition(ctx, d.Inside(), req, d.ChangeDirectory)
 }

@@ -20,7 +20,7 @@ import (
 	"aergo/server/relayer"
 )
 
-// initWithStuckLink creates a repository with a link to a ledger that is gone.
+// initWithStuckLink creates a repository with a link to a ledger that has been deleted.
 func (w *world) initWithStuckLink(name string) {
 	folder, other := w.init(name), filepath.Dir(w.init("gone"))
 	opts, err := w.options(folder)
@@ -36,7 +36,7 @@ func (w *world) initWithStuckLink(name string) {
 	must.Do(w.t, errors.Join(err, c.Close(), r.Close(), os.RemoveAll(other)))
 }
 
-// docs/operating/daemon.md lists the metrics that there are, and no others.
+// docs/operating/daemon.md lists exactly the metrics that the daemon exports.
 func TestDocumentedMetrics(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../../docs/operating/daemon.md")

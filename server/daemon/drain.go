@@ -12,11 +12,11 @@ import (
 // streams.
 type trackedStream struct {
 	peer.Stream
-	moved atomic.Int64 // nanoseconds since 1970
-	owes  atomic.Bool  // the answer to a merge that has ended
+	lastActive    atomic.Int64 // time of the last read or write, in Unix nanoseconds
+	answerPending atomic.Bool  // a merge has finished, but its answer is not written yet
 }
 
-// streamKey is the key of a conversation's context under which its stream is.
+// streamKey is the context key for a conversation's *trackedStream.
 type streamKey struct{}
 
 func withStream(ctx context.Context, w *trackedStream) context.Context {
@@ -26,28 +26,28 @@ func withStream(ctx context.Context, w *trackedStream) context.Context {
 // markAnswerPending records that a merge has ended and its answer is not written yet.
 func markAnswerPending(ctx context.Context) {
 	if w, _ := ctx.Value(streamKey{}).(*trackedStream); w != nil {
-		w.owes.Store(true)
+		w.answerPending.Store(true)
 	}
 }
 
 // Read implements io.Reader.
 func (w *trackedStream) Read(b []byte) (int, error) {
 	n, err := w.Stream.Read(b)
-	w.moved.Store(time.Now().UnixNano())
+	w.lastActive.Store(time.Now().UnixNano())
 	return n, err
 }
 
 // Write implements io.Writer.
 func (w *trackedStream) Write(b []byte) (int, error) {
 	n, err := w.Stream.Write(b)
-	w.moved.Store(time.Now().UnixNano())
-	w.owes.Store(false)
+	w.lastActive.Store(time.Now().UnixNano())
+	w.answerPending.Store(false)
 	return n, err
 }
 
 func (d *Daemon) trackStream(s peer.Stream) *trackedStream {
 	w := &trackedStream{Stream: s}
-	w.moved.Store(time.Now().UnixNano())
+	w.lastActive.Store(time.Now().UnixNano())
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.streams[w] = true
@@ -61,17 +61,17 @@ func (d *Daemon) untrackStream(w *trackedStream) {
 }
 
 const (
-	// quiet is how long a conversation must be silent to count as idle. A client that has its answer may keep
-	// the conversation open while it works.
-	quiet      = 300 * time.Millisecond
-	drainEvery = 20 * time.Millisecond
+	// idleAfter is how long a conversation must be silent to count as idle. A client that has its answer may
+	// keep the conversation open while it works.
+	idleAfter     = 300 * time.Millisecond
+	drainInterval = 20 * time.Millisecond
 )
 
 // drain waits until no merge is running and no stream is active.
 func (d *Daemon) drain(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, d.opts.Settings.StopWait)
 	defer cancel()
-	tick := time.NewTicker(drainEvery)
+	tick := time.NewTicker(drainInterval)
 	defer tick.Stop()
 	for d.activeMerges.Load() > 0 || d.hasActiveStream() {
 		select {
@@ -86,9 +86,9 @@ func (d *Daemon) drain(ctx context.Context) {
 func (d *Daemon) hasActiveStream() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	since := time.Now().Add(-quiet).UnixNano()
+	since := time.Now().Add(-idleAfter).UnixNano()
 	for w := range d.streams {
-		if w.owes.Load() || w.moved.Load() > since {
+		if w.answerPending.Load() || w.lastActive.Load() > since {
 			return true
 		}
 	}

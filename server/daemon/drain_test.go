@@ -7,24 +7,24 @@ import (
 	"aergo/net/peer"
 )
 
-// sink is a stream that takes everything.
+// sink is a stream that discards all writes.
 type sink struct{ peer.Stream }
 
 func (sink) Write(b []byte) (int, error) { return len(b), nil }
 
-// A daemon that stops waits for the answer to a merge that has ended, however long it takes to be written.
+// A stopping daemon waits until the response to a finished merge is written, however long that takes.
 func TestStopWaitsForAnswers(t *testing.T) {
 	t.Parallel()
 	d := &Daemon{streams: map[*trackedStream]bool{}}
 	w := d.trackStream(sink{})
-	w.moved.Store(0)
+	w.lastActive.Store(0)
 	markAnswerPending(withStream(t.Context(), w))
 	if !d.hasActiveStream() {
 		t.Error("an answer is not waited for")
 	}
 	_, err := w.Write([]byte("merged"))
 	must.Do(t, err)
-	if w.moved.Store(0); d.hasActiveStream() {
+	if w.lastActive.Store(0); d.hasActiveStream() {
 		t.Error("an answer is waited for that was written long ago")
 	}
 }

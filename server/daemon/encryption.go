@@ -13,13 +13,14 @@ import (
 	"aergo/server/hostcrypt"
 )
 
-// HostAt returns the host with a root, for reading its encryption.
+// HostAt returns the hostcrypt.Host for a root, from which the state of its encryption can be read.
 func HostAt(root string, options func(folder string) (repo.Options, error)) (hostcrypt.Host, error) {
 	names, err := NewRepositories(root, 1, options).Names()
 	return hostcrypt.Host{Root: root, Names: names, Options: options}, err
 }
 
-// Encrypt changes the encryption of the host with a root. The error wraps ErrServed if a daemon serves it.
+// Encrypt changes the encryption of the host whose root folder is root. The error wraps ErrServed if a daemon
+// serves that folder.
 func Encrypt(ctx context.Context, root string, options func(folder string) (repo.Options, error), change repo.EncryptionChange) error {
 	d := &Daemon{opts: Options{Settings: Settings{Root: root}}}
 	if _, err := d.lockRoot(); err != nil {
@@ -34,8 +35,8 @@ func Encrypt(ctx context.Context, root string, options func(folder string) (repo
 	return h.Apply(ctx, change)
 }
 
-// startEncryption loads the cipher of the host. If the host is encrypted, or is to be, it first encrypts all
-// that is still plain.
+// startEncryption loads the host's cipher. If the host is encrypted, or the settings ask for that, it first
+// encrypts all files that are still in plain text.
 func (d *Daemon) startEncryption(ctx context.Context) error {
 	root := d.opts.Settings.Root
 	keys, err := d.hosting.Keys()
@@ -60,7 +61,7 @@ func (d *Daemon) startEncryption(ctx context.Context) error {
 	return err
 }
 
-// spoolFiles returns the folder at a path, for the temporary files of transfers.
+// spoolFiles returns a file system at path for the temporary files of transfers.
 func (d *Daemon) spoolFiles(path string) (billy.Filesystem, error) {
 	keys, err := d.hosting.Keys()
 	if err != nil {

@@ -9,17 +9,17 @@ import (
 	"aergo/server/gateway/cors"
 )
 
-// ethereumFolder, among the daemon's files, has the index of receipts.
+// ethereumFolder is the folder, among the daemon's own files, that holds the index of receipts.
 const ethereumFolder = "ethereum"
 
-// ethereumListener is where a daemon answers Ethereum's tools.
+// ethereumListener serves Ethereum's JSON-RPC interface.
 type ethereumListener struct {
 	server *ethereum.Server
 	web    *webServer
 }
 
-// startEthereum starts to answer them, if the settings ask for it. They have the rights and the bounds of the
-// gateway.
+// startEthereum starts serving Ethereum's JSON-RPC interface, if the settings ask for it. Its clients have
+// the same rights and limits as the gateway's.
 func (d *Daemon) startEthereum() (err error) {
 	s := d.opts.Settings
 	if s.Ethereum == "" {
@@ -50,14 +50,14 @@ func (p *ethereumListener) stop(ctx context.Context) error {
 	if p == nil {
 		return nil
 	}
-	err := p.server.Close() // which ends the requests
+	err := p.server.Close() // this ends the open requests
 
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	return errors.Join(err, p.web.stop(ctx))
 }
 
-// EthereumURL returns where Ethereum's tools connect, without repository and branch; empty if nowhere.
+// EthereumURL returns the base URL for Ethereum tools, without repository and branch, or "" if there is none.
 func (d *Daemon) EthereumURL() string {
 	if d.ethereum == nil {
 		return ""

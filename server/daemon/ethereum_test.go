@@ -16,8 +16,8 @@ import (
 	"aergo/server/ethereum/wallet"
 )
 
-// askEthereum returns the result of a request, or the message of its error.
-func askEthereum(t *testing.T, url, method, params string) string {
+// callEthereum sends a JSON-RPC request and returns its result or its error message.
+func callEthereum(t *testing.T, url, method, params string) string {
 	body := fmt.Sprintf(`{"id":1,"method":%q,"params":[%s]}`, method, params)
 	got, err := http.Post(url, "application/json", strings.NewReader(body))
 	must.Do(t, err)
@@ -31,10 +31,11 @@ func askEthereum(t *testing.T, url, method, params string) string {
 	return string(answer.Result) + answer.Error.Message
 }
 
-// A transaction goes to one delegate by the rights of the Directory, and the other one has its receipt.
+// A delegate accepts an Ethereum transaction only if the Directory lets the sender write. The other delegate
+// then returns the same receipt.
 func TestEthereumInANetwork(t *testing.T) {
 	t.Parallel()
-	l := newLeague(t, 2)
+	l := newCluster(t, 2)
 	urls := map[string]string{}
 	for name, d := range l.daemons {
 		d.opts.Settings.Ethereum = "127.0.0.1:0"
@@ -45,10 +46,10 @@ func TestEthereumInANetwork(t *testing.T) {
 	}
 
 	tx := wire.Transaction{Gas: 21_000, To: &wire.Address{0xab}}
-	must.Do(t, json.Unmarshal([]byte(askEthereum(t, urls["d0"], "eth_chainId", "")), &tx.ChainID)) // everybody may read
+	must.Do(t, json.Unmarshal([]byte(callEthereum(t, urls["d0"], "eth_chainId", "")), &tx.ChainID)) // reading needs no grant
 	tx.SetSignature(wallet.Accounts(1)[0].Sign(tx.Digest()))
 	send := func() string {
-		return askEthereum(t, urls["d0"], "eth_sendRawTransaction", fmt.Sprintf(`"%#x"`, tx.Encode()))
+		return callEthereum(t, urls["d0"], "eth_sendRawTransaction", fmt.Sprintf(`"%#x"`, tx.Encode()))
 	}
 	if got := send(); !strings.HasPrefix(got, "bob has no write access to branch master") {
 		t.Errorf("before bob is let in: %s", got)
@@ -57,16 +58,16 @@ func TestEthereumInANetwork(t *testing.T) {
 	api, err := l.daemons["d0"].openForSocket(t.Context(), "stock", l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})
 	must.Do(t, err)
 	defer api.Close()
-	_, err = api.ChangeDirectory(t.Context(), letIn("bob", directory.Write))
+	_, err = api.ChangeDirectory(t.Context(), addWithGrant("bob", directory.Write))
 	must.Do(t, err)
 
 	hash := send()
-	receipt := askEthereum(t, urls["d0"], "eth_getTransactionReceipt", fmt.Sprintf("%q", wire.Keccak(tx.Encode())))
+	receipt := callEthereum(t, urls["d0"], "eth_getTransactionReceipt", fmt.Sprintf("%q", wire.Keccak(tx.Encode())))
 	if !strings.Contains(receipt, `"status":"0x1"`) {
 		t.Fatalf("%s has the receipt %s", hash, receipt)
 	}
 	must.Become(t, "the same receipt at the other delegate", func() bool {
-		return askEthereum(t, urls["d1"], "eth_getTransactionReceipt", hash) == receipt
+		return callEthereum(t, urls["d1"], "eth_getTransactionReceipt", hash) == receipt
 	})
 }
 

@@ -17,8 +17,9 @@ import (
 	"aergo/server/relayer"
 )
 
-// identifyPusher returns in whose name a peer pushes: its own, or that of the signer of a transfer.Warrant.
-// Only a node of the repository's network may pass on another's push.
+// identifyPusher returns the peer on whose behalf a push is made. That is the connected peer, from, unless
+// the push carries a [transfer.Warrant], in which case it is the warrant's signer. Only a node of the
+// repository's network may forward another peer's push.
 func (d *Daemon) identifyPusher(ctx context.Context, name string, from peer.ID, warrant *transfer.Warrant) (peer.ID, error) {
 	if warrant == nil {
 		return from, nil
@@ -51,8 +52,8 @@ func needsOtherDelegate(err error) bool {
 	return errors.Is(err, replica.ErrNoSeat) || errors.Is(err, governance.ErrDenied)
 }
 
-// forwardPush offers a push that this node has refused to the delegates. It returns the refusal if the push
-// has no warrant, or no delegate can take it.
+// forwardPush forwards to the delegates a push that this node has refused. It returns the refusal if the push
+// has no warrant, or if no delegate can take it.
 func (s servedRepo) forwardPush(
 	ctx context.Context, r *repo.Repo, from repo.Source, req repo.RemoteMerge, refusal error,
 ) (repo.RemoteMergeResult, error) {
@@ -61,8 +62,9 @@ func (s servedRepo) forwardPush(
 		return repo.RemoteMergeResult{}, refusal
 	}
 
-	// A second delegate may get a push that the first has merged before a cut. It then finds nothing new.
-	// This node has already spread the contents of private files to the delegates who may read them.
+	// If a connection breaks, a second delegate may get a push that the first has already merged; it then
+	// finds nothing new. This node has already sent the contents of private files to the delegates who may
+	// read them.
 	out, err := askDelegates(ctx, s, refusal, func(to *transfer.Client) (repo.RemoteMergeResult, error) {
 		return to.Forward(ctx, relayer.PublicSource{Source: from}, req, warrant)
 	})
@@ -72,8 +74,9 @@ func (s servedRepo) forwardPush(
 	return out, err
 }
 
-// forwardSubmission asks the delegates in place of a node that cannot sign receipts, because it is no
-// candidate. A batch needs no warrant: its author has signed it, and answers for it.
+// forwardSubmission forwards a submission to the delegates. It is for a node that is not a candidate for
+// election, and so cannot sign receipts for submissions. Unlike a push, a batch needs no [transfer.Warrant]:
+// its author has signed it, and is responsible for it.
 func (s servedRepo) forwardSubmission(
 	ctx context.Context, r *repo.Repo, ask func(*transfer.Client) (repo.SubmitResult, error),
 ) (repo.SubmitResult, error) {
@@ -84,7 +87,7 @@ func (s servedRepo) forwardSubmission(
 	return out, err
 }
 
-// isObserver reports whether the daemon runs a node of the repository's network that is no candidate.
+// isObserver reports whether the daemon runs a node of the repository's network that is not a candidate.
 func (s servedRepo) isObserver(ctx context.Context, r *repo.Repo) bool {
 	m := s.d.networks.lookup(s.name)
 	if m == nil || m.node.Seated() {
@@ -98,8 +101,8 @@ func (s servedRepo) isObserver(ctx context.Context, r *repo.Repo) bool {
 	return errors.Is(err, repo.ErrNotPermitted) || errors.Is(err, key.ErrNoKey)
 }
 
-// askDelegates calls ask for one other delegate after the other, until one gives an answer. It returns
-// refusal if none does.
+// askDelegates calls ask for each of the other delegates in turn, until one answers. It returns refusal if
+// none does.
 func askDelegates[T any](ctx context.Context, s servedRepo, refusal error, ask func(*transfer.Client) (T, error)) (none T, _ error) {
 	m := s.d.networks.lookup(s.name)
 	if m == nil {
@@ -135,18 +138,18 @@ func mayTryAnother(err error) bool {
 	return err != nil && (!isAnswer || answer.IsNoSeat() || answer.Code == transfer.CodeNoTurn)
 }
 
-// catchUpWait bounds how long a node waits for the block that a delegate has made of a forwarded push.
-const catchUpWait = 30 * time.Second
+// catchUpTimeout limits how long a node waits for the block that a delegate has made from a forwarded push.
+const catchUpTimeout = 30 * time.Second
 
-// awaitBlock waits until this node's branch has a final block, because the pusher fetches that block next.
-// The push has succeeded in any case.
+// awaitBlock waits until this node's branch contains a final block, because the pusher fetches that block
+// next. The push has succeeded even if the wait times out.
 func (s servedRepo) awaitBlock(ctx context.Context, r *repo.Repo, name ref.Name, block object.Hash) {
-	ctx, cancel := context.WithTimeout(ctx, catchUpWait)
+	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
 	for changes, err := s.Watch(ctx, 0); err == nil; changes, err = s.Watch(ctx, changes) {
 		b, err := r.Inside().Refs.Branch(ctx, name)
 		if err != nil {
-			continue // the push has created the branch
+			continue // the push created the branch, which has not arrived yet
 		}
 		if has, _ := r.Inside().IsAncestor(ctx, block, b.Head); has {
 			return

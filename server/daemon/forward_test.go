@@ -19,8 +19,8 @@ import (
 	"aergo/repo"
 )
 
-// admit starts a node that has no seat, and may only read.
-func (l *league) admit(name string) {
+// addReadOnlyNode adds and starts a node that has no seat and may only read.
+func (l *cluster) addReadOnlyNode(name string) {
 	t := l.t
 	must.Do(t, l.ring.Add(t.Context(), name, repotest.Key(name)))
 	l.roots[name] = t.TempDir()
@@ -37,13 +37,13 @@ func (l *league) admit(name string) {
 	}})
 	must.Do(t, err)
 	l.replicate(name)
-	l.run(name)
+	l.startNode(name)
 }
 
 func TestANodeWithoutASeatPassesPushesOn(t *testing.T) {
 	t.Parallel()
-	l := newLeague(t, 1)
-	l.admit("side")
+	l := newCluster(t, 1)
+	l.addReadOnlyNode("side")
 
 	mine := l.clone("d0", "side")
 	repotest.Put(t, mine, "row", "n", 1)

@@ -13,11 +13,11 @@ import (
 	"aergo/repo/object"
 )
 
-// TestGatheredRequests has requests of one identity change the same row at the same time, each beside a line
-// that is refused.
+// TestGatheredRequests sends concurrent requests of one identity that change the same row, each together with
+// an invalid line. Every valid line must become a transaction of its own.
 func TestGatheredRequests(t *testing.T) {
 	t.Parallel()
-	l := newLeague(t, 1)
+	l := newCluster(t, 1)
 	token, err := TokensOf(l.roots["d0"]).Add(object.Identity{Name: "d0", Key: repotest.Key("d0").Public()})
 	must.Do(t, err)
 
@@ -36,7 +36,7 @@ func TestGatheredRequests(t *testing.T) {
 		defer resp.Body.Close()
 
 		var body struct{ Items []line }
-		_ = json.NewDecoder(resp.Body).Decode(&body) // which leaves no items if it fails
+		_ = json.NewDecoder(resp.Body).Decode(&body) // a failure leaves Items empty
 		return resp.StatusCode, body.Items
 	}
 	l.submitFirst(l.daemons["d0"])

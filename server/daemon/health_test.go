@@ -21,11 +21,11 @@ import (
 
 const aRow = `{"op":"put","table":"t","key":"late","fields":{"n":1}}`
 
-// TestHealth has two of four delegates leave a network at rest, and one come back: all who tell of its health
-// say so.
+// TestHealth stops two of the four delegates of an idle network and restarts one. The API, the pages,
+// /readyz, the metrics and the log must all report each change of health.
 func TestHealth(t *testing.T) {
 	t.Parallel()
-	l := newLeague(t, 4)
+	l := newCluster(t, 4)
 	d := l.daemons["d0"]
 	l.wantHealth(d, http.StatusOK, health.AtRest, 0)
 
@@ -61,7 +61,7 @@ func TestHealth(t *testing.T) {
 	}
 
 	t.Log("who has patience is served when a delegate is back")
-	l.run("d2")
+	l.startNode("d2")
 	out, err := clone.SubmitLines(t.Context(), strings.NewReader(aRow),
 		repo.SubmitRequest{Remote: "origin", Patience: time.Hour, Wait: repo.UntilFinal})
 	if err != nil || out.State != repo.SubmissionFinal {
@@ -80,8 +80,9 @@ func TestHealth(t *testing.T) {
 	}
 }
 
-// submitFirst has a row become final, and returns what submits its batch again.
-func (l *league) submitFirst(d *Daemon) func() (repo.SubmitResult, error) {
+// submitFirst submits a row and waits until it is final. It returns a function that submits the same batch
+// again.
+func (l *cluster) submitFirst(d *Daemon) func() (repo.SubmitResult, error) {
 	t, ctx, to := l.t, l.t.Context(), servedRepo{d, "stock"}
 	t.Helper()
 
@@ -106,9 +107,9 @@ func (l *league) submitFirst(d *Daemon) func() (repo.SubmitResult, error) {
 	return func() (repo.SubmitResult, error) { return to.Submit(ctx, s) }
 }
 
-// wantHealth waits until the route of a network has a state, with so many delegates away, and /readyz a
-// status.
-func (l *league) wantHealth(d *Daemon, status int, state health.State, away int) {
+// wantHealth waits until the API reports that the network is in state with away delegates missing, and
+// /readyz responds with status.
+func (l *cluster) wantHealth(d *Daemon, status int, state health.State, away int) {
 	t := l.t
 	t.Helper()
 
@@ -128,7 +129,7 @@ func (l *league) wantHealth(d *Daemon, status int, state health.State, away int)
 	})
 }
 
-func (l *league) wantLines(url string, all ...string) {
+func (l *cluster) wantLines(url string, all ...string) {
 	l.t.Helper()
 
 	_, body := get(l.t, url)
@@ -139,7 +140,7 @@ func (l *league) wantLines(url string, all ...string) {
 	}
 }
 
-func (l *league) wantBusyByHTTP(d *Daemon) {
+func (l *cluster) wantBusyByHTTP(d *Daemon) {
 	t := l.t
 	t.Helper()
 

@@ -17,12 +17,12 @@ import (
 	"aergo/server/gateway/networkpage"
 )
 
-// serviceHost is a daemon as its services see it. It implements service.Host.
+// serviceHost implements service.Host, the view of the daemon that its services get.
 type serviceHost struct {
 	d      *Daemon
 	ctx    context.Context // ends when the daemon stops
 	cancel context.CancelFunc
-	ready  chan struct{} // closed when the daemon is
+	ready  chan struct{} // closed when the daemon is ready
 	work   sync.WaitGroup
 	parts  []gateway.Part
 
@@ -34,7 +34,7 @@ type serviceHost struct {
 
 // changeListener is a subscriber to changes.
 type changeListener struct {
-	changed []string // repositories not yet reported to it, each once
+	changed []string // changed repositories not yet reported, without duplicates
 	wake    chan struct{}
 }
 
@@ -47,7 +47,7 @@ func newServiceHost(d *Daemon) *serviceHost {
 
 // start starts the services.
 func (h *serviceHost) start() error {
-	if err := os.RemoveAll(FolderOf(h.Root(), unfinishedFolder)); err != nil { // of a daemon that was killed
+	if err := os.RemoveAll(FolderOf(h.Root(), unfinishedFolder)); err != nil { // left by a daemon that was killed
 		return err
 	}
 
@@ -88,7 +88,7 @@ func (h *serviceHost) Folder(name string) (string, error) {
 	return at, os.MkdirAll(at, 0o700)
 }
 
-// FolderOf returns the path of a service's folder in a root, which need not be there.
+// FolderOf returns the path of a service's folder in a root. The folder need not exist.
 func FolderOf(root, name string) string { return filepath.Join(root, ownFolder, name) }
 
 // Use implements service.Host.
@@ -108,8 +108,8 @@ func (h *serviceHost) UseAs(ctx context.Context, who object.Identity, repository
 	return h.Use(ctx, repository, func(r *repo.Repo) error { return actAs(ctx, r, opts, fn) })
 }
 
-// actAs runs fn with a view of a repository that has other options: another signer, or another name in its
-// log.
+// actAs runs fn with a view of a repository that uses opts, so that it signs with another key or records
+// another name in the operation log.
 func actAs(ctx context.Context, r *repo.Repo, opts repo.Options, fn func(*repo.Repo) error) error {
 	as, err := r.As(ctx, opts)
 	if err != nil {
@@ -128,7 +128,7 @@ func (h *serviceHost) UseAPIAs(
 		if m == nil {
 			return fn(r, r)
 		}
-		return fn(r, &delegatedRepo{socketRepo: &socketRepo{Repo: r, daemon: h.d, name: repository, leave: func() {}}, member: m})
+		return fn(r, &delegatedRepo{socketRepo: &socketRepo{Repo: r, daemon: h.d, name: repository, release: func() {}}, member: m})
 	})
 }
 
@@ -194,7 +194,7 @@ func (h *serviceHost) OnChange(onChange func(ctx context.Context, repository str
 	})
 }
 
-// nextChanged takes the repository whose change a listener has waited for longest.
+// nextChanged removes and returns the oldest entry in a listener's queue of changed repositories.
 func (h *serviceHost) nextChanged(l *changeListener) (repository string, ok bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -22,7 +22,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// manual is docs/operating/hosting.md, with the names and paths of a machine that lies in a folder.
+// manual is the text of docs/operating/hosting.md, with its host names and paths rewritten for a simulated
+// machine in a temporary folder.
 type manual struct {
 	t                    *testing.T
 	text                 string
@@ -30,8 +31,8 @@ type manual struct {
 	certificate, gateway string
 }
 
-// block returns the block of code in a language.
-func (m manual) block(language string) string {
+// codeBlock returns the manual's first fenced code block in the given language.
+func (m manual) codeBlock(language string) string {
 	_, rest, _ := strings.Cut(m.text, "```"+language+"\n")
 	code, _, _ := strings.Cut(rest, "```")
 	return code
@@ -43,7 +44,8 @@ func (m manual) write(path, text string) {
 	must.Do(m.t, os.WriteFile(at, []byte(text), 0o600))
 }
 
-// shell returns a command as ada types it. aergo-host is the manual's, but for the change of user.
+// shell returns a command that runs line as ada would type it. It expands the manual's alias aergo-host, but
+// does not switch users.
 func (m manual) shell(line string) *exec.Cmd {
 	alias := regexp.MustCompile(`alias aergo-host='sudo -u aergo (.*)'`).FindStringSubmatch(m.text)[1]
 	if rest, ok := strings.CutPrefix(line, "aergo-host"); ok {
@@ -59,9 +61,9 @@ func (m manual) shell(line string) *exec.Cmd {
 	return cmd
 }
 
-// follow runs the manual's line with a beginning, and returns what it has printed, which has to say
-// something.
-func (m manual) follow(beginning, says string) string {
+// runLine runs the manual's first line that starts with beginning, and returns its output. It fails the test
+// unless the output contains says.
+func (m manual) runLine(beginning, says string) string {
 	m.t.Helper()
 	line := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(beginning) + `.*$`).FindString(m.text)
 	var notes strings.Builder
@@ -75,7 +77,7 @@ func (m manual) follow(beginning, says string) string {
 	return string(out)
 }
 
-// serve starts the daemon as its unit does, and returns what kills it.
+// serve starts the daemon as its systemd unit does, and returns a function that kills it.
 func (m manual) serve() (kill func()) {
 	must.Do(m.t, os.MkdirAll(filepath.Join(m.machine, "var/lib/aergo/root"), 0o700))
 	daemon := m.shell("aergo-host daemon")
@@ -86,8 +88,8 @@ func (m manual) serve() (kill func()) {
 	}
 }
 
-// newManual sets up what the manual takes for granted, and follows it as far as the proxy. It returns the
-// host's address.
+// newManual starts the servers that the manual assumes, and follows the manual up to and including the proxy.
+// It also returns the host's URL.
 func newManual(t *testing.T) (m manual, site string) {
 	m = manual{t: t, machine: t.TempDir(), programs: t.TempDir(), gateway: loopback.FreePort(t)}
 	if said, err := exec.Command("go", "build", "-o", m.programs, "aergo/cmd/aergo").CombinedOutput(); err != nil {
@@ -111,13 +113,13 @@ func newManual(t *testing.T) (m manual, site string) {
 		"127.0.0.1:7846", "127.0.0.1:0", "127.0.0.1:7847", "127.0.0.1:0", "127.0.0.1:7848", m.gateway,
 	).Replace(string(text))
 
-	m.write("etc/aergo/daemon.toml", m.block("toml")+fmt.Sprintf("signin_ca = %q\n", certificate))
+	m.write("etc/aergo/daemon.toml", m.codeBlock("toml")+fmt.Sprintf("signin_ca = %q\n", certificate))
 	m.write("etc/aergo/oidc-secret", accounts.Secret)
 	m.write("etc/aergo/ldap-password", "search's password")
 	m.write("ada/prices.csv", "item,price\nbolt,0.20\nnut,0.05\n")
 	m.write("nginx/nginx.conf", `daemon off; master_process off; pid nginx.pid; events {}
 http { access_log off; client_body_temp_path b; proxy_temp_path p; fastcgi_temp_path f; uwsgi_temp_path u; scgi_temp_path s;
-`+m.block("nginx")+"}")
+`+m.codeBlock("nginx")+"}")
 
 	nginx, _ := exec.LookPath("nginx")
 	accounts.RunServer(t, front,
@@ -125,7 +127,7 @@ http { access_log off; client_body_temp_path b; proxy_temp_path p; fastcgi_temp_
 	return m, site
 }
 
-// browser returns one that trusts the proxy, and says where its forms come from.
+// browser returns a client that trusts the proxy's certificate and sends site as its Origin header.
 func (m manual) browser(site string) *visitor {
 	certificate, err := os.ReadFile(m.certificate)
 	must.Do(m.t, err)
@@ -138,7 +140,7 @@ func (m manual) browser(site string) *visitor {
 	return v
 }
 
-func found(t *testing.T, pattern, page string) string {
+func firstSubmatch(t *testing.T, pattern, page string) string {
 	t.Helper()
 	match := regexp.MustCompile(pattern).FindStringSubmatch(page)
 	if match == nil {
@@ -147,14 +149,14 @@ func found(t *testing.T, pattern, page string) string {
 	return match[1]
 }
 
-// TestRealHosting follows docs/operating/hosting.md from an empty machine to a merged proposal, and then
-// loses the machine. It needs Debian's nginx beside the servers of sign-in. It leaves out what takes root:
-// the package, systemd, and the user aergo.
+// TestRealHosting follows docs/operating/hosting.md from an empty machine to a merged proposal, then wipes
+// the machine and restores a backup. It needs Debian's nginx in addition to the sign-in servers. It skips the
+// steps that need root: the package, systemd, and the user aergo.
 func TestRealHosting(t *testing.T) {
 	m, site := newManual(t)
 	began, pages, api := time.Now(), site+"/r/prices/-/", site+"/api/v1/repositories/prices/-/"
 	kill := m.serve()
-	m.follow("aergo-host people add", "ada was added")
+	m.runLine("aergo-host people add", "ada was added")
 
 	ada := m.browser(site)
 	ada.Wants(200, "Sign in", site, nil)
@@ -162,55 +164,55 @@ func TestRealHosting(t *testing.T) {
 	ada.Wants(200, "Authorize", ada.At.String(), url.Values{"prompt": {"login"}, "login": {"ada"}, "password": {"any"}})
 	ada.Wants(200, "@aergo-admins", ada.At.String(), url.Values{"prompt": {"consent"}})
 	ada.Wants(200, "laptop", site+"/people/add-key",
-		url.Values{"key": {strings.TrimSpace(m.follow("aergo people prove", ""))}, "label": {"laptop"}})
+		url.Values{"key": {strings.TrimSpace(m.runLine("aergo people prove", ""))}, "label": {"laptop"}})
 
 	for _, command := range []string{"aergo init", "aergo add", "aergo commit", "aergo create"} {
-		m.follow(command, "")
+		m.runLine(command, "")
 	}
 	ada.Wants(200, "@finance", pages+"access", url.Values{"who": {"@finance"}, "may": {"propose"}})
 	ada.Wants(200, "1 approval", pages+"protections", url.Values{"branch": {"master"}, "approvals": {"1"}})
 
 	ben := m.browser(site)
-	ben.Wants(200, "/r/prices", site+"/signin", password("ben", "ben's password"))
+	ben.Wants(200, "/r/prices", site+"/signin", signInForm("ben", "ben's password"))
 	ben.Wants(200, "", pages+"sheet?table=prices", nil)
-	bolt := found(t, `"id":"(\w+)"`, ben.Wants(200, "bolt", api+"sheet?table=prices", nil))
+	bolt := firstSubmatch(t, `"id":"(\w+)"`, ben.Wants(200, "bolt", api+"sheet?table=prices", nil))
 	ben.Wants(200, "", api+"draft?table=prices",
 		map[string]any{"edits": []map[string]string{{"do": "set", "row": bolt, "column": "price", "text": "0.25"}}})
 	ben.Wants(200, `"proposal":1`, api+"draft-commit", map[string]string{"message": "Bolts cost more"})
 
 	ada.Wants(200, "Bolts cost more", pages+"proposals", nil)
-	head := found(t, `name="head" value="(\w+)"`, ada.Wants(200, "0.25", pages+"proposals/1", nil))
+	head := firstSubmatch(t, `name="head" value="(\w+)"`, ada.Wants(200, "0.25", pages+"proposals/1", nil))
 	ada.Wants(200, "", pages+"proposals/1", url.Values{"kind": {"approve"}, "head": {head}})
 	ada.Wants(200, "merged", pages+"proposals/1", url.Values{"kind": {"merge"}, "head": {head}})
-	m.follow("aergo pull", "")
+	m.runLine("aergo pull", "")
 	if file, err := os.ReadFile(filepath.Join(m.machine, "ada/prices.csv")); err != nil || !strings.Contains(string(file), "bolt,0.25") {
 		t.Errorf("ada's file is %s: %v", file, err)
 	}
 	t.Logf("from the daemon's start to the merged proposal in ada's file: %v", time.Since(began))
 
 	program := m.browser(site)
-	program.Token = found(t, `(aergo-[\w-]{43})`, ben.Wants(200, "shown only once", site+"/people/add-token", url.Values{}))
-	m.follow("aergo-host daemon audit --who", "Bolts cost more")
-	m.follow("aergo-host daemon audit --kind", `"ada","access","grant","prices","'@finance"`)
-	m.follow("aergo-host daemon search", "bolt")
+	program.Token = firstSubmatch(t, `(aergo-[\w-]{43})`, ben.Wants(200, "shown only once", site+"/people/add-token", url.Values{}))
+	m.runLine("aergo-host daemon audit --who", "Bolts cost more")
+	m.runLine("aergo-host daemon audit --kind", `"ada","access","grant","prices","'@finance"`)
+	m.runLine("aergo-host daemon search", "bolt")
 	trail := ada.Wants(200, `"verb":"approve"`, site+"/api/v1/audit", nil)
 	ada.Wants(200, "master now requires 1 approval", site+"/audit", nil)
 
-	m.follow("aergo-host daemon backup", "1 repository")
+	m.runLine("aergo-host daemon backup", "1 repository")
 	kill()
 	must.Do(t, os.RemoveAll(filepath.Join(m.machine, "var/lib")))
 	must.Do(t, os.RemoveAll(filepath.Join(m.machine, "etc")))
-	m.write("etc/aergo/daemon.toml", fmt.Sprintf("root = %q", filepath.Join(m.machine, "var/lib/aergo/root"))) // as the package has it
-	m.follow("aergo-host daemon restore", "1 repository")
-	m.follow("sudo sh -c 'cp", "")
+	m.write("etc/aergo/daemon.toml", fmt.Sprintf("root = %q", filepath.Join(m.machine, "var/lib/aergo/root"))) // as in the package
+	m.runLine("aergo-host daemon restore", "1 repository")
+	m.runLine("sudo sh -c 'cp", "")
 	m.serve()
 
 	ada.Wants(200, trail, site+"/api/v1/audit", nil)
 	program.Wants(200, "0.25", site+"/api/v1/search?q=0.25", nil)
 	ben.Wants(200, "Still me", pages+"proposals/1", url.Values{"kind": {"comment"}, "text": {"Still me"}})
-	m.browser(site).Wants(200, "/r/prices", site+"/signin", password("ben", "ben's password"))
-	m.follow("aergo pull", "")
+	m.browser(site).Wants(200, "/r/prices", site+"/signin", signInForm("ben", "ben's password"))
+	m.runLine("aergo pull", "")
 
-	m.follow("aergo-host people revoke", "ben was revoked")
+	m.runLine("aergo-host people revoke", "ben was revoked")
 	program.Wants(401, "", site+accountAPI, nil)
 }

@@ -10,7 +10,7 @@ import (
 	"aergo/server/daemon/service"
 )
 
-// changeRecorder is a service that passes on what it hears, and then has a bug.
+// changeRecorder is a service that sends the name of each changed repository to a channel and then panics.
 type changeRecorder struct {
 	changes chan string
 	ended   bool

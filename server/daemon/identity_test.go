@@ -25,13 +25,13 @@ import (
 	"aergo/server/people/signin"
 )
 
-// Each line of testdata/routes.tsv has a route, the callers that it serves, and a request that reaches its
-// check. All other callers must be refused.
+// Each line of testdata/routes.tsv has a route, the callers that the route serves, and a request that reaches
+// the route's permission check. All other callers must be refused.
 func TestRoutesAndCallers(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, func(config *signin.Config) {
 		withProvider(t, accounts.NewProvider(t))(config)
-		config.LDAP.URL, config.LDAP.Base = "ldap://127.0.0.1:1", "dc=example" // never asked: no request has a password
+		config.LDAP.URL, config.LDAP.Base = "ldap://127.0.0.1:1", "dc=example" // unused: no request has a password
 	})
 	c.grant("shop", "role:readers", directory.Read)
 	c.grant("shop", "role:leads", directory.Admin)
@@ -75,7 +75,7 @@ func TestRoutesAndCallers(t *testing.T) {
 			v.Client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 			status, answer := v.Send(method, path+rest, kind, body)
 			isRefused := status == 401 || status == 403 || status == 404 && noRepository.MatchString(answer) ||
-				status == 303 && name == "anonymous" && cells[1] != "anybody" // to the sign-in
+				status == 303 && name == "anonymous" && cells[1] != "anybody" // redirect to sign-in
 			if isRefused == slices.Contains(strings.Fields(serves[cells[1]]), name) || status >= 500 {
 				t.Errorf("%s, for %s: %s gets %d %.150q", route, cells[1], name, status, answer)
 			}
@@ -94,11 +94,11 @@ func TestLosingARightEndsCursorsAndDownloads(t *testing.T) {
 	must.Do(t, c.d.Stop(t.Context()))
 	c.d = c.start(func(o *Options) {
 		o.Settings.Gateway, o.Settings.Postgres, o.Settings.LogLevel = "127.0.0.1:0", "127.0.0.1:0", "info"
-		o.Settings.Services = append(o.Settings.Services, endless{})
+		o.Settings.Services = append(o.Settings.Services, endlessService{})
 	})
 	ben := c.hire("ben", "finance")
 	sql := c.connectAs(ben, "shop")
-	sql.ask("BEGIN; DECLARE c CURSOR FOR SELECT * FROM t")
+	sql.query("BEGIN; DECLARE c CURSOR FOR SELECT * FROM t")
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, c.d.GatewayURL()+shopAPI+"endless", nil)
 	must.Do(t, err)
 	req.SetBasicAuth("", ben.Token)
@@ -108,7 +108,7 @@ func TestLosingARightEndsCursorsAndDownloads(t *testing.T) {
 	ben.Wants(200, "", shopAPI+"rows?table=t", nil)
 
 	c.grant("shop", "role:finance", directory.None)
-	if got := sql.ask("FETCH ALL FROM c"); strings.Contains(got, "from shop") {
+	if got := sql.query("FETCH ALL FROM c"); strings.Contains(got, "from shop") {
 		t.Errorf("the cursor goes on: %s", got)
 	}
 	must.Become(t, "the download is cut", func() bool { return strings.Contains(c.log.String(), "route=endless") })
@@ -122,8 +122,9 @@ func TestLosingARightEndsCursorsAndDownloads(t *testing.T) {
 	}
 }
 
-// Somebody new adds to Ben's proposal through each entrance. The audit then has their commit, which it takes
-// from the signature, and they can no longer approve.
+// For each way of writing to a repository, a new person adds a commit to Ben's proposal. The audit trail,
+// which takes authors from signatures, must attribute the commit to that person, who then cannot approve the
+// proposal.
 func TestEveryEntranceActsAsThePerson(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, nil)
@@ -153,13 +154,13 @@ func TestEveryEntranceActsAsThePerson(t *testing.T) {
 			v.Wants(200, "", shopAPI+"draft?branch=work&table=t", `{"edits":[{"do":"set","row":"new-1","column":"key","text":"pen"}]}`)
 			v.Wants(200, "", shopAPI+"draft-commit?branch=work", `{"message":"Pens"}`)
 		}},
-		{"postgres", func(v *visitor) { c.connectAs(v, "shop/work").ask("UPDATE t SET n = 2 WHERE key = 'a'") }},
+		{"postgres", func(v *visitor) { c.connectAs(v, "shop/work").query("UPDATE t SET n = 2 WHERE key = 'a'") }},
 		{"ethereum", func(v *visitor) {
 			at := c.d.EthereumURL() + "/shop/work?token=" + v.Token
 			tx := wire.Transaction{Gas: 21_000, To: &wire.Address{0xab}}
-			must.Do(t, tx.ChainID.UnmarshalJSON([]byte(askEthereum(t, at, "eth_chainId", ""))))
+			must.Do(t, tx.ChainID.UnmarshalJSON([]byte(callEthereum(t, at, "eth_chainId", ""))))
 			tx.SetSignature(wallet.Accounts(1)[0].Sign(tx.Digest()))
-			askEthereum(t, at, "eth_sendRawTransaction", fmt.Sprintf(`"%#x"`, tx.Encode()))
+			callEthereum(t, at, "eth_sendRawTransaction", fmt.Sprintf(`"%#x"`, tx.Encode()))
 		}},
 	} {
 		v := c.hire(entrance.name, "finance")
@@ -174,7 +175,7 @@ func TestEveryEntranceActsAsThePerson(t *testing.T) {
 }
 
 func TestARefusedReviewFromACloneIsAWarning(t *testing.T) {
-	p := newProposed(t)
+	p := newProposalFixture(t)
 	if _, err := p.clone.Review(t.Context(), proposal.Request{Remote: "origin", Kind: proposal.Merge, Number: 1}); err == nil {
 		t.Fatal("Ben merges without an approval")
 	}

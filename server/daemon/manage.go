@@ -65,7 +65,7 @@ func (h *serviceHost) Move(ctx context.Context, name, newName string, announce f
 	if err := h.checkMovable(name, folder, newName); err != nil {
 		return err
 	}
-	trash, err := h.Folder(unfinishedFolder) // which the next start empties, should this daemon be killed
+	trash, err := h.Folder(unfinishedFolder) // if the daemon is killed, the next start empties this folder
 	if err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (h *serviceHost) Move(ctx context.Context, name, newName string, announce f
 			return err
 		}
 		if newName != "" {
-			return repositories.adopt(newName, filepath.Dir(folder))
+			return repositories.moveIntoPlace(newName, filepath.Dir(folder))
 		}
 		if err := os.Rename(folder, trash); err != nil {
 			return err
@@ -89,13 +89,14 @@ func (h *serviceHost) Move(ctx context.Context, name, newName string, announce f
 	}
 
 	for at := name; at != "."; at = path.Dir(at) {
-		_ = os.Remove(filepath.Join(h.Root(), filepath.FromSlash(at))) // unless other files are in it
+		_ = os.Remove(filepath.Join(h.Root(), filepath.FromSlash(at))) // fails harmlessly if the folder is not empty
 	}
 	service.ReportMove(ctx, h, name, newName)
 	return nil
 }
 
-// checkMovable fails unless a repository is wholly in its folder, and the new name, if any, is free.
+// checkMovable returns an error unless the repository is stored entirely in its folder and the new name, if
+// any, is free.
 func (h *serviceHost) checkMovable(name, folder, newName string) error {
 	if at, err := backend.StoreOf(folder); err != nil {
 		return err
@@ -116,10 +117,11 @@ func (h *serviceHost) checkMovable(name, folder, newName string) error {
 	return h.d.repositories.checkVacant(newName)
 }
 
-// closeWait is how long whileClosed waits for the users of a repository.
-const closeWait = 10 * time.Second
+// closeTimeout is how long whileClosed waits for the users of a repository.
+const closeTimeout = 10 * time.Second
 
-// whileClosed calls fn when a repository is closed and locked. From the call on, new users are refused.
+// whileClosed waits for a repository's users, closes and locks it, and calls fn. New users are refused until
+// it returns.
 func (r *Repositories) whileClosed(ctx context.Context, name string, fn func() error) error {
 	r.mu.Lock()
 	isClosing, o := r.closing[name], r.open[name]
@@ -134,7 +136,7 @@ func (r *Repositories) whileClosed(ctx context.Context, name string, fn func() e
 		delete(r.closing, name)
 	}()
 
-	ctx, cancel := context.WithTimeout(ctx, closeWait)
+	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
 	defer cancel()
 	for attempt := 0; o != nil && r.isUsed(o); attempt++ {
 		if backoff.Sleep(ctx, backoff.Delay(time.Millisecond, 100*time.Millisecond, attempt)) != nil {
@@ -153,7 +155,7 @@ func (r *Repositories) whileClosed(ctx context.Context, name string, fn func() e
 	if err != nil {
 		return err
 	}
-	if opts.Lock != nil { // against commands that do not go through the daemon
+	if opts.Lock != nil { // exclude commands that bypass the daemon
 		unlock, err := opts.Lock.Acquire(ctx, nil)
 		if err != nil {
 			return err
@@ -173,7 +175,8 @@ func errClosing(name string) error {
 	return hint.With(fmt.Errorf("%s: %w: it is being deleted or renamed", name, lock.ErrBusy), "try again in a moment")
 }
 
-// peerIdentity returns the peer of a conversation by the name that the repository's Directory has for it.
+// peerIdentity returns the key of the conversation's peer, with the name that the repository's Directory has
+// for that key.
 func (s servedRepo) peerIdentity(ctx context.Context) (object.Identity, error) {
 	return withRepo(ctx, s, func(r *repo.Repo) (who object.Identity, err error) {
 		if who.Key, err = keyOf(ctx, peerOf(ctx)); err == nil {
@@ -202,10 +205,11 @@ func (s servedRepo) RenameRepository(ctx context.Context, name string) error {
 	return s.manage(ctx, func(by *provision.Service, who object.Identity) error { return by.Rename(ctx, who, s.name, name) })
 }
 
-// manage calls fn for the peer of a conversation. A daemon that stops waits for it as for a push.
+// manage calls fn with the identity of the conversation's peer. Daemon.Stop waits for the call, as it does
+// for a push.
 func (s servedRepo) manage(ctx context.Context, fn func(*provision.Service, object.Identity) error) error {
-	by := service.Find[*provision.Service](s.d.hosting.Services())
-	if by == nil {
+	provisioner := service.Find[*provision.Service](s.d.hosting.Services())
+	if provisioner == nil {
 		return fmt.Errorf("%w: this host lets no peer delete or rename", transfer.ErrDenied)
 	}
 	s.d.activeMerges.Add(1)
@@ -214,7 +218,7 @@ func (s servedRepo) manage(ctx context.Context, fn func(*provision.Service, obje
 
 	who, err := s.peerIdentity(ctx)
 	if err == nil {
-		err = fn(by, who)
+		err = fn(provisioner, who)
 	}
 	if errors.Is(err, repo.ErrNotPermitted) {
 		s.d.metrics.denials.WithLabelValues(string(transfer.Write)).Inc()

@@ -142,18 +142,19 @@ func TestADaemonPrunes(t *testing.T) {
 		t.Error("an exception is pruned")
 	}
 
-	must.Become(t, "a clone of the pruned repository", func() bool { // which fails if the next pruning overtakes it
+	must.Become(t, "a clone of the pruned repository", func() bool { // pruning can abort a clone
 		r, err := w.clone(d, "ada", "shop")
 		return err == nil && repotest.Sound(t, r).Beyond > 0
 	})
 }
 
-// Each node prunes to another boundary, so a merge block of one reads states that the others lack.
+// Delegates keep agreeing although each prunes to a different boundary, so that one node's merge block reads
+// states that the other nodes lack.
 func TestPrunedDelegates(t *testing.T) {
 	t.Parallel()
-	l := newLeague(t, 3)
+	l := newCluster(t, 3)
 	ctx := t.Context()
-	l.together()
+	l.awaitSeated()
 	agree := func() {
 		for _, name := range l.names {
 			must.Become(t, "the same heads at "+name, func() bool { return l.heads(name) == l.heads("d0") })

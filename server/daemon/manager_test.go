@@ -12,7 +12,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestManagerIsTold listens as a service manager does.
+// TestManagerIsTold listens on the notification socket, as systemd does, and expects the daemon to report
+// that it is ready and that it is stopping.
 func TestManagerIsTold(t *testing.T) {
 	w := newWorld(t)
 	w.init("a")
@@ -33,7 +34,8 @@ func TestManagerIsTold(t *testing.T) {
 	}
 }
 
-// TestProxyInFront asks the gateway as a proxy does: for a name of its own, on behalf of others.
+// TestProxyInFront sends requests as a reverse proxy does, with its own Host and an X-Forwarded-For header.
+// The gateway must accept only configured names, and trust the header only from configured proxies.
 func TestProxyInFront(t *testing.T) {
 	w := newWorld(t)
 	w.init("a")

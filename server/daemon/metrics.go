@@ -16,15 +16,15 @@ import (
 	"aergo/repo"
 )
 
-// metrics are what a daemon counts, in a registry of its own.
+// metrics holds a daemon's Prometheus metrics, in a registry of their own.
 type metrics struct {
 	registry      *prometheus.Registry
-	conversations *prometheus.HistogramVec // seconds, by how they ended
-	merges        *prometheus.HistogramVec // seconds, by what became of them
-	calls         *prometheus.HistogramVec // seconds, by verb and what became of them
-	requests      *prometheus.HistogramVec // seconds, by route and status
-	submissions   *prometheus.HistogramVec // seconds until the receipt, by what became of them
-	statements    *prometheus.HistogramVec // seconds, by verb and SQLSTATE
+	conversations *prometheus.HistogramVec // duration in seconds, by outcome
+	merges        *prometheus.HistogramVec // duration in seconds, by outcome
+	calls         *prometheus.HistogramVec // duration in seconds, by verb and outcome
+	requests      *prometheus.HistogramVec // duration in seconds, by route and status
+	submissions   *prometheus.HistogramVec // seconds until the receipt, by outcome
+	statements    *prometheus.HistogramVec // duration in seconds, by verb and SQLSTATE
 	sealed        prometheus.Counter
 	bytes         *prometheus.CounterVec // by direction
 	denials       *prometheus.CounterVec // by verb
@@ -119,12 +119,12 @@ type ledgerCollector struct {
 // Describe implements prometheus.Collector.
 func (l *ledgerCollector) Describe(to chan<- *prometheus.Desc) { to <- l.height; to <- l.pool }
 
-// collectWait bounds how long one scrape looks at repositories.
-const collectWait = 5 * time.Second
+// collectTimeout limits the time that one scrape spends reading repositories.
+const collectTimeout = 5 * time.Second
 
 // Collect implements prometheus.Collector.
 func (l *ledgerCollector) Collect(to chan<- prometheus.Metric) {
-	ctx, cancel := context.WithTimeout(context.Background(), collectWait)
+	ctx, cancel := context.WithTimeout(context.Background(), collectTimeout)
 	defer cancel()
 	for _, name := range l.d.repositories.Open() {
 		err := l.d.repositories.Use(ctx, name, func(r *repo.Repo) error { return l.collect(ctx, to, name, r) })

@@ -71,7 +71,8 @@ func submitUntilBlock(ctx context.Context, to *transfer.Client, s repo.Submissio
 	return err
 }
 
-// callLoad is clients of the repository busy, each of which submits a call as soon as its last is in a block.
+// callLoad is a set of clients of the repository "busy". Each client submits a new call as soon as its
+// previous call is in a block.
 type callLoad struct {
 	t       testing.TB
 	clone   *repo.Repo

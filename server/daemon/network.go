@@ -32,11 +32,11 @@ type networkSet struct {
 	d      *Daemon
 	ctx    context.Context
 	cancel context.CancelFunc
-	all    sync.WaitGroup
+	nodes  sync.WaitGroup
 
-	mu   sync.Mutex
-	open map[string]*network // by the repository's name
-	came chan struct{}       // closed, and replaced, when a node starts or fails
+	mu          sync.Mutex
+	open        map[string]*network // keyed by repository name
+	nodeChanged chan struct{}       // closed, and replaced, when a node starts or fails
 }
 
 // network is a network that the daemon has joined, or is trying to join.
@@ -46,7 +46,7 @@ type network struct {
 	failed  bool        // the last node ended with an error, and will be started again
 }
 
-// membership is the daemon's part in one network.
+// membership is the daemon's running node in one network.
 type membership struct {
 	d    *Daemon
 	name string
@@ -55,39 +55,39 @@ type membership struct {
 	net  *gossip.Net
 	log  *slog.Logger
 
-	mu      sync.Mutex
-	members map[peer.ID]peerLocation
-	owners  map[key.Public]peer.ID
+	mu        sync.Mutex
+	members   map[peer.ID]peerLocation
+	peerByKey map[key.Public]peer.ID
 
-	changed chan struct{} // has one if the Directory has changed
+	changed chan struct{} // signaled when the Directory changes
 }
 
 // peerLocation is the address at which a server of the network has the repository.
 type peerLocation struct {
 	address    peer.Address
-	places     []string // of all its addresses
+	endpoints  []string // where the server is dialed; see peer.Address.Place
 	identity   string
-	key        key.Public // of the identity
+	key        key.Public // the identity's key
 	repository string
 }
 
-// restartPause is how long a node rests that has ended by an error.
+// restartPause is the delay before a node that has ended is started again.
 const restartPause = time.Second
 
 func newNetworkSet(d *Daemon) *networkSet {
-	n := &networkSet{d: d, open: map[string]*network{}, came: make(chan struct{})}
+	n := &networkSet{d: d, open: map[string]*network{}, nodeChanged: make(chan struct{})}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	return n
 }
 
-// start joins the networks of the repositories, and keeps looking for new ones.
+// start joins the networks of the existing repositories, and keeps polling for new networks.
 func (n *networkSet) start() error {
 	if err := n.joinNew(); err != nil {
 		return err
 	}
 
-	n.all.Go(func() {
-		jobs.Every(n.ctx, lookEvery, func() {
+	n.nodes.Go(func() {
+		jobs.Every(n.ctx, scanInterval, func() {
 			if err := n.joinNew(); err != nil {
 				n.d.log.Warn("cannot scan for repositories that networks run", "error", err)
 			}
@@ -105,7 +105,7 @@ func (n *networkSet) joinNew() error {
 	for _, name := range names {
 		folder, err := n.d.repositories.folder(name)
 		if err != nil {
-			continue // it has just gone
+			continue // the repository was just removed
 		}
 		if n.d.isDelegatedAt(folder) {
 			n.join(name)
@@ -121,10 +121,10 @@ func (n *networkSet) join(name string) {
 	if _, known := n.open[name]; known || n.ctx.Err() != nil {
 		return
 	}
-	n.d.repositories.Forget(name) // which may have been its owner's alone until now
+	n.d.repositories.Forget(name) // it may have been opened before it had a network
 	watcher := monitor.New(n.d.log.With("repository", name))
 	n.open[name] = &network{monitor: watcher}
-	n.all.Go(func() {
+	n.nodes.Go(func() {
 		for n.ctx.Err() == nil {
 			err := n.d.repositories.Use(n.ctx, name, func(r *repo.Repo) error { return n.run(name, r, watcher) })
 			if errors.Is(err, repo.ErrNoRepository) {
@@ -143,7 +143,7 @@ func (n *networkSet) join(name string) {
 	})
 }
 
-// run takes part in a network as long as the repository is there.
+// run runs the daemon's node for a repository, until the node fails or the daemon stops.
 func (n *networkSet) run(name string, r *repo.Repo, watcher *monitor.Monitor) error {
 	m := &membership{d: n.d, name: name, repo: r, log: n.d.log.With("repository", name), changed: make(chan struct{}, 1)}
 	options, err := m.options(n.ctx)
@@ -161,14 +161,14 @@ func (n *networkSet) run(name string, r *repo.Repo, watcher *monitor.Monitor) er
 		return err
 	}
 	defer func() { _ = m.net.Close() }()
-	defer statemachine.Machine{Repo: r}.SuspendSealing()() // callers may submit as soon as they see the node, before it runs
+	defer statemachine.Machine{Repo: r}.SuspendSealing()() // callers can submit as soon as the node is visible, before it runs
 	stopWatching, err := watcher.Watch(n.ctx, monitor.Node{Repo: r, Status: m.node.Status, Peers: m.peers})
 	if err != nil {
 		return err
 	}
 	defer stopWatching()
-	n.set(name, m)
-	defer n.set(name, nil)
+	n.setMember(name, m)
+	defer n.setMember(name, nil)
 	ctx, cancel := context.WithCancel(n.ctx)
 	var announcer sync.WaitGroup
 	announcer.Go(func() { m.announceEdition(ctx) })
@@ -177,8 +177,9 @@ func (n *networkSet) run(name string, r *repo.Repo, watcher *monitor.Monitor) er
 	return m.node.Run(n.ctx)
 }
 
-// announceEdition keeps the Directory saying that this delegate is ready for the network's edition, and for
-// the one that is adopted automatically. Only the delegate's owner votes for a later one.
+// announceEdition announces in the Directory, whenever needed, which edition (version of the ledger's rules)
+// this delegate supports. It announces the network's current edition and the edition that networks adopt
+// automatically. Only the delegate's owner can vote for a later edition.
 func (m *membership) announceEdition(ctx context.Context) {
 	for {
 		req, needed, err := m.repo.EditionToAnnounce(ctx)
@@ -196,7 +197,7 @@ func (m *membership) announceEdition(ctx context.Context) {
 	}
 }
 
-func (n *networkSet) set(name string, m *membership) {
+func (n *networkSet) setMember(name string, m *membership) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.open[name].member = m
@@ -206,7 +207,7 @@ func (n *networkSet) set(name string, m *membership) {
 	}
 }
 
-// markFailed notes that a node has ended by an error, so that nobody waits for the next.
+// markFailed records that a node has failed, so that await does not wait for its restart.
 func (n *networkSet) markFailed(name string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -216,11 +217,11 @@ func (n *networkSet) markFailed(name string) {
 
 // wakeWaiters wakes the callers of await. The caller holds mu.
 func (n *networkSet) wakeWaiters() {
-	close(n.came)
-	n.came = make(chan struct{})
+	close(n.nodeChanged)
+	n.nodeChanged = make(chan struct{})
 }
 
-// lookup returns the daemon's part in the network of a repository; nil if it has none.
+// lookup returns the daemon's running node for a repository, or nil if there is none.
 func (n *networkSet) lookup(name string) *membership {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -230,30 +231,30 @@ func (n *networkSet) lookup(name string) *membership {
 	return nil
 }
 
-// nodeWait is how long callers wait for a node that the daemon is about to start.
-const nodeWait = time.Minute
+// nodeStartTimeout is how long callers wait for a node that the daemon is about to start.
+const nodeStartTimeout = time.Minute
 
 // await is like lookup, but waits for a node that is about to start, unless the last attempt has failed.
 func (n *networkSet) await(ctx context.Context, name string) *membership {
 	if m := n.lookup(name); m != nil {
-		return m // every submission asks, and a timer costs more than the answer
+		return m // fast path: every submission calls await, and a timer is costly
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, nodeWait)
+	ctx, cancel := context.WithTimeout(ctx, nodeStartTimeout)
 	defer cancel()
 	for {
 		n.mu.Lock()
-		joined, came := n.open[name], n.came
-		var now network
+		joined, changed := n.open[name], n.nodeChanged
+		var snapshot network
 		if joined != nil {
-			now = *joined
+			snapshot = *joined
 		}
 		n.mu.Unlock()
-		if joined == nil || now.member != nil || now.failed {
-			return now.member
+		if joined == nil || snapshot.member != nil || snapshot.failed {
+			return snapshot.member
 		}
 		select {
-		case <-came:
+		case <-changed:
 		case <-n.ctx.Done():
 			return nil
 		case <-ctx.Done():
@@ -265,7 +266,7 @@ func (n *networkSet) await(ctx context.Context, name string) *membership {
 // stop ends all nodes.
 func (n *networkSet) stop() {
 	n.cancel()
-	n.all.Wait()
+	n.nodes.Wait()
 }
 
 func (m *membership) options(ctx context.Context) (replica.Options, error) {
@@ -305,7 +306,8 @@ func (m *membership) options(ctx context.Context) (replica.Options, error) {
 	return o, nil
 }
 
-// renewHashChain registers the anchor of another hash chain for a delegate whose own is nearly used up.
+// renewHashChain registers the anchor of a new hash chain for a delegate whose current chain is nearly used
+// up.
 func (m *membership) renewHashChain(ctx context.Context, delegate string, anchor object.Hash) error {
 	_, err := m.node.Govern(ctx, m.repo, repo.DirectoryChange{
 		As: delegate, Message: "Another hash chain", Changes: []directory.Change{{Candidate: &directory.Candidate{Anchor: anchor}}},
@@ -313,8 +315,8 @@ func (m *membership) renewHashChain(ctx context.Context, delegate string, anchor
 	return err
 }
 
-// loadMembers reads the members of the network from the Directory. A server to which the governor lets no
-// blocks be sent is none.
+// loadMembers reads the members of the network from the Directory. It omits servers that the governor does
+// not allow to receive blocks.
 func (m *membership) loadMembers(ctx context.Context) error {
 	servers, err := m.repo.Servers(ctx)
 	if err != nil {
@@ -336,29 +338,29 @@ func (m *membership) loadMembers(ctx context.Context) error {
 		for _, typed := range s.Addresses {
 			at, err := peer.ParseAddress(typed)
 			if err != nil || at.Peer == "" {
-				continue // it is there for others to read
+				continue // not a peer address; it is meant for other readers
 			}
 			name := at.Repository
 			if name == "" {
 				name = m.name
 			}
-			places := members[at.Peer].places
+			places := members[at.Peer].endpoints
 			if at.HostPort != "" {
 				places = append(places, at.Place())
 			}
-			members[at.Peer] = peerLocation{address: at, places: places, identity: s.Name, key: s.Key, repository: name}
+			members[at.Peer] = peerLocation{address: at, endpoints: places, identity: s.Name, key: s.Key, repository: name}
 			owners[key.Public(s.Key)] = at.Peer
 		}
 	}
 	m.mu.Lock()
-	m.members, m.owners = members, owners
+	m.members, m.peerByKey = members, owners
 	m.mu.Unlock()
 	if m.net != nil {
 		m.net.SetMembers(m.gossipMembers())
 	}
 	select {
 	case m.changed <- struct{}{}:
-	default: // it is going to look anyway
+	default: // a signal is already pending
 	}
 	return nil
 }
@@ -368,7 +370,7 @@ func (m *membership) gossipMembers() []gossip.Member {
 	defer m.mu.Unlock()
 	var all []gossip.Member
 	for id, at := range m.members {
-		all = append(all, gossip.Member{ID: id, Addresses: at.places})
+		all = append(all, gossip.Member{ID: id, Addresses: at.endpoints})
 	}
 	return all
 }
@@ -387,7 +389,7 @@ func (m *membership) isMember(id peer.ID) bool {
 func (m *membership) peerIDOf(k key.Public) (peer.ID, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	id, known := m.owners[k]
+	id, known := m.peerByKey[k]
 	return id, known
 }
 
@@ -406,7 +408,7 @@ func (m *membership) otherPeers() []peer.ID {
 // openRemote opens another node's copy of the repository.
 func (m *membership) openRemote(ctx context.Context, at peer.ID) (repo.Remote, error) {
 	m.mu.Lock()
-	there, known := m.members[at]
+	location, known := m.members[at]
 	m.mu.Unlock()
 	if !known {
 		return nil, fmt.Errorf("%s: %w", at, gossip.ErrNotMember)
@@ -423,14 +425,14 @@ func (m *membership) openRemote(ctx context.Context, at peer.ID) (repo.Remote, e
 	if err != nil {
 		return nil, err
 	}
-	// One more attempt, since the other node may have been started again since it was asked last.
+	// Retry once, since the other node may have restarted since the last request.
 	return transfer.Open(ctx, func(ctx context.Context) (transfer.Stream, error) {
 		s, err := m.net.Open(ctx, at, transfer.Protocol)
 		if err != nil {
 			return nil, err
 		}
 		return peer.Bind(s, at), nil
-	}, there.repository, transfer.ClientOptions{Spool: files, Attempts: 1})
+	}, location.repository, transfer.ClientOptions{Spool: files, Attempts: 1})
 }
 
 // Spread implements replica.Peers.
@@ -444,7 +446,7 @@ func (m *membership) Ask(ctx context.Context, to peer.ID, request []byte) ([]byt
 	return m.net.Ask(ctx, to, request)
 }
 
-// receive merges what is pushed, in this node's turn, and answers when that is final.
+// receive merges a push in this node's turn, and returns when the result is final.
 func (m *membership) receive(ctx context.Context, by *repo.Repo, from repo.Source, req repo.RemoteMerge) (repo.RemoteMergeResult, error) {
 	if err := (statemachine.Machine{Repo: by}).PrefetchPush(ctx, from, req.Head); err != nil {
 		return repo.RemoteMergeResult{}, err

@@ -25,29 +25,29 @@ import (
 	"aergo/repo/lock"
 )
 
-// league is several daemons that run one repository, stock, together: each with a root and a key
-// of its own.
-type league struct {
+// cluster is a network of daemons that run the repository "stock" together. Each daemon has its own root
+// folder and key.
+type cluster struct {
 	*world
 	names   []string
 	roots   map[string]string
 	ids     map[string]peer.ID
 	ports   map[string]string
 	daemons map[string]*Daemon
-	rows    int    // pushed so far
-	edition uint64 // that the repository begins with
+	rows    int    // rows pushed so far
+	edition uint64 // the repository's initial edition
 }
 
-// newLeague founds a network of n delegates and starts their daemons.
-func newLeague(t testing.TB, n int) *league {
+// newCluster founds a network of n delegates and starts their daemons.
+func newCluster(t testing.TB, n int) *cluster {
 	t.Helper()
-	return newLeagueOf(t, n, repo.NewEdition)
+	return newClusterWithEdition(t, n, repo.NewEdition)
 }
 
-// newLeagueOf is newLeague with a repository of an edition.
-func newLeagueOf(t testing.TB, n int, edition uint64) *league {
+// newClusterWithEdition is like newCluster, but the repository starts at the given edition.
+func newClusterWithEdition(t testing.TB, n int, edition uint64) *cluster {
 	t.Helper()
-	l := &league{
+	l := &cluster{
 		edition: edition,
 		world:   newWorld(t), roots: map[string]string{}, ids: map[string]peer.ID{}, ports: map[string]string{}, daemons: map[string]*Daemon{},
 	}
@@ -62,23 +62,23 @@ func newLeagueOf(t testing.TB, n int, edition uint64) *league {
 		must.Do(t, err)
 		l.ids[name], l.ports[name] = identity.ID(), loopback.FreePort(t)
 	}
-	l.found()
+	l.foundNetwork()
 	for _, name := range l.names {
 		if name != l.names[0] {
 			l.replicate(name)
 		}
 	}
 	for _, name := range l.names {
-		l.run(name)
+		l.startNode(name)
 	}
 	return l
 }
 
-func (l *league) folder(name string) string {
+func (l *cluster) folder(name string) string {
 	return filepath.Join(l.roots[name], "stock", repositoryFolder)
 }
 
-func (l *league) opts(name string) func(folder string) (repo.Options, error) {
+func (l *cluster) opts(name string) func(folder string) (repo.Options, error) {
 	return func(folder string) (repo.Options, error) {
 		return repo.Options{
 			Keys: l.ring, Identity: name, Who: name, Workers: 1, Lock: lock.NewFile(filepath.Join(folder, "lock"), name),
@@ -90,7 +90,7 @@ func (l *league) opts(name string) func(folder string) (repo.Options, error) {
 	}
 }
 
-func (l *league) found() {
+func (l *cluster) foundNetwork() {
 	t, first := l.t, l.names[0]
 	t.Helper()
 	must.Do(t, os.MkdirAll(l.folder(first), 0o777))
@@ -113,11 +113,11 @@ func (l *league) found() {
 	must.Do(t, err)
 }
 
-func (l *league) address(name string) string {
+func (l *cluster) address(name string) string {
 	return peer.Address{Peer: l.ids[name], HostPort: l.ports[name], Repository: "stock"}.String()
 }
 
-func (l *league) replicate(name string) {
+func (l *cluster) replicate(name string) {
 	t := l.t
 	t.Helper()
 	must.Do(t, os.MkdirAll(l.folder(name), 0o777))
@@ -128,7 +128,7 @@ func (l *league) replicate(name string) {
 	must.Do(t, r.Close())
 }
 
-func (l *league) run(name string) {
+func (l *cluster) startNode(name string) {
 	t := l.t
 	t.Helper()
 	s := Defaults()
@@ -145,8 +145,8 @@ func (l *league) run(name string) {
 	t.Cleanup(func() { _ = d.Stop(context.Background()) })
 }
 
-// clone returns a clone of the repository as a daemon has it, with who pushes from it.
-func (l *league) clone(who, from string) *repo.Repo {
+// clone clones the repository from the daemon named from. The clone acts as the identity who.
+func (l *cluster) clone(who, from string) *repo.Repo {
 	t := l.t
 	t.Helper()
 	opts := repo.Options{Keys: l.ring, Identity: who, Who: who, Workers: 1,
@@ -159,8 +159,8 @@ func (l *league) clone(who, from string) *repo.Repo {
 	return r
 }
 
-// heads returns where the branches of a daemon's repository are.
-func (l *league) heads(name string) string {
+// heads returns the branches of the named daemon's repository with their heads, one on each line.
+func (l *cluster) heads(name string) string {
 	t := l.t
 	t.Helper()
 	out := ""
@@ -174,12 +174,12 @@ func (l *league) heads(name string) string {
 	return out
 }
 
-// TestDelegates has daemons run a repository together: what anybody does at any of them is the same
-// everywhere. It is one story, since it takes a while to found a network.
+// TestDelegates has daemons run a repository together, and checks that a change made at any daemon reaches
+// all of them. It is a single scenario because founding a network is slow.
 func TestDelegates(t *testing.T) {
 	t.Parallel()
-	l := newLeague(t, 3)
-	l.together()
+	l := newCluster(t, 3)
+	l.awaitSeated()
 	t.Log("clones push to different daemons at once")
 	l.push(l.names...)
 	for _, name := range l.names {
@@ -187,13 +187,13 @@ func TestDelegates(t *testing.T) {
 	}
 	t.Log("a push comes when a daemon has just been started, and waits for its node")
 	must.Do(t, l.daemons["d1"].Stop(t.Context()))
-	l.run("d1")
+	l.startNode("d1")
 	l.push("d1")
 	t.Log("somebody works at a daemon's machine")
-	l.workAt("d1")
+	l.changeThroughSocket("d1")
 	t.Log("a daemon is lost to which a file was pushed")
 	l.pushFile("d1")
-	for _, name := range l.names { // without the third of them the others agree on nothing any more
+	for _, name := range l.names { // once d1 stops, the other two cannot finalize anything
 		must.Become(t, name+" knows that the push is final", func() bool { return l.heads(name) == l.heads("d1") })
 	}
 	must.Do(t, l.daemons["d1"].Stop(t.Context()))
@@ -202,8 +202,9 @@ func TestDelegates(t *testing.T) {
 	}
 }
 
-// pushFile pushes a file to a daemon, as soon as all delegates know files.
-func (l *league) pushFile(to string) {
+// pushFile waits until every delegate has announced an edition that supports files, and then pushes a 7 MiB
+// file to the daemon named to.
+func (l *cluster) pushFile(to string) {
 	t := l.t
 	t.Helper()
 	for _, name := range l.names {
@@ -228,8 +229,8 @@ func (l *league) pushFile(to string) {
 	must.Do(t, err)
 }
 
-// wantFile waits until a clone of what a daemon has holds the file.
-func (l *league) wantFile(at string) {
+// wantFile waits until a clone from the daemon named at contains the whole file of pushFile.
+func (l *cluster) wantFile(at string) {
 	t := l.t
 	t.Helper()
 	must.Become(t, "the file at "+at, func() bool {
@@ -245,8 +246,8 @@ func (l *league) wantFile(at string) {
 	})
 }
 
-// push pushes a row to each of some daemons, from clones of their own.
-func (l *league) push(to ...string) {
+// push concurrently pushes a new row to each of the named daemons, each from its own clone.
+func (l *cluster) push(to ...string) {
 	t := l.t
 	t.Helper()
 	type answer struct {
@@ -271,8 +272,9 @@ func (l *league) push(to ...string) {
 	}
 }
 
-// workAt runs every kind of change at a daemon's machine. When one is answered, all nodes have it.
-func (l *league) workAt(at string) {
+// changeThroughSocket makes every kind of change as a local command of the daemon named at, and checks that
+// the changes reach all nodes.
+func (l *cluster) changeThroughSocket(at string) {
 	t := l.t
 	t.Helper()
 	reader, err := l.daemons[at].openForSocket(t.Context(), "stock", l.folder(at), rpc.Caller{Identity: at}, rpc.Notes{})
@@ -323,8 +325,8 @@ func (l *league) workAt(at string) {
 	}
 }
 
-// together waits until all take part.
-func (l *league) together() {
+// awaitSeated waits until every daemon's node has a seat.
+func (l *cluster) awaitSeated() {
 	l.t.Helper()
 	for _, name := range l.names {
 		must.Become(l.t, name+" takes part", func() bool { m := l.daemons[name].networks.lookup("stock"); return m != nil && m.node.Seated() })

@@ -11,7 +11,8 @@ import (
 	"aergo/server/gateway"
 )
 
-// info says where the network of a repository stands: all of it if the daemon is a node, or tries to be.
+// info returns the status of a repository's network. The status is complete only if the daemon runs a node of
+// the network, or is trying to.
 func (n *networkSet) info(ctx context.Context, name string, r *repo.Repo) (repo.NetworkInfo, error) {
 	if m := n.monitorOf(name); m != nil {
 		return m.Info(ctx, r)
@@ -40,7 +41,7 @@ func (n *networkSet) monitorOf(name string) *monitor.Monitor {
 	return nil
 }
 
-// currentMonitors returns the monitors of all networks, by the names of their repositories.
+// currentMonitors returns the monitors of all networks, keyed by repository name.
 func (n *networkSet) currentMonitors() map[string]*monitor.Monitor {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -51,7 +52,7 @@ func (n *networkSet) currentMonitors() map[string]*monitor.Monitor {
 	return all
 }
 
-// networkSamples returns how all networks were a moment ago, by the names of their repositories.
+// networkSamples returns the latest sample of each network, keyed by repository name.
 func (d *Daemon) networkSamples() map[string]monitor.Sample {
 	all := map[string]monitor.Sample{}
 	for name, m := range d.networks.currentMonitors() {
@@ -67,11 +68,11 @@ func (d *Daemon) visitedNetwork(v gateway.Visit) (repo.NetworkInfo, error) {
 	})
 }
 
-// absentAfter is how long a node may be silent, though it is pinged every second, before it counts as not
-// there.
+// absentAfter is how long a node may be silent before it counts as disconnected. Nodes are pinged every
+// second.
 const absentAfter = 4 * time.Second
 
-// peers lists the other nodes by the names of those whose they are.
+// peers lists the other nodes, each named after the identity that runs it.
 func (m *membership) peers() []repo.NetworkPeer {
 	var all []repo.NetworkPeer
 	states := m.net.Members()
@@ -80,7 +81,7 @@ func (m *membership) peers() []repo.NetworkPeer {
 	for _, s := range states {
 		at, known := m.members[s.ID]
 		if !known {
-			continue // it has just gone
+			continue // the peer has just left the network
 		}
 		all = append(all, repo.NetworkPeer{
 			Name: at.identity, Address: at.address.String(), Connected: s.Connected && s.Silent < absentAfter, RoundTrip: s.RoundTrip,

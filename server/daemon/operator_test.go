@@ -25,7 +25,7 @@ func putText(key, text string) string {
 	return fmt.Sprintf(`{"op":"put","table":"t","key":%q,"fields":{"text":%q}}`, key, text)
 }
 
-// noise returns a text of at least so many bytes, which packs to about two thirds.
+// noise returns random text of at least sizeBytes bytes, which compresses to about two thirds.
 func noise(sizeBytes int) string {
 	var text strings.Builder
 	for text.Len() < sizeBytes {
@@ -34,7 +34,7 @@ func noise(sizeBytes int) string {
 	return text.String()
 }
 
-func decoded[T any](t *testing.T, answer string) (out T) {
+func decodeJSON[T any](t *testing.T, answer string) (out T) {
 	t.Helper()
 	must.Do(t, json.Unmarshal([]byte(answer), &out))
 	return out
@@ -44,7 +44,7 @@ func TestSearchOverRepositories(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, nil)
 	ben, dan := c.hire("ben", "finance"), c.hire("dan")
-	c.followed()
+	c.awaitDirectorySync()
 	var lines []string
 	for i := range search.MaxHitsOfOne + 1 {
 		lines = append(lines, putText(fmt.Sprint(i), "<b>Crème"))
@@ -62,7 +62,7 @@ func TestSearchOverRepositories(t *testing.T) {
 		}
 	}
 
-	first := decoded[search.Result](t, ben.Wants(200, `"next":"e"`, "/api/v1/search?q=creme", nil))
+	first := decodeJSON[search.Result](t, ben.Wants(200, `"next":"e"`, "/api/v1/search?q=creme", nil))
 	if len(first.Hits) != search.MaxHits || len(first.Cut) != 5 {
 		t.Errorf("it has found %v", first)
 	}
@@ -91,7 +91,7 @@ func TestQuotas(t *testing.T) {
 	})
 	c.grant("shop", "role:finance", directory.Write)
 	ben := c.hire("ben", "finance")
-	c.followed()
+	c.awaitDirectorySync()
 
 	const full = "shop is limited to 100 kB"
 	refused := func(what string, err error) {
@@ -125,7 +125,7 @@ func TestQuotas(t *testing.T) {
 		repotest.Sound(t, r)
 		return nil
 	}))
-	ben.Wants(200, "", submitToShop, repotest.PutLine("a", 1)) // what was refused has left nothing
+	ben.Wants(200, "", submitToShop, repotest.PutLine("a", 1)) // the refused writes have used no space
 
 	ben.Wants(200, "", "/new", url.Values{"name": {"own"}})
 	ben.Wants(413, "repositories per person", "/api/v1/repositories", map[string]string{"name": "second"})
@@ -133,7 +133,7 @@ func TestQuotas(t *testing.T) {
 	putFile("own", 300_000, 413, "400 kB in total")
 	c.visitor().Wants(200, `aergo_quota_used_ratio{repository="shop"} 0.`, c.d.StatusURL()+"/metrics", nil)
 
-	// Above its quota a repository takes nothing, and people can still be put out of it.
+	// A repository above its quota accepts no data, but people can still be revoked from it.
 	must.Do(t, c.d.Stop(t.Context()))
 	c.d = c.start(func(o *Options) {
 		o.Settings.Gateway, service.Find[*quota.Service](o.Settings.Services).Host = "127.0.0.1:0", "1kB"
@@ -141,7 +141,7 @@ func TestQuotas(t *testing.T) {
 	ben.Wants(413, "1 kB in total", submitToShop, repotest.PutLine("b", 1))
 	ben.Wants(413, "1 kB in total", "/api/v1/repositories", map[string]string{"name": "second"})
 	c.do(people.Request{Verb: people.Revoke, Person: "ben"})
-	if troubles := c.followed(); len(troubles) > 0 {
+	if troubles := c.awaitDirectorySync(); len(troubles) > 0 {
 		t.Errorf("the repositories do not follow: %v", troubles)
 	}
 }

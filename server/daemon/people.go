@@ -16,9 +16,11 @@ import (
 	"aergo/server/people"
 )
 
-// This file checks requests against the host's people. server/people/signin has the rest.
+// This file checks requests against the host's registry of people (its user accounts). The rest of sign-in is
+// in server/people/signin.
 
-// allow decides every request for a repository: first by the host's people, then by Options.Access.
+// allow authorizes every request for a repository: first against the host's registry of people, then by
+// Options.Access.
 func (d *Daemon) allow(ctx context.Context, r *repo.Repo, req Request) error {
 	if err := d.people.Follower().Admit(ctx, req.Repository, r, req.Who, req.Action == transfer.Write); err != nil {
 		return asDenial(err)
@@ -26,7 +28,7 @@ func (d *Daemon) allow(ctx context.Context, r *repo.Repo, req Request) error {
 	return d.opts.Access.Allow(ctx, r, req)
 }
 
-// allowByName is allow for a repository that the caller has not opened.
+// allowByName is like allow, but opens the repository itself.
 func (d *Daemon) allowByName(ctx context.Context, req Request) error {
 	return d.hosting.Use(ctx, req.Repository, func(r *repo.Repo) error { return d.allow(ctx, r, req) })
 }
@@ -40,8 +42,8 @@ func (d *socketRepo) ChangeDirectory(ctx context.Context, req repo.DirectoryChan
 	return d.Repo.ChangeDirectory(ctx, req)
 }
 
-// syncDirectory waits until a repository's Directory is up to date with the host's people, so that signatures
-// of revoked people no longer count.
+// syncDirectory waits until a repository's Directory reflects the host's registry of people, so that
+// signatures of revoked people no longer count.
 func (d *Daemon) syncDirectory(ctx context.Context, repository string) error {
 	registry := d.people.Registry()
 	if _, err := registry.Last(); err != nil || registry.IsEmpty() {
@@ -50,8 +52,9 @@ func (d *Daemon) syncDirectory(ctx context.Context, repository string) error {
 	return d.hosting.Use(ctx, repository, func(r *repo.Repo) error { return d.people.Follower().Sync(ctx, repository, r) })
 }
 
-// identifyToken returns who a token stands for: one of the people, or an identity that the operator has made
-// a token for. The error wraps gateway.ErrBadToken if it is nobody.
+// identifyToken returns the identity that a token belongs to: one of the host's people, or an identity for
+// which the operator has made a token. The error wraps gateway.ErrBadToken if the token is unknown or no
+// longer valid.
 func (d *Daemon) identifyToken(token string) (object.Identity, error) {
 	registry := d.people.Registry()
 	p, err := registry.ByToken(token)
@@ -80,11 +83,12 @@ func (d *Daemon) isRevoked(k key.Public) bool {
 	return err != nil || p != nil && !p.Has(k)
 }
 
-// authenticate is identifyToken for a request or a connection, which is cut when the token ends.
+// authenticate is like identifyToken, and also arranges for the request or connection of ctx to be cut when
+// the token becomes invalid.
 func (d *Daemon) authenticate(ctx context.Context, token string) (object.Identity, error) {
 	who, err := d.identifyToken(token)
 	if err == nil {
-		d.present.watch(ctx, func() bool {
+		d.conns.watch(ctx, func() bool {
 			_, err := d.identifyToken(token)
 			return err == nil
 		})
@@ -92,7 +96,8 @@ func (d *Daemon) authenticate(ctx context.Context, token string) (object.Identit
 	return who, err
 }
 
-// session returns who has signed in with the browser of a request, which is cut when the session ends.
+// session returns the identity that is signed in with a request's browser, and arranges for the request to be
+// cut when the session ends.
 func (d *Daemon) session(r *http.Request) (object.Identity, error) {
 	p, err := d.people.Session(r)
 	if p == nil {
@@ -100,7 +105,7 @@ func (d *Daemon) session(r *http.Request) (object.Identity, error) {
 	}
 
 	cookies := &http.Request{Header: http.Header{"Cookie": slices.Clone(r.Header["Cookie"])}}
-	d.present.watch(r.Context(), func() bool {
+	d.conns.watch(r.Context(), func() bool {
 		p, _ := d.people.Session(cookies)
 		return p != nil
 	})
@@ -119,8 +124,8 @@ func (d *Daemon) dropTokensOfLeavers() {
 	}
 }
 
-// keysFor returns keys among which is that of an identity. The error wraps key.ErrNoKey if the daemon does
-// not hold it.
+// keysFor returns a keyring that contains the private key of who. The error wraps key.ErrNoKey if the daemon
+// does not hold that key.
 func (d *Daemon) keysFor(ctx context.Context, who object.Identity, own *key.Keyring) (*key.Keyring, error) {
 	p, err := d.people.Registry().ByKey(who.Key)
 	if err != nil {
@@ -156,7 +161,7 @@ func (h *serviceHost) Peek(ctx context.Context, repository string, fn func(*repo
 	return h.Use(ctx, repository, fn)
 }
 
-// closeIdle closes a repository, unless somebody uses it.
+// closeIdle closes a repository unless it is in use.
 func (r *Repositories) closeIdle(name string) {
 	r.mu.Lock()
 	o := r.open[name]

@@ -13,7 +13,7 @@ import (
 	"aergo/server/people/dirsync"
 )
 
-// The company of docs/benchmarks/people.md.
+// The size of the company that docs/benchmarks/people.md describes.
 const (
 	benchPeople       = 1000
 	benchTeams        = 50
@@ -22,10 +22,10 @@ const (
 
 func benchTeam(n int) string { return fmt.Sprint("team", n%benchTeams) }
 
-// timings are how long requests took.
+// timings is a list of request latencies.
 type timings []time.Duration
 
-func (t *timings) ask(v *visitor) {
+func (t *timings) timeRequest(v *visitor) {
 	began := time.Now()
 	v.Wants(200, "", "/api/v1/repositories/r0/-/get?table=t&key=from+r0", nil)
 	*t = append(*t, time.Since(began))
@@ -37,14 +37,15 @@ func (t timings) report(b *testing.B, when string) {
 	b.ReportMetric(float64(t[len(t)*99/100].Microseconds()), when+"-p99-µs")
 }
 
-func timed(v *visitor, requests int) (t timings) {
+func timeRequests(v *visitor, requests int) (t timings) {
 	for range requests {
-		t.ask(v)
+		t.timeRequest(v)
 	}
 	return t
 }
 
-// largeCompany has repositories that grant three teams write each; every tenth lets everyone read, too.
+// largeCompany starts a host whose repositories each grant write access to three teams. Every tenth also lets
+// everyone read.
 func largeCompany(b *testing.B) *company {
 	c := &company{world: newWorld(b)}
 	c.registry = people.Open(c.root, people.Options{})
@@ -63,19 +64,19 @@ func largeCompany(b *testing.B) *company {
 			grants = append(grants, directory.Change{Grant: &directory.Grant{Subject: "role:" + people.Everyone, Pattern: "*", May: directory.Read}})
 		}
 		c.init(fmt.Sprint("r", n))
-		c.govern(fmt.Sprint("r", n), grants...)
+		c.changeDirectory(fmt.Sprint("r", n), grants...)
 	}
 	return c
 }
 
-// BenchmarkRevoke revokes one person in each round, while another one reads a row over and over.
+// BenchmarkRevoke revokes one person in each round, while another person repeatedly reads a row.
 func BenchmarkRevoke(b *testing.B) {
 	c := largeCompany(b)
 	owner := c.visitor()
 	var err error
 	owner.Token, err = TokensOf(c.root).Add(repotest.Identity("ada"))
 	must.Do(b, err)
-	nobody := timed(owner, 2000)
+	nobody := timeRequests(owner, 2000)
 
 	var staff []*visitor
 	for n := range benchPeople {
@@ -85,11 +86,11 @@ func BenchmarkRevoke(b *testing.B) {
 	must.Do(b, err)
 	_, err = dirsync.Await(b.Context(), c.registry, last)
 	must.Do(b, err)
-	c.followed()
-	quiet := timed(staff[0], 2000)
+	c.awaitDirectorySync()
+	quiet := timeRequests(staff[0], 2000)
 
 	var meanwhile timings
-	var refused, cut, followed time.Duration // the longest of each
+	var refused, cut, followed time.Duration // the maximum of each
 	for n := 1; b.Loop(); n++ {
 		c.connectAs(staff[n], "r0")
 
@@ -102,7 +103,7 @@ func BenchmarkRevoke(b *testing.B) {
 			if c.d.postgresConnections() > 0 {
 				cut = max(cut, time.Since(began))
 			}
-			meanwhile.ask(staff[0])
+			meanwhile.timeRequest(staff[0])
 			report, err = dirsync.ReadReport(c.registry)
 			must.Do(b, err)
 		}
@@ -117,8 +118,9 @@ func BenchmarkRevoke(b *testing.B) {
 	b.ReportMetric(followed.Seconds()*1000, "ledgers-ms")
 }
 
-// BenchmarkTenThousand takes a right away and revokes in each round, and then audits, on a host whose one
-// repository lists 10,000 people. Their Directory has a block for each of the last 100.
+// BenchmarkTenThousand measures removing a person from a team, revoking a person and reading the audit trail,
+// on a host whose only repository lists 10,000 people. The Directory has a separate block for each of the
+// last 100.
 func BenchmarkTenThousand(b *testing.B) {
 	c := newCompany(b, nil)
 	must.Do(b, c.d.Stop(b.Context()))
@@ -134,7 +136,7 @@ func BenchmarkTenThousand(b *testing.B) {
 		}
 	}
 	admin := c.hire("adam", people.Admins)
-	c.followed()
+	c.awaitDirectorySync()
 
 	longest := map[string]time.Duration{}
 	measure := func(name string, fn func()) {
@@ -151,7 +153,7 @@ func BenchmarkTenThousand(b *testing.B) {
 			c.do(people.Request{Verb: people.Revoke, Person: fmt.Sprint("p", n+1)})
 			staff[n+1].Wants(401, "", shopAPI+"status", nil)
 		})
-		measure("directory-ms", func() { c.followed() })
+		measure("directory-ms", func() { c.awaitDirectorySync() })
 		measure("audit-ms", func() { admin.Wants(200, "was revoked", "/api/v1/audit?who=p1", nil) })
 	}
 	for name, took := range longest {

@@ -24,8 +24,9 @@ import (
 
 const submitToShop = shopAPI + "submit?branch=master&wait=block"
 
-// withMachine gives somebody a machine, whose identity is called as the test's keyring has it.
-func (c *company) withMachine(v *visitor, name, identity string) key.Public {
+// addMachineKey registers the test key of identity as a machine key of the person called name, and returns
+// the public key.
+func (c *company) addMachineKey(v *visitor, name, identity string) key.Public {
 	c.t.Helper()
 	v.Wants(200, "add-key", "/api/v1/people/add-key", people.Request{Key: people.NewKeyProof(name, repotest.Key(identity))})
 	return repotest.Key(identity).Public()
@@ -42,20 +43,20 @@ func (c *company) connectAs(v *visitor, repository string) *sqlClient {
 	return &sqlClient{conn: conn}
 }
 
-// The daemon signs for a person what comes by HTTP and Postgres, and their machine signs by itself. A clone
-// can tell.
+// The daemon signs the changes that a person makes over HTTP and Postgres, while the person's machine signs
+// its own. A clone can distinguish the two.
 func TestTheHostSignsForItsPeople(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, nil)
 	ben, cyd := c.hire("ben", "finance"), c.hire("cyd", "sales")
 	ben.Wants(200, "", submitToShop, repotest.PutLine("by http", 1))
 	cyd.Wants(404, "", submitToShop, repotest.PutLine("by cyd", 1))
-	if got := c.connectAs(ben, "shop").ask("UPDATE t SET n = 2 WHERE key = 'from shop'"); got != "UPDATE 1" {
+	if got := c.connectAs(ben, "shop").query("UPDATE t SET n = 2 WHERE key = 'from shop'"); got != "UPDATE 1" {
 		t.Fatal(got)
 	}
 	ben.Wants(200, `"signed_by_host":true`, shopAPI+"blame?table=t&key=by+http", nil)
 
-	c.withMachine(ben, "ben", "bob")
+	c.addMachineKey(ben, "ben", "bob")
 	clone, err := c.clone(c.d, "bob", "shop")
 	must.Do(t, err)
 	repotest.Put(t, clone, "by machine", "n", 3)
@@ -87,10 +88,10 @@ func TestPeopleMakeRepositories(t *testing.T) {
 	cyd.Wants(200, "ben (signed by the host)", "/r/prices/-/row?table=t&key=a", nil)
 }
 
-// endless is a service with an answer that goes on until its request ends.
-type endless struct{}
+// endlessService adds a route whose response streams until the request ends.
+type endlessService struct{}
 
-func (endless) Start(host service.Host) error {
+func (endlessService) Start(host service.Host) error {
 	stream := func(w io.Writer) (err error) {
 		for block := make([]byte, 1<<16); err == nil; {
 			_, err = w.Write(block)
@@ -105,7 +106,7 @@ func (endless) Start(host service.Host) error {
 func (p *connTracker) count() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return len(p.all)
+	return len(p.checks)
 }
 
 func TestWhoLeavesIsOutEverywhere(t *testing.T) {
@@ -114,18 +115,20 @@ func TestWhoLeavesIsOutEverywhere(t *testing.T) {
 	must.Do(t, c.d.Stop(t.Context()))
 	c.d = c.start(func(o *Options) {
 		o.Settings.Gateway, o.Settings.Postgres = "127.0.0.1:0", "127.0.0.1:0"
-		o.Settings.Services = append(o.Settings.Services, endless{})
+		o.Settings.Services = append(o.Settings.Services, endlessService{})
 	})
 	ben, cyd := c.hire("ben", "finance"), c.hire("cyd", "finance")
-	machine, kept := c.withMachine(ben, "ben", "bob"), c.person("ben").Key
+	machine, kept := c.addMachineKey(ben, "ben", "bob"), c.person("ben").Key
 
-	// One repository has known ben's machine for long, under another name; another one knows another ben.
+	// One repository already lists ben's machine key under another name. A second one lists a different
+	// person called ben.
 	c.init("old")
-	c.govern("old", directory.Change{Add: &directory.Identity{Name: "benjamin", Kind: directory.Client, Key: machine}})
+	c.changeDirectory("old", directory.Change{Add: &directory.Identity{Name: "benjamin", Kind: directory.Client, Key: machine}})
 	c.init("other")
-	c.govern("other", directory.Change{Add: &directory.Identity{Name: "ben", Kind: directory.Client, Key: repotest.Key("namesake").Public()}})
+	c.changeDirectory("other", directory.Change{Add: &directory.Identity{Name: "ben", Kind: directory.Client,
+		Key: repotest.Key("namesake").Public()}})
 
-	// All that ben can have open.
+	// Give ben every kind of credential and open connection.
 	earlier := c.visitor()
 	var err error
 	earlier.Token, err = TokensOf(c.root).Add(repotest.Identity("ben"))
@@ -139,7 +142,7 @@ func TestWhoLeavesIsOutEverywhere(t *testing.T) {
 	download, err := ben.Client.Do(req)
 	must.Do(t, err)
 	defer download.Body.Close()
-	must.Become(t, "four are watched", func() bool { return c.d.present.count() == 4 })
+	must.Become(t, "four are watched", func() bool { return c.d.conns.count() == 4 })
 
 	c.do(people.Request{Verb: people.Revoke, Person: "ben"})
 	ben.Wants(401, "", shopAPI+"status", nil)
@@ -149,13 +152,13 @@ func TestWhoLeavesIsOutEverywhere(t *testing.T) {
 	}
 
 	must.Become(t, "ben's idle connections are cut", func() bool {
-		return c.d.present.count() == 1 && c.d.activeConversations.Load() == 0 && c.d.postgresConnections() == 1
+		return c.d.conns.count() == 1 && c.d.activeConversations.Load() == 0 && c.d.postgresConnections() == 1
 	})
-	if got, others := sql.ask("SELECT 1"), staying.ask("SELECT 1"); got != "28P01" || others != "[1]" {
+	if got, others := sql.query("SELECT 1"), staying.query("SELECT 1"); got != "28P01" || others != "[1]" {
 		t.Errorf("ben is answered %s, and cyd %s", got, others)
 	}
 
-	troubles := c.followed()
+	troubles := c.awaitDirectorySync()
 	shop, old := c.directory("shop"), c.directory("old")
 	if shop.KeyState(kept) != directory.Revoked || shop.KeyState(machine) != directory.Revoked || old.KeyState(machine) != directory.Revoked {
 		t.Errorf("ben's keys are %v and %v", shop.Keys("ben"), old.Keys("benjamin"))
@@ -164,7 +167,7 @@ func TestWhoLeavesIsOutEverywhere(t *testing.T) {
 		t.Errorf("the troubles are %v", troubles)
 	}
 
-	// Ben comes back under the same name, with no earlier key or token.
+	// Ben is restored under the same name, without the earlier keys and tokens.
 	must.Become(t, "the operator's token is gone", func() bool {
 		_, known, err := TokensOf(c.root).Find(earlier.Token)
 		return err == nil && !known
@@ -176,7 +179,7 @@ func TestWhoLeavesIsOutEverywhere(t *testing.T) {
 	ben.Wants(200, "", submitToShop, repotest.PutLine("back", 1))
 }
 
-// No request is judged by a Directory that is behind, however far the work in the background has come.
+// No request is authorized by a stale Directory, even when the background synchronization has stopped.
 func TestRequestsDoNotWaitForTheSweep(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, nil)
@@ -198,28 +201,28 @@ func TestRequestsDoNotWaitForTheSweep(t *testing.T) {
 	ben.Wants(404, "", shopAPI+"status", nil)
 }
 
-// A Directory that cannot be changed lets nobody keep what the host has taken away.
+// A right that the host has taken away is refused even if the repository's Directory cannot be changed.
 func TestADirectoryThatCannotFollow(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, nil)
 	ben, cyd := c.hire("ben", "finance"), c.hire("cyd", "finance")
-	c.followed()
+	c.awaitDirectorySync()
 	must.Do(t, c.d.Stop(t.Context()))
-	c.ring = repotest.Keyring(t, "bob") // the owner's key is gone
+	c.ring = repotest.Keyring(t, "bob") // drop the owner's key
 	c.open(nil)
 
 	c.do(people.Request{Verb: people.Leave, Person: "ben", Teams: []string{"finance"}})
 	ben.Wants(404, "", shopAPI+"status", nil)
 	cyd.Wants(200, "", shopAPI+"status", nil)
-	if troubles := c.followed(); len(troubles) != 1 || !strings.Contains(troubles[0].What, "cannot be changed") {
+	if troubles := c.awaitDirectorySync(); len(troubles) != 1 || !strings.Contains(troubles[0].What, "cannot be changed") {
 		t.Errorf("the troubles are %v", troubles)
 	}
 }
 
-// Where delegates run a repository, its Directory follows by their blocks.
+// In a repository that delegates run, changes to people reach the Directory through the delegates' blocks.
 func TestPeopleInANetwork(t *testing.T) {
 	t.Parallel()
-	l := newLeague(t, 1)
+	l := newCluster(t, 1)
 	d := l.daemons["d0"]
 	c := &company{world: l.world, d: d, registry: d.people.Registry()}
 	grant := directory.Change{Grant: &directory.Grant{Subject: "role:finance", Pattern: "*", May: directory.Write}}
@@ -228,7 +231,7 @@ func TestPeopleInANetwork(t *testing.T) {
 
 	c.hire("ben", "finance").Wants(200, "", "/api/v1/repositories/stock/-/submit?branch=master&wait=final", repotest.PutLine("a", 1))
 	c.do(people.Request{Verb: people.Revoke, Person: "ben"})
-	if troubles := c.followed(); len(troubles) > 0 || c.directory("stock").Identity("ben").Key != (directory.Key{}) {
+	if troubles := c.awaitDirectorySync(); len(troubles) > 0 || c.directory("stock").Identity("ben").Key != (directory.Key{}) {
 		t.Errorf("ben is not revoked: %v", troubles)
 	}
 }

@@ -20,20 +20,20 @@ import (
 	"aergo/server/postgres"
 )
 
-// The certificate that a daemon makes for itself, and its key, among the daemon's files.
+// The files, in the daemon's own folder, of its self-signed certificate and key.
 const (
 	certificateFile    = "postgres.crt"
 	certificateKeyFile = "postgres.key"
 )
 
-// postgresListener is where a daemon answers clients of Postgres.
+// postgresListener serves Postgres clients.
 type postgresListener struct {
 	address net.Addr
 	server  *postgres.Server
 	stop    func() // returns when all connections have ended
 }
 
-// startPostgres starts to answer clients of Postgres. own is the folder of the daemon's files.
+// startPostgres starts serving Postgres clients at the address at. own is the daemon's own folder.
 func (d *Daemon) startPostgres(at, own string) (*postgresListener, error) {
 	settings := d.opts.Settings
 	config, err := postgresTLS(settings, own, d.cipher)
@@ -58,7 +58,8 @@ func (d *Daemon) startPostgres(at, own string) (*postgresListener, error) {
 	}}, nil
 }
 
-// postgresTLS reads the operator's certificate, or else the daemon's own, which it makes if there is none.
+// postgresTLS loads the operator's certificate or, if none is configured, the daemon's own, which it creates
+// on first use.
 func postgresTLS(settings Settings, own string, cipher *crypt.Cipher) (*tls.Config, error) {
 	certificatePath, keyPath := settings.PostgresCertificate, settings.PostgresKey
 	if certificatePath == "" {
@@ -125,7 +126,7 @@ func (d *Daemon) reportStatement(r postgres.Report) {
 		"verb", r.Verb, "elapsed", r.Elapsed, "outcome", result, "error", errorText(r.Err))
 }
 
-// PostgresURL returns where clients of Postgres connect, without user and database; empty if nowhere.
+// PostgresURL returns the URL for Postgres clients, without user and database, or "" if there is none.
 func (d *Daemon) PostgresURL() string {
 	if port := d.postgres.Load(); port != nil {
 		return "postgres://" + port.address.String()

@@ -25,15 +25,15 @@ import (
 	"aergo/table/value"
 )
 
-// sqlClient is a client of Postgres with the notices that it has got.
+// sqlClient is a Postgres connection that records the notices it receives.
 type sqlClient struct {
 	conn    *pgconn.PgConn
-	err     error // of connecting
+	err     error // the error from connecting
 	notices []string
 }
 
-// connectSQL connects by TLS, and checks the daemon's certificate. Each call makes a token, unless it is for
-// anybody.
+// connectSQL connects over TLS and verifies the daemon's certificate. It creates a new token for who, unless
+// who is "anybody".
 func (w *world) connectSQL(d *Daemon, who, database string) *sqlClient {
 	w.t.Helper()
 	at, err := url.Parse(d.PostgresURL())
@@ -55,8 +55,9 @@ func (w *world) connectSQL(d *Daemon, who, database string) *sqlClient {
 	return c
 }
 
-// ask returns the first row of the last statement, or else its tag, or an SQLSTATE.
-func (c *sqlClient) ask(script string) string {
+// query runs script and returns the first row of its last statement, or the command tag if there are no rows.
+// If the script fails, it returns the SQLSTATE.
+func (c *sqlClient) query(script string) string {
 	var results []*pgconn.Result
 	err := c.err
 	if err == nil {
@@ -78,7 +79,7 @@ func (c *sqlClient) ask(script string) string {
 
 func (c *sqlClient) check(t *testing.T, script, want string) {
 	t.Helper()
-	if got := c.ask(script); got != want {
+	if got := c.query(script); got != want {
 		t.Errorf("%.200s: got %s, want %s; %q", script, got, want, c.notices)
 	}
 }
@@ -87,14 +88,14 @@ func (w *world) startWithPostgres() *Daemon {
 	return w.start(func(o *Options) { o.Settings.Postgres, o.Settings.Readable = "127.0.0.1:0", []string{"open"} })
 }
 
-func letIn(who string, may directory.Permission) repo.DirectoryChange {
+func addWithGrant(who string, may directory.Permission) repo.DirectoryChange {
 	return repo.DirectoryChange{Changes: []directory.Change{repotest.Added(who), repotest.Granted(who, "*", may)}}
 }
 
 func (w *world) grant(d *Daemon, repository, who string, may directory.Permission) {
 	w.t.Helper()
 	must.Do(w.t, d.repositories.Use(w.t.Context(), repository, func(r *repo.Repo) error {
-		_, err := r.ChangeDirectory(w.t.Context(), letIn(who, may))
+		_, err := r.ChangeDirectory(w.t.Context(), addWithGrant(who, may))
 		return err
 	}))
 }
@@ -152,7 +153,7 @@ func TestPostgresProceduresNeedTheRightsOfAPush(t *testing.T) {
 	d := w.startWithPostgres()
 	ada := w.connectSQL(d, "ada", "open")
 	ada.check(t, "CREATE TABLE notes (id INT PRIMARY KEY, x TEXT); INSERT INTO notes VALUES (1, 'a')", "INSERT 0 1")
-	w.grant(d, "open", "cyd", directory.Write) // the daemon lacks her key
+	w.grant(d, "open", "cyd", directory.Write) // the daemon lacks cyd's key
 	w.grant(d, "open", "bob", directory.Propose)
 
 	for _, who := range []string{"anybody", "cyd", "bob"} {
@@ -180,7 +181,8 @@ func TestPostgresProceduresNeedTheRightsOfAPush(t *testing.T) {
 	ada.check(t, "CALL aergo_merge('bob+x'); CALL aergo_delete_branch('bob+x'); SELECT x FROM notes", "[b]")
 }
 
-// TestPostgresWritersTakeTurns has clients change one row at once: nothing is lost, and nothing is excluded.
+// TestPostgresWritersTakeTurns has several clients change one row concurrently. No update may be lost or
+// excluded.
 func TestPostgresWritersTakeTurns(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -207,41 +209,43 @@ func TestPostgresWritersTakeTurns(t *testing.T) {
 	}))
 }
 
-// TestPostgresInANetwork commits at a delegate that is not the founder: the next statement sees it.
+// TestPostgresInANetwork commits at a delegate other than the founder, and checks that the next statement
+// sees the commit.
 func TestPostgresInANetwork(t *testing.T) {
 	t.Parallel()
-	l := newLeague(t, 2)
+	l := newCluster(t, 2)
 	api, err := l.daemons["d0"].openForSocket(t.Context(), "stock", l.folder("d0"), rpc.Caller{Identity: "d0"}, rpc.Notes{})
 	must.Do(t, err)
 	defer api.Close()
-	_, err = api.ChangeDirectory(t.Context(), letIn("bob", directory.Write))
+	_, err = api.ChangeDirectory(t.Context(), addWithGrant("bob", directory.Write))
 	must.Do(t, err)
 
 	l.root = l.roots["d1"]
 	var c *sqlClient
 	must.Become(t, "bob's right at the other delegate", func() bool {
 		c = l.connectSQL(l.daemons["d1"], "bob", "stock")
-		return c.ask("SHOW transaction_read_only") == "[off]"
+		return c.query("SHOW transaction_read_only") == "[off]"
 	})
 	const create, insert = "CREATE TABLE notes (id INT PRIMARY KEY, n INT);", "INSERT INTO notes VALUES (1, 1)"
-	c.check(t, create+insert, "54000") // a block could apply one without the other
+	c.check(t, create+insert, "54000") // refused: a block could apply only one of the two
 	c.check(t, create, "CREATE TABLE")
 	c.check(t, insert, "INSERT 0 1")
 	c.check(t, "UPDATE notes SET n = n * 2", "UPDATE 1")
 	c.check(t, "SELECT n, (SELECT author FROM aergo_log LIMIT 1) FROM notes", "[2 bob]")
 
-	// Each transaction sets both rows, and changes one. They commit at two delegates at the same time.
+	// Two transactions each set both rows but change only one, and commit concurrently at two delegates. The
+	// result must be serializable: the two changes must not be merged.
 	c.check(t, "INSERT INTO notes VALUES (2, 2)", "INSERT 0 1")
 	l.root = l.roots["d0"]
 	other := l.connectSQL(l.daemons["d0"], "bob", "stock")
 	const sum = "SELECT sum(n) FROM notes"
-	must.Become(t, "both rows at the founder", func() bool { return other.ask(sum) == "[4]" })
+	must.Become(t, "both rows at the founder", func() bool { return other.query(sum) == "[4]" })
 	var commits sync.WaitGroup
 	c.check(t, "BEGIN; UPDATE notes SET n = CASE id WHEN 1 THEN 2 ELSE 0 END", "UPDATE 2")
 	other.check(t, "BEGIN; UPDATE notes SET n = CASE id WHEN 1 THEN 0 ELSE 2 END", "UPDATE 2")
 	for _, each := range []*sqlClient{c, other} {
 		commits.Go(func() {
-			if got := each.ask("COMMIT"); got != "COMMIT" && got != "40001" {
+			if got := each.query("COMMIT"); got != "COMMIT" && got != "40001" {
 				t.Errorf("COMMIT gets %s: %q", got, each.notices)
 			}
 		})
@@ -252,10 +256,11 @@ func TestPostgresInANetwork(t *testing.T) {
 
 	c.check(t, "CALL aergo_branch('more'); CALL aergo_switch('more'); INSERT INTO notes VALUES (3, 3); CALL aergo_tag('v1'); "+sum, "[5]")
 	c.check(t, "CALL aergo_revert('HEAD'); CALL aergo_switch('master'); CALL aergo_merge('v1'); "+sum, "[5]")
-	must.Become(t, "the merge at the founder", func() bool { return other.ask(sum) == "[5]" })
+	must.Become(t, "the merge at the founder", func() bool { return other.query(sum) == "[5]" })
 }
 
-// TestPostgresMeetsAnotherSubmitter has a batch arrive between the signing of a transaction and its receipt.
+// TestPostgresMeetsAnotherSubmitter lets another batch arrive between the signing of a transaction and its
+// receipt. The write must fail with ErrOvertaken.
 func TestPostgresMeetsAnotherSubmitter(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -265,7 +270,7 @@ func TestPostgresMeetsAnotherSubmitter(t *testing.T) {
 	c.check(t, "CREATE TABLE notes (id INT PRIMARY KEY, n INT); INSERT INTO notes VALUES (1, 1)", "INSERT 0 1")
 
 	g := &pgClient{pgDatabases: &pgDatabases{d: d}, repository: "shop"}
-	overtaken := func(between string, ids ...int64) { // each row is a transaction
+	overtaken := func(between string, ids ...int64) { // one transaction for each id
 		t.Helper()
 		err := d.repositories.Use(t.Context(), "shop", func(r *repo.Repo) error {
 			_, err := g.Write(t.Context(), r, "master", "", func(s *edit.Script) (err error) {

@@ -31,8 +31,8 @@ func (s servedRepo) NodeSigner(ctx context.Context) (key.Private, error) {
 	})
 }
 
-// objectsForPeer returns the objects that the peer of a conversation may have. Another node of the network
-// stands for its server.
+// objectsForPeer returns the objects that the conversation's peer may read. A peer that is a node of the
+// network has the rights of its server's identity.
 func (s servedRepo) objectsForPeer(ctx context.Context, r *repo.Repo) repo.Source {
 	objects := repo.AsRemote(r).Objects()
 	who, isServer := s.d.networks.lookup(s.name).serverKeyOf(peerOf(ctx))
@@ -45,7 +45,8 @@ func (s servedRepo) objectsForPeer(ctx context.Context, r *repo.Repo) repo.Sourc
 	return objects.(remote.PrivateSource).For(who)
 }
 
-// serverKeyOf returns the key of the server whose node a peer is, and false if the peer is no member.
+// serverKeyOf returns the key of the server identity that runs the peer's node, and reports whether the peer
+// is a member.
 func (m *membership) serverKeyOf(id peer.ID) (key.Public, bool) {
 	if m == nil {
 		return key.Public{}, false

@@ -50,7 +50,8 @@ func TestPrivateFilesOverHTTP(t *testing.T) {
 	cyd.Wants(403, `"private"`, shopAPI+"file?path=README.md", nil)
 }
 
-// propose has somebody propose a change of the protected branch master, as proposal 1.
+// propose protects master with the given number of approvals, and has by open proposal 1, which changes
+// master.
 func (c *company) propose(by *visitor, approvals uint64) {
 	c.t.Helper()
 	must.Do(c.t, c.d.hosting.Use(c.t.Context(), "shop", func(r *repo.Repo) error {
@@ -73,8 +74,9 @@ func (c *company) review(by *visitor, kind string, status int, says string) {
 	by.Wants(status, says, shopAPI+"proposals/1", map[string]string{"kind": kind, "head": head})
 }
 
-// program adds a program, and returns a client with a token that an administrator has made for it.
-func (c *company) program(by *visitor, name string) *visitor {
+// addProgram registers a program as an administrator, and returns a client with a token that by has created
+// for the program.
+func (c *company) addProgram(by *visitor, name string) *visitor {
 	c.t.Helper()
 	c.do(people.Request{Verb: people.Add, Person: name, Teams: []string{"finance", people.Admins}})
 	_, secret, _ := strings.Cut(by.Wants(200, "", "/api/v1/people/add-token", people.Request{Person: name}), `"secret":"`)
@@ -87,8 +89,8 @@ func TestAProgramCountsAsWhoeverMadeItsToken(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, nil)
 	adam, eve := c.hire("adam", "finance", people.Admins), c.hire("eve", "finance", people.Admins)
-	nightly, evening := c.program(adam, "nightly"), c.program(eve, "evening")
-	grandchild := c.program(c.program(adam, "weekly"), "monthly")
+	nightly, evening := c.addProgram(adam, "nightly"), c.addProgram(eve, "evening")
+	grandchild := c.addProgram(c.addProgram(adam, "weekly"), "monthly")
 	c.propose(nightly, 2)
 
 	c.review(adam, "approve", 409, "cannot approve it")
@@ -104,7 +106,8 @@ func TestASuspensionEndsGrantsByName(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, nil)
 	ben, cyd := c.hire("ben", "finance"), c.hire("cyd")
-	c.govern("shop", directory.Change{Add: &directory.Identity{Name: "cyd", Kind: directory.Client, Key: c.person("cyd").Key, Since: 5}})
+	c.changeDirectory("shop", directory.Change{Add: &directory.Identity{Name: "cyd", Kind: directory.Client, Key: c.person("cyd").Key,
+		Since: 5}})
 	c.grant("shop", "cyd", directory.Write)
 	c.propose(ben, 1)
 	c.review(cyd, "approve", 200, "")
@@ -113,7 +116,7 @@ func TestASuspensionEndsGrantsByName(t *testing.T) {
 		return people.Profile{UserName: "cyd"}, nil
 	})
 	must.Do(t, err)
-	if troubles := c.followed(); len(troubles) > 0 || c.directory("shop").MayRead(c.person("cyd").Key, 2e12) {
+	if troubles := c.awaitDirectorySync(); len(troubles) > 0 || c.directory("shop").MayRead(c.person("cyd").Key, 2e12) {
 		t.Errorf("the Directory still grants Cyd something: %v", troubles)
 	}
 	c.review(ben, "merge", 409, "0 of 1 approval")

@@ -8,7 +8,7 @@ import (
 	"aergo/repo"
 )
 
-// Review implements repo.API. The act is signed, so that the rights of its signer count.
+// Review implements repo.API. The action is signed, so it is checked against its signer's rights.
 func (d *delegatedRepo) Review(ctx context.Context, req proposal.Request) (proposal.Proposal, error) {
 	if req.Remote != "" {
 		return d.socketRepo.Review(ctx, req)
@@ -16,7 +16,7 @@ func (d *delegatedRepo) Review(ctx context.Context, req proposal.Request) (propo
 	return runInTurn(ctx, d.member, d.Repo, func(r *repo.Repo) (proposal.Proposal, error) { return r.Review(ctx, req) })
 }
 
-// review accepts an act of a proposal that a peer has submitted.
+// review accepts an action on a proposal that a peer has submitted.
 func (s servedRepo) review(ctx context.Context, act repo.Submission) (out repo.SubmitResult, err error) {
 	m := s.d.networks.await(ctx, s.name)
 	accept := func(r *repo.Repo) (repo.SubmitResult, error) { return proposal.Accept(ctx, r.Inside(), act) }
@@ -33,7 +33,7 @@ func (s servedRepo) review(ctx context.Context, act repo.Submission) (out repo.S
 	return out, err
 }
 
-// SetRule implements repo.API. Like every change of the Directory it needs no turn of this node's.
+// SetRule implements repo.API. Like every change of the Directory, it does not wait for this node's turn.
 func (d *delegatedRepo) SetRule(ctx context.Context, req proposal.RuleRequest) ([]directory.Protection, error) {
 	if req.Remote != "" {
 		return d.socketRepo.SetRule(ctx, req)

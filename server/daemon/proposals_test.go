@@ -11,16 +11,16 @@ import (
 	"aergo/server/people"
 )
 
-// proposalFixture is a company whose master takes one approval, where ben has proposed a change from a clone.
-// All three are in @finance.
+// proposalFixture is a company in which master needs one approval and ben has proposed a change from a clone.
+// Ben, cyd and fay are in @finance.
 type proposalFixture struct {
 	*company
 	ben, cyd, fay *visitor
-	clone         *repo.Repo // ben's
+	clone         *repo.Repo // ben's clone
 	head          string
 }
 
-func newProposed(t *testing.T) *proposalFixture {
+func newProposalFixture(t *testing.T) *proposalFixture {
 	t.Helper()
 	t.Parallel()
 	c := newCompany(t, nil)
@@ -31,7 +31,7 @@ func newProposed(t *testing.T) *proposalFixture {
 	}))
 
 	var err error
-	c.withMachine(p.ben, "ben", "bob")
+	c.addMachineKey(p.ben, "ben", "bob")
 	p.clone, err = c.clone(c.d, "bob", "shop")
 	must.Do(t, err)
 	repotest.Put(t, p.clone, "pen", "n", 3)
@@ -47,7 +47,7 @@ func (p *proposalFixture) act(v *visitor, kind string, status int, says string) 
 }
 
 func TestAuthorsCannotApproveWithAnotherKey(t *testing.T) {
-	p := newProposed(t)
+	p := newProposalFixture(t)
 	p.act(p.ben, "approve", 409, "and so cannot approve it")
 	if page := p.ben.Wants(200, "ben, 1 change", "/r/shop/-/proposals/1", nil); strings.Contains(page, `value="approve"`) {
 		t.Error("ben's page has the button")
@@ -57,7 +57,8 @@ func TestAuthorsCannotApproveWithAnotherKey(t *testing.T) {
 	p.act(p.hire("eve"), "approve", 404, "")
 }
 
-// The follower is slow where there are many repositories. Here it has stopped.
+// A revoked person's approval does not count, even before the revocation has reached the Directory in the
+// background. That can be slow with many repositories; this test stops it altogether.
 func TestAMergeWaitsForARevocation(t *testing.T) {
 	for name, merge := range map[string]func(p *proposalFixture){
 		"on the pages": func(p *proposalFixture) { p.act(p.cyd, "merge", 409, "0 of 1 approval") },
@@ -69,7 +70,7 @@ func TestAMergeWaitsForARevocation(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := newProposed(t)
+			p := newProposalFixture(t)
 			p.act(p.fay, "approve", 200, `"approved_by":["fay"]`)
 
 			p.d.hosting.stop()
@@ -80,7 +81,7 @@ func TestAMergeWaitsForARevocation(t *testing.T) {
 }
 
 func TestPostgresDoesNotGoRoundARule(t *testing.T) {
-	p := newProposed(t)
+	p := newProposalFixture(t)
 	before := p.cyd.Wants(200, "", shopAPI+"get?table=t&key=from+shop", nil)
 
 	for _, script := range []string{
@@ -88,7 +89,7 @@ func TestPostgresDoesNotGoRoundARule(t *testing.T) {
 		"CREATE TABLE u (id INTEGER PRIMARY KEY)", "DROP TABLE t",
 	} {
 		client := p.connectAs(p.cyd, "shop")
-		if got := client.ask(script); got != "42501" || !strings.Contains(strings.Join(client.notices, ""), "is protected") {
+		if got := client.query(script); got != "42501" || !strings.Contains(strings.Join(client.notices, ""), "is protected") {
 			t.Errorf("%s: %s %q", script, got, client.notices)
 		}
 	}

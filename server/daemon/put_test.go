@@ -12,8 +12,8 @@ import (
 	"aergo/repo"
 )
 
-// TestAPageOfAnotherSitePutsFiles has ada write and bob read, from a site that the operator has named and
-// from another.
+// TestAPageOfAnotherSitePutsFiles checks cross-origin requests from an origin that the operator has allowed
+// and from another origin. Ada may write, and bob may only read.
 func TestAPageOfAnotherSitePutsFiles(t *testing.T) {
 	t.Parallel()
 	const app = "https://app.test"

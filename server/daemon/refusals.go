@@ -23,7 +23,8 @@ func isRuleViolation(err error) bool {
 		errors.Is(err, execution.ErrResolver) || errors.Is(err, plumbing.ErrProtected)
 }
 
-// reportPeerRefusal reports the error of a push or a submission, if it is a peer's and by a rule.
+// reportPeerRefusal reports a failed push or submission to the services, if it came from a peer and broke a
+// rule.
 func (s servedRepo) reportPeerRefusal(ctx context.Context, branch ref.Name, failed error) {
 	if !isRuleViolation(failed) || peerOf(ctx) == "" {
 		return

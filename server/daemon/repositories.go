@@ -21,7 +21,8 @@ import (
 	"aergo/repo/store/backend"
 )
 
-// repositoryFolder is the folder of a repository, in the one that it is called by.
+// repositoryFolder is the name of the subfolder that holds a repository's data. The repository is named after
+// the parent of that subfolder.
 const repositoryFolder = ".aergo"
 
 // Repositories are the repositories below a root. A limited number of them are kept open, plus any that are
@@ -32,35 +33,36 @@ type Repositories struct {
 	limit   int
 	// cacheBytes is the size of the cache of each repository in an object store; 0 is the default.
 	cacheBytes int64
-	// tend runs as long as a repository is open, until ctx ends; nil is nothing.
-	tend func(ctx context.Context, name string, r *repo.Repo)
+	// background, if not nil, runs for as long as a repository is open. It must return when ctx ends.
+	background func(ctx context.Context, name string, r *repo.Repo)
 
-	adopting sync.Mutex // is held while a new one takes its name
+	moveMu sync.Mutex // held while a repository is moved to its name
 
-	mu      sync.Mutex
-	open    map[string]*openRepo
-	closing map[string]bool // see whileClosed
-	uses    uint64          // counts up
-	closed  bool
+	mu         sync.Mutex
+	open       map[string]*openRepo
+	closing    map[string]bool // repositories held closed by whileClosed
+	useCounter uint64          // incremented on each use, to order openRepo.lastUse
+	closed     bool
 }
 
 // openRepo is a repository that is open, or being opened.
 type openRepo struct {
-	ready chan struct{} // closed when repo or err is there
-	repo  *repo.Repo
-	err   error
-	at    fs.FileInfo // its folder
-	end   func()      // ends what tends it, and waits for that
-	users int
-	last  uint64 // use
+	ready          chan struct{} // closed when repo or err is set
+	repo           *repo.Repo
+	err            error
+	folderInfo     fs.FileInfo // identifies the folder, to detect a replacement
+	stopBackground func()      // stops the background function, and waits for it
+	users          int
+	lastUse        uint64 // the value of useCounter at the last use
 }
 
-// NewRepositories returns the repositories below root. options returns the options for the one in a folder.
+// NewRepositories returns the repositories below root, of which at most limit are kept open while unused.
+// options returns the options for the repository in a folder.
 func NewRepositories(root string, limit int, options func(folder string) (repo.Options, error)) *Repositories {
 	return &Repositories{root: root, options: options, limit: limit, open: map[string]*openRepo{}, closing: map[string]bool{}}
 }
 
-// Names returns the names of all repositories, sorted. What may not be read is left out.
+// Names returns the names of all repositories, sorted. Unreadable folders are skipped.
 func (r *Repositories) Names() ([]string, error) {
 	var names []string
 	err := filepath.WalkDir(r.root, func(at string, d fs.DirEntry, err error) error {
@@ -68,7 +70,7 @@ func (r *Repositories) Names() ([]string, error) {
 			return err
 		}
 		if err != nil || !d.IsDir() {
-			return nil // another one's, or gone meanwhile
+			return nil // unreadable, or removed meanwhile
 		}
 		name, err := filepath.Rel(r.root, at)
 		if err != nil {
@@ -87,8 +89,8 @@ func (r *Repositories) Names() ([]string, error) {
 	return names, err
 }
 
-// folder returns the path of a repository's folder. A name that leads through a symbolic
-// link leads nowhere. The error wraps repo.ErrNoRepository.
+// folder returns the path of a repository's folder. The error wraps repo.ErrNoRepository if there is no such
+// repository, or if its path contains a symbolic link.
 func (r *Repositories) folder(name string) (string, error) {
 	at, _, err := r.find(name)
 	return at, err
@@ -114,13 +116,14 @@ func (r *Repositories) Check(name string) error {
 	r.mu.Lock()
 	o := r.open[name]
 	r.mu.Unlock()
-	if o != nil { // one look, for each message of each peer
-		if info, err := os.Lstat(filepath.Join(r.root, filepath.FromSlash(name), repositoryFolder)); err == nil && os.SameFile(o.at, info) {
+	if o != nil { // fast path of one Lstat, since this runs for every peer message
+		info, err := os.Lstat(filepath.Join(r.root, filepath.FromSlash(name), repositoryFolder))
+		if err == nil && os.SameFile(o.folderInfo, info) {
 			return nil
 		}
 	}
 	_, info, err := r.find(name)
-	if o != nil && (err != nil || !os.SameFile(o.at, info)) {
+	if o != nil && (err != nil || !os.SameFile(o.folderInfo, info)) {
 		r.evict(name, o)
 	}
 	return err
@@ -137,8 +140,9 @@ func (r *Repositories) Use(ctx context.Context, name string, fn func(*repo.Repo)
 	return fn(o.repo)
 }
 
-// hold returns a repository that stays open until release is called. A clone that has not been executed yet
-// is executed first. allow may refuse the caller before that work is done.
+// hold returns a repository that stays open until release is called. If the repository is a clone whose
+// blocks have not been executed locally yet, hold executes them first. allow may refuse the caller before
+// that work is done.
 func (r *Repositories) hold(ctx context.Context, name string, allow func(*repo.Repo) error) (*repo.Repo, func(), error) {
 	if err := r.Check(name); err != nil {
 		return nil, nil, err
@@ -158,10 +162,10 @@ func (r *Repositories) hold(ctx context.Context, name string, allow func(*repo.R
 	return o.repo, func() { r.release(name, o) }, nil
 }
 
-// errClosed says that the daemon is stopping.
+// errClosed is returned once the daemon is stopping.
 var errClosed = hint.With(errors.New("the daemon is stopping"), "try again once the daemon is running")
 
-// acquire opens a repository, or finds it open.
+// acquire returns a repository, opening it if necessary. The caller must call release.
 func (r *Repositories) acquire(ctx context.Context, name string) (*openRepo, error) {
 	r.mu.Lock()
 	if r.closed {
@@ -179,13 +183,13 @@ func (r *Repositories) acquire(ctx context.Context, name string) (*openRepo, err
 			r.mu.Unlock()
 			return nil, err
 		}
-		o = &openRepo{ready: make(chan struct{}), at: info}
+		o = &openRepo{ready: make(chan struct{}), folderInfo: info}
 		r.open[name] = o
 		go r.load(o, name, folder)
 	}
 	o.users++
-	r.uses++
-	o.last = r.uses
+	r.useCounter++
+	o.lastUse = r.useCounter
 	r.mu.Unlock()
 	select {
 	case <-o.ready:
@@ -213,25 +217,25 @@ func (r *Repositories) load(o *openRepo, name, at string) {
 		o.repo, err = repo.Open(files, opts)
 	}
 	o.err = err
-	if err != nil || r.tend == nil {
+	if err != nil || r.background == nil {
 		return
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	var tending sync.WaitGroup
-	tending.Go(func() { r.tend(ctx, name, o.repo) })
-	o.end = func() {
+	var running sync.WaitGroup
+	running.Go(func() { r.background(ctx, name, o.repo) })
+	o.stopBackground = func() {
 		cancel()
-		tending.Wait()
+		running.Wait()
 	}
 }
 
-// release ends a use, and closes what is open beyond the limit and not used.
+// release ends a use of a repository, and closes unused repositories beyond the limit.
 func (r *Repositories) release(name string, o *openRepo) {
 	r.mu.Lock()
 	o.users--
 	var idle []*openRepo
 	if r.open[name] != o && o.users == 0 {
-		idle = append(idle, o) // it was dropped
+		idle = append(idle, o) // it was evicted while in use
 	}
 	for len(r.open) > r.limit {
 		name, oldest := r.leastRecentlyUsed()
@@ -247,10 +251,10 @@ func (r *Repositories) release(name string, o *openRepo) {
 	}
 }
 
-// leastRecentlyUsed returns the repository whose last use is the longest ago, of those that are not used.
+// leastRecentlyUsed returns the least recently used repository that has no users, or nil if all are in use.
 func (r *Repositories) leastRecentlyUsed() (name string, found *openRepo) {
 	for n, o := range r.open {
-		if o.users == 0 && (found == nil || o.last < found.last) {
+		if o.users == 0 && (found == nil || o.lastUse < found.lastUse) {
 			name, found = n, o
 		}
 	}
@@ -270,11 +274,11 @@ func (r *Repositories) Forget(name string) {
 // evict removes a repository from the open set. It is closed when its last user releases it.
 func (r *Repositories) evict(name string, o *openRepo) {
 	r.mu.Lock()
-	mine := r.open[name] == o
-	if mine {
+	isCurrent := r.open[name] == o
+	if isCurrent {
 		delete(r.open, name)
 	}
-	idle := mine && o.users == 0
+	idle := isCurrent && o.users == 0
 	r.mu.Unlock()
 	if idle {
 		_ = o.close()
@@ -286,8 +290,8 @@ func (o *openRepo) close() error {
 	if o.repo == nil {
 		return nil
 	}
-	if o.end != nil {
-		o.end()
+	if o.stopBackground != nil {
+		o.stopBackground()
 	}
 	return o.repo.Close()
 }
@@ -299,7 +303,7 @@ func (r *Repositories) Open() []string {
 	return slices.Sorted(maps.Keys(r.open))
 }
 
-// Close closes all that is open. Nothing may use a repository any more.
+// Close closes all open repositories. No repository may be used afterwards.
 func (r *Repositories) Close() error {
 	r.mu.Lock()
 	r.closed = true

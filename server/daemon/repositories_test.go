@@ -50,8 +50,8 @@ func TestNames(t *testing.T) {
 	must.Do(t, all.Close())
 }
 
-// However many repositories are used by however many at once, each use finds its own one
-// open, and few stay open.
+// When many goroutines use more repositories than may stay open, each use gets the right repository, and the
+// number left open is within the limit.
 func TestFewStayOpen(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -98,7 +98,7 @@ func TestFewStayOpen(t *testing.T) {
 	}
 }
 
-// What cannot be opened now may be opened later.
+// A failure to open a repository is not cached: the next use tries again.
 func TestFailureToOpenDoesNotStay(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -13,7 +13,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// keyState is what became of the key that somebody comes with.
+// keyState is the state of a client's key in the Directory.
 type keyState string
 
 const (
@@ -23,8 +23,8 @@ const (
 	unknown keyState = "unknown"
 )
 
-// Every permission, with a key in every state, and all that can be asked through the daemon:
-// reading, pushing to a branch of one's own, and to another one.
+// For every permission and every key state, the test tries to read, to push to the client's own branches, and
+// to push to other branches. Only a current key has its permission.
 func TestRightsTable(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -35,20 +35,21 @@ func TestRightsTable(t *testing.T) {
 		for _, state := range []keyState{current, rotated, revoked, unknown} {
 			t.Run(fmt.Sprintf("%s, %s key", p, state), func(t *testing.T) {
 				name := fmt.Sprintf("%s-%s", p, state)
-				w.enlist(t, d, name, p, state)
+				w.addIdentity(t, d, name, p, state)
 				counts := p
 				if state != current {
 					counts = directory.None
 				}
-				w.tryAll(t, d, name, counts)
+				w.checkAccess(t, d, name, counts)
 			})
 		}
 	}
-	t.Run("owner", func(t *testing.T) { w.tryAll(t, d, "ada", directory.Admin) })
+	t.Run("owner", func(t *testing.T) { w.checkAccess(t, d, "ada", directory.Admin) })
 }
 
-// enlist makes a key, and has the Directory say of it what the table does.
-func (w *world) enlist(t *testing.T, d *Daemon, name string, may directory.Permission, state keyState) {
+// addIdentity creates a key for name, and changes the Directory so that the key has the permission may and
+// the given state.
+func (w *world) addIdentity(t *testing.T, d *Daemon, name string, may directory.Permission, state keyState) {
 	t.Helper()
 	must.Do(t, w.ring.Add(t.Context(), name, repotest.Key(name)))
 	var changes []directory.Change
@@ -73,8 +74,8 @@ func (w *world) enlist(t *testing.T, d *Daemon, name string, may directory.Permi
 	}
 }
 
-// tryAll does what can be done, and compares with what may be.
-func (w *world) tryAll(t *testing.T, d *Daemon, name string, may directory.Permission) {
+// checkAccess clones and pushes as name, and checks that exactly the operations that may permits succeed.
+func (w *world) checkAccess(t *testing.T, d *Daemon, name string, may directory.Permission) {
 	t.Helper()
 	clone, err := w.clone(d, name, "a")
 	if may < directory.Read {

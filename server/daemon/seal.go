@@ -14,18 +14,18 @@ import (
 	"aergo/repo/store/backend"
 )
 
-// runSealer makes blocks of what is submitted to a repository, as long as it is open.
+// runSealer seals a repository's submissions into blocks, for as long as the repository is open.
 func (d *Daemon) runSealer(ctx context.Context, name string, r *repo.Repo) {
 	defer func() {
 		if bug := recover(); bug != nil {
 			d.reportBug(bug, "repository", name)
-			go d.repositories.Forget(name) // which waits until this has ended
+			go d.repositories.Forget(name) // Forget waits for runSealer to return
 		}
 	}()
 	if r.IsDelegated() {
-		return // its delegates make the blocks
+		return // the delegates make the blocks
 	}
-	if err := maintenance.EnsureExecuted(ctx, r.Inside()); err != nil { // a clone that others may ask for, and build on
+	if err := maintenance.EnsureExecuted(ctx, r.Inside()); err != nil { // a clone must be executed before peers read or build on it
 		d.log.Log(ctx, logLevel(ctx, err), "execute", "repository", name, "error", err)
 		return
 	}
@@ -68,8 +68,9 @@ func (d *Daemon) sealAtomically(ctx context.Context, name string, s repo.Submiss
 	return out, err
 }
 
-// sealLeftovers opens the repositories in which an earlier daemon may have accepted submissions that
-// are in no block yet, and clones that have not been executed.
+// sealLeftovers opens the repositories that have unfinished work, which resumes once they are open. These are
+// the repositories in which an earlier daemon may have accepted submissions that are in no block yet, and
+// clones whose blocks have not been executed locally.
 func (d *Daemon) sealLeftovers(ctx context.Context, names []string) {
 	for _, name := range names {
 		at, err := d.repositories.folder(name)

@@ -29,10 +29,11 @@ import (
 	"aergo/repo/ref"
 )
 
-// peerKey is the key of a conversation's context under which its peer is.
+// peerKey is the context key for a conversation's peerIdentity.
 type peerKey struct{}
 
-// peerIdentity is a peer whose key is read out of its ID once, and not for each message.
+// peerIdentity holds a peer's ID and caches the public key derived from it, to avoid deriving it for each
+// message.
 type peerIdentity struct {
 	id  peer.ID
 	key func() (key.Public, error)
@@ -42,13 +43,13 @@ func withPeer(ctx context.Context, id peer.ID) context.Context {
 	return context.WithValue(ctx, peerKey{}, peerIdentity{id, sync.OnceValues(id.Key)})
 }
 
-// peerOf returns who is at the other end of a conversation.
+// peerOf returns the peer at the other end of the conversation of ctx, or "" if there is none.
 func peerOf(ctx context.Context) peer.ID {
 	t, _ := ctx.Value(peerKey{}).(peerIdentity)
 	return t.id
 }
 
-// keyOf returns the key of a peer, as a rule that of the conversation.
+// keyOf returns the public key of a peer. It uses the cached key if id is the conversation's peer.
 func keyOf(ctx context.Context, id peer.ID) (key.Public, error) {
 	if t, ok := ctx.Value(peerKey{}).(peerIdentity); ok && t.id == id {
 		return t.key()
@@ -56,7 +57,7 @@ func keyOf(ctx context.Context, id peer.ID) (key.Public, error) {
 	return id.Key()
 }
 
-// transferHost is the repositories as a transfer.Server sees them.
+// transferHost implements transfer.Host for the daemon's repositories.
 type transferHost struct{ d *Daemon }
 
 // Repository implements transfer.Host.
@@ -89,7 +90,8 @@ func (h transferHost) Allow(ctx context.Context, from, name string, action trans
 		}
 		name = through
 	}
-	// Nodes of a network read each other's copies, and bring each other files, for which they name no branch.
+	// Nodes of a network may read each other's copies of the repository. They may also send each other stored
+	// files, which is requested as a write with an empty branch name.
 	if (action == transfer.Read || branch == "") && h.d.networks.lookup(name).isMember(peer.ID(from)) {
 		return nil
 	}
@@ -109,8 +111,8 @@ func (h transferHost) Allow(ctx context.Context, from, name string, action trans
 	return err
 }
 
-// RightsChanged implements transfer.RightsWatcher. Only in a network does every change of the Directory pass
-// through this process.
+// RightsChanged implements transfer.RightsWatcher. It returns nil unless the daemon is a node of the
+// repository's network, because only then does every change of the Directory pass through this process.
 func (h transferHost) RightsChanged(name string) <-chan struct{} {
 	if m := h.d.networks.lookup(name); m != nil {
 		return m.node.DirectoryChanged()
@@ -118,13 +120,13 @@ func (h transferHost) RightsChanged(name string) <-chan struct{} {
 	return nil
 }
 
-// servedRepo is a repository as peers see it. It is opened anew for each operation.
+// servedRepo is a repository as peers see it. Each operation acquires the repository separately.
 type servedRepo struct {
 	d    *Daemon
 	name string
 }
 
-// withRepo returns what fn returns for a served repository, which stays open meanwhile.
+// withRepo calls fn with a served repository, which stays open during the call, and returns fn's result.
 func withRepo[T any](ctx context.Context, s servedRepo, fn func(*repo.Repo) (T, error)) (out T, err error) {
 	err = s.d.repositories.Use(ctx, s.name, func(r *repo.Repo) error {
 		out, err = fn(r)
@@ -169,7 +171,7 @@ func (s servedRepo) Objects() repo.Source { return objectSource{s} }
 func (s servedRepo) Merge(ctx context.Context, from repo.Source, req repo.RemoteMerge) (out repo.RemoteMergeResult, err error) {
 	s.d.activeMerges.Add(1)
 	defer func() {
-		markAnswerPending(ctx) // first, so that a daemon that stops sees one or the other
+		markAnswerPending(ctx) // before the decrement, so that drain always sees one of the two
 		s.d.activeMerges.Add(-1)
 	}()
 	began := time.Now()
@@ -196,7 +198,7 @@ func (s servedRepo) Merge(ctx context.Context, from repo.Source, req repo.Remote
 	return out, err
 }
 
-// receive merges what a peer pushes.
+// receive merges a peer's push.
 func (s servedRepo) receive(
 	ctx context.Context, r *repo.Repo, pusher peer.ID, from repo.Source, req repo.RemoteMerge,
 ) (out repo.RemoteMergeResult, err error) {
@@ -213,8 +215,8 @@ func (s servedRepo) receive(
 	return out, explainNodeError(err)
 }
 
-// dropForbiddenTags takes those tags out of a push that are new here and that the pusher may not write, as if
-// they were branches. The tag of an erasure is judged by its signer.
+// dropForbiddenTags removes from a push the new tags that the pusher may not write, applying the permissions
+// for branch names. An erasure's tag is exempt, because it is checked against its signer.
 func (s servedRepo) dropForbiddenTags(
 	ctx context.Context, r *repo.Repo, pusher peer.ID, req *repo.RemoteMerge,
 ) (refused []repo.TagConflict, err error) {
@@ -245,12 +247,12 @@ func (s servedRepo) dropForbiddenTags(
 	return refused, nil
 }
 
-// explainNodeError says in a client's words why a daemon that stops, or a node of a network, has not done
-// something.
+// explainNodeError wraps an error from a stopping daemon or a network node in the transfer error that a
+// client understands.
 func explainNodeError(err error) error {
 	switch {
-	case errors.Is(err, replica.ErrStopped), errors.Is(err, repo.ErrDelegated), // it is not there now
-		errors.Is(err, errClosed), errors.Is(err, context.Canceled): // a client that has left never reads this
+	case errors.Is(err, replica.ErrStopped), errors.Is(err, repo.ErrDelegated), // the node is not running
+		errors.Is(err, errClosed), errors.Is(err, context.Canceled): // a disconnected client never reads this
 		return fmt.Errorf("%w: %w", transfer.ErrBusy, err)
 	case errors.Is(err, replica.ErrNoSeat):
 		return fmt.Errorf("%w: %w", transfer.ErrDenied, err)
@@ -258,8 +260,8 @@ func explainNodeError(err error) error {
 	return err
 }
 
-// peerName returns what the Directory calls the holder of a peer's key, or the key's first
-// digits.
+// peerName returns the name that the Directory has for a peer's key, or the first digits of the key if it has
+// none.
 func peerName(ctx context.Context, r *repo.Repo, id peer.ID) (string, error) {
 	k, err := id.Key()
 	if err != nil {
@@ -279,29 +281,29 @@ func peerName(ctx context.Context, r *repo.Repo, id peer.ID) (string, error) {
 }
 
 // Submit implements repo.Submitter.
-func (s servedRepo) Submit(ctx context.Context, what repo.Submission) (out repo.SubmitResult, err error) {
+func (s servedRepo) Submit(ctx context.Context, submission repo.Submission) (out repo.SubmitResult, err error) {
 	if err := s.d.syncDirectory(ctx, s.name); err != nil {
 		return out, explainNodeError(err)
 	}
-	if what.Branch == proposal.Branch {
-		return s.review(ctx, what)
+	if submission.Branch == proposal.Branch {
+		return s.review(ctx, submission)
 	}
 	began := time.Now()
-	s.d.networks.await(ctx, s.name) // else nobody is known to make blocks of what is accepted
+	s.d.networks.await(ctx, s.name) // wait for the node, which makes blocks of accepted batches
 	out, err = withRepo(ctx, s, func(r *repo.Repo) (repo.SubmitResult, error) {
 		if s.isObserver(ctx, r) {
-			return s.forwardSubmission(ctx, r, func(to *transfer.Client) (repo.SubmitResult, error) { return to.Submit(ctx, what) })
+			return s.forwardSubmission(ctx, r, func(to *transfer.Client) (repo.SubmitResult, error) { return to.Submit(ctx, submission) })
 		}
-		out, err := r.Submit(ctx, what)
-		s.observeSubmission(ctx, r, what, err != nil)
+		out, err := r.Submit(ctx, submission)
+		s.observeSubmission(ctx, r, submission, err != nil)
 		return out, err
 	})
 	err = explainNodeError(err)
-	if err != nil && !errors.Is(err, mempool.ErrBusy) { // the monitor logs that once
+	if err != nil && !errors.Is(err, mempool.ErrBusy) { // the monitor logs a busy network once
 		s.d.log.Log(ctx, outcomeLevel(ctx, err), "submission refused", "peer", string(peerOf(ctx)),
-			"repository", s.name, "branch", string(what.Branch), "error", err.Error())
+			"repository", s.name, "branch", string(submission.Branch), "error", err.Error())
 	}
-	s.reportPeerRefusal(ctx, what.Branch, err)
+	s.reportPeerRefusal(ctx, submission.Branch, err)
 	s.d.metrics.submissions.WithLabelValues(outcomeLabel(err)).Observe(time.Since(began).Seconds())
 	return out, err
 }
@@ -317,12 +319,12 @@ func (s servedRepo) TakeFiles(ctx context.Context, from repo.Source, branch ref.
 }
 
 // Govern implements repo.Governor.
-func (s servedRepo) Govern(ctx context.Context, what repo.Submission) (out repo.DirectoryChangeResult, err error) {
+func (s servedRepo) Govern(ctx context.Context, submission repo.Submission) (out repo.DirectoryChangeResult, err error) {
 	if m := s.d.networks.await(ctx, s.name); m != nil {
-		out, err = withRepo(ctx, s, func(*repo.Repo) (repo.DirectoryChangeResult, error) { return m.node.GovernSigned(ctx, what) })
+		out, err = withRepo(ctx, s, func(*repo.Repo) (repo.DirectoryChangeResult, error) { return m.node.GovernSigned(ctx, submission) })
 	} else if err = s.d.syncDirectory(ctx, s.name); err == nil {
 		out, err = asPeer(ctx, s, []string{"directory"}, func(r *repo.Repo) (repo.DirectoryChangeResult, error) {
-			return r.Govern(ctx, what)
+			return r.Govern(ctx, submission)
 		})
 	}
 	err = explainNodeError(err)
@@ -363,7 +365,7 @@ var (
 	_ repo.FileTaker = servedRepo{}
 )
 
-// objectSource is the objects of a repository.
+// objectSource implements repo.Source for a served repository.
 type objectSource struct{ servedRepo }
 
 // Get implements repo.Source.
@@ -401,7 +403,8 @@ func (s objectSource) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 	return withRepo(ctx, s.servedRepo, func(r *repo.Repo) ([]byte, error) { return repo.AsRemote(r).Objects().Seal(ctx, h) })
 }
 
-// spoolDir returns the folder for what is pushed to a repository, or for new ones if the name is empty.
+// spoolDir returns the folder for the temporary files of pushes to a repository, or of new repositories if
+// name is empty.
 func (h transferHost) spoolDir(name string) (billy.Filesystem, error) {
 	folder, err := h.d.repositories.folder(name)
 	if name == "" {

@@ -17,10 +17,10 @@ import (
 	"aergo/server/workspace"
 )
 
-// newServices returns new ones of all services, in the order in which they start.
+// newServices returns a new instance of every service, in the order in which they start.
 func newServices() []service.Service {
 	return []service.Service{
-		signin.New(), // first: the others act for its people
+		signin.New(), // first, because the other services act for its people
 		&quota.Service{},
 		retention.New(),
 		sheets.Service{},

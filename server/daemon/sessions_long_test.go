@@ -17,8 +17,8 @@ import (
 	"aergo/net/transfer"
 )
 
-// TestLongManySessions holds 10,000 sessions open on this machine, each of which has asked something, and has
-// somebody else clone meanwhile.
+// TestLongManySessions keeps 10,000 loopback sessions open, each of which has made a request, and checks that
+// another client can still clone.
 func TestLongManySessions(t *testing.T) {
 	const peers, each = 100, 100
 	w := newWorld(t)

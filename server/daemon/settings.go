@@ -12,7 +12,7 @@ import (
 	"aergo/server/gateway/cors"
 )
 
-// Settings say how a daemon runs. List describes each of them.
+// Settings configure a daemon. List describes each setting.
 type Settings struct {
 	Root             string
 	Stores           []string
@@ -44,7 +44,8 @@ type Settings struct {
 
 	Workers WorkerSettings
 
-	// Services hold their own settings, and serve one daemon. service.Find picks one by its type.
+	// Services hold their own settings, and each instance serves one daemon. service.Find looks up a service
+	// by its type.
 	Services []service.Service
 }
 
@@ -57,7 +58,7 @@ func Defaults() Settings {
 	}
 }
 
-// settings lists them, with those of the services.
+// settings lists the daemon's settings, including its services' settings.
 func (s *Settings) settings() []setting.Setting {
 	all := []setting.Setting{
 		{Name: "root", Help: "serve the repositories below `DIR`", Into: &s.Root},
@@ -116,7 +117,7 @@ func (s *Settings) settings() []setting.Setting {
 	return all
 }
 
-// ErrBadSetting says that a setting is unknown or makes no sense.
+// ErrBadSetting is returned for a setting that is unknown or invalid.
 var ErrBadSetting = setting.ErrBad
 
 // List returns the settings with their defaults.
@@ -128,8 +129,8 @@ func List() []setting.Setting {
 // Sources are where settings come from.
 type Sources = setting.Sources
 
-// Load returns the settings: those of the options, else of the environment, else of the
-// file, else the defaults. The error wraps ErrBadSetting.
+// Load reads the settings. Options override the environment, which overrides the file, which overrides the
+// defaults. The error wraps ErrBadSetting.
 func Load(from Sources) (Settings, []setting.Setting, error) {
 	s := Defaults()
 	all := s.settings()
@@ -139,8 +140,8 @@ func Load(from Sources) (Settings, []setting.Setting, error) {
 	return s, all, s.check()
 }
 
-// Paths returns the settings that name a file, for the caller to make them absolute. The root is not among
-// them.
+// Paths returns pointers to the settings that name a file, so that the caller can make them absolute. The
+// root is not included.
 func (s *Settings) Paths() []*string {
 	var paths []*string
 	for _, each := range s.settings() {
@@ -196,7 +197,7 @@ func (s Settings) check() error {
 	return checkPatterns(s.Readable)
 }
 
-// proxies returns the addresses of proxies as ranges.
+// proxies parses the setting "proxies" as address ranges.
 func (s Settings) proxies() ([]netip.Prefix, error) {
 	var out []netip.Prefix
 	for _, typed := range s.Proxies {

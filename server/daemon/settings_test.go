@@ -12,7 +12,7 @@ import (
 	"aergo/repo"
 )
 
-// So many conversations go on at the same time, and no more than half of them with one peer.
+// The number of concurrent connections is limited, and one peer may have at most half of them.
 func TestConversationsHaveALimit(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -30,7 +30,7 @@ func TestConversationsHaveALimit(t *testing.T) {
 	}
 }
 
-// A push brings so many bytes, and no more.
+// A push larger than PushBytes is refused.
 func TestPushesHaveALimit(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

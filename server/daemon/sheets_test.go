@@ -8,13 +8,14 @@ import (
 	"aergo/internal/test/repotest"
 )
 
-// server/sheets tests the routes. The daemon decides for whom it can sign.
+// A sheet can be edited only by an identity whose key the daemon holds. The routes themselves are tested in
+// server/sheets.
 func TestSheetsNeedAKeyThatTheDaemonHolds(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, nil)
-	visitors := map[string]*visitor{"bob": c.visitor(), "cy": c.visitor()} // the daemon's user has the key of bob
+	visitors := map[string]*visitor{"bob": c.visitor(), "cy": c.visitor()} // the daemon has only bob's key
 	for name, v := range visitors {
-		c.govern("shop", repotest.Added(name), repotest.Granted(name, "*", directory.Write))
+		c.changeDirectory("shop", repotest.Added(name), repotest.Granted(name, "*", directory.Write))
 		var err error
 		v.Token, err = TokensOf(c.root).Add(repotest.Identity(name))
 		must.Do(t, err)

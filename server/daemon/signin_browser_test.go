@@ -19,7 +19,8 @@ import (
 	"aergo/server/people/signin"
 )
 
-// A real browser has its own rules for cookies, forms and the way back from another site.
+// Signing in works in a real browser, which has its own rules for cookies, forms and redirects back from
+// another site.
 func TestRealBrowser(t *testing.T) {
 	provider := accounts.NewProvider(t)
 	provider.Say(accounts.Claims{"sub": "id of eve", "preferred_username": "eve", "groups": []string{people.Admins, "finance"}}, nil)
@@ -30,7 +31,7 @@ func TestRealBrowser(t *testing.T) {
 		c.Groups, c.Require = nil, ""
 	})
 	c.grant("shop", "role:"+people.Admins, directory.Admin)
-	host := strings.Replace(c.d.GatewayURL(), "127.0.0.1", "localhost", 1) // so that the provider is another site
+	host := strings.Replace(c.d.GatewayURL(), "127.0.0.1", "localhost", 1) // makes the provider another site
 
 	ctx, cancel := context.WithTimeout(chromium.Start(t, os.Getenv("AERGO_CHROMIUM")), 2*time.Minute)
 	defer cancel()

@@ -33,8 +33,8 @@ func TestSignInByOpenID(t *testing.T) {
 	ben.Wants(200, `"email":"ben@example.org","teams":["finance"]`, accountAPI, nil)
 	ben.Wants(200, "", shopAPI+"status", nil)
 
-	// A session outlasts the daemon. The account is the person, whatever it is called later; its groups are
-	// read anew.
+	// A session survives a restart of the daemon. The provider's account ID identifies the person even if the
+	// user name changes, and the groups are read again at each sign-in.
 	must.Do(t, c.d.Stop(t.Context()))
 	c.open(withProvider(t, provider))
 	ben.Wants(200, "", shopAPI+"status", nil)
@@ -59,7 +59,7 @@ func TestSignInByOpenID(t *testing.T) {
 	ben.Wants(403, "the access of ben to this host was revoked", "/signin-oidc", nil)
 }
 
-// staffEntries are those of the company's LDAP server.
+// staffEntries returns the people and groups of the test LDAP server.
 func staffEntries() []accounts.Entry {
 	person := func(dn, name string) accounts.Entry {
 		return accounts.Entry{"dn": {dn}, "uid": {name}, "userPassword": {name + "'s password"}, "mail": {name + "@example.org"}}
@@ -83,7 +83,7 @@ func withLDAP(t *testing.T, url, certificate string) func(*signin.Config) {
 	}
 }
 
-// checkLDAP holds a server with staffEntries to all that a sign-in promises.
+// checkLDAP checks signing in against the LDAP server at url, which must contain staffEntries.
 func checkLDAP(t *testing.T, url, certificate string) {
 	c := newCompany(t, withLDAP(t, url, certificate))
 	v := c.visitor()
@@ -91,24 +91,24 @@ func checkLDAP(t *testing.T, url, certificate string) {
 		{"ben", ""}, {"ben", "cyd's password"}, {"", ""}, {"nobody", "x"}, {"be*", "ben's password"}, {"*", "ben's password"},
 		{"ben)(uid=*", "ben's password"}, {"ben\x00", "ben's password"}, {"twin", "twin's password"},
 	} {
-		v.Wants(403, "Wrong name or password", "/signin", password(wrong[0], wrong[1]))
+		v.Wants(403, "Wrong name or password", "/signin", signInForm(wrong[0], wrong[1]))
 	}
-	v.Wants(403, "not in the group staff", "/signin", password("dan", "dan's password"))
+	v.Wants(403, "not in the group staff", "/signin", signInForm("dan", "dan's password"))
 
-	v.Wants(200, "shop", "/signin", password("BEN", "ben's password"))
+	v.Wants(200, "shop", "/signin", signInForm("BEN", "ben's password"))
 	v.Wants(200, `"name":"ben","state":"active","email":"ben@example.org","teams":["finance"]`, accountAPI, nil)
 	v.Wants(403, "is not an administrator of this host", "/people", nil)
-	v.Wants(200, "", "/signin", password("cyd", "cyd's password"))
+	v.Wants(200, "", "/signin", signInForm("cyd", "cyd's password"))
 	v.Wants(200, "ben@example.org", "/people", nil)
 
 	for range 10 {
-		v.Wants(403, "", "/signin", password("ben", "a guess"))
+		v.Wants(403, "", "/signin", signInForm("ben", "a guess"))
 	}
-	v.Wants(429, "Too many", "/signin", password(" Ben", "ben's password"))
+	v.Wants(429, "Too many", "/signin", signInForm(" Ben", "ben's password"))
 
 	another, _ := accounts.Certificate(t)
 	mistrusting := newCompany(t, withLDAP(t, url, another))
-	mistrusting.visitor().Wants(502, "the request to the sign-in server failed", "/signin", password("ben", "ben's password"))
+	mistrusting.visitor().Wants(502, "the request to the sign-in server failed", "/signin", signInForm("ben", "ben's password"))
 	if log := c.log.String() + mistrusting.log.String(); !strings.Contains(log, "certificate") || strings.Contains(log, "'s password") {
 		t.Errorf("the log is %s", log)
 	}

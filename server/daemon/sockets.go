@@ -25,7 +25,7 @@ type socketSet struct {
 	all    sync.WaitGroup
 
 	mu   sync.Mutex
-	open map[string]*socket // by the repository's name
+	open map[string]*socket // keyed by repository name
 }
 
 // socket serves the API of one repository.
@@ -34,9 +34,9 @@ type socket struct {
 	end      context.CancelFunc
 }
 
-// lookEvery is how often the root is searched for repositories that are new. Until they are
-// found commands open them themselves, as they do without a daemon.
-const lookEvery = 5 * time.Second
+// scanInterval is how often the root is scanned for new repositories. Until a repository is found, commands
+// open it themselves, as they do without a daemon.
+const scanInterval = 5 * time.Second
 
 // startSockets opens the sockets of all repositories, and keeps looking for new repositories.
 func (d *Daemon) startSockets() error {
@@ -48,7 +48,7 @@ func (d *Daemon) startSockets() error {
 	}
 	d.sockets = s
 	s.all.Go(func() {
-		jobs.Every(s.ctx, lookEvery, func() {
+		jobs.Every(s.ctx, scanInterval, func() {
 			if err := s.refresh(); err != nil {
 				d.log.Warn("cannot scan for repositories", "error", err)
 			}
@@ -58,7 +58,7 @@ func (d *Daemon) startSockets() error {
 	return nil
 }
 
-// joinPacks keeps the repositories that are open from having ever more files.
+// joinPacks combines the pack files of the open repositories, so that their number stays bounded.
 func (d *Daemon) joinPacks(ctx context.Context) {
 	for _, name := range d.repositories.Open() {
 		joined, err := withRepo(ctx, servedRepo{d, name}, func(r *repo.Repo) (bool, error) {
@@ -72,7 +72,7 @@ func (d *Daemon) joinPacks(ctx context.Context) {
 	}
 }
 
-// refresh opens the sockets of new repositories, and closes those of repositories that are gone.
+// refresh opens the sockets of new repositories, and closes the sockets of removed repositories.
 func (s *socketSet) refresh() error {
 	names, err := s.d.repositories.Names()
 	if err != nil {
@@ -84,7 +84,7 @@ func (s *socketSet) refresh() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for name, sock := range s.open {
-		if _, there := slices.BinarySearch(names, name); !there {
+		if _, exists := slices.BinarySearch(names, name); !exists {
 			sock.end()
 			delete(s.open, name)
 		}
@@ -100,11 +100,11 @@ func (s *socketSet) listen(name string) {
 		if rpc.Listens(sock.listener) {
 			return
 		}
-		sock.end() // another repository is there now
+		sock.end() // the repository was replaced
 	}
 	folder, err := s.d.repositories.folder(name)
 	if err != nil {
-		return // it has just gone
+		return // the repository was just removed
 	}
 	l, err := rpc.Listen(folder)
 	if err != nil {
@@ -139,7 +139,7 @@ func (s *socketSet) listen(name string) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if s.open[name] == sock {
-			delete(s.open, name) // so that it is opened again, if it is still wanted
+			delete(s.open, name) // the next refresh reopens the socket if it is still needed
 		}
 	})
 }
@@ -153,12 +153,13 @@ func (s *socketSet) stop() {
 // socketRepo is a repository as one caller of its socket sees it. The repository stays open until Close.
 type socketRepo struct {
 	*repo.Repo
-	daemon *Daemon
-	name   string
-	leave  func()
+	daemon  *Daemon
+	name    string
+	release func()
 }
 
-// Network says where the repository's network stands: all of it if the daemon is a node.
+// Network returns the status of the repository's network. The status is complete only if the daemon is a
+// node.
 func (d *socketRepo) Network(ctx context.Context) (repo.NetworkInfo, error) {
 	return d.daemon.networks.info(ctx, d.name, d.Repo)
 }
@@ -166,7 +167,7 @@ func (d *socketRepo) Network(ctx context.Context) (repo.NetworkInfo, error) {
 // Close implements io.Closer.
 func (d *socketRepo) Close() error {
 	err := d.Repo.Close()
-	d.leave()
+	d.release()
 	return err
 }
 
@@ -184,7 +185,7 @@ func (d *Daemon) openForSocket(ctx context.Context, name, folder string, caller 
 		as, err := o.repo.As(ctx, d.opts.Caller(caller, filepath.Clean(folder), notes))
 		if err == nil {
 			out := &socketRepo{
-				Repo: as, daemon: d, name: name, leave: sync.OnceFunc(func() { d.repositories.release(name, o) }),
+				Repo: as, daemon: d, name: name, release: sync.OnceFunc(func() { d.repositories.release(name, o) }),
 			}
 			if m := d.networks.await(ctx, name); m != nil {
 				return &delegatedRepo{socketRepo: out, member: m}, nil

@@ -13,21 +13,22 @@ import (
 	"aergo/ops/health"
 )
 
-// startStatus starts to answer by HTTP how the daemon is: /healthz, /readyz and /metrics.
+// startStatus starts the HTTP server for /healthz, /readyz and /metrics.
 func (d *Daemon) startStatus(at string) (*webServer, error) {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintln(w, "ok") })
-	mux.HandleFunc("GET /readyz", d.answerReady)
-	mux.Handle("GET /metrics", promhttp.HandlerFor(d.metrics.registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4, Timeout: 2 * collectWait}))
+	mux.HandleFunc("GET /readyz", d.handleReady)
+	mux.Handle("GET /metrics", promhttp.HandlerFor(d.metrics.registry,
+		promhttp.HandlerOpts{MaxRequestsInFlight: 4, Timeout: 2 * collectTimeout}))
 	return d.startWeb("status", at, &http.Server{
 		Handler: mux, ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second,
 		IdleTimeout: time.Minute, MaxHeaderBytes: 16 << 10,
 	})
 }
 
-// answerReady reports whether the daemon serves, and all its networks are healthy: or that of
-// ?repository=NAME alone. A line for each network follows the first.
-func (d *Daemon) answerReady(w http.ResponseWriter, r *http.Request) {
+// handleReady responds with whether the daemon is serving and all its networks are healthy. With
+// ?repository=NAME, only that network counts. One line for each network follows the first line.
+func (d *Daemon) handleReady(w http.ResponseWriter, r *http.Request) {
 	if !d.Ready() {
 		http.Error(w, "stopping", http.StatusServiceUnavailable)
 		return

@@ -11,8 +11,8 @@ import (
 	"aergo/net/transfer"
 )
 
-// BenchmarkSubmit is how long peers wait for the receipts of single rows, each over a
-// connection of its own, while the daemon makes blocks.
+// BenchmarkSubmit measures how long clients wait for the receipts of single rows while the daemon makes
+// blocks. Each client has its own connection.
 func BenchmarkSubmit(b *testing.B) {
 	for _, clients := range []int{1, 16, 64} {
 		b.Run(fmt.Sprintf("clients=%d", clients), func(b *testing.B) { benchSubmit(b, clients) })

@@ -13,7 +13,7 @@ import (
 	"aergo/repo/lock"
 )
 
-// drafts are submissions of a row each to the repository ledger, signed by ada.
+// drafts returns n submissions to the repository "ledger", each with one row and signed by ada.
 func (w *world) drafts(d *Daemon, n int) []repo.Submission {
 	w.t.Helper()
 	clone, err := w.clone(d, "ada", "ledger")
@@ -25,35 +25,35 @@ func (w *world) drafts(d *Daemon, n int) []repo.Submission {
 	return all
 }
 
-// brokenOnce is a bug that shows once.
-type brokenOnce struct{ was atomic.Bool }
+// panicOnce records whether an injected panic has fired.
+type panicOnce struct{ fired atomic.Bool }
 
-// lockWith is a lock with a bug.
-type lockWith struct {
+// panickingLock is a lock whose first Acquire panics.
+type panickingLock struct {
 	lock.Lock
-	bug *brokenOnce
+	bug *panicOnce
 }
 
 // Acquire implements lock.Lock.
-func (l lockWith) Acquire(ctx context.Context, wait func(string)) (func(), error) {
-	if l.bug.was.CompareAndSwap(false, true) {
+func (l panickingLock) Acquire(ctx context.Context, wait func(string)) (func(), error) {
+	if l.bug.fired.CompareAndSwap(false, true) {
 		panic("a broken lock")
 	}
 	return l.Lock.Acquire(ctx, wait)
 }
 
-// TestBugsWhileSealing: a bug in making a block is logged, and the repository is opened anew;
-// what was accepted is in its next block.
+// TestBugsWhileSealing checks that a panic while making a block is logged, that the repository is reopened,
+// and that the accepted batch is in the next block.
 func TestBugsWhileSealing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.init("ledger")
-	broken := &brokenOnce{}
+	broken := &panicOnce{}
 	d := w.start(func(o *Options) {
 		options := o.Repository
 		o.Repository = func(folder string) (repo.Options, error) {
 			opts, err := options(folder)
-			opts.Lock = lockWith{opts.Lock, broken}
+			opts.Lock = panickingLock{opts.Lock, broken}
 			return opts, err
 		}
 	})
@@ -66,6 +66,6 @@ func TestBugsWhileSealing(t *testing.T) {
 	if err != nil || after.State != repo.SubmissionSealed || after.Changed {
 		t.Errorf("it is %+v, %v", after, err)
 	}
-	// The submitter may have the answer before the sealer has written its line.
-	must.Become(t, "the bug in the log", func() bool { return broken.was.Load() && strings.Contains(w.log.String(), "a broken lock") })
+	// The submitter can get its response before the panic is logged.
+	must.Become(t, "the bug in the log", func() bool { return broken.fired.Load() && strings.Contains(w.log.String(), "a broken lock") })
 }

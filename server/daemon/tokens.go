@@ -23,20 +23,20 @@ import (
 	"aergo/server/people"
 )
 
-// Tokens are the credentials of HTTP and Postgres clients. Each stands for an identity. A file in the root
-// holds their hashes, one per line:
+// Tokens are the credentials of HTTP and Postgres clients. Each token belongs to an identity. A file in the
+// root holds their hashes, one per line:
 //
 //	SHA-256 of the token, public key of the identity, its name
 //
-// The hash and the key are in lower-case hex. A comment in the line before says when the token was made.
+// The hash and the key are in lower-case hex. A comment in the preceding line says when the token was made.
 type Tokens struct {
 	path     string
-	maxBytes int // of the file
+	maxBytes int // size limit of the file
 }
 
 const (
 	tokensFile   = "tokens"
-	addedComment = "# added " + time.RFC3339 // a layout of package time
+	addedComment = "# added " + time.RFC3339 // a layout for time.Format
 )
 
 // ErrBadTokens means that the file of tokens is malformed.
@@ -47,7 +47,7 @@ func TokensOf(root string) Tokens {
 	return Tokens{path: filepath.Join(root, ownFolder, tokensFile), maxBytes: 1 << 20}
 }
 
-// Find returns the identity that a token stands for, and false if it stands for none.
+// Find returns the identity that a token belongs to, and reports whether the token is known.
 func (t Tokens) Find(token string) (object.Identity, bool, error) {
 	line, known, err := t.find(token)
 	return line.identity, known, err
@@ -98,12 +98,12 @@ func (t Tokens) Add(identity object.Identity) (token string, err error) {
 }
 
 // Revoke removes all tokens of an identity, by its name, and returns how many there were.
-func (t Tokens) Revoke(name string) (gone int, err error) {
+func (t Tokens) Revoke(name string) (removed int, err error) {
 	return t.remove(func(who object.Identity) bool { return who.Name == name })
 }
 
-// remove removes the tokens of the identities that are meant.
-func (t Tokens) remove(meant func(object.Identity) bool) (gone int, err error) {
+// remove removes the tokens of the identities for which match returns true, and returns their number.
+func (t Tokens) remove(match func(object.Identity) bool) (removed int, err error) {
 	if _, err := os.Stat(t.path); errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
 	}
@@ -119,24 +119,25 @@ func (t Tokens) remove(meant func(object.Identity) bool) (gone int, err error) {
 	}
 	var left strings.Builder
 	for _, line := range all {
-		if meant(line.identity) {
-			gone++
+		if match(line.identity) {
+			removed++
 			continue
 		}
 		left.WriteString(line.String())
 	}
-	if gone == 0 {
+	if removed == 0 {
 		return 0, nil
 	}
 	err = durable.Replace(durable.Disk(filepath.Dir(t.path)), tokensFile, []byte(left.String()), 0o600)
 	if errors.Is(err, syscall.ENOSPC) {
-		err = t.commentOut(meant)
+		err = t.commentOut(match)
 	}
-	return gone, err
+	return removed, err
 }
 
-// commentOut turns the lines of tokens into comments, in place, which takes no space on a full disk.
-func (t Tokens) commentOut(meant func(object.Identity) bool) error {
+// commentOut turns the lines of the matching tokens into comments. It writes in place, so it works on a full
+// disk.
+func (t Tokens) commentOut(match func(object.Identity) bool) error {
 	text, err := os.ReadFile(t.path)
 	if err != nil {
 		return err
@@ -148,7 +149,7 @@ func (t Tokens) commentOut(meant func(object.Identity) bool) error {
 
 	var offset int64
 	for line := range strings.Lines(string(text)) {
-		if token, bad := parseToken(strings.Fields(line)); bad == nil && meant(token.identity) && err == nil {
+		if token, bad := parseToken(strings.Fields(line)); bad == nil && match(token.identity) && err == nil {
 			_, err = f.WriteAt([]byte("#"), offset)
 		}
 		offset += int64(len(line))
@@ -165,7 +166,7 @@ func (t Tokens) lock() (unlock func(), err error) {
 type tokenLine struct {
 	hash     string
 	identity object.Identity
-	added    time.Time // zero if it is unknown
+	added    time.Time // zero if the creation time is unknown
 }
 
 func (l tokenLine) String() string {
@@ -176,7 +177,7 @@ func (l tokenLine) String() string {
 	return text
 }
 
-// read reads the file, which need not be there.
+// read parses the token file. A missing file has no tokens.
 func (t Tokens) read() ([]tokenLine, error) {
 	f, err := os.Open(t.path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -206,7 +207,7 @@ func (t Tokens) read() ([]tokenLine, error) {
 			err = fmt.Errorf("%s: %w: line %d: %w", t.path, ErrBadTokens, i+1, err)
 			return nil, problem.WithHint("remove the line, and create a new token with aergo daemon token NAME", err)
 		}
-		line.added, _ = time.Parse(addedComment, lines[max(i-1, 0)]) // 0.3 wrote none
+		line.added, _ = time.Parse(addedComment, lines[max(i-1, 0)]) // aergo 0.3 wrote no time
 		all = append(all, line)
 	}
 	return all, nil

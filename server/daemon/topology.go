@@ -13,7 +13,7 @@ import (
 	"aergo/server/relayer"
 )
 
-// topology is the settings that say how a daemon and other daemons reach each other.
+// topology holds the parsed settings for how this daemon and other daemons reach each other.
 type topology struct {
 	relays     []peer.Address
 	relayFor   []peer.ID
@@ -63,11 +63,12 @@ func (s Settings) topology() (t topology, err error) {
 	return t, nil
 }
 
-// dialFunc is repo.Options.Dial.
+// dialFunc is the type of repo.Options.Dial.
 type dialFunc = func(ctx context.Context, address string) (repo.Remote, error)
 
-// confine returns a dial function that reaches only the neighbours, if there are any. It dials a neighbour
-// where the operator says, and not where the address does: a repository's administrators write addresses.
+// confine returns a dial function that reaches only the configured neighbours, if there are any. It dials a
+// neighbour at the operator's address, not at the requested one, because requested addresses are written by
+// repository administrators.
 func (t topology) confine(dial dialFunc) dialFunc {
 	if len(t.neighbours) == 0 || dial == nil {
 		return dial
@@ -81,7 +82,7 @@ func (t topology) confine(dial dialFunc) dialFunc {
 			}
 		}
 
-		called := "an address without aergo://" // which may have a password
+		called := "an address without aergo://" // the address may contain a password
 		if err == nil {
 			called = to.String()
 		}
@@ -94,8 +95,9 @@ func (d *Daemon) forwarder() *relayer.Service {
 	return service.Find[*relayer.Service](d.opts.Settings.Services)
 }
 
-// forwardedRoute splits a name such as shop/eu/de into the repository shop and the links that lead from it to
-// another ledger. The route is nil if the name is a repository's own, or the daemon does not forward it.
+// forwardedRoute splits a name such as shop/eu/de into the repository shop and the links eu and de, which
+// lead from shop to another ledger. The route is nil if the whole name is that of a repository, or if the
+// daemon does not forward requests over the first link.
 func (d *Daemon) forwardedRoute(name string) (repository string, route []string) {
 	by := d.forwarder()
 	if by == nil || len(by.Forward) == 0 {

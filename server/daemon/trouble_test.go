@@ -11,23 +11,24 @@ import (
 	"aergo/server/mirror"
 )
 
-// troubles is a service that collects what it hears.
-type troubles chan service.Trouble
+// troubleCollector is a service that sends each reported trouble to its channel.
+type troubleCollector chan service.Trouble
 
-func (troubles) Start(service.Host) error { return nil }
+func (troubleCollector) Start(service.Host) error { return nil }
 
-func (all troubles) OnTrouble(t service.Trouble) { all <- t }
+func (all troubleCollector) OnTrouble(t service.Trouble) { all <- t }
 
-// What no ledger shows reaches the services that listen: server/notify/dispatcher tests what becomes of it.
+// Failures that leave no trace in a ledger are reported to the services that listen for them. Their further
+// delivery is tested in server/notify/dispatcher.
 func TestTroublesAreReported(t *testing.T) {
 	t.Parallel()
-	w, heard := newWorld(t), make(troubles, 8)
+	w, reports := newWorld(t), make(troubleCollector, 8)
 	w.init("shop")
 	d := w.start(func(o *Options) {
 		service.Find[*mirror.Service](o.Settings.Services).Merges = []string{"shop:master from missing every 1h"}
-		o.Settings.Services = append(o.Settings.Services, heard)
+		o.Settings.Services = append(o.Settings.Services, reports)
 	})
-	if got := <-heard; got.Kind != service.ScheduleFailed || got.Repository != "shop" || got.Branch != "master" {
+	if got := <-reports; got.Kind != service.ScheduleFailed || got.Repository != "shop" || got.Branch != "master" {
 		t.Errorf("the schedule's failure is reported as %+v", got)
 	}
 
@@ -41,7 +42,7 @@ func TestTroublesAreReported(t *testing.T) {
 	if _, err = clone.Push(t.Context(), repo.PushRequest{}); err == nil {
 		t.Fatal("the push to a protected branch is taken")
 	}
-	if got := <-heard; got.Kind != service.Refused || got.Who != "ada" || got.Branch != "master" {
+	if got := <-reports; got.Kind != service.Refused || got.Who != "ada" || got.Branch != "master" {
 		t.Errorf("%v is reported as %+v", err, got)
 	}
 }

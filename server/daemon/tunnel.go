@@ -11,7 +11,8 @@ import (
 	"aergo/server/gateway"
 )
 
-// newTunnel returns what carries, in requests to the gateway, the streams that peers open over libp2p.
+// newTunnel returns the server that carries peer streams, normally opened over libp2p, inside requests to the
+// gateway.
 func (d *Daemon) newTunnel() *tunnel.Server {
 	converse := func(ctx context.Context, from key.Public, stream *tunnel.Stream) {
 		if id, err := peer.IDOf(from); err == nil {
@@ -21,12 +22,13 @@ func (d *Daemon) newTunnel() *tunnel.Server {
 	return tunnel.NewServer(tunnel.ServerOptions{
 		Handlers: map[string]tunnel.Handler{transfer.Protocol: converse},
 		Token:    d.keyOfToken,
-		// Those beyond the conversations are told that the daemon is busy, or fetch their last answers.
+		// The extra streams are for clients that are being told that the daemon is busy, or are fetching
+		// their last answers.
 		MaxStreams: 2 * d.opts.Settings.Conversations,
 	})
 }
 
-// keyOfToken returns the key by which the bearer of a token is judged.
+// keyOfToken returns the key whose rights apply to the bearer of a token.
 func (d *Daemon) keyOfToken(ctx context.Context, token string) (key.Public, error) {
 	who, err := gatewayRepos{d}.Authenticate(ctx, token)
 	if errors.Is(err, gateway.ErrBadToken) {

@@ -15,7 +15,8 @@ import (
 	"aergo/repo"
 )
 
-// A daemon executes what a clone has taken on the word of its remote, though nobody asks for the clone.
+// A daemon executes the blocks that a clone has accepted from its remote without executing them, even if no
+// client uses the clone.
 func TestDaemonExecutesClones(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -15,57 +15,58 @@ import (
 	"aergo/repo"
 )
 
-// TestDelegatesVoteForAnEdition has two candidates vote, and a node follow that is none.
+// TestDelegatesVoteForAnEdition has two candidates vote for a new edition, and checks that a third node,
+// which has resigned as a candidate, follows them.
 func TestDelegatesVoteForAnEdition(t *testing.T) {
 	t.Parallel()
-	l, ctx := newLeagueOf(t, 3, 1), t.Context()
-	l.together()
-	doors := map[string]repo.API{}
+	l, ctx := newClusterWithEdition(t, 3, 1), t.Context()
+	l.awaitSeated()
+	apis := map[string]repo.API{}
 	for _, name := range l.names {
 		api, err := l.daemons[name].openForSocket(ctx, "stock", l.folder(name), rpc.Caller{Identity: name}, rpc.Notes{})
 		must.Do(t, err)
 		defer api.Close()
-		doors[name] = api
+		apis[name] = api
 	}
-	_, err := doors["d2"].ChangeDirectory(ctx,
+	_, err := apis["d2"].ChangeDirectory(ctx,
 		repo.DirectoryChange{Changes: []directory.Change{{Candidate: &directory.Candidate{Resigned: true}}}})
 	must.Do(t, err)
-	if _, err := doors["d2"].Upgrade(ctx, repo.UpgradeRequest{}); !errors.Is(err, repo.ErrNotPermitted) {
+	if _, err := apis["d2"].Upgrade(ctx, repo.UpgradeRequest{}); !errors.Is(err, repo.ErrNotPermitted) {
 		t.Errorf("who has resigned votes: %v", err)
 	}
 	waitsFor := func(at string, names ...string) {
 		must.Become(t, at+" knows whose votes are missing", func() bool {
-			st, err := doors[at].Status(ctx)
+			st, err := apis[at].Status(ctx)
 			return err == nil && st.Outdated != nil && st.Outdated.Edition == 1 && slices.Equal(st.Outdated.Missing, names)
 		})
 	}
 	waitsFor("d0", "d0", "d1")
 	for _, already := range []bool{false, true} {
-		if u, err := doors["d0"].Upgrade(ctx, repo.UpgradeRequest{}); err != nil ||
+		if u, err := apis["d0"].Upgrade(ctx, repo.UpgradeRequest{}); err != nil ||
 			u.Already != already || !slices.Equal(u.Missing, []string{"d1"}) {
 			t.Errorf("%+v, %v", u, err)
 		}
 	}
 	stale := repo.DirectoryChange{Changes: []directory.Change{directory.KnownEdition("d0", 1)}}
-	if _, err := doors["d0"].ChangeDirectory(ctx, stale); !errors.Is(err, repo.ErrNothing) {
+	if _, err := apis["d0"].ChangeDirectory(ctx, stale); !errors.Is(err, repo.ErrNothing) {
 		t.Errorf("what a daemon tells by itself takes the vote back: %v", err)
 	}
 	l.push("d0")
-	l.wantEdition(doors, "d0", 1, 2)
+	l.wantEdition(apis, "d0", 1, 2)
 	waitsFor("d1", "d1")
-	if u, err := doors["d1"].Upgrade(ctx, repo.UpgradeRequest{}); err != nil || len(u.Missing) > 0 {
+	if u, err := apis["d1"].Upgrade(ctx, repo.UpgradeRequest{}); err != nil || len(u.Missing) > 0 {
 		t.Errorf("%+v, %v", u, err)
 	}
 	l.push("d1")
-	l.wantEdition(doors, "d1", repo.NewEdition, 4)
+	l.wantEdition(apis, "d1", repo.NewEdition, 4)
 }
 
-// wantEdition checks the edition of the head and the version of the folder at every node, once it has what
-// one has.
-func (l *league) wantEdition(doors map[string]repo.API, newest string, edition uint64, version int) {
+// wantEdition waits until every node has the same heads as the node named newest, and then checks the edition
+// of its head and the version of its folder.
+func (l *cluster) wantEdition(apis map[string]repo.API, newest string, edition uint64, version int) {
 	t := l.t
 	t.Helper()
-	for name, api := range doors {
+	for name, api := range apis {
 		must.Become(t, "the same heads at "+name, func() bool { return l.heads(name) == l.heads(newest) })
 		head, err := api.Resolve(t.Context(), "master")
 		must.Do(t, err)

@@ -7,34 +7,34 @@ import (
 
 // changeCounters counts the changes of each repository that a peer watches.
 type changeCounters struct {
-	mu sync.Mutex
-	of map[string]*changeCounter // by name
+	mu     sync.Mutex
+	byName map[string]*changeCounter // keyed by repository name
 }
 
 type changeCounter struct {
-	n    uint64        // from 1
-	next chan struct{} // closed when it rises
+	n    uint64        // starts at 1
+	next chan struct{} // closed at the next change
 }
 
-// get returns the count of a repository.
+// get returns a repository's counter, and starts counting if necessary.
 func (c *changeCounters) get(name string) changeCounter {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.of == nil {
-		c.of = map[string]*changeCounter{}
+	if c.byName == nil {
+		c.byName = map[string]*changeCounter{}
 	}
-	if c.of[name] == nil {
-		c.of[name] = &changeCounter{1, make(chan struct{})}
+	if c.byName[name] == nil {
+		c.byName[name] = &changeCounter{1, make(chan struct{})}
 	}
-	return *c.of[name]
+	return *c.byName[name]
 }
 
 // increment counts a change.
 func (c *changeCounters) increment(name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if was := c.of[name]; was != nil {
-		c.of[name] = &changeCounter{was.n + 1, make(chan struct{})}
+	if was := c.byName[name]; was != nil {
+		c.byName[name] = &changeCounter{was.n + 1, make(chan struct{})}
 		close(was.next)
 	}
 }

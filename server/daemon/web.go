@@ -29,7 +29,7 @@ type webServer struct {
 	done     chan error
 }
 
-// listen listens at IP:PORT, which other machines reach only if they may.
+// listen listens at IP:PORT. It refuses an address other than loopback unless Settings.Public is set.
 func (d *Daemon) listen(setting, at string) (net.Listener, error) {
 	addr, err := netip.ParseAddrPort(at)
 	if err != nil {
@@ -98,11 +98,11 @@ func (d *Daemon) startGateway(at string) (*webServer, error) {
 
 	d.routes = g.Routes
 	server := g.Server()
-	server.Handler = d.present.handler(server.Handler)
+	server.Handler = d.conns.handler(server.Handler)
 	return d.startWeb("gateway", at, server)
 }
 
-// hosts returns the names that requests may be addressed to, and none if any will do.
+// hosts returns the host names that requests may be addressed to, or nil if any name is allowed.
 func (s Settings) hosts() []string {
 	if s.Public && len(s.GatewayNames) == 0 {
 		return nil
@@ -132,7 +132,7 @@ func (d *Daemon) reportRequest(r gateway.Report) {
 		"repository", r.Repository, "status", r.Status, "size_bytes", r.SizeBytes, "elapsed", r.Elapsed, "error", errorText(r.Err))
 }
 
-// gatewayRepos is the repositories as the gateway sees them.
+// gatewayRepos adapts the daemon's repositories and access control to the gateway's interfaces.
 type gatewayRepos struct{ d *Daemon }
 
 // Names implements gateway.Repositories.
@@ -140,15 +140,15 @@ func (s gatewayRepos) Names(context.Context) ([]string, error) { return s.d.repo
 
 // Open implements gateway.Repositories.
 func (s gatewayRepos) Open(ctx context.Context, name string) (gateway.Repository, func(), error) {
-	r, release, err := s.d.repositories.hold(ctx, name, func(*repo.Repo) error { return nil }) // the gateway asks Allow
+	r, release, err := s.d.repositories.hold(ctx, name, func(*repo.Repo) error { return nil }) // the gateway calls Allow itself
 	if err != nil {
 		return nil, nil, err
 	}
 	return gatewayRepo{r, servedRepo{s.d, name}}, release, nil
 }
 
-// gatewayRepo is one repository as the gateway sees it. Its submissions are counted together with those of
-// peers.
+// gatewayRepo implements gateway.Repository. Its submissions take the same path as peers' submissions, and
+// count in the same metrics.
 type gatewayRepo struct {
 	*repo.Repo
 	submitted servedRepo

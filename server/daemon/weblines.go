@@ -13,8 +13,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// SubmitLines implements gateway.LineSubmitter. The operations are signed with the key of the
-// identity that the token stands for, which the daemon has to have.
+// SubmitLines implements gateway.LineSubmitter. The operations are signed with the key of the token's
+// identity, which the daemon must hold.
 func (s gatewayRepos) SubmitLines(
 	ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader,
 ) (repo.SubmittedLines, error) {

@@ -10,10 +10,10 @@ import (
 	"aergo/server/daemon/setting"
 )
 
-// WorkerSettings say which work a daemon hands to which workers.
+// WorkerSettings configure a daemon's workers, and the work that is handed to them.
 type WorkerSettings struct {
 	Addresses   []string
-	Secret      string // the path of its file
+	Secret      string // path of the file with the shared secret
 	Steps, Rows int64
 	Jobs        int
 	Timeout     time.Duration
@@ -75,8 +75,8 @@ func (d *Daemon) startWorkers() error {
 	return nil
 }
 
-// useWorkers makes a repository hand its work over. A goroutine waits for each call on a worker, so the
-// repository needs more goroutines than this machine has processors.
+// useWorkers configures a repository to hand costly work to the workers. A goroutine waits for each call on a
+// worker, so the repository needs more goroutines than this machine has processors.
 func (d *Daemon) useWorkers(opts *repo.Options) {
 	if d.workers != nil {
 		opts.Offloader = d.workers

@@ -20,17 +20,17 @@ import (
 	"aergo/repo/lock"
 )
 
-// world is a root with repositories that ada owns, and those who use them.
+// world is a daemon's root folder, whose repositories ada owns, together with the keys of the test's users.
 type world struct {
 	t    testing.TB
 	root string
 	ring *key.Keyring
 	log  *logBuffer
 
-	edition *uint64 // of new repositories; nil is the newest
+	edition *uint64 // for new repositories; nil means the newest
 }
 
-// logBuffer is what a daemon has logged.
+// logBuffer collects a daemon's log. It is safe for concurrent use.
 type logBuffer struct {
 	mu sync.Mutex
 	b  strings.Builder
@@ -66,7 +66,7 @@ func (w *world) options(folder string) (repo.Options, error) {
 	}, nil
 }
 
-// init makes a repository with a row.
+// init creates a repository with one row and returns its folder.
 func (w *world) init(name string) string {
 	w.t.Helper()
 	folder := filepath.Join(w.root, filepath.FromSlash(name), repositoryFolder)
@@ -98,7 +98,7 @@ func (w *world) start(change func(*Options)) *Daemon {
 	return d
 }
 
-// connect returns a repository of a daemon as somebody sees it.
+// connect opens a connection to the daemon's repository name, authenticated as who.
 func (w *world) connect(d *Daemon, who, name string) (*transfer.Client, error) {
 	w.t.Helper()
 	identity, err := peer.IdentityOf(repotest.Key(who))

@@ -14,12 +14,12 @@ import (
 	"aergo/server/gateway"
 )
 
-// endpoint is who asks, and about which chain.
+// endpoint identifies the client of a request, and the chain that it addresses.
 type endpoint struct {
-	who         object.Identity // zero for anybody
+	who         object.Identity // zero for an anonymous client
 	repository  string
-	branch      ref.Name // empty for the one that is checked out
-	isDeveloper bool     // the branch is a development branch, where everybody may do anything
+	branch      ref.Name // empty for the checked-out branch
+	isDeveloper bool     // a development branch, where any client may do anything
 }
 
 func (e endpoint) isAnonymous() bool { return e.who == object.Identity{} && !e.isDeveloper }
@@ -43,13 +43,13 @@ func statusOf(err error) int {
 	return http.StatusInternalServerError
 }
 
-// maxNameParts bounds the slashes in the name of a repository, each of which costs a look.
+// maxNameParts limits the path components of a repository's name, since each costs an access check.
 const maxNameParts = 16
 
 const needsToken = "add ?token=TOKEN to the address; the operator creates one with aergo daemon token NAME"
 
-// admit returns the endpoint of a request whose sender may read there. To other senders the repository does
-// not exist.
+// admit authorizes a request and returns its endpoint. A repository that the sender may not read is reported
+// as missing.
 func (s *Server) admit(r *http.Request) (at endpoint, err error) {
 	if err := s.checkSite(r); err != nil {
 		return at, err
@@ -66,7 +66,8 @@ func (s *Server) admit(r *http.Request) (at endpoint, err error) {
 		return at, httpErrorf(http.StatusNotFound, "the address must end with /REPOSITORY or /REPOSITORY/BRANCH")
 	}
 
-	// Both names may have slashes, but no repository lies in another one.
+	// Both the repository and the branch may have slashes in their names, but repositories are never nested,
+	// so the first match is right.
 	parts := strings.Split(path, "/")
 	for n := 1; n <= min(len(parts), maxNameParts); n++ {
 		at.repository, at.branch = strings.Join(parts[:n], "/"), ref.Name(strings.Join(parts[n:], "/"))
@@ -80,8 +81,8 @@ func (s *Server) admit(r *http.Request) (at endpoint, err error) {
 	return at, httpErrorf(http.StatusNotFound, "%.80q: no such repository, or %s may not read it", path, at.who.Name)
 }
 
-// checkSite refuses what a page has made a browser send, unless the operator has named its site. Wallets that
-// are browser extensions pass.
+// checkSite rejects requests for an unknown host name, and requests from web pages whose origin the operator
+// has not allowed. Wallets that are browser extensions are allowed.
 func (s *Server) checkSite(r *http.Request) error {
 	host := strings.ToLower((&url.URL{Host: r.Host}).Hostname())
 	if len(s.opts.Hosts) > 0 && !slices.Contains(s.opts.Hosts, host) {
@@ -97,8 +98,8 @@ func (s *Server) checkSite(r *http.Request) error {
 	return nil
 }
 
-// identify returns who the token of a request stands for: anybody if it has none. Wallets can only put it
-// into the address.
+// identify returns the identity of a request's token, or the zero identity if there is no token. It also
+// accepts a token in the URL, which is the only place where wallets can put one.
 func (s *Server) identify(r *http.Request) (object.Identity, error) {
 	token, header := r.URL.Query().Get("token"), r.Header.Get("Authorization")
 	if scheme, rest, _ := strings.Cut(header, " "); strings.EqualFold(scheme, "Bearer") {
@@ -135,12 +136,12 @@ func (v *visit) checkWrite() error {
 	return err
 }
 
-// errRefused returns the error about one request that is understood, and not done.
+// errRefused returns the JSON-RPC error for a request that is valid but refused.
 func errRefused(format string, args ...any) error {
 	return jsonrpc.Errorf(jsonrpc.CodeRefused, format, args...)
 }
 
-// errInvalidParams returns the error about parameters that make no sense.
+// errInvalidParams returns the JSON-RPC error for invalid parameters.
 func errInvalidParams(format string, args ...any) error {
 	return jsonrpc.Errorf(jsonrpc.CodeParams, format, args...)
 }

@@ -13,7 +13,8 @@ import (
 	"aergo/table"
 )
 
-// The accounts for which a development branch signs, and those for which it sends without a signature.
+// This file has the accounts of development branches: the accounts for which the server signs, and
+// impersonated accounts, for which it sends without a signature.
 
 func (v *visit) accounts(jsonrpc.Params) (any, error) {
 	var all []wire.Address
@@ -40,8 +41,8 @@ func (v *visit) sign(address wire.Address, digest wire.Hash) (any, error) {
 	return wire.Bytes(signature[:]), nil
 }
 
-// signMessage returns a method that signs a message. There are two, which differ in the order of their
-// parameters.
+// signMessage returns a JSON-RPC method that signs a message. Ethereum has two such methods, which differ in
+// whether the address or the message is the first parameter.
 func signMessage(addressFirst bool) method {
 	return func(v *visit, p jsonrpc.Params) (any, error) {
 		var address wire.Address
@@ -60,7 +61,7 @@ func signMessage(addressFirst bool) method {
 func (v *visit) signTypedData(p jsonrpc.Params) (any, error) {
 	var address wire.Address
 	var text string
-	if len(p) == 2 && json.Unmarshal(p[1], &text) == nil { // wallets take the object as a string
+	if len(p) == 2 && json.Unmarshal(p[1], &text) == nil { // wallets pass the object as a JSON string
 		p[1] = json.RawMessage(text)
 	}
 	var data wallet.TypedData
@@ -75,8 +76,8 @@ func (v *visit) signTypedData(p jsonrpc.Params) (any, error) {
 	return v.sign(address, digest)
 }
 
-// everyone stands for all addresses.
-type everyone struct{}
+// allAddresses is the key in devState.impersonated that applies to every address.
+type allAddresses struct{}
 
 func impersonate(on bool) method {
 	return func(v *visit, p jsonrpc.Params) (any, error) {
@@ -93,19 +94,19 @@ func (v *visit) impersonateAll(p jsonrpc.Params) (any, error) {
 	var on bool
 	err := p.Read(1, &on)
 	if err == nil {
-		v.dev.impersonated.Store(everyone{}, on)
+		v.dev.impersonated.Store(allAddresses{}, on)
 	}
 	return nil, err
 }
 
 func (d *devState) impersonates(address wire.Address) bool {
 	one, _ := d.impersonated.Load(address)
-	all, _ := d.impersonated.Load(everyone{})
+	all, _ := d.impersonated.Load(allAddresses{})
 	return one == true || all == true
 }
 
-// sendTransaction signs and sends a transaction. For an account whose key is not here, the block shows a call
-// of send_as.
+// sendTransaction signs and sends a transaction. For an impersonated account, whose key the server lacks, it
+// calls the EVM contract's function send_as instead, and the block records that call.
 func (v *visit) sendTransaction(p jsonrpc.Params) (any, error) {
 	var d txArgs
 	if err := cmp.Or(p.Read(1, &d), d.check()); err != nil {
@@ -122,7 +123,7 @@ func (v *visit) sendTransaction(p jsonrpc.Params) (any, error) {
 	}
 
 	sent, err := v.mine(d.From, func() (*table.Call, error) {
-		tx, err := v.complete(&d)
+		tx, err := v.completeTx(&d)
 		switch {
 		case err != nil:
 			return nil, err
@@ -146,8 +147,8 @@ func (v *visit) sendTransaction(p jsonrpc.Params) (any, error) {
 	})
 }
 
-// complete returns the transaction of a draft for the next block, with what the draft leaves open.
-func (v *visit) complete(d *txArgs) (*wire.Transaction, error) {
+// completeTx builds a transaction for the next block from d, with defaults for the fields that d omits.
+func (v *visit) completeTx(d *txArgs) (*wire.Transaction, error) {
 	s, err := v.stateAt(blockName{})
 	if err != nil {
 		return nil, err

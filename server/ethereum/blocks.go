@@ -13,8 +13,8 @@ import (
 // jsonObject is a JSON object.
 type jsonObject = map[string]any
 
-// inBlock answers about a block and its receipts, and with null if the branch has no such block.
-func (v *visit) inBlock(n blockName, fn func(b branch.Block, all []*receipts.Receipt) (any, error)) (any, error) {
+// withBlock returns the result of fn for a block and its receipts, or nil if the branch has no such block.
+func (v *visit) withBlock(n blockName, fn func(b branch.Block, all []*receipts.Receipt) (any, error)) (any, error) {
 	return withChain(v, func(c *receipts.Chain, head branch.Block) (any, error) {
 		b, err := v.findBlock(c, head, n)
 		if b == nil || err != nil {
@@ -35,7 +35,7 @@ func (v *visit) getBlock(p jsonrpc.Params) (any, error) {
 		return nil, err
 	}
 
-	return v.inBlock(n, func(b branch.Block, all []*receipts.Receipt) (any, error) {
+	return v.withBlock(n, func(b branch.Block, all []*receipts.Receipt) (any, error) {
 		out, err := v.headerOf(b, all)
 		if err != nil {
 			return nil, err
@@ -51,7 +51,7 @@ func (v *visit) getBlock(p jsonrpc.Params) (any, error) {
 	})
 }
 
-// blockMethod returns a method whose one parameter is a block, and that answers with something of its
+// blockMethod returns a method that takes a block as its only parameter, and applies fn to the block's
 // receipts.
 func blockMethod(fn func(all []*receipts.Receipt) any) method {
 	return func(v *visit, p jsonrpc.Params) (any, error) {
@@ -59,7 +59,7 @@ func blockMethod(fn func(all []*receipts.Receipt) any) method {
 		if err := p.Read(1, &n); err != nil {
 			return nil, err
 		}
-		return v.inBlock(n, func(_ branch.Block, all []*receipts.Receipt) (any, error) { return fn(all), nil })
+		return v.withBlock(n, func(_ branch.Block, all []*receipts.Receipt) (any, error) { return fn(all), nil })
 	}
 }
 
@@ -109,7 +109,8 @@ func transactionMethod(fn func(r *receipts.Receipt) any) method {
 	}
 }
 
-// headerOf returns the header of a block. Its hashes are aergo's, so no proof of Ethereum leads to them.
+// headerOf returns a block's header in Ethereum's format. The hashes are aergo's, so Ethereum proofs cannot
+// be checked against them.
 func (v *visit) headerOf(b branch.Block, all []*receipts.Receipt) (jsonObject, error) {
 	s, err := v.stateOf(b)
 	if err != nil {
@@ -127,7 +128,7 @@ func (v *visit) headerOf(b branch.Block, all []*receipts.Receipt) (jsonObject, e
 		"gasLimit": s.gasLimit, "gasUsed": gas, "baseFeePerGas": s.baseFee, "miner": s.coinbase, "mixHash": wire.Hash(b.Parent),
 		"logsBloom": bloomOf(all...), "size": wire.Uint(sizeBytes),
 
-		// What blocks have only because they once were mined, or for blobs and the beacon chain.
+		// Placeholders for the fields that exist for mining, blobs and the beacon chain.
 		"difficulty": wire.Uint(0), "nonce": make(wire.Bytes, 8), "extraData": wire.Bytes{}, "sha3Uncles": wire.Keccak([]byte{0xc0}),
 		"withdrawalsRoot": wire.Keccak([]byte{0x80}), "blobGasUsed": wire.Uint(0), "excessBlobGas": wire.Uint(0),
 		"parentBeaconBlockRoot": wire.Hash{}, "requestsHash": wire.Hash(sha256.Sum256(nil)),
@@ -156,7 +157,8 @@ func transactionOf(r *receipts.Receipt) any {
 	return out
 }
 
-// rawOf returns a transaction as it was sent, and null for one that a call of aergo has made.
+// rawOf returns the encoded Ethereum transaction of a receipt, as the client sent it. It returns nil if the
+// receipt comes from an aergo contract call rather than from such a transaction.
 func rawOf(r *receipts.Receipt) any {
 	if raw := r.Transaction.Encode(); wire.Keccak(raw) == r.Hash {
 		return wire.Bytes(raw)

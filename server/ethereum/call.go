@@ -14,21 +14,21 @@ import (
 	"aergo/server/ethereum/jsonrpc"
 )
 
-// txArgs is a transaction as clients describe it, to have it tried or signed.
+// txArgs is a client's description of a transaction to simulate or sign.
 type txArgs struct {
 	From                     wire.Address
 	To                       *wire.Address
-	Gas                      wire.Uint // 0 if it is not stated
+	Gas                      wire.Uint // 0 if omitted
 	Nonce, Type, ChainID     *wire.Uint
 	Value                    wire.Big
-	Data, Input              wire.Bytes // two names of the same
+	Data, Input              wire.Bytes // two names for the same field
 	GasPrice, MaxFeePerGas   *wire.Big
 	MaxPriorityFeePerGas     wire.Big
 	AccessList               []wire.Access
 	AuthorizationList, Blobs []json.RawMessage
 }
 
-// check refuses what cannot be tried as it is, and leaves the data in Data.
+// check rejects arguments that cannot be simulated, and copies Input to Data.
 func (d *txArgs) check() error {
 	switch {
 	case d.Data != nil && d.Input != nil && !bytes.Equal(d.Data, d.Input):
@@ -55,7 +55,8 @@ func (v *visit) readTxArgs(p jsonrpc.Params) (d txArgs, n blockName, err error) 
 	return d, n, err
 }
 
-// call runs a draft as if it were the last transaction of a block, or the first of the pending one.
+// call implements eth_call. It simulates a transaction as if it were the last of a block, or the first of the
+// pending block.
 func (v *visit) call(p jsonrpc.Params) (any, error) {
 	d, n, err := v.readTxArgs(p)
 	if err != nil {
@@ -78,7 +79,7 @@ func (v *visit) call(p jsonrpc.Params) (any, error) {
 	return out.output, cmp.Or(err, out.asError())
 }
 
-// nextBlock returns the block that would follow that of a state.
+// nextBlock describes the block that would follow the block of s.
 func (v *visit) nextBlock(s *state) branch.NextBlock {
 	now := v.repo.Inside().Now()
 	if planned := v.plannedTime(); planned > s.seconds() {
@@ -99,11 +100,11 @@ func (v *visit) estimateGas(p jsonrpc.Params) (any, error) {
 	return v.estimate(s, &d)
 }
 
-// What an access list costs (EIP-2930), and what a call with a value passes on at the least.
+// The gas costs of an access list (EIP-2930), and the minimum gas that a call with a value passes on.
 const accessAddressGas, accessKeyGas, stipendGas = 2400, 1900, 2300
 
-// estimate returns gas with which a draft succeeds in the block after a state: at most 1/64 more than the
-// least.
+// estimate returns an amount of gas with which a transaction succeeds in the block after s. The amount is at
+// most 1/64 above the minimum.
 func (v *visit) estimate(s *state, d *txArgs) (wire.Uint, error) {
 	s.snapshot.Next = v.nextBlock(s)
 	enough := min(cmp.Or(d.Gas, s.gasLimit), s.gasLimit)
@@ -112,8 +113,8 @@ func (v *visit) estimate(s *state, d *txArgs) (wire.Uint, error) {
 		return 0, err
 	}
 
-	// As a rule, what it has used will do. If it calls others, it needs the 1/64 on top that each call holds
-	// back.
+	// Usually the gas used is enough. A transaction that calls other contracts also needs the 1/64 that each
+	// call holds back.
 	tooLittle := most.gasUsed - 1
 	guesses := []wire.Uint{most.gasUsed, (most.gasUsed + stipendGas) * 64 / 63}
 	for enough-tooLittle > max(enough/64, 1) {
@@ -139,7 +140,7 @@ func (v *visit) estimate(s *state, d *txArgs) (wire.Uint, error) {
 	return enough, nil
 }
 
-// simulate runs a draft on the state with some gas, 0 for all that a transaction may have.
+// simulate runs a transaction on the state with the given gas; 0 means the gas limit.
 func (s *state) simulate(d *txArgs, gas wire.Uint) (runResult, error) {
 	gas = min(cmp.Or(gas, s.gasLimit), s.gasLimit)
 	call := withGas(callOf("simulate", d.From, d.To, d.Data, d.Value, gas), gas)
@@ -150,10 +151,10 @@ func (s *state) simulate(d *txArgs, gas wire.Uint) (runResult, error) {
 	return runOf(elementsOf(called.Result))
 }
 
-// codeReverted is the code of an error whose data are what a contract has reverted with.
+// codeReverted is the JSON-RPC code of an error whose data is a contract's revert data.
 const codeReverted = 3
 
-// asError returns the error about a run that has failed, and nil about another one.
+// asError returns the JSON-RPC error for a failed run, or nil if the run succeeded.
 func (r runResult) asError() error {
 	switch {
 	case r.failure == "":

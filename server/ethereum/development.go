@@ -18,33 +18,34 @@ import (
 	"aergo/table"
 )
 
-// DevelopmentBranch is the branch on which developers try things. So are those whose names begin with it and
-// a slash.
+// DevelopmentBranch is the name of the branch for experiments. Branches whose names begin with it and a slash
+// are development branches too.
 const DevelopmentBranch = "dev"
 
 const (
-	// developmentChainID is the one that tools expect. What is signed for it counts on no other branch.
+	// developmentChainID is the chain ID that tools expect. A transaction signed for it is invalid on other
+	// branches.
 	developmentChainID = 31337
 
 	accountCount = 20
 	startEther   = 10_000
-	maxMined     = 1000 // blocks by one request
+	maxMined     = 1000 // blocks per request
 )
 
-// devState is what the development branches have besides their blocks.
+// devState is the in-memory state of the development branches.
 type devState struct {
 	methods  map[string]method
 	accounts []wire.Account
 
-	turn         sync.Mutex // held while moving a branch, so that each transaction has a block of its own
-	lastSnapshot uint64     // guarded by turn
+	mu           sync.Mutex // held while moving a branch, so that each transaction has a block of its own
+	lastSnapshot uint64     // guarded by mu
 
-	planned      sync.Map // by the name of a branch, the timestamp that its next block is to have
-	impersonated sync.Map // has addresses, and everyone{} if all are
+	nextTimestamps sync.Map // maps a branch name to the timestamp for its next block
+	impersonated   sync.Map // maps addresses, and allAddresses{}, to a bool
 }
 
-// developmentMethods returns the methods of development branches. The ones without a family's name can begin
-// with evm_, hardhat_ or anvil_.
+// developmentMethods returns the methods of development branches. Names without a prefix may be called with
+// evm_, hardhat_ or anvil_.
 func developmentMethods() map[string]method {
 	return map[string]method{
 		"eth_accounts":         (*visit).accounts,
@@ -73,7 +74,7 @@ func developmentMethods() map[string]method {
 	}
 }
 
-// developmentBranch returns the development branch that the path of an address names, if it names one.
+// developmentBranch returns the development branch that a URL path names, and reports whether it names one.
 func (s *Server) developmentBranch(path string) (name ref.Name, is bool) {
 	if s.dev == nil || path == "" {
 		return DevelopmentBranch, s.dev != nil
@@ -82,8 +83,8 @@ func (s *Server) developmentBranch(path string) (name ref.Name, is bool) {
 	return ref.Name(rest), is && strings.HasPrefix(rest+"/", DevelopmentBranch+"/")
 }
 
-// createDevBranch makes the development branch of the one that is checked out, and funds the accounts there,
-// as far as that has not happened yet.
+// createDevBranch creates the development branch from the checked-out branch, and funds its accounts. It
+// skips either step if it was done before.
 func (s *Server) createDevBranch(ctx context.Context) error {
 	s.dev = &devState{methods: developmentMethods(), accounts: wallet.Accounts(accountCount)}
 	at := endpoint{repository: s.opts.Development, branch: DevelopmentBranch, isDeveloper: true}
@@ -126,7 +127,7 @@ func (v *visit) fund() error {
 	return err
 }
 
-// commit makes a block of calls.
+// commit submits calls, and waits until their block is final.
 func (v *visit) commit(message string, calls ...*table.Call) (repo.SubmitResult, error) {
 	accepted, err := v.submit(message, calls...)
 	if err != nil {
@@ -135,10 +136,11 @@ func (v *visit) commit(message string, calls ...*table.Call) (repo.SubmitResult,
 	return v.awaitFinal(accepted)
 }
 
-// mine makes the block of one transaction, at the time that is planned for it.
+// mine commits a contract call in a block of its own. The function write builds the call. If a client has
+// requested a timestamp for the next block, the block gets that timestamp.
 func (v *visit) mine(from wire.Address, write func() (*table.Call, error)) (repo.SubmitResult, error) {
-	v.dev.turn.Lock()
-	defer v.dev.turn.Unlock()
+	v.dev.mu.Lock()
+	defer v.dev.mu.Unlock()
 
 	call, err := write()
 	if err != nil {
@@ -151,15 +153,15 @@ func (v *visit) mine(from wire.Address, write func() (*table.Call, error)) (repo
 
 	out, err := v.commit(commitMessage(from), calls...)
 	if err == nil {
-		v.dev.planned.Delete(v.branch)
+		v.dev.nextTimestamps.Delete(v.branch)
 	}
 	return out, err
 }
 
-// plannedTime returns the timestamp that a developer has asked for the next block, 0 if none has.
+// plannedTime returns the timestamp that was requested for the next block, or 0 if none was.
 func (v *visit) plannedTime() (at wire.Uint) {
 	if v.isDeveloper {
-		found, _ := v.dev.planned.Load(v.branch)
+		found, _ := v.dev.nextTimestamps.Load(v.branch)
 		at, _ = found.(wire.Uint)
 	}
 	return at
@@ -177,7 +179,7 @@ func (v *visit) times() (last, next wire.Uint, err error) {
 // maxSeconds is the end of the year 9999.
 const maxSeconds = 253_402_300_799
 
-// planNextTime has the next block come at a time, which is later than that of the last one.
+// planNextTime sets the timestamp of the next block, which must be later than the head's.
 func (v *visit) planNextTime(at wire.Uint) error {
 	last, _, err := v.times()
 	switch {
@@ -186,7 +188,7 @@ func (v *visit) planNextTime(at wire.Uint) error {
 	case at <= last || at > maxSeconds:
 		return errInvalidParams("timestamp %d must be after the previous block's, %d, and before the year 10000", at, last)
 	}
-	v.dev.planned.Store(v.branch, at)
+	v.dev.nextTimestamps.Store(v.branch, at)
 	return nil
 }
 
@@ -207,12 +209,12 @@ func (v *visit) increaseTime(p jsonrpc.Params) (any, error) {
 	return uint64(by), v.planNextTime(next + min(by, maxSeconds))
 }
 
-// mineBlocks makes blocks without transactions. evm_mine takes the timestamp of one, and the others their
-// number and the seconds between them.
+// mineBlocks makes blocks without transactions. evm_mine takes the timestamp of a single block; the other
+// methods take the number of blocks and the seconds between them.
 func (v *visit) mineBlocks(p jsonrpc.Params) (_ any, err error) {
 	var at wire.Uint
 	count, interval := wire.Uint(1), wire.Uint(1)
-	if v.asked != "evm_mine" {
+	if v.methodName != "evm_mine" {
 		err = p.Read(0, &count, &interval)
 	} else if err = p.Read(0, &at); err == nil && at != 0 {
 		err = v.planNextTime(at)
@@ -224,18 +226,18 @@ func (v *visit) mineBlocks(p jsonrpc.Params) (_ any, err error) {
 		return nil, errInvalidParams("every block is stored, so you can mine at most %d blocks, at most %d seconds apart", maxMined, maxSeconds/maxMined)
 	}
 
-	v.dev.turn.Lock()
-	defer v.dev.turn.Unlock()
+	v.dev.mu.Lock()
+	defer v.dev.mu.Unlock()
 	last, next, err := v.times()
 	for i := wire.Uint(0); i < count && err == nil; i++ {
 		_, err = v.commit("Make an empty block", callOf("warp", max(next, last+1)+i*interval))
-		v.dev.planned.Delete(v.branch)
+		v.dev.nextTimestamps.Delete(v.branch)
 	}
 	return "0x0", err
 }
 
-// setterMethod returns a method whose parameters are an address and a value, and that calls a function with
-// them.
+// setterMethod returns a JSON-RPC method that passes its two parameters, an address and a value, to the named
+// function of the EVM contract.
 func setterMethod[T any](function string) method {
 	return func(v *visit, p jsonrpc.Params) (any, error) {
 		var address wire.Address
@@ -256,11 +258,11 @@ func (v *visit) setStorage(p jsonrpc.Params) (any, error) {
 	return v.set(callOf("set_storage", address, wordText(slot), wordText(to)))
 }
 
-// set makes a block of a call that changes an account by hand. It is at the time of the last one, so that a
-// planned time stays ahead.
+// set commits a call that changes an account directly. The block reuses the head's timestamp, so that a
+// planned timestamp stays in the future.
 func (v *visit) set(call *table.Call) (any, error) {
-	v.dev.turn.Lock()
-	defer v.dev.turn.Unlock()
+	v.dev.mu.Lock()
+	defer v.dev.mu.Unlock()
 
 	last, _, err := v.times()
 	if err == nil {

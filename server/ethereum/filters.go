@@ -16,16 +16,16 @@ import (
 	"aergo/server/ethereum/receipts"
 )
 
-// Bounds of filters.
+// Limits for filters.
 const (
 	maxTopics     = 4
-	maxChoices    = 1000 // addresses, or topics at one position
-	maxFilters    = 256  // of one identity, or of all who have none; and the subscriptions of a socket
-	maxNewBlocks  = 1000 // in one answer; the next one has the rest
+	maxChoices    = 1000 // addresses, or topics at one position, in a filter
+	maxFilters    = 256  // per identity, with all anonymous clients as one; also subscriptions per socket
+	maxNewBlocks  = 1000 // blocks per poll; the next poll returns the rest
 	filterTimeout = 5 * time.Minute
 )
 
-// oneOrMany is a list that may be written as its one element.
+// oneOrMany is a JSON list that may also be written as a single element.
 type oneOrMany[T any] []T
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -42,7 +42,7 @@ func (all *oneOrMany[T]) UnmarshalJSON(text []byte) error {
 	}
 
 	for _, each := range read {
-		if each == nil { // which matches anything
+		if each == nil { // null matches anything
 			*all = nil
 			break
 		}
@@ -51,7 +51,7 @@ func (all *oneOrMany[T]) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// logQuery asks for logs.
+// logQuery is the filter parameter of eth_getLogs and eth_newFilter.
 type logQuery struct {
 	FromBlock, ToBlock *blockName
 	BlockHash          *wire.Hash
@@ -79,7 +79,7 @@ func (q *logQuery) filter() receipts.Filter {
 	return f
 }
 
-// heightOr returns the height that a name states, or else another one.
+// heightOr returns the height that n specifies, or other if it specifies none.
 func (n *blockName) heightOr(other uint64) uint64 {
 	if n == nil || n.height == nil {
 		return other
@@ -113,37 +113,37 @@ func (v *visit) logs(q logQuery) ([]receipts.Log, error) {
 	})
 }
 
-// watchKind is what a watch reports about new blocks.
+// watchKind selects the data that a watch reports about new blocks.
 type watchKind int
 
 const (
 	newLogs watchKind = iota
 	newHashes
 	newHeaders
-	newTransactions // their hashes
+	newTransactions // transaction hashes
 )
 
 // watch follows a branch, for a filter or a subscription.
 type watch struct {
-	what  watchKind
+	kind  watchKind
 	query logQuery
 
 	mu   sync.Mutex
-	seen object.Hash // the last block that it has reported
+	seen object.Hash // the last block reported
 }
 
 // newWatch returns a watch that begins after the head.
-func (v *visit) newWatch(what watchKind, q logQuery) (*watch, error) {
+func (v *visit) newWatch(kind watchKind, q logQuery) (*watch, error) {
 	if err := q.check(); err != nil {
 		return nil, err
 	}
 	return withChain(v, func(_ *receipts.Chain, head branch.Block) (*watch, error) {
-		return &watch{what: what, query: q, seen: head.ID}, nil
+		return &watch{kind: kind, query: q, seen: head.ID}, nil
 	})
 }
 
-// poll returns what a watch has not reported yet. If the branch has dropped blocks, their logs come first, as
-// removed.
+// poll returns the changes that a watch has not reported yet. If the branch has dropped blocks, their logs
+// come first, marked as removed.
 func (v *visit) poll(w *watch) ([]any, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -156,12 +156,12 @@ func (v *visit) poll(w *watch) ([]any, error) {
 
 		all := []any{}
 		for _, l := range removed {
-			if height := uint64(l.Height); w.what == newLogs && w.covers(height) {
+			if height := uint64(l.Height); w.kind == newLogs && w.covers(height) {
 				all = append(all, l)
 			}
 		}
 
-		// It stops at a bound rather than fail, since its client cannot ask for less.
+		// Stop at a limit instead of failing, since the client cannot ask for less.
 		height := first
 		for ; height <= head.Height && height < first+maxNewBlocks && len(all) < receipts.MaxLogs; height++ {
 			more, err := v.changesAt(c, w, height)
@@ -183,13 +183,13 @@ func (w *watch) covers(height uint64) bool {
 	return w.query.FromBlock.heightOr(height) <= height && height <= w.query.ToBlock.heightOr(height)
 }
 
-// changesAt returns what a watch reports about the block at a height.
+// changesAt returns the items that a watch reports for the block at height.
 func (v *visit) changesAt(c *receipts.Chain, w *watch, height uint64) (news []any, err error) {
 	id, err := c.At(height)
 	if err != nil || !w.covers(height) {
 		return nil, err
 	}
-	if w.what == newHashes {
+	if w.kind == newHashes {
 		return []any{wire.Hash(id)}, nil
 	}
 	all, err := c.Receipts(id)
@@ -197,7 +197,7 @@ func (v *visit) changesAt(c *receipts.Chain, w *watch, height uint64) (news []an
 		return nil, err
 	}
 
-	if w.what == newHeaders {
+	if w.kind == newHeaders {
 		b, err := v.ledger.Block(v.ctx, id)
 		if err != nil {
 			return nil, err
@@ -208,11 +208,11 @@ func (v *visit) changesAt(c *receipts.Chain, w *watch, height uint64) (news []an
 
 	wanted := w.query.filter()
 	for _, r := range all {
-		if w.what == newTransactions {
+		if w.kind == newTransactions {
 			news = append(news, r.Hash)
 		}
 		for _, l := range r.Logs {
-			if w.what == newLogs && wanted.Matches(&l) {
+			if w.kind == newLogs && wanted.Matches(&l) {
 				news = append(news, l)
 			}
 		}
@@ -220,35 +220,36 @@ func (v *visit) changesAt(c *receipts.Chain, w *watch, height uint64) (news []an
 	return news, nil
 }
 
-// filters are the watches that clients poll. The zero value has none.
+// filters holds the watches that clients poll. The zero value is ready to use.
 type filters struct {
 	mu  sync.Mutex
-	all map[string]*filter // by id
+	all map[string]*filter // keyed by filter ID
 }
 
-// filter is a watch that is found only at the endpoint where it was made.
+// filter is a [watch] that a client polls. Its ID is valid only for the endpoint (client and chain) that
+// created it.
 type filter struct {
 	*watch
 	at   endpoint
 	used time.Time
 }
 
-// newID returns a quantity that nobody guesses.
+// newID returns an unguessable ID, formatted as a hex quantity.
 func newID() string {
 	id := make(wire.Bytes, 16)
-	_, _ = rand.Read(id) // it never fails
+	_, _ = rand.Read(id) // Read never fails
 	id[0] |= 0x10        // no leading zero, which clients would drop
 	return id.String()
 }
 
 // newFilter returns the method that makes a kind of filter.
-func newFilter(what watchKind) method {
+func newFilter(kind watchKind) method {
 	return func(v *visit, p jsonrpc.Params) (any, error) {
 		var q logQuery
-		if err := p.Read(0, &q); what == newLogs && err != nil {
+		if err := p.Read(0, &q); kind == newLogs && err != nil {
 			return nil, err
 		}
-		w, err := v.newWatch(what, q)
+		w, err := v.newWatch(kind, q)
 		if err != nil {
 			return nil, err
 		}
@@ -285,7 +286,7 @@ func withFilter(fn func(v *visit, w *watch) (any, error)) method {
 		if err := p.Read(1, &id); err != nil {
 			return nil, err
 		}
-		if f := v.filters.take(id, v.endpoint, false); f != nil {
+		if f := v.filters.lookup(id, v.endpoint, false); f != nil {
 			return fn(v, f.watch)
 		}
 		return nil, errRefused("filter not found")
@@ -295,7 +296,7 @@ func withFilter(fn func(v *visit, w *watch) (any, error)) method {
 func filterChanges(v *visit, w *watch) (any, error) { return v.poll(w) }
 
 func filterLogs(v *visit, w *watch) (any, error) {
-	if w.what != newLogs {
+	if w.kind != newLogs {
 		return nil, errRefused("filter not found: it is not a log filter")
 	}
 	return v.logs(w.query)
@@ -304,11 +305,12 @@ func filterLogs(v *visit, w *watch) (any, error) {
 func (v *visit) uninstallFilter(p jsonrpc.Params) (any, error) {
 	var id string
 	err := p.Read(1, &id)
-	return v.filters.take(id, v.endpoint, true) != nil, err
+	return v.filters.lookup(id, v.endpoint, true) != nil, err
 }
 
-// take returns a filter of an endpoint, or nil, and keeps it alive or ends it.
-func (fs *filters) take(id string, at endpoint, end bool) *filter {
+// lookup returns the filter with the given ID at an endpoint, or nil. It deletes the filter if remove is set,
+// and otherwise resets its timeout.
+func (fs *filters) lookup(id string, at endpoint, remove bool) *filter {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
 	f := fs.all[id]
@@ -316,7 +318,7 @@ func (fs *filters) take(id string, at endpoint, end bool) *filter {
 		return nil
 	}
 
-	if f.used = time.Now(); end {
+	if f.used = time.Now(); remove {
 		delete(fs.all, id)
 	}
 	return f

@@ -8,7 +8,7 @@ import (
 	"aergo/server/ethereum/jsonrpc"
 )
 
-// method answers a request with what encodes as JSON.
+// method handles a JSON-RPC request, and returns a result to encode as JSON.
 type method func(v *visit, p jsonrpc.Params) (any, error)
 
 // methods returns the methods that every branch has.
@@ -61,8 +61,8 @@ func methods() map[string]method {
 	}
 }
 
-// method finds a method, or says why there is none.
-func (v *visit) method(name string) (method, error) {
+// findMethod returns the method with the given name, or an error that explains why it is unavailable.
+func (v *visit) findMethod(name string) (method, error) {
 	// Hardhat and anvil have the same methods under their own names.
 	own := name
 	if family, rest, _ := strings.Cut(name, "_"); family == "evm" || family == "hardhat" || family == "anvil" {
@@ -101,7 +101,7 @@ func headMethod(fn func(s *state) any) method {
 
 func (v *visit) clientVersion(jsonrpc.Params) (any, error) {
 	version := strings.Replace(v.opts.Program, " ", "/", 1)
-	if v.isDeveloper { // Hardhat's helpers refuse to change a chain whose name begins otherwise
+	if v.isDeveloper { // Hardhat's helpers change a chain only if its name has a known prefix
 		return "anvil-compatible " + version, nil
 	}
 	return version, nil
@@ -146,10 +146,11 @@ func (v *visit) getStorageAt(p jsonrpc.Params) (any, error) {
 	return s.storage(address, slot)
 }
 
-// Bounds of eth_feeHistory, as go-ethereum has them.
+// The limits of eth_feeHistory, as in go-ethereum.
 const maxFeeBlocks, maxPercentiles = 1024, 100
 
-// feeHistory says that no tip is needed, since nobody competes for space in blocks.
+// feeHistory implements eth_feeHistory. All rewards are zero, since transactions do not compete for block
+// space.
 func (v *visit) feeHistory(p jsonrpc.Params) (any, error) {
 	var count wire.Uint
 	var n blockName
@@ -172,7 +173,7 @@ func (v *visit) feeHistory(p jsonrpc.Params) (any, error) {
 	for i := len(rewards) - 1; i >= 0; i-- {
 		fees[i], rewards[i] = s.baseFee, make([]wire.Uint, len(percentiles))
 		if i > 0 {
-			if s, err = s.before(); err != nil {
+			if s, err = s.parentState(); err != nil {
 				return nil, err
 			}
 		}

@@ -17,8 +17,8 @@ import (
 	"aergo/table"
 )
 
-// How long a transaction waits: for those with lower nonces, and for a busy network.
-const gapPatience, networkPatience = 5 * time.Second, 10 * time.Second
+// How long a transaction waits for transactions with lower nonces, and for a busy network.
+const nonceGapTimeout, busyNetworkTimeout = 5 * time.Second, 10 * time.Second
 
 func (v *visit) sendRawTransaction(p jsonrpc.Params) (any, error) {
 	var raw wire.Bytes
@@ -40,11 +40,11 @@ func (v *visit) sendRawTransaction(p jsonrpc.Params) (any, error) {
 	return wire.Keccak(raw), v.send(from, tx.Nonce, withGas(callOf("send", raw), tx.Gas))
 }
 
-// awaitNonce waits for an account to reach a nonce, as long as it gets nearer. Tools send several
-// transactions at once, and these overtake each other on the way. It does not wait for more of them than can
-// be under way.
+// awaitNonce waits for an account to reach a nonce, for as long as the account's nonce keeps advancing. Tools
+// send several transactions concurrently, and they may arrive out of order. It does not wait if the gap is
+// larger than the number of requests that can be in flight.
 func (v *visit) awaitNonce(from wire.Address, nonce wire.Uint) error {
-	tick := time.NewTicker(lookEvery) // for those that come another way
+	tick := time.NewTicker(pollInterval) // poll for transactions submitted by other routes
 	defer tick.Stop()
 	v.waiting.Add(1)
 	defer v.waiting.Add(-1)
@@ -55,8 +55,8 @@ func (v *visit) awaitNonce(from wire.Address, nonce wire.Uint) error {
 		if next != last {
 			last, since = next, time.Now()
 		}
-		if next >= nonce || nonce-next > maxKnown || time.Since(since) > gapPatience || err != nil {
-			return err // if the nonce is wrong, the contract says so
+		if next >= nonce || nonce-next > maxAuthenticated || time.Since(since) > nonceGapTimeout || err != nil {
+			return err // the contract rejects a wrong nonce
 		}
 
 		select {
@@ -68,7 +68,8 @@ func (v *visit) awaitNonce(from wire.Address, nonce wire.Uint) error {
 	}
 }
 
-// nonceSignal returns the signal that an account has reached a nonce. Few others share it.
+// nonceSignal returns the signal that is raised when an account reaches a nonce. Signals are shared, so a
+// waiter may wake spuriously.
 func (s *Server) nonceSignal(from wire.Address, nonce wire.Uint) *signal {
 	return &s.nonces[(wire.Uint(from[0])+nonce)%wire.Uint(len(s.nonces))]
 }
@@ -82,7 +83,7 @@ func (v *visit) nextNonce(from wire.Address) (wire.Uint, error) {
 	return a.nonce, err
 }
 
-// send submits the call that makes a transaction, and returns when a final block has it.
+// send submits the call that executes a transaction, and returns when it is in a final block.
 func (v *visit) send(from wire.Address, nonce wire.Uint, call *table.Call) error {
 	next := v.nonceSignal(from, nonce+1)
 	if v.isDeveloper {
@@ -91,12 +92,12 @@ func (v *visit) send(from wire.Address, nonce wire.Uint, call *table.Call) error
 		return err
 	}
 
-	// One after another, so that of two with the same nonce the second is refused, and not recorded as
-	// excluded.
+	// Serialize an account's submissions, so that the second of two transactions with the same nonce is
+	// refused, and not recorded as excluded.
 	accepted, err := func() (repo.SubmitResult, error) {
-		turn := &v.senders[int(from[0])%len(v.senders)]
-		turn.Lock()
-		defer turn.Unlock()
+		senderLock := &v.senders[int(from[0])%len(v.senders)]
+		senderLock.Lock()
+		defer senderLock.Unlock()
 		return v.submit(commitMessage(from), call)
 	}()
 	if next.raise(); err == nil {
@@ -107,10 +108,11 @@ func (v *visit) send(from wire.Address, nonce wire.Uint, call *table.Call) error
 
 func commitMessage(from wire.Address) string { return "Send a transaction of " + from.String() }
 
-// submit has the branch accept calls, signed as the client: an author cannot approve a proposal that has
-// them. On a development branch the daemon signs, and the message names the client, if it has a token.
+// submit submits calls to the branch. They are signed with the client's key, so that the client counts as
+// their author and cannot approve a proposal that contains them. On a development branch the daemon signs
+// instead, and the commit message names the client if the client has a token.
 func (v *visit) submit(message string, calls ...*table.Call) (repo.SubmitResult, error) {
-	req := repo.SubmitRequest{Branch: v.branch, Message: message, Patience: networkPatience}
+	req := repo.SubmitRequest{Branch: v.branch, Message: message, Patience: busyNetworkTimeout}
 	if v.who.Name != "" {
 		req.Message += ", for " + v.who.Name
 	}
@@ -131,12 +133,12 @@ func (v *visit) submit(message string, calls ...*table.Call) (repo.SubmitResult,
 	return out.Submitted, toEthereumError(err)
 }
 
-// awaitFinal waits until a final block has what was accepted. The error says so if it has been left out after
-// all.
+// awaitFinal waits until an accepted batch is in a final block. It returns an error if the batch was rejected
+// or a transaction excluded.
 func (v *visit) awaitFinal(accepted repo.SubmitResult) (repo.SubmitResult, error) {
 	defer v.changes.raise()
 
-	// The client waits, so the block is made at once, unless more transactions are about to join it.
+	// The client is waiting, so seal the block now, unless more transactions are about to join it.
 	if r := v.repo.Inside(); !r.Config().Network && (v.isDeveloper || v.waiting.Load() == 0) {
 		if _, err := mempool.SealSubmissions(v.ctx, r, v.branch); err != nil && v.ctx.Err() == nil {
 			return accepted, err
@@ -157,7 +159,8 @@ func (v *visit) awaitFinal(accepted repo.SubmitResult) (repo.SubmitResult, error
 	return out, nil
 }
 
-// toEthereumError returns a refusal of the contract without aergo's prefix: tools look for its first words.
+// toEthereumError strips aergo's prefix from a refusal by the contract, because tools match the first words
+// of the message.
 func toEthereumError(err error) error {
 	switch {
 	case errors.Is(err, edit.ErrNoFunction):
@@ -169,7 +172,7 @@ func toEthereumError(err error) error {
 	return err
 }
 
-// trimFunctionName returns the words of a refusal after the name of the function.
+// trimFunctionName returns the part of a refusal's message that follows the function's name.
 func trimFunctionName(words string) string {
 	if _, rest, found := strings.Cut(words, evm.Name+"."); found {
 		_, words, _ = strings.Cut(rest, ": ")

@@ -28,34 +28,37 @@ import (
 	"aergo/server/throttle"
 )
 
-// Options are what a Server gets from outside.
+// Options configure a Server.
 type Options struct {
-	// UseAs runs fn with a repository that signs as a client, as service.Host does.
+	// UseAs runs fn with a repository that signs with the key of the client who. It works like
+	// service.Host.UseAs.
 	UseAs func(ctx context.Context, who object.Identity, repository, operation string, fn func(*repo.Repo) error) error
-	// Repositories act as the identity that signs on development branches.
+	// Repositories opens the repositories. Changes on development branches are signed with the identity that
+	// these repositories were opened with.
 	Repositories gateway.Repositories
 	Access       gateway.Access
-	// Hosts, Origins and Proxies are those of gateway.Options.
+	// Hosts, Origins and Proxies are as in gateway.Options.
 	Hosts   []string
 	Origins cors.Origins
 	Proxies []netip.Prefix
-	// Development names the repository on whose development branches everybody who reaches the server may do
-	// anything, without a token; empty for none.
+	// Development names the repository on whose development branches any client may do anything, without a
+	// token; empty for none.
 	Development string
 	// Index is the folder of the index of receipts.
 	Index string
 	// Cipher, if not nil, encrypts the index.
 	Cipher *crypt.Cipher
-	// Program is what runs, with its version.
+	// Program is the program's name and version.
 	Program string
 	Log     *slog.Logger
 }
 
 // Limits for clients.
 const (
-	timeout = 30 * time.Second // for a message, a batch included
-	// Concurrent requests: of all clients without a token, of each such client, and of all others.
-	maxStrangers, maxPerStranger, maxKnown = 64, 16, 1024
+	timeout = 30 * time.Second // for one message, which may be a batch
+	// Limits on concurrent requests: for all clients without a token, for each such client, and for all other
+	// clients.
+	maxAnonymous, maxPerAnonymous, maxAuthenticated = 64, 16, 1024
 )
 
 // Server is an http.Handler. It is safe for concurrent use.
@@ -63,24 +66,25 @@ type Server struct {
 	opts    Options
 	methods map[string]method
 	index   *receipts.Index
-	dev     *devState // nil if there is none
+	dev     *devState // nil without development branches
 
-	strangers, known, sockets *throttle.Gate
+	anonymous, authenticated, sockets *throttle.Gate
 
 	filters filters
-	senders [64]sync.Mutex   // by the first byte of an address: held while submitting for those accounts
-	nonces  [maxKnown]signal // see nonceSignal
-	waiting atomic.Int64     // transactions, for their nonces
-	changes signal           // of branches
+	senders [64]sync.Mutex           // held while submitting; indexed by the address's first byte
+	nonces  [maxAuthenticated]signal // see nonceSignal
+	waiting atomic.Int64             // number of transactions waiting for their nonce
+	changes signal                   // raised when a branch changes
 
 	ctx     context.Context // ends when the server is closed
 	cancel  context.CancelFunc
 	serving sync.RWMutex // held for reading by each request
 }
 
-// New returns a server. It makes the development branch, if there is to be one. The caller closes it.
+// New returns a server, and creates the development branch if opts asks for one. The caller must close the
+// server.
 func New(ctx context.Context, opts Options) (*Server, error) {
-	if _, err := ipc.Find(); err != nil { // else the first client would find out
+	if _, err := ipc.Find(); err != nil { // fail now, not at the first request
 		return nil, err
 	}
 	index, err := receipts.Open(opts.Index, opts.Cipher)
@@ -89,7 +93,7 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 	}
 	s := &Server{
 		opts: opts, methods: methods(), index: index,
-		strangers: throttle.New(maxStrangers, maxPerStranger), known: throttle.New(maxKnown, maxKnown),
+		anonymous: throttle.New(maxAnonymous, maxPerAnonymous), authenticated: throttle.New(maxAuthenticated, maxAuthenticated),
 		sockets: throttle.New(maxSockets, maxSockets/2),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
@@ -102,7 +106,7 @@ func New(ctx context.Context, opts Options) (*Server, error) {
 	return s, nil
 }
 
-// HTTP returns a server that answers with this one, with limits for headers and times. The caller gives it a
+// HTTP returns an http.Server that serves s, with timeouts and a limit on headers. The caller supplies the
 // listener.
 func (s *Server) HTTP() *http.Server {
 	return &http.Server{
@@ -114,7 +118,7 @@ func (s *Server) HTTP() *http.Server {
 // Changed notifies the server, and through it the subscribers, that a repository has changed.
 func (s *Server) Changed() { s.changes.raise() }
 
-// Close ends the requests and connections that are open, and waits for them. Later ones are refused.
+// Close cancels the open requests and connections, and waits for them. Later requests are refused.
 func (s *Server) Close() error {
 	s.cancel()
 	s.serving.Lock()
@@ -154,7 +158,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(statusOf(err))
 		answer = jsonrpc.Failure(s.toRPCError(ctx, err))
 	}
-	_, _ = w.Write(answer) // a client that has gone needs no answer
+	_, _ = w.Write(answer) // fails only if the client has disconnected
 }
 
 // readMessage returns the body of a request. It insists on JSON, which a page cannot send to another site
@@ -176,24 +180,24 @@ func readMessage(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	return body, nil
 }
 
-// answer answers a message that has come by a request, or by the socket that it has opened.
-func (s *Server) answer(r *http.Request, at endpoint, message []byte, by *socket) (answer []byte, err error) {
+// answer handles a JSON-RPC message that arrived in the request r, or over sock, the WebSocket that r opened.
+func (s *Server) answer(r *http.Request, at endpoint, message []byte, sock *socket) (answer []byte, err error) {
 	err = s.visitThrottled(r, at, func(v *visit) error {
-		v.socket = by
+		v.socket = sock
 		answer = jsonrpc.Answer(message, v.handle, "eth_sendRawTransaction")
 		return nil
 	})
 	return answer, err
 }
 
-// visitThrottled is visit for a client, who may have to wait for others, and has a limited time.
+// visitThrottled is like visit, but applies the limits on a client's concurrency and time.
 func (s *Server) visitThrottled(r *http.Request, at endpoint, fn func(*visit) error) error {
 	ctx, cancel := context.WithTimeout(r.Context(), timeout)
 	defer cancel()
 
-	gate := s.known
+	gate := s.authenticated
 	if at.isAnonymous() {
-		gate = s.strangers
+		gate = s.anonymous
 	}
 	leave, err := gate.Enter(ctx, throttle.Client(r, s.opts.Proxies))
 	if err != nil {
@@ -203,7 +207,7 @@ func (s *Server) visitThrottled(r *http.Request, at endpoint, fn func(*visit) er
 	return s.visit(ctx, at, fn)
 }
 
-// handle answers one request, with a visit of its own.
+// handle handles one JSON-RPC request, on its own copy of the visit.
 func (v visit) handle(name string, p jsonrpc.Params) (result any, err error) {
 	defer func(began time.Time) {
 		if bug := recover(); bug != nil {
@@ -216,8 +220,8 @@ func (v visit) handle(name string, p jsonrpc.Params) (result any, err error) {
 		}
 	}(time.Now())
 
-	v.asked = name
-	m, err := v.method(name)
+	v.methodName = name
+	m, err := v.findMethod(name)
 	if err != nil {
 		return nil, err
 	}
@@ -227,7 +231,8 @@ func (v visit) handle(name string, p jsonrpc.Params) (result any, err error) {
 // codePruned is the code by which Ethereum's nodes refuse history that has expired (EIP-4444).
 const codePruned = 4444
 
-// toRPCError returns an error as a client gets it. Failures of this machine go to the log only.
+// toRPCError converts err to the error that the client gets. The details of internal failures go only to the
+// log.
 func (s *Server) toRPCError(ctx context.Context, err error) error {
 	if own := new(jsonrpc.Error); errors.As(err, &own) {
 		return own

@@ -14,12 +14,12 @@ import (
 	"aergo/server/ethereum/jsonrpc"
 )
 
-// A snapshot of a development branch is a branch of its own, snapshot/BRANCH/NUMBER. So it outlasts the
-// daemon, and aergo diff shows what has happened since.
+// A snapshot of a development branch is a branch of its own, snapshot/BRANCH/NUMBER. So it survives a restart
+// of the daemon, and aergo diff shows the changes since the snapshot.
 
 func (v *visit) snapshotPrefix() string { return fmt.Sprintf("snapshot/%s/", v.branch) }
 
-// snapshots returns the branch's snapshots, by their numbers.
+// snapshots returns the branch's snapshots, keyed by number.
 func (v *visit) snapshots() (map[uint64]ref.Branch, error) {
 	branches, err := v.repo.Inside().Refs.Branches(v.ctx)
 	all := map[uint64]ref.Branch{}
@@ -33,8 +33,8 @@ func (v *visit) snapshots() (map[uint64]ref.Branch, error) {
 }
 
 func (v *visit) snapshot(jsonrpc.Params) (any, error) {
-	v.dev.turn.Lock()
-	defer v.dev.turn.Unlock()
+	v.dev.mu.Lock()
+	defer v.dev.mu.Unlock()
 
 	head, err := v.head()
 	if err != nil {
@@ -54,15 +54,15 @@ func (v *visit) snapshot(jsonrpc.Params) (any, error) {
 	return wire.Uint(v.dev.lastSnapshot), err
 }
 
-// revert moves the branch back to a snapshot, and deletes that one and the later ones. It answers false if
-// there is no such snapshot. Blocks that a remote has are not taken back.
+// revert moves the branch back to a snapshot, and deletes that snapshot and all later ones. It returns false
+// if there is no such snapshot. Blocks that a remote has are not taken back.
 func (v *visit) revert(p jsonrpc.Params) (any, error) {
 	var number wire.Uint
 	if err := p.Read(1, &number); err != nil {
 		return nil, err
 	}
-	v.dev.turn.Lock()
-	defer v.dev.turn.Unlock()
+	v.dev.mu.Lock()
+	defer v.dev.mu.Unlock()
 
 	all, err := v.snapshots()
 	to, exists := all[uint64(number)]
@@ -71,7 +71,7 @@ func (v *visit) revert(p jsonrpc.Params) (any, error) {
 	}
 
 	defer v.changes.raise()
-	v.dev.planned.Delete(v.branch)
+	v.dev.nextTimestamps.Delete(v.branch)
 	r := v.repo.Inside()
 	err = r.Update(v.ctx, "reset", func(c *plumbing.Change) error {
 		current, err := r.Refs.Head(v.ctx)
@@ -79,7 +79,7 @@ func (v *visit) revert(p jsonrpc.Params) (any, error) {
 			return err
 		}
 		for n, b := range all {
-			if n >= uint64(number) && b.Head == b.Root && b.Name != current.Branch { // else somebody works on it
+			if n >= uint64(number) && b.Head == b.Root && b.Name != current.Branch { // keep snapshot branches that are in use
 				c.SetBranch(b, ref.Branch{})
 			}
 		}

@@ -14,15 +14,16 @@ import (
 
 const (
 	maxSockets = 512
-	// lookEvery is how often waiting requests poll for unannounced changes, and sockets recheck their tokens.
-	lookEvery = time.Second
+	// pollInterval is how often waiting requests poll for unannounced changes, and sockets recheck their
+	// tokens.
+	pollInterval = time.Second
 )
 
 // socket is a WebSocket. One goroutine answers its messages in their order, and notifies subscribers in
 // between.
 type socket struct {
 	conn          *websocket.Conn
-	subscriptions map[string]*watch // by id
+	subscriptions map[string]*watch // keyed by subscription ID
 }
 
 // serveWebSocket serves a WebSocket until it ends. An error means that the connection was not upgraded.
@@ -33,12 +34,12 @@ func (s *Server) serveWebSocket(w http.ResponseWriter, r *http.Request) error {
 	}
 	defer leave()
 
-	upgrader := websocket.Upgrader{CheckOrigin: func(*http.Request) bool { return true }} // admit has checked it
+	upgrader := websocket.Upgrader{CheckOrigin: func(*http.Request) bool { return true }} // admit has checked the origin
 	conn, err := upgrader.Upgrade(w, r, nil)
 	if err != nil {
-		return nil // it has been answered
+		return nil // Upgrade has sent the error response
 	}
-	defer func() { _ = conn.Close() }() // the client may have done so
+	defer func() { _ = conn.Close() }() // the client may have closed it already
 	conn.SetReadLimit(jsonrpc.MaxRequestBytes)
 
 	ctx, cancel := context.WithCancel(r.Context())
@@ -49,9 +50,9 @@ func (s *Server) serveWebSocket(w http.ResponseWriter, r *http.Request) error {
 		k.read(ctx, messages)
 	}()
 
-	why := s.toRPCError(ctx, s.serve(k, r.WithContext(ctx), messages)).Error()
+	why := s.toRPCError(ctx, s.serveMessages(k, r.WithContext(ctx), messages)).Error()
 	goodbye := websocket.FormatCloseMessage(websocket.CloseGoingAway, why[:min(len(why), 120)])
-	_ = conn.WriteControl(websocket.CloseMessage, goodbye, time.Now().Add(time.Second)) // it may have gone
+	_ = conn.WriteControl(websocket.CloseMessage, goodbye, time.Now().Add(time.Second)) // best effort
 	return nil
 }
 
@@ -69,10 +70,10 @@ func (k *socket) read(ctx context.Context, into chan<- []byte) {
 	}
 }
 
-// serve answers messages and sends notifications, as long as the request that has opened the socket would be
-// admitted. It returns why it has ended.
-func (s *Server) serve(k *socket, r *http.Request, messages <-chan []byte) error {
-	tick := time.NewTicker(lookEvery)
+// serveMessages answers messages and sends notifications, for as long as the request that opened the socket
+// would still be admitted. It returns the reason why it stopped.
+func (s *Server) serveMessages(k *socket, r *http.Request, messages <-chan []byte) error {
+	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 
 	for changed := s.changes.next(); ; {
@@ -100,8 +101,8 @@ func (s *Server) serve(k *socket, r *http.Request, messages <-chan []byte) error
 	}
 }
 
-// notifySubscribers sends subscribers their news. It holds the repository only while it gathers the news of
-// one subscription.
+// notifySubscribers sends the pending notifications of each subscription. It holds the repository only while
+// it polls one subscription.
 func (s *Server) notifySubscribers(k *socket, r *http.Request, at endpoint) error {
 	for id, w := range k.subscriptions {
 		var news []any
@@ -110,7 +111,7 @@ func (s *Server) notifySubscribers(k *socket, r *http.Request, at endpoint) erro
 			return err
 		})
 		if statusOf(err) == http.StatusTooManyRequests {
-			return nil // they come with the next look
+			return nil // the next poll sends them
 		}
 
 		for i := 0; i < len(news) && err == nil; i++ {
@@ -127,7 +128,7 @@ func (s *Server) notifySubscribers(k *socket, r *http.Request, at endpoint) erro
 }
 
 func (k *socket) write(message []byte) error {
-	_ = k.conn.SetWriteDeadline(time.Now().Add(timeout)) // it never fails
+	_ = k.conn.SetWriteDeadline(time.Now().Add(timeout)) // never fails
 	if k.conn.WriteMessage(websocket.TextMessage, message) != nil {
 		return errRefused("the client is not reading its messages")
 	}
@@ -141,7 +142,7 @@ func (v *visit) subscribe(p jsonrpc.Params) (any, error) {
 		return nil, err
 	}
 
-	what, known := map[string]watchKind{"logs": newLogs, "newHeads": newHeaders, "newPendingTransactions": newTransactions}[kind]
+	watched, known := map[string]watchKind{"logs": newLogs, "newHeads": newHeaders, "newPendingTransactions": newTransactions}[kind]
 	switch {
 	case v.socket == nil:
 		return nil, jsonrpc.Errorf(jsonrpc.CodeNoMethod, "notifications not supported over HTTP: connect to the same address with ws://")
@@ -151,7 +152,7 @@ func (v *visit) subscribe(p jsonrpc.Params) (any, error) {
 		return nil, jsonrpc.Errorf(jsonrpc.CodeLimit, "a connection can have at most %d subscriptions", maxFilters)
 	}
 
-	w, err := v.newWatch(what, q)
+	w, err := v.newWatch(watched, q)
 	if err != nil {
 		return nil, err
 	}

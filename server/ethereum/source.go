@@ -26,8 +26,8 @@ func (s receiptSource) Block(ctx context.Context, id object.Hash) (branch.Block,
 	return s.ledger.Block(ctx, id)
 }
 
-// Receipts implements receipts.Source. There is one for each transaction of aergo in which the machine has
-// run.
+// Receipts implements receipts.Source. It returns one receipt for each aergo transaction in which the EVM
+// ran.
 func (s receiptSource) Receipts(ctx context.Context, b branch.Block) ([]receipts.Receipt, error) {
 	all, err := s.replay(ctx, b)
 	if errors.Is(err, repo.ErrBeyond) {
@@ -56,7 +56,7 @@ func (s receiptSource) replay(ctx context.Context, b branch.Block) (all []receip
 		}
 
 		if r.Seconds = after.seconds(); r.Hash == (wire.Hash{}) {
-			r.Hash = wire.Keccak(fmt.Appendf(nil, "%s.%d", t.Batch.ID, t.Index)) // of its name in aergo
+			r.Hash = wire.Keccak(fmt.Appendf(nil, "%s.%d", t.Batch.ID, t.Index)) // hash the aergo transaction ID
 		} else if err := calls.complete(ctx, t, &r.Transaction); err != nil {
 			return err
 		}
@@ -67,10 +67,10 @@ func (s receiptSource) replay(ctx context.Context, b branch.Block) (all []receip
 	return all, err
 }
 
-// mayHaveRun reports whether a block is worth running again: the contract has its tables, and a call has
-// returned something.
+// mayHaveRun reports whether a block may contain EVM transactions, and so must be replayed: the contract's
+// tables exist, and a call in the block returned a result.
 func (s receiptSource) mayHaveRun(ctx context.Context, b branch.Block) (bool, error) {
-	schema, _ := rowkey.Schema(evm.AccountTable) // which is a valid name
+	schema, _ := rowkey.Schema(evm.AccountTable) // the name is valid
 	if _, has, err := s.ledger.State(b).Get(ctx, schema); !has || err != nil {
 		return false, err
 	}
@@ -81,8 +81,8 @@ func (s receiptSource) mayHaveRun(ctx context.Context, b branch.Block) (bool, er
 	return slices.ContainsFunc(recorded.Runs, func(r object.ReceiptRun) bool { return !r.Receipt.Result.IsZero() }), nil
 }
 
-// receiptFrom returns the receipt of a call with all its logs. It describes the outermost run, which ends
-// last.
+// receiptFrom builds the receipt of a call from its events, with all its logs. The receipt describes the
+// outermost run, which ends last.
 func receiptFrom(events []execution.Event) (r receipts.Receipt, hasRun bool, err error) {
 	var last runResult
 	for _, e := range events {
@@ -108,7 +108,7 @@ type callReader struct {
 	chunks  chain.ChunkReader
 	runtime branch.Runtime
 	last    *object.Chunk
-	names   any // of that chunk
+	names   any // the prepared names of last
 }
 
 // complete fills in a transaction from the arguments of its call.
@@ -122,8 +122,8 @@ func (c *callReader) complete(ctx context.Context, t branch.TxTrace, tx *wire.Tr
 			return err
 		}
 
-		// The contract takes its arguments in more forms than this reads. A receipt that lacks them is better
-		// than none.
+		// The contract accepts its arguments in more forms than this code decodes. A receipt without them is
+		// better than no receipt.
 		var raw wire.Bytes
 		if call.Function == "send_as" {
 			_ = decode(call.Args, nil, nil, &tx.Data, &tx.Value, &tx.Gas)

@@ -13,7 +13,8 @@ import (
 	"aergo/table/value"
 )
 
-// state is the contract's settings and accounts after a block. It reads their rows, which takes no machine.
+// state gives access to the EVM contract's settings and accounts after a block. It reads their rows directly,
+// without running the EVM.
 type state struct {
 	v        *visit
 	block    branch.Block
@@ -24,7 +25,7 @@ type state struct {
 	baseFee           wire.Big
 	hasFees           bool
 	coinbase          wire.Address
-	timeOffset        int64 // seconds
+	timeOffset        int64 // in seconds
 }
 
 func (v *visit) stateOf(b branch.Block) (*state, error) {
@@ -45,7 +46,8 @@ func (v *visit) stateOf(b branch.Block) (*state, error) {
 	return s, decode(values, &s.baseFee, &s.chainID, &s.gasLimit, &s.coinbase, &s.timeOffset)
 }
 
-// pendingState returns the accounts with what the branch has accepted, and no final block has yet.
+// pendingState returns the head's state with the changes that the branch has accepted but no final block has
+// yet.
 func (v *visit) pendingState() (*state, error) {
 	if _, err := v.head(); err != nil {
 		return nil, err
@@ -61,8 +63,8 @@ func (v *visit) pendingState() (*state, error) {
 	return s, err
 }
 
-// before returns the state of the block before.
-func (s *state) before() (*state, error) {
+// parentState returns the state after the parent block.
+func (s *state) parentState() (*state, error) {
 	parent, err := s.v.ledger.Block(s.v.ctx, s.block.Parent)
 	if err != nil {
 		return nil, err
@@ -78,7 +80,7 @@ func (s *state) secondsAt(millis uint64) wire.Uint {
 // seconds returns the timestamp of the block.
 func (s *state) seconds() wire.Uint { return s.secondsAt(s.block.TimeMillis) }
 
-// price returns what a transaction pays for each unit of gas.
+// price returns the effective gas price of a transaction.
 func (s *state) price(tx *wire.Transaction) (price wire.Big) {
 	if !s.hasFees {
 		return price
@@ -97,7 +99,7 @@ func saturatingAdd(a, b wire.Big) wire.Big {
 	return b
 }
 
-// read returns some values of a row; nil for each that is not there.
+// read returns the values of the given columns in a row, with nil for each missing value.
 func (s *state) read(tableName string, key []string, columns ...string) ([][]byte, error) {
 	var parts []rowkey.Component
 	for _, text := range key {
@@ -118,7 +120,7 @@ func (s *state) read(tableName string, key []string, columns ...string) ([][]byt
 	return values, err
 }
 
-// account is the row of an account. One without a row is the zero value.
+// account is the row of an account. An account without a row has the zero value.
 type account struct {
 	balance  wire.Big
 	nonce    wire.Uint

@@ -15,10 +15,10 @@ import (
 	"aergo/table/value"
 )
 
-// Ethereum's values as the contract takes and gives them: addresses and words are texts, quantities are
-// integers.
+// This file converts between Ethereum's values and the EVM contract's: addresses and words are texts, and
+// quantities are integers.
 
-// callOf returns a call of the contract.
+// callOf returns a call of a function of the EVM contract.
 func callOf(function string, args ...any) *table.Call {
 	c := &table.Call{Contract: evm.Name, Function: function}
 	for _, arg := range args {
@@ -27,7 +27,7 @@ func callOf(function string, args ...any) *table.Call {
 	return c
 }
 
-// withGas gives a call the steps for its gas, if the usual ones do not cover it.
+// withGas raises a call's step limit if the default limit does not cover its gas.
 func withGas(c *table.Call, gas wire.Uint) *table.Call {
 	if gas > evm.DefaultGasLimit {
 		c.Steps = min(uint64(gas/evm.GasPerStep)+lang.DefaultSteps, lang.MaxSteps)
@@ -57,11 +57,11 @@ func encode(arg any) []byte {
 	panic(fmt.Sprintf("no argument is of type %T", arg))
 }
 
-// wordText returns a slot or a word of storage as its table has it.
+// wordText formats a storage slot or word as it is stored in the storage table.
 func wordText(word wire.Big) string { return fmt.Sprintf("%#x", word.Int()) }
 
-// decode reads values into as many places. A place that is nil, or whose value is null or missing, is left as
-// it is.
+// decode decodes each value into the corresponding destination. A destination is skipped if it is nil, or if
+// its value is null or missing.
 func decode(values [][]byte, into ...any) error {
 	for i, enc := range values[:min(len(values), len(into))] {
 		if into[i] == nil || !isSet(enc) {
@@ -105,14 +105,14 @@ func decodeOne(enc []byte, into any) (err error) {
 	return err
 }
 
-// runResult is what the contract says about a message that has run.
+// runResult is the EVM contract's report on a message that it has run.
 type runResult struct {
-	hash           wire.Hash // zero unless it is a transaction
+	hash           wire.Hash // zero unless the message is a transaction
 	from           wire.Address
 	to, created    *wire.Address
 	nonce, gasUsed wire.Uint
 	output         wire.Bytes
-	failure        string // empty if it has succeeded
+	failure        string // empty on success
 }
 
 func runOf(values [][]byte) (r runResult, err error) {

@@ -14,15 +14,15 @@ import (
 	"aergo/server/gateway"
 )
 
-// visit is a message that is being answered, with its repository open.
+// visit holds the state for handling one JSON-RPC message, including the open repository.
 type visit struct {
 	*Server
 	endpoint
-	ctx    context.Context
-	repo   gateway.Repository
-	ledger *branch.Ledger
-	socket *socket // that the message came over; nil for HTTP
-	asked  string  // the name of the method that is being answered
+	ctx        context.Context
+	repo       gateway.Repository
+	ledger     *branch.Ledger
+	socket     *socket // the socket on which the message arrived; nil for HTTP
+	methodName string  // the method being handled
 }
 
 // visit runs fn with the repository of an endpoint open. It checks no rights.
@@ -65,7 +65,7 @@ func (v *visit) head() (branch.Block, error) {
 	return v.ledger.Block(v.ctx, b.Head)
 }
 
-// withChain runs fn with the blocks up to the head indexed. It may run twice.
+// withChain indexes the blocks up to the head, and calls fn with their chain. fn may be called twice.
 func withChain[T any](v *visit, fn func(c *receipts.Chain, head branch.Block) (T, error)) (out T, err error) {
 	head, err := v.head()
 	if err != nil {
@@ -84,7 +84,7 @@ func withChain[T any](v *visit, fn func(c *receipts.Chain, head branch.Block) (T
 type blockName struct {
 	height    *wire.Uint
 	hash      *wire.Hash
-	isPending bool // the head, with what is known of the next block
+	isPending bool // the head plus the accepted transactions
 }
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -103,7 +103,7 @@ func (n *blockName) UnmarshalJSON(text []byte) error {
 			return errors.New("a block must be given by either blockNumber or blockHash")
 		}
 		inner := append(either.BlockNumber, either.BlockHash...)
-		if inner[0] == '{' { // each level would read all the rest again
+		if inner[0] == '{' { // nesting would make parsing quadratic
 			return errors.New("blockNumber and blockHash must not be objects")
 		}
 		return n.UnmarshalJSON(inner)
@@ -113,7 +113,7 @@ func (n *blockName) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// findBlock returns a block of a chain, nil if there is none.
+// findBlock returns the block of c that n names, or nil if there is none.
 func (v *visit) findBlock(c *receipts.Chain, head branch.Block, n blockName) (*branch.Block, error) {
 	id, has, err := head.ID, true, error(nil)
 	switch {
@@ -138,7 +138,7 @@ func (v *visit) stateAt(n blockName) (*state, error) {
 	if err != nil {
 		return nil, err
 	}
-	if n.hash == nil && (n.height == nil || uint64(*n.height) == b.Height) { // which takes no index
+	if n.hash == nil && (n.height == nil || uint64(*n.height) == b.Height) { // the head needs no index
 		return v.stateOf(b)
 	}
 

@@ -29,17 +29,17 @@ import (
 
 func TestMain(m *testing.M) { evmtest.Main(m, machine.Serve) }
 
-// world is a server with one repository, team/shop. ada may write there, and bob may read.
+// world is a server with one repository, team/shop, which ada may write and bob may read.
 type world struct {
 	t        *testing.T
 	repo     *repo.Repo
 	url      string
 	accounts []wire.Account
 
-	isOpen, isRevoked atomic.Bool // whether anybody may read; whether tokens count no more
+	isOpen, isRevoked atomic.Bool // anonymous reads are allowed; all tokens are invalid
 }
 
-// The paths of two chains, with a token for the first.
+// The URL paths of two chains. The first includes a token.
 const (
 	master = "/team/shop/master?token=ada"
 	dev    = "/"
@@ -90,7 +90,7 @@ func (w *world) Allow(_ context.Context, who object.Identity, name string, verb 
 	return gateway.ErrDenied
 }
 
-// post sends a body, with headers as pairs of a name and a value.
+// post sends body to path and returns the response and its body. header holds alternating names and values.
 func (w *world) post(path, body string, header ...string) (*http.Response, string) {
 	req, err := http.NewRequestWithContext(w.t.Context(), http.MethodPost, w.url+path, strings.NewReader(body))
 	must.Do(w.t, err)
@@ -113,8 +113,8 @@ func request(method string, params ...any) string {
 	return string(text)
 }
 
-// ask returns the result of a request, or its error as a text.
-func (w *world) ask(path, method string, params ...any) any {
+// call sends a JSON-RPC request and returns its result, or its error formatted as a string.
+func (w *world) call(path, method string, params ...any) any {
 	var answer struct {
 		Result any
 		Error  *jsonrpc.Error
@@ -126,7 +126,7 @@ func (w *world) ask(path, method string, params ...any) any {
 	return answer.Result
 }
 
-// want checks how the text of an answer begins.
+// want checks that got prints the same as want. If want starts with "error", it need only be a prefix.
 func (w *world) want(got, want any) {
 	w.t.Helper()
 	if text, start := fmt.Sprint(got), fmt.Sprint(want); text != start &&
@@ -135,7 +135,8 @@ func (w *world) want(got, want any) {
 	}
 }
 
-// pick returns a part of an answer, by names and indexes; of each element of a list for "*".
+// pick returns the part of a JSON value that a path of names and indexes selects. A "*" selects every element
+// of a list.
 func pick(answer any, path ...any) any {
 	if len(path) == 0 {
 		return answer
@@ -156,33 +157,33 @@ func pick(answer any, path ...any) any {
 	return answer
 }
 
-// sign returns a transaction of an account for a chain.
+// sign signs tx with the given account for the chain at path, and returns its encoding.
 func (w *world) sign(path string, account int, tx wire.Transaction) wire.Bytes {
-	must.Do(w.t, tx.ChainID.UnmarshalJSON(fmt.Append(nil, w.ask(path, "eth_chainId"))))
+	must.Do(w.t, tx.ChainID.UnmarshalJSON(fmt.Append(nil, w.call(path, "eth_chainId"))))
 	tx.Type, tx.Gas = wire.DynamicFee, 200_000
 	tx.SetSignature(w.accounts[account].Sign(tx.Digest()))
 	return tx.Encode()
 }
 
-// send sends one, and returns its receipt.
+// send signs and sends tx, and returns its receipt.
 func (w *world) send(path string, account int, tx wire.Transaction) any {
-	return w.ask(path, "eth_getTransactionReceipt", w.ask(path, "eth_sendRawTransaction", w.sign(path, account, tx)))
+	return w.call(path, "eth_getTransactionReceipt", w.call(path, "eth_sendRawTransaction", w.sign(path, account, tx)))
 }
 
-// register returns the code that deploys a contract with one word of storage.
-func register() wire.Bytes {
-	code, _ := hex.DecodeString("60268060095f395ff3" + // returns what follows
-		"365f5f37" + "3615601357" + "36602014601c57" + // looks at the size of the data
-		"365ffd" + // reverts with any other data
-		"5b5f545f5260205ff3" + // without data, answers with the word
-		"5b5f35805f5560205fa1") // stores a word, and logs it as a topic and as data
+// registerCode returns the code that deploys a register: a contract that stores one word.
+func registerCode() wire.Bytes {
+	code, _ := hex.DecodeString("60268060095f395ff3" + // returns the code below
+		"365f5f37" + "3615601357" + "36602014601c57" + // branches on the size of the data
+		"365ffd" + // any other size: reverts with the data
+		"5b5f545f5260205ff3" + // no data: returns the stored word
+		"5b5f35805f5560205fa1") // one word: stores it, and logs it as a topic and as data
 	return code
 }
 
 // deploy deploys a register as the first transaction of the first account.
 func (w *world) deploy(path string) *wire.Address {
 	var at wire.Address
-	must.Do(w.t, at.UnmarshalText(fmt.Append(nil, pick(w.send(path, 0, wire.Transaction{Data: register()}), "contractAddress"))))
+	must.Do(w.t, at.UnmarshalText(fmt.Append(nil, pick(w.send(path, 0, wire.Transaction{Data: registerCode()}), "contractAddress"))))
 	return &at
 }
 

@@ -27,21 +27,22 @@ type Action string
 const (
 	Read    Action = "read"
 	Propose Action = "propose"
-	Edit    Action = "edit" // by forms on pages; see Editor
+	Edit    Action = "edit" // change rows through forms on pages; see Editor
 )
 
-// Access decides who may do what. It is safe for concurrent use. The zero identity is an anonymous caller.
+// Access authenticates callers and authorizes their actions. It is safe for concurrent use. The zero identity
+// is an anonymous caller.
 type Access interface {
 	// Authenticate returns the identity that a bearer token belongs to, or an error that
 	// wraps ErrBadToken.
 	Authenticate(ctx context.Context, token string) (object.Identity, error)
-	// Allow reports whether an identity may do something with a branch of a repository, or with all
-	// that it holds if branch is empty: nil if so, otherwise an error that wraps ErrDenied.
-	// The repository need not exist.
+	// Allow returns nil if an identity may perform an action on a branch of a repository, or on the whole
+	// repository if branch is empty. Otherwise it returns an error that wraps ErrDenied. The repository need
+	// not exist.
 	Allow(ctx context.Context, who object.Identity, repository string, action Action, branch ref.Name) error
 }
 
-// Repositories are those that a gateway shows. They are safe for concurrent use.
+// Repositories supplies the repositories that a gateway serves. It is safe for concurrent use.
 type Repositories interface {
 	// Names returns all names, sorted. Access decides which of them a caller sees.
 	Names(ctx context.Context) ([]string, error)
@@ -65,14 +66,16 @@ var _ Repository = (*repo.Repo)(nil)
 // LineSubmitter signs operations with an identity's key and submits them. It is safe for
 // concurrent use.
 type LineSubmitter interface {
-	// SubmitLines reads operations as JSON lines, as of repo.Repo.ApplyLines. Access has allowed
-	// Propose. The error wraps repo.ErrNotPermitted if the key is not here.
+	// SubmitLines signs and submits operations given as JSON lines, in the format of repo.Repo.ApplyLines.
+	// The gateway has already checked with [Access] that the identity may perform the action Propose. The
+	// error wraps repo.ErrNotPermitted if the server does not hold the identity's key.
 	SubmitLines(ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader) (repo.SubmittedLines, error)
-	// HasKey reports whether the key of an identity is here, so that pages offer to call in its name.
+	// HasKey reports whether the server holds an identity's key, in which case pages offer to call contracts
+	// in its name.
 	HasKey(ctx context.Context, who object.Identity, repository string) bool
 }
 
-// bearerToken returns the token of a header, if it bears one.
+// bearerToken returns the token in an Authorization header, and reports whether its scheme is Bearer.
 func bearerToken(header string) (token string, ok bool) {
 	scheme, token, _ := strings.Cut(header, " ")
 	return strings.TrimSpace(token), strings.EqualFold(scheme, "Bearer")

@@ -13,8 +13,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// addresses are one of each route, of a repository.
-func addresses(t testing.TB, w *world, name string) []string {
+// routeURLs returns a URL for each route of the repository name.
+func routeURLs(t testing.TB, w *world, name string) []string {
 	tx := excludedTx(t, w)
 	var out []string
 	for _, target := range []string{
@@ -34,16 +34,16 @@ func addresses(t testing.TB, w *world, name string) []string {
 	return out
 }
 
-// TestPrivateRepositoriesGiveNothingAway compares, for every address, the whole answer about a
-// repository that the asker may not read with that about one that does not exist.
+// TestPrivateRepositoriesGiveNothingAway checks, for every route, that the whole response about a repository
+// that the client may not read equals the response about one that does not exist.
 func TestPrivateRepositoriesGiveNothingAway(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
-	missing := addresses(t, w, "absent")
-	for i, target := range addresses(t, w, "secret") {
+	missing := routeURLs(t, w, "absent")
+	for i, target := range routeURLs(t, w, "secret") {
 		for _, who := range []string{"", "bob"} {
-			got, want := ask(t, g, who, target), ask(t, g, who, missing[i])
+			got, want := tryGet(t, g, who, target), tryGet(t, g, who, missing[i])
 			if strings.ReplaceAll(got.Body.String(), "secret", "absent") != want.Body.String() || got.Code != want.Code {
 				t.Errorf("%s for %q: %d %s, want %d %s", target, who, got.Code, got.Body.String(), want.Code, want.Body.String())
 			}
@@ -79,8 +79,8 @@ func TestPrivateRepositoriesGiveNothingAway(t *testing.T) {
 	get(t, g, "ada", "/api/v1/repositories/secret/-/log")
 }
 
-// TestReadersOfOneBranchSeeNothingOfOthers asks, for who may read one branch, after all that is
-// on another.
+// TestReadersOfOneBranchSeeNothingOfOthers has a client that may read only one branch request the contents of
+// another branch in every way.
 func TestReadersOfOneBranchSeeNothingOfOthers(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -108,7 +108,7 @@ func TestReadersOfOneBranchSeeNothingOfOthers(t *testing.T) {
 		for _, verb := range []string{
 			"log?rev=", "show?rev=", "resolve?rev=", "diff?from=", "diff?to=", "tables?at=", "dtt?rev=", "excluded?rev=", "get?table=t&key=a&at=",
 		} {
-			if out := ask(t, g, "bob", base+verb+rev); out.Code != http.StatusNotFound || !strings.Contains(out.Body.String(), `"no-revision"`) {
+			if out := tryGet(t, g, "bob", base+verb+rev); out.Code != http.StatusNotFound || !strings.Contains(out.Body.String(), `"no-revision"`) {
 				t.Errorf("%s%s: %d %s", verb, rev, out.Code, out.Body.String())
 			}
 		}
@@ -116,7 +116,7 @@ func TestReadersOfOneBranchSeeNothingOfOthers(t *testing.T) {
 	for _, target := range []string{
 		"transaction?tx=" + batch + ".0", "why?tx=" + batch[:8] + ".0", "objects/" + closed.ID.String(), "objects/" + open.ID.String(),
 	} {
-		if out := ask(t, g, "bob", base+target); out.Code != http.StatusNotFound {
+		if out := tryGet(t, g, "bob", base+target); out.Code != http.StatusNotFound {
 			t.Errorf("%s: %d %s", target, out.Code, out.Body.String())
 		}
 	}
@@ -139,7 +139,7 @@ func TestReadersOfOneBranchSeeNothingOfOthers(t *testing.T) {
 			t.Errorf("%s:\n%s", page, body)
 		}
 	}
-	if out := ask(t, g, "", base+"status"); out.Code != http.StatusNotFound {
+	if out := tryGet(t, g, "", base+"status"); out.Code != http.StatusNotFound {
 		t.Errorf("anybody: %d", out.Code)
 	}
 }
@@ -157,7 +157,7 @@ func TestTokens(t *testing.T) {
 		"Bearer token-of-bob": 404, "Bearer nobody": 401, "Bearer ": 401, "Bearer": 401, "Basic x": 401,
 		"Digest x": 401, basic("token-of-ada", ""): 401,
 	} {
-		out := ask(t, g, "", target, "Authorization", header)
+		out := tryGet(t, g, "", target, "Authorization", header)
 		if out.Code != want {
 			t.Errorf("%s: %d, want %d", header, out.Code, want)
 		}
@@ -173,17 +173,17 @@ func TestTokens(t *testing.T) {
 	if out.Code != http.StatusUnauthorized {
 		t.Errorf("two tokens: %d", out.Code)
 	}
-	if out := ask(t, g, "", "/signin"); out.Code != http.StatusUnauthorized ||
+	if out := tryGet(t, g, "", "/signin"); out.Code != http.StatusUnauthorized ||
 		!strings.HasPrefix(out.Header().Get("WWW-Authenticate"), "Basic") {
 		t.Errorf("sign in: %d %v", out.Code, out.Header())
 	}
-	if out := ask(t, g, "ada", "/signin"); out.Code != http.StatusOK || !strings.Contains(out.Body.String(), "You are ada") ||
+	if out := tryGet(t, g, "ada", "/signin"); out.Code != http.StatusOK || !strings.Contains(out.Body.String(), "You are ada") ||
 		out.Header().Get("Cache-Control") != "no-store" {
 		t.Errorf("signed in: %d %v", out.Code, out.Header())
 	}
 }
 
-// blockingRepos holds every request for the list of repositories until it is let go.
+// blockingRepos blocks every request for the list of repositories until release is closed.
 type blockingRepos struct {
 	*world
 	entered chan struct{}
@@ -242,21 +242,21 @@ func TestAnswersThatTakeTooLong(t *testing.T) {
 	w := newWorld(t)
 	b := &blockingRepos{world: w, entered: make(chan struct{}, 8), release: make(chan struct{})}
 	g := w.gateway(func(o *Options) { o.Repositories, o.Timeout = b, time.Millisecond })
-	out := ask(t, g, "", "/api/v1/repositories")
+	out := tryGet(t, g, "", "/api/v1/repositories")
 	if out.Code != http.StatusServiceUnavailable || !strings.Contains(out.Body.String(), `"timeout"`) {
 		t.Errorf("%d %s", out.Code, out.Body.String())
 	}
 }
 
-// TestReportsSayWhoAskedWhat reads what the daemon logs and counts.
+// TestReportsSayWhoAskedWhat checks the reports of requests, which the daemon logs and counts.
 func TestReportsSayWhoAskedWhat(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway()
-	ask(t, g, "ada", "/api/v1/repositories/secret/-/log")
-	ask(t, g, "", "/r/codecs/-/history")
-	ask(t, g, "", "/r/secret")
-	ask(t, g, "", "/nowhere")
+	tryGet(t, g, "ada", "/api/v1/repositories/secret/-/log")
+	tryGet(t, g, "", "/r/codecs/-/history")
+	tryGet(t, g, "", "/r/secret")
+	tryGet(t, g, "", "/nowhere")
 	want := []Report{
 		{Who: object.Identity{Name: "ada"}, Route: "log", Repository: "secret", Status: 200},
 		{Route: "page history", Repository: "codecs", Status: 200},
@@ -271,19 +271,19 @@ func TestReportsSayWhoAskedWhat(t *testing.T) {
 	}
 }
 
-// faulty fails with an error that names a file.
-type faulty struct{ *world }
+// brokenRepos fails to open any repository, with an error that contains a file path.
+type brokenRepos struct{ *world }
 
-func (f faulty) Open(context.Context, string) (Repository, func(), error) {
+func (f brokenRepos) Open(context.Context, string) (Repository, func(), error) {
 	return nil, nil, errBroken
 }
 
 func TestWhatWentWrongInsideStaysInside(t *testing.T) {
 	t.Parallel()
 	w := &world{t: t, may: func(object.Identity, string, Action, ref.Name) bool { return true }}
-	g := w.gateway(func(o *Options) { o.Repositories = faulty{w} })
+	g := w.gateway(func(o *Options) { o.Repositories = brokenRepos{w} })
 	for _, target := range []string{"/api/v1/repositories/broken/-/log", "/r/broken"} {
-		out := ask(t, g, "", target)
+		out := tryGet(t, g, "", target)
 		if out.Code != http.StatusInternalServerError || strings.Contains(out.Body.String(), "place") {
 			t.Errorf("%d %s", out.Code, out.Body.String())
 		}

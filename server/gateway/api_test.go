@@ -15,7 +15,7 @@ import (
 	"aergo/repo/shape"
 )
 
-// excludedTx returns the transaction that the last merge of codecs left out.
+// excludedTx returns the ID of the first transaction that the last merge in the repository codecs excluded.
 func excludedTx(t testing.TB, w *world) string {
 	t.Helper()
 	return excludedTxOf(t, w, "codecs")
@@ -36,7 +36,8 @@ func excludedTxOf(t testing.TB, w *world, name string) string {
 	return tx
 }
 
-// TestDocumentedExamples asks for each example of API.md. Hashes and cursors in it are "...".
+// TestDocumentedExamples sends each example request of API.md and compares the response. Hashes and cursors
+// are replaced by "..." first.
 func TestDocumentedExamples(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("API.md")
@@ -44,7 +45,7 @@ func TestDocumentedExamples(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := newWorld(t)
-	w.pictures("pictures")
+	w.addPictures("pictures")
 	g := w.gateway()
 	head, err := w.repos["codecs"].Resolve(t.Context(), "")
 	if err != nil {
@@ -71,7 +72,7 @@ func TestDocumentedExamples(t *testing.T) {
 			name, value, _ := strings.Cut(lines[at], ": ")
 			headers = append(headers, name, value)
 		}
-		out := ask(t, g, "", target, headers...)
+		out := tryGet(t, g, "", target, headers...)
 		if strconv.Itoa(out.Code) != lines[at] {
 			t.Errorf("%s: %d, documented %s", target, out.Code, lines[at])
 		}
@@ -97,8 +98,8 @@ func TestDocumentedExamples(t *testing.T) {
 	}
 }
 
-// TestVerbsAnswerInTheirShapes decodes the answer of each route into the shape of docs/reference/json.md,
-// and back to the same bytes.
+// TestVerbsAnswerInTheirShapes decodes each route's response into its type from docs/reference/json.md, and
+// checks that it encodes back to the same bytes.
 func TestVerbsAnswerInTheirShapes(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -149,8 +150,8 @@ func getList(t *testing.T, g http.Handler, target string) listResponse {
 	return l
 }
 
-// TestListsGoOnWhereTheyStopped reads every list page by page, while the branch moves, and
-// compares with the list as a whole.
+// TestListsGoOnWhereTheyStopped reads every list in small pages while the branch moves, and compares the
+// result with the list as it was before.
 func TestListsGoOnWhereTheyStopped(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -187,7 +188,7 @@ func TestListsGoOnWhereTheyStopped(t *testing.T) {
 				break
 			}
 			if pages == 0 {
-				s := &story{t: t, r: w.repos["codecs"]}
+				s := &historyBuilder{t: t, r: w.repos["codecs"]}
 				s.commit("ada", "meanwhile",
 					`{"op":"put","table":"codecs","key":"0x0000`+strconv.Itoa(len(whole))+target[:3]+`","fields":{"name":"new"}}`)
 			}
@@ -218,7 +219,7 @@ func TestLinesAndPagesHaveTheSameItems(t *testing.T) {
 	}
 }
 
-// TestTagsSpareTheWork asks for everything twice, the second time with the tag.
+// TestTagsSpareTheWork requests every route again with its ETag and expects 304 Not Modified.
 func TestTagsSpareTheWork(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -242,13 +243,13 @@ func TestTagsSpareTheWork(t *testing.T) {
 			continue
 		}
 		for _, match := range []string{tag, "W/" + tag, `"x", ` + tag, "*"} {
-			second := ask(t, g, "", target, "If-None-Match", match)
+			second := tryGet(t, g, "", target, "If-None-Match", match)
 			if second.Code != http.StatusNotModified || second.Body.Len() != 0 ||
 				second.Header().Get("ETag") != tag || second.Header().Get("Content-Security-Policy") != "" {
 				t.Errorf("%s with %s: %d, %d bytes, tag %s", target, match, second.Code, second.Body.Len(), second.Header().Get("ETag"))
 			}
 		}
-		if other := ask(t, g, "", target, "If-None-Match", `"x"`); other.Code != http.StatusOK {
+		if other := tryGet(t, g, "", target, "If-None-Match", `"x"`); other.Code != http.StatusOK {
 			t.Errorf("%s with another tag: %d", target, other.Code)
 		}
 	}
@@ -256,7 +257,7 @@ func TestTagsSpareTheWork(t *testing.T) {
 		"objects/" + id: "public, max-age=31536000, immutable", "show?rev=" + id: "public, max-age=86400, immutable",
 		"show?rev=master": "public, no-cache", "show?rev=nobody": "no-store",
 	} {
-		if got := ask(t, g, "", "/api/v1/repositories/codecs/-/"+target).Header().Get("Cache-Control"); got != want {
+		if got := tryGet(t, g, "", "/api/v1/repositories/codecs/-/"+target).Header().Get("Cache-Control"); got != want {
 			t.Errorf("%s: %q, want %q", target, got, want)
 		}
 	}
@@ -279,24 +280,25 @@ func TestObjectsInParts(t *testing.T) {
 	if err != nil || whole.Body.String() != string(want) {
 		t.Fatal("other bytes", err)
 	}
-	part := ask(t, g, "", target, "Range", "bytes=10-19")
+	part := tryGet(t, g, "", target, "Range", "bytes=10-19")
 	if part.Code != http.StatusPartialContent || part.Body.String() != string(want[10:20]) ||
 		part.Header().Get("ETag") != whole.Header().Get("ETag") {
 		t.Errorf("%d %q", part.Code, part.Body.String())
 	}
-	if out := ask(t, g, "", target, "Range", "bytes=99999999-"); out.Code != http.StatusRequestedRangeNotSatisfiable {
+	if out := tryGet(t, g, "", target, "Range", "bytes=99999999-"); out.Code != http.StatusRequestedRangeNotSatisfiable {
 		t.Errorf("beyond the end: %d", out.Code)
 	}
-	if out := ask(t, g, "", target, "Range", "bytes=0-1", "If-Range", `"other"`); out.Code != http.StatusOK {
+	if out := tryGet(t, g, "", target, "Range", "bytes=0-1", "If-Range", `"other"`); out.Code != http.StatusOK {
 		t.Errorf("of another version: %d", out.Code)
 	}
-	head404 := ask(t, g, "", strings.Replace(target, target[len(target)-4:], "0000", 1))
+	head404 := tryGet(t, g, "", strings.Replace(target, target[len(target)-4:], "0000", 1))
 	if head404.Code != http.StatusNotFound || !strings.Contains(head404.Body.String(), `"no-object"`) {
 		t.Errorf("%d %s", head404.Code, head404.Body.String())
 	}
 }
 
-// TestHeadSaysWhatGetWould asks without wanting the body.
+// TestHeadSaysWhatGetWould checks that a HEAD request gets the status and length of the GET response, and no
+// body.
 func TestHeadSaysWhatGetWould(t *testing.T) {
 	t.Parallel()
 	g := newWorld(t).gateway()
@@ -304,7 +306,7 @@ func TestHeadSaysWhatGetWould(t *testing.T) {
 		r := httptest.NewRequest(http.MethodHead, target, nil)
 		out := httptest.NewRecorder()
 		g.ServeHTTP(out, r)
-		full := ask(t, g, "", target)
+		full := tryGet(t, g, "", target)
 		if out.Code != full.Code || out.Body.Len() != 0 || out.Header().Get("Content-Length") != strconv.Itoa(full.Body.Len()) {
 			t.Errorf("%s: %d, %d bytes, length %s", target, out.Code, out.Body.Len(), out.Header().Get("Content-Length"))
 		}

@@ -2,8 +2,8 @@
 
 package gateway
 
-// These tests read the pages in a real browser: `make interop SUITE=browser`. With AERGO_SCREENSHOTS=DIR they
-// leave pictures of what they see.
+// These tests load the pages in a real browser: `make interop SUITE=browser`. With AERGO_SCREENSHOTS=DIR they
+// save screenshots in DIR.
 
 import (
 	"context"
@@ -26,26 +26,26 @@ import (
 	"aergo/internal/test/chromium"
 )
 
-// reader is a browser that looks at a world.
-type reader struct {
+// browser is a real browser connected to a test gateway.
+type browser struct {
 	t    *testing.T
 	ctx  context.Context
 	base string
 
-	mu         sync.Mutex
-	complaints []string
+	mu       sync.Mutex
+	problems []string
 }
 
-// newReader starts a browser. It fails the test for whatever the browser complains of: scripts
-// that fail, what the policy of a page forbids, dialogs.
-func newReader(t *testing.T, w *world) *reader {
+// newBrowser starts a gateway for w and a browser. Script exceptions, violations of a page's security policy
+// and dialogs all fail the test.
+func newBrowser(t *testing.T, w *world) *browser {
 	t.Helper()
 	server := httptest.NewUnstartedServer(nil)
 	server.Config = w.gateway().Server()
 	server.Start()
 	t.Cleanup(server.Close)
 	ctx := chromium.Start(t, os.Getenv("AERGO_CHROMIUM"))
-	r := &reader{t: t, base: server.URL}
+	r := &browser{t: t, base: server.URL}
 	if err := chromedp.Listen(ctx, r.recordEvent); err != nil {
 		t.Fatal(err)
 	}
@@ -53,28 +53,29 @@ func newReader(t *testing.T, w *world) *reader {
 	return r
 }
 
-// recordEvent takes down what the browser complains of. Nobody answers a dialog: what opened it waits.
-func (r *reader) recordEvent(event any) {
+// recordEvent records the browser's exceptions, log entries and dialogs as problems. A dialog is never
+// dismissed, so the script that opened it stays blocked.
+func (r *browser) recordEvent(event any) {
 	switch e := event.(type) {
 	case *runtime.EventExceptionThrown:
-		r.complain("exception: " + e.ExceptionDetails.Text)
+		r.recordProblem("exception: " + e.ExceptionDetails.Text)
 	case *log.EventEntryAdded:
-		if !strings.Contains(e.Entry.Text, "status of 4") { // pages of errors are looked at, too
-			r.complain(fmt.Sprintf("%s: %s %s", e.Entry.Level, e.Entry.Text, e.Entry.URL))
+		if !strings.Contains(e.Entry.Text, "status of 4") { // the tests open error pages on purpose
+			r.recordProblem(fmt.Sprintf("%s: %s %s", e.Entry.Level, e.Entry.Text, e.Entry.URL))
 		}
 	case *page.EventJavascriptDialogOpening:
-		r.complain("dialog: " + e.Message)
+		r.recordProblem("dialog: " + e.Message)
 	}
 }
 
-func (r *reader) complain(what string) {
+func (r *browser) recordProblem(what string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.complaints = append(r.complaints, what)
+	r.problems = append(r.problems, what)
 }
 
-// do does what a reader does, and fails if the browser has complained.
-func (r *reader) do(actions ...chromedp.Action[chromedp.Void]) {
+// do runs the actions, and fails the test if the browser has reported a problem.
+func (r *browser) do(actions ...chromedp.Action[chromedp.Void]) {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(r.ctx, timeout)
 	defer cancel()
@@ -83,26 +84,26 @@ func (r *reader) do(actions ...chromedp.Action[chromedp.Void]) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, c := range r.complaints {
+	for _, c := range r.problems {
 		r.t.Error(c)
 	}
-	r.complaints = nil
+	r.problems = nil
 }
 
 // open opens a page by its address.
-func (r *reader) open(path string) {
+func (r *browser) open(path string) {
 	r.t.Helper()
 	r.do(chromedp.Navigate(r.base + path))
 }
 
 // follow clicks on a link and waits for the page that it leads to.
-func (r *reader) follow(selector string) {
+func (r *browser) follow(selector string) {
 	r.t.Helper()
-	r.lead(chromedp.Click(chromedp.CSS(selector)))
+	r.navigateBy(chromedp.Click(chromedp.CSS(selector)))
 }
 
-// lead does what leads to another page, and waits for it.
-func (r *reader) lead(action chromedp.Action[chromedp.Void]) {
+// navigateBy runs an action that loads another page, and waits for that page.
+func (r *browser) navigateBy(action chromedp.Action[chromedp.Void]) {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(r.ctx, timeout)
 	defer cancel()
@@ -115,8 +116,8 @@ func (r *reader) lead(action chromedp.Action[chromedp.Void]) {
 // timeout is how long a step may take on a busy machine.
 const timeout = 2 * time.Minute
 
-// observe does what gives something.
-func observe[T any](r *reader, action chromedp.Action[T]) T {
+// observe runs an action and returns its result.
+func observe[T any](r *browser, action chromedp.Action[T]) T {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(r.ctx, timeout)
 	defer cancel()
@@ -129,17 +130,17 @@ func observe[T any](r *reader, action chromedp.Action[T]) T {
 }
 
 // evaluate evaluates an expression on the page.
-func evaluate[T any](r *reader, expression string) T {
+func evaluate[T any](r *browser, expression string) T {
 	r.t.Helper()
 	return observe(r, chromedp.Evaluate[T](expression))
 }
 
-func (r *reader) text() string {
+func (r *browser) text() string {
 	return evaluate[string](r, "document.querySelector('main').innerText")
 }
 
-// sees fails unless the page says all of it.
-func (r *reader) sees(wants ...string) {
+// wantText fails the test unless the page's main text contains all of wants, ignoring case.
+func (r *browser) wantText(wants ...string) {
 	r.t.Helper()
 	text := strings.ToLower(r.text())
 	for _, want := range wants {
@@ -149,8 +150,8 @@ func (r *reader) sees(wants ...string) {
 	}
 }
 
-// picture leaves a picture, if somebody wants to have it.
-func (r *reader) picture(name string) {
+// saveScreenshot saves a screenshot of the page if AERGO_SCREENSHOTS is set.
+func (r *browser) saveScreenshot(name string) {
 	r.t.Helper()
 	folder := os.Getenv("AERGO_SCREENSHOTS")
 	if folder == "" {
@@ -162,13 +163,13 @@ func (r *reader) picture(name string) {
 	}
 }
 
-// screen makes the window as large as a screen of some kind.
-func (r *reader) screen(width, height int64) {
+// setViewport sets the size of the window in pixels.
+func (r *browser) setViewport(width, height int64) {
 	r.t.Helper()
 	r.do(chromedp.EmulateViewport(width, height))
 }
 
-func (r *reader) scheme(name string) {
+func (r *browser) setColorScheme(name string) {
 	r.t.Helper()
 	media := emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: name}}}
 	if _, err := chromedp.Call(r.ctx, emulation.SetEmulatedMedia, media); err != nil {
@@ -176,82 +177,83 @@ func (r *reader) scheme(name string) {
 	}
 }
 
-// TestBrowserReadsALedger goes the way of somebody who wants to know what happened.
+// TestBrowserReadsALedger clicks through the pages as a user who explores the history of a repository.
 func TestBrowserReadsALedger(t *testing.T) {
 	w := newWorld(t)
-	r := newReader(t, w)
+	r := newBrowser(t, w)
 	r.open("/")
-	r.sees("codecs", "Merge spring")
-	r.picture("home")
+	r.wantText("codecs", "Merge spring")
+	r.saveScreenshot("home")
 	r.follow(`a[href="/r/codecs"]`)
-	r.sees("Latest", "accounts", "merges by stock")
+	r.wantText("Latest", "accounts", "merges by stock")
 	r.follow(`a[href="/r/codecs/-/history"]`)
-	r.sees("Add JSON", "june-2019")
+	r.wantText("Add JSON", "june-2019")
 	if n := evaluate[int](r, "document.querySelectorAll('svg.lanes circle').length"); n < 13 {
 		t.Errorf("%d blocks in the graph", n)
 	}
-	r.picture("history")
+	r.saveScreenshot("history")
 	r.follow(".graph li:first-child .subject a")
-	r.sees("Merge spring", "field-changed", "counted again")
+	r.wantText("Merge spring", "field-changed", "counted again")
 	if del, ins := evaluate[int](r, "document.querySelectorAll('.diff del').length"),
 		evaluate[int](r, "document.querySelectorAll('.diff ins').length"); del == 0 || ins == 0 {
 		t.Errorf("%d old values, %d new ones", del, ins)
 	}
-	r.picture("block")
+	r.saveScreenshot("block")
 	r.open("/r/codecs/-/tx?tx=" + excludedTx(t, w))
-	r.sees("what the author saw", "namespace", "zeronet", "multiaddr")
-	r.sees("Transaction", "Status by branch", "spring", "applied")
+	r.wantText("what the author saw", "namespace", "zeronet", "multiaddr")
+	r.wantText("Transaction", "Status by branch", "spring", "applied")
 	r.open("/r/codecs/-/tree?rev=master@6")
-	if size := evaluate[[]float64](r, "(b => [b.width, b.height])(document.querySelector('svg.dtt').getBoundingClientRect())"); size[0] < 600 || size[1] < size[0]/5 { // eight lanes and two lines of text, 248 by 1,200
+	if size := evaluate[[]float64](r, "(b => [b.width, b.height])(document.querySelector('svg.dtt').getBoundingClientRect())"); size[0] < 600 || size[1] < size[0]/5 { // eight lanes and two text lines: 248 by 1,200
 		t.Errorf("the tree is %v pixels large", size)
 	}
 	if fill := evaluate[string](r, "getComputedStyle(document.querySelector('svg.dtt rect')).fill"); fill == "rgb(0, 0, 0)" {
 		t.Error("the tree has no colours")
 	}
-	r.picture("tree")
+	r.saveScreenshot("tree")
 	r.open("/r/codecs/-/row?table=codecs&key=0x1000")
-	r.sees("at commit", "History")
-	r.picture("row")
+	r.wantText("at commit", "History")
+	r.saveScreenshot("row")
 	r.open("/r/codecs/-/diff?from=june-2019&to=master&table=codecs")
-	r.picture("diff")
+	r.saveScreenshot("diff")
 }
 
-// pressSlash presses the key in the page alone: what a driver types, the page cannot keep from the
-// field that it goes to.
+// pressSlash dispatches the key "/" as a DOM event. If the driver typed the key, the page could not keep it
+// out of the field that gets the focus.
 func pressSlash(ctx context.Context, t *chromedp.Target) (chromedp.Void, error) {
 	_, err := chromedp.Evaluate[bool](`document.dispatchEvent(new KeyboardEvent("keydown", { key: "/" }))`)(ctx, t)
 	return chromedp.Void{}, err
 }
 
-// TestBrowserSearches types, chooses and copies: what the script is for.
+// TestBrowserSearches checks features that need the page's script: the search shortcut, choosing a branch,
+// and times.
 func TestBrowserSearches(t *testing.T) {
 	w := newWorld(t)
-	r := newReader(t, w)
+	r := newBrowser(t, w)
 	r.open("/r/codecs")
 	r.do(chromedp.WaitVisible(chromedp.CSS("html.ready")), pressSlash)
 	if focused := evaluate[string](r, "document.activeElement.name"); focused != "q" {
 		t.Errorf("%q has the cursor after /", focused)
 	}
-	r.lead(chromedp.KeyEvent("0x0200\r"))
-	r.sees("Results for “0x0200”", "codecs/0x0200")
+	r.navigateBy(chromedp.KeyEvent("0x0200\r"))
+	r.wantText("Results for “0x0200”", "codecs/0x0200")
 	r.follow(".found a")
-	r.sees("JSON (UTF-8-encoded)")
+	r.wantText("JSON (UTF-8-encoded)")
 	r.open("/r/codecs/-/history")
 	r.do(chromedp.WaitVisible(chromedp.CSS("html.ready")))
 	choose := `(s => { s.value = "spring"; return s.dispatchEvent(new Event("change")) })(document.querySelector("form.choose select"))`
-	r.lead(func(ctx context.Context, t *chromedp.Target) (chromedp.Void, error) {
+	r.navigateBy(func(ctx context.Context, t *chromedp.Target) (chromedp.Void, error) {
 		_, err := chromedp.Evaluate[bool](choose)(ctx, t)
 		return chromedp.Void{}, err
 	})
-	r.sees("History of spring", "Correct what was counted")
+	r.wantText("History of spring", "Correct what was counted")
 	if zone := evaluate[string](r, "document.querySelector('time').title"); !strings.HasSuffix(zone, "UTC") {
 		t.Errorf("times are not the reader's: %q", zone)
 	}
 }
 
-// readable says how many pixels a page is too wide for its window, and the least contrast of a text
-// to what is behind it (WCAG 2.1, relative luminance).
-const readable = `(() => {
+// readabilityScript computes by how many pixels a page is wider than its window, and the lowest contrast
+// between any text and its background (WCAG 2.1, relative luminance).
+const readabilityScript = `(() => {
   const parts = (c) => c.match(/[\d.]+/g).map(Number);
   const light = (c) => { const [r, g, b] = parts(c).map((v) => (v /= 255) <= 0.04045 ? v / 12.92 : ((v + 0.055) / 1.055) ** 2.4); return 0.2126 * r + 0.7152 * g + 0.0722 * b; };
   const behind = (e) => { for (; e; e = e.parentElement) { const c = getComputedStyle(e).backgroundColor; if (parts(c).length === 3) return c; } return "rgb(255, 255, 255)"; };
@@ -265,11 +267,11 @@ const readable = `(() => {
   return { tooWide: document.documentElement.scrollWidth - innerWidth, contrast: least, where, dark: light(getComputedStyle(document.body).backgroundColor) < 0.2 };
 })()`
 
-// TestBrowserReadsOnAnyScreen looks at every kind of page on a phone and on an overlay, in light
-// and in the dark.
+// TestBrowserReadsOnAnyScreen checks the width and contrast of every kind of page, on a phone and on a
+// desktop screen, in the light and the dark scheme.
 func TestBrowserReadsOnAnyScreen(t *testing.T) {
 	w := newWorld(t)
-	r := newReader(t, w)
+	r := newBrowser(t, w)
 	tx := excludedTx(t, w)
 	pages := map[string]string{
 		"home": "/", "overview": "/r/codecs", "history": "/r/codecs/-/history",
@@ -283,12 +285,12 @@ func TestBrowserReadsOnAnyScreen(t *testing.T) {
 		"hostile-table": "/r/team/hostile/-/table?table=t",
 	}
 	for _, scheme := range []string{"light", "dark"} {
-		r.scheme(scheme)
+		r.setColorScheme(scheme)
 		for _, screen := range []struct {
 			name          string
 			width, height int64
 		}{{"phone", 360, 740}, {"desktop", 1280, 900}} {
-			r.screen(screen.width, screen.height)
+			r.setViewport(screen.width, screen.height)
 			for name, path := range pages {
 				r.open(path)
 				got := evaluate[struct {
@@ -296,20 +298,20 @@ func TestBrowserReadsOnAnyScreen(t *testing.T) {
 					Contrast float64 `json:"contrast"`
 					Where    string  `json:"where"`
 					Dark     bool    `json:"dark"`
-				}](r, readable)
+				}](r, readabilityScript)
 				if got.TooWide > 0 || got.Contrast < 4.5 || got.Dark != (scheme == "dark") {
 					t.Errorf("%s on a %s, %s: %+v", path, screen.name, scheme, got)
 				}
-				r.picture(name + "-" + screen.name + "-" + scheme)
+				r.saveScreenshot(name + "-" + screen.name + "-" + scheme)
 			}
 		}
 	}
 }
 
-// TestBrowserNeedsNoScript reads with scripts turned off.
+// TestBrowserNeedsNoScript checks that the pages work with scripts disabled.
 func TestBrowserNeedsNoScript(t *testing.T) {
 	w := newWorld(t)
-	r := newReader(t, w)
+	r := newBrowser(t, w)
 	if _, err := chromedp.Call(r.ctx, emulation.SetScriptExecutionDisabled,
 		emulation.SetScriptExecutionDisabledParams{Value: true}); err != nil {
 		t.Fatal(err)
@@ -320,24 +322,24 @@ func TestBrowserNeedsNoScript(t *testing.T) {
 	if shown != "Show" || !strings.Contains(subject, "Correct what was counted") {
 		t.Errorf("%q, %q", shown, subject)
 	}
-	r.lead(chromedp.Click(chromedp.CSS("form.choose button")))
+	r.navigateBy(chromedp.Click(chromedp.CSS("form.choose button")))
 	title := observe(r, chromedp.Title())
 	if !strings.HasPrefix(title, "History") {
 		t.Errorf("title %q", title)
 	}
 }
 
-// TestBrowserSignsIn sees a private repository with a token, and none without.
+// TestBrowserSignsIn checks that a private repository is visible only after signing in with a token.
 func TestBrowserSignsIn(t *testing.T) {
 	w := newWorld(t)
-	r := newReader(t, w)
+	r := newBrowser(t, w)
 	r.open("/r/secret")
-	r.sees("there is no repository", "secret")
+	r.wantText("there is no repository", "secret")
 	r.answerChallenges("any", "token-of-ada")
 	r.open("/signin")
-	r.sees("You are ada")
+	r.wantText("You are ada")
 	r.follow("main a")
-	r.sees("secret", "shared", "codecs")
+	r.wantText("secret", "shared", "codecs")
 	r.follow(`a[href="/r/secret"]`)
 	if who := evaluate[string](r, "document.querySelector('.who').innerText"); who != "ada" {
 		t.Errorf("signed in as %q", who)
@@ -345,7 +347,7 @@ func TestBrowserSignsIn(t *testing.T) {
 }
 
 // answerChallenges types a name and a password whenever the browser asks for them.
-func (r *reader) answerChallenges(name, password string) {
+func (r *browser) answerChallenges(name, password string) {
 	r.t.Helper()
 	err := chromedp.Listen(r.ctx, func(event any) {
 		switch e := event.(type) {

@@ -26,7 +26,7 @@ func salesWorld(t *testing.T) *world {
 	w := &world{t: t, repos: map[string]*repo.Repo{}, folders: map[string]billy.Filesystem{}}
 	w.may = func(object.Identity, string, Action, ref.Name) bool { return true }
 
-	s := w.empty("sales")
+	s := w.addEmpty("sales")
 	s.commit("ada", "Notes", `{"op":"put","table":"notes","key":"a","fields":{"text":"first"}}`)
 	_, err := s.r.Import(t.Context(), strings.NewReader("id,region,amount\n1,north,10\n"),
 		repo.ImportRequest{Table: "order", Format: "csv", Key: []string{"id"}, File: "order.csv"})
@@ -77,11 +77,11 @@ func TestChartsHaveTheResult(t *testing.T) {
 	}
 
 	for _, sql := range []string{`SELECT amount FROM "order"`, `SELECT * FROM "order"`, `SELECT 1,2,3,4,5,6,7,8,9,10,11,12,13`, "SELEC"} {
-		if out := ask(t, g, "ada", "/r/sales/-/query?sql="+url.QueryEscape(sql)+history); out.Code != http.StatusBadRequest {
+		if out := tryGet(t, g, "ada", "/r/sales/-/query?sql="+url.QueryEscape(sql)+history); out.Code != http.StatusBadRequest {
 			t.Errorf("%s over the history: %d", sql, out.Code)
 		}
 	}
-	if out := ask(t, g, "ada", "/r/sales/-/query?sql=SELECT+1&over=time"); out.Code != http.StatusBadRequest {
+	if out := tryGet(t, g, "ada", "/r/sales/-/query?sql=SELECT+1&over=time"); out.Code != http.StatusBadRequest {
 		t.Errorf("over=time: %d", out.Code)
 	}
 
@@ -102,7 +102,7 @@ func TestChartsHaveTheResult(t *testing.T) {
 func TestQueryExamplesRun(t *testing.T) {
 	t.Parallel()
 	w := salesWorld(t)
-	s := &story{t: t, r: w.repos["sales"]}
+	s := &historyBuilder{t: t, r: w.repos["sales"]}
 	s.commit("ada", "No notes", `{"op":"del","table":"notes","key":"a"}`)
 	g := w.gateway()
 

@@ -48,13 +48,13 @@ type FileSource interface {
 
 // FileReader is an io.ReadSeeker over the content of a file, for http.ServeContent.
 type FileReader struct {
-	ctx  context.Context
-	repo FileSource
-	ref  object.FileRef
-	at   uint64
-	from uint64 // of buf
-	buf  []byte
-	more func() // called before more is read; may be nil
+	ctx        context.Context
+	repo       FileSource
+	ref        object.FileRef
+	offset     uint64
+	bufStart   uint64 // file offset of buf[0]
+	buf        []byte
+	beforeFill func() // called before buf is refilled; may be nil
 }
 
 // NewFileReader returns a reader of a file.
@@ -62,15 +62,15 @@ func NewFileReader(ctx context.Context, from FileSource, ref object.FileRef) *Fi
 	return &FileReader{ctx: ctx, repo: from, ref: ref}
 }
 
-// Begin reads the beginning, and fails if what the file holds is not here.
+// Begin reads the first part of the file, and so fails early if the content is not available locally.
 func (c *FileReader) Begin() error {
 	_, err := c.fill(0)
 	return err
 }
 
-// fill reads what stands from an offset on.
+// fill loads buf with the content that starts at offset from.
 func (c *FileReader) fill(from uint64) (int, error) {
-	c.from, c.buf = from, c.buf[:0]
+	c.bufStart, c.buf = from, c.buf[:0]
 	err := c.repo.ReadFile(c.ctx, filetable.ReadRequest{SizeBytes: c.ref.SizeBytes, Hash: c.ref.Hash, From: from, Count: readBytes},
 		func(part []byte) error {
 			c.buf = append(c.buf, part...)
@@ -81,19 +81,19 @@ func (c *FileReader) fill(from uint64) (int, error) {
 
 // Read implements io.Reader.
 func (c *FileReader) Read(p []byte) (int, error) {
-	if c.at >= c.ref.SizeBytes {
+	if c.offset >= c.ref.SizeBytes {
 		return 0, io.EOF
 	}
-	if c.at < c.from || c.at >= c.from+uint64(len(c.buf)) {
-		if c.more != nil {
-			c.more()
+	if c.offset < c.bufStart || c.offset >= c.bufStart+uint64(len(c.buf)) {
+		if c.beforeFill != nil {
+			c.beforeFill()
 		}
-		if n, err := c.fill(c.at); err != nil || n == 0 {
+		if n, err := c.fill(c.offset); err != nil || n == 0 {
 			return 0, errors.Join(err, io.ErrUnexpectedEOF)
 		}
 	}
-	n := copy(p, c.buf[c.at-c.from:])
-	c.at += uint64(n)
+	n := copy(p, c.buf[c.offset-c.bufStart:])
+	c.offset += uint64(n)
 	return n, nil
 }
 
@@ -101,21 +101,21 @@ func (c *FileReader) Read(p []byte) (int, error) {
 func (c *FileReader) Seek(offset int64, whence int) (int64, error) {
 	switch whence {
 	case io.SeekCurrent:
-		offset += int64(c.at)
+		offset += int64(c.offset)
 	case io.SeekEnd:
 		offset += int64(c.ref.SizeBytes)
 	}
 	if offset < 0 {
 		return 0, errors.New("seek before the beginning of a file")
 	}
-	c.at = uint64(offset)
+	c.offset = uint64(offset)
 	return offset, nil
 }
 
-// Serve sends the file, or the range that is asked for. There is no limit on the total time, but each part
-// must be sent within each.
-func (c *FileReader) Serve(w http.ResponseWriter, control *http.ResponseController, req *http.Request, each time.Duration) {
-	c.more = func() { _ = control.SetWriteDeadline(time.Now().Add(each)) } // a writer that knows none has none
+// Serve sends the file, or the requested range. There is no limit on the total time, but each part must be
+// sent within partTimeout.
+func (c *FileReader) Serve(w http.ResponseWriter, control *http.ResponseController, req *http.Request, partTimeout time.Duration) {
+	c.beforeFill = func() { _ = control.SetWriteDeadline(time.Now().Add(partTimeout)) } // some writers have no deadlines
 	http.ServeContent(w, req, "", time.Time{}, c)
 }
 
@@ -128,14 +128,15 @@ func JoinFiles(ctx context.Context, from FileSource, refs []object.FileRef) io.R
 	return io.MultiReader(all...)
 }
 
-// ReadTextPrefix returns the beginning of a text, of so many bytes at most, and whether there is more.
-func ReadTextPrefix(ctx context.Context, from FileSource, ref object.FileRef, most uint64) (text string, cut bool, err error) {
+// ReadTextPrefix returns at most maxBytes from the beginning of a text file, and reports whether there is
+// more.
+func ReadTextPrefix(ctx context.Context, from FileSource, ref object.FileRef, maxBytes uint64) (text string, cut bool, err error) {
 	var b []byte
-	err = from.ReadFile(ctx, filetable.ReadRequest{SizeBytes: ref.SizeBytes, Hash: ref.Hash, Count: most}, func(part []byte) error {
+	err = from.ReadFile(ctx, filetable.ReadRequest{SizeBytes: ref.SizeBytes, Hash: ref.Hash, Count: maxBytes}, func(part []byte) error {
 		b = append(b, part...)
 		return nil
 	})
-	if cut = uint64(len(b)) < ref.SizeBytes; cut { // perhaps within a character
+	if cut = uint64(len(b)) < ref.SizeBytes; cut { // the cut may split a character
 		for range utf8.UTFMax - 1 {
 			if r, size := utf8.DecodeLastRune(b); r == utf8.RuneError && size == 1 {
 				b = b[:len(b)-1]

@@ -41,21 +41,22 @@ const (
 	manyCoins = "1000000000000000000000000000000"
 )
 
-// farm returns a world of one repository with a contract, which all may read and ada may write.
-func farm(t *testing.T) (*world, *story) {
+// newFarmWorld returns a world whose only repository, farm, has a contract. Everyone may read it, and ada may
+// write.
+func newFarmWorld(t *testing.T) (*world, *historyBuilder) {
 	t.Helper()
 	w := &world{t: t, repos: map[string]*repo.Repo{"farm": repotest.New(t)}}
 	w.may = func(who object.Identity, _ string, verb Action, _ ref.Name) bool {
 		return verb == Read || who.Name == "ada"
 	}
-	s := &story{t: t, r: w.repos["farm"]}
+	s := &historyBuilder{t: t, r: w.repos["farm"]}
 	_, err := s.r.SetContract(t.Context(), "coin", []byte(coinSource))
 	must.Do(t, err)
 	s.commit("ada", "Coins")
 	return w, s
 }
 
-// formFor returns the form of a function as the contract's page has it, filled in.
+// formFor returns the hidden fields of a function's form on the contract's page, together with args.
 func formFor(t *testing.T, g http.Handler, who, function string, args ...string) url.Values {
 	t.Helper()
 	_, text, _ := strings.Cut(get(t, g, who, farmPages+"contract?name=coin").Body.String(), `id="function-`+function)
@@ -79,8 +80,9 @@ func sendCall(g http.Handler, who, page, site string, form url.Values) *httptest
 	return out
 }
 
-// pageSays fails unless a page has a status, all of the texts, and no markup of a stranger.
-func pageSays(t *testing.T, out *httptest.ResponseRecorder, status int, wants ...string) {
+// wantPage fails the test unless the response has the given status, contains all of wants, and has no
+// injected markup.
+func wantPage(t *testing.T, out *httptest.ResponseRecorder, status int, wants ...string) {
 	t.Helper()
 	body := out.Body.String()
 	if out.Code != status || strings.Contains(body, "<script>") || strings.Contains(body, "<img src=x") {
@@ -96,10 +98,10 @@ func pageSays(t *testing.T, out *httptest.ResponseRecorder, status int, wants ..
 
 func TestContractsAreDescribed(t *testing.T) {
 	t.Parallel()
-	w, _ := farm(t)
+	w, _ := newFarmWorld(t)
 	g := w.gateway()
-	pageSays(t, ask(t, g, "", farmPages+"contracts"), http.StatusOK, "Coins <script>", "2 functions")
-	pageSays(t, ask(t, g, "", farmPages+"contract?name=coin"), http.StatusOK,
+	wantPage(t, tryGet(t, g, "", farmPages+"contracts"), http.StatusOK, "Coins <script>", "2 functions")
+	wantPage(t, tryGet(t, g, "", farmPages+"contract?name=coin"), http.StatusOK,
 		"mint(who text, n integer) returns integerMakes coins <img", "check amount >= 0", "default amount = 0", "There are no events.")
 
 	got := regexp.MustCompile(`[0-9a-f]{64}`).ReplaceAllString(get(t, g, "", farmAPI+"interface?name=coin").Body.String(), "H")
@@ -117,25 +119,25 @@ func TestContractsAreDescribed(t *testing.T) {
 
 func TestContractsAreTried(t *testing.T) {
 	t.Parallel()
-	w, _ := farm(t)
+	w, _ := newFarmWorld(t)
 	g := w.gateway()
 	try := func(function string, args ...string) *httptest.ResponseRecorder {
 		return sendCall(g, "", "try", "same-origin", formFor(t, g, "", function, args...))
 	}
 
-	pageSays(t, try("mint", "it's", manyCoins), http.StatusOK,
+	wantPage(t, try("mint", "it's", manyCoins), http.StatusOK,
 		"answer1000000000000000000000000000001", "coin.minted(it's, "+manyCoins, "steps",
 		`aergo call coin.mint 'it'\''s' `+manyCoins, `"args":["it's",`+manyCoins+`]}`)
-	pageSays(t, try("mint", hostileName, "1"), http.StatusOK, "Changes it would make")
-	pageSays(t, try("mint", "a\u202e", "1"), http.StatusOK, `"args":["a\u202e",1]`)
-	pageSays(t, try("balance", "it's"), http.StatusOK, "answernull")
-	pageSays(t, try("mint", hostileName, "0"), http.StatusConflict, "nothing to mint for", "line 6 of coin", "REQUIRE n > 0")
-	pageSays(t, try("mint", "a", "many"), http.StatusBadRequest, `n: "many"`)
-	pageSays(t, try("mint", "a"), http.StatusBadRequest, "incomplete")
+	wantPage(t, try("mint", hostileName, "1"), http.StatusOK, "Changes it would make")
+	wantPage(t, try("mint", "a\u202e", "1"), http.StatusOK, `"args":["a\u202e",1]`)
+	wantPage(t, try("balance", "it's"), http.StatusOK, "answernull")
+	wantPage(t, try("mint", hostileName, "0"), http.StatusConflict, "nothing to mint for", "line 6 of coin", "REQUIRE n > 0")
+	wantPage(t, try("mint", "a", "many"), http.StatusBadRequest, `n: "many"`)
+	wantPage(t, try("mint", "a"), http.StatusBadRequest, "incomplete")
 
 	stale := formFor(t, g, "", "mint", "a", "1")
 	stale.Set("digest", "00")
-	pageSays(t, sendCall(g, "", "try", "same-origin", stale), http.StatusConflict, "no longer has")
+	wantPage(t, sendCall(g, "", "try", "same-origin", stale), http.StatusConflict, "no longer has")
 }
 
 func TestContractsAreCalled(t *testing.T) {
@@ -144,36 +146,36 @@ func TestContractsAreCalled(t *testing.T) {
 		"by the owner": func(w *world, o *Options) {
 			o.Edit = func(_ context.Context, name string, fn func(repo.API) error) error { return fn(w.repos[name]) }
 		},
-		"by a key of the daemon": func(w *world, o *Options) { o.Submissions, o.Lines = true, sealingScribe{scribe{w}} },
+		"by a key of the daemon": func(w *world, o *Options) { o.Submissions, o.Lines = true, sealingLineSigner{lineSigner{w}} },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, s := farm(t)
+			w, s := newFarmWorld(t)
 			g := w.gateway(func(o *Options) { options(w, o) })
 			form := formFor(t, g, "ada", "mint", "a", manyCoins)
 			if form.Get("form") == "" || formFor(t, g, "bob", "mint").Has("form") || formFor(t, g, "ada", "balance").Has("form") {
 				t.Error("forms call for others than ada, or where they only ask")
 			}
-			pageSays(t, sendCall(g, "ada", "call", "cross-site", form), http.StatusForbidden, "another site")
-			pageSays(t, sendCall(g, "bob", "call", "same-origin", form), http.StatusForbidden, "may not")
-			pageSays(t, sendCall(g, "", "call", "same-origin", form), http.StatusForbidden, "may not")
-			pageSays(t, sendCall(g, "ada", "call", "same-origin", formFor(t, g, "ada", "mint", "a", "0")), http.StatusConflict, "line 6")
+			wantPage(t, sendCall(g, "ada", "call", "cross-site", form), http.StatusForbidden, "another site")
+			wantPage(t, sendCall(g, "bob", "call", "same-origin", form), http.StatusForbidden, "may not")
+			wantPage(t, sendCall(g, "", "call", "same-origin", form), http.StatusForbidden, "may not")
+			wantPage(t, sendCall(g, "ada", "call", "same-origin", formFor(t, g, "ada", "mint", "a", "0")), http.StatusConflict, "line 6")
 
 			out := sendCall(g, "ada", "call", "same-origin", form)
-			pageSays(t, out, http.StatusSeeOther)
-			pageSays(t, sendCall(g, "ada", "call", "same-origin", form), http.StatusConflict, "twice")
+			wantPage(t, out, http.StatusSeeOther)
+			wantPage(t, sendCall(g, "ada", "call", "same-origin", form), http.StatusConflict, "twice")
 			if got := repotest.Field(t, s.r, "coins", "a", "amount"); got != manyCoins {
 				t.Errorf("a has %s", got)
 			}
-			pageSays(t, ask(t, g, "", out.Header().Get("Location")), http.StatusOK,
+			wantPage(t, tryGet(t, g, "", out.Header().Get("Location")), http.StatusOK,
 				"answer1000000000000000000000000000001", "coin.minted(a, ", "steps")
 		})
 	}
 }
 
-// sealingScribe makes the block at once, as a daemon does a moment later.
-type sealingScribe struct{ scribe }
+// sealingLineSigner makes a block for each submission immediately. A daemon would make it a moment later.
+type sealingLineSigner struct{ lineSigner }
 
-func (s sealingScribe) SubmitLines(
+func (s sealingLineSigner) SubmitLines(
 	ctx context.Context, _ object.Identity, name string, branch ref.Name, in io.Reader,
 ) (repo.SubmittedLines, error) {
 	return s.repos[name].SubmitLines(ctx, in, repo.SubmitRequest{Branch: branch, Wait: repo.UntilBlock})
@@ -181,7 +183,7 @@ func (s sealingScribe) SubmitLines(
 
 func TestCallsTellWhatTheyCameTo(t *testing.T) {
 	t.Parallel()
-	w, s := farm(t)
+	w, s := newFarmWorld(t)
 	g := w.gateway()
 	const line = `{"call":"coin.mint","args":["b",2]}`
 	var tried shape.CallResult
@@ -197,7 +199,7 @@ func TestCallsTellWhatTheyCameTo(t *testing.T) {
 
 func TestEventsComeNewestFirst(t *testing.T) {
 	t.Parallel()
-	w, s := farm(t)
+	w, s := newFarmWorld(t)
 	n := 0
 	for _, calls := range []int{1, 0, 0, 0, 7, 2} {
 		lines := []string{fmt.Sprintf(`{"op":"incr","table":"t","key":"k","fields":{"n":%d}}`, n+1)}

@@ -12,13 +12,15 @@ import (
 	"aergo/repo/shape"
 )
 
-// LineGatherer is a LineSubmitter that signs the lines of several requests at once.
+// LineGatherer is a LineSubmitter that signs the lines of several requests as one batch.
 type LineGatherer interface {
-	// GatherLines queues lines that stand for themselves. Access has allowed Propose.
+	// GatherLines queues operations, given as JSON lines, that are independent of each other. The gateway has
+	// already checked with [Access] that the caller may perform the action Propose.
 	GatherLines(ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader) (*gather.Ticket, error)
 }
 
-// submitEach signs operations together with the caller's other ones, and answers for each line.
+// submitEach submits the request's operations, batched with the same caller's other requests, and responds
+// with a result for each line.
 func (v *visit) submitEach(name ref.Name, until repo.Until) (answer, error) {
 	gatherer, ok := v.g.opts.Lines.(LineGatherer)
 	if !ok {

@@ -45,7 +45,7 @@ func (v *visit) readTrustedForm() error {
 }
 
 func (v *visit) checkOrigin() error {
-	if v.bearer && v.g.opts.Origins.Has(v.req) { // no browser adds such a token by itself
+	if v.bearer && v.g.opts.Origins.Has(v.req) { // browsers never add a bearer token on their own
 		return nil
 	}
 	if err := http.NewCrossOriginProtection().Check(v.req); err != nil {
@@ -66,8 +66,8 @@ func (v *visit) readForm() error {
 	return nil
 }
 
-// editRow sets the fields of a row that were changed in a form. They are signed and in a block at once, and
-// what is pending stays pending.
+// editRow sets the fields of a row that were changed in a form. The change is signed and committed
+// immediately; other uncommitted changes are not affected.
 func (v *visit) editRow() (answer, error) {
 	if err := v.readTrustedForm(); err != nil {
 		return answer{}, err
@@ -98,7 +98,7 @@ func (v *visit) editRow() (answer, error) {
 			return &requestError{http.StatusBadRequest, "usage", err.Error(), "go back, and type another value"}
 		case len(fields) == 0:
 			return nil
-		case len(saw) > 0 && !v.g.sent.Take(f.Get("form")):
+		case len(saw) > 0 && !v.g.sentForms.Take(f.Get("form")):
 			return &requestError{
 				http.StatusConflict, "changed", "this form was already saved, and saving it again would count twice",
 				"reload the page to see the new value",
@@ -111,7 +111,7 @@ func (v *visit) editRow() (answer, error) {
 		out, err := r.SubmitLines(v.ctx, bytes.NewReader(line),
 			repo.SubmitRequest{Branch: branch, Message: htmlform.PostedText(f.Get("message")), Wait: repo.UntilBlock})
 		if errors.Is(err, repo.ErrRefused) {
-			v.g.sent.Forget(f.Get("form"))
+			v.g.sentForms.Forget(f.Get("form"))
 		}
 		if list := out.Exclusions(); err == nil && len(list) > 0 {
 			err = &requestError{
@@ -129,8 +129,8 @@ func (v *visit) redirectAfterPost(err error, to string) (answer, error) {
 	return answer{status: http.StatusSeeOther, contentType: pageType, transient: true, header: [][2]string{{"Location", to}}}, err
 }
 
-// resolveExcluded decides about an excluded transaction: to leave it out, to try it again, or to do it with
-// the values in the form.
+// resolveExcluded resolves an excluded transaction: it drops it, replays it, or applies it with the values in
+// the form.
 func (v *visit) resolveExcluded() (answer, error) {
 	if err := v.readTrustedForm(); err != nil {
 		return answer{}, err
@@ -166,8 +166,8 @@ func (v *visit) resolveExcluded() (answer, error) {
 	return v.redirectAfterPost(err, Link(v.name, "excluded"))
 }
 
-// repairsFromForm returns the changes of rows that the cells of a form stand for. A cell is named like "0.2":
-// the index of its operation in the transaction, and of its field there.
+// repairsFromForm converts the cells of a form to row changes. A cell is named like "0.2": the index of its
+// operation in the transaction, and of its field in that operation.
 func (v *visit) repairsFromForm(r repo.API, story repo.Story, cells, values []string) ([]repo.RowChange, error) {
 	if len(cells) != len(values) || len(cells) == 0 {
 		return nil, errIncompleteForm

@@ -18,8 +18,8 @@ import (
 	"aergo/table/value"
 )
 
-// editable is a gateway on whose pages ada may change repositories.
-func (w *world) editable() *Gateway {
+// editableGateway returns a gateway on whose pages ada may change repositories.
+func (w *world) editableGateway() *Gateway {
 	return w.gateway(func(o *Options) {
 		o.Edit = func(_ context.Context, name string, fn func(repo.API) error) error { return fn(w.repos[name]) }
 	})
@@ -40,8 +40,9 @@ func sendForm(g http.Handler, who, site, target string, fields url.Values) *http
 
 func rowJSON(row repo.Row) string { return string(value.AppendJSONObject(nil, row.Fields)) }
 
-// filled returns the form that is sent to an address, as it stands on a page; the number-th of them.
-func filled(t *testing.T, page, action string, number int) url.Values {
+// formValues returns the fields and values of a form on page. Among the forms that post to action, it picks
+// the form at index number.
+func formValues(t *testing.T, page, action string, number int) url.Values {
 	t.Helper()
 	forms := regexp.MustCompile(`(?s)<form[^>]* method="post" action="`+regexp.QuoteMeta(action)+`">.*?</form>`).FindAllString(page, -1)
 	if len(forms) <= number {
@@ -62,18 +63,18 @@ func filled(t *testing.T, page, action string, number int) url.Values {
 	return out
 }
 
-// TestCellsAreEdited changes a row by the form on its page. What is pending stays pending, and a value keeps
-// its type.
+// TestCellsAreEdited changes a row through the form on its page. Uncommitted transactions stay uncommitted,
+// and each value keeps its type.
 func TestCellsAreEdited(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	s := w.empty("mine")
+	s := w.addEmpty("mine")
 	s.commit("bob", "first",
 		`{"op":"put","table":"t","key":"a","fields":{"n":1,"text":"12","lines":"one\ntwo","hostile":"\"><script>alert(1)</script>"}}`)
 	repotest.Apply(t, s.r, `{"op":"put","table":"t","key":"b","fields":{"n":5}}`)
-	g := w.editable()
+	g := w.editableGateway()
 	const page = "/r/mine/-/row?table=t&key=a"
-	form := filled(t, get(t, g, "ada", page).Body.String(), "/r/mine/-/edit", 0)
+	form := formValues(t, get(t, g, "ada", page).Body.String(), "/r/mine/-/edit", 0)
 	if got := strings.Join(form["field"], " "); got != "hostile lines n text" {
 		t.Fatalf("the form has %s", got)
 	}
@@ -100,7 +101,7 @@ func TestCellsAreEdited(t *testing.T) {
 		!strings.Contains(out.Body.String(), "has been changed since") {
 		t.Errorf("an old page: %d %s", out.Code, out.Body)
 	}
-	fresh := filled(t, get(t, g, "ada", page).Body.String(), "/r/mine/-/edit", 0)
+	fresh := formValues(t, get(t, g, "ada", page).Body.String(), "/r/mine/-/edit", 0)
 	for name, c := range map[string]struct {
 		who, site string
 		change    func(f url.Values)
@@ -130,19 +131,19 @@ func TestCellsAreEdited(t *testing.T) {
 	}
 }
 
-// TestExclusionsAreSettled decides conflicts in each way that the route settle has.
+// TestExclusionsAreSettled resolves a conflict in each of the ways that the route "settle" offers.
 func TestExclusionsAreSettled(t *testing.T) {
 	t.Parallel()
 	for how, want := range map[string]string{"drop": `{"n":3}`, "set": `{"n":4}`, "replay": `{"n":2}`} {
 		w := newWorld(t)
-		s := w.empty("mine")
+		s := w.addEmpty("mine")
 		s.commit("bob", "first", `{"op":"put","table":"t","key":"a","fields":{"n":1}}`)
 		repotest.CheckoutNew(t, s.r, "other")
 		s.commit("bob", "theirs", `{"op":"put","table":"t","key":"a","fields":{"n":2}}`)
 		repotest.Checkout(t, s.r, "master")
 		s.commit("bob", "ours", `{"op":"put","table":"t","key":"a","fields":{"n":3}}`)
 		s.merge("other", "merge")
-		g := w.editable()
+		g := w.editableGateway()
 		form := url.Values{"how": {how}, "cell": {"0.0"}, "value": {"4"}}
 		must.Do(t, s.r.Excluded(t.Context(), "", func(x repo.Exclusion) error {
 			form.Set("tx", shape.TxID(x.Transaction))
@@ -159,14 +160,14 @@ func TestExclusionsAreSettled(t *testing.T) {
 		if open := get(t, g, "ada", "/api/v1/repositories/mine/-/excluded").Body.String(); !strings.Contains(open, `"items":[]`) {
 			t.Errorf("%s: it is open still: %s", how, open)
 		}
-		form.Set("how", "replay") // from a page that is open in another tab
+		form.Set("how", "replay") // as if from a stale tab
 		if out := sendForm(g, "ada", "same-origin", "/r/mine/-/settle", form); out.Code != http.StatusConflict {
 			t.Errorf("%s: a replay of what is decided: %d %s", how, out.Code, out.Body)
 		}
 	}
 }
 
-// TestPagesReadUnlessTold finds no form, and no address for one, in a gateway without an editor.
+// TestPagesReadUnlessTold checks that a gateway without an editor shows no forms and has no routes for them.
 func TestPagesReadUnlessTold(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -179,19 +180,19 @@ func TestPagesReadUnlessTold(t *testing.T) {
 	}
 }
 
-// TestTypedCellsKeepTheirColumns sends what does not fit, nothing at all, and a value for a column that the
-// row lacks.
+// TestTypedCellsKeepTheirColumns submits a value of the wrong type, an empty value, and a value for a column
+// that the row lacks.
 func TestTypedCellsKeepTheirColumns(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	s := w.empty("mine")
+	s := w.addEmpty("mine")
 	_, err := s.r.Import(t.Context(), strings.NewReader("id,price,count\n1,2.5,\n2,3.5,4\n"),
 		repo.ImportRequest{Table: "t", Format: "csv", Key: []string{"id"}})
 	must.Do(t, err)
 	s.commit("ada", "rows", `{"op":"replace","table":"t","key":1,"fields":{"price":2.5}}`)
-	g := w.editable()
+	g := w.editableGateway()
 	const page = "/r/mine/-/row?table=t&key=1"
-	form := filled(t, get(t, g, "ada", page).Body.String(), "/r/mine/-/edit", 0)
+	form := formValues(t, get(t, g, "ada", page).Body.String(), "/r/mine/-/edit", 0)
 	if got := strings.Join(form["field"], " "); got != "price count" {
 		t.Fatalf("the form has %s", got)
 	}
@@ -211,24 +212,25 @@ func TestTypedCellsKeepTheirColumns(t *testing.T) {
 	}
 }
 
-// TestCountersAddWhatWasTyped sends the forms of two pages that have both shown 100, and one of them again.
+// TestCountersAddWhatWasTyped submits the forms of two pages that both showed a counter at 100. Each form
+// adds its difference, and a form that is submitted twice is refused.
 func TestCountersAddWhatWasTyped(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	s := w.empty("mine")
+	s := w.addEmpty("mine")
 	s.commit("bob", "first", `{"op":"put","table":"t","key":"a","fields":{"left":100}}`)
 	_, err := s.r.ChangeSchema(t.Context(),
 		repo.SchemaChange{Table: "t", Columns: []table.Column{{Name: "left", Type: value.TypeInteger}}, Counters: []string{"left"}})
 	must.Do(t, err)
 	repotest.Commit(t, s.r, "It counts")
-	g := w.editable()
+	g := w.editableGateway()
 	var forms []url.Values
 	for range 2 {
 		page := get(t, g, "ada", "/r/mine/-/row?table=t&key=a").Body.String()
 		if !strings.Contains(page, "is a counter: the difference to 100 is added") {
 			t.Errorf("the page does not say that it counts:\n%s", page)
 		}
-		forms = append(forms, filled(t, page, "/r/mine/-/edit", 0))
+		forms = append(forms, formValues(t, page, "/r/mine/-/edit", 0))
 	}
 	for i, step := range []struct {
 		form, status int
@@ -236,7 +238,7 @@ func TestCountersAddWhatWasTyped(t *testing.T) {
 	}{
 		{0, http.StatusSeeOther, "95", "95"},
 		{0, http.StatusConflict, "95", "95"},
-		{1, http.StatusConflict, "", "95"}, // emptying a cell is no difference, and the cell has changed
+		{1, http.StatusConflict, "", "95"}, // emptying is not a difference, and the cell has changed
 		{1, http.StatusSeeOther, "95", "90"},
 	} {
 		forms[step.form].Set("value", step.typed)

@@ -9,9 +9,9 @@ import (
 	"aergo/internal/test/must"
 )
 
-// Enter in a field presses the first button of its form. This holds for all forms, and without a browser,
-// what server/localweb proves in one: where buttons mean different things, the first uses what was typed: it
-// sets the values, or tries a call with them.
+// Pressing Enter in a field activates the first button of its form. If a form has several buttons, the first
+// must therefore be the button that uses the typed input: it sets the values, or tries a call with them. This
+// test checks the templates of all forms; server/localweb checks the behavior in a browser.
 func TestEnterUsesWhatWasTyped(t *testing.T) {
 	t.Parallel()
 	pages, err := fs.Glob(os.DirFS("."), "web/*.html")

@@ -11,7 +11,8 @@ import (
 	"aergo/table"
 )
 
-// eventsJSON is a list of events. A client that asks again with the last event's place as after misses none.
+// eventsJSON is a page of events. A client misses no event if its next request sets the query parameter
+// "after" to the place (position) of the last event.
 type eventsJSON struct {
 	Items []json.RawMessage `json:"items"`
 	More  bool              `json:"more"`

@@ -1,6 +1,6 @@
 package gateway
 
-// Problem is an error as a page shows it.
+// Problem is an error in the form that a page displays.
 type Problem struct {
 	Status  int    `json:"-"`
 	Code    string `json:"code"`
@@ -8,7 +8,7 @@ type Problem struct {
 	Hint    string `json:"hint"`
 }
 
-// Explain returns an error in the words for a person in a browser.
+// Explain describes an error for a person using a browser.
 func (v Visit) Explain(err error) Problem {
 	page := *v.v
 	page.route.page = true

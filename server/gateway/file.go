@@ -16,7 +16,7 @@ import (
 	"aergo/table/value"
 )
 
-// listFiles lists files.
+// listFiles responds with a page of the stored files.
 func (v *visit) listFiles() (answer, error) {
 	a, l, at, place, err := v.beginList("at")
 	if err != nil {
@@ -27,7 +27,8 @@ func (v *visit) listFiles() (answer, error) {
 		return answer{}, errBadCursor
 	}
 	req := filetable.ListRequest{Table: v.query["table"], Path: strings.TrimSuffix(v.query["path"], "/"), At: at, After: string(after)}
-	// Only the volumes know the readers, but the rows can be listed without them.
+	// Reporting whether each file's content is available locally needs all storage volumes to be online, but
+	// the files' rows can be listed without the volumes.
 	req.Here = len(blobstore.OfflineVolumes(v.repo.Inside())) == 0
 	err = v.repo.ListFiles(v.ctx, req, func(f filetable.File) error {
 		return l.add(encodeLine(shape.OfFile(&f)), hex.EncodeToString([]byte(f.Path)))
@@ -35,7 +36,7 @@ func (v *visit) listFiles() (answer, error) {
 	return v.answerList(a, l, err)
 }
 
-// serveFile answers with what a file holds, or a part of it.
+// serveFile responds with the content of a stored file, or a range of it.
 func (v *visit) serveFile() (answer, error) {
 	name := v.query["path"]
 	a, at, err := v.beginAtRevision("at")
@@ -49,7 +50,7 @@ func (v *visit) serveFile() (answer, error) {
 	return v.serveContent(a, f.Ref(), name, f.Type)
 }
 
-// fileAt returns one file.
+// fileAt returns the stored file with the given path at a revision.
 func (v *visit) fileAt(tableName, name, at string) (filetable.File, error) {
 	var out filetable.File
 	if err := filetable.CheckPath(name); err != nil {
@@ -75,8 +76,8 @@ func (v *visit) serveFieldFile(a answer, row repo.Row, enc []byte) (answer, erro
 	return v.serveContent(a, ref, v.query["key"], string(text))
 }
 
-// serveContent answers with what a file holds. Its tag is that of the content, so a cached copy stays valid
-// across new blocks.
+// serveContent responds with the content of a file. The ETag is the content's hash, so a cached copy stays
+// valid across new blocks.
 func (v *visit) serveContent(a answer, ref object.FileRef, name, kind string) (answer, error) {
 	a.etag = `"` + ref.Hash.String() + `"`
 	if err := v.checkETag(a.etag); err != nil {
@@ -91,8 +92,8 @@ func (v *visit) serveContent(a answer, ref object.FileRef, name, kind string) (a
 		a.header = append(a.header,
 			[2]string{"Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": path.Base(name)})})
 	}
-	c := NewFileReader(v.sending, v.repo, ref)
-	if err := c.Begin(); err != nil { // what is not here has an answer of its own
+	c := NewFileReader(v.sendCtx, v.repo, ref)
+	if err := c.Begin(); err != nil { // report missing content as an error response
 		return answer{}, err
 	}
 	a.content = c

@@ -13,9 +13,10 @@ import (
 	"aergo/repo"
 )
 
-// pictures is a repository with files, one of which has several pieces.
-func (w *world) pictures(name string) []byte {
-	s := w.empty(name)
+// addPictures adds a repository of stored files. It returns the content of the file "large", which is stored
+// in several pieces.
+func (w *world) addPictures(name string) []byte {
+	s := w.addEmpty(name)
 	large := bytes.Repeat([]byte("0123456789abcdef-"), 200_000)
 	for i := range large {
 		large[i] += byte(i * i >> 12)
@@ -38,12 +39,12 @@ func (w *world) pictures(name string) []byte {
 	return large
 }
 
-// TestFilesAreServed reads files whole and in parts, and again with what was told of them.
+// TestFilesAreServed reads files whole, in ranges, and conditionally by their ETag.
 func TestFilesAreServed(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	large := w.pictures("pictures")
-	w.pictures("secret")
+	large := w.addPictures("pictures")
+	w.addPictures("secret")
 	g := w.gateway()
 	const base = "/api/v1/repositories/pictures/-/"
 	whole := get(t, g, "", base+"file?path=large")
@@ -62,7 +63,7 @@ func TestFilesAreServed(t *testing.T) {
 		{[]string{"Range", "bytes=100-199", "If-Range", `"other"`}, http.StatusOK, large},
 		{[]string{"Range", "bytes=99999999-"}, http.StatusRequestedRangeNotSatisfiable, nil},
 	} {
-		out := ask(t, g, "", base+"file?path=large", c.headers...)
+		out := tryGet(t, g, "", base+"file?path=large", c.headers...)
 		if out.Code != c.status || c.want != nil && !bytes.Equal(out.Body.Bytes(), c.want) {
 			t.Errorf("%v: %d with %d bytes, want %d with %d", c.headers, out.Code, out.Body.Len(), c.status, len(c.want))
 		}
@@ -71,11 +72,11 @@ func TestFilesAreServed(t *testing.T) {
 		t.Errorf("an empty file has %d bytes", out.Body.Len())
 	}
 	for path, status := range map[string]int{"a%5B1%5D.txt": 200, "nothing": 404, "pictures": 404, "..%2Fx": 400} {
-		if out := ask(t, g, "", base+"file?path="+path); out.Code != status {
+		if out := tryGet(t, g, "", base+"file?path="+path); out.Code != status {
 			t.Errorf("%s: %d, want %d: %s", path, out.Code, status, out.Body)
 		}
 	}
-	if out := ask(t, g, "", "/api/v1/repositories/secret/-/file?path=large"); out.Code != http.StatusNotFound {
+	if out := tryGet(t, g, "", "/api/v1/repositories/secret/-/file?path=large"); out.Code != http.StatusNotFound {
 		t.Errorf("a stranger reads a secret: %d", out.Code)
 	}
 	if out := get(t, g, "", base+"value?table=files&key=large&field=content"); !bytes.Equal(out.Body.Bytes(), large) ||
@@ -84,11 +85,11 @@ func TestFilesAreServed(t *testing.T) {
 	}
 }
 
-// TestFilesAreSafeToShow looks at what a browser is told of files that could run.
+// TestFilesAreSafeToShow checks that the response headers keep a browser from running a stored file.
 func TestFilesAreSafeToShow(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.pictures("pictures")
+	w.addPictures("pictures")
 	g := w.gateway()
 	for path, want := range map[string]struct {
 		kind  string
@@ -110,11 +111,11 @@ func TestFilesAreSafeToShow(t *testing.T) {
 	}
 }
 
-// TestPageOfFiles goes through folders, and looks at an image and a text.
+// TestPageOfFiles browses folders and checks the previews of images and text.
 func TestPageOfFiles(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.pictures("pictures")
+	w.addPictures("pictures")
 	g := w.gateway()
 	for target, want := range map[string][]string{
 		"":                                {"pictures/</a>", "large"},
@@ -137,13 +138,13 @@ func TestPageOfFiles(t *testing.T) {
 			t.Errorf("%s shows what is further below, or runs it:\n%s", target, out)
 		}
 	}
-	if out := ask(t, g, "", "/r/pictures/-/files?path=nothing"); out.Code != http.StatusNotFound {
+	if out := tryGet(t, g, "", "/r/pictures/-/files?path=nothing"); out.Code != http.StatusNotFound {
 		t.Errorf("a folder that is not there: %d", out.Code)
 	}
 }
 
-// TestUpload sends a file in parts, and submits a row that names it. Garbage collection keeps it from then
-// on.
+// TestUpload sends a file in parts and submits a row that refers to it. From then on, garbage collection must
+// keep the file.
 func TestUpload(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -164,7 +165,7 @@ func TestUpload(t *testing.T) {
 		t.Fatalf("join: %d %s", out.Code, joined)
 	}
 	line := `{"op":"put","table":"scans","key":"1","fields":{"scan":{"$bytes":` + joined + `}}}`
-	if out := post(g, submitTo, ada, bodyOf(signed(t, w, "ada", line))); out.Code != http.StatusOK {
+	if out := post(g, submitTo, ada, bodyOf(signBatch(t, w, "ada", line))); out.Code != http.StatusOK {
 		t.Fatalf("submit: %d %s", out.Code, out.Body)
 	}
 	_, err := w.repos["shared"].GC(t.Context()) // no block has the row yet
@@ -175,7 +176,7 @@ func TestUpload(t *testing.T) {
 		t.Errorf("%d bytes came back, want %d", len(got), len(first+second))
 	}
 	lost := strings.Replace(line, joined, parts[0], 1)
-	if out := post(g, submitTo, ada, bodyOf(signed(t, w, "ada", lost))); out.Code != http.StatusNotFound {
+	if out := post(g, submitTo, ada, bodyOf(signBatch(t, w, "ada", lost))); out.Code != http.StatusNotFound {
 		t.Errorf("a row whose file is gone: %d %s", out.Code, out.Body)
 	}
 	for _, who := range []string{"", "Bearer token-of-bob"} {

@@ -20,12 +20,12 @@ type pageFrame struct {
 	Title string
 	Page  string // the page whose tab is open, if that is not the template's name
 	At    string // the revision that the page shows, if one was named
-	Query string // in the search box
+	Query string // the text in the search box
 	Main  any
 
 	Repository string
 	Who        string   // empty for an anonymous caller
-	Branch     ref.Name // that the page shows; empty at a tag or an old commit
+	Branch     ref.Name // the branch shown; empty at a tag or an old commit
 	Names      []refChoice
 	Edit       bool // the page has forms that change the repository
 	Tabs, Menu []tabLink
@@ -33,7 +33,7 @@ type pageFrame struct {
 	Bar        any
 }
 
-// tabLink is a Tab as one page shows it.
+// tabLink is a Tab resolved for one page.
 type tabLink struct {
 	Title, Link string
 	Count       int
@@ -47,7 +47,7 @@ type refChoice struct {
 	Chosen bool
 }
 
-// Titles of tabs whose counts the first page repeats.
+// Titles of the tabs whose counts are repeated on a repository's overview page.
 const (
 	conflictsTab = "Conflicts"
 	proposalsTab = "Proposals"
@@ -74,7 +74,7 @@ func mainTabs() []Tab {
 	}
 }
 
-// allTabs returns the main tabs, followed by the gateway's other tabs and those of parts.
+// allTabs returns the main tabs, followed by the gateway's other tabs and the tabs that each [Part] adds.
 func allTabs(parts []Part) []Tab {
 	tabs := append(mainTabs(),
 		Tab{Title: "Compare", Page: "diff"},
@@ -97,8 +97,8 @@ func allTabs(parts []Part) []Tab {
 // render executes a page's template within the layout.
 func (v *visit) render(a answer, name string, f pageFrame) (answer, error) {
 	f.Page = cmp.Or(f.Page, name)
-	f.Repository, f.Who = v.known, v.who.Name
-	if v.known != "" {
+	f.Repository, f.Who = v.visibleName, v.who.Name
+	if v.visibleName != "" {
 		v.frameRepository(&f)
 	}
 	v.addTabs(&f)
@@ -113,7 +113,8 @@ func (v *visit) frameRepository(f *pageFrame) {
 	f.Edit = v.mayEdit()
 	f.Names = v.refChoices(f.At)
 
-	// A frame without counts is better than no page, and the error page has a frame too.
+	// Ignore errors: a page without the counts on its tabs is better than no page, and the error page uses
+	// this layout too.
 	v.shown, _ = v.resolveBlock(f.At)
 	b, _ := v.branchOrHome(f.At)
 	f.Branch = b.Name
@@ -124,7 +125,7 @@ func (v *visit) frameRepository(f *pageFrame) {
 	}
 }
 
-// bar returns the Bar of the part that has one, or nil.
+// bar returns the Bar function of the [Part] that defines it, or nil if no part does.
 func (v *visit) bar() func(Visit, ref.Name) any {
 	for _, p := range v.g.opts.Parts {
 		if p.Bar != nil {
@@ -137,7 +138,7 @@ func (v *visit) bar() func(Visit, ref.Name) any {
 func (v *visit) addTabs(f *pageFrame) {
 	mainCount := len(mainTabs())
 	for i, t := range allTabs(v.g.opts.Parts) {
-		if !t.Host && v.known == "" || t.Shown != nil && !t.Shown(Visit{v}) {
+		if !t.Host && v.visibleName == "" || t.Shown != nil && !t.Shown(Visit{v}) {
 			continue
 		}
 
@@ -155,7 +156,7 @@ func (v *visit) addTabs(f *pageFrame) {
 
 // linkTab returns a tab for one page. The link keeps the page's revision, unless that is the home branch.
 func (v *visit) linkTab(t Tab, f *pageFrame) tabLink {
-	link := tabLink{Title: t.Title, IsOpen: t.Page == f.Page && t.Host == (v.known == "")}
+	link := tabLink{Title: t.Title, IsOpen: t.Page == f.Page && t.Host == (v.visibleName == "")}
 	if t.Host {
 		link.Link = "/" + t.Page
 		return link
@@ -169,7 +170,7 @@ func (v *visit) linkTab(t Tab, f *pageFrame) tabLink {
 	if t.Param == "" || at == string(home.Name) {
 		at = ""
 	}
-	link.Link = Link(v.known, page, t.Param, at)
+	link.Link = Link(v.visibleName, page, t.Param, at)
 
 	if t.Count != nil && !v.shown.ID.IsZero() {
 		link.Count = t.Count(Visit{v}, v.shown)
@@ -182,7 +183,8 @@ func countTables(v Visit, at branch.Block) int {
 	return len(listedTables(tables))
 }
 
-// CountConflicts is the Count of a tab of conflicts. It returns the number that aergo status prints.
+// CountConflicts is a function for [Tab.Count] on a tab that lists conflicts. It returns the number of
+// conflicts that aergo status prints.
 func CountConflicts(v Visit, at branch.Block) int {
 	chain, err := v.Repository().Inside().Chain()
 	if err != nil {

@@ -8,13 +8,12 @@ import (
 	"testing"
 )
 
-// FuzzRequests asks for anything: no path, query or header makes the gateway panic, or answer as if the
-// fault were its own.
+// FuzzRequests checks that no path, query or header makes the gateway panic or respond with a server error.
 func FuzzRequests(f *testing.F) {
 	w := newWorld(f)
 	g := w.gateway(func(o *Options) { o.Submissions = true })
 	tx := excludedTx(f, w)
-	for _, target := range addresses(f, w, "codecs") {
+	for _, target := range routeURLs(f, w, "codecs") {
 		path, query, _ := strings.Cut(target, "?")
 		f.Add(path, strings.ReplaceAll(query, "table=t", "table=codecs"), "", "")
 	}

@@ -23,15 +23,15 @@ import (
 type Options struct {
 	Repositories Repositories
 	Access       Access
-	// Parts are the routes and pages that other packages bring.
+	// Parts are the routes and pages that other packages add.
 	Parts []Part
-	// Aside sees each request for one of Hosts first, and returns whether it has answered it. Such requests
-	// bypass the limits, Timeout and Report. It may be nil.
+	// Aside, if not nil, sees each request for one of Hosts first, and reports whether it has handled the
+	// request. Such requests bypass the limits, Timeout and Report.
 	Aside func(w http.ResponseWriter, r *http.Request) bool
 	// Session identifies the sender of a request without a token, for example by a cookie. If it is nil or
 	// returns the zero identity, the sender is anonymous.
 	Session func(r *http.Request) (object.Identity, error)
-	// Submissions lets identities submit to repositories. Otherwise there is no such address.
+	// Submissions lets identities submit to repositories. Otherwise the routes for submitting do not exist.
 	Submissions bool
 	// Lines signs and submits operations for identities whose keys it has. It may be nil.
 	Lines LineSubmitter
@@ -42,14 +42,13 @@ type Options struct {
 	Hosts []string
 	// Origins are the sites whose pages may use the API.
 	Origins cors.Origins
-	// MaxRequests bounds how many requests are answered at a time: 64 if it is 0.
+	// MaxRequests limits the number of concurrent requests. The default is 64.
 	MaxRequests int
-	// MaxPerClient bounds how many of them come from one address: 16 if it is 0.
+	// MaxPerClient limits the number of concurrent requests from one address. The default is 16.
 	MaxPerClient int
-	// MaxSubmitBytes bounds what is submitted at once: 16 MiB if it is 0.
+	// MaxSubmitBytes limits the size of a request's body. The default is 16 MiB.
 	MaxSubmitBytes int64
-	// Timeout bounds how long an answer may take, its way to the client not included: 30
-	// seconds if it is 0.
+	// Timeout limits the time to compute a response, not including sending it. The default is 30 seconds.
 	Timeout time.Duration
 	// Report, unless it is nil, is called after each request. It must be safe
 	// for concurrent use.
@@ -62,18 +61,18 @@ type Options struct {
 
 // Report describes an answered request.
 type Report struct {
-	Who        object.Identity // zero for anybody
-	Client     string          // the address
+	Who        object.Identity // zero for an anonymous caller
+	Client     string          // the client's address
 	Method     string
-	Route      string // "log", "page log", "object": one of few words; empty if there is none
-	Repository string // empty if none was named, or it may not be known of
+	Route      string // from a small set, such as "log" or "page log"; empty if no route matched
+	Repository string // empty if none was named, or the caller may not know that it exists
 	Status     int
-	SizeBytes  int64 // of the answer
+	SizeBytes  int64 // size of the response
 	Elapsed    time.Duration
-	Err        error // why Status is not a success; nil if it is
+	Err        error // the cause of a failure; nil on success
 
-	Path     string // as it was asked for
-	Table    string // that was named, if one was
+	Path     string // the requested URL path
+	Table    string // the table named in the request, if any
 	IsDenied bool   // the caller lacks a valid token or a right
 }
 
@@ -91,14 +90,14 @@ func (o Options) withDefaults() Options {
 
 // Gateway is an http.Handler over repositories. It is safe for concurrent use.
 type Gateway struct {
-	opts    Options
-	pages   *render.Pages
-	routes  map[routeKey]route
-	gate    *throttle.Gate
-	asking  *throttle.Gate // queries in SQL
-	reach   *reachCache
-	formats display.Cache
-	sent    htmlform.ReplayGuard // forms that have added to counters, or called a contract
+	opts      Options
+	pages     *render.Pages
+	routes    map[routeKey]route
+	gate      *throttle.Gate
+	queryGate *throttle.Gate // limits concurrent SQL queries
+	reach     *reachCache
+	formats   display.Cache
+	sentForms htmlform.ReplayGuard // forms that have added to counters, or called a contract
 }
 
 // New returns a gateway.
@@ -113,7 +112,7 @@ func New(opts Options) (*Gateway, error) {
 	}
 	g := &Gateway{
 		opts: opts, pages: pages, routes: map[routeKey]route{}, gate: throttle.New(opts.MaxRequests, opts.MaxPerClient),
-		asking: throttle.New(opts.limits.queries, opts.limits.queryOne), reach: newReachCache(opts.limits.reaches),
+		queryGate: throttle.New(opts.limits.queries, opts.limits.clientQueries), reach: newReachCache(opts.limits.reaches),
 	}
 	for _, rt := range slices.Concat(apiRoutes(), pageRoutes(), editRoutes(), partRoutes(opts.Parts)) {
 		if rt.submission && !opts.Submissions || rt.edit && opts.Edit == nil {
@@ -124,7 +123,7 @@ func New(opts Options) (*Gateway, error) {
 	return g, nil
 }
 
-// Server limits, of one connection.
+// Limits for one connection.
 const (
 	maxHeaderBytes    = 16 << 10
 	readHeaderTimeout = 10 * time.Second
@@ -133,8 +132,8 @@ const (
 	bodyTimeout       = time.Minute
 )
 
-// Server returns a server that answers with the gateway, with limits for headers and times. The
-// caller gives it a listener.
+// Server returns an http.Server that serves the gateway, with timeouts and a limit on headers. The caller
+// supplies the listener.
 func (g *Gateway) Server() *http.Server {
 	return &http.Server{
 		Handler: g, MaxHeaderBytes: maxHeaderBytes, ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: bodyTimeout,
@@ -154,7 +153,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(r.Context(), g.opts.Timeout)
 	defer cancel()
-	v := &visit{g: g, ctx: ctx, sending: r.Context(), req: r.WithContext(ctx)}
+	v := &visit{g: g, ctx: ctx, sendCtx: r.Context(), req: r.WithContext(ctx)}
 	defer v.close()
 	var a answer
 	leave, err := g.gate.Enter(ctx, g.clientOf(r))
@@ -173,9 +172,9 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if len(g.opts.Origins) > 0 {
 		a.header = append(a.header, [2]string{"Vary", "Accept, Authorization, Origin"})
 	}
-	status, size, broken := v.write(w, a)
+	status, size, writeErr := v.write(w, a)
 	report := Report{
-		Who: v.who, Client: g.clientOf(r), Method: r.Method, Route: v.route.name, Repository: v.known, Status: status, SizeBytes: size,
+		Who: v.who, Client: g.clientOf(r), Method: r.Method, Route: v.route.name, Repository: v.visibleName, Status: status, SizeBytes: size,
 		Elapsed: time.Since(began), Path: r.URL.Path, Table: v.query["table"],
 		IsDenied: v.isDenied || status == http.StatusUnauthorized || status == http.StatusForbidden,
 	}
@@ -185,23 +184,23 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if status >= http.StatusBadRequest {
 		report.Err = err
 	}
-	if broken != nil {
-		report.Err = broken
+	if writeErr != nil {
+		report.Err = writeErr
 	}
 	g.opts.Report(report)
-	if broken != nil {
-		panic(http.ErrAbortHandler) // so that the client does not take a partial answer for a whole one
+	if writeErr != nil {
+		panic(http.ErrAbortHandler) // so that the client can tell that the response is incomplete
 	}
 }
 
-// answer finds out what is asked, and by whom, and answers it.
+// answer routes and authenticates a request, and calls its handler.
 func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 	r := v.req
 	if !v.g.isKnownHost(r) {
 		return answer{}, &requestError{http.StatusMisdirectedRequest, "misdirected", "this server is not set up for that host name",
 			"use its usual address, or ask its operator to add the name to gateway_names"}
 	}
-	// Pages are for browsers, whatever goes wrong on the way to them.
+	// Outside the API, even an error before routing is rendered as a page.
 	v.route.page = !strings.HasPrefix(r.URL.Path, apiPrefix)
 	rt, name, rest, ok := v.g.findRoute(r.URL.Path, r.Method == http.MethodPost || r.Method == http.MethodPut)
 	if !ok {
@@ -224,7 +223,7 @@ func (v *visit) answer(w http.ResponseWriter) (answer, error) {
 	}
 	v.who, v.bearer = who, bearer
 	v.ctx = readers.WithCaller(v.ctx, who.Key)
-	v.sending = readers.WithCaller(v.sending, who.Key)
+	v.sendCtx = readers.WithCaller(v.sendCtx, who.Key)
 	if rt.repository {
 		if err := v.open(name); err != nil {
 			return answer{}, err
@@ -249,7 +248,7 @@ func (g *Gateway) isKnownHost(r *http.Request) bool {
 	return len(g.opts.Hosts) == 0 || slices.Contains(g.opts.Hosts, hostName(r.Host))
 }
 
-// hostName is the host of a request without its port.
+// hostName returns the host of a request in lower case, without its port.
 func hostName(host string) string {
 	if at := strings.LastIndexByte(host, ':'); at >= 0 && !strings.HasSuffix(host, "]") {
 		host = host[:at]

@@ -12,27 +12,29 @@ import (
 	"aergo/repo/shape"
 )
 
-// showTransaction answers with the operations of a transaction, without its verdicts.
+// showTransaction answers with the operations of a transaction, without its verdicts (whether each branch has
+// applied or excluded it).
 func (v *visit) showTransaction() (answer, error) {
-	what := v.query["tx"]
-	s, err := v.visibleStory(what)
+	tx := v.query["tx"]
+	s, err := v.visibleStory(tx)
 	if err != nil {
 		return answer{}, err
 	}
 	s.Fates = nil
-	a, err := v.beginAnswer(isHash(strings.SplitN(what, ".", 2)[0]), shape.TxID(s.Transaction))
+	a, err := v.beginAnswer(isHash(strings.SplitN(tx, ".", 2)[0]), shape.TxID(s.Transaction))
 	a.body = encode(shape.OfStory(s))
 	return a, err
 }
 
-// explainTransaction answers with the operations of a transaction and its verdicts.
+// explainTransaction answers with the operations of a transaction and its verdicts: whether each branch has
+// applied or excluded it.
 func (v *visit) explainTransaction() (answer, error) {
-	what := v.query["tx"]
+	tx := v.query["tx"]
 	a, err := v.beginAtRefs()
 	if err != nil {
 		return a, err
 	}
-	s, err := v.visibleStory(what)
+	s, err := v.visibleStory(tx)
 	a.body = encode(shape.OfStory(s))
 	return a, err
 }
@@ -44,11 +46,12 @@ func (v *visit) showSchedule() (answer, error) {
 	})
 }
 
-// workersUsual is for how many workers a tree is drawn if nobody says.
-const workersUsual = 8
+// defaultWorkers is the default number of parallel workers in the diagram that shows how a block's
+// transactions are scheduled.
+const defaultWorkers = 8
 
 func (v *visit) drawSchedule() (answer, error) {
-	workers, err := v.numberParam("workers", workersUsual, diagram.WorkersMax)
+	workers, err := v.numberParam("workers", defaultWorkers, diagram.WorkersMax)
 	if err != nil {
 		return answer{}, err
 	}
@@ -100,22 +103,22 @@ func (v *visit) interfaceOf(name, at string) (shape.Interface, error) {
 	return shape.OfInterface(c)
 }
 
-// serveObject gives the bytes of an object, or a part of them. Objects know nothing of branches, so the
-// caller must be allowed to read all branches.
+// serveObject responds with the bytes of an object, or a range of them. Objects do not belong to a branch, so
+// the caller must be allowed to read all branches.
 func (v *visit) serveObject() (answer, error) {
 	h, err := object.ParseHash(v.rest)
 	if err != nil || !isHash(v.rest) {
 		return answer{}, usageError("an object's hash must have 64 hex digits")
 	}
 	missing := fmt.Errorf("object %s: %w", h, repo.ErrNoObject)
-	if !v.all {
+	if !v.readsAll {
 		return answer{}, missing
 	}
 	data, err := v.repo.Object(v.ctx, h)
 	if err != nil {
 		return answer{}, err
 	}
-	// The bytes are checked whenever they are read, so this comes after.
+	// Check the ETag only after the read, which verifies the bytes.
 	a := answer{contentType: bytesType, body: data, etag: `"` + h.String() + `"`, immutable: true, ranges: true}
 	a.header = [][2]string{{"Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": h.String()})}}
 	return a, v.checkETag(a.etag)

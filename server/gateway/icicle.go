@@ -8,25 +8,25 @@ import (
 	"aergo/repo/words"
 )
 
-// Sizes of an icicle.
+// Dimensions of an icicle chart.
 const (
 	icicleLevels     = 10
 	icicleRowPixels  = 30
 	icicleMinPercent = 0.6 // narrower neighbours share a box
 )
 
-// icicle is the picture of a transaction tree: the root is a box across the top, and each node stands below
-// its parent, as wide as its share of the work.
+// icicle is a chart of a transaction tree: the root is a box across the top, and each node is below its
+// parent, as wide as its share of the work.
 type icicle struct {
 	Boxes  []icicleBox
 	Height int  // in pixels
-	IsCut  bool // the tree has more levels
+	IsCut  bool // the tree has more levels than are drawn
 }
 
 type icicleBox struct {
 	X, Width     float64 // in percent
 	Y            int     // in pixels
-	Kind         string  // of the node; "several" for narrow neighbours
+	Kind         string  // the node's kind; "several" for merged narrow neighbours
 	IsCritical   bool
 	Label, Title string
 }

@@ -5,44 +5,44 @@ import (
 	"time"
 )
 
-// limits bounds what one answer holds. Tests set them low.
+// limits bounds the size of one response. Tests set them low.
 type limits struct {
-	// Of a page of a list in JSON.
-	items     int // that a client may ask for
+	// Limits for a page of a JSON list.
+	items     int // most items that a client may request
 	listBytes int
 
-	// Of pages for people; what goes on has a page of its own.
+	// Limits for HTML pages. Longer lists continue on another page.
 	repositories int
-	blocks       int // of a history
-	lines        int // of a history that go on below a page; its address has to hold them
-	heads        int // of branches whose history is drawn together
+	blocks       int // commits in a history
+	lines        int // graph lines that continue on the next page; its URL must hold them
+	heads        int // branch heads whose histories are drawn together
 	rows         int
 	changes      int
 	columns      int
 	diffColumns  int
-	overview     int // of branches, tags and contracts each
-	choices      int // of branches and tags to choose from
+	overview     int // branches, tags and contracts, each
+	choices      int // branches and tags in the revision menu
 	events       int
-	eventBlocks  int // that are searched for them
+	eventBlocks  int // blocks searched for events
 
-	// Of a search.
+	// Limits for a search.
 	found       int
-	foundTables int           // that are searched
-	foundRows   int           // of a table, by the start of their keys
-	foundCells  int           // of a table
-	searchTime  time.Duration // for reading cells
+	foundTables int           // tables searched
+	foundRows   int           // rows per table that match by key prefix
+	foundCells  int           // matching cells per table
+	searchTime  time.Duration // time spent reading cells
 
-	// Of queries in SQL.
-	queries      int // at a time
-	queryOne     int // of them, of one client
-	queryTime    time.Duration
-	queryMemory  int64
-	queryRows    int // that a client may ask for
-	queryUsual   int // rows, if nobody says
-	chartRows    int
-	trendCommits int // at which one page runs a query
+	// Limits for SQL queries.
+	queries       int // concurrent queries
+	clientQueries int // concurrent queries per client
+	queryTime     time.Duration
+	queryMemory   int64
+	queryRows     int // most rows that a client may request
+	defaultRows   int // rows returned by default
+	chartRows     int
+	trendCommits  int // commits at which one page runs a query
 
-	reaches int // sets of heads of which is remembered what they lead to
+	reaches int // sets of heads whose reachable blocks are cached
 }
 
 func (l limits) withDefaults() limits {
@@ -53,8 +53,8 @@ func (l limits) withDefaults() limits {
 		diffColumns: cmp.Or(l.diffColumns, 40), overview: cmp.Or(l.overview, 100), choices: cmp.Or(l.choices, 200),
 		events: cmp.Or(l.events, 50), eventBlocks: cmp.Or(l.eventBlocks, 200),
 		found: cmp.Or(l.found, 100), foundTables: cmp.Or(l.foundTables, 200), foundRows: cmp.Or(l.foundRows, 5), reaches: cmp.Or(l.reaches, 64),
-		queries: cmp.Or(l.queries, 4), queryOne: cmp.Or(l.queryOne, 2), queryTime: cmp.Or(l.queryTime, 10*time.Second),
-		queryMemory: cmp.Or(l.queryMemory, 64<<20), queryRows: cmp.Or(l.queryRows, 1_000_000), queryUsual: cmp.Or(l.queryUsual, 1000),
+		queries: cmp.Or(l.queries, 4), clientQueries: cmp.Or(l.clientQueries, 2), queryTime: cmp.Or(l.queryTime, 10*time.Second),
+		queryMemory: cmp.Or(l.queryMemory, 64<<20), queryRows: cmp.Or(l.queryRows, 1_000_000), defaultRows: cmp.Or(l.defaultRows, 1000),
 		chartRows: cmp.Or(l.chartRows, 2000), trendCommits: cmp.Or(l.trendCommits, 100),
 		foundCells: cmp.Or(l.foundCells, 20), searchTime: cmp.Or(l.searchTime, 3*time.Second),
 	}

@@ -24,10 +24,11 @@ import (
 	"aergo/server/throttle"
 )
 
-// TestPagesShowSoMuch asks for pages of which each thing has more than may be shown, and counts.
+// TestPagesShowSoMuch requests pages that have more items of each kind than their limits allow, and counts
+// the items shown.
 func TestPagesShowSoMuch(t *testing.T) {
 	w := newWorld(t)
-	s := &story{t: t, r: w.repos["codecs"]}
+	s := &historyBuilder{t: t, r: w.repos["codecs"]}
 	for i := range 3 {
 		name := "tag-" + strconv.Itoa(i)
 		_, err := s.r.CreateTag(t.Context(), ref.Name(name), "", "")
@@ -45,7 +46,7 @@ func TestPagesShowSoMuch(t *testing.T) {
 	for _, c := range []struct {
 		target, item string
 		want         int
-		more         string // what else the page says
+		more         string // text that the page must also contain
 	}{
 		{"/", `<h2><a href="/r/`, 1, "More repositories"},
 		{"/r/codecs", `<li><a href="/r/codecs\?at=(json|master|messagepack)`, 2, "and 3 more"},
@@ -67,7 +68,7 @@ func TestPagesShowSoMuch(t *testing.T) {
 	if l := getList(t, g, rows); len(l.Items) != 3 || l.Next == nil {
 		t.Errorf("a list has %d items", len(l.Items))
 	}
-	if out := ask(t, g, "", rows+"&limit=4"); out.Code != http.StatusBadRequest {
+	if out := tryGet(t, g, "", rows+"&limit=4"); out.Code != http.StatusBadRequest {
 		t.Errorf("more than a list may have: %d", out.Code)
 	}
 	g = w.gateway(func(o *Options) { o.limits.listBytes = 1000 })
@@ -76,7 +77,7 @@ func TestPagesShowSoMuch(t *testing.T) {
 	}
 }
 
-// Texts and lists of strangers are cut where they stand among others.
+// Long untrusted texts and lists are truncated where a page shows them among other items.
 func TestLongThingsAreCut(t *testing.T) {
 	if got, want := cells.Line(strings.Repeat("é", 5000)), strings.Repeat("é", cells.MaxRunes)+"…"; got != want {
 		t.Errorf("a text of %d bytes", len(got))
@@ -107,17 +108,17 @@ func TestLongAddresses(t *testing.T) {
 		"/api/v1/repositories/codecs/-/log?rev=" + strings.Repeat("a", 9<<10):    http.StatusRequestURITooLong,
 		"/api/v1/repositories/" + strings.Repeat("a/", maxRepositoryParts) + "a": http.StatusNotFound,
 	} {
-		if out := ask(t, g, "", target); out.Code != want {
+		if out := tryGet(t, g, "", target); out.Code != want {
 			t.Errorf("%.60s...: %d, want %d", target, out.Code, want)
 		}
 	}
 }
 
-// TestWideHistoriesGoOn merges many branches that are gone, while many others wait: the next page has an
-// address that may be asked for, and says what it leaves out.
+// TestWideHistoriesGoOn draws a history with many merged and deleted branches and many unmerged ones. The
+// link to each next page must be short enough to request, and the pages must say how many lines they omit.
 func TestWideHistoriesGoOn(t *testing.T) {
 	w := newWorld(t)
-	s := w.empty("wide")
+	s := w.addEmpty("wide")
 	s.commit("ada", "first", repotest.PutLine("a", 1))
 	const merged, waiting = 50, 70
 	for i := range merged + waiting {
@@ -153,22 +154,22 @@ func TestWideHistoriesGoOn(t *testing.T) {
 	}
 }
 
-// What the heads of a reader's branches lead to is remembered for the latest readers alone.
+// The cache of the blocks that a reader's branches can reach keeps only the most recent sets of heads.
 func TestReachesAreForgotten(t *testing.T) {
 	w := newWorld(t)
-	s := &story{t: t, r: w.repos["shared"]}
+	s := &historyBuilder{t: t, r: w.repos["shared"]}
 	g := w.gateway(func(o *Options) { o.limits.reaches = 2 })
 	repotest.Checkout(t, s.r, "open")
 	for i := range 5 {
 		s.commit("ada", "more", repotest.PutLine(strconv.Itoa(i), 1))
 		get(t, g, "bob", "/api/v1/repositories/shared/-/log")
-		if n := g.reach.known.Len(); n == 0 || n > 2 {
+		if n := g.reach.cache.Len(); n == 0 || n > 2 {
 			t.Errorf("%d sets of heads are remembered", n)
 		}
 	}
 }
 
-// Whoever does not get a turn soon is told so.
+// A request that does not get a slot within a few seconds fails with ErrBusy.
 func TestTurnsAreWaitedForBriefly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := throttle.New(1, 5)
@@ -182,13 +183,13 @@ func TestTurnsAreWaitedForBriefly(t *testing.T) {
 	})
 }
 
-// one is a listener to which one connection comes.
-type one struct {
+// singleConnListener is a listener that accepts a single connection.
+type singleConnListener struct {
 	conn chan net.Conn
 	end  context.Context
 }
 
-func (l one) Accept() (net.Conn, error) {
+func (l singleConnListener) Accept() (net.Conn, error) {
 	select {
 	case conn := <-l.conn:
 		return conn, nil
@@ -196,10 +197,10 @@ func (l one) Accept() (net.Conn, error) {
 		return nil, net.ErrClosed
 	}
 }
-func (one) Close() error   { return nil }
-func (one) Addr() net.Addr { return &net.TCPAddr{} }
+func (singleConnListener) Close() error   { return nil }
+func (singleConnListener) Addr() net.Addr { return &net.TCPAddr{} }
 
-// Connections on which little is said end, and so do those on which too much is.
+// The server closes a connection that stalls, stays idle, or sends too long a header.
 func TestConnectionsHaveLimits(t *testing.T) {
 	const head = "GET /nowhere HTTP/1.1\r\nHost: x\r\n"
 	for name, c := range map[string]struct {
@@ -219,7 +220,7 @@ func TestConnectionsHaveLimits(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				ctx, stop := context.WithCancel(t.Context())
 				here, there := net.Pipe()
-				l := one{make(chan net.Conn, 1), ctx}
+				l := singleConnListener{make(chan net.Conn, 1), ctx}
 				l.conn <- there
 				served := make(chan struct{})
 				go func() {

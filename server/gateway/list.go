@@ -10,27 +10,28 @@ import (
 	"strings"
 )
 
-// limitUsual is how many items a page of a list has if nobody says.
-const limitUsual = 100
+// defaultPageItems is the default number of items on a page of a list.
+const defaultPageItems = 100
 
-// cursor says where a list goes on. It names the blocks that the list began with, so that a
-// list stays of one state however the branch moves.
+// cursor marks where a list continues. It names the blocks at which the list began, so that all pages show
+// the same state even if the branch moves.
 type cursor struct {
 	Blocks []string `json:"b,omitempty"`
-	Place  string   `json:"p"` // of the last item that was given
+	Place  string   `json:"p"` // position of the last item returned
 }
 
 func (c cursor) String() string {
 	data, err := json.Marshal(c)
 	if err != nil {
-		return "" // a cursor is made of texts
+		return "" // unreachable: a cursor holds only strings
 	}
 	return base64.RawURLEncoding.EncodeToString(data)
 }
 
 var errBadCursor = usageError("the cursor does not belong to this list; start again without it")
 
-// readCursor returns the cursor of a request with so many blocks; ok is false if there is none.
+// readCursor returns the request's cursor, which must name the given number of blocks. ok is false if the
+// request has no cursor.
 func (v *visit) readCursor(blocks int) (c cursor, ok bool, err error) {
 	text := v.query["cursor"]
 	if text == "" {
@@ -42,8 +43,8 @@ func (v *visit) readCursor(blocks int) (c cursor, ok bool, err error) {
 	return c, true, nil
 }
 
-// resume returns the place of the request's cursor, empty if there is none. The cursor's blocks replace the
-// revisions in some parameters, so they are checked like any revision: the caller must still be allowed to
+// resume returns the position in the request's cursor, or "" if there is no cursor. The cursor's blocks
+// replace the revisions in params, so they are checked like any revision: the caller must still be allowed to
 // read them.
 func (v *visit) resume(params ...string) (place string, err error) {
 	c, _, err := v.readCursor(len(params))
@@ -53,7 +54,8 @@ func (v *visit) resume(params ...string) (place string, err error) {
 	return c.Place, err
 }
 
-// resumeCounted is resume for a list whose places are numbers. It returns how many items to skip.
+// resumeCounted is like resume for a list whose positions are offsets. It returns the number of items to
+// skip.
 func (v *visit) resumeCounted(params ...string) (skip int, err error) {
 	place, err := v.resume(params...)
 	if err != nil {
@@ -62,7 +64,8 @@ func (v *visit) resumeCounted(params ...string) (skip int, err error) {
 	return parseOffset(place)
 }
 
-// skipItems returns a callback that ignores the first items, and passes each later one to fn with its place.
+// skipItems returns a callback that ignores the first skip items, and passes each later item to fn with its
+// position.
 func skipItems[T any](skip int, fn func(item T, place string) error) func(T) error {
 	n := 0
 	return func(item T) error {
@@ -91,19 +94,19 @@ func decodeCursor(text string) (c cursor, err error) {
 	return c, nil
 }
 
-// newListPage returns a page of a list with as many items as are asked for.
+// newListPage returns an empty page whose size is set by the parameter limit.
 func (v *visit) newListPage() (*listPage, error) {
 	most := v.g.opts.limits
-	n, err := v.numberParam("limit", min(limitUsual, most.items), most.items)
+	n, err := v.numberParam("limit", min(defaultPageItems, most.items), most.items)
 	return &listPage{limit: n, maxBytes: most.listBytes}, err
 }
 
-// errFull ends a walk whose page is full.
+// errFull ends an iteration when its page is full.
 var errFull = errors.New("full")
 
 // listPage collects the items of one page of a list.
 type listPage struct {
-	limit    int // of items; 0 if the list is never cut
+	limit    int // maximum number of items; 0 if the list is not paginated
 	maxBytes int
 	next     cursor
 	items    []json.RawMessage
@@ -129,7 +132,8 @@ type listJSON struct {
 	Next  *string           `json:"next"` // null at the end
 }
 
-// answerList is the answer with what walk adds. The walk begins behind the cursor's place.
+// answerList responds with the items in l, as a JSON page or as JSON lines. err is the result of the
+// iteration that filled l; errFull is not an error.
 func (v *visit) answerList(a answer, l *listPage, err error) (answer, error) {
 	if err != nil && !errors.Is(err, errFull) {
 		return answer{}, err
@@ -152,7 +156,7 @@ func (v *visit) answerList(a answer, l *listPage, err error) (answer, error) {
 	return a, nil
 }
 
-// answerAll answers with a list that is never cut into pages.
+// answerAll responds with a list that is not paginated.
 func answerAll[T, S any](v *visit, a answer, items []T, err error, shaped func(T) S) (answer, error) {
 	l := &listPage{}
 	for _, item := range items {
@@ -161,8 +165,8 @@ func answerAll[T, S any](v *visit, a answer, items []T, err error, shaped func(T
 	return v.answerList(a, l, err)
 }
 
-// answerAt answers with what read finds at the block of the revision in a parameter. read gets the block's
-// hash, and is not called if the caller's copy is current.
+// answerAt responds with the result of read at the revision in the parameter param. read gets the block's
+// hash, and is not called if the client's cached copy is current.
 func answerAt[S any](v *visit, param string, read func(at string) (S, error)) (answer, error) {
 	a, at, err := v.beginAtRevision(param)
 	if err != nil {
@@ -173,22 +177,23 @@ func answerAt[S any](v *visit, param string, read func(at string) (S, error)) (a
 	return a, err
 }
 
-// wantsLines reports whether JSON lines are asked for, rather than a page.
+// wantsLines reports whether the client asks for JSON lines instead of a JSON page.
 func (v *visit) wantsLines() bool {
 	return strings.HasPrefix(strings.TrimSpace(v.req.Header.Get("Accept")), "application/x-ndjson")
 }
 
-// beginAnswer starts an answer about blocks, which never changes if they are named by their hashes. It
-// returns errNotModified if the caller's copy is current.
-func (v *visit) beginAnswer(forGood bool, version string) (answer, error) {
+// beginAnswer starts a JSON response whose ETag is derived from version. immutable should be set if the
+// request names its blocks by hash. It returns errNotModified if the client's cached copy is current.
+func (v *visit) beginAnswer(immutable bool, version string) (answer, error) {
 	if v.wantsLines() {
 		version += "-lines"
 	}
-	a := answer{status: http.StatusOK, contentType: jsonType, etag: `"` + version + `"`, immutable: forGood}
+	a := answer{status: http.StatusOK, contentType: jsonType, etag: `"` + version + `"`, immutable: immutable}
 	return a, v.checkETag(a.etag)
 }
 
-// beginAtRevision is beginAnswer for an answer about the block of a revision, and returns the block's hash.
+// beginAtRevision is like beginAnswer for a response about the revision in param. It also returns the block's
+// hash.
 func (v *visit) beginAtRevision(param string) (a answer, at string, err error) {
 	id, at, err := v.resolveAt(param)
 	if err != nil {
@@ -198,10 +203,11 @@ func (v *visit) beginAtRevision(param string) (a answer, at string, err error) {
 	return a, at, err
 }
 
-// beginAtRefs is beginAnswer for an answer that changes when a branch or tag does.
-func (v *visit) beginAtRefs() (answer, error) { return v.beginAnswer(false, "refs-"+v.refs) }
+// beginAtRefs is like beginAnswer for a response that changes whenever a branch or tag does.
+func (v *visit) beginAtRefs() (answer, error) { return v.beginAnswer(false, "refs-"+v.refsDigest) }
 
-// beginList is beginAtRevision for a list: it uses the block that the cursor names, if there is one.
+// beginList is like beginAtRevision for a list. It uses the block that the cursor names, if there is a
+// cursor.
 func (v *visit) beginList(param string) (a answer, l *listPage, at, place string, err error) {
 	if l, err = v.newListPage(); err != nil {
 		return a, nil, "", "", err
@@ -216,10 +222,10 @@ func (v *visit) beginList(param string) (a answer, l *listPage, at, place string
 	return a, l, at, place, nil
 }
 
-// isHash reports whether a text is a whole hash.
+// isHash reports whether s is a full hash in lower-case hex.
 func isHash(s string) bool { return len(s) == 64 && strings.Trim(s, "0123456789abcdef") == "" }
 
-// parseOffset returns how many items precede the place of a list whose places are numbers.
+// parseOffset parses a cursor position that is an offset. The empty position is 0.
 func parseOffset(place string) (skip int, err error) {
 	if place == "" {
 		return 0, nil

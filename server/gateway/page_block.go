@@ -22,13 +22,13 @@ type blockView struct {
 	Labels    []commitgraph.Label
 	Author    string
 	Message   string
-	Body      string // of the message, below its first line
+	Body      string // the message after its first line
 	Parent    object.Hash
 	Shown     []repo.Exclusion
-	More      int // exclusions that are not listed
+	More      int // number of exclusions that are not listed
 	Changes   []cells.TableDiff
 	Truncated bool
-	Tree      *icicle // nil without transactions
+	Tree      *icicle // nil if the block has no transactions
 	Schedule  *repo.Schedule
 }
 
@@ -72,7 +72,7 @@ func (v *visit) readTree(at string) (*repo.Schedule, *icicle, error) {
 type treeView struct {
 	Schedule *repo.Schedule
 	Tree     *icicle
-	Timeline template.HTML // of the workers
+	Timeline template.HTML // the workers' timeline
 	Workers  int
 	Choices  []int
 	Lines    []diagram.Line
@@ -91,7 +91,7 @@ type speedItem struct {
 }
 
 func (v *visit) treePage() (answer, error) {
-	workers, err := v.numberParam("workers", workersUsual, diagram.WorkersMax)
+	workers, err := v.numberParam("workers", defaultWorkers, diagram.WorkersMax)
 	if err != nil {
 		return answer{}, err
 	}

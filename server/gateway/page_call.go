@@ -15,7 +15,7 @@ import (
 	"aergo/table"
 )
 
-// callPreviewView is a form that was sent, with what its call would do.
+// callPreviewView is a submitted form, with the effects that its call would have.
 type callPreviewView struct {
 	Form          callform.Form
 	At            string
@@ -23,11 +23,11 @@ type callPreviewView struct {
 	Refusing      *callform.SourceLine
 	Called        repo.CallResult
 	Changes       []cells.TableDiff
-	More          int // changed rows that are not shown
+	More          int // number of changed rows that are not shown
 	Command, Line string
 
 	call  table.Call
-	block string // that At names
+	block string // the block that At resolves to
 }
 
 // branchToCall returns the branch that a page's revision names, and whether the caller may call contracts on
@@ -43,7 +43,8 @@ func (v *visit) branchToCall(rev string) (ref.Name, bool) {
 	return b.Name, v.mayEdit() || signs && o.Access.Allow(v.ctx, v.who, v.name, Propose, b.Name) == nil
 }
 
-// previewCallPage shows what the call of a form would do. It changes nothing, so it is for all who may read.
+// previewCallPage shows the effects that a form's call would have. It changes nothing, so it needs only read
+// access.
 func (v *visit) previewCallPage() (answer, error) {
 	m, err := v.previewForm()
 	if err != nil {
@@ -52,8 +53,8 @@ func (v *visit) previewCallPage() (answer, error) {
 	return v.renderCallPreview(m)
 }
 
-// previewForm reads a form and runs its call. What is wrong with the arguments, or refuses them, is the
-// Problem of the result.
+// previewForm reads a form and dry-runs its call. Invalid arguments and refusals are returned in m.Problem,
+// not as an error.
 func (v *visit) previewForm() (m callPreviewView, err error) {
 	if err := v.readForm(); err != nil {
 		return m, err
@@ -63,11 +64,11 @@ func (v *visit) previewForm() (m callPreviewView, err error) {
 	if err != nil {
 		return m, err
 	}
-	offers, err := v.interfaceOf(sent.Get("contract"), b.ID.String())
+	iface, err := v.interfaceOf(sent.Get("contract"), b.ID.String())
 	if err != nil {
 		return m, err
 	}
-	f, known := offers.Function(sent.Get("function"))
+	f, known := iface.Function(sent.Get("function"))
 	if !known || f.Digest != sent.Get("digest") {
 		return m, &requestError{
 			http.StatusConflict, "other-version", "the contract no longer has this function", "reload the contract's page",
@@ -75,7 +76,7 @@ func (v *visit) previewForm() (m callPreviewView, err error) {
 	}
 
 	_, mayCall := v.branchToCall(sent.Get("at"))
-	m = callPreviewView{Form: formOf(offers.Name, f, mayCall), At: sent.Get("at"), block: b.ID.String()}
+	m = callPreviewView{Form: formOf(iface.Name, f, mayCall), At: sent.Get("at"), block: b.ID.String()}
 	if m.call, err = m.Form.Fill(sent["arg"]); err != nil {
 		m.Problem = &errorResponse{Status: http.StatusBadRequest, Message: err.Error()}
 		return m, nil
@@ -90,7 +91,7 @@ func (v *visit) previewForm() (m callPreviewView, err error) {
 		return m, err
 	}
 	m.Problem, m.Refusing = &p, callform.FailedLine(err, func(name string) []byte {
-		c, _ := v.repo.Contract(v.ctx, name, b.ID.String()) // the words of the refusal do without it
+		c, _ := v.repo.Contract(v.ctx, name, b.ID.String()) // the refusal can be shown without the source
 		return c.Source
 	})
 	return m, nil
@@ -112,8 +113,8 @@ func (v *visit) renderCallPreview(m callPreviewView) (answer, error) {
 	return v.render(a, "tried", pageFrame{Title: cells.Line(m.Form.Contract + "." + m.Form.Name), At: m.At, Page: "contracts", Main: m})
 }
 
-// postCall signs the call of a form, waits for its block, and redirects to its transaction. Pending
-// transactions stay pending.
+// postCall signs the call of a form, waits for its block, and redirects to its transaction. Other uncommitted
+// transactions are not affected.
 func (v *visit) postCall() (answer, error) {
 	if err := v.checkOrigin(); err != nil {
 		return answer{}, err
@@ -127,7 +128,7 @@ func (v *visit) postCall() (answer, error) {
 	}
 
 	id := v.req.PostForm.Get("form")
-	if !v.g.sent.Take(id) {
+	if !v.g.sentForms.Take(id) {
 		return answer{}, &requestError{
 			http.StatusConflict, "changed", "this form was already sent, and sending it again would call the function twice",
 			"the history shows the first call",
@@ -135,22 +136,22 @@ func (v *visit) postCall() (answer, error) {
 	}
 	m, err := v.previewForm()
 	if err != nil {
-		v.g.sent.Forget(id)
+		v.g.sentForms.Forget(id)
 		return answer{}, err
 	}
 	if m.Problem != nil {
-		v.g.sent.Forget(id)
+		v.g.sentForms.Forget(id)
 		return v.renderCallPreview(m)
 	}
 
 	batch, err := v.submitCall(branch, m.call)
 	if errors.Is(err, repo.ErrRefused) {
-		v.g.sent.Forget(id)
+		v.g.sentForms.Forget(id)
 	}
 	return v.redirectAfterPost(err, Link(v.name, "tx", "tx", shape.TxID(repo.TxID{Batch: batch})))
 }
 
-// submitCall returns the batch of a call, once a block has decided it.
+// submitCall submits a call, waits until it is in a block, and returns the ID of its batch.
 func (v *visit) submitCall(branch ref.Name, call table.Call) (object.Hash, error) {
 	var out repo.SubmittedLines
 	line := strings.NewReader(callform.Line(call) + "\n")

@@ -8,9 +8,10 @@ import (
 	"aergo/server/gateway/txview"
 )
 
-// redirectExcluded lists the excluded transactions as a query, unless a part brings a page of conflicts.
+// redirectExcluded redirects to a query that lists the excluded transactions. It is the fallback if no part
+// adds a page of conflicts.
 func (v *visit) redirectExcluded() (answer, error) {
-	to := Link(v.known, "query", "sql", "SELECT * FROM aergo_excluded", "at", v.query["rev"])
+	to := Link(v.visibleName, "query", "sql", "SELECT * FROM aergo_excluded", "at", v.query["rev"])
 	return answer{status: http.StatusSeeOther, contentType: pageType, transient: true, header: [][2]string{{"Location", to}}}, nil
 }
 
@@ -18,7 +19,7 @@ type txView struct {
 	repo.Story
 	ID         string
 	Operations []txview.Operation
-	More       int // operations that are not listed
+	More       int // number of operations that are not listed
 	Fates      []verdictItem
 }
 

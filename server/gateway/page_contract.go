@@ -12,7 +12,7 @@ import (
 	"aergo/server/gateway/htmlform"
 )
 
-// How many events the page of a contract shows, and in how many blocks it looks for them.
+// The number of events that a contract's page shows, and the number of blocks that it searches for them.
 const (
 	latestEvents = 10
 	latestBlocks = 20
@@ -20,7 +20,7 @@ const (
 
 type contractView struct {
 	repo.Contract
-	Offers shape.Interface // zero of a resolver
+	Offers shape.Interface // zero for a resolver
 	Forms  []callform.Form
 	Source []callform.SourceLine
 	Events eventsView
@@ -46,7 +46,7 @@ func (v *visit) contractsPage() (answer, error) {
 			m.Next = m.Items[len(m.Items)-1].Name
 			return errFull
 		default:
-			offers, _ := shape.OfInterface(c) // a resolver offers nothing
+			offers, _ := shape.OfInterface(c) // a resolver has no interface
 			m.Items = append(m.Items, contractView{Contract: c, Offers: offers})
 		}
 		return nil
@@ -64,7 +64,7 @@ func (v *visit) contractPage() (answer, error) {
 		return answer{}, err
 	}
 	_, mayCall := v.branchToCall(v.query["at"])
-	a := answer{transient: true} // forms that call are shown once
+	a := answer{transient: true} // a form that calls has a single-use ID
 	if !mayCall {
 		if a, err = v.beginPage(); err != nil {
 			return a, err
@@ -76,7 +76,7 @@ func (v *visit) contractPage() (answer, error) {
 	}
 
 	m := contractView{Contract: c, Source: callform.Source(name, []byte(c.Text())), At: v.query["at"]}
-	if m.Offers, _ = shape.OfInterface(c); len(m.Offers.Events) > 0 { // a resolver offers nothing
+	if m.Offers, _ = shape.OfInterface(c); len(m.Offers.Events) > 0 { // a resolver has no interface
 		m.Events, err = v.newestEvents(callform.Request{
 			Contract: m.Offers, From: callform.Position{Block: id}, Events: latestEvents, Blocks: latestBlocks,
 		})
@@ -124,10 +124,11 @@ func (v *visit) eventsPage() (answer, error) {
 	return v.render(answer{}, "events", pageFrame{Title: "Events of " + cells.Line(name), At: m.At, Page: "contracts", Main: m})
 }
 
-// eventsFrom returns the place of the cursor, or else the end of a block.
+// eventsFrom returns the position in the request's cursor. Without a cursor, it returns the position after
+// the last event of head.
 func (v *visit) eventsFrom(head object.Hash) (callform.Position, error) {
-	c, goesOn, err := v.readCursor(1)
-	if err != nil || !goesOn {
+	c, hasCursor, err := v.readCursor(1)
+	if err != nil || !hasCursor {
 		return callform.Position{Block: head}, err
 	}
 	b, err := v.resolveBlock(c.Blocks[0])

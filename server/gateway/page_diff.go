@@ -19,18 +19,19 @@ func (v Visit) Formats(rev string) *display.Revision {
 	return v.v.g.formats.At(query.NewReader(v.v.repo.Inside()), rev)
 }
 
-// Diffs lays out differences that lead to a revision, with the names and formats that their rows have there.
+// Diffs lays out row differences for display. rev is the later revision of the diff, and supplies the rows'
+// names and display formats.
 func (v Visit) Diffs(list []repo.Difference, rev string) ([]cells.TableDiff, error) {
 	get := func(table, key string) (repo.Row, error) { return v.v.repo.Get(v.v.ctx, table, key, rev) }
 	return cells.Source{Formats: v.Formats(rev), Get: get}.Diffs(v.v.ctx, list, v.v.g.opts.limits.diffColumns)
 }
 
-// changes returns at most so many rows that differ between two blocks, after skipping some, and whether there
-// are more.
-func (v *visit) changes(from, to, tableName string, skip, most int) (tables []cells.TableDiff, more bool, err error) {
+// changes returns at most limit rows that differ between two blocks, after skipping the first skip, and
+// reports whether there are more.
+func (v *visit) changes(from, to, tableName string, skip, limit int) (tables []cells.TableDiff, more bool, err error) {
 	var list []repo.Difference
 	err = v.repo.Diff(v.ctx, from, to, tableName, skipItems(skip, func(d repo.Difference, _ string) error {
-		if len(list) == most {
+		if len(list) == limit {
 			return errFull
 		}
 		list = append(list, d)
@@ -47,7 +48,7 @@ func (v *visit) changes(from, to, tableName string, skip, most int) (tables []ce
 type diffView struct {
 	From, To     revisionPicker
 	FromID, ToID object.Hash
-	Commit       *repo.Block // if the diff is that of one commit
+	Commit       *repo.Block // set if the diff is that of a single commit
 	Table        string
 	Tables       []string
 	Counts       []shape.DiffStat
@@ -110,7 +111,7 @@ func (v *visit) readDiff(m *diffView, skip int) error {
 		m.Commit = &b
 	}
 
-	tables, _ := v.repo.Tables(v.ctx, to) // a clone that lacks them has fewer choices
+	tables, _ := v.repo.Tables(v.ctx, to) // a partial clone just offers fewer choices
 	for _, t := range listedTables(tables) {
 		m.Tables = append(m.Tables, t.Name)
 	}

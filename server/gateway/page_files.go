@@ -11,18 +11,18 @@ import (
 	"aergo/repo/object"
 )
 
-// filesView is a folder, or a file.
+// filesView is the page of a folder or a stored file.
 type filesView struct {
-	Table   string // empty for that of files
-	At      string // as asked
+	Table   string // empty for the default table of files
+	At      string // the revision, as requested
 	Block   object.Hash
 	Path    string
-	Parents []folderItem // the folders above, and this one
+	Parents []folderItem // the ancestor folders, and this path
 	Folders []folderItem
 	Files   []fileItem
-	File    *fileItem // if the path is one
-	Text    string    // of the file, or its beginning
-	Cut     bool      // there is more text
+	File    *fileItem // set if the path is a file
+	Text    string    // the file's text, or its beginning
+	Cut     bool      // Text is truncated
 	Next    string
 }
 
@@ -31,7 +31,7 @@ type folderItem struct{ Name, Path string }
 type fileItem struct {
 	filetable.File
 	Name  string
-	Image bool // a browser may show it
+	Image bool // an image that a browser may display
 }
 
 func newFileItem(f filetable.File) fileItem {
@@ -39,7 +39,7 @@ func newFileItem(f filetable.File) fileItem {
 	return fileItem{f, path.Base(f.Path), inline && strings.HasPrefix(kind, "image/")}
 }
 
-// previewBytes is how much of a text a page shows.
+// previewBytes is how much of a text file a page shows.
 const previewBytes = 32 << 10
 
 func (v *visit) filesPage() (answer, error) {
@@ -73,7 +73,8 @@ func (v *visit) filesPage() (answer, error) {
 	return v.render(answer{}, "files", pageFrame{Title: cmp.Or(m.Path, "Files"), At: m.At, Page: "files", Main: m})
 }
 
-// showFile fills in one file, with the beginning of what is a text by its type, or else reads like one.
+// showFile fills in the view of one file. It includes the beginning of the content if the file has a text
+// type, or looks like text.
 func (v *visit) showFile(m *filesView, f filetable.File) error {
 	item := newFileItem(f)
 	m.File = &item
@@ -87,7 +88,7 @@ func (v *visit) showFile(m *filesView, f filetable.File) error {
 	return err
 }
 
-// showFolder fills in what stands in a folder. It passes over what is in those below.
+// showFolder fills in the files and subfolders of a folder. It skips the contents of the subfolders.
 func (v *visit) showFolder(m *filesView, at string) error {
 	prefix := ""
 	if m.Path != "" {

@@ -10,7 +10,7 @@ import (
 	"aergo/server/gateway/commitgraph"
 )
 
-// homeItem is a repository on the first page.
+// homeItem is a repository in the list on the home page.
 type homeItem struct {
 	Name     string
 	Branches int
@@ -22,7 +22,7 @@ type homeItem struct {
 
 type homeView struct {
 	Items []homeItem
-	Next  string // the page that goes on, if one does
+	Next  string // the parameter after for the next page; empty on the last page
 }
 
 func (v *visit) homePage() (answer, error) {
@@ -41,16 +41,17 @@ func (v *visit) homePage() (answer, error) {
 	return v.render(answer{}, "home", pageFrame{Title: "Repositories", Main: m})
 }
 
-// homeItem looks at a repository. One that is damaged does not keep the others from being seen.
+// homeItem summarizes a repository. An error is stored in the item, so that a damaged repository does not
+// hide the others.
 func (v *visit) homeItem(name string) homeItem {
 	item := homeItem{Name: name}
-	one := visit{g: v.g, ctx: v.ctx, req: v.req, who: v.who}
-	defer one.close()
-	err := one.open(name)
+	sub := visit{g: v.g, ctx: v.ctx, req: v.req, who: v.who}
+	defer sub.close()
+	err := sub.open(name)
 	if err == nil {
-		item.Branches, item.Tags = len(one.listedBranches()), len(one.tags)
+		item.Branches, item.Tags = len(sub.listedBranches()), len(sub.tags)
 		var b repo.Block
-		if b, err = one.repo.Show(v.ctx, one.homeRevision()); err == nil {
+		if b, err = sub.repo.Show(v.ctx, sub.homeRevision()); err == nil {
 			item.Time, item.Message = b.Time, messageOf(b)
 		}
 	}
@@ -60,7 +61,7 @@ func (v *visit) homeItem(name string) homeItem {
 	return item
 }
 
-// homeRevision is the head that the repository's pages begin with.
+// homeRevision returns the revision that a repository's pages show by default.
 func (v *visit) homeRevision() string {
 	if b, ok := v.homeBranch(); ok {
 		return b.Head.String()
@@ -68,7 +69,7 @@ func (v *visit) homeRevision() string {
 	return v.home
 }
 
-// messageOf says what a block is about.
+// messageOf returns the message to show for a commit.
 func messageOf(b repo.Block) string {
 	_, isDefault := display.MergeSource(b)
 	switch {
@@ -91,8 +92,8 @@ func authorOf(b repo.Block) string {
 	return author
 }
 
-// heads begins a history of all branches, the repository's own first.
-func (v *visit) heads() commitgraph.History {
+// allBranchesHistory returns the starting point for a graph of all branches, with the home branch first.
+func (v *visit) allBranchesHistory() commitgraph.History {
 	var out commitgraph.History
 	seen := map[object.Hash]bool{}
 	add := func(h object.Hash) {
@@ -114,17 +115,18 @@ func (v *visit) heads() commitgraph.History {
 	return out
 }
 
-// labelledGraph draws a history with the names of the blocks.
-func (v *visit) labelledGraph(h commitgraph.History, most int) (steps []commitgraph.Step, below commitgraph.History, ok bool, err error) {
+// labelledGraph lays out a page of a commit graph, and labels its commits with their branches and tags.
+func (v *visit) labelledGraph(h commitgraph.History, limit int) (steps []commitgraph.Step, below commitgraph.History, ok bool, err error) {
 	labels := v.blockLabels()
 	show := func(id object.Hash) (repo.Block, bool, error) {
 		b, err := v.repo.Show(v.ctx, id.String())
 		if isMissingFromClone(err) {
-			return b, false, nil // its lane leads out of what this clone has
+			return b, false, nil // the lane leads beyond this partial clone
 		}
 		return b, err == nil, err
 	}
-	// A merge stays if it has a label, or if it stands for commits that this clone lacks.
+	// Hide a routine merge, drawing only its lines, unless a branch or tag points to it or this clone lacks
+	// its second parent.
 	folds := func(b repo.Block) bool {
 		if v.query["merges"] == "all" || len(labels[b.ID]) > 0 || !display.IsRoutineMerge(b) {
 			return false
@@ -133,7 +135,7 @@ func (v *visit) labelledGraph(h commitgraph.History, most int) (steps []commitgr
 		return found
 	}
 
-	steps, below, ok, err = commitgraph.Draw(h, most, show, folds)
+	steps, below, ok, err = commitgraph.Draw(h, limit, show, folds)
 	for i := range steps {
 		steps[i].Labels = labels[steps[i].Block.ID]
 	}
@@ -144,10 +146,10 @@ type historyView struct {
 	Steps  []commitgraph.Step
 	Next   string
 	Rev    string
-	Left   int    // lines that are not drawn on
-	Folded uint64 // merges
+	Left   int    // number of graph lines that are omitted
+	Folded uint64 // number of folded merges
 
-	Cursor, Merges string // as in the address
+	Cursor, Merges string // as given in the URL
 }
 
 func (v *visit) historyPage() (answer, error) {
@@ -173,12 +175,13 @@ func (v *visit) historyPage() (answer, error) {
 	return v.render(answer{}, "history", pageFrame{Title: "History", At: v.query["rev"], Main: m})
 }
 
-// requestedHistory is what the page before has left, or the history of a revision or of all branches.
+// requestedHistory returns where the graph starts: at the cursor of the previous page, at a revision, or at
+// all branches.
 func (v *visit) requestedHistory() (h commitgraph.History, err error) {
 	text := v.query["cursor"]
 	if text == "" {
 		if v.query["rev"] == "" {
-			return v.heads(), nil
+			return v.allBranchesHistory(), nil
 		}
 		b, err := v.resolveBlock(v.query["rev"])
 		return commitgraph.History{Heads: []object.Hash{b.ID}}, err
@@ -192,7 +195,7 @@ func (v *visit) requestedHistory() (h commitgraph.History, err error) {
 			if id.IsZero() {
 				continue // a free lane
 			}
-			if _, err := v.resolveBlock(id.String()); err != nil { // which may not be read any more
+			if _, err := v.resolveBlock(id.String()); err != nil { // the caller may have lost access
 				return h, err
 			}
 		}

@@ -13,21 +13,21 @@ import (
 	"aergo/server/gateway/cells"
 )
 
-// Limits of the first page of a repository.
+// Limits for a repository's overview page.
 const (
 	recentCommits  = 5
-	recentSearched = 50 // commits among which the recent ones are chosen
-	namedColumns   = 20 // of each table
+	recentSearched = 50 // commits searched for the recent ones
+	namedColumns   = 20 // column names shown per table
 	readmeBytes    = cells.MaxTextBytes
 )
 
-// overviewView is the first page of a repository.
+// overviewView is a repository's overview page.
 type overviewView struct {
 	Tables       []tableItem
 	Readme       *readme // nil if there is none
 	Commits      []repo.Block
 	Branches     []branchItem
-	MoreBranches int // that are not listed
+	MoreBranches int // number of branches that are not listed
 	Tags         []ref.Tag
 	CanUpload    bool
 
@@ -38,8 +38,8 @@ type overviewView struct {
 
 type tableItem struct {
 	repo.Table
-	Columns string // their names, as far as the schema states them
-	IsFiles bool   // its rows are stored files
+	Columns string // the column names that the schema declares
+	IsFiles bool   // the table holds stored files
 }
 
 type readme struct {
@@ -51,7 +51,7 @@ type readme struct {
 type branchItem struct {
 	Name  ref.Name
 	Head  repo.Block
-	Logic string // the name of its merge logic, if it has one
+	Logic string // the name of the branch's merge logic, if any
 }
 
 func (v *visit) overviewPage() (answer, error) {

@@ -27,7 +27,7 @@ type queryView struct {
 	OverHistory bool
 	Tables      []repo.Table
 	Examples    []queryExample
-	Problem     *errorResponse // of the query
+	Problem     *errorResponse // the query's error, if any
 
 	Columns  []columnItem
 	Rows     [][]cells.Cell
@@ -36,7 +36,7 @@ type queryView struct {
 	LeftOut  []shape.Exceptions
 	Stale    []shape.Stale
 	Unproven []repo.UnprovenRead
-	CSV      string // the address of the whole result
+	CSV      string // the URL of the full result as CSV
 
 	Trend *trend // instead of Rows, if OverHistory is set
 	Chart chartData
@@ -46,7 +46,7 @@ type columnItem struct{ Name, Type string }
 
 type queryExample struct {
 	Title, SQL string
-	Over       string // the value of the parameter
+	Over       string // the value of the parameter over
 }
 
 // chartData is the input of query.js. A value is a float64, a string or nil.
@@ -63,7 +63,7 @@ func (c chartData) JSON() (string, error) {
 	return string(text), err
 }
 
-// maxChartBytes bounds the texts in the data of a chart.
+// maxChartBytes limits the total size of the texts in a chart's data.
 const maxChartBytes = 1 << 20
 
 // queryPage has a field for a query, and shows its result as a table and a chart. Only query.js reads the
@@ -142,7 +142,7 @@ func (v *visit) answerQuery(m *queryView) error {
 	if m.At != "" {
 		params.Set("at", m.At)
 	}
-	m.CSV = apiPrefix + "repositories/" + v.known + "/-/query?" + params.Encode()
+	m.CSV = apiPrefix + "repositories/" + v.visibleName + "/-/query?" + params.Encode()
 	return err
 }
 
@@ -200,13 +200,14 @@ func quoteSQL(name string) string { return `"` + strings.ReplaceAll(name, `"`, `
 // selectAll returns the query for all rows of a table.
 func selectAll(tableName string) string { return "SELECT * FROM " + quoteSQL(tableName) }
 
-// redirectTable shows a table as a query. Package sheets replaces this route, and shows it as a sheet.
+// redirectTable redirects to a query for all rows of a table. Package sheets replaces this route, and shows
+// the table as a sheet.
 func (v *visit) redirectTable() (answer, error) {
-	to := Link(v.known, "query", "sql", selectAll(v.query["table"]), "at", v.query["at"])
+	to := Link(v.visibleName, "query", "sql", selectAll(v.query["table"]), "at", v.query["at"])
 	return answer{status: http.StatusSeeOther, contentType: pageType, transient: true, header: [][2]string{{"Location", to}}}, nil
 }
 
-// setWarnings shows the warnings of a row, if it has any.
+// setWarnings copies the warnings of a result row to the view.
 func (m *queryView) setWarnings(row repo.QueryRow) {
 	m.LeftOut = shape.OfExceptions(row.LeftOut)
 	m.Stale = shape.OfStale(row.Stale)

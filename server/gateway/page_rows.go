@@ -20,10 +20,10 @@ type rowView struct {
 	IsDeleted      bool
 	Fields         []blameItem
 	Edits          []editItem
-	HasOlder       bool             // edits
-	Branch         string           // that a form changes; empty for none
-	Inputs         []htmlform.Field // its fields
-	Form           string           // names this showing of a form with counters
+	HasOlder       bool             // the row has older edits than are listed
+	Branch         string           // the branch that the edit form changes; empty if there is no form
+	Inputs         []htmlform.Field // the fields of the edit form
+	Form           string           // single-use ID of a form with counters
 }
 
 type blameItem struct {
@@ -114,7 +114,7 @@ func (v *visit) rowPage() (answer, error) {
 			}
 		}
 	}
-	if schema, err := v.schemaOf(name, at); err == nil { // which a partial clone may lack
+	if schema, err := v.schemaOf(name, at); err == nil { // a partial clone may lack the schema
 		place := htmlform.ColumnOrder(schema)
 		slices.SortStableFunc(m.Fields, func(a, b blameItem) int { return place[a.Field] - place[b.Field] })
 		if m.Branch != "" {

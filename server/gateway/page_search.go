@@ -29,14 +29,14 @@ type searchHit struct {
 type searchView struct {
 	Query string
 	Found []searchHit
-	More  bool // there is more than is listed
-	// Unfinished are the tables that were not read to their end, for lack of time or room.
+	More  bool // there are more hits than are listed
+	// Unfinished lists the tables that were not searched to the end, because of the limits on time or hits.
 	Unfinished []string
 
-	most int
+	limit int
 }
 
-// maxSearchBytes bounds what is looked for.
+// maxSearchBytes is the maximum length of a search text.
 const maxSearchBytes = 1 << 10
 
 // searchPage finds commits and transactions by the start of their hashes, and branches, tags, tables, keys
@@ -46,7 +46,7 @@ func (v *visit) searchPage() (answer, error) {
 	if len(q) > maxSearchBytes {
 		return answer{}, usageError("the search text is too long")
 	}
-	m := searchView{Query: q, most: v.g.opts.limits.found}
+	m := searchView{Query: q, limit: v.g.opts.limits.found}
 	if q != "" {
 		if err := v.searchNames(&m); err != nil {
 			return answer{}, err
@@ -62,7 +62,7 @@ func (m *searchView) add(f searchHit) {
 	if slices.Contains(m.Found, f) {
 		return
 	}
-	if len(m.Found) == m.most {
+	if len(m.Found) == m.limit {
 		m.More = true
 		return
 	}
@@ -73,7 +73,7 @@ func (v *visit) searchNames(m *searchView) error {
 	lower := strings.ToLower(m.Query)
 	if s, err := v.visibleStory(lower); err == nil {
 		m.add(searchHit{"transaction", s.Transaction.String(), Link(v.name, "tx", "tx", shape.TxID(s.Transaction)), words.FirstLine(s.Message)})
-	} else if isBroken(err) {
+	} else if isUnexpected(err) {
 		return err
 	}
 	if len(lower) >= 4 && strings.Trim(lower, "0123456789abcdef") == "" {
@@ -84,7 +84,7 @@ func (v *visit) searchNames(m *searchView) error {
 				return err
 			}
 			m.add(searchHit{"commit", b.ID.Short(), Link(v.name, "block", "rev", b.ID.String()), words.FirstLine(messageOf(shownBlock))})
-		} else if isBroken(err) {
+		} else if isUnexpected(err) {
 			return err
 		}
 	}
@@ -101,8 +101,8 @@ func (v *visit) searchNames(m *searchView) error {
 	return nil
 }
 
-// isBroken reports whether an error is more than that something is not there.
-func isBroken(err error) bool {
+// isUnexpected reports whether err means something other than that a revision was not found or is ambiguous.
+func isUnexpected(err error) bool {
 	return !errors.Is(err, repo.ErrNoRevision) && !errors.Is(err, repo.ErrAmbiguous) && !errors.Is(err, repo.ErrNothing)
 }
 
@@ -139,8 +139,9 @@ func (v *visit) searchRows(m *searchView) error {
 	return v.searchCells(m, tables, at)
 }
 
-// searchCells adds the cells and keys that contain the text. No index helps, so it counts as a query, and
-// reads the small tables first: a large table may use up the time.
+// searchCells adds the cells and keys that contain the search text to the results. It has to scan the tables,
+// so it is subject to the limits on SQL queries. It reads the small tables first, since a large table may use
+// up the time limit.
 func (v *visit) searchCells(m *searchView, tables []repo.Table, at string) error {
 	ctx, err := v.admitQuery()
 	if err != nil {
@@ -154,7 +155,7 @@ func (v *visit) searchCells(m *searchView, tables []repo.Table, at string) error
 	for _, t := range tables {
 		count := 0
 		findInRow := grep.Cells(finder, func(_, key string, field value.Field) error {
-			if count == v.g.opts.limits.foundCells || len(m.Found) == m.most {
+			if count == v.g.opts.limits.foundCells || len(m.Found) == m.limit {
 				return errFull
 			}
 			count++
@@ -207,7 +208,7 @@ func (v *visit) searchTable(ctx context.Context, m *searchView, tableName, key, 
 	}
 	comps, err := keytext.Parse(key, keyTypes(schema))
 	if err != nil {
-		return nil // no key of this table
+		return nil // the text is not a valid key of this table
 	}
 	from, err := rowkey.Encode(comps...)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"aergo/server/gateway/cells"
 )
 
-// maxSeries bounds the lines in a chart over the history.
+// maxSeries is the maximum number of lines in a chart over the history.
 const maxSeries = 12
 
 // trend is the result of one query at each commit of a branch.
@@ -22,7 +22,7 @@ const maxSeries = 12
 // SELECT region, sum(price) ... GROUP BY region. Each number, or each label's number, is a series.
 type trend struct {
 	Series  []string
-	Points  []trendPoint // the newest first
+	Points  []trendPoint // newest first
 	Skipped int          // older commits at which the query fails, for example because a column is missing
 	Older   object.Hash  // the commit at which the next page begins; zero if there is none
 	IsCut   bool         // older commits have series that are not shown
@@ -32,7 +32,7 @@ type trend struct {
 
 type trendPoint struct {
 	Commit repo.Block
-	Cells  []cells.Cell // by series
+	Cells  []cells.Cell // parallel to Series
 }
 
 // resultSample is the beginning of a query's result.
@@ -41,7 +41,8 @@ type resultSample struct {
 	rows    [][]cells.Cell // at most maxSeries+1
 }
 
-// answerOverHistory runs the query at a commit and its ancestors, until a limit of commits or of time.
+// answerOverHistory runs the query at a commit and its ancestors, until it reaches the limit on commits or on
+// time.
 func (v *visit) answerOverHistory(m *queryView, at string) error {
 	ctx, err := v.admitQuery()
 	if err != nil {
@@ -114,7 +115,8 @@ func (v *visit) sampleQuery(ctx context.Context, m *queryView, at object.Hash) (
 	return s, plumbing.Ignore(err, errFull)
 }
 
-// add adds the result at a commit. The newest result decides whether rows have labels.
+// add adds the query's result at a commit to the trend. The first result added, which is that of the newest
+// commit, decides whether the first column is treated as a label.
 func (t *trend) add(commit repo.Block, s resultSample) error {
 	if len(t.Points) == 0 {
 		t.hasLabels = len(s.columns) > 1 && (len(s.rows) != 1 || !isNumberCell(s.rows[0][0]) && s.rows[0][0].Kind != "null")
@@ -165,7 +167,7 @@ func (s resultSample) series(hasLabels bool) (names []string, numbers []cells.Ce
 	return names, numbers, nil
 }
 
-// finish cuts the points to the series that were found, and returns their chart, from old to new.
+// finish trims the points to the series that were found, and returns their chart, oldest first.
 func (t *trend) finish() chartData {
 	chart := chartData{Columns: append([]string{"time"}, t.Series...), IsHistory: true}
 	for i := range slices.Backward(t.Points) {

@@ -6,12 +6,12 @@ import (
 	"aergo/internal/problem"
 )
 
-// MentionsCommand reports whether a text tells its reader what to type in a terminal.
+// MentionsCommand reports whether text mentions an aergo command or a command-line option.
 func MentionsCommand(text string) bool {
 	return strings.Contains(" "+text, " aergo ") || strings.Contains(" "+text, " --")
 }
 
-// pageHint returns what a person can do about an error in the browser. The usual hints name commands, and are
+// pageHint returns a hint that a person can follow in the browser. The usual hints name commands, and are
 // kept only for errors that need a terminal, such as damage.
 func pageHint(k problem.Kind) string {
 	if k.Hint != "" && !MentionsCommand(k.Hint) {

@@ -19,12 +19,12 @@ import (
 	"aergo/server/gateway/render"
 )
 
-// webFiles are the pages: templates, which stay here, and what browsers get as it is.
+// webFiles holds the page templates, and the static files that are sent to browsers unchanged.
 //
 //go:embed web
 var webFiles embed.FS
 
-// newPages reads the gateway's own files, and those of its parts.
+// newPages loads the templates and static files of the gateway and its parts.
 func newPages(parts []Part) (*render.Pages, error) {
 	trees := []fs.FS{webFiles}
 	for _, p := range parts {
@@ -55,7 +55,7 @@ func Link(repository, page string, pairs ...any) string {
 	return address.String()
 }
 
-// pageRoutes are the addresses of pages.
+// pageRoutes returns the routes of the HTML pages.
 func pageRoutes() []route {
 	page := func(name string, handle handler, params ...string) route {
 		return route{name: name, page: true, repository: true, handle: handle, params: params}
@@ -87,22 +87,22 @@ func pageRoutes() []route {
 	}
 }
 
-// beginPage begins a page about a repository, which changes when a branch, a tag or the
-// gateway does.
+// beginPage is like beginAnswer for a page about a repository. The ETag changes with the branches, the tags,
+// the caller and the gateway's own files.
 func (v *visit) beginPage() (answer, error) {
-	version := fmt.Sprintf("page-%s-%s", v.g.pages.Digest, v.refs)
+	version := fmt.Sprintf("page-%s-%s", v.g.pages.Digest, v.refsDigest)
 	if v.who != (object.Identity{}) {
 		version += "-" + hex.EncodeToString(v.who.Key[:4])
 	}
 	return v.beginAnswer(false, version)
 }
 
-// withCaching wraps the handler of a page that depends on nothing but what beginPage covers. The handler is
+// withCaching wraps the handler of a page that depends only on the inputs to beginPage's ETag. The handler is
 // not called if the browser's copy is current. It may still mark its answer as transient.
 func withCaching(page handler) handler {
 	return func(v *visit) (answer, error) {
 		if v.mayEdit() || v.bar() != nil {
-			return page(v) // it also shows uncommitted changes and remotes, which no ref covers
+			return page(v) // the page also shows uncommitted changes and remotes, which no ref covers
 		}
 
 		begun, err := v.beginPage()
@@ -118,7 +118,7 @@ func withCaching(page handler) handler {
 	}
 }
 
-// errorPage is a problem for people.
+// errorPage renders an error as an HTML page.
 func (v *visit) errorPage(p errorResponse) ([]byte, error) {
 	f := pageFrame{Title: http.StatusText(p.Status), Main: p, Page: "error"}
 	a, err := v.render(answer{}, "error", f)
@@ -146,7 +146,7 @@ func (v *visit) signIn() (answer, error) {
 	return v.render(answer{transient: true}, "signin", pageFrame{Title: "Signed in"})
 }
 
-// blockLabels are the names of blocks.
+// blockLabels maps blocks to the branches and tags that point to them.
 func (v *visit) blockLabels() map[object.Hash][]commitgraph.Label {
 	out := map[object.Hash][]commitgraph.Label{}
 	for _, b := range v.listedBranches() {
@@ -158,7 +158,8 @@ func (v *visit) blockLabels() map[object.Hash][]commitgraph.Label {
 	return out
 }
 
-// homeBranch is the branch that the repository's pages begin with.
+// homeBranch returns the branch that a repository's pages show by default, and reports whether the caller may
+// read any branch.
 func (v *visit) homeBranch() (ref.Branch, bool) {
 	if len(v.branches) == 0 {
 		return ref.Branch{}, false

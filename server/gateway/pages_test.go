@@ -19,7 +19,8 @@ import (
 	"aergo/repo"
 )
 
-// crawl follows every link of the pages from a first one, and calls fn for each page.
+// crawl follows the links of all pages, starting at first, and calls fn for each page. It returns the number
+// of URLs found.
 func crawl(t *testing.T, g http.Handler, who, first string, fn func(target string, out *httptest.ResponseRecorder)) int {
 	t.Helper()
 	attribute := regexp.MustCompile(`(?:href|src)="([^"]*)"`)
@@ -28,7 +29,7 @@ func crawl(t *testing.T, g http.Handler, who, first string, fn func(target strin
 	for len(open) > 0 && len(seen) < 900 {
 		target := open[0]
 		open = open[1:]
-		out := ask(t, g, who, target)
+		out := tryGet(t, g, who, target)
 		fn(target, out)
 		if !strings.HasPrefix(out.Header().Get("Content-Type"), "text/html") {
 			continue
@@ -55,8 +56,8 @@ func unescape(s string) string {
 	return strings.NewReplacer("&amp;", "&", "&#34;", `"`, "&#39;", "'", "&lt;", "<", "&gt;", ">", "&#43;", "+").Replace(s)
 }
 
-// TestEveryLinkLeadsSomewhere follows all links of all repositories. Every page is what its
-// headers say, and runs nothing.
+// TestEveryLinkLeadsSomewhere follows all links of all repositories. Every link must work, and every HTML
+// page must be well formed and free of inline scripts.
 func TestEveryLinkLeadsSomewhere(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -81,7 +82,7 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 			strings.Contains(body, "<img") || strings.Contains(body, "ZgotmplZ") {
 			t.Errorf("%s:\n%s", target, body)
 		}
-		wellFormed(t, target, body)
+		checkWellFormed(t, target, body)
 	})
 	t.Logf("%d pages", pages)
 	if pages < 400 {
@@ -89,11 +90,12 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 	}
 }
 
-// TestEmptyKeys reads a row whose key is an empty text, as a file with an empty cell makes one.
+// TestEmptyKeys reads a row whose key is the empty string, as importing a file with an empty key cell
+// creates.
 func TestEmptyKeys(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.empty("nameless").commit("bob", "No name", `{"op":"put","table":"t","key":"","fields":{"n":"held by the row"}}`)
+	w.addEmpty("nameless").commit("bob", "No name", `{"op":"put","table":"t","key":"","fields":{"n":"held by the row"}}`)
 	g := w.gateway()
 	if body := get(t, g, "ada", "/r/nameless/-/diff").Body.String(); !strings.Contains(body,
 		`/row?table=t&amp;key=&amp;at=`) {
@@ -104,13 +106,13 @@ func TestEmptyKeys(t *testing.T) {
 			t.Errorf("%s: %s", target, body)
 		}
 	}
-	if out := ask(t, g, "ada", "/api/v1/repositories/nameless/-/get?table=t"); out.Code != http.StatusBadRequest {
+	if out := tryGet(t, g, "ada", "/api/v1/repositories/nameless/-/get?table=t"); out.Code != http.StatusBadRequest {
 		t.Errorf("without a key: %d", out.Code)
 	}
 }
 
-// wellFormed fails for a page whose elements do not nest.
-func wellFormed(t *testing.T, target, body string) {
+// checkWellFormed fails the test if the elements of a page are not properly nested.
+func checkWellFormed(t *testing.T, target, body string) {
 	t.Helper()
 	dec := xml.NewDecoder(strings.NewReader(body))
 	dec.Strict, dec.AutoClose, dec.Entity = false, xml.HTMLAutoClose, xml.HTMLEntity
@@ -124,8 +126,7 @@ func wellFormed(t *testing.T, target, body string) {
 	}
 }
 
-// TestHostileNamesAreText looks for what a stranger has written, escaped, on the pages that
-// show it.
+// TestHostileNamesAreText checks that untrusted names and values are escaped on every page that shows them.
 func TestHostileNamesAreText(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -142,11 +143,11 @@ func TestHostileNamesAreText(t *testing.T) {
 			t.Errorf("%s does not show it:\n%s", target, body)
 		}
 	}
-	// What was asked for comes back in errors.
+	// Error pages repeat parts of the request, and must escape them too.
 	for _, target := range []string{
 		"/r/team/hostile/-/block?rev=" + key, "/r/" + key, "/r/codecs/-/table?table=" + key, "/r/codecs/-/block?" + key + "=1", "/" + key,
 	} {
-		out := ask(t, g, "", target)
+		out := tryGet(t, g, "", target)
 		if out.Code < 400 || out.Code >= 500 || strings.Contains(out.Body.String(), "<script>") {
 			t.Errorf("%s: %d %s", target, out.Code, out.Body.String())
 		}
@@ -157,7 +158,7 @@ func TestHostileNamesAreText(t *testing.T) {
 	}
 }
 
-// TestHeadersOfEveryAnswer checks what protects readers, on successes and failures alike.
+// TestHeadersOfEveryAnswer checks the security headers, on both successful and failed requests.
 func TestHeadersOfEveryAnswer(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -166,7 +167,7 @@ func TestHeadersOfEveryAnswer(t *testing.T) {
 		"/", "/r/codecs", "/api/v1/repositories", "/api/v1/repositories/codecs/-/dtt.svg",
 		"/nowhere", "/api/v1/nowhere", staticPrefix + g.pages.Digest + "/app.js",
 	} {
-		h := ask(t, g, "", target, "Origin", "https://example.com").Header()
+		h := tryGet(t, g, "", target, "Origin", "https://example.com").Header()
 		for name, want := range map[string]string{
 			"X-Content-Type-Options": "nosniff", "X-Frame-Options": "DENY", "Referrer-Policy": "no-referrer",
 			"Cross-Origin-Resource-Policy": "same-origin", "Vary": "Accept, Authorization",
@@ -214,12 +215,12 @@ func TestMethodsAndNames(t *testing.T) {
 	}
 }
 
-// TestHistoryGoesOn reads the graph of a long history page by page: each block once, none
-// before a child of it.
+// TestHistoryGoesOn reads the graph of a long history page by page. Each block must appear once, and after
+// all its children.
 func TestHistoryGoesOn(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	s := &story{t: t, r: w.repos["shared"]}
+	s := &historyBuilder{t: t, r: w.repos["shared"]}
 	for i := range 70 {
 		repotest.Checkout(s.t, s.r, "open")
 		s.commit("ada", "open "+strconv.Itoa(i), `{"op":"put","table":"t","key":"o`+strconv.Itoa(i)+`","fields":{"n":1}}`)
@@ -273,7 +274,7 @@ func TestHistoryGoesOn(t *testing.T) {
 	}
 }
 
-// TestPagesShowWhatTheyAreFor looks for what people come for.
+// TestPagesShowWhatTheyAreFor checks that each kind of page contains its main information.
 func TestPagesShowWhatTheyAreFor(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -324,7 +325,7 @@ func TestPagesShowWhatTheyAreFor(t *testing.T) {
 	}
 }
 
-// TestClonesOfAPartShowWhatTheyHave looks at a shallow clone and at one of a table.
+// TestClonesOfAPartShowWhatTheyHave checks the pages of a shallow clone and of a clone filtered to one table.
 func TestClonesOfAPartShowWhatTheyHave(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -332,7 +333,7 @@ func TestClonesOfAPartShowWhatTheyHave(t *testing.T) {
 		"shallow": {From: "codecs", Depth: 1}, "filtered": {From: "codecs", Tables: []string{"codecs"}},
 	} {
 		opts := repotest.Options(t)
-		opts.Clock = func() time.Time { return time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC) } // behind all blocks of the world
+		opts.Clock = func() time.Time { return time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC) } // later than every block
 		opts.OpenPath = func(context.Context, string) (*repo.Repo, error) {
 			return repo.Open(w.folders["codecs"], repotest.Options(t))
 		}
@@ -355,7 +356,7 @@ func TestClonesOfAPartShowWhatTheyHave(t *testing.T) {
 			}
 		}
 	}
-	if out := ask(t, g, "ada", "/r/filtered/-/row?table=stock&key=eu"); out.Code != http.StatusNotFound ||
+	if out := tryGet(t, g, "ada", "/r/filtered/-/row?table=stock&key=eu"); out.Code != http.StatusNotFound ||
 		!strings.Contains(out.Body.String(), "not included in this filtered clone") {
 		t.Errorf("%d %s", out.Code, out.Body.String())
 	}

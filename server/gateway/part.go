@@ -17,7 +17,7 @@ import (
 
 // Part is a set of routes and pages that another package adds to a gateway.
 type Part struct {
-	// Routes take the place of earlier ones with the same address, the gateway's own among them.
+	// Routes replace earlier routes with the same address, including the gateway's own.
 	Routes []Route
 	Tabs   []Tab
 	// Bar returns the data of the controls beside the tabs, on every page of a repository, or nil to show
@@ -25,8 +25,8 @@ type Part struct {
 	// define the template "bar", which finds the data as .Bar, and may define "bar-head" for styles and
 	// scripts. Pages with a bar are not cached. Only one part has a Bar.
 	Bar func(v Visit, branch ref.Name) any
-	// Files are templates, scripts and styles, as render.New takes them; nil is none. A page defines "main",
-	// and may define "head".
+	// Files holds templates, scripts and styles, in the layout that render.New expects. It may be nil. A page
+	// defines "main", and may define "head".
 	Files fs.FS
 }
 
@@ -34,15 +34,15 @@ type Part struct {
 // must be allowed to read at least one branch of the repository.
 type Route struct {
 	Name   string
-	Page   bool     // it is for people, and so are its errors
-	Host   bool     // it is about no repository: /api/v1/NAME or /NAME, which anybody reaches
-	Post   bool     // it takes POST, from no other site's page, rather than GET; a name can have a route for each
-	Rest   bool     // more of a path may follow the name
-	Params []string // no others are taken
+	Page   bool     // an HTML page, whose errors are pages too
+	Host   bool     // not about a repository: /api/v1/NAME or /NAME, open to any caller
+	Post   bool     // accepts POST, except from other sites, instead of GET; a name can have both
+	Rest   bool     // further path segments may follow the name
+	Params []string // the allowed query parameters
 	Handle func(v Visit) (Answer, error)
 
-	AnyParams bool // Params is ignored, and the route reads the request's own
-	AnyMethod bool // the route tells methods apart itself, and must accept only bearer tokens
+	AnyParams bool // Params is ignored; the handler reads the query itself
+	AnyMethod bool // the handler checks the method itself, and must accept only bearer tokens
 }
 
 // Tab is a link in the navigation of each repository, or of the host. It replaces an earlier tab of the same
@@ -51,24 +51,24 @@ type Tab struct {
 	Title, Page string
 	Host        bool
 	Param       string             // the parameter that passes the current revision on to the page, if any
-	Shown       func(v Visit) bool // nil is always
+	Shown       func(v Visit) bool // nil means always shown
 	// Count returns the number beside the title, for the block that the page shows. It is called for every
 	// page, so it must be cheap. It may be nil.
 	Count func(v Visit, at branch.Block) int
 }
 
-// Answer is what a route sends. It is never cached.
+// Answer is the response of a route. It is never cached.
 type Answer struct {
-	Status int    // 200 if it is 0
-	Type   string // of the content
+	Status int    // 0 means 200
+	Type   string // the content type
 	Header [][2]string
 	Body   []byte
-	Stream func(w io.Writer) error // writes what comes behind the body; nil if that is all
+	Stream func(w io.Writer) error // if not nil, writes more content after Body
 
 	fetches bool
 }
 
-// JSON answers with a shape.
+// JSON returns an Answer with shape encoded as JSON.
 func JSON(shape any) Answer { return Answer{Type: jsonType, Body: encode(shape)} }
 
 // SeeOther redirects the browser after a form has been processed.
@@ -94,10 +94,11 @@ func IsDenial(err error) bool {
 // Visit is one HTTP request as the route of a Part sees it. It is valid until the route returns.
 type Visit struct{ v *visit }
 
-// Context ends when the answer has taken too long, or the caller has gone.
+// Context returns a context that ends when the request times out or the caller disconnects.
 func (v Visit) Context() context.Context { return v.v.ctx }
 
-// Request is the request. Its body is bounded, and the form that was posted to a page is in PostForm.
+// Request returns the HTTP request. Its body is limited in size, and a form posted to a page is already
+// parsed into PostForm.
 func (v Visit) Request() *http.Request { return v.v.req }
 
 // Who returns the caller. The zero identity is anonymous.
@@ -115,26 +116,28 @@ func (v Visit) Token() string {
 // IsBearer reports whether the caller has sent a bearer token, which no other site can make a browser send.
 func (v Visit) IsBearer() bool { return v.v.bearer }
 
-// Param returns a parameter of the address, which is empty if it is not there.
+// Param returns a query parameter, or "" if it is absent.
 func (v Visit) Param(name string) string { return v.v.query[name] }
 
-// RequireParam returns a parameter that must be there.
+// RequireParam returns a query parameter, or an error if it is missing.
 func (v Visit) RequireParam(name string) (string, error) { return v.v.requireParam(name) }
 
-// Rest is the path behind the route's name.
+// Rest returns the part of the path after the route's name.
 func (v Visit) Rest() string { return v.v.rest }
 
 // Name returns the repository's name.
-func (v Visit) Name() string { return v.v.known }
+func (v Visit) Name() string { return v.v.visibleName }
 
 // Repository returns the whole repository, regardless of the caller's rights. Use Block and Branch to look up
-// what the caller may read.
+// only blocks and branches that the caller may read.
 func (v Visit) Repository() Repository { return v.v.repo }
 
-// Block finds the block of a revision, the empty one too, among those that the caller may read.
+// Block resolves a revision among the blocks that the caller may read. The empty revision is the head of the
+// home branch.
 func (v Visit) Block(rev string) (branch.Block, error) { return v.v.resolveBlock(rev) }
 
-// Branch returns a branch that the caller may read. Without a name it is the one that the pages begin with.
+// Branch returns the named branch, and reports whether the caller may read it. The empty name means the
+// branch that pages show by default.
 func (v Visit) Branch(name string) (ref.Branch, bool) { return v.v.branchOrHome(name) }
 
 // Branches returns the branches that the caller may read.
@@ -164,7 +167,8 @@ func (v Visit) Allow(action Action, name ref.Name) error {
 // MayEdit reports whether the caller may use Edit.
 func (v Visit) MayEdit() bool { return v.v.mayEdit() }
 
-// Edit opens the repository for a change in the name of its own user, which only aergo web offers.
+// Edit opens the repository for a change that is signed by the repository's local user. Only the command
+// aergo web allows such changes.
 func (v Visit) Edit(fn func(r repo.API) error) error {
 	if !v.MayEdit() {
 		return v.v.errNotAllowed("change anything here")
@@ -172,7 +176,7 @@ func (v Visit) Edit(fn func(r repo.API) error) error {
 	return v.v.g.opts.Edit(v.v.ctx, v.v.name, fn)
 }
 
-// Decode reads a body of JSON into a shape, and refuses fields that it does not have.
+// Decode decodes the JSON body into shape, and rejects unknown fields.
 func (v Visit) Decode(shape any) error {
 	dec := json.NewDecoder(v.v.req.Body)
 	dec.DisallowUnknownFields()
@@ -186,21 +190,21 @@ func (v Visit) Decode(shape any) error {
 
 // Page is a page of a part.
 type Page struct {
-	Template string // the name of its file, without .html
+	Template string // the template's file name, without .html
 	Title    string
 	Tab      string // the page whose tab is open, if that is not Template
-	At       string // the revision that is looked at, if one was named
-	Fetches  bool   // its scripts ask the gateway, which the policy of other pages forbids
-	Main     any    // the template has it as .Main, beside .Repository and .Who
+	At       string // the revision shown, if one was named
+	Fetches  bool   // the page's scripts make requests, which the default security policy forbids
+	Main     any    // available to the template as .Main, beside .Repository and .Who
 }
 
-// Render fills a page in, within the layout.
+// Render executes a page's template within the layout.
 func (v Visit) Render(p Page) (Answer, error) {
 	a, err := v.v.render(answer{}, p.Template, pageFrame{Title: p.Title, Page: p.Tab, At: p.At, Main: p.Main})
 	return Answer{Type: a.contentType, Body: a.body, fetches: p.Fetches}, err
 }
 
-// partRoutes are the routes of parts, as the gateway has its own.
+// partRoutes converts the routes of parts to the gateway's internal form.
 func partRoutes(parts []Part) []route {
 	var out []route
 	for _, p := range parts {

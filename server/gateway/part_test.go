@@ -8,8 +8,8 @@ import (
 	"testing/fstest"
 )
 
-// notes is a part with a page, its form, and a route of the host.
-func notes() Part {
+// notesPart returns a Part with a page, a handler for the page's form, and a host-wide route.
+func notesPart() Part {
 	show := func(v Visit) (Answer, error) {
 		return v.Render(Page{Template: "notes", Title: "Notes", Main: v.Param("say")})
 	}
@@ -37,7 +37,7 @@ func notes() Part {
 func TestAPartHasTheRightsAndTheLayoutOfTheGateway(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	g := w.gateway(func(o *Options) { o.Parts = []Part{notes()} })
+	g := w.gateway(func(o *Options) { o.Parts = []Part{notesPart()} })
 
 	for _, c := range []struct {
 		method, who, target, site string
@@ -69,7 +69,7 @@ func TestAPartHasTheRightsAndTheLayoutOfTheGateway(t *testing.T) {
 		}
 	}
 
-	if out := ask(t, g, "bob", "/r/codecs"); out.Code != http.StatusOK || strings.Contains(out.Body.String(), "Notes") {
+	if out := tryGet(t, g, "bob", "/r/codecs"); out.Code != http.StatusOK || strings.Contains(out.Body.String(), "Notes") {
 		t.Errorf("bob is shown a tab that is for others: %d", out.Code)
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"aergo/server/throttle"
 )
 
-// requestError is a request that makes no sense here, or that cannot be answered now.
+// requestError is an error that carries its own HTTP status, code and hint.
 type requestError struct {
 	status              int
 	code, message, hint string
@@ -31,7 +31,7 @@ func usageError(message string) error {
 	return &requestError{http.StatusBadRequest, "usage", message, ""}
 }
 
-// paramsHint says which parameters the address has.
+// paramsHint returns a hint that lists the route's parameters.
 func (v *visit) paramsHint() string {
 	if len(v.route.params) == 0 {
 		return "this address takes no parameters"
@@ -39,8 +39,8 @@ func (v *visit) paramsHint() string {
 	return "this address takes " + strings.Join(v.route.params, ", ")
 }
 
-// lists are the addresses that have what was not found, or does not fit, by the code of the error.
-var lists = map[string]string{
+// listRouteByCode maps an error code to the API route that lists the valid names or types.
+var listRouteByCode = map[string]string{
 	"no-table": "tables", "no-row": "rows?table=TABLE", "no-revision": "branches",
 	"no-contract": "contracts", "no-function": "contract?name=NAME", "type": "schema?table=TABLE",
 }
@@ -50,7 +50,7 @@ func (v *visit) apiHint(k problem.Kind) string {
 	if v.route.page {
 		return pageHint(k)
 	}
-	if to := lists[k.Code]; to != "" && v.name != "" {
+	if to := listRouteByCode[k.Code]; to != "" && v.name != "" {
 		return apiPrefix + "repositories/" + v.name + "/-/" + to + " lists the available names"
 	}
 	return k.Hint
@@ -74,13 +74,13 @@ var (
 
 // errorResponse is an error in the form in which it is sent.
 type errorResponse struct {
-	Status  int // of HTTP
+	Status  int // the HTTP status
 	Code    string
 	Message string
 	Hint    string
 }
 
-// explainError turns an error into what is answered.
+// explainError converts an error to the status, code, message and hint that the caller gets.
 func (v *visit) explainError(err error) errorResponse {
 	var own *requestError
 	var tooLarge *http.MaxBytesError
@@ -97,9 +97,9 @@ func (v *visit) explainError(err error) errorResponse {
 	default:
 		k := problem.Of(v.ctx, err)
 		p := errorResponse{k.HTTP(), k.Code, k.Message(err), v.apiHint(k)}
-		isOwner := v.route.page && v.known != "" && v.mayEdit()
+		isOwner := v.route.page && v.visibleName != "" && v.mayEdit()
 		if p.Status >= http.StatusInternalServerError && p.Status != http.StatusServiceUnavailable && !isOwner {
-			// What went wrong inside is for the log; it may name files.
+			// The details of an internal error may name files, so they go only to the log.
 			p.Message, p.Hint = "the server failed to answer the request", "try again later, or ask its operator to check the daemon's log"
 		}
 		return p
@@ -120,19 +120,19 @@ func errNoRepository(name string) *requestError {
 	return &requestError{http.StatusNotFound, "no-repository", message, "/api/v1/repositories lists them; a private one needs a token"}
 }
 
-// problemJSON is the shape of an error.
+// problemJSON is the JSON form of an error.
 type problemJSON struct {
 	Error struct {
 		Code    string `json:"code"`
-		Fault   string `json:"fault,omitempty"` // branch.FaultOf
+		Fault   string `json:"fault,omitempty"` // see branch.FaultOf
 		Message string `json:"message"`
 		Hint    string `json:"hint"`
 
-		RetryAfterMillis int64 `json:"retry_after_millis,omitempty"` // mempool.RetryAfter
+		RetryAfterMillis int64 `json:"retry_after_millis,omitempty"` // see mempool.RetryAfter
 	} `json:"error"`
 }
 
-// answerError answers an error: with a page to people, with JSON to programs.
+// answerError returns the response for an error: HTML for a page, and JSON for the API.
 func (v *visit) answerError(err error) answer {
 	p := v.explainError(err)
 	a := answer{status: p.Status, contentType: jsonType, transient: true}
@@ -178,13 +178,13 @@ func (v *visit) allowedMethods() string {
 	return "GET, HEAD"
 }
 
-// encode writes a shape as the command line does: on one line, nothing escaped for HTML.
+// encode encodes shape as JSON as the command line does: on one line, without HTML escaping.
 func encode(shape any) []byte {
 	var out bytes.Buffer
 	enc := json.NewEncoder(&out)
 	enc.SetEscapeHTML(false)
 	if err := enc.Encode(shape); err != nil {
-		// Shapes are made of strings, numbers and JSON that has been made here.
+		// Not expected: shapes hold only strings, numbers and JSON that this program encoded.
 		return []byte(`{"error":{"code":"bug","message":"the response cannot be encoded","hint":""}}` + "\n")
 	}
 	return out.Bytes()

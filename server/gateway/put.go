@@ -15,14 +15,15 @@ import (
 	"aergo/table"
 )
 
-// FileSubmitter is a LineSubmitter that puts files, too.
+// FileSubmitter is implemented by a LineSubmitter that can also submit stored files.
 type FileSubmitter interface {
-	// SubmitFile submits the row of a file whose content is stored, and returns when a block has decided it.
-	// Access has allowed Propose. The error wraps repo.ErrNothing if the row says so already.
+	// SubmitFile submits the row of a file whose content is already stored, and returns when a block has
+	// applied or excluded the row. The gateway has already checked with [Access] that the caller may perform
+	// the action Propose. The error wraps repo.ErrNothing if the row is unchanged.
 	SubmitFile(ctx context.Context, who object.Identity, repository string, branch ref.Name, p filetable.Placement) (repo.SubmitResult, error)
 }
 
-// putFile stores the body as the file of a path, in the name of the caller.
+// putFile stores the request's body as the file at a path, signed as the caller.
 func (v *visit) putFile() (answer, error) {
 	_, branch, err := v.submitter()
 	if err != nil {
@@ -40,11 +41,11 @@ func (v *visit) putFile() (answer, error) {
 	if err := v.checkBodyFits(); err != nil {
 		return answer{}, err
 	}
-	if err := p.Store(v.sending, v.repo.Inside(), string(branch), v.query["readers"], v.req.Body); err != nil {
+	if err := p.Store(v.sendCtx, v.repo.Inside(), string(branch), v.query["readers"], v.req.Body); err != nil {
 		return answer{}, err
 	}
 
-	ctx, cancel := context.WithTimeout(v.sending, v.g.opts.Timeout) // the body has had its own time
+	ctx, cancel := context.WithTimeout(v.sendCtx, v.g.opts.Timeout) // the upload does not count against the timeout
 	defer cancel()
 	out, err := signer.SubmitFile(ctx, v.who, v.name, branch, p)
 	switch {
@@ -65,8 +66,8 @@ func (v *visit) putFile() (answer, error) {
 	return answer{contentType: jsonType, body: encode(shape.OfFile(&p.File)), etag: `"` + p.File.Hash.String() + `"`, transient: true}, nil
 }
 
-// parsePutTarget reads where a file is to go. It refuses conditional and partial requests, which would
-// otherwise be silently ignored.
+// parsePutTarget parses the destination of an uploaded file. It rejects conditional and partial requests,
+// which would otherwise be silently ignored.
 func (v *visit) parsePutTarget() (filetable.Placement, error) {
 	path, err := v.requireParam("path")
 	if err == nil {
@@ -84,7 +85,7 @@ func (v *visit) parsePutTarget() (filetable.Placement, error) {
 	}
 
 	kind, _, _ := mime.ParseMediaType(h.Get("Content-Type"))
-	if kind == bytesType || kind == "application/x-www-form-urlencoded" { // which curl says of whatever it is given
+	if kind == bytesType || kind == "application/x-www-form-urlencoded" { // curl's default for any body
 		kind = ""
 	}
 	file := filetable.File{Path: path, Type: cmp.Or(filetable.MediaType(path), kind)}

@@ -14,12 +14,12 @@ import (
 	"aergo/sql/param"
 )
 
-// csvType is what tables are sent as if nobody wants JSON.
+// csvType is the media type of query results in CSV.
 const csvType = "text/csv; charset=utf-8"
 
-// beginQuery asks, as far as the caller may read, and waits for the first row: an error up to there has an
-// answer of its own. A query waits for its turn, and has a time limit.
-func (v *visit) beginQuery(sql string, most int) (*results.Answer, error) {
+// beginQuery starts a query within the caller's scope, and waits for its first row, so that an error up to
+// that point can be sent as an error response. Queries are limited in concurrency and time.
+func (v *visit) beginQuery(sql string, maxRows int) (*results.Answer, error) {
 	params, err := param.ParseJSON(v.query["params"])
 	if err != nil {
 		return nil, usageError(err.Error())
@@ -42,18 +42,18 @@ func (v *visit) beginQuery(sql string, most int) (*results.Answer, error) {
 			yield(repo.QueryRow{}, err)
 		}
 	})
-	v.after = append(v.after, stop)
-	return results.Begin(next, most)
+	v.cleanups = append(v.cleanups, stop)
+	return results.Begin(next, maxRows)
 }
 
 // admitQuery waits until the request may run queries, and returns a context that ends at their time limit.
 func (v *visit) admitQuery() (context.Context, error) {
-	leave, err := v.g.asking.Enter(v.ctx, v.g.clientOf(v.req))
+	leave, err := v.g.queryGate.Enter(v.ctx, v.g.clientOf(v.req))
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(v.ctx, v.g.opts.limits.queryTime)
-	v.after = append(v.after, leave, cancel)
+	v.cleanups = append(v.cleanups, leave, cancel)
 	return ctx, nil
 }
 
@@ -74,11 +74,11 @@ func (v *visit) currentBranch() ref.Name {
 	return b.Name
 }
 
-// runQuery answers a query in SQL, row by row.
+// runQuery runs an SQL query, and streams its rows.
 func (v *visit) runQuery() (answer, error) {
 	sql := v.query["sql"]
 	limits := v.g.opts.limits
-	most, err := v.numberParam("limit", min(limits.queryUsual, limits.queryRows), limits.queryRows)
+	maxRows, err := v.numberParam("limit", min(limits.defaultRows, limits.queryRows), limits.queryRows)
 	if err != nil {
 		return answer{}, err
 	}
@@ -93,7 +93,7 @@ func (v *visit) runQuery() (answer, error) {
 	if write == nil {
 		return answer{}, usageError("format must be json, jsonl, csv or spreadsheet")
 	}
-	q, err := v.beginQuery(sql, most)
+	q, err := v.beginQuery(sql, maxRows)
 	if err != nil {
 		return answer{}, err
 	}

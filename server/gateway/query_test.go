@@ -11,11 +11,11 @@ import (
 	"aergo/repo"
 )
 
-func asking(repository, sql, more string) string {
+func queryURL(repository, sql, more string) string {
 	return "/api/v1/repositories/" + repository + "/-/query?sql=" + url.QueryEscape(sql) + more
 }
 
-// TestQueriesAnswer has each format, and what is wrong with a query.
+// TestQueriesAnswer checks each output format, and the errors for invalid queries.
 func TestQueriesAnswer(t *testing.T) {
 	t.Parallel()
 	g := newWorld(t).gateway()
@@ -49,14 +49,15 @@ func TestQueriesAnswer(t *testing.T) {
 		{"SELECT * FROM nothing", "", 404, "table not found"},
 		{"SELECT * FROM codecs AS OF 'nothing'", "", 404, "no-revision"},
 	} {
-		out := ask(t, g, "", asking("codecs", c.sql, c.more))
+		out := tryGet(t, g, "", queryURL("codecs", c.sql, c.more))
 		if body := out.Body.String(); out.Code != c.status || !strings.Contains(body, c.want) {
 			t.Errorf("%s%s: %d %s\nwant %d %s", c.sql, c.more, out.Code, body, c.status, c.want)
 		}
 	}
 }
 
-// TestQueriesSeeWhatTheirReaderMay has bob, who may read one branch.
+// TestQueriesSeeWhatTheirReaderMay checks that the queries of bob, who may read only one branch, cannot reach
+// another branch.
 func TestQueriesSeeWhatTheirReaderMay(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -67,7 +68,7 @@ func TestQueriesSeeWhatTheirReaderMay(t *testing.T) {
 	for _, b := range all {
 		heads[string(b.Name)] = b.Head.String()
 	}
-	if out := get(t, g, "bob", asking("shared", "SELECT name FROM aergo_branches UNION ALL SELECT name FROM aergo_tags",
+	if out := get(t, g, "bob", queryURL("shared", "SELECT name FROM aergo_branches UNION ALL SELECT name FROM aergo_tags",
 		"")); !strings.Contains(out.Body.String(), `"rows":[["open"],["open-tag"]]`) {
 		t.Error(out.Body)
 	}
@@ -80,7 +81,7 @@ func TestQueriesSeeWhatTheirReaderMay(t *testing.T) {
 				"SELECT * FROM aergo_excluded('REV')", "SELECT * FROM aergo_history('t', 'a', 'REV')",
 				"SELECT * FROM aergo_blame('t', 'a', 'REV')", "SELECT count(*) FROM (SELECT 'REV' AS x) r, t(r.x)",
 			} {
-				out := ask(t, g, "bob", asking("shared", strings.ReplaceAll(sql, "REV", rev), ""))
+				out := tryGet(t, g, "bob", queryURL("shared", strings.ReplaceAll(sql, "REV", rev), ""))
 				if want := map[bool]int{true: http.StatusOK, false: http.StatusNotFound}[name == "open"]; out.Code != want {
 					t.Errorf("%s at %s: %d %s", sql, name, out.Code, out.Body)
 				}
@@ -89,7 +90,8 @@ func TestQueriesSeeWhatTheirReaderMay(t *testing.T) {
 	}
 }
 
-// TestQueriesAreBounded has queries that would take all time and memory, and answers that break off.
+// TestQueriesAreBounded runs queries that would use unbounded time or memory, and checks that a response that
+// fails midway does not look complete.
 func TestQueriesAreBounded(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -105,34 +107,34 @@ func TestQueriesAreBounded(t *testing.T) {
 		{small, endless + "count(DISTINCT hex(zeroblob(100000)) || x) FROM c", http.StatusBadRequest},
 		{small, "SELECT length(hex(zeroblob(100000000)))", http.StatusBadRequest},
 	} {
-		if out := ask(t, c.g, "", asking("codecs", c.sql, "")); out.Code != c.want {
+		if out := tryGet(t, c.g, "", queryURL("codecs", c.sql, "")); out.Code != c.want {
 			t.Errorf("%s: %d %s, want %d", c.sql, out.Code, out.Body, c.want)
 		}
 	}
 	const failsLate = endless + "CASE WHEN x < 9 THEN x ELSE length(hex(zeroblob(100000000 + x))) END FROM c"
 	for _, format := range []string{"json", "jsonl", "csv"} {
-		if status := statusUnlessBroken(t, small, asking("codecs", failsLate, "&format="+format)); status != 0 {
+		if status := statusUnlessBroken(t, small, queryURL("codecs", failsLate, "&format="+format)); status != 0 {
 			t.Errorf("%s: an answer that fails ends with %d, as if it were whole", format, status)
 		}
-		// On a busy machine the time is over before the first row.
-		status := statusUnlessBroken(t, short, asking("codecs", endless+"x FROM c", "&limit=1000000&format="+format))
+		// On a busy machine the deadline can pass before the first row is written.
+		status := statusUnlessBroken(t, short, queryURL("codecs", endless+"x FROM c", "&limit=1000000&format="+format))
 		if status != 0 && status != http.StatusServiceUnavailable {
 			t.Errorf("%s: an answer that takes too long ends with %d, as if it were whole", format, status)
 		}
 	}
 }
 
-// statusUnlessBroken returns the status of an answer, or 0 if the answer is cut off with its connection.
+// statusUnlessBroken returns the status of the response to target, or 0 if the handler aborts the connection.
 func statusUnlessBroken(t *testing.T, g http.Handler, target string) int {
 	defer func() {
 		if bug := recover(); bug != nil && bug != http.ErrAbortHandler {
 			panic(bug)
 		}
 	}()
-	return ask(t, g, "", target).Code
+	return tryGet(t, g, "", target).Code
 }
 
-// TestQueryPage shows an answer as a table, in which nothing is more than text.
+// TestQueryPage checks that the query page shows a result as a table, with all values escaped.
 func TestQueryPage(t *testing.T) {
 	t.Parallel()
 	g := newWorld(t).gateway()
@@ -146,7 +148,7 @@ func TestQueryPage(t *testing.T) {
 		{"SELECT </textarea><script>alert(1)</script>", 400, `<p class="bad" role="alert">line 1`},
 		{"SELECT '" + text + `' AS "` + strings.ReplaceAll(hostileName, `"`, `""`) + `"`, 200, "&lt;script&gt;alert(1)"},
 	} {
-		out := ask(t, g, "", "/r/codecs/-/query?sql="+url.QueryEscape(c.sql))
+		out := tryGet(t, g, "", "/r/codecs/-/query?sql="+url.QueryEscape(c.sql))
 		if body := out.Body.String(); out.Code != c.status || !strings.Contains(body, c.want) ||
 			strings.Contains(body, "<script>alert") || strings.Contains(body, "<img") {
 			t.Errorf("%s: %d %s", c.sql, out.Code, body)
@@ -157,22 +159,22 @@ func TestQueryPage(t *testing.T) {
 func TestQueriesSayWhatTheyLeaveOut(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	s := w.empty("odd")
+	s := w.addEmpty("odd")
 	_, err := s.r.Import(t.Context(), strings.NewReader("id,n\n1,5\n2,6\n"),
 		repo.ImportRequest{Table: "t", Format: "csv", Key: []string{"id"}})
 	must.Do(t, err)
 	s.commit("bob", "odd", `{"op":"put","table":"t","key":2,"fields":{"n":"n/a"}}`)
 	g := w.gateway()
 	for path, want := range map[string]string{
-		asking("odd", "SELECT sum(n) FROM t", ""): `"rows":[[5]],"more":false,"left_out":[{"table":"t","column":"n","type":"integer","count":1,`,
-		"/r/odd/-/query?sql=SELECT+sum(n)+FROM+t": "Exceptions left out in column n of t: 1",
+		queryURL("odd", "SELECT sum(n) FROM t", ""): `"rows":[[5]],"more":false,"left_out":[{"table":"t","column":"n","type":"integer","count":1,`,
+		"/r/odd/-/query?sql=SELECT+sum(n)+FROM+t":   "Exceptions left out in column n of t: 1",
 	} {
-		if body := ask(t, g, "ada", path).Body.String(); !strings.Contains(body, want) {
+		if body := tryGet(t, g, "ada", path).Body.String(); !strings.Contains(body, want) {
 			t.Errorf("%s answers %s, want %s", path, body, want)
 		}
 	}
 	for format, want := range map[string]string{"csv": "x\n6\n\n", "jsonl": "{\"x\":6}\n{\"x\":null}\n"} {
-		out := ask(t, g, "ada", asking("odd", "SELECT n + 1 AS x FROM t", "")+"&format="+format)
+		out := tryGet(t, g, "ada", queryURL("odd", "SELECT n + 1 AS x FROM t", "")+"&format="+format)
 		if count := out.Header().Get("Aergo-Left-Out"); count != "1" || out.Body.String() != want {
 			t.Errorf("%s leaves out %q and answers %q, want 1 and %q", format, count, out.Body, want)
 		}

@@ -19,7 +19,7 @@ type repositoryJSON struct {
 	Name string `json:"name"`
 }
 
-// listRepositories lists those that the caller may know of.
+// listRepositories lists the repositories that are visible to the caller.
 func (v *visit) listRepositories() (answer, error) {
 	l, err := v.newListPage()
 	if err != nil {
@@ -33,7 +33,8 @@ func (v *visit) listRepositories() (answer, error) {
 	return v.answerList(answer{contentType: jsonType}, l, err)
 }
 
-// eachRepository calls fn for the name of every repository after one that the caller may know of.
+// eachRepository calls fn, in sorted order, for each repository that is visible to the caller. It starts with
+// the first name that is greater than the argument after.
 func (v *visit) eachRepository(after string, fn func(name string) error) error {
 	names, err := v.g.opts.Repositories.Names(v.ctx)
 	if err != nil {
@@ -44,7 +45,7 @@ func (v *visit) eachRepository(after string, fn func(name string) error) error {
 		at++
 	}
 	for _, name := range names[at:] {
-		switch err := v.mayKnow(name); {
+		switch err := v.checkVisible(name); {
 		case errors.Is(err, ErrDenied), errors.Is(err, repo.ErrNoRepository):
 		case err != nil:
 			return err
@@ -57,9 +58,9 @@ func (v *visit) eachRepository(after string, fn func(name string) error) error {
 	return nil
 }
 
-// mayKnow reports whether the caller may know of a repository. Only if they may not read all of it,
-// it is opened.
-func (v *visit) mayKnow(name string) error {
+// checkVisible returns nil if the caller may read at least one branch of a repository. It opens the
+// repository only if the caller may not read all of it.
+func (v *visit) checkVisible(name string) error {
 	if err := v.g.opts.Access.Allow(v.ctx, v.who, name, Read, ""); !errors.Is(err, ErrDenied) {
 		return err
 	}
@@ -72,7 +73,7 @@ func (v *visit) mayKnow(name string) error {
 	return err
 }
 
-// encodeLine is a shape as an item of a list.
+// encodeLine encodes shape as a list item: JSON without a trailing newline.
 func encodeLine(shape any) []byte {
 	text := encode(shape)
 	return text[:len(text)-1]
@@ -83,7 +84,7 @@ func (v *visit) showStatus() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	if !v.all {
+	if !v.readsAll {
 		b, _ := v.branchNamed(ref.Name(v.home))
 		head, err := v.resolveBlock(b.Head.String())
 		if err != nil {
@@ -91,7 +92,7 @@ func (v *visit) showStatus() (answer, error) {
 		}
 		st = repo.Status{Branch: b.Name, Head: head.ID, Height: head.Height}
 	}
-	st.Pending, st.Others = 0, nil // private to those who work in the folder
+	st.Pending, st.Others = 0, nil // uncommitted changes are private to the folder's users
 	a, err := v.beginAtRefs()
 	a.body = encode(shape.OfStatus(st))
 	return a, err
@@ -114,7 +115,7 @@ func (v *visit) listBranches() (answer, error) {
 	return v.answerList(a, l, nil)
 }
 
-// isHome reports whether a branch is the repository's own.
+// isHome reports whether b is the branch that is used when no revision is named.
 func (v *visit) isHome(b ref.Branch) bool {
 	if v.home != "HEAD" {
 		return string(b.Name) == v.home
@@ -193,7 +194,7 @@ func (v *visit) showBlock() (answer, error) {
 	})
 }
 
-// diffEndpoints finds the two blocks of a diff: from a revision, or else the parent, to another.
+// diffEndpoints resolves the query parameters "from" and "to". The default for "from" is the parent of "to".
 func (v *visit) diffEndpoints() (from, to string, err error) {
 	b, err := v.resolveBlock(v.query["to"])
 	if err != nil {
@@ -223,8 +224,8 @@ func (v *visit) diff() (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	forGood := isHash(v.query["to"]) && (v.query["from"] == "" || isHash(v.query["from"]))
-	a, err := v.beginAnswer(forGood, from+"-"+to)
+	immutable := isHash(v.query["to"]) && (v.query["from"] == "" || isHash(v.query["from"]))
+	a, err := v.beginAnswer(immutable, from+"-"+to)
 	if err != nil {
 		return a, err
 	}
@@ -280,7 +281,8 @@ func (v *visit) listConflicts() (answer, error) {
 	return listCounted(v, v.openConflicts, func(c repo.Conflict) any { return shape.OfDisputeDetails(c) })
 }
 
-// listCounted answers with a list about a revision, whose cursor is the number of items already sent.
+// listCounted responds with a page of the items that the function each yields at a revision. The cursor for
+// the next page is the number of items already sent.
 func listCounted[T any](v *visit, each func(ctx context.Context, rev string, fn func(T) error) error, shaped func(T) any) (answer, error) {
 	a, l, at, place, err := v.beginList("rev")
 	if err != nil {
@@ -294,19 +296,19 @@ func listCounted[T any](v *visit, each func(ctx context.Context, rev string, fn 
 	return v.answerList(a, l, err)
 }
 
-// numberParam is a number among the parameters, from 1 to most.
-func (v *visit) numberParam(name string, usual, most int) (int, error) {
+// numberParam returns an integer parameter between 1 and limit, or fallback if the parameter is absent.
+func (v *visit) numberParam(name string, fallback, limit int) (int, error) {
 	if v.query[name] == "" {
-		return usual, nil
+		return fallback, nil
 	}
 	n, err := strconv.Atoi(v.query[name])
-	if err != nil || n < 1 || n > most {
-		return 0, usageError(fmt.Sprintf("%s must be a number from 1 to %d", name, most))
+	if err != nil || n < 1 || n > limit {
+		return 0, usageError(fmt.Sprintf("%s must be a number from 1 to %d", name, limit))
 	}
 	return n, nil
 }
 
-// openExclusions calls fn for what is excluded and nobody has decided since.
+// openExclusions calls fn for each transaction that a block has excluded and that no user has resolved yet.
 func (v *visit) openExclusions(ctx context.Context, rev string, fn func(repo.Exclusion) error) error {
 	return v.repo.Excluded(ctx, rev, func(x repo.Exclusion) error {
 		if x.Decided {
@@ -316,7 +318,7 @@ func (v *visit) openExclusions(ctx context.Context, rev string, fn func(repo.Exc
 	})
 }
 
-// openConflicts is openExclusions with what stood in the way.
+// openConflicts is like openExclusions, but passes each exclusion with the details of its conflict.
 func (v *visit) openConflicts(ctx context.Context, rev string, fn func(repo.Conflict) error) error {
 	return v.repo.Conflicts(ctx, rev, func(c repo.Conflict) error {
 		if c.Exclusion.Decided {

@@ -8,27 +8,27 @@ import (
 	"aergo/repo/ref"
 )
 
-// The addresses begin with these.
+// URL path prefixes.
 const (
 	apiPrefix    = "/api/v1/"
 	pagePrefix   = "/r/"
 	staticPrefix = "/static/"
 )
 
-// route is an address.
+// route describes an address of the gateway, and its handler.
 type route struct {
-	name       string   // of the API route or page
-	page       bool     // for people
-	repository bool     // it is about one
-	post       bool     // it takes something in
-	put        bool     // by PUT, and not by POST
-	submission bool     // it is about submissions
-	edit       bool     // it takes a form
-	rest       bool     // something stands behind the name
-	params     []string // that it takes
-	required   []string // those of them that must be given
-	anyParams  bool     // it reads its parameters itself
-	anyMethod  bool     // it tells methods apart itself
+	name       string   // name of the API route or page
+	page       bool     // an HTML page
+	repository bool     // the path names a repository
+	post       bool     // accepts a request body
+	put        bool     // the method is PUT instead of POST
+	submission bool     // exists only with Options.Submissions
+	edit       bool     // exists only with Options.Edit
+	rest       bool     // further path segments may follow the name
+	params     []string // the allowed query parameters
+	required   []string // the parameters that must be given
+	anyParams  bool     // the handler parses the query itself
+	anyMethod  bool     // the handler checks the method itself
 	handle     handler
 }
 
@@ -49,7 +49,7 @@ type routeKey struct {
 
 func (rt route) key() routeKey { return routeKey{rt.name, rt.page, rt.repository, rt.post} }
 
-// apiRoutes are the addresses of the API. API.md has each of them.
+// apiRoutes returns the routes of the JSON API. API.md documents each of them.
 func apiRoutes() []route {
 	about := func(name string, handle handler, params ...string) route {
 		return route{name: name, repository: true, handle: handle, params: params}
@@ -125,8 +125,8 @@ func (g *Gateway) Routes() []string {
 	return all
 }
 
-// findRoute returns the route of a path, the repository that it names, and what stands behind. Where a path
-// has two routes, post says which.
+// findRoute returns the route for a path, the repository that the path names, and the rest of the path. If
+// the path has two routes, post selects between them.
 func (g *Gateway) findRoute(path string, post bool) (rt route, repository, rest string, ok bool) {
 	at := routeKey{page: !strings.HasPrefix(path, apiPrefix), post: post}
 	switch {
@@ -157,10 +157,10 @@ func splitPath(path string) (repository, name, rest string) {
 	return repository, name, rest
 }
 
-// maxRepositoryParts bounds the parts of a repository's name.
+// maxRepositoryParts is the maximum number of slash-separated parts in a repository's name.
 const maxRepositoryParts = 8
 
-// isRepositoryName reports whether a name may be looked up: names with slashes between them.
+// isRepositoryName reports whether name consists of valid ref names separated by slashes.
 func isRepositoryName(name string) bool {
 	parts := strings.Split(name, "/")
 	for _, part := range parts {

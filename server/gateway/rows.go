@@ -33,13 +33,13 @@ func (v *visit) showSchema() (answer, error) {
 	})
 }
 
-// schemaOf returns the schema of a table that is there, an empty one if it states none.
+// schemaOf returns the schema of an existing table, or an empty schema if the table declares none.
 func (v *visit) schemaOf(name, at string) (*table.Schema, error) {
 	s, err := v.repo.Schema(v.ctx, name, at)
 	if err != nil || s != nil {
 		return s, err
 	}
-	// A walk of no rows says whether there is such a table.
+	// Start an iteration to find out whether the table exists.
 	err = v.repo.RowsFrom(v.ctx, name, at, nil, func(repo.Row) error { return errFull })
 	if err != nil && !errors.Is(err, errFull) {
 		return nil, err
@@ -67,8 +67,8 @@ func (v *visit) listRows() (answer, error) {
 	return v.answerList(a, l, err)
 }
 
-// startOf returns the encoded key that a walk over a table begins with: the one behind the
-// place, or the one that is asked for.
+// startOf returns the encoded key at which a listing of rows begins: just after the cursor's position, or
+// else at the query parameter "from".
 func (v *visit) startOf(tableName, at, place string) ([]byte, error) {
 	if place != "" {
 		tuple, err := hex.DecodeString(place)
@@ -128,7 +128,7 @@ func (v *visit) blameRow() (answer, error) {
 	return answerAll(v, a, blamed, err, shape.OfFieldBlame)
 }
 
-// keyTypes are the types of the columns of a table's key, none if its schema states no key.
+// keyTypes returns the types of a table's key columns, or none if its schema declares no key.
 func keyTypes(s *table.Schema) []value.Type {
 	if s == nil {
 		return nil

@@ -17,17 +17,17 @@ import (
 	"aergo/repo/ref"
 )
 
-// scope is as much of a repository as the caller may read.
+// scope is the part of a repository that the caller may read.
 type scope struct {
-	all      bool // every branch, and so everything
-	branches []ref.Branch
-	tags     []ref.Tag
-	home     string // the revision that is meant if none is named
-	refs     string // changes whenever a branch or tag does
+	readsAll   bool // the caller may read every branch, and so everything
+	branches   []ref.Branch
+	tags       []ref.Tag
+	home       string // the default revision
+	refsDigest string // changes whenever a branch or tag does
 }
 
-// scopeOf returns what somebody may read of a repository, or an error that wraps ErrDenied if
-// that is nothing. r is nil if there is no such repository.
+// scopeOf returns the part of a repository that who may read, or an error that wraps ErrDenied if they may
+// read nothing. r is nil if there is no such repository.
 func (g *Gateway) scopeOf(ctx context.Context, who object.Identity, name string, r Repository) (scope, error) {
 	denied := g.opts.Access.Allow(ctx, who, name, Read, "")
 	if denied != nil && !errors.Is(denied, ErrDenied) || r == nil {
@@ -41,8 +41,8 @@ func (g *Gateway) scopeOf(ctx context.Context, who object.Identity, name string,
 	if err != nil {
 		return scope{}, err
 	}
-	s := scope{all: denied == nil, branches: branches, tags: tags, home: "HEAD"}
-	if !s.all {
+	s := scope{readsAll: denied == nil, branches: branches, tags: tags, home: "HEAD"}
+	if !s.readsAll {
 		if err := g.narrowScope(ctx, who, name, r, &s, current); err != nil {
 			return scope{}, err
 		}
@@ -57,11 +57,11 @@ func (g *Gateway) scopeOf(ctx context.Context, who object.Identity, name string,
 	for _, t := range s.tags {
 		fmt.Fprintf(sum, "%q %s\n", t.Name, t.Block)
 	}
-	s.refs = hex.EncodeToString(sum.Sum(nil)[:16])
+	s.refsDigest = hex.EncodeToString(sum.Sum(nil)[:16])
 	return s, nil
 }
 
-// narrowScope leaves the branches that somebody may read, and the tags on them.
+// narrowScope reduces s to the branches that who may read, and the tags in their history.
 func (g *Gateway) narrowScope(ctx context.Context, who object.Identity, name string, r Repository, s *scope, current ref.Name) error {
 	var readable []ref.Branch
 	for _, b := range s.branches {
@@ -88,34 +88,34 @@ func (g *Gateway) narrowScope(ctx context.Context, who object.Identity, name str
 	return nil
 }
 
-// resolveBlock finds the block of a revision; the empty one is that of the repository's own branch.
-// A block that the caller may not read is reported as missing, and so are revisions that refer to the
-// operation log or to remotes.
+// resolveBlock returns the block of a revision; the empty revision means the home branch. A block that the
+// caller may not read is reported as missing, and so are revisions that refer to the operation log or to
+// remotes.
 func (v *visit) resolveBlock(rev string) (branch.Block, error) {
 	missing := fmt.Errorf("%s: %w", quoteUntrusted(rev), repo.ErrNoRevision)
 	if strings.Contains(rev, "@{") {
 		return branch.Block{}, missing
 	}
-	asked, base, rest := rev, rev, ""
+	resolvable, base, rest := rev, rev, ""
 	if end := strings.IndexAny(rev, "~^@"); end >= 0 {
 		base, rest = rev[:end], rev[end:]
 	}
 	if rest == "@" {
 		rest = ""
 	}
-	if (!v.all || rev == "") && (base == "" || base == "HEAD") {
+	if (!v.readsAll || rev == "") && (base == "" || base == "HEAD") {
 		base = v.home
-		asked = base + rest
+		resolvable = base + rest
 	}
-	if strings.Contains(base, "/") { // for the repository it may be a branch of a remote as well
+	if strings.Contains(base, "/") { // Resolve would also accept a remote's branch
 		head, known := v.headOf(ref.Name(base))
 		if !known {
 			return branch.Block{}, missing
 		}
-		asked = head.String() + rest
+		resolvable = head.String() + rest
 	}
-	b, err := v.repo.Resolve(v.ctx, asked)
-	if v.all || err != nil && !errors.Is(err, repo.ErrNoRevision) && !errors.Is(err, repo.ErrAmbiguous) {
+	b, err := v.repo.Resolve(v.ctx, resolvable)
+	if v.readsAll || err != nil && !errors.Is(err, repo.ErrNoRevision) && !errors.Is(err, repo.ErrAmbiguous) {
 		return b, err
 	}
 	if err != nil {
@@ -131,7 +131,7 @@ func (v *visit) resolveBlock(rev string) (branch.Block, error) {
 	return b, nil
 }
 
-// headOf returns the block of a branch or a tag that the caller may read.
+// headOf returns the block of a readable branch or tag, and reports whether there is one.
 func (v *visit) headOf(name ref.Name) (object.Hash, bool) {
 	if b, known := v.branchNamed(name); known {
 		return b.Head, true
@@ -149,22 +149,25 @@ func isMissingFromClone(err error) bool {
 	return errors.Is(err, repo.ErrBeyond) || errors.Is(err, repo.ErrLeftOut) || errors.Is(err, repo.ErrOtherTable)
 }
 
-// resolveAt is resolveBlock for the parameter "at", and returns the block as a revision.
+// resolveAt resolves the revision in the parameter param, and returns the block's ID as a hash and as a
+// string.
 func (v *visit) resolveAt(param string) (object.Hash, string, error) {
 	b, err := v.resolveBlock(v.query[param])
 	return b.ID, b.ID.String(), err
 }
 
-// visibleStory is a transaction with what became of it on the branches that the caller may read: one
-// that none of them has decided is not there, unless they may read everything.
-func (v *visit) visibleStory(what string) (repo.Story, error) {
-	missing := fmt.Errorf("%s: %w", quoteUntrusted(what), repo.ErrNoRevision)
-	// A batch or a block would do for the repository, if it has one transaction.
-	if prefix, _, found := strings.Cut(what, "."); !found || strings.Trim(prefix, "0123456789abcdef") != "" {
+// visibleStory returns a transaction with its verdicts (whether it was applied or excluded) on the branches
+// that the caller may read. A transaction without such a verdict is reported as missing, unless the caller
+// may read everything.
+func (v *visit) visibleStory(tx string) (repo.Story, error) {
+	missing := fmt.Errorf("%s: %w", quoteUntrusted(tx), repo.ErrNoRevision)
+	// Require the form BATCH.INDEX, although the repository would also accept a batch or block that has one
+	// transaction.
+	if prefix, _, found := strings.Cut(tx, "."); !found || strings.Trim(prefix, "0123456789abcdef") != "" {
 		return repo.Story{}, missing
 	}
-	s, err := v.repo.Why(v.ctx, what)
-	if v.all {
+	s, err := v.repo.Why(v.ctx, tx)
+	if v.readsAll {
 		return s, err
 	}
 	if errors.Is(err, repo.ErrNoRevision) || errors.Is(err, repo.ErrAmbiguous) {
@@ -185,15 +188,15 @@ func (v *visit) visibleStory(what string) (repo.Story, error) {
 
 // reachCache caches the blocks that are reachable from heads, for callers who may not read every branch.
 type reachCache struct {
-	known *lru.Cache[string, map[object.Hash]bool] // by the concatenated hashes of the heads
+	cache *lru.Cache[string, map[object.Hash]bool] // keyed by the concatenated hashes of the heads
 }
 
 func newReachCache(size int) *reachCache {
 	known, _ := lru.New[string, map[object.Hash]bool](size) // fails only for a size below 1
-	return &reachCache{known: known}
+	return &reachCache{cache: known}
 }
 
-// reachable returns the blocks that the heads of branches lead to.
+// reachable returns the set of blocks that are reachable from the heads of branches.
 func (c *reachCache) reachable(ctx context.Context, r Repository, branches []ref.Branch) (map[object.Hash]bool, error) {
 	var key strings.Builder
 	var open []object.Hash
@@ -201,7 +204,7 @@ func (c *reachCache) reachable(ctx context.Context, r Repository, branches []ref
 		key.Write(b.Head[:])
 		open = append(open, b.Head)
 	}
-	if blocks, ok := c.known.Get(key.String()); ok {
+	if blocks, ok := c.cache.Get(key.String()); ok {
 		return blocks, nil
 	}
 
@@ -222,6 +225,6 @@ func (c *reachCache) reachable(ctx context.Context, r Repository, branches []ref
 		blocks[id] = true
 		open = append(open, b.Parent, b.Absorbed)
 	}
-	c.known.Add(key.String(), blocks)
+	c.cache.Add(key.String(), blocks)
 	return blocks, nil
 }

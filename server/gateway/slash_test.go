@@ -12,8 +12,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// TestNamesWithSlashes asks for branches and tags with a slash, which is not taken for a branch of a remote:
-// nobody but the repository's own people knows of those.
+// TestNamesWithSlashes checks that branches and tags with a slash in their names resolve, and that
+// remote-tracking branches do not: the gateway never exposes them.
 func TestNamesWithSlashes(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -24,7 +24,7 @@ func TestNamesWithSlashes(t *testing.T) {
 		}
 		return verb == Read && who.Name == "bob" && strings.HasPrefix(string(branch), "open/")
 	}
-	s := w.empty("slashes")
+	s := w.addEmpty("slashes")
 	s.commit("ada", "first", `{"op":"put","table":"t","key":"a","fields":{"n":1}}`)
 	repotest.CheckoutNew(t, s.r, "open/x")
 	s.commit("ada", "second", `{"op":"put","table":"t","key":"b","fields":{"n":2}}`)
@@ -46,7 +46,7 @@ func TestNamesWithSlashes(t *testing.T) {
 		{"bob", "open/x", `"height":2`}, {"bob", "v/1", `"height":2`},
 		{"bob", "closed/x", ""}, {"bob", "origin/x", ""}, {"ada", "open/x@{1}", ""},
 	} {
-		out := ask(t, g, c.who, "/api/v1/repositories/slashes/-/resolve?rev="+url.QueryEscape(c.rev))
+		out := tryGet(t, g, c.who, "/api/v1/repositories/slashes/-/resolve?rev="+url.QueryEscape(c.rev))
 		if c.height == "" && out.Code != http.StatusNotFound || c.height != "" && !strings.Contains(out.Body.String(), c.height) {
 			t.Errorf("%s asks for %s: %d %s", c.who, c.rev, out.Code, out.Body)
 		}

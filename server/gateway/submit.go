@@ -18,7 +18,7 @@ import (
 
 // submissionJSON is a signed batch as it is submitted, in hex.
 type submissionJSON struct {
-	Batch  string   `json:"batch"` // the record
+	Batch  string   `json:"batch"` // the encoded batch
 	Seal   string   `json:"seal"`
 	Chunks []string `json:"chunks"`
 }
@@ -43,7 +43,8 @@ func (s *submissionJSON) decode(to ref.Name) (out repo.Submission, err error) {
 	return out, nil
 }
 
-// submitter is the repository as one that takes submissions from the caller, for a branch.
+// submitter checks that the caller may submit to the branch in the parameter branch, and returns the
+// repository's Submitter and that branch.
 func (v *visit) submitter() (repo.Submitter, ref.Name, error) {
 	if !v.bearer {
 		return nil, "", errNoToken
@@ -63,12 +64,12 @@ func (v *visit) submitter() (repo.Submitter, ref.Name, error) {
 	return v.repo, name, err
 }
 
-func (v *visit) errNotAllowed(what string) error {
-	return &requestError{http.StatusForbidden, "not-permitted", quoteUntrusted(v.who.Name) + " may not " + what,
+func (v *visit) errNotAllowed(action string) error {
+	return &requestError{http.StatusForbidden, "not-permitted", quoteUntrusted(v.who.Name) + " may not " + action,
 		"ask an administrator for access, or sign the change with your own key: aergo submit"}
 }
 
-// waitMode says what the answer is to wait for.
+// waitMode parses the parameter wait, which says how far a submission must get before the response is sent.
 func (v *visit) waitMode() (repo.Until, error) {
 	switch v.query["wait"] {
 	case "", "receipt":
@@ -81,8 +82,8 @@ func (v *visit) waitMode() (repo.Until, error) {
 	return repo.UntilNow, usageError("wait must be receipt, block or final")
 }
 
-// submit takes a batch in, or operations to make one of. The token and the batch are of one identity: a
-// batch that somebody else got hold of is not brought here in its author's name.
+// submit accepts a signed batch, or operations to sign as a batch. The token must belong to the batch's
+// author, so that a third party who has obtained the batch cannot submit it.
 func (v *visit) submit() (answer, error) {
 	to, name, err := v.submitter()
 	if err != nil {
@@ -161,7 +162,7 @@ func (v *visit) showPrice() (answer, error) {
 	return answer{contentType: jsonType, body: encode(shape.OfPrice(q)), transient: true}, asBadRequest(err)
 }
 
-// submitBatch takes a batch in that its author has signed.
+// submitBatch accepts a batch that its author has signed.
 func (v *visit) submitBatch(to repo.Submitter, name ref.Name, until repo.Until) (answer, error) {
 	s, err := v.readBatch(name)
 	if err != nil {

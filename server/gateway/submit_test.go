@@ -30,8 +30,8 @@ func post(g http.Handler, target, authorization, body string) *httptest.Response
 	return out
 }
 
-// signed returns a batch that somebody signs for a branch of shared.
-func signed(t *testing.T, w *world, who, line string) submissionJSON {
+// signBatch returns a submission of line to the branch master of the repository shared, signed by who.
+func signBatch(t *testing.T, w *world, who, line string) submissionJSON {
 	t.Helper()
 	s := repotest.Resign(t, who, repotest.Draft(t, w.repos["shared"], "master", line), func(*object.Batch) {})
 	out := submissionJSON{Batch: hex.EncodeToString(s.Batch), Seal: hex.EncodeToString(s.Seal)}
@@ -45,11 +45,11 @@ func bodyOf(s submissionJSON) string { return string(encode(s)) }
 
 const submitTo = "/api/v1/repositories/shared/-/submit?branch=master"
 
-// TestSubmitting hands a batch in, sees it when a block has it, and hands it in once more.
+// TestSubmitting submits a batch, submits it again to wait for its block, and then queries its status.
 func TestSubmitting(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	batch := signed(t, w, "ada", `{"op":"put","table":"t","key":"z","fields":{"n":26}}`)
+	batch := signBatch(t, w, "ada", `{"op":"put","table":"t","key":"z","fields":{"n":26}}`)
 	if out := post(w.gateway(), submitTo, "Bearer token-of-ada", bodyOf(batch)); out.Code != http.StatusNotFound {
 		t.Errorf("where nothing is taken in: %d", out.Code)
 	}
@@ -70,18 +70,20 @@ func TestSubmitting(t *testing.T) {
 	if row := get(t, g, "ada", "/api/v1/repositories/shared/-/get?table=t&key=z").Body.String(); !strings.Contains(row, "26") {
 		t.Errorf("the row is %s", row)
 	}
-	told := get(t, g, "ada", strings.Replace(submitTo, "/submit?", "/submission?", 1)+"&batch="+first.Batch.String())
-	if told.Body.String() != out.Body.String() {
-		t.Errorf("told %s, answered %s", told.Body.String(), out.Body.String())
+	status := get(t, g, "ada", strings.Replace(submitTo, "/submit?", "/submission?", 1)+"&batch="+first.Batch.String())
+	if status.Body.String() != out.Body.String() {
+		t.Errorf("told %s, answered %s", status.Body.String(), out.Body.String())
 	}
 }
 
-// scribe signs for ada alone.
-type scribe struct{ *world }
+// lineSigner signs and submits lines of operations. It has only ada's key.
+type lineSigner struct{ *world }
 
-func (scribe) HasKey(_ context.Context, who object.Identity, _ string) bool { return who.Name == "ada" }
+func (lineSigner) HasKey(_ context.Context, who object.Identity, _ string) bool {
+	return who.Name == "ada"
+}
 
-func (s scribe) SubmitLines(
+func (s lineSigner) SubmitLines(
 	ctx context.Context, who object.Identity, repository string, branch ref.Name, in io.Reader,
 ) (repo.SubmittedLines, error) {
 	if who.Name != "ada" {
@@ -90,7 +92,8 @@ func (s scribe) SubmitLines(
 	return s.repos[repository].SubmitLines(ctx, in, repo.SubmitRequest{Branch: branch})
 }
 
-// TestSubmittingLines has operations signed, where somebody has the key.
+// TestSubmittingLines submits unsigned operations, which are accepted only if the server has the caller's
+// key.
 func TestSubmittingLines(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -104,7 +107,7 @@ func TestSubmittingLines(t *testing.T) {
 		return out
 	}
 	const lines = "application/x-ndjson"
-	g := w.gateway(func(o *Options) { o.Submissions, o.Lines = true, scribe{w} })
+	g := w.gateway(func(o *Options) { o.Submissions, o.Lines = true, lineSigner{w} })
 	for who, want := range map[string]int{"ada": 200, "bob": 403} {
 		if out := send(g, who, lines); out.Code != want {
 			t.Errorf("%s: %d %s", who, out.Code, out.Body.String())
@@ -121,13 +124,14 @@ func TestSubmittingLines(t *testing.T) {
 	}
 }
 
-// TestSubmissionsThatAreRefused are of the wrong author, or not what they say.
+// TestSubmissionsThatAreRefused checks the status of submissions that are unauthorized, malformed or sent to
+// the wrong address.
 func TestSubmissionsThatAreRefused(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	g := w.gateway(func(o *Options) { o.Submissions, o.MaxSubmitBytes = true, 10_000 })
-	good := signed(t, w, "ada", `{"op":"put","table":"t","key":"z","fields":{"n":26}}`)
-	ofBob := signed(t, w, "bob", `{"op":"put","table":"t","key":"z","fields":{"n":27}}`)
+	good := signBatch(t, w, "ada", `{"op":"put","table":"t","key":"z","fields":{"n":26}}`)
+	ofBob := signBatch(t, w, "bob", `{"op":"put","table":"t","key":"z","fields":{"n":27}}`)
 	badSeal, noChunk, otherChunk, cut := good, good, good, good
 	badSeal.Seal = strings.Repeat("00", 64)
 	noChunk.Chunks = nil
@@ -167,11 +171,11 @@ func TestSubmissionsThatAreRefused(t *testing.T) {
 			t.Errorf("%s: %d, want %d: %s", name, out.Code, c.want, out.Body.String())
 		}
 	}
-	if out := ask(t, g, "ada", submitTo); out.Code != http.StatusMethodNotAllowed || out.Header().Get("Allow") != "POST" {
+	if out := tryGet(t, g, "ada", submitTo); out.Code != http.StatusMethodNotAllowed || out.Header().Get("Allow") != "POST" {
 		t.Errorf("GET: %d %v", out.Code, out.Header())
 	}
 	for _, query := range []string{"", "&batch=x", "&batch=" + strings.Repeat("ab", 32)} {
-		if out := ask(t, g, "ada", strings.Replace(submitTo, "/submit?", "/submission?", 1)+query); out.Code != http.StatusBadRequest &&
+		if out := tryGet(t, g, "ada", strings.Replace(submitTo, "/submit?", "/submission?", 1)+query); out.Code != http.StatusBadRequest &&
 			out.Code != http.StatusNotFound {
 			t.Errorf("%q: %d %s", query, out.Code, out.Body.String())
 		}
@@ -186,7 +190,7 @@ func TestPriceSubmitsNothing(t *testing.T) {
 	const price = "/api/v1/repositories/shared/-/price?branch=master"
 	w := newWorld(t)
 	g := w.gateway(func(o *Options) { o.Submissions = true })
-	batch := signed(t, w, "ada", repotest.PutLine("z", 1))
+	batch := signBatch(t, w, "ada", repotest.PutLine("z", 1))
 	if out := post(g, price, "Bearer token-of-ada", bodyOf(batch)); !strings.HasPrefix(out.Body.String(), `{"charged":false,`) {
 		t.Errorf("%d %s", out.Code, out.Body.String())
 	}
@@ -200,7 +204,7 @@ func TestPriceSubmitsNothing(t *testing.T) {
 	batch.Batch, batch.Seal = hex.EncodeToString(elsewhere.Batch), hex.EncodeToString(elsewhere.Seal)
 	for body, want := range map[string]int{
 		bodyOf(batch): http.StatusBadRequest, "{": http.StatusBadRequest,
-		bodyOf(signed(t, w, "bob", repotest.PutLine("z", 1))): http.StatusForbidden,
+		bodyOf(signBatch(t, w, "bob", repotest.PutLine("z", 1))): http.StatusForbidden,
 	} {
 		if out := post(g, price, "Bearer token-of-ada", body); out.Code != want {
 			t.Errorf("%d %s, want %d", out.Code, out.Body.String(), want)

@@ -21,7 +21,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// busyAtFirst signs lines in one repository, but says twice that it is busy.
+// busyAtFirst signs lines for one repository, but refuses the first two requests as busy.
 type busyAtFirst struct {
 	LineSubmitter
 	r        *repo.Repo
@@ -45,10 +45,11 @@ func (b *busyAtFirst) Follow(ctx context.Context, batch object.Hash, until repo.
 	return b.r.Submission(ctx, "master", batch, until)
 }
 
-// TestTypeScriptSubmits has four calls go in one request, which is sent again while the network is busy.
+// TestTypeScriptSubmits checks that the client sends four calls in one request, and retries it while the
+// network is busy.
 func TestTypeScriptSubmits(t *testing.T) {
-	dir, w := compiled(t, "coin", "submit.ts"), newWorld(t)
-	s := w.empty("coins")
+	dir, w := compileClient(t, "coin", "submit.ts"), newWorld(t)
+	s := w.addEmpty("coins")
 	source, err := os.ReadFile(filepath.Join("..", "..", "testdata", "coin", "coin.sql"))
 	must.Do(t, err)
 	_, err = s.r.SetContract(t.Context(), "coin", source)
@@ -59,7 +60,7 @@ func TestTypeScriptSubmits(t *testing.T) {
 	server := httptest.NewServer(w.gateway(func(o *Options) { o.Submissions, o.Lines = true, lines }))
 	t.Cleanup(server.Close)
 
-	got := strings.TrimSpace(inNode(t, dir, "node", "submit.js", server.URL+"/api/v1/repositories/coins", "token-of-ada"))
+	got := strings.TrimSpace(runCommand(t, dir, "node", "submit.js", server.URL+"/api/v1/repositories/coins", "token-of-ada"))
 	if want := "sealed 0 1 false, sealed 1 1 false, refused, sealed 2 1 false " + manyCoins; got != want || lines.requests.Load() != 3 {
 		t.Errorf("after %d requests got\n%s, want\n%s", lines.requests.Load(), got, want)
 	}

@@ -20,8 +20,8 @@ import (
 
 const typescript = "typescript@5.9.2"
 
-// inNode runs a command in a folder, and returns what it prints.
-func inNode(t *testing.T, dir, name string, args ...string) string {
+// runCommand runs a command in dir and returns its standard output.
+func runCommand(t *testing.T, dir, name string, args ...string) string {
 	t.Helper()
 	c := exec.CommandContext(t.Context(), name, args...)
 	c.Dir = dir
@@ -34,9 +34,9 @@ func inNode(t *testing.T, dir, name string, args ...string) string {
 	return string(out)
 }
 
-// compiled returns a folder with the client of a contract and the program that uses it, compiled as strictly
-// as there is.
-func compiled(t *testing.T, contract, program string) string {
+// compileClient compiles a contract's client and a program that uses it with strict TypeScript checks, and
+// returns their folder.
+func compileClient(t *testing.T, contract, program string) string {
 	t.Helper()
 	dir := t.TempDir()
 	for _, name := range []string{contract + ".ts", program} {
@@ -45,17 +45,17 @@ func compiled(t *testing.T, contract, program string) string {
 		must.Do(t, os.WriteFile(filepath.Join(dir, name), text, 0o600))
 	}
 	must.Do(t, os.WriteFile(filepath.Join(dir, "package.json"), []byte(`{"private":true,"type":"module"}`), 0o600))
-	inNode(t, dir, "npm", "install", "--no-audit", "--no-fund", "--ignore-scripts", typescript)
-	inNode(t, dir, "node", "node_modules/typescript/bin/tsc", "--strict", "--noUnusedLocals", "--exactOptionalPropertyTypes",
+	runCommand(t, dir, "npm", "install", "--no-audit", "--no-fund", "--ignore-scripts", typescript)
+	runCommand(t, dir, "node", "node_modules/typescript/bin/tsc", "--strict", "--noUnusedLocals", "--exactOptionalPropertyTypes",
 		"--target", "es2022", "--module", "es2022", "--moduleResolution", "bundler", "--lib", "es2022,dom", program)
 	return dir
 }
 
-// TestTypeScriptTakesEveryNumber sends numbers that JavaScript would round through arguments, answers, rows
+// TestTypeScriptTakesEveryNumber passes numbers that JavaScript would round through arguments, results, rows
 // and events.
 func TestTypeScriptTakesEveryNumber(t *testing.T) {
-	dir := compiled(t, "coin", "visit.ts")
-	w, s := farm(t)
+	dir := compileClient(t, "coin", "visit.ts")
+	w, s := newFarmWorld(t)
 	source, err := os.ReadFile(filepath.Join("..", "..", "testdata", "coin", "coin.sql"))
 	must.Do(t, err)
 	_, err = s.r.SetContract(t.Context(), "coin", source)
@@ -64,8 +64,8 @@ func TestTypeScriptTakesEveryNumber(t *testing.T) {
 	server := httptest.NewServer(w.gateway())
 	t.Cleanup(server.Close)
 
-	s.commit("ada", "By the client", strings.TrimSpace(inNode(t, dir, "node", "visit.js")))
-	got := inNode(t, dir, "node", "visit.js", server.URL+"/api/v1/repositories/farm")
+	s.commit("ada", "By the client", strings.TrimSpace(runCommand(t, dir, "node", "visit.js")))
+	got := runCommand(t, dir, "node", "visit.js", server.URL+"/api/v1/repositories/farm")
 	want := strings.ReplaceAll(`{"rows":[{"id":"a","amount":"N","price":"1.10"}],"events":[["a","N","1.10"]],"balance":"N","before":null,`+
 		`"tried":"2.50","list":["N","1.10","1152921504606847000",1.5,"a",null],"size":3,"rounded":"RangeError"}`, `"N"`, `"`+manyCoins+`"`)
 	if strings.TrimSpace(got) != want {
@@ -73,11 +73,12 @@ func TestTypeScriptTakesEveryNumber(t *testing.T) {
 	}
 }
 
-// TestTypeScriptClient has a program read and call a daemon, by a client as release 0.2 has written it.
+// TestTypeScriptClient has a program read from a gateway and call a contract, using a client that release 0.2
+// generated.
 func TestTypeScriptClient(t *testing.T) {
-	dir, bank := compiled(t, "bank", "visit.ts"), filepath.Join("..", "..", "testdata", "bank")
+	dir, bank := compileClient(t, "bank", "visit.ts"), filepath.Join("..", "..", "testdata", "bank")
 	w := newWorld(t)
-	s := w.empty("bank")
+	s := w.addEmpty("bank")
 	source, err := os.ReadFile(filepath.Join(bank, "bank.sql"))
 	must.Do(t, err)
 	_, err = s.r.SetContract(t.Context(), "bank", source)
@@ -96,7 +97,7 @@ func TestTypeScriptClient(t *testing.T) {
 
 		Preview, Refused, Line string
 	}) {
-		out := inNode(t, dir, "node", "visit.js", server.URL+"/api/v1/repositories/bank", "token-of-ada")
+		out := runCommand(t, dir, "node", "visit.js", server.URL+"/api/v1/repositories/bank", "token-of-ada")
 		must.Do(t, json.Unmarshal([]byte(out), &seen))
 		return seen
 	}

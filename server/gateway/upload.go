@@ -7,16 +7,16 @@ import (
 	"aergo/repo/object"
 )
 
-// uploadedJSON names what was uploaded, as a field of type file has it.
+// uploadedJSON identifies uploaded content, in the form of a field of type file.
 type uploadedJSON struct {
 	Hash object.Hash `json:"hash"`
 	Size uint64      `json:"size"`
 }
 
-// upload stores what one file holds, or a part of it. A row that is submitted can name it then.
+// upload stores the content of a file, or a part of it. A submitted row can then refer to it.
 func (v *visit) upload() (answer, error) { return v.store(v.req.Body) }
 
-// joinUploads stores a file of parts that were uploaded.
+// joinUploads concatenates uploaded parts into one stored file.
 func (v *visit) joinUploads() (answer, error) {
 	var parts []uploadedJSON
 	if err := json.NewDecoder(v.req.Body).Decode(&parts); err != nil || len(parts) == 0 {
@@ -26,7 +26,7 @@ func (v *visit) joinUploads() (answer, error) {
 	for i, p := range parts {
 		refs[i] = object.FileRef{SizeBytes: p.Size, Hash: p.Hash}
 	}
-	return v.store(JoinFiles(v.sending, v.repo, refs))
+	return v.store(JoinFiles(v.sendCtx, v.repo, refs))
 }
 
 func (v *visit) store(from io.Reader) (answer, error) {
@@ -36,9 +36,9 @@ func (v *visit) store(from io.Reader) (answer, error) {
 	if err := v.checkBodyFits(); err != nil {
 		return answer{}, err
 	}
-	ref, err := v.repo.StoreFile(v.sending, from)
+	ref, err := v.repo.StoreFile(v.sendCtx, from)
 	return answer{contentType: jsonType, body: encode(uploadedJSON{ref.Hash, ref.SizeBytes}), transient: true}, err
 }
 
-// checkBodyFits fails if the body is known to be too much for the quota, so that it is not read.
+// checkBodyFits fails if the body's declared length exceeds the quota, so that the body is not read.
 func (v *visit) checkBodyFits() error { return v.repo.Inside().CheckQuota(max(v.req.ContentLength, 0)) }

@@ -13,7 +13,7 @@ import (
 
 const textType = "text/plain; charset=utf-8"
 
-// serveValue answers with what a field holds, however long it is. The right to read the row is enough.
+// serveValue responds with the value of a field, however long it is. The right to read the row is enough.
 func (v *visit) serveValue() (answer, error) {
 	name := v.query["field"]
 	row, a, err := v.row()
@@ -32,7 +32,7 @@ func (v *visit) serveValue() (answer, error) {
 	pieces := valuePieces{v.repo}
 	kind, ref, long := value.AsLong(enc)
 	if long {
-		// What is not here has an answer of its own.
+		// Check for missing content now, while an error response can still be sent.
 		if _, err := pieces.Get(v.ctx, ref.Hash); err != nil {
 			return answer{}, err
 		}
@@ -49,18 +49,18 @@ func (v *visit) serveValue() (answer, error) {
 	if long && kind != value.KindList {
 		a.header = append(a.header, [2]string{"Content-Length", strconv.FormatUint(ref.SizeBytes, 10)})
 	}
-	if value.HasChanges(enc) { // it is read whole
-		leave, err := v.g.asking.Enter(v.ctx, v.g.clientOf(v.req))
+	if value.HasChanges(enc) { // it is read into memory, so it counts as a query
+		leave, err := v.g.queryGate.Enter(v.ctx, v.g.clientOf(v.req))
 		if err != nil {
 			return answer{}, err
 		}
-		v.after = append(v.after, leave)
+		v.cleanups = append(v.cleanups, leave)
 	}
-	a.stream = func(w io.Writer) error { return value.Copy(v.sending, w, pieces, enc) }
+	a.stream = func(w io.Writer) error { return value.Copy(v.sendCtx, w, pieces, enc) }
 	return a, nil
 }
 
-// valuePieces are those of long values.
+// valuePieces reads the pieces of long values from a repository.
 type valuePieces struct{ Repository }
 
 // Get implements object.Getter.

@@ -12,8 +12,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestLongValuesAreFetched reads values that rows only name, as those who may read the row, and in forms that
-// no browser runs.
+// TestLongValuesAreFetched fetches long values, which are stored outside their rows. Only a reader of the row
+// may get them, and only with headers that keep a browser from running them.
 func TestLongValuesAreFetched(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -30,7 +30,7 @@ func TestLongValuesAreFetched(t *testing.T) {
 			"words": words, "n": 1, "No. 1/a": "short",
 		})
 		must.Do(t, err)
-		s := &story{t: t, r: w.repos[name]}
+		s := &historyBuilder{t: t, r: w.repos[name]}
 		s.commit("ada", "letters", `{"op":"put","table":"letters","key":"a b","fields":`+string(fields)+`}`)
 	}
 	list, err := json.Marshal(words)
@@ -54,10 +54,10 @@ func TestLongValuesAreFetched(t *testing.T) {
 				t.Errorf("%s: a browser may run it: %v", field, h)
 			}
 		}
-		if out := ask(t, g, "", at(route, "codecs", "nothing")); out.Code != http.StatusNotFound {
+		if out := tryGet(t, g, "", at(route, "codecs", "nothing")); out.Code != http.StatusNotFound {
 			t.Errorf("a field that is not there: %d", out.Code)
 		}
-		if out := ask(t, g, "", at(route, "secret", "page")); out.Code != http.StatusNotFound || strings.Contains(out.Body.String(), "alert(") {
+		if out := tryGet(t, g, "", at(route, "secret", "page")); out.Code != http.StatusNotFound || strings.Contains(out.Body.String(), "alert(") {
 			t.Errorf("a stranger reads a secret: %d", out.Code)
 		}
 		if out := get(t, g, "ada", at(route, "secret", "page")); out.Body.String() != page ||

@@ -28,7 +28,7 @@ const (
 	bytesType = "application/octet-stream"
 )
 
-// Limits of what is asked.
+// Limits on the length of a request's URL.
 const (
 	maxPathBytes  = 2 << 10
 	maxQueryBytes = 8 << 10
@@ -39,35 +39,36 @@ const (
 type visit struct {
 	g   *Gateway
 	ctx context.Context
-	// sending ends when the caller has gone: what is on its way may take longer than an answer to begin.
-	sending context.Context
+	// sendCtx ends only when the caller disconnects. Unlike ctx it has no timeout, because a transfer may
+	// take longer than computing a response.
+	sendCtx context.Context
 	req     *http.Request
 	route   route
-	rest    string // what stands behind the route
+	rest    string // the path after the route's name
 	query   map[string]string
 	who     object.Identity
 	bearer  bool
 
 	isDenied bool // the caller is told that the repository does not exist
 
-	// Of a repository:
-	name  string
-	known string // its name, once the caller is known to be allowed to see it
-	repo  Repository
+	// The fields below are set for a request about a repository.
+	name        string
+	visibleName string // name, set once the caller is known to be allowed to see it
+	repo        Repository
 	scope
-	shown branch.Block // whose tables and conflicts the frame counts; set by render
+	shown branch.Block // the block whose tables and conflicts the frame counts; set by render
 
-	after []func() // what is to be done when all is sent, the last first
+	cleanups []func() // run in reverse order after the response is sent
 }
 
 func (v *visit) close() {
-	for _, fn := range slices.Backward(v.after) {
+	for _, fn := range slices.Backward(v.cleanups) {
 		fn()
 	}
 }
 
-// readQuery reads the parameters, of which each may stand once, and none that the route does
-// not know.
+// readQuery parses the query parameters. It rejects repeated parameters, and parameters that the route does
+// not list.
 func (v *visit) readQuery() error {
 	if len(v.req.URL.Path) > maxPathBytes || len(v.req.URL.RawQuery) > maxQueryBytes {
 		return &requestError{http.StatusRequestURITooLong, "too-large", "the address is too long", "send fewer or shorter parameters"}
@@ -94,7 +95,8 @@ func (v *visit) readQuery() error {
 	return nil
 }
 
-// open finds the repository, if the caller may know of it.
+// open opens the named repository, and sets the caller's scope. A repository that the caller may not see is
+// reported as missing.
 func (v *visit) open(name string) error {
 	v.name = name
 	if !isRepositoryName(name) {
@@ -105,7 +107,7 @@ func (v *visit) open(name string) error {
 		return err
 	}
 	if err == nil {
-		v.repo, v.after = r, append(v.after, release)
+		v.repo, v.cleanups = r, append(v.cleanups, release)
 	}
 	missing := err != nil
 	v.scope, err = v.g.scopeOf(v.ctx, v.who, name, v.repo)
@@ -116,38 +118,39 @@ func (v *visit) open(name string) error {
 	if err != nil {
 		return err
 	}
-	v.known = name
+	v.visibleName = name
 	return nil
 }
 
-// requireParam returns a parameter that must be there. The key of a row can be an empty text.
+// requireParam returns a query parameter, or an error if it is missing or empty. Only the parameter key may
+// be empty.
 func (v *visit) requireParam(name string) (string, error) {
-	text, isThere := v.query[name]
-	if text == "" && !(isThere && name == "key") {
+	text, isPresent := v.query[name]
+	if text == "" && !(isPresent && name == "key") {
 		return "", usageError("parameter " + name + " is missing")
 	}
 	return text, nil
 }
 
-// answer is what is sent.
+// answer is an HTTP response.
 type answer struct {
-	status      int // 200 if it is 0
+	status      int // 0 means 200
 	contentType string
 	body        []byte
-	stream      func(w io.Writer) error // writes what comes behind the body; nil if that is all
-	content     *FileReader             // a file that is sent instead; nil for none
-	etag        string                  // with quotes; none if it is empty
-	immutable   bool                    // it is so for good
-	transient   bool                    // nobody may keep it
-	ranges      bool                    // parts of it may be asked for
-	fetches     bool                    // it is a page whose scripts ask the gateway
+	stream      func(w io.Writer) error // if not nil, writes more content after body
+	content     *FileReader             // if not nil, a file to send instead of body
+	etag        string                  // including quotes; empty for none
+	immutable   bool                    // the content never changes
+	transient   bool                    // must not be cached
+	ranges      bool                    // range requests are supported
+	fetches     bool                    // a page whose scripts make requests to the gateway
 	header      [][2]string
 }
 
-// errNotModified is an answer that the caller has already.
+// errNotModified means that the client's cached copy is current.
 var errNotModified = errors.New("not modified")
 
-// checkETag fails with errNotModified if the caller has what the tag names.
+// checkETag returns errNotModified if the request's If-None-Match header matches etag.
 func (v *visit) checkETag(etag string) error {
 	for _, header := range v.req.Header.Values("If-None-Match") {
 		for tag := range strings.SplitSeq(header, ",") {
@@ -159,14 +162,14 @@ func (v *visit) checkETag(etag string) error {
 	return nil
 }
 
-// These policies let pages use what the gateway itself serves, and nothing else.
+// Content security policies, which let pages load only resources from the gateway itself.
 const (
 	pagePolicy = "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 	dataPolicy = "default-src 'none'; frame-ancestors 'none'; sandbox"
 )
 
-// write sends an answer. It returns an error if the answer breaks off.
-func (v *visit) write(w http.ResponseWriter, a answer) (status int, sizeBytes int64, broken error) {
+// write sends an answer. It returns an error if a streamed body fails partway.
+func (v *visit) write(w http.ResponseWriter, a answer) (status int, sizeBytes int64, streamErr error) {
 	h := w.Header()
 	v.setHeaders(h, a)
 	if a.status == http.StatusNotModified {
@@ -193,12 +196,12 @@ func (v *visit) write(w http.ResponseWriter, a answer) (status int, sizeBytes in
 	}
 	_, err := counted.Write(a.body)
 	if err == nil && a.stream != nil {
-		broken = a.stream(counted)
+		streamErr = a.stream(counted)
 	}
-	return a.status, counted.n, broken // a failed write only means that the client has gone
+	return a.status, counted.n, streamErr // a failed write only means that the client has gone
 }
 
-// setHeaders sets what an answer says about security and caching, and then its own headers.
+// setHeaders sets the security and caching headers, and then the answer's own headers.
 func (v *visit) setHeaders(h http.Header, a answer) {
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Referrer-Policy", "no-referrer")
@@ -214,19 +217,19 @@ func (v *visit) setHeaders(h http.Header, a answer) {
 		policy += "; connect-src 'self'"
 	}
 	if a.status != http.StatusNotModified {
-		h.Set("Content-Security-Policy", policy) // what a browser keeps has its own
+		h.Set("Content-Security-Policy", policy) // a cached copy keeps its own policy
 	}
-	keep := "public"
+	visibility := "public"
 	if v.who != (object.Identity{}) {
-		keep = "private"
+		visibility = "private"
 	}
 	switch {
 	case a.transient:
 		h.Set("Cache-Control", "no-store")
 	case a.immutable:
-		h.Set("Cache-Control", keep+", max-age="+maxAge(a)+", immutable")
+		h.Set("Cache-Control", visibility+", max-age="+maxAge(a)+", immutable")
 	default:
-		h.Set("Cache-Control", keep+", no-cache")
+		h.Set("Cache-Control", visibility+", no-cache")
 	}
 	if a.etag != "" {
 		h.Set("ETag", a.etag)
@@ -236,7 +239,7 @@ func (v *visit) setHeaders(h http.Header, a answer) {
 	}
 }
 
-// countingWriter counts what is sent.
+// countingWriter records the status and the number of bytes written.
 type countingWriter struct {
 	http.ResponseWriter
 	status int
@@ -254,7 +257,7 @@ func (w *countingWriter) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// quoteUntrusted is a name that strangers wrote, in a sentence.
+// quoteUntrusted cleans, truncates and quotes an untrusted name for use in a message.
 func quoteUntrusted(name string) string {
 	const most = 200
 	if len(name) > most {
@@ -273,8 +276,8 @@ func (v *visit) branchNamed(name ref.Name) (ref.Branch, bool) {
 	return ref.Branch{}, false
 }
 
-// maxAge returns for how many seconds an immutable answer may be cached: an object for good, a description of
-// it for a day, since later versions may describe more.
+// maxAge returns how many seconds an immutable answer may be cached: a year for the bytes of an object, and a
+// day for other answers, to which later versions of aergo may add fields.
 func maxAge(a answer) string {
 	if a.ranges {
 		return "31536000"

@@ -26,18 +26,18 @@ import (
 	"aergo/testdata/multicodec"
 )
 
-// hostileText is what a stranger would like a page to run.
+// hostileText tries to inject scripts, template actions and control characters into a page.
 const hostileText = `"><script>alert(1)</script><img src=x onerror=alert(1)>'` + "\u202e\x1b[31m`{{.}}${1}"
 
-// hostileName is the same as far as names of fields and keys of rows may have it.
+// hostileName is like hostileText, but has only characters that are valid in field names and row keys.
 const hostileName = `"><script>alert(2)</script><img src=x onerror=alert(2)>'` + "`{{0}}"
 
-// world is repositories, and who may read them.
+// world is a set of repositories with the rules for accessing them.
 type world struct {
 	t       testing.TB
 	repos   map[string]*repo.Repo
 	folders map[string]billy.Filesystem
-	// may answers Allow; a private repository's branches are those of its readers.
+	// may decides the result of Allow. It can grant access to single branches of a private repository.
 	may func(who object.Identity, repository string, verb Action, branch ref.Name) bool
 
 	mu      sync.Mutex
@@ -81,8 +81,8 @@ func (w *world) Allow(_ context.Context, who object.Identity, repository string,
 	return fmt.Errorf("%s on %s: %w", verb, repository, ErrDenied)
 }
 
-// newWorld returns a world with a repository that everybody may read, one that ada may, and
-// one of whose branches bob may read one.
+// newWorld returns a world with four repositories. Everyone may read codecs and team/hostile, only ada may
+// read secret, and bob may read the branch "open" of shared. Ada may do everything.
 func newWorld(t testing.TB) *world {
 	t.Helper()
 	w := &world{t: t, repos: map[string]*repo.Repo{}, folders: map[string]billy.Filesystem{}}
@@ -97,14 +97,14 @@ func newWorld(t testing.TB) *world {
 		}
 		return repository == "shared" && who.Name == "bob" && branch == "open"
 	}
-	w.codecs()
-	w.hostile()
-	w.shared()
-	w.empty("secret")
+	w.addCodecs()
+	w.addHostile()
+	w.addShared()
+	w.addEmpty("secret")
 	return w
 }
 
-func (w *world) empty(name string) *story {
+func (w *world) addEmpty(name string) *historyBuilder {
 	w.t.Helper()
 	opts := repotest.Options(w.t, "bob")
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
@@ -112,17 +112,17 @@ func (w *world) empty(name string) *story {
 	w.folders[name] = faultfs.New()
 	r := repotest.Init(w.t, w.folders[name], opts)
 	w.repos[name] = r
-	return &story{t: w.t, r: r}
+	return &historyBuilder{t: w.t, r: r}
 }
 
-// story makes a history.
-type story struct {
+// historyBuilder adds commits and merges to a repository.
+type historyBuilder struct {
 	t testing.TB
 	r *repo.Repo
 }
 
-// commit applies lines as somebody and commits them.
-func (s *story) commit(who, message string, lines ...string) repo.CommitResult {
+// commit applies lines and commits them as who.
+func (s *historyBuilder) commit(who, message string, lines ...string) repo.CommitResult {
 	s.t.Helper()
 	repotest.Apply(s.t, s.r, lines...)
 	c, err := s.r.Commit(s.t.Context(), repo.CommitRequest{Message: message, As: who})
@@ -130,16 +130,17 @@ func (s *story) commit(who, message string, lines ...string) repo.CommitResult {
 	return c
 }
 
-func (s *story) merge(source, message string) repo.MergeResult {
+func (s *historyBuilder) merge(source, message string) repo.MergeResult {
 	s.t.Helper()
 	m, err := s.r.Merge(s.t.Context(), repo.MergeRequest{Source: source, Message: message})
 	must.Do(s.t, err)
 	return m
 }
 
-// codecs is a real table with branches, a conflict, and a block whose transactions meet.
-func (w *world) codecs() {
-	s := w.empty("codecs")
+// addCodecs adds a repository with a real table, several branches, conflicts, and a block whose transactions
+// contend for rows.
+func (w *world) addCodecs() {
+	s := w.addEmpty("codecs")
 	_, err := s.r.Import(w.t.Context(), bytes.NewReader(multicodec.Before),
 		repo.ImportRequest{Table: "codecs", Format: "csv", Key: []string{"code"}})
 	must.Do(s.t, err)
@@ -188,9 +189,9 @@ func (w *world) codecs() {
 	s.merge("spring", "Merge spring")
 }
 
-// hostile has scripts wherever a name or value may have them.
-func (w *world) hostile() {
-	s := w.empty("team/hostile")
+// addHostile adds a repository with scripts in every name and value that can hold one.
+func (w *world) addHostile() {
+	s := w.addEmpty("team/hostile")
 	text, err := json.Marshal(hostileText)
 	must.Do(s.t, err)
 	name, err := json.Marshal(hostileName)
@@ -206,9 +207,10 @@ func (w *world) hostile() {
 	s.commit("ada", "contract")
 }
 
-// shared has a branch for many and one for few.
-func (w *world) shared() {
-	s := w.empty("shared")
+// addShared adds a repository with the branch "open", which bob may read, and the branch master, which bob
+// may not.
+func (w *world) addShared() {
+	s := w.addEmpty("shared")
 	s.commit("ada", "first", `{"op":"put","table":"t","key":"a","fields":{"n":1}}`)
 	repotest.CheckoutNew(s.t, s.r, "open")
 	s.commit("ada", "open work", `{"op":"put","table":"t","key":"b","fields":{"n":1}}`)
@@ -243,8 +245,9 @@ func (w *world) gateway(change ...func(o *Options)) *Gateway {
 	return g
 }
 
-// ask asks a gateway, signed in unless who is empty, and follows redirects.
-func ask(t testing.TB, g http.Handler, who, target string, headers ...string) *httptest.ResponseRecorder {
+// tryGet sends a GET request with the token of who, or without a token if who is empty, and follows
+// redirects.
+func tryGet(t testing.TB, g http.Handler, who, target string, headers ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequest(http.MethodGet, target, nil)
 	if who != "" {
@@ -256,15 +259,15 @@ func ask(t testing.TB, g http.Handler, who, target string, headers ...string) *h
 	out := httptest.NewRecorder()
 	g.ServeHTTP(out, r)
 	if out.Code == http.StatusSeeOther {
-		return ask(t, g, who, out.Header().Get("Location"), headers...)
+		return tryGet(t, g, who, out.Header().Get("Location"), headers...)
 	}
 	return out
 }
 
-// get is ask for what must be there.
+// get is like tryGet, but fails the test unless the status is 200.
 func get(t testing.TB, g http.Handler, who, target string, headers ...string) *httptest.ResponseRecorder {
 	t.Helper()
-	out := ask(t, g, who, target, headers...)
+	out := tryGet(t, g, who, target, headers...)
 	if out.Code != http.StatusOK {
 		t.Fatalf("%s: %d %s", target, out.Code, out.Body.String())
 	}

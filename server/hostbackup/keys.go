@@ -23,12 +23,13 @@ import (
 	"aergo/server/people"
 )
 
-// peerKeyFile, among the daemon's files, has the key by which clones know the host.
+// peerKeyFile is the file in the daemon's folder that holds the key by which clones recognize the host.
 const peerKeyFile = "identity"
 
-// requiredKey is a key in the home without which a restored host cannot do what the host does.
+// requiredKey is a key from the home folder of the daemon's user that a restored host needs in order to work
+// like the original.
 type requiredKey struct {
-	name    string // in the keyring
+	name    string // name in the keyring
 	purpose string // completes "the key NAME, which"
 	accepts func(key.Public) bool
 }
@@ -52,8 +53,9 @@ func findSigningKey(ctx context.Context, name string, r *repo.Repo) (requiredKey
 	return required, nil
 }
 
-// checkPeopleKeys checks the keys that the host keeps for people, and adds the keys that people have in the
-// home to the required ones.
+// checkPeopleKeys checks that the private keys which the registry stores for people are readable. For the
+// other people the daemon signs with keys from its user's home folder, and checkPeopleKeys adds these keys to
+// c.required.
 func (c *backupJob) checkPeopleKeys(ctx context.Context, registry *people.Registry) error {
 	roll, err := registry.Snapshot()
 	if err != nil {
@@ -76,21 +78,21 @@ func (c *backupJob) checkPeopleKeys(ctx context.Context, registry *people.Regist
 
 // keySet is the keys in a backup.
 type keySet struct {
-	home    map[string]key.Public // by name, without those that cannot be read
-	peerErr error                 // of reading the daemon's key
+	home    map[string]key.Public // by name; unreadable keys are omitted
+	peerErr error                 // error from reading the daemon's peer key
 }
 
 // readKeys checks the files in a host's archive, and returns the keys that a restored host would find.
-func (c *backupJob) readKeys(ctx context.Context, held *archive.Folder) (keySet, error) {
-	ofDaemon, ofHome, err := unpack(held)
+func (c *backupJob) readKeys(ctx context.Context, hostArchive *archive.Folder) (keySet, error) {
+	daemonFiles, homeFiles, err := unpack(hostArchive)
 	if err != nil {
 		return keySet{}, err
 	}
-	daemonKeys, err := inMemory(ofDaemon, ".")
+	daemonKeys, err := newMemoryFS(daemonFiles, ".")
 	if err != nil {
 		return keySet{}, err
 	}
-	homeKeys, err := inMemory(ofHome, keysFolder)
+	homeKeys, err := newMemoryFS(homeFiles, keysFolder)
 	if err != nil {
 		return keySet{}, err
 	}
@@ -108,8 +110,8 @@ func (c *backupJob) readKeys(ctx context.Context, held *archive.Folder) (keySet,
 	return set, errors.Join(err, ctx.Err())
 }
 
-// inMemory returns a file system with the files of one folder.
-func inMemory(all files, folder string) (billy.Filesystem, error) {
+// newMemoryFS returns an in-memory file system with the given files that lie directly in folder.
+func newMemoryFS(all files, folder string) (billy.Filesystem, error) {
 	fs := memfs.New()
 	for name, data := range all {
 		if path.Dir(name) != folder {
@@ -127,13 +129,13 @@ func (s keySet) has(required requiredKey) bool {
 	return exists && required.accepts(public)
 }
 
-// checkKeys fails unless a host that is restored from the new backup has the keys of this host. earlier are
-// the keys of the backup before.
+// checkKeys returns an error unless a host restored from the new backup would have the keys of this host.
+// keys is the key set of the new backup, and earlier that of the previous backup.
 //
-// A daemon can serve a repository whose key it has never had. That is no fault of the backup, but only if the
-// backup has certainly read the daemon's home, and the key has not vanished from there.
+// A daemon can serve a repository whose key it has never had. A missing key is therefore tolerated, but only
+// if the backup has certainly read the daemon's home, and the key has not vanished from there.
 func (c *backupJob) checkKeys(keys, earlier keySet) error {
-	isAbsent := errors.Is(keys.peerErr, peer.ErrNoIdentity) // until the daemon starts for the first time
+	isAbsent := errors.Is(keys.peerErr, peer.ErrNoIdentity) // normal before the daemon's first start
 	if keys.peerErr != nil && (!isAbsent || earlier.peerErr == nil || c.daemon.Home != "") {
 		return problem.WithHint("restore an earlier backup into empty folders, and copy .daemon/identity from its root",
 			fmt.Errorf("no backup was made: cannot read the daemon's own key: %w", keys.peerErr))
@@ -152,7 +154,7 @@ func (c *backupJob) checkKeys(keys, earlier keySet) error {
 		}
 	}
 
-	if isDaemonHome { // its other keys are the operator's to remove
+	if isDaemonHome { // the operator may have removed other keys on purpose
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.daemon.Keys)) {
@@ -176,11 +178,12 @@ func (c *backupJob) refuseMissingKey(keys keySet, required requiredKey) error {
 	case c.daemon.hasHome(c.Home):
 		return problem.WithHint("restore an earlier backup into empty folders with aergo daemon restore, and copy the key from there", err)
 	}
-	return problem.WithHint("use the daemon's home: AERGO_HOME="+c.daemon.Home+" aergo daemon backup "+c.into, err)
+	return problem.WithHint("use the daemon's home: AERGO_HOME="+c.daemon.Home+" aergo daemon backup "+c.dest, err)
 }
 
-// protectKey returns a file of the home's keys as a backup may hold it, or nil if it must not. An encrypted
-// backup would be pointless beside the key that decrypts it, or beside a key that may read the running host.
+// protectKey returns the form in which a key file from the home folder is stored in a backup, or nil if the
+// file must be left out. Encrypting a backup would be pointless if it exposed the key that decrypts it, or a
+// key with read access to the running host.
 func (c *backupJob) protectKey(name string, data []byte) ([]byte, error) {
 	if strings.HasPrefix(name, key.EncryptionFile) && path.Ext(name) != ".key" && !crypt.IsProtected(data) {
 		c.note("the backup does not hold your encryption key, since that has no passphrase; keep a copy of it elsewhere")

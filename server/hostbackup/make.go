@@ -29,30 +29,32 @@ import (
 	"aergo/server/people"
 )
 
-// Host is what is copied. Its paths are absolute.
+// Host describes the host to back up. Its paths are absolute.
 type Host struct {
 	Root, Home   string
-	Identity     string       // the daemon's own
-	Keys         *key.Keyring // of Home; needed if the host is encrypted
-	Settings     []string     // the file of settings, and those that it names
+	Identity     string       // the daemon's identity
+	Keys         *key.Keyring // keyring in Home; needed if the host is encrypted
+	Settings     []string     // the settings file, and the files that it names
 	Repositories service.Repositories
 	Note         func(string) // gets warnings; may be nil
 }
 
 // Backup describes a backup.
 type Backup struct {
-	Path         string `json:"path"` // of the host's archive; empty if none was made
+	Path         string `json:"path"` // path of the host's archive; empty if none was made
 	Repositories int    `json:"repositories"`
-	Bytes        int64  `json:"bytes"`        // of the repositories
-	CopiedBytes  int64  `json:"copied_bytes"` // that earlier backups did not have
-	Removed      int    `json:"removed"`      // older backups
+	Bytes        int64  `json:"bytes"`        // total size of the repositories
+	CopiedBytes  int64  `json:"copied_bytes"` // bytes that earlier backups did not have
+	Removed      int    `json:"removed"`      // number of old backups removed
 }
 
-// Make adds a backup to a folder, which it creates if needed, and removes the backups before the newest keep
-// restorable ones; 0 keeps all. It makes no backup from which the host could not be restored with its keys.
+// Make adds a backup of a host to a folder, which it creates if needed. keep is the number of restorable
+// backups to retain: Make removes all older backups, unless keep is 0. It fails rather than make a backup
+// from which the host could not be restored with its keys.
 //
-// If a repository cannot be copied, the others still are. The backup then refers to that repository's last
-// intact copy, if there is one, nothing is removed, and the error names the repository.
+// If a repository cannot be copied, the other repositories are still copied. The backup then refers to that
+// repository's last intact copy, if it has such a copy. In that case no backup is removed, and the error
+// names the repository.
 func Make(ctx context.Context, h Host, into string, keep int, now time.Time) (Backup, error) {
 	if err := os.MkdirAll(into, 0o700); err != nil {
 		return Backup{}, err
@@ -67,7 +69,7 @@ func Make(ctx context.Context, h Host, into string, keep int, now time.Time) (Ba
 	if err != nil {
 		return Backup{}, err
 	}
-	c := backupJob{Host: h, into: into}
+	c := backupJob{Host: h, dest: into}
 	if c.daemon, err = readRecord(h.Root); err != nil {
 		return Backup{}, err
 	}
@@ -80,47 +82,47 @@ func Make(ctx context.Context, h Host, into string, keep int, now time.Time) (Ba
 		return Backup{}, err
 	}
 
-	// Until it is checked the archive has a name that is not part of the series, so that no restore takes it.
+	// Until it is checked, the archive has a name outside the series, so that no restore uses it.
 	disk := durable.Disk(into)
-	if c.to, err = archive.Create(disk, uncheckedFile, Kind, now); err != nil {
+	if c.writer, err = archive.Create(disk, uncheckedFile, Kind, now); err != nil {
 		return Backup{}, err
 	}
 	if err := c.run(ctx); err != nil {
-		return Backup{}, errors.Join(err, c.to.Abort())
+		return Backup{}, errors.Join(err, c.writer.Abort())
 	}
-	if err := c.to.Close(); err != nil {
+	if err := c.writer.Close(); err != nil {
 		return Backup{}, err
 	}
 	if err := durable.Install(disk, uncheckedFile, name, c.check(ctx, earlier)); err != nil {
 		return Backup{}, err
 	}
 
-	c.out.Path = filepath.Join(into, name)
-	if c.failed != nil {
-		return c.out, c.failed
+	c.result.Path = filepath.Join(into, name)
+	if c.repoErrs != nil {
+		return c.result, c.repoErrs
 	}
-	if c.out.Removed, err = c.prune(ctx, keep); err != nil {
-		return c.out, err
+	if c.result.Removed, err = c.prune(ctx, keep); err != nil {
+		return c.result, err
 	}
-	return c.out, durable.Replace(durable.Disk(filepath.Join(h.Root, daemonFolder)), doneFile, []byte(now.UTC().Format(doneLayout)), 0o600)
+	return c.result, durable.Replace(durable.Disk(filepath.Join(h.Root, daemonFolder)), doneFile, []byte(now.UTC().Format(doneLayout)), 0o600)
 }
 
-// uncheckedFile, in the folder of backups, is the host's archive until it is checked.
+// uncheckedFile is the temporary name of a new host archive until it has been checked.
 const uncheckedFile = "unchecked"
 
 // check reads the new archive back, and checks its keys.
 func (c *backupJob) check(ctx context.Context, earlier keySet) error {
-	held, _, err := openArchive(c.into, uncheckedFile)
+	hostArchive, _, err := openArchive(c.dest, uncheckedFile)
 	if err != nil {
 		return err
 	}
-	if c.keys, err = c.readKeys(ctx, held); err != nil {
+	if c.keys, err = c.readKeys(ctx, hostArchive); err != nil {
 		return err
 	}
 	return c.checkKeys(c.keys, earlier)
 }
 
-// readNewestKeys returns the keys of the newest backup in a folder that can be read, and none if there is no
+// readNewestKeys returns the keys of the newest readable backup in folder, or an empty set if there is no
 // such backup.
 func (c *backupJob) readNewestKeys(ctx context.Context, folder string) (keySet, error) {
 	numbers, err := archive.SeriesNumbers(durable.Disk(folder))
@@ -129,9 +131,9 @@ func (c *backupJob) readNewestKeys(ctx context.Context, folder string) (keySet, 
 	}
 	for _, n := range slices.Backward(numbers) {
 		var keys keySet
-		held, _, err := openArchive(folder, archive.SeriesName(n))
+		hostArchive, _, err := openArchive(folder, archive.SeriesName(n))
 		if err == nil {
-			keys, err = c.readKeys(ctx, held)
+			keys, err = c.readKeys(ctx, hostArchive)
 		}
 		if !archive.IsBroken(err) {
 			return keys, err
@@ -140,7 +142,8 @@ func (c *backupJob) readNewestKeys(ctx context.Context, folder string) (keySet, 
 	return keySet{peerErr: peer.ErrNoIdentity}, nil
 }
 
-// nextName returns the name of the next archive in a folder, which has no backups of another kind.
+// nextName returns the name of the next archive in a folder. It fails if the folder holds backups of another
+// kind.
 func nextName(into string) (string, error) {
 	numbers, err := archive.SeriesNumbers(durable.Disk(into))
 	if err != nil || len(numbers) == 0 {
@@ -159,16 +162,16 @@ func nextName(into string) (string, error) {
 // backupJob holds the state of a backup in progress.
 type backupJob struct {
 	Host
-	into   string
-	to     *archive.Writer
-	index  index
-	out    Backup
-	failed error // of repositories
+	dest     string
+	writer   *archive.Writer
+	index    index
+	result   Backup
+	repoErrs error // errors of the repositories that could not be copied
 
 	cipher   *crypt.Cipher // nil unless the host is encrypted
 	daemon   daemonRecord
 	required []requiredKey
-	keys     keySet // of the new archive
+	keys     keySet // keys in the new archive
 }
 
 func (c *backupJob) note(format string, args ...any) {
@@ -177,12 +180,13 @@ func (c *backupJob) note(format string, args ...any) {
 	}
 }
 
-// run copies in an order in which a restored daemon catches up by itself. What services have noted of the
-// repositories comes before those, so work is repeated rather than missed. People and keys come after them,
-// so each key that a repository knows is there, and anyone revoked meanwhile stays revoked.
+// run copies the host in an order that lets a restored daemon catch up by itself. The services' records about
+// repositories are copied before the repositories, so work is repeated rather than missed. People and keys
+// are copied after the repositories, so the backup has every key that a repository refers to, and anyone
+// revoked meanwhile stays revoked.
 func (c *backupJob) run(ctx context.Context) error {
 	own, registry := filepath.Join(c.Root, daemonFolder), people.Open(c.Root, people.Options{Own: c.Keys})
-	skipped := []string{registry.Folder(), filepath.Join(own, "unfinished"), filepath.Join(own, "ethereum")} // the last one is derived
+	skipped := []string{registry.Folder(), filepath.Join(own, "unfinished"), filepath.Join(own, "ethereum")} // "ethereum" can be rebuilt
 	err := c.copyTree(daemonPart, own, func(at string) bool { return slices.Contains(skipped, at) })
 	if err != nil {
 		return err
@@ -203,7 +207,7 @@ func (c *backupJob) run(ctx context.Context) error {
 	if err := c.copyTree(homePart, c.Home, func(string) bool { return true }); err != nil {
 		return err
 	}
-	// The keys are walked by themselves, because their folder can be a symbolic link.
+	// The folder of keys is copied separately, because it can be a symbolic link.
 	if err := c.copyTree(path.Join(homePart, keysFolder), filepath.Join(c.Home, keysFolder), nil); err != nil {
 		return err
 	}
@@ -211,7 +215,7 @@ func (c *backupJob) run(ctx context.Context) error {
 		return err
 	}
 
-	c.index.Incomplete = c.failed != nil
+	c.index.Incomplete = c.repoErrs != nil
 	text, err := json.Marshal(c.index)
 	if err != nil {
 		return err
@@ -220,11 +224,11 @@ func (c *backupJob) run(ctx context.Context) error {
 }
 
 func (c *backupJob) add(name string, data []byte) error {
-	return c.to.Add(name, bytes.NewReader(data), int64(len(data)))
+	return c.writer.Add(name, bytes.NewReader(data), int64(len(data)))
 }
 
-// copyTree copies the files below a folder, which need not be there, but for locks and the folders that skip
-// names.
+// copyTree copies the files below top into the given part of the archive, except for lock files and the
+// folders for which skip returns true. It is not an error if top does not exist.
 func (c *backupJob) copyTree(part, top string, skip func(folder string) bool) error {
 	return fs.WalkDir(os.DirFS(top), ".", func(name string, d fs.DirEntry, err error) error {
 		at := filepath.Join(top, filepath.FromSlash(name))
@@ -234,14 +238,15 @@ func (c *backupJob) copyTree(part, top string, skip func(folder string) bool) er
 		if err == nil && path.Base(name) != "lock" {
 			err = c.copyFile(path.Join(part, name), at)
 		}
-		if errors.Is(err, fs.ErrNotExist) { // it has gone meanwhile
+		if errors.Is(err, fs.ErrNotExist) { // the file was removed during the walk
 			return nil
 		}
 		return err
 	})
 }
 
-// copyFile copies what lies at a path, or where a link there leads, if that is a plain file.
+// copyFile adds the file with the path at to the archive under name. It follows symbolic links, and skips
+// anything but regular files.
 func (c *backupJob) copyFile(name, at string) error {
 	if info, err := os.Stat(at); err != nil || !info.Mode().IsRegular() {
 		return err
@@ -256,8 +261,8 @@ func (c *backupJob) copyFile(name, at string) error {
 	return c.add(name, data)
 }
 
-// copySettings copies the files of settings that the caller names, and those that the daemon was started
-// with.
+// copySettings copies the settings files that the caller named, and the settings files that the daemon was
+// started with.
 func (c *backupJob) copySettings() error {
 	all := slices.Clone(c.Settings)
 	for _, at := range c.daemon.Settings {
@@ -292,29 +297,29 @@ func (c *backupJob) copyRepositories(ctx context.Context) error {
 	}
 
 	for _, name := range names {
-		held, err := c.copyRepository(ctx, name)
+		entry, err := c.copyRepository(ctx, name)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 
 		if err != nil {
-			c.failed = errors.Join(c.failed, fmt.Errorf("cannot back up %s: %w", name, err))
-			held.Archive = backup.FindIntact(ctx, seriesDir(c.into, name))
-			if held.Archive == "" {
+			c.repoErrs = errors.Join(c.repoErrs, fmt.Errorf("cannot back up %s: %w", name, err))
+			entry.Archive = backup.FindIntact(ctx, seriesDir(c.dest, name))
+			if entry.Archive == "" {
 				continue
 			}
 		} else {
-			c.out.Repositories++
+			c.result.Repositories++
 		}
-		c.index.Repositories = append(c.index.Repositories, held)
+		c.index.Repositories = append(c.index.Repositories, entry)
 	}
 	return nil
 }
 
-func (c *backupJob) copyRepository(ctx context.Context, name string) (held Repository, err error) {
-	held.Name = name
-	if held.Store, err = backend.StoreOf(filepath.Join(c.Root, filepath.FromSlash(name), repositoryFolder)); err != nil {
-		return held, err
+func (c *backupJob) copyRepository(ctx context.Context, name string) (entry Repository, err error) {
+	entry.Name = name
+	if entry.Store, err = backend.StoreOf(filepath.Join(c.Root, filepath.FromSlash(name), repositoryFolder)); err != nil {
+		return entry, err
 	}
 	requireKey := func(r *repo.Repo) error {
 		required, err := findSigningKey(ctx, name, r)
@@ -323,32 +328,32 @@ func (c *backupJob) copyRepository(ctx context.Context, name string) (held Repos
 		}
 		return err
 	}
-	if held.Store != nil {
-		// Only the address is copied, so the backup does not depend on the store being there.
+	if entry.Store != nil {
+		// Only the address is copied, so the backup must not fail if the store is unreachable.
 		if err := c.Repositories.Peek(ctx, name, requireKey); err != nil {
 			c.note("could not check the key of %s: %v", name, err)
 		}
-		return held, nil
+		return entry, nil
 	}
 
-	series := seriesDir(c.into, name)
+	series := seriesDir(c.dest, name)
 	if err := os.MkdirAll(series, 0o700); err != nil {
-		return held, err
+		return entry, err
 	}
 	err = c.Repositories.Peek(ctx, name, func(r *repo.Repo) error {
 		if err := requireKey(r); err != nil {
 			return err
 		}
 		made, err := backup.ToFolder(ctx, r.Inside(), durable.Disk(series), 0)
-		held.Archive = made.Archive
-		c.out.Bytes += made.Bytes
-		c.out.CopiedBytes += made.CopiedBytes
+		entry.Archive = made.Archive
+		c.result.Bytes += made.Bytes
+		c.result.CopiedBytes += made.CopiedBytes
 		return err
 	})
-	return held, errors.Join(err, syncUpTo(c.into, series))
+	return entry, errors.Join(err, syncUpTo(c.dest, series))
 }
 
-// syncUpTo makes the names durable that lead from a folder to one below it.
+// syncUpTo syncs each directory from the parent of below up to top, so that the path to below is durable.
 func syncUpTo(top, below string) error {
 	var err error
 	for at := below; at != top && at != filepath.Dir(at); {

@@ -15,7 +15,8 @@ import (
 )
 
 // A restore fills stageFolder, and then moves its entries into the root one by one. progressFile is written
-// before both steps and removed after them, so a root without it never has a part of a host.
+// before both steps and removed after them, so a root without progressFile never holds a partly restored
+// host.
 const (
 	stageFolder  = ".restoring"
 	progressFile = ".restoring.json"
@@ -23,8 +24,8 @@ const (
 
 // progress is the content of progressFile.
 type progress struct {
-	Path     string         `json:"path"`     // of the host's archive
-	Manifest object.Hash    `json:"manifest"` // identifies the archive, wherever it lies
+	Path     string         `json:"path"`     // path of the host's archive
+	Manifest object.Hash    `json:"manifest"` // identifies the archive even if it has been moved
 	Staged   *RestoreResult `json:"staged"`   // nil until only the moves are left
 }
 
@@ -52,13 +53,13 @@ func (p *progress) write(root string) error {
 	return durable.Replace(durable.Disk(root), progressFile, text, 0o600)
 }
 
-// unfinishedError says that a root has a part of a host.
+// unfinishedError reports that a root holds a partly restored host.
 type unfinishedError struct{ root, backup string }
 
 func (e unfinishedError) Error() string { return "the restore into " + e.root + " is not finished" }
 func (unfinishedError) Unwrap() error   { return repo.ErrExists }
 
-// Hint says what to try.
+// Hint returns the command that finishes the restore.
 func (e unfinishedError) Hint() string {
 	return "finish it first: aergo daemon restore " + e.backup + " --root " + e.root
 }

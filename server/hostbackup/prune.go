@@ -13,11 +13,11 @@ import (
 	"aergo/repo/durable"
 )
 
-// prune removes the backups of a host that are older than the newest keep restorable ones, and then the parts
-// of the repositories' series that the remaining backups do not need. The newest backup has just been
-// checked.
+// prune retains the newest restorable backups of a host, up to the number keep, and removes all older
+// backups. It then removes the repositories' archives that the remaining backups do not need. The newest
+// backup has just been checked.
 func (c *backupJob) prune(ctx context.Context, keep int) (removed int, err error) {
-	disk := durable.Disk(c.into)
+	disk := durable.Disk(c.dest)
 	numbers, err := archive.SeriesNumbers(disk)
 	if err != nil || keep == 0 || len(numbers) <= keep {
 		return 0, err
@@ -35,7 +35,7 @@ func (c *backupJob) prune(ctx context.Context, keep int) (removed int, err error
 			kept++
 		}
 	}
-	needed, err := findOldestNeeded(c.into, numbers[first:])
+	needed, err := findOldestNeeded(c.dest, numbers[first:])
 	if err != nil {
 		return 0, err
 	}
@@ -46,21 +46,22 @@ func (c *backupJob) prune(ctx context.Context, keep int) (removed int, err error
 		}
 		removed++
 	}
-	return removed, pruneSeries(c.into, needed)
+	return removed, pruneSeries(c.dest, needed)
 }
 
 // isRestorable reports whether an earlier backup is complete and intact, and has the keys of its
 // repositories.
 func (c *backupJob) isRestorable(ctx context.Context, name string, verifier *archive.Verifier) (bool, error) {
-	held, all, err := openArchive(c.into, name)
+	hostArchive, all, err := openArchive(c.dest, name)
 	if err != nil || all.Incomplete {
 		return false, ignoreBroken(err)
 	}
-	keys, err := c.readKeys(ctx, held)
+	keys, err := c.readKeys(ctx, hostArchive)
 	if err != nil {
 		return false, ignoreBroken(err)
 	}
-	// Version 0.3 made backups without looking at their keys. Those count if they have today's keys.
+	// Version 0.3 did not check the keys of its backups. Such a backup counts only if it has all required
+	// keys that the new backup has.
 	lacks := func(required requiredKey) bool { return c.keys.has(required) && !keys.has(required) }
 	if !all.KeysChecked && slices.ContainsFunc(c.required, lacks) {
 		return false, nil
@@ -70,7 +71,7 @@ func (c *backupJob) isRestorable(ctx context.Context, name string, verifier *arc
 		if r.Store != nil {
 			continue
 		}
-		copied, err := archive.Open(durable.Disk(seriesDir(c.into, r.Name)), r.Archive)
+		copied, err := archive.Open(durable.Disk(seriesDir(c.dest, r.Name)), r.Archive)
 		if err == nil {
 			err = verifier.Verify(copied)
 		}
@@ -81,7 +82,7 @@ func (c *backupJob) isRestorable(ctx context.Context, name string, verifier *arc
 	return true, nil
 }
 
-// ignoreBroken returns nil for an error that means that a backup is damaged, or that a part of it is missing.
+// ignoreBroken returns nil if err means that a backup is damaged or partly missing, and err otherwise.
 func ignoreBroken(err error) error {
 	if archive.IsBroken(err) || errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -89,16 +90,18 @@ func ignoreBroken(err error) error {
 	return err
 }
 
-// findOldestNeeded returns the oldest archive that some backups of a host need, by the folder of its series.
+// findOldestNeeded maps the folder of each repository's series to the oldest archive in it that the numbered
+// host backups refer to.
 func findOldestNeeded(folder string, numbers []uint64) (map[string]string, error) {
 	oldest := map[string]string{}
 	for _, n := range slices.Backward(numbers) {
-		_, held, err := openArchive(folder, archive.SeriesName(n))
+		_, hostIndex, err := openArchive(folder, archive.SeriesName(n))
 		if ignoreBroken(err) != nil {
 			return nil, err
 		}
-		for _, r := range held.Repositories {
-			// A later backup has an earlier copy if the repository was damaged, and its last copy too.
+		for _, r := range hostIndex.Repositories {
+			// A later backup can refer to an older archive, if both the repository and its last copy were
+			// damaged.
 			series := seriesDir(folder, r.Name)
 			if known, ok := oldest[series]; !ok || r.Archive < known {
 				oldest[series] = r.Archive
@@ -108,8 +111,8 @@ func findOldestNeeded(folder string, numbers []uint64) (map[string]string, error
 	return oldest, nil
 }
 
-// pruneSeries removes from each series the archives before the oldest that is needed, and removes the series
-// of which none is.
+// pruneSeries removes from each repository's series the archives before the oldest needed one. A series that
+// is not in needed is removed entirely.
 func pruneSeries(folder string, needed map[string]string) error {
 	return filepath.WalkDir(filepath.Join(folder, repositoriesFolder), func(at string, d fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) {

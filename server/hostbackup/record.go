@@ -15,20 +15,20 @@ import (
 	"aergo/repo/key"
 )
 
-// recordFile, among the daemon's files, has its daemonRecord.
+// recordFile is the file in the daemon's folder that holds the daemonRecord.
 const recordFile = "started-with.json"
 
-// daemonRecord says with which keys and settings the daemon of a root was last started. A backup is another
-// process, often with another environment, and has no other way to know.
+// daemonRecord records the keys and settings with which the daemon of a root was last started. A backup runs
+// in another process, often with another environment, and has no other way to learn them.
 type daemonRecord struct {
 	Home     string                `json:"home"`
 	Identity string                `json:"identity"`
-	Keys     map[string]key.Public `json:"keys"` // in the home, by name
+	Keys     map[string]key.Public `json:"keys"` // the keys in Home, by name
 	Settings []string              `json:"settings"`
 }
 
-// RecordDaemon notes in a root that its daemon runs with the home, identity and settings of h. Later backups
-// check that they have the same keys, and copy the same settings.
+// RecordDaemon records in h.Root that its daemon runs with the home, identity and settings of h. Later
+// backups check that they have the same keys, and copy the same settings.
 func RecordDaemon(ctx context.Context, h Host) error {
 	record := daemonRecord{Home: h.Home, Identity: h.Identity, Keys: map[string]key.Public{}, Settings: h.Settings}
 	ring := key.NewKeyring(durable.Disk(filepath.Join(h.Home, keysFolder)))
@@ -38,7 +38,7 @@ func RecordDaemon(ctx context.Context, h Host) error {
 	}
 	for _, name := range names {
 		public, err := ring.Public(ctx, name)
-		if err == nil { // the daemon cannot use the other keys either
+		if err == nil { // skip unreadable keys, which the daemon cannot use either
 			record.Keys[name] = public
 		}
 	}

@@ -25,13 +25,13 @@ import (
 	"aergo/repo/store/backend"
 )
 
-// RestoreResult describes a host that is back.
+// RestoreResult describes a restored host.
 type RestoreResult struct {
 	Root         string            `json:"root"`
 	Made         time.Time         `json:"made"` // when the backup began
 	Identity     string            `json:"identity"`
 	Repositories int               `json:"repositories"`
-	Settings     map[string]string `json:"settings"`          // where each file of settings was, by where it lies now
+	Settings     map[string]string `json:"settings"`          // original path of each settings file, by its restored path
 	Nodes        []string          `json:"nodes,omitempty"`   // repositories that are nodes of networks
 	Damaged      []DamagedCopy     `json:"damaged,omitempty"` // repositories that were left out
 }
@@ -43,12 +43,12 @@ type DamagedCopy struct {
 	Intact  string `json:"intact,omitempty"` // the path of its newest intact copy in another backup
 }
 
-// Restore brings a host back into a root, which is empty or not there, and its keys into a home. from is a
-// folder of backups, of which the newest is taken, or an archive in it. Every file is checked before any is
-// moved into place. If Restore is interrupted, the next call continues its work.
+// Restore restores a host into root, which must be empty or not exist, and its keys into home. from is either
+// a host archive or a folder of backups, in which case the newest is used. Every file is checked before any
+// is moved into place. If Restore is interrupted, the next call continues its work.
 //
-// Repositories whose copies are damaged are left out, rather than replaced by older copies that nobody has
-// asked for. The rest of the host is restored, the result lists them, and the error wraps archive.ErrDamaged.
+// A repository whose copy is damaged is left out, rather than silently replaced by an older copy. The rest of
+// the host is restored, the result lists the damaged copies, and the error wraps archive.ErrDamaged.
 func Restore(ctx context.Context, from, root, home string) (RestoreResult, error) {
 	backups, names, err := backup.List(from)
 	if err != nil {
@@ -94,24 +94,24 @@ type restoreJob struct {
 	backups, root, home string
 	progress
 
-	made             time.Time
-	index            index
-	ofDaemon, ofHome files
+	made                   time.Time
+	index                  index
+	daemonFiles, homeFiles files
 }
 
 // open reads and checks the host's archive.
 func (j *restoreJob) open(name string) error {
-	held, all, err := openArchive(j.backups, name)
+	hostArchive, all, err := openArchive(j.backups, name)
 	if err != nil {
 		return err
 	}
-	manifest, err := json.Marshal(held.Manifest)
+	manifest, err := json.Marshal(hostArchive.Manifest)
 	if err != nil {
 		return err
 	}
 	j.Path, j.Manifest = filepath.Join(j.backups, name), object.Sum(manifest)
-	j.made, j.index = held.Manifest.Made, all
-	j.ofDaemon, j.ofHome, err = unpack(held)
+	j.made, j.index = hostArchive.Manifest.Made, all
+	j.daemonFiles, j.homeFiles, err = unpack(hostArchive)
 	return err
 }
 
@@ -130,7 +130,7 @@ func (j *restoreJob) begin() error {
 		return nil
 	}
 
-	if err := errors.Join(checkEmpty(j.root), checkHome(j.home, j.ofHome)); err != nil || isResumed {
+	if err := errors.Join(checkEmpty(j.root), checkHome(j.home, j.homeFiles)); err != nil || isResumed {
 		return err
 	}
 	if err := errors.Join(os.RemoveAll(filepath.Join(j.root, stageFolder)), os.MkdirAll(j.root, 0o700)); err != nil {
@@ -142,7 +142,7 @@ func (j *restoreJob) begin() error {
 // stage writes the host into stageFolder, and its keys into the home.
 func (j *restoreJob) stage(ctx context.Context) error {
 	stage := filepath.Join(j.root, stageFolder)
-	if err := writeFiles(filepath.Join(stage, daemonFolder), j.ofDaemon); err != nil {
+	if err := writeFiles(filepath.Join(stage, daemonFolder), j.daemonFiles); err != nil {
 		return err
 	}
 
@@ -161,7 +161,7 @@ func (j *restoreJob) stage(ctx context.Context) error {
 		out.Repositories++
 	}
 
-	if err := writeFiles(j.home, j.ofHome); err != nil {
+	if err := writeFiles(j.home, j.homeFiles); err != nil {
 		return err
 	}
 	for name, was := range j.index.Settings {
@@ -201,57 +201,58 @@ func (j *restoreJob) finish() error {
 }
 
 // openArchive opens an archive of a host in a folder.
-func openArchive(backups, name string) (held *archive.Folder, all index, err error) {
-	held, err = archive.Open(durable.Disk(backups), name)
+func openArchive(backups, name string) (hostArchive *archive.Folder, hostIndex index, err error) {
+	hostArchive, err = archive.Open(durable.Disk(backups), name)
 	if err != nil {
-		return nil, all, fmt.Errorf("%s: %w", backups, err)
+		return nil, hostIndex, fmt.Errorf("%s: %w", backups, err)
 	}
 
-	at := slices.IndexFunc(held.Manifest.Files, func(e archive.Entry) bool { return e.Name == indexFile })
-	if held.Manifest.Kind != Kind || at < 0 {
-		return nil, all, problem.Usagef("to restore a single repository, run aergo backup restore",
+	at := slices.IndexFunc(hostArchive.Manifest.Files, func(e archive.Entry) bool { return e.Name == indexFile })
+	if hostArchive.Manifest.Kind != Kind || at < 0 {
+		return nil, hostIndex, problem.Usagef("to restore a single repository, run aergo backup restore",
 			"%s is not a backup of a host", filepath.Join(backups, name))
 	}
 	var text bytes.Buffer
-	if err := held.Copy(&text, held.Manifest.Files[at]); err != nil {
-		return nil, all, err
+	if err := hostArchive.Copy(&text, hostArchive.Manifest.Files[at]); err != nil {
+		return nil, hostIndex, err
 	}
-	if err := json.Unmarshal(text.Bytes(), &all); err != nil {
-		return nil, all, fmt.Errorf("%s: %w: %w", indexFile, archive.ErrDamaged, err)
+	if err := json.Unmarshal(text.Bytes(), &hostIndex); err != nil {
+		return nil, hostIndex, fmt.Errorf("%s: %w: %w", indexFile, archive.ErrDamaged, err)
 	}
-	return held, all, nil
+	return hostArchive, hostIndex, nil
 }
 
-// files are contents by their names, with slashes.
+// files maps slash-separated file names to contents.
 type files map[string][]byte
 
-// unpack reads and checks the files that belong into the daemon's folder, and into the home.
-func unpack(held *archive.Folder) (ofDaemon, ofHome files, err error) {
-	ofDaemon, ofHome = files{}, files{}
-	for _, e := range held.Manifest.Files {
+// unpack reads and checks the files of a host archive, and splits them into the files for the daemon's folder
+// and the files for the home.
+func unpack(hostArchive *archive.Folder) (daemonFiles, homeFiles files, err error) {
+	daemonFiles, homeFiles = files{}, files{}
+	for _, e := range hostArchive.Manifest.Files {
 		var data bytes.Buffer
-		if err := held.Copy(&data, e); err != nil {
+		if err := hostArchive.Copy(&data, e); err != nil {
 			return nil, nil, err
 		}
 
 		switch part, name, _ := strings.Cut(e.Name, "/"); part {
 		case daemonPart:
-			ofDaemon[name] = data.Bytes()
+			daemonFiles[name] = data.Bytes()
 		case homePart:
-			ofHome[name] = data.Bytes()
+			homeFiles[name] = data.Bytes()
 		case settingsPart:
-			ofHome[e.Name] = data.Bytes()
+			homeFiles[e.Name] = data.Bytes()
 		}
 	}
-	return ofDaemon, ofHome, nil
+	return daemonFiles, homeFiles, nil
 }
 
 func checkEmpty(root string) error {
-	there, err := os.ReadDir(root)
+	entries, err := os.ReadDir(root)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	for _, e := range there {
+	for _, e := range entries {
 		if !strings.HasPrefix(e.Name(), stageFolder) && e.Name() != "lost+found" {
 			return errOverwrite(filepath.Join(root, e.Name()), "stop the daemon and empty the root, or choose another root with --root DIR")
 		}
@@ -259,11 +260,12 @@ func checkEmpty(root string) error {
 	return err
 }
 
-// checkHome refuses a home in which a file would be replaced by another.
+// checkHome returns an error if restoring the wanted files would overwrite a file in home that has different
+// content.
 func checkHome(home string, wanted files) error {
 	for name, data := range wanted {
 		at := filepath.Join(home, filepath.FromSlash(name))
-		if there, err := os.ReadFile(at); err == nil && !bytes.Equal(there, data) {
+		if existing, err := os.ReadFile(at); err == nil && !bytes.Equal(existing, data) {
 			return errOverwrite(at, "the backup has a different version of this file; move this one away, or set AERGO_HOME to an empty folder")
 		} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
@@ -272,7 +274,7 @@ func checkHome(home string, wanted files) error {
 	return nil
 }
 
-// overwriteError says that a restore would write over something.
+// overwriteError reports that a restore would overwrite an existing path.
 type overwriteError struct{ path string }
 
 func (e overwriteError) Error() string { return e.path + " already exists" }
@@ -280,7 +282,7 @@ func (overwriteError) Unwrap() error   { return repo.ErrExists }
 
 func errOverwrite(path, hint string) error { return problem.WithHint(hint, overwriteError{path}) }
 
-// writeFiles writes files below a folder, durably, and for their owner alone.
+// writeFiles writes files durably below top, accessible only to their owner.
 func writeFiles(top string, all files) error {
 	if err := os.MkdirAll(top, 0o700); err != nil {
 		return err

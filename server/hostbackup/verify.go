@@ -13,10 +13,10 @@ import (
 	"aergo/repo/key"
 )
 
-// Verify reads the backups at a path, which is one backup or a folder of them, of a host or of a single
-// repository. It returns a verdict for each, oldest first. All are compared with their checksums. The newest,
-// which a restore takes, is also searched for missing objects, unless it is encrypted and keys cannot
-// decrypt it.
+// Verify checks the backups at path, which is one backup or a folder of backups, of a host or of a single
+// repository. It returns a verdict for each, oldest first. Every backup is compared with its checksums. The
+// newest, which a restore would use, is also searched for missing objects, unless it is encrypted and keys
+// cannot decrypt it.
 func Verify(ctx context.Context, path string, keys *key.Keyring) ([]backup.Verdict, error) {
 	folder, names, err := backup.List(path)
 	if err != nil {
@@ -35,27 +35,27 @@ func Verify(ctx context.Context, path string, keys *key.Keyring) ([]backup.Verdi
 	return verdicts, nil
 }
 
-// verification is a running Verify.
+// verification holds the state of a call to Verify.
 type verification struct {
 	folder   string
 	keys     *key.Keyring
 	verifier archive.Verifier
 
-	// Of the backup that is being checked:
+	// State of the backup that is being checked.
 	isNewest bool
 	isLocked bool
 	problems []string
 }
 
 func (v *verification) check(ctx context.Context, name string) error {
-	held, err := archive.Open(durable.Disk(v.folder), name)
-	if err != nil || held.Manifest.Kind != Kind {
+	opened, err := archive.Open(durable.Disk(v.folder), name)
+	if err != nil || opened.Manifest.Kind != Kind {
 		return v.checkRepository(ctx, "", v.folder, name)
 	}
 
 	_, all, err := openArchive(v.folder, name)
 	if err == nil {
-		err = v.verifier.Verify(held)
+		err = v.verifier.Verify(opened)
 	}
 	if ignoreBroken(err) != nil {
 		return err

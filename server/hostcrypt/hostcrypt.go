@@ -1,5 +1,5 @@
-// Package hostcrypt encrypts a whole host: its repositories, and those of the daemon's own files that hold
-// data of repositories or private keys.
+// Package hostcrypt encrypts a whole host: its repositories, and the daemon's files that hold repository data
+// or private keys.
 //
 // The host has a data key of its own, in a key file among the daemon's files. That file marks the host as
 // encrypted, and new repositories get its recipients.
@@ -31,22 +31,23 @@ const (
 	keyFile      = "keys.json"
 )
 
-func ownFiles(root string) billy.Filesystem { return durable.Disk(filepath.Join(root, daemonFolder)) }
+func daemonFS(root string) billy.Filesystem { return durable.Disk(filepath.Join(root, daemonFolder)) }
 
-// Load returns the cipher of the host with a root, or nil if it is not encrypted.
+// Load returns the cipher of the host at root, or nil if the host is not encrypted.
 func Load(root string, keys *key.Keyring) (*crypt.Cipher, error) {
 	c, _, err := load(root, keys)
 	return c, err
 }
 
-// Files returns the daemon's own folder, for its private keys: they are stored encrypted if the host is.
+// Files returns the daemon's folder as a file system for private keys. It encrypts them if the host is
+// encrypted.
 func Files(root string, keys *key.Keyring) (billy.Filesystem, error) {
 	c, err := Load(root, keys)
-	return c.WrapMixed(ownFiles(root)), err
+	return c.WrapMixed(daemonFS(root)), err
 }
 
 func load(root string, keys *key.Keyring) (*crypt.Cipher, crypt.State, error) {
-	c, state, err := crypt.Load(ownFiles(root), keyFile, keys.Identities)
+	c, state, err := crypt.Load(daemonFS(root), keyFile, keys.Identities)
 	if err != nil && !errors.Is(err, crypt.ErrPlain) {
 		return nil, "", fmt.Errorf("host %s: %w", root, err)
 	}
@@ -61,7 +62,7 @@ type Host struct {
 	Options func(folder string) (repo.Options, error)
 }
 
-// Status is the encryption of a repository, or of the daemon's own files if Repository is empty.
+// Status is the encryption status of a repository, or of the daemon's own files if Repository is empty.
 type Status struct {
 	Repository string `json:"repository,omitempty"`
 	encrypt.Status
@@ -88,7 +89,7 @@ func (h Host) withRepository(name string, fn func(billy.Filesystem, repo.Options
 	return nil
 }
 
-// Status returns the encryption of the daemon's files, and then of each repository.
+// Status returns the encryption status of the daemon's files, followed by that of each repository.
 func (h Host) Status() ([]Status, error) {
 	opts, err := h.Options(filepath.Join(h.Root, daemonFolder))
 	if err != nil {
@@ -113,18 +114,18 @@ func (h Host) Status() ([]Status, error) {
 	return all, nil
 }
 
-// Apply makes a change in every repository, and then in the daemon's files. It encrypts whatever is still
-// plain. After an interruption, the same call can be repeated.
+// Apply applies an encryption change to every repository, and then to the daemon's files. It also encrypts
+// any of them that are still unencrypted. After an interruption, the same call can be repeated.
 func (h Host) Apply(ctx context.Context, change encrypt.Change) error {
 	opts, err := h.Options(filepath.Join(h.Root, daemonFolder))
 	if err != nil {
 		return err
 	}
-	now, state, err := load(h.Root, opts.Keys)
+	current, state, err := load(h.Root, opts.Keys)
 	if err != nil {
 		return err
 	}
-	next, nextState, err := change.Plan(now, state, plumbing.Options{Keys: opts.Keys, Note: opts.Note})
+	next, nextState, err := change.Plan(current, state, plumbing.Options{Keys: opts.Keys, Note: opts.Note})
 	if err == nil {
 		_, err = next.Encode(nextState) // refuses a bad recipient before anything has changed
 	}
@@ -140,34 +141,35 @@ func (h Host) Apply(ctx context.Context, change encrypt.Change) error {
 			return err
 		}
 	}
-	if nextState == crypt.Complete && slices.Equal(next.Recipients(), now.Recipients()) {
+	if nextState == crypt.Complete && slices.Equal(next.Recipients(), current.Recipients()) {
 		return nil
 	}
-	return h.rewriteOwn(ctx, next, nextState)
+	return h.rewriteDaemonFiles(ctx, next, nextState)
 }
 
 func applyToRepository(ctx context.Context, files billy.Filesystem, opts repo.Options, change encrypt.Change, recipients []string) error {
 	isEmpty := !change.Rotate && len(change.Add)+len(change.Remove) == 0
 	if _, err := plumbing.ReadConfig(files); err != nil && isEmpty {
-		// It is encrypted, or cannot be served. Neither must keep a daemon from serving the others.
+		// The repository is either encrypted already or unusable. Neither must keep a daemon from serving the
+		// others.
 		return nil //nolint:nilerr // opening the repository reports it
 	}
-	now, _, err := plumbing.LoadCipher(files, opts.Keys)
+	current, _, err := plumbing.LoadCipher(files, opts.Keys)
 	if err != nil {
 		return err
 	}
 
-	if now == nil {
+	if current == nil {
 		change = encrypt.Change{Add: recipients}
 	} else {
-		change.Remove = slices.DeleteFunc(slices.Clone(change.Remove), func(r string) bool { return !slices.Contains(now.Recipients(), r) })
+		change.Remove = slices.DeleteFunc(slices.Clone(change.Remove), func(r string) bool { return !slices.Contains(current.Recipients(), r) })
 	}
 	_, err = repo.Encrypt(ctx, files, opts, change)
 	return err
 }
 
-func (h Host) rewriteOwn(ctx context.Context, c *crypt.Cipher, state crypt.State) error {
-	own := ownFiles(h.Root)
+func (h Host) rewriteDaemonFiles(ctx context.Context, c *crypt.Cipher, state crypt.State) error {
+	own := daemonFS(h.Root)
 	save := func(state crypt.State) error {
 		data, err := c.Encode(state)
 		if err != nil {

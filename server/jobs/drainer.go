@@ -8,13 +8,13 @@ import (
 	"aergo/internal/backoff"
 )
 
-// A Drainer works off queues, which it knows only by their keys. Each queue that has work gets one goroutine,
+// A Drainer processes queues, which it knows only by their keys. Each queue that has work gets one goroutine,
 // so its items are handled in order, and a slow queue delays no other. The goroutine ends when the queue is
 // empty.
 //
 // A Drainer is safe for concurrent use once its fields are set.
 type Drainer[K comparable] struct {
-	// Go starts a goroutine. The context that it passes to fn ends the work.
+	// Go starts a goroutine that runs fn. Canceling the context passed to fn stops the work.
 	Go func(fn func(context.Context))
 	// Step handles the next item of a queue if that is due. It returns the pause until the next call, which
 	// Wake cuts short, and whether the queue may have more items.
@@ -67,8 +67,8 @@ func (d *Drainer[K]) drain(ctx context.Context, key K, woken chan struct{}) {
 	}
 }
 
-// retire unregisters the goroutine of an empty queue, and reports whether it did. It does not if a Wake is
-// pending, since the item behind that may have arrived after Step looked.
+// retire unregisters the goroutine of an empty queue, and reports whether it did. It refuses if a Wake is
+// pending, since a new item may have arrived after Step checked the queue.
 func (d *Drainer[K]) retire(key K) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -26,8 +26,8 @@ func Every(ctx context.Context, period time.Duration, fn func()) {
 	}
 }
 
-// Repeat calls step until ctx is done. The first call comes after the pause first, and each later one after
-// the pause that the previous call returned.
+// Repeat calls step until ctx is done. The argument first is the pause before the first call. Each call
+// returns the pause before the next call.
 func Repeat(ctx context.Context, first time.Duration, step func() (pause time.Duration)) {
 	pause := first
 	for backoff.Sleep(ctx, pause) == nil {

@@ -41,7 +41,7 @@ func read(t *testing.T, dir string) []*Node {
 func TestEveryNodeHasTheRepositoryAndKnowsTheOthers(t *testing.T) {
 	ctx, dir := t.Context(), filepath.Join(t.TempDir(), "new")
 	must.Do(t, Make(ctx, program(), dir, request(2)))
-	must.Do(t, Make(ctx, program(), dir, request(3))) // the network that is there stays
+	must.Do(t, Make(ctx, program(), dir, request(3))) // keeps the existing network
 
 	nodes := read(t, dir)
 	if len(nodes) != 2 || nodes[0].listen == nodes[1].listen {
@@ -69,7 +69,7 @@ func TestEveryNodeHasTheRepositoryAndKnowsTheOthers(t *testing.T) {
 
 func TestMakeIsAllOrNothing(t *testing.T) {
 	dir, bad := t.TempDir(), request(1)
-	must.Do(t, os.MkdirAll(filepath.Join(dir, newNodesFolder, "d1"), 0o777)) // of an attempt that was killed
+	must.Do(t, os.MkdirAll(filepath.Join(dir, newNodesFolder, "d1"), 0o777)) // left by a killed attempt
 	bad.Network.Seats = 0
 	err := Make(t.Context(), program(), dir, bad)
 	if left, _ := os.ReadDir(dir); !errors.Is(err, directory.ErrBadChange) || len(left) > 0 {
@@ -98,7 +98,7 @@ func TestNodesGoByTheirSettings(t *testing.T) {
 		}
 	}
 
-	set(`listen = ["127.0.0.1:0"]`) // another test may have taken the node's port by now
+	set(`listen = ["127.0.0.1:0"]`) // another test may have taken the node's port
 	must.Do(t, Stop(t.Context(), nodes))
 	must.Do(t, errors.Join(Start(t.Context(), program(), nodes), Stop(context.Background(), nodes)))
 	if log, err := os.ReadFile(nodes[0].Log()); err != nil || len(log) == 0 {

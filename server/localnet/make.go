@@ -19,35 +19,35 @@ import (
 	"aergo/testdata/multicodec"
 )
 
-// ErrNotEmpty says that a folder has something else than a local network.
+// ErrNotEmpty is wrapped if a folder has contents other than a local network.
 var ErrNotEmpty = hint.With(errors.New("the folder is not empty, and contains no network"), "name a new or empty folder")
 
-// Program is what runs the daemons.
+// Program describes the program that runs the daemons.
 type Program struct {
-	Name   string                                                             // with its version
+	Name   string                                                             // name and version
 	User   func(local.User) local.User                                        // adds clock, randomness and edition
 	Caller func(caller rpc.Caller, path string, notes rpc.Notes) repo.Options // see daemon.Options
 }
 
-// Request says what network to make.
+// Request describes the network to create.
 type Request struct {
 	Nodes    int
 	Network  directory.Network
-	Tokens   uint64 // of each delegate
+	Tokens   uint64 // initial tokens of each delegate
 	Sample   bool   // begin with a table of 400 codes
-	Owner    string // identity that may do everything
+	Owner    string // identity that gets all rights
 	OwnerKey key.Private
-	File     *founding.File // nil for none; the owner sets its contracts and makes its calls
+	File     *founding.File // may be nil; the owner sets the file's contracts and makes its calls
 }
 
-// Make makes the folders of a local network in dir, all or none, unless they are there. The error wraps
-// ErrNotEmpty if dir has something else.
-func Make(ctx context.Context, by Program, dir string, req Request) error {
+// Make atomically creates the folders of a local network in dir, unless they already exist. The error wraps
+// ErrNotEmpty if dir has other contents.
+func Make(ctx context.Context, program Program, dir string, req Request) error {
 	if _, err := os.Stat(filepath.Join(dir, nodesFolder)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	making := filepath.Join(dir, newNodesFolder)
-	if err := os.RemoveAll(making); err != nil { // what was interrupted
+	tempDir := filepath.Join(dir, newNodesFolder)
+	if err := os.RemoveAll(tempDir); err != nil { // remains of an interrupted call
 		return err
 	}
 	entries, err := os.ReadDir(dir)
@@ -57,20 +57,20 @@ func Make(ctx context.Context, by Program, dir string, req Request) error {
 	if len(entries) > 0 {
 		return fmt.Errorf("%s: %w", dir, ErrNotEmpty)
 	}
-	if err := os.MkdirAll(making, 0o777); err != nil {
+	if err := os.MkdirAll(tempDir, 0o777); err != nil {
 		return err
 	}
-	err = makeIn(ctx, by, making, req)
+	err = createNodes(ctx, program, tempDir, req)
 	if err == nil {
-		err = os.Rename(making, filepath.Join(dir, nodesFolder))
+		err = os.Rename(tempDir, filepath.Join(dir, nodesFolder))
 	}
 	if err != nil {
-		return errors.Join(err, os.RemoveAll(making))
+		return errors.Join(err, os.RemoveAll(tempDir))
 	}
 	return nil
 }
 
-func makeIn(ctx context.Context, by Program, folder string, req Request) error {
+func createNodes(ctx context.Context, program Program, folder string, req Request) error {
 	ports, err := freePorts(req.Nodes)
 	if err != nil {
 		return err
@@ -84,7 +84,7 @@ func makeIn(ctx context.Context, by Program, folder string, req Request) error {
 		}
 		nodes = append(nodes, n)
 	}
-	if err := createRepository(ctx, by, nodes, req); err != nil {
+	if err := createRepository(ctx, program, nodes, req); err != nil {
 		return err
 	}
 	for _, n := range nodes[1:] {
@@ -92,7 +92,7 @@ func makeIn(ctx context.Context, by Program, folder string, req Request) error {
 		if err := os.MkdirAll(path, 0o777); err != nil {
 			return err
 		}
-		r, _, err := repo.Replicate(ctx, rpc.Folder(path), n.options(by, path), nodes[0].Path(), 0)
+		r, _, err := repo.Replicate(ctx, rpc.Folder(path), n.options(program, path), nodes[0].Path(), 0)
 		if err != nil {
 			return fmt.Errorf("node %s: %w", n.Name, err)
 		}
@@ -103,15 +103,15 @@ func makeIn(ctx context.Context, by Program, folder string, req Request) error {
 	return nil
 }
 
-// createRepository makes the repository at the first node, lets the user do everything there, and hands
-// it over to all of them.
-func createRepository(ctx context.Context, by Program, nodes []*Node, req Request) error {
+// createRepository creates the repository at the first node, makes req.Owner an administrator, and founds a
+// network with all nodes as delegates.
+func createRepository(ctx context.Context, program Program, nodes []*Node, req Request) error {
 	first := nodes[0]
 	path := filepath.Join(first.Path(), rpc.RepositoryFolder)
 	if err := os.MkdirAll(path, 0o777); err != nil {
 		return err
 	}
-	asOwner := first.options(by, path)
+	asOwner := first.options(program, path)
 	asOwner.Keys = asOwner.Keys.With(req.Owner, req.OwnerKey)
 	asOwner.Identity = req.Owner
 
@@ -120,7 +120,7 @@ func createRepository(ctx context.Context, by Program, nodes []*Node, req Reques
 	if req.File != nil {
 		r, err = repo.InitFrom(ctx, rpc.Folder(path), asOwner, founding.LedgerRequest{File: req.File, Owner: first.Name})
 	} else {
-		r, err = repo.Init(ctx, rpc.Folder(path), first.options(by, path))
+		r, err = repo.Init(ctx, rpc.Folder(path), first.options(program, path))
 	}
 	if err != nil {
 		return err
@@ -147,7 +147,7 @@ func createRepository(ctx context.Context, by Program, nodes []*Node, req Reques
 		Network: req.Network, Tokens: req.Tokens, Addresses: []string{first.Address()}, Message: "A network to try",
 	}
 	for _, n := range nodes[1:] {
-		private, err := n.options(by, path).Keys.Load(ctx, n.Name)
+		private, err := n.options(program, path).Keys.Load(ctx, n.Name)
 		if err != nil {
 			return err
 		}

@@ -20,17 +20,17 @@ import (
 	"aergo/server/daemon"
 )
 
-// settingsFile, in a home, has the daemon's settings.
+// settingsFile is the name of the daemon's settings file in a node's home.
 const settingsFile = "daemon.toml"
 
-// A local network lies in a folder: nodes/d1 is the root of a daemon, with the home of its keys
-// and settings in .home, its log, and the repository.
+// Names in the folder of a local network. Each node has a daemon root such as nodes/d1, which holds its log,
+// the repository, and a folder .home with its keys and settings.
 const (
 	// Repository is the name of the repository that a local network runs.
 	Repository = "sample"
 
 	nodesFolder    = "nodes"
-	newNodesFolder = ".nodes" // until all of them are made
+	newNodesFolder = ".nodes" // temporary name of nodesFolder until all nodes are created
 	nodeHome       = ".home"
 	nodeLog        = "daemon.log"
 	sampleTable    = "codecs"
@@ -39,12 +39,12 @@ const (
 // Node is a daemon of a local network, and its folder.
 type Node struct {
 	Name string
-	Root string // the daemon's
+	Root string // the daemon's root folder
 
-	listen string
-	peer   peer.ID
-	daemon *daemon.Daemon // nil if it does not run
-	out    *os.File       // its log
+	listen  string
+	peer    peer.ID
+	daemon  *daemon.Daemon // nil unless the daemon is running
+	logFile *os.File
 }
 
 func (n *Node) home() string { return filepath.Join(n.Root, nodeHome) }
@@ -59,18 +59,20 @@ func (n *Node) Path() string { return filepath.Join(n.Root, Repository) }
 // Log returns the path of the daemon's log.
 func (n *Node) Log() string { return filepath.Join(n.Root, nodeLog) }
 
-// Address returns where others find the repository at the node.
+// Address returns the address at which peers reach the node's repository.
 func (n *Node) Address() string {
 	return peer.Address{Peer: n.peer, HostPort: n.listen, Repository: Repository}.String()
 }
 
-// User is who owns the node.
-func (n *Node) User(by Program) local.User {
-	return by.User(local.User{Home: n.home(), Identity: n.Name, Folder: n.Root})
+// User returns the user who owns the node.
+func (n *Node) User(program Program) local.User {
+	return program.User(local.User{Home: n.home(), Identity: n.Name, Folder: n.Root})
 }
 
-// options returns what the node's repository, the folder at a path, has to know.
-func (n *Node) options(by Program, path string) repo.Options { return n.User(by).Options(path) }
+// options returns the options for opening the node's repository at path.
+func (n *Node) options(program Program, path string) repo.Options {
+	return n.User(program).Options(path)
+}
 
 // initialize makes a node's folders, keys and settings.
 func (n *Node) initialize(ctx context.Context) error {
@@ -90,11 +92,11 @@ func (n *Node) initialize(ctx context.Context) error {
 	return err
 }
 
-// freePorts returns addresses of this machine at which nobody listens. They are below the ports
-// that connections are given when they go out, so that none of those takes one.
+// freePorts returns n unused loopback addresses. Their ports are below the ephemeral range, so that no
+// outgoing connection takes one before the daemons listen.
 func freePorts(n int) ([]string, error) {
 	var free []string
-	var held []net.Listener // until all are found, so that none is found twice
+	var held []net.Listener // kept open until the end, so that no port is chosen twice
 	defer func() {
 		for _, l := range held {
 			_ = l.Close()
@@ -113,7 +115,7 @@ func freePorts(n int) ([]string, error) {
 	return nil, hint.With(errors.New("no ports are free on this machine"), "stop other programs that listen on many ports, and try again")
 }
 
-// Read returns the nodes that are in a folder, in the order of their making.
+// Read returns the nodes of the local network in dir, in the order of their creation.
 func Read(dir string) ([]*Node, error) {
 	var nodes []*Node
 	for i := 1; ; i++ {
@@ -138,7 +140,7 @@ func Read(dir string) ([]*Node, error) {
 	}
 }
 
-// settings are those that aergo daemon has in the node's folder.
+// settings loads the settings that aergo daemon would use in the node's folder.
 func (n *Node) settings() (daemon.Settings, error) {
 	name := filepath.Join(n.home(), settingsFile)
 	text, err := os.ReadFile(name)
@@ -151,18 +153,18 @@ func (n *Node) settings() (daemon.Settings, error) {
 }
 
 // Start starts all daemons.
-func Start(ctx context.Context, by Program, nodes []*Node) error {
+func Start(ctx context.Context, program Program, nodes []*Node) error {
 	for _, n := range nodes {
 		settings, err := n.settings()
 		if err != nil {
 			return err
 		}
-		if n.out, err = os.OpenFile(filepath.Join(n.Root, nodeLog), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o666); err != nil {
+		if n.logFile, err = os.OpenFile(filepath.Join(n.Root, nodeLog), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o666); err != nil {
 			return err
 		}
 		n.daemon, err = daemon.Start(ctx, daemon.Options{
-			Settings: settings, Program: by.Name, Log: n.out, Caller: by.Caller,
-			Repository: func(folder string) (repo.Options, error) { return n.options(by, folder), nil },
+			Settings: settings, Program: program.Name, Log: n.logFile, Caller: program.Caller,
+			Repository: func(folder string) (repo.Options, error) { return n.options(program, folder), nil },
 		})
 		if err != nil {
 			return fmt.Errorf("node %s: %w", n.Name, err)
@@ -171,7 +173,7 @@ func Start(ctx context.Context, by Program, nodes []*Node) error {
 	return nil
 }
 
-// Stop stops all daemons that run.
+// Stop stops all running daemons.
 func Stop(ctx context.Context, nodes []*Node) error {
 	var all sync.WaitGroup
 	errs := make([]error, len(nodes))
@@ -180,11 +182,11 @@ func Stop(ctx context.Context, nodes []*Node) error {
 			if n.daemon != nil {
 				errs[i] = n.daemon.Stop(ctx)
 			}
-			if n.out != nil {
-				errs[i] = errors.Join(errs[i], n.out.Close())
+			if n.logFile != nil {
+				errs[i] = errors.Join(errs[i], n.logFile.Close())
 			}
 			n.daemon = nil
-			n.out = nil
+			n.logFile = nil
 		})
 	}
 	all.Wait()

@@ -17,7 +17,8 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// BenchmarkSheet asks about a million rows on the disk. As in aergo web, each request opens the repository.
+// BenchmarkSheet measures the sheet's requests on a table of a million rows on disk. As in aergo web, each
+// request opens the repository.
 func BenchmarkSheet(b *testing.B) {
 	file := []byte("id,name,price,left\n")
 	for i := range 1_000_000 {
@@ -37,7 +38,7 @@ func BenchmarkSheet(b *testing.B) {
 	defer s.listener.Close()
 
 	const rows = "sheet?table=prices"
-	const anew = `&filter=[{"column":"left","is":"!=","text":"-#"}]` // keeps all rows, and makes each view a new one
+	const uniqueFilter = `&filter=[{"column":"left","is":"!=","text":"-#"}]` // keeps all rows, but makes each view distinct
 	const one = `{"edits":[{"do":"set","row":"new-1","column":"price","text":"#"}]}`
 	edits := make([]string, sheet.MaxCells-1)
 	for i := range edits {
@@ -45,15 +46,15 @@ func BenchmarkSheet(b *testing.B) {
 	}
 	full := `{"edits":[` + strings.Join(edits, ",") + "]}"
 
-	n := 0 // makes each request another one
+	n := 0 // replaces "#", to make each request distinct
 	for _, c := range []struct{ name, method, route, body string }{
 		{"first rows", http.MethodGet, rows, ""},
 		{"rows anywhere", http.MethodGet, rows + "&from=#777", ""},
 		{"store a cell", http.MethodPost, "draft?table=prices", one},
-		{"first sort", http.MethodGet, rows + "&sort=left" + anew, ""},
-		{"sort numbers", http.MethodGet, rows + "&sort=price" + anew, ""},
-		{"sort texts", http.MethodGet, rows + "&sort=name&order=descending" + anew, ""},
-		{"sort and scroll far", http.MethodGet, rows + "&sort=price&from=500000" + anew, ""},
+		{"first sort", http.MethodGet, rows + "&sort=left" + uniqueFilter, ""},
+		{"sort numbers", http.MethodGet, rows + "&sort=price" + uniqueFilter, ""},
+		{"sort texts", http.MethodGet, rows + "&sort=name&order=descending" + uniqueFilter, ""},
+		{"sort and scroll far", http.MethodGet, rows + "&sort=price&from=500000" + uniqueFilter, ""},
 		{"filter", http.MethodGet, rows + `&filter=[{"column":"price","is":">","text":"#"}]`, ""},
 		{"search a word", http.MethodGet, rows + "&search=item+#", ""},
 		{"search a number", http.MethodGet, rows + "&search=#", ""},
@@ -66,10 +67,10 @@ func BenchmarkSheet(b *testing.B) {
 			for b.Loop() {
 				n = n%999 + 1
 				numbered := strings.NewReplacer("#", fmt.Sprint(n)).Replace
-				asked := httptest.NewRequest(c.method, "/api/v1/repositories/shop/-/"+numbered(c.route), strings.NewReader(numbered(c.body)))
-				asked.Header.Set("Authorization", "Bearer "+s.session)
+				req := httptest.NewRequest(c.method, "/api/v1/repositories/shop/-/"+numbered(c.route), strings.NewReader(numbered(c.body)))
+				req.Header.Set("Authorization", "Bearer "+s.session)
 				out := httptest.NewRecorder()
-				if s.pages.ServeHTTP(out, asked); out.Code != http.StatusOK {
+				if s.pages.ServeHTTP(out, req); out.Code != http.StatusOK {
 					b.Fatal(out.Body)
 				}
 			}

@@ -2,8 +2,8 @@
 
 package localweb
 
-// This test works in a real browser: `make interop SUITE=browser`. With AERGO_SCREENSHOTS=DIR it leaves
-// pictures of what it sees.
+// This test runs in a real browser: `make interop SUITE=browser`. With AERGO_SCREENSHOTS=DIR it saves
+// screenshots in DIR.
 
 import (
 	"context"
@@ -28,27 +28,27 @@ import (
 // timeout is how long a step may take on a busy machine.
 const timeout = 2 * time.Minute
 
-// worker is somebody at a browser.
-type worker struct {
+// browser drives a real browser.
+type browser struct {
 	t   *testing.T
 	ctx context.Context
 
-	mu         sync.Mutex
-	complaints []string // scripts that ran or failed
+	mu       sync.Mutex
+	problems []string // exceptions and dialogs
 }
 
-func newWorker(t *testing.T) *worker {
+func newBrowser(t *testing.T) *browser {
 	t.Helper()
 	ctx := chromium.Start(t, os.Getenv("AERGO_CHROMIUM"))
-	w := &worker{t: t, ctx: ctx}
+	w := &browser{t: t, ctx: ctx}
 	err := chromedp.Listen(ctx, func(event any) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		switch e := event.(type) {
 		case *runtime.EventExceptionThrown:
-			w.complaints = append(w.complaints, fmt.Sprintf("exception: %s %+v", e.ExceptionDetails.Text, e.ExceptionDetails.Exception))
+			w.problems = append(w.problems, fmt.Sprintf("exception: %s %+v", e.ExceptionDetails.Text, e.ExceptionDetails.Exception))
 		case *page.EventJavascriptDialogOpening:
-			w.complaints = append(w.complaints, "dialog: "+e.Message)
+			w.problems = append(w.problems, "dialog: "+e.Message)
 		}
 	})
 	if err != nil {
@@ -57,8 +57,8 @@ func newWorker(t *testing.T) *worker {
 	return w
 }
 
-// lead does what leads to another page, and returns what that says.
-func (w *worker) lead(action chromedp.Action[chromedp.Void]) string {
+// navigateBy runs an action that loads another page, and returns the text of that page.
+func (w *browser) navigateBy(action chromedp.Action[chromedp.Void]) string {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(w.ctx, timeout)
 	defer cancel()
@@ -68,7 +68,7 @@ func (w *worker) lead(action chromedp.Action[chromedp.Void]) string {
 	return w.evaluate("document.body.innerText")
 }
 
-func (w *worker) evaluate(expression string) string {
+func (w *browser) evaluate(expression string) string {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(w.ctx, timeout)
 	defer cancel()
@@ -78,15 +78,15 @@ func (w *worker) evaluate(expression string) string {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, c := range w.complaints {
+	for _, c := range w.problems {
 		w.t.Error(c)
 	}
-	w.complaints = nil
+	w.problems = nil
 	return out
 }
 
-// picture leaves a picture, if somebody wants to have it.
-func (w *worker) picture(name string) {
+// saveScreenshot saves a screenshot of the page if AERGO_SCREENSHOTS is set.
+func (w *browser) saveScreenshot(name string) {
 	w.t.Helper()
 	folder := os.Getenv("AERGO_SCREENSHOTS")
 	if folder == "" {
@@ -101,8 +101,8 @@ func (w *worker) picture(name string) {
 	}
 }
 
-// sees fails unless a page says all of it.
-func sees(t *testing.T, text string, wants ...string) {
+// wantContains fails the test unless text contains all of wants, ignoring case.
+func wantContains(t *testing.T, text string, wants ...string) {
 	t.Helper()
 	for _, want := range wants {
 		if !strings.Contains(strings.ToLower(text), strings.ToLower(want)) {
@@ -111,40 +111,40 @@ func sees(t *testing.T, text string, wants ...string) {
 	}
 }
 
-// TestBrowserEditsAndSettles goes the way of an owner who corrects a cell and decides a conflict.
+// TestBrowserEditsAndSettles has the owner correct a cell and resolve a conflict in the browser.
 func TestBrowserEditsAndSettles(t *testing.T) {
 	s, r := serve(t)
-	w := newWorker(t)
-	sees(t, w.lead(chromedp.Navigate(s.URL())), "shop", "Counted by Ada", "ada")
+	w := newBrowser(t)
+	wantContains(t, w.navigateBy(chromedp.Navigate(s.URL())), "shop", "Counted by Ada", "ada")
 	if at := w.evaluate("location.pathname"); at != "/r/shop" {
 		t.Errorf("the address that signs in stays: %s", at)
 	}
-	w.lead(chromedp.Click(chromedp.CSS(`a[href$="table=stock"]`)))
-	sees(t, w.lead(chromedp.Click(chromedp.CSS(`.sheet-foot a[href*="/query?"]`))), "apple")
-	sees(t, w.lead(chromedp.Navigate("http://"+s.host()+"/r/shop/-/row?table=stock&key=apple")), "count", "8", hostileText)
-	w.lead(chromedp.Navigate("http://" + s.host() + "/r/shop/-/row?table=stock&key=pear"))
+	w.navigateBy(chromedp.Click(chromedp.CSS(`a[href$="table=stock"]`)))
+	wantContains(t, w.navigateBy(chromedp.Click(chromedp.CSS(`.sheet-foot a[href*="/query?"]`))), "apple")
+	wantContains(t, w.navigateBy(chromedp.Navigate("http://"+s.host()+"/r/shop/-/row?table=stock&key=apple")), "count", "8", hostileText)
+	w.navigateBy(chromedp.Navigate("http://" + s.host() + "/r/shop/-/row?table=stock&key=pear"))
 	w.evaluate(`document.querySelector("details.edit").open = true, ""`)
-	w.picture("web-edit")
+	w.saveScreenshot("web-edit")
 	w.evaluate(`document.querySelectorAll("form[action$=edit] input[name=value]")[0].value = "9", ""`)
-	sees(t, w.lead(chromedp.Click(chromedp.CSS(`details.edit button`))), "9")
+	wantContains(t, w.navigateBy(chromedp.Click(chromedp.CSS(`details.edit button`))), "9")
 	if got := repotest.Field(t, r, "stock", "pear", "count"); got != "9" {
 		t.Errorf("there are %s pears", got)
 	}
 
-	sees(t, w.lead(chromedp.Click(chromedp.CSS(`nav.tabs a[href$=conflicts]`))), "apple / count", "Take theirs")
-	w.picture("web-settle")
+	wantContains(t, w.navigateBy(chromedp.Click(chromedp.CSS(`nav.tabs a[href$=conflicts]`))), "apple / count", "Take theirs")
+	w.saveScreenshot("web-settle")
 	w.evaluate(`document.querySelector("form.choice input[name=value]").value = "10", ""`)
-	sees(t, w.lead(chromedp.Click(chromedp.CSS(`form.choice .inline button`))), "No conflicts")
+	wantContains(t, w.navigateBy(chromedp.Click(chromedp.CSS(`form.choice .inline button`))), "No conflicts")
 	wantCount(t, r, "10")
 
-	// A page of another site has the browser send the same form.
+	// A page of another site makes the browser post the edit form, which must change nothing.
 	evil := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/html")
 		fmt.Fprintf(w, `<form method="post" action="http://%s/r/shop/-/edit"><input name="table" value="stock"><input name="key" value="apple">
 			<input name="branch" value="master"><input name="field" value="count"><input name="was" value="10"><input name="value" value="0"><button>Win</button></form>`, s.host())
 	}))
 	defer evil.Close()
-	w.lead(chromedp.Navigate(evil.URL))
-	sees(t, w.lead(chromedp.Click(chromedp.CSS("button"))), "aergo web")
+	w.navigateBy(chromedp.Navigate(evil.URL))
+	wantContains(t, w.navigateBy(chromedp.Click(chromedp.CSS("button"))), "aergo web")
 	wantCount(t, r, "10")
 }

@@ -22,7 +22,8 @@ func TestConflictsRoundValuesUnlessTheyLookAlike(t *testing.T) {
 	ann.page("conflicts", "", http.StatusOK, ">41.0%<", ">50.0%<", ">$7.001<", ">$7.002<")
 }
 
-// shownRow returns the sheet's first row with a conflict, as fields of a request to resolve it.
+// shownRow returns the ID of the sheet's first row with a conflict, and the block that the sheet shows. Both
+// are formatted as JSON fields of a request to resolve the conflict.
 func (m *member) shownRow() (row, at string) {
 	m.t.Helper()
 	_, text := m.send(http.MethodGet, "/api/v1/repositories/shop/-/sheet?table=stock&only=conflicts", "")
@@ -58,7 +59,7 @@ func TestSheetResolvesConflictsAsShown(t *testing.T) {
 
 	ben.save("stock.csv", "id;name;price\n2;Biro;16\n")
 	ben.page("commit", "message=Again", http.StatusOK)
-	ben.terminal(func(r repo.API) error { _, err := r.Push(t.Context(), repo.PushRequest{}); return err })
+	ben.useRepo(func(r repo.API) error { _, err := r.Push(t.Context(), repo.PushRequest{}); return err })
 	ann.sync("Pulled")
 	const price = `"column":"price"`
 	decide(http.StatusConflict, pen, price, old, `"of":"ours"`)
@@ -66,7 +67,7 @@ func TestSheetResolvesConflictsAsShown(t *testing.T) {
 
 	_, current := ann.shownRow()
 	decide(http.StatusConflict, pen, `"column":"name"`, current, `"text":"Nib"`)
-	ann.page("columns?table=stock", "do=add&name=note&type=text", http.StatusOK) // other commits do not matter
+	ann.page("columns?table=stock", "do=add&name=note&type=text", http.StatusOK) // an unrelated commit
 	decide(http.StatusOK, pen, price, current, `"text":"30"`)
 	ann.page("download?table=stock", "", http.StatusOK, "Biro;30", "Ink;51")
 }
@@ -74,7 +75,7 @@ func TestSheetResolvesConflictsAsShown(t *testing.T) {
 func TestConflictsPageKeepsRules(t *testing.T) {
 	t.Parallel()
 	ann, ben := teamWithStock(t)
-	ben.terminal(func(r repo.API) error {
+	ben.useRepo(func(r repo.API) error {
 		_, err := r.ChangeSchema(t.Context(), repo.SchemaChange{Table: "stock", Rules: []repo.Rule{{Kind: "unique", Columns: []string{"name"}}}})
 		return err
 	})

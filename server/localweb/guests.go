@@ -20,15 +20,16 @@ import (
 // ErrGuests is wrapped if a guest's name, or the address for guests, is invalid.
 var ErrGuests = errors.New("cannot invite guests")
 
-// Guest is somebody whom the owner lets read the repository, and edit its sheets.
+// Guest is a person whom the owner has invited to read the repository and edit its sheets.
 type Guest struct {
 	Name string `json:"name"`
 	URL  string `json:"url"` // signs in any browser that opens it, until the server stops
 }
 
-// guest has a secret, which is both the end of their address and their cookie.
+// guest is an invited person. The secret is both the last part of the guest's URL and the value of the
+// session cookie.
 type guest struct {
-	who      object.Identity // its key signs nothing: it only names the draft, which so survives a restart
+	user     object.Identity // its key signs nothing, but names the guest's draft across restarts
 	identity string          // name of the key in the owner's keyring, and in the Directory
 	secret   string
 }
@@ -36,11 +37,11 @@ type guest struct {
 // maxGuestBytes bounds a guest's name.
 const maxGuestBytes = 64
 
-// newGuests checks the names, and gives each a secret.
+// newGuests validates the guests' names, and generates a secret for each guest.
 func newGuests(names []string, owner string) ([]guest, error) {
 	var out []guest
 	for _, name := range names {
-		isTaken := func(g guest) bool { return strings.EqualFold(g.who.Name, name) }
+		isTaken := func(g guest) bool { return strings.EqualFold(g.user.Name, name) }
 		switch {
 		case name == "" || len(name) > maxGuestBytes || name != strings.TrimSpace(name) || strings.ContainsFunc(name, isUnprintable):
 			return nil, fmt.Errorf("%w: %.80q is not a name of 1 to %d bytes, printable and without spaces at its ends",
@@ -53,8 +54,8 @@ func newGuests(names []string, owner string) ([]guest, error) {
 	return out, nil
 }
 
-// identityOf returns the name of a guest's identity. It depends on nothing else, so a guest keeps the key
-// from one run to the next. Identities cannot differ in case alone.
+// identityOf returns the name of a guest's identity. The result depends only on name, so a guest keeps the
+// same key from one run to the next. It is in lower case, because identities cannot differ in case alone.
 func identityOf(name string) string {
 	const prefix = "guest."
 	name = strings.ToLower(name)
@@ -64,8 +65,8 @@ func identityOf(name string) string {
 	return prefix + name
 }
 
-// admitGuests gives each guest a key, which the owner's keyring keeps, and the right to write. So a guest's
-// changes never carry the owner's signature, or have an administrator's rights.
+// admitGuests gives each guest a key, stored in the owner's keyring, and write access. A guest's changes
+// therefore never carry the owner's signature or an administrator's rights.
 func (s *Server) admitGuests(ctx context.Context) error {
 	r, err := s.opts.Open(ctx)
 	if err != nil {
@@ -87,7 +88,7 @@ func (s *Server) admitGuests(ctx context.Context) error {
 			return err
 		}
 
-		// An administrator may have limited or revoked a guest who is known.
+		// Leave a known guest alone: an administrator may have limited or revoked the guest's rights.
 		if l.Directory.KeyState(private.Public()) == directory.Unknown {
 			who := &directory.Identity{Name: g.identity, Kind: directory.Client, Key: private.Public()}
 			changes = append(changes,
@@ -109,7 +110,7 @@ func (s *Server) admitGuests(ctx context.Context) error {
 
 // signerOf returns the name of the identity that signs for a caller.
 func (s *Server) signerOf(who object.Identity) string {
-	if at := slices.IndexFunc(s.guests, func(g guest) bool { return g.who == who }); at >= 0 {
+	if at := slices.IndexFunc(s.guests, func(g guest) bool { return g.user == who }); at >= 0 {
 		return s.guests[at].identity
 	}
 	return s.opts.Owner.Name
@@ -117,7 +118,8 @@ func (s *Server) signerOf(who object.Identity) string {
 
 func isUnprintable(r rune) bool { return !unicode.IsPrint(r) || r == unicode.ReplacementChar }
 
-// listenForGuests listens at one address of this machine: IP:PORT, or IP for any free port.
+// listenForGuests listens at a specific address of this machine, given as IP:PORT, or as IP for any free
+// port.
 func listenForGuests(at string) (net.Listener, error) {
 	address, err := netip.ParseAddrPort(at)
 	if ip, notIP := netip.ParseAddr(at); notIP == nil {
@@ -134,27 +136,27 @@ func listenForGuests(at string) (net.Listener, error) {
 	return l, nil
 }
 
-// guestHost is the name that guests know the server by, as browsers send it; empty if none come.
+// guestHost returns the Host header that guests' browsers send, or "" if there are no guests.
 func (s *Server) guestHost() string {
-	if s.outside == nil {
+	if s.guestListener == nil {
 		return ""
 	}
-	return strings.TrimSuffix(s.outside.Addr().String(), ":80")
+	return strings.TrimSuffix(s.guestListener.Addr().String(), ":80")
 }
 
-// Guests returns the addresses to pass on, one to each guest.
+// Guests returns each guest's name and sign-in URL, for the owner to pass on.
 func (s *Server) Guests() []Guest {
 	var out []Guest
 	for _, g := range s.guests {
-		out = append(out, Guest{g.who.Name, "http://" + s.guestHost() + openPath + g.secret})
+		out = append(out, Guest{g.user.Name, "http://" + s.guestHost() + openPath + g.secret})
 	}
 	return out
 }
 
-func (s *Server) guestWith(secret string) (object.Identity, bool) {
+func (s *Server) findGuestBySecret(secret string) (object.Identity, bool) {
 	for _, g := range s.guests {
 		if equalSecrets(secret, g.secret) {
-			return g.who, true
+			return g.user, true
 		}
 	}
 	return object.Identity{}, false

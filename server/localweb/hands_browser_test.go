@@ -17,20 +17,21 @@ import (
 	"aergo/internal/test/must"
 )
 
-// hands is somebody at a sheet, with a keyboard and a mouse, or with fingers.
-type hands struct {
-	*worker
+// sheetDriver operates a sheet in the browser, with keyboard and mouse or by touch.
+type sheetDriver struct {
+	*browser
 	width int64
-	axe   string // the library's source, if the pages are to be audited
+	axe   string // source of axe-core; empty skips the audits
 }
 
-// The widths of a phone and of a desk.
-const phone, desk = 390, 1280
+// The window widths of a phone and of a desktop, in pixels.
+const phone, desktop = 390, 1280
 
-// sit opens an address in a window of a width. A phone has dark colours, so that both are seen.
-func (w *worker) sit(width int64, address string) *hands {
+// openWindow opens address in a window of the given width. The phone uses the dark color scheme, so that the
+// tests cover both schemes.
+func (w *browser) openWindow(width int64, address string) *sheetDriver {
 	w.t.Helper()
-	h := &hands{worker: w, width: width}
+	h := &sheetDriver{browser: w, width: width}
 	if width == phone {
 		h.do(chromedp.EmulateViewport(width, 760, chromedp.EmulateMobile, chromedp.EmulateTouch))
 		dark := emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: "dark"}}}
@@ -45,19 +46,19 @@ func (w *worker) sit(width int64, address string) *hands {
 		h.axe = string(source)
 	}
 
-	w.lead(chromedp.Navigate(address))
+	w.navigateBy(chromedp.Navigate(address))
 	return h
 }
 
-func (h *hands) do(actions ...chromedp.Action[chromedp.Void]) {
+func (h *sheetDriver) do(actions ...chromedp.Action[chromedp.Void]) {
 	h.t.Helper()
 	ctx, cancel := context.WithTimeout(h.ctx, timeout)
 	defer cancel()
 	must.Do(h.t, chromedp.Do(ctx, actions...))
 }
 
-// await evaluates an expression whose value may be a promise of a text.
-func (h *hands) await(expression string) string {
+// await evaluates a JavaScript expression that yields a string or a promise of a string.
+func (h *sheetDriver) await(expression string) string {
 	h.t.Helper()
 	ctx, cancel := context.WithTimeout(h.ctx, timeout)
 	defer cancel()
@@ -66,8 +67,8 @@ func (h *hands) await(expression string) string {
 	return out + h.evaluate(`""`)
 }
 
-// until waits until the sheet is at rest, and an expression has a value.
-func (h *hands) until(expression, want string) {
+// waitFor waits until the sheet is idle and a JavaScript expression has the value want.
+func (h *sheetDriver) waitFor(expression, want string) {
 	h.t.Helper()
 	got := h.await(fmt.Sprintf(`(async () => {
 		const $ = (selector) => document.querySelector(selector), end = Date.now() + 30000;
@@ -78,33 +79,33 @@ func (h *hands) until(expression, want string) {
 		}
 	})()`, expression, want))
 	if got != want {
-		h.look("failure")
+		h.screenshotAndAudit("failure")
 		h.t.Fatalf("%s is %q, want %q", expression, got, want)
 	}
 }
 
-// says waits until an element that can be seen has a text in it.
-func (h *hands) says(selector, text string) {
+// waitForText waits until an element is visible and contains text.
+func (h *sheetDriver) waitForText(selector, text string) {
 	h.t.Helper()
-	h.until(fmt.Sprintf(`$(%[1]q)?.checkVisibility() && ($(%[1]q).textContent.includes(%q) || $(%[1]q).textContent)`, selector, text), "true")
+	h.waitFor(fmt.Sprintf(`$(%[1]q)?.checkVisibility() && ($(%[1]q).textContent.includes(%q) || $(%[1]q).textContent)`, selector, text), "true")
 }
 
-// row waits until a row has these cells, joined by bars.
-func (h *hands) row(index int, want string) {
+// waitForRow waits until the cells of a row, joined by "|", equal want.
+func (h *sheetDriver) waitForRow(index int, want string) {
 	h.t.Helper()
-	h.until(fmt.Sprintf(`[...document.querySelectorAll("[id^=cell-%d-]")].map((e) => e.textContent).join("|")`, index), want)
+	h.waitFor(fmt.Sprintf(`[...document.querySelectorAll("[id^=cell-%d-]")].map((e) => e.textContent).join("|")`, index), want)
 }
 
-func (h *hands) cursorAt(row, column int) {
+func (h *sheetDriver) waitForCursor(row, column int) {
 	h.t.Helper()
-	h.until(`$(".cursor")?.id`, cell(row, column)[1:])
+	h.waitFor(`$(".cursor")?.id`, cell(row, column)[1:])
 }
 
 func cell(row, column int) string { return fmt.Sprintf("#cell-%d-%d", row, column) }
 
-func (h *hands) middle(selector string) (x, y float64) {
+func (h *sheetDriver) middle(selector string) (x, y float64) {
 	h.t.Helper()
-	h.until(fmt.Sprintf(`$(%q)?.checkVisibility()`, selector), "true")
+	h.waitFor(fmt.Sprintf(`$(%q)?.checkVisibility()`, selector), "true")
 	at := h.evaluate(fmt.Sprintf(`{
 		const e = document.querySelector(%q);
 		e.scrollIntoView({ block: "nearest", inline: "nearest" });
@@ -117,7 +118,7 @@ func (h *hands) middle(selector string) (x, y float64) {
 }
 
 // click clicks on an element, or taps it on a phone.
-func (h *hands) click(selector string) {
+func (h *sheetDriver) click(selector string) {
 	h.t.Helper()
 	if x, y := h.middle(selector); h.width == phone {
 		h.do(chromedp.TapXY(x, y))
@@ -126,20 +127,20 @@ func (h *hands) click(selector string) {
 	}
 }
 
-// open opens the editor of a cell by a double click, or by two taps.
-func (h *hands) open(row, column int) {
+// openEditor opens the editor of a cell with a double click, or with two taps on a phone.
+func (h *sheetDriver) openEditor(row, column int) {
 	h.t.Helper()
 	h.click(cell(row, column))
-	h.cursorAt(row, column)
+	h.waitForCursor(row, column)
 	if x, y := h.middle(cell(row, column)); h.width == phone {
 		h.do(chromedp.TapXY(x, y))
 	} else {
 		h.do(chromedp.MouseClickXY(x, y, chromedp.ClickCount(2)))
 	}
-	h.until(`document.activeElement.id`, "editor")
+	h.waitFor(`document.activeElement.id`, "editor")
 }
 
-func (h *hands) drag(from, to string) {
+func (h *sheetDriver) drag(from, to string) {
 	h.t.Helper()
 	x, y := h.middle(from)
 	toX, toY := h.middle(to)
@@ -148,9 +149,9 @@ func (h *hands) drag(from, to string) {
 		chromedp.MouseEvent(chromedp.MouseReleased, toX, toY, chromedp.ButtonLeft, chromedp.ClickCount(1)))
 }
 
-// press presses keys such as Enter or Ctrl+z, and types whatever names no key. As on a keyboard, a key's
-// letter comes with it, so that a page can hold that back.
-func (h *hands) press(keys ...string) {
+// press presses named keys such as Enter or Ctrl+z, and types any other argument as text. As with a real
+// keyboard, the character is part of the key event, so that a page can suppress it.
+func (h *sheetDriver) press(keys ...string) {
 	h.t.Helper()
 	codes := map[string]int64{
 		"Backspace": 8, "Tab": 9, "Enter": 13, "Escape": 27, "Space": 32, "PageDown": 34, "End": 35, "Home": 36,
@@ -176,15 +177,15 @@ func (h *hands) press(keys ...string) {
 			key.Key, key.Text = " ", " "
 		case codes[name] == 0:
 			for _, letter := range name {
-				h.strike(input.DispatchKeyEventParams{Key: string(letter), Text: string(letter)})
+				h.pressKey(input.DispatchKeyEventParams{Key: string(letter), Text: string(letter)})
 			}
 			continue
 		}
-		h.strike(key)
+		h.pressKey(key)
 	}
 }
 
-func (h *hands) strike(key input.DispatchKeyEventParams) {
+func (h *sheetDriver) pressKey(key input.DispatchKeyEventParams) {
 	h.t.Helper()
 	for _, key.Type = range []input.DispatchKeyEventType{input.DispatchKeyEventTypeKeyDown, input.DispatchKeyEventTypeKeyUp} {
 		_, err := chromedp.Call(h.ctx, input.DispatchKeyEvent, key)
@@ -192,17 +193,17 @@ func (h *hands) strike(key input.DispatchKeyEventParams) {
 	}
 }
 
-// elsewhere does something with the clipboard in a field of its own, as another program would, and returns
-// what that holds.
-func (h *hands) elsewhere(text, key string) string {
+// pressInOtherField simulates another program's use of the clipboard. It selects text in a temporary field,
+// presses key there, and returns the field's resulting content.
+func (h *sheetDriver) pressInOtherField(text, key string) string {
 	h.t.Helper()
 	h.evaluate(fmt.Sprintf(`window.other = document.body.appendChild(document.createElement("textarea")); other.value = %q; other.select(); other.focus(); ""`, text))
 	h.press(key)
 	return h.evaluate(`other.remove(), document.querySelector("#grid").focus(), other.value`)
 }
 
-// look leaves a picture, and audits the page.
-func (h *hands) look(name string) {
+// screenshotAndAudit audits the page, and saves a screenshot if AERGO_SCREENSHOTS is set.
+func (h *sheetDriver) screenshotAndAudit(name string) {
 	h.t.Helper()
 	if folder := os.Getenv("AERGO_SCREENSHOTS"); folder != "" {
 		data, err := chromedp.Run(h.ctx, chromedp.CaptureScreenshot())
@@ -213,7 +214,7 @@ func (h *hands) look(name string) {
 }
 
 // audit fails if the page is wider than its window, or if axe-core finds a fault in it.
-func (h *hands) audit(name string) {
+func (h *sheetDriver) audit(name string) {
 	h.t.Helper()
 	if got := h.evaluate(`String(document.documentElement.scrollWidth)`); got != fmt.Sprint(h.width) {
 		h.t.Errorf("%s is %s wide in a window of %d", name, got, h.width)
@@ -229,10 +230,10 @@ func (h *hands) audit(name string) {
 	}
 }
 
-// atBothWidths tells a story at a desk and on a phone, in one browser.
-func atBothWidths(t *testing.T, story func(w *worker, width int64)) {
-	w := newWorker(t)
-	for _, width := range []int64{desk, phone} {
-		story(w, width)
+// atBothWidths runs scenario at the width of a desktop and then of a phone, in the same browser.
+func atBothWidths(t *testing.T, scenario func(w *browser, width int64)) {
+	w := newBrowser(t)
+	for _, width := range []int64{desktop, phone} {
+		scenario(w, width)
 	}
 }

@@ -49,10 +49,10 @@ func TestHistoryReadsLikeTheFileAndTheLog(t *testing.T) {
 	must.Do(t, err)
 	repotest.Checkout(t, r, "master")
 
-	s, browser := serveTo(t, r), visitor(t)
-	read(t, browser, ask(t, http.MethodGet, s.URL(), ""))
+	s, browser := serveTo(t, r), newCookieClient(t)
+	doRequest(t, browser, newRequest(t, http.MethodGet, s.URL(), ""))
 	for page, c := range map[string]struct{ has, lacks []string }{
-		"diff": { // opens on the merge, which ada made and ben wrote
+		"diff": { // shows the merge, which ada made of ben's changes
 			[]string{"<span>ben</span>", `"row-name">Glue<`, `"row-name">Saw<`, ">$9.35<", ">$1,200.50<", ">31.0497237569061%<", ">31.0%<"},
 			[]string{">0.31"},
 		},
@@ -65,7 +65,7 @@ func TestHistoryReadsLikeTheFileAndTheLog(t *testing.T) {
 		"row?table=prices&key=A6":  {[]string{"This row was deleted", ">$18.75<"}, []string{"<summary>Edit"}},
 		"row?table=prices&key=A99": {[]string{"Not Found"}, nil},
 	} {
-		_, body := read(t, browser, ask(t, http.MethodGet, "http://"+s.host()+"/r/shop/-/"+page, ""))
+		_, body := doRequest(t, browser, newRequest(t, http.MethodGet, "http://"+s.host()+"/r/shop/-/"+page, ""))
 		if strings.Contains(body, hostileText) {
 			t.Errorf("%s has a message as markup", page)
 		}

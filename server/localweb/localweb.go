@@ -36,39 +36,40 @@ import (
 
 // Options configure a Server.
 type Options struct {
-	// Name is what pages call the repository. It keeps the rules of ref.ParseName.
+	// Name is the repository's name on the pages. It must be valid for ref.ParseName.
 	Name string
 	// Owner is the identity that signs changes.
 	Owner object.Identity
-	// Open opens the repository for one answer. The server closes it.
+	// Open opens the repository for one request. The server closes it.
 	Open func(ctx context.Context) (*repo.Repo, error)
-	// Edit opens it for a change by an identity of the keyring that Open uses. It is called for one change
-	// after the other. If command is not empty, all that fn does counts as one run of that command, which one
-	// undo takes back.
+	// Edit opens the repository for a change by identity, which is in the keyring that Open uses. Calls are
+	// serialized. If command is not empty, everything that fn does is logged as one run of that command,
+	// which a single undo reverts.
 	Edit func(ctx context.Context, identity, command string, fn func(r repo.API) error) error
-	// Clone has the working files and the remotes.
+	// Clone gives access to the working files and the remotes.
 	Clone workspace.Clone
 	// Committed is called within Edit when a page has moved a branch or HEAD. It may be nil.
 	Committed func(ctx context.Context, r repo.API)
-	// Guests are the names of others who may read, and edit sheets. They come at GuestsAt, IP or IP:PORT.
+	// Guests are the names of other people who may read, and edit sheets. They connect to GuestsAt, which is
+	// IP or IP:PORT.
 	Guests   []string
 	GuestsAt string
 }
 
 // Server serves a repository until it is closed.
 type Server struct {
-	opts     Options
-	listener net.Listener
-	outside  net.Listener // for guests; nil if there are none
-	guests   []guest
-	pages    *gateway.Gateway
-	cookie   string // its name; browsers send one to all ports of a host
+	opts          Options
+	listener      net.Listener
+	guestListener net.Listener // nil if there are no guests
+	guests        []guest
+	pages         *gateway.Gateway
+	cookieName    string // includes the port, since browsers share cookies among a host's ports
 
 	editing sync.Mutex // held during a change
 
-	mu      sync.Mutex
-	once    string // the token that signs in; empty once it has
-	session string // what the browser has shown since
+	mu          sync.Mutex
+	signInToken string // the owner's one-time token; empty once used
+	session     string // value of the owner's session cookie
 }
 
 // Listen starts to listen, on any free port, and adds new guests to the Directory.
@@ -81,10 +82,10 @@ func Listen(ctx context.Context, opts Options) (*Server, error) {
 		return nil, err
 	}
 
-	s := &Server{opts: opts, guests: guests, once: newSecret(), session: newSecret()}
+	s := &Server{opts: opts, guests: guests, signInToken: newSecret(), session: newSecret()}
 	s.pages, err = gateway.New(gateway.Options{
 		Repositories: singleRepository{opts}, Access: access{s}, Parts: s.parts(), Edit: s.edit,
-		Timeout:      5 * time.Minute, // for a sync
+		Timeout:      5 * time.Minute, // long enough for a sync
 		MaxPerClient: 64,              // guests may all come through one tunnel
 	})
 	if err != nil {
@@ -94,13 +95,13 @@ func Listen(ctx context.Context, opts Options) (*Server, error) {
 	if s.listener, err = listen(); err != nil {
 		return nil, err
 	}
-	s.cookie = fmt.Sprintf("aergo-%d", s.listener.Addr().(*net.TCPAddr).Port)
+	s.cookieName = fmt.Sprintf("aergo-%d", s.listener.Addr().(*net.TCPAddr).Port)
 	if len(guests) > 0 {
-		if s.outside, err = listenForGuests(opts.GuestsAt); err != nil {
+		if s.guestListener, err = listenForGuests(opts.GuestsAt); err != nil {
 			return nil, errors.Join(err, s.listener.Close())
 		}
 		if err := s.admitGuests(ctx); err != nil {
-			return nil, errors.Join(err, s.listener.Close(), s.outside.Close())
+			return nil, errors.Join(err, s.listener.Close(), s.guestListener.Close())
 		}
 	}
 	return s, nil
@@ -117,12 +118,13 @@ func (s *Server) run(ctx context.Context, identity, command string, fn func(r re
 	return s.opts.Edit(ctx, identity, command, fn)
 }
 
-// listen listens on a loopback address. Where all of 127.0.0.0/8 is one, it takes any of them: browsers send
-// the cookies of a host to all its ports, and on 127.0.0.1 other programs listen.
+// listen listens on a loopback address. On Linux, where all of 127.0.0.0/8 is loopback, it picks a random
+// address in that range, because browsers send a host's cookies to all its ports, and other programs listen
+// on 127.0.0.1.
 func listen() (net.Listener, error) {
 	if runtime.GOOS == "linux" {
 		var b [3]byte
-		_, _ = rand.Read(b[:]) // it never fails
+		_, _ = rand.Read(b[:]) // rand.Read never fails
 		if l, err := net.Listen("tcp4", net.JoinHostPort(net.IPv4(127, 1+b[0]%254, b[1], 1+b[2]%254).String(), "0")); err == nil {
 			return l, nil
 		}
@@ -138,34 +140,34 @@ func newSecret() string {
 
 func (s *Server) host() string { return s.listener.Addr().String() }
 
-// openPath, with the token behind it, signs in.
+// openPath is the prefix of sign-in URLs. The token follows it.
 const openPath = "/open/"
 
 // URL returns the address that signs in the first browser to open it.
 func (s *Server) URL() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return "http://" + s.host() + openPath + s.once
+	return "http://" + s.host() + openPath + s.signInToken
 }
 
-// stopWait is how long answers under way may take when the server stops.
-const stopWait = 5 * time.Second
+// shutdownTimeout is how long requests in progress may take to finish when the server stops.
+const shutdownTimeout = 5 * time.Second
 
-// Serve answers until ctx ends.
+// Serve serves requests until ctx is done.
 func (s *Server) Serve(ctx context.Context) error {
 	server := s.pages.Server()
 	server.Handler = s
 	served := make(chan error, 2)
 	go func() { served <- server.Serve(s.listener) }()
-	if s.outside != nil {
-		go func() { served <- server.Serve(s.outside) }()
+	if s.guestListener != nil {
+		go func() { served <- server.Serve(s.guestListener) }()
 	}
 	select {
 	case err := <-served:
 		return errors.Join(err, server.Close())
 	case <-ctx.Done():
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopWait)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 	defer cancel()
 	if server.Shutdown(ctx) != nil {
 		return server.Close()
@@ -175,7 +177,7 @@ func (s *Server) Serve(ctx context.Context) error {
 
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	// The listener tells the owner from guests, since anybody can forge the Host header.
+	// Distinguish the owner from guests by the listener, since any client can forge the Host header.
 	at, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
 	isOwner := at != nil && at.String() == s.host()
 	if isOwner && r.Host != s.host() || !isOwner && r.Host != s.guestHost() {
@@ -184,10 +186,10 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 
 	token, opens := strings.CutPrefix(r.URL.Path, openPath)
-	if shown, err := r.Cookie(s.cookie); err == nil && !opens {
+	if shown, err := r.Cookie(s.cookieName); err == nil && !opens {
 		token = shown.Value
 	}
-	_, isGuest := s.guestWith(token)
+	_, isGuest := s.findGuestBySecret(token)
 
 	switch {
 	case isOwner && opens:
@@ -207,12 +209,12 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func equalSecrets(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
-// signInOwner signs in the first browser that comes.
+// signInOwner signs in the first browser that presents the one-time token, and refuses all later ones.
 func (s *Server) signInOwner(w http.ResponseWriter, token string) {
 	s.mu.Lock()
-	first := s.once != "" && equalSecrets(token, s.once)
+	first := s.signInToken != "" && equalSecrets(token, s.signInToken)
 	if first {
-		s.once = ""
+		s.signInToken = ""
 	}
 	s.mu.Unlock()
 	if !first {
@@ -225,27 +227,27 @@ func (s *Server) signInOwner(w http.ResponseWriter, token string) {
 
 // signIn gives a browser its cookie, and redirects it.
 func (s *Server) signIn(w http.ResponseWriter, session string, sameSite http.SameSite, to string) {
-	http.SetCookie(w, &http.Cookie{Name: s.cookie, Value: session, Path: "/", HttpOnly: true, SameSite: sameSite})
+	http.SetCookie(w, &http.Cookie{Name: s.cookieName, Value: session, Path: "/", HttpOnly: true, SameSite: sameSite})
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("Referrer-Policy", "no-referrer")
 	w.Header().Set("Location", to)
 	w.WriteHeader(http.StatusSeeOther)
 }
 
-// writeRefusal answers with words, and nothing of the repository.
-func writeRefusal(w http.ResponseWriter, status int, words string) {
+// writeRefusal responds with a plain-text message that reveals nothing about the repository.
+func writeRefusal(w http.ResponseWriter, status int, message string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.WriteHeader(status)
-	fmt.Fprintln(w, words)
+	fmt.Fprintln(w, message)
 }
 
 // access lets the owner do everything, and guests read and edit sheets. It implements gateway.Access.
 type access struct{ s *Server }
 
 func (a access) Authenticate(_ context.Context, token string) (object.Identity, error) {
-	if who, isGuest := a.s.guestWith(token); isGuest {
+	if who, isGuest := a.s.findGuestBySecret(token); isGuest {
 		return who, nil
 	}
 	if !equalSecrets(token, a.s.session) {
@@ -255,7 +257,7 @@ func (a access) Authenticate(_ context.Context, token string) (object.Identity, 
 }
 
 func (a access) Allow(_ context.Context, who object.Identity, _ string, action gateway.Action, _ ref.Name) error {
-	isGuest := slices.ContainsFunc(a.s.guests, func(g guest) bool { return g.who == who })
+	isGuest := slices.ContainsFunc(a.s.guests, func(g guest) bool { return g.user == who })
 	if isGuest && (action == gateway.Read || action == sheets.Edit || action == sheets.Decide) {
 		return nil
 	}

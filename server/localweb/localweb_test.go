@@ -17,7 +17,7 @@ import (
 	"aergo/server/workspace"
 )
 
-// hostileText is what a stranger would like a page to run.
+// hostileText tries to inject scripts into a page.
 const hostileText = `"><script>alert(1)</script><img src=x onerror=alert(1)>`
 
 // serve serves a repository that has a conflict, until the test ends.
@@ -49,8 +49,8 @@ func serveTo(t *testing.T, r *repo.Repo, guests ...string) *Server {
 // serveWithAPI is like serveTo, but makes changes through api.
 func serveWithAPI(t *testing.T, r *repo.Repo, api repo.API, guests ...string) *Server {
 	t.Helper()
-	// With locks of its own a reader would take back what another request is writing, as that of a dead
-	// process.
+	// Share the repository's locks. With separate locks, a reader would mistake another request's unfinished
+	// change for that of a crashed process, and roll it back.
 	opts := repotest.Options(t)
 	opts.Lock, opts.Intake = r.Inside().Opts.Lock, r.Inside().Opts.MempoolLock
 	opts.Keys = r.Inside().Opts.Keys // has the keys of earlier guests
@@ -73,15 +73,15 @@ func serveWithAPI(t *testing.T, r *repo.Repo, api repo.API, guests ...string) *S
 	return s
 }
 
-// visitor is a browser, as far as it keeps cookies.
-func visitor(t *testing.T) *http.Client {
+// newCookieClient returns an HTTP client that keeps cookies, as a browser does.
+func newCookieClient(t *testing.T) *http.Client {
 	t.Helper()
 	jar, err := cookiejar.New(nil)
 	must.Do(t, err)
 	return &http.Client{Jar: jar}
 }
 
-func read(t *testing.T, c *http.Client, r *http.Request) (int, string) {
+func doRequest(t *testing.T, c *http.Client, r *http.Request) (int, string) {
 	t.Helper()
 	answer, err := c.Do(r)
 	must.Do(t, err)
@@ -91,7 +91,7 @@ func read(t *testing.T, c *http.Client, r *http.Request) (int, string) {
 	return answer.StatusCode, string(text)
 }
 
-func ask(t *testing.T, method, address, body string, headers ...string) *http.Request {
+func newRequest(t *testing.T, method, address, body string, headers ...string) *http.Request {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), method, address, strings.NewReader(body))
 	must.Do(t, err)
@@ -108,62 +108,64 @@ func wantCount(t *testing.T, r repo.API, want string) {
 	}
 }
 
-// TestTheFirstIsSignedIn opens the address twice, and asks without having opened it.
+// TestTheFirstIsSignedIn checks that the sign-in URL works only once, and that clients that have not opened
+// it are refused.
 func TestTheFirstIsSignedIn(t *testing.T) {
 	s, _ := serve(t)
 	if ip := s.listener.Addr().(*net.TCPAddr).IP; !ip.IsLoopback() {
 		t.Fatalf("it listens on %s", ip)
 	}
 	address, home := s.URL(), "http://"+s.host()
-	owner, other := visitor(t), visitor(t)
-	if status, text := read(t, other, ask(t, http.MethodGet, home+"/r/shop", "")); status != http.StatusUnauthorized ||
+	owner, other := newCookieClient(t), newCookieClient(t)
+	if status, text := doRequest(t, other, newRequest(t, http.MethodGet, home+"/r/shop", "")); status != http.StatusUnauthorized ||
 		strings.Contains(text, "stock") {
 		t.Errorf("a stranger is answered %d %s", status, text)
 	}
-	if status, _ := read(t, other, ask(t, http.MethodGet, home+openPath+"guess", "")); status != http.StatusForbidden {
+	if status, _ := doRequest(t, other, newRequest(t, http.MethodGet, home+openPath+"guess", "")); status != http.StatusForbidden {
 		t.Errorf("a guess is answered %d", status)
 	}
-	if status, text := read(t, owner, ask(t, http.MethodGet, address, "")); status != http.StatusOK ||
+	if status, text := doRequest(t, owner, newRequest(t, http.MethodGet, address, "")); status != http.StatusOK ||
 		!strings.Contains(text, "Open the shop") {
 		t.Errorf("the owner is answered %d %s", status, text)
 	}
-	if status, _ := read(t, other, ask(t, http.MethodGet, address, "")); status != http.StatusForbidden {
+	if status, _ := doRequest(t, other, newRequest(t, http.MethodGet, address, "")); status != http.StatusForbidden {
 		t.Errorf("the second one is answered %d", status)
 	}
-	if status, _ := read(t, owner, ask(t, http.MethodGet, home+"/api/v1/repositories/shop/-/status", "")); status != http.StatusOK {
+	status, _ := doRequest(t, owner, newRequest(t, http.MethodGet, home+"/api/v1/repositories/shop/-/status", ""))
+	if status != http.StatusOK {
 		t.Errorf("the owner's next request is answered %d", status)
 	}
-	named := ask(t, http.MethodGet, home+"/r/shop", "")
+	named := newRequest(t, http.MethodGet, home+"/r/shop", "")
 	named.Host = "shop.example.org"
-	if status, _ := read(t, owner, named); status != http.StatusMisdirectedRequest {
+	if status, _ := doRequest(t, owner, named); status != http.StatusMisdirectedRequest {
 		t.Errorf("by another name it answers %d", status)
 	}
-	if status, _ := read(t, other,
-		ask(t, http.MethodGet, home+"/r/shop", "", "Authorization", "Bearer "+s.URL())); status != http.StatusUnauthorized {
+	if status, _ := doRequest(t, other,
+		newRequest(t, http.MethodGet, home+"/r/shop", "", "Authorization", "Bearer "+s.URL())); status != http.StatusUnauthorized {
 		t.Errorf("a token that is none is answered %d", status)
 	}
 }
 
-// TestOtherSitesChangeNothing sends a form with the owner's cookie, as a page of another site has a browser
-// do.
+// TestOtherSitesChangeNothing checks that a form with the owner's cookie is refused if its headers show that
+// another site has sent it.
 func TestOtherSitesChangeNothing(t *testing.T) {
 	s, r := serve(t)
-	owner := visitor(t)
-	read(t, owner, ask(t, http.MethodGet, s.URL(), ""))
+	owner := newCookieClient(t)
+	doRequest(t, owner, newRequest(t, http.MethodGet, s.URL(), ""))
 	form := url.Values{"table": {"stock"}, "key": {"apple"}, "branch": {"master"}, "field": {"count"}, "was": {"8"}, "value": {"0"}}.Encode()
 	const kind = "application/x-www-form-urlencoded"
 	address := "http://" + s.host() + "/r/shop/-/edit"
 	for _, headers := range [][]string{
 		{"Sec-Fetch-Site", "cross-site"}, {"Sec-Fetch-Site", "same-site"}, {"Origin", "http://127.0.0.1:1"}, {"Origin", "null"},
 	} {
-		if status, _ := read(t, owner,
-			ask(t, http.MethodPost, address, form, append(headers, "Content-Type", kind)...)); status != http.StatusForbidden {
+		if status, _ := doRequest(t, owner,
+			newRequest(t, http.MethodPost, address, form, append(headers, "Content-Type", kind)...)); status != http.StatusForbidden {
 			t.Errorf("%s: %d", headers, status)
 		}
 	}
 	wantCount(t, r, "8")
-	if status, text := read(t, owner,
-		ask(t, http.MethodPost, address, form, "Sec-Fetch-Site", "same-origin", "Content-Type", kind)); status != http.StatusOK {
+	if status, text := doRequest(t, owner,
+		newRequest(t, http.MethodPost, address, form, "Sec-Fetch-Site", "same-origin", "Content-Type", kind)); status != http.StatusOK {
 		t.Errorf("the owner's own form: %d %s", status, text)
 	}
 	wantCount(t, r, "0")

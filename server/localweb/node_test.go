@@ -37,7 +37,7 @@ func TestPagesOfANode(t *testing.T) {
 	ann.mustUpload("name=stock.csv", strings.Replace(stockFile, "50", "55", 1))
 
 	var head object.Hash
-	ann.terminal(func(r repo.API) error {
+	ann.useRepo(func(r repo.API) error {
 		if _, err := r.RemoveRemote(t.Context(), repo.DefaultRemote); err != nil {
 			return err
 		}

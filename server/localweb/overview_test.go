@@ -17,11 +17,11 @@ import (
 // signInOwner returns a function that gets a page of the repository as its owner.
 func signInOwner(t *testing.T, s *Server) func(page string) string {
 	t.Helper()
-	owner := visitor(t)
-	read(t, owner, ask(t, http.MethodGet, s.URL(), ""))
+	owner := newCookieClient(t)
+	doRequest(t, owner, newRequest(t, http.MethodGet, s.URL(), ""))
 	return func(page string) string {
 		t.Helper()
-		status, body := read(t, owner, ask(t, http.MethodGet, "http://"+s.host()+"/r/shop"+page, ""))
+		status, body := doRequest(t, owner, newRequest(t, http.MethodGet, "http://"+s.host()+"/r/shop"+page, ""))
 		if status != http.StatusOK {
 			t.Fatalf("%s: %d %s", page, status, body)
 		}
@@ -29,7 +29,7 @@ func signInOwner(t *testing.T, s *Server) func(page string) string {
 	}
 }
 
-// wantText fails unless a page has each text, ignoring its tags.
+// wantText fails the test unless page, with its tags removed, contains all of wants.
 func wantText(t *testing.T, page string, wants ...string) {
 	t.Helper()
 	text := strings.Join(strings.Fields(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(page, " ")), " ")
@@ -84,7 +84,7 @@ func TestSheetShowsOldCommitsReadOnly(t *testing.T) {
 	s := serveTo(t, r, "Bo")
 	wantText(t, signInOwner(t, s)("/-/table?table=prices&at=master~1"), "At commit", "Latest version")
 
-	bo := come(t, s, s.Guests()[0])
+	bo := signInGuest(t, s, s.Guests()[0])
 	bo.set(bo.window(), 0, "price", "9")
 	var old struct {
 		sheet.Window
@@ -99,7 +99,8 @@ func TestSheetShowsOldCommitsReadOnly(t *testing.T) {
 	if status := bo.call("draft?table=prices&branch=master~1", edits, nil); status != http.StatusNotFound {
 		t.Errorf("an edit of the old commit is answered with %d", status)
 	}
-	if status, _ := read(t, bo.client, ask(t, http.MethodGet, bo.home+"/r/shop/-/table?table=none", "")); status != http.StatusNotFound {
+	status, _ := doRequest(t, bo.client, newRequest(t, http.MethodGet, bo.home+"/r/shop/-/table?table=none", ""))
+	if status != http.StatusNotFound {
 		t.Errorf("an unknown table is answered with %d", status)
 	}
 	if status := bo.call("sheet?table=prices&branch=nobody", nil, nil); status != http.StatusNotFound {

@@ -12,7 +12,7 @@ import (
 	"aergo/server/workspace"
 )
 
-// parts are the pages that other packages bring, one on each line.
+// parts returns the pages that other packages contribute.
 func (s *Server) parts() []gateway.Part {
 	return []gateway.Part{
 		sheets.Part(sheets.Options{As: s.asCaller, Local: true}),
@@ -22,8 +22,8 @@ func (s *Server) parts() []gateway.Part {
 	}
 }
 
-// network returns the network's status through the API that commands use, which reaches the daemon of a node.
-// It changes nothing, so guests may call it.
+// network returns the status of the repository's consensus network. It uses the same API as commands do, so
+// that it reaches the daemon if the repository is a node. It changes nothing, so guests may call it.
 func (s *Server) network(v gateway.Visit) (n repo.NetworkInfo, err error) {
 	err = s.edit(v.Context(), v.Name(), func(r repo.API) error {
 		n, err = r.Network(v.Context())
@@ -32,7 +32,8 @@ func (s *Server) network(v gateway.Visit) (n repo.NetworkInfo, err error) {
 	return n, err
 }
 
-// asCaller signs with the key of the owner or of a guest.
+// asCaller runs fn with a repository that signs with the visitor's key, whether the visitor is the owner or a
+// guest.
 func (s *Server) asCaller(v gateway.Visit, _ string, fn func(*plumbing.Repository, repo.API) error) error {
 	r := v.Repository().Inside()
 	opts := r.Opts
@@ -40,7 +41,8 @@ func (s *Server) asCaller(v gateway.Visit, _ string, fn func(*plumbing.Repositor
 	return s.runCommand(v, "", func(api repo.API) error { return fn(r.WithOptions(opts, r.Config()), api) })
 }
 
-// review acts on a proposal. No guest signs such an act as the owner.
+// review runs an action on a proposal. It goes through v.Edit, which refuses guests, so no guest can sign the
+// action as the owner.
 func (s *Server) review(v gateway.Visit, fn func(repo.API) error) error {
 	return v.Edit(s.thenWriteFiles(v, fn))
 }

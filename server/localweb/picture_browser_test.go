@@ -40,15 +40,15 @@ func TestBrowserShowsConflict(t *testing.T) {
 	must.Do(t, err)
 
 	const width, height = 860, 520
-	w := newWorker(t)
-	h := w.sit(width, serveTo(t, r).URL())
+	w := newBrowser(t)
+	h := w.openWindow(width, serveTo(t, r).URL())
 	h.do(chromedp.EmulateViewport(width, height, chromedp.EmulateScale(2)))
-	w.lead(chromedp.Navigate(w.evaluate(`document.querySelector("a[href$='table=stock']").href`)))
-	h.cursorAt(0, 0)
+	w.navigateBy(chromedp.Navigate(w.evaluate(`document.querySelector("a[href$='table=stock']").href`)))
+	h.waitForCursor(0, 0)
 
 	h.click(cell(0, 2))
 	for _, want := range []string{"8.40", "ada", "6.90", "ben"} {
-		h.says("#choices", want)
+		h.waitForText("#choices", want)
 	}
-	h.look("conflict")
+	h.screenshotAndAudit("conflict")
 }

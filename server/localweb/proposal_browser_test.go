@@ -17,7 +17,8 @@ import (
 
 const hostileMarkup = "<img src=x onerror=alert(1)>"
 
-// withProposal returns a price list whose master takes one approval, and for which bob has proposed a change.
+// withProposal returns a repository with a price list. Its branch master needs one approval, and bob has
+// proposed a change to it.
 func withProposal(t *testing.T) *repo.Repo {
 	r, err := withTable(t, priceList).As(t.Context(), repotest.Options(t, "bob"))
 	must.Do(t, err)
@@ -39,16 +40,17 @@ func withProposal(t *testing.T) *repo.Repo {
 	return r
 }
 
-// follow uses a link or a button, at a desk by Tab and Enter alone, and returns what the next page says.
-func (h *hands) follow(selector string) string {
+// follow activates a link or a button, and returns the text of the next page. On a desktop it uses only Tab
+// and Enter.
+func (h *sheetDriver) follow(selector string) string {
 	h.t.Helper()
 	if h.width == phone {
-		return h.lead(chromedp.Click(chromedp.CSS(selector)))
+		return h.navigateBy(chromedp.Click(chromedp.CSS(selector)))
 	}
 
 	for range 60 {
 		if h.press("Tab"); h.evaluate(fmt.Sprintf(`String(document.activeElement.matches(%q))`, selector)) == "true" {
-			return h.lead(chromedp.KeyEvent("\r"))
+			return h.navigateBy(chromedp.KeyEvent("\r"))
 		}
 	}
 	h.t.Fatalf("Tab does not lead to %s", selector)
@@ -56,23 +58,23 @@ func (h *hands) follow(selector string) string {
 }
 
 func TestBrowserSheetsAreReviewed(t *testing.T) {
-	atBothWidths(t, func(w *worker, width int64) {
+	atBothWidths(t, func(w *browser, width int64) {
 		r := withProposal(t)
-		h := w.sit(width, serveTo(t, r).URL())
-		sees(t, h.follow(`nav a[href*="/proposals"]`), "Dearer "+hostileMarkup, "0 of 1 approval")
+		h := w.openWindow(width, serveTo(t, r).URL())
+		wantContains(t, h.follow(`nav a[href*="/proposals"]`), "Dearer "+hostileMarkup, "0 of 1 approval")
 		h.evaluate(`document.querySelectorAll("details").forEach((e) => e.open = true), ""`)
-		h.look("proposals")
+		h.screenshotAndAudit("proposals")
 
-		sees(t, h.follow(".proposals a"), "Not ready", "Pins")
+		wantContains(t, h.follow(".proposals a"), "Not ready", "Pins")
 		h.follow(`.ask[href*="field=price"]`)
-		h.look("ask")
+		h.screenshotAndAudit("ask")
 		h.press("Net? " + hostileMarkup) // the field has the focus
-		sees(t, h.follow(".thread button"), "on price", "Net? "+hostileMarkup)
+		wantContains(t, h.follow(".thread button"), "on price", "Net? "+hostileMarkup)
 
-		sees(t, h.follow("button[value=approve]"), "Ready to merge", "approved by ada")
-		h.look("approved")
-		sees(t, h.follow("button[value=merge]"), "merged as")
-		h.look("merged")
+		wantContains(t, h.follow("button[value=approve]"), "Ready to merge", "approved by ada")
+		h.screenshotAndAudit("approved")
+		wantContains(t, h.follow("button[value=merge]"), "merged as")
+		h.screenshotAndAudit("merged")
 		wantField(t, r, "c3", "price", "1.25")
 	})
 }

@@ -15,7 +15,7 @@ import (
 	"aergo/repo"
 )
 
-// withTable returns a repository with the table prices, which a file shows.
+// withTable returns a repository whose table prices is imported from the CSV text in file.
 func withTable(t testing.TB, file string) *repo.Repo {
 	t.Helper()
 	r := repotest.New(t)
@@ -26,25 +26,26 @@ func withTable(t testing.TB, file string) *repo.Repo {
 	return r
 }
 
-// caller is a guest who asks the routes as the sheet's scripts do.
-type caller struct {
+// guestClient is a signed-in guest that calls the API as the sheet's scripts do.
+type guestClient struct {
 	t      *testing.T
 	client *http.Client
 	home   string
 }
 
-func come(t *testing.T, s *Server, g Guest) *caller {
+func signInGuest(t *testing.T, s *Server, g Guest) *guestClient {
 	t.Helper()
-	c := &caller{t, visitor(t), "http://" + s.guestHost()}
-	if status, text := read(t, c.client, ask(t, http.MethodGet, g.URL, "")); status != http.StatusOK ||
+	c := &guestClient{t, newCookieClient(t), "http://" + s.guestHost()}
+	if status, text := doRequest(t, c.client, newRequest(t, http.MethodGet, g.URL, "")); status != http.StatusOK ||
 		!strings.Contains(text, `data-table="prices"`) {
 		t.Fatalf("%s is answered %d %s", g.Name, status, text)
 	}
 	return c
 }
 
-// call posts a body, or gets if there is none, and returns the status.
-func (c *caller) call(route string, body, into any) int {
+// call posts body as JSON, or sends a GET request if body is nil. It decodes the response into into, unless
+// that is nil, and returns the status.
+func (c *guestClient) call(route string, body, into any) int {
 	c.t.Helper()
 	method, sent := http.MethodGet, []byte(nil)
 	if body != nil {
@@ -52,19 +53,19 @@ func (c *caller) call(route string, body, into any) int {
 		sent, _ = json.Marshal(body)
 	}
 
-	status, text := read(c.t, c.client, ask(c.t, method, c.home+"/api/v1/repositories/shop/-/"+route, string(sent)))
+	status, text := doRequest(c.t, c.client, newRequest(c.t, method, c.home+"/api/v1/repositories/shop/-/"+route, string(sent)))
 	if status >= http.StatusInternalServerError || into != nil && json.Unmarshal([]byte(text), into) != nil {
 		c.t.Errorf("%s: %d %s", route, status, text)
 	}
 	return status
 }
 
-func (c *caller) window() (w sheet.Window) {
+func (c *guestClient) window() (w sheet.Window) {
 	c.call("sheet?table=prices", nil, &w)
 	return w
 }
 
-func (c *caller) set(w sheet.Window, row int, column, text string) {
+func (c *guestClient) set(w sheet.Window, row int, column, text string) {
 	c.t.Helper()
 	edit := sheet.Edit{Do: sheet.Set, Row: w.Rows[row].ID, Column: column, Text: text, At: w.Block}
 	if status := c.call("draft?table=prices", map[string]any{"edits": []sheet.Edit{edit}}, nil); status != http.StatusOK {
@@ -72,8 +73,8 @@ func (c *caller) set(w sheet.Window, row int, column, text string) {
 	}
 }
 
-// commit commits the draft, and says whether it has to be decided first.
-func (c *caller) commit() (clashes bool) {
+// commit commits the draft, and reports whether the commit was refused because of conflicts.
+func (c *guestClient) commit() (hasConflicts bool) {
 	var said json.RawMessage
 	status := c.call("draft-commit", map[string]string{"message": "Mine"}, &said)
 	if status != http.StatusOK && status != http.StatusConflict {
@@ -82,8 +83,8 @@ func (c *caller) commit() (clashes bool) {
 	return status == http.StatusConflict
 }
 
-// TestTenPeopleLoseNoCell has each fill a column of their own in the same rows, and add their name to one
-// cell that all want.
+// TestTenPeopleLoseNoCell has ten guests concurrently fill their own columns of the same rows, and append
+// their names to one shared cell. No edit may be lost.
 func TestTenPeopleLoseNoCell(t *testing.T) {
 	const people, rows = 10, 3
 	var names []string
@@ -99,7 +100,7 @@ func TestTenPeopleLoseNoCell(t *testing.T) {
 
 	var all sync.WaitGroup
 	for _, g := range s.Guests() {
-		c := come(t, s, g)
+		c := signInGuest(t, s, g)
 		all.Go(func() {
 			w := c.window()
 			for row := range rows {
@@ -107,7 +108,7 @@ func TestTenPeopleLoseNoCell(t *testing.T) {
 			}
 			c.set(w, 0, "all", w.Rows[0].Cells[1]+" "+g.Name)
 
-			// Each refusal means that somebody else has got through.
+			// Each refusal means that another guest has committed, which bounds the retries.
 			for tries := 0; c.commit() && tries < people; tries++ {
 				w = c.window()
 				c.set(w, 0, "all", *w.Rows[0].Marks[1].Was+" "+g.Name)
@@ -137,40 +138,40 @@ func TestTenPeopleLoseNoCell(t *testing.T) {
 func TestGuestsEditSheetsAndNothingElse(t *testing.T) {
 	r := withTable(t, "sku,price\na,1\n")
 	s := serveTo(t, r, "Bo")
-	bo := come(t, s, s.Guests()[0])
-	come(t, s, s.Guests()[0]) // on a phone, too
+	bo := signInGuest(t, s, s.Guests()[0])
+	signInGuest(t, s, s.Guests()[0]) // the link works on a second device
 	outside, inside := "http://"+s.guestHost(), "http://"+s.host()
 	_, ownerSecret, _ := strings.Cut(s.URL(), openPath)
 	const api = "/api/v1/repositories/shop/-/"
 
-	renamed := ask(t, http.MethodGet, outside+openPath+ownerSecret, "")
+	renamed := newRequest(t, http.MethodGet, outside+openPath+ownerSecret, "")
 	renamed.Host = s.host()
 	for i, c := range []struct {
 		by     *http.Client
 		r      *http.Request
 		status int
 	}{
-		{visitor(t), ask(t, http.MethodGet, outside+"/r/shop", ""), http.StatusUnauthorized},
-		{visitor(t), ask(t, http.MethodGet, outside+openPath+ownerSecret, ""), http.StatusUnauthorized},
-		{visitor(t), renamed, http.StatusMisdirectedRequest},
-		{visitor(t), ask(t, http.MethodGet, inside+openPath+s.guests[0].secret, ""), http.StatusForbidden},
-		{bo.client, ask(t, http.MethodPost, outside+"/r/shop/-/edit", ""), http.StatusForbidden},
-		{bo.client, ask(t, http.MethodPost, outside+api+"draft-drop", "{}", "Origin", inside), http.StatusForbidden},
-		{bo.client, ask(t, http.MethodPost, outside+api+"draft?table=aergo.contracts", `{"edits":[]}`), http.StatusConflict},
-		{bo.client, ask(t, http.MethodPost, outside+api+"draft?table=prices", `{"edit":[]}`), http.StatusBadRequest},
-		{bo.client, ask(t, http.MethodGet, outside+api+"sheet?table=prices&from=-1", ""), http.StatusBadRequest},
-		{bo.client, ask(t, http.MethodGet, outside+api+"sheet?table=prices&branch=none", ""), http.StatusNotFound},
-		{bo.client, ask(t, http.MethodGet, outside+"/r/shop/-/history", ""), http.StatusOK},
+		{newCookieClient(t), newRequest(t, http.MethodGet, outside+"/r/shop", ""), http.StatusUnauthorized},
+		{newCookieClient(t), newRequest(t, http.MethodGet, outside+openPath+ownerSecret, ""), http.StatusUnauthorized},
+		{newCookieClient(t), renamed, http.StatusMisdirectedRequest},
+		{newCookieClient(t), newRequest(t, http.MethodGet, inside+openPath+s.guests[0].secret, ""), http.StatusForbidden},
+		{bo.client, newRequest(t, http.MethodPost, outside+"/r/shop/-/edit", ""), http.StatusForbidden},
+		{bo.client, newRequest(t, http.MethodPost, outside+api+"draft-drop", "{}", "Origin", inside), http.StatusForbidden},
+		{bo.client, newRequest(t, http.MethodPost, outside+api+"draft?table=aergo.contracts", `{"edits":[]}`), http.StatusConflict},
+		{bo.client, newRequest(t, http.MethodPost, outside+api+"draft?table=prices", `{"edit":[]}`), http.StatusBadRequest},
+		{bo.client, newRequest(t, http.MethodGet, outside+api+"sheet?table=prices&from=-1", ""), http.StatusBadRequest},
+		{bo.client, newRequest(t, http.MethodGet, outside+api+"sheet?table=prices&branch=none", ""), http.StatusNotFound},
+		{bo.client, newRequest(t, http.MethodGet, outside+"/r/shop/-/history", ""), http.StatusOK},
 	} {
-		if status, text := read(t, c.by, c.r); status != c.status {
+		if status, text := doRequest(t, c.by, c.r); status != c.status {
 			t.Errorf("%d: %s is answered %d %s", i, c.r.URL.Path, status, text)
 		}
 	}
 
-	// A draft outlasts the server.
+	// A draft survives a restart of the server.
 	bo.set(bo.window(), 0, "price", "2")
 	s = serveTo(t, r, "Bo")
-	if got := come(t, s, s.Guests()[0]).window().Rows[0].Cells[1]; got != "2" {
+	if got := signInGuest(t, s, s.Guests()[0]).window().Rows[0].Cells[1]; got != "2" {
 		t.Errorf("the next day Bo sees %s", got)
 	}
 }
@@ -191,9 +192,9 @@ func TestGuestsNeedNamesAndOneAddress(t *testing.T) {
 
 func TestOnlyTheScriptsOfASheetMayAsk(t *testing.T) {
 	s := serveTo(t, withTable(t, "sku,price\na,1\n"), "Bo")
-	bo := come(t, s, s.Guests()[0])
+	bo := signInGuest(t, s, s.Guests()[0])
 	policy := func(page string) string {
-		answer, err := bo.client.Do(ask(t, http.MethodGet, bo.home+"/r/shop/-/"+page, ""))
+		answer, err := bo.client.Do(newRequest(t, http.MethodGet, bo.home+"/r/shop/-/"+page, ""))
 		must.Do(t, err)
 		must.Do(t, answer.Body.Close())
 		return answer.Header.Get("Content-Security-Policy")

@@ -36,7 +36,7 @@ Ada keeps this list. See [the supplier](https://example.com/) and [this file](RE
 - [a script](javascript:alert(1)) ![a tracker](https://example.com/pixel.png)
 `
 
-// hostileName is for tables and columns.
+// hostileName is a name for tables and columns that tries to inject a script.
 const hostileName = `<img src=x onerror=alert(1)>`
 
 // newShop returns a repository with something to show on every page.
@@ -89,19 +89,19 @@ func (fiveDelegates) Network(context.Context) (repo.NetworkInfo, error) {
 	return n, nil
 }
 
-// show changes the window's width and colour scheme, and waits until the page has been drawn.
-func (h *hands) show(width int64, scheme string) {
+// setView changes the window's width and colour scheme, and waits until the page has been drawn.
+func (h *sheetDriver) setView(width int64, scheme string) {
 	h.t.Helper()
 	h.width = width
-	h.do(chromedp.EmulateViewport(width, 800, chromedp.EmulateMobile)) // so that no scroll bar takes room
+	h.do(chromedp.EmulateViewport(width, 800, chromedp.EmulateMobile)) // mobile, so scroll bars take no space
 	media := emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}}
 	_, err := chromedp.Call(h.ctx, emulation.SetEmulatedMedia, media)
 	must.Do(h.t, err)
 	h.await(`new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(() => drawn(""))))`)
 }
 
-// frameFaults lists the faults of any page: users' text that became an element, tabs on several lines, and
-// controls that reach out of the window.
+// frameFaults is a script that lists the faults that any page can have: user text that became an element,
+// tabs that wrap, and controls that extend beyond the window.
 const frameFaults = `[
 	...document.querySelectorAll("body script, [onerror], img[src=x], img[src^=http], a[href^=javascript]"),
 	...[...document.querySelectorAll(".tabs > div > a")].filter((tab, _, tabs) => tab.offsetTop !== tabs[0].offsetTop),
@@ -111,19 +111,19 @@ const frameFaults = `[
 
 // inspect checks the page on a wide light screen and on a dark phone. With AERGO_SCREENSHOTS it also checks
 // the other two combinations, and saves all four.
-func (h *hands) inspect(name string) {
+func (h *sheetDriver) inspect(name string) {
 	h.t.Helper()
 	folder := os.Getenv("AERGO_SCREENSHOTS")
 	views := []struct {
 		width  int64
 		scheme string
-	}{{desk, "light"}, {phone, "dark"}, {phone, "light"}, {desk, "dark"}}
+	}{{desktop, "light"}, {phone, "dark"}, {phone, "light"}, {desktop, "dark"}}
 	if folder == "" {
 		views = views[:2]
 	}
 
 	for _, view := range views {
-		h.show(view.width, view.scheme)
+		h.setView(view.width, view.scheme)
 		h.audit(name + ", " + view.scheme)
 		if faults := h.evaluate(frameFaults); faults != "" {
 			h.t.Errorf("%s at %d:\n%s", name, h.width, faults)
@@ -143,7 +143,7 @@ func TestBrowserEveryPage(t *testing.T) {
 	s := serveWithAPI(t, r, fiveDelegates{r})
 	head, err := r.Show(t.Context(), "master")
 	must.Do(t, err)
-	h := newWorker(t).sit(desk, s.URL())
+	h := newBrowser(t).openWindow(desktop, s.URL())
 
 	query := func(sql string) string { return "/-/query?sql=" + url.QueryEscape(sql) }
 	hostile := url.QueryEscape(hostileName)
@@ -184,12 +184,12 @@ func TestBrowserEveryPage(t *testing.T) {
 			h.t = sub
 			defer func() { h.t = t }()
 
-			text := h.lead(chromedp.Navigate("http://" + s.host() + "/r/shop" + page.path))
+			text := h.navigateBy(chromedp.Navigate("http://" + s.host() + "/r/shop" + page.path))
 			if strings.HasSuffix(page.name, "sheet") {
-				h.cursorAt(0, 0)
+				h.waitForCursor(0, 0)
 				text = h.evaluate("document.body.innerText")
 			}
-			sees(sub, text, page.want)
+			wantContains(sub, text, page.want)
 			if strings.Contains(text, "aergo-files") || strings.Contains(text, "aergo.proposals") {
 				sub.Errorf("an internal name is shown in\n%s", text)
 			}
@@ -198,7 +198,7 @@ func TestBrowserEveryPage(t *testing.T) {
 	}
 
 	t.Run("readme", func(t *testing.T) {
-		h.lead(chromedp.Navigate("http://" + s.host() + "/r/shop"))
+		h.navigateBy(chromedp.Navigate("http://" + s.host() + "/r/shop"))
 		got := h.evaluate(`[...document.querySelectorAll(".readme :is(h3, td.right, a)")].map((e) => e.getAttribute("href") ?? e.textContent).join("|")`)
 		if want := "The shop's prices|https://example.com/|/r/shop/-/files?path=README.md|in euros"; got != want {
 			t.Errorf("the README has %s, want %s", got, want)
@@ -206,9 +206,9 @@ func TestBrowserEveryPage(t *testing.T) {
 	})
 
 	t.Run("ctrl-enter", func(t *testing.T) {
-		h.lead(chromedp.Navigate("http://" + s.host() + "/r/shop/-/query"))
+		h.navigateBy(chromedp.Navigate("http://" + s.host() + "/r/shop/-/query"))
 		h.evaluate(`document.querySelector("textarea").value = "SELECT sku, price FROM prices LIMIT 2"; document.querySelector("textarea").focus(); ""`)
-		h.lead(func(context.Context, *chromedp.Target) (chromedp.Void, error) {
+		h.navigateBy(func(context.Context, *chromedp.Target) (chromedp.Void, error) {
 			h.press("Ctrl+Enter")
 			return chromedp.Void{}, nil
 		})
@@ -218,14 +218,14 @@ func TestBrowserEveryPage(t *testing.T) {
 			t.Errorf("the chart is %s", got)
 		}
 		h.evaluate(`(list => { list.value = "count"; list.dispatchEvent(new Event("change", { bubbles: true })) })(document.querySelector("[name=y]")); ""`)
-		h.lead(chromedp.Navigate(h.evaluate("location.href")))
+		h.navigateBy(chromedp.Navigate(h.evaluate("location.href")))
 		if got := h.evaluate(chart); got != "bar coffee,rye 1,1" {
 			t.Errorf("after a reload the chart is %s", got)
 		}
 	})
 
 	t.Run("empty", func(*testing.T) {
-		h.lead(chromedp.Navigate(serveTo(t, repotest.New(t)).URL()))
+		h.navigateBy(chromedp.Navigate(serveTo(t, repotest.New(t)).URL()))
 		h.inspect("empty")
 	})
 }

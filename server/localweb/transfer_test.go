@@ -22,10 +22,10 @@ func teamWithWorkbook(t *testing.T) (ann, ben *member) {
 	return ann, ben
 }
 
-// download returns the bytes of a file, which send would unescape.
+// download returns the raw bytes of a table's file. Unlike send, it does not unescape HTML.
 func (m *member) download(query string) string {
 	m.t.Helper()
-	status, data := read(m.t, m.client, ask(m.t, http.MethodGet, "http://"+m.host+uploadRoute+query, ""))
+	status, data := doRequest(m.t, m.client, newRequest(m.t, http.MethodGet, "http://"+m.host+uploadRoute+query, ""))
 	if status != http.StatusOK {
 		m.t.Fatalf("download %s: %d %s", query, status, data)
 	}
@@ -35,7 +35,7 @@ func (m *member) download(query string) string {
 // commitFields sets fields of a row of prices, and commits them outside the browser.
 func (m *member) commitFields(key, fields string) {
 	m.t.Helper()
-	m.terminal(func(r repo.API) error {
+	m.useRepo(func(r repo.API) error {
 		_, err := r.ApplyLines(m.t.Context(), strings.NewReader(`{"op":"put","table":"prices","key":"`+key+`","fields":`+fields+`}`))
 		return err
 	})

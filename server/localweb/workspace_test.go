@@ -78,8 +78,8 @@ func (m *member) edit(ctx context.Context, identity, command string, fn func(rep
 	return fn(r)
 }
 
-// terminal does something outside the browser.
-func (m *member) terminal(fn func(r repo.API) error) {
+// useRepo calls fn with the member's repository, as a command in a terminal would.
+func (m *member) useRepo(fn func(r repo.API) error) {
 	m.t.Helper()
 	must.Do(m.t, m.edit(m.t.Context(), m.user.Identity, "", fn))
 }
@@ -100,7 +100,7 @@ func (m *member) serve() {
 		Committed: func(ctx context.Context, r repo.API) {
 			if files, err := worktree.Open(r, own, "test"); err == nil {
 				defer files.Close()
-				_, _ = files.Write(ctx) // the tests read the files
+				_, _ = files.Write(ctx) // the tests check the files
 			}
 		},
 	})
@@ -124,7 +124,7 @@ func (m *member) signIn(address string) *member {
 	m.t.Helper()
 	at, err := url.Parse(address)
 	must.Do(m.t, err)
-	m.client, m.host = visitor(m.t), at.Host
+	m.client, m.host = newCookieClient(m.t), at.Host
 	m.send(http.MethodGet, at.Path, "")
 	return m
 }
@@ -137,11 +137,12 @@ func (m *member) send(method, path, body string, header ...string) (int, string)
 	if len(header) > 0 {
 		req.Header.Set(header[0], header[1])
 	}
-	status, text := read(m.t, m.client, req)
+	status, text := doRequest(m.t, m.client, req)
 	return status, html.UnescapeString(text)
 }
 
-// page gets a page, or posts a form to it, and checks the status and some texts of the answer.
+// page posts form to a page, or gets the page if form is empty. It checks the response's status, checks that
+// it contains all of wants, and returns its text.
 func (m *member) page(page, form string, status int, wants ...string) string {
 	m.t.Helper()
 	method := http.MethodPost
@@ -163,7 +164,8 @@ func (m *member) page(page, form string, status int, wants ...string) string {
 
 const uploadRoute = "/api/v1/repositories/shop/-/table-file?"
 
-// upload previews a file and commits it. It returns the first answer that is no success.
+// upload previews a file and then commits it. It returns the preview's response if that fails, and otherwise
+// the commit's.
 func (m *member) upload(query, content string) (int, string) {
 	m.t.Helper()
 	status, text := m.send(http.MethodPost, uploadRoute+query, content)
@@ -200,7 +202,7 @@ func (m *member) save(name, content string) {
 	must.Do(m.t, os.WriteFile(filepath.Join(m.folder, name), []byte(content), 0o600))
 }
 
-// shownConflict returns the form's field for the first conflict on the page.
+// shownConflict returns the URL-encoded form field that identifies the first conflict on the conflicts page.
 func (m *member) shownConflict(wants ...string) string {
 	m.t.Helper()
 	id := regexp.MustCompile(`name="conflict" value="([^"]+)"`).FindStringSubmatch(m.page("conflicts", "", http.StatusOK, wants...))
@@ -242,7 +244,7 @@ func TestUploadsKeepOthersChanges(t *testing.T) {
 	ann.mustUpload("name=stock.csv", strings.Replace(stockFile, "20", "21", 1))
 	ann.wantFile("stock.csv", "id;name;price\n2;Pen;21\n1;Ink;55\n")
 
-	ann.terminal(func(r repo.API) error { _, err := r.Undo(t.Context()); return err })
+	ann.useRepo(func(r repo.API) error { _, err := r.Undo(t.Context()); return err })
 	ann.page("download?table=stock", "", http.StatusOK, "Pen;20")
 	ann.page("commit", "", http.StatusOK, "Nothing to commit")
 
@@ -280,7 +282,7 @@ func TestConflictsAreResolvedAsShown(t *testing.T) {
 
 	ben.save("stock.csv", "id;name;price\n2;Pen;16\n1;Ink;50\n3;Nib;2\n")
 	ben.page("commit", "message=Again", http.StatusOK)
-	ben.terminal(func(r repo.API) error { _, err := r.Push(t.Context(), repo.PushRequest{}); return err })
+	ben.useRepo(func(r repo.API) error { _, err := r.Push(t.Context(), repo.PushRequest{}); return err })
 	ann.sync("Pulled")
 	ann.page("conflicts", old+"&choice=theirs", http.StatusConflict, "your choice was not applied", "16")
 	ann.page("conflicts", ann.shownConflict()+"&choice=theirs", http.StatusOK, "Committed")
@@ -334,19 +336,19 @@ func TestChangesAreGuarded(t *testing.T) {
 
 	ann.page("sync", "do=sync&branch=other", http.StatusConflict, "another branch")
 	ann.page("commit", "message="+strings.Repeat("x", 65<<10), http.StatusRequestEntityTooLarge)
-	ann.terminal(func(r repo.API) error { _, err := r.RemoveRemote(t.Context(), "origin"); return err })
+	ann.useRepo(func(r repo.API) error { _, err := r.RemoveRemote(t.Context(), "origin"); return err })
 	ann.page("sync", "do=connect&address=hub", http.StatusBadRequest, "full path")
 	ann.page("sync", "do=connect&address="+t.TempDir(), http.StatusNotFound, "Share this repository")
 	ann.page("sync", "do=connect&address="+filepath.Join(ann.folder, "..", "..", "hub"), http.StatusOK, "0 commits ahead")
 
-	ann.terminal(func(r repo.API) error {
+	ann.useRepo(func(r repo.API) error {
 		_, err := r.ApplyLines(t.Context(), strings.NewReader(`{"op":"put","table":"stock","key":1,"fields":{"price":1}}`))
 		return err
 	})
 	ann.page("columns?table=stock", "do=add&name=x&type=text", http.StatusConflict, "uncommitted changes")
 	ann.page("commit", "message=Cheap", http.StatusOK, "Cheap")
 
-	ann.terminal(func(r repo.API) error {
+	ann.useRepo(func(r repo.API) error {
 		_, err := r.SetRule(t.Context(), proposal.RuleRequest{Branch: "master", Approvals: 1})
 		return err
 	})
@@ -356,7 +358,7 @@ func TestChangesAreGuarded(t *testing.T) {
 func TestUploadsInAnotherFormatAddToCounters(t *testing.T) {
 	t.Parallel()
 	ann, ben := teamWithStock(t)
-	ann.terminal(func(r repo.API) error {
+	ann.useRepo(func(r repo.API) error {
 		_, err := r.ChangeSchema(t.Context(), repo.SchemaChange{Table: "stock", Counters: []string{"price"}})
 		return err
 	})
@@ -385,7 +387,7 @@ func TestGuestsSignWithTheirOwnKeys(t *testing.T) {
 
 	guest := (&member{t: t}).signIn(ann.server.Guests()[0].URL)
 	guest.page("conflicts", ann.shownConflict()+"&choice=theirs", http.StatusOK, "No conflicts")
-	ann.terminal(func(r repo.API) error {
+	ann.useRepo(func(r repo.API) error {
 		err := r.Log(t.Context(), "", 1, func(b repo.Block) error {
 			if author := b.Batches[0].Author; author.Name != "guest.gus" || author.Key == b.Producer.Key {
 				t.Errorf("%s has signed the guest's choice", author.Name)

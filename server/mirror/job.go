@@ -19,19 +19,19 @@ import (
 // minEvery is the shortest time between two runs.
 const minEvery = time.Second
 
-// job is what a line of the settings asks for.
+// job is a parsed mirror or merge rule from the settings.
 type job struct {
 	repository string
-	into       ref.Name // empty for a mirror, which has all branches
+	into       ref.Name // the target branch; empty for a mirror, which updates all branches
 	remote     string   // a remote's name, an address or a path; empty for a branch of the repository itself
 	source     ref.Name // the branch that is merged; empty for a mirror
 	every      time.Duration
-	person     string // for whom a merge runs; empty for the daemon
+	person     string // the person as whom a merge runs; empty for the daemon
 }
 
 func (j job) isMirror() bool { return j.into == "" }
 
-// from returns where the job takes from, as the settings have it.
+// from returns the job's source as it is written in the settings.
 func (j job) from() string {
 	if j.remote == "" || j.source == "" {
 		return j.remote + string(j.source)
@@ -39,7 +39,7 @@ func (j job) from() string {
 	return j.remote + ":" + string(j.source)
 }
 
-// splitSchedule reads TARGET from SOURCE every DURATION.
+// splitSchedule parses "TARGET from SOURCE every DURATION".
 func splitSchedule(line string) (target, source string, every time.Duration, err error) {
 	words := strings.Fields(line)
 	if len(words) != 5 || words[1] != "from" || words[3] != "every" {
@@ -51,7 +51,7 @@ func splitSchedule(line string) (target, source string, every time.Duration, err
 	return words[0], words[2], every, nil
 }
 
-// parseMirror reads NAME from ADDRESS every DURATION.
+// parseMirror parses "NAME from ADDRESS every DURATION".
 func parseMirror(line string) (job, error) {
 	name, address, every, err := splitSchedule(line)
 	if err != nil {
@@ -63,7 +63,7 @@ func parseMirror(line string) (job, error) {
 	return job{repository: name, remote: address, every: every}, checkAddress(address)
 }
 
-// parseMerge reads NAME:BRANCH from [REMOTE:]BRANCH every DURATION [as PERSON].
+// parseMerge parses "NAME:BRANCH from [REMOTE:]BRANCH every DURATION [as PERSON]".
 func parseMerge(line string) (job, error) {
 	person := ""
 	if words := strings.Fields(line); len(words) == 7 && words[5] == "as" {
@@ -96,7 +96,7 @@ func parseMerge(line string) (job, error) {
 	return j, cmp.Or(err, transfer.CheckRepository(name), j.into.Check())
 }
 
-// checkAddress refuses what cannot be where a repository is.
+// checkAddress returns an error unless typed is a repository's address or an absolute path.
 func checkAddress(typed string) (err error) {
 	switch {
 	case tunnel.IsAddress(typed):

@@ -5,8 +5,8 @@ import "github.com/prometheus/client_golang/prometheus"
 // Describe implements prometheus.Collector.
 func (s *Service) Describe(to chan<- *prometheus.Desc) { prometheus.DescribeByCollect(s, to) }
 
-// Collect implements prometheus.Collector. Each series is always there, so that a rule sees the first
-// failure.
+// Collect implements prometheus.Collector. It reports every series even when it is zero, so that an alerting
+// rule sees the first failure.
 func (s *Service) Collect(to chan<- prometheus.Metric) {
 	byState := prometheus.NewDesc("aergo_schedules", "Mirrors and scheduled merges, by state.", []string{"state"}, nil)
 	runs := prometheus.NewDesc("aergo_schedule_runs_total", "Runs of schedules, by outcome.", []string{"outcome"}, nil)

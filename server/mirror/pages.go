@@ -10,10 +10,10 @@ import (
 //go:embed web
 var files embed.FS
 
-// listJSON is what the route answers.
+// listJSON is the response of the schedules route.
 type listJSON struct {
 	Items []State `json:"items"`
-	Next  *string `json:"next"` // as in all lists; this one is never cut
+	Next  *string `json:"next"` // always null, since this list is never paginated
 }
 
 func (s *Service) part() gateway.Part {
@@ -31,7 +31,8 @@ func (s *Service) part() gateway.Part {
 	}
 }
 
-// readableStates returns the schedules of a visit's repository, as far as the caller may read their branches.
+// readableStates returns the schedules of the visited repository, without the branches that the caller may
+// not read.
 func (s *Service) readableStates(v gateway.Visit) []State {
 	hidden := func(b Branch) bool {
 		_, ok := v.Branch(string(b.Name))
@@ -50,8 +51,8 @@ func (s *Service) readableStates(v gateway.Visit) []State {
 	return out
 }
 
-// visibleStates is like readable, but hides sources and errors from callers who may not write: those reveal
-// other hosts and branches.
+// visibleStates is like readableStates, but hides sources and errors from callers who may not write, since
+// both reveal other hosts and branches.
 func (s *Service) visibleStates(v gateway.Visit) []State {
 	out := s.readableStates(v)
 	for i, state := range out {

@@ -22,7 +22,8 @@ import (
 	"aergo/server/people/signin"
 )
 
-// run runs a job once, and returns the branches that it has reached, which it may have in spite of an error.
+// run runs a job once, and returns the state of its target branches. It may return branches together with an
+// error.
 func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error) {
 	err = s.host.Use(ctx, j.repository, func(*repo.Repo) error { return nil })
 	if j.isMirror() && errors.Is(err, repo.ErrNoRepository) {
@@ -38,7 +39,7 @@ func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error)
 			return err
 		}
 
-		// One branch that cannot be merged does not hold the others up.
+		// A branch that cannot be merged does not stop the others.
 		for _, from := range fetched.Branches {
 			if j.isMirror() && from.Name == proposal.Branch {
 				continue
@@ -63,11 +64,12 @@ func (s *Service) run(ctx context.Context, j job) (branches []Branch, err error)
 	return branches, err
 }
 
-// author is who a schedule is in the operation log and the audit, unless it runs as a person.
-const author = "schedule:host"
+// scheduleAuthor is the name under which a schedule appears in the operation log and the audit log, unless it
+// runs as a person.
+const scheduleAuthor = "schedule:host"
 
-// use runs fn with a repository that acts for the person of a job, or else for the daemon. A daemon whose own
-// identity has no key works with the key of the repository's owner.
+// use runs fn with a repository that acts as the job's person, or as the daemon if the job has none. A daemon
+// whose own identity has no key uses the key of the repository's owner.
 func (s *Service) use(ctx context.Context, j job, fn func(*repo.Repo) error) error {
 	if j.person != "" {
 		return s.useAsPerson(ctx, j, fn)
@@ -75,7 +77,7 @@ func (s *Service) use(ctx context.Context, j job, fn func(*repo.Repo) error) err
 
 	asSchedule := func(r *repo.Repo) error {
 		opts := r.Inside().Opts
-		opts.Who = author
+		opts.Who = scheduleAuthor
 		return fn(repo.Over(r.Inside().WithOptions(opts, r.Inside().Config())))
 	}
 	own, err := s.host.Owner(ctx)
@@ -85,8 +87,9 @@ func (s *Service) use(ctx context.Context, j job, fn func(*repo.Repo) error) err
 	return s.host.UseAs(ctx, own, j.repository, "schedule", asSchedule)
 }
 
-// useAsPerson checks the person's rights at each run, so a schedule ends with them. Only somebody who may
-// write on every branch can sign the order to merge.
+// useAsPerson runs fn with a repository that signs as the person named in the job. That person needs write
+// access to every branch, because signing a merge order requires it. The rights are checked on each run, so
+// the schedule stops working when they are revoked.
 func (s *Service) useAsPerson(ctx context.Context, j job, fn func(*repo.Repo) error) error {
 	p, err := service.Find[*signin.Service](s.host.Services()).Registry().ByName(j.person)
 	if err != nil {
@@ -113,7 +116,7 @@ func (s *Service) useAsPerson(ctx context.Context, j job, fn func(*repo.Repo) er
 	})
 }
 
-// clone makes the repository of a mirror.
+// clone creates a mirror's repository by cloning its source.
 func (s *Service) clone(ctx context.Context, j job) error {
 	return s.host.Create(ctx, j.repository, func(folder billy.Filesystem, opts repo.Options) error {
 		opts.Args = []string{"mirror", j.remote}
@@ -125,7 +128,7 @@ func (s *Service) clone(ctx context.Context, j job) error {
 	})
 }
 
-// fetchSources returns the branches that a job takes from, and fetches them if they are elsewhere.
+// fetchSources returns the source branches of a job, and fetches them first if they are remote.
 func fetchSources(ctx context.Context, r *repo.Repo, j job) (repo.FetchResult, error) {
 	if j.remote == "" {
 		head, err := r.Resolve(ctx, string(j.source))
@@ -134,8 +137,8 @@ func fetchSources(ctx context.Context, r *repo.Repo, j job) (repo.FetchResult, e
 	return r.Fetch(ctx, j.remote, j.source)
 }
 
-// mergeBranch merges one branch into another, and returns the target's state afterwards, even if that fails.
-// A mirror makes the branches that it lacks.
+// mergeBranch merges one branch into another, and returns the target's state afterwards, even if the merge
+// fails. For a mirror it creates a missing target branch.
 func mergeBranch(ctx context.Context, r *repo.Repo, j job, from repo.FetchedBranch, into ref.Name) (Branch, error) {
 	in := r.Inside()
 	target, err := in.Refs.Branch(ctx, into)
@@ -146,18 +149,18 @@ func mergeBranch(ctx context.Context, r *repo.Repo, j job, from repo.FetchedBran
 		return Branch{}, err
 	}
 
-	stands := repo.MergeResult{Block: target.Head}
+	result := repo.MergeResult{Block: target.Head}
 	if target.Head != from.Head {
 		var head object.Hash
 		if head, err = merge(ctx, in, j, from, into); err == nil {
-			stands.Block = head
+			result.Block = head
 		}
 	}
-	explain.CountOpen(ctx, in, &stands, nil)
-	return Branch{Name: into, Block: stands.Block, Open: stands.Open}, err
+	explain.CountOpen(ctx, in, &result, nil)
+	return Branch{Name: into, Block: result.Block, Open: result.Open}, err
 }
 
-// merge is the merge of a pull, into any branch. It returns that branch's head.
+// merge merges from into the branch named into, as a pull does, and returns that branch's new head.
 func merge(ctx context.Context, r *plumbing.Repository, j job, from repo.FetchedBranch, into ref.Name) (head object.Hash, err error) {
 	err = r.Update(ctx, "merge", func(c *plumbing.Change) error {
 		l, _, err := c.Begin(ctx)
@@ -168,12 +171,12 @@ func merge(ctx context.Context, r *plumbing.Repository, j job, from repo.Fetched
 		if err != nil {
 			return err
 		}
-		target, err := r.Refs.Branch(ctx, into) // which may have moved before the lock was had
+		target, err := r.Refs.Branch(ctx, into) // read again, since the branch may have moved before the lock was taken
 		if err != nil {
 			return err
 		}
 
-		// Everybody who reads the branch reads the message, so it names no address.
+		// Every reader of the branch can see the message, so it must not contain the source's address.
 		req := edit.MergeRequest{Message: fmt.Sprintf("Merge %s into %s, as scheduled", from.Name, into)}
 		if j.person != "" {
 			signer, err := r.Signer(ctx, r.Opts.Identity)

@@ -24,7 +24,7 @@ const maxRunning = 4
 
 // Service runs schedules. It is a service.Service.
 type Service struct {
-	Mirrors, Merges []string // as the settings have them
+	Mirrors, Merges []string // the rules from the settings
 
 	host    service.Host
 	folder  string
@@ -102,7 +102,8 @@ func (s *Service) Start(host service.Host) error {
 	return writeStates(s.folder, s.states)
 }
 
-// restoreStates returns the states of jobs, with what was kept of them.
+// restoreStates returns a state for each job. It reuses the job's saved state from kept if there is one, and
+// schedules the next run.
 func restoreStates(all []job, kept []State, now time.Time) []State {
 	states := make([]State, len(all))
 	for i, j := range all {
@@ -116,14 +117,14 @@ func restoreStates(all []job, kept []State, now time.Time) []State {
 	return states
 }
 
-// States returns how all schedules stand. The caller must not modify their Branches.
+// States returns the current state of all schedules. The caller must not modify their Branches.
 func (s *Service) States() []State {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clone(s.states)
 }
 
-// runSchedule runs the job with an index whenever it is due, until ctx ends.
+// runSchedule runs job j, whose state has index i, whenever it is due, until ctx is done.
 func (s *Service) runSchedule(ctx context.Context, i int, j job) {
 	untilDue := func() time.Duration { return time.Until(s.States()[i].Next) }
 	jobs.Repeat(ctx, untilDue(), func() time.Duration {
@@ -145,7 +146,8 @@ func (s *Service) runThrottled(ctx context.Context, j job) ([]Branch, error) {
 	}
 }
 
-// record notes what has become of a run, and logs what somebody should know.
+// record saves the outcome of a run, schedules the next run, and logs failures, new conflicts and changed
+// branches.
 func (s *Service) record(ctx context.Context, i int, j job, branches []Branch, failed error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

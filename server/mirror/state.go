@@ -15,23 +15,23 @@ import (
 	"aergo/repo/ref"
 )
 
-// Folder is the name of the service's folder among the daemon's own.
+// Folder is the name of the service's folder inside the daemon's folder.
 const Folder = "schedules"
 
 const stateFile = "state.json"
 
-// Outcome says how a schedule stands.
+// Outcome is the result of a schedule's last run.
 type Outcome string
 
 // The outcomes.
 const (
-	Waiting   Outcome = "waiting"   // it has not run yet
-	Current   Outcome = "ok"        // the last run has brought all that there was
-	Conflicts Outcome = "conflicts" // likewise, but a branch has conflicts that somebody has to decide
+	Waiting   Outcome = "waiting"   // the schedule has not run yet
+	Current   Outcome = "ok"        // the last run merged everything
+	Conflicts Outcome = "conflicts" // like Current, but a branch has unresolved conflicts
 	Failed    Outcome = "failed"
 )
 
-// State is a schedule with what has become of it.
+// State describes a schedule and the results of its runs.
 type State struct {
 	Kind       string   `json:"kind"` // "mirror" or "merge"
 	Repository string   `json:"repository"`
@@ -41,19 +41,19 @@ type State struct {
 
 	Outcome   Outcome   `json:"state"`
 	Tried     time.Time `json:"tried,omitzero"`     // when the last run ended
-	Succeeded time.Time `json:"succeeded,omitzero"` // and the last one without an error
+	Succeeded time.Time `json:"succeeded,omitzero"` // when the last successful run ended
 	Next      time.Time `json:"next"`
-	Failures  int       `json:"failures,omitempty"` // in a row
+	Failures  int       `json:"failures,omitempty"` // number of consecutive failures
 	Error     string    `json:"error,omitempty"`
 	Hint      string    `json:"hint,omitempty"`
-	Branches  []Branch  `json:"branches"` // as the last run that has reached them has left them
+	Branches  []Branch  `json:"branches"` // as of the last run that reached any branch
 }
 
-// Branch is one that a schedule merges into.
+// Branch is a target branch of a schedule.
 type Branch struct {
 	Name  ref.Name    `json:"name"`
 	Block object.Hash `json:"block"`
-	Open  uint64      `json:"open"` // transactions whose conflicts nobody has decided, whichever merge has brought them
+	Open  uint64      `json:"open"` // number of transactions with unresolved conflicts, from any merge
 }
 
 // Open returns how many transactions have open conflicts, on all branches.
@@ -64,7 +64,7 @@ func (s State) Open() (n uint64) {
 	return n
 }
 
-// isSameSchedule reports whether two states are of one schedule, however often that runs.
+// isSameSchedule reports whether two states belong to the same schedule, ignoring its period.
 func (s State) isSameSchedule(other State) bool {
 	return s.Repository == other.Repository && s.Into == other.Into && s.From == other.From
 }
@@ -79,11 +79,12 @@ func newState(j job) State {
 	return s
 }
 
-// firstRetry is how long after a failure a schedule runs again. It doubles, up to the schedule's own time.
+// firstRetry is the delay before a failed schedule runs again. It doubles with each failure, up to the
+// schedule's period.
 const firstRetry = 10 * time.Second
 
-// planNextRun sets the time of the next run. It is never further away than one period, whatever the clock has
-// done.
+// planNextRun sets the time of the next run. That time is at most one period away, even if the clock was set
+// back.
 func (s *State) planNextRun(every time.Duration, now time.Time) {
 	if s.Failures > 0 {
 		every = backoff.Delay(firstRetry, every, s.Failures-1)
@@ -99,7 +100,7 @@ func (s *State) planNextRun(every time.Duration, now time.Time) {
 	}
 }
 
-// Read returns the states that a daemon has written into its folder; none if it has no schedules.
+// Read returns the states that a daemon has saved in folder, or nil if it has no schedules.
 func Read(folder string) ([]State, error) {
 	path := filepath.Join(folder, stateFile)
 	text, err := os.ReadFile(path)

@@ -18,10 +18,10 @@ import (
 	"aergo/table/keytext"
 )
 
-// Heads are the newest blocks of a repository's branches.
+// Heads maps a repository's branches to their newest blocks.
 type Heads map[ref.Name]object.Hash
 
-// HeadsOf returns the present heads.
+// HeadsOf returns the current heads of all branches.
 func HeadsOf(ctx context.Context, r repo.Brancher) (Heads, error) {
 	all, _, err := r.Branches(ctx)
 	heads := Heads{}
@@ -40,9 +40,9 @@ func (h Heads) WithProposalsFrom(later Heads) Heads {
 	return out
 }
 
-// EventsBetween returns the events that lead from earlier heads to later ones, without ID, repository and
-// URL: those of branches by their names, then those of proposals by their times. A branch that has moved
-// several times has moved once. The cost follows the blocks in between.
+// EventsBetween returns the events between two sets of heads, without ID, repository and URL. Branch events
+// come first, sorted by branch name, and then proposal events, sorted by time. Several moves of one branch
+// are reported as one. The cost is proportional to the number of blocks in between.
 func EventsBetween(ctx context.Context, r *repo.Repo, before, after Heads, now time.Time) ([]Event, error) {
 	all := maps.Clone(after)
 	maps.Copy(all, before)
@@ -71,10 +71,10 @@ func EventsBetween(ctx context.Context, r *repo.Repo, before, after Heads, now t
 	return append(events, acts...), err
 }
 
-// branchMove is what the blocks between two heads of a branch have brought.
+// branchMove summarizes the blocks between two heads of a branch.
 type branchMove struct {
 	Data
-	broken, conflicts Data // Count and Exclusion of each
+	broken, conflicts Data // only Count and LeftOut are collected
 }
 
 // errReached ends a walk through the log.
@@ -86,7 +86,8 @@ func (m *branchMove) read(ctx context.Context, r *repo.Repo) error {
 		return err
 	}
 
-	// The chain may pass the earlier head by, if the branch has moved forward to a merge of it.
+	// Stop at any ancestor of the earlier head. The log can miss the earlier head itself, if the branch has
+	// fast-forwarded to a commit that merged that head.
 	err = r.Log(ctx, m.After.String(), 0, func(b repo.Block) error {
 		known, err := r.Inside().IsAncestor(ctx, b.ID, m.Before)
 		if err != nil || known {
@@ -99,14 +100,15 @@ func (m *branchMove) read(ctx context.Context, r *repo.Repo) error {
 		return err
 	}
 
-	// A conflict that a side has won leaves nothing to decide, and one of the branch that was merged is in no
-	// block here.
-	was, is := countOpen(ctx, r, m.Before), countOpen(ctx, r, m.After)
-	m.conflicts.Count = min(is, max(m.conflicts.Count, is-min(is, was+m.broken.Count)))
+	// The count from the new blocks can be too high or too low, so correct it by the number of open
+	// conflicts. A conflict that one side has won needs no decision, and a conflict inherited from the merged
+	// branch appears in none of the new blocks.
+	openBefore, openAfter := countOpen(ctx, r, m.Before), countOpen(ctx, r, m.After)
+	m.conflicts.Count = min(openAfter, max(m.conflicts.Count, openAfter-min(openAfter, openBefore+m.broken.Count)))
 	return nil
 }
 
-// countOpen returns how many transactions wait for a decision at a block.
+// countOpen returns the number of transactions with unresolved conflicts at a block.
 func countOpen(ctx context.Context, r *repo.Repo, at object.Hash) uint64 {
 	counted := repo.MergeResult{Block: at}
 	explain.CountOpen(ctx, r.Inside(), &counted, nil)

@@ -1,4 +1,4 @@
-// Package notify describes what has happened in a repository, as the events that webhooks and mail deliver.
+// Package notify describes activity in a repository as events, which webhooks and mail deliver.
 //
 // It finds events by comparing the heads of branches, so it misses nothing between two scans, and in a
 // network it sees only final blocks. Its subpackages store and send the events.
@@ -16,7 +16,7 @@ import (
 	"aergo/repo/words"
 )
 
-// Type is what kind of thing has happened. What stands before its dot is its topic.
+// Type is the kind of an event. The part before the dot is its topic.
 type Type string
 
 // The types.
@@ -33,15 +33,15 @@ const (
 	ProposalReopened  Type = "proposal.reopened"
 	ProposalMerged    Type = "proposal.merged"
 
-	RuleBroken     Type = "rule.broken"  // a block has left transactions out
-	RuleRefused    Type = "rule.refused" // a change has got into no block
+	RuleBroken     Type = "rule.broken"  // a block excluded transactions that break a rule
+	RuleRefused    Type = "rule.refused" // a rule refused a change before it reached a block
 	MergeConflicts Type = "merge.conflicts"
 	ScheduleFailed Type = "schedule.failed"
 
-	Test Type = "hook.test" // only for the webhook that is tested
+	Test Type = "hook.test" // sent only to the webhook under test
 )
 
-// Types returns those that a webhook can ask for.
+// Types returns the event types that a webhook can subscribe to.
 func Types() []Type {
 	return []Type{
 		BranchCreated, BranchMoved, BranchDeleted,
@@ -64,25 +64,26 @@ func (t Type) Topic() string {
 	return topic
 }
 
-// Is reports whether a name is the type's, or its topic's.
+// Is reports whether name is the name of t or of its topic.
 func (t Type) Is(name string) bool { return name == string(t) || name == t.Topic() }
 
-// Event is something that has happened.
+// Event is a notification about a repository.
 type Event struct {
-	ID   string    `json:"id"` // given when it is stored; all deliveries have it
+	ID   string    `json:"id"` // assigned when the event is stored; the same in all deliveries
 	Type Type      `json:"type"`
 	Time time.Time `json:"timestamp"`
 	Data Data      `json:"data"`
 
-	// Concerned are the names of identities and roles that are notified even if they do not watch.
+	// Concerned are the names of the identities and roles that the event concerns personally. They are
+	// notified even if they have not subscribed to the repository's events.
 	Concerned []string `json:"-"`
 }
 
-// Data are the facts of an event. docs/operating/daemon.md says which types have which.
+// Data holds the details of an event. docs/operating/daemon.md lists the fields that each type has.
 type Data struct {
 	Repository string   `json:"repository"`
-	Summary    string   `json:"summary"`       // one line for people
-	URL        string   `json:"url,omitempty"` // of its page
+	Summary    string   `json:"summary"`       // one human-readable line
+	URL        string   `json:"url,omitempty"` // the page that shows the event
 	Branch     ref.Name `json:"branch,omitempty"`
 	By         string   `json:"by,omitempty"`
 
@@ -96,25 +97,25 @@ type Data struct {
 	Cell     *Cell     `json:"cell,omitempty"`
 	Text     string    `json:"text,omitempty"`
 
-	Count   uint64      `json:"count,omitempty"`    // of transactions
-	LeftOut []Exclusion `json:"left_out,omitempty"` // at most maxListed of them
+	Count   uint64      `json:"count,omitempty"`    // number of excluded transactions
+	LeftOut []Exclusion `json:"left_out,omitempty"` // at most maxListed
 	Error   string      `json:"error,omitempty"`
 }
 
-// Bounds of what an event repeats from the ledger.
+// Limits on the ledger data that an event quotes.
 const (
 	maxListed    = 20
 	maxLineBytes = 500
 )
 
-// Commit is a batch that has come to a branch.
+// Commit describes a batch that was added to a branch.
 type Commit struct {
 	Block   object.Hash `json:"block"`
 	Author  string      `json:"author"`
-	Message string      `json:"message"` // its first line
+	Message string      `json:"message"` // first line only
 }
 
-// Proposal is the one that an event is about.
+// Proposal describes the proposal that an event is about.
 type Proposal struct {
 	Number uint64      `json:"number"`
 	Title  string      `json:"title"`
@@ -123,7 +124,7 @@ type Proposal struct {
 	Head   object.Hash `json:"head"`
 }
 
-// Cell is a table, a row of it, or a field of that.
+// Cell identifies a table, a row or a field.
 type Cell struct {
 	Table string `json:"table,omitempty"`
 	Key   string `json:"key,omitempty"`
@@ -135,7 +136,7 @@ func (c Cell) String() string {
 	return strings.TrimSpace(strings.TrimSuffix(c.Table+"/"+c.Key, "/") + " " + c.Field)
 }
 
-// Exclusion is a transaction that a block has not applied, or not all of it.
+// Exclusion is a transaction that a block has excluded, wholly or in part.
 type Exclusion struct {
 	Transaction string `json:"tx"`
 	Reason      string `json:"reason"`
@@ -143,16 +144,16 @@ type Exclusion struct {
 	Cell
 }
 
-// Body returns what a webhook posts.
+// Body returns the JSON body that a webhook posts for the event.
 func (e *Event) Body() ([]byte, error) { return json.Marshal(e) }
 
-// RefusalEvent returns the event of a change that a rule has kept out. The branch may be unknown.
+// RefusalEvent returns the event for a change that a rule has refused. branch is empty if it is unknown.
 func RefusalEvent(at time.Time, by string, branch ref.Name, why string) Event {
 	summary := "A rule refused a change by " + by
 	return Event{Type: RuleRefused, Time: at, Data: Data{Summary: words.Clean(summary), Branch: branch, By: by, Error: truncate(why)}}
 }
 
-// FailureEvent returns the event of a schedule that has begun to fail. A mirror has no branch.
+// FailureEvent returns the event for a schedule that has begun to fail. branch is empty for a mirror.
 func FailureEvent(at time.Time, branch ref.Name, why string) Event {
 	summary := "The mirror update failed"
 	if branch != "" {
@@ -161,7 +162,7 @@ func FailureEvent(at time.Time, branch ref.Name, why string) Event {
 	return Event{Type: ScheduleFailed, Time: at, Data: Data{Summary: summary, Branch: branch, Error: truncate(why)}}
 }
 
-// truncate returns the beginning of a long text.
+// truncate shortens text to maxLineBytes, and marks the cut with "...".
 func truncate(text string) string {
 	if len(text) <= maxLineBytes {
 		return text

@@ -11,12 +11,12 @@ import (
 	"aergo/repo/words"
 )
 
-// proposalEvents returns an event for each act between two heads of the branch of proposals.
+// proposalEvents returns an event for each action on a proposal between two heads of the proposals branch.
 func proposalEvents(ctx context.Context, r *repo.Repo, before, after object.Hash) ([]Event, error) {
 	if before == after || after.IsZero() {
 		return nil, nil
 	}
-	if !before.IsZero() { // a repository that is brought back from a backup has no news
+	if !before.IsZero() { // report nothing if the branch was rewound, as by a restore from a backup
 		if descends, err := r.Inside().IsAncestor(ctx, before, after); err != nil || !descends {
 			return nil, err
 		}
@@ -45,7 +45,8 @@ func proposalEvents(ctx context.Context, r *repo.Repo, before, after object.Hash
 	return events, nil
 }
 
-// participants returns who has had a part in a proposal, and those whose approval its branch asks for.
+// participants returns the identities that have acted on a proposal, and the identities and roles whose
+// approval its target branch requires.
 func participants(ctx context.Context, r *repo.Repo, p proposal.Details) (subjects []string, err error) {
 	for _, e := range p.Events {
 		subjects = append(subjects, e.Name)

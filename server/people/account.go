@@ -14,17 +14,17 @@ import (
 
 // Account is an identity as a sign-in provider reports it.
 type Account struct {
-	ID     string // never changes, is never given to another, and begins with the provider
-	Name   string // that a new person gets
-	Email  string // empty if there is none that was verified
+	ID     string // permanent and never reused; begins with the provider's name
+	Name   string // the name for a new person
+	Email  string // empty if there is no verified address
 	Groups []string
 
 	MemberOf      []string // the DNs of all groups, if the provider is an LDAP server
-	Ambiguous     []string // names that a group of the account shares with a group that does not have it
-	GroupsUnknown bool     // the provider has not said which groups there are, which is not the same as none
+	Ambiguous     []string // group names that also belong to a group which the account is not in
+	GroupsUnknown bool     // the provider did not report groups, which differs from having none
 }
 
-// Source is who has suspended a person. Each source lifts only its own suspension.
+// Source identifies the mechanism that has suspended a person. Each source lifts only its own suspension.
 type Source string
 
 // The sources.
@@ -34,8 +34,8 @@ const (
 	ByGroup    Source = "scim-groups" // the user was removed from the required group
 )
 
-// suspension returns the entry that makes a source suspend the person for a reason, or lift its suspension if
-// the reason is empty. It returns none if that is so already.
+// suspension returns the entry by which source suspends the person for a reason, or lifts its suspension if
+// reason is empty. It returns nil if the person is already in that state.
 func (p *Person) suspension(source Source, reason string) []Entry {
 	switch isSuspended := slices.Contains(p.Suspensions, source); {
 	case isSuspended == (reason != ""):
@@ -51,7 +51,9 @@ func (a Account) author() string {
 	return "provider:" + provider
 }
 
-// teamsFor returns the teams that the account gives its holder. What is unknown neither gives nor takes one.
+// teamsFor returns the teams that p belongs to according to the account's groups. If the provider has not
+// reported the groups, p's teams stay unchanged. For a team whose group name is ambiguous, p's current
+// membership is kept.
 func (a Account) teamsFor(p *Person) []string {
 	if a.GroupsUnknown {
 		return p.Groups
@@ -59,9 +61,9 @@ func (a Account) teamsFor(p *Person) []string {
 	return sortedSet(with(a.Groups, without(p.Groups, func(team string) bool { return !slices.Contains(a.Ambiguous, team) })...))
 }
 
-// Update applies what a provider says of an account, whether or not it may sign in. Groups and Ambiguous are
-// teams. A refusal that is not empty suspends the holder. It does nothing unless the account is the one with
-// which somebody has last signed in.
+// Update applies a provider's current view of an account, whether or not the account may sign in. a.Groups
+// and a.Ambiguous must already be team names. A non-empty refusal suspends the holder. Update does nothing
+// unless the holder last signed in with this account.
 func (r *Registry) Update(ctx context.Context, a Account, refusal string) error {
 	_, err := r.writeAll(ctx, a.author(), func() ([]Entry, error) {
 		p, err := viewState(r, func(s *state) *Person { return s.person(s.accounts[a.ID]) })
@@ -70,7 +72,7 @@ func (r *Registry) Update(ctx context.Context, a Account, refusal string) error 
 		}
 
 		teams := a.teamsFor(p)
-		if !fitsTeams(p.Joined, p.Provisioned, teams) { // losses count all the same
+		if !fitsTeams(p.Joined, p.Provisioned, teams) { // too many teams: apply only the removals
 			teams = without(p.Groups, func(team string) bool { return !slices.Contains(teams, team) })
 		}
 		entries := p.suspension(ByProvider, refusal)
@@ -83,8 +85,8 @@ func (r *Registry) Update(ctx context.Context, a Account, refusal string) error 
 }
 
 // Admit returns the person who holds an account, and sets their teams from its Groups. A new account gets a
-// new person, or the one who was invited under its name. The error wraps repo.ErrNotPermitted if the person
-// has left or is suspended, or if the name is taken or invalid.
+// new person, or the person who was invited under its name. The error wraps repo.ErrNotPermitted if the
+// person has left or is suspended, or if the name is taken or invalid.
 func (r *Registry) Admit(ctx context.Context, a Account) (*Person, error) {
 	name := a.Name
 	_, err := r.writeAll(ctx, a.author(), func() ([]Entry, error) {

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// allocate gives a file disk space without changing its size. It fails only if the disk is full: a file
-// system that cannot allocate ahead has no reserve.
+// allocate reserves disk space for a file without changing its size. It fails only if the disk is full or the
+// quota is exceeded. On a file system that cannot preallocate, it does nothing.
 func allocate(f *os.File, offset, sizeBytes int64) error {
 	err := unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_KEEP_SIZE, offset, sizeBytes)
 	if errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) {

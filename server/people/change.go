@@ -24,33 +24,33 @@ const (
 	tokenIDDigits = 12
 )
 
-// Request asks for a change.
+// Request describes a change to the registry.
 type Request struct {
 	Verb   ChangeKind `json:"-"`
 	Person string     `json:"person"`
-	Teams  []string   `json:"teams"`  // with Add, Join and Leave; each may begin with @
-	Invite bool       `json:"invite"` // with Add
-	Key    string     `json:"key"`    // with AddKey as NewKeyProof writes it; with RemoveKey a public key, or its first digits
-	Token  string     `json:"token"`  // with RemoveToken: its id
-	Email  string     `json:"email"`  // with SetMail
-	Days   int        `json:"days"`   // with AddToken: for how long it counts; 0 is the maximum age
-	Label  string     `json:"label"`  // of a key or token; else why the change is made
+	Teams  []string   `json:"teams"`  // for Add, Join and Leave; each may begin with @
+	Invite bool       `json:"invite"` // for Add
+	Key    string     `json:"key"`    // for AddKey: from NewKeyProof; for RemoveKey: a public key or its prefix
+	Token  string     `json:"token"`  // for RemoveToken: the token's ID
+	Email  string     `json:"email"`  // for SetMail
+	Days   int        `json:"days"`   // for AddToken: the lifetime; 0 means the maximum
+	Label  string     `json:"label"`  // label of a key or token; otherwise the reason for the change
 
-	// ByOperator says that the request comes from the daemon's operator. Nobody else can add a key without
-	// its proof, or hand out one of the daemon's own.
+	// ByOperator is set if the request comes from the daemon's operator. Only the operator can add a key
+	// without a proof of possession (see [NewKeyProof]), or assign one of the daemon's own keys.
 	ByOperator bool `json:"-"`
-	// WithToken is the token that has authenticated the request, if one has.
+	// WithToken is the token that authenticated the request, if any.
 	WithToken string `json:"-"`
 }
 
 // Result describes a change that was made.
 type Result struct {
 	Entry
-	Secret string `json:"secret,omitempty"` // the token that was made, which cannot be shown again
+	Secret string `json:"secret,omitempty"` // the new token, which cannot be shown again
 }
 
-// Do makes a change, and records who asked for it. The error wraps directory.ErrUnknown for a person who is
-// not there, directory.ErrNameTaken or ErrKeyTaken, repo.ErrNothing if the registry says so already, or
+// Do makes a change, and records by as its author. The error wraps directory.ErrUnknown if the person does
+// not exist, directory.ErrNameTaken or ErrKeyTaken, repo.ErrNothing if nothing would change, or
 // problem.ErrUsage.
 func (r *Registry) Do(ctx context.Context, by string, req Request) (Result, error) {
 	if len(req.Label) > maxLabelBytes || !utf8.ValidString(req.Label) || strings.ContainsFunc(req.Label, unicode.IsControl) {
@@ -77,14 +77,14 @@ func (r *Registry) Do(ctx context.Context, by string, req Request) (Result, erro
 		if before != nil {
 			e.Person = before.Name
 		}
-		secret, err = r.complete(ctx, &e, before, req)
+		secret, err = r.completeEntry(ctx, &e, before, req)
 		return e, err
 	})
-	if err == nil && e.Verb == Revoke && before.Kept { // what is not there cannot be stolen
+	if err == nil && e.Verb == Revoke && before.Kept { // delete the private key, so that it cannot be stolen
 		_ = os.Remove(filepath.Join(r.folder, "keys", before.Key.String()+".key"))
 	}
 
-	if err == nil && e.takesAway() {
+	if err == nil && e.removesAccess() {
 		err = r.RemoveOrphans(ctx)
 	}
 
@@ -92,8 +92,9 @@ func (r *Registry) Do(ctx context.Context, by string, req Request) (Result, erro
 	return Result{e, secret}, err
 }
 
-// checkHoldersFit fails if a Directory could not record that somebody can sign as a person. Their approvals
-// of that person's work would count then.
+// checkHoldersFit is for a person, named in the argument by, who adds a key or token for p and so can sign as
+// p. It returns an error if a Directory could not record that fact. Without that record, this person could
+// approve work that they have signed as p.
 func (r *Registry) checkHoldersFit(p *Person, by string) error {
 	maker, err := r.ByName(by)
 	if err != nil {
@@ -108,7 +109,9 @@ func (r *Registry) checkHoldersFit(p *Person, by string) error {
 	return nil
 }
 
-// checkPresence returns an error if a request does not fit whether its person is there.
+// checkPresence returns an error if req does not apply to the state of its person p: it adds a person who
+// exists, changes a person who does not exist (p is nil), restores a person who is active, or changes a
+// revoked person other than by restoring them.
 func checkPresence(p *Person, req Request) error {
 	switch {
 	case req.Verb == Add && p != nil:
@@ -127,7 +130,7 @@ func checkPresence(p *Person, req Request) error {
 	return nil
 }
 
-// UnknownError returns the error for a name that nobody has.
+// UnknownError returns the error for a name that is not in the registry.
 func UnknownError(name string) error {
 	return problem.WithHint("run aergo people to list everyone", fmt.Errorf("%.80q: %w", name, directory.ErrUnknown))
 }
@@ -137,7 +140,7 @@ func errNoChange(format string, args ...any) error {
 		fmt.Errorf("%w: %s", repo.ErrNothing, fmt.Sprintf(format, args...)))
 }
 
-// checkName returns an error that wraps key.ErrBadName if no person or team can have a name.
+// checkName returns an error that wraps key.ErrBadName if name is not valid for a person or team.
 func checkName(name string) error {
 	const hint = "use letters, digits and . _ - in names of people and teams"
 	if strings.HasPrefix(name, "@") {
@@ -152,9 +155,9 @@ func checkName(name string) error {
 // IsTeamName reports whether people can be put into a team of this name.
 func IsTeamName(name string) bool { return name != Everyone && checkName(name) == nil }
 
-// complete runs the checks that are specific to the kind of change, and fills in the entry. It returns the
-// token, if it makes one.
-func (r *Registry) complete(ctx context.Context, e *Entry, p *Person, req Request) (secret string, err error) {
+// completeEntry runs the checks that are specific to the kind of change, and fills in the entry. For AddToken
+// it returns the new token.
+func (r *Registry) completeEntry(ctx context.Context, e *Entry, p *Person, req Request) (secret string, err error) {
 	switch req.Verb {
 	case Add:
 		if e.Teams, err = newTeams(&Person{Name: req.Person}, req.Teams); err != nil {
@@ -173,13 +176,13 @@ func (r *Registry) complete(ctx context.Context, e *Entry, p *Person, req Reques
 			err = errNoChange("%s is already in these teams", p.Name)
 		}
 	case Leave:
-		e.Teams, err = ownTeams(p, req.Teams)
+		e.Teams, err = teamsToLeave(p, req.Teams)
 	case AddKey:
-		if e.Key, err = r.newMachine(p, req); err == nil {
+		if e.Key, err = r.checkNewMachine(p, req); err == nil {
 			err = r.inherit(e, req.WithToken)
 		}
 	case RemoveKey:
-		e.Key, err = ownMachine(p, req.Key)
+		e.Key, err = findMachineKey(p, req.Key)
 	case AddToken:
 		if secret, err = r.newToken(e, p, req.Days); err == nil {
 			err = r.inherit(e, req.WithToken)
@@ -203,8 +206,8 @@ func (r *Registry) complete(ctx context.Context, e *Entry, p *Person, req Reques
 	return secret, err
 }
 
-// assignKey finds the key with which the daemon is to sign for a person: the one that its user has under this
-// name, else a new one.
+// assignKey sets the key with which the daemon will sign for e.Person: the key of that name in the keyring of
+// the daemon's user, or otherwise a newly generated key.
 func (r *Registry) assignKey(ctx context.Context, e *Entry, byOperator bool) error {
 	if r.opts.Own != nil {
 		private, err := r.opts.Own.Load(ctx, e.Person)
@@ -241,10 +244,10 @@ func errOperatorsKey(e *Entry) error {
 	return problem.WithHint(fmt.Sprintf("ask the operator to run aergo people %s %s", e.Verb, e.Person), err)
 }
 
-// checkKeyUnused returns an error if a key is or was anybody's but the one who is named.
-func (r *Registry) checkKeyUnused(k key.Public, but string) error {
+// checkKeyUnused returns an error if k belongs or has belonged to any person other than except.
+func (r *Registry) checkKeyUnused(k key.Public, except string) error {
 	holder, err := r.ByKey(k)
-	if err != nil || holder == nil || holder.Name == but {
+	if err != nil || holder == nil || holder.Name == except {
 		return err
 	}
 	err = fmt.Errorf("key %s: %w on this host, or was in the past", k.Short(), directory.ErrKeyTaken)
@@ -252,7 +255,7 @@ func (r *Registry) checkKeyUnused(k key.Public, but string) error {
 		err)
 }
 
-// teamNames returns names of teams as they were typed, without the @.
+// teamNames strips the leading @ from team names, and returns them as a sorted set.
 func teamNames(typed []string) []string {
 	names := make([]string, len(typed))
 	for i, team := range typed {
@@ -261,7 +264,7 @@ func teamNames(typed []string) []string {
 	return sortedSet(names)
 }
 
-// newTeams returns those of the teams that the person has not been given yet.
+// newTeams validates the typed team names, and returns the teams that p has not joined yet.
 func newTeams(p *Person, typed []string) ([]string, error) {
 	teams := slices.DeleteFunc(teamNames(typed), func(team string) bool { return slices.Contains(p.Joined, team) })
 	if slices.Contains(teams, Everyone) {
@@ -279,8 +282,9 @@ func newTeams(p *Person, typed []string) ([]string, error) {
 	return teams, nil
 }
 
-// ownTeams returns the teams, if an administrator has given the person all of them.
-func ownTeams(p *Person, typed []string) ([]string, error) {
+// teamsToLeave returns the typed team names. It fails unless an administrator has put p into each team, since
+// memberships from a provider cannot be removed here.
+func teamsToLeave(p *Person, typed []string) ([]string, error) {
 	teams := teamNames(typed)
 	if len(teams) == 0 {
 		return nil, problem.Usagef("give at least one team name", "the team is missing")
@@ -299,11 +303,11 @@ func ownTeams(p *Person, typed []string) ([]string, error) {
 	return teams, nil
 }
 
-func errTooMany(name, what string, most int, hint string) error {
-	return problem.WithHint(hint, fmt.Errorf("%s: %w: a person can have at most %d %s", name, repo.ErrTooLarge, most, what))
+func errTooMany(name, what string, limit int, hint string) error {
+	return problem.WithHint(hint, fmt.Errorf("%s: %w: a person can have at most %d %s", name, repo.ErrTooLarge, limit, what))
 }
 
-func (r *Registry) newMachine(p *Person, req Request) (key.Public, error) {
+func (r *Registry) checkNewMachine(p *Person, req Request) (key.Public, error) {
 	if len(p.Machines) >= MaxMachines {
 		return key.Public{}, errTooMany(p.Name, "keys", MaxMachines, "aergo people key "+p.Name+" --remove KEY")
 	}
@@ -314,8 +318,9 @@ func (r *Registry) newMachine(p *Person, req Request) (key.Public, error) {
 	return k, r.checkKeyUnused(k, "")
 }
 
-// ownMachine returns the one key of a person's machines that begins with some digits.
-func ownMachine(p *Person, digits string) (key.Public, error) {
+// findMachineKey returns the key of p's machine that begins with digits. The prefix must be unique, and at
+// least 8 digits long.
+func findMachineKey(p *Person, digits string) (key.Public, error) {
 	found := without(p.Machines, func(m Machine) bool { return !strings.HasPrefix(m.Key.String(), digits) })
 	if len(digits) < 8 || len(found) != 1 {
 		return key.Public{}, errNoChange("no machine of %s has the key %.70q", p.Name, digits)
@@ -333,8 +338,8 @@ func (r *Registry) newToken(e *Entry, p *Person, days int) (string, error) {
 		e.Until = r.now().AddDate(0, 0, days)
 	}
 
-	if most := r.tokenLimit().Days; most > 0 {
-		e.Until = earlier(e.Until, r.now().AddDate(0, 0, most))
+	if maxDays := r.tokenLimit().Days; maxDays > 0 {
+		e.Until = earlier(e.Until, r.now().AddDate(0, 0, maxDays))
 	}
 
 	token := NewToken()
@@ -343,14 +348,15 @@ func (r *Registry) newToken(e *Entry, p *Person, days int) (string, error) {
 	return token, nil
 }
 
-// Record notes a change of permissions that was made outside the book. words follow the name in a sentence.
+// Record logs a change of permissions that was made outside the registry. words completes a sentence that
+// begins with name.
 func (r *Registry) Record(ctx context.Context, by, name, words string) error {
 	_, err := r.write(ctx, by, func() (Entry, error) { return Entry{Verb: Note, Person: name, Label: words}, nil })
 	return err
 }
 
-// RecordRepository notes that a repository is deleted or renamed, as verb says. words follow the name of its
-// author in a sentence.
+// RecordRepository logs that a repository was deleted or renamed, as verb says. words completes a sentence
+// that begins with the author's name.
 func (r *Registry) RecordRepository(ctx context.Context, by, repository, verb, words string) error {
 	_, err := r.write(ctx, by, func() (Entry, error) {
 		return Entry{Verb: Note, Person: by, Repository: repository, Act: verb, Label: words}, nil
@@ -358,7 +364,8 @@ func (r *Registry) RecordRepository(ctx context.Context, by, repository, verb, w
 	return err
 }
 
-// RecordWebhook notes a change to a repository's webhooks. words follow the name of its author in a sentence.
+// RecordWebhook logs a change to a repository's webhooks. words completes a sentence that begins with the
+// author's name.
 func (r *Registry) RecordWebhook(ctx context.Context, by, repository, words string) error {
 	_, err := r.write(ctx, by, func() (Entry, error) { return Entry{Verb: Note, Person: by, Repository: repository, Label: words}, nil })
 	return err

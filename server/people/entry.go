@@ -13,7 +13,7 @@ import (
 // ChangeKind is the kind of a change to the registry.
 type ChangeKind string
 
-// The changes that can be asked for.
+// The changes that a Request can ask for.
 const (
 	Add         ChangeKind = "add"
 	Invite      ChangeKind = "invite"
@@ -29,16 +29,16 @@ const (
 	Restore     ChangeKind = "restore"
 )
 
-// The changes that are recorded otherwise.
+// The changes that the registry records by itself, without a Request.
 const (
-	SignIn ChangeKind = "sign-in" // has brought a new person, account, address or groups
-	Note   ChangeKind = "note"    // of a change outside the registry
+	SignIn ChangeKind = "sign-in" // a sign-in added a person or account, or changed the email or groups
+	Note   ChangeKind = "note"    // records a change outside the registry
 
-	SetGroups ChangeKind = "groups" // as the provider has reported them, without a sign-in that succeeded
+	SetGroups ChangeKind = "groups" // the provider reported new groups outside a successful sign-in
 	Suspend   ChangeKind = "suspend"
 	Resume    ChangeKind = "resume"
 
-	// By a SCIM client. Entry.Person of SetGroup and RemoveGroup is the group's name.
+	// Changes by a SCIM client. For SetGroup and RemoveGroup, Entry.Person is the group's name.
 	Provision   ChangeKind = "provision"
 	SetGroup    ChangeKind = "set-group"
 	RemoveGroup ChangeKind = "remove-group"
@@ -46,9 +46,9 @@ const (
 	LeaveGroup  ChangeKind = "leave-group"
 )
 
-// Entry is a change as the journal has it.
+// Entry is one change in the journal.
 type Entry struct {
-	N      uint64     `json:"n"` // from 1
+	N      uint64     `json:"n"` // sequence number, from 1
 	Time   time.Time  `json:"time"`
 	By     string     `json:"by"`
 	Verb   ChangeKind `json:"verb"`
@@ -56,97 +56,97 @@ type Entry struct {
 
 	Teams   []string   `json:"teams,omitempty"`
 	Key     key.Public `json:"key,omitzero"`
-	Own     bool       `json:"own,omitempty"` // the key is one of the daemon's user
+	Own     bool       `json:"own,omitempty"` // Key is in the keyring of the daemon's user
 	Invited bool       `json:"invited,omitempty"`
 	Account string     `json:"account,omitempty"`
 	Email   string     `json:"email,omitempty"`
-	Token   string     `json:"token,omitempty"` // its id
-	Hash    string     `json:"hash,omitempty"`  // of the token; History leaves it out
+	Token   string     `json:"token,omitempty"` // the token's ID
+	Hash    string     `json:"hash,omitempty"`  // the token's hash; omitted by History
 	Until   time.Time  `json:"until,omitzero"`
-	Label   string     `json:"label,omitempty"` // of a key or token; else why the change was made
+	Label   string     `json:"label,omitempty"` // label of a key or token; otherwise the reason
 
 	Parent     Parent   `json:"parent,omitzero"`      // of a key or token
 	Source     Source   `json:"source,omitempty"`     // of a suspension
-	Profile    *Profile `json:"profile,omitempty"`    // History leaves it out
-	Group      Group    `json:"group,omitzero"`       // with JoinGroup and LeaveGroup only its ID
-	Repository string   `json:"repository,omitempty"` // that a note is about
-	Act        string   `json:"act,omitempty"`        // what was done to Repository; empty for a change of its webhooks
+	Profile    *Profile `json:"profile,omitempty"`    // omitted by History
+	Group      Group    `json:"group,omitzero"`       // only the ID for JoinGroup and LeaveGroup
+	Repository string   `json:"repository,omitempty"` // the repository that a Note is about
+	Act        string   `json:"act,omitempty"`        // the action on Repository; empty for a webhook change
 }
 
-// Words says what has happened, without who did it and when.
+// Words describes the change in a sentence, without its author and time.
 func (e Entry) Words() string {
 	teams := "no team"
 	if len(e.Teams) > 0 {
 		teams = "@" + strings.Join(e.Teams, ", @")
 	}
 
-	var what string
+	var text string
 	switch e.Verb {
 	case Note:
 		return e.Person + " " + e.Label
 	case Add:
-		if what = "was added, in " + teams; e.Invited {
-			what += ", and invited to sign in"
+		if text = "was added, in " + teams; e.Invited {
+			text += ", and invited to sign in"
 		}
 	case Invite:
-		what = "was invited to sign in"
+		text = "was invited to sign in"
 	case SignIn:
-		what = "signed in, in " + teams
+		text = "signed in, in " + teams
 	case SetGroups:
-		what = "has groups at the provider that stand for " + teams
+		text = "has groups at the provider that stand for " + teams
 	case Join, JoinGroup:
-		what = "joined " + teams
+		text = "joined " + teams
 	case Leave, LeaveGroup:
-		what = "left " + teams
+		text = "left " + teams
 	case AddKey:
-		what = "was given the key " + e.Key.Short()
+		text = "was given the key " + e.Key.Short()
 	case RemoveKey:
-		what = "lost the key " + e.Key.Short()
+		text = "lost the key " + e.Key.Short()
 	case AddToken:
-		what = "was given the token " + e.Token
+		text = "was given the token " + e.Token
 	case RemoveToken:
-		what = "lost the token " + e.Token
+		text = "lost the token " + e.Token
 	case SetMail:
-		what = "has the new mail address " + e.Email
+		text = "has the new mail address " + e.Email
 	case SignOut:
-		what = "was signed out"
+		text = "was signed out"
 	case Revoke:
-		what = "was revoked"
+		text = "was revoked"
 	case Restore:
-		what = "was restored"
+		text = "was restored"
 	case Suspend:
-		what = "was suspended"
+		text = "was suspended"
 	case Resume:
-		what = "had a suspension lifted"
+		text = "had a suspension lifted"
 	case Provision:
-		what = "was provisioned"
+		text = "was provisioned"
 	case SetGroup:
-		what = "is a group that stands for " + teams
+		text = "is a group that stands for " + teams
 	case RemoveGroup:
-		what = "is no longer a group"
+		text = "is no longer a group"
 	}
 
 	if e.Label != "" {
-		what += " (" + e.Label + ")"
+		text += " (" + e.Label + ")"
 	}
-	return e.Person + " " + what
+	return e.Person + " " + text
 }
 
-// state is what the entries of a journal come to.
+// state is the result of applying a journal's entries in order.
 type state struct {
 	last     uint64
 	people   map[string]*Person    // by the name in lower case
-	keys     map[key.Public]string // names of who has or had them
+	keys     map[key.Public]string // name of each key's current or former owner
 	accounts map[string]string
-	tokens   map[string]tokenRef // by hash; those that were removed, too
-	teams    map[string]bool     // all that anybody has ever been in
+	tokens   map[string]tokenRef // by hash, including removed tokens
+	teams    map[string]bool     // every team that has ever been used
 
 	groups    map[string]Group  // by ID
 	userNames map[string]string // names of people, by their SCIM userName in lower case
 	children  map[string]bool   // names of people who have had a key or token with a parent
 }
 
-// tokenRef says where a token is.
+// tokenRef identifies a token by its owner and ID.
 type tokenRef struct{ person, id string }
 
 func newState() state {
@@ -160,8 +160,8 @@ func newState() state {
 // person returns the person with a name, ignoring case, or nil.
 func (s *state) person(name string) *Person { return s.people[strings.ToLower(name)] }
 
-// apply takes the next entry. It checks no more than keeps the state whole: the rules were kept when it was
-// written.
+// apply applies the next entry. It checks only enough to keep the state consistent, since the entry was
+// validated when it was written.
 func (s *state) apply(e Entry) error {
 	known := s.person(e.Person)
 	switch {
@@ -240,7 +240,7 @@ func (p *Person) apply(e Entry) bool {
 		p.Profile, p.Email = e.Profile, cmp.Or(e.Email, p.Email)
 	case JoinGroup:
 		p.Memberships = sortedSet(with(p.Memberships, e.Group.ID))
-	case LeaveGroup: // the last sign-in may have brought the same group
+	case LeaveGroup: // the last sign-in may have reported the same group
 		p.Memberships = without(p.Memberships, func(id string) bool { return id == e.Group.ID })
 		p.Groups = without(p.Groups, func(team string) bool { return slices.Contains(e.Teams, team) })
 	case Join:

@@ -18,10 +18,10 @@ import (
 	"aergo/repo/durable"
 )
 
-// The journal is a file with one entry in each line, as JSON. It only grows. A last line without its end is
-// what a crash has left: it does not count, and the next change takes its place.
+// The journal is an append-only file with one JSON entry per line. An unterminated last line is the remainder
+// of a crash: it is ignored, and the next change overwrites it.
 
-// scanEntries calls fn with each entry from an offset on, and with the offset behind it.
+// scanEntries calls fn with each entry from offset on, and with the offset of the entry's end.
 func (r *Registry) scanEntries(offset int64, fn func(e Entry, end int64) error) error {
 	f, err := os.Open(r.journal)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -57,21 +57,21 @@ func (r *Registry) scanEntries(offset int64, fn func(e Entry, end int64) error) 
 }
 
 func (r *Registry) errDamaged(offset int64, err error) error {
-	// What is wrong with the line is not wrapped: it would be taken for a mistake in the request.
+	// Do not wrap err: callers would take it for a mistake in the request.
 	err = fmt.Errorf("%s: %w: the entry at byte %d cannot be read: %s", r.journal, repo.ErrFormat, offset, err.Error())
 	return problem.Explain(err, "the host's list of people is damaged, or was written by a newer version of aergo",
 		"restore the file from a backup, or use the version of aergo that wrote it")
 }
 
-// refresh reads what has been written since the last time, by any process. If nothing has, that takes one
-// system call.
+// refresh reads the entries that any process has appended since the last call. If there are none, it costs
+// one system call.
 func (r *Registry) refresh() error {
 	info, err := os.Stat(r.journal)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	r.mu.RLock()
-	fresh := info == nil && r.file == nil || info != nil && info.Size() == r.read && os.SameFile(info, r.file)
+	fresh := info == nil && r.file == nil || info != nil && info.Size() == r.offset && os.SameFile(info, r.file)
 	r.mu.RUnlock()
 	if fresh {
 		return nil
@@ -79,25 +79,25 @@ func (r *Registry) refresh() error {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.roll.Store(nil)
-	if info, err = os.Stat(r.journal); err != nil { // an error: a lost journal must not readmit people who have left
+	r.snapshot.Store(nil)
+	if info, err = os.Stat(r.journal); err != nil { // fail, since a lost journal must not readmit revoked people
 		return err
 	}
-	if !os.SameFile(info, r.file) || info.Size() < r.read { // a backup has taken its place
-		r.state, r.read, r.file = newState(), 0, info
+	if !os.SameFile(info, r.file) || info.Size() < r.offset { // the journal was replaced, as by a restore
+		r.state, r.offset, r.file = newState(), 0, info
 	}
 
-	return r.scanEntries(r.read, func(e Entry, end int64) error {
+	return r.scanEntries(r.offset, func(e Entry, end int64) error {
 		if err := r.state.apply(e); err != nil {
-			return r.errDamaged(r.read, err)
+			return r.errDamaged(r.offset, err)
 		}
-		r.read = end
+		r.offset = end
 		return nil
 	})
 }
 
-// write adds the entry that compose makes, unless its Verb is empty. Nobody else changes the registry
-// meanwhile.
+// write appends the entry that compose returns, unless its Verb is empty. It holds the registry's lock while
+// compose runs.
 func (r *Registry) write(ctx context.Context, by string, compose func() (Entry, error)) (Entry, error) {
 	written, err := r.writeAll(ctx, by, func() ([]Entry, error) {
 		e, err := compose()
@@ -112,7 +112,7 @@ func (r *Registry) write(ctx context.Context, by string, compose func() (Entry, 
 	return written[0], err
 }
 
-// writeAll is write for any number of entries, which take one write and one sync.
+// writeAll is like write for any number of entries. They cost one write and one sync together.
 func (r *Registry) writeAll(ctx context.Context, by string, compose func() ([]Entry, error)) (written []Entry, err error) {
 	err = r.WithLock(ctx, func() error {
 		if err := r.refresh(); err != nil {
@@ -124,7 +124,7 @@ func (r *Registry) writeAll(ctx context.Context, by string, compose func() ([]En
 		}
 
 		r.mu.RLock()
-		end, last := r.read, r.state.last
+		end, last := r.offset, r.state.last
 		r.mu.RUnlock()
 		for i := range entries {
 			entries[i].N, entries[i].Time, entries[i].By = last+uint64(i)+1, r.now(), by
@@ -139,7 +139,8 @@ func (r *Registry) writeAll(ctx context.Context, by string, compose func() ([]En
 	return written, err
 }
 
-// WithLock runs fn while nobody changes the registry, so that a copy of its folder is of one moment.
+// WithLock runs fn with the registry's lock held, so that fn can make a consistent copy of the registry's
+// folder.
 func (r *Registry) WithLock(ctx context.Context, fn func() error) error {
 	if err := os.MkdirAll(r.folder, 0o700); err != nil {
 		return err
@@ -152,15 +153,16 @@ func (r *Registry) WithLock(ctx context.Context, fn func() error) error {
 	return fn()
 }
 
-// reserveBytes of the disk are set aside behind the journal's end, so that access can be taken away when the
-// disk is full. They hold about 2,000 entries, and no change that only gives access may use them.
+// reserveBytes is the disk space that is preallocated after the journal's end, so that access can still be
+// revoked when the disk is full. It holds about 2,000 entries, and changes that only grant access may not use
+// it.
 const reserveBytes = 256 << 10
 
-func (e Entry) takesAway() bool {
+func (e Entry) removesAccess() bool {
 	return slices.Contains([]ChangeKind{Revoke, Suspend, SignOut, Leave, LeaveGroup, SetGroups, RemoveKey, RemoveToken}, e.Verb)
 }
 
-// append writes entries behind the last whole one, and returns when they are durable.
+// append writes entries at end, the end of the last complete entry, and returns when they are durable.
 func (r *Registry) append(entries []Entry, end int64) error {
 	var lines bytes.Buffer
 	for _, e := range entries {
@@ -178,13 +180,13 @@ func (r *Registry) append(entries []Entry, end int64) error {
 		err = f.Truncate(end)
 	}
 	if err == nil {
-		if full := r.allocate(f, end, int64(lines.Len())+reserveBytes); !slices.ContainsFunc(entries, Entry.takesAway) {
+		if full := r.allocate(f, end, int64(lines.Len())+reserveBytes); !slices.ContainsFunc(entries, Entry.removesAccess) {
 			err = full
 		}
 	}
 	if err == nil {
 		if _, err = f.WriteAt(lines.Bytes(), end); err != nil {
-			_ = f.Truncate(end) // so that none of the entries counts
+			_ = f.Truncate(end) // discard partly written entries
 		}
 	}
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil || end > 0 {
@@ -206,7 +208,7 @@ func (r *Registry) History(after uint64, fn func(Entry) error) error {
 	})
 }
 
-// Reserve sets the space for revocations aside, which a journal that was copied or restored lacks.
+// Reserve preallocates the space for revocations, which a copied or restored journal lacks.
 func (r *Registry) Reserve() error {
 	f, err := os.OpenFile(r.journal, os.O_WRONLY, 0)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -9,55 +9,56 @@ import (
 	"aergo/repo/object"
 )
 
-// The teams that mean something to the host itself.
+// Teams with a special meaning to the host.
 const (
-	Everyone = "everyone"     // has all people who have not left
-	Admins   = "aergo-admins" // manages people and teams on the pages
+	Everyone = "everyone"     // contains all people who have not left
+	Admins   = "aergo-admins" // may manage people and teams in the browser
 )
 
-// What one person can have.
+// Limits for one person.
 const (
-	MaxTeams    = 63 // with Everyone these are the roles that a Directory allows an identity
+	MaxTeams    = 63 // a Directory's limit on an identity's roles, less one for Everyone
 	MaxMachines = 16
 	MaxTokens   = 64
 )
 
-// Person is somebody in the registry, or a program. It is immutable: a change makes another one.
+// Person is a user or a program in the registry. It is immutable: each change creates a new Person.
 type Person struct {
 	Name     string
 	Email    string
-	Accounts []string // by which the person signs in; see Account.ID
-	Invited  bool     // the next new account with this name is this person's
+	Accounts []string // the person's sign-in accounts; see Account.ID
+	Invited  bool     // the next new account with this name is linked to this person
 	Left     bool
 
 	// Account is the account of the last sign-in.
 	Account string
-	// Suspensions are the sources that deny the person access. While there is one, no key, token or session
-	// counts, and the person is in no team.
+	// Suspensions are the sources that deny the person access. While there is any, the person's keys, tokens
+	// and sessions are invalid, and the person is in no team.
 	Suspensions []Source
-	// Profile is what a SCIM client has said of the person; nil if none has.
+	// Profile is the person's profile from a SCIM client, or nil if there is none.
 	Profile *Profile
 
-	Key      key.Public // the daemon signs with it; zero if the person has left
-	Kept     bool       // it is in the registry's folder, and not among the keys of the daemon's user
+	Key      key.Public // the daemon signs for the person with this key; zero if they have left
+	Kept     bool       // Key is stored in the registry's folder, not in the keyring of the daemon's user
 	Machines []Machine
-	Former   []key.Public // keys that count no more
+	Former   []key.Public // keys that are revoked or removed
 	Tokens   []Token
-	// Holders are the other people who have ever added a token or key of this one, and their holders,
-	// ascending. Work that was signed meanwhile stays, so nobody leaves the list.
+	// Holders are the sorted names of the other people who could sign as this person: everyone who has ever
+	// added a token or key for this person, and the Holders of each of them. Names are never removed, since
+	// the work that was signed meanwhile remains.
 	Holders []string
 
-	Joined []string // teams that an administrator has given, ascending
-	Groups []string // teams that the last sign-in has given, ascending
+	Joined []string // teams assigned by an administrator, sorted
+	Groups []string // teams from the last sign-in, sorted
 
-	Memberships []string // IDs of the SCIM groups that have the person
-	Provisioned []string // teams that these groups stand for, ascending
+	Memberships []string // IDs of the SCIM groups that the person is in
+	Provisioned []string // teams that Memberships map to, sorted
 
-	// Sessions changes when all sessions of the person end.
+	// Sessions is a value that changes whenever the person is signed out of all sessions.
 	Sessions uint64
 }
 
-// Machine is a key that a person holds.
+// Machine is a key that a person keeps on a machine of their own.
 type Machine struct {
 	Key   key.Public `json:"key"`
 	Label string     `json:"label"`
@@ -66,7 +67,7 @@ type Machine struct {
 	Parent Parent `json:"parent,omitzero"`
 }
 
-// Token is what the registry knows of a token, which is not the token itself.
+// Token is the metadata of a token. The secret itself is not stored.
 type Token struct {
 	ID    string    `json:"id"`
 	Label string    `json:"label"`
@@ -79,7 +80,7 @@ type Token struct {
 // Identity returns the identity that the person's requests act as.
 func (p *Person) Identity() object.Identity { return object.Identity{Name: p.Name, Key: p.Key} }
 
-// Teams returns the person's teams but Everyone, ascending.
+// Teams returns the person's teams except Everyone, sorted. It returns nil if the person is not active.
 func (p *Person) Teams() []string {
 	if !p.IsActive() {
 		return nil
@@ -87,7 +88,8 @@ func (p *Person) Teams() []string {
 	return sortedSet(slices.Concat(p.Joined, p.Groups, p.Provisioned))
 }
 
-// HolderRoles returns the roles by which a Directory knows the holders.
+// HolderRoles returns a Directory role for each name in p.Holders. With these roles a Directory records who
+// else can sign as p.
 func (p *Person) HolderRoles() []string {
 	roles := make([]string, len(p.Holders))
 	for i, name := range p.Holders {
@@ -96,7 +98,7 @@ func (p *Person) HolderRoles() []string {
 	return roles
 }
 
-// holdersWith returns the holders once somebody has added a token or key. maker is nil for the operator.
+// holdersWith returns p's holders after maker has added a token or key. maker is nil for the operator.
 func (p *Person) holdersWith(maker *Person) []string {
 	if maker == nil || maker.Name == p.Name {
 		return p.Holders
@@ -108,7 +110,8 @@ func (p *Person) holdersWith(maker *Person) []string {
 // IsActive reports whether the person has neither left nor been suspended.
 func (p *Person) IsActive() bool { return !p.Left && len(p.Suspensions) == 0 }
 
-// fitsTeams reports whether a Directory can list a person with the teams of all three origins.
+// fitsTeams reports whether the union of the lists has at most MaxTeams teams, so that a Directory can list
+// them as one person's roles.
 func fitsTeams(teams ...[]string) bool { return len(sortedSet(slices.Concat(teams...))) <= MaxTeams }
 
 // In reports whether the person is in a team.
@@ -117,7 +120,7 @@ func (p *Person) In(team string) bool {
 		(team == Everyone || slices.Contains(p.Joined, team) || slices.Contains(p.Groups, team) || slices.Contains(p.Provisioned, team))
 }
 
-// Keys returns the keys that count, the daemon's first.
+// Keys returns the person's current keys, starting with the key that the daemon signs with.
 func (p *Person) Keys() []key.Public {
 	if p.Left {
 		return nil
@@ -130,7 +133,7 @@ func (p *Person) Keys() []key.Public {
 	return keys
 }
 
-// Has reports whether a key is one of the person's that count.
+// Has reports whether k is a current key of the person, and the person is active.
 func (p *Person) Has(k key.Public) bool {
 	return p.IsActive() && (k == p.Key || p.machineIndex(k) >= 0)
 }
@@ -143,13 +146,13 @@ func (p *Person) tokenIndex(id string) int {
 	return slices.IndexFunc(p.Tokens, func(t Token) bool { return t.ID == id })
 }
 
-// sortedSet returns names in ascending order, each once.
+// sortedSet returns names sorted and without duplicates.
 func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
 
-// with returns a list with more elements, and leaves the list as it is: earlier Persons share it.
+// with returns a copy of list with more appended. It never modifies list, which earlier Persons share.
 func with[T any](list []T, more ...T) []T { return slices.Concat(list, more) }
 
-// without is with for taking elements out.
-func without[T any](list []T, gone func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(list), gone)
+// without returns a copy of list without the elements for which remove returns true.
+func without[T any](list []T, remove func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(list), remove)
 }

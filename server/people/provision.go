@@ -19,7 +19,7 @@ type Profile struct {
 	UserName   string          `json:"user_name"` // can change, unlike the person's name
 	Attributes json.RawMessage `json:"attributes"`
 
-	Email  string `json:"-"` // empty to keep the person's
+	Email  string `json:"-"` // empty to keep the current address
 	Active bool   `json:"-"`
 }
 
@@ -28,14 +28,14 @@ type Group struct {
 	ID         string   `json:"id"`
 	Name       string   `json:"name,omitempty"`
 	ExternalID string   `json:"external_id,omitempty"`
-	Teams      []string `json:"teams,omitempty"` // that it stands for
+	Teams      []string `json:"teams,omitempty"` // the teams that the group maps to
 }
 
-// GroupChange is the state that a group is to have.
+// GroupChange is the desired state of a group.
 type GroupChange struct {
 	Group
-	Members    map[string]bool // by name; false takes the group's teams also from one who has them by a sign-in
-	IsRequired bool            // who leaves the group is suspended
+	Members    map[string]bool // by name; false also removes the group's teams if they came from a sign-in
+	IsRequired bool            // a person who leaves the group is suspended
 	Remove     bool
 }
 
@@ -47,13 +47,14 @@ func (p *Person) UserName() string {
 	return p.Name
 }
 
-// ByUserName returns the person with a SCIM userName, else with that name, or nil. It ignores case.
+// ByUserName returns the person whose SCIM userName is name or, failing that, the person with that name in
+// the registry. It ignores case, and returns nil if there is no such person.
 func (r *Registry) ByUserName(name string) (*Person, error) {
 	return viewState(r, func(s *state) *Person { return s.person(cmp.Or(s.userNames[strings.ToLower(name)], name)) })
 }
 
-// Provision gives a person the profile that edit returns. Without a name it adds a person, who is invited to
-// sign in. The error wraps directory.ErrUnknown, directory.ErrNameTaken or key.ErrBadName.
+// Provision sets the named person's profile to the result of edit. If name is empty, it adds a person, who is
+// invited to sign in. The error wraps directory.ErrUnknown, directory.ErrNameTaken or key.ErrBadName.
 func (r *Registry) Provision(ctx context.Context, by, name string, edit func(*Person) (Profile, error)) (*Person, error) {
 	_, err := r.writeAll(ctx, by, func() (entries []Entry, err error) {
 		p := &Person{}
@@ -94,33 +95,33 @@ func (r *Registry) Provision(ctx context.Context, by, name string, edit func(*Pe
 	return r.ByName(name)
 }
 
-// Groups returns the SCIM groups, by name.
+// Groups returns the SCIM groups, sorted by name.
 func (r *Registry) Groups() ([]Group, error) {
 	return viewState(r, func(s *state) []Group {
 		return slices.SortedFunc(maps.Values(s.groups), func(a, b Group) int { return strings.Compare(a.Name, b.Name) })
 	})
 }
 
-// ChangeGroup lets edit change a group, or a new one if the ID is empty, and returns the ID. The error wraps
-// directory.ErrUnknown if there is no such group, directory.ErrNameTaken, repo.ErrTooLarge, or
-// repo.ErrRefused for a member who is not there.
+// ChangeGroup lets edit change a group, or a new group if id is empty, and returns the group's ID. The error
+// wraps directory.ErrUnknown if there is no such group, directory.ErrNameTaken, repo.ErrTooLarge, or
+// repo.ErrRefused for a member who does not exist.
 func (r *Registry) ChangeGroup(ctx context.Context, by, id string, edit func(*GroupChange) error) (string, error) {
 	_, err := r.writeAll(ctx, by, func() ([]Entry, error) {
 		groups, err := r.Groups()
-		roll, unread := r.Snapshot()
-		if err := cmp.Or(err, unread); err != nil {
+		snapshot, snapshotErr := r.Snapshot()
+		if err := cmp.Or(err, snapshotErr); err != nil {
 			return nil, err
 		}
-		var was Group
+		var old Group
 		if at := slices.IndexFunc(groups, func(g Group) bool { return g.ID == id }); at >= 0 {
-			was = groups[at]
+			old = groups[at]
 		} else if id != "" {
 			return nil, fmt.Errorf("group %.80q: %w", id, directory.ErrUnknown)
 		}
 
 		id = cmp.Or(id, rand.Text())
-		c := GroupChange{Group: was, Members: map[string]bool{}}
-		for _, p := range roll.People {
+		c := GroupChange{Group: old, Members: map[string]bool{}}
+		for _, p := range snapshot.People {
 			if slices.Contains(p.Memberships, id) {
 				c.Members[p.Name] = true
 			}
@@ -132,18 +133,18 @@ func (r *Registry) ChangeGroup(ctx context.Context, by, id string, edit func(*Gr
 			return nil, fmt.Errorf("group %s: %w", c.Name, directory.ErrNameTaken)
 		}
 		c.ID = id
-		return c.entries(was, roll)
+		return c.entries(old, snapshot)
 	})
 	return id, err
 }
 
-// entries returns the entries that turn a group into c.
-func (c *GroupChange) entries(was Group, roll Snapshot) (entries []Entry, err error) {
-	if was.Name != c.Name || was.ExternalID != c.ExternalID || !slices.Equal(was.Teams, c.Teams) {
+// entries returns the entries that turn the group old into c.
+func (c *GroupChange) entries(old Group, snapshot Snapshot) (entries []Entry, err error) {
+	if old.Name != c.Name || old.ExternalID != c.ExternalID || !slices.Equal(old.Teams, c.Teams) {
 		entries = []Entry{{Verb: SetGroup, Person: c.Name, Group: c.Group, Teams: c.Teams}}
 	}
 
-	for _, p := range roll.People {
+	for _, p := range snapshot.People {
 		isMember, isNamed := c.Members[p.Name]
 		delete(c.Members, p.Name)
 		e := Entry{Person: p.Name, Group: Group{ID: c.ID}, Teams: c.Teams, Label: "group " + c.Name}
@@ -176,7 +177,7 @@ func (c *GroupChange) entries(was Group, roll Snapshot) (entries []Entry, err er
 	return entries, nil
 }
 
-// applyGroup takes an entry that sets or removes a group.
+// applyGroup applies a SetGroup or RemoveGroup entry.
 func (s *state) applyGroup(e Entry) {
 	s.last, s.groups[e.Group.ID] = e.N, e.Group
 	if e.Verb == RemoveGroup {

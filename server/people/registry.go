@@ -22,17 +22,17 @@ import (
 	"aergo/server/hostcrypt"
 )
 
-// Options configure a book.
+// Options configure a Registry.
 type Options struct {
-	// Own are the keys of the daemon's user. Nobody can sign in under their names. It may be nil, unless
-	// the host is encrypted and people's keys are needed.
+	// Own is the keyring of the daemon's user. No account can sign in under the name of one of its keys. It
+	// may be nil, unless the host is encrypted and people's keys are needed.
 	Own *key.Keyring
-	// Clock returns the time; nil is the system's.
+	// Clock returns the current time. If it is nil, time.Now is used.
 	Clock func() time.Time
 }
 
-// Registry stores the people of one host. Each answer includes all changes that any process has made until
-// then. It is safe for concurrent use.
+// Registry stores the people of one host. Lookups see all changes that any process has made before the call.
+// It is safe for concurrent use.
 type Registry struct {
 	opts            Options
 	folder, journal string
@@ -41,15 +41,15 @@ type Registry struct {
 	allocate        func(f *os.File, offset, sizeBytes int64) error
 	limit           atomic.Pointer[tokenLimit] // nil until it is read or set
 
-	mu    sync.RWMutex
-	state state
-	file  fs.FileInfo // the journal that state is from; nil as long as there is none
-	read  int64       // bytes of it
+	mu     sync.RWMutex
+	state  state
+	file   fs.FileInfo // the journal that state was read from; nil while there is none
+	offset int64       // bytes of the journal applied to state
 
-	roll atomic.Pointer[Snapshot] // of state; nil until it is asked for
+	snapshot atomic.Pointer[Snapshot] // cached snapshot of state; nil until needed
 }
 
-// Open returns the registry of the host with a root. It reads and writes nothing yet.
+// Open returns the registry of the host at root. It does no I/O.
 func Open(root string, opts Options) *Registry {
 	if opts.Clock == nil {
 		opts.Clock = time.Now
@@ -63,12 +63,12 @@ func Open(root string, opts Options) *Registry {
 	}
 }
 
-// Folder returns the path of the registry's folder, which is there once the registry has an entry.
+// Folder returns the path of the registry's folder, which exists once the registry has an entry.
 func (r *Registry) Folder() string { return r.folder }
 
 func (r *Registry) now() time.Time { return r.opts.Clock().UTC().Truncate(time.Second) }
 
-// viewState returns what fn finds in the present state.
+// viewState refreshes the state, and returns the result of fn, which runs under the read lock.
 func viewState[T any](r *Registry, fn func(s *state) T) (found T, err error) {
 	if err := r.refresh(); err != nil {
 		return found, err
@@ -84,7 +84,7 @@ func (r *Registry) Last() (uint64, error) {
 	return viewState(r, func(s *state) uint64 { return s.last })
 }
 
-// IsEmpty reports whether nobody is in the registry, as far as it has been read.
+// IsEmpty reports whether the registry has no people. It does not read new journal entries.
 func (r *Registry) IsEmpty() bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -104,42 +104,43 @@ func (r *Registry) ByKey(k key.Public) (*Person, error) {
 // NewToken returns a new random token.
 func NewToken() string {
 	var random [32]byte
-	_, _ = rand.Read(random[:]) // it never fails
+	_, _ = rand.Read(random[:]) // rand.Read never fails
 	return "aergo-" + base64.RawURLEncoding.EncodeToString(random[:])
 }
 
-// HashToken returns what is stored in place of a token: its SHA-256, in hex.
+// HashToken returns the hex SHA-256 of a token, which is stored instead of the token.
 func HashToken(token string) string { return object.Sum([]byte(token)).String() }
 
 // Snapshot is the whole registry at one moment.
 type Snapshot struct {
 	Last   uint64    // number of the last change
-	People []*Person // by name, those who have left among them
-	Teams  []string  // all that anybody has ever been in, ascending
+	People []*Person // sorted by name, including people who have left
+	Teams  []string  // every team that has ever been used, sorted
 }
 
-// Snapshot returns everybody. The caller must not change the lists.
+// Snapshot returns all people and teams. The caller must not modify the slices.
 func (r *Registry) Snapshot() (Snapshot, error) {
 	return viewState(r, func(s *state) Snapshot {
-		if made := r.roll.Load(); made != nil {
-			return *made
+		if cached := r.snapshot.Load(); cached != nil {
+			return *cached
 		}
 
 		byName := func(a, r *Person) int { return strings.Compare(a.Name, r.Name) }
-		roll := Snapshot{s.last, slices.SortedFunc(maps.Values(s.people), byName), slices.Sorted(maps.Keys(s.teams))}
-		r.roll.Store(&roll)
-		return roll
+		snapshot := Snapshot{s.last, slices.SortedFunc(maps.Values(s.people), byName), slices.Sorted(maps.Keys(s.teams))}
+		r.snapshot.Store(&snapshot)
+		return snapshot
 	})
 }
 
-// IsTeam reports whether anybody has ever been in a team, as far as the registry has been read.
+// IsTeam reports whether name has ever been used as a team. It does not read new journal entries.
 func (r *Registry) IsTeam(name string) bool {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.state.teams[name]
 }
 
-// PrivateKey returns the key that is kept for a person. The error wraps key.ErrNoKey if there is none.
+// PrivateKey returns the private key that the host stores for a person. The error wraps key.ErrNoKey if there
+// is none.
 func (r *Registry) PrivateKey(ctx context.Context, p *Person) (key.Private, error) {
 	kept, err := r.keptKeys()
 	if err != nil {

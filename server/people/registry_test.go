@@ -24,16 +24,16 @@ func do(t testing.TB, b *Registry, req Request) Result {
 	return done
 }
 
-func named(t *testing.T, b *Registry, name string) *Person {
+func mustFind(t *testing.T, b *Registry, name string) *Person {
 	t.Helper()
 	p, err := b.ByName(name)
 	must.Do(t, err)
 	return p
 }
 
-func machine(n int) key.Private { return key.FromSeed([key.SeedSize]byte{byte(n)}) }
+func machineKey(n int) key.Private { return key.FromSeed([key.SeedSize]byte{byte(n)}) }
 
-func numbered(n int) (names []string) {
+func numberedNames(n int) (names []string) {
 	for i := range n {
 		names = append(names, "t"+strconv.Itoa(i))
 	}
@@ -46,11 +46,11 @@ func TestChangesThatAreRefused(t *testing.T) {
 	for _, name := range []string{"ben", "cyd", "gone"} {
 		do(t, b, Request{Verb: Add, Person: name})
 	}
-	do(t, b, Request{Verb: AddKey, Person: "gone", Key: NewKeyProof("gone", machine(0))})
+	do(t, b, Request{Verb: AddKey, Person: "gone", Key: NewKeyProof("gone", machineKey(0))})
 	do(t, b, Request{Verb: Revoke, Person: "gone"})
-	do(t, b, Request{Verb: Join, Person: "cyd", Teams: numbered(MaxTeams)})
+	do(t, b, Request{Verb: Join, Person: "cyd", Teams: numberedNames(MaxTeams)})
 	for n := range MaxMachines {
-		do(t, b, Request{Verb: AddKey, Person: "cyd", Key: NewKeyProof("cyd", machine(n+1))})
+		do(t, b, Request{Verb: AddKey, Person: "cyd", Key: NewKeyProof("cyd", machineKey(n+1))})
 	}
 	for range MaxTokens {
 		do(t, b, Request{Verb: AddToken, Person: "cyd"})
@@ -74,11 +74,11 @@ func TestChangesThatAreRefused(t *testing.T) {
 		{Request{Verb: Join, Person: "cyd", Teams: []string{"a"}}, repo.ErrTooLarge},
 		{Request{Verb: Join, Person: "gone", Teams: []string{"a"}}, repo.ErrNothing},
 		{Request{Verb: Leave, Person: "cyd", Teams: []string{"t1", "a"}}, repo.ErrNothing},
-		{Request{Verb: AddKey, Person: "cyd", Key: NewKeyProof("cyd", machine(99))}, repo.ErrTooLarge},
-		{Request{Verb: AddKey, Person: "ben", Key: NewKeyProof("cyd", machine(99))}, problem.ErrUsage},
-		{Request{Verb: AddKey, Person: "ben", Key: NewKeyProof("ben", machine(1))}, directory.ErrKeyTaken},
-		{Request{Verb: AddKey, Person: "ben", Key: NewKeyProof("ben", machine(0))}, directory.ErrKeyTaken},
-		{Request{Verb: RemoveKey, Person: "ben", Key: machine(1).Public().String()}, repo.ErrNothing},
+		{Request{Verb: AddKey, Person: "cyd", Key: NewKeyProof("cyd", machineKey(99))}, repo.ErrTooLarge},
+		{Request{Verb: AddKey, Person: "ben", Key: NewKeyProof("cyd", machineKey(99))}, problem.ErrUsage},
+		{Request{Verb: AddKey, Person: "ben", Key: NewKeyProof("ben", machineKey(1))}, directory.ErrKeyTaken},
+		{Request{Verb: AddKey, Person: "ben", Key: NewKeyProof("ben", machineKey(0))}, directory.ErrKeyTaken},
+		{Request{Verb: RemoveKey, Person: "ben", Key: machineKey(1).Public().String()}, repo.ErrNothing},
 		{Request{Verb: AddToken, Person: "cyd"}, repo.ErrTooLarge},
 		{Request{Verb: AddToken, Person: "ben", Days: maxTokenDays + 1}, problem.ErrUsage},
 		{Request{Verb: Restore, Person: "ben"}, repo.ErrNothing},
@@ -130,7 +130,7 @@ func TestAnInvitationIsForOneAccount(t *testing.T) {
 		}
 	}
 
-	for _, a := range []Account{{ID: "ldap 2", Name: "ben"}, {ID: "ldap 1", Name: "ben", Groups: numbered(MaxTeams)}} {
+	for _, a := range []Account{{ID: "ldap 2", Name: "ben"}, {ID: "ldap 1", Name: "ben", Groups: numberedNames(MaxTeams)}} {
 		if _, err := b.Admit(t.Context(), a); !errors.Is(err, repo.ErrNotPermitted) {
 			t.Errorf("%s: error is %v", a.ID, err)
 		}
@@ -141,7 +141,7 @@ func TestTheKeyOfWhoLeavesIsDestroyed(t *testing.T) {
 	t.Parallel()
 	b := Open(t.TempDir(), Options{})
 	do(t, b, Request{Verb: Add, Person: "ben"})
-	ben := named(t, b, "ben")
+	ben := mustFind(t, b, "ben")
 	if private, err := b.PrivateKey(t.Context(), ben); err != nil || private.Public() != ben.Key {
 		t.Fatal(err)
 	}
@@ -156,7 +156,7 @@ func TestSeveralWriteAtOnce(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
 	var writers sync.WaitGroup
-	for _, name := range numbered(4) {
+	for _, name := range numberedNames(4) {
 		writers.Go(func() {
 			b := Open(root, Options{})
 			_, _ = b.Do(t.Context(), "ada", Request{Verb: Add, Person: "ben"})
@@ -184,10 +184,10 @@ func TestWhatHappensToAJournal(t *testing.T) {
 	}
 
 	replace(`{"n":2,"verb":"add","person":"` + strings.Repeat("cut off by a crash ", 20))
-	if done := do(t, b, Request{Verb: Revoke, Person: "ben"}); done.N != 2 || !named(t, b, "ben").Left {
+	if done := do(t, b, Request{Verb: Revoke, Person: "ben"}); done.N != 2 || !mustFind(t, b, "ben").Left {
 		t.Errorf("after a crash: %+v", done)
 	}
-	if replace(""); named(t, b, "ben").Left {
+	if replace(""); mustFind(t, b, "ben").Left {
 		t.Error("the backup does not count")
 	}
 
@@ -203,14 +203,15 @@ func TestWhatHappensToAJournal(t *testing.T) {
 	}
 }
 
-// FuzzProof: nothing but a proof for this very name passes.
+// FuzzProof checks that only a key proof made for the same name is accepted.
 func FuzzProof(f *testing.F) {
-	good := NewKeyProof("ben", machine(1))
+	good := NewKeyProof("ben", machineKey(1))
 	f.Add(good)
-	f.Add(NewKeyProof("cyd", machine(1)))
+	f.Add(NewKeyProof("cyd", machineKey(1)))
 	f.Add(good[:65])
 	f.Fuzz(func(t *testing.T, typed string) {
-		if k, err := readProof("ben", typed, false); err == nil && k != machine(1).Public() || err != nil && !errors.Is(err, problem.ErrUsage) {
+		k, err := readProof("ben", typed, false)
+		if err == nil && k != machineKey(1).Public() || err != nil && !errors.Is(err, problem.ErrUsage) {
 			t.Errorf("%s: %v", k, err)
 		}
 	})

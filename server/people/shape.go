@@ -6,20 +6,20 @@ type PersonJSON struct {
 	State    string    `json:"state"` // active, invited, suspended or left
 	Email    string    `json:"email"`
 	Teams    []string  `json:"teams"`
-	Groups   []string  `json:"groups"` // those of the teams that the last sign-in has given
+	Groups   []string  `json:"groups"` // the teams that come from the last sign-in
 	Accounts []string  `json:"accounts"`
-	Key      string    `json:"key"` // that the daemon signs with; empty if the person has left
+	Key      string    `json:"key"` // the daemon's signing key for the person; empty if they have left
 	Machines []Machine `json:"machines"`
 	Tokens   []Token   `json:"tokens"`
 }
 
-// TeamJSON is a team with those who are in it.
+// TeamJSON is a team and its members.
 type TeamJSON struct {
 	Name    string   `json:"name"`
 	Members []string `json:"members"`
 }
 
-// JSON returns the person's shape.
+// JSON returns the person's JSON representation.
 func (p *Person) JSON() PersonJSON {
 	out := PersonJSON{
 		Name: p.Name, State: "active", Email: p.Email, Teams: nonNil(p.Teams()), Groups: nonNil(p.Groups), Accounts: nonNil(p.Accounts),
@@ -36,7 +36,7 @@ func (p *Person) JSON() PersonJSON {
 	return out
 }
 
-// TeamsJSON returns the teams that have members, but Everyone, by name.
+// TeamsJSON returns the teams that have members, except Everyone, sorted by name.
 func (r Snapshot) TeamsJSON() []TeamJSON {
 	members := map[string][]string{}
 	for _, p := range r.People {
@@ -54,5 +54,5 @@ func (r Snapshot) TeamsJSON() []TeamJSON {
 	return teams
 }
 
-// nonNil returns a list that JSON does not write as null.
+// nonNil returns a non-nil copy of elements, so that JSON encodes it as an array rather than null.
 func nonNil[T any](elements []T) []T { return append([]T{}, elements...) }

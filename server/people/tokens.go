@@ -14,18 +14,19 @@ import (
 // DefaultTokenDays is the maximum age of a token, unless the daemon sets another.
 const DefaultTokenDays = 365
 
-// limitFile tells commands the daemon's setting.
+// limitFile stores the daemon's token limit, so that commands apply the same limit.
 const limitFile = "token-limit.json"
 
-// Parent names the token with which another token, or a machine's key, was added. These end with it.
+// Parent identifies the token with which another token, or a machine's key, was added. The child becomes
+// invalid when its parent does.
 type Parent struct {
 	Person string `json:"person"`
-	Token  string `json:"token"` // its ID
+	Token  string `json:"token"` // the token's ID
 }
 
 // tokenLimit is the maximum age of tokens.
 type tokenLimit struct {
-	Days  int       `json:"days"`  // 0 for none
+	Days  int       `json:"days"`  // 0 for no limit
 	Since time.Time `json:"since"` // when a limit was first set; older tokens age from then on
 }
 
@@ -42,8 +43,8 @@ func (r *Registry) tokenLimit() tokenLimit {
 	return l
 }
 
-// LimitTokens sets the maximum age of all tokens; 0 is none. The limit holds in this process even if it
-// cannot be stored.
+// LimitTokens sets the maximum age of all tokens; 0 means no limit. The limit applies in this process even if
+// it cannot be stored.
 func (r *Registry) LimitTokens(days int) error {
 	l := r.tokenLimit()
 	if l.Days == 0 && days > 0 {
@@ -62,8 +63,8 @@ func (r *Registry) LimitTokens(days int) error {
 	return durable.Replace(durable.Disk(r.folder), limitFile, text, 0o600)
 }
 
-// IsTooOld reports whether a token that was made at some time has reached the maximum age. The zero time is
-// an unknown one.
+// IsTooOld reports whether a token that was created at made has reached the maximum age. The zero time means
+// that the creation time is unknown.
 func (r *Registry) IsTooOld(made time.Time) bool {
 	l := r.tokenLimit()
 	if made.Before(l.Since) {
@@ -85,8 +86,9 @@ func (r *Registry) hasEnded(s *state, p *Person, id string) bool {
 	return at < 0 || p.Tokens[at].isExpired(r.now()) || r.IsTooOld(p.Tokens[at].Added) || r.isOrphan(s, p, p.Tokens[at].Parent)
 }
 
-// isOrphan reports whether the parent of a person's key or token could not add it any more. A parent is older
-// than its child, so the recursion ends.
+// isOrphan reports whether a key or token of p has lost its [Parent], the token with which it was added. That
+// is the case if the parent has ended, or if the parent's owner has lost the right to add keys and tokens for
+// p. A parent is older than its child, so the recursion ends.
 func (r *Registry) isOrphan(s *state, p *Person, parent Parent) bool {
 	if parent == (Parent{}) {
 		return false
@@ -99,16 +101,16 @@ func (r *Registry) isOrphan(s *state, p *Person, parent Parent) bool {
 func (r *Registry) ByToken(token string) (*Person, error) {
 	hash := HashToken(token)
 	return viewState(r, func(s *state) *Person {
-		of := s.tokens[hash]
-		if p := s.person(of.person); p != nil && p.IsActive() && !r.hasEnded(s, p, of.id) {
+		ref := s.tokens[hash]
+		if p := s.person(ref.person); p != nil && p.IsActive() && !r.hasEnded(s, p, ref.id) {
 			return p
 		}
 		return nil
 	})
 }
 
-// RemoveOrphans removes the keys and tokens whose parents have ended. ByToken does not wait for that, but a
-// key counts until then.
+// RemoveOrphans removes the keys and tokens whose parents have ended. ByToken rejects an orphaned token even
+// before that, but an orphaned key stays valid until it is removed.
 func (r *Registry) RemoveOrphans(ctx context.Context) error {
 	find := func() ([]Entry, error) { return viewState(r, r.findOrphans) }
 	if found, err := find(); err != nil || len(found) == 0 {
@@ -136,7 +138,8 @@ func (r *Registry) findOrphans(s *state) (removals []Entry) {
 	return removals
 }
 
-// inherit makes a new key or token the child of the token of its request, if the request has one.
+// inherit makes the request's token, if any, the parent of the new key or token in e, and limits the child's
+// expiry to the parent's.
 func (r *Registry) inherit(e *Entry, token string) error {
 	if token == "" {
 		return nil
@@ -154,7 +157,7 @@ func (r *Registry) inherit(e *Entry, token string) error {
 	return nil
 }
 
-// earlier returns the earlier of two ends, of which the zero time is never.
+// earlier returns the earlier of two expiry times. The zero time means no expiry.
 func earlier(a, b time.Time) time.Time {
 	if a.IsZero() || !b.IsZero() && b.Before(a) {
 		return b

@@ -26,7 +26,7 @@ func TestWhatATokenAddsEndsWithIt(t *testing.T) {
 	first := do(t, b, Request{Verb: AddToken, Person: "ben", Days: 1})
 	child := do(t, b, Request{Verb: AddToken, Person: "ben", Days: 9, WithToken: first.Secret})
 	jobs := do(t, b, Request{Verb: AddToken, Person: "job", WithToken: child.Secret})
-	do(t, b, Request{Verb: AddKey, Person: "ben", Key: NewKeyProof("ben", machine(1)), WithToken: child.Secret})
+	do(t, b, Request{Verb: AddKey, Person: "ben", Key: NewKeyProof("ben", machineKey(1)), WithToken: child.Secret})
 	if !jobs.Until.Equal(first.Until) || !isValid(t, b, jobs) {
 		t.Errorf("a token until %v has made one until %v", first.Until, jobs.Until)
 	}
@@ -37,7 +37,7 @@ func TestWhatATokenAddsEndsWithIt(t *testing.T) {
 	if do(t, b, Request{Verb: Leave, Person: "ben", Teams: []string{Admins}}); isValid(t, b, jobs) || !isValid(t, b, child) {
 		t.Error("a token outranks its parent")
 	}
-	if do(t, b, Request{Verb: RemoveToken, Person: "ben", Token: first.Token}); isValid(t, b, child) || named(t, b, "ben").Has(machine(1).Public()) {
+	if do(t, b, Request{Verb: RemoveToken, Person: "ben", Token: first.Token}); isValid(t, b, child) || mustFind(t, b, "ben").Has(machineKey(1).Public()) {
 		t.Error("a token or a key outlives its parent")
 	}
 }

@@ -65,18 +65,19 @@ func (f sessionFunctions) withLockKeys(
 	return all
 }
 
-// lock takes an advisory lock. Without waits it reports whether the lock was free.
-func (f sessionFunctions) lock(req locks.Request, forTransaction, waits bool) (bool, error) {
+// lock takes an advisory lock, and reports whether it succeeded. If wait is false, it returns false instead
+// of waiting for a busy lock.
+func (f sessionFunctions) lock(req locks.Request, forTransaction, wait bool) (bool, error) {
 	held := &f.block.locks
 	if !forTransaction {
 		held = &f.locks
 		f.forbidRerun()
 	}
-	err := f.acquire(f.ctx, held, req, waits)
+	err := f.acquire(f.ctx, held, req, wait)
 	if errors.Is(err, locks.ErrBusy) {
 		return false, nil
 	}
-	f.block.isBehind = f.block.isBehind || err == nil
+	f.block.needsCatchUp = f.block.needsCatchUp || err == nil
 	return err == nil, err
 }
 
@@ -101,9 +102,10 @@ func (f sessionFunctions) unlockAll(*pgtype.Call, []pgtype.Value) (pgtype.Value,
 	return "", nil
 }
 
-// sleep does not sleep when a statement runs again, since others may be waiting for its commit.
+// sleep implements pg_sleep. It does not sleep when a statement runs again, since other sessions may be
+// waiting for its commit.
 func (f sessionFunctions) sleep(_ *pgtype.Call, args []pgtype.Value) (pgtype.Value, error) {
-	const maxSeconds = 1e9 // which a Duration holds
+	const maxSeconds = 1e9 // fits in a time.Duration
 	seconds, _ := args[0].(float64)
 	if f.isCommitting || inputsOf(f.ctx).isReplay || !(seconds > 0) {
 		return "", nil

@@ -9,14 +9,15 @@ import (
 	"aergo/repo"
 )
 
-// BenchmarkStatements times what a client waits for, on a table of 20,000 rows.
+// BenchmarkStatements measures the latency that a client sees for single-row statements on a table of 20,000
+// rows.
 func BenchmarkStatements(b *testing.B) {
 	const rows = 20_000
 	w := newWorld(b)
 	c := w.connect("shop")
 	_, err := c.Exec(b.Context(), "CREATE TABLE t (id INT PRIMARY KEY, n INT)")
 	must.Do(b, err)
-	_, err = c.Exec(b.Context(), endless+"INSERT INTO t SELECT i, 0 FROM n LIMIT $1", rows)
+	_, err = c.Exec(b.Context(), endlessCTE+"INSERT INTO t SELECT i, 0 FROM n LIMIT $1", rows)
 	must.Do(b, err)
 	w.commit()
 

@@ -20,32 +20,33 @@ const (
 	maxSavepointNameBytes = 1 << 10
 )
 
-// txBlock is the transaction of a session, as its client sees it. An implicit one, without BEGIN, ends with
-// its script or at Sync.
+// txBlock is a session's transaction as its client sees it. An implicit transaction, which has no BEGIN, ends
+// with its script or at Sync.
 type txBlock struct {
-	tx         *database.Transaction // nil until something is read
-	began      time.Time             // for now(); zero until a statement needs it
-	isExplicit bool
-	hasFailed  bool
-	isAllowed  bool // the user's right to read has been checked for the message at hand
-	savepoints []savepoint
-	statements int // that have run
+	tx          *database.Transaction // nil until something is read
+	began       time.Time             // for now(); zero until a statement needs it
+	isExplicit  bool
+	hasFailed   bool
+	readChecked bool // the user's read access has been checked for the current message
+	savepoints  []savepoint
+	statements  int // number of statements run so far
 
-	locks       []locks.Request // in the order in which they were taken
-	lockCalls   int             // whose results its steps keep
-	isBehind    bool            // the last statement has taken a lock: see catchUp
-	checksReads bool            // at COMMIT, as SERIALIZABLE does
+	locks        []locks.Request // in the order in which they were taken
+	lockCalls    int             // number of lock results that the steps keep for a replay
+	needsCatchUp bool            // the last statement took a lock; see catchUp
+	checksReads  bool            // COMMIT validates the rows read, as SERIALIZABLE does
 }
 
 type savepoint struct {
 	name     string
 	at       sqledit.Savepoint
 	settings settingValues
-	portals  uint64 // that had been opened
-	locks    int    // that had been taken
+	portals  uint64 // number of portals opened before the savepoint
+	locks    int    // number of locks taken before the savepoint
 }
 
-// checkCommand refuses all commands but those that end or roll back a transaction, once that has failed.
+// checkCommand returns an error if the transaction has failed, unless c ends the transaction or rolls back to
+// a savepoint.
 func (b *txBlock) checkCommand(c command.Command) error {
 	switch c.(type) {
 	case command.End, command.Return:
@@ -64,14 +65,14 @@ func (s *session) transaction() (*database.Transaction, error) {
 	switch b := &s.block; {
 	case b.tx == nil:
 		b.tx, err = s.db.Begin(s.ctx)
-	case !b.isAllowed:
+	case !b.readChecked:
 		err = b.tx.MayRead(s.ctx)
 	}
-	s.block.isAllowed = err == nil
+	s.block.readChecked = err == nil
 	return s.block.tx, err
 }
 
-// noteBegin fixes the time that now() shows, unless an earlier statement has.
+// noteBegin records the transaction's start time for now(), unless it is already set.
 func (b *txBlock) noteBegin() {
 	if b.began.IsZero() {
 		b.began = time.Now()
@@ -87,7 +88,8 @@ func (s *session) begin(modes command.Modes) error {
 	return s.setModes(command.SetModes{Modes: modes})
 }
 
-// end does COMMIT or ROLLBACK, and returns which of the two has happened.
+// end runs COMMIT or ROLLBACK, and returns the tag of the action taken. COMMIT of a failed transaction rolls
+// back.
 func (s *session) end(ctx context.Context, c command.End) (tag string, err error) {
 	if !s.block.isExplicit {
 		s.notice(levelWarning, errorf(codeNoTransaction, "start one with BEGIN", "there is no transaction in progress"))
@@ -116,13 +118,13 @@ func (s *session) endImplicit() error {
 	return s.runCancelable(verbCommit, s.commit)
 }
 
-// commit ends the block, whether its changes can be written or not.
+// commit writes the transaction's changes. It ends the transaction even if that fails.
 func (s *session) commit(ctx context.Context) error {
 	defer s.rollback()
 	s.endPortals(true)
 	message, _ := s.settings.get(messageSetting)
 	if _, err := s.writeChanges(ctx, message); err != nil {
-		if s.held != nil { // the client gets the error alone
+		if s.held != nil { // drop the buffered answer, so the client gets only the error
 			s.out = slices.Delete(s.out, s.held.from, s.held.to)
 		}
 		return err
@@ -131,7 +133,7 @@ func (s *session) commit(ctx context.Context) error {
 	return nil
 }
 
-// commitSoFar commits the block's changes, and lets the block go on with a new transaction.
+// commitSoFar commits the block's changes, and lets the block continue with a new transaction.
 func (s *session) commitSoFar(ctx context.Context, message string) (database.CommitResult, error) {
 	b := &s.block
 	s.startCursors()
@@ -187,7 +189,7 @@ func (s *session) reportCommit(done database.CommitResult) {
 	}
 }
 
-// rollback ends the block, and takes back what it has not committed.
+// rollback ends the block, and discards its uncommitted changes and settings.
 func (s *session) rollback() {
 	s.endPortals(false)
 	if s.block.tx != nil {
@@ -211,7 +213,7 @@ func (s *session) savepoint(name string) error {
 		return errorf(codeLimit, "", "a savepoint's name can have at most %d bytes", maxSavepointNameBytes)
 	}
 
-	p := savepoint{name: name, settings: s.settings.settingValues, portals: s.opened, locks: len(b.locks)}
+	p := savepoint{name: name, settings: s.settings.settingValues, portals: s.portalsOpened, locks: len(b.locks)}
 	if b.tx != nil {
 		p.at = b.tx.Save()
 	}

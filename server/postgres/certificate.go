@@ -12,12 +12,12 @@ import (
 	"time"
 )
 
-// certificateYears is how long a certificate of a server's own holds.
+// certificateYears is the validity period of a self-signed certificate.
 const certificateYears = 20
 
 // NewCertificate returns a self-signed certificate for this machine and its new key, both in PEM.
 func NewCertificate() (certificate, key []byte, err error) {
-	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader) // which all drivers know, unlike Ed25519
+	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader) // all drivers support P-256, unlike Ed25519
 	if err != nil {
 		return nil, nil, err
 	}

@@ -19,9 +19,9 @@ import (
 
 var update = flag.Bool("update", false, "write what the clients print to testdata/clients")
 
-// TestClients has real tools look at a repository, and compares what they print. It needs Debian's
-// postgresql-client, libpostgresql-jdbc-java, a Java, python3-sqlalchemy, python3-psycopg2 and
-// python3-pandas.
+// TestClients has real Postgres tools inspect a repository, and compares their output with testdata/clients.
+// It needs a Java runtime and Debian's postgresql-client, libpostgresql-jdbc-java, python3-sqlalchemy,
+// python3-psycopg2 and python3-pandas.
 func TestClients(t *testing.T) {
 	python := cmp.Or(os.Getenv("AERGO_PYTHON"), "/usr/bin/python3")
 	driver := cmp.Or(os.Getenv("AERGO_PGJDBC"), "/usr/share/java/postgresql.jar")
@@ -30,7 +30,7 @@ func TestClients(t *testing.T) {
 		"describe": func(at *url.URL) []string { return []string{"psql", "-X", "-f", "describe.psql", at.String()} },
 		"complete": func(at *url.URL) []string { return []string{python, "complete.py", at.String()} },
 		"reflect": func(at *url.URL) []string {
-			at.Scheme = "postgresql" // the only name that SQLAlchemy knows
+			at.Scheme = "postgresql" // SQLAlchemy accepts only this scheme
 			return []string{python, "reflect.py", at.String()}
 		},
 		"Metadata": func(at *url.URL) []string {
@@ -41,7 +41,7 @@ func TestClients(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got, file := output(t, command(serveShop(t))), "testdata/clients/"+name+".out"
+			got, file := clientOutput(t, command(serveShop(t))), "testdata/clients/"+name+".out"
 			if *update {
 				must.Do(t, os.WriteFile(file, []byte(got), 0o644))
 			}
@@ -55,7 +55,7 @@ func TestClients(t *testing.T) {
 	}
 }
 
-// serveShop returns the address of a repository with the tables that the catalog's own tests have.
+// serveShop serves a repository with the tables of the catalog package's tests, and returns its URL.
 func serveShop(t *testing.T) *url.URL {
 	w := newWorld(t)
 	script, err := os.ReadFile("catalog/testdata/shop.sql")
@@ -68,8 +68,9 @@ func serveShop(t *testing.T) *url.URL {
 	return at
 }
 
-// output runs a client without the settings that its user may have for Postgres.
-func output(t *testing.T, command []string) string {
+// clientOutput runs a client in a clean environment, without the user's Postgres settings, and returns its
+// output.
+func clientOutput(t *testing.T, command []string) string {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 

@@ -203,7 +203,7 @@ func (s *session) checkSearchPath(ctx context.Context) error {
 			continue
 		}
 		names, err := pgparse.ParseName(item)
-		if err != nil { // such as the empty name that pg_dump sets
+		if err != nil { // for example, the empty name that pg_dump sets
 			continue
 		}
 		if names[0] == pgschema.Public {
@@ -226,7 +226,7 @@ func (s *session) checkSearchPath(ctx context.Context) error {
 	return nil
 }
 
-// checkTables fails unless all names are those of tables or views.
+// checkTables returns an error unless each name is an existing table or view.
 func (s *session) checkTables(ctx context.Context, names []string) error {
 	for _, name := range names {
 		quoted := lexer.Quote(name)

@@ -32,16 +32,16 @@ func (s *session) copy(ctx context.Context, c command.Copy) (tag string, err err
 	if err != nil {
 		return "", err
 	}
-	all, err := s.prepareQuery(ctx, cmp.Or(c.Query, "SELECT "+cmp.Or(c.Columns, "*")+" FROM "+c.Table), nil)
+	query, err := s.prepareQuery(ctx, cmp.Or(c.Query, "SELECT "+cmp.Or(c.Columns, "*")+" FROM "+c.Table), nil)
 	if err != nil {
 		return "", err
 	}
 
 	var count uint64
 	if c.IsFrom {
-		count, err = s.copyFrom(ctx, c.Table, all, format)
+		count, err = s.copyFrom(ctx, c.Table, query, format)
 	} else {
-		count, err = s.copyTo(ctx, all, format)
+		count, err = s.copyTo(ctx, query, format)
 	}
 	return fmt.Sprintf("COPY %d", count), err
 }
@@ -60,9 +60,9 @@ func (s *session) copyTo(ctx context.Context, st *statement, format copyformat.F
 	s.send((*pgproto3.CopyOutResponse)(copyResponse(st, format)))
 
 	var line pgproto3.CopyData
-	before, behind := format.Frame()
-	write := func(cells [][]byte) { // clients count on a message for each row
-		line.Data, before = format.AppendRow(append(line.Data[:0], before...), cells), nil
+	header, trailer := format.Frame()
+	write := func(cells [][]byte) { // clients expect one message per row
+		line.Data, header = format.AppendRow(append(line.Data[:0], header...), cells), nil
 		s.send(&line)
 	}
 	if format.HasHeader {
@@ -81,8 +81,8 @@ func (s *session) copyTo(ctx context.Context, st *statement, format copyformat.F
 	if err != nil {
 		return 0, err
 	}
-	if behind != nil {
-		s.send(&pgproto3.CopyData{Data: append(before, behind...)})
+	if trailer != nil {
+		s.send(&pgproto3.CopyData{Data: append(header, trailer...)})
 	}
 	s.send(&pgproto3.CopyDone{})
 	return out.count, nil
@@ -95,33 +95,33 @@ func codeOfFormat(format copyformat.Format) int16 {
 	return pgproto3.TextFormat
 }
 
-// copyResponse sends a client the format of the columns of a query.
+// copyResponse returns the message that announces the format of a COPY's columns.
 func copyResponse(st *statement, format copyformat.Format) *pgproto3.CopyInResponse {
 	code := codeOfFormat(format)
 	return &pgproto3.CopyInResponse{OverallFormat: byte(code), ColumnFormatCodes: slices.Repeat([]uint16{uint16(code)}, len(st.columns))}
 }
 
-// copyFrom inserts the client's rows into a table. all asks for the columns that they have.
-func (s *session) copyFrom(ctx context.Context, tableName string, all *statement, format copyformat.Format) (uint64, error) {
-	if !all.isTracked {
+// copyFrom inserts the client's rows into a table. query selects the columns that the rows supply.
+func (s *session) copyFrom(ctx context.Context, tableName string, query *statement, format copyformat.Format) (uint64, error) {
+	if !query.isTracked {
 		return 0, errorf(codeNotPermitted, "", "the catalog is read-only")
 	}
 	if err := s.block.tx.MayWrite(ctx); err != nil {
 		return 0, err
 	}
-	s.send(copyResponse(all, format))
+	s.send(copyResponse(query, format))
 	if err := s.flush(); err != nil {
 		return 0, err
 	}
 
 	data := &copyData{session: s}
 	in := copyformat.NewReader(data, format, maxMessageBytes)
-	b := &batch{session: s, table: tableName, all: all, isBinary: format.IsBinary}
+	b := &batch{session: s, table: tableName, query: query, isBinary: format.IsBinary}
 	for {
 		cells, err := in.Read()
 		switch {
 		case errors.Is(err, io.EOF):
-			if _, err := io.Copy(io.Discard, data); err != nil { // what follows \.
+			if _, err := io.Copy(io.Discard, data); err != nil { // discard any data after the end marker \.
 				return 0, err
 			}
 			err = b.insert(ctx)
@@ -129,7 +129,7 @@ func (s *session) copyFrom(ctx context.Context, tableName string, all *statement
 		case err != nil:
 		case in.Line > 1 || !format.HasHeader:
 			err = b.add(cells)
-		case format.MatchHeader && !slices.EqualFunc(cells, all.names(), slices.Equal):
+		case format.MatchHeader && !slices.EqualFunc(cells, query.names(), slices.Equal):
 			err = hint.With(fmt.Errorf("%w: the header does not name the columns", copyformat.ErrRow),
 				"make the first line list the columns in the order of the COPY, or use HEADER true to skip it")
 		}
@@ -137,7 +137,7 @@ func (s *session) copyFrom(ctx context.Context, tableName string, all *statement
 			return 0, &positionError{error: err, where: sanitize(fmt.Sprintf("COPY %s, line %d", tableName, in.Line))}
 		}
 
-		if len(b.rows)*len(all.columns) >= batchValues || b.sizeBytes >= batchBytes {
+		if len(b.rows)*len(query.columns) >= batchValues || b.sizeBytes >= batchBytes {
 			if err := b.insert(ctx); err != nil {
 				return 0, err
 			}
@@ -145,11 +145,11 @@ func (s *session) copyFrom(ctx context.Context, tableName string, all *statement
 	}
 }
 
-// batch is rows that wait to be inserted.
+// batch buffers the rows of a COPY FROM until they are inserted.
 type batch struct {
 	session  *session
 	table    string
-	all      *statement
+	query    *statement
 	isBinary bool
 
 	rows      [][]pgtype.Value
@@ -158,11 +158,11 @@ type batch struct {
 }
 
 func (b *batch) add(cells [][]byte) (err error) {
-	if len(cells) != len(b.all.columns) {
-		return fmt.Errorf("%w: it has %d values for %d columns", copyformat.ErrRow, len(cells), len(b.all.columns))
+	if len(cells) != len(b.query.columns) {
+		return fmt.Errorf("%w: it has %d values for %d columns", copyformat.ErrRow, len(cells), len(b.query.columns))
 	}
 	row, env := make([]pgtype.Value, len(cells)), b.session.wireEnv()
-	for i, c := range b.all.columns {
+	for i, c := range b.query.columns {
 		if row[i], err = readParameter(env, c.Type, b.isBinary, cells[i]); err != nil {
 			return fmt.Errorf("column %s: %w", c.Name, err)
 		}
@@ -172,7 +172,7 @@ func (b *batch) add(cells [][]byte) (err error) {
 	return nil
 }
 
-// insert inserts the rows that wait.
+// insert inserts the buffered rows.
 func (b *batch) insert(ctx context.Context) error {
 	s, rows, size := b.session, b.rows, b.sizeBytes
 	if len(rows) == 0 {
@@ -188,7 +188,7 @@ func (b *batch) insert(ctx context.Context) error {
 	names = append([]string{""}, names...)
 	name := pgschema.StoredName(names[len(names)-2], names[len(names)-1])
 	var columns []string
-	for _, c := range b.all.columns {
+	for _, c := range b.query.columns {
 		columns = append(columns, c.Name)
 	}
 
@@ -202,7 +202,7 @@ func (b *batch) insert(ctx context.Context) error {
 	}})
 }
 
-// copyData reads what a client sends during COPY FROM.
+// copyData is an io.Reader over the CopyData messages of a COPY FROM.
 type copyData struct {
 	session *session
 	rest    []byte
@@ -217,7 +217,7 @@ func (d *copyData) Read(p []byte) (int, error) {
 		}
 		msg, err := d.session.receive()
 		if err != nil {
-			return 0, errGone // which must not pass for the end of the rows
+			return 0, errGone // not io.EOF, which would mean that all rows have arrived
 		}
 
 		switch msg := msg.(type) {
@@ -227,7 +227,7 @@ func (d *copyData) Read(p []byte) (int, error) {
 			d.ended = true
 		case *pgproto3.CopyFail:
 			return 0, errorf(codeCanceled, "", "the client canceled COPY: %.200s", msg.Message)
-		case *pgproto3.Flush, *pgproto3.Sync: // which drivers send before they know that it is a COPY
+		case *pgproto3.Flush, *pgproto3.Sync: // drivers send these before they know that the statement is a COPY
 		default:
 			return 0, errorf(codeProtocol, "", "a %T is not expected during COPY", msg)
 		}

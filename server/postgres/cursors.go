@@ -9,17 +9,18 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// cursor is the part of a portal that DECLARE has made.
+// cursor is the extra state of a portal that DECLARE has opened.
 type cursor struct {
 	isDeclared  bool
 	withHold    bool
-	isCommitted bool // its transaction has committed
-	// heldTx is the transaction that a cursor has outlasted. The cursor goes on reading that transaction's
-	// state, so its rows need no memory.
+	isCommitted bool // the cursor's transaction has committed
+	// heldTx is the committed transaction in which a cursor WITH HOLD was declared. The cursor keeps reading
+	// that transaction's state, so its rows need not be buffered.
 	heldTx *database.Transaction
 }
 
-// declare opens a cursor, whose parameters are those of the portal that declares it.
+// declare opens a cursor. The cursor's query takes its parameter values from p, the portal that runs the
+// DECLARE.
 func (s *session) declare(ctx context.Context, p *portal, c command.Declare) error {
 	if !s.block.isExplicit && !c.WithHold {
 		return errorf(codeNoTransaction, "run BEGIN first, or write WITH HOLD", "a cursor needs a transaction")
@@ -34,8 +35,9 @@ func (s *session) declare(ctx context.Context, p *portal, c command.Declare) err
 	return s.openPortal(c.Name, &portal{statement: st, values: p.values, cursor: cursor{isDeclared: true, withHold: c.WithHold}})
 }
 
-// startCursors makes the declared cursors keep the state that the transaction sees now. They start late
-// because only a few can be under way at once; one that cannot start fails at its next FETCH.
+// startCursors starts the declared cursors that have not started yet, which pins them to the state that the
+// transaction sees now. Cursors start lazily because only maxSuspended can be active together. A cursor that
+// cannot start fails at its next FETCH.
 func (s *session) startCursors() {
 	for _, p := range s.portals {
 		if p.isDeclared && p.next == nil && !p.isDone {
@@ -53,7 +55,7 @@ func (s *session) readAheadOf(p *portal) {
 	}
 
 	next := p.next
-	_ = s.runCancelable(verbPrepare, func(ctx context.Context) error { // the cursor gets the error
+	_ = s.runCancelable(verbPrepare, func(ctx context.Context) error { // an error is saved for the next FETCH
 		cancel := p.cancel
 		defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()
 		row, err, more := next()
@@ -65,8 +67,9 @@ func (s *session) readAheadOf(p *portal) {
 	})
 }
 
-// endPortals closes the portals of the transaction. If it is about to commit, the cursors WITH HOLD start
-// instead, and the portal that may have to run again stays.
+// endPortals closes the portals of the transaction. If commits is set, it starts the cursors declared WITH
+// HOLD instead of closing them. It then also keeps the portal whose answer is still unsent, since the commit
+// may have to rerun that portal after a conflict.
 func (s *session) endPortals(commits bool) {
 	for name, p := range s.portals {
 		switch {

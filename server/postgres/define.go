@@ -10,11 +10,12 @@ import (
 	"aergo/sql/sqledit"
 )
 
-// verbCreateAs is reported as SELECT, with the number of rows.
+// verbCreateAs is the verb of CREATE TABLE AS. Its completion tag is SELECT with the number of rows.
 const verbCreateAs = "CREATE TABLE AS"
 
-// describeDefinition describes a statement that changes definitions. A view that may be in aergo's own SQL is
-// compiled, so that the caller can tell.
+// describeDefinition describes a DDL statement. For a CREATE VIEW that uses words of aergo's own SQL dialect,
+// it also compiles the view's query as Postgres SQL, so that the caller can fall back to aergo's dialect on
+// an error.
 func (s *session) describeDefinition(ctx context.Context, w *sqledit.Workspace, st *statement) error {
 	d, err := pgparse.ParseDefinition(st.sql)
 	if err != nil {
@@ -31,7 +32,7 @@ func (s *session) describeDefinition(ctx context.Context, w *sqledit.Workspace, 
 	return nil
 }
 
-// runDefinition runs a definition, and returns the number of rows of CREATE TABLE AS.
+// runDefinition runs a DDL statement. For CREATE TABLE AS it returns the number of rows.
 func (s *session) runDefinition(ctx context.Context, st *statement) (count uint64, err error) {
 	d, err := pgparse.ParseDefinition(st.sql)
 	if err != nil {
@@ -49,7 +50,7 @@ func (s *session) runDefinition(ctx context.Context, st *statement) (count uint6
 	return count, err
 }
 
-// setConstraints does SET CONSTRAINTS.
+// setConstraints runs SET CONSTRAINTS.
 func (s *session) setConstraints(ctx context.Context, c command.Constraints) error {
 	if _, err := s.transaction(); err != nil {
 		return err

@@ -16,7 +16,7 @@ func TestDefinitionsGiveTheAnswersOfPostgres(t *testing.T) {
 }
 
 func TestEnumsAndAddressesGiveTheAnswersOfPostgres(t *testing.T) {
-	w := serveNothing(t)
+	w := newEmptyWorld(t)
 	w.connect("shop").replay("testdata/types.txt")
 	w.commit()
 }
@@ -125,7 +125,7 @@ func TestSetvalKeepsAwayFromTheKeysOfClones(t *testing.T) {
 	c.run("CREATE TABLE t (id bigserial PRIMARY KEY)", "INSERT INTO t VALUES (7)")
 	c.check("SELECT setval('t_id_seq', max(id)) FROM t; SELECT nextval('t_id_seq')", "7; 8")
 
-	c.run("INSERT INTO t VALUES (5e15)") // as a clone draws them
+	c.run("INSERT INTO t VALUES (5e15)") // in the range from which clones draw keys
 	for _, call := range []string{"setval('t_id_seq', max(id))", "setval('t_id_seq', max(id) + 1, false)"} {
 		c.run("SELECT setval('t_id_seq', 8)", "SELECT "+call+" FROM t")
 		c.check("SELECT abs(nextval('t_id_seq') - 5e15) > 1000, lastval() > 4e15", "t|t")

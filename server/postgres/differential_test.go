@@ -25,15 +25,15 @@ var (
 
 const (
 	statementsPerRound = 250
-	maxRefusedPercent  = 3 // since a server that refused everything would have no different answer
+	maxRefusedPercent  = 3 // otherwise refusing everything would pass
 )
 
-// TestSameAnswersAsPostgres compares the answers to a script and to random statements with those of Debian's
-// PostgreSQL 15. With -v it lists the statements that aergo refuses.
+// TestSameAnswersAsPostgres runs a script and random statements on aergo and on Debian's PostgreSQL 15, and
+// compares the answers. With -v it lists the statements that aergo refuses.
 func TestSameAnswersAsPostgres(t *testing.T) {
 	address := pgcluster.Start(t)
 	var counts [differential.Different + 1]atomic.Int64
-	t.Run("all", func(t *testing.T) { // which returns when its parallel tests have ended
+	t.Run("all", func(t *testing.T) { // returns when its parallel subtests have ended
 		t.Run("script", func(t *testing.T) {
 			t.Parallel()
 			pair, _ := newPair(t, address, "script")
@@ -87,7 +87,7 @@ func newPair(t *testing.T, address, schema string) (differential.Pair, *world) {
 	return differential.Pair{Aergo: w.connect("shop").PgConn(), Postgres: conn}, w
 }
 
-// checkRecord checks that the answers which the tests of sql/pgtype expect are those of Postgres.
+// checkRecord checks the expected answers of the tests in sql/pgtype against a real Postgres.
 func checkRecord(t *testing.T, conn *pgconn.PgConn) {
 	text, err := os.ReadFile("../../sql/pgtype/testdata/answers.tsv")
 	must.Do(t, err)
@@ -102,8 +102,9 @@ func checkRecord(t *testing.T, conn *pgconn.PgConn) {
 	differential.Ask(t.Context(), conn, differential.Statement{SQL: "RESET TIME ZONE"})
 }
 
-// compareScript compares the answers to statements that each end a line with a semicolon. aergo must refuse
-// none of them, and rows are compared in order if the statement's last line has an ORDER BY of its own.
+// compareScript compares the answers to the script's statements, each of which ends with a semicolon at the
+// end of a line. aergo must refuse none of them. Rows are compared in order if the statement has a top-level
+// ORDER BY.
 func compareScript(t *testing.T, pair differential.Pair) {
 	text, err := os.ReadFile(*scriptPath)
 	must.Do(t, err)

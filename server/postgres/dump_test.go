@@ -31,7 +31,7 @@ func TestDumps(t *testing.T) {
 
 	t.Run("out", func(t *testing.T) {
 		t.Parallel()
-		w, plain, custom := serveNothing(t), newDatabase(t, "plain"), newDatabase(t, "custom")
+		w, plain, custom := newEmptyWorld(t), newDatabase(t, "plain"), newDatabase(t, "custom")
 		loadScript(t, string(script), w.address)
 		w.commit()
 		loadScript(t, dumpScript(t, w.address), plain)
@@ -40,7 +40,7 @@ func TestDumps(t *testing.T) {
 		compareDumps(t, dumpScript(t, custom), want)
 	})
 
-	// Postgres rewrites some expressions when it first restores them, so the yardstick is a restored copy.
+	// Postgres rewrites some expressions when it first restores them, so the reference is a restored copy.
 	restored := newDatabase(t, "restored")
 	loadScript(t, want, restored)
 	wantRestored := dumpScript(t, restored)
@@ -54,7 +54,7 @@ func TestDumps(t *testing.T) {
 	} {
 		t.Run("in by "+name, func(t *testing.T) {
 			t.Parallel()
-			w, back := serveNothing(t), newDatabase(t, name)
+			w, back := newEmptyWorld(t), newDatabase(t, name)
 			restore(t, w.address)
 			w.commit()
 			loadScript(t, dumpScript(t, w.address), back)
@@ -89,7 +89,7 @@ func TestDumps(t *testing.T) {
 	})
 }
 
-// runClient runs one of Postgres' programs, and returns its output. It must print no warning.
+// runClient runs a Postgres client program and returns its output. Any warning fails the test.
 func runClient(t *testing.T, input, name string, args ...string) string {
 	t.Helper()
 	var complaints strings.Builder

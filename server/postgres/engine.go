@@ -15,14 +15,14 @@ import (
 	"aergo/sql/sqlquery"
 )
 
-// rowFunc takes the rows of an answer. A row is valid until it returns.
+// rowFunc receives the rows of a result. A row is valid only until the function returns.
 type rowFunc = func(values []pgtype.Value) error
 
-// env returns what the values of the session's statements depend on, without a catalog.
+// env returns the environment for evaluating the session's values, without a catalog.
 func (s *session) env() *pgtype.Env {
 	s.block.noteBegin()
 	env := &pgtype.Env{Transaction: s.block.began}
-	s.settings.formatValues(env)
+	s.settings.configureEnv(env)
 	return env
 }
 
@@ -34,8 +34,9 @@ func (s *session) tableOptions(ctx context.Context, w *sqledit.Workspace) pgtabl
 	return pgtable.Options{Env: env, Catalogs: []pgquery.Catalog{system, sessionFunctions{ctx, s}}, Reserve: s.reserveQuery}
 }
 
-// runSQL runs a query or a change, and calls fn with its rows. It returns the number for its completion tag.
-// The transaction records the statement with a hash of its answer, to run it again if it is overtaken.
+// runSQL runs a query or a change, and calls fn with its rows. It returns the row count for the completion
+// tag. The transaction records the statement with a hash of its result, to run it again if a concurrent
+// commit conflicts with it.
 func (s *session) runSQL(ctx context.Context, p *portal, fn rowFunc) (count uint64, err error) {
 	tx, err := s.transaction()
 	if err != nil {
@@ -70,7 +71,7 @@ func (s *session) runSQL(ctx context.Context, p *portal, fn rowFunc) (count uint
 		return err
 	}
 	err = s.runStep(ctx, step)
-	first = nil // the step outlasts the answer
+	first = nil // the transaction keeps the step, which must not retain fn
 	return count, st.addPosition(err)
 }
 
@@ -97,11 +98,11 @@ func (s *session) runTrees(
 	db := pgtable.Open(ctx, w, opts)
 	defer db.Close()
 
-	wide := rowShare{session: s}
-	defer wide.release()
+	rowMemory := rowReservation{session: s}
+	defer rowMemory.release()
 	var seen []byte
 	observe := func(row []pgtype.Value) error {
-		if err := wide.cover(row); err != nil {
+		if err := rowMemory.reserve(row); err != nil {
 			return err
 		}
 		for i, v := range row {
@@ -145,11 +146,12 @@ func runTree(db *pgtable.Database, st *statement, tree *pgparse.Statement, value
 	return plan.Run(values, fn)
 }
 
-// namedExceptions is how many exceptions of a column a notice names.
+// namedExceptions is how many values that do not fit their column's type are listed in a notice.
 const namedExceptions = 3
 
-// reportLeftOut sends notices about the values that an answer lacks, or fails if the client wants no NULL for
-// an exception.
+// reportLeftOut sends notices about a result's values that are stale, are unproven, or were left out because
+// they do not fit their column's type. If values were left out and the client has set aergo.exceptions to
+// "error", it fails instead.
 func (s *session) reportLeftOut(warnings sqlquery.Row) error {
 	if choice, _ := s.settings.get(exceptionsSetting); choice == "error" && len(warnings.LeftOut) > 0 {
 		e := warnings.LeftOut[0]

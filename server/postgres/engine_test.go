@@ -9,13 +9,14 @@ import (
 	"aergo/repo"
 )
 
-// replay runs the statements of a file, each of which is followed by the answer of PostgreSQL 15.
+// replay runs the statements of a file. In the file, each statement is followed by the answer of PostgreSQL
+// 15, which the server must also give.
 func (c *client) replay(path string) {
 	text, err := os.ReadFile(path)
 	must.Do(c.t, err)
 	for _, block := range strings.Split(strings.TrimSpace(string(text)), "\n\n")[1:] {
 		lines := strings.Split(block, "\n> ")
-		got := c.ask(lines[0])
+		got := c.query(lines[0])
 		switch {
 		case len(lines) == 1:
 			if len(got) == len(codeDone) {
@@ -24,7 +25,7 @@ func (c *client) replay(path string) {
 			continue
 		case strings.HasPrefix(lines[1], "ERROR "):
 			lines = append(lines, strings.TrimPrefix(lines[1], "ERROR "))
-		case len(lines) == 2 && strings.HasSuffix(got, " 0"): // a tag stands for no rows
+		case len(lines) == 2 && strings.HasSuffix(got, " 0"): // a command tag means no rows
 			got = ""
 		}
 		if want := strings.Join(lines[2:], "; "); got != want {
@@ -66,13 +67,14 @@ func TestSearchesUseKeysAndIndexes(t *testing.T) {
 	} {
 		sql := "SELECT code FROM lines WHERE " + k.rest
 		c.check(sql, k.codes)
-		if got := c.ask("EXPLAIN " + sql); !strings.HasPrefix(got, "lines|"+k.read+"|") {
+		if got := c.query("EXPLAIN " + sql); !strings.HasPrefix(got, "lines|"+k.read+"|") {
 			t.Errorf("%s: %s", sql, got)
 		}
 	}
 }
 
-// A volatile condition keeps a table from adding up its rows, so each query is its own reference.
+// Each query must give the same answer with and without precomputed summaries. A volatile condition disables
+// the summaries, which provides the reference.
 func TestSummariesGiveTheAnswersOfSingleRows(t *testing.T) {
 	w := newWorld(t)
 	c := w.connect("shop")
@@ -90,7 +92,7 @@ func TestSummariesGiveTheAnswersOfSingleRows(t *testing.T) {
 		"SELECT sum(balance), count(*) FROM t JOIN accounts a ON a.id = account WHERE @",
 		"SELECT count(*) FROM t WHERE EXISTS (SELECT FROM accounts a WHERE a.id = t.n) AND @",
 	} {
-		want := c.ask(strings.Replace(sql, "@", "random() < 1", 1))
+		want := c.query(strings.Replace(sql, "@", "random() < 1", 1))
 		if !strings.ContainsAny(want, "|;") && len(want) == len(codeDone) {
 			t.Fatalf("%s: %s", sql, want)
 		}

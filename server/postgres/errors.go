@@ -121,7 +121,8 @@ func codeOf(ctx context.Context, err error) string {
 	}
 }
 
-// codeByMessage tells apart errors that are of one kind in aergo but have different SQLSTATEs.
+// codeByMessage uses the error's text to distinguish errors that are of one kind in aergo but have different
+// SQLSTATEs.
 func codeByMessage(err error, otherwise string) string {
 	for _, k := range [...][2]string{
 		{"there is a row with this", "23505"}, {"there is no row in", "23503"}, {"other rows refer to", "23503"},
@@ -129,7 +130,7 @@ func codeByMessage(err error, otherwise string) string {
 		{"no such column", "42703"}, {" has no column ", "42703"}, {"ambiguous column", "42702"}, {"no such function", "42883"},
 		{" has no function ", "42883"}, {"there is no contract ", "42883"}, {"there is a view ", "42P07"}, {"there is no view ", "42P01"},
 		{"there is a table ", "42P07"}, {" has values of type ", "22P02"}, {" is not a date", "22007"},
-		{" is not a number", "22P02"}, {" is no number", "22P02"}, // the second is how contracts say it
+		{" is not a number", "22P02"}, {" is no number", "22P02"}, // contracts use the second wording
 		{" levels are nested", codeLimit}, {" operations are chained", codeLimit}, {"the script has more than ", codeLimit},
 		{"the pattern has more than ", codeLimit},
 	} {
@@ -170,8 +171,8 @@ func IsServerError(code string) bool {
 // positionError is an error with its position in the statement.
 type positionError struct {
 	error
-	position int    // character of the statement, from 1; 0 if that is not known
-	where    string // in words
+	position int    // character position in the statement, from 1; 0 if unknown
+	where    string // the context in words, such as a line of a COPY
 }
 
 func (e *positionError) Unwrap() error { return e.error }
@@ -198,7 +199,8 @@ func shiftPosition(err error, before string) error {
 	return err
 }
 
-// hintOf returns what to try. Package problem does not know protocol errors, but they are not bugs.
+// hintOf returns the hint for an error. Package problem classifies unknown errors as bugs, so its hint is not
+// used for protocol errors.
 func hintOf(ctx context.Context, err error) string {
 	var own interface{ Hint() string }
 	switch kind := problem.Of(ctx, err); {
@@ -231,7 +233,7 @@ func (s *session) errorResponse(severity string, err error) *pgproto3.ErrorRespo
 		}
 	}
 	if errors.Is(err, errStale) {
-		out.Routine = "RevalidateCachedQuery" // by which pgjdbc knows to prepare it again
+		out.Routine = "RevalidateCachedQuery" // pgjdbc prepares the statement again when it sees this
 	}
 	if IsServerError(out.Code) && (s.db == nil || !s.db.IsOwn) {
 		out.Message, out.Hint = "internal server error", "see the server's log"
@@ -241,12 +243,14 @@ func (s *session) errorResponse(severity string, err error) *pgproto3.ErrorRespo
 	return out
 }
 
-// sanitize makes a text safe for a message, in which a zero byte would end it.
+// sanitize makes text safe for a protocol message: it escapes zero bytes, which would end the string, and
+// replaces invalid UTF-8.
 func sanitize(text string) string {
 	return strings.ToValidUTF8(strings.ReplaceAll(text, "\x00", `\0`), "\ufffd")
 }
 
-// fail sends the client an error, if there is one, and lets the transaction fail.
+// fail sends err to the client, unless it is nil. An explicit transaction is marked as failed, and an
+// implicit one is rolled back.
 func (s *session) fail(err error) {
 	if err == nil {
 		return
@@ -257,7 +261,7 @@ func (s *session) fail(err error) {
 	}
 }
 
-// abort tells the client why its connection ends.
+// abort sends a FATAL error before the connection is closed.
 func (s *session) abort(err error) {
 	s.send(s.errorResponse("FATAL", err))
 	_ = s.flush()

@@ -10,7 +10,7 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// What a connection may keep.
+// Limits on the prepared statements and portals of one connection.
 const (
 	maxStatements     = 10_000
 	maxStatementBytes = 64 << 20
@@ -59,7 +59,8 @@ func (s *session) prepareNamed(name, sql string, stated []uint32) error {
 	return nil
 }
 
-// checkStatementFits fails unless the connection may prepare one more statement of a size.
+// checkStatementFits returns an error if another prepared statement of the given size would exceed the
+// connection's limits.
 func (s *session) checkStatementFits(sizeBytes int) error {
 	if len(s.statements) >= maxStatements || s.statementBytes+sizeBytes > maxStatementBytes {
 		return errorf(codeLimit, "close some, or run DEALLOCATE ALL", "a connection can have at most %d prepared statements, with %d MiB in total",
@@ -68,7 +69,7 @@ func (s *session) checkStatementFits(sizeBytes int) error {
 	return nil
 }
 
-// sizeBytes is about what a statement takes under a name.
+// sizeBytes estimates the memory of a statement that is stored under name.
 func (st *statement) sizeBytes(name string) int {
 	n := len(name) + len(st.sql) + 8*len(st.params)
 	for _, c := range st.columns {
@@ -77,7 +78,7 @@ func (st *statement) sizeBytes(name string) int {
 	return n
 }
 
-// deallocate forgets a statement, if there is one of the name.
+// deallocate drops the named prepared statement, if it exists.
 func (s *session) deallocate(name string) {
 	if st := s.statements[name]; st != nil {
 		s.statementBytes -= st.sizeBytes(name)
@@ -118,7 +119,7 @@ func (s *session) bind(msg *pgproto3.Bind) error {
 		}
 		p.values = append(p.values, v)
 		sizeBytes += pgtype.Size(v)
-		if sizeBytes > maxStatementBytes { // arrays take many times their text
+		if sizeBytes > maxStatementBytes { // a parsed array is many times larger than its text
 			return errorf(codeLimit, "", "the parameters of a statement can take at most %d MiB", maxStatementBytes>>20)
 		}
 	}
@@ -158,7 +159,7 @@ func (s *session) describe(msg *pgproto3.Describe) error {
 	return nil
 }
 
-// execute runs a portal, or goes on with it.
+// execute runs a portal, or resumes a suspended one.
 func (s *session) execute(msg *pgproto3.Execute) error {
 	p, err := s.portal(msg.Portal)
 	if err != nil {
@@ -169,13 +170,13 @@ func (s *session) execute(msg *pgproto3.Execute) error {
 		return nil
 	}
 
-	most := uint64(max(int32(msg.MaxRows), 0))
+	maxRows := uint64(max(int32(msg.MaxRows), 0))
 	return s.runPortal(p, func() error {
-		tag, err := s.run(p, most)
+		tag, err := s.run(p, maxRows)
 		switch {
 		case err != nil:
 		case tag == "":
-			s.held = nil // the client reads in parts
+			s.held = nil // the client fetches in parts, so no rerun is possible
 			s.send(&pgproto3.PortalSuspended{})
 		default:
 			s.send(&pgproto3.CommandComplete{CommandTag: []byte(tag)})
@@ -184,7 +185,7 @@ func (s *session) execute(msg *pgproto3.Execute) error {
 	})
 }
 
-// closeObject closes a portal or a statement, which need not be there.
+// closeObject closes a portal or a statement. It is not an error if it does not exist.
 func (s *session) closeObject(msg *pgproto3.Close) {
 	if msg.ObjectType == 'P' {
 		s.closePortal(msg.Name)
@@ -194,7 +195,8 @@ func (s *session) closeObject(msg *pgproto3.Close) {
 	s.send(&pgproto3.CloseComplete{})
 }
 
-// formats say which values are binary: none, all by one code, or each by its own.
+// formats holds the protocol's format codes for a list of values. No codes mean text, a single code applies
+// to all values, and otherwise each value has its own code.
 type formats []int16
 
 func (f formats) fit(values int) bool {

@@ -16,8 +16,9 @@ import (
 
 var nodeModules = flag.String("node-modules", "", "the folder with the packages of testdata/frameworks/node/package.json")
 
-// TestFrameworks runs migrations, introspection, reads and writes with each framework. The .out files are
-// what the programs print with PostgreSQL 15 at DATABASE_URL. make interop SUITE=frameworks names its needs.
+// TestFrameworks runs migrations, introspection, reads and writes with each framework. The .out files hold
+// the programs' output with PostgreSQL 15 at DATABASE_URL. `make interop SUITE=frameworks` lists the
+// prerequisites.
 func TestFrameworks(t *testing.T) {
 	python := cmp.Or(os.Getenv("AERGO_PYTHON"), "/usr/bin/python3")
 	for _, f := range []struct {
@@ -35,13 +36,13 @@ func TestFrameworks(t *testing.T) {
 	} {
 		t.Run(f.name, func(t *testing.T) {
 			t.Parallel()
-			folder := t.TempDir() // since some write their migrations
+			folder := t.TempDir() // a copy, since some programs write migrations
 			must.Do(t, os.CopyFS(folder, os.DirFS("testdata/frameworks/"+f.folder)))
 			if f.folder == "node" {
 				must.Do(t, os.Symlink(*nodeModules, filepath.Join(folder, "node_modules")))
 			}
 
-			got := runAgainst(t, serveNothing(t), folder, f.command...)
+			got := runAgainst(t, newEmptyWorld(t), folder, f.command...)
 			want, err := os.ReadFile("testdata/frameworks/" + f.name + ".out")
 			must.Do(t, err)
 			if got != string(want) {
@@ -51,9 +52,10 @@ func TestFrameworks(t *testing.T) {
 	}
 }
 
-// TestPgbench runs the standard script with several clients, in each protocol, and checks the books.
+// TestPgbench runs the standard script with several clients in each protocol, and checks that the balances
+// add up.
 func TestPgbench(t *testing.T) {
-	w := serveNothing(t)
+	w := newEmptyWorld(t)
 	runAgainst(t, w, "", "pgbench", "-i", "-q", w.address)
 	for _, protocol := range []string{"simple", "extended", "prepared"} {
 		runAgainst(t, w, "", "pgbench", "-n", "-c", "4", "-t", "25", "--max-tries", "10", "-M", protocol, w.address)

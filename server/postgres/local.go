@@ -13,7 +13,7 @@ import (
 	"aergo/server/postgres/database"
 )
 
-// What the owner of a repository may take.
+// Resource limits for a repository that is served to its owner.
 const (
 	ownConnections = 256
 	ownMemoryBytes = 512 << 20
@@ -28,7 +28,7 @@ type LocalRepository struct {
 }
 
 // NewLocalServer returns a server of one repository for a local listener, and the URL for clients, which
-// contains a new random password. Changes become pending.
+// contains a new random password. The clients' changes become uncommitted transactions of the repository.
 func NewLocalServer(own LocalRepository, at net.Addr) (*Server, string, error) {
 	certificate, key, err := NewCertificate() // some drivers insist on TLS
 	if err != nil {

@@ -11,16 +11,17 @@ import (
 	"aergo/sql/sqledit"
 )
 
-// Locks never decide whether a commit is correct: the commit checks its rows in any case, since commands and
-// other servers know nothing of them. They make connections take turns where a client has asked for that, so
-// that the check finds nothing.
+// Locks never decide whether a commit is correct: a commit always checks its rows, since commands and other
+// servers do not see these locks. Locks only serialize connections where a client has asked for that, so that
+// the check finds no conflict.
 
 const (
-	// maxLocks bounds the locks of a connection.
+	// maxLocks limits the locks that a connection can hold.
 	maxLocks = 4096
-	// maxRowLocks bounds those on rows. Further rows are only checked at COMMIT.
+	// maxRowLocks limits how many of a connection's locks may be row locks. Further rows are not locked, and
+	// are only checked for conflicts at COMMIT.
 	maxRowLocks = maxLocks * 3 / 4
-	// maxLockingRuns bounds how often a query with FOR UPDATE runs because its rows keep changing.
+	// maxLockingRuns limits how often a query with FOR UPDATE is rerun because its rows keep changing.
 	maxLockingRuns = 64
 )
 
@@ -31,8 +32,8 @@ const (
 	advisoryLock = "a"
 )
 
-// lockName returns the name of a lock. Rows and tables belong to a branch, and advisory locks to the
-// repository. Anonymous clients cannot block others.
+// lockName returns the name of a lock. Row and table locks belong to a branch, and advisory locks to the
+// repository. Anonymous clients have separate names, so that they cannot block other users.
 func (s *session) lockName(kind, name string) string {
 	scope := s.db.Repository
 	if kind != advisoryLock {
@@ -52,26 +53,26 @@ func lockMode(isShared bool) locks.Mode {
 }
 
 // acquire takes a lock, and adds it to held.
-func (s *session) acquire(ctx context.Context, held *[]locks.Request, req locks.Request, waits bool) error {
+func (s *session) acquire(ctx context.Context, held *[]locks.Request, req locks.Request, wait bool) error {
 	if len(s.locks)+len(s.block.locks) >= maxLocks {
 		return errorf(codeNoMemory, "release some", "a connection can hold at most %d locks", maxLocks)
 	}
-	if most := s.settings.duration("lock_timeout"); most > 0 && waits {
+	if timeout := s.settings.duration("lock_timeout"); timeout > 0 && wait {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, most, errorf(codeLockBusy, "", "canceling statement due to lock timeout"))
+		ctx, cancel = context.WithTimeoutCause(ctx, timeout, errorf(codeLockBusy, "", "canceling statement due to lock timeout"))
 		defer cancel()
 	}
-	err := s.server.locks.Acquire(ctx, locks.Owner(s.id), req, waits && !s.isCommitting)
+	err := s.server.locks.Acquire(ctx, locks.Owner(s.id), req, wait && !s.isCommitting)
 	if err == nil {
 		*held = append(*held, req)
 	}
-	if errors.Is(err, locks.ErrBusy) && waits { // the holder may be waiting for this commit to end
+	if errors.Is(err, locks.ErrBusy) && wait { // the holder may be waiting for this commit to end
 		return sqledit.ErrOvertaken
 	}
 	return err
 }
 
-// releaseLocks releases all but the first locks of a list.
+// releaseLocks releases all but the first keep locks in held.
 func (s *session) releaseLocks(held *[]locks.Request, keep int) {
 	for _, req := range (*held)[keep:] {
 		s.server.locks.Release(locks.Owner(s.id), req)
@@ -93,7 +94,7 @@ func (s *session) runLocking(p *portal, answer func() error) error {
 		keys := tx.WrittenKeys()
 		err = s.runCancelable(verbPrepare, func(ctx context.Context) error { return s.lockRows(ctx, keys, p.lock) })
 		isStale := err == nil && tx.IsWrittenSince(keys)
-		if isStale && s.settings.wantsOneState() {
+		if isStale && s.settings.wantsSnapshot() {
 			err = sqledit.ErrOvertaken
 		}
 		mayRerun := s.held != nil && s.mayAdvance(hadChanges) && run < maxLockingRuns
@@ -112,7 +113,7 @@ func (s *session) runLocking(p *portal, answer func() error) error {
 	return err
 }
 
-// missingRowLocks returns the names of the locks on some rows that the transaction does not hold yet.
+// missingRowLocks returns the names of the row locks for keys that the transaction does not hold yet.
 func (s *session) missingRowLocks(keys [][]byte) (names []string) {
 	seen := map[string]bool{}
 	for _, req := range s.block.locks {
@@ -128,7 +129,8 @@ func (s *session) missingRowLocks(keys [][]byte) (names []string) {
 	return names
 }
 
-// hasRoomForRowLock reports whether a row lock leaves enough for the other kinds.
+// hasRoomForRowLock reports whether the session may take another row lock, and still have capacity for other
+// kinds of locks.
 func (s *session) hasRoomForRowLock() bool { return len(s.locks)+len(s.block.locks) < maxRowLocks }
 
 func (s *session) lockRows(ctx context.Context, keys [][]byte, how *pgparse.Lock) error {
@@ -143,9 +145,10 @@ func (s *session) lockRows(ctx context.Context, keys [][]byte, how *pgparse.Lock
 	return nil
 }
 
-// isRowLocked serves SKIP LOCKED. It takes the lock if that is free, so that two workers never pick one row.
+// isRowLocked implements SKIP LOCKED. It takes the row's lock if it is free, so that two workers never pick
+// the same row.
 func (s *session) isRowLocked(ctx context.Context, key []byte, how *pgparse.Lock) bool {
-	isFree, _ := s.callLockOnce(ctx, string(key), func() (bool, error) { // a replay that differs fails by its answer
+	isFree, _ := s.callLockOnce(ctx, string(key), func() (bool, error) { // a differing replay fails the result check
 		req, held := locks.Request{Name: s.lockName(rowLock, string(key)), Mode: lockMode(how.IsShared)}, len(s.block.locks)
 		hasRoom := s.hasRoomForRowLock()
 		err := s.acquire(ctx, &s.block.locks, req, false)
@@ -163,7 +166,7 @@ func (s *session) isRowLocked(ctx context.Context, key []byte, how *pgparse.Lock
 func (s *session) lockForCommit(ctx context.Context) error {
 	b := &s.block
 	keys := b.tx.WrittenKeys()
-	if len(keys) > maxRowLocks { // spares a large transaction the names of all its rows
+	if len(keys) > maxRowLocks { // for a large transaction, lock only the contended rows
 		keys = slices.DeleteFunc(keys, func(key []byte) bool { return !s.server.locks.IsHeld(s.lockName(rowLock, string(key))) })
 	}
 
@@ -184,14 +187,16 @@ func (s *session) lockForCommit(ctx context.Context) error {
 	return nil
 }
 
-// mayAdvance reports whether the transaction may move on to a later state. It may not if the client has asked
-// for one state. Savepoints after changes would not survive the move.
+// mayAdvance reports whether the transaction may move to a later state. It may not if its isolation level
+// requires one snapshot, or if it has both changes and savepoints, since the savepoints would not survive the
+// move.
 func (s *session) mayAdvance(hasChanges bool) bool {
-	return !s.settings.wantsOneState() && (!hasChanges || len(s.block.savepoints) == 0)
+	return !s.settings.wantsSnapshot() && (!hasChanges || len(s.block.savepoints) == 0)
 }
 
-// advance moves the transaction to the newest state, as it was at a point. If it had changes by then, its
-// statements run again, and have to give the same answers.
+// advance rewinds the transaction to the given savepoint, and moves the transaction to the newest state of
+// the branch. If the transaction had changes at that savepoint, its statements run again, and must give the
+// same results.
 func (s *session) advance(to sqledit.Savepoint, hadChanges bool) error {
 	b := &s.block
 	s.startCursors()
@@ -204,12 +209,13 @@ func (s *session) advance(to sqledit.Savepoint, hadChanges bool) error {
 	return b.tx.Advance(s.ctx, to)
 }
 
-// catchUp follows a statement. If that has taken a lock, the client expects to see all that the last holder
-// has written. If the transaction cannot move on, its commit checks all that it has read.
+// catchUp runs after each statement. If the statement took a lock, the client expects to see everything that
+// the lock's last holder wrote, so the transaction moves to the newest state. If it cannot, its commit
+// validates all its reads.
 func (s *session) catchUp() error {
 	b := &s.block
-	isBehind := b.isBehind && b.tx != nil && b.tx.IsBehind()
-	b.isBehind = false
+	isBehind := b.needsCatchUp && b.tx != nil && b.tx.IsBehind()
+	b.needsCatchUp = false
 	switch {
 	case !isBehind:
 		return nil
@@ -220,7 +226,7 @@ func (s *session) catchUp() error {
 	return s.advance(b.tx.Position(), b.tx.HasChanges())
 }
 
-// lockTables does LOCK TABLE. Only the modes that keep out writers have an effect.
+// lockTables runs LOCK TABLE. Only the modes that exclude writers have an effect.
 func (s *session) lockTables(ctx context.Context, c command.Lock) error {
 	if !s.block.isExplicit {
 		return errorf(codeNoTransaction, "run BEGIN first", "LOCK TABLE can only be used in transaction blocks")
@@ -237,6 +243,6 @@ func (s *session) lockTables(ctx context.Context, c command.Lock) error {
 			return err
 		}
 	}
-	s.block.isBehind, s.block.checksReads = true, true
+	s.block.needsCatchUp, s.block.checksReads = true, true
 	return nil
 }

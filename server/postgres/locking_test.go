@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// together runs fn at once for some new connections.
-func (w *world) together(clients int, fn func(c *client)) {
+// concurrently opens the given number of connections, runs fn on all of them in parallel, and waits.
+func (w *world) concurrently(clients int, fn func(c *client)) {
 	var all sync.WaitGroup
 	for range clients {
 		c := w.connect("shop")
@@ -17,8 +17,8 @@ func (w *world) together(clients int, fn func(c *client)) {
 	all.Wait()
 }
 
-// TestLocksMakeClientsTakeTurns has clients read a number and write back the next, which fails with 40001
-// without a lock.
+// TestLocksMakeClientsTakeTurns has concurrent clients read a number and write back its successor. Without a
+// lock, that would fail with 40001.
 func TestLocksMakeClientsTakeTurns(t *testing.T) {
 	const read = "SELECT balance FROM accounts WHERE id = 1"
 	for _, lock := range []string{
@@ -29,10 +29,10 @@ func TestLocksMakeClientsTakeTurns(t *testing.T) {
 		"LOCK TABLE accounts",
 	} {
 		w := newWorld(t)
-		w.together(3, func(c *client) {
+		w.concurrently(3, func(c *client) {
 			for range 5 {
 				c.succeed("BEGIN; " + lock)
-				n, _ := strconv.Atoi(c.ask(read))
+				n, _ := strconv.Atoi(c.query(read))
 				c.check(fmt.Sprintf("UPDATE accounts SET balance = %d WHERE id = 1; COMMIT", n+1), "UPDATE 1; COMMIT")
 			}
 		})
@@ -55,7 +55,7 @@ func TestRowLocks(t *testing.T) {
 	a.check("COMMIT; BEGIN; "+first+" FOR SHARE", "COMMIT; BEGIN; 1")
 	b.check(first+" FOR SHARE NOWAIT", "1")
 
-	// A client that has asked for one state keeps it.
+	// A transaction at REPEATABLE READ keeps its snapshot, so it cannot lock a row that has changed since.
 	a.check("ROLLBACK; BEGIN ISOLATION LEVEL REPEATABLE READ; "+first, "ROLLBACK; BEGIN; 1")
 	b.check("UPDATE accounts SET balance = 1 WHERE id = 1", "UPDATE 1")
 	a.check("SELECT balance FROM accounts WHERE id = 1 FOR UPDATE", "40001")
@@ -71,7 +71,7 @@ func TestAdvisoryLocks(t *testing.T) {
 	a.check("SELECT pg_advisory_unlock(7), pg_advisory_unlock(7), pg_try_advisory_lock(8)", "t|f|t", "DISCARD ALL", "DISCARD ALL")
 	b.check("SELECT pg_try_advisory_lock(7), pg_try_advisory_lock(8), pg_advisory_unlock_all()", "t|t|")
 
-	// A commit that runs the statements again takes no second lock.
+	// A commit that replays the statements does not take their advisory locks a second time.
 	a.check("BEGIN; UPDATE accounts SET balance = balance + 1; SELECT pg_try_advisory_lock(9)", "BEGIN; UPDATE 2; t")
 	b.check("UPDATE accounts SET balance = 0", "UPDATE 2")
 	a.check("COMMIT; SELECT pg_advisory_unlock(9), pg_advisory_unlock(9)", "COMMIT; t|f")
@@ -96,10 +96,10 @@ func TestWorkersShareAQueue(t *testing.T) {
 	w := newWorld(t)
 	w.connect("shop").succeed("INSERT INTO accounts SELECT n, n::text, 0 FROM generate_series(3, 17) n")
 	var taken sync.Map
-	w.together(3, func(c *client) {
+	w.concurrently(3, func(c *client) {
 		for range 5 {
 			c.succeed("BEGIN")
-			id := c.ask("SELECT id FROM accounts WHERE balance = 0 ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED")
+			id := c.query("SELECT id FROM accounts WHERE balance = 0 ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED")
 			if _, twice := taken.LoadOrStore(id, true); twice {
 				t.Errorf("two workers have got %s", id)
 			}

@@ -9,23 +9,24 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// memoryLimits bound what all connections of a server take together. Small amounts are not
-// counted, so ordinary statements never wait for large ones.
+// memoryLimits bound the total memory of all connections of a server. Small amounts are not counted, so
+// ordinary statements never wait for large statements.
 //
-// A session takes from messages before it takes from tokens, and from work last. It never waits for kept. So
-// two sessions can wait for each other only if one keeps work from an earlier statement, and then no longer
-// than wait.
+// A session acquires from the budgets in a fixed order: "messages", then "tokens", then "work". It never
+// waits for the budget "kept". So two sessions can wait for each other only if one of them still holds part
+// of "work" from an earlier statement, and then only until the timeout in the field wait.
 type memoryLimits struct {
 	messages budget // bytes of the messages that are being received or answered
-	tokens   budget // of the statements that are being parsed or run
+	tokens   budget // tokens of the statements that are being parsed or run
 	kept     budget // bytes of prepared statements, cursors and held answers
 	work     budget // bytes of running queries and uncommitted changes
-	// overdraft is full while a session goes beyond work. Queries that grow side by side could otherwise use
-	// it up, and none of them finish.
+	// overdraft is a lock that lets one session at a time exceed the work budget. Without it, queries that
+	// grow concurrently could use up the budget, and none of them finish.
 	overdraft chan struct{}
 
-	wait time.Duration // for messages or tokens, before the client gets an error
-	// stall is how long a counted message may fall behind minBytesPerSecond.
+	wait time.Duration // how long a session waits for memory before the client gets an error
+	// stall is how far the transfer of a large message, which counts against the budget, may fall behind the
+	// rate minBytesPerSecond.
 	stall time.Duration
 }
 
@@ -35,15 +36,15 @@ const (
 	allKeptBytes    = 128 << 20
 	allWorkBytes    = 256 << 20
 
-	// What a connection may take without being counted.
+	// Amounts that a connection may use without being counted.
 	freeMessageBytes = 64 << 10
 	freeTokens       = 1 << 12
 	freeKeptBytes    = 1 << 20
 
-	maxRowBytes = 80 << 20 // which holds the longest value that a table can have
-	rowCopies   = 3        // its hash, its cells and its message
+	maxRowBytes = 80 << 20 // enough for the longest value that a table can have
+	rowCopies   = 3        // a row is copied for its hash, its cells and its message
 
-	tokenBytes        = 256 // in the tree of a statement, approximately
+	tokenBytes        = 256 // approximate size of a token in a parse tree
 	minBytesPerSecond = 32 << 10
 )
 
@@ -59,10 +60,11 @@ func newMemoryLimits() memoryLimits {
 type budget struct {
 	mu       sync.Mutex
 	free     int
-	released chan struct{} // closed by the next release; nil if nobody waits
+	released chan struct{} // closed by the next release; nil if there is no waiter
 }
 
-// tryAcquire takes an amount if it is free. Otherwise it returns a channel that is closed when more is.
+// tryAcquire takes n units if they are free. Otherwise it returns a channel that is closed at the next
+// release.
 func (b *budget) tryAcquire(n int) (ok bool, released <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -76,9 +78,9 @@ func (b *budget) tryAcquire(n int) (ok bool, released <-chan struct{}) {
 	return false, b.released
 }
 
-// acquire takes an amount, and waits a limited time for it.
+// acquire takes n units, waiting at most wait for them.
 func (b *budget) acquire(ctx context.Context, n int, wait time.Duration) error {
-	late := time.After(wait)
+	timeout := time.After(wait)
 	for {
 		ok, released := b.tryAcquire(n)
 		if ok {
@@ -88,7 +90,7 @@ func (b *budget) acquire(ctx context.Context, n int, wait time.Duration) error {
 		case <-released:
 		case <-ctx.Done():
 			return context.Cause(ctx)
-		case <-late:
+		case <-timeout:
 			return errorf(codeNoMemory, "try again, or send smaller statements", "the server is busy with other large statements")
 		}
 	}
@@ -121,8 +123,8 @@ func (s *session) withTokens(ctx context.Context, tokens int, fn func() error) e
 	return fn()
 }
 
-// reserveKept makes the session's share of the server's memory cover its prepared statements, its cursors
-// and some more bytes. It returns the part that is no longer needed.
+// reserveKept adjusts the session's share of the budget memoryLimits.kept to cover its prepared statements,
+// its cursors, any answer that is buffered for a possible rerun, and moreBytes. It releases any surplus.
 func (s *session) reserveKept(moreBytes int) error {
 	kept := &s.server.limits.kept
 	if s.held != nil {
@@ -139,37 +141,38 @@ func (s *session) reserveKept(moreBytes int) error {
 	return nil
 }
 
-// workShare is the memory of a session's queries and changes.
-type workShare struct {
-	countedBytes int64 // taken from memoryLimits.work
-	beyondBytes  int64
-	hasOverdraft bool
+// workReservation is the memory that a session has reserved for queries and changes.
+type workReservation struct {
+	countedBytes   int64 // taken from memoryLimits.work
+	overdraftBytes int64
+	hasOverdraft   bool
 }
 
-// reserveQuery takes memory for a query or for changes, or returns some if moreBytes is negative. The caller
-// has a limit of its own, which bounds the overdraft.
+// reserveQuery reserves memory for a query or for changes, or releases memory if moreBytes is negative. One
+// session at a time may exceed the server's budget (see memoryLimits.overdraft); the caller's own memory
+// limit bounds that excess.
 func (s *session) reserveQuery(moreBytes int64) error {
 	limits, w := &s.server.limits, &s.work
 	if moreBytes < 0 {
-		beyond := min(-moreBytes, w.beyondBytes)
-		w.beyondBytes -= beyond
+		beyond := min(-moreBytes, w.overdraftBytes)
+		w.overdraftBytes -= beyond
 		w.countedBytes += moreBytes + beyond
 		limits.work.release(int(-moreBytes - beyond))
-		if w.hasOverdraft && w.beyondBytes == 0 {
+		if w.hasOverdraft && w.overdraftBytes == 0 {
 			w.hasOverdraft = false
 			<-limits.overdraft
 		}
 		return nil
 	}
 
-	late := time.After(limits.wait)
+	timeout := time.After(limits.wait)
 	for !w.hasOverdraft {
 		ok, released := limits.work.tryAcquire(int(moreBytes))
 		if ok {
 			w.countedBytes += moreBytes
 			return nil
 		}
-		if s.isCommitting { // with the write lock, for which the session with the overdraft may be waiting
+		if s.isCommitting { // do not wait: the overdraft's holder may need our write lock
 			break
 		}
 		select {
@@ -178,23 +181,23 @@ func (s *session) reserveQuery(moreBytes int64) error {
 			w.hasOverdraft = true
 		case <-s.workCtx.Done():
 			return context.Cause(s.workCtx)
-		case <-late:
+		case <-timeout:
 			return errorf(codeNoMemory, "try again later", "the server's memory is taken by other queries and transactions")
 		}
 	}
-	w.beyondBytes += moreBytes
+	w.overdraftBytes += moreBytes
 	return nil
 }
 
-// rowShare is the memory for sending the rows of an answer. A row can name one long value many times, so it
-// may take far more on the wire than the query does.
-type rowShare struct {
+// rowReservation is the memory that is reserved for sending the rows of a result. A row can repeat one long
+// value many times, so it may need far more memory on the wire than in the query.
+type rowReservation struct {
 	session       *session
 	reservedBytes int64
 }
 
-// cover reserves what it takes to send a row, unless an earlier row has taken as much.
-func (r *rowShare) cover(row []pgtype.Value) error {
+// reserve grows the reservation, if needed, so that it covers sending row.
+func (r *rowReservation) reserve(row []pgtype.Value) error {
 	size := int64(valuesBytes(row))
 	if size > maxRowBytes {
 		return errorf(codeLimit, "select fewer long values at a time", "a row of an answer can have at most %d MiB", maxRowBytes>>20)
@@ -210,17 +213,17 @@ func (r *rowShare) cover(row []pgtype.Value) error {
 	return nil
 }
 
-func (r *rowShare) release() {
+func (r *rowReservation) release() {
 	if r.reservedBytes > 0 {
-		_ = r.session.reserveQuery(-r.reservedBytes) // returning cannot fail
+		_ = r.session.reserveQuery(-r.reservedBytes) // releasing cannot fail
 	}
 }
 
-// releaseMemory returns all that a session has taken from the server's limits.
+// releaseMemory releases all memory that the session has reserved from the server's limits.
 func (s *session) releaseMemory() {
 	s.server.limits.kept.release(s.keptBytes)
 	s.server.limits.messages.release(s.messageBytes)
-	if all := s.work.countedBytes + s.work.beyondBytes; all > 0 { // after a panic
+	if all := s.work.countedBytes + s.work.overdraftBytes; all > 0 { // left over only after a panic
 		_ = s.reserveQuery(-all)
 	}
 }

@@ -31,7 +31,7 @@ func TestLargeStatementsAreRefused(t *testing.T) {
 		"SELECT " + array + "::int[] FROM pg_class",
 		"SELECT string_to_array(" + array + ", ',') FROM pg_class",
 		"SELECT " + strings.Repeat("(", 10) + "1" + strings.Repeat(chain+")", 10) + " FROM pg_class",
-		"SELECT id FROM accounts WHERE owner MATCH 'a' AND " + strings.Repeat("(", 300), // not in the syntax of Postgres
+		"SELECT id FROM accounts WHERE owner MATCH 'a' AND " + strings.Repeat("(", 300), // not Postgres syntax
 	} {
 		c.check(sql, codeLimit, "ROLLBACK", "ROLLBACK")
 	}
@@ -61,7 +61,7 @@ func TestLongInsertIsParsedInBatches(t *testing.T) {
 func TestLargeInputWaitsForMemory(t *testing.T) {
 	w := newWorld(t)
 	limits := &w.server.limits
-	w.server.mu.Lock() // which sessions take before they read the limits
+	w.server.mu.Lock() // sessions take mu before they read the limits
 	limits.wait = time.Millisecond
 	w.server.mu.Unlock()
 	c := w.connect("shop")
@@ -80,7 +80,8 @@ func TestLargeInputWaitsForMemory(t *testing.T) {
 	}
 }
 
-// sendHeader begins a query of a length, sends nothing of it, and returns the SQLSTATE of the answer.
+// sendHeader sends only the header of a query message with the given length, and returns the SQLSTATE of the
+// response.
 func (c *client) sendHeader(length uint32) string {
 	conn := c.PgConn().Conn()
 	_, err := conn.Write(binary.BigEndian.AppendUint32([]byte{'Q'}, length))
@@ -92,7 +93,7 @@ func (c *client) sendHeader(length uint32) string {
 
 func TestStalledMessageReturnsItsMemory(t *testing.T) {
 	w := newWorld(t)
-	w.server.mu.Lock() // which sessions take before they read the limits
+	w.server.mu.Lock() // sessions take mu before they read the limits
 	w.server.limits.stall = time.Millisecond
 	w.server.mu.Unlock()
 	if got := w.connect("shop").sendHeader(maxMessageBytes); got != codeProtocol {
@@ -133,7 +134,7 @@ func TestQueriesAndChangesShareMemory(t *testing.T) {
 		change = "BEGIN; INSERT INTO accounts SELECT n, repeat('x', 900) || n, 0 FROM generate_series(3, 502) n"
 	)
 
-	a.check(query, "500", change, "BEGIN; INSERT 0 500") // one connection may overdraw
+	a.check(query, "500", change, "BEGIN; INSERT 0 500") // one connection may exceed the budget
 	b.check(query, "53200", change, "53200", "ROLLBACK; SELECT count(*) FROM accounts", "ROLLBACK; 2")
 	a.check("COMMIT", "COMMIT")
 	b.check(query, "500")
@@ -163,5 +164,5 @@ func TestLongValuesCountTowardsMemory(t *testing.T) {
 		"PREPARE p AS SELECT length($1); EXECUTE p(repeat('a', 3000000))", "PREPARE; 3000000",
 		"SELECT length("+long+" || n) FROM generate_series(1, 20) n ORDER BY n DESC LIMIT 1", "1000002",
 	)
-	must.Do(t, w.server.limits.work.acquire(t.Context(), allWorkBytes, time.Minute)) // all has been returned
+	must.Do(t, w.server.limits.work.acquire(t.Context(), allWorkBytes, time.Minute)) // all memory has been released
 }

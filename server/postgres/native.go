@@ -19,9 +19,9 @@ var nativeFunctions = []string{
 	"julianday", "median", "printf", "strftime", "total", "typeof", "unixepoch",
 }
 
-// isNative reports whether a statement that is not valid for Postgres has words that only aergo's own SQL
-// has. Such a statement runs as it would in aergo sql. Any other keeps its error, since it may be valid for
-// Postgres and have another answer there.
+// isNative reports whether a statement contains words that only aergo's own SQL has. If such a statement is
+// not valid for Postgres, it runs as it would in aergo sql. Any other statement keeps its error, since real
+// Postgres may accept it and give a different result.
 func isNative(sql string) bool {
 	previous := ""
 	for t := range lexer.SQLite.Tokens(sql) {
@@ -36,7 +36,7 @@ func isNative(sql string) bool {
 	return false
 }
 
-// maxParameters is as many as the protocol can bind.
+// maxParameters is the largest number of parameters that the protocol can bind.
 const maxParameters = 1<<16 - 1
 
 func (s *session) describeNative(ctx context.Context, st *statement) error {
@@ -78,7 +78,7 @@ func (s *session) runNative(ctx context.Context, p *portal, fn rowFunc) (count u
 	if err := s.reserveQuery(pgtable.NativeQueryBytes); err != nil {
 		return 0, err
 	}
-	defer func() { _ = s.reserveQuery(-pgtable.NativeQueryBytes) }() // returning cannot fail
+	defer func() { _ = s.reserveQuery(-pgtable.NativeQueryBytes) }() // releasing cannot fail
 
 	effect, err := s.block.tx.Run(ctx, p.sql, params, func(row repo.QueryRow) error {
 		switch {

@@ -12,10 +12,10 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// maxSuspended bounds the answers of a connection that are under way at once. Each has the memory of a query.
+// maxSuspended limits the partly read queries of a connection, each of which holds a query's memory.
 const maxSuspended = 8
 
-// valueBytes is about what the value of a parameter takes beside its content.
+// valueBytes is the approximate memory overhead of a value, in addition to its content.
 const valueBytes = 64
 
 // portal is a statement with the values of its parameters. It lasts until its transaction ends.
@@ -25,10 +25,10 @@ type portal struct {
 	formats formats
 	cursor
 
-	number    uint64 // among those of its session, from 1
-	heldBytes int    // of its statement and values
+	number    uint64 // sequence number in the session, from 1
+	heldBytes int    // memory of the statement and values
 	isDone    bool
-	// While its answer is under way:
+	// The row iterator of a query that has started and not finished; otherwise next is nil.
 	next   func() ([]pgtype.Value, error, bool)
 	stop   func()
 	cancel context.CancelCauseFunc
@@ -60,12 +60,12 @@ func (s *session) openPortal(name string, p *portal) error {
 	if err := s.reserveKept(p.heldBytes); err != nil {
 		return err
 	}
-	s.opened++
-	s.portals[name], p.number = p, s.opened
+	s.portalsOpened++
+	s.portals[name], p.number = p, s.portalsOpened
 	return nil
 }
 
-// portalBytes is about what the portals take, with the trees of the statements that are under way.
+// portalBytes estimates the memory of the session's portals, including the parse trees of started queries.
 func (s *session) portalBytes() (n int) {
 	for _, p := range s.portals {
 		n += p.heldBytes
@@ -76,7 +76,8 @@ func (s *session) portalBytes() (n int) {
 	return n
 }
 
-// treeBytes is about what a statement takes while it runs, or 0 if that is too little to count.
+// treeBytes estimates the memory of a statement's parse tree while it runs. It returns 0 if that is too
+// little to count.
 func (st *statement) treeBytes() int {
 	if st.tokens <= freeTokens {
 		return 0
@@ -97,7 +98,7 @@ func (s *session) closePortals() {
 	}
 }
 
-// close ends the answer, if it is under way.
+// close marks the portal as done, stops its query if it has started, and releases its held transaction.
 func (p *portal) close() {
 	if p.isDone = true; p.next != nil {
 		p.stop()
@@ -124,9 +125,9 @@ func (p *portal) description() *pgproto3.RowDescription {
 	return &pgproto3.RowDescription{Fields: fields}
 }
 
-// run runs a portal, and sends up to most rows of a query; 0 means all. It returns the completion tag, or
+// run runs a portal, and sends up to maxRows rows of a query; 0 means all. It returns the completion tag, or
 // "" if there may be more rows.
-func (s *session) run(p *portal, most uint64) (tag string, err error) {
+func (s *session) run(p *portal, maxRows uint64) (tag string, err error) {
 	if err := s.block.checkCommand(p.command); err != nil {
 		return "", err
 	}
@@ -147,7 +148,7 @@ func (s *session) run(p *portal, most uint64) (tag string, err error) {
 			tag, err = s.runChange(ctx, p, out.send)
 			return err
 		}
-		if err = s.fetch(ctx, p, most, out.send); p.isDone {
+		if err = s.fetch(ctx, p, maxRows, out.send); p.isDone {
 			tag = verbSelect + " " + strconv.FormatUint(out.count, 10)
 		}
 		return err
@@ -155,7 +156,7 @@ func (s *session) run(p *portal, most uint64) (tag string, err error) {
 	return tag, err
 }
 
-// runChange runs a statement that is not a query, and calls fn with the rows that it answers with.
+// runChange runs a statement that is not a query, and calls fn with any rows that it returns.
 func (s *session) runChange(ctx context.Context, p *portal, fn rowFunc) (tag string, err error) {
 	var count uint64
 	err = s.withTokens(ctx, p.tokens, func() (err error) {
@@ -173,9 +174,9 @@ func (s *session) runChange(ctx context.Context, p *portal, fn rowFunc) (tag str
 	return p.verb, err
 }
 
-// fetch calls fn with the next rows of a query, up to most of them; 0 means all. The portal is done once it
-// has reached the end.
-func (s *session) fetch(ctx context.Context, p *portal, most uint64, fn rowFunc) error {
+// fetch calls fn with the next rows of a query, up to maxRows of them; 0 means all. It marks the portal as
+// done at the end of the rows.
+func (s *session) fetch(ctx context.Context, p *portal, maxRows uint64, fn rowFunc) error {
 	if p.isDone {
 		return nil
 	}
@@ -184,11 +185,11 @@ func (s *session) fetch(ctx context.Context, p *portal, most uint64, fn rowFunc)
 			return err
 		}
 	}
-	return s.withTokens(ctx, p.tokens, func() error { return s.fetchRows(ctx, p, most, fn) })
+	return s.withTokens(ctx, p.tokens, func() error { return s.fetchRows(ctx, p, maxRows, fn) })
 }
 
-func (s *session) fetchRows(ctx context.Context, p *portal, most uint64, fn rowFunc) error {
-	if p.next == nil && most == 0 {
+func (s *session) fetchRows(ctx context.Context, p *portal, maxRows uint64, fn rowFunc) error {
+	if p.next == nil && maxRows == 0 {
 		p.isDone = true
 		_, err := s.runSQL(ctx, p, fn)
 		return err
@@ -201,7 +202,7 @@ func (s *session) fetchRows(ctx context.Context, p *portal, most uint64, fn rowF
 
 	cancel := p.cancel
 	defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()
-	for n := uint64(0); most == 0 || n < most; n++ {
+	for n := uint64(0); maxRows == 0 || n < maxRows; n++ {
 		values, err, more := p.next()
 		if more && err == nil {
 			err = fn(values)
@@ -214,10 +215,10 @@ func (s *session) fetchRows(ctx context.Context, p *portal, most uint64, fn rowF
 	return nil
 }
 
-// errEnough ends an answer that nobody wants more of.
+// errEnough stops a query whose remaining rows are not wanted.
 var errEnough = errors.New("enough rows")
 
-// start begins an answer that can wait for the client between two rows.
+// start starts a portal's query as an iterator, so that it can be suspended between rows.
 func (s *session) start(p *portal) error {
 	suspended := 0
 	for _, other := range s.portals {

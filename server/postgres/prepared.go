@@ -14,8 +14,8 @@ import (
 	"aergo/sql/sqledit"
 )
 
-// This file has the statements PREPARE and EXECUTE. They share their names with those of the extended
-// protocol.
+// This file implements the SQL statements PREPARE and EXECUTE. They share one namespace with the prepared
+// statements of the extended protocol.
 
 func (s *session) runPrepare(c command.Prepare) error {
 	var stated []uint32

@@ -27,10 +27,12 @@ func describeCall(st *statement, c *procedure.Call) error {
 	return nil
 }
 
-// call runs a procedure, which no ROLLBACK can take back. So it first ends the transaction's work so far.
+// call runs a procedure. ROLLBACK cannot undo a procedure, so call first commits the transaction's work so
+// far.
 //
-// Many drivers send BEGIN unasked, and their users must be able to call procedures. An open transaction
-// therefore goes on afterwards, on the new state. But only aergo_commit may commit its changes.
+// Many drivers send BEGIN implicitly, and their users must be able to call procedures. An open transaction
+// therefore continues afterwards, on the new state. But if such a transaction has changes, every procedure
+// except aergo_commit is refused.
 func (s *session) call(ctx context.Context, p *portal, c *procedure.Call) (tag string, err error) {
 	b := s.block
 	isCommit := c.Name() == procedure.CommitName
@@ -62,7 +64,7 @@ func (s *session) call(ctx context.Context, p *portal, c *procedure.Call) (tag s
 
 	row, err := s.db.Call(ctx, c, params, committed)
 	if err == nil && c.Name() == procedure.SwitchName {
-		_, err = s.noteWhetherReadOnly()
+		_, err = s.updateReadOnly()
 	}
 	if err != nil {
 		return "", err
@@ -74,8 +76,9 @@ func (s *session) call(ctx context.Context, p *portal, c *procedure.Call) (tag s
 	return verbSelect + " 1", s.newRowEncoder(p).send(values)
 }
 
-// noteWhetherReadOnly finds out whether the session's database can be changed, and returns the reason if not.
-func (s *session) noteWhetherReadOnly() (refusal, err error) {
+// updateReadOnly checks whether the session's database can be changed, and records that in the settings. If
+// the database is read-only, refusal says why.
+func (s *session) updateReadOnly() (refusal, err error) {
 	tx, err := s.db.Begin(s.ctx)
 	if err != nil {
 		return nil, err
@@ -85,6 +88,6 @@ func (s *session) noteWhetherReadOnly() (refusal, err error) {
 	if refusal != nil && !errors.Is(refusal, database.ErrReadOnly) {
 		return nil, refusal
 	}
-	s.settings.onlyReads = refusal != nil
+	s.settings.isReadOnly = refusal != nil
 	return refusal, nil
 }

@@ -6,7 +6,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// succeed runs a script whose answer has hashes in it.
+// succeed runs a script and checks only that it does not fail. It is for scripts whose output contains
+// hashes.
 func (c *client) succeed(script string) {
 	c.t.Helper()
 	_, err := c.PgConn().Exec(c.t.Context(), script).ReadAll()

@@ -22,7 +22,7 @@ import (
 	"aergo/server/postgres/database"
 )
 
-const endless = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) "
+const endlessCTE = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) "
 
 func TestLogin(t *testing.T) {
 	w := newWorld(t)
@@ -43,10 +43,10 @@ func TestLogin(t *testing.T) {
 	}
 }
 
-// fromAfar is a connection that says that it comes from another machine.
-type fromAfar struct{ net.Conn }
+// remoteConn is a connection that reports a remote address on another machine.
+type remoteConn struct{ net.Conn }
 
-func (fromAfar) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.IPv4(192, 0, 2, 1)} }
+func (remoteConn) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.IPv4(192, 0, 2, 1)} }
 
 func TestPasswordCrossesNoNetworkInClear(t *testing.T) {
 	for want, clear := range map[string]bool{"28000": false, "": true} {
@@ -54,8 +54,8 @@ func TestPasswordCrossesNoNetworkInClear(t *testing.T) {
 		_, err := w.dial(func(c *pgx.ConnConfig) {
 			c.DialFunc = func(context.Context, string, string) (net.Conn, error) {
 				near, far := net.Pipe()
-				w.server.beginLogin(fromAfar{far})
-				go w.server.serve(t.Context(), fromAfar{far})
+				w.server.beginLogin(remoteConn{far})
+				go w.server.serve(t.Context(), remoteConn{far})
 				return near, nil
 			}
 		})
@@ -78,7 +78,7 @@ func TestTypesTravelBothWays(t *testing.T) {
 			int64(i), n, "it's 10115", true, []byte{0, 255}, at.Truncate(24 * time.Hour),
 			pgtype.Time{Microseconds: 1500000, Valid: true}, at, at, `[1,"a"]`,
 		}
-		if mode == pgx.QueryExecModeSimpleProtocol { // where they are texts in the statement
+		if mode == pgx.QueryExecModeSimpleProtocol { // parameters become text literals
 			given[3], given[4], given[5], given[7] = "true", nil, "1999-12-31", "1999-12-31 23:59:58.123456"
 		}
 		_, err := c.Exec(t.Context(), "INSERT INTO t VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)", append([]any{mode}, given...)...)
@@ -105,7 +105,7 @@ func TestDescribeRunsNothing(t *testing.T) {
 	w := newWorld(t)
 	c := w.connect("shop")
 	for sql, want := range map[string]string{
-		endless + "SELECT count(*) FROM n WHERE i > $1":                                  "[23] [20]",
+		endlessCTE + "SELECT count(*) FROM n WHERE i > $1":                               "[23] [20]",
 		"SELECT id, balance * $2, $3 FROM accounts WHERE owner LIKE $1 LIMIT $4":         "[25 1700 25 20] [20 1700 25]",
 		"UPDATE accounts SET owner = $1, balance = balance + $2 WHERE id IN ($3, $4)":    "[25 1700 20 20] []",
 		"INSERT INTO accounts (balance, id) VALUES ($1, $2) ON CONFLICT (id) DO NOTHING": "[1700 20] []",
@@ -153,9 +153,9 @@ func TestStatementOfAChangedTable(t *testing.T) {
 	c.check(`DEALLOCATE "all"`, "DEALLOCATE", `DEALLOCATE "all"`, "26000")
 }
 
-// talk sends messages, and returns the kinds of those that come back up to one that says ready, with the
-// first cells of rows.
-func (c *client) talk(all ...pgproto3.FrontendMessage) string {
+// exchange sends messages followed by Sync, and summarizes the responses: the first cell of a row, the
+// SQLSTATE of an error, the type of most other messages, and finally the transaction status of ReadyForQuery.
+func (c *client) exchange(all ...pgproto3.FrontendMessage) string {
 	c.t.Helper()
 	f := c.PgConn().Frontend()
 	for _, msg := range append(all, &pgproto3.Sync{}) {
@@ -163,20 +163,20 @@ func (c *client) talk(all ...pgproto3.FrontendMessage) string {
 	}
 	must.Do(c.t, f.Flush())
 
-	var heard []string
+	var received []string
 	for {
 		msg, err := f.Receive()
 		must.Do(c.t, err)
 		switch msg := msg.(type) {
 		case *pgproto3.ReadyForQuery:
-			return strings.Join(append(heard, string(msg.TxStatus)), " ")
+			return strings.Join(append(received, string(msg.TxStatus)), " ")
 		case *pgproto3.DataRow:
-			heard = append(heard, string(msg.Values[0]))
+			received = append(received, string(msg.Values[0]))
 		case *pgproto3.ErrorResponse:
-			heard = append(heard, msg.Code)
+			received = append(received, msg.Code)
 		case *pgproto3.ParseComplete, *pgproto3.BindComplete:
 		default:
-			heard = append(heard, reflect.TypeOf(msg).Elem().Name())
+			received = append(received, reflect.TypeOf(msg).Elem().Name())
 		}
 	}
 }
@@ -192,7 +192,7 @@ func TestPortals(t *testing.T) {
 		want string
 	}{
 		{open("", "BEGIN"), "CommandComplete T"},
-		{open("a", endless+"SELECT i FROM n"), "1 PortalSuspended T"},
+		{open("a", endlessCTE+"SELECT i FROM n"), "1 PortalSuspended T"},
 		{open("b", "SELECT owner FROM accounts"), "Ada PortalSuspended T"},
 		{open("", "DELETE FROM accounts"), "CommandComplete T"},
 		{messages{&pgproto3.Execute{Portal: "a", MaxRows: 2}, &pgproto3.Execute{Portal: "b"}}, "2 3 PortalSuspended Bo CommandComplete T"},
@@ -204,7 +204,7 @@ func TestPortals(t *testing.T) {
 		{open("", "SELECT 1; SELECT 2"), "42601 I"},
 		{open("", "SELECT $1"), "08P01 I"},
 	} {
-		if got := c.talk(step.send...); got != step.want {
+		if got := c.exchange(step.send...); got != step.want {
 			t.Errorf("%+v\n got %s\nwant %s", step.send[0], got, step.want)
 		}
 	}
@@ -220,8 +220,8 @@ func TestCommands(t *testing.T) {
 		"SET TIME ZONE 'Europe/Rome'; SHOW timezone", "SET; Europe/Rome",
 		"SET ROLE root", "55P02",
 		"SET statement_timeout = 'soon'", "22023",
-		"SET statement_timeout = 20; "+endless+"SELECT count(*) FROM n", "57014",
-		"BEGIN; DECLARE c NO SCROLL CURSOR FOR "+endless+"SELECT i FROM n; FETCH 2 c; MOVE 5 IN c; FETCH c; CLOSE c; END",
+		"SET statement_timeout = 20; "+endlessCTE+"SELECT count(*) FROM n", "57014",
+		"BEGIN; DECLARE c NO SCROLL CURSOR FOR "+endlessCTE+"SELECT i FROM n; FETCH 2 c; MOVE 5 IN c; FETCH c; CLOSE c; END",
 		"BEGIN; DECLARE CURSOR; 1; 2; MOVE 5; 8; CLOSE CURSOR; COMMIT",
 		"SELECT ';' /* ; /* ; */ */; -- ;\n SELECT $$;$$, E'\\';'", ";; ;|';",
 	)
@@ -261,7 +261,7 @@ func TestExceptionsAreNull(t *testing.T) {
 	c.check("SELECT price, CAST(price AS TEXT) FROM t; SELECT sum(price) FROM t", "2.50|2.50; NULL|n/a; 2.50")
 	c.wantNotice("left out exceptions in column price of t")
 
-	// pg_dump shows no notices, so it gets an error unless it asks for NULL.
+	// pg_dump does not show notices, so it gets an error unless it asks for exceptions as NULL.
 	for options, want := range map[string]string{"": "22P02", "-c aergo.exceptions=null": "1"} {
 		dump, err := w.dial(func(c *pgx.ConnConfig) {
 			c.RuntimeParams = map[string]string{"application_name": "pg_dump", "options": options}
@@ -326,11 +326,12 @@ func TestCopyBinary(t *testing.T) {
 	c.check("SELECT * FROM accounts", "1|Ada|10; 2|Bo|5.50; 3||0.25; 4|NULL|NULL")
 }
 
-// TestStoppingTellsWhatHasFailed stops the server during a statement: its client must not take that for done.
+// TestStoppingTellsWhatHasFailed stops the server during a statement. The client must get an error, and the
+// script's changes must be discarded.
 func TestStoppingTellsWhatHasFailed(t *testing.T) {
 	w := newWorld(t)
 	c := w.connect("shop")
-	rows := c.PgConn().Exec(t.Context(), "DELETE FROM accounts; SELECT repeat('x', 100000); "+endless+"SELECT count(*) FROM n")
+	rows := c.PgConn().Exec(t.Context(), "DELETE FROM accounts; SELECT repeat('x', 100000); "+endlessCTE+"SELECT count(*) FROM n")
 	for range 2 {
 		rows.NextResult()
 		rows.ResultReader().NextRow()
@@ -341,13 +342,13 @@ func TestStoppingTellsWhatHasFailed(t *testing.T) {
 	}
 }
 
-// TestClientThatDoesNotRead asks for rows without end and reads only the first: others commit, and it can
-// cancel.
+// TestClientThatDoesNotRead has a client request endless rows and read only the first. Other clients can
+// still commit, and the client can cancel its query.
 func TestClientThatDoesNotRead(t *testing.T) {
 	w := newWorld(t)
 	slow := w.connect("shop")
 	slow.check("BEGIN; UPDATE accounts SET balance = 0", "BEGIN; UPDATE 2")
-	rows := slow.PgConn().ExecParams(t.Context(), endless+"SELECT printf('%1000d', i), owner FROM n, accounts", nil, nil, nil, nil)
+	rows := slow.PgConn().ExecParams(t.Context(), endlessCTE+"SELECT printf('%1000d', i), owner FROM n, accounts", nil, nil, nil, nil)
 	if !rows.NextRow() {
 		t.Fatal(rows.Close())
 	}
@@ -385,7 +386,7 @@ func TestLimits(t *testing.T) {
 		return script
 	}
 	c.check(
-		endless+"INSERT INTO accounts (id) SELECT i + 2 FROM n", "54000",
+		endlessCTE+"INSERT INTO accounts (id) SELECT i + 2 FROM n", "54000",
 		repeat(maxSuspended+1, "DECLARE c# CURSOR FOR SELECT 1; FETCH c#"), "54000",
 		repeat(maxPortals+1, "DECLARE c# CURSOR FOR SELECT 1"), "54000",
 		repeat(maxSettings+1, "SET a.b# = 1"), "54000",

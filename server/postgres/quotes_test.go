@@ -17,7 +17,7 @@ func TestReadsOfQuotesAreProvenOrReported(t *testing.T) {
 	w, ledgers := newWorld(t), linktest.New(t)
 	office, bank := ledgers.Ledger("office"), ledgers.Serve("bank", "ada", w.repo)
 	var people []string
-	for id := 1; id <= 300; id++ { // enough for an index of words
+	for id := 1; id <= 300; id++ { // enough rows for a word index
 		people = append(people, fmt.Sprintf("(%d, 'person %[1]d')", id))
 	}
 	office.SQL("CREATE TABLE barred (id INTEGER PRIMARY KEY, name TEXT)", "INSERT INTO barred VALUES "+strings.Join(people, ", "))
@@ -45,7 +45,8 @@ func TestReadsOfQuotesAreProvenOrReported(t *testing.T) {
 	const pay, refused = "UPDATE accounts SET balance = 9 WHERE id NOT IN (SELECT id FROM office.barred)", "55000"
 	c.check(pay, refused, "CREATE TABLE copied AS SELECT * FROM office.barred", refused, "SELECT balance FROM accounts WHERE id = 2", "5.50")
 
-	// A row that only a reference keeps is not proven either.
+	// A quoted row that was deleted at its source, and is kept only because of a reference, is not proven
+	// either.
 	office.SQL("DELETE FROM barred WHERE id = 1")
 	bank.SQL("UPDATE accounts SET balance = 11 WHERE id = 1")
 	bank.Quote("office", "barred")
@@ -60,7 +61,8 @@ func TestReadsOfQuotesAreProvenOrReported(t *testing.T) {
 		t.Errorf("a whole table has the notices %q", c.notices)
 	}
 
-	// An index finds nothing, but has only the quoted rows.
+	// A search that finds nothing in an index is not proof either, because the index has only the quoted
+	// rows.
 	w.commit()
 	freeze := links.Call{Function: "freeze", Args: []lang.Value{link.Text("office"), link.Text("why")}}
 	must.Do(t, bank.Client.Submit(t.Context(), "Freeze", freeze))

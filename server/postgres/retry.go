@@ -7,23 +7,23 @@ import (
 	"aergo/sql/sqledit"
 )
 
-// This file runs a statement again when another connection has overtaken it. That is possible as long as the
-// client has seen nothing of the answer, so the answer waits in the session's buffer meanwhile.
+// This file runs a statement again when a concurrent commit has changed its rows. That is possible as long as
+// the client has seen nothing of the answer, so the answer is held in the session's buffer meanwhile.
 //
 // For example, two connections run UPDATE hits SET n = n + 1 RETURNING n outside a transaction, and both
 // compute 8. The second to commit finds the row changed. It runs its statement again while it holds the
-// branch's write lock, where nobody can overtake it, and the 9 replaces the 8 in the buffer.
+// branch's write lock, where no other commit can interfere, and the 9 replaces the 8 in the buffer.
 
-// heldAnswer is the answer to a statement that has not been sent yet.
+// heldAnswer is a statement's answer that is buffered and not yet sent, so that a rerun can replace it.
 type heldAnswer struct {
 	portal   *portal
 	answer   func() error // runs the portal
-	from, to int          // in session.out
+	from, to int          // the answer's byte range in session.out
 	isFinal  bool         // the statement is running again, and must not wait for the client
 }
 
-// runPortal calls answer, which runs a portal to its end and sends what it returns. It may call it again,
-// now or at the end of the implicit transaction.
+// runPortal calls answer, which runs a portal to its end and sends its results. It may call answer again,
+// either immediately or at the end of the implicit transaction.
 func (s *session) runPortal(p *portal, answer func() error) error {
 	if c, ok := p.command.(command.Execute); ok {
 		if err := s.bindExecute(p, c); err != nil {
@@ -62,7 +62,8 @@ func (s *session) runPortal(p *portal, answer func() error) error {
 	return s.catchUp()
 }
 
-// forbidRerun is for a statement with an effect that outlasts its transaction.
+// forbidRerun prevents the current statement from running again. It is for statements with effects that
+// outlast their transaction.
 func (s *session) forbidRerun() { s.held = nil }
 
 // dropHeldAnswer takes the answer of the running statement out of the buffer, if it is still there.
@@ -88,7 +89,7 @@ func (s *session) rerun() error {
 	return nil
 }
 
-// redo returns the function that a commit calls if it finds the transaction overtaken, or nil if the
+// redo returns the function that a commit calls if it conflicts with a concurrent commit, or nil if the
 // transaction cannot run again.
 func (s *session) redo() func() error {
 	if s.held == nil {
@@ -100,7 +101,8 @@ func (s *session) redo() func() error {
 	}
 }
 
-// keepHeld reports whether the buffer may keep the held answer, which has outgrown it.
+// keepHeld reports whether the [heldAnswer] may stay unsent in the output buffer although the buffer is full.
+// It fails if the answer exceeds the memory limits during the statement's final rerun.
 func (s *session) keepHeld() (bool, error) {
 	if s.held == nil {
 		return false, nil

@@ -31,7 +31,8 @@ func TestSingleStatementsRunAgain(t *testing.T) {
 	w.connect("shop").check("SELECT balance FROM accounts WHERE id = 1", "40")
 }
 
-// TestSecondRunReplacesTheAnswer lets another connection commit between a statement's first read and its run.
+// TestSecondRunReplacesTheAnswer lets another connection commit between the preparation of a statement and
+// its execution. The client must see the result on the new state.
 func TestSecondRunReplacesTheAnswer(t *testing.T) {
 	w := newWorld(t)
 	a, b := w.connect("shop"), w.connect("shop")

@@ -14,7 +14,7 @@ func TestReturningAndViews(t *testing.T) {
 		"DROP VIEW few", "DROP VIEW",
 	)
 
-	// As ORMs send it.
+	// ORMs send RETURNING with parameters, through the extended protocol.
 	done := c.PgConn().ExecParams(t.Context(), "DELETE FROM accounts WHERE id = $1 RETURNING owner",
 		[][]byte{[]byte("4")}, nil, nil, nil).Read()
 	if done.Err != nil || done.CommandTag.String() != "DELETE 1" || len(done.Rows) != 1 || string(done.Rows[0][0]) != "Di" {

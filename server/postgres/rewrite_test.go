@@ -14,7 +14,8 @@ func newFlags(t *testing.T) (w *world, a, b *client) {
 	return w, a, b
 }
 
-// TestWriteOfTheSameValueIsKept commits another transaction while one is open that leaves row 1 as it is.
+// TestWriteOfTheSameValueIsKept opens a transaction that writes row 1 without changing it, and commits
+// another transaction in between. The open transaction's write must still count.
 func TestWriteOfTheSameValueIsKept(t *testing.T) {
 	_, a, b := newFlags(t)
 	const (
@@ -42,18 +43,18 @@ func TestWriteOfTheSameValueIsKept(t *testing.T) {
 		{"SAVEPOINT s;" + same + "ROLLBACK TO s;" + second, change, "COMMIT", "7|1; 0|1"},
 		{allFlags + ";" + same, second, "COMMIT", "1|1; 0|1"},
 	} {
-		b.ask(resetFlags)
-		a.ask("BEGIN;" + c.open)
-		b.ask(c.between)
-		end := a.ask("COMMIT")
-		if rows := a.ask(allFlags); end != c.end || rows != c.rows {
+		b.query(resetFlags)
+		a.query("BEGIN;" + c.open)
+		b.query(c.between)
+		end := a.query("COMMIT")
+		if rows := a.query(allFlags); end != c.end || rows != c.rows {
 			t.Errorf("%s\nafter %s\nends with %s and leaves %s", c.open, c.between, end, rows)
 		}
 	}
 }
 
-// TestRewriteLocksARow has two transactions write row 1 before each clears a flag, provided that both flags
-// are set. Row 1 does not change in the first that commits, and yet the second has to fail.
+// TestRewriteLocksARow has two transactions each write row 1, read both flags and clear one of them. The
+// first to commit leaves row 1 unchanged, but the second must still fail.
 func TestRewriteLocksARow(t *testing.T) {
 	_, a, b := newFlags(t)
 	const look = "; SELECT a + b FROM flags WHERE id > 1;"
@@ -62,9 +63,9 @@ func TestRewriteLocksARow(t *testing.T) {
 		{"UPDATE flags SET a = 1 WHERE id = 1", "UPDATE flags SET a = a + 1 WHERE id = 1"},
 		{"UPDATE flags SET a = 2 WHERE id = 1; UPDATE flags SET a = 1 WHERE id = 1", "UPDATE flags SET a = 3 WHERE id = 1"},
 	} {
-		a.ask(resetFlags + ", (3, 1, 1)")
-		a.ask("BEGIN;" + c[0] + look + "UPDATE flags SET a = 0 WHERE id = 2")
-		b.ask("BEGIN;" + c[1] + look + "UPDATE flags SET a = 0 WHERE id = 3")
+		a.query(resetFlags + ", (3, 1, 1)")
+		a.query("BEGIN;" + c[0] + look + "UPDATE flags SET a = 0 WHERE id = 2")
+		b.query("BEGIN;" + c[1] + look + "UPDATE flags SET a = 0 WHERE id = 3")
 		a.check("COMMIT", "COMMIT")
 		b.check("COMMIT", "40001", allFlags, "1|1; 0|1; 1|1")
 	}
@@ -72,7 +73,7 @@ func TestRewriteLocksARow(t *testing.T) {
 
 func TestRewritesLeaveNoHistory(t *testing.T) {
 	w, a, b := newFlags(t)
-	a.ask(resetFlags)
+	a.query(resetFlags)
 	w.commit()
 	a.check(
 		"UPDATE flags SET a = 1", "UPDATE 2",

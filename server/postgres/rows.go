@@ -9,7 +9,7 @@ import (
 	"aergo/sql/sqledit"
 )
 
-// rowEncoder gives the values of an answer the forms that a portal asks for.
+// rowEncoder encodes result rows in the text or binary formats that a portal asks for.
 type rowEncoder struct {
 	session *session
 	portal  *portal
@@ -17,7 +17,7 @@ type rowEncoder struct {
 	count   uint64
 
 	buf  []byte
-	ends []int // of the cells in buf; -1 for NULL
+	ends []int // end offset of each cell in buf; -1 for NULL
 	row  pgproto3.DataRow
 }
 
@@ -80,7 +80,7 @@ func (o *objectNames) Enum(t pgtype.Type) (*pgtype.Enum, error) {
 	return o.catalog.Enum(t)
 }
 
-// encode returns the forms of values, nil for NULL. They are valid until the next call.
+// encode returns the wire format of each value, or nil for NULL. The cells are valid until the next call.
 func (r *rowEncoder) encode(values []pgtype.Value) (cells [][]byte, err error) {
 	if len(values) != len(r.ends) {
 		return nil, errStale

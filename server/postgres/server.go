@@ -20,32 +20,32 @@ const Anybody = "anybody"
 // ErrPassword is returned by Options.Connect for a wrong password.
 var ErrPassword = errors.New("wrong password")
 
-// Login is what a client has sent to log in.
+// Login holds a client's login request.
 type Login struct {
 	Password string // empty for Anybody
 	Database string
-	End      func(why error) // ends the connection, at any time; the client is told why
+	End      func(why error) // closes the connection at any time, and sends why to the client
 }
 
-// Options are what a server gets from outside.
+// Options configure a Server.
 type Options struct {
 	// Connect returns the database that a client may use. The error wraps ErrPassword, or
 	// repo.ErrNoRepository for a database that does not exist or is hidden from the client.
 	Connect func(ctx context.Context, login Login) (*database.Database, error)
 	TLS     *tls.Config
-	Clear   bool // other machines may do without TLS
-	// Connections bounds the clients that are logged in; if Shared, one user gets at most half of them. As
-	// many again may be logging in from one machine, and twice as many in total.
+	Clear   bool // allow passwords without TLS from other machines
+	// Connections limits the clients that are logged in; if Shared, one user gets at most half of them. In
+	// addition, up to Connections logins may be in progress from one machine, and twice that in total.
 	Connections int
 	Shared      bool // there are several users
-	// Patience is how long a client may leave a transaction idle, or an answer unread: ten minutes if it is
-	// 0.
+	// Patience is how long a client may leave a transaction idle, or an answer unread. Zero means ten
+	// minutes.
 	Patience time.Duration
 	// Report is called for each login and statement. It may be nil.
 	Report func(Report)
 }
 
-// The verbs of reports that are about no statement.
+// Values of Report.Verb for reports that are not about a statement.
 const (
 	VerbConnect = "CONNECT"
 	VerbBug     = "BUG"
@@ -67,13 +67,13 @@ type Server struct {
 	locks  locks.Manager
 	limits memoryLimits
 
-	mu       sync.Mutex
-	sessions map[uint32]*session // that have logged in, by the numbers that clients take for process ids
-	lastID   uint32
-	arriving map[string]int // how many are logging in, by their machines
+	mu            sync.Mutex
+	sessions      map[uint32]*session // logged-in sessions, by the ID that clients see as a process ID
+	lastID        uint32
+	pendingLogins map[string]int // number of logins in progress, by client host
 }
 
-// NewServer returns a server that does nothing yet.
+// NewServer returns a server. Call Serve to start it.
 func NewServer(opts Options) *Server {
 	if opts.Patience == 0 {
 		opts.Patience = 10 * time.Minute
@@ -81,16 +81,16 @@ func NewServer(opts Options) *Server {
 	if opts.Report == nil {
 		opts.Report = func(Report) {}
 	}
-	return &Server{opts: opts, limits: newMemoryLimits(), sessions: map[uint32]*session{}, arriving: map[string]int{}}
+	return &Server{opts: opts, limits: newMemoryLimits(), sessions: map[uint32]*session{}, pendingLogins: map[string]int{}}
 }
 
-// acceptPause follows a failure to accept, such as for want of file descriptors.
+// acceptPause is the delay after a failed Accept, such as for lack of file descriptors.
 const acceptPause = 100 * time.Millisecond
 
-// Serve answers until ctx ends. Then it closes the listener, takes back open transactions, and waits for all
-// connections to end.
+// Serve serves connections until ctx is done. Then it closes the listener, rolls back open transactions, and
+// waits for all connections to end.
 func (v *Server) Serve(ctx context.Context, l net.Listener) {
-	within, stop := context.WithCancelCause(context.WithoutCancel(ctx))
+	connCtx, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer stop(problem.ErrStopping)
@@ -108,7 +108,7 @@ func (v *Server) Serve(ctx context.Context, l net.Listener) {
 			case <-time.After(acceptPause):
 			}
 		case v.beginLogin(conn):
-			running.Go(func() { v.serve(within, conn) })
+			running.Go(func() { v.serve(connCtx, conn) })
 		default:
 			_ = conn.Close()
 		}
@@ -128,48 +128,49 @@ func hostOf(conn net.Conn) string {
 	return host
 }
 
-// beginLogin counts a connection as logging in, unless too many are.
+// beginLogin counts a connection as logging in. It returns false if too many logins are in progress.
 func (v *Server) beginLogin(conn net.Conn) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	host, all := hostOf(conn), 0
-	for _, n := range v.arriving {
+	for _, n := range v.pendingLogins {
 		all += n
 	}
-	if all >= 2*v.opts.Connections || v.arriving[host] >= v.opts.Connections {
+	if all >= 2*v.opts.Connections || v.pendingLogins[host] >= v.opts.Connections {
 		return false
 	}
-	v.arriving[host]++
+	v.pendingLogins[host]++
 	return true
 }
 
-// endLogin ends what beginLogin has begun.
+// endLogin removes a connection from the count of beginLogin.
 func (v *Server) endLogin(conn net.Conn) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	host := hostOf(conn)
-	if v.arriving[host]--; v.arriving[host] == 0 {
-		delete(v.arriving, host)
+	if v.pendingLogins[host]--; v.pendingLogins[host] == 0 {
+		delete(v.pendingLogins, host)
 	}
 }
 
-// register gives a session its number, unless the limit on sessions is reached.
+// register assigns an ID to a session, and adds it to the server. It fails if the limit on connections is
+// reached.
 func (v *Server) register(s *session) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	own := 0
+	userSessions := 0
 	for _, other := range v.sessions {
 		if other.db.User == s.db.User {
-			own++
+			userSessions++
 		}
 	}
-	if len(v.sessions) >= v.opts.Connections || v.opts.Shared && own >= max(v.opts.Connections/2, 1) {
+	if len(v.sessions) >= v.opts.Connections || v.opts.Shared && userSessions >= max(v.opts.Connections/2, 1) {
 		return errorf(codeTooManyConnections, "close some connections, or shrink the client's connection pool", "there are too many connections")
 	}
 
-	const mostID = 1<<31 - 1 // clients take it for a positive integer
+	const maxID = 1<<31 - 1 // clients treat the ID as a positive int32
 	for s.id == 0 || v.sessions[s.id] != nil {
-		v.lastID = v.lastID%mostID + 1
+		v.lastID = v.lastID%maxID + 1
 		s.id = v.lastID
 	}
 	v.sessions[s.id] = s
@@ -182,7 +183,7 @@ func (v *Server) unregister(s *session) {
 	delete(v.sessions, s.id)
 }
 
-// cancel interrupts a session, if the secret is right.
+// cancel interrupts the session with the given ID, if secret matches its cancel key.
 func (v *Server) cancel(id uint32, secret []byte) {
 	v.mu.Lock()
 	s := v.sessions[id]

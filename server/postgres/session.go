@@ -18,25 +18,25 @@ import (
 	"aergo/server/postgres/locks"
 )
 
-// session is a connection. All but interrupt runs on its own goroutine.
+// session is the state of one connection. All its methods except interrupt run on the connection's goroutine.
 type session struct {
 	ctx    context.Context
 	server *Server
 	id     uint32
 	secret [4]byte
 
-	conn   net.Conn
-	in     *pgproto3.Backend
-	out    []byte // messages that wait
-	lost   error  // of reading
-	broken error  // of writing
+	conn     net.Conn
+	in       *pgproto3.Backend
+	out      []byte // encoded messages that have not been sent
+	readErr  error
+	writeErr error
 
-	received     pgproto3.FrontendMessage // last
+	received     pgproto3.FrontendMessage // the last message received
 	messageBytes int                      // taken from memoryLimits.messages
 	keptBytes    int                      // taken from memoryLimits.kept
-	work         workShare                // of memoryLimits.work
+	work         workReservation          // taken from memoryLimits.work
 
-	name     string // of the database, as the client has written it
+	dbName   string // as the client wrote it
 	db       *database.Database
 	catalog  *catalog.Catalog
 	settings settings
@@ -44,16 +44,16 @@ type session struct {
 	locks    []locks.Request // advisory locks that outlast transactions
 	held     *heldAnswer     // nil if all of out may be sent
 
-	isCommitting bool // others may be waiting for the session
+	isCommitting bool // other sessions may be waiting for this one
 
 	statements     map[string]*statement
 	statementBytes int
 	portals        map[string]*portal
-	opened         uint64 // portals, so far
+	portalsOpened  uint64 // number of portals opened so far
 	skipping       bool   // an extended query has failed, and Sync has not come yet
 
-	running atomic.Pointer[context.CancelCauseFunc] // ends the present work; nil for none
-	workCtx context.Context                         // of the present work
+	running atomic.Pointer[context.CancelCauseFunc] // cancels the current operation; nil if there is none
+	workCtx context.Context                         // context of the current operation
 }
 
 func newSession(ctx context.Context, v *Server, conn net.Conn) *session {
@@ -63,7 +63,7 @@ func newSession(ctx context.Context, v *Server, conn net.Conn) *session {
 // newCatalog returns the session's pg_catalog and information_schema.
 func (s *session) newCatalog() *catalog.Catalog {
 	return catalog.New(catalog.Session{
-		User: s.db.User, Database: s.name, PID: s.id, ReadOnly: s.settings.onlyReads, Databases: s.db.Others,
+		User: s.db.User, Database: s.dbName, PID: s.id, ReadOnly: s.settings.isReadOnly, Databases: s.db.Others,
 		Setting: s.settings.get, Settings: s.settings.all,
 		SetSetting: func(name, value string, local bool) error {
 			return s.set(command.Set{Name: strings.ToLower(name), Value: value, IsLocal: local})
@@ -82,29 +82,30 @@ func (s *session) newCatalog() *catalog.Catalog {
 	})
 }
 
-// serveMessages answers messages until the client leaves, or something ends the connection.
+// serveMessages handles messages until the client disconnects, an I/O error occurs, or the session is
+// canceled.
 func (s *session) serveMessages(end context.CancelCauseFunc) error {
 	s.in = pgproto3.NewBackend(s.readAhead(end), nil)
 	s.in.SetMaxBodyLen(maxMessageBytes)
-	_ = s.sendReady() // which notes its failure
+	_ = s.sendReady() // a failure is recorded in writeErr
 
-	for s.lost == nil && s.broken == nil {
+	for s.readErr == nil && s.writeErr == nil {
 		msg, err := s.receive()
 		if _, leaves := msg.(*pgproto3.Terminate); leaves || err != nil {
 			break
 		}
 		s.handle(msg)
-		_ = s.reserveKept(0) // only releases
+		_ = s.reserveKept(0) // only releases memory, so it cannot fail
 		if s.ctx.Err() != nil {
 			return context.Cause(s.ctx)
 		}
 		_ = s.flushIfFull()
 	}
 
-	if errors.Is(s.lost, io.ErrUnexpectedEOF) {
+	if errors.Is(s.readErr, io.ErrUnexpectedEOF) {
 		return nil
 	}
-	return s.lost
+	return s.readErr
 }
 
 func (s *session) handle(msg pgproto3.FrontendMessage) {
@@ -112,7 +113,7 @@ func (s *session) handle(msg pgproto3.FrontendMessage) {
 		return
 	}
 
-	s.block.isAllowed = false // time has passed since the last message
+	s.block.readChecked = false // check the rights again for each message
 
 	var err error
 	switch msg := msg.(type) {
@@ -138,9 +139,9 @@ func (s *session) handle(msg pgproto3.FrontendMessage) {
 	case *pgproto3.FunctionCall:
 		s.fail(errorf(codeUnsupported, "store large objects in bytea columns", "aergo does not support function calls by OID"))
 		_ = s.sendReady()
-	case *pgproto3.CopyData, *pgproto3.CopyDone, *pgproto3.CopyFail: // what is left of a COPY that has failed
+	case *pgproto3.CopyData, *pgproto3.CopyDone, *pgproto3.CopyFail: // ignore the rest of a failed COPY
 	default:
-		s.lost = protocolViolation(fmt.Errorf("a %T is not expected here", msg))
+		s.readErr = protocolViolation(fmt.Errorf("a %T is not expected here", msg))
 	}
 
 	if err != nil {
@@ -179,8 +180,8 @@ func (s *session) query(script string) error {
 	return nil
 }
 
-// runSimple runs a statement without parameters, and sends its rows as text after their description. It
-// sets tag, and so does a commit that runs the statement again.
+// runSimple runs a statement without parameters, and sends the row description followed by the rows as text.
+// It stores the completion tag in *tag, which a commit overwrites if it runs the statement again.
 func (s *session) runSimple(sql string, tag *string) error {
 	st, err := s.prepare(sql, nil)
 	if err != nil {
@@ -211,13 +212,13 @@ func (s *session) runCancelable(verb string, fn func(ctx context.Context) error)
 	s.workCtx = ctx
 	defer func() { s.workCtx = outer }()
 
-	most := s.settings.duration("statement_timeout")
-	if most == 0 || s.db.MaxTime > 0 && s.db.MaxTime < most {
-		most = s.db.MaxTime
+	timeout := s.settings.duration("statement_timeout")
+	if timeout == 0 || s.db.MaxTime > 0 && s.db.MaxTime < timeout {
+		timeout = s.db.MaxTime
 	}
-	if most > 0 {
-		late := errorf(codeCanceled, "query less data; SHOW statement_timeout shows your own limit", "the statement took more than %v", most)
-		defer time.AfterFunc(most, func() { cancel(late) }).Stop()
+	if timeout > 0 {
+		errTimeout := errorf(codeCanceled, "query less data; SHOW statement_timeout shows your own limit", "the statement took more than %v", timeout)
+		defer time.AfterFunc(timeout, func() { cancel(errTimeout) }).Stop()
 	}
 
 	began := time.Now()
@@ -231,7 +232,7 @@ func (s *session) runCancelable(verb string, fn func(ctx context.Context) error)
 	return err
 }
 
-// interrupt ends the present work, if there is any. It is safe for concurrent use.
+// interrupt cancels the current operation, if there is one. It is safe for concurrent use.
 func (s *session) interrupt() {
 	if cancel := s.running.Load(); cancel != nil {
 		(*cancel)(errorf(codeCanceled, "", "canceling statement due to user request")) // drivers look for these words
@@ -239,7 +240,7 @@ func (s *session) interrupt() {
 }
 
 func (s *session) report(verb string, began time.Time, err error) {
-	r := Report{Client: s.conn.RemoteAddr().String(), Database: s.name, Verb: verb, Elapsed: time.Since(began), Err: err}
+	r := Report{Client: s.conn.RemoteAddr().String(), Database: s.dbName, Verb: verb, Elapsed: time.Since(began), Err: err}
 	if s.db != nil {
 		r.User = s.db.User
 	}
@@ -265,7 +266,7 @@ func (s *session) sendReady() error {
 	return s.flush()
 }
 
-// close takes back what is open.
+// close rolls back the open transaction, and releases the session's portals, locks and memory.
 func (s *session) close() {
 	defer s.releaseMemory()
 	s.rollback()

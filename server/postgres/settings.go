@@ -14,32 +14,34 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// What a connection may set.
+// Limits on the settings of one connection.
 const (
 	maxSettings     = 128
 	maxSettingBytes = 4 << 10
 )
 
-// messageSetting is the message of the blocks that a connection to a daemon makes.
+// messageSetting is the name of the setting by which a client of a daemon sets the commit message for its
+// transactions.
 const messageSetting = "aergo.message"
 
-// exceptionsSetting says whether a query that reads an exception gets NULL or an error.
+// exceptionsSetting names the setting that chooses between NULL and an error for a cell that does not fit its
+// column's type.
 const exceptionsSetting = "aergo.exceptions"
 
 // setting is a setting of Postgres that clients rely on.
 type setting struct {
 	name, value string
 	isReported  bool     // changes are sent to the client as ParameterStatus
-	isFixed     bool     // it stays as it is
-	also        []string // what else a fixed one can be set to, in lower case
+	isFixed     bool     // clients cannot change it
+	aliases     []string // other accepted spellings of a fixed value, in lower case
 }
 
-// known are the settings that there are before a client sets any.
-var known = [...]setting{
+// knownSettings are the built-in settings and their defaults.
+var knownSettings = [...]setting{
 	{name: "server_version", value: "15.0", isReported: true, isFixed: true},
 	{name: "server_version_num", value: "150000", isFixed: true},
 	{name: "server_encoding", value: "UTF8", isReported: true, isFixed: true},
-	{name: "client_encoding", value: "UTF8", isReported: true, isFixed: true, also: []string{"utf-8", "'utf-8'", "unicode", "sql_ascii"}},
+	{name: "client_encoding", value: "UTF8", isReported: true, isFixed: true, aliases: []string{"utf-8", "'utf-8'", "unicode", "sql_ascii"}},
 	{name: "integer_datetimes", value: "on", isReported: true, isFixed: true},
 	{name: "standard_conforming_strings", value: "on", isReported: true, isFixed: true},
 	{name: "is_superuser", value: "off", isReported: true, isFixed: true},
@@ -67,7 +69,7 @@ var known = [...]setting{
 	{name: messageSetting},
 	{name: exceptionsSetting, value: "null"},
 
-	// Tools set these as a matter of course, and nothing here depends on them.
+	// Tools set these routinely, so they are accepted without a warning.
 	{name: "search_path", value: `"$user", public`},
 	{name: "extra_float_digits", value: "1"},
 	{name: "synchronous_commit", value: "on"},
@@ -83,9 +85,9 @@ var known = [...]setting{
 }
 
 func lookupSetting(name string) *setting {
-	for i := range known {
-		if strings.EqualFold(known[i].name, name) {
-			return &known[i]
+	for i := range knownSettings {
+		if strings.EqualFold(knownSettings[i].name, name) {
+			return &knownSettings[i]
 		}
 	}
 	return nil
@@ -99,14 +101,14 @@ func canonicalName(name string) string {
 	return name
 }
 
-// settingValues are what a client has set, by names in lower case. The maps are replaced and never changed,
-// so that a copy is cheap.
+// settingValues holds the values that a client has set, by lower-case name. The maps are copied on write, so
+// that copying the struct is cheap.
 type settingValues struct {
 	session map[string]string
-	local   map[string]string // until the transaction ends
+	local   map[string]string // values that last until the transaction ends
 }
 
-// sizeBytes is about what the values take.
+// sizeBytes estimates the memory of the values.
 func (v settingValues) sizeBytes() (n int) {
 	for _, values := range [...]map[string]string{v.session, v.local} {
 		for name, value := range values {
@@ -116,24 +118,24 @@ func (v settingValues) sizeBytes() (n int) {
 	return n
 }
 
-// settings are those of a connection.
+// settings holds the settings of one connection.
 type settings struct {
 	settingValues
-	kept      map[string]string // session, as it was when the transaction began
-	initial   map[string]string // likewise, when the connection began
-	reported  map[string]string
-	user      string
-	onlyReads bool // whatever the client sets
+	committed  map[string]string // the session values at the start of the transaction
+	initial    map[string]string // the session values at the start of the connection
+	reported   map[string]string
+	user       string
+	isReadOnly bool // the database is read-only, whatever the client sets
 
-	zoneName string // for which zone was loaded
+	zoneName string // the name that zone was loaded for
 	zone     *time.Location
 }
 
-// start takes the settings that a client has connected with.
+// start initializes the settings from the client's startup parameters.
 func (s *settings) start(given map[string]string, user string) error {
 	s.user, s.reported = user, map[string]string{}
 	given = maps.Clone(given)
-	if given["application_name"] == "pg_dump" { // which hides notices, and would lose values without a word
+	if given["application_name"] == "pg_dump" { // pg_dump hides notices, and would silently lose values
 		given[exceptionsSetting] = "error"
 	}
 	for word := range strings.FieldsSeq(given["options"]) { // -c NAME=VALUE, or --NAME=VALUE
@@ -160,13 +162,14 @@ func (s *settings) start(given map[string]string, user string) error {
 	return nil
 }
 
-// commit makes what was set outlast its transaction.
-func (s *settings) commit() { s.kept = s.session }
+// commit makes the session values that the transaction has set permanent.
+func (s *settings) commit() { s.committed = s.session }
 
-// rollback ends a transaction.
-func (s *settings) rollback() { s.settingValues = settingValues{session: s.kept} }
+// rollback drops the local values, and restores the session values of the last commit.
+func (s *settings) rollback() { s.settingValues = settingValues{session: s.committed} }
 
-// clientValue returns a setting as the client has made it.
+// clientValue returns the value that the client has set, or the default. It returns false for an unknown
+// setting.
 func (s *settings) clientValue(name string) (string, bool) {
 	if value, ok := s.local[name]; ok {
 		return value, true
@@ -186,10 +189,10 @@ func (s *settings) clientValue(name string) (string, bool) {
 	}
 }
 
-// get returns a setting, and whether there is one of the name.
+// get returns the effective value of a setting, and whether the setting exists.
 func (s *settings) get(name string) (string, bool) {
 	name = strings.ToLower(name)
-	if s.onlyReads && strings.HasSuffix(name, "transaction_read_only") {
+	if s.isReadOnly && strings.HasSuffix(name, "transaction_read_only") {
 		return "on", true
 	}
 	return s.clientValue(name)
@@ -200,7 +203,7 @@ func (s *settings) all() map[string]string {
 	all := map[string]string{}
 	maps.Copy(all, s.session)
 	maps.Copy(all, s.local)
-	for _, k := range known {
+	for _, k := range knownSettings {
 		all[strings.ToLower(k.name)], _ = s.get(k.name)
 	}
 	return all
@@ -209,13 +212,13 @@ func (s *settings) all() map[string]string {
 // unreported returns the changed settings that have not been reported to the client yet.
 func (s *settings) unreported() iter.Seq2[string, string] {
 	return func(yield func(name, value string) bool) {
-		for _, k := range known {
-			was, isOld := s.reported[k.name]
-			if !k.isReported || isOld && k.isFixed {
+		for _, k := range knownSettings {
+			reported, wasReported := s.reported[k.name]
+			if !k.isReported || wasReported && k.isFixed {
 				continue
 			}
-			if is, _ := s.get(k.name); !isOld || is != was {
-				if s.reported[k.name] = is; !yield(k.name, is) {
+			if current, _ := s.get(k.name); !wasReported || current != reported {
+				if s.reported[k.name] = current; !yield(k.name, current) {
 					return
 				}
 			}
@@ -223,7 +226,7 @@ func (s *settings) unreported() iter.Seq2[string, string] {
 	}
 }
 
-// set changes a setting. A warning says that this has no effect.
+// set changes a setting. It returns a warning if the setting is unknown and has no effect.
 func (s *settings) set(c command.Set) (warning, err error) {
 	if c.Name == "" {
 		s.settingValues = settingValues{session: s.initial}
@@ -262,16 +265,17 @@ func (s *settings) set(c command.Set) (warning, err error) {
 }
 
 func (s *settings) setFixed(k *setting, c command.Set) error {
-	is, _ := s.get(k.name)
+	current, _ := s.get(k.name)
 	switch {
-	case c.IsDefault, strings.EqualFold(c.Value, is), slices.Contains(k.also, strings.ToLower(c.Value)), k.name == "role" && c.Value == s.user:
+	case c.IsDefault, strings.EqualFold(c.Value, current), slices.Contains(k.aliases, strings.ToLower(c.Value)), k.name == "role" &&
+		c.Value == s.user:
 		return nil
 	}
-	return errorf(codeFixed, "", "%s is %s, and cannot be changed", k.name, is)
+	return errorf(codeFixed, "", "%s is %s, and cannot be changed", k.name, current)
 }
 
-// normalize returns a value as its setting has it. It refuses a value with which Postgres would give other
-// answers than aergo does.
+// normalize returns the canonical form of a setting's value. It refuses a value with which Postgres would
+// give different results from aergo.
 func (s *settings) normalize(name, value string) (string, error) {
 	lower := strings.ToLower(value)
 	ok := len(name)+len(value) <= maxSettingBytes && utf8.ValidString(name+value) && !strings.Contains(value, "\x00")
@@ -347,12 +351,12 @@ func (s *settings) dateStyle(given string) (style string, ok bool) {
 	return style, true
 }
 
-// formatValues makes an environment read and write values as the settings say.
-func (s *settings) formatValues(env *pgtype.Env) {
+// configureEnv sets the time zone, date order and interval style of env from the settings.
+func (s *settings) configureEnv(env *pgtype.Env) {
 	name, _ := s.clientValue("timezone")
 	if name != s.zoneName {
 		s.zoneName = name
-		s.zone, _ = pgtype.LoadZone(name) // as it has in normalize
+		s.zone, _ = pgtype.LoadZone(name) // normalize has validated the name
 	}
 	dates, _ := s.clientValue("datestyle")
 	intervals, _ := s.clientValue("intervalstyle")
@@ -362,7 +366,7 @@ func (s *settings) formatValues(env *pgtype.Env) {
 	env.IsISOInterval = intervals == "iso_8601"
 }
 
-// parseDuration reads a number with ms, s, min or h after it, or milliseconds.
+// parseDuration parses a number followed by ms, s, min or h. A plain number means milliseconds.
 func parseDuration(text string) (time.Duration, bool) {
 	if _, err := strconv.ParseUint(text, 10, 32); err == nil {
 		text += "ms"
@@ -381,16 +385,16 @@ func (s *settings) duration(name string) time.Duration {
 	return d
 }
 
-// modes returns those of the transaction, as the client has set them.
+// modes returns the transaction's modes as the client has set them.
 func (s *settings) modes() (m command.Modes) {
 	m.Isolation, _ = s.clientValue("transaction_isolation")
 	m.ReadOnly, _ = s.clientValue("transaction_read_only")
 	return m
 }
 
-// wantsOneState reports whether the client has asked for an isolation level at which a transaction never sees
+// wantsSnapshot reports whether the client has asked for an isolation level at which a transaction never sees
 // later commits.
-func (s *settings) wantsOneState() bool {
+func (s *settings) wantsSnapshot() bool {
 	const name = "transaction_isolation"
 	level := cmp.Or(s.local[name], s.local["default_"+name], s.session["default_"+name])
 	return level == "repeatable read" || level == "serializable"

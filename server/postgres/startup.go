@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	loginTime        = 10 * time.Second
+	loginTimeout     = 10 * time.Second
 	maxPasswordBytes = 1 << 10
 )
 
@@ -36,14 +36,15 @@ func (v *Server) serve(ctx context.Context, conn net.Conn) {
 		end(nil)
 		_ = s.conn.Close()
 	}()
-	// Leave a blocked read or write a moment to tell the client why the connection ends.
-	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now().Add(farewellTime)) })()
+	// Give a blocked read or write a short deadline, so that the client can still be sent the reason for
+	// closing.
+	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now().Add(closeGracePeriod)) })()
 	defer v.unregister(s)
 
 	began := time.Now()
 	err := s.logIn(end)
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return // a request to cancel, or psql, which leaves to ask for the password
+		return // a cancel request, or psql disconnecting to prompt for the password
 	}
 	if s.report(VerbConnect, began, err); err == nil {
 		defer s.close()
@@ -54,10 +55,10 @@ func (v *Server) serve(ctx context.Context, conn net.Conn) {
 	}
 }
 
-// logIn takes a client from its first message to where it may send statements.
+// logIn runs the startup and authentication phase of the protocol.
 func (s *session) logIn(end context.CancelCauseFunc) error {
 	defer s.server.endLogin(s.conn)
-	if err := s.conn.SetReadDeadline(time.Now().Add(loginTime)); err != nil {
+	if err := s.conn.SetReadDeadline(time.Now().Add(loginTimeout)); err != nil {
 		return err
 	}
 	hello, err := s.readStartup()
@@ -65,8 +66,8 @@ func (s *session) logIn(end context.CancelCauseFunc) error {
 		return err
 	}
 
-	s.name = cmp.Or(hello.Parameters["database"], hello.Parameters["user"])
-	login := Login{Database: s.name, End: end}
+	s.dbName = cmp.Or(hello.Parameters["database"], hello.Parameters["user"])
+	login := Login{Database: s.dbName, End: end}
 	if hello.Parameters["user"] != Anybody {
 		if login.Password, err = s.askPassword(); err != nil {
 			return err
@@ -77,7 +78,7 @@ func (s *session) logIn(end context.CancelCauseFunc) error {
 	}
 	s.db.Log = &s.server.writes
 	s.db.Reserve = s.reserveQuery
-	_, _ = rand.Read(s.secret[:]) // it never fails
+	_, _ = rand.Read(s.secret[:]) // rand.Read never fails
 	if err := s.server.register(s); err != nil {
 		return err
 	}
@@ -92,11 +93,11 @@ func (s *session) logIn(end context.CancelCauseFunc) error {
 	return s.conn.SetReadDeadline(time.Time{})
 }
 
-// readStartup returns the message that names user and database, with TLS from there on if the client has
-// asked for it.
+// readStartup handles requests for encryption, switching to TLS if the client asks for it, and returns the
+// startup message.
 func (s *session) readStartup() (*pgproto3.StartupMessage, error) {
-	for range 3 { // GSS and TLS are asked for once
-		// A new reader drops what has come after a request for TLS, in clear.
+	for range 3 { // at most one request each for GSS and TLS comes first
+		// Use a new reader, to discard any plaintext that followed a request for TLS.
 		s.in = pgproto3.NewBackend(s.conn, nil)
 		msg, err := s.in.ReceiveStartupMessage()
 		if err != nil {
@@ -133,7 +134,8 @@ func (s *session) hasTLS() bool {
 	return ok
 }
 
-// negotiate tells a client that wants more than version 3.0 of the protocol that there is no more.
+// negotiate answers a client that asks for a protocol version or options beyond 3.0 with the version that the
+// server supports.
 func (s *session) negotiate(hello *pgproto3.StartupMessage) {
 	var unknown []string
 	for _, name := range slices.Sorted(maps.Keys(hello.Parameters)) {
@@ -143,7 +145,7 @@ func (s *session) negotiate(hello *pgproto3.StartupMessage) {
 		}
 	}
 	if unknown != nil || hello.ProtocolVersion != pgproto3.ProtocolVersion30 {
-		// Despite its name the field has the whole version, as Postgres sends it.
+		// Despite its name, the field holds the whole version number, as Postgres sends it.
 		s.send(&pgproto3.NegotiateProtocolVersion{NewestMinorProtocol: pgproto3.ProtocolVersion30, UnrecognizedOptions: unknown})
 	}
 }
@@ -152,7 +154,7 @@ func (s *session) negotiate(hello *pgproto3.StartupMessage) {
 // use.
 func (s *session) askPassword() (string, error) {
 	from, _ := s.conn.RemoteAddr().(*net.TCPAddr)
-	if isNear := from != nil && from.IP.IsLoopback(); !isNear && !s.hasTLS() && !s.server.opts.Clear {
+	if isLoopback := from != nil && from.IP.IsLoopback(); !isLoopback && !s.hasTLS() && !s.server.opts.Clear {
 		return "", errorf(codeNoEntry, "connect with sslmode=require", "a token must not be sent over the network without TLS")
 	}
 
@@ -173,7 +175,7 @@ func (s *session) askPassword() (string, error) {
 
 // finishStartup checks the database, and sends the messages that end the startup.
 func (s *session) finishStartup() error {
-	refusal, err := s.noteWhetherReadOnly()
+	refusal, err := s.updateReadOnly()
 	if err != nil {
 		return err
 	}

@@ -23,33 +23,33 @@ const (
 	verbExplain = "EXPLAIN"
 )
 
-// errStale says that a table has changed since a statement was prepared. Drivers know these words.
+// errStale means that a table's columns have changed since a statement was prepared. Drivers match its text.
 var errStale = hint.With(errors.New("cached plan must not change result type"),
 	"prepare the statement again, since the table's columns have changed")
 
 // statement is a prepared statement: empty, a command, a query or a change.
 type statement struct {
-	sql     string // as the client has written it
+	sql     string // as the client wrote it
 	verb    string
-	columns []pgquery.Column // nil if it answers with no rows
+	columns []pgquery.Column // nil if the statement returns no rows
 	params  []pgtype.Type    // 0 for a type that is not known yet
 
 	command command.Command
-	tokens  int          // that are parsed at a time when it runs
-	batches []lexer.Span // of a long INSERT: see lexer.Outline
-	// tree is kept only until the statement runs, since it takes fifty times as much as the text.
+	tokens  int          // number of tokens that are parsed at a time when it runs
+	batches []lexer.Span // batches of a long INSERT's rows; see lexer.Outline
+	// tree is kept only until the statement runs, since it is about fifty times larger than the text.
 	tree *pgparse.Statement
 
 	changes      bool
 	lock         *pgparse.Lock // FOR UPDATE or FOR SHARE
-	isTracked    bool          // it reads the repository, so the transaction depends on its answer
-	isNative     bool          // it is in aergo's own SQL
+	isTracked    bool          // the statement reads the repository, so the transaction depends on its result
+	isNative     bool          // the statement is in aergo's own SQL
 	isDefinition bool
-	isInner      bool // it is a part of a command
+	isInner      bool // the statement is part of a command
 }
 
-// prepare parses a statement and works out its columns and parameters. stated are the client's types for
-// the parameters, 0 where it gives none.
+// prepare parses a statement and determines its columns and parameters. stated holds the client's types for
+// the parameters, with 0 for an unspecified type.
 func (s *session) prepare(sql string, stated []uint32) (*statement, error) {
 	st := &statement{sql: sql}
 	for _, oid := range stated {
@@ -98,7 +98,8 @@ func (s *session) prepareInner(ctx context.Context, sql string, params []pgtype.
 	return st, err
 }
 
-// describeSQL describes a statement that is not a command. The first batch of a long INSERT stands for all.
+// describeSQL describes a statement that is not a command. For a long INSERT, it examines only the first
+// batch.
 func (s *session) describeSQL(ctx context.Context, st *statement) error {
 	tx, err := s.transaction()
 	if err != nil {
@@ -155,8 +156,8 @@ func (st *statement) describe(tree *pgparse.Statement, plan *pgtable.Plan) {
 	}
 }
 
-// trees parses the statement. A long INSERT becomes an INSERT for each batch of its rows, so that the tree of
-// all rows never exists.
+// trees returns the parse trees of the statement. A long INSERT yields a separate INSERT for each batch of
+// its rows, so that a tree with all rows is never in memory.
 func (st *statement) trees() iter.Seq2[*pgparse.Statement, error] {
 	return func(yield func(*pgparse.Statement, error) bool) {
 		if tree := st.tree; tree != nil {
@@ -177,7 +178,7 @@ func (st *statement) trees() iter.Seq2[*pgparse.Statement, error] {
 	}
 }
 
-// addPosition gives an error its position, if the statement was parsed as the client has written it.
+// addPosition adds a position to err, unless the parsed text differs from the text that the client sent.
 func (st *statement) addPosition(err error) error {
 	if st.isInner || st.batches != nil {
 		return err
@@ -185,9 +186,10 @@ func (st *statement) addPosition(err error) error {
 	return withPosition(err, st.sql)
 }
 
-// checkColumns fails unless the columns that a statement answers with are those that it was described with.
-func (st *statement) checkColumns(now []pgquery.Column) error {
-	if !slices.EqualFunc(now, st.columns, func(a, b pgquery.Column) bool { return a.Name == b.Name && a.Type == b.Type }) {
+// checkColumns returns errStale unless the actual result columns match the columns that the statement was
+// described with.
+func (st *statement) checkColumns(actual []pgquery.Column) error {
+	if !slices.EqualFunc(actual, st.columns, func(a, b pgquery.Column) bool { return a.Name == b.Name && a.Type == b.Type }) {
 		return errStale
 	}
 	return nil

@@ -9,18 +9,19 @@ import (
 	"aergo/sql/sqledit"
 )
 
-// stepInputs is all that a statement depends on beside the repository. A commit that has been overtaken
-// replays the transaction's statements, and each has to give the answer that the client has seen. So a replay
-// gets the settings, the time, the random numbers and the locks of the first run.
+// stepInputs holds everything that a statement depends on besides the repository. A commit that conflicts
+// with a concurrent one replays the transaction's statements, and each must give the result that the client
+// has seen. So a replay gets the settings, the time, the random numbers and the lock results of the first
+// run.
 type stepInputs struct {
 	settings settingValues
 	began    time.Time
 	seed     [32]byte
-	random   *rand.ChaCha8 // of the present run
+	random   *rand.ChaCha8 // generator for the current run
 
 	lockCalls []lockCall
 	isReplay  bool
-	replayed  int // of lockCalls
+	replayed  int // number of lockCalls replayed so far
 }
 
 // lockCall is the result of an attempt to take or release a lock.
@@ -29,7 +30,8 @@ type lockCall struct {
 	succeeded bool
 }
 
-// maxLockCalls bounds the results that a transaction keeps. With more it cannot be replayed.
+// maxLockCalls limits the lock results that a transaction records. A transaction with more cannot be
+// replayed.
 const maxLockCalls = 1 << 14
 
 type stepInputsKey struct{}
@@ -37,7 +39,7 @@ type stepInputsKey struct{}
 // runStep runs a step of the block's transaction, and records it with its inputs.
 func (s *session) runStep(ctx context.Context, step sqledit.Step) error {
 	in := &stepInputs{settings: s.settings.settingValues, began: time.Now()}
-	_, _ = cryptorand.Read(in.seed[:]) // never fails
+	_, _ = cryptorand.Read(in.seed[:]) // rand.Read never fails
 	step.SizeBytes += in.settings.sizeBytes()
 
 	run := step.Run
@@ -53,7 +55,7 @@ func (s *session) runStep(ctx context.Context, step sqledit.Step) error {
 	return s.block.tx.RunStep(ctx, step)
 }
 
-// inputsOf returns the inputs of the step that a context belongs to. Work that is no step gets new ones.
+// inputsOf returns the inputs of the step that ctx belongs to, or fresh inputs outside a step.
 func inputsOf(ctx context.Context) *stepInputs {
 	in, ok := ctx.Value(stepInputsKey{}).(*stepInputs)
 	if !ok {

@@ -58,9 +58,9 @@ func TestTransactionsThatMeet(t *testing.T) {
 		{"UPDATE accounts SET balance = 1 WHERE id = 1; SAVEPOINT s; TABLE accounts; ROLLBACK TO s", "9", "40001", "9"},
 	} {
 		b.check("UPDATE accounts SET balance = 10 WHERE id = 1", "UPDATE 1")
-		a.ask("BEGIN; " + c.first)
+		a.query("BEGIN; " + c.first)
 		b.check("UPDATE accounts SET balance = "+c.between+" WHERE id = 1", "UPDATE 1")
-		if end, balance := a.ask("COMMIT"), a.ask("SELECT balance FROM accounts WHERE id = 1"); end != c.end || balance != c.balance {
+		if end, balance := a.query("COMMIT"), a.query("SELECT balance FROM accounts WHERE id = 1"); end != c.end || balance != c.balance {
 			t.Errorf("%s ends with %s and leaves %s", c.first, end, balance)
 		}
 	}

@@ -11,9 +11,10 @@ import (
 	"aergo/table/value"
 )
 
-// This file tests definitions together with version control and with the writers outside the port.
+// This file tests table definitions together with version control, and with writers that do not use the
+// Postgres port.
 
-// do runs scripts that have to succeed.
+// do runs scripts that must succeed.
 func (c *client) do(scripts ...string) {
 	c.t.Helper()
 	for _, sql := range scripts {
@@ -23,7 +24,8 @@ func (c *client) do(scripts ...string) {
 	}
 }
 
-// checkNative is client.check for aergo sql. An error has to contain the words after "error: ".
+// checkNative is like client.check, but runs the statements as aergo sql does. An expectation that starts
+// with "error: " requires an error that contains the rest of it.
 func (w *world) checkNative(pairs ...string) {
 	w.t.Helper()
 	for i := 0; i < len(pairs); i += 2 {
@@ -102,7 +104,7 @@ func TestKeysOfAllTypesAreSearched(t *testing.T) {
 			"INSERT INTO t SELECT "+k.row+", i FROM generate_series(1, 300) i")
 		sql := "SELECT n FROM t WHERE " + k.where + " ORDER BY n"
 		c.check(sql, k.want)
-		if got := c.ask("EXPLAIN " + sql); !strings.Contains(got, "key|") {
+		if got := c.query("EXPLAIN " + sql); !strings.Contains(got, "key|") {
 			t.Errorf("%s: %s", k.columns, got)
 		}
 	}
@@ -199,11 +201,11 @@ func TestCascadeOfMoreThanOneTransaction(t *testing.T) {
 		"INSERT INTO t SELECT 2000 + i, 2, 2000 + (i + 1) % 1000, repeat('x', 640) FROM generate_series(0, 999) i", "54000")
 }
 
-// TestEdition2 runs what release 0.3 could run.
+// TestEdition2 checks that the statements that release 0.3 supported work in a repository of edition 2.
 func TestEdition2(t *testing.T) {
 	opts := repotest.Options(t)
 	opts.Edition = new(uint64(editions.Edition2))
-	w := newWorldOf(t, opts)
+	w := newWorldWithOptions(t, opts)
 	c := w.connect("shop")
 	c.do(`CREATE TABLE t (id int PRIMARY KEY, account int NOT NULL REFERENCES accounts, price numeric(6,2) DEFAULT 1 CHECK (price > 0),
 		name varchar(9) UNIQUE CHECK (length(name) > 0), day date, n numeric)`, "CREATE TABLE log (a text); CREATE INDEX ON t (day)",

@@ -15,46 +15,46 @@ import (
 )
 
 const (
-	// maxMessageBytes bounds what a client sends at once: a script, or the values of parameters.
+	// maxMessageBytes limits one client message, such as a script or the values of parameters.
 	maxMessageBytes = repo.MaxQueryBytes
-	// bufferBytes is how much of an answer is gathered before it is sent.
-	bufferBytes  = 32 << 10
-	farewellTime = time.Second
+	// bufferBytes is the amount of output that is buffered before it is sent.
+	bufferBytes      = 32 << 10
+	closeGracePeriod = time.Second
 )
 
-// errGone says that the client has gone.
+// errGone means that the client has disconnected.
 var errGone = errors.New("the client has disconnected")
 
-// send adds a message to those that wait.
+// send appends a message to the output buffer.
 func (s *session) send(msg pgproto3.BackendMessage) {
 	out, err := msg.Encode(s.out)
 	if err != nil {
-		s.broken = errors.Join(s.broken, err)
+		s.writeErr = errors.Join(s.writeErr, err)
 		return
 	}
 	s.out = out
 }
 
-// flush sends what waits. After a failure it sends nothing more.
+// flush writes the output buffer to the connection. After a write error, it discards all further output.
 func (s *session) flush() error {
 	s.held = nil
-	if s.broken == nil && len(s.out) > 0 {
-		s.broken = s.conn.SetWriteDeadline(time.Now().Add(s.server.opts.Patience))
+	if s.writeErr == nil && len(s.out) > 0 {
+		s.writeErr = s.conn.SetWriteDeadline(time.Now().Add(s.server.opts.Patience))
 		if s.ctx.Err() != nil {
-			s.broken = s.conn.SetWriteDeadline(time.Now().Add(farewellTime))
+			s.writeErr = s.conn.SetWriteDeadline(time.Now().Add(closeGracePeriod))
 		}
-		if s.broken == nil {
-			_, s.broken = s.conn.Write(s.out)
+		if s.writeErr == nil {
+			_, s.writeErr = s.conn.Write(s.out)
 		}
 	}
 
 	if s.out = s.out[:0]; cap(s.out) > 4*bufferBytes {
 		s.out = nil
 	}
-	return s.broken
+	return s.writeErr
 }
 
-// flushIfFull is flush when enough waits.
+// flushIfFull flushes the output buffer if it has reached bufferBytes, unless a held answer may stay in it.
 func (s *session) flushIfFull() error {
 	if len(s.out) < bufferBytes {
 		return nil
@@ -65,40 +65,40 @@ func (s *session) flushIfFull() error {
 	return s.flush()
 }
 
-// receive returns the next message, which is valid until the one after it. A failure ends the connection.
+// receive returns the next message, which is valid until the following call. A failure ends the connection.
 func (s *session) receive() (pgproto3.FrontendMessage, error) {
-	if s.received != nil { // the reader would keep the last message of each kind, at up to 16 MiB
+	if s.received != nil { // or pgproto3 retains the last message of each kind, up to 16 MiB
 		reflect.ValueOf(s.received).Elem().SetZero()
 	}
 	msg, err := s.in.Receive()
 	if err != nil {
-		s.lost = protocolViolation(err)
+		s.readErr = protocolViolation(err)
 	}
 	s.received = msg
-	return msg, s.lost
+	return msg, s.readErr
 }
 
-// inboundReader reads ahead of a session, so that a query ends when its client has gone. It also follows the
-// bounds of messages: the reader allocates a message as soon as it knows the length, so the header of a large
-// message is held back until the server has memory for it.
+// inboundReader reads ahead of a session, so that a query is canceled when its client disconnects. It also
+// tracks message boundaries: pgproto3 allocates a message as soon as it knows the length, so the header of a
+// large message is held back until the server has memory for it.
 type inboundReader struct {
 	session *session
-	chunks  chan []byte // closed after the last
+	chunks  chan []byte // closed after the last chunk
 	rest    []byte
 
-	header    [5]byte   // of the current message: its kind and length
-	unread    []byte    // part of the header
-	bodyBytes int       // that are still to come
-	due       time.Time // for the next bytes of a large message; zero for a small one
+	header       [5]byte   // kind and length of the current message
+	unreadHeader []byte    // the part of header that Read has not returned yet
+	bodyBytes    int       // unread bytes of the current message's body
+	deadline     time.Time // for the next bytes of a large message; zero otherwise
 }
 
-// readAhead starts reading. It calls gone shortly after the connection has ended, so that what a client
-// sent before leaving still runs if it is quick.
-func (s *session) readAhead(gone context.CancelCauseFunc) *inboundReader {
+// readAhead starts reading from the connection. It calls cancel shortly after the connection has ended, so
+// that quick statements that the client sent before disconnecting still run.
+func (s *session) readAhead(cancel context.CancelCauseFunc) *inboundReader {
 	in := &inboundReader{session: s, chunks: make(chan []byte)}
 	go func(conn net.Conn) {
 		defer close(in.chunks)
-		var buffers [2][8 << 10]byte // the session has done with one when it takes the other
+		var buffers [2][8 << 10]byte // the session is done with one buffer when it takes the other
 		for i := 0; ; i = 1 - i {
 			n, err := conn.Read(buffers[i][:])
 			select {
@@ -106,7 +106,7 @@ func (s *session) readAhead(gone context.CancelCauseFunc) *inboundReader {
 			case <-s.ctx.Done():
 				return
 			case <-afterFailure(err):
-				gone(errGone)
+				cancel(errGone)
 			}
 			if err != nil {
 				return
@@ -116,31 +116,31 @@ func (s *session) readAhead(gone context.CancelCauseFunc) *inboundReader {
 	return in
 }
 
-// afterFailure returns a channel that never receives unless there is an error.
+// afterFailure returns a channel that fires after closeGracePeriod if err is not nil, and never otherwise.
 func afterFailure(err error) <-chan time.Time {
 	if err == nil {
 		return nil
 	}
-	return time.After(farewellTime)
+	return time.After(closeGracePeriod)
 }
 
 // Read implements io.Reader. It never reads past the end of a message.
 func (in *inboundReader) Read(p []byte) (int, error) {
-	if len(in.unread) == 0 && in.bodyBytes <= 0 {
+	if len(in.unreadHeader) == 0 && in.bodyBytes <= 0 {
 		if err := in.beginMessage(); err != nil {
 			return 0, err
 		}
 	}
-	if len(in.unread) > 0 {
-		n := copy(p, in.unread)
-		in.unread = in.unread[n:]
+	if len(in.unreadHeader) > 0 {
+		n := copy(p, in.unreadHeader)
+		in.unreadHeader = in.unreadHeader[n:]
 		return n, nil
 	}
 
 	n, err := in.readChunk(p[:min(len(p), in.bodyBytes)])
 	in.bodyBytes -= n
-	if !in.due.IsZero() {
-		in.due = in.due.Add(time.Duration(n) * time.Second / minBytesPerSecond)
+	if !in.deadline.IsZero() {
+		in.deadline = in.deadline.Add(time.Duration(n) * time.Second / minBytesPerSecond)
 	}
 	return n, err
 }
@@ -152,7 +152,7 @@ func (in *inboundReader) beginMessage() error {
 	limits := &s.server.limits
 	limits.messages.release(s.messageBytes)
 	s.messageBytes = 0
-	in.due = time.Time{}
+	in.deadline = time.Time{}
 
 	for got := 0; got < len(in.header); {
 		n, err := in.readChunk(in.header[got:])
@@ -161,9 +161,9 @@ func (in *inboundReader) beginMessage() error {
 		}
 		got += n
 	}
-	in.unread = in.header[:]
+	in.unreadHeader = in.header[:]
 	in.bodyBytes = int(int32(binary.BigEndian.Uint32(in.header[1:]))) - 4
-	if in.bodyBytes <= freeMessageBytes || in.bodyBytes > maxMessageBytes { // the reader refuses the latter
+	if in.bodyBytes <= freeMessageBytes || in.bodyBytes > maxMessageBytes { // pgproto3 refuses oversized messages
 		return nil
 	}
 
@@ -171,24 +171,24 @@ func (in *inboundReader) beginMessage() error {
 		return err
 	}
 	s.messageBytes = in.bodyBytes
-	in.due = time.Now().Add(limits.stall)
+	in.deadline = time.Now().Add(limits.stall)
 	return nil
 }
 
 // readChunk returns bytes that have arrived, and waits if there are none.
 func (in *inboundReader) readChunk(p []byte) (int, error) {
 	s := in.session
-	var impatient, stalled <-chan time.Time
+	var idle, stalled <-chan time.Time
 	patience := s.server.opts.Patience
 	if len(in.rest) == 0 && s.hasOpenTransaction() {
-		own := s.settings.duration("idle_in_transaction_session_timeout")
-		if own > 0 && s.block.tx != nil {
-			patience = min(patience, own)
+		sessionTimeout := s.settings.duration("idle_in_transaction_session_timeout")
+		if sessionTimeout > 0 && s.block.tx != nil {
+			patience = min(patience, sessionTimeout)
 		}
-		impatient = time.After(patience)
+		idle = time.After(patience)
 	}
-	if len(in.rest) == 0 && !in.due.IsZero() {
-		stalled = time.After(time.Until(in.due))
+	if len(in.rest) == 0 && !in.deadline.IsZero() {
+		stalled = time.After(time.Until(in.deadline))
 	}
 
 	for len(in.rest) == 0 {
@@ -203,7 +203,7 @@ func (in *inboundReader) readChunk(p []byte) (int, error) {
 		case <-stalled:
 			return 0, errorf(codeProtocol, "send smaller statements", "a large message is arriving at less than %d KiB a second",
 				minBytesPerSecond>>10)
-		case <-impatient:
+		case <-idle:
 			return 0, errorf(codeIdle, "end transactions with COMMIT or ROLLBACK", "the transaction has been idle for %v", patience)
 		}
 	}

@@ -25,7 +25,7 @@ func TestAggregatesOnWorkers(t *testing.T) {
 			defer workers.Close()
 			opts := repotest.Options(t)
 			opts.Offloader = workers.Pool
-			with := newOrders(t, newWorldOf(t, opts))
+			with := newOrders(t, newWorldWithOptions(t, opts))
 
 			for _, sql := range []string{
 				"SELECT city, count(*), count(price), sum(price * amount - 1.5), min(price), max(amount) FROM orders GROUP BY 1 ORDER BY 1",
@@ -35,7 +35,7 @@ func TestAggregatesOnWorkers(t *testing.T) {
 				for range 5 {
 					workers.Pool.Refresh(t.Context())
 					done := workers.Jobs()["aggregate done"]
-					with.check(sql, without.ask(sql))
+					with.check(sql, without.query(sql))
 					if maxWrites == 0 && workers.Jobs()["aggregate done"] == done {
 						t.Errorf("no worker has run %s", sql)
 					}
@@ -44,7 +44,7 @@ func TestAggregatesOnWorkers(t *testing.T) {
 
 			// A transaction sees its own rows.
 			const script = "BEGIN; UPDATE orders SET amount = -5 WHERE id = 9; SELECT min(amount), sum(amount) FROM orders; ROLLBACK"
-			with.check(script, without.ask(script))
+			with.check(script, without.query(script))
 		})
 	}
 }

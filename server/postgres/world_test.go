@@ -18,7 +18,7 @@ import (
 	"aergo/repo"
 )
 
-// world is a repository that is served to its owner.
+// world is a Postgres server that serves one repository to its owner.
 type world struct {
 	t       testing.TB
 	repo    *repo.Repo
@@ -32,10 +32,10 @@ const accounts = `CREATE TABLE accounts (id INT PRIMARY KEY, owner TEXT UNIQUE, 
 
 func newWorld(t testing.TB, tune ...func(*Options)) *world {
 	t.Helper()
-	return newWorldOf(t, repotest.Options(t), tune...)
+	return newWorldWithOptions(t, repotest.Options(t), tune...)
 }
 
-func newWorldOf(t testing.TB, opts repo.Options, tune ...func(*Options)) *world {
+func newWorldWithOptions(t testing.TB, opts repo.Options, tune ...func(*Options)) *world {
 	t.Helper()
 	opts.DerivedPath = t.TempDir()
 	w := &world{t: t, repo: repotest.Init(t, faultfs.New(), opts)}
@@ -45,7 +45,7 @@ func newWorldOf(t testing.TB, opts repo.Options, tune ...func(*Options)) *world 
 
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must.Do(t, err)
-	w.server, w.address, err = NewLocalServer(w.own(), l.Addr())
+	w.server, w.address, err = NewLocalServer(w.localRepository(), l.Addr())
 	must.Do(t, err)
 	for _, fn := range tune {
 		fn(&w.server.opts)
@@ -53,7 +53,7 @@ func newWorldOf(t testing.TB, opts repo.Options, tune ...func(*Options)) *world 
 
 	ctx, cancel := context.WithCancel(context.Background())
 	var serving sync.WaitGroup
-	serving.Go(func() { w.server.Serve(ctx, patientConn{l}) })
+	serving.Go(func() { w.server.Serve(ctx, patientListener{l}) })
 	w.stop = func() {
 		cancel()
 		serving.Wait()
@@ -62,11 +62,11 @@ func newWorldOf(t testing.TB, opts repo.Options, tune ...func(*Options)) *world 
 	return w
 }
 
-// patientConn gives writes a minute more than the server allows. With a short Patience a stalled machine
-// would otherwise lose the message that a test waits for.
-type patientConn struct{ net.Listener }
+// patientListener accepts connections whose write deadlines are a minute later than the server sets. With a
+// short Patience, a stalled machine would otherwise lose the message that a test waits for.
+type patientListener struct{ net.Listener }
 
-func (l patientConn) Accept() (net.Conn, error) {
+func (l patientListener) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
 	return unhurriedConn{conn}, err
 }
@@ -77,7 +77,7 @@ func (c unhurriedConn) SetWriteDeadline(at time.Time) error {
 	return c.Conn.SetWriteDeadline(at.Add(time.Minute))
 }
 
-func (w *world) own() LocalRepository {
+func (w *world) localRepository() LocalRepository {
 	return LocalRepository{
 		Name: "shop", User: "ada", Open: func(context.Context) (*repo.Repo, func(), error) { return w.repo, func() {}, nil },
 		Report: func(r Report) {
@@ -88,8 +88,8 @@ func (w *world) own() LocalRepository {
 	}
 }
 
-// serveNothing serves a repository without tables.
-func serveNothing(t *testing.T) *world {
+// newEmptyWorld serves a repository without tables.
+func newEmptyWorld(t *testing.T) *world {
 	w := newWorld(t)
 	w.connect("shop").check("DROP TABLE accounts", "DROP TABLE")
 	w.commit()
@@ -109,7 +109,7 @@ func (w *world) pending() uint64 {
 	return s.Pending
 }
 
-// client is a connection with the notices that it has got.
+// client is a connection that records the notices it receives.
 type client struct {
 	*pgx.Conn
 	t       testing.TB
@@ -136,7 +136,7 @@ func (w *world) connect(database string) *client {
 	return c
 }
 
-// code returns the SQLSTATE of an error, or its words if it has none.
+// code returns the SQLSTATE of err, its message if it has no SQLSTATE, or "" if err is nil.
 func code(err error) string {
 	var e *pgconn.PgError
 	switch {
@@ -148,9 +148,9 @@ func code(err error) string {
 	return err.Error()
 }
 
-// ask returns what a script of the simple protocol comes to: the rows of each statement or else its tag, or
-// an SQLSTATE.
-func (c *client) ask(script string) string {
+// query runs script with the simple protocol. It returns the rows of each statement, or the command tag of a
+// statement without rows. If the script fails, it returns the SQLSTATE.
+func (c *client) query(script string) string {
 	results, err := c.PgConn().Exec(c.t.Context(), script).ReadAll()
 	if err != nil {
 		c.notices = append(c.notices, err.Error())
@@ -174,17 +174,17 @@ func (c *client) ask(script string) string {
 	return strings.Join(lines, "; ")
 }
 
-// check runs scripts, each of which is followed by what it has to come to.
+// check takes pairs of a script and its expected result in the format of query, and runs them in order.
 func (c *client) check(pairs ...string) {
 	c.t.Helper()
 	for i := 0; i < len(pairs); i += 2 {
-		if got := c.ask(pairs[i]); got != pairs[i+1] {
+		if got := c.query(pairs[i]); got != pairs[i+1] {
 			c.t.Errorf("%.200s\n got %.200s\nwant %s\nlast heard: %q", pairs[i], got, pairs[i+1], c.notices[max(len(c.notices)-1, 0):])
 		}
 	}
 }
 
-// run runs statements that have to succeed.
+// run runs statements that must succeed.
 func (c *client) run(statements ...string) {
 	c.t.Helper()
 	for _, sql := range statements {
@@ -194,7 +194,7 @@ func (c *client) run(statements ...string) {
 	}
 }
 
-// wantNotice fails unless a notice has had some words.
+// wantNotice fails the test unless the client has received a notice that contains words.
 func (c *client) wantNotice(words string) {
 	c.t.Helper()
 	if !strings.Contains(strings.Join(c.notices, "\n"), words) {

@@ -17,8 +17,8 @@ import (
 	"aergo/server/gateway"
 )
 
-// EditBranch deletes or renames a branch for somebody, by the rules of remotebranch.Apply. The repository's
-// operation log records who did it.
+// EditBranch deletes or renames a branch on behalf of the given identity, by the rules of remotebranch.Apply.
+// The repository's operation log records the identity.
 func (s *Service) EditBranch(ctx context.Context, who object.Identity, repository string, req repo.BranchEdit) (ref.Branch, error) {
 	b, err := s.host.EditBranch(ctx, who, repository, req)
 	s.logEdit("branch", err, who, "repository", repository, "branch", string(req.Branch), "to", string(req.NewName))
@@ -32,8 +32,8 @@ func (s *Service) Delete(ctx context.Context, who object.Identity, repository st
 	return err
 }
 
-// Rename renames a repository for one of its administrators. The name decides on quotas and on who may read,
-// so the caller must also be allowed to create repositories.
+// Rename renames a repository for one of its administrators. The name determines quotas and read access, so
+// the caller must also be allowed to create repositories.
 func (s *Service) Rename(ctx context.Context, who object.Identity, repository, name string) error {
 	err := transfer.CheckRepository(name)
 	if err == nil {
@@ -52,8 +52,8 @@ func (s *Service) logEdit(kind string, err error, who object.Identity, attribute
 	log.Info("deleted or renamed a "+kind, attributes...)
 }
 
-// move renames a repository, or deletes it if name is empty. The audit log has the change before it happens,
-// so that no crash can hide it.
+// move renames a repository, or deletes it if name is empty. It writes to the audit log before it makes the
+// change, so that no crash can hide the change.
 func (s *Service) move(ctx context.Context, who object.Identity, repository, name string) error {
 	err := s.host.Use(ctx, repository, func(r *repo.Repo) error { return s.checkMove(ctx, who, repository, r, name == "") })
 	if err != nil {
@@ -85,8 +85,8 @@ func (s *Service) move(ctx context.Context, who object.Identity, repository, nam
 	return err
 }
 
-// checkMove fails unless somebody may delete or rename a repository. To a person who may not read it, there
-// is no such repository.
+// checkMove returns an error unless the identity may delete or rename a repository. For an identity without
+// read access, the error says that the repository does not exist.
 func (s *Service) checkMove(ctx context.Context, who object.Identity, repository string, r *repo.Repo, deletes bool) error {
 	if may, err := s.host.MayRead(ctx, who, repository, r); err != nil || !may {
 		return cmp.Or(err, fmt.Errorf("%q: %w", repository, repo.ErrNoRepository))
@@ -106,8 +106,9 @@ func (s *Service) checkMove(ctx context.Context, who object.Identity, repository
 	return nil
 }
 
-// manageRoutes are the routes that delete and rename. Those for repositories belong to the host, because a
-// repository's own route keeps it open.
+// manageRoutes returns the routes that delete and rename branches and repositories. The routes for
+// repositories belong to the host as a whole, because a route that belongs to a repository would keep the
+// repository open while it is deleted or renamed.
 func (s *Service) manageRoutes() []gateway.Route {
 	return []gateway.Route{
 		{Name: "branch-delete", Post: true, Handle: s.deleteBranch},
@@ -117,58 +118,58 @@ func (s *Service) manageRoutes() []gateway.Route {
 	}
 }
 
-// deletion and renaming are what the routes take, and answer.
+// The request bodies of the delete and rename routes, which the responses echo.
 type (
-	deletion struct {
+	deleteRequest struct {
 		Name  string `json:"name"`
 		Force bool   `json:"force,omitempty"` // only for a branch
 	}
-	renaming struct {
+	renameRequest struct {
 		Name string `json:"name"`
 		To   string `json:"to"`
 	}
 )
 
-func decodeSignedIn(v gateway.Visit, asked any) error {
+func decodeSignedIn(v gateway.Visit, req any) error {
 	if err := v.RequireSignIn(); err != nil {
 		return err
 	}
-	return v.Decode(asked)
+	return v.Decode(req)
 }
 
 func (s *Service) deleteBranch(v gateway.Visit) (gateway.Answer, error) {
-	var asked deletion
-	if err := decodeSignedIn(v, &asked); err != nil {
+	var req deleteRequest
+	if err := decodeSignedIn(v, &req); err != nil {
 		return gateway.Answer{}, err
 	}
-	_, err := s.EditBranch(v.Context(), v.Who(), v.Name(), repo.BranchEdit{Branch: ref.Name(asked.Name), Force: asked.Force})
-	return gateway.JSON(asked), err
+	_, err := s.EditBranch(v.Context(), v.Who(), v.Name(), repo.BranchEdit{Branch: ref.Name(req.Name), Force: req.Force})
+	return gateway.JSON(req), err
 }
 
 func (s *Service) renameBranch(v gateway.Visit) (gateway.Answer, error) {
-	var asked renaming
-	if err := decodeSignedIn(v, &asked); err != nil {
+	var req renameRequest
+	if err := decodeSignedIn(v, &req); err != nil {
 		return gateway.Answer{}, err
 	}
-	if err := ref.Name(asked.To).Check(); err != nil { // an empty name would delete the branch
+	if err := ref.Name(req.To).Check(); err != nil { // an empty name would delete the branch
 		return gateway.Answer{}, err
 	}
-	_, err := s.EditBranch(v.Context(), v.Who(), v.Name(), repo.BranchEdit{Branch: ref.Name(asked.Name), NewName: ref.Name(asked.To)})
-	return gateway.JSON(asked), err
+	_, err := s.EditBranch(v.Context(), v.Who(), v.Name(), repo.BranchEdit{Branch: ref.Name(req.Name), NewName: ref.Name(req.To)})
+	return gateway.JSON(req), err
 }
 
 func (s *Service) deleteRepository(v gateway.Visit) (gateway.Answer, error) {
-	var asked deletion
-	if err := decodeSignedIn(v, &asked); err != nil {
+	var req deleteRequest
+	if err := decodeSignedIn(v, &req); err != nil {
 		return gateway.Answer{}, err
 	}
-	return gateway.JSON(asked), s.Delete(v.Context(), v.Who(), asked.Name)
+	return gateway.JSON(req), s.Delete(v.Context(), v.Who(), req.Name)
 }
 
 func (s *Service) renameRepository(v gateway.Visit) (gateway.Answer, error) {
-	var asked renaming
-	if err := decodeSignedIn(v, &asked); err != nil {
+	var req renameRequest
+	if err := decodeSignedIn(v, &req); err != nil {
 		return gateway.Answer{}, err
 	}
-	return gateway.JSON(asked), s.Rename(v.Context(), v.Who(), asked.Name, asked.To)
+	return gateway.JSON(req), s.Rename(v.Context(), v.Who(), req.Name, req.To)
 }

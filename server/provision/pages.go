@@ -14,12 +14,12 @@ import (
 //go:embed web
 var files embed.FS
 
-// newRepository is what the route takes, and answers.
-type newRepository struct {
+// createRequest is the request body of the route that creates a repository. The response echoes it.
+type createRequest struct {
 	Name string `json:"name"`
 }
 
-// form is what the page shows.
+// form is the data for the "New repository" page.
 type form struct{ Name, Problem string }
 
 func (s *Service) part() gateway.Part {
@@ -47,14 +47,14 @@ func (s *Service) post(v gateway.Visit) (gateway.Answer, error) {
 	if err := s.allow(v); err != nil {
 		return gateway.Answer{}, err
 	}
-	var asked newRepository
-	if err := v.Decode(&asked); err != nil {
+	var req createRequest
+	if err := v.Decode(&req); err != nil {
 		return gateway.Answer{}, err
 	}
 
-	a := gateway.JSON(asked)
+	a := gateway.JSON(req)
 	a.Status = http.StatusCreated
-	return a, s.Create(v.Context(), v.Who().Key, asked.Name, nil)
+	return a, s.Create(v.Context(), v.Who().Key, req.Name, nil)
 }
 
 func (s *Service) showForm(v gateway.Visit) (gateway.Answer, error) {
@@ -64,7 +64,7 @@ func (s *Service) showForm(v gateway.Visit) (gateway.Answer, error) {
 	return render(v, form{}, http.StatusOK)
 }
 
-// submitForm makes the repository, or shows the form again if another name would do.
+// submitForm creates the repository, or shows the form again if the name is taken or invalid.
 func (s *Service) submitForm(v gateway.Visit) (gateway.Answer, error) {
 	if err := s.allow(v); err != nil {
 		return gateway.Answer{}, err

@@ -1,9 +1,10 @@
-// Package provision lets people create repositories on a host: from their own machines, by a route or by a
-// form. The daemon's identity owns such a repository and seals its blocks, and the person who asked for it
-// administers it.
+// Package provision lets people create repositories on a host from their own machines, through an HTTP route
+// or a web form. The daemon's identity owns such a repository and signs its blocks, and the person who asked
+// for the repository administers it.
 //
-// Only the host's people and the identities that the operator names may do so. The package fetches from no
-// address. It also deletes and renames repositories and branches, for those who may.
+// Only the people who are registered on the host, and the identities that the operator names, may create
+// repositories. The package never connects to another address. It also deletes and renames repositories and
+// branches for authorized callers.
 package provision
 
 import (
@@ -28,12 +29,13 @@ import (
 	"aergo/server/quota"
 )
 
-// People is a service that knows the people of a host. Its answer about one of them overrides the settings.
+// People is a service that knows the people who are registered on a host. For a registered person, this
+// service decides whether the person may create repositories, regardless of the daemon's settings.
 type People interface {
-	// Creator returns the name of a key's holder, empty if it is none of them, and whether they may make
-	// repositories.
+	// Creator returns the name of a key's holder, or "" if the key is not a person's, and whether the holder
+	// may create repositories.
 	Creator(ctx context.Context, k key.Public) (name string, may bool)
-	// HoldsKey reports whether the host keeps a key for one of them.
+	// HoldsKey reports whether the host stores the private key of k for a person.
 	HoldsKey(k key.Public) bool
 	// RecordRepository adds the deletion or renaming of a repository to the audit log.
 	RecordRepository(ctx context.Context, by, repository, verb, words string) error
@@ -41,7 +43,7 @@ type People interface {
 
 // Service makes repositories. It is a service.Service.
 type Service struct {
-	Creators []string // NAME=KEY each
+	Creators []string // each is NAME=KEY
 
 	host service.Host
 }
@@ -79,7 +81,8 @@ func (s *Service) Start(host service.Host) error {
 	return nil
 }
 
-// creator returns who the holder of a key is, or an error that wraps transfer.ErrNoCreator.
+// creator returns the identity of a key's holder if the holder may create repositories, and otherwise an
+// error that wraps transfer.ErrNoCreator.
 func (s *Service) creator(ctx context.Context, k key.Public) (object.Identity, error) {
 	if owner, err := s.host.Owner(ctx); err == nil && owner.Key == k {
 		return owner, nil
@@ -107,9 +110,9 @@ func (s *Service) holdsKey(k key.Public) bool {
 	return people != nil && people.HoldsKey(k)
 }
 
-// Create makes a repository for the holder of a key: a clone of another one, with all of its branches, tags
-// and files, or an empty one if from is nil. If it fails, nothing is left. The error wraps
-// transfer.ErrNoCreator or transfer.ErrTaken, among others.
+// Create creates a repository for the holder of a key. The repository is a clone of from, with all its
+// branches, tags and files, or empty if from is nil. If Create fails, it leaves nothing behind. The error
+// wraps transfer.ErrNoCreator or transfer.ErrTaken, among others.
 func (s *Service) Create(ctx context.Context, k key.Public, name string, from repo.Remote) error {
 	who, err := s.creator(ctx, k)
 	if err == nil {
@@ -124,7 +127,7 @@ func (s *Service) Create(ctx context.Context, k key.Public, name string, from re
 	return nil
 }
 
-// createFor makes a repository within the quota of the caller. The daemon's own identity has none.
+// createFor creates a repository within the caller's quota. The daemon's own identity has no quota.
 func (s *Service) createFor(ctx context.Context, who object.Identity, name string, from repo.Remote) error {
 	if owner, _ := s.host.Owner(ctx); owner.Key != who.Key {
 		done, err := service.Find[*quota.Service](s.host.Services()).Reserve(who.Name)
@@ -189,8 +192,8 @@ func detach(ctx context.Context, r *repo.Repo, cloned repo.CloneResult) error {
 	return nil
 }
 
-// grantAdmin lets somebody administer a repository, unless it is theirs. kept says that the host keeps their
-// key.
+// grantAdmin makes an identity an administrator of a repository, unless it is the owner. kept says that the
+// host stores the identity's key.
 func grantAdmin(ctx context.Context, r *repo.Repo, who object.Identity, kept bool) error {
 	info, err := r.Directory(ctx)
 	if err != nil || info.Owner.Key == who.Key {
@@ -200,7 +203,8 @@ func grantAdmin(ctx context.Context, r *repo.Repo, who object.Identity, kept boo
 	_, err = r.ChangeDirectory(ctx, repo.DirectoryChange{
 		Message: "Let " + who.Name + " administer the repository that they have made",
 		Changes: []directory.Change{
-			// edition 1 has neither
+			// In edition 1, which has no Limits, the Directory cannot record that the host stores an
+			// identity's key.
 			{Add: &directory.Identity{Name: who.Name, Kind: directory.Client, Key: who.Key}, Kept: kept && info.Limits != nil},
 			{Grant: &directory.Grant{Subject: who.Name, Pattern: "*", May: directory.Admin}},
 		},

@@ -7,19 +7,20 @@ import (
 	"aergo/repo/durable"
 )
 
-// makerFile, in a repository's folder, has the name of the person who made it on this host. So the count
-// follows a repository that is moved, removed or restored.
-const makerFile = "maker"
+// creatorFile is the file in a repository's folder that names the person who created the repository on this
+// host. Because the file is in that folder, the count of a person's repositories stays right when a
+// repository is moved, removed or restored.
+const creatorFile = "maker"
 
-// Reserve lets a person make one more repository, which counts until done is called. The error wraps
+// Reserve reserves quota for one more repository of a person, until done is called. The error wraps
 // plumbing.ErrQuota.
 func (s *Service) Reserve(person string) (done func(), err error) {
 	if s == nil || s.PerPerson == 0 {
 		return func() {}, nil
 	}
 
-	// It counts as under way before the others are counted, so that two at once do not both take the last
-	// place.
+	// Count this creation as pending before counting the existing repositories, so that two concurrent calls
+	// cannot both take the last slot.
 	count := s.addPending(person, 1)
 	done = func() { s.addPending(person, -1) }
 
@@ -46,13 +47,14 @@ func (s *Service) addPending(person string, change int) int {
 	return s.creations[person]
 }
 
-// Creator returns who asked the host to make the repository in a folder, or "" if it was made in another way.
+// Creator returns the name of the person who asked the host to create the repository in folder, or "" if it
+// was created in another way.
 func Creator(folder billy.Filesystem) string {
-	name, _ := util.ReadFile(folder, makerFile)
+	name, _ := util.ReadFile(folder, creatorFile)
 	return string(name)
 }
 
-// RecordCreator notes in the folder of a new repository who has made it.
+// RecordCreator records the creator of a new repository in its folder.
 func RecordCreator(folder billy.Filesystem, person string) error {
-	return durable.Replace(folder, makerFile, []byte(person), 0o666)
+	return durable.Replace(folder, creatorFile, []byte(person), 0o666)
 }

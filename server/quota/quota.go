@@ -1,9 +1,9 @@
-// Package quota limits what a host stores: the bytes of each repository, the bytes of all repositories
+// Package quota limits a host's storage: the bytes of each repository, the bytes of all repositories
 // together, and the number of repositories that one person creates.
 //
-// It measures folders on the daemon's disk, and so does not count volumes and object stores. It removes
-// only what deleted branches have left, and does not limit commands that write to a folder while no daemon
-// serves it.
+// It measures folders on the daemon's disk, and so does not count volumes and object stores. It frees only
+// the space of deleted branches, and does not limit commands that write to a folder while no daemon serves
+// it.
 package quota
 
 import (
@@ -26,41 +26,41 @@ import (
 )
 
 const (
-	// A measurement is used again, for what comes in small pieces, until it is this old or this much has come
-	// since.
+	// For small writes, the measured size of a repository is reused until the measurement is older than
+	// freshFor, or until writes of freshBytes in total have been requested since the measurement.
 	freshFor   = time.Second
 	freshBytes = 64 << 10
 
-	surveyEvery = time.Minute // finds what others have added and removed
+	measureInterval = time.Minute // detects changes made outside the daemon
 )
 
-// Service keeps the quotas. It is a service.Service, and safe for concurrent use once it has started.
+// Service enforces the quotas. It is a service.Service, and safe for concurrent use once it has started.
 type Service struct {
-	Repository []string // SIZE or PATTERN=SIZE each
+	Repository []string // each is SIZE or PATTERN=SIZE
 	Host       string   // SIZE
 	PerPerson  int
 
 	host      service.Host
 	rules     []rule
 	hostBytes int64
-	reclaimed map[string]uint64 // the newest operation that reclaim has seen, by repository; for noteChange alone
+	reclaimed map[string]uint64 // newest operation that reclaim has seen, by repository; used only by noteChange
 
 	mu        sync.Mutex
 	usage     map[string]usage // by the repository's name
-	creations map[string]int   // repositories that are under way, by who makes them
+	creations map[string]int   // number of creations in progress, by person
 }
 
-// rule is the quota of the repositories whose names match a pattern, or of all if that is empty.
+// rule is the quota of the repositories whose names match pattern. An empty pattern matches all.
 type rule struct {
 	pattern string
 	bytes   int64
 }
 
-// usage is what a repository takes.
+// usage is the measured disk usage of a repository.
 type usage struct {
-	bytes int64
-	at    time.Time // of the measurement
-	asked int64     // bytes that were asked for since
+	bytes          int64
+	at             time.Time // time of the measurement
+	requestedBytes int64     // bytes requested since the measurement
 }
 
 // Settings implements service.Configurable.
@@ -124,14 +124,14 @@ func (s *Service) folder(repository string) string {
 }
 
 func (s *Service) measureLoop(ctx context.Context) {
-	jobs.Every(ctx, surveyEvery, func() {
+	jobs.Every(ctx, measureInterval, func() {
 		if err := s.measureAll(); err != nil {
 			s.host.Log().Warn("quota", "error", err.Error())
 		}
 	})
 }
 
-// measureAll measures all repositories, and forgets those that are gone.
+// measureAll measures all repositories, and forgets the repositories that have been removed.
 func (s *Service) measureAll() error {
 	began := time.Now()
 	names, err := s.host.Names()
@@ -174,8 +174,8 @@ func (s *Service) limitOf(repository string) (limit int64) {
 	return limit
 }
 
-// remaining returns how many more bytes a repository of a size may take, which can be below 0, and the
-// refusal for more.
+// remaining returns how many more bytes a repository of sizeBytes may use, which can be negative, and the
+// error to return if that is exceeded.
 func (s *Service) remaining(repository string, sizeBytes int64) (leftBytes int64, full error) {
 	leftBytes = math.MaxInt64
 	if limit := s.limitOf(repository); limit > 0 && repository != "" {
@@ -185,22 +185,23 @@ func (s *Service) remaining(repository string, sizeBytes int64) (leftBytes int64
 		return leftBytes, full
 	}
 
-	ofHost := s.hostBytes - sizeBytes
+	hostLeft := s.hostBytes - sizeBytes
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for name, u := range s.usage {
 		if name != repository {
-			ofHost -= u.bytes
+			hostLeft -= u.bytes
 		}
 	}
-	if ofHost < leftBytes {
-		return ofHost, &fullError{"", s.hostBytes}
+	if hostLeft < leftBytes {
+		return hostLeft, &fullError{"", s.hostBytes}
 	}
 	return leftBytes, full
 }
 
-// Remaining returns how many more bytes a repository may take, and the error for exceeding that, which is nil
-// if no quota applies. The empty name stands for a new repository, to which only the host's quota applies.
+// Remaining returns how many more bytes a repository may use, and the error to return if that is exceeded.
+// The error is nil if no quota applies. An empty name means a new repository, to which only the host's quota
+// applies.
 func (s *Service) Remaining(repository string) (leftBytes int64, full error) {
 	if !s.countsBytes() {
 		return math.MaxInt64, nil
@@ -208,7 +209,8 @@ func (s *Service) Remaining(repository string) (leftBytes int64, full error) {
 	return s.remaining(repository, sizeOf(s.folder(repository)))
 }
 
-// SpaceCheck returns plumbing.Options.Room for a repository, which is nil without quotas.
+// SpaceCheck returns a function that fails if the repository may not grow by moreBytes, for use as
+// repo.Options.Room. It returns nil if no quota limits bytes.
 func (s *Service) SpaceCheck(repository string) func(moreBytes int64) error {
 	if !s.countsBytes() {
 		return nil
@@ -221,7 +223,8 @@ func (s *Service) SpaceCheck(repository string) func(moreBytes int64) error {
 			}
 		}
 
-		// What was measured for a change that is refused goes with it, and is not noted.
+		// Record the size only if the change is allowed. The measurement includes the change's own data,
+		// which is removed if it is refused.
 		used := sizeOf(s.folder(repository))
 		if left, full := s.remaining(repository, used); moreBytes > left {
 			return full
@@ -231,17 +234,17 @@ func (s *Service) SpaceCheck(repository string) func(moreBytes int64) error {
 	}
 }
 
-// cachedSize returns the last measurement of a repository, and whether it will do for so many bytes that are
-// to come.
+// cachedSize returns the last measured size of a repository, and whether it is fresh enough for checking a
+// write of moreBytes.
 func (s *Service) cachedSize(repository string, moreBytes int64) (usedBytes int64, fresh bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	u, known := s.usage[repository]
-	if !known || moreBytes == 0 || moreBytes > freshBytes-u.asked || time.Since(u.at) > freshFor {
+	if !known || moreBytes == 0 || moreBytes > freshBytes-u.requestedBytes || time.Since(u.at) > freshFor {
 		return 0, false
 	}
 
-	u.asked += moreBytes
+	u.requestedBytes += moreBytes
 	s.usage[repository] = u
 	return u.bytes, true
 }
@@ -261,8 +264,8 @@ func (s *Service) SpaceCheckForNew(repository, folder string) func(moreBytes int
 	}
 }
 
-// fullError says that a repository is full, or the host if there is no name. It reveals nothing of other
-// repositories.
+// fullError reports that a repository is full, or that the host is if repository is empty. It reveals nothing
+// about other repositories.
 type fullError struct {
 	repository string
 	limitBytes int64
@@ -277,7 +280,7 @@ func (e *fullError) Error() string {
 
 func (e *fullError) Unwrap() error { return plumbing.ErrQuota }
 
-// errTooMany is the refusal of one more repository.
+// errTooMany returns the error for a person who has reached the limit on repositories.
 func errTooMany(person string, limit int) error {
 	err := fmt.Errorf("%w: %s has reached the limit of %d repositories per person", plumbing.ErrQuota, person, limit)
 	return problem.WithHint("ask the host's operator to remove one, or to raise the limit with aergo daemon --quota-person N", err)

@@ -9,8 +9,8 @@ import (
 	"aergo/repo"
 )
 
-// noteChange measures a repository that has changed. Once it has used half of its room, the space of deleted
-// branches is freed. Until then their deletion can be undone.
+// noteChange measures a repository that has changed. Once the repository has used half of its available
+// space, the space of deleted branches is freed. Until then, deleting a branch can be undone.
 func (s *Service) noteChange(ctx context.Context, repository string) {
 	used := sizeOf(s.folder(repository))
 	s.recordSize(repository, used)
@@ -37,7 +37,7 @@ func (s *Service) reclaim(ctx context.Context, repository string, r *repo.Repo) 
 		}
 		isDue = isDue || slices.ContainsFunc(e.Refs, walk.IsBranchDeletion)
 	}
-	s.reclaimed[repository] = newest // also after a failure, which must not be repeated at every change
+	s.reclaimed[repository] = newest // even on failure, to avoid a retry at every change
 	if !isDue {
 		return nil
 	}

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 )
 
-// sizeOf returns the bytes of the files in a repository's folder, without what is on its way in and what is
-// derived. Files that go meanwhile do not count.
+// sizeOf returns the total size of the files in a repository's folder, excluding spooled uploads and derived
+// data. Files that disappear during the walk are skipped.
 func sizeOf(folder string) (sizeBytes int64) {
 	_ = filepath.WalkDir(folder, func(at string, d fs.DirEntry, err error) error {
 		switch {

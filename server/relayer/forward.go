@@ -20,7 +20,8 @@ import (
 	"aergo/repo/store"
 )
 
-// Forwards reports whether the readers of a repository may read the ledger of one of its links.
+// Forwards reports whether this daemon lets the readers of a repository read the other ledger to which the
+// named link of that repository leads.
 func (s *Service) Forwards(repository, name string) bool {
 	return slices.ContainsFunc(s.Forward, func(pattern string) bool {
 		ok, _ := path.Match(pattern, repository+"/"+name) // Check has refused bad patterns
@@ -28,11 +29,12 @@ func (s *Service) Forwards(repository, name string) bool {
 	})
 }
 
-// Open returns the ledger at the end of a route of links, for reading until ctx ends. The route's first link
-// is the repository's own, and the daemon at its address is asked for the rest. The caller checks rights.
-// The error wraps repo.ErrNoRepository if the route leads nowhere.
+// Open opens the ledger at the end of a route of links, for reading until ctx ends. The first link of the
+// route belongs to the named repository, and the daemon at that link's address is asked to follow the
+// remaining links. The caller checks access rights. The error wraps repo.ErrNoRepository if the route does
+// not lead to a ledger.
 func (s *Service) Open(ctx context.Context, repository string, route []string) (transfer.Repository, error) {
-	if len(route) > via.MaxHops { // each takes a connection, and ledgers may link each other in a circle
+	if len(route) > via.MaxHops { // each hop takes a connection, and links may form a cycle
 		return nil, fmt.Errorf("%w: a route has at most %d links", repo.ErrNoRepository, via.MaxHops)
 	}
 
@@ -62,12 +64,12 @@ func (s *Service) Open(ctx context.Context, repository string, route []string) (
 	if err != nil {
 		return nil, err
 	}
-	context.AfterFunc(ctx, func() { _, _ = done(), c.Close() }) // nothing was written
+	context.AfterFunc(ctx, func() { _, _ = done(), c.Close() }) // read-only, so errors do not matter
 	return forwardedLedger{remote}, nil
 }
 
-// forwardedLedger is another daemon's repository, of which only reading is passed on. It is a
-// transfer.Repository. Its readers check every hash and signature, so they need not trust this daemon.
+// forwardedLedger is a read-only proxy for another daemon's repository. It is a transfer.Repository. Its
+// readers check every hash and signature, so they need not trust this daemon.
 type forwardedLedger struct{ remote repo.Remote }
 
 // Home implements transfer.Repository.
@@ -81,7 +83,8 @@ func (f forwardedLedger) Refs(ctx context.Context) (repo.RemoteRefs, error) {
 // Objects implements transfer.Repository.
 func (f forwardedLedger) Objects() repo.Source { return PublicSource{f.remote.Objects()} }
 
-// Merge implements transfer.Repository. The other daemon would take the push for this daemon's own.
+// Merge implements transfer.Repository. It always refuses, since the other daemon would attribute the push to
+// this daemon.
 func (f forwardedLedger) Merge(context.Context, repo.Source, repo.RemoteMerge) (repo.RemoteMergeResult, error) {
 	return repo.RemoteMergeResult{}, transfer.ErrDenied
 }
@@ -102,8 +105,9 @@ func (f forwardedLedger) Attest(ctx context.Context, known repo.AttestRequest) (
 	return repo.Attestation{}, nil
 }
 
-// PublicSource withholds the contents of private files. The source sends them if this daemon is among their
-// readers, which says nothing about the peers to which this daemon passes objects on.
+// PublicSource is a [repo.Source] that withholds the contents of private files. The wrapped source sends
+// these contents if this daemon may read them, but that does not mean that the peers to which this daemon
+// forwards objects may read them too.
 type PublicSource struct{ repo.Source }
 
 // Get implements repo.Source.

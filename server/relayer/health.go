@@ -14,33 +14,33 @@ import (
 	"aergo/repo"
 )
 
-// checkEvery is how often the links of a repository are diagnosed while no task reports a change.
-const checkEvery = 15 * time.Second
+// healthCheckInterval is how often the links of a repository are diagnosed while no task reports a change.
+const healthCheckInterval = 15 * time.Second
 
 // linkHealth is the last diagnosis of a link.
 type linkHealth struct {
 	links.Status
-	name     string
-	followed uint64 // height
+	name   string
+	height uint64 // height of the newest block followed
 }
 
-// healthBoard keeps the diagnoses for the metrics, so that a scrape never waits for another ledger.
-type healthBoard struct {
-	mu sync.Mutex
-	of map[string][]linkHealth // by repository
+// healthCache caches the diagnoses for the metrics, so that a scrape never waits for another ledger.
+type healthCache struct {
+	mu           sync.Mutex
+	byRepository map[string][]linkHealth
 }
 
-func (b *healthBoard) set(repository string, all []linkHealth) {
+func (b *healthCache) set(repository string, all []linkHealth) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.of == nil {
-		b.of = map[string][]linkHealth{}
+	if b.byRepository == nil {
+		b.byRepository = map[string][]linkHealth{}
 	}
-	b.of[repository] = all
+	b.byRepository[repository] = all
 }
 
-// watchHealth diagnoses the links of a loop's repository from time to time, and whenever a task of the loop
-// gets stuck or recovers.
+// watchHealth diagnoses the links of a repository from time to time, and whenever a task of loop, which
+// maintains these links, gets stuck or recovers.
 func (s *Service) watchHealth(repository string, loop *links.Loop) {
 	due, log := make(chan struct{}, 1), loop.OnResult
 	loop.OnResult = func(name string, err error) {
@@ -56,18 +56,18 @@ func (s *Service) watchHealth(repository string, loop *links.Loop) {
 			s.health.set(repository, s.diagnose(ctx, repository, loop))
 			select {
 			case <-due:
-			case <-time.After(checkEvery):
+			case <-time.After(healthCheckInterval):
 			case <-ctx.Done():
 			}
 		}
 	})
 }
 
-// diagnose returns the health of a repository's links, and nothing if the repository cannot be read. The loop
-// logs that.
+// diagnose returns the health of a repository's links. It returns nil if the repository cannot be read, which
+// the loop logs.
 func (s *Service) diagnose(ctx context.Context, repository string, loop *links.Loop) (found []linkHealth) {
 	c := loop.Client()
-	defer func() { _ = c.Close() }() // nothing was written over its connections
+	defer func() { _ = c.Close() }() // read-only, so errors do not matter
 
 	_ = loop.Use(ctx, c, func() error {
 		all, err := c.Links(ctx)
@@ -84,7 +84,8 @@ func (s *Service) diagnose(ctx context.Context, repository string, loop *links.L
 	return found
 }
 
-// checkOwnAccess says so if the daemon may not write to a repository, and what to do.
+// checkOwnAccess returns a description and a remedy if the daemon may not write to a repository, and empty
+// strings otherwise.
 func (s *Service) checkOwnAccess(ctx context.Context, repository string, c *links.Client) (why, fix string) {
 	own, err := s.host.Owner(ctx)
 	if err != nil {
@@ -124,12 +125,12 @@ func (s *Service) Collect(to chan<- prometheus.Metric) {
 
 	s.health.mu.Lock()
 	defer s.health.mu.Unlock()
-	for repository, all := range s.health.of {
+	for repository, all := range s.health.byRepository {
 		for _, h := range all {
 			gauge := func(of *prometheus.Desc, value float64, labels ...string) {
 				to <- prometheus.MustNewConstMetric(of, prometheus.GaugeValue, value, append([]string{repository, h.name}, labels...)...)
 			}
-			gauge(height, float64(h.followed))
+			gauge(height, float64(h.height))
 			if h.Why == "" {
 				gauge(stuck, 0)
 				continue

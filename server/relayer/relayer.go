@@ -1,10 +1,11 @@
-// Package relayer makes a daemon maintain the links of repositories: it follows each link according to its
-// policy, freezes a link whose ledger contradicts itself, and relays for the links that ask for it. It
-// also acts as a witness of the links that the operator names.
+// Package relayer makes a daemon maintain the links from its repositories to other ledgers. It advances each
+// link to newer blocks of the other ledger according to the link's policy, freezes a link whose ledger
+// contradicts itself, and relays messages for the links that ask for that. For the links that the operator
+// names, it also acts as a witness, which reads the link's source and signs its observations.
 //
-// It does so only for repositories that the operator names, because their administrators write the addresses,
-// and the daemon connects to them with its own key and rights. For the same reason the operator names the
-// links whose ledgers the daemon forwards to its own readers.
+// It maintains links only for the repositories that the operator names, because a repository's administrators
+// choose the links' addresses, and the daemon connects to these addresses with its own key and rights. For
+// the same reason the operator names the links whose ledgers the daemon forwards to its own readers.
 package relayer
 
 import (
@@ -26,8 +27,8 @@ import (
 	"aergo/server/daemon/setting"
 )
 
-// chores returns what a daemon does for each link.
-func chores(log *slog.Logger) []links.Task {
+// linkTasks returns the tasks that a daemon runs for each link.
+func linkTasks(log *slog.Logger) []links.Task {
 	report := func(r relay.Report) {
 		if r.Trouble != nil {
 			log.Warn("message is stuck", "link", r.Link, "message", r.Message.Text("id"), "error", r.Trouble.Error())
@@ -44,12 +45,12 @@ type Service struct {
 	Repositories []string
 	Addresses    string   // path of a file with lines REPOSITORY LINK ADDRESS; may be empty
 	Forward      []string // patterns of REPOSITORY/LINK, as of path.Match
-	Renew        []string // likewise
-	Witness      []string // rules, as parseDuty reads them
+	Renew        []string // patterns, as for Forward
+	Witness      []string // rules in the syntax of parseDuty
 
 	host      service.Host
-	overrides map[string]map[string]string // of addresses, by repository and link
-	health    healthBoard
+	overrides map[string]map[string]string // address overrides, by repository and link
+	health    healthCache
 }
 
 // Settings implements service.Configurable.
@@ -108,7 +109,8 @@ func matchesAny(patterns []string, name string) bool {
 	})
 }
 
-// renewals returns the task that renews the quotes of a repository, or none if no link may match.
+// renewals returns the task that keeps a repository's quotes (copies of rows of linked ledgers) up to date,
+// for the links that match a pattern in s.Renew. It returns nil if s.Renew is empty.
 func (s *Service) renewals(repository string) []links.Task {
 	if len(s.Renew) == 0 {
 		return nil
@@ -151,7 +153,7 @@ func (s *Service) Start(host service.Host) error {
 	return s.startWitnesses()
 }
 
-// addresses returns the overrides for the addresses of links, by repository and link. They may have
+// addresses reads the overrides for the addresses of links, by repository and link. The addresses may contain
 // passwords.
 func (s *Service) addresses() (map[string]map[string]string, error) {
 	all := map[string]map[string]string{}
@@ -178,10 +180,10 @@ func (s *Service) addresses() (map[string]map[string]string, error) {
 	return all, nil
 }
 
-// loop returns the loop of a repository.
+// loop returns the loop that maintains the links of a repository.
 func (s *Service) loop(repository string, addresses map[string]string) *links.Loop {
 	return &links.Loop{
-		Chores: append(chores(s.host.Log().With("repository", repository)), s.renewals(repository)...),
+		Chores: append(linkTasks(s.host.Log().With("repository", repository)), s.renewals(repository)...),
 		Client: func() *links.Client {
 			c := fetchers.Client(nil, repo.Options{})
 			c.From = addresses
@@ -208,7 +210,7 @@ func (s *Service) loop(repository string, addresses map[string]string) *links.Lo
 	}
 }
 
-// linkOptions returns how a repository reaches others.
+// linkOptions returns the options with which r connects to linked repositories.
 func linkOptions(r *repo.Repo) repo.Options {
 	own := r.Inside().Opts
 	opts := repo.Options{Clock: own.Clock, Dial: own.Dial, Keys: own.Keys, Identity: own.Identity}

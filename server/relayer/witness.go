@@ -20,27 +20,28 @@ import (
 	"aergo/server/daemon/setting"
 )
 
-// How often a witness looks at its source.
+// The default and the minimum interval at which a witness polls its source.
 const (
-	usualInterval = 10 * time.Second
-	leastInterval = time.Second
+	defaultInterval = 10 * time.Second
+	minInterval     = time.Second
 )
 
 // votesFolder is the folder of the daemon in which its witnesses keep their open votes.
 const votesFolder = "votes"
 
-// duty is one rule of the setting links_witness: what aergo link witness would be asked, again and again.
+// duty is one rule of the setting links_witness: a request like that of the command aergo link witness, which
+// the daemon repeats periodically.
 type duty struct {
 	attestor.Request
 	repository string
-	remote     string // of the repository, to which votes are submitted; empty for the repository itself
+	remote     string // the remote that votes are submitted to; empty for the repository itself
 	interval   time.Duration
 	due        time.Time
 }
 
 // parseDuty reads REPOSITORY LINK [TABLE [KEY...]] [--messages] [--every DURATION] [--remote NAME].
 func parseDuty(rule string) (*duty, error) {
-	d := &duty{interval: usualInterval}
+	d := &duty{interval: defaultInterval}
 	var args []string
 	for words := strings.Fields(rule); len(words) > 0; words = words[1:] {
 		switch word := words[0]; {
@@ -52,7 +53,7 @@ func parseDuty(rule string) (*duty, error) {
 		case word == "--every" && len(words) > 1:
 			words = words[1:]
 			var err error
-			if d.interval, err = time.ParseDuration(words[0]); err != nil || d.interval < leastInterval {
+			if d.interval, err = time.ParseDuration(words[0]); err != nil || d.interval < minInterval {
 				return nil, errors.New("--every takes a duration of at least 1s")
 			}
 		case strings.HasPrefix(word, "--"):
@@ -72,8 +73,8 @@ func parseDuty(rule string) (*duty, error) {
 	return d, nil
 }
 
-// linkWitness does the duties of one link, one after the other, so that its statements do not compete for a
-// number.
+// linkWitness runs the duties of one link sequentially, so that the statements that they propose do not
+// compete for the same statement number.
 type linkWitness struct {
 	duties []*duty
 	log    *slog.Logger
@@ -137,8 +138,8 @@ func (s *Service) startWitnesses() error {
 	return nil
 }
 
-// useAsWitness attaches a client to the repository of a duty, with the daemon's key. It fails while there is
-// no such link, which a loop would not report.
+// useAsWitness connects c to the repository of a duty, with the daemon's key, and calls fn. It fails while
+// the repository lacks the duty's link, because a links.Loop would not report a missing link.
 func (s *Service) useAsWitness(ctx context.Context, d *duty, c *links.Client, fn func() error) error {
 	own, err := s.host.Owner(ctx)
 	if err != nil {
@@ -157,8 +158,8 @@ func (s *Service) useAsWitness(ctx context.Context, d *duty, c *links.Client, fn
 	})
 }
 
-// runRound is the links.Task of a witness. It looks for news when a duty is due, and votes on the statements
-// of others as soon as the repository has changed.
+// runRound is the links.Task of a witness. It checks the source for each duty that is due, and votes on other
+// witnesses' statements as soon as the repository has changed.
 func (w *linkWitness) runRound(ctx context.Context, c *links.Client, l *link.Link) error {
 	if isHub, err := attestor.IsHubLink(ctx, c, l); err != nil {
 		return err
@@ -205,7 +206,7 @@ func (w *linkWitness) run(ctx context.Context, c *links.Client, req attestor.Req
 	return err
 }
 
-// note logs a remark once, although each round repeats it while its cause lasts.
+// note logs each distinct message only once, since every round repeats a message while its cause lasts.
 func (w *linkWitness) note(format string, args ...any) {
 	const maxRemembered = 1000
 	if w.noted == nil || len(w.noted) == maxRemembered {
@@ -218,7 +219,8 @@ func (w *linkWitness) note(format string, args ...any) {
 	}
 }
 
-// attest votes as a keeper of a hub.
+// attest votes for the messages that a linked ledger sends through this repository, which is a hub that
+// forwards messages between ledgers. The daemon votes as one of the hub's keepers.
 func (w *linkWitness) attest(ctx context.Context, c *links.Client, l *link.Link) error {
 	votes, err := attestor.Attest(ctx, c, l)
 	for _, v := range votes {

@@ -18,17 +18,17 @@ import (
 
 // Service prunes repositories. It is a service.Service, and does nothing unless Keep is set.
 type Service struct {
-	Keep   string        // as repo.ParseRetention reads it
-	Every  time.Duration // between two rounds over all repositories
-	Growth string        // a size; a repository that has grown by so much is pruned at once
+	Keep   string        // in the syntax of repo.ParseRetention
+	Every  time.Duration // interval between rounds over all repositories
+	Growth string        // a size; a repository that has grown by this much is pruned immediately
 	Except []string      // patterns of repositories that keep their history
 
 	host        service.Host
 	keep        repo.Retention
 	growthBytes int64
 
-	mu    sync.Mutex       // is held while a repository is pruned, so that one at a time is
-	sizes map[string]int64 // of each repository's packs after its last pruning
+	mu    sync.Mutex       // held while pruning, so that only one repository is pruned at a time
+	sizes map[string]int64 // size of each repository's packs after its last pruning
 }
 
 // New returns a Service with the default settings.
@@ -118,7 +118,7 @@ func (s *Service) prune(ctx context.Context, repository string, growthBytes int6
 		}
 		began := time.Now()
 		report, err := r.Prune(ctx, repo.PruneRequest{Keep: s.keep, IfNeeded: true})
-		s.sizes[repository] = storedBytes(r) // also after a failure, which must not be repeated at every change
+		s.sizes[repository] = storedBytes(r) // even on failure, to avoid a retry at every change
 		if err == nil {
 			s.report(repository, report, time.Since(began))
 		}

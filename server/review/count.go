@@ -11,7 +11,7 @@ import (
 	"aergo/server/gateway"
 )
 
-// maxCounted is the number of proposals from which the tab says "99+".
+// maxCounted caps the count of open proposals. At this count the tab shows "99+".
 const maxCounted = 100
 
 // openCounter counts open proposals for the tab. Reading a proposal plans its merge, which is too slow for
@@ -35,7 +35,7 @@ func (c openCounter) count(v gateway.Visit, _ branch.Block) int {
 	}
 	remote := remoteOf(v)
 	if remote != "" {
-		remotes, _ := v.Repository().Remotes(v.Context()) // remoteOf has just read them
+		remotes, _ := v.Repository().Remotes(v.Context()) // remoteOf has just read them successfully
 		heads = fmt.Appendf(heads, " %v", remotes)
 	}
 	key := sha256.Sum256(heads)

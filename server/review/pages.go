@@ -17,12 +17,12 @@ import (
 	"aergo/table/keytext"
 )
 
-// proposalURL returns that of a proposal's page.
+// proposalURL returns the URL of a proposal's page.
 func proposalURL(repository string, number uint64) string {
 	return gateway.Link(repository, fmt.Sprint("proposals/", number))
 }
 
-// rights are what the caller may do on a branch. They choose the buttons, and decide nothing.
+// rights are the caller's rights on a branch. They only select the buttons to show, and enforce nothing.
 type rights struct {
 	name                  string
 	Speak, Propose, Write bool
@@ -79,24 +79,24 @@ func listPage(v gateway.Visit) (_ gateway.Answer, err error) {
 	return v.Render(gateway.Page{Template: "proposals", Title: "Proposals", Main: m})
 }
 
-// shownRows bounds the changed rows on one page.
-const shownRows = 200
+// maxShownRows limits the changed rows on one page.
+const maxShownRows = 200
 
 type proposalView struct {
 	*proposal.Details
-	Page     string // below the repository, as link takes it
+	Page     string // path below the repository, for the template function link
 	Tables   []tableChange
-	IsGone   bool // its blocks have been collected
+	IsGone   bool // the proposal's blocks have been garbage-collected
 	Skip     uint64
-	Next     uint64 // where the rows of the next page begin; 0 if there are none
+	Next     uint64 // offset of the next page's first row; 0 if there is none
 	InTheWay []proposal.Cell
-	Asked    proposal.Cell // on which the reader is about to comment
+	Asked    proposal.Cell // the cell that the viewer is about to comment on
 	May      rights
-	IsOwn    bool // the reader has proposed it, or written some of it
+	IsOwn    bool // the viewer opened the proposal, or signed one of its commits
 	MayEnd   bool
 }
 
-// tableChange is what a proposal changes in a table, with the comments on its rows.
+// tableChange holds a proposal's changes to one table, with the comments on its rows.
 type tableChange struct {
 	cells.TableDiff
 	Lines []rowChange
@@ -119,8 +119,8 @@ func proposalPage(v gateway.Visit, d proposal.Details) (_ gateway.Answer, err er
 		return gateway.Answer{}, err
 	}
 
-	isReaders := func(c proposal.Commit) bool { return c.Signer == m.May.name }
-	m.IsOwn = m.May.name == d.Author || slices.ContainsFunc(d.Commits, isReaders)
+	isByViewer := func(c proposal.Commit) bool { return c.Signer == m.May.name }
+	m.IsOwn = m.May.name == d.Author || slices.ContainsFunc(d.Commits, isByViewer)
 	m.MayEnd = m.May.name == d.Author || m.May.Write
 	for i := range d.Cells {
 		if c := &d.Cells[i]; c.Table != "" {
@@ -141,7 +141,7 @@ func (m *proposalView) readChange(v gateway.Visit) error {
 	var list []repo.Difference
 	seen := uint64(0)
 	err := v.Repository().Diff(v.Context(), m.Base.String(), m.Head.String(), "", func(d repo.Difference) error {
-		if seen++; seen > m.Skip+shownRows {
+		if seen++; seen > m.Skip+maxShownRows {
 			m.Next = seen - 1
 			return errFull
 		}
@@ -154,18 +154,18 @@ func (m *proposalView) readChange(v gateway.Visit) error {
 		return err
 	}
 
-	said := map[proposal.Cell][]*proposal.Event{}
+	comments := map[proposal.Cell][]*proposal.Event{}
 	for i := range m.Events {
 		e := &m.Events[i]
 		row := proposal.Cell{Table: e.Cell.Table, Row: e.Cell.Row}
-		said[row] = append(said[row], e)
+		comments[row] = append(comments[row], e)
 	}
 	tables, err := v.Diffs(list, m.Head.String())
 	for _, t := range tables {
 		change := tableChange{TableDiff: t, Span: len(t.Columns) + 2}
 		for _, row := range t.Rows {
 			isAsked := m.May.Speak && m.Asked.Table == t.Table && m.Asked.Row == row.Key
-			change.Lines = append(change.Lines, rowChange{row, said[proposal.Cell{Table: t.Table, Row: row.Key}], isAsked})
+			change.Lines = append(change.Lines, rowChange{row, comments[proposal.Cell{Table: t.Table, Row: row.Key}], isAsked})
 		}
 		m.Tables = append(m.Tables, change)
 	}
@@ -180,7 +180,7 @@ func (s server) actForm(v gateway.Visit) (gateway.Answer, error) {
 		Into: ref.Name(f.Get("into")), Title: f.Get("title"),
 	}
 	if d.Kind == proposal.Comment || d.Kind == proposal.Reopen {
-		d.Head = "" // nobody is to lose a text because of a push
+		d.Head = "" // skip the head check, so that a push cannot lose the user's text
 	}
 
 	p, err := s.do(v, d)

@@ -1,8 +1,9 @@
-// Package review adds proposals to a gateway: their list, a page for each with its cells and comments, and
-// the JSON routes. API.md in server/gateway documents the routes, and ops/proposal does the work.
+// Package review adds proposals (requests to merge a branch) to a gateway: a page that lists them, a page for
+// each proposal with its changed cells and comments, and the JSON routes. API.md in server/gateway documents
+// the routes, and ops/proposal does the work.
 //
-// The package holds no key and decides no rights: an act is signed for the caller, and validated like any
-// other.
+// The package holds no key and decides no rights: an action on a proposal is signed on behalf of the caller,
+// and validated like any other change.
 package review
 
 import (
@@ -63,8 +64,9 @@ func remoteOf(v gateway.Visit) string {
 	return proposal.DefaultRemote(remotes, v.Branches())
 }
 
-// readHandler returns the handler of the list, and of each proposal below it. Proposals reveal all branches,
-// so the caller must be allowed to read all.
+// readHandler returns a handler that calls the function list if the URL names no proposal, and otherwise
+// calls the function one with the named proposal. Proposals reveal all branches, so the caller must be
+// allowed to read all branches.
 func readHandler(
 	list func(gateway.Visit) (gateway.Answer, error), one func(gateway.Visit, proposal.Details) (gateway.Answer, error),
 ) func(gateway.Visit) (gateway.Answer, error) {
@@ -92,32 +94,33 @@ func usageError(message string) error {
 	return gateway.NewError(http.StatusBadRequest, "usage", message, "")
 }
 
-// parseNumber reads a number, and 0 from nothing.
-func parseNumber(where, text string) (uint64, error) {
+// parseNumber parses a non-negative number. An empty text is 0. name identifies the input in the error.
+func parseNumber(name, text string) (uint64, error) {
 	n, err := strconv.ParseUint(text, 10, 31)
 	if err != nil && text != "" {
-		return 0, usageError(where + " must be a number")
+		return 0, usageError(name + " must be a number")
 	}
 	return n, nil
 }
 
-// listed is how many proposals an answer has.
-const listed = 50
+// pageSize is the maximum number of proposals in one response.
+const pageSize = 50
 
-// listProposals returns those that the address asks for, and the number before which more come; 0 if none do.
+// listProposals returns the page of proposals that the URL asks for. next is the value of the URL parameter
+// "before" that selects the next page, or 0 if there is no next page.
 func listProposals(v gateway.Visit) (all []proposal.Proposal, next uint64, err error) {
-	q := proposal.Query{Remote: remoteOf(v), All: v.Param("all") == "true", Limit: listed + 1}
+	q := proposal.Query{Remote: remoteOf(v), All: v.Param("all") == "true", Limit: pageSize + 1}
 	if q.Before, err = parseNumber("before", v.Param("before")); err != nil {
 		return nil, 0, err
 	}
 
-	if all, err = v.Repository().Proposals(v.Context(), q); len(all) > listed {
-		all, next = all[:listed], all[listed-1].Number
+	if all, err = v.Repository().Proposals(v.Context(), q); len(all) > pageSize {
+		all, next = all[:pageSize], all[pageSize-1].Number
 	}
 	return all, next, err
 }
 
-// actRequest is what a form or a program asks for.
+// actRequest is an action on a proposal, as posted by a form or as JSON.
 type actRequest struct {
 	Kind  proposal.Kind `json:"kind"`
 	Head  string        `json:"head"`
@@ -130,7 +133,7 @@ type actRequest struct {
 	Title string        `json:"title"`
 }
 
-// do opens a proposal, or acts on the one that the address names.
+// do opens a proposal, or acts on the proposal that the URL names.
 func (s server) do(v gateway.Visit, d actRequest) (p proposal.Proposal, err error) {
 	req := proposal.Request{
 		Remote: remoteOf(v), Kind: d.Kind, Head: d.Head, Text: d.Text, From: d.From, Into: d.Into, Title: d.Title,
@@ -158,7 +161,8 @@ func (s server) do(v gateway.Visit, d actRequest) (p proposal.Proposal, err erro
 	return p, err
 }
 
-// withSigner calls fn for somebody who is signed in, and may read all.
+// withSigner calls fn with an API that signs for the caller, who must be signed in and allowed to read all
+// branches.
 func (s server) withSigner(v gateway.Visit, fn func(repo.API) error) error {
 	if err := v.RequireSignIn(); err != nil {
 		return err

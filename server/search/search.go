@@ -20,40 +20,41 @@ import (
 	"aergo/table/value"
 )
 
-// The bounds of a search.
+// Limits of a search.
 const (
 	MaxTextBytes = 256
-	MaxHits      = 100             // no further repository is begun then
-	MaxHitsOfOne = 20              // of one repository, unless no other is asked for
-	MaxTime      = 5 * time.Second // no further repository is begun then, and none is read for longer
+	MaxHits      = 100             // no further repository is searched after this many hits
+	MaxHitsOfOne = 20              // per repository, unless the request names only that one
+	MaxTime      = 5 * time.Second // for starting further repositories, and for reading each
 
-	shownCharacters = 200 // of a cell
+	maxCellRunes = 200 // longer cell texts are truncated
 )
 
-// Request says what is looked for, and where.
+// Request describes a search.
 type Request struct {
 	Text  string
-	In    string // a pattern of repositories, as of path.Match; empty is all
-	After string // the repositories whose names follow this one
+	In    string // a path.Match pattern of repository names; empty for all
+	After string // search only the repositories whose names sort after this
 
-	// MayRead reports whether a repository is searched; nil searches all. Nothing is revealed about the
-	// others.
+	// MayRead reports whether a repository may be searched. If it is nil, all are. Nothing is revealed about
+	// the other repositories.
 	MayRead func(name string, r *repo.Repo) (bool, error)
 }
 
-// Hit is a repository, table, key or cell that has the text. The more specific fields are empty.
+// Hit is a repository, table, key or cell that contains the text. Fields that are more specific than the
+// match are empty.
 type Hit struct {
 	Repository string `json:"repository"`
 	Table      string `json:"table"`
 	Key        string `json:"key"`
 	Field      string `json:"field"`
-	Text       string `json:"text"` // of the cell; its beginning, if it is long
+	Text       string `json:"text"` // the cell's text, truncated if it is long
 }
 
-// Result is what a search has found, by repository, table and key.
+// Result holds the hits of a search, sorted by repository, table and key.
 type Result struct {
 	Hits []Hit    `json:"items"`
-	Cut  []string `json:"cut"`  // repositories that were not read to their ends
+	Cut  []string `json:"cut"`  // repositories that were searched only in part
 	Next *string  `json:"next"` // Request.After for the rest; nil if no repository is left
 }
 
@@ -67,16 +68,16 @@ func (req Request) check() error {
 	return nil
 }
 
-// errEnough ends the search of a repository, or of all.
+// errEnough stops the search of a repository.
 var errEnough = errors.New("enough")
 
-// Find searches. The error wraps problem.ErrUsage if the request makes no sense.
-func Find(ctx context.Context, in service.Repositories, req Request) (Result, error) {
+// Find searches the repositories. The error wraps problem.ErrUsage if the request is invalid.
+func Find(ctx context.Context, repos service.Repositories, req Request) (Result, error) {
 	out := Result{Hits: []Hit{}, Cut: []string{}}
 	if err := req.check(); err != nil {
 		return out, err
 	}
-	names, err := in.Names()
+	names, err := repos.Names()
 	if err != nil {
 		return out, err
 	}
@@ -88,7 +89,7 @@ func Find(ctx context.Context, in service.Repositories, req Request) (Result, er
 		}
 
 		readable := req.MayRead == nil
-		err := in.Peek(ctx, name, func(r *repo.Repo) (err error) {
+		err := repos.Peek(ctx, name, func(r *repo.Repo) (err error) {
 			if !readable {
 				if readable, err = req.MayRead(name, r); !readable {
 					return err
@@ -110,7 +111,7 @@ func Find(ctx context.Context, in service.Repositories, req Request) (Result, er
 		switch {
 		case ctx.Err() != nil || out.Next != nil:
 			return out, ctx.Err()
-		case err != nil && readable: // one that is damaged or slow does not end the search
+		case err != nil && readable: // a damaged or slow repository does not end the search
 			out.Cut = append(out.Cut, name)
 		}
 	}
@@ -133,7 +134,7 @@ func (out *Result) findIn(ctx context.Context, name string, r *repo.Repo, finder
 		out.Hits = append(out.Hits, Hit{Repository: name})
 	}
 
-	head, err := r.Resolve(ctx, "HEAD") // by its hash, it is without what is pending
+	head, err := r.Resolve(ctx, "HEAD") // reading by hash leaves out uncommitted changes
 	if err != nil {
 		return err
 	}
@@ -162,7 +163,7 @@ func textOf(field value.Field) string {
 
 	text, count := string(value.AppendPlain(nil, field.Enc)), 0
 	for at := range text {
-		if count++; count > shownCharacters {
+		if count++; count > maxCellRunes {
 			return text[:at] + "…"
 		}
 	}

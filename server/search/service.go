@@ -14,10 +14,11 @@ import (
 //go:embed web
 var files embed.FS
 
-// atOnce is how many searches run at a time. Others wait, for as long as the gateway gives them.
-const atOnce = 2
+// maxConcurrentSearches limits the searches that run concurrently. Further requests wait until the gateway
+// times them out.
+const maxConcurrentSearches = 2
 
-// Service has the page and the route. It is a service.Service.
+// Service adds the search page and route to a daemon. It is a service.Service.
 type Service struct {
 	host    service.Host
 	running chan struct{}
@@ -25,7 +26,7 @@ type Service struct {
 
 // Start implements service.Service.
 func (s *Service) Start(host service.Host) error {
-	s.host, s.running = host, make(chan struct{}, atOnce)
+	s.host, s.running = host, make(chan struct{}, maxConcurrentSearches)
 	params := []string{"q", "in", "after"}
 	host.Show(gateway.Part{
 		Routes: []gateway.Route{

@@ -17,7 +17,8 @@ import (
 // decisionJSON is the body of a request to resolve a conflict.
 type decisionJSON struct {
 	sheet.Decision
-	// At is the block in which the caller saw the conflict. If it is zero, the conflict may have any values.
+	// At is the block in which the caller saw the conflict. If At is zero, the conflict is resolved whatever
+	// its current values are.
 	At object.Hash `json:"at,omitzero"`
 }
 
@@ -26,9 +27,9 @@ func (s *server) decide(v gateway.Visit) (gateway.Answer, error) {
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	seat, err := s.seat(v)
+	viewer, err := s.viewer(v)
 	if err == nil {
-		err = v.Allow(Decide, seat.Branch)
+		err = v.Allow(Decide, viewer.Branch)
 	}
 	var in decisionJSON
 	if err == nil {
@@ -39,10 +40,10 @@ func (s *server) decide(v gateway.Visit) (gateway.Answer, error) {
 	}
 
 	var out repo.Decision
-	err = s.withSigner(v, seat, "resolve", func(d *sheet.Session, api repo.API) error {
+	err = s.withSigner(v, viewer, "resolve", func(d *sheet.Session, api repo.API) error {
 		req, err := d.Request(v.Context(), table, in.Decision)
 		if err == nil && !in.At.IsZero() {
-			req.Field = in.Column // a typed value leaves it empty, but a fingerprint belongs to one field
+			req.Field = in.Column // Request leaves it empty for a typed value, but Seen needs a field
 			req.Seen, err = findFingerprint(v, table, in)
 		}
 		if err == nil {
@@ -53,8 +54,9 @@ func (s *server) decide(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(map[string]any{"block": out.Block, "open": out.Open}), err
 }
 
-// findFingerprint returns the fingerprint of a conflict as the caller saw it. It is empty for a hidden row
-// that has conflicts only in its fields, since no single cell stands for that row.
+// findFingerprint returns the fingerprint of a conflict as the caller saw it. The fingerprint is empty if the
+// decision is about a hidden row (deleted by one side of a merge and edited by the other) that has conflicts
+// only in its fields, since no single cell represents that row.
 func findFingerprint(v gateway.Visit, table string, in decisionJSON) (string, error) {
 	cells, err := readOpenCells(v, in.At, table, in.Row)
 	if err != nil {

@@ -18,8 +18,8 @@ import (
 // pageView is the data of the sheet's page. Its scripts fetch the rows.
 type pageView struct {
 	Table       string
-	Branch      string      // or another revision
-	Commit      object.Hash // of that other revision; zero for a branch
+	Branch      string      // a branch name, or another revision
+	Commit      object.Hash // the commit if Branch is not a branch; zero otherwise
 	Tables      []repo.Table
 	Uncommitted []string
 	Branches    []ref.Branch
@@ -55,15 +55,16 @@ func (s *server) page(v gateway.Visit) (gateway.Answer, error) {
 	return v.Render(gateway.Page{Template: "sheet", Title: title, Tab: "overview", At: m.Branch, Fetches: true, Main: m})
 }
 
-// revisionViewer returns a read-only viewer for a parameter "branch" that names a tag or a commit instead.
+// revisionViewer returns a read-only viewer for a request whose parameter "branch" names a tag or a commit
+// rather than a branch.
 func revisionViewer(v gateway.Visit) (sheet.Viewer, error) {
 	b, err := v.Block(v.Param("branch"))
 	home, _ := v.Branch("")
 	return sheet.Viewer{Branch: home.Name, At: b.ID}, err
 }
 
-// uncommittedTables returns the tables that only the command line's uncommitted changes have, if the sheets
-// show those changes.
+// uncommittedTables returns the tables that exist only in the command line's uncommitted changes. It returns
+// nil unless the sheets show these changes.
 func (s *server) uncommittedTables(v gateway.Visit, b ref.Branch, committed []repo.Table) (names []string, err error) {
 	if !s.Local {
 		return nil, nil
@@ -82,8 +83,8 @@ func (s *server) uncommittedTables(v gateway.Visit, b ref.Branch, committed []re
 	return names, plumbing.Ignore(err, branch.ErrStale)
 }
 
-// redirectTable leads from the address that other pages use for a table to its sheet. The key "from" becomes
-// a search.
+// redirectTable redirects the URL that other pages use for a table to the table's sheet. The parameter "from"
+// becomes a search.
 func redirectTable(v gateway.Visit) (gateway.Answer, error) {
 	table, err := v.RequireParam("table")
 	if err != nil {

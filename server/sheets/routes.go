@@ -12,8 +12,8 @@ import (
 	"aergo/server/gateway"
 )
 
-// usualRows are in a window if nobody says how many.
-const usualRows = 100
+// defaultRows is the number of rows in a window if the request gives no limit.
+const defaultRows = 100
 
 type windowJSON struct {
 	sheet.Window
@@ -27,7 +27,7 @@ func (s *server) window(v gateway.Visit) (gateway.Answer, error) {
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	d, readOnly, err := s.anyDesk(v)
+	d, readOnly, err := s.openReadableSession(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
@@ -35,7 +35,8 @@ func (s *server) window(v gateway.Visit) (gateway.Answer, error) {
 		readOnly = "this table is maintained automatically"
 	}
 
-	// The stamp comes first, so that what changes in between is asked for again.
+	// Read the stamp, a token that changes with the branch and its drafts, before the rows. A change between
+	// the two reads then makes the client fetch the rows again.
 	out := windowJSON{ReadOnly: readOnly, Proposes: readOnly == "" && d.Proposes()}
 	if out.Stamp, err = d.Stamp(v.Context()); err == nil {
 		out.Window, err = d.Window(v.Context(), req)
@@ -43,24 +44,25 @@ func (s *server) window(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(out), err
 }
 
-// anyDesk is desk for readers, too, who see what is committed. It says why they cannot edit.
-func (s *server) anyDesk(v gateway.Visit) (d *sheet.Session, readOnly string, err error) {
-	seat, err := s.seat(v)
+// openReadableSession is like openSession, but also admits callers who cannot edit. They see only committed
+// data, and readOnly says why they cannot edit.
+func (s *server) openReadableSession(v gateway.Visit) (d *sheet.Session, readOnly string, err error) {
+	viewer, err := s.viewer(v)
 	switch {
-	case seat.Branch == "":
-		if seat, err = revisionViewer(v); err != nil {
+	case viewer.Branch == "":
+		if viewer, err = revisionViewer(v); err != nil {
 			return nil, "", err
 		}
 		readOnly = "this is an old version of the table"
 	case v.Who() == object.Identity{}:
-		seat, readOnly = sheet.Viewer{Branch: seat.Branch}, "sign in to edit"
+		viewer, readOnly = sheet.Viewer{Branch: viewer.Branch}, "sign in to edit"
 	case gateway.IsDenial(err):
-		seat, readOnly = sheet.Viewer{Branch: seat.Branch}, err.Error()
+		viewer, readOnly = sheet.Viewer{Branch: viewer.Branch}, err.Error()
 	case err != nil:
 		return nil, "", err
 	}
 
-	d, err = sheet.Open(v.Context(), v.Repository().Inside(), &s.cache, seat)
+	d, err = sheet.Open(v.Context(), v.Repository().Inside(), &s.cache, viewer)
 	return d, readOnly, err
 }
 
@@ -82,11 +84,12 @@ func parseRequest(v gateway.Visit) (req sheet.Request, err error) {
 	if !req.Formatted && v.Param("formatted") != "" && v.Param("formatted") != "false" {
 		return req, usageError("formatted must be true or false")
 	}
-	req.Count = usualRows
+	req.Count = defaultRows
 	return req, parseNumbers(v, map[string]*int{"from": &req.From, "limit": &req.Count})
 }
 
-// parseNumbers reads the parameters that are given, and leaves the others as they are.
+// parseNumbers parses the named query parameters as non-negative numbers. It leaves the variable of an absent
+// parameter unchanged.
 func parseNumbers(v gateway.Visit, params map[string]*int) error {
 	for name, into := range params {
 		text := v.Param(name)
@@ -115,7 +118,7 @@ func (s *server) sum(v gateway.Visit) (gateway.Answer, error) {
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	d, _, err := s.anyDesk(v)
+	d, _, err := s.openReadableSession(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
@@ -128,7 +131,7 @@ func (s *server) history(v gateway.Visit) (gateway.Answer, error) {
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	d, _, err := s.anyDesk(v)
+	d, _, err := s.openReadableSession(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
@@ -137,7 +140,7 @@ func (s *server) history(v gateway.Visit) (gateway.Answer, error) {
 }
 
 func (s *server) stamp(v gateway.Visit) (gateway.Answer, error) {
-	d, _, err := s.anyDesk(v)
+	d, _, err := s.openReadableSession(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
@@ -146,7 +149,7 @@ func (s *server) stamp(v gateway.Visit) (gateway.Answer, error) {
 }
 
 func (s *server) drafts(v gateway.Visit) (gateway.Answer, error) {
-	d, err := s.desk(v)
+	d, err := s.openSession(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
@@ -159,7 +162,7 @@ func (s *server) edit(v gateway.Visit) (gateway.Answer, error) {
 	if err != nil {
 		return gateway.Answer{}, err
 	}
-	d, err := s.desk(v)
+	d, err := s.openSession(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
@@ -170,7 +173,8 @@ func (s *server) edit(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 
-	// What an edit says of a cell reveals what it held then, so its block has to be one that may be read.
+	// The outcome of an edit reveals the cell's value at the block e.At, so the caller must be allowed to
+	// read that block.
 	readable := map[object.Hash]bool{{}: true}
 	for _, e := range in.Edits {
 		if !readable[e.At] {
@@ -186,17 +190,17 @@ func (s *server) edit(v gateway.Visit) (gateway.Answer, error) {
 }
 
 func (s *server) drop(v gateway.Visit) (gateway.Answer, error) {
-	d, err := s.desk(v)
+	d, err := s.openSession(v)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
 	return gateway.JSON(struct{}{}), d.Drop(v.Context())
 }
 
-// withSigner calls fn with a desk that signs for the caller.
-func (s *server) withSigner(v gateway.Visit, seat sheet.Viewer, operation string, fn func(*sheet.Session, repo.API) error) error {
-	return s.As(v, operation, func(signs *plumbing.Repository, api repo.API) error {
-		d, err := sheet.Open(v.Context(), signs, &s.cache, seat)
+// withSigner calls fn with a sheet session that signs for the caller.
+func (s *server) withSigner(v gateway.Visit, viewer sheet.Viewer, operation string, fn func(*sheet.Session, repo.API) error) error {
+	return s.As(v, operation, func(signing *plumbing.Repository, api repo.API) error {
+		d, err := sheet.Open(v.Context(), signing, &s.cache, viewer)
 		if err != nil {
 			return err
 		}
@@ -208,7 +212,7 @@ func (s *server) commit(v gateway.Visit) (gateway.Answer, error) {
 	var in struct {
 		Message string `json:"message"`
 	}
-	seat, err := s.seat(v)
+	viewer, err := s.viewer(v)
 	if err == nil {
 		err = v.Decode(&in)
 	}
@@ -217,7 +221,7 @@ func (s *server) commit(v gateway.Visit) (gateway.Answer, error) {
 	}
 
 	var out sheet.CommitResult
-	err = s.withSigner(v, seat, "commit", func(d *sheet.Session, api repo.API) (err error) {
+	err = s.withSigner(v, viewer, "commit", func(d *sheet.Session, api repo.API) (err error) {
 		out, err = d.Commit(v.Context(), api, in.Message)
 		return err
 	})

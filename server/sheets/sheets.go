@@ -20,7 +20,7 @@ import (
 //go:embed web
 var files embed.FS
 
-// What the gateway's Access is asked, about a branch.
+// The actions that the gateway's Access must authorize for a branch.
 const (
 	Edit   gateway.Action = "edit sheets"
 	Decide gateway.Action = "decide conflicts"
@@ -28,13 +28,13 @@ const (
 
 // Options configure sheets.
 type Options struct {
-	// As calls fn with the repository as it signs for the caller, and with the API through which its
-	// branches move.
+	// As calls fn with a repository that signs on behalf of the caller, and with the API that must be used to
+	// update that repository's branches.
 	As func(v gateway.Visit, operation string, fn func(signs *plumbing.Repository, api repo.API) error) error
 	// Signs returns an error if nothing can be signed for the caller. If it is nil, signing is always
 	// possible.
 	Signs func(v gateway.Visit) error
-	// Local shows what is pending on the command line.
+	// Local makes the sheets show the command line's uncommitted changes.
 	Local bool
 }
 
@@ -94,7 +94,8 @@ func (s *server) checkEdit(v gateway.Visit, name ref.Name) error {
 	return s.Signs(v)
 }
 
-// mayPropose reports whether the caller may write branches of their own, and propose them for this one.
+// mayPropose reports whether the caller may write branches of their own, and propose merging them into the
+// named branch.
 func mayPropose(v gateway.Visit, name ref.Name) bool {
 	r := v.Repository().Inside()
 	l, err := r.Ledger(v.Context())
@@ -102,8 +103,9 @@ func mayPropose(v gateway.Visit, name ref.Name) bool {
 		v.Allow(Edit, ref.Name(v.Who().Name)) == nil
 }
 
-// seat returns the place of the caller, who has to be allowed to edit.
-func (s *server) seat(v gateway.Visit) (sheet.Viewer, error) {
+// viewer returns the caller as a viewer of the requested branch. If the caller may not edit the branch, it
+// returns an error along with the viewer.
+func (s *server) viewer(v gateway.Visit) (sheet.Viewer, error) {
 	b, err := branchOf(v)
 	if err != nil {
 		return sheet.Viewer{}, err
@@ -111,11 +113,11 @@ func (s *server) seat(v gateway.Visit) (sheet.Viewer, error) {
 	return sheet.Viewer{Branch: b.Name, Who: v.Who(), Local: s.Local}, s.checkEdit(v, b.Name)
 }
 
-// desk returns the desk of the caller, who has to be allowed to edit.
-func (s *server) desk(v gateway.Visit) (*sheet.Session, error) {
-	seat, err := s.seat(v)
+// openSession opens the caller's sheet session. It fails if the caller may not edit.
+func (s *server) openSession(v gateway.Visit) (*sheet.Session, error) {
+	viewer, err := s.viewer(v)
 	if err != nil {
 		return nil, err
 	}
-	return sheet.Open(v.Context(), v.Repository().Inside(), &s.cache, seat)
+	return sheet.Open(v.Context(), v.Repository().Inside(), &s.cache, viewer)
 }

@@ -16,11 +16,11 @@ import (
 	"aergo/internal/hint"
 )
 
-// ErrBusy is the answer to a request that gets no turn.
+// ErrBusy is returned if a request cannot get a slot.
 var ErrBusy = hint.With(errors.New("too many concurrent requests"), "try again in a moment")
 
-// patience is how long a request waits for its turn.
-const patience = 2 * time.Second
+// maxWait is how long a request waits for a free slot.
+const maxWait = 2 * time.Second
 
 // Gate is a semaphore that limits concurrent requests, in total and per client.
 type Gate struct {
@@ -31,7 +31,7 @@ type Gate struct {
 	clients map[string]int
 }
 
-// New returns a gate for so many requests at a time.
+// New returns a Gate that admits total concurrent requests, and at most perClient from one client.
 func New(total, perClient int) *Gate {
 	return &Gate{slots: make(chan struct{}, total), perClient: perClient, clients: map[string]int{}}
 }
@@ -41,7 +41,7 @@ func (g *Gate) Enter(ctx context.Context, client string) (leave func(), err erro
 	if !g.addRequest(client) {
 		return nil, ErrBusy
 	}
-	timeout := time.NewTimer(patience)
+	timeout := time.NewTimer(maxWait)
 	defer timeout.Stop()
 	select {
 	case g.slots <- struct{}{}:
@@ -80,9 +80,9 @@ func (g *Gate) removeRequest(client string) {
 	}
 }
 
-// Client returns the address that a request comes from, without its port. Of a request that a proxy passes
-// on, it is the last one in X-Forwarded-For that is not a proxy's: the client may have forged the earlier
-// ones.
+// Client returns the address that a request comes from, without its port. For a request forwarded by trusted
+// proxies, it returns the last address in X-Forwarded-For that is not a proxy's, since the client may have
+// forged the earlier entries.
 func Client(r *http.Request, proxies []netip.Prefix) string {
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
 	if err != nil {

@@ -17,20 +17,20 @@ import (
 // bar is the data of the controls beside the tabs. A control whose data cannot be read is left out, since
 // the error page has a bar too.
 type bar struct {
-	Branch    ref.Name // that the page shows; empty at a tag or an old commit
+	Branch    ref.Name // the branch that the page shows; empty at a tag or an old commit
 	Branches  []ref.Name
 	IsOwner   bool
-	IsNode    bool // of a network, which shares every commit
+	IsNode    bool // the repository is a network's node, which shares every commit
 	IsCurrent bool // the branch is checked out
-	MayChange bool // tables and columns, on this branch
+	MayChange bool // the caller may change tables and columns on this branch
 	MayBranch bool
 
-	Draft       []*sheet.Change // the caller's
+	Draft       []*sheet.Change // the changes in the caller's draft
 	Uncommitted int             // edited working files and changes from the command line; only for the owner
 	Remote      *remoteStatus   // nil without a remote, and for all but the owner
 }
 
-// maxListedBranches bounds the menu. The page of branches has all.
+// maxListedBranches limits the branches in the menu. The Branches page lists the rest.
 const maxListedBranches = 12
 
 func (s *server) bar(v gateway.Visit, name ref.Name) any {
@@ -40,7 +40,7 @@ func (s *server) bar(v gateway.Visit, name ref.Name) any {
 			m.Branches = append(m.Branches, b.Name)
 		}
 	}
-	b, err := findBranch(v, string(name)) // at an old commit, the branch that pages begin with
+	b, err := findBranch(v, string(name)) // at an old commit, this is the default branch
 	if err != nil || v.RequireSignIn() != nil {
 		return m
 	}
@@ -55,7 +55,8 @@ func (s *server) bar(v gateway.Visit, name ref.Name) any {
 	return m
 }
 
-// mayBranch reports whether the caller may create any branch. All who may propose can use their own name.
+// mayBranch reports whether the caller may create any branch. Anyone who may propose can create a branch
+// under their own name.
 func mayBranch(v gateway.Visit) bool {
 	return v.RequireSignIn() == nil && v.Allow(Change, ref.Name(v.Who().Name)) == nil
 }
@@ -73,7 +74,8 @@ func (s *server) draftOf(v gateway.Visit, name ref.Name) ([]*sheet.Change, error
 	return nil, err
 }
 
-// countUncommitted reads no working file, so it also counts a file that was saved without an edit.
+// countUncommitted counts the uncommitted transactions and the modified working files. It does not read the
+// files, so it also counts a file that was saved without an edit.
 func (s *server) countUncommitted(v gateway.Visit) (n int) {
 	now, err := v.Repository().Inside().CheckoutState(v.Context())
 	if err == nil && now.Pending != nil {
@@ -91,7 +93,7 @@ func (s *server) withFiles(v gateway.Visit, fn func(t *worktree.Tree) error) err
 	if err != nil {
 		return err
 	}
-	defer func() { _ = t.Close() }() // nothing was written
+	defer func() { _ = t.Close() }() // read-only, so errors do not matter
 	return fn(t)
 }
 
@@ -99,7 +101,7 @@ func (s *server) withFiles(v gateway.Visit, fn func(t *worktree.Tree) error) err
 type remoteStatus struct {
 	repo.RemoteInfo
 	Branch        ref.Name
-	HasProposals  bool // the proposals are origin's
+	HasProposals  bool // the pages show origin's proposals
 	IsNew         bool // origin has no branch of that name
 	Ahead, Behind int  // counted up to query.DistanceBlocks
 
@@ -107,7 +109,8 @@ type remoteStatus struct {
 	unsynced []repo.Block // newest first
 }
 
-// readRemote returns nil if there is no origin, or a tag is checked out.
+// readRemote compares the current branch with origin. It returns nil if there is no origin, or a tag is
+// checked out.
 func readRemote(v gateway.Visit) (*remoteStatus, error) {
 	remotes, err := v.Repository().Remotes(v.Context())
 	i := slices.IndexFunc(remotes, func(r repo.RemoteInfo) bool { return r.Name == repo.DefaultRemote })
@@ -151,11 +154,12 @@ func (m *remoteStatus) head(name ref.Name) (object.Hash, bool) {
 	return object.Hash{}, false
 }
 
-// commitsBetween returns the newest commits of head that without does not have. without may be zero.
-func commitsBetween(v gateway.Visit, without, head object.Hash) (commits []repo.Block, err error) {
+// commitsBetween returns the newest commits that are reachable from head but not from base, which may be
+// zero.
+func commitsBetween(v gateway.Visit, base, head object.Hash) (commits []repo.Block, err error) {
 	req := repo.LogRequest{Rev: head.String(), Limit: query.DistanceBlocks}
-	if !without.IsZero() {
-		req.Without = without.String()
+	if !base.IsZero() {
+		req.Without = base.String()
 	}
 	err = v.Repository().SearchLog(v.Context(), req, func(b repo.Block) error {
 		commits = append(commits, b)

@@ -16,7 +16,7 @@ type branchesView struct {
 	notice
 	Shown    ref.Name
 	Typed    string // the name of a branch that could not be created
-	MayMerge bool   // into the shown branch
+	MayMerge bool   // the caller may merge into the shown branch
 	Branches []branchItem
 	More     int
 }
@@ -30,7 +30,7 @@ type branchItem struct {
 	Head        *repo.Block
 }
 
-// maxBranchItems bounds the page.
+// maxBranchItems limits the branches on the page.
 const maxBranchItems = 200
 
 func (s *server) branchesPage(v gateway.Visit, n notice) (gateway.Answer, error) {
@@ -53,7 +53,7 @@ func (s *server) branchesPage(v gateway.Visit, n notice) (gateway.Answer, error)
 			return
 		}
 		item.Head = findCommit(v, head.String())
-		item.IsMerged, _ = v.Repository().Inside().IsAncestor(v.Context(), head, shown.Head) // else Merge says what is wrong
+		item.IsMerged, _ = v.Repository().Inside().IsAncestor(v.Context(), head, shown.Head) // on an error, a merge will report the cause
 		m.Branches = append(m.Branches, item)
 	}
 	for _, b := range v.ListedBranches() {
@@ -69,7 +69,7 @@ func (s *server) branchesPage(v gateway.Visit, n notice) (gateway.Answer, error)
 	return v.Render(gateway.Page{Template: "branches", Title: "Branches", At: string(shown.Name), Main: m})
 }
 
-// remoteBranches returns the branches of origin, to the owner alone.
+// remoteBranches returns the branches of origin, or nil if the caller is not the owner.
 func (s *server) remoteBranches(v gateway.Visit) []ref.RemoteBranch {
 	if !s.isOwner(v) {
 		return nil
@@ -159,7 +159,7 @@ func (s *server) switchBranch(v gateway.Visit, name ref.Name) error {
 	})
 }
 
-// mergeBranch merges a branch, and goes on to the conflicts if there are any.
+// mergeBranch merges a branch, and redirects to the conflicts if there are any, or else to the history.
 func (s *server) mergeBranch(v gateway.Visit, source ref.Name, target ref.Branch) (gateway.Answer, error) {
 	isRemote := slices.ContainsFunc(s.remoteBranches(v), func(b ref.RemoteBranch) bool { return remoteName(b) == string(source) })
 	if _, err := findBranch(v, string(source)); err != nil && !isRemote {

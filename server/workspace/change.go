@@ -14,7 +14,7 @@ import (
 	"aergo/server/gateway"
 )
 
-// findBranch returns a branch that the caller may read; for an empty name, the branch that pages begin with.
+// findBranch returns the named branch if the caller may read it. An empty name means the default branch.
 func findBranch(v gateway.Visit, name string) (ref.Branch, error) {
 	b, ok := v.Branch(name)
 	if !ok || b.Name == plumbing.ProposalsBranch {
@@ -40,7 +40,8 @@ func isCurrent(v gateway.Visit, name ref.Name) bool {
 	return err == nil && head.Branch == name
 }
 
-// checkRight returns an error unless the caller has a right on a branch, and the branch takes direct changes.
+// checkRight returns an error unless the caller may perform action on a branch, and the branch is not
+// protected.
 func checkRight(v gateway.Visit, action gateway.Action, b ref.Branch) error {
 	if err := v.RequireSignIn(); err != nil {
 		return err
@@ -71,7 +72,8 @@ func (s *server) change(v gateway.Visit, action gateway.Action, b ref.Branch, co
 			return fn(repo.Over(r.Inside().OnBranch(b.Name)))
 		}
 
-		// Another process or a network makes the change, and knows only the branch that is checked out.
+		// The API makes the change through another process or a network, which can change only the branch
+		// that is checked out.
 		_, current, err := api.Branches(v.Context())
 		if err != nil {
 			return err
@@ -94,8 +96,9 @@ func checkClean(st repo.Status) error {
 		"commit them first, and try again")
 }
 
-// commitChanges commits the changes that stage makes, on a branch that has no others. If either step fails,
-// it discards them. It returns the zero hash if stage has changed nothing.
+// commitChanges calls stage to make changes, and commits them. The branch must have no other uncommitted
+// changes. If staging or committing fails, the changes are discarded. It returns the zero hash if stage has
+// changed nothing.
 func commitChanges(ctx context.Context, api repo.API, stage func() (message string, err error)) (object.Hash, error) {
 	st, err := api.Status(ctx)
 	if err == nil {

@@ -19,7 +19,7 @@ import (
 // typeChoice is a type in a menu.
 type typeChoice struct{ Name, Title string }
 
-// typeChoices returns the types that people choose from.
+// typeChoices returns the column types that the menu offers.
 func typeChoices() []typeChoice {
 	return []typeChoice{
 		{"text", "Text"}, {"integer", "Whole number"}, {"decimal", "Decimal number"}, {"bool", "Check box"}, {"date", "Date"},
@@ -39,14 +39,14 @@ type columnsView struct {
 
 type columnItem struct {
 	table.Column
-	Escaped string // the name for a hidden field, in which a browser would rewrite line breaks
+	Escaped string // URL-escaped name, since browsers rewrite line breaks in form fields
 	IsKey   bool
-	// Choice is the column's type. IsRare says that the menu lacks it.
+	// Choice is the column's type. IsRare is set if the menu of types does not normally offer that type.
 	Choice typeChoice
 	IsRare bool
 }
 
-// readSchema returns the branch and the schema of the table that the address names.
+// readSchema returns the branch and the schema of the table that the URL names.
 func readSchema(v gateway.Visit) (ref.Branch, *table.Schema, error) {
 	name, err := v.RequireParam("table")
 	if err != nil {
@@ -124,11 +124,11 @@ func (s *server) changeColumn(v gateway.Visit) (gateway.Answer, error) {
 		})
 		return err
 	})
-	return gateway.SeeOther(gateway.Link(v.Name(), "columns", "table", v.Param("table"), "branch", b.Name, "done", optional(commit))), err
+	return gateway.SeeOther(gateway.Link(v.Name(), "columns", "table", v.Param("table"), "branch", b.Name, "done", hashParam(commit))), err
 }
 
-// optional returns a hash for an address, and nothing for the zero hash.
-func optional(h object.Hash) string {
+// hashParam formats a hash as a URL parameter. It returns "" for the zero hash.
+func hashParam(h object.Hash) string {
 	if h.IsZero() {
 		return ""
 	}

@@ -16,8 +16,8 @@ type commitView struct {
 	Branch  ref.Name
 	Draft   []*sheet.Change
 	Files   []worktree.FileStatus // edited working files
-	Pending uint64                // changes from the command line
-	Tables  []string              // that those change
+	Pending uint64                // number of uncommitted changes from the command line
+	Tables  []string              // the tables that the pending changes touch
 	Message string
 }
 
@@ -44,7 +44,7 @@ func (s *server) commitPage(v gateway.Visit, n notice) (gateway.Answer, error) {
 
 var errEnough = errors.New("enough")
 
-// maxReadChanges bounds the uncommitted rows that are read to name their tables.
+// maxReadChanges limits the uncommitted rows that are read to list their tables.
 const maxReadChanges = 10_000
 
 func (s *server) readUncommitted(v gateway.Visit, m *commitView) error {
@@ -75,8 +75,8 @@ func (s *server) readUncommitted(v gateway.Visit, m *commitView) error {
 	})
 }
 
-// commit commits the edits in working files and the changes from the command line, like aergo commit -a. A
-// draft is committed in its sheet.
+// commit commits the edits in working files and the changes from the command line, like aergo commit -a. It
+// does not commit drafts, the edits made in a browser sheet, which are committed on the sheet's own page.
 func (s *server) commit(v gateway.Visit) (gateway.Answer, error) {
 	b, err := findBranch(v, v.Param("branch"))
 	if err == nil {
@@ -96,5 +96,5 @@ func (s *server) commit(v gateway.Visit) (gateway.Answer, error) {
 	if len(report.Problems) > 0 {
 		return s.commitPage(v, report.notice)
 	}
-	return gateway.SeeOther(gateway.Link(v.Name(), "commit", "branch", b.Name, "done", optional(report.commit))), nil
+	return gateway.SeeOther(gateway.Link(v.Name(), "commit", "branch", b.Name, "done", hashParam(report.commit))), nil
 }

@@ -14,7 +14,6 @@ import (
 	"aergo/server/sheets"
 )
 
-// conflictsPerPage bounds a page.
 const conflictsPerPage = 30
 
 type conflictsView struct {
@@ -73,7 +72,7 @@ func (s *server) conflictsPage(v gateway.Visit, n notice) (gateway.Answer, error
 	return v.Render(gateway.Page{Template: "conflicts", Title: "Conflicts", At: m.Rev, Main: m})
 }
 
-// redirectExcluded serves the address that the page of conflicts had when it listed transactions.
+// redirectExcluded redirects the URL "excluded" to the page of conflicts, so that existing links work.
 func redirectExcluded(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.SeeOther(gateway.Link(v.Name(), "conflicts", "rev", v.Param("rev"))), nil
 }

@@ -74,7 +74,7 @@ func checkDownload(tables []repo.Table, name string) error {
 	return nil
 }
 
-// transfer calls fn when fewer than maxTransfers other calls are running.
+// transfer calls fn once fewer than maxTransfers other calls are running.
 func (s *server) transfer(v gateway.Visit, fn func() error) error {
 	select {
 	case s.transfers <- struct{}{}:
@@ -85,7 +85,7 @@ func (s *server) transfer(v gateway.Visit, fn func() error) error {
 	}
 }
 
-// attachment returns a Content-Disposition for a name that users have chosen. It replaces the characters
+// attachment returns a Content-Disposition header for a user-chosen file name. It replaces the characters
 // that could name another folder, or hide the file's real extension.
 func attachment(name string) string {
 	name = strings.Map(func(r rune) rune {

@@ -11,8 +11,8 @@ import (
 	"aergo/server/gateway"
 )
 
-// form is a page whose forms post to its own address. If a post fails, the page is shown again with the
-// error on top, so that the user can correct the input where they are.
+// form is a page whose forms post to the page's own address. If a post fails, the page is shown again with
+// the error on top, so that the user can correct the input without leaving the page.
 type form struct {
 	name   string
 	params []string
@@ -23,11 +23,11 @@ type form struct {
 // notice is the outcome of the last form, at the top of a page.
 type notice struct {
 	Problems []gateway.Problem
-	Commit   *repo.Block // that the form has made
+	Commit   *repo.Block // the commit that the form has made, if any
 	Lines    []string    // other results
 }
 
-// maxFormBytes bounds the fields of a form, in all.
+// maxFormBytes limits the total size of a form's fields.
 const maxFormBytes = 64 << 10
 
 func (f form) routes() []gateway.Route {
@@ -45,7 +45,8 @@ func (f form) handleGet(v gateway.Visit) (gateway.Answer, error) {
 	return f.show(v, n)
 }
 
-// findCommit returns a commit that the caller may read, or nil. It may have been undone since.
+// findCommit returns the commit that rev names, or nil if the caller may not read it or it does not exist, as
+// after an undo.
 func findCommit(v gateway.Visit, rev string) *repo.Block {
 	b, err := v.Block(rev)
 	if err != nil {
@@ -99,7 +100,7 @@ func checkForm(v gateway.Visit) error {
 // field returns a field of the posted form.
 func field(v gateway.Visit, name string) string { return v.Request().PostForm.Get(name) }
 
-// nameField returns a field that holds one line, without the spaces around it.
+// nameField returns a form field without surrounding spaces. It fails unless the field is one non-empty line.
 func nameField(v gateway.Visit, name string) (string, error) {
 	text := strings.TrimSpace(field(v, name))
 	if text == "" || strings.ContainsFunc(text, unicode.IsControl) {

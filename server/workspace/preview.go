@@ -19,8 +19,8 @@ import (
 type uploadJSON struct {
 	Table   string   `json:"table"`
 	IsNew   bool     `json:"new"`
-	Sheets  []string `json:"sheets,omitempty"` // of a workbook
-	Message string   `json:"message"`          // the default for the commit
+	Sheets  []string `json:"sheets,omitempty"` // the sheet names, if the file is a workbook
+	Message string   `json:"message"`          // the default commit message
 
 	Base     string        `json:"base,omitempty"`
 	Versions []versionJSON `json:"versions,omitempty"`
@@ -34,7 +34,7 @@ type uploadJSON struct {
 	Error  *gateway.Problem `json:"error,omitempty"`
 }
 
-// versionJSON is a commit at which the caller has had the table as a file.
+// versionJSON is a commit at which the caller downloaded or uploaded the table as a file.
 type versionJSON struct {
 	Commit object.Hash `json:"commit"`
 	Time   time.Time   `json:"time"`
@@ -97,7 +97,7 @@ func (out *uploadJSON) describeResult(done worktree.UploadResult) {
 	}
 }
 
-// sampleOf returns a changed row as text. The key's columns are cells too, if their names are given.
+// sampleOf converts a changed row to text. If key names the key's columns, they are included as cells.
 func sampleOf(c format.Change, key []string) sampleJSON {
 	parts, _ := rowkey.Decode(c.Tuple) // the importer has just encoded it
 	row := sampleJSON{Key: cells.Line(keytext.Format(parts)), Kind: "changed", Cells: []cellJSON{}}

@@ -18,9 +18,9 @@ import (
 	"aergo/table/keytext"
 )
 
-// conflictID names a conflict in a form, with the values that the page showed.
+// conflictID identifies a conflict in a form, with a fingerprint of the values that the page showed.
 type conflictID struct {
-	Table string // empty for a transaction that waits without a cell
+	Table string // empty for a waiting transaction without a conflicting cell
 	Tuple []byte // the encoded key; empty for a schema
 	Field string
 	Seen  string // see repo.ResolveRequest
@@ -30,10 +30,10 @@ func idOf(c *repo.OpenCell) conflictID {
 	return conflictID{c.Table, rowkey.Append(nil, c.Key...), c.Field, c.Fingerprint()}
 }
 
-// String encodes the ID for a hidden field of an HTML form. It uses base64, because a browser rewrites line
-// breaks in a field, and a key or a column's name may have some.
+// String encodes the ID for a hidden field of an HTML form. It uses base64, because browsers rewrite line
+// breaks in fields, and a key or column name may contain them.
 func (id conflictID) String() string {
-	data, _ := json.Marshal(id) // it has only strings and bytes
+	data, _ := json.Marshal(id) // cannot fail on strings and bytes
 	return base64.RawURLEncoding.EncodeToString(data)
 }
 
@@ -45,7 +45,7 @@ func parseConflictID(text string) (id conflictID, err error) {
 	return id, nil
 }
 
-// The choices that are not the ID of a transaction.
+// Values of the form field "choice". Any other value is the ID of a transaction.
 const (
 	chooseOurs   = "ours"
 	chooseTheirs = "theirs"
@@ -110,8 +110,9 @@ func (s *server) parseChoice(v gateway.Visit, name ref.Name, id conflictID) (req
 	return req, err
 }
 
-// signedMessage names the caller in a message, unless they own the clone. The key that seals the block
-// signs the order that discards a change.
+// signedMessage adds the caller's name to a commit message, unless the caller owns the clone. The message has
+// to name the caller, because the instruction to discard a change is signed with the key that signs the
+// block, not with the caller's key.
 func (s *server) signedMessage(v gateway.Visit, message string) string {
 	if s.isOwner(v) {
 		return message
@@ -119,7 +120,8 @@ func (s *server) signedMessage(v gateway.Visit, message string) string {
 	return fmt.Sprintf("%s, as %s has chosen", message, v.Who().Name)
 }
 
-// parseTyped reads a new value as the sheet does, in the notation of the table's file.
+// parseTyped parses the new value that the user has typed for a cell, and stores it in req. Like the browser
+// sheet, it accepts the notation that the table's file uses.
 func (s *server) parseTyped(v gateway.Visit, name ref.Name, id conflictID, req *repo.ResolveRequest) error {
 	if req.Schema || id.Field == "" {
 		return errBadForm
@@ -134,8 +136,9 @@ func (s *server) parseTyped(v gateway.Visit, name ref.Name, id conflictID, req *
 	return err
 }
 
-// resolveTransaction applies or discards a transaction that waits though no cell is in its way. Transactions
-// never change, so the page cannot have shown another.
+// resolveTransaction applies or discards a transaction that a merge has left unapplied, and that has no
+// conflicting cell. It need not check a fingerprint of the values that the page showed, since transactions
+// are immutable.
 func (s *server) resolveTransaction(v gateway.Visit, api repo.API) (object.Hash, error) {
 	var done repo.MergeResult
 	var err error

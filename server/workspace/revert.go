@@ -13,7 +13,8 @@ type revertView struct {
 	Target  repo.Block
 	Branch  ref.Name
 	Message string
-	// MayKeep offers to revert the rest, after a revert has failed because cells have changed since.
+	// MayKeep is set after a revert has failed because later commits changed some of its cells. The page then
+	// offers to keep these changes and revert the rest.
 	MayKeep bool
 }
 

@@ -19,13 +19,13 @@ import (
 	"aergo/table/value"
 )
 
-// conflict is an open cell in words.
+// conflict is an unresolved conflict ([repo.OpenCell]), prepared for display.
 type conflict struct {
 	ID                      conflictID
 	Table, Key, Name, Field string
 	Summary                 string
-	Sides                   []side // the branch's own comes first
-	Tx                      string // that waits, if there is no table
+	Sides                   []side // the branch's own side comes first
+	Tx                      string // ID of the waiting transaction, if Table is empty
 	IsSchema                bool
 	MayKeepBoth, MayType    bool
 }
@@ -36,15 +36,15 @@ type side struct {
 	Text       string // a value
 	Words      string // a description, in place of a value
 	Fields     []sideField
-	Operations []txview.Operation // of a transaction that waits
-	Tx         string             // its ID
+	Operations []txview.Operation // the operations of a waiting transaction
+	Tx         string             // the waiting transaction's ID
 	By         *repo.Writer
 }
 
-// sideField is a field of a whole row.
+// sideField is one field of a side whose value is a whole row.
 type sideField struct{ Name, Text string }
 
-// Bounds of one conflict on the page.
+// Limits on the sides and fields that the page shows for one conflict.
 const (
 	maxSides      = 12
 	maxSideFields = 30
@@ -56,7 +56,7 @@ func describeConflict(v gateway.Visit, formats *display.Revision, at object.Hash
 		IsSchema: c.Table != "" && len(c.Key) == 0, MayKeepBoth: c.IsBetweenRows(),
 	}
 	item.MayType = len(c.Key) > 0 && c.Field != "" && !sheet.IsReserved(c.Table)
-	d := sideWriter{cell: c, formats: &display.Table{}}
+	d := sideDescriber{cell: c, formats: &display.Table{}}
 	if c.Table != "" {
 		var err error
 		if d.formats, err = formats.Table(v.Context(), c.Table); err != nil {
@@ -90,7 +90,8 @@ func describeConflict(v gateway.Visit, formats *display.Revision, at object.Hash
 	return item, nil
 }
 
-// distinctClaims lists a value once, though several people have written it.
+// distinctClaims removes each of a conflict's competing alternatives that differs from an earlier alternative
+// only in its author.
 func distinctClaims(all []repo.Claim) (out []repo.Claim) {
 	for _, x := range all {
 		isSame := func(other repo.Claim) bool {
@@ -104,15 +105,15 @@ func distinctClaims(all []repo.Claim) (out []repo.Claim) {
 	return out
 }
 
-// sideWriter puts the sides of one conflict into words.
-type sideWriter struct {
+// sideDescriber describes the sides of one conflict in words.
+type sideDescriber struct {
 	cell    *repo.OpenCell
-	claims  []repo.Claim // of all sides on the page
+	claims  []repo.Claim // the claims of all sides on the page
 	formats *display.Table
 	schema  *table.Schema
 }
 
-func (w sideWriter) describe(x repo.Claim, choice string) side {
+func (w sideDescriber) describe(x repo.Claim, choice string) side {
 	out, field := side{Choice: choice, By: x.By}, w.cell.Field
 	switch {
 	case x.Waits:
@@ -141,8 +142,9 @@ func (w sideWriter) describe(x repo.Claim, choice string) side {
 	return out
 }
 
-// text returns a value as its file shows it, but without rounding if two sides would then look alike.
-func (w sideWriter) text(column string, enc []byte) string {
+// text formats a value as the table's working file displays it, but without rounding if rounding would make
+// two sides of the conflict look alike.
+func (w sideDescriber) text(column string, enc []byte) string {
 	if cellText(enc) == "" {
 		return ""
 	}
@@ -161,7 +163,7 @@ func (w sideWriter) text(column string, enc []byte) string {
 	return cells.Lines(format.Contrast(values...)[0])
 }
 
-func (w sideWriter) fields(all []value.Field) (out []sideField) {
+func (w sideDescriber) fields(all []value.Field) (out []sideField) {
 	for _, f := range all[:min(len(all), maxSideFields)] {
 		out = append(out, sideField{f.Name, cells.Line(w.text(f.Name, f.Enc))})
 	}
@@ -171,8 +173,8 @@ func (w sideWriter) fields(all []value.Field) (out []sideField) {
 	return out
 }
 
-// describeSchema says what the table is like if a value of its schema is chosen.
-func (w sideWriter) describeSchema(x repo.Version) string {
+// describeSchema describes the effect on the table of choosing x in a schema conflict.
+func (w sideDescriber) describeSchema(x repo.Version) string {
 	field, text := w.cell.Field, cellText(x.Value)
 	part, id, _ := table.SplitPartField(field)
 	name := id

@@ -19,8 +19,8 @@ import (
 
 type syncView struct {
 	notice
-	Address    string // of a remote that could not be added
-	IsNew      bool   // that remote was to be created
+	Address    string // address of a remote that could not be added
+	IsNew      bool   // the remote was to be created, not just connected
 	MayPropose bool   // the push was refused, and a proposal may be accepted
 }
 
@@ -71,7 +71,8 @@ func (s *server) syncBranch(v gateway.Visit) (gateway.Answer, error) {
 	return s.syncPage(v, report.notice)
 }
 
-// runRound runs the command sync, or commit, on the branch that the page showed.
+// runRound does the work of aergo sync or of aergo commit, as command selects. It fails if the branch that
+// the page showed is no longer checked out.
 func (s *server) runRound(v gateway.Visit, shown ref.Name, command string) (*syncReport, error) {
 	report := &syncReport{}
 	err := s.As(v, command, func(api repo.API) error {
@@ -104,7 +105,7 @@ func (s *server) runRound(v gateway.Visit, shown ref.Name, command string) (*syn
 	return report, err
 }
 
-// syncReport puts the steps of a round into words. It implements worktree.SyncListener.
+// syncReport describes the steps of a sync in words. It implements worktree.SyncListener.
 type syncReport struct {
 	notice
 	commit object.Hash
@@ -161,7 +162,7 @@ func (r *syncReport) Written(file *worktree.WriteResult) {
 
 func countChanges(n uint64) string { return words.Count(int64(min(n, 1<<62)), "change", "") }
 
-// withoutCommands returns notes without the clauses that tell a terminal's user what to type.
+// withoutCommands returns notes without the clauses that mention commands, which are meant for a terminal.
 func withoutCommands(notes []string) (out []string) {
 	for _, note := range notes {
 		var clauses []string
@@ -183,7 +184,7 @@ func (s *server) addRemote(v gateway.Visit) error {
 	if err != nil {
 		return err
 	}
-	// The page does not show the folder to which a relative path would be relative.
+	// Refuse a relative path, since the page does not show the folder that it would be relative to.
 	if !strings.Contains(address, "://") && !filepath.IsAbs(address) {
 		return usageError(fmt.Sprintf("%q is neither a folder's full path nor an address", address),
 			"write it like /mnt/team/prices or https://tables.example.org/prices")
@@ -197,7 +198,7 @@ func (s *server) addRemote(v gateway.Visit) error {
 			return err
 		}
 		_, err := api.Fetch(v.Context(), "", "")
-		if err != nil { // the page has no way to correct a remote's address
+		if err != nil { // remove the remote, since the page cannot correct its address
 			_, failed := api.RemoveRemote(context.WithoutCancel(v.Context()), repo.DefaultRemote)
 			err = errors.Join(err, failed)
 		}

@@ -42,7 +42,8 @@ func (s *server) uploadPage(v gateway.Visit) (gateway.Answer, error) {
 	return v.Render(gateway.Page{Template: "upload", Title: "Upload a file", Tab: "overview", At: string(b.Name), Fetches: true, Main: m})
 }
 
-// upload previews a file, or commits it if the request names the head that its preview had.
+// upload previews the changes that an uploaded file would make. If the request names the branch head that an
+// earlier preview returned, upload commits the file instead.
 func (s *server) upload(v gateway.Visit) (gateway.Answer, error) {
 	b, err := findBranch(v, v.Param("branch"))
 	if err == nil {
@@ -65,7 +66,7 @@ func (s *server) upload(v gateway.Visit) (gateway.Answer, error) {
 	if p.Status == http.StatusUnauthorized || p.Code == "bug" {
 		return gateway.Answer{}, err
 	}
-	job.out.Error = &p // beside the table and the sheets, with which the user can correct it
+	job.out.Error = &p // keep the table and sheets, which help the user correct the error
 	a := gateway.JSON(job.out)
 	a.Status = p.Status
 	return a, nil
@@ -97,7 +98,8 @@ func readUpload(v gateway.Visit) (u worktree.Upload, err error) {
 		}
 	}
 
-	// The gateway's own hint, to send the request in parts, would have each part replace the table's rows.
+	// Replace the gateway's error for a large body. Its hint, to send the request in parts, would make each
+	// part replace the table's rows.
 	u.Data, err = io.ReadAll(v.Request().Body)
 	if tooLarge, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return u, gateway.NewError(http.StatusRequestEntityTooLarge, "too-large",
@@ -106,7 +108,7 @@ func readUpload(v gateway.Visit) (u worktree.Upload, err error) {
 	return u, err
 }
 
-// uploadJob answers one request with a file.
+// uploadJob handles one upload request.
 type uploadJob struct {
 	*server
 	visit  gateway.Visit
@@ -132,7 +134,8 @@ func (j *uploadJob) run(u worktree.Upload) (err error) {
 		return err
 	}
 
-	// Undoing a commit leaves the edits of a working file uncommitted, so that the file does not lose them.
+	// If the upload is identical to a working file, record it as a commit. Undoing a commit leaves the file's
+	// edits uncommitted, so that the file does not lose them.
 	command := "import"
 	if j.plan.IsInPlace {
 		command = "commit"
@@ -160,7 +163,7 @@ func (j *uploadJob) run(u worktree.Upload) (err error) {
 	})
 }
 
-// noBase is the parameter base of a file that replaces the table's rows.
+// noBase is the value of the parameter "base" for a file that replaces the table's rows.
 const noBase = "none"
 
 // chooseBase sets the commit that the file started from: by default, the caller's last download.
@@ -204,7 +207,7 @@ func (j *uploadJob) commit(api repo.API) (err error) {
 	}
 
 	var commit object.Hash
-	if j.plan.IsInPlace { // discarding the changes after a failure would take them out of the file
+	if j.plan.IsInPlace { // discarding the changes after a failure would remove them from the file
 		commit, err = stageAndCommit(ctx, api, stage)
 	} else {
 		commit, err = commitChanges(ctx, api, stage)
@@ -215,8 +218,10 @@ func (j *uploadJob) commit(api repo.API) (err error) {
 	}
 	j.out.Commit = &commit
 
-	// The old versions must go: uploading the file against them again would count its edits of counters
-	// twice. The file equals the new commit, unless it lacks the changes that others made after its base.
+	// Forget the commits at which the caller downloaded the table earlier: comparing the file with one of
+	// these commits in another upload would count the file's edits of counters twice. Remember the new commit
+	// instead, unless the file lacks changes that others made after the file's base commit, and so differs
+	// from the new commit.
 	for _, t := range done.Tables {
 		versions := versionsOf(v, t.Table)
 		versions.clear()

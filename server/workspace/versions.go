@@ -10,18 +10,18 @@ import (
 	"aergo/server/gateway"
 )
 
-// versionList is the path of a file that lists the commits at which one person has had a table as a file,
-// newest first. It is empty if nothing is stored.
+// versionList is the path of a file that lists the commits at which one person downloaded or uploaded a table
+// as a file, newest first. The path is empty if no list can be stored.
 //
 // An upload needs the commit that its file started from. Say Ann downloads a price of 20, Ben changes it to
 // 24, and Ann uploads her file with other edits. Compared with the table, her file would set the price back
 // to 20; compared with her download, she has not touched it.
 //
-// The list only proposes that commit, and the preview shows the choice. So it is derived data, and errors
-// are ignored.
+// The list only proposes that commit, and the preview shows the choice. So it is derived data, and errors are
+// ignored.
 type versionList string
 
-// maxVersions bounds a list.
+// maxVersions limits the commits in a versionList.
 const maxVersions = 5
 
 func versionsOf(v gateway.Visit, table string) versionList {

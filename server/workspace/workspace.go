@@ -1,9 +1,9 @@
-// Package workspace adds the pages of a working day to a gateway: uploading and downloading files, changing
+// Package workspace adds the pages for everyday work to a gateway: uploading and downloading files, changing
 // columns, branches, commits and reverts, syncing, and resolving conflicts. API.md in server/gateway
 // documents the routes.
 //
-// The package holds no key. Every change goes through server.change, which checks the caller's rights, and
-// is committed before the page answers. Only the owner of a clone, in aergo web, may touch its remotes, its
+// The package holds no key. Every change goes through server.change, which checks the caller's rights, and is
+// committed before the page answers. Only the owner of a clone, in aergo web, may touch its remotes, its
 // working files and its HEAD: see Clone.
 package workspace
 
@@ -29,8 +29,7 @@ const Change gateway.Action = "change tables and branches"
 
 // Options configure the pages.
 type Options struct {
-	// As calls fn with the repository as it signs for the caller. command names the change in the operation
-	// log.
+	// As calls fn with an API that signs for the caller. command names the change in the operation log.
 	As func(v gateway.Visit, command string, fn func(repo.API) error) error
 	// Clone is nil on a daemon.
 	Clone *Clone
@@ -38,9 +37,9 @@ type Options struct {
 
 // Clone describes a repository on its owner's machine. Its owner is the caller for whom Visit.MayEdit holds.
 type Clone struct {
-	// Folder is the repository's own folder, beside the working files.
+	// Folder is the folder that holds the repository's data. It lies beside the working files.
 	Folder string
-	// Describe writes the message of a commit for which the owner has given none.
+	// Describe returns a commit message, for use if the owner has given none.
 	Describe func(ctx context.Context, api repo.API, staged []worktree.StageResult) string
 	// Publish creates a repository from this one, in a folder or on a host, and makes it the remote origin.
 	Publish func(ctx context.Context, address string) error
@@ -50,7 +49,7 @@ type server struct {
 	Options
 	sheets    sheet.Cache
 	formats   display.Cache
-	locks     sync.Map      // of *sync.Mutex, by repository
+	locks     sync.Map      // maps repository names to *sync.Mutex
 	transfers chan struct{} // a semaphore for uploads and downloads, which hold whole files in memory
 }
 

@@ -5,11 +5,11 @@ import (
 	"strings"
 )
 
-// This file suggests what to write instead of words that other databases know and aergo's SQL does
-// not. It parses nothing.
+// This file holds suggestions for words that other databases support and aergo's SQL does not. It parses
+// nothing.
 
-// elsewhere has words that other databases know where this one does not, with what to write instead.
-var elsewhere = map[string]string{
+// wordAdvice maps keywords of other databases to advice on the equivalent in this dialect.
+var wordAdvice = map[string]string{
 	"duplicate":   "ON CONFLICT DO UPDATE SET n = n + excluded.n",
 	"ignore":      "INSERT OR IGNORE INTO ...",
 	"set":         "INSERT INTO t (a, b) VALUES (1, 2)",
@@ -27,15 +27,15 @@ var elsewhere = map[string]string{
 
 // AdviceForWord returns the advice for the lower-case word at which parsing has failed, or "" if there is
 // none.
-func AdviceForWord(word string) string { return elsewhere[word] }
+func AdviceForWord(word string) string { return wordAdvice[word] }
 
 const numberHelp = "rows are not numbered automatically; get the next number with (SELECT coalesce(max(id), 0) + 1 FROM t)"
 
 // AdviceForLimit is the advice for an UPDATE or a DELETE with ORDER BY or LIMIT.
 const AdviceForLimit = "WHERE id IN (SELECT id FROM t ORDER BY ... LIMIT 10) selects the rows"
 
-// functionsElsewhere maps functions of other databases to their equivalents here.
-var functionsElsewhere = map[string]string{
+// functionAdvice maps functions of other databases to their equivalents in this dialect.
+var functionAdvice = map[string]string{
 	"now": "datetime('now')", "getdate": "datetime('now')", "sysdate": "datetime('now')", "curdate": "date('now')", "today": "date('now')",
 	"year": "strftime('%Y', day)", "month": "strftime('%m', day)", "day": "strftime('%d', day)", "date_format": "strftime('%Y-%m', day)",
 	"to_char": "strftime('%Y-%m', day)", "to_date": "date(day)", "date_trunc": "date(day, 'start of month')",
@@ -44,15 +44,15 @@ var functionsElsewhere = map[string]string{
 	"isnull": "coalesce(a, b)", "left": "substr(text, 1, n)", "right": "substr(text, -n)", "least": "min(a, b)", "greatest": "max(a, b)",
 }
 
-// AdviceForFunction says what to call instead of a function that does not exist.
+// AdviceForFunction returns advice on a replacement for a function that does not exist.
 func AdviceForFunction(name string) string {
-	if instead, ok := functionsElsewhere[strings.ToLower(name)]; ok {
+	if instead, ok := functionAdvice[strings.ToLower(name)]; ok {
 		return instead + " does that"
 	}
 	return "use one of SQLite's functions; see aergo help sql"
 }
 
-// ruleHelp is about rules of other databases.
+// ruleHelp maps constraint keywords of other databases to advice.
 var ruleHelp = map[string]string{
 	"autoincrement": numberHelp, "auto_increment": numberHelp,
 	"collate":   "lower(a) = lower(b) ignores case",
@@ -64,7 +64,7 @@ var ruleHelp = map[string]string{
 // words.
 func AdviceForRule(word string) string { return ruleHelp[word] }
 
-// typeHelp says what to write instead of types of other databases.
+// typeHelp maps types of other databases to advice on their equivalents.
 var typeHelp = map[string]string{
 	"enum": "TEXT CHECK (size IN ('small', 'large'))", "int unsigned": "INTEGER CHECK (n >= 0)", "integer unsigned": "INTEGER CHECK (n >= 0)",
 	"bigint unsigned": "INTEGER CHECK (n >= 0)", "serial": numberHelp, "bigserial": numberHelp,
@@ -73,7 +73,7 @@ var typeHelp = map[string]string{
 
 const jsonHelp = "LIST holds a list; members of an object are columns: address.city TEXT"
 
-// AdviceForType says what to write instead of a type that does not exist.
+// AdviceForType returns advice on a replacement for a type that does not exist.
 func AdviceForType(name string) string {
 	return cmp.Or(typeHelp[name], "types are integer, decimal, text, date, time, timestamp, timestamptz, bool, bytes, list and any")
 }

@@ -8,21 +8,21 @@ import (
 	"aergo/sql/lexer"
 )
 
-// Verb is what a statement does.
+// Verb is the kind of a statement.
 type Verb uint8
 
 // The verbs.
 const (
 	Select   Verb = iota
-	Insert        // rows
-	Update        // rows
-	Delete        // rows
-	Create        // a table
-	Alter         // a table
-	Drop          // a table
-	Begin         // a transaction
-	Commit        // a transaction
-	Rollback      // a transaction
+	Insert        // INSERT
+	Update        // UPDATE
+	Delete        // DELETE
+	Create        // CREATE TABLE
+	Alter         // ALTER TABLE
+	Drop          // DROP TABLE
+	Begin         // BEGIN
+	Commit        // COMMIT
+	Rollback      // ROLLBACK
 	CreateIndex
 	DropIndex
 	CreateView
@@ -36,10 +36,10 @@ var verbNames = [...]string{
 
 func (v Verb) String() string { return verbNames[v] }
 
-// ChangesRows reports whether a statement of the verb writes rows.
+// ChangesRows reports whether v is Insert, Update or Delete.
 func (v Verb) ChangesRows() bool { return v == Insert || v == Update || v == Delete }
 
-// Conflict says what an INSERT does with a row whose key already exists.
+// Conflict selects how an INSERT handles a row whose key already exists.
 type Conflict uint8
 
 // The ways to handle a conflict.
@@ -54,25 +54,25 @@ const (
 type change struct {
 	common     []*commonTable
 	target     *source
-	columns    []name // of an INSERT; nil for all
-	rows       *query // that it inserts
+	columns    []columnName // the column list of an INSERT; nil for all columns
+	rows       *query       // the rows that an INSERT inserts
 	conflict   Conflict
-	conflictOn []name
+	conflictOn []columnName
 	sets       []assignment
 	from       []*source
 	where      *expr
 	returning  []*item
 }
 
-// name is the name of a column, which may contain dots.
-type name struct {
-	token token // where it begins
+// columnName is the name of a column, which may contain dots.
+type columnName struct {
+	token token // the first token of the name
 	text  string
 }
 
-// assignment is a column that an UPDATE sets.
+// assignment is one "column = value" of a SET clause.
 type assignment struct {
-	column name
+	column columnName
 	value  *expr
 }
 
@@ -114,7 +114,7 @@ func (p *parser) parseInsert() *change {
 	return c
 }
 
-// parseOnConflict reads what follows ON.
+// parseOnConflict reads an ON CONFLICT clause, after the ON.
 func (p *parser) parseOnConflict(c *change) {
 	if c.conflict != ConflictFails {
 		p.fail("ON CONFLICT cannot be combined with INSERT OR")
@@ -151,7 +151,8 @@ func (p *parser) parseDelete() *change {
 	return &change{target: p.parseTarget(), where: p.parseClause("where")}
 }
 
-// parseTableName reads the name of a table, which may have dots: acme.orders is called orders.
+// parseTableName reads the name of a table, which may contain dots. The last part becomes the default alias,
+// so acme.orders can be referred to as orders.
 func (p *parser) parseTableName(s *source) {
 	s.name = p.parseIdentifier()
 	for p.Accept(".") {
@@ -174,16 +175,16 @@ func (p *parser) parseTarget() *source {
 }
 
 // parseColumnName reads the name of a column.
-func (p *parser) parseColumnName() name {
+func (p *parser) parseColumnName() columnName {
 	t := p.parseIdentifier()
-	n := name{token: t, text: t.Unquoted()}
+	n := columnName{token: t, text: t.Unquoted()}
 	for p.Accept(".") {
 		n.text += "." + p.Take().Unquoted()
 	}
 	return n
 }
 
-// parseAssignments reads SET and what follows.
+// parseAssignments reads a SET clause.
 func (p *parser) parseAssignments(c *change) {
 	p.expect("set")
 	for more := true; more; more = p.Accept(",") {
@@ -201,7 +202,7 @@ func (p *parser) parseAssignments(c *change) {
 			continue
 		}
 		values := p.parseOperand()
-		if values.does != opList || len(values.args) != len(columns) {
+		if values.op != opList || len(values.args) != len(columns) {
 			p.fail("the number of values before %s differs from the number of columns", p.describeNext())
 		}
 		for i, v := range values.args {
@@ -210,9 +211,8 @@ func (p *parser) parseAssignments(c *change) {
 	}
 }
 
-// parseRowSubquery reads a subquery that gives several columns their values. It parses the subquery once per
-// column.
-func (p *parser) parseRowSubquery(c *change, columns []name) {
+// parseRowSubquery reads the subquery of "SET (a, b) = (SELECT ...)". It parses the subquery once per column.
+func (p *parser) parseRowSubquery(c *change, columns []columnName) {
 	from := p.Pos
 	for i, column := range columns {
 		p.Pos = from
@@ -228,14 +228,14 @@ func (p *parser) parseRowSubquery(c *change, columns []name) {
 		s := &source{name: given.name}
 		one := &selectCore{items: []*item{{value: columnOf(s, strconv.Itoa(i), at)}}, from: []*source{s}}
 		value := &expr{
-			does: opQuery, token: token{Kind: lexer.Sign, At: at, Text: "("},
+			op: opQuery, token: token{Kind: lexer.Sign, At: at, Text: "("},
 			query: &query{at: at, common: []*commonTable{given}, parts: []*selectCore{one}},
 		}
 		c.sets = append(c.sets, assignment{column, value})
 	}
 }
 
-// Verb returns what the statement does.
+// Verb returns the kind of the statement.
 func (s *Statement) Verb() Verb { return s.verb }
 
 // IsExplained reports whether the statement begins with EXPLAIN.
@@ -255,13 +255,13 @@ func (s *Statement) Target() string {
 // IsJoined reports whether an UPDATE reads other tables.
 func (s *Statement) IsJoined() bool { return len(s.change.from) > 0 }
 
-// Conflict returns what an INSERT does with existing rows.
+// Conflict returns how an INSERT handles rows that already exist.
 func (s *Statement) Conflict() Conflict { return s.change.conflict }
 
-// IsConditional reports whether the statement has a WHERE of its own.
+// IsConditional reports whether the statement has a top-level WHERE clause.
 func (s *Statement) IsConditional() bool { return s.change.where != nil }
 
-// WithRows returns the same INSERT with other rows, whose values are given as SQL literals.
+// WithRows returns a copy of an INSERT with different rows, whose values are given as SQL literals.
 func (s *Statement) WithRows(rows [][]string) (_ *Statement, err error) {
 	defer catch(&err)
 
@@ -271,7 +271,7 @@ func (s *Statement) WithRows(rows [][]string) (_ *Statement, err error) {
 	}
 	text := "VALUES " + strings.Join(lists, ", ")
 	p := newParser(text, lexer.Span{To: len(text)})
-	p.Source = s.source // errors point at the statement
+	p.Source = s.source // report errors at the original statement
 	for i := range p.Tokens {
 		p.Tokens[i].At = s.at
 	}
@@ -284,7 +284,7 @@ func (s *Statement) WithRows(rows [][]string) (_ *Statement, err error) {
 // Columns returns the columns that an INSERT lists, or nil if it lists none.
 func (s *Statement) Columns() []string { return nameStrings(s.change.columns) }
 
-func nameStrings(names []name) []string {
+func nameStrings(names []columnName) []string {
 	var out []string
 	for _, n := range names {
 		out = append(out, n.text)

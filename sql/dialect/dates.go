@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// DateCollation compares texts in ISO 8601 by the moments that they mean.
+// DateCollation is the collation that compares ISO 8601 texts as points in time.
 const DateCollation = "dates"
 
 // isDate reports whether values of a kind are compared as dates.
@@ -20,23 +20,24 @@ func makeDatesComparable(all ...*expr) {
 		return
 	}
 	for i, e := range all {
-		if e != nil && (i == 0 || e.kind.isDate()) { // IN goes by its left side alone
+		if e != nil && (i == 0 || e.kind.isDate()) { // SQLite's IN uses only the collation of its left side
 			e.collateAsDate()
 		}
 	}
 }
 
-// collateAsDate gives an expression the collation of dates, unless it has another one.
+// collateAsDate gives an expression the date collation, unless it already has a COLLATE clause or e.wrap is
+// already set.
 func (e *expr) collateAsDate() {
-	if e.wrap == wrapNone && e.does != opCollate {
+	if e.wrap == wrapNone && e.op != opCollate {
 		e.wrap = wrapDates
 	}
 }
 
-// checkDates refuses to order a date against a text such as '01.03.2024', since every answer would be
-// wrong. A prefix such as '2024-03' is allowed, and sorts before all dates that begin with it.
+// checkDates refuses an ordering comparison of a date with a text such as '01.03.2024', since the result
+// would be meaningless. A prefix such as '2024-03' is allowed, and sorts before all dates that begin with it.
 func (r *resolver) checkDates(e *expr) {
-	if e.does != opBetween && (e.does != opInfix || levelOf(e.word) != levelCompare) {
+	if e.op != opBetween && (e.op != opInfix || levelOf(e.word) != levelCompare) {
 		return
 	}
 	at := slices.IndexFunc(e.args, func(a *expr) bool { return a.kind.isDate() && a.kind != Dated })

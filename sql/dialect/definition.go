@@ -13,34 +13,35 @@ type Definition struct {
 	Tolerant bool // IF NOT EXISTS, or IF EXISTS
 	Columns  []Column
 	Key      []string
-	Rename   [][2]string // from, to
+	Rename   [][2]string // renamed columns: old name, new name
 	RenameTo string      // the new name of the table
 	Drop     []string
-	Altered  []string  // columns that are there and get another type
-	Defaults []Default // of the columns that an ALTER TABLE adds
-	Index    Index     // of a CREATE INDEX or DROP INDEX
-	Query    string    // of a CREATE VIEW, whose name is in Table
+	Altered  []string  // existing columns whose type changes
+	Defaults []Default // defaults of the columns that an ALTER TABLE adds
+	Index    Index     // for CREATE INDEX and DROP INDEX
+	Query    string    // the query of a CREATE VIEW; Table is the view's name
 	Replaces bool      // OR REPLACE
-	// Ruled is the definition of a new table that has rules, from its name on; empty if there are none.
+	// Ruled is the SQL text of a CREATE TABLE, starting at the table's name, if the statement declares
+	// constraints. Otherwise it is empty.
 	Ruled string
 
-	ruledAt int      // byte of the source
-	filled  []name   // columns that are NOT NULL, which those of the key are
-	sized   bool     // some column says how many digits it has, which is a rule
-	dates   [][2]int // where types of dates stand in the source, from and to
+	ruledAt       int          // offset of Ruled in the source
+	notNull       []columnName // columns that are declared NOT NULL
+	hasPrecision  bool         // a column has a precision, which is a rule
+	dateTypeSpans [][2]int     // start and end offsets of date types in the source
 }
 
-// Default is the value that a new column has in the rows that give none.
+// Default is the value of a new column in the rows that do not set it.
 type Default struct {
 	Column     string
-	Literal    string // as it is written
+	Literal    string // as written in the statement
 	IsRequired bool   // the column is NOT NULL
 }
 
 // Definition returns the content of a CREATE, ALTER or DROP.
 func (s *Statement) Definition() *Definition { return s.definition }
 
-// ErrorInRules returns an error about a line and a column of Definition.Ruled.
+// ErrorInRules returns an error at a line and column of Definition.Ruled.
 func (s *Statement) ErrorInRules(line, column int, help, detail string) *Error {
 	e := ErrorAt(s.source, s.definition.ruledAt, help, "%s", detail)
 	if line > 1 {
@@ -50,7 +51,7 @@ func (s *Statement) ErrorInRules(line, column int, help, detail string) *Error {
 	return e
 }
 
-// typeWords are the types of SQL that columns can have.
+// typeWords lists the SQL type names for each kind of column.
 var typeWords = map[Kind][]string{
 	Integer:    {"integer", "int", "bigint", "smallint", "tinyint", "mediumint", "int2", "int4", "int8"},
 	Number:     {"decimal", "numeric", "number", "money", "real", "float", "double", "double precision", "float4", "float8"},
@@ -65,7 +66,8 @@ var typeWords = map[Kind][]string{
 	Any:        {"any"},
 }
 
-// parseIfExists reads IF EXISTS, or IF NOT EXISTS if it is passed "not".
+// parseIfExists reads an optional IF EXISTS, or IF NOT EXISTS if it is passed "not", and reports whether it
+// was present.
 func (p *parser) parseIfExists(not ...string) bool {
 	if !p.Accept("if") {
 		return false
@@ -87,15 +89,15 @@ func (p *parser) parseCreateTable() *Definition {
 	}
 
 	hasRules := parseBracketed(p, func() bool { return p.parseTableElement(d) })
-	if slices.Contains(hasRules, true) || d.sized || len(d.filled) > 0 {
+	if slices.Contains(hasRules, true) || d.hasPrecision || len(d.notNull) > 0 {
 		text, begin := []byte(p.Since(from)), p.Tokens[from].At
-		for _, at := range d.dates { // AERGOSQL treats dates as texts, and lacks some of their type names
+		for _, at := range d.dateTypeSpans { // AERGOSQL treats dates as texts, and lacks some of their type names
 			copy(text[at[0]-begin:], "TEXT"+strings.Repeat(" ", at[1]-at[0]-len("TEXT")))
 		}
 		d.Ruled, d.ruledAt = string(text), begin
 	}
 
-	for p.Is("without", "strict") { // rows are always found by their keys
+	for p.Is("without", "strict") { // ignore WITHOUT ROWID and STRICT; rows are always stored by key
 		if p.Take().Word == "without" {
 			p.expect("rowid")
 		}
@@ -105,8 +107,8 @@ func (p *parser) parseCreateTable() *Definition {
 	return d
 }
 
-// parseTableElement reads a column, the key or a rule of a new table, and says whether it has passed over
-// rules.
+// parseTableElement reads a column, the primary key or a constraint of a new table, and reports whether it
+// skipped any rules.
 func (p *parser) parseTableElement(d *Definition) (hasRules bool) {
 	if p.Is("constraint") && p.Peek(2).Word == "primary" {
 		p.Pos += 2
@@ -160,14 +162,14 @@ func (p *parser) parseColumnDefinition(d *Definition) {
 			d.Key = append(d.Key, c.Name)
 		case "not":
 			p.expect("null")
-			d.filled = append(d.filled, name{t, c.Name})
+			d.notNull = append(d.notNull, columnName{t, c.Name})
 		}
 	}
 	d.Columns = append(d.Columns, c)
 }
 
-// skipRules skips rules, which AERGOSQL parses, up to the next element of the definition. It says whether
-// PRIMARY KEY was among them.
+// skipRules skips constraints up to the next element of the table definition, leaving them for AERGOSQL to
+// parse. It reports whether PRIMARY KEY was among them.
 func (p *parser) skipRules() (isKey bool) {
 	for depth := 0; p.Next().Kind != lexer.End; p.Pos++ {
 		help := AdviceForRule(p.Next().Word)
@@ -187,8 +189,8 @@ func (p *parser) skipRules() (isKey bool) {
 	return isKey
 }
 
-// parseColumnType reads a type. DECIMAL(p, s) is a rule of the table. Other lengths in brackets have no
-// meaning: values are kept whole.
+// parseColumnType reads a type. DECIMAL(p, s) becomes a rule of the table. Other lengths in brackets are
+// ignored, and values are never truncated.
 func (p *parser) parseColumnType(d *Definition) Kind {
 	first := p.Next()
 	var words []string
@@ -204,10 +206,10 @@ func (p *parser) parseColumnType(d *Definition) Kind {
 		p.refuseAt(first, AdviceForType(written), "unknown type %s", written)
 	}
 	if kind.isDate() {
-		d.dates = append(d.dates, [2]int{first.At, p.Peek(-1).After()})
+		d.dateTypeSpans = append(d.dateTypeSpans, [2]int{first.At, p.Peek(-1).After()})
 	}
 	if p.Accept("(") {
-		d.sized = d.sized || len(words) == 1 && slices.Contains([]string{"decimal", "numeric", "number"}, words[0])
+		d.hasPrecision = d.hasPrecision || len(words) == 1 && slices.Contains([]string{"decimal", "numeric", "number"}, words[0])
 		for p.Next().Kind == lexer.Number || p.Is(",") {
 			p.Pos++
 		}
@@ -231,7 +233,7 @@ func isConstraint(word string) bool {
 	}, word)
 }
 
-// refuseConstraint refuses a rule in ALTER TABLE, rather than accept one that would not be enforced.
+// refuseConstraint refuses a constraint in ALTER TABLE, where it would not be enforced.
 func (p *parser) refuseConstraint(at token, table, word string) {
 	p.refuseAt(at, "aergo schema "+table+" --check, --required, --unique, --references and --default add rules",
 		"ALTER TABLE cannot add %s", word)
@@ -271,7 +273,7 @@ func (p *parser) parseAlterTable() *Definition {
 			p.failExpected("ADD, ALTER, DROP or RENAME")
 		}
 	}
-	if d.sized {
+	if d.hasPrecision {
 		p.refuseConstraint(first, d.Table, "DECIMAL with a precision")
 	}
 	return d
@@ -280,7 +282,7 @@ func (p *parser) parseAlterTable() *Definition {
 // parseAddedColumn reads the column that an ALTER TABLE adds. The only rules that it may have are a default
 // and, together with that, NOT NULL.
 func (p *parser) parseAddedColumn(d *Definition) {
-	d.filled = nil
+	d.notNull = nil
 	p.parseColumnDefinition(d)
 	if d.Key != nil {
 		p.refuse("aergo schema "+d.Table+" --key COLUMN changes the key", "a new column cannot be the key")
@@ -294,7 +296,7 @@ func (p *parser) parseAddedColumn(d *Definition) {
 			p.failExpected("a value")
 		}
 		p.Take()
-		added := Default{Column: d.Columns[len(d.Columns)-1].Name, Literal: p.Since(from), IsRequired: len(d.filled) > 0}
+		added := Default{Column: d.Columns[len(d.Columns)-1].Name, Literal: p.Since(from), IsRequired: len(d.notNull) > 0}
 		if p.Accept("not") {
 			p.expect("null")
 			added.IsRequired = true
@@ -305,8 +307,8 @@ func (p *parser) parseAddedColumn(d *Definition) {
 	if isConstraint(p.Next().Word) {
 		p.refuseConstraint(p.Next(), d.Table, strings.ToUpper(p.describeNext()))
 	}
-	if len(d.filled) > 0 && !hasDefault {
-		p.refuseConstraint(d.filled[0].token, d.Table, "NOT NULL")
+	if len(d.notNull) > 0 && !hasDefault {
+		p.refuseConstraint(d.notNull[0].token, d.Table, "NOT NULL")
 	}
 }
 

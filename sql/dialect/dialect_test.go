@@ -10,8 +10,9 @@ import (
 	"aergo/sql/param"
 )
 
-// write returns the first statement of a script as SQLite gets it.
-func write(sql string, values ...any) (*Query, error) {
+// translate parses a script, binds values to its first statement, and returns that statement rewritten for
+// SQLite.
+func translate(sql string, values ...any) (*Query, error) {
 	script, _, err := Parse(sql)
 	if err != nil {
 		return nil, err
@@ -21,11 +22,11 @@ func write(sql string, values ...any) (*Query, error) {
 		return nil, err
 	}
 	script[0].SetParameters(params)
-	return script[0].Write(anyTable{}, false)
+	return script[0].Write(fakeCatalogue{}, false)
 }
 
 func TestKindsOfResults(t *testing.T) {
-	q, err := write("SELECT id + 1, id / 2, 0x10, 1.5, name || 1, id > 2, ?, ?, ?, ? FROM shop", true, []int{1}, 2.5, nil)
+	q, err := translate("SELECT id + 1, id / 2, 0x10, 1.5, name || 1, id > 2, ?, ?, ?, ? FROM shop", true, []int{1}, 2.5, nil)
 	must.Do(t, err)
 
 	var got []Kind
@@ -38,13 +39,13 @@ func TestKindsOfResults(t *testing.T) {
 }
 
 func TestValuesOfParametersStayOutOfTheText(t *testing.T) {
-	q, err := write("SELECT id FROM shop WHERE name = ?", "secret")
+	q, err := translate("SELECT id FROM shop WHERE name = ?", "secret")
 	if err != nil || strings.Contains(q.Text, "secret") || !slices.Contains(q.Values, "secret") {
 		t.Errorf("%+v, %v", q, err)
 	}
 }
 
-// TestErrorsPointAtTheirCause marks with a ^ where each script is refused.
+// TestErrorsPointAtTheirCause checks the column of each error. A ^ in the script marks the expected position.
 func TestErrorsPointAtTheirCause(t *testing.T) {
 	for _, marked := range []string{
 		"SELECT 'ä', ^'open", "SELECT 1 ^/* /* open", "SELECT a^::int", "SELECT a.^", "SELECT 1 ^2", "SELECT (1 ^FROM shop",
@@ -53,7 +54,7 @@ func TestErrorsPointAtTheirCause(t *testing.T) {
 		"CREATE VIEW v AS SELECT ^:a", "SELECT * FROM shop, ^missing", "SELECT id FROM shop WHERE day < ^'01.03.2024'",
 	} {
 		before, after, _ := strings.Cut(marked, "^")
-		_, err := write(before + after)
+		_, err := translate(before + after)
 		if e := new(Error); !errors.As(err, &e) || e.Line != 1 || e.Column != 1+len([]rune(before)) {
 			t.Errorf("%s: %v", marked, err)
 		}

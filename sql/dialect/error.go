@@ -10,10 +10,10 @@ import (
 
 // Error is a problem with a statement, and its position.
 type Error struct {
-	Line, Column int // from 1, the column in characters
+	Line, Column int // 1-based; Column counts characters
 	Detail       string
-	Help         string // what to try
-	Err          error  // what it is about, if that is not the statement itself
+	Help         string // advice for the user
+	Err          error  // the cause; nil means ErrStatement
 }
 
 // ErrStatement is wrapped by errors about a statement that is invalid or cannot be answered.
@@ -23,7 +23,7 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("line %d, column %d: %s", e.Line, e.Column, e.Detail)
 }
 
-// Unwrap returns what the error is about.
+// Unwrap returns e.Err, or ErrStatement if that is nil.
 func (e *Error) Unwrap() error {
 	if e.Err != nil {
 		return e.Err
@@ -31,7 +31,7 @@ func (e *Error) Unwrap() error {
 	return ErrStatement
 }
 
-// Hint returns what to try, or "" if there is no specific advice.
+// Hint returns advice for the user, or "" if there is no specific advice.
 func (e *Error) Hint() string { return e.Help }
 
 // ErrorAt returns an error at a byte offset in the source.
@@ -44,23 +44,24 @@ func ErrorAt(source string, offset int, help, format string, args ...any) *Error
 	}
 }
 
-// failure is what the parser and the resolver panic with to leave their recursion at the first error.
-type failure struct{ err error }
+// bailout is the panic value with which the parser and the resolver leave their recursion at the first error.
+type bailout struct{ err error }
 
-// catch stores the error of a failure in err, and lets other panics pass. Exported functions defer it.
+// catch recovers a bailout and stores its error in err. It re-raises other panics. Exported functions defer
+// it.
 func catch(err *error) {
 	switch cause := recover().(type) {
 	case nil:
-	case failure:
+	case bailout:
 		*err = cause.err
 	default:
 		panic(cause)
 	}
 }
 
-// check fails if there is an error.
+// check panics with a bailout if err is not nil.
 func check(err error) {
 	if err != nil {
-		panic(failure{err})
+		panic(bailout{err})
 	}
 }

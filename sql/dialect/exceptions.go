@@ -9,22 +9,24 @@ import (
 	"aergo/table/value"
 )
 
-// An exception, such as n/a among prices, travels through SQLite as a text with a mark that no value has. It
-// keeps the mark while it is only handed on, to a result or to another query. Wherever it is used, one of two
-// functions stands around it. Statements about columns without exceptions are written without any of this.
+// An exception is a text in a column of another type, such as n/a among prices. It travels through SQLite as
+// a text with a marker that no ordinary value has. It keeps the marker while it is only passed through, to a
+// result or to another query. Wherever it is used as an operand, it is wrapped in one of two SQL functions,
+// guardText or guardValue. Statements about columns without exceptions need no guards.
 
-// guard is the function around an expression that may be an exception.
+// guard is the name of the SQL function that wraps an operand whose value may not fit its column's type (an
+// exception).
 type guard string
 
 const (
-	guardValue guard = "known" // NULL in its place, which is counted
-	guardText  guard = "shown" // its text
+	guardValue guard = "known" // replaces an exception by NULL, and counts it
+	guardText  guard = "shown" // replaces an exception by its text
 )
 
-// guardOperands decides how an expression treats exceptions among its operands, and whether it may be one
-// itself.
+// guardOperands chooses the guards for the operands of e that may be exceptions, and determines whether e may
+// be an exception itself.
 func (e *expr) guardOperands() {
-	if e.does == opQuery && len(e.query.columns) == 1 {
+	if e.op == opQuery && len(e.query.columns) == 1 {
 		e.odd = e.query.columns[0].Odd
 	}
 	for i, a := range e.args {
@@ -34,18 +36,18 @@ func (e *expr) guardOperands() {
 			e.odd = true
 		case e.readsText():
 			a.guard = guardText
-		case e.looksForText(a):
+		case e.comparesWithText(a):
 			a.guardBy(guardText)
 		default:
 			a.guardBy(guardValue)
 		}
 	}
-	if e.does == opKept && e.args[0].ignoresExceptions(e.args[1]) {
+	if e.op == opKept && e.args[0].ignoresExceptions(e.args[1]) {
 		e.as = "or_exception"
 	}
 }
 
-// guardBy puts a function around an expression if it may be an exception, and keeps how its values compare.
+// guardBy wraps e in the guard g if e may be an exception, and preserves its collation.
 func (e *expr) guardBy(g guard) {
 	if e == nil || !e.odd {
 		return
@@ -58,7 +60,7 @@ func (e *expr) guardBy(g guard) {
 // passesThrough reports whether an expression may return an operand unchanged.
 func (e *expr) passesThrough(operand int) bool {
 	last := len(e.args) - 1
-	switch e.does {
+	switch e.op {
 	case opKept:
 		return true
 	case opList:
@@ -80,7 +82,7 @@ func (e *expr) passesThrough(operand int) bool {
 
 // readsText reports whether an expression treats its operands as texts.
 func (e *expr) readsText() bool {
-	switch e.does {
+	switch e.op {
 	case opPostfix:
 		return true
 	case opInfix:
@@ -94,22 +96,22 @@ func (e *expr) readsText() bool {
 		case "date", "time", "datetime", "strftime", "timediff", "printf", "format":
 			return false
 		}
-		return results[e.word] == Text
+		return resultKinds[e.word] == Text
 	}
 	return false
 }
 
-// looksForText reports whether an expression compares an operand for equality with a text that is not a value
-// of its kind, as price = 'n/a' does. IS counts too, since it has an answer for every pair.
-func (e *expr) looksForText(operand *expr) bool {
+// comparesWithText reports whether e compares operand for equality with a text that is not a valid value of
+// the operand's kind, as price = 'n/a' does. IS counts too, since it is defined for every pair of values.
+func (e *expr) comparesWithText(operand *expr) bool {
 	switch {
-	case e.does == opInfix && strings.HasPrefix(e.word, "is"):
-		return e.args[1].does != opLiteral || e.args[1].kind != Bool
-	case e.does == opInfix && !slices.Contains([]string{"=", "==", "!=", "<>"}, e.word):
+	case e.op == opInfix && strings.HasPrefix(e.word, "is"):
+		return e.args[1].op != opLiteral || e.args[1].kind != Bool
+	case e.op == opInfix && !slices.Contains([]string{"=", "==", "!=", "<>"}, e.word):
 		return false
-	case e.does == opCase && operand != e.args[0]:
+	case e.op == opCase && operand != e.args[0]:
 		return false
-	case e.does != opInfix && e.does != opIn && e.does != opCase && (e.does != opCall || e.word != "nullif"):
+	case e.op != opInfix && e.op != opIn && e.op != opCase && (e.op != opCall || e.word != "nullif"):
 		return false
 	}
 	return slices.ContainsFunc(e.args, func(other *expr) bool {
@@ -138,14 +140,15 @@ func (e *expr) mentions(column *expr) bool {
 	if e == nil {
 		return false
 	}
-	if e.does == opColumn {
+	if e.op == opColumn {
 		return e.source == column.source && e.as == column.as
 	}
 	return slices.ContainsFunc(e.args, func(a *expr) bool { return a.mentions(column) })
 }
 
-// sortLast gives a term the collation that sorts exceptions after all values, in either direction. Unlike a
-// function, a collation also works for terms that are the name or number of a result column.
+// sortLast gives a term of ORDER BY the collation that sorts exceptions, the values that do not fit their
+// column's type, after all other values in either direction. Unlike a function, a collation also works for
+// terms that are the name or number of a result column.
 func (t *term) sortLast(results []Column) {
 	by := Column{Kind: t.value.kind, Odd: t.value.odd}
 	if i := t.resultIndex(results); i >= 0 {
@@ -164,21 +167,21 @@ func (t *term) sortLast(results []Column) {
 	}
 }
 
-// resultIndex returns the result that a term means by its name or number, or -1.
+// resultIndex returns the index of the result column that a term refers to by name or number, or -1.
 func (t *term) resultIndex(results []Column) int {
 	switch e := t.value; {
-	case e.does == opLiteral && e.kind == Integer && e.parameter == nil:
+	case e.op == opLiteral && e.kind == Integer && e.parameter == nil:
 		if n, err := strconv.Atoi(e.token.Text); err == nil && n >= 1 && n <= len(results) {
 			return n - 1
 		}
-	case e.does == opColumn && len(e.names) == 1:
+	case e.op == opColumn && len(e.names) == 1:
 		return slices.IndexFunc(results, func(c Column) bool { return strings.EqualFold(c.Name, e.names[0].Unquoted()) })
 	}
 	return -1
 }
 
-// findBools finds the expression that a term of a single SELECT sorts by, if that is a bool with
-// exceptions.
+// findBools sets t.bools to the expression by which the ORDER BY term t of a simple SELECT sorts. It does so
+// only if that expression is of boolean type but may yield a value that is not a boolean (an exception).
 func (t *term) findBools(p *selectCore, results []Column) {
 	by := t.value
 	if i := t.resultIndex(results); i >= 0 && len(p.items) == len(results) && !p.items[i].star {
@@ -189,7 +192,7 @@ func (t *term) findBools(p *selectCore, results []Column) {
 	}
 }
 
-// writeGuarded writes an expression with the function around it that deals with exceptions.
+// writeGuarded writes an expression inside its guard function, if it has one.
 func (w *writer) writeGuarded(e *expr) {
 	if e.guard == "" {
 		w.writeBare(e)

@@ -61,7 +61,7 @@ func (p *parser) parseClause(keyword string) *expr {
 	return p.parseValue()
 }
 
-// checkDepth records the depth of an expression, and refuses one that is too deep.
+// checkDepth records the depth of an expression, and fails if it exceeds maxChain.
 func (p *parser) checkDepth(e *expr) *expr {
 	for _, a := range e.args {
 		if a != nil {
@@ -74,7 +74,7 @@ func (p *parser) checkDepth(e *expr) *expr {
 	return e
 }
 
-// parseExpr reads an expression whose operators bind tighter than a level.
+// parseExpr reads an expression whose operators have a higher precedence than above.
 func (p *parser) parseExpr(above int) *expr {
 	p.enter()
 	defer p.leave()
@@ -92,13 +92,13 @@ func (p *parser) parseExpr(above int) *expr {
 // parseOperator reads an infix or postfix operator, and its other operands.
 func (p *parser) parseOperator(left *expr, level int) *expr {
 	t := p.Take()
-	e := &expr{does: opInfix, token: t, word: t.Word}
+	e := &expr{op: opInfix, token: t, word: t.Word}
 	switch t.Word {
 	case "isnull", "notnull":
-		e.does, e.args = opPostfix, []*expr{left}
+		e.op, e.args = opPostfix, []*expr{left}
 		return e
 	case "collate":
-		e.does, e.word, e.args = opCollate, p.parseIdentifier().Text, []*expr{left}
+		e.op, e.word, e.args = opCollate, p.parseIdentifier().Text, []*expr{left}
 		return e
 	case "is":
 		if p.Accept("not") {
@@ -109,28 +109,28 @@ func (p *parser) parseOperator(left *expr, level int) *expr {
 		}
 	case "not":
 		if p.Accept("null") {
-			e.does, e.word, e.args = opPostfix, "notnull", []*expr{left}
+			e.op, e.word, e.args = opPostfix, "notnull", []*expr{left}
 			return e
 		}
 		e.word = "not " + p.Take().Word
 	}
 	switch strings.TrimPrefix(e.word, "not ") {
 	case "between":
-		e.does = opBetween
+		e.op = opBetween
 		low := p.parseExpr(levelEqual)
 		p.expect("and")
 		e.args = []*expr{left, low, p.parseExpr(levelEqual)}
 	case "in":
-		e.does = opIn
+		e.op = opIn
 		e.args = []*expr{left}
 		p.parseInSet(e)
 	case "match":
-		search := &expr{does: opCall, token: t, word: "matches", call: &call{}, args: []*expr{left, p.parseExpr(level)}}
+		search := &expr{op: opCall, token: t, word: "matches", call: &call{}, args: []*expr{left, p.parseExpr(level)}}
 		if e.word == "match" {
 			return search
 		}
-		e.does, e.word, e.args = opList, "", []*expr{
-			p.checkDepth(&expr{does: opPrefix, token: t, word: "not", args: []*expr{p.checkDepth(search)}}),
+		e.op, e.word, e.args = opList, "", []*expr{
+			p.checkDepth(&expr{op: opPrefix, token: t, word: "not", args: []*expr{p.checkDepth(search)}}),
 		}
 	case "like", "glob", "regexp":
 		e.args = []*expr{left, p.parseExpr(level)}
@@ -146,7 +146,7 @@ func (p *parser) parseOperator(left *expr, level int) *expr {
 // parseInSet reads the right side of IN.
 func (p *parser) parseInSet(e *expr) {
 	switch {
-	case !p.Is("("): // a table with one column
+	case !p.Is("("): // IN followed by the name of a one-column table
 		e.query = &query{parts: []*selectCore{{items: []*item{{star: true}}, from: []*source{p.parseSource("")}}}}
 	case p.atSubquery():
 		e.query = p.parseSubquery()
@@ -158,7 +158,7 @@ func (p *parser) parseInSet(e *expr) {
 // parseOperand reads an expression that does not begin with another expression.
 func (p *parser) parseOperand() *expr {
 	t := p.Next()
-	e := &expr{does: opLiteral, token: t, word: t.Word}
+	e := &expr{op: opLiteral, token: t, word: t.Word}
 	switch {
 	case t.Kind == lexer.String, t.Kind == lexer.Bytes, t.Kind == lexer.Number:
 		p.Pos++
@@ -168,30 +168,30 @@ func (p *parser) parseOperand() *expr {
 		p.Pos++
 	case p.Is("-", "+", "~"):
 		p.Pos++
-		e.does, e.args = opPrefix, []*expr{p.parseExpr(levelCollate)}
+		e.op, e.args = opPrefix, []*expr{p.parseExpr(levelCollate)}
 	case p.Accept("not"):
-		e.does, e.args = opPrefix, []*expr{p.parseExpr(levelNot)}
+		e.op, e.args = opPrefix, []*expr{p.parseExpr(levelNot)}
 	case p.atSubquery():
-		e.does, e.query = opQuery, p.parseSubquery()
+		e.op, e.query = opQuery, p.parseSubquery()
 	case p.Is("("):
-		e.does, e.args = opList, parseBracketed(p, p.parseValue)
+		e.op, e.args = opList, parseBracketed(p, p.parseValue)
 	case p.Is("case", "cast", "exists") && slices.Contains([]string{",", ")", "=", "from"}, p.Peek(1).Word):
 		p.refuseKeyword()
 	case p.Accept("case"):
 		p.parseCase(e)
 	case p.Accept("exists"):
-		e.does, e.query = opExists, p.parseSubquery()
+		e.op, e.query = opExists, p.parseSubquery()
 	case p.Accept("cast"):
 		p.parseCast(e)
 	case t.Kind == lexer.Word && p.Peek(1).Word == "(" && (!isReserved(t.Word) || p.Is("like", "glob", "regexp", "match", "left", "right")):
 		p.parseCall(e)
-	case p.isName() && p.Peek(1).Word == "." && p.Peek(3).Word == "(": // of a contract
+	case p.isName() && p.Peek(1).Word == "." && p.Peek(3).Word == "(": // a call of a contract's function
 		e.names = []token{p.Take(), p.Peek(1)}
 		e.word = e.names[0].Unquoted() + "." + e.names[1].Unquoted()
 		p.Pos++
 		p.parseCall(e)
 	case p.isName():
-		e.does = opColumn
+		e.op = opColumn
 		e.names = []token{p.Take()}
 		for p.Accept(".") {
 			if kind := p.Next().Kind; kind != lexer.Word && kind != lexer.Name { // after a dot any word is a name
@@ -208,7 +208,7 @@ func (p *parser) parseOperand() *expr {
 // parseCase reads CASE ... END. The first argument is the operand and the last is the ELSE; either may be
 // nil.
 func (p *parser) parseCase(e *expr) {
-	e.does, e.args = opCase, []*expr{nil}
+	e.op, e.args = opCase, []*expr{nil}
 	if !p.Is("when") {
 		e.args[0] = p.parseValue()
 	}
@@ -222,10 +222,11 @@ func (p *parser) parseCase(e *expr) {
 	p.expect("end")
 }
 
-// parseCast reads CAST(value AS type), with what the type has in brackets as further arguments.
+// parseCast reads CAST(value AS type). Parameters of the type, as in DECIMAL(10, 2), become further
+// arguments.
 func (p *parser) parseCast(e *expr) {
 	p.expect("(")
-	e.does, e.args = opCast, []*expr{p.parseValue()}
+	e.op, e.args = opCast, []*expr{p.parseValue()}
 	p.expect("as")
 	var words []string
 	for p.Next().Kind == lexer.Word || p.Next().Kind == lexer.Name {
@@ -242,9 +243,9 @@ func (p *parser) parseCast(e *expr) {
 func (p *parser) parseCall(e *expr) {
 	p.Take()
 	p.expect("(")
-	e.does, e.call = opCall, &call{}
+	e.op, e.call = opCall, &call{}
 	if e.call.distinct = p.Accept("distinct"); !e.call.distinct {
-		p.Accept("all") // which is what is meant anyhow
+		p.Accept("all") // ALL is the default
 	}
 	if p.Accept("*") {
 		e.call.star = true

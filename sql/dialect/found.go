@@ -7,19 +7,20 @@ import (
 	"aergo/sql/lexer"
 )
 
-// The columns that TargetRowsQuery returns for each column that is set.
+// The columns that TargetRowsQuery returns for each assignment.
 const (
-	FoundCurrent = iota // its value
-	FoundNext           // the value that it gets
-	FoundAdded          // what is added to its value; NULL unless that is known without the row
+	FoundCurrent = iota // the column's current value
+	FoundNext           // the column's new value
+	FoundAdded          // the increment; NULL unless it is independent of the row
 	foundPerSet
 )
 
-// FoundSet returns the index of one of these columns in a row of TargetRowsQuery.
-func FoundSet(set, what int) int { return 1 + set*foundPerSet + what }
+// FoundSet returns an index into a row of TargetRowsQuery. set is the number of an assignment in the SET
+// clause, and column selects one of its result columns, such as FoundNext.
+func FoundSet(set, column int) int { return 1 + set*foundPerSet + column }
 
 // TargetRowsQuery returns the query that finds the rows which an UPDATE or a DELETE changes. Its first column
-// is the encoded key of a row; see FoundSet for those that follow.
+// is the encoded key of a row; see FoundSet for the other columns.
 func (s *Statement) TargetRowsQuery() *Statement {
 	c := s.change
 	p := &selectCore{items: []*item{keyOf(c.target)}, from: []*source{c.target}, where: c.where}
@@ -36,9 +37,9 @@ func (s *Statement) TargetRowsQuery() *Statement {
 	return s.withQuery(&query{at: s.at, common: c.common, parts: []*selectCore{p}})
 }
 
-// InsertedRowsQuery returns the query for the rows that an INSERT writes. If it updates existing rows, each
-// row goes on with whether to update, and then the columns of TargetRowsQuery. The key is NULL if there is no
-// existing row.
+// InsertedRowsQuery returns the query for the rows that an INSERT writes. With ON CONFLICT DO UPDATE, each
+// row has more columns: whether to update, and then the columns of TargetRowsQuery. The key is NULL if there
+// is no existing row.
 func (s *Statement) InsertedRowsQuery(columns, key []string) *Statement {
 	c := s.change
 	if c.conflict != ConflictUpdates {
@@ -47,7 +48,7 @@ func (s *Statement) InsertedRowsQuery(columns, key []string) *Statement {
 		return s.withQuery(&rows)
 	}
 	excluded := &commonTable{name: nameToken("excluded", s.at), query: c.rows}
-	given, there := &source{name: excluded.name, isApart: true}, *c.target
+	given, there := &source{name: excluded.name, isQualifiedOnly: true}, *c.target
 	there.isMain = true
 	p := &selectCore{from: []*source{given, &there}}
 	for _, name := range columns {
@@ -79,7 +80,7 @@ func (s *Statement) withQuery(q *query) *Statement {
 }
 
 func (s *Statement) combine(word string, a, b *expr) *expr {
-	return &expr{does: opInfix, word: word, token: token{Kind: lexer.Sign, At: s.at, Text: word, Word: word}, args: []*expr{a, b}}
+	return &expr{op: opInfix, word: word, token: token{Kind: lexer.Sign, At: s.at, Text: word, Word: word}, args: []*expr{a, b}}
 }
 
 func nameToken(name string, at int) token {
@@ -88,23 +89,23 @@ func nameToken(name string, at int) token {
 
 func literal(word string, at int) *expr {
 	lower := strings.ToLower(word)
-	return &expr{does: opLiteral, word: lower, token: token{Kind: lexer.Word, At: at, Text: word, Word: lower}}
+	return &expr{op: opLiteral, word: lower, token: token{Kind: lexer.Word, At: at, Text: word, Word: lower}}
 }
 
 func columnOf(s *source, name string, at int) *expr {
-	return &expr{does: opColumn, token: nameToken(name, at), names: []token{nameToken(s.visibleName(), at), nameToken(name, at)}}
+	return &expr{op: opColumn, token: nameToken(name, at), names: []token{nameToken(s.visibleName(), at), nameToken(name, at)}}
 }
 
-// keyOf is the encoded key of a row.
+// keyOf returns a result column with the encoded key of the rows of s.
 func keyOf(s *source) *item {
-	return &item{value: &expr{does: opKey, token: s.name, keyOf: s}, alias: new(nameToken(KeyColumn, s.name.At))}
+	return &item{value: &expr{op: opKey, token: s.name, keyOf: s}, alias: new(nameToken(KeyColumn, s.name.At))}
 }
 
-// incrementFinder finds out what an assignment adds to its column: 5 for n = n + 5. Two branches can both
-// add.
+// incrementFinder extracts the amount that an assignment adds to its column: 5 for n = n + 5. Unlike new
+// values, increments from two branches can be merged.
 type incrementFinder struct {
 	target *source
-	others []*source // whose columns do not depend on the row that is changed
+	others []*source // sources that do not depend on the changed row
 }
 
 // items returns the columns of TargetRowsQuery for an assignment.
@@ -114,7 +115,7 @@ func (a incrementFinder) items(set assignment) []*item {
 	if !ok || added == nil {
 		added = literal("NULL", at)
 	}
-	next := &expr{does: opKept, token: set.value.token, args: []*expr{set.value, columnOf(a.target, set.column.text, at)}}
+	next := &expr{op: opKept, token: set.value.token, args: []*expr{set.value, columnOf(a.target, set.column.text, at)}}
 	return []*item{{value: columnOf(a.target, set.column.text, at)}, {value: next}, {value: added.clone()}}
 }
 
@@ -122,20 +123,20 @@ func (a incrementFinder) items(set assignment) []*item {
 // false if the expression is not such a sum, or if the remainder depends on the row or on a query.
 func (a incrementFinder) remainder(e *expr, column string) (*expr, bool) {
 	switch {
-	case e.does == opList && len(e.args) == 1:
+	case e.op == opList && len(e.args) == 1:
 		return a.remainder(e.args[0], column)
-	case e.does == opColumn:
+	case e.op == opColumn:
 		return nil, a.isColumn(e, column)
-	case e.does != opInfix || e.word != "+" && e.word != "-":
+	case e.op != opInfix || e.word != "+" && e.word != "-":
 		return nil, false
 	}
 	left, right := e.args[0], e.args[1]
 	if rest, ok := a.remainder(left, column); ok && a.isIndependent(right) {
 		switch {
 		case rest != nil:
-			return &expr{does: opInfix, word: e.word, token: e.token, args: []*expr{rest, right}}, true
+			return &expr{op: opInfix, word: e.word, token: e.token, args: []*expr{rest, right}}, true
 		case e.word == "-":
-			return &expr{does: opPrefix, word: "-", token: e.token, args: []*expr{right}}, true
+			return &expr{op: opPrefix, word: "-", token: e.token, args: []*expr{right}}, true
 		}
 		return right, true
 	}
@@ -143,7 +144,7 @@ func (a incrementFinder) remainder(e *expr, column string) (*expr, bool) {
 		if rest == nil {
 			return left, true
 		}
-		return &expr{does: opInfix, word: "+", token: e.token, args: []*expr{left, rest}}, true
+		return &expr{op: opInfix, word: "+", token: e.token, args: []*expr{left, rest}}, true
 	}
 	return nil, false
 }
@@ -162,7 +163,7 @@ func (a incrementFinder) isIndependent(e *expr) bool {
 	if e.query != nil || e.call != nil {
 		return false // a function may give another value each time
 	}
-	if e.does == opColumn {
+	if e.op == opColumn {
 		return len(e.names) > 1 && slices.ContainsFunc(a.others, func(s *source) bool {
 			return strings.EqualFold(s.visibleName(), e.names[0].Unquoted())
 		})

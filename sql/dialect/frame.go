@@ -9,15 +9,15 @@ import (
 	"aergo/table/decimal"
 )
 
-// SQLite measures the distances of RANGE n PRECEDING only between its own numbers, and takes exact numbers
-// for texts, whose frame has nothing but their peers. So such a window is sorted by its values in millionths,
-// as integers, and its offsets are written in millionths too. Floats would lose rows at the edge of a frame:
-// 0.8 - 0.1 is above 0.7.
+// SQLite measures the distances of RANGE n PRECEDING only between its native numbers. aergo's exact numbers
+// are texts to SQLite, so the frame of a row would contain only the rows with the same value. Therefore such
+// a window is sorted by its values in millionths, as integers, and its offsets are written in millionths too.
+// Floats would lose rows at the edge of a frame: 0.8-0.1 is above 0.7.
 
 // RangePlaces is how many decimal places the values of a RANGE frame can have.
 const RangePlaces = 6
 
-// RangeFunction is the function that turns an exact number into millionths, or fails.
+// RangeFunction is the SQL function that converts an exact number to millionths, or fails.
 const RangeFunction = "range_units"
 
 // resolveRange decides whether the frame of a window is measured in millionths.
@@ -30,9 +30,9 @@ func (r *resolver) resolveRange(w *window, sc *scope) {
 
 	whole := w.withBases(sc.windows)
 	if len(whole.order) != 1 {
-		return // which SQLite refuses
+		return // SQLite will report the error
 	}
-	if w.base != nil { // WINDOW is resolved after the results
+	if w.base != nil { // the WINDOW clause has not been resolved yet
 		r.resolveAll(whole.partition, sc)
 		r.resolveTerms(whole.order, sc, nil)
 	}
@@ -59,8 +59,8 @@ func (r *resolver) resolveRange(w *window, sc *scope) {
 	w.scaled = whole
 }
 
-// RangeUnits returns a number in millionths. It returns false if that is no integer, or so large that adding
-// an offset could overflow.
+// RangeUnits returns a number in millionths. It returns false if the result is not an integer, or is so large
+// that adding an offset could overflow.
 func RangeUnits(n decimal.Number) (int64, bool) {
 	const most = 1e18
 	units, ok := n.Mul(decimal.Int(1e6)).Int64()
@@ -73,7 +73,7 @@ func (w *window) withBases(named []*window) *window {
 	for w.base != nil {
 		at := slices.IndexFunc(named, func(other *window) bool { return strings.EqualFold(other.name.Unquoted(), w.base.Unquoted()) })
 		if at < 0 {
-			return &window{} // which SQLite refuses
+			return &window{} // unknown base; SQLite will report the error
 		}
 		w, named = named[at], named[:at]
 		out.partition, out.order = slices.Concat(w.partition, out.partition), slices.Concat(w.order, out.order)

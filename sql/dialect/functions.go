@@ -1,7 +1,7 @@
 package dialect
 
-// results are the result kinds of SQLite's functions, where these do not depend on the arguments.
-var results = map[string]Kind{
+// resultKinds holds the result kinds of SQLite's functions, where these do not depend on the arguments.
+var resultKinds = map[string]Kind{
 	"count": Integer, "length": Integer, "octet_length": Integer, "instr": Integer, "unicode": Integer, "sign": Integer, "row_number": Integer,
 	"rank": Integer, "dense_rank": Integer, "ntile": Integer, "json_array_length": Integer, "unixepoch": Integer,
 	"json_valid": Bool, "like": Bool, "glob": Bool, "regexp_like": Bool, "like_as_glob": Text, "split_part": Text,
@@ -32,7 +32,7 @@ func (r *resolver) resolveCall(e *expr, sc *scope) {
 	r.isRandom = r.isRandom || e.word == "random" || e.word == "randomblob"
 	switch e.word {
 	case "sum", "abs":
-		if e.kind = Integer; !native { // else SQLite's own are exact, and fail rather than to round
+		if e.kind = Integer; !native { // SQLite's versions are exact for integers, and fail on overflow
 			e.useExactFunction(e.word)
 		}
 	case "avg", "total", "round", "floor", "mod", "median", "stddev_pop", "stddev_samp", "var_pop", "var_samp":
@@ -71,7 +71,7 @@ func (r *resolver) resolveCall(e *expr, sc *scope) {
 		}
 		e.setResultKind(kindOf(values...))
 	case "matches", "match_rank":
-		e.as, e.kind = e.word, results[e.word]
+		e.as, e.kind = e.word, resultKinds[e.word]
 	case "typeof":
 		if e.kind = Text; kindOf(e.args...).isExact() {
 			e.as = "num_typeof"
@@ -79,7 +79,7 @@ func (r *resolver) resolveCall(e *expr, sc *scope) {
 	case "as_date", "as_time", "as_timestamp", "as_timestamptz", "to_timestamp", "to_char", "date_part", "date_trunc", "date_add", "timezone":
 		e.setResultKind(e.kindOfCalendar())
 	default:
-		e.kind = results[e.word]
+		e.kind = resultKinds[e.word]
 		e.adaptForJSON()
 	}
 }
@@ -87,7 +87,7 @@ func (r *resolver) resolveCall(e *expr, sc *scope) {
 // adaptForJSON makes functions that build JSON treat exact numbers as numbers, and JSON as JSON, rather than
 // as strings.
 func (e *expr) adaptForJSON() {
-	from, every := 0, 1 // which arguments are values
+	from, every := 0, 1 // the first value argument, and the step to the next
 	switch e.word {
 	case "json_array", "json_group_array", "json_quote":
 	case "json_object", "json_group_object":

@@ -8,10 +8,10 @@ import (
 	"aergo/sql/lexer"
 )
 
-// anyTable is a catalogue that has every table but "missing", each with a column of most kinds.
-type anyTable struct{}
+// fakeCatalogue is a catalogue in which every table except "missing" exists, with columns of most kinds.
+type fakeCatalogue struct{}
 
-func (anyTable) Table(name, _ string, each bool) (*Table, error) {
+func (fakeCatalogue) Table(name, _ string, each bool) (*Table, error) {
 	if name == "missing" {
 		return nil, errors.New("no such table")
 	}
@@ -22,23 +22,25 @@ func (anyTable) Table(name, _ string, each bool) (*Table, error) {
 	}}, nil
 }
 
-func (anyTable) Function(name string) (*Table, error) {
+func (fakeCatalogue) Function(name string) (*Table, error) {
 	if name != "json_each" {
 		return nil, nil
 	}
 	return &Table{Name: name, Takes: true, Columns: []Column{{Name: "value", Kind: Unknown}}}, nil
 }
 
-func (anyTable) Count(_ *Table, all []Condition) (uint64, bool, error) { return 2, len(all) < 2, nil }
+func (fakeCatalogue) Count(_ *Table, all []Condition) (uint64, bool, error) {
+	return 2, len(all) < 2, nil
+}
 
-func (anyTable) Narrow(t *Table, _ ScanRequest) (*Table, error) { return t, nil }
+func (fakeCatalogue) Narrow(t *Table, _ ScanRequest) (*Table, error) { return t, nil }
 
-func (anyTable) Routine(_, _, _ string) (Routine, error) {
+func (fakeCatalogue) Routine(_, _, _ string) (Routine, error) {
 	return Routine{Parameters: []Kind{Text}, Result: Number}, nil
 }
 
-// FuzzScripts takes a script the way that sqlquery and sqledit do. Whatever it is, it is refused at a place,
-// or becomes one statement for SQLite for each of its own.
+// FuzzScripts parses and rewrites a script as sqlquery and sqledit do. Any input must either fail with an
+// error that has a position, or yield exactly one SQLite statement for each of its statements.
 func FuzzScripts(f *testing.F) {
 	for _, script := range []string{
 		`SELECT 'shop'.*, shop.'name', "home".city FROM shop, wide`,
@@ -79,7 +81,7 @@ func FuzzScripts(f *testing.F) {
 				continue
 			}
 			for _, wide := range []bool{false, true} {
-				q, err := s.Write(anyTable{}, wide)
+				q, err := s.Write(fakeCatalogue{}, wide)
 				if wantPosition(t, script, err); err != nil {
 					break
 				}
@@ -90,7 +92,7 @@ func FuzzScripts(f *testing.F) {
 	})
 }
 
-// wantPosition fails for an error that does not point into the script.
+// wantPosition fails the test if err is not nil and has no position within the script.
 func wantPosition(t *testing.T, script string, err error) {
 	t.Helper()
 	var at *Error
@@ -99,7 +101,8 @@ func wantPosition(t *testing.T, script string, err error) {
 	}
 }
 
-// wantOneStatement fails if a quote is left open, or if SQLite would stop before the end.
+// wantOneStatement fails the test if the SQL in written has a semicolon, a stray character, or an
+// unterminated quote or comment.
 func wantOneStatement(t *testing.T, written string) {
 	t.Helper()
 	for token := range lexer.SQLite.Tokens(written) {

@@ -2,7 +2,7 @@ package dialect
 
 // Index is the content of a CREATE INDEX or DROP INDEX.
 type Index struct {
-	Name    string // empty if a new one is given none
+	Name    string // empty if CREATE INDEX gives no name
 	Columns []string
 	Unique  bool
 }
@@ -12,7 +12,7 @@ func (p *parser) parseCreateIndex() *Definition {
 	p.expect("create")
 	x := Index{Unique: p.Accept("unique")}
 	p.expect("index")
-	p.Accept("concurrently") // nobody waits for an index
+	p.Accept("concurrently") // ignored: creating an index never blocks others
 
 	d := &Definition{Tolerant: p.parseIfExists("not")}
 	if !p.Is("on") {

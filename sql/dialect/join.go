@@ -11,13 +11,13 @@ import (
 type Join struct {
 	Tables     []JoinTable
 	Equalities []Equality
-	Columns    []JoinColumn // of the result
+	Columns    []JoinColumn // the result columns
 }
 
 // JoinTable is a use of a table in a join.
 type JoinTable struct {
-	Name       string // in the statement
-	IsLeft     bool   // it comes after LEFT JOIN
+	Name       string // its name or alias in the statement
+	IsLeft     bool   // the table is the right side of a LEFT JOIN
 	Conditions []Condition
 }
 
@@ -27,10 +27,10 @@ type JoinColumn struct {
 	Name  string
 }
 
-// Equality says that two columns of the same kind, in different tables, are equal.
+// Equality is a condition that two columns of the same kind, in different tables, are equal.
 type Equality struct {
 	Sides [2]JoinColumn
-	Left  int // the table in whose LEFT JOIN it stands; -1 if it holds for every result
+	Left  int // the table whose LEFT JOIN has this condition; -1 if it holds for every result
 }
 
 // asJoin describes a resolved query as a join. It returns nil if the query does anything else.
@@ -72,14 +72,15 @@ func (q *query) asJoin() *Join {
 
 // isPlainTable reports whether a source is a whole table of the repository, joined by an inner or left join.
 func (s *source) isPlainTable() bool {
-	return s.table != nil && s.table.Key != nil && !s.table.Takes && s.view == nil && s.keys == nil && s.using == nil && !s.isApart &&
+	return s.table != nil && s.table.Key != nil && !s.table.Takes && s.view == nil && s.keys == nil && s.using == nil && !s.isQualifiedOnly &&
 		slices.Contains([]string{"", ",", "JOIN", "INNER JOIN", "CROSS JOIN", "LEFT JOIN", "LEFT OUTER JOIN"}, s.join)
 }
 
-// addEqualities reports whether all the expressions are equalities of columns.
+// addEqualities adds the expressions in all to j.Equalities, and reports whether each is an equality of
+// columns.
 func (j *Join) addEqualities(p *selectCore, all []*expr, left int) bool {
 	for _, e := range all {
-		if e.does != opInfix || e.word != "=" && e.word != "==" || e.args[0].kind != e.args[1].kind {
+		if e.op != opInfix || e.word != "=" && e.word != "==" || e.args[0].kind != e.args[1].kind {
 			return false
 		}
 		a, isColumnA := p.joinColumn(e.args[0])
@@ -92,7 +93,7 @@ func (j *Join) addEqualities(p *selectCore, all []*expr, left int) bool {
 	return true
 }
 
-// addColumns reports whether all the results are columns of the tables.
+// addColumns adds the result columns to j.Columns, and reports whether each is a plain column of a table.
 func (j *Join) addColumns(p *selectCore) bool {
 	for _, it := range p.items {
 		if !it.star {
@@ -115,8 +116,8 @@ func (j *Join) addColumns(p *selectCore) bool {
 	return true
 }
 
-// joinColumn returns the column that an expression is, and false if it is anything else.
+// joinColumn returns the column that e refers to, and false if e is not a plain column.
 func (p *selectCore) joinColumn(e *expr) (JoinColumn, bool) {
 	table := slices.Index(p.from, e.source)
-	return JoinColumn{table, e.as}, e.does == opColumn && table >= 0 && e.wrap == wrapNone && !e.odd && p.isUnambiguous(e)
+	return JoinColumn{table, e.as}, e.op == opColumn && table >= 0 && e.wrap == wrapNone && !e.odd && p.isUnambiguous(e)
 }

@@ -8,7 +8,8 @@ import (
 	"aergo/table/decimal"
 )
 
-// commonKind returns the common kind of values of several kinds.
+// commonKind returns the [Kind] that can represent values of all the given kinds, or Unknown if there is
+// none.
 func commonKind(kinds ...Kind) Kind {
 	out := Null
 	for _, k := range kinds {
@@ -77,7 +78,7 @@ func (r *resolver) resolveWindow(w *window, sc *scope) {
 // resolveExpr infers the kind of an expression, and how it has to be written for that kind.
 func (r *resolver) resolveExpr(e *expr, sc *scope) {
 	e.kind, e.source, e.as, e.wrap = Unknown, nil, "", wrapNone
-	e.odd, e.guard, e.instead = false, "", nil
+	e.odd, e.guard, e.override = false, "", nil
 	if e.isSearch() {
 		before := len(e.args)
 		e.expandSearchColumns(sc)
@@ -97,20 +98,20 @@ func (r *resolver) resolveExpr(e *expr, sc *scope) {
 	if r.hasParameters {
 		e.expectOperands()
 	}
-	r.mixesKinds = r.mixesKinds || e.does == opCollate || e.does == opIn && e.query != nil && !e.isInOwnKind()
+	r.mixesKinds = r.mixesKinds || e.op == opCollate || e.op == opIn && e.query != nil && !e.isInOwnKind()
 	r.resolveOperation(e, sc)
 	e.guardOperands()
 	r.checkDates(e)
 }
 
-// isInOwnKind reports whether an IN looks for a value among those of a query that have the same kind.
+// isInOwnKind reports whether the subquery of an IN returns values of the same kind as its left side.
 func (e *expr) isInOwnKind() bool {
 	return len(e.query.columns) == 1 && e.query.columns[0].Kind == e.args[0].kind
 }
 
 // resolveOperation resolves an expression whose operands are resolved.
 func (r *resolver) resolveOperation(e *expr, sc *scope) {
-	switch e.does {
+	switch e.op {
 	case opLiteral:
 		r.resolveLiteral(e)
 	case opColumn:
@@ -166,7 +167,8 @@ func (r *resolver) resolveOperation(e *expr, sc *scope) {
 	}
 }
 
-// setResultKind sets the kind of an expression in which SQLite passes values on and drops their collation.
+// setResultKind sets the kind of an expression whose result loses its collation in SQLite, and adds the
+// wrapper that restores the collation.
 func (e *expr) setResultKind(kind Kind) {
 	if e.kind = kind; kind.isExact() {
 		e.wrap = wrapExact
@@ -175,7 +177,7 @@ func (e *expr) setResultKind(kind Kind) {
 	}
 }
 
-// useExactFunction hands an operation to an exact function.
+// useExactFunction makes e a call of the exact-arithmetic function num_NAME.
 func (e *expr) useExactFunction(name string) {
 	e.as, e.kind, e.wrap = "num_"+name, Number, wrapExact
 }
@@ -194,14 +196,14 @@ func (r *resolver) resolveLiteral(e *expr) {
 		if e.kind = Integer; lexer.IsHex(e.token.Text) {
 			return
 		}
-		e.as = strings.ReplaceAll(e.token.Text, "_", "") // 1_000
+		e.as = strings.ReplaceAll(e.token.Text, "_", "") // digit separators, as in 1_000
 		n, ok := decimal.ParseLenient([]byte(e.as))
 		if !ok {
 			r.refuse(e.token, "", "%s is not a number", e.token.Text)
 		}
 		if _, fits := n.Int64(); !fits || n.Scale() > 0 || n.Coefficient().String() != e.as {
 			e.kind, e.wrap, e.as = Number, wrapExact, "'"+string(n.Append(nil))+"'"
-			r.chargeMemory(e.token.At, max(len(e.as)-len(e.token.Text), 0)) // 1e900
+			r.chargeMemory(e.token.At, max(len(e.as)-len(e.token.Text), 0)) // a literal such as 1e900 expands to many digits
 		}
 	default:
 		switch e.word {
@@ -219,17 +221,17 @@ func (r *resolver) resolveLiteral(e *expr) {
 const shortDigits = 15
 
 // isShort reports whether an expression is a literal that SQLite compares correctly with integers.
-func (e *expr) isShort() bool { return e.does == opLiteral && len(e.token.Text) <= shortDigits }
+func (e *expr) isShort() bool { return e.op == opLiteral && len(e.token.Text) <= shortDigits }
 
-// makeComparable makes values comparable: native integers become exact numbers if others are, and dates get
-// their collation.
+// makeComparable makes values comparable with each other: native integers become exact numbers if other
+// values are exact, and dates get their collation.
 func makeComparable(all ...*expr) {
 	makeDatesComparable(all...)
 	if !slices.ContainsFunc(all, func(e *expr) bool { return e != nil && e.kind.isExact() && !e.isShort() }) {
 		return
 	}
 	for _, e := range all {
-		if e != nil && e.does != opLiteral {
+		if e != nil && e.op != opLiteral {
 			e.makeExact()
 		}
 	}
@@ -243,8 +245,8 @@ func (r *resolver) resolvePrefix(e *expr) {
 	case e.word == "~":
 		operand.makeNativeInteger()
 		e.kind = Integer
-	case e.word == "+" || operand.does == opLiteral && operand.kind == Integer:
-		e.kind = operand.kind // -5
+	case e.word == "+" || operand.op == opLiteral && operand.kind == Integer:
+		e.kind = operand.kind // a literal such as -5 needs no function
 	case operand.kind.isNative() && !r.wide:
 		e.as, e.kind = "int_neg", Integer
 	default:
@@ -285,7 +287,7 @@ func (r *resolver) resolveInfix(e *expr) {
 	}
 }
 
-// resolveCast resolves a CAST. SQLite's own would turn decimals into floats, and a date into its year.
+// resolveCast resolves a CAST. SQLite's own CAST would turn decimals into floats, and a date into its year.
 func (r *resolver) resolveCast(e *expr) {
 	is := func(words ...string) bool {
 		return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(e.word, w) })

@@ -8,23 +8,23 @@ import (
 // ErrLimit is wrapped by errors about statements that would take too much memory.
 var ErrLimit = problem.New("query.limit", "the query exceeds a limit")
 
-// MaxScriptBytes bounds a script.
+// MaxScriptBytes is the maximum size of a script.
 const MaxScriptBytes = 16 << 20
 
-// Bounds of what is parsed, beside lexer.MaxTokens.
+// Limits of the parser, in addition to lexer.MaxTokens.
 const (
-	maxStatements = 1 << 20 // of a script
-	maxDepth      = 200     // of brackets and queries inside each other
-	maxChain      = 900     // of operators, as in a OR b OR c
-	maxHeight     = 5000    // of an expression, through all queries and views in it; SQLite takes 1,000
+	maxStatements = 1 << 20 // statements in a script
+	maxDepth      = 200     // nesting of brackets and queries
+	maxChain      = 900     // chained operators, as in a OR b OR c
+	maxHeight     = 5000    // height of an expression, including its queries and views; SQLite allows 1,000
 )
 
-// A short statement can stand for a long one: each level of SELECT *, * doubles the columns, and each use of
-// a view repeats its query. These bound the result.
+// A short statement can expand to a long one: each level of SELECT *, * doubles the columns, and each use of
+// a view repeats its query. These constants limit the expansion.
 const (
-	maxExpansionBytes = 64 << 20            // that a resolver adds to a statement
-	maxWrittenBytes   = 40 << 20            // of the text for SQLite
-	maxWrittenTokens  = 4 * lexer.MaxTokens // likewise
+	maxExpansionBytes = 64 << 20            // memory that a resolver adds to a statement
+	maxWrittenBytes   = 40 << 20            // size of the text for SQLite
+	maxWrittenTokens  = 4 * lexer.MaxTokens // tokens in the text for SQLite
 )
 
 // The approximate memory that the parts of a statement take.
@@ -43,7 +43,7 @@ const (
 func refuseSize(source string, at int, help, format string, args ...any) {
 	err := ErrorAt(source, at, help, format, args...)
 	err.Err = ErrLimit
-	panic(failure{err})
+	panic(bailout{err})
 }
 
 // chargeMemory counts memory that a statement takes beyond its own tokens.
@@ -54,7 +54,7 @@ func (r *resolver) chargeMemory(at, bytes int) {
 	}
 }
 
-// checkSize fails if the text for SQLite would become too long with some more bytes.
+// checkSize fails if the text for SQLite would become too long after adding the given number of bytes.
 func (w *writer) checkSize(bytes int) {
 	if w.text.Len()+bytes > maxWrittenBytes || len(w.marks) > maxWrittenTokens {
 		refuseSize("", 0, "write several statements, and give long columns a name with AS", "the statement is too large after expansion")

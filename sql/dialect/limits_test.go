@@ -24,7 +24,7 @@ func TestStatementsThatGrowAreRefused(t *testing.T) {
 		"SELECT 1 IN (1" + strings.Repeat(",1", lexer.MaxTokens/2) + ")",
 		strings.Repeat("SELECT *, * FROM (", 22) + "SELECT 1" + strings.Repeat(")", 22),
 		"SELECT 1 FROM v" + strings.Repeat(", v", 20),
-		strings.Repeat("SELECT (", 50) + "'" + strings.Repeat("x", 1<<20) + "'" + strings.Repeat(")", 50), // each level is named by its text
+		strings.Repeat("SELECT (", 50) + "'" + strings.Repeat("x", 1<<20) + "'" + strings.Repeat(")", 50), // the text names each column
 		"UPDATE t SET (a" + strings.Repeat(", a", 1000) + ") = (SELECT 1)",
 	} {
 		script, _, err := Parse(sql)

@@ -12,8 +12,8 @@ import (
 	"aergo/table/value"
 )
 
-// A parameter is a literal whose token is made from its value each time it is resolved, so everything that
-// holds for literals holds for it. SQLite gets it as a bound value, never in the text of a statement.
+// A parameter is a literal whose token is made from its value each time it is resolved, so it is treated
+// exactly like any other literal. SQLite gets it as a bound value, never in the text of a statement.
 
 // maxParameters bounds the parameters of a statement, as SQLite does.
 const maxParameters = 32766
@@ -21,10 +21,10 @@ const maxParameters = 32766
 // parameter is shared by all occurrences of one name in a statement.
 type parameter struct {
 	first token
-	given *param.Param // nil while a statement is only described
-	kind  Kind         // that its places ask for; Null if none does
+	given *param.Param // nil if the statement is only being described
+	kind  Kind         // the kind that its uses expect; Null if none does
 
-	literals map[value.Type]*expr // of a long value, by the type that it was read as
+	literals map[value.Type]*expr // shared literals of a large value, by parsed type
 }
 
 // sharedBytes is the size from which the occurrences of a parameter share one copy of its value.
@@ -113,8 +113,9 @@ func (s *Statement) Parameters() []string {
 	return slices.SortedFunc(maps.Keys(s.parameters), func(a, b string) int { return s.parameters[a].first.At - s.parameters[b].first.At })
 }
 
-// SetParameters sets the values of the statement's parameters, ignoring names that it lacks and clearing
-// those not given. A statement with missing values can be written, to learn its columns, but must not run.
+// SetParameters sets the values of the statement's parameters. It ignores unknown names, and clears the
+// parameters that are not given. A statement with missing values can be written, to learn its columns, but
+// must not run.
 func (s *Statement) SetParameters(params []param.Param) {
 	for _, p := range s.parameters {
 		p.given, p.literals = nil, nil
@@ -135,7 +136,8 @@ func (s *Statement) ParameterKind(name string) Kind {
 	return Null
 }
 
-// SetTargetKinds tells an INSERT the kinds of the columns that it fills, for the parameters among its values.
+// SetTargetKinds sets the kinds of the columns that an INSERT fills, so that the parameters among its values
+// get these kinds.
 func (s *Statement) SetTargetKinds(kinds []Kind) {
 	for _, p := range s.change.rows.parts {
 		p.into = kinds
@@ -149,7 +151,8 @@ func (p *selectCore) expectColumnKinds(column int, e *expr) {
 	}
 }
 
-// expect resolves an expression again if it is a parameter, now that a kind is expected of it.
+// expect tells e, if it is a parameter, which kind of value its position needs, and converts the parameter's
+// value to a literal of that kind.
 func (e *expr) expect(kind Kind) {
 	switch {
 	case e == nil || kind == Null:
@@ -158,21 +161,21 @@ func (e *expr) expect(kind Kind) {
 			e.parameter.kind = kind
 		}
 		e.bindParameter(kind)
-	case e.does == opList && len(e.args) == 1 && e.args[0].parameter != nil:
+	case e.op == opList && len(e.args) == 1 && e.args[0].parameter != nil:
 		e.args[0].expect(kind)
 		e.kind = e.args[0].kind
 	}
 }
 
-// typesOfKinds are the types by which untyped parameters are read. Dates are texts, which their columns
-// understand.
+// typesOfKinds gives the type to use when parsing the value of an untyped parameter, by the kind that its
+// position expects. Dates stay texts, since date columns accept texts.
 var typesOfKinds = [Dated + 1]value.Type{
 	Bool: value.TypeBool, Integer: value.TypeDecimal, Number: value.TypeDecimal, Float: value.TypeDecimal, Bytes: value.TypeBytes,
 	Text: value.TypeText, Date: value.TypeText, Time: value.TypeText,
 	Timestamp: value.TypeText, TimestampZ: value.TypeText, Dated: value.TypeText,
 }
 
-// bindParameter turns a parameter into a literal, where a value of the kind is expected.
+// bindParameter turns a parameter into a literal, in a position that expects a value of the given kind.
 func (e *expr) bindParameter(kind Kind) {
 	p := e.parameter
 	if p.given == nil || len(p.given.Value) < sharedBytes {
@@ -247,9 +250,9 @@ func (e *expr) bindParameterCopy(kind Kind) {
 	}
 }
 
-// expectOperands tells the parameters among the operands of an expression which kinds are expected.
+// expectOperands sets the expected kinds of the parameters among the operands of e.
 func (e *expr) expectOperands() {
-	switch e.does {
+	switch e.op {
 	case opPrefix, opInfix:
 		e.expectOfOperator()
 	case opBetween, opKept:
@@ -286,8 +289,8 @@ func (e *expr) expectOfOperator() {
 		expectAll(Number, e.args...)
 	case e.readsText():
 		expectAll(Text, e.args...)
-	case level == levelConcat: // JSON, and a name or a number in it
-	case e.args[0].does == opList && e.args[1].does == opList && len(e.args[0].args) == len(e.args[1].args) && len(e.args[0].args) > 1:
+	case level == levelConcat: // -> and ->> take JSON and either a name or an index
+	case e.args[0].op == opList && e.args[1].op == opList && len(e.args[0].args) == len(e.args[1].args) && len(e.args[0].args) > 1:
 		for i, left := range e.args[0].args {
 			expectAlike(left, e.args[1].args[i])
 		}
@@ -330,21 +333,21 @@ func expectAll(kind Kind, all ...*expr) {
 func expectAlike(all ...*expr) {
 	kind := Null
 	for _, e := range all {
-		if e != nil && e.parameter == nil && (e.does != opList || e.args[0].parameter == nil) {
+		if e != nil && e.parameter == nil && (e.op != opList || e.args[0].parameter == nil) {
 			kind = commonKind(kind, e.kind)
 		}
 	}
 	expectAll(kind, all...)
 }
 
-// kindOfCast returns what a CAST to a type expects.
+// kindOfCast returns the kind that a CAST to the given type expects of a parameter.
 func kindOfCast(typeName string) Kind {
-	probe := &expr{does: opCast, word: typeName, args: []*expr{{kind: Integer}}}
+	probe := &expr{op: opCast, word: typeName, args: []*expr{{kind: Integer}}}
 	new(resolver).resolveCast(probe)
 	return probe.kind
 }
 
-// binding is a parameter as one or more places read it.
+// binding identifies a bound value: a parameter, converted to the kind that some of its uses expect.
 type binding struct {
 	parameter *parameter
 	token     lexer.Kind

@@ -10,21 +10,21 @@ import (
 // Statement is a statement of a script.
 type Statement struct {
 	source  string
-	at      int // byte of the source
+	at      int // offset in the source
 	verb    Verb
-	explain string // words before it
+	explain string // EXPLAIN or EXPLAIN QUERY PLAN, if present
 
-	query      *query      // of a SELECT
-	change     *change     // of an INSERT, UPDATE or DELETE
-	definition *Definition // of a CREATE, ALTER or DROP
-	view       string      // that the query is to become
+	query      *query      // for a SELECT or CREATE VIEW
+	change     *change     // for an INSERT, UPDATE or DELETE
+	definition *Definition // for a CREATE, ALTER or DROP
+	view       string      // the name of the view that query defines
 
 	parameters map[string]*parameter // by name
-	tokens     int                   // that it was parsed from
-	batches    []lexer.Span          // of an INSERT: the rows after those in change
+	tokens     int                   // number of tokens that were parsed
+	batches    []lexer.Span          // the rows of a long INSERT after the first batch
 
-	isUnloaded    bool // see Load
-	numberedAfter int  // the highest number of a parameter in the statements before an unloaded one
+	isUnloaded    bool // the tree was dropped; see Load
+	numberedAfter int  // if unloaded: the highest parameter number in earlier statements
 }
 
 // skipForeignKeysPragma skips PRAGMA foreign_keys=OFF, with which SQLite begins its dumps. References are
@@ -112,7 +112,7 @@ func (p *parser) parseDefinitionOrControl(s *Statement) {
 	}
 }
 
-// refuseStatement fails at a statement that does not exist here, and says what to use instead.
+// refuseStatement fails at an unsupported statement, and suggests an alternative.
 func (p *parser) refuseStatement() {
 	var help string
 	switch p.Next().Word {
@@ -128,7 +128,7 @@ func (p *parser) refuseStatement() {
 	p.refuse(help, "aergo sql does not support %s", strings.ToUpper(p.Next().Word))
 }
 
-// parseQuery reads a SELECT with all that belongs to it.
+// parseQuery reads a complete SELECT, including WITH, compound operators, ORDER BY and LIMIT.
 func (p *parser) parseQuery() *query {
 	p.enter()
 	defer p.leave()
@@ -150,7 +150,7 @@ func (p *parser) parseQuery() *query {
 		q.limit = append(q.limit, p.parseValue())
 		if p.Accept("offset") {
 			q.limit = append(q.limit, p.parseValue())
-		} else if p.Accept(",") { // the offset comes first
+		} else if p.Accept(",") { // in LIMIT a, b the offset comes first
 			q.limit = append([]*expr{p.parseValue()}, q.limit...)
 		}
 	}
@@ -175,7 +175,7 @@ func (p *parser) parseWith() []*commonTable {
 	if !p.Accept("with") {
 		return nil
 	}
-	p.Accept("recursive") // every one may be
+	p.Accept("recursive") // ignored: every common table may be recursive
 	return lexer.List(&p.Cursor, p.parseCommonTable)
 }
 
@@ -234,7 +234,7 @@ func (p *parser) parseSelectCore() *selectCore {
 	return c
 }
 
-// parseValuesRows reads what follows VALUES.
+// parseValuesRows reads the rows after VALUES.
 func (p *parser) parseValuesRows() *selectCore {
 	return &selectCore{values: lexer.List(&p.Cursor, func() []*expr { return parseBracketed(p, p.parseValue) })}
 }
@@ -253,11 +253,11 @@ func (p *parser) parseItem() *item {
 	return &item{value: p.parseValue(), text: p.Since(from), alias: p.parseAlias()}
 }
 
-// parseAlias reads another name, with or without AS, if there is one.
+// parseAlias reads an optional alias, with or without AS.
 func (p *parser) parseAlias() *token {
 	hasAs := !p.Has("as", "of") && p.Accept("as")
 	switch {
-	case p.Next().Kind == lexer.String: // which SQLite accepts too
+	case p.Next().Kind == lexer.String: // SQLite accepts a string as an alias too
 		return new(p.Take())
 	case hasAs, isPlainName(p.Next()) && !p.Is("returning"):
 		return new(p.parseIdentifier())
@@ -265,7 +265,7 @@ func (p *parser) parseAlias() *token {
 	return nil
 }
 
-// parseSources reads what follows FROM.
+// parseSources reads the tables and joins after FROM.
 func (p *parser) parseSources() []*source {
 	all := []*source{p.parseSource("")}
 	for {
@@ -326,12 +326,12 @@ func (p *parser) parseAsOf(s *source) {
 	}
 	if t := p.Next(); (t.Kind == lexer.Word || t.Kind == lexer.Name) && p.Peek(1).Word != "." && p.Peek(1).Word != "(" {
 		name := t.Unquoted()
-		// v1.2 comes as a word and a number, with nothing between them.
+		// The lexer splits v1.2 into a word and an adjacent number, so join them again.
 		for p.Pos++; strings.HasPrefix(p.Next().Text, ".") && p.Next().At == t.At+len(name); p.Pos++ {
 			name += p.Next().Text
 		}
-		s.revision = &expr{does: opLiteral, token: token{Kind: lexer.String, At: t.At, Text: lexer.Literal(name)}}
+		s.revision = &expr{op: opLiteral, token: token{Kind: lexer.String, At: t.At, Text: lexer.Literal(name)}}
 		return
 	}
-	s.revision = p.parseExpr(levelCompare) // what is after belongs to the join
+	s.revision = p.parseExpr(levelCompare) // operators of lower precedence belong to the join
 }

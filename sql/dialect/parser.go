@@ -8,19 +8,19 @@ import (
 
 type token = lexer.Token
 
-// parser reads tokens. At the first error it panics with a failure.
+// parser reads tokens. At the first error it panics with a bailout.
 type parser struct {
 	lexer.Cursor
 	depth   int
-	batches []lexer.Span // of rows that are not among the tokens
+	batches []lexer.Span // further batches of rows, which are not in Tokens
 
-	repeatedTokens int // that were parsed more than once
+	repeatedTokens int // number of tokens that were parsed more than once
 
-	parameters map[string]*parameter // of the statement, by name
+	parameters map[string]*parameter // the statement's parameters, by name
 	values     map[int]bool          // offsets in the source at which parameters were read
 }
 
-// newParser scans parts of a source, and refuses what the lexer could not read.
+// newParser scans parts of a source, and fails on any invalid token.
 func newParser(source string, parts ...lexer.Span) *parser {
 	cursor, ok := lexer.SQLite.Cursor(source, parts...)
 	if !ok {
@@ -45,7 +45,7 @@ func newParser(source string, parts ...lexer.Span) *parser {
 	return p
 }
 
-// expect takes words that have to come next.
+// expect consumes the given words, and fails if they do not come next.
 func (p *parser) expect(words ...string) {
 	for _, word := range words {
 		if !p.Accept(word) {
@@ -54,8 +54,10 @@ func (p *parser) expect(words ...string) {
 	}
 }
 
-// failExpected fails because something should have come next.
-func (p *parser) failExpected(what string) { p.fail("%s is missing before %s", what, p.describeNext()) }
+// failExpected fails with an error saying that expected is missing before the next token.
+func (p *parser) failExpected(expected string) {
+	p.fail("%s is missing before %s", expected, p.describeNext())
+}
 
 // fail fails at the next token, with any advice that there is for that word.
 func (p *parser) fail(format string, args ...any) {
@@ -68,10 +70,10 @@ func (p *parser) refuse(help, format string, args ...any) {
 }
 
 func (p *parser) refuseAt(t token, help, format string, args ...any) {
-	panic(failure{ErrorAt(p.Source, t.At, help, format, args...)})
+	panic(bailout{ErrorAt(p.Source, t.At, help, format, args...)})
 }
 
-// describeNext returns the next token for a message.
+// describeNext returns the text of the next token, for use in an error message.
 func (p *parser) describeNext() string {
 	if t := p.Next(); t.Kind != lexer.End {
 		return t.Text
@@ -79,7 +81,7 @@ func (p *parser) describeNext() string {
 	return "the end"
 }
 
-// enter goes one level deeper, and leave comes back.
+// enter increases the nesting depth, and fails if it exceeds maxDepth. leave decreases it.
 func (p *parser) enter() {
 	if p.depth++; p.depth > maxDepth {
 		p.fail("more than %d levels are nested here", maxDepth)
@@ -88,8 +90,8 @@ func (p *parser) enter() {
 
 func (p *parser) leave() { p.depth-- }
 
-// acceptBy takes ORDER BY or GROUP BY if it comes next. Without BY the word was meant as a name, unless a
-// name follows.
+// acceptBy consumes ORDER BY or GROUP BY if it comes next. If the keyword is followed by a sign, another
+// keyword or the end, it was probably meant as a name, and the error says so.
 func (p *parser) acceptBy(word string) bool {
 	if after := p.Peek(1); p.Is(word) && (after.Kind == lexer.Sign || after.Kind == lexer.End || isReserved(after.Word)) {
 		p.refuseKeyword()

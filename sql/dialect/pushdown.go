@@ -10,20 +10,21 @@ import (
 	"aergo/table/decimal"
 )
 
-// ScanRequest is what one use of a table in a statement needs from it, besides its columns.
+// ScanRequest describes the rows that one use of a table in a statement needs.
 type ScanRequest struct {
-	// Conditions hold for all rows that count. They compare values of the column's own kind. Without measures
-	// the statement looks at the rows again, so that the table may give others too.
+	// Conditions hold for all rows that the statement needs. They compare values of the column's own kind.
+	// Without Measures the statement checks the rows again, so the table may return other rows too.
 	Conditions []Condition
-	// Measures ask for groups instead of rows: see summary.go. The first one is the number of rows.
+	// Measures, if not empty, requests groups instead of rows; see summary.go. The first measure is the
+	// number of rows.
 	Measures []Measure
-	// Keys are the encoded keys of the only rows that it wants, ascending; nil for all.
+	// Keys holds the encoded keys of the only rows that are needed, in ascending order, or nil for all rows.
 	Keys [][]byte
-	// WordSearch are in all rows that count, which the statement looks at again.
+	// Words, if not nil, is a search that all needed rows match. The statement checks the rows again.
 	Words *WordSearch
 }
 
-// pushDown tells the catalogue what a resolved query wants of each of its tables.
+// pushDown passes the conditions and aggregates of a resolved query to the catalogue, for each of its tables.
 func (r *resolver) pushDown(q *query) {
 	alone := q
 	if len(q.parts) > 1 {
@@ -34,7 +35,8 @@ func (r *resolver) pushDown(q *query) {
 	}
 }
 
-// pushDownCore is pushDown for one SELECT. q is its query, if that has no other parts.
+// pushDownCore implements pushDown for one SELECT. q is the enclosing query, or nil if that is a compound
+// query.
 func (r *resolver) pushDownCore(p *selectCore, q *query) {
 	if p.count != "" || slices.ContainsFunc(p.from, func(s *source) bool { return s.inner != nil }) {
 		return
@@ -49,9 +51,9 @@ func (r *resolver) pushDownCore(p *selectCore, q *query) {
 	slices.SortStableFunc(tables, func(a, b *source) int { return cmp.Compare(b.table.Rows, a.table.Rows) })
 
 	for i, s := range tables {
-		conditions, decided := p.conditionsOn(s)
+		conditions, replaced := p.conditionsOn(s)
 		words := p.wordsOn(s)
-		if i == 0 && !r.isRandom && words == nil && r.summarize(p, q, s, conditions, decided) {
+		if i == 0 && !r.isRandom && words == nil && r.summarize(p, q, s, conditions, replaced) {
 			continue
 		}
 		if conditions != nil || words != nil {
@@ -62,17 +64,17 @@ func (r *resolver) pushDownCore(p *selectCore, q *query) {
 	}
 }
 
-// conditionsOn returns the conditions that a WHERE puts on a table, and the expressions that they fully
-// replace.
-func (p *selectCore) conditionsOn(s *source) (all []Condition, decided []*expr) {
+// conditionsOn returns the conditions that the WHERE clause puts on the table s. It also returns the terms of
+// the clause that these conditions express completely.
+func (p *selectCore) conditionsOn(s *source) (all []Condition, replaced []*expr) {
 	for _, e := range conjuncts(p.where, nil) {
 		conditions, ok := conditionsOf(s, e, nil)
-		isPlain := ok && e.every(func(e *expr) bool { return e.does != opColumn || p.isUnambiguous(e) })
+		isPlain := ok && e.every(func(e *expr) bool { return e.op != opColumn || p.isUnambiguous(e) })
 		if isPlain && !slices.ContainsFunc(conditions, func(c Condition) bool { return !c.isOfKind(s.column(c.Column).Kind) }) {
-			all, decided = append(all, conditions...), append(decided, e)
+			all, replaced = append(all, conditions...), append(replaced, e)
 		}
 	}
-	return all, decided
+	return all, replaced
 }
 
 // conjuncts appends the operands of a chain of ANDs.
@@ -80,26 +82,26 @@ func conjuncts(e *expr, all []*expr) []*expr {
 	switch {
 	case e == nil:
 		return all
-	case e.does == opList && len(e.args) == 1:
+	case e.op == opList && len(e.args) == 1:
 		return conjuncts(e.args[0], all)
-	case e.does == opInfix && e.word == "and":
+	case e.op == opInfix && e.word == "and":
 		return conjuncts(e.args[1], conjuncts(e.args[0], all))
 	}
 	return append(all, e)
 }
 
-// every reports whether something holds for an expression and all its operands. It does not look into
+// every reports whether holds is true for e and all its operands, recursively. It does not descend into
 // queries.
 func (e *expr) every(holds func(*expr) bool) bool {
 	return e == nil || holds(e) && !slices.ContainsFunc(e.args, func(a *expr) bool { return !a.every(holds) })
 }
 
-// column returns the column of a name, which the source has.
+// column returns the column with the given name, which must exist in s.
 func (s *source) column(name string) Column {
 	return s.columns[slices.IndexFunc(s.columns, func(c Column) bool { return c.Name == name })]
 }
 
-// isUnambiguous reports whether the name of a column can mean nothing but the one that it was resolved to.
+// isUnambiguous reports whether the column reference e can only mean the column that it was resolved to.
 func (p *selectCore) isUnambiguous(e *expr) bool {
 	isQualified := len(e.names) > 1 && strings.EqualFold(e.names[0].Unquoted(), e.source.visibleName())
 	return !slices.ContainsFunc(p.from, func(s *source) bool {
@@ -107,8 +109,8 @@ func (p *selectCore) isUnambiguous(e *expr) bool {
 	})
 }
 
-// isOfKind reports whether the value of a condition compares with values of a kind as they do with each
-// other.
+// isOfKind reports whether comparing the condition's value with a column of kind k follows the same rules as
+// comparing two values of that column.
 func (c Condition) isOfKind(k Kind) bool {
 	if c.Kind == Text {
 		return k == Text || k == Any || k.isDate()
@@ -117,15 +119,15 @@ func (c Condition) isOfKind(k Kind) bool {
 	return isNumber && (k == Integer || k.isExact())
 }
 
-// precomputeCount computes the result of a part that only counts the rows of a table, or of a range of its
-// keys.
+// precomputeCount computes the result of a SELECT that only counts the rows of a table, or the rows in a
+// range of its keys.
 func (r *resolver) precomputeCount(p *selectCore) {
 	p.count = ""
 	if len(p.from) != 1 || p.from[0].table == nil || len(p.group) > 0 || p.having != nil || len(p.windows) > 0 {
 		return
 	}
 	for _, i := range p.items {
-		if i.star || i.value.does != opCall || i.value.word != "count" || !i.value.call.star ||
+		if i.star || i.value.op != opCall || i.value.word != "count" || !i.value.call.star ||
 			i.value.call.filter != nil || i.value.call.over != nil {
 			return
 		}
@@ -140,25 +142,25 @@ func (r *resolver) precomputeCount(p *selectCore) {
 	}
 }
 
-// conditionsOf takes an expression apart into conditions that all have to hold, and says whether it is made
-// of such.
+// conditionsOf splits e into a conjunction of conditions on s, and appends them to all. It reports whether e
+// consists only of such conditions.
 func conditionsOf(s *source, e *expr, all []Condition) ([]Condition, bool) {
 	if e == nil {
 		return all, true
 	}
 	ok := false
 	switch {
-	case e.does == opList && len(e.args) == 1:
+	case e.op == opList && len(e.args) == 1:
 		return conditionsOf(s, e.args[0], all)
-	case e.does == opInfix && e.word == "and":
+	case e.op == opInfix && e.word == "and":
 		if all, ok = conditionsOf(s, e.args[0], all); ok {
 			all, ok = conditionsOf(s, e.args[1], all)
 		}
-	case e.does == opBetween && e.word == "between":
+	case e.op == opBetween && e.word == "between":
 		if all, ok = appendCondition(s, e.args[0], ">=", e.args[1], all); ok {
 			all, ok = appendCondition(s, e.args[0], "<=", e.args[2], all)
 		}
-	case e.does == opInfix:
+	case e.op == opInfix:
 		if all, ok = appendCondition(s, e.args[0], e.word, e.args[1], all); !ok {
 			turned := strings.NewReplacer("<", ">", ">", "<").Replace(e.word)
 			all, ok = appendCondition(s, e.args[1], turned, e.args[0], all)
@@ -169,11 +171,11 @@ func conditionsOf(s *source, e *expr, all []Condition) ([]Condition, bool) {
 
 func appendCondition(s *source, column *expr, operator string, value *expr, all []Condition) ([]Condition, bool) {
 	minus := ""
-	if value.does == opPrefix && value.word == "-" {
+	if value.op == opPrefix && value.word == "-" {
 		minus, value = "-", value.args[0]
 	}
 	isText := value.token.Kind == lexer.String
-	if column.does != opColumn || column.source != s || value.does != opLiteral ||
+	if column.op != opColumn || column.source != s || value.op != opLiteral ||
 		!isText && value.token.Kind != lexer.Number || isText && minus != "" {
 		return all, false
 	}
@@ -194,7 +196,7 @@ func appendCondition(s *source, column *expr, operator string, value *expr, all 
 	return append(all, c), true
 }
 
-// number returns the number that a literal is in decimal digits, and false if it is none.
+// number returns the value of a decimal number literal, and false if e is not such a literal.
 func (e *expr) number() (decimal.Number, bool) {
 	if e.token.Kind != lexer.Number {
 		return decimal.Number{}, false

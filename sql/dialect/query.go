@@ -8,39 +8,39 @@ import (
 // Query is a statement as SQLite runs it.
 type Query struct {
 	Text    string
-	Columns []Column // of the result
+	Columns []Column // the result columns
 	Values  []any    // to bind to ?1, ?2 and so on: nil, bool, int64, string or []byte
-	// MixesKinds says that an IN may compare by another collation than that of its left side, which SQLite
-	// names no table.
+	// MixesKinds is true if an IN may compare by a collation other than that of its left side. SQLite does
+	// not report that collation to a virtual table.
 	MixesKinds bool
-	// Explains says that SQLite answers with its plan, which the caller rewords. Counted are the tables that
-	// are not in it, since their rows are counted without being read.
+	// Explains is true if SQLite answers with its query plan, which the caller rewords. Counted lists the
+	// tables that are missing from the plan, because their rows are counted without being read.
 	Explains bool
 	Counted  []string
 	// Join is nil unless the statement is a plain join.
 	Join *Join
 
-	names  map[string]bool // of the columns in the text, in lower case; nil if it may mean all
+	names  map[string]bool // lower-case column names in Text; nil if it may use any column
 	source string
 	marks  []offsetMapping
-	met    []*source
+	tables []*source
 }
 
-// HasSeveralTables reports whether the statement reads tables at more than one place.
-func (q *Query) HasSeveralTables() bool { return len(q.met) > 1 }
+// HasSeveralTables reports whether the statement has more than one table reference.
+func (q *Query) HasSeveralTables() bool { return len(q.tables) > 1 }
 
 // MayName reports whether the text may refer to a column of this name.
 func (q *Query) MayName(column string) bool {
 	return q.names == nil || q.names[strings.ToLower(column)]
 }
 
-// Help returns a hint for a column that does not exist: which columns do.
+// Help returns a hint for a column that does not exist, which usually lists the existing columns.
 func (q *Query) Help(name string) string {
 	if text, ok := strings.CutPrefix(name, `"`); ok {
 		text, _, _ = strings.Cut(text, `"`)
 		return "double quotes are for names; put text in single quotes: '" + text + "'"
 	}
-	for _, s := range q.met {
+	for _, s := range q.tables {
 		if of, _, ok := strings.Cut(name, "."); ok && !strings.EqualFold(of, s.visibleName()) {
 			continue
 		}
@@ -58,7 +58,7 @@ func (q *Query) Help(name string) string {
 
 const maxHelpColumns = 20
 
-// offsetMapping maps an offset in the text to one in the source.
+// offsetMapping maps an offset in Query.Text to an offset in the source.
 type offsetMapping struct{ text, source int }
 
 // ErrorAt returns an error at the position in the source that corresponds to a byte offset in Text.
@@ -67,8 +67,8 @@ func (q *Query) ErrorAt(offset int, help, format string, args ...any) *Error {
 	return ErrorAt(q.source, q.marks[max(i-1, 0)].source, help, format, args...)
 }
 
-// Write returns the statement as SQLite runs it, with the tables of a catalogue. If wide, integer results
-// may have more than 64 bits. Otherwise the functions named int_* fail on overflow.
+// Write translates the statement into the SQL that SQLite runs, looking up its tables in c. If wide is set,
+// integer results may have more than 64 bits. Otherwise the functions named int_* fail on overflow.
 func (s *Statement) Write(c Catalogue, wide bool) (_ *Query, err error) {
 	defer catch(&err)
 
@@ -87,7 +87,7 @@ func (s *Statement) Write(c Catalogue, wide bool) (_ *Query, err error) {
 
 	q := &Query{
 		Text: w.text.String(), Columns: s.query.columns, Values: w.values, MixesKinds: r.mixesKinds,
-		Explains: s.explain == "EXPLAIN", Counted: w.counted, source: s.source, marks: w.marks, met: r.met,
+		Explains: s.explain == "EXPLAIN", Counted: w.counted, source: s.source, marks: w.marks, tables: r.tables,
 	}
 	if !w.namesAll {
 		q.names = w.named

@@ -7,8 +7,8 @@ import (
 	"aergo/sql/lexer"
 )
 
-// isName reports whether the next token can be a name where one is required. As in SQLite, LEFT and the other
-// join words can: a table may have a column "left".
+// isName reports whether the next token can be a name in a position that requires a name. As in SQLite, LEFT
+// and the other join keywords are allowed, so a table may have a column "left".
 func (p *parser) isName() bool { return isPlainName(p.Next()) || p.isJoin() }
 
 // isPlainName reports whether a token is a name wherever it appears.
@@ -20,8 +20,9 @@ func (p *parser) isJoin() bool {
 	return p.Is("natural", "left", "right", "full", "inner", "outer", "cross")
 }
 
-// failExpectedName fails where a name or an expression is missing. A keyword there was probably meant as a
-// name, unless its clause follows.
+// failExpectedName reports a syntax error at a position where a name or an expression is missing. If a
+// keyword stands there, the error assumes that the keyword was meant as a name, unless the following token
+// shows that it begins a clause.
 func (p *parser) failExpectedName(what string) {
 	after := p.Peek(1)
 	begins := after.Word == "by" || p.Is("from", "where") && isPlainName(after)
@@ -36,7 +37,7 @@ func (p *parser) refuseKeyword() {
 	p.refuse(KeywordHelp(p.describeNext()), "%s is a keyword", strings.ToUpper(p.describeNext()))
 }
 
-// KeywordHelp says how to use a keyword as a name.
+// KeywordHelp returns advice on how to use a keyword as a name.
 func KeywordHelp(word string) string {
 	return "to use it as a name, put it in double quotes: " + lexer.Quote(word)
 }

@@ -8,95 +8,101 @@ import (
 	"strings"
 )
 
-// Table is what a FROM can name.
+// Table describes a table, view or table function that a FROM clause can name.
 type Table struct {
-	Name    string // by which SQLite knows it
+	Name    string // the name under which SQLite knows it
 	Columns []Column
-	Takes   bool   // arguments, or a revision that can differ from row to row
-	Part    bool   // it has more columns than these, so * is refused
-	View    string // the query of a view, of which nothing else is known but its name
-	// Fallback returns another query for a view whose own is not valid in this dialect, or "". It may be nil.
+	Takes   bool   // it takes arguments, or a revision that can differ from row to row
+	Part    bool   // it has more columns than Columns lists, so * is refused
+	View    string // the query of a view, for which Columns is not set
+	// Fallback, if not nil, returns an alternative query for a view whose own query is not valid in this
+	// dialect, or "" if there is none.
 	Fallback func() (string, error)
 
-	// Of a table of the repository:
+	// The remaining fields are set only for a table of the repository.
 	Key  []string // the columns of its key
 	Rows uint64
 }
 
-// KeyColumn is a hidden column of each table of the repository: the encoded keys of its rows.
+// KeyColumn is the name of a hidden column in each table of the repository, which holds the encoded key of
+// the row.
 const KeyColumn = "\x01key" // no column can have this name
 
-// Condition compares a column with a text or a number that stands in the statement.
+// Condition compares a column with a text or number literal.
 type Condition struct {
 	Column   string
 	Operator string // =, <, <=, > or >=
 	Value    string
-	Kind     Kind // of the value: Text, Integer or Number
+	Kind     Kind // the kind of Value: Text, Integer or Number
 }
 
-// Catalogue knows the tables of a repository.
+// Catalogue looks up the tables and functions of a repository.
 type Catalogue interface {
-	// Table returns a table as it was at a revision, or as the whole script asks for if that is empty. If
-	// each, the revision is the table's only argument instead, and can differ from row to row.
+	// Table returns the named table as of revision, or as of the script's default revision if revision is
+	// empty. If each is set, the returned table instead takes the revision as its only argument, which can
+	// differ from row to row.
 	Table(name, revision string, each bool) (*Table, error)
-	// Function returns a table that takes arguments, nil if there is none of this name.
+	// Function returns the table function with the given name, or nil if there is none.
 	Function(name string) (*Table, error)
 	// Count returns how many rows of a table satisfy all conditions, if that is known without reading them.
 	Count(t *Table, all []Condition) (n uint64, known bool, err error)
-	// Narrow returns a table of the repository that gives what one place of a statement wants of it, nil if
-	// it cannot.
+	// Narrow returns a version of t that serves only the rows or groups that want describes, or nil if it
+	// cannot.
 	Narrow(t *Table, want ScanRequest) (*Table, error)
-	// Routine returns a function of a contract at a revision, as for Table.
+	// Routine returns the named function of a contract as of revision, or as of the script's default revision
+	// if revision is empty.
 	Routine(contract, name, revision string) (Routine, error)
 }
 
-// resolver finds out what names mean, and which kinds values have.
+// resolver resolves the names in a statement, and infers the kinds of its expressions.
 type resolver struct {
 	sourceText
 	catalogue    Catalogue
 	wide         bool
-	repeated     int       // looks at common queries after the first
-	met          []*source // tables
+	repeated     int       // number of times that a common table was resolved again
+	tables       []*source // the table references found so far
 	viewUses     int
-	exceedsViews bool // a bound of views has refused the statement, so no view may fall back
+	exceedsViews bool // a limit on views was exceeded, so no Fallback is tried
 
-	spentBytes int // see spend
-	height     int // of the expressions that are being resolved
+	spentBytes int // see chargeMemory
+	height     int // current nesting depth of expressions
 
 	hasParameters bool
-	isRandom      bool // something was met that differs each time
-	mixesKinds    bool // see Query
+	isRandom      bool // the statement calls a random function
+	mixesKinds    bool // see Query.MixesKinds
 }
 
-// sourceText is the text that a resolver is in: a script, or the query of a view.
+// sourceText is the text that a resolver is currently resolving: a script, or the query of a view.
 type sourceText struct {
 	source   string
-	revision string   // of tables that state none; empty for that of the script
-	views    []string // that lead there
+	revision string   // default revision for tables; empty for the script's default
+	views    []string // the enclosing views, outermost first
 }
 
-// maxRepeated bounds how often common queries are resolved again, since they can be nested.
+// maxRepeated limits how often WITH queries are resolved again after the kinds of their columns have changed,
+// since nesting multiplies the repetitions.
 const maxRepeated = 100
 
-// scope is what names can refer to at some point of a query.
+// scope holds the names that are visible at some point of a query.
 type scope struct {
 	outer   *scope
-	common  []*commonTable // what WITH has named so far
+	common  []*commonTable // the common tables that WITH has defined so far
 	sources []*source
 	items   []*item
 	windows []*window
 }
 
-// resolve resolves a statement or a view, and returns the error at which the other methods panic.
+// resolve resolves a statement or a view. The resolver's other methods panic at the first error; resolve
+// recovers and returns that error.
 func (r *resolver) resolve(q *query) (err error) {
 	defer catch(&err)
 	r.resolveQuery(q, nil, nil)
 	return nil
 }
 
-// resolveQuery resolves a query and sets its columns. It calls first once the columns of the first part are
-// known.
-func (r *resolver) resolveQuery(q *query, outer *scope, first func([]Column)) {
+// resolveQuery resolves a query and sets its columns. It calls onFirstPart, if not nil, once the columns of
+// the first part are known.
+func (r *resolver) resolveQuery(q *query, outer *scope, onFirstPart func([]Column)) {
 	sc := &scope{outer: outer}
 	for _, c := range q.common {
 		r.resolveCommonTable(c, sc)
@@ -107,8 +113,8 @@ func (r *resolver) resolveQuery(q *query, outer *scope, first func([]Column)) {
 		columns, within := r.resolveCore(p, sc)
 		if all = append(all, columns); i == 0 {
 			inner = within
-			if first != nil {
-				first(columns)
+			if onFirstPart != nil {
+				onFirstPart(columns)
 			}
 		}
 	}
@@ -125,7 +131,7 @@ func (r *resolver) resolveQuery(q *query, outer *scope, first func([]Column)) {
 		}
 	}
 	r.resolveTerms(q.order, inner, q.columns)
-	if len(q.parts) == 1 { // else terms have to be results as they stand
+	if len(q.parts) == 1 { // in a compound query, terms must match result columns exactly
 		for _, t := range q.order {
 			t.findBools(q.parts[0], q.columns)
 		}
@@ -135,7 +141,9 @@ func (r *resolver) resolveQuery(q *query, outer *scope, first func([]Column)) {
 	r.pushDown(q)
 }
 
-// unify makes a column of a part exact, or gives it the collation of dates, if the other parts have it so.
+// unify converts a column of one part of a compound query, such as a UNION, to kind, which is the column's
+// common kind across all parts. It either converts the column's integers to exact numbers, or gives the
+// column the date collation.
 func (p *selectCore) unify(column int, kind Kind) {
 	unify := (*expr).makeExact
 	if kind.isCollated() {
@@ -161,7 +169,7 @@ func (e *expr) makeExact() {
 }
 
 // resolveCommonTable resolves a query that WITH names. Its later parts can refer to the query itself, and can
-// turn a column of integers into one of exact numbers. Then the whole query is resolved again.
+// widen a column from integers to exact numbers. In that case the whole query is resolved again.
 func (r *resolver) resolveCommonTable(c *commonTable, sc *scope) {
 	named := func(columns []Column) []Column {
 		columns = slices.Clone(columns)
@@ -189,7 +197,7 @@ func (r *resolver) resolveCommonTable(c *commonTable, sc *scope) {
 	}
 }
 
-// resolveCore resolves a part, and returns its columns and what names mean in it.
+// resolveCore resolves one part of a query, and returns its columns and its scope.
 func (r *resolver) resolveCore(p *selectCore, outer *scope) ([]Column, *scope) {
 	sc := &scope{outer: outer, windows: p.windows}
 	var columns []Column
@@ -234,20 +242,20 @@ func (r *resolver) resolveCore(p *selectCore, outer *scope) ([]Column, *scope) {
 	return columns, sc
 }
 
-// name returns what a column of a result is called.
+// name returns the name of a result column.
 func (i *item) name() string {
 	switch {
 	case i.alias != nil:
 		return i.alias.Unquoted()
-	case i.value.does == opColumn && i.value.source != nil:
+	case i.value.op == opColumn && i.value.source != nil:
 		return i.value.as
-	case i.value.does == opColumn:
+	case i.value.op == opColumn:
 		return i.value.names[len(i.value.names)-1].Unquoted()
 	}
 	return i.text
 }
 
-// resolveSources resolves what a FROM names. Arguments may refer to earlier tables.
+// resolveSources resolves the sources of a FROM clause. Arguments may refer to earlier tables.
 func (r *resolver) resolveSources(all []*source, sc *scope) {
 	for _, s := range all {
 		r.resolveSource(s, sc)
@@ -261,7 +269,7 @@ func (r *resolver) resolveSource(s *source, sc *scope) {
 		return
 	}
 
-	s.table, s.view, s.columns, s.isSeenInside = nil, nil, nil, false
+	s.table, s.view, s.columns, s.isCorrelated = nil, nil, nil, false
 	switch c := sc.findCommonTable(s.name.Unquoted()); {
 	case s.query != nil:
 		r.resolveQuery(s.query, sc.outer, nil)
@@ -270,13 +278,13 @@ func (r *resolver) resolveSource(s *source, sc *scope) {
 		s.columns = c.result
 	default:
 		r.resolveTable(s, sc)
-		r.met = append(r.met, s)
+		r.tables = append(r.tables, s)
 	}
 	r.chargeMemory(s.name.At, sourceBytes+columnBytes*len(s.columns))
 	sc.sources = append(sc.sources, s)
 }
 
-// resolveTable resolves a source that the catalogue has to know: a table, a view or a table function.
+// resolveTable resolves a source through the catalogue: a table, a view or a table function.
 func (r *resolver) resolveTable(s *source, sc *scope) {
 	arguments := s.arguments
 	if s.revision != nil {
@@ -311,7 +319,7 @@ func (r *resolver) resolveTable(s *source, sc *scope) {
 	}
 }
 
-// checkAt fails if the catalogue has returned an error, which it places at a token unless it has a position.
+// checkAt fails if the catalogue has returned an error. An error without a position is reported at t.
 func (r *resolver) checkAt(t token, err error) {
 	if e := new(Error); err != nil && !errors.As(err, &e) {
 		e = ErrorAt(r.source, t.At, "", "%v", err)
@@ -323,10 +331,10 @@ func (r *resolver) checkAt(t token, err error) {
 }
 
 func (r *resolver) refuse(t token, help, format string, args ...any) {
-	panic(failure{ErrorAt(r.source, t.At, help, format, args...)})
+	panic(bailout{ErrorAt(r.source, t.At, help, format, args...)})
 }
 
-// findCommonTable returns what WITH has named, nil if it has not.
+// findCommonTable returns the common table with the given name, or nil if no WITH defines it.
 func (sc *scope) findCommonTable(name string) *commonTable {
 	for ; sc != nil; sc = sc.outer {
 		for _, c := range slices.Backward(sc.common) {
@@ -377,12 +385,12 @@ func (sc *scope) resolveColumn(e *expr) {
 			name := whole
 			if len(parts) > 1 && strings.EqualFold(parts[0], s.visibleName()) {
 				name = strings.Join(parts[1:], ".")
-			} else if s.isApart {
+			} else if s.isQualifiedOnly {
 				continue
 			}
 			if i := slices.IndexFunc(s.columns, func(c Column) bool { return strings.EqualFold(c.Name, name) }); i >= 0 {
 				e.kind, e.odd, e.source, e.as = s.columns[i].Kind, s.columns[i].Odd, s, s.columns[i].Name
-				s.isSeenInside = s.isSeenInside || sc != own
+				s.isCorrelated = s.isCorrelated || sc != own
 				return
 			}
 		}

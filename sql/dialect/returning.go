@@ -2,7 +2,7 @@ package dialect
 
 import "strings"
 
-// aggregates are the functions that make one row of several, beside min and max.
+// aggregates lists the aggregate functions other than min and max, separated by spaces.
 const aggregates = " avg count group_concat json_group_array json_group_object median stddev stddev_pop stddev_samp string_agg sum total " +
 	"var_pop var_samp variance "
 
@@ -20,7 +20,7 @@ func (p *parser) parseReturning() (items []*item) {
 
 func isOfOneRow(e *expr) bool {
 	isExtreme := (e.word == "min" || e.word == "max") && len(e.args) == 1
-	return e.does != opCall || e.call.over == nil && !isExtreme && !strings.Contains(aggregates, " "+e.word+" ")
+	return e.op != opCall || e.call.over == nil && !isExtreme && !strings.Contains(aggregates, " "+e.word+" ")
 }
 
 // Returns reports whether the statement has RETURNING.

@@ -9,13 +9,13 @@ import (
 
 // Routine is a function of a contract that a query may call.
 type Routine struct {
-	Number     int // by which the catalogue knows it
+	Number     int // the catalogue's ID for the function
 	Parameters []Kind
 	Result     Kind
 }
 
-// RoutineFunction is the function that SQLite calls for a routine: with its number, and then the kind and
-// the value of each argument. No statement can name it.
+// RoutineFunction is the SQL function that SQLite calls for a routine. Its arguments are the routine's
+// number, and then the kind and the value of each argument. No statement can name it.
 const RoutineFunction = "contract call"
 
 // resolveRoutine resolves the call of a contract's function.
@@ -31,7 +31,7 @@ func (r *resolver) resolveRoutine(e *expr) {
 	}
 
 	e.setResultKind(f.Result)
-	e.instead = func(w *writer) {
+	e.override = func(w *writer) {
 		w.writeToken(e.token, lexer.Quote(RoutineFunction)+" ( "+strconv.Itoa(f.Number))
 		for _, a := range e.args {
 			w.put(",", strconv.Itoa(int(a.kind)), ",")

@@ -7,12 +7,14 @@ import (
 	"aergo/sql/lexer"
 )
 
-// keptTokens bounds the trees that Parse keeps for a script of several statements. The other statements are
-// parsed again when they run, so that a long script takes little more memory than its text.
+// keptTokens limits the total size of the trees that Parse keeps for a script of several statements. The
+// other statements are parsed again when they run, so that a long script takes little more memory than its
+// text.
 const keptTokens = 1 << 16
 
-// Parse parses a script of statements separated by semicolons. It also returns all names in it, in lower
-// case. Errors are of type *Error. Call Load on a statement to learn more than its verb and its parameters.
+// Parse parses a script of statements separated by semicolons. It also returns all names that occur in the
+// script, in lower case. Errors are of type *Error. A returned statement may hold only its verb and its
+// parameters; call [Statement.Load] to get its syntax tree.
 func Parse(source string) (_ []*Statement, _ map[string]bool, err error) {
 	defer catch(&err)
 	if len(source) > MaxScriptBytes {
@@ -60,8 +62,8 @@ func Parse(source string) (_ []*Statement, _ map[string]bool, err error) {
 	return script, names, nil
 }
 
-// newStatementParser returns a parser of a statement with its semicolon. Of several batches of rows it sees
-// only the first.
+// newStatementParser returns a parser for one statement, including its semicolon. If the statement has
+// several batches of rows, the parser sees only the first.
 func newStatementParser(source string, o lexer.Outline) *parser {
 	if o.Batches == nil {
 		return newParser(source, lexer.Span{From: o.From, To: o.Next})
@@ -80,7 +82,8 @@ func (p *parser) addNames(names map[string]bool) {
 	}
 }
 
-// withoutTree returns the part of a statement that Load needs.
+// withoutTree returns a copy of s without its syntax tree. The copy keeps the fields that [Statement.Load]
+// needs to parse the statement again.
 func (s *Statement) withoutTree(numberedAfter int) *Statement {
 	out := &Statement{source: s.source, at: s.at, verb: s.verb, explain: s.explain, isUnloaded: true, numberedAfter: numberedAfter}
 	if len(s.parameters) > 0 {
@@ -99,7 +102,7 @@ func (s *Statement) Load() (_ *Statement, err error) {
 	p := newStatementParser(s.source, lexer.SQLite.Outline(s.source, s.at))
 	nameParameters(p.Tokens, s.numberedAfter)
 	if s.parameters != nil {
-		p.parameters = s.parameters // with their values
+		p.parameters = s.parameters // keep the values that are already bound
 	}
 	return p.parseStatement(), nil
 }
@@ -107,8 +110,7 @@ func (s *Statement) Load() (_ *Statement, err error) {
 // HasBatches reports whether an INSERT has so many rows that Batches returns several statements.
 func (s *Statement) HasBatches() bool { return len(s.batches) > 0 }
 
-// Batches returns the INSERTs that together have the rows of this one, in their order. The first is the
-// statement itself.
+// Batches returns an iterator over INSERTs that together have the rows of s, in order. The first is s itself.
 func (s *Statement) Batches() iter.Seq2[*Statement, error] {
 	return func(yield func(*Statement, error) bool) {
 		more := yield(s, nil)
@@ -129,7 +131,7 @@ func (s *Statement) withBatch(batch lexer.Span) (_ *Statement, err error) {
 	return &out, nil
 }
 
-// parseBatch reads the rows of a batch, as deeply nested as they are in their statement.
+// parseBatch reads the rows of a batch, at the same nesting depth as in their statement.
 func (p *parser) parseBatch() *selectCore {
 	p.enter()
 	defer p.leave()

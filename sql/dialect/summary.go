@@ -11,25 +11,25 @@ import (
 	"aergo/table/decimal"
 )
 
-// A grouped sum spends most of its time handing rows to SQLite. So the largest table of such a query
-// returns one row for each set of rows that agree in the columns which the statement still uses, with their
-// measures in hidden columns:
+// A grouped sum spends most of its time passing rows to SQLite. So the largest table of such a query
+// pre-aggregates: it returns one row for each set of rows that agree in the columns which the statement still
+// uses, with their measures in hidden columns. For example,
 //
 //	SELECT c.city, sum(o.amount) FROM orders o JOIN customers c ON c.id = o.customer
 //	WHERE o.quantity > 5 GROUP BY 1
 //
-// gets one row per customer, and adds up their sums. SQLite still does the joins, the grouping and all
-// else. Each such row is the first of its set, and they come in that order, so the answer is the same to
-// the last digit.
+// gets one row of orders per customer, and adds up their sums. SQLite still does the joins, the grouping and
+// everything else. Each set is represented by its first row, and the sets come in the order of these rows, so
+// the result is the same to the last digit.
 
-// Measure is a value that a table works out for a group of its rows.
+// Measure is an aggregate that a table computes for a group of its rows.
 type Measure struct {
 	Function string   // count, sum, min or max
 	Of       *Formula // nil to count rows
-	Kind     Kind     // Integer asks for one of 64 bits
+	Kind     Kind     // Integer requests a 64-bit result
 }
 
-// String returns the measure as a statement would say it.
+// String returns the measure in SQL notation.
 func (m Measure) String() string {
 	if m.Of == nil {
 		return m.Function + "(*)"
@@ -40,7 +40,7 @@ func (m Measure) String() string {
 	return m.Function + "(" + m.Of.String() + ")"
 }
 
-// MeasureColumn returns the name of the hidden column that has a measure, by its index.
+// MeasureColumn returns the name of the hidden column for the measure with index pos.
 func MeasureColumn(pos int) string { return "\x01" + strconv.Itoa(pos) }
 
 // maxMeasures leaves room for a table's own columns among the 64 whose use SQLite reports.
@@ -64,27 +64,29 @@ func (f *Formula) String() string {
 	return string(f.Number.Append(nil))
 }
 
-// scalars are functions that are known to be no aggregates. Any other one might see that rows are missing.
-const scalars = " abs ceil ceiling char coalesce concat concat_ws date datetime exp floor format glob hex if ifnull iif instr " +
+// scalarFunctions lists the functions that are known not to be aggregates. Any other function might be one,
+// and would then see the groups instead of all rows.
+const scalarFunctions = " abs ceil ceiling char coalesce concat concat_ws date datetime exp floor format glob hex if ifnull iif instr " +
 	"json_array json_object julianday length like ln log log10 log2 lower ltrim max min mod nullif pow power printf quote replace " +
 	"round rtrim sign sqrt strftime substr substring time trim trunc typeof unixepoch upper "
 
-// summarizer works out whether a part can use the groups of a table instead of its rows.
+// summarizer determines whether a SELECT can use pre-aggregated groups of a table instead of its rows.
 type summarizer struct {
 	part  *selectCore
 	table *source
 
-	aggregates []*expr
-	isBare     bool            // a result has a value of one row of its group, as of that with the least value
-	named      map[string]bool // the columns of the table that the statement would still name
-	measures   []Measure
+	aggregates  []*expr
+	isBare      bool            // a result is a bare column, taken from one row of its group
+	usedColumns map[string]bool // the table's columns that the statement would still use
+	measures    []Measure
 }
 
-// summarize makes a table of a part return groups, if the answer stays the same and the catalogue agrees.
-// The table then applies the conditions itself, which replace the decided expressions.
-func (r *resolver) summarize(p *selectCore, q *query, s *source, conditions []Condition, decided []*expr) bool {
-	m := &summarizer{part: p, table: s, named: map[string]bool{}, measures: []Measure{{Function: "count", Kind: Integer}}}
-	if !m.findAggregates(q) || !m.noteClauseColumns(decided) {
+// summarize makes the table s of a SELECT return pre-aggregated groups instead of rows, and reports whether
+// it did so. It does so only if the result stays the same and the catalogue supports it. The table then
+// applies the given conditions itself, and SQLite does not evaluate the WHERE expressions in replaced.
+func (r *resolver) summarize(p *selectCore, q *query, s *source, conditions []Condition, replaced []*expr) bool {
+	m := &summarizer{part: p, table: s, usedColumns: map[string]bool{}, measures: []Measure{{Function: "count", Kind: Integer}}}
+	if !m.findAggregates(q) || !m.noteClauseColumns(replaced) {
 		return false
 	}
 
@@ -105,16 +107,16 @@ func (r *resolver) summarize(p *selectCore, q *query, s *source, conditions []Co
 	}
 	s.table = t
 	for e, write := range instead {
-		e.instead = write
+		e.override = write
 	}
-	for _, e := range decided { // a row that an outer join makes up satisfies no condition
-		e.instead = fixedText(m.hiddenColumn(0) + " IS NOT NULL")
+	for _, e := range replaced { // a row of NULLs from an outer join satisfies no condition
+		e.override = fixedText(m.hiddenColumn(0) + " IS NOT NULL")
 	}
 	return true
 }
 
-// findAggregates looks at all that the part says about groups, and says whether it has groups and all is
-// understood.
+// findAggregates collects the aggregates in the results, HAVING and ORDER BY. It reports whether the SELECT
+// is an aggregate query whose expressions are all supported.
 func (m *summarizer) findAggregates(q *query) bool {
 	p := m.part
 	for i, it := range p.items {
@@ -128,14 +130,15 @@ func (m *summarizer) findAggregates(q *query) bool {
 	return q == nil || !slices.ContainsFunc(q.order, func(t *term) bool { return !m.collectAggregates(t.value, false) })
 }
 
-// groupsBy reports whether a part groups by one of its results, whose equal values are written alike.
+// groupsBy reports whether GROUP BY names result column pos by its number or alias, and the column's kind has
+// a canonical form.
 func (p *selectCore) groupsBy(pos int) bool {
 	it := p.items[pos]
 	return it.value.kind.hasCanonicalForm() && slices.ContainsFunc(p.group, func(e *expr) bool {
-		if e.does == opLiteral {
+		if e.op == opLiteral {
 			return e.parameter == nil && e.token.Text == strconv.Itoa(pos+1)
 		}
-		return e.does == opColumn && e.source == nil && it.alias != nil && strings.EqualFold(e.names[0].Unquoted(), it.alias.Unquoted())
+		return e.op == opColumn && e.source == nil && it.alias != nil && strings.EqualFold(e.names[0].Unquoted(), it.alias.Unquoted())
 	})
 }
 
@@ -145,23 +148,24 @@ func (k Kind) hasCanonicalForm() bool {
 	return k.isNative() || k == Text || k.isDate() && !k.isCollated()
 }
 
-// collectAggregates finds the aggregates in an expression about groups.
+// collectAggregates collects the aggregates in an expression that is evaluated per group. It returns false if
+// the expression is not supported.
 func (m *summarizer) collectAggregates(e *expr, isGrouped bool) bool {
 	switch {
 	case e == nil:
 		return true
-	case e.query != nil && slices.ContainsFunc(m.part.from, func(s *source) bool { return s.isSeenInside }):
-		return false // an aggregate in there may be one of this part
-	case e.does == opCall && (e.call.over != nil || e.call.order != nil):
+	case e.query != nil && slices.ContainsFunc(m.part.from, func(s *source) bool { return s.isCorrelated }):
+		return false // an aggregate in the subquery may belong to this SELECT
+	case e.op == opCall && (e.call.over != nil || e.call.order != nil):
 		return false
 	case e.isAggregate():
 		m.aggregates = append(m.aggregates, e)
 		return true
-	case e.does == opCall && !strings.Contains(scalars, " "+e.word+" "):
+	case e.op == opCall && !strings.Contains(scalarFunctions, " "+e.word+" "):
 		return false
-	case e.does == opColumn && e.source != nil:
+	case e.op == opColumn && e.source != nil:
 		m.isBare = m.isBare || !isGrouped && !slices.ContainsFunc(m.part.group, func(by *expr) bool {
-			return by.does == opColumn && by.source == e.source && by.as == e.as && by.kind.hasCanonicalForm()
+			return by.op == opColumn && by.source == e.source && by.as == e.as && by.kind.hasCanonicalForm()
 		})
 		return m.noteColumns(e)
 	}
@@ -169,7 +173,7 @@ func (m *summarizer) collectAggregates(e *expr, isGrouped bool) bool {
 }
 
 func (e *expr) isAggregate() bool {
-	if e.does != opCall {
+	if e.op != opCall {
 		return false
 	}
 	if e.word == "count" && e.call.star {
@@ -178,21 +182,22 @@ func (e *expr) isAggregate() bool {
 	return len(e.args) == 1 && slices.Contains([]string{"count", "sum", "total", "avg", "min", "max"}, e.word)
 }
 
-// noteColumns notes the columns of the table in an expression, and says whether they are without exceptions.
+// noteColumns records the table's columns that e uses, and reports whether they are all free of exceptions
+// (values that do not fit their column's type).
 func (m *summarizer) noteColumns(e *expr) bool {
 	return e.every(func(e *expr) bool {
-		if e.does != opColumn || e.source != m.table {
+		if e.op != opColumn || e.source != m.table {
 			return true
 		}
-		m.named[e.as] = true
+		m.usedColumns[e.as] = true
 		return !e.odd
 	})
 }
 
-// noteClauseColumns notes the columns that choose, join and group rows, and says whether groups can stand for
-// rows there.
-func (m *summarizer) noteClauseColumns(decided []*expr) bool {
-	all := slices.DeleteFunc(conjuncts(m.part.where, nil), func(e *expr) bool { return slices.Contains(decided, e) })
+// noteClauseColumns records the columns that filter, join and group rows, and reports whether groups can
+// replace rows in these clauses.
+func (m *summarizer) noteClauseColumns(replaced []*expr) bool {
+	all := slices.DeleteFunc(conjuncts(m.part.where, nil), func(e *expr) bool { return slices.Contains(replaced, e) })
 	for _, s := range m.part.from {
 		if strings.Contains(s.join, "RIGHT") || strings.Contains(s.join, "FULL") {
 			return false
@@ -209,14 +214,14 @@ func (m *summarizer) noteClauseColumns(decided []*expr) bool {
 // be read anyway.
 func (m *summarizer) isWorthwhile(q *query) bool {
 	key := m.table.table.Key
-	isNamed := func(column string) bool { return m.named[column] }
+	isNamed := func(column string) bool { return m.usedColumns[column] }
 	switch {
 	case len(m.measures) > maxMeasures || !slices.ContainsFunc(key, func(column string) bool { return !isNamed(column) }):
 		return false
 	case isNamed(key[0]) && (q == nil || q.limit != nil):
 		return false
 	}
-	// SQLite finds the least and the greatest key at once.
+	// SQLite finds the minimum or maximum key without a scan.
 	isExtreme := func(e *expr) bool { return e.word == "min" || e.word == "max" }
 	return len(m.part.group) > 0 || len(m.aggregates) > 1 || !isExtreme(m.aggregates[0]) || len(m.measures) > 1
 }
@@ -225,7 +230,7 @@ func (m *summarizer) isWorthwhile(q *query) bool {
 // it is, and false if it cannot be computed from groups.
 func (m *summarizer) rewrite(e *expr) (write func(*writer), ok bool) {
 	isOwn := func(a *expr) bool {
-		return a.query == nil && !a.isAggregate() && (a.does != opColumn || slices.Contains(m.part.from, a.source))
+		return a.query == nil && !a.isAggregate() && (a.op != opColumn || slices.Contains(m.part.from, a.source))
 	}
 	if !e.call.filter.every(isOwn) || !m.noteColumns(e.call.filter) {
 		return nil, false
@@ -245,7 +250,7 @@ func (m *summarizer) rewrite(e *expr) (write func(*writer), ok bool) {
 		return m.rewriteMinMax(e)
 	}
 
-	if f := m.formula(of, e.word == "count"); f != nil && !of.every(func(a *expr) bool { return a.does != opColumn }) {
+	if f := m.formula(of, e.word == "count"); f != nil && !of.every(func(a *expr) bool { return a.op != opColumn }) {
 		var sum, count string
 		if e.word != "count" {
 			sum = m.measure(Measure{Function: "sum", Of: f, Kind: e.kind})
@@ -256,19 +261,19 @@ func (m *summarizer) rewrite(e *expr) (write func(*writer), ok bool) {
 		return m.rewriteTotal(e, fixedText(sum), fixedText(count)), true
 	}
 
-	// Decimals would make nearly as many groups as rows.
+	// Grouping by a decimal column would make nearly as many groups as there are rows.
 	hasFewValues := of.every(func(a *expr) bool {
-		return a.does != opColumn || a.source != m.table || m.table.column(a.as).Kind != Number
+		return a.op != opColumn || a.source != m.table || m.table.column(a.as).Kind != Number
 	})
 	return m.rewriteWeighted(e), hasFewValues && m.noteColumns(of)
 }
 
-// rewriteMinMax is like rewrite, for min and max, to which it does not matter how often a value comes.
+// rewriteMinMax is like rewrite for min and max, whose results do not depend on how often a value occurs.
 func (m *summarizer) rewriteMinMax(e *expr) (write func(*writer), ok bool) {
 	of := e.args[0]
 	isOrdered := of.kind == Integer || of.kind == Number || of.kind == Text || of.kind.isDate()
 	f := m.formula(of, true)
-	if m.isBare || f == nil || of.does != opColumn || !isOrdered || slices.Contains(m.table.table.Key, of.as) {
+	if m.isBare || f == nil || of.op != opColumn || !isOrdered || slices.Contains(m.table.table.Key, of.as) {
 		return nil, m.noteColumns(of)
 	}
 	column := m.measure(Measure{Function: e.word, Of: f, Kind: of.kind})
@@ -280,25 +285,25 @@ func (m *summarizer) rewriteMinMax(e *expr) (write func(*writer), ok bool) {
 	return func(w *writer) { w.writeAggregate(e, e.word, fixedText(column)) }, true
 }
 
-// formula returns the formula of an expression, nil if it is none. If anyKind, a column need not be one of
-// numbers.
+// formula converts e to a Formula, or returns nil if that is not possible. If anyKind is set, a plain column
+// need not be numeric.
 func (m *summarizer) formula(e *expr, anyKind bool) *Formula {
 	switch {
-	case e.does == opList && len(e.args) == 1:
+	case e.op == opList && len(e.args) == 1:
 		return m.formula(e.args[0], anyKind)
-	case e.does == opColumn:
+	case e.op == opColumn:
 		if e.source == m.table && !e.odd && m.part.isUnambiguous(e) && (anyKind || e.kind == Integer || e.kind == Number) {
 			return &Formula{Column: e.as}
 		}
-	case e.does == opLiteral:
+	case e.op == opLiteral:
 		if n, ok := e.number(); ok {
 			return &Formula{Number: n}
 		}
-	case e.does == opPrefix && e.word == "-":
+	case e.op == opPrefix && e.word == "-":
 		if right := m.formula(e.args[0], false); right != nil {
 			return &Formula{Operator: "-", Left: &Formula{}, Right: right}
 		}
-	case e.does == opInfix && (e.word == "+" || e.word == "-" || e.word == "*"):
+	case e.op == opInfix && (e.word == "+" || e.word == "-" || e.word == "*"):
 		if left, right := m.formula(e.args[0], false), m.formula(e.args[1], false); left != nil && right != nil {
 			return &Formula{Operator: e.word, Left: left, Right: right}
 		}
@@ -306,7 +311,7 @@ func (m *summarizer) formula(e *expr, anyKind bool) *Formula {
 	return nil
 }
 
-// measure returns the hidden column of a measure, which may be a new one.
+// measure returns the hidden column for a measure, adding the measure if it is new.
 func (m *summarizer) measure(wanted Measure) string {
 	pos := slices.IndexFunc(m.measures, func(had Measure) bool { return reflect.DeepEqual(had, wanted) })
 	if pos < 0 {
@@ -319,7 +324,8 @@ func (m *summarizer) hiddenColumn(pos int) string {
 	return lexer.Quote(m.table.visibleName()) + "." + lexer.Quote(MeasureColumn(pos))
 }
 
-// weight is how many rows a row stands for. One that an outer join makes up stands for itself.
+// weight returns the SQL for the number of rows that a group represents. A row of NULLs from an outer join
+// has weight 1.
 func (m *summarizer) weight() string { return "coalesce ( " + m.hiddenColumn(0) + " , 1 )" }
 
 // rewriteWeighted returns a function that writes a sum, an average or a count of values that SQLite computes
@@ -366,7 +372,7 @@ func (m *summarizer) rewriteTotal(e *expr, sum, count func(*writer)) func(*write
 // fixedText returns a function that writes a fixed text.
 func fixedText(text string) func(*writer) { return func(w *writer) { w.put(text) } }
 
-// writeAggregate writes a call instead of another one, with its FILTER.
+// writeAggregate writes a call of function in place of the aggregate e, and keeps the FILTER of e.
 func (w *writer) writeAggregate(e *expr, function string, argument func(*writer)) {
 	w.writeToken(e.token, function+" (")
 	argument(w)

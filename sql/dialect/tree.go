@@ -2,29 +2,30 @@ package dialect
 
 import "aergo/sql/lexer"
 
-// Kind is what is known about the values of an expression before it runs.
+// Kind is the statically inferred type of an expression.
 type Kind uint8
 
-// The kinds.
+// The kinds, with their representation in SQLite.
 const (
-	Unknown    Kind = iota // whatever SQLite makes of it
+	Unknown    Kind = iota // any of SQLite's types
 	Null                   // NULL and nothing else
 	Bool                   // INTEGER, 0 or 1
 	Integer                // INTEGER
 	Number                 // TEXT, the digits of a number of any length, with the collation exact
-	Any                    // TEXT with the collation exact: numbers as in Number, and whatever else there is
+	Any                    // TEXT with the collation exact: numbers as in Number, and any other values
 	Text                   // TEXT
 	Bytes                  // BLOB
 	JSON                   // TEXT that is JSON
 	Float                  // REAL
-	Date                   // TEXT in the canonical form of its type, which sorts as the dates do
-	Time                   // likewise
-	Timestamp              // likewise
+	Date                   // TEXT in the canonical form of its type, which sorts chronologically
+	Time                   // as Date
+	Timestamp              // as Date
 	TimestampZ             // TEXT with the collation of dates
-	Dated                  // TEXT with the collation of dates: several kinds of them, or dates and other texts
+	Dated                  // TEXT with the collation of dates: several kinds of dates, or dates and other texts
 )
 
-// isExact reports whether values of a kind need functions of ours to be added or compared.
+// isExact reports whether values of a kind need aergo's exact functions and collation to be added or
+// compared.
 func (k Kind) isExact() bool { return k == Number || k == Any }
 
 // isNative reports whether values of a kind are SQLite's integers.
@@ -39,12 +40,12 @@ type Column struct {
 
 // query is a SELECT: one or more parts joined by UNION and the like.
 type query struct {
-	at      int // byte of the source
+	at      int // offset in the source
 	common  []*commonTable
 	parts   []*selectCore
-	joins   []string // words between the parts
+	joins   []string // the compound operators between the parts
 	order   []*term
-	limit   []*expr // and the offset
+	limit   []*expr // the limit, and the offset if there is one
 	columns []Column
 }
 
@@ -67,63 +68,63 @@ type selectCore struct {
 	group    []*expr
 	having   *expr
 	windows  []*window
-	count    string // what all count(*) of the items are, if that is known without reading rows
-	into     []Kind // of the columns that an INSERT fills with it
+	count    string // the precomputed value of count(*), or "" if rows must be read
+	into     []Kind // kinds of the columns that an INSERT fills with these rows
 }
 
-// item is a column of a result, or with a star several.
+// item is a result column of a SELECT, or a star.
 type item struct {
 	star  bool
-	at    int    // of a star: byte of the source
-	of    *token // in accounts.*
+	at    int    // offset of the star in the source
+	of    *token // the table of a qualified star, as in accounts.*
 	value *expr
 	alias *token
 	text  string // as written in the source
 }
 
-// source is what a FROM names: a table, a query or a join in brackets.
+// source is an element of a FROM clause: a table, a query or a join in brackets.
 type source struct {
-	join      string // words before it
+	join      string // the join operator before it
 	name      token
 	arguments []*expr
-	called    bool  // arguments were given, maybe none
+	called    bool  // it has an argument list, possibly empty
 	revision  *expr // AS OF
 	alias     *token
 	query     *query
 	inner     []*source
 	on        *expr
 	using     []token
-	keys      [][]byte // encoded, of the only rows that are wanted; nil for all
+	keys      [][]byte // encoded keys of the only rows that are needed; nil for all
 
-	isApart      bool   // its columns are called by its name, and no others are called so
-	isMain       bool   // columns that are called by no name are its own, beside one that is apart
-	isSeenInside bool   // a query inside its own names one of its columns
-	table        *Table // nil if it is a common query or none
-	view         *query // if its name is that of one
-	columns      []Column
+	isQualifiedOnly bool   // only qualified names resolve to its columns
+	isMain          bool   // its columns are always written qualified, beside an isQualifiedOnly source
+	isCorrelated    bool   // a subquery refers to one of its columns
+	table           *Table // nil unless it is a table or a table function
+	view            *query // the view's query, if it is a view
+	columns         []Column
 }
 
 // term is an expression to sort by.
 type term struct {
 	value     *expr
 	words     string // ASC, DESC, NULLS FIRST, NULLS LAST
-	collation string // that a resolver gives it, for exceptions
-	bools     *expr  // what it sorts by, if that has exceptions among bools: SQLite asks no collation about those
+	collation string // set by the resolver, to sort exceptions last
+	bools     *expr  // the sort key if it is a boolean with exceptions, for which SQLite uses no collation
 }
 
-// window is what follows OVER or WINDOW ... AS.
+// window is a window definition, after OVER or WINDOW ... AS.
 type window struct {
-	name      *token // of its own, or of the one that OVER means
+	name      *token // the window's own name, or the name that OVER refers to
 	base      *token
 	partition []*expr
 	order     []*term
 	frame     []token
 	plain     bool // OVER name, without brackets
 
-	scaled *window // that is written instead, if the frame is in millionths: see resolveRange
+	scaled *window // the window to write instead, if the frame is in millionths; see resolveRange
 }
 
-// operation is what an expression does.
+// operation is the type of an expression node.
 type operation uint8
 
 const (
@@ -134,46 +135,46 @@ const (
 	opInfix
 	opPostfix // ISNULL, NOTNULL
 	opBetween
-	opIn // a list of expressions, or a query
+	opIn // IN with a list of expressions, or with a query
 	opCase
 	opCast
 	opCollate
 	opExists
-	opQuery // in brackets
-	opList  // in brackets
+	opQuery // a subquery in brackets
+	opList  // expressions in brackets
 	opKey   // the encoded key of a row, which no statement can name
-	opKept  // what a column is set to, and the column: its exception stays if it was left out and so makes NULL
+	opKept  // a new value and its column; keeps the column's exception if that made the value NULL
 )
 
 // expr is a node of an expression.
 type expr struct {
-	does  operation
-	token token  // a literal; else where it begins
+	op    operation
+	token token  // the literal, or the token for error positions
 	word  string // operator, function, type or collation, in lower case
 	names []token
-	args  []*expr // nil stands for a part of CASE that is missing
+	args  []*expr // an omitted part of CASE is nil
 	query *query
 	call  *call
 	depth int
 	keyOf *source
 
-	parameter *parameter // that a literal stands for
-	bound     any        // its value for SQLite
+	parameter *parameter // set if the literal is a parameter
+	bound     any        // the parameter's value for SQLite
 
-	// What a resolver finds out.
+	// The remaining fields are set by the resolver.
 	kind   Kind
-	source *source // of a column
-	as     string  // the name of that column, or of the function that does the operation
+	source *source // the source of a column
+	as     string  // the column's name, or the function that implements the operation
 	wrap   wrapper
 	odd    bool  // its value may be an exception
-	guard  guard // inside wrap
+	guard  guard // written inside wrap
 
-	instead func(*writer) // writes it, inside guard, if a table does some of its work
+	override func(*writer) // replaces the normal output, inside guard
 }
 
 // isString reports whether the expression is a string literal, or a parameter that has a string as its value.
 func (e *expr) isString() bool {
-	return e != nil && e.does == opLiteral && e.token.Kind == lexer.String
+	return e != nil && e.op == opLiteral && e.token.Kind == lexer.String
 }
 
 // nameParts returns the unquoted parts of a column's name.
@@ -184,14 +185,14 @@ func (e *expr) nameParts() (parts []string) {
 	return parts
 }
 
-// wrapper is what is written around an expression.
+// wrapper selects the SQL that is written around an expression.
 type wrapper uint8
 
 const (
 	wrapNone    wrapper = iota
-	wrapExact           // a CAST and a collation, by which SQLite compares, sorts and groups by amount, in queries around it, too
-	wrapJSON            // json(), by which digits become a number in JSON
-	wrapInteger         // a function that takes integers only
+	wrapExact           // a CAST and a collation, so that SQLite compares, sorts and groups numerically, also in outer queries
+	wrapJSON            // json(), which turns digits into a JSON number
+	wrapInteger         // a function that accepts only integers
 	wrapDates           // the collation of dates
 )
 

@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// Bounds of views.
+// Limits on views.
 const (
 	maxViewBytes = 64 << 10
-	maxViewDepth = 16   // of views that read each other
-	maxViewUses  = 1000 // in one statement, with those in other views
+	maxViewDepth = 16   // nesting of views that read other views
+	maxViewUses  = 1000 // uses of views in one statement, including nested uses
 )
 
 // parseCreateView reads a CREATE VIEW, and returns its query too.
@@ -42,7 +42,7 @@ func (p *parser) parseCreateView() (*Definition, *query) {
 	if len(d.Query) > maxViewBytes {
 		p.fail("a view can have at most %d KiB", maxViewBytes>>10)
 	}
-	clear(p.values) // so that its parameters are refused
+	clear(p.values) // makes checkParameters refuse parameters in the view
 	return d, q
 }
 
@@ -53,8 +53,8 @@ func (s *Statement) ViewQuery() *Statement {
 	return q
 }
 
-// resolveView resolves a source that has turned out to be a view. Its query is parsed again for each use, and
-// sees nothing of the statement. Tables in it that name no revision are read at the view's.
+// resolveView resolves a source that is a view. The view's query is parsed again for each use, and cannot see
+// names of the enclosing statement. Its tables without AS OF are read at the view's revision.
 func (r *resolver) resolveView(s *source, revision string) {
 	name, text := s.table.Name, s.table.View
 	r.viewUses++
@@ -82,7 +82,7 @@ func (r *resolver) resolveView(s *source, revision string) {
 	check(err)
 }
 
-// resolveViewQuery makes a query the content of a source that is a view.
+// resolveViewQuery parses and resolves text, and makes it the query of the view s.
 func (r *resolver) resolveViewQuery(s *source, text, revision string) (err error) {
 	defer catch(&err)
 	name := s.table.Name
@@ -106,8 +106,8 @@ func (r *resolver) resolveViewQuery(s *source, text, revision string) (err error
 	return nil
 }
 
-// findTable returns the table or view with a name. The query of a view may be older than the table's present
-// name, so there the first name finds a renamed table too.
+// findTable returns the table or view with the given name. Inside a view it also finds a renamed table by its
+// original name, since the view may be older than the rename.
 func (r *resolver) findTable(name, revision string, each bool) (*Table, error) {
 	t, err := r.catalogue.Table(name, revision, each)
 	var renamed interface{ NewName() string }
@@ -121,7 +121,7 @@ func (s *Statement) canBeView() bool {
 	return s.verb == Select && s.query != nil && s.explain == "" && len(s.parameters) == 0
 }
 
-// writeView writes the query of a view. Errors of SQLite in any part of it point at the view's name.
+// writeView writes the query of a view. SQLite's errors in any part of it are reported at the view's name.
 func (w *writer) writeView(s *source) {
 	w.writeToken(s.name, "(")
 	marks := len(w.marks)

@@ -5,22 +5,22 @@ import (
 	"strings"
 )
 
-// WordSearch asks for rows that have the words of a pattern in some columns.
+// WordSearch selects the rows that contain the words of Pattern in Columns.
 type WordSearch struct {
 	Columns []string
 	Pattern string
 }
 
-// isSearch reports whether an expression looks for words. Its last argument is the pattern, and the others
-// are the texts.
+// isSearch reports whether e is a full-text search. Its last argument is the pattern, and the others are the
+// texts.
 func (e *expr) isSearch() bool {
-	return e.does == opCall && (e.word == "matches" || e.word == "match_rank") && len(e.args) > 1
+	return e.op == opCall && (e.word == "matches" || e.word == "match_rank") && len(e.args) > 1
 }
 
 // expandSearchColumns replaces a table's name in a search by all its columns that can hold texts.
 func (e *expr) expandSearchColumns(sc *scope) {
 	first := e.args[0]
-	if len(e.args) != 2 || first.does != opColumn || len(first.names) != 1 {
+	if len(e.args) != 2 || first.op != opColumn || len(first.names) != 1 {
 		return
 	}
 	at := slices.IndexFunc(sc.sources, func(s *source) bool { return strings.EqualFold(s.visibleName(), first.names[0].Unquoted()) })
@@ -28,7 +28,7 @@ func (e *expr) expandSearchColumns(sc *scope) {
 		return
 	}
 
-	texts := []*expr{literal("NULL", first.token.At)} // for a table that has none
+	texts := []*expr{literal("NULL", first.token.At)} // used only if the table has no text column
 	for _, c := range sc.sources[at].columns {
 		if c.Kind.HasWords() {
 			texts = append(texts, columnOf(sc.sources[at], c.Name, first.token.At))
@@ -40,14 +40,14 @@ func (e *expr) expandSearchColumns(sc *scope) {
 // HasWords reports whether columns of a kind are included when a whole table is searched.
 func (k Kind) HasWords() bool { return k == Text || k == Any || k == JSON }
 
-// wordsOn returns what a WHERE wants all rows of a table to match, nil if nothing.
+// wordsOn returns the search that the WHERE clause requires all rows of s to match, or nil if there is none.
 func (p *selectCore) wordsOn(s *source) *WordSearch {
 	for _, e := range conjuncts(p.where, nil) {
 		if !e.isSearch() || e.word != "matches" {
 			continue
 		}
 		texts, pattern := e.args[:len(e.args)-1], e.args[len(e.args)-1]
-		isOther := func(a *expr) bool { return a.does != opColumn || a.source != s || !a.kind.HasWords() }
+		isOther := func(a *expr) bool { return a.op != opColumn || a.source != s || !a.kind.HasWords() }
 		if pattern.isString() && !slices.ContainsFunc(texts, isOther) {
 			want := &WordSearch{Pattern: pattern.token.Unquoted()}
 			for _, a := range texts {

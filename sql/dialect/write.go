@@ -7,16 +7,16 @@ import (
 	"aergo/sql/lexer"
 )
 
-// writer writes words with spaces between them.
+// writer builds the text for SQLite from words separated by spaces.
 type writer struct {
 	text      strings.Builder
 	marks     []offsetMapping
-	values    []any           // of parameters
-	positions map[binding]int // their numbers
+	values    []any           // the values to bind to parameters
+	positions map[binding]int // the 1-based placeholder number of each binding
 
-	named    map[string]bool // columns, in lower case
-	namesAll bool            // by a star or a natural join
-	counted  []string        // tables that are not read
+	named    map[string]bool // lower-case names of the columns written so far
+	namesAll bool            // a star or a natural join may use any column
+	counted  []string        // tables that are counted without being read
 }
 
 func (w *writer) put(words ...string) {
@@ -129,7 +129,7 @@ func (w *writer) writeItem(i *item, count string) {
 	default:
 		w.writeExpr(i.value)
 	}
-	if i.alias != nil || i.value.does != opColumn || i.value.wrap != wrapNone {
+	if i.alias != nil || i.value.op != opColumn || i.value.wrap != wrapNone {
 		w.put("AS", lexer.Quote(i.name()))
 	}
 }
@@ -229,7 +229,7 @@ func (w *writer) writeWindow(win *window) {
 	w.put(")")
 }
 
-// wrappers are the texts before and after an expression, for each wrapping.
+// wrappers holds, for each [wrapper], the SQL that is written before and after the expression.
 var wrappers = [...][2]string{
 	wrapExact:   {"( CAST (", "AS TEXT ) COLLATE exact )"},
 	wrapJSON:    {"json (", ")"},
@@ -243,13 +243,14 @@ func (w *writer) writeExpr(e *expr) {
 	w.put(wrappers[e.wrap][1])
 }
 
-// writeBare writes an expression without its wrapping and guard.
+// writeBare writes an expression without the SQL that may surround it: its [wrapper] and its [guard]
+// function.
 func (w *writer) writeBare(e *expr) {
-	if e.instead != nil {
-		e.instead(w)
+	if e.override != nil {
+		e.override(w)
 		return
 	}
-	switch e.does {
+	switch e.op {
 	case opLiteral:
 		w.writeLiteral(e)
 	case opColumn:
@@ -303,32 +304,32 @@ func (w *writer) writeColumn(e *expr) {
 	w.writeToken(e.names[0], name)
 }
 
-// writeOperation writes operators, as calls of functions where these do the work.
+// writeOperation writes an operator, or a call of the function that replaces it.
 func (w *writer) writeOperation(e *expr) {
 	switch {
 	case e.as != "":
 		w.writeToken(e.token, e.as+" (")
 		w.writeList(e.args)
 		w.put(")")
-	case e.does == opKept:
+	case e.op == opKept:
 		w.writeExpr(e.args[0])
-	case e.does == opCast:
+	case e.op == opCast:
 		w.writeToken(e.token, "CAST (")
 		w.writeExpr(e.args[0])
 		w.put("AS", lexer.Quote(e.word), ")")
 		if k := e.args[0].kind; k.isExact() || k.isCollated() {
 			w.put("COLLATE BINARY")
 		}
-	case e.does == opPrefix:
+	case e.op == opPrefix:
 		w.writeToken(e.token, e.word)
 		w.writeExpr(e.args[0])
-	case e.does == opBetween:
+	case e.op == opBetween:
 		w.writeExpr(e.args[0])
 		w.writeToken(e.token, e.word)
 		w.writeExpr(e.args[1])
 		w.put("AND")
 		w.writeExpr(e.args[2])
-	case e.does == opIn:
+	case e.op == opIn:
 		w.writeExpr(e.args[0])
 		w.writeToken(e.token, e.word+" (")
 		if e.query != nil {

@@ -5,7 +5,7 @@ import "slices"
 // Cursor is a parser's position among the tokens of a source. Its methods take words in lower case.
 type Cursor struct {
 	Source string
-	Tokens []Token // the last one is the End
+	Tokens []Token // the last token has the kind End
 	Pos    int     // index of the next token
 }
 
@@ -69,7 +69,7 @@ func (c *Cursor) Has(words ...string) bool {
 	return true
 }
 
-// Accept is Has, and takes the words if they are there.
+// Accept is like Has, but also consumes the words if they come next.
 func (c *Cursor) Accept(words ...string) bool {
 	ok := c.Has(words...)
 	if ok {
@@ -78,7 +78,7 @@ func (c *Cursor) Accept(words ...string) bool {
 	return ok
 }
 
-// Since returns the source of the tokens that were taken since an earlier Pos.
+// Since returns the source text of the tokens that were consumed since position pos.
 func (c *Cursor) Since(pos int) string {
 	if c.Pos <= pos {
 		return ""

@@ -36,7 +36,7 @@ const (
 
 	Stray       // a character that has no meaning in the syntax
 	OpenQuote   // the rest of the source, from a quote that is not closed
-	OpenComment // likewise for a comment
+	OpenComment // the rest of the source, from a comment that is not closed
 )
 
 // Token is a piece of the source that is neither white space nor a comment.
@@ -44,7 +44,7 @@ type Token struct {
 	Kind Kind
 	At   int    // offset in the source, in bytes
 	Text string // as written
-	Word string // of a Word or a Sign, with ASCII letters in lower case; empty for other kinds
+	Word string // for a Word or a Sign: Text with ASCII letters in lower case; otherwise empty
 }
 
 // After returns the offset just past the token.
@@ -85,7 +85,8 @@ func (x Syntax) Scan(source string, at int) Token {
 	return t
 }
 
-// skipSpace skips white space and comments. If a comment is not closed, it returns where that begins.
+// skipSpace skips white space and comments. If a comment is not closed, it returns the comment's start and
+// false.
 func (x Syntax) skipSpace(source string, at int) (next int, isClosed bool) {
 	depth, opened := 0, at
 	for at < len(source) {
@@ -170,7 +171,7 @@ func scanPostgres(s string) (Kind, int) {
 	return Stray, 1
 }
 
-// numberLength returns the length of the number that s begins with, including what is attached to it.
+// numberLength returns the length of the number that s begins with, including any letters attached to it.
 func numberLength(s string) int {
 	n := 1
 	for ; n < len(s); n++ {
@@ -190,7 +191,8 @@ func IsHex(number string) bool {
 // maxOperatorBytes is Postgres' limit for names, which applies to operators too.
 const maxOperatorBytes = 63
 
-// operatorLength returns the length of the operator that s begins with. As in Postgres, a<-1 has two.
+// operatorLength returns the length of the operator that s begins with. As in Postgres, a<-1 has two
+// operators.
 func operatorLength(s string) int {
 	n := 1
 	for n < min(len(s), maxOperatorBytes) && isAmong(s[n], operatorSigns) {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// scanned writes each token of a source as a letter for its kind, and its content.
-func scanned(x Syntax, source string) string {
+// formatTokens formats each token of source as a letter for its kind, a colon and its unquoted text.
+func formatTokens(x Syntax, source string) string {
 	var all []string
 	for t := range x.Tokens(source) {
 		all = append(all, fmt.Sprintf("%c:%s", "ewnsb#ps?QC"[t.Kind], t.Unquoted()))
@@ -41,10 +41,10 @@ func TestTokens(t *testing.T) {
 		if c.postgres == same {
 			c.postgres = c.sqlite
 		}
-		if got := scanned(SQLite, c.source); got != c.sqlite {
+		if got := formatTokens(SQLite, c.source); got != c.sqlite {
 			t.Errorf("SQLite reads %q as %s", c.source, got)
 		}
-		if got := scanned(Postgres, c.source); got != c.postgres {
+		if got := formatTokens(Postgres, c.source); got != c.postgres {
 			t.Errorf("Postgres reads %q as %s", c.source, got)
 		}
 	}
@@ -73,7 +73,8 @@ func TestCursor(t *testing.T) {
 	}
 }
 
-// FuzzScan wants tokens to be ascending pieces of any source, and any text to survive quoting.
+// FuzzScan checks that the tokens of any source are nonempty, ordered substrings that do not overlap, and
+// that any text survives quoting and unquoting.
 func FuzzScan(f *testing.F) {
 	f.Add(`SELECT E'\u00e4\'', $a$'$a$, [b], 1e+ /* "c`)
 	f.Fuzz(func(t *testing.T, source string) {

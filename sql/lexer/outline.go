@@ -3,19 +3,19 @@ package lexer
 // Span is a range of bytes in a source.
 type Span struct{ From, To int }
 
-// Outline is what one pass over the tokens of a statement shows, without keeping them.
+// Outline describes the extent of a statement, as found by one pass that does not keep the tokens.
 type Outline struct {
 	Span       // from its first token to its last, without the semicolon; empty if it has no tokens
 	Next   int // offset past its semicolon, or the length of the source
-	Tokens int // that a parser holds at a time: of several batches, only the largest counts
+	Tokens int // tokens that a parser holds at a time; of several batches only the largest counts
 
 	// RowsAt is the offset of the first row of an INSERT with VALUES, and 0 for other statements.
 	RowsAt int
-	// Batches divide a long list of such rows. Each is a whole number of rows, and one comma lies between
-	// two of them. There are either none or several.
+	// Batches divides the rows of a long INSERT with VALUES into ranges. Each batch has a whole number of
+	// rows, and one comma lies between two batches. There are either no batches or several.
 	//
-	// A parser needs some hundred bytes for each token. It can read one batch at a time, so that the size
-	// of an INSERT is not bounded by MaxTokens.
+	// A parser needs a few hundred bytes for each token. It can read one batch at a time, so that the size of
+	// an INSERT is not bounded by MaxTokens.
 	Batches []Span
 }
 
@@ -27,8 +27,8 @@ const (
 	maxHeadBytes = 64 << 10
 )
 
-// Outline scans the statement that begins at an offset. It stops as soon as no parser would take the
-// statement, which then extends to the end of the source.
+// Outline scans the statement that begins at an offset. It stops early if the statement has too many tokens
+// for a parser. The outline then extends to the end of the source.
 func (x Syntax) Outline(source string, at int) Outline {
 	t := x.Scan(source, at)
 	o := Outline{Span: Span{t.At, t.At}}
@@ -77,11 +77,11 @@ const (
 // rowScanner finds the batches of an INSERT.
 type rowScanner struct {
 	state   rowState
-	depth   int // of brackets
+	depth   int // nesting depth of brackets
 	batches []Span
 
-	batch                        Span // that is open
-	tokens, allTokens, maxTokens int  // of the open batch, of all ended batches, and of the largest
+	batch                        Span // the current batch
+	tokens, allTokens, maxTokens int  // tokens in the current batch, all ended batches, and the largest
 }
 
 func (r *rowScanner) add(t Token) {
@@ -105,7 +105,7 @@ func (r *rowScanner) add(t Token) {
 		case "on", "returning":
 			r.state = afterRows
 			r.endBatch()
-		default: // such as UNION or LIMIT, which are about all rows
+		default: // a clause such as UNION or LIMIT applies to all rows
 			r.state = noRows
 		}
 	}

@@ -34,8 +34,8 @@ func (t Token) Unquoted() string {
 	return strings.ReplaceAll(s[1:len(s)-1], s[:1]+s[:1], s[:1])
 }
 
-// quoteEnd returns the offset past the quote that closes the one at s[from], or -1. A doubled quote does not
-// close it.
+// quoteEnd returns the offset past the quote that closes the opening quote at s[from], or -1. A doubled quote
+// does not close it.
 func quoteEnd(s string, from int, hasEscapes bool) int {
 	for i := from + 1; i < len(s); i++ {
 		switch {
@@ -56,7 +56,7 @@ func offsetPast(s string, from int, mark string) int {
 	return -1
 }
 
-// dollarTag returns the $tag$ that s begins with, or "" if the first $ opens none.
+// dollarTag returns the $tag$ that s begins with, or "" if the first $ does not start a tag.
 func dollarTag(s string) string {
 	n := 1 + prefixLength(s[1:], func(c byte) bool { return c != '$' && isWordPart(c) })
 	if !strings.HasPrefix(s[n:], "$") {
@@ -74,7 +74,7 @@ func unescape(s string) string {
 		case '\\':
 			text, n = appendEscape(text, s[1:])
 			n++
-		case '\'': // doubled
+		case '\'': // a doubled quote
 			text, n = append(text, '\''), 2
 		default:
 			text = append(text, s[0])
@@ -84,7 +84,8 @@ func unescape(s string) string {
 	return string(text)
 }
 
-// appendEscape appends what s means after a backslash, and returns how many bytes of s the escape takes.
+// appendEscape decodes the escape at the start of s, which follows a backslash, and appends it to text. It
+// also returns the number of bytes of s that it consumed.
 func appendEscape(text []byte, s string) ([]byte, int) {
 	digits := func(from, most, base int) (value uint64, end int) {
 		for end = from; end < min(len(s), from+most); end++ {

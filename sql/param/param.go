@@ -1,5 +1,5 @@
-// Package param holds the values of parameters in SQL statements, and makes them from Go values,
-// command-line arguments and JSON. It knows no statements.
+// Package param holds the values of parameters in SQL statements, and makes them from Go values, command-line
+// arguments and JSON. It does not parse statements.
 package param
 
 import (
@@ -24,9 +24,9 @@ var ErrValue = errors.New("bad parameter")
 type Param struct {
 	Name  string // id for :id, and 1 for $1 or the first ?
 	Value []byte // encoded: see table/value
-	// Untyped says that Value is a text that is parsed as the type of whatever the statement compares it
-	// with or stores it in. If there is no such type, or the text does not fit it, it is parsed as
-	// value.TypeAny.
+	// Untyped is true if Value is a text whose type comes from its use in the statement. The text is parsed
+	// as the type of the value or column with which it is compared, or of the column in which it is stored.
+	// If there is no such type, or the text does not fit that type, the text is parsed as value.TypeAny.
 	Untyped bool `json:",omitempty"`
 }
 
@@ -38,9 +38,9 @@ type namedArgument struct {
 // Named returns a value for Of that binds to :name.
 func Named(name string, v any) any { return namedArgument{name, v} }
 
-// Of makes parameters of Go's values, which are numbered from 1 unless Named names them. It takes nil, bools,
-// integers, floats, strings, []byte, time.Time, *big.Int, json.Number for exact decimals, and slices of these
-// and pointers to them.
+// Of converts Go values to parameters, which are numbered from 1 unless Named names them. It accepts nil,
+// bools, integers, floats, strings, []byte, time.Time, *big.Int, json.Number for exact decimals, and slices
+// of these and pointers to them.
 func Of(values ...any) ([]Param, error) {
 	all := make([]Param, len(values))
 	number := 0
@@ -108,7 +108,7 @@ func encode(v any, depth int) ([]byte, error) {
 	return nil, hint.With(fmt.Errorf("a %T cannot be stored in a table", v), "pass a text, number, boolean, time, list or nil")
 }
 
-// Float returns the shortest decimal that rounds to a float of 32 or 64 bits.
+// Float returns the encoding of the shortest decimal that rounds to f, as a float of 32 or 64 bits.
 func Float(f float64, bits int) ([]byte, error) {
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		return nil, fmt.Errorf("%v is not a number", f)
@@ -140,8 +140,8 @@ func ParseArgument(arg string) (Param, error) {
 	return p, nil
 }
 
-// ParseJSON reads an object of parameters by name, or an array of parameters by number. An empty text has
-// none.
+// ParseJSON reads an object of parameters by name, or an array of parameters by number. An empty text yields
+// no parameters.
 func ParseJSON(text string) ([]Param, error) {
 	if text == "" {
 		return nil, nil

@@ -19,7 +19,7 @@ import (
 
 func (r *runner) alterTable(c *pgparse.AlterTable) {
 	if !slices.ContainsFunc(c.Actions, func(a *pgparse.Action) bool { return a.Kind != pgparse.NoChange }) {
-		if r.relations()[storedName(c.Name)].kind != "" { // pg_dump gives views and sequences their owners this way
+		if r.relations()[storedName(c.Name)].kind != "" { // pg_dump uses ALTER TABLE to set the owners of views and sequences too
 			return
 		}
 	}
@@ -39,7 +39,7 @@ func (e *tableEdit) alter(a *pgparse.Action) {
 	case pgparse.NoChange:
 	case pgparse.AddColumn:
 		if findColumn(e.t, a.Column.Name) >= 0 {
-			e.refuse(a.IsTolerant, codeDuplicateColumn, "column %q of relation %q already exists", a.Column.Name, e.t.Name)
+			e.failOrSkip(a.IsTolerant, codeDuplicateColumn, "column %q of relation %q already exists", a.Column.Name, e.t.Name)
 			return
 		}
 		e.addColumn(a)
@@ -48,7 +48,7 @@ func (e *tableEdit) alter(a *pgparse.Action) {
 	case pgparse.DropConstraint, pgparse.RenameConstraint, pgparse.CheckConstraint:
 		switch c := e.t.Constraint(a.Name); {
 		case c == nil || c.IsIndex:
-			e.refuse(a.IsTolerant, pgparse.CodeUndefinedObject, "constraint %q of relation %q does not exist", a.Name, e.t.Name)
+			e.failOrSkip(a.IsTolerant, pgparse.CodeUndefinedObject, "constraint %q of relation %q does not exist", a.Name, e.t.Name)
 		case a.Kind == pgparse.DropConstraint:
 			e.dropConstraint(c, a.Cascades)
 		case a.Kind == pgparse.RenameConstraint:
@@ -58,7 +58,7 @@ func (e *tableEdit) alter(a *pgparse.Action) {
 		}
 	default:
 		if a.Kind == pgparse.DropColumn && findColumn(e.t, a.Name) < 0 {
-			e.refuse(a.IsTolerant, pgparse.CodeUndefinedColumn, "column %q of relation %q does not exist", a.Name, e.t.Name)
+			e.failOrSkip(a.IsTolerant, pgparse.CodeUndefinedColumn, "column %q of relation %q does not exist", a.Name, e.t.Name)
 			return
 		}
 		e.alterColumn(columnsOf(e.t, a.Name)[0], a)
@@ -81,7 +81,7 @@ func (e *tableEdit) alterColumn(at int, a *pgparse.Action) {
 		e.replaceDefault(at, a.Value)
 	case pgparse.SetNotNull:
 		e.checkNoNulls(at)
-		e.require(at)
+		e.requireNotNull(at)
 	case pgparse.DropNotNull:
 		if slices.Contains(e.t.Key, at) || c.Identity != pgschema.NoIdentity {
 			fail(codeBadTable, "column %q is in a primary key, or is an identity column", c.Name)
@@ -104,7 +104,7 @@ func (e *tableEdit) addColumn(a *pgparse.Action) {
 	c := e.t.Columns[at]
 	isFilled := e.rules().SchemaCells && slices.ContainsFunc(e.req.Rules, func(r edit.Rule) bool { return r.Kind == "default" })
 	if isFilled && c.NotNull {
-		e.require(at)
+		e.requireNotNull(at)
 	}
 	e.save()
 
@@ -113,14 +113,14 @@ func (e *tableEdit) addColumn(a *pgparse.Action) {
 	}
 	if at = e.t.Column(c.Name); !isFilled && c.NotNull {
 		e.checkNoNulls(at)
-		e.require(at)
+		e.requireNotNull(at)
 		e.save()
 	}
 	for _, k := range a.Constraints {
 		e.addConstraint(k)
 		e.save()
 	}
-	for _, v := range views { // a star stands for the columns that there were
+	for _, v := range views { // a * in a view must keep meaning the old columns
 		if e.hasChanged(v) {
 			e.writeView(v.Name, "SELECT "+nameList(v.columns)+" FROM ("+v.Query+") AS v")
 		}
@@ -146,7 +146,7 @@ func (e *tableEdit) dropColumn(name string, cascades bool) {
 		e.dropPrimaryKey()
 	}
 
-	// The column's constraints and indexes lapse with it, and return if the drop is reverted.
+	// The column's constraints and indexes become inactive with it, and return if the drop is reverted.
 	e.req.Drop = []string{name}
 	e.save()
 	for _, v := range views {
@@ -181,7 +181,7 @@ func (e *tableEdit) renameColumn(from, to string) {
 	}
 }
 
-// setType changes the type of a column, and writes only the values that are stored differently then.
+// setType changes the type of a column. It rewrites only the values whose stored form changes.
 func (e *tableEdit) setType(at int, a *pgparse.Action) {
 	old, views := e.t.Columns[at], e.viewsOn(e.t.Name)
 	next := e.columnOf(old.Name, a.Type)
@@ -201,14 +201,14 @@ func (e *tableEdit) setType(at int, a *pgparse.Action) {
 		e.retype(old, next, "")
 	case slices.Contains(e.t.Key, at):
 		primary, names := key[0], e.t.Names(e.t.Key)
-		e.without(func([]int) bool { return true }, func() {
+		e.suspendConstraints(func([]int) bool { return true }, func() {
 			e.dropPrimaryKey()
 			e.retype(old, next, using.Source)
 			primary.Columns = columnsOf(e.t, names...)
 			e.setPrimaryKey(primary)
 		})
 	default:
-		e.without(func(columns []int) bool { return slices.Contains(columns, at) }, func() { e.retype(old, next, using.Source) })
+		e.suspendConstraints(func(columns []int) bool { return slices.Contains(columns, at) }, func() { e.retype(old, next, using.Source) })
 	}
 	for _, v := range views {
 		if e.hasChanged(v) {
@@ -217,7 +217,8 @@ func (e *tableEdit) setType(at int, a *pgparse.Action) {
 	}
 }
 
-// convertValues returns the writes that give a column the values of an expression.
+// convertValues returns the puts that set a column to the values of the expression using, for the rows whose
+// stored value changes.
 func (e *tableEdit) convertValues(old, next pgschema.Column, using string) (puts []table.Spec) {
 	var keys [][]rowkey.Component
 	e.eachKey(e.t.Name, func(key []rowkey.Component) { keys = append(keys, key) })
@@ -232,7 +233,7 @@ func (e *tableEdit) convertValues(old, next pgschema.Column, using string) (puts
 		enc := must(pgtype.EncodeFor(nil, next.Storage, next.Type, v))
 		if before, _ := pgtype.EncodeFor(nil, old.Storage, old.Type, row[0]); !bytes.Equal(before, enc) {
 			put := table.Spec{Code: table.Put, Table: e.t.ID, Key: key, Fields: []value.Field{{Name: old.Name, Enc: enc}}}
-			if value.IsNumber(enc) && value.Equal(before, enc) { // an ordinary put would leave 5.00 alone for 5.000
+			if value.IsNumber(enc) && value.Equal(before, enc) { // an ordinary put would not replace 5.00 by 5.000
 				put.Literal, put.Flags = true, table.Exact
 			}
 			puts = append(puts, put)
@@ -241,7 +242,8 @@ func (e *tableEdit) convertValues(old, next pgschema.Column, using string) (puts
 	return puts
 }
 
-// retype gives a column another type, and the values of an expression unless that is empty.
+// retype changes the type of a column. If using is not empty, it also sets the column to the values of that
+// expression.
 func (e *tableEdit) retype(old, next pgschema.Column, using string) {
 	var puts []table.Spec
 	if using != "" {
@@ -250,14 +252,14 @@ func (e *tableEdit) retype(old, next pgschema.Column, using string) {
 	next.ID = old.ID
 	e.dropRulesOn(e.t.Column(old.Name), lang.RuleCheck, lang.RuleDefault)
 	if stored, _ := e.t.Schema.Column(old.Name); puts != nil || stored.Digits > 0 && !slices.Contains(e.t.Key, e.t.Column(old.Name)) {
-		e.req.Columns = []table.Column{{Name: old.Name, Type: value.TypeAny}} // which holds both kinds of values, with any digits
+		e.req.Columns = []table.Column{{Name: old.Name, Type: value.TypeAny}} // temporary; fits old and new values
 		e.save()
 	}
 	for _, put := range puts {
 		check(e.t.Explain(&pgtype.Env{}, e.w.Write(put), nil))
 	}
 
-	e.stateType(&next)
+	e.declareType(&next)
 	at := e.t.Column(old.Name)
 	e.t.Columns[at] = next
 	switch {
@@ -281,7 +283,7 @@ func (r *runner) rename(c *pgparse.Rename) {
 		kind = found
 	}
 	from, to := r.find(kind, c.Name, c.IfExists), pgparse.ObjectName{Schema: c.Name.Schema, Name: c.To}
-	if from == "" || !r.isFree(to, false) {
+	if from == "" || !r.checkNameIsFree(to, false) {
 		return
 	}
 
@@ -291,7 +293,7 @@ func (r *runner) rename(c *pgparse.Rename) {
 		r.checkFirstName(storedName(to), from)
 		e := r.edit(from)
 		if e.t.HasPrimaryKey() {
-			e.remark(pgschema.KeyNote, e.t.Constraints[0].Name)
+			e.optionalNote(pgschema.KeyNote, e.t.Constraints[0].Name)
 		}
 		e.req.RenameTo = storedName(to)
 		check(r.w.ChangeSchema(e.req))

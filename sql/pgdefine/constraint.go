@@ -22,7 +22,8 @@ import (
 	"aergo/table/value"
 )
 
-// isNameTaken returns a test for the names that a new constraint, index or sequence cannot have.
+// isNameTaken returns a function that reports whether a name is unavailable for a new constraint, index or
+// sequence.
 func (e *tableEdit) isNameTaken() func(name string) bool {
 	all, schema := e.relations(), e.splitName(e.t.Name).Schema
 	return func(name string) bool {
@@ -83,8 +84,9 @@ func (e *tableEdit) resolveReference(c *pgschema.Constraint, k *pgparse.Constrai
 	}
 }
 
-// attach checks the rows against a constraint, and adds it: as a rule if one can enforce it, and as a note if
-// the rule does not say everything.
+// attach checks the existing rows against a constraint, and adds the constraint to the table. If one of
+// aergo's schema rules can enforce the constraint, attach adds that rule. The properties that no rule
+// expresses are stored in a schema note.
 func (e *tableEdit) attach(c *pgschema.Constraint) {
 	record := pgschema.ConstraintRecord{Kind: c.Kind, Columns: e.t.IDs(c.Columns), IsIndex: c.IsIndex, Options: c.Options}
 	var r *edit.Rule
@@ -110,12 +112,12 @@ func (e *tableEdit) attach(c *pgschema.Constraint) {
 		r.Name, record.HasRule = c.Name, true
 		e.req.Rules = append(e.req.Rules, *r)
 	}
-	write := e.remark
+	write := e.optionalNote
 	if r == nil || c.OnDelete != pgschema.NoAction || c.OnUpdate != pgschema.NoAction || c.IsDeferrable {
 		write = e.note
 	}
 	write(pgschema.NoteName(pgschema.ConstraintNote, c.Name), pgschema.Encode(record))
-	e.remark(pgschema.NoteName(pgschema.RemarkNote, c.Name), c.Comment)
+	e.optionalNote(pgschema.NoteName(pgschema.RemarkNote, c.Name), c.Comment)
 	e.t.Constraints = append(e.t.Constraints, c)
 }
 
@@ -127,7 +129,8 @@ func (e *tableEdit) checkRows(c *pgschema.Constraint) {
 	}
 }
 
-// validate fails if a row breaks a constraint. Merges and other writers can break those that have no rule.
+// validate fails if a row breaks a constraint. Merges and other writers can break a constraint that has no
+// rule.
 func (e *tableEdit) validate(c *pgschema.Constraint) {
 	switch {
 	case c.IsUnique():
@@ -158,7 +161,8 @@ func (e *tableEdit) detach(c *pgschema.Constraint) {
 	e.note(pgschema.NoteName(pgschema.RemarkNote, c.Name), "")
 }
 
-// checkDistinct fails unless the rows can have a unique constraint.
+// checkDistinct fails unless the columns' types support the unique constraint c, and the existing rows
+// satisfy it.
 func (e *tableEdit) checkDistinct(c *pgschema.Constraint) {
 	for _, at := range c.Columns {
 		column := e.t.Columns[at]
@@ -178,8 +182,8 @@ func (e *tableEdit) checkDistinct(c *pgschema.Constraint) {
 	})
 }
 
-// referenceRule checks a foreign key, and returns its rule. Rules refer only to keys of the same storage
-// types; for any other foreign key it marks the parent, and returns nil.
+// referenceRule checks a foreign key, and returns its rule. A rule can refer only to a primary key with the
+// same storage types. For any other foreign key it marks the parent table as referenced, and returns nil.
 func (e *tableEdit) referenceRule(c *pgschema.Constraint) *edit.Rule {
 	parent := e
 	if c.Table != e.t.ID {
@@ -213,9 +217,10 @@ func (e *tableEdit) referenceRule(c *pgschema.Constraint) *edit.Rule {
 	return r
 }
 
-// areStoredAlike reports whether a rule finds the parent of each value in a column by its stored key.
-// It does not for padded texts of different lengths. Nor does it for decimals, whose keys keep their digits,
-// but an edition without notes has nothing better.
+// areStoredAlike reports whether a reference rule can find the parent row by using the child column's stored
+// value as a key. That lookup fails for padded texts of different lengths. It also fails for decimals, whose
+// keys keep their trailing zeros. Decimals are still accepted if the repository's edition has no schema
+// notes, since a rule is then the only way to store a foreign key.
 func (r *runner) areStoredAlike(child, parent pgschema.Column) bool {
 	isSame := child.Type == parent.Type && child.Mod == parent.Mod
 	if child.Storage != parent.Storage || child.Storage == value.TypeDecimal && r.rules().SchemaNotes {
@@ -224,8 +229,8 @@ func (r *runner) areStoredAlike(child, parent pgschema.Column) bool {
 	return isSame || child.Type != pgtype.BPChar && parent.Type != pgtype.BPChar
 }
 
-// rulesOn returns the IDs of the unnamed rules of a kind that are about one column alone. Of the checks,
-// these are the ones that bound its digits.
+// rulesOn returns the IDs of the rules of the given kind that involve only the column with index at, and that
+// belong to no named constraint. The only such check rules are the limits on the column's digits.
 func (e *tableEdit) rulesOn(at int, kind lang.RuleKind) (ids []string) {
 	set := rule.Of(e.t.Name, e.t.Schema)
 	if set == nil {
@@ -254,9 +259,10 @@ func (e *tableEdit) checkNoNulls(at int) {
 	}
 }
 
-// without runs change while the table lacks the constraints that pass a test, and the foreign keys of other
-// tables to the same columns. Rules keep entries for the values and keys of rows, which change cannot move.
-func (e *tableEdit) without(isAffected func(columns []int) bool, change func()) {
+// suspendConstraints runs change with some constraints temporarily removed: the table's constraints, and the
+// foreign keys of other tables, whose columns satisfy isAffected. Rules keep index entries for the values and
+// keys of rows, and change could not update these entries.
+func (e *tableEdit) suspendConstraints(isAffected func(columns []int) bool, change func()) {
 	type held struct {
 		table   string
 		c       *pgschema.Constraint
@@ -292,7 +298,8 @@ func (e *tableEdit) without(isAffected func(columns []int) bool, change func()) 
 	e.load(e.t.Name)
 }
 
-// keepOrder keeps the columns where clients see them, whichever are the key.
+// keepOrder records the current order of the columns, so that clients see the same order after the key
+// changes.
 func (e *tableEdit) keepOrder() {
 	if e.t.Schema.Note(pgschema.OrderNote) == "" && e.rules().SchemaNotes {
 		e.note(pgschema.OrderNote, "true")
@@ -312,7 +319,7 @@ func (e *tableEdit) setPrimaryKey(c *pgschema.Constraint) {
 	names := e.t.Names(c.Columns)
 	state := func() {
 		e.keepOrder()
-		e.remark(pgschema.KeyNote, c.Name)
+		e.optionalNote(pgschema.KeyNote, c.Name)
 		e.req.Key = names
 	}
 	if e.isNew {
@@ -324,7 +331,7 @@ func (e *tableEdit) setPrimaryKey(c *pgschema.Constraint) {
 	for _, at := range c.Columns {
 		e.checkNoNulls(at)
 	}
-	e.without(func([]int) bool { return true }, func() {
+	e.suspendConstraints(func([]int) bool { return true }, func() {
 		for _, at := range columnsOf(e.t, names...) {
 			if column := &e.t.Columns[at]; e.rulesOn(at, lang.RuleDefault) != nil {
 				e.columnNote(pgschema.DefaultNote, column, column.Default)
@@ -338,16 +345,16 @@ func (e *tableEdit) setPrimaryKey(c *pgschema.Constraint) {
 	})
 }
 
-// dropPrimaryKey moves the rows under generated keys.
+// dropPrimaryKey removes the primary key, and gives the rows generated keys.
 func (e *tableEdit) dropPrimaryKey() {
 	names := e.t.Names(e.t.Key)
-	e.without(func([]int) bool { return true }, func() {
+	e.suspendConstraints(func([]int) bool { return true }, func() {
 		e.keepOrder()
 		e.req.Key = []string{keyless.Column}
 		e.note(pgschema.KeyNote, "")
 		e.save()
 		for _, at := range columnsOf(e.t, names...) {
-			e.require(at)
+			e.requireNotNull(at)
 		}
 		e.save()
 	})
@@ -370,7 +377,8 @@ func refuseDependents(cascades bool, what, dependent string) {
 	}
 }
 
-// dropReferences drops the foreign keys to the table that pass a test, if the statement cascades.
+// dropReferences drops the foreign keys to the table that satisfy test. If there are any and cascades is
+// false, it fails.
 func (e *tableEdit) dropReferences(cascades bool, what string, test func(pgschema.Reference) bool) {
 	for _, r := range must(e.definitions().ReferencesTo(e.t)) {
 		if test(r) {
@@ -440,13 +448,13 @@ func (r *runner) createIndex(c *pgparse.CreateIndex) {
 	if x.Name == "" {
 		x.Name = pgschema.ChooseName(own.Name, names, "idx", e.isNameTaken())
 	}
-	if r.isFree(pgparse.ObjectName{Schema: own.Schema, Name: x.Name}, c.IfNotExists) {
+	if r.checkNameIsFree(pgparse.ObjectName{Schema: own.Schema, Name: x.Name}, c.IfNotExists) {
 		e.addIndex(x)
 		e.save()
 	}
 }
 
-// addIndex adds an index. Queries use it if it has only plain columns, each once.
+// addIndex adds an index. Queries use it only if it consists of distinct plain columns.
 func (e *tableEdit) addIndex(x *pgschema.Index) {
 	isPlain := !slices.Contains(x.Columns, -1) && len(slices.Compact(slices.Sorted(slices.Values(x.Columns)))) == len(x.Columns)
 	if isPlain && x.IsUnique && x.Where == "" {
@@ -469,9 +477,9 @@ func (e *tableEdit) addIndex(x *pgschema.Index) {
 	case x.IsUnique || !record.HasIndex:
 		e.note(name, pgschema.Encode(record))
 	case needsNote:
-		e.remark(name, pgschema.Encode(record))
+		e.optionalNote(name, pgschema.Encode(record))
 	}
-	e.remark(pgschema.NoteName(pgschema.RemarkNote, x.Name), x.Comment)
+	e.optionalNote(pgschema.NoteName(pgschema.RemarkNote, x.Name), x.Comment)
 }
 
 func (e *tableEdit) index(name string) *pgschema.Index {

@@ -1,8 +1,8 @@
 // Package pgdefine runs Postgres' statements that change definitions: CREATE, ALTER, DROP, TRUNCATE and
 // COMMENT. They become ordinary changes of schemas and rows, in the form that package pgschema reads.
 //
-// A statement that fails may have written a part of its changes, so its transaction has to be rolled back.
-// Inside the package, code panics at its first error, which Run returns.
+// A statement that fails may have written some of its changes, so its transaction has to be rolled back.
+// Inside the package, code panics at its first error, and Run recovers and returns that error.
 package pgdefine
 
 import (
@@ -22,7 +22,7 @@ import (
 	"aergo/sql/sqledit"
 )
 
-// The SQLSTATEs that only definitions report.
+// The SQLSTATEs that only CREATE, ALTER, DROP and similar statements report.
 const (
 	codeDependents      = "2BP01"
 	codeNoSchema        = "3F000"
@@ -38,14 +38,15 @@ const (
 	codeWrongState      = "55000"
 )
 
-// Statement is one execution of a definition. A replay of its transaction runs the same Statement again.
+// Statement is one execution of a statement that changes definitions, such as CREATE TABLE. If its
+// transaction is replayed on a later state, the same Statement value is run again.
 type Statement struct {
 	*pgparse.Definition
 	// Options returns the options for a statement that reads the state in ctx.
 	Options func(ctx context.Context, w *sqledit.Workspace) pgtable.Options
 	Notice  func(text string)
 
-	counters map[string]string // of its new sequences: a replay keeps them, since it draws the same values
+	counters map[string]string // counters of new sequences, by name; a replay reuses them to draw the same values
 }
 
 // runner holds the state of one run of a Statement.
@@ -53,14 +54,14 @@ type runner struct {
 	*Statement
 	ctx   context.Context
 	w     *sqledit.Workspace
-	count uint64 // the rows of CREATE TABLE AS
+	count uint64 // number of rows inserted by CREATE TABLE AS
 }
 
-type failure struct{ err error }
+type bailout struct{ err error }
 
 func check(err error) {
 	if err != nil {
-		panic(failure{err})
+		panic(bailout{err})
 	}
 }
 
@@ -71,12 +72,12 @@ func must[T any](v T, err error) T {
 
 func fail(code, format string, args ...any) { check(pgparse.Errorf(code, format, args...)) }
 
-// attempt calls fn, and returns the error with which it fails.
-func attempt(fn func()) (err error) {
+// catchFailure calls fn, and returns the error with which fn panics through check, or nil.
+func catchFailure(fn func()) (err error) {
 	defer func() {
 		switch cause := recover().(type) {
 		case nil:
-		case failure:
+		case bailout:
 			err = cause.err
 		default:
 			panic(cause)
@@ -86,10 +87,11 @@ func attempt(fn func()) (err error) {
 	return nil
 }
 
-// Run runs the statement in a step that defines. It returns the number of rows of CREATE TABLE AS.
+// Run runs the statement. It must be called from an sqledit.Step that has Defines set. It returns the number
+// of rows that CREATE TABLE AS inserted.
 func (s *Statement) Run(ctx context.Context, w *sqledit.Workspace) (uint64, error) {
 	r := &runner{Statement: s, ctx: ctx, w: w}
-	err := attempt(func() { r.run(s.Definition) })
+	err := catchFailure(func() { r.run(s.Definition) })
 	return r.count, err
 }
 
@@ -136,7 +138,7 @@ func (r *runner) runBlock(b *pgparse.Block) {
 		}
 	}
 	err := r.w.Try(func() error {
-		return attempt(func() {
+		return catchFailure(func() {
 			for _, d := range b.Definitions {
 				r.run(d)
 			}
@@ -153,8 +155,9 @@ func (r *runner) notice(text string) {
 	}
 }
 
-// refuse fails, or only says so if the statement has IF EXISTS or IF NOT EXISTS.
-func (r *runner) refuse(isTolerant bool, code, format string, args ...any) {
+// failOrSkip fails with the given error. If isTolerant is set, as for IF EXISTS or IF NOT EXISTS, it only
+// sends a notice.
+func (r *runner) failOrSkip(isTolerant bool, code, format string, args ...any) {
 	err := pgparse.Errorf(code, format, args...)
 	if !isTolerant {
 		check(err)
@@ -169,7 +172,7 @@ func (r *runner) definitions() *pgschema.Database {
 	return pgschema.Open(must(r.w.Latest(r.ctx)), r.w.Source)
 }
 
-// withRows calls fn with the tables as they are now.
+// withRows calls fn with a database of the tables' current rows.
 func (r *runner) withRows(fn func(db *pgtable.Database)) {
 	ctx := must(r.w.Latest(r.ctx))
 	db := pgtable.Open(ctx, r.w, r.Options(ctx, r.w))
@@ -177,11 +180,11 @@ func (r *runner) withRows(fn func(db *pgtable.Database)) {
 	fn(db)
 }
 
-// query runs a statement, and calls fn with each row of its answer.
+// query runs a statement, and calls fn with each row of its result.
 func (r *runner) query(sql string, fn func(row []pgtype.Value)) {
 	r.withRows(func(db *pgtable.Database) {
 		must(must(db.Compile(must(pgparse.Parse(sql)), nil)).Run(nil, func(row []pgtype.Value) error {
-			return attempt(func() { fn(row) })
+			return catchFailure(func() { fn(row) })
 		}))
 	})
 }
@@ -209,10 +212,10 @@ const (
 	sequenceKind = "sequence"
 )
 
-// relation is something that takes a name in a schema.
+// relation is an object that occupies a name in a schema: a table, view, index or sequence.
 type relation struct {
 	kind  string
-	table *pgschema.Table // of an index
+	table *pgschema.Table // the table of an index
 }
 
 // relations returns all relations by their stored names.
@@ -242,7 +245,8 @@ func (r *runner) relations() map[string]relation {
 	return all
 }
 
-// find returns the stored name of a relation of a kind, or "" if the statement tolerates that there is none.
+// find returns the stored name of a relation of the given kind. If the relation does not exist, it fails, or
+// returns "" if isTolerant is set.
 func (r *runner) find(kind string, n pgparse.ObjectName, isTolerant bool) string {
 	name := storedName(n)
 	if kind == tableKind {
@@ -258,9 +262,9 @@ func (r *runner) find(kind string, n pgparse.ObjectName, isTolerant bool) string
 	case found != "":
 		fail(codeWrongKind, "%q is not of the kind %s", n.Name, kind)
 	case kind == indexKind:
-		r.refuse(isTolerant, pgparse.CodeUndefinedObject, "index %q does not exist", n.Name)
+		r.failOrSkip(isTolerant, pgparse.CodeUndefinedObject, "index %q does not exist", n.Name)
 	default:
-		r.refuse(isTolerant, pgparse.CodeUndefinedTable, "%s %q does not exist", kind, name)
+		r.failOrSkip(isTolerant, pgparse.CodeUndefinedTable, "%s %q does not exist", kind, name)
 	}
 	return ""
 }
@@ -272,12 +276,13 @@ func (r *runner) checkSchema(n pgparse.ObjectName) {
 	}
 }
 
-// isFree reports whether a new relation can have a name. If not, it fails unless isTolerant.
-func (r *runner) isFree(n pgparse.ObjectName, isTolerant bool) bool {
+// checkNameIsFree reports whether a new relation can have the name n. If a relation has that name, it fails,
+// or returns false if isTolerant is set.
+func (r *runner) checkNameIsFree(n pgparse.ObjectName, isTolerant bool) bool {
 	r.checkSchema(n)
 	name := storedName(n)
 	if r.relations()[name].kind != "" {
-		r.refuse(isTolerant, codeDuplicateTable, "relation %q already exists", n.Name)
+		r.failOrSkip(isTolerant, codeDuplicateTable, "relation %q already exists", n.Name)
 		return false
 	}
 	if r.enum(name) != nil {

@@ -23,7 +23,7 @@ import (
 	"aergo/sql/sqlquery"
 )
 
-// source is a repository as statements read it.
+// source adapts a repository to the interface through which SQL statements read it.
 type source struct{ *repo.Repo }
 
 func (s source) Reader() *query.Reader { return query.NewReader(s.Inside()) }
@@ -68,8 +68,8 @@ func runStatement(ctx context.Context, w *sqledit.Workspace, sql string) error {
 	return err
 }
 
-// run runs statements, which have "; " between them, as one transaction. It keeps their changes unless
-// dryRun is set.
+// run runs the statements of script, which are separated by "; ", as one transaction. It stores their changes
+// unless dryRun is set.
 func (s source) run(ctx context.Context, script string, dryRun bool) error {
 	_, err := edit.RunScript(ctx, s.Inside(), "sql", dryRun, func(to *edit.Script) error {
 		var spare sqlquery.SessionCache
@@ -115,8 +115,9 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// TestChecksHoldForAllWriters lists the checks that become rules, each with a row that passes and one that
-// fails. Edition 2 has nothing but rules.
+// TestChecksHoldForAllWriters checks that CHECK constraints become rules, which also bind writers that do not
+// use the Postgres dialect. Each case has a type, a constraint, a valid value and an invalid value. It uses
+// edition 2, which can store a constraint only as a rule.
 func TestChecksHoldForAllWriters(t *testing.T) {
 	for _, k := range [][4]string{
 		{"int", "x BETWEEN 1 AND 3 AND x NOT IN (2) AND -x * 2 < 0", "1", "2"},

@@ -33,7 +33,7 @@ func (r *runner) drop(c *pgparse.Drop) {
 func (r *runner) dropRelations(kind string, names []string, cascades bool) {
 	for _, name := range names {
 		switch kind {
-		case viewKind: // all go first, since they may depend on each other
+		case viewKind: // remove all views first, since they may depend on each other
 			r.writeView(name, "")
 		case tableKind:
 			r.dropViewsOn(kind, name, cascades)
@@ -84,7 +84,7 @@ func (r *runner) dropObject(c *pgparse.Drop, name string) {
 	kind := pgschema.ObjectKind(c.Kind)
 	switch {
 	case !r.hasObject(kind, name):
-		r.refuse(c.IfExists, objectCode(kind, codeNoSchema, pgparse.CodeUndefinedObject), "%s %q does not exist", kind, name)
+		r.failOrSkip(c.IfExists, objectCode(kind, codeNoSchema, pgparse.CodeUndefinedObject), "%s %q does not exist", kind, name)
 		return
 	case kind == pgschema.SchemaObject && name == pgschema.Public:
 		r.emptySchema(name, c.Cascades)
@@ -124,7 +124,7 @@ func (r *runner) truncate(c *pgparse.Truncate) {
 
 	isEmptied := map[string]bool{}
 	var empty func(name string)
-	empty = func(name string) { // after the tables that refer to it
+	empty = func(name string) { // empties the referring tables first
 		if isEmptied[name] {
 			return
 		}

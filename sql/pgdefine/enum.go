@@ -20,11 +20,11 @@ func (r *runner) enum(name string) *pgtype.Enum {
 	return nil
 }
 
-// findEnum returns an enum type, or nil if the statement tolerates that there is none.
+// findEnum returns an enum type. If the type does not exist, it fails, or returns nil if isTolerant is set.
 func (r *runner) findEnum(n pgparse.ObjectName, isTolerant bool) *pgtype.Enum {
 	e := r.enum(storedName(n))
 	if e == nil {
-		r.refuse(isTolerant, pgparse.CodeUndefinedObject, "type %q does not exist", storedName(n))
+		r.failOrSkip(isTolerant, pgparse.CodeUndefinedObject, "type %q does not exist", storedName(n))
 	}
 	return e
 }
@@ -71,7 +71,7 @@ func (r *runner) alterEnum(c *pgparse.AlterEnum) {
 	}
 	switch {
 	case slices.Contains(enum.Labels, c.Label):
-		r.refuse(c.IfNotExists, codeDuplicateObject, "enum label %q already exists", c.Label)
+		r.failOrSkip(c.IfNotExists, codeDuplicateObject, "enum label %q already exists", c.Label)
 	case at < 0:
 		fail(pgparse.CodeInvalidArgument, "%q is not an existing enum label", *c.Other)
 	case c.Place == pgparse.InsteadOfLabel:
@@ -97,9 +97,9 @@ func (r *runner) columnsOfEnum(enum *pgtype.Enum) (all []enumColumn) {
 	return all
 }
 
-// findExpression returns a description of the first view, check, index or computed value whose text passes a
-// test, or "". It skips the constant defaults of the columns of an enum type. Expressions are stored as they
-// were written, so they cannot follow a change of the type.
+// findExpression returns a description of the first view, check, index or computed value whose text satisfies
+// test, or "". It skips the constant defaults of columns of the type enum. Expressions are stored as they
+// were written, so they cannot be updated when the type changes.
 func (r *runner) findExpression(enum *pgtype.Enum, test func(text string) bool) string {
 	for _, v := range must(r.definitions().Views()) {
 		if test(v.Query) {
@@ -126,7 +126,7 @@ func (r *runner) findExpression(enum *pgtype.Enum, test func(text string) bool) 
 	return ""
 }
 
-// findCast is findExpression for a cast to an enum type.
+// findCast is like findExpression, and looks for an expression that contains a cast to the given enum type.
 func (r *runner) findCast(enum *pgtype.Enum) string {
 	return r.findExpression(enum, func(text string) (found bool) {
 		pgschema.ReplaceTypes(text, func(name string) string {
@@ -143,8 +143,8 @@ func refuseWhileUsed(change, user string) {
 	}
 }
 
-// renameLabel rewrites the rows and the defaults that have a label, since they store its text. Both labels
-// exist while it does so.
+// renameLabel renames a label, and rewrites the rows and defaults that use it, since they store its text.
+// Both labels exist during the rewrite.
 func (r *runner) renameLabel(enum *pgtype.Enum, at int, to string) {
 	from := enum.Labels[at]
 	refuseWhileUsed("renaming a label", r.findExpression(enum, func(text string) bool {
@@ -183,7 +183,8 @@ func (r *runner) renameLabel(enum *pgtype.Enum, at int, to string) {
 	r.writeEnum(enum.Name, slices.Replace(slices.Clone(enum.Labels), at, at+1, to))
 }
 
-// withoutConstraints runs change while some columns have no constraints, so that no foreign key acts on it.
+// withoutConstraints runs change with the constraints on columns suspended, so that it triggers no foreign
+// key action.
 func (r *runner) withoutConstraints(columns []enumColumn, change func()) {
 	if len(columns) == 0 {
 		change()
@@ -191,7 +192,7 @@ func (r *runner) withoutConstraints(columns []enumColumn, change func()) {
 	}
 	e := r.edit(columns[0].table)
 	at := e.t.Column(columns[0].name)
-	e.without(func(used []int) bool { return slices.Contains(used, at) }, func() { r.withoutConstraints(columns[1:], change) })
+	e.suspendConstraints(func(used []int) bool { return slices.Contains(used, at) }, func() { r.withoutConstraints(columns[1:], change) })
 }
 
 func (r *runner) renameEnum(c *pgparse.Rename) {
@@ -218,7 +219,7 @@ func (r *runner) renameEnum(c *pgparse.Rename) {
 func (r *runner) dropEnum(enum *pgtype.Enum, cascades bool) {
 	for _, each := range r.columnsOfEnum(enum) {
 		refuseDependents(cascades, "type "+enum.Name, "column "+each.name+" of table "+each.table)
-		if e := r.edit(each.table); e.t.Column(each.name) >= 0 { // a generated column may have gone with another
+		if e := r.edit(each.table); e.t.Column(each.name) >= 0 { // a generated column may have been dropped along with another column
 			e.dropColumn(each.name, true)
 		}
 	}

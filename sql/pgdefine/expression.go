@@ -15,7 +15,7 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// contains reports whether a node of an expression passes a test.
+// contains reports whether any node of x satisfies test.
 func contains(x *pgparse.Expr, test func(*pgparse.Expr) bool) bool {
 	return x != nil && (test(x) || slices.ContainsFunc(x.Args, func(arg *pgparse.Expr) bool { return contains(arg, test) }))
 }
@@ -40,7 +40,8 @@ func queryColumn(c pgschema.Column) pgquery.Column {
 }
 
 // showDefault returns a default as Postgres shows it, in the forms that frameworks compare with their models:
-// a string has a cast, a call without arguments is in lower case, and CURRENT_DATE and the like in capitals.
+// a string has a cast, a call without arguments is in lower case, and CURRENT_DATE and the like are in upper
+// case.
 func (r *runner) showDefault(c *pgschema.Column, x *pgparse.Expression) string {
 	switch {
 	case x.Op == pgparse.String && c.Storage.IsNumber():
@@ -60,7 +61,8 @@ func (r *runner) showDefault(c *pgschema.Column, x *pgparse.Expression) string {
 	return strings.ToUpper(x.Source)
 }
 
-// showNumber returns a number bare if it would be read back with its type, and otherwise with a cast.
+// showNumber formats a number without a cast if it would be parsed back with the type t, and otherwise with a
+// cast.
 func showNumber(v pgtype.Value, t pgtype.Type) string {
 	text := pgtype.Show(nil, t, v)
 	if text[0] != '-' && (t == pgtype.Int4 || t == pgtype.Numeric && strings.Contains(text, ".")) {
@@ -79,8 +81,8 @@ func checkImmutable(x *pgparse.Expr, what string) {
 	}
 }
 
-// drawnSequence returns the sequence of an expression that only calls nextval, or nil.
-func drawnSequence(x *pgparse.Expr) *pgparse.ObjectName {
+// nextvalSequence returns the name of the sequence if x is just a call of nextval, and otherwise nil.
+func nextvalSequence(x *pgparse.Expr) *pgparse.ObjectName {
 	if x.Op != pgparse.Call || x.Text != "nextval" || len(x.Args) != 1 {
 		return nil
 	}
@@ -95,7 +97,8 @@ func drawnSequence(x *pgparse.Expr) *pgparse.ObjectName {
 	return &pgparse.ObjectName{Schema: strings.Join(names[:last], "."), Name: names[last]}
 }
 
-// compile fails unless an expression over the table's columns has a value that a column can take.
+// compile fails unless x is a valid expression over the table's columns whose value can be assigned to the
+// column as.
 func (e *tableEdit) compile(x *pgparse.Expr, as pgquery.Column) {
 	if contains(x, func(n *pgparse.Expr) bool { return n.Query != nil }) {
 		fail(pgparse.CodeUnsupported, "cannot use a subquery in the definition of a table")
@@ -112,7 +115,7 @@ func (r *runner) evaluate(x *pgparse.Expr, as pgquery.Column) (v pgtype.Value) {
 	return v
 }
 
-// ruleName returns the name of a column as the condition of a rule writes it.
+// ruleName returns a column's name for use in a rule's condition, quoted if necessary.
 func ruleName(name string) string {
 	if c, err := aergosql.CompileCheck(name + " = 0"); err == nil && slices.Equal(c.Columns(), []string{name}) {
 		return name
@@ -142,8 +145,8 @@ func classOf(t pgtype.Type) string {
 	return ""
 }
 
-// translate returns an expression in the language of rules, and the class of its value. The class is empty
-// unless both languages give the same answers.
+// translate translates an expression to the language of rules, and returns the class of its value. The class
+// is empty if the translation could give different results than Postgres.
 func (e *tableEdit) translate(x *pgparse.Expr) (text, class string) {
 	switch x.Op {
 	case pgparse.Bool:
@@ -158,13 +161,13 @@ func (e *tableEdit) translate(x *pgparse.Expr) (text, class string) {
 		if at := findColumn(e.t, x.Names[0]); at >= 0 && len(x.Names) == 1 {
 			return ruleName(e.t.Columns[at].Name), classOf(e.t.Columns[at].Type)
 		}
-	case pgparse.Cast: // pg_dump writes these out
+	case pgparse.Cast: // pg_dump writes implicit casts explicitly
 		wide := map[string]string{"numeric": numberClass, "text": textClass, "varchar": textClass}[x.Type.Name]
 		if text, class = e.translate(x.Args[0]); class == wide && x.Type.Modifiers == nil && !x.Type.IsArray {
 			return text, class
 		}
 	case pgparse.Any:
-		if list := arrayElements(x); x.Text == "=" && list != nil { // pg_dump writes IN like this
+		if list := arrayElements(x); x.Text == "=" && list != nil { // pg_dump writes IN as = ANY (ARRAY[...])
 			return e.translateOperation(&pgparse.Expr{Op: pgparse.In, Args: append(x.Args[:1:1], list...)})
 		}
 	case pgparse.Is, pgparse.Between, pgparse.In, pgparse.Operator, pgparse.Call:
@@ -188,7 +191,7 @@ func arrayElements(x *pgparse.Expr) []*pgparse.Expr {
 	return list.Args
 }
 
-// literalOf returns the text of a quoted literal, perhaps cast to a type, and reports whether x is one.
+// literalOf returns the text of x, and reports whether x is a string literal, possibly cast to typeName.
 func literalOf(x *pgparse.Expr, typeName string) (string, bool) {
 	if x.Op == pgparse.Cast && x.Type.Name == typeName && !x.Type.IsArray {
 		x = x.Args[0]
@@ -196,9 +199,10 @@ func literalOf(x *pgparse.Expr, typeName string) (string, bool) {
 	return x.Text, x.Op == pgparse.String
 }
 
-// translateOperand is translate for an operand that follows one of a class. Rules see dates as texts.
-func (e *tableEdit) translateOperand(x *pgparse.Expr, after string) (text, class string) {
-	if day, ok := literalOf(x, "date"); ok && after == dateClass {
+// translateOperand is like translate, for an operand that follows an operand of previousClass. After a date,
+// a date literal becomes a text, since rules compare dates as texts.
+func (e *tableEdit) translateOperand(x *pgparse.Expr, previousClass string) (text, class string) {
+	if day, ok := literalOf(x, "date"); ok && previousClass == dateClass {
 		if _, err := time.Parse(time.DateOnly, day); err == nil {
 			return lexer.Literal(day), dateClass
 		}
@@ -206,7 +210,7 @@ func (e *tableEdit) translateOperand(x *pgparse.Expr, after string) (text, class
 	return e.translate(x)
 }
 
-// translateCall returns a call whose arguments have one class.
+// translateCall is like translate, for a call of name whose translated arguments all have the same class.
 func translateCall(name string, args []string, of string) (text, class string) {
 	list := "(" + strings.Join(args, ", ") + ")"
 	switch isUnary := len(args) == 1; {
@@ -220,7 +224,8 @@ func translateCall(name string, args []string, of string) (text, class string) {
 	return "", ""
 }
 
-// isCaseless reports whether a pattern of LIKE means the same in rules, which ignore case and lack escapes.
+// isCaseless reports whether a LIKE pattern means the same in rules, where LIKE ignores case and has no
+// escapes.
 func isCaseless(pattern *pgparse.Expr) bool {
 	text, ok := literalOf(pattern, "text")
 	return ok && !strings.ContainsFunc(text, func(r rune) bool { return r == '\\' || unicode.IsLetter(r) || r > unicode.MaxASCII })

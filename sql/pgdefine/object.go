@@ -63,13 +63,14 @@ func objectCode(kind pgschema.ObjectKind, ofSchema, ofOther string) string {
 	return ofOther
 }
 
-// createObject creates a schema or an extension. The extensions that are accepted add only kinds of indexes
-// and functions, and a call of a missing function fails by itself.
+// createObject creates a schema or an extension. Creating an extension only records its name. That is safe
+// for the accepted extensions, which add only index types and functions, since a call of a missing function
+// fails anyway.
 func (r *runner) createObject(c *pgparse.CreateObject) {
 	kind, name := pgschema.ObjectKind(c.Kind), c.Name.Name
 	switch {
 	case r.hasObject(kind, name):
-		r.refuse(c.IfNotExists, objectCode(kind, codeDuplicateSchema, codeDuplicateObject), "%s %q already exists", kind, name)
+		r.failOrSkip(c.IfNotExists, objectCode(kind, codeDuplicateSchema, codeDuplicateObject), "%s %q already exists", kind, name)
 		return
 	case kind == pgschema.SchemaObject && name == pgschema.Public:
 		r.writeObject(pgschema.DroppedSchema, name, "")
@@ -113,7 +114,7 @@ func (r *runner) comment(c *pgparse.Comment) {
 	}
 }
 
-// qualify returns a stored name as a statement writes it.
+// qualify returns a stored name as an SQL identifier, qualified by its schema unless that is public.
 func (r *runner) qualify(stored string) string {
 	n := r.splitName(stored)
 	if n.Schema == pgschema.Public {
@@ -122,10 +123,10 @@ func (r *runner) qualify(stored string) string {
 	return pgparse.Identifier(n.Schema) + "." + pgparse.Identifier(n.Name)
 }
 
-// describedView is a view with the columns that it has had at some time.
+// describedView is a view with the columns that it had before a change.
 type describedView struct {
 	pgschema.View
-	columns []pgquery.Column // nil if it could not be answered
+	columns []pgquery.Column // nil if the view did not compile
 }
 
 func (r *runner) viewColumns(name string) (columns []pgquery.Column) {
@@ -156,7 +157,7 @@ func sameColumns(a, b []pgquery.Column) bool {
 	return slices.EqualFunc(a, b, func(a, b pgquery.Column) bool { return a.Name == b.Name && a.Type == b.Type })
 }
 
-// hasChanged reports whether a view has other columns by now, or cannot be answered any more.
+// hasChanged reports whether the columns of a view differ from v.columns, or the view no longer compiles.
 func (r *runner) hasChanged(v describedView) bool {
 	return v.columns != nil && !sameColumns(v.columns, r.viewColumns(v.Name))
 }
@@ -172,12 +173,12 @@ func nameList(columns []pgquery.Column) string {
 func (r *runner) createView(c *pgparse.CreateView) {
 	name, query := storedName(c.Name), c.Source
 	replaces := c.Replaces && r.relations()[name].kind == viewKind
-	if !replaces && !r.isFree(c.Name, c.IfNotExists) {
+	if !replaces && !r.checkNameIsFree(c.Name, c.IfNotExists) {
 		return
 	}
 	var columns []pgquery.Column
 	r.withRows(func(db *pgtable.Database) {
-		columns = renamed(must(db.Compile(&pgparse.Statement{Query: c.Query}, nil)).Columns, c.Columns)
+		columns = renameColumns(must(db.Compile(&pgparse.Statement{Query: c.Query}, nil)).Columns, c.Columns)
 	})
 	if c.Columns != nil { // in a form that aergo sql reads too
 		query = "WITH aergo_view(" + nameList(columns) + ") AS (" + query + ") SELECT * FROM aergo_view"

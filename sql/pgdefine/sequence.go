@@ -19,7 +19,7 @@ func rangeOf(typeName string) (low, high int64) {
 	return -high - 1, high
 }
 
-// changeSequence applies options to a sequence. A new sequence has no counter yet.
+// changeSequence applies options to a sequence. It treats the sequence as new if s.Counter is empty.
 func (r *runner) changeSequence(s *pgschema.Sequence, o pgparse.SequenceOptions) {
 	set := func(field, stated *int64) {
 		if stated != nil {
@@ -101,7 +101,7 @@ func (e *tableEdit) addSequence(c *pgschema.Column, o pgparse.SequenceOptions) *
 	}
 	name := e.splitName(e.t.Name)
 	name.Name = cmp.Or(o.SequenceName.Name, pgschema.ChooseName(name.Name, []string{c.Name}, "seq", e.isNameTaken()))
-	e.isFree(name, false)
+	e.checkNameIsFree(name, false)
 	c.Sequence = e.newSequence(storedName(name), c.Type, o)
 	e.columnNote(pgschema.SequenceNote, c, pgschema.Encode(c.Sequence))
 	return c.Sequence
@@ -118,7 +118,7 @@ func (e *tableEdit) addIdentity(c *pgschema.Column, id *pgparse.Identity) {
 func (e *tableEdit) alterIdentity(c *pgschema.Column, a *pgparse.Action) {
 	switch {
 	case c.Identity == pgschema.NoIdentity:
-		e.refuse(a.IsTolerant, codeWrongState, "column %q of relation %q is not an identity column", c.Name, e.t.Name)
+		e.failOrSkip(a.IsTolerant, codeWrongState, "column %q of relation %q is not an identity column", c.Name, e.t.Name)
 	case a.Kind == pgparse.DropIdentity:
 		e.columnNote(pgschema.IdentityNote, c, "")
 		e.columnNote(pgschema.SequenceNote, c, "")
@@ -129,8 +129,8 @@ func (e *tableEdit) alterIdentity(c *pgschema.Column, a *pgparse.Action) {
 	}
 }
 
-// storeSequence writes a definition where a sequence is kept: with its column, or among the objects. An empty
-// definition removes it.
+// storeSequence stores the definition of a sequence: with its owning column if it has one, and otherwise in
+// the table of objects. An empty definition removes the sequence.
 func (r *runner) storeSequence(s pgschema.OwnedSequence, definition string) {
 	if s.Table == nil {
 		r.writeObject(pgschema.SequenceObject, s.Name, definition)
@@ -144,7 +144,7 @@ func (r *runner) storeSequence(s pgschema.OwnedSequence, definition string) {
 func (r *runner) defineSequence(c *pgparse.DefineSequence) {
 	var s pgschema.OwnedSequence
 	switch {
-	case c.IsNew && r.isFree(c.Name, c.IsTolerant):
+	case c.IsNew && r.checkNameIsFree(c.Name, c.IsTolerant):
 		s.Sequence = r.newSequence(storedName(c.Name), pgtype.Int8, c.SequenceOptions)
 	case !c.IsNew && r.find(sequenceKind, c.Name, c.IsTolerant) != "":
 		s = must(r.definitions().Sequence(storedName(c.Name)))
@@ -174,8 +174,9 @@ func (r *runner) defineSequence(c *pgparse.DefineSequence) {
 	r.storeSequence(s, pgschema.Encode(s.Sequence))
 }
 
-// eachDrawer calls fn with each column whose default draws from a sequence, and saves its table.
-func (r *runner) eachDrawer(name string, fn func(e *tableEdit, c *pgschema.Column)) {
+// eachColumnUsingSequence calls fn for each column whose default draws from the named sequence, and saves the
+// column's table afterwards.
+func (r *runner) eachColumnUsingSequence(name string, fn func(e *tableEdit, c *pgschema.Column)) {
 	for _, t := range must(r.definitions().Tables()) {
 		for i := range t.Columns {
 			if c := &t.Columns[i]; pgschema.SequenceOf(c.Default) == name {
@@ -188,7 +189,7 @@ func (r *runner) eachDrawer(name string, fn func(e *tableEdit, c *pgschema.Colum
 }
 
 func (r *runner) renameSequence(from, to string) {
-	r.eachDrawer(from, func(e *tableEdit, c *pgschema.Column) {
+	r.eachColumnUsingSequence(from, func(e *tableEdit, c *pgschema.Column) {
 		if c.Identity == pgschema.NoIdentity {
 			e.columnNote(pgschema.DefaultNote, c, pgschema.NextValueCall(to))
 		}
@@ -203,7 +204,7 @@ func (r *runner) renameSequence(from, to string) {
 }
 
 func (r *runner) dropSequence(name string, cascades bool) {
-	r.eachDrawer(name, func(e *tableEdit, c *pgschema.Column) {
+	r.eachColumnUsingSequence(name, func(e *tableEdit, c *pgschema.Column) {
 		refuseDependents(cascades && c.Identity == pgschema.NoIdentity, "sequence "+name, "column "+c.Name+" of table "+e.t.Name)
 		e.columnNote(pgschema.DefaultNote, c, "")
 	})

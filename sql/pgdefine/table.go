@@ -16,8 +16,8 @@ import (
 	"aergo/table/value"
 )
 
-// tableEdit collects changes to one table, which save writes as one change of its schema. Until then the
-// definition shows new columns and constraints, but no other changes.
+// tableEdit collects changes to one table, which save writes as a single schema change. Until save is called,
+// the field t reflects new columns and constraints, but no other changes.
 type tableEdit struct {
 	*runner
 	t     *pgschema.Table
@@ -25,7 +25,7 @@ type tableEdit struct {
 	isNew bool // the table has not been saved yet
 }
 
-// edit begins to change a table that exists.
+// edit starts an edit of an existing table.
 func (r *runner) edit(name string) *tableEdit {
 	e := &tableEdit{runner: r}
 	e.load(name)
@@ -46,7 +46,8 @@ func (e *tableEdit) save() {
 	e.load(e.t.Name)
 }
 
-// note sets a note, or removes it if the text is empty. Editions without notes refuse it.
+// note sets a named note in the table's schema, or removes the note if text is empty. The schema change is
+// refused if the repository's edition does not support notes.
 func (e *tableEdit) note(name, text string) {
 	if e.req.Notes == nil {
 		e.req.Notes = map[string]string{}
@@ -54,8 +55,8 @@ func (e *tableEdit) note(name, text string) {
 	e.req.Notes[name] = text
 }
 
-// remark is note for a text that editions without notes can do without.
-func (e *tableEdit) remark(name, text string) {
+// optionalNote is like note, but does nothing if the repository's edition does not support schema notes.
+func (e *tableEdit) optionalNote(name, text string) {
 	if e.rules().SchemaNotes {
 		e.note(name, text)
 	}
@@ -65,7 +66,8 @@ func (e *tableEdit) columnNote(topic string, c *pgschema.Column, text string) {
 	e.note(pgschema.NoteName(topic, c.ID), text)
 }
 
-// findColumn returns the position of a column, or -1. As in queries, an undeclared column ignores case.
+// findColumn returns the position of the named column, or -1. As in queries, the name is matched
+// case-insensitively if the column has no declared Postgres type.
 func findColumn(t *pgschema.Table, name string) int {
 	if at := t.Column(name); at >= 0 {
 		return at
@@ -87,7 +89,8 @@ func columnsOf(t *pgschema.Table, names ...string) (columns []int) {
 	return columns
 }
 
-// checkFirstName fails if a name is the first name of a table other than owner, and so still its ID.
+// checkFirstName fails if a table other than owner was created under name and has since been renamed. A
+// renamed table keeps its original name as its ID.
 func (r *runner) checkFirstName(name, owner string) {
 	if now := must(r.w.Script.Schemas()).TableName(name); now != name && now != owner {
 		check(pgparse.Unsupported("reusing %q, the first name of table %q", name, now).
@@ -96,7 +99,7 @@ func (r *runner) checkFirstName(name, owner string) {
 }
 
 func (r *runner) createTable(c *pgparse.CreateTable) {
-	if !r.isFree(c.Name, c.IfNotExists) {
+	if !r.checkNameIsFree(c.Name, c.IfNotExists) {
 		return
 	}
 	name := storedName(c.Name)
@@ -131,7 +134,7 @@ func (r *runner) createTable(c *pgparse.CreateTable) {
 		at := t.Column(d.Name)
 		e.describeColumn(at, d)
 		if t.Columns[at].NotNull {
-			e.require(at)
+			e.requireNotNull(at)
 		}
 	}
 	for _, kind := range []pgschema.Kind{pgschema.Check, pgschema.Unique, pgschema.ForeignKey} {
@@ -151,8 +154,8 @@ func hiddenKey() pgschema.Column {
 func (e *tableEdit) fillFromQuery(c *pgparse.CreateTable) {
 	e.withRows(func(source *pgtable.Database) {
 		plan := must(source.Compile(&pgparse.Statement{Query: c.Query}, nil))
-		for _, col := range renamed(plan.Columns, c.ColumnNames) {
-			e.declare(e.typed(col.Name, col.Type, col.Mod))
+		for _, col := range renameColumns(plan.Columns, c.ColumnNames) {
+			e.declare(e.newColumn(col.Name, col.Type, col.Mod))
 		}
 		e.save()
 		if c.HasNoData {
@@ -176,8 +179,8 @@ func (e *tableEdit) fillFromQuery(c *pgparse.CreateTable) {
 	})
 }
 
-// renamed returns the columns of a query with other names for the first ones.
-func renamed(columns []pgquery.Column, names []string) []pgquery.Column {
+// renameColumns returns a copy of a query's columns in which the first columns have the given names.
+func renameColumns(columns []pgquery.Column, names []string) []pgquery.Column {
 	if len(names) > len(columns) {
 		fail(pgparse.CodeSyntax, "too many column names were specified")
 	}
@@ -193,8 +196,8 @@ func renamed(columns []pgquery.Column, names []string) []pgquery.Column {
 	return columns
 }
 
-// typed returns a column of a type, if columns can have that type.
-func (r *runner) typed(name string, t pgtype.Type, mod pgtype.Mod) pgschema.Column {
+// newColumn returns a column of type t. It fails if columns of that type are not supported.
+func (r *runner) newColumn(name string, t pgtype.Type, mod pgtype.Mod) pgschema.Column {
 	c := pgschema.Column{Name: name, Storage: t.Storage(), Type: t, Mod: mod, IsDeclared: true}
 	switch t.Scalar() {
 	case pgtype.Bool, pgtype.Bytea, pgtype.Name, pgtype.Int2, pgtype.Int4, pgtype.Int8, pgtype.OID, pgtype.Float4, pgtype.Float8,
@@ -209,7 +212,7 @@ func (r *runner) typed(name string, t pgtype.Type, mod pgtype.Mod) pgschema.Colu
 	return c
 }
 
-// serialType returns the integer type that a serial type stands for, or 0 for other types.
+// serialType returns the integer type of a serial type, or 0 for other types.
 func serialType(t *pgparse.Type) pgtype.Type {
 	if t.IsArray {
 		return 0
@@ -220,14 +223,15 @@ func serialType(t *pgparse.Type) pgtype.Type {
 	}[t.Name]
 }
 
-// columnOf returns a column of the type that a statement names. aergo's own types have no declared type.
+// columnOf returns a column of the type that a statement names. A column of one of aergo's own types has no
+// declared Postgres type.
 func (r *runner) columnOf(name string, t *pgparse.Type) pgschema.Column {
 	typ, mod, err := pgtype.Lookup(t.Name, t.Modifiers, t.IsArray)
 	if err != nil || t.Schema != "" {
 		if enum := r.enum(pgschema.StoredName(t.Schema, t.Name)); enum != nil && t.IsArray && t.Modifiers == nil {
-			return r.typed(name, enum.Type.Array(), pgtype.NoMod)
+			return r.newColumn(name, enum.Type.Array(), pgtype.NoMod)
 		} else if enum != nil && t.Modifiers == nil {
-			return r.typed(name, enum.Type, pgtype.NoMod)
+			return r.newColumn(name, enum.Type, pgtype.NoMod)
 		}
 	}
 	if t.Schema != "" {
@@ -242,16 +246,16 @@ func (r *runner) columnOf(name string, t *pgparse.Type) pgschema.Column {
 		return pgschema.Column{Name: name, Storage: storage, Type: pgtype.Of(storage), Mod: pgtype.NoMod}
 	}
 	check(err)
-	return r.typed(name, typ, mod)
+	return r.newColumn(name, typ, mod)
 }
 
-// declareColumn adds a column with its type alone, and returns its position.
+// declareColumn adds a column with only its name and type, and returns its position.
 func (e *tableEdit) declareColumn(d *pgparse.ColumnDefinition) int {
 	if d.Name == keyless.Column {
 		fail(codeDuplicateColumn, "column name %q conflicts with a system column name", d.Name)
 	}
 	if serial := serialType(d.Type); serial != 0 {
-		return e.declare(e.typed(d.Name, serial, pgtype.NoMod))
+		return e.declare(e.newColumn(d.Name, serial, pgtype.NoMod))
 	}
 	return e.declare(e.columnOf(d.Name, d.Type))
 }
@@ -264,17 +268,17 @@ func (e *tableEdit) declare(c pgschema.Column) int {
 	c.ID = stored.Field()
 	e.t.Schema = e.t.Schema.With(stored)
 	e.t.Columns = append(e.t.Columns, c)
-	e.stateType(&c)
+	e.declareType(&c)
 	return len(e.t.Columns) - 1
 }
 
 // maxStoredDigits is the precision of the longest stored number.
 const maxStoredDigits = 76
 
-// stateType gives a column its storage type and its declared type.
-func (e *tableEdit) stateType(c *pgschema.Column) {
+// declareType records the storage type and the declared type of a column.
+func (e *tableEdit) declareType(c *pgschema.Column) {
 	stored := table.Column{Name: c.Name, Type: c.Storage, Found: c.Storage.IsDate() && !e.rules().ExtendedTypes}
-	e.remark(pgschema.NoteName(pgschema.TypeNote, c.ID), c.TypeNoteText())
+	e.optionalNote(pgschema.NoteName(pgschema.TypeNote, c.ID), c.TypeNoteText())
 
 	if precision, scale := int(c.Mod-4)>>16, int(c.Mod-4)&0x7ff; c.Type == pgtype.Numeric && c.Mod > 0 && scale <= precision {
 		if precision <= maxStoredDigits {
@@ -285,7 +289,8 @@ func (e *tableEdit) stateType(c *pgschema.Column) {
 	e.req.Columns = append(e.req.Columns, stored)
 }
 
-// describeColumn gives a new column the source of its values.
+// describeColumn sets how a new column gets its values: from a sequence, a generation expression or a
+// default.
 func (e *tableEdit) describeColumn(at int, d *pgparse.ColumnDefinition) {
 	c, isSerial := &e.t.Columns[at], serialType(d.Type) != 0
 	c.NotNull = d.NotNull || isSerial || d.Identity != nil
@@ -311,14 +316,14 @@ func (e *tableEdit) describeColumn(at int, d *pgparse.ColumnDefinition) {
 	}
 }
 
-// require makes a column NOT NULL.
-func (e *tableEdit) require(at int) {
+// requireNotNull makes a column NOT NULL.
+func (e *tableEdit) requireNotNull(at int) {
 	if !slices.Contains(e.t.Key, at) {
 		e.req.Rules = append(e.req.Rules, edit.Rule{Kind: "required", Columns: e.t.Names([]int{at})})
 	}
 }
 
-// replaceDefault gives a column another default, or none if x is nil.
+// replaceDefault replaces the default of a column by x, or removes it if x is nil.
 func (e *tableEdit) replaceDefault(at int, x *pgparse.Expression) {
 	e.dropRulesOn(at, lang.RuleDefault)
 	e.columnNote(pgschema.DefaultNote, &e.t.Columns[at], "")
@@ -327,7 +332,8 @@ func (e *tableEdit) replaceDefault(at int, x *pgparse.Expression) {
 	}
 }
 
-// setDefault gives a column a default. A constant becomes a rule, so that every writer uses it.
+// setDefault gives a column a default. A constant default is stored as a schema rule, so that it applies to
+// all writes, not only to Postgres statements.
 func (e *tableEdit) setDefault(at int, x *pgparse.Expression) {
 	c := &e.t.Columns[at]
 	if contains(x.Expr, func(n *pgparse.Expr) bool { return n.Op == pgparse.Column || n.Query != nil }) {
@@ -336,7 +342,7 @@ func (e *tableEdit) setDefault(at int, x *pgparse.Expression) {
 	as := queryColumn(*c)
 	e.compile(x.Expr, as)
 	c.Default = e.showDefault(c, x)
-	if name := drawnSequence(x.Expr); name != nil {
+	if name := nextvalSequence(x.Expr); name != nil {
 		c.Default = pgschema.NextValueCall(e.find(sequenceKind, *name, false))
 	}
 
@@ -349,7 +355,7 @@ func (e *tableEdit) setDefault(at int, x *pgparse.Expression) {
 		if enc, err := pgtype.Encode(nil, c.Type, v); err == nil {
 			e.req.Rules = append(e.req.Rules, edit.Rule{Kind: "default", Columns: []string{c.Name}, Default: enc})
 			if c.Storage.IsNumber() {
-				e.remark(pgschema.NoteName(pgschema.LiteralNote, c.ID), pgschema.LiteralNoteText(enc, c.Default))
+				e.optionalNote(pgschema.NoteName(pgschema.LiteralNote, c.ID), pgschema.LiteralNoteText(enc, c.Default))
 			}
 			return
 		}

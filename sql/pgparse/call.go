@@ -1,6 +1,6 @@
 package pgparse
 
-// call reads the brackets after the name of a function, and the clauses after them.
+// call reads the argument list after the name of a function, and the clauses after it.
 func (p *parser) call(name string) *Expr {
 	e := &Expr{Op: Call, Text: name, Call: &Clauses{}}
 	p.expect("(")
@@ -44,9 +44,10 @@ func (p *parser) call(name string) *Expr {
 	return e
 }
 
-// arguments reads those of an ordinary call, and of substring(text FROM first FOR length).
+// arguments reads the arguments of an ordinary call, and the special forms of overlay and of substring(text
+// FROM first FOR length).
 func (p *parser) arguments(e *Expr) {
-	p.refuse("variadic")
+	p.refuseIfNext("variadic")
 	if e.Call.Distinct = p.Accept("distinct"); !e.Call.Distinct {
 		p.Accept("all")
 	}
@@ -81,13 +82,14 @@ func (p *parser) arguments(e *Expr) {
 	e.Args = append(e.Args, from)
 	if p.Accept("for") {
 		e.Args = append(e.Args, p.value())
-		if !hasFrom && p.Accept("from") { // it may also come after FOR
+		if !hasFrom && p.Accept("from") { // FROM may also come after FOR
 			e.Args[1] = p.value()
 		}
 	}
 }
 
-// trim reads the arguments of trim(BOTH characters FROM text), and makes it btrim(text, characters).
+// trim reads the arguments of trim(BOTH characters FROM text), and rewrites the call as btrim(text,
+// characters).
 func (p *parser) trim(e *Expr) {
 	switch {
 	case p.Accept("leading"):

@@ -14,7 +14,7 @@ func (p *parser) change(common []*CommonTable) *Change {
 	defer p.leave()
 
 	c := &Change{With: common, Verb: p.text()}
-	p.found.Writes = true
+	p.result.Writes = true
 	switch c.Verb {
 	case "insert":
 		p.expect("into")
@@ -35,7 +35,7 @@ func (p *parser) change(common []*CommonTable) *Change {
 	}
 
 	if c.Verb != "insert" {
-		p.refuse("where", "current", "of")
+		p.refuseIfNext("where", "current", "of")
 		c.Where = p.clause("where")
 	}
 	if p.Accept("returning") {
@@ -44,8 +44,9 @@ func (p *parser) change(common []*CommonTable) *Change {
 	return c
 }
 
-// changedTable reads the table of a change, and its alias, which needs AS unless isBare.
-func (p *parser) changedTable(isBare bool) *Source {
+// changedTable reads the target table of a change, and its alias. The alias needs AS unless allowsBareAlias
+// is set.
+func (p *parser) changedTable(allowsBareAlias bool) *Source {
 	p.Accept("only")
 	s := &Source{At: p.Next().At + 1}
 	for s.Name = p.name(); p.Accept("."); {
@@ -54,13 +55,13 @@ func (p *parser) changedTable(isBare bool) *Source {
 	if p.Has("as", "of") {
 		panic(Unsupported("changing an earlier revision"))
 	}
-	if p.Accept("as") || isBare && p.isName() && !p.Is("set") {
+	if p.Accept("as") || allowsBareAlias && p.isName() && !p.Is("set") {
 		s.Alias = p.name()
 	}
 	return s
 }
 
-// changedColumn reads the name of a column to write. That of a nested field has dots.
+// changedColumn reads the name of a column to write. The name of a nested field contains dots.
 func (p *parser) changedColumn() string {
 	names := []string{p.name()}
 	for p.Accept(".") {
@@ -80,7 +81,7 @@ func (p *parser) changedColumns() []string {
 	return names
 }
 
-// insert reads what follows the table of an INSERT, up to RETURNING.
+// insert reads the part of an INSERT between the table and RETURNING.
 func (p *parser) insert(c *Change) {
 	if next := p.Peek(1).Word; p.Is("(") && next != "select" && next != "with" && next != "(" && (next != "values" || p.Peek(2).Word != "(") {
 		c.Columns = p.changedColumns()
@@ -118,7 +119,7 @@ func (p *parser) insert(c *Change) {
 	c.Where = p.clause("where")
 }
 
-// assignments reads SET and what follows it.
+// assignments reads a SET clause.
 func (p *parser) assignments() []Assignment {
 	p.expect("set")
 	all := lexer.List(&p.Cursor, func() (a Assignment) {

@@ -9,10 +9,10 @@ import (
 	"aergo/sql/lexer"
 )
 
-// MaxNameBytes is the length at which Postgres cuts names.
+// MaxNameBytes is the length to which Postgres truncates names.
 const MaxNameBytes = 63
 
-// IsDefinition reports whether a statement is one for ParseDefinition.
+// IsDefinition reports whether a statement must be parsed with ParseDefinition instead of Parse.
 func IsDefinition(source string) bool {
 	return slices.Contains([]string{"create", "alter", "drop", "truncate", "comment", "do", "grant", "revoke"},
 		lexer.Postgres.Scan(source, 0).Word)
@@ -33,8 +33,8 @@ func ParseDefinition(source string) (d *Definition, err error) {
 	}
 	p.Accept(";")
 	p.finish()
-	if p.found.Params > 0 {
-		return nil, Errorf(CodeNoParameter, "there is no parameter $%d", p.found.Params)
+	if p.result.Params > 0 {
+		return nil, Errorf(CodeNoParameter, "there is no parameter $%d", p.result.Params)
 	}
 	return d, nil
 }
@@ -59,7 +59,8 @@ func (p *parser) definition() *Definition {
 	return nil
 }
 
-// refuseNext fails because the next word begins something that aergo lacks.
+// refuseNext fails with an error saying that aergo does not support a phrase. The phrase consists of the
+// keywords in the parameter before, followed by the next word.
 func (p *parser) refuseNext(before string) {
 	if p.Next().Kind != lexer.Word {
 		p.fail("a keyword")
@@ -67,8 +68,7 @@ func (p *parser) refuseNext(before string) {
 	panic(Unsupported("%s %s", before, strings.ToUpper(p.Next().Word)))
 }
 
-// filledName reads a name that is not empty.
-func (p *parser) filledName() string {
+func (p *parser) nonEmptyName() string {
 	name := p.name()
 	if name == "" {
 		panic(Errorf(CodeSyntax, "a quoted name cannot be empty"))
@@ -76,10 +76,10 @@ func (p *parser) filledName() string {
 	return name
 }
 
-// cutName reads the name of a constraint or an index, and cuts it as Postgres does.
-func (p *parser) cutName() string { return cut(p.filledName()) }
+// truncatedName reads the name of a constraint or an index, and truncates it as Postgres does.
+func (p *parser) truncatedName() string { return truncateName(p.nonEmptyName()) }
 
-func cut(name string) string {
+func truncateName(name string) string {
 	end := min(len(name), MaxNameBytes)
 	for end < len(name) && !utf8.RuneStart(name[end]) {
 		end--
@@ -88,7 +88,7 @@ func cut(name string) string {
 }
 
 func (p *parser) dottedNames() []string {
-	names := []string{p.filledName()}
+	names := []string{p.nonEmptyName()}
 	for p.Accept(".") {
 		names = append(names, p.label())
 	}
@@ -132,7 +132,7 @@ func (p *parser) withSource(read func() *Expr) *Expression {
 	return &Expression{e, p.Source[p.Tokens[from].At:p.Tokens[to].After()]}
 }
 
-// isPair reports whether the tokens at two positions are brackets that belong together.
+// isPair reports whether the tokens at positions from and to are matching brackets.
 func (p *parser) isPair(from, to int) bool {
 	depth := 0
 	for at := from; at < to; at++ {
@@ -156,10 +156,10 @@ func (p *parser) inBrackets() *Expression {
 	return e
 }
 
-// cascades reads CASCADE or RESTRICT, if one comes next.
+// cascades reads an optional CASCADE or RESTRICT, and reports whether it was CASCADE.
 func (p *parser) cascades() bool { return !p.Accept("restrict") && p.Accept("cascade") }
 
-// skipStorage skips the options that say only how Postgres lays out its files.
+// skipStorage skips the options that only affect Postgres' physical storage.
 func (p *parser) skipStorage() {
 	p.Accept("without", "oids")
 	if p.Accept("with", "(") {
@@ -247,7 +247,7 @@ func (p *parser) alterEnum(name ObjectName) *AlterEnum {
 
 func (p *parser) createView(replaces bool) *CreateView {
 	v := &CreateView{Replaces: replaces, IfNotExists: p.Accept("if", "not", "exists"), Name: p.objectName(), Columns: p.names()}
-	p.refuse("with", "(")
+	p.refuseIfNext("with", "(")
 	p.expect("as")
 	from := p.Pos
 	v.Query = p.query()
@@ -264,7 +264,7 @@ func (p *parser) createIndex() *CreateIndex {
 	p.Accept("concurrently")
 	x.IfNotExists = p.Accept("if", "not", "exists")
 	if !p.Is("on") {
-		x.Name = p.cutName()
+		x.Name = p.truncatedName()
 	}
 	p.expect("on")
 	x.Table = p.tableName()
@@ -275,8 +275,8 @@ func (p *parser) createIndex() *CreateIndex {
 	p.expect("(")
 	x.Elements = lexer.List(&p.Cursor, p.indexElement)
 	p.expect(")")
-	p.refuse("include")
-	p.refuse("nulls", "not", "distinct")
+	p.refuseIfNext("include")
+	p.refuseIfNext("nulls", "not", "distinct")
 	p.Accept("nulls", "distinct")
 	p.skipStorage()
 	if p.Accept("where") {
@@ -306,7 +306,7 @@ func (p *parser) indexElement() IndexElement {
 	return e
 }
 
-// collation reads a COLLATE, if one comes next, and refuses those that do not sort by bytes.
+// collation reads an optional COLLATE clause, and refuses a collation that does not sort by bytes.
 func (p *parser) collation() {
 	if !p.Accept("collate") {
 		return
@@ -389,7 +389,7 @@ func (p *parser) alter() *Definition {
 	case kind != "table" && p.Accept("owner", "to"):
 		p.label()
 	case kind != "schema" && p.Accept("rename", "to"):
-		d.Command = &Rename{Kind: kind, Name: name, To: p.filledName(), IfExists: ifExists}
+		d.Command = &Rename{Kind: kind, Name: name, To: p.nonEmptyName(), IfExists: ifExists}
 	case kind == "type" && p.Peek(1).Word == "value":
 		d.Command = p.alterEnum(name)
 	case kind == "table":
@@ -413,7 +413,7 @@ func (p *parser) drop() *Definition {
 	d.Cascades = p.cascades()
 	for i := range d.Names {
 		if d.Kind == "index" {
-			d.Names[i].Name = cut(d.Names[i].Name)
+			d.Names[i].Name = truncateName(d.Names[i].Name)
 		}
 	}
 	return &Definition{"DROP " + strings.ToUpper(d.Kind), d}
@@ -433,7 +433,7 @@ func (p *parser) comment() *Comment {
 	}
 	c := &Comment{Kind: p.text()}
 	if c.Kind == "constraint" {
-		c.Part = p.cutName()
+		c.Part = p.truncatedName()
 		p.expect("on")
 	}
 	names := p.dottedNames()
@@ -452,7 +452,7 @@ func (p *parser) comment() *Comment {
 	return c
 }
 
-// block reads what follows DO.
+// block reads the body of a DO statement.
 func (p *parser) block() *Block {
 	p.Accept("language", "plpgsql")
 	body := newParser(p.string())

@@ -11,8 +11,8 @@ const maxTableColumns = 1600
 
 func (p *parser) createTable() *Definition {
 	t := &CreateTable{IfNotExists: p.Accept("if", "not", "exists"), Name: p.objectName()}
-	p.refuse("partition", "of")
-	p.refuse("of")
+	p.refuseIfNext("partition", "of")
+	p.refuseIfNext("of")
 	if !p.Is("(") || p.Peek(2).Word == "," || p.Peek(2).Word == ")" {
 		t.ColumnNames = p.names()
 		p.skipStorage()
@@ -24,7 +24,7 @@ func (p *parser) createTable() *Definition {
 
 	p.expect("(")
 	for more := !p.Is(")"); more; more = p.Accept(",") {
-		p.refuse("like")
+		p.refuseIfNext("like")
 		if p.isTableConstraint() {
 			t.Constraints = append(t.Constraints, p.tableConstraint())
 			continue
@@ -37,8 +37,8 @@ func (p *parser) createTable() *Definition {
 		t.Constraints = append(t.Constraints, constraints...)
 	}
 	p.expect(")")
-	p.refuse("inherits")
-	p.refuse("partition", "by")
+	p.refuseIfNext("inherits")
+	p.refuseIfNext("partition", "by")
 	p.Accept("using", "heap")
 	p.skipStorage()
 	return &Definition{"CREATE TABLE", t}
@@ -49,8 +49,8 @@ func (p *parser) isTableConstraint() bool {
 }
 
 func (p *parser) columnDefinition() (c *ColumnDefinition, constraints []*Constraint) {
-	c = &ColumnDefinition{Name: p.filledName(), Type: &Type{Name: "any"}}
-	if !p.Accept("any") { // a type of aergo's
+	c = &ColumnDefinition{Name: p.nonEmptyName(), Type: &Type{Name: "any"}}
+	if !p.Accept("any") { // ANY is aergo's own type
 		c.Type = p.typeName()
 	}
 	mayBeNull, defaults := false, 0
@@ -58,7 +58,7 @@ func (p *parser) columnDefinition() (c *ColumnDefinition, constraints []*Constra
 		p.collation()
 		name := ""
 		if p.Accept("constraint") {
-			name = p.cutName()
+			name = p.truncatedName()
 		}
 
 		switch {
@@ -91,7 +91,7 @@ func (p *parser) columnDefinition() (c *ColumnDefinition, constraints []*Constra
 	}
 }
 
-// identity reads what follows GENERATED.
+// identity reads an identity clause, after GENERATED.
 func (p *parser) identity() *Identity {
 	id := &Identity{IsAlways: p.Accept("always")}
 	if !id.IsAlways {
@@ -108,19 +108,20 @@ func (p *parser) identity() *Identity {
 func (p *parser) tableConstraint() *Constraint {
 	name := ""
 	if p.Accept("constraint") {
-		name = p.cutName()
+		name = p.truncatedName()
 	}
 	return p.constraint(name, nil)
 }
 
-// constraint reads a constraint after its name. column is nil unless it stands with a column.
+// constraint reads a constraint after its name. column holds the column's name for a column constraint, and
+// is nil for a table constraint.
 func (p *parser) constraint(name string, column []string) *Constraint {
 	c := &Constraint{Name: name, Columns: column}
 	readColumns := func() {
 		switch {
 		case column != nil:
 		case c.Kind != "f" && p.Accept("using", "index"):
-			c.Index = p.cutName()
+			c.Index = p.truncatedName()
 		case p.Is("("):
 			c.Columns = p.names()
 		default:
@@ -128,7 +129,7 @@ func (p *parser) constraint(name string, column []string) *Constraint {
 		}
 	}
 
-	p.refuse("exclude")
+	p.refuseIfNext("exclude")
 	switch {
 	case p.Accept("check"):
 		c.Kind, c.Check, c.Columns = "c", p.inBrackets(), nil
@@ -138,7 +139,7 @@ func (p *parser) constraint(name string, column []string) *Constraint {
 		readColumns()
 	case p.Accept("unique"):
 		c.Kind = "u"
-		p.refuse("nulls", "not", "distinct")
+		p.refuseIfNext("nulls", "not", "distinct")
 		p.Accept("nulls", "distinct")
 		readColumns()
 	case column != nil, p.Accept("foreign", "key"):
@@ -148,7 +149,7 @@ func (p *parser) constraint(name string, column []string) *Constraint {
 	default:
 		p.fail("a constraint")
 	}
-	p.refuse("include")
+	p.refuseIfNext("include")
 	p.skipStorage()
 	p.constraintTiming(c)
 	return c
@@ -158,7 +159,7 @@ func (p *parser) references(c *Constraint) {
 	p.expect("references")
 	c.Table, c.Key = p.objectName(), p.names()
 	if len(c.Columns) == 1 {
-		p.Accept("match", "full") // which is alike for one column
+		p.Accept("match", "full") // the same as MATCH SIMPLE for one column
 	}
 	if p.Accept("match") && !p.Accept("simple") {
 		p.refuseNext("MATCH")
@@ -190,8 +191,8 @@ func (p *parser) referenceAction() string {
 	return ""
 }
 
-// constraintTiming reads when a constraint is checked. NOT VALID changes nothing here: the rows are checked
-// at once.
+// constraintTiming reads the clauses that say when a constraint is checked. NOT VALID is ignored: existing
+// rows are always checked immediately.
 func (p *parser) constraintTiming(c *Constraint) {
 	for {
 		switch {
@@ -208,7 +209,7 @@ func (p *parser) constraintTiming(c *Constraint) {
 	}
 }
 
-// action reads a part of ALTER TABLE.
+// action reads one action of ALTER TABLE.
 func (p *parser) action() *Action {
 	a := &Action{}
 	switch {
@@ -220,21 +221,21 @@ func (p *parser) action() *Action {
 		a.Kind, a.IsTolerant = AddColumn, p.Accept("if", "not", "exists")
 		a.Column, a.Constraints = p.columnDefinition()
 	case p.Accept("drop", "constraint"):
-		a = &Action{Kind: DropConstraint, IsTolerant: p.Accept("if", "exists"), Name: p.cutName(), Cascades: p.cascades()}
+		a = &Action{Kind: DropConstraint, IsTolerant: p.Accept("if", "exists"), Name: p.truncatedName(), Cascades: p.cascades()}
 	case p.Accept("drop", "column"), p.Accept("drop"):
 		a = &Action{Kind: DropColumn, IsTolerant: p.Accept("if", "exists"), Name: p.name(), Cascades: p.cascades()}
 	case p.Accept("rename", "constraint"):
-		a = &Action{Kind: RenameConstraint, Name: p.cutName()}
+		a = &Action{Kind: RenameConstraint, Name: p.truncatedName()}
 		p.expect("to")
-		a.To = p.cutName()
+		a.To = p.truncatedName()
 	case p.Accept("rename", "column"), p.Accept("rename"):
 		a = &Action{Kind: RenameColumn, Name: p.name()}
 		p.expect("to")
-		a.To = p.filledName()
+		a.To = p.nonEmptyName()
 	case p.Accept("validate", "constraint"):
-		a = &Action{Kind: CheckConstraint, Name: p.cutName()}
+		a = &Action{Kind: CheckConstraint, Name: p.truncatedName()}
 	case p.Has("alter", "constraint"):
-		p.refuse("alter", "constraint")
+		p.refuseIfNext("alter", "constraint")
 	case p.Accept("alter", "column"), p.Accept("alter"):
 		a.Name = p.name()
 		p.columnAction(a)
@@ -250,7 +251,7 @@ func (p *parser) action() *Action {
 	return a
 }
 
-// columnAction reads what follows ALTER COLUMN and its name.
+// columnAction reads the action after ALTER COLUMN and the column's name.
 func (p *parser) columnAction(a *Action) {
 	switch {
 	case p.Accept("type"), p.Accept("set", "data", "type"):

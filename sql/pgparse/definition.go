@@ -3,7 +3,7 @@ package pgparse
 // Definition is a statement that changes definitions. Command is one of the types in this file whose comment
 // names a statement.
 type Definition struct {
-	Tag     string // with which the server reports it, such as CREATE TABLE
+	Tag     string // the command tag that the server reports, such as CREATE TABLE
 	Command any    // nil for a statement that has no effect here, such as OWNER TO
 }
 
@@ -21,9 +21,9 @@ type CreateTable struct {
 	Name        ObjectName
 	IfNotExists bool
 	Columns     []*ColumnDefinition
-	Constraints []*Constraint // also those that stand with a column
+	Constraints []*Constraint // includes the column constraints
 
-	// Of CREATE TABLE AS:
+	// The remaining fields are for CREATE TABLE AS.
 	Query       *Query
 	ColumnNames []string
 	HasNoData   bool
@@ -48,14 +48,14 @@ type Identity struct {
 // Constraint is a new constraint.
 type Constraint struct {
 	Name    string
-	Kind    string // as pg_constraint has it: p, u, f or c
+	Kind    string // as in pg_constraint: p, u, f or c
 	Columns []string
 	Check   *Expression
 	Index   string // after USING INDEX
 
-	Table              ObjectName // that a foreign key refers to
+	Table              ObjectName // the table that a foreign key refers to
 	Key                []string
-	OnDelete, OnUpdate string // in capitals; empty for NO ACTION
+	OnDelete, OnUpdate string // in upper case; empty for NO ACTION
 
 	IsDeferrable, IsDeferred bool
 }
@@ -67,7 +67,7 @@ type AlterTable struct {
 	Actions  []*Action
 }
 
-// ActionKind is what an Action does. The comments say which of its fields apply.
+// ActionKind is the kind of an Action. The comment on each constant lists the fields of Action that it uses.
 type ActionKind uint8
 
 // The actions of ALTER TABLE.
@@ -89,7 +89,7 @@ const (
 	CheckConstraint             // Name
 )
 
-// Action is a part of ALTER TABLE.
+// Action is one action of ALTER TABLE.
 type Action struct {
 	Kind        ActionKind
 	Name, To    string
@@ -115,7 +115,7 @@ type CreateIndex struct {
 // IndexElement is a column or an expression of an index.
 type IndexElement struct {
 	Value   *Expression
-	Options string // the class of operators and the order, as Postgres shows them
+	Options string // the operator class and the sort order, as Postgres shows them
 }
 
 // CreateView is CREATE VIEW.
@@ -134,7 +134,7 @@ type DefineSequence struct {
 	SequenceOptions
 }
 
-// SequenceOptions are the options of a sequence. Those that are not written are nil.
+// SequenceOptions holds the options of a sequence. Omitted options are nil or false.
 type SequenceOptions struct {
 	SequenceName               ObjectName
 	Type                       *Type
@@ -143,7 +143,7 @@ type SequenceOptions struct {
 	Cycles                     *bool
 	Restarts                   bool
 	RestartAt                  *int64
-	Owner                      []string // the names of a column, or only "none"
+	Owner                      []string // OWNED BY: the parts of a column's name, or only "none"
 }
 
 // CreateEnum is CREATE TYPE ... AS ENUM.
@@ -161,7 +161,7 @@ type AlterEnum struct {
 	IfNotExists bool
 }
 
-// Place says where a new label of an enum type goes.
+// Place is the position of a new enum label, relative to AlterEnum.Other.
 type Place uint8
 
 // The places.

@@ -26,8 +26,8 @@ const (
 type Error struct {
 	Code    string // SQLSTATE
 	Message string
-	Help    string // what to try; may be empty
-	At      int    // the byte of the statement that it is about, from 1; 0 if that is not known
+	Help    string // advice for the user; may be empty
+	At      int    // 1-based byte position in the statement; 0 if unknown
 }
 
 // Errorf returns an error with an SQLSTATE.
@@ -40,7 +40,7 @@ func Unsupported(format string, args ...any) *Error {
 	return Errorf(CodeUnsupported, "aergo does not support "+format, args...)
 }
 
-// WithHint sets what to try, and returns the error.
+// WithHint sets the advice for the user, and returns e.
 func (e *Error) WithHint(help string) *Error {
 	e.Help = help
 	return e
@@ -48,14 +48,14 @@ func (e *Error) WithHint(help string) *Error {
 
 func (e *Error) Error() string { return e.Message }
 
-// SQLState returns the code by which clients tell errors apart.
+// SQLState returns the SQLSTATE code, by which clients distinguish errors.
 func (e *Error) SQLState() string { return e.Code }
 
-// Hint returns what to try.
+// Hint returns advice for the user, or "".
 func (e *Error) Hint() string { return e.Help }
 
-// Catch stores in err the *Error that a function has panicked with, and lets other panics pass. Recursive
-// code panics at its first error, and the exported function that calls it defers Catch.
+// Catch recovers a panic with an *Error and stores it in err. It re-raises other panics. Recursive code
+// panics at its first error, and the exported function that calls it defers Catch.
 func Catch(err *error) {
 	switch cause := recover().(type) {
 	case nil:

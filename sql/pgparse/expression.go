@@ -78,7 +78,8 @@ func (p *parser) clause(keyword string) *Expr {
 	return p.value()
 }
 
-// expression reads an expression whose operators bind tighter than a level.
+// expression reads an expression, and stops at the first operator whose precedence is not higher than the
+// parameter above.
 func (p *parser) expression(above int) *Expr {
 	p.enter()
 	defer p.leave()
@@ -114,7 +115,7 @@ func (p *parser) unary() *Expr {
 		return operation("not", p.expression(levelNot))
 	case p.Is("-", "+"):
 		e := operation(p.text(), p.expression(levelPrefix))
-		if n := e.Args[0]; e.Text == "-" && n.Op == Number && n.Text[0] != '-' { // -2147483648 is an integer
+		if n := e.Args[0]; e.Text == "-" && n.Op == Number && n.Text[0] != '-' { // fold the sign, so that -2147483648 is an int4
 			return &Expr{Op: Number, Text: "-" + n.Text}
 		}
 		return e
@@ -140,7 +141,7 @@ func (p *parser) unary() *Expr {
 	}
 }
 
-// subscript reads what follows an opening square bracket.
+// subscript reads an index or a slice, after the opening square bracket.
 func (p *parser) subscript(array *Expr) *Expr {
 	e := &Expr{Op: Index, Args: []*Expr{array, nil}}
 	if !p.Is(":") {
@@ -160,7 +161,7 @@ func callOf(name string, args ...*Expr) *Expr {
 	return &Expr{Op: Call, Text: name, Args: args, Call: &Clauses{}}
 }
 
-// infix reads an operator and what follows it.
+// infix reads an infix or postfix operator, and its other operands.
 func (p *parser) infix(left *Expr) *Expr {
 	level := p.level()
 	not := p.Accept("not")
@@ -172,10 +173,10 @@ func (p *parser) infix(left *Expr) *Expr {
 	case "notnull":
 		return &Expr{Op: Is, Text: "not null", Args: []*Expr{left}}
 	case "is":
-		if p.Accept("not", "null") { // which for a row is not the opposite of IS NULL
+		if p.Accept("not", "null") { // for a row, this is not the negation of IS NULL
 			return &Expr{Op: Is, Text: "not null", Args: []*Expr{left}}
 		}
-		return negateIf(p.Accept("not"), p.isTest(left))
+		return negateIf(p.Accept("not"), p.parseIs(left))
 	case "between":
 		return negateIf(not, p.between(left))
 	case "similar":
@@ -217,7 +218,7 @@ func (p *parser) infix(left *Expr) *Expr {
 	return p.binary(left, canonicalOperator(operator, not), level)
 }
 
-// between reads what follows BETWEEN.
+// between reads the bounds after BETWEEN.
 func (p *parser) between(left *Expr) *Expr {
 	isSymmetric := !p.Accept("asymmetric") && p.Accept("symmetric")
 	low := p.expression(levelLike)
@@ -231,7 +232,7 @@ func (p *parser) between(left *Expr) *Expr {
 	return e
 }
 
-// canonicalOperator returns the one way in which trees have an operator.
+// canonicalOperator returns the spelling of an operator that trees use, negated if not is set.
 func canonicalOperator(operator string, not bool) string {
 	switch operator {
 	case "==":
@@ -272,8 +273,8 @@ func (p *parser) binary(left *Expr, operator string, level int) *Expr {
 	return e
 }
 
-// isTest reads what follows IS or IS NOT.
-func (p *parser) isTest(left *Expr) *Expr {
+// parseIs reads the test after IS or IS NOT.
+func (p *parser) parseIs(left *Expr) *Expr {
 	e := &Expr{Op: Is, Text: "null", Args: []*Expr{left}}
 	switch {
 	case p.Accept("distinct", "from"):
@@ -281,8 +282,8 @@ func (p *parser) isTest(left *Expr) *Expr {
 	case p.Is("null", "true", "false", "unknown"):
 		e.Text = p.text()
 	default:
-		p.refuse("normalized")
-		p.refuse("document")
+		p.refuseIfNext("normalized")
+		p.refuseIfNext("document")
 		p.fail("NULL, TRUE, FALSE or DISTINCT FROM")
 	}
 	return e
@@ -294,7 +295,7 @@ func (p *parser) bracketed() (list []*Expr, q *Query) {
 	start := p.Pos
 	if p.isQuery() {
 		q = p.query()
-	} else if list = p.expressions(); len(list) == 1 && list[0].Op == Subquery { // x IN ((SELECT ...)) has no list
+	} else if list = p.expressions(); len(list) == 1 && list[0].Op == Subquery { // x IN ((SELECT ...)) is a query, not a list
 		list, q = nil, p.queryFrom(list[0].Query)
 		q.tokens = p.Tokens[start:p.Pos]
 	}
@@ -316,7 +317,7 @@ func (p *parser) primary() *Expr {
 		if err != nil || n < 1 || n > maxParams {
 			panic(Errorf(CodeNoParameter, "there is no parameter %.21s", t.Text))
 		}
-		p.found.Params = max(p.found.Params, n)
+		p.result.Params = max(p.result.Params, n)
 		return &Expr{Op: Param, N: n}
 	case p.Is("("):
 		list, q := p.bracketed()
@@ -337,7 +338,7 @@ func (p *parser) primary() *Expr {
 	return p.reference()
 }
 
-// quoted reads a string. One that begins on a later line continues it.
+// quoted reads a string. As in Postgres, a following string that begins on a later line is appended to it.
 func (p *parser) quoted() string {
 	var text strings.Builder
 	text.WriteString(p.text())
@@ -391,7 +392,8 @@ func (p *parser) keyword() *Expr {
 	return nil
 }
 
-// niladic reads a call that needs no brackets. Those that return a time may state its digits.
+// niladic reads a call that needs no brackets, such as CURRENT_DATE. The functions that return a time may
+// have a precision.
 func (p *parser) niladic() *Expr {
 	e := callOf(p.text())
 	types := map[string]string{"current_timestamp": "timestamptz", "localtimestamp": "timestamp", "localtime": "time"}
@@ -426,7 +428,7 @@ func (p *parser) typedLiteral() *Expr {
 	if t.Name == "interval" {
 		p.intervalFields(t)
 	}
-	if t.Name == "bpchar" && slices.Equal(t.Modifiers, []int{1}) { // CHAR 'ab' has any length
+	if t.Name == "bpchar" && slices.Equal(t.Modifiers, []int{1}) { // CHAR 'ab' has no length limit
 		t.Modifiers = nil
 	}
 	return e
@@ -470,11 +472,11 @@ func (p *parser) reference() *Expr {
 		names = names[1:]
 	}
 	e := p.call(names[len(names)-1])
-	e.Names = names[:len(names)-1] // a contract
+	e.Names = names[:len(names)-1] // the qualifier is the name of a contract
 	return e
 }
 
-// caseExpr reads what follows CASE.
+// caseExpr reads a CASE expression, after CASE.
 func (p *parser) caseExpr() *Expr {
 	e := &Expr{Op: Case, Args: []*Expr{nil}}
 	if !p.Is("when") {

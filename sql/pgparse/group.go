@@ -15,8 +15,8 @@ func checkGroupingSets(n int) {
 	}
 }
 
-// groupBy reads what follows GROUP BY, and returns the grouping sets: each combination of one set from each
-// element.
+// groupBy reads the elements after GROUP BY, and returns the grouping sets: each combination of one set from
+// each element.
 func (p *parser) groupBy() [][]*Expr {
 	if p.Is("distinct") {
 		panic(Unsupported("GROUP BY DISTINCT"))

@@ -10,7 +10,8 @@ import (
 	"aergo/sql/lexer"
 )
 
-// Scan returns a cursor at the first token of a statement. It panics, for Catch, if there are too many.
+// Scan returns a cursor at the first token of a statement. If there are too many tokens, it panics with an
+// *Error; see Catch.
 func Scan(source string) lexer.Cursor {
 	c, ok := lexer.Postgres.Cursor(source)
 	if !ok {
@@ -51,5 +52,5 @@ func isDecimal(number string) bool {
 
 func isText(s string) bool { return utf8.ValidString(s) && !strings.Contains(s, "\x00") }
 
-// tokenValue returns what a token stands for: a word in lower case, or a name or a string without its quotes.
+// tokenValue returns the value of a token: a word in lower case, or a name or a string without its quotes.
 func tokenValue(t lexer.Token) string { return cmp.Or(t.Word, t.Unquoted()) }

@@ -2,7 +2,7 @@ package pgparse
 
 import "strings"
 
-// MaxArrayElements bounds an array.
+// MaxArrayElements is the maximum number of elements in an array.
 const MaxArrayElements = 1 << 20
 
 // CheckArray fails if an array has too many elements.
@@ -13,7 +13,8 @@ func CheckArray(elements int) error {
 	return nil
 }
 
-// CountElements returns how many elements the text of an array has, if it is valid and not empty.
+// CountElements returns the number of elements in the text form of an array, which must be valid and not
+// empty.
 func CountElements(text string) int {
 	count, isQuoted := 1, false
 	for i := 0; i < len(text); i++ {
@@ -50,7 +51,7 @@ func ParseArray(text string) (elements []any, ok bool) {
 	}
 }
 
-// arrayElement returns the element that s begins with, and what follows it.
+// arrayElement parses the element that s begins with, and returns it with the rest of s.
 func arrayElement(s string) (element any, rest string, ok bool) {
 	if !strings.HasPrefix(s, `"`) {
 		n := strings.IndexAny(s, `,{}"\`)

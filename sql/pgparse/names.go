@@ -83,7 +83,7 @@ func (p *parser) typeName() *Type {
 	switch {
 	case t.Name == "bpchar" && written != "bpchar" && t.Modifiers == nil:
 		t.Modifiers = []int{1}
-	case written == "float" && len(t.Modifiers) == 1: // the number of binary digits
+	case written == "float" && len(t.Modifiers) == 1: // the modifier is the precision in bits
 		if t.Modifiers[0] <= 24 {
 			t.Name = "float4"
 		}
@@ -127,8 +127,8 @@ func (p *parser) intervalFields(t *Type) {
 	}
 }
 
-// standardType returns what Postgres calls a type of standard SQL that begins with a word, and reads its
-// other words.
+// standardType returns Postgres' internal name for the standard SQL type that begins with word. It consumes
+// the remaining words of the type.
 func (p *parser) standardType(word string) string {
 	switch word {
 	case "boolean":

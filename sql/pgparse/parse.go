@@ -7,14 +7,14 @@ import (
 	"aergo/sql/lexer"
 )
 
-// Bounds of a statement.
+// Limits of a statement.
 const (
 	MaxBytes   = 16 << 20
-	maxDepth   = 200  // of brackets and queries in each other
-	maxChain   = 900  // of operators, joins or unions in a row
-	maxHeight  = 5000 // of the tree, in which a chain can hold further chains
+	maxDepth   = 200  // nesting of brackets and queries
+	maxChain   = 900  // chained operators, joins or unions
+	maxHeight  = 5000 // height of the tree, including nested chains
 	maxParams  = 65535
-	maxColumns = 2000 // of a result, or to sort by
+	maxColumns = 2000 // columns in a result or an ORDER BY
 )
 
 // Parse reads one statement. Its errors are of type *Error.
@@ -28,7 +28,7 @@ func Parse(source string) (st *Statement, err error) {
 	p.statement()
 	p.Accept(";")
 	p.finish()
-	return p.found, nil
+	return p.result, nil
 }
 
 // ParseExpr reads one expression.
@@ -41,26 +41,27 @@ func ParseExpr(source string) (e *Expr, err error) {
 	return e, nil
 }
 
-// parser reads tokens. At the first error it panics, for Catch.
+// parser reads tokens. At the first error it panics with an *Error; see Catch.
 type parser struct {
 	lexer.Cursor
-	depth    int
-	common   []*CommonTable // names that WITH has given, and that hold here
-	found    *Statement
-	defining []*CommonTable // those whose queries are being read
-	sourced  []*Source      // the tables that have been named without a schema
+	depth       int
+	common      []*CommonTable // the common tables that are in scope
+	result      *Statement
+	defining    []*CommonTable // the common tables whose queries are being read
+	unqualified []*Source      // the tables that were named without a schema
 
-	// height is at least that of the tallest tree made at this depth. A chain is read in a loop, but makes a
-	// tree as tall as it is long, which other packages walk by recursion.
+	// height is an upper bound on the height of the trees built at the current nesting depth. A chain of
+	// operations, such as a + b + c, is read in a loop, but builds a tree as tall as the chain is long, and
+	// other packages walk that tree recursively.
 	height       int
 	outerHeights []int
 }
 
 func newParser(source string) *parser {
-	return &parser{Cursor: lex(source), found: &Statement{}}
+	return &parser{Cursor: lex(source), result: &Statement{}}
 }
 
-// take is Take where the statement must not end.
+// take is like Take, but fails at the end of the statement.
 func (p *parser) take() lexer.Token {
 	if p.Next().Kind == lexer.End {
 		p.fail("something")
@@ -68,7 +69,7 @@ func (p *parser) take() lexer.Token {
 	return p.Take()
 }
 
-// text takes a token, and returns its meaning.
+// text consumes a token, and returns its value; see tokenValue.
 func (p *parser) text() string { return tokenValue(p.take()) }
 
 func (p *parser) expect(words ...string) {
@@ -77,7 +78,7 @@ func (p *parser) expect(words ...string) {
 	}
 }
 
-// fail fails because something is missing before the next token.
+// fail panics with a syntax error saying that missing is expected before the next token.
 func (p *parser) fail(missing string) {
 	if t := p.Next(); t.Kind != lexer.End {
 		panic(p.errorHere("%s is missing before %.40s", missing, t.Text))
@@ -92,8 +93,8 @@ func (p *parser) errorHere(format string, args ...any) *Error {
 	return err
 }
 
-// refuse fails if the words come next, since they begin something that aergo cannot run.
-func (p *parser) refuse(words ...string) {
+// refuseIfNext fails if the given words come next, since they begin a feature that aergo does not support.
+func (p *parser) refuseIfNext(words ...string) {
 	if p.Accept(words...) {
 		panic(Unsupported("%s", strings.ToUpper(strings.TrimSuffix(strings.Join(words, " "), " ("))))
 	}
@@ -105,7 +106,7 @@ func (p *parser) finish() {
 	}
 }
 
-// enter goes one level deeper, and leave comes back.
+// enter increases the nesting depth, and fails if it exceeds maxDepth. leave decreases it.
 func (p *parser) enter() {
 	p.outerHeights = append(p.outerHeights, p.height)
 	p.height = 0
@@ -120,7 +121,8 @@ func (p *parser) leave() {
 	p.outerHeights = p.outerHeights[:p.depth]
 }
 
-// checkChain refuses the nth link of a chain that is too long.
+// checkChain counts the nth operation of a chain such as a + b + c, and fails if the chain is too long or the
+// tree too tall.
 func (p *parser) checkChain(n int) {
 	p.height++
 	if n > maxChain || p.height > maxHeight {
@@ -128,7 +130,7 @@ func (p *parser) checkChain(n int) {
 	}
 }
 
-// checkColumnCount refuses the nth of too many columns.
+// checkColumnCount fails if the column with index n exceeds maxColumns.
 func checkColumnCount(n int) {
 	if n >= maxColumns {
 		panic(Errorf(CodeLimit, "a list has more than %d columns", maxColumns))
@@ -147,7 +149,7 @@ func (p *parser) name() string {
 	return p.text()
 }
 
-// label reads a name where any word is one.
+// label reads a name in a position where reserved words are allowed too.
 func (p *parser) label() string {
 	if p.Next().Kind == lexer.Word {
 		return p.text()
@@ -176,14 +178,14 @@ func (p *parser) integer() int {
 
 // statement reads a statement up to its end.
 func (p *parser) statement() {
-	st := p.found
+	st := p.result
 	if p.Accept("explain") {
 		st.Explains = true
 		if p.Is("analyze", "analyse", "verbose") || p.Is("(") && p.Peek(1).Word != "select" {
 			panic(Unsupported("options of EXPLAIN"))
 		}
 	}
-	p.refuse("merge", "into")
+	p.refuseIfNext("merge", "into")
 
 	common := p.with()
 	if p.isChange() {

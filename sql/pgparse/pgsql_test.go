@@ -11,8 +11,8 @@ import (
 	"aergo/sql/lexer"
 )
 
-// shape writes an expression with all its brackets.
-func shape(e *Expr) string {
+// formatExpr formats an expression in fully parenthesized prefix notation.
+func formatExpr(e *Expr) string {
 	head := e.Text + strings.Join(e.Names, ".")
 	if e.Op == Cast {
 		head = fmt.Sprintf("::{%s %v %v}", e.Type.Name, e.Type.Modifiers, e.Type.IsArray)
@@ -21,7 +21,7 @@ func shape(e *Expr) string {
 		return head
 	}
 	for _, a := range e.Args {
-		head += " " + shape(a)
+		head += " " + formatExpr(a)
 	}
 	return "(" + strings.TrimSpace(head) + ")"
 }
@@ -42,7 +42,7 @@ func TestOperatorsBindAsInPostgres(t *testing.T) {
 	} {
 		st, err := Parse("SELECT " + text)
 		must.Do(t, err)
-		if got := shape(st.Query.Select.Items[0].Value); got != want {
+		if got := formatExpr(st.Query.Select.Items[0].Value); got != want {
 			t.Errorf("%s is read as %s", text, got)
 		}
 	}
@@ -106,7 +106,8 @@ func TestReservedWordsAreInOrder(t *testing.T) {
 	}
 }
 
-// FuzzParse has no text panic, and any text come back from its quotes.
+// FuzzParse checks that no input makes the parsers panic, and that any text survives being quoted as an
+// identifier or a literal and parsed again.
 func FuzzParse(f *testing.F) {
 	f.Add(`WITH RECURSIVE a(b) AS (VALUES (1)) SELECT E'\u00e4', $1::int[], (x).y[1] FROM a LEFT JOIN f(1) g USING (b) ORDER BY 1 LIMIT 2`)
 	f.Add(`UPDATE public.t SET a = CASE WHEN b THEN $$c$$ END RETURNING *`)

@@ -45,7 +45,7 @@ func (p *parser) queryWith(common []*CommonTable) *Query {
 
 // queryFrom reads the rest of a query that begins with an operand.
 func (p *parser) queryFrom(first *Query) *Query {
-	first.tokens = nil // clauses may be added to it
+	first.tokens = nil // more clauses may be added, so its tokens no longer identify it
 	q := p.intersections(first)
 	for n := 0; p.Is("union", "except"); n++ {
 		p.checkChain(n)
@@ -53,7 +53,8 @@ func (p *parser) queryFrom(first *Query) *Query {
 		q.Right = p.intersections(p.operand())
 	}
 
-	// Clauses after a query in brackets become its own: (SELECT a FROM t LIMIT 2) ORDER BY a sorts first.
+	// Clauses after a query in brackets are added to that query, so (SELECT a FROM t LIMIT 2) ORDER BY a
+	// sorts before it limits.
 	if q.Order != nil && p.Is("order") {
 		panic(p.errorHere("multiple ORDER BY clauses not allowed"))
 	}
@@ -86,7 +87,7 @@ func (p *parser) lock(q *Query) {
 	}
 	lock.NoWait = p.Accept("nowait")
 	lock.SkipsLocked = !lock.NoWait && p.Accept("skip", "locked")
-	q.Lock, p.found.Lock = lock, lock
+	q.Lock, p.result.Lock = lock, lock
 }
 
 func (p *parser) intersections(q *Query) *Query {
@@ -98,7 +99,7 @@ func (p *parser) intersections(q *Query) *Query {
 	return q
 }
 
-// setOperation reads the words between two queries.
+// setOperation reads UNION, INTERSECT or EXCEPT, with an optional ALL or DISTINCT.
 func (p *parser) setOperation(left *Query) *Query {
 	q := &Query{Set: p.text(), Left: left}
 	if q.All = p.Accept("all"); !q.All {
@@ -139,7 +140,7 @@ func (p *parser) with() []*CommonTable {
 	if !p.Accept("with") {
 		return nil
 	}
-	recursive, before := p.Accept("recursive"), len(p.sourced)
+	recursive, before := p.Accept("recursive"), len(p.unqualified)
 
 	var all []*CommonTable
 	for more := true; more; more = p.Accept(",") {
@@ -153,7 +154,7 @@ func (p *parser) with() []*CommonTable {
 		p.Accept("not", "materialized")
 		p.expect("(")
 		if recursive {
-			if slices.ContainsFunc(p.sourced[before:], func(s *Source) bool { return s.Name == c.Name }) {
+			if slices.ContainsFunc(p.unqualified[before:], func(s *Source) bool { return s.Name == c.Name }) {
 				panic(Unsupported("naming the query %q of WITH RECURSIVE before its definition", c.Name))
 			}
 			p.common = append(p.common, c)
@@ -166,8 +167,8 @@ func (p *parser) with() []*CommonTable {
 		}
 		p.defining = p.defining[:len(p.defining)-1]
 		p.expect(")")
-		p.refuse("search")
-		p.refuse("cycle")
+		p.refuseIfNext("search")
+		p.refuseIfNext("cycle")
 		p.common, all = append(p.common, c), append(all, c)
 	}
 	return all
@@ -193,7 +194,7 @@ func (p *parser) operand() *Query {
 	return &Query{Select: p.selection()}
 }
 
-// selection reads what follows SELECT.
+// selection reads the clauses after SELECT, up to ORDER BY.
 func (p *parser) selection() *Select {
 	s := &Select{}
 	if p.Accept("distinct", "on", "(") {
@@ -260,7 +261,7 @@ func (p *parser) ordering() []Term {
 	return all
 }
 
-// window reads what a window is, in brackets.
+// window reads the definition of a window, in brackets.
 func (p *parser) window() *Window {
 	w := &Window{}
 	p.expect("(")
@@ -317,7 +318,7 @@ func (p *parser) bound() Bound {
 	return b
 }
 
-// sources reads what follows FROM.
+// sources reads the tables and joins after FROM.
 func (p *parser) sources() []*Source {
 	var all []*Source
 	for more := true; more; more = p.Accept(",") {
@@ -367,7 +368,7 @@ func (p *parser) joins() *Source {
 // fromItem reads a table, a call, a query or a join in brackets, with its alias.
 func (p *parser) fromItem() *Source {
 	s := &Source{Lateral: p.Accept("lateral")}
-	p.refuse("rows", "from")
+	p.refuseIfNext("rows", "from")
 	p.Accept("only")
 	s.At = p.Next().At + 1
 
@@ -393,7 +394,7 @@ func (p *parser) fromItem() *Source {
 		s.Columns = p.names()
 	}
 	p.asOf(s)
-	p.refuse("tablesample")
+	p.refuseIfNext("tablesample")
 	return s
 }
 
@@ -404,7 +405,7 @@ func (p *parser) tableOrCall(s *Source) {
 		s.Name = s.Call.Text
 		return
 	}
-	for s.Name = p.name(); p.Accept("."); { // a database before the schema can only be this one
+	for s.Name = p.name(); p.Accept("."); { // a database name before the schema is ignored
 		s.Schema, s.Name = s.Name, p.label()
 	}
 
@@ -416,7 +417,7 @@ func (p *parser) tableOrCall(s *Source) {
 	if s.Schema != "" {
 		return
 	}
-	p.sourced = append(p.sourced, s)
+	p.unqualified = append(p.unqualified, s)
 	for _, c := range slices.Backward(p.common) {
 		if c.Name != s.Name {
 			continue

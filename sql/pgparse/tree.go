@@ -18,8 +18,8 @@ type Statement struct {
 	Query  *Query
 	Change *Change
 
-	Explains bool  // EXPLAIN comes first
-	Writes   bool  // it has a change, perhaps inside WITH
+	Explains bool  // the statement begins with EXPLAIN
+	Writes   bool  // the statement changes rows, perhaps inside WITH
 	Lock     *Lock // its last FOR UPDATE or FOR SHARE, if it has any
 	Params   int   // the highest n of $n
 }
@@ -30,15 +30,15 @@ type Change struct {
 	Verb  string // insert, update or delete
 	Table *Source
 
-	// Of an INSERT:
+	// The next four fields are for an INSERT.
 	Columns    []string
 	Overriding string // system, user or empty
 	Query      *Query // nil for DEFAULT VALUES
 	Conflict   *Conflict
 
-	Set       []Assignment // also those of ON CONFLICT DO UPDATE
-	From      []*Source    // or USING
-	Where     *Expr        // likewise
+	Set       []Assignment // the SET of an UPDATE, or of ON CONFLICT DO UPDATE
+	From      []*Source    // the FROM of an UPDATE, or the USING of a DELETE
+	Where     *Expr        // also the WHERE of ON CONFLICT DO UPDATE
 	Returning []Item
 }
 
@@ -49,7 +49,7 @@ type Conflict struct {
 	Constraint string
 }
 
-// Assignment is a part of SET.
+// Assignment is one assignment of a SET clause.
 type Assignment struct {
 	Columns []string
 	IsList  bool // the columns are in brackets, and Value is a row
@@ -79,7 +79,7 @@ type Query struct {
 	WithTies      bool
 	Lock          *Lock
 
-	tokens []lexer.Token // if it is a subquery
+	tokens []lexer.Token // set for a subquery; see IsLike
 }
 
 // CommonTable is a query that WITH names.
@@ -88,10 +88,10 @@ type CommonTable struct {
 	Columns        []string
 	IsMaterialized bool
 	Query          *Query
-	Change         *Change // instead of a query
+	Change         *Change // set instead of Query for INSERT, UPDATE or DELETE
 
-	Uses    int // places that read it, outside its own query
-	OwnUses int // inside its own query, which makes it recursive
+	Uses    int // number of references outside its own query
+	OwnUses int // number of references inside its own query, which make it recursive
 }
 
 // Select is a SELECT without ORDER BY and LIMIT.
@@ -106,7 +106,7 @@ type Select struct {
 	Windows    []*Window
 }
 
-// Item is a column of a result, or with a star several.
+// Item is a result column of a SELECT, or a star.
 type Item struct {
 	Value *Expr
 	Alias string
@@ -116,21 +116,21 @@ type Item struct {
 type Term struct {
 	Value      *Expr
 	Descending bool
-	NullsFirst bool // as stated, or as Postgres has it: NULL is the largest value
+	NullsFirst bool // as stated, or Postgres' default, in which NULL is the largest value
 }
 
-// Source is what FROM names: a table, a call, a query or a join.
+// Source is an element of a FROM clause: a table, a call, a query or a join.
 type Source struct {
 	Schema, Name string
-	At           int          // as in an Error
-	Common       *CommonTable // if WITH has given the name
+	At           int          // position in the statement, like Error.At
+	Common       *CommonTable // set if Name refers to a common table
 	Revision     *Expr        // AS OF
 	Call         *Expr
 	Ordinality   bool
 	Query        *Query
 	Lateral      bool
 	Alias        string
-	Columns      []string // other names for its first columns
+	Columns      []string // aliases for its first columns
 
 	Join        string // inner, left, right or full; a cross join is an inner one without a condition
 	Left, Right *Source
@@ -139,7 +139,7 @@ type Source struct {
 	Natural     bool
 }
 
-// Op is what an expression does. The comments say which fields of an Expr it has.
+// Op is the type of an expression node. The comment on each constant lists the fields of Expr that it uses.
 type Op uint8
 
 // The operations.
@@ -152,7 +152,7 @@ const (
 	Param       // N, from 1
 	Default     // in VALUES and after SET
 	Column      // Names
-	Star        // Names are those before the star
+	Star        // Names is the qualifier before the star
 	Field       // Text of Args[0]; all fields if Text is empty
 	Index       // Args[0][Args[1]]
 	Slice       // Args[0][Args[1]:Args[2]], where a bound may be nil
@@ -164,7 +164,7 @@ const (
 	Between     // three Args
 	In          // Args[0] is among the other Args, or in Query
 	Any         // Args[0] Text ANY of Args[1] or Query
-	All         // likewise
+	All         // like Any
 	Case        // Args: the operand or nil, pairs of WHEN and THEN, and ELSE or nil
 	Array       // Args or Query
 	Row         // Args
@@ -177,7 +177,7 @@ type Expr struct {
 	Op    Op
 	Text  string
 	N     int
-	At    int // of a column, as in an Error
+	At    int // position of a column in the statement, like Error.At
 	Names []string
 	Args  []*Expr
 	Query *Query
@@ -189,22 +189,22 @@ type Expr struct {
 type Clauses struct {
 	Star     bool
 	Distinct bool
-	Names    []string // of the arguments, if any has one
+	Names    []string // the arguments' names, if any argument is named
 	Order    []Term
 	Within   []Term // WITHIN GROUP
 	Filter   *Expr
 	Over     *Window
 }
 
-// Window is what follows OVER, or after WINDOW name AS.
+// Window is a window definition, after OVER or after WINDOW name AS.
 type Window struct {
-	Name      string // that WINDOW gives it
-	Base      string // of the window that it begins with
+	Name      string // the name that WINDOW gives it
+	Base      string // the name of the window that it extends
 	Partition []*Expr
 	Order     []Term
 	Frame     *Frame
 
-	IsReference bool // it is only the name of another window, without brackets
+	IsReference bool // written as just the name Base, without brackets
 }
 
 // Frame is ROWS BETWEEN ... and the like.
@@ -220,7 +220,7 @@ type Bound struct {
 	Offset *Expr // for Preceding and Following
 }
 
-// BoundKind says where a Bound lies.
+// BoundKind is the position of a Bound relative to the current row.
 type BoundKind uint8
 
 // The kinds of bounds, in the order of the rows.
@@ -232,8 +232,8 @@ const (
 	UnboundedFollowing
 )
 
-// IsLike reports whether two nodes do the same. same decides that for the expressions inside them. Queries
-// are alike only if they have the same tokens.
+// IsLike reports whether two nodes are equivalent. It calls same to compare their subexpressions. Queries are
+// equivalent only if they have the same tokens.
 func (e *Expr) IsLike(other *Expr, same func(a, b *Expr) bool) bool {
 	if e.Op != other.Op || e.Text != other.Text || e.N != other.N || !e.Query.isLike(other.Query) || !slices.Equal(e.Names, other.Names) ||
 		!reflect.DeepEqual(e.Type, other.Type) || !slices.EqualFunc(e.Args, other.Args, same) {
@@ -272,15 +272,15 @@ func areTermsAlike(a, b []Term, same func(a, b *Expr) bool) bool {
 // Type is a type as a statement names it.
 type Type struct {
 	Schema    string // empty if none is written
-	Name      string // as pg_type has it: int4 for INTEGER
+	Name      string // as in pg_type: int4 for INTEGER
 	Modifiers []int  // the numbers in brackets
 	IsArray   bool
 }
 
-// unnamed is what Postgres calls a column that has no name.
+// unnamed is Postgres' name for a result column that has no other name.
 const unnamed = "?column?"
 
-// Name returns what Postgres calls the column of a result.
+// Name returns the name that Postgres gives to the result column.
 func (i Item) Name() string {
 	if i.Alias != "" {
 		return i.Alias
@@ -289,8 +289,9 @@ func (i Item) Name() string {
 	return name
 }
 
-// name returns the name of a column that is an expression, and whether a cast around it leaves that name.
-func (e *Expr) name() (name string, firm bool) {
+// name returns the default name of a result column with the value e, and reports whether a cast around e
+// keeps that name.
+func (e *Expr) name() (name string, survivesCast bool) {
 	switch e.Op {
 	case Column:
 		return e.Names[len(e.Names)-1], true
@@ -303,14 +304,14 @@ func (e *Expr) name() (name string, firm bool) {
 	case Index, Slice, Collate:
 		return e.Args[0].name()
 	case Cast:
-		if name, firm := e.Args[0].name(); firm {
+		if name, survivesCast := e.Args[0].name(); survivesCast {
 			return name, true
 		}
 		name, _, _ = strings.Cut(e.Type.Name, " ")
 		return name, false
 	case Case:
 		if otherwise := e.Args[len(e.Args)-1]; otherwise != nil {
-			if name, firm := otherwise.name(); firm {
+			if name, survivesCast := otherwise.name(); survivesCast {
 				return name, true
 			}
 		}

@@ -48,8 +48,8 @@ func (c *compiler) call(e *pgparse.Expr, sc *scope) *expr {
 	return sc.sets.add(c, c.callRows(call, args))
 }
 
-// applyNamed is like apply. A function of a catalog may depend on the session, as current_setting does, so it
-// is not evaluated before its turn even if its arguments are literals.
+// applyNamed is like apply, but keeps a catalog function from being evaluated ahead of the rows. Such a
+// function may depend on the session, as current_setting does, even if its arguments are literals.
 func (c *compiler) applyNamed(e *pgparse.Expr, call *pgtype.Call, args []*expr) (x *expr) {
 	if !slices.ContainsFunc(c.Catalogs, func(catalog Catalog) bool { return catalog.Functions(e.Text) != nil }) {
 		return c.apply(call, args)
@@ -59,7 +59,8 @@ func (c *compiler) applyNamed(e *pgparse.Expr, call *pgtype.Call, args []*expr) 
 	return x
 }
 
-// wordSearch returns the comparison by which a table can serve matches(columns..., pattern), or nil.
+// wordSearch converts a full-text search, matches(columns..., pattern), to a comparison that a table can use
+// to find its rows. It returns nil unless all the searched arguments are text columns of one table.
 func wordSearch(args []*expr) *comparison {
 	texts, pattern := args[:len(args)-1], args[len(args)-1]
 	if slices.ContainsFunc(texts, func(x *expr) bool { return x.frame == nil || x.frame != texts[0].frame || !isText(x.typ) }) {
@@ -72,25 +73,25 @@ func wordSearch(args []*expr) *comparison {
 	return k
 }
 
-// findFunction returns the function that a call means, and the arguments in the order of its parameters.
+// findFunction resolves a call, and returns the function and the arguments in the order of its parameters.
 func (c *compiler) findFunction(e *pgparse.Expr, args []*expr) (*pgtype.Call, []*expr) {
-	var more []*pgtype.Function
+	var candidates []*pgtype.Function
 	if len(e.Names) == 0 {
 		for _, catalog := range c.Catalogs {
-			more = append(more, catalog.Functions(e.Text)...)
+			candidates = append(candidates, catalog.Functions(e.Text)...)
 		}
 	}
 	if c.Store != nil {
-		more = append(more, must(c.Store.Functions(strings.Join(e.Names, "."), e.Text, c.revision))...)
+		candidates = append(candidates, must(c.Store.Functions(strings.Join(e.Names, "."), e.Text, c.revision))...)
 	}
 	name := strings.Join(append(slices.Clone(e.Names), e.Text), ".")
 	if e.Call.Names != nil {
 		args = orderArguments(name, e.Call.Names, args)
 	}
-	return must(pgtype.FindFunction(name, typesOf(args), more...)), args
+	return must(pgtype.FindFunction(name, typesOf(args), candidates...)), args
 }
 
-// orderArguments returns the arguments of a call that names some of them.
+// orderArguments puts named arguments into positional order. Only make_interval supports named arguments.
 func orderArguments(function string, given []string, args []*expr) []*expr {
 	f := pgtype.FindWithArgNames(function)
 	if f == nil {
@@ -134,7 +135,7 @@ func (c *compiler) convertArguments(call *pgtype.Call, args []*expr) {
 	}
 }
 
-// apply returns the result of a scalar function. It converts the arguments in place.
+// apply returns an expression that calls a scalar function. It converts the arguments in place.
 func (c *compiler) apply(call *pgtype.Call, args []*expr) *expr {
 	c.convertArguments(call, args)
 	values := make([]value, len(args))
@@ -195,9 +196,9 @@ func (c *compiler) coalesce(e *pgparse.Expr, sc *scope) *expr {
 	return firstValue(args...)
 }
 
-// firstValue returns the first of some expressions of one type that is not NULL.
+// firstValue returns an expression for the first of args that is not NULL. All args must have the same type.
 func firstValue(args ...*expr) *expr {
-	return alike(args, derive(args[0].typ, func() value {
+	return inheritFromBranches(args, derive(args[0].typ, func() value {
 		for _, x := range args {
 			if v := x.eval(); v != nil {
 				return v
@@ -215,7 +216,7 @@ func (c *compiler) extreme(name string, args []*expr) *expr {
 	if name == "least" {
 		sign = -1
 	}
-	return alike(args, derive(t, func() (best value) {
+	return inheritFromBranches(args, derive(t, func() (best value) {
 		for _, x := range args {
 			if v := x.eval(); v != nil && (best == nil || sign*compare(v, best) > 0) {
 				best = v
@@ -227,7 +228,8 @@ func (c *compiler) extreme(name string, args []*expr) *expr {
 
 func (c *compiler) nullIf(left, right *expr) *expr {
 	call := must(pgtype.FindOperator("=", left.typ, right.typ))
-	// Postgres compares the types within these families directly, and so keeps the type of the first operand.
+	// Postgres compares two integer types, two float types, or two date or timestamp types without converting
+	// them, so the result keeps the type of the first operand.
 	result := left
 	isFloat := func(t pgtype.Type) bool { return t == pgtype.Float4 || t == pgtype.Float8 }
 	isMoment := func(t pgtype.Type) bool { return t == pgtype.Date || t == pgtype.Timestamp || t == pgtype.TimestampZ }
@@ -235,7 +237,7 @@ func (c *compiler) nullIf(left, right *expr) *expr {
 		result = c.implicit(left, call.Args[0])
 	}
 
-	result, set := hold(result)
+	result, set := shareEvaluation(result)
 	equal := c.apply(call, []*expr{result, right})
 	x := derive(result.typ, func() value {
 		set()
@@ -275,8 +277,9 @@ func (c *compiler) callRows(call *pgtype.Call, args []*expr) *relation {
 	return r
 }
 
-// sideBySide returns the rows of several relations next to each other, with NULLs after the shorter ones.
-func (c *compiler) sideBySide(all []*relation) *relation {
+// zipRelations returns a relation whose nth row concatenates the nth rows of all the relations. Shorter
+// relations are padded with NULLs.
+func (c *compiler) zipRelations(all []*relation) *relation {
 	if len(all) == 1 {
 		return all[0]
 	}
@@ -314,10 +317,10 @@ func (c *compiler) sideBySide(all []*relation) *relation {
 	return out
 }
 
-// setCalls are the set-returning functions among the columns of a SELECT. They advance in step.
+// setCalls holds the set-returning functions in the select list of a SELECT. They advance in lockstep.
 type setCalls struct {
 	calls []*relation
-	frame *frame // has their current rows, side by side
+	frame *frame // the current rows of the calls, concatenated
 }
 
 func newSetCalls() *setCalls { return &setCalls{frame: newFrame(0)} }
@@ -345,12 +348,12 @@ func (s *setCalls) add(c *compiler, r *relation) *expr {
 	return c.recordOf(fields, members)
 }
 
-// expand returns a loop that also runs the calls for each round of input.
+// expand returns a loop that iterates over the rows of the calls for each iteration of input.
 func (s *setCalls) expand(c *compiler, input loop) loop {
 	if s.count() == 0 {
 		return input
 	}
-	rows := c.sideBySide(s.calls)
+	rows := c.zipRelations(s.calls)
 	return func(yield func() bool) bool {
 		return input(func() bool {
 			return rows.run(func(row []value) bool {

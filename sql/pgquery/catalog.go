@@ -6,23 +6,23 @@ import (
 	"aergo/sql/pgtype/numeric"
 )
 
-// Column is a column of a table or of an answer.
+// Column is a column of a table or of a query result.
 type Column struct {
 	Name        string
 	Type        pgtype.Type
 	Mod         pgtype.Mod
-	IsHidden    bool // it can be named, but is not part of a star
-	IgnoresCase bool // it also answers to its name in other capitals, if no column has that name
+	IsHidden    bool // the column can be named, but * omits it
+	IgnoresCase bool // the name is matched case-insensitively if no column matches exactly
 
-	fields []pgtype.Field // of a record, if they are known
+	fields []pgtype.Field // the fields of a record column, if known
 }
 
-// Relation is something that FROM can name. It has one of Rows, Each, Table and View.
+// Relation is a table or view that FROM can name. Exactly one of Rows, Each, Table and View is set.
 type Relation struct {
 	Columns []Column
 	// Rows returns all rows of a small table.
 	Rows func() ([][]pgtype.Value, error)
-	// Each calls yield with each row until it returns false.
+	// Each calls yield with each row until yield returns false.
 	Each  func(yield func(row []pgtype.Value) bool) error
 	Table Table
 	View  *View
@@ -31,44 +31,47 @@ type Relation struct {
 // View is a stored query.
 type View struct {
 	Name, Query string
-	Revision    string // of the tables that the query names
+	Revision    string // the revision at which the query reads its tables
 	// Fallback returns the view's rows if Query is not valid in the dialect of Postgres. It may be nil.
 	Fallback func() (*Relation, error)
 }
 
-// Catalog supplies tables and functions that are not the user's.
+// Catalog supplies system tables and functions.
 type Catalog interface {
 	// Relation returns a table, or nil if the catalog has none of that name. schema is empty if the statement
 	// names none.
 	Relation(schema, name string) (*Relation, error)
-	// Functions returns the functions of a name, which compete with those of package pgtype.
+	// Functions returns the overloads with the given name. They compete with the built-in functions of
+	// package pgtype.
 	Functions(name string) []*pgtype.Function
 }
 
-// Store supplies the user's tables. The empty revision is the state that the statement sees.
+// Store supplies the user's tables. If the revision argument of a method is empty, the method reads the state
+// on which the statement runs.
 type Store interface {
 	// Relation returns a table or a view, or nil if there is none.
 	Relation(schema, name, revision string) (*Relation, error)
-	// Functions returns the functions of a name. contract is empty for those that belong to none.
+	// Functions returns the overloads with the given name. contract is empty for functions that belong to no
+	// contract.
 	Functions(contract, name, revision string) ([]*pgtype.Function, error)
-	// Target returns a table to change. columns are those that the statement writes: a table that declares no
-	// columns takes any.
+	// Target returns a table to change. columns lists the columns that the statement writes; a table that
+	// declares no columns accepts any name.
 	Target(schema, name string, columns []string) (*Target, error)
 }
 
 // Table is a stored table, whose rows can be searched.
 //
-// A table with n columns has rows of 2n+1 values. After the columns comes, for each column, the text of a
-// stored value that does not fit the column's type and is therefore NULL. The last value is the row's ID, a
-// string.
+// A table with n columns has rows of 2n+1 values. The first n are the values of the columns. The next n hold
+// each column's exception: if a stored value does not fit the column's type, the column is NULL and the
+// exception is the value's text. The last value is the row's ID, a string.
 type Table interface {
 	// Count returns the number of rows.
 	Count() (uint64, error)
 	// Key returns the columns that identify a row.
 	Key() []int
-	// Estimate says how the table would search for the rows that satisfy the terms.
+	// Estimate describes how the table would search for the rows that satisfy the terms.
 	Estimate(terms []Term) Access
-	// Open prepares searches.
+	// Open returns a function that runs the requested search, and may be called repeatedly.
 	Open(r Request) Search
 	// Lock makes the transaction depend on a row as if it had changed the row.
 	Lock(id string) error
@@ -82,32 +85,32 @@ type Term struct {
 	// Operator is =, <, <=, >, >=, or "in" for a pgtype.Array of values. For the function matches, whose
 	// value is a pattern, it is "matches", or "any matches" if other columns are searched too.
 	Operator string
-	Type     pgtype.Type // of the value, or of the array's elements
+	Type     pgtype.Type // the type of the value, or of the array's elements
 }
 
 // Access describes a search.
 type Access struct {
 	Method string  // "key", "index NAME", "words" or "scan"
-	Terms  []int   // the indexes of the terms that spare it reading other rows
-	Rows   float64 // about how many it reads
-	// Order has the columns by which the rows come sorted. Its first Fixed columns are alike in all of them.
+	Terms  []int   // the indexes of the terms that narrow the search
+	Rows   float64 // the estimated number of rows read
+	// Order lists the columns by which the rows are sorted. Its first Fixed columns have the same value in
+	// all rows.
 	Order []int
 	Fixed int
 }
 
-// Request says what the searches of a table return.
+// Request describes the searches to run on a table.
 type Request struct {
-	Values      []int // the positions in a row that have to be set
+	Values      []int // the row positions that the search must fill
 	Terms       []Term
 	IsBackwards bool
 	IsVarying   bool   // each search names a revision
 	Sieve       *Sieve // may be nil
 }
 
-// Sieve tells by one column which rows are still wanted, so that a table need not decode the others. A table
-// may ignore it.
+// Sieve is a filter on one column that lets a table skip decoding unwanted rows. A table may ignore it.
 type Sieve struct {
-	Column int // among the request's Values
+	Column int // must be one of Request.Values
 	Admits func(v pgtype.Value) bool
 }
 
@@ -115,21 +118,22 @@ type Sieve struct {
 // It may find too many rows, but never too few. A row is valid until yield returns.
 type Search func(revision string, values []pgtype.Value, yield func(row []pgtype.Value) bool) error
 
-// Summarizer is a Table that can add up its rows faster than they can be read one by one.
+// Summarizer is a Table that can aggregate its rows faster than they can be read one by one.
 type Summarizer interface {
 	Table
-	// Decides reports whether a summary has only the rows that satisfy a term.
+	// Decides reports whether Summarize applies term exactly, so that the caller need not test it again.
 	Decides(term Term) bool
 	CanMeasure(m Measure) bool
-	// Summarize is like a Search, but calls yield once for each set of rows that agree in some columns, with
-	// the first of them and their measures. It reports whether it could; if not, it has not called yield.
+	// Summarize is like a Search, but calls yield once for each group of rows that agree in the columns s.By,
+	// with the group's first row and its measures. If the table cannot summarize the rows, Summarize returns
+	// false without calling yield.
 	Summarize(s Summary, values []pgtype.Value, yield func(row, measures []pgtype.Value)) (bool, error)
 }
 
-// Summary says how rows are added up.
+// Summary describes how a Summarizer groups and aggregates rows.
 type Summary struct {
 	Request
-	By       []int // the columns in which the rows of a set agree
+	By       []int // the columns to group by
 	Measures []Measure
 	MaxBytes int
 }
@@ -142,9 +146,9 @@ type Measure struct {
 
 // Formula is a column, a number, or exact arithmetic on two formulas.
 type Formula struct {
-	Operator    byte // '+', '-' or '*'; 0 for none
+	Operator    byte // '+', '-' or '*'; 0 for a column or a number
 	Left, Right *Formula
-	Column      int // -1 for the number
+	Column      int // -1 if the formula is Number
 	Number      numeric.Number
 }
 
@@ -152,7 +156,7 @@ type Formula struct {
 type Target struct {
 	Name string
 	Relation
-	Rules  []ColumnRule // by column
+	Rules  []ColumnRule // indexed by column
 	Writer Writer
 }
 
@@ -168,20 +172,22 @@ type ColumnRule struct {
 type Writer interface {
 	// Insert adds a row, and sets its ID.
 	Insert(row []pgtype.Value) error
-	// Update gives some columns of a row the values that they have in next, and sets the ID of next.
+	// Update sets the assigned columns of the row old to their values in next, and sets the ID of next.
 	Update(old, next []pgtype.Value, assigned []Assigned) error
 	Delete(old []pgtype.Value) error
-	// Reload sets the values of a row that was written to those that the table has stored.
+	// Reload replaces the values of a row that was just written with the values that the table stored.
 	Reload(row []pgtype.Value) error
-	// Conflicts returns a function that finds the row with which a new row collides, or nil. It considers the
-	// unique constraints and indexes that the clause selects. columns are its elements, if all are columns.
+	// Conflicts returns a function that looks for an existing row with which a new row collides. The function
+	// returns that row, or nil if there is none. It checks the unique constraints and indexes that the ON
+	// CONFLICT clause selects. columns lists the conflict target if the target consists only of plain
+	// columns.
 	Conflicts(columns []int, on *pgparse.Conflict) (func(row []pgtype.Value) ([]pgtype.Value, error), error)
 }
 
 // Assigned is a column that an UPDATE sets.
 type Assigned struct {
 	Column int
-	// IsAddition says that the new value is the old one plus an amount that does not depend on the row.
+	// IsAddition is set if the new value is the old value plus an amount that does not depend on the row.
 	IsAddition bool
 	ReadsRow   bool // the new value is computed from the old row
 }

@@ -10,15 +10,15 @@ import (
 )
 
 // change is a compiled INSERT, UPDATE or DELETE. It reads the state from before the statement, so it can
-// write each row as soon as it has found it.
+// write each row as soon as the row is found.
 type change struct {
-	*relation // the rows of RETURNING; running it makes the change
+	*relation // the rows of RETURNING; running the relation executes the change
 	compiler  *compiler
 	target    *Target
 	alias     string
-	frame     *frame // has the row that is changed, and after the change its new values
+	frame     *frame // the row being changed; holds the new values after the write
 
-	generated []assignment // over generating
+	generated []assignment // the generated columns, evaluated over generator
 	generator *frame
 	returning []*expr
 	count     uint64
@@ -31,7 +31,7 @@ type assignment struct {
 	value *expr
 }
 
-// rowID identifies a row among those of all tables.
+// rowID identifies a row across all tables.
 type rowID struct{ table, id string }
 
 func (c *compiler) change(st *pgparse.Change, outer *scope, isTop bool) *change {
@@ -66,7 +66,7 @@ func (c *compiler) change(st *pgparse.Change, outer *scope, isTop bool) *change 
 		ch.returning, ch.columns = append(ch.returning, x), append(ch.columns, x.column(item.Name()))
 	}
 
-	// The rows of RETURNING wait for the end, so that a statement which fails has returned none.
+	// Buffer the rows of RETURNING until the end, so that a statement that fails returns no rows.
 	ch.run = func(yield func([]value) bool) bool {
 		ch.hasRun = true
 		kept := c.newAccount()
@@ -77,16 +77,16 @@ func (c *compiler) change(st *pgparse.Change, outer *scope, isTop bool) *change 
 			ch.count++
 			if ch.returning != nil {
 				values = evalAll(values, ch.returning)
-				returned = append(returned, kept.keep(values))
+				returned = append(returned, kept.copyRow(values))
 			}
 			return true
 		})
-		return c.each(returned, yield)
+		return c.yieldRows(returned, yield)
 	}
 	return ch
 }
 
-// finish makes a change inside WITH that nothing has read.
+// finish executes a data-modifying WITH query if nothing has read it yet.
 func (ch *change) finish() {
 	if !ch.hasRun {
 		ch.run(func([]value) bool { return true })
@@ -106,7 +106,7 @@ func (ch *change) findColumn(name string) int {
 	return at
 }
 
-// storedExpr compiles an expression of the table's definition for a column.
+// storedExpr compiles the default or generation expression of a column, and converts it to the column's type.
 func (ch *change) storedExpr(text string, column int, sc *scope) *expr {
 	c := ch.compiler
 	var x *expr
@@ -149,7 +149,7 @@ func (ch *change) assign(x *expr, column int) *expr {
 	if !ch.target.Rules[column].NeverRounds || !isInteger(to.Type) || x.typ == pgtype.Unknown || isInteger(x.typ) {
 		return c.assign(x, to)
 	}
-	x, set := hold(x)
+	x, set := shareEvaluation(x)
 	rounded := c.assign(x, to)
 	differs := c.operator("<>", rounded, x)
 	return derive(to.Type, func() value {
@@ -170,7 +170,7 @@ func (ch *change) checkWritable(column int, overrides bool) {
 	}
 }
 
-// markWritten notes that the statement writes a row, and reports whether it has done so before.
+// markWritten records that the statement writes row, and reports whether the row was already written.
 func (ch *change) markWritten(row []value) (isAgain bool) {
 	c := ch.compiler
 	id, _ := row[len(row)-1].(string)
@@ -181,13 +181,13 @@ func (ch *change) markWritten(row []value) (isAgain bool) {
 	if c.written == nil {
 		c.written = map[rowID]bool{}
 	}
-	c.memory.take(int64(entryBytes + len(id)))
+	c.memory.charge(int64(entryBytes + len(id)))
 	c.written[key] = true
 	return false
 }
 
-// show lets RETURNING see a row that was written, as the table has stored it.
-func (ch *change) show(row []value) {
+// exposeReturning reloads a written row from the table and puts it in the frame that RETURNING reads.
+func (ch *change) exposeReturning(row []value) {
 	if ch.returning != nil {
 		check(ch.target.Writer.Reload(row))
 		ch.frame.row = row
@@ -197,7 +197,7 @@ func (ch *change) show(row []value) {
 func (ch *change) updateOrDelete(st *pgparse.Change, outer *scope) (loop, *scope) {
 	c, j := ch.compiler, ch.compiler.newJoin()
 	ch.frame = c.addTable(j, &ch.target.Relation, ch.alias).frame
-	sc := &scope{parent: outer, names: c.rangeOver(ch.alias, ch.frame, ch.target.Columns).join(c.from(j, st.From, place{outer: outer}))}
+	sc := &scope{parent: outer, names: c.rangeOver(ch.alias, ch.frame, ch.target.Columns).join(c.from(j, st.From, fromContext{outer: outer}))}
 	if st.Where != nil {
 		j.where(c.boolean(c.expr(st.Where, sc.in("WHERE")), "WHERE"))
 	}
@@ -218,7 +218,7 @@ func (ch *change) updateOrDelete(st *pgparse.Change, outer *scope) (loop, *scope
 				check(ch.target.Writer.Delete(old))
 				return yield()
 			}
-			ch.show(update())
+			ch.exposeReturning(update())
 			more := yield()
 			ch.frame.row = old
 			return more
@@ -226,8 +226,9 @@ func (ch *change) updateOrDelete(st *pgparse.Change, outer *scope) (loop, *scope
 	}, sc
 }
 
-// readWholeRows adds the values that only the writer needs to those that are read. It also asks for their
-// exceptions, so that a value which fits no type of Postgres cannot fail a statement that never names it.
+// readWholeRows marks every column and the row ID as read, because the [Writer] needs them. If the table has
+// no generated columns, it also requests the exception slot (see [Table]) of each column that the statement
+// does not read. A stored value that fits no Postgres type then cannot fail the statement.
 func (ch *change) readWholeRows() {
 	f, n := ch.frame, len(ch.target.Columns)
 	for at := range n {
@@ -277,8 +278,8 @@ func (ch *change) assignments(list []pgparse.Assignment, sc *scope) func() []val
 	}
 }
 
-// assignedValues returns the value for each column of an assignment, nil for DEFAULT, and their sources
-// unless they come from a query.
+// assignedValues returns the compiled value for each column of an assignment, with nil for DEFAULT. It also
+// returns the parsed expressions, or nil if the values come from a subquery.
 func (ch *change) assignedValues(set pgparse.Assignment, sc *scope) (sources []*pgparse.Expr, values []*expr) {
 	switch {
 	case !set.IsList:

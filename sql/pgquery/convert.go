@@ -8,8 +8,8 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// convert returns an expression as a value of a type. A parameter of unknown type takes that type, and a
-// quoted literal is read as that type at once.
+// convert returns x converted to type t. A parameter of unknown type is given the type t, and a quoted
+// literal is parsed as t at compile time.
 func (c *compiler) convert(x *expr, t pgtype.Type, mod pgtype.Mod, context pgtype.Context) *expr {
 	if x.param > 0 {
 		if known := c.Params[x.param-1]; known == 0 || known == pgtype.Unknown {
@@ -34,7 +34,7 @@ func (c *compiler) convert(x *expr, t pgtype.Type, mod pgtype.Mod, context pgtyp
 		out = c.fold(derive(t, func() value { return must(cast(c.Env, x.eval())) }, x))
 	}
 	if x.frame != nil && isInteger(x.typ) && isInteger(t) && t.Info().Bytes >= x.typ.Info().Bytes {
-		out.frame, out.at = x.frame, x.at // the values stay, so the column can still be searched
+		out.frame, out.at = x.frame, x.at // widening preserves values, so the column is still searchable
 	}
 	if isInteger(x.typ) && t == pgtype.Numeric && mod == pgtype.NoMod {
 		out.operator = widening
@@ -47,12 +47,12 @@ func isInteger(t pgtype.Type) bool { return t == pgtype.Int2 || t == pgtype.Int4
 
 func isText(t pgtype.Type) bool { return t == pgtype.Text || t == pgtype.Varchar || t == pgtype.Name }
 
-// implicit converts an expression as the argument of a function is converted.
+// implicit applies an implicit cast, as for the argument of a function.
 func (c *compiler) implicit(x *expr, t pgtype.Type) *expr {
 	return c.convert(x, t, pgtype.NoMod, pgtype.Implicit)
 }
 
-// resolveUnknown makes a literal or a parameter a text, if nothing has given it a type.
+// resolveUnknown gives the type text to a literal or parameter whose type is still unknown.
 func (c *compiler) resolveUnknown(x *expr) *expr {
 	if x.param > 0 {
 		x = c.parameter(x.param)
@@ -63,7 +63,7 @@ func (c *compiler) resolveUnknown(x *expr) *expr {
 	return c.implicit(x, pgtype.Text)
 }
 
-// assign converts an expression for a column that stores it.
+// assign applies an assignment cast to the type of the column that will store the value.
 func (c *compiler) assign(x *expr, to Column) *expr {
 	if x.typ != pgtype.Unknown && !pgtype.CanCast(x.typ, to.Type, pgtype.Assignment) {
 		err := pgparse.Errorf(pgparse.CodeTypeMismatch, "column %q is of type %s but expression is of type %s", to.Name, to.Type, x.typ)
@@ -82,7 +82,7 @@ func (c *compiler) require(x *expr, t pgtype.Type, clause string) *expr {
 
 func (c *compiler) boolean(x *expr, clause string) *expr { return c.require(x, pgtype.Bool, clause) }
 
-// unify converts expressions, in place, to their common type, and returns that.
+// unify converts expressions, in place, to their common type, and returns that type.
 func (c *compiler) unify(construct string, all []*expr) pgtype.Type {
 	t := must(pgtype.CommonType(construct, typesOf(all)...))
 	for i, x := range all {
@@ -130,7 +130,7 @@ func (c *compiler) cast(e *pgparse.Expr, sc *scope) *expr {
 func (c *compiler) castValue(x *expr, t pgtype.Type, mod pgtype.Mod) *expr {
 	out := c.convert(x, t, mod, pgtype.Explicit)
 	if x.frame != nil && x.frame.table != nil && (isText(t) && !isText(x.typ) || t == pgtype.Numeric && isInteger(x.typ)) {
-		return c.showException(out, x.frame, x.at)
+		return c.castWithException(out, x.frame, x.at)
 	}
 	if out.mod != mod {
 		plain := *out
@@ -140,9 +140,9 @@ func (c *compiler) castValue(x *expr, t pgtype.Type, mod pgtype.Mod) *expr {
 	return out
 }
 
-// showException returns a stored column as a text or a decimal, also where its value does not fit the
-// column's own type.
-func (c *compiler) showException(converted *expr, f *frame, column int) *expr {
+// castWithException wraps the cast of a stored column to text or numeric. If a stored value does not fit the
+// column's own type, and so reads as NULL, the text of that value is cast instead.
+func (c *compiler) castWithException(converted *expr, f *frame, column int) *expr {
 	exception := slot(f, f.width/2+column, Column{Type: pgtype.Text})
 	cast := must(pgtype.FindCast(pgtype.Unknown, converted.typ, converted.mod, pgtype.Explicit))
 	x := derive(converted.typ, func() value {

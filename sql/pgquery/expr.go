@@ -13,43 +13,43 @@ import (
 type expr struct {
 	typ    pgtype.Type
 	mod    pgtype.Mod
-	fields []pgtype.Field // of a record or an array of records, if they are known
+	fields []pgtype.Field // the fields of a record or of an array of records, if known
 	eval   func() value
 
-	uses        frames // that it reads
-	size        int    // the operations of one evaluation, apart from those of subqueries
-	isVolatile  bool   // each evaluation may differ
-	isLiteral   bool   // it is made of literals alone
-	ignoresCase bool   // see Column
-	param       int    // from 1, if it is a parameter whose type was unknown
+	uses        frames // the frames that the expression reads
+	size        int    // the number of operations per evaluation, excluding subqueries
+	isVolatile  bool   // each evaluation may give a different value
+	isLiteral   bool   // the expression consists only of literals
+	ignoresCase bool   // see Column.IgnoresCase
+	param       int    // n for a parameter $n whose type is unknown; otherwise 0
 
-	// If it is a value of a frame:
+	// frame and at are set if the expression is a plain read of frame.row[at].
 	frame *frame
 	at    int
 
-	args     []*expr // that it is computed from; nil for a literal, a value of a frame or a subquery
-	operator string  // that it applies to args, or widening; empty for anything else
+	args     []*expr // the operands; nil for a literal, a value of a frame or a subquery
+	operator string  // the operator applied to args, or widening; otherwise empty
 
-	conjuncts  []*expr     // if it is an AND
-	comparison *comparison // if it can serve a search or a hash join
+	conjuncts  []*expr     // the operands, if the expression is an AND
+	comparison *comparison // set if the expression can drive a search or a hash join
 }
 
-// widening is the operator of a conversion from an integer to a numeric.
+// widening is the value of expr.operator for a conversion from an integer to a numeric.
 const widening = "::numeric"
 
 // comparison is a condition of the form left operator right, with the operands converted.
 type comparison struct {
-	operator    string // as in a Term
+	operator    string // as in Term.Operator
 	left, right *expr
-	element     pgtype.Type // of right, for "in"
-	isImplied   bool        // it follows from the condition, which may ask for more
+	element     pgtype.Type // the element type of right, for "in"
+	isImplied   bool        // the comparison follows from the condition, which may be stricter
 }
 
 func constant(t pgtype.Type, v value) *expr {
 	return &expr{typ: t, mod: pgtype.NoMod, isLiteral: true, eval: func() value { return v }}
 }
 
-// derive returns an expression that is computed from others.
+// derive returns an expression that eval computes from args. It combines the properties of the args.
 func derive(t pgtype.Type, eval func() value, args ...*expr) *expr {
 	x := &expr{typ: t, mod: pgtype.NoMod, eval: eval, args: args, isLiteral: len(args) > 0}
 	for _, a := range args {
@@ -58,7 +58,7 @@ func derive(t pgtype.Type, eval func() value, args ...*expr) *expr {
 		x.isLiteral = x.isLiteral && a.isLiteral
 		x.size += 1 + a.size
 	}
-	if x.size > maxNodes { // operands that are used twice can double it at each level
+	if x.size > maxNodes { // an operand that is used twice can double the size at each level
 		panic(errorf(pgparse.CodeLimit, "an expression has more than %d operations", maxNodes))
 	}
 	return x
@@ -72,7 +72,8 @@ func (x *expr) column(name string) Column {
 	return Column{Name: name, Type: x.typ, Mod: x.mod, fields: x.fields, IgnoresCase: x.ignoresCase}
 }
 
-// fold finishes an expression that computes values. A stable one computes its value only once.
+// fold makes a computed expression charge its results to the memory budget. If the expression is stable, its
+// value is computed once and cached.
 func (c *compiler) fold(x *expr) *expr {
 	x = c.chargeResults(x)
 	if !x.isStable() {
@@ -180,7 +181,8 @@ func (c *compiler) parameter(n int) *expr {
 	return x
 }
 
-// collate accepts the collations that sort by bytes, as all texts do here.
+// collate implements COLLATE. It accepts only collations that sort by bytes, because all text is sorted that
+// way.
 func (c *compiler) collate(x *expr, name string) *expr {
 	if !slices.Contains([]string{"C", "POSIX", "default", "ucs_basic", "C.utf8"}, name) {
 		panic(unsupported("the collation %q", name))
@@ -191,16 +193,17 @@ func (c *compiler) collate(x *expr, name string) *expr {
 	return x
 }
 
-// guard compiles a part of an expression that may never be evaluated.
+// guard calls compile for a part of an expression that may never be evaluated, such as a branch of CASE.
+// Constants in that part are not evaluated in advance, so they cannot raise errors early.
 func (c *compiler) guard(compile func()) {
 	c.guarded++
 	compile()
 	c.guarded--
 }
 
-// hold returns an expression for the value that x had when set was last called. It lets several tests share
-// one evaluation.
-func hold(x *expr) (held *expr, set func()) {
+// shareEvaluation lets several tests share one evaluation of x. Calling set evaluates x, and the expression
+// held returns the latest result.
+func shareEvaluation(x *expr) (held *expr, set func()) {
 	if x.isStable() || x.frame != nil {
 		return x, func() {}
 	}
@@ -215,7 +218,7 @@ func (c *compiler) caseExpr(e *pgparse.Expr, outer *scope) *expr {
 	var operand *expr
 	set := func() {}
 	if e.Args[0] != nil {
-		operand, set = hold(c.resolveUnknown(c.expr(e.Args[0], sc)))
+		operand, set = shareEvaluation(c.resolveUnknown(c.expr(e.Args[0], sc)))
 	}
 
 	var tests []*expr
@@ -235,7 +238,7 @@ func (c *compiler) caseExpr(e *pgparse.Expr, outer *scope) *expr {
 		c.unify("CASE", results)
 	})
 
-	return alike(results, derive(results[0].typ, func() value {
+	return inheritFromBranches(results, derive(results[0].typ, func() value {
 		set()
 		for i, test := range tests {
 			if isTrue(test.eval()) {
@@ -256,8 +259,10 @@ func (sc *scope) withoutSets(construct string) *scope {
 	return &out
 }
 
-// alike gives x, which has the value of one of its branches, the modifier and fields that these share.
-func alike(branches []*expr, x *expr) *expr {
+// inheritFromBranches completes and returns x, an expression such as CASE that takes the value of one of its
+// branches. x gets the branches' type modifier if they all have the same, and their record fields if any are
+// known.
+func inheritFromBranches(branches []*expr, x *expr) *expr {
 	if !slices.ContainsFunc(branches, func(b *expr) bool { return b.mod != branches[0].mod }) {
 		x.mod = branches[0].mod
 	}

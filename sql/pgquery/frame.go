@@ -6,13 +6,13 @@ import "slices"
 type frame struct {
 	row   []value
 	width int
-	read  []int // the positions that expressions read
-	table Table // if the rows are those of a stored table
+	read  []int // the positions in row that expressions read
+	table Table // set if the rows come from a stored table
 
-	isRound bool // it stands for the last round of a recursive query that is being compiled
+	isWorkingTable bool // the frame represents the previous round of a recursive query being compiled
 
-	own, nulls []value // rows that belong to the frame
-	// tracksPresence says that an expression asks whether the row is the NULLs of an outer join.
+	own, nulls []value // buffers for useOwnRow and setNull
+	// tracksPresence is set if an expression tests whether the row is the NULL padding of an outer join.
 	tracksPresence bool
 }
 
@@ -31,7 +31,8 @@ func (f *frame) markRead(at int) {
 	}
 }
 
-// useOwnRow gives the frame a row that its caller may change.
+// useOwnRow makes the frame's private buffer its current row, and returns that buffer. The caller may modify
+// it.
 func (f *frame) useOwnRow() []value {
 	if f.own == nil {
 		f.own = make([]value, f.width)
@@ -40,7 +41,7 @@ func (f *frame) useOwnRow() []value {
 	return f.own
 }
 
-// setNull gives the frame the row that an outer join shows if none matches.
+// setNull sets the frame to the all-NULL row that an outer join produces when no row matches.
 func (f *frame) setNull() {
 	if f.nulls == nil {
 		f.nulls = make([]value, f.width)
@@ -48,7 +49,8 @@ func (f *frame) setNull() {
 	f.row = f.nulls
 }
 
-// presence returns a function that reports whether the frame has a real row.
+// presence returns a function that reports whether the frame holds a real row rather than the NULLs of an
+// outer join.
 func (f *frame) presence() func() bool {
 	f.tracksPresence = true
 	return func() bool { return !f.isNull() }
@@ -81,7 +83,7 @@ func (all frames) save(a *account) []value {
 	return saved
 }
 
-// restore sets the frames to what save has returned.
+// restore sets the frames to the values that save returned.
 func (all frames) restore(saved []value) {
 	for _, f := range all {
 		row := f.useOwnRow()
@@ -104,12 +106,12 @@ func (all frames) setNull() {
 	}
 }
 
-// union does not change either set.
-func (all frames) union(more frames) frames {
+// union returns the frames that are in either set. It modifies neither set.
+func (all frames) union(other frames) frames {
 	if len(all) == 0 {
-		return more
+		return other
 	}
-	for _, f := range more {
+	for _, f := range other {
 		if !slices.Contains(all, f) {
 			all = append(slices.Clip(all), f)
 		}
@@ -117,24 +119,24 @@ func (all frames) union(more frames) frames {
 	return all
 }
 
-func (all frames) without(some frames) frames {
-	if !all.intersects(some) {
+func (all frames) without(other frames) frames {
+	if !all.intersects(other) {
 		return all
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(f *frame) bool { return slices.Contains(some, f) })
+	return slices.DeleteFunc(slices.Clone(all), func(f *frame) bool { return slices.Contains(other, f) })
 }
 
 func (all frames) intersects(other frames) bool {
 	return slices.ContainsFunc(all, func(f *frame) bool { return slices.Contains(other, f) })
 }
 
-// use notes that the query which is being compiled reads some frames.
+// use records that the query being compiled reads the given frames.
 func (c *compiler) use(some frames) { c.used = frames(c.used).union(some) }
 
-// record calls compile, which returns the frames that its part of the statement sets. record returns the
-// other frames that this part reads: those of enclosing queries. A part that reads none has the same rows
-// each time.
-func (c *compiler) record(compile func() (own frames)) frames {
+// trackFrames calls compile, which returns the frames that its part of the statement sets. trackFrames
+// returns the remaining frames that this part reads, which belong to enclosing queries. If there are none,
+// the part is not correlated.
+func (c *compiler) trackFrames(compile func() (own frames)) frames {
 	outer := c.used
 	c.used = nil
 	own := compile()

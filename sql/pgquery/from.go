@@ -10,26 +10,27 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// place is where a part of FROM stands.
-type place struct {
-	outer      *scope // of the enclosing query
-	before     names  // that LATERAL can use
-	isNullable bool   // an outer join may replace its rows by NULLs
+// fromContext is the context in which an item of FROM is compiled.
+type fromContext struct {
+	outer      *scope // the scope of the enclosing query
+	before     names  // the names of the preceding items, which LATERAL can use
+	isNullable bool   // an outer join may replace the item's rows with NULLs
 }
 
-func (p place) lateral(clause string) *scope {
+func (p fromContext) lateral(clause string) *scope {
 	return &scope{parent: p.outer, names: p.before, clause: clause}
 }
 
-// from adds the tables of a FROM to a join, and returns the names that they add to those before.
-func (c *compiler) from(j *join, sources []*pgparse.Source, at place) names {
+// from adds the items of a FROM clause to a join. It returns the names that were already visible (at.before),
+// together with the table and column names of the new items.
+func (c *compiler) from(j *join, sources []*pgparse.Source, at fromContext) names {
 	for _, s := range sources {
 		at.before = at.before.join(c.source(j, s, at))
 	}
 	return at.before
 }
 
-func (c *compiler) source(j *join, s *pgparse.Source, at place) names {
+func (c *compiler) source(j *join, s *pgparse.Source, at fromContext) names {
 	c.countNode()
 	name := cmp.Or(s.Alias, s.Name)
 	switch {
@@ -67,7 +68,8 @@ func (c *compiler) source(j *join, s *pgparse.Source, at place) names {
 	return c.addRows(j, c.listedRows(found), s, at)
 }
 
-// isTableCall reports whether a call in FROM is a table with its revision, as in orders(l.block).
+// isTableCall reports whether a function call in FROM actually names a table and passes the revision to read,
+// as in orders(l.block).
 func (c *compiler) isTableCall(s *pgparse.Source) bool {
 	if len(s.Call.Args) != 1 || c.Store == nil || pgtype.IsSetReturning(s.Name) || strings.HasPrefix(s.Name, "aergo_") {
 		return false
@@ -78,7 +80,7 @@ func (c *compiler) isTableCall(s *pgparse.Source) bool {
 
 // revisionOf returns the revision at which a table's columns are looked up. If the revision is computed, it
 // also returns the expression for it.
-func (c *compiler) revisionOf(s *pgparse.Source, at place) (revision string, varying *expr) {
+func (c *compiler) revisionOf(s *pgparse.Source, at fromContext) (revision string, varying *expr) {
 	e := s.Revision
 	if s.Call != nil {
 		e = s.Call.Args[0]
@@ -92,7 +94,7 @@ func (c *compiler) revisionOf(s *pgparse.Source, at place) (revision string, var
 		return c.revision, x
 	}
 	if e.Op == pgparse.Param && e.N > len(c.Values) {
-		return c.revision, nil // the statement is only described
+		return c.revision, nil // the statement is being described, so the parameter has no value
 	}
 	revision, ok := x.eval().(string)
 	if !ok {
@@ -113,7 +115,8 @@ func (c *compiler) findRelation(s *pgparse.Source, revision string) *Relation {
 	return must(c.Store.Relation(s.Schema, s.Name, revision))
 }
 
-// builtinTable returns the rows of a function of the store that is named like a table, such as aergo_log.
+// builtinTable returns the rows of a built-in table such as aergo_log, which the [Store] supplies as a
+// set-returning function.
 func (c *compiler) builtinTable(s *pgparse.Source, revision string) *relation {
 	if c.Store != nil && (s.Schema == "" || s.Schema == "public") {
 		for _, f := range must(c.Store.Functions("", s.Name, revision)) {
@@ -128,7 +131,8 @@ func (c *compiler) builtinTable(s *pgparse.Source, revision string) *relation {
 	panic(failure{MissingRelation(s.Schema, s.Name, s.At)})
 }
 
-// MissingRelation returns the error for a table that does not exist. at is as in pgparse.Error.
+// MissingRelation returns the error for a table that does not exist. at is the position in the statement, as
+// in pgparse.Error.
 func MissingRelation(schema, name string, at int) error {
 	if schema != "" {
 		name = schema + "." + name
@@ -155,13 +159,14 @@ func (c *compiler) listedRows(found *Relation) *relation {
 			rows = must(found.Rows())
 			isRead = true
 		}
-		return c.each(rows, yield)
+		return c.yieldRows(rows, yield)
 	}}
 }
 
 const maxViewDepth = 16
 
-// view compiles the query of a view, or takes its fallback if the query is in aergo's own SQL.
+// view compiles the query of a view. If the query is not valid in Postgres' dialect, it uses the view's
+// fallback.
 func (c *compiler) view(v *View) *relation {
 	id := v.Name + "@" + v.Revision
 	if slices.Contains(c.views, id) || len(c.views) == maxViewDepth {
@@ -170,7 +175,7 @@ func (c *compiler) view(v *View) *relation {
 
 	r, err := c.expandView(v, id)
 	if coded := new(pgparse.Error); errors.As(err, &coded) {
-		coded.At = 0 // which is a place in the view
+		coded.At = 0 // the position refers to the view's text, not the statement
 		if v.Fallback != nil && coded.Code != pgparse.CodeLimit {
 			if found, other := v.Fallback(); other == nil {
 				return c.listedRows(found)
@@ -223,7 +228,7 @@ func (c *compiler) tableFunction(s *pgparse.Source, sc *scope) *relation {
 				panic(errorf(pgparse.CodeUnsupported, "set-returning functions must appear at top level of FROM"))
 			}
 		}
-		r = c.spreadRecord(r)
+		r = c.expandRecord(r)
 		if len(r.columns) == 1 && r.columns[0].Name == "" {
 			r.columns[0].Name = e.Text
 			if len(calls) == 1 {
@@ -233,15 +238,15 @@ func (c *compiler) tableFunction(s *pgparse.Source, sc *scope) *relation {
 		all = append(all, r)
 	}
 
-	r := c.sideBySide(all)
+	r := c.zipRelations(all)
 	if s.Ordinality {
 		return numberRows(r)
 	}
 	return r
 }
 
-// spreadRecord makes a column of each field, if a function returns records.
-func (c *compiler) spreadRecord(r *relation) *relation {
+// expandRecord turns a relation with a single record column into a relation with a column per field.
+func (c *compiler) expandRecord(r *relation) *relation {
 	if len(r.columns) != 1 || r.columns[0].Type != pgtype.RecordType {
 		return r
 	}
@@ -286,12 +291,12 @@ func (c *compiler) addTable(j *join, found *Relation, name string) *step {
 	return st
 }
 
-// isCostly reports whether an expression is too large to be evaluated once for each place that names it.
+// isCostly reports whether an expression is too large to be evaluated again for each reference to it.
 func isCostly(x *expr) bool { return x.size > 64 }
 
 // addRows adds a relation to a join. A query that only joins and filters is merged into the join instead, so
 // that conditions on its columns can search its tables.
-func (c *compiler) addRows(j *join, r *relation, s *pgparse.Source, at place) names {
+func (c *compiler) addRows(j *join, r *relation, s *pgparse.Source, at fromContext) names {
 	name := cmp.Or(s.Alias, s.Name)
 	columns := rename(r.columns, s.Columns, name)
 	if at.isNullable {
@@ -318,7 +323,7 @@ func (c *compiler) addRows(j *join, r *relation, s *pgparse.Source, at place) na
 }
 
 // joinSources adds both sides of a JOIN.
-func (c *compiler) joinSources(j *join, s *pgparse.Source, at place) names {
+func (c *compiler) joinSources(j *join, s *pgparse.Source, at fromContext) names {
 	left, right := j, j
 	leftAt, rightAt := at, at
 	if s.Join == "right" || s.Join == "full" {
@@ -397,7 +402,7 @@ func (c *compiler) mergeColumns(s *pgparse.Source, left, right []*column) (colum
 	return append(columns, rest...), conditions
 }
 
-// aliasJoin hides the tables of a join in brackets behind its alias, if it has one.
+// aliasJoin hides the tables of a parenthesized join behind the join's alias, if it has one.
 func (c *compiler) aliasJoin(inner names, s *pgparse.Source) names {
 	if s.Alias == "" {
 		return inner

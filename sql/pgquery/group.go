@@ -10,20 +10,20 @@ import (
 
 // grouping is the GROUP BY, the aggregates and the HAVING of a SELECT.
 type grouping struct {
-	frame      *frame // has the keys of a group, the number of its set, and the results of the aggregates
+	frame      *frame // the group's keys, the index of its grouping set, and the aggregate results
 	keys       []groupKey
-	sets       [][]int // the indexes of the keys that each set of groups has; nil without GROUP BY
+	sets       [][]int // the key indexes of each grouping set; nil without GROUP BY
 	aggregates []*aggregate
 	having     *expr
 	expanded   *setCalls // the set-returning functions among the keys
 
-	saved     frames // whose first row in a group is kept, since its key is among the keys
-	ungrouped string // the first column that was read although it has no value for a group
+	saved     frames // frames whose primary key is grouped by; each group keeps their first row
+	ungrouped string // the first column that was read outside an aggregate without being grouped
 }
 
 type groupKey struct {
 	source *pgparse.Expr
-	column *column // if it is one
+	column *column // set if the key is a plain column
 	value  *expr
 }
 
@@ -31,8 +31,8 @@ type groupKey struct {
 type aggregate struct {
 	source   *pgparse.Expr
 	call     *pgtype.Call
-	args     []*expr // followed by the values that order sorts by
-	direct   int     // how many of the arguments belong to the group, as the fraction of a percentile does
+	args     []*expr // the arguments, followed by extra values for order
+	direct   int     // the number of direct arguments, such as the fraction of a percentile
 	filter   *expr
 	order    []sortKey
 	distinct bool
@@ -41,26 +41,30 @@ type aggregate struct {
 
 func (g *grouping) isGrouped() bool { return g.sets != nil || g.aggregates != nil || g.having != nil }
 
-// refusePlanDependent refuses the queries that Postgres 15 answers wrongly under some of its plans.
+// refusePlanDependent rejects the queries for which Postgres 15 gives wrong results under some of its plans.
 func (g *grouping) refusePlanDependent(q *pgparse.Query) {
-	// It may look the extremes up WITH TIES too, and then fails because there are several.
+	// Postgres may also apply WITH TIES to the internal subquery that looks up the minimum or maximum, and
+	// then fails because that subquery returns extra rows.
 	if q.WithTies && g.hasOnlyExtremes() {
 		panic(unsupported("WITH TIES in a query for only minimums and maximums"))
 	}
-	// It takes a key that WHERE has fixed for a constant, although the key is NULL in the sets that lack it.
+	// If WHERE equates a grouping key with a constant, Postgres treats the key as constant, although the key
+	// is NULL in the grouping sets that lack it.
 	if len(g.sets) > 1 && q.Select.Where != nil && (q.Select.Distinct || q.Select.DistinctOn != nil) {
 		panic(unsupported("DISTINCT together with WHERE and grouping sets"))
 	}
 }
 
-// hasOnlyExtremes reports whether all rows are one group, whose aggregates each pick the first or last value.
+// hasOnlyExtremes reports whether the query has no grouping keys and all its aggregates are minimums or
+// maximums, counting bool_and and bool_or.
 func (g *grouping) hasOnlyExtremes() bool {
 	return g.keys == nil && g.aggregates != nil && !slices.ContainsFunc(g.aggregates, func(a *aggregate) bool {
 		return !slices.Contains([]string{"min", "max", "bool_and", "bool_or", "every"}, a.source.Text)
 	})
 }
 
-// groupBy compiles the keys. A name there is a column of FROM if possible, and else that of an item.
+// groupBy compiles the GROUP BY clause. A name refers to a column of FROM if possible, and otherwise to an
+// item of the select list.
 func (c *compiler) groupBy(s *selection, q *pgparse.Select) {
 	g, sc := s.grouping, s.input.in("GROUP BY")
 	sc.sets = g.expanded
@@ -83,7 +87,7 @@ func (c *compiler) groupBy(s *selection, q *pgparse.Select) {
 					k.column = c.findColumn(e, sc).column
 				}
 				checkEquality(k.value.typ)
-				if len(q.Group) > 1 && hasSubquery(e) { // Postgres 15 computes it again for the sets that lack it
+				if len(q.Group) > 1 && hasSubquery(e) { // Postgres 15 recomputes the subquery for sets that lack it
 					panic(unsupported("a subquery in the keys of grouping sets"))
 				}
 				at, g.keys = g.frame.addSlot(), append(g.keys, k)
@@ -92,7 +96,7 @@ func (c *compiler) groupBy(s *selection, q *pgparse.Select) {
 		}
 		g.sets = append(g.sets, members)
 	}
-	g.frame.addSlot() // for the number of the set
+	g.frame.addSlot() // holds the index of the grouping set
 }
 
 func hasSubquery(e *pgparse.Expr) bool {
@@ -101,7 +105,7 @@ func hasSubquery(e *pgparse.Expr) bool {
 
 func (g *grouping) keyValue(i int) *expr { return slot(g.frame, i, g.keys[i].value.column("")) }
 
-// groupKey returns the key of the groups that an expression is, or nil.
+// groupKey returns the value of the grouping key that equals e, or nil if no key does.
 func (c *compiler) groupKey(e *pgparse.Expr, sc *scope) *expr {
 	g := sc.output.grouping
 	for i, k := range g.keys {
@@ -130,7 +134,8 @@ func (g *grouping) read(col *column) *expr {
 	return x
 }
 
-// determines reports whether each group has only one row of a table, since it is grouped by the table's key.
+// determines reports whether each group has only one row of t, because every grouping set includes the
+// table's key.
 func (g *grouping) determines(t *rangeVar) bool {
 	if t == nil || t.frame == nil || t.frame.table == nil || g.sets == nil {
 		return false
@@ -182,8 +187,8 @@ func (c *compiler) groupingCall(e *pgparse.Expr, sc *scope) *expr {
 	return derive(pgtype.Int4, func() value { return bits[number.eval().(int64)] }, number)
 }
 
-// aggregateScope returns the scope of the query that computes an aggregate: the innermost whose columns it
-// reads. In HAVING EXISTS (SELECT FROM b WHERE b.n = max(a.n)), that is the outer query.
+// aggregateScope returns the scope of the query that computes an aggregate: the innermost query whose columns
+// the aggregate reads. In HAVING EXISTS (SELECT FROM b WHERE b.n = max(a.n)), that is the outer query.
 func (c *compiler) aggregateScope(e *pgparse.Expr, sc *scope) *scope {
 	if sc.parent == nil || sc.parent.parent == nil {
 		return sc
@@ -230,7 +235,7 @@ func (c *compiler) aggregateCall(e *pgparse.Expr, sc *scope) *expr {
 	}
 
 	var a *aggregate
-	c.record(func() frames { // the rows are read by the query of the aggregate, not by a subquery that names it
+	c.trackFrames(func() frames { // the aggregate's own query reads the rows, not a subquery that mentions it
 		a = c.newAggregate(e, s.input.in("the arguments of an aggregate function"), sc.withoutSets("aggregate functions"))
 		return s.from.frames()
 	})
@@ -250,7 +255,8 @@ func (c *compiler) aggregateCall(e *pgparse.Expr, sc *scope) *expr {
 	return a.result
 }
 
-// newAggregate compiles a call whose arguments are in one scope, and whose direct arguments are in another.
+// newAggregate compiles an aggregate call. Its aggregated arguments are compiled in the scope rows, and its
+// direct arguments in the scope group.
 func (c *compiler) newAggregate(e *pgparse.Expr, rows, group *scope) *aggregate {
 	a := &aggregate{source: e, distinct: e.Call.Distinct}
 	terms, sources := e.Call.Order, e.Args
@@ -294,10 +300,10 @@ func (c *compiler) newAggregate(e *pgparse.Expr, rows, group *scope) *aggregate 
 // accumulator is the state of an aggregate in one group.
 type accumulator struct {
 	state     pgtype.State
-	sizeBytes int       // that have been charged for the state
-	rows      [][]value // that wait to be sorted
+	sizeBytes int       // the bytes charged for state so far
+	rows      [][]value // the rows buffered for sorting
 	seen      *rowSet
-	total     *total // instead of the state, if it was fed by a summary
+	total     *total // replaces state if the input comes from a summary
 }
 
 func (acc *accumulator) add(args []value, kept *account) {
@@ -308,7 +314,8 @@ func (acc *accumulator) add(args []value, kept *account) {
 	}
 }
 
-// feed takes the arguments of the current row. scratch has room for them.
+// feed evaluates the arguments for the current row and adds them to acc. scratch must be large enough for the
+// arguments.
 func (a *aggregate) feed(acc *accumulator, scratch []value, kept *account) {
 	if a.filter != nil && !isTrue(a.filter.eval()) {
 		return
@@ -331,7 +338,7 @@ func (a *aggregate) feed(acc *accumulator, scratch []value, kept *account) {
 			return
 		}
 	}
-	acc.rows = append(acc.rows, kept.keep(args))
+	acc.rows = append(acc.rows, kept.copyRow(args))
 }
 
 func (a *aggregate) finish(c *compiler, acc *accumulator, kept *account) value {
@@ -348,9 +355,9 @@ func (a *aggregate) finish(c *compiler, acc *accumulator, kept *account) value {
 	return must(acc.state.Result())
 }
 
-// group is the rows that have the same keys.
+// group holds the state for the rows that share a grouping key.
 type group struct {
-	key, saved   []value // the key ends with the number of the set
+	key, saved   []value // key ends with the index of the grouping set
 	accumulators []accumulator
 }
 
@@ -362,25 +369,25 @@ func (g *grouping) loop(c *compiler, from *join) loop {
 		g.sets = [][]int{nil}
 	}
 	g.saved = g.saved.without(g.saved.without(from.frames()))
-	g.askForExtreme(from)
+	g.requestExtremeOrder(from)
 
 	return func(yield func() bool) bool {
 		kept := c.newAccount()
 		defer kept.release()
 		count, isCounted := g.countTable(from)
-		groups := g.gather(c, from, isCounted, kept)
+		groups := g.buildGroups(c, from, isCounted, kept)
 
-		for _, each := range groups {
+		for _, grp := range groups {
 			c.tick()
 			row := g.frame.useOwnRow()
-			copy(row, each.key)
-			if each.saved != nil {
-				g.saved.restore(each.saved)
+			copy(row, grp.key)
+			if grp.saved != nil {
+				g.saved.restore(grp.saved)
 			}
 			for i, a := range g.aggregates {
 				row[a.result.at] = count
 				if !isCounted {
-					row[a.result.at] = a.finish(c, &each.accumulators[i], kept)
+					row[a.result.at] = a.finish(c, &grp.accumulators[i], kept)
 				}
 			}
 			if (g.having == nil || isTrue(g.having.eval())) && !yield() {
@@ -391,16 +398,17 @@ func (g *grouping) loop(c *compiler, from *join) loop {
 	}
 }
 
-// gather reads the rows of a join into groups, unless isCounted says that they are not needed.
-func (g *grouping) gather(c *compiler, from *join, isCounted bool, kept *account) (groups []*group) {
+// buildGroups reads the rows of a join into groups. If isCounted is set, the table has already supplied the
+// count and no rows are read.
+func (g *grouping) buildGroups(c *compiler, from *join, isCounted bool, kept *account) (groups []*group) {
 	newGroup := func(key []value) *group {
 		kept.charge(accumulatorBytes * (1 + len(g.aggregates)))
-		each := &group{key: kept.keep(key), accumulators: make([]accumulator, len(g.aggregates))}
+		grp := &group{key: kept.copyRow(key), accumulators: make([]accumulator, len(g.aggregates))}
 		for i, a := range g.aggregates {
-			each.accumulators[i].state = a.call.NewState(c.Env)
+			grp.accumulators[i].state = a.call.NewState(c.Env)
 		}
-		groups = append(groups, each)
-		return each
+		groups = append(groups, grp)
+		return grp
 	}
 
 	keys, widest := make([]*expr, len(g.keys)), 0
@@ -412,7 +420,7 @@ func (g *grouping) gather(c *compiler, from *join, isCounted bool, kept *account
 	}
 	index := newRowSet(append(typesOf(keys), pgtype.Int8), kept)
 	key, scratch := make([]value, len(keys)+1), make([]value, widest)
-	totals := make([]*group, len(g.sets)) // a set without keys has its group even if there are no rows
+	totals := make([]*group, len(g.sets)) // an empty grouping set has a group even if there are no rows
 	for n, set := range g.sets {
 		if len(set) == 0 {
 			key[len(keys)] = int64(n)
@@ -427,11 +435,11 @@ func (g *grouping) gather(c *compiler, from *join, isCounted bool, kept *account
 	var values []value
 	from.plan()
 	partial := g.summarize(c, from)
-	add := func(measures []value) { // nil for a single row
+	add := func(measures []value) { // measures is nil for a single row
 		values = evalAll(values, keys)
 		for n, set := range g.sets {
-			each := totals[n]
-			if each == nil {
+			grp := totals[n]
+			if grp == nil {
 				clear(key)
 				for _, at := range set {
 					key[at] = values[at]
@@ -441,13 +449,13 @@ func (g *grouping) gather(c *compiler, from *join, isCounted bool, kept *account
 				if isNew {
 					newGroup(key).saved = g.saved.save(kept)
 				}
-				each = groups[at]
+				grp = groups[at]
 			}
 			for i, a := range g.aggregates {
 				if measures != nil && partial.measures[i] >= 0 {
-					partial.feed(i, a, &each.accumulators[i], measures, kept)
+					partial.feed(i, a, &grp.accumulators[i], measures, kept)
 				} else {
-					a.feed(&each.accumulators[i], scratch, kept)
+					a.feed(&grp.accumulators[i], scratch, kept)
 				}
 			}
 		}
@@ -455,30 +463,33 @@ func (g *grouping) gather(c *compiler, from *join, isCounted bool, kept *account
 	if partial == nil || !partial.run(from, add) {
 		g.expanded.expand(c, from.run)(func() bool {
 			add(nil)
-			return !from.isOrdered // see askForExtreme
+			return !from.isOrdered // see requestExtremeOrder
 		})
 	}
 	return groups
 }
 
-// only returns the aggregate of a query that has one plain aggregate and no keys, and otherwise nil.
-func (g *grouping) only() *aggregate {
+// loneAggregate returns the query's aggregate if there is exactly one, without FILTER, ordering or grouping
+// keys. Otherwise it returns nil.
+func (g *grouping) loneAggregate() *aggregate {
 	if len(g.keys) > 0 || len(g.aggregates) != 1 || g.aggregates[0].filter != nil || g.aggregates[0].order != nil {
 		return nil
 	}
 	return g.aggregates[0]
 }
 
-// askForExtreme asks the join for the order in which its first row has the result of a lone min or max.
-func (g *grouping) askForExtreme(from *join) {
-	if a := g.only(); a != nil && (a.source.Text == "min" || a.source.Text == "max") && a.args[0].frame != nil {
+// requestExtremeOrder asks the join to sort by the argument of a lone min or max. If the join can do so, its
+// first row gives the result.
+func (g *grouping) requestExtremeOrder(from *join) {
+	if a := g.loneAggregate(); a != nil && (a.source.Text == "min" || a.source.Text == "max") && a.args[0].frame != nil {
 		from.order = []orderTerm{{a.args[0].frame, a.args[0].at, a.source.Text == "max"}}
 	}
 }
 
-// countTable returns count(*) of a whole table without reading it, and false for any other query.
+// countTable answers count(*) of a whole table without reading the rows. It returns false for any other
+// query.
 func (g *grouping) countTable(from *join) (value, bool) {
-	a := g.only()
+	a := g.loneAggregate()
 	if a == nil || len(a.args) > 0 || len(from.conditions) > 0 || len(from.steps) != 1 {
 		return nil, false
 	}

@@ -15,10 +15,10 @@ func (ch *change) insert(st *pgparse.Change, outer *scope) (loop, *scope) {
 
 	columns := ch.insertedColumns(st.Columns)
 	source := ch.insertedRows(st, columns, outer)
-	complete := ch.completer(columns[:len(source.columns)])
+	complete := ch.rowCompleter(columns[:len(source.columns)])
 	write := func(row []value) bool {
 		check(ch.target.Writer.Insert(row))
-		ch.show(row)
+		ch.exposeReturning(row)
 		return true
 	}
 	if st.Conflict != nil {
@@ -47,7 +47,7 @@ func (ch *change) insertedColumns(names []string) (columns []int) {
 	return columns
 }
 
-// insertedRows returns the rows of an INSERT, converted for the first of the columns.
+// insertedRows returns the rows of an INSERT, with the ith value converted for columns[i].
 func (ch *change) insertedRows(st *pgparse.Change, columns []int, outer *scope) *relation {
 	c, q := ch.compiler, st.Query
 	checkWidth := func(n int) {
@@ -100,8 +100,9 @@ func (ch *change) insertedRows(st *pgparse.Change, columns []int, outer *scope) 
 	return r
 }
 
-// completer returns a function that makes a whole row of the values for some columns.
-func (ch *change) completer(columns []int) func(values []value) []value {
+// rowCompleter returns a function that builds a full row from values for the given columns, filling in
+// defaults and generated columns.
+func (ch *change) rowCompleter(columns []int) func(values []value) []value {
 	var defaults []assignment
 	for i, rule := range ch.target.Rules {
 		if rule.Default != "" && !slices.Contains(columns, i) {
@@ -121,8 +122,8 @@ func (ch *change) completer(columns []int) func(values []value) []value {
 	}
 }
 
-// upsert compiles ON CONFLICT. It returns a function that inserts a row or updates the one in its way, and
-// reports whether it has done either.
+// upsert compiles ON CONFLICT. It returns a function that inserts a row or updates the conflicting row, and
+// reports whether it did either.
 func (ch *change) upsert(st *pgparse.Change, sc *scope) func(row []value) bool {
 	c, on := ch.compiler, st.Conflict
 	var columns []int
@@ -168,13 +169,13 @@ func (ch *change) upsert(st *pgparse.Change, sc *scope) func(row []value) bool {
 		if update != nil {
 			ch.markWritten(row)
 		}
-		ch.show(row)
+		ch.exposeReturning(row)
 		return true
 	}
 }
 
-// Insert adds rows that have values for some columns of a table, as COPY does. The values have the types of
-// their columns.
+// Insert adds rows to a table, as COPY does. Each row has a value for each named column, in that column's
+// type.
 func Insert(ctx context.Context, table *pgparse.Source, names []string, rows [][]pgtype.Value, opts Options) (err error) {
 	defer catch(&err)
 
@@ -191,7 +192,7 @@ func Insert(ctx context.Context, table *pgparse.Source, names []string, rows [][
 		converted[i] = c.assign(slot(f, i, Column{Type: col.Type, Mod: pgtype.NoMod}), col)
 	}
 
-	complete := ch.completer(columns)
+	complete := ch.rowCompleter(columns)
 	var values []value
 	for _, f.row = range rows {
 		c.tick()

@@ -8,19 +8,19 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// join is loops over tables inside each other, and conditions that all have to hold. It chooses the order of
-// its loops when it first runs, since an enclosing query may take them over until then.
+// join is a set of nested loops over tables, with conditions that must all hold. It chooses the order of its
+// loops when it first runs, because until then an enclosing query may merge the loops into its own join.
 type join struct {
 	compiler   *compiler
 	steps      []*step
 	conditions []*expr
 
-	order     []orderTerm // that the rows should have, if that costs nothing
-	cutoff    *cutoff     // of the sort that follows, if that takes the rows as they are
+	order     []orderTerm // the preferred order of the rows, if the join can produce it without sorting
+	cutoff    *cutoff     // the cutoff of the following sort, if that sort reads the join's columns unchanged
 	isPlanned bool
-	isOrdered bool    // they have it
-	tests     []*expr // the conditions that no step affects
-	varying   frames  // of enclosing joins, if it is the optional side of an outer join
+	isOrdered bool    // the planned join produces its rows in the preferred order
+	tests     []*expr // the conditions that depend on no step
+	varying   frames  // the frames of enclosing joins, if this join is the optional side of an outer join
 }
 
 // orderTerm is a column of a frame to sort by.
@@ -30,16 +30,16 @@ type orderTerm struct {
 	isDescending bool
 }
 
-// step is one loop of a join. It has one of table, rows, optional and full.
+// step is one loop of a join. Exactly one of table, rows, optional and full is set.
 type step struct {
 	name   string
-	frames frames // that it sets
-	uses   frames // that others have to set before
+	frames frames // the frames that the step sets
+	uses   frames // the frames that must be set before the step runs
 
 	frame    *frame
 	table    Table
-	columns  []Column // of the table
-	revision *expr    // of the table, if it is computed
+	columns  []Column // the columns of table
+	revision *expr    // the revision of table, if it is computed per row
 	rows     *relation
 	optional *join // the side of an outer join that may be missing
 	full     *fullJoin
@@ -48,20 +48,21 @@ type step struct {
 	cache
 }
 
-// access is how a step finds its rows, given those of the steps before.
+// access describes how a step finds its rows, given the current rows of the preceding steps.
 type access struct {
-	tests   []*expr // the conditions that can be decided once it has a row
+	tests   []*expr // the conditions that can be evaluated once the step has a row
 	terms   []Term
 	args    []*expr // the values of the terms
 	sources []*expr // the tests that the terms come from
 	Access
-	isLookup    bool // the table finds the rows for a value that changes without reading others
+	isLookup    bool // the table can look up rows by a value that varies, without scanning
 	isBackwards bool
 
-	// Equations between the step's row and earlier rows, by which a hash finds matches:
+	// keys[i] = probes[i] are the equality conditions for a hash join. keys read the step's row, and probes
+	// read earlier rows.
 	keys, probes []*expr
 
-	rowsEach, cost float64 // estimates, for one row of the steps before and for all of them
+	rowsEach, cost float64 // the estimated rows per outer row, and the estimated total cost
 }
 
 func (c *compiler) newJoin() *join {
@@ -70,7 +71,7 @@ func (c *compiler) newJoin() *join {
 	return j
 }
 
-// frames returns those that the join sets.
+// frames returns the frames that the join sets.
 func (j *join) frames() (all frames) {
 	for _, s := range j.steps {
 		all = append(all, s.frames...)
@@ -96,18 +97,18 @@ func (j *join) addOptional(side *join, conditions []*expr) {
 	j.steps = append(j.steps, &step{frames: side.frames(), uses: side.uses(), optional: side})
 }
 
-// Costs, in rows that are read in sequence.
+// Planner costs and limits. The unit of cost is reading one row sequentially.
 const (
 	searchCost     = 8
 	foundRowCost   = 2
 	indexedRowCost = 64
 	hashedRowCost  = 3
-	unknownRows    = 100 // of a relation that is not a table
-	maxStartTrials = 6   // tables of a join, up to which each is tried as the first
+	unknownRows    = 100 // the assumed size of a relation that is not a table
+	maxStartTrials = 6   // in joins of up to this many tables, each is tried as the first
 	maxJoinTables  = 256
 )
 
-// plan orders the steps, and gives each condition to the first step that can decide it.
+// plan orders the steps, and assigns each condition to the first step that can evaluate it.
 func (j *join) plan() {
 	if j.isPlanned {
 		return
@@ -142,7 +143,7 @@ func (j *join) plan() {
 	j.steps = steps
 	for i, s := range steps {
 		s.access = accesses[i]
-		s.prepare(j, own.union(j.varying), i == 0)
+		s.setCacheBudget(j, own.union(j.varying), i == 0)
 	}
 	if len(steps) > 0 {
 		j.isOrdered, steps[0].isBackwards = steps[0].yieldsOrder(&steps[0].access, j.order)
@@ -171,7 +172,7 @@ func (j *join) arrange(first *step, conditions []*expr) (steps []*step, accesses
 
 		s := waiting[at]
 		waiting, unset = slices.Delete(waiting, at, at+1), unset.without(s.frames)
-		conditions = slices.DeleteFunc(slices.Clone(conditions), func(x *expr) bool { return isDue(x, unset) })
+		conditions = slices.DeleteFunc(slices.Clone(conditions), func(x *expr) bool { return canEvaluate(x, unset) })
 		steps, accesses = append(steps, s), append(accesses, best)
 		cost += best.cost
 		rows = max(rows*best.rowsEach, 1)
@@ -185,22 +186,23 @@ func (j *join) arrange(first *step, conditions []*expr) (steps []*step, accesses
 	return steps, accesses, cost
 }
 
-// isDue reports whether a condition can be decided while some frames are unset. A volatile one waits for all.
-func isDue(x *expr, unset frames) bool {
+// canEvaluate reports whether a condition can be evaluated while the given frames are unset. A volatile
+// condition must wait until all frames are set.
+func canEvaluate(x *expr, unset frames) bool {
 	return !x.uses.intersects(unset) && (!x.isVolatile || len(unset) == 0)
 }
 
-// estimate works out how a step would find its rows if it came after so many rows, and before the unset
-// frames.
+// estimate returns the access path that s would use if the preceding steps produced rowsBefore rows and the
+// frames in unset were not yet set.
 func (j *join) estimate(s *step, conditions []*expr, unset frames, rowsBefore float64) (a access) {
 	for _, x := range conditions {
 		j.compiler.tick()
-		if isDue(x, unset) {
+		if canEvaluate(x, unset) {
 			a.tests = append(a.tests, x)
 			a.addComparison(s, x)
 		}
 	}
-	if s.frame == nil { // an outer join never has fewer rows than its other side, so it comes late
+	if s.frame == nil { // an outer join never removes rows, so it should come late
 		a.rowsEach, a.cost = 1, rowsBefore*unknownRows
 		return a
 	}
@@ -234,7 +236,8 @@ func (a *access) rowCost() float64 {
 	return indexedRowCost
 }
 
-// addComparison notes a condition that compares the row of a step with something that is known before.
+// addComparison records x as a search term or hash key if it compares the row of s with a value that is known
+// before s runs.
 func (a *access) addComparison(s *step, x *expr) {
 	k := x.comparison
 	if k == nil || s.frame == nil || x.isVolatile || k.operator == "<>" {
@@ -261,7 +264,8 @@ func (a *access) addComparison(s *step, x *expr) {
 	}
 }
 
-// yieldsOrder reports whether the step's rows come in an order, if the table is read forwards or backwards.
+// yieldsOrder reports whether the step can produce its rows in the given order, and whether the table must be
+// read backwards for that.
 func (s *step) yieldsOrder(a *access, order []orderTerm) (ok, isBackwards bool) {
 	if s.table == nil || order == nil || s.revision != nil {
 		return false, false
@@ -289,12 +293,12 @@ type Read struct {
 	Conditions, Columns []string
 }
 
-// Explain returns the tables that the statement reads. Those of one join come in the order of its loops.
+// Explain describes the tables that the statement reads. The tables of one join are listed in loop order.
 func (p *Plan) Explain(params []pgtype.Value) (all []Read, err error) {
 	defer catch(&err)
 	p.compiler.Values = params
 	for _, j := range p.compiler.joins {
-		if len(j.steps) == 0 { // it may have been merged into another
+		if len(j.steps) == 0 { // the join may have been merged into another
 			continue
 		}
 		j.plan()

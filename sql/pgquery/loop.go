@@ -6,34 +6,35 @@ import (
 
 // cache is the state of a step while its join runs.
 //
-// A step first reads its source anew for each row of the steps before, so that a small answer stays cheap.
-// Once that has cost as much as keeping all its rows would, it keeps them, hashed by the equations that join
-// them.
+// A step starts by rereading its source for each row of the preceding steps, so that a small result stays
+// cheap. Once that has cost as much as caching all its rows would, the step caches them in a hash table keyed
+// by its equality conditions.
 type cache struct {
-	search  Search
-	values  []value
-	spent   float64 // on reading, in the unit of costs
-	budget  float64 // that may be spent before the rows are kept; negative if they never are
-	account *account
-	isKept  bool
-	kept    matches
-	others  []*expr // the tests that kept rows have yet to pass
+	search         Search
+	values         []value
+	spent          float64 // the cost of the reads so far
+	budget         float64 // the cost after which the rows are cached; negative for never
+	account        *account
+	isCached       bool
+	cached         hashTable
+	remainingTests []*expr // the tests that cached rows must still pass
 }
 
-// matches are saved rows, which can be found by a key.
-type matches struct {
+// hashTable holds saved rows, indexed by key.
+type hashTable struct {
 	rows [][]value
-	keys *rowSet // nil if there are none
+	keys *rowSet // nil if the table has no key
 
 	// The rows with one key form a list, in the order of their arrival. Without keys, all rows form one list.
 	lists []struct{ first, last int32 }
-	next  []int32 // by row; -1 at the end of a list
+	next  []int32 // the next row in each row's list; -1 at the end
 }
 
-// add saves the rows of some frames, unless a key is NULL and isNeeded is false.
-func (m *matches) add(saved frames, key []value, a *account, isNeeded bool) {
+// add saves the current rows of the frames under key. If key contains a NULL, the rows can never be found,
+// and are saved only if keepNullKeys is set.
+func (m *hashTable) add(saved frames, key []value, a *account, keepNullKeys bool) {
 	isNull := hasNull(key)
-	if isNull && !isNeeded {
+	if isNull && !keepNullKeys {
 		return
 	}
 	at := int32(len(m.rows))
@@ -55,15 +56,15 @@ func (m *matches) add(saved frames, key []value, a *account, isNeeded bool) {
 	m.lists[n].last = at
 }
 
-func newMatches(keys []*expr, a *account) matches {
+func newHashTable(keys []*expr, a *account) hashTable {
 	if len(keys) == 0 {
-		return matches{}
+		return hashTable{}
 	}
-	return matches{keys: newRowSet(typesOf(keys), a)}
+	return hashTable{keys: newRowSet(typesOf(keys), a)}
 }
 
 // find returns the index of the first row with a key, or -1.
-func (m *matches) find(key []value) int32 {
+func (m *hashTable) find(key []value) int32 {
 	n, ok := 0, m.lists != nil
 	if m.keys != nil {
 		n, ok = m.keys.find(key)
@@ -74,12 +75,12 @@ func (m *matches) find(key []value) int32 {
 	return m.lists[n].first
 }
 
-// keptRowBytes is a guess at what a row takes in a hash.
-const keptRowBytes = 256
+// cachedRowBytes is the estimated size of a row in a hash table.
+const cachedRowBytes = 256
 
-// prepare decides whether and when a step keeps its rows. varying are the frames that change while the join
-// runs.
-func (s *step) prepare(j *join, varying frames, isFirst bool) {
+// setCacheBudget decides whether and when a step caches its rows. varying lists the frames that change while
+// the join runs.
+func (s *step) setCacheBudget(j *join, varying frames, isFirst bool) {
 	c := j.compiler
 	s.account = c.newAccount()
 	switch {
@@ -93,10 +94,10 @@ func (s *step) prepare(j *join, varying frames, isFirst bool) {
 			s.budget = -1
 		}
 	case s.table == nil:
-		s.budget = 0 // a query runs once, since it may be volatile
+		s.budget = 0 // run a subquery only once, because it may be volatile
 	default:
 		rows := float64(must(s.table.Count()))
-		isTooLarge := rows*keptRowBytes > float64(c.memory.maxBytes)/2
+		isTooLarge := rows*cachedRowBytes > float64(c.memory.maxBytes)/2
 		s.budget = 1
 		if s.isLookup {
 			s.budget = rows * hashedRowCost
@@ -112,19 +113,19 @@ func (j *join) run(yield func() bool) bool {
 	j.compiler.tick()
 	j.plan()
 	if j.varying == nil {
-		j.forget()
+		j.dropCorrelatedRows()
 	}
 	return !passes(j.tests) || j.runFrom(0, yield)
 }
 
-// forget drops the kept rows that depend on enclosing queries.
-func (j *join) forget() {
+// dropCorrelatedRows drops the cached rows that depend on enclosing queries.
+func (j *join) dropCorrelatedRows() {
 	for _, s := range j.steps {
 		if s.optional != nil && s.optional.isPlanned {
-			s.optional.forget()
+			s.optional.dropCorrelatedRows()
 		}
-		if s.isKept && len(s.uses) > 0 {
-			s.isKept, s.kept = false, matches{}
+		if s.isCached && len(s.uses) > 0 {
+			s.isCached, s.cached = false, hashTable{}
 			s.account.release()
 		}
 	}
@@ -144,15 +145,15 @@ func (j *join) runFrom(i int, yield func() bool) bool {
 		return yield()
 	}
 	c, s := j.compiler, j.steps[i]
-	if s.frame != nil && !s.isKept && s.budget >= 0 && s.spent >= s.budget {
-		s.keep(c)
+	if s.frame != nil && !s.isCached && s.budget >= 0 && s.spent >= s.budget {
+		s.fillCache(c)
 	}
-	if s.isKept {
+	if s.isCached {
 		s.values = evalAll(s.values, s.probes)
-		for at := s.kept.find(s.values); at >= 0; at = s.kept.next[at] {
+		for at := s.cached.find(s.values); at >= 0; at = s.cached.next[at] {
 			c.tick()
-			s.frames.restore(s.kept.rows[at])
-			if passes(s.others) && !j.runFrom(i+1, yield) {
+			s.frames.restore(s.cached.rows[at])
+			if passes(s.remainingTests) && !j.runFrom(i+1, yield) {
 				return false
 			}
 		}
@@ -182,8 +183,9 @@ func (s *step) request(terms []Term) Request {
 	return Request{Values: s.frame.read, Terms: terms, IsBackwards: s.isBackwards, IsVarying: s.revision != nil}
 }
 
-// sieve returns a test for the rows of a lone table that a sort would ignore, or nil. Leaving out a row must
-// not hide an error, so all conditions have to be plain comparisons.
+// sieve returns a filter that lets the only table of a join skip the rows that a later ORDER BY with LIMIT
+// would discard. It returns nil if no such filter applies. Skipping a row must not hide an error, so all
+// conditions must be plain comparisons.
 func (j *join) sieve() *Sieve {
 	s := j.steps[0]
 	if j.cutoff == nil || len(j.steps) > 1 || j.order[0].frame != s.frame || j.order[0].at >= len(s.columns) {
@@ -217,21 +219,21 @@ func (s *step) read(search Search, args []*expr, yield func() bool) bool {
 		}
 	}
 	s.values = evalAll(s.values, args)
-	if !hasNull(s.values) { // nothing compares with NULL
+	if !hasNull(s.values) { // no row satisfies a comparison with NULL
 		check(search(revision, s.values, take))
 	}
 	return more
 }
 
-// keep reads all rows that pass the conditions on the step alone.
-func (s *step) keep(c *compiler) {
+// fillCache reads and caches all rows that pass the conditions that depend only on this step.
+func (s *step) fillCache(c *compiler) {
 	var own []*expr
-	s.others = nil
+	s.remainingTests = nil
 	for _, x := range s.tests {
 		if len(x.uses.without(s.frames)) == 0 && !x.isVolatile {
 			own = append(own, x)
 		} else {
-			s.others = append(s.others, x)
+			s.remainingTests = append(s.remainingTests, x)
 		}
 	}
 
@@ -247,17 +249,17 @@ func (s *step) keep(c *compiler) {
 		search = s.table.Open(s.request(terms))
 	}
 
-	s.kept = newMatches(s.keys, s.account)
+	s.cached = newHashTable(s.keys, s.account)
 	var key []value
 	s.read(search, args, func() bool {
 		c.tick()
 		if passes(own) {
 			key = evalAll(key, s.keys)
-			s.kept.add(s.frames, key, s.account, false)
+			s.cached.add(s.frames, key, s.account, false)
 		}
 		return true
 	})
-	s.isKept = true
+	s.isCached = true
 }
 
 func (s *step) runOptional(yield func() bool) bool {
@@ -273,7 +275,8 @@ func (s *step) runOptional(yield func() bool) bool {
 	return yield()
 }
 
-// fullJoin is a FULL JOIN. It keeps the rows of its right side, to tell at the end which have found no match.
+// fullJoin is a FULL JOIN. It buffers the rows of its right side, so that it can emit the unmatched ones at
+// the end.
 type fullJoin struct {
 	left, right             *join
 	leftFrames, rightFrames frames
@@ -303,7 +306,7 @@ func (j *join) addFull(left, right *join, conditions []*expr) {
 func (f *fullJoin) run(c *compiler, yield func() bool) bool {
 	kept := c.newAccount()
 	defer kept.release()
-	right := newMatches(f.keys, kept)
+	right := newHashTable(f.keys, kept)
 	var key []value
 	f.right.run(func() bool {
 		key = evalAll(key, f.keys)

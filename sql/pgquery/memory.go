@@ -9,17 +9,17 @@ import (
 
 const (
 	defaultMemoryBytes = 256 << 20
-	reserveStepBytes   = 1 << 20 // taken from the server at a time; the first step is free
+	reserveStepBytes   = 1 << 20 // the unit of reservations from the server; the first is free
 	sliceBytes         = 24
 	valueBytes         = 16
-	nodeBytes          = 128 // of a compiled statement
-	entryBytes         = 64  // of a map, beside its key
+	nodeBytes          = 128 // per node of a compiled statement
+	entryBytes         = 64  // per map entry, excluding the key
 )
 
 // memory is the budget of a statement.
 type memory struct {
 	usedBytes, maxBytes, reservedBytes int64
-	extraBytes                         int64                       // of usedBytes: see takeExtra
+	extraBytes                         int64                       // the part of usedBytes charged by chargeExtra
 	reserve                            func(moreBytes int64) error // may be nil
 }
 
@@ -27,7 +27,7 @@ func newMemory(maxBytes int64, reserve func(int64) error) memory {
 	return memory{maxBytes: cmp.Or(maxBytes, defaultMemoryBytes), reserve: reserve}
 }
 
-func (m *memory) take(n int64) {
+func (m *memory) charge(n int64) {
 	m.usedBytes += n
 	if m.usedBytes-m.extraBytes > m.maxBytes {
 		err := pgparse.Errorf(codeNoMemory, "the statement needs more than %d MiB of memory", m.maxBytes>>20)
@@ -39,14 +39,16 @@ func (m *memory) take(n int64) {
 	}
 }
 
-// takeExtra takes memory that has a limit of its own, and so counts only towards the server's.
-func (m *memory) takeExtra(n int64) {
+// chargeExtra charges n bytes of memory whose size is limited elsewhere. These bytes count towards the
+// server's memory limit but not the statement's.
+func (m *memory) chargeExtra(n int64) {
 	m.extraBytes += n
-	m.take(n)
+	m.charge(n)
 }
 
-// chargeResults makes an expression charge the largest value that it has computed. Each operation keeps at
-// most its last value, but a statement of a kilobyte can have a hundred that make 16 MiB each.
+// chargeResults makes x charge the memory budget for the largest value that it has computed. An operation
+// retains at most its last value, but a one-kilobyte statement can have a hundred operations that produce 16
+// MiB each.
 func (c *compiler) chargeResults(x *expr) *expr {
 	if x.typ.Info().Bytes > 0 {
 		return x
@@ -56,7 +58,7 @@ func (c *compiler) chargeResults(x *expr) *expr {
 		v := eval()
 		size := pgtype.Size(v)
 		if size > largest {
-			c.memory.take(int64(size - largest))
+			c.memory.charge(int64(size - largest))
 			largest = size
 		}
 		return v
@@ -64,27 +66,27 @@ func (c *compiler) chargeResults(x *expr) *expr {
 	return x
 }
 
-// close returns all that was reserved.
+// close returns all reserved memory to the server.
 func (m *memory) close() {
 	if m.reservedBytes > 0 {
-		_ = m.reserve(-m.reservedBytes) // returning cannot fail
+		_ = m.reserve(-m.reservedBytes) // releasing memory cannot fail
 		m.reservedBytes = 0
 	}
 }
 
-// account is the share of a budget that one set of kept rows has taken.
+// account tracks the memory charged for one set of buffered rows, so that it can be released together.
 type account struct {
 	memory *memory
 	bytes  int64
 	slab   []value // the free part of the block from which newRow cuts rows
 }
 
-// maxSlabValues bounds a block of rows.
+// maxSlabValues limits the size of a slab, in values.
 const maxSlabValues = 1024
 
-// newRow returns an empty row with room for n values. Successive rows lie side by side, which makes
-// them cheaper to allocate and to read again. One of them holds on to its neighbours, so all have to be
-// dropped together.
+// newRow returns an empty row with capacity for n values. Successive rows share a slab, which makes them
+// cheaper to allocate and to read again. Any one row keeps its whole slab alive, so the rows must be dropped
+// together.
 func (a *account) newRow(n int) []value {
 	if len(a.slab) < n || a.slab == nil {
 		a.slab = make([]value, max(n, min(int(a.bytes)/valueBytes/8, maxSlabValues)))
@@ -98,11 +100,11 @@ func (c *compiler) newAccount() *account { return &account{memory: &c.memory} }
 
 func (a *account) charge(n int) {
 	a.bytes += int64(n)
-	a.memory.take(int64(n))
+	a.memory.charge(int64(n))
 }
 
-// keep returns a copy of a row, and charges it.
-func (a *account) keep(row []value) []value {
+// copyRow returns a copy of row, and charges its size to the account.
+func (a *account) copyRow(row []value) []value {
 	a.charge(rowBytes(row))
 	return append(a.newRow(len(row)), row...)
 }
@@ -126,7 +128,7 @@ func rowBytes(row []value) int {
 type rowSet struct {
 	types   []pgtype.Type
 	numbers map[string]int
-	byValue map[int64]int // instead, for the rows that are one integer
+	byValue map[int64]int // replaces numbers for rows that consist of one integer
 	account *account
 	key     []byte
 }
@@ -139,7 +141,8 @@ func newRowSet(types []pgtype.Type, a *account) *rowSet {
 	return s
 }
 
-// integerOf returns the key of a row in byValue, and reports whether the row belongs there.
+// integerOf returns the integer under which the map s.byValue indexes a row. It returns false if the set does
+// not use that map, or if the row's first value is not an integer.
 func (s *rowSet) integerOf(row []value) (int64, bool) {
 	if s.byValue == nil {
 		return 0, false

@@ -29,25 +29,26 @@ const (
 	codeWindowing         = "42P20"
 )
 
-// Options are what a statement runs with.
+// Options configures the compilation and execution of a statement.
 type Options struct {
 	Env      *pgtype.Env
-	Catalogs []Catalog // asked before the store
+	Catalogs []Catalog // searched before Store
 	Store    Store
 	// Params are the types that the client states for $1, $2 and so on, and 0 where it states none.
 	Params []pgtype.Type
-	// Values are those of the parameters, if they are known already. Only AS OF needs them that early.
+	// Values holds the values of the parameters, if they are already known. Only AS OF needs them at compile
+	// time.
 	Values []pgtype.Value
-	// MemoryBytes bounds the rows that the statement keeps. 0 stands for 256 MiB.
+	// MemoryBytes limits the memory for the rows that the statement buffers. 0 means 256 MiB.
 	MemoryBytes int64
-	// Reserve, if it is not nil, is asked before the statement takes more memory, and told with a negative
-	// amount when it returns some.
+	// Reserve, if not nil, is called before the statement uses more memory, and with a negative amount when
+	// the statement releases memory.
 	Reserve func(moreBytes int64) error
 }
 
 // Plan is a statement that is ready to run once.
 type Plan struct {
-	Columns []Column // nil if it answers with no rows
+	Columns []Column // nil if the statement returns no rows
 	Params  []pgtype.Type
 
 	compiler *compiler
@@ -61,17 +62,17 @@ type compiler struct {
 	Options
 	ctx context.Context
 
-	revision string   // of tables that state none
-	views    []string // that are being expanded
-	used     []*frame // by the query that is being compiled: see record
-	volatile int      // calls of volatile functions so far
+	revision string   // the revision for tables without AS OF
+	views    []string // the views being expanded
+	used     []*frame // the frames read by the query being compiled; see trackFrames
+	volatile int      // the number of volatile function calls compiled so far
 	guarded  int      // depth of constructs such as CASE, which may skip their operands
-	nodes    int      // expressions and tables so far
+	nodes    int      // the number of expressions and tables compiled so far
 
 	bound     map[*pgparse.Expr]binding // the columns that stars have been expanded to
 	common    map[*pgparse.CommonTable]*commonTable
-	constants []*expr   // evaluated before any row, as Postgres does
-	changes   []*change // those inside WITH
+	constants []*expr   // evaluated before any row is read, as in Postgres
+	changes   []*change // the data-modifying queries of WITH
 	joins     []*join   // for Explain
 	written   map[rowID]bool
 
@@ -101,7 +102,8 @@ func unsupported(format string, args ...any) failure {
 	return failure{pgparse.Unsupported(format, args...)}
 }
 
-// catch stores in err the error that a function has panicked with, and lets other panics pass.
+// catch recovers a panic that carries a statement error, and stores the error in *err. Other panics are
+// raised again.
 func catch(err *error) {
 	switch cause := recover().(type) {
 	case nil:
@@ -121,7 +123,7 @@ func newCompiler(ctx context.Context, opts Options) *compiler {
 	return c
 }
 
-// Compile resolves and types a statement. ctx also bounds running it.
+// Compile resolves the names and types of a statement. Canceling ctx also stops the plan's execution.
 func Compile(ctx context.Context, st *pgparse.Statement, opts Options) (p *Plan, err error) {
 	defer catch(&err)
 
@@ -134,7 +136,7 @@ func Compile(ctx context.Context, st *pgparse.Statement, opts Options) (p *Plan,
 		p.change = c.change(st.Change, &scope{}, true)
 		p.result = p.change.relation
 	} else {
-		p.result = c.settle(c.queryAt(st.Query, &scope{}, true))
+		p.result = c.resolveUnknownColumns(c.queryAt(st.Query, &scope{}, true))
 	}
 	if p.change == nil || p.result.columns != nil {
 		p.Columns = append([]Column{}, p.result.columns...)
@@ -152,8 +154,8 @@ func Compile(ctx context.Context, st *pgparse.Statement, opts Options) (p *Plan,
 	return p, nil
 }
 
-// Run calls fn with each row of the answer, which is valid until fn returns. It returns the number of rows
-// that a query has answered with, or that a change has affected.
+// Run executes the plan, and calls fn with each result row, which is valid until fn returns. It returns the
+// number of rows that a query returned or that a change affected.
 func (p *Plan) Run(params []pgtype.Value, fn func(row []pgtype.Value) error) (count uint64, err error) {
 	c := p.compiler
 	defer c.memory.close()
@@ -181,8 +183,8 @@ func (p *Plan) Run(params []pgtype.Value, fn func(row []pgtype.Value) error) (co
 	return count, nil
 }
 
-// CompileExpr compiles an expression over the columns of a row. Its value is converted as if it were assigned
-// to the column as, unless that has no type.
+// CompileExpr compiles an expression over the columns of a row. If as.Type is set, the result is converted as
+// if it were assigned to a column of that type.
 func CompileExpr(
 	ctx context.Context, e *pgparse.Expr, columns []Column, as Column, opts Options,
 ) (f func(row []pgtype.Value) (pgtype.Value, error), err error) {
@@ -201,7 +203,7 @@ func CompileExpr(
 	}, nil
 }
 
-// tick counts a unit of work, and now and then checks whether the statement was canceled.
+// tick counts a unit of work, and periodically checks whether the statement was canceled.
 func (c *compiler) tick() {
 	c.ticks++
 	if c.ticks%1024 == 0 {
@@ -209,14 +211,15 @@ func (c *compiler) tick() {
 	}
 }
 
-// maxNodes bounds a compiled statement. Views and BETWEEN can make it much larger than its text.
+// maxNodes limits the size of a compiled statement. Views and BETWEEN can make that much larger than the
+// statement's text.
 const maxNodes = 1 << 21
 
-// countNode counts a part of the compiled statement.
+// countNode charges one node of the compiled statement, and enforces maxNodes.
 func (c *compiler) countNode() {
 	c.tick()
 	c.nodes++
-	c.memory.takeExtra(nodeBytes)
+	c.memory.chargeExtra(nodeBytes)
 	if c.nodes > maxNodes {
 		panic(errorf(pgparse.CodeLimit, "the statement has more than %d parts, counting those of its views", maxNodes))
 	}

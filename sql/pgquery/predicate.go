@@ -29,7 +29,7 @@ func mirrored(operator string) string {
 	return ""
 }
 
-// predicate compiles operators and the constructs that test something.
+// predicate compiles operators and the boolean constructs IS, BETWEEN, IN, ANY, ALL and EXISTS.
 func (c *compiler) predicate(e *pgparse.Expr, sc *scope) *expr {
 	switch e.Op {
 	case pgparse.Is:
@@ -37,7 +37,7 @@ func (c *compiler) predicate(e *pgparse.Expr, sc *scope) *expr {
 	case pgparse.Between:
 		low := &pgparse.Expr{Op: pgparse.Operator, Text: ">=", Args: []*pgparse.Expr{e.Args[0], e.Args[1]}}
 		high := &pgparse.Expr{Op: pgparse.Operator, Text: "<=", Args: []*pgparse.Expr{e.Args[0], e.Args[2]}}
-		return connect("and", c.expr(low, sc), c.expr(high, sc))
+		return combineConditions("and", c.expr(low, sc), c.expr(high, sc))
 	case pgparse.In:
 		if e.Query != nil {
 			return c.quantifiedSubquery("=", false, e, sc)
@@ -59,7 +59,7 @@ func (c *compiler) predicate(e *pgparse.Expr, sc *scope) *expr {
 		left := c.boolean(c.expr(e.Args[0], sc), "AND or OR")
 		var right *expr
 		c.guard(func() { right = c.boolean(c.expr(e.Args[1], sc), "AND or OR") })
-		return connect(e.Text, left, right)
+		return combineConditions(e.Text, left, right)
 	case len(e.Args) == 1:
 		x := c.expr(e.Args[0], sc)
 		return c.apply(must(pgtype.FindOperator(e.Text, 0, x.typ)), []*expr{x})
@@ -91,8 +91,8 @@ func negate(x *expr) *expr {
 	}, x)
 }
 
-// connect joins conditions with "and" or "or", by the logic of three values.
-func connect(word string, all ...*expr) *expr {
+// combineConditions joins conditions with "and" or "or", using three-valued logic.
+func combineConditions(word string, all ...*expr) *expr {
 	if len(all) == 1 {
 		return all[0]
 	}
@@ -116,7 +116,8 @@ func connect(word string, all ...*expr) *expr {
 	return x
 }
 
-// equations returns the parts of a condition that compare a column with a value or a list.
+// equations returns the conjuncts of x that test a column for equality with a value or for membership in a
+// list.
 func equations(x *expr) (all []comparison) {
 	for _, part := range appendConjuncts(nil, x) {
 		k := part.comparison
@@ -133,8 +134,8 @@ func equations(x *expr) (all []comparison) {
 	return all
 }
 
-// impliedList returns a test of a column against a list that holds whenever one of some conditions does, or
-// nil. For a = 1 AND b = 2 OR a = 3, it is a IN (1, 3).
+// impliedList returns an IN comparison that holds whenever any of the alternatives holds, or nil. For a = 1
+// AND b = 2 OR a = 3, it returns a IN (1, 3).
 func impliedList(alternatives []*expr) *comparison {
 	for _, first := range equations(alternatives[0]) {
 		var lists []*expr
@@ -180,7 +181,8 @@ func appendConjuncts(dst []*expr, x *expr) []*expr {
 	return dst
 }
 
-// compareRows compares two lists of values pair by pair. The first unequal pair decides an order.
+// compareRows compares two lists of values pair by pair. For <, <=, > and >=, the first unequal pair decides
+// the result.
 func (c *compiler) compareRows(operator string, left, right []*expr) *expr {
 	if len(left) != len(right) {
 		panic(errorf(pgparse.CodeSyntax, "unequal number of entries in row expressions"))
@@ -195,9 +197,9 @@ func (c *compiler) compareRows(operator string, left, right []*expr) *expr {
 	}
 	switch {
 	case operator == "=" || len(tests) == 1:
-		return connect("and", tests...)
+		return combineConditions("and", tests...)
 	case operator == "<>":
-		return connect("or", tests...)
+		return combineConditions("or", tests...)
 	}
 
 	equal := make([]*expr, len(left)-1)
@@ -212,8 +214,8 @@ func (c *compiler) compareRows(operator string, left, right []*expr) *expr {
 		}
 		return tests[len(equal)].eval()
 	}, tests...)
-	// The bound on the first column is implied. It lets a search begin in the right place.
-	return connect("and", c.operator(operator[:1]+"=", left[0], right[0]), order)
+	// Add the implied bound on the first column, which lets a search seek to the right place.
+	return combineConditions("and", c.operator(operator[:1]+"=", left[0], right[0]), order)
 }
 
 // isTest compiles IS NULL, IS TRUE, IS DISTINCT FROM and the like.
@@ -229,7 +231,7 @@ func (c *compiler) isTest(e *pgparse.Expr, sc *scope) *expr {
 		wantsNull := e.Text == "null"
 		return derive(pgtype.Bool, func() value {
 			v := x.eval()
-			if r, ok := v.(pgtype.Record); ok { // all of its fields have to pass
+			if r, ok := v.(pgtype.Record); ok { // every field of a record must pass the test
 				return !slices.ContainsFunc(r.Values, func(field value) bool { return field == nil != wantsNull })
 			}
 			return v == nil == wantsNull
@@ -243,7 +245,7 @@ func (c *compiler) isTest(e *pgparse.Expr, sc *scope) *expr {
 
 func (c *compiler) distinctFrom(a, b *pgparse.Expr, sc *scope) *expr {
 	if a.Op != pgparse.Row || b.Op != pgparse.Row {
-		return c.differs(c.expr(a, sc), c.expr(b, sc))
+		return c.isDistinct(c.expr(a, sc), c.expr(b, sc))
 	}
 	left, right := c.members(a, sc), c.members(b, sc)
 	if len(left) != len(right) {
@@ -251,13 +253,13 @@ func (c *compiler) distinctFrom(a, b *pgparse.Expr, sc *scope) *expr {
 	}
 	tests := make([]*expr, len(left))
 	for i := range left {
-		tests[i] = c.differs(left[i], right[i])
+		tests[i] = c.isDistinct(left[i], right[i])
 	}
-	return connect("or", tests...)
+	return combineConditions("or", tests...)
 }
 
-// differs compiles IS DISTINCT FROM.
-func (c *compiler) differs(left, right *expr) *expr {
+// isDistinct compiles IS DISTINCT FROM.
+func (c *compiler) isDistinct(left, right *expr) *expr {
 	for _, pair := range [...][2]*expr{{left, right}, {right, left}} {
 		if null, other := pair[0], pair[1]; null.typ == pgtype.Unknown && null.isLiteral && null.eval() == nil {
 			return derive(pgtype.Bool, func() value { return other.eval() != nil }, other)
@@ -276,15 +278,15 @@ func (c *compiler) differs(left, right *expr) *expr {
 	}, left, right)
 }
 
-// inList compiles x IN (a, b). As in Postgres, the items that name no column are converted to one type if
-// they have one with x, and the others are compared one by one.
+// inList compiles x IN (a, b). As in Postgres, the items that refer to no column are converted to a type that
+// they have in common with x, if there is one. The other items are compared one by one.
 func (c *compiler) inList(e *pgparse.Expr, sc *scope) *expr {
 	var tests []*expr
 	if e.Args[0].Op == pgparse.Row {
 		for _, item := range e.Args[1:] {
 			tests = append(tests, c.expr(&pgparse.Expr{Op: pgparse.Operator, Text: "=", Args: []*pgparse.Expr{e.Args[0], item}}, sc))
 		}
-		return connect("or", tests...)
+		return combineConditions("or", tests...)
 	}
 
 	left, items := c.expr(e.Args[0], sc), c.exprs(e.Args[1:], sc)
@@ -304,7 +306,7 @@ func (c *compiler) inList(e *pgparse.Expr, sc *scope) *expr {
 	for _, item := range items {
 		tests = append(tests, c.operator("=", left, item))
 	}
-	return connect("or", tests...)
+	return combineConditions("or", tests...)
 }
 
 // quantifiedArray compiles x operator ANY (array), or ALL.
@@ -316,7 +318,7 @@ func (c *compiler) quantifiedArray(operator string, isAll bool, left, list *expr
 		panic(errorf(codeWrongObject, "op ANY/ALL (array) requires array on right side"))
 	}
 
-	list, set := hold(list)
+	list, set := shareEvaluation(list)
 	elements := &relation{columns: []Column{{Type: list.typ.Element()}}, uses: list.uses, isVolatile: list.isVolatile}
 	elements.run = func(yield func([]value) bool) bool {
 		set()

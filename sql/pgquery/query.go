@@ -16,13 +16,13 @@ type relation struct {
 	columns []Column
 	// run calls yield with each row, which is valid until yield returns. It stops and returns false as soon
 	// as yield does.
-	run         func(yield func(row []value) bool) bool
-	uses        frames // of enclosing queries, and of the tables before a lateral one
-	isVolatile  bool
-	isLastRound bool // it is the rows that a recursive query reads from itself
+	run            func(yield func(row []value) bool) bool
+	uses           frames // the frames read from enclosing queries and, if lateral, from preceding tables
+	isVolatile     bool
+	isWorkingTable bool // the relation is a recursive query's reference to itself
 
-	outputs []*expr    // of a SELECT, whose literals and parameters may still lack a type: see settle
-	simple  *selection // if it only joins and filters
+	outputs []*expr    // a SELECT's outputs, possibly still untyped; see resolveUnknownColumns
+	simple  *selection // set if the query only joins and filters
 }
 
 // loop sets some frames to each combination of their rows, and calls yield. It stops as relation.run does.
@@ -31,13 +31,13 @@ type loop func(yield func() bool) bool
 // collect returns copies of all rows.
 func collect(r *relation, kept *account) (rows [][]value) {
 	r.run(func(row []value) bool {
-		rows = append(rows, kept.keep(row))
+		rows = append(rows, kept.copyRow(row))
 		return true
 	})
 	return rows
 }
 
-func (c *compiler) each(rows [][]value, yield func([]value) bool) bool {
+func (c *compiler) yieldRows(rows [][]value, yield func([]value) bool) bool {
 	for _, row := range rows {
 		c.tick()
 		if !yield(row) {
@@ -55,8 +55,8 @@ func (r *relation) types() []pgtype.Type {
 	return types
 }
 
-// settle makes texts of the columns that have no type yet.
-func (c *compiler) settle(r *relation) *relation {
+// resolveUnknownColumns gives the type text to the columns that have no type yet.
+func (c *compiler) resolveUnknownColumns(r *relation) *relation {
 	for i, col := range r.columns {
 		if col.Type == pgtype.Unknown {
 			r.outputs[i] = c.resolveUnknown(r.outputs[i])
@@ -99,7 +99,7 @@ func (c *compiler) query(q *pgparse.Query, outer *scope) *relation { return c.qu
 func (c *compiler) queryAt(q *pgparse.Query, outer *scope, isTop bool) (r *relation) {
 	c.countNode()
 	volatile := c.volatile
-	uses := c.record(func() frames {
+	uses := c.trackFrames(func() frames {
 		reset := c.with(q.With, outer, isTop)
 		switch {
 		case q.Select != nil:
@@ -111,7 +111,7 @@ func (c *compiler) queryAt(q *pgparse.Query, outer *scope, isTop bool) (r *relat
 		default:
 			r = c.orderRows(c.setOperation(q, c.query(q.Left, outer), c.query(q.Right, outer)), q, outer)
 		}
-		reset.before(r)
+		reset.resetBeforeRun(r)
 		return nil
 	})
 	r.uses, r.isVolatile = uses, c.volatile > volatile
@@ -138,7 +138,7 @@ func (c *compiler) values(list [][]*pgparse.Expr, outer *scope) *relation {
 		for i, row := range rows {
 			row[at] = column[i]
 		}
-		r.columns = append(r.columns, alike(column, derive(t, nil)).column("column"+strconv.Itoa(at+1)))
+		r.columns = append(r.columns, inheritFromBranches(column, derive(t, nil)).column("column"+strconv.Itoa(at+1)))
 	}
 	return r
 }
@@ -178,7 +178,8 @@ func (c *compiler) matchColumns(operation string, left, right *relation) (_, _ *
 	return left, right
 }
 
-// checkEquality fails unless values of the types can be told apart, as DISTINCT and GROUP BY need.
+// checkEquality fails unless values of the types can be compared for equality, as DISTINCT and GROUP BY
+// require.
 func checkEquality(types ...pgtype.Type) {
 	for _, t := range types {
 		must(pgtype.Comparer(t))
@@ -229,7 +230,8 @@ func (c *compiler) setOperation(q *pgparse.Query, left, right *relation) *relati
 // rowFunc is the type of relation.run.
 type rowFunc = func(yield func(row []value) bool) bool
 
-// distinct leaves out the rows whose first columns, which have the given types, have been seen before.
+// distinct drops the rows whose leading columns, which have the given types, have been seen in an earlier
+// row.
 func (c *compiler) distinct(run rowFunc, types []pgtype.Type) rowFunc {
 	checkEquality(types...)
 	return func(yield func([]value) bool) bool {
@@ -243,7 +245,7 @@ func (c *compiler) distinct(run rowFunc, types []pgtype.Type) rowFunc {
 	}
 }
 
-// orderRows applies ORDER BY and LIMIT to VALUES or to a set operation, whose columns alone can be sorted by.
+// orderRows applies ORDER BY and LIMIT to VALUES or to a set operation. Only result columns can be sort keys.
 func (c *compiler) orderRows(r *relation, q *pgparse.Query, outer *scope) *relation {
 	var keys []sortKey
 	for _, term := range q.Order {
@@ -260,7 +262,7 @@ func (c *compiler) orderRows(r *relation, q *pgparse.Query, outer *scope) *relat
 		keys = append(keys, newSortKey(at, r.columns[at].Type, term))
 	}
 
-	window := c.rowWindow(q, outer, keys)
+	window := c.rowLimit(q, outer, keys)
 	if keys != nil {
 		r.run = c.sort(r.run, &cutoff{keys: keys}, window)
 	}
@@ -284,13 +286,13 @@ func position(e *pgparse.Expr, columns int, clause string) int {
 	return int(n - 1)
 }
 
-// rowWindow is the part of an answer that OFFSET and LIMIT select.
-type rowWindow struct {
+// rowLimit is the compiled OFFSET and LIMIT of a query.
+type rowLimit struct {
 	offset, limit *expr     // nil if absent
 	ties          []sortKey // for WITH TIES
 }
 
-func (c *compiler) rowWindow(q *pgparse.Query, outer *scope, keys []sortKey) (w rowWindow) {
+func (c *compiler) rowLimit(q *pgparse.Query, outer *scope, keys []sortKey) (w rowLimit) {
 	compile := func(e *pgparse.Expr, clause string) *expr {
 		if e == nil {
 			return nil
@@ -307,7 +309,7 @@ func (c *compiler) rowWindow(q *pgparse.Query, outer *scope, keys []sortKey) (w 
 	return w
 }
 
-func (w rowWindow) bounds() (offset, limit int64) {
+func (w rowLimit) bounds() (offset, limit int64) {
 	evaluate := func(x *expr, otherwise int64, code, clause string) int64 {
 		if x == nil {
 			return otherwise
@@ -324,8 +326,8 @@ func (w rowWindow) bounds() (offset, limit int64) {
 	return evaluate(w.offset, 0, codeNegativeOffset, "OFFSET"), evaluate(w.limit, math.MaxInt64, codeNegativeLimit, "LIMIT")
 }
 
-// needed returns how many of the first rows can matter.
-func (w rowWindow) needed() int {
+// needed returns how many leading rows OFFSET and LIMIT can reach, or math.MaxInt32 if that is unknown.
+func (w rowLimit) needed() int {
 	if w.limit == nil || w.ties != nil || w.limit.isVolatile || cmp.Or(w.offset, w.limit).isVolatile {
 		return math.MaxInt32
 	}
@@ -333,7 +335,7 @@ func (w rowWindow) needed() int {
 	return int(min(min(offset, math.MaxInt32)+min(limit, math.MaxInt32), math.MaxInt32))
 }
 
-func (w rowWindow) apply(run rowFunc) rowFunc {
+func (w rowLimit) apply(run rowFunc) rowFunc {
 	if w.offset == nil && w.limit == nil {
 		return run
 	}

@@ -20,7 +20,7 @@ func TestAnswersAreThoseOfPostgres(t *testing.T) {
 	for _, block := range strings.Split(strings.TrimSpace(string(text)), "\n\n")[1:] {
 		sql, want, _ := strings.Cut(block, "\n> ")
 		t.Run("", func(t *testing.T) {
-			if got := strings.Join(answer(t, sql, s.options()), "\n> "); got != want {
+			if got := strings.Join(queryLines(t, sql, s.options()), "\n> "); got != want {
 				t.Errorf("%s\n got\n> %s\nwant\n> %s", sql, got, want)
 			}
 		})
@@ -63,7 +63,7 @@ func TestParametersTakeTheTypesOfTheirPlaces(t *testing.T) {
 	}
 }
 
-// newLargeStore adds the table big, with 1,000 rows.
+// newLargeStore returns the store of newStore with an additional table, big, of 1,000 rows.
 func newLargeStore(t *testing.T) *memoryStore {
 	s := newStore(t)
 	s.create("big", "id int8, other int8")
@@ -118,7 +118,7 @@ func TestMemoryIsBounded(t *testing.T) {
 		"SELECT sum(n)" + series + " GROUP BY n % 9":                        true,
 		"SELECT max((SELECT 1 FROM people ORDER BY n LIMIT 1))" + series:    true,
 	} {
-		if got := answer(t, sql, opts)[0]; got == "ERROR 53200" == fits {
+		if got := queryLines(t, sql, opts)[0]; got == "ERROR 53200" == fits {
 			t.Errorf("%s: %s", sql, got)
 		}
 	}
@@ -130,7 +130,7 @@ func TestMemoryIsBounded(t *testing.T) {
 		most = max(most, reserved)
 		return nil
 	}
-	answer(t, "SELECT DISTINCT n"+series, opts)
+	queryLines(t, "SELECT DISTINCT n"+series, opts)
 	if reserved != 0 || most == 0 {
 		t.Errorf("%d bytes were reserved, and %d still are", most, reserved)
 	}
@@ -160,7 +160,7 @@ func TestStatementsAreBounded(t *testing.T) {
 	s.check(t, "SELECT *"+strings.Repeat(", *", maxColumns/4)+" FROM people", "ERROR 54000")
 }
 
-// FuzzStatements has no statement panic.
+// FuzzStatements checks that compiling and running a statement never panics.
 func FuzzStatements(f *testing.F) {
 	f.Add("SELECT (p).*, rank() OVER (ORDER BY 1) FROM people p FULL JOIN sales USING (id) GROUP BY ROLLUP (1) ORDER BY 1")
 	f.Add("WITH RECURSIVE t AS (SELECT 1 UNION SELECT 1 FROM t) INSERT INTO sales SELECT NULL FROM t RETURNING *")

@@ -8,16 +8,17 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// scope is the names that an expression can use.
+// scope holds the names that an expression can use.
 type scope struct {
 	parent *scope
 	names
-	clause string     // for messages about what is not allowed there
+	clause string     // the name of the clause, for error messages
 	output *selection // if aggregates and window functions are allowed, the query that computes them
-	sets   *setCalls  // if set-returning functions are allowed
+	sets   *setCalls  // non-nil if set-returning functions are allowed
 }
 
-// names are the tables of a FROM, and the columns that need no table's name, in the order of a star.
+// names holds the tables of a FROM clause, and the columns that can be used unqualified, in the order in
+// which * lists them.
 type names struct {
 	tables  []*rangeVar
 	columns []*column
@@ -29,7 +30,7 @@ type rangeVar struct {
 	columns []*column
 	frame   *frame // nil for a join, and for a subquery that was merged into its parent
 
-	isScalar bool // it is a function with one column, for which the table's name stands too
+	isScalar bool // a function with one column, which the table's name also refers to
 }
 
 // column is a column that can be named.
@@ -39,20 +40,20 @@ type column struct {
 	value func() *expr // also marks the column as read
 }
 
-// binding is a column, with the scope that has it.
+// binding is a column and the scope in which it was found.
 type binding struct {
 	column *column
 	scope  *scope
 }
 
-// with returns a scope at the same level that also has some names.
+// with returns a copy of the scope with additional names.
 func (sc *scope) with(more names) *scope {
 	out := *sc
 	out.names = sc.names.join(more)
 	return &out
 }
 
-// in returns the scope for a clause that allows neither aggregates, windows nor sets.
+// in returns the scope for a clause that allows no aggregates, window functions or set-returning functions.
 func (sc *scope) in(clause string) *scope {
 	return &scope{parent: sc.parent, names: sc.names, clause: clause}
 }
@@ -95,7 +96,8 @@ func slot(f *frame, at int, col Column) *expr {
 	}
 }
 
-// modOf returns the modifier of a column. Zero is one only for the types that count digits of seconds.
+// modOf returns the type modifier of a column. Zero is a real modifier only for the time types, where it is
+// the number of fractional digits; for other types it means NoMod.
 func modOf(col Column) pgtype.Mod {
 	if col.Mod == 0 && col.Type != pgtype.Time && col.Type != pgtype.Timestamp && col.Type != pgtype.TimestampZ {
 		return pgtype.NoMod
@@ -103,10 +105,11 @@ func modOf(col Column) pgtype.Mod {
 	return col.Mod
 }
 
-// findAmong returns the column of a name, or nil. With folds, it looks for the name in other capitals.
-func findAmong(columns []*column, name string, folds bool) (found *column) {
+// findAmong returns the column with the given name, or nil. With ignoreCase, columns that allow it also match
+// case-insensitively.
+func findAmong(columns []*column, name string, ignoreCase bool) (found *column) {
 	for _, col := range columns {
-		if col.Name != name && (!folds || !col.IgnoresCase || !strings.EqualFold(col.Name, name)) {
+		if col.Name != name && (!ignoreCase || !col.IgnoresCase || !strings.EqualFold(col.Name, name)) {
 			continue
 		}
 		if found != nil {
@@ -117,7 +120,7 @@ func findAmong(columns []*column, name string, folds bool) (found *column) {
 	return found
 }
 
-// findTable returns the innermost table of a name, and its scope.
+// findTable returns the innermost table with the given name, and its scope.
 func (sc *scope) findTable(name string) (*rangeVar, *scope) {
 	for ; sc != nil; sc = sc.parent {
 		if t := sc.table(name); t != nil {
@@ -127,25 +130,25 @@ func (sc *scope) findTable(name string) (*rangeVar, *scope) {
 	return nil, nil
 }
 
-// findColumn returns the column that an expression names. Its column is nil if there is none.
+// findColumn resolves a column reference. The binding's column is nil if no column matches.
 //
-// A field of a nested value is a column with dots in its name, so a.b is the column b of the table a, or else
-// the column "a.b".
+// A field of a nested value is a column with dots in its name, so a.b is the column b of the table a if that
+// exists, and otherwise the column "a.b".
 func (c *compiler) findColumn(e *pgparse.Expr, sc *scope) binding {
 	if b, ok := c.bound[e]; ok {
 		return b
 	}
-	for _, folds := range [...]bool{false, true} {
+	for _, ignoreCase := range [...]bool{false, true} {
 		for skip := range min(len(e.Names)-1, 3) { // a database and a schema may come first
 			if t, at := sc.findTable(e.Names[skip]); t != nil {
-				if col := findAmong(t.columns, strings.Join(e.Names[skip+1:], "."), folds); col != nil {
+				if col := findAmong(t.columns, strings.Join(e.Names[skip+1:], "."), ignoreCase); col != nil {
 					return binding{col, at}
 				}
 			}
 		}
 		name := strings.Join(e.Names, ".")
 		for at := sc; at != nil; at = at.parent {
-			if col := findAmong(at.columns, name, folds); col != nil {
+			if col := findAmong(at.columns, name, ignoreCase); col != nil {
 				return binding{col, at}
 			}
 		}
@@ -159,7 +162,7 @@ func (c *compiler) findColumn(e *pgparse.Expr, sc *scope) binding {
 // maxHintedColumns bounds the columns that a hint lists.
 const maxHintedColumns = 30
 
-// columnRef compiles the name of a column, or that of a table, which stands for its whole row.
+// columnRef compiles a column reference, or a table name, which denotes the table's whole row.
 func (c *compiler) columnRef(e *pgparse.Expr, sc *scope) *expr {
 	if b := c.findColumn(e, sc); b.column != nil {
 		return c.read(b)
@@ -193,7 +196,7 @@ func missingTable(name string) *pgparse.Error {
 	return pgparse.Errorf(pgparse.CodeUndefinedTable, "missing FROM-clause entry for table %q", name)
 }
 
-// read returns the value of a column, which after GROUP BY is that of the group.
+// read returns the expression for a column. After GROUP BY, that is the column's value for the group.
 func (c *compiler) read(b binding) *expr {
 	var x *expr
 	if s := b.scope.output; s != nil {
@@ -205,7 +208,7 @@ func (c *compiler) read(b binding) *expr {
 	return x
 }
 
-// expandStar returns an item for each column that a star stands for.
+// expandStar returns an item for each column that * expands to.
 func (c *compiler) expandStar(e *pgparse.Expr, sc *scope) (items []pgparse.Item) {
 	columns, at := sc.columns, sc
 	if len(e.Names) > 0 {
@@ -232,7 +235,7 @@ func (c *compiler) expandStar(e *pgparse.Expr, sc *scope) (items []pgparse.Item)
 	return items
 }
 
-// maxColumns bounds the columns of an answer.
+// maxColumns limits the number of columns in a result.
 const maxColumns = 2000
 
 // expandItems returns the items of a list with their stars expanded.
@@ -255,7 +258,7 @@ func (c *compiler) expandItems(items []pgparse.Item, sc *scope) (all []pgparse.I
 	return all
 }
 
-// isSame reports whether two expressions are the same, but for the spelling of their columns.
+// isSame reports whether two expressions are equal, ignoring how their column references are spelled.
 func (c *compiler) isSame(a, b *pgparse.Expr, sc *scope) bool {
 	c.tick()
 	if a == nil || b == nil || a == b {

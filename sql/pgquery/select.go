@@ -16,15 +16,15 @@ type selection struct {
 	windows  *windows
 	sets     *setCalls
 
-	items   []pgparse.Item  // the columns of the answer
-	sources []*pgparse.Expr // of the outputs
-	outputs []*expr         // the items, then whatever else is sorted by
+	items   []pgparse.Item  // the select list, with stars expanded
+	sources []*pgparse.Expr // the parsed expression of each output
+	outputs []*expr         // the items, followed by extra sort keys
 }
 
 func (c *compiler) selectQuery(q *pgparse.Query, outer *scope) (r *relation) {
-	c.record(func() frames {
+	c.trackFrames(func() frames {
 		s := &selection{from: c.newJoin(), sets: newSetCalls()}
-		s.input = &scope{parent: outer, names: c.from(s.from, q.Select.From, place{outer: outer})}
+		s.input = &scope{parent: outer, names: c.from(s.from, q.Select.From, fromContext{outer: outer})}
 		s.grouping = &grouping{frame: newFrame(0), expanded: newSetCalls()}
 		s.windows = &windows{frame: newFrame(0), named: q.Select.Windows}
 		r = c.project(s, q, outer)
@@ -33,8 +33,8 @@ func (c *compiler) selectQuery(q *pgparse.Query, outer *scope) (r *relation) {
 	return r
 }
 
-// project compiles all but FROM. As in Postgres the items come before WHERE, which decides the types of
-// parameters and which of two errors is reported.
+// project compiles every clause except FROM. As in Postgres, the select list is compiled before WHERE; this
+// order decides the types of parameters and which of two errors is reported.
 func (c *compiler) project(s *selection, q *pgparse.Query, outer *scope) *relation {
 	sc := &scope{parent: outer, names: s.input.names, output: s, sets: s.sets}
 	c.groupBy(s, q.Select)
@@ -73,13 +73,13 @@ func (c *compiler) project(s *selection, q *pgparse.Query, outer *scope) *relati
 	r.outputs = s.outputs
 	if s.grouping.aggregates != nil {
 		for _, step := range s.from.steps {
-			if step.rows != nil && step.rows.isLastRound {
+			if step.rows != nil && step.rows.isWorkingTable {
 				panic(errorf(codeRecursion, "aggregate functions are not allowed in a recursive query's recursive term"))
 			}
 		}
 	}
 
-	window := c.rowWindow(q, outer, keys)
+	window := c.rowLimit(q, outer, keys)
 	s.grouping.refusePlanDependent(q)
 	isPlain := !s.grouping.isGrouped() && s.windows.calls == nil && s.sets.count() == 0
 	r.run = c.outputRows(s)
@@ -88,16 +88,16 @@ func (c *compiler) project(s *selection, q *pgparse.Query, outer *scope) *relati
 	}
 	switch {
 	case firsts != nil:
-		r.run = keepFirsts(c.sortOutputs(s, r.run, keys, rowWindow{}, isPlain), firsts)
+		r.run = keepFirsts(c.sortOutputs(s, r.run, keys, rowLimit{}, isPlain), firsts)
 	case keys != nil && lock != nil && q.Lock.SkipsLocked: // any number of rows may be skipped
-		r.run = c.sortOutputs(s, r.run, keys, rowWindow{}, isPlain)
+		r.run = c.sortOutputs(s, r.run, keys, rowLimit{}, isPlain)
 	case keys != nil:
 		r.run = c.sortOutputs(s, r.run, keys, window, isPlain)
 	}
 	if lock != nil {
 		r.run = filterRows(r.run, lock)
 	}
-	r.run = cutRows(window.apply(r.run), len(s.items))
+	r.run = truncateRows(window.apply(r.run), len(s.items))
 
 	if isPlain && keys == nil && !q.Select.Distinct && q.Limit == nil && q.Offset == nil && lock == nil {
 		r.simple = s
@@ -124,7 +124,8 @@ func (c *compiler) outputRows(s *selection) rowFunc {
 	}
 }
 
-// canBeNulled reports whether the outputs are NULL whenever the frame of the query's only table is.
+// canBeNulled reports whether the query reads a single table and outputs only plain columns of that table.
+// Setting the table's row to NULLs then makes all outputs NULL.
 func (s *selection) canBeNulled() bool {
 	return len(s.from.steps) == 1 && s.from.steps[0].frame != nil &&
 		!slices.ContainsFunc(s.outputs, func(x *expr) bool { return x.frame != s.from.steps[0].frame })
@@ -148,7 +149,8 @@ func (c *compiler) findItem(items []pgparse.Item, e *pgparse.Expr, sc *scope, cl
 	return found
 }
 
-// sortKeys returns the keys for some terms, and adds the outputs that they need.
+// sortKeys returns the sort keys for terms, such as the terms of ORDER BY. If an expression to sort by is not
+// yet among the outputs of s, it is added.
 func (c *compiler) sortKeys(s *selection, terms []pgparse.Term, sc *scope, clause string) (keys []sortKey) {
 	for _, term := range terms {
 		at := c.findItem(s.items, term.Value, sc, clause)
@@ -169,7 +171,7 @@ func (c *compiler) sortKeys(s *selection, terms []pgparse.Term, sc *scope, claus
 	return keys
 }
 
-// distinctOn returns the keys of DISTINCT ON, and the keys to sort by, which begin with them.
+// distinctOn returns the keys of DISTINCT ON, and the full sort keys, which begin with the DISTINCT ON keys.
 func (c *compiler) distinctOn(s *selection, list []*pgparse.Expr, order []sortKey, sc *scope) (firsts, all []sortKey) {
 	var terms []pgparse.Term
 	for _, e := range list {
@@ -204,7 +206,7 @@ func keepFirsts(run rowFunc, keys []sortKey) rowFunc {
 }
 
 // sortOutputs sorts the rows, unless the join can read them in that order.
-func (c *compiler) sortOutputs(s *selection, run rowFunc, keys []sortKey, window rowWindow, isPlain bool) rowFunc {
+func (c *compiler) sortOutputs(s *selection, run rowFunc, keys []sortKey, window rowLimit, isPlain bool) rowFunc {
 	by := &cutoff{keys: keys}
 	sorted := c.sort(run, by, window)
 	if !isPlain || slices.ContainsFunc(keys, func(k sortKey) bool { return s.outputs[k.at].frame == nil }) {
@@ -226,8 +228,9 @@ func (c *compiler) sortOutputs(s *selection, run rowFunc, keys []sortKey, window
 	}
 }
 
-// lockRows compiles FOR UPDATE. It adds the IDs of the tables' rows to the outputs, and returns a function
-// that locks them and reports whether the row stays in the answer. It returns nil for a query without locks.
+// lockRows compiles FOR UPDATE. It adds the IDs of the tables' rows to the outputs. The returned function
+// takes an output row, locks the table rows with these IDs, and reports whether the output row stays in the
+// result. lockRows returns nil for a query without locks.
 func (c *compiler) lockRows(s *selection, q *pgparse.Query) func(row []value) bool {
 	if q.Lock == nil {
 		return nil
@@ -275,8 +278,8 @@ func filterRows(run rowFunc, keeps func(row []value) bool) rowFunc {
 	}
 }
 
-// cutRows cuts off the outputs that are not columns of the answer.
-func cutRows(run rowFunc, columns int) rowFunc {
+// truncateRows removes the trailing outputs that are not result columns.
+func truncateRows(run rowFunc, columns int) rowFunc {
 	return func(yield func([]value) bool) bool {
 		return run(func(row []value) bool { return yield(row[:columns]) })
 	}

@@ -13,12 +13,12 @@ import (
 	"aergo/sql/pgtype/numeric"
 )
 
-// sortKey is a position in rows to sort by.
+// sortKey identifies a column to sort rows by, and says how its values are ordered.
 type sortKey struct {
 	at                       int
 	compare                  func(a, b value) int
 	isDescending, nullsFirst bool
-	isPadded                 bool // spaces at the end do not count
+	isPadded                 bool // trailing spaces are ignored
 }
 
 func newSortKey(at int, t pgtype.Type, term pgparse.Term) sortKey {
@@ -42,8 +42,8 @@ func (k *sortKey) order(a, b value) int {
 
 const signBit = 1 << 63
 
-// abbreviate returns a number for a value. If the numbers of two values differ, they are in the order of the
-// values.
+// abbreviate returns an abbreviated sort key for v. If the abbreviations of two values differ, they sort in
+// the same order as the values.
 func (k *sortKey) abbreviate(v value) uint64 {
 	var n uint64
 	switch v := v.(type) {
@@ -84,7 +84,7 @@ func abbreviateFloat(f float64) uint64 {
 	case f < 0:
 		return ^math.Float64bits(f)
 	}
-	return math.Float64bits(f) | signBit // which -0 has already
+	return math.Float64bits(f) | signBit // -0 has the sign bit already, so it equals +0
 }
 
 func compareRows(keys []sortKey, a, b []value) int {
@@ -99,13 +99,13 @@ func compareRows(keys []sortKey, a, b []value) int {
 
 // sortedOrder returns the indexes of rows in the order of the keys. Equal rows keep their order.
 func (c *compiler) sortedOrder(rows [][]value, keys []sortKey) []int32 {
-	// Most comparisons need only the entries, which lie side by side in memory.
+	// Most comparisons need only the abbreviated keys, which are contiguous in memory.
 	type entry struct {
 		first, second uint64
 		at            int32
 	}
 	entries := make([]entry, len(rows))
-	isExact := true // rows with the same first number have the same first value
+	isExact := true // equal abbreviations of the first key imply equal values
 	for i, row := range rows {
 		e := &entries[i]
 		e.at = int32(i)
@@ -156,9 +156,10 @@ func (t *cutoff) admits(v value) bool {
 	return t.worst == nil || t.keys[0].order(v, t.worst[t.keys[0].at]) <= 0
 }
 
-// sort sorts rows. If a window needs only the first n of them, it keeps about 2n at a time: whenever it has
-// that many it drops the worse half, and from then on ignores rows that come after the nth.
-func (c *compiler) sort(run rowFunc, by *cutoff, window rowWindow) rowFunc {
+// sort sorts rows. If the OFFSET and LIMIT in window need only the first n rows, at most about 2n are
+// buffered: whenever the buffer is full, sort keeps only the first n, and from then on ignores rows that sort
+// after the nth.
+func (c *compiler) sort(run rowFunc, by *cutoff, window rowLimit) rowFunc {
 	keys := by.keys
 	return func(yield func([]value) bool) bool {
 		kept := c.newAccount()
@@ -171,17 +172,17 @@ func (c *compiler) sort(run rowFunc, by *cutoff, window rowWindow) rowFunc {
 			if by.worst != nil && compareRows(keys, row, by.worst) >= 0 {
 				return true
 			}
-			rows = append(rows, kept.keep(row))
+			rows = append(rows, kept.copyRow(row))
 			if len(rows)/2 > needed {
 				rows = c.sortRows(rows, keys)[:needed:needed]
 				kept.release()
 				for i, row := range rows {
-					rows[i] = kept.keep(row)
+					rows[i] = kept.copyRow(row)
 				}
 				by.worst = rows[needed-1]
 			}
 			return true
 		})
-		return c.each(c.sortRows(rows, keys), yield)
+		return c.yieldRows(c.sortRows(rows, keys), yield)
 	}
 }

@@ -12,21 +12,21 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// memoryStore has tables in memory, and counts the rows that are read.
+// memoryStore is a Store that keeps its tables in memory and counts the rows that are read.
 type memoryStore struct {
 	tables map[string]*memoryTable
 	views  map[string]string
 	read   int
 }
 
-// memoryTable has rows in the order of its first column, an integer, by which it finds them.
+// memoryTable is a table whose key is its first column, an integer. Its rows must be inserted in key order.
 type memoryTable struct {
 	store   *memoryStore
 	columns []Column
 	rows    [][]value
 }
 
-// newStore returns the tables of testdata/tables.sql.
+// newStore returns a store with the tables of testdata/tables.sql.
 func newStore(t *testing.T) *memoryStore {
 	s := &memoryStore{tables: map[string]*memoryTable{}, views: map[string]string{}}
 	s.create("people", "id int8, name text, boss int8, city text")
@@ -122,8 +122,9 @@ func (t *memoryTable) Open(r Request) Search {
 
 func (s *memoryStore) options() Options { return Options{Env: &pgtype.Env{}, Store: s} }
 
-// answer returns the names of a statement's columns and its rows, a line each, or else its SQLSTATE.
-func answer(t *testing.T, sql string, opts Options) (lines []string) {
+// queryLines runs a statement and returns a line of column names followed by one line for each row. If the
+// statement fails, the only line is "ERROR" and the SQLSTATE.
+func queryLines(t *testing.T, sql string, opts Options) (lines []string) {
 	st, err := pgparse.Parse(sql)
 	var plan *Plan
 	if err == nil {
@@ -155,10 +156,10 @@ func answer(t *testing.T, sql string, opts Options) (lines []string) {
 	return lines
 }
 
-// check compares the rows of an answer, or its error, with a text.
+// check runs sql and compares its rows, joined by "; ", or its error with want.
 func (s *memoryStore) check(t *testing.T, sql, want string) {
 	t.Helper()
-	lines := answer(t, sql, s.options())
+	lines := queryLines(t, sql, s.options())
 	if !strings.HasPrefix(lines[0], "ERROR") {
 		lines = lines[1:]
 	}

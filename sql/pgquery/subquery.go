@@ -8,7 +8,9 @@ import (
 )
 
 // subquery compiles a query inside an expression.
-func (c *compiler) subquery(q *pgparse.Query, sc *scope) *relation { return c.settle(c.query(q, sc)) }
+func (c *compiler) subquery(q *pgparse.Query, sc *scope) *relation {
+	return c.resolveUnknownColumns(c.query(q, sc))
+}
 
 // overRows returns an expression that eval computes from the rows of a query. If the query is not correlated,
 // eval runs once.
@@ -23,7 +25,7 @@ func (c *compiler) overRows(t pgtype.Type, r *relation, eval func() value) *expr
 func (c *compiler) exists(q *pgparse.Query, sc *scope) *expr {
 	r := c.subquery(q, sc)
 	run := r.run
-	if s := r.simple; s != nil { // its columns do not matter
+	if s := r.simple; s != nil { // EXISTS need not evaluate the select list
 		run = func(yield func([]value) bool) bool { return s.from.run(func() bool { return yield(nil) }) }
 	}
 	return c.overRows(pgtype.Bool, r, func() value {
@@ -68,7 +70,7 @@ func (c *compiler) scalarSubquery(q *pgparse.Query, sc *scope) *expr {
 }
 
 // rowSubquery returns an expression for each column of a query that has at most one row. Evaluating the first
-// of them runs the query.
+// expression runs the query.
 func (c *compiler) rowSubquery(q *pgparse.Query, sc *scope) []*expr {
 	r := c.subquery(q, sc)
 	whole := c.overRows(pgtype.RecordType, r, func() value { return onlyRow(r) })
@@ -116,23 +118,23 @@ func (c *compiler) quantifiedSubquery(operator string, isAll bool, e *pgparse.Ex
 	if len(r.columns) != len(left) {
 		panic(errorf(pgparse.CodeSyntax, "subquery has %d columns, but is compared with %d", len(r.columns), len(left)))
 	}
-	r.isVolatile = r.isVolatile && len(r.uses) > 0 // otherwise it runs once
+	r.isVolatile = r.isVolatile && len(r.uses) > 0 // an uncorrelated subquery runs only once
 	return c.quantify(operator, isAll, left, &r)
 }
 
-// quantifier compares some values with each row of a relation. ANY looks for a row for which the test is
-// true, and ALL for one for which it is false.
+// quantifier evaluates ANY or ALL by comparing values with each row of a relation. ANY looks for a row for
+// which the test is true, and ALL for a row for which it is false.
 type quantifier struct {
 	compiler *compiler
 	rows     *relation
-	frame    *frame // has the row that test reads
+	frame    *frame // holds the row that test reads
 	test     *expr
 	isAll    bool
 
-	// If the rows are the same each time, they are kept.
-	isKept    bool
+	// The rows are cached if the relation is neither correlated nor volatile.
+	isCached  bool
 	all       [][]value
-	left      []*expr // if equal rows can be found by a hash: the operands of test
+	left      []*expr // the operands of test, if equal rows can be found by hashing
 	right     []*expr
 	set       *rowSet
 	withNulls [][]value
@@ -143,7 +145,7 @@ func (c *compiler) quantify(operator string, isAll bool, left []*expr, rows *rel
 	q := &quantifier{compiler: c, rows: rows, frame: newFrame(len(left)), isAll: isAll}
 	held, sets, right := make([]*expr, len(left)), make([]func(), len(left)), make([]*expr, len(left))
 	for i, col := range rows.columns {
-		held[i], sets[i] = hold(left[i])
+		held[i], sets[i] = shareEvaluation(left[i])
 		right[i] = slot(q.frame, i, col)
 	}
 	q.test = c.compareRows(operator, held, right)
@@ -173,7 +175,8 @@ func (c *compiler) quantify(operator string, isAll bool, left []*expr, rows *rel
 	return x
 }
 
-// isHashable reports whether values of two types are equal just if their keys as the first type are.
+// isHashable reports whether values of types a and b are equal exactly when their hash keys, encoded as type
+// a, are equal.
 func isHashable(a, b pgtype.Type) bool {
 	return a == b && a != pgtype.RecordType || isInteger(a) && isInteger(b) || isText(a) && isText(b)
 }
@@ -187,7 +190,7 @@ func (q *quantifier) each(yield func() bool) {
 		})
 		return
 	}
-	q.keep()
+	q.cacheRows()
 	q.eachOf(q.all, yield)
 }
 
@@ -201,14 +204,14 @@ func (q *quantifier) eachOf(rows [][]value, yield func() bool) {
 	}
 }
 
-// keep reads the rows, unless it has done so before.
-func (q *quantifier) keep() {
-	if q.isKept {
+// cacheRows reads and caches the rows on its first call. It also hashes them if the test allows that.
+func (q *quantifier) cacheRows() {
+	if q.isCached {
 		return
 	}
 	kept := q.compiler.newAccount()
 	q.all = collect(q.rows, kept)
-	q.isKept = true
+	q.isCached = true
 	if q.left == nil {
 		return
 	}
@@ -231,7 +234,7 @@ func hasNull(row []value) bool {
 
 func (q *quantifier) decide() value {
 	var result value = q.isAll
-	look := func() bool {
+	testRow := func() bool {
 		truth, ok := q.test.eval().(bool)
 		switch {
 		case !ok:
@@ -245,20 +248,20 @@ func (q *quantifier) decide() value {
 	}
 
 	if len(q.rows.uses) == 0 && !q.rows.isVolatile {
-		q.keep()
+		q.cacheRows()
 	}
 	if q.set == nil {
-		q.each(look)
+		q.each(testRow)
 		return result
 	}
 
 	q.values = evalAll(q.values, q.left)
 	if hasNull(q.values) {
-		q.eachOf(q.all, look)
+		q.eachOf(q.all, testRow)
 	} else if _, found := q.set.find(q.values); found {
 		return !q.isAll
 	} else {
-		q.eachOf(q.withNulls, look)
+		q.eachOf(q.withNulls, testRow)
 	}
 	return result
 }

@@ -8,21 +8,21 @@ import (
 	"aergo/sql/pgtype/numeric"
 )
 
-// summary lets the first table of a grouped join add up its rows before the join sees them.
+// summary lets the first table of a grouped join aggregate its rows before the join sees them.
 //
 // Rows that agree in every column that the rest of the query reads pass the same conditions, join the same
-// rows and land in the same groups. So one of them can stand for all, if it brings their counts, sums and
-// extremes along. For SELECT c.city, sum(o.amount) FROM orders o JOIN customers c ON c.id = o.customer
-// GROUP BY 1, the table adds up amount for each customer, and the join runs once for each customer.
+// rows and land in the same groups. So one such row can represent them all, if it carries their counts, sums
+// and extremes. For SELECT c.city, sum(o.amount) FROM orders o JOIN customers c ON c.id = o.customer GROUP BY
+// 1, the table sums amount for each customer, and the join runs once for each customer.
 type summary struct {
 	step     *step
 	request  Summary
-	tests    []*expr // those of the step that the table does not decide
-	measures []int   // for each aggregate, the index of its first measure; -1 if repeated rows cannot affect it
+	tests    []*expr // the step's conditions that the table does not apply itself
+	measures []int   // the index of each aggregate's first measure; -1 if duplicate rows cannot affect the aggregate
 }
 
-// leastSummedRows is the number of rows from which a summary is worth preparing.
-const leastSummedRows = 256
+// minSummaryRows is the smallest number of rows for which a summary is worth preparing.
+const minSummaryRows = 256
 
 // summarize returns the summary for the groups of a planned join, or nil if there is none.
 func (g *grouping) summarize(c *compiler, from *join) *summary {
@@ -31,7 +31,7 @@ func (g *grouping) summarize(c *compiler, from *join) *summary {
 	}
 	first := from.steps[0]
 	table, ok := first.table.(Summarizer)
-	if !ok || first.revision != nil || first.Method != "scan" && first.Method != "key" || first.Rows < leastSummedRows {
+	if !ok || first.revision != nil || first.Method != "scan" && first.Method != "key" || first.Rows < minSummaryRows {
 		return nil
 	}
 
@@ -93,8 +93,8 @@ func (s *summary) addAggregate(a *aggregate, table Summarizer, by *columnSet) bo
 	return a.distinct || name == "min" || name == "max"
 }
 
-// formulaOf returns an expression as a formula over the first table, or nil. Arithmetic on integers is none,
-// since it may overflow.
+// formulaOf returns x as a formula over the first table, or nil if that is not possible. Integer arithmetic
+// is excluded because it may overflow.
 func (s *summary) formulaOf(x *expr) *Formula {
 	switch {
 	case x.frame == s.step.frame && x.at < len(s.step.columns) && x.typ == s.step.columns[x.at].Type:
@@ -124,11 +124,12 @@ func numberFormula(v value) *Formula {
 	return nil
 }
 
-// maxSummaryBytes bounds a summary. Beyond it, rows hardly repeat.
+// maxSummaryBytes limits the size of a summary. A larger summary means that rows rarely repeat, so it would
+// save little.
 const maxSummaryBytes = 16 << 20
 
-// run is like join.run, but calls yield with the measures of the first table's rows. It reports whether the
-// table could add them up; if not, it has not called yield.
+// run is like join.run, but calls yield with the measures of the first table's rows. If the table cannot
+// summarize its rows, run returns false without calling yield.
 func (s *summary) run(from *join, yield func(measures []value)) bool {
 	first := s.step
 	if !passes(from.tests) {
@@ -141,7 +142,7 @@ func (s *summary) run(from *join, yield func(measures []value)) bool {
 
 	kept := from.compiler.newAccount()
 	defer kept.release()
-	kept.charge(min(s.request.MaxBytes, int(first.Rows)*keptRowBytes))
+	kept.charge(min(s.request.MaxBytes, int(first.Rows)*cachedRowBytes))
 	s.request.Request = Request{Values: first.frame.read, Terms: first.terms}
 	return must(first.table.(Summarizer).Summarize(s.request, values, func(row, measures []value) {
 		from.compiler.tick()
@@ -155,7 +156,7 @@ func (s *summary) run(from *join, yield func(measures []value)) bool {
 	}))
 }
 
-// feed adds the measures of some rows to the accumulator of the aggregate at an index.
+// feed adds the measures of a group of rows to the accumulator of the ith aggregate.
 func (s *summary) feed(i int, a *aggregate, acc *accumulator, measures []value, kept *account) {
 	if a.filter != nil && !isTrue(a.filter.eval()) {
 		return
@@ -181,7 +182,8 @@ func (s *summary) feed(i int, a *aggregate, acc *accumulator, measures []value, 
 	}
 }
 
-// total is a count, a sum or an average that is made of measures. For a sum, count only tells 0 from NULL.
+// total is a count, sum or average accumulated from the partial aggregates ([Measure]) that a table has
+// computed. For a sum, the field count only tells a sum of 0 from a sum of no values, which is NULL.
 type total struct {
 	sum   numeric.Number
 	count int64
@@ -209,7 +211,7 @@ func (t *total) result(a *aggregate) value {
 type columnSet struct {
 	step      *step
 	columns   []int
-	isUnknown bool // a subquery reads some
+	isUnknown bool // a subquery may read other columns
 }
 
 func (set *columnSet) add(x *expr) {
@@ -228,8 +230,9 @@ func (set *columnSet) add(x *expr) {
 	}
 }
 
-// addSteps adds what later steps read. Those of an optional side have no tests before they first run, but
-// their join has the conditions.
+// addSteps adds the columns that later steps of the join read. On the nullable side of an outer join,
+// conditions are not assigned to the steps until they first run, so the conditions of that whole side are
+// used instead.
 func (set *columnSet) addSteps(steps []*step) {
 	for _, s := range steps {
 		for _, x := range s.tests {

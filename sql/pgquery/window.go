@@ -9,21 +9,21 @@ import (
 
 // windows are the window functions of a SELECT.
 type windows struct {
-	frame       *frame // has their results for the current row
+	frame       *frame // holds the functions' results for the current row
 	named       []*pgparse.Window
 	calls       []*windowCall
-	isForbidden bool // in the part of the query that is being compiled
+	isForbidden bool // window functions are not allowed in the clause being compiled
 }
 
 // windowCall is a call with OVER. For each row it evaluates its inputs: the arguments, the filter of an
-// aggregate, and what it partitions and sorts by.
+// aggregate, and the PARTITION BY and ORDER BY expressions.
 type windowCall struct {
 	name      string
 	inputs    []*expr
 	arguments int
 	aggregate *aggregate // nil for a function such as rank
-	keys      []sortKey  // those of PARTITION BY, then those of ORDER BY
-	partition int        // how many belong to PARTITION BY
+	keys      []sortKey  // the PARTITION BY keys, then the ORDER BY keys
+	partition int        // the number of PARTITION BY keys
 	frame     windowFrame
 }
 
@@ -35,7 +35,8 @@ func isWindowFunction(name string) bool {
 	return false
 }
 
-// checkWindows compiles the windows of WINDOW. They give parameters their types even if nothing uses them.
+// checkWindows compiles the definitions in the WINDOW clause. Even unused definitions determine the types of
+// parameters.
 func (c *compiler) checkWindows(all *windows, sc *scope) {
 	all.isForbidden = true
 	c.guard(func() {
@@ -49,7 +50,8 @@ func (c *compiler) checkWindows(all *windows, sc *scope) {
 	all.isForbidden = false
 }
 
-// resolve returns a window with the clauses that it inherits. It may name the first n windows of WINDOW.
+// resolve returns w with the clauses that it inherits. w may refer only to the first n windows of the WINDOW
+// clause.
 func (all *windows) resolve(w *pgparse.Window, n int) pgparse.Window {
 	if w.Base == "" {
 		return *w
@@ -121,14 +123,14 @@ func (c *compiler) windowCall(e *pgparse.Expr, outer *scope) *expr {
 
 // typeWindowFunction converts the arguments of a function such as lag, in place, and describes its result.
 func (c *compiler) typeWindowFunction(name string, args []*expr) Column {
-	n, counter := len(args), 1 // the argument that is an integer
+	n, intArg := len(args), 1 // intArg is the index of the integer argument
 	result := Column{Type: pgtype.Int8, Mod: pgtype.NoMod}
 	fits, takesValue := n == 0, false
 	switch name {
 	case "percent_rank", "cume_dist":
 		result.Type = pgtype.Float8
 	case "ntile":
-		result.Type, fits, counter = pgtype.Int4, n == 1, 0
+		result.Type, fits, intArg = pgtype.Int4, n == 1, 0
 	case "lag", "lead":
 		fits, takesValue = n >= 1 && n <= 3, true
 	case "first_value", "last_value":
@@ -136,12 +138,12 @@ func (c *compiler) typeWindowFunction(name string, args []*expr) Column {
 	case "nth_value":
 		fits, takesValue = n == 2, true
 	}
-	if !fits || counter < n && args[counter].typ != pgtype.Unknown && !pgtype.CanCast(args[counter].typ, pgtype.Int4, pgtype.Implicit) {
+	if !fits || intArg < n && args[intArg].typ != pgtype.Unknown && !pgtype.CanCast(args[intArg].typ, pgtype.Int4, pgtype.Implicit) {
 		panic(errorf(codeUndefinedFunction, "function %s does not exist for these arguments", name))
 	}
 
-	if counter < n {
-		args[counter] = c.implicit(args[counter], pgtype.Int4)
+	if intArg < n {
+		args[intArg] = c.implicit(args[intArg], pgtype.Int4)
 	}
 	if n == 3 {
 		pair := []*expr{args[0], args[2]}
@@ -155,8 +157,8 @@ func (c *compiler) typeWindowFunction(name string, args []*expr) Column {
 	return result
 }
 
-// loop returns a loop that reads all rows of input, which sets the saved frames, and goes through them again
-// with the results of the functions. Rows come in the order of the last window.
+// loop returns a loop that buffers the saved frames for every row of input, and then replays the rows with
+// the results of the window functions. The rows come in the order of the last window that has sort keys.
 func (all *windows) loop(c *compiler, input loop, saved frames) loop {
 	return func(yield func() bool) bool {
 		kept := c.newAccount()
@@ -168,7 +170,7 @@ func (all *windows) loop(c *compiler, input loop, saved frames) loop {
 			rows = append(rows, saved.save(kept))
 			for i, w := range all.calls {
 				values = evalAll(values, w.inputs)
-				inputs[i] = append(inputs[i], kept.keep(values))
+				inputs[i] = append(inputs[i], kept.copyRow(values))
 			}
 			return true
 		})
@@ -198,13 +200,13 @@ func (all *windows) loop(c *compiler, input loop, saved frames) loop {
 	}
 }
 
-// partition is the inputs of the rows that a window function sees together, in their order.
+// partition holds the evaluated inputs of the rows in one window partition, in sort order.
 type partition struct {
 	rows   [][]value
-	peers  []int // the number of each row's group of peers: the rows that sort alike
-	starts []int // the first row of each such group, and then the number of rows
+	peers  []int // the index of each row's peer group (the rows that sort equal)
+	starts []int // the first row of each peer group, followed by len(rows)
 
-	// An aggregate goes on with its state while the frame only grows at its end.
+	// An aggregate's state is reused as long as the frame only grows at its end.
 	accumulator accumulator
 	from, to    int
 	last        value
@@ -264,7 +266,8 @@ func (w *windowCall) result(c *compiler, p *partition, i int) value {
 	return w.aggregateFrame(c, p, i)
 }
 
-// tile returns the bucket of the row i among n. The first buckets have one row more than the others.
+// tile returns the ntile bucket of row i among n rows. If the rows do not divide evenly, the first buckets
+// have one extra row.
 func tile(count value, i, n int64) value {
 	buckets, ok := count.(int64)
 	if !ok {

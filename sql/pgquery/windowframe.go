@@ -18,7 +18,8 @@ type frameBound struct {
 	kind   pgparse.BoundKind
 	offset *expr
 	count  int // the offset of ROWS and GROUPS
-	// For RANGE, limit moves the value of a row by the offset, and widen gives a value the type of the limit.
+	// For a RANGE bound, limit computes the boundary value by shifting a row's ORDER BY value by the offset,
+	// and widen converts an ORDER BY value to the type of that boundary.
 	limit, widen func(v value) value
 	compare      func(a, b value) int
 	isNegative   *expr
@@ -73,7 +74,7 @@ func (c *compiler) rangeBound(b *frameBound, t pgtype.Type, isDescending bool) {
 		if !isInteger(b.offset.typ) {
 			panic(unsupported("RANGE over %s with an offset of type %s", t, b.offset.typ))
 		}
-		wide, distance, zero = pgtype.Numeric, pgtype.Numeric, "0" // which cannot overflow
+		wide, distance, zero = pgtype.Numeric, pgtype.Numeric, "0" // numeric arithmetic cannot overflow
 	case t == pgtype.Numeric:
 		distance, zero = t, "0"
 	case t == pgtype.Float4, t == pgtype.Float8:
@@ -131,7 +132,8 @@ func (f *windowFrame) bounds(p *partition, i int) (from, to int) {
 	return from, max(from, f.locate(&f.end, p, i, 1))
 }
 
-// locate returns the first row at a bound if past is 0, and the first row after it if past is 1.
+// locate returns the index of the first row at the bound b if past is 0, and of the first row after b if past
+// is 1.
 func (f *windowFrame) locate(b *frameBound, p *partition, i, past int) int {
 	switch {
 	case b.kind == pgparse.UnboundedPreceding:
@@ -154,7 +156,7 @@ func (f *windowFrame) locate(b *frameBound, p *partition, i, past int) int {
 	})
 }
 
-// excludes reports whether EXCLUDE takes the row at out of the frame of row i.
+// excludes reports whether EXCLUDE removes the row with index at from the frame of row i.
 func (f *windowFrame) excludes(p *partition, i, at int) bool {
 	switch f.exclusion {
 	case "current":

@@ -10,21 +10,21 @@ import (
 // commonTable is a query that WITH names.
 type commonTable struct {
 	rows     *relation
-	isShared bool // its rows are kept, since it must run once however often it is read
-	// compile compiles the query again. It is nil for a change and for a recursive query.
-	compile func() *relation
-	isTaken bool // a join may have taken over the steps of rows
+	isShared bool // the rows are cached, because the query must run only once
+	// compile compiles the query again. It is nil for an INSERT, UPDATE or DELETE, and for a recursive query.
+	compile      func() *relation
+	isReferenced bool // a join may have taken over the steps of rows
 
-	isKept  bool
-	kept    [][]value
-	account *account
+	isCached bool
+	cached   [][]value
+	account  *account
 }
 
-// resets are the tables of a WITH whose rows depend on enclosing queries.
-type resets []*commonTable
+// correlatedTables lists the shared WITH queries whose rows depend on enclosing queries.
+type correlatedTables []*commonTable
 
-// before makes each run of a relation forget the rows of the tables.
-func (all resets) before(r *relation) {
+// resetBeforeRun makes r drop the tables' cached rows each time it runs.
+func (all correlatedTables) resetBeforeRun(r *relation) {
 	if len(all) == 0 {
 		return
 	}
@@ -32,7 +32,7 @@ func (all resets) before(r *relation) {
 	r.simple = nil
 	r.run = func(yield func([]value) bool) bool {
 		for _, t := range all {
-			t.isKept, t.kept = false, nil
+			t.isCached, t.cached = false, nil
 			t.account.release()
 		}
 		return run(yield)
@@ -40,7 +40,7 @@ func (all resets) before(r *relation) {
 }
 
 // with compiles the queries of a WITH.
-func (c *compiler) with(list []*pgparse.CommonTable, outer *scope, isTop bool) (varying resets) {
+func (c *compiler) with(list []*pgparse.CommonTable, outer *scope, isTop bool) (varying correlatedTables) {
 	if list != nil && c.common == nil {
 		c.common = map[*pgparse.CommonTable]*commonTable{}
 	}
@@ -59,7 +59,7 @@ func (c *compiler) with(list []*pgparse.CommonTable, outer *scope, isTop bool) (
 		case named.OwnUses > 0:
 			t.rows = c.recursive(named, outer)
 		default:
-			t.compile = func() *relation { return c.settle(c.query(named.Query, outer)) }
+			t.compile = func() *relation { return c.resolveUnknownColumns(c.query(named.Query, outer)) }
 			t.rows = t.compile()
 		}
 		t.rows.columns = rename(t.rows.columns, named.Columns, named.Name)
@@ -73,7 +73,8 @@ func (c *compiler) with(list []*pgparse.CommonTable, outer *scope, isTop bool) (
 	return varying
 }
 
-// rename returns columns of which the first visible ones have other names.
+// rename returns the columns with the given names applied to the first visible ones. It does not modify
+// columns.
 func rename(columns []Column, names []string, table string) []Column {
 	if names == nil {
 		return columns
@@ -91,42 +92,42 @@ func rename(columns []Column, names []string, table string) []Column {
 	return columns
 }
 
-// commonRows returns the rows of a query that WITH has named, for a place that reads them.
+// commonRows returns the relation for one reference to a WITH query.
 func (c *compiler) commonRows(named *pgparse.CommonTable) *relation {
 	t := c.common[named]
 	if t == nil {
 		panic(errorf(codeRecursion, "recursive reference to query %q must be in the part after UNION", named.Name))
 	}
 	c.use(t.rows.uses)
-	if !t.isShared && t.isTaken && t.compile != nil { // the place is compiled twice, as the operand of BETWEEN is
+	if !t.isShared && t.isReferenced && t.compile != nil { // the reference is compiled twice, as in the operand of BETWEEN
 		again := t.compile()
 		again.columns = t.rows.columns
 		return again
 	}
 	if !t.isShared {
-		t.isTaken = true
+		t.isReferenced = true
 		return t.rows
 	}
 	return &relation{columns: t.rows.columns, uses: t.rows.uses, run: func(yield func([]value) bool) bool {
-		if !t.isKept {
-			t.kept = collect(t.rows, t.account)
-			t.isKept = true
+		if !t.isCached {
+			t.cached = collect(t.rows, t.account)
+			t.isCached = true
 		}
-		return c.each(t.kept, yield)
+		return c.yieldRows(t.cached, yield)
 	}}
 }
 
-// checkRecursion refuses rows that depend on the last round of a recursive query, in a place where more rows
-// in that round could mean fewer results.
+// checkRecursion fails if r depends on the previous round of a recursive query. It is called for constructs
+// in which more input rows could mean fewer results; place names the construct in the error.
 func checkRecursion(r *relation, place string) *relation {
-	if slices.ContainsFunc(r.uses, func(f *frame) bool { return f.isRound }) {
+	if slices.ContainsFunc(r.uses, func(f *frame) bool { return f.isWorkingTable }) {
 		panic(errorf(codeRecursion, "recursive reference to a query must not appear within %s", place))
 	}
 	return r
 }
 
-// recursive compiles a query that reads itself. Each round reads the rows that the round before has added,
-// and rows are passed on as they are found, so that LIMIT ends a recursion which would go on for ever.
+// recursive compiles a recursive WITH query. Each round reads the rows that the previous round added. Rows
+// are emitted as they are found, so that LIMIT can end an infinite recursion.
 func (c *compiler) recursive(named *pgparse.CommonTable, outer *scope) *relation {
 	q := named.Query
 	switch {
@@ -140,18 +141,18 @@ func (c *compiler) recursive(named *pgparse.CommonTable, outer *scope) *relation
 
 	var first, next *relation
 	var last [][]value
-	round := frames{newFrame(0)} // stands for the rows of the last round, so that nothing is kept across rounds
+	round := frames{newFrame(0)} // represents the previous round's rows, so that nothing is cached across rounds
 	volatile := c.volatile
-	uses := c.record(func() frames {
+	uses := c.trackFrames(func() frames {
 		delete(c.common, named)
-		first = c.settle(c.query(q.Left, outer))
+		first = c.resolveUnknownColumns(c.query(q.Left, outer))
 		c.common[named] = &commonTable{rows: &relation{
-			columns: rename(first.columns, named.Columns, named.Name), uses: round, isLastRound: true,
-			run: func(yield func([]value) bool) bool { return c.each(last, yield) },
+			columns: rename(first.columns, named.Columns, named.Name), uses: round, isWorkingTable: true,
+			run: func(yield func([]value) bool) bool { return c.yieldRows(last, yield) },
 		}}
-		round[0].isRound = true
+		round[0].isWorkingTable = true
 		next = c.query(q.Right, outer)
-		round[0].isRound = false
+		round[0].isWorkingTable = false
 		return round
 	})
 
@@ -186,7 +187,7 @@ func (c *compiler) recurse(first, next *relation, last *[][]value, keepsAll bool
 					return true
 				}
 			}
-			added = append(added, newer.keep(row))
+			added = append(added, newer.copyRow(row))
 			return yield(row)
 		})
 		if !more || added == nil {

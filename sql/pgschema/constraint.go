@@ -14,7 +14,7 @@ import (
 	"aergo/table/value"
 )
 
-// Kind is the kind of a constraint, as pg_constraint has it.
+// Kind is the kind of a constraint, with the codes that pg_constraint uses.
 type Kind string
 
 // The kinds of constraint.
@@ -25,10 +25,10 @@ const (
 	Check      Kind = "c"
 )
 
-// Action says what a foreign key does when the row that it refers to is deleted or gets another key.
+// Action is the ON DELETE or ON UPDATE action of a foreign key.
 type Action string
 
-// The actions.
+// The referential actions.
 const (
 	NoAction   Action = ""
 	Restrict   Action = "RESTRICT"
@@ -44,9 +44,10 @@ type Constraint struct {
 	Columns []int
 	Rule    string // the ID of the rule that enforces it; empty if only the Postgres port does
 	Check   string // the condition of a check
-	IsIndex bool   // it was made by CREATE UNIQUE INDEX
+	IsIndex bool   // the constraint was made by CREATE UNIQUE INDEX
 	Comment string
-	// IsDeclared says that Check is in the dialect of Postgres, and not in the language of rules.
+	// IsDeclared is set if Check is written in Postgres' dialect rather than in the expression language of
+	// aergo's schema rules.
 	IsDeclared bool
 
 	Options
@@ -55,7 +56,7 @@ type Constraint struct {
 // Options are the parts of a constraint that need no conversion when they are stored.
 type Options struct {
 	Table string   `json:"table,omitempty"` // the ID of the table that a foreign key refers to
-	Key   []string `json:"key,omitempty"`   // the IDs of the columns there; nil for that table's key
+	Key   []string `json:"key,omitempty"`   // the IDs of the referenced columns; nil for that table's key
 
 	OnDelete     Action `json:"on delete,omitempty"`
 	OnUpdate     Action `json:"on update,omitempty"`
@@ -63,34 +64,37 @@ type Options struct {
 	IsDeferred   bool   `json:"deferred,omitempty"`
 }
 
-// ConstraintRecord is the note about a constraint. A rule that says everything needs none.
+// ConstraintRecord is the content of the schema note about a constraint. There is no note if the schema rule
+// that enforces the constraint already describes it completely.
 type ConstraintRecord struct {
 	Kind    Kind     `json:"kind"`
-	Columns []string `json:"columns,omitempty"` // IDs
+	Columns []string `json:"columns,omitempty"` // column IDs
 	Check   string   `json:"check,omitempty"`
 	IsIndex bool     `json:"index,omitempty"`
-	// HasRule says that a rule of the same name enforces the constraint. The note lapses with that rule.
+	// HasRule is set if a rule of the same name enforces the constraint. The note is ignored if that rule is
+	// missing.
 	HasRule bool `json:"rule,omitempty"`
 	Options
 }
 
-// Index is an index that is no Constraint.
+// Index is an index that is not represented as a Constraint.
 type Index struct {
 	Name     string
-	Columns  []int // of each element; -1 for an expression
+	Columns  []int // the column of each element; -1 for an expression
 	IsStored bool  // the schema declares an index of this name, which queries use
 	Comment  string
 	IndexRecord
 }
 
-// IndexRecord is the note about an index that has more than plain columns. Its expressions have the IDs of
-// columns in the note, and their names in an Index.
+// IndexRecord is the content of the schema note about an index that is more than a list of plain columns. Its
+// expressions refer to columns by ID in the note, and by name in an Index.
 type IndexRecord struct {
 	Method   string         `json:"method,omitempty"` // empty for btree
 	Elements []IndexElement `json:"elements"`
 	Where    string         `json:"where,omitempty"`
 	IsUnique bool           `json:"unique,omitempty"`
-	// HasIndex says that the schema declares an index of the same name. The note lapses with that index.
+	// HasIndex is set if the schema declares an index of the same name. The note is ignored if that index is
+	// missing.
 	HasIndex bool `json:"stored,omitempty"`
 }
 
@@ -100,10 +104,10 @@ type IndexElement struct {
 	Options string `json:"options,omitempty"` // such as DESC NULLS LAST
 }
 
-// IsUnique reports whether the constraint keeps two rows from having the same values.
+// IsUnique reports whether c is a primary key or a unique constraint.
 func (c *Constraint) IsUnique() bool { return c.Kind == PrimaryKey || c.Kind == Unique }
 
-// MaxNameBytes is the length at which Postgres cuts names.
+// MaxNameBytes is the length at which Postgres truncates names.
 const MaxNameBytes = 63
 
 // ChooseName returns the name that Postgres gives to an object of a table, such as orders_id_seq. It appends
@@ -111,8 +115,8 @@ const MaxNameBytes = 63
 func ChooseName(tableName string, columns []string, suffix string, isTaken func(name string) bool) string {
 	for n, label := 1, suffix; ; n, label = n+1, suffix+strconv.Itoa(n) {
 		first, second := tableName, strings.Join(columns, "_")
-		room := MaxNameBytes - len(label) - 1 - min(len(second), 1)
-		for len(first)+len(second) > room {
+		available := MaxNameBytes - len(label) - 1 - min(len(second), 1)
+		for len(first)+len(second) > available {
 			if len(first) > len(second) {
 				first = first[:len(first)-1]
 			} else {
@@ -194,7 +198,7 @@ func (t *Table) readRule(r *rule.Rule) {
 		return
 	}
 	c := &Constraint{Name: r.ID, Columns: columns, Rule: r.ID}
-	if strings.HasPrefix(r.ID, string(r.Kind)+" ") { // nobody has named it
+	if strings.HasPrefix(r.ID, string(r.Kind)+" ") { // the ID was generated, so the rule has no name
 		c.Name = ""
 	}
 
@@ -215,7 +219,7 @@ func (t *Table) readRule(r *rule.Rule) {
 		c.Kind, c.Table = ForeignKey, r.Table
 	case lang.RuleCheck:
 		c.Kind, c.Check = Check, r.Check.Renamed(func(id string) string { return t.Schema.Names(id)[0] })
-		if len(columns) == 1 && t.Columns[columns[0]].takePrecision(c.Check) {
+		if len(columns) == 1 && t.Columns[columns[0]].applyPrecisionCheck(c.Check) {
 			return
 		}
 	default:
@@ -231,8 +235,9 @@ func PrecisionCheck(column string, precision, scale int) string {
 		strings.Repeat("0", precision-scale)
 }
 
-// takePrecision reports whether a check is a PrecisionCheck, and then gives the column that precision.
-func (c *Column) takePrecision(check string) bool {
+// applyPrecisionCheck reports whether check has the form of a PrecisionCheck. If so, it sets the column's
+// precision and scale.
+func (c *Column) applyPrecisionCheck(check string) bool {
 	name, _, _ := strings.Cut(strings.TrimPrefix(check, "round("), ", ")
 	rest, isRounded := strings.CutPrefix(check, "round("+name+", ")
 	digits, zeros, isBounded := strings.Cut(rest, ") = "+name+" AND abs("+name+") < 1")
@@ -258,13 +263,13 @@ func (t *Table) readConstraintNote(name, text string) {
 		return
 	}
 
-	ruled := t.Constraint(name)
+	existing := t.Constraint(name)
 	switch {
-	case r.HasRule && ruled != nil && ruled.Kind == r.Kind && ruled.Table == r.Table && SameColumns(ruled.Columns, columns):
-		ruled.Columns, ruled.IsIndex, ruled.Options = columns, r.IsIndex, r.Options
-		ruled.Check = cmp.Or(check, ruled.Check)
-		ruled.IsDeclared = check != ""
-	case r.HasRule || ruled != nil:
+	case r.HasRule && existing != nil && existing.Kind == r.Kind && existing.Table == r.Table && SameColumns(existing.Columns, columns):
+		existing.Columns, existing.IsIndex, existing.Options = columns, r.IsIndex, r.Options
+		existing.Check = cmp.Or(check, existing.Check)
+		existing.IsDeclared = check != ""
+	case r.HasRule || existing != nil:
 	case r.Kind == Check && check != "", r.Kind == ForeignKey && len(r.Key) == len(columns) && len(columns) > 0:
 		t.addConstraint(&Constraint{Name: name, Kind: r.Kind, Columns: columns, Check: check, IsDeclared: check != "", Options: r.Options})
 	}

@@ -31,7 +31,7 @@ const (
 	ExtensionObject ObjectKind = "extension" // {}
 	SequenceObject  ObjectKind = "sequence"  // a Sequence that no column owns
 	EnumObject      ObjectKind = "enum"      // the list of labels
-	CommentObject   ObjectKind = "comment"   // the text; the name is a kind, a space and a name
+	CommentObject   ObjectKind = "comment"   // the text; the object's name is the subject's kind, a space and its name
 	ViewObject      ObjectKind = "view"      // only as the subject of a comment
 )
 
@@ -41,10 +41,10 @@ type Object struct {
 	Name, Definition string
 }
 
-// Public is the schema of the objects whose names state none.
+// Public is the schema of objects with unqualified names.
 const Public = "public"
 
-// StoredName returns the name under which a repository has an object of a schema.
+// StoredName returns the name under which a repository stores an object of a schema.
 func StoredName(schema, name string) string {
 	if schema == "" || schema == Public {
 		return name
@@ -52,7 +52,7 @@ func StoredName(schema, name string) string {
 	return schema + "." + name
 }
 
-// QuoteStored returns a stored name as a statement writes it.
+// QuoteStored returns a stored name as an SQL identifier, quoted where necessary.
 func QuoteStored(name string) string {
 	parts := strings.SplitN(name, ".", 2)
 	for i := range parts {
@@ -61,7 +61,7 @@ func QuoteStored(name string) string {
 	return strings.Join(parts, ".")
 }
 
-// Database reads the definitions in one state, and caches them. It is for one goroutine.
+// Database reads and caches the definitions in one state. It is not safe for concurrent use.
 type Database struct {
 	ctx    context.Context
 	source sqlquery.Source
@@ -70,11 +70,12 @@ type Database struct {
 	branch  string
 	tables  map[string]*Table
 	all     []*Table       // nil until it is read
-	objects []Object       // likewise
-	enums   []*pgtype.Enum // likewise
+	objects []Object       // nil until it is read
+	enums   []*pgtype.Enum // nil until it is read
 }
 
-// Open returns the definitions in the state that the empty revision has in ctx. It reads nothing yet.
+// Open returns a Database for the current state, which is the state that source reads under ctx when no
+// revision is given. Definitions are read on demand.
 func Open(ctx context.Context, source sqlquery.Source) *Database {
 	return &Database{ctx: ctx, source: source, reader: source.Reader(), tables: map[string]*Table{}}
 }
@@ -94,8 +95,8 @@ func (d *Database) Branch() (string, error) {
 	return d.branch, nil
 }
 
-// Table returns the table of a name, or nil if there is none. A table whose schema states no columns or no
-// key has no Columns.
+// Table returns the named table, or nil if there is none. If the table's schema declares no columns or no
+// key, Columns is empty.
 func (d *Database) Table(name string) (*Table, error) {
 	if t, ok := d.tables[name]; ok {
 		return t, nil
@@ -123,7 +124,7 @@ func (d *Database) Table(name string) (*Table, error) {
 	return t, nil
 }
 
-// TableByID is Table for the ID of a table.
+// TableByID is like Table, but takes the ID of the table.
 func (d *Database) TableByID(id string) (*Table, error) {
 	state, err := d.reader.State(d.ctx, "")
 	if err != nil {
@@ -132,7 +133,8 @@ func (d *Database) TableByID(id string) (*Table, error) {
 	return d.Table(state.Schemas(d.ctx).TableName(id))
 }
 
-// Tables returns all tables that may be read, sorted by name. It leaves out aergo's own, such as ObjectTable.
+// Tables returns all tables that the caller may read, sorted by name. It omits internal tables such as
+// ObjectTable.
 func (d *Database) Tables() ([]*Table, error) {
 	if d.all != nil {
 		return d.all, nil
@@ -162,7 +164,7 @@ func (d *Database) Tables() ([]*Table, error) {
 type Reference struct {
 	From *Table
 	*Constraint
-	To []int // the columns that it refers to
+	To []int // the referenced columns
 }
 
 // ReferencedColumns returns the columns of t that a foreign key refers to, and reports whether they exist.
@@ -174,7 +176,7 @@ func (t *Table) ReferencedColumns(c *Constraint) ([]int, bool) {
 	return columns, ok && len(columns) == len(c.Columns)
 }
 
-// ReferencesTo returns the foreign keys that refer to a table of this database, including its own.
+// ReferencesTo returns the foreign keys that refer to t, including self-references.
 func (d *Database) ReferencesTo(t *Table) ([]Reference, error) {
 	if !t.IsReferenced {
 		return nil, nil
@@ -277,11 +279,12 @@ func (t *Table) sequences() (all []OwnedSequence) {
 	return all
 }
 
-// Sequence returns the sequence of a name. Its Sequence is nil if there is none.
+// Sequence returns the named sequence. The result's Sequence field is nil if there is none.
 func (d *Database) Sequence(name string) (OwnedSequence, error) {
 	isNamed := func(s OwnedSequence) bool { return s.Name == name }
 
-	// Most names begin with that of their table, which spares each INSERT reading all schemas.
+	// Most sequence names begin with the name of their table. Try that table first, so that an INSERT need
+	// not read all schemas.
 	for end := len(name); end > 0; end = strings.LastIndexByte(name[:end], '_') {
 		if t, _ := d.Table(name[:end]); t != nil {
 			if at := slices.IndexFunc(t.sequences(), isNamed); at >= 0 {

@@ -40,8 +40,8 @@ func (d *Database) Enum(t pgtype.Type) (*pgtype.Enum, error) {
 	return nil, err
 }
 
-// LinkEnums gives the columns of enum types their definitions. A column holds texts if its type is missing,
-// as after a merge with a branch that has dropped the type.
+// LinkEnums sets the Enum of each column of an enum type, using find. If the type is missing, as after a
+// merge with a branch that dropped it, the column becomes a text column.
 func (t *Table) LinkEnums(find func(pgtype.Type) (*pgtype.Enum, error)) (err error) {
 	for i := range t.Columns {
 		c := &t.Columns[i]
@@ -70,7 +70,7 @@ func (t *Table) LinkEnums(find func(pgtype.Type) (*pgtype.Enum, error)) (err err
 	return nil
 }
 
-// The TypeNote of an enum column is one of these, followed by the stored name of the type.
+// The TypeNote of an enum column is one of these prefixes, followed by the stored name of the type.
 const (
 	enumPrefix      = "enum "
 	enumArrayPrefix = "enum[] "
@@ -86,7 +86,7 @@ func (c *Column) TypeNoteText() string {
 	case c.Enum != nil:
 		return enumArrayPrefix + c.Enum.Name
 	case c.Type == pgtype.BPChar && c.Mod < 0:
-		return "bpchar" // character alone has a length of 1
+		return "bpchar" // plain "character" would mean character(1)
 	}
 	return c.Type.Format(c.Mod)
 }
@@ -99,28 +99,28 @@ func (c *Column) readTypeNote(text string) {
 	} else if name, ok := strings.CutPrefix(text, enumArrayPrefix); ok {
 		declared.Enum, declared.Type = pgtype.NewEnum(name, nil), pgtype.EnumType(name).Array()
 	} else if text != "" {
-		declared.Type, declared.Mod, _ = pgtype.ParseType(text) // 0 for a type that a later release has added
+		declared.Type, declared.Mod, _ = pgtype.ParseType(text) // 0 for a type that this release does not know
 	}
 	if declared.Type != 0 && declared.Type.Storage() == c.Storage {
 		c.Type, c.Mod, c.Enum, c.IsDeclared = declared.Type, declared.Mod, declared.Enum, true
 	}
 }
 
-// TypeName returns the type of a column, without its modifier, as a cast writes it.
+// TypeName returns the name of a column's type, without its modifier, for use in a cast.
 func (c *Column) TypeName() string {
 	switch {
 	case c.Type.IsEnum():
 		return QuoteStored(c.Enum.Name)
 	case c.Enum != nil:
 		return QuoteStored(c.Enum.Name) + "[]"
-	case c.Type.Scalar() == pgtype.BPChar: // character alone has a length of 1
+	case c.Type.Scalar() == pgtype.BPChar: // plain "character" would mean character(1)
 		return strings.Replace(c.Type.String(), "character", "bpchar", 1)
 	}
 	return c.Type.String()
 }
 
-// ReplaceTypes returns an expression or a query with other names for the types of its casts. replace gets the
-// stored name that an enum type would have, and returns "" to keep it.
+// ReplaceTypes renames the types in the casts of an expression or a query. replace receives the stored name
+// that an enum type would have, and returns the new name, or "" to keep the old one.
 func ReplaceTypes(text string, replace func(name string) string) string {
 	if !strings.Contains(text, "::") && !strings.Contains(strings.ToLower(text), "cast") {
 		return text
@@ -128,7 +128,7 @@ func ReplaceTypes(text string, replace func(name string) string) string {
 	c, _ := lexer.Postgres.Cursor(text)
 	var out strings.Builder
 	copied := 0
-	isCast := []bool{false} // for each open bracket
+	isCast := []bool{false} // for each open parenthesis, whether it belongs to a CAST
 	for ; c.Pos < len(c.Tokens)-1; c.Pos++ {
 		token, before, top := c.Next(), c.Peek(-1).Word, len(isCast)-1
 		switch {
@@ -141,7 +141,7 @@ func ReplaceTypes(text string, replace func(name string) string) string {
 			if c.Peek(1).Word == "." {
 				c.Pos += 2
 				name = StoredName(name, nameOf(c.Peek(0)))
-			} else if _, _, err := pgtype.ParseType(name); err == nil { // built-in types hide the user's
+			} else if _, _, err := pgtype.ParseType(name); err == nil { // built-in types shadow user types
 				continue
 			}
 			if other := replace(name); other != "" {

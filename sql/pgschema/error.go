@@ -21,7 +21,7 @@ const (
 	CodeColumnReference = "42P10"
 )
 
-// Error is a violated constraint, with the names that clients read from the fields of an error.
+// Error is a constraint violation, with the fields that a Postgres error response carries.
 type Error struct {
 	Code, Message, Detail     string
 	Table, Column, Constraint string
@@ -29,10 +29,10 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Message }
 
-// SQLState returns the code by which clients tell errors apart.
+// SQLState returns the SQLSTATE code of the error.
 func (e *Error) SQLState() string { return e.Code }
 
-// maxShownBytes bounds a value in the detail of an error.
+// maxShownBytes limits the length of a value in the detail of an error.
 const maxShownBytes = 64
 
 // showValues returns the values of some columns of a row, with commas between them.
@@ -51,7 +51,7 @@ func (t *Table) showValues(env *pgtype.Env, columns []int, row []pgtype.Value) s
 	return strings.Join(all, ", ")
 }
 
-// List returns the names of some columns as a statement writes them.
+// List returns the names of the given columns as a comma-separated list of SQL identifiers.
 func (t *Table) List(columns []int) string {
 	names := t.Names(columns)
 	for i, name := range names {
@@ -60,7 +60,7 @@ func (t *Table) List(columns []int) string {
 	return strings.Join(names, ", ")
 }
 
-// DescribeKey returns the beginning of a detail about some columns of a row: Key (id)=(7).
+// DescribeKey returns the start of an error detail about some columns of a row, such as Key (id)=(7).
 func (t *Table) DescribeKey(env *pgtype.Env, columns []int, row []pgtype.Value) string {
 	return "Key (" + t.List(columns) + ")=(" + t.showValues(env, columns, row) + ")"
 }
@@ -117,8 +117,8 @@ func (t *Table) Violation(env *pgtype.Env, c *Constraint, row []pgtype.Value) er
 	return e
 }
 
-// RefusalOf returns the words with which a rule has refused a write, without the table before them. It
-// returns "" for any other error.
+// RefusalOf returns the message with which a rule refused a write, without the leading table name. It returns
+// "" for any other error.
 func RefusalOf(err error) string {
 	if !errors.Is(err, edit.ErrBreaksRule) {
 		return ""
@@ -128,26 +128,26 @@ func RefusalOf(err error) string {
 	return words
 }
 
-// The words of rules about references. They are a part of blocks, so they never change.
+// The messages with which reference rules refuse a write. Blocks store them, so they never change.
 const (
-	wordsNoRow      = "there is no row in "
-	wordsReferredTo = "other rows refer to this one"
+	refusalNoRow      = "there is no row in "
+	refusalReferredTo = "other rows refer to this one"
 )
 
 // BreaksReference reports whether a write was refused because of a reference to or from its row.
 func BreaksReference(err error) bool {
-	words := RefusalOf(err)
-	return words == wordsReferredTo || strings.HasPrefix(words, wordsNoRow)
+	refusal := RefusalOf(err)
+	return refusal == refusalReferredTo || strings.HasPrefix(refusal, refusalNoRow)
 }
 
 // BrokenBy returns the constraint for which a write was refused, or nil.
 func (t *Table) BrokenBy(err error) *Constraint {
-	words := RefusalOf(err)
+	refusal := RefusalOf(err)
 	at := slices.IndexFunc(t.Constraints, func(c *Constraint) bool {
 		if c.Kind == PrimaryKey {
 			return errors.Is(err, table.ErrRowExists)
 		}
-		return c.Rule != "" && t.isAbout(c, words)
+		return c.Rule != "" && t.matchesRefusal(c, refusal)
 	})
 	if at < 0 {
 		return nil
@@ -155,10 +155,10 @@ func (t *Table) BrokenBy(err error) *Constraint {
 	return t.Constraints[at]
 }
 
-// isAbout reports whether the words of a refusal are those of a constraint's rule.
-func (t *Table) isAbout(c *Constraint, words string) bool {
+// matchesRefusal reports whether a refusal message comes from the rule that enforces c.
+func (t *Table) matchesRefusal(c *Constraint, refusal string) bool {
 	namesColumns := func(before, after string) bool {
-		list, ok := strings.CutPrefix(words, before)
+		list, ok := strings.CutPrefix(refusal, before)
 		names := strings.Split(strings.TrimSuffix(list, after), " and ")
 		return ok && slices.Equal(slices.Sorted(slices.Values(names)), slices.Sorted(slices.Values(t.Names(c.Columns))))
 	}
@@ -166,15 +166,15 @@ func (t *Table) isAbout(c *Constraint, words string) bool {
 	case Unique:
 		return namesColumns("there is a row with this ", " already")
 	case ForeignKey:
-		return namesColumns(wordsNoRow+c.Table+" with this ", "")
+		return namesColumns(refusalNoRow+c.Table+" with this ", "")
 	}
 	return slices.ContainsFunc([]string{c.Rule, "check (" + c.Check + ")"}, func(label string) bool {
-		return words == label+" does not hold" || strings.HasPrefix(words, label+": ")
+		return refusal == label+" does not hold" || strings.HasPrefix(refusal, label+": ")
 	})
 }
 
-// Explain turns the refusal of a write into the error of Postgres, and returns other errors unchanged. row
-// is the new row, or the old one of a deletion. It may be nil.
+// Explain converts the refusal of a write into the corresponding Postgres error, and returns other errors
+// unchanged. row is the new row, or the old row for a deletion. It may be nil.
 func (t *Table) Explain(env *pgtype.Env, err error, row []pgtype.Value) error {
 	if err == nil {
 		return nil
@@ -183,17 +183,17 @@ func (t *Table) Explain(env *pgtype.Env, err error, row []pgtype.Value) error {
 		return t.Violation(env, c, row)
 	}
 
-	words := RefusalOf(err)
-	if name, ok := strings.CutSuffix(words, " is required"); ok && t.Column(name) >= 0 {
+	refusal := RefusalOf(err)
+	if name, ok := strings.CutSuffix(refusal, " is required"); ok && t.Column(name) >= 0 {
 		return t.nullError(env, name, row)
 	}
-	if words == wordsReferredTo {
+	if refusal == refusalReferredTo {
 		return &Error{Code: CodeForeignKey, Table: t.Name, Message: fmt.Sprintf("update or delete on table %q violates a foreign key constraint", t.Name)}
 	}
 	return err
 }
 
-// describeValues is DescribeKey for the values of those columns alone.
+// describeValues is like DescribeKey, but takes only the values of the given columns instead of a whole row.
 func (t *Table) describeValues(env *pgtype.Env, columns []int, values []pgtype.Value) string {
 	row := make([]pgtype.Value, len(t.Columns))
 	for i, at := range columns {
@@ -211,7 +211,8 @@ func (t *Table) NotPresent(env *pgtype.Env, r Reference, values []pgtype.Value) 
 	}
 }
 
-// StillReferenced returns the error for values that have left t while a foreign key refers to them.
+// StillReferenced returns the error for key values that were removed from t while a foreign key still refers
+// to them.
 func (t *Table) StillReferenced(env *pgtype.Env, r Reference, values []pgtype.Value) error {
 	return &Error{
 		Code: CodeForeignKey, Table: r.From.Name, Constraint: r.Name,

@@ -12,18 +12,20 @@ import (
 	"aergo/table/value"
 )
 
-// The topics of notes. A note about a column is named after the column's ID, and expressions name columns by
-// their IDs, so a rename changes no note. A note counts only while what it describes is there: that of a
-// dropped column returns with the column, and a declared type lapses if another command gives the column a
-// storage type that does not fit it. So a merge or a revert needs to know nothing about notes.
+// The topics of schema notes. A note about a column is named after the column's ID, and expressions refer to
+// columns by ID, so a rename changes no note.
+//
+// A note is ignored while its subject is missing. The notes of a dropped column apply again if the column is
+// restored, and a declared type is ignored if another command gives the column an incompatible storage type.
+// So merges and reverts need not know about notes.
 const (
-	// Of the table:
-	CommentNote    = "comment"    // also of a column
+	// Notes about the table:
+	CommentNote    = "comment"    // also used for a column
 	KeyNote        = "key"        // the name of the primary key
 	OrderNote      = "order"      // present if the key columns keep their places, instead of coming first
 	ReferencedNote = "referenced" // present if a foreign key without a rule may refer to the table
 
-	// Of a column:
+	// Notes about a column:
 	TypeNote      = query.TypeNote // see Column.TypeNoteText
 	DefaultNote   = "default"      // an expression; a constant is a rule instead
 	LiteralNote   = "literal"      // see LiteralNoteText
@@ -31,21 +33,22 @@ const (
 	IdentityNote  = "identity"     // an Identity
 	SequenceNote  = "sequence"     // a Sequence, in JSON
 
-	// Of a name:
+	// Notes about a named constraint or index:
 	ConstraintNote = "constraint" // a ConstraintRecord, in JSON
 	IndexNote      = "index"      // an IndexRecord, in JSON
 	RemarkNote     = "remark"     // the comment of a constraint or an index
 )
 
-// NoteName returns the name of the note about a column's ID or about a name.
+// NoteName returns the name of a note about subject, which is a column's ID or the name of a constraint or an
+// index.
 func NoteName(topic, subject string) string { return topic + "." + subject }
 
-// Encode returns a record as a note holds it.
+// Encode returns a record as JSON text, for storing in a note.
 func Encode(record any) string {
 	var text strings.Builder
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(record) // records have only texts, numbers and lists
+	_ = encoder.Encode(record) // cannot fail: records hold only plain JSON values
 	return strings.TrimSpace(text.String())
 }
 
@@ -73,9 +76,10 @@ func (t *Table) readColumnNotes(c *Column) {
 	}
 }
 
-// LiteralNoteText returns the LiteralNote of a column whose default rule has the number enc. Postgres shows
-// such a default as its literal, so '0' stays '0'::numeric where the rule has 0.00. Frameworks compare that
-// text with their models. The note begins with the rule's number, and lapses if that changes.
+// LiteralNoteText returns the text of a [LiteralNote], which records how a column's numeric default was
+// written. enc is the encoded number in the column's default rule. Postgres shows such a default as it was
+// written, for example '0'::numeric where the rule has 0.00, and frameworks compare that text with their
+// models. The note begins with the number in enc, and is ignored if the rule's number changes.
 func LiteralNoteText(enc []byte, literal string) string {
 	return string(value.AppendPlain(nil, enc)) + " " + literal
 }
@@ -110,8 +114,8 @@ func (c *Column) DefaultText(enc []byte) string {
 	return lexer.Literal(text) + "::" + c.TypeName()
 }
 
-// StoreExpression returns an expression over the table's columns as a note holds it, and the columns that it
-// names.
+// StoreExpression converts an expression over the table's columns to the form stored in notes, with column
+// IDs in place of names. It also returns the columns that the expression refers to.
 func (t *Table) StoreExpression(text string) (stored string, columns []int) {
 	stored = replaceNames(text, func(token lexer.Token) (string, bool) {
 		name := token.Word
@@ -130,8 +134,8 @@ func (t *Table) StoreExpression(text string) (stored string, columns []int) {
 	return stored, columns
 }
 
-// showExpression reverses StoreExpression, with the names that the columns have now. It reports whether all
-// of them still exist.
+// showExpression reverses StoreExpression, using the current names of the columns. It reports whether all the
+// columns still exist.
 func (t *Table) showExpression(stored string) (text string, columns []int, ok bool) {
 	var out strings.Builder
 	from := 0
@@ -152,10 +156,10 @@ func (t *Table) showExpression(stored string) (text string, columns []int, ok bo
 	return out.String() + stored[from:], columns, true
 }
 
-// replaceNames replaces the tokens of an expression that can be columns. A name is none if it begins a call
-// or a typed literal, belongs to the type of a cast, or is the field of EXTRACT.
+// replaceNames calls replace for each token of an expression that could be a column name, and substitutes the
+// result. It skips names that begin a call or a typed literal, the types of casts, and the field of EXTRACT.
 func replaceNames(text string, replace func(lexer.Token) (string, bool)) string {
-	c, _ := lexer.Postgres.Cursor(text) // the text has been parsed
+	c, _ := lexer.Postgres.Cursor(text) // cannot fail: the text has already been parsed
 	var out strings.Builder
 	from := 0
 	for ; c.Next().Kind != lexer.End; c.Pos++ {

@@ -39,8 +39,8 @@ func SequenceOf(expression string) string {
 
 const codeExhausted = "2200H"
 
-// NextValue draws a value from a sequence. script has the rows whose keys the value should avoid, and may be
-// nil.
+// NextValue returns the next value of a sequence. If script is not nil and the sequence's column is the whole
+// key of its table, NextValue skips the values for which script already sees a row.
 func (d *Database) NextValue(s OwnedSequence, script *edit.Script) (int64, error) {
 	branch, err := d.Branch()
 	if err != nil {

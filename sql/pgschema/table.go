@@ -1,9 +1,10 @@
-// Package pgschema presents the schemas of a repository as Postgres has them: columns with declared types and
+// Package pgschema presents the schemas of a repository in Postgres' terms: columns with declared types and
 // defaults, named constraints, indexes, sequences and comments.
 //
-// Whatever blocks can enforce is a part of the schema itself: the key, the storage types, and the rules for
-// NOT NULL, UNIQUE, references, constant defaults and simple checks. It therefore holds for every writer and
-// after every merge. The rest is in the schema's notes (see notes.go), and holds over the Postgres port.
+// Everything that blocks can enforce is part of the schema itself: the key, the storage types, and the rules
+// for NOT NULL, UNIQUE, references, constant defaults and simple checks. These therefore hold for every
+// writer and after every merge. The rest is stored in the schema's notes (see notes.go), and is enforced over
+// the Postgres port.
 //
 // The package only reads. Package pgdefine changes definitions.
 package pgschema
@@ -23,13 +24,13 @@ import (
 // Table is the definition of a table.
 type Table struct {
 	Name   string
-	ID     string        // the table's first name; set only by a Database
-	Schema *table.Schema // nil if the table has none
+	ID     string        // the name with which the table was created; set only by a Database
+	Schema *table.Schema // nil if the table has no schema
 
 	Columns     []Column // in the order of SELECT *
 	Key         []int    // the columns of the stored key, which may be hidden
 	Constraints []*Constraint
-	Indexes     []*Index // except those of unique constraints
+	Indexes     []*Index // excludes the indexes of unique constraints
 	Comment     string
 
 	IsReferenced bool // other tables may have foreign keys to it
@@ -48,20 +49,20 @@ const (
 // Column is a column of a table.
 type Column struct {
 	Name    string
-	ID      string // the field in stored rows
+	ID      string // the name of the column's field in stored rows
 	Storage value.Type
 	Type    pgtype.Type
 	Mod     pgtype.Mod
-	Enum    *pgtype.Enum // of Type or its elements; it has no labels before LinkEnums
+	Enum    *pgtype.Enum // the enum of Type or of its elements; has no labels before LinkEnums
 
-	IsDeclared bool // a definition has stated Type; otherwise it follows from Storage
+	IsDeclared bool // Type was declared, rather than derived from Storage
 	IsHidden   bool // the generated key of a table without a primary key
 	NotNull    bool
 
 	Default   string // an expression; an identity column calls nextval
 	Generated string // an expression over the row
 	Identity  Identity
-	Sequence  *Sequence // that the column owns
+	Sequence  *Sequence // the sequence that the column owns, if any
 	Comment   string
 }
 
@@ -134,10 +135,11 @@ func (t *Table) IDs(columns []int) (ids []string) {
 	return ids
 }
 
-// HasPrimaryKey reports whether the stored key is one that clients see.
+// HasPrimaryKey reports whether the table's stored key is visible to clients, rather than generated and
+// hidden.
 func (t *Table) HasPrimaryKey() bool { return len(t.Key) > 0 && !t.Columns[t.Key[0]].IsHidden }
 
-// Constraint returns the constraint or unique index of a name, or nil.
+// Constraint returns the named constraint or unique index, or nil.
 func (t *Table) Constraint(name string) *Constraint {
 	for _, c := range t.Constraints {
 		if c.Name == name {
@@ -147,8 +149,8 @@ func (t *Table) Constraint(name string) *Constraint {
 	return nil
 }
 
-// Arbiters returns the unique constraints that an ON CONFLICT is about: those on exactly the given columns,
-// the constraint of the given name, or all of them if neither is given.
+// Arbiters returns the unique constraints that an ON CONFLICT clause selects: the constraints on exactly the
+// given columns, the named constraint, or all unique constraints if neither is given.
 func (t *Table) Arbiters(columns []int, constraint string) ([]*Constraint, error) {
 	var found []*Constraint
 	for _, c := range t.Constraints {

@@ -26,8 +26,8 @@ func (d *Database) Views() (all []View, err error) {
 	return all, err
 }
 
-// eachRecord calls fn with the key and a text field of each row of one of aergo's own tables. It skips
-// malformed rows, which any writer can make.
+// eachRecord calls fn with the key and a text field of each row of an internal table. It skips malformed
+// rows, which any writer can create.
 func (d *Database) eachRecord(tableName, field string, fn func(key []rowkey.Component, text string)) error {
 	stored, err := d.reader.Table(d.ctx, tableName, "")
 	if errors.Is(err, query.ErrNoTable) || err != nil && d.reader.Repository().CheckCanRead(tableName) != nil {
@@ -62,13 +62,15 @@ func (v View) Tables() (names []string) {
 	return names
 }
 
-// ReplaceTables returns the view's query with other names for its tables. replace gets a stored name, and
-// returns "" to keep it. It works on tokens, since the query may be in either dialect of SQL.
+// ReplaceTables returns the view's query with its tables renamed. replace receives a stored name, and returns
+// the new name, or "" to keep the old one. The function works on tokens, because the query may be in either
+// SQL dialect.
 func (v View) ReplaceTables(replace func(name string) string) string {
 	return v.replaceTables(func(name string, _ lexer.Cursor) string { return replace(name) })
 }
 
-// Redirect returns the view's query with another source in place of a table, under the table's name.
+// Redirect returns the view's query with each reference to the table tableName replaced by the SQL text
+// source. Where the reference has no alias, the table's name becomes the alias.
 func (v View) Redirect(tableName, source string) string {
 	return v.replaceTables(func(name string, c lexer.Cursor) string {
 		switch next := c.Peek(1); {
@@ -81,13 +83,13 @@ func (v View) Redirect(tableName, source string) string {
 	})
 }
 
-// replaceTables is ReplaceTables with a cursor at the last token of each name.
+// replaceTables is like ReplaceTables, but also passes replace a cursor at the last token of each name.
 func (v View) replaceTables(replace func(name string, at lexer.Cursor) string) string {
 	c, _ := lexer.Postgres.Cursor(v.Query)
 	common := commonTables(c)
 	var out strings.Builder
 	copied := 0
-	inFrom := []bool{false} // for each open bracket
+	inFrom := []bool{false} // for each open bracket, whether the cursor is in a FROM clause
 	for ; c.Pos < len(c.Tokens)-1; c.Pos++ {
 		token, before, top := c.Next(), c.Peek(-1).Word, len(inFrom)-1
 		startsItem := inFrom[top] && slices.Contains([]string{"from", "join", ",", "(", "only"}, before)
@@ -125,14 +127,14 @@ func (v View) replaceTables(replace func(name string, at lexer.Cursor) string) s
 
 func nameOf(t lexer.Token) string { return cmp.Or(t.Word, t.Unquoted()) }
 
-// commonTables returns the names that WITH gives anywhere in a query.
+// commonTables returns the names of the WITH queries anywhere in a query.
 func commonTables(c lexer.Cursor) (names []string) {
 	for ; c.Pos < len(c.Tokens); c.Pos++ {
 		if !c.Has("as", "(") && !c.Has("as", "materialized") && !c.Has("as", "not") {
 			continue
 		}
 		back := -1
-		if c.Peek(back).Word == ")" { // the names of its columns
+		if c.Peek(back).Word == ")" { // skip the column list
 			for c.Pos+back > 0 && c.Peek(back).Word != "(" {
 				back--
 			}

@@ -8,11 +8,11 @@ import (
 	"aergo/sql/pgquery"
 )
 
-// prefix is the terms that fix the first columns of a key or an index, and those that bound the next one. It
-// has indexes of terms.
+// prefix holds the indexes of the terms that fix the leading columns of a key or an index, and of the terms
+// that bound the next column.
 type prefix struct {
-	equal     []int // with = or "in"
-	low, high int   // -1 for none
+	equal     []int // the terms with = or "in"
+	low, high int   // the terms for the lower and upper bound; -1 for none
 }
 
 func (p prefix) terms() []int {
@@ -36,7 +36,7 @@ func (t *storedTable) prefixOf(terms []pgquery.Term, columns []int) prefix {
 		}
 		at := find("=")
 		hasList := slices.ContainsFunc(p.equal, func(i int) bool { return terms[i].Operator == "in" })
-		if at < 0 && !hasList { // two lists would multiply
+		if at < 0 && !hasList { // a second list would multiply the number of ranges
 			at = find("in")
 		}
 		if at < 0 {
@@ -48,11 +48,12 @@ func (t *storedTable) prefixOf(terms []pgquery.Term, columns []int) prefix {
 	return p
 }
 
-// guessedListLength is that of the list of an IN.
+// guessedListLength is the assumed number of values in an IN list.
 const guessedListLength = 10
 
-// rows guesses how many of some rows have a prefix. isUnique says that its equalities leave one row each.
-func (p prefix) rows(all float64, terms []pgquery.Term, isUnique bool) float64 {
+// estimateRows estimates how many of all rows match the prefix. isUnique means that each combination of the
+// fixed values matches at most one row.
+func (p prefix) estimateRows(all float64, terms []pgquery.Term, isUnique bool) float64 {
 	rows, lists := all, 1.0
 	for _, i := range p.equal {
 		rows = math.Cbrt(rows)
@@ -76,20 +77,20 @@ type access struct {
 	key     prefix
 	index   *tableIndex // nil for none
 	indexed prefix
-	words   int // the term that an index of words serves; -1 for none
+	words   int // the term that a full-text index serves; -1 for none
 	rows    float64
 }
 
 func (t *storedTable) chooseAccess(terms []pgquery.Term) access {
-	count, _ := t.Count() // reading the rows meets the error again
+	count, _ := t.Count() // an error will recur when the rows are read
 	all := float64(max(count, 1))
 	a := access{key: t.prefixOf(terms, t.sorted), words: -1}
 	isPoint := len(a.key.equal) == len(t.Table.Key)
-	a.rows = a.key.rows(all, terms, isPoint)
+	a.rows = a.key.estimateRows(all, terms, isPoint)
 	for i := range t.indexes {
 		d := &t.indexes[i]
 		p := t.prefixOf(terms, d.columns)
-		rows := p.rows(all, terms, (d.Origin == index.Unique || d.Origin == index.Key) && len(p.equal) == len(d.columns))
+		rows := p.estimateRows(all, terms, (d.Origin == index.Unique || d.Origin == index.Key) && len(p.equal) == len(d.columns))
 		if rows < a.rows && !isPoint {
 			a.index, a.indexed, a.rows = d, p, rows
 		}
@@ -100,7 +101,7 @@ func (t *storedTable) chooseAccess(terms []pgquery.Term) access {
 	return a
 }
 
-// Estimate implements pgquery.Table. With every access, rows come in the order of their keys.
+// Estimate implements pgquery.Table. Every access method returns the rows in key order.
 func (t *storedTable) Estimate(terms []pgquery.Term) pgquery.Access {
 	a := t.chooseAccess(terms)
 	out := pgquery.Access{Method: "scan", Terms: a.key.terms(), Rows: a.rows, Order: t.sorted}

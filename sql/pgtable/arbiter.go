@@ -9,8 +9,8 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// arbiters returns the unique constraints that an ON CONFLICT is about, and the unique indexes that are
-// partial or on expressions. columns are those of its target, if that has no expressions.
+// arbiters returns the unique constraints that an ON CONFLICT clause selects, and the selected unique indexes
+// that are partial or on expressions. columns lists the conflict target if that has no expressions.
 func (t *target) arbiters(columns []int, on *pgparse.Conflict) (constraints []*pgschema.Constraint, indexes []*pgschema.Index, err error) {
 	hasOthers := false
 	for _, x := range t.Indexes {
@@ -38,7 +38,8 @@ func (t *target) arbiters(columns []int, on *pgparse.Conflict) (constraints []*p
 	return constraints, nil, err
 }
 
-// isInferred reports whether an ON CONFLICT has the elements of an index, and all parts of its condition.
+// isInferred reports whether an ON CONFLICT clause has exactly the elements of the index x, and repeats every
+// conjunct of the index's condition.
 func isInferred(x *pgschema.Index, on *pgparse.Conflict) bool {
 	var elements []*pgparse.Expr
 	for _, e := range x.Elements {
@@ -60,19 +61,19 @@ func isInferred(x *pgschema.Index, on *pgparse.Conflict) bool {
 
 func hasAll(have, want []*pgparse.Expr) bool {
 	return !slices.ContainsFunc(want, func(a *pgparse.Expr) bool {
-		return !slices.ContainsFunc(have, func(b *pgparse.Expr) bool { return areAlike(a, b) })
+		return !slices.ContainsFunc(have, func(b *pgparse.Expr) bool { return sameExpr(a, b) })
 	})
 }
 
-// areAlike compares two expressions over one table, whose name may stand before a column.
-func areAlike(a, b *pgparse.Expr) bool {
+// sameExpr reports whether two expressions over one table are equal, ignoring any table name before a column.
+func sameExpr(a, b *pgparse.Expr) bool {
 	switch {
 	case a == nil || b == nil:
 		return a == b
 	case a.Op == pgparse.Column && b.Op == pgparse.Column:
 		return a.Names[len(a.Names)-1] == b.Names[len(b.Names)-1]
 	}
-	return a.IsLike(b, areAlike)
+	return a.IsLike(b, sameExpr)
 }
 
 func splitAnd(e *pgparse.Expr) (parts []*pgparse.Expr) {
@@ -85,17 +86,17 @@ func splitAnd(e *pgparse.Expr) (parts []*pgparse.Expr) {
 	return parts
 }
 
-// indexRows finds rows by a unique index that is partial or on expressions. Nothing stores such an index, so
-// it is built in memory at its first use, and the statement's writes are added. An entry may be out of
-// date, so it is checked against the row as it is by now.
+// indexRows finds rows by a unique index that is partial or on expressions. Such an index is not stored, so
+// it is built in memory on first use, and extended with the statement's writes. An entry may be stale, so
+// each match is checked against the current row.
 type indexRows struct {
-	target *target
-	entry  func(row []pgtype.Value) (pgtype.Value, error) // a Record, or NULL for a row outside the condition
-	ids    map[string]pgtype.Value
-	isRead bool
+	target   *target
+	entry    func(row []pgtype.Value) (pgtype.Value, error) // returns a Record, or NULL for a row outside the index
+	ids      map[string]pgtype.Value
+	isLoaded bool
 }
 
-// entryBytes is about what an entry of indexRows takes besides its key and ID.
+// entryBytes is the approximate size of an entry of indexRows, excluding its key and ID.
 const entryBytes = 64
 
 func (t *target) newIndexRows(x *pgschema.Index) (*indexRows, error) {
@@ -125,7 +126,7 @@ func (x *indexRows) keyOf(row []pgtype.Value) (string, error) {
 }
 
 func (x *indexRows) add(row []pgtype.Value) error {
-	if err := x.read(); err != nil {
+	if err := x.loadExisting(); err != nil {
 		return err
 	}
 	key, err := x.keyOf(row)
@@ -136,12 +137,12 @@ func (x *indexRows) add(row []pgtype.Value) error {
 	return x.target.db.reserve(int64(entryBytes + len(key) + pgtype.Size(row[len(row)-1])))
 }
 
-// read adds the rows from before the statement, once.
-func (x *indexRows) read() (err error) {
-	if x.isRead {
+// loadExisting adds the rows that existed before the statement. Only the first call has an effect.
+func (x *indexRows) loadExisting() (err error) {
+	if x.isLoaded {
 		return nil
 	}
-	x.isRead = true
+	x.isLoaded = true
 	all := pgquery.Request{Values: []int{2 * len(x.target.columns)}}
 	for column := range x.target.columns {
 		all.Values = append(all.Values, column)
@@ -157,7 +158,7 @@ func (x *indexRows) read() (err error) {
 }
 
 func (x *indexRows) find(row []pgtype.Value) ([]pgtype.Value, error) {
-	if err := x.read(); err != nil {
+	if err := x.loadExisting(); err != nil {
 		return nil, err
 	}
 	want, err := x.keyOf(row)

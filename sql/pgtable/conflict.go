@@ -36,7 +36,7 @@ func (t *target) Conflicts(columns []int, on *pgparse.Conflict) (func(row []pgty
 	}
 
 	return func(row []pgtype.Value) ([]pgtype.Value, error) {
-		if err := t.checkRow(row); err != nil { // as in Postgres, also if the row is then left out
+		if err := t.checkRow(row); err != nil { // as in Postgres, even if the row is then skipped
 			return nil, err
 		}
 		for _, find := range finders {
@@ -48,15 +48,16 @@ func (t *target) Conflicts(columns []int, on *pgparse.Conflict) (func(row []pgty
 	}, nil
 }
 
-// hasLooseKey reports whether equal values can be different stored keys. A numeric without a scale keeps its
-// digits, so 1.5 and 1.50 would be two rows. A table without fixed columns has no index to find them by.
+// hasLooseKey reports whether equal values can be stored as different keys. A numeric without a scale keeps
+// its digits, so 1.5 and 1.50 would be two rows. It returns false for a table with inferred columns, which
+// has no index for finding such rows.
 func (t *storedTable) hasLooseKey() bool {
 	isLoose := func(at int) bool { return t.Columns[at].Type == pgtype.Numeric && t.Columns[at].Mod < 0 }
-	return !t.isShown && slices.ContainsFunc(t.Table.Key, isLoose)
+	return !t.hasInferredColumns && slices.ContainsFunc(t.Table.Key, isLoose)
 }
 
-// checkKeyFree refuses a row whose loose key equals that of another row. own is the row's ID, or nil if it is
-// new.
+// checkKeyFree rejects a row whose key equals that of another row although it may be spelled differently (see
+// hasLooseKey). own is the row's ID, or nil for a new row.
 func (t *target) checkKeyFree(row []pgtype.Value, own pgtype.Value) error {
 	if t.keyRows == nil || t.db.opts.Explain != nil {
 		return nil
@@ -69,7 +70,7 @@ func (t *target) checkKeyFree(row []pgtype.Value, own pgtype.Value) error {
 	return t.Violation(t.db.opts.Env, t.Constraints[0], row)
 }
 
-// findByKey returns the row that has the key of another by now, or nil.
+// findByKey returns the current row that has the same key as row, or nil.
 func (t *target) findByKey(row []pgtype.Value) ([]pgtype.Value, error) {
 	if t.hasGeneratedKey() && row[t.Table.Key[0]] == nil {
 		return nil, nil
@@ -93,14 +94,14 @@ func (t *target) findByID(id pgtype.Value) ([]pgtype.Value, error) {
 	return existing, nil
 }
 
-// uniqueRows finds rows by the columns of a unique constraint. An index shows the rows from before the
-// statement, and a map those that the statement has written. Either may be out of date, so each is checked
-// against the row as it is by now.
+// uniqueRows finds rows by the columns of a unique constraint. It uses an index for the rows from before the
+// statement, and a map for the rows that the statement has written. Either may be stale, so each match is
+// checked against the current row.
 type uniqueRows struct {
 	target  *target
 	columns []int
 	search  pgquery.Search
-	written map[string]pgtype.Value // IDs of rows by their values
+	written map[string]pgtype.Value // maps the values of written rows to their IDs
 }
 
 func (t *target) newUniqueRows(columns []int) *uniqueRows {

@@ -23,21 +23,22 @@ import (
 	"aergo/table/derived"
 )
 
-// Options are what the statements on a Database run with.
+// Options configures the statements that run on a Database.
 type Options struct {
 	Env      *pgtype.Env
-	Catalogs []pgquery.Catalog // asked before the repository
-	// Values are those of the statement's parameters, if they are known.
+	Catalogs []pgquery.Catalog // searched before the repository
+	// Values holds the values of the statement's parameters, if they are known.
 	Values []pgtype.Value
 	// Reserve is as in pgquery.Options.
 	Reserve func(moreBytes int64) error
-	// IsLocked reports whether another transaction has locked the row with a state key. It may be nil.
+	// IsLocked reports whether another transaction has locked the row with the given state key. It may be
+	// nil.
 	IsLocked func(stateKey []byte) bool
-	// Explain, if it is not nil, gets the operations for each changed row, which are then not written.
+	// Explain, if not nil, receives the operations for each changed row, and nothing is written.
 	Explain func(specs []table.Spec) error
 }
 
-// Database is a repository as one statement sees it. It is for one goroutine.
+// Database is a repository as one statement sees it. It is not safe for concurrent use.
 type Database struct {
 	ctx       context.Context
 	workspace *sqledit.Workspace
@@ -46,29 +47,29 @@ type Database struct {
 	quotes    *query.QuoteLog
 	session   *sqlquery.Session // nil until it is needed
 	indexes   index.Finder
-	later     *followUp
+	pending   *pendingWork
 
-	tables    []*storedTable // that have been named
-	isUsed    bool           // by a call of a contract
-	leftSteps int64          // for the functions of contracts
+	tables         []*storedTable // the tables that the statement has referred to
+	isUsed         bool           // the statement has referred to a contract function
+	remainingSteps int64          // the step budget for contract functions
 
 	reservedBytes int64
-	isFallback    bool // it reads a view for aergo's own SQL
+	isFallback    bool // the statement reads a view on behalf of aergo's own SQL
 }
 
-// Open returns the database of a workspace. ctx is that of the workspace's step.
+// Open returns the database of a workspace. ctx must be the context of the workspace's current step.
 func Open(ctx context.Context, w *sqledit.Workspace, opts Options) *Database {
 	ctx, quotes := query.WithQuoteLog(ctx)
 	return &Database{
 		ctx: ctx, workspace: w, opts: opts, reader: w.Source.Reader(), quotes: quotes,
-		leftSteps: sqlquery.StatementSteps, later: &followUp{},
+		remainingSteps: sqlquery.StatementSteps, pending: &pendingWork{},
 	}
 }
 
-// Close frees what the statement has opened.
+// Close releases the statement's reserved memory, indexes and session.
 func (db *Database) Close() {
-	if db.reservedBytes > 0 { // by plans that have not run, and by expressions
-		_ = db.reserve(-db.reservedBytes) // returning cannot fail
+	if db.reservedBytes > 0 { // still reserved by plans that never ran, and by expressions
+		_ = db.reserve(-db.reservedBytes) // releasing memory cannot fail
 	}
 	db.indexes.Close()
 	if db.session != nil {
@@ -87,7 +88,7 @@ func (db *Database) reserve(moreBytes int64) error {
 	return err
 }
 
-// IsUsed reports whether a statement has named anything in the repository.
+// IsUsed reports whether a statement has referred to anything in the repository.
 func (db *Database) IsUsed() bool { return db.isUsed || db.session != nil || db.tables != nil }
 
 func (db *Database) builtins() *sqlquery.Session {
@@ -111,7 +112,8 @@ type Plan struct {
 	writes bool
 }
 
-// Compile resolves and types a statement. params are the stated types of its parameters, or 0.
+// Compile resolves the names and types of a statement. params holds the declared type of each parameter, or 0
+// if it has none.
 func (db *Database) Compile(st *pgparse.Statement, params []pgtype.Type) (*Plan, error) {
 	p, err := pgquery.Compile(db.ctx, st, db.queryOptions(params))
 	if err != nil {
@@ -120,7 +122,8 @@ func (db *Database) Compile(st *pgparse.Statement, params []pgtype.Type) (*Plan,
 	return &Plan{p, db, st.Writes}, nil
 }
 
-// Run is like pgquery.Plan.Run. The workspace needs a script if the statement changes or locks rows.
+// Run is like pgquery.Plan.Run. If the statement changes or locks rows, the Script field of the database's
+// workspace must be set.
 func (p *Plan) Run(params []pgtype.Value, fn func(row []pgtype.Value) error) (count uint64, err error) {
 	count, err = p.Plan.Run(params, fn)
 	if err == nil && p.writes {
@@ -148,7 +151,7 @@ func (db *Database) Insert(tableName string, columns []string, rows [][]pgtype.V
 	return uint64(len(rows)), db.finish()
 }
 
-// Definition returns the definition of the table that a name stands for in queries, or nil if there is none.
+// Definition returns the definition of the table that name refers to in queries, or nil if there is none.
 func (db *Database) Definition(name string) (*pgschema.Table, error) {
 	t, err := db.findTable(name, "")
 	if t == nil {
@@ -157,8 +160,9 @@ func (db *Database) Definition(name string) (*pgschema.Table, error) {
 	return t.Table, nil
 }
 
-// LeftOut returns the exceptions that the statement has read as NULL, and the stale results of formulas in
-// the columns that it has read.
+// LeftOut returns the exceptions that the statement has read as NULL, which are stored values that do not fit
+// their column's type. It also returns the out-of-date formula results in the columns that the statement has
+// read.
 func (db *Database) LeftOut() (exceptions []table.Exceptions, stale []derived.Stale, err error) {
 	for _, t := range db.tables {
 		exceptions = append(exceptions, t.exceptions...)
@@ -174,7 +178,8 @@ func (db *Database) LeftOut() (exceptions []table.Exceptions, stale []derived.St
 	return exceptions, stale, nil
 }
 
-// Quotes returns the log of the statement's unproven reads of quoted tables.
+// Quotes returns the log of the statement's reads of tables quoted from another ledger, where the result is
+// not proven to match that ledger. See [query.UnprovenRead].
 func (db *Database) Quotes() *query.QuoteLog { return db.quotes }
 
 // store implements pgquery.Store.
@@ -193,8 +198,8 @@ func (s store) Relation(schema, name, revision string) (*pgquery.Relation, error
 	return s.findView(name, revision)
 }
 
-// findTable returns a table, or nil if there is none. A table that was not defined in Postgres' dialect also
-// answers to its name in other capitals.
+// findTable returns a table, or nil if there is none. The name of a table that was not defined in Postgres'
+// dialect also matches case-insensitively.
 func (db *Database) findTable(name, revision string) (*storedTable, error) {
 	for _, t := range db.tables {
 		if t.Name == name && t.revision == revision {

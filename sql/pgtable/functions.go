@@ -18,7 +18,7 @@ const codeUndefinedFunction = "42883"
 
 // Functions implements pgquery.Store.
 func (s store) Functions(contract, name, revision string) ([]*pgtype.Function, error) {
-	if contract == "" && strings.Contains(name, ".") { // as the catalog lists it
+	if contract == "" && strings.Contains(name, ".") { // the catalog lists such functions as contract.name
 		contract, name, _ = strings.Cut(name, ".")
 	}
 	switch {
@@ -37,8 +37,8 @@ func (s store) Functions(contract, name, revision string) ([]*pgtype.Function, e
 	return nil, nil
 }
 
-// builtinTable returns a function for one of aergo's own tables. revision is the default for its argument of
-// that name.
+// builtinTable returns a set-returning function for a built-in table such as aergo_log. revision is the
+// default for its REVISION argument.
 func (db *Database) builtinTable(name string, b *sqlquery.Builtin, revision string) *pgtype.Function {
 	f := &pgtype.Function{Name: name, Result: pgtype.RecordType, Optional: len(b.Arguments) - b.Needs, TakesNull: true}
 	for range b.Arguments {
@@ -63,7 +63,7 @@ func (db *Database) builtinTable(name string, b *sqlquery.Builtin, revision stri
 		}
 
 		row := make([]pgtype.Value, len(columns))
-		return ignoreEnough(b.Rows(texts, func(cells ...any) (err error) {
+		return ignoreStop(b.Rows(texts, func(cells ...any) (err error) {
 			clear(row)
 			for i, cell := range cells {
 				if row[i], err = db.valueOfCell(columns[i], cell); err != nil {
@@ -71,7 +71,7 @@ func (db *Database) builtinTable(name string, b *sqlquery.Builtin, revision stri
 				}
 			}
 			if !yield(row) {
-				return errEnough
+				return errStop
 			}
 			return nil
 		}))
@@ -92,13 +92,13 @@ func (db *Database) valueOfCell(c pgquery.Column, cell any) (pgtype.Value, error
 		return cell.UTC().Format(time.DateTime), nil
 	case []byte:
 		enc, err := db.loadValue(cell)
-		v, _ := decode(c.Type, enc) // the column has texts, and every value has one
+		v, _ := decode(c.Type, enc) // the column is of type text, so decoding cannot fail
 		return v, err
 	}
 	return cell, nil
 }
 
-// typeByName returns the type that a contract names, and any if it names none.
+// typeByName returns the value type with the given name, or TypeAny if the name is not that of a type.
 func typeByName(name string) value.Type {
 	if t, err := value.ParseType(name); err == nil {
 		return t
@@ -120,7 +120,7 @@ func (db *Database) routine(contract, name, revision string) (*pgtype.Function, 
 
 	f := &pgtype.Function{Name: contract + "." + name, Result: pgtype.Of(typeByName(found.Returns)), TakesNull: true}
 	if f.Result == pgtype.Int8 {
-		f.Result = pgtype.Numeric // the integers of contracts have any length
+		f.Result = pgtype.Numeric // integers in contracts are unbounded
 	}
 	for range found.Parameters {
 		f.Args = append(f.Args, pgtype.Any)
@@ -134,7 +134,7 @@ func (db *Database) routine(contract, name, revision string) (*pgtype.Function, 
 			}
 			encoded[i] = fitArgument(enc, typeByName(found.Parameters[i].Type))
 		}
-		enc, err := found.Call(encoded, &db.leftSteps)
+		enc, err := found.Call(encoded, &db.remainingSteps)
 		if err != nil {
 			return nil, explainCall(err)
 		}
@@ -147,8 +147,8 @@ func (db *Database) routine(contract, name, revision string) (*pgtype.Function, 
 	return f, nil
 }
 
-// fitArgument converts a value for a parameter. One that cannot be converted is left for the function to
-// refuse.
+// fitArgument converts a value to a parameter's type. A value that cannot be converted is returned unchanged,
+// for the function to reject.
 func fitArgument(enc []byte, t value.Type) []byte {
 	if !t.Fits(enc) {
 		if fitting, err := value.ParsePlain(nil, t, value.AppendPlain(nil, enc)); err == nil {

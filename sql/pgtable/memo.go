@@ -6,8 +6,8 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// memo remembers the decoded forms of a column's recent short values. Most columns repeat their values, and
-// finding one here costs much less than parsing it and allocating room for it.
+// memo caches the decoded forms of a column's recent short values. Most columns repeat their values, and a
+// cache hit costs much less than parsing and allocating the value again.
 type memo struct {
 	entries      []memoEntry // nil while the search is short, and once the values have proved not to repeat
 	seen, missed int
@@ -20,8 +20,8 @@ type memoEntry struct {
 
 const (
 	memoBits       = 10
-	memoAfterRows  = 512  // that are decoded before a memo is made
-	memoTrialRows  = 8192 // after which a memo is dropped if most values were missing
+	memoAfterRows  = 512  // the number of values decoded before the cache is allocated
+	memoTrialRows  = 8192 // after this many values, the cache is dropped if most of them missed
 	maxMemoedBytes = 16
 )
 

@@ -16,31 +16,35 @@ import (
 	"aergo/table"
 )
 
-// Most foreign keys are rules, which refuse a write at once. While no write is refused, no row is without its
-// parent and no action is due, so nothing needs to be recorded. Postgres checks later: at the end of the
-// statement, or at COMMIT. So the first refusal makes the transaction defer references, and from then on its
-// rules are treated like the foreign keys that have no rule. Each write records the key values that it
-// affects. The end of the statement runs the actions for them, and looks for rows that have such values but
-// no parent. The rules have the last word when the transaction is written.
+// Most foreign keys are enforced by rules, which refuse a write immediately. As long as no write is refused,
+// every row has its parent and no referential action is due, so nothing needs to be recorded.
+//
+// Postgres checks later: at the end of the statement, or at COMMIT. So the first refusal makes the
+// transaction defer references, and from then on foreign keys with a rule are treated like foreign keys
+// without one. Each write records the key values that it affects. At the end of the statement, the actions
+// run for the recorded values, and a query looks for rows that have the values but no parent. The rules are
+// checked again when the transaction is written.
 
-// keyChanges are the values of one foreign key that writes have affected. Each row has the old values and
-// then the new ones.
+// keyChanges holds the values of one foreign key that writes have affected. Each row has the old values
+// followed by the new values.
 type keyChanges struct {
 	pgschema.Reference
 	parent *pgschema.Table
 
-	deleted, updated [][]pgtype.Value // of parents
-	suspects         [][]pgtype.Value // for which a parent may be missing
+	deleted, updated [][]pgtype.Value // the keys of deleted and updated parent rows
+	unverified       [][]pgtype.Value // values written to child rows, whose parent may be missing
 }
 
-// followUp is the work that is left for the end of a statement, including that of the actions which it runs.
-type followUp struct {
+// pendingWork is the work left for the end of a statement, including the work that its referential actions
+// add.
+type pendingWork struct {
 	keys      []*keyChanges
 	unique    []*pgschema.Table // changed tables that have unique indexes without rules
 	isRunning bool
 }
 
-// Write adds operations to a workspace, and defers references if they break one.
+// Write adds operations to a workspace. If they violate a foreign key, Write makes the workspace postpone its
+// foreign key checks, and tries again.
 func Write(w *sqledit.Workspace, specs ...table.Spec) error {
 	err := w.Write(specs...)
 	if pgschema.BreaksReference(err) && !w.DefersReferences() {
@@ -90,39 +94,40 @@ func (t *target) findKeys() (outgoing, incoming []*keyChanges, err error) {
 	return outgoing, incoming, err
 }
 
-// noteWrite records what the end of the statement has to do about a changed row.
+// noteWrite records the foreign key and uniqueness checks that a changed row needs at the end of the
+// statement.
 func (t *target) noteWrite(old, next []pgtype.Value) (err error) {
-	later, defers := t.db.later, t.db.workspace.DefersReferences()
-	if !t.hasKeys || t.defers != defers {
+	pending, defers := t.db.pending, t.db.workspace.DefersReferences()
+	if !t.foundKeys || t.defers != defers {
 		if t.outgoing, t.incoming, err = t.findKeys(); err != nil {
 			return err
 		}
-		t.hasKeys, t.defers = true, defers
-		later.keys = slices.Concat(later.keys, t.outgoing, t.incoming)
+		t.foundKeys, t.defers = true, defers
+		pending.keys = slices.Concat(pending.keys, t.outgoing, t.incoming)
 		if next != nil && slices.ContainsFunc(t.Indexes, func(x *pgschema.Index) bool { return x.IsUnique }) {
-			later.unique = append(later.unique, t.Table)
+			pending.unique = append(pending.unique, t.Table)
 		}
 	}
 
 	for _, k := range t.outgoing {
-		if now := pick(next, k.Columns); !slices.Contains(now, nil) && t.differ(old, next, k.Columns) {
-			k.suspects = append(k.suspects, slices.Concat(now, now))
+		if now := pickColumns(next, k.Columns); !slices.Contains(now, nil) && t.differ(old, next, k.Columns) {
+			k.unverified = append(k.unverified, slices.Concat(now, now))
 		}
 	}
 	for _, k := range t.incoming {
-		switch was := pick(old, k.To); {
+		switch was := pickColumns(old, k.To); {
 		case slices.Contains(was, nil):
 		case next == nil:
 			k.deleted = append(k.deleted, slices.Concat(was, was))
 		case t.differ(old, next, k.To):
-			k.updated = append(k.updated, slices.Concat(was, pick(next, k.To)))
+			k.updated = append(k.updated, slices.Concat(was, pickColumns(next, k.To)))
 		}
 	}
 	return nil
 }
 
-// pick returns some values of a row, which are NULL if there is no row.
-func pick(row []pgtype.Value, columns []int) []pgtype.Value {
+// pickColumns returns the values of the given columns of row, or NULLs if row is nil.
+func pickColumns(row []pgtype.Value, columns []int) []pgtype.Value {
 	values := make([]pgtype.Value, len(columns))
 	for i, at := range columns {
 		if row != nil {
@@ -139,31 +144,31 @@ func (t *target) differ(old, next []pgtype.Value, columns []int) bool {
 	})
 }
 
-// finish ends a statement that has run without an error.
+// finish runs the referential actions and constraint checks at the end of a successful statement.
 func (db *Database) finish() error {
-	later := db.later
-	if later.isRunning || len(later.keys)+len(later.unique) == 0 {
+	pending := db.pending
+	if pending.isRunning || len(pending.keys)+len(pending.unique) == 0 {
 		return db.ctx.Err()
 	}
-	later.isRunning = true
-	defer func() { *later = followUp{} }()
+	pending.isRunning = true
+	defer func() { *pending = pendingWork{} }()
 
-	for done := 0; done < len(later.keys); { // actions append to the list
-		k := later.keys[done]
+	for done := 0; done < len(pending.keys); { // actions append to the list
+		k := pending.keys[done]
 		done++
-		if err := db.act(k, k.OnDelete, k.deleted, true); err != nil {
+		if err := db.runAction(k, k.OnDelete, k.deleted, true); err != nil {
 			return err
 		}
-		if err := db.act(k, k.OnUpdate, k.updated, false); err != nil {
+		if err := db.runAction(k, k.OnUpdate, k.updated, false); err != nil {
 			return err
 		}
 	}
-	for _, k := range later.keys {
+	for _, k := range pending.keys {
 		if err := db.checkOrDefer(k); err != nil {
 			return err
 		}
 	}
-	for _, t := range later.unique {
+	for _, t := range pending.unique {
 		db.workspace.DependOnReads()
 		for _, x := range t.Indexes {
 			if err := db.CheckUnique(t, x); err != nil {
@@ -202,7 +207,7 @@ func (db *Database) runLatest(sql string, keys *pgquery.Relation) (last []pgtype
 	opts.Values, opts.Catalogs = nil, append([]pgquery.Catalog{changedKeys{keys}}, opts.Catalogs...)
 	inner := Open(ctx, db.workspace, opts)
 	defer inner.Close()
-	inner.later = db.later
+	inner.pending = db.pending
 
 	plan, err := inner.Compile(st, nil)
 	if err != nil {
@@ -226,7 +231,8 @@ func relationOf(t *pgschema.Table, columns []int, rows [][]pgtype.Value) *pgquer
 	return r
 }
 
-// formatEach joins a text for each of some columns. The format gets the column's name and its position.
+// formatEach formats each of the given columns, and joins the results with separator. The operands of format
+// are the quoted name of the column and its index in columns.
 func formatEach(t *pgschema.Table, columns []int, format, separator string) string {
 	parts := t.Names(columns)
 	for i, name := range parts {
@@ -235,8 +241,9 @@ func formatEach(t *pgschema.Table, columns []int, format, separator string) stri
 	return strings.Join(parts, separator)
 }
 
-// act runs the action of a foreign key for the parents that were deleted, or for those that were updated.
-func (db *Database) act(k *keyChanges, action pgschema.Action, rows [][]pgtype.Value, areDeleted bool) error {
+// runAction runs a referential action of a foreign key for deleted parent rows, or for updated ones if
+// areDeleted is false.
+func (db *Database) runAction(k *keyChanges, action pgschema.Action, rows [][]pgtype.Value, areDeleted bool) error {
 	if rows == nil {
 		return nil
 	}
@@ -268,7 +275,7 @@ func (db *Database) act(k *keyChanges, action pgschema.Action, rows [][]pgtype.V
 	return err
 }
 
-// CheckReference fails if a row of a table has no parent by a foreign key.
+// CheckReference fails if any row of r.From has no parent row for the foreign key r.
 func (db *Database) CheckReference(r pgschema.Reference, parent *pgschema.Table) error {
 	var same []string
 	for i, name := range parent.Names(r.To) {
@@ -283,13 +290,13 @@ func (db *Database) CheckReference(r pgschema.Reference, parent *pgschema.Table)
 	return parent.NotPresent(db.opts.Env, r, found)
 }
 
-// check fails if one of the recorded values has a child but no parent.
-func (db *Database) check(k *keyChanges) error {
+// checkKeyChanges fails if one of the recorded values has a child row but no parent row.
+func (db *Database) checkKeyChanges(k *keyChanges) error {
 	sql := fmt.Sprintf("SELECT k.* FROM %s k, %s c WHERE %s AND NOT EXISTS (SELECT 1 FROM %s p WHERE %s) LIMIT 1",
 		changedKeysName, lexer.Quote(k.From.Name), formatEach(k.From, k.Columns, "c.%s = k.old%d", " AND "),
 		lexer.Quote(k.parent.Name), formatEach(k.parent, k.To, "p.%s = k.old%d", " AND "))
-	keys, explain := relationOf(k.From, k.Columns, k.suspects), k.parent.NotPresent
-	if k.suspects == nil {
+	keys, explain := relationOf(k.From, k.Columns, k.unverified), k.parent.NotPresent
+	if k.unverified == nil {
 		keys, explain = relationOf(k.parent, k.To, slices.Concat(k.deleted, k.updated)), k.parent.StillReferenced
 	}
 	found, err := db.runLatest(sql, keys)
@@ -300,7 +307,7 @@ func (db *Database) check(k *keyChanges) error {
 }
 
 func (db *Database) checkOrDefer(k *keyChanges) error {
-	if len(k.suspects)+len(k.deleted)+len(k.updated) == 0 {
+	if len(k.unverified)+len(k.deleted)+len(k.updated) == 0 {
 		return nil
 	}
 	if k.Rule == "" {
@@ -311,7 +318,7 @@ func (db *Database) checkOrDefer(k *keyChanges) error {
 		d.waiting = append(d.waiting, k)
 		return nil
 	}
-	return db.check(k)
+	return db.checkKeyChanges(k)
 }
 
 // CheckUnique fails if two rows have the same values in a unique index. It reads the whole table.
@@ -339,11 +346,11 @@ func (db *Database) CheckUnique(t *pgschema.Table, x *pgschema.Index) error {
 	}
 }
 
-// deferredKeys are the checks of foreign keys that wait for COMMIT. Checking values again does no harm, so a
-// rollback to a savepoint need not forget them.
+// deferredKeys holds the foreign key checks that are deferred until COMMIT. Checking values again is
+// harmless, so a rollback to a savepoint need not remove them.
 type deferredKeys struct {
 	waiting []*keyChanges
-	modes   map[string]bool // whether SET CONSTRAINTS has deferred a name; the empty name stands for ALL
+	modes   map[string]bool // whether SET CONSTRAINTS has deferred each name; "" means ALL
 }
 
 func deferredOf(w *sqledit.Workspace) *deferredKeys {
@@ -377,14 +384,14 @@ func (d *deferredKeys) checkSome(ctx context.Context, w *sqledit.Workspace, isDu
 		if child == nil || child.Constraint(k.Name) == nil || !isDue(k.Constraint) {
 			continue
 		}
-		if err := db.check(k); err != nil {
+		if err := db.checkKeyChanges(k); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// SetConstraints does SET CONSTRAINTS for some names, or for ALL if there are none.
+// SetConstraints executes SET CONSTRAINTS for the named constraints, or for ALL if names is empty.
 func SetConstraints(ctx context.Context, w *sqledit.Workspace, names []string, isDeferred bool) error {
 	d := deferredOf(w)
 	if len(names) == 0 {

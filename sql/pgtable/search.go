@@ -15,22 +15,22 @@ import (
 	"aergo/table/value"
 )
 
-// search reads some columns of a table, again and again for other values of its terms.
+// search reads some columns of a table. It can be run repeatedly with different values for its terms.
 type search struct {
 	pgquery.Request
 	access
 	table *storedTable
 
-	columns    []int // those that fields read; the first decoded of them are wanted, and the rest filter
+	columns    []int // the column of each field; columns[:decoded] are returned, the rest only filter
 	fields     []columnar.Field
 	decoded    int
 	exceptions []bool // for each decoded column, whether the text of an exception is wanted
-	memos      []memo // likewise
+	memos      []memo // a cache for each decoded column
 	wantsID    bool
 	row        []pgtype.Value
 
 	reader   *columnar.Reader // nil if the revision has no such table
-	revision *string          // of the reader
+	revision *string          // the revision of reader
 	lookup   *index.Lookup
 }
 
@@ -40,7 +40,7 @@ func (t *storedTable) Open(r pgquery.Request) pgquery.Search { return t.newSearc
 func (t *storedTable) newSearch(r pgquery.Request) *search {
 	n := len(t.columns)
 	s := &search{Request: r, table: t, row: make([]pgtype.Value, 2*n+1), wantsID: slices.Contains(r.Values, 2*n)}
-	if r.IsVarying { // the types may have been others then
+	if r.IsVarying { // columns may have had other types at other revisions
 		s.Terms = slices.Clone(r.Terms)
 		for i, term := range s.Terms {
 			if !slices.Contains(t.Table.Key, term.Column) {
@@ -74,7 +74,7 @@ func (s *search) fieldOf(column int) int {
 		return at
 	}
 	s.columns = append(s.columns, column)
-	s.fields = append(s.fields, s.table.field(column, s.table.isShown || s.IsVarying))
+	s.fields = append(s.fields, s.table.field(column, s.table.hasInferredColumns || s.IsVarying))
 	return len(s.columns) - 1
 }
 
@@ -87,18 +87,18 @@ func (s *search) openReader(revision string) error {
 	if s.IsVarying {
 		var err error
 		rows, err = t.db.reader.Table(t.db.ctx, t.Name, revision)
-		if errors.Is(err, query.ErrNoTable) { // not yet, or not any more
+		if errors.Is(err, query.ErrNoTable) { // the table does not exist at this revision
 			return nil
 		}
 		if err != nil {
 			return err
 		}
 	}
-	s.reader = columnar.NewTable(rows, t.isShown || s.IsVarying).NewReader(t.db.ctx, s.fields)
+	s.reader = columnar.NewTable(rows, t.hasInferredColumns || s.IsVarying).NewReader(t.db.ctx, s.fields)
 	return nil
 }
 
-// keyRange is the encoded keys from <= key < to. A nil to is the end.
+// keyRange is the range of encoded keys with from <= key < to. A nil to means no upper bound.
 type keyRange struct{ from, to []byte }
 
 // run implements pgquery.Search.
@@ -127,7 +127,7 @@ func (s *search) run(revision string, values []pgtype.Value, yield func([]pgtype
 		return err
 	}
 	if ok {
-		for _, r := range ranges { // an index has only the quoted rows
+		for _, r := range ranges { // an index covers only the quoted rows
 			if err := s.table.rows.CheckQuotes(s.table.db.ctx, r.from, r.to); err != nil {
 				return err
 			}
@@ -147,7 +147,7 @@ func (s *search) run(revision string, values []pgtype.Value, yield func([]pgtype
 	return nil
 }
 
-// encodeOperands returns, for each term, its values as they would be stored. The list is nil if the term
+// encodeOperands returns the values of each term in their stored encoding. A term's list is nil if the term
 // cannot be used, as for a date that aergo cannot store.
 func (s *search) encodeOperands(values []pgtype.Value) [][][]byte {
 	all := make([][][]byte, len(s.Terms))
@@ -174,9 +174,11 @@ func (s *search) encodeOperands(values []pgtype.Value) [][][]byte {
 	return all
 }
 
-// keyRanges returns the ascending ranges of keys that may have matches, and whether each is a whole key.
+// keyRanges returns the ranges of keys that may contain matches, in ascending order, and whether each range
+// is a single complete key.
 func (s *search) keyRanges(operands [][][]byte) (ranges []keyRange, arePoints bool) {
-	// extend returns the prefixes that go on with a value of a term, or nil if that cannot be told.
+	// extend returns each prefix extended by each value of a term, or nil if the term cannot be used for
+	// keys.
 	extend := func(prefixes [][]byte, term int) [][]byte {
 		if term < 0 || operands[term] == nil {
 			return nil
@@ -225,7 +227,8 @@ func (s *search) keyRanges(operands [][][]byte) (ranges []keyRange, arePoints bo
 	return ranges, fixed == len(s.table.Table.Key)
 }
 
-// conditions returns the filters for the reader, and for each term the sort keys of its values.
+// conditions converts the search's terms to filters for the columnar reader. It also returns, for each term,
+// the sort keys of the term's values.
 func (s *search) conditions(operands [][][]byte) (where []columnar.Condition, keys [][][]byte) {
 	keys = make([][][]byte, len(s.Terms))
 	for i, term := range s.Terms {
@@ -245,14 +248,15 @@ func (s *search) conditions(operands [][][]byte) (where []columnar.Condition, ke
 	return where, keys
 }
 
-// A row that an index has found costs as much as indexedRowWork rows that are read in sequence. So where an
-// index finds many, the table is read instead.
+// Fetching a row through an index costs as much as reading indexedRowCost rows sequentially. So if an index
+// finds many rows, the table is scanned instead.
 const (
-	indexedRowWork = 256
+	indexedRowCost = 256
 	fewIndexedRows = 64
 )
 
-// searchIndex returns the keys of the rows that may match, and false if the table is to be read.
+// searchIndex uses an index to return the keys of the rows that may match. ok is false if the table must be
+// scanned instead.
 func (s *search) searchIndex(keys [][][]byte) (tuples [][]byte, ok bool, err error) {
 	if s.index == nil || slices.ContainsFunc(s.indexed.terms(), func(term int) bool { return keys[term] == nil }) {
 		return nil, false, nil
@@ -279,7 +283,7 @@ func (s *search) searchIndex(keys [][][]byte) (tuples [][]byte, ok bool, err err
 	if s.lookup == nil {
 		s.lookup = t.db.indexes.In(t.rows, &s.index.Definition)
 	}
-	tuples, ok, err = s.lookup.Find(t.db.ctx, want, int(fewIndexedRows+count/indexedRowWork))
+	tuples, ok, err = s.lookup.Find(t.db.ctx, want, int(fewIndexedRows+count/indexedRowCost))
 	if errors.Is(err, index.ErrUnavailable) {
 		s.index = nil
 		return nil, false, t.db.ctx.Err()
@@ -296,7 +300,7 @@ func (s *search) readKeys(tuples [][]byte, where []columnar.Condition, yield fun
 	return err
 }
 
-// readRows passes on the rest of the reader's rows, and reports whether more are wanted.
+// readRows passes the reader's remaining rows to yield, and reports whether yield wants more.
 func (s *search) readRows(yield func([]pgtype.Value) bool) (more bool, err error) {
 	for {
 		b, err := s.reader.Next()
@@ -317,7 +321,8 @@ func (s *search) readRows(yield func([]pgtype.Value) bool) (more bool, err error
 	}
 }
 
-// isAdmitted reports whether a row passes the sieve. A value that is hard to decode does.
+// isAdmitted reports whether row i of b passes the search's [pgquery.Sieve]. Long values, which are stored
+// outside the row, and values that cannot be decoded always pass.
 func (s *search) isAdmitted(b *columnar.Batch, i int) bool {
 	f := s.fieldOf(s.Sieve.Column)
 	enc := b.Columns[f].At(i)
@@ -341,7 +346,7 @@ func (s *search) decodeRow(b *columnar.Batch, i int) error {
 				continue
 			}
 		}
-		if err := t.setMisfit(s.row, column, enc, b.Keys.At(i), s.exceptions[f]); err != nil {
+		if err := t.decodeSlow(s.row, column, enc, b.Keys.At(i), s.exceptions[f]); err != nil {
 			return err
 		}
 	}

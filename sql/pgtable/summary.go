@@ -92,7 +92,8 @@ func (t *storedTable) Summarize(r pgquery.Summary, values []pgtype.Value, yield 
 	return true, nil
 }
 
-// measuresOf returns measures for the reader, and the types of their results.
+// measuresOf converts the aggregates in all to the form of package columnar, and also returns the types of
+// their results.
 func (s *search) measuresOf(all []pgquery.Measure) (measures []columnar.Measure, types []pgtype.Type) {
 	for _, m := range all {
 		function, typ := columnar.Count, pgtype.Int8

@@ -22,14 +22,14 @@ type storedTable struct {
 	rows     *query.TableReader
 	columns  []pgquery.Column
 
-	isShown bool  // its fields are read by the names of their columns, since these have no IDs
-	sorted  []int // the first columns of the key, as far as rows are sorted by their values
-	indexes []tableIndex
-	count   *uint64 // nil until it is needed
+	hasInferredColumns bool  // the columns are inferred and have no IDs, so fields are read by name
+	sorted             []int // the leading key columns whose stored order matches the order of their values
+	indexes            []tableIndex
+	count              *uint64 // nil until it is needed
 
 	read       []string // the names of the columns that the statement has read
 	exceptions []table.Exceptions
-	isNoted    map[cell]bool // among the exceptions
+	isNoted    map[cell]bool // the cells already counted in exceptions
 }
 
 type tableIndex struct {
@@ -49,7 +49,7 @@ func (db *Database) newTable(name, revision string, rows *query.TableReader) (*s
 		if err != nil {
 			return nil, err
 		}
-		t.Table, t.isShown = pgschema.OfColumns(name, rows.Schema, found), true
+		t.Table, t.hasInferredColumns = pgschema.OfColumns(name, rows.Schema, found), true
 	}
 
 	if err := t.LinkEnums(db.findEnum); err != nil {
@@ -67,10 +67,10 @@ func (db *Database) newTable(name, revision string, rows *query.TableReader) (*s
 		t.sorted = append(t.sorted, at)
 	}
 	for _, c := range t.Columns {
-		t.columns = append(t.columns, describe(c))
+		t.columns = append(t.columns, queryColumn(c))
 	}
 
-	if !t.isShown && index.IsSupported(rows.Repository()) {
+	if !t.hasInferredColumns && index.IsSupported(rows.Repository()) {
 		all := index.Of(name, rows.Schema)
 		if isOrdered && len(t.sorted) < len(t.Table.Key) {
 			all = append(all, index.OfKey(name, rows.Schema))
@@ -93,11 +93,12 @@ func (db *Database) findEnum(t pgtype.Type) (*pgtype.Enum, error) {
 	return db.opts.Env.Catalog.Enum(t)
 }
 
-func describe(c pgschema.Column) pgquery.Column {
+func queryColumn(c pgschema.Column) pgquery.Column {
 	return pgquery.Column{Name: c.Name, Type: c.Type, Mod: c.Mod, IsHidden: c.IsHidden, IgnoresCase: !c.IsDeclared}
 }
 
-// firstInteger is above all encoded texts and below all encoded integers (see package key).
+// firstInteger is a key byte that sorts after all encoded texts and before all encoded integers (see package
+// key).
 const firstInteger = 0x03
 
 // checkKeyKinds reports whether all keys begin with the kind of value that their column has. A column whose
@@ -136,9 +137,10 @@ func isKeyed(c *pgschema.Column) bool {
 	return isOrdered(c) && c.Type != pgtype.Numeric && c.Type != pgtype.TimestampZ && c.Type != pgtype.Bool
 }
 
-// IsCountEstimated reports whether Count serves only the planner, so that count(*) has to search the table.
+// IsCountEstimated reports whether Count is only an estimate for the query planner, so that count(*) has to
+// search the table.
 func (t *storedTable) IsCountEstimated() bool {
-	_, isExact, _ := t.rows.EstimateRows(t.db.ctx) // the search meets the error again
+	_, isExact, _ := t.rows.EstimateRows(t.db.ctx) // an error will recur in the search
 	return !isExact
 }
 
@@ -154,7 +156,8 @@ func (t *storedTable) Count() (uint64, error) {
 	return *t.count, nil
 }
 
-// Key implements pgquery.Table. A table that was given its primary key later is stored under a hidden one.
+// Key implements pgquery.Table. It prefers the primary key constraint, because a table whose primary key was
+// added later is still stored under a hidden key.
 func (t *storedTable) Key() []int {
 	for _, c := range t.Constraints {
 		if c.Kind == pgschema.PrimaryKey {
@@ -164,19 +167,21 @@ func (t *storedTable) Key() []int {
 	return t.Table.Key
 }
 
-// field returns how a column is read.
-func (t *storedTable) field(column int, isShown bool) columnar.Field {
+// field returns the columnar field for reading a column. If byName is set, the field is found by the column's
+// name instead of its ID.
+func (t *storedTable) field(column int, byName bool) columnar.Field {
 	c := &t.Columns[column]
 	switch part := slices.Index(t.Table.Key, column); {
 	case part >= 0:
 		return columnar.Field{InKey: true, Part: part, Type: c.Storage}
-	case isShown:
+	case byName:
 		return columnar.Field{Name: c.Name, Type: c.Storage}
 	}
 	return columnar.Field{Name: c.ID, Type: c.Storage}
 }
 
-// loadValue returns a value with its content: rows hold only the names of long values.
+// loadValue returns enc, or the content of the long value that enc refers to. Rows hold only references to
+// long values.
 func (db *Database) loadValue(enc []byte) ([]byte, error) {
 	if !value.IsLong(enc) {
 		return enc, nil
@@ -184,7 +189,7 @@ func (db *Database) loadValue(enc []byte) ([]byte, error) {
 	return db.reader.ReadValue(db.ctx, enc)
 }
 
-// decode returns a stored value as a value of a type. Every value can be shown as a text.
+// decode decodes a stored value as type t, and reports whether it fits. Every value fits a text type.
 func decode(t pgtype.Type, enc []byte) (pgtype.Value, bool) {
 	v, ok := pgtype.Decode(t, enc)
 	if !ok && isText(t) {
@@ -201,9 +206,10 @@ func errMisfit(c pgquery.Column, enc []byte) error {
 	return err.WithHint("convert it with CAST(x AS NUMERIC) or CAST(x AS TEXT)")
 }
 
-// setMisfit deals with a stored value that needs more than pgtype.Decode. It sets the column of a row, or the
-// text of its exception if showsException.
-func (t *storedTable) setMisfit(row []pgtype.Value, column int, enc, tuple []byte, showsException bool) error {
+// decodeSlow sets a column of row from a stored value that pgtype.Decode alone may not handle, such as a long
+// value, an enum label or an exception. If showsException is set, the text of an exception is stored in the
+// column's exception slot.
+func (t *storedTable) decodeSlow(row []pgtype.Value, column int, enc, tuple []byte, showsException bool) error {
 	enc, err := t.db.loadValue(enc)
 	if err != nil {
 		return err
@@ -220,7 +226,7 @@ func (t *storedTable) setMisfit(row []pgtype.Value, column int, enc, tuple []byt
 	}
 
 	text := string(value.AppendPlain(nil, enc))
-	if slices.Contains(t.Table.Key, column) { // a key holds decimals and truth values as texts
+	if slices.Contains(t.Table.Key, column) { // keys store decimals and booleans as text
 		if v, err := pgtype.Parse(t.db.opts.Env, c.Type, text); err == nil {
 			row[column] = v
 			return nil
@@ -237,7 +243,8 @@ func (t *storedTable) setMisfit(row []pgtype.Value, column int, enc, tuple []byt
 	return nil
 }
 
-// maxNotedCells bounds what is remembered to count each exception once, however often it is read.
+// maxNotedCells limits the number of cells that are remembered so that an exception is counted only once,
+// however often it is read.
 const maxNotedCells = 1 << 16
 
 func (t *storedTable) noteException(column int, enc, tuple []byte) {

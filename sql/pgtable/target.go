@@ -19,13 +19,13 @@ import (
 type target struct {
 	*storedTable
 	checks  []rowCheck
-	nextKey func() string // for a table whose key is hidden; nil until it is needed
-	uniques []*uniqueRows // that have to know of the statement's writes
-	indexed []*indexRows  // likewise
-	keyRows *uniqueRows   // among uniques; nil unless the key is loose
+	nextKey func() string // generates hidden keys; nil until it is needed
+	uniques []*uniqueRows // lookups for unique constraints, updated on each write
+	indexed []*indexRows  // lookups for unique indexes, updated on each write
+	keyRows *uniqueRows   // one of uniques; nil unless hasLooseKey
 
 	outgoing, incoming []*keyChanges // see findKeys
-	hasKeys, defers    bool          // whether they were found, and whether references were deferred then
+	foundKeys, defers  bool          // whether findKeys has run, and whether references were deferred at that time
 }
 
 // rowCheck is a CHECK in the dialect of Postgres. It is tested here even if a rule enforces it too, since
@@ -47,7 +47,7 @@ func (s store) Target(schema, name string, columns []string) (*pgquery.Target, e
 		}
 		return nil, pgquery.MissingRelation(schema, name, 0)
 	}
-	if found.isShown && found.rows.Schema.IsOpen() {
+	if found.hasInferredColumns && found.rows.Schema.IsOpen() {
 		found = found.withColumns(columns)
 	}
 
@@ -65,14 +65,15 @@ func (s store) Target(schema, name string, columns []string) (*pgquery.Target, e
 	return out, nil
 }
 
-// withColumns returns a table that declares no columns as if it had some more, of any type.
+// withColumns returns a copy of a table that declares no columns, extended by the named columns, which accept
+// any type.
 func (t *storedTable) withColumns(names []string) *storedTable {
 	wider, described := *t, *t.Table
 	wider.Table = &described
 	for _, name := range names {
 		if !slices.ContainsFunc(wider.columns, func(c pgquery.Column) bool { return strings.EqualFold(c.Name, name) }) {
 			c := pgschema.Column{Name: name, Storage: value.TypeAny, Type: pgtype.Text, Mod: pgtype.NoMod}
-			wider.Columns, wider.columns = append(slices.Clip(wider.Columns), c), append(slices.Clip(wider.columns), describe(c))
+			wider.Columns, wider.columns = append(slices.Clip(wider.Columns), c), append(slices.Clip(wider.columns), queryColumn(c))
 		}
 	}
 	return &wider
@@ -103,7 +104,7 @@ func (db *Database) newTarget(stored *storedTable) (*target, error) {
 	return t, nil
 }
 
-// id returns the name under which the table's rows are stored, which stays when the table is renamed.
+// id returns the ID under which the table's rows are stored. Renaming the table does not change it.
 func (t *storedTable) id() (string, error) {
 	schemas, err := t.db.workspace.Script.Schemas()
 	if err != nil {
@@ -112,7 +113,7 @@ func (t *storedTable) id() (string, error) {
 	return schemas.TableID(t.Name)
 }
 
-// locate returns the ID of the table, and the key of a row with an ID.
+// locate returns the ID of the table, and the key of the row with the given row ID.
 func (t *storedTable) locate(rowID pgtype.Value) (tableID string, parts []key.Component, err error) {
 	tuple, _ := rowID.(string)
 	if parts, err = key.Decode([]byte(tuple)); err != nil {
@@ -171,8 +172,8 @@ func (t *target) checkRow(row []pgtype.Value) error {
 	return nil
 }
 
-// encode returns the value of a column as it is stored. In a column of any type, clients see texts, and a
-// text that is written like a number or a truth value is stored as one.
+// encode returns the stored encoding of a column's value. Clients see a column of the type any as text, so in
+// such a column a text that spells a number or a boolean is stored as that number or boolean.
 func (t *target) encode(column int, v pgtype.Value) ([]byte, error) {
 	c := &t.Columns[column]
 	if text, ok := v.(string); ok && c.Storage == value.TypeAny && !c.IsDeclared {
@@ -183,7 +184,7 @@ func (t *target) encode(column int, v pgtype.Value) ([]byte, error) {
 	return pgtype.EncodeFor(nil, c.Storage, c.Type, v)
 }
 
-// keyOf returns the key that a row's values give it.
+// keyOf builds the stored key from the values of a row.
 func (t *target) keyOf(row []pgtype.Value) (parts []key.Component, err error) {
 	for _, column := range t.Table.Key {
 		c := &t.Columns[column]
@@ -215,8 +216,8 @@ func (t *target) Reload(row []pgtype.Value) error {
 	return err
 }
 
-// load sets a row to what the table has under a key by now, and reports whether it has such a row. A long
-// value that the statement has just written stays as it is in row.
+// load fills row with the current values stored under a key, and reports whether that row exists. A long
+// value that the statement has just written is left unchanged in row.
 func (t *target) load(row []pgtype.Value, tableID string, parts []key.Component) (bool, error) {
 	script := t.db.workspace.Script
 	parts, exists, err := script.Find(tableID, parts)
@@ -244,7 +245,7 @@ func (t *target) load(row []pgtype.Value, tableID string, parts []key.Component)
 		case enc == nil:
 			row[column] = nil
 		case !value.IsLong(enc) || row[column] == nil:
-			if err := t.setMisfit(row, column, enc, []byte(id), row[len(t.columns)+column] != nil); err != nil {
+			if err := t.decodeSlow(row, column, enc, []byte(id), row[len(t.columns)+column] != nil); err != nil {
 				return false, err
 			}
 		}

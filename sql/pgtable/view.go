@@ -16,15 +16,16 @@ import (
 	"aergo/table/value"
 )
 
-// NativeQueryBytes is reserved for a query in aergo's own SQL, whose engine does not ask as it grows. That
-// bounds how many run at once, and each has a limit of its own.
+// NativeQueryBytes is the memory reserved for a query in aergo's own SQL, whose engine does not reserve
+// memory as it grows. The reservation limits how many such queries run concurrently; each has its own memory
+// limit.
 const NativeQueryBytes = 32 << 20
 
-// errEnough ends an answer of which no more rows are wanted.
-var errEnough = errors.New("enough rows")
+// errStop ends an iteration when the caller wants no more rows.
+var errStop = errors.New("enough rows")
 
-func ignoreEnough(err error) error {
-	if errors.Is(err, errEnough) {
+func ignoreStop(err error) error {
+	if errors.Is(err, errStop) {
 		return nil
 	}
 	return err
@@ -44,7 +45,7 @@ func (db *Database) findView(name, revision string) (*pgquery.Relation, error) {
 }
 
 // ReadView implements sqlquery.Source.PostgresView. The views that it reads do not fall back to aergo's own
-// SQL in turn, since an invalid view would go back and forth between the two for ever.
+// SQL, because an invalid view would otherwise bounce between the two dialects forever.
 func ReadView(ctx context.Context, req sqlquery.ViewRequest) (*sqlquery.Builtin, error) {
 	now := time.UnixMilli(int64(req.Source.Reader().Repository().Now()))
 	env := &pgtype.Env{Transaction: now, Statement: now, Catalog: pgschema.Open(ctx, req.Source).Types()}
@@ -90,7 +91,7 @@ func ReadView(ctx context.Context, req sqlquery.ViewRequest) (*sqlquery.Builtin,
 	return b, nil
 }
 
-// cellsOf returns a row as a sqlquery.Builtin has it. A value that aergo cannot store becomes a text.
+// cellsOf converts a row to the cells of a sqlquery.Builtin. A value that aergo cannot store becomes text.
 func cellsOf(env *pgtype.Env, columns []pgquery.Column, row []pgtype.Value) []any {
 	cells := make([]any, len(row))
 	for i, v := range row {
@@ -103,7 +104,7 @@ func cellsOf(env *pgtype.Env, columns []pgquery.Column, row []pgtype.Value) []an
 	return cells
 }
 
-// selectAll returns the query for all of a view, in both dialects.
+// selectAll returns a query for all rows of a view. It is valid in both dialects.
 func selectAll(name, revision string) string {
 	if revision == "" {
 		return "SELECT * FROM " + lexer.Quote(name)
@@ -111,7 +112,7 @@ func selectAll(name, revision string) string {
 	return "SELECT * FROM " + lexer.Quote(name) + " AS OF " + lexer.Literal(revision)
 }
 
-// nativeView returns the rows that a view has in aergo's own SQL.
+// nativeView returns a relation that evaluates a view in aergo's own SQL.
 func (db *Database) nativeView(name, revision string) (*pgquery.Relation, error) {
 	sql := selectAll(name, revision)
 	r := &pgquery.Relation{}
@@ -124,14 +125,14 @@ func (db *Database) nativeView(name, revision string) (*pgquery.Relation, error)
 		if err := db.reserve(NativeQueryBytes); err != nil {
 			return err
 		}
-		defer func() { _ = db.reserve(-NativeQueryBytes) }() // returning cannot fail
-		return ignoreEnough(db.workspace.Query(db.ctx, sql, func(row sqlquery.Row) error {
+		defer func() { _ = db.reserve(-NativeQueryBytes) }() // releasing memory cannot fail
+		return ignoreStop(db.workspace.Query(db.ctx, sql, func(row sqlquery.Row) error {
 			if row.Values == nil {
 				return nil
 			}
 			values, err := ValuesOf(r.Columns, row.Values)
 			if err == nil && !yield(values) {
-				return errEnough
+				return errStop
 			}
 			return err
 		}))
@@ -139,7 +140,8 @@ func (db *Database) nativeView(name, revision string) (*pgquery.Relation, error)
 	return r, err
 }
 
-// ColumnsOf returns the columns of an answer in aergo's own SQL as Postgres clients see them.
+// ColumnsOf converts the result columns of a query in aergo's own SQL to the columns that Postgres clients
+// see.
 func ColumnsOf(all []sqlquery.Column) (columns []pgquery.Column) {
 	for _, c := range all {
 		columns = append(columns, pgquery.Column{Name: c.Name, Type: pgtype.Of(c.Type), Mod: pgtype.NoMod, IgnoresCase: true})
@@ -147,7 +149,7 @@ func ColumnsOf(all []sqlquery.Column) (columns []pgquery.Column) {
 	return columns
 }
 
-// ValuesOf decodes a row of an answer in aergo's own SQL. An exception becomes NULL.
+// ValuesOf decodes a result row of a query in aergo's own SQL. An exception becomes NULL.
 func ValuesOf(columns []pgquery.Column, row [][]byte) ([]pgtype.Value, error) {
 	values := make([]pgtype.Value, len(columns))
 	for i := range min(len(columns), len(row)) {

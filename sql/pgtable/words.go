@@ -13,28 +13,29 @@ import (
 	"aergo/table/value"
 )
 
-// searchFunction returns a function of texts and a pattern, whose result depends on their rank.
-func searchFunction(name string, result pgtype.Type, answer func(rank float64) (pgtype.Value, error)) []*pgtype.Function {
-	var written string
+// searchFunction returns a full-text search function, which takes texts followed by a pattern. fromRank
+// converts the rank of the match to the function's result.
+func searchFunction(name string, result pgtype.Type, fromRank func(rank float64) (pgtype.Value, error)) []*pgtype.Function {
+	var lastText string
 	var pattern *fulltext.Pattern
 	f := &pgtype.Function{Name: name, Args: []pgtype.Type{pgtype.Any, pgtype.Any}, IsVariadic: true, TakesNull: true, Result: result}
 	f.Eval = func(call *pgtype.Call, args []pgtype.Value) (pgtype.Value, error) {
 		last := len(args) - 1
-		now, ok := args[last].(string)
+		patternText, ok := args[last].(string)
 		if !ok {
 			return nil, nil
 		}
-		if pattern == nil || now != written {
-			parsed, err := fulltext.Parse(now)
+		if pattern == nil || patternText != lastText {
+			parsed, err := fulltext.Parse(patternText)
 			if err != nil {
 				return nil, pgparse.Errorf(pgparse.CodeSyntax, "%v", err).WithHint(`a pattern has words, prefixes (fox*), phrases ("red fox") and OR`)
 			}
-			written, pattern = now, parsed
+			lastText, pattern = patternText, parsed
 		}
 
 		var texts [][]byte
 		for i, v := range args[:last] {
-			if r, ok := v.(pgtype.Record); ok { // the name of a table stands for its texts
+			if r, ok := v.(pgtype.Record); ok { // a table name means all text columns of its row
 				for _, field := range r.Values {
 					if text, ok := field.(string); ok {
 						texts = append(texts, []byte(text))
@@ -44,16 +45,16 @@ func searchFunction(name string, result pgtype.Type, answer func(rank float64) (
 				texts = append(texts, pgtype.AppendText(nil, call.Env, call.Args[i], v))
 			}
 		}
-		return answer(pattern.Rank(texts...))
+		return fromRank(pattern.Rank(texts...))
 	}
 	return []*pgtype.Function{f}
 }
 
-// An index of words is made for tables of some size, and used unless it finds more than a share of their
-// rows.
+// A full-text index is built for tables with at least minWordIndexRows rows. It is used unless it finds more
+// than about 1/wordRowsShare of the rows.
 const (
-	leastWordRows = 256
-	wordRowsShare = 16
+	minWordIndexRows = 256
+	wordRowsShare    = 16
 )
 
 func isWordSearch(term pgquery.Term) bool {
@@ -61,17 +62,18 @@ func isWordSearch(term pgquery.Term) bool {
 }
 
 func (t *storedTable) canIndexWords() bool {
-	count, _ := t.Count() // reading the rows meets the error again
-	return count >= leastWordRows && !t.isShown && index.IsSupported(t.rows.Repository())
+	count, _ := t.Count() // an error will recur when the rows are read
+	return count >= minWordIndexRows && !t.hasInferredColumns && index.IsSupported(t.rows.Repository())
 }
 
-// searchWords returns the keys of the rows that may match a pattern, and false if the table is to be read.
-// There is one index for each column and one for all together, so queries cannot create more than these.
-func (s *search) searchWords(written pgtype.Value) (tuples [][]byte, ok bool, err error) {
+// searchWords uses a full-text index to return the keys of the rows that may match a pattern. ok is false if
+// the table must be scanned instead. There is one index per column and one for all columns together, which
+// limits how many indexes queries can create.
+func (s *search) searchWords(patternValue pgtype.Value) (tuples [][]byte, ok bool, err error) {
 	t, term := s.table, s.Terms[s.words]
-	text, _ := written.(string)
+	text, _ := patternValue.(string)
 	pattern, invalid := fulltext.Parse(text)
-	if invalid != nil { // the function reports it
+	if invalid != nil { // the matches function reports the error
 		return nil, false, nil
 	}
 

@@ -54,7 +54,7 @@ func (t *target) hasGeneratedKey() bool {
 	return len(t.Table.Key) == 1 && t.columns[t.Table.Key[0]].Name == keyless.Column
 }
 
-// newKey returns a generated key that sorts after all others.
+// newKey generates a key for a new row. The key sorts after all existing keys of the table.
 func (t *target) newKey(tableID string) (pgtype.Value, error) {
 	if t.nextKey == nil {
 		last, err := t.db.workspace.LastKey(t.db.ctx, tableID)
@@ -75,19 +75,19 @@ func (t *target) Delete(old []pgtype.Value) error {
 	return t.write(old, nil, table.Spec{Code: table.Del, Table: tableID, Key: parts})
 }
 
-// rowUpdate is what an UPDATE does to a row.
+// rowUpdate collects the changes that an UPDATE makes to one row.
 type rowUpdate struct {
 	put, incr []value.Field
-	respelled []value.Field // numbers that change only their digits, which an ordinary put leaves alone
-	same      []string      // the columns that get the value that they have
+	respelled []value.Field // equal numbers with different digits, which an ordinary put would ignore
+	same      []string      // the columns that are set to their current value
 	movesKey  bool
 }
 
 // Update implements pgquery.Writer. It writes only the columns that change. An addition to a number becomes
-// an incr, which merges with those of other branches.
+// an incr, which merges with increments on other branches.
 func (t *target) Update(old, next []pgtype.Value, assigned []pgquery.Assigned) error {
 	for _, a := range assigned {
-		next[len(t.columns)+a.Column] = nil // an exception is overwritten
+		next[len(t.columns)+a.Column] = nil // an assignment overwrites any exception
 	}
 	if err := t.checkRow(next); err != nil {
 		return err
@@ -142,7 +142,8 @@ func (t *target) compareColumn(u *rowUpdate, a pgquery.Assigned, old, next []pgt
 	before, _ := t.encode(a.Column, old[a.Column]) // a value that cannot be encoded differs from after
 	name, isKey := t.columns[a.Column].Name, slices.Contains(t.Table.Key, a.Column)
 
-	// An exception reads as NULL. SET price = NULL clears it, but SET price = price * 2 leaves it.
+	// A stored value that does not fit its column's type reads as NULL. SET price = NULL clears such a value,
+	// but SET price = price * 2 leaves it unchanged.
 	mayClearException := next[a.Column] == nil && !a.ReadsRow && (t.exceptions != nil || old[len(t.columns)+a.Column] != nil)
 	switch {
 	case bytes.Equal(before, after) && !mayClearException:
@@ -163,7 +164,8 @@ func (t *target) compareColumn(u *rowUpdate, a pgquery.Assigned, old, next []pgt
 	return nil
 }
 
-// difference returns the shortest number that turns before into after, digits included, or nil if none does.
+// difference returns the shortest number that, added to before, gives exactly after, including its scale. It
+// returns nil if there is none or the values are equal.
 func difference(before, after []byte) []byte {
 	a, isNumber := value.AsNumber(before)
 	b, isAlsoNumber := value.AsNumber(after)
@@ -189,7 +191,7 @@ func difference(before, after []byte) []byte {
 	return enc
 }
 
-// move returns the operations that give a row the key of next, and that key.
+// move returns the operations that move a row to the key of next, and the new key.
 func (t *target) move(tableID string, from []key.Component, next []pgtype.Value) ([]table.Spec, []key.Component, error) {
 	to, err := t.keyOf(next)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"aergo/sql/pgtype/numeric"
 )
 
-// accumulator is the State of all built-in aggregates: a value of type S, and the number of rows in it.
+// accumulator is the State of all built-in aggregates: a value of type S, and the number of rows added to it.
 type accumulator[S any] struct {
 	*aggregate[S]
 	call  *Call
@@ -17,7 +17,7 @@ type accumulator[S any] struct {
 	bytes int
 }
 
-// aggregate defines an aggregate. Its result for no rows is NULL, unless it counts.
+// aggregate defines an aggregate function. Its result for no rows is NULL, unless isCount is set.
 type aggregate[S any] struct {
 	add          func(a *accumulator[S], v []Value)
 	result       func(a *accumulator[S]) Value
@@ -49,7 +49,7 @@ func (g aggregate[S]) define(l library, names string, result Type, args ...Type)
 	return f
 }
 
-// fold returns the aggregate that starts with its first value, and combines that with each further one.
+// fold returns an aggregate whose state starts as the first value, and is combined with each further value.
 func fold[T any](combine func(c *Call, sum, next T) T) aggregate[T] {
 	return aggregate[T]{
 		add: func(a *accumulator[T], v []Value) {
@@ -79,7 +79,7 @@ func (l library) addAggregates() {
 
 	for name, direction := range map[string]int{"min": -1, "max": 1} {
 		extreme := fold(func(c *Call, best, next Value) Value {
-			// Of equal values such as 1.0 and 1.00 the last counts, except for char(n).
+			// Among equal values such as 1.0 and 1.00 the last wins, except for char(n).
 			order := compare(c.Result, best, next)
 			if order == direction || order == 0 && c.Result == BPChar {
 				return best
@@ -153,7 +153,7 @@ func collect(result func(a *accumulator[[]Value]) Value) aggregate[[]Value] {
 	return aggregate[[]Value]{add: add, result: result, keepsAllRows: true}
 }
 
-// concatenate returns the aggregate that builds a text, to which write appends each row.
+// concatenate returns an aggregate that builds a text by calling write to append each row.
 func concatenate(write func(a *accumulator[[]byte], v []Value) []byte, result func(t Type, text []byte) Value) aggregate[[]byte] {
 	return aggregate[[]byte]{
 		add: func(a *accumulator[[]byte], v []Value) {
@@ -247,7 +247,7 @@ func mostFrequent(c *Call, set sortedSet) (best Value) {
 	return best
 }
 
-// percentiles applies a percentile to one fraction, or to each in an array.
+// percentiles adapts percentile so that it accepts either one fraction or an array of fractions.
 func percentiles(percentile func(values []Value, fraction float64) Value) func(*Call, sortedSet) Value {
 	return func(_ *Call, set sortedSet) Value {
 		pick := convertBy(func(fraction float64) Value {

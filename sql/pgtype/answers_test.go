@@ -13,8 +13,9 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// answer returns the rows of SELECT and an expression in the zone Europe/Berlin, or an SQLSTATE.
-func answer(t *testing.T, expression string) string {
+// evaluate runs "SELECT expression" in the time zone Europe/Berlin and returns the formatted rows, or the
+// SQLSTATE of the error.
+func evaluate(t *testing.T, expression string) string {
 	zone, err := pgtype.LoadZone("Europe/Berlin")
 	must.Do(t, err)
 	env := &pgtype.Env{Zone: zone}
@@ -51,13 +52,14 @@ func codeOf(err error) string {
 	return ""
 }
 
-// The answers are recorded from PostgreSQL 15. TestSameAnswersAsPostgres in server/postgres checks them.
+// The expected answers were recorded from PostgreSQL 15. TestSameAnswersAsPostgres in server/postgres checks
+// them against a real server.
 func TestAnswersAreThoseOfPostgres(t *testing.T) {
 	text, err := os.ReadFile("testdata/answers.tsv")
 	must.Do(t, err)
 	for line := range strings.Lines(string(text)) {
 		expression, want, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
-		if got := answer(t, expression); got != want {
+		if got := evaluate(t, expression); got != want {
 			t.Errorf("%s\n got %s\nwant %s", expression, got, want)
 		}
 	}
@@ -88,7 +90,7 @@ func TestHugeValuesAreRefused(t *testing.T) {
 		long + "::date":                                             "22007",
 		long + "::interval":                                         "22007",
 	} {
-		if got := answer(t, expression); got != want {
+		if got := evaluate(t, expression); got != want {
 			t.Errorf("%s: got %.80s, want %s", expression, got, want)
 		}
 	}

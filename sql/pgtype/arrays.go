@@ -83,7 +83,7 @@ func fillArray(_ *Call, v []Value) Array {
 	return Array{Lower: 1, Elements: slices.Repeat(v[:1], int(n))}
 }
 
-// countThresholds returns how many elements of a sorted array are not above a value.
+// countThresholds returns the number of elements of the sorted array v[1] that are at most v[0].
 func countThresholds(c *Call, v []Value) int64 {
 	c.checkComparable()
 	thresholds := v[1].(Array).Elements
@@ -103,7 +103,7 @@ func concatenateArrays(first, second Value) Value {
 	}
 	checkElements(len(a.Elements) + len(b.Elements))
 	a.Elements = slices.Concat(a.Elements, b.Elements)
-	checkTextBytes(Size(a) / 8) // elements are shared, but each is written out
+	checkTextBytes(Size(a) / 8) // shared elements take little memory, but each is written out in full
 	return a
 }
 
@@ -123,7 +123,8 @@ func positionsOf(c *Call, v []Value) Array {
 	return positions
 }
 
-// replaceElements replaces the elements that equal the second argument by the third, or by nothing.
+// replaceElements implements array_replace and array_remove. It replaces the elements that equal the second
+// argument with the third, or removes them if there is no third.
 func replaceElements(c *Call, v []Value) Value {
 	c.checkComparable()
 	a := optional(v, 0, Array{})
@@ -139,7 +140,7 @@ func replaceElements(c *Call, v []Value) Value {
 	return orNull(result, v[0] != nil)
 }
 
-// countShared returns how many elements of the second array are in the first. NULL is in none.
+// countShared returns the number of elements of the second array that occur in the first. NULL never matches.
 func countShared(c *Call, v []Value) (count int64) {
 	c.checkComparable()
 	present := map[string]bool{}
@@ -246,7 +247,8 @@ func (l library) addSetReturning() {
 	}
 }
 
-// series makes a generate_series. next reports whether the type has a next value.
+// series returns an implementation of generate_series. next returns the following value, and false on
+// overflow.
 func series[T, Step any](defaultStep Step, next func(c *Call, at T, step Step) (T, bool)) rowSource {
 	return func(c *Call, v []Value, yield func([]Value) bool) error {
 		var zero Step
@@ -271,7 +273,7 @@ func series[T, Step any](defaultStep Step, next func(c *Call, at T, step Step) (
 	}
 }
 
-// untyped makes the evaluator of a function whose two arguments may be NULL.
+// untyped adapts f to an evaluator. It passes both arguments to f as plain Values, so either may be NULL.
 func untyped(f func(a, b Value) Value) evaluator {
 	return func(_ *Call, v []Value) (Value, error) { return f(v[0], v[1]), nil }
 }

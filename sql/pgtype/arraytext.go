@@ -10,7 +10,8 @@ import (
 
 func manyDimensions() error { return pgparse.Unsupported("arrays with more than one dimension") }
 
-// parseArray reads {a,"b c",NULL}, perhaps after bounds such as [0:2]=, or a vector such as 1 2 3.
+// parseArray parses an array literal such as {a,"b c",NULL}, optionally preceded by bounds such as [0:2]=, or
+// a vector such as 1 2 3.
 func parseArray(env *Env, t Type, text string) Array {
 	a, element := Array{Lower: 1}, t.Element()
 	if t.isVector() {
@@ -49,7 +50,7 @@ func parseArray(env *Env, t Type, text string) Array {
 	return a
 }
 
-// cutElement returns the element that a text begins with. The rest is empty if there is no valid element.
+// cutElement returns the array element at the start of text. rest is empty if there is no valid element.
 func cutElement(text string) (element string, isNull bool, rest string) {
 	if strings.HasPrefix(text, "{") {
 		panic(manyDimensions())
@@ -57,23 +58,23 @@ func cutElement(text string) (element string, isNull bool, rest string) {
 	text, isQuoted := strings.CutPrefix(text, `"`)
 
 	var item []byte
-	kept := 0 // bytes of item without the spaces at its end
+	trimmedLen := 0 // the length of item without trailing spaces
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
 		case c == '\\' && i+1 < len(text):
 			i++
 			item = append(item, text[i])
-			kept = len(item)
+			trimmedLen = len(item)
 		case isQuoted && c == '"':
 			return string(item), false, strings.TrimLeft(text[i+1:], spaces)
 		case !isQuoted && strings.IndexByte(`,}{"`, c) >= 0:
-			if kept == 0 {
+			if trimmedLen == 0 {
 				return "", false, ""
 			}
-			return string(item[:kept]), i == len(item) && bytes.EqualFold(item[:kept], []byte("null")), text[i:]
+			return string(item[:trimmedLen]), i == len(item) && bytes.EqualFold(item[:trimmedLen], []byte("null")), text[i:]
 		default:
 			if item = append(item, c); strings.IndexByte(spaces, c) < 0 {
-				kept = len(item)
+				trimmedLen = len(item)
 			}
 		}
 	}
@@ -113,8 +114,8 @@ func appendArray(dst []byte, env *Env, t Type, a Array) []byte {
 	return append(dst, '}')
 }
 
-// appendRecord panics with a *pgparse.Error if the text grows too long: each level of nested rows doubles its
-// quotes.
+// appendRecord appends the text format of a record. It panics with a *pgparse.Error if the text grows too
+// long, which is possible because each level of nesting doubles the quotes.
 func appendRecord(dst []byte, env *Env, r Record) []byte {
 	dst = append(dst, '(')
 	for i, v := range r.Values {

@@ -48,7 +48,7 @@ func appendBinary(dst []byte, env *Env, t Type, v Value) []byte {
 		return append(dst, byte(boolToInt(v)))
 	case float64:
 		if math.IsNaN(v) {
-			v = math.Float64frombits(0x7ff8 << 48) // Go's own has another payload
+			v = math.Float64frombits(0x7ff8 << 48) // Go's NaN has a different payload from Postgres'
 		}
 		if t == Float4 {
 			return order.AppendUint32(dst, math.Float32bits(float32(v)))

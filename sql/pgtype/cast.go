@@ -11,13 +11,14 @@ import (
 	"aergo/sql/pgtype/pgjson"
 )
 
-// Context is where a cast happens. Each context allows the casts of those before it.
+// Context is the context in which a cast happens. Each context also allows the casts of the preceding
+// contexts.
 type Context uint8
 
 // The contexts.
 const (
-	Implicit   Context = iota // of an argument or operand
-	Assignment                // of a value for a column
+	Implicit   Context = iota // an argument or operand
+	Assignment                // a value stored in a column
 	Explicit                  // CAST or ::
 	never
 )
@@ -25,7 +26,7 @@ const (
 // Cast converts a value. NULL stays NULL.
 type Cast func(env *Env, v Value) (Value, error)
 
-// conversion converts a value that is not NULL. A nil conversion changes nothing.
+// conversion converts a value that is not NULL. A nil conversion is the identity.
 type conversion func(env *Env, v Value) Value
 
 func convertBy[A, R any](f func(A) R) conversion {
@@ -71,20 +72,21 @@ func CanCast(from, to Type, c Context) bool {
 	return needed <= c
 }
 
-// FindCast returns the cast from one type to another with a modifier. It is nil if values stay as they are.
+// FindCast returns the cast from one type to another type with a modifier. The cast is nil if values need no
+// conversion.
 func FindCast(from, to Type, mod Mod, c Context) (Cast, error) {
 	convert, needed := findConversion(from, to)
 	if needed > c {
 		return nil, pgparse.Errorf("42846", "cannot cast type %s to %s", from, to)
 	}
-	if from == Unknown && to == Interval { // the modifier says what the 1 in INTERVAL '1' DAY counts
+	if from == Unknown && to == Interval { // the modifier gives the unit of the 1 in INTERVAL '1' DAY
 		first, last := mod.fields()
 		if first == "minute" && last == "second" {
 			last = "minute to second"
 		}
 		convert = convertBy(func(text string) datetime.Interval { return datetime.ParseInterval(text, last) })
 	}
-	if convert = convert.then(to.fitter(mod, c)).then(to.Element().fitter(mod, c).forElements()); convert == nil {
+	if convert = convert.then(to.modConversion(mod, c)).then(to.Element().modConversion(mod, c).forElements()); convert == nil {
 		return nil, nil
 	}
 
@@ -97,7 +99,7 @@ func FindCast(from, to Type, mod Mod, c Context) (Cast, error) {
 	}, nil
 }
 
-// findConversion returns how values are converted, and the first context that allows it.
+// findConversion returns the conversion between two types, and the lowest Context that allows it.
 func findConversion(from, to Type) (conversion, Context) {
 	parseText := conversion(func(env *Env, v Value) Value { return parse(env, to, v.(string)) })
 	if to == Text || to == Varchar || to == BPChar {
@@ -144,7 +146,7 @@ func findConversion(from, to Type) (conversion, Context) {
 	return codeConversion(from, to)
 }
 
-// numberRank returns the place of a type in the order in which numbers widen, or -1.
+// numberRank returns the position of t in the widening order of the numeric types, or -1 for other types.
 func numberRank(t Type) int {
 	return slices.Index([]Type{Int2, Int4, Int8, Numeric, Float4, Float8}, t)
 }
@@ -158,7 +160,8 @@ func (t Type) checkInteger(n int64) int64 {
 	return n
 }
 
-// checkFloat rounds a result to its type. It may be infinite or zero only if the caller expects that.
+// checkFloat rounds a result to the precision of t. It panics on overflow to infinity unless mayBeInfinite is
+// set, and on underflow to zero unless mayBeZero is set.
 func (t Type) checkFloat(f float64, mayBeInfinite, mayBeZero bool) float64 {
 	if f = t.narrow(f); math.IsInf(f, 0) && !mayBeInfinite {
 		panic(pgparse.Errorf(pgparse.CodeOutOfRange, "value out of range: overflow"))
@@ -225,7 +228,8 @@ func jsonbConversion(to Type) conversion {
 	return unwrap.then(numberConversion(Numeric, to))
 }
 
-// codeConversion converts between integers and the types that are numbers underneath.
+// codeConversion converts between integers and the types that are represented as numbers: OIDs, booleans and
+// "char".
 func codeConversion(from, to Type) (conversion, Context) {
 	fromOID, toOID := from == OID || from.IsObject(), to == OID || to.IsObject()
 	switch {
@@ -279,7 +283,8 @@ func dateConversion(from, to Type) (conversion, Context) {
 	return nil, never
 }
 
-// CommonType returns the type that values take where they meet in a construct such as CASE or UNION.
+// CommonType returns the type to which values of the given types are converted in a construct such as CASE or
+// UNION.
 func CommonType(construct string, types ...Type) (Type, error) {
 	common := Unknown
 	for _, t := range types {

@@ -58,7 +58,7 @@ func divideInterval(v interval, divisor float64) interval {
 	return v.Scale(func(part float64) float64 { return part / divisor })
 }
 
-// addClock adds the functions that tell the present.
+// addClock adds the functions that return the current date or time.
 func (l library) addClock() {
 	wall := func(c *Call) timestamp { return c.Env.session().Now.ToWall(c.Env.zoneOf(TimestampZ)) }
 	round := func(v []Value, micros int64) int64 {
@@ -159,7 +159,7 @@ func atTimeZone(shift func(timestamp, *time.Location) timestamp) evaluator {
 	})
 }
 
-// findZone returns the zone that a name or an interval stands for.
+// findZone returns the time zone for a name, or for an interval that gives its offset from UTC.
 func findZone(v Value) *time.Location {
 	offset, isInterval := v.(interval)
 	if !isInterval {
@@ -186,7 +186,7 @@ func extract(c *Call, v []Value) Value {
 	return v[1].(interval).Extract(unit)
 }
 
-// datePart is extract in floating point. It adds the fraction of a second last, as Postgres does.
+// datePart is like extract, but returns a float. It adds the fraction of a second last, as Postgres does.
 func datePart(c *Call, v []Value) Value {
 	if date, ok := v[1].(datetime.Date); ok {
 		v = []Value{v[0], date.At(0)}
@@ -207,7 +207,7 @@ func datePart(c *Call, v []Value) Value {
 		return n.Float()
 	}
 	whole := n.Trunc(0)
-	if n.Scale() == 3 { // milliseconds
+	if n.Scale() == 3 { // the unit is milliseconds
 		whole = n.Trunc(-3)
 	}
 	return whole.Float() + n.Sub(whole).Float()
@@ -220,7 +220,7 @@ func binTimestamp(stride interval, at, origin timestamp) timestamp {
 	return at.Bin(stride, origin)
 }
 
-// addOverlaps adds OVERLAPS for periods that have an end, or a length.
+// addOverlaps adds OVERLAPS for periods given as a start and either an end or a length.
 func (l library) addOverlaps(t Type) {
 	for _, first := range [...]Type{t, Interval} {
 		for _, second := range [...]Type{t, Interval} {
@@ -229,7 +229,8 @@ func (l library) addOverlaps(t Type) {
 	}
 }
 
-// overlaps reports whether two periods overlap. Each has its ends in either order, and one may be unknown.
+// overlaps reports whether two periods overlap, or returns NULL if that is unknown. The ends of a period may
+// be in either order, and one of them may be NULL.
 func overlaps(c *Call, v []Value) Value {
 	order := func(a, b Value) int { return compare(c.Args[0], a, b) }
 	first, second := [2]Value(v[:2]), [2]Value(v[2:])

@@ -7,14 +7,14 @@ import (
 	"aergo/table/value"
 )
 
-// The OIDs of enum types have a range of their own, so a Type alone tells that it is one. An enum type has an
-// even OID, and the type of its arrays has the next.
+// Enum types have their own range of OIDs, so they can be recognized from the Type alone. An enum type has an
+// even OID, and its array type has the next OID.
 const (
 	firstEnum Type = 3 << 29
 	enumCount      = 1 << 28
 )
 
-// EnumType returns the enum type that has a name in a repository.
+// EnumType returns the OID of the enum type with the given stored name.
 func EnumType(name string) Type {
 	h := fnv.New64a()
 	h.Write([]byte(name))
@@ -52,7 +52,7 @@ type Label struct {
 // Enum is the definition of an enum type.
 type Enum struct {
 	Type   Type
-	Name   string // in the repository
+	Name   string // the stored name
 	Labels []string
 
 	values map[string]Value

@@ -7,23 +7,23 @@ import (
 	"aergo/sql/pgparse"
 )
 
-// Function is one overload of a function, operator or aggregate. It has one of Eval, Rows and NewState, which
-// may also fail by panicking with a *pgparse.Error.
+// Function is one overload of a function, operator or aggregate. Exactly one of Eval, Rows and NewState is
+// set. They may fail by panicking with a *pgparse.Error as well as by returning an error.
 type Function struct {
 	Name     string
 	Args     []Type
-	ArgNames []string // for calls that name their arguments; nil if they cannot
+	ArgNames []string // the parameter names; nil if arguments cannot be named
 	Result   Type
-	Optional int // how many of the last Args may be missing
+	Optional int // the number of trailing Args that may be omitted
 
 	IsVariadic   bool // the last of Args may be repeated
-	TakesNull    bool // it is called for NULL arguments too
+	TakesNull    bool // the function is called even if an argument is NULL
 	IsVolatile   bool // equal arguments may give different results within a statement
-	IsOrderedSet bool // an aggregate whose last argument is that of WITHIN GROUP, and comes sorted
+	IsOrderedSet bool // the last argument comes from WITHIN GROUP, in sorted order
 
 	Eval     func(c *Call, args []Value) (Value, error)
 	Rows     func(c *Call, args []Value, yield func(row []Value) bool) error // may reuse row
-	Columns  []Field                                                         // of Rows; nil for one of type Result
+	Columns  []Field                                                         // nil for one column of type Result
 	NewState func(c *Call) State
 }
 
@@ -31,29 +31,28 @@ type Function struct {
 type State interface {
 	Add(args []Value) error
 	Result() (Value, error)
-	Size() int // about how many bytes it holds
+	Size() int // the approximate size in bytes
 }
 
-// Call is a function whose types are resolved for one place in a statement. It is not safe for concurrent
-// use.
+// Call is a function whose types have been resolved for one call site. It is not safe for concurrent use.
 type Call struct {
 	Function *Function
-	Args     []Type // to which the caller casts the arguments
+	Args     []Type // the types to which the caller must cast the arguments
 	Result   Type
-	Env      *Env // of the running call
+	Env      *Env // the environment of the running call
 
-	element Type // that AnyElement or AnyCompatible stands for
+	element Type // the concrete type of AnyElement or AnyCompatible
 	cache   any  // for the function's own use, such as a compiled pattern
 }
 
-// skips reports whether a NULL among the arguments keeps the function from being called.
-func (c *Call) skips(args []Value) bool {
+// skipsForNull reports whether the function must not be called because an argument is NULL.
+func (c *Call) skipsForNull(args []Value) bool {
 	return !c.Function.TakesNull && slices.ContainsFunc(args, func(v Value) bool { return v == nil })
 }
 
 // Eval calls a scalar function or an operator.
 func (c *Call) Eval(env *Env, args []Value) (v Value, err error) {
-	if c.skips(args) {
+	if c.skipsForNull(args) {
 		return nil, nil
 	}
 	defer pgparse.Catch(&err)
@@ -63,7 +62,7 @@ func (c *Call) Eval(env *Env, args []Value) (v Value, err error) {
 
 // Rows calls a set-returning function, until yield returns false.
 func (c *Call) Rows(env *Env, args []Value, yield func(row []Value) bool) (err error) {
-	if c.skips(args) {
+	if c.skipsForNull(args) {
 		return nil
 	}
 	defer pgparse.Catch(&err)
@@ -71,7 +70,8 @@ func (c *Call) Rows(env *Env, args []Value, yield func(row []Value) bool) (err e
 	return c.Function.Rows(c, args, yield)
 }
 
-// Columns returns the named columns of a set-returning function, or nil if it has one of type Result.
+// Columns returns the named columns of a set-returning function, or nil if it returns a single column of type
+// Result.
 func (c *Call) Columns() []Field {
 	columns := slices.Clone(c.Function.Columns)
 	for i := range columns {
@@ -88,14 +88,15 @@ func (c *Call) NewState(env *Env) State {
 	return guardedState{c.Function.NewState(c), c}
 }
 
-// guardedState skips NULL for an aggregate, and returns the errors that it panics with.
+// guardedState wraps the state of an aggregate to skip rows with NULL arguments, and to turn panics into
+// errors.
 type guardedState struct {
 	State
 	call *Call
 }
 
 func (s guardedState) Add(args []Value) (err error) {
-	if s.call.skips(args) {
+	if s.call.skipsForNull(args) {
 		return nil
 	}
 	defer pgparse.Catch(&err)
@@ -107,7 +108,7 @@ func (s guardedState) Result() (v Value, err error) {
 	return s.State.Result()
 }
 
-// library holds the overloads of functions by their names, and those of operators by their symbols.
+// library maps the names of functions and the symbols of operators to their overloads.
 type library map[string][]*Function
 
 var builtinLibrary = lazy[library]{}
@@ -150,7 +151,7 @@ func IsSetReturning(name string) bool {
 // evaluator is the body of a scalar function.
 type evaluator = func(c *Call, args []Value) (Value, error)
 
-// add adds a function under each of some names, which spaces separate.
+// add adds a function under each of the space-separated names.
 func (l library) add(names string, result Type, eval evaluator, args ...Type) *Function {
 	f := &Function{Args: args, Result: result, Eval: eval}
 	for name := range strings.FieldsSeq(names) {
@@ -170,7 +171,8 @@ func (f *Function) withNulls() *Function {
 	return f
 }
 
-// general, unary, dyadic and ternary make evaluators of functions that fail by panicking.
+// general, unary, dyadic and ternary each turn a Go function into an evaluator. The Go function reports
+// errors by panicking.
 func general[R any](f func(c *Call, v []Value) R) evaluator {
 	return func(c *Call, v []Value) (Value, error) { return f(c, v), nil }
 }
@@ -200,7 +202,7 @@ func optional[T any](args []Value, at int, otherwise T) T {
 	return otherwise
 }
 
-// orNull returns NULL unless ok.
+// orNull returns v if ok is true, and NULL otherwise.
 func orNull[T any](v T, ok bool) Value {
 	if !ok {
 		return nil
@@ -220,7 +222,8 @@ func (l library) addComparisons() {
 		pairs = append(pairs, [2]Type{t, t})
 	}
 
-	// Each operator has its results for less, equal and greater.
+	// The map gives each operator's result when the left operand is less than, equal to and greater than the
+	// right operand.
 	for symbol, results := range map[string][3]bool{
 		"<": {true, false, false}, "<=": {true, true, false}, "=": {false, true, false},
 		"<>": {true, false, true}, ">=": {false, true, true}, ">": {false, false, true},

@@ -9,8 +9,8 @@ var fuzzedTypes = [...]Type{
 	Bool, Bytea, Int2, Int8, Float4, Float8, Numeric, Date, Time, Timestamp, TimestampZ, Interval, UUID, JSON, JSONB, Int4Array, TextArray,
 }
 
-// FuzzInput reads bytes as each type, in both formats. That must not panic, and a value must survive being
-// written and read again.
+// FuzzInput parses its input as each type, in both the text and the binary format. Parsing must not panic,
+// and each parsed value must survive a round trip through the binary format.
 func FuzzInput(f *testing.F) {
 	for _, seed := range [...]string{
 		"", "t", `\x00ff`, "-12.50e2", "NaN", "2024-02-29T23:59:60.5+05:30", "Jan 8, 99 BC 4:05 PM Europe/Paris", "J2451187", "2024.060",
@@ -43,7 +43,7 @@ func checkRoundTrip(t *testing.T, typ Type, v Value) {
 	}
 }
 
-// FuzzTemplates calls the functions whose second argument is a small language. They must not panic.
+// FuzzTemplates checks that functions that take a pattern or a format string do not panic.
 func FuzzTemplates(f *testing.F) {
 	f.Add("2024-02-29 1:05 PM +05", `YYYY-MM-DD HH:MI AM TZH"x"`)
 	f.Add("-1234.5", "FMS9G999D00")

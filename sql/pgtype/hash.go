@@ -5,8 +5,8 @@ import (
 	"math/bits"
 )
 
-// hashText is hashtext, with which applications turn names into the keys of advisory locks. It is Bob
-// Jenkins' lookup3 with the start value that Postgres uses, on a little-endian machine.
+// hashText implements hashtext, which applications use to turn names into keys for advisory locks. It is Bob
+// Jenkins' lookup3 with Postgres' initial value, as computed on a little-endian machine.
 func hashText(text string) int64 {
 	start := 0x9e3779b9 + uint32(len(text)) + 3923095
 	s := [3]uint32{start, start, start}

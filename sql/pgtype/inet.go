@@ -24,7 +24,8 @@ func parseInet(text string) netip.Prefix {
 	panic(Inet.invalidText(text))
 }
 
-// showAddress writes the last 32 bits like an IPv4 address if only zeros come before them, as Postgres does.
+// showAddress formats an address. As in Postgres, the last 32 bits of an IPv6 address are written in dotted
+// form if only zeros precede them.
 func showAddress(a netip.Addr) string {
 	if b := a.As16(); a.Is6() && [12]byte(b[:12]) == [12]byte{} && (b[12] != 0 || b[13] != 0) {
 		return "::" + netip.AddrFrom4([4]byte(b[12:])).String()
@@ -51,7 +52,7 @@ func compareInets(a, b netip.Prefix) int {
 	return cmp.Or(networkOf(a).Compare(networkOf(b)), cmp.Compare(a.Bits(), b.Bits()), a.Addr().Compare(b.Addr()))
 }
 
-// inetFamily is the first byte of an IPv4 address in binary format. That of IPv6 is one more.
+// inetFamily is the first byte of an IPv4 address in binary format. IPv6 uses inetFamily+1.
 const inetFamily = 2
 
 // appendBinaryInet appends the family, the length of the mask, a zero, the length of the address, and the

@@ -19,7 +19,7 @@ func treeOf(v Value) *pgjson.Node {
 	return v.(*pgjson.Node)
 }
 
-// fromTree returns a part of a tree as json, as jsonb, or as text, where a string has no quotes.
+// fromTree converts a JSON node to type t, which is json, jsonb or text. As text, a string loses its quotes.
 func (t Type) fromTree(n *pgjson.Node) Value {
 	switch {
 	case n == nil, t == Text && n.Kind == pgjson.Null:
@@ -40,8 +40,8 @@ func (t Type) fromJSONText(text []byte) Value {
 	return string(text)
 }
 
-// textsOf returns the texts that are not NULL, and reports whether those are all.
-func textsOf(values []Value) (texts []string, areAll bool) {
+// textsOf returns the strings among values that are not NULL, and reports whether there were no NULLs.
+func textsOf(values []Value) (texts []string, noNulls bool) {
 	for _, v := range values {
 		if v != nil {
 			texts = append(texts, v.(string))
@@ -50,7 +50,7 @@ func textsOf(values []Value) (texts []string, areAll bool) {
 	return texts, len(texts) == len(values)
 }
 
-// addJSON adds what json and jsonb have in common.
+// addJSON adds the functions and operators that json and jsonb have in common, for the type t.
 func (l library) addJSON(t Type) {
 	prefix := t.Info().Name + "_"
 	for result, suffixes := range map[Type][2]string{t: {"", ""}, Text: {">", "_text"}} {
@@ -61,7 +61,7 @@ func (l library) addJSON(t Type) {
 		l.add("->"+suffixes[0], result, dyadic(func(v Value, key string) Value { return result.fromTree(treeOf(v).Field(key)) }), t, Text)
 		l.add("->"+suffixes[0], result, dyadic(func(v Value, i int64) Value {
 			n := treeOf(v)
-			if t == JSONB && n.IsScalar() && (i == 0 || i == -1) { // Postgres keeps a scalar as an array of one item
+			if t == JSONB && n.IsScalar() && (i == 0 || i == -1) { // Postgres stores a scalar as an array of one item
 				return result.fromTree(n)
 			}
 			return result.fromTree(n.Index(int(i)))
@@ -109,7 +109,7 @@ func kindOf(v Value) pgjson.Kind {
 func itemRows(kind pgjson.Kind, result Type) rowSource {
 	return func(_ *Call, v []Value, yield func([]Value) bool) error {
 		document := v[0]
-		if kind == pgjson.Object || result == Text { // these decode strings, and so fail on a bad one first
+		if kind == pgjson.Object || result == Text { // these variants decode strings, so an invalid one fails first
 			document = treeOf(document)
 		}
 		n := treeOfKind(document, kind)
@@ -209,7 +209,7 @@ func appendSeparator(dst []byte, item int, separator string) []byte {
 	return append(dst, separator...)
 }
 
-// appendJSONMember appends the arguments at some place and the next as a key and its value.
+// appendJSONMember appends the arguments v[at] and v[at+1] as the key and value of an object member.
 func (c *Call) appendJSONMember(dst []byte, v []Value, at int) []byte {
 	t := c.Args[at]
 	if v[at] == nil || t == JSON || t == JSONB || t == RecordType || t.Element() != 0 {

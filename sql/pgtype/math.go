@@ -10,7 +10,8 @@ import (
 
 func divisionByZero() error { return pgparse.Errorf(pgparse.CodeDivisionByZero, "division by zero") }
 
-// integerOperator makes the evaluator of an operation that reports whether it fits 64 bits.
+// integerOperator returns the evaluator for an integer operation. op reports whether its result fits in 64
+// bits.
 func integerOperator(op func(a, b int64) (int64, bool)) evaluator {
 	return func(c *Call, v []Value) (Value, error) {
 		n, ok := op(v[0].(int64), v[len(v)-1].(int64))
@@ -70,7 +71,7 @@ func (l library) addIntegers() {
 		l.add("-", t, integerOperator(func(a, _ int64) (int64, bool) { return subtractIntegers(0, a) }), t)
 		l.add("@ abs", t, integerOperator(func(a, _ int64) (int64, bool) { return max(a, -a), a != math.MinInt64 }), t)
 
-		// Shifts wrap around, and their counts do too.
+		// A left shift overflows silently, and a shift count is taken modulo 32, or modulo 64 for bigint.
 		unused, mask := [...]int{48, 32, 0}[i], [...]int64{31, 31, 63}[i]
 		l.add("<<", t, dyadic(func(a, b int64) int64 { return a << (b & mask) << unused >> unused }), t, Int4)
 		l.add(">>", t, dyadic(func(a, b int64) int64 { return a >> (b & mask) }), t, Int4)
@@ -235,8 +236,9 @@ func checkLogarithm(f float64) float64 {
 	return f
 }
 
-// commonLogarithm splits off the power of two, and adds its logarithm in two parts, of which the larger
-// product is exact. The GNU C library does so, and the last digit depends on the method.
+// commonLogarithm returns log10(f). It splits off the power of two and adds that power's logarithm in two
+// parts, of which the larger is exact. This is the method of the GNU C library, and the last digit of the
+// result depends on it.
 func commonLogarithm(f float64) float64 {
 	const log2High, log2Low = 3.01029995663611771306e-01, 3.69423907715893078616e-13
 	fraction, exponent := math.Frexp(checkLogarithm(f))

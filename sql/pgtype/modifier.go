@@ -24,7 +24,8 @@ const (
 	modHeader = 4
 	maxLength = 10 << 20
 
-	// The modifier of an interval has a bit for each field in its upper half, and its digits in the lower.
+	// The modifier of an interval has a bit for each field in its upper half, and the precision in its lower
+	// half.
 	allFields, allDigits = 0x7fff, 0xffff
 )
 
@@ -34,7 +35,7 @@ var (
 	intervalBits   = [...]Mod{1 << 2, 1 << 1, 1 << 3, 1 << 10, 1 << 11, 1 << 12}
 )
 
-// missingTypes are the types of Postgres that are not even listed in the catalog.
+// missingTypes lists the Postgres types that are neither implemented nor listed in the catalog.
 const missingTypes = " cidr macaddr macaddr8 tsvector tsquery point line lseg box path polygon circle jsonpath int4range int8range " +
 	"numrange tsrange tstzrange daterange tid cid xid8 regconfig regoper regoperator regcollation txid_snapshot pg_snapshot refcursor "
 
@@ -192,8 +193,9 @@ func ParseType(text string) (Type, Mod, error) {
 	return Lookup(strings.Trim(name, `"`), mods, isArray)
 }
 
-// fitter returns the conversion that makes a value of type t obey a modifier, or nil if there is none.
-func (t Type) fitter(mod Mod, c Context) conversion {
+// modConversion returns the conversion that makes a value of type t conform to a modifier, or nil if none is
+// needed.
+func (t Type) modConversion(mod Mod, c Context) conversion {
 	switch {
 	case mod < 0:
 	case (t == Varchar || t == BPChar) && mod > modHeader:
@@ -221,7 +223,8 @@ func (t Type) fitter(mod Mod, c Context) conversion {
 	return nil
 }
 
-// fitText pads or cuts a text. Only an explicit cast may cut more than spaces.
+// fitText pads or truncates a text to the length in mod. Only an explicit cast may remove characters other
+// than spaces.
 func (t Type) fitText(text string, mod Mod, c Context) string {
 	length := int64(mod - modHeader)
 	kept := text[:runeOffset(text, length)]

@@ -17,14 +17,14 @@ const missingFunctions = "pg_ ts_ txid_ lo_ xml_ xpath range_ inet_ jsonb_path_ 
 	"hashtextextended parse_ident current_query phraseto_tsquery is_normalized " +
 	"network netmask hostmask broadcast set_masklen abbrev sind cosd tand cotd asind acosd atand atan2d xmlagg"
 
-// FindFunction resolves a call among the built-in functions and more, which have the same name.
+// FindFunction resolves a call among the built-in overloads of name and the additional overloads in more.
 func FindFunction(name string, args []Type, more ...*Function) (*Call, error) {
-	calls := choose(slices.Concat(more, builtins()[name]), args)
-	if name == "trunc" && slices.Equal(args, []Type{Unknown}) { // Postgres also has one for addresses
+	calls := chooseOverloads(slices.Concat(more, builtins()[name]), args)
+	if name == "trunc" && slices.Equal(args, []Type{Unknown}) { // ambiguous in Postgres, which also has trunc for addresses
 		calls = append(calls, nil)
 	}
 	if len(calls) == 1 {
-		return calls[0].finish()
+		return calls[0].resolvePolymorphic()
 	}
 
 	names := make([]string, len(args))
@@ -71,16 +71,16 @@ func FindOperator(name string, left, right Type) (*Call, error) {
 	overloads, args := builtins()[name], []Type{left, right}
 	if left == 0 {
 		args = args[1:]
-	} else if left == Unknown || right == Unknown { // first assume that it has the other operand's type
+	} else if left == Unknown || right == Unknown { // first try the other operand's type for the unknown one
 		known := left + right - Unknown
 		if at := slices.IndexFunc(overloads, func(f *Function) bool { return slices.Equal(f.Args, []Type{known, known}) }); at >= 0 {
 			overloads = overloads[at : at+1]
 		}
 	}
 
-	calls := choose(overloads, args)
+	calls := chooseOverloads(overloads, args)
 	if len(calls) == 1 {
-		return calls[0].finish()
+		return calls[0].resolvePolymorphic()
 	}
 	signature := name + " " + right.String()
 	if left != 0 {
@@ -103,8 +103,8 @@ func undefined(format, signature string) error {
 	return pgparse.Errorf(codeUndefinedFunction, format, signature).WithHint("check the name, or add explicit type casts")
 }
 
-// choose returns the best overloads for some arguments. Their Args may still be polymorphic.
-func choose(overloads []*Function, args []Type) []*Call {
+// chooseOverloads returns the best overloads for some arguments. Their Args may still be polymorphic.
+func chooseOverloads(overloads []*Function, args []Type) []*Call {
 	var calls []*Call
 	for _, f := range overloads {
 		if slices.Equal(f.Args, args) {
@@ -128,7 +128,8 @@ func choose(overloads []*Function, args []Type) []*Call {
 		return calls
 	}
 
-	// As a last resort, the unknown arguments get the type that all known ones have.
+	// As a last resort, if all known arguments have the same type, assume that type for the unknown arguments
+	// too.
 	known := slices.Compact(slices.DeleteFunc(slices.Clone(args), func(t Type) bool { return t == Unknown }))
 	if len(known) == 1 {
 		assumed := slices.Repeat(known, len(args))
@@ -140,7 +141,8 @@ func choose(overloads []*Function, args []Type) []*Call {
 	return calls
 }
 
-// keepBest keeps the calls in which most of the known arguments pass a test.
+// keepBest scores each call by the number of arguments of known type for which passes returns true. It
+// returns the calls with the highest score.
 func keepBest(calls []*Call, args []Type, passes func(given, wanted Type) bool) (best []*Call) {
 	most := 0
 	for _, c := range calls {
@@ -160,8 +162,9 @@ func keepBest(calls []*Call, args []Type, passes func(given, wanted Type) bool) 
 	return best
 }
 
-// narrowByCategory gives each unknown argument a category: strings if a call takes one there, else the one
-// that all calls take. It keeps the calls with that category, and with its preferred type if any has it.
+// narrowByCategory picks a type category for each unknown argument: the string category if any call accepts
+// it there, and otherwise the category that all calls agree on. It keeps the calls that accept this category,
+// or only the calls that accept its preferred type if there are any.
 func narrowByCategory(calls []*Call, args []Type) []*Call {
 	left := slices.Clone(calls)
 	for i, given := range args {
@@ -185,14 +188,15 @@ func narrowByCategory(calls []*Call, args []Type) []*Call {
 	return left
 }
 
-// match returns the call of f with some arguments, or nil if they cannot be cast implicitly.
+// match returns a call of f with the given argument types, or nil if they cannot be cast implicitly to its
+// parameters.
 func (f *Function) match(args []Type) *Call {
 	if len(args) < len(f.Args)-f.Optional || len(args) > len(f.Args) && !f.IsVariadic {
 		return nil
 	}
 
 	c := &Call{Function: f, Args: make([]Type, len(args)), Result: f.Result}
-	var elements []Type // that the polymorphic arguments ask for
+	var elements []Type // the element types implied by the polymorphic arguments
 	mustBeEqual := false
 	for i, given := range args {
 		wanted := f.Args[min(i, len(f.Args)-1)]
@@ -227,8 +231,8 @@ func (f *Function) match(args []Type) *Call {
 	return c
 }
 
-// finish replaces the polymorphic types of a call.
-func (c *Call) finish() (call *Call, err error) {
+// resolvePolymorphic replaces the polymorphic argument and result types of a call with concrete types.
+func (c *Call) resolvePolymorphic() (call *Call, err error) {
 	defer pgparse.Catch(&err)
 	concrete := func(t Type) Type {
 		isArray := t == AnyArray || t == AnyCompatibleArray
@@ -250,7 +254,8 @@ func (c *Call) finish() (call *Call, err error) {
 	return c, nil
 }
 
-// FindWithArgNames returns the built-in function of a name that takes named arguments, or nil if there is none.
+// FindWithArgNames returns the built-in function of a name that takes named arguments, or nil if there is
+// none.
 func FindWithArgNames(name string) *Function {
 	for _, f := range builtins()[name] {
 		if f.ArgNames != nil {

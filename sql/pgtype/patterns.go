@@ -41,7 +41,7 @@ func (l library) addPatterns() {
 	l.add("regexp_replace", Text, general(func(c *Call, v []Value) string {
 		start, occurrence := searchStart([]Value{v[0], v[1], v[3]}), int64(-1)
 		if len(v) > 4 {
-			occurrence = atLeast(v, 4, 0)
+			occurrence = intArgAtLeast(v, 4, 0)
 		}
 		return replaceMatches(c, v, optional(v, 5, ""), start, occurrence)
 	}), Text, Text, Text, Int4, Int4, Text).withOptional(2)
@@ -53,7 +53,7 @@ func (l library) addPatterns() {
 	l.addElements("regexp_matches", TextArray, allMatchGroups, Text, Text, Text).withOptional(1)
 }
 
-// compiledPattern is the last regular expression of a call, which is usually the same for all rows.
+// compiledPattern caches the last regular expression of a call, which is usually the same for all rows.
 type compiledPattern struct {
 	source, flags string
 	regexp        *pattern.Regexp
@@ -104,7 +104,8 @@ func allMatchGroups(c *Call, v []Value) (all Array) {
 	return all
 }
 
-// replaceMatches replaces one occurrence from a byte offset on, or with 0 all. With -1 the flags decide.
+// replaceMatches replaces matches from the byte offset start onward. A positive occurrence selects one match,
+// 0 selects all, and -1 leaves the choice to the g flag.
 func replaceMatches(c *Call, v []Value, flags string, start int, occurrence int64) string {
 	text, with := v[0].(string), v[2].(string)
 	flags, isGlobal := cutGlobalFlag(flags)
@@ -157,7 +158,7 @@ func expandGroups(dst []byte, with, text string, match []int) []byte {
 func splitAtMatches(c *Call, v []Value) Array {
 	text, parts, end := v[0].(string), Array{Lower: 1}, 0
 	for match := range c.compile(v[1].(string), optional(v, 2, "")).All(text, 0) {
-		if match[0] < len(text) && match[1] > end { // an empty match at either end, or after a match, cuts nothing
+		if match[0] < len(text) && match[1] > end { // skip an empty match at either end or after a match
 			checkElements(len(parts.Elements) + 2)
 			parts.Elements, end = append(parts.Elements, text[end:match[0]]), match[1]
 		}
@@ -166,8 +167,8 @@ func splitAtMatches(c *Call, v []Value) Array {
 	return parts
 }
 
-// atLeast returns an optional integer argument, whose default is also its least value.
-func atLeast(v []Value, at int, least int64) int64 {
+// intArgAtLeast returns the optional integer argument v[at]. least is both its default and its minimum.
+func intArgAtLeast(v []Value, at int, least int64) int64 {
 	n := optional(v, at, least)
 	if n < least {
 		panic(invalidArgument("invalid value for argument %d: %d", at+1, n))
@@ -175,9 +176,10 @@ func atLeast(v []Value, at int, least int64) int64 {
 	return n
 }
 
-// searchStart returns the byte offset of the third argument, which may lie past the end.
+// searchStart converts the character position in the third argument to a byte offset, which may lie past the
+// end of the text.
 func searchStart(v []Value) int {
-	text, from := v[0].(string), atLeast(v, 2, 1)-1
+	text, from := v[0].(string), intArgAtLeast(v, 2, 1)-1
 	return runeOffset(text, from) + int(boolToInt(from > countRunes(text)))
 }
 
@@ -188,9 +190,11 @@ func countMatches(c *Call, v []Value) (count int64) {
 	return count
 }
 
-// findOccurrence returns the offsets of a group in the match that the fourth argument counts, or -1.
+// findOccurrence returns the byte offsets of the requested group in the nth match, where n is the fourth
+// argument. It returns -1, -1 if there is no such match. flagsAt is the index of the flags argument, which
+// the group number follows.
 func findOccurrence(c *Call, v []Value, flagsAt int) (start, end int) {
-	left, group := atLeast(v, 3, 1), int(atLeast(v, flagsAt+1, 0))
+	left, group := intArgAtLeast(v, 3, 1), int(intArgAtLeast(v, flagsAt+1, 0))
 	re := c.compile(v[1].(string), optional(v, flagsAt, ""))
 	if re.Groups() == 0 && group == 1 {
 		group = 0
@@ -216,7 +220,7 @@ func matchedText(c *Call, v []Value) Value {
 }
 
 func matchPosition(c *Call, v []Value) int64 {
-	side := atLeast(v, 4, 0)
+	side := intArgAtLeast(v, 4, 0)
 	if side > 1 {
 		panic(invalidArgument("invalid value for argument 5: %d", side))
 	}

@@ -9,18 +9,20 @@ import (
 // exactMoments are the sums of numbers and of their squares.
 type exactMoments struct{ sum, squares numeric.Number }
 
-// moments are the sums of floats, and of the products of their distances from the means. They are updated by
-// the method of Youngs and Cramer, as in Postgres, since the last digits of a result depend on the method.
+// moments holds the count and the sums of float pairs (x, y), and the sums of the squares and products of
+// their deviations from the means. They are updated by the method of Youngs and Cramer, as in Postgres, since
+// the last digits of a result depend on the method.
 type moments struct{ n, x, y, xx, yy, xy float64 }
 
-// addMoments adds a pair (y, x), or one value as both.
+// addMoments adds the pair (y, x) in v to the accumulator. If v has a single value, that value is both y and
+// x.
 func addMoments(a *accumulator[moments], v []Value) {
 	m, y, x := &a.state, v[0].(float64), v[len(v)-1].(float64)
 	m.n++
 	m.x += x
 	m.y += y
 
-	// The conversions keep products from being fused with sums. For one row, dx is 0, or NaN for an infinity.
+	// The conversions prevent fused multiply-adds. For a single row, dx is 0, or NaN if x is infinite.
 	dx, dy := float64(x*m.n)-m.x, float64(y*m.n)-m.y
 	pairs := max(m.n*(m.n-1), 1)
 	if len(v) == 1 {
@@ -33,11 +35,11 @@ func addMoments(a *accumulator[moments], v []Value) {
 }
 
 func (l library) addStatistics() {
-	for names, lost := range map[string]int64{"var_pop": 0, "var_samp variance": 1} {
-		l.addSpread(names, lost, false)
+	for names, correction := range map[string]int64{"var_pop": 0, "var_samp variance": 1} {
+		l.addVariance(names, correction, false)
 	}
-	for names, lost := range map[string]int64{"stddev_pop": 0, "stddev_samp stddev": 1} {
-		l.addSpread(names, lost, true)
+	for names, correction := range map[string]int64{"stddev_pop": 0, "stddev_samp stddev": 1} {
+		l.addVariance(names, correction, true)
 	}
 
 	for name, result := range map[string]func(m moments) (float64, bool){
@@ -63,14 +65,15 @@ func (l library) addStatistics() {
 	}
 }
 
-// addSpread adds a variance or its root. That of a sample has lost one degree of freedom.
-func (l library) addSpread(names string, lost int64, isRoot bool) {
+// addVariance adds a variance aggregate, or a standard deviation if isRoot is set. correction is subtracted
+// from the number of rows: 1 for a sample, and 0 for a population.
+func (l library) addVariance(names string, correction int64, isRoot bool) {
 	floats := aggregate[moments]{add: addMoments, result: func(a *accumulator[moments]) Value {
-		spread := a.state.xx / float64(a.rows-lost)
+		spread := a.state.xx / float64(a.rows-correction)
 		if isRoot {
 			spread = math.Sqrt(spread)
 		}
-		return orNull(spread, a.rows > lost)
+		return orNull(spread, a.rows > correction)
 	}}
 	floats.define(l, names, Float8, Float4)
 	floats.define(l, names, Float8, Float8)
@@ -83,10 +86,10 @@ func (l library) addSpread(names string, lost int64, isRoot bool) {
 		result: func(a *accumulator[exactMoments]) Value {
 			rows := numeric.Int(a.rows)
 			spread := rows.Mul(a.state.squares).Sub(a.state.sum.Mul(a.state.sum))
-			if a.rows <= lost || spread.Sign() <= 0 {
-				return orNull(numeric.Int(0), a.rows > lost)
+			if a.rows <= correction || spread.Sign() <= 0 {
+				return orNull(numeric.Int(0), a.rows > correction)
 			}
-			if spread = spread.Quo(rows.Mul(numeric.Int(a.rows - lost))); isRoot {
+			if spread = spread.Quo(rows.Mul(numeric.Int(a.rows - correction))); isRoot {
 				return spread.SqrtAt(spread.Scale())
 			}
 			return spread

@@ -12,7 +12,8 @@ import (
 	"aergo/table/value"
 )
 
-// Of returns the type of a column that has no declared one. Files and columns of any values are text.
+// Of returns the Postgres type of a column that has only the storage type t. Files and columns of the type
+// any are text.
 func Of(t value.Type) Type {
 	for _, candidate := range [...]Type{Int8, Text, Numeric, Bool, Date, Time, Timestamp, TimestampZ, Bytea} {
 		if candidate.Storage() == t {
@@ -52,9 +53,9 @@ func (t Type) Storage() value.Type {
 	return value.TypeText
 }
 
-// Decode returns a stored value as a value of type t, and reports whether it is one: an exception such as
-// "n/a" among numbers is not. A long value must have been read whole. Nanoseconds are cut off.
-// Only Enum.Decode knows the values of an enum type.
+// Decode decodes a stored value as type t, and reports whether it fits that type; an exception such as "n/a"
+// among numbers does not. A long value must already have been loaded. Nanoseconds are truncated. Values of
+// enum types must be decoded with Enum.Decode.
 func Decode(t Type, enc []byte) (v Value, ok bool) {
 	var err error
 	defer pgparse.Catch(&err)
@@ -144,7 +145,8 @@ func decodeDate(t Type, text []byte) Value {
 // cannot store: NaN, infinities, numbers of over 77 digits and years outside 1 to 9999.
 func Encode(dst []byte, t Type, v Value) ([]byte, error) { return EncodeFor(dst, t.Storage(), t, v) }
 
-// EncodeFor is Encode for a column whose type is given. It differs for a column of lists, which takes JSON.
+// EncodeFor is like Encode, but for a column of the given storage type. It differs only for a list column,
+// which accepts JSON values.
 func EncodeFor(dst []byte, column value.Type, t Type, v Value) (out []byte, err error) {
 	defer pgparse.Catch(&err)
 	if v == nil || column != value.TypeList || t != JSON && t != JSONB {

@@ -27,7 +27,7 @@ func (l library) addStrings() {
 		"btrim": strings.Trim, "ltrim": strings.TrimLeft, "rtrim": strings.TrimRight,
 	} {
 		eval := general(func(_ *Call, v []Value) string {
-			checkTextBytes(int64(len(v[0].(string))) * int64(len(optional(v, 1, ""))) >> 10) // the work, at worst
+			checkTextBytes(int64(len(v[0].(string))) * int64(len(optional(v, 1, ""))) >> 10) // bound the worst-case work
 			return trim(v[0].(string), optional(v, 1, " "))
 		})
 		l.add(name, Text, eval, Text, Text).withOptional(1)
@@ -65,7 +65,7 @@ func (l library) addStrings() {
 	l.addFormatting()
 }
 
-// addFormatting adds the functions that make texts of other values.
+// addFormatting adds the functions that format other values as text.
 func (l library) addFormatting() {
 	concatenate := general(func(c *Call, v []Value) string {
 		return joinTexts([]string{c.castToText(v, 0), c.castToText(v, 1)}, "")
@@ -86,9 +86,9 @@ func (l library) addFormatting() {
 
 	countNulls := func(v []Value) int64 { return int64(len(v) - len(withoutNulls(v))) }
 	for _, f := range [...]*Function{
-		l.add("concat", Text, general(func(c *Call, v []Value) string { return joinTexts(c.showAll(v, 0), "") }), Any),
+		l.add("concat", Text, general(func(c *Call, v []Value) string { return joinTexts(c.showArgs(v, 0), "") }), Any),
 		l.add("concat_ws", Text, general(func(c *Call, v []Value) Value {
-			return orNull(joinTexts(c.showAll(v, 1), optional(v, 0, "")), v[0] != nil)
+			return orNull(joinTexts(c.showArgs(v, 1), optional(v, 0, "")), v[0] != nil)
 		}), Text, Any),
 		l.add("format", Text, general(formatText), Text, Any).withOptional(1),
 		l.add("num_nulls", Int4, general(func(_ *Call, v []Value) int64 { return countNulls(v) }), Any),
@@ -107,7 +107,7 @@ func withoutNulls(values []Value) []Value {
 	return slices.DeleteFunc(slices.Clone(values), func(v Value) bool { return v == nil })
 }
 
-// castToText casts an argument, which differs from showing it for booleans and for char(n).
+// castToText casts an argument to text. The result differs from Show for booleans and char(n).
 func (c *Call) castToText(v []Value, at int) string {
 	if truth, ok := v[at].(bool); ok {
 		return strconv.FormatBool(truth)
@@ -115,8 +115,8 @@ func (c *Call) castToText(v []Value, at int) string {
 	return c.Args[at].significant(Show(c.Env, c.Args[at], v[at]))
 }
 
-// showAll shows the arguments from some place on that are not NULL.
-func (c *Call) showAll(v []Value, from int) (texts []string) {
+// showArgs returns the text format of each argument in v[from:] that is not NULL.
+func (c *Call) showArgs(v []Value, from int) (texts []string) {
 	for i := from; i < len(v); i++ {
 		if v[i] != nil {
 			texts = append(texts, Show(c.Env, c.Args[i], v[i]))
@@ -151,7 +151,8 @@ func reverseText(text string) string {
 	return string(runes)
 }
 
-// columnKeywords may name a column but no function or type. Postgres quotes them too.
+// columnKeywords lists the keywords that may name a column, but not a function or a type. Postgres quotes
+// them as identifiers, as it does reserved words.
 const columnKeywords = " between bigint bit boolean char character coalesce dec decimal exists extract float greatest grouping inout " +
 	"int integer interval least national nchar none normalize nullif numeric out overlay position precision real row setof smallint " +
 	"substring time timestamp treat trim values varchar xmlattributes xmlconcat xmlelement xmlexists xmlforest xmlnamespaces " +
@@ -210,7 +211,7 @@ func leftOf(text string, n int64) string {
 }
 
 func rightOf(text string, n int64) string {
-	if n == math.MinInt32 { // whose negation overflows in Postgres
+	if n == math.MinInt32 { // negating n overflows in Postgres
 		return text
 	} else if n >= 0 {
 		n -= countRunes(text)
@@ -225,7 +226,7 @@ func textPosition(text, part string) int64 {
 	return 0
 }
 
-// splitText cuts a text at a separator. The empty separator cuts nowhere.
+// splitText splits text at each separator. An empty separator does not split it.
 func splitText(text, separator string) []string {
 	if separator == "" {
 		return []string{text}
@@ -285,7 +286,7 @@ func padder(isLeft bool) evaluator {
 	})
 }
 
-// formatText is format, whose specifiers are %[position$][-][width] and one of s, I and L.
+// formatText implements the function format. A specifier is %[position$][-][width] followed by s, I or L.
 func formatText(c *Call, v []Value) Value {
 	rest, ok := v[0].(string)
 	if !ok {
@@ -365,7 +366,7 @@ func formatNumber(c *Call, v []Value) string {
 	case int64:
 		return numeric.Int(n).Format(template, 0)
 	case float64:
-		if n == 0 && math.Signbit(n) { // which keeps its sign
+		if n == 0 && math.Signbit(n) { // negative zero keeps its sign
 			n = -1e-300
 		}
 		return numeric.FromFloat(n, 60, 64).Format(template, map[Type]int{Float4: 6, Float8: 15}[c.Args[0]])
@@ -373,7 +374,7 @@ func formatNumber(c *Call, v []Value) string {
 	return v[0].(numeric.Number).Format(template, 0)
 }
 
-// prettySize shows bytes in the largest unit that leaves at least ten of it.
+// prettySize implements pg_size_pretty. It uses the largest unit in which the size is at least 10.
 func prettySize(size int64) string {
 	if size > -10<<10 && size < 10<<10 {
 		return fmt.Sprintf("%d bytes", size)

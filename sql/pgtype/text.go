@@ -177,7 +177,7 @@ func parseBytea(text string) []byte {
 	return unescapeBytes(text)
 }
 
-// decodeHex reads pairs of hexadecimal digits. Spaces may stand between pairs, but not inside one.
+// decodeHex decodes pairs of hexadecimal digits. Whitespace is allowed between pairs, but not inside a pair.
 func decodeHex(digits string) []byte {
 	data := make([]byte, 0, len(digits)/2)
 	for pairs := range strings.FieldsFuncSeq(digits, func(r rune) bool { return strings.ContainsRune(" \t\n\r", r) }) {
@@ -226,7 +226,8 @@ func formatUUID(b []byte) string {
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
-// check panics with an error, so that an exported function returns it.
+// check panics with err as a *pgparse.Error, unless err is nil. The calling exported function recovers and
+// returns it.
 func check(err error) {
 	var coded *pgparse.Error
 	if errors.As(err, &coded) {
@@ -339,7 +340,8 @@ func (t Type) appendFloat(dst []byte, f float64) []byte {
 	return append(dst, text...)
 }
 
-// isMidway reports whether a text lies exactly between f and a neighbour, as 1e23 does. Postgres shuns those.
+// isMidway reports whether the number in text lies exactly between f and an adjacent float, as 1e23 does.
+// Postgres avoids printing such numbers.
 func (t Type) isMidway(text string, f float64) bool {
 	if size := math.Abs(f); size < 1<<24 || size > 1e40 {
 		return false

@@ -1,9 +1,11 @@
 // Package pgtype implements the types of PostgreSQL 15: their values, text and binary formats, casts,
-// operators, functions and aggregates, the rules that choose among overloads, and how aergo stores each type.
+// operators, functions and aggregates, the rules for choosing among overloads, and how aergo stores each
+// type.
 //
-// Every result is Postgres' own, or an error with an SQLSTATE; what is not implemented is 0A000. Texts sort
-// by their bytes, as in the collation C.UTF-8, and arrays have one dimension. The package knows no statements
-// and no tables. Inside, code panics with a *pgparse.Error, which exported functions return.
+// Every operation gives either the same result as Postgres or an error with an SQLSTATE, which is 0A000 for
+// unimplemented features. Texts sort by their bytes, as in the collation C.UTF-8, and arrays have one
+// dimension. The package knows nothing of statements or tables. Internally, code fails by panicking with a
+// *pgparse.Error, which the exported functions recover and return.
 package pgtype
 
 import (
@@ -35,7 +37,7 @@ const (
 	NodeTree     Type = 194
 	Float4       Type = 700
 	Float8       Type = 701
-	Unknown      Type = 705 // of NULL, a string or a parameter, until its context gives it a type
+	Unknown      Type = 705 // the type of NULL, a string or a parameter until its context decides
 	Inet         Type = 869
 	NameArray    Type = 1003
 	Int2Array    Type = 1005
@@ -63,7 +65,7 @@ const (
 	RegRole      Type = 4096
 )
 
-// The types that stand only in the signatures of functions.
+// The pseudo-types, which appear only in the signatures of functions.
 const (
 	Any                Type = 2276 // each argument keeps its own type
 	AnyArray           Type = 2277
@@ -74,15 +76,15 @@ const (
 	AnyCompatibleArray Type = 5078
 )
 
-// Info is what pg_type says about a type.
+// Info holds the pg_type entry of a type.
 type Info struct {
 	OID         Type
-	Array       Type // whose elements have this type; 0 if there is none
+	Array       Type // the array type with these elements; 0 if there is none
 	Name        string
-	Standard    string // its name in standard SQL, if that differs
-	Bytes       int    // of a value, -1 if that varies
-	Category    string // as typcategory has it
-	IsPreferred bool   // within its category, where overloads tie
+	Standard    string // the name in standard SQL, if different
+	Bytes       int    // the size of a value; negative if it varies
+	Category    string // as in pg_type.typcategory
+	IsPreferred bool   // the type is preferred within its category when overloads tie
 }
 
 var builtin = [...]Info{
@@ -132,7 +134,7 @@ var builtin = [...]Info{
 	{RegRole, 4097, "regrole", "", 4, "N", false},
 }
 
-// typeEntry is a type, with that of its elements if it is an array.
+// typeEntry describes a type, and its element type if it is an array.
 type typeEntry struct {
 	Info
 	element Type
@@ -167,7 +169,7 @@ func indexTypes() map[Type]typeEntry {
 // Types returns all types except array types.
 func Types() []Info { return slices.Clone(builtin[:]) }
 
-// Info returns what is known of a type. Its OID is 0 if there is no such type.
+// Info returns the description of a type. Its OID is 0 if there is no such type.
 func (t Type) Info() Info { return t.entry().Info }
 
 // String returns the name of a type in standard SQL.

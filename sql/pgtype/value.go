@@ -60,14 +60,14 @@ type Field struct {
 	Type Type
 }
 
-// Env is what values depend on in a session.
+// Env holds the session state on which values and functions depend.
 type Env struct {
 	Zone                   *time.Location // nil for UTC
-	Transaction, Statement time.Time      // when they began
+	Transaction, Statement time.Time      // the start times of the transaction and the statement
 	Catalog                Catalog        // may be nil
 	IsISOInterval          bool           // IntervalStyle is iso_8601
 	IsDayFirst             bool           // DateStyle is DMY
-	Random                 *rand.ChaCha8  // for random and gen_random_uuid; nil for a source that cannot be repeated
+	Random                 *rand.ChaCha8  // for random and gen_random_uuid; nil for a nondeterministic source
 }
 
 func (e *Env) randomBits() uint64 {
@@ -155,7 +155,7 @@ func (a Array) Slice(low, high int64) Array {
 	return Array{Lower: 1, Elements: slices.Clip(a.Elements[low-a.Lower : high-a.Lower+1])}
 }
 
-// Comparer returns the order of a type's values. NULL is the largest.
+// Comparer returns the comparison function for values of a type. NULL sorts last.
 func Comparer(t Type) (func(a, b Value) int, error) {
 	if t == JSON || t.Element() == JSON {
 		return nil, pgparse.Errorf(codeUndefinedFunction, "could not identify an equality operator for type %s", t).
@@ -206,7 +206,8 @@ func compare(t Type, a, b Value) int {
 	return compareRecords(a.(Record), b.(Record))
 }
 
-// compareRecords panics with a *pgparse.Error if the rows are of different kinds, which only values tell.
+// compareRecords compares records field by field. It panics with a *pgparse.Error if their field types
+// differ, which is known only at run time.
 func compareRecords(a, b Record) int {
 	if !slices.EqualFunc(a.Fields, b.Fields, func(a, b Field) bool { return a.Type == b.Type }) {
 		panic(pgparse.Errorf(pgparse.CodeTypeMismatch, "cannot compare rows with dissimilar column types"))
@@ -236,8 +237,8 @@ func boolToInt(b bool) int64 {
 	return 0
 }
 
-// AppendKey appends bytes that two values of a type share if and only if they are equal or both NULL. No key
-// is the start of another, so keys can be joined.
+// AppendKey appends a hash key for v. Two values of a type have the same key if and only if they are equal or
+// both NULL. No key is a prefix of another, so keys can be concatenated.
 func AppendKey(dst []byte, t Type, v Value) []byte {
 	if v == nil {
 		return append(dst, 0)
@@ -253,7 +254,7 @@ func AppendKey(dst []byte, t Type, v Value) []byte {
 		if math.IsNaN(v) {
 			v = math.NaN()
 		} else if v == 0 {
-			v = 0 // not -0
+			v = 0 // normalize -0
 		}
 		return binary.BigEndian.AppendUint64(dst, math.Float64bits(v))
 	case numeric.Number:
@@ -284,7 +285,7 @@ func AppendKey(dst []byte, t Type, v Value) []byte {
 	return appendBinary(dst, nil, t, v)
 }
 
-// Size returns about how many bytes of memory a value holds.
+// Size returns the approximate memory size of a value, in bytes.
 func Size(v Value) int {
 	var parts []Value
 	size := 48

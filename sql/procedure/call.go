@@ -16,23 +16,24 @@ import (
 
 // Call is a statement that calls a procedure, in one of these forms:
 //
-//	SELECT aergo_merge('fees') [AS name]    answers with the first column
-//	SELECT * FROM aergo_merge('fees')       answers with all columns
-//	CALL aergo_merge('fees', mode => $1)    likewise
+//	SELECT aergo_merge('fees') [AS name]    returns the first column
+//	SELECT * FROM aergo_merge('fees')       returns all columns
+//	CALL aergo_merge('fees', mode => $1)    returns all columns
 type Call struct {
 	Columns []sqlquery.Column
-	// Parameters are the names of the statement's parameters, without their sign: 1 for $1.
+	// Parameters holds the names of the statement's parameters, without their prefix: 1 for $1.
 	Parameters []string
 
 	definition *definition
 	constants  arguments
-	bound      map[string]string // the statement's parameter, by the procedure's
+	bound      map[string]string // maps procedure parameters to statement parameters
 }
 
 // Name returns the name of the procedure.
 func (c *Call) Name() string { return c.definition.name }
 
-// Argument returns the value of one of the procedure's parameters. It fails if a required one has none.
+// Argument returns the value of one of the procedure's parameters. It fails if the parameter is required and
+// has no value.
 func (c *Call) Argument(name string, params map[string]string) (text string, isGiven bool, err error) {
 	text, isGiven = c.constants[name]
 	if !isGiven {
@@ -44,8 +45,8 @@ func (c *Call) Argument(name string, params map[string]string) (text string, isG
 	return text, isGiven, nil
 }
 
-// Run calls the procedure, and returns the encoded values of its row. params has the statement's parameters
-// as texts, except for those that are NULL.
+// Run calls the procedure, and returns the encoded values of its result row. params holds the statement's
+// parameters as text, omitting any that are NULL.
 func (c *Call) Run(ctx context.Context, r Repository, params map[string]string) ([][]byte, error) {
 	args := arguments{}
 	for _, name := range c.definition.parameters {
@@ -82,7 +83,7 @@ func (d *definition) usage() string {
 	return "its parameters are " + strings.Join(d.parameters, ", ")
 }
 
-// ArgumentError says that a procedure does not take a value.
+// ArgumentError reports an invalid or missing argument of a procedure.
 type ArgumentError struct{ message string }
 
 func (e *ArgumentError) Error() string { return e.message }
@@ -97,8 +98,9 @@ func invalid(help, format string, args ...any) error {
 	return hint.With(&ArgumentError{fmt.Sprintf(format, args...)}, help)
 }
 
-// Parse reads the statement in a part of a source. It returns nil if the statement names no procedure, and a
-// *dialect.Error if it names one in any other way than a Call does.
+// Parse parses one statement of source as a procedure call. It returns nil if the statement mentions no
+// procedure, and a *dialect.Error if the statement mentions a procedure but does not have one of the forms of
+// Call.
 func Parse(syntax lexer.Syntax, source string, statement lexer.Span) (*Call, error) {
 	source = source[:statement.To]
 	mention, found := findMention(syntax, source, statement.From)
@@ -116,7 +118,7 @@ func Parse(syntax lexer.Syntax, source string, statement lexer.Span) (*Call, err
 		return nil, p.misplaced(mention)
 	}
 	p.take()
-	p.take() // the bracket
+	p.take() // the opening parenthesis
 	if err := p.readArguments(c); err != nil {
 		return nil, err
 	}
@@ -136,7 +138,7 @@ func Parse(syntax lexer.Syntax, source string, statement lexer.Span) (*Call, err
 	return c, nil
 }
 
-// findMention returns the first name of a procedure that a bracket follows.
+// findMention returns the first procedure name that is followed by an opening parenthesis.
 func findMention(syntax lexer.Syntax, source string, from int) (lexer.Token, bool) {
 	if !mayMention(source[from:]) {
 		return lexer.Token{}, false
@@ -149,8 +151,8 @@ func findMention(syntax lexer.Syntax, source string, from int) (lexer.Token, boo
 	return lexer.Token{}, false
 }
 
-// mayMention reports whether a text has the prefix of the procedures' names. It spares nearly all statements
-// a pass of the lexer.
+// mayMention reports whether text contains the prefix of the procedures' names. It lets nearly all statements
+// skip a pass of the lexer.
 func mayMention(text string) bool {
 	const prefix = "aergo"
 	for {
@@ -165,7 +167,7 @@ func mayMention(text string) bool {
 	}
 }
 
-// parser reads one token at a time, so that a statement of any length takes no memory.
+// parser reads one token at a time, so that its memory does not grow with the statement.
 type parser struct {
 	syntax lexer.Syntax
 	source string
@@ -186,11 +188,12 @@ func (p *parser) accept(word string) bool {
 	return ok
 }
 
-// acceptSign takes a sign of two characters, which is one token in Postgres' syntax and two in SQLite's.
-func (p *parser) acceptSign(sign string) bool {
-	ok := strings.HasPrefix(p.source[p.next.At:], sign)
+// acceptOperator consumes a two-character operator if it is next, and reports whether it did. Such an
+// operator is one token in Postgres' syntax and two in SQLite's.
+func (p *parser) acceptOperator(operator string) bool {
+	ok := strings.HasPrefix(p.source[p.next.At:], operator)
 	if ok {
-		p.next = p.syntax.Scan(p.source, p.next.At+len(sign))
+		p.next = p.syntax.Scan(p.source, p.next.At+len(operator))
 	}
 	return ok
 }
@@ -216,7 +219,7 @@ func (p *parser) misplaced(name lexer.Token) error {
 	return dialect.ErrorAt(p.source, name.At, help, "%s changes the repository, so it must be a statement of its own", name.Word)
 }
 
-// readArguments reads up to the closing bracket: arguments by position, and then arguments by name.
+// readArguments reads up to the closing parenthesis: first positional arguments, then named arguments.
 func (p *parser) readArguments(c *Call) error {
 	d := c.definition
 	var given []string
@@ -227,7 +230,7 @@ func (p *parser) readArguments(c *Call) error {
 		}
 
 		start, name := *p, ""
-		if word := p.takeName(); start.next.Kind == lexer.Word && p.acceptSign("=>") {
+		if word := p.takeName(); start.next.Kind == lexer.Word && p.acceptOperator("=>") {
 			name, hasNamed = word, true
 		} else {
 			*p = start
@@ -267,13 +270,13 @@ func (p *parser) readValue(c *Call, name string) error {
 	p.take()
 
 	// Some drivers cast each text that they send.
-	if p.acceptSign("::") && !p.accept("text") && !p.accept("varchar") {
+	if p.acceptOperator("::") && !p.accept("text") && !p.accept("varchar") {
 		return p.unexpected()
 	}
 	return nil
 }
 
-// parameterName returns the name of a parameter that has one, as package param has it.
+// parameterName returns the name of a named or numbered parameter, in the form that package param uses.
 func parameterName(t lexer.Token) string {
 	n, err := strconv.ParseInt(t.Text[1:], 10, 32)
 	if err == nil {

@@ -1,9 +1,9 @@
-// Package procedure has the functions by which SQL does version control, such as aergo_commit and
-// aergo_merge. Each calls one operation of a repository, which checks the caller's rights.
+// Package procedure implements the SQL functions for version control, such as aergo_commit and aergo_merge.
+// Each calls one operation of a repository, which checks the caller's rights.
 //
-// A call takes effect at once, and no ROLLBACK takes it back. So it is a whole statement, never a part of a
-// query that an engine might evaluate twice or not at all, and both aergo sql and the Postgres server run it
-// without their engines.
+// A call takes effect immediately, and ROLLBACK does not undo it. So a call must be a whole statement, never
+// part of a query that an engine might evaluate twice or not at all. Both aergo sql and the Postgres server
+// run calls without their query engines.
 package procedure
 
 import (
@@ -40,17 +40,17 @@ type Repository interface {
 	Review(ctx context.Context, req proposal.Request) (proposal.Proposal, error)
 }
 
-// The procedures that concern a server's transactions and connections.
+// The names of the procedures that affect a server's transactions and connections.
 const (
 	CommitName = "aergo_commit"
 	SwitchName = "aergo_switch"
 )
 
-// definition describes a procedure. It answers with one row.
+// definition describes a procedure. Every procedure returns one row.
 type definition struct {
 	name       string
 	parameters []string
-	required   int // of the first parameters
+	required   int // the number of leading parameters that are required
 	columns    []sqlquery.Column
 	run        func(ctx context.Context, r Repository, args arguments) ([]any, error)
 }
@@ -60,7 +60,7 @@ func integer(name string) sqlquery.Column {
 	return sqlquery.Column{Name: name, Type: value.TypeInteger}
 }
 
-// lookup returns the procedure of a name in lower case, or nil.
+// lookup returns the procedure with the given lower-case name, or nil.
 func lookup(name string) *definition {
 	type columns = []sqlquery.Column
 	switch name {
@@ -88,7 +88,7 @@ func lookup(name string) *definition {
 	return nil
 }
 
-// arguments are the values of a call as texts, by the names of their parameters. NULL counts as not given.
+// arguments maps parameter names to the values of a call, as text. A NULL argument is absent.
 type arguments map[string]string
 
 func createBranch(ctx context.Context, r Repository, args arguments) ([]any, error) {
@@ -122,7 +122,8 @@ func switchTo(ctx context.Context, r Repository, args arguments) ([]any, error) 
 	return []any{string(name), done.Block.String()}, err
 }
 
-// commit answers with no block if there is nothing to commit. An error would abort the caller's transaction.
+// commit implements aergo_commit. If there is nothing to commit, it returns a NULL block rather than an
+// error, which would abort the caller's transaction.
 func commit(ctx context.Context, r Repository, args arguments) ([]any, error) {
 	done, err := r.Commit(ctx, edit.CommitRequest{Message: args["message"]})
 	if errors.Is(err, plumbing.ErrNothing) {
@@ -162,8 +163,9 @@ func revert(ctx context.Context, r Repository, args arguments) ([]any, error) {
 	return []any{done.Block.String(), done.Transactions}, err
 }
 
-// resolveConflict takes a table, a key and a field as aergo_conflicts shows them: without a key the conflict
-// is in the table's columns or rules, and without a field it is all that is open in the row.
+// resolveConflict implements aergo_resolve. It takes a table, a key and a field as aergo_conflicts shows
+// them. Without a key, it resolves a conflict in the table's columns or rules; without a field, it resolves
+// all conflicts in the row.
 func resolveConflict(ctx context.Context, r Repository, args arguments) ([]any, error) {
 	key, hasKey := args["key"]
 	req := resolve.Request{
@@ -197,8 +199,8 @@ func resolveConflict(ctx context.Context, r Repository, args arguments) ([]any, 
 	return []any{done.Block.String(), done.Open}, err
 }
 
-// parseCell reads a text as a value of a column. A type that was found in the data may grow, so there the
-// text says what it is.
+// parseCell parses a text as a value of a column. An inferred column type may still widen, so unless that
+// type is text, the value's type is inferred from the text itself.
 func parseCell(ctx context.Context, r Repository, tableName, field, text string) ([]byte, error) {
 	schema, err := r.Schema(ctx, tableName, "")
 	if err != nil {

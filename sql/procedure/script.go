@@ -15,14 +15,14 @@ import (
 // Part is a piece of a script in aergo's SQL: one call, or the statements between two calls.
 type Part struct {
 	Call   *Call
-	Params []param.Param // that it uses
+	Params []param.Param // the parameters that the part uses
 
 	sql          string
-	line, column int // of its start in the script, from 0
+	line, column int // the zero-based position of the part in the script
 }
 
-// SQL returns the statements of a part that is no call. They are at the same lines and columns as in the
-// script, so that errors name the right place.
+// SQL returns the statements of a part that is not a call. They are padded to the same lines and columns as
+// in the script, so that errors report the right position.
 func (p Part) SQL() string {
 	return strings.Repeat("\n", p.line) + strings.Repeat(" ", p.column) + p.sql
 }
@@ -38,10 +38,10 @@ func (p Part) Texts() map[string]string {
 	return texts
 }
 
-// Split divides a script at its calls. It returns nil if there are none. Since the parts take effect one by
-// one, it refuses all that can be found wrong without running them.
+// Split divides a script at its calls. It returns nil if there are none. Because the parts take effect one by
+// one, Split reports every error that can be found without running them.
 func Split(script string, params []param.Param) ([]Part, error) {
-	if len(script) > dialect.MaxScriptBytes { // which the engine refuses
+	if len(script) > dialect.MaxScriptBytes { // the engine rejects such a script
 		return nil, nil
 	}
 	if _, found := findMention(lexer.SQLite, script, 0); !found {
@@ -88,12 +88,14 @@ func Split(script string, params []param.Param) ([]Part, error) {
 	return s.parts, nil
 }
 
-// InTransactionError refuses a call, at an offset of a script, that stands between BEGIN and COMMIT.
+// InTransactionError returns the error for a call between BEGIN and COMMIT. at is the offset of the call in
+// script.
 func InTransactionError(script string, at int, c *Call) error {
 	return dialect.ErrorAt(script, at, "write COMMIT before it", "%s cannot run inside a transaction", c.Name())
 }
 
-// numberParameters gives each bare ? its number, which the parts could not count by themselves.
+// numberParameters gives each bare ? an explicit number, because the parts are parsed separately and would
+// each count from 1.
 func numberParameters(script string) string {
 	var out strings.Builder
 	copied, highest := 0, 0
@@ -122,7 +124,7 @@ type splitter struct {
 	from, line, column int // where the next part begins
 }
 
-// addPart ends a part at an offset. It leaves out a part without statements.
+// addPart adds the part that ends at the offset to, unless it has no statements.
 func (s *splitter) addPart(to int, call *Call) error {
 	part := Part{Call: call, sql: s.script[s.from:to], line: s.line, column: s.column}
 	isEmpty := true

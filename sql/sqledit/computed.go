@@ -14,11 +14,11 @@ import (
 	"aergo/table/value"
 )
 
-// computedColumns are the columns whose values a definition in the dialect of Postgres computes: serial
-// columns, defaults such as now(), and generated columns. A nil computedColumns has none.
+// computedColumns holds the columns whose values are computed from a definition in Postgres' dialect: serial
+// columns, defaults such as now(), and generated columns. A nil *computedColumns is empty.
 type computedColumns struct {
 	table   *pgschema.Table
-	columns []computedColumn // the generated ones last, since they read the others
+	columns []computedColumn // generated columns come last, because they read the others
 }
 
 type computedColumn struct {
@@ -26,7 +26,9 @@ type computedColumn struct {
 	compute func(row []pgtype.Value) (pgtype.Value, error)
 }
 
-// computedColumnsOf returns the computed columns that a statement does not give. Only new rows get defaults.
+// computedColumnsOf returns the computed columns of t that are not named in given, or nil if there are none.
+// Columns with computed defaults are included only if areNew is set, which means that the rows are being
+// inserted.
 func (x *executor) computedColumnsOf(st *dialect.Statement, t target, given []string, areNew bool) (*computedColumns, error) {
 	if t.schema == nil || len(t.schema.Notes) == 0 {
 		return nil, nil
@@ -97,8 +99,8 @@ func (c *computedColumns) has(name string) bool {
 	return c != nil && slices.ContainsFunc(c.columns, func(each computedColumn) bool { return c.table.Columns[each.at].Name == name })
 }
 
-// compute returns the values of the computed columns for a row with some fields, of which later ones replace
-// earlier ones. A field that does not fit its declared type counts as NULL.
+// compute returns the values of the computed columns for a row with the given fields. If a field is repeated,
+// the last value wins. A field that does not fit its declared type counts as NULL.
 func (c *computedColumns) compute(st *dialect.Statement, fields []value.Field) (computed []value.Field, err error) {
 	row := make([]pgtype.Value, len(c.table.Columns))
 	for _, f := range fields {

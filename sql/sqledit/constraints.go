@@ -19,19 +19,20 @@ func (w *Workspace) Deferred(create func() Check) Check {
 	return w.tx.deferred
 }
 
-// DependOnReads makes the commit replay the transaction if others have changed anything. A constraint that
-// spans rows needs that, unless a rule of its table enforces it.
+// DependOnReads makes the commit replay the transaction if other writers have changed anything since it
+// began. A constraint that spans rows needs this, unless a rule of its table enforces it.
 func (w *Workspace) DependOnReads() { w.tx.checksReads = true }
 
-// DeferReferences is edit.Draft.DeferReferences. From then on the caller has to check references.
+// DeferReferences makes the transaction accept writes that violate foreign keys; see
+// [edit.Draft.DeferReferences]. From then on, the caller must check foreign keys itself.
 func (w *Workspace) DeferReferences() { w.tx.draft.DeferReferences() }
 
-// DefersReferences reports whether writes that break references are accepted.
+// DefersReferences reports whether the transaction accepts writes that violate foreign keys.
 func (w *Workspace) DefersReferences() bool {
 	return w.tx.draft != nil && w.tx.draft.DefersReferences()
 }
 
-// ChangeSchema changes the schema of a table, also after the step has changed rows.
+// ChangeSchema changes the schema of a table, even if the step has already changed rows.
 func (w *Workspace) ChangeSchema(req edit.SchemaChange) error {
 	w.tx.draft.Savepoint()
 	_, err := w.Script.ChangeSchema(req)

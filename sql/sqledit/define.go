@@ -18,7 +18,8 @@ import (
 	"aergo/table/value"
 )
 
-// define changes the columns of a table, as aergo schema does, or makes or drops a table.
+// define executes CREATE TABLE, ALTER TABLE or DROP TABLE. It changes columns in the same way as aergo
+// schema.
 func (x *executor) define(st *dialect.Statement, effect *Effect) error {
 	d := st.Definition()
 	t, err := x.findTarget(st)
@@ -57,7 +58,8 @@ func (x *executor) define(st *dialect.Statement, effect *Effect) error {
 			return st.ErrorAt("ALTER TABLE "+t.name+" ADD "+c.Name+" ... adds it", "%s has no column %s", t.name, c.Name)
 		}
 		typ := sqlquery.TypeOf(c.Kind)
-		// Scripts for aergo 0.2 put any text into a new DATE, TIME or TIMESTAMP, so these take exceptions.
+		// Scripts written for aergo 0.2 may put any text into a new DATE, TIME or TIMESTAMP column, so such
+		// columns accept exceptions.
 		lenient := typ.IsDate() && c.Kind != dialect.TimestampZ && !known
 		req.Columns = append(req.Columns, table.Column{Name: c.Name, Type: typ, Found: lenient})
 	}
@@ -75,7 +77,7 @@ func (x *executor) define(st *dialect.Statement, effect *Effect) error {
 	return x.changeSchema(st, req, effect)
 }
 
-// checkNotRenamed refuses the first name of a renamed table for a new one.
+// checkNotRenamed rejects the name of a new table if it is the original name of a renamed table.
 func (x *executor) checkNotRenamed(name string) error {
 	schemas, err := x.script.Schemas()
 	if err == nil {
@@ -93,7 +95,8 @@ func (x *executor) changeSchema(st *dialect.Statement, req edit.SchemaChange, ef
 	return err
 }
 
-// applyRules takes the rules that a CREATE TABLE states, and how many digits its decimals have.
+// applyRules adds to req the rules that a CREATE TABLE declares, and the number of digits of its decimal
+// columns.
 func applyRules(st *dialect.Statement, req *edit.SchemaChange) error {
 	t, err := aergosql.ParseTable(st.Definition().Ruled)
 	if at := new(lang.Error); errors.As(err, &at) {
@@ -110,7 +113,7 @@ func applyRules(st *dialect.Statement, req *edit.SchemaChange) error {
 	return addRules(req, t.Rules)
 }
 
-// applyDefaults takes the defaults of the columns that an ALTER TABLE adds.
+// applyDefaults adds to req the defaults of the columns that an ALTER TABLE adds.
 func (x *executor) applyDefaults(st *dialect.Statement, req *edit.SchemaChange) error {
 	var rules []lang.Rule
 	for _, d := range st.Definition().Defaults {
@@ -142,7 +145,7 @@ func addRules(req *edit.SchemaChange, rules []lang.Rule) error {
 		isBool := slices.ContainsFunc(req.Columns, func(c table.Column) bool {
 			return c.Type == value.TypeBool && slices.Contains(r.Columns, c.Name)
 		})
-		if n, ok := value.AsUint(r.Default); ok && n < 2 && isBool { // as INSERT takes them
+		if n, ok := value.AsUint(r.Default); ok && n < 2 && isBool { // 0 and 1 mean false and true, as in INSERT
 			r.Default = value.AppendBool(nil, n == 1)
 		}
 		req.Rules = append(req.Rules, r)
@@ -168,7 +171,7 @@ func (x *executor) drop(st *dialect.Statement, t target, effect *Effect) error {
 				"%s refers to %s", other.Name, t.name)
 		}
 	}
-	stored, err := x.source.Reader().Table(x.ctx, t.name, "") // while it still has its name
+	stored, err := x.source.Reader().Table(x.ctx, t.name, "") // open the table before it loses its name
 	if err != nil {
 		return err
 	}
@@ -176,7 +179,7 @@ func (x *executor) drop(st *dialect.Statement, t target, effect *Effect) error {
 	return x.script.DropTable(t.id, func() error { return x.deleteRows(t, stored.Rows(x.ctx), effect) })
 }
 
-// deleteRows deletes all rows of a table that a cursor has.
+// deleteRows deletes each row that the cursor returns.
 func (x *executor) deleteRows(t target, rows *query.RowCursor, effect *Effect) error {
 	for ok := rows.Seek(nil, nil); ok; ok = rows.Next() {
 		key, err := rowkey.Decode(slices.Clone(rows.Tuple()))

@@ -7,7 +7,8 @@ import (
 	"aergo/internal/test/repotest"
 )
 
-// TestRulesFarIntoAScript has more before a table than AERGOSQL would read, as dumps do.
+// TestRulesFarIntoAScript defines tables after more text than the AERGOSQL parser accepts, as a database dump
+// does. The definitions must work, and errors must have the right line and column.
 func TestRulesFarIntoAScript(t *testing.T) {
 	before := strings.Repeat("-- a line\n", 10_000)
 	r := repotest.New(t)

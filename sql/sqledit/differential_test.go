@@ -17,23 +17,23 @@ import (
 
 var manyChanges = tier.Flag("changes", 120, "how many random scripts TestChangesAgreeWithSQLite runs")
 
-// TestChangesAgreeWithSQLite runs random scripts here and in a plain SQLite, and compares the tables: while
-// the changes are pending, and when they are signed.
+// TestChangesAgreeWithSQLite runs random scripts in aergo and in plain SQLite, and compares the tables both
+// before and after the changes are committed.
 func TestChangesAgreeWithSQLite(t *testing.T) {
 	w := &statements.Writer{Rand: random.New(t)}
 	r := repotest.New(t)
 	plain, err := sqlite3.Open(":memory:")
 	must.Do(t, err)
 	defer plain.Close()
-	both := func(script string) (plainly, ours error) {
-		if plainly = plain.Exec("SAVEPOINT script; " + script); plainly != nil {
+	runOnBoth := func(script string) (sqliteErr, aergoErr error) {
+		if sqliteErr = plain.Exec("SAVEPOINT script; " + script); sqliteErr != nil {
 			must.Do(t, plain.Exec("ROLLBACK TO script"))
 		}
 		must.Do(t, plain.Exec("RELEASE script"))
-		_, ours = r.Execute(t.Context(), repo.ExecuteRequest{SQL: script}, nil)
-		return plainly, ours
+		_, aergoErr = r.Execute(t.Context(), repo.ExecuteRequest{SQL: script}, nil)
+		return sqliteErr, aergoErr
 	}
-	same := func(script string) {
+	compareTables := func(script string) {
 		t.Helper()
 		for _, name := range []string{"t", "u"} {
 			want, err := statements.Ask(plain, "SELECT * FROM "+name)
@@ -45,32 +45,32 @@ func TestChangesAgreeWithSQLite(t *testing.T) {
 	}
 	run := 0
 	for n := range manyChanges.For(t) {
-		if n%40 == 0 { // numbers grow beyond those of SQLite
+		if n%40 == 0 { // start over before numbers outgrow SQLite's range
 			script := "DROP TABLE IF EXISTS t; DROP TABLE IF EXISTS u; CREATE TABLE t (" +
 				statements.Columns + "); CREATE TABLE u (" + statements.Columns + ");"
 			for id := range 30 {
 				script += "INSERT INTO t VALUES (" + w.Row(id) + "); INSERT INTO u VALUES (" + w.Row(2*id) + ");"
 			}
-			plainly, ours := both(script)
-			must.Do(t, plainly)
-			must.Do(t, ours)
+			sqliteErr, aergoErr := runOnBoth(script)
+			must.Do(t, sqliteErr)
+			must.Do(t, aergoErr)
 		}
 		var script []string
 		for range 1 + w.IntN(3) {
 			script = append(script, w.Change())
 		}
 		text := strings.Join(script, ";\n")
-		plainly, ours := both(text)
-		if (plainly == nil) != (ours == nil) {
-			t.Fatalf("%s\nhere: %v\nSQLite: %v", text, ours, plainly)
+		sqliteErr, aergoErr := runOnBoth(text)
+		if (sqliteErr == nil) != (aergoErr == nil) {
+			t.Fatalf("%s\nhere: %v\nSQLite: %v", text, aergoErr, sqliteErr)
 		}
-		if ours == nil {
+		if aergoErr == nil {
 			run++
 		}
-		same(text)
+		compareTables(text)
 		if n%100 == 99 {
 			repotest.Commit(t, r, "so far")
-			same("commit")
+			compareTables("commit")
 		}
 	}
 	if run < manyChanges.For(t)/2 {

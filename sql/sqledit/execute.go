@@ -19,22 +19,22 @@ import (
 	"aergo/table/value"
 )
 
-// Result is what a script has changed.
+// Result describes the changes that a script has made.
 type Result struct {
 	edit.Prepared
-	Effects []Effect `json:",omitempty"` // of the statements that change something, in their order
+	Effects []Effect `json:",omitempty"` // one per statement that is not a query, in order
 }
 
-// Effect is what a statement has changed.
+// Effect describes the changes that a statement has made.
 type Effect struct {
 	Statement string   // INSERT, UPDATE, DELETE, CREATE TABLE, ALTER TABLE, DROP TABLE, or CREATE or DROP with INDEX or VIEW
-	Table     string   // or the view
-	Index     string   `json:",omitempty"` // that was created or dropped; empty if there was nothing to do
-	Rows      uint64   // that it was about
-	Unchanged uint64   // of these, that are as they were
-	Lost      []string `json:",omitempty"` // values that have gone with a column, in words
+	Table     string   // the name of the table or view
+	Index     string   `json:",omitempty"` // the index created or dropped; empty if there was nothing to do
+	Rows      uint64   // the number of rows processed
+	Unchanged uint64   // how many of Rows were left unchanged
+	Lost      []string `json:",omitempty"` // descriptions of the values lost with a column
 
-	Rewritten uint64 `json:",omitempty"` // of the unchanged rows, those that an upsert in a Transaction has updated
+	Rewritten uint64 `json:",omitempty"` // how many of Unchanged an upsert in a Transaction rewrote
 }
 
 // Affected returns the row count that other databases report: an INSERT does not count rows that it has
@@ -49,14 +49,15 @@ func (e Effect) Affected() uint64 {
 // Request is a script to run.
 type Request struct {
 	SQL string
-	At  string // revision of tables that state none, for queries alone
-	// Params are the values of :id, $1 and ? in Before and SQL. Each has to be used.
+	At  string // the revision for tables without AS OF; only for queries
+	// Params holds the values of :id, $1 and ? in Before and SQL. Every parameter must be used.
 	Params []param.Param `json:",omitempty"`
-	// Before runs first, and its answers and effects are not reported. It lets a caller continue an open
+	// Before runs before SQL, and its results and effects are not reported. It lets a caller continue an open
 	// transaction.
 	Before string
-	DryRun bool // keep nothing; a transaction may stay open
-	// LeftOut asks for a row after each statement that has left out exceptions: see sqlquery.Row.
+	DryRun bool // discard all changes; a transaction may be left open
+	// LeftOut requests an extra row after each statement that has skipped values which do not fit their
+	// column's type; see sqlquery.Row.
 	LeftOut bool `json:",omitempty"`
 	Stale   bool `json:",omitempty"` // as in sqlquery.Request
 }
@@ -69,8 +70,8 @@ func IsQuery(sql string) bool {
 
 func isWrite(st *dialect.Statement) bool { return st.Verb() != dialect.Select }
 
-// Execute runs the statements of a script. It calls fn with the answers to queries, and makes all changes
-// pending. If a statement fails, nothing changes. A script of queries alone takes no lock.
+// Execute runs the statements of a script. It calls fn with the results of queries, and leaves all changes
+// uncommitted. If a statement fails, nothing changes. A script with only queries takes no lock.
 func Execute(
 	ctx context.Context, r *plumbing.Repository, source sqlquery.Source, req Request, fn func(sqlquery.Row) error,
 ) (Result, error) {
@@ -147,29 +148,29 @@ func discardRow(sqlquery.Row) error { return nil }
 
 // executor runs the statements of a script.
 type executor struct {
-	keys map[string]func() string // make the keys of new rows in tables whose files show none
+	keyGenerators map[string]func() string // by table name, for tables with a hidden key
 
-	ctx     context.Context
-	script  *edit.Script
-	draft   *edit.Draft // of the script, in a Transaction; otherwise nil, since the script holds the lock
-	source  sqlquery.Source
-	queries answerer
-	fn      func(sqlquery.Row) error
-	leftOut bool // fn wants to know of exceptions that were left out
-	effects []Effect
-	touched [][]byte          // encoded keys of the rows that the statement at hand returns, in its order
-	opened  int               // how many there were when the open transaction began
-	tables  map[string]string // names that are known to be of tables, as statements write them
+	ctx            context.Context
+	script         *edit.Script
+	draft          *edit.Draft // set in a Transaction; otherwise nil, because the script holds the lock
+	source         sqlquery.Source
+	queries        querySession
+	fn             func(sqlquery.Row) error
+	leftOut        bool // report skipped exceptions to fn
+	effects        []Effect
+	returnedKeys   [][]byte          // the encoded keys of the rows for the current RETURNING, in order
+	effectsAtBegin int               // len(effects) when the open transaction began
+	tables         map[string]string // maps table names as written in statements to actual names
 
-	now    query.Snapshot // what the present statement sees
-	pinned bool
+	snapshot query.Snapshot // the state that the current statement sees, if pinned
+	pinned   bool
 
-	writtenBytes, mostBytes int64        // of the changes, which only a Transaction bounds
-	share                   *memoryShare // of the Transaction; otherwise nil
+	writtenBytes, maxBytes int64        // the size of the changes, and its limit in a Transaction
+	share                  *memoryShare // nil outside a Transaction
 }
 
-// answerer is a sqlquery.Session.
-type answerer interface {
+// querySession is the part of sqlquery.Session that an executor uses.
+type querySession interface {
 	Answer(st *dialect.Statement, fn func(sqlquery.Row) error) error
 	ReportLeftOut(fn func(sqlquery.Row) error) error
 	RefuseUnproven() error
@@ -178,11 +179,11 @@ type answerer interface {
 	Refresh()
 }
 
-// newExecutor returns an executor that still needs a context and an answerer.
+// newExecutor returns an executor whose ctx and queries the caller must still set.
 func newExecutor(s *edit.Script, source sqlquery.Source) *executor {
 	return &executor{
-		script: s, source: source, fn: discardRow, tables: map[string]string{}, keys: map[string]func() string{},
-		mostBytes: math.MaxInt64,
+		script: s, source: source, fn: discardRow, tables: map[string]string{}, keyGenerators: map[string]func() string{},
+		maxBytes: math.MaxInt64,
 	}
 }
 
@@ -193,9 +194,9 @@ func (x *executor) state() (query.Snapshot, error) {
 		if err != nil {
 			return now, err
 		}
-		x.now, x.pinned = now, true
+		x.snapshot, x.pinned = now, true
 	}
-	return x.now, nil
+	return x.snapshot, nil
 }
 
 // refresh makes the next statement see the changes so far.
@@ -215,7 +216,7 @@ func (x *executor) run(st *dialect.Statement) error {
 			return st.ErrorAt("write COMMIT before it", "a transaction is already in progress")
 		}
 		x.script.Begin()
-		x.opened = len(x.effects)
+		x.effectsAtBegin = len(x.effects)
 		return nil
 	case dialect.Commit, dialect.Rollback:
 		if !x.script.IsOpen() {
@@ -224,7 +225,7 @@ func (x *executor) run(st *dialect.Statement) error {
 		defer x.refresh()
 		if verb == dialect.Rollback {
 			x.script.Rollback()
-			x.effects = x.effects[:x.opened]
+			x.effects = x.effects[:x.effectsAtBegin]
 			clear(x.tables)
 			return nil
 		}
@@ -246,7 +247,7 @@ func (x *executor) run(st *dialect.Statement) error {
 
 func (x *executor) change(st *dialect.Statement) error {
 	effect := Effect{Statement: st.Verb().String(), Table: st.Target()}
-	x.touched = nil
+	x.returnedKeys = nil
 	var err error
 	switch st.Verb() {
 	case dialect.Insert:
@@ -290,7 +291,7 @@ func (x *executor) withPosition(st *dialect.Statement, err error) error {
 		help = "only rows with an existing key are ignored; skip others with SELECT ... WHERE NOT EXISTS (...)"
 	case errors.Is(err, table.ErrTooManyOps):
 		help = "without BEGIN and COMMIT, each row is its own transaction, and the script is still applied all or nothing"
-	case x.writtenBytes > x.mostBytes:
+	case x.writtenBytes > x.maxBytes:
 		help = "commit fewer rows at a time; aergo import reads a file of any size"
 	case errors.Is(err, query.ErrUnreliableQuote):
 		help = problem.HintOf(err)
@@ -302,7 +303,8 @@ func (x *executor) withPosition(st *dialect.Statement, err error) error {
 	return e
 }
 
-// explain answers EXPLAIN with the operations of transactions that were rolled back.
+// explain emits the result of EXPLAIN: a row for each table operation in transactions. The statement has made
+// these transactions, and they have been rolled back.
 func (x *executor) explain(transactions [][]table.Spec) error {
 	err := x.fn(sqlquery.Row{Columns: []sqlquery.Column{
 		{Name: "transaction", Type: value.TypeInteger}, {Name: "operation", Type: value.TypeText}, {Name: "table", Type: value.TypeText},

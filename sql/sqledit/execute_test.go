@@ -14,7 +14,8 @@ import (
 	"aergo/table/value"
 )
 
-// run returns what a script answers, a line for each row with | between values, and what it has changed.
+// run executes a script and returns its result rows, with | between values, followed by the effect of each
+// change, all joined by "; ". If the script fails, run returns "error: " and the message.
 func run(t testing.TB, r repo.API, sql string) string {
 	t.Helper()
 	var lines []string
@@ -109,7 +110,8 @@ func TestRowsThatAreThere(t *testing.T) {
 	}.check(t, r)
 }
 
-// TestRowsThatComeTwice has several new rows of one key, each of which finds what those before it have made.
+// TestRowsThatComeTwice upserts several rows with the same key in one statement. Each row must see the effect
+// of the rows before it.
 func TestRowsThatComeTwice(t *testing.T) {
 	r := repotest.New(t)
 	steps{
@@ -141,7 +143,8 @@ func TestRowsThatComeTwice(t *testing.T) {
 	}.check(t, r)
 }
 
-// TestDefaults has new rows in all ways that statements make them: who names a column has said what it holds.
+// TestDefaults creates rows in every way that a statement can. A default applies only to a column that the
+// statement omits, not to an explicit NULL.
 func TestDefaults(t *testing.T) {
 	r := repotest.New(t)
 	steps{
@@ -163,7 +166,8 @@ func TestDefaults(t *testing.T) {
 	steps{{"SELECT * FROM t WHERE id >= 20", `20|7|"new"; 21|7|"new"`}}.check(t, r)
 }
 
-// TestOperations has what is signed: changes that add to a number do not say what it was.
+// TestOperations checks the operations that statements turn into. Adding a constant to a number becomes an
+// increment, which does not depend on the old value.
 func TestOperations(t *testing.T) {
 	r := repotest.New(t)
 	run(t, r, stock+"; INSERT INTO stock (id, n, price) VALUES ('a', 5, 1.10), ('b', 7, 2)")
@@ -215,14 +219,14 @@ func TestTransactions(t *testing.T) {
 		{"UPDATE stock SET n = 0; UPDATE stock SET nn = 1", "error: line 1, column 42: stock has no column nn"},
 		{"SELECT id, n FROM stock", `"a"|3; "b"|9`},
 	}.check(t, r)
-	// one for the rows, one for each of the tables q and w, one for rows of q,
-	// one for those of both, and a note that rows refer to q
+	// The six transactions are: the update of stock, the definitions of q and of w, the insert into q, the
+	// insert into both q and w, and the note that another table refers to q.
 	if now := pending(t, r) - before; now != 6 {
 		t.Errorf("%d transactions, want 6", now)
 	}
 }
 
-// TestTransactionsInParts goes on with a transaction that is open, as a shell does.
+// TestTransactionsInParts continues an open transaction in later requests, as a shell does.
 func TestTransactionsInParts(t *testing.T) {
 	r := repotest.New(t)
 	run(t, r, stock+"; INSERT INTO stock (id, n) VALUES ('a', 5)")
@@ -255,7 +259,8 @@ func TestTransactionsInParts(t *testing.T) {
 	steps{{"SELECT id, n FROM stock", `"a"|5; "b"|null`}}.check(t, r)
 }
 
-// TestBranchesAddUp has two branches take from one number.
+// TestBranchesAddUp checks that a merge sums the changes of two branches that subtract from and add to the
+// same number.
 func TestBranchesAddUp(t *testing.T) {
 	r := repotest.New(t)
 	run(t, r, stock+"; INSERT INTO stock (id, n) VALUES ('a', 10)")
@@ -295,7 +300,8 @@ func TestTablesChange(t *testing.T) {
 	}.check(t, r)
 }
 
-// TestQueriesBeforeChanges has what WITH names, and several columns that one query sets.
+// TestQueriesBeforeChanges checks WITH clauses before INSERT, UPDATE and DELETE, and an UPDATE that sets
+// several columns from one subquery.
 func TestQueriesBeforeChanges(t *testing.T) {
 	r := repotest.New(t)
 	steps{
@@ -319,7 +325,8 @@ func TestQueriesBeforeChanges(t *testing.T) {
 	}.check(t, r)
 }
 
-// TestReferredTablesGo drops a table that others refer to, once they do not.
+// TestReferredTablesGo checks that a referenced table can be dropped only after the other tables that refer
+// to it.
 func TestReferredTablesGo(t *testing.T) {
 	r := repotest.New(t)
 	steps{
@@ -336,7 +343,7 @@ func TestReferredTablesGo(t *testing.T) {
 	repotest.Verify(t, r)
 }
 
-// TestTablesOfOtherDatabases has definitions as other databases write them.
+// TestTablesOfOtherDatabases checks table definitions in the styles of other databases.
 func TestTablesOfOtherDatabases(t *testing.T) {
 	r := repotest.New(t)
 	steps{
@@ -400,7 +407,7 @@ func TestStatementsThatAreRefused(t *testing.T) {
 	}
 }
 
-// TestLongValues reads a value that is stored by itself, in the script that writes it.
+// TestLongValues reads a long value, which is stored outside its row, in the same script that writes it.
 func TestLongValues(t *testing.T) {
 	r := repotest.New(t)
 	steps{

@@ -11,10 +11,12 @@ import (
 	"aergo/sql/param"
 )
 
-// maxAskingAgain bounds how long others wait while the queries of a transaction are run again.
-const maxAskingAgain = time.Second
+// maxReplayQueryTime limits the total time for replaying the queries of a transaction, during which other
+// writers wait.
+const maxReplayQueryTime = time.Second
 
-// Position returns the current point, for Rebase. Unlike Save it costs nothing, and cannot be rolled back to.
+// Position returns the current point in the transaction, for Rebase. Unlike Save it costs nothing, but the
+// result cannot be passed to RollbackTo.
 func (t *Transaction) Position() Savepoint {
 	if t.history.isLost {
 		return Savepoint{steps: -1}
@@ -22,126 +24,127 @@ func (t *Transaction) Position() Savepoint {
 	return Savepoint{steps: len(t.history.steps)}
 }
 
-// Rebase moves the transaction to another base, with the statements that it had run at a point: none for the
-// zero Savepoint. The error wraps ErrOvertaken unless each gives the same answer as before. All savepoints
-// but the zero one become invalid.
+// Rebase makes the transaction start from another state, and replays its statements there up to the savepoint
+// upTo; the zero Savepoint replays none. The error wraps ErrOvertaken unless each statement gives the same
+// result as before. All savepoints except the zero Savepoint become invalid.
 func (t *Transaction) Rebase(on edit.Base, upTo Savepoint) error {
 	if upTo.steps != 0 && t.history.isLost {
 		return ErrOvertaken
 	}
-	again, err := t.replay(t.ctx, on, t.history.steps[:upTo.steps])
+	replayed, err := t.replay(t.ctx, on, t.history.steps[:upTo.steps])
 	if err != nil {
 		return err
 	}
-	again.opts.MayWrite = t.opts.MayWrite
+	replayed.opts.MayWrite = t.opts.MayWrite
 	t.Close()
-	*t = *again
+	*t = *replayed
 	return nil
 }
 
-// replay runs statements on another base.
-func (t *Transaction) replay(ctx context.Context, on edit.Base, steps []*step) (_ *Transaction, err error) {
+// replay runs the steps in a new transaction on another base. It returns ErrOvertaken if a result differs
+// from the recorded one.
+func (t *Transaction) replay(ctx context.Context, on edit.Base, steps []*historyEntry) (_ *Transaction, err error) {
 	opts := t.opts
 	opts.Base, opts.MayWrite = on, func(context.Context) error { return nil }
-	again, err := Begin(ctx, opts)
+	replayed, err := Begin(ctx, opts)
 	if err != nil {
 		return nil, err
 	}
-	again.history.seed = t.history.seed
+	replayed.history.seed = t.history.seed
 	defer func() {
 		if err != nil {
-			again.Close()
+			replayed.Close()
 		}
 	}()
 
-	left := maxAskingAgain
-	for i, was := range steps {
-		within, cancel := ctx, context.CancelFunc(func() {})
-		if !was.changes {
-			within, cancel = context.WithTimeout(ctx, left)
+	remaining := maxReplayQueryTime
+	for i, original := range steps {
+		stepCtx, cancel := ctx, context.CancelFunc(func() {})
+		if !original.changes {
+			stepCtx, cancel = context.WithTimeout(ctx, remaining)
 		}
 		began := time.Now()
 		var err error
-		if was.own != nil {
-			err = again.runStep(within, *was.own, true)
+		if original.custom != nil {
+			err = replayed.runStep(stepCtx, *original.custom, true)
 		} else {
-			_, err = again.Run(within, was.sql, was.params.unpack(), discardRow)
+			_, err = replayed.Run(stepCtx, original.sql, original.params.unpack(), discardRow)
 		}
-		if cancel(); !was.changes {
-			left -= time.Since(began)
+		if cancel(); !original.changes {
+			remaining -= time.Since(began)
 		}
 
 		switch {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
-		case err != nil && was.changes: // it would have failed had it come later
+		case err != nil && original.changes: // report the error as if the change had run later
 			return nil, err
-		case err != nil || !was.isWhole || again.history.isLost || again.history.steps[i].answer.Sum64() != was.answer.Sum64():
+		case err != nil || !original.isComplete || replayed.history.isLost || replayed.history.steps[i].answer.Sum64() != original.answer.Sum64():
 			return nil, ErrOvertaken
 		}
 	}
-	return again, nil
+	return replayed, nil
 }
 
-// history is the statements of a transaction, with hashes of their answers.
+// history records the statements of a transaction, with hashes of their results.
 type history struct {
 	seed      maphash.Seed
-	steps     []*step
+	steps     []*historyEntry
 	sizeBytes int64
-	isLost    bool // the client has seen more than the steps record
+	isLost    bool // the steps do not cover all that the client has seen, so they cannot be replayed
 }
 
-type step struct {
-	sql     string
-	params  packedParams
-	own     *Step // instead of sql and params
-	changes bool
-	answer  maphash.Hash
-	isWhole bool // it has run to its end
+type historyEntry struct {
+	sql        string
+	params     packedParams
+	custom     *Step // set instead of sql and params for RunStep
+	changes    bool
+	answer     maphash.Hash
+	isComplete bool // the statement ran to its end without error
 }
 
-// stepBytes is about what a step takes beside its text and values.
+// stepBytes is the approximate size of a historyEntry, excluding its text and values.
 const stepBytes = 256
 
-// add records a statement, or gives up the history if it would exceed mostBytes.
-func (h *history) add(sql string, params []param.Param, changes bool, mostBytes int64) *step {
-	s := &step{sql: sql, params: pack(params), changes: changes}
+// add records a statement, or discards the history if it would exceed maxBytes.
+func (h *history) add(sql string, params []param.Param, changes bool, maxBytes int64) *historyEntry {
+	s := &historyEntry{sql: sql, params: pack(params), changes: changes}
 	size := int64(len(sql))
 	for _, p := range params {
 		size += int64(rowBytes + len(p.Value))
 	}
-	h.record(s, size, mostBytes)
+	h.record(s, size, maxBytes)
 	return s
 }
 
-// record adds a step that holds on to sizeBytes.
-func (h *history) record(s *step, sizeBytes, mostBytes int64) {
+// record adds an entry that retains sizeBytes of memory, or discards the history if it would exceed maxBytes.
+func (h *history) record(s *historyEntry, sizeBytes, maxBytes int64) {
 	s.answer.SetSeed(h.seed)
 	h.sizeBytes += stepBytes + sizeBytes
-	if h.isLost = h.isLost || h.sizeBytes > mostBytes; h.isLost {
+	if h.isLost = h.isLost || h.sizeBytes > maxBytes; h.isLost {
 		h.steps = nil
 	} else {
 		h.steps = append(h.steps, s)
 	}
 }
 
-// truncate forgets all but the first steps. Queries among the rest may have seen changes that are gone, and
-// cannot be run again.
+// truncate keeps only the given number of steps. If a dropped step is a query, the history is lost: the query
+// may have seen changes that were rolled back, so it cannot be replayed.
 func (h *history) truncate(steps int) {
 	if h.isLost {
 		return
 	}
-	h.isLost = slices.ContainsFunc(h.steps[steps:], func(s *step) bool { return !s.changes })
+	h.isLost = slices.ContainsFunc(h.steps[steps:], func(s *historyEntry) bool { return !s.changes })
 	h.steps = h.steps[:steps]
 }
 
-func (s *step) hashRow(values [][]byte) {
+func (s *historyEntry) hashRow(values [][]byte) {
 	for _, enc := range values {
 		_, _ = s.answer.Write(enc)
 	}
 }
 
-func (s *step) end(effect Effect, err error) {
+func (s *historyEntry) end(effect Effect, err error) {
 	fmt.Fprint(&s.answer, effect.Affected())
-	s.isWhole = err == nil
+	s.isComplete = err == nil
 }

@@ -15,7 +15,7 @@ import (
 	"aergo/table/value"
 )
 
-// createIndex declares an index. A unique index is a rule of that name.
+// createIndex declares an index. A unique index is stored as a rule with the index's name.
 func (x *executor) createIndex(st *dialect.Statement, effect *Effect) error {
 	d := st.Definition()
 	t, err := x.findTarget(st)
@@ -77,7 +77,8 @@ func hasName(name string) func(index.Definition) bool {
 	return func(d index.Definition) bool { return strings.EqualFold(d.Name, name) }
 }
 
-// dropIndex drops the only index of a name, or the rule if it is unique.
+// dropIndex drops the named index, or its rule if the index is unique. It fails if several tables have an
+// index with that name.
 func (x *executor) dropIndex(st *dialect.Statement, effect *Effect) error {
 	d := st.Definition()
 	name := d.Index.Name
@@ -128,8 +129,8 @@ func (x *executor) indexesNamed(name, tableName string) (found []index.Definitio
 	return found, nil
 }
 
-// prepareIndexes builds the indexes that a script has created, so that the first query need not. The script
-// is done by now, and holds no lock. If this fails, that query tries again.
+// prepareIndexes builds the indexes that a script has created, so that the first query need not. It runs
+// after the script has released the lock. Errors are ignored, because the first query tries again.
 func prepareIndexes(ctx context.Context, source sqlquery.Source, effects []Effect) {
 	var finder index.Finder
 	defer finder.Close()

@@ -9,9 +9,9 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// newKey returns a key that sorts after all others, for a table whose files show no key.
+// newKey returns a generated key that sorts after all others, for a table with a hidden key.
 func (x *executor) newKey(t target) ([]rowkey.Component, error) {
-	if x.keys[t.name] == nil {
+	if x.keyGenerators[t.name] == nil {
 		now, err := x.script.State()
 		if err != nil {
 			return nil, err
@@ -20,9 +20,9 @@ func (x *executor) newKey(t target) ([]rowkey.Component, error) {
 		if err != nil {
 			return nil, err
 		}
-		x.keys[t.name] = keyless.KeysAfter(last)
+		x.keyGenerators[t.name] = keyless.KeysAfter(last)
 	}
-	return []rowkey.Component{rowkey.Text(x.keys[t.name]())}, nil
+	return []rowkey.Component{rowkey.Text(x.keyGenerators[t.name]())}, nil
 }
 
 // lastKey returns the highest key of a table that begins with a digit, as generated keys do, or "" if there

@@ -8,7 +8,7 @@ import (
 	"aergo/internal/test/repotest"
 )
 
-// TestLongManyRows changes more rows than one author keeps in memory.
+// TestLongManyRows changes more rows than the writer of a script buffers in memory.
 func TestLongManyRows(t *testing.T) {
 	r := repotest.New(t)
 	steps{

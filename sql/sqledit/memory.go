@@ -1,21 +1,22 @@
 package sqledit
 
 const (
-	// changeOverhead is the memory that a draft takes for each byte that counts towards WriteBytes.
+	// changeOverhead is how many bytes of memory a transaction's pending changes take for each byte that
+	// counts towards Options.WriteBytes.
 	changeOverhead = 8
-	// reserveStepBytes is reserved at a time. The first step is free.
+	// reserveStepBytes is how far the memory in use may exceed the reservation before more is reserved.
 	reserveStepBytes = 1 << 20
 )
 
-// memoryShare is what a Transaction has taken of its server's memory.
+// memoryShare tracks the server memory that a Transaction has reserved.
 type memoryShare struct {
 	reserve                   func(moreBytes int64) error // may be nil
 	changeBytes, historyBytes int64
 	reservedBytes             int64
 }
 
-// cover reserves as much as the changes and the history need by now.
-func (m *memoryShare) cover() error {
+// grow extends the reservation to the current size of the changes and the history.
+func (m *memoryShare) grow() error {
 	more := changeOverhead*m.changeBytes + m.historyBytes - m.reservedBytes
 	if m.reserve == nil || more <= reserveStepBytes {
 		return nil
@@ -29,7 +30,7 @@ func (m *memoryShare) cover() error {
 
 func (m *memoryShare) release() {
 	if m.reservedBytes > 0 {
-		_ = m.reserve(-m.reservedBytes) // which cannot fail
+		_ = m.reserve(-m.reservedBytes) // releasing memory cannot fail
 		m.reservedBytes = 0
 	}
 }

@@ -7,9 +7,9 @@ import (
 	"aergo/sql/param"
 )
 
-// packedParams is the parameters of a statement in one allocation, at a fifth of their usual size: a
-// transaction keeps all values of a COPY. Each is a byte for Untyped, then its name and its value, prefixed
-// by their lengths.
+// packedParams holds the parameters of a statement in one allocation, at a fifth of their usual size. This
+// matters because a transaction retains all values of a COPY. Each parameter is a byte for Untyped, followed
+// by its name and its value, each prefixed by its length.
 type packedParams []byte
 
 func pack(params []param.Param) packedParams {
@@ -23,10 +23,10 @@ func pack(params []param.Param) packedParams {
 		p = append(binary.AppendUvarint(p, uint64(len(each.Name))), each.Name...)
 		p = append(binary.AppendUvarint(p, uint64(len(each.Value))), each.Value...)
 	}
-	return slices.Clone(p) // without room to spare
+	return slices.Clone(p) // drop the spare capacity
 }
 
-// unpack returns the parameters, whose values are parts of p.
+// unpack returns the parameters. Their values alias p.
 func (p packedParams) unpack() []param.Param {
 	var params []param.Param
 	for len(p) > 0 {

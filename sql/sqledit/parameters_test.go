@@ -13,7 +13,7 @@ import (
 	"aergo/table/value"
 )
 
-// runWith returns the rows that a script answers with parameters.
+// runWith executes a script with parameters and returns its formatted rows, or "error: " and the message.
 func runWith(t *testing.T, r repo.API, script string, params []param.Param) string {
 	t.Helper()
 	var lines []string

@@ -15,10 +15,10 @@ func (x *executor) reportInserted(rows uint64) {
 	}
 }
 
-// reportScan reports how far an UPDATE or DELETE has come, after it has found so many rows, the last with an
-// encoded key. The number of matching rows is not known in advance, but a scan finds them in the order of
-// keys, so the position of the key in the table measures the work. Rows that an index finds in another order
-// are only counted. scanned holds the position of the last report.
+// reportScan reports the progress of an UPDATE or DELETE that has found the given number of rows, the last
+// with the encoded key enc. The number of matching rows is not known in advance, but a scan finds them in key
+// order, so the position of the key in the table measures the work done. Rows that an index finds in another
+// order are only counted. *scanned holds the position of the last report.
 func (x *executor) reportScan(t target, rows uint64, enc []byte, scanned *uint64) {
 	if rows%progressRows != 0 {
 		return
@@ -26,7 +26,7 @@ func (x *executor) reportScan(t target, rows uint64, enc []byte, scanned *uint64
 
 	position, total, err := x.locateRow(t, enc)
 	if err != nil || position < max(*scanned, rows-1) {
-		*scanned = total // so it stays out of order
+		*scanned = total // makes later reports only count rows too
 		x.script.ReportProgress(plumbing.Progress{Phase: "updating", Done: rows})
 		return
 	}

@@ -10,13 +10,13 @@ import (
 	"aergo/table/value"
 )
 
-// noteReturned notes a row for the RETURNING of a statement, by the key that it has when the statement is
-// done.
+// noteReturned records a row for the statement's RETURNING clause, by the key that the row has after the
+// statement.
 func (x *executor) noteReturned(st *dialect.Statement, t target, key []rowkey.Component) error {
 	if !st.Returns() {
 		return nil
 	}
-	if st.Verb() != dialect.Delete { // whose keys come from the table
+	if st.Verb() != dialect.Delete { // the keys of a DELETE already come from the table
 		var err error
 		if key, _, err = x.script.Find(t.id, key); err != nil {
 			return err
@@ -27,18 +27,18 @@ func (x *executor) noteReturned(st *dialect.Statement, t target, key []rowkey.Co
 	for _, part := range key {
 		tuple = rowkey.Append(tuple, part)
 	}
-	x.touched = append(x.touched, tuple)
+	x.returnedKeys = append(x.returnedKeys, tuple)
 	return nil
 }
 
-// answerReturning answers the RETURNING of a statement that has run. It reads the rows back, so that they
-// show what the table stored, and returns them in the order in which they were written. It returns all of
-// them or none.
+// answerReturning emits the RETURNING rows of a statement that has run. It reads the rows back, so that they
+// show the stored values, and emits them in the order in which they were written. It emits nothing until it
+// has read all of them.
 func (x *executor) answerReturning(st *dialect.Statement) error {
 	if st.Verb() != dialect.Delete {
 		x.refresh()
 	}
-	keys := slices.CompactFunc(slices.SortedFunc(slices.Values(x.touched), bytes.Compare), bytes.Equal)
+	keys := slices.CompactFunc(slices.SortedFunc(slices.Values(x.returnedKeys), bytes.Compare), bytes.Equal)
 
 	var columns []sqlquery.Column
 	rows := map[string][][]byte{}
@@ -58,7 +58,7 @@ func (x *executor) answerReturning(st *dialect.Statement) error {
 	if err := x.fn(sqlquery.Row{Columns: columns}); err != nil {
 		return err
 	}
-	for _, tuple := range x.touched {
+	for _, tuple := range x.returnedKeys {
 		if values := rows[string(tuple)]; values != nil {
 			if err := x.fn(sqlquery.Row{Values: values}); err != nil {
 				return err

@@ -55,7 +55,7 @@ func (x *executor) insert(st *dialect.Statement, effect *Effect) error {
 	}
 	st.SetTargetKinds(t.kinds(columns))
 	if st.Conflict() == dialect.ConflictUpdates {
-		u := &upsert{x: x, st: st, t: t, columns: columns, sets: sets, effect: effect, met: map[string]bool{}}
+		u := &upsert{x: x, st: st, t: t, columns: columns, sets: sets, effect: effect, changed: map[string]bool{}}
 		return u.run()
 	}
 	take := func(row sqlquery.Row) error {
@@ -137,8 +137,7 @@ func (x *executor) insertRow(st *dialect.Statement, t target, columns []string, 
 	return x.writeRow(st, t, spec.Key, spec)
 }
 
-// writeRow adds the operations that a statement has for a row, if it has any, and notes the row for
-// RETURNING.
+// writeRow writes a statement's operations for a row, if there are any, and records the row for RETURNING.
 func (x *executor) writeRow(st *dialect.Statement, t target, key []rowkey.Component, specs ...table.Spec) error {
 	if len(specs) > 0 {
 		if err := x.write(t, key, specs...); err != nil {
@@ -149,7 +148,7 @@ func (x *executor) writeRow(st *dialect.Statement, t target, key []rowkey.Compon
 	return x.noteReturned(st, t, key)
 }
 
-// write adds a transaction about a row.
+// write adds the operations on one row to the script, as one transaction.
 func (x *executor) write(t target, key []rowkey.Component, specs ...table.Spec) error {
 	if err := x.chargeSize(specs); err != nil {
 		return err
@@ -161,7 +160,7 @@ func (x *executor) write(t target, key []rowkey.Component, specs ...table.Spec) 
 	return &rowError{text: fmt.Sprintf("row %s of %s: %v", keytext.Format(key), t.name, withoutOperation(err)), err: err}
 }
 
-// rowError is what is wrong with a row.
+// rowError is an error in writing a row. Its text names the row.
 type rowError struct {
 	text string
 	err  error
@@ -170,7 +169,8 @@ type rowError struct {
 func (e *rowError) Error() string { return e.text }
 func (e *rowError) Unwrap() error { return e.err }
 
-// withoutOperation returns an error without the operation that a statement has become.
+// withoutOperation strips the low-level operation from an ErrRowExists error, which would mean nothing to the
+// author of the statement.
 func withoutOperation(err error) error {
 	if errors.Is(err, table.ErrRowExists) {
 		return table.ErrRowExists
@@ -195,7 +195,7 @@ func (x *executor) update(st *dialect.Statement, effect *Effect) error {
 		}
 	}
 	var scanned uint64
-	var seen map[string]bool // rows that were found, where they can be found twice
+	var seen map[string]bool // the rows found so far, if a join can find a row twice
 	if st.IsJoined() {
 		seen = map[string]bool{}
 	}
@@ -239,8 +239,8 @@ func (x *executor) setColumns(st *dialect.Statement, t target, sets []string, fo
 	return x.writeRow(st, t, key, specs...)
 }
 
-// changesOf returns the key of a row that was found, and the operations that set its columns. An addition
-// to a number becomes an incr, which merges with those of other branches.
+// changesOf returns the key of a found row, and the operations that set its columns. An addition to a number
+// becomes an incr, which merges with increments on other branches.
 func (x *executor) changesOf(st *dialect.Statement, t target, sets []string, found [][]byte) ([]rowkey.Component, []table.Spec, error) {
 	key, err := decodeKey(found[0])
 	if err != nil {
@@ -248,7 +248,7 @@ func (x *executor) changesOf(st *dialect.Statement, t target, sets []string, fou
 	}
 	put, incr := table.Spec{Code: table.Put, Table: t.id, Key: key}, table.Spec{Code: table.Incr, Table: t.id, Key: key}
 	moves := map[string][]byte{}
-	var same []string // columns that get the value that they have
+	var same []string // the columns that are set to their current value
 	var changed []value.Field
 	for i, name := range sets {
 		current, next, added := found[dialect.FoundSet(i, dialect.FoundCurrent)],
@@ -298,8 +298,8 @@ func (x *executor) changesOf(st *dialect.Statement, t target, sets []string, fou
 	return key, specs, err
 }
 
-// noteRewrite records a write that leaves columns of a row as they are, so that a Transaction notices if
-// others change the row before it commits.
+// noteRewrite records a write that leaves columns of a row unchanged, so that a Transaction notices if
+// another writer changes the row before the commit.
 func (x *executor) noteRewrite(t target, key []rowkey.Component, columns []string) {
 	if x.draft != nil {
 		x.draft.NoteRewrite(edit.Rewrite{Table: t.id, Key: key, Columns: columns})

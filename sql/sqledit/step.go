@@ -9,31 +9,31 @@ import (
 	"aergo/table"
 )
 
-// Step is a statement that its caller runs itself. A Transaction keeps it, and runs it again on a later
-// state if others have changed the same rows before the commit.
+// Step is a statement that the caller executes itself. A Transaction records it, and replays it on a later
+// state if other writers have changed the same rows before the commit.
 type Step struct {
-	Changes   bool // it may write
-	Defines   bool // it may change schemas; implies Changes
-	SizeBytes int  // about what Run holds on to
+	Changes   bool // the step may write
+	Defines   bool // the step may change schemas; implies Changes
+	SizeBytes int  // the approximate memory that Run retains
 	Run       func(ctx context.Context, w *Workspace) error
 
 	drawn []int64 // the results of Workspace.Draw
 }
 
-// Workspace is what a Step reads and writes.
+// Workspace gives a Step access to the repository.
 type Workspace struct {
-	// Source reads the repository. In the step's context, the empty revision is the state at the start of
-	// the step.
+	// Source reads the repository. Under the step's context, a read that names no revision sees the state at
+	// the start of the step.
 	Source sqlquery.Source
-	// Script has the transaction's changes. It is nil for a step that only reads.
+	// Script holds the transaction's changes. It is nil for a step that only reads.
 	Script *edit.Script
-	// IsReplay says that the step has run before, and that the client has its answer already.
+	// IsReplay is set if the step has run before, so the client already has its result.
 	IsReplay    bool
-	MemoryBytes int64 // that a query may take
+	MemoryBytes int64 // the memory limit for a query
 
 	tx     *Transaction
 	answer *maphash.Hash // nil if the work is not recorded
-	step   *Step         // likewise
+	step   *Step         // nil if the work is not recorded
 	draws  int
 }
 
@@ -59,20 +59,20 @@ func (t *Transaction) runStep(ctx context.Context, s Step, isReplay bool) error 
 		return err
 	}
 
-	record := &step{own: &s, changes: changes}
+	record := &historyEntry{custom: &s, changes: changes}
 	t.history.record(record, int64(s.SizeBytes), t.opts.WriteBytes)
 	t.share.historyBytes = min(t.history.sizeBytes, t.opts.WriteBytes)
-	if err := t.share.cover(); err != nil {
+	if err := t.share.grow(); err != nil {
 		return err
 	}
 	w.answer = &record.answer
 	w.step = &s
 	err = s.Run(ctx, w)
-	record.isWhole = err == nil
+	record.isComplete = err == nil
 	return err
 }
 
-// Inspect calls fn with a workspace for reading. The transaction does not depend on what fn reads.
+// Inspect calls fn with a read-only workspace. The transaction does not depend on the data that fn reads.
 func (t *Transaction) Inspect(ctx context.Context, fn func(ctx context.Context, w *Workspace) error) error {
 	ctx, err := t.Context(ctx)
 	if err != nil {
@@ -96,7 +96,7 @@ func (w *Workspace) Write(specs ...table.Spec) error {
 // NoteRewrite makes the transaction depend on a row as if it had changed the row.
 func (w *Workspace) NoteRewrite(r edit.Rewrite) { w.tx.draft.NoteRewrite(r) }
 
-// Observe records a part of the step's answer. If a replay observes something else, the commit fails with
+// Observe records part of the step's result. If a replay observes a different result, the commit fails with
 // ErrOvertaken.
 func (w *Workspace) Observe(answer []byte) {
 	if w.answer != nil {
@@ -104,8 +104,9 @@ func (w *Workspace) Observe(answer []byte) {
 	}
 }
 
-// Draw returns the result of next, such as a value of a sequence. A replay gets the results of the first run
-// instead, since the client may have seen them.
+// Draw calls next for a number that may differ between calls, such as the next value of a sequence, and
+// records the result. When the step is replayed, Draw returns the recorded results instead, since the client
+// may have seen them.
 func (w *Workspace) Draw(next func() (int64, error)) (int64, error) {
 	if w.step == nil {
 		return next()
@@ -121,7 +122,8 @@ func (w *Workspace) Draw(next func() (int64, error)) (int64, error) {
 	return w.step.drawn[w.draws-1], nil
 }
 
-// Latest returns a context in which the empty revision includes the step's own changes so far.
+// Latest returns a context under which a read that names no revision also sees the changes that the step has
+// made so far.
 func (w *Workspace) Latest(ctx context.Context) (context.Context, error) { return w.tx.Context(ctx) }
 
 // Query answers a query in aergo's SQL.
@@ -138,7 +140,7 @@ func (w *Workspace) Query(ctx context.Context, sql string, fn func(sqlquery.Row)
 	})
 }
 
-// LastKey returns the highest generated key of a table whose files show no key, or "" if there is none.
+// LastKey returns the highest generated key of a table with a hidden key, or "" if there is none.
 func (w *Workspace) LastKey(ctx context.Context, tableID string) (string, error) {
 	now, err := w.Script.State()
 	if err != nil {

@@ -19,12 +19,12 @@ import (
 // target is a table that a statement changes.
 type target struct {
 	name, id string
-	schema   *table.Schema // nil if there is none
+	schema   *table.Schema // nil if the table has no schema
 	key      []string
-	defaults []value.Field // by the names of their columns
+	defaults []value.Field // the constant defaults, named by column
 
 	computed  *computedColumns // for the rows that the statement inserts
-	generated *computedColumns // for the rows that it updates
+	generated *computedColumns // for the rows that the statement updates
 }
 
 // findTarget returns the table that a statement names. Case is ignored, unless two tables differ by it alone.
@@ -58,8 +58,8 @@ func (x *executor) findTarget(st *dialect.Statement) (target, error) {
 	return t, err
 }
 
-// column returns the type of a column, and whether it is fixed. A type that was inferred from the data
-// widens with it.
+// column returns the type of a column, and whether that type is fixed. A type that was inferred from the data
+// is not fixed, and widens to fit new values.
 func (t target) column(name string) (typ value.Type, fixed bool) {
 	c, ok := t.schema.Column(name)
 	return c.Type, ok && !c.Found
@@ -119,8 +119,8 @@ func (t target) keyOf(st *dialect.Statement, values map[string][]byte) ([]rowkey
 	return key, nil
 }
 
-// errMissingKey is the error for a row that lacks a key column. Other databases number such rows; here two
-// branches would give the same number to different rows.
+// errMissingKey returns the error for a row that lacks a key column. Other databases would number such rows
+// automatically, but here two branches would give the same number to different rows.
 func (t target) errMissingKey(st *dialect.Statement, name string) error {
 	help := "the key of " + t.name + " is " + strings.Join(t.key, ", ")
 	if typ, _ := t.column(name); typ == value.TypeInteger && len(t.key) == 1 {
@@ -140,7 +140,7 @@ func (t target) keyValues(columns []string, values [][]byte) map[string][]byte {
 	return key
 }
 
-// isNull reports whether a value is what SQL calls NULL.
+// isNull reports whether an encoded value is null or absent, both of which are NULL in SQL.
 func isNull(enc []byte) bool { return value.Absent(enc) || value.KindOf(enc) == value.KindNull }
 
 func sortFields(fields []value.Field) []value.Field {
@@ -149,7 +149,7 @@ func sortFields(fields []value.Field) []value.Field {
 	return fields
 }
 
-// resolveColumns returns the columns that a statement names, as the table writes them.
+// resolveColumns returns the column names that a statement lists, spelled as in the table's schema.
 func (t target) resolveColumns(st *dialect.Statement, names []string) ([]string, error) {
 	out := slices.Clone(names)
 	for i, name := range names {

@@ -17,60 +17,62 @@ import (
 	"aergo/table/value"
 )
 
-// ErrOvertaken says that others have changed what a transaction has relied on. It may succeed when it is run
-// again.
+// ErrOvertaken reports that other writers have changed data on which a transaction relied. The transaction
+// may succeed if it is retried.
 var ErrOvertaken = hint.With(errors.New("others have changed rows since the transaction began"), "run the transaction again")
 
-// Options say what a transaction works on, and how much it may take.
+// Options configures the repository and the resource limits of a transaction.
 type Options struct {
 	Repo   *plumbing.Repository
-	Source sqlquery.Source // whose empty revision comes from the context: see query.WithCurrentState
+	Source sqlquery.Source // resolves the empty revision from the context; see query.WithCurrentState
 	Base   edit.Base
-	Spare  *sqlquery.SessionCache // of the client, whose transactions follow each other
-	// MayWrite is asked before the first change.
+	Spare  *sqlquery.SessionCache // shared by one client's successive transactions
+	// MayWrite is called before the first change, and can refuse it.
 	MayWrite func(ctx context.Context) error
 	// MemoryBytes bounds each query, and WriteBytes the changes of all statements.
 	MemoryBytes, WriteBytes int64
-	// Reserve, if not nil, is asked before the transaction takes more memory for its statements and changes.
-	// Close returns it, with a negative amount.
+	// Reserve, if not nil, is called before the transaction uses more memory for its statements and changes.
+	// Close calls it with a negative amount to release the memory.
 	Reserve func(moreBytes int64) error
 }
 
-// Transaction runs statements one by one, for a client that may take its time. They see one state plus their
-// own changes, which stay in memory until WriteTo, so no lock is held. It is for one goroutine, which may run
-// other statements while the answer to a query is suspended. After a failed change it is unusable until
-// RollbackTo.
+// Transaction runs statements one at a time for an interactive client. The statements see one snapshot plus
+// their own changes, which stay in memory until WriteTo, so no lock is held.
+//
+// A Transaction is not safe for concurrent use, but its goroutine may run other statements while the result
+// of a query is suspended. After a failed change, it is unusable until RollbackTo.
 type Transaction struct {
 	ctx  context.Context
 	opts Options
 
-	begun   query.Snapshot
+	initial query.Snapshot
 	draft   *edit.Draft // nil before the first change
-	x       *executor   // on the draft
+	x       *executor   // writes to draft
 	history history
 	share   *memoryShare
 
-	deferred    Check // nil if nothing waits for the commit
+	deferred    Check // nil if no check is deferred until the commit
 	checksReads bool  // see Workspace.DependOnReads
 }
 
-// Begin begins a transaction. ctx bounds all of it.
+// Begin starts a transaction. ctx applies to its whole lifetime.
 func Begin(ctx context.Context, opts Options) (*Transaction, error) {
 	t := &Transaction{ctx: ctx, opts: opts, history: history{seed: maphash.MakeSeed()}, share: &memoryShare{reserve: opts.Reserve}}
 	on := opts.Base
 	var err error
-	if t.begun, err = query.ViewOf(ctx, opts.Repo, on.Ledger, on.Head); err == nil && on.Pending != nil {
-		t.begun.Tree, err = on.Ledger.PendingState(ctx, on.Pending, on.Head)
+	if t.initial, err = query.ViewOf(ctx, opts.Repo, on.Ledger, on.Head); err == nil && on.Pending != nil {
+		t.initial.Tree, err = on.Ledger.PendingState(ctx, on.Pending, on.Head)
 	}
 	return t, err
 }
 
-// Close returns the memory that the transaction has reserved.
+// Close releases the memory that the transaction has reserved.
 func (t *Transaction) Close() { t.share.release() }
 
-// Context returns a context in which the empty revision is what the transaction sees now.
+// Context returns a context under which a read that names no revision sees the transaction's snapshot
+// together with its changes so far.
 func (t *Transaction) Context(ctx context.Context) (context.Context, error) {
-	now := t.begun
+	now := t.initial
 	if t.draft != nil {
 		var err error
 		if now, err = t.draft.State(); err != nil {
@@ -80,7 +82,7 @@ func (t *Transaction) Context(ctx context.Context) (context.Context, error) {
 	return query.WithCurrentState(ctx, func() (query.Snapshot, error) { return now, nil }), nil
 }
 
-// statement is one that has been read.
+// statement is a parsed statement, with the names that occur in it.
 type statement struct {
 	*dialect.Statement
 	names map[string]bool
@@ -105,32 +107,34 @@ func parseOne(sql string, params []param.Param) (statement, error) {
 	return statement{st, names}, nil
 }
 
-// Description is what is known about a statement before it runs.
+// Description describes a statement that has not run.
 type Description struct {
 	Verb    string // SELECT, INSERT, CREATE TABLE and so on
 	Changes bool
-	Columns []sqlquery.Column // nil if it answers with no rows
-	// Params have the types that their uses expect: text if none does, any if every value fits.
+	Columns []sqlquery.Column // nil if the statement returns no rows
+	// Params holds the parameters, with the types that their uses expect: text if no use implies a type, and
+	// any if every value fits.
 	Params []sqlquery.Column
 }
 
-// Describe describes a statement without running it. Parameters that have values take the types of those.
+// Describe describes a statement without running it. A parameter that has a value takes the type of that
+// value.
 func (t *Transaction) Describe(ctx context.Context, sql string, params []param.Param) (Description, error) {
 	st, err := parseOne(sql, params)
 	if err != nil {
 		return Description{}, err
 	}
 	d := Description{Verb: st.Verb().String(), Changes: isWrite(st.Statement) && !st.IsExplained()}
-	heed := func(row sqlquery.Row) error { //nolint:unparam // as answers are taken
+	setColumns := func(row sqlquery.Row) error { //nolint:unparam // as answers are taken
 		d.Columns = row.Columns
 		return nil
 	}
 
 	switch {
 	case st.Verb() == dialect.Select:
-		err = t.withSession(ctx, st, func(s *sqlquery.Session) error { return describer{s}.Answer(st.Statement, heed) })
+		err = t.withSession(ctx, st, func(s *sqlquery.Session) error { return describer{s}.Answer(st.Statement, setColumns) })
 	case st.Verb().ChangesRows():
-		_, err = t.change(ctx, st, true, heed)
+		_, err = t.change(ctx, st, true, setColumns)
 	}
 
 	for _, name := range st.Parameters() {
@@ -146,7 +150,7 @@ func (t *Transaction) Describe(ctx context.Context, sql string, params []param.P
 // describer answers a query with its columns alone.
 type describer struct{ *sqlquery.Session }
 
-// Answer implements answerer.
+// Answer implements querySession.
 func (d describer) Answer(st *dialect.Statement, fn func(sqlquery.Row) error) error {
 	columns, err := d.Describe(st)
 	if err != nil {
@@ -155,8 +159,8 @@ func (d describer) Answer(st *dialect.Statement, fn func(sqlquery.Row) error) er
 	return fn(sqlquery.Row{Columns: columns})
 }
 
-// Run runs a statement, and calls fn with its answer and with the exceptions that it has left out. Parameters
-// without a value are NULL.
+// Run runs a statement, and calls fn with its result and with the values that it skipped because they do not
+// fit their column's type. Parameters without a value are NULL.
 func (t *Transaction) Run(ctx context.Context, sql string, params []param.Param, fn func(sqlquery.Row) error) (Effect, error) {
 	st, err := parseOne(sql, params)
 	if err != nil {
@@ -184,7 +188,7 @@ func (t *Transaction) Run(ctx context.Context, sql string, params []param.Param,
 	return effect, err
 }
 
-// withSession calls fn with a session that keeps seeing what the transaction sees now.
+// withSession calls fn with a session that is pinned to the transaction's current state.
 func (t *Transaction) withSession(ctx context.Context, st statement, fn func(s *sqlquery.Session) error) error {
 	ctx, err := t.Context(ctx)
 	if err != nil {
@@ -193,7 +197,8 @@ func (t *Transaction) withSession(ctx context.Context, st statement, fn func(s *
 	return t.opts.Spare.Use(ctx, t.opts.Source, st.names, t.opts.MemoryBytes, fn)
 }
 
-// change runs a statement on the draft, or only describes it.
+// change runs a statement that modifies the repository, keeping its changes in the transaction's in-memory
+// [edit.Draft]. If describe is set, it only describes the statement.
 func (t *Transaction) change(ctx context.Context, st statement, describe bool, fn func(sqlquery.Row) error) (Effect, error) {
 	if err := t.openDraft(ctx); err != nil {
 		return Effect{}, err
@@ -216,7 +221,7 @@ func (t *Transaction) change(ctx context.Context, st statement, describe bool, f
 	return x.effects[0], nil
 }
 
-// openDraft makes the draft, unless there is one.
+// openDraft creates the draft if it does not exist yet.
 func (t *Transaction) openDraft(ctx context.Context) error {
 	if t.draft != nil {
 		return nil
@@ -231,7 +236,7 @@ func (t *Transaction) openDraft(ctx context.Context) error {
 	draft.Savepoint()
 	t.draft, t.x = draft, newExecutor(draft.Script, t.opts.Source)
 	t.x.draft = draft
-	t.x.mostBytes = t.opts.WriteBytes
+	t.x.maxBytes = t.opts.WriteBytes
 	t.x.share = t.share
 	return nil
 }
@@ -259,14 +264,14 @@ func (t *Transaction) RollbackTo(to Savepoint) {
 }
 
 // Release frees all savepoints after the given one.
-func (t *Transaction) Release(behind Savepoint) {
+func (t *Transaction) Release(after Savepoint) {
 	if t.draft != nil {
-		t.draft.ReleaseAfter(max(behind.mark, 1))
+		t.draft.ReleaseAfter(max(after.mark, 1))
 	}
 }
 
-// HasChanges reports whether there is something to write. Setting a row to the values that it has counts,
-// since the row may have other values by now.
+// HasChanges reports whether the transaction has anything to write. Setting a row to its current values
+// counts, because another writer may have changed the row since.
 func (t *Transaction) HasChanges() bool { return t.draft != nil && !t.draft.IsEmpty() }
 
 // WrittenKeys returns the state keys of the rows that the transaction writes, changed or not.
@@ -279,25 +284,27 @@ func (t *Transaction) WrittenKeys() [][]byte {
 
 // WriteOptions says how the changes of a transaction are written.
 type WriteOptions struct {
-	AsOne bool // as one transaction of aergo's, and not as one for each row
+	AsOne bool // write one aergo transaction, rather than one per row
 	// Serializable requires everything that was read to be unchanged, not only the rows that are written.
 	Serializable bool
-	// Guarded is AsOne for changes that may be applied to a later state: see edit.Draft.WriteGuarded.
+	// Guarded is like AsOne, but also gives the transaction preconditions on the cells that were set to the
+	// values they already had. It is for changes that may be applied to a later state; see
+	// edit.Draft.WriteGuarded.
 	Guarded bool
 }
 
-// WriteTo writes the changes to a script on the current state of the branch. If others have changed the
-// same rows meanwhile, the statements run again on that state, and the error wraps ErrOvertaken unless each
-// gives the same answer as before. split says that the changes did not fit in one aergo transaction. No
-// statement may run afterwards.
+// WriteTo writes the changes to a script on the current state of the branch. If other writers have changed
+// the same rows in the meantime, the statements are replayed on that state, and the error wraps ErrOvertaken
+// unless each gives the same result as before. split reports that the changes did not fit in one aergo
+// transaction. No statement may run afterwards.
 func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how WriteOptions) (split bool, err error) {
 	now, err := s.State()
 	if err != nil {
 		return false, err
 	}
-	same := now.Tree.Root() == t.begun.Tree.Root()
+	same := now.Tree.Root() == t.initial.Tree.Root()
 	if !same && !how.Serializable && !t.checksReads {
-		if same, err = t.draft.IsUnaffected(t.begun, now); err != nil {
+		if same, err = t.draft.IsUnaffected(t.initial, now); err != nil {
 			return false, err
 		}
 	}
@@ -305,15 +312,15 @@ func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how WriteOpti
 		if t.history.isLost {
 			return false, ErrOvertaken
 		}
-		again, err := t.replay(ctx, s.Base(), t.history.steps)
+		replayed, err := t.replay(ctx, s.Base(), t.history.steps)
 		if err != nil {
 			return false, err
 		}
-		defer again.Close()
-		if !again.HasChanges() {
+		defer replayed.Close()
+		if !replayed.HasChanges() {
 			return false, nil
 		}
-		t.draft, t.deferred = again.draft, again.deferred
+		t.draft, t.deferred = replayed.draft, replayed.deferred
 	}
 	if t.deferred != nil {
 		if err := t.Inspect(ctx, t.deferred.Run); err != nil {
@@ -330,7 +337,8 @@ func (t *Transaction) WriteTo(ctx context.Context, s *edit.Script, how WriteOpti
 // rowBytes is the approximate overhead of an operation or a value.
 const rowBytes = 64
 
-// chargeSize adds operations to the size of the changes, and fails if these are too large then.
+// chargeSize adds the size of the operations to that of the changes so far, and fails if the total exceeds
+// the limit.
 func (x *executor) chargeSize(specs []table.Spec) error {
 	for i := range specs {
 		x.writtenBytes += rowBytes
@@ -338,13 +346,13 @@ func (x *executor) chargeSize(specs []table.Spec) error {
 			x.writtenBytes += int64(len(f.Name) + len(f.Enc))
 		}
 	}
-	if x.writtenBytes > x.mostBytes {
-		return hint.With(fmt.Errorf("%w: a transaction's changes are limited to %d MiB here", plumbing.ErrTooLarge, x.mostBytes>>20),
+	if x.writtenBytes > x.maxBytes {
+		return hint.With(fmt.Errorf("%w: a transaction's changes are limited to %d MiB here", plumbing.ErrTooLarge, x.maxBytes>>20),
 			"make the changes in several smaller transactions")
 	}
 	if x.share == nil {
 		return nil
 	}
 	x.share.changeBytes = x.writtenBytes
-	return x.share.cover()
+	return x.share.grow()
 }

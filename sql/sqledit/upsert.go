@@ -12,9 +12,9 @@ import (
 	"aergo/table/value"
 )
 
-// upsert is an INSERT that updates existing rows. If several of its rows share a key, each has to see what
-// the earlier ones did. The query sees the table as it was before the statement, so such rows wait for a
-// further query.
+// upsert is an INSERT that updates existing rows. If several of its rows share a key, each must see the
+// effect of the earlier ones. The query sees the table as it was before the statement, so such rows are
+// deferred to a further query.
 type upsert struct {
 	x             *executor
 	st            *dialect.Statement
@@ -22,11 +22,11 @@ type upsert struct {
 	columns, sets []string
 	effect        *Effect
 
-	met   map[string]bool // rows that have changed since the query began, and whether others can be added to them as they were
-	later [][][]byte      // values for columns, in the order of the statement
+	changed  map[string]bool // the rows changed since the query began; true if more increments can be applied without rereading the row
+	deferred [][][]byte      // the deferred rows, in statement order
 }
 
-// Bounds of the waiting rows in one query.
+// Limits on the deferred rows and values in one query.
 const (
 	upsertRows   = 1000
 	upsertValues = 20_000
@@ -34,17 +34,17 @@ const (
 
 func (u *upsert) run() error {
 	err := u.x.eachBatch(u.st, u.runQuery)
-	for err == nil && len(u.later) > 0 {
-		n := min(len(u.later), upsertRows, 1+upsertValues/len(u.columns))
-		now, rest := u.later[:n], u.later[n:]
-		u.later = nil
-		clear(u.met)
+	for err == nil && len(u.deferred) > 0 {
+		n := min(len(u.deferred), upsertRows, 1+upsertValues/len(u.columns))
+		now, rest := u.deferred[:n], u.deferred[n:]
+		u.deferred = nil
+		clear(u.changed)
 		u.x.refresh()
 		var again *dialect.Statement
 		if again, err = u.st.WithRows(literals(now)); err == nil {
 			err = u.runQuery(again)
 		}
-		u.later = append(u.later, rest...)
+		u.deferred = append(u.deferred, rest...)
 	}
 	return err
 }
@@ -58,21 +58,21 @@ func (u *upsert) runQuery(st *dialect.Statement) error {
 	})
 }
 
-// applyRow inserts a row, or updates the existing one. found is whether to update it, followed by the columns
-// of dialect.Statement.Found.
+// applyRow inserts a row, or updates the existing one. found[0] says whether to update it, and the rest of
+// found is a row of dialect.Statement.TargetRowsQuery.
 func (u *upsert) applyRow(values, found [][]byte) error {
 	key, err := u.t.keyOf(u.st, u.t.keyValues(u.columns, values))
 	if err != nil {
 		return err
 	}
 	name := normalize.CanonicalKey(key)
-	canAdd, met := u.met[name]
-	if met && !canAdd {
+	canAdd, isChanged := u.changed[name]
+	if isChanged && !canAdd {
 		u.deferRow(values)
 		return nil
 	}
 	if isNull(found[1]) {
-		u.met[name] = false
+		u.changed[name] = false
 		u.effect.Rows++
 		return u.x.insertRow(u.st, u.t, u.columns, values, u.effect)
 	}
@@ -84,7 +84,7 @@ func (u *upsert) applyRow(values, found [][]byte) error {
 		}
 	}
 	adds := !slices.ContainsFunc(specs, func(s table.Spec) bool { return s.Code != table.Incr })
-	if met && !adds {
+	if isChanged && !adds {
 		u.deferRow(values)
 		return nil
 	}
@@ -92,7 +92,7 @@ func (u *upsert) applyRow(values, found [][]byte) error {
 	if len(specs) == 0 {
 		u.effect.Unchanged++
 	} else {
-		u.met[name] = adds && !u.st.IsConditional()
+		u.changed[name] = adds && !u.st.IsConditional()
 	}
 	if !isUpdated { // Postgres locks the row although the condition is false
 		if key, err = decodeKey(found[1]); err == nil {
@@ -106,9 +106,9 @@ func (u *upsert) applyRow(values, found [][]byte) error {
 	return u.x.writeRow(u.st, u.t, key, specs...)
 }
 
-func (u *upsert) deferRow(values [][]byte) { u.later = append(u.later, cloneValues(values)) }
+func (u *upsert) deferRow(values [][]byte) { u.deferred = append(u.deferred, cloneValues(values)) }
 
-// literals writes values as SQL does.
+// literals converts rows of encoded values to SQL literals.
 func literals(rows [][][]byte) [][]string {
 	out := make([][]string, len(rows))
 	for i, row := range rows {

@@ -14,7 +14,7 @@ import (
 	"aergo/table/value"
 )
 
-// createView stores the query of a view, if that can be answered now.
+// createView stores the query of a view, after checking that the query is valid in the current state.
 func (x *executor) createView(st *dialect.Statement, effect *Effect) error {
 	d := st.Definition()
 	if err := checkViewName(st); err != nil {
@@ -50,7 +50,7 @@ func (x *executor) createView(st *dialect.Statement, effect *Effect) error {
 	return x.writeView(table.Put, effect.Table, value.Field{Name: sqlquery.ViewField, Enc: value.AppendText(nil, d.Query)})
 }
 
-// checkViewName refuses names that no table could have, and those that aergo reserves.
+// checkViewName rejects a name that is reserved for aergo or would not be valid for a table.
 func checkViewName(st *dialect.Statement) error {
 	name := strings.ToLower(st.Target())
 	if strings.HasPrefix(name, "aergo_") || strings.HasPrefix(name, "aergo.") || name == "json_each" || name == "json_tree" {
@@ -59,7 +59,7 @@ func checkViewName(st *dialect.Statement) error {
 	return rowkey.CheckTable(st.Target())
 }
 
-// dropView deletes a view. Those that read it fail from then on.
+// dropView deletes a view. Other views that read it fail from then on.
 func (x *executor) dropView(st *dialect.Statement, effect *Effect) error {
 	name, err := x.queries.ViewName(st.Target())
 	switch {
@@ -77,8 +77,8 @@ func (x *executor) writeView(code table.Code, name string, fields ...value.Field
 	return x.write(target{name: sqlquery.ViewTable}, key, table.Spec{Code: code, Table: sqlquery.ViewTable, Key: key, Fields: fields})
 }
 
-// refuseView returns the error for a statement whose table is missing, or a clearer one if a view has that
-// name.
+// refuseView returns missing, the error for a table that does not exist, or a clearer error if the name
+// belongs to a view.
 func (x *executor) refuseView(st *dialect.Statement, missing error) error {
 	name, err := x.queries.ViewName(st.Target())
 	switch {

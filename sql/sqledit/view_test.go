@@ -59,7 +59,7 @@ func TestViewsOfThePast(t *testing.T) {
 		{"SELECT n FROM aergo_log l, v(l.block)", "error: line 1, column 28: view v needs the same revision for all rows"},
 	}.check(t, r)
 
-	// A view has the rights of who asks.
+	// A view is evaluated with the permissions of the caller that queries it.
 	hidden := errors.New("not for this reader")
 	only := repo.QueryView{MemoryBytes: 16 << 20, Resolve: func(_ context.Context, rev string) (string, error) {
 		if rev != "" {
@@ -73,7 +73,8 @@ func TestViewsOfThePast(t *testing.T) {
 	}
 }
 
-// TestViewsThatNoStatementMakes has rows as a merge or aergo put can leave them.
+// TestViewsThatNoStatementMakes queries invalid views that CREATE VIEW would refuse, but that a merge or
+// aergo put can produce.
 func TestViewsThatNoStatementMakes(t *testing.T) {
 	r := repotest.New(t)
 	var ops []string

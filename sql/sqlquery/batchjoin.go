@@ -10,25 +10,25 @@ import (
 )
 
 // A join that returns many rows spends most of its time passing single values to SQLite and back. So if it
-// only scans one table and finds the rows of the others by their keys, as in
+// only scans one table and looks up the rows of the others by key, as in
 //
 //	SELECT o.id, c.name FROM orders o JOIN customers c ON c.id = o.customer WHERE o.quantity > 5
 //
 // package columnar runs it in batches. SQLite still checks the statement and chooses the order of the tables,
-// so the rows are the same, in the same order. At the first value that does not have its column's type, the
-// attempt ends, and SQLite runs the next one.
+// so the rows and their order are the same. At the first value that does not have its column's type, the
+// batch join stops, and the query is retried in SQLite.
 
-// minBatchJoinRows is the length of a scan from which it pays to ask SQLite for its plan.
+// minBatchJoinRows is the shortest scan for which it is worth asking SQLite for its plan.
 const minBatchJoinRows = 1000
 
 // batchJoinPlanner turns a dialect.Join into a columnar.Join.
 type batchJoinPlanner struct {
 	*dialect.Join
-	plans []*plan // in the order of the join
-	order []int   // for each of these, its index in Tables
+	plans []*plan // in join order
+	order []int   // the index in Tables of each plan's table
 }
 
-// planBatchJoin returns nil if a query cannot run in batches.
+// planBatchJoin returns the batch join for a query, or nil if the query cannot run in batches.
 func (s *Session) planBatchJoin(q *dialect.Query) (*columnar.Join, error) {
 	if q.Join == nil || s.avoidsBatchJoin || !s.hasLargeTable() {
 		return nil, nil
@@ -74,8 +74,8 @@ func (s *Session) hasLargeTable() bool {
 	return false
 }
 
-// readPlans asks SQLite how it would run the query, and reports whether it would do nothing but read each
-// table. It would sort rows, for example, if the order of the first table did not satisfy an ORDER BY.
+// readPlans asks SQLite how it would run the query, and reports whether SQLite would do nothing but read each
+// table. That is false, for example, if SQLite would have to sort the rows for an ORDER BY.
 func (b *batchJoinPlanner) readPlans(s *Session, text string) bool {
 	st, _, err := s.conn.Prepare("EXPLAIN QUERY PLAN " + text)
 	if err != nil {
@@ -89,7 +89,7 @@ func (b *batchJoinPlanner) readPlans(s *Session, text string) bool {
 		if p == nil || i < 0 || slices.Contains(b.order, i) {
 			return false
 		}
-		if t := p.table; t.only != nil || t.measures != nil || p.revision >= 0 || len(t.given) != len(b.Tables[i].Conditions) {
+		if t := p.table; t.candidateKeys != nil || t.measures != nil || p.revision >= 0 || len(t.literalTerms) != len(b.Tables[i].Conditions) {
 			return false
 		}
 		b.plans, b.order = append(b.plans, p), append(b.order, i)
@@ -119,11 +119,11 @@ func (b *batchJoinPlanner) describe() (join *columnar.Join, where []columnar.Con
 		keyParts += len(l.Key)
 	}
 	where, ok = b.conditions(0)
-	return join, where, ok && keyParts == len(b.Equalities) // each part has used another one
+	return join, where, ok && keyParts == len(b.Equalities) // every equality must be used by a key part
 }
 
-// describeLookup returns how the table at a position of the join is found, and false unless each part of its
-// key equals a column of an earlier table.
+// describeLookup returns the lookup for the table at a position of the join. It returns false unless each
+// part of the table's key equals a column of an earlier table.
 func (b *batchJoinPlanner) describeLookup(at int) (l columnar.Lookup, ok bool) {
 	t, table := b.plans[at].table, b.order[at]
 	left := -1
@@ -145,12 +145,13 @@ func (b *batchJoinPlanner) describeLookup(at int) (l columnar.Lookup, ok bool) {
 	}
 
 	l.Count = t.count
-	l.IsOptional = left >= 0 && len(t.given) == 0 // nulls satisfy no condition
+	l.IsOptional = left >= 0 && len(t.literalTerms) == 0 // the NULLs of an unmatched row would fail any condition
 	l.Where, ok = b.conditions(at)
 	return l, ok
 }
 
-// findEqual returns a column of some tables that equals c, by an equality with this value of Left.
+// findEqual looks for a join condition that equates c with a column of one of the given tables, and returns
+// that column. It considers only the equalities e with e.Left == left.
 func (b *batchJoinPlanner) findEqual(c dialect.JoinColumn, left int, tables []int) (dialect.JoinColumn, bool) {
 	for _, e := range b.Equalities {
 		if side := slices.Index(e.Sides[:], c); side >= 0 && e.Left == left && slices.Contains(tables, e.Sides[1-side].Table) {
@@ -163,10 +164,10 @@ func (b *batchJoinPlanner) findEqual(c dialect.JoinColumn, left int, tables []in
 // conditions returns the statement's conditions on the table at a position of the join.
 func (b *batchJoinPlanner) conditions(at int) (where []columnar.Condition, ok bool) {
 	p := b.plans[at]
-	for _, k := range p.table.given {
+	for _, k := range p.table.literalTerms {
 		c := &p.table.columns[k.column]
 		condition, ok, _ := k.condition(c, nil) // only lists can fail
-		if !ok || c.odd != nil || c.key >= 0 && !c.isCopied() {
+		if !ok || c.exceptions != nil || c.key >= 0 && !c.isCopied() {
 			return nil, false
 		}
 		condition.Column = p.addField(k.column)
@@ -175,7 +176,8 @@ func (b *batchJoinPlanner) conditions(at int) (where []columnar.Condition, ok bo
 	return where, true
 }
 
-// addField has a column read, and reports whether its values can be copied into the result.
+// addField adds a column to the fields that its table's plan reads. It returns false if the column's values
+// cannot be copied into the result unchanged.
 func (b *batchJoinPlanner) addField(c dialect.JoinColumn) (columnar.JoinColumn, bool) {
 	at := slices.Index(b.order, c.Table)
 	p := b.plans[at]
@@ -186,13 +188,14 @@ func (b *batchJoinPlanner) addField(c dialect.JoinColumn) (columnar.JoinColumn, 
 	return columnar.JoinColumn{Table: at, Field: p.addField(column)}, true
 }
 
-// isCopied reports whether the values that fit the column come back from SQLite exactly as they are read.
+// isCopied reports whether the values that fit the column would pass through SQLite unchanged, so that they
+// can be copied directly.
 func (c *column) isCopied() bool {
 	switch c.typ {
 	case value.TypeInteger, value.TypeText:
-		return c.odd == nil && c.read.Type == c.typ
-	case value.TypeDecimal, value.TypeBool, value.TypeDate, value.TypeTime: // which keys hold as texts
-		return c.odd == nil && c.read.Type == c.typ && c.key < 0
+		return c.exceptions == nil && c.read.Type == c.typ
+	case value.TypeDecimal, value.TypeBool, value.TypeDate, value.TypeTime: // keys store these types as text
+		return c.exceptions == nil && c.read.Type == c.typ && c.key < 0
 	}
 	return false
 }
@@ -202,8 +205,8 @@ func (s *Session) runBatchJoin(join *columnar.Join, p *progress) error {
 	p.begin(true)
 	err := join.Each(p.add)
 	if errors.Is(err, columnar.ErrNoJoin) {
-		s.again, s.avoidsBatchJoin = true, true
-		return errAgain
+		s.needsRetry, s.avoidsBatchJoin = true, true
+		return errRetry
 	}
 	if err != nil {
 		return err

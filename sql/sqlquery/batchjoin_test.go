@@ -17,7 +17,8 @@ import (
 	"aergo/sql/sqlquery"
 )
 
-// joinRepository returns the tables t and u of a shop, v with a key of integers, and w with a key of texts.
+// joinRepository returns a repository with the shop's tables t and u, a table v with an integer key, and a
+// table w with a text key.
 func (s shop) joinRepository(t *testing.T, rows int) *repo.Repo {
 	r := repotest.New(t)
 	s.create(t, rows, r)
@@ -34,7 +35,8 @@ func (s shop) joinRepository(t *testing.T, rows int) *repo.Repo {
 	return r
 }
 
-// join returns a join of t with one or two tables. Most are by keys, and some only look as if they were.
+// join returns a random query that joins t with one or two tables. Most of the joins are on keys, and some
+// only resemble a join on a key.
 func (s shop) join() string {
 	names, from := []string{"t"}, "t"
 	var where []string
@@ -91,7 +93,8 @@ func (s joinSource) History(ctx context.Context, tableName, key, at string, fn f
 	return query.History(ctx, s.Inside(), tableName, key, at, fn)
 }
 
-// joinedRows returns the encoded values of each row, or the error.
+// joinedRows runs sql, with batch joins enabled for scans of at least batchesFrom rows. It returns the
+// encoded values of each row, or the error message.
 func joinedRows(t *testing.T, r *repo.Repo, batchesFrom uint64, sql string) (rows []string) {
 	err := sqlquery.QueryJoiningFrom(t.Context(), batchesFrom, joinSource{r}, sql, func(row sqlquery.Row) error {
 		rows = append(rows, fmt.Sprintf("%v%x", row.Columns, row.Values))
@@ -103,8 +106,9 @@ func joinedRows(t *testing.T, r *repo.Repo, batchesFrom uint64, sql string) (row
 	return rows
 }
 
-// TestBatchJoinsAgreeWithSQLite runs joins in batches, and with SQLite alone. The rows have to be the same to
-// the byte, in the same order unless exceptions make SQLite plan again after some of them.
+// TestBatchJoinsAgreeWithSQLite runs random joins both in batches and with SQLite alone. The rows must be
+// identical byte for byte. Their order must match too, unless exceptions make SQLite plan the query again
+// partway through.
 func TestBatchJoinsAgreeWithSQLite(t *testing.T) {
 	rng := random.New(t)
 	for _, s := range []shop{{rng, false}, {rng, true}} {
@@ -113,7 +117,7 @@ func TestBatchJoinsAgreeWithSQLite(t *testing.T) {
 		for range rounds {
 			sql := s.join()
 			got, want := joinedRows(t, r, 1, sql), joinedRows(t, r, math.MaxUint64, sql)
-			if s.odd && !strings.Contains(sql, "ORDER BY") {
+			if s.withExceptions && !strings.Contains(sql, "ORDER BY") {
 				slices.Sort(got)
 				slices.Sort(want)
 			}
@@ -132,8 +136,8 @@ func TestBatchJoinsAgreeWithSQLite(t *testing.T) {
 	}
 }
 
-// TestABatchJoinHandsOverToSQLite has the only value that does not fit its column far behind the rows that
-// are held back.
+// TestABatchJoinHandsOverToSQLite places the only value that does not fit its column far beyond the buffered
+// rows, so that SQLite must take over after the batch join has already emitted rows.
 func TestABatchJoinHandsOverToSQLite(t *testing.T) {
 	const rows = 2500
 	r := repotest.New(t)

@@ -14,8 +14,8 @@ import (
 	"aergo/repo"
 )
 
-// BenchmarkQueries asks a repository and a plain SQLite in memory about the same 200,000 orders of 20,000
-// customers.
+// BenchmarkQueries runs the same queries on a repository and on a plain in-memory SQLite, each with 200,000
+// orders of 20,000 customers.
 func BenchmarkQueries(b *testing.B) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	var orders, customers strings.Builder

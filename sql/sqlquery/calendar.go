@@ -10,11 +10,10 @@ import (
 	"aergo/table/decimal"
 )
 
-// This file computes with dates as Postgres does: it truncates them, extracts their parts, adds
-// intervals and formats them by a pattern. It works in the zone of the time that it is given, and knows no
-// SQL.
+// This file computes with dates as Postgres does: it truncates them, extracts their parts and adds intervals.
+// It works in the zone of the given time, and does not depend on SQL.
 
-// timeUnit is a unit of time. Its length is in months if those differ in length, and fixed otherwise.
+// timeUnit is a unit of time. Its length is either a number of months or a fixed duration.
 type timeUnit struct {
 	name   string
 	short  []string
@@ -36,7 +35,8 @@ var timeUnits = [...]timeUnit{
 	{"decade", nil, 120, 0},
 }
 
-// timeUnitOf returns the unit of a name, which may be short or in the plural. Any other word has no length.
+// timeUnitOf returns the unit with the given name, which may be abbreviated or plural. For any other word,
+// the unit's length is zero.
 func timeUnitOf(word string) timeUnit {
 	word = strings.ToLower(word)
 	singular := word
@@ -55,7 +55,7 @@ func timeUnitOf(word string) timeUnit {
 func TruncateTime(at time.Time, unit string) (time.Time, error) {
 	switch u := timeUnitOf(unit); {
 	case u.fixed > 0:
-		return at.Truncate(u.fixed), nil // counts from 1 January of the year 1, a Monday
+		return at.Truncate(u.fixed), nil // Truncate counts from 1 January of the year 1, a Monday
 	case u.months > 0:
 		n := (at.Year()*12 + int(at.Month()) - 1) / u.months * u.months
 		return time.Date(n/12, time.Month(n%12+1), 1, 0, 0, 0, 0, time.UTC), nil

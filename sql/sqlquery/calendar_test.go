@@ -7,10 +7,10 @@ import (
 	"aergo/table/decimal"
 )
 
-func moment() time.Time { return time.Date(2024, 1, 31, 13, 5, 9, 250e6, time.UTC) }
+func sampleTime() time.Time { return time.Date(2024, 1, 31, 13, 5, 9, 250e6, time.UTC) }
 
-// shown returns a time, or "error".
-func shown(at time.Time, err error) string {
+// formatTimeOrError returns the formatted time, or "error" if err is not nil.
+func formatTimeOrError(at time.Time, err error) string {
 	if err != nil {
 		return "error"
 	}
@@ -22,7 +22,7 @@ func TestTruncate(t *testing.T) {
 		"Seconds": "2024-01-31 13:05:09", "day": "2024-01-31 00:00:00", "week": "2024-01-29 00:00:00",
 		"quarter": "2024-01-01 00:00:00", "decade": "2020-01-01 00:00:00", "fortnight": "error",
 	} {
-		if got := shown(TruncateTime(moment(), unit)); got != want {
+		if got := formatTimeOrError(TruncateTime(sampleTime(), unit)); got != want {
 			t.Errorf("%s: %s", unit, got)
 		}
 	}
@@ -34,7 +34,7 @@ func TestAdd(t *testing.T) {
 		"-01:05:09.25": "2024-01-31 12:00:00", "750ms": "2024-01-31 13:05:10", "60": "2024-01-31 13:06:09.25",
 		"": "error", "day": "error", "1 eon": "error", "1:2:3:4": "error", "0.5 month": "error", "8000 years": "error", "1e30 s": "error",
 	} {
-		if got := shown(AddInterval(moment(), interval, decimal.Int(1))); got != want {
+		if got := formatTimeOrError(AddInterval(sampleTime(), interval, decimal.Int(1))); got != want {
 			t.Errorf("%s: %s", interval, got)
 		}
 	}
@@ -42,14 +42,14 @@ func TestAdd(t *testing.T) {
 
 func TestPartsAndFormats(t *testing.T) {
 	for field, want := range map[string]string{"epoch": "1706706309.25", "second": "9.25", "isodow": "3", "week": "5", "quarter": "1"} {
-		if n, err := TimeField(moment(), field); err != nil || string(n.Append(nil)) != want {
+		if n, err := TimeField(sampleTime(), field); err != nil || string(n.Append(nil)) != want {
 			t.Errorf("%s: %s, %v", field, n.Append(nil), err)
 		}
 	}
 	for pattern, want := range map[string]string{
 		"Month|MON|dy|FMMM|HH12 am|MS": "January  |JAN|wed|1|01 pm|250", `IYYY"W"IW`: "2024W05", "SSSS": "", "TZ": "",
 	} {
-		if got, err := FormatTime(moment(), pattern); got != want || (err == nil) != (want != "") {
+		if got, err := FormatTime(sampleTime(), pattern); got != want || (err == nil) != (want != "") {
 			t.Errorf("%s: %s, %v", pattern, got, err)
 		}
 	}
@@ -58,7 +58,7 @@ func TestPartsAndFormats(t *testing.T) {
 func FuzzIntervalsAndPatterns(f *testing.F) {
 	f.Add("1 year -02:03 FMDD")
 	f.Fuzz(func(_ *testing.T, text string) {
-		AddInterval(moment(), text, decimal.Int(-1))
-		FormatTime(moment(), text)
+		AddInterval(sampleTime(), text, decimal.Int(-1))
+		FormatTime(sampleTime(), text)
 	})
 }

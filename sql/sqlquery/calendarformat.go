@@ -37,14 +37,14 @@ func FormatTime(at time.Time, pattern string) (string, error) {
 	return b.String(), nil
 }
 
-// formatTimeField returns the text of the field that a pattern begins with, and how long its name is; 0 if
-// there is none.
+// formatTimeField formats the field whose name pattern begins with. n is the length of that name, or 0 if
+// there is no such field.
 func formatTimeField(at time.Time, pattern string) (text string, n int) {
 	isoYear, week := at.ISOWeek()
 	for _, f := range [...]struct {
 		name, layout string
 		value        any
-	}{ // a name precedes those that it begins with
+	}{ // each name precedes any name that is its prefix
 		{"YYYY", "%04d", at.Year()}, {"YY", "%02d", at.Year() % 100}, {"IYYY", "%04d", isoYear}, {"IW", "%02d", week},
 		{"Q", "%d", (at.Month() + 2) / 3}, {"MONTH", "%-9s", at.Month()}, {"MON", "%.3s", at.Month()}, {"MM", "%02d", at.Month()},
 		{"DAY", "%-9s", at.Weekday()}, {"DY", "%.3s", at.Weekday()}, {"DDD", "%03d", at.YearDay()}, {"DD", "%02d", at.Day()},
@@ -58,7 +58,7 @@ func formatTimeField(at time.Time, pattern string) (text string, n int) {
 			break
 		}
 
-		// The letters of a name are written as those of its field are.
+		// The output follows the letter case of the field's name in the pattern.
 		switch text = fmt.Sprintf(f.layout, f.value); pattern[:n] {
 		case f.name:
 			return strings.ToUpper(text), n

@@ -13,7 +13,7 @@ import (
 	"aergo/table/value"
 )
 
-// appendCell appends a value of a result, which has a kind if that is known.
+// appendCell appends the encoded value of a result column. kind is the column's kind, if known.
 func appendCell(dst []byte, st *sqlite3.Stmt, column int, kind dialect.Kind) []byte {
 	switch st.ColumnType(column) {
 	case sqlite3.INTEGER:
@@ -32,7 +32,8 @@ func appendCell(dst []byte, st *sqlite3.Stmt, column int, kind dialect.Kind) []b
 	return value.AppendNull(dst)
 }
 
-// appendFloat appends the shortest decimal that rounds to a float. Values have no floats.
+// appendFloat appends the shortest decimal that rounds to f, because aergo's values have no floating-point
+// type.
 func appendFloat(dst []byte, f float64) []byte {
 	if digits := strconv.AppendFloat(nil, f, 'f', -1, 64); !math.IsInf(f, 0) {
 		if out, ok := appendNumber(dst, digits); ok {
@@ -51,12 +52,12 @@ func appendText(dst, text []byte, kind dialect.Kind) []byte {
 		if out, ok := appendNumber(dst, text); ok {
 			return out
 		}
-	case dialect.Any: // 02134 is not a number there
+	case dialect.Any: // in such a column, 02134 is text and not a number
 		if out, err := value.ParsePlain(dst, value.TypeAny, text); err == nil {
 			return out
 		}
 	case dialect.JSON:
-		// An object is a value inside a list only.
+		// An object is a valid value only inside a list, so wrap the text in one.
 		if list, err := value.ParseJSON(slices.Concat([]byte("["), text, []byte("]"))); err == nil {
 			for enc := range value.Elements(list) {
 				return append(dst, enc...)
@@ -69,8 +70,8 @@ func appendText(dst, text []byte, kind dialect.Kind) []byte {
 	return value.AppendText(dst, string(bytes.ToValidUTF8(text, []byte("\ufffd"))))
 }
 
-// appendNumber appends the number that some digits spell. It returns false if they spell none, or one that
-// no value can hold.
+// appendNumber parses digits and appends the encoded number. It returns false if digits is not a number, or
+// if the number cannot be encoded.
 func appendNumber(dst, digits []byte) ([]byte, bool) {
 	if out, err := value.ParsePlain(dst, value.TypeDecimal, digits); err == nil {
 		return out, true

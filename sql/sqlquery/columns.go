@@ -19,29 +19,29 @@ import (
 
 // column is a column of a table as statements see it.
 type column struct {
-	name  string // in statements
-	field string // in rows, as they are shown
-	id    string // in rows, as they are stored; empty if the row has to be shown to know
+	name  string // the name in statements
+	field string // the field's name in displayed rows
+	id    string // the field's name in stored rows; empty if the schema does not give it
 	typ   value.Type
 	kind  dialect.Kind
-	key   int // its position in the key, -1 for a field
+	key   int // the position in the key; -1 for other columns
 
-	stated value.Type       // as the schema has it, which tells what an exception is
-	odd    *exceptionColumn // nil unless one was met
-	read   columnar.Field
+	declared   value.Type       // the type in the schema, which determines the exceptions
+	exceptions *exceptionColumn // nil until an exception is found
+	read       columnar.Field
 }
 
-// asField returns how the column is read. Values that do not fit its schema are irregular, whatever type
-// SQLite sees.
+// asField returns the columnar field for reading the column. The reader flags a value as irregular if it does
+// not fit the column's type in the schema, even if the column is declared to SQLite with another type.
 func (c *column) asField(shown bool) columnar.Field {
 	f := columnar.Field{Name: c.id, Type: c.typ}
 	switch {
 	case c.key >= 0:
 		return columnar.Field{InKey: true, Part: c.key, Type: c.typ}
-	case c.stated == value.TypeInteger && c.typ != c.stated: // of any length
+	case c.declared == value.TypeInteger && c.typ != c.declared: // the integers may have any length
 		f.Type = value.TypeDecimal
-	case c.stated.HasExceptions():
-		f.Type = c.stated
+	case c.declared.HasExceptions():
+		f.Type = c.declared
 	}
 	if shown {
 		f.Name = c.field
@@ -49,7 +49,7 @@ func (c *column) asField(shown bool) columnar.Field {
 	return f
 }
 
-// kindsOfTypes are the kinds of values that columns of a type have.
+// kindsOfTypes maps each column type to the kind of its values.
 var kindsOfTypes = map[value.Type]dialect.Kind{
 	value.TypeAny: dialect.Any, value.TypeBool: dialect.Bool, value.TypeInteger: dialect.Integer, value.TypeDecimal: dialect.Number,
 	value.TypeText: dialect.Text, value.TypeBytes: dialect.Bytes, value.TypeList: dialect.JSON,
@@ -61,7 +61,7 @@ var kindsOfTypes = map[value.Type]dialect.Kind{
 // KindOf returns the kind of the values in a column of a type.
 func KindOf(typ value.Type) dialect.Kind { return kindsOfTypes[typ] }
 
-// TypeOf returns the type that the values of a kind are answered with. Floats become decimals.
+// TypeOf returns the type that values of a kind have in results. Floats become decimals.
 func TypeOf(kind dialect.Kind) value.Type {
 	if kind == dialect.Float {
 		return value.TypeDecimal
@@ -69,7 +69,7 @@ func TypeOf(kind dialect.Kind) value.Type {
 	return typeOf(kind)
 }
 
-// typeOf is the type of values of a kind.
+// typeOf returns the value type that corresponds to the expression kind k.
 func typeOf(k dialect.Kind) value.Type {
 	if k == dialect.Dated {
 		return value.TypeText
@@ -82,15 +82,15 @@ func typeOf(k dialect.Kind) value.Type {
 	return value.TypeAny
 }
 
-// declarations tell SQLite how to compare the values of each kind.
+// declarations maps each kind to the column declaration that makes SQLite compare its values correctly.
 var declarations = map[dialect.Kind]string{
 	dialect.Integer: "INTEGER COLLATE exact", dialect.Bool: "INTEGER", dialect.Number: "TEXT COLLATE exact", dialect.Any: "TEXT COLLATE exact",
 	dialect.Text: "TEXT", dialect.JSON: "TEXT", dialect.Bytes: "BLOB",
 	dialect.Date: "TEXT", dialect.Time: "TEXT", dialect.Timestamp: "TEXT", dialect.TimestampZ: "TEXT COLLATE " + dialect.DateCollation,
 }
 
-// columnsOf returns the columns of a table, key first: those of its schema, or else those found in its
-// rows.
+// columnsOf returns the columns of a table, key first. They come from its schema if that declares them, and
+// are otherwise inferred from its rows.
 func (s *Session) columnsOf(name string, t *query.TableReader) ([]column, error) {
 	var stated []format.Column
 	if schema := t.Schema; !schema.IsOpen() && len(schema.Key) > 0 {
@@ -107,37 +107,37 @@ func (s *Session) columnsOf(name string, t *query.TableReader) ([]column, error)
 	keys := 0
 	for _, c := range stated {
 		col := column{name: c.Name, field: c.Name, typ: c.Type, key: -1}
-		for n := 2; taken[strings.ToLower(col.name)]; n++ { // SQLite does not tell A from a
+		for n := 2; taken[strings.ToLower(col.name)]; n++ { // SQLite ignores case in names
 			col.name = fmt.Sprintf("%s~%d", c.Name, n)
 		}
 		taken[strings.ToLower(col.name)] = true
 		if stated, ok := t.Schema.Column(c.Name); ok && !t.Schema.IsOpen() {
-			col.id, col.stated = stated.Field(), stated.Type
+			col.id, col.declared = stated.Field(), stated.Type
 		}
-		if !c.Key && col.stated.HasExceptions() { // a scan has taken its dates and exceptions for texts
-			col.typ, col.odd = col.stated, s.exceptionColumnOf(name, c.Name)
+		if !c.Key && col.declared.HasExceptions() { // inference would read dates and exceptions as text
+			col.typ, col.exceptions = col.declared, s.exceptionColumnOf(name, c.Name)
 		}
 		misfit := s.misfits[name]
 		if c.Key {
 			col.key = keys
 			keys++
-			misfit = s.misfits[keyOf(name)]
+			misfit = s.misfits[keyMisfitName(name)]
 		}
 		if misfit && (c.Key || col.typ == value.TypeInteger || col.typ == value.TypeBool) {
 			col.typ = value.TypeAny
 		}
-		if col.kind = kindsOfTypes[col.typ]; col.odd != nil && col.kind == dialect.Integer {
-			col.kind = dialect.Number // SQLite asks no collation where its own integers stand among texts
+		if col.kind = kindsOfTypes[col.typ]; col.exceptions != nil && col.kind == dialect.Integer {
+			col.kind = dialect.Number // SQLite applies no collation when comparing integers with text
 		}
 		columns = append(columns, col)
 	}
 	return columns, nil
 }
 
-// keyOf is what the key of a table is called among misfits.
-func keyOf(name string) string { return name + "/key" }
+// keyMisfitName returns the name under which Session.misfits records the key of a table.
+func keyMisfitName(name string) string { return name + "/key" }
 
-// inferColumns reads all rows of a table that states no columns.
+// inferColumns infers the columns of a table by reading all its rows.
 func (s *Session) inferColumns(t *query.TableReader) ([]format.Column, error) {
 	var keys []value.KindSet
 	fields := map[string]*value.KindSet{}
@@ -198,7 +198,8 @@ func kindOfComponent(c key.Component) value.Kind {
 	return value.KindText
 }
 
-// loadLongValue returns a value with its content loaded: rows hold only the names of long values.
+// loadLongValue returns enc, or the content of the long value that enc refers to. Rows hold only references
+// to long values.
 func (s *Session) loadLongValue(enc []byte) ([]byte, error) {
 	if !value.IsLong(enc) {
 		return enc, nil

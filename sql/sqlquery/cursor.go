@@ -18,26 +18,26 @@ func (t *rowsTable) Open() (sqlite3.VTabCursor, error) {
 	return c, nil
 }
 
-// rowsCursor gives SQLite the rows that a search has found.
+// rowsCursor iterates over the rows that a search has found, for SQLite.
 type rowsCursor struct {
 	table    *rowsTable
 	plan     *plan
 	reader   *columnar.Reader // nil before the first search, and if there is no such table
-	revision *string          // of the reader, if it can differ
-	counted  uint64           // of the rows that the reader has read, those that the plan knows of
+	revision *string          // the reader's revision, if that can vary per search
+	counted  uint64           // the number of rows read that have been added to plan.work
 
 	batch       *columnar.Batch // nil after the last row
-	isStreaming bool            // the reader has further batches, and all rows of each are given
-	order       []int32         // else the rows that are given
-	at          int             // among these
+	isStreaming bool            // all rows of each batch are returned, and more batches may follow
+	order       []int32         // unless streaming, the rows of batch to return
+	at          int             // the current position in order
 	row         int
-	key         []key.Component // of the row; empty until somebody asks
+	key         []key.Component // the current row's key, decoded on demand
 
-	point           [1][]byte // memory
+	point           [1][]byte // reused buffers
 	prefix, scratch []byte
 }
 
-// open makes the reader of a search, and says whether there is a table to read.
+// open creates the reader for a search, and reports whether there is a table to read.
 func (c *rowsCursor) open(args []sqlite3.Value) (bool, error) {
 	t, p, s := c.table, c.plan, c.table.session
 	if p.revision < 0 {
@@ -53,11 +53,11 @@ func (c *rowsCursor) open(args []sqlite3.Value) (bool, error) {
 
 	if revision := args[p.revision].Text(); c.revision == nil || *c.revision != revision {
 		rows, err := s.reader.Table(s.ctx, t.ref.name, revision)
-		if err != nil && !errors.Is(err, query.ErrNoTable) { // not yet, or not any more
+		if err != nil && !errors.Is(err, query.ErrNoTable) { // a table need not exist at every revision
 			return false, err
 		}
 		if c.reader, c.revision, c.counted = nil, &revision, 0; err == nil {
-			c.reader = columnar.NewTable(rows, t.isShown).NewReader(s.ctx, p.fields)
+			c.reader = columnar.NewTable(rows, t.readsByName).NewReader(s.ctx, p.fields)
 			s.noteRead(p, revision)
 		}
 	}
@@ -81,7 +81,7 @@ func (c *rowsCursor) Close() error {
 	return nil
 }
 
-// fetch goes to the first row of the reader's next batch.
+// fetch advances to the first row of the reader's next batch.
 func (c *rowsCursor) fetch() (err error) {
 	c.row, c.key = 0, c.key[:0]
 	if c.batch, err = c.reader.Next(); err != nil {
@@ -90,7 +90,8 @@ func (c *rowsCursor) fetch() (err error) {
 	return nil
 }
 
-// startBatch goes to the first of the chosen rows of a batch, after sorting them as the plan promises.
+// startBatch makes b the current batch, and advances to the first row listed in c.order. If the plan groups
+// rows, it first sorts c.order by the grouping column.
 func (c *rowsCursor) startBatch(b *columnar.Batch) error {
 	if p := c.plan; p.groupBy >= 0 {
 		if err := c.table.session.sortForGrouping(c.order, &b.Columns[p.positions[p.groupBy]]); err != nil {
@@ -138,8 +139,8 @@ func (c *rowsCursor) Column(to sqlite3.Context, n int) error {
 		return nil
 	case n < len(t.measures):
 		if !t.columns[n].setResult(to, c.batch.Columns[len(c.plan.fields)+n].At(c.row), &c.scratch) {
-			t.session.again, t.session.wide = true, true
-			return errAgain
+			t.session.needsRetry, t.session.bigIntegers = true, true
+			return errRetry
 		}
 		return nil
 	}
@@ -153,7 +154,7 @@ func (c *rowsCursor) Column(to sqlite3.Context, n int) error {
 		return t.session.fail(fmt.Errorf("sqlite: column %s is read but was not in the plan", col.name))
 	}
 	enc, err := t.session.loadLongValue(c.batch.Columns[pos].At(c.row))
-	if err == nil && c.batch.IsIrregular(c.plan.fields, pos, c.row) && col.stated.IsException(enc) {
+	if err == nil && c.batch.IsIrregular(c.plan.fields, pos, c.row) && col.declared.IsException(enc) {
 		return c.setExceptionResult(to, col, enc)
 	}
 	if err == nil && !col.setResult(to, enc, &c.scratch) {
@@ -171,7 +172,7 @@ func (c *rowsCursor) keyColumn(to sqlite3.Context, col *column) error {
 		c.key = comps
 	}
 	if col.key < len(c.key) && !col.setKeyResult(to, c.key[col.key]) {
-		return c.table.session.retryWithInferredTypes(keyOf(c.table.ref.name))
+		return c.table.session.retryWithInferredTypes(keyMisfitName(c.table.ref.name))
 	}
 	return nil
 }

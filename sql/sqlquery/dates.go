@@ -10,15 +10,15 @@ import (
 	"aergo/table/value"
 )
 
-// compareDates is the collation of dates. A date counts as its midnight, a value without a zone is in UTC,
-// and a text that is not a date, such as 2024-03, sorts among them as a text.
+// compareDates is the collation for dates. A date counts as its midnight, and a value without a zone is in
+// UTC. A text that is not a date, such as 2024-03, is compared with the dates as text.
 func compareDates(a, b []byte) int {
 	var bufA, bufB [columnar.MaxDateBytes]byte
 	return bytes.Compare(columnar.SortableDate(bufA[:0], a), columnar.SortableDate(bufB[:0], b))
 }
 
-// dateComponent returns the key that a text is compared with in a column of dates, and false if there is
-// none. Precision that the column's type lacks is cut off, so a range of keys may be too wide.
+// dateComponent converts a text to a key component for searching a date column, and returns false if it
+// cannot. Precision that the column's type lacks is truncated, so a range of keys may be too wide.
 func (c *column) dateComponent(text []byte) (key.Component, bool) {
 	at, t, ok := value.ParseDate(text)
 	if !ok {
@@ -30,15 +30,15 @@ func (c *column) dateComponent(text []byte) (key.Component, bool) {
 	return key.Text(string(value.AppendDate(nil, c.typ, at))), true
 }
 
-// isCanonical reports whether a text is a date as the column writes them.
+// isCanonical reports whether text is a date in the canonical form for the column's type.
 func (c *column) isCanonical(text string) bool {
 	var buf [columnar.MaxDateBytes]byte
 	canonical, ok := value.CanonicalDate(buf[:0], c.typ, []byte(text))
 	return ok && string(canonical) == text
 }
 
-// setDateResult gives SQLite a value that fits a column of dates. All of a column of timestamps are written
-// alike.
+// setDateResult passes a value of a date column to SQLite. In a timestamp column, a plain date is expanded so
+// that all values have the same form.
 func (c *column) setDateResult(to sqlite3.Context, text []byte, scratch *[]byte) {
 	if c.typ == value.TypeTimestamp && len(text) == len("2024-03-01") {
 		*scratch, _ = value.CanonicalDate((*scratch)[:0], c.typ, text)

@@ -1,9 +1,13 @@
 // Package sqlquery answers SELECT statements about a repository at any revision.
 //
-// SQLite runs them in memory, over virtual tables: one for each table of the repository that a statement
-// names, and some for its history. Package dialect rewrites the statements so that numbers stay exact. A
-// query changes nothing, waits for no lock and gives SQLite no access to files. Its memory is bounded, and
-// its context cancels it.
+// SQLite runs the statements in memory, over virtual tables: one for each table of the repository that a
+// statement names, and several for its history. Package dialect rewrites the statements so that numbers stay
+// exact. A query changes nothing, waits for no lock and gives SQLite no access to files. Its memory is
+// bounded, and its context cancels it.
+//
+// A query first runs on optimistic assumptions, such as that integers fit in 64 bits and that columns have no
+// exceptions. If an assumption fails, that attempt ends and the query is retried without it, skipping the
+// rows that were already returned.
 //
 // Nothing that is signed depends on this package, so it is free to change with SQLite.
 package sqlquery

@@ -15,27 +15,28 @@ import (
 	"aergo/table/value"
 )
 
-// An attempt at an answer assumes that there are no exceptions. The first one in a column ends the attempt,
-// and for the next one package dialect writes SQL that handles them. SQLite gets an exception as the number
-// of its column between two marks, followed by its text.
+// An exception is a stored value that does not fit its column's type. The first attempt at a query assumes
+// that there are none. The first exception in a column ends the attempt, and for the retry package dialect
+// writes SQL that handles that column's exceptions. SQLite receives an exception as the number of its column
+// between two exceptionMark bytes, followed by its text.
 
-// mark is a byte that no text has.
-const mark = "\xff"
+// exceptionMark is a byte that never occurs in valid UTF-8.
+const exceptionMark = "\xff"
 
-// exceptionColumn is a column in which an exception was met.
+// exceptionColumn is a column in which an exception was found.
 type exceptionColumn struct {
 	table  string
 	column table.Column
-	prefix string // of its exceptions
+	prefix string // precedes each of the column's exceptions in SQLite
 
-	// Of the statement at hand:
-	read    map[string]string // the texts of its exceptions, by the encoded keys of their rows
-	leftOut map[string]bool   // the texts that were not taken for values
+	// State for the current statement:
+	read    map[string]string // the texts of the exceptions read, by encoded row key
+	leftOut map[string]bool   // the texts that were skipped instead of being used as values
 }
 
-// exceptionColumnOf returns what is known of the exceptions of a column, nil if none was met.
+// exceptionColumnOf returns the record of a column's exceptions, or nil if none has been found.
 func (s *Session) exceptionColumnOf(tableName, name string) *exceptionColumn {
-	for _, o := range s.odd {
+	for _, o := range s.exceptionColumns {
 		if o.table == tableName && o.column.Name == name {
 			return o
 		}
@@ -43,29 +44,31 @@ func (s *Session) exceptionColumnOf(tableName, name string) *exceptionColumn {
 	return nil
 }
 
-// setExceptionResult gives SQLite an exception, or ends the attempt if it is the first of its column.
+// setExceptionResult passes an exception to SQLite, or ends the attempt if this is the column's first
+// exception.
 func (c *rowsCursor) setExceptionResult(to sqlite3.Context, col *column, enc []byte) error {
 	s, name := c.table.session, c.table.ref.name
-	if col.odd == nil {
-		s.odd = append(s.odd, &exceptionColumn{
-			table: name, column: table.Column{Name: col.field, Type: col.stated}, prefix: mark + strconv.Itoa(len(s.odd)) + mark,
+	if col.exceptions == nil {
+		s.exceptionColumns = append(s.exceptionColumns, &exceptionColumn{
+			table: name, column: table.Column{Name: col.field, Type: col.declared}, prefix: exceptionMark +
+				strconv.Itoa(len(s.exceptionColumns)) + exceptionMark,
 			read: map[string]string{}, leftOut: map[string]bool{},
 		})
-		s.again = true
+		s.needsRetry = true
 		clear(s.tables)
-		return errAgain
+		return errRetry
 	}
 	text := string(value.AppendPlain(nil, enc))
-	col.odd.read[string(c.tuple())] = text
-	to.ResultText(col.odd.prefix + text)
+	col.exceptions.read[string(c.tuple())] = text
+	to.ResultText(col.exceptions.prefix + text)
 	return nil
 }
 
 // parseException returns the text of an exception and the digits of its column's number, and false for other
 // texts.
 func parseException(marked []byte) (text, column []byte, ok bool) {
-	if rest, ok := bytes.CutPrefix(marked, []byte(mark)); ok {
-		column, text, ok = bytes.Cut(rest, []byte(mark))
+	if rest, ok := bytes.CutPrefix(marked, []byte(exceptionMark)); ok {
+		column, text, ok = bytes.Cut(rest, []byte(exceptionMark))
 		return text, column, ok
 	}
 	return nil, nil, false
@@ -77,17 +80,20 @@ func (s *Session) skipException(marked []byte) bool {
 	if !ok {
 		return false
 	}
-	if n, err := strconv.Atoi(string(column)); err == nil && n >= 0 && n < len(s.odd) && !s.odd[n].leftOut[string(text)] {
-		s.odd[n].leftOut[string(text)] = true
+	n, err := strconv.Atoi(string(column))
+	if err == nil && n >= 0 && n < len(s.exceptionColumns) && !s.exceptionColumns[n].leftOut[string(text)] {
+		s.exceptionColumns[n].leftOut[string(text)] = true
 	}
 	return true
 }
 
-// ReportLeftOut calls fn with the exceptions that were left out since the last call, and the stale
-// results and unproven quotes that were read, if there are any.
+// ReportLeftOut calls fn with one row of warnings, if there are any. The row lists the values that were
+// skipped since the last call because they do not fit their column's type. It also lists the out-of-date
+// formula results that were read, and the reads of another ledger's tables that lack a proof
+// ([query.UnprovenRead]).
 func (s *Session) ReportLeftOut(fn func(Row) error) error {
 	var out []table.Exceptions
-	for _, o := range s.odd {
+	for _, o := range s.exceptionColumns {
 		for _, tuple := range slices.Sorted(maps.Keys(o.read)) {
 			if text := o.read[tuple]; o.leftOut[text] {
 				out = table.AddException(out, o.table, &o.column, []byte(tuple), value.AppendText(nil, text))
@@ -107,10 +113,11 @@ func (s *Session) ReportLeftOut(fn func(Row) error) error {
 	return fn(last)
 }
 
-// RefuseUnproven fails if the statement at hand has read quotes that a function could not read.
+// RefuseUnproven fails if the current statement has read a table quoted from another ledger, and the result
+// is not proven to match that ledger; see query.UnprovenRead.
 func (s *Session) RefuseUnproven() error { return s.quotes.Refuse() }
 
-// registerExceptions gives SQLite the functions and collations that package dialect writes around exceptions.
+// registerExceptions registers the functions and collations with which package dialect handles exceptions.
 func (s *Session) registerExceptions() error {
 	textOf := func(v sqlite3.Value) []byte {
 		if v.Type() != sqlite3.TEXT {
@@ -145,8 +152,8 @@ func (s *Session) registerExceptions() error {
 	)
 }
 
-// exceptionsLastCollation returns a collation by which exceptions are larger than all values, or with a
-// negative sign smaller.
+// exceptionsLastCollation returns a collation in which exceptions sort after all values, or before them if
+// sign is negative.
 func (s *Session) exceptionsLastCollation(compare func(a, b []byte) int, sign int) func(a, b []byte) int {
 	return func(a, b []byte) int {
 		switch oddA, oddB := s.skipException(a), s.skipException(b); {

@@ -11,8 +11,8 @@ import (
 	"aergo/table/value"
 )
 
-// explain answers EXPLAIN with a row for each place at which a table is read, in the order of SQLite's plan.
-// A table is searched for each row of those before it in its join.
+// explain answers EXPLAIN with one row for each table reference, in the order of SQLite's plan. A table is
+// searched once for each row of the tables before it in its join.
 func (s *Session) explain(st *sqlite3.Stmt, q *dialect.Query, fn func(Row) error) error {
 	var rows [][]string
 	for _, name := range q.Counted {
@@ -48,14 +48,14 @@ func explainColumns() []Column {
 	return columns
 }
 
-// parsePlanLine returns the name of the table that a line of SQLite's plan is about, if any, and its plan.
-// The tables of the history and of JSON have no plan.
+// parsePlanLine returns the name of the table in a line of SQLite's query plan, if any, and the table's plan.
+// The history tables and the JSON tables have no plan.
 func (s *Session) parsePlanLine(line string) (name string, p *plan) {
 	before, after, ok := strings.Cut(line, " VIRTUAL TABLE INDEX ")
 	if !ok {
 		return "", nil
 	}
-	_, name, _ = strings.Cut(before, " ") // after SCAN
+	_, name, _ = strings.Cut(before, " ") // skip the word SCAN
 	number, way, _ := strings.Cut(after, ":")
 	n, err := strconv.Atoi(number)
 	if err != nil || n < 0 || n >= len(s.plans) || !strings.HasPrefix(way, s.plans[n].accessMethod()) {
@@ -64,19 +64,19 @@ func (s *Session) parsePlanLine(line string) (name string, p *plan) {
 	return name, s.plans[n]
 }
 
-// explainRow returns the row for a line of SQLite's plan, nil if that is about no table.
+// explainRow returns the EXPLAIN row for a line of SQLite's query plan, or nil if the line names no table.
 func (s *Session) explainRow(line string) []string {
-	called, p := s.parsePlanLine(line)
-	if called == "" && p == nil {
+	name, p := s.parsePlanLine(line)
+	if name == "" && p == nil {
 		return nil
 	}
 	if p == nil {
-		return []string{called, "scan", "", "", ""}
+		return []string{name, "scan", "", "", ""}
 	}
 
 	t := p.table
-	if !strings.EqualFold(called, t.ref.name) {
-		called = t.ref.name + " " + called
+	if !strings.EqualFold(name, t.ref.name) {
+		name = t.ref.name + " " + name
 	}
 
 	var conditions, columns, sums []string
@@ -97,13 +97,13 @@ func (s *Session) explainRow(line string) []string {
 	for _, m := range t.measures {
 		sums = append(sums, m.String())
 	}
-	return []string{called, p.accessMethod(), strings.Join(conditions, ", "), strings.Join(columns, ", "), strings.Join(sums, ", ")}
+	return []string{name, p.accessMethod(), strings.Join(conditions, ", "), strings.Join(columns, ", "), strings.Join(sums, ", ")}
 }
 
 // accessMethod says how a plan finds its rows.
 func (p *plan) accessMethod() string {
 	switch {
-	case p.table.only != nil && !p.isPoint():
+	case p.table.candidateKeys != nil && !p.isPoint():
 		return "words"
 	case p.index != nil:
 		return "index " + p.index.Name

@@ -17,7 +17,7 @@ import (
 // pure marks functions that are deterministic and have no side effects.
 const pure = sqlite3.DETERMINISTIC | sqlite3.INNOCUOUS
 
-// register gives SQLite the collations and the functions that package dialect writes.
+// register registers with SQLite the collations and functions that package dialect uses.
 func (s *Session) register() error {
 	err := errors.Join(
 		s.conn.CreateCollation("exact", decimal.Compare), s.conn.CreateCollation(dialect.DateCollation, compareDates), s.registerExceptions(),
@@ -67,7 +67,7 @@ func (s *Session) register() error {
 	add("int_mul", 2, s.integerFunction(multiply))
 	modulo := s.integerFunction(func(a, b int64) (int64, bool) { return a % b, true })
 	add("int_mod", 2, func(to sqlite3.Context, args ...sqlite3.Value) {
-		if args[1].Type() != sqlite3.INTEGER || args[1].Int64() != 0 { // else NULL, as in SQLite
+		if args[1].Type() != sqlite3.INTEGER || args[1].Int64() != 0 { // modulo zero is NULL, as in SQLite
 			modulo(to, args...)
 		}
 	})
@@ -85,7 +85,7 @@ func (s *Session) register() error {
 	return err
 }
 
-// changeCase makes upper or lower. Those of SQLite change only the letters of ASCII.
+// changeCase returns an implementation of upper or lower. SQLite's own functions change only ASCII letters.
 func changeCase(change func([]byte) []byte) sqlite3.ScalarFunction {
 	return func(to sqlite3.Context, args ...sqlite3.Value) {
 		if args[0].Type() != sqlite3.NULL {
@@ -94,9 +94,9 @@ func changeCase(change func([]byte) []byte) sqlite3.ScalarFunction {
 	}
 }
 
-// rangeUnits is dialect.RangeFunction.
+// rangeUnits implements dialect.RangeFunction.
 func rangeUnits(to sqlite3.Context, args ...sqlite3.Value) {
-	n, ok := operandIn(to, args[0])
+	n, ok := numberArg(to, args[0])
 	if !ok {
 		return
 	}
@@ -107,12 +107,12 @@ func rangeUnits(to sqlite3.Context, args ...sqlite3.Value) {
 	to.ResultError(fmt.Errorf("%.40s has too many digits for RANGE, which takes 12 digits and %d decimal places", n.Append(nil), dialect.RangePlaces))
 }
 
-// numberOf returns the number that a value is, which is not NULL.
+// numberOf converts a value that is not NULL to a number.
 func numberOf(v sqlite3.Value) (decimal.Number, error) {
 	switch v.Type() {
 	case sqlite3.INTEGER:
 		return decimal.Int(v.Int64()), nil
-	case sqlite3.FLOAT: // the shortest digits that mean it
+	case sqlite3.FLOAT: // use the shortest digits that round to the float
 		if n, ok := decimal.ParseLenient(strconv.AppendFloat(nil, v.Float(), 'g', -1, 64)); ok {
 			return n, nil
 		}
@@ -129,9 +129,9 @@ func numberOf(v sqlite3.Value) (decimal.Number, error) {
 
 const notNumber = " is not a number"
 
-// operandIn returns the number that a function is given. It returns false for NULL, and for a value that is
-// not a number, which ends the statement with an error.
-func operandIn(to sqlite3.Context, v sqlite3.Value) (decimal.Number, bool) {
+// numberArg returns a function's argument as a number. It returns false for NULL, and for a value that is not
+// a number; in that case it also fails the statement.
+func numberArg(to sqlite3.Context, v sqlite3.Value) (decimal.Number, bool) {
 	if v.Type() == sqlite3.NULL {
 		return decimal.Number{}, false
 	}
@@ -142,15 +142,15 @@ func operandIn(to sqlite3.Context, v sqlite3.Value) (decimal.Number, bool) {
 	return n, err == nil
 }
 
-// decimalFunction turns a function on exact numbers into one for SQLite. The result is NULL if an argument
-// is, or if do returns false.
+// decimalFunction adapts a function on exact numbers for SQLite. The result is NULL if an argument is NULL,
+// or if do returns false.
 func decimalFunction(do func(n []decimal.Number) (decimal.Number, bool)) sqlite3.ScalarFunction {
 	var scratch []byte
 	var numbers [3]decimal.Number
 	return func(to sqlite3.Context, args ...sqlite3.Value) {
 		for i, a := range args {
 			var ok bool
-			if numbers[i], ok = operandIn(to, a); !ok {
+			if numbers[i], ok = numberArg(to, a); !ok {
 				return
 			}
 		}
@@ -160,7 +160,7 @@ func decimalFunction(do func(n []decimal.Number) (decimal.Number, bool)) sqlite3
 	}
 }
 
-// setNumberResult makes a number the result of a function. It returns the scratch for the next one.
+// setNumberResult sets the result of a function to n. It returns the scratch buffer for reuse.
 func setNumberResult(to sqlite3.Context, n decimal.Number, scratch []byte) []byte {
 	if n.IsTooLong() {
 		to.ResultError(fmt.Errorf("a number has more than %d digits", decimal.MaxDigits))
@@ -179,7 +179,7 @@ func roundNumber(n []decimal.Number) (decimal.Number, bool) {
 	return n[0].Round(int(min(max(digits, -decimal.MaxDigits), decimal.MaxDigits))), true
 }
 
-// typeName is typeof(x) where numbers are texts of digits.
+// typeName implements typeof(x) for numbers that are represented as text.
 func typeName(to sqlite3.Context, args ...sqlite3.Value) {
 	name := "text"
 	if args[0].Type() == sqlite3.NULL {
@@ -192,7 +192,8 @@ func typeName(to sqlite3.Context, args ...sqlite3.Value) {
 	to.ResultText(name)
 }
 
-// extreme is the least or the greatest of its arguments, NULL if one of them is.
+// extreme returns a function for the least of its arguments if sign is -1, or the greatest if sign is 1. The
+// result is NULL if any argument is NULL.
 func extreme(sign int) sqlite3.ScalarFunction {
 	return func(to sqlite3.Context, args ...sqlite3.Value) {
 		best := 0
@@ -210,8 +211,8 @@ func extreme(sign int) sqlite3.ScalarFunction {
 	}
 }
 
-// integerFunction turns a function on 64-bit integers into one for SQLite. On overflow, or if an argument is
-// not an integer, the attempt at an answer ends.
+// integerFunction adapts a function on 64-bit integers for SQLite. On overflow, or if an argument is not an
+// integer, the query is retried with big integers.
 func (s *Session) integerFunction(do func(a, b int64) (int64, bool)) sqlite3.ScalarFunction {
 	return func(to sqlite3.Context, args ...sqlite3.Value) {
 		var n [2]int64
@@ -234,10 +235,11 @@ func (s *Session) integerFunction(do func(a, b int64) (int64, bool)) sqlite3.Sca
 	}
 }
 
-// retryWithBigIntegers ends an attempt at an answer, so that the next one has integers of any length.
+// retryWithBigIntegers ends the current attempt at a query, and makes the next attempt use integers of any
+// length.
 func (s *Session) retryWithBigIntegers(to sqlite3.Context) {
-	s.again, s.wide = true, true
-	to.ResultError(errAgain)
+	s.needsRetry, s.bigIntegers = true, true
+	to.ResultError(errRetry)
 }
 
 func multiply(a, b int64) (int64, bool) {
@@ -254,7 +256,7 @@ func magnitude(n int64) uint64 {
 
 // castToInteger is CAST(x AS INTEGER).
 func (s *Session) castToInteger(to sqlite3.Context, args ...sqlite3.Value) {
-	n, ok := operandIn(to, args[0])
+	n, ok := numberArg(to, args[0])
 	if !ok {
 		return
 	}
@@ -267,7 +269,7 @@ func (s *Session) castToInteger(to sqlite3.Context, args ...sqlite3.Value) {
 
 // wholeNumber converts an operand of a bitwise operator.
 func wholeNumber(to sqlite3.Context, args ...sqlite3.Value) {
-	n, ok := operandIn(to, args[0])
+	n, ok := numberArg(to, args[0])
 	if !ok {
 		return
 	}
@@ -287,14 +289,14 @@ type sumAggregate struct {
 
 // Step implements sqlite3.AggregateFunction.
 func (a *sumAggregate) Step(to sqlite3.Context, args ...sqlite3.Value) {
-	if n, ok := operandIn(to, args[0]); ok {
+	if n, ok := numberArg(to, args[0]); ok {
 		a.count, a.sum = a.count+1, a.sum.Add(n)
 	}
 }
 
 // Inverse implements sqlite3.WindowFunction.
 func (a *sumAggregate) Inverse(to sqlite3.Context, args ...sqlite3.Value) {
-	if n, ok := operandIn(to, args[0]); ok {
+	if n, ok := numberArg(to, args[0]); ok {
 		a.count, a.sum = a.count-1, a.sum.Sub(n)
 	}
 }

@@ -12,10 +12,11 @@ import (
 	"aergo/table/value"
 )
 
-// canGroup reports whether SQLite wants rows ordered by a text column in order to group them. It would sort
-// every row with its text; here only one text per group is sorted.
+// canGroup reports whether SQLite wants the rows ordered by a text column in order to group them. SQLite
+// would sort every row by its text, whereas sortForGrouping sorts only one text per group.
 func (t *rowsTable) canGroup(info *sqlite3.IndexInfo, fixed int) bool {
-	if len(info.OrderBy) != 1 || info.OrderBy[0].Desc || fixed > 0 || t.ref.each || info.Distinct() == 0 && !t.session.words["group"] {
+	if len(info.OrderBy) != 1 || info.OrderBy[0].Desc || fixed > 0 || t.ref.revisionVaries ||
+		info.Distinct() == 0 && !t.session.words["group"] {
 		return false
 	}
 	n := info.OrderBy[0].Column
@@ -23,11 +24,10 @@ func (t *rowsTable) canGroup(info *sqlite3.IndexInfo, fixed int) bool {
 		return false
 	}
 	c := &t.columns[n]
-	return c.key < 0 && (c.kind == dialect.Text || c.kind == dialect.Date && c.odd == nil)
+	return c.key < 0 && (c.kind == dialect.Text || c.kind == dialect.Date && c.exceptions == nil)
 }
 
-// sortForGrouping sorts rows by their texts in a column, null before all texts. Those of one text keep their
-// order.
+// sortForGrouping sorts rows stably by their text in a column, with NULL first.
 func (s *Session) sortForGrouping(rows []int32, by *columnar.Vector) error {
 	groups := map[string]*[]int32{}
 	var name []byte
@@ -59,7 +59,7 @@ func (s *Session) sortForGrouping(rows []int32, by *columnar.Vector) error {
 	return s.ctx.Err()
 }
 
-// groupBytes is about what a group takes beside its text.
+// groupBytes is the approximate size of a group, excluding its text.
 const groupBytes = 128
 
 func (s *Session) errTooMuchToSort() error {

@@ -17,17 +17,17 @@ import (
 	"aergo/table/keytext"
 )
 
-// historyTable is a virtual table whose rows are made while they are read: the log, a diff and the like.
+// historyTable is a virtual table whose rows are generated as they are read, such as the log or a diff.
 type historyTable struct {
 	session   *Session
 	name      string
 	columns   []dialect.Column
-	arguments []string // what they are called
-	needs     int      // arguments that must be given
+	arguments []string // the names of the arguments
+	required  int      // the number of required arguments
 	rows      func(arguments []string, yield func(cells ...any) error) error
 }
 
-// columnsOfKinds reads "name kind, name kind", where text is the usual kind.
+// columnsOfKinds parses a column list of the form "name kind, name kind". The default kind is text.
 func columnsOfKinds(list string) []dialect.Column {
 	kinds := map[string]dialect.Kind{
 		"": dialect.Text, "integer": dialect.Integer, "bool": dialect.Bool, "any": dialect.Any, "list": dialect.JSON,
@@ -51,7 +51,8 @@ func (h *historyTable) declaration() string {
 	return "CREATE TABLE x (" + strings.Join(columns, ", ") + ")"
 }
 
-// BestIndex implements sqlite3.VTab. A plan has the number of the argument for each value that Filter gets.
+// BestIndex implements sqlite3.VTab. It sets IdxStr to one digit for each value that Filter will receive. The
+// digit says which of the table's arguments the value is for.
 func (h *historyTable) BestIndex(info *sqlite3.IndexInfo) error {
 	var plan []byte
 	for i, c := range info.Constraint {
@@ -92,7 +93,7 @@ func (c *historyCursor) Filter(_ int, plan string, args ...sqlite3.Value) error 
 			given++
 		}
 	}
-	if given < h.needs {
+	if given < h.required {
 		return h.session.fail(dialect.ErrorAt("", 0, "", "%s needs arguments: %s('%s')", h.name, h.name, strings.Join(h.arguments, "', '")))
 	}
 	_ = c.Close()
@@ -100,11 +101,11 @@ func (c *historyCursor) Filter(_ int, plan string, args ...sqlite3.Value) error 
 	c.next, c.stop = iter.Pull2(func(yield func([]any, error) bool) {
 		err := h.rows(arguments, func(cells ...any) error {
 			if !yield(cells, nil) {
-				return errAgain // nobody sees it
+				return errRetry // only stops the iteration, and is never reported
 			}
 			return nil
 		})
-		if err != nil && err != errAgain { //nolint:errorlint // it is the very one
+		if err != nil && err != errRetry { //nolint:errorlint // it is the very one
 			yield(nil, err)
 		}
 	})
@@ -150,7 +151,7 @@ func (c *historyCursor) Column(to sqlite3.Context, n int) error {
 		to.ResultInt64(int64(v))
 	case bool:
 		to.ResultBool(v)
-	case time.Time: // as SQLite's functions on dates take it
+	case time.Time: // in the format that SQLite's date functions accept
 		to.ResultText(v.UTC().Format(time.DateTime))
 	case []byte: // an encoded value
 		v, err := c.table.session.loadLongValue(v)
@@ -163,8 +164,8 @@ func (c *historyCursor) Column(to sqlite3.Context, n int) error {
 	return nil
 }
 
-// allHistories returns the tables about the history of the repository and what it has.
-func (s *Session) allHistories() []*historyTable {
+// historyTables returns the built-in tables, which describe the history and the contents of the repository.
+func (s *Session) historyTables() []*historyTable {
 	all := []*historyTable{
 		{
 			name: "aergo_log", columns: columnsOfKinds("block, height integer, time, author, message, applied integer, excluded integer, producer"),
@@ -176,11 +177,11 @@ func (s *Session) allHistories() []*historyTable {
 		},
 		{
 			name: "aergo_history", columns: columnsOfKinds("block, height integer, time, author, message, field, before any, after any"),
-			arguments: []string{"TABLE", "KEY", "REVISION"}, needs: 2, rows: s.historyRows,
+			arguments: []string{"TABLE", "KEY", "REVISION"}, required: 2, rows: s.historyRows,
 		},
 		{
 			name: "aergo_blame", columns: columnsOfKinds("field, value any, block, height integer, time, author, message"),
-			arguments: []string{"TABLE", "KEY", "REVISION"}, needs: 2, rows: s.blameRows,
+			arguments: []string{"TABLE", "KEY", "REVISION"}, required: 2, rows: s.blameRows,
 		},
 		{name: "aergo_branches", columns: columnsOfKinds("name, head, parent, current bool"), rows: s.branchRows},
 		{name: "aergo_tags", columns: columnsOfKinds("name, block"), rows: s.tagRows},
@@ -217,7 +218,7 @@ func (s *Session) allHistories() []*historyTable {
 	return all
 }
 
-// revision is the one that was given, or else that of the query.
+// revision returns given, or the query's default revision if given is empty.
 func (s *Session) revision(given string) string { return cmp.Or(given, s.at) }
 
 func (s *Session) logRows(arguments []string, yield func(...any) error) error {
@@ -230,7 +231,7 @@ func (s *Session) logRows(arguments []string, yield func(...any) error) error {
 		if len(b.Batches) > 0 {
 			author, message = b.Batches[0].Author.Name, b.Batches[0].Message
 		}
-		if len(b.Orders) > 0 && (b.Orders[0].Message != "" || len(b.Batches) != 1 || len(b.Parents) > 1) { // else it only admits the batch
+		if len(b.Orders) > 0 && (b.Orders[0].Message != "" || len(b.Batches) != 1 || len(b.Parents) > 1) { // skip an admission-only order
 			author, message = b.Orders[0].Signer.Name, b.Orders[0].Message
 		}
 		return yield(b.ID.String(), b.Height, b.Time, author, message, b.Applied, len(b.Excluded), b.Producer.Name)
@@ -242,7 +243,7 @@ func (s *Session) logRows(arguments []string, yield func(...any) error) error {
 func (s *Session) findTableArgument(name string, revisions ...string) (string, bool) {
 	for _, rev := range revisions {
 		if _, err := s.reader.Table(s.ctx, name, rev); !errors.Is(err, query.ErrNoTable) {
-			return name, true // or another error, which comes up again
+			return name, true // any other error will recur when the table is read
 		}
 		if other, err := FindTable(s.ctx, s.source, name, rev); err == nil {
 			return other, true
@@ -275,7 +276,7 @@ func (s *Session) diffRows(arguments []string, yield func(...any) error) error {
 				return err
 			}
 		}
-		if len(d.Fields) == 0 { // a row without fields has come or gone
+		if len(d.Fields) == 0 { // a row without fields was added or removed
 			return yield(d.Table, keytext.Format(d.Key), string(d.Kind))
 		}
 		return nil

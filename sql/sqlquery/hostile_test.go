@@ -47,12 +47,12 @@ func TestStatementsThatAreRefused(t *testing.T) {
 	}
 }
 
-// nowhere is a repository without anything in it.
-type nowhere struct{ sqlquery.Source }
+// emptySource is a Source for queries that read no table.
+type emptySource struct{ sqlquery.Source }
 
-func (nowhere) Reader() *query.Reader { return nil }
+func (emptySource) Reader() *query.Reader { return nil }
 
-// TestQueriesAreBounded has queries that would never end, or take all memory.
+// TestQueriesAreBounded checks that limits stop queries that would otherwise run forever or exhaust memory.
 func TestQueriesAreBounded(t *testing.T) {
 	none := func(sqlquery.Row) error { return nil }
 	for _, sql := range []string{
@@ -62,20 +62,20 @@ func TestQueriesAreBounded(t *testing.T) {
 		endless + "x FROM c ORDER BY hex(zeroblob(100)), x",
 		"WITH RECURSIVE c(x) AS (SELECT 3.5 UNION ALL SELECT x * x FROM c) SELECT max(x) FROM c",
 	} {
-		err := sqlquery.QueryWithin(t.Context(), 16<<20, 1<<20, nowhere{}, sql, none)
+		err := sqlquery.QueryWithin(t.Context(), 16<<20, 1<<20, emptySource{}, sql, none)
 		if !errors.Is(err, sqlquery.ErrLimit) && !errors.Is(err, sqlquery.ErrStatement) {
 			t.Errorf("%s: %v", sql, err)
 		}
 	}
 	for _, sql := range []string{endless + "count(*) FROM c", endless + "x FROM c ORDER BY x", endless + "x FROM c WHERE x < 0"} {
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-		if err := sqlquery.QueryWithin(ctx, 256<<20, 1<<20, nowhere{}, sql, none); !errors.Is(err, context.DeadlineExceeded) {
+		if err := sqlquery.QueryWithin(ctx, 256<<20, 1<<20, emptySource{}, sql, none); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("%s: %v", sql, err)
 		}
 		cancel()
 	}
 	enough, n := errors.New("enough"), 0
-	err := sqlquery.QueryWithin(t.Context(), 16<<20, 1<<20, nowhere{}, endless+"x FROM c", func(sqlquery.Row) error {
+	err := sqlquery.QueryWithin(t.Context(), 16<<20, 1<<20, emptySource{}, endless+"x FROM c", func(sqlquery.Row) error {
 		if n++; n == 5_000 {
 			return enough
 		}
@@ -86,33 +86,34 @@ func TestQueriesAreBounded(t *testing.T) {
 	}
 }
 
-// lateEnd is a context that ends once it has been asked a number of times.
-type lateEnd struct {
+// countdownContext is a context that reports cancellation after a given number of calls to Err.
+type countdownContext struct {
 	context.Context
 	left *atomic.Int64
 }
 
-func (c lateEnd) Err() error {
+func (c countdownContext) Err() error {
 	if c.left.Add(-1) < 0 {
 		return context.Canceled
 	}
 	return nil
 }
 
-// TestQueryEndsWithItsContextAtAnyMoment ends one while SQLite starts, prepares and runs. Callers tell a
-// timeout from a failure by the error.
+// TestQueryEndsWithItsContextAtAnyMoment cancels a query while SQLite starts, prepares it and runs it. The
+// error must always be the context's, because callers use it to distinguish a timeout from a failure.
 func TestQueryEndsWithItsContextAtAnyMoment(t *testing.T) {
 	for asked := range int64(20) {
-		ctx := lateEnd{t.Context(), new(atomic.Int64)}
+		ctx := countdownContext{t.Context(), new(atomic.Int64)}
 		ctx.left.Store(asked)
-		err := sqlquery.QueryWithin(ctx, 16<<20, 1<<20, nowhere{}, endless+"count(*) FROM c", func(sqlquery.Row) error { return nil })
+		err := sqlquery.QueryWithin(ctx, 16<<20, 1<<20, emptySource{}, endless+"count(*) FROM c", func(sqlquery.Row) error { return nil })
 		if !errors.Is(err, context.Canceled) {
 			t.Errorf("after %d looks at the context: %v", asked, err)
 		}
 	}
 }
 
-// TestNonsenseIsAnError asks with words in any order. Whatever is not a query is an error of a known kind.
+// TestNonsenseIsAnError runs random sequences of SQL tokens. Each must either succeed or fail with a
+// dialect.Error.
 func TestNonsenseIsAnError(t *testing.T) {
 	r := repotest.New(t)
 	load(t, r, map[string]string{"p": "id,n\n1,5\n"})

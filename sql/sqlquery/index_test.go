@@ -21,10 +21,10 @@ import (
 	"aergo/table/value"
 )
 
-// people returns a repository with a committed table of 1,000 rows, an index of their mail, and its folder
-// for derived data.
-func people(t *testing.T) (*repo.Repo, string) {
-	r, derived := withIndexes(t)
+// newPeopleRepo returns a repository and its folder for derived data. The repository has a committed table,
+// people, with 1,000 rows and an index on the column mail.
+func newPeopleRepo(t *testing.T) (*repo.Repo, string) {
+	r, derived := newIndexedRepo(t)
 	csv := "id,mail,team\n"
 	for id := range 1000 {
 		csv += fmt.Sprintf("%d,p%d@example.org,%d\n", id, id, id%100)
@@ -38,7 +38,7 @@ func people(t *testing.T) (*repo.Repo, string) {
 
 var findsMail = cases{{"SELECT id FROM people WHERE mail = 'p7@example.org'", "7"}}
 
-// indexFiles returns what the files below a folder hold, by their paths.
+// indexFiles returns the contents of all files below the folder derived, keyed by path.
 func indexFiles(t *testing.T, derived string) map[string]string {
 	t.Helper()
 	files := map[string]string{}
@@ -54,7 +54,7 @@ func indexFiles(t *testing.T, derived string) map[string]string {
 }
 
 func TestIndexesAreDeclaredAndExplained(t *testing.T) {
-	r, _ := withIndexes(t)
+	r, _ := newIndexedRepo(t)
 	execute(t, r, `CREATE TABLE c (id INT PRIMARY KEY, mail TEXT UNIQUE, city TEXT);
 		CREATE TABLE o (id INT PRIMARY KEY, c INT REFERENCES c, day DATE, amount DECIMAL, note TEXT);
 		INSERT INTO c VALUES (1, 'a', 'Rome'), (2, 'b', 'Oslo');
@@ -101,9 +101,10 @@ func TestIndexesAreDeclaredAndExplained(t *testing.T) {
 	cases{{"SELECT name FROM aergo_indexes", `"unique mail"`}}.check(t, r, "")
 }
 
-// A declaration is no rule: a table that has none stays on the ways of tables without any.
+// Index declarations merge, and they do not count as rules, so a table that has only indexes keeps the fast
+// paths of tables without rules.
 func TestIndexesMergeAndAreNoRules(t *testing.T) {
-	r, _ := people(t)
+	r, _ := newPeopleRepo(t)
 	repotest.CheckoutNew(t, r, "side")
 	execute(t, r, "CREATE INDEX ON people (team); CREATE INDEX ON people (team, mail)")
 	repotest.Commit(t, r, "two")
@@ -121,7 +122,7 @@ func TestIndexesMergeAndAreNoRules(t *testing.T) {
 }
 
 func TestIndexMeetsTheDropOfItsColumn(t *testing.T) {
-	r, _ := withIndexes(t)
+	r, _ := newIndexedRepo(t)
 	execute(t, r, "CREATE TABLE t (id INT PRIMARY KEY, a TEXT, b TEXT)")
 	repotest.Commit(t, r, "t")
 	repotest.CheckoutNew(t, r, "side")
@@ -157,7 +158,7 @@ func TestEditionOneDeclaresNoIndex(t *testing.T) {
 }
 
 func TestIndexFilesFollowTheChange(t *testing.T) {
-	r, derived := people(t)
+	r, derived := newPeopleRepo(t)
 	findsMail.check(t, r, "")
 	before := indexFiles(t, derived)
 
@@ -177,7 +178,7 @@ func TestIndexFilesFollowTheChange(t *testing.T) {
 	}
 
 	execute(t, r, "DROP INDEX by_mail")
-	for _, want := range []int{9, 0} { // the branch has it until that is committed
+	for _, want := range []int{9, 0} { // the index stays until its removal is committed
 		_, err := r.GC(t.Context())
 		if must.Do(t, err); len(indexFiles(t, derived)) != want {
 			t.Errorf("gc has left %d files, want %d", len(indexFiles(t, derived)), want)
@@ -189,7 +190,7 @@ func TestIndexFilesFollowTheChange(t *testing.T) {
 }
 
 func TestIndexesAreMadeAnew(t *testing.T) {
-	r, derived := people(t)
+	r, derived := newPeopleRepo(t)
 	findsMail.check(t, r, "")
 	must.Do(t, os.RemoveAll(derived))
 	findsMail.check(t, r, "")
@@ -198,26 +199,26 @@ func TestIndexesAreMadeAnew(t *testing.T) {
 		t.Fatalf("there are %d files", len(files))
 	}
 	path := slices.Collect(maps.Keys(files))[0]
-	sound := files[path]
+	intact := files[path]
 
-	bent := func(at int) string { return sound[:at] + string([]byte{sound[at] ^ 1}) + sound[at+1:] }
+	flipBit := func(at int) string { return intact[:at] + string([]byte{intact[at] ^ 1}) + intact[at+1:] }
 	for name, data := range map[string]string{
-		"empty": "", "torn": sound[:len(sound)/2], "zeros": strings.Repeat("\x00", len(sound)),
-		"block": bent(100), "directory": bent(len(sound) - 55), "count": bent(len(sound) - 13), "length": bent(len(sound) - 12),
+		"empty": "", "torn": intact[:len(intact)/2], "zeros": strings.Repeat("\x00", len(intact)),
+		"block": flipBit(100), "directory": flipBit(len(intact) - 55), "count": flipBit(len(intact) - 13), "length": flipBit(len(intact) - 12),
 	} {
 		must.Do(t, os.WriteFile(path, []byte(data), 0o644))
 		cases{{"SELECT id FROM people WHERE mail IN ('p0@example.org', 'p7@example.org')", "0; 7"}}.check(t, r, "")
-		if indexFiles(t, derived)[path] != sound {
+		if indexFiles(t, derived)[path] != intact {
 			t.Errorf("%s: the file was not made anew", name)
 		}
 	}
 
-	// Where no folder can be made, the table is read.
+	// If the folder for indexes cannot be created, the query scans the table.
 	must.Do(t, errors.Join(os.RemoveAll(derived), os.WriteFile(derived, nil, 0o644)))
 	findsMail.check(t, r, "")
 }
 
-// Each of two open repositories stands for a process.
+// The repository is opened twice, to simulate two processes that use an index concurrently.
 func TestManyAskAnIndexAtOnce(t *testing.T) {
 	folder, opts := faultfs.New(), repotest.Options(t)
 	opts.DerivedPath = t.TempDir()
@@ -243,35 +244,35 @@ func TestManyAskAnIndexAtOnce(t *testing.T) {
 }
 
 func TestNoIndexKeepsWhatIsErased(t *testing.T) {
-	r, derived := people(t)
+	r, derived := newPeopleRepo(t)
 	execute(t, r, "UPDATE people SET mail = 'secret' WHERE id = 700")
 	repotest.Commit(t, r, "a secret")
 	execute(t, r, "DELETE FROM people WHERE id = 700")
 	repotest.Commit(t, r, "no secret")
-	isThere := func() bool { return strings.Contains(fmt.Sprint(indexFiles(t, derived)), "secret") }
+	indexHasSecret := func() bool { return strings.Contains(fmt.Sprint(indexFiles(t, derived)), "secret") }
 	ask := func(want string) {
 		t.Helper()
 		cases{{"SELECT id FROM people WHERE mail = 'secret'", want}, {"SELECT id FROM people WHERE mail LIKE 's%'", want}}.check(t, r, "HEAD~1")
 	}
-	if ask("700"); !isThere() {
+	if ask("700"); !indexHasSecret() {
 		t.Fatal("the index does not have the value")
 	}
 
 	_, err := r.Erase(t.Context(), repo.EraseRequest{Table: "people", Key: "700", Fields: []string{"mail"}, Reason: "asked"})
-	if must.Do(t, err); isThere() {
+	if must.Do(t, err); indexHasSecret() {
 		t.Error("a file has the value still")
 	}
 	ask("")
 	cases{{"SELECT id FROM people WHERE mail = 'erased: asked'", "700"}}.check(t, r, "HEAD~1")
-	if isThere() {
+	if indexHasSecret() {
 		t.Error("a file has the value again")
 	}
 }
 
-// An index changes neither what is said about exceptions nor which rows come, also if one turns up late in a
-// join.
+// An index changes neither the reported exceptions nor the rows of a result, even if an exception turns up
+// late in a join.
 func TestIndexesAndExceptions(t *testing.T) {
-	r, _ := people(t)
+	r, _ := newPeopleRepo(t)
 	load(t, r, map[string]string{"teams": "id,n\n1,1\n2,2\n"})
 	execute(t, r, "UPDATE people SET team = 'none' WHERE id IN (500, 999)")
 

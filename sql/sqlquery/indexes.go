@@ -16,7 +16,7 @@ func (s *Session) hasIndexes() bool {
 	return false
 }
 
-// indexRows gives the rows of aergo_indexes.
+// indexRows yields the rows of aergo_indexes.
 func (s *Session) indexRows(arguments []string, yield func(...any) error) error {
 	revision := s.revision(arguments[0])
 	all, err := s.source.Tables(s.ctx, revision)
@@ -29,7 +29,7 @@ func (s *Session) indexRows(arguments []string, yield func(...any) error) error 
 			return err
 		}
 		for _, d := range index.Of(t.Name, t.Schema) {
-			columns, _ := json.Marshal(d.Columns) // texts do not fail
+			columns, _ := json.Marshal(d.Columns) // marshaling strings cannot fail
 			if err := yield(t.Name, d.Name, string(columns), d.Origin == index.Unique, string(d.Origin)); err != nil {
 				return err
 			}

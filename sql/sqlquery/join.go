@@ -9,38 +9,38 @@ import (
 	"aergo/ops/index"
 )
 
-// hashJoin is what the searches of a plan have in common. SQLite joins by searching one table for each row of
-// another. Once these searches have cost as much as reading the table, it is read into a hash, in which the
-// further ones are made.
+// hashJoin is the state that the searches of a plan share. SQLite joins by searching one table for each row
+// of another. Once these searches have cost as much as scanning the table, the table is read into a hash,
+// which serves the remaining searches.
 type hashJoin struct {
 	searches int
-	work     uint64 // in rows that are read sequentially
+	work     uint64 // the cost so far, in rows read sequentially
 
-	lookup      *index.Lookup
-	isUnindexed bool // the index is not available
+	lookup           *index.Lookup
+	indexUnavailable bool
 
 	hash       *columnar.Hash
-	by         []term // nil if the hash is by the whole key
-	isUnhashed bool   // it can have none
+	by         []term // the terms of the hash key; nil for the table's whole key
+	cannotHash bool   // building a hash has failed or would not help
 }
 
 // hashTerms returns the equality conditions on which to build a hash join, or nil if it would not help.
 func (p *plan) hashTerms() (by []term) {
-	if p.hasVaryingKey() || p.table.ref.each {
+	if p.hasVaryingKey() || p.table.ref.revisionVaries {
 		return nil
 	}
 	for _, k := range p.filters {
-		if k.operator == columnar.Equal && !k.isGiven() && !k.isList {
+		if k.operator == columnar.Equal && !k.isLiteral() && !k.isList {
 			by = append(by, k)
 		}
 	}
 	return by
 }
 
-// searchHash makes a search in the plan's hash, and says whether it could.
+// searchHash runs a search in the plan's hash, and reports whether the hash could be used.
 func (c *rowsCursor) searchHash(args []sqlite3.Value) (bool, error) {
 	p := c.plan
-	if p.searches++; p.hash == nil && !p.isUnhashed && p.searches > 1 && p.work >= c.table.count {
+	if p.searches++; p.hash == nil && !p.cannotHash && p.searches > 1 && p.work >= c.table.count {
 		if err := c.makeHash(); err != nil {
 			return false, err
 		}
@@ -57,7 +57,7 @@ func (c *rowsCursor) searchHash(args []sqlite3.Value) (bool, error) {
 	return true, c.startBatch(p.hash.Batch)
 }
 
-// hashKey returns what a search looks for in the hash, and false if that cannot be determined.
+// hashKey returns the hash key that a search looks for, and false if it cannot be determined.
 func (c *rowsCursor) hashKey(args []sqlite3.Value) (key []byte, ok bool) {
 	if c.plan.isPoint() {
 		key, _, ok = c.keyRange(args)
@@ -72,17 +72,17 @@ func (c *rowsCursor) hashKey(args []sqlite3.Value) (key []byte, ok bool) {
 	return c.prefix, true
 }
 
-// makeHash reads the rows that any search of the plan may find, unless the statement has no memory left for
-// them.
+// makeHash reads all rows that any search of the plan may find into a hash, unless they exceed the
+// statement's remaining memory.
 func (c *rowsCursor) makeHash() error {
 	p, s := c.plan, c.table.session
-	switch p.by, p.isUnhashed = p.hashTerms(), true; {
+	switch p.by, p.cannotHash = p.hashTerms(), true; {
 	case p.by != nil:
-		given := slices.DeleteFunc(slices.Clone(p.filters), func(k term) bool { return !k.isGiven() })
+		given := slices.DeleteFunc(slices.Clone(p.filters), func(k term) bool { return !k.isLiteral() })
 		if err := c.start(given, nil); err != nil {
 			return err
 		}
-	case p.isPoint() && p.hasVaryingKey() && p.measures == nil && !c.table.ref.each:
+	case p.isPoint() && p.hasVaryingKey() && p.measures == nil && !c.table.ref.revisionVaries:
 		c.reader.Range(nil, nil, false, nil)
 	default:
 		return nil
@@ -102,7 +102,7 @@ func (c *rowsCursor) makeHash() error {
 	for _, k := range p.by {
 		positions = append(positions, p.positions[k.column])
 	}
-	p.hash, p.isUnhashed = columnar.NewHash(all, p.fields, positions), false
+	p.hash, p.cannotHash = columnar.NewHash(all, p.fields, positions), false
 	s.hashBytes += size
 	return nil
 }

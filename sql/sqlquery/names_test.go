@@ -6,7 +6,7 @@ import (
 	"aergo/internal/test/repotest"
 )
 
-// SQLite takes a text beside a point for a name.
+// SQLite treats a string literal next to a dot as an identifier.
 func TestTextsBesidePointsAreNames(t *testing.T) {
 	r := repotest.New(t)
 	load(t, r, map[string]string{"accounts": "id,balance\n1,2.50\n2,0.25\n"})

@@ -10,34 +10,34 @@ import (
 	"aergo/sql/dialect"
 )
 
-// Narrow implements dialect.Catalogue. The table that it returns is valid for one attempt at an answer.
+// Narrow implements dialect.Catalogue. The returned table is valid for one attempt at a query.
 func (s *Session) Narrow(described *dialect.Table, want dialect.ScanRequest) (*dialect.Table, error) {
-	whole := s.modules[described.Name]
-	if whole == nil || want.Measures != nil && s.rowByRow[whole.ref.name] {
+	base := s.modules[described.Name]
+	if base == nil || want.Measures != nil && s.rowByRow[base.ref.name] {
 		return nil, nil
 	}
 
-	t := *whole
+	t := *base
 	t.measures, t.columns = want.Measures, nil
-	for i, m := range want.Measures { // in front, where SQLite tells them apart
+	for i, m := range want.Measures { // measures come first, where SQLite's mask of used columns has a bit for each
 		t.columns = append(t.columns, column{name: dialect.MeasureColumn(i), typ: typeOf(m.Kind), kind: m.Kind, key: -1})
 	}
-	t.columns = append(t.columns, whole.columns...)
+	t.columns = append(t.columns, base.columns...)
 	t.keys = keysAmong(t.columns)
 
 	for i, c := range want.Conditions {
 		k := term{column: t.columnIndex(c.Column), operator: columnar.OperatorOf(c.Operator), argument: i}
-		k.given = operand{typ: sqlite3.TEXT, bytes: []byte(c.Value), isGiven: true}
+		k.literal = operand{typ: sqlite3.TEXT, bytes: []byte(c.Value), isLiteral: true}
 		if !t.columns[k.column].isOrdered() {
 			return nil, nil
 		}
-		t.given = append(t.given, k)
+		t.literalTerms = append(t.literalTerms, k)
 	}
 
 	if want.Keys != nil {
-		t.only = func() ([][]byte, bool, error) { return want.Keys, true, nil }
+		t.candidateKeys = func() ([][]byte, bool, error) { return want.Keys, true, nil }
 	} else if want.Words != nil {
-		t.only = whole.wordSearch(want.Words)
+		t.candidateKeys = base.wordSearch(want.Words)
 	}
 
 	t.module = "n" + strconv.Itoa(s.narrowed)
@@ -47,13 +47,13 @@ func (s *Session) Narrow(described *dialect.Table, want dialect.ScanRequest) (*d
 	return &out, s.declare(&t)
 }
 
-// columnIndex returns the position of a column that the table has.
+// columnIndex returns the position of the named column, or -1.
 func (t *rowsTable) columnIndex(name string) int {
 	return slices.IndexFunc(t.columns, func(c column) bool { return c.name == name })
 }
 
-// columnIndexes returns the positions of columns by their names in the schema; -1 for one that the script
-// does not name.
+// columnIndexes returns the positions of columns, given their names in the schema. The position is -1 for a
+// column that was omitted because the script does not name it.
 func (t *rowsTable) columnIndexes(fields []string) []int {
 	positions := make([]int, len(fields))
 	for i, field := range fields {

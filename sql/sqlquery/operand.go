@@ -17,10 +17,10 @@ import (
 
 // operand is a value that a column is compared with.
 type operand struct {
-	typ     sqlite3.Datatype
-	integer int64
-	bytes   []byte // of a text or a blob; SQLite's are valid until it is called again
-	isGiven bool   // it stands in the statement, and is compared as the column's values are with each other
+	typ       sqlite3.Datatype
+	integer   int64
+	bytes     []byte // a text or blob; if from SQLite, valid until the next call into it
+	isLiteral bool   // a literal in the statement, compared by the column's own ordering
 }
 
 func operandOf(v sqlite3.Value) operand {
@@ -36,19 +36,19 @@ func operandOf(v sqlite3.Value) operand {
 	return o
 }
 
-// operand returns the value of a term that is no list, in a search with some arguments.
+// operand returns the value of a term that is not a list, given the arguments of a search.
 func (k term) operand(args []sqlite3.Value) operand {
-	if k.isGiven() {
-		return k.given
+	if k.isLiteral() {
+		return k.literal
 	}
 	return operandOf(args[k.argument])
 }
 
-// endOfList is SQLITE_DONE, which the library has no name for.
+// endOfList is SQLITE_DONE, for which the library has no constant.
 const endOfList = sqlite3.ExtendedErrorCode(101)
 
-// condition returns what a term asks of a column in a search, and false if there is no telling which rows
-// satisfy it.
+// condition converts a term to a columnar condition for one search. It returns false if the rows that satisfy
+// the term cannot be determined.
 func (k term) condition(c *column, args []sqlite3.Value) (out columnar.Condition, ok bool, err error) {
 	out.Operator = k.operator
 	if !k.isList {
@@ -75,11 +75,11 @@ func (k term) condition(c *column, args []sqlite3.Value) (out columnar.Condition
 	return out, true, nil
 }
 
-// isNative reports whether SQLite gets the values of the column as its own integers.
+// isNative reports whether the column's values are passed to SQLite as native integers.
 func (c *column) isNative() bool { return c.kind == dialect.Integer || c.kind == dialect.Bool }
 
-// comparesBy reports whether package columnar compares the values of the column as SQLite does by a
-// collation.
+// comparesBy reports whether package columnar compares the column's values in the same way as SQLite does
+// with the given collation.
 func (c *column) comparesBy(collation string, op columnar.Operator) bool {
 	switch {
 	case !c.isOrdered():
@@ -90,15 +90,15 @@ func (c *column) comparesBy(collation string, op columnar.Operator) bool {
 	return c.isNative() || c.findsBy(collation, op)
 }
 
-// isOrdered reports whether the values of the column are read in the order that SQLite has for them. Bools
-// that it gets as texts are not.
+// isOrdered reports whether package columnar orders the column's values as SQLite does. That is not so for
+// booleans that SQLite receives as text.
 func (c *column) isOrdered() bool { return c.read.Type != value.TypeBool || c.typ == value.TypeBool }
 
-// floatDigits is how many digits a float has exactly.
+// floatDigits is the number of decimal digits that a float64 holds exactly.
 const floatDigits = 15
 
-// appendKey appends the key that a value has among those of the column. It returns false if SQLite might
-// compare the two in another way, as it does when it takes texts for numbers.
+// appendKey appends the sort key of an operand for comparison with the column's values. It returns false if
+// SQLite might compare them differently, as it does when it converts text to numbers.
 func (c *column) appendKey(dst []byte, o operand) ([]byte, bool) {
 	var buf [16]byte
 	switch {
@@ -108,7 +108,7 @@ func (c *column) appendKey(dst []byte, o operand) ([]byte, bool) {
 		return c.read.AppendKey(dst, value.AppendInt(buf[:0], o.integer)), true
 	case o.typ != sqlite3.TEXT:
 		return dst, false
-	case c.isNative() && !o.isGiven:
+	case c.isNative() && !o.isLiteral:
 		if _, isNumber := decimal.Parse(o.bytes); !isNumber || len(o.bytes) > floatDigits {
 			return dst, false
 		}
@@ -116,7 +116,7 @@ func (c *column) appendKey(dst []byte, o operand) ([]byte, bool) {
 	return c.read.AppendTextKey(dst, o.bytes), true
 }
 
-// findsBy reports whether keys find the rows that a comparison by a collation does.
+// findsBy reports whether a search by key finds the same rows as a comparison with the given collation.
 func (c *column) findsBy(collation string, op columnar.Operator) bool {
 	if c.typ.IsDate() {
 		return collation == dialect.DateCollation || collation == "BINARY" && op == columnar.Equal
@@ -124,8 +124,9 @@ func (c *column) findsBy(collation string, op columnar.Operator) bool {
 	return c.kind == dialect.Integer || collation == "BINARY"
 }
 
-// component returns the part of a key that equals a value, and false if there may be others.
-func (c *column) component(o operand) (key.Component, bool) {
+// keyComponent returns the key component that equals an operand. It returns false if other components might
+// equal the operand too.
+func (c *column) keyComponent(o operand) (key.Component, bool) {
 	switch o.typ {
 	case sqlite3.INTEGER:
 		if c.kind == dialect.Integer {
@@ -136,7 +137,7 @@ func (c *column) component(o operand) (key.Component, bool) {
 		if c.typ.IsDate() {
 			return c.dateComponent(o.bytes)
 		}
-		return c.literal(string(o.bytes))
+		return c.parseKeyComponent(string(o.bytes))
 	case sqlite3.BLOB:
 		return key.Bytes(o.bytes), c.kind == dialect.Bytes
 	}

@@ -11,38 +11,38 @@ import (
 	"aergo/sql/dialect"
 )
 
-// plan is a way to read a table. With every plan rows come in key order unless another order is asked for,
-// so answers do not depend on the plan.
+// plan is a way to read a table. Every plan returns rows in key order unless another order is requested, so
+// results do not depend on the plan.
 type plan struct {
 	table    *rowsTable
-	revision int // the argument of Filter that has it; -1 for none
+	revision int // the index of Filter's revision argument; -1 for none
 
-	keyed   []term // what the first parts of the key equal, then bounds of the next part
-	fixed   int    // how many of them are equalities
-	filters []term // by which rows are left out before SQLite sees them
+	keyed   []term // equalities on the leading key parts, then bounds on the next part
+	fixed   int    // the number of equalities in keyed
+	filters []term // the terms that drop rows before SQLite sees them
 	index   *index.Definition
 
 	backwards bool
-	groupBy   int // the column by whose texts rows are sorted; -1 for none
+	groupBy   int // the text column by which rows are sorted; -1 for none
 
-	fields    []columnar.Field
-	positions []int // of each column among the fields; -1 if it is not read
-	kept      []int // the fields in which the rows of a group agree, if the table gives groups
-	measures  []columnar.Measure
+	fields      []columnar.Field
+	positions   []int // the index in fields of each column; -1 if it is not read
+	groupFields []int // the fields to group by, if the table returns groups
+	measures    []columnar.Measure
 
-	hashJoin // what its searches have in common
+	hashJoin // shared by the plan's searches
 }
 
 // term compares a column with a value.
 type term struct {
 	column   int
 	operator columnar.Operator
-	given    operand // the value, if the statement has it
-	argument int     // else the argument of Filter that is the value; until that is assigned, SQLite's constraint
-	isList   bool    // it is those of an IN
+	literal  operand // the value, if it is a literal in the statement
+	argument int     // otherwise the index of Filter's argument; at first, the constraint's index
+	isList   bool    // the value is the list of an IN
 }
 
-func (k term) isGiven() bool { return k.given.isGiven }
+func (k term) isLiteral() bool { return k.literal.isLiteral }
 
 var operators = map[sqlite3.IndexConstraintOp]columnar.Operator{
 	sqlite3.INDEX_CONSTRAINT_EQ: columnar.Equal,
@@ -67,7 +67,7 @@ func (t *rowsTable) BestIndex(info *sqlite3.IndexInfo) error {
 			continue
 		}
 		if !c.Usable {
-			return sqlite3.CONSTRAINT // before the revision is known there is nothing to read
+			return sqlite3.CONSTRAINT // the table cannot be read until the revision is known
 		}
 		p.revision = use(i, true)
 	}
@@ -79,7 +79,7 @@ func (t *rowsTable) BestIndex(info *sqlite3.IndexInfo) error {
 			if k.isList {
 				info.In(k.argument, 1)
 			}
-			if !k.isGiven() {
+			if !k.isLiteral() {
 				terms[i].argument = use(k.argument, false)
 			}
 		}
@@ -93,14 +93,15 @@ func (t *rowsTable) BestIndex(info *sqlite3.IndexInfo) error {
 	return nil
 }
 
-// terms returns the conditions of the statement, and then SQLite's usable constraints that say something else
-// and that a function accepts.
+// terms returns the table's comparisons with literals (t.literalTerms), followed by the usable constraints in
+// info. A constraint is omitted if it duplicates one of these comparisons, or if the function accepts returns
+// false for it.
 func (t *rowsTable) terms(info *sqlite3.IndexInfo, accepts func(c *column, collation string, op columnar.Operator) bool) []term {
-	all := slices.Clone(t.given)
+	all := slices.Clone(t.literalTerms)
 	for i, c := range info.Constraint {
 		op, known := operators[c.Op]
 		isGiven := func(k term) bool { return k.column == c.Column && k.operator == op }
-		if !c.Usable || !known || c.Column < len(t.measures) || c.Column >= len(t.columns) || slices.ContainsFunc(t.given, isGiven) {
+		if !c.Usable || !known || c.Column < len(t.measures) || c.Column >= len(t.columns) || slices.ContainsFunc(t.literalTerms, isGiven) {
 			continue
 		}
 		if accepts(&t.columns[c.Column], info.Collation(i), op) {
@@ -110,8 +111,8 @@ func (t *rowsTable) terms(info *sqlite3.IndexInfo, accepts func(c *column, colla
 	return all
 }
 
-// prefixTerms returns the terms that fix the first ones of some columns, then those that bound the next one,
-// and how many of them fix one.
+// prefixTerms returns the equality terms for the longest possible prefix of columns, followed by the terms
+// that bound the next column. fixed is the number of equality terms.
 func prefixTerms(all []term, columns []int) (found []term, fixed int) {
 	add := func(column int, is func(columnar.Operator) bool) bool {
 		i := slices.IndexFunc(all, func(k term) bool { return k.column == column && is(k.operator) })
@@ -143,24 +144,25 @@ func (p *plan) chooseKey(info *sqlite3.IndexInfo) {
 // isPoint reports whether the whole key is fixed.
 func (p *plan) isPoint() bool { return p.fixed == len(p.table.keys) }
 
-// chooseFilters takes the terms that the key does not serve, and an index that serves more of them than it
-// does.
+// chooseFilters selects the terms that a search by key does not handle, to be applied as filters to the rows.
+// It also selects an index, if an index handles more terms than the key.
 func (p *plan) chooseFilters(info *sqlite3.IndexInfo) {
 	t := p.table
 	var all []term
 	for _, k := range t.terms(info, (*column).comparesBy) {
-		// SQLite tells of its first 32 constraints whether they are lists. A join would hand one over for
-		// each row.
-		k.isList = !k.isGiven() && k.argument < 32 && info.In(k.argument, -1)
+		// SQLite identifies IN lists only among its first 32 constraints. In a join, SQLite would pass the
+		// whole list again for each row.
+		k.isList = !k.isLiteral() && k.argument < 32 && info.In(k.argument, -1)
 		isKeyed := slices.ContainsFunc(p.keyed, k.isSame)
-		if k.isGiven() || !p.isPoint() && !t.ref.each && (!k.isList || !isKeyed && !p.hasVaryingKey() && !t.session.query.MixesKinds) {
+		if k.isLiteral() || !p.isPoint() && !t.ref.revisionVaries &&
+			(!k.isList || !isKeyed && !p.hasVaryingKey() && !t.session.query.MixesKinds) {
 			all = append(all, k)
 		}
 	}
 
 	indexed := p.chooseIndex(all)
 	for _, k := range all {
-		isNeeded := k.isGiven() && t.measures != nil || slices.ContainsFunc(indexed, k.isSame)
+		isNeeded := k.isLiteral() && t.measures != nil || slices.ContainsFunc(indexed, k.isSame)
 		if isNeeded || !p.isPoint() && !slices.ContainsFunc(p.keyed, k.isSame) {
 			p.filters = append(p.filters, k)
 		}
@@ -168,25 +170,26 @@ func (p *plan) chooseFilters(info *sqlite3.IndexInfo) {
 }
 
 func (k term) isSame(other term) bool {
-	return k.column == other.column && k.operator == other.operator && k.argument == other.argument && k.isGiven() == other.isGiven()
+	return k.column == other.column && k.operator == other.operator && k.argument == other.argument && k.isLiteral() == other.isLiteral()
 }
 
 // hasVaryingKey reports whether the range of keys can differ from search to search.
 func (p *plan) hasVaryingKey() bool {
-	return slices.ContainsFunc(p.keyed, func(k term) bool { return !k.isGiven() })
+	return slices.ContainsFunc(p.keyed, func(k term) bool { return !k.isLiteral() })
 }
 
-// chooseIndex takes the index that serves most terms, if that is more than the key does, and returns these.
+// chooseIndex selects the index that serves the most terms, if it serves more than the key, and returns the
+// terms that it serves.
 func (p *plan) chooseIndex(all []term) (indexed []term) {
 	if p.isPoint() {
 		return nil
 	}
-	worth := func(terms []term, fixed int) int { return 2*fixed + min(len(terms)-fixed, 1) }
-	best := worth(p.keyed, p.fixed)
+	score := func(terms []term, fixed int) int { return 2*fixed + min(len(terms)-fixed, 1) }
+	best := score(p.keyed, p.fixed)
 	for i := range p.table.indexes {
 		d := &p.table.indexes[i]
 		terms, fixed := prefixTerms(all, p.table.columnIndexes(d.Columns))
-		w := worth(terms, fixed)
+		w := score(terms, fixed)
 		if d.Origin == index.Unique && fixed == len(d.Columns) {
 			w = math.MaxInt
 		}
@@ -215,7 +218,7 @@ func (p *plan) chooseFields(used uint64) {
 		c := &t.columns[n]
 		switch isUsed := used&(1<<min(n, 63)) != 0 && (n < 63 || t.session.query.MayName(c.name)); {
 		case isUsed && t.measures != nil:
-			p.kept = append(p.kept, p.addField(n))
+			p.groupFields = append(p.groupFields, p.addField(n))
 		case isUsed && c.key < 0:
 			p.addField(n)
 		}
@@ -228,7 +231,7 @@ func (p *plan) chooseFields(used uint64) {
 	}
 }
 
-// addField adds a column to those that are read, and returns its index among the fields.
+// addField adds a column to the fields that the plan reads, and returns its index in p.fields.
 func (p *plan) addField(column int) int {
 	if p.positions[column] < 0 {
 		p.positions[column] = len(p.fields)
@@ -262,8 +265,8 @@ const (
 	indexedRowCost = 16
 )
 
-// estimate tells SQLite what a search costs and how many rows it finds. By these it chooses the order of a
-// join.
+// estimate reports to SQLite the cost of a search and the number of rows that it finds. SQLite uses them to
+// choose the join order.
 func (p *plan) estimate(info *sqlite3.IndexInfo) {
 	t := p.table
 	rows := estimateRows(float64(max(t.count, 1)), p.keyed)
@@ -273,16 +276,16 @@ func (p *plan) estimate(info *sqlite3.IndexInfo) {
 
 	cost := rows
 	switch {
-	case t.only != nil && !p.isPoint():
+	case t.candidateKeys != nil && !p.isPoint():
 		rows = math.Sqrt(rows)
 		cost = rows
 	case p.index != nil:
 		rows = min(rows, p.indexedRows())
 		cost = min(cost/2, rows*indexedRowCost)
 	case p.hashTerms() != nil:
-		rows /= 2 // enough to be taken instead of a scan, and too little to turn a join around
-	case slices.ContainsFunc(p.filters, term.isGiven) && t.session.hasIndexes():
-		rows /= 4 // so that this table is read first, and the index of another one finds the rest
+		rows /= 2 // enough to beat a scan, but too little to reverse the join order
+	case slices.ContainsFunc(p.filters, term.isLiteral) && t.session.hasIndexes():
+		rows /= 4 // read this table first, and join the others by index
 	}
 	info.EstimatedCost, info.EstimatedRows = searchCost+cost, int64(rows)+1
 }
@@ -299,7 +302,7 @@ func estimateRows(rows float64, terms []term) float64 {
 	return rows
 }
 
-// indexedRows guesses how many rows a search of the index finds.
+// indexedRows estimates the number of rows that a search of the index finds.
 func (p *plan) indexedRows() float64 {
 	t := p.table
 	terms, fixed := prefixTerms(p.filters, t.columnIndexes(p.index.Columns))
@@ -307,14 +310,14 @@ func (p *plan) indexedRows() float64 {
 		return 1
 	}
 
-	// In a join, rows are taken to be spread evenly over those of the next smaller table.
+	// In a join, assume that the rows are spread evenly over the rows of the next smaller table.
 	smaller := uint64(0)
 	for _, other := range t.session.tables {
 		if other.count < t.count {
 			smaller = max(smaller, other.count)
 		}
 	}
-	if fixed > 0 && !terms[0].isGiven() && !terms[0].isList && smaller > 0 {
+	if fixed > 0 && !terms[0].isLiteral() && !terms[0].isList && smaller > 0 {
 		return estimateRows(float64(t.count)/float64(smaller), terms[1:])
 	}
 	return estimateRows(float64(t.count), terms)

@@ -24,16 +24,16 @@ func (s *Session) registerPostgres() (err error) {
 	}
 
 	for _, t := range [...]value.Type{value.TypeDate, value.TypeTime, value.TypeTimestamp, value.TypeTimestampZ} {
-		add("as_"+t.String(), 1, withTimeArgument(0, func(at time.Time, is value.Type, _ []sqlite3.Value) (any, error) {
-			if is == value.TypeTime && t != is {
+		add("as_"+t.String(), 1, withTimeArgument(0, func(at time.Time, typ value.Type, _ []sqlite3.Value) (any, error) {
+			if typ == value.TypeTime && t != typ {
 				return nil, errors.New("a time has no date")
 			}
 			return formatTimeResult(at, t, nil)
 		}))
 	}
-	add("date_trunc", 2, withTimeArgument(1, func(at time.Time, is value.Type, args []sqlite3.Value) (any, error) {
+	add("date_trunc", 2, withTimeArgument(1, func(at time.Time, typ value.Type, args []sqlite3.Value) (any, error) {
 		at, err := TruncateTime(at, args[0].Text())
-		return formatTimeResult(at, withTime(is), err)
+		return formatTimeResult(at, withTime(typ), err)
 	}))
 	add("date_add", 3, withTimeArgument(0, sqlAddInterval))
 	add("date_part", 2, withTimeArgument(1, func(at time.Time, _ value.Type, args []sqlite3.Value) (any, error) {
@@ -51,7 +51,8 @@ func (s *Session) registerPostgres() (err error) {
 	return err
 }
 
-// strictFunction turns a function that returns a text or a bool into one for SQLite that passes NULL through.
+// strictFunction adapts a function that returns a string or a bool for SQLite. The result is NULL if any
+// argument is NULL.
 func strictFunction(do func(args []sqlite3.Value) (any, error)) sqlite3.ScalarFunction {
 	return func(to sqlite3.Context, args ...sqlite3.Value) {
 		for _, a := range args {
@@ -70,16 +71,17 @@ func strictFunction(do func(args []sqlite3.Value) (any, error)) sqlite3.ScalarFu
 	}
 }
 
-// dateFunction gets one of its arguments as a time in UTC, with the type that its text has.
+// dateFunction is a function that receives one of its arguments as a time in UTC, along with the date type of
+// that argument's text.
 type dateFunction func(at time.Time, is value.Type, args []sqlite3.Value) (any, error)
 
 func withTimeArgument(argument int, do dateFunction) func(args []sqlite3.Value) (any, error) {
 	return func(args []sqlite3.Value) (any, error) {
-		at, is, ok := value.ParseDate(args[argument].RawText())
+		at, typ, ok := value.ParseDate(args[argument].RawText())
 		if !ok {
 			return nil, fmt.Errorf("'%.40s' is not a date or time in ISO 8601", args[argument].Text())
 		}
-		return do(at.UTC(), is, args)
+		return do(at.UTC(), typ, args)
 	}
 }
 
@@ -90,7 +92,8 @@ func formatTimeResult(at time.Time, t value.Type, err error) (any, error) {
 	return string(value.AppendDate(nil, t, at)), err
 }
 
-// withTime returns the type of what is computed from a value of a type of dates.
+// withTime returns the result type for a computation on a value of the date type t: a date becomes a
+// timestamp.
 func withTime(t value.Type) value.Type {
 	if t == value.TypeDate {
 		return value.TypeTimestamp
@@ -98,12 +101,12 @@ func withTime(t value.Type) value.Type {
 	return t
 }
 
-func sqlAddInterval(at time.Time, is value.Type, args []sqlite3.Value) (any, error) {
+func sqlAddInterval(at time.Time, typ value.Type, args []sqlite3.Value) (any, error) {
 	times, err := numberOf(args[2])
 	if err == nil {
 		at, err = AddInterval(at, args[1].Text(), times)
 	}
-	return formatTimeResult(at, withTime(is), err)
+	return formatTimeResult(at, withTime(typ), err)
 }
 
 func sqlFromEpoch(args []sqlite3.Value) (any, error) {
@@ -115,11 +118,11 @@ func sqlFromEpoch(args []sqlite3.Value) (any, error) {
 	return formatTimeResult(at, value.TypeTimestampZ, err)
 }
 
-// inZone returns AT TIME ZONE: the local time in a zone at a moment, or the moment at which the zone has a
-// local time.
+// inZone returns the implementation of AT TIME ZONE, which converts an instant to the local time in a zone,
+// or a local time to an instant.
 func inZone() dateFunction {
 	zone := time.UTC
-	return func(at time.Time, is value.Type, args []sqlite3.Value) (any, error) {
+	return func(at time.Time, typ value.Type, args []sqlite3.Value) (any, error) {
 		if name := args[0].Text(); !strings.EqualFold(name, zone.String()) {
 			found, err := time.LoadLocation(name)
 			if err != nil || found == time.Local {
@@ -128,7 +131,7 @@ func inZone() dateFunction {
 			zone = found
 		}
 
-		if is != value.TypeTimestamp {
+		if typ != value.TypeTimestamp {
 			return formatTimeResult(at.In(zone), value.TypeTimestamp, nil)
 		}
 		at = time.Date(at.Year(), at.Month(), at.Day(), at.Hour(), at.Minute(), at.Second(), at.Nanosecond(), zone)
@@ -162,8 +165,8 @@ func newRegexpLike() func(args []sqlite3.Value) (any, error) {
 	}
 }
 
-// likeAsGlob returns the pattern of GLOB for one of LIKE, its escape character, and the flag i for letters in
-// any case.
+// likeAsGlob converts a LIKE pattern to a GLOB pattern. Its arguments are the pattern, the escape character,
+// and the flag i for ignoring case.
 func likeAsGlob(args []sqlite3.Value) (any, error) {
 	if err := checkPattern(args[0]); err != nil {
 		return nil, err

@@ -8,106 +8,107 @@ import (
 	"aergo/internal/hint"
 )
 
-// progress tracks how much of an answer has been returned, so that a later attempt can skip those rows.
+// progress tracks how much of a result has been returned, so that a retry can skip the rows that the caller
+// already has.
 //
-// If the statement reads one table, the rows come in the same order again. A join may be planned
+// If the statement reads one table, a retry produces the rows in the same order. A join may be planned
 // differently once a column is known to have exceptions. So the first rows of a join are held back, which
-// covers most answers, and later ones are recognised by their hashes.
+// covers most results, and later rows are recognized by their hashes.
 type progress struct {
-	fn      func(Row) error
-	columns []Column // of the first attempt
-	headed  bool     // they were given, which waits for a row or for the end
+	fn          func(Row) error
+	columns     []Column // the columns of the first attempt
+	sentColumns bool     // the columns are sent with the first row, or at the end
 
-	given  int          // rows
-	sum    maphash.Hash // of all of them, in their order
-	hashes []uint64     // of each; fewer unless the statement joins, and has given at most maxKnownRows
+	sent   int          // the number of rows sent
+	sum    maphash.Hash // the hash of all sent rows, in order
+	hashes []uint64     // the hash of each sent row; only for joins, up to maxKnownRows
 
-	// Of the attempt:
-	joins     bool
-	held      []heldRow
-	heldBytes int
-	due       int            // rows that were given, and have not come again yet
-	again     maphash.Hash   // of those that have
-	missing   map[uint64]int // how often each hash is due; nil if they have to come in their order
-	values    [][]byte       // memory
+	// State of the current attempt:
+	joins      bool
+	held       []heldRow
+	heldBytes  int
+	toSkip     int            // the number of sent rows that this attempt has not reproduced yet
+	skippedSum maphash.Hash   // the hash of the rows that it has reproduced
+	missing    map[uint64]int // the rows to skip, counted by hash; nil if they must come in order
+	values     [][]byte       // a reused buffer
 }
 
-// Bounds of what is kept of the rows of a join.
+// Limits on the rows and hashes that are retained for a join.
 const (
 	maxHeldRows  = 1 << 10
 	maxHeldBytes = 1 << 20
 	maxKnownRows = 1 << 22
 )
 
-// heldRow is the values of a row, concatenated, and where each ends.
+// heldRow is a buffered row: its concatenated values, and the end offset of each.
 type heldRow struct {
 	cells []byte
 	ends  []int
 }
 
-// errOtherRows says that an attempt has not come to the rows that an earlier one has given.
-var errOtherRows = hint.With(errors.New("a retry of the query returned different rows"), "run the query again")
+// errDifferentRows reports that a retry did not reproduce the rows that an earlier attempt returned.
+var errDifferentRows = hint.With(errors.New("a retry of the query returned different rows"), "run the query again")
 
-// begin begins an attempt.
+// begin starts an attempt.
 func (p *progress) begin(joins bool) {
-	p.joins, p.held, p.heldBytes, p.due, p.missing = joins, nil, 0, p.given, nil
-	p.again.SetSeed(p.sum.Seed())
-	if p.given > 0 && len(p.hashes) == p.given {
-		p.missing = make(map[uint64]int, p.given)
+	p.joins, p.held, p.heldBytes, p.toSkip, p.missing = joins, nil, 0, p.sent, nil
+	p.skippedSum.SetSeed(p.sum.Seed())
+	if p.sent > 0 && len(p.hashes) == p.sent {
+		p.missing = make(map[uint64]int, p.sent)
 		for _, h := range p.hashes {
 			p.missing[h]++
 		}
 	}
 }
 
-// add takes the next row of the attempt.
+// add skips, buffers or sends the next row of the attempt.
 func (p *progress) add(cells []byte, ends []int) error {
 	switch {
-	case p.due > 0 && p.missing == nil:
-		_, _ = p.again.Write(cells)
-		if p.due--; p.due == 0 && p.again.Sum64() != p.sum.Sum64() {
-			return errOtherRows
+	case p.toSkip > 0 && p.missing == nil:
+		_, _ = p.skippedSum.Write(cells)
+		if p.toSkip--; p.toSkip == 0 && p.skippedSum.Sum64() != p.sum.Sum64() {
+			return errDifferentRows
 		}
 		return nil
-	case p.due > 0:
+	case p.toSkip > 0:
 		if h := maphash.Bytes(p.sum.Seed(), cells); p.missing[h] > 0 {
 			p.missing[h]--
-			p.due--
+			p.toSkip--
 			return nil
 		}
-	case p.joins && p.given == 0 && len(p.held) < maxHeldRows && p.heldBytes+len(cells) <= maxHeldBytes:
+	case p.joins && p.sent == 0 && len(p.held) < maxHeldRows && p.heldBytes+len(cells) <= maxHeldBytes:
 		p.held, p.heldBytes = append(p.held, heldRow{slices.Clone(cells), slices.Clone(ends)}), p.heldBytes+len(cells)
 		return nil
 	}
 
-	if err := p.release(); err != nil {
+	if err := p.flushHeld(); err != nil {
 		return err
 	}
 	return p.sendRow(cells, ends)
 }
 
-// end ends an attempt that has come to its last row.
+// end finishes an attempt after its last row.
 func (p *progress) end() error {
-	if p.due > 0 && p.missing != nil {
-		return errOtherRows
+	if p.toSkip > 0 && p.missing != nil {
+		return errDifferentRows
 	}
 	if err := p.sendColumns(); err != nil {
 		return err
 	}
-	return p.release()
+	return p.flushHeld()
 }
 
-// sendColumns gives the columns, unless they were given.
+// sendColumns sends the columns to the caller, unless they have already been sent.
 func (p *progress) sendColumns() error {
-	if p.headed {
+	if p.sentColumns {
 		return nil
 	}
-	p.headed = true
+	p.sentColumns = true
 	return p.fn(Row{Columns: p.columns})
 }
 
-// release gives the rows that were held back.
-func (p *progress) release() error {
+// flushHeld sends the rows that were held back.
+func (p *progress) flushHeld() error {
 	held := p.held
 	p.held = nil
 	for _, row := range held {
@@ -122,7 +123,7 @@ func (p *progress) sendRow(cells []byte, ends []int) error {
 	if err := p.sendColumns(); err != nil {
 		return err
 	}
-	if p.given++; p.joins && p.given <= maxKnownRows {
+	if p.sent++; p.joins && p.sent <= maxKnownRows {
 		p.hashes = append(p.hashes, maphash.Bytes(p.sum.Seed(), cells))
 	}
 	_, _ = p.sum.Write(cells)

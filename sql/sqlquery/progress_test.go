@@ -12,7 +12,7 @@ import (
 func TestAnotherAttemptPassesOverWhatWasGiven(t *testing.T) {
 	all := make([]int, maxHeldRows+10)
 	for i := range all {
-		all[i] = i / 2 // rows may be equal
+		all[i] = i / 2 // include duplicate rows
 	}
 	backwards := slices.Clone(all)
 	slices.Reverse(backwards)
@@ -29,7 +29,7 @@ func TestAnotherAttemptPassesOverWhatWasGiven(t *testing.T) {
 		"a join with other rows":     {true, all[:maxHeldRows+3], all[2:], true},
 	} {
 		var got []int
-		p := &progress{headed: true, fn: func(row Row) error {
+		p := &progress{sentColumns: true, fn: func(row Row) error {
 			got = append(got, int(binary.BigEndian.Uint32(row.Values[0])))
 			return nil
 		}}

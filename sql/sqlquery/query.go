@@ -23,7 +23,7 @@ func Query(ctx context.Context, source Source, req Request, fn func(Row) error) 
 	return queryWithLimits(ctx, limitsOf(memoryBytes), source, req, fn)
 }
 
-func queryWithLimits(ctx context.Context, most limits, source Source, req Request, fn func(Row) error) error {
+func queryWithLimits(ctx context.Context, lim limits, source Source, req Request, fn func(Row) error) error {
 	script, words, err := dialect.Parse(req.SQL)
 	if err != nil {
 		return err
@@ -36,7 +36,7 @@ func queryWithLimits(ctx context.Context, most limits, source Source, req Reques
 	if err := dialect.Bind(script, req.Params); err != nil {
 		return err
 	}
-	s := newSession(ctx, most, source, req.At, words)
+	s := newSession(ctx, lim, source, req.At, words)
 	s.ReportsStale = req.Stale
 	defer s.Close()
 	if len(script) > 1 {
@@ -73,18 +73,19 @@ func (s *Session) Refresh() {
 	clear(s.modules)
 }
 
-// Answer calls fn with the answer to a query. It starts with 64-bit integers and no exceptions, which is fast
-// and nearly always enough. If it is not, Answer starts again and skips the rows that fn has had.
+// Answer calls fn with the result of a query. It first assumes 64-bit integers and no exceptions, which is
+// fast and nearly always sufficient. Otherwise Answer retries the query, and skips the rows that fn has
+// already received.
 func (s *Session) Answer(st *dialect.Statement, fn func(Row) error) error {
 	p := &progress{fn: fn}
 	s.avoidsBatchJoin = false
 	defer clear(s.rowByRow)
 	for {
 		err := s.tryStatement(st, func(prepared *sqlite3.Stmt, q *dialect.Query) error { return s.run(prepared, q, p) })
-		if !s.again {
+		if !s.needsRetry {
 			return err
 		}
-		s.again = false
+		s.needsRetry = false
 	}
 }
 
@@ -103,7 +104,8 @@ func (s *Session) Describe(st *dialect.Statement) (columns []Column, err error) 
 	return columns, err
 }
 
-// kindsOf returns the kinds of the columns of a result. They are unknown if SQLite counts other columns.
+// kindsOf returns the kinds of the result columns. They are all unknown if SQLite finds a different number of
+// columns than package dialect.
 func kindsOf(prepared *sqlite3.Stmt, q *dialect.Query) []dialect.Kind {
 	kinds := make([]dialect.Kind, prepared.ColumnCount())
 	if len(q.Columns) == len(kinds) {
@@ -126,7 +128,7 @@ func (s *Session) tryStatement(st *dialect.Statement, use func(*sqlite3.Stmt, *d
 	if err := s.open(); err != nil {
 		return err
 	}
-	q, err := st.Write(s, s.wide)
+	q, err := st.Write(s, s.bigIntegers)
 	if err != nil {
 		return err
 	}
@@ -144,8 +146,8 @@ func (s *Session) tryStatement(st *dialect.Statement, use func(*sqlite3.Stmt, *d
 	return err
 }
 
-// recoverPanic turns a panic during a statement into an error, and frees an SQLite that has run out of
-// memory.
+// recoverPanic converts a panic during a statement to an error, and closes the SQLite connection, which has
+// usually run out of memory.
 func (s *Session) recoverPanic(st *sqlite3.Stmt, cause any) error {
 	func() {
 		defer func() { _ = recover() }()
@@ -159,8 +161,8 @@ func (s *Session) recoverPanic(st *sqlite3.Stmt, cause any) error {
 	return fmt.Errorf("%w: it needs more than %d MB of memory", ErrLimit, s.memoryBytes>>20)
 }
 
-// errAgain ends an attempt at an answer; session.again says so, too.
-var errAgain = errors.New("exceptions or integers of more than 64 bits")
+// errRetry ends an attempt at a query. Session.needsRetry is set along with it.
+var errRetry = errors.New("exceptions or integers of more than 64 bits")
 
 // run passes the rows of a statement on to the caller.
 func (s *Session) run(st *sqlite3.Stmt, q *dialect.Query, p *progress) error {
@@ -178,16 +180,16 @@ func (s *Session) run(st *sqlite3.Stmt, q *dialect.Query, p *progress) error {
 	if join != nil {
 		err = s.runBatchJoin(join, p)
 	} else if err == nil {
-		err = s.step(st, q, kinds, p)
+		err = s.readRows(st, q, kinds, p)
 	}
-	if errors.Is(err, errOtherRows) {
-		return q.ErrorAt(0, "add ORDER BY", "found %v after some rows had already been returned", errAgain)
+	if errors.Is(err, errDifferentRows) {
+		return q.ErrorAt(0, "add ORDER BY", "found %v after some rows had already been returned", errRetry)
 	}
 	return err
 }
 
-// step takes the rows of a statement, whose columns have these kinds.
-func (s *Session) step(st *sqlite3.Stmt, q *dialect.Query, kinds []dialect.Kind, p *progress) error {
+// readRows steps through the rows of a statement, whose columns have the given kinds, and passes them to p.
+func (s *Session) readRows(st *sqlite3.Stmt, q *dialect.Query, kinds []dialect.Kind, p *progress) error {
 	p.begin(q.HasSeveralTables())
 	var cells []byte
 	ends := make([]int, len(kinds))
@@ -214,13 +216,13 @@ func (s *Session) translateError(q *dialect.Query, err error) error {
 	switch {
 	case s.ctx.Err() != nil:
 		return s.ctx.Err()
-	case s.again:
-		return errAgain
+	case s.needsRetry:
+		return errRetry
 	case s.failed != nil:
 		return s.failed
-	case strings.Contains(detail, "integer overflow") && !s.wide:
-		s.again, s.wide = true, true
-		return errAgain
+	case strings.Contains(detail, "integer overflow") && !s.bigIntegers:
+		s.needsRetry, s.bigIntegers = true, true
+		return errRetry
 	case errors.Is(err, sqlite3.FULL):
 		return s.errTooMuchToSort()
 	case errors.Is(err, sqlite3.TOOBIG):
@@ -229,7 +231,7 @@ func (s *Session) translateError(q *dialect.Query, err error) error {
 	help := adviceForArgument(detail)
 	if name, ok := strings.CutPrefix(detail, "no such column: "); ok {
 		help = q.Help(name)
-		detail, _, _ = strings.Cut(detail, " - ") // with SQLite's own hint
+		detail, _, _ = strings.Cut(detail, " - ") // drop SQLite's own hint
 	} else if name, ok := strings.CutPrefix(detail, "no such function: "); ok {
 		help = dialect.AdviceForFunction(name)
 	} else if strings.HasSuffix(detail, notNumber) {
@@ -244,8 +246,8 @@ func (s *Session) translateError(q *dialect.Query, err error) error {
 	return q.ErrorAt(at, help, "%s", detail)
 }
 
-// adviceForArgument returns what to try when a function has rejected a value, or "" for any other error. It
-// goes by the text, because SQLite keeps nothing else of a function's error.
+// adviceForArgument returns a hint for an error in which a function rejected a value, or "" for any other
+// error. It matches on the text, because SQLite keeps nothing else of a function's error.
 func adviceForArgument(detail string) string {
 	for _, a := range [...]struct{ text, advice string }{
 		{" is not a unit of time", "use second, minute, hour, day, week, month, quarter, year or decade"},
@@ -270,7 +272,7 @@ func adviceForArgument(detail string) string {
 	return ""
 }
 
-// bind gives a statement the values of its parameters. One that gets none is NULL.
+// bind binds the values of a statement's parameters. A parameter without a value is NULL.
 func bind(st *sqlite3.Stmt, values []any) error {
 	for i, v := range values {
 		var err error

@@ -11,7 +11,8 @@ import (
 	"aergo/table/value"
 )
 
-// answer returns the rows of an answer, a line for each, with | between the values.
+// answer runs a query at a revision and returns one line for each row, with | between the values. If the
+// query fails, answer returns "error: " and the message.
 func answer(t testing.TB, r repo.API, at, sql string) string {
 	t.Helper()
 	var lines []string
@@ -32,7 +33,7 @@ func answer(t testing.TB, r repo.API, at, sql string) string {
 	return strings.Join(lines, "\n")
 }
 
-// cases are statements and their answers.
+// cases lists pairs of a statement and its expected result.
 type cases [][2]string
 
 func (all cases) check(t *testing.T, r repo.API, at string) {
@@ -44,7 +45,7 @@ func (all cases) check(t *testing.T, r repo.API, at string) {
 	}
 }
 
-// load makes tables of files whose first column is the key.
+// load imports tables from CSV texts, keyed by table name. The first column of each is its key.
 func load(t testing.TB, r repo.API, tables map[string]string) {
 	t.Helper()
 	for name, csv := range tables {
@@ -54,7 +55,8 @@ func load(t testing.TB, r repo.API, tables map[string]string) {
 	}
 }
 
-// TestDigitsThatAreNoNumbers has codes beside numbers, in columns that hold anything.
+// TestDigitsThatAreNoNumbers checks that texts that look like numbers, such as the postal code "02134", stay
+// texts in an untyped column that also holds numbers.
 func TestDigitsThatAreNoNumbers(t *testing.T) {
 	r := repotest.New(t)
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"a","fields":{"zip":"02134"}}`,
@@ -69,7 +71,8 @@ func TestDigitsThatAreNoNumbers(t *testing.T) {
 	}.check(t, r, "")
 }
 
-// TestTablesOfHistory names a table as SQL may, and one that there is not.
+// TestTablesOfHistory checks that the history functions ignore the case of a table's name, as SQL does, and
+// report a missing table.
 func TestTablesOfHistory(t *testing.T) {
 	r := repotest.New(t)
 	repotest.Apply(t, r, `{"op":"put","table":"stock","key":"a","fields":{"n":1}}`)
@@ -86,7 +89,7 @@ func TestTablesOfHistory(t *testing.T) {
 	cases{{"SELECT kind FROM aergo_diff('STOCK')", `"removed"`}}.check(t, r, "")
 }
 
-// TestScriptsAreBounded asks with as much as a script may have, and with a byte more.
+// TestScriptsAreBounded runs a script of the maximum size, and one that is a byte longer.
 func TestScriptsAreBounded(t *testing.T) {
 	r := repotest.New(t)
 	longest := "SELECT 1" + strings.Repeat(" ", repo.MaxQueryBytes-len("SELECT 1"))
@@ -235,7 +238,8 @@ func TestRevisionsAndFields(t *testing.T) {
 	cases{{"SELECT sum(n), count(*) FROM t", "3.5|2"}, {"SELECT max(height) FROM aergo_log", "1"}}.check(t, r, "v1")
 }
 
-// TestLargeTables has a value that is stored by itself, and more columns than SQLite takes.
+// TestLargeTables queries a table with a long value, which is stored outside its row, and a table with more
+// columns than SQLite supports.
 func TestLargeTables(t *testing.T) {
 	r := repotest.New(t)
 	names, cells := []string{"id"}, []string{"1"}
@@ -257,7 +261,7 @@ func TestLargeTables(t *testing.T) {
 	}.check(t, r, "")
 }
 
-// TestColumnsThatChange has columns that got another name, and went, since rows were written.
+// TestColumnsThatChange queries rows that were written before one column was renamed and another dropped.
 func TestColumnsThatChange(t *testing.T) {
 	r := repotest.New(t)
 	load(t, r, map[string]string{"p": "id,price,note\n1,1.10,a\n2,2.20,b\n"})
@@ -276,7 +280,8 @@ func TestColumnsThatChange(t *testing.T) {
 	}.check(t, r, "")
 }
 
-// TestGroups groups rows by texts, of which some are missing, empty, alike or numbers.
+// TestGroups groups rows by a text column with missing and empty values, values that differ only in case, and
+// a value that looks like a number.
 func TestGroups(t *testing.T) {
 	r := repotest.New(t)
 	load(t, r, map[string]string{

@@ -14,18 +14,18 @@ import (
 	"aergo/repo"
 )
 
-// shop writes rows and questions for a table with a column of each type. Values come often enough to be
-// found.
+// shop generates random rows and queries for a table with a column of each type. It draws values from small
+// ranges, so that conditions often match.
 type shop struct {
 	*rand.Rand
-	odd bool // some values are exceptions
+	withExceptions bool // whether some values do not fit their column's type
 }
 
 var shopColumns = []string{"part", "n", "price", "name", "day", "at", "paid", "anything", "code"}
 
 func (s shop) oneOf(all ...string) string { return all[s.IntN(len(all))] }
 
-// literal returns a value that a column may have.
+// literal returns a random SQL literal of the column's type.
 func (s shop) literal(column string) string {
 	switch column {
 	case "id", "n":
@@ -34,7 +34,7 @@ func (s shop) literal(column string) string {
 		return fmt.Sprint(s.IntN(3))
 	case "price":
 		return fmt.Sprint(s.oneOf("", "", "-"), s.IntN(12), s.oneOf("", ".0", ".1", ".10", ".05", "00000000000000000000.5"))
-	case "name": // some agree in more bytes than an entry has
+	case "name": // some names share a prefix longer than an index entry
 		return fmt.Sprint("'", s.oneOf("", "a", "A", "é", "0", strings.Repeat("x", 140)), s.oneOf("", "1", "10", "2", "b", " "), "'")
 	case "day":
 		return fmt.Sprintf("'2024-%02d-%02d'", 1+s.IntN(3), 1+s.IntN(20))
@@ -52,7 +52,7 @@ func (s shop) value(column string) string {
 	switch {
 	case column != "part" && s.IntN(10) == 0:
 		return "NULL"
-	case s.odd && (column == "price" || column == "n" || column == "day") && s.IntN(60) == 0:
+	case s.withExceptions && (column == "price" || column == "n" || column == "day") && s.IntN(60) == 0:
 		return s.oneOf("'n/a'", "'soon'")
 	}
 	return strings.Replace(s.literal(column), "000000000000000000000", "100000000000000000000", 1)
@@ -70,8 +70,8 @@ func (s shop) insert(table string, from, to int) string {
 	return "INSERT INTO " + table + " (id, " + strings.Join(shopColumns, ", ") + ") VALUES " + strings.Join(rows, ", ") + ";"
 }
 
-// create makes the tables t and u. The types of some columns are found in a file, so that they take
-// exceptions.
+// create creates the tables t and u in each repository. The types of the first columns are inferred from a
+// CSV file, so that these columns accept exceptions.
 func (s shop) create(t *testing.T, rows int, all ...repo.API) {
 	script := ""
 	for _, table := range []string{"t", "u"} {
@@ -133,8 +133,9 @@ func (s shop) aggregates() string {
 	return strings.Join(all, ", ")
 }
 
-// question returns a query in which $t stands for the table t, and whether the order of its rows is settled.
-func (s shop) question() (sql string, isOrdered bool) {
+// query returns a random query in which $t stands for the table t, and reports whether the order of its rows
+// is determined.
+func (s shop) query() (sql string, isOrdered bool) {
 	by := s.oneOf("t.name", "t.price", "t.part", "t.paid", "t.at", "t.anything", "substr(t.day, 1, 7)", "t.part, t.n")
 	on := s.oneOf("n", "price", "name", "day", "at", "anything", "code")
 	join := s.oneOf("u JOIN $t", "u LEFT JOIN $t", "$t LEFT JOIN u") + " ON t." + on + " = u." + s.oneOf(on, on, on, "anything", "id")
@@ -162,19 +163,20 @@ func sortedLines(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// withIndexes returns a repository that has a place for indexes.
-func withIndexes(t testing.TB) (r *repo.Repo, derived string) {
+// newIndexedRepo returns a repository that can store indexes, and the folder that holds them.
+func newIndexedRepo(t testing.TB) (r *repo.Repo, derived string) {
 	opts := repotest.Options(t)
 	opts.DerivedPath = t.TempDir()
 	return repotest.Init(t, faultfs.New(), opts), opts.DerivedPath
 }
 
-// TestAllWaysOfReadingAgree asks two repositories with the same history, one of which has indexes. Both have
-// to answer as SQLite does when it gets every row by itself.
+// TestAllWaysOfReadingAgree runs random queries on two repositories with the same history, only one of which
+// has indexes. Both must give the same answer as SQLite does when it scans all rows without any optimization
+// by aergo.
 func TestAllWaysOfReadingAgree(t *testing.T) {
 	for _, odd := range []bool{false, true} {
 		s := shop{random.New(t), odd}
-		indexed, _ := withIndexes(t)
+		indexed, _ := newIndexedRepo(t)
 		plain := repotest.New(t)
 		const rows = 280
 		s.create(t, rows, indexed, plain)
@@ -211,14 +213,14 @@ func TestAllWaysOfReadingAgree(t *testing.T) {
 				if i > 1 {
 					at = s.oneOf("", "", "side", "HEAD~1")
 				}
-				sql, isOrdered := s.question()
-				compareWays(t, indexed, plain, at, sql, isOrdered)
+				sql, isOrdered := s.query()
+				compareAccessPaths(t, indexed, plain, at, sql, isOrdered)
 			}
 		}
 	}
 }
 
-func compareWays(t *testing.T, indexed, plain *repo.Repo, at, sql string, isOrdered bool) {
+func compareAccessPaths(t *testing.T, indexed, plain *repo.Repo, at, sql string, isOrdered bool) {
 	t.Helper()
 	ask := func(r *repo.Repo, table string) string {
 		got := answer(t, r, at, strings.ReplaceAll(sql, "$t", table))

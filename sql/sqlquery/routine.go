@@ -18,12 +18,12 @@ import (
 	"aergo/table"
 )
 
-// This file calls read-only functions of contracts for queries, on the state that the query reads.
+// This file lets queries call read-only contract functions, on the state that the query reads.
 //
-// A query has no caller, so its answer is the same for everybody. It keeps no effects of a call,
-// and limits the calls of one statement to a budget of steps.
+// Such a call has no caller identity, so its result is the same for every user. Its effects are discarded,
+// and the calls of one statement share a budget of steps.
 
-// StatementSteps is the usual budget of a statement.
+// StatementSteps is the default step budget of a statement.
 const StatementSteps = 1_000_000_000
 
 // ErrStepBudget says that the calls of a statement have used up its steps.
@@ -34,16 +34,16 @@ type CallError struct{ Words, Help string }
 
 func (r *CallError) Error() string { return r.Words }
 
-// Contracts are the contracts of a state.
+// Contracts provides the contracts of one state.
 type Contracts struct {
 	ctx     context.Context
 	repo    *plumbing.Repository
 	state   query.Snapshot
-	runtime *vm.Runtime // nil where contracts are not known
+	runtime *vm.Runtime // nil if this repository cannot run contracts
 	view    *branch.Overlay
 }
 
-// ContractsAt returns the contracts at a revision. ctx bounds all that is done with them.
+// ContractsAt returns the contracts at a revision. ctx applies to all later use of the result.
 func ContractsAt(ctx context.Context, reader *query.Reader, revision string) (*Contracts, error) {
 	state, err := reader.State(ctx, revision)
 	if err != nil {
@@ -62,10 +62,10 @@ type ContractFunction struct {
 	*lang.Function
 	Contract string
 
-	in *Contracts
+	contracts *Contracts
 }
 
-// All returns the functions that a query may call, by the names of their contracts.
+// All returns the functions that a query may call, ordered by contract name.
 func (c *Contracts) All() (all []ContractFunction, err error) {
 	names, err := c.names()
 	if err != nil {
@@ -90,7 +90,7 @@ func (c *Contracts) All() (all []ContractFunction, err error) {
 	return all, nil
 }
 
-// names returns those of the rows that may be contracts.
+// names returns the keys of the contract table, which are the possible names of contracts.
 func (c *Contracts) names() (names []string, err error) {
 	if c.runtime == nil {
 		return nil, nil
@@ -104,7 +104,7 @@ func (c *Contracts) names() (names []string, err error) {
 	return names, rows.Err()
 }
 
-// Find returns a function, ignoring the case of the names. The error is a *Refusal if queries cannot call
+// Find returns a function, ignoring the case of the names. The error is a *CallError if queries cannot call
 // it.
 func (c *Contracts) Find(contract, name string) (ContractFunction, error) {
 	if err := c.repo.CheckCanExecute(); err != nil {
@@ -137,7 +137,7 @@ func (c *Contracts) Find(contract, name string) (ContractFunction, error) {
 		return ContractFunction{}, &CallError{fmt.Sprintf("contract %s has no function %s that others may call", found.Name, name), list}
 	}
 
-	f := ContractFunction{Function: found.Functions[at], Contract: found.Name, in: c}
+	f := ContractFunction{Function: found.Functions[at], Contract: found.Name, contracts: c}
 	reach, err := c.runtime.Reach(c.view, &vm.Call{Contract: f.Contract, Function: f.Name})
 	if err == nil && (len(reach.Writes) > 0 || reach.Emits || f.Upgrade) {
 		err = f.refuseWriting()
@@ -145,7 +145,7 @@ func (c *Contracts) Find(contract, name string) (ContractFunction, error) {
 	return f, err
 }
 
-// indexFold returns the position of a name, or else of one that differs in its capitals, or -1.
+// indexFold returns the index of name in names, falling back to a case-insensitive match, or -1.
 func indexFold(name string, names []string) int {
 	if at := slices.Index(names, name); at >= 0 {
 		return at
@@ -165,7 +165,7 @@ func (f ContractFunction) refuseWriting() error {
 // Call calls the function with encoded arguments, and subtracts its steps from leftSteps. The error wraps
 // edit.ErrRefused if the function refuses, and is a *CallError if it turns out to write.
 func (f ContractFunction) Call(args [][]byte, leftSteps *int64) ([]byte, error) {
-	c := f.in
+	c := f.contracts
 	if err := c.ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -175,7 +175,7 @@ func (f ContractFunction) Call(args [][]byte, leftSteps *int64) ([]byte, error) 
 	if err != nil {
 		return nil, err
 	}
-	if len(out.Changes)+len(out.Events) > 0 { // by a contract that only its arguments name
+	if len(out.Changes)+len(out.Events) > 0 { // through a contract that only the arguments name
 		return nil, f.refuseWriting()
 	}
 	if *leftSteps -= int64(out.Steps); *leftSteps < 0 {

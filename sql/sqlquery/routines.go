@@ -13,7 +13,8 @@ import (
 	"aergo/table/value"
 )
 
-// Routine implements dialect.Catalogue. The number that it gives serves one attempt at an answer.
+// Routine implements dialect.Catalogue. The Number field of the result identifies the function only during
+// the current attempt at a query.
 func (s *Session) Routine(contract, name, revision string) (dialect.Routine, error) {
 	contracts, err := ContractsAt(s.ctx, s.reader, s.revision(revision))
 	if err != nil {
@@ -26,7 +27,7 @@ func (s *Session) Routine(contract, name, revision string) (dialect.Routine, err
 
 	out := dialect.Routine{Number: len(s.routines), Result: KindOf(typeByName(f.Returns))}
 	if out.Result == dialect.Integer {
-		out.Result = dialect.Number // those of contracts have any length
+		out.Result = dialect.Number // integers in contracts are unbounded
 	}
 	for _, p := range f.Parameters {
 		out.Parameters = append(out.Parameters, KindOf(typeByName(p.Type)))
@@ -43,7 +44,7 @@ func callErrorWithHint(err error) error {
 	return err
 }
 
-// typeByName returns the type that a contract names, and any if it names none.
+// typeByName returns the value type with the given name, or TypeAny if the name is not that of a type.
 func typeByName(name string) value.Type {
 	if typ, err := value.ParseType(name); err == nil {
 		return typ
@@ -51,7 +52,7 @@ func typeByName(name string) value.Type {
 	return value.TypeAny
 }
 
-// callRoutine is dialect.RoutineFunction.
+// callRoutine implements dialect.RoutineFunction.
 func (s *Session) callRoutine(to sqlite3.Context, args ...sqlite3.Value) {
 	f := s.routines[args[0].Int()]
 	values := make([][]byte, len(f.Parameters))
@@ -83,8 +84,8 @@ func (s *Session) callRoutine(to sqlite3.Context, args ...sqlite3.Value) {
 	as.setResult(to, answer, new([]byte))
 }
 
-// argumentOf encodes a value for a parameter of a type. A value that cannot be converted is left for the
-// function to refuse.
+// argumentOf encodes a value for a parameter of the given type. A value that cannot be converted is passed on
+// for the function to reject.
 func argumentOf(v sqlite3.Value, kind dialect.Kind, typ value.Type) []byte {
 	var enc []byte
 	switch v.Type() {
@@ -110,7 +111,7 @@ func argumentOf(v sqlite3.Value, kind dialect.Kind, typ value.Type) []byte {
 	return enc
 }
 
-// routineRows gives the rows of aergo_functions.
+// routineRows yields the rows of aergo_functions.
 func (s *Session) routineRows(arguments []string, yield func(...any) error) error {
 	contracts, err := ContractsAt(s.ctx, s.reader, s.revision(arguments[0]))
 	if err != nil {
@@ -122,7 +123,7 @@ func (s *Session) routineRows(arguments []string, yield func(...any) error) erro
 		for _, p := range f.Parameters {
 			parameters = append(parameters, [2]string{p.Name, p.Type})
 		}
-		list, _ := json.Marshal(parameters) // texts do not fail
+		list, _ := json.Marshal(parameters) // marshaling strings cannot fail
 		if err := yield(f.Contract, f.Name, string(list), cmp.Or(f.Returns, value.TypeAny.String()), f.Comment); err != nil {
 			return err
 		}

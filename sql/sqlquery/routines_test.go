@@ -54,7 +54,7 @@ func TestFunctionsOfContracts(t *testing.T) {
 	cases{{"SELECT bank.balanceOf('bo')", "9"}}.check(t, r, "HEAD")
 }
 
-// readOnlyRepo is a repository of which only tables and contracts are read.
+// readOnlyRepo is a Source that supports only reading tables and contracts.
 type readOnlyRepo struct {
 	sqlquery.Source
 	r *repo.Repo

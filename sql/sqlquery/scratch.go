@@ -7,21 +7,20 @@ import (
 	"github.com/ncruces/go-sqlite3/vfs"
 )
 
-// scratchVFS is where SQLite puts what it sorts and groups: files that are in memory and have no names. It is
-// a vfs.VFS.
+// scratchVFS is a vfs.VFS of unnamed in-memory files, which SQLite uses for sorting and grouping.
 //
-// SQLite sorts many small pieces, which fit a processor's cache, faster than one large one. It does so only
-// if it may write them to files.
+// SQLite sorts many small runs, which fit a processor's cache, faster than one large run. It does so only if
+// it may write the runs to files.
 type scratchVFS struct{ leftBytes int64 }
 
 const scratchPieceBytes = 64 << 10
 
-// Open implements vfs.VFS. Only files without a name are there.
+// Open implements vfs.VFS. Only unnamed files can be opened.
 func (s *scratchVFS) Open(name string, flags vfs.OpenFlag) (vfs.File, vfs.OpenFlag, error) {
 	if name != "" {
 		return nil, flags, sqlite3.CANTOPEN
 	}
-	return &scratchFile{from: s}, flags | vfs.OPEN_MEMORY, nil
+	return &scratchFile{owner: s}, flags | vfs.OPEN_MEMORY, nil
 }
 
 // Delete implements vfs.VFS.
@@ -33,9 +32,9 @@ func (s *scratchVFS) Access(string, vfs.AccessFlag) (bool, error) { return false
 // FullPathname implements vfs.VFS.
 func (s *scratchVFS) FullPathname(name string) (string, error) { return name, nil }
 
-// scratchFile is a file of SQLite's. Nobody else can open it, so that there is nothing to lock.
+// scratchFile is a temporary file of SQLite. It cannot be opened a second time, so it needs no locks.
 type scratchFile struct {
-	from   *scratchVFS
+	owner  *scratchVFS
 	pieces [][]byte
 	size   int64
 }
@@ -73,17 +72,17 @@ func (f *scratchFile) WriteAt(b []byte, offset int64) (n int, err error) {
 	return n, nil
 }
 
-// Truncate implements vfs.File. It makes a file longer, too.
+// Truncate implements vfs.File. It can also extend the file.
 func (f *scratchFile) Truncate(size int64) error {
 	pieces := int((size + scratchPieceBytes - 1) / scratchPieceBytes)
 	for len(f.pieces) < pieces {
-		if f.from.leftBytes < scratchPieceBytes {
+		if f.owner.leftBytes < scratchPieceBytes {
 			return sqlite3.FULL
 		}
-		f.from.leftBytes -= scratchPieceBytes
+		f.owner.leftBytes -= scratchPieceBytes
 		f.pieces = append(f.pieces, make([]byte, scratchPieceBytes))
 	}
-	f.from.leftBytes += int64(len(f.pieces)-pieces) * scratchPieceBytes
+	f.owner.leftBytes += int64(len(f.pieces)-pieces) * scratchPieceBytes
 	clear(f.pieces[pieces:])
 	f.pieces = f.pieces[:pieces]
 	if within := size % scratchPieceBytes; size < f.size && within > 0 {

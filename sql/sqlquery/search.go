@@ -17,8 +17,8 @@ func (c *rowsCursor) Filter(number int, _ string, args ...sqlite3.Value) error {
 	s := c.table.session
 	err := c.search(s.plans[number], args)
 	if errors.Is(err, columnar.ErrNoSummary) {
-		s.again, s.rowByRow[c.table.ref.name] = true, true
-		return errAgain
+		s.needsRetry, s.rowByRow[c.table.ref.name] = true, true
+		return errRetry
 	}
 	if err != nil {
 		return s.fail(err)
@@ -32,7 +32,7 @@ func (c *rowsCursor) search(p *plan, args []sqlite3.Value) error {
 		c.plan, c.reader, c.revision = p, nil, nil
 	}
 	if slices.ContainsFunc(p.keyed, isNullIn(args)) || slices.ContainsFunc(p.filters, isNullIn(args)) {
-		return nil // nothing equals it
+		return nil // no row matches a comparison with NULL
 	}
 	if ok, err := c.open(args); !ok {
 		return err
@@ -63,16 +63,16 @@ func (c *rowsCursor) search(p *plan, args []sqlite3.Value) error {
 	return c.startBatch(all)
 }
 
-// isNullIn returns a function that says whether the value of a term is NULL in a search.
+// isNullIn returns a function that reports whether the value of a term is NULL in a search.
 func isNullIn(args []sqlite3.Value) func(term) bool {
-	return func(k term) bool { return !k.isGiven() && !k.isList && args[k.argument].Type() == sqlite3.NULL }
+	return func(k term) bool { return !k.isLiteral() && !k.isList && args[k.argument].Type() == sqlite3.NULL }
 }
 
 // readRemaining returns the reader's remaining rows, or their groups if the table returns groups, and false
 // if they exceed maxBytes.
 func (c *rowsCursor) readRemaining(maxBytes int) (*columnar.Batch, bool, error) {
 	if p := c.plan; p.measures != nil {
-		all, err := c.reader.Summary(p.kept, p.measures, maxBytes)
+		all, err := c.reader.Summary(p.groupFields, p.measures, maxBytes)
 		return all, true, err
 	}
 	return c.reader.All(maxBytes)
@@ -82,7 +82,7 @@ func (c *rowsCursor) readRemaining(maxBytes int) (*columnar.Batch, bool, error) 
 func (c *rowsCursor) start(filters []term, args []sqlite3.Value) error {
 	p := c.plan
 	var where []columnar.Condition
-	var known []term // the terms of these conditions; their arguments are their positions there
+	var known []term // the term of each condition; argument is its index in where
 	for _, k := range filters {
 		condition, ok, err := k.condition(&c.table.columns[k.column], args)
 		if err != nil {
@@ -109,7 +109,7 @@ func (c *rowsCursor) start(filters []term, args []sqlite3.Value) error {
 		c.reader.Range(from, to, p.backwards, where)
 		return nil
 	}
-	if err := c.table.rows.CheckQuotes(c.table.session.ctx, from, to); err != nil { // an index has only the quoted rows
+	if err := c.table.rows.CheckQuotes(c.table.session.ctx, from, to); err != nil { // an index covers only the quoted rows
 		return err
 	}
 
@@ -121,12 +121,13 @@ func (c *rowsCursor) start(filters []term, args []sqlite3.Value) error {
 	return nil
 }
 
-// keyRange returns the encoded keys from <= key < to that a search is about, or in from the only one.
+// keyRange returns the range of encoded keys, from <= key < to, that a search covers. If isPoint is true,
+// from is the only key.
 func (c *rowsCursor) keyRange(args []sqlite3.Value) (from, to []byte, isPoint bool) {
 	t := c.table
 	prefix, fixed := c.prefix[:0], 0
 	for _, k := range c.plan.keyed {
-		part, ok := t.columns[k.column].component(k.operand(args))
+		part, ok := t.columns[k.column].keyComponent(k.operand(args))
 		if !ok {
 			break
 		}
@@ -153,24 +154,24 @@ func (c *rowsCursor) keyRange(args []sqlite3.Value) (from, to []byte, isPoint bo
 	return from, to, false
 }
 
-// A row that an index has found costs as much as indexedRowWork rows that are read sequentially: it lies in a
-// frame of its own. So where an index finds many, the table is read instead.
+// A row found through an index costs as much as indexedRowWork rows read sequentially, because a whole frame
+// of stored data must be read for that one row. So if an index finds many rows, the table is scanned instead.
 const (
 	indexedRowWork = 256
 	fewIndexedRows = 64
 )
 
-// searchIndex returns the keys of the rows that may satisfy some conditions, and false if the table is to be
-// read.
+// searchIndex uses an index to return the keys of the rows that may satisfy the conditions. ok is false if
+// the table must be scanned instead.
 func (c *rowsCursor) searchIndex(terms []term, where []columnar.Condition) (tuples [][]byte, ok bool, err error) {
 	p, t := c.plan, c.table
-	if t.only != nil {
-		if tuples, ok, err = t.only(); ok || err != nil {
+	if t.candidateKeys != nil {
+		if tuples, ok, err = t.candidateKeys(); ok || err != nil {
 			p.work += uint64(1+len(tuples)) * indexedRowWork
 			return slices.Clone(tuples), ok, err
 		}
 	}
-	if p.index == nil || p.isUnindexed {
+	if p.index == nil || p.indexUnavailable {
 		return nil, false, nil
 	}
 	terms, _ = prefixTerms(terms, t.columnIndexes(p.index.Columns))
@@ -195,7 +196,7 @@ func (c *rowsCursor) searchIndex(terms []term, where []columnar.Condition) (tupl
 	}
 	tuples, ok, err = p.lookup.Find(t.session.ctx, search, int(fewIndexedRows+t.count/indexedRowWork))
 	if errors.Is(err, index.ErrUnavailable) {
-		p.isUnindexed = true
+		p.indexUnavailable = true
 		return nil, false, t.session.ctx.Err()
 	}
 	p.work += uint64(1+len(tuples)) * indexedRowWork

@@ -17,75 +17,77 @@ import (
 	"aergo/table/value"
 )
 
-// limits bound what a script may take.
+// limits bounds the resources that a script may use.
 type limits struct {
-	memoryBytes int64  // for SQLite, and as much again for what it sorts and groups
-	valueBytes  int    // of a value or a row on its way through SQLite
-	steps       int64  // of the functions of contracts in a statement; 0 for the usual ones
+	memoryBytes int64  // for SQLite, with the same amount again for sorting and grouping
+	valueBytes  int    // the maximum size of a value or a row in SQLite
+	steps       int64  // the step budget for contract functions per statement; 0 for the default
 	minJoinRows uint64 // replaces minBatchJoinRows unless it is 0
 }
 
 const (
 	memoryBytes = 512 << 20
 	valueBytes  = value.MaxLongBytes + 1<<10
-	maxColumns  = 1_900 // of a table in SQLite, which takes 2,000
+	maxColumns  = 1_900 // per virtual table; SQLite's limit is 2,000
 )
 
-// limitsOf returns the usual limits for a memory bound.
+// limitsOf returns the default limits for the given memory limit.
 func limitsOf(memoryBytes int64) limits {
 	return limits{memoryBytes: memoryBytes, valueBytes: min(valueBytes, int(memoryBytes))}
 }
 
-// Session answers queries one at a time, about a state that may change between them. It is an SQLite that
-// knows the tables of a repository, and implements dialect.Catalogue. It is for one goroutine.
+// Session answers queries one at a time, on a state that may change between them. It wraps an SQLite
+// connection in which the repository's tables are declared, and implements dialect.Catalogue. It is not safe
+// for concurrent use.
 type Session struct {
-	// ReportsStale makes ReportLeftOut report stale results of formulas and unproven reads too.
+	// ReportsStale makes ReportLeftOut also report out-of-date formula results, and reads of another ledger's
+	// tables that lack a proof.
 	ReportsStale bool
 
 	limits
-	ctx    context.Context
-	source Source
-	at     string
-	reader *query.Reader
-	quotes *query.QuoteLog
-	conn   *sqlite3.Conn
-	files  string // names its scratch
+	ctx     context.Context
+	source  Source
+	at      string
+	reader  *query.Reader
+	quotes  *query.QuoteLog
+	conn    *sqlite3.Conn
+	vfsName string // the name of the session's scratchVFS
 
 	tables    map[tableRef]*rowsTable
-	modules   map[string]*rowsTable     // by the names that SQLite knows them by
-	histories map[string]*dialect.Table // those that SQLite knows
+	modules   map[string]*rowsTable     // the tables, by their names in SQLite
+	histories map[string]*dialect.Table // the history tables declared to SQLite
 
-	wide    bool               // integers may have more than 64 bits
-	words   map[string]bool    // names in the script, in lower case
-	misfits map[string]bool    // tables with such, or with other values that do not fit their columns
-	odd     []*exceptionColumn // columns with exceptions
-	read    []columnsRead      // by the statement at hand
-	again   bool               // an attempt has found out one of these
-	failed  error              // of ours, below SQLite
+	bigIntegers      bool            // integers may have more than 64 bits
+	words            map[string]bool // names in the script, in lower case
+	misfits          map[string]bool // the tables and keys with values that do not fit their column's type
+	exceptionColumns []*exceptionColumn
+	read             []columnsRead // the columns that the current statement has read
+	needsRetry       bool          // the attempt has found an assumption to be false
+	failed           error         // the first error that a callback returned to SQLite
 
 	indexes         index.Finder
-	rowByRow        map[string]bool // tables whose rows the statement at hand cannot have added up
-	avoidsBatchJoin bool            // the statement at hand has met an irregular value in a batch join
+	rowByRow        map[string]bool // the tables that the current statement cannot aggregate in advance
+	avoidsBatchJoin bool            // the current statement found an irregular value in a batch join
 	attempt
 }
 
-// attempt is what one attempt at an answer has.
+// attempt is the state of one attempt at a query.
 type attempt struct {
 	query       *dialect.Query
-	narrowed    int                  // tables that Narrow has made
-	plans       []*plan              // by the numbers that SQLite knows them by
-	cursors     map[*rowsCursor]bool // that are open
+	narrowed    int                  // the number of tables that Narrow has made
+	plans       []*plan              // indexed by the IdxNum given to SQLite
+	cursors     map[*rowsCursor]bool // the open cursors
 	hashBytes   int
 	medianBytes int64
-	routines    []ContractFunction // by their numbers
-	leftSteps   int64              // for these
+	routines    []ContractFunction // indexed by dialect.Routine.Number
+	leftSteps   int64              // the remaining step budget for routines
 }
 
 func (l limits) newAttempt() attempt {
 	return attempt{cursors: map[*rowsCursor]bool{}, leftSteps: l.steps}
 }
 
-// endAttempt frees what an attempt holds, even if SQLite has crashed during it.
+// endAttempt frees the resources of an attempt, even if SQLite crashed during it.
 func (s *Session) endAttempt() {
 	for c := range s.cursors {
 		c.stop()
@@ -96,23 +98,24 @@ func (s *Session) endAttempt() {
 // tableRef is a table as a statement names it.
 type tableRef struct {
 	name, revision string
-	each           bool
+	revisionVaries bool
 }
 
-// NewSession returns a session for a script that has these names, in lower case. ctx bounds all of it.
+// NewSession returns a session for a script in which the given lower-case names occur. ctx applies to the
+// whole session.
 func NewSession(ctx context.Context, source Source, names map[string]bool) *Session {
 	return newSession(ctx, limitsOf(memoryBytes), source, "", names)
 }
 
-func newSession(ctx context.Context, most limits, source Source, at string, names map[string]bool) *Session {
-	most.steps = cmp.Or(most.steps, StatementSteps)
-	most.minJoinRows = cmp.Or(most.minJoinRows, minBatchJoinRows)
+func newSession(ctx context.Context, lim limits, source Source, at string, names map[string]bool) *Session {
+	lim.steps = cmp.Or(lim.steps, StatementSteps)
+	lim.minJoinRows = cmp.Or(lim.minJoinRows, minBatchJoinRows)
 	ctx, quotes := query.WithQuoteLog(ctx)
 	return &Session{
-		ctx: ctx, limits: most, source: source, at: at, reader: source.Reader(), quotes: quotes,
+		ctx: ctx, limits: lim, source: source, at: at, reader: source.Reader(), quotes: quotes,
 		tables: map[tableRef]*rowsTable{}, modules: map[string]*rowsTable{},
 		histories: map[string]*dialect.Table{}, words: names, misfits: map[string]bool{}, rowByRow: map[string]bool{},
-		attempt: most.newAttempt(),
+		attempt: lim.newAttempt(),
 	}
 }
 
@@ -120,9 +123,9 @@ func (s *Session) open() error {
 	if s.conn != nil {
 		return nil
 	}
-	s.files = fmt.Sprintf("query-%p", s)
-	vfs.Register(s.files, &scratchVFS{leftBytes: s.memoryBytes})
-	conn, err := sqlite3.OpenContext(sqlite3.WithMaxMemory(s.ctx, s.memoryBytes), "file:query?mode=memory&vfs="+s.files)
+	s.vfsName = fmt.Sprintf("query-%p", s)
+	vfs.Register(s.vfsName, &scratchVFS{leftBytes: s.memoryBytes})
+	conn, err := sqlite3.OpenContext(sqlite3.WithMaxMemory(s.ctx, s.memoryBytes), "file:query?mode=memory&vfs="+s.vfsName)
 	if err != nil {
 		return err
 	}
@@ -134,7 +137,7 @@ func (s *Session) open() error {
 	for _, c := range []struct {
 		option sqlite3.DBConfig
 		on     bool
-	}{{sqlite3.DBCONFIG_DEFENSIVE, true}, {sqlite3.DBCONFIG_DQS_DML, false}} { // "x" is a name, and never a text
+	}{{sqlite3.DBCONFIG_DEFENSIVE, true}, {sqlite3.DBCONFIG_DQS_DML, false}} { // "x" is always a name, never a string
 		if err == nil {
 			_, err = conn.Config(c.option, c.on)
 		}
@@ -151,16 +154,16 @@ func (s *Session) open() error {
 
 // Close ends the session.
 func (s *Session) Close() {
-	vfs.Unregister(s.files)
+	vfs.Unregister(s.vfsName)
 	s.indexes.Close()
 	if s.conn == nil {
 		return
 	}
-	defer func() { _ = recover() }() // it may be out of memory for that, too
+	defer func() { _ = recover() }() // closing may run out of memory too
 	_ = s.conn.Close()
 }
 
-// authorise lets a statement read what it is shown, and do nothing else.
+// authorise lets a statement read the declared tables and call functions, and denies everything else.
 func authorise(action sqlite3.AuthorizerActionCode, name, function, _, _ string) sqlite3.AuthorizerReturnCode {
 	switch action {
 	case sqlite3.AUTH_SELECT, sqlite3.AUTH_RECURSIVE:
@@ -177,7 +180,7 @@ func authorise(action sqlite3.AuthorizerActionCode, name, function, _, _ string)
 	return sqlite3.AUTH_DENY
 }
 
-// fail records an error of ours, since SQLite keeps only its text.
+// fail records an error that a callback returns to SQLite, which would keep only its text. It returns err.
 func (s *Session) fail(err error) error {
 	if s.failed == nil {
 		s.failed = err
@@ -187,10 +190,10 @@ func (s *Session) fail(err error) error {
 
 // retryWithInferredTypes ends an attempt, and makes the next one derive the types of a table's columns from
 // their values.
-func (s *Session) retryWithInferredTypes(what string) error {
-	s.again, s.wide, s.misfits[what] = true, true, true
+func (s *Session) retryWithInferredTypes(name string) error {
+	s.needsRetry, s.bigIntegers, s.misfits[name] = true, true, true
 	clear(s.tables)
-	return errAgain
+	return errRetry
 }
 
 // Table implements dialect.Catalogue.
@@ -211,7 +214,7 @@ func (s *Session) Table(name, revision string, each bool) (*dialect.Table, error
 	return t.describe(), s.declare(t)
 }
 
-// declare makes a table known to SQLite, instead of one that had its name.
+// declare registers a table with SQLite, replacing any table with the same module name.
 func (s *Session) declare(t *rowsTable) error {
 	connect := func(db *sqlite3.Conn, _, _, _ string, _ ...string) (*rowsTable, error) {
 		return t, db.DeclareVTab(t.declaration())
@@ -227,7 +230,7 @@ func (s *Session) Function(name string) (*dialect.Table, error) {
 	if t := s.histories[name]; t != nil {
 		return t, nil
 	}
-	for _, h := range s.allHistories() {
+	for _, h := range s.historyTables() {
 		if h.name == name {
 			err := s.declareHistory(h)
 			return s.histories[name], err
@@ -248,7 +251,7 @@ func (s *Session) declareHistory(h *historyTable) error {
 	return err
 }
 
-// jsonTable describes SQLite's tables of the elements of JSON.
+// jsonTable describes SQLite's table-valued functions json_each and json_tree.
 func jsonTable(name string) *dialect.Table {
 	t := &dialect.Table{Name: name, Takes: true}
 	for _, c := range [...]string{"key", "value", "type", "atom", "id", "parent", "fullkey", "path"} {
@@ -260,7 +263,7 @@ func jsonTable(name string) *dialect.Table {
 // Count implements dialect.Catalogue.
 func (s *Session) Count(described *dialect.Table, all []dialect.Condition) (n uint64, known bool, err error) {
 	t := s.modules[described.Name]
-	if t == nil || t.ref.each {
+	if t == nil || t.ref.revisionVaries {
 		return 0, false, nil
 	}
 	from, to, known := t.keysOf(all)

@@ -5,25 +5,25 @@ import (
 	"time"
 )
 
-// SessionCache keeps an SQLite from one short session for the next, since starting one takes longer than
-// finding a row. No data is carried over. The zero SessionCache is ready to use. It is for one goroutine,
-// whose sessions may overlap.
-type SessionCache struct{ kept *Session }
+// SessionCache reuses an SQLite connection from one short session for the next, because starting SQLite takes
+// longer than finding a row. No data is carried over. The zero SessionCache is ready to use. It is not safe
+// for concurrent use, but the sessions of one goroutine may overlap.
+type SessionCache struct{ idle *Session }
 
-// briefly is how long a session may last for its SQLite to be kept. SQLite never returns memory, but cannot
-// have taken much in that time.
-const briefly = 10 * time.Millisecond
+// maxReusableDuration is the longest that a session may last for its connection to be reused. SQLite never
+// releases memory, but cannot have allocated much in that time.
+const maxReusableDuration = 10 * time.Millisecond
 
-// Use calls fn with a session like those of NewSession. memoryBytes is as in View, and must be the same in
+// Use calls fn with a session, as created by NewSession. memoryBytes is as in View, and must be the same in
 // every call.
 func (p *SessionCache) Use(
 	ctx context.Context, source Source, names map[string]bool, memoryBytes int64, fn func(s *Session) error,
 ) (err error) {
 	s := newSession(ctx, limitsOf(memoryBytes), source, "", names)
-	if old := p.kept; old != nil {
-		s.conn, s.files = old.conn, old.files
-		*old = *s // at the address that SQLite's functions know
-		s, p.kept = old, nil
+	if old := p.idle; old != nil {
+		s.conn, s.vfsName = old.conn, old.vfsName
+		*old = *s // the functions registered with SQLite refer to this address
+		s, p.idle = old, nil
 		s.conn.SetInterrupt(ctx)
 	}
 
@@ -34,19 +34,19 @@ func (p *SessionCache) Use(
 			return
 		}
 		s.indexes.Close()
-		p.kept = s
+		p.idle = s
 	}()
 
 	began := time.Now()
 	err = fn(s)
-	keep = err == nil && p.kept == nil && s.conn != nil && time.Since(began) < briefly
+	keep = err == nil && p.idle == nil && s.conn != nil && time.Since(began) < maxReusableDuration
 	return err
 }
 
-// Close frees the SQLite that is kept.
+// Close closes the cached connection, if any.
 func (p *SessionCache) Close() {
-	if p.kept != nil {
-		p.kept.Close()
-		p.kept = nil
+	if p.idle != nil {
+		p.idle.Close()
+		p.idle = nil
 	}
 }

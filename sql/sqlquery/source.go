@@ -14,8 +14,8 @@ import (
 	"aergo/table/value"
 )
 
-// Source is what queries need from a repository. Revisions are written as in package repo; the empty one
-// includes pending changes.
+// Source is the part of a repository that queries need. Revisions are written as in package repo; the empty
+// revision includes uncommitted changes.
 type Source interface {
 	Reader() *query.Reader
 	Tables(ctx context.Context, at string) ([]query.Table, error)
@@ -27,13 +27,14 @@ type Source interface {
 	OpenCells(ctx context.Context, req explain.OpenCellsRequest, fn func(exchange.OpenCell) error) error
 	Branches(ctx context.Context) (all []ref.Branch, current ref.Name, err error)
 	Tags(ctx context.Context) ([]ref.Tag, error)
-	// PostgresView returns the rows that a view has by the rules of Postgres, or nil if it is invalid there.
+	// PostgresView returns the rows of a view as evaluated in Postgres' dialect, or nil if the view is not
+	// valid in that dialect.
 	PostgresView(ctx context.Context, req ViewRequest) (*Builtin, error)
 }
 
 // ViewRequest names a view to read.
 type ViewRequest struct {
-	Source         Source // of its tables, with the limits of the query that reads it
+	Source         Source // supplies the view's tables, with the limits of the query that reads it
 	Name, Revision string
 	MemoryBytes    int64
 }
@@ -44,34 +45,37 @@ const MaxBytes = dialect.MaxScriptBytes
 // Request is a script to answer.
 type Request struct {
 	SQL string // statements with semicolons between them
-	At  string // revision of the tables that state none; the empty one includes what is pending
-	// Params are the values of :id, $1 and ? in the script. Each has to be used.
+	At  string // the revision for tables without AS OF; empty includes uncommitted changes
+	// Params holds the values of :id, $1 and ? in the script. Every parameter must be used.
 	Params []param.Param `json:",omitempty"`
-	// LeftOut asks for a last row after each answer that has left out exceptions: see Row.LeftOut.
+	// LeftOut requests a final row after each result that has skipped values which do not fit their column's
+	// type; see Row.LeftOut.
 	LeftOut bool `json:",omitempty"`
-	// Stale, with LeftOut, also asks for that row if the answer has read stale results or unproven
-	// quotes: see Row.Stale and Row.Unproven.
+	// Stale, together with LeftOut, also requests that final row if the statement has read out-of-date
+	// formula results, or has read another ledger's tables without a proof; see Row.Stale and Row.Unproven.
 	Stale bool `json:",omitempty"`
 }
 
 // Column is a column of an answer.
 type Column struct {
 	Name string
-	Type value.Type // any if that is not known beforehand
+	Type value.Type // TypeAny if the type is not known in advance
 }
 
 // Row is a row of an answer. The first row of each statement has the columns and no values. A statement
 // that fails before its first result returns no row at all.
 type Row struct {
 	Columns []Column
-	Values  [][]byte // encoded (see table/value), null and records among them; valid until the next row
-	// LeftOut lists the exceptions that a statement has left out. Such a row has no values, and comes
-	// only if the request asks for it.
+	Values  [][]byte // encoded as in table/value, including null and records; valid until the next row
+	// LeftOut lists the values that a statement has skipped because they do not fit their column's type. A
+	// row with this field has no Values, and is sent only if the request asks for it.
 	LeftOut []table.Exceptions `json:",omitempty"`
-	// Stale lists, in the same row, the columns that the statement has read and that have stale results of
-	// formulas.
+	// Stale lists the columns that the statement has read and that hold out-of-date formula results. It is
+	// sent in the same row as LeftOut.
 	Stale []derived.Stale `json:",omitempty"`
-	// Unproven lists, in the same row, the quoted tables that the statement has read as no function could.
+	// Unproven lists the reads of tables quoted from another ledger whose results are not proven to match
+	// that ledger. A contract function could not have made these reads. It is sent in the same row as
+	// LeftOut.
 	Unproven []query.UnprovenRead `json:",omitempty"`
 }
 

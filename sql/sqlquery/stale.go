@@ -8,7 +8,7 @@ import (
 	"aergo/table/derived"
 )
 
-// columnsRead are the columns that a statement has read of a table at a revision.
+// columnsRead lists the columns that a statement has read from a table at a revision.
 type columnsRead struct {
 	table, revision string
 	names           []string
@@ -38,7 +38,7 @@ func (s *Session) findStale() (all []derived.Stale, err error) {
 	s.read = nil
 	for _, r := range read {
 		t, err := s.reader.Table(s.ctx, r.table, r.revision)
-		if errors.Is(err, query.ErrNoTable) { // the statement has dropped it
+		if errors.Is(err, query.ErrNoTable) { // the statement has dropped the table
 			continue
 		}
 		if err != nil {

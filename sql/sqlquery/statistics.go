@@ -10,7 +10,7 @@ import (
 	"aergo/table/decimal"
 )
 
-// registerStatistics gives SQLite the median, and the measures of how numbers spread.
+// registerStatistics registers the aggregates for the median, variance and standard deviation.
 func (s *Session) registerStatistics() error {
 	err := s.conn.CreateWindowFunction("num_median", 1, pure, func() sqlite3.AggregateFunction { return &median{session: s} })
 	for name, kind := range map[string]variance{
@@ -21,8 +21,8 @@ func (s *Session) registerStatistics() error {
 	return err
 }
 
-// variance is a variance, or its root. Its sums are exact, so nothing is lost where numbers are large and
-// near each other.
+// variance computes a variance or a standard deviation. Its sums are exact, so no precision is lost when the
+// numbers are large and close together.
 type variance struct {
 	isSample, isRoot bool
 
@@ -32,60 +32,61 @@ type variance struct {
 
 // Step implements sqlite3.AggregateFunction.
 func (v *variance) Step(to sqlite3.Context, args ...sqlite3.Value) {
-	if n, ok := operandIn(to, args[0]); ok {
+	if n, ok := numberArg(to, args[0]); ok {
 		v.count, v.sum, v.squares = v.count+1, v.sum.Add(n), v.squares.Add(n.Mul(n))
 	}
 }
 
 // Inverse implements sqlite3.WindowFunction.
 func (v *variance) Inverse(to sqlite3.Context, args ...sqlite3.Value) {
-	if n, ok := operandIn(to, args[0]); ok {
+	if n, ok := numberArg(to, args[0]); ok {
 		v.count, v.sum, v.squares = v.count-1, v.sum.Sub(n), v.squares.Sub(n.Mul(n))
 	}
 }
 
 // Value implements sqlite3.AggregateFunction.
 func (v *variance) Value(to sqlite3.Context) {
-	free := v.count
+	degrees := v.count
 	if v.isSample {
-		free--
+		degrees--
 	}
-	if free < 1 {
+	if degrees < 1 {
 		return // NULL
 	}
 
 	count := decimal.Int(v.count)
-	above, below := count.Mul(v.squares).Sub(v.sum.Mul(v.sum)), count.Mul(decimal.Int(free))
+	numerator, denominator := count.Mul(v.squares).Sub(v.sum.Mul(v.sum)), count.Mul(decimal.Int(degrees))
 	if v.isRoot {
-		setNumberResult(to, rootOfQuotient(above, below, v.sum.Scale()), nil)
+		setNumberResult(to, rootOfQuotient(numerator, denominator, v.sum.Scale()), nil)
 	} else {
-		setNumberResult(to, above.Quo(below), nil)
+		setNumberResult(to, numerator.Quo(denominator), nil)
 	}
 }
 
-// rootDigits is how many digits more than its numbers a root may have after the decimal point, as a quotient
-// does.
+// rootDigits is how many more decimal places a standard deviation may have than its inputs. A quotient gets
+// the same number of extra places.
 const rootDigits = 6
 
-// rootOfQuotient returns the square root of a / b for a whole b, rounded once, with no fewer than least
-// decimals.
-func rootOfQuotient(a, b decimal.Number, least int) decimal.Number {
+// rootOfQuotient returns the square root of a / b for an integer b, rounded once, with at least minScale
+// decimal places.
+func rootOfQuotient(a, b decimal.Number, minScale int) decimal.Number {
 	power := func(n int) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil) }
-	digits := least + rootDigits
+	digits := minScale + rootDigits
 
-	// A root that is cut one digit later rounds as the whole one does.
+	// The root is truncated to digits+1 decimal places. Rounding that to digits places gives the same result
+	// as rounding the exact root.
 	square := new(big.Int).Mul(a.Coefficient(), power(2*(digits+1)))
 	square.Quo(square, new(big.Int).Mul(b.Coefficient(), power(a.Scale())))
 	root := decimal.NewFromBig(square.Sqrt(square), digits+1).Round(digits)
 
-	for ; digits > least && root.Round(digits-1).Cmp(root) == 0; digits-- {
+	for ; digits > minScale && root.Round(digits-1).Cmp(root) == 0; digits-- {
 		root = root.Round(digits - 1)
 	}
 	return root
 }
 
-// median keeps all its numbers. It sorts them when it is first asked, and keeps them so for the further rows
-// of a window.
+// median computes a median by buffering all numbers. It sorts them when the first result is requested, and
+// keeps them sorted for the remaining rows of a window.
 type median struct {
 	session   *Session
 	numbers   []decimal.Number
@@ -93,10 +94,10 @@ type median struct {
 	sizeBytes int64
 }
 
-// numberBytes is about what a number takes beside its digits.
+// numberBytes is the approximate size of a number, excluding its digits.
 const numberBytes = 32
 
-// chargeMemory counts the memory of a number that comes or goes.
+// chargeMemory accounts for a number that is added (sign 1) or removed (sign -1).
 func (m *median) chargeMemory(v sqlite3.Value, sign int64) {
 	size := int64(numberBytes)
 	if v.Type() == sqlite3.TEXT {
@@ -108,7 +109,7 @@ func (m *median) chargeMemory(v sqlite3.Value, sign int64) {
 
 // Step implements sqlite3.AggregateFunction.
 func (m *median) Step(to sqlite3.Context, args ...sqlite3.Value) {
-	n, ok := operandIn(to, args[0])
+	n, ok := numberArg(to, args[0])
 	if !ok {
 		return
 	}
@@ -126,7 +127,7 @@ func (m *median) Step(to sqlite3.Context, args ...sqlite3.Value) {
 
 // Inverse implements sqlite3.WindowFunction.
 func (m *median) Inverse(to sqlite3.Context, args ...sqlite3.Value) {
-	n, ok := operandIn(to, args[0])
+	n, ok := numberArg(to, args[0])
 	if !ok {
 		return
 	}
@@ -144,8 +145,8 @@ func (m *median) sort() {
 	}
 }
 
-// compareNumbers sorts by amount, and 2.5 before 2.50, so that the order of rows does not show in a median's
-// digits.
+// compareNumbers orders numbers by value and then by scale, 2.5 before 2.50, so that the digits of a median
+// do not depend on the order of the rows.
 func compareNumbers(a, b decimal.Number) int {
 	if order := a.Cmp(b); order != 0 {
 		return order

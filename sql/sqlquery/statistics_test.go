@@ -27,13 +27,14 @@ func TestStatistics(t *testing.T) {
 		{"SELECT stddev('many')", "error: line 1, column 1: 'many' is not a number"},
 	}.check(t, r, "")
 
-	err := sqlquery.QueryWithin(t.Context(), 4<<20, 1<<20, nowhere{}, endless+"median(x) FROM c", func(sqlquery.Row) error { return nil })
+	err := sqlquery.QueryWithin(t.Context(), 4<<20, 1<<20, emptySource{}, endless+"median(x) FROM c", func(sqlquery.Row) error { return nil })
 	if !errors.Is(err, sqlquery.ErrLimit) {
 		t.Errorf("a median of numbers without end: %v", err)
 	}
 }
 
-// TestStatisticsInWindows holds moving frames to the definitions, worked out with fractions.
+// TestStatisticsInWindows compares the median, variance and standard deviation over a moving window with
+// exact values computed from their definitions.
 func TestStatisticsInWindows(t *testing.T) {
 	rng := random.New(t)
 	numbers, rows := make([]*big.Rat, 60), make([]string, 60)

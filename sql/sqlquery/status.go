@@ -13,7 +13,7 @@ import (
 	"aergo/table/value"
 )
 
-// cutRange splits FROM..TO, in which an end that is left out is HEAD.
+// cutRange splits a revision range FROM..TO. An omitted end is HEAD.
 func cutRange(revision string) (from, to string, isRange bool) {
 	from, to, isRange = strings.Cut(revision, "..")
 	return cmp.Or(from, "HEAD"), cmp.Or(to, "HEAD"), isRange
@@ -26,7 +26,7 @@ type tableStatus struct {
 	conflicts     int
 }
 
-// statusRows gives a row for each table with uncommitted changes or conflicts.
+// statusRows yields a row for each table with uncommitted changes or conflicts.
 func (s *Session) statusRows(_ []string, yield func(...any) error) error {
 	tables := map[string]*tableStatus{}
 	of := func(name string) *tableStatus {
@@ -65,7 +65,8 @@ func (s *Session) statusRows(_ []string, yield func(...any) error) error {
 	return nil
 }
 
-// conflictRows gives a row for each value that competes with the one that a branch shows.
+// conflictRows yields the open merge conflicts. Each row pairs the value that the branch currently shows with
+// one competing value.
 func (s *Session) conflictRows(arguments []string, yield func(...any) error) error {
 	return s.source.OpenCells(s.ctx, explain.OpenCellsRequest{At: s.revision(arguments[0])}, func(c exchange.OpenCell) error {
 		var key any

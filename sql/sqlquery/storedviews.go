@@ -16,8 +16,8 @@ import (
 	"aergo/table/value"
 )
 
-// A view is a row of a table, keyed by its name, so it is signed, merged and cloned like all data. Blocks
-// never run its query: that happens when somebody reads the view, and with their rights.
+// A view is a row of ViewTable, keyed by its name, so it is signed, merged and cloned like all data. Blocks
+// never run its query. The query runs only when the view is read, with the reader's rights.
 const (
 	ViewTable = "aergo.views"
 	ViewField = "definition"
@@ -26,11 +26,11 @@ const (
 // storedView is a row of ViewTable.
 type storedView struct{ name, definition string }
 
-// viewsAt returns the views at a revision, by their names.
+// viewsAt returns the views at a revision, sorted by name.
 func (s *Session) viewsAt(revision string) (all []storedView, err error) {
 	t, err := s.reader.Table(s.ctx, ViewTable, revision)
 	if errors.Is(err, query.ErrNoTable) || err != nil && s.reader.Repository().CheckCanRead(ViewTable) != nil {
-		return nil, nil // a clone of some tables has none
+		return nil, nil // a filtered clone may lack the table of views
 	}
 	if err != nil {
 		return nil, err
@@ -72,8 +72,8 @@ func (s *Session) ViewName(name string) (string, error) {
 	return v.name, err
 }
 
-// fallBackToView returns the view that has the name of a table which is missing, and else the error about
-// that.
+// fallBackToView is called for a table that does not exist. It returns the view with that name, or the error
+// missing if there is none.
 func (s *Session) fallBackToView(ref tableRef, missing error) (*dialect.Table, error) {
 	v, err := s.viewAt(ref.name, ref.revision)
 	switch {
@@ -87,11 +87,11 @@ func (s *Session) fallBackToView(ref tableRef, missing error) (*dialect.Table, e
 		maps.Copy(s.words, names)
 	}
 	fallback := func() (string, error) { return s.declarePostgresView(v.name, ref.revision) }
-	return &dialect.Table{Name: v.name, View: v.definition, Takes: ref.each, Fallback: fallback}, nil
+	return &dialect.Table{Name: v.name, View: v.definition, Takes: ref.revisionVaries, Fallback: fallback}, nil
 }
 
-// declarePostgresView returns a query for the rows that a view has by the rules of Postgres, or "" if the
-// view is not valid there.
+// declarePostgresView declares a table for a view evaluated in Postgres' dialect, and returns a query for its
+// rows. It returns "" if the view is not valid in that dialect.
 func (s *Session) declarePostgresView(name, revision string) (string, error) {
 	b, err := s.source.PostgresView(s.ctx, ViewRequest{Source: s.source, Name: name, Revision: revision, MemoryBytes: s.memoryBytes})
 	if b == nil {
@@ -102,11 +102,11 @@ func (s *Session) declarePostgresView(name, revision string) (string, error) {
 	for _, c := range b.Columns {
 		h.columns = append(h.columns, dialect.Column{Name: c.Name, Kind: KindOf(c.Type)})
 	}
-	// With a LIMIT, SQLite keeps the rows for a join instead of asking for them again and again.
+	// With a LIMIT, SQLite materializes the rows for a join instead of reading them repeatedly.
 	return "SELECT * FROM " + h.name + " LIMIT " + strconv.FormatInt(math.MaxInt64, 10), s.declareHistory(h)
 }
 
-// viewRows gives the rows of aergo_views.
+// viewRows yields the rows of aergo_views.
 func (s *Session) viewRows(arguments []string, yield func(...any) error) error {
 	all, err := s.viewsAt(s.revision(arguments[0]))
 	for _, v := range all {
@@ -117,13 +117,13 @@ func (s *Session) viewRows(arguments []string, yield func(...any) error) error {
 	return err
 }
 
-// viewColumnRows gives the rows that aergo_columns has for views. One whose query fails has none.
+// viewColumnRows yields the rows of aergo_columns for views. It skips views whose query is invalid.
 func (s *Session) viewColumnRows(revision string, yield func(...any) error) error {
 	all, err := s.viewsAt(revision)
 	if err != nil {
 		return err
 	}
-	other := newSession(s.ctx, s.limits, s.source, revision, map[string]bool{}) // this SQLite is in the middle of a statement
+	other := newSession(s.ctx, s.limits, s.source, revision, map[string]bool{}) // the connection of s is busy
 	defer other.Close()
 
 	for _, v := range all {

@@ -18,25 +18,25 @@ import (
 	"aergo/table/decimal"
 )
 
-// rowsTable is a table of the repository as a virtual table of SQLite's.
+// rowsTable presents a table of the repository as an SQLite virtual table.
 type rowsTable struct {
-	session *Session
-	ref     tableRef
-	module  string // by which SQLite knows it
-	rows    *query.TableReader
-	columns []column
-	keys    []int // the column of each part of the key
-	count   uint64
-	part    bool // only columns that the script names are there: SQLite does not take them all
+	session   *Session
+	ref       tableRef
+	module    string // the table's name in SQLite
+	rows      *query.TableReader
+	columns   []column
+	keys      []int // the column of each part of the key
+	count     uint64
+	isPartial bool // the table is too wide for SQLite, so columns has only the key and the columns that the script names
 
-	data    *columnar.Table
-	isShown bool               // its fields are read by the names of their columns, and not by their IDs
-	indexes []index.Definition // that can be used
+	data        *columnar.Table
+	readsByName bool               // fields are read by column name rather than by ID
+	indexes     []index.Definition // the usable indexes
 
-	// Of a table for one place of a statement: see Narrow.
-	given    []term
-	measures []dialect.Measure                            // which are its first columns
-	only     func() (tuples [][]byte, ok bool, err error) // the keys of the rows that may count, ascending; nil or false for all
+	// These fields are set in a table that Narrow has specialized for one reference in a statement.
+	literalTerms  []term
+	measures      []dialect.Measure                            // the measures are the table's first columns
+	candidateKeys func() (tuples [][]byte, ok bool, err error) // returns ascending keys; nil or !ok means all rows
 }
 
 func (s *Session) newTable(ref tableRef) (*rowsTable, error) {
@@ -55,12 +55,13 @@ func (s *Session) newTable(ref tableRef) (*rowsTable, error) {
 		return nil, err
 	}
 	if len(t.columns) > maxColumns {
-		t.part = true
+		t.isPartial = true
 		t.columns = slices.DeleteFunc(t.columns, func(c column) bool { return c.key < 0 && !s.isMentioned(c.name) })
 	}
 	t.keys = keysAmong(t.columns)
-	if !s.misfits[keyOf(ref.name)] && len(t.keys) > 0 {
-		// A text that names a row is not where an integer is that does.
+	if !s.misfits[keyMisfitName(ref.name)] && len(t.keys) > 0 {
+		// Texts and integers sort apart in keys, so check that all keys have the kind of the first key
+		// column.
 		from, to := []byte(nil), []byte{firstInteger}
 		if first := &t.columns[t.keys[0]]; first.kind == dialect.Text || first.typ.IsDate() {
 			from, to = to, nil
@@ -68,17 +69,17 @@ func (s *Session) newTable(ref tableRef) (*rowsTable, error) {
 		if n, err := rows.Count(s.ctx, from, to); err != nil {
 			return nil, err
 		} else if n > 0 && t.columns[t.keys[0]].isKeyed() && t.columns[t.keys[0]].kind != dialect.Bytes {
-			s.misfits[keyOf(ref.name)] = true
+			s.misfits[keyMisfitName(ref.name)] = true
 			return s.newTable(ref)
 		}
 	}
 
-	t.isShown = ref.each || slices.ContainsFunc(t.columns, func(c column) bool { return c.key < 0 && c.id == "" })
+	t.readsByName = ref.revisionVaries || slices.ContainsFunc(t.columns, func(c column) bool { return c.key < 0 && c.id == "" })
 	for i := range t.columns {
-		t.columns[i].read = t.columns[i].asField(t.isShown)
+		t.columns[i].read = t.columns[i].asField(t.readsByName)
 	}
-	t.data = columnar.NewTable(rows, t.isShown)
-	if !t.isShown && index.IsSupported(rows.Repository()) {
+	t.data = columnar.NewTable(rows, t.readsByName)
+	if !t.readsByName && index.IsSupported(rows.Repository()) {
 		t.indexes = index.Of(ref.name, rows.Schema)
 	}
 	t.count, _, err = rows.EstimateRows(s.ctx)
@@ -117,10 +118,11 @@ func FindTable(ctx context.Context, source Source, name, revision string) (strin
 	return similar[0], nil
 }
 
-// firstInteger is above all encoded texts and below all encoded integers (see package key).
+// firstInteger is a key byte that sorts after all encoded texts and before all encoded integers (see package
+// key).
 const firstInteger = 0x03
 
-// isMentioned reports whether a script has all parts of a column's name.
+// isMentioned reports whether the script contains a column's name, or every dot-separated part of it.
 func (s *Session) isMentioned(name string) bool {
 	for part := range strings.SplitSeq(strings.ToLower(name), ".") {
 		if !s.words[part] && !s.words[strings.ToLower(name)] {
@@ -131,18 +133,18 @@ func (s *Session) isMentioned(name string) bool {
 }
 
 func (t *rowsTable) describe() *dialect.Table {
-	out := &dialect.Table{Name: t.module, Takes: t.ref.each, Part: t.part, Rows: t.count}
+	out := &dialect.Table{Name: t.module, Takes: t.ref.revisionVaries, Part: t.isPartial, Rows: t.count}
 	for _, c := range t.columns {
 		if c.key >= 0 {
 			out.Key = append(out.Key, c.name)
 		}
-		out.Columns = append(out.Columns, dialect.Column{Name: c.name, Kind: c.kind, Odd: c.odd != nil})
+		out.Columns = append(out.Columns, dialect.Column{Name: c.name, Kind: c.kind, Odd: c.exceptions != nil})
 	}
 	return out
 }
 
-// declaration returns the statement that declares the table to SQLite. Its key tells rows apart, as a rowid
-// would.
+// declaration returns the statement that declares the table to SQLite. Its primary key identifies rows in
+// place of a rowid.
 func (t *rowsTable) declaration() string {
 	var columns, keys []string
 	for i, c := range t.columns {
@@ -156,7 +158,7 @@ func (t *rowsTable) declaration() string {
 			keys = append(keys, lexer.Quote(c.name))
 		}
 	}
-	if t.measures != nil { // SQLite would say that it uses all of those
+	if t.measures != nil { // otherwise SQLite would report all key columns as used
 		keys = []string{lexer.Quote(dialect.KeyColumn)}
 	}
 	revision := "revision"
@@ -172,8 +174,8 @@ func (c *column) isKeyed() bool {
 	return c.kind == dialect.Integer || c.kind == dialect.Text || c.kind == dialect.Bytes || c.typ.IsDate() && c.kind != dialect.TimestampZ
 }
 
-// isSorted reports whether rows come in an order that is asked for, read forwards or backwards, if the first
-// parts of the key are fixed.
+// isSorted reports whether reading the table forwards or backwards gives the requested order. fixed is the
+// number of leading key columns that have the same value in all rows read.
 func (t *rowsTable) isSorted(by []sqlite3.IndexOrderBy, fixed int) bool {
 	part := 0
 	for _, o := range by {
@@ -188,9 +190,9 @@ func (t *rowsTable) isSorted(by []sqlite3.IndexOrderBy, fixed int) bool {
 	return len(by) > 0
 }
 
-// literal returns the part of a key that equals a text or a number in digits, and false if there may be
-// others.
-func (c *column) literal(text string) (key.Component, bool) {
+// parseKeyComponent returns the key component that equals a text or a number written in digits. It returns
+// false if other components might equal it too.
+func (c *column) parseKeyComponent(text string) (key.Component, bool) {
 	switch c.kind {
 	case dialect.Text:
 		return key.Text(text), true
@@ -219,7 +221,7 @@ func (t *rowsTable) keysOf(all []dialect.Condition) (from, to []byte, ok bool) {
 		if i < 0 {
 			return nil, ""
 		}
-		k, fits := c.literal(all[i].Value)
+		k, fits := c.parseKeyComponent(all[i].Value)
 		if !fits {
 			return nil, ""
 		}

@@ -15,22 +15,24 @@ import (
 	"aergo/table/value"
 )
 
-// execute runs statements, and returns how many exceptions of which columns they have left out.
+// execute runs statements, and returns the name of each column in which they skipped exceptions, with the
+// number skipped.
 func execute(t testing.TB, r repo.API, sql string) string {
 	t.Helper()
-	var told []string
+	var skipped []string
 	_, err := r.Execute(t.Context(), repo.ExecuteRequest{SQL: sql, LeftOut: true}, func(row repo.QueryRow) error {
 		for _, e := range row.LeftOut {
-			told = append(told, fmt.Sprintf("%s %d", e.Column, e.Count))
+			skipped = append(skipped, fmt.Sprintf("%s %d", e.Column, e.Count))
 		}
 		return nil
 	})
 	must.Do(t, err)
-	return strings.Join(told, ", ")
+	return strings.Join(skipped, ", ")
 }
 
-// oddTable has exceptions among decimals, integers, bools and dates.
-func oddTable(t *testing.T) repo.API {
+// newRepoWithExceptions returns a repository whose table t has exceptions in its decimal, integer, boolean
+// and date columns.
+func newRepoWithExceptions(t *testing.T) repo.API {
 	r := repotest.New(t)
 	load(t, r, map[string]string{
 		"t": "id,kind,price,n,paid\n1,a,9.10,1,true\n2,a,1.00,1,true\n3,b,10.50,10,false\n4,b,1.00,2,true\n5,b,,3,false\n",
@@ -43,7 +45,7 @@ func oddTable(t *testing.T) repo.API {
 }
 
 func TestExceptionsAreShownAndLeftOut(t *testing.T) {
-	r := oddTable(t)
+	r := newRepoWithExceptions(t)
 	cases{
 		{"SELECT price FROM t", `9.10; "n/a"; 10.50; "n/a"; null`},
 		{"WITH u AS (SELECT * FROM T) SELECT * FROM u WHERE id = 2", `2|"a"|"n/a"|"?"|"maybe"|"soon"`},
@@ -97,9 +99,10 @@ func TestExceptionsAreShownAndLeftOut(t *testing.T) {
 	}
 }
 
-// What computes with an exception leaves it there. It goes when it is set to something.
+// An UPDATE that computes with an exception leaves the cell unchanged. Only an explicit assignment replaces
+// the exception.
 func TestUpdatesKeepExceptions(t *testing.T) {
-	r := oddTable(t)
+	r := newRepoWithExceptions(t)
 	if got := execute(t, r, "UPDATE t SET price = round(price * 2, 2), n = n + 1"); got != "price 2, n 1" {
 		t.Errorf("it has left out %q", got)
 	}
@@ -133,7 +136,7 @@ func TestDatesCompareAsDates(t *testing.T) {
 			`"2024-03-01T23:30:00-02:00"|"2024-03-02"|"2024-03-01T00:00:00"`,
 		},
 
-		// By the key, and as they were compared while they were texts.
+		// Conditions on the date key, including some that compare it with partial dates, as if it were text.
 		{"SELECT count(*) FROM t WHERE day = '2024-04-01T02:00+02:00'", "1"},
 		{"SELECT count(*) FROM t WHERE day >= '2024-03-01 00:00:01'", "2"},
 		{"SELECT count(*) FROM t WHERE day < '2024-03-02 00:00:01'", "2"},
@@ -150,7 +153,7 @@ func TestDatesCompareAsDates(t *testing.T) {
 	}
 }
 
-// Scripts for aergo 0.2, in which these types were text, still run.
+// Scripts written for aergo 0.2, which stored dates and timestamps as text, must run without errors.
 func TestDateColumnsOfOldScripts(t *testing.T) {
 	r := repotest.New(t)
 	execute(t, r, `CREATE TABLE t (day DATE PRIMARY KEY, at TIMESTAMP, due DATE DEFAULT '2024-01-01', seen DATETIME DEFAULT '2024-01-01 08:00');
@@ -163,7 +166,7 @@ func TestDateColumnsOfOldScripts(t *testing.T) {
 	}.check(t, r, "")
 }
 
-// A repository of edition 1 gets no date, counter or exception.
+// A repository of edition 1 never gets date columns, counters or exceptions.
 func TestEditionOneKeepsItsTypes(t *testing.T) {
 	opts := repotest.Options(t, "bob")
 	opts.Edition = new(uint64(1))

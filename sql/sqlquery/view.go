@@ -12,13 +12,13 @@ import (
 
 // View is the part of a repository that a caller with limited rights or resources may query.
 type View struct {
-	// Resolve returns the block that a revision names, and fails if that is outside the view. The empty
-	// revision is the default for tables.
+	// Resolve returns the block that a revision names, and fails if that block is outside the view. It
+	// receives an empty rev when a query reads a table without naming a revision.
 	Resolve  func(ctx context.Context, rev string) (string, error)
 	Branches []ref.Branch
 	Current  ref.Name
 	Tags     []ref.Tag
-	// MemoryBytes is what SQLite may take, and as much again to sort and to group.
+	// MemoryBytes limits SQLite's memory. The same amount again is allowed for sorting and grouping.
 	MemoryBytes int64
 }
 
@@ -51,8 +51,9 @@ func (v viewSource) Tags(context.Context) ([]ref.Tag, error) { return v.view.Tag
 // Resolver translates a revision that a query names into the one to read, or refuses it.
 type Resolver func(ctx context.Context, rev string) (string, error)
 
-// WithResolver returns a source that passes each revision through a resolver: through state where rows are
-// read, which may include pending changes, and through block where history is read.
+// WithResolver returns a source that passes each revision through a [Resolver]. The resolver state is used
+// for reading rows, where a revision may include uncommitted changes. The resolver block is used for reading
+// history.
 func WithResolver(source Source, block, state Resolver) Source {
 	return resolvedSource{source, block, state}
 }

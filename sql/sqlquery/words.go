@@ -16,7 +16,7 @@ import (
 
 const patternHelp = `a pattern has words, prefixes (fox*), phrases ("red fox") and OR; to exclude a word, add AND NOT text MATCH 'wolf'`
 
-// registerWords gives SQLite the functions that look for words.
+// registerWords registers the functions for full-text search.
 func (s *Session) registerWords() error {
 	return errors.Join(
 		s.conn.CreateFunction("matches", -1, pure, s.rankFunction(func(to sqlite3.Context, rank float64) { to.ResultBool(rank > 0) })),
@@ -26,10 +26,10 @@ func (s *Session) registerWords() error {
 	)
 }
 
-// rankFunction makes a function of texts and a pattern, which gives what answer makes of their rank. NULL has
-// no words.
-func (s *Session) rankFunction(answer func(to sqlite3.Context, rank float64)) sqlite3.ScalarFunction {
-	var written string
+// rankFunction returns a full-text search function, which takes texts followed by a pattern, and passes the
+// rank of the match to setResult. A NULL text has no words.
+func (s *Session) rankFunction(setResult func(to sqlite3.Context, rank float64)) sqlite3.ScalarFunction {
+	var lastText string
 	var pattern *fulltext.Pattern
 	var texts [][]byte
 	return func(to sqlite3.Context, args ...sqlite3.Value) {
@@ -42,10 +42,10 @@ func (s *Session) rankFunction(answer func(to sqlite3.Context, rank float64)) sq
 			return
 		}
 
-		if now := args[last].RawText(); pattern == nil || string(now) != written {
+		if patternText := args[last].RawText(); pattern == nil || string(patternText) != lastText {
 			var err error
-			written = string(now)
-			if pattern, err = fulltext.Parse(written); err != nil {
+			lastText = string(patternText)
+			if pattern, err = fulltext.Parse(lastText); err != nil {
 				to.ResultError(s.fail(s.query.ErrorAt(0, patternHelp, "%v", err)))
 				return
 			}
@@ -54,23 +54,23 @@ func (s *Session) rankFunction(answer func(to sqlite3.Context, rank float64)) sq
 		for _, a := range args[:last] {
 			texts = append(texts, a.RawText())
 		}
-		answer(to, pattern.Rank(texts...))
+		setResult(to, pattern.Rank(texts...))
 	}
 }
 
-// An index of words is made for tables of some size, and used unless it finds more than a share of their
-// rows.
+// A full-text index is built for tables with at least minWordIndexRows rows. It is used unless it finds more
+// than about 1/wordRowsShare of the rows.
 const (
-	leastWordRows = 256
-	wordRowsShare = 16
+	minWordIndexRows = 256
+	wordRowsShare    = 16
 )
 
-// wordSearch returns a function that finds the rows which may contain some words, or nil if all rows have
-// to be read. There is one index per column and one for all columns together, so queries cannot create more
-// than these.
+// wordSearch returns a function that finds the keys of the rows that may match a full-text search, or nil if
+// the table must be scanned. There is one index per column and one for all columns together, which limits how
+// many indexes queries can create.
 func (t *rowsTable) wordSearch(want *dialect.WordSearch) func() ([][]byte, bool, error) {
 	pattern, err := fulltext.Parse(want.Pattern)
-	if err != nil || t.isShown || t.part || t.count < leastWordRows || !index.IsSupported(t.rows.Repository()) {
+	if err != nil || t.readsByName || t.isPartial || t.count < minWordIndexRows || !index.IsSupported(t.rows.Repository()) {
 		return nil
 	}
 

@@ -29,10 +29,10 @@ func TestWordsAreFound(t *testing.T) {
 	}.check(t, r, "")
 }
 
-// TestIndexesOfWordsAreRightAtEveryRevision asks with the pattern as it stands, and with one that no index
-// can be asked for.
+// TestIndexesOfWordsAreRightAtEveryRevision runs each full-text search twice and compares the results: with a
+// literal pattern, which uses the index, and with a computed pattern, which cannot.
 func TestIndexesOfWordsAreRightAtEveryRevision(t *testing.T) {
-	r, derived := withIndexes(t)
+	r, derived := newIndexedRepo(t)
 	rng := random.New(t)
 	word := func() string { return []string{"É", "e", "w"}[rng.IntN(3)] + fmt.Sprint(rng.IntN(40)) }
 	text := func() string { return word() + " all " + word() }

@@ -9,11 +9,12 @@ import (
 )
 
 // Some conflicts lie between different cells, as when one side drops a column and the other edits it. This
-// package cannot see them, so it lets Merge.Amend change a merged row. An open cell that Amend makes is
-// like any other afterwards: rules 3 to 5 carry it through later merges until a write resolves it.
+// package cannot detect them, so it lets the callback Merge.Amend change a merged row. If Amend records a
+// conflict in a cell, that is an ordinary open cell afterwards: rules 3 to 5 of the package comment carry it
+// through later merges until a write resolves it.
 
-// With returns the cell with a as a further alternative. It shows the same value as before. An alternative
-// that has a's value and no writer gives way to a.
+// With returns the cell with the alternative a added. The value that the branch shows stays the same. If the
+// cell already has a's value without a recorded writer, a replaces that alternative.
 func (c Cell) With(a Alternative) Cell {
 	if a.By == (Tx{}) && c.Has(a.Value) {
 		return c
@@ -22,10 +23,12 @@ func (c Cell) With(a Alternative) Cell {
 	return append(slices.DeleteFunc(slices.Clone(c), isReplaced), a).withShown(c.Shown())
 }
 
-// Showing returns the cell with v as its shown value, if it has that value.
+// Showing returns the cell with v as the value that the branch shows, provided that v is one of the cell's
+// values.
 func (c Cell) Showing(v []byte) Cell { return c.withShown(v, c.Shown()) }
 
-// MergedCell returns a cell of the merged row, with the writers that the merge has found.
+// MergedCell returns a cell of the merged row. Its values carry the transactions that wrote them, as far as
+// the merge has determined these.
 func (r *RowResult) MergedCell(field string) Cell {
 	if cell := r.Cells[field]; cell != nil {
 		return cell
@@ -33,13 +36,14 @@ func (r *RowResult) MergedCell(field string) Cell {
 	return r.Cell(field)
 }
 
-// SetCell replaces a cell of the merged row. A row that gets its existence back has all its fields (rule 7).
+// SetCell replaces a cell of the merged row. If that makes a deleted row exist again, the row gets all its
+// fields back (rule 7 of the package comment).
 func (r *RowResult) SetCell(field string, cell Cell) {
 	values := map[string][]byte{}
 	for _, f := range newIndexedRow(Block{}, r.Row).values {
 		values[f.Name] = f.Enc
 	}
-	r.Open = maps.Clone(r.Open) // it may be that of a side
+	r.Open = maps.Clone(r.Open) // the map may be shared with one side's row
 
 	r.putCell(field, cell)
 	switch {
@@ -80,8 +84,9 @@ func (r *RowResult) putCell(field string, cell Cell) {
 	}
 }
 
-// Dispute adds to a cell the value that each side stands for, and shows the target's. Unlike in an ordinary
-// conflict, a side need not have stored its value in this cell.
+// Dispute records a conflict in a cell by adding one competing value for each side. The branch shows the
+// target's value, sides[0]. Unlike in an ordinary conflict, a side need not have stored its value in this
+// cell.
 func (r *RowResult) Dispute(field string, sides [2]Alternative) {
 	r.SetCell(field, r.MergedCell(field).With(sides[0]).With(sides[1]).Showing(sides[0].Value))
 	if r.disputed == nil {
@@ -90,8 +95,9 @@ func (r *RowResult) Dispute(field string, sides [2]Alternative) {
 	r.disputed[field] = sides
 }
 
-// FillListedRivals gives each listed row whose origin passes keep those of the fields that it lacks. The row
-// must have rivals.
+// FillListedRivals applies to a row with rivals: rows that were created independently under the same key. It
+// adds fields to each rival that the branch does not show, if keep returns true for the transaction that
+// created the rival. Fields that a rival already has are left unchanged. The row must have rivals.
 func (r *RowResult) FillListedRivals(keep func(origin Tx) bool, fields []value.Field) {
 	rivals := slices.Clone(r.Open[Existence])
 	for i := 1; i < len(rivals); i++ {
@@ -109,8 +115,9 @@ func (r *RowResult) FillListedRivals(keep func(origin Tx) bool, fields []value.F
 	r.Open = withRivals(r.Open, rivals, rivals.Shown())
 }
 
-// IsPartOfDrop reports whether a deletion by tx belongs to one of the drops that c lists, the cell of a
-// table's existence. A drop deletes the table's rows in the same batch, after it has written that cell.
+// IsPartOfDrop reports whether a row deletion by tx is part of dropping the table. c must be the cell that
+// marks the table as dropped. A drop first writes that cell, and then deletes the table's rows in the same
+// batch.
 func (c Cell) IsPartOfDrop(tx Tx) bool {
 	return slices.ContainsFunc(c, func(a Alternative) bool { return a.Value != nil && a.By.Batch == tx.Batch && a.By.Index <= tx.Index })
 }

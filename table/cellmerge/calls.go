@@ -6,13 +6,15 @@ import (
 	"aergo/table/value"
 )
 
-// The effects of calls are not ops, so a value cannot be taken apart into what calls did and what ops did.
-// This file has the rules of edition 3 that keep a merge from losing a call's effect, or counting it twice.
+// The effects of contract calls are not recorded as CellOps, so a value cannot be split into the
+// contributions of calls and of ops. This file has the rules of edition 3 that keep a merge from losing a
+// call's effect, or counting it twice.
 
-// followsTarget reports whether the cell is a number in which the sides differ by calls and increments alone.
-// The target's value then has the effects of exactly the target's calls, and the source's calls run again, so
-// only the increments are left to merge. Comparing the values instead could copy the source's number into one
-// cell of a payment, and keep the target's in the other.
+// followsTarget reports whether the cell holds a number that differs between the two sides only because of
+// contract calls and increments. The merge then starts from the target's value, which has the effects of
+// exactly the target's calls. The source's calls run again, so only the increments are left to merge.
+// Comparing the values instead could split a payment: one of its two cells would get the source's number, and
+// the other would keep the target's.
 func (c *cellMerge) followsTarget() bool {
 	if !c.Options(c.key).KeepsWritesAfterCalls || c.field == Existence {
 		return false
@@ -22,7 +24,9 @@ func (c *cellMerge) followsTarget() bool {
 	}
 	for side, b := range c.sides {
 		cell := c.rowAt(b).cell(c.field)
-		isOther := func(a *CellOp) bool { return c.overwritesCell(a) || c.needsReplay(a, side) && c.isBuriedOnTarget(a) }
+		isOther := func(a *CellOp) bool {
+			return c.overwritesCell(a) || c.needsReplay(a, side) && c.mayBeOverwrittenOnTarget(a)
+		}
 		if cell.IsOpen() || !value.IsNumber(cell.Shown()) || slices.ContainsFunc(c.own[side].all, isOther) {
 			return false
 		}
@@ -30,25 +34,28 @@ func (c *cellMerge) followsTarget() bool {
 	return true
 }
 
-// overwritesCell reports whether a may change the cell other than by an increment.
+// overwritesCell reports whether the op a may change the cell other than by an increment.
 func (c *cellMerge) overwritesCell(a *CellOp) bool {
 	return a.resetsRow() || a.Field == c.field && a.Kind != Add
 }
 
-// isBuriedOnTarget reports whether a changes the cell, and the target has a write that may have replaced it.
-func (c *cellMerge) isBuriedOnTarget(a *CellOp) bool {
+// mayBeOverwrittenOnTarget reports whether the CellOp a changes the cell, and the target has a write that may
+// have replaced the result of that change.
+func (c *cellMerge) mayBeOverwrittenOnTarget(a *CellOp) bool {
 	return a.Field == c.field && slices.ContainsFunc(c.opsOnlyIn(c.Ours, c.Before(a.Tx)).all, c.overwritesCell)
 }
 
-// incrementTarget merges a cell that followsTarget.
+// incrementTarget merges a cell for which followsTarget is true. It starts from the target's value, subtracts
+// the target's excluded increments, and adds the increments that the source brings.
 func (c *cellMerge) incrementTarget() Cell {
 	brought := filterOps(c.own[1].forField(c.field), func(a *CellOp) bool { return !c.Left[a.Tx] })
 	return c.rowAt(c.Ours).cell(c.field).withAdditions(slices.Concat(c.invertExcluded(c.own[0].forField(c.field)), brought))
 }
 
-// standsForCalls reports whether the deletion of the row is attributed to tx only because tx is the target's
-// last call. An earlier call may have deleted the row, so the history that tx saw proves nothing.
-func (r *rowMerge) standsForCalls(tx Tx) bool {
+// isStandInForCalls reports whether tx is recorded as having deleted the row only because it is the target's
+// last contract call. An earlier call may have been the real cause, so the history that tx saw is no evidence
+// of which edits the deleter had seen.
+func (r *rowMerge) isStandInForCalls(tx Tx) bool {
 	if !r.Options(r.key).KeepsWritesAfterCalls || !r.Has(r.Ours, tx) || r.lastCall(r.Ours, r.Before(tx)) == (Tx{}) {
 		return false
 	}
@@ -70,8 +77,8 @@ func (r *rowMerge) mayBeFromUnseenCall(by, tx Tx) bool {
 // exactly the target's calls: a call that it lacks would be lost, and a call of the source would count twice.
 // The functions below handle the cells for which findStart has found no such block.
 
-// missesTargetCalls reports whether the merge undoes an op of the target, and start has other calls than the
-// target.
+// missesTargetCalls reports whether replaying from the block start would lose or double a contract call. That
+// is so if the merge undoes an op of the target, and start does not have the same calls as the target.
 func (c *cellMerge) missesTargetCalls(start Block) bool {
 	if !c.Options(c.key).KeepsWritesAfterCalls || c.field == Existence || c.rowAt(c.Ours).Fields == nil {
 		return false
@@ -79,10 +86,11 @@ func (c *cellMerge) missesTargetCalls(start Block) bool {
 	return (c.lastCall(c.Ours, start) != Tx{} || c.lastCall(start, c.Ours) != Tx{}) && c.firstSurplus(c.Ours) != nil
 }
 
-// undoBesideCalls returns a block to replay from, and its cell without the surplus ops. Increments are
-// subtracted from the target's value. A write is undone by going back to the block before it, if no call has
-// changed the cell since. Otherwise it cannot be undone, which RowResult.CannotUndo reports.
-func (c *cellMerge) undoBesideCalls() (start Block, cell Cell) {
+// undoKeepingCalls undoes the target's ops that the merge leaves out, without losing the effects of the
+// target's contract calls. It returns a block to replay from, and that block's cell without these ops.
+// Increments are subtracted from the target's value. A write is undone by going back to the block before it,
+// if no call has changed the cell since. Otherwise it cannot be undone, which RowResult.CannotUndo reports.
+func (c *cellMerge) undoKeepingCalls() (start Block, cell Cell) {
 	ours := c.rowAt(c.Ours).cell(c.field)
 	isOtherSurplus := func(a *CellOp) bool { return c.Left[a.Tx] && c.overwritesCell(a) }
 	if !slices.ContainsFunc(c.own[0].all, isOtherSurplus) {

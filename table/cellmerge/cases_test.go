@@ -125,7 +125,7 @@ func TestCases(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			w := newWorld(false, false)
-			w.refuses = func(row cellmerge.Row) bool { // no n is negative
+			w.violatesRule = func(row cellmerge.Row) bool { // the table's rule: n is never negative
 				n, _, _ := value.AsSmall(row.Cell("n").Shown())
 				return n < 0
 			}
@@ -171,7 +171,7 @@ func playStory(t *testing.T, w *world, lines string) {
 	}
 }
 
-// story is a case that is being played.
+// story holds the branches of a case while its script runs.
 type story struct {
 	t     *testing.T
 	world *world
@@ -197,8 +197,8 @@ func (s *story) play(words []string) {
 		s.heads[name] = s.world.merge(on, s.head(words[2]))
 	case words[1] != "?":
 		s.heads[name] = s.world.decide(on, s.world.view(on).Waiting[0], words[1] == "does")
-	case s.has(on, words[2]) != words[3]:
-		s.t.Errorf("%s has %s %s, want %s", name, words[2], s.has(on, words[2]), words[3])
+	case s.answer(on, words[2]) != words[3]:
+		s.t.Errorf("%s has %s %s, want %s", name, words[2], s.answer(on, words[2]), words[3])
 	}
 }
 
@@ -223,12 +223,12 @@ func (s *story) operations(words []string) (ops []op) {
 	return ops
 }
 
-// has answers a question of a story.
-func (s *story) has(b *block, what string) string {
-	if what == "waits" {
+// answer returns the value at block b of the subject of a "?" command: a cell, a row's existence or "waits".
+func (s *story) answer(b *block, question string) string {
+	if question == "waits" {
 		return strconv.Itoa(len(s.world.view(b).Waiting))
 	}
-	row, field, _ := strings.Cut(what, ".")
+	row, field, _ := strings.Cut(question, ".")
 	var values []string
 	for _, a := range b.rows[row].Cell(field) {
 		v := map[bool]string{false: "gone", true: "there"}[a.Value != nil]

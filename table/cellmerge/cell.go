@@ -22,21 +22,24 @@ func (t Tx) Compare(u Tx) int {
 	return cmp.Or(bytes.Compare(t.Batch[:], u.Batch[:]), cmp.Compare(t.Index, u.Index))
 }
 
-// Existence is the name of the pseudo-field that holds whether a row exists. Its value is Present() or nil,
-// except that it lists rivals as whole rows: see Cell.HasRivals.
+// Existence is the name of the pseudo-field that holds whether a row exists. Its value is Present() or nil.
+// But if different rows were created independently under the same key, its values are these whole rows: see
+// Cell.HasRivals.
 const Existence = ""
 
 // Present returns the value of Existence in a row that exists.
 func Present() []byte { return value.AppendBool(nil, true) }
 
-// Alternative is one value of a cell, with all additions that count for it already applied.
+// Alternative is one of the values of a cell. It already includes the additions (incr, append, remove) that
+// apply to it.
 type Alternative struct {
 	Value []byte // encoded; nil is absent
 	By    Tx     // the transaction that wrote the value
 }
 
-// Cell is the content of a cell on one branch: first the shown value, then the other values if the cell is
-// open. A value that several transactions wrote appears once for each. A Cell is never empty.
+// Cell is the content of a cell on one branch. The first element is the value that the branch shows. If the
+// cell is open, that is, has an unresolved conflict, the competing values follow. A value that several
+// transactions wrote appears once for each. A Cell is never empty.
 type Cell []Alternative
 
 // Shown returns the value that the branch shows.
@@ -47,7 +50,7 @@ func (c Cell) IsOpen() bool {
 	return slices.ContainsFunc(c, func(a Alternative) bool { return !value.Equal(a.Value, c[0].Value) })
 }
 
-// Has reports whether v is shown or listed.
+// Has reports whether v is any of the cell's values, shown or not.
 func (c Cell) Has(v []byte) bool {
 	return slices.ContainsFunc(c, func(a Alternative) bool { return value.Equal(a.Value, v) })
 }
@@ -63,8 +66,8 @@ func (c Cell) sameValues(other Cell) bool {
 	return !slices.ContainsFunc(c, lacks(other)) && !slices.ContainsFunc(other, lacks(c))
 }
 
-// withShown returns a copy of the cell in canonical order: in front the first of the wanted values that the
-// cell has, then the others by transaction, without duplicates.
+// withShown returns a copy of the cell in canonical order and without duplicates. The first of the wanted
+// values that the cell has becomes the shown value, and the other alternatives are sorted by transaction.
 func (c Cell) withShown(wanted ...[]byte) Cell {
 	c = slices.Clone(c)
 	slices.SortStableFunc(c, func(a, b Alternative) int { return cmp.Or(a.By.Compare(b.By), bytes.Compare(a.Value, b.Value)) })
@@ -80,14 +83,16 @@ func (c Cell) withShown(wanted ...[]byte) Cell {
 
 // Row is the content of a row on one branch, including its open cells.
 type Row struct {
-	// Fields is the encoded row of the shown values. A hidden row keeps its fields here. It is nil if the row
-	// is absent and its existence is not open.
+	// Fields is the encoded row of the values that the branch shows. A row that is shown as deleted while a
+	// conflict about it is unresolved keeps its fields here. Fields is nil if the row is absent and there is
+	// no conflict about its existence.
 	Fields []byte
-	// Open holds the open cells, by field.
+	// Open holds the cells that have unresolved conflicts, by field.
 	Open map[string]Cell
 }
 
-// IsHidden reports whether the row's existence is open and the branch shows the row as deleted.
+// IsHidden reports whether the branch shows the row as deleted, while a conflict about the row's existence is
+// unresolved.
 func (r Row) IsHidden() bool {
 	c := r.Open[Existence]
 	return c != nil && c.Shown() == nil && !c.HasRivals()

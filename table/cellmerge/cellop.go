@@ -17,11 +17,11 @@ type Kind uint8
 // The kinds of CellOp. Add, Append and Remove are the additions of rule 6. Rules are numbered as in the
 // package comment.
 const (
-	Write     Kind = iota // the cell becomes the value
-	Add                   // the value is added to a number
-	Append                // the value joins a set
-	Remove                // the value leaves a set
-	clearCell             // the values that the author saw are dropped, and none is written
+	Write     Kind = iota // sets the cell to the value
+	Add                   // adds the value to a number
+	Append                // adds the value to a set
+	Remove                // removes the value from a set
+	clearCell             // drops the values that the author saw, and writes no new value
 )
 
 // CellOp is the change that a transaction makes to one cell. Each row operation yields one CellOp on
@@ -33,17 +33,19 @@ type CellOp struct {
 	Value []byte // encoded; nil is absent
 	// Place orders all ops so that each comes after the ops that its author had seen.
 	Place Position
-	// Whole is zero unless the transaction is atomic (rule 8). Transactions with the same hash make the same
-	// changes, so either can stand for the other.
+	// Whole is a hash that identifies the transaction's changes if the transaction is atomic (rule 8), and
+	// zero otherwise. Transactions with the same hash make the same changes, so they are interchangeable.
 	Whole object.Hash
-	// Makes is set if the row operation creates a missing row, Replaces if it removes the fields that it does
-	// not name.
+	// Makes is set if the row operation creates the row when it is missing. Replaces is set if the operation
+	// removes the fields that it does not name.
 	Makes, Replaces bool
 	// Exact is set if the op counts only when the cell is as its author saw it.
 	Exact bool
-	// Chooses marks the op as a choice (rule 5) even if the cell was not open in the block before it.
+	// Chooses marks the op as a user's choice among conflicting values (rule 5 of the package comment), even
+	// if the cell had no conflict in the preceding block.
 	Chooses bool
-	// ChosenSide is the side that a merge with --ours or --theirs preferred, if the op is one of its choices.
+	// ChosenSide is the side that a merge with --ours or --theirs preferred, if the op is a choice made by
+	// that merge.
 	ChosenSide Block
 }
 
@@ -141,8 +143,8 @@ func filterOps(ops []*CellOp, keep func(*CellOp) bool) []*CellOp {
 	return out
 }
 
-// repacksList reports whether the op only rewrites the long list before in a new stored form, with the same
-// elements.
+// repacksList reports whether the op writes a list with the same elements as the long list in the argument
+// before, and changes only its stored form.
 func (a *CellOp) repacksList(before []byte) bool {
 	return a.Kind == Write && value.IsAnew(a.Value, before)
 }

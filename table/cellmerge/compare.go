@@ -8,25 +8,27 @@ import (
 	"aergo/table/value"
 )
 
-// cellSide is one side of a cell that is merged by value.
+// cellSide holds the state of a cell on one side of a merge, for mergeByValue.
 type cellSide struct {
 	number int       // 0 for ours, 1 for theirs
-	ops    []*CellOp // on the cell, that only this side has
-	// cell is the side's cell, with the writers filled in that the other side may not have seen.
+	ops    []*CellOp // the ops on the cell that only this side has
+	// cell is the side's cell. Values that the other side may not have seen carry the transactions that wrote
+	// them.
 	cell Cell
-	// misfit is the side's last addition that does not fit a value of the other side.
+	// misfit is the side's last addition (incr, append or remove) that cannot be applied to a value of the
+	// other side.
 	misfit *CellOp
-	// isExplained is set if the side's values follow from the base and its ops. If not, a contract call or an
-	// earlier join produced them.
+	// isExplained is set if the side's values result from applying the side's ops to the base. If not, they
+	// came from a contract call, or from an earlier merge that combined several values.
 	isExplained bool
 }
 
 // cellBase is the content of a cell that both sides have had in common.
 type cellBase struct {
 	cell Cell // a single absent value if the sides share no history
-	// If isSingle is set, block has seen exactly the ops on the cell that both sides have seen; it is zero if
-	// they share no history. After criss-cross merges there may be no such block, and cell then holds the
-	// values of all merge bases.
+	// If isSingle is set, the field block names a block that has seen exactly the ops on the cell that both
+	// sides have seen. block is zero if the sides share no history. After criss-cross merges there may be no
+	// such block, and the field cell then holds the values of all merge bases.
 	block    Block
 	isSingle bool
 }
@@ -68,7 +70,7 @@ func (c *cellMerge) mergeByValue() Cell {
 	c.attributeChange(ours, o, base)
 	c.attributeChange(theirs, t, base)
 	kept := slices.Concat(c.survivors(ours, theirs, o, t), c.survivors(theirs, ours, t, o))
-	if len(kept) == 0 { // each side has overwritten the other's value: in doubt, keep both
+	if len(kept) == 0 { // each side has overwritten the other's value; keep both to be safe
 		kept = slices.Concat(c.attributeAll(ours, o), c.attributeAll(theirs, t))
 	}
 	if kept.IsOpen() && !o.IsOpen() && !t.IsOpen() && c.field != Existence {
@@ -79,8 +81,9 @@ func (c *cellMerge) mergeByValue() Cell {
 	return kept
 }
 
-// hasLostWrite reports whether the source has written the cell, and shows a value that none of its writes
-// explains. If that is the base value, a call has restored it by chance, and the write must not be skipped.
+// hasLostWrite reports whether the source has written the cell, but shows a value that results from none of
+// its writes. If that value equals the base value, a contract call has restored it by chance. The cell then
+// looks unchanged, but the write must not be skipped.
 func (c *cellMerge) hasLostWrite(theirs *cellSide) bool {
 	if !c.Options(c.key).KeepsWritesAfterCalls || theirs.cell.IsOpen() || c.lastCall(c.Theirs, c.Ours) == (Tx{}) {
 		return false
@@ -89,9 +92,9 @@ func (c *cellMerge) hasLostWrite(theirs *cellSide) bool {
 	return len(written) > 0 && !written.Has(theirs.cell.Shown())
 }
 
-// withCoauthors returns cell, which belongs to block of, extended by the alternatives of other that have an
-// equal value from a writer that the block has not seen. A later write must have seen all these writers to
-// replace the value.
+// withCoauthors adds further writers of the same values to cell, which belongs to the block given as of. It
+// appends each alternative of other whose value cell already has, if that block has not seen the
+// alternative's writer. A later write must have seen all these writers to replace the value.
 func (c *cellMerge) withCoauthors(cell, other Cell, of Block) Cell {
 	for _, a := range other {
 		if cell.Has(a.Value) && !c.Has(of, a.By) {
@@ -121,8 +124,8 @@ func (c *cellMerge) findBase() cellBase {
 	return out
 }
 
-// lacksSharedCall reports whether another merge base has a call that base b lacks, and another value. That
-// value may then be the one that both sides have had.
+// lacksSharedCall reports whether another merge base has a call that base b lacks, and a different value in
+// the cell. The sides may then derive from that value rather than from b's.
 func (c *cellMerge) lacksSharedCall(b Block) bool {
 	return c.Options(c.key).KeepsWritesAfterCalls && slices.ContainsFunc(c.Bases(c.Ours, c.Theirs), func(other Block) bool {
 		return other != b && c.lastCall(other, b) != Tx{} && !c.rowAt(other).cell(c.field).sameValues(c.rowAt(b).cell(c.field))
@@ -155,23 +158,24 @@ func (c *cellMerge) loadSide(number int, ops []*CellOp, base cellBase) *cellSide
 	return s
 }
 
-// writtenValues returns the live writes among ops, each with the value that it has in block b after
-// additions.
+// writtenValues returns the writes among ops that have not been overwritten. Each has the value that it has
+// in block b, after later additions.
 func (c *cellMerge) writtenValues(b Block, ops []*CellOp) Cell {
 	writes, written := c.liveWrites(ops)
 	if writes == nil || written.Has(c.rowAt(b).cell(c.field).Shown()) {
 		return written
 	}
-	for _, w := range writes { // their authors may have missed additions that are not in ops
+	for _, w := range writes { // the writers may have missed additions that are not in ops
 		ops = sortedOps(ops, filterOps(c.opsOnlyIn(b, c.Before(w.Tx)).forField(c.field), (*CellOp).isAddition))
 	}
 	_, written = c.liveWrites(ops)
 	return written
 }
 
-// attribute returns v as a cell with its writers filled in: the alternatives of written that equal v. If none
-// does, an earlier merge joined their values into v, and all of them count as writers. The exception is a
-// value that isOld, which was in the base already and needs no writer.
+// attribute returns a cell with the value v, listed once for each transaction that wrote v. These are the
+// writers of the alternatives in written that equal v. If no alternative equals v, an earlier merge has
+// combined their values into v, and all their writers count. But if isOld is set in that case, v was already
+// in the base and needs no writer.
 func attribute(v []byte, written Cell, isOld bool) Cell {
 	var out Cell
 	for _, w := range written {
@@ -185,7 +189,8 @@ func attribute(v []byte, written Cell, isOld bool) Cell {
 	return out
 }
 
-// onlyAdds reports whether the side has done nothing to the base value but add to it or repack a long list.
+// onlyAdds reports whether the side has done nothing to the base value but apply additions (incr, append,
+// remove) or change the stored form of a long list.
 func (s *cellSide) onlyAdds(base cellBase) bool {
 	v := base.cell.Shown()
 	for _, a := range s.ops {
@@ -201,9 +206,9 @@ func (s *cellSide) onlyAdds(base cellBase) bool {
 	return len(base.cell) == 1 && !s.cell.IsOpen() && value.Equal(v, s.cell.Shown())
 }
 
-// withOtherAdditions returns the cell of side to with the additions of side from applied, and records a
-// misfit in from. It skips elements whose membership from has not changed on balance, such as an element that
-// it appended and removed again.
+// withOtherAdditions applies the additions of one side, from, to the cell of the other side, to, and returns
+// the result. It sets from.misfit if an addition cannot be applied. It skips list elements whose membership
+// has not changed on balance, such as an element that was appended and removed again.
 func (c *cellMerge) withOtherAdditions(to, from *cellSide, base cellBase) Cell {
 	additions := filterOps(from.ops, func(a *CellOp) bool {
 		if !base.isSingle || a.Kind != Append && a.Kind != Remove {
@@ -224,8 +229,8 @@ func (c *cellMerge) withOtherAdditions(to, from *cellSide, base cellBase) Cell {
 	return out
 }
 
-// isUnchanged reports whether a side still has the base value, apart from its own additions. A choice counts
-// as a change even if it picks the base value.
+// isUnchanged reports whether a side still has the base value, apart from its own additions. Resolving a
+// conflict counts as a change even if the base value is chosen.
 func (c *cellMerge) isUnchanged(s *cellSide, base cellBase) bool {
 	if s.misfit != nil || c.isEdited(s, base) || !s.cell.sameValues(base.cell.withAdditions(s.ops)) && !s.onlyAdds(base) {
 		return false
@@ -259,9 +264,10 @@ func (c *cellMerge) isEdited(s *cellSide, base cellBase) bool {
 		slices.ContainsFunc(c.own[s.number].all, func(a *CellOp) bool { return a.Kind == Add })
 }
 
-// attributeChange fills in the writer of a side's value that is new although no write explains it: a call
-// produced it, or additions that do not fit the other side's value. Without a writer, survivors would take
-// the value for an old value that both sides have seen. It modifies cell in place.
+// attributeChange fills in the writer of a side's value that is new although no write produced it. Such a
+// value comes from a contract call, or from additions that cannot be applied to the other side's value.
+// Without a writer, the method survivors would mistake it for an old value that both sides have seen.
+// attributeChange modifies cell in place.
 func (c *cellMerge) attributeChange(s *cellSide, cell Cell, base cellBase) {
 	if len(cell) > 1 || cell[0].By != (Tx{}) {
 		return
@@ -303,9 +309,9 @@ func (c *cellMerge) attributeAll(s *cellSide, cell Cell) Cell {
 	return cell
 }
 
-// survivors returns the values of side s that remain in the merged cell (rule 2): each value that the other
-// side has not seen, or still has. mine and theirs are the cells of s and other, each with the other's
-// additions.
+// survivors returns the values of side s that remain in the merged cell (rule 2 of the package comment): each
+// value that the other side has not seen, or still has. mine is the cell of s and theirs is the cell of
+// other, each with the opposite side's additions applied.
 func (c *cellMerge) survivors(s, other *cellSide, mine, theirs Cell) Cell {
 	var out Cell
 	for _, a := range mine {
@@ -323,8 +329,8 @@ func (c *cellMerge) survivors(s, other *cellSide, mine, theirs Cell) Cell {
 	return out
 }
 
-// choiceYields reports whether a was written by a choice among ops, and others contains a new value whose
-// author knew the chosen value (rule 5).
+// choiceYields reports whether the alternative a was written by a choice among ops, and others contains a new
+// value whose author knew the chosen value (rule 5).
 //
 // Suppose a cell is open with 15 and 24. Ann chooses 24 while Bob, who has seen 24, writes 30. Ann only
 // endorsed a value that Bob has knowingly replaced, so the result is 30 and nothing is open.
@@ -347,9 +353,9 @@ func (c *cellMerge) choiceYields(a Alternative, ops, others []*CellOp) bool {
 	})
 }
 
-// mayBeJoined reports whether the chosen value may have been joined from several writes, so that it is the
-// value of none of them. since are the ops that the author of w lacked. If ann appends to a list while bob
-// removes from it, a choice of the merged list holds ann's element, which bob's next write has never seen.
+// mayBeJoined reports whether the chosen value may have been joined from several writes, so that it equals
+// none of them. since holds the ops that the author of w lacked. If Ann appends to a list while Bob removes
+// from it, a choice of the merged list holds Ann's element, which Bob's next write has never seen.
 func (c *cellMerge) mayBeJoined(choice, w *CellOp, since []*CellOp) bool {
 	if !c.Options(c.key).KeepsJoins || c.rowAt(c.Before(w.Tx)).cell(c.field).Has(choice.Value) {
 		return false
@@ -357,7 +363,8 @@ func (c *cellMerge) mayBeJoined(choice, w *CellOp, since []*CellOp) bool {
 	return value.KindOf(choice.Value) == value.KindList || c.Options(c.key).HasLogic && !slices.ContainsFunc(since, (*CellOp).isAddition)
 }
 
-// isChosenBy reports whether choice picked the value of write, allowing for the additions in between.
+// isChosenBy reports whether the op choice resolved a conflict by picking the value that the op write had
+// written, allowing for the additions made between the two.
 func (r *rowMerge) isChosenBy(choice, write *CellOp) bool {
 	if !r.sawOp(choice, write) {
 		return false
@@ -422,8 +429,8 @@ func (c *cellMerge) tracksMovesOf(v []byte) bool {
 	return value.KindOf(v) == value.KindList && c.Options(c.key).TracksMoves
 }
 
-// joinBases handles sides without a single base. It returns their newest merge base and, if there are exactly
-// two bases whose lists can be joined, the joined list.
+// joinBases is for sides that have no single merge base. It returns their newest merge base. If there are
+// exactly two bases, and the cell holds lists in both that can be merged, it also returns the merged list.
 func (c *cellMerge) joinBases() (newest Block, list []byte) {
 	bases := c.Bases(c.Ours, c.Theirs)
 	if len(bases) != 2 {

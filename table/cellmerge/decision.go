@@ -2,25 +2,26 @@ package cellmerge
 
 import "slices"
 
-// Decision records how users have resolved a waiting transaction. Merges carry it from branch to branch.
+// Decision records how users have resolved a transaction that waits, unapplied, because of a conflict. Merges
+// carry the Decision from branch to branch.
 type Decision struct {
 	// Round is a logical clock: the author of a decision has seen a decision of each earlier round.
 	Round uint64
 	Said  DecisionKind
 }
 
-// DecisionKind is the content of a Decision.
+// DecisionKind says how a [Decision] treats its transaction.
 type DecisionKind uint8
 
 // The kinds of decision. The numbers are part of the stored format.
 const (
 	Undecided DecisionKind = iota // the transaction applies where it can, and waits elsewhere
-	Done                          // a user has forced it in spite of its obstacle
-	GivenUp                       // it applies on no branch
+	Done                          // a user has forced the transaction in spite of its obstacle
+	GivenUp                       // the transaction applies on no branch
 )
 
 // Next returns the decision that supersedes d.
-func (d Decision) Next(said DecisionKind) Decision { return Decision{d.Round + 1, said} }
+func (d Decision) Next(kind DecisionKind) Decision { return Decision{d.Round + 1, kind} }
 
 // Join merges the decisions of two branches. The higher round wins. Different decisions of the same round
 // were made independently, and cancel out to Undecided in the next round.
@@ -38,8 +39,8 @@ func (d Decision) Join(other Decision) Decision {
 type DecidedTx struct {
 	IncomingTx
 	Ours, Theirs Decision
-	// IsRepeated marks a transaction that the merge itself gives up, because another one has done its work.
-	// Such an entry has no decisions; the transaction may have a second entry for those.
+	// IsRepeated marks a transaction that the merge itself drops, because another transaction has done the
+	// same work. Ours and Theirs are then unset; a second DecidedTx for the same transaction may hold them.
 	IsRepeated bool
 }
 
@@ -50,7 +51,7 @@ type DecidedTx struct {
 // both decisions would lose both transactions, so they become Undecided again.
 func (m *Merge) MergeDecisions(decided []DecidedTx) map[Tx]Decision {
 	out := make(map[Tx]Decision, len(decided))
-	var undone [2]map[string][]Tx // per side, by row: its transactions that the other side gave up
+	var undone [2]map[string][]Tx // by side and row: the side's transactions that the other side gave up
 	for _, d := range decided {
 		if d.IsRepeated {
 			continue

@@ -9,9 +9,10 @@ import (
 	"aergo/table/value"
 )
 
-// OpenAfterEdit returns the cells of a row that are still open after a user's edit e (rule 5). A write
-// resolves its cell, an addition applies to all values and resolves nothing, and any edit resolves the row's
-// existence. Recreating a hidden row does not resolve the fields that come back unchanged.
+// OpenAfterEdit returns the cells of a row that are still open (in conflict) after a user's edit e (rule 5).
+// A write resolves its cell. An addition, such as an increment, applies to all values of its cell and
+// resolves nothing. Any edit resolves a conflict about the row's existence. Recreating a row that a
+// conflicting deletion has hidden does not resolve the fields that come back unchanged.
 func OpenAfterEdit(open map[string]Cell, e *execution.Effect) map[string]Cell {
 	if open[Existence].HasRivals() {
 		return rivalsAfterEdit(open, e)
@@ -77,8 +78,8 @@ func OpenAfterCall(open map[string]Cell, e *execution.Effect) map[string]Cell {
 	return open
 }
 
-// ReplaceShown returns a copy of open in which the cell of field shows a new value in place of the old value.
-// The cell is dropped if it is no longer open.
+// ReplaceShown returns a copy of open in which shown replaces the shown value of field's cell. The cell is
+// dropped if that leaves it with a single value.
 func ReplaceShown(open map[string]Cell, field string, shown []byte) map[string]Cell {
 	return withCell(open, field, open[field].replaceShown(shown))
 }
@@ -103,7 +104,8 @@ func (c Cell) replaceShown(shown []byte) Cell {
 	return out
 }
 
-// withEffects returns a copy of the cell with the additions applied to each value that they fit.
+// withEffects returns a copy of the cell in which the additions have been applied to each value. A value that
+// an addition does not fit, such as a text for an increment, is not changed by that addition.
 func (c Cell) withEffects(additions []execution.FieldEffect) Cell {
 	out := make(Cell, len(c))
 	for i, a := range c {

@@ -19,48 +19,51 @@ var (
 // people. In every eighth history each merge is also made in the other direction.
 func TestHistories(t *testing.T) {
 	for name, opts := range map[string]historycheck.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
-		t.Run(name, func(t *testing.T) { play(t, historycheck.Play, opts, false, histories.For(t), 500) })
-		// The effects of calls are not available as ops, so more cells stay open.
-		t.Run(name+" with calls", func(t *testing.T) { play(t, historycheck.Play, opts, true, histories.For(t)/20, 10) })
+		t.Run(name, func(t *testing.T) { checkHistories(t, historycheck.Play, opts, false, histories.For(t), 500) })
+		// The effects of calls are not available as cell operations, so more cells stay in conflict.
+		t.Run(name+" with calls", func(t *testing.T) { checkHistories(t, historycheck.Play, opts, true, histories.For(t)/20, 10) })
 	}
 }
 
-// TestHistoriesOfRivals checks rule 10 against a model of independent rows.
+// TestHistoriesOfRivals checks merge rule 10, that new rows with the same key are not mixed, against a model
+// of independent rows.
 func TestHistoriesOfRivals(t *testing.T) {
 	for name, opts := range map[string]historycheck.Options{"plain": {}, "back": {Back: true}, "groups": {Groups: true}} {
 		opts.NoRivals = true // selects edition 3
-		t.Run(name, func(t *testing.T) { play(t, historycheck.PlayRivals, opts, false, histories.For(t)/4, 100) })
+		t.Run(name, func(t *testing.T) { checkHistories(t, historycheck.PlayRivals, opts, false, histories.For(t)/4, 100) })
 	}
 }
 
 // player is historycheck.Play or PlayRivals.
 type player func(func() historycheck.Subject, uint64, historycheck.Options) (historycheck.Result, error)
 
-// play plays so many histories, of which one in rare may have a question too many.
-func play(t *testing.T, playOne player, opts historycheck.Options, calls bool, count, rare int) {
+// checkHistories checks count random histories. About one in every rare histories may have a needless
+// conflict.
+func checkHistories(t *testing.T, playOne player, opts historycheck.Options, calls bool, count, rare int) {
 	t.Parallel()
-	opts.MayDiffer = calls && opts.Back // by acts, a value that is set back has changed
-	first, merges, asking, faults := random.Seed(t), 0, 0, 0
+	opts.MayDiffer = calls && opts.Back // judged by operations, a restored value is a change
+	first, merges, needlessConflicts, faults := random.Seed(t), 0, 0, 0
 	for seed := first; seed < first+uint64(count) && faults < *shown; seed++ {
 		opts.Mirrored, opts.Strict = seed%8 == 0, *strict
 		opts := opts
-		opts.NoRivals = opts.NoRivals || seed/8%2 == 0 // half of the histories are of edition 3
+		opts.NoRivals = opts.NoRivals || seed/8%2 == 0 // half of the histories use edition 3
 		result, err := playOne(func() historycheck.Subject { return newWorld(calls, opts.NoRivals) }, seed, opts)
 		if merges += result.Merges; result.AsksTooMuch {
-			asking++
+			needlessConflicts++
 		}
 		if err != nil {
 			faults++
 			t.Error(err)
 		}
 	}
-	t.Logf("%d histories with %d merges; %d have a question too many", count, merges, asking)
-	if asking > 1+count/rare {
+	t.Logf("%d histories with %d merges; %d have a question too many", count, merges, needlessConflicts)
+	if needlessConflicts > 1+count/rare {
 		t.Errorf("that is more than one in %d", rare)
 	}
 }
 
-// TestRareHistoriesOfRivals plays histories with three rivals, in which two of them used to be mixed.
+// TestRareHistoriesOfRivals replays rare histories with three rival rows under one key, in which a merge
+// could mix two of them.
 func TestRareHistoriesOfRivals(t *testing.T) {
 	for _, seed := range []uint64{5002, 10615, 15372, 16353} {
 		opts := historycheck.Options{Groups: true, NoRivals: true}
@@ -69,8 +72,8 @@ func TestRareHistoriesOfRivals(t *testing.T) {
 		}
 	}
 
-	// In the first, two rivals continue one row, and differ only in who has deleted them. In the second, a
-	// row is left that two people have deleted, each without one of its edits.
+	// In the first history, two rivals continue the same row and differ only in the person who deleted them.
+	// The second leaves a row that two people have deleted, each without having seen one of its edits.
 	for _, seed := range []uint64{3887, 508623} {
 		opts := historycheck.Options{Back: true, NoRivals: true}
 		if _, err := historycheck.PlayRivals(func() historycheck.Subject { return newWorld(false, true) }, seed, opts); err != nil {
@@ -79,8 +82,8 @@ func TestRareHistoriesOfRivals(t *testing.T) {
 	}
 }
 
-// TestRareHistoriesOfEdition3 plays those that fail in edition 2: with calls, a deleted row is made anew
-// while an older edit of it waits.
+// TestRareHistoriesOfEdition3 replays histories that fail in edition 2: with calls, a deleted row is created
+// again while an older edit of it waits.
 func TestRareHistoriesOfEdition3(t *testing.T) {
 	for _, seed := range []uint64{25982, 28330} {
 		opts := historycheck.Options{Groups: true, NoRivals: true}
@@ -90,8 +93,9 @@ func TestRareHistoriesOfEdition3(t *testing.T) {
 	}
 }
 
-// TestRareHistories plays those that make stress SUITE=judge has found, and the usual ones do not reach. With
-// calls, a row that had come back lost its fields if what had brought it back was waiting.
+// TestRareHistories replays histories that "make stress SUITE=judge" found and the default seeds do not
+// reach. They check that, with calls, a restored row keeps its fields while the transaction that restored it
+// waits.
 func TestRareHistories(t *testing.T) {
 	for _, seed := range []uint64{1001760, 1006319} {
 		opts := historycheck.Options{Groups: true, Mirrored: true}

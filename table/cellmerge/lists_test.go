@@ -13,7 +13,8 @@ import (
 	"aergo/table/value"
 )
 
-// listBranch is a branch with the model's knowledge of it. Each element is added once, by one person.
+// listBranch is a branch together with the model's record of the elements added and removed on it. Each
+// element is added once, by one person.
 type listBranch struct {
 	*block
 	added, removed map[int64]bool
@@ -27,8 +28,9 @@ func elementsOf(list []byte) (out []int64) {
 	return out
 }
 
-// TestHistoriesOfLists has people reorder one list, add to it, remove from it and merge. As long as nobody
-// has had to decide, the list has exactly the elements that were added and not removed, each once.
+// TestHistoriesOfLists lets three people reorder one list, add and remove elements, and merge. After every
+// step without a conflict, the list must hold exactly the elements that were added and not removed, each
+// once.
 func TestHistoriesOfLists(t *testing.T) {
 	first, merges, open := random.Seed(t), 0, 0
 	for seed := first; seed < first+uint64(histories.For(t)); seed++ {
@@ -51,7 +53,7 @@ func TestHistoriesOfLists(t *testing.T) {
 			}
 
 			cell := b.rows["r"].Cell("v")
-			if cell.IsOpen() { // the person does without this merge
+			if cell.IsOpen() { // discard a merge with a conflict
 				open++
 				continue
 			}
@@ -98,7 +100,8 @@ func (b *listBranch) editList(r *rand.Rand, fresh int64) op {
 	return writeList(list)
 }
 
-// Cyd's second write has seen nothing of ben's 12, which the hub has joined into its list and then chosen.
+// The hub merges ben's element 12 into its list and then chooses that list. Cyd's second write has not seen
+// 12, so it must not remove it.
 func TestTheChoiceOfAJoinedListKeepsItsElements(t *testing.T) {
 	w := newWorld(false, true)
 	s := story{t, w, w.commit(w.Start().Head.(*block), writeList([]int64{5, 6, 7})), map[string]*block{}}

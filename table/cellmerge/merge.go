@@ -11,50 +11,60 @@ import (
 type Block = object.Hash
 
 // History gives a merge access to the past. Rows are identified by their state keys. The methods return no
-// errors: an implementation that fails records the error and returns any answer, and its owner discards the
-// merge.
+// errors: an implementation that fails records the error and returns an arbitrary answer, and the caller then
+// discards the merge.
 //
-// A block "has" a transaction if it has taken the transaction in, whether or not its values are shown. It
-// does not have a transaction that waits there or was given up.
+// A block "has" a transaction if the transaction was committed or merged into the block, whether or not the
+// transaction's values are shown. A block does not have a transaction that is waiting there (held back by a
+// conflict, rule 8) or was given up.
 type History interface {
 	// Row returns a row as of a block. Open returns only its open cells, which is cheaper.
 	Row(at Block, row string) Row
 	Open(at Block, row string) map[string]Cell
-	// Only returns the ops on a row that block in has and block notIn does not, in any order.
+	// Only returns the ops on a row that the first block has and the second block does not, in any order.
 	Only(in, notIn Block, row string) []*CellOp
-	// Call returns the last contract call that block in has and block notIn does not. It returns the zero Tx
-	// if there is none, or if no call can change the row. The effects of calls are not available as ops.
+	// Call returns the last contract call that the first block has and the second block does not. It returns
+	// the zero Tx if there is none, or if no call can change the row. The effects of calls are not available
+	// as ops.
 	Call(in, notIn Block, row string) Tx
-	// Has reports whether a block has a transaction. Lacks reports whether the block knows the transaction
-	// but does not have it.
+	// Has reports whether a block has a transaction. Lacks reports whether the transaction is in the block's
+	// history, but is waiting there or was given up.
 	Has(at Block, tx Tx) bool
 	Lacks(at Block, tx Tx) bool
 	// Before returns the block on top of which a transaction was first applied.
 	Before(tx Tx) Block
-	// Saw reports whether the author of transaction by had transaction tx.
+	// Saw reports whether transaction by was written on top of transaction tx, that is, whether its author
+	// had tx.
 	Saw(by, tx Tx) bool
 	// Bases returns the merge bases of two blocks: their newest common ancestors.
 	Bases(a, b Block) []Block
-	// Options returns the rules beyond those of edition 2 that apply to a row.
+	// Options returns the merge rules that later editions add to edition 2 for a row.
 	Options(row string) RowOptions
 }
 
 // RowOptions selects the rules for one row.
 type RowOptions struct {
-	// MayHaveRivals switches on rule 10.
+	// MayHaveRivals enables rule 10: rows that were created independently under one key are merged
+	// separately.
 	MayHaveRivals bool
-	// PrefersTheirs shows the source's row where the sides show rivals.
+	// PrefersTheirs makes the merge show the source's row if the two sides show different rows that were
+	// created independently under the key.
 	PrefersTheirs bool
-	// HasLogic is set if Merge.Join asks the target's merge logic, which may make one row of two rivals.
+	// HasLogic is set if Merge.Join asks the target's merge logic, which may combine two rivals into one row.
 	HasLogic bool
 	// TracksMoves merges lists by value.MergeListsWithMoves.
 	TracksMoves bool
-	// KeepsWritesAfterCalls keeps writes and calls from undoing each other where their values coincide.
+	// KeepsWritesAfterCalls enables extra checks for cells that both plain writes and contract calls have
+	// changed. Without the checks, a change can be lost when values are equal by chance, as when a call
+	// restores the value from before a write.
 	KeepsWritesAfterCalls bool
-	// ReplaysUnseenWrites keeps the target's writes to a row that it has deleted, if the source has calls and
-	// has made the row anew without having seen these writes.
+	// ReplaysUnseenWrites concerns a row that the target has written and then deleted. If the source has
+	// contract calls, and has recreated the row without having seen the target's writes, the option makes the
+	// merge keep these writes.
 	ReplaysUnseenWrites bool
-	// KeepsJoins keeps the choice of a joined value against a write that has seen only a part of it.
+	// KeepsJoins protects a value that a merge combined from both sides, such as a merged list, and that a
+	// user then chose to resolve the cell. Despite rule 5, the choice does not yield to a write whose author
+	// has seen only a part of the combined value.
 	KeepsJoins bool
 }
 
@@ -79,8 +89,8 @@ type ListJoin struct {
 type Merge struct {
 	History
 	Ours, Theirs Block
-	// Done holds, by row, the ops of waiting transactions that a user now forces. It is used when Ours equals
-	// Theirs, and takes the place of the source's ops.
+	// Done holds, by row, the ops of the transactions that a conflict has held back and that a user now
+	// forces through. It is used when Ours equals Theirs, and takes the place of the source's ops.
 	Done map[string][]*CellOp
 	// Join, which may be nil, can resolve a conflict. If it returns false, the field is left open.
 	Join func(Conflict) (joined []byte, ok bool)
@@ -89,8 +99,8 @@ type Merge struct {
 	// IsIndivisible, which may be nil, reports whether a list in a cell is one value, and never merged by
 	// element.
 	IsIndivisible func(row, field string) bool
-	// Amend, which may be nil, can change each merged row: see amend.go. It may call Row, which returns a row
-	// that is being amended as it is so far.
+	// Amend, which may be nil, can change each merged row: see amend.go. It may call Row; for a row that is
+	// being amended, Row returns the result so far.
 	Amend func(row string, merged *RowResult)
 	// Left holds the transactions of either side that are excluded from the merge, because they wait or were
 	// given up. It must not be nil if MergeDecisions or FindBlocked is called, since both add to it.
@@ -113,15 +123,15 @@ type RowResult struct {
 	Forced []string
 	// Ours and Theirs are the row on each side before the merge.
 	Ours, Theirs Row
-	// CannotUndo is set if a call has built on an excluded write of the target. The caller must include that
-	// transaction, and merge again.
+	// CannotUndo is set if the merge excludes a write of the target on whose value a contract call has built.
+	// The caller must include the transaction that made the write, and merge again.
 	CannotUndo bool
 
 	byTx   map[Tx][]*CellOp // built on demand by opsOf
 	merge  *rowMerge
 	rivals *rivalOutcome // nil unless the key has had rivals
 
-	disputed map[string][2]Alternative // by field: see Dispute
+	disputed map[string][2]Alternative // the sides' alternatives, by field; see Dispute
 }
 
 // opsOf returns the ops of tx on the row. It finds only transactions that exactly one side has.
@@ -237,11 +247,11 @@ type rowMerge struct {
 	lists []*opList
 }
 
-// opList holds the ops on a row that block in has and block notIn does not, sorted by position.
+// opList holds the ops on a row that one block (in) has and another (notIn) does not, sorted by position.
 type opList struct {
 	in, notIn Block
 	all       []*CellOp
-	byField   map[string][]*CellOp // nil for up to maxScannedOps ops
+	byField   map[string][]*CellOp // an index of all; nil if there are at most maxScannedOps ops
 }
 
 // maxScannedOps is the number of ops up to which a scan is cheaper than an index.
@@ -258,8 +268,8 @@ func (m *Merge) newRowMerge(key string) *rowMerge {
 	return &rowMerge{Merge: m, key: key, sides: [2]Block{m.Ours, m.Theirs}}
 }
 
-// lastCall returns the last call that may have changed the row, among the calls that block in has and block
-// notIn does not.
+// lastCall returns the last contract call that may have changed the row, among the calls that the first block
+// has and the second block does not. It returns the zero Tx if there is none.
 func (r *rowMerge) lastCall(in, notIn Block) Tx { return r.Call(in, notIn, r.key) }
 
 func (r *rowMerge) rowAt(b Block) *indexedRow {
@@ -272,7 +282,8 @@ func (r *rowMerge) rowAt(b Block) *indexedRow {
 	return r.rows[len(r.rows)-1]
 }
 
-// opsOnlyIn returns the ops on the row that block in has and block notIn does not, except void ops.
+// opsOnlyIn returns the ops on the row that the first block has and the second block does not. It leaves out
+// the ops that findVoid has marked as void.
 func (r *rowMerge) opsOnlyIn(in, notIn Block) *opList {
 	for _, l := range r.lists {
 		if l.in == in && l.notIn == notIn {
@@ -312,7 +323,7 @@ func (r *rowMerge) ownOps(side int) *opList {
 	return r.owned[side]
 }
 
-// run merges the row's existence and then, unless the row is absent beyond dispute, its fields.
+// run merges the row's existence and then, if the row may exist, its fields.
 func (r *rowMerge) run() *RowResult {
 	out := &RowResult{Cells: map[string]Cell{}, Ours: r.rowAt(r.Ours).Row, Theirs: r.rowAt(r.Theirs).Row, merge: r}
 	r.findVoid()
@@ -385,14 +396,15 @@ func (r *rowMerge) findVoid() {
 	}
 }
 
-// needsReplay reports whether a, which only the given side has, makes the sides' values incomparable: the
-// merge excludes it, or the other side knows it and has continued without it.
+// needsReplay reports whether the op a, which only the given side has, prevents a merge by comparing the
+// sides' values. That is so if the merge excludes a, or if a is in the other side's history but is waiting
+// there or was given up.
 func (r *rowMerge) needsReplay(a *CellOp, side int) bool {
 	return r.Left[a.Tx] || r.Lacks(r.sides[1-side], a.Tx)
 }
 
-// fieldsToReplay returns the fields with an op that needsReplay. all is set if such an op affects the whole
-// row.
+// fieldsToReplay returns the fields that have an op for which needsReplay is true. all is set if such an op
+// affects the whole row.
 func (r *rowMerge) fieldsToReplay(own [2]*opList) (fields map[string]bool, all bool) {
 	fields = map[string]bool{}
 	for side := range own {

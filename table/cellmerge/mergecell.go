@@ -13,8 +13,8 @@ type cellMerge struct {
 	own   [2]*opList
 }
 
-// run merges the cell, and puts in front the value that the target will show. mustReplay rules out merging by
-// value.
+// run merges the cell, and puts the value that the target will show first. If mustReplay is set, the cell is
+// rebuilt from its ops and not merged by value.
 func (c *cellMerge) run(mustReplay bool) Cell {
 	if c.followsTarget() {
 		return c.incrementTarget()
@@ -86,8 +86,8 @@ func (c *cellMerge) forcedValue(cell Cell) ([]byte, bool) {
 		if at := slices.IndexFunc(cell, func(a Alternative) bool { return a.By == w.Tx }); at >= 0 {
 			return cell[at].Value, true
 		}
-		// On Existence a later edit of the row stands for the earlier edits, so w may be missing from the
-		// cell although its value holds.
+		// On Existence a later edit of the row replaces the earlier edits as the writer, so w may be missing
+		// from the cell although its value still holds.
 		isOverruled := func(x *CellOp) bool { return !c.Left[x.Tx] && x.deletesRow() != w.deletesRow() && c.sawOp(x, w) }
 		if c.field == Existence && !slices.ContainsFunc(ops[i+1:], isOverruled) {
 			return w.Value, true
@@ -96,8 +96,9 @@ func (c *cellMerge) forcedValue(cell Cell) ([]byte, bool) {
 	return nil, false
 }
 
-// supersedesOurs reports whether a is a write by the source whose author had seen all the target's writes to
-// the cell. The target then has no value of its own, even if a third branch wrote an equal value.
+// supersedesOurs reports whether the alternative a was written on the source by an author who had seen all
+// the target's writes to the cell. The target then has no value of its own, even if a third branch wrote an
+// equal value.
 func (c *cellMerge) supersedesOurs(a Alternative) bool {
 	if !slices.ContainsFunc(c.cellOps(c.own[1]), func(w *CellOp) bool { return w.Tx == a.By }) {
 		return false
@@ -107,26 +108,27 @@ func (c *cellMerge) supersedesOurs(a Alternative) bool {
 	return c.lastCall(c.Ours, before) == Tx{} && !slices.ContainsFunc(c.cellOpsWithClears(c.opsOnlyIn(c.Ours, before)), isUnseen)
 }
 
-// mergedValue returns the value in merged that corresponds to the shown value of was, which is one side's
-// cell. The two differ by the additions of the side with index other.
-func (c *cellMerge) mergedValue(was, merged Cell, other int) []byte {
-	if at := slices.IndexFunc(merged, func(a Alternative) bool { return a.By == was[0].By }); at >= 0 && was[0].By != (Tx{}) {
+// mergedValue returns the value in merged that corresponds to the shown value of sideCell, which is one
+// side's cell before the merge. other is the index of the opposite side. The result differs from the shown
+// value by the opposite side's additions.
+func (c *cellMerge) mergedValue(sideCell, merged Cell, other int) []byte {
+	if at := slices.IndexFunc(merged, func(a Alternative) bool { return a.By == sideCell[0].By }); at >= 0 && sideCell[0].By != (Tx{}) {
 		return merged[at].Value
 	}
 	added := filterOps(c.own[other].forField(c.field), func(a *CellOp) bool { return !c.Left[a.Tx] })
-	if v, _ := applyAdditions(was.Shown(), added); merged.Has(v) {
+	if v, _ := applyAdditions(sideCell.Shown(), added); merged.Has(v) {
 		return v
 	}
 
-	// The value's author had seen some of these additions, so the sum above is wrong. Look for the
-	// alternative that the other side has not seen and that this side did not merely list.
+	// The value's author had seen some of these additions, so the sum above is wrong. Look for a merged value
+	// whose writer the other side does not have, and did not write any of sideCell's listed values.
 	for _, a := range merged {
 		sameWriter := func(b Alternative) bool { return a.By == b.By }
-		if was.Shown() != nil && len(added) > 0 && !c.Has(c.sides[other], a.By) && !slices.ContainsFunc(was.Listed(), sameWriter) {
+		if sideCell.Shown() != nil && len(added) > 0 && !c.Has(c.sides[other], a.By) && !slices.ContainsFunc(sideCell.Listed(), sameWriter) {
 			return a.Value
 		}
 	}
-	return was.Shown()
+	return sideCell.Shown()
 }
 
 // cellOps returns the ops of l on this cell, including the writes that operations on the whole row imply. It
@@ -176,7 +178,8 @@ func (c *cellMerge) impliedWrite(a *CellOp, named []*CellOp) *CellOp {
 	return nil
 }
 
-// restoresField reports whether a only repeats a field of the hidden row that its operation restores.
+// restoresField reports whether the op a is part of an operation that restores a row hidden by a deletion,
+// and merely writes the value that the field already had in that row.
 func (r *rowMerge) restoresField(a *CellOp) bool {
 	if a.Kind != Write || a.Field == Existence {
 		return false
@@ -184,16 +187,16 @@ func (r *rowMerge) restoresField(a *CellOp) bool {
 	return a.Chooses && a.Replaces || r.unhidesRow(a) && value.Equal(r.rowAt(r.Before(a.Tx)).cell(a.Field).Shown(), a.Value)
 }
 
-// unhidesRow reports whether a's operation creates a row that was hidden.
+// unhidesRow reports whether the row operation of the op a recreates a hidden row.
 func (r *rowMerge) unhidesRow(a *CellOp) bool {
 	return a.Makes && Row{Open: r.Open(r.Before(a.Tx), r.key)}.IsHidden()
 }
 
-// createsRow reports whether a's operation creates a row of which its author had nothing, not even a hidden
-// version.
+// createsRow reports whether the row operation of the op a creates a row of which its author had no version,
+// not even a hidden version.
 func (r *rowMerge) createsRow(a *CellOp) bool { return a.Makes && !a.Chooses && !r.unhidesRow(a) }
 
-// isChoice reports whether a resolved an open cell by writing one of its values.
+// isChoice reports whether the op a resolved an open cell by writing one of the cell's values.
 func (r *rowMerge) isChoice(a *CellOp) bool {
 	return a.Kind == Write && (a.Chooses || r.Open(r.Before(a.Tx), r.key)[a.Field].Has(a.Value))
 }

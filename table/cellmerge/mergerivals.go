@@ -52,8 +52,9 @@ func (w *rivalView) Row(at Block, _ string) Row {
 	return out
 }
 
-// addVersion returns the open cells of a row after adding the values in which another version of it differs.
-// Versions do not record the writers of values, so these are looked up.
+// addVersion returns the open cells of row, extended by each value of version that row lacks. version is
+// another listed copy of the same row (see listVersions). It does not record which transactions wrote its
+// values, so addVersion looks them up in the history.
 func (w *rivalView) addVersion(at Block, row Row, version Alternative) map[string]Cell {
 	v := w.rivalry
 	var ops []*CellOp
@@ -92,7 +93,8 @@ func (w *rivalView) Only(in, notIn Block, row string) []*CellOp {
 	return w.translate(w.History.Only(in, notIn, row))
 }
 
-// translate returns the meaning of ops for the view's row.
+// translate converts ops on the key to ops on the view's row. It drops the ops on rivals, and turns an op
+// that deletes or gives up the view's row into a deletion.
 func (w *rivalView) translate(ops []*CellOp) (out []*CellOp) {
 	v := w.rivalry
 	for _, o := range splitRowOps(sortedOps(ops)) {
@@ -119,17 +121,18 @@ func (w *rivalView) translate(ops []*CellOp) (out []*CellOp) {
 
 func (v *rivalry) isOrigin(tx Tx) bool { return slices.Contains(v.origins, tx) }
 
-// translateChoice returns the ops of a decision for the view's row. The decision has to write the whole row,
-// but only the fields that it changes count as written, so that it does not conflict with concurrent edits.
+// translateChoice returns the ops of o, an operation that keeps the view's row and gives up its rivals. Such
+// an operation has to write the whole row, but only the fields that it changes count as written, so that it
+// does not conflict with concurrent edits.
 func (w *rivalView) translateChoice(o *rowOp) []*CellOp {
 	v := w.rivalry
-	was := w.Row(w.Before(o.Tx), v.key)
+	before := w.Row(w.Before(o.Tx), v.key)
 	wasListed := !w.includes(o.rivals[0].By)
-	names, now := valuesByName(was.Fields), map[string][]byte{}
+	names, after := valuesByName(before.Fields), map[string][]byte{}
 	for _, f := range o.written() {
-		names[f.Name], now[f.Name] = nil, f.Enc
+		names[f.Name], after[f.Name] = nil, f.Enc
 	}
-	isEdited := map[string]bool{} // earlier in the same block, which was does not reflect
+	isEdited := map[string]bool{} // fields edited earlier in the same block; before lacks these edits
 	for _, x := range v.ops {
 		for _, a := range x.fields {
 			if x.Place.Block == o.Place.Block && x.Place.Number < o.Place.Number && !wasListed {
@@ -137,14 +140,14 @@ func (w *rivalView) translateChoice(o *rowOp) []*CellOp {
 			}
 		}
 	}
-	for name := range was.Open {
+	for name := range before.Open {
 		names[name] = nil
 	}
 
 	ops := []*CellOp{{Tx: o.Tx, Value: Present(), Place: o.Place, Whole: o.Whole, Chooses: true}}
 	for _, name := range slices.Sorted(maps.Keys(names)) {
-		if cell := was.Cell(name); isEdited[name] || wasListed && cell.IsOpen() || !value.Equal(cell.Shown(), now[name]) {
-			ops = append(ops, &CellOp{Tx: o.Tx, Field: name, Value: now[name], Place: o.Place, Whole: o.Whole})
+		if cell := before.Cell(name); isEdited[name] || wasListed && cell.IsOpen() || !value.Equal(cell.Shown(), after[name]) {
+			ops = append(ops, &CellOp{Tx: o.Tx, Field: name, Value: after[name], Place: o.Place, Whole: o.Whole})
 		}
 	}
 	return ops
@@ -204,14 +207,14 @@ func (v *rivalry) run() *RowResult {
 	return out
 }
 
-// rank orders merged rows by their claim to be shown, strongest first. As in a cell, the target keeps showing
-// its own row, unless a user forces another.
+// rank returns the priority with which a merged row is shown; the lowest number wins. As in a cell, the
+// target keeps showing its own row, unless a user forces another.
 func (v *rivalry) rank(r *rivalResult) int {
 	isShownOn := func(b Block) bool { return v.rowAt(b).Shown() != nil && r.has(v.originAt(b)) }
 	switch {
 	case r.Shown() == nil:
 		return 6
-	case !v.isIncluded(r.origins[0]): // only edits are left of it
+	case !v.isIncluded(r.origins[0]): // the row's creation is excluded, and only its edits remain
 		return 5
 	case slices.ContainsFunc(v.ops, func(o *rowOp) bool { return v.Forced[o.Tx] && r.has(o.origin) && !o.deletesRow() }):
 		return 0
@@ -225,8 +228,8 @@ func (v *rivalry) rank(r *rivalResult) int {
 	return 4
 }
 
-// joinByLogic returns two rivals as one row if they have different values in some fields, and the target's
-// merge logic answers for all of these. Otherwise it returns nil.
+// joinByLogic merges two rivals into one row if they have different values in some fields, and the target's
+// merge logic resolves all of these fields. Otherwise it returns nil.
 func (v *rivalry) joinByLogic(alive []*rivalResult) *rivalResult {
 	differs := func(f value.Field) bool {
 		other, has := rowcodec.Lookup(alive[1].Fields, f.Name)
@@ -241,7 +244,7 @@ func (v *rivalry) joinByLogic(alive []*rivalResult) *rivalResult {
 	return nil
 }
 
-// listRivals adds the Existence cell that lists the surviving rows to out, the result of the first.
+// listRivals adds an Existence cell that lists the surviving rows to out, which is the result of alive[0].
 func (v *rivalry) listRivals(out *RowResult, alive []*rivalResult) {
 	rivals, listed := Cell{{By: alive[0].origins[0]}}, slices.Clone(alive)
 	if !out.IsHidden() {
@@ -267,8 +270,8 @@ type rivalOutcome struct {
 	alive []*rivalResult
 }
 
-// blocks reports whether tx has to wait: it is atomic and changes a row that is only listed, or it edits a
-// row whose creation waits or was given up.
+// blocks reports whether tx has to wait. It does if it is atomic and changes a rival row that is listed but
+// not shown, or if it edits a row whose creating transaction is waiting or was given up.
 func (r *rivalOutcome) blocks(tx Tx) bool {
 	return slices.ContainsFunc(r.ops, func(o *rowOp) bool {
 		at := slices.IndexFunc(r.alive, func(x *rivalResult) bool { return x.has(o.origin) })
@@ -279,7 +282,7 @@ func (r *rivalOutcome) blocks(tx Tx) bool {
 	})
 }
 
-// IsOnRival reports whether tx works only on rows that compete with the merged one, or did so.
+// IsOnRival reports whether tx changes only current or former rivals of the row that the merge shows.
 func (r *RowResult) IsOnRival(tx Tx) bool {
 	if r.rivals == nil {
 		return false
@@ -299,8 +302,8 @@ func (r *RowResult) SidesAreRivals() bool {
 	return ours != theirs && min(ours, theirs) == 0
 }
 
-// IsGivenUp reports whether the key now stands for a rival of the row that a side (0 for ours, 1 for theirs)
-// has shown, and that row is not listed either.
+// IsGivenUp reports whether the merge drops the row that a side (0 for ours, 1 for theirs) showed in favor of
+// a rival, so that the side's row is neither shown nor listed.
 func (r *RowResult) IsGivenUp(side int) bool {
 	if r.rivals == nil || r.Shown() == nil {
 		return false

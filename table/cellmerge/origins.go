@@ -7,7 +7,7 @@ import (
 	"aergo/table/value"
 )
 
-// rowOp is one row operation: its op on Existence, and those on the fields that it names.
+// rowOp is one row operation: its op on Existence, and its ops on the fields that it names.
 type rowOp struct {
 	*CellOp
 	fields []*CellOp
@@ -16,8 +16,9 @@ type rowOp struct {
 	// rivals or that an addition has created. Operations on such a row count for every rival.
 	origin  Tx
 	creates bool
-	// decides is set if the operation keeps the row of its origin and gives up the others. rivals is the
-	// cell that listed them, or nil for the choice of a merge.
+	// decides is set if the operation keeps the row that origin identifies, and gives up the rival rows.
+	// rivals is the Existence cell that listed the rivals, or nil if a merge with --ours or --theirs made the
+	// decision.
 	decides bool
 	rivals  Cell
 }
@@ -34,7 +35,7 @@ func splitRowOps(ops []*CellOp) (out []*rowOp) {
 	return out
 }
 
-// written returns the fields that the operation writes, without those that it unsets.
+// written returns the fields to which the operation writes a value, leaving out the fields that it unsets.
 func (o *rowOp) written() (fields []value.Field) {
 	for _, a := range o.fields {
 		if a.Kind == Write && a.Value != nil {
@@ -44,30 +45,33 @@ func (o *rowOp) written() (fields []value.Field) {
 	return fields
 }
 
-// rivalry tells apart the rows that have been created under one key.
+// rivalry distinguishes the rows that have been created under one key. Each row is identified by its origin,
+// the transaction that created it.
 //
-// Nothing stores which row a branch shows, except while rivals are listed. It follows from history: a block
-// that has one origin shows that row, and a block that has several shows the one that it has not deleted or
-// given up. If that leaves more than one and the block lists none, an earlier merge has found them identical,
-// and they are one row from then on. An operation belongs to the row that its author's branch showed.
+// Nothing stores which row a branch shows, except while rivals are listed. It is inferred from history: a
+// block that has one origin shows that row, and a block that has several shows the row that it has not
+// deleted or given up. If that leaves more than one row and the block lists none, an earlier merge has found
+// them identical, and they are one row from then on. An operation belongs to the row that its author's branch
+// showed.
 //
 // A row that is deleted and created again is not a rival of its predecessor, but continues it, as in edition
 // 2. So operations on a predecessor count for all its successors, which may be rivals of each other.
 type rivalry struct {
 	*rowMerge
-	ops     []*rowOp // since the oldest origin, sorted
+	ops     []*rowOp // all operations since the oldest origin, sorted
 	byPlace map[Position]*rowOp
 	origins []Tx
 	sameAs  map[Tx]Tx // a union-find forest of the origins that are one row
 	shown   map[Block]Tx
-	// previous holds, by origin, the origin of the deleted row that its author had last.
+	// previous maps each origin to the origin of its predecessor: the deleted row that its author had last.
 	previous map[Tx]Tx
 	// isDisputed is set if the row's existence is open in a block that the merge may read, and isRecorded if
 	// such a block lists rivals.
 	isDisputed, isRecorded bool
 }
 
-// findRivalry returns nil if the history of the key has no rivals that matter to this merge.
+// findRivalry analyzes the rows that were created under the key. It returns nil if there are no rivals that
+// matter to this merge.
 func (r *rowMerge) findRivalry() *rivalry {
 	if !r.Options(r.key).MayHaveRivals {
 		return nil
@@ -92,7 +96,7 @@ func (r *rowMerge) findRivalry() *rivalry {
 		v.byPlace[o.Place] = o
 	}
 	for _, b := range append(r.sides[:], r.Bases(r.Ours, r.Theirs)...) {
-		v.originAt(b) // joins the origins that it has found identical
+		v.originAt(b) // called for its side effect: it joins identical origins
 	}
 	return v
 }
@@ -105,7 +109,7 @@ func (v *rivalry) originBefore(i int) Tx {
 		return v.ops[i-1].origin
 	case o.ChosenSide != Block{}:
 		return v.originAt(o.ChosenSide)
-	case o.Chooses: // it goes with a transaction that had waited, and that its block has forced
+	case o.Chooses: // the choice accompanies a waiting transaction that its block forced
 		for _, x := range slices.Backward(v.ops[:i]) {
 			if v.Lacks(v.Before(o.Tx), x.Tx) && v.Saw(o.Tx, x.Tx) {
 				return x.origin
@@ -137,8 +141,8 @@ func (v *rivalry) addRecorded(existence Cell) {
 	}
 }
 
-// loadOps fills v.ops and v.origins. It begins with the ops that only one side has, and adds those that the
-// author of each origin had not seen, among which may be further origins.
+// loadOps fills v.ops and v.origins. It begins with the ops that only one side has, and adds the ops that the
+// author of each origin had not seen, which may include further origins.
 func (v *rivalry) loadOps() {
 	ops := sortedOps(v.ownOps(0).all, v.ownOps(1).all)
 	v.classify(ops)
@@ -156,7 +160,7 @@ func (v *rivalry) loadOps() {
 		for _, tx := range slices.Concat(pending, v.origins) {
 			if !slices.ContainsFunc(searched, func(earlier Tx) bool { return earlier == tx || v.Saw(tx, earlier) }) {
 				searched = append(searched, tx)
-				b := v.Before(tx) // it may have an origin that has been given up since
+				b := v.Before(tx) // b may have an origin that was given up later
 				ops = sortedOps(ops, v.opsOnlyIn(v.Ours, b).all, v.opsOnlyIn(v.Theirs, b).all, v.opsOnlyIn(b, v.Ours).all)
 			}
 		}
@@ -166,15 +170,16 @@ func (v *rivalry) loadOps() {
 		}
 		v.classify(ops)
 		for _, o := range v.ops {
-			if pending != nil && o.deletesRow() { // a replay may begin with the row that it deleted
+			if pending != nil && o.deletesRow() { // a replay may begin with the deleted row
 				pending = append(pending, o.Tx)
 			}
 		}
 	}
 }
 
-// loadAbsentDecisions adds to ops those that an author had and that wait or have been given up since. Without
-// such a decision, its author would seem to have found the rivals identical.
+// loadAbsentDecisions sets v.ops to ops plus the ops that some author had seen, but that have since been held
+// back by a conflict or given up. The added ops may include a decision between rival rows. Without that
+// decision, the author's branch would seem to have joined the rivals as identical.
 func (v *rivalry) loadAbsentDecisions(ops []*CellOp) {
 	lists := [][]*CellOp{ops}
 	for i, o := range v.ops {
@@ -195,8 +200,9 @@ func (v *rivalry) lacksRow(side int) bool {
 	return len(v.ownOps(side).all) == 0 && v.rowAt(v.sides[side]).Fields == nil
 }
 
-// hasHiddenHistory reports whether the sides' own ops may be on different rows although both sides have all
-// origins. That takes an op that has waited, or the removal of a row while the key still has one.
+// hasHiddenHistory reports whether the ops that only one side has may belong to different rival rows,
+// although both sides have all transactions that created these rows. That requires an op that a conflict has
+// held back, or the removal of a row while another row remains under the key.
 func (v *rivalry) hasHiddenHistory() bool {
 	isRemoval := func(a *CellOp) bool { return a.deletesRow() || a.Replaces && a.ChosenSide != Block{} }
 	for side, b := range v.sides {
@@ -211,7 +217,8 @@ func (v *rivalry) hasHiddenHistory() bool {
 	return false
 }
 
-// classify sets v.ops to the given sorted ops, and marks those that create a row or decide between rivals.
+// classify sets v.ops to the given sorted ops, and marks the operations that create a row or decide between
+// rivals.
 func (v *rivalry) classify(ops []*CellOp) {
 	v.ops = splitRowOps(ops)
 	var exists bool
@@ -260,8 +267,8 @@ func (v *rivalry) hasIndependentOrigins() bool {
 	return false
 }
 
-// joinEqualCreations makes one row of those that were created with the same values. An empty row says nothing
-// about what it stands for.
+// joinEqualCreations treats rows that were created with the same values as one row. It skips rows that were
+// created without fields, since they give no evidence of being the same.
 func (v *rivalry) joinEqualCreations() {
 	var distinct []*rowOp
 	for _, o := range v.ops {
@@ -276,7 +283,7 @@ func (v *rivalry) joinEqualCreations() {
 	}
 }
 
-// rowOf returns the origin that stands for all origins of one row.
+// rowOf returns the representative of origin's set in the union-find forest v.sameAs.
 func (v *rivalry) rowOf(origin Tx) Tx {
 	for v.sameAs[origin] != (Tx{}) {
 		origin = v.sameAs[origin]
@@ -305,7 +312,7 @@ func (v *rivalry) lineage(origin Tx) []Tx {
 
 // latestLineages returns the lineage of each row that has no successor, among the given origins.
 func (v *rivalry) latestLineages(origins []Tx) (out [][]Tx) {
-	// Each lineage is named by its first origin, which should be one that the merge includes.
+	// Each lineage is named by its first origin, so put the origins that the merge includes first.
 	origins = slices.SortedFunc(slices.Values(origins), Tx.Compare)
 	origins = slices.Concat(slices.DeleteFunc(slices.Clone(origins), func(tx Tx) bool { return !v.isIncluded(tx) }), origins)
 	for _, origin := range origins {
@@ -329,7 +336,8 @@ func (v *rivalry) removes(o *rowOp, lineage []Tx) bool {
 	return o.decides && slices.ContainsFunc(lineage, func(origin Tx) bool { return v.Saw(o.Tx, origin) })
 }
 
-// originsOf returns the origins that block b has, and those of which it has only later edits.
+// originsOf returns the origins that block b has, and the origins that it lacks although it has later edits
+// of their rows.
 func (v *rivalry) originsOf(b Block) []Tx {
 	return slices.DeleteFunc(slices.Clone(v.origins), func(tx Tx) bool {
 		isEdit := func(o *rowOp) bool { return o.origin == tx && v.Has(b, o.Tx) }
@@ -361,11 +369,13 @@ func (v *rivalry) originAt(b Block) Tx {
 	return origin
 }
 
-// findDisputed corrects guess, the result of findSurvivor, for a block in which a row's deletion is open, or
-// which shows a row although none seems alive. A merge that was in doubt may have kept a row although each of
-// its edits was deleted by some author. So the row is the one whose operations have written most of the
-// values that the block shows or lists. Rivals share the values of a common predecessor, and may differ only
-// in who has deleted them.
+// findDisputed returns the origin of the row that block b shows when guess, the result of findSurvivor, is
+// unreliable: a row's deletion is in conflict in b, or b shows a row although every row seems deleted. The
+// latter happens because a merge keeps a row when in doubt, even if each edit of the row was followed by some
+// author's deletion.
+//
+// findDisputed picks the row whose operations have written most of the values that b shows or lists. Rivals
+// share the values of a common predecessor, and may differ only in the transactions that deleted them.
 func (v *rivalry) findDisputed(b Block, had []Tx, guess Tx) Tx {
 	countWritten := func(origin Tx) (count int) {
 		lineage := v.lineage(origin)
@@ -395,9 +405,9 @@ func (v *rivalry) findDisputed(b Block, had []Tx, guess Tx) Tx {
 	return guess
 }
 
-// findSurvivor is originAt for a block that has several origins and lists no rivals. It returns the row whose
-// creation or choice still stands. Failing that it returns a row that an edit has kept alive, and else the
-// row that was touched last, which is not alive.
+// findSurvivor is originAt for a block that has several origins and lists no rivals. It prefers the row whose
+// creation or choice has not been undone, then a row that an edit has kept alive. If there is neither, it
+// returns the row that was touched last, and isAlive is false.
 func (v *rivalry) findSurvivor(b Block, had []Tx) (origin Tx, isAlive bool) {
 	ops := slices.DeleteFunc(slices.Clone(v.ops), func(o *rowOp) bool { return !v.Has(b, o.Tx) })
 	var claimed, edited, last Tx
@@ -427,8 +437,8 @@ func (v *rivalry) findSurvivor(b Block, had []Tx) (origin Tx, isAlive bool) {
 }
 
 // areListedApart reports whether a side of the merge lists two origins as rivals. That record outweighs the
-// inference that some block has found them identical: the block may have lost one of them to a decision that
-// waits, or that this merge goes without.
+// inference that some block has found them identical: the block may have lost one of the rows through a
+// decision that waits, or that this merge excludes.
 func (v *rivalry) areListedApart(a, b Tx) bool {
 	return slices.ContainsFunc(v.sides[:], func(side Block) bool {
 		rivals := v.Open(side, v.key)[Existence]

@@ -23,7 +23,7 @@ func (c *cellMerge) replay() Cell {
 		cell = c.rowAt(start).cell(c.field)
 	}
 	if c.missesTargetCalls(start) {
-		start, cell = c.undoBesideCalls()
+		start, cell = c.undoKeepingCalls()
 		isKnown = true
 	}
 	missing := c.missingOps(start)
@@ -51,7 +51,8 @@ func (c *cellMerge) replay() Cell {
 			out = append(out, sumOrSplit(a, c.missedByValue(start, a, missing))...)
 		}
 	}
-	// Without a value to start from, nothing stands for the concurrent writes that start has.
+	// If the start block's value is unknown, it cannot represent the block's concurrent writes, so replay
+	// them too.
 	replaysAll := !isKnown && c.Options(c.key).ReplaysUnseenWrites
 	for i, w := range all {
 		if w.Kind == Write && (replaysAll || !c.Has(start, w.Tx)) && !c.isOverwritten(all, i) {
@@ -70,7 +71,8 @@ func (c *cellMerge) replay() Cell {
 	return out
 }
 
-// missedByValue is like missedAdditions for a value that is stored in block b, whose write is not at hand.
+// missedByValue is like missedAdditions for a value that is stored in block b, when the caller has only the
+// value's writer and not the op that wrote it.
 func (c *cellMerge) missedByValue(b Block, a Alternative, ops []*CellOp) []*CellOp {
 	if a.By == (Tx{}) {
 		return ops
@@ -110,7 +112,7 @@ func (c *cellMerge) replayExistence(start Block, cell Cell, concurrent, missing 
 
 	var kept []*CellOp
 	for i, w := range all {
-		isUndone := i+1 < len(all) && all[i+1].Tx == w.Tx // by its own transaction
+		isUndone := i+1 < len(all) && all[i+1].Tx == w.Tx // superseded later in the same transaction
 		if (!c.Has(start, w.Tx) || cell.Has(w.Value)) && !isUndone && survives(Alternative{w.Value, w.Tx}) {
 			kept = append(kept, w)
 		}
@@ -119,8 +121,8 @@ func (c *cellMerge) replayExistence(start Block, cell Cell, concurrent, missing 
 	return append(out, newest...)
 }
 
-// sumOrSplit returns a cell of a with the additions among ops applied. An addition that does not fit becomes
-// a second alternative, so that it is not lost.
+// sumOrSplit returns a cell that holds the alternative a with the additions among ops applied. An addition
+// that does not fit becomes a second alternative, so that it is not lost.
 func sumOrSplit(a Alternative, ops []*CellOp) Cell {
 	v, misfit := applyAdditions(a.Value, ops)
 	if misfit != nil {
@@ -140,8 +142,9 @@ func (m *Merge) liveAdditions(ops []*CellOp) (out []*CellOp) {
 	return out
 }
 
-// attributeStart returns the cell of a start block that is missing no op. If that block is a side of the
-// merge, it fills in the writers that the other side has not seen.
+// attributeStart returns cell, the cell in the block start from which a replay begins, for the case that no
+// op remains to be replayed. If start is a side of the merge, attributeStart records which transaction wrote
+// the value, looking among the transactions that the other side has not seen.
 func (c *cellMerge) attributeStart(start Block, cell Cell) Cell {
 	side := slices.Index(c.sides[:], start)
 	if side < 0 || len(cell) > 1 {
@@ -197,8 +200,8 @@ func (c *cellMerge) findCall(start Block, a Alternative, missing, concurrent []*
 	return call
 }
 
-// isExplainedByOps reports whether v, the field's value in block in, follows by ops alone from the last row
-// that the block shared with other. If so, no call produced it.
+// isExplainedByOps reports whether v, the field's value in the first block, follows by ops alone from the
+// last row that this block shared with the other block. If so, no call produced the value.
 func (c *cellMerge) isExplainedByOps(in, other Block, v []byte) bool {
 	lacksRow := func(b Block) bool { return c.rowAt(b).Fields == nil }
 	bases := slices.DeleteFunc(slices.Clone(c.Bases(in, other)), lacksRow)
@@ -289,7 +292,7 @@ func (c *cellMerge) findStart() (b Block, isKnown bool) {
 
 	if isCalled && c.firstSurplus(c.Ours) == nil {
 		for _, b := range c.blocksBeforeCalls() {
-			for c.Lacks(c.Ours, c.lastCall(b, c.Ours)) { // that call waits
+			for c.Lacks(c.Ours, c.lastCall(b, c.Ours)) { // the call waits on the target
 				b = c.Before(c.lastCall(b, c.Ours))
 			}
 			b = c.rewindSurplus(b)
@@ -329,7 +332,7 @@ func (c *cellMerge) wouldMisplaceCall(b Block) bool {
 // source's calls, most recent first.
 func (c *cellMerge) blocksBeforeCalls() (blocks []Block) {
 	older := append(c.olderBlocks(c.own), c.Theirs)
-	var revivers []Block // the op that restored the row may be waiting now, and in neither side's ops
+	var revivers []Block // the op that restored the row may be waiting, and in neither side's ops
 	for _, a := range c.opsOnlyIn(older[0], c.Ours).forField(Existence) {
 		revivers = append(revivers, c.Before(a.Tx))
 	}
@@ -344,8 +347,9 @@ func (c *cellMerge) blocksBeforeCalls() (blocks []Block) {
 	return blocks
 }
 
-// olderBlocks returns the blocks on top of which the sides' own ops on the row were applied, oldest first. It
-// appends the blocks on top of which the target deleted the row, unseen by the first of these authors.
+// olderBlocks returns candidates for the start of a replay. First come the blocks on top of which the ops in
+// own were applied, oldest first. They are followed by the block before each deletion of the row that the
+// target has and the first candidate does not.
 func (r *rowMerge) olderBlocks(own [2]*opList) (blocks []Block) {
 	ops := sortedOps(own[0].forField(Existence), own[1].forField(Existence))
 	for _, a := range ops {

@@ -47,9 +47,9 @@ func (c Cell) findRival(fields []value.Field) Tx {
 	return Tx{}
 }
 
-// rivalsAfterEdit is OpenAfterEdit for a row with rivals. Changing or deleting the shown row says nothing
-// about the others, so they stay listed. Only writing a whole row decides, as does any operation once the
-// shown row is deleted.
+// rivalsAfterEdit is OpenAfterEdit for a row with rivals. Changing or deleting the shown row does not decide
+// anything about its rivals, so they stay listed. Only writing a whole row resolves the rivalry, as does any
+// operation once the shown row is deleted.
 func rivalsAfterEdit(open map[string]Cell, e *execution.Effect) map[string]Cell {
 	rivals, fields := open[Existence], withCell(open, Existence, Cell{{}})
 	switch {
@@ -70,7 +70,7 @@ func rivalsAfterEdit(open map[string]Cell, e *execution.Effect) map[string]Cell 
 	return fields
 }
 
-// rivalsAfterCall is OpenAfterCall for a row with rivals, which a call leaves listed whatever it does.
+// rivalsAfterCall is OpenAfterCall for a row with rivals. The rivals stay listed whatever the call does.
 func rivalsAfterCall(open map[string]Cell, e *execution.Effect) map[string]Cell {
 	if e.Kind == execution.EffectDelete {
 		return withRivals(nil, open[Existence], nil)
@@ -78,7 +78,8 @@ func rivalsAfterCall(open map[string]Cell, e *execution.Effect) map[string]Cell 
 	return withRivals(OpenAfterCall(withCell(open, Existence, Cell{{}}), e), open[Existence], Present())
 }
 
-// withRivals returns the open fields of a row together with its rivals, and shown as its existence.
+// withRivals returns the open cells of a row: the cells in fields, plus an Existence cell that shows the
+// value shown and lists the same rival rows as rivals.
 func withRivals(fields map[string]Cell, rivals Cell, shown []byte) map[string]Cell {
 	open := map[string]Cell{}
 	maps.Copy(open, fields)
@@ -86,8 +87,8 @@ func withRivals(fields map[string]Cell, rivals Cell, shown []byte) map[string]Ce
 	return open
 }
 
-// listVersions returns the alternatives by which a row is listed. The first has the shown values, and each
-// further one has the next value of every open cell.
+// listVersions returns the alternatives by which a row is listed as a rival. The first version has the row's
+// shown values, and each further version has the next value of every open cell.
 func listVersions(row Row, origin Tx) Cell {
 	versions := Cell{{row.Fields, origin}}
 	for n := 0; ; n++ {
@@ -114,7 +115,7 @@ func valuesByName(row []byte) map[string][]byte {
 	return fields
 }
 
-// encodeFields returns the row of the values that are not nil.
+// encodeFields encodes fields as a row, leaving out the nil values.
 func encodeFields(fields map[string][]byte) []byte {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(fields)), func(name string) bool { return fields[name] == nil })
 	row := object.AppendArray(nil, 2*len(names))

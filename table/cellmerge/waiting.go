@@ -11,14 +11,14 @@ import (
 // IncomingTx is a transaction that a merge brings to the target.
 type IncomingTx struct {
 	Tx
-	Rows []string // the state keys of the rows that it changes
+	Rows []string // the state keys of the rows that the transaction changes
 }
 
 // Obstacle is the cell that makes a transaction wait.
 type Obstacle struct {
 	Row, Field string
-	// isPermanent is set if the target's own value is in the way, so that excluding other transactions cannot
-	// help.
+	// isPermanent is set if the target's own value causes the conflict, so that excluding other transactions
+	// cannot help.
 	isPermanent bool
 }
 
@@ -133,8 +133,8 @@ func (m *Merge) retry(t IncomingTx, byRow map[string][]IncomingTx, trial Trial) 
 	return false
 }
 
-// FindObstacle returns the cell that keeps t from arriving whole. It returns nil if there is none, or if t is
-// excluded or forced.
+// FindObstacle returns the cell that keeps t from being applied in full. It returns nil if there is none, or
+// if t is excluded or forced.
 func (m *Merge) FindObstacle(t IncomingTx) *Obstacle {
 	if m.Left[t.Tx] || m.Forced[t.Tx] {
 		return nil
@@ -160,8 +160,8 @@ func (m *Merge) FindObstacle(t IncomingTx) *Obstacle {
 	return nil
 }
 
-// choosesExcluded reports whether a chooses a value that an excluded transaction wrote or added to. Including
-// a would bring in a part of that transaction.
+// choosesExcluded reports whether the op a chooses a value that an excluded transaction wrote or added to.
+// Including the op would bring in a part of that transaction.
 func (r *RowResult) choosesExcluded(a *CellOp) bool {
 	m := r.merge
 	if len(m.Left) == 0 || a.Kind != Write {
@@ -176,7 +176,8 @@ func (r *RowResult) choosesExcluded(a *CellOp) bool {
 		}
 	}
 
-	// Every edit asserts that the row exists, which does not make it a choice.
+	// Every edit implies that the row exists, but that alone does not make the edit a choice of a value for
+	// the Existence cell.
 	if a.Field == Existence && (!a.Chooses || len(r.opsOf(a.Tx)) > 1 && !a.Makes) {
 		return false
 	}
@@ -191,9 +192,12 @@ func (r *RowResult) choosesExcluded(a *CellOp) bool {
 	})
 }
 
-// blockingField returns the field that blocks a, an op of an atomic transaction. The op is blocked if its row
-// would be hidden, its value would not be shown, it is exact and the cell differs from the source's, or the
-// target has made the same change as part of a different transaction.
+// blockingField returns the field that blocks a, an op of an atomic transaction. The op is blocked if:
+//   - its row would be hidden;
+//   - its value would not be shown;
+//   - it requires the cell to be as its author saw it (CellOp.Exact), and the cell differs from the source's;
+//     or
+//   - the target has made the same change as part of a different transaction.
 func (r *RowResult) blockingField(a *CellOp) (field string, blocked bool) {
 	m := r.merge
 	cell := r.Cells[a.Field]
@@ -210,12 +214,12 @@ func (r *RowResult) blockingField(a *CellOp) (field string, blocked bool) {
 		return "", false
 	case r.IsHidden() && !a.deletesRow():
 		isErased := func(x Alternative) bool {
-			return x.Value == nil && x.By != (Tx{}) && m.Saw(x.By, a.Tx) && !m.standsForCalls(x.By)
+			return x.Value == nil && x.By != (Tx{}) && m.Saw(x.By, a.Tx) && !m.isStandInForCalls(x.By)
 		}
 		return Existence, counts() && !slices.ContainsFunc(r.Cells[Existence], isErased)
 	case a.Exact && (a.Field != Existence || a.deletesRow()) && counts() && !r.matchesSource(a):
 		return a.Field, true
-	case a.Field == Existence && a.Replaces: // it has unset the fields that it leaves out
+	case a.Field == Existence && a.Replaces: // the op has unset the fields that it does not name
 		isListed := func(x Alternative) bool { return x.By == a.Tx && x.Value == nil }
 		for _, field := range slices.Sorted(maps.Keys(r.Open)) {
 			if slices.ContainsFunc(r.Open[field].Listed(), isListed) {
@@ -242,8 +246,9 @@ func (r *RowResult) blockingField(a *CellOp) (field string, blocked bool) {
 	})
 }
 
-// matchesSource reports whether the merged cell of the exact op a has the same values as on the source. It is
-// false if the target has itself appended or removed the same element.
+// matchesSource reports whether the cell that the op a changes has the same values after the merge as on the
+// source, which an op with CellOp.Exact requires. It is false if the target has appended or removed the same
+// list element as a.
 func (r *RowResult) matchesSource(a *CellOp) bool {
 	isSame := func(b *CellOp) bool { return !r.merge.Left[b.Tx] && b.Kind == a.Kind && value.Equal(b.Value, a.Value) }
 	if a.Kind != Add && a.isAddition() && slices.ContainsFunc(r.merge.ownOps(0).forField(a.Field), isSame) {

@@ -15,27 +15,28 @@ import (
 	"aergo/table/value"
 )
 
-// world is branches in memory: a cellmerge.History, and a historycheck.Subject that merges with this package.
+// world holds branches in memory. It implements cellmerge.History, and is a historycheck.Subject that merges
+// with this package.
 type world struct {
 	blocks []*block
-	txs    []*transaction // by number, from 1
-	// calls says that people call a contract with each transaction. That changes none of these rows, but the
-	// merge cannot know that.
+	txs    []*transaction // indexed by transaction number, from 1
+	// calls makes every transaction count as a contract call too. The calls change none of these rows, but
+	// the merge cannot know that.
 	calls bool
 	// callSet has the transactions that world.call has made, as bits.
 	callSet uint64
-	// isEdition3 switches on the rules that edition 3 has added.
+	// isEdition3 enables the rules that edition 3 adds.
 	isEdition3 bool
-	// refuses, which may be nil, is a rule of the table.
-	refuses func(row cellmerge.Row) bool
+	// violatesRule reports whether a row breaks the table's rule. It is nil if the table has no rule.
+	violatesRule func(row cellmerge.Row) bool
 }
 
-// block is a state of a branch. Transactions are bits, by their numbers.
+// block is a state of a branch. Its sets of transactions are bit masks, indexed by transaction number.
 type block struct {
 	id        cellmerge.Block
-	past      big.Int // blocks, as bits: itself among them
-	has       uint64
-	lacks     uint64
+	ancestors big.Int // a bit set of blocks, including this one
+	applied   uint64
+	unapplied uint64
 	decisions map[int]cellmerge.Decision
 	rows      map[string]cellmerge.Row
 }
@@ -43,7 +44,7 @@ type block struct {
 type transaction struct {
 	block, before *block
 	saw           uint64
-	acts          map[string][]*cellmerge.CellOp
+	cellOps       map[string][]*cellmerge.CellOp
 }
 
 func newWorld(calls, isEdition3 bool) *world {
@@ -66,22 +67,22 @@ func txOf(n int) cellmerge.Tx { return cellmerge.Tx{Index: uint64(n)} }
 
 func (w *world) block(id cellmerge.Block) *block { return w.blocks[binary.BigEndian.Uint32(id[:])-1] }
 
-// next returns a block that goes on from some others, with what the first one has.
-func (w *world) next(from ...*block) *block {
+// newBlock returns a new block with the given parents and the state of the first parent.
+func (w *world) newBlock(from ...*block) *block {
 	b := &block{decisions: map[int]cellmerge.Decision{}, rows: map[string]cellmerge.Row{}}
 	w.blocks = append(w.blocks, b)
 	binary.BigEndian.PutUint32(b.id[:], uint32(len(w.blocks)))
-	b.past.SetBit(&b.past, len(w.blocks)-1, 1)
+	b.ancestors.SetBit(&b.ancestors, len(w.blocks)-1, 1)
 	for _, parent := range from {
-		b.past.Or(&b.past, &parent.past)
+		b.ancestors.Or(&b.ancestors, &parent.ancestors)
 	}
 	if len(from) > 0 {
-		b.has, b.lacks, b.decisions, b.rows = from[0].has, from[0].lacks, maps.Clone(from[0].decisions), maps.Clone(from[0].rows)
+		b.applied, b.unapplied, b.decisions, b.rows = from[0].applied, from[0].unapplied, maps.Clone(from[0].decisions), maps.Clone(from[0].rows)
 	}
 	return b
 }
 
-func numbers(set uint64) (out []int) {
+func txNumbers(set uint64) (out []int) {
 	for ; set != 0; set &= set - 1 {
 		out = append(out, bits.TrailingZeros64(set))
 	}
@@ -95,28 +96,28 @@ func (w *world) Open(at cellmerge.Block, row string) map[string]cellmerge.Cell {
 }
 
 func (w *world) Only(in, notIn cellmerge.Block, row string) (acts []*cellmerge.CellOp) {
-	for _, n := range numbers(w.block(in).has &^ w.block(notIn).has) {
-		acts = append(acts, w.txs[n].acts[row]...)
+	for _, n := range txNumbers(w.block(in).applied &^ w.block(notIn).applied) {
+		acts = append(acts, w.txs[n].cellOps[row]...)
 	}
 	return acts
 }
 
 func (w *world) Call(in, notIn cellmerge.Block, _ string) cellmerge.Tx {
-	if calls := w.block(in).has &^ w.block(notIn).has & w.callSet; calls != 0 {
+	if calls := w.block(in).applied &^ w.block(notIn).applied & w.callSet; calls != 0 {
 		return txOf(bits.Len64(calls) - 1)
 	}
-	if calls := w.block(in).has &^ w.block(notIn).has; w.calls && calls != 0 {
+	if calls := w.block(in).applied &^ w.block(notIn).applied; w.calls && calls != 0 {
 		return cellmerge.Tx{Batch: object.Hash{1}, Index: uint64(bits.Len64(calls) - 1)}
 	}
 	return cellmerge.Tx{}
 }
 
 func (w *world) Has(at cellmerge.Block, tx cellmerge.Tx) bool {
-	return tx.Index == 0 || w.block(at).has>>tx.Index&1 == 1
+	return tx.Index == 0 || w.block(at).applied>>tx.Index&1 == 1
 }
 
 func (w *world) Lacks(at cellmerge.Block, tx cellmerge.Tx) bool {
-	return w.block(at).lacks>>tx.Index&1 == 1
+	return w.block(at).unapplied>>tx.Index&1 == 1
 }
 
 func (w *world) Before(tx cellmerge.Tx) cellmerge.Block { return w.txs[tx.Index].before.id }
@@ -126,17 +127,17 @@ func (w *world) Saw(by, tx cellmerge.Tx) bool {
 }
 
 func (w *world) Bases(a, b cellmerge.Block) (bases []cellmerge.Block) {
-	both := new(big.Int).And(&w.block(a).past, &w.block(b).past)
+	both := new(big.Int).And(&w.block(a).ancestors, &w.block(b).ancestors)
 	for both.Sign() != 0 {
 		newest := w.blocks[both.BitLen()-1]
 		bases = append(bases, newest.id)
-		both.AndNot(both, &newest.past)
+		both.AndNot(both, &newest.ancestors)
 	}
 	return bases
 }
 
 func (w *world) Start() *historycheck.View {
-	b := w.next()
+	b := w.newBlock()
 	for _, row := range rowNames {
 		e := execution.Effect{Ensure: true}
 		for _, field := range []int{1, 0, 2} {
@@ -147,7 +148,7 @@ func (w *world) Start() *historycheck.View {
 	return w.view(b)
 }
 
-// edit has somebody on a branch change a row.
+// edit applies the effect e to a row of the block, as an edit by a user would.
 func (b *block) edit(row string, e *execution.Effect) {
 	was := b.rows[row]
 	fields, exists, err := roweffect.Apply(nil, was.Shown(), was.Shown() != nil, e)
@@ -160,7 +161,7 @@ func (b *block) edit(row string, e *execution.Effect) {
 	b.rows[row] = cellmerge.Row{Fields: fields, Open: cellmerge.OpenAfterEdit(was.Open, e)}
 }
 
-// op is an operation on a row: a deletion if it has no effects on fields and does not keep the row.
+// op is an operation on a row. It deletes the row if fields is nil and keeps is false.
 type op struct {
 	row                   string
 	fields                []execution.FieldEffect
@@ -191,20 +192,20 @@ func (w *world) Do(on *historycheck.View, _ int, acts []historycheck.Act) *histo
 	return w.view(w.commit(on.Head.(*block), ops...))
 }
 
-// commit returns a block with one more transaction.
+// commit returns a child of parent that has one transaction made of ops.
 func (w *world) commit(parent *block, ops ...op) *block {
-	b := w.next(parent)
-	t := &transaction{block: b, before: parent, saw: parent.has, acts: map[string][]*cellmerge.CellOp{}}
-	like := cellmerge.CellOp{Tx: txOf(len(w.txs)), Place: cellmerge.Position{TimeMillis: uint64(len(w.blocks)), Block: b.id}}
-	b.has |= 1 << len(w.txs)
+	b := w.newBlock(parent)
+	t := &transaction{block: b, before: parent, saw: parent.applied, cellOps: map[string][]*cellmerge.CellOp{}}
+	template := cellmerge.CellOp{Tx: txOf(len(w.txs)), Place: cellmerge.Position{TimeMillis: uint64(len(w.blocks)), Block: b.id}}
+	b.applied |= 1 << len(w.txs)
 	w.txs = append(w.txs, t)
 	if len(ops) > 1 || ops[0].exact {
-		like.Whole = signature(like.Tx, ops)
+		template.Whole = signature(template.Tx, ops)
 	}
 	for _, o := range ops {
 		was := b.rows[o.row]
-		like.Replaces = o.replaces
-		if like.Makes, like.Exact, like.Chooses = was.Shown() == nil || o.chooses, o.exact, o.chooses; was.IsHidden() && o.keeps {
+		template.Replaces = o.replaces
+		if template.Makes, template.Exact, template.Chooses = was.Shown() == nil || o.chooses, o.exact, o.chooses; was.IsHidden() && o.keeps {
 			for _, name := range fieldNames {
 				if v := was.Cell(name).Shown(); v != nil {
 					o.fields = append(o.fields, execution.FieldEffect{Name: name, Value: v})
@@ -213,10 +214,10 @@ func (w *world) commit(parent *block, ops ...op) *block {
 		}
 		slices.SortFunc(o.fields, func(a, b execution.FieldEffect) int { return int(a.Name[0]) - int(b.Name[0]) })
 		add := func(field string, kind cellmerge.Kind, v []byte) {
-			like.Place.Number++
-			a := like
+			template.Place.Number++
+			a := template
 			a.Field, a.Kind, a.Value = field, kind, v
-			t.acts[o.row] = append(t.acts[o.row], &a)
+			t.cellOps[o.row] = append(t.cellOps[o.row], &a)
 		}
 		if o.fields == nil && !o.keeps {
 			add(cellmerge.Existence, cellmerge.Write, nil)
@@ -245,26 +246,27 @@ func (w *world) commit(parent *block, ops ...op) *block {
 func (w *world) call(parent *block, effects ...op) *block {
 	w.callSet |= 1 << len(w.txs)
 	b := w.commit(parent, effects...)
-	clear(w.txs[len(w.txs)-1].acts)
+	clear(w.txs[len(w.txs)-1].cellOps)
 	return b
 }
 
-// signature is the same for transactions that write the same, and add nothing.
+// signature returns a hash that is equal for transactions that set the same values. A transaction that is
+// exact, or that does anything but set a field, has a hash of its own.
 func signature(tx cellmerge.Tx, ops []op) object.Hash {
-	var said []byte
+	var data []byte
 	for _, o := range ops {
-		said = append(said, o.row...)
+		data = append(data, o.row...)
 		for _, f := range o.fields {
-			if said = append(append(said, f.Name...), f.Value...); f.Kind != execution.FieldSet || o.exact {
-				said = append(said, byte(tx.Index))
+			if data = append(append(data, f.Name...), f.Value...); f.Kind != execution.FieldSet || o.exact {
+				data = append(data, byte(tx.Index))
 			}
 		}
 	}
-	return object.Sum(said)
+	return object.Sum(data)
 }
 
 func (w *world) incoming(n int) cellmerge.IncomingTx {
-	return cellmerge.IncomingTx{Tx: txOf(n), Rows: slices.Sorted(maps.Keys(w.txs[n].acts))}
+	return cellmerge.IncomingTx{Tx: txOf(n), Rows: slices.Sorted(maps.Keys(w.txs[n].cellOps))}
 }
 
 func (w *world) Merge(ours, theirs *historycheck.View) *historycheck.View {
@@ -281,20 +283,20 @@ func (w *world) merge(ours, theirs *block) *block {
 	}
 	decisions := m.MergeDecisions(decided)
 	var incoming []cellmerge.IncomingTx
-	for _, n := range numbers(theirs.has &^ ours.has) {
+	for _, n := range txNumbers(theirs.applied &^ ours.applied) {
 		incoming = append(incoming, w.incoming(n))
 	}
 	m.FindBlocked(incoming, &trial{w, m, incoming})
 
-	b := w.next(ours, theirs)
+	b := w.newBlock(ours, theirs)
 	for tx, d := range decisions {
 		b.decisions[int(tx.Index)] = d
 	}
-	b.has |= theirs.has
+	b.applied |= theirs.applied
 	for tx := range m.Left {
-		b.has &^= 1 << tx.Index
+		b.applied &^= 1 << tx.Index
 	}
-	b.lacks = (ours.has | ours.lacks | theirs.has | theirs.lacks) &^ b.has
+	b.unapplied = (ours.applied | ours.unapplied | theirs.applied | theirs.unapplied) &^ b.applied
 	maps.Copy(b.rows, theirs.rows)
 	for row := range b.rows {
 		b.rows[row] = m.Row(row).Row
@@ -302,20 +304,21 @@ func (w *world) merge(ours, theirs *block) *block {
 	return b
 }
 
-// trial refuses the last transaction on a row that breaks the world's rule.
+// trial checks a merge against the world's rule. It refuses the last transaction on a row that breaks the
+// rule.
 type trial struct {
 	*world
 	merge    *cellmerge.Merge
 	incoming []cellmerge.IncomingTx
 }
 
-func (t *trial) breaks(in cellmerge.IncomingTx) bool {
-	return t.refuses != nil && slices.ContainsFunc(in.Rows, func(row string) bool { return t.refuses(t.merge.Row(row).Row) })
+func (t *trial) breaksRule(in cellmerge.IncomingTx) bool {
+	return t.violatesRule != nil && slices.ContainsFunc(in.Rows, func(row string) bool { return t.violatesRule(t.merge.Row(row).Row) })
 }
 
 func (t *trial) All() []cellmerge.Tx {
 	for _, in := range slices.Backward(t.incoming) {
-		if !t.merge.Left[in.Tx] && t.breaks(in) {
+		if !t.merge.Left[in.Tx] && t.breaksRule(in) {
 			return []cellmerge.Tx{in.Tx}
 		}
 	}
@@ -324,7 +327,9 @@ func (t *trial) All() []cellmerge.Tx {
 
 func (t *trial) Might(cellmerge.IncomingTx) bool { return true }
 
-func (t *trial) Late(in cellmerge.IncomingTx, _ []*cellmerge.RowResult) bool { return !t.breaks(in) }
+func (t *trial) Late(in cellmerge.IncomingTx, _ []*cellmerge.RowResult) bool {
+	return !t.breaksRule(in)
+}
 
 func (w *world) Decide(on *historycheck.View, tx int, do bool) *historycheck.View {
 	txs := len(w.txs)
@@ -335,10 +340,10 @@ func (w *world) Decide(on *historycheck.View, tx int, do bool) *historycheck.Vie
 	return v
 }
 
-// chosen returns the acts of a transaction of choices.
+// chosen returns the operations of a transaction that resolves conflicts, in the form of the model.
 func (t *transaction) chosen() (acts []historycheck.Act) {
 	for row, name := range rowNames {
-		for _, a := range t.acts[name] {
+		for _, a := range t.cellOps[name] {
 			switch n, _, _ := value.AsSmall(a.Value); {
 			case a.Field != cellmerge.Existence:
 				acts = append(acts, historycheck.Act{Kind: historycheck.Choose, Row: row, Field: slices.Index(fieldNames[:], a.Field), Value: int(n)})
@@ -353,13 +358,13 @@ func (t *transaction) chosen() (acts []historycheck.Act) {
 }
 
 func (w *world) decide(on *block, tx int, do bool) *block {
-	b := w.next(on)
+	b := w.newBlock(on)
 	if !do {
 		b.decisions[tx] = on.decisions[tx].Next(cellmerge.GivenUp)
 		return b
 	}
-	b.decisions[tx], b.has, b.lacks = on.decisions[tx].Next(cellmerge.Done), b.has|1<<tx, b.lacks&^(1<<tx)
-	m := &cellmerge.Merge{History: w, Ours: on.id, Theirs: on.id, Done: w.txs[tx].acts, Forced: map[cellmerge.Tx]bool{txOf(tx): true}}
+	b.decisions[tx], b.applied, b.unapplied = on.decisions[tx].Next(cellmerge.Done), b.applied|1<<tx, b.unapplied&^(1<<tx)
+	m := &cellmerge.Merge{History: w, Ours: on.id, Theirs: on.id, Done: w.txs[tx].cellOps, Forced: map[cellmerge.Tx]bool{txOf(tx): true}}
 	var choices []op
 	for _, name := range w.incoming(tx).Rows {
 		row := m.Row(name)
@@ -378,14 +383,14 @@ func (w *world) decide(on *block, tx int, do bool) *block {
 	}
 	for _, choice := range choices {
 		b = w.commit(b, choice)
-		w.txs[len(w.txs)-1].before = on // all are in one block
+		w.txs[len(w.txs)-1].before = on // the choices count as one block
 	}
 	return b
 }
 
 func (w *world) view(b *block) *historycheck.View {
 	v := &historycheck.View{Head: b}
-	for _, n := range numbers(b.lacks) {
+	for _, n := range txNumbers(b.unapplied) {
 		if b.decisions[n].Said == cellmerge.GivenUp {
 			v.GivenUp = append(v.GivenUp, n)
 		} else {
@@ -412,7 +417,7 @@ func (w *world) view(b *block) *historycheck.View {
 	return v
 }
 
-// splitRivals returns the rows that are listed beside a row, and the row without them.
+// splitRivals returns the fields of a row's rivals, and the row without its rivals.
 func splitRivals(row cellmerge.Row) (rivals [][historycheck.Fields]int, shown cellmerge.Row) {
 	for _, a := range row.Open[cellmerge.Existence][1:] {
 		var fields [historycheck.Fields]int

@@ -15,18 +15,20 @@ import (
 
 // Number is coefficient / 10^scale. The zero Number is 0.
 type Number struct {
-	small int64    // the coefficient, below smallLimit in magnitude, unless there is a large one
-	large *big.Int // never changed
+	small int64    // the coefficient if large is nil; its magnitude is below smallLimit
+	large *big.Int // the coefficient if it does not fit small; never modified
 	scale int
 }
 
 const (
-	smallLimit  = 1e18 // so that the sum of two fits an int64
+	smallLimit  = 1e18 // the sum of two small coefficients fits an int64
 	smallDigits = 18
-	// MaxDigits is how many digits a number may have, with those that only tell where its point is.
+	// MaxDigits is the maximum number of digits in a number, including zeros that only position the decimal
+	// point.
 	MaxDigits = 1000
 	maxBits   = MaxDigits * 3322 / 1000
-	// quotientDigits is how many digits behind the point a quotient may have more than its operands.
+	// quotientDigits is the number of fractional digits that a quotient may have beyond the larger scale of
+	// its operands.
 	quotientDigits = 6
 )
 
@@ -42,7 +44,7 @@ func powerOfTen(n int) *big.Int {
 	return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil)
 }
 
-// Int returns an integer.
+// Int returns n as a Number.
 func Int(n int64) Number {
 	if n > -smallLimit && n < smallLimit {
 		return Number{small: n}
@@ -50,11 +52,11 @@ func Int(n int64) Number {
 	return Number{large: big.NewInt(n)}
 }
 
-// Small returns an integer, and whether it has at most 18 digits. If not, the number must not be used. Unlike
-// Int, it is cheap enough to be inlined.
+// Small returns n as a Number, and reports whether n has at most 18 digits. If not, the result must not be
+// used. Unlike Int, it is cheap enough to be inlined.
 func Small(n int64) (Number, bool) { return Number{small: n}, n > -smallLimit && n < smallLimit }
 
-// newNumber returns coefficient / 10^scale. It keeps the coefficient.
+// newNumber returns coefficient / 10^scale. The result may retain coefficient.
 func newNumber(coefficient *big.Int, scale int) Number {
 	if coefficient.IsInt64() {
 		if n := coefficient.Int64(); n > -smallLimit && n < smallLimit {
@@ -64,8 +66,8 @@ func newNumber(coefficient *big.Int, scale int) Number {
 	return Number{large: coefficient, scale: scale}
 }
 
-// Parse reads a number as values are written: digits, with a sign and a point where they are needed, and
-// nothing else.
+// Parse parses a number in canonical form: digits with an optional minus sign and decimal point, and no
+// superfluous leading zeros. It reports whether s is valid.
 func Parse(s []byte) (Number, bool) {
 	digits := s
 	if len(s) > 0 && s[0] == '-' {
@@ -97,8 +99,8 @@ func Parse(s []byte) (Number, bool) {
 	return Number{small: n, scale: scale}, true
 }
 
-// ParseLenient reads a number as people write it: Parse, and with a plus, zeros in front, an exponent or
-// spaces around.
+// ParseLenient is like Parse, but also accepts a plus sign, leading zeros, an exponent and surrounding
+// spaces.
 func ParseLenient(s []byte) (Number, bool) {
 	if n, ok := Parse(s); ok {
 		return n, true
@@ -128,30 +130,31 @@ func ParseLenient(s []byte) (Number, bool) {
 	return newNumber(coefficient, scale), true
 }
 
-// Compare orders texts: numbers by their amount, then all others by their bytes.
+// Compare orders two texts. Texts that parse as numbers come first, in numeric order, and all others follow
+// in byte order.
 func Compare(a, b []byte) int {
-	x, isNumber := Parse(a)
-	y, alike := Parse(b)
+	x, aIsNumber := Parse(a)
+	y, bIsNumber := Parse(b)
 	switch {
-	case isNumber && alike:
+	case aIsNumber && bIsNumber:
 		return x.Cmp(y)
-	case isNumber:
+	case aIsNumber:
 		return -1
-	case alike:
+	case bIsNumber:
 		return 1
 	}
 	return bytes.Compare(a, b)
 }
 
-// IsTooLong reports whether a result has more digits than a number may have.
+// IsTooLong reports whether a has more than about MaxDigits digits, as the result of an operation may.
 func (a Number) IsTooLong() bool {
 	return a.scale > MaxDigits || a.large != nil && a.large.BitLen() > maxBits
 }
 
-// Scale returns how many digits are behind the point.
+// Scale returns the number of digits after the decimal point.
 func (a Number) Scale() int { return a.scale }
 
-// Coefficient returns the digits as an integer, which the caller must not change.
+// Coefficient returns the number's digits as an integer. The caller must not modify the result.
 func (a Number) Coefficient() *big.Int {
 	if a.large != nil {
 		return a.large
@@ -159,7 +162,8 @@ func (a Number) Coefficient() *big.Int {
 	return big.NewInt(a.small)
 }
 
-// Int64 returns an integer that fits, whatever zeros are behind its point.
+// Int64 returns the number as an int64, and reports whether it is an integer in range. Zeros after the
+// decimal point are allowed.
 func (a Number) Int64() (int64, bool) {
 	if a.scale > 0 {
 		whole := a.Truncate()
@@ -174,11 +178,11 @@ func (a Number) Int64() (int64, bool) {
 	return a.large.Int64(), a.large.IsInt64()
 }
 
-// SmallInt returns an integer without a point and with at most 18 digits, and whether a is one. The sum of
-// two such integers fits an int64.
+// SmallInt returns the number as an int64, and reports whether it has scale 0 and at most 18 digits. The sum
+// of two such integers fits an int64.
 func (a Number) SmallInt() (int64, bool) { return a.small, a.large == nil && a.scale == 0 }
 
-// align gives two numbers one scale.
+// align returns a and b rescaled to the larger of their scales.
 func align(a, b Number) (Number, Number) {
 	if a.scale > b.scale {
 		b, a = align(b, a)
@@ -195,7 +199,7 @@ func align(a, b Number) (Number, Number) {
 	return a, b
 }
 
-// Cmp compares two numbers by their amount.
+// Cmp compares a and b numerically, and returns -1, 0 or 1.
 func (a Number) Cmp(b Number) int {
 	if a.scale != b.scale {
 		a, b = align(a, b)
@@ -254,7 +258,7 @@ func (a Number) Mul(b Number) Number {
 	return newNumber(new(big.Int).Mul(a.Coefficient(), b.Coefficient()), a.scale+b.scale)
 }
 
-// smallProduct returns x * y, and whether it is a small coefficient.
+// smallProduct returns x * y, and reports whether its magnitude is below smallLimit.
 func smallProduct(x, y int64) (int64, bool) {
 	high, low := bits.Mul64(uint64(max(x, -x)), uint64(max(y, -y)))
 	return x * y, high == 0 && low < smallLimit
@@ -267,5 +271,6 @@ func New(coefficient int64, scale int) Number {
 	return n
 }
 
-// NewFromBig returns coefficient / 10^scale. It keeps the coefficient, which must not change any more.
+// NewFromBig returns coefficient / 10^scale. The result may retain coefficient, so the caller must not modify
+// it afterwards.
 func NewFromBig(coefficient *big.Int, scale int) Number { return newNumber(coefficient, scale) }

@@ -116,11 +116,11 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-// TestAgreesWithRationals compares random arithmetic with that of math/big.
+// TestAgreesWithRationals compares arithmetic on random numbers with that of math/big.
 func TestAgreesWithRationals(t *testing.T) {
 	rng := random.New(t)
 	for range 20_000 {
-		a, b := draw(rng), draw(rng)
+		a, b := randomDecimal(rng), randomDecimal(rng)
 		x, y := number(t, a), number(t, b)
 		r, s := rational(a), rational(b)
 		check := func(op string, got Number, want *big.Rat) {
@@ -155,7 +155,7 @@ func TestSmallNumbersAgreeWithLarge(t *testing.T) {
 	rng := random.New(t)
 	small := func() Number {
 		n := rng.Int64N(smallLimit) >> rng.IntN(60)
-		if rng.IntN(3) == 0 { // at the limits, and ties of rounding
+		if rng.IntN(3) == 0 { // values near the limits, and rounding ties
 			n = powers[rng.IntN(len(powers))]/int64(1+rng.IntN(2)) - rng.Int64N(2)
 		}
 		return New(n*(1-2*rng.Int64N(2)), rng.IntN(2)*rng.IntN(21))
@@ -185,8 +185,8 @@ func rational(text string) *big.Rat {
 	return r
 }
 
-// draw returns a number of a few digits or many.
-func draw(rng *rand.Rand) string {
+// randomDecimal returns the text of a random number, which may have few digits or many.
+func randomDecimal(rng *rand.Rand) string {
 	text := strconv.FormatInt(rng.Int64()>>rng.IntN(63), 10)
 	if rng.IntN(4) == 0 && text != "0" {
 		text += strconv.FormatInt(1e18+rng.Int64N(1e18), 10)

@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// Quo returns a / b for a b other than 0: exactly, if the quotient has at most six digits more behind the
-// point than a and b, else rounded half away from zero to that many.
+// Quo returns a / b; b must not be 0. The quotient is exact if it needs at most six more fractional digits
+// than the operand with the larger scale. Otherwise it is rounded half away from zero to that many digits.
 func (a Number) Quo(b Number) Number {
 	least := max(a.scale, b.scale)
 	scale := least + quotientDigits
@@ -24,7 +24,7 @@ func (a Number) Quo(b Number) Number {
 	x := new(big.Int).Mul(a.Coefficient(), powerOfTen(shift))
 	q := Number{large: roundedQuotient(x, b.Coefficient()), scale: scale}
 	ten := big.NewInt(10)
-	for rest := new(big.Int); q.scale > least; q.scale-- { // zeros at the end say nothing
+	for rest := new(big.Int); q.scale > least; q.scale-- { // remove trailing zeros
 		shorter, _ := new(big.Int).QuoRem(q.large, ten, rest)
 		if rest.Sign() != 0 {
 			break
@@ -55,7 +55,7 @@ func smallQuotient(x, y int64) int64 {
 	return q + 1
 }
 
-// Rem returns what is left of a when it is divided by a b other than 0. It has the sign of a.
+// Rem returns the remainder of a / b, which has the sign of a. b must not be 0.
 func (a Number) Rem(b Number) Number {
 	if a.scale != b.scale {
 		a, b = align(a, b)
@@ -66,8 +66,8 @@ func (a Number) Rem(b Number) Number {
 	return newNumber(new(big.Int).Rem(a.Coefficient(), b.Coefficient()), a.scale)
 }
 
-// Round returns a with at most so many digits behind the point, rounded half away from zero; fewer than none
-// round to tens, hundreds and so on.
+// Round rounds a, half away from zero, to at most the given number of digits after the decimal point. A
+// negative number of digits rounds to tens, hundreds and so on.
 func (a Number) Round(digits int) Number {
 	if digits >= a.scale {
 		return a
@@ -84,7 +84,7 @@ func (a Number) Round(digits int) Number {
 	return newNumber(q, digits)
 }
 
-// Truncate returns a without what is behind the point.
+// Truncate returns the integer part of a, rounding toward zero.
 func (a Number) Truncate() Number {
 	if a.scale == 0 {
 		return a

@@ -15,8 +15,8 @@ func item(id string, qty, price, total int64) Row {
 	return Row{Tuple: key.Append(nil, key.Text(id)), Values: values}
 }
 
-// stored returns the record that reads the rows which some records have written.
-func stored(records ...*Record) *Record {
+// loadRecord returns the record that results from loading all the rows that the given records write.
+func loadRecord(records ...*Record) *Record {
 	out := NewRecord("items")
 	for _, r := range records {
 		for _, tx := range r.Transactions() {
@@ -28,7 +28,7 @@ func stored(records ...*Record) *Record {
 	return out
 }
 
-func saved(f Formula, rows ...Row) *Record {
+func recordOf(f Formula, rows ...Row) *Record {
 	r := NewRecord("items")
 	r.SetFormula(f)
 	for _, row := range rows {
@@ -39,7 +39,7 @@ func saved(f Formula, rows ...Row) *Record {
 }
 
 func TestResultIsStaleWithoutItsInputs(t *testing.T) {
-	r := stored(saved(total, item("ink", 3, 10, 30)), saved(total, item("ink", 2, 12, 24)))
+	r := loadRecord(recordOf(total, item("ink", 3, 10, 30)), recordOf(total, item("ink", 2, 12, 24)))
 	for _, c := range []struct {
 		row             Row
 		isResult, stale bool
@@ -65,9 +65,9 @@ func TestOtherRowsAndFormulasMakeResultsStale(t *testing.T) {
 		rows   []Row
 		stale  uint64
 	}{
-		"as saved":     {stored(saved(share, rows...)), rows, 0},
-		"row is gone":  {stored(saved(share, rows...)), rows[:1], 1},
-		"two formulas": {stored(saved(share, rows...), saved(total, rows...)), rows, 2},
+		"as saved":     {loadRecord(recordOf(share, rows...)), rows, 0},
+		"row is gone":  {loadRecord(recordOf(share, rows...)), rows[:1], 1},
+		"two formulas": {loadRecord(recordOf(share, rows...), recordOf(total, rows...)), rows, 2},
 	} {
 		if got := c.record.FindStale(c.rows, "total").Count; got != c.stale {
 			t.Errorf("%s: %d are stale, want %d", name, got, c.stale)
@@ -78,16 +78,16 @@ func TestOtherRowsAndFormulasMakeResultsStale(t *testing.T) {
 func TestCompactKeepsPresentFacts(t *testing.T) {
 	var saves []*Record
 	for n := range int64(2 * spareRows) {
-		saves = append(saves, saved(total, item("ink", n, 1, n)))
+		saves = append(saves, recordOf(total, item("ink", n, 1, n)))
 	}
-	r, now := stored(saves...), item("ink", 7, 1, 7)
+	r, now := loadRecord(saves...), item("ink", 7, 1, 7)
 	r.Compact([]Row{now})
 	if !r.IsCurrent(now, "total") || len(r.newFacts) != 1 || len(r.deleted) != len(saves) {
 		t.Errorf("current: %t, with %d facts and %d deleted rows", r.IsCurrent(now, "total"), len(r.newFacts), len(r.deleted))
 	}
 }
 
-// Blocks of edition 3 depend on these hashes.
+// Blocks of edition 3 depend on the hashes in a fact, so these must never change.
 func TestFactsAreAsSpecified(t *testing.T) {
 	for text, want := range map[string]uint32{
 		`30`:                    0xbbc66075,

@@ -14,11 +14,11 @@ import (
 
 // Row is a row of a table or a workbook.
 type Row struct {
-	Tuple  []byte            // its encoded key
-	Values map[string][]byte // encoded, by field
+	Tuple  []byte            // the row's encoded key
+	Values map[string][]byte // encoded values, by field
 }
 
-// StoredRow returns a row as the state has it, without its dropped columns.
+// StoredRow decodes a row that is stored in the state, leaving out its dropped columns.
 func StoredRow(schema *table.Schema, tuple, stored []byte) Row {
 	row := Row{Tuple: tuple, Values: map[string][]byte{}}
 	for name, enc := range table.Fields(stored) {
@@ -30,10 +30,10 @@ func StoredRow(schema *table.Schema, tuple, stored []byte) Row {
 	return row
 }
 
-// ID returns a text that is the same for a row in the table and in a workbook, which may write the key 1.50
-// as 1.5.
+// ID returns a string that identifies the row both in the table and in a workbook, which may write the key
+// 1.50 as 1.5.
 func (row Row) ID() string {
-	comps, _ := key.Decode(row.Tuple) // it is the key of a row
+	comps, _ := key.Decode(row.Tuple) // Tuple is a valid row key
 	parts := make([]string, len(comps))
 	for i, c := range comps {
 		parts[i] = trimZeros(c.String())
@@ -48,16 +48,18 @@ func trimZeros(number string) string {
 	return strings.TrimSuffix(strings.TrimRight(number, "0"), ".")
 }
 
-// longTextBytes is a size below which no text is stored as a long value.
+// longTextBytes is a size in bytes below which a text is always stored inside its row, never as a separate
+// long value.
 const longTextBytes = 64
 
-// canonical returns a value as far as a spreadsheet tells it from others: it has no null, and 15 digits.
+// canonical returns the text of a value with only the distinctions that a spreadsheet can make: null equals
+// an absent value, and numbers have 15 significant digits.
 func canonical(enc []byte) string {
 	if value.Absent(enc) || value.KindOf(enc) == value.KindNull {
 		return ""
 	}
 	if text, ok := value.AsText(enc); ok && len(text) >= longTextBytes {
-		enc, _ = value.AppendLong(nil, enc, nil) // no cell is too long for that
+		enc, _ = value.AppendLong(nil, enc, nil) // no cell exceeds the size limit of long values
 	}
 	plain := string(value.AppendPlain(nil, enc))
 	if n, err := strconv.ParseFloat(plain, 64); err == nil && value.IsNumber(enc) {
@@ -67,7 +69,7 @@ func canonical(enc []byte) string {
 	return plain
 }
 
-// IsSame reports whether a spreadsheet holds two values alike.
+// IsSame reports whether two encoded values are indistinguishable in a spreadsheet.
 func IsSame(a, b []byte) bool { return canonical(a) == canonical(b) }
 
 func hash(parts ...string) uint64 {
@@ -79,7 +81,7 @@ func hash(parts ...string) uint64 {
 	return binary.BigEndian.Uint64(sum[:])
 }
 
-// inputsHash never returns typedInputs.
+// inputsHash hashes the inputs of a formula. The result is odd, so it never equals typedInputs.
 func inputsHash(parts []string) uint32 { return uint32(hash(parts...)) | 1 }
 
 // typedFact returns the fact that a value was typed into a cell.
@@ -98,10 +100,11 @@ func (f Formula) factOf(row Row) fact {
 	return out
 }
 
-// columnFact is like factOf for the whole column and the formula's ranges. It is one fact for all rows, since
-// a change of one cell in a range would otherwise need a new fact for each of them.
+// columnFact is like factOf, but its value is the whole column, and its inputs are the columns that the
+// formula reads across rows (Formula.Ranges). A single fact covers all rows, since a change of one cell in
+// such a column would otherwise need a new fact for every row.
 func (f Formula) columnFact(rows []Row) fact {
-	sum := func(field string) (sum uint64) { // which does not depend on the order of rows
+	sum := func(field string) (sum uint64) { // the sum does not depend on the order of the rows
 		for _, row := range rows {
 			sum += hash(row.ID(), canonical(row.Values[field]))
 		}
@@ -114,7 +117,8 @@ func (f Formula) columnFact(rows []Row) fact {
 	return fact{cell: hash(f.Field), value: uint32(sum(f.Field)), inputs: inputsHash(parts)}
 }
 
-// newest returns the last fact about the value in a cell, which says whether it was typed or calculated.
+// newest returns the latest fact about the current value of a cell, or false if there is none. The fact
+// records whether the value was typed or calculated.
 func (r *Record) newest(row Row, field string) (fact, bool) {
 	cell := typedFact(row, field)
 	for _, f := range slices.Backward(r.facts[cell.cell]) {
@@ -125,7 +129,8 @@ func (r *Record) newest(row Row, field string) (fact, bool) {
 	return fact{}, false
 }
 
-// IsResult reports whether a formula has calculated the value in a cell, from whatever inputs.
+// IsResult reports whether a formula has calculated the value in a cell, even if its inputs have changed
+// since.
 func (r *Record) IsResult(row Row, field string) bool {
 	f, ok := r.newest(row, field)
 	return ok && f.inputs != typedInputs && len(r.formulas[field]) > 0
@@ -159,9 +164,9 @@ func (r *Record) expectsResult(row Row, field string) bool {
 
 // AddResult records that a spreadsheet has calculated a cell of a saved row by a formula.
 func (r *Record) AddResult(f Formula, row Row) {
-	now := f.factOf(row)
-	if !slices.Contains(r.facts[now.cell], now) || r.IsTyped(row, f.Field) {
-		r.addFact(now)
+	current := f.factOf(row)
+	if !slices.Contains(r.facts[current.cell], current) || r.IsTyped(row, f.Field) {
+		r.addFact(current)
 	}
 }
 
@@ -177,9 +182,9 @@ func (r *Record) AddColumn(f Formula, rows []Row) {
 	if len(f.Ranges) == 0 {
 		return
 	}
-	now := f.columnFact(rows)
-	if !slices.Contains(r.facts[now.cell], now) {
-		r.addFact(now)
+	current := f.columnFact(rows)
+	if !slices.Contains(r.facts[current.cell], current) {
+		r.addFact(current)
 	}
 }
 
@@ -187,21 +192,22 @@ func (r *Record) AddColumn(f Formula, rows []Row) {
 type Stale struct {
 	Table, Column string
 	Count         uint64
-	First         [][]byte // the encoded keys of the first MaxNamed rows
+	First         [][]byte // the encoded keys of up to MaxNamed stale rows
 }
 
-// MaxNamed is how many rows a Stale names.
+// MaxNamed is the maximum length of Stale.First.
 const MaxNamed = 10
 
-// FindStale returns the stale results in a column, given all rows of the table. It leaves the names empty.
+// FindStale returns the stale results in a column, given all rows of the table. It leaves Stale.Table and
+// Stale.Column empty.
 func (r *Record) FindStale(rows []Row, field string) (s Stale) {
-	hasRanges := true // that the results were calculated from
+	rangesAreCurrent := true // the ranges that the formula reads are unchanged
 	if f, ok := r.Formula(field); ok && len(f.Ranges) > 0 {
-		now := f.columnFact(rows)
-		hasRanges = slices.Contains(r.facts[now.cell], now)
+		current := f.columnFact(rows)
+		rangesAreCurrent = slices.Contains(r.facts[current.cell], current)
 	}
 	for _, row := range rows {
-		if hasRanges && r.IsCurrent(row, field) || !r.expectsResult(row, field) {
+		if rangesAreCurrent && r.IsCurrent(row, field) || !r.expectsResult(row, field) {
 			continue
 		}
 		s.Count++

@@ -16,35 +16,37 @@ import (
 	"aergo/table/value"
 )
 
-// Table holds the records of all tables. The key of a row is the ID of the table that it is about, a clock,
-// and a random text. The clock is one more than the highest that the author had.
+// Table is the name of the table that holds the Records of all other tables. The key of a row consists of the
+// ID of the table that it describes, a logical clock, and a random text. The clock is one more than the
+// highest clock that the author had seen.
 const Table = "aergo-results"
 
 // The fields of rows in Table. Each row has one of them.
 const (
 	formulaField = "formula" // a Formula, as JSON
-	factsField   = "facts"   // facts of factBytes each
+	factsField   = "facts"   // concatenated facts, each of factBytes bytes
 )
 
-// Formula describes how a column is calculated. Columns are named by their fields, which outlast renames.
+// Formula describes how a column is calculated. Columns are identified by their fields, which do not change
+// when a column is renamed.
 type Formula struct {
 	Field string `json:"field"`
-	// Inputs are the columns that it reads in its own row, and Ranges the columns that it reads in other rows
-	// too. Both include the columns that it reads by way of other formulas.
+	// Inputs are the columns that the formula reads in its own row, and Ranges the columns that it also reads
+	// in other rows. Both include the columns that it reads through other formulas.
 	Inputs []string `json:"inputs,omitempty"`
 	Ranges []string `json:"ranges,omitempty"`
-	// Digest changes with the formulas, and with the cells outside the table that they read.
+	// Digest is a hash of the formulas, and of the cells outside the table that they read.
 	Digest string `json:"digest"`
-	// IsCommon says that most rows have a formula, so that a new row is expected to get a result.
+	// IsCommon is set if most rows have a formula, so that a new row is expected to get a result.
 	IsCommon bool `json:"common,omitempty"`
 }
 
-// Equal reports whether two formulas are described alike.
+// Equal reports whether f and g are equal in all fields.
 func (f Formula) Equal(g Formula) bool { return reflect.DeepEqual(f, g) }
 
-// fact says that a cell was saved with a value. All three numbers are hashes.
+// fact records that a cell was saved with a value. All three numbers are hashes.
 type fact struct {
-	cell   uint64 // of the row's key and the field
+	cell   uint64 // hash of the row's key and the field
 	value  uint32
 	inputs uint32 // typedInputs if no formula has calculated the value
 }
@@ -52,21 +54,25 @@ type fact struct {
 const (
 	factBytes   = 16
 	typedInputs = 0
-	// factsPerRow keeps the facts within their row, where a merge reads them without fetching a long value.
+	// factsPerRow limits the facts in a row so that they are stored inline, where a merge reads them without
+	// fetching a long value.
 	factsPerRow = 1000
-	// spareRows is how many rows of facts a record may gather before its outdated facts are dropped.
+	// spareRows is the number of extra rows of facts that a record may accumulate before Compact drops its
+	// outdated facts.
 	spareRows = 64
 )
 
-// Record holds the facts about one table's formula results. They are stored in the hidden table [Table].
+// Record holds the facts about one table's formula results: which inputs gave which value in a cell. The
+// facts are stored in the hidden table [Table].
 type Record struct {
 	table    string
 	clock    uint64
-	formulas map[string][]formulaRow // by field; several after a merge of branches that have both changed it
+	formulas map[string][]formulaRow // by field; several if merged branches both changed the formula
 	facts    map[uint64][]fact       // by cell, the oldest first
 	factRows [][]key.Component
 
-	// The changes that Transactions stores.
+	// These fields hold the changes that are not stored yet. The method Transactions turns them into
+	// transactions.
 	newFormulas []Formula
 	newFacts    []fact
 	deleted     [][]key.Component
@@ -77,17 +83,17 @@ type formulaRow struct {
 	key []key.Component
 }
 
-// NewRecord returns the empty record of the table with an ID.
+// NewRecord returns an empty record for the table with the given ID.
 func NewRecord(tableID string) *Record {
 	return &Record{table: tableID, formulas: map[string][]formulaRow{}, facts: map[uint64][]fact{}}
 }
 
-// Prefix returns the beginning of the state keys of a table's record.
+// Prefix returns the common prefix of the state keys of a table's record.
 func Prefix(tableID string) []byte {
 	return key.RowFromEncoded(Table, key.Append(nil, key.Text(tableID)))
 }
 
-// Load adds the record's rows in a state.
+// Load reads the record's rows from a state tree.
 func (r *Record) Load(ctx context.Context, tree state.Tree) error {
 	prefix, skip := Prefix(r.table), len(key.TablePrefix(Table))
 	return tree.Range(ctx, prefix, key.PrefixEnd(prefix), func(k, row []byte) error {
@@ -96,8 +102,8 @@ func (r *Record) Load(ctx context.Context, tree state.Tree) error {
 	})
 }
 
-// AddRow adds a row of Table. Rows must come in the order of their keys. It skips the rows of other records
-// and any that it cannot decode, such as erased ones.
+// AddRow adds a row of Table to the record. Rows must be added in key order. It skips the rows of other
+// records and rows that it cannot decode, such as erased rows.
 func (r *Record) AddRow(tuple, row []byte) {
 	formula, _ := table.Lookup(row, formulaField)
 	facts, _ := table.Lookup(row, factsField)
@@ -128,7 +134,7 @@ func (r *Record) addFields(tuple, formula, facts []byte) {
 	}
 }
 
-// Fields returns the derived columns, ascending.
+// Fields returns the sorted fields of the derived columns.
 func (r *Record) Fields() []string { return slices.Sorted(maps.Keys(r.formulas)) }
 
 // Formula returns the formula of a column. It returns false if there is none, or if two branches have changed
@@ -150,7 +156,7 @@ func (r *Record) SetFormula(f Formula) {
 	r.AddFormula(f)
 }
 
-// AddFormula gives a column a formula beside those that it has.
+// AddFormula adds a formula to a column, and keeps the column's existing formulas.
 func (r *Record) AddFormula(f Formula) {
 	if !slices.ContainsFunc(r.formulas[f.Field], func(old formulaRow) bool { return old.Equal(f) }) {
 		r.formulas[f.Field] = append(r.formulas[f.Field], formulaRow{Formula: f})
@@ -161,7 +167,7 @@ func (r *Record) AddFormula(f Formula) {
 // HasOlderFacts reports whether the record had any facts when it was read.
 func (r *Record) HasOlderFacts() bool { return len(r.factRows) > 0 }
 
-// RemoveFormula makes a column an ordinary one.
+// RemoveFormula removes all formulas of a column, which makes it an ordinary column.
 func (r *Record) RemoveFormula(field string) {
 	for _, f := range r.formulas[field] {
 		r.deleted = append(r.deleted, f.key)
@@ -174,17 +180,18 @@ func (r *Record) addFact(f fact) {
 	r.newFacts = append(r.newFacts, f)
 }
 
-// Compact drops the facts about values that the table's rows no longer have, once there are many. A branch
-// that still has such a value also has its fact, so a merge can still tell that the value is a result.
+// Compact drops the facts about values that are not in the table's rows, once enough facts have accumulated.
+// A branch that still has such a value also has its fact, so a merge can still recognize the value as a
+// result.
 func (r *Record) Compact(rows []Row) {
 	if len(r.factRows) <= spareRows+2*len(rows)*len(r.formulas)/factsPerRow {
 		return
 	}
 	var kept []fact
-	keep := func(now fact) {
-		all := slices.DeleteFunc(slices.Clone(r.facts[now.cell]), func(f fact) bool { return f.value != now.value })
-		if slices.Contains(all, now) && all[len(all)-1] != now {
-			kept = append(kept, now)
+	keep := func(current fact) {
+		all := slices.DeleteFunc(slices.Clone(r.facts[current.cell]), func(f fact) bool { return f.value != current.value })
+		if slices.Contains(all, current) && all[len(all)-1] != current {
+			kept = append(kept, current)
 		}
 		if len(all) > 0 {
 			kept = append(kept, all[len(all)-1])
@@ -211,7 +218,7 @@ func (r *Record) Transactions() (all [][]table.Spec) {
 		all = append(all, []table.Spec{{Code: table.Del, Table: Table, Key: k}})
 	}
 	for _, f := range r.newFormulas {
-		text, _ := json.Marshal(f) // which has only texts
+		text, _ := json.Marshal(f) // a Formula always marshals
 		all = append(all, r.newRow(formulaField, value.AppendText(nil, string(text))))
 	}
 	for facts := range slices.Chunk(r.newFacts, factsPerRow) {

@@ -8,13 +8,13 @@ import (
 	"aergo/table"
 )
 
-// Records reads the records of a state as they are needed. It keeps the first error, after which it finds no
-// results.
+// Records loads the Record of each table from a state on demand. It retains the first error, after which it
+// reports no cell as a result.
 type Records struct {
-	ctx    context.Context
-	tree   state.Tree
-	byID   map[string]*Record
-	failed error
+	ctx  context.Context
+	tree state.Tree
+	byID map[string]*Record
+	err  error
 }
 
 // NewRecords returns the records of a state.
@@ -23,13 +23,13 @@ func NewRecords(ctx context.Context, tree state.Tree) *Records {
 }
 
 // Err returns the first error in reading the state.
-func (all *Records) Err() error { return all.failed }
+func (all *Records) Err() error { return all.err }
 
 func (all *Records) of(tableID string) *Record {
 	if all.byID[tableID] == nil {
 		all.byID[tableID] = NewRecord(tableID)
-		if all.failed == nil {
-			all.failed = all.byID[tableID].Load(all.ctx, all.tree)
+		if all.err == nil {
+			all.err = all.byID[tableID].Load(all.ctx, all.tree)
 		}
 	}
 	return all.byID[tableID]
@@ -43,10 +43,10 @@ func (all *Records) IsResult(row []byte, field string, enc []byte) bool {
 	}
 	record := all.of(tableID)
 	return len(record.formulas[field]) > 0 &&
-		record.IsResult(Row{Tuple: tuple, Values: map[string][]byte{field: enc}}, field) && all.failed == nil
+		record.IsResult(Row{Tuple: tuple, Values: map[string][]byte{field: enc}}, field) && all.err == nil
 }
 
-// Observe adds the rows of Table that a transaction writes, as if the state had them.
+// Observe adds the rows that a transaction writes to Table, as if they were in the state.
 func (all *Records) Observe(ops []table.Op) {
 	for i := range ops {
 		comps, err := key.Decode(ops[i].Tuple)
@@ -56,7 +56,8 @@ func (all *Records) Observe(ops []table.Op) {
 	}
 }
 
-// WritesOnlyResults reports whether a transaction does nothing but give cells of a row their results.
+// WritesOnlyResults reports whether a transaction only writes formula results to the cells of one existing
+// row.
 func (all *Records) WritesOnlyResults(ops []table.Op) bool {
 	if len(ops) != 1 || ops[0].Code != table.Put || !ops[0].SawRow {
 		return false

@@ -4,23 +4,24 @@ package duplicates
 
 import "hash/maphash"
 
-// Filter tells keys that were added once from those that were added again, by their hashes: it may take a key
-// for one that was added twice, never the other way round. Most merges name every row once, so this is all
-// that they pay.
+// Filter records, by hash, which keys have been added more than once. It may report a key as a duplicate by
+// mistake, but never misses a duplicate. Most merges touch every row only once; the filter proves that
+// cheaply, so that they can skip the work for repeated rows.
 type Filter struct {
 	seed    maphash.Seed
-	slots   []uint64 // hashes, whose lowest bit says twice; 0 is a free place
+	slots   []uint64 // key hashes, with the lowest bit set for a duplicate; 0 is a free slot
 	count   int
 	repeats bool // some key was added twice
 }
 
-// New returns a filter without keys.
+// New returns an empty filter.
 func New() Filter { return Filter{seed: maphash.MakeSeed()} }
 
 // hash returns the hash of a key, which is never 0 and has a lowest bit of 0.
 func (f *Filter) hash(key []byte) uint64 { return maphash.Bytes(f.seed, key)&^1 | 2 }
 
-// findSlot returns where a hash is, or the free place for it. There are places.
+// findSlot returns the index of the slot that holds hash, or of the free slot where it belongs. f.slots must
+// not be empty.
 func (f *Filter) findSlot(hash uint64) int {
 	mask := len(f.slots) - 1
 	at := int(hash>>1) & mask

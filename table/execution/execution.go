@@ -17,15 +17,15 @@ import (
 // indicates a bug in the runtime or an invalid block, and never becomes a verdict.
 var ErrUndeclared = errors.New("access outside the declared list")
 
-// Part is the kind of unit that an Access refers to. Units are the granularity at which transactions
-// conflict.
+// Part is the kind of unit that an [Access] refers to. A unit is a piece of the state, such as a row or a
+// field; transactions can conflict only if they access the same unit.
 type Part uint8
 
 // The kinds of unit. A write of one field also declares a Delta of PartRow, so that it conflicts with reads
 // and writes of the whole row but not with writes of other fields.
 const (
 	PartExistence Part = iota // whether the row exists
-	PartRow                   // all its fields together
+	PartRow                   // all fields of the row together
 	PartField                 // one field, or a sub-unit of one (see Access.Field)
 	// PartAll is the whole state, for a transaction whose accesses are known only when it runs. Such a
 	// transaction runs alone, in block order, and is not confined. Access.Key is a prefix of the keys of all
@@ -54,14 +54,15 @@ type Access struct {
 	Key  []byte
 	Part Part
 	// Field names the unit if Part is PartField. It is a field's name, optionally followed by a byte below
-	// 0x20, which no name contains, and a sub-unit. The runtime defines its sub-units; the executor only
-	// compares them. A sub-unit is never read through the View.
+	// 0x20, which no name contains, and the name of a sub-unit: one aspect of the field, such as its type.
+	// The runtime defines its sub-units; the executor only compares their names. A sub-unit is never read
+	// through the View.
 	Field string
 	Mode  Mode
-	// Premise tracks dependencies between declarations. On a Read, it marks the parts of the row, as of the
-	// start of the block, from which the transaction's other accesses were derived. On a Delta or Write, it
-	// marks the parts that change. If a reader follows a writer with a bit in common, the reader's
-	// declaration may be stale, so it runs alone.
+	// Premise tracks which state an access list was computed from. On a Read, it marks the parts of the row,
+	// as of the start of the block, from which the transaction's other accesses were derived. On a Delta or
+	// Write, it marks the parts that change. If an earlier transaction changes a part that a later
+	// transaction's Read marks, the later access list may be stale, so the later transaction runs alone.
 	Premise Dependency
 	// GrowBytes is an upper bound on the bytes by which the access lengthens the row. The bounds of PartRow
 	// accesses add up; of all PartField accesses to one field only the largest counts.
@@ -91,7 +92,7 @@ const (
 type View interface {
 	Reader
 	// Rows calls fn in key order for each row whose key has the prefix, until fn returns false. It requires
-	// PartBelow of the prefix or of a shorter one. fn may return a *Seek, at most once.
+	// PartBelow of this prefix or of a shorter prefix. fn may return a *Seek, at most once.
 	Rows(prefix []byte, fn func(key, row []byte) (more bool, err error)) error
 	// Identity returns the name of a key's holder in blocks of edition 1, or "" for an unknown key. signed
 	// reports whether this key signed the transaction.
@@ -123,7 +124,7 @@ type Block struct {
 type Member struct {
 	Key        [object.PublicSize]byte // the current key
 	Roles      []string                // ascending
-	Permission string                  // on all branches: none, read, propose, write or admin
+	Permission string                  // permission on all branches: none, read, propose, write or admin
 	// IsTimed is set if the membership is limited in time, so that the answer depends on the block.
 	IsTimed bool
 }
@@ -147,7 +148,8 @@ type Declarer interface {
 	// Declare calls add for every unit that tx may touch, including the units that resolver, which may be
 	// nil, reads to resolve its conflicts. A malformed transaction declares nothing.
 	Declare(tx *object.Transaction, dict any, resolver Resolver, add func(Access)) error
-	// DeclareRuled calls add for the units that a ruling's effects touch in addition to their own rows.
+	// DeclareRuled calls add for the units that the precomputed effects in ruling touch, other than the rows
+	// that these effects change.
 	DeclareRuled(ruling *Ruling, add func(Access)) error
 }
 
@@ -205,8 +207,8 @@ const (
 	FieldSet    FieldEffectKind = iota // the field becomes Value
 	FieldUnset                         // the field is removed
 	FieldIncr                          // Value is added to the number in the field
-	FieldAdd                           // Value joins the set in the field
-	FieldRemove                        // Value leaves the set in the field
+	FieldAdd                           // Value is added to the set in the field
+	FieldRemove                        // Value is removed from the set in the field
 )
 
 // FieldEffect is the change that a transaction makes to one field.
@@ -232,7 +234,7 @@ type Outcome struct {
 	// count only if the transaction was applied.
 	Result []byte
 	Events []Event
-	// Place locates the statement that refused a call. It serves messages, and is not stored.
+	// Place locates the statement that refused a call. It is used in messages, and is not stored.
 	Place SourceLine
 	// Ruled is set if the transaction touches a table that has rules, or gives rules to a table.
 	Ruled bool
@@ -254,7 +256,7 @@ type SourceLine struct {
 // Event is an event that a contract emitted during a call.
 type Event struct {
 	Contract, Name string
-	Values         [][]byte // encoded
+	Values         [][]byte // the event's encoded values
 }
 
 // Reset prepares o for the next transaction, and keeps its buffers.

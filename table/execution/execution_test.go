@@ -53,12 +53,12 @@ func TestToldComesBackOrIsMalformed(t *testing.T) {
 func TestWhatIsExcludedDoesAndTellsNothing(t *testing.T) {
 	out := execution.Outcome{Verdict: object.VerdictApplied, Result: []byte{1}}
 	out.Add([]byte("row"), execution.EffectDelete)
-	if out.Told() == nil {
+	if out.Output() == nil {
 		t.Error("a call that is applied has not answered")
 	}
 
 	out.Exclude(object.Exclusion{Reason: object.ReasonRule})
-	if out.Verdict.Applied() || len(out.Effects) > 0 || out.Told() != nil || out.Exclusion.Reason != object.ReasonRule {
+	if out.Verdict.Applied() || len(out.Effects) > 0 || out.Output() != nil || out.Exclusion.Reason != object.ReasonRule {
 		t.Errorf("excluded, it is %+v", out)
 	}
 }

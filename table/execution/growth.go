@@ -33,7 +33,7 @@ func (g *Growth) Add(a *Access) {
 	g.bytes += a.GrowBytes
 }
 
-// Bytes returns the bound.
+// Bytes returns the upper bound on the row's growth, in bytes.
 func (g *Growth) Bytes() int { return g.bytes }
 
 // Reset sets the bound to zero, and keeps g's buffer.

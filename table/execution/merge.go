@@ -14,9 +14,11 @@ var ErrResolver = problem.New("contract.resolver", "merge logic")
 // MergeContext holds the information that a merge passes along with a transaction that it runs on the target.
 // It is nil for a transaction that does not come from a merge.
 type MergeContext struct {
-	// IsMoved is set if a merge or replay brought the transaction from the block that first decided it.
+	// IsMoved is set if the transaction first ran in another block, from which a merge or replay has brought
+	// it.
 	IsMoved bool
-	// SourceRow reads the state of the merge's source. It is nil if the edition hides that from calls.
+	// SourceRow reads a row from the state of the merge's source. It is nil if the rules of the block's
+	// edition do not let contract calls read the source.
 	SourceRow RowReader
 	// Ruling, if not nil, replaces the transaction's operations with precomputed effects.
 	Ruling  *Ruling
@@ -26,7 +28,7 @@ type MergeContext struct {
 	Resolver   Resolver
 	Sides      []Side
 	Author     Author
-	TimeMillis uint64 // of the transaction
+	TimeMillis uint64 // time of the transaction
 }
 
 // RowReader returns the row of a state key, or false if it is absent. It is safe for concurrent use.
@@ -72,7 +74,7 @@ type Conflict struct {
 	Base, Ours, Theirs []byte
 	OursMillis         uint64 // 0 if the target has not changed the field
 	Author             Author
-	TimeMillis         uint64 // of the transaction
+	TimeMillis         uint64 // time of the transaction
 	// Schema is the table's schema row on the target, by which rules map column names to fields. It is nil if
 	// the table has none, and in blocks of edition 0.
 	Schema []byte

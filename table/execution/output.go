@@ -5,7 +5,7 @@ import "aergo/repo/object"
 // CallOutput is the return value and the events of a contract call. The block's receipts hold its hash, so
 // that it can be proven without a copy of the repository.
 type CallOutput struct {
-	Answer []byte // encoded; nil for none
+	Answer []byte // the encoded return value, or nil
 	Events []Event
 }
 
@@ -50,8 +50,8 @@ func DecodeCallOutput(data []byte) (*CallOutput, error) {
 	return t, r.End()
 }
 
-// Told returns the output of an applied call, or nil if there is none.
-func (o *Outcome) Told() *CallOutput {
+// Output returns the output of an applied call, or nil if there is none.
+func (o *Outcome) Output() *CallOutput {
 	if !o.Verdict.Applied() || len(o.Events) == 0 && len(o.Result) == 0 {
 		return nil
 	}

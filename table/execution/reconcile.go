@@ -20,19 +20,19 @@ type Reconciler interface {
 
 // RowVersions holds the versions of a row that a merge of edition 1 compares. A nil row is absent.
 type RowVersions struct {
-	// Base is the row in the common state, from which both sides derive.
+	// Base is the row in the common state: the merge base from which both sides derive.
 	Base, Ours, Theirs []byte
 	// Changes calls fn for each row with the key prefix that the target has changed since the common state.
 	Changes func(prefix []byte, fn func(before, now []byte) error) error
 	// Joined is set if Base was combined from several merge bases.
 	Joined bool
-	// Apart holds, by field, the cells that are compared with a base of their own. The empty name stands for
-	// the whole row, and so for all its fields.
+	// Apart holds, by field, the cells that are compared with a different base than the rest of the row. The
+	// empty name means the whole row, and so all its fields.
 	Apart map[string]CellBase
 }
 
 // Join sets the base to row, which was combined from several merge bases. clashes lists the fields in which
-// those bases disagree.
+// the merge bases disagree.
 func (c *RowVersions) Join(row []byte, clashes []string) {
 	c.Base = row
 	for _, field := range clashes {
@@ -52,14 +52,16 @@ type CellBase struct {
 	Base []byte // the encoded row that holds the base value
 	// Clashed is set if several merge bases disagree on the cell. It then counts as changed by both sides.
 	Clashed bool
-	// Open is set if the cell is in conflict on the source, so that its value there is not a decision.
+	// Open is set if the cell has an unresolved conflict on the source, so that its value there is only
+	// provisional.
 	Open bool
 	// Left is set if the target has excluded other branches' changes to the cell.
 	Left bool
 	// Decided is set if the source has resolved a conflict in the cell since the common state. That counts as
 	// a change even if the resolution equals the base value.
 	Decided bool
-	// Known is set if the target has seen all these resolutions, and has excluded them.
+	// Known is set if the target has already seen all the source's resolutions of the cell (see Decided), and
+	// has excluded them.
 	Known bool
 	// Kept is set if the target has resolved a conflict in the cell that was open in the common state.
 	Kept bool
@@ -68,22 +70,22 @@ type CellBase struct {
 // IsNews reports whether the source has a resolution that the target has not already excluded.
 func (a CellBase) IsNews() bool { return a.Decided && !a.Known }
 
-// CellStatus is the fate of a cell in a merge of edition 1.
+// CellStatus is the outcome for a cell in a merge of edition 1.
 type CellStatus uint8
 
 // The statuses of a cell.
 const (
-	CellKept     CellStatus = iota // the target's value stays: the source has an older one
+	CellKept     CellStatus = iota // the target's value stays, because the source's is older
 	CellAgreed                     // both sides have the same value
-	CellTaken                      // the source's value arrives
-	CellDisputed                   // both changed it: the target's value stays until a user decides
+	CellTaken                      // the merge takes the source's value
+	CellDisputed                   // both sides changed the cell; the target's value stays until a user decides
 )
 
 // DisputedCell is a cell that a merge of edition 1 leaves in conflict. Number is the index of the source's
 // transaction that the target excludes there, or -1 if no transaction in the merge produced the source's
 // value.
 type DisputedCell struct {
-	Key    []byte // of the row
+	Key    []byte // state key of the row
 	Field  string // empty for the row as a whole
 	Number int
 	// Beside is the index of the last transaction on the row that the merge brings, or -1.

@@ -2,8 +2,9 @@ package execution
 
 import "aergo/repo/object"
 
-// Ruling is a transaction's share of a merge, computed before it runs: which of its changes reach the target,
-// and which do not. A transaction without a ruling runs normally, subject to its preconditions.
+// Ruling is the outcome of a merge for one transaction, computed before the transaction runs: which of its
+// changes reach the target, and which do not. A transaction without a ruling runs normally, subject to its
+// preconditions.
 type Ruling struct {
 	// Effects are applied in place of the transaction's operations. They have no preconditions, but must
 	// still fit the schema unless AllowsMisfits is set.
@@ -17,7 +18,7 @@ type Ruling struct {
 	// Wide is set if the effects touch more than the transaction's operations do, as when a deleted row is
 	// restored with all its fields.
 	Wide bool
-	// AllowsMisfits lets the effects write dropped columns, and values of other types. The merge has then
-	// opened the cells of the schema that conflict with such values.
+	// AllowsMisfits lets the effects write dropped columns, and values that do not have their column's type.
+	// If they do, the merge has marked the definitions of these columns in the schema as conflicts.
 	AllowsMisfits bool
 }

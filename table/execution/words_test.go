@@ -10,9 +10,9 @@ import (
 	"aergo/internal/test/must"
 )
 
-// A refusal can get into a block, in an exclusion or in a row, so its words are part of the edition. Stored
-// blocks have only a few. This test has the format strings of edition 2, and fails if one of them is
-// reworded.
+// The text of a refusal can be stored in a block, in an exclusion or in a row, so it is part of the edition.
+// The stored test blocks cover only a few refusals. This test reads all the format strings of edition 2, and
+// fails if one of them is missing from the source.
 func TestRefusalsKeepTheirWords(t *testing.T) {
 	var source strings.Builder
 	for _, folder := range []string{"..", "../../contract", "../../cmd/aergo-evm/machine"} {

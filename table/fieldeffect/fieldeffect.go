@@ -12,8 +12,8 @@ import (
 	"aergo/table/value"
 )
 
-// Apply appends what effects of one name make of a field's value, nil if it is absent, and reports whether
-// the field is there then.
+// Apply applies effects, which must all be on one field, to the field's current value, which is nil if
+// absent. It appends the new value to dst, and reports whether the field exists afterwards.
 func Apply(dst, current []byte, effects []execution.FieldEffect) ([]byte, bool, error) {
 	e := effects[0]
 	switch {
@@ -30,29 +30,30 @@ func Apply(dst, current []byte, effects []execution.FieldEffect) ([]byte, bool, 
 	return append(dst, e.Value...), true, nil
 }
 
-// changeSet is Apply for elements of a list. Removing from none leaves none.
+// changeSet is Apply for effects that add or remove elements of a list. Removing from an absent field leaves
+// it absent.
 func changeSet(dst, list []byte, effects []execution.FieldEffect) ([]byte, bool, error) {
-	there := len(list) > 0
+	exists := len(list) > 0
 	changes := make([]value.SetChange, 0, len(effects))
 	for i := range effects {
 		e := &effects[i]
 		remove := e.Kind == execution.FieldRemove
-		there = there || !remove
+		exists = exists || !remove
 		if n := len(changes); n > 0 && bytes.Equal(changes[n-1].Element, e.Value) {
 			changes[n-1].Remove = remove
 			continue
 		}
 		changes = append(changes, value.SetChange{Element: e.Value, Remove: remove})
 	}
-	if !there {
+	if !exists {
 		return dst, false, nil
 	}
 	dst, err := value.AppendChangedSet(dst, list, changes)
 	return dst, true, err
 }
 
-// Join brings the deltas of one field into the form that an effect has: one sum, or the
-// elements that join and leave, ascending.
+// Join combines the deltas of one field into the form that execution.Effect requires: a single increment, or
+// one change per list element, sorted by element. It modifies list in place.
 func Join(list []execution.FieldEffect) []execution.FieldEffect {
 	if len(list) < 2 {
 		return list
@@ -65,7 +66,7 @@ func Join(list []execution.FieldEffect) []execution.FieldEffect {
 		}
 		return list[:1]
 	}
-	// Of several changes of one element the last one counts.
+	// If an element is changed several times, the last change wins.
 	slices.SortStableFunc(list, func(a, b execution.FieldEffect) int { return strings.Compare(string(a.Value), string(b.Value)) })
 	out := list[:0]
 	for _, f := range list {
@@ -78,7 +79,7 @@ func Join(list []execution.FieldEffect) []execution.FieldEffect {
 	return out
 }
 
-// SameSet reports whether two values are the same to who adds to them: an empty list is like none.
+// SameSet reports whether two values are equal as sets, where an empty list equals an absent value.
 func SameSet(a, b []byte) bool {
 	isEmpty := func(v []byte) bool {
 		if value.Absent(v) || value.KindOf(v) != value.KindList {
@@ -92,27 +93,29 @@ func SameSet(a, b []byte) bool {
 	return bytes.Equal(a, b) || isEmpty(a) && isEmpty(b)
 }
 
-// CanAdd reports whether a sum, or an element, can be added to a value, nil for none.
-func CanAdd(sum bool, v []byte) bool {
+// CanAdd reports whether a delta can be applied to the value v, which is nil if absent. The delta is an
+// increment if isIncrement is set, and otherwise a change of a list element.
+func CanAdd(isIncrement bool, v []byte) bool {
 	if value.Absent(v) {
 		return true
 	}
 	switch value.NatureOf(v) {
 	case value.KindInteger, value.KindDecimal, value.KindNull:
-		return sum
+		return isIncrement
 	case value.KindList:
-		return !sum
+		return !isIncrement
 	}
 	return false
 }
 
-// JoinSet returns the effect that sets a field to what it is set to with the deltas behind that.
+// JoinSet folds the deltas list[1:] into list[0], which sets or unsets a field, and returns that single
+// effect. It modifies list in place.
 func JoinSet(list []execution.FieldEffect) []execution.FieldEffect {
 	var from []byte
 	if list[0].Kind == execution.FieldSet {
 		from = list[0].Value
 	}
-	if v, there, err := Apply(nil, from, list[1:]); err == nil && there {
+	if v, exists, err := Apply(nil, from, list[1:]); err == nil && exists {
 		list[0].Kind, list[0].Value = execution.FieldSet, v
 	}
 	return list[:1]

@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	// ErrSyntax is wrapped when the input is not in the form it should have.
+	// ErrSyntax is wrapped when the input is malformed.
 	ErrSyntax = problem.New("format.syntax", "bad input")
 	// ErrType is wrapped when a value does not fit its column's type.
 	ErrType = problem.New("format.type", "does not fit the column")
@@ -75,7 +75,8 @@ func Misfit(t value.Type, c []byte) error {
 	return &MisfitError{error: err, Wider: t.Join(table.Infer(c))}
 }
 
-// MisfitError says that a value is not of its column's type, and which type would fit both.
+// MisfitError reports a value that does not fit its column's type. Wider is a type that would fit both the
+// value and the column.
 type MisfitError struct {
 	error
 	Wider value.Type
@@ -92,10 +93,10 @@ func MisfitJSON(t value.Type, enc []byte) error {
 
 // Abbreviate truncates a long text for an error message.
 func Abbreviate(s string) string {
-	const most = 60
+	const maxRunes = 60
 	runes := 0
 	for i := range s {
-		if runes++; runes > most {
+		if runes++; runes > maxRunes {
 			return s[:i] + "..."
 		}
 	}

@@ -54,9 +54,9 @@ func componentOf(enc []byte) (key.Component, bool) {
 	return key.Component{}, false
 }
 
-// ComponentFromJSON returns the key component that a JSON value stands for in a column of type t. A text is
-// in plain form: so "1" is the integer 1 where the column has integers, and 1 the text "1" where it has
-// texts.
+// ComponentFromJSON converts a value that was read from JSON to a key component for a column of type t. Texts
+// and numbers are converted through their plain form: "1" becomes the integer 1 in an integer column, and 1
+// becomes the text "1" in a text column.
 func ComponentFromJSON(t value.Type, enc []byte) (key.Component, error) {
 	want, fixed := table.ComponentType(t)
 	if s, isText := value.AsText(enc); isText && fixed {

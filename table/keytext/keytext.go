@@ -12,12 +12,13 @@ import (
 	"aergo/table/value"
 )
 
-// Parse reads a row's key as it stands on a command line. types are those of the table's
-// key columns in order; none if they are not stated.
+// Parse parses a row's key as it is written on a command line. types are the types of the table's key columns
+// in order, or empty if the table declares no key.
 //
-// With one type the text as a whole is the component, in plain form: 42, or 2024-01-01, or hex digits for
-// bytes. With several it is a JSON array of as many strings or numbers: '["eu","42"]'. With none it is such
-// an array if it is JSON of one that is not empty, whose numbers are integers, and otherwise one text.
+// With one type, the whole text is the component, in plain form: 42, or 2024-01-01, or hex digits for bytes.
+// With several types, the text is a JSON array with a string or number for each: '["eu","42"]'. Without
+// types, the text is read as such an array if it is a non-empty JSON array whose numbers are integers, and
+// otherwise as a single text component.
 func Parse(text string, types []value.Type) ([]key.Component, error) {
 	if !utf8.ValidString(text) {
 		return nil, inputerr.New(inputerr.ErrSyntax, "key is not valid UTF-8")

@@ -13,90 +13,94 @@ import (
 )
 
 const (
-	// minBytes is the size from which on a value may be stored by itself: the name of a shorter one would
-	// save little.
+	// minBytes is the smallest size at which a value is normally stored outside its row. Replacing a shorter
+	// value by a reference would save little.
 	minBytes = 512
-	// leastBytes is the same for a row that would be too large otherwise. A name takes some 45 bytes.
-	leastBytes = 96
+	// minBytesIfTooLarge takes the place of minBytes for a row that would otherwise exceed the size limit. A
+	// reference takes about 45 bytes.
+	minBytesIfTooLarge = 96
 )
 
-// Shorten replaces values of a row by the names of long ones, the longest first, until the row has no more
-// than table.ShortRowBytes; other fields of the row have as many bytes as beside says. Short values stay as
-// long as the row can hold them, so it may still be longer. put stores the pieces. The error wraps
-// value.ErrLimit if a value is above value.MaxLongBytes.
-func Shorten(fields []value.Field, beside int, put object.PutBlob) error {
-	if err := shortenTo(fields, beside, minBytes, table.ShortRowBytes, put); err != nil {
+// Shorten replaces the values in fields by references to long values, the longest first, until the row has at
+// most table.ShortRowBytes. otherBytes is the size of the row's other fields. Short values stay inline as
+// long as the row is within its size limit, so the row may remain longer. put stores the pieces. The error
+// wraps value.ErrLimit if a value exceeds value.MaxLongBytes.
+func Shorten(fields []value.Field, otherBytes int, put object.PutBlob) error {
+	if err := shortenTo(fields, otherBytes, minBytes, table.ShortRowBytes, put); err != nil {
 		return err
 	}
-	// An operation that changes the fields has a hash of what was there for each.
+	// Leave room for preconditions: an operation that changes the fields carries a hash of each old value.
 	const hashBytes = value.HashSize + 8
-	return shortenTo(fields, beside, leastBytes, table.MaxRowBytes-hashBytes*len(fields), put)
+	return shortenTo(fields, otherBytes, minBytesIfTooLarge, table.MaxRowBytes-hashBytes*len(fields), put)
 }
 
-// shortenTo stores values of so many bytes and more by themselves until the row has no more than most.
-func shortenTo(fields []value.Field, beside, least, most int, put object.PutBlob) error {
-	total := beside
+// shortenTo moves values of at least minValueBytes out of the row, the longest first, until the row has at
+// most maxRowBytes.
+func shortenTo(fields []value.Field, otherBytes, minValueBytes, maxRowBytes int, put object.PutBlob) error {
+	total := otherBytes
 	for i := range fields {
 		total += fieldBytes(&fields[i])
 	}
-	if total <= most {
+	if total <= maxRowBytes {
 		return nil
 	}
 	var long []int
 	for i := range fields {
-		if len(fields[i].Enc) >= least && !value.IsLong(fields[i].Enc) {
+		if len(fields[i].Enc) >= minValueBytes && !value.IsLong(fields[i].Enc) {
 			long = append(long, i)
 		}
 	}
 	slices.SortStableFunc(long, func(a, b int) int { return len(fields[b].Enc) - len(fields[a].Enc) })
 	for _, i := range long {
-		if total <= most {
+		if total <= maxRowBytes {
 			break
 		}
 		f := &fields[i]
-		name, err := value.AppendLong(nil, f.Enc, put)
+		ref, err := value.AppendLong(nil, f.Enc, put)
 		if err != nil {
 			return fmt.Errorf("field %s: %w", f.Name, err)
 		}
-		total += len(name) - len(f.Enc)
-		f.Enc = name
+		total += len(ref) - len(f.Enc)
+		f.Enc = ref
 	}
 	return nil
 }
 
-// fieldBytes returns about how many bytes of a row a field takes.
+// fieldBytes returns the approximate size of a field in an encoded row.
 func fieldBytes(f *value.Field) int { return len(f.Name) + len(f.Enc) + 2 }
 
-// ShortenSpec is Shorten for what an operation sets in a row that is there as row says, nil for none. A value
-// that the row has stays as it is there.
+// ShortenSpec applies Shorten to the fields that s writes. row is the current row, or nil if it is absent. A
+// value that the row already has keeps its stored form.
 func ShortenSpec(s *table.Spec, row []byte, put object.PutBlob) error {
 	if s.Code == table.Define || s.Code == table.Incr || s.Code == table.Append || s.Code == table.Remove {
 		return nil
 	}
 	s.Fields = slices.Clone(s.Fields)
-	beside, in := 0, table.Finder{}
+	otherBytes, finder := 0, table.Finder{}
 	if s.Code == table.Put {
-		beside = len(row)
+		otherBytes = len(row)
 	}
 	for i := range s.Fields {
 		f := &s.Fields[i]
-		current, ok := in.Lookup(row, f.Name)
+		current, ok := finder.Lookup(row, f.Name)
 		if ok && s.Code == table.Put {
-			beside -= fieldBytes(&value.Field{Name: f.Name, Enc: current})
+			otherBytes -= fieldBytes(&value.Field{Name: f.Name, Enc: current})
 		}
-		if ok && len(f.Enc) >= leastBytes && value.Equal(current, f.Enc) {
+		if ok && len(f.Enc) >= minBytesIfTooLarge && value.Equal(current, f.Enc) {
 			f.Enc = current
 		}
 	}
-	return Shorten(s.Fields, max(beside, 0), put)
+	return Shorten(s.Fields, max(otherBytes, 0), put)
 }
 
-// maxChangesBytes is how much a long list keeps beside its name of what has changed since it was stored.
+// maxChangesBytes is the number of bytes that a list may take inside its row before it is considered for
+// rewriting as a new long value. For a list that is already a long value, these bytes are the appends and
+// removals recorded in the row since the list was stored.
 const maxChangesBytes = 16 << 10
 
-// FieldsToRepack returns the fields of a row that an operation adds to, or takes from, and that are better
-// stored anew before it: lists that would make the row long, and long ones that have changed a lot. The row
-// is nil for none.
+// FieldsToRepack returns the list fields that should be stored afresh before the append or remove s is
+// applied to row: inline lists that would make the row too long, and long lists with many pending changes.
+// row is nil if it is absent.
 func FieldsToRepack(s *table.Spec, row []byte) []value.Field {
 	if s.Code != table.Append && s.Code != table.Remove || len(row) < maxChangesBytes {
 		return nil
@@ -111,8 +115,7 @@ func FieldsToRepack(s *table.Spec, row []byte) []value.Field {
 	return out
 }
 
-// JoinFields returns the fields of these names, which ascend, whose encoded values are joined, as Template
-// takes them.
+// JoinFields pairs sorted names with values, a concatenation of encoded values as table.Template takes it.
 func JoinFields(names []string, values []byte) []value.Field {
 	fields := make([]value.Field, 0, len(names))
 	for _, name := range names {
@@ -123,8 +126,8 @@ func JoinFields(names []string, values []byte) []value.Field {
 	return fields
 }
 
-// AppendInputRow is table.AppendRow for fields as somebody gives them, some of whose values may be too long
-// for a row.
+// AppendInputRow is like table.AppendRow, but does not validate the row. It is for user input, in which some
+// values may be too long for a row.
 func AppendInputRow(dst []byte, fields []value.Field) []byte {
 	dst = object.AppendArray(dst, 2*len(fields))
 	for _, f := range fields {
@@ -133,10 +136,10 @@ func AppendInputRow(dst []byte, fields []value.Field) []byte {
 	return dst
 }
 
-// AppendLongValues appends where the long values of a row are stored, which stands under a state key. What is
-// no row has none.
+// AppendLongValues appends the references of the long values in the row stored under stateKey. It appends
+// nothing if stateKey is not the key of a table row.
 func AppendLongValues(dst []object.BlobRef, stateKey, row []byte) []object.BlobRef {
-	if len(row) < minLongNameBytes || len(stateKey) == 0 || stateKey[0] != byte(key.KindRow) {
+	if len(row) < minReferenceBytes || len(stateKey) == 0 || stateKey[0] != byte(key.KindRow) {
 		return dst
 	}
 	for _, v := range table.Fields(row) {
@@ -147,10 +150,11 @@ func AppendLongValues(dst []object.BlobRef, stateKey, row []byte) []object.BlobR
 	return dst
 }
 
-// minLongNameBytes is less than the name of a long value takes.
-const minLongNameBytes = 32
+// minReferenceBytes is a lower bound on the size of a reference to a long value.
+const minReferenceBytes = 32
 
-// AppendFiles appends the files of a row, which stands under a state key. What is no row has none.
+// AppendFiles appends the references of the files in the row stored under stateKey. It appends nothing if
+// stateKey is not the key of a table row.
 func AppendFiles(dst []object.FileRef, stateKey, row []byte) []object.FileRef {
 	if len(stateKey) == 0 || stateKey[0] != byte(key.KindRow) || !value.MayHoldFile(row) {
 		return dst

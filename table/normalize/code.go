@@ -9,10 +9,11 @@ import (
 	"aergo/repo/state/key"
 )
 
-// ErrZeros says that keys have lost zeros in front, as spreadsheets do with numbers.
+// ErrZeros reports that keys have lost their leading zeros, as happens when a spreadsheet treats them as
+// numbers.
 var ErrZeros = problem.New("files.zeros", "keys have lost their leading zeros, probably in a spreadsheet")
 
-// IsCode reports whether a text has digits alone, as 00150.
+// IsCode reports whether text is a code: a non-empty string of digits, such as 00150.
 func IsCode(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
 
 // StripZeros returns a code as a spreadsheet saves it, 00150 as 150, and reports whether that drops zeros.
@@ -27,26 +28,27 @@ func StripZeros(text string) (string, bool) {
 }
 
 const (
-	// FewKept allows one code in this many to still have its zeros after a spreadsheet has dropped them,
-	// since the user may have retyped it.
+	// FewKept is the tolerance in detecting that a spreadsheet has dropped leading zeros. For every FewKept
+	// codes that have lost their zeros, one code may still have them, since the user may have retyped it.
 	FewKept = 10
-	// someKeys is how many rows show whether keys have lost their zeros.
-	someKeys = 1000
+	// sampleKeys is the number of keys that FindLostZeros examines.
+	sampleKeys = 1000
 )
 
 // LostZeros describes keys whose leading zeros a spreadsheet has dropped.
 type LostZeros struct {
-	Columns       []int           // of the key, ascending
-	Before, After []key.Component // one of the keys
+	Columns       []int           // indexes of the affected key columns, ascending
+	Before, After []key.Component // an example key, with and without its zeros
 }
 
-// FindLostZeros checks whether a table's former keys, of which it reads the first thousand, have lost their
-// leading zeros. That is so if most keys with zeros, and no fewer than least, now occur without them, and
-// none of the shortened keys existed before. Otherwise it returns nil.
-func FindLostZeros(least int, had iter.Seq[[]byte], wasKey, has func(tuple []byte) bool) *LostZeros {
+// FindLostZeros checks whether a table's former keys have lost their leading zeros. It examines the first
+// thousand of oldKeys; wasKey and isKey report whether a key existed before and exists now. The zeros count
+// as lost if most keys that had them, and at least minLost, now occur without them, and none of the shortened
+// keys existed before. Otherwise FindLostZeros returns nil.
+func FindLostZeros(minLost int, oldKeys iter.Seq[[]byte], wasKey, isKey func(tuple []byte) bool) *LostZeros {
 	out, lost, kept, rows := &LostZeros{}, 0, 0, 0
-	for tuple := range had {
-		if rows++; rows > someKeys {
+	for tuple := range oldKeys {
+		if rows++; rows > sampleKeys {
 			break
 		}
 		before, err := key.Decode(tuple)
@@ -58,9 +60,9 @@ func FindLostZeros(least int, had iter.Seq[[]byte], wasKey, has func(tuple []byt
 			continue
 		}
 		switch bare := key.Append(nil, after...); {
-		case has(tuple):
+		case isKey(tuple):
 			kept++
-		case has(bare):
+		case isKey(bare):
 			if wasKey(bare) {
 				return nil
 			}
@@ -74,13 +76,14 @@ func FindLostZeros(least int, had iter.Seq[[]byte], wasKey, has func(tuple []byt
 			}
 		}
 	}
-	if lost < least || kept*FewKept > lost {
+	if lost < minLost || kept*FewKept > lost {
 		return nil
 	}
 	return out
 }
 
-// stripKeyZeros returns a key as spreadsheets save it, and the places of the components that lose zeros so.
+// stripKeyZeros returns a key as a spreadsheet would save it, and the indexes of the components that lose
+// leading zeros.
 func stripKeyZeros(comps []key.Component) (bare []key.Component, changed []int) {
 	bare = slices.Clone(comps)
 	for i := range bare {

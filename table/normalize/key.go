@@ -11,18 +11,18 @@ import (
 	"aergo/table/value"
 )
 
-// maxOthers bounds the spellings of a key of several components.
-const maxOthers = 64
+// maxVariants limits the alternative spellings of a composite key.
+const maxVariants = 64
 
-// KeyVariants returns the other spellings of a row's key that a row may have been made with, none if there is
-// one only. Of a key with many columns they are the first maxOthers.
+// KeyVariants returns the other spellings of a key under which its row may have been created. The result is
+// empty if the key has only one spelling, and is limited to the first maxVariants.
 func KeyVariants(comps []key.Component) [][]key.Component {
 	all := [][]key.Component{nil}
 	for _, c := range comps {
 		var next [][]key.Component
 		for _, spelled := range append([]key.Component{c}, componentVariants(c)...) {
 			for _, before := range all {
-				if len(next) <= maxOthers {
+				if len(next) <= maxVariants {
 					next = append(next, append(slices.Clip(before), spelled))
 				}
 			}
@@ -52,7 +52,7 @@ func componentVariants(c key.Component) []key.Component {
 	return append([]key.Component{parseInteger(whole)}, out...)
 }
 
-// distinctOthers returns the texts that differ from one, each once.
+// distinctOthers returns, as components, the distinct texts in all that differ from text.
 func distinctOthers(text string, all ...string) []key.Component {
 	var out []key.Component
 	for i, s := range all {
@@ -63,14 +63,14 @@ func distinctOthers(text string, all ...string) []key.Component {
 	return out
 }
 
-// parseInteger returns the component that the plain form of an integer stands for.
+// parseInteger converts the plain form of an integer to a key component.
 func parseInteger(text string) key.Component {
 	n, _ := new(big.Int).SetString(text, 10)
 	return key.BigInt(n)
 }
 
-// IntegerText returns the plain form of the integer that a text is, which may have zeros behind a point: 101
-// for 101.0. It is false for all other texts, such as 0101.
+// IntegerText returns the plain form of the integer that text spells, which may have zeros after a decimal
+// point: 101 for 101.0. It returns false for all other texts, such as 0101.
 func IntegerText(text string) (string, bool) {
 	whole, fraction, _ := strings.Cut(text, ".")
 	if strings.Trim(fraction, "0") != "" || len(whole) == len(text)-1 || !value.IsInteger([]byte(whole)) {
@@ -88,7 +88,8 @@ func isASCII(s string) bool {
 	return true
 }
 
-// AsInteger returns the integer component that a text spells, and false if it spells none.
+// AsInteger converts c to an integer component, and reports whether c is an integer or a text that spells an
+// integer.
 func AsInteger(c key.Component) (key.Component, bool) {
 	text, ok := c.Text()
 	if !ok {
@@ -101,8 +102,8 @@ func AsInteger(c key.Component) (key.Component, bool) {
 	return parseInteger(whole), true
 }
 
-// CanonicalKey returns what all spellings of a key have in common: two keys name the same row if and only if
-// it is equal.
+// CanonicalKey returns a form that all spellings of a key share: two keys name the same row if and only if
+// their canonical forms are equal.
 func CanonicalKey(comps []key.Component) string {
 	plain := make([]key.Component, len(comps))
 	for i, c := range comps {
@@ -121,8 +122,9 @@ func CanonicalKey(comps []key.Component) string {
 	return string(key.Append(nil, plain...))
 }
 
-// IsCanonicalKey reports whether an encoded key is written as CanonicalKey writes it, integers aside: then
-// another key of the same types that is not written so is another spelling of it.
+// IsCanonicalKey reports whether the text components of an encoded key are spelled as CanonicalKey spells
+// them. Two different keys with the same component types can name the same row only if one of them is not
+// canonical.
 func IsCanonicalKey(tuple []byte) bool {
 	if !slices.ContainsFunc(tuple, func(b byte) bool { return b >= 0x80 || b == '.' }) {
 		return true

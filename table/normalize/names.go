@@ -2,23 +2,23 @@ package normalize
 
 import "strings"
 
-// KnownNames returns the names of a file's columns as a table knows them: one that differs from a known name
-// in capitals alone, or in spaces around it, is that name, unless the file has the name itself or another one
-// of the kind.
+// KnownNames maps the column names of a file to a table's known names. A name that differs from a known name
+// only in case or in surrounding spaces is replaced by the known name, unless the match is ambiguous because
+// the file or the table has several such names.
 func KnownNames(names, known []string) []string {
 	fold := func(name string) string { return strings.ToLower(strings.TrimSpace(name)) }
-	spelled, there := map[string][]string{}, map[string]int{}
+	spellings, counts := map[string][]string{}, map[string]int{}
 	for _, k := range known {
-		spelled[fold(k)] = append(spelled[fold(k)], k)
+		spellings[fold(k)] = append(spellings[fold(k)], k)
 	}
 	for _, name := range names {
-		there[fold(name)]++
+		counts[fold(name)]++
 	}
 	out := make([]string, len(names))
 	for i, name := range names {
 		out[i] = name
-		if as := spelled[fold(name)]; len(as) == 1 && there[fold(name)] == 1 {
-			out[i] = as[0]
+		if matches := spellings[fold(name)]; len(matches) == 1 && counts[fold(name)] == 1 {
+			out[i] = matches[0]
 		}
 	}
 	return out

@@ -47,13 +47,14 @@ func TestKeysThatAreNotOne(t *testing.T) {
 	}
 }
 
-// Each other spelling has in common what the key has, and IsCanonicalKey says which of them is written so.
+// Every variant of a key has the same canonical form as the key, and IsCanonicalKey reports which variant is
+// written in that form.
 func TestOthersAreTheSame(t *testing.T) {
 	r := random.New(t)
 	for range 2000 {
 		comps := randomKey(r)
 		others := KeyVariants(comps)
-		if len(others) > maxOthers {
+		if len(others) > maxVariants {
 			t.Fatalf("%v has %d other spellings", comps, len(others))
 		}
 		for _, other := range append(others, comps) {

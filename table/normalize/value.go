@@ -7,8 +7,9 @@ import (
 	"aergo/table/value"
 )
 
-// AtScale returns a number with as many digits behind the point as its column has: 3 as 3.00, and 2.750 as
-// 2.75. One that would be another number then stays as it is, and so does what is no number.
+// AtScale rescales an encoded number to the given number of digits after the decimal point: with 2 digits, 3
+// becomes 3.00 and 2.750 becomes 2.75. It returns enc unchanged if it is not a number, or if rescaling would
+// change its value.
 func AtScale(enc []byte, digits int) []byte {
 	n, ok := value.AsNumber(enc)
 	if !ok || n.Scale == digits {
@@ -32,8 +33,8 @@ func AtScale(enc []byte, digits int) []byte {
 	return out
 }
 
-// SamePlain reports whether two encoded values have the same plain form, and so stand alike in a CSV cell. A
-// value that is absent, or null, stands like an empty text.
+// SamePlain reports whether two encoded values have the same plain form, and so look the same in a CSV cell.
+// An absent or null value looks like an empty text.
 func SamePlain(a, b []byte) bool {
 	return value.Equal(a, b) || bytes.Equal(plainForm(a), plainForm(b))
 }
@@ -45,7 +46,7 @@ func plainForm(enc []byte) []byte {
 	return value.AppendPlain(nil, enc)
 }
 
-// TypeOf returns the narrowest type of column that a value fits, any for null.
+// TypeOf returns the narrowest column type that a value fits, or TypeAny for null.
 func TypeOf(enc []byte) value.Type {
 	for t := value.TypeBool; t <= value.TypeFile; t++ {
 		if k := value.KindOf(enc); t.Fits(enc) && k != value.KindNull && k != value.KindAbsent {
@@ -55,9 +56,9 @@ func TypeOf(enc []byte) value.Type {
 	return value.TypeAny
 }
 
-// Fit returns a value as a column of a type has it, with so many digits behind the point, and false if it
-// does not fit: a column of texts has numbers as texts, one of integers has 7.00 as 7, and one of dates has
-// ISO 8601 in its canonical form.
+// Fit converts a value to the form in which a column of type t stores it, and reports whether it fits. digits
+// is the column's number of digits after the decimal point. A text column stores numbers as texts, an integer
+// column stores 7.00 as 7, and a date column stores canonical ISO 8601.
 func Fit(enc []byte, t value.Type, digits int) ([]byte, bool) {
 	k := value.KindOf(enc)
 	switch {
@@ -81,8 +82,9 @@ func Fit(enc []byte, t value.Type, digits int) ([]byte, bool) {
 	return enc, t.Fits(enc)
 }
 
-// AsException returns the text in which a value that does not fit its column stands there as an exception. It
-// is false for lists, bytes and files, which have none.
+// AsException converts a value that does not fit its column's type to a text, which the column can store
+// anyway, like n/a among prices. Such a text is called an exception. It returns false for lists, bytes and
+// files, which cannot be exceptions.
 func AsException(enc []byte) ([]byte, bool) {
 	if value.NatureOf(enc) == value.KindText {
 		return enc, true
@@ -90,8 +92,9 @@ func AsException(enc []byte) ([]byte, bool) {
 	return Fit(enc, value.TypeText, 0)
 }
 
-// HasComma reports whether a text is a number with commas, like 8,70 or 1,234.50. In a column of numbers the
-// user is asked about it, since as an exception it would be missing from every sum.
+// HasComma reports whether a text is a number with commas, like 8,70 or 1,234.50. If such a text occurs in a
+// column of numbers, the user is asked about it, since it would be missing from every sum if it were stored
+// as a text.
 func HasComma(text []byte) bool {
 	digits := bytes.TrimLeft(bytes.TrimSpace(text), "+-")
 	return bytes.IndexByte(digits, ',') >= 0 && len(bytes.Trim(digits, "0123456789,.")) == 0 && bytes.ContainsAny(digits, "0123456789")

@@ -31,11 +31,11 @@ type Decoder struct {
 }
 
 // fieldList is the decoded list of an operation's field names. The operations of an import or a bulk edit all
-// have the same list, so a Decoder remembers the last one.
+// have the same list, so a Decoder caches the most recent list.
 type fieldList struct {
 	dict      *Dict // nil if the list is not valid
 	encoding  []byte
-	args      []Arg // without values
+	args      []Arg // the fields, with names but without values
 	nameBytes int   // size of the names in a row
 }
 
@@ -66,8 +66,8 @@ func (d *Decoder) Decode(payload []byte) ([]Op, error) {
 }
 
 // AppendRowKey appends to dst the state key of the row that a payload names, and also returns the state key
-// of its table's schema. That is nil, and nothing is appended, unless the payload is a single operation other
-// than Define. It reads no further than the key, so Decode may still reject the payload.
+// of its table's schema. Unless the payload is a single operation other than Define, nothing is appended and
+// schemaKey is nil. It reads no further than the key, so Decode may still reject the payload.
 func (d *Dict) AppendRowKey(dst, payload []byte) (keys, schemaKey []byte) {
 	r := object.ReaderOf(payload)
 	if r.Array(MaxOps) != 1 {
@@ -75,7 +75,7 @@ func (d *Dict) AppendRowKey(dst, payload []byte) (keys, schemaKey []byte) {
 	}
 	r.ArrayOf(7)
 	code := Code(r.UintMax(codeCount - 1))
-	r.Uint() // flags
+	r.Uint() // skip the flags
 	name := r.Uint()
 	tuple := r.Bytes(MaxTupleBytes)
 	if r.Err() != nil || code == Define || name >= uint64(len(d.entries)) || d.entries[name].tableErr != nil {

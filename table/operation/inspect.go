@@ -2,7 +2,7 @@ package operation
 
 import "slices"
 
-// Writes reports whether op may change a field. The empty name stands for the whole row.
+// Writes reports whether op may change a field. The empty name means the whole row.
 func (op *Op) Writes(field string) bool {
 	return field == "" || op.Code.IsWholeRow() || slices.ContainsFunc(op.Fields, func(a Arg) bool { return a.Name == field })
 }
@@ -26,7 +26,8 @@ func (op *Op) Restates(field string) bool {
 	return op.Code == Put && slices.ContainsFunc(op.Fields, func(a Arg) bool { return a.Name == field && SeenMatches(a.Seen, a.Value) })
 }
 
-// Names returns the fields that op changes. For an operation on the whole row, that is only the empty name.
+// Names returns the names of the fields that op changes. For an operation on the whole row, it returns a
+// single empty name.
 func (op *Op) Names() []string {
 	if op.Code.IsWholeRow() {
 		return []string{""}

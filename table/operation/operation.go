@@ -97,7 +97,7 @@ type Op struct {
 	// RowSeen, for Replace and Del without Force, is the rowcodec.Version of the row that the author saw.
 	RowSeen []byte
 
-	table *entry // in the dictionary; nil if the operation was not decoded
+	table *entry // the table's dictionary entry; nil unless decoded
 }
 
 // Arg is one field of an operation.
@@ -110,7 +110,7 @@ type Arg struct {
 	// was absent.
 	Seen []byte
 
-	entry *entry // in the dictionary; nil if the operation was not decoded
+	entry *entry // the name's dictionary entry; nil unless decoded
 }
 
 // AppendName appends the encoded name.
@@ -121,8 +121,9 @@ func (a *Arg) AppendName(dst []byte) []byte {
 	return object.AppendText(dst, a.Name)
 }
 
-// TypeUnit returns the name of the access unit that stands for the field's type. It makes Incr conflict with
-// Append and Remove on the same field, although all three are deltas.
+// TypeUnit returns the name under which an access list refers to the field's type rather than its value (see
+// execution.Access.Field). Declaring an access under this name makes Incr conflict with Append and Remove on
+// the same field, although all three are deltas.
 func (a *Arg) TypeUnit() string {
 	if a.entry != nil {
 		return a.entry.typeUnit
@@ -144,7 +145,7 @@ func (op *Op) SchemaKey() []byte {
 	return k
 }
 
-// Name returns a name of the dictionary by its index.
+// Name returns the name at index i of the dictionary, or false if i is out of range.
 func (d *Dict) Name(i uint64) (string, bool) {
 	if i >= uint64(len(d.entries)) {
 		return "", false
@@ -166,7 +167,7 @@ type Dict struct {
 // entry is a name in the dictionary, prepared for use as either a table or a field.
 type entry struct {
 	name      string
-	text      []byte // encoded as text
+	text      []byte // the name, encoded as a text
 	typeUnit  string
 	fieldErr  error // non-nil if the name is invalid for a field
 	tableErr  error // non-nil if the name is invalid for a table
@@ -179,17 +180,17 @@ type entry struct {
 func NewDict(names []string) *Dict { return NewDictWithRules(names, Newest()) }
 
 // NewDictWithRules is like NewDict, but decodes by the given rules.
-func NewDictWithRules(names []string, by Rules) *Dict {
-	d := &Dict{entries: make([]entry, len(names)), rules: by}
+func NewDictWithRules(names []string, rules Rules) *Dict {
+	d := &Dict{entries: make([]entry, len(names)), rules: rules}
 	for i, name := range names {
 		e := &d.entries[i]
-		if ref, ok := object.ParseBlobName(name); ok && by.Long {
+		if ref, ok := object.ParseBlobName(name); ok && rules.Long {
 			if d.long == nil {
 				d.long = map[object.BlobRef]bool{}
 			}
 			d.long[ref] = true
 		}
-		if ref, ok := object.ParseFileName(name); ok && by.Long {
+		if ref, ok := object.ParseFileName(name); ok && rules.Long {
 			if d.files == nil {
 				d.files = map[object.FileRef]bool{}
 			}

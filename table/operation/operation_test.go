@@ -16,15 +16,16 @@ import (
 	"aergo/table/value"
 )
 
-// names are the dictionary of the tests' payloads: a table, fields, and what is neither.
+// names is the dictionary of the tests' payloads: a table, three fields and an invalid name.
 var names = []string{"t", "a", "b", "c", "\x01"}
 
-// indexNamer is a Namer of a fixed dictionary.
+// indexNamer is a Namer with a fixed dictionary.
 type indexNamer []string
 
 func (n indexNamer) Name(name string) int { return slices.Index(n, name) }
 
-// TestDecoderAndBuilderRefuse spoils a good operation in each way.
+// TestDecoderAndBuilderRefuse corrupts a valid operation in many ways, and checks that the builder and the
+// decoder both refuse it.
 func TestDecoderAndBuilderRefuse(t *testing.T) {
 	d := NewDecoder(NewDict(names))
 	tuple := key.Append(nil, key.Text("k"))
@@ -100,9 +101,9 @@ func TestTupleFastWayAgrees(t *testing.T) {
 	}
 }
 
-// insertion returns a payload that inserts a row of so many fields, whose encoding has so many bytes, and the
-// dictionary that it refers to.
-func insertion(t *testing.T, fields, rowBytes int) (payload []byte, names []string) {
+// insertPayload returns a payload that inserts a row with the given number of fields and encoded size, and
+// the dictionary that the payload refers to.
+func insertPayload(t *testing.T, fields, rowBytes int) (payload []byte, names []string) {
 	t.Helper()
 	chunk := object.NewChunkBuilder()
 	op := Op{Code: Insert, Table: "t", Tuple: key.Append(nil, key.Int(1))}
@@ -122,8 +123,8 @@ func insertion(t *testing.T, fields, rowBytes int) (payload []byte, names []stri
 	return b.AppendPayload(nil), chunk.Names()
 }
 
-// TestLimitsAreThoseOfTheEdition holds rows against the limits of each edition, on both sides: an operation
-// beyond them is malformed in every block of the edition, for ever.
+// TestLimitsAreThoseOfTheEdition decodes rows just within and just beyond the limits of each edition. An
+// operation beyond the limits is malformed in every block of that edition, permanently.
 func TestLimitsAreThoseOfTheEdition(t *testing.T) {
 	for _, test := range []struct {
 		edition          uint64
@@ -134,7 +135,7 @@ func TestLimitsAreThoseOfTheEdition(t *testing.T) {
 		{1, 10, 63<<10 + 1, true}, {1, 10, 448 << 10, true}, {1, 10, 448<<10 + 1, false},
 		{1, 16384, 400 << 10, true}, {1, 16385, 400 << 10, false},
 	} {
-		payload, names := insertion(t, test.fields, test.rowBytes)
+		payload, names := insertPayload(t, test.fields, test.rowBytes)
 		ops, err := NewDecoder(NewDictWithRules(names, RulesOf(test.edition))).Decode(payload)
 		if (err == nil) != test.fits {
 			t.Errorf("edition %d, %d fields in %d bytes: %v", test.edition, test.fields, test.rowBytes, err)
@@ -145,8 +146,8 @@ func TestLimitsAreThoseOfTheEdition(t *testing.T) {
 	}
 }
 
-// TestLongValuesNeedAName says where the name of a long value may stand: in operations whose dictionary has
-// it, from edition 1 on.
+// TestLongValuesNeedAName checks that an operation may refer to a long value only from edition 1 on, and only
+// if its dictionary names the value.
 func TestLongValuesNeedAName(t *testing.T) {
 	long, err := value.AppendLong(nil, value.AppendText(nil, strings.Repeat("long ", 20_000)), nil)
 	must.Do(t, err)
@@ -176,8 +177,8 @@ func TestLongValuesNeedAName(t *testing.T) {
 	}
 }
 
-// A decoder remembers the last list of fields. That must not show, whichever payloads and dictionaries follow
-// each other, and whatever the caller does with the operations.
+// A decoder caches the last list of fields. The cache must not affect the results, in any sequence of
+// payloads and dictionaries, even if the caller modifies the decoded operations.
 func TestUsedDecoderEqualsANewOne(t *testing.T) {
 	rng := random.New(t)
 	dicts := []*Dict{NewDict(names), NewDict([]string{"t", "c", "b", "x", "y"})}

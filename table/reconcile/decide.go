@@ -12,10 +12,12 @@ import (
 	"aergo/table/value"
 )
 
-// Decide compares the rows that Contest named, and returns the rulings by the numbers of
-// transactions, nil for those without one, and what stays in dispute. ask, which may be nil, is
-// asked what becomes of a field that both sides have changed; it learns which transaction set
-// the source's value, and answers false if there is no rule. Its error stops the merge.
+// Decide compares the rows that Contest returned. It returns the rulings, indexed by transaction number and
+// nil for a transaction that runs unchanged, and the cells that stay in dispute.
+//
+// ask, which may be nil, is called to resolve each field that both sides have changed. It receives the number
+// of the transaction that set the source's value, and returns false if no rule applies. An error from ask
+// stops the merge.
 func (r *Reconciler) Decide(rows []execution.RowVersions, ask func(int, *execution.Conflict) (execution.Resolution, bool, error)) (
 	[]*execution.Ruling, []execution.DisputedCell, error) {
 	for i, row := range r.compared {
@@ -42,7 +44,7 @@ func (r *Reconciler) Decide(rows []execution.RowVersions, ask func(int, *executi
 	return rulings, r.disputes(), nil
 }
 
-// compare decides the cells of a row by their three values.
+// compare decides the cells of a row by a three-way comparison of base, ours and theirs.
 func (r *Reconciler) compare(row *mergedRow) {
 	all, apart := row.Apart[""]
 	if !apart {
@@ -51,7 +53,7 @@ func (r *Reconciler) compare(row *mergedRow) {
 	ours, theirs := row.Ours, row.Theirs
 	changed := row.isChanged(theirs, func(at execution.CellBase) bool { return at.Decided })
 	moved := row.isChanged(ours, func(at execution.CellBase) bool { return at.Kept })
-	c := &mergedCell{row: row, status: execution.CellKept, moved: moved, writer: -1}
+	c := &mergedCell{row: row, status: execution.CellKept, changedOnTarget: moved, writer: -1}
 	switch {
 	case ours != nil && theirs != nil && (!all.Open || roweffect.Equal(ours, theirs)):
 		r.compareFields(row, all)
@@ -60,11 +62,11 @@ func (r *Reconciler) compare(row *mergedRow) {
 		c.agreed = true
 	case ours == nil && row.Base == nil && row.key[0] == byte(key.KindRow) &&
 		len(row.Apart) == 0 && !all.Clashed && rowcodec.Count(theirs) > 0:
-		r.compareFields(row, all) // a new row, of which each field comes by its own transaction
+		r.compareFields(row, all) // a new row: each field comes from its own transaction
 		return
 	case !changed:
-	case !moved && !all.Open && !r.isOld(row, "", all.Left, all.IsNews()):
-		c.status, c.value = execution.CellTaken, row.withoutOpen()
+	case !moved && !all.Open && !r.isAlreadyExcluded(row, "", all.Left, all.IsNews()):
+		c.status, c.value = execution.CellTaken, row.theirsWithoutDisputes()
 		if theirs != nil && c.value == nil {
 			c.status, c.reason = execution.CellDisputed, object.ReasonFieldChanged
 		}
@@ -73,7 +75,7 @@ func (r *Reconciler) compare(row *mergedRow) {
 	default:
 		c.status, c.reason = execution.CellDisputed, object.ReasonRowGone
 	}
-	row.whole = c
+	row.rowCell = c
 	r.findWriter(c)
 	if c.status == execution.CellTaken && theirs != nil {
 		r.carryDisputes(row)
@@ -99,21 +101,24 @@ func (row *mergedRow) isChanged(side []byte, decided func(execution.CellBase) bo
 	return (side == nil) != (row.baseOf("") == nil) || slices.ContainsFunc(roweffect.FieldNames(rows...), isOther)
 }
 
-// isOld reports whether the target has left out all that the source has done to a cell. That stays so until
-// somebody does something else, such as to make the row anew. An addition to a number does not say what the
-// number is; but what a transaction that stays whole has put there is held back with the rest of it anyway.
-func (r *Reconciler) isOld(row *mergedRow, field string, left, isNew bool) bool {
-	isTied := func(at opPosition) bool { return r.txs[at.tx].isAtomic() && r.txs[at.tx].setsField(row.key, field) }
-	together := slices.ContainsFunc(row.ops, isTied)
+// isAlreadyExcluded reports whether the target has excluded all the source's changes to a cell in an earlier
+// merge. That remains true until a new transaction writes the cell or recreates the row. An increment does
+// not count as such a write, because it does not determine the cell's value. It does count if an atomic
+// transaction sets the field, since the value that was set is held back with the rest of that transaction
+// anyway.
+func (r *Reconciler) isAlreadyExcluded(row *mergedRow, field string, left, isNew bool) bool {
+	setsAtomically := func(at opPosition) bool { return r.txs[at.tx].isAtomic() && r.txs[at.tx].setsField(row.key, field) }
+	isSetAtomically := slices.ContainsFunc(row.ops, setsAtomically)
 	return left && !isNew && !slices.ContainsFunc(row.ops, func(at opPosition) bool {
 		tx := &r.txs[at.tx]
 		op := &tx.ops[at.op]
-		says := op.Writes(field) && (together || op.Code != operation.Incr) || op.MakesRow()
-		return says && (tx.basis != execution.BasisLeft || tx.isAtomic() && r.hasNewChanges(tx))
+		determinesValue := op.Writes(field) && (isSetAtomically || op.Code != operation.Incr) || op.MakesRow()
+		return determinesValue && (tx.basis != execution.BasisLeft || tx.isAtomic() && r.hasNewChanges(tx))
 	})
 }
 
-// carryDisputes leaves in dispute what is so on the source of a row that comes without it.
+// carryDisputes handles a row that the merge takes from the source without its disputed fields. It marks
+// these fields as disputed on the target too.
 func (r *Reconciler) carryDisputes(row *mergedRow) {
 	for _, name := range roweffect.FieldNames(row.Theirs) {
 		if row.Apart[name].Open {
@@ -130,12 +135,12 @@ func (r *Reconciler) compareFields(row *mergedRow, all execution.CellBase) {
 		at, apart := row.Apart[name]
 		if !apart {
 			at = all
-			at.Clashed = false // that is about whether there is the row
+			at.Clashed = false // the row's clash concerns only its existence
 		}
-		// What is in dispute as a row is so in each field. Who decides that there is the row has seen them
-		// all, and has not said what is right in each.
+		// If a row is in dispute as a whole, so is each of its fields. A user who decides that the row exists
+		// has seen all its fields, but has not decided their values.
 		open := at.Open || all.Open
-		at.Open = open || !all.IsNews() && r.isOld(row, name, at.Left || all.Left, at.IsNews())
+		at.Open = open || !all.IsNews() && r.isAlreadyExcluded(row, name, at.Left || all.Left, at.IsNews())
 		if !apart {
 			at.Decided, at.Kept = false, false
 		}
@@ -143,9 +148,9 @@ func (r *Reconciler) compareFields(row *mergedRow, all execution.CellBase) {
 		c.compare(r.tables, at, roweffect.Value(at.Base, name), roweffect.Value(row.Ours, name), roweffect.Value(row.Theirs, name))
 		r.findWriter(c)
 		switch {
-		case !open && (c.status != execution.CellKept || c.moved):
+		case !open && (c.status != execution.CellKept || c.changedOnTarget):
 			r.findDeltas(c)
-		case open && c.agreed: // unless the source has added to it
+		case open && c.agreed: // equal values agree, unless the source's comes from deltas
 			probe := *c
 			if r.findDeltas(&probe); probe.deltas {
 				c.status, c.reason, c.agreed = execution.CellDisputed, object.ReasonFieldChanged, false
@@ -155,9 +160,9 @@ func (r *Reconciler) compareFields(row *mergedRow, all execution.CellBase) {
 	}
 }
 
-// withoutOpen returns the source's row without the fields that are in dispute there: nil if nothing else is
-// in it.
-func (row *mergedRow) withoutOpen() []byte {
+// theirsWithoutDisputes returns the source's row without the fields that are in dispute on the source, or nil
+// if that removes all its fields.
+func (row *mergedRow) theirsWithoutDisputes() []byte {
 	e := execution.Effect{Kind: execution.EffectFields}
 	for _, name := range roweffect.FieldNames(row.Theirs) {
 		if row.Apart[name].Open {
@@ -174,14 +179,14 @@ func (row *mergedRow) withoutOpen() []byte {
 	return rest
 }
 
-// compare decides a field by its three values.
+// compare decides a field by a three-way comparison of base, ours and theirs.
 func (c *mergedCell) compare(tables Schemas, at execution.CellBase, base, ours, theirs []byte) {
-	c.moved = at.Clashed || at.Kept || !isUnchanged(ours, base)
+	c.changedOnTarget = at.Clashed || at.Kept || !isUnchanged(ours, base)
 	c.agreed = value.Equal(ours, theirs)
 	switch {
 	case c.agreed, !at.Clashed && !at.Decided && isUnchanged(theirs, base):
 		return
-	case !c.moved && !at.Open:
+	case !c.changedOnTarget && !at.Open:
 		c.status, c.value = execution.CellTaken, theirs
 		return
 	}
@@ -200,25 +205,26 @@ func (c *mergedCell) compare(tables Schemas, at execution.CellBase, base, ours, 
 	c.status, c.reason = execution.CellDisputed, object.ReasonFieldChanged
 }
 
-// findWriter finds the transaction that made what the source has in a cell: the last one that
-// set it to that, else the last one that changed it, else the last one on the row, which does
-// not answer for a dispute.
+// findWriter sets c.writer to the transaction that produced the source's value of the cell. It prefers the
+// last transaction that set the cell to that value, then the last transaction that changed the cell, and then
+// the last transaction that touched the row. A transaction that did not change the cell is never made the
+// writer of a disputed cell.
 func (r *Reconciler) findWriter(c *mergedCell) {
 	rank := 0
 	for _, at := range c.row.ops {
 		op := &r.txs[at.tx].ops[at.op]
-		now := 1
+		opRank := 1
 		switch {
 		case !op.Writes(c.field):
 		case c.isProducedBy(op) && !op.Restates(c.field):
-			now = 4
-		case op.Code != operation.Remove: // which makes no list
-			now = 3
+			opRank = 4
+		case op.Code != operation.Remove: // a Remove ranks lower, since it never creates a list
+			opRank = 3
 		default:
-			now = 2
+			opRank = 2
 		}
-		if now >= rank {
-			rank, c.writer = now, at.tx
+		if opRank >= rank {
+			rank, c.writer = opRank, at.tx
 		}
 	}
 	if rank == 1 && c.status == execution.CellDisputed {
@@ -226,7 +232,7 @@ func (r *Reconciler) findWriter(c *mergedCell) {
 	}
 }
 
-// isProducedBy reports whether an operation by itself leaves what the source has in the cell.
+// isProducedBy reports whether op alone yields the source's value of the cell.
 func (c *mergedCell) isProducedBy(op *operation.Op) bool {
 	if c.field == "" {
 		return c.row.Theirs == nil && op.Code == operation.Del
@@ -236,8 +242,8 @@ func (c *mergedCell) isProducedBy(op *operation.Op) bool {
 	return !op.Code.IsDelta() && (i >= 0 && value.Same(op.Fields[i].Value, theirs) || i < 0 && op.Code.IsWholeRow() && theirs == nil)
 }
 
-// resolve asks the target's merge logic about the fields in dispute, but for those that a
-// transaction has set which means what it says.
+// resolve asks the target's merge logic about the fields in dispute. It skips the fields that an exact or
+// forced transaction has set, since these are meant literally.
 func (r *Reconciler) resolve(ask func(int, *execution.Conflict) (execution.Resolution, bool, error)) error {
 	for _, row := range r.compared {
 		kind, table, tuple, err := key.Split(row.key)
@@ -255,7 +261,7 @@ func (r *Reconciler) resolve(ask func(int, *execution.Conflict) (execution.Resol
 			case err != nil:
 				return err
 			case ruled && answer.Exclude:
-				c.reason, c.words = object.ReasonResolver, answer.Words()
+				c.reason, c.resolverReason = object.ReasonResolver, answer.Words()
 			case ruled:
 				c.status, c.value, c.resolved, c.deltas = execution.CellTaken, answer.Value, true, false
 			}
@@ -264,7 +270,7 @@ func (r *Reconciler) resolve(ask func(int, *execution.Conflict) (execution.Resol
 	return nil
 }
 
-// baseOf returns the row that a field is compared with.
+// baseOf returns the row that holds the base value of a field.
 func (row *mergedRow) baseOf(field string) []byte {
 	if at, ok := row.Apart[field]; ok {
 		return at.Base
@@ -275,10 +281,11 @@ func (row *mergedRow) baseOf(field string) []byte {
 	return row.Base
 }
 
-// decidedCells returns the cells of a row that are decided by themselves.
+// decidedCells returns all cells of a row that the merge decides, beginning with the cell for the whole row
+// if there is one.
 func (row *mergedRow) decidedCells() []*mergedCell {
-	if row.whole != nil {
-		return append([]*mergedCell{row.whole}, row.cells...)
+	if row.rowCell != nil {
+		return append([]*mergedCell{row.rowCell}, row.cells...)
 	}
 	return row.cells
 }

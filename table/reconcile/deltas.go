@@ -10,37 +10,38 @@ import (
 	"aergo/table/value"
 )
 
-// findDeltas finds what the source has added to a field, or taken from it, since it last set it as a
-// whole: that goes together with whatever the target did, and counts also where what was set does not
-// arrive. It is so only if it explains the source's value; else that counts as set.
+// findDeltas finds the deltas (increments, appends and removals) that the source has applied to a field since
+// it last set the field's value, and records them in c. The deltas combine with any change by the target, and
+// are merged even if the value that was set is not. If applying the deltas does not reproduce the source's
+// value, the merge treats that value as if it had been set directly.
 func (r *Reconciler) findDeltas(c *mergedCell) {
 	set, found, sums := -1, false, false
 	from := roweffect.Value(c.row.baseOf(c.field), c.field)
-	stored, behind := from, 0 // a list, which may have been stored anew, and the operations on it
+	stored, afterStored := from, 0 // a list's latest stored form, and the index of the next op
 	for i, at := range c.row.ops {
 		op := &r.txs[at.tx].ops[at.op]
 		switch {
 		case !op.Writes(c.field):
-		case repacksList(op, c.field, func() ([]byte, bool) { return r.applyDeltas(c, stored, c.row.ops[behind:i]) }):
-			stored, behind = op.ValueOf(c.field), i+1
+		case repacksList(op, c.field, func() ([]byte, bool) { return r.applyDeltas(c, stored, c.row.ops[afterStored:i]) }):
+			stored, afterStored = op.ValueOf(c.field), i+1
 		case !op.Code.IsDelta() || op.Flags&operation.Exact != 0:
 			set, found, from = i, false, nil
 			if !op.Code.IsDelta() {
 				from = op.ValueOf(c.field)
 			}
-			stored, behind = from, i+1
-		case !fieldeffect.CanAdd(op.Code == operation.Incr, roweffect.Value(c.row.Ours, c.field)) && c.moved:
+			stored, afterStored = from, i+1
+		case !fieldeffect.CanAdd(op.Code == operation.Incr, roweffect.Value(c.row.Ours, c.field)) && c.changedOnTarget:
 			return
 		default:
 			found, sums = true, sums || op.Code == operation.Incr
 		}
 	}
-	// Where sides have merged each other crosswise there is no one value that they began with, and what
-	// was only added to counts all the same.
-	early, isLeft := opPosition{}, false
+	// After criss-cross merges the sides have no single starting value, but the source's increments can still
+	// be merged.
+	early, isWriteExcluded := opPosition{}, false
 	if sums && set >= 0 && !r.explains(c, from, set+1) {
 		if base := roweffect.Value(c.row.baseOf(c.field), c.field); r.explainsSums(c, base) {
-			set, found, from, isLeft = -1, true, base, true // what was set has been left out
+			set, found, from, isWriteExcluded = -1, true, base, true // the source has excluded the write
 		} else {
 			early = r.unseenDeltas(c, from, set)
 		}
@@ -53,8 +54,9 @@ func (r *Reconciler) findDeltas(c *mergedCell) {
 	if set >= 0 {
 		since = c.row.ops[set]
 	}
-	if !unseen && !isLeft && (set >= 0 || !c.row.Joined || c.decided) && !r.explains(c, stored, behind) {
-		// The source has more in it than it says here, and what it has added counts all the same.
+	if !unseen && !isWriteExcluded && (set >= 0 || !c.row.Joined || c.decided) && !r.explains(c, stored, afterStored) {
+		// Applying the operations does not reproduce the source's value exactly, but their deltas are still
+		// merged.
 		if found && c.status == execution.CellDisputed {
 			c.deltas, c.since = true, since
 		}
@@ -62,13 +64,13 @@ func (r *Reconciler) findDeltas(c *mergedCell) {
 	}
 	base := roweffect.Value(c.row.baseOf(c.field), c.field)
 	if !sums && bytes.Equal(base, roweffect.Value(c.row.Theirs, c.field)) && !c.row.Joined {
-		return // an element that was there, or has been taken out again
+		return // the element was already there, or was removed again
 	}
 	if set >= 0 && c.agreed && !value.Same(from, base) {
-		return // both have come to the same
+		return // both sides have reached the same value
 	}
 	if unseen && c.status == execution.CellTaken && !value.Same(from, base) {
-		return // what was set comes with all that counts
+		return // the value that is taken includes all deltas that count
 	}
 	c.deltas, c.since, c.early = true, since, early
 	switch {
@@ -83,27 +85,29 @@ func (r *Reconciler) findDeltas(c *mergedCell) {
 	}
 }
 
-// unseenDeltas returns the end of what was added to a number before the source last set it, and its author
-// had not seen: that counts, too. It is so only where it explains the source's value.
+// unseenDeltas looks for increments that precede c.row.ops[set], the source's last write to a number, but
+// that the author of that write had not seen. The write did not overwrite such increments, so they are merged
+// too. It returns the position of the operation after the last such increment, or the zero position if no
+// such increments add up to the source's value.
 func (r *Reconciler) unseenDeltas(c *mergedCell, from []byte, set int) opPosition {
-	now, ok := r.applyDeltas(c, from, c.row.ops[set+1:])
+	sum, ok := r.applyDeltas(c, from, c.row.ops[set+1:])
 	theirs := roweffect.Value(c.row.Theirs, c.field)
 	for i, at := range c.row.ops[:set] {
-		if !ok || value.Same(now, theirs) {
+		if !ok || value.Same(sum, theirs) {
 			break
 		}
 		if op := &r.txs[at.tx].ops[at.op]; op.Code != operation.Incr || !op.Writes(c.field) {
 			continue
 		}
-		if now, ok = r.applyDeltas(c, now, c.row.ops[i:i+1]); ok && value.Same(now, theirs) {
+		if sum, ok = r.applyDeltas(c, sum, c.row.ops[i:i+1]); ok && value.Same(sum, theirs) {
 			return c.row.ops[i+1]
 		}
 	}
 	return opPosition{}
 }
 
-// explainsSums reports whether what the source has in a cell is a value with everything that was ever added
-// to it.
+// explainsSums reports whether the source's value of a cell equals from plus all the source's increments of
+// the cell.
 func (r *Reconciler) explainsSums(c *mergedCell, from []byte) bool {
 	var sums []opPosition
 	for _, at := range c.row.ops {
@@ -111,11 +115,12 @@ func (r *Reconciler) explainsSums(c *mergedCell, from []byte) bool {
 			sums = append(sums, at)
 		}
 	}
-	is, ok := r.applyDeltas(c, from, sums)
-	return ok && value.Same(is, roweffect.Value(c.row.Theirs, c.field))
+	result, ok := r.applyDeltas(c, from, sums)
+	return ok && value.Same(result, roweffect.Value(c.row.Theirs, c.field))
 }
 
-// repacksList reports whether an operation only stores the list anew that a field had before it.
+// repacksList reports whether op only rewrites a field's list in a new stored form. before returns the
+// field's previous value.
 func repacksList(op *operation.Op, field string, before func() ([]byte, bool)) bool {
 	v := op.ValueOf(field)
 	if op.Code != operation.Put || !value.IsLong(v) {
@@ -125,19 +130,21 @@ func repacksList(op *operation.Op, field string, before func() ([]byte, bool)) b
 	return ok && value.IsAnew(v, had)
 }
 
-// isUnchanged reports whether a field holds what it held, or the same list, stored anew.
+// isUnchanged reports whether now equals before, or is the same list in a new stored form.
 func isUnchanged(now, before []byte) bool {
 	return value.Equal(now, before) || value.IsAnew(now, before)
 }
 
-// explains reports whether what the source has in a cell is a value with the deltas behind it.
+// explains reports whether the source's value of a cell results from applying the deltas c.row.ops[since:] to
+// the value from.
 func (r *Reconciler) explains(c *mergedCell, from []byte, since int) bool {
-	is, ok := r.applyDeltas(c, from, c.row.ops[since:])
+	result, ok := r.applyDeltas(c, from, c.row.ops[since:])
 	theirs := roweffect.Value(c.row.Theirs, c.field)
-	return ok && (value.Same(is, theirs) || c.moved && fieldeffect.SameSet(is, theirs))
+	return ok && (value.Same(result, theirs) || c.changedOnTarget && fieldeffect.SameSet(result, theirs))
 }
 
-// applyDeltas returns what deltas make of a value of a cell, nil for none, and false if they do not fit it.
+// applyDeltas applies the deltas at the given positions to from, a value of the cell. It returns the new
+// value, which is nil if absent, and false if the deltas do not fit the value.
 func (r *Reconciler) applyDeltas(c *mergedCell, from []byte, ops []opPosition) ([]byte, bool) {
 	e := execution.Effect{Kind: execution.EffectFields, Ensure: true}
 	for _, at := range ops {

@@ -17,7 +17,7 @@ import (
 // for rows where this check is inconclusive, and the source's rows only where the common state is
 // inconclusive too.
 
-// scrutiny is how many versions of a row must be read to merge it.
+// scrutiny is the level of checking that a row needs, which determines how many of its versions must be read.
 type scrutiny uint8
 
 const (
@@ -27,22 +27,22 @@ const (
 	contested           // the versions must be compared cell by cell
 )
 
-// Doubt returns the rows that must be looked up in the common state, given the target's rows for Keys. The
-// transactions on all other rows can run unchanged. sole reports whether Add has been called for everything
-// that the source did since the common state.
+// Doubt takes the target's versions of the rows that Keys returned, and returns the rows that must also be
+// looked up in the common state (the merge base). The transactions on all other rows can run unchanged. sole
+// reports whether Add has been called for everything that the source did since the common state.
 func (r *Reconciler) Doubt(ours [][]byte, sole bool) []int {
 	isDoubtful := make([]bool, len(r.order))
-	var shares sync.WaitGroup
-	for from := 0; from < len(r.order); from += doubtShare {
-		shares.Go(func() {
-			for i := from; i < min(from+doubtShare, len(r.order)); i++ {
+	var wg sync.WaitGroup
+	for from := 0; from < len(r.order); from += rowsPerGoroutine {
+		wg.Go(func() {
+			for i := from; i < min(from+rowsPerGoroutine, len(r.order)); i++ {
 				row := r.order[i]
 				row.Ours = ours[i]
 				isDoubtful[i] = !sole || row.watched || !r.appliesOnTarget(row)
 			}
 		})
 	}
-	shares.Wait()
+	wg.Wait()
 	var found []int
 	for i, is := range isDoubtful {
 		if is {
@@ -52,11 +52,12 @@ func (r *Reconciler) Doubt(ours [][]byte, sole bool) []int {
 	return r.raiseScrutiny(found, doubtful)
 }
 
-// doubtShare is how many rows one goroutine looks at.
-const doubtShare = 1 << 12
+// rowsPerGoroutine is the number of rows that each goroutine of Doubt checks.
+const rowsPerGoroutine = 1 << 12
 
-// Question returns which of the rows that Doubt named have to be looked up on the source, given
-// their common state, and what they would be there by the transactions alone.
+// Question takes the common state's versions of the rows that Doubt returned, and returns the rows that must
+// also be looked up on the source. expected holds, for each of these, the row that the source's transactions
+// alone would produce.
 func (r *Reconciler) Question(common []execution.RowVersions) (rows []int, expected [][]byte) {
 	var found []int
 	for i, row := range r.order {
@@ -65,7 +66,7 @@ func (r *Reconciler) Question(common []execution.RowVersions) (rows []int, expec
 		}
 		row.Base, row.clashes = common[0].Base, len(common[0].Apart) > 0
 		common = common[1:]
-		if row.watched || row.clashes || !r.isPlain(row) {
+		if row.watched || row.clashes || !r.appliesGivenBase(row) {
 			found = append(found, i)
 		}
 	}
@@ -83,7 +84,8 @@ func (r *Reconciler) Question(common []execution.RowVersions) (rows []int, expec
 	return rows, expected
 }
 
-// Contest returns which of the rows that Question named have to be compared, given the source's.
+// Contest takes the source's versions of the rows that Question returned, and returns the rows that must be
+// compared cell by cell.
 func (r *Reconciler) Contest(theirs [][]byte) []int {
 	var found []int
 	for i, row := range r.order {
@@ -103,13 +105,14 @@ func (r *Reconciler) Contest(theirs [][]byte) []int {
 	return found
 }
 
-// raiseScrutiny raises the scrutiny of the found rows, and of the rows that share an atomic transaction with
-// them, since its fate depends on all its rows. It returns the sorted indices of all these rows.
+// raiseScrutiny raises the level of checking to the given level for the rows in found, and for the rows that
+// share an atomic transaction with them, since the outcome of such a transaction depends on all its rows. It
+// returns the sorted indices of all these rows.
 func (r *Reconciler) raiseScrutiny(found []int, to scrutiny) []int {
 	for _, i := range found {
 		r.order[i].doubt = to
 	}
-	for next := 0; next < len(found); next++ { // found grows on the way
+	for next := 0; next < len(found); next++ { // found grows during the loop
 		for _, at := range r.order[found[next]].ops {
 			tx := &r.txs[at.tx]
 			if tx.doubt == to {
@@ -119,7 +122,7 @@ func (r *Reconciler) raiseScrutiny(found []int, to scrutiny) []int {
 			for i := range tx.ops {
 				if row := r.rows[string(tx.ops[i].Key)]; row.doubt != to {
 					row.doubt = to
-					found = append(found, row.place)
+					found = append(found, row.index)
 				}
 			}
 		}
@@ -130,43 +133,43 @@ func (r *Reconciler) raiseScrutiny(found []int, to scrutiny) []int {
 
 // opSummary summarizes the source's operations on a row.
 type opSummary struct {
-	basis     execution.Basis // the worst of their transactions
-	flags     operation.Flags // of any
-	adds      bool            // all of them only add, or take away
-	mayCancel bool            // some may undo what others add: what was not there before was not changed
+	basis      execution.Basis // the highest Basis among the operations' transactions
+	flags      operation.Flags // the union of the operations' flags
+	onlyDeltas bool            // all operations are deltas
+	mayCancel  bool            // some operations may cancel the deltas of others
 }
 
 func (r *Reconciler) summarizeOps(row *mergedRow) opSummary {
-	s := opSummary{adds: len(row.ops) > 0}
-	puts, takes, sets := false, false, false
+	s := opSummary{onlyDeltas: len(row.ops) > 0}
+	adds, removes, sets := false, false, false
 	for _, at := range row.ops {
 		tx := &r.txs[at.tx]
 		op := &tx.ops[at.op]
-		s.basis, s.flags, s.adds = max(s.basis, tx.basis), s.flags|op.Flags, s.adds && op.Code.IsDelta()
-		puts, takes, sets = puts || op.Code == operation.Append || op.Code == operation.Incr, takes ||
+		s.basis, s.flags, s.onlyDeltas = max(s.basis, tx.basis), s.flags|op.Flags, s.onlyDeltas && op.Code.IsDelta()
+		adds, removes, sets = adds || op.Code == operation.Append || op.Code == operation.Incr, removes ||
 			op.Code == operation.Remove, sets || !op.Code.IsDelta()
 	}
-	s.mayCancel = puts && takes || (puts || takes) && sets
+	s.mayCancel = adds && removes || (adds || removes) && sets
 	return s
 }
 
-// appliesOnTarget reports whether the source's operations on a row come to the right thing by themselves, as
-// far as the target's row tells: each adds to the row, or finds what its author saw.
+// appliesOnTarget reports whether the source's operations on a row can run unchanged, judging by the target's
+// row alone: each is a delta, or finds the values that its author saw.
 func (r *Reconciler) appliesOnTarget(row *mergedRow) bool {
 	s := r.summarizeOps(row)
 	return s.basis == execution.BasisCommon && !s.mayCancel && s.flags == 0 && !r.dropsColumn(row) && r.allPreconditionsHold(row)
 }
 
-// isPlain says the same, given the common state as well.
-func (r *Reconciler) isPlain(row *mergedRow) bool {
+// appliesGivenBase is like appliesOnTarget, but also uses the row in the common state.
+func (r *Reconciler) appliesGivenBase(row *mergedRow) bool {
 	s := r.summarizeOps(row)
-	addsUp := s.adds && !s.mayCancel && s.flags&operation.Exact == 0 && row.Ours != nil && row.Base != nil && r.changesSets(row)
+	addsUp := s.onlyDeltas && !s.mayCancel && s.flags&operation.Exact == 0 && row.Ours != nil && row.Base != nil && r.changesSets(row)
 	return s.basis < execution.BasisOther && !r.dropsColumn(row) &&
 		(addsUp || roweffect.Equal(row.Ours, row.Base) && r.allPreconditionsHold(row))
 }
 
-// changesSets reports whether each element that the source's operations put in, or take out, was not there,
-// or was, in the common state.
+// changesSets reports whether each append or remove by the source really changes its list in the common
+// state: appended elements were absent there, and removed elements were present.
 func (r *Reconciler) changesSets(row *mergedRow) bool {
 	return !slices.ContainsFunc(row.ops, func(at opPosition) bool {
 		op := &r.txs[at.tx].ops[at.op]
@@ -177,24 +180,25 @@ func (r *Reconciler) changesSets(row *mergedRow) bool {
 	})
 }
 
-// isAsExpected says the same, given what the source has as well.
+// isAsExpected is like appliesGivenBase, but also uses the source's row, which must be the result that its
+// transactions alone would produce.
 func (r *Reconciler) isAsExpected(row *mergedRow) bool {
 	return roweffect.Equal(row.Ours, row.Base) && roweffect.Equal(row.expected, row.Theirs) &&
 		!r.dropsColumn(row) && r.allPreconditionsHold(row)
 }
 
-// allPreconditionsHold reports whether each operation on a row finds what its author saw, beginning with the
-// target's.
+// allPreconditionsHold reports whether the preconditions of all operations on a row hold when they run in
+// order on the target's row.
 func (r *Reconciler) allPreconditionsHold(row *mergedRow) bool {
-	now := row.Ours
+	current := row.Ours
 	for i, at := range row.ops {
 		op := &r.txs[at.tx].ops[at.op]
-		if !meetsPreconditions(op, now) {
+		if !meetsPreconditions(op, current) {
 			return false
 		}
 		if i < len(row.ops)-1 {
 			var ok bool
-			if now, ok = applyOp(op, now); !ok {
+			if current, ok = applyOp(op, current); !ok {
 				return false
 			}
 		}
@@ -202,7 +206,7 @@ func (r *Reconciler) allPreconditionsHold(row *mergedRow) bool {
 	return true
 }
 
-// meetsPreconditions reports whether an operation finds in a row, nil for none, what its author saw.
+// meetsPreconditions reports whether the preconditions of op hold in row, which is nil if absent.
 func meetsPreconditions(op *operation.Op, row []byte) bool {
 	switch {
 	case op.Flags&operation.Force != 0:
@@ -225,7 +229,8 @@ func meetsPreconditions(op *operation.Op, row []byte) bool {
 	return true
 }
 
-// applyOp returns the row that an operation leaves of one, nil for none, and false if it does not fit.
+// applyOp applies op to row without checking preconditions. A nil row is absent, both as argument and as
+// result. It returns false if op cannot be applied.
 func applyOp(op *operation.Op, row []byte) ([]byte, bool) {
 	e := execution.Effect{Kind: execution.EffectFields, Ensure: true}
 	switch op.Code {

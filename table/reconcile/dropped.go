@@ -12,10 +12,11 @@ import (
 	"aergo/table/value"
 )
 
-// A column that one side of a merge drops and that the other has worked on in the meantime is a conflict: of
-// the schema's cell if the source has dropped it, and of the values if the target has.
+// If one side of a merge drops a column that the other side has edited meanwhile, that is a conflict. It is
+// reported on the schema's cell if the source has dropped the column, and on the edited values if the target
+// has.
 
-// dropsColumn reports whether the source's operations drop a column, if the row is a table's schema.
+// dropsColumn reports whether row is a table's schema, and the source's operations on it drop a column.
 func (r *Reconciler) dropsColumn(row *mergedRow) bool {
 	return row.key[0] == byte(key.KindSchema) && slices.ContainsFunc(row.ops, func(at opPosition) bool {
 		return slices.ContainsFunc(r.txs[at.tx].ops[at.op].Fields, func(a operation.Arg) bool { return r.isDropped(a.Name, a.Value) })
@@ -27,7 +28,7 @@ func (r *Reconciler) isDropped(field string, cell []byte) bool {
 	return dropped
 }
 
-// errEdited ends a walk over rows.
+// errEdited stops a scan of changed rows at the first edited value.
 var errEdited = errors.New("edited")
 
 // disputeEditedColumns leaves in dispute the columns that the source has dropped and whose values the target

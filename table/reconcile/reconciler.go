@@ -16,20 +16,22 @@ import (
 	"aergo/table/roweffect"
 )
 
-// Reconciler compares the two sides of a merge cell by cell: the common state says whether a cell is in
-// dispute, the transactions say what is done about it. The source's transactions are passed to Add, in
-// their order, which numbers them from 0; then it is asked Keys, Doubt, Question, Contest and Decide, in
-// this order, and after them Carried and Status. It is used by one goroutine.
+// Reconciler compares the two sides of a merge cell by cell. The common state determines whether a cell is in
+// dispute, and the source's transactions determine how the target changes.
+//
+// The caller passes the source's transactions to Add in order, which numbers them from 0. It then calls Keys,
+// Doubt, Question, Contest and Decide, in this order, and after them Carried and Status. A Reconciler is not
+// safe for concurrent use.
 type Reconciler struct {
 	decoder Decoder
 	tables  Schemas
 	txs     []mergedTx
 	rows    map[string]*mergedRow
-	order   []*mergedRow // by key
-	// compared are the rows to decide, in the order that Contest gave.
+	order   []*mergedRow // all rows; Keys sorts them by key
+	// compared holds the rows to decide, in the order in which Contest returned them.
 	compared []*mergedRow
 
-	// Memory of many at a time.
+	// Slabs, which allocate many small values at once.
 	keys   slab[byte]
 	ops    slab[operation.Op]
 	args   slab[operation.Arg]
@@ -68,59 +70,61 @@ type mergedTx struct {
 	ops    []operation.Op
 	basis  execution.Basis
 	byCell bool
-	doubt  scrutiny // the greatest of its rows
-	// bad is the cell because of which a transaction that has to stay whole is left out.
-	bad *mergedCell
+	doubt  scrutiny // the highest scrutiny of the transaction's rows
+	// blocker is the cell because of which an atomic transaction is excluded, or nil.
+	blocker *mergedCell
 }
 
-// needsRuling reports whether a ruling tells what the transaction does: it touches a row that is compared.
+// needsRuling reports whether the transaction touches a row that is compared cell by cell, so that a ruling
+// must replace its operations.
 func (t *mergedTx) needsRuling() bool { return t.doubt == contested }
 
 // mergedRow is a row that the source's transactions touch.
 type mergedRow struct {
 	key   []byte
-	place int // among all rows, by key
+	index int // the row's index in Reconciler.order
 	ops   []opPosition
 	execution.RowVersions
-	watched  bool // compared whatever the transactions do
+	watched  bool // Watch has asked for the row to be compared
 	doubt    scrutiny
 	clashes  bool        // there are several common states, which differ in the row
-	expected []byte      // what the source's transactions make of the common state
-	whole    *mergedCell // the row as one, if that is what is decided
+	expected []byte      // the common state's row after the source's transactions
+	rowCell  *mergedCell // non-nil if the row is decided as a whole
 	cells    []*mergedCell
 }
 
-// opPosition is an operation of a transaction.
+// opPosition locates an operation by the number of its transaction and its index there.
 type opPosition struct{ tx, op int32 }
 
-// isBefore reports whether an operation comes before another one.
+// isBefore reports whether p precedes other.
 func (p opPosition) isBefore(other opPosition) bool {
 	return p.tx < other.tx || p.tx == other.tx && p.op < other.op
 }
 
-// mergedCell is a cell that is decided.
+// mergedCell holds the merge's decision for one field of a row, or for the whole row if field is empty.
 type mergedCell struct {
-	row    *mergedRow
-	field  string
-	status execution.CellStatus
-	agreed bool   // kept, and both sides have the same
-	value  []byte // taken: encoded, absent for none; the row, if it is the row as a whole
-	deltas bool   // what the source's operations add, of those behind since and before early, adds up
-	since  opPosition
-	early  opPosition
-	moved  bool // the target has changed it since the common state
-	// decided says that somebody on the source has decided a dispute about it since.
+	row             *mergedRow
+	field           string
+	status          execution.CellStatus
+	agreed          bool   // with CellKept: both sides have the same value
+	value           []byte // with CellTaken: the encoded value or whole row, which may be absent
+	deltas          bool   // the source's deltas after since and before early are applied
+	since           opPosition
+	early           opPosition
+	changedOnTarget bool // the target has changed the cell since the common state
+	// decided is set if the source has resolved a dispute about the cell since the common state.
 	decided bool
-	writer  int32 // the transaction that the value is from, -1 if none of these
+	writer  int32 // the number of the transaction that produced the value, or -1
 	reason  object.Reason
-	// resolved says that merge logic has given the value, words why it has left the cell as it is.
-	resolved bool
-	words    string
+	// resolved is set if merge logic has supplied the value. resolverReason is its explanation if it has
+	// excluded the change instead.
+	resolved       bool
+	resolverReason string
 }
 
 // Decoder reads the operations of transactions.
 type Decoder interface {
-	// Operations calls take with a transaction's operations, which are valid until it returns.
+	// Operations calls take with a transaction's operations, which are valid until take returns.
 	Operations(tx *object.Transaction, dict any, take func([]operation.Op))
 }
 
@@ -135,8 +139,8 @@ func New(decoder Decoder, tables Schemas) *Reconciler {
 	return &Reconciler{decoder: decoder, tables: tables, rows: map[string]*mergedRow{}}
 }
 
-// Expect tells of how many transactions Add will tell, more or less.
-// What grows while it is filled takes three times the memory.
+// Expect preallocates memory for about the given number of calls of Add. Growing on demand would take three
+// times the memory.
 func (r *Reconciler) Expect(transactions int) {
 	r.txs = slices.Grow(r.txs, transactions)
 	r.order = slices.Grow(r.order, transactions)
@@ -145,7 +149,8 @@ func (r *Reconciler) Expect(transactions int) {
 	}
 }
 
-// Add tells of a transaction. byCell says that it states cells, of which each may arrive without the others.
+// Add adds the source's next transaction. If byCell is set, the transaction is not atomic: each of its cells
+// may be merged without the others.
 func (r *Reconciler) Add(tx *object.Transaction, dict any, basis execution.Basis, byCell bool) {
 	r.decoder.Operations(tx, dict, func(ops []operation.Op) {
 		number, ops := int32(len(r.txs)), r.ops.clone(ops)
@@ -159,7 +164,8 @@ func (r *Reconciler) Add(tx *object.Transaction, dict any, basis execution.Basis
 	})
 }
 
-// Watch asks for the status of a row's cells though no transaction may touch it.
+// Watch makes the merge compare a row even if no transaction touches it, so that Status can report on its
+// cells.
 func (r *Reconciler) Watch(key []byte) { r.row(key).watched = true }
 
 func (r *Reconciler) row(key []byte) *mergedRow {
@@ -178,12 +184,12 @@ func (r *Reconciler) Keys() [][]byte {
 	slices.SortFunc(r.order, func(a, b *mergedRow) int { return bytes.Compare(a.key, b.key) })
 	keys := make([][]byte, len(r.order))
 	for i, row := range r.order {
-		row.place, keys[i] = i, row.key
+		row.index, keys[i] = i, row.key
 	}
 	return keys
 }
 
-// addOp adds to an effect what an operation does to a field.
+// addOp adds to e the change that op makes to the field arg.
 func addOp(e *execution.Effect, op *operation.Op, arg *operation.Arg) {
 	kind := execution.FieldIncr
 	switch op.Code {
@@ -199,11 +205,11 @@ func addOp(e *execution.Effect, op *operation.Op, arg *operation.Arg) {
 	e.Fields = append(e.Fields, execution.FieldEffect{Name: arg.Name, Kind: kind, Value: arg.Value})
 }
 
-// Status returns what becomes of a cell of a row that was compared, by its number in Keys.
+// Status returns the outcome for a cell of a row that was compared. row is an index into the result of Keys.
 func (r *Reconciler) Status(row int, field string) execution.CellStatus {
 	at := r.order[row]
-	if field == "" && at.whole == nil {
-		return execution.CellAgreed // both have the row
+	if field == "" && at.rowCell == nil {
+		return execution.CellAgreed // both sides have the row
 	}
 	status := execution.CellKept
 	for _, c := range at.decidedCells() {

@@ -13,7 +13,7 @@ import (
 	"aergo/table/value"
 )
 
-// disputes returns what is left in dispute.
+// disputes returns the cells that remain in dispute.
 func (r *Reconciler) disputes() []execution.DisputedCell {
 	var out []execution.DisputedCell
 	for _, row := range r.compared {
@@ -34,9 +34,10 @@ func (r *Reconciler) disputes() []execution.DisputedCell {
 			}
 		}
 	}
-	// What a transaction would have added is missing, too, if it is left out as a whole.
+	// If a transaction is excluded as a whole, its deltas are missing on the target too, so their cells are
+	// also in dispute.
 	for i := range r.txs {
-		if t := &r.txs[i]; t.bad != nil && t.needsRuling() {
+		if t := &r.txs[i]; t.blocker != nil && t.needsRuling() {
 			for _, c := range r.cellsOf(t) {
 				if c.deltas && t.isMissing(c) {
 					out = append(out, execution.DisputedCell{Key: c.row.key, Field: c.field, Number: i})
@@ -47,10 +48,11 @@ func (r *Reconciler) disputes() []execution.DisputedCell {
 	return out
 }
 
-// isLost reports whether a transaction has added to a row that is in dispute as a whole because of another
-// one. A side that has the row may get it from elsewhere, and wants that, too.
+// isLost reports whether a transaction has applied a delta to a row that is in dispute as a whole because of
+// another transaction. The delta must be recorded as missing, since the target may later get the row from
+// elsewhere, and then needs the delta too.
 func (r *Reconciler) isLost(row *mergedRow, number int32) bool {
-	if c := row.whole; c == nil || c.status != execution.CellDisputed || c.writer == number || row.Theirs == nil {
+	if c := row.rowCell; c == nil || c.status != execution.CellDisputed || c.writer == number || row.Theirs == nil {
 		return false
 	}
 	for i, at := range row.ops {
@@ -64,7 +66,7 @@ func (r *Reconciler) isLost(row *mergedRow, number int32) bool {
 	return false
 }
 
-// isMissing reports whether the target has not got what a transaction adds to a field, or takes from it.
+// isMissing reports whether the target lacks the effect of one of t's deltas on the field c.
 func (t *mergedTx) isMissing(c *mergedCell) bool {
 	ours := roweffect.Value(c.row.Ours, c.field)
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool {
@@ -75,9 +77,9 @@ func (t *mergedTx) isMissing(c *mergedCell) bool {
 	})
 }
 
-// MissingSums returns the fields in which the target's row has the same number as the source's, which has
-// it by what the transactions add. It is asked of transactions passed to Add alone, instead of all that
-// follows there.
+// MissingSums returns the fields that the source's transactions have incremented, but in which the target's
+// row has the same number as the source's, so that comparing the values would not reveal the increments. It
+// is called directly after Add, instead of Keys and the methods that normally follow Keys.
 func (r *Reconciler) MissingSums(key []byte, row execution.RowVersions) (fields []string) {
 	at := r.row(key)
 	at.RowVersions = row
@@ -91,29 +93,31 @@ func (r *Reconciler) MissingSums(key []byte, row execution.RowVersions) (fields 
 	return fields
 }
 
-// addsToField reports whether a transaction adds to a field, or takes from it.
+// addsToField reports whether t has a delta on the field c.
 func (t *mergedTx) addsToField(c *mergedCell) bool {
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool {
 		return op.Code.IsDelta() && bytes.Equal(op.Key, c.row.key) && op.Writes(c.field)
 	})
 }
 
-// Carried returns the effects by which values arrive that none of the transactions has made: two
-// sides that have merged each other crosswise may have decided the same ones, and ended apart.
-// disputed adds those in dispute, which a merge by theirs takes.
+// Carried returns the effects that bring in the source's values that no transaction passed to Add has
+// produced. Such values occur after criss-cross merges, in which two sides may have merged the same
+// transactions and ended with different values. If disputed is set, as in a merge that prefers the source,
+// Carried also includes such values in cells that are in conflict.
 func (r *Reconciler) Carried(disputed bool) []execution.Effect {
 	var out []execution.Effect
 	for _, row := range r.compared {
 		for _, c := range row.decidedCells() {
 			if c.writer < 0 && (c.status == execution.CellTaken && !c.deltas || c.status == execution.CellDisputed && disputed) {
-				out = c.appendLeft(out)
+				out = c.appendTheirs(out)
 			}
 		}
 	}
 	return out
 }
 
-// makeRuling says what a transaction does of what has been decided.
+// makeRuling returns the outcome of the merge for the transaction with the given number: its effects on the
+// target, and its changes that remain in conflict.
 func (r *Reconciler) makeRuling(number int32) *execution.Ruling {
 	t := &r.txs[number]
 	out := &execution.Ruling{}
@@ -124,15 +128,15 @@ func (r *Reconciler) makeRuling(number int32) *execution.Ruling {
 			continue
 		}
 		done = append(done, row)
-		if e := r.rowEffect(row, number, out); e != nil && t.bad == nil {
+		if e := r.rowEffect(row, number, out); e != nil && t.blocker == nil {
 			e.Op = uint64(i)
 			out.Effects = append(out.Effects, *e)
 		}
 		if r.isLost(row, number) && out.Exclusion == nil {
-			out.Exclusion = t.exclusion(row.whole)
+			out.Exclusion = t.exclusion(row.rowCell)
 		}
 		for _, c := range row.decidedCells() {
-			if t.bad != nil && c.deltas && c.status == execution.CellTaken {
+			if t.blocker != nil && c.deltas && c.status == execution.CellTaken {
 				e := execution.Effect{Key: row.key, Kind: execution.EffectFields, Ensure: true}
 				if r.addDeltas(&e, c, number); len(e.Fields) > 0 {
 					out.Left = append(out.Left, e)
@@ -144,23 +148,24 @@ func (r *Reconciler) makeRuling(number int32) *execution.Ruling {
 			if out.Exclusion == nil {
 				out.Exclusion = t.exclusion(c)
 			}
-			out.Left = c.appendLeft(out.Left)
+			out.Left = c.appendTheirs(out.Left)
 		}
 	}
-	if t.bad != nil {
-		out.Exclusion, out.Wide = t.exclusion(t.bad), false
+	if t.blocker != nil {
+		out.Exclusion, out.Wide = t.exclusion(t.blocker), false
 	}
 	return out
 }
 
-// appendLeft appends the effect by which a cell becomes the source's, which follows those of the same row.
-func (c *mergedCell) appendLeft(dst []execution.Effect) []execution.Effect {
+// appendTheirs appends the effect that gives the cell the source's value. A change of a field is added to the
+// last effect of dst if that sets fields of the same row.
+func (c *mergedCell) appendTheirs(dst []execution.Effect) []execution.Effect {
 	theirs := c.row.Theirs
 	if c.field != "" {
 		theirs = roweffect.Value(theirs, c.field)
 	}
 	if c.status == execution.CellTaken {
-		theirs = c.value // which may be merged
+		theirs = c.value // the taken value may combine both sides' changes
 	}
 	switch {
 	case c.field != "":
@@ -176,9 +181,10 @@ func (c *mergedCell) appendLeft(dst []execution.Effect) []execution.Effect {
 	return append(dst, execution.Effect{Key: c.row.key, Kind: execution.EffectPut, Row: theirs})
 }
 
-// rowEffect returns what a transaction does to a row, nil for nothing.
+// rowEffect returns the effect of a transaction on a row, or nil if it has none. It also updates out.Wide and
+// out.Resolved.
 func (r *Reconciler) rowEffect(row *mergedRow, number int32, out *execution.Ruling) *execution.Effect {
-	if c := row.whole; c != nil {
+	if c := row.rowCell; c != nil {
 		if c.writer != number || c.status != execution.CellTaken {
 			return nil
 		}
@@ -207,11 +213,11 @@ func (r *Reconciler) rowEffect(row *mergedRow, number int32, out *execution.Ruli
 	if len(e.Fields) == 0 {
 		return nil
 	}
-	out.Wide = out.Wide || e.Ensure // an addition does not make a row by itself
+	out.Wide = out.Wide || e.Ensure // a delta alone would not have created the row
 	return e
 }
 
-// writesRow reports whether a transaction has an operation on a row as one.
+// writesRow reports whether t has an operation that writes or deletes the row as a whole.
 func (t *mergedTx) writesRow(row []byte) bool {
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool { return op.Code.IsWholeRow() && bytes.Equal(op.Key, row) })
 }
@@ -223,7 +229,8 @@ func (t *mergedTx) setsField(row []byte, field string) bool {
 	})
 }
 
-// addDeltas adds to an effect what a transaction adds to a field, and takes from it.
+// addDeltas adds to e the deltas that a transaction applies to the field c, leaving out the deltas that do
+// not count.
 func (r *Reconciler) addDeltas(e *execution.Effect, c *mergedCell, number int32) {
 	from := len(e.Fields)
 	ops := r.txs[number].ops
@@ -242,7 +249,7 @@ func (r *Reconciler) addDeltas(e *execution.Effect, c *mergedCell, number int32)
 	e.Fields = append(e.Fields[:from], fieldeffect.Join(e.Fields[from:])...)
 }
 
-// wasReverted reports whether the source has taken back later what an operation did to a set.
+// wasReverted reports whether the source has later undone op's append or removal of the element arg.
 func (c *mergedCell) wasReverted(op *operation.Op, arg *operation.Arg) bool {
 	has, known := value.Holds(roweffect.Value(c.row.Theirs, c.field), arg.Value)
 	had, knew := value.Holds(roweffect.Value(c.row.baseOf(c.field), c.field), arg.Value)
@@ -250,11 +257,11 @@ func (c *mergedCell) wasReverted(op *operation.Op, arg *operation.Arg) bool {
 	return op.Code != operation.Incr && known && (isBack || has != (op.Code == operation.Append))
 }
 
-// exclusion says that a transaction is left out, at least in part, because of a cell.
+// exclusion returns the record that t is excluded, at least in part, because of the cell c.
 func (t *mergedTx) exclusion(c *mergedCell) *object.Exclusion {
 	x := &object.Exclusion{Reason: c.reasonOr(object.ReasonFieldChanged), Key: c.row.key, Field: c.field}
-	if c.words != "" {
-		x.Found = []byte(c.words)
+	if c.resolverReason != "" {
+		x.Found = []byte(c.resolverReason)
 	} else if c.field != "" {
 		x.Found = operation.SeenHash(roweffect.Value(c.row.Ours, c.field))
 	} else if c.row.Ours != nil {

@@ -12,7 +12,8 @@ import (
 	"aergo/table/value"
 )
 
-// Some transactions apply as a whole or not at all. In a merge they are left out with any part of them.
+// An atomic transaction applies in full or not at all, so a merge excludes it if any part of it cannot be
+// merged.
 
 // isAtomic reports whether a transaction applies as a whole or not at all.
 func (t *mergedTx) isAtomic() bool {
@@ -23,23 +24,23 @@ func (t *mergedTx) has(f operation.Flags) bool {
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool { return op.Flags&f != 0 })
 }
 
-// enforceAtomicity leaves out the transactions that would apply in part and may not. What one of them
-// made does not arrive then, which may leave out others.
+// enforceAtomicity excludes the atomic transactions that would apply only in part. Their values are then not
+// merged, which may exclude further transactions, so it repeats until nothing changes.
 func (r *Reconciler) enforceAtomicity() {
 	for again := true; again; {
 		again = false
 		for i := range r.txs {
 			t := &r.txs[i]
-			if !t.needsRuling() || t.bad != nil || !t.isAtomic() {
+			if !t.needsRuling() || t.blocker != nil || !t.isAtomic() {
 				continue
 			}
-			if t.bad = r.findSplitCell(int32(i)); t.bad == nil {
+			if t.blocker = r.findSplitCell(int32(i)); t.blocker == nil {
 				continue
 			}
 			again = true
 			for _, c := range r.cellsOf(t) {
 				if (c.writer == int32(i) || t.emptiesSet(c)) && c.status == execution.CellTaken && !r.findOtherWriter(c) {
-					c.status, c.reason, c.writer = execution.CellDisputed, t.bad.reasonOr(object.ReasonFieldChanged), int32(i)
+					c.status, c.reason, c.writer = execution.CellDisputed, t.blocker.reasonOr(object.ReasonFieldChanged), int32(i)
 				}
 			}
 			for _, op := range t.ops {
@@ -49,16 +50,18 @@ func (r *Reconciler) enforceAtomicity() {
 	}
 }
 
-// excludeCreatedRow leaves out a row as a whole if the source has it by a transaction alone that is left out:
-// what came after does not make one by itself, and the deletion before it was given up.
+// excludeCreatedRow puts a whole row in dispute if the source has the row only because of the excluded
+// transaction with the given number. That requires that no included operation has created the row since its
+// last deletion. If the target has the row too, the source must also have deleted and recreated it, losing a
+// field that the base and the target have.
 func (r *Reconciler) excludeCreatedRow(row *mergedRow, number int32) {
-	isAnew := false
+	isRecreated := false
 	for _, at := range slices.Backward(row.ops) {
 		tx := &r.txs[at.tx]
-		if op := &tx.ops[at.op]; op.MakesRow() && tx.bad == nil {
+		if op := &tx.ops[at.op]; op.MakesRow() && tx.blocker == nil {
 			return
 		} else if op.Code == operation.Del {
-			isAnew = true
+			isRecreated = true
 			break
 		}
 	}
@@ -66,16 +69,17 @@ func (r *Reconciler) excludeCreatedRow(row *mergedRow, number int32) {
 		return roweffect.Value(row.Theirs, c.field) == nil && roweffect.Value(row.Ours, c.field) != nil &&
 			roweffect.Value(row.baseOf(c.field), c.field) != nil
 	}
-	if row.whole != nil || row.Theirs == nil || row.Ours != nil && !(isAnew && slices.ContainsFunc(row.cells, isGone)) {
+	if row.rowCell != nil || row.Theirs == nil || row.Ours != nil && !(isRecreated && slices.ContainsFunc(row.cells, isGone)) {
 		return
 	}
-	row.whole = &mergedCell{row: row, status: execution.CellDisputed, reason: object.ReasonRowGone, writer: number}
+	row.rowCell = &mergedCell{row: row, status: execution.CellDisputed, reason: object.ReasonRowGone, writer: number}
 	row.cells = nil
 }
 
-// findOtherWriter finds another transaction that leaves the same in a cell as one that is left out. What no
-// operation has written has stayed with its row: there that is one which has edited the row in sight of the
-// common state.
+// findOtherWriter looks for an included transaction that gives the cell the same value as an excluded
+// transaction does. If it finds such a transaction, it stores it in c.writer and returns true. If no
+// operation has written the cell, the value reaches the target as part of its row, and the writer is a
+// transaction that edited the row on top of the common state.
 func (r *Reconciler) findOtherWriter(c *mergedCell) bool {
 	isWritten := false
 	for _, at := range slices.Backward(c.row.ops) {
@@ -86,15 +90,15 @@ func (r *Reconciler) findOtherWriter(c *mergedCell) bool {
 		}
 		isWritten = true
 		if !c.isProducedBy(op) {
-			return false // the source gave up what was before
+			return false // this operation has superseded the earlier values
 		}
-		if tx.bad == nil && !op.Restates(c.field) {
+		if tx.blocker == nil && !op.Restates(c.field) {
 			c.writer = at.tx
 			return true
 		}
 	}
 	for _, at := range slices.Backward(c.row.ops) {
-		if tx := &r.txs[at.tx]; !isWritten && tx.bad == nil && tx.basis == execution.BasisCommon {
+		if tx := &r.txs[at.tx]; !isWritten && tx.blocker == nil && tx.basis == execution.BasisCommon {
 			c.writer = at.tx
 			return true
 		}
@@ -109,8 +113,9 @@ func (c *mergedCell) reasonOr(other object.Reason) object.Reason {
 	return c.reason
 }
 
-// findSplitCell returns the cell because of which a transaction would apply in part, nil for none: one
-// in dispute, or one that the target keeps while others arrive.
+// findSplitCell returns the cell because of which a transaction would apply only in part, or nil if there is
+// none. That is a cell in dispute, or a cell in which the target keeps its value while the transaction's
+// other cells are merged.
 func (r *Reconciler) findSplitCell(number int32) *mergedCell {
 	t := &r.txs[number]
 	exact := t.has(operation.Exact)
@@ -119,14 +124,14 @@ func (r *Reconciler) findSplitCell(number int32) *mergedCell {
 	for _, c := range r.cellsOf(t) {
 		switch {
 		case c.status == execution.CellDisputed && c.deltas && c.writer != number && t.addsToField(c):
-			arrives = true // what it adds counts beside what is in dispute
-		case c.status == execution.CellDisputed, exact && c.moved && !c.deltas:
+			arrives = true // its deltas count although the value is in dispute
+		case c.status == execution.CellDisputed, exact && c.changedOnTarget && !c.deltas:
 			return c
-		case c.status == execution.CellTaken && c.deltas && c.moved && t.isReplaced(c):
+		case c.status == execution.CellTaken && c.deltas && c.changedOnTarget && t.isReplaced(c):
 			older = c
 		case c.status == execution.CellTaken:
 			arrives = arrives || c.deltas || c.writer == number || t.emptiesSet(c)
-		case !c.agreed && older == nil && !t.isUndone(c) && (!t.has(operation.Force) || t.changesCell(c)) && !t.onlySums(c):
+		case !c.agreed && older == nil && !t.isUndone(c) && (!t.has(operation.Force) || t.changesCell(c)) && !t.onlyIncrements(c):
 			older = c
 		}
 	}
@@ -139,17 +144,16 @@ func (r *Reconciler) findSplitCell(number int32) *mergedCell {
 	return older
 }
 
-// emptiesSet reports whether a transaction takes out of a set what others have put there, and nothing is
-// left.
+// emptiesSet reports whether t removes an element from the list in c, and the merged list is empty.
 func (t *mergedTx) emptiesSet(c *mergedCell) bool {
-	isTaken := func(op operation.Op) bool {
+	isRemoval := func(op operation.Op) bool {
 		return op.Code == operation.Remove && bytes.Equal(op.Key, c.row.key) && op.Writes(c.field)
 	}
-	return c.value != nil && fieldeffect.SameSet(c.value, nil) && slices.ContainsFunc(t.ops, isTaken)
+	return c.value != nil && fieldeffect.SameSet(c.value, nil) && slices.ContainsFunc(t.ops, isRemoval)
 }
 
-// isReplaced reports whether a transaction has set a field to another value than the target has, though what
-// others have added to it arrives.
+// isReplaced reports whether t has set the field c to a value that differs from the target's. The caller uses
+// it for fields in which only other transactions' deltas are merged.
 func (t *mergedTx) isReplaced(c *mergedCell) bool {
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool {
 		return op.Code == operation.Put && bytes.Equal(op.Key, c.row.key) && op.Writes(c.field) &&
@@ -157,8 +161,8 @@ func (t *mergedTx) isReplaced(c *mergedCell) bool {
 	})
 }
 
-// isUndone reports whether a transaction has changed no more of a row than some fields, the source has
-// deleted the row since, and the target does not have the fields either.
+// isUndone reports whether t has changed only some fields of a row, the source has deleted the row since, and
+// the target does not have these fields either.
 func (t *mergedTx) isUndone(c *mergedCell) bool {
 	return c.field == "" && c.row.Theirs == nil && !slices.ContainsFunc(t.ops, func(op operation.Op) bool {
 		hasAny := func(a operation.Arg) bool { return roweffect.Value(c.row.Ours, a.Name) != nil }
@@ -166,22 +170,21 @@ func (t *mergedTx) isUndone(c *mergedCell) bool {
 	})
 }
 
-// onlySums reports whether a transaction does no more to a row than to add to numbers: where that does not
-// count, the source has given it up.
-func (t *mergedTx) onlySums(c *mergedCell) bool {
+// onlyIncrements reports whether all of t's operations on the cell c are increments. If such an increment is
+// not merged, the source itself has overwritten it.
+func (t *mergedTx) onlyIncrements(c *mergedCell) bool {
 	return !slices.ContainsFunc(t.ops, func(op operation.Op) bool {
 		return bytes.Equal(op.Key, c.row.key) && op.Writes(c.field) && op.Code != operation.Incr
 	})
 }
 
-// hasNewChanges reports whether the source has set or decided a cell of a transaction since the target left
-// that out.
+// hasNewChanges reports whether the source has set or decided one of t's cells since the target excluded t.
 func (r *Reconciler) hasNewChanges(t *mergedTx) bool {
 	return slices.ContainsFunc(t.ops, func(op operation.Op) bool { return r.changedSinceExclusion(r.rows[string(op.Key)], op.Names()) })
 }
 
-// changedSinceExclusion reports whether the source has set or decided one of some cells since the target left
-// out what was there.
+// changedSinceExclusion reports whether the source has set or decided one of the given fields of a row since
+// the target excluded the source's earlier changes to them.
 func (r *Reconciler) changedSinceExclusion(row *mergedRow, fields []string) bool {
 	return row.Apart[""].IsNews() || slices.ContainsFunc(fields, func(field string) bool {
 		return row.Apart[field].IsNews() || slices.ContainsFunc(row.ops, func(at opPosition) bool {
@@ -192,14 +195,14 @@ func (r *Reconciler) changedSinceExclusion(row *mergedRow, fields []string) bool
 	})
 }
 
-// firstTaken returns the first cell of a transaction that arrives, or that gets what the transaction adds.
-// There is one.
+// firstTaken returns the first of t's cells that takes the source's value or t's deltas. Such a cell must
+// exist.
 func (r *Reconciler) firstTaken(t *mergedTx) *mergedCell {
 	cells := r.cellsOf(t)
 	return cells[slices.IndexFunc(cells, func(c *mergedCell) bool { return c.status == execution.CellTaken || c.deltas && t.addsToField(c) })]
 }
 
-// changesCell reports whether a transaction has set a cell to anything but what is common.
+// changesCell reports whether t has changed the cell c to anything other than its base value.
 func (t *mergedTx) changesCell(c *mergedCell) bool {
 	if c.field == "" {
 		return true
@@ -220,8 +223,8 @@ func (r *Reconciler) cellsOf(t *mergedTx) []*mergedCell {
 	for i := range t.ops {
 		op := &t.ops[i]
 		row := r.rows[string(op.Key)]
-		if row.whole != nil {
-			out = append(out, row.whole)
+		if row.rowCell != nil {
+			out = append(out, row.rowCell)
 			continue
 		}
 		for _, c := range row.cells {

@@ -1,27 +1,28 @@
 package rowcodec
 
-// Finder looks up fields of rows. In the order of their names, all fields of a row cost one walk through it,
-// however many there are. The zero Finder is ready; it is used by one goroutine.
+// Finder looks up fields of rows. If the lookups in a row are made in the order of the names, they together
+// cost one pass over the row. The zero Finder is ready to use. It is not safe for concurrent use.
 type Finder struct {
-	row    []byte
-	cursor Cursor
-	more   bool   // the cursor is at a field
-	asked  string // last; the fields before the cursor are below it
+	row      []byte
+	cursor   Cursor
+	more     bool   // the cursor is at a field
+	lastName string // the name last looked up; all fields before the cursor sort below it
 }
 
-// WideBytes is from which length of a row on a Finder is worth its memory.
+// WideBytes is the row size from which a Finder is worth its memory.
 const WideBytes = 2 << 10
 
-// Lookup is the function Lookup. Rows must not change.
+// Lookup is like the function Lookup, but continues from the previous lookup if that was in the same row.
+// Rows must not be modified between calls.
 func (f *Finder) Lookup(row []byte, name string) ([]byte, bool) {
 	if len(row) < WideBytes {
 		return Lookup(row, name)
 	}
-	if len(f.row) != len(row) || &f.row[0] != &row[0] || name < f.asked {
+	if len(f.row) != len(row) || &f.row[0] != &row[0] || name < f.lastName {
 		f.row, f.cursor = row, CursorOf(row)
 		f.more = f.cursor.Next()
 	}
-	f.asked = name
+	f.lastName = name
 	for f.more && string(f.cursor.Name) < name {
 		f.more = f.cursor.Next()
 	}

@@ -15,10 +15,10 @@ import (
 	"aergo/table/value"
 )
 
-// MaxBytes is the length of the longest encoded row, in which long values have their names alone.
+// MaxBytes is the maximum size of an encoded row, in which a long value counts only as its reference.
 const MaxBytes = value.MaxBytes
 
-// ShortBytes is the length of the longest one that holds all of its values itself: see package largevalue.
+// ShortBytes is the maximum size of a row that keeps all its values inline: see package largevalue.
 const ShortBytes = 63 << 10
 
 // ErrTooLarge is wrapped when a row is above a limit.
@@ -53,8 +53,8 @@ func Check(row []byte) error {
 	return nil
 }
 
-// Append appends the encoded row of fields, which ascend by name. It fails with
-// ErrTooLarge, or if names do not ascend or values are no stored values.
+// Append appends the encoded row of fields, which must be strictly ascending by name. It fails with
+// ErrTooLarge, or if the order is wrong or a value cannot be stored.
 func Append(dst []byte, fields []value.Field) ([]byte, error) {
 	start := len(dst)
 	dst = object.AppendArray(dst, 2*len(fields))
@@ -90,11 +90,11 @@ func Count(row []byte) int {
 	return CursorOf(row).left
 }
 
-// Lookup returns the encoded value of a field, a slice of row, and whether it is there.
+// Lookup returns the encoded value of a field as a slice of row, and reports whether the field exists.
 func Lookup(row []byte, name string) ([]byte, bool) {
 	c := CursorOf(row)
 	for c.Next() {
-		if string(c.Name) >= name { // without a copy
+		if string(c.Name) >= name { // the conversion does not allocate
 			if string(c.Name) == name {
 				return c.Value, true
 			}
@@ -107,12 +107,12 @@ func Lookup(row []byte, name string) ([]byte, bool) {
 // Version returns the hash by which preconditions name a row as a whole.
 func Version(row []byte) [value.HashSize]byte { return value.Seen(row) }
 
-// Cursor walks over a row that the state holds, or that Check has accepted, without
-// checking it again. A damaged row ends early.
+// Cursor iterates over the fields of a row without validating it, so the row must come from the state or have
+// passed Check. On a damaged row the iteration ends early.
 type Cursor struct {
 	rest []byte
 	left int
-	// Name and Value are where the cursor is.
+	// Name and Value are the name and the encoded value of the current field.
 	Name, Value []byte
 	// Entry is the encoding of the name and the value together.
 	Entry []byte
@@ -120,10 +120,10 @@ type Cursor struct {
 
 // CursorOf returns a cursor before the first field of a row.
 func CursorOf(row []byte) Cursor {
-	if len(row) == 0 { // a reader would make an error of it, which takes long
+	if len(row) == 0 { // a Reader would build an error for an empty row, which is slow
 		return Cursor{}
 	}
-	if n := int(row[0] - 0x80); n < 24 && n < len(row) { // up to 11 fields
+	if n := int(row[0] - 0x80); n < 24 && n < len(row) { // fast path for rows of up to 11 fields
 		return Cursor{rest: row[1:], left: n / 2}
 	}
 	r := object.ReaderOf(row)
@@ -131,7 +131,7 @@ func CursorOf(row []byte) Cursor {
 	return Cursor{rest: r.Rest(), left: n}
 }
 
-// Next goes on to the next field, and reports whether there is one.
+// Next advances to the next field, and reports whether there is one.
 func (c *Cursor) Next() bool {
 	if c.left == 0 {
 		return false

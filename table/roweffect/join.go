@@ -9,25 +9,25 @@ import (
 	"aergo/table/value"
 )
 
-// Blocks of edition 1 are executed by what is here, so that none of it may change.
+// Blocks of edition 1 are executed by the code in this file, so its behavior must not change.
 
-// Join merges two rows that have come from one, nil for none, field by field. It names the fields that
-// are the second row's, and those that both have changed differently, which stay the first row's. The empty
-// name says that one of them is none: that they disagree on whether there is a row, whose fields are merged
-// all the same.
-func Join(from, a, b []byte) (row []byte, changed, clashes []string) {
+// Join merges two rows that derive from base, field by field. A nil row is absent. changed lists the fields
+// that take b's change, and clashes lists the fields that both rows have changed differently, which keep a's
+// value. The empty name in these lists means the row's existence. If the rows clash on existence, their
+// fields are merged all the same.
+func Join(base, a, b []byte) (row []byte, changed, clashes []string) {
 	switch {
-	case Equal(a, b), Equal(b, from):
+	case Equal(a, b), Equal(b, base):
 		return a, nil, nil
-	case (a == nil || b == nil) && Equal(a, from):
+	case (a == nil || b == nil) && Equal(a, base):
 		return b, []string{""}, nil
 	case a == nil || b == nil:
 		clashes = []string{""}
 	}
-	names := FieldNames(from, a, b)
+	names := FieldNames(base, a, b)
 	e := execution.Effect{Kind: execution.EffectFields, Ensure: true}
 	for _, name := range names {
-		before, x, y := Value(from, name), Value(a, name), Value(b, name)
+		before, x, y := Value(base, name), Value(a, name), Value(b, name)
 		switch {
 		case value.Equal(x, y), value.Equal(y, before):
 		case value.Equal(x, before):
@@ -42,7 +42,7 @@ func Join(from, a, b []byte) (row []byte, changed, clashes []string) {
 			clashes = append(clashes, name)
 		}
 	}
-	if Equal(a, from) {
+	if Equal(a, base) {
 		return b, changed, clashes
 	}
 	row, _, err := Apply(nil, a, a != nil, &e)
@@ -52,7 +52,8 @@ func Join(from, a, b []byte) (row []byte, changed, clashes []string) {
 	return row, changed, clashes
 }
 
-// WithField returns a row with a field as another row has it, nil for none.
+// WithField returns row with one field set to its value in other, or unset if other lacks it. A nil row is
+// absent.
 func WithField(row, other []byte, field string) ([]byte, error) {
 	e := execution.Effect{Kind: execution.EffectFields, Ensure: true}
 	AddField(&e, field, Value(other, field))
@@ -60,7 +61,7 @@ func WithField(row, other []byte, field string) ([]byte, error) {
 	return out, err
 }
 
-// FieldNames returns the names of the fields of rows, ascending.
+// FieldNames returns the sorted, distinct names of the fields of rows.
 func FieldNames(rows ...[]byte) []string {
 	var names []string
 	for _, row := range rows {
@@ -81,5 +82,5 @@ func Value(row []byte, field string) []byte {
 	return v
 }
 
-// Equal reports whether two rows are equal; nil is none.
+// Equal reports whether two rows are equal. A nil row is absent, and equals only nil.
 func Equal(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }

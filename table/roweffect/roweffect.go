@@ -16,20 +16,20 @@ import (
 	"aergo/table/value"
 )
 
-// ErrNoRow is wrapped when an effect changes the fields of a row that is not there. An
-// effect that a Runner made on the same state never does.
+// ErrNoRow is wrapped when an effect changes the fields of a row that does not exist. That never happens with
+// an effect that a Runner computed on the same state.
 var ErrNoRow = problem.New("table.no-row", "row is not there")
 
-// Apply appends to dst the row that an effect makes of row, or of none if exists is false, and reports
-// whether there is a row then; if not, nothing is appended. It is a pure function: the result shares no
-// memory with row or e. It fails with rowcodec.ErrTooLarge, and appends nothing then; other errors mean that
-// e was not made for this row.
+// Apply applies e to row, which is absent unless exists is set. It appends the resulting row to dst, and
+// reports whether the row exists afterwards; if not, nothing is appended. It is a pure function: the result
+// shares no memory with row or e. If the result is too large, it appends nothing and fails with
+// rowcodec.ErrTooLarge. Other errors mean that e was not computed for this row.
 func Apply(dst, row []byte, exists bool, e *execution.Effect) ([]byte, bool, error) {
 	return ApplyWithin(dst, row, exists, e, rowcodec.MaxBytes)
 }
 
-// ApplyWithin is Apply for rows of at most so many bytes.
-func ApplyWithin(dst, row []byte, exists bool, e *execution.Effect, most int) ([]byte, bool, error) {
+// ApplyWithin is like Apply, but limits the resulting row to maxBytes.
+func ApplyWithin(dst, row []byte, exists bool, e *execution.Effect, maxBytes int) ([]byte, bool, error) {
 	start := len(dst)
 	switch e.Kind {
 	case execution.EffectDelete:
@@ -50,8 +50,8 @@ func ApplyWithin(dst, row []byte, exists bool, e *execution.Effect, most int) ([
 	default:
 		return dst, exists, fmt.Errorf("effect of kind %d", e.Kind)
 	}
-	if size := len(dst) - start; size > most {
-		return dst[:start], exists, hint.With(fmt.Errorf("row of %d bytes: %w: at most %d", size, rowcodec.ErrTooLarge, most),
+	if size := len(dst) - start; size > maxBytes {
+		return dst[:start], exists, hint.With(fmt.Errorf("row of %d bytes: %w: at most %d", size, rowcodec.ErrTooLarge, maxBytes),
 			"shorten the row's values, store long ones as files with aergo file put, or split its columns between two tables")
 	}
 	return dst, true, nil
@@ -60,7 +60,8 @@ func ApplyWithin(dst, row []byte, exists bool, e *execution.Effect, most int) ([
 // maxHeadBytes is the size of the longest head of an array, a name or a value.
 const maxHeadBytes = 9
 
-// ApplyFields merges the fields of a row with effects, both ascending by name.
+// ApplyFields applies effects, which must be sorted by name, to the fields of a row, and appends the
+// resulting row to dst.
 func ApplyFields(dst, row []byte, effects []execution.FieldEffect) ([]byte, error) {
 	capacity := len(row) + maxHeadBytes
 	for i := range effects {
@@ -95,11 +96,11 @@ func ApplyFields(dst, row []byte, effects []execution.FieldEffect) ([]byte, erro
 	return w.finish(), nil
 }
 
-// rowWriter appends a row whose number of fields is not known before its end.
+// rowWriter appends an encoded row whose number of fields is not known in advance.
 type rowWriter struct {
 	buf   []byte
 	start int
-	head  int // bytes left for the head
+	head  int // bytes reserved for the array header
 	count int
 }
 
@@ -116,7 +117,7 @@ func (w *rowWriter) copyField(entry []byte) {
 	w.count++
 }
 
-// changeField appends a field as effects leave it, if they do.
+// changeField applies effects to the field's current value, and appends the field unless it is then absent.
 func (w *rowWriter) changeField(name string, current []byte, effects []execution.FieldEffect) error {
 	before := len(w.buf)
 	w.buf = object.AppendText(w.buf, name)
@@ -130,7 +131,8 @@ func (w *rowWriter) changeField(name string, current []byte, effects []execution
 	return nil
 }
 
-// finish closes the row, moving it if its head takes other than the bytes left for it.
+// finish writes the final number of fields and returns the buffer. It moves the fields if the array header
+// does not have the reserved size.
 func (w *rowWriter) finish() []byte {
 	size := object.HeadSize(uint64(2 * w.count))
 	if size != w.head {
@@ -138,11 +140,11 @@ func (w *rowWriter) finish() []byte {
 		w.buf = append(object.AppendArray(w.buf[:w.start], 2*w.count), body...)
 		return w.buf
 	}
-	object.AppendArray(w.buf[:w.start], 2*w.count) // in place: the bytes are reserved
+	object.AppendArray(w.buf[:w.start], 2*w.count) // overwrites the reserved header in place
 	return w.buf
 }
 
-// AddField adds the effect that sets a field to a value, or takes it away.
+// AddField adds to e an effect that sets a field to enc, or unsets it if enc is absent.
 func AddField(e *execution.Effect, name string, enc []byte) {
 	if value.Absent(enc) {
 		e.Fields = append(e.Fields, execution.FieldEffect{Name: name, Kind: execution.FieldUnset})

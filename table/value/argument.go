@@ -1,7 +1,7 @@
 package value
 
-// ParseArgument returns the value that a word of the command line stands for as the argument of a function,
-// whose parameter has the type of that name. "null" is NULL for all but texts.
+// ParseArgument parses a command-line word as the argument for a function parameter of the named type, and
+// returns the encoded value. The word "null" means NULL for every type except text.
 func ParseArgument(typeName, word string) ([]byte, error) {
 	typ, err := ParseType(typeName)
 	if err != nil {

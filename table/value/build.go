@@ -42,7 +42,7 @@ func AppendText(dst []byte, s string) []byte { return object.AppendText(dst, s) 
 // AppendBytes appends a byte string.
 func AppendBytes(dst, b []byte) []byte { return object.AppendBytes(dst, b) }
 
-// AppendBigInt appends an integer. It fails with ErrRange from 2^StoredBits on.
+// AppendBigInt appends an integer. It fails with ErrRange if the magnitude is 2^StoredBits or more.
 func AppendBigInt(dst []byte, n *big.Int) ([]byte, error) {
 	if n.IsUint64() {
 		return object.AppendUint(dst, n.Uint64()), nil
@@ -78,7 +78,7 @@ func AppendDecimal(dst []byte, coefficient *big.Int, scale int) ([]byte, error) 
 	return object.AppendBytes(append(dst, sign), coefficient.Bytes()), nil
 }
 
-// appendSmallDecimal is AppendDecimal of a scale above 0.
+// appendSmallDecimal is a fast AppendDecimal for a 64-bit magnitude. scale must be positive.
 func appendSmallDecimal(dst []byte, negative bool, magnitude uint64, scale int) []byte {
 	dst = object.AppendUint(append(dst, 0x84, tagDecimal), uint64(scale))
 	sign := byte(0)
@@ -99,7 +99,7 @@ func AppendList(dst []byte, elements ...[]byte) []byte {
 	return dst
 }
 
-// AppendRecord appends a record of members that ascend by name, which stands inside a list.
+// AppendRecord appends a record, for use inside a list. The members must be sorted by name.
 func AppendRecord(dst []byte, members []Field) []byte {
 	dst = append(object.AppendArray(dst, 1+2*len(members)), tagRecord)
 	for _, m := range members {
@@ -111,12 +111,12 @@ func AppendRecord(dst []byte, members []Field) []byte {
 // AppendEmptyRecord appends the record without members.
 func AppendEmptyRecord(dst []byte) []byte { return append(dst, 0x81, tagRecord) }
 
-// AsText returns the content of a text, a slice of enc, and whether enc is one.
+// AsText returns the content of a text as a slice of enc, and reports whether enc is a text.
 func AsText(enc []byte) ([]byte, bool) {
 	if len(enc) == 0 || enc[0]>>5 != 3 {
 		return nil, false
 	}
-	if n := 1 + int(enc[0]&0x1f); n <= 24 && n <= len(enc) && utf8.Valid(enc[1:n]) { // the head holds the length
+	if n := 1 + int(enc[0]&0x1f); n <= 24 && n <= len(enc) && utf8.Valid(enc[1:n]) { // fast path: the length is in the first byte
 		return enc[1:n:n], true
 	}
 	r := object.ReaderOf(enc)
@@ -124,7 +124,7 @@ func AsText(enc []byte) ([]byte, bool) {
 	return s, r.Err() == nil
 }
 
-// AsBytes returns the content of a byte string, a slice of enc, and whether enc is one.
+// AsBytes returns the content of a byte string as a slice of enc, and reports whether enc is a byte string.
 func AsBytes(enc []byte) ([]byte, bool) {
 	if KindOf(enc) != KindBytes {
 		return nil, false
@@ -134,7 +134,7 @@ func AsBytes(enc []byte) ([]byte, bool) {
 	return s, r.Err() == nil
 }
 
-// AsBool returns the content of a bool and whether enc is one.
+// AsBool decodes a bool, and reports whether enc is a bool.
 func AsBool(enc []byte) (v, ok bool) {
 	if KindOf(enc) != KindBool || len(enc) != 3 {
 		return false, false
@@ -142,7 +142,7 @@ func AsBool(enc []byte) (v, ok bool) {
 	return enc[2] == 1, true
 }
 
-// AsUint returns an integer that fits, and whether enc is one.
+// AsUint decodes an integer, and reports whether enc is an integer that fits a uint64.
 func AsUint(enc []byte) (uint64, bool) {
 	if len(enc) == 0 || enc[0]>>5 != 0 {
 		return 0, false

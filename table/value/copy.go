@@ -8,8 +8,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Copy writes what a value holds: text and bytes as they are, anything else as JSON. A long one is read piece
-// by piece, and so takes little memory, unless it is a list with changes.
+// Copy writes the content of a value: texts and bytes verbatim, anything else as JSON. A long value is
+// streamed piece by piece, and so takes little memory, unless it is a list with pending changes.
 func Copy(ctx context.Context, to io.Writer, from object.Getter, enc []byte) error {
 	kind, ref, long := AsLong(enc)
 	if HasChanges(enc) {
@@ -46,20 +46,20 @@ func Copy(ctx context.Context, to io.Writer, from object.Getter, enc []byte) err
 	return err
 }
 
-// listWriter turns the encoding of a list, which comes in parts, into JSON, element by element.
+// listWriter converts an encoded list, which may be written in arbitrary parts, to JSON, element by element.
 type listWriter struct {
-	to   io.Writer
-	rest []byte // not a whole element yet
-	left int    // elements that are still to come
-	mark byte   // what stands before the next element; 0 before the list
-	out  []byte
+	to        io.Writer
+	rest      []byte // buffered input that is not yet a complete element
+	left      int    // number of elements still expected
+	separator byte   // the character to write before the next element; 0 until begin
+	out       []byte
 }
 
 // Write implements io.Writer.
 func (l *listWriter) Write(part []byte) (int, error) {
 	l.rest = append(l.rest, part...)
 	at := 0
-	if l.mark == 0 {
+	if l.separator == 0 {
 		if at = l.begin(); at == 0 {
 			return 0, fmt.Errorf("list: %w", object.ErrMalformed)
 		}
@@ -70,8 +70,8 @@ func (l *listWriter) Write(part []byte) (int, error) {
 		if size == 0 {
 			break
 		}
-		l.out = AppendJSON(append(l.out, l.mark), l.rest[at:at+size])
-		l.mark, l.left, at = ',', l.left-1, at+size
+		l.out = AppendJSON(append(l.out, l.separator), l.rest[at:at+size])
+		l.separator, l.left, at = ',', l.left-1, at+size
 		if len(l.out) > 64<<10 {
 			if _, err := l.to.Write(l.out); err != nil {
 				return 0, err
@@ -87,8 +87,8 @@ func (l *listWriter) Write(part []byte) (int, error) {
 	return len(part), err
 }
 
-// begin reads the head of the list and its tag, and returns their length, 0 if they are not there. A Reader
-// would want as many bytes as there are elements.
+// begin parses the list's array header and tag, and returns their length, or 0 if they are invalid. It cannot
+// use an object.Reader, which requires at least one byte of input for each element of an array.
 func (l *listWriter) begin() int {
 	if len(l.rest) < 10 && KindOf(l.rest) != KindList || l.rest[0]>>5 != 4 {
 		return 0
@@ -104,17 +104,17 @@ func (l *listWriter) begin() int {
 	if head > 9 || l.rest[head] != tagList {
 		return 0
 	}
-	l.left, l.mark = n-1, '['
+	l.left, l.separator = n-1, '['
 	return head + 1
 }
 
-// close ends the list.
+// close writes the end of the JSON list. It fails if the input was incomplete or had trailing bytes.
 func (l *listWriter) close() error {
 	end := "]"
 	switch {
-	case l.left > 0 || len(l.rest) > 0 || l.mark == 0:
+	case l.left > 0 || len(l.rest) > 0 || l.separator == 0:
 		return fmt.Errorf("list: %w: %d elements are missing, and %d bytes left", object.ErrMalformed, l.left, len(l.rest))
-	case l.mark == '[':
+	case l.separator == '[':
 		end = "[]"
 	}
 	_, err := io.WriteString(l.to, end)

@@ -2,14 +2,15 @@ package value
 
 import "time"
 
-// A date is a text in ISO 8601; the type of its column says that it is one. Each has one canonical form:
+// A date is stored as a text in ISO 8601; only its column's type marks it as a date. Each date type has one
+// canonical form:
 //
-//	date          2024-03-01                    years 0001 to 9999
-//	time          14:30:00   14:30:00.25        up to nine digits of a second, without zeros at the end
-//	timestamp     2024-03-01T14:30:00
-//	timestamptz   2024-03-01T14:30:00+01:00     with the offset that it was given; Z for +00:00
+//	date         2024-03-01                 years 0001 to 9999
+//	time         14:30:00  14:30:00.25      up to nine fractional digits, without trailing zeros
+//	timestamp    2024-03-01T14:30:00
+//	timestamptz  2024-03-01T14:30:00+01:00  with the offset that it was given; Z for +00:00
 //
-// Texts of the first three types sort as their dates do.
+// Texts of the first three types sort chronologically.
 
 // The canonical forms, as layouts of package time.
 const (
@@ -19,18 +20,20 @@ const (
 	timestampZLayout = timestampLayout + "Z07:00"
 )
 
-// maxDateBytes bounds a canonical form.
+// maxDateBytes is the maximum length of a date in canonical form.
 const maxDateBytes = len("2024-03-01T14:30:00.123456789+01:00")
 
-// ParseDate reads a date, a time or both in the extended form of ISO 8601, and returns which of the four
-// types the text has. Seconds may be missing, a space may stand for the T and before the offset, and the
-// offset may be +0100 or +01. What has no offset is in UTC; a time alone is on 1 January 1970.
+// ParseDate parses a date, a time or both in the extended form of ISO 8601, and also returns which of the
+// four date types the text has. Seconds may be missing, a space may replace the T and precede the offset, and
+// the offset may be written as +0100 or +01. A text without an offset is in UTC; a time alone is on 1 January
+// 1970.
 func ParseDate(text []byte) (at time.Time, t Type, ok bool) {
 	s := dateScanner{rest: text}
 	return s.date()
 }
 
-// AppendDate appends the canonical text, not yet encoded, of the parts of at that a type of dates has.
+// AppendDate appends the canonical text of at for the date type t. The result is plain text, not an encoded
+// value.
 func AppendDate(dst []byte, t Type, at time.Time) []byte {
 	switch t {
 	case TypeDate:
@@ -44,33 +47,33 @@ func AppendDate(dst []byte, t Type, at time.Time) []byte {
 }
 
 // CanonicalDate appends the canonical form that a text in ISO 8601 has in a column of type t, and returns
-// false if it has none. A date is the timestamp of its midnight, and the reverse. No zone is assumed or
-// dropped.
+// false if the text does not fit the type. A date converts to the timestamp of its midnight, and back. A time
+// zone is never assumed or dropped.
 func CanonicalDate(dst []byte, t Type, text []byte) ([]byte, bool) {
 	s := dateScanner{rest: text}
-	at, is, ok := s.date()
+	at, parsedType, ok := s.date()
 	switch {
 	case !ok:
 		return dst, false
-	case is == t && !s.loose:
+	case parsedType == t && !s.loose:
 		return append(dst, text...), true
-	case is == t, is == TypeDate && t == TypeTimestamp:
-	case is == TypeTimestamp && t == TypeDate && at.Equal(at.Truncate(24*time.Hour)):
+	case parsedType == t, parsedType == TypeDate && t == TypeTimestamp:
+	case parsedType == TypeTimestamp && t == TypeDate && at.Equal(at.Truncate(24*time.Hour)):
 	default:
 		return dst, false
 	}
 	return AppendDate(dst, t, at), true
 }
 
-// fitsDate reports whether a value is a canonical text of a type of dates.
+// fitsDate reports whether enc is a text in canonical form that fits the date type t.
 func fitsDate(t Type, enc []byte) bool {
 	text, _ := AsText(enc)
 	s := dateScanner{rest: text}
-	_, is, ok := s.date()
-	return ok && !s.loose && t.Join(is) == t
+	_, parsedType, ok := s.date()
+	return ok && !s.loose && t.Join(parsedType) == t
 }
 
-// dateScanner reads the parts of a date. After a failure its results mean nothing.
+// dateScanner reads the parts of a date. Once failed is set, its results are meaningless.
 type dateScanner struct {
 	rest   []byte
 	failed bool
@@ -112,7 +115,8 @@ func (s *dateScanner) date() (at time.Time, t Type, ok bool) {
 	return at, t, true
 }
 
-// skip passes over one of some characters, and reports whether one was next. The first is the canonical one.
+// skip consumes the next character if it is in oneOf, and reports whether it did. The first character of
+// oneOf is the canonical spelling; the others set s.loose.
 func (s *dateScanner) skip(oneOf string) bool {
 	for i := 0; i < len(oneOf) && len(s.rest) > 0; i++ {
 		if s.rest[0] == oneOf[i] {
@@ -127,7 +131,8 @@ func (s *dateScanner) expect(oneOf string) { s.failed = !s.skip(oneOf) || s.fail
 
 func (s *dateScanner) atDigit() bool { return len(s.rest) > 0 && isDigit(s.rest[0]) }
 
-// number reads exactly so many digits.
+// number reads a number with exactly the given count of digits. The scanner fails unless the number is
+// between least and most.
 func (s *dateScanner) number(digits, least, most int) int {
 	n := 0
 	for ; digits > 0 && s.atDigit(); digits-- {

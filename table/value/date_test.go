@@ -9,7 +9,7 @@ import (
 func TestCanonicalDate(t *testing.T) {
 	for _, c := range []struct {
 		typ        value.Type
-		text, want string // "" if it is refused
+		text, want string // want is "" if the text is refused
 	}{
 		{value.TypeDate, "2024-02-29", "2024-02-29"},
 		{value.TypeDate, "0001-01-01T00:00", "0001-01-01"},
@@ -67,7 +67,7 @@ func TestJoinOfDates(t *testing.T) {
 	}
 }
 
-// Of all ways to write a moment, the one that package time writes fits its type, and no other.
+// Of all the ways to write a date or time, only the form that AppendDate writes fits its type.
 func TestOneFormFits(t *testing.T) {
 	for _, day := range []string{"", "2024-12-31T", "2024-12-31t", "2024-12-31 "} {
 		for _, clock := range []string{"23:59", "23:59:00", "23:59:00.0", "23:59:00.05", "23:59:00,5", "23:59:00.50"} {

@@ -9,21 +9,21 @@ import (
 	"aergo/repo/object"
 )
 
-// A file is known by its name alone, which its content determines:
+// A file value is only a reference, which the file's content determines:
 //
 //	[8, size, hash]
 //
-// Nothing that executes blocks reads what it holds. In plain form it is HASH/SIZE, and in JSON
+// Block execution never reads the content. In plain form a file is HASH/SIZE, and in JSON
 // {"$bytes":{"hash":HASH,"size":SIZE}}.
 
-const fileHead = 0x83 // array of three
+const fileHead = 0x83 // header of an array of three items
 
-// AppendFile appends a file.
+// AppendFile appends a value that refers to a file.
 func AppendFile(dst []byte, ref object.FileRef) []byte {
 	return object.AppendFileRef(append(dst, fileHead, tagFile), ref)
 }
 
-// AsFile returns the name of a file, and whether enc is one.
+// AsFile returns the reference in a file value, and reports whether enc is a file value.
 func AsFile(enc []byte) (object.FileRef, bool) {
 	if len(enc) < 3 || enc[0] != fileHead || enc[1] != tagFile {
 		return object.FileRef{}, false
@@ -33,8 +33,8 @@ func AsFile(enc []byte) (object.FileRef, bool) {
 	return ref, r.End() == nil
 }
 
-// MayHoldFile reports whether encoded values may have a file among them. It is quick, and wrong only where
-// other bytes look like one.
+// MayHoldFile reports whether a sequence of encoded values may contain a file. It is a fast byte search,
+// which can give false positives but no false negatives.
 func MayHoldFile(values []byte) bool { return bytes.Contains(values, []byte{fileHead, tagFile}) }
 
 // appendFilePlain appends the plain form of a file.
@@ -59,7 +59,8 @@ func appendFileJSON(dst []byte, ref object.FileRef) []byte {
 	return fmt.Appendf(dst, `{"%s":{"hash":"%s","size":%d}}`, bytesMember, ref.Hash, ref.SizeBytes)
 }
 
-// file reads what stands behind bytesMember for a file.
+// file reads the object {"hash":...,"size":...} that is the value of a file's "$bytes" member, and returns
+// the encoded file.
 func (r *JSONReader) file() ([]byte, error) {
 	at := r.At()
 	var hash []byte

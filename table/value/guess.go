@@ -2,17 +2,17 @@ package value
 
 import "bytes"
 
-// ColumnGuess finds the type of a column from its cells, such that the plain form of what each cell parses to
-// is the cell again, byte for byte: integer if every cell is the plain form of one, else decimal, else bool,
-// and text if there is any other cell. Cells that say null, and empty ones, fit every type. A column of these
-// only is text.
+// ColumnGuess infers the type of a column from its cells, such that parsing and then formatting each cell
+// reproduces it byte for byte. The type is integer if every cell is the plain form of an integer, failing
+// that decimal, failing that bool, and otherwise text. Null and empty cells fit every type, and a column with
+// only such cells is text.
 type ColumnGuess struct {
-	null     string
-	hasNull  bool
-	cells    bool // there was one that is neither null nor empty
-	fraction bool // there was a number that is not whole
-	digits   int  // behind the point of all numbers; -1 if that differs
-	no       typeSet
+	null        string
+	hasNull     bool
+	hasCells    bool // some cell was neither null nor empty
+	hasFraction bool // some number was not an integer
+	digits      int  // fractional digits of all numbers; -1 if they vary
+	ruledOut    typeSet
 }
 
 // typeSet is a set of types that a cell has ruled out.
@@ -25,42 +25,42 @@ const (
 	onlyText = noInteger | noDecimal | noBool
 )
 
-// NewColumnGuess returns a guess without cells. If hasNull, the cell that is exactly null says null;
-// otherwise none does.
+// NewColumnGuess returns a guess that has seen no cells. If hasNull is set, a cell whose text equals the
+// argument null counts as a null value; otherwise no cell does.
 func NewColumnGuess(null string, hasNull bool) ColumnGuess {
 	return ColumnGuess{null: null, hasNull: hasNull}
 }
 
 // Observe takes a cell into account. It keeps no reference to it.
 func (g *ColumnGuess) Observe(cell []byte) {
-	if g.no == onlyText || len(cell) == 0 || g.hasNull && string(cell) == g.null {
+	if g.ruledOut == onlyText || len(cell) == 0 || g.hasNull && string(cell) == g.null {
 		return
 	}
-	first := !g.cells
-	g.cells = true
-	if g.no&noInteger == 0 && !IsInteger(cell) {
-		g.no |= noInteger
+	first := !g.hasCells
+	g.hasCells = true
+	if g.ruledOut&noInteger == 0 && !IsInteger(cell) {
+		g.ruledOut |= noInteger
 	}
-	if g.no&noDecimal == 0 && g.no&noInteger != 0 {
+	if g.ruledOut&noDecimal == 0 && g.ruledOut&noInteger != 0 {
 		if IsDecimal(cell) {
-			g.count(cell, first)
+			g.countDigits(cell, first)
 		} else {
-			g.no |= noDecimal
+			g.ruledOut |= noDecimal
 		}
 	} else if first {
 		g.digits = 0
 	}
-	if g.no&noBool == 0 && !IsBool(cell) {
-		g.no |= noBool
+	if g.ruledOut&noBool == 0 && !IsBool(cell) {
+		g.ruledOut |= noBool
 	}
 }
 
-// count counts the digits of a number behind the point.
-func (g *ColumnGuess) count(cell []byte, first bool) {
+// countDigits records the number of digits after the decimal point of cell.
+func (g *ColumnGuess) countDigits(cell []byte, first bool) {
 	digits := 0
 	if point := bytes.IndexByte(cell, '.'); point >= 0 {
 		digits = len(cell) - point - 1
-		g.fraction = g.fraction || len(bytes.TrimRight(cell[point+1:], "0")) > 0
+		g.hasFraction = g.hasFraction || len(bytes.TrimRight(cell[point+1:], "0")) > 0
 	}
 	if first {
 		g.digits = digits
@@ -72,23 +72,23 @@ func (g *ColumnGuess) count(cell []byte, first bool) {
 // Type returns the type that all cells so far agree on.
 func (g *ColumnGuess) Type() Type {
 	switch {
-	case !g.cells:
+	case !g.hasCells:
 		return TypeText
-	case g.no&noInteger == 0:
+	case g.ruledOut&noInteger == 0:
 		return TypeInteger
-	case g.no&noDecimal == 0:
+	case g.ruledOut&noDecimal == 0:
 		return TypeDecimal
-	case g.no&noBool == 0:
+	case g.ruledOut&noBool == 0:
 		return TypeBool
 	}
 	return TypeText
 }
 
-// TypeFrom returns the type for a column that already has one: the same if all cells fit it, counting 7.00 as
-// an integer, and otherwise a wider one.
+// TypeFrom returns the new type for a column whose type was before: the same type if all cells fit it,
+// counting 7.00 as an integer, and otherwise a wider type.
 func (g *ColumnGuess) TypeFrom(before Type) Type {
 	t := g.Type()
-	if !g.cells || before == TypeInteger && t == TypeDecimal && !g.fraction {
+	if !g.hasCells || before == TypeInteger && t == TypeDecimal && !g.hasFraction {
 		return before
 	}
 	return before.Join(t)
@@ -102,7 +102,7 @@ func (g *ColumnGuess) Digits() int {
 	return max(g.digits, 0)
 }
 
-// Infer returns the type of a column of sample cells none of which says null.
+// Infer returns the type of a column from sample cells, without treating any text as null.
 func Infer(cells ...[]byte) Type {
 	g := NewColumnGuess("", false)
 	for _, c := range cells {

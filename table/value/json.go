@@ -6,16 +6,15 @@ import (
 	"strings"
 )
 
-// JSON and values map to each other exactly, but for the spelling of numbers: 1e2 is the
-// integer 100, 1.5e1 the integer 15 and 1.50 the decimal 1.50. Bytes, which JSON does not
-// have, are the object {"$bytes":"base64"}, and those of a file {"$bytes":{"hash":...,"size":...}}. A member
-// whose own name is $bytes or $value, with any number of $ in front, has one $ more in JSON than in the
-// value.
+// JSON and values map to each other exactly, except for the spelling of numbers: 1e2 is the integer 100,
+// 1.5e1 the integer 15 and 1.50 the decimal 1.50. Bytes, which JSON does not have, are the object
+// {"$bytes":"base64"}, and a file is {"$bytes":{"hash":...,"size":...}}. A member whose own name is $bytes or
+// $value, with any number of $ in front, is escaped with one more $ in JSON.
 
 const (
 	bytesMember = "$bytes"
-	// selfMember names, in the JSON of a row that has both the fields a and a.b, the value
-	// of a within the object of its members.
+	// selfMember is needed for a row that has both the fields a and a.b. In JSON, a is then an object, and
+	// this member of it holds the value of the field a.
 	selfMember = "$value"
 )
 
@@ -68,7 +67,7 @@ func closeWith(dst []byte, end byte) []byte {
 	return append(dst, end)
 }
 
-// escapeMember adds a $ to a name that would be read as one of the members with a meaning.
+// escapeMember prefixes a $ to a name that would otherwise be read as a reserved member, such as $bytes.
 func escapeMember[S string | []byte](name S) S {
 	if len(name) > 0 && name[0] == '$' && isMarker(string(name)) {
 		return S("$" + string(name))
@@ -109,9 +108,8 @@ func appendQuoted[S string | []byte](dst []byte, s S) []byte {
 	return append(append(dst, s[from:]...), '"')
 }
 
-// ParseJSON returns the value that raw, the JSON of one field, stands for. An object with
-// members is refused unless it is {"$bytes":...} or stands in a list. It fails with
-// ErrSyntax, ErrRange or ErrLimit.
+// ParseJSON parses raw, the JSON of one field, and returns the encoded value. An object with members is
+// refused unless it is {"$bytes":...} or is inside a list. It fails with ErrSyntax, ErrRange or ErrLimit.
 func ParseJSON(raw []byte) ([]byte, error) {
 	var r JSONReader
 	r.Begin(raw)
@@ -122,16 +120,15 @@ func ParseJSON(raw []byte) ([]byte, error) {
 	return enc, err
 }
 
-// Field is a named value. Enc is encoded; in a put, nothing at all takes the field away.
+// Field is a named value. Enc is the encoded value; in a put, an empty Enc unsets the field.
 type Field struct {
 	Name string
 	Enc  []byte
 }
 
-// ParseJSONObject returns the fields that raw, the JSON object of a row, stands for, in
-// ascending order of their names. Nested objects become fields named by path, empty ones a
-// field that holds the empty record. It fails as ParseJSON does, and with ErrSyntax if a
-// member stands twice.
+// ParseJSONObject parses raw, the JSON object of a row, and returns its fields sorted by name. The members of
+// a nested object become fields named by path, and an empty object becomes a field that holds the empty
+// record. It fails as ParseJSON does, and with ErrSyntax if a member occurs twice.
 func ParseJSONObject(raw []byte) ([]Field, error) {
 	var r JSONReader
 	r.Begin(raw)
@@ -142,8 +139,8 @@ func ParseJSONObject(raw []byte) ([]Field, error) {
 	return fields, err
 }
 
-// AppendJSONObject appends the JSON object of a row whose fields ascend by name, giving
-// fields named by path their nesting back. It is the inverse of ParseJSONObject.
+// AppendJSONObject appends the JSON object of a row whose fields are sorted by name. Fields named by path
+// become nested objects. It is the inverse of ParseJSONObject.
 func AppendJSONObject(dst []byte, fields []Field) []byte {
 	flat := true
 	for _, f := range fields {
@@ -165,14 +162,14 @@ func AppendJSONObject(dst []byte, fields []Field) []byte {
 	return appendNested(dst, leaves, 0)
 }
 
-// leaf is a field by the members of its path.
+// leaf is a field whose name has been split into a path of member names.
 type leaf struct {
 	path []string
 	enc  []byte
 }
 
-// appendNested writes the object of leaves, which are sorted and share their first depth
-// members.
+// appendNested appends the JSON object for leaves, which must be sorted by path and agree in the first depth
+// elements of their paths.
 func appendNested(dst []byte, leaves []leaf, depth int) []byte {
 	dst = append(dst, '{')
 	if len(leaves) > 0 && len(leaves[0].path) == depth {

@@ -10,26 +10,26 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// JSONReader reads the parts of a JSON text (RFC 8259) in their order:
+// JSONReader reads the parts of a JSON text (RFC 8259) in order:
 //
 //	r.Begin(text)
 //	err := r.Members(func(name []byte, at int) error { ... r.Value(nil) or r.Fields() ... })
 //	err = r.End()
 //
-// Its errors are *JSONError. It keeps its memory and the names that it has met, so that the rows
-// of a table take little time. The zero JSONReader is ready for Begin.
+// Its errors are of type *JSONError. It reuses its memory and caches field names, so that reading the rows of
+// a table is fast. The zero JSONReader is ready for Begin.
 type JSONReader struct {
 	text   []byte
 	in     bytes.Buffer
 	dec    jsontext.Decoder
-	names  map[string]string // of fields, by their members
+	names  map[string]string // cache of field names, by top-level member name
 	fields []Field
 	memory []byte
-	seen   [][]byte // names of the members so far, of all objects that are open
+	seen   [][]byte // member names so far of all open objects, to detect duplicates
 	last   int      // offset of the value that Value or Text has read last
 }
 
-// JSONError is what is wrong at an offset of a text. Its Err wraps ErrSyntax, ErrRange or ErrLimit.
+// JSONError reports an error at an offset of a JSON text. Its Err wraps ErrSyntax, ErrRange or ErrLimit.
 type JSONError struct {
 	Offset int // in bytes
 	Err    error
@@ -40,33 +40,35 @@ func (e *JSONError) Error() string { return fmt.Sprintf("json: at byte %d: %v", 
 // Unwrap returns the underlying error.
 func (e *JSONError) Unwrap() error { return e.Err }
 
-// syntaxError describes input that is not JSON, or that the values here cannot hold.
+// syntaxError describes input that is not valid JSON, or that cannot be represented as a value.
 type syntaxError string
 
 func (e syntaxError) Error() string { return string(e) }
 func (e syntaxError) Unwrap() error { return ErrSyntax }
 
-// fewNames is how many names of an object are compared one by one.
-const fewNames = 32
+// maxLinearNames is the number of an object's member names that isDuplicate searches linearly before it uses
+// a map.
+const maxLinearNames = 32
 
 // Begin starts reading a text.
 func (r *JSONReader) Begin(text []byte) {
 	r.text, r.in = text, *bytes.NewBuffer(text)
-	r.dec.Reset(&r.in, jsontext.AllowDuplicateNames(true)) // which Members refuses in less time
+	r.dec.Reset(&r.in, jsontext.AllowDuplicateNames(true)) // Members detects duplicates faster
 	r.seen = r.seen[:0]
 }
 
 // At returns the offset of the next token.
 func (r *JSONReader) At() int {
 	at := int(r.dec.InputOffset())
-	for at < len(r.text) && isBetween(r.text[at]) {
+	for at < len(r.text) && isSeparator(r.text[at]) {
 		at++
 	}
 	return at
 }
 
-// isBetween reports whether a character stands between values. What else does not is refused when it is read.
-func isBetween(c byte) bool { return c <= ' ' || c == ',' || c == ':' }
+// isSeparator reports whether c may occur between JSON tokens. It also accepts control characters, which the
+// decoder rejects when it reads them.
+func isSeparator(c byte) bool { return c <= ' ' || c == ',' || c == ':' }
 
 // Kind returns the first character of the next token, 0 at the end.
 func (r *JSONReader) Kind() byte {
@@ -85,13 +87,13 @@ func (r *JSONReader) End() error {
 	return nil
 }
 
-// unexpectedCharError refuses the character at an offset.
+// unexpectedCharError returns a syntax error that quotes the character at an offset, followed by why.
 func (r *JSONReader) unexpectedCharError(at int, why string) error {
 	c, _ := utf8.DecodeRune(r.text[at:])
 	return &JSONError{at, syntaxError(fmt.Sprintf("%q%s", c, why))}
 }
 
-// wrapError says what the decoder has found.
+// wrapError converts an error of the JSON decoder to a *JSONError.
 func (r *JSONReader) wrapError(err error) error {
 	if s := new(jsontext.SyntacticError); errors.As(err, &s) && !errors.Is(s.Err, io.ErrUnexpectedEOF) {
 		return &JSONError{int(s.ByteOffset), syntaxError(s.Err.Error())}
@@ -99,7 +101,8 @@ func (r *JSONReader) wrapError(err error) error {
 	return &JSONError{len(r.text), syntaxError("the text ends too early")}
 }
 
-// open reads the bracket or brace that stands next, if it is this one.
+// open reads the opening bracket or brace want, and fails if another token is next. name is the expected kind
+// of value, for the error.
 func (r *JSONReader) open(want byte, name string) error {
 	if kind := r.Kind(); kind != want && kind != 0 {
 		return r.unexpectedCharError(r.At(), ", want an "+name)
@@ -115,8 +118,8 @@ func (r *JSONReader) bracket() error {
 	return nil
 }
 
-// Members reads the next value, an object. It calls fn at each value, which fn reads, with the name and its
-// offset.
+// Members reads the next value, which must be an object. For each member it calls fn with the name and its
+// offset, and fn must read the member's value.
 func (r *JSONReader) Members(fn func(name []byte, at int) error) error {
 	if err := r.open('{', "object"); err != nil {
 		return err
@@ -139,15 +142,15 @@ func (r *JSONReader) Members(fn func(name []byte, at int) error) error {
 	return r.bracket()
 }
 
-// isDuplicate reports whether an object has had a member of this name, and notes the name. The first few are
-// in r.seen, from an index on, and compared one by one.
+// isDuplicate records a member name, and reports whether the current object already has it. The object's
+// first maxLinearNames names are kept in r.seen[from:], and the rest in many.
 func (r *JSONReader) isDuplicate(name []byte, from int, many map[string]bool) bool {
 	for _, other := range r.seen[from:] {
 		if bytes.Equal(name, other) {
 			return true
 		}
 	}
-	if len(r.seen)-from < fewNames {
+	if len(r.seen)-from < maxLinearNames {
 		r.seen = append(r.seen, name)
 		return false
 	}
@@ -156,7 +159,8 @@ func (r *JSONReader) isDuplicate(name []byte, from int, many map[string]bool) bo
 	return len(many) == before
 }
 
-// Elements reads the next value, an array. It calls fn at each element, which fn reads.
+// Elements reads the next value, which must be an array. It calls fn for each element, and fn must read the
+// element.
 func (r *JSONReader) Elements(fn func() error) error {
 	err := r.open('[', "array")
 	for err == nil && r.Kind() != ']' {
@@ -176,7 +180,7 @@ func (r *JSONReader) Skip() error {
 	return nil
 }
 
-// unquote returns what a string that the decoder has read stands for.
+// unquote returns the content of a JSON string that the decoder has validated.
 func unquote(raw []byte) []byte {
 	if bytes.IndexByte(raw, '\\') < 0 {
 		return raw[1 : len(raw)-1]

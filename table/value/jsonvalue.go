@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	maxPathDepth = 64       // of objects inside each other whose members become fields
-	maxNames     = 16 << 10 // that a JSONReader keeps
+	maxPathDepth = 64       // nesting limit for objects whose members become fields
+	maxNames     = 16 << 10 // limit on the field names that a JSONReader caches
 )
 
-// Value appends the next value, as ParseJSON does.
+// Value reads the next JSON value, converts it as ParseJSON does, and appends the encoded value to dst.
 func (r *JSONReader) Value(dst []byte) ([]byte, error) { return r.value(dst, 0) }
 
 // value appends the next value; depth is the number of lists and records around it.
@@ -60,15 +60,15 @@ func (r *JSONReader) value(dst []byte, depth int) ([]byte, error) {
 }
 
 func tooLargeError(at, sizeBytes int) error {
-	if sizeBytes <= maxGivenBytes {
+	if sizeBytes <= maxInputBytes {
 		return nil
 	}
 	return &JSONError{at, hint.With(fmt.Errorf("value of %d bytes: %w of %d", sizeBytes, ErrLimit, MaxLongBytes),
 		"store it as a file with aergo file put, or split it into smaller values; nothing was changed")}
 }
 
-func tooDeepError(at, most int) error {
-	return &JSONError{at, fmt.Errorf("nested deeper than %d: %w", most, ErrLimit)}
+func tooDeepError(at, maxDepth int) error {
+	return &JSONError{at, fmt.Errorf("nested deeper than %d: %w", maxDepth, ErrLimit)}
 }
 
 func (r *JSONReader) list(dst []byte, at, depth int) ([]byte, error) {
@@ -86,7 +86,8 @@ func (r *JSONReader) list(dst []byte, at, depth int) ([]byte, error) {
 	return append(dst, body...), err
 }
 
-// record appends a record, or bytes. A record that is a field has no members.
+// record reads a JSON object and appends it as a record, or as bytes or a file if it is {"$bytes":...}. At
+// depth 0 a record must be empty.
 func (r *JSONReader) record(dst []byte, start, depth int) ([]byte, error) {
 	var fields []Field
 	var blob []byte
@@ -124,8 +125,8 @@ func sortFields(fields []Field) {
 	slices.SortFunc(fields, func(a, b Field) int { return strings.Compare(a.Name, b.Name) })
 }
 
-// blob reads the value of bytesMember, whose name is at the offset, and which must be the only
-// member.
+// blob reads the value of a "$bytes" member, and returns the encoded bytes or file. It fails unless isOnly
+// reports that the object has no other member. at is the offset of the member's name, for errors.
 func (r *JSONReader) blob(isOnly bool, at int) ([]byte, error) {
 	if !isOnly {
 		return nil, &JSONError{at, syntaxError(bytesMember + " stands beside another member")}
@@ -166,13 +167,14 @@ func (r *JSONReader) Fields() ([]Field, error) {
 	return r.fields, nil
 }
 
-// Release makes the fields that Fields has returned last the caller's to keep.
+// Release hands the result of the last call of Fields over to the caller, so that it stays valid after
+// further calls.
 func (r *JSONReader) Release() {
 	r.fields = make([]Field, 0, len(r.fields))
-	r.memory = make([]byte, 0, len(r.memory)+len(r.memory)/4) // the next are likely to need as much
+	r.memory = make([]byte, 0, len(r.memory)+len(r.memory)/4) // the next row probably has a similar size
 }
 
-// object adds the fields that the members of the next object are, under a path.
+// object reads the next object and adds its members to r.fields, with names below path.
 func (r *JSONReader) object(path string, depth int) error {
 	start, from := r.At(), len(r.memory)
 	if depth == maxPathDepth {
@@ -223,12 +225,12 @@ func (r *JSONReader) object(path string, depth int) error {
 	return r.addNew(JoinPath(SplitPath(path)...), from, start)
 }
 
-// add adds the field whose value stands in the memory from an offset on.
+// add adds a field whose encoded value is r.memory[from:].
 func (r *JSONReader) add(name string, from int) {
 	r.fields = append(r.fields, Field{Name: name, Enc: r.memory[from:len(r.memory):len(r.memory)]})
 }
 
-// addNew is add of a field whose name, which stands at an offset of the text, has not been checked.
+// addNew is like add, but first validates the name. at is the name's offset in the text, for errors.
 func (r *JSONReader) addNew(name string, from, at int) error {
 	if err := CheckName(name); err != nil {
 		return &JSONError{at, err}
@@ -237,7 +239,7 @@ func (r *JSONReader) addNew(name string, from, at int) error {
 	return nil
 }
 
-// fieldName returns the name of the field that a member is, under a path.
+// fieldName returns the field name for a member of the object at path.
 func fieldName(path, member string, depth int) string {
 	switch {
 	case member == selfMember:
@@ -251,7 +253,7 @@ func fieldName(path, member string, depth int) string {
 // childPath returns the path of a member under another path.
 func childPath(path, member string) string { return path + JoinPath("", unescapeMember(member)) }
 
-// unescapeMember takes one $ from a name that has more than the members with a meaning.
+// unescapeMember undoes escapeMember: it removes one $ from an escaped reserved name such as $$bytes.
 func unescapeMember(name string) string {
 	if isMarker(name) {
 		return name[1:]
@@ -259,7 +261,7 @@ func unescapeMember(name string) string {
 	return name
 }
 
-// appendNumber appends a number of any spelling, exactly.
+// appendNumber appends the exact value of a JSON number literal, which may have an exponent.
 func appendNumber(dst, lit []byte) ([]byte, error) {
 	if out, ok := parseNumeral(dst, lit); ok {
 		return out, nil
@@ -280,7 +282,8 @@ func appendNumber(dst, lit []byte) ([]byte, error) {
 	scale := len(fraction) - exp
 	if scale < 0 {
 		if c.Sign() != 0 {
-			// 10^78 is above 2^256 already; so the power below stays small.
+			// 10^78 already exceeds 2^256. Rejecting large exponents early avoids computing a huge power of
+			// ten.
 			if scale < -OperandBits {
 				return dst, fmt.Errorf("number %.40s: %w", lit, ErrRange)
 			}

@@ -1,12 +1,12 @@
 package value
 
-// KindSet is the kinds of value met in a column.
+// KindSet is a set of kinds, such as the kinds of the values in a column.
 type KindSet uint16
 
-// Add notes a kind.
+// Add adds k to the set.
 func (s *KindSet) Add(k Kind) { *s |= 1 << k }
 
-// Has reports whether a kind was noted.
+// Has reports whether k is in the set.
 func (s KindSet) Has(k Kind) bool { return s&(1<<k) != 0 }
 
 // TypeOf returns the type of a value that is neither null nor absent.
@@ -16,7 +16,7 @@ func TypeOf(enc []byte) Type {
 	return s.Type()
 }
 
-// Grow returns the type for a column that already has one.
+// Grow widens the column type t so that it fits all kinds in the set.
 func (s KindSet) Grow(t Type) Type {
 	for k := KindBool; k <= KindFile; k++ {
 		if s.Has(k) && k != KindLong {
@@ -26,7 +26,7 @@ func (s KindSet) Grow(t Type) Type {
 	return t
 }
 
-// Type returns the narrowest type that fits them all.
+// Type returns the narrowest type that fits all kinds in the set.
 func (s KindSet) Type() Type {
 	s &^= 1 << KindNull
 	switch s {

@@ -43,11 +43,11 @@ type SetChange struct {
 	Remove  bool
 }
 
-// AppendChangedSet appends the list that holds the elements of list and of changes, without
-// those removed, ascending by encoding and without duplicates: append and remove treat a
-// list as a set, so that changes of different elements commute. changes ascend by element,
-// one for each. An empty list stands for one that is missing. Of a long list only the changes are noted, see
-// HasChanges. It fails with ErrType if list is neither empty nor a list.
+// AppendChangedSet applies changes to list, and appends the resulting list, sorted by encoding and without
+// duplicates. Append and remove treat a list as a set, so that changes of different elements commute. changes
+// must be sorted by element, with one change for each. An empty list argument means an absent value. For a
+// long list the changes are only recorded beside its reference: see HasChanges. It fails with ErrType if list
+// is neither empty nor a list.
 func AppendChangedSet(dst, list []byte, changes []SetChange) ([]byte, error) {
 	if len(list) > 0 && NatureOf(list) != KindList {
 		return dst, fmt.Errorf("set in %v: %w", KindOf(list), ErrType)

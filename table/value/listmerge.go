@@ -5,14 +5,13 @@ import (
 	"slices"
 )
 
-// maxListProduct bounds the work of aligning two lists: the product of their lengths, of what
-// is left between a common beginning and a common end.
+// maxListProduct bounds the work of aligning two lists. It limits the product of their lengths, not counting
+// their common prefix and suffix.
 const maxListProduct = 1 << 24
 
-// MergeLists returns the list that has the changes of both sides to a common list, three
-// encoded lists, and false where both changed the same elements differently, or where the
-// lists are too long to be compared. Elements keep their order; of what both sides inserted
-// at one place ours comes first, and what both inserted alike is there once.
+// MergeLists performs a three-way merge of encoded lists. It returns false if both sides changed the same
+// elements differently, or if the lists are too long to compare. Elements keep their order. If both sides
+// inserted at the same position, our elements come first, and an element that both inserted appears once.
 func MergeLists(base, ours, theirs []byte) (merged []byte, ok bool) {
 	if KindOf(base) != KindList || KindOf(ours) != KindList || KindOf(theirs) != KindList {
 		return nil, false
@@ -38,15 +37,15 @@ func MergeLists(base, ours, theirs []byte) (merged []byte, ok bool) {
 	return AppendList(nil, out...), true
 }
 
-// listChange is what one side did to a list: which elements it removed, and what it inserted
-// before each, and at the end.
+// listChange describes one side's changes to a list, by position in the base: which elements it removed, and
+// which elements it inserted before each position and at the end.
 type listChange struct {
 	removed  []bool
 	inserted [][][]byte
 }
 
-// diffLists finds a shortest change from one list to another. It gives up on lists whose
-// difference is too long.
+// diffLists computes a shortest edit from one list to another. It returns false if the differing parts exceed
+// maxListProduct.
 func diffLists(from, to [][]byte) (listChange, bool) {
 	c := listChange{removed: make([]bool, len(from)), inserted: make([][][]byte, len(from)+1)}
 	head := 0
@@ -81,7 +80,7 @@ func diffLists(from, to [][]byte) (listChange, bool) {
 		case i < len(a) && j < len(b) && bytes.Equal(a[i], b[j]):
 			i, j = i+1, j+1
 		case i == len(a) || j < len(b) && (common[i][j+1] > common[i+1][j] || common[i][j+1] == common[i+1][j] && len(c.inserted[head+i]) == 0):
-			// What takes the place of an element stands before it, one for one.
+			// Each replacing element is inserted just before the element that it replaces.
 			c.inserted[head+i] = append(c.inserted[head+i], b[j])
 			j++
 		default:
@@ -92,7 +91,7 @@ func diffLists(from, to [][]byte) (listChange, bool) {
 	return c, true
 }
 
-// changesConflict reports whether two changes of a list of n elements replace one of them differently.
+// changesConflict reports whether two changes of a list of n elements replace the same element differently.
 func changesConflict(o, t listChange, n int) bool {
 	for i := range n {
 		if o.removed[i] && t.removed[i] && !slices.EqualFunc(o.inserted[i], t.inserted[i], bytes.Equal) {

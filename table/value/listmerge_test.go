@@ -56,8 +56,8 @@ func TestMergeLists(t *testing.T) {
 	}
 }
 
-// TestMergeListsOfOneSide merges random lists of which one side is as it was: the other side
-// is what comes out, from either end.
+// TestMergeListsOfOneSide merges random lists that only one side has changed. The result must be the changed
+// list, whether that is ours or theirs.
 func TestMergeListsOfOneSide(t *testing.T) {
 	const seed = 12
 	rng := rand.New(rand.NewPCG(seed, 0))

@@ -20,13 +20,13 @@ func MergeListsWithMoves(base, ours, theirs []byte) (merged []byte, ok bool) {
 	old := slices.Collect(Elements(base))
 	o, alignedOurs := alignList(old, slices.Collect(Elements(ours)))
 	t, alignedTheirs := alignList(old, slices.Collect(Elements(theirs)))
-	if !alignedOurs || !alignedTheirs || o.replacesOtherwise(t) {
+	if !alignedOurs || !alignedTheirs || o.replacesDifferently(t) {
 		return nil, false
 	}
 
 	ourOrder, theirOrder := o.orderOfKept(t), t.orderOfKept(o)
 	switch {
-	case slices.IsSorted(ourOrder) && !o.hasMoves && t.hasMoves: // also if only removed elements have moved
+	case slices.IsSorted(ourOrder) && !o.hasMoves && t.hasMoves: // even if only removed elements have moved
 		return t.weave(o), true
 	case slices.IsSorted(theirOrder) || slices.Equal(ourOrder, theirOrder):
 		return o.weave(t), true
@@ -36,18 +36,19 @@ func MergeListsWithMoves(base, ours, theirs []byte) (merged []byte, ok bool) {
 	return nil, false
 }
 
-// occurrence identifies an element of a list among equal ones.
+// occurrence identifies one element of a list, and distinguishes it from equal elements.
 type occurrence struct {
 	element string
 	isNew   bool
-	// number is the position in the base. For a new element it counts the equal new elements before it, so
-	// that an element that both sides insert is one occurrence.
+	// number is the element's position in the base list. For a new element it is instead the count of equal
+	// new elements before it, so that an element that both sides insert is the same occurrence on both.
 	number int
 }
 
 // alignedList is one side's version of a list, in terms of the base.
 type alignedList struct {
-	// sequence is the list, and also has the removed occurrences at their old places.
+	// sequence holds the list's occurrences in order, and also the removed occurrences at their old
+	// positions.
 	sequence []occurrence
 	removed  []bool              // by position in the base
 	inserted [][]occurrence      // the new occurrences in front of each position in the base, and at its end
@@ -55,13 +56,13 @@ type alignedList struct {
 	hasMoves bool
 }
 
-// alignList matches the elements of list with those of base. It reports false if they are too long.
+// alignList matches the elements of list against base. It returns false if the lists are too long to compare.
 func alignList(base, list [][]byte) (*alignedList, bool) {
 	change, ok := diffLists(base, list)
 	if !ok {
 		return nil, false
 	}
-	vacated := map[string][]int{} // by element, the positions that it has left
+	vacated := map[string][]int{} // by element, the base positions from which it was removed
 	for i, element := range base {
 		if change.removed[i] {
 			vacated[string(element)] = append(vacated[string(element)], i)
@@ -90,16 +91,16 @@ func alignList(base, list [][]byte) (*alignedList, bool) {
 
 	for i := range arrived {
 		l.sequence = append(l.sequence, arrived[i]...)
-		if i < len(base) && change.removed[i] == l.removed[i] { // it has not moved
+		if i < len(base) && change.removed[i] == l.removed[i] { // the element has not moved
 			l.sequence = append(l.sequence, occurrence{element: string(base[i]), number: i})
 		}
 	}
 	return l, true
 }
 
-// replacesOtherwise reports whether both sides have removed an element, and put different things in its
+// replacesDifferently reports whether both sides have removed an element, and put different elements in its
 // place. After a move that place is unknown, so any new element may be the replacement.
-func (l *alignedList) replacesOtherwise(other *alignedList) bool {
+func (l *alignedList) replacesDifferently(other *alignedList) bool {
 	isSame := func(a, b occurrence) bool { return a.element == b.element }
 	for i := range l.removed {
 		switch {

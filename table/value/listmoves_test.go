@@ -91,8 +91,9 @@ func countOf(list []string, element string) (n int) {
 	return n
 }
 
-// checkCounts compares how often each element is in a merged list with a model that only counts. If both
-// sides have removed one of several equal elements, they may or may not mean the same one.
+// checkCounts compares the number of times that each element occurs in a merged list with a model that only
+// counts. If both sides have removed one of several equal elements, they may or may not have removed the same
+// one.
 func checkCounts(base, ours, theirs, merged []string) error {
 	for _, e := range slices.Concat(base, ours, theirs, merged) {
 		b, o, t := countOf(base, e), countOf(ours, e), countOf(theirs, e)
@@ -109,7 +110,8 @@ func checkCounts(base, ours, theirs, merged []string) error {
 	return nil
 }
 
-// checkOrder checks each pair of old elements of lists without repeats: a side that has swapped them wins.
+// checkOrder checks the order of each pair of base elements in a merged list without repeats: if one side has
+// swapped a pair, the result must swap it too.
 func checkOrder(base, ours, theirs, merged []string) error {
 	for i, a := range merged {
 		for _, b := range merged[i+1:] {
@@ -129,7 +131,8 @@ func checkOrder(base, ours, theirs, merged []string) error {
 	return nil
 }
 
-// mayStayOpen reports whether both sides have reordered a list without repeats, or removed one element.
+// mayStayOpen reports whether the merge of a list without repeats may be a conflict: both sides have
+// reordered the list, or both have removed the same element.
 func mayStayOpen(base, ours, theirs []string) bool {
 	within := func(list, of []string) []string {
 		return slices.DeleteFunc(slices.Clone(list), func(e string) bool { return !slices.Contains(of, e) })

@@ -9,30 +9,31 @@ import (
 	"aergo/repo/object"
 )
 
-// A long value is a text, bytes or a list that is stored by itself, in pieces named by their hashes (see
-// object.CutValue). Where it stands there is only its name:
+// A long value is a text, byte string or list that is stored outside its row, in pieces named by their hashes
+// (see object.CutValue). The row holds only a reference:
 //
-//	[7, kind, level, size, hash]     kind 0 is a text, 1 bytes, 2 a list
+//	[7, kind, level, size, hash]  kind 0 is a text, 1 bytes, 2 a list
 //
-// Size, level and hash are those of the root. What the pieces hold is the text, the bytes, or the
-// encoding of the list. Equal long values have equal names, so code that compares or moves values
-// need not read them.
+// Size, level and hash describe the root piece. The pieces hold the text, the bytes, or the encoding of the
+// list. Equal long values have equal references, so code that compares or moves values need not read the
+// pieces.
 
-// MaxLongBytes is the size of the longest value: of what a text or bytes hold, or of a list's encoding.
+// MaxLongBytes is the maximum size of a long value: the content of a text or byte string, or the encoding of
+// a list.
 const MaxLongBytes = object.MaxValueBytes
 
-// maxGivenBytes bounds the encoding of a value before it is stored by itself.
-const maxGivenBytes = MaxLongBytes + 8
+// maxInputBytes is the maximum encoded size of a value before it is stored as a long value.
+const maxInputBytes = MaxLongBytes + 8
 
 var longKinds = [...]Kind{KindText, KindBytes, KindList}
 
-// IsLong reports whether an encoded value is the name of a long one.
+// IsLong reports whether an encoded value is a reference to a long value.
 func IsLong(enc []byte) bool {
 	return len(enc) > 2 && enc[0] >= longHead && enc[0] <= longChangeHead && enc[1] == tagLong
 }
 
-// MayHoldLong reports whether an encoded row may have fields that name long values. It is much quicker than a
-// look at each, and wrong only where other bytes look like such a name.
+// MayHoldLong reports whether an encoded row may contain a reference to a long value. It is much faster than
+// inspecting each field, and can give false positives but no false negatives.
 func MayHoldLong(row []byte) bool {
 	for at := 1; at < len(row); at++ {
 		i := bytes.IndexByte(row[at:], tagLong)
@@ -46,7 +47,8 @@ func MayHoldLong(row []byte) bool {
 	return false
 }
 
-// AsLong returns what a long value is, where it is stored, and whether enc names one.
+// AsLong returns the kind of a long value and the reference to its pieces, and reports whether enc is a long
+// value.
 func AsLong(enc []byte) (Kind, object.BlobRef, bool) {
 	if !IsLong(enc) {
 		return KindInvalid, object.BlobRef{}, false
@@ -60,7 +62,7 @@ func AsLong(enc []byte) (Kind, object.BlobRef, bool) {
 	return longKinds[kind], ref, true
 }
 
-// NatureOf is KindOf, but of a long value it returns what that is: text, bytes or list.
+// NatureOf is like KindOf, but for a long value it returns the kind of its content: text, bytes or list.
 func NatureOf(enc []byte) Kind {
 	if !IsLong(enc) {
 		return KindOf(enc)
@@ -71,7 +73,8 @@ func NatureOf(enc []byte) Kind {
 	return KindOf(enc)
 }
 
-// content returns what is stored of a value that may be a long one.
+// content returns the index in longKinds of an inline value, and the bytes that would be stored if it became
+// a long value. It returns false unless enc is a text, byte string or list.
 func content(enc []byte) (kind int, data []byte, ok bool) {
 	switch KindOf(enc) {
 	case KindText:
@@ -86,9 +89,9 @@ func content(enc []byte) (kind int, data []byte, ok bool) {
 	return 0, nil, false
 }
 
-// AppendLong stores a text, bytes or a list by itself, and appends its name. put is called for each piece;
-// if it is nil, nothing is stored. The error wraps ErrLimit if the value is too long, and ErrType if it is
-// none that can be stored so.
+// AppendLong stores a text, byte string or list as a long value, and appends the reference to it. put is
+// called for each piece; if put is nil, nothing is stored. The error wraps ErrLimit if the value is too long,
+// and ErrType if it is empty or of another kind.
 func AppendLong(dst, enc []byte, put object.PutBlob) ([]byte, error) {
 	kind, data, ok := content(enc)
 	switch {
@@ -124,7 +127,7 @@ func Whole(ctx context.Context, from object.Getter, enc []byte) ([]byte, error) 
 	if err := object.CopyValue(ctx, &out, from, ref); err != nil {
 		return nil, fmt.Errorf("%v of %d bytes: %w", kind, ref.SizeBytes, err)
 	}
-	if err := CheckGiven(out.Bytes()); err != nil { // pieces are hashed by whoever wrote them, and can hold anything
+	if err := CheckGiven(out.Bytes()); err != nil { // the hashes do not prove that the pieces hold a valid value
 		return nil, fmt.Errorf("%v of %d bytes: %w", kind, ref.SizeBytes, err)
 	}
 	if changes := longChanges(enc); changes != nil {
@@ -135,10 +138,10 @@ func Whole(ctx context.Context, from object.Getter, enc []byte) ([]byte, error) 
 
 // sameLong reports whether two long values are known to be equal.
 func sameLong(a, b []byte) bool {
-	return !HasChanges(a) && !HasChanges(b) && bytes.Equal(nameOnly(a), nameOnly(b))
+	return !HasChanges(a) && !HasChanges(b) && bytes.Equal(bareReference(a), bareReference(b))
 }
 
-// equalLong reports whether two values are equal of which one is stored by itself, and the other one is not.
+// equalLong reports whether a long value and an inline value, given in either order, are equal.
 func equalLong(a, b []byte) bool {
 	if IsLong(a) {
 		a, b = b, a
@@ -151,11 +154,11 @@ func equalLong(a, b []byte) bool {
 		return false
 	}
 	name, err := AppendLong(nil, a, nil)
-	return err == nil && bytes.Equal(name, nameOnly(b))
+	return err == nil && bytes.Equal(name, bareReference(b))
 }
 
-// describeLong returns what a long value is, and its length and hash. Those of a list with changes are as if
-// all that has joined it were new, and of its encoding.
+// describeLong returns the kind, size and hash of a long value, for display. For a list with pending changes,
+// the size assumes that all appended elements are new, and the hash is that of enc.
 func describeLong(enc []byte) (Kind, object.BlobRef) {
 	kind, ref, _ := AsLong(enc)
 	for _, c := range longChanges(enc) {
@@ -166,18 +169,18 @@ func describeLong(enc []byte) (Kind, object.BlobRef) {
 	return kind, ref
 }
 
-// appendLongJSON appends what a long value is, for readers that have not read it.
+// appendLongJSON appends a JSON placeholder for a long value whose content has not been loaded.
 func appendLongJSON(dst, enc []byte) []byte {
 	kind, ref := describeLong(enc)
 	return fmt.Appendf(dst, `{"$long":{"type":"%v","bytes":%d,"hash":"%s"}}`, kind, ref.SizeBytes, ref.Hash)
 }
 
-// appendLongPlain is appendLongJSON for people.
+// appendLongPlain is like appendLongJSON, but appends a human-readable placeholder.
 func appendLongPlain(dst, enc []byte) []byte {
 	kind, ref := describeLong(enc)
-	what := kind.String() + " of "
+	prefix := kind.String() + " of "
 	if kind == KindBytes {
-		what = ""
+		prefix = ""
 	}
-	return fmt.Appendf(dst, "(%s%d bytes, %s)", what, ref.SizeBytes, ref.Hash.Short())
+	return fmt.Appendf(dst, "(%s%d bytes, %s)", prefix, ref.SizeBytes, ref.Hash.Short())
 }

@@ -8,27 +8,29 @@ import (
 	"aergo/repo/object"
 )
 
-// A long list keeps what has been appended and removed since it was stored beside its name:
+// A long list keeps its pending changes, the elements appended and removed since it was stored, beside its
+// reference:
 //
 //	[7, 2, level, size, hash, [element, ...], [element, ...]]
 //
-// First come the elements that have joined it, then those that have left it. Both ascend by their encoding;
-// there is one at least, and none is in both. So a change costs what it changes, and needs none of the
-// pieces.
+// The appended elements come first, then the removed elements. Both arrays are sorted by encoding; together
+// they have at least one element, and no element is in both. So a change costs only its own size, and needs
+// none of the pieces.
 //
-// Before there are too many, the next change stores the list anew. Then the value says
+// Before the pending changes grow too large, the next change repacks the list. The value is then
 //
 //	[7, 2, level, size, hash, seen]
 //
-// where seen is the Seen of the value in whose place it stands. So others know that the list is the same.
+// where seen is the Seen hash of the value that it replaces. That lets a merge recognize that the list is the
+// same.
 
 const (
-	longHead       = 0x85 // arrays of five
+	longHead       = 0x85 // headers of arrays of five, six and seven items
 	longAnewHead   = 0x86
 	longChangeHead = 0x87
 )
 
-// readLong reads what follows the tag of a long value of n elements.
+// readLong reads and validates the items that follow the tag of a long value, which is an array of n items.
 func readLong(r *object.Reader, n int, lim limits) {
 	kind := r.UintMax(uint64(len(longKinds) - 1))
 	r.BlobRef()
@@ -41,15 +43,15 @@ func readLong(r *object.Reader, n int, lim limits) {
 			r.Fail("hash seen of %d bytes", len(seen))
 		}
 	default:
-		joined, left := readChanged(r, lim), readChanged(r, lim)
+		joined, left := readSortedElements(r, lim), readSortedElements(r, lim)
 		if r.Err() == nil && (len(joined)+len(left) == 0 || len(mergeChanges(joined, left)) < len(joined)+len(left)) {
 			r.Fail("changes of a long list that are none, or contradict each other")
 		}
 	}
 }
 
-// readChanged reads elements that ascend.
-func readChanged(r *object.Reader, lim limits) []SetChange {
+// readSortedElements reads an array of list elements, which must be strictly ascending.
+func readSortedElements(r *object.Reader, lim limits) []SetChange {
 	var out []SetChange
 	for n := r.Array(lim.bytes); n > 0 && r.Err() == nil; n-- {
 		rest, from := r.Rest(), r.Pos()
@@ -63,7 +65,7 @@ func readChanged(r *object.Reader, lim limits) []SetChange {
 	return out
 }
 
-// longChanges returns what has changed in a long list since it was stored.
+// longChanges returns the pending changes of a long list, sorted by element, or nil if there are none.
 func longChanges(enc []byte) []SetChange {
 	if len(enc) == 0 || enc[0] != longChangeHead {
 		return nil
@@ -80,7 +82,8 @@ func longChanges(enc []byte) []SetChange {
 	return mergeChanges(lists[0], lists[1])
 }
 
-// mergeChanges merges changes that ascend. Of two that are about one element the later counts.
+// mergeChanges merges two lists of changes that are sorted by element. If both change an element, the change
+// in after wins.
 func mergeChanges(before, after []SetChange) []SetChange {
 	out := make([]SetChange, 0, len(before)+len(after))
 	for len(before) > 0 && len(after) > 0 {
@@ -97,8 +100,9 @@ func mergeChanges(before, after []SetChange) []SetChange {
 	return append(append(out, before...), after...)
 }
 
-// nameOnly returns the name of a long value alone.
-func nameOnly(enc []byte) []byte {
+// bareReference returns the reference of a long value, without pending changes or the hash of a replaced
+// value.
+func bareReference(enc []byte) []byte {
 	r := object.ReaderOf(enc[2:])
 	r.Uint()
 	r.BlobRef()
@@ -108,7 +112,7 @@ func nameOnly(enc []byte) []byte {
 // appendChangedLong is AppendChangedSet for a long list.
 func appendChangedLong(dst, enc []byte, changes []SetChange) []byte {
 	all := mergeChanges(longChanges(enc), changes)
-	name := nameOnly(enc)
+	name := bareReference(enc)
 	if len(all) == 0 {
 		return append(dst, name...)
 	}
@@ -130,9 +134,9 @@ func appendChangedLong(dst, enc []byte, changes []SetChange) []byte {
 	return dst
 }
 
-// AppendAnew stores a list by itself in the place of enc, a long list with changes or one that is in its row,
-// and appends its name, which says so. It returns dst if enc is not a list. The pieces that enc has are read
-// from a Getter, and put is called for those that are stored.
+// AppendAnew repacks enc, an inline list or a long list with pending changes, as a new long value. It appends
+// the new reference, which records the value that it replaces. It returns dst unchanged if enc is not a list.
+// The old pieces are read from the Getter, and put is called for each new piece.
 func AppendAnew(ctx context.Context, dst []byte, from object.Getter, enc []byte, put object.PutBlob) ([]byte, error) {
 	if NatureOf(enc) != KindList {
 		return dst, nil
@@ -149,8 +153,8 @@ func AppendAnew(ctx context.Context, dst []byte, from object.Getter, enc []byte,
 	return object.AppendBytes(append(append(dst, longAnewHead), name[1:]...), seen[:]), nil
 }
 
-// IsAnew reports whether a value is a list that was stored anew in the place of another value, which is the
-// same list.
+// IsAnew reports whether enc is the result of repacking the list before with AppendAnew, and so has the same
+// elements.
 func IsAnew(enc, before []byte) bool {
 	if len(enc) <= HashSize || enc[0] != longAnewHead || !IsLong(enc) || Absent(before) {
 		return false
@@ -163,8 +167,9 @@ func IsAnew(enc, before []byte) bool {
 // only by reading its pieces.
 func HasChanges(enc []byte) bool { return IsLong(enc) && enc[0] == longChangeHead }
 
-// Holds reports whether a list has an element, and whether that is known: of a long list, only the changes
-// are known.
+// Holds reports whether a list has an element, and whether the answer is known. For a long list, whose
+// content is stored outside the row, the answer is known only if the element was appended or removed since
+// the list was stored.
 func Holds(list, element []byte) (has, known bool) {
 	if !IsLong(list) {
 		return Contains(list, element), true
@@ -174,8 +179,9 @@ func Holds(list, element []byte) (has, known bool) {
 	return known && !changes[i].Remove, known
 }
 
-// appendToAscending is AppendChangedSet for a list whose elements ascend, and false for any other. It looks
-// at each of them once, and copies what is between the changes.
+// appendToAscending is a fast path of AppendChangedSet for a list whose elements are strictly ascending, and
+// returns false for any other list. It makes a single pass, and copies the runs of elements between the
+// changes.
 func appendToAscending(dst, list []byte, changes []SetChange) ([]byte, bool) {
 	r := object.ReaderOf(list)
 	n := r.Array(len(list)) - 1
@@ -220,6 +226,6 @@ func appendToAscending(dst, list []byte, changes []SetChange) ([]byte, bool) {
 		body := bytes.Clone(dst[start+head:])
 		return append(object.AppendArray(dst[:start], 1+count), body...), true
 	}
-	object.AppendArray(dst[:start], 1+count) // in place: the bytes are reserved
+	object.AppendArray(dst[:start], 1+count) // overwrites the reserved header in place
 	return dst, true
 }

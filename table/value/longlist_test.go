@@ -14,10 +14,10 @@ import (
 	"aergo/table/value"
 )
 
-// pieces are objects in memory.
-type pieces map[object.Hash][]byte
+// pieceStore holds the pieces of long values in memory.
+type pieceStore map[object.Hash][]byte
 
-func (p pieces) Get(_ context.Context, h object.Hash) ([]byte, error) {
+func (p pieceStore) Get(_ context.Context, h object.Hash) ([]byte, error) {
 	data, ok := p[h]
 	if !ok {
 		return nil, fmt.Errorf("piece %s is not there", h.Short())
@@ -25,12 +25,12 @@ func (p pieces) Get(_ context.Context, h object.Hash) ([]byte, error) {
 	return data, nil
 }
 
-func (p pieces) put(h object.Hash, data []byte) error {
+func (p pieceStore) put(h object.Hash, data []byte) error {
 	p[h] = bytes.Clone(data)
 	return nil
 }
 
-func numbers(r *rand.Rand, n, below int) [][]byte {
+func randomNumbers(r *rand.Rand, n, below int) [][]byte {
 	var out [][]byte
 	for range n {
 		out = append(out, value.AppendUint(nil, uint64(r.IntN(below))))
@@ -38,16 +38,17 @@ func numbers(r *rand.Rand, n, below int) [][]byte {
 	return out
 }
 
-// A long list that elements join and leave is what the same list is in a row, whenever it is stored anew.
+// Adding elements to a long list and removing them gives the same result as for a list inside a row, no
+// matter when the long list is rewritten.
 func TestLongListsChangeLikeOthers(t *testing.T) {
 	r := random.New(t)
 	for range 200 {
-		store := pieces{}
-		inRow := value.AppendList(nil, numbers(r, 1+r.IntN(3000), 2000)...)
+		store := pieceStore{}
+		inRow := value.AppendList(nil, randomNumbers(r, 1+r.IntN(3000), 2000)...)
 		long, err := value.AppendLong(nil, inRow, store.put)
 		must.Do(t, err)
 		for range 1 + r.IntN(8) {
-			elements := numbers(r, 1+r.IntN(20), 3000)
+			elements := randomNumbers(r, 1+r.IntN(20), 3000)
 			slices.SortFunc(elements, bytes.Compare)
 			var changes []value.SetChange
 			for _, e := range slices.CompactFunc(elements, bytes.Equal) {
@@ -86,7 +87,7 @@ func TestLongListsChangeLikeOthers(t *testing.T) {
 	}
 }
 
-// What is no change of a long list is refused.
+// Check refuses malformed changes of a long list.
 func TestBadChangesOfLongListsAreRefused(t *testing.T) {
 	name, err := value.AppendLong(nil, listOf("a b"), nil)
 	must.Do(t, err)
@@ -120,7 +121,7 @@ func TestBadChangesOfLongListsAreRefused(t *testing.T) {
 
 func BenchmarkAppendToList(b *testing.B) {
 	r := rand.New(rand.NewPCG(1, 2))
-	list, err := value.AppendChangedSet(nil, value.AppendList(nil, numbers(r, 12_000, 1<<30)...), nil)
+	list, err := value.AppendChangedSet(nil, value.AppendList(nil, randomNumbers(r, 12_000, 1<<30)...), nil)
 	must.Do(b, err)
 	long, err := value.AppendLong(nil, list, nil)
 	must.Do(b, err)
@@ -137,22 +138,22 @@ func BenchmarkAppendToList(b *testing.B) {
 	}
 }
 
-// Copy writes a value that comes in pieces as AppendJSON writes it whole.
+// Copy writes the same JSON for a value that is stored in pieces as AppendJSON does for the whole value.
 func TestCopyWritesWhatValuesHold(t *testing.T) {
 	r := random.New(t)
 	for _, n := range []int{0, 1, 5000, 70_000} {
-		elements := numbers(r, n, 1<<30)
+		elements := randomNumbers(r, n, 1<<30)
 		for i := range elements {
 			if n > 5000 {
-				continue // more elements than bytes in a piece
+				continue // keep them small: more elements than a piece has bytes
 			}
 			if i%3 == 0 {
-				elements[i] = value.AppendList(nil, numbers(r, r.IntN(40), 1000)...)
+				elements[i] = value.AppendList(nil, randomNumbers(r, r.IntN(40), 1000)...)
 			} else if i%3 == 1 {
 				elements[i] = value.AppendText(nil, string(bytes.Repeat([]byte("é\n"), r.IntN(60))))
 			}
 		}
-		list, store := value.AppendList(nil, elements...), pieces{}
+		list, store := value.AppendList(nil, elements...), pieceStore{}
 		long, err := value.AppendLong(nil, list, store.put)
 		must.Do(t, err)
 		changed, err := value.AppendChangedSet(nil, long, []value.SetChange{{Element: value.AppendBool(nil, true)}})

@@ -14,7 +14,7 @@ type Number struct {
 	Scale       int // 0 for an integer
 }
 
-// AsNumber returns the content of an integer or decimal and whether enc is one.
+// AsNumber decodes an integer or decimal, and reports whether enc is such a number.
 func AsNumber(enc []byte) (Number, bool) {
 	if n, ok := asInt64(enc); ok {
 		return Number{Coefficient: big.NewInt(n)}, true
@@ -45,7 +45,8 @@ func AsNumber(enc []byte) (Number, bool) {
 	return Number{Coefficient: c, Scale: scale}, r.Err() == nil
 }
 
-// asInt64 is the fast way for integers that fit, which nearly all are.
+// asInt64 decodes an integer that fits an int64, and reports whether enc is such an integer. It is the fast
+// path for nearly all integers.
 func asInt64(enc []byte) (int64, bool) {
 	if n, ok := AsUint(enc); ok {
 		return int64(n), n <= math.MaxInt64
@@ -57,12 +58,13 @@ func asInt64(enc []byte) (int64, bool) {
 	return int64(^n), ok && n <= math.MaxInt64
 }
 
-// asSmallDecimal is the fast way for decimals whose digits fit 64 bits, which nearly all are.
+// asSmallDecimal decodes a decimal whose magnitude fits 64 bits. It is the fast path for nearly all decimals.
 func asSmallDecimal(enc []byte) (negative bool, magnitude uint64, scale int, ok bool) {
 	if len(enc) < 5 || enc[0] != 0x84 || enc[1] != tagDecimal {
 		return false, 0, 0, false
 	}
-	// The scale, the sign and the length of the digits take a byte each, but a scale from 24 on takes two.
+	// The scale, the sign and the length of the magnitude take one byte each, except that a scale of 24 or
+	// more takes two.
 	scale, rest := int(enc[2]), enc[3:]
 	if scale == 24 && rest[0] >= 24 && rest[0] <= MaxScale && len(rest) > 2 {
 		scale, rest = int(rest[0]), rest[1:]
@@ -80,8 +82,8 @@ func asSmallDecimal(enc []byte) (negative bool, magnitude uint64, scale int, ok 
 	return rest[0] == 1, magnitude, scale, true
 }
 
-// AsSmall returns the content of a number whose digits fit 63 bits, which nearly all do, as coefficient /
-// 10^scale, and whether enc is one.
+// AsSmall decodes a number as coefficient / 10^scale, and reports whether enc is a number whose coefficient
+// fits an int64, as nearly all do.
 func AsSmall(enc []byte) (coefficient int64, scale int, ok bool) {
 	if n, ok := asInt64(enc); ok {
 		return n, 0, true
@@ -130,7 +132,8 @@ func AppendSum(dst, a, b []byte) ([]byte, error) {
 // Add is AppendSum into a new slice.
 func Add(a, b []byte) ([]byte, error) { return AppendSum(nil, a, b) }
 
-// rescaled returns the coefficient at a scale of at least n.Scale. It may be n's own.
+// rescaled returns the coefficient of n at the given scale, which must be at least n.Scale. The result may
+// alias n.Coefficient.
 func (n Number) rescaled(scale int) *big.Int {
 	if scale == n.Scale {
 		return n.Coefficient
@@ -139,7 +142,7 @@ func (n Number) rescaled(scale int) *big.Int {
 	return f.Mul(f, n.Coefficient)
 }
 
-// AppendNegated appends the number of the opposite sign. It fails with ErrType.
+// AppendNegated appends the negation of a number. It fails with ErrType if enc is not a number.
 func AppendNegated(dst, enc []byte) ([]byte, error) {
 	n, ok := AsNumber(enc)
 	if !ok {
@@ -148,8 +151,8 @@ func AppendNegated(dst, enc []byte) ([]byte, error) {
 	return AppendDecimal(dst, n.Coefficient.Neg(n.Coefficient), n.Scale)
 }
 
-// Equal reports whether two encoded values are equal, or both absent: numbers are by their amount, so that 7
-// equals 7.00. Inside lists they are by their encoding.
+// Equal reports whether two encoded values are equal, or both absent. Numbers are compared numerically, so
+// that 7 equals 7.00, except inside lists, where their encodings are compared.
 func Equal(a, b []byte) bool {
 	if Same(a, b) {
 		return true
@@ -158,7 +161,7 @@ func Equal(a, b []byte) bool {
 		return IsLong(a) && IsLong(b) && sameLong(a, b) || IsLong(a) != IsLong(b) && equalLong(a, b)
 	}
 	ka, kb := KindOf(a), KindOf(b)
-	if ka != KindDecimal && kb != KindDecimal { // an integer has one encoding
+	if ka != KindDecimal && kb != KindDecimal { // integers with different encodings differ
 		return false
 	}
 	x, isA := AsNumber(a)

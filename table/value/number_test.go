@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestDigitsOfDecimals has coefficients below and above what 64 bits hold, at scales with more digits than
-// they have.
+// TestDigitsOfDecimals formats coefficients below and above the limit of 64 bits, including at scales that
+// exceed their number of digits.
 func TestDigitsOfDecimals(t *testing.T) {
 	for _, digits := range []string{"0", "5", "10", "123", "99999999999999999", "18446744073709551615", "18446744073709551616"} {
 		for scale := range 25 {

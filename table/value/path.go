@@ -11,8 +11,8 @@ import (
 // MaxNameBytes is the length of the longest field name.
 const MaxNameBytes = 256
 
-// CheckName checks that a field may have this name: 1 to MaxNameBytes bytes of UTF-8 without control
-// characters, in which a '\' stands only before a '.' or a '\', so that different names are different paths.
+// CheckName validates a field name. It must have 1 to MaxNameBytes bytes of UTF-8 without control characters.
+// A '\' may occur only before a '.' or a '\', so that different names are different paths.
 func CheckName(name string) error {
 	switch {
 	case name == "":
@@ -42,10 +42,10 @@ func CheckName(name string) error {
 	return nil
 }
 
-// The members of a nested JSON object are fields named by path: {"name":{"first":1}} is the
-// field name.first. A '.' or '\' of a member's own name stands behind a '\'. A name without a '\'
-// that would lead to a member without a name, or with a space at an end, is no path but a name as
-// people write it, such as No. or Avg. price: it is one member.
+// The members of a nested JSON object are fields named by path: {"name":{"first":1}} is the field name.first.
+// A '.' or '\' in a member's own name is escaped with a '\'. A name without a '\' is not a path if splitting
+// it would give a member that is empty, or begins or ends with a space. So names that people write, such as
+// "No." or "Avg. price", are a single member.
 
 // JoinPath returns the field name of a path of member names.
 func JoinPath(members ...string) string {
@@ -67,7 +67,7 @@ func JoinPath(members ...string) string {
 	return b.String()
 }
 
-// isPlainName reports whether a name is one member as it is, though it may have dots.
+// isPlainName reports whether name is a single member that needs no escaping, even if it contains dots.
 func isPlainName(name string) bool {
 	if strings.IndexByte(name, '\\') >= 0 {
 		return false
@@ -83,8 +83,8 @@ func isPlainName(name string) bool {
 	return false
 }
 
-// SplitPath returns the member names in the path that a field is named by: the inverse of
-// JoinPath for a name that CheckName takes.
+// SplitPath splits a field name into the member names of its path. It is the inverse of JoinPath for names
+// that CheckName accepts.
 func SplitPath(name string) []string {
 	if isPlainName(name) {
 		return []string{name}

@@ -12,13 +12,14 @@ import (
 	"aergo/repo/object"
 )
 
-// The plain form is how a value stands in a CSV cell, on a terminal and on a command line:
-// text as it is, numbers in canonical decimal digits, true and false, bytes in lower-case
-// hex, null as the word null, lists as JSON. Within one type other than any, the plain form
-// of a value that is not null parses back to the same bytes.
+// The plain form is how a value is written in a CSV cell, on a terminal and on a command line: text as it is,
+// numbers in canonical decimal digits, true and false, bytes in lower-case hex, null as the word null, lists
+// as JSON. Within any one type except TypeAny, the plain form of a value that is not null parses back to the
+// same bytes.
 
-// maxNumeralBytes bounds a canonical number: sign, 78 digits of a coefficient below 2^256
-// and leading zeros up to MaxScale, point.
+// maxNumeralBytes bounds the length of a number in plain form. It allows for a sign, a decimal point and the
+// digits: up to 78 for a coefficient below 2^256, or a small coefficient padded with leading zeros to
+// MaxScale decimal places.
 const maxNumeralBytes = 1 + 78 + 2
 
 // AppendPlain appends the plain form of an encoded value; nothing if it is absent.
@@ -43,10 +44,10 @@ func AppendPlain(dst, enc []byte) []byte {
 	return AppendJSON(dst, enc)
 }
 
-// ParsePlain appends the value of type t whose plain form is cell. It fails with ErrSyntax
-// or ErrRange. With TypeAny it is a number, bool or null if cell is exactly the plain form
-// of one, a list if cell is JSON of one, and a text otherwise. A date may be in any form that
-// CanonicalDate takes.
+// ParsePlain parses cell as the plain form of a value of type t, and appends the encoded value. It fails with
+// ErrSyntax or ErrRange. With TypeAny the value is a number, bool or null if cell is exactly such a plain
+// form, a list if cell is a JSON array, and otherwise a text. A date may be in any form that CanonicalDate
+// accepts.
 func ParsePlain(dst []byte, t Type, cell []byte) ([]byte, error) {
 	switch t {
 	case TypeText:
@@ -93,7 +94,7 @@ func ParsePlain(dst []byte, t Type, cell []byte) ([]byte, error) {
 func appendTextBytes(dst, s []byte) []byte {
 	head := len(dst)
 	dst = object.AppendBytes(dst, s)
-	dst[head] ^= 0x40 ^ 0x60 // the head of a text differs from that of bytes in the type only
+	dst[head] ^= 0x40 ^ 0x60 // change the header's type from bytes to text
 	return dst
 }
 
@@ -169,7 +170,7 @@ func scanNumeral(cell []byte) (negative bool, scale int, ok bool) {
 
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 
-// inRange reports whether the coefficient of a number of good form is below 2^OperandBits.
+// inRange reports whether the coefficient of a well-formed number is below 2^OperandBits.
 func inRange(cell []byte, scale int) bool {
 	if len(cell) <= 77 {
 		return true
@@ -187,7 +188,7 @@ func coefficient(cell []byte, scale int) *big.Int {
 	return c
 }
 
-// parseInteger appends the integer that cell is the plain form of.
+// parseInteger parses cell as the plain form of an integer, and appends the encoded value.
 func parseInteger(dst, cell []byte) ([]byte, bool) {
 	_, scale, ok := scanNumeral(cell)
 	if !ok || scale != 0 {
@@ -196,13 +197,13 @@ func parseInteger(dst, cell []byte) ([]byte, bool) {
 	return parseNumeral(dst, cell)
 }
 
-// parseNumeral appends the integer or decimal that cell is the plain form of.
+// parseNumeral parses cell as the plain form of an integer or decimal, and appends the encoded value.
 func parseNumeral(dst, cell []byte) ([]byte, bool) {
 	negative, scale, ok := scanNumeral(cell)
 	if !ok {
 		return dst, false
 	}
-	if len(cell) <= 18 { // nearly all: the digits fit an int64
+	if len(cell) <= 18 { // fast path: the digits fit an int64
 		n := uint64(0)
 		for _, c := range cell {
 			if isDigit(c) {

@@ -6,10 +6,10 @@ import (
 	"aergo/internal/hint"
 )
 
-// Type is what a column of a table holds.
+// Type is the type of a table's column.
 type Type uint8
 
-// The types. Their names, not their numbers, stand in schemas.
+// The column types. Schemas store their names, not their numbers.
 const (
 	TypeAny Type = iota
 	TypeBool
@@ -19,7 +19,7 @@ const (
 	TypeBytes
 	TypeList
 	TypeFile
-	TypeDate // these four hold texts: see date.go
+	TypeDate // this and the next three types hold texts: see date.go
 	TypeTime
 	TypeTimestamp
 	TypeTimestampZ
@@ -37,7 +37,7 @@ func (t Type) String() string {
 	return fmt.Sprintf("type %d", uint8(t))
 }
 
-// ParseType returns the type of a name.
+// ParseType returns the type with the given name.
 func ParseType(name string) (Type, error) {
 	for i, n := range typeNames {
 		if n == name {
@@ -56,7 +56,8 @@ func (t Type) IsNumber() bool { return t == TypeInteger || t == TypeDecimal }
 // IsDate reports whether the type is date, time, timestamp or timestamptz.
 func (t Type) IsDate() bool { return t >= TypeDate && t <= TypeTimestampZ }
 
-// HasExceptions reports whether a column of the type can have exceptions: one of numbers, bools or dates.
+// HasExceptions reports whether a column of the type can hold exceptions, which is true for numbers, bools
+// and dates.
 func (t Type) HasExceptions() bool { return t == TypeBool || t.IsNumber() || t.IsDate() }
 
 // IsException reports whether an encoded value is an exception in a column of type t: a text that does not
@@ -65,8 +66,8 @@ func (t Type) IsException(enc []byte) bool {
 	return t.HasExceptions() && NatureOf(enc) == KindText && !t.Fits(enc)
 }
 
-// Join returns the narrowest type for a column that has held values of both: numbers, bools and dates fit a
-// column of texts, where they stand as texts.
+// Join returns the narrowest type for a column that holds values of both types. Numbers, bools and dates fit
+// a text column, where they are shown as texts.
 func (t Type) Join(u Type) Type {
 	t, u = min(t, u), max(t, u)
 	switch {
@@ -82,9 +83,9 @@ func (t Type) Join(u Type) Type {
 	return TypeAny
 }
 
-// Fits reports whether an encoded value may stand in a column of type t. Null and absent fit every type, an
-// integer fits decimal, a date fits timestamp, and everything fits any. Dates fit in their canonical form
-// alone.
+// Fits reports whether a column of type t may hold an encoded value. Null and absent fit every type, an
+// integer fits decimal, a date fits timestamp, and everything fits any. Dates fit only in their canonical
+// form.
 func (t Type) Fits(enc []byte) bool {
 	k := NatureOf(enc)
 	switch {

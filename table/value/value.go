@@ -11,14 +11,14 @@ import (
 
 // Limits of a value.
 const (
-	MaxBytes    = 448 << 10 // of one encoded field value, as much as a whole row may take; a longer one is stored by itself, see AppendLong
-	MaxDepth    = 8         // of lists and records inside each other
+	MaxBytes    = 448 << 10 // size of an encoded value, the same as of a whole row; see AppendLong for longer values
+	MaxDepth    = 8         // nesting depth of lists and records
 	MaxScale    = 64        // digits after a decimal's point
-	OperandBits = 256       // of an integer or coefficient that an author writes
-	StoredBits  = 512       // of one in the state
+	OperandBits = 256       // size of an integer or coefficient that an author writes
+	StoredBits  = 512       // size of an integer or coefficient in the state
 )
 
-// Errors that callers branch on. They are wrapped.
+// Errors that callers can test for with errors.Is. They are returned wrapped.
 var (
 	ErrType   = problem.New("value.type", "value has the wrong type")
 	ErrRange  = problem.New("value.range", "number out of range")
@@ -26,10 +26,10 @@ var (
 	ErrSyntax = problem.New("value.syntax", "bad literal")
 )
 
-// Kind is what an encoded value is.
+// Kind is the kind of an encoded value.
 type Kind uint8
 
-// The kinds. KindInvalid is the kind of no valid value.
+// The kinds of value. No valid value has the kind KindInvalid.
 const (
 	KindInvalid Kind = iota
 	KindAbsent
@@ -41,8 +41,8 @@ const (
 	KindBytes
 	KindList
 	KindRecord
-	KindLong // stored by itself: see AppendLong and NatureOf
-	KindFile // of which only the name is known: see AppendFile
+	KindLong // a reference to a value outside the row: see AppendLong and NatureOf
+	KindFile // a reference to a file: see AppendFile
 )
 
 var kindNames = [...]string{
@@ -106,13 +106,13 @@ func kindOfArray(enc []byte) Kind {
 	return tagKinds[enc[head]]
 }
 
-// Absent reports whether enc is the absent value, or nothing at all.
+// Absent reports whether enc is the absent value or an empty slice.
 func Absent(enc []byte) bool { return len(enc) == 0 || enc[0] == 0x80 }
 
-// Same reports whether two encoded values are equal, or both absent.
+// Same reports whether two values have the same encoding, or are both absent.
 func Same(a, b []byte) bool { return bytes.Equal(a, b) || Absent(a) && Absent(b) }
 
-// HashSize is the length of what Seen returns, in bytes.
+// HashSize is the length in bytes of the hash that Seen returns.
 const HashSize = 16
 
 // Seen returns the hash by which a precondition names an encoded value or row: the first 16
@@ -122,16 +122,16 @@ func Seen(enc []byte) [HashSize]byte {
 	return [HashSize]byte(sum[:HashSize])
 }
 
-// limits are those of one place where a value stands.
+// limits holds the limits on a value, which depend on where the value occurs.
 type limits struct {
 	bits   int
 	absent bool
-	depth  int // of lists and records around it
-	bytes  int // of its encoding
+	depth  int // number of enclosing lists and records
+	bytes  int // maximum encoded size
 }
 
-// ReadStored reads a field's value as the state holds it and returns its bytes, a slice of
-// the input. Errors stick to r.
+// ReadStored reads and validates a field's value as the state stores it, and returns its encoding as a slice
+// of the input. Errors are recorded in r.
 func ReadStored(r *object.Reader) []byte {
 	return read(r, limits{bits: StoredBits, bytes: MaxBytes})
 }
@@ -142,15 +142,15 @@ func ReadOperand(r *object.Reader) []byte {
 	return read(r, limits{bits: OperandBits, absent: true, bytes: MaxBytes})
 }
 
-// ReadElement reads an element of a list as an operation holds it: unlike an operand it is
-// never absent, may be a record with members, and has one level of nesting less.
+// ReadElement reads a list element that is the argument of an operation. Unlike the values that ReadOperand
+// accepts, it is never absent, may be a record with members, and may be nested one level less deeply.
 func ReadElement(r *object.Reader) []byte {
 	return read(r, limits{bits: OperandBits, depth: 1, bytes: MaxBytes})
 }
 
-// readGiven reads a value as somebody gives it, who may not store it yet.
-func readGiven(r *object.Reader) []byte {
-	return read(r, limits{bits: OperandBits, absent: true, bytes: maxGivenBytes})
+// readInput is like ReadOperand for user input, which may still be too long to store in a row.
+func readInput(r *object.Reader) []byte {
+	return read(r, limits{bits: OperandBits, absent: true, bytes: maxInputBytes})
 }
 
 // Check returns an error unless enc is one stored value.
@@ -162,12 +162,13 @@ func CheckElement(enc []byte) error { return check(enc, ReadElement, MaxBytes) }
 // CheckOperand checks that enc is one operand.
 func CheckOperand(enc []byte) error { return check(enc, ReadOperand, MaxBytes) }
 
-// CheckGiven is CheckOperand for a value that may be too long for a row as it is: see AppendLong.
-func CheckGiven(enc []byte) error { return check(enc, readGiven, maxGivenBytes) }
+// CheckGiven is like CheckOperand, but also accepts a value that is too long to be stored inside a row: see
+// AppendLong.
+func CheckGiven(enc []byte) error { return check(enc, readInput, maxInputBytes) }
 
-func check(enc []byte, read func(*object.Reader) []byte, most int) error {
-	if len(enc) > most {
-		return fmt.Errorf("value of %d bytes: %w of %d", len(enc), ErrLimit, most)
+func check(enc []byte, read func(*object.Reader) []byte, maxBytes int) error {
+	if len(enc) > maxBytes {
+		return fmt.Errorf("value of %d bytes: %w of %d", len(enc), ErrLimit, maxBytes)
 	}
 	r := object.ReaderOf(enc)
 	read(&r)

@@ -25,7 +25,7 @@ func mustJSON(t testing.TB, text string) []byte {
 func TestJSON(t *testing.T) {
 	big255 := new(big.Int).Sub(new(big.Int).Lsh(big.NewInt(1), 256), big.NewInt(1)).String()
 	tests := []struct {
-		in, want string // want empty: the same
+		in, want string // want is empty if it equals in
 		kind     Kind
 	}{
 		{`null`, "", KindNull}, {`true`, "", KindBool}, {`false`, "", KindBool},
@@ -153,7 +153,7 @@ func FuzzJSON(f *testing.F) {
 	})
 }
 
-// rebuild makes a value again from what the accessors say of it.
+// rebuild decodes a value through its accessors and encodes it again.
 func rebuild(t *testing.T, enc []byte) []byte {
 	switch KindOf(enc) {
 	case KindAbsent:
@@ -191,7 +191,7 @@ func rebuild(t *testing.T, enc []byte) []byte {
 		return append(append(object.AppendArray(nil, 1+2*n), tagRecord), body...)
 	}
 	if _, _, ok := AsLong(enc); ok && HasChanges(enc) {
-		return appendChangedLong(nil, nameOnly(enc), longChanges(enc))
+		return appendChangedLong(nil, bareReference(enc), longChanges(enc))
 	} else if ok {
 		return enc
 	}
@@ -204,7 +204,7 @@ func FuzzCheck(f *testing.F) {
 		f.Add(mustJSON(f, s))
 	}
 	f.Fuzz(func(t *testing.T, enc []byte) {
-		_ = AppendJSON(nil, enc) // whatever it is, no panic
+		_ = AppendJSON(nil, enc) // must not panic on any input
 		_, _ = Add(enc, enc)
 		if Check(enc) != nil && CheckOperand(enc) != nil && CheckElement(enc) != nil {
 			return
@@ -258,7 +258,8 @@ func TestAdd(t *testing.T) {
 	}
 }
 
-// TestAddInAnyOrder sums random numbers in two orders, and against math/big.
+// TestAddInAnyOrder sums random numbers in two orders, and compares the sums with each other and with
+// math/big.
 func TestAddInAnyOrder(t *testing.T) {
 	r := random.New(t)
 	for range 2000 {

@@ -21,18 +21,18 @@ import (
 	"aergo/worktree"
 )
 
-// dataFile is a file whose revisions are those of a table.
+// dataFile is a file in git whose revisions are imported as one table.
 type dataFile struct {
-	location // in the newest commit
+	location // the file's path and blob in the newest commit
 	table    string
 	key      []string
 	keyFound bool
-	wasRead  bool            // some revision was a table
-	skip     *Skip           // nil while all were
-	skipped  map[string]bool // the ids of those that were not
+	wasRead  bool            // at least one revision was read as a table
+	skip     *Skip           // nil until a revision cannot be read
+	skipped  map[string]bool // blob IDs of the unreadable revisions
 }
 
-// selection is a Request with paths as git has them.
+// selection holds the files and keys of a Request, with paths relative to the top of the git repository.
 type selection struct {
 	files []string
 	keys  map[string][]string
@@ -52,14 +52,14 @@ func (s *source) resolveSelection(req Request) selection {
 	return w
 }
 
-// isRelevant reports whether a file can be a data file, or an earlier name of one.
+// isRelevant reports whether a path may be that of a data file, now or before a rename.
 func (w selection) isRelevant(file string) bool {
 	return formats.ByFileName(file) != nil || strings.EqualFold(path.Ext(file), ".txt") ||
 		w.keys[file] != nil || slices.Contains(w.files, file)
 }
 
-// choose decides which files become which tables, and records their locations in the newest commit.
-func (im *importer) choose(w selection, commits []*commit, newest *commit) error {
+// chooseFiles decides which files become which tables, and records their locations in the newest commit.
+func (im *importer) chooseFiles(w selection, commits []*commit, newest *commit) error {
 	all, err := im.candidates(w, newest)
 	if err != nil {
 		return err
@@ -69,7 +69,7 @@ func (im *importer) choose(w selection, commits []*commit, newest *commit) error
 	for _, f := range all {
 		last := f.blob
 		for i := len(commits) - 1; last.id == "" && i >= 0; i-- {
-			last = commits[i].steps[0].changes[f.path].after
+			last = commits[i].diffs[0].changes[f.path].after
 		}
 		if last.id == "" {
 			return hint.With(fmt.Errorf("%s: %w: no commit contains this file", f.path, ErrNoData),
@@ -87,17 +87,17 @@ func (im *importer) choose(w selection, commits []*commit, newest *commit) error
 			return fmt.Errorf("%s: %w", f.path, err)
 		default:
 			fault = errors.Join(fault, fmt.Errorf("%s: %w", f.path, err))
-			im.done.LeftOut = append(im.done.LeftOut, SkippedFile{File: f.path, Reason: err.Error(), NeedsKey: errors.Is(err, worktree.ErrKey)})
+			im.result.LeftOut = append(im.result.LeftOut, SkippedFile{File: f.path, Reason: err.Error(), NeedsKey: errors.Is(err, worktree.ErrKey)})
 		}
 	}
 	if len(im.files) == 0 {
-		for _, l := range im.done.LeftOut {
+		for _, l := range im.result.LeftOut {
 			if fault == nil {
 				fault = fmt.Errorf("%s: %s", l.File, l.Reason)
 			}
 		}
 		err := errors.Join(fmt.Errorf("%s: %w", im.from, ErrNoData), fault)
-		if errors.Is(fault, worktree.ErrKey) && (lacksContent(fault) || errors.Is(fault, errSettings)) { // a missing key matters more
+		if errors.Is(fault, worktree.ErrKey) && (lacksContent(fault) || errors.Is(fault, errSettings)) { // advise on the key first
 			return hint.With(err, "name the key column: aergo import-git PATH --key FILE=COLUMN")
 		}
 		return err
@@ -110,7 +110,8 @@ func (im *importer) choose(w selection, commits []*commit, newest *commit) error
 	return nil
 }
 
-// candidates returns the files that are asked for, or else those of the newest commit that look like tables.
+// candidates returns the requested files or, if the request names none, the files of the newest commit that
+// look like tables.
 func (im *importer) candidates(w selection, newest *commit) ([]*dataFile, error) {
 	files, submodules, err := im.git.list(newest.id)
 	if err != nil {
@@ -130,7 +131,7 @@ func (im *importer) candidates(w selection, newest *commit) ([]*dataFile, error)
 	for _, p := range files {
 		switch {
 		case !strings.HasPrefix(p.path, im.git.prefix):
-		case isDocument(p.path) && w.keys[p.path] == nil && strings.Contains("/"+p.path, "/."): // settings of tools
+		case isDocument(p.path) && w.keys[p.path] == nil && strings.Contains("/"+p.path, "/."): // a tool's configuration
 		case isText(p.path) || isDocument(p.path) || w.keys[p.path] != nil:
 			all = append(all, &dataFile{location: p, key: w.keys[p.path]})
 		case formats.ByFileName(p.path) != nil:
@@ -145,14 +146,15 @@ func (im *importer) candidates(w selection, newest *commit) ([]*dataFile, error)
 	return all, nil
 }
 
-// minNestedRows is how many rows a member of a document needs to be imported without being named.
+// minNestedRows is the number of rows that a table nested in a document needs to be imported without being
+// requested.
 const minNestedRows = 10
 
 var errSettings = hint.With(errors.New("it looks like a configuration file; to import it, name it as a FILE"),
 	"to import it anyway, name it: aergo import-git PATH FILE")
 
-// findKey gives a file its key, by a revision, unless it has one.
-func (im *importer) findKey(f *dataFile, revision blob, isAskedFor bool) error {
+// findKey sets the key of f by inspecting one revision of the file. It does nothing if f already has a key.
+func (im *importer) findKey(f *dataFile, revision blob, isRequested bool) error {
 	if f.key != nil {
 		return nil
 	}
@@ -164,30 +166,32 @@ func (im *importer) findKey(f *dataFile, revision blob, isAskedFor bool) error {
 	if err != nil {
 		return err
 	}
-	// Any object of JSON can be read as one row, and most of those in git are settings, as package.json is.
+	// Any JSON object can be read as one row, but most such files in git are configuration, like
+	// package.json.
 	isObject := formatOf(f.path) == "json" && bytes.HasPrefix(bytes.TrimSpace(data), []byte("{"))
-	isNested := found.Sheet != "" && found.Sheet != document.RootSheet // as the services of a compose.yaml are
-	if isNested && !isAskedFor && formats.SyntaxOf(formatOf(f.path), data, format.Options{}) != nil && found.Rows < minNestedRows {
+	isNested := found.Sheet != "" && found.Sheet != document.RootSheet // like the services in compose.yaml
+	if isNested && !isRequested && formats.SyntaxOf(formatOf(f.path), data, format.Options{}) != nil && found.Rows < minNestedRows {
 		return errSettings
 	}
-	if found.Key == keyless.Column || isObject && !found.Named && !isAskedFor {
+	if found.Key == keyless.Column || isObject && !found.Named && !isRequested {
 		return worktree.ErrKey
 	}
 	f.key, f.keyFound = []string{found.Key}, true
 	return nil
 }
 
-// leaveOutGone names the data files of other commits that are none of the newest one, by any name.
-func (im *importer) leaveOutGone(commits []*commit) {
+// leaveOutDeleted records as left out the data files that occur in the history but are not in the newest
+// commit under any name.
+func (im *importer) leaveOutDeleted(commits []*commit) {
 	known, gone := map[string]bool{}, map[string]bool{}
-	for _, l := range im.done.LeftOut {
+	for _, l := range im.result.LeftOut {
 		known[l.File] = true
 	}
 	for _, c := range commits {
 		for _, p := range c.files {
-			known[p.path] = known[p.path] || p.isThere()
+			known[p.path] = known[p.path] || p.exists()
 		}
-		for p := range c.steps[0].changes {
+		for p := range c.diffs[0].changes {
 			gone[p] = true
 		}
 	}
@@ -198,7 +202,8 @@ func (im *importer) leaveOutGone(commits []*commit) {
 	}
 }
 
-// formatOf returns the format of a file by its name; empty if only its content can tell.
+// formatOf returns the format that a file name implies, or "" if the format must be detected from the
+// content.
 func formatOf(name string) string {
 	if f := formats.ByFileName(name); f != nil {
 		return f.Name()
@@ -206,16 +211,17 @@ func formatOf(name string) string {
 	return ""
 }
 
-// isText reports whether a file is a text that may be a table, by its name.
+// isText reports whether a file name implies delimited text or JSON.
 func isText(name string) bool {
 	return formats.IsSeparated(formatOf(name)) || formats.IsJSON(formatOf(name))
 }
 
 func isDocument(name string) bool { return formats.IsDocumentFormat(formatOf(name)) }
 
-// nameTables gives each file a table of its own. That is called like the file. Of several files with one
-// name, one at the top keeps it, else the first; the others get their folders before it, then their ending
-// behind it.
+// nameTables gives each file a distinct table name, normally the file name without its extension. If several
+// files share that name, a file at the top of the repository gets it, or failing that the first file. The
+// other files' tables are prefixed with their folders and then, if necessary, suffixed with the extension or
+// a number.
 func nameTables(files []*dataFile) {
 	taken := map[string]bool{}
 	name := func(f *dataFile, name string) {
@@ -242,7 +248,7 @@ func nameTables(files []*dataFile) {
 	}
 }
 
-// tableName returns a name without what the names of tables cannot have.
+// tableName replaces or trims the characters of name that a table name cannot contain.
 func tableName(name string) string {
 	name = strings.Map(func(r rune) rune {
 		if r == unicode.ReplacementChar || rowkey.CheckTable("a"+string(r)+"a") != nil {

@@ -12,7 +12,7 @@ import (
 	"aergo/internal/hint"
 )
 
-// Why a revision of a file has no content. None of them stops an import.
+// Reasons why a revision of a file has no content. Such a revision is skipped, and the import continues.
 var (
 	errLFS = hint.With(errors.New("its content is in Git LFS and has not been fetched; run git lfs fetch --all in a clone"),
 		"run git lfs fetch --all in a clone of the git repository, and import from that clone")
@@ -22,13 +22,13 @@ var (
 		"if the git repository is a partial or damaged clone, clone it again, and import from the new clone")
 )
 
-// lacksContent reports whether err wraps one of those reasons.
+// lacksContent reports whether err wraps errLFS, errLink or errMissing.
 func lacksContent(err error) bool {
 	return errors.Is(err, errLFS) || errors.Is(err, errLink) || errors.Is(err, errMissing)
 }
 
-// content returns what a revision of a file holds. An error that does not wrap ErrGit is about that revision
-// alone.
+// content returns the bytes of a revision of a file, following a Git LFS pointer. An error that does not wrap
+// ErrGit affects only that revision.
 func (s *source) content(b blob) ([]byte, error) {
 	if b.link {
 		return nil, errLink
@@ -45,7 +45,7 @@ func (s *source) content(b blob) ([]byte, error) {
 		return data, nil
 	}
 	if raw, err := hex.DecodeString(hash); err == nil && len(raw) == sha256.Size {
-		data, err = os.ReadFile(filepath.Join(s.store, "lfs", "objects", hash[:2], hash[2:4], hash))
+		data, err = os.ReadFile(filepath.Join(s.gitDir, "lfs", "objects", hash[:2], hash[2:4], hash))
 		if sum := sha256.Sum256(data); err == nil && bytes.Equal(sum[:], raw) {
 			return data, nil
 		}
@@ -53,11 +53,11 @@ func (s *source) content(b blob) ([]byte, error) {
 	return nil, errLFS
 }
 
-// lfsPointerBytes bounds the files that stand for one in Git LFS.
+// lfsPointerBytes is the maximum size of a Git LFS pointer file.
 const lfsPointerBytes = 1024
 
-// lfsHash reports whether a file stands for one in Git LFS, and returns the SHA-256 that it states,
-// unchecked.
+// lfsHash reports whether data is a Git LFS pointer file, and returns the SHA-256 in it without validating
+// it.
 func lfsHash(data []byte) (hash string, isPointer bool) {
 	if len(data) > lfsPointerBytes || !bytes.HasPrefix(data, []byte("version https://git-lfs.github.com/spec/")) {
 		return "", false

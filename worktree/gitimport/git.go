@@ -17,30 +17,31 @@ import (
 	"aergo/internal/problem"
 )
 
-// ErrGit says that the program git has failed.
+// ErrGit is returned when the git program fails.
 var ErrGit = problem.New("fromgit.failed", "git failed")
 
-// source is a git repository that is read.
+// source is the git repository being imported.
 type source struct {
-	ctx     context.Context
-	env     []string // of git; nil for that of this process
-	folder  string
-	own     bool   // the folder is a copy that goes at the end
-	prefix  string // of the paths below the folder, if that is not the top of its repository
-	store   string // the folder with git's own files
-	shallow bool
+	ctx         context.Context
+	env         []string // git's environment; nil inherits this process's
+	folder      string
+	isTemporary bool   // folder is a temporary clone, which close removes
+	prefix      string // folder's path within its repository; empty at the top
+	gitDir      string // the common .git directory
+	shallow     bool
 
-	objects  *exec.Cmd // prints the objects that it is asked for
-	requests io.WriteCloser
-	answers  *bufio.Reader
-	fault    bytes.Buffer
+	catFile   *exec.Cmd // git cat-file --batch; started on first use
+	requests  io.WriteCloser
+	responses *bufio.Reader
+	stderr    bytes.Buffer
 }
 
-// open returns the git repository in a folder, or a copy of one that is elsewhere or in a bundle.
+// open opens the git repository in the folder from. If from is not a folder, but a URL or a bundle, open
+// makes a temporary clone.
 func open(ctx context.Context, from string, env []string) (*source, error) {
 	s := &source{ctx: ctx, folder: from}
 	if env != nil {
-		s.env = append(slices.DeleteFunc(slices.Clone(env), misleads), "LC_ALL=C")
+		s.env = append(slices.DeleteFunc(slices.Clone(env), altersGit), "LC_ALL=C")
 	}
 	if info, err := os.Stat(from); err != nil || !info.IsDir() {
 		if err := s.clone(from); err != nil {
@@ -53,10 +54,10 @@ func open(ctx context.Context, from string, env []string) (*source, error) {
 		return nil, err
 	}
 	shallow, rest, _ := strings.Cut(string(out), "\n")
-	s.store, rest, _ = strings.Cut(rest, "\n")
+	s.gitDir, rest, _ = strings.Cut(rest, "\n")
 	s.shallow, s.prefix = shallow == "true", strings.TrimSuffix(rest, "\n")
-	if !filepath.IsAbs(s.store) {
-		s.store = filepath.Join(s.folder, s.store)
+	if !filepath.IsAbs(s.gitDir) {
+		s.gitDir = filepath.Join(s.folder, s.gitDir)
 	}
 	return s, nil
 }
@@ -69,21 +70,21 @@ func (s *source) clone(from string) error {
 	}
 	s.folder = "."
 	_, err = s.run(nil, "clone", "--quiet", "--bare", "--template=", "--", from, folder)
-	if s.folder, s.own = folder, true; err != nil {
+	if s.folder, s.isTemporary = folder, true; err != nil {
 		s.close()
 	}
 	return err
 }
 
-// command returns a command of git whose output does not depend on who runs it. Callers use plumbing, which
-// ignores the settings for people. The others stay in force: they say whom the user trusts, and how a server
-// is reached.
+// command returns a git command whose output does not depend on the user's configuration. Callers use
+// plumbing commands, which ignore display settings. The other settings stay in force, because they say which
+// repositories the user trusts and how to reach a server.
 func (s *source) command(args ...string) *exec.Cmd {
 	before := []string{
 		"-C", s.folder, "-c", "core.useReplaceRefs=true", "-c", "core.warnAmbiguousRefs=false",
 		"-c", "clone.rejectShallow=false", "-c", "init.defaultBranch=main",
 	}
-	if s.own {
+	if s.isTemporary {
 		before = append(before, "--git-dir=.")
 	}
 	cmd := exec.CommandContext(s.ctx, "git", append(before, args...)...)
@@ -91,9 +92,9 @@ func (s *source) command(args ...string) *exec.Cmd {
 	return cmd
 }
 
-// misleads reports whether a variable, NAME=VALUE, may change which repository git reads or what it prints.
-// Hooks and aliases of git run with several such.
-func misleads(variable string) bool {
+// altersGit reports whether an environment variable, given as NAME=VALUE, may change git's output or its
+// choice of repository. Git sets several such variables when it runs a hook or an alias.
+func altersGit(variable string) bool {
 	name, isOfGit := strings.CutPrefix(strings.ToUpper(variable), "GIT_")
 	kept := []string{
 		"CONFIG_", "EXEC_PATH=", "SSH", "SSL_", "HTTP_", "PROXY_", "ASKPASS=",
@@ -102,29 +103,30 @@ func misleads(variable string) bool {
 	return isOfGit && !slices.ContainsFunc(kept, func(k string) bool { return strings.HasPrefix(name, k) })
 }
 
-// run returns what git prints. in may be nil.
+// run runs git with in as its standard input, and returns its standard output. in may be nil.
 func (s *source) run(in io.Reader, args ...string) ([]byte, error) {
 	cmd := s.command(args...)
-	var fault bytes.Buffer
-	cmd.Stdin, cmd.Stderr = in, &fault
+	var stderr bytes.Buffer
+	cmd.Stdin, cmd.Stderr = in, &stderr
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("%w: git %s: %w: %s", ErrGit, args[0], err, causeIn(fault.String()))
+		return nil, fmt.Errorf("%w: git %s: %w: %s", ErrGit, args[0], err, failureLine(stderr.String()))
 	}
 	return out, nil
 }
 
-// object returns the id and the content of what a name of git stands for; an empty id if there is none.
+// object returns the ID and content of the git object with the given name. The ID is empty if there is no
+// such object.
 func (s *source) object(name string) (id string, data []byte, err error) {
-	if s.objects == nil {
-		if err := s.openObjects(); err != nil {
+	if s.catFile == nil {
+		if err := s.startCatFile(); err != nil {
 			return "", nil, err
 		}
 	}
 	if _, err := fmt.Fprintln(s.requests, name); err != nil {
 		return "", nil, s.exitError(err)
 	}
-	line, err := s.answers.ReadString('\n')
+	line, err := s.responses.ReadString('\n')
 	if err != nil {
 		return "", nil, s.exitError(err)
 	}
@@ -136,54 +138,54 @@ func (s *source) object(name string) (id string, data []byte, err error) {
 	if err != nil || size < 0 {
 		return "", nil, hint.With(fmt.Errorf("%w: unexpected output from cat-file: %q", ErrGit, line), hintGitOutput)
 	}
-	data = make([]byte, size+1) // with the line's end
-	if _, err := io.ReadFull(s.answers, data); err != nil {
+	data = make([]byte, size+1) // including the trailing newline
+	if _, err := io.ReadFull(s.responses, data); err != nil {
 		return "", nil, s.exitError(err)
 	}
 	return f[0], data[:size], nil
 }
 
-func (s *source) openObjects() error {
+func (s *source) startCatFile() error {
 	cmd := s.command("cat-file", "--batch")
-	cmd.Stderr = &s.fault
-	ask, err := cmd.StdinPipe()
+	cmd.Stderr = &s.stderr
+	stdin, err := cmd.StdinPipe()
 	if err != nil {
 		return err
 	}
-	told, err := cmd.StdoutPipe()
+	stdout, err := cmd.StdoutPipe()
 	if err != nil {
 		return err
 	}
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("%w: %w", ErrGit, err)
 	}
-	s.objects, s.requests, s.answers = cmd, ask, bufio.NewReaderSize(told, 1<<20)
+	s.catFile, s.requests, s.responses = cmd, stdin, bufio.NewReaderSize(stdout, 1<<20)
 	return nil
 }
 
 // exitError returns the error of a cat-file that has ended early, with its output.
 func (s *source) exitError(err error) error {
-	s.closeObjects()
-	return fmt.Errorf("%w: git cat-file: %w: %s", ErrGit, err, causeIn(s.fault.String()))
+	s.stopCatFile()
+	return fmt.Errorf("%w: git cat-file: %w: %s", ErrGit, err, failureLine(s.stderr.String()))
 }
 
-func (s *source) closeObjects() {
-	if s.objects != nil {
+func (s *source) stopCatFile() {
+	if s.catFile != nil {
 		_ = s.requests.Close()
-		_ = s.objects.Wait() // whatever it says, all has been read that was to be
-		s.objects = nil
+		_ = s.catFile.Wait() // the exit status is irrelevant: reading is finished
+		s.catFile = nil
 	}
 }
 
 func (s *source) close() {
-	s.closeObjects()
-	if s.own {
-		_ = os.RemoveAll(s.folder) // a temporary folder that stays is no harm
+	s.stopCatFile()
+	if s.isTemporary {
+		_ = os.RemoveAll(s.folder) // a leftover temporary folder is harmless
 	}
 }
 
-// causeIn returns the line of git's complaints that says why it has stopped.
-func causeIn(text string) string {
+// failureLine returns the line of git's standard error that says why it failed.
+func failureLine(text string) string {
 	if at := strings.Index(text, "fatal: "); at >= 0 {
 		text = text[at:]
 	}
@@ -191,5 +193,5 @@ func causeIn(text string) string {
 	return line
 }
 
-// hintGitOutput is the advice when git runs, but prints something that does not add up.
+// hintGitOutput is the hint for errors where git runs, but prints inconsistent output.
 const hintGitOutput = "run git fsck in the git repository; if it finds nothing, report this as a bug, with the output of git version"

@@ -10,40 +10,40 @@ import (
 	"aergo/internal/hint"
 )
 
-// commit is a commit of git.
+// commit is a git commit.
 type commit struct {
 	id      string
 	parents []*commit
-	steps   []*step // from each parent; a first commit has one, from nothing
+	diffs   []*parentDiff // one per parent; a root commit has one, against the empty tree
 	author  string
 	date    time.Time
 	message string
-	files   []location // of each data file; commits in which none has changed share the slice
+	files   []location // one per data file; shared between commits in which no data file changed
 }
 
 // blob is a revision of a file. The zero blob stands for no file.
 type blob struct {
 	id   string
-	link bool // a symbolic one
+	link bool // the file is a symbolic link
 }
 
-// change is what a file was in a parent, and is in its child.
+// change holds a file's blob in a parent commit and in its child.
 type change struct{ before, after blob }
 
-// step is how a commit differs from one of its parents.
-type step struct {
-	from, to string            // ids of the commits; from is empty before a first commit
-	changes  map[string]change // by path
-	renamed  map[string]string // the old path of each file that has a new one; nil until somebody asks
+// parentDiff is the difference between a commit and one of its parents.
+type parentDiff struct {
+	from, to string            // commit IDs; from is empty for a root commit
+	changes  map[string]change // keyed by path
+	renamed  map[string]string // maps new paths to old paths; nil until findRenames is called
 }
 
-// commitFields are the parts of a commit that rev-list prints behind its id, between zero bytes.
+// commitFields is the rev-list format for the NUL-separated fields that follow a commit's ID.
 const commitFields = "%x00%P%x00%an%x00%at%x00%B%x00"
 
-// commits returns all commits that the refs lead to, parents first.
-func (s *source) commits(pointers []gitRef) ([]*commit, error) {
+// commits returns all commits reachable from refs, parents first.
+func (s *source) commits(refs []gitRef) ([]*commit, error) {
 	var tips bytes.Buffer
-	for _, p := range pointers {
+	for _, p := range refs {
 		fmt.Fprintln(&tips, p.commit)
 	}
 	out, err := s.run(&tips, "rev-list", "--topo-order", "--reverse", "--encoding=UTF-8", "--format="+commitFields, "--stdin", "--")
@@ -54,7 +54,7 @@ func (s *source) commits(pointers []gitRef) ([]*commit, error) {
 	var all []*commit
 	known := map[string]*commit{}
 	for f := strings.Split(string(out), "\x00"); len(f) > each; f = f[each:] {
-		seconds, _ := strconv.ParseInt(f[3], 10, 64) // git too shows a date that it cannot read as 1970
+		seconds, _ := strconv.ParseInt(f[3], 10, 64) // like git, treat an unreadable date as 1970
 		c := &commit{
 			id:     strings.TrimPrefix(strings.TrimSpace(f[0]), "commit "),
 			author: f[2], date: time.Unix(seconds, 0), message: strings.TrimSpace(f[4]),
@@ -63,56 +63,56 @@ func (s *source) commits(pointers []gitRef) ([]*commit, error) {
 			if known[id] == nil {
 				return nil, hint.With(fmt.Errorf("%w: rev-list printed %.8s without its parent %.8s", ErrGit, c.id, id), hintGitOutput)
 			}
-			c.parents, c.steps = append(c.parents, known[id]), append(c.steps, &step{from: id, to: c.id})
+			c.parents, c.diffs = append(c.parents, known[id]), append(c.diffs, &parentDiff{from: id, to: c.id})
 		}
 		if len(c.parents) == 0 {
-			c.steps = []*step{{to: c.id}}
+			c.diffs = []*parentDiff{{to: c.id}}
 		}
 		all, known[c.id] = append(all, c), c
 	}
 	return all, nil
 }
 
-// compare fills the steps of commits with the changes of the files that matter. It reads no file.
-func (s *source) compare(commits []*commit, matters func(path string) bool) error {
-	var asked bytes.Buffer
-	var steps []*step
+// loadChanges fills in the diffs of commits with the changes to relevant paths. It reads no file contents.
+func (s *source) loadChanges(commits []*commit, isRelevant func(path string) bool) error {
+	var input bytes.Buffer
+	var diffs []*parentDiff
 	for _, c := range commits {
-		for _, st := range c.steps {
-			fmt.Fprintln(&asked, strings.TrimSpace(st.to+" "+st.from))
-			steps = append(steps, st)
+		for _, st := range c.diffs {
+			fmt.Fprintln(&input, strings.TrimSpace(st.to+" "+st.from))
+			diffs = append(diffs, st)
 		}
 	}
-	out, err := s.run(&asked, "diff-tree", "--stdin", "--always", "--root", "-r", "-z", "--raw", "--no-abbrev", "--no-renames")
+	out, err := s.run(&input, "diff-tree", "--stdin", "--always", "--root", "-r", "-z", "--raw", "--no-abbrev", "--no-renames")
 	if err != nil {
 		return err
 	}
-	var at *step
+	var current *parentDiff
 	for rest := string(out); rest != ""; {
 		var head, path string
 		head, rest, _ = strings.Cut(rest, "\x00")
-		if len(steps) > 0 && head == steps[0].to {
-			at, steps = steps[0], steps[1:]
+		if len(diffs) > 0 && head == diffs[0].to {
+			current, diffs = diffs[0], diffs[1:]
 			continue
 		}
-		f := strings.Fields(strings.TrimPrefix(head, ":")) // the modes and ids before and after, and a letter
-		if at == nil || len(f) != 5 {
+		f := strings.Fields(strings.TrimPrefix(head, ":")) // old and new mode, old and new ID, status letter
+		if current == nil || len(f) != 5 {
 			return hint.With(fmt.Errorf("%w: unexpected output from diff-tree: %q", ErrGit, head), hintGitOutput)
 		}
-		if path, rest, _ = strings.Cut(rest, "\x00"); matters(path) {
-			if at.changes == nil {
-				at.changes = map[string]change{}
+		if path, rest, _ = strings.Cut(rest, "\x00"); isRelevant(path) {
+			if current.changes == nil {
+				current.changes = map[string]change{}
 			}
-			at.changes[strings.Clone(path)] = change{blobOf(f[0], f[2]), blobOf(f[1], f[3])}
+			current.changes[strings.Clone(path)] = change{blobOf(f[0], f[2]), blobOf(f[1], f[3])}
 		}
 	}
-	if len(steps) > 0 {
-		return hint.With(fmt.Errorf("%w: diff-tree omitted commit %.8s", ErrGit, steps[0].to), hintGitOutput)
+	if len(diffs) > 0 {
+		return hint.With(fmt.Errorf("%w: diff-tree omitted commit %.8s", ErrGit, diffs[0].to), hintGitOutput)
 	}
 	return nil
 }
 
-// Modes of the entries of git's trees.
+// Modes of git tree entries.
 const (
 	modeNone      = "000000"
 	modeLink      = "120000"
@@ -145,8 +145,9 @@ func (s *source) list(id string) (files []location, submodules []string, err err
 	return files, submodules, nil
 }
 
-// findSimilar returns the old path of each file that git takes for renamed in a step: half of it is the same.
-func (s *source) findSimilar(st *step) (map[string]string, error) {
+// findSimilar maps the new path to the old path of each file that git considers renamed in a diff, at 50%
+// similarity.
+func (s *source) findSimilar(st *parentDiff) (map[string]string, error) {
 	out, err := s.run(nil, "diff-tree", "-r", "-z", "--name-status", "-M50%", "-l10000", "--diff-filter=R", st.from, st.to, "--")
 	if err != nil {
 		return nil, err

@@ -20,18 +20,18 @@ import (
 	"aergo/table"
 )
 
-// importer makes one ledger.
+// importer holds the state of one import.
 type importer struct {
-	ctx    context.Context
-	from   string // the git repository, as it was named
-	git    *source
-	api    repo.API
-	files  []*dataFile
-	done   Result
-	lines  map[string]ref.Name    // branch that each commit becomes a part of
-	blocks map[string]object.Hash // that each commit has become; the root for the empty id
-	at     ref.Name               // branch that is checked out
-	made   map[ref.Name]bool
+	ctx        context.Context
+	from       string // the git repository, as the user named it
+	git        *source
+	api        repo.API
+	files      []*dataFile
+	result     Result
+	branchOf   map[string]ref.Name    // maps a commit ID to the branch on which it is imported
+	blocks     map[string]object.Hash // maps a commit ID to its block, and "" to the root block
+	checkedOut ref.Name               // the ledger's current branch
+	created    map[ref.Name]bool
 }
 
 // Import turns a git repository into the history of an empty ledger.
@@ -50,20 +50,20 @@ func Import(ctx context.Context, api repo.API, req Request) (*Result, error) {
 	defer git.close()
 	im := &importer{
 		ctx: ctx, from: req.Folder, api: api, git: git,
-		done:   Result{Skipped: []Skip{}, LeftOut: []SkippedFile{}, Notes: []string{}, Shallow: git.shallow},
-		blocks: map[string]object.Hash{"": st.Head}, at: st.Branch, made: map[ref.Name]bool{st.Branch: true},
+		result: Result{Skipped: []Skip{}, LeftOut: []SkippedFile{}, Notes: []string{}, Shallow: git.shallow},
+		blocks: map[string]object.Hash{"": st.Head}, checkedOut: st.Branch, created: map[ref.Name]bool{st.Branch: true},
 	}
 
-	pointers, err := im.listRefs(st.Branch)
+	refs, err := im.listRefs(st.Branch)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", req.Folder, err)
 	}
-	commits, err := im.plan(git.resolveSelection(req), pointers)
+	commits, err := im.plan(git.resolveSelection(req), refs)
 	if err != nil {
 		return nil, err
 	}
 
-	if err := im.begin(pointers[0].name); err != nil {
+	if err := im.renameInitialBranch(refs[0].name); err != nil {
 		return nil, err
 	}
 	for i, c := range commits {
@@ -74,59 +74,59 @@ func Import(ctx context.Context, api repo.API, req Request) (*Result, error) {
 			req.Progress(i+1, len(commits))
 		}
 	}
-	if err := im.finish(pointers); err != nil {
+	if err := im.finishRefs(refs); err != nil {
 		return nil, err
 	}
 	im.report(commits)
-	return &im.done, nil
+	return &im.result, nil
 }
 
 // plan returns the commits, parents first, with the locations of the data files. It writes nothing.
-func (im *importer) plan(w selection, pointers []gitRef) ([]*commit, error) {
-	commits, err := im.git.commits(pointers)
+func (im *importer) plan(w selection, refs []gitRef) ([]*commit, error) {
+	commits, err := im.git.commits(refs)
 	if err != nil {
 		return nil, err
 	}
-	at := slices.IndexFunc(commits, func(c *commit) bool { return c.id == pointers[0].commit })
+	at := slices.IndexFunc(commits, func(c *commit) bool { return c.id == refs[0].commit })
 	if at < 0 {
-		return nil, hint.With(fmt.Errorf("%w: rev-list omitted commit %.8s", ErrGit, pointers[0].commit), hintGitOutput)
+		return nil, hint.With(fmt.Errorf("%w: rev-list omitted commit %.8s", ErrGit, refs[0].commit), hintGitOutput)
 	}
-	if err := im.git.compare(commits, w.isRelevant); err != nil {
+	if err := im.git.loadChanges(commits, w.isRelevant); err != nil {
 		return nil, err
 	}
-	if err := im.choose(w, commits, commits[at]); err != nil {
+	if err := im.chooseFiles(w, commits, commits[at]); err != nil {
 		return nil, err
 	}
 	if err := im.git.locateFiles(commits, commits[at]); err != nil {
 		return nil, err
 	}
 	if len(w.files) == 0 {
-		im.leaveOutGone(commits)
+		im.leaveOutDeleted(commits)
 	}
-	im.lines = linesOf(commits, pointers)
+	im.branchOf = assignBranches(commits, refs)
 	return commits, nil
 }
 
-// begin gives the ledger's branch the name of git's main one. Git may have another branch of the old name,
-// which does not begin at the root.
-func (im *importer) begin(main ref.Name) error {
-	first := im.at
+// renameInitialBranch gives the ledger's only branch the name of git's main branch. The old name must be
+// freed, because git may have another branch of that name, which does not begin at the root.
+func (im *importer) renameInitialBranch(main ref.Name) error {
+	first := im.checkedOut
 	if first == main {
 		return nil
 	}
 	if err := im.checkout(main, im.blocks[""]); err != nil {
 		return err
 	}
-	delete(im.made, first)
+	delete(im.created, first)
 	_, err := im.api.DeleteBranch(im.ctx, first, true)
 	return err
 }
 
 // importCommit imports a commit's changes to data files as a merge, a batch, both or nothing.
 func (im *importer) importCommit(c *commit) error {
-	head := im.blocks[c.steps[0].from]
+	head := im.blocks[c.diffs[0].from]
 	var others []object.Hash
-	for _, st := range c.steps[1:] {
+	for _, st := range c.diffs[1:] {
 		if b := im.blocks[st.from]; b != head && b != im.blocks[""] {
 			others = append(others, b)
 		}
@@ -137,7 +137,7 @@ func (im *importer) importCommit(c *commit) error {
 		if len(c.parents) > 0 {
 			before = c.parents[0].files[i].blob
 		}
-		if now.blob != before || len(others) > 0 { // a merge by cell may come to another result than git's
+		if now.blob != before || len(others) > 0 { // merging by cell may give a different result than git did
 			changed = append(changed, i)
 		}
 	}
@@ -145,7 +145,7 @@ func (im *importer) importCommit(c *commit) error {
 		return nil
 	}
 
-	if err := im.checkout(im.lines[c.id], head); err != nil {
+	if err := im.checkout(im.branchOf[c.id], head); err != nil {
 		return err
 	}
 	for _, b := range others {
@@ -159,7 +159,7 @@ func (im *importer) importCommit(c *commit) error {
 	}
 	pending := false
 	for _, i := range changed {
-		some, err := im.update(im.files[i], c.files[i], c.id)
+		some, err := im.updateTable(im.files[i], c.files[i], c.id)
 		if err != nil {
 			return err
 		}
@@ -173,24 +173,25 @@ func (im *importer) importCommit(c *commit) error {
 	return err
 }
 
-// checkout continues a branch, or begins it at a block.
+// checkout switches to a branch, first creating it at the block from if it does not exist.
 func (im *importer) checkout(name ref.Name, from object.Hash) error {
-	if im.made[name] {
-		if im.at == name {
+	if im.created[name] {
+		if im.checkedOut == name {
 			return nil
 		}
-		im.at = name
+		im.checkedOut = name
 		_, err := im.api.Checkout(im.ctx, name)
 		return err
 	}
-	im.made[name], im.at = true, name
+	im.created[name], im.checkedOut = true, name
 	_, err := im.api.CheckoutNew(im.ctx, name, from.String())
 	return err
 }
 
-// update makes a table what its file is in a commit, and reports whether anything is pending.
-func (im *importer) update(f *dataFile, at location, commit string) (pending bool, err error) {
-	if !at.isThere() {
+// updateTable makes a table match its file in a commit, and reports whether that left uncommitted
+// transactions. A revision that cannot be imported is recorded in f and skipped.
+func (im *importer) updateTable(f *dataFile, at location, commit string) (pending bool, err error) {
+	if !at.exists() {
 		n, err := im.clearTable(f.table)
 		return n > 0, err
 	}
@@ -217,14 +218,14 @@ func (im *importer) update(f *dataFile, at location, commit string) (pending boo
 }
 
 // dropColumns drops the columns of a table that its file no longer has.
-func (im *importer) dropColumns(name string, has []format.Column) (bool, error) {
+func (im *importer) dropColumns(name string, fileColumns []format.Column) (bool, error) {
 	schema, err := im.api.Schema(im.ctx, name, "")
 	if err != nil || schema == nil {
 		return false, err
 	}
 	var gone []string
 	for _, c := range schema.Columns {
-		if !slices.ContainsFunc(has, func(h format.Column) bool { return h.Name == c.Name }) {
+		if !slices.ContainsFunc(fileColumns, func(h format.Column) bool { return h.Name == c.Name }) {
 			gone = append(gone, c.Name)
 		}
 	}
@@ -235,7 +236,7 @@ func (im *importer) dropColumns(name string, has []format.Column) (bool, error) 
 	return err == nil, err
 }
 
-// clearTable deletes the rows of a table whose file is gone, and returns their number.
+// clearTable deletes all rows of a table whose file was deleted, and returns their number.
 func (im *importer) clearTable(name string) (int, error) {
 	var all [][]table.Spec
 	err := im.api.Rows(im.ctx, name, "", func(row repo.Row) error {
@@ -253,32 +254,33 @@ func (im *importer) clearTable(name string) (int, error) {
 	return len(all), err
 }
 
-// finish makes the branches and tags that are left, and removes those that only merges needed.
-func (im *importer) finish(pointers []gitRef) error {
-	for _, p := range pointers {
+// finishRefs creates the tags and the remaining branches, and deletes the temporary branches that only merges
+// needed.
+func (im *importer) finishRefs(refs []gitRef) error {
+	for _, p := range refs {
 		var err error
 		head := im.blocks[p.commit].String()
 		if p.tag {
-			im.done.Tags++
+			im.result.Tags++
 			_, err = im.api.CreateTag(im.ctx, p.name, head, "")
-		} else if im.done.Branches++; !im.made[p.name] {
+		} else if im.result.Branches++; !im.created[p.name] {
 			_, err = im.api.CreateBranch(im.ctx, p.name, head)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", p.name, err)
 		}
-		delete(im.made, p.name)
+		delete(im.created, p.name)
 	}
-	if _, err := im.api.Checkout(im.ctx, pointers[0].name); err != nil {
+	if _, err := im.api.Checkout(im.ctx, refs[0].name); err != nil {
 		return err
 	}
-	for _, name := range slices.Sorted(maps.Keys(im.made)) {
+	for _, name := range slices.Sorted(maps.Keys(im.created)) {
 		if _, err := im.api.DeleteBranch(im.ctx, name, true); err != nil {
 			return err
 		}
 	}
 	st, err := im.api.Status(im.ctx)
-	im.done.Branch, im.done.Blocks = string(st.Branch), st.Height
+	im.result.Branch, im.result.Blocks = string(st.Branch), st.Height
 	return err
 }
 
@@ -290,7 +292,7 @@ func truncateMessage(message string) string {
 	return strings.ToValidUTF8(message, "\uFFFD")
 }
 
-// maxAuthorBytes bounds the name of an author.
+// maxAuthorBytes is the maximum length of an author's name.
 const maxAuthorBytes = 100
 
 func authorOf(name string) string {

@@ -6,25 +6,25 @@ import (
 	"strings"
 )
 
-// location is the path and blob of a data file in a commit. Without a blob the file is absent, and the path
-// is where it is expected, if anywhere.
+// location is the path and blob of a data file in a commit. A zero blob means that the file is absent; the
+// path, if set, is then where the file is expected to appear.
 type location struct {
 	path string
 	blob blob
 }
 
-func (p location) isThere() bool { return p.blob.id != "" }
+func (p location) exists() bool { return p.blob.id != "" }
 
-// locateFiles finds the locations of the data files in all commits, starting from the newest. It goes back
-// through that commit's ancestors, and then forward into the branches that leave them. No two data files ever
-// share a location.
+// locateFiles finds the locations of the data files in all commits, starting from the newest commit. It goes
+// back through that commit's ancestors, and then forward into the branches that fork from these ancestors. No
+// two data files ever share a location.
 func (s *source) locateFiles(commits []*commit, newest *commit) error {
 	for _, c := range slices.Backward(commits) {
 		if c.files == nil {
 			continue
 		}
 		for i, parent := range c.parents {
-			before, err := s.crossStep(c.files, c.steps[i], true)
+			before, err := s.followDiff(c.files, c.diffs[i], true)
 			if err != nil {
 				return err
 			}
@@ -36,14 +36,14 @@ func (s *source) locateFiles(commits []*commit, newest *commit) error {
 		expected[i].path = p.path
 	}
 	for _, c := range commits {
-		for i, st := range c.steps {
+		for i, st := range c.diffs {
 			before := expected
 			if len(c.parents) > 0 {
 				before = c.parents[i].files
 			} else if c.files != nil {
 				break
 			}
-			after, err := s.crossStep(before, st, false)
+			after, err := s.followDiff(before, st, false)
 			if err != nil {
 				return err
 			}
@@ -53,9 +53,9 @@ func (s *source) locateFiles(commits []*commit, newest *commit) error {
 	return nil
 }
 
-// crossStep returns the locations of files at the other end of a step: in the parent if back is set, else in
-// the child.
-func (s *source) crossStep(files []location, st *step, back bool) ([]location, error) {
+// followDiff returns the locations of files on the other side of a diff: in the parent if back is set,
+// otherwise in the child.
+func (s *source) followDiff(files []location, st *parentDiff, back bool) ([]location, error) {
 	if len(st.changes) == 0 {
 		return files, nil
 	}
@@ -65,9 +65,9 @@ func (s *source) crossStep(files []location, st *step, back bool) ([]location, e
 	moved := map[string]bool{}
 	for i, p := range files {
 		if _, changed := st.changes[p.path]; !changed || near(p.path) != p.blob {
-			continue // it stays as it is, or another file is where it is expected
+			continue // the file is unchanged, or a different file has its path
 		}
-		if out[i].blob = far(p.path); out[i].isThere() || !p.isThere() {
+		if out[i].blob = far(p.path); out[i].exists() || !p.exists() {
 			continue
 		}
 		if err := s.findRenames(st); err != nil {
@@ -78,7 +78,7 @@ func (s *source) crossStep(files []location, st *step, back bool) ([]location, e
 		}
 	}
 	for i, p := range files {
-		if moved[p.path] { // another file had this name, or gets it
+		if moved[p.path] { // a renamed file has this path on the other side
 			out[i] = location{}
 		}
 	}
@@ -95,14 +95,15 @@ func (c change) side(before bool) blob {
 	return c.after
 }
 
-// mergeLocations returns the known locations of a commit, completed from more for the files not found yet.
+// mergeLocations returns a commit's known locations. For files that are absent there, it takes the locations
+// from the parameter more.
 func mergeLocations(known, more []location) []location {
 	if known == nil {
 		return more
 	}
 	out := known
 	for i, p := range more {
-		if known[i].isThere() || !p.isThere() || slices.Contains(out, p) {
+		if known[i].exists() || !p.exists() || slices.Contains(out, p) {
 			continue
 		}
 		out = slices.Clone(out)
@@ -111,8 +112,9 @@ func mergeLocations(known, more []location) []location {
 	return out
 }
 
-// otherName returns the old path of a renamed file if back is set, else the new one; empty if there is none.
-func (st *step) otherName(path string, back bool) string {
+// otherName returns the old path of a renamed file if back is set, and its new path otherwise. It returns ""
+// if the file was not renamed.
+func (st *parentDiff) otherName(path string, back bool) string {
 	if back {
 		return st.renamed[path]
 	}
@@ -124,14 +126,14 @@ func (st *step) otherName(path string, back bool) string {
 	return ""
 }
 
-// findRenames fills in which files a step has renamed: those that git finds, and those that have kept their
-// name and changed their folder or format, however little of their bytes is left.
-func (s *source) findRenames(st *step) (err error) {
+// findRenames fills in st.renamed. Besides the renames that git detects, it includes files that kept their
+// base name but changed their folder or extension, however much their content changed.
+func (s *source) findRenames(st *parentDiff) (err error) {
 	if st.renamed != nil {
 		return nil
 	}
 	st.renamed = map[string]string{}
-	gone, added := map[string][]string{}, map[string][]string{} // by the name without folder and ending
+	gone, added := map[string][]string{}, map[string][]string{} // keyed by lower-case stem
 	for p, c := range st.changes {
 		if name := strings.ToLower(stemOf(p)); c.after.id == "" {
 			gone[name] = append(gone[name], p)
@@ -153,5 +155,5 @@ func (s *source) findRenames(st *step) (err error) {
 	return nil
 }
 
-// stemOf returns the name of a file without its folder and its ending.
+// stemOf returns the name of a file without its folder and extension.
 func stemOf(file string) string { return strings.TrimSuffix(path.Base(file), path.Ext(file)) }

@@ -21,16 +21,17 @@ import (
 	"aergo/worktree/gitimport"
 )
 
-// file is one of the files of a random history. Its rows say which, so that no two look alike.
+// file is one file of a random history. Its rows identify it, so that no two files look alike to rename
+// detection.
 type file struct {
-	path    string // empty while it is not there
+	path    string // empty if the file is deleted
 	edition int
 }
 
 const fileCount = 3
 
-// TestLongRenames has git make random histories in which files are edited, renamed, deleted and merged, and
-// get names that others have had. At each commit each table has to be its own file.
+// TestLongRenames imports random git histories in which files are edited, renamed, deleted and merged, and
+// take names that other files have had. At every commit, each table must hold the rows of its own file.
 func TestLongRenames(t *testing.T) {
 	random.Each(t, 20, func(t *testing.T, seed uint64) {
 		script, commits := history(rand.New(rand.NewPCG(seed, 0)), 25)
@@ -63,7 +64,8 @@ func TestLongRenames(t *testing.T) {
 	})
 }
 
-// history returns what git fast-import makes a history of, with a tag at each commit, and the files of each.
+// history returns a git fast-import script for a random history with a tag at each commit, and the files of
+// each commit.
 func history(rng *rand.Rand, length int) (string, [][fileCount]file) {
 	var script strings.Builder
 	var commits [][fileCount]file
@@ -105,8 +107,9 @@ func history(rng *rand.Rand, length int) (string, [][fileCount]file) {
 	return script.String(), commits
 }
 
-// sameNames says whether no path means one file in a merge and another in its second parent, and all have the
-// same files. Git would call the first an edit, and nobody could tell the second from a new file.
+// sameNames reports whether a merge is unambiguous: no path names different files in the merge and in its
+// second parent, and the merge and both parents have the same set of files. Otherwise git would take a reused
+// path for an edit, and a restored file would be indistinguishable from a new file.
 func sameNames(merge, second, first [fileCount]file) bool {
 	for i, f := range merge {
 		at := slices.IndexFunc(second[:], func(o file) bool { return o.path == f.path })
@@ -117,7 +120,8 @@ func sameNames(merge, second, first [fileCount]file) bool {
 	return true
 }
 
-// firstRow returns the file and the edition that a table has at a revision; nothing if it has no rows.
+// firstRow returns the file number and the edition in a table's first row at a revision, or "" if the row or
+// the table does not exist.
 func firstRow(t *testing.T, r repo.API, name, at string) string {
 	t.Helper()
 	row, err := r.Get(t.Context(), name, "0", at)

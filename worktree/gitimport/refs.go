@@ -10,15 +10,15 @@ import (
 	"aergo/repo/ref"
 )
 
-// gitRef is a branch or a tag of git.
+// gitRef is a git branch or tag.
 type gitRef struct {
-	name   ref.Name // that it has here
+	name   ref.Name // the ref's name in the ledger
 	tag    bool
 	commit string
 }
 
-// listRefs returns the branches and tags, the branch that is to be checked out first. Where git has commits
-// and no branch, that one has the name given.
+// listRefs returns git's branches and tags, starting with the branch to check out. If git has commits but no
+// branch, listRefs adds a branch named fallback.
 func (im *importer) listRefs(fallback ref.Name) ([]gitRef, error) {
 	out, err := im.git.run(nil, "for-each-ref", "--format=%(objectname) %(refname) %(HEAD) %(symref)",
 		"refs/heads", "refs/remotes", "refs/tags")
@@ -47,7 +47,7 @@ func (im *importer) listRefs(fallback ref.Name) ([]gitRef, error) {
 			im.note("skipped %s: it does not point to a commit", full)
 			continue
 		}
-		if p.name = nameOf(name, p.tag, taken); string(p.name) != name {
+		if p.name = uniqueRefName(name, p.tag, taken); string(p.name) != name {
 			im.note("imported %s as %s", full, p.name)
 		}
 		if strings.HasPrefix(rest, "*") {
@@ -62,13 +62,13 @@ func (im *importer) listRefs(fallback ref.Name) ([]gitRef, error) {
 	switch hasBranch := len(all) > 0 && !all[0].tag; {
 	case hasBranch:
 	case head != "":
-		all = slices.Insert(all, 0, gitRef{name: nameOf(string(fallback), false, taken), commit: head})
+		all = slices.Insert(all, 0, gitRef{name: uniqueRefName(string(fallback), false, taken), commit: head})
 	case len(remote) > 0:
 		return nil, hint.With(
 			fmt.Errorf("%w: it has only remote branches; run git checkout %s to create a local one", ErrNoData, remote[0]),
 			"run that command in the git repository, then run aergo import-git again")
 	case len(all) > 0:
-		all = slices.Insert(all, 0, gitRef{name: nameOf(string(fallback), false, taken), commit: all[len(all)-1].commit})
+		all = slices.Insert(all, 0, gitRef{name: uniqueRefName(string(fallback), false, taken), commit: all[len(all)-1].commit})
 	default:
 		return nil, hint.With(fmt.Errorf("%w: it has no commits", ErrNoData), "commit the data files in git first")
 	}
@@ -81,8 +81,8 @@ func (im *importer) listRefs(fallback ref.Name) ([]gitRef, error) {
 	return all, nil
 }
 
-// mainFirst moves the branch that is checked out to the front; without one, a branch at HEAD or of a usual
-// name.
+// mainFirst moves the main branch to the front: the checked-out branch, or failing that a branch at HEAD, or
+// a branch named main or master.
 func mainFirst(all []gitRef, checkedOut ref.Name, head string) []gitRef {
 	for _, is := range []func(p gitRef) bool{
 		func(p gitRef) bool { return p.name == checkedOut },
@@ -105,8 +105,8 @@ func listFirst(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// nameOf returns a valid name for a branch or tag of git that is not taken yet.
-func nameOf(name string, tag bool, taken map[ref.Name]bool) ref.Name {
+// uniqueRefName converts the name of a git branch or tag to a valid ref name that is not in taken.
+func uniqueRefName(name string, tag bool, taken map[ref.Name]bool) ref.Name {
 	kind := "branch"
 	if tag {
 		kind = "tag"
@@ -126,30 +126,30 @@ func nameOf(name string, tag bool, taken map[ref.Name]bool) ref.Name {
 	return next
 }
 
-// linesOf gives each commit the branch whose first parents it is among; a commit is on one branch only. Those
-// that no branch of git leads to by first parents get branches of their own.
-func linesOf(commits []*commit, pointers []gitRef) map[string]ref.Name {
+// assignBranches maps each commit ID to one branch: the first in refs whose first-parent chain contains the
+// commit. Commits on no such chain get temporary branches named merged-N.
+func assignBranches(commits []*commit, refs []gitRef) map[string]ref.Name {
 	parent := map[string]string{}
 	for _, c := range commits {
-		parent[c.id] = c.steps[0].from
+		parent[c.id] = c.diffs[0].from
 	}
-	lines, taken := map[string]ref.Name{}, map[ref.Name]bool{}
+	branchOf, taken := map[string]ref.Name{}, map[ref.Name]bool{}
 	follow := func(id string, name ref.Name) {
-		for ; id != "" && lines[id] == ""; id = parent[id] {
-			lines[id] = name
+		for ; id != "" && branchOf[id] == ""; id = parent[id] {
+			branchOf[id] = name
 		}
 	}
-	for _, p := range pointers {
+	for _, p := range refs {
 		if taken[p.name] = true; !p.tag {
 			follow(p.commit, p.name)
 		}
 	}
 	for i, c := range slices.Backward(commits) {
-		if lines[c.id] == "" {
-			name := nameOf(fmt.Sprint("merged-", i+1), false, taken)
+		if branchOf[c.id] == "" {
+			name := uniqueRefName(fmt.Sprint("merged-", i+1), false, taken)
 			taken[name] = true
 			follow(c.id, name)
 		}
 	}
-	return lines
+	return branchOf
 }

@@ -8,19 +8,20 @@ import (
 )
 
 var (
-	// ErrNotEmpty says that a ledger has work of its own already.
+	// ErrNotEmpty is returned when the ledger already has commits or uncommitted transactions.
 	ErrNotEmpty = problem.New("fromgit.not-empty", "the repository is not empty")
-	// ErrNoData says that a git repository has no file that can be a table.
+	// ErrNoData is returned when the git repository has no file that can be imported as a table.
 	ErrNoData = problem.New("fromgit.no-data", "no data files were found")
 )
 
-// Request says what of a git repository becomes a ledger.
+// Request selects the git repository and the files to import.
 type Request struct {
-	Folder string   // of the git repository; or a bundle, or what git clone takes else
-	Files  []string // paths of the data files; none for all that the newest commit has
+	Folder string   // the git repository: a folder, a bundle, or any source of git clone
+	Files  []string // paths of the data files; empty means all in the newest commit
 	Keys   map[string][]string
-	// Environment holds the user's variables, as NAME=VALUE. Those that would change what git reads or prints
-	// are removed. If it is nil, git inherits the process's environment unchanged.
+	// Environment holds the user's environment variables, as NAME=VALUE. Variables that would affect git's
+	// choice of repository or its output are removed. If Environment is nil, git inherits the process's
+	// environment unchanged.
 	Environment []string
 	// Progress is called after each commit, if it is not nil.
 	Progress func(done, total int)
@@ -28,39 +29,39 @@ type Request struct {
 
 // Result describes the outcome of an import.
 type Result struct {
-	Commits  int           `json:"commits"` // of git
-	Blocks   uint64        `json:"blocks"`  // on the branch that is checked out
+	Commits  int           `json:"commits"` // number of git commits
+	Blocks   uint64        `json:"blocks"`  // height of the checked-out branch
 	Branches int           `json:"branches"`
 	Tags     int           `json:"tags"`
 	Tables   []string      `json:"tables"`
 	Branch   string        `json:"branch"`
 	Skipped  []Skip        `json:"skipped"`
-	Keys     []Key         `json:"keys"` // in the order of the tables
+	Keys     []Key         `json:"keys"` // parallel to Tables
 	LeftOut  []SkippedFile `json:"left_out"`
 	Renamed  []RenamedFile `json:"renamed"`
 	Shallow  bool          `json:"shallow"` // git lacks the oldest commits
-	Notes    []string      `json:"notes"`   // for people: about branches, tags and keys that were not taken as they are
+	Notes    []string      `json:"notes"`   // messages about refs and keys that were skipped or renamed
 }
 
-// Key says which columns name the rows of a table.
+// Key lists the key columns of an imported table.
 type Key struct {
 	File    string   `json:"file"`
 	Table   string   `json:"table"`
 	Columns []string `json:"key"`
-	Found   bool     `json:"key_found"` // nobody has stated it
+	Found   bool     `json:"key_found"` // the key was detected, not given in the request
 }
 
 // SkippedFile is a file that did not become a table.
 type SkippedFile struct {
 	File     string `json:"file"`
 	Reason   string `json:"reason"`
-	NeedsKey bool   `json:"needs_key,omitempty"` // it can be read, and no column was found to be its key
+	NeedsKey bool   `json:"needs_key,omitempty"` // the file is readable, but no key column was found
 }
 
-// RenamedFile has the other paths of a file, by which its history was followed.
+// RenamedFile lists the other paths under which a file appears in the history.
 type RenamedFile struct {
 	File string   `json:"file"`
-	Was  []string `json:"was"` // the oldest first
+	Was  []string `json:"was"` // other paths, oldest first
 }
 
 // Skip says how many revisions of a file could not be read as a table, and why the first could not.
@@ -69,20 +70,20 @@ type Skip struct {
 	Revisions int    `json:"revisions"`
 	Commit    string `json:"commit"`
 	Reason    string `json:"reason"`
-	Newest    bool   `json:"newest,omitempty"` // is one of them, so that the table is behind its file
+	Newest    bool   `json:"newest,omitempty"` // the newest revision was skipped, so the table is out of date
 }
 
 func (im *importer) note(format string, args ...any) {
-	im.done.Notes = append(im.done.Notes, fmt.Sprintf(format, args...))
+	im.result.Notes = append(im.result.Notes, fmt.Sprintf(format, args...))
 }
 
 func (im *importer) leaveOut(file, reason string) {
-	im.done.LeftOut = append(im.done.LeftOut, SkippedFile{File: file, Reason: reason})
+	im.result.LeftOut = append(im.result.LeftOut, SkippedFile{File: file, Reason: reason})
 }
 
-// report notes what has become of each data file.
+// report records the outcome for each data file in the result.
 func (im *importer) report(commits []*commit) {
-	out := &im.done
+	out := &im.result
 	out.Commits, out.Tables, out.Keys, out.Renamed = len(commits), []string{}, []Key{}, []RenamedFile{}
 	for i, f := range im.files {
 		if f.skip != nil {
@@ -97,7 +98,7 @@ func (im *importer) report(commits []*commit) {
 		out.Keys = append(out.Keys, Key{f.path, f.table, f.key, f.keyFound})
 		var was []string
 		for _, c := range commits {
-			if p := c.files[i]; p.isThere() && p.path != f.path && !slices.Contains(was, p.path) {
+			if p := c.files[i]; p.exists() && p.path != f.path && !slices.Contains(was, p.path) {
 				was = append(was, p.path)
 			}
 		}

@@ -12,8 +12,8 @@ import (
 	"testing"
 )
 
-// Main is a TestMain, after which calls reach serve as they reach the machine for users: in a process of its
-// own.
+// Main is a TestMain that puts the test binary on PATH as aergo-evm. EVM calls then run serve in a child
+// process, as they do in production.
 func Main(m *testing.M, serve func(in io.Reader, out io.Writer) error) {
 	if len(os.Args) == 2 && os.Args[1] == "serve" {
 		runtime.GOMAXPROCS(1)

@@ -38,20 +38,20 @@ var (
 	benchRuns = flag.Int("runs", 3, "how often BenchmarkTransfers validates the block")
 )
 
-// BenchmarkTransfers validates a block in which strangers each pay OpenZeppelin's ERC-20 to a new account,
-// and has go-ethereum validate a block of the same signed transactions. Both recover the senders, execute,
-// and compute the root of the state and that of the receipts, in memory. Since the machine is another
-// process, taskset says how many processors there are.
+// BenchmarkTransfers validates a block in which unrelated accounts each send OpenZeppelin's ERC-20 token to a
+// new account, and has go-ethereum validate a block of the same signed transactions. Both recover the
+// senders, execute, and compute the roots of the state and of the receipts, in memory. The EVM runs in
+// another process, so use taskset to limit the number of processors.
 func BenchmarkTransfers(b *testing.B) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	c, ann := newChain(b), walletOf("ann")
-	creation := c.signed(ann, 0, "", compiled(b, "Coin"))
+	creation := c.signed(ann, 0, "", compileContract(b, "Coin"))
 	coin := c.send(creation).created
 	gifts, payments := [][]byte{creation}, [][]byte{}
 	for i := range *transfers {
 		stranger, payee := walletOf(fmt.Sprint("stranger", i)), common.BigToAddress(big.NewInt(int64(1e9+i)))
-		gifts = append(gifts, c.signed(ann, uint64(i+1), coin, input(b, transfer, stranger, 10)))
-		payments = append(payments, c.signed(stranger, 0, coin, input(b, transfer, payee, 3)))
+		gifts = append(gifts, c.signed(ann, uint64(i+1), coin, callData(b, transfer, stranger, 10)))
+		payments = append(payments, c.signed(stranger, 0, coin, callData(b, transfer, payee, 3)))
 	}
 
 	ours, theirs := c.validator(gifts[1:], payments), gethValidator(b, c.id, gifts, payments)
@@ -74,7 +74,8 @@ func BenchmarkTransfers(b *testing.B) {
 	b.ReportMetric(cheapest[0].Seconds()/cheapest[1].Seconds(), "cpu-times")
 }
 
-// measure returns how long some work takes by the clock and in processor time, with that of the machines.
+// measure returns the wall-clock time and the processor time of work, including the time of the EVM
+// processes.
 func measure(b *testing.B, work func()) (clock, processor time.Duration) {
 	runtime.GC()
 	before, start := processorTime(b), time.Now()
@@ -82,7 +83,8 @@ func measure(b *testing.B, work func()) (clock, processor time.Duration) {
 	return time.Since(start), processorTime(b) - before
 }
 
-// processorTime returns what this process and its children have used, the running ones included.
+// processorTime returns the processor time of this process and of its children, including children that are
+// still running.
 func processorTime(b *testing.B) (sum time.Duration) {
 	all, err := filepath.Glob("/proc/[0-9]*")
 	must.Do(b, err)
@@ -90,7 +92,7 @@ func processorTime(b *testing.B) (sum time.Duration) {
 	for _, path := range all {
 		line, _ := os.ReadFile(path + "/stat") // the process may have ended
 		id, _, _ := strings.Cut(string(line), " ")
-		fields := strings.Fields(string(line[bytes.LastIndexByte(line, ')')+1:])) // from the third one on: see proc(5)
+		fields := strings.Fields(string(line[bytes.LastIndexByte(line, ')')+1:])) // starts with field 3; see proc(5)
 		if len(line) == 0 || id != self && fields[1] != self {
 			continue
 		}
@@ -102,7 +104,8 @@ func processorTime(b *testing.B) (sum time.Duration) {
 	return sum
 }
 
-// validator makes a block of each series of transactions, and returns what validates the last one.
+// validator commits a block for each series of transactions, and returns a function that validates the last
+// block.
 func (c *chain) validator(series ...[][]byte) func() {
 	for _, signed := range series {
 		var calls []table.Call
@@ -111,7 +114,7 @@ func (c *chain) validator(series ...[][]byte) func() {
 		}
 		c.commitAll(calls)
 	}
-	c.finds(fmt.Sprint(*transfers*2+1), "SELECT sum(status) FROM evm_transactions")
+	c.wantRows(fmt.Sprint(*transfers*2+1), "SELECT sum(status) FROM evm_transactions")
 	block, err := c.Resolve(c.t.Context(), "HEAD")
 	must.Do(c.t, err)
 
@@ -128,8 +131,8 @@ func (c *chain) validator(series ...[][]byte) func() {
 	}
 }
 
-// gethValidator does the same with go-ethereum. Its senders have ether, since it takes the fees that they
-// offer.
+// gethValidator is like chain.validator, but uses go-ethereum. Its senders are funded, because go-ethereum
+// charges the fees that they offer.
 func gethValidator(b *testing.B, id *big.Int, series ...[][]byte) func() {
 	config, engine := *params.MergedTestChainConfig, beacon.New(ethash.NewFaker())
 	config.ChainID, config.OsakaTime = id, nil
@@ -156,7 +159,7 @@ func gethValidator(b *testing.B, id *big.Int, series ...[][]byte) func() {
 	must.Do(b, err)
 
 	return func() {
-		var block types.Block // anew, so that it knows no sender
+		var block types.Block // decoded again, so no sender is cached
 		must.Do(b, rlp.DecodeBytes(encoded, &block))
 		core.SenderCacher().RecoverFromBlocks(types.MakeSigner(&config, block.Number(), block.Time()), []*types.Block{&block})
 		state, err := chain.State()

@@ -11,33 +11,35 @@ import (
 	"aergo/contract/evm/ipc"
 )
 
-// Contracts of other languages are reached through two accounts. A precompiled contract learns neither who
-// calls it, nor with how much gas, nor whether it may change anything. So Solidity calls the bridge, whose
-// code finds that out and calls the gate, which is precompiled and opens to nobody else.
+// Solidity reaches contracts in other languages through two accounts, the bridge and the gate. The gate is a
+// precompiled contract, and so cannot learn its caller, its gas, or whether the call is static. Solidity
+// therefore calls the bridge, whose EVM code determines these three things and calls the gate. The gate
+// refuses every caller but the bridge.
 var (
 	bridgeAddress = common.Address{18: 0xae, 19: 0x60}
 	gateAddress   = common.Address{18: 0xae, 19: 0x61}
 )
 
-// Gas of the gate, besides that of the called contract.
+// Gas that the gate charges in addition to the gas of the called contract.
 const (
 	gateGas    = 5000
-	entryGas   = 200  // for each account, slot and log that the job holds, all of which are handed over or read again
-	passingGas = 3000 // at most, between the bridge's GAS and the gate
+	entryGas   = 200  // per account, slot and log of the job, which must all be sent to the host or read again
+	passingGas = 3000 // upper bound on the gas used between the bridge's GAS and the gate
 )
 
-// bridgeCode returns the code of the bridge. It passes its input to the gate, behind its gas and its caller,
-// and returns or reverts as the gate does. It takes no ether, and in a static call it only reads.
+// bridgeCode returns the code of the bridge. The code calls the gate with its remaining gas, its caller and
+// its input, and returns or reverts as the gate does. It accepts no ether, and in a static call it only
+// reads.
 func bridgeCode() []byte {
 	p := program.New()
-	unless := func(ops ...vm.OpCode) { // skips them if the top of the stack is not zero
+	unless := func(ops ...vm.OpCode) { // skips ops if the top of the stack is not zero
 		p.Op(vm.PUSH1).Append([]byte{byte(p.Size() + 2 + len(ops))}).Op(vm.JUMPI).Op(ops...).Op(vm.JUMPDEST)
 	}
 
 	p.Op(vm.CALLVALUE, vm.ISZERO)
 	unless(vm.PUSH0, vm.PUSH0, vm.REVERT)
 	p.Op(vm.PUSH0, vm.CALLDATALOAD).Push(224).Op(vm.SHR).Push([]byte(ipc.ReadSelector)).Op(vm.EQ)
-	unless(vm.PUSH0, vm.PUSH0, vm.TSTORE) // which changes nothing, and fails in a static call
+	unless(vm.PUSH0, vm.PUSH0, vm.TSTORE) // a no-op, except that it fails in a static call
 
 	p.Op(vm.CALLDATASIZE, vm.PUSH0).Push(64).Op(vm.CALLDATACOPY)
 	p.Op(vm.CALLER).Push(32).Op(vm.MSTORE)
@@ -51,31 +53,31 @@ func bridgeCode() []byte {
 
 // hostPrecompile is the precompiled contract that calls the host. It implements vm.PrecompiledContract.
 type hostPrecompile struct {
-	state    *state
-	isOpen   bool // the bridge has just called it
-	returned ipc.CallResult
+	state        *state
+	isFromBridge bool // the current call comes from the bridge
+	returned     ipc.CallResult
 }
 
 func (*hostPrecompile) Name() string { return "AERGO" }
 
-// RequiredGas makes the call, since its cost is not known beforehand. If it is too much, the interpreter
-// takes it back.
+// RequiredGas makes the call to the host, since its cost is not known beforehand. If the cost exceeds the
+// available gas, the interpreter reverts the call.
 func (p *hostPrecompile) RequiredGas(input []byte) uint64 {
-	if !p.isOpen {
+	if !p.isFromBridge {
 		p.returned = ipc.CallResult{Failure: ipc.Reverted}
 		return 0
 	}
-	p.isOpen = false
+	p.isFromBridge = false
 
 	s := p.state
-	own := gateGas + entryGas*uint64(len(s.accounts.order)+len(s.slots.order)+len(s.logs)+len(s.transient))
+	overhead := gateGas + entryGas*uint64(len(s.accounts.order)+len(s.slots.order)+len(s.logs)+len(s.transient))
 	gas := new(uint256.Int).SetBytes32(input).Uint64()
-	if gas -= gas / 64; gas <= own+passingGas {
+	if gas -= gas / 64; gas <= overhead+passingGas {
 		return math.MaxUint64
 	}
 
-	p.returned = s.callHost(&ipc.Outcall{Caller: common.BytesToAddress(input[32:64]), Input: input[64:], Gas: gas - own - passingGas})
-	return own + p.returned.Gas
+	p.returned = s.callHost(&ipc.Outcall{Caller: common.BytesToAddress(input[32:64]), Input: input[64:], Gas: gas - overhead - passingGas})
+	return overhead + p.returned.Gas
 }
 
 func (p *hostPrecompile) Run([]byte) ([]byte, error) {
@@ -85,8 +87,8 @@ func (p *hostPrecompile) Run([]byte) ([]byte, error) {
 	return p.returned.Output, nil
 }
 
-// callHost hands the host what the job has done so far, and has it make a call. That may change any account,
-// so the job goes on as if it had read none.
+// callHost sends the job's changes so far to the host, and has the host make a call. The call may change any
+// account, so the job then discards its cached accounts and slots.
 func (s *state) callHost(c *ipc.Outcall) ipc.CallResult {
 	c.Changes = s.changes(false)
 	for p, value := range s.transient {

@@ -18,7 +18,7 @@ import (
 
 const bridge = "0x000000000000000000000000000000000000ae60"
 
-// notes is the side in AERGOSQL. Most of its functions take the address of a Probe.
+// notes is the AERGOSQL contract of these tests. Most of its functions take the address of a Probe.
 const notes = `CREATE TABLE notes (id INTEGER PRIMARY KEY, who TEXT, seen INTEGER CHECK (seen <> 13)) CLOSED;
 
 CREATE REENTRANT FUNCTION note(seen INTEGER) RETURNS INTEGER AS
@@ -63,21 +63,21 @@ END;`
 
 type probe struct {
 	*chain
-	address string
-	itself  hexutil.Bytes // as the argument of a function of notes
+	address        string
+	encodedAddress hexutil.Bytes // address, ABI-encoded as an argument for notes
 }
 
 func newProbe(t *testing.T) probe {
 	c := newChain(t)
 	c.set("notes", notes)
 	address := c.do("aergo.evm.deploy", probeCode(t, 0), nil, nil)
-	return probe{c, address, input(t, "(address)", address)}
+	return probe{c, address, callData(t, "(address)", address)}
 }
 
-func (p probe) has(count, notes string) {
+func (p probe) wantState(count, notes string) {
 	p.t.Helper()
-	p.answers(count, "aergo.evm.read", p.address, "count()(uint256)", nil)
-	p.finds(notes, "SELECT seen FROM notes")
+	p.wantResult(count, "aergo.evm.read", p.address, "count()(uint256)", nil)
+	p.wantRows(notes, "SELECT seen FROM notes")
 }
 
 func word(n int) hexutil.Bytes { return hexutil.MustDecode(fmt.Sprintf("0x%064x", n)) }
@@ -85,10 +85,11 @@ func word(n int) hexutil.Bytes { return hexutil.MustDecode(fmt.Sprintf("0x%064x"
 func TestLanguagesCallEachOtherAndBack(t *testing.T) {
 	p, ann := newProbe(t), walletOf("ann")
 
-	// Solidity counts 1, AERGOSQL has it count 2 and notes that, and Solidity counts 3.
-	sent := p.send(p.signed(ann, 0, p.address, input(t, "around(string,bytes)", "notes.back(address)(uint256)", p.itself)))
-	p.has("3", "2")
-	p.finds("evm:"+p.address, "SELECT who FROM notes")
+	// Solidity counts to 1 and calls AERGOSQL, which makes Solidity count to 2 and notes that value. Solidity
+	// then counts to 3.
+	sent := p.send(p.signed(ann, 0, p.address, callData(t, "around(string,bytes)", "notes.back(address)(uint256)", p.encodedAddress)))
+	p.wantState("3", "2")
+	p.wantRows("evm:"+p.address, "SELECT who FROM notes")
 	var counted []byte
 	for _, e := range sent.called.Events {
 		if e.Name == evm.LogEvent {
@@ -99,9 +100,9 @@ func TestLanguagesCallEachOtherAndBack(t *testing.T) {
 		t.Errorf("the logs count %v", counted)
 	}
 
-	p.answers("2", "aergo.evm.read", p.address, "ask(string,bytes)(uint256)", list{"notes.note(uint8)(uint256)", word(5)})
-	p.answers("2", "aergo.evm.call", p.address, "ask(string,bytes)(uint256)", list{"notes.note(uint8)(uint256)", word(5)})
-	p.has("3", "2")
+	p.wantResult("2", "aergo.evm.read", p.address, "ask(string,bytes)(uint256)", list{"notes.note(uint8)(uint256)", word(5)})
+	p.wantResult("2", "aergo.evm.call", p.address, "ask(string,bytes)(uint256)", list{"notes.note(uint8)(uint256)", word(5)})
+	p.wantState("3", "2")
 	repotest.Sound(t, p)
 }
 
@@ -110,20 +111,20 @@ func TestAFailureUndoesAllOrWhatIsCaught(t *testing.T) {
 	const back, refuse = "notes.back(address)", "notes.refuse(address)"
 
 	for nonce, inner := range [][2]string{{"around", refuse}, {"regret", back}} {
-		sent := p.send(p.signed(ann, uint64(nonce), p.address, input(t, inner[0]+"(string,bytes)", inner[1], p.itself)))
+		sent := p.send(p.signed(ann, uint64(nonce), p.address, callData(t, inner[0]+"(string,bytes)", inner[1], p.encodedAddress)))
 		if sent.status != "0" || len(sent.called.Events) != 1 {
 			t.Errorf("receipt %+v", sent)
 		}
 	}
-	p.refuses("execution reverted: no way", "aergo.evm.call", p.address, "around(string,bytes)", list{refuse, p.itself})
-	p.has("0", "")
+	p.wantRefusal("execution reverted: no way", "aergo.evm.call", p.address, "around(string,bytes)", list{refuse, p.encodedAddress})
+	p.wantState("0", "")
 
-	p.answers("no way", "aergo.evm.call", p.address, "catchRefusal(string,bytes)(string)", list{refuse, p.itself})
-	p.has("2", "")
-	p.answers("regret", "aergo.evm.call", p.address, "catchRegret(string,bytes)(string)", list{back, p.itself})
-	p.has("4", "")
-	p.answers("execution reverted: regret", "notes.attempt", p.address, back, []byte(p.itself))
-	p.has("4", "0")
+	p.wantResult("no way", "aergo.evm.call", p.address, "catchRefusal(string,bytes)(string)", list{refuse, p.encodedAddress})
+	p.wantState("2", "")
+	p.wantResult("regret", "aergo.evm.call", p.address, "catchRegret(string,bytes)(string)", list{back, p.encodedAddress})
+	p.wantState("4", "")
+	p.wantResult("execution reverted: regret", "notes.attempt", p.address, back, []byte(p.encodedAddress))
+	p.wantState("4", "0")
 
 	for f, want := range map[string]string{
 		"notes.note(uint8)": "13", "notes.none()": "no function none", "notes(": "is not a signature",
@@ -133,7 +134,7 @@ func TestAFailureUndoesAllOrWhatIsCaught(t *testing.T) {
 			t.Errorf("%s is caught as %q, want %q", f, why, want)
 		}
 	}
-	p.has("12", "0")
+	p.wantState("12", "0")
 	repotest.Sound(t, p)
 }
 
@@ -144,7 +145,7 @@ func TestStepsAreCountedOnce(t *testing.T) {
 	for i, rounds := range []int{257, 5001} {
 		called, err := p.try("notes.work", rounds)
 		must.Do(t, err)
-		sent := p.send(p.signed(ann, uint64(i), p.address, input(t, "around(string,bytes)", "notes.work(uint256)", word(rounds))))
+		sent := p.send(p.signed(ann, uint64(i), p.address, callData(t, "around(string,bytes)", "notes.work(uint256)", word(rounds))))
 		direct[i], bridged[i] = int(called.Steps), int(sent.called.Steps)
 		gas[i], _ = strconv.Atoi(sent.gas)
 	}
@@ -152,7 +153,7 @@ func TestStepsAreCountedOnce(t *testing.T) {
 		t.Errorf("steps %v alone, and %v with gas %v through Solidity", direct, bridged, gas)
 	}
 
-	sent := p.send(p.signed(ann, 2, p.address, input(t, "around(string,bytes)", "notes.work(uint256)", word(1<<40))))
+	sent := p.send(p.signed(ann, 2, p.address, callData(t, "around(string,bytes)", "notes.work(uint256)", word(1<<40))))
 	if sent.status != "0" || sent.called.Steps > 100+3_000_000/evm.GasPerStep {
 		t.Errorf("status %s after %d steps", sent.status, sent.called.Steps)
 	}
@@ -161,41 +162,42 @@ func TestStepsAreCountedOnce(t *testing.T) {
 func TestTheBridgeKeepsEthereumsGuarantees(t *testing.T) {
 	p := newProbe(t)
 	p.do("aergo.evm.fund", p.do("aergo.evm.address", "ada"), 1)
-	p.answers("[false,false,false,false]", "aergo.evm.pay", p.address, "sneak(string,bytes)(bool[4])", list{"notes.note(uint8)", word(1)}, 1)
-	p.has("0", "")
+	p.wantResult("[false,false,false,false]", "aergo.evm.pay", p.address, "sneak(string,bytes)(bool[4])",
+		list{"notes.note(uint8)", word(1)}, 1)
+	p.wantState("0", "")
 
-	// A guard against reentrancy that lies in transient storage is seen from the inside, and cannot be lifted
-	// there.
-	const withWords = "locked(string,bytes)(uint256,uint256,uint256,uint256)" // the count; offset, length and content
-	p.answers("[2,64,32,7]", "aergo.evm.call", p.address, withWords, list{"notes.peek(address)(uint256)", p.itself})
-	p.refuses("leave transient storage", "aergo.evm.call", p.address, "locked(string,bytes)", list{"notes.unlock(address)", p.itself})
+	// A reentrancy guard in transient storage is visible to a nested call, which cannot clear it.
+	const withWords = "locked(string,bytes)(uint256,uint256,uint256,uint256)" // count; offset, length and content
+	p.wantResult("[2,64,32,7]", "aergo.evm.call", p.address, withWords, list{"notes.peek(address)(uint256)", p.encodedAddress})
+	p.wantRefusal("leave transient storage", "aergo.evm.call", p.address, "locked(string,bytes)",
+		list{"notes.unlock(address)", p.encodedAddress})
 }
 
 func TestAnAddressBelongsToAPerson(t *testing.T) {
 	p, ann, ben := newProbe(t), walletOf("ann"), walletOf("ben")
 	p.world.Change(p, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Write))
-	bob := p.by("bob")
+	bob := p.openAs("bob")
 	signature, err := crypto.Sign(accounts.TextHash([]byte(bob.do("aergo.evm.statement"))), ann.key)
 	must.Do(t, err)
 
-	p.refuses("has not signed", "aergo.evm.claim", ann, signature)
-	bob.refuses("has not signed", "aergo.evm.claim", ben, signature)
+	p.wantRefusal("has not signed", "aergo.evm.claim", ann, signature)
+	bob.wantRefusal("has not signed", "aergo.evm.claim", ben, signature)
 	bob.do("aergo.evm.claim", ann, signature)
-	bob.answers(ann.String(), "aergo.evm.read", p.address, "context()(address)", nil)
-	note := input(t, "run(string,bytes)", "notes.note(uint8)", word(1))
+	bob.wantResult(ann.String(), "aergo.evm.read", p.address, "context()(address)", nil)
+	note := callData(t, "run(string,bytes)", "notes.note(uint8)", word(1))
 	p.send(p.signed(ann, 0, bridge, note))
 
-	// The claim ends with the key that has made it.
+	// A claim expires when the key that made it is rotated.
 	p.world.Change(p, directory.Change{Rotate: &directory.Rotation{Name: "bob", Key: repotest.Key("carol").Public()}})
 	p.send(p.signed(ann, 1, bridge, note))
-	p.finds("bob, evm:"+ann.String(), "SELECT who FROM notes")
+	p.wantRows("bob, evm:"+ann.String(), "SELECT who FROM notes")
 
 	signature, err = crypto.Sign(accounts.TextHash([]byte(p.do("aergo.evm.statement"))), ann.key)
 	must.Do(t, err)
 	p.do("aergo.evm.claim", ann, signature)
-	p.finds("ada", "SELECT name FROM evm_people WHERE address IS NOT NULL")
-	p.answers("ada", "aergo.evm.name", ann)
+	p.wantRows("ada", "SELECT name FROM evm_people WHERE address IS NOT NULL")
+	p.wantResult("ada", "aergo.evm.name", ann)
 	p.do("aergo.evm.release")
-	p.answers("evm:"+ann.String(), "aergo.evm.name", ann)
+	p.wantResult("evm:"+ann.String(), "aergo.evm.name", ann)
 	repotest.Sound(t, p)
 }

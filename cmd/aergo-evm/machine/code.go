@@ -31,10 +31,12 @@ func (c *codeCache) Load(hash common.Hash) (vm.BitVec, bool) {
 	return analysis, ok
 }
 
-func (c *codeCache) Store(hash common.Hash, analysis vm.BitVec) { keep(c.analyses, hash, analysis) }
+func (c *codeCache) Store(hash common.Hash, analysis vm.BitVec) {
+	addToCache(c.analyses, hash, analysis)
+}
 
-// keep adds an entry to a map of the cache, and empties the map first if it is full.
-func keep[V any](m map[common.Hash]V, hash common.Hash, v V) {
+// addToCache adds an entry to a map of the cache, and empties the map first if it is full.
+func addToCache[V any](m map[common.Hash]V, hash common.Hash, v V) {
 	if len(m) == maxCodes {
 		clear(m)
 	}

@@ -6,8 +6,8 @@ import (
 	"aergo/internal/test/stored"
 )
 
-// TestEdition2 executes the stored blocks that need the machine. A change that fails here, such as another
-// version of go-ethereum, changes the past: it belongs in a new edition.
+// TestEdition2 executes the stored blocks that need the EVM. A change that makes it fail, such as another
+// version of go-ethereum, would alter the outcome of existing blocks, and so needs a new edition.
 func TestEdition2(t *testing.T) {
 	all := stored.Open(t, "../../../testdata/editions/2-evm.tar.gz")
 	census := stored.Execute(t, all)

@@ -12,21 +12,23 @@ import (
 	"aergo/internal/test/repotest"
 )
 
-// The gate believes the bridge about the caller and the gas, and so about how many steps a contract may take.
+// No message may have the bridge as its sender. The gate trusts the bridge about the caller and the gas, and
+// so about how many steps a contract may take.
 func TestNoMessageComesFromTheBridge(t *testing.T) {
 	const gate = "0x000000000000000000000000000000000000ae61"
 	c := newChain(t)
 	c.set("notes", notes)
 
-	withMoreGas := append(input(t, "(uint256,address)", 1<<40, walletOf("ann")),
-		input(t, "run(string,bytes)", "notes.work(uint256)", word(1))...)
+	withMoreGas := append(callData(t, "(uint256,address)", 1<<40, walletOf("ann")),
+		callData(t, "run(string,bytes)", "notes.work(uint256)", word(1))...)
 	for _, data := range [][]byte{{}, withMoreGas} {
-		c.refuses("sender not an eoa", "aergo.evm.simulate", bridge, gate, data, nil, nil)
-		c.refuses("sender not an eoa", "aergo.evm.send_as", bridge, gate, data, nil, nil)
+		c.wantRefusal("sender not an eoa", "aergo.evm.simulate", bridge, gate, data, nil, nil)
+		c.wantRefusal("sender not an eoa", "aergo.evm.send_as", bridge, gate, data, nil, nil)
 	}
 }
 
-// Before the first transaction has called aergo.evm, the names of its tables are free.
+// The names of the tables of aergo.evm are free until its first call. It must refuse tables that another
+// contract has created under these names.
 func TestNoTablePassesForOneOfTheMachine(t *testing.T) {
 	c := &chain{Repo: repotest.NewWorld(t).Init("origin", "ada"), t: t}
 	c.set("forger", `CREATE TABLE evm_accounts (address TEXT PRIMARY KEY, balance INTEGER, nonce INTEGER, code_hash TEXT, owner TEXT);
@@ -38,7 +40,7 @@ func TestNoTablePassesForOneOfTheMachine(t *testing.T) {
 		  LET who = CALL "aergo.evm".name(a);
 		  RETURN who;
 		END;`)
-	c.refuses("aergo.evm has not made it", "forger.bind", walletOf("ann"))
+	c.wantRefusal("aergo.evm has not made it", "forger.bind", walletOf("ann"))
 }
 
 // consent returns the signature by which a wallet lets the caller claim its address.
@@ -51,16 +53,16 @@ func (c *chain) consent(w wallet) []byte {
 func TestTheSignatureOfAClaimServesOnce(t *testing.T) {
 	c, ann := newChain(t), walletOf("ann")
 	c.world.Change(c, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Write))
-	bob := c.by("bob")
+	bob := c.openAs("bob")
 
 	earlier := bob.consent(ann)
 	bob.do("aergo.evm.claim", ann, earlier)
 	c.do("aergo.evm.claim", ann, c.consent(ann))
-	bob.refuses("has not signed", "aergo.evm.claim", ann, earlier)
-	c.answers("ada", "aergo.evm.name", ann)
+	bob.wantRefusal("has not signed", "aergo.evm.claim", ann, earlier)
+	c.wantResult("ada", "aergo.evm.name", ann)
 
 	bob.do("aergo.evm.claim", ann, bob.consent(ann))
-	c.answers("bob", "aergo.evm.name", ann)
+	c.wantResult("bob", "aergo.evm.name", ann)
 }
 
 func TestAReplacedKeyClaimsNothing(t *testing.T) {
@@ -68,8 +70,8 @@ func TestAReplacedKeyClaimsNothing(t *testing.T) {
 	c.world.Change(c, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Write))
 	c.world.Change(c, directory.Change{Rotate: &directory.Rotation{Name: "bob", Key: repotest.Key("carol").Public(), Until: 1 << 45}})
 
-	bob := c.by("bob")
-	bob.refuses("cannot claim an address", "aergo.evm.claim", ann, bob.consent(ann))
+	bob := c.openAs("bob")
+	bob.wantRefusal("cannot claim an address", "aergo.evm.claim", ann, bob.consent(ann))
 }
 
 func TestAMessageThatIsRefusedHasItsPrice(t *testing.T) {

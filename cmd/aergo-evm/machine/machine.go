@@ -1,8 +1,9 @@
 // Package machine executes Ethereum messages with go-ethereum's interpreter. It is the only package that
 // imports go-ethereum, whose interfaces change from release to release.
 //
-// The result of a job, including its error text, is stored in blocks. It must therefore depend only on the
-// job and on the host's answers.
+// The host, the aergo process that started this program, sends each message as a job. The result of a job,
+// including its error text, is stored in blocks. It must therefore depend only on the job and on the host's
+// answers.
 //
 // Rows, branches and permissions are the host's concern.
 package machine
@@ -23,18 +24,19 @@ import (
 	"aergo/contract/evm/ipc"
 )
 
-// Serve runs the jobs that come in, until there are no more.
+// Serve reads jobs from in and writes their results to out, until in ends.
 func Serve(in io.Reader, out io.Writer) error {
-	known, curve := newCodeCache(), secp256k1.NewCurve()
+	cache, curve := newCodeCache(), secp256k1.NewCurve()
 	return ipc.Serve(in, out, func(job *ipc.Job, host ipc.Host) (*ipc.Result, error) {
-		return run(job, newState(host, known), curve)
+		return run(job, newState(host, cache), curve)
 	})
 }
 
-// hostError takes an error through the interpreter, whose state has no way to return one.
+// hostError carries an error through the interpreter as a panic, since the methods of vm.StateDB cannot
+// return errors.
 type hostError struct{ error }
 
-// must returns an answer of the host, or ends the job.
+// must returns the host's answer, or aborts the job with a hostError panic if err is not nil.
 func must[T any](answer T, err error) T {
 	if err != nil {
 		panic(hostError{err})
@@ -69,19 +71,19 @@ func run(job *ipc.Job, s *state, curve *secp256k1.Curve) (result *ipc.Result, er
 	gate := &hostPrecompile{state: s}
 	evm := vm.NewEVM(blockContext(&job.Chain, gate), s, config, vm.Config{})
 	defer evm.Release()
-	evm.SetJumpDestCache(s.known)
+	evm.SetJumpDestCache(s.cache)
 	precompiled := vm.ActivePrecompiledContracts(evm.GetRules())
 	precompiled[gateAddress] = gate
 	evm.SetPrecompiles(precompiled)
 
 	result, err = transact(evm, s, job, curve)
-	if words, ok := errors.AsType[invalidMessageError](err); ok {
-		return &ipc.Result{Refusal: string(words)}, nil
+	if invalid, ok := errors.AsType[invalidMessageError](err); ok {
+		return &ipc.Result{Refusal: string(invalid)}, nil
 	}
 	return result, err
 }
 
-// chainConfig returns the rules of a chain that has begun with its fork.
+// chainConfig returns the configuration of a chain on which chain.Fork has been active since genesis.
 func chainConfig(chain *ipc.Chain) (*params.ChainConfig, error) {
 	first, start := new(big.Int), new(uint64)
 	c := &params.ChainConfig{
@@ -103,7 +105,7 @@ func chainConfig(chain *ipc.Chain) (*params.ChainConfig, error) {
 	return c, nil
 }
 
-// blockContext returns what instructions see of their block.
+// blockContext returns the block information that EVM instructions see.
 func blockContext(chain *ipc.Chain, g *hostPrecompile) vm.BlockContext {
 	parent := common.Hash(chain.Parent)
 	return vm.BlockContext{
@@ -121,14 +123,15 @@ func blockContext(chain *ipc.Chain, g *hostPrecompile) vm.BlockContext {
 			return !s.GetBalance(from).Lt(wei)
 		},
 		Transfer: func(s vm.StateDB, from, to common.Address, wei *uint256.Int, _ *params.Rules) {
-			g.isOpen = from == bridgeAddress && to == gateAddress
+			g.isFromBridge = from == bridgeAddress && to == gateAddress
 			s.SubBalance(from, wei, tracing.BalanceChangeTransfer)
 			s.AddBalance(to, wei, tracing.BalanceChangeTransfer)
 		},
 	}
 }
 
-// describeFailure returns how a message has failed, in words that do not change with the library.
+// describeFailure describes an execution error in fixed words that do not depend on go-ethereum's version. It
+// returns "" for nil.
 func describeFailure(err error) string {
 	switch {
 	case err == nil:

@@ -28,11 +28,11 @@ import (
 	"aergo/table/value"
 )
 
-// The tests of aergo.evm that need the machine are here too, so that go-ethereum is linked once.
+// The tests of aergo.evm that need the EVM are also in this package, so that go-ethereum is linked only once.
 
 func TestMain(m *testing.M) { evmtest.Main(m, machine.Serve) }
 
-// chain is a repository with the tests' ways to call it.
+// chain is a repository with helpers for calling aergo.evm.
 type chain struct {
 	*repo.Repo
 	t     testing.TB
@@ -48,8 +48,9 @@ func newChainIn(t testing.TB, w *repotest.World) *chain {
 	return c
 }
 
-// encoded returns a value of Go as an argument: addresses and bytes as texts, and all as JSON has it.
-func encoded(t testing.TB, v any) []byte {
+// encodeArg encodes a Go value as the argument of a call. A []byte becomes bytes, and any other value is
+// converted through JSON, so that addresses become text.
+func encodeArg(t testing.TB, v any) []byte {
 	t.Helper()
 	if b, ok := v.([]byte); ok {
 		return value.AppendBytes(nil, b)
@@ -66,14 +67,14 @@ func callOf(t testing.TB, function string, args ...any) table.Call {
 	var c table.Call
 	c.Contract, c.Function, _ = languages.CutName(function)
 	for _, a := range args {
-		c.Args = append(c.Args, encoded(t, a))
+		c.Args = append(c.Args, encodeArg(t, a))
 	}
 	return c
 }
 
 type list = []any
 
-// try makes a call, and commits it unless it is refused or only answers.
+// try makes a call, and commits it unless it is refused or only returns a result.
 func (c *chain) try(function string, args ...any) (repo.CallResult, error) {
 	c.t.Helper()
 	called, err := c.Call(c.t.Context(), repo.CallRequest{Call: callOf(c.t, function, args...)})
@@ -83,7 +84,7 @@ func (c *chain) try(function string, args ...any) (repo.CallResult, error) {
 	return called, err
 }
 
-// do makes a call that has to apply, and returns its answer as a text.
+// do makes a call that must succeed, and returns its result as text.
 func (c *chain) do(function string, args ...any) string {
 	c.t.Helper()
 	called, err := c.try(function, args...)
@@ -91,22 +92,22 @@ func (c *chain) do(function string, args ...any) string {
 	return string(value.AppendPlain(nil, called.Result))
 }
 
-func (c *chain) answers(want, function string, args ...any) {
+func (c *chain) wantResult(want, function string, args ...any) {
 	c.t.Helper()
 	if got := c.do(function, args...); got != want {
 		c.t.Errorf("%s%.200v answers %s, want %s", function, args, got, want)
 	}
 }
 
-func (c *chain) refuses(words, function string, args ...any) {
+func (c *chain) wantRefusal(words, function string, args ...any) {
 	c.t.Helper()
 	if _, err := c.try(function, args...); !errors.Is(err, repo.ErrRefused) || !strings.Contains(err.Error(), words) {
 		c.t.Errorf("%s is not refused with %q: %v", function, words, err)
 	}
 }
 
-// finds checks the answer to a query: spaces between values, and commas between rows.
-func (c *chain) finds(want, query string, args ...any) {
+// wantRows checks the result of a query. In want, spaces separate values and commas separate rows.
+func (c *chain) wantRows(want, query string, args ...any) {
 	c.t.Helper()
 	var rows []string
 	must.Do(c.t, c.Query(c.t.Context(), repo.QueryRequest{SQL: fmt.Sprintf(query, args...)}, func(row repo.QueryRow) error {
@@ -138,7 +139,7 @@ func (c *chain) merge(source string) repo.MergeResult {
 	return merged
 }
 
-// wallet is somebody with a key of Ethereum.
+// wallet is an Ethereum key with its address.
 type wallet struct {
 	key     *ecdsa.PrivateKey
 	address common.Address
@@ -149,10 +150,10 @@ func walletOf(name string) wallet {
 	return wallet{key, crypto.PubkeyToAddress(key.PublicKey)}
 }
 
-// String returns the address as rows have it.
+// String returns the address in the form in which rows store it.
 func (w wallet) String() string { return hexutil.Encode(w.address[:]) }
 
-// MarshalText makes the wallet an argument.
+// MarshalText lets a wallet be passed as an argument, in the form of its address.
 func (w wallet) MarshalText() ([]byte, error) { return w.address.MarshalText() }
 
 func (c *chain) sign(w wallet, tx types.TxData) []byte {
@@ -162,8 +163,8 @@ func (c *chain) sign(w wallet, tx types.TxData) []byte {
 	return raw
 }
 
-// signed returns a transaction that offers a fee, as those of wallets do. Without a recipient it creates a
-// contract.
+// signed returns a signed transaction that offers a fee, as real wallets do. If to is empty, the transaction
+// creates a contract.
 func (c *chain) signed(w wallet, nonce uint64, to string, data []byte) []byte {
 	tx := &types.DynamicFeeTx{ChainID: c.id, Nonce: nonce, Gas: 3_000_000, GasFeeCap: big.NewInt(1e9), GasTipCap: big.NewInt(1), Data: data}
 	if to != "" {
@@ -172,7 +173,7 @@ func (c *chain) signed(w wallet, nonce uint64, to string, data []byte) []byte {
 	return c.sign(w, tx)
 }
 
-// receipt is the answer of send.
+// receipt is the result of aergo.evm.send.
 type receipt struct {
 	status, gas, created, output, failure string
 	called                                repo.CallResult
@@ -195,12 +196,13 @@ func elements(t testing.TB, enc []byte) []lang.Value {
 	return all
 }
 
-// input returns the data of a call. Without a name it is the arguments alone.
-func input(t testing.TB, signature string, args ...any) []byte {
+// callData returns the ABI-encoded data of a call. If the signature has no function name, it returns only the
+// arguments.
+func callData(t testing.TB, signature string, args ...any) []byte {
 	t.Helper()
 	s, err := abi.Parse(signature)
 	must.Do(t, err)
-	data, err := s.Takes.Encode(elements(t, encoded(t, args)))
+	data, err := s.Takes.Encode(elements(t, encodeArg(t, args)))
 	must.Do(t, err)
 	if s.Name == "" {
 		return data
@@ -213,10 +215,10 @@ func probeCode(t testing.TB, supply int) []byte {
 	t.Helper()
 	digits, err := os.ReadFile("testdata/Probe.hex")
 	must.Do(t, err)
-	return append(common.FromHex(strings.TrimSpace(string(digits))), input(t, "(uint256)", supply)...)
+	return append(common.FromHex(strings.TrimSpace(string(digits))), callData(t, "(uint256)", supply)...)
 }
 
 func (c *chain) hasBalance(want, token string, holder any) {
 	c.t.Helper()
-	c.answers(want, "aergo.evm.read", token, "balanceOf(address)(uint256)", list{holder})
+	c.wantResult(want, "aergo.evm.read", token, "balanceOf(address)(uint256)", list{holder})
 }

@@ -12,8 +12,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestTheCallsOfTheManual makes the calls that docs/reference/ethereum.md shows, and compares the answers
-// that it shows.
+// TestTheCallsOfTheManual makes the calls in docs/reference/ethereum.md, and compares their results with the
+// page.
 func TestTheCallsOfTheManual(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/reference/ethereum.md")
 	must.Do(t, err)
@@ -50,5 +50,5 @@ func TestTheCallsOfTheManual(t *testing.T) {
 			shell["$SIGNATURE"] = hexutil.Encode(c.consent(ann))
 		}
 	}
-	c.answers("ada", "aergo.evm.name", ann)
+	c.wantResult("ada", "aergo.evm.name", ann)
 }

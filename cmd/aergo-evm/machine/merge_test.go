@@ -20,8 +20,9 @@ import (
 	"aergo/table"
 )
 
-// excludes checks why a merge has left transactions out.
-func (c *chain) excludes(merged repo.MergeResult, why ...string) {
+// wantExclusions checks that a merge has excluded one transaction for each element of why, with a reason that
+// contains that element.
+func (c *chain) wantExclusions(merged repo.MergeResult, why ...string) {
 	c.t.Helper()
 	for i, x := range merged.Excluded {
 		if i >= len(why) || !strings.Contains(x.Words, why[i]) {
@@ -36,30 +37,30 @@ func (c *chain) excludes(merged repo.MergeResult, why ...string) {
 func TestBranchesUseTheSameNonces(t *testing.T) {
 	c, ann, ben, cay := newChain(t), walletOf("ann"), walletOf("ben"), walletOf("cay")
 	token := c.send(c.signed(ann, 0, "", probeCode(t, 100))).created
-	onBoth := c.signed(ann, 1, token, input(t, transfer, ben, 1))
+	onBoth := c.signed(ann, 1, token, callData(t, transfer, ben, 1))
 
 	repotest.CheckoutNew(t, c, "side")
 	c.send(onBoth)
-	c.send(c.signed(ann, 2, token, input(t, transfer, cay, 30)))
-	c.send(c.signed(ann, 3, token, input(t, transfer, cay, 40)))
+	c.send(c.signed(ann, 2, token, callData(t, transfer, cay, 30)))
+	c.send(c.signed(ann, 3, token, callData(t, transfer, cay, 40)))
 	created := c.send(c.signed(ann, 4, "", probeCode(t, 5))).created
 	c.send(c.signed(ben, 0, "", probeCode(t, 6)))
 	deployed := c.do("aergo.evm.deploy", probeCode(t, 8), nil, nil)
 
 	repotest.Checkout(t, c, "master")
 	c.send(onBoth)
-	c.send(c.signed(ann, 2, token, input(t, transfer, ben, 50)))
+	c.send(c.signed(ann, 2, token, callData(t, transfer, ben, 50)))
 	c.send(c.signed(ben, 0, "", probeCode(t, 7)))
 	c.do("aergo.evm.deploy", probeCode(t, 8), nil, nil)
 
-	c.excludes(c.merge("side"), "already known", "execution reverted: too little", "contract address collision")
+	c.wantExclusions(c.merge("side"), "already known", "execution reverted: too little", "contract address collision")
 	c.hasBalance("19", token, ann)
 	c.hasBalance("51", token, ben)
 	c.hasBalance("30", token, cay)
 	c.hasBalance("5", created, ann)
 	c.hasBalance("8", deployed, c.do("aergo.evm.address", "ada"))
-	c.finds("5", "SELECT nonce FROM evm_accounts WHERE address = '%s'", ann)
-	c.refuses("nonce too low", "aergo.evm.send", c.signed(ann, 3, token, nil))
+	c.wantRows("5", "SELECT nonce FROM evm_accounts WHERE address = '%s'", ann)
+	c.wantRefusal("nonce too low", "aergo.evm.send", c.signed(ann, 3, token, nil))
 	repotest.Sound(t, c)
 }
 
@@ -81,11 +82,11 @@ func TestARevertedTransactionStaysRevertedInAMerge(t *testing.T) {
 
 	for _, merge := range [][2]ref.Name{{"master", "phone"}, {"third", "master"}} {
 		repotest.Checkout(t, c, merge[0])
-		c.excludes(c.merge(string(merge[1])))
-		c.finds("0 2, 1 1", "SELECT status, count(*) FROM evm_transactions GROUP BY status")
-		c.finds("99 2", "SELECT balance, nonce FROM evm_accounts WHERE address = '%s'", ben)
-		c.finds("1", "SELECT nonce FROM evm_accounts WHERE address = '%s'", ann)
-		c.refuses("already known", "aergo.evm.send", early)
+		c.wantExclusions(c.merge(string(merge[1])))
+		c.wantRows("0 2, 1 1", "SELECT status, count(*) FROM evm_transactions GROUP BY status")
+		c.wantRows("99 2", "SELECT balance, nonce FROM evm_accounts WHERE address = '%s'", ben)
+		c.wantRows("1", "SELECT nonce FROM evm_accounts WHERE address = '%s'", ann)
+		c.wantRefusal("already known", "aergo.evm.send", early)
 	}
 	repotest.Sound(t, c)
 }
@@ -100,13 +101,13 @@ func TestAMergeComparesOtherEditsByCell(t *testing.T) {
 
 	repotest.CheckoutNew(t, c, "side")
 	repotest.Put(t, c, "row", "a", 1)
-	c.send(c.signed(ann, 1, token, input(t, transfer, ben, 1)))
+	c.send(c.signed(ann, 1, token, callData(t, transfer, ben, 1)))
 	repotest.Put(t, c, "row", "b", 1)
-	c.send(c.signed(ann, 2, token, input(t, "around(string,bytes)", "notes.note(uint8)", word(1))))
+	c.send(c.signed(ann, 2, token, callData(t, "around(string,bytes)", "notes.note(uint8)", word(1))))
 	repotest.Put(t, c, "other", "a", 1)
 	repotest.Checkout(t, c, "master")
 	repotest.Put(t, c, "row", "b", 2)
-	c.send(c.signed(ann, 1, token, input(t, transfer, ben, 2)))
+	c.send(c.signed(ann, 1, token, callData(t, transfer, ben, 2)))
 	repotest.Put(t, c, "row", "c", 2)
 
 	if left := c.merge("side").Excluded; len(left) != 1 || left[0].Field != "b" {
@@ -117,7 +118,7 @@ func TestAMergeComparesOtherEditsByCell(t *testing.T) {
 	}
 	repotest.WantField(t, c, "other", "a", "1")
 	c.hasBalance("3", token, ben)
-	c.finds("1", "SELECT seen FROM notes")
+	c.wantRows("1", "SELECT seen FROM notes")
 	repotest.Sound(t, c)
 }
 
@@ -137,14 +138,14 @@ func (c *chain) commitAll(calls []table.Call) branch.Block {
 }
 
 func TestStrangersRunSideBySide(t *testing.T) {
-	const strangers = 130 // so many that the block is worth its lists
+	const strangers = 130 // enough for the block to publish access lists
 	c, ann := newChain(t), walletOf("ann")
 	token := c.send(c.signed(ann, 0, "", probeCode(t, 10*strangers))).created
 	var gifts, payments []table.Call
 	for i := range strangers {
 		stranger, payee := walletOf(fmt.Sprint("stranger", i)), walletOf(fmt.Sprint("payee", i))
-		gifts = append(gifts, callOf(t, "aergo.evm.send", c.signed(ann, uint64(i+1), token, input(t, transfer, stranger, 10))))
-		payments = append(payments, callOf(t, "aergo.evm.send", c.signed(stranger, 0, token, input(t, transfer, payee, 3))))
+		gifts = append(gifts, callOf(t, "aergo.evm.send", c.signed(ann, uint64(i+1), token, callData(t, transfer, stranger, 10))))
+		payments = append(payments, callOf(t, "aergo.evm.send", c.signed(stranger, 0, token, callData(t, transfer, payee, 3))))
 	}
 	c.commitAll(gifts)
 	block := c.commitAll(payments)
@@ -167,7 +168,7 @@ func TestStrangersRunSideBySide(t *testing.T) {
 	if len(access.Lists) != strangers {
 		t.Errorf("%d lists", len(access.Lists))
 	}
-	c.finds("130 0x3, 130 0x7", "SELECT count(*), value FROM evm_storage GROUP BY value")
+	c.wantRows("130 0x3, 130 0x7", "SELECT count(*), value FROM evm_storage GROUP BY value")
 	repotest.Sound(t, c)
 }
 
@@ -180,7 +181,7 @@ func TestWithoutTheMachineThereIsNoVerdict(t *testing.T) {
 	repotest.Checkout(t, c, "master")
 	c.send(c.signed(ann, 0, ann.String(), []byte{1}))
 
-	c = c.by("ada") // which has started no machine
+	c = c.openAs("ada") // a new handle, with no EVM process yet
 	verbs := map[string]func() error{
 		"call":   func() error { return failureOf(c.try("aergo.evm.send", c.signed(ann, 1, ann.String(), nil))) },
 		"verify": func() error { return failureOf(c.Verify(t.Context(), repo.VerifyRequest{All: true})) },
@@ -212,7 +213,7 @@ func TestWithoutTheMachineThereIsNoVerdict(t *testing.T) {
 	for _, name := range []string{"verify", "pull", "clone", "call", "merge"} {
 		must.Do(t, verbs[name]())
 	}
-	c.finds("3", "SELECT count(*) FROM evm_transactions")
+	c.wantRows("3", "SELECT count(*) FROM evm_transactions")
 }
 
 func failureOf[T any](_ T, err error) error { return err }

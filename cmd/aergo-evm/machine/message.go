@@ -14,17 +14,17 @@ import (
 	"aergo/contract/evm/ipc"
 )
 
-// message is a message with what a signed transaction adds to it.
+// message is an ipc.Message with the additional fields of a signed transaction.
 type message struct {
 	ipc.Message
 	nonce          uint64
 	accesses       types.AccessList
 	authorizations []types.SetCodeAuthorization
-	offer, price   uint256.Int // for a unit of gas: at most, and in this block
+	feeCap, price  uint256.Int // maximum and effective price of a unit of gas
 }
 
-// decodeMessage returns the message of a job. It refuses a transaction that is invalid whatever the accounts
-// hold.
+// decodeMessage returns the message of a job. It refuses a transaction that is invalid regardless of the
+// state of any account.
 func decodeMessage(evm *vm.EVM, job *ipc.Job, curve *secp256k1.Curve) (*message, error) {
 	if job.Signed == nil {
 		return &message{Message: job.Message}, nil
@@ -58,7 +58,7 @@ func decodeMessage(evm *vm.EVM, job *ipc.Job, curve *secp256k1.Curve) (*message,
 	case err != nil:
 		return nil, invalidf("max fee per gas less than block base fee, which is %d", job.BaseFee)
 	}
-	m.offer.SetFromBig(tx.GasFeeCap())
+	m.feeCap.SetFromBig(tx.GasFeeCap())
 	m.price.AddUint64(uint256.MustFromBig(tip), job.BaseFee)
 	return m, nil
 }
@@ -89,7 +89,7 @@ func (m *message) recipient() *common.Address {
 	return (*common.Address)(&m.To)
 }
 
-// fixedGas returns what a message costs before it runs, and what it costs at least (EIP-7623).
+// fixedGas returns a message's intrinsic gas, and the floor on its total gas from EIP-7623.
 func (m *message) fixedGas(rules params.Rules) (intrinsic, floor uint64) {
 	size, zeros := uint64(len(m.Data)), uint64(bytes.Count(m.Data, []byte{0}))
 	intrinsic = params.TxGas

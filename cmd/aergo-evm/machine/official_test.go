@@ -54,12 +54,12 @@ type expectation struct {
 	ExpectException string
 }
 
-// mostGas is the highest limit that can be set.
-const mostGas = 3_000_000_000
+// maxGasLimit is the highest gas limit that can be configured.
+const maxGasLimit = 3_000_000_000
 
-// TestOfficialStateTests sets the accounts of each test as an administrator does, and sends its signed
-// transaction. What aergo does not do as Ethereum does on purpose is counted by its reason; every other
-// difference fails.
+// TestOfficialStateTests sets up the accounts of each test as an administrator would, and sends its signed
+// transaction. Deliberate differences from Ethereum are counted by reason, and any other difference fails the
+// test.
 func TestOfficialStateTests(t *testing.T) {
 	counts, empty := map[string]int{}, &world{t: t, runtime: program.New(), rows: map[string][]byte{}}
 	must.Do(t, filepath.WalkDir(*official, func(path string, _ fs.DirEntry, err error) error {
@@ -89,9 +89,9 @@ func TestOfficialStateTests(t *testing.T) {
 	}
 }
 
-func (s *stateTest) gasLimit() uint64 { return min(uint64(s.Env.CurrentGasLimit), mostGas) }
+func (s *stateTest) gasLimit() uint64 { return min(uint64(s.Env.CurrentGasLimit), maxGasLimit) }
 
-// fill gives a world the block and the accounts that the test begins with.
+// fill sets up w with the test's block and initial accounts.
 func (s *stateTest) fill(w *world) *world {
 	w.block = execution.Block{
 		Height: uint64(s.Env.CurrentNumber), TimeMillis: 1000 * uint64(s.Env.CurrentTimestamp), Parent: [32]byte(s.Env.CurrentRandom),
@@ -132,8 +132,8 @@ func (s *stateTest) check(w *world, want expectation) error {
 		return errors.New("other logs")
 	}
 
-	// Ethereum's root tells an empty account from none, and no instruction does. Those of the test may have
-	// stayed.
+	// Ethereum's state root distinguishes an empty account from a missing one, although no instruction does.
+	// Any of the test's empty accounts may have remained, so try every subset.
 	after := w.accounts()
 	var empty []common.Address
 	for address, a := range s.Pre {
@@ -154,17 +154,17 @@ func (s *stateTest) check(w *world, want expectation) error {
 	return errors.New("another state")
 }
 
-// run runs one transaction of the test, and says how it has fared.
+// run runs one transaction of the test, and returns a description of the outcome.
 func (s *stateTest) run(t *testing.T, before *world, want expectation) (verdict string, err error) {
 	verdict = "passed"
-	if lowered := s.lowered(t, want.TxBytes); lowered != nil && want.ExpectException == "" {
+	if lowered := s.withLowerGas(t, want.TxBytes); lowered != nil && want.ExpectException == "" {
 		verdict, want.TxBytes = "passed when signed again with less gas", lowered
 	}
 	if *fork == "cancun" {
 		err = s.check(before.copy(), want)
 	}
-	if *fork != "cancun" || err != nil && verdict != "passed" { // what it comes to depends on its gas
-		verdict, err = verdict+", by go-ethereum's result", s.check(before.copy(), s.byCore(want.TxBytes))
+	if *fork != "cancun" || err != nil && verdict != "passed" { // the result may depend on the gas
+		verdict, err = verdict+", by go-ethereum's result", s.check(before.copy(), s.gethResult(want.TxBytes))
 	}
 
 	hasLostStorage := func(a types.Account) bool { return len(a.Storage) > 0 && a.Nonce == 0 && len(a.Code) == 0 }
@@ -181,14 +181,15 @@ func (s *stateTest) run(t *testing.T, before *world, want expectation) (verdict 
 	return "FAILED", err
 }
 
-// lowered returns a transaction that asks for more gas than can be set with less of it; nil for any other.
-func (s *stateTest) lowered(t *testing.T, raw []byte) []byte {
+// withLowerGas re-signs a transaction whose gas exceeds maxGasLimit with less gas. For any other transaction
+// it returns nil.
+func (s *stateTest) withLowerGas(t *testing.T, raw []byte) []byte {
 	var tx types.Transaction
-	if tx.UnmarshalBinary(raw) != nil || tx.Gas() <= mostGas || tx.Type() > types.DynamicFeeTxType {
+	if tx.UnmarshalBinary(raw) != nil || tx.Gas() <= maxGasLimit || tx.Type() > types.DynamicFeeTxType {
 		return nil
 	}
 
-	const gas = mostGas / 10
+	const gas = maxGasLimit / 10
 	less := &types.DynamicFeeTx{
 		Nonce: tx.Nonce(), To: tx.To(), Value: tx.Value(), Data: tx.Data(), Gas: gas,
 		GasFeeCap: tx.GasFeeCap(), GasTipCap: tx.GasTipCap(), AccessList: tx.AccessList(),
@@ -196,8 +197,8 @@ func (s *stateTest) lowered(t *testing.T, raw []byte) []byte {
 	return (&chain{t: t, id: big.NewInt(1)}).sign(wallet{key: crypto.ToECDSAUnsafe(s.Transaction.SecretKey)}, less)
 }
 
-// byCore returns what go-ethereum makes of a transaction in the fork.
-func (s *stateTest) byCore(raw []byte) expectation {
+// gethResult returns go-ethereum's result for a transaction in the selected fork.
+func (s *stateTest) gethResult(raw []byte) expectation {
 	config := *params.MergedTestChainConfig
 	switch *fork {
 	case "cancun":

@@ -14,9 +14,9 @@ import (
 	"aergo/internal/test/repotest"
 )
 
-// compiled returns the code that creates a contract of testdata/Tokens.sol. NODE_PATH has solc and
-// OpenZeppelin's contracts.
-func compiled(t testing.TB, name string) []byte {
+// compileContract returns the code that creates a contract of testdata/Tokens.sol. NODE_PATH must have solc
+// and OpenZeppelin's contracts.
+func compileContract(t testing.TB, name string) []byte {
 	t.Helper()
 	node := exec.Command("node", "testdata/compile.js", "testdata/Tokens.sol", name)
 	node.Stderr = os.Stderr
@@ -27,11 +27,11 @@ func compiled(t testing.TB, name string) []byte {
 
 func TestOpenZeppelinOverThreeBranches(t *testing.T) {
 	c, ann, ben, cay := newChain(t), walletOf("ann"), walletOf("ben"), walletOf("cay")
-	coin := c.send(c.signed(ann, 0, "", compiled(t, "Coin"))).created
-	art := c.send(c.signed(ann, 1, "", compiled(t, "Art"))).created
+	coin := c.send(c.signed(ann, 0, "", compileContract(t, "Coin"))).created
+	art := c.send(c.signed(ann, 1, "", compileContract(t, "Art"))).created
 	send := func(w wallet, nonce uint64, to, signature string, args ...any) {
 		t.Helper()
-		if sent := c.send(c.signed(w, nonce, to, input(t, signature, args...))); sent.status != "1" {
+		if sent := c.send(c.signed(w, nonce, to, callData(t, signature, args...))); sent.status != "1" {
 			t.Fatalf("%s: %s", signature, sent.output)
 		}
 	}
@@ -56,15 +56,15 @@ func TestOpenZeppelinOverThreeBranches(t *testing.T) {
 	send(ann, 2, coin, transfer, cay, 5)
 	c.hasBalance("999995", coin, ann)
 
-	c.excludes(c.merge("one"))
-	c.excludes(c.merge("two"), "custom error 0xe450d38c", "custom error 0x177e802f") // too small a balance; not the owner
+	c.wantExclusions(c.merge("one"))
+	c.wantExclusions(c.merge("two"), "custom error 0xe450d38c", "custom error 0x177e802f") // too small a balance; not the owner
 	c.hasBalance("299995", coin, ann)
 	c.hasBalance("600000", coin, ben)
 	c.hasBalance("100005", coin, cay)
-	c.answers("400000", "aergo.evm.read", coin, "allowance(address,address)(uint256)", list{ann, cay})
-	c.answers("1000000", "aergo.evm.read", coin, "totalSupply()(uint256)", nil)
-	c.answers(cay.String(), "aergo.evm.read", art, "ownerOf(uint256)(address)", list{1})
-	c.answers(ben.String(), "aergo.evm.read", art, "ownerOf(uint256)(address)", list{2})
-	c.answers("Art", "aergo.evm.read", art, "name()(string)", nil)
+	c.wantResult("400000", "aergo.evm.read", coin, "allowance(address,address)(uint256)", list{ann, cay})
+	c.wantResult("1000000", "aergo.evm.read", coin, "totalSupply()(uint256)", nil)
+	c.wantResult(cay.String(), "aergo.evm.read", art, "ownerOf(uint256)(address)", list{1})
+	c.wantResult(ben.String(), "aergo.evm.read", art, "ownerOf(uint256)(address)", list{2})
+	c.wantResult("Art", "aergo.evm.read", art, "name()(string)", nil)
 	repotest.Sound(t, c)
 }

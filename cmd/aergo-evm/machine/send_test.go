@@ -28,19 +28,19 @@ func TestTransactionsBecomeRows(t *testing.T) {
 		t.Errorf("the contract is at %s, want %s", token, want)
 	}
 
-	raw := c.signed(ann, 1, token, input(t, transfer, ben, 10))
+	raw := c.signed(ann, 1, token, callData(t, transfer, ben, 10))
 	if sent := c.send(raw); sent.status != "1" || len(sent.called.Events) != 2 || sent.called.Events[0].Name != evm.LogEvent {
 		t.Errorf("receipt %+v", sent)
 	}
-	c.finds("0x3de, 0xa", "SELECT value FROM evm_storage WHERE address = '%s' ORDER BY value", token)
-	c.finds(ann.String()+" 1 1", "SELECT sender, nonce, status FROM evm_transactions WHERE hash = '%s'", crypto.Keccak256Hash(raw))
-	c.finds("10", `SELECT "aergo.evm".read('%s', 'balanceOf(address)(uint256)', json_array('%s'))`, token, ben)
+	c.wantRows("0x3de, 0xa", "SELECT value FROM evm_storage WHERE address = '%s' ORDER BY value", token)
+	c.wantRows(ann.String()+" 1 1", "SELECT sender, nonce, status FROM evm_transactions WHERE hash = '%s'", crypto.Keccak256Hash(raw))
+	c.wantRows("10", `SELECT "aergo.evm".read('%s', 'balanceOf(address)(uint256)', json_array('%s'))`, token, ben)
 
-	// One that reverts uses its nonce, and leaves nothing else.
-	if sent := c.send(c.signed(ann, 2, token, input(t, transfer, ben, 991))); sent.status != "0" || sent.output != "too little" {
+	// A transaction that reverts uses up its nonce, and changes nothing else.
+	if sent := c.send(c.signed(ann, 2, token, callData(t, transfer, ben, 991))); sent.status != "0" || sent.output != "too little" {
 		t.Errorf("receipt %+v", sent)
 	}
-	c.finds("3 0", "SELECT nonce, balance FROM evm_accounts WHERE address = '%s'", ann)
+	c.wantRows("3 0", "SELECT nonce, balance FROM evm_accounts WHERE address = '%s'", ann)
 	c.hasBalance("990", token, ann)
 
 	if _, err := c.ApplyLines(t.Context(), repotest.Lines(`{"op":"del","table":"evm_accounts","key":"`+token+`"}`)); err == nil {
@@ -74,7 +74,7 @@ func TestInvalidTransactionsAreRefused(t *testing.T) {
 		"max initcode size exceeded": c.signed(ann, 1, "", make([]byte, 49_153)),
 		"type not supported":         c.sign(ann, &types.BlobTx{ChainID: uint256.MustFromBig(c.id), Nonce: 1, Gas: 21_000}),
 	} {
-		c.refuses(words, "aergo.evm.send", raw)
+		c.wantRefusal(words, "aergo.evm.send", raw)
 	}
 	c.send(legacy(evm.DefaultGasLimit, 0))
 }
@@ -83,7 +83,7 @@ func TestGasIsPaidInSteps(t *testing.T) {
 	c, ann := newChain(t), walletOf("ann")
 	probe := c.send(c.signed(ann, 0, "", probeCode(t, 0))).created
 
-	spin := c.signed(ann, 1, probe, input(t, "spin()"))
+	spin := c.signed(ann, 1, probe, callData(t, "spin()"))
 	few := callOf(t, "aergo.evm.send", spin)
 	few.Steps = 50_000
 	if _, err := c.Call(t.Context(), repo.CallRequest{Call: few}); err == nil ||
@@ -94,9 +94,9 @@ func TestGasIsPaidInSteps(t *testing.T) {
 		t.Errorf("%s after %d steps", sent.failure, sent.called.Steps)
 	}
 
-	c.send(c.signed(ann, 2, probe, input(t, "shout(uint256)", 999)))
-	c.finds("1", "SELECT status FROM evm_transactions WHERE nonce = 2")
-	c.refuses("at most 1000 events", "aergo.evm.send", c.signed(ann, 3, probe, input(t, "shout(uint256)", 1000)))
+	c.send(c.signed(ann, 2, probe, callData(t, "shout(uint256)", 999)))
+	c.wantRows("1", "SELECT status FROM evm_transactions WHERE nonce = 2")
+	c.wantRefusal("at most 1000 events", "aergo.evm.send", c.signed(ann, 3, probe, callData(t, "shout(uint256)", 1000)))
 }
 
 func TestSettingsAndFees(t *testing.T) {
@@ -105,9 +105,9 @@ func TestSettingsAndFees(t *testing.T) {
 	if c.id.BitLen() > 52 {
 		t.Errorf("chain id %d", c.id)
 	}
-	c.refuses("is not a valid fork", "aergo.evm.configure", "fork", "latest")
-	c.refuses("not one of the settings", "aergo.evm.configure", "colour", 1)
-	c.refuses("is not a valid gas limit", "aergo.evm.configure", "gas_limit", 3_000_000_001)
+	c.wantRefusal("is not a valid fork", "aergo.evm.configure", "fork", "latest")
+	c.wantRefusal("not one of the settings", "aergo.evm.configure", "colour", 1)
+	c.wantRefusal("is not a valid gas limit", "aergo.evm.configure", "gas_limit", 3_000_000_001)
 
 	c.do("aergo.evm.configure", "chain_id", 31337)
 	c.do("aergo.evm.warp", 4_000_000_000)
@@ -120,10 +120,10 @@ func TestSettingsAndFees(t *testing.T) {
 	c.id = big.NewInt(31337)
 	c.do("aergo.evm.configure", "base_fee", 7)
 	c.do("aergo.evm.configure", "coinbase", ben)
-	c.refuses("insufficient funds", "aergo.evm.send", c.signed(ann, 0, ann.String(), nil))
+	c.wantRefusal("insufficient funds", "aergo.evm.send", c.signed(ann, 0, ann.String(), nil))
 	c.do("aergo.evm.set_balance", ann, 3e15)
 	c.send(c.signed(ann, 0, ann.String(), nil))
-	c.finds(fmt.Sprint("21000, ", int64(3e15-8*21000)), "SELECT balance FROM evm_accounts WHERE address IN ('%s', '%s') ORDER BY 1", ann, ben)
+	c.wantRows(fmt.Sprint("21000, ", int64(3e15-8*21000)), "SELECT balance FROM evm_accounts WHERE address IN ('%s', '%s') ORDER BY 1", ann, ben)
 }
 
 func TestAdministratorsAloneSetAccounts(t *testing.T) {
@@ -131,27 +131,28 @@ func TestAdministratorsAloneSetAccounts(t *testing.T) {
 	c.do("aergo.evm.set_code", ann, "0x5f545f5260205ff3") // returns slot 0
 	c.do("aergo.evm.set_storage", ann, "0x0", "0x2a")
 	c.do("aergo.evm.set_nonce", ben, 7)
-	c.answers("42", "aergo.evm.read", ann, "any()(uint256)", nil)
-	c.refuses("sender not an eoa", "aergo.evm.send", c.signed(ann, 0, ben.String(), nil))
+	c.wantResult("42", "aergo.evm.read", ann, "any()(uint256)", nil)
+	c.wantRefusal("sender not an eoa", "aergo.evm.send", c.signed(ann, 0, ben.String(), nil))
 	c.do("aergo.evm.simulate", ben, ann, nil, nil, nil)
 	c.do("aergo.evm.send_as", ben, ann, nil, nil, nil)
-	c.finds("8", "SELECT nonce FROM evm_accounts WHERE address = '%s'", ben)
+	c.wantRows("8", "SELECT nonce FROM evm_accounts WHERE address = '%s'", ben)
 
-	// The administrator's signature around a stranger's transaction gives that no right.
-	funding := input(t, "run(string,bytes)", "aergo.evm.fund(address,uint256)", hexutil.Bytes(input(t, "(address,uint256)", ben, 1)))
+	// An administrator who sends another account's transaction does not give that transaction an
+	// administrator's rights.
+	funding := callData(t, "run(string,bytes)", "aergo.evm.fund(address,uint256)", hexutil.Bytes(callData(t, "(address,uint256)", ben, 1)))
 	if sent := c.send(c.signed(ben, 8, bridge, funding)); !strings.Contains(sent.output, "only an administrator") {
 		t.Errorf("receipt %+v", sent)
 	}
 
 	c.world.Change(c, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Write))
-	bob := c.by("bob")
-	bob.refuses("only an administrator", "aergo.evm.fund", ben, 1)
-	bob.refuses("only an administrator", "aergo.evm.send_as", ben, ann, nil, nil, nil)
+	bob := c.openAs("bob")
+	bob.wantRefusal("only an administrator", "aergo.evm.fund", ben, 1)
+	bob.wantRefusal("only an administrator", "aergo.evm.send_as", ben, ann, nil, nil, nil)
 	bob.send(c.signed(ben, 9, ann.String(), nil))
 }
 
-// by returns the repository as somebody else has it open.
-func (c *chain) by(who string) *chain {
+// openAs opens the repository again as the identity who.
+func (c *chain) openAs(who string) *chain {
 	r, err := repo.Open(c.world.Paths["origin"], c.world.Options(who, "origin"))
 	must.Do(c.t, err)
 	c.t.Cleanup(func() { _ = r.Close() })
@@ -165,13 +166,13 @@ func TestAnAccountRefersToCodeFromPragueOn(t *testing.T) {
 	must.Do(t, err)
 	raw := c.sign(ben, &types.SetCodeTx{
 		ChainID: uint256.MustFromBig(c.id), To: ann.address, Gas: 200_000,
-		Data: input(t, "bump()"), AuthList: []types.SetCodeAuthorization{allowed},
+		Data: callData(t, "bump()"), AuthList: []types.SetCodeAuthorization{allowed},
 	})
 
 	c.do("aergo.evm.configure", "fork", "cancun")
-	c.refuses("type not supported", "aergo.evm.send", raw)
+	c.wantRefusal("type not supported", "aergo.evm.send", raw)
 	c.do("aergo.evm.configure", "fork", nil)
 	c.send(raw)
-	c.send(c.signed(ann, 1, ann.String(), input(t, "bump()")))
-	c.finds(ann.String()+" 0x2", "SELECT address, value FROM evm_storage")
+	c.send(c.signed(ann, 1, ann.String(), callData(t, "bump()")))
+	c.wantRows(ann.String()+" 0x2", "SELECT address, value FROM evm_storage")
 }

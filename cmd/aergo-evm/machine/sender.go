@@ -13,7 +13,7 @@ import (
 // recoverSender returns the address that has signed a transaction, as types.Sender does but faster. The
 // transaction's chain id must have been checked.
 func recoverSender(curve *secp256k1.Curve, tx *types.Transaction) (common.Address, bool) {
-	const unprotectedV, protectedV = 27, 35 // for an even point; EIP-155 adds twice the chain id to the second
+	const unprotectedV, protectedV = 27, 35 // v for an even y; EIP-155 adds twice the chain id to 35
 
 	var signer types.Signer = types.HomesteadSigner{}
 	if tx.Protected() {

@@ -14,7 +14,8 @@ import (
 	"aergo/contract/evm/ipc"
 )
 
-// Blocks store whether a transaction has a sender, so every kind of signature must fare as in go-ethereum.
+// Blocks record whether a transaction has a valid sender, so every kind of signature must give the same
+// result as in go-ethereum.
 func TestSendersAreThoseOfGoEthereum(t *testing.T) {
 	const chain = 1337
 	id, order := big.NewInt(chain), crypto.S256().Params().N
@@ -91,7 +92,7 @@ func TestAnalysedCodeIsKeptBetweenJobs(t *testing.T) {
 	}
 
 	for _, analysis := range known.analyses {
-		analysis[0] = 0xff // no byte is an instruction
+		analysis[0] = 0xff // marks every byte as push data
 	}
 	if call(jumps...) == "" {
 		t.Error("the code was analysed again")

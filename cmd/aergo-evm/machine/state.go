@@ -17,10 +17,11 @@ import (
 	"aergo/contract/evm/ipc"
 )
 
-// state is the accounts as one job sees them. It implements vm.StateDB. An empty account is the same as none.
+// state holds the accounts as one job sees them. It implements vm.StateDB. An empty account is the same as a
+// nonexistent one.
 type state struct {
 	host  ipc.Host
-	known *codeCache
+	cache *codeCache
 	*layer
 
 	newCode   codeMap
@@ -31,9 +32,9 @@ type state struct {
 	warmSlots map[storageSlot]bool
 	refund    uint64
 
-	precompiled []common.Address // always warm, and too many to enter into a map for each job
+	precompiled []common.Address // always warm; a slice, since filling the map for each job is slow
 
-	undo []func() // the way back, for snapshots
+	undo []func() // undo log for RevertToSnapshot
 }
 
 var _ vm.StateDB = (*state)(nil)
@@ -44,20 +45,21 @@ type storageSlot struct {
 	key     common.Hash
 }
 
-// layer is what has been read of the host, and what has become of it.
+// layer holds the accounts and slots that were read from the host, with the job's changes to them, and the
+// job's logs.
 type layer struct {
 	accounts cells[common.Address, ipc.Account]
 	slots    cells[storageSlot, common.Hash]
 	logs     []ipc.Log
 }
 
-// cells is values in the order in which they were first needed.
+// cells is a map of cached values that remembers the order in which they were first read.
 type cells[K, V comparable] struct {
 	byKey map[K]*cell[V]
 	order []K
 }
 
-type cell[V any] struct{ was, now V }
+type cell[V any] struct{ original, current V }
 
 func (c *cells[K, V]) add(k K, v V) *cell[V] {
 	if c.byKey == nil {
@@ -68,30 +70,30 @@ func (c *cells[K, V]) add(k K, v V) *cell[V] {
 	return added
 }
 
-func newState(host ipc.Host, known *codeCache) *state {
+func newState(host ipc.Host, cache *codeCache) *state {
 	return &state{
-		host: host, known: known, layer: &layer{}, newCode: codeMap{},
+		host: host, cache: cache, layer: &layer{}, newCode: codeMap{},
 		created: map[common.Address]bool{}, destroyed: map[common.Address]bool{}, transient: map[storageSlot]common.Hash{},
 		warm: map[common.Address]bool{}, warmSlots: map[storageSlot]bool{},
 	}
 }
 
-// set changes a variable, and notes the way back.
+// set changes a variable, and records the change in the undo log.
 func set[T any](s *state, at *T, to T) {
-	was := *at
-	*at, s.undo = to, append(s.undo, func() { *at = was })
+	old := *at
+	*at, s.undo = to, append(s.undo, func() { *at = old })
 }
 
-// put changes an entry, and notes the way back. Zero values have no entries.
+// put changes a map entry, and records the change in the undo log. Storing the zero value deletes the entry.
 func put[K, V comparable](s *state, m map[K]V, k K, to V) {
 	write := func(v V) {
 		if m[k] = v; v == *new(V) {
 			delete(m, k)
 		}
 	}
-	if was := m[k]; was != to {
+	if old := m[k]; old != to {
 		write(to)
-		s.undo = append(s.undo, func() { write(was) })
+		s.undo = append(s.undo, func() { write(old) })
 	}
 }
 
@@ -104,24 +106,24 @@ func (s *state) RevertToSnapshot(n int) {
 	s.undo = s.undo[:n]
 }
 
-// changes returns what differs from the host's. At the end of a job, accounts that have destroyed themselves
-// go.
+// changes returns the differences from the host's state. If isEnd is set, the job is over, and
+// self-destructed accounts are deleted.
 func (s *state) changes(isEnd bool) ipc.Changes {
 	c := ipc.Changes{Logs: s.logs}
 	for _, a := range s.accounts.order {
 		switch account := s.accounts.byKey[a]; {
 		case isEnd && s.destroyed[a]:
 			c.Accounts = append(c.Accounts, ipc.AccountChange{Address: a, IsDestroyed: true})
-		case account.now.CodeHash != account.was.CodeHash:
-			c.Accounts = append(c.Accounts, ipc.AccountChange{Address: a, Account: account.now, Code: s.GetCode(a)})
-		case account.now != account.was:
-			c.Accounts = append(c.Accounts, ipc.AccountChange{Address: a, Account: account.now})
+		case account.current.CodeHash != account.original.CodeHash:
+			c.Accounts = append(c.Accounts, ipc.AccountChange{Address: a, Account: account.current, Code: s.GetCode(a)})
+		case account.current != account.original:
+			c.Accounts = append(c.Accounts, ipc.AccountChange{Address: a, Account: account.current})
 		}
 	}
 
 	for _, p := range s.slots.order {
-		if slot := s.slots.byKey[p]; slot.now != slot.was && (!isEnd || !s.destroyed[p.address]) {
-			c.Slots = append(c.Slots, ipc.Slot{Address: p.address, Key: p.key, Value: slot.now})
+		if slot := s.slots.byKey[p]; slot.current != slot.original && (!isEnd || !s.destroyed[p.address]) {
+			c.Slots = append(c.Slots, ipc.Slot{Address: p.address, Key: p.key, Value: slot.current})
 		}
 	}
 	return c
@@ -132,7 +134,7 @@ func (s *state) account(a common.Address) *ipc.Account {
 	if c == nil {
 		c = s.accounts.add(a, must(s.host.Account(a)))
 	}
-	return &c.now
+	return &c.current
 }
 
 func (s *state) Empty(a common.Address) bool {
@@ -150,7 +152,8 @@ func (s *state) GetBalance(a common.Address) *uint256.Int {
 	return new(uint256.Int).SetBytes32(s.account(a).Balance[:])
 }
 
-// AddBalance reads nothing for no wei, so that a call does not depend on accounts that it only passes.
+// AddBalance adds wei to an account. It does not read the account if wei is zero, so that a call does not
+// depend on accounts that it only passes through.
 func (s *state) AddBalance(a common.Address, wei *uint256.Int, _ tracing.BalanceChangeReason) (unused uint256.Int) {
 	if !wei.IsZero() {
 		set(s, &s.account(a).Balance, new(uint256.Int).Add(s.GetBalance(a), wei).Bytes32())
@@ -167,7 +170,7 @@ func (s *state) GetCodeSize(a common.Address) int { return len(s.GetCode(a)) }
 func (s *state) GetCodeHash(a common.Address) common.Hash {
 	switch {
 	case a == bridgeAddress:
-		return s.known.bridgeHash
+		return s.cache.bridgeHash
 	case s.Empty(a):
 		return common.Hash{}
 	case s.account(a).CodeHash == ipc.Word{}:
@@ -178,21 +181,21 @@ func (s *state) GetCodeHash(a common.Address) common.Hash {
 
 func (s *state) GetCode(a common.Address) []byte {
 	if a == bridgeAddress {
-		return s.known.bridge
+		return s.cache.bridge
 	}
 	hash := common.Hash(s.account(a).CodeHash)
 	if code := s.newCode[hash]; code != nil || hash == (common.Hash{}) {
 		return code
 	}
 
-	if s.known.codes[hash] == nil {
+	if s.cache.codes[hash] == nil {
 		code := must(s.host.Code(hash))
-		if crypto.Keccak256Hash(code) != hash { // later jobs would get it from here
+		if crypto.Keccak256Hash(code) != hash { // later jobs would get the wrong code from the cache
 			panic(hostError{fmt.Errorf("the code of %s does not have its hash", a)})
 		}
-		keep(s.known.codes, hash, code)
+		addToCache(s.cache.codes, hash, code)
 	}
-	return s.known.codes[hash]
+	return s.cache.codes[hash]
 }
 
 func (s *state) SetCode(a common.Address, code []byte, _ tracing.CodeChangeReason) (unused []byte) {
@@ -212,17 +215,19 @@ func (s *state) slot(a common.Address, key common.Hash) *cell[common.Hash] {
 	return s.slots.add(storageSlot{a, key}, must(s.host.Slot(a, key)))
 }
 
-func (s *state) GetState(a common.Address, key common.Hash) common.Hash { return s.slot(a, key).now }
+func (s *state) GetState(a common.Address, key common.Hash) common.Hash {
+	return s.slot(a, key).current
+}
 
-func (s *state) GetStateAndCommittedState(a common.Address, key common.Hash) (now, was common.Hash) {
+func (s *state) GetStateAndCommittedState(a common.Address, key common.Hash) (current, committed common.Hash) {
 	c := s.slot(a, key)
-	return c.now, c.was
+	return c.current, c.original
 }
 
 func (s *state) SetState(a common.Address, key, value common.Hash) (before common.Hash) {
 	c := s.slot(a, key)
-	before = c.now
-	set(s, &c.now, value)
+	before = c.current
+	set(s, &c.current, value)
 	return before
 }
 
@@ -258,7 +263,8 @@ func (s *state) AddSlotToAccessList(a common.Address, key common.Hash) {
 	put(s, s.warmSlots, storageSlot{a, key}, true)
 }
 
-// Prepare warms what a transaction has paid for in advance.
+// Prepare adds the accounts and slots that a transaction has paid for in advance to the access list
+// (EIP-2929).
 func (s *state) Prepare(
 	_ params.Rules, sender, coinbase common.Address, to *common.Address, precompiled []common.Address, list types.AccessList,
 ) {
@@ -283,7 +289,7 @@ func (s *state) AddLog(l *types.Log) {
 	set(s, &s.logs, append(s.logs, added))
 }
 
-// The rest serves Ethereum's own tries and blocks.
+// The remaining methods of vm.StateDB matter only for Ethereum's own tries and blocks, and do nothing here.
 
 func (*state) CreateAccount(common.Address)                           {}
 func (*state) Touch(common.Address)                                   {}

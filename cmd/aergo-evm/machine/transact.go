@@ -16,7 +16,7 @@ import (
 	"aergo/contract/evm/ipc"
 )
 
-// transition is a message under way.
+// transition holds the state of a message that is being executed.
 type transition struct {
 	*message
 	evm   *vm.EVM
@@ -25,8 +25,8 @@ type transition struct {
 	value *uint256.Int
 }
 
-// transact runs the message of a job as Ethereum runs a transaction, but leaves it to the host which nonce
-// may run.
+// transact runs the message of a job as Ethereum runs a transaction, except that the host decides which
+// nonces are valid.
 func transact(evm *vm.EVM, s *state, job *ipc.Job, curve *secp256k1.Curve) (*ipc.Result, error) {
 	m, err := decodeMessage(evm, job, curve)
 	if err != nil {
@@ -40,18 +40,19 @@ func transact(evm *vm.EVM, s *state, job *ipc.Job, curve *secp256k1.Curve) (*ipc
 	for _, slot := range job.Transient {
 		s.transient[storageSlot{slot.Address, slot.Key}] = slot.Value
 	}
-	found := maps.Clone(s.transient)
+	initialTransient := maps.Clone(s.transient)
 
 	s.SubBalance(m.Sender, costOf(m.Gas, &m.price), tracing.BalanceDecreaseGasBuy)
 	result := t.execute(m.Gas - intrinsic)
 	t.refundAndPayTip(result, floor)
 
-	// The job that waits goes on with its own, and could miss a debt that was noted here.
-	if job.IsInner && !maps.Equal(found, s.transient) {
+	// The job that called this nested job continues with its own copy of transient storage, and could miss a
+	// change, such as a debt, that the nested job recorded there.
+	if job.IsInner && !maps.Equal(initialTransient, s.transient) {
 		result.Refusal = "a call back into the EVM must leave transient storage unchanged"
 	}
 	for _, a := range slices.SortedFunc(maps.Keys(s.destroyed), common.Address.Cmp) {
-		s.account(a) // which a call of the bridge may have put out of sight
+		s.account(a) // reload it, since a call of the bridge may have cleared the cache
 	}
 	result.Changes = s.changes(true)
 	return result, nil
@@ -61,48 +62,48 @@ func costOf(gas uint64, price *uint256.Int) *uint256.Int {
 	return new(uint256.Int).Mul(uint256.NewInt(gas), price)
 }
 
-// precheck refuses a message that cannot begin.
-func (t *transition) precheck(leastGas uint64) error {
+// precheck refuses a message that cannot start, such as for lack of gas or funds.
+func (t *transition) precheck(minGas uint64) error {
 	s := t.state
-	both := must(s.host.Admit(&ipc.Admission{Route: t.Route, Gas: t.Gas, Nonce: t.nonce}))
-	if s.accounts.add(t.Sender, both[0]); !t.Creates && t.To != t.Sender {
-		s.accounts.add(t.To, both[1])
+	accounts := must(s.host.Admit(&ipc.Admission{Route: t.Route, Gas: t.Gas, Nonce: t.nonce}))
+	if s.accounts.add(t.Sender, accounts[0]); !t.Creates && t.To != t.Sender {
+		s.accounts.add(t.To, accounts[1])
 	}
 	if t.job.Signed == nil {
-		t.nonce = both[0].Nonce
+		t.nonce = accounts[0].Nonce
 	}
 
-	cost, isHuge := new(uint256.Int).MulOverflow(uint256.NewInt(t.Gas), &t.offer)
+	cost, isHuge := new(uint256.Int).MulOverflow(uint256.NewInt(t.Gas), &t.feeCap)
 	_, isTooHuge := cost.AddOverflow(cost, t.value)
 	switch balance := s.GetBalance(t.Sender); {
-	case t.Gas < leastGas:
-		return invalidf("intrinsic gas too low: it has %d, and needs %d", t.Gas, leastGas)
+	case t.Gas < minGas:
+		return invalidf("intrinsic gas too low: it has %d, and needs %d", t.Gas, minGas)
 	case t.Creates && len(t.Data) > params.MaxInitCodeSize:
 		return invalidf("max initcode size exceeded: it has %d bytes, and may have %d", len(t.Data), params.MaxInitCodeSize)
 	case isHuge || isTooHuge || balance.Lt(cost):
 		return invalidf("insufficient funds for gas * price + value: 0x%x has %s wei", t.Sender, balance.Dec())
 	case t.nonce == math.MaxUint64:
 		return invalidf("nonce has max value")
-	case t.job.Signed != nil && t.hasOwnCode(t.Sender), t.Sender == bridgeAddress: // the gate believes what that sends
+	case t.job.Signed != nil && t.hasOwnCode(t.Sender), t.Sender == bridgeAddress: // the gate trusts calls from the bridge's address
 		return invalidf("sender not an eoa: 0x%x has code", t.Sender)
 	}
 	return nil
 }
 
-// hasOwnCode reports whether an account has code other than a reference to that of another (EIP-7702).
+// hasOwnCode reports whether an account has code other than an EIP-7702 delegation.
 func (t *transition) hasOwnCode(a common.Address) bool {
 	code := t.state.GetCode(a)
 	_, delegates := types.ParseDelegation(code)
 	return len(code) > 0 && (!delegates || !t.evm.GetRules().IsPrague)
 }
 
-// execute runs the message. It does so by the nonce that it was signed with, from which the address of a new
-// contract follows, and leaves the account the greatest that it has had.
+// execute runs the message with the nonce that it was signed with, which determines the address of a new
+// contract. Afterwards the account's nonce is the higher of its old and its new value.
 func (t *transition) execute(gas uint64) *ipc.Result {
 	s, rules := t.state, t.evm.GetRules()
 	s.Prepare(rules, t.Sender, t.job.Coinbase, t.recipient(), vm.ActivePrecompiles(rules), t.accesses)
 	t.evm.SetTxContext(vm.TxContext{Origin: t.Sender, GasPrice: &t.price})
-	had := s.GetNonce(t.Sender)
+	oldNonce := s.GetNonce(t.Sender)
 	s.SetNonce(t.Sender, t.nonce, tracing.NonceChangeEoACall)
 
 	var r ipc.Result
@@ -118,13 +119,13 @@ func (t *transition) execute(gas uint64) *ipc.Result {
 		r.Output, left, err = t.evm.Call(t.Sender, t.To, t.Data, left, t.value)
 	}
 
-	s.SetNonce(t.Sender, max(had, s.GetNonce(t.Sender)), tracing.NonceChangeEoACall)
+	s.SetNonce(t.Sender, max(oldNonce, s.GetNonce(t.Sender)), tracing.NonceChangeEoACall)
 	r.Failure, r.Gas = describeFailure(err), t.Gas-left.ExecutionGas
 	return &r
 }
 
-// beginCall uses the nonce, and lets accounts refer to the code of others, as their holders have signed
-// (EIP-7702).
+// beginCall increments the sender's nonce for a transaction, and applies the message's EIP-7702
+// authorizations.
 func (t *transition) beginCall() {
 	s := t.state
 	if !t.job.IsCall {
@@ -138,7 +139,7 @@ func (t *transition) beginCall() {
 	}
 }
 
-// authorize passes over an authorization that is invalid.
+// authorize applies one EIP-7702 authorization. It ignores an invalid authorization.
 func (t *transition) authorize(a *types.SetCodeAuthorization) {
 	s := t.state
 	if !a.ChainID.IsZero() && a.ChainID.CmpUint64(t.job.ID) != 0 || a.Nonce == math.MaxUint64 {
@@ -163,7 +164,8 @@ func (t *transition) authorize(a *types.SetCodeAuthorization) {
 	s.SetCode(holder, code, tracing.CodeChangeAuthorization)
 }
 
-// refundAndPayTip works out the refund, gives the sender back what is not used, and pays the tip.
+// refundAndPayTip computes the gas refund, repays the sender for unused gas, and pays the tip to the
+// coinbase.
 func (t *transition) refundAndPayTip(r *ipc.Result, floor uint64) {
 	used := max(r.Gas-min(t.state.refund, r.Gas/params.RefundQuotientEIP3529), floor)
 	r.Gas = max(r.Gas, floor)

@@ -26,13 +26,13 @@ func playAllLanguages(t *testing.T, w *repotest.World, before func()) object.Has
 
 	branch := func(payee string) {
 		before()
-		c.send(c.signed(ann, 1, token, input(t, "transfer(address,uint256)", walletOf(payee), 7)))
+		c.send(c.signed(ann, 1, token, callData(t, "transfer(address,uint256)", walletOf(payee), 7)))
 		before()
 		c.do("module.execute", "inc n;"+modules.Send(modules.Execute(evm.Name, toSolidity, "always", "")))
 		before()
-		c.do("aergo.evm.call", token, "around(string,bytes)", list{"module.execute(string)", hexutil.Bytes(input(t, "(string)", "inc n"))})
+		c.do("aergo.evm.call", token, "around(string,bytes)", list{"module.execute(string)", hexutil.Bytes(callData(t, "(string)", "inc n"))})
 		before()
-		c.refuses("no way", "notes.refuse", token)
+		c.wantRefusal("no way", "notes.refuse", token)
 	}
 	repotest.CheckoutNew(t, c, "side")
 	branch("bob")
@@ -40,8 +40,8 @@ func playAllLanguages(t *testing.T, w *repotest.World, before func()) object.Has
 	branch("cyd")
 
 	before()
-	c.excludes(c.merge("side"), "execution reverted") // Ann cannot pay both
-	c.answers("xxxx", "module.query", "get n")
+	c.wantExclusions(c.merge("side"), "execution reverted") // Ann cannot pay both
+	c.wantResult("xxxx", "module.query", "get n")
 	before()
 	repotest.Sound(t, c)
 	return repotest.Head(t, c)

@@ -26,10 +26,10 @@ import (
 	"aergo/table/execution"
 )
 
-// world is rows in a map, on which the runtime of blocks decides calls. Unlike a repository it lets a test
-// say what block they run in. It implements execution.View.
+// world is an in-memory set of rows on which the contract runtime executes calls. Unlike a repository, it
+// lets a test choose the block in which they run. It implements execution.View.
 type world struct {
-	execution.View // what no call here asks
+	execution.View // nil: these calls use none of its other methods
 
 	t       *testing.T
 	runtime *vm.Runtime
@@ -64,7 +64,7 @@ func (w *world) Rows(prefix []byte, fn func(k, row []byte) (bool, error)) error 
 	return nil
 }
 
-// call calls a function of aergo.evm, and keeps what it does.
+// call calls a function of aergo.evm, and applies its effects to the rows.
 func (w *world) call(function string, args ...any) *execution.Outcome {
 	c, names, out := callOf(w.t, evm.Name+"."+function, args...), object.NewChunkBuilder(), &execution.Outcome{}
 	tx, err := w.runtime.Draft(w, &c, [object.PublicSize]byte{}, 0, names)
@@ -124,7 +124,7 @@ func (w *world) each(name string, fn func(key []key.Component, field func(string
 	}))
 }
 
-// accounts returns what the tables hold.
+// accounts returns the accounts that the tables of aergo.evm describe.
 func (w *world) accounts() types.GenesisAlloc {
 	all, code := types.GenesisAlloc{}, map[string]string{}
 	w.each(evm.CodeTable, func(k []key.Component, field func(string) lang.Value) { code[k[0].String()] = field("code").Text() })
@@ -144,9 +144,9 @@ func (w *world) accounts() types.GenesisAlloc {
 	return all
 }
 
-// stateOf returns accounts as go-ethereum keeps them.
+// stateOf returns a go-ethereum state with the given accounts.
 func stateOf(accounts types.GenesisAlloc) *state.StateDB {
-	s, _ := state.New(types.EmptyRootHash, state.NewDatabaseForTesting()) // which has the empty root
+	s, _ := state.New(types.EmptyRootHash, state.NewDatabaseForTesting()) // the empty root always exists
 	for address, a := range accounts {
 		s.SetBalance(address, uint256.MustFromBig(a.Balance), tracing.BalanceChangeUnspecified)
 		s.SetNonce(address, a.Nonce, tracing.NonceChangeUnspecified)

@@ -6,8 +6,9 @@ import (
 	"math/bits"
 )
 
-// element is an integer modulo the prime p = 2^256 - wrap, lowest word first. Any 256 bits are allowed, so
-// the numbers below wrap have two forms; only canonical forms can be compared.
+// element is an integer modulo the prime p = 2^256 - wrap, lowest word first. Any 256-bit value is allowed,
+// so each number x below the constant wrap has two forms, x and x + p. Only canonical forms, which are below
+// p, can be compared.
 //
 // The methods set their receiver, which may also be an operand.
 type element [4]uint64
@@ -75,8 +76,8 @@ func (e *element) sub(x, y *element) {
 	e[0] = r0 - -b&wrap // after a second borrow r0 is at least 2^64 - wrap
 }
 
-// mul adds up the four rows of the long multiplication in t0 to t7. The loop is unrolled, so that the words
-// stay in registers.
+// mul sets e to x·y. It adds up the four rows of the long multiplication in t0 to t7. The loop is unrolled,
+// so that the words stay in registers.
 func (e *element) mul(x, y *element) {
 	h0, l0 := bits.Mul64(x[0], y[0])
 	h1, l1 := bits.Mul64(x[1], y[0])
@@ -130,7 +131,7 @@ func (e *element) mul(x, y *element) {
 	t6, c = bits.Add64(t6, l3, c)
 	t7, _ := bits.Add64(h3, 0, c)
 
-	// The upper half counts wrap times.
+	// Reduce: since 2^256 = wrap modulo p, multiply the upper half by wrap and add it to the lower half.
 	h0, l0 = bits.Mul64(t4, wrap)
 	h1, l1 = bits.Mul64(t5, wrap)
 	h2, l2 = bits.Mul64(t6, wrap)
@@ -160,7 +161,7 @@ func (e *element) reduce(t0, t1, t2, t3, t4 uint64) {
 	e[1] = t1 + c
 }
 
-// square computes each product of two different words once, and doubles their sum.
+// square sets e to x². It computes each product of two different words once, and doubles their sum.
 func (e *element) square(x *element) {
 	h0, t1 := bits.Mul64(x[0], x[1])
 	h1, t2 := bits.Mul64(x[0], x[2])
@@ -197,7 +198,7 @@ func (e *element) square(x *element) {
 	t6, c = bits.Add64(t6, l3, c)
 	t7, _ = bits.Add64(t7, h3, c)
 
-	// The upper half counts wrap times, as in mul.
+	// Fold the upper half into the lower half, as in mul.
 	h0, l0 = bits.Mul64(t4, wrap)
 	h1, l1 = bits.Mul64(t5, wrap)
 	h2, l2 = bits.Mul64(t6, wrap)
@@ -223,7 +224,8 @@ func (e *element) invert(x *element) {
 // sqrt sets e to a square root of x, and reports whether there is one. Since p is 3 modulo 4, the root is x
 // to the power of (p+1)/4, whose bits are 223 ones, a zero, 22 ones, and 00001100.
 func (e *element) sqrt(x *element) bool {
-	// shift appends n bits to the exponent of a power: the exponent of the other power.
+	// shift squares power n times and multiplies the result by other. Both are powers of x, so this appends
+	// the exponent of other, as n more bits, to the exponent of power.
 	shift := func(power element, n int, other element) element {
 		for range n {
 			power.square(&power)
@@ -232,7 +234,7 @@ func (e *element) sqrt(x *element) bool {
 		return power
 	}
 
-	// The exponent of xN is N ones.
+	// Each variable xN holds x to a power whose binary form is N ones.
 	x2 := shift(*x, 1, *x)
 	x3 := shift(x2, 1, *x)
 	x11 := shift(shift(shift(x3, 3, x3), 3, x3), 2, x2)

@@ -1,7 +1,7 @@
 package secp256k1
 
-// point is a point of the curve y² = x³ + 7 in Jacobian coordinates: it stands for (x/z², y/z³). If z is zero
-// it is the point at infinity, so the zero point is the neutral element.
+// point is a point of the curve y² = x³ + 7 in Jacobian coordinates, representing (x/z², y/z³). If z is zero
+// it is the point at infinity, so the zero value is the neutral element.
 type point struct{ x, y, z element }
 
 // double doubles the point. No point of the curve has y = 0, and infinity stays infinity.

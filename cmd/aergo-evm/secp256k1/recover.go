@@ -2,7 +2,7 @@
 // go-ethereum does that with words of 26 bits, and it takes most of the time of a token transfer. This
 // package uses words of 64 bits, and shares the doublings of all multiplications.
 //
-// Its time depends on its input, so it must never see a secret.
+// It is not constant-time, so it must never be given a secret.
 package secp256k1
 
 import "math/big"
@@ -10,7 +10,8 @@ import "math/big"
 // halfBits is the size of the scalars that points are multiplied by. Each full scalar is split in two.
 const halfBits = 128
 
-// The tables have 2^(window-2) odd multiples of a point. Those of the generator are made only once.
+// Window sizes. A table holds 2^(window-2) odd multiples of a point. The generator's tables are computed only
+// once, so they can be larger.
 const (
 	generatorWindow = 7
 	nonceWindow     = 5
@@ -79,7 +80,7 @@ func (c *Curve) Recover(hash [32]byte, r, s *big.Int, isOdd bool) (key [64]byte,
 	return key, true
 }
 
-// pointAt returns the point with an x and a parity of y, if there is one.
+// pointAt returns the point with the given x and parity of y, and reports whether it exists.
 func pointAt(x *big.Int, isOdd bool) (p point, ok bool) {
 	p.x, p.z = elementOf(x), element{1}
 	p.y.square(&p.x)
@@ -111,10 +112,10 @@ func (c *Curve) combine(u, v *big.Int, p point) (sum point) {
 		digitsOf(low, generatorWindow), digitsOf(high, generatorWindow), digitsOf(v1, nonceWindow), digitsOf(v2, nonceWindow),
 	}
 
-	for place := len(signedDigits{}) - 1; place >= 0; place-- {
+	for pos := len(signedDigits{}) - 1; pos >= 0; pos-- {
 		sum.double()
 		for i, table := range tables {
-			if digit := digits[i][place]; digit > 0 {
+			if digit := digits[i][pos]; digit > 0 {
 				sum.add(&table[digit/2])
 			} else if digit < 0 {
 				term := table[-digit/2]
@@ -148,18 +149,18 @@ type signedDigits [halfBits + 2]int8
 // magnitude, and at most one of any window consecutive digits is not zero.
 func digitsOf(k *big.Int, window int) (digits signedDigits) {
 	words, carry := elementOf(k), 0
-	for place := 0; place < len(digits); {
-		word, shift := place/64, uint(place%64)
+	for pos := 0; pos < len(digits); {
+		word, shift := pos/64, uint(pos%64)
 		rest := words[word]>>shift | words[word+1]<<(64-shift)
 		if int(rest&1) == carry {
-			place++
+			pos++
 			continue
 		}
 
 		digit := int(rest&(1<<window-1)) + carry
 		carry = digit >> (window - 1)
-		digits[place] = int8((digit - carry<<window) * k.Sign())
-		place += window
+		digits[pos] = int8((digit - carry<<window) * k.Sign())
+		pos += window
 	}
 	return digits
 }

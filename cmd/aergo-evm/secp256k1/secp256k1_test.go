@@ -14,8 +14,8 @@ import (
 	"aergo/internal/test/tier"
 )
 
-// number returns all 256 bits of an element.
-func number(e element) *big.Int {
+// toBigInt returns all 256 bits of e as an integer, without reducing it.
+func toBigInt(e element) *big.Int {
 	n := new(big.Int)
 	for i := range e {
 		n.Lsh(n, 64).Add(n, new(big.Int).SetUint64(e[3-i]))
@@ -23,7 +23,8 @@ func number(e element) *big.Int {
 	return n
 }
 
-// randomElement prefers words that make carries run through, as uniform words nearly never do.
+// randomElement returns a random field element. It prefers words that make carries propagate, which uniformly
+// random words almost never do.
 func randomElement(r *rand.Rand) (e element) {
 	for i := range e {
 		e[i] = []uint64{0, 1, 1<<64 - 1, 1<<64 - 1, 1<<64 - 1, 1<<64 - wrap - 1 + r.Uint64N(3), wrap, 1 << 63, r.Uint64()}[r.IntN(9)]
@@ -34,7 +35,7 @@ func randomElement(r *rand.Rand) (e element) {
 func TestFieldAgreesWithBigIntegers(t *testing.T) {
 	r := random.New(t)
 	check := func(name string, x, y, got element, want *big.Int) {
-		if number(got.canonical()).Cmp(want.Mod(want, prime())) != 0 {
+		if toBigInt(got.canonical()).Cmp(want.Mod(want, prime())) != 0 {
 			t.Fatalf("%s of %x and %x is %x, want %x", name, x, y, got, want)
 		}
 	}
@@ -42,17 +43,17 @@ func TestFieldAgreesWithBigIntegers(t *testing.T) {
 		var e element
 		x, y := randomElement(r), randomElement(r)
 		e.add(&x, &y)
-		check("the sum", x, y, e, new(big.Int).Add(number(x), number(y)))
+		check("the sum", x, y, e, new(big.Int).Add(toBigInt(x), toBigInt(y)))
 		e.sub(&x, &y)
-		check("the difference", x, y, e, new(big.Int).Sub(number(x), number(y)))
+		check("the difference", x, y, e, new(big.Int).Sub(toBigInt(x), toBigInt(y)))
 		e.mul(&x, &y)
-		check("the product", x, y, e, new(big.Int).Mul(number(x), number(y)))
+		check("the product", x, y, e, new(big.Int).Mul(toBigInt(x), toBigInt(y)))
 		e.square(&x)
-		check("the square", x, x, e, new(big.Int).Mul(number(x), number(x)))
+		check("the square", x, x, e, new(big.Int).Mul(toBigInt(x), toBigInt(x)))
 
 		top := r.Uint64N(1 << 34)
 		e.reduce(x[0], x[1], x[2], x[3], top)
-		check("the reduction", x, element{top}, e, new(big.Int).Add(number(x), new(big.Int).Lsh(number(element{top}), 256)))
+		check("the reduction", x, element{top}, e, new(big.Int).Add(toBigInt(x), new(big.Int).Lsh(toBigInt(element{top}), 256)))
 	}
 }
 
@@ -70,8 +71,9 @@ func recoverByReference(hash [32]byte, r, s *big.Int, isOdd bool) []byte {
 	return key.SerializeUncompressed()[1:]
 }
 
-// compare requires the key of the library that go-ethereum uses, and reports whether there is one.
-func compare(t *testing.T, c *Curve, hashed, r, s *big.Int, isOdd bool) bool {
+// compareWithReference checks that Recover returns the same key as the library that go-ethereum uses. It
+// reports whether the signature has a key.
+func compareWithReference(t *testing.T, c *Curve, hashed, r, s *big.Int, isOdd bool) bool {
 	var hash [32]byte
 	hashed.FillBytes(hash[:])
 	want := recoverByReference(hash, r, s, isOdd)
@@ -87,12 +89,12 @@ func TestRecoverAgreesWithTheReference(t *testing.T) {
 	r, found, rounds := random.New(t), 0, tier.Rounds(t, 7000)
 	pick := func() *big.Int {
 		if r.IntN(3) == 0 {
-			return number(randomElement(r))
+			return toBigInt(randomElement(r))
 		}
-		return number(element{r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64()})
+		return toBigInt(element{r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64()})
 	}
 	for range rounds {
-		if compare(t, c, pick(), pick(), pick(), r.IntN(2) == 0) {
+		if compareWithReference(t, c, pick(), pick(), pick(), r.IntN(2) == 0) {
 			found++
 		}
 	}
@@ -101,13 +103,14 @@ func TestRecoverAgreesWithTheReference(t *testing.T) {
 	}
 }
 
-// With the generator as the signature's point, and small scalars, sums meet equal and opposite points.
+// TestRecoverAtTheEdges uses the generator as the signature's point, together with small scalars, so that
+// point additions meet equal and opposite points.
 func TestRecoverAtTheEdges(t *testing.T) {
 	c := NewCurve()
 	n, g := reference.Params().N, reference.Params().Gx
 	lambda, _ := new(big.Int).SetString("5363ad4cc05c30e0a5261c028812645a122e22ea20816678df02967c1b23bd72", 16)
 	var scalars []*big.Int
-	for _, k := range []*big.Int{big.NewInt(0), big.NewInt(1), big.NewInt(2), big.NewInt(17), number(element{2: 1}), lambda} {
+	for _, k := range []*big.Int{big.NewInt(0), big.NewInt(1), big.NewInt(2), big.NewInt(17), toBigInt(element{2: 1}), lambda} {
 		scalars = append(scalars, k, new(big.Int).Sub(n, k))
 	}
 
@@ -115,8 +118,8 @@ func TestRecoverAtTheEdges(t *testing.T) {
 	for _, u := range scalars {
 		for _, v := range scalars {
 			for _, isOdd := range []bool{false, true} {
-				compare(t, c, timesR(u), g, timesR(v), isOdd)
-				compare(t, c, n, u, v, isOdd)
+				compareWithReference(t, c, timesR(u), g, timesR(v), isOdd)
+				compareWithReference(t, c, n, u, v, isOdd)
 			}
 		}
 	}
@@ -127,7 +130,7 @@ func TestDigitsAddUp(t *testing.T) {
 	r := random.New(t)
 	for range 2000 {
 		e := randomElement(r)
-		k := number(element{e[0], e[1], r.Uint64N(2)})
+		k := toBigInt(element{e[0], e[1], r.Uint64N(2)})
 		if r.IntN(2) == 0 {
 			k.Neg(k)
 		}
@@ -158,7 +161,7 @@ func TestRecoverAroundTheOrder(t *testing.T) {
 	}
 	for i, r := range values {
 		for j, s := range values {
-			compare(t, c, values[(i+j)%len(values)], r, s, j%2 == 0)
+			compareWithReference(t, c, values[(i+j)%len(values)], r, s, j%2 == 0)
 		}
 	}
 }

@@ -17,15 +17,15 @@ import (
 // maxRunTime bounds one run of chaincode, as Fabric does by default.
 const maxRunTime = 30 * time.Second
 
-// chaincode is the service of one chaincode. All transactions share one session, which starts at the first
-// use, and again after it has failed.
+// chaincode is the client of one chaincode service. All transactions share one session, which is opened on
+// first use and reopened after a failure.
 type chaincode struct {
 	name, address string
 	security      credentials.TransportCredentials
 	trace         func(line string) // may be nil
 
-	starting sync.Mutex
-	session  *session
+	startMu sync.Mutex
+	session *session
 }
 
 // invoke runs a proposal, lets a simulation answer chaincode's requests, and returns the last message.
@@ -69,8 +69,8 @@ func (c *chaincode) unavailable(err error) error {
 
 // start returns the open session, or else opens one. The session outlives ctx.
 func (c *chaincode) start(ctx context.Context) (*session, error) {
-	c.starting.Lock()
-	defer c.starting.Unlock()
+	c.startMu.Lock()
+	defer c.startMu.Unlock()
 	if c.session != nil && c.session.ctx.Err() == nil {
 		return c.session, nil
 	}
@@ -98,8 +98,8 @@ func (c *chaincode) start(ctx context.Context) (*session, error) {
 
 // stop ends the open session, if there is one.
 func (c *chaincode) stop() {
-	c.starting.Lock()
-	defer c.starting.Unlock()
+	c.startMu.Lock()
+	defer c.startMu.Unlock()
 	if c.session != nil {
 		c.session.stop(errors.New("the peer is stopping"))
 	}

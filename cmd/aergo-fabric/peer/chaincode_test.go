@@ -36,7 +36,7 @@ func (s *stub) invoke(args [][]byte) (string, error) {
 func (s *stub) execute(command string, args []string) (string, error) {
 	switch command {
 	case "get":
-		return s.ask(wire.GetState, wire.KeyRequest{Key: args[0]})
+		return s.request(wire.GetState, wire.KeyRequest{Key: args[0]})
 	case "getMany":
 		values, err := s.getMultiple(args)
 		return strings.Join(values, ","), err
@@ -109,7 +109,7 @@ func (s *stub) executeProbe(command string, args []string) (string, error) {
 		rows, _, err := s.list(wire.GetQueryResult, wire.QueryRequest{Query: args[0], Collection: "secrets"}, formatRow)
 		return rows, err
 	case "getPrivate":
-		return s.ask(wire.GetState, wire.KeyRequest{Key: args[0], Collection: "secrets"})
+		return s.request(wire.GetState, wire.KeyRequest{Key: args[0], Collection: "secrets"})
 	case "putPrivate":
 		return "", s.write(wire.Write{Type: wire.PutState, Key: args[0], Value: []byte("x"), Collection: "secrets"})
 	case "restrict":
@@ -118,10 +118,10 @@ func (s *stub) executeProbe(command string, args []string) (string, error) {
 		s.execute(args[0], args[1:])
 		return "", nil
 	case "getTooMany": // this and the next are only in Go, since Fabric's shim sends no bad messages
-		return s.ask(wire.GetMultiple, wire.KeysRequest{Keys: make([]string, s.peer.MaxGetMultiple+1)})
+		return s.request(wire.GetMultiple, wire.KeysRequest{Keys: make([]string, s.peer.MaxGetMultiple+1)})
 	case "send":
 		kind, _ := strconv.Atoi(args[0])
-		return s.ask(wire.MessageType(kind), wire.IteratorRequest{ID: args[1]})
+		return s.request(wire.MessageType(kind), wire.IteratorRequest{ID: args[1]})
 	}
 	return "", errors.New("no command " + command)
 }
@@ -131,7 +131,7 @@ func (s *stub) call(contract string, args []string) (string, error) {
 	for _, arg := range args {
 		spec.Input.Args = append(spec.Input.Args, []byte(arg))
 	}
-	reply, err := s.ask(wire.InvokeChaincode, spec)
+	reply, err := s.request(wire.InvokeChaincode, spec)
 	response := parse[wire.Response](parse[wire.Message]([]byte(reply)).Payload)
 	return fmt.Sprintf("%d %s%s", response.Status, response.Message, response.Payload), err
 }

@@ -17,11 +17,13 @@ import (
 	"aergo/table/value"
 )
 
-// endorsementDomain separates endorsements from all else that a key signs. The template has the same text.
+// endorsementDomain separates endorsements from everything else that a key signs. It must match the text in
+// the contract template.
 const endorsementDomain key.Domain = "aergo/endorsement/v1"
 
-// contract reads a contract from the template chaincode, at one block. It reads only through the contract's
-// functions, so hashes and ranges are defined in one place, for endorsers and validators alike.
+// contract reads a contract that was made from the template "chaincode", at one block. It reads only through
+// the contract's functions, so hashes and ranges are defined in one place, for endorsers and validators
+// alike.
 type contract struct {
 	repository repo.API
 	name       string
@@ -33,7 +35,7 @@ type contract struct {
 // policy says whose endorsements a transaction needs.
 type policy struct {
 	channel   string
-	scope     object.Hash // takes the place of the lineage in an endorsement's signature
+	scope     object.Hash // replaces the lineage in an endorsement's signature
 	needed    int
 	endorsers map[key.Public]string
 }
@@ -81,7 +83,8 @@ func (p *Peer) openChannel(ctx context.Context, channel, name string) (*contract
 	return c, err
 }
 
-// call runs a function, and discards its changes. The caller is the key of zeros, as preview requires.
+// call runs a function, and discards its changes. It calls with the all-zero key, which the contract's
+// function preview requires.
 func (c *contract) call(ctx context.Context, function string, args ...[]byte) ([]byte, error) {
 	out, err := c.repository.Call(ctx, repo.CallRequest{
 		Call:   table.Call{Contract: c.name, Function: function, Args: args},
@@ -90,8 +93,9 @@ func (c *contract) call(ctx context.Context, function string, args ...[]byte) ([
 	return out.Result, err
 }
 
-// list calls a function whose last parameter limits its rows, and returns the rows' encoded values. It may
-// return fewer rows than there are, but at least one.
+// list calls a contract function whose last parameter limits the number of rows that it returns, and returns
+// the rows' encoded values. It may return fewer than limit rows even if more exist, but returns at least one
+// row if any exists.
 func (c *contract) list(ctx context.Context, function string, columns, limit int, args ...[]byte) ([][][]byte, error) {
 	result, err := c.call(ctx, function, append(slices.Clip(args), value.AppendInt(nil, int64(limit)))...)
 	if errors.Is(err, repo.ErrRefused) && limit > 1 { // the rows may be too large for one list
@@ -126,7 +130,7 @@ type stateRow struct {
 	value        []byte
 }
 
-// scan returns the first rows from start on and before stop, as list does.
+// scan returns up to limit rows with keys in [start, stop). Like list, it may return fewer.
 func (c *contract) scan(ctx context.Context, start, stop string, limit int) ([]stateRow, error) {
 	found, err := c.list(ctx, "scan", 3, limit, encodeText(start), encodeText(stop))
 	rows := make([]stateRow, len(found))

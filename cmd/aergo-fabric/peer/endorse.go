@@ -23,11 +23,11 @@ import (
 )
 
 const (
-	// heightHeader tells an endorser the height at which the gateway has run a proposal. Nodes of a network
-	// learn of a block at different times, and an endorser that is behind would disagree.
+	// heightHeader is the gRPC header with the height at which the gateway has run a proposal. Nodes of a
+	// network learn of a block at different times, and an endorser that is behind would disagree.
 	heightHeader = "aergo-height"
 	maxLag       = 2 * time.Second
-	// maxEndorserWait is the longest that an endorser that works can take.
+	// maxEndorserWait is the longest time that a working endorser can take to answer.
 	maxEndorserWait = maxLag + maxRunTime
 )
 
@@ -79,7 +79,7 @@ func (p *Peer) sign(ctx context.Context, e *execution) (wire.ProposalResponse, o
 		return wire.ProposalResponse{}, digest, err
 	}
 
-	results, _ := json.Marshal(tx) // it has only texts
+	results, _ := json.Marshal(tx) // cannot fail on strings
 	public, signature := p.config.Key.Public(), p.config.Key.Sign(endorsementDomain, e.contract.scope, digest)
 	return wire.ProposalResponse{
 		Response:    e.response,
@@ -105,7 +105,7 @@ func (p *Peer) processProposal(ctx context.Context, signed wire.SignedMessage) (
 
 // catchUp waits a short time for the branch to reach the height that the gateway has seen.
 func (p *Peer) catchUp(ctx context.Context) {
-	height, _ := strconv.ParseUint(strings.Join(metadata.ValueFromIncomingContext(ctx, heightHeader), ""), 10, 64) // or 0
+	height, _ := strconv.ParseUint(strings.Join(metadata.ValueFromIncomingContext(ctx, heightHeader), ""), 10, 64) // 0 if absent
 	ctx, cancel := context.WithTimeout(ctx, maxLag)
 	defer cancel()
 	for {
@@ -124,7 +124,7 @@ func (p *Peer) evaluate(ctx context.Context, r wire.Request) (wire.EvaluateRespo
 	}
 	e, err := p.execute(ctx, prop)
 	if err != nil {
-		return wire.EvaluateResponse{}, ownFailure(codes.Unknown, err)
+		return wire.EvaluateResponse{}, withStatusCode(codes.Unknown, err)
 	}
 	return wire.EvaluateResponse{Result: e.response}, nil
 }
@@ -135,18 +135,19 @@ func (p *Peer) endorse(ctx context.Context, r wire.Request) (wire.EndorseRespons
 	if err != nil {
 		return wire.EndorseResponse{}, err
 	}
-	// Clients name organizations to keep transient data from all others, so the list must not be ignored.
+	// A client lists organizations so that no other organization sees the proposal's transient data. The list
+	// therefore must not be ignored.
 	if len(r.Organizations) > 0 && len(p.endorsers) > 0 {
 		return wire.EndorseResponse{}, status.Error(codes.Unimplemented, "a proposal cannot choose its endorsing organizations")
 	}
 
 	e, err := p.execute(ctx, prop)
 	if err != nil {
-		return wire.EndorseResponse{}, ownFailure(codes.Aborted, err)
+		return wire.EndorseResponse{}, withStatusCode(codes.Aborted, err)
 	}
 	own, digest, err := p.sign(ctx, e)
 	if err != nil {
-		return wire.EndorseResponse{}, ownFailure(codes.Aborted, err)
+		return wire.EndorseResponse{}, withStatusCode(codes.Aborted, err)
 	}
 	endorsements, err := p.collect(ctx, e, own, digest)
 	if err != nil {
@@ -159,8 +160,8 @@ func (p *Peer) endorse(ctx context.Context, r wire.Request) (wire.EndorseRespons
 	return wire.EndorseResponse{Prepared: wire.SignedMessage{Message: wire.Marshal(payload)}}, nil
 }
 
-// collect asks the other peers in turn, until enough endorsers agree with this peer's response. In the
-// returned endorsements, the endorsers have their names.
+// collect asks the other peers in turn, until enough endorsers agree with this peer's response. The returned
+// endorsements identify their endorsers by name rather than by key.
 func (p *Peer) collect(ctx context.Context, e *execution, own wire.ProposalResponse, digest object.Hash) ([]wire.Endorsement, error) {
 	var endorsements []wire.Endorsement
 	add := func(r wire.ProposalResponse) error {
@@ -213,7 +214,7 @@ func askEndorser(ctx context.Context, conn *grpc.ClientConn, e *execution) (resp
 	return response, err
 }
 
-// verify returns the name of the endorser who has signed a hash.
+// verify checks an endorsement of digest against the policy, and returns the endorser's name.
 func (p policy) verify(e wire.Endorsement, digest object.Hash) (string, error) {
 	public, err := key.PublicFromBytes(e.Endorser)
 	if err != nil {
@@ -230,8 +231,8 @@ func (p policy) verify(e wire.Endorsement, digest object.Hash) (string, error) {
 	return name, key.Verify(public, endorsementDomain, p.scope, digest, signature)
 }
 
-// ownFailure gives a code to an error of this peer's execution, unless it has one.
-func ownFailure(code codes.Code, err error) error {
+// withStatusCode gives an error of this peer's own execution a gRPC status code, unless it has one.
+func withStatusCode(code codes.Code, err error) error {
 	if _, hasCode := status.FromError(err); hasCode {
 		return err
 	}
@@ -239,7 +240,7 @@ func ownFailure(code codes.Code, err error) error {
 	return detailedError(code, message, wire.ErrorDetail{Address: "gateway", Message: message})
 }
 
-// detailedError returns an error with the details in which Fabric's applications look for the causes.
+// detailedError returns a gRPC error with ErrorDetails, where Fabric's applications look for the causes.
 func detailedError(code codes.Code, message string, details ...wire.ErrorDetail) error {
 	s := status.New(code, message).Proto()
 	for _, d := range details {

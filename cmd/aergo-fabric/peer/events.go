@@ -41,18 +41,18 @@ func (p *Peer) streamEvents(_ any, stream grpc.ServerStream) error {
 	if err != nil {
 		return err
 	}
-	if err := stream.SendHeader(nil); err != nil { // the client can tell from it that the start is fixed
+	if err := stream.SendHeader(nil); err != nil { // the header shows the client that the start is fixed
 		return err
 	}
 
-	isKnown := r.AfterTx != "" // the client has the first block's events up to that transaction
+	isSkipping := r.AfterTx != "" // skip the first block's events through that transaction
 	return p.followEvents(ctx, c.name, before.ID.String(), func(e wire.Event, height uint64) error {
 		// Only a start in the future hides events: a pull can bring new ones at lower heights.
 		if start > c.height+1 && height < start {
 			return nil
 		}
-		if height == start && isKnown {
-			isKnown = e.TxID != r.AfterTx
+		if height == start && isSkipping {
+			isSkipping = e.TxID != r.AfterTx
 			return nil
 		}
 		return stream.SendMsg(wire.EventsResponse{Events: []wire.Event{e}, Height: height})

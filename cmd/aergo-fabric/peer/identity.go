@@ -62,7 +62,7 @@ func (p *Peer) checkHeader(header wire.Header, signed wire.SignedMessage) (strin
 	if header.Channel.Type != wire.EndorserTransaction {
 		return "", status.Error(codes.InvalidArgument, "only transactions of chaincode are supported")
 	}
-	// The id depends on the creator, so nobody can use up the id of another client's transaction.
+	// The id depends on the creator, so a client cannot use up the id of another client's transaction.
 	id := sha256.Sum256(slices.Concat(header.Signature.Nonce, header.Signature.Creator))
 	if header.Channel.TxID != hex.EncodeToString(id[:]) {
 		return "", status.Error(codes.InvalidArgument, "the transaction's id is not the hash of its nonce and creator")

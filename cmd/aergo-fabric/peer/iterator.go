@@ -38,7 +38,7 @@ func (s *simulation) openRange(ctx context.Context, r wire.RangeRequest) ([]byte
 	read := &keyRange{start, start}
 	s.ranges = append(s.ranges, read)
 
-	// next returns the rows after those that were read, and extends the precondition over them.
+	// next returns the following rows of the range, and extends the precondition to cover them.
 	next := func(ctx context.Context, limit int) ([]stateRow, error) {
 		rows, err := s.contract.scan(ctx, read.stop, stop, limit)
 		read.stop = stop
@@ -56,7 +56,8 @@ func (s *simulation) openRange(ctx context.Context, r wire.RangeRequest) ([]byte
 	}})
 }
 
-// openPage reads a whole page at once, because the first reply has its size and the next page's first key.
+// openPage reads a whole page in advance, because the first reply must include the page's size and the next
+// page's first key.
 func (s *simulation) openPage(ctx context.Context, size int, next func(context.Context, int) ([]stateRow, error)) ([]byte, error) {
 	var page []stateRow
 	for {
@@ -97,7 +98,8 @@ func (s *simulation) encodeRows(rows []stateRow) []wire.QueryResult {
 	return results
 }
 
-// openHistory lists the changes of a key, newest first. As in Fabric, they are no precondition.
+// openHistory lists the changes of a key, newest first. As in Fabric, the history is not a precondition of
+// the transaction.
 func (s *simulation) openHistory(ctx context.Context, r wire.KeyRequest) ([]byte, error) {
 	before := value.AppendInt(nil, math.MaxInt64)
 	return s.openIterator(ctx, &iterator{fetch: func(ctx context.Context) ([]wire.QueryResult, error) {

@@ -38,7 +38,7 @@ type ledger struct {
 	*repo.Repo
 	t         *testing.T
 	world     *repotest.World
-	authority identity // of the MSP Org1
+	authority identity // the certificate authority of the MSP Org1
 	service   string   // the address of the chaincode
 }
 
@@ -82,7 +82,7 @@ func (l *ledger) call(name string, words ...string) string {
 	return string(value.AppendJSON(nil, out.Result))
 }
 
-// wantValue checks the value of a key in the state table. It is in JSON, or empty for a missing key.
+// wantValue checks the value of key in the state table. want is JSON, or empty if the key must be missing.
 func (l *ledger) wantValue(key, want string) {
 	l.t.Helper()
 	if got := repotest.Field(l.t, l.Repo, "assets_state", key, "value"); got != want {
@@ -150,7 +150,7 @@ type identity struct {
 	key         crypto.Signer
 }
 
-// newIdentity returns a client with an ECDSA key, or an authority if there is no issuer.
+// newIdentity returns a client identity with an ECDSA key, or a self-signed authority if issuer is nil.
 func newIdentity(t *testing.T, name string, issuer *identity) identity {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must.Do(t, err)
@@ -179,7 +179,7 @@ func (i identity) creator() []byte {
 	return wire.Marshal(wire.Identity{MSP: "Org1", Certificate: i.pem()})
 }
 
-// client is an application of the gateway.
+// client is an application that connects to a peer's gateway service.
 type client struct {
 	t    *testing.T
 	conn *grpc.ClientConn
@@ -289,7 +289,8 @@ func (c *client) commit(commands ...string) string {
 
 func actionOf(tx wire.Payload) *wire.EndorsedAction { return &tx.Transaction.Actions[0].Payload.Action }
 
-// openEvents returns a stream of events whose start is fixed, or that has failed.
+// openEvents opens a stream of chaincode events. It returns once the peer has fixed the stream's start
+// position, or the stream has failed.
 func (c *client) openEvents(request wire.EventsRequest) grpc.ClientStream {
 	request.Channel, request.Chaincode, request.Identity = "trade", "assets", c.creator()
 	stream, err := c.conn.NewStream(c.context(), &grpc.StreamDesc{ServerStreams: true}, "/gateway.Gateway/ChaincodeEvents")
@@ -300,7 +301,8 @@ func (c *client) openEvents(request wire.EventsRequest) grpc.ClientStream {
 	return stream
 }
 
-// wantEvents checks the next events of a stream, each as its name and payload.
+// wantEvents checks the next events of stream. Each expected event is written as its name, a space and its
+// payload.
 func wantEvents(t *testing.T, stream grpc.ClientStream, events ...string) {
 	t.Helper()
 	for _, want := range events {

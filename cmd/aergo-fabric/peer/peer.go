@@ -31,7 +31,7 @@ import (
 )
 
 const (
-	// pollInterval is how often a request that waits for a block looks at the branch.
+	// pollInterval is how often a request that waits for a block checks the branch.
 	pollInterval = 20 * time.Millisecond
 	// maxSubmissions bounds the submitted transactions whose failure CommitStatus can report.
 	maxSubmissions = 100_000
@@ -48,7 +48,7 @@ type Config struct {
 	Key        key.Private // signs endorsements
 	// Chaincode has the address of each chaincode's service, by the name of its contract.
 	Chaincode map[string]string
-	// Authorities has the certificates that clients' certificates must be issued by, for each MSP's id.
+	// Authorities maps each MSP's id to the root certificates that must issue its clients' certificates.
 	Authorities map[string]*x509.CertPool
 	// Endorsers are the addresses of other peers, in the order in which they are asked.
 	Endorsers []string
@@ -165,7 +165,7 @@ func dial(address string, security credentials.TransportCredentials) (*grpc.Clie
 		grpc.WithDisableServiceConfig(), grpc.WithDefaultCallOptions(grpc.ForceCodec(wire.Codec{}), grpc.MaxCallRecvMsgSize(maxMessageBytes)))
 }
 
-// method describes a function to gRPC.
+// method returns the gRPC descriptor of a unary method that serve implements.
 func method[Request, Response any](name string, serve func(context.Context, Request) (Response, error)) grpc.MethodDesc {
 	return grpc.MethodDesc{
 		MethodName: name,
@@ -179,7 +179,7 @@ func method[Request, Response any](name string, serve func(context.Context, Requ
 	}
 }
 
-// decode is wire.Unmarshal with an error for clients.
+// decode is like wire.Unmarshal, but returns an InvalidArgument error for the client.
 func decode(data []byte, message any) error {
 	if err := wire.Unmarshal(data, message); err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())

@@ -172,7 +172,8 @@ func TestProposalForSomeOrganizationsIsNotPassedOn(t *testing.T) {
 	wantError(t, endorse(l.start(startPeer(t, l.config("bob")))), codes.Unimplemented, "cannot choose")
 }
 
-// laggingRepository shows the parent of the head once, after isBehind was set.
+// laggingRepository simulates a peer that is one block behind. After isBehind is set, the next Resolve
+// returns the parent of the revision.
 type laggingRepository struct {
 	repo.API
 	isBehind atomic.Bool
@@ -198,16 +199,16 @@ func TestEndorserCatchesUp(t *testing.T) {
 	c.commit("get a", "put a 2")
 }
 
-// slowRepository calls meanwhile between signing a submission and accepting it.
+// slowRepository calls beforeAccept between signing a submission and accepting it.
 type slowRepository struct {
 	repo.API
-	meanwhile func() error
+	beforeAccept func() error
 }
 
 func (r slowRepository) SubmitLines(ctx context.Context, in io.Reader, req repo.SubmitRequest) (repo.SubmittedLines, error) {
 	req.Hold = true
 	held, err := r.API.SubmitLines(ctx, in, req)
-	if err := errors.Join(err, r.meanwhile()); err != nil {
+	if err := errors.Join(err, r.beforeAccept()); err != nil {
 		return held, err
 	}
 	return r.API.SubmitLines(ctx, in, repo.SubmitRequest{Branch: req.Branch, Signed: held.Signed})
@@ -279,7 +280,8 @@ type publicListener struct{ net.Listener }
 
 func (publicListener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4zero, Port: 7051} }
 
-// TestBadConfigurations never connects: a peer dials only for a proposal, and none of these becomes ready.
+// TestBadConfigurations checks that Serve refuses invalid configurations. The test makes no connections: a
+// peer dials only for a proposal, and none of these peers becomes ready.
 func TestBadConfigurations(t *testing.T) {
 	l := newGoLedger(t)
 	l.set("other", "CREATE FUNCTION policy() AS RETURN 1; END;")

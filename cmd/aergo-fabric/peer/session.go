@@ -31,7 +31,7 @@ type session struct {
 	tracing sync.Mutex // held while an event is reported, and while ctx is cancelled
 	report  func(event string)
 
-	sending sync.Mutex
+	sendMu sync.Mutex
 	// running has a *run for each transaction id, until chaincode has completed the transaction. An abandoned
 	// run keeps its id, or else its late writes would count for a new proposal with the same id.
 	running sync.Map
@@ -140,8 +140,8 @@ func (s *session) reply(request wire.Message, payload []byte, err error) {
 // send blocks while chaincode does not read, so a client's request calls it in a goroutine. It stops the
 // session if that takes too long, or if the stream fails.
 func (s *session) send(m wire.Message) {
-	s.sending.Lock()
-	defer s.sending.Unlock()
+	s.sendMu.Lock()
+	defer s.sendMu.Unlock()
 	defer time.AfterFunc(maxRunTime, func() { s.stop(errors.New("it does not read its messages")) }).Stop()
 
 	// io.EOF says only that the stream has ended, and receive learns why.

@@ -37,8 +37,8 @@ func wantTrace(t *testing.T, lines <-chan string, want ...string) {
 	}
 }
 
-// scripted returns a session that registers, and lets a function handle the first transaction.
-func scripted(handle func(stream grpc.ServerStream, id string) error) func(grpc.ServerStream) error {
+// scriptedSession returns a session that registers, and lets a function handle the first transaction.
+func scriptedSession(handle func(stream grpc.ServerStream, id string) error) func(grpc.ServerStream) error {
 	return func(stream grpc.ServerStream) error {
 		var m wire.Message
 		if _, err := register(stream, "scripted"); err != nil {
@@ -57,7 +57,7 @@ func TestLifecycle(t *testing.T) {
 	closed := make(chan struct{})
 	sessions := make(chan func(grpc.ServerStream) error, 3)
 	sessions <- func(stream grpc.ServerStream) error { return stream.SendMsg(wire.Message{Type: wire.Ready}) }
-	sessions <- scripted(func(stream grpc.ServerStream, id string) error {
+	sessions <- scriptedSession(func(stream grpc.ServerStream, id string) error {
 		stream.SendMsg(wire.Message{Type: wire.PutState, TxID: id, Payload: wire.Marshal(wire.PutRequest{Key: "a", Value: []byte("1")})})
 		stream.RecvMsg(&wire.Message{})
 		return errors.New("out of memory")
@@ -109,7 +109,7 @@ func TestPeerStopsWhileChaincodeDoesNotRead(t *testing.T) {
 
 func TestRunningTransactionKeepsItsID(t *testing.T) {
 	running, release := make(chan struct{}), make(chan struct{})
-	c, lines, _ := startTraced(t, serveStream(t, scripted(func(stream grpc.ServerStream, id string) error {
+	c, lines, _ := startTraced(t, serveStream(t, scriptedSession(func(stream grpc.ServerStream, id string) error {
 		close(running)
 		<-release
 		stream.SendMsg(wire.Message{Type: wire.Error, TxID: id, Payload: []byte("panic")})

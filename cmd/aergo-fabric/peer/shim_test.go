@@ -97,7 +97,7 @@ func (s shim) connect(stream grpc.ServerStream) error {
 	}
 }
 
-// stub is a transaction in chaincode.
+// stub is the chaincode's side of one running transaction.
 type stub struct {
 	service    string
 	peer       wire.Capabilities
@@ -109,7 +109,7 @@ type stub struct {
 	batch      []wire.Write
 }
 
-// parse decodes a message that the peer has made.
+// parse decodes a message from the peer, and panics if it is malformed.
 func parse[Message any](data []byte) (m Message) {
 	if err := wire.Unmarshal(data, &m); err != nil {
 		panic(err)
@@ -133,7 +133,7 @@ func (s *stub) message(kind wire.MessageType, payload any, event *wire.Event) wi
 	return wire.Message{Type: kind, Channel: s.invocation.Channel, TxID: s.invocation.TxID, Payload: wire.Marshal(payload), Event: event}
 }
 
-func (s *stub) ask(kind wire.MessageType, request any) (string, error) {
+func (s *stub) request(kind wire.MessageType, request any) (string, error) {
 	s.send(s.message(kind, request, nil))
 	reply := <-s.replies
 	if reply.Type == wire.Error {
@@ -147,16 +147,16 @@ func (s *stub) write(w wire.Write) (err error) {
 	case s.isBatching:
 		s.batch = append(s.batch, w)
 	case w.Type == wire.PutState:
-		_, err = s.ask(w.Type, wire.PutRequest{Key: w.Key, Value: w.Value, Collection: w.Collection})
+		_, err = s.request(w.Type, wire.PutRequest{Key: w.Key, Value: w.Value, Collection: w.Collection})
 	default:
-		_, err = s.ask(w.Type, wire.KeyRequest{Key: w.Key, Collection: w.Collection})
+		_, err = s.request(w.Type, wire.KeyRequest{Key: w.Key, Collection: w.Collection})
 	}
 	return err
 }
 
 func (s *stub) flush() error {
 	for writes := range slices.Chunk(s.batch, int(s.peer.MaxWriteBatch)) {
-		if _, err := s.ask(wire.WriteBatch, wire.BatchRequest{Writes: writes}); err != nil {
+		if _, err := s.request(wire.WriteBatch, wire.BatchRequest{Writes: writes}); err != nil {
 			return err
 		}
 	}
@@ -168,7 +168,7 @@ func (s *stub) getMultiple(all []string) (values []string, err error) {
 		return nil, errors.New("the peer offers no batches")
 	}
 	for keys := range slices.Chunk(all, int(s.peer.MaxGetMultiple)) {
-		reply, err := s.ask(wire.GetMultiple, wire.KeysRequest{Keys: keys})
+		reply, err := s.request(wire.GetMultiple, wire.KeysRequest{Keys: keys})
 		if err != nil {
 			return nil, err
 		}
@@ -181,7 +181,7 @@ func (s *stub) getMultiple(all []string) (values []string, err error) {
 
 // list reads an iterator to its end, and closes it. The page is that of the first reply.
 func (s *stub) list(kind wire.MessageType, request any, format func([]byte) string) (string, *wire.Page, error) {
-	reply, err := s.ask(kind, request)
+	reply, err := s.request(kind, request)
 	first := parse[wire.QueryResponse]([]byte(reply))
 
 	var results []string
@@ -190,10 +190,10 @@ func (s *stub) list(kind wire.MessageType, request any, format func([]byte) stri
 			results = append(results, format(result.Data))
 		}
 		if !r.HasMore {
-			_, err = s.ask(wire.QueryClose, wire.IteratorRequest{ID: r.ID})
+			_, err = s.request(wire.QueryClose, wire.IteratorRequest{ID: r.ID})
 			break
 		}
-		reply, err = s.ask(wire.QueryNext, wire.IteratorRequest{ID: r.ID})
+		reply, err = s.request(wire.QueryNext, wire.IteratorRequest{ID: r.ID})
 	}
 	return strings.Join(results, " "), first.Page, err
 }

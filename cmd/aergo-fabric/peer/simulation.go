@@ -13,19 +13,19 @@ import (
 	"aergo/cmd/aergo-fabric/wire"
 )
 
-// The limits keep a transaction within those of a contract's call.
+// These limits keep a transaction within the limits of a contract call.
 const (
 	maxKeyBytes         = 400
 	maxValueBytes       = 120 << 10
 	maxTransactionBytes = 400 << 10
 )
 
-// lastRune ends an open range. No key may begin with it.
+// lastRune serves as the end of a key range that has no upper bound. No key may begin with it.
 const lastRune = string(utf8.MaxRune)
 
 var errPrivateData = errors.New("private data is not supported: every clone of the repository has all of the state")
 
-// transaction has the arguments that endorsers sign. The template chaincode describes them.
+// transaction holds the arguments that endorsers sign. The contract template "chaincode" describes them.
 type transaction struct {
 	Header  []string
 	Records [][]string
@@ -43,8 +43,8 @@ type simulation struct {
 	iterators    map[string]*iterator // by id
 	lastIterator int
 
-	// failure is the first request that was refused. Chaincode may ignore the error, or never wait for it,
-	// and must not succeed with only a part of its writes.
+	// failure is the error of the first refused request. Chaincode may ignore the error, or never wait for
+	// it, and must not succeed with only a part of its writes.
 	failure error
 }
 
@@ -179,10 +179,11 @@ func checkKey(key string) error {
 	return nil
 }
 
-// successor returns the first key after a key.
+// successor returns the smallest key that is greater than key.
 func successor(key string) string { return key + "\x00" }
 
-// callContract calls a contract of the ledger. The earlier calls run again, so that it sees their effects.
+// callContract calls a contract of the ledger. It reruns the transaction's earlier calls, so that the new
+// call sees their effects.
 func (s *simulation) callContract(ctx context.Context, r wire.ChaincodeSpec) ([]byte, error) {
 	name, channel, hasChannel := strings.Cut(r.Chaincode.Name, "/")
 	if hasChannel && channel != s.contract.channel {
@@ -244,7 +245,8 @@ func (s *simulation) records(ctx context.Context, event *wire.Event) ([][]string
 	return records, nil
 }
 
-// dataRecord keeps data as a text if it is one, so that people and queries can read it.
+// dataRecord returns a record that stores data as text if it is valid UTF-8, so that people and queries can
+// read it, and as hex otherwise.
 func dataRecord(kind, name string, data []byte) []string {
 	if utf8.Valid(data) {
 		return []string{kind, name, "text", string(data)}

@@ -17,7 +17,7 @@ import (
 	"aergo/table"
 )
 
-// validationCodes has the words with which the template's refusals begin.
+// validationCodes maps the prefixes of the contract's refusals to Fabric's validation codes.
 var validationCodes = map[string]wire.ValidationCode{
 	"DUPLICATE_TXID":             wire.DuplicateTxID,
 	"ENDORSEMENT_POLICY_FAILURE": wire.PolicyFailure,
@@ -25,15 +25,15 @@ var validationCodes = map[string]wire.ValidationCode{
 	"PHANTOM_READ_CONFLICT":      wire.PhantomRead,
 }
 
-// submission is a transaction that this peer has submitted: its batch, or else why the contract has refused
-// it at once.
+// submission is a transaction that this peer has submitted. It holds either the transaction's batch, or the
+// reason why the contract refused it immediately.
 type submission struct {
 	batch   object.Hash
 	refusal wire.ValidationCode
 }
 
-// submit hands an endorsed transaction to the branch. As in Fabric, it succeeds for a transaction that turns
-// out to be invalid, and commitStatus tells why.
+// submit submits an endorsed transaction to the branch. As in Fabric, it succeeds even for a transaction that
+// turns out to be invalid, and commitStatus reports why.
 func (p *Peer) submit(ctx context.Context, r wire.Request) (wire.Empty, error) {
 	var payload wire.Payload
 	if err := decode(r.Signed.Message, &payload); err != nil {
@@ -105,7 +105,8 @@ func readTransaction(payload wire.Payload) (tx transaction, endorsements [][]str
 	return tx, endorsements, nil
 }
 
-// codeOf returns the first validation code in a refusal. A later one would be part of a key.
+// codeOf returns the validation code for the first known prefix in the text of a refusal. Later matches are
+// ignored, because they could only come from a key that the text quotes.
 func codeOf(refusal string) wire.ValidationCode {
 	for part := range strings.SplitSeq(refusal, ": ") {
 		if code, ok := validationCodes[part]; ok {
@@ -131,7 +132,7 @@ func (p *Peer) commitStatus(ctx context.Context, signed wire.SignedMessage) (wir
 		if err != nil {
 			return wire.CommitStatusResponse{}, err
 		}
-		// The ledger decides first: another peer may have submitted the transaction too.
+		// Check the ledger first, since another peer may have submitted the transaction too.
 		height, isApplied, err := p.findTransaction(ctx, r)
 		switch {
 		case err != nil || isApplied:

@@ -66,7 +66,7 @@ func testRanges(_ *testing.T, _ *ledger, c *client) {
 	c.want("page 2 _", " (0, next )")
 	commands := []string{"index colour red a", "index colour red b", "index colour redder c"}
 	var rows []string
-	for i := range 200 { // exactly two replies
+	for i := range 200 { // these rows fill exactly two replies
 		commands = append(commands, fmt.Sprintf("put k%03d %d", i, i))
 		rows = append(rows, fmt.Sprintf("k%03d=%d", i, i))
 	}
@@ -146,7 +146,7 @@ func testCrash(t *testing.T, chaincode program) {
 	c.want("range _ _", "a=1 b=again")
 }
 
-// testLargeRows reads keys and values at their limits, of which few fit into a reply.
+// testLargeRows reads keys and values of the maximum size. Only a few such rows fit into one reply.
 func testLargeRows(_ *testing.T, _ *ledger, c *client) {
 	value := strings.Repeat("v", 120<<10)
 	var rows []string
@@ -248,7 +248,7 @@ func testConflicts(t *testing.T, l *ledger, c *client) {
 	}
 }
 
-// testMerge merges and verifies in a clone, which knows no chaincode service.
+// testMerge merges chaincode transactions and verifies the result in a clone that has no chaincode service.
 func testMerge(t *testing.T, l *ledger, c *client) {
 	c.commit("put a 1", "put b 1")
 	_, err := l.CreateBranch(t.Context(), "side", "master")
@@ -284,7 +284,7 @@ func testAERGOSQL(t *testing.T, l *ledger, c *client) {
 	}
 	c.want("call coin burn 1", "500 the function route has no case for burn")
 
-	// The second payment is no longer covered, so its write is lost too.
+	// The transfer to carol leaves too few coins for this payment, so the payment's write is discarded too.
 	second := c.endorse("call coin transfer bob 5", "put paid 9")
 	c.commit("call coin transfer carol 2")
 	c.submit(second, wire.ReadConflict)

@@ -17,7 +17,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// ErrMalformed says that bytes are not the expected message.
+// ErrMalformed is returned for bytes that do not encode the expected message.
 var ErrMalformed = errors.New("malformed message")
 
 // Codec is the encoding of this package's messages for gRPC.

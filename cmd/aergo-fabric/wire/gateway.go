@@ -13,10 +13,11 @@ const (
 	InvalidOtherwise ValidationCode = 255
 )
 
-// Request is the request of Evaluate and Endorse, with a Proposal, and of Submit, with a Payload.
+// Request is the request of the methods Evaluate, Endorse and Submit. It carries a signed [Proposal] for the
+// first two, and a signed [Payload] for Submit.
 type Request struct {
 	Signed        SignedMessage `pb:"3"`
-	Organizations []string      `pb:"4"` // that are to run the proposal; empty for any
+	Organizations []string      `pb:"4"` // the organizations that should run the proposal; empty for any
 }
 
 // EvaluateResponse has the result of chaincode.
@@ -29,7 +30,8 @@ type EndorseResponse struct {
 	Prepared SignedMessage `pb:"1"`
 }
 
-// Empty is the response of Submit, or a marker.
+// Empty is a message without fields. It is the response of Submit, and the type of fields whose mere presence
+// selects an option.
 type Empty struct{}
 
 // CommitStatusRequest asks for the outcome of a transaction.

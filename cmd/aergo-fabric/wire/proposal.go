@@ -3,7 +3,7 @@ package wire
 // EndorserTransaction is the type of a ChannelHeader for chaincode.
 const EndorserTransaction = 3
 
-// The statuses of a Response. Each status from StatusRefused on is a failure.
+// The statuses of a Response. Any status of StatusRefused or above is a failure.
 const (
 	StatusOK      = 200
 	StatusRefused = 400
@@ -35,7 +35,7 @@ type Proposal struct {
 	Payload ProposalPayload `pb:"2"`
 }
 
-// Header says who sends a proposal or transaction, and where.
+// Header identifies the channel and the sender of a proposal or transaction.
 type Header struct {
 	Channel   ChannelHeader   `pb:"1"`
 	Signature SignatureHeader `pb:"2"`
@@ -55,13 +55,14 @@ type HeaderExtension struct {
 	Chaincode ChaincodeID `pb:"2"`
 }
 
-// SignatureHeader has the encoded Identity of a client. Its hash with the nonce is the transaction's id.
+// SignatureHeader holds a client's encoded Identity and a nonce. The hash of the two is the transaction's ID.
 type SignatureHeader struct {
 	Creator []byte `pb:"1"`
 	Nonce   []byte `pb:"2"`
 }
 
-// ProposalPayload has the arguments of a proposal. Chaincode reads the transient data beside them itself.
+// ProposalPayload holds the arguments of a proposal. The transient data is omitted: chaincode decodes it from
+// the proposal itself.
 type ProposalPayload struct {
 	Invocation Invocation `pb:"1"`
 }

@@ -30,7 +30,7 @@ const (
 	GetMultiple     MessageType = 25
 )
 
-// Message is what a peer and chaincode send each other. The type says what the payload is.
+// Message is exchanged between a peer and chaincode. Type determines the format of Payload.
 type Message struct {
 	Type     MessageType    `pb:"1"`
 	Payload  []byte         `pb:"3"`
@@ -92,7 +92,7 @@ type QueryRequest struct {
 	Page       Page   `pb:"3"`
 }
 
-// RangeRequest asks for the keys from Start on and before Stop. An empty Stop is no bound.
+// RangeRequest asks for the keys in [Start, Stop). An empty Stop means no upper bound.
 type RangeRequest struct {
 	Start      string `pb:"1"`
 	Stop       string `pb:"2"`
@@ -102,7 +102,7 @@ type RangeRequest struct {
 
 // Page has the wanted size of a page in a request, and its real size in a response.
 type Page struct {
-	Size     int32  `pb:"1" zero:"send"` // the shim for Node.js takes an empty message for a missing one
+	Size     int32  `pb:"1" zero:"send"` // the Node.js shim treats an empty message as missing
 	Bookmark string `pb:"2"`
 }
 
@@ -131,7 +131,7 @@ type KeyValue struct {
 	Value     []byte `pb:"3"`
 }
 
-// KeyChange is a result of a key's history.
+// KeyChange is one result of a history query.
 type KeyChange struct {
 	TxID     string     `pb:"1"`
 	Value    []byte     `pb:"2"`

@@ -51,11 +51,11 @@ docs/operating/agents.md.
 With --once, the exit code is 1 if a job must be retried or a contract refused
 an answer.`
 
-// command is aergo agent in one process.
+// command holds the flags and state of one run of aergo agent.
 type command struct {
 	*cli.App
 	once, check bool
-	isAmiss     bool // something waits, or was refused
+	hasProblem  bool // a job must be retried, or an answer was refused
 }
 
 // Command returns aergo agent.
@@ -104,7 +104,7 @@ func (a *command) run(ctx context.Context, file string) error {
 	if !a.once {
 		return worker.Run(ctx)
 	}
-	if err := worker.Once(ctx); err != nil || !a.isAmiss {
+	if err := worker.Once(ctx); err != nil || !a.hasProblem {
 		return err
 	}
 	return cli.ErrNo
@@ -134,9 +134,9 @@ func (a *command) newAgent(file string) (*agent.Agent, error) {
 	return &agent.Agent{Settings: settings, Open: open, Report: a.print, Now: a.Env.Clock}, nil
 }
 
-// print prints a report at once. A reader who has left does not stop the jobs.
+// print prints and flushes a report. It ignores write errors, so that a closed output does not stop the jobs.
 func (a *command) print(r agent.Report) {
-	a.isAmiss = a.isAmiss || r.Outcome == agent.Waiting || r.Outcome == agent.Refused
+	a.hasProblem = a.hasProblem || r.Outcome == agent.Waiting || r.Outcome == agent.Refused
 	if a.UI.JSON {
 		_ = a.UI.PrintJSON(r)
 	} else {

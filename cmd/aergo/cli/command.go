@@ -12,8 +12,8 @@ import (
 	"aergo/repo"
 )
 
-// NewGroup returns a command that holds others. By itself it prints its help, unless it is given another
-// RunE.
+// NewGroup returns a command with the given subcommands. Run without one, it prints its help, unless the
+// caller replaces RunE.
 func NewGroup(use, short, long string, children ...*cobra.Command) *cobra.Command {
 	c := &cobra.Command{Use: use, Short: short, Long: long, Args: ExpectSubcommand}
 	c.RunE = func(c *cobra.Command, _ []string) error { return c.Help() }
@@ -37,8 +37,9 @@ func Arg(args []string, i int) string {
 	return ""
 }
 
-// InRepository returns the RunE of a command that does all its work in the repository. A command that checks
-// its arguments first calls WithRepository afterwards, so that a usage error needs no repository.
+// InRepository returns a RunE that opens the repository and calls fn. A command that checks its arguments
+// should instead check them first and then call [App.WithRepository], so that a usage error is reported even
+// without a repository.
 func (a *App) InRepository(fn func(ctx context.Context, r repo.API, args []string) error) func(*cobra.Command, []string) error {
 	return func(c *cobra.Command, args []string) error {
 		return a.WithRepository(c.Context(), func(r repo.API) error { return fn(c.Context(), r, args) })
@@ -54,7 +55,7 @@ func (a *App) RevisionFlag(c *cobra.Command, at *string, usage string) {
 // AtUsage describes the option --at of a command that reads rows.
 const AtUsage = "read the data at `REV` (default: with uncommitted changes)"
 
-// HostFlags adds the options that say where a daemon's root is.
+// HostFlags adds the options --root and --config, which locate a daemon's root, to the given commands.
 func HostFlags(config, root *string, to ...*cobra.Command) {
 	for _, c := range to {
 		c.Flags().StringVar(root, "root", "", "use `DIR` as the daemon's root")
@@ -76,8 +77,8 @@ func ExpectArgs(least, most int) cobra.PositionalArgs {
 	}
 }
 
-// UnknownCommand is the error for an unknown command, with the one that was
-// probably meant.
+// UnknownCommand returns the error for an unknown subcommand of parent. Its hint suggests a similar command,
+// if there is one.
 func UnknownCommand(parent *cobra.Command, word string) error {
 	var names []string
 	for _, c := range parent.Commands() {
@@ -95,7 +96,7 @@ func UnknownCommand(parent *cobra.Command, word string) error {
 	return Usagef(hint, "%q is not a command of %s", word, parent.CommandPath())
 }
 
-// FlagError is the error for options that cannot be read, with the one that was probably meant.
+// FlagError wraps an error from parsing options. Its hint suggests a similar option, if there is one.
 func FlagError(c *cobra.Command, err error) error {
 	hint := c.CommandPath() + " --help lists the options"
 	if _, word, ok := strings.Cut(err.Error(), "unknown flag: --"); ok {
@@ -112,7 +113,8 @@ func FlagError(c *cobra.Command, err error) error {
 	return Usagef(hint, "%v", err)
 }
 
-// unknownOption returns the option that cobra does not know, with its dashes; "" if the error is another.
+// unknownOption extracts the option, with its dashes, from cobra's "unknown flag" error. It returns "" for
+// any other error.
 func unknownOption(err error) string {
 	if _, name, found := strings.Cut(err.Error(), "unknown flag: "); found {
 		return name
@@ -123,7 +125,7 @@ func unknownOption(err error) string {
 	return ""
 }
 
-// exclusiveFlags is how cobra marks options that do not go together.
+// exclusiveFlags is the annotation with which cobra marks mutually exclusive options.
 const exclusiveFlags = "cobra_annotation_mutually_exclusive"
 
 // CheckFlags reports options that are missing or exclude each other. It runs before cobra's own check, whose

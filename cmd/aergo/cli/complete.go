@@ -21,7 +21,7 @@ func (a *App) Complete(completers ...completer) cobra.CompletionFunc {
 	return func(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 		var words []string
 		if at := completers[min(len(args), len(completers)-1)]; at != nil {
-			// A shell has no use for the error.
+			// Completion cannot report errors.
 			_ = a.WithRepository(c.Context(), func(r repo.API) error {
 				words = at(c.Context(), r)
 				return nil

@@ -28,7 +28,8 @@ func (e *partialError) Unwrap() error { return e.error }
 
 // WithCompleted attaches to an error the changes that the command has already made in a repository.
 func WithCompleted(ctx context.Context, r repo.API, err error) error {
-	// An interrupted command needs the answer most, but must not wait long for a daemon.
+	// The list matters most after an interrupt, so ignore the cancellation, but do not wait long for a
+	// daemon.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
 	defer cancel()
 	entries, _ := r.CommandOperations(ctx) // the command's own error matters more
@@ -47,8 +48,8 @@ func WithCompleted(ctx context.Context, r repo.API, err error) error {
 	return &partialError{err, done}
 }
 
-// addCompleted adds to a problem the changes that its error lists. Errors are written for a single operation,
-// and some promise that nothing was changed, so that promise is removed.
+// addCompleted adds to p the completed changes that WithCompleted attached to err. Error messages are written
+// for a single operation, and some promise that nothing was changed, so that promise is removed.
 func addCompleted(p ui.Problem, err error) ui.Problem {
 	var partial *partialError
 	if !errors.As(err, &partial) {

@@ -15,35 +15,35 @@ import (
 	"aergo/table/keytext"
 )
 
-// How long a completion looks for keys, and how many it offers.
+// The limits of completing a key: the time spent searching, and the number of keys offered.
 const (
 	completionWait = 300 * time.Millisecond
 	completionKeys = 100
 )
 
-// CompleteRow makes a shell complete a table, a key in it, and up to so many fields of the row, each followed
-// by behind. If fields is negative there is no limit.
-func (a *App) CompleteRow(fields int, behind string) cobra.CompletionFunc {
-	return func(c *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
+// CompleteRow returns a shell completion for a table, a key in it, and then field names with suffix appended.
+// fields limits the number of field arguments; if it is negative there is no limit.
+func (a *App) CompleteRow(fields int, suffix string) cobra.CompletionFunc {
+	return func(c *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		var words []string
 		directive := cobra.ShellCompDirectiveNoFileComp
-		// A shell has no use for the error.
+		// Completion cannot report errors.
 		_ = a.WithRepository(c.Context(), func(r repo.API) error {
 			switch len(args) {
 			case 0:
 				words = TableNames(c.Context(), r)
 			case 1:
-				words = completeKeys(c.Context(), r, args[0], begun)
+				words = completeKeys(c.Context(), r, args[0], prefix)
 			default:
 				if fields >= 0 && len(args) >= 2+fields {
 					return nil
 				}
 				for _, name := range completeFields(c.Context(), r, args[0], args[1]) {
 					if given := slices.ContainsFunc(args[2:], func(arg string) bool { return arg == name || strings.HasPrefix(arg, name+"=") }); !given {
-						words = append(words, name+behind)
+						words = append(words, name+suffix)
 					}
 				}
-				if behind != "" {
+				if suffix != "" {
 					directive |= cobra.ShellCompDirectiveNoSpace
 				}
 			}
@@ -53,7 +53,7 @@ func (a *App) CompleteRow(fields int, behind string) cobra.CompletionFunc {
 	}
 }
 
-// isPlain reports whether a shell takes a word as it is.
+// isPlain reports whether word needs no quoting in a shell.
 func isPlain(word string) bool {
 	return word != "" && !strings.ContainsFunc(word, func(c rune) bool {
 		return !unicode.IsLetter(c) && !unicode.IsDigit(c) && !strings.ContainsRune("-_.,:/@+%", c)
@@ -61,7 +61,7 @@ func isPlain(word string) bool {
 }
 
 // completeKeys returns the keys of a table that have a prefix, as many as it finds within completionWait.
-func completeKeys(ctx context.Context, r repo.API, tableName, begun string) []string {
+func completeKeys(ctx context.Context, r repo.API, tableName, prefix string) []string {
 	ctx, cancel := context.WithTimeout(ctx, completionWait)
 	defer cancel()
 	var keys []string
@@ -71,7 +71,7 @@ func completeKeys(ctx context.Context, r repo.API, tableName, begun string) []st
 		if err != nil {
 			return err
 		}
-		if key := keytext.Format(comps); strings.HasPrefix(key, begun) && isPlain(key) {
+		if key := keytext.Format(comps); strings.HasPrefix(key, prefix) && isPlain(key) {
 			keys = append(keys, key)
 		}
 		if len(keys) == completionKeys {
@@ -82,7 +82,8 @@ func completeKeys(ctx context.Context, r repo.API, tableName, begun string) []st
 	return keys
 }
 
-// completeFields returns the fields that a row has, and those that its table has columns for.
+// completeFields returns the sorted names of a row's fields and of its table's non-key columns, except names
+// that need quoting.
 func completeFields(ctx context.Context, r repo.API, tableName, key string) []string {
 	var names []string
 	if row, err := r.Get(ctx, tableName, key, ""); err == nil {

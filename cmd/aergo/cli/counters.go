@@ -8,8 +8,8 @@ import (
 	"aergo/table/value"
 )
 
-// CounterLines returns the lines of an answer that say whether edits of counters have added or written
-// numbers.
+// CounterLines returns output lines that say, for each edited counter column, whether the edits were recorded
+// as amounts to add to the counter or as new values that replace it.
 func CounterLines(all table.Tallies) string {
 	var lines strings.Builder
 	for _, t := range all {

@@ -10,14 +10,15 @@ import (
 	"strings"
 )
 
-// messageHelp is what the editor shows below the message.
+// messageHelp is the text that the editor shows below the commit message.
 const messageHelp = `
 # Describe what this commit changes, and why. Lines starting with # are ignored,
 # and an empty message aborts the commit.
 `
 
-// AsksMessage reports whether an editor can ask for a message: on a terminal, or if AERGO_EDITOR is set.
-func (a *App) AsksMessage() bool {
+// CanAskMessage reports whether an editor can be opened for a message: on a terminal, or if AERGO_EDITOR is
+// set.
+func (a *App) CanAskMessage() bool {
 	return a.UI.InIsTerminal && a.UI.IsTerminal || a.Env.Getenv("AERGO_EDITOR") != ""
 }
 
@@ -55,7 +56,7 @@ func (a *App) AskMessage(ctx context.Context) (string, error) {
 	return message, nil
 }
 
-// stripComments returns what was written, without comments and the blank lines around it.
+// stripComments returns text without comment lines, trailing spaces, and leading and trailing blank lines.
 func stripComments(text string) string {
 	var out strings.Builder
 	for line := range strings.Lines(text) {

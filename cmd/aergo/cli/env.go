@@ -20,18 +20,19 @@ import (
 	"aergo/repo/store/backend"
 )
 
-// RepositoryFolder is the name of a repository's folder beside the files that show its tables.
+// RepositoryFolder is the name of the folder that holds a repository, next to its working files.
 const RepositoryFolder = rpc.RepositoryFolder
 
-// App is what the commands of one process share.
+// App is the state that the commands of one process share.
 type App struct {
 	UI          *ui.Streams
 	Env         Environment
-	Args        []string // as typed
+	Args        []string // the command line, as typed
 	CommandName string   // the command, such as "op log"
 
-	// A command normally counts as one operation, for undo. Interactive is set by commands that run until the
-	// user ends them, and record each change by itself. Daemon is set by those that work unattended.
+	// For undo, a command normally counts as one operation. Interactive is set by commands that run until the
+	// user ends them; these commands record each change as a separate operation. Daemon is set by commands
+	// that run unattended.
 	Interactive, Daemon bool
 
 	Folder string        // -C
@@ -40,10 +41,10 @@ type App struct {
 	DirectoryOf string // --of, for commands about a Directory
 	Encrypt     bool   // --encrypt, for commands that make a repository
 
-	After func(ctx context.Context, r repo.API) // follows each command that has done its work in a repository
+	After func(ctx context.Context, r repo.API) // runs after each successful WithRepository callback
 }
 
-// WithRepository runs fn on the repository that the command is about.
+// WithRepository opens the current repository, runs fn on it, and closes it.
 func (a *App) WithRepository(ctx context.Context, fn func(r repo.API) error) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -70,8 +71,8 @@ func (a *App) WithRepository(ctx context.Context, fn func(r repo.API) error) err
 	return cmp.Or(err, r.Close())
 }
 
-// WithFolder runs fn on the folder of the repository itself, whether a daemon serves it or not, and even if
-// it is damaged. The folder's locks keep other processes out.
+// WithFolder is like WithRepository, but opens the repository's folder directly, even if a daemon serves it
+// or it is damaged. The folder's locks keep other processes out.
 func (a *App) WithFolder(ctx context.Context, fn func(r *repo.Repo) error) error {
 	path, err := a.Find()
 	if err != nil {
@@ -96,12 +97,12 @@ func (a *App) WithFolder(ctx context.Context, fn func(r *repo.Repo) error) error
 	return errors.Join(err, r.Close())
 }
 
-// RepositoryFiles returns the files of the repository whose folder is at a path.
+// RepositoryFiles returns the file system of the repository whose folder is at path.
 func (a *App) RepositoryFiles(path string) (billy.Filesystem, error) {
 	return backend.Open(path, func(line string) { a.UI.Detail("%s", line) })
 }
 
-// Stat looks for a file or a folder that was named.
+// Stat is os.Stat for a path that the user typed.
 func (a *App) Stat(typed string) (os.FileInfo, error) {
 	path, err := a.Path(typed)
 	if err != nil {
@@ -110,7 +111,7 @@ func (a *App) Stat(typed string) (os.FileInfo, error) {
 	return os.Stat(path)
 }
 
-// Open opens a repository, the folder at a path.
+// Open opens the repository whose folder is at path, on behalf of the given user.
 func (a *App) Open(ctx context.Context, path string, by local.User) (repo.API, error) {
 	if a.Env.Open != nil {
 		return a.Env.Open(ctx, path, by)
@@ -118,11 +119,11 @@ func (a *App) Open(ctx context.Context, path string, by local.User) (repo.API, e
 	return local.Open(ctx, path, by)
 }
 
-// OpenFolder opens a folder so that what is written there can be made durable.
+// OpenFolder returns a file system rooted at path that supports syncing to disk.
 func OpenFolder(path string) billy.Filesystem { return rpc.Folder(path) }
 
-// Find returns the path of the nearest repository's folder, from the folder that the
-// command is about upwards.
+// Find returns the path of the nearest repository folder, searching upwards from the working directory or
+// from -C.
 func (a *App) Find() (string, error) {
 	start, err := a.Path(".")
 	if err != nil {
@@ -131,7 +132,7 @@ func (a *App) Find() (string, error) {
 	return local.Find(start)
 }
 
-// Path returns an absolute path for one that was typed, which is relative to -C.
+// Path makes a path that the user typed absolute. A relative path is resolved against -C.
 func (a *App) Path(typed string) (string, error) {
 	if filepath.IsAbs(typed) {
 		return filepath.Clean(typed), nil
@@ -192,8 +193,8 @@ func (a *App) User() (u local.User, done func(), err error) {
 	return u, bars.Done, nil
 }
 
-// SilentUser is User without notes and progress, for work that does not own the terminal. Each of its
-// changes is an operation of its own.
+// SilentUser is like User but prints no notes or progress, for work that does not own the terminal. Each
+// change is logged as a separate operation.
 func (a *App) SilentUser() (local.User, error) {
 	u, done, err := a.User()
 	if err != nil {
@@ -205,14 +206,15 @@ func (a *App) SilentUser() (local.User, error) {
 	return u, nil
 }
 
-// User gives a user the variables, the clock, the randomness and the edition of the process.
+// User returns u with the environment variables, clock, source of randomness, edition and passphrase prompt
+// of e.
 func (e Environment) User(u local.User) local.User {
 	u.Getenv, u.Clock, u.Random, u.Edition = e.Getenv, e.Clock, e.Random, e.Edition
 	u.Passphrase = e.Passphrase
 	return u
 }
 
-// Options returns the options with which the repository at a path acts for the caller of a daemon.
+// Options returns the options with which a daemon opens the repository at path on behalf of caller.
 func (e Environment) Options(caller rpc.Caller, path string, notes rpc.Notes) repo.Options {
 	return e.User(local.UserOf(caller, notes)).Options(path)
 }
@@ -236,8 +238,8 @@ func (a *App) Home() (string, error) {
 // ConfigHome returns the folder where the system keeps a user's configuration.
 func ConfigHome() (string, error) { return local.ConfigHome() }
 
-// identity returns the name of the identity that signs: AERGO_IDENTITY, else what the file
-// in the home says, else the name that the operating system knows.
+// identity returns the name of the signing identity: AERGO_IDENTITY if set, otherwise the content of the
+// identity file in home, otherwise the operating system's user name.
 func (a *App) identity(home string) (string, error) {
 	if name := a.Env.Getenv("AERGO_IDENTITY"); name != "" {
 		return name, key.CheckName(name)
@@ -245,27 +247,28 @@ func (a *App) identity(home string) (string, error) {
 	return local.UsualIdentity(home, a.Env.UserName)
 }
 
-// Environment is what a command gets from the process around it.
+// Environment is a command's access to its process and operating system.
 type Environment struct {
 	Getenv     func(name string) string
 	WorkFolder func() (string, error)
-	ConfigHome func() (string, error) // folder for the user's configurations
+	ConfigHome func() (string, error) // returns the user's configuration folder
 	UserName   func() (string, error)
-	Clock      func() time.Time // nil is the system's
-	Random     io.Reader        // nil is the system's
-	Memory     *Memory          // nil leaves the memory as it is
-	Edition    *uint64          // that new repositories begin with; nil is repo.NewEdition
-	// Passphrase returns the passphrase of the user's keys, and AskSecret asks for any other. Both are nil
-	// without a terminal.
+	Clock      func() time.Time // nil means the system clock
+	Random     io.Reader        // nil means the system's randomness
+	Memory     *Memory          // nil disables memory tuning
+	Edition    *uint64          // for new repositories; nil means repo.NewEdition
+	// Passphrase returns the passphrase of the user's keys, and AskSecret prompts for any other secret. Both
+	// are nil without a terminal.
 	Passphrase func() (string, error)
 	AskSecret  func(prompt string) (string, error)
-	// Open opens a repository in place of local.Open. It is nil in the program.
+	// Open, if not nil, replaces local.Open. The aergo program leaves it nil.
 	Open func(ctx context.Context, path string, by local.User) (repo.API, error)
-	// OpenPath opens other repositories, such as linked ledgers, for App.Options. It is nil in the program.
+	// OpenPath, if not nil, opens other repositories, such as linked ledgers, for App.Options. The aergo
+	// program leaves it nil.
 	OpenPath func(ctx context.Context, typed string, by local.User) (*repo.Repo, error)
 }
 
-// Address returns a repository's location as it is stored: an absolute path, or a URL as it is.
+// Address returns a repository's location in the form in which it is stored: an absolute path or a URL.
 func (a *App) Address(typed string) (string, error) {
 	if strings.HasPrefix(typed, backend.StoreScheme) {
 		at, err := backend.ParseAddress(typed, a.Env.Getenv)
@@ -277,8 +280,9 @@ func (a *App) Address(typed string) (string, error) {
 	return a.Path(typed)
 }
 
-// InNewRepository makes the folder for a new repository in dir, and runs fn with it and the user's options.
-// The user gets a key if they have none. It returns the folder; if fn fails, nothing is left of it.
+// InNewRepository creates the folder for a new repository in dir, and runs fn with its path and the user's
+// options. The user gets a key if they have none. It returns the folder's path, or removes the folder if fn
+// fails.
 func (a *App) InNewRepository(ctx context.Context, dir string, fn func(path string, opts repo.Options) error) (string, error) {
 	user, done, err := a.User()
 	if err != nil {
@@ -288,7 +292,7 @@ func (a *App) InNewRepository(ctx context.Context, dir string, fn func(path stri
 	return local.Make(ctx, dir, user, fn)
 }
 
-// Input opens a file that was named, or standard input for "-".
+// Input opens the named file, or standard input for "-".
 func (a *App) Input(name string) (io.ReadCloser, error) {
 	if name == "-" {
 		return io.NopCloser(a.UI.In), nil
@@ -300,8 +304,8 @@ func (a *App) Input(name string) (io.ReadCloser, error) {
 	return os.Open(path)
 }
 
-// ReadInput reads a file that was named, or standard input for "-". It stops one byte after maxBytes, so that
-// the caller can detect an input that is too long.
+// ReadInput reads the named file, or standard input for "-". It stops one byte after maxBytes, so that the
+// caller can detect an input that is too long.
 func (a *App) ReadInput(name string, maxBytes int64) ([]byte, error) {
 	in, err := a.Input(name)
 	if err != nil {

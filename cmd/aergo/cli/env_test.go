@@ -11,7 +11,8 @@ import (
 	"aergo/repo/local"
 )
 
-// TestIdentity finds who signs: a variable, a file, the operating system, in this order.
+// TestIdentity checks where the name of the signing identity comes from. An environment variable overrides
+// the identity file, which overrides the operating system's user name.
 func TestIdentity(t *testing.T) {
 	home := t.TempDir()
 	variables := map[string]string{}

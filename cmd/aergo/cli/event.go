@@ -8,7 +8,7 @@ import (
 	"aergo/table/value"
 )
 
-// EventLine returns an event as a program writes it.
+// EventLine formats an event like a call: contract.Name(value, ...).
 func EventLine(e repo.Event) string {
 	var values []string
 	for _, v := range e.Values {

@@ -7,10 +7,11 @@ import (
 	"aergo/table"
 )
 
-// namedExceptions is how many exceptions of a column a note names.
+// namedExceptions is the maximum number of exceptions (values that do not fit their column's type) that a
+// note lists for one column.
 const namedExceptions = 3
 
-// NoteExceptions says which values have gone into their columns as exceptions.
+// NoteExceptions prints a note for each column in which values were stored that do not fit the column's type.
 func NoteExceptions(to *ui.Streams, list []table.Exceptions) {
 	for _, e := range list {
 		count := Count(e.Count, "exception", "")
@@ -18,7 +19,8 @@ func NoteExceptions(to *ui.Streams, list []table.Exceptions) {
 	}
 }
 
-// NoteLeftOut says which exceptions a statement has not taken for values.
+// NoteLeftOut prints a note for each column in which an SQL statement skipped values that do not fit the
+// column's type.
 func NoteLeftOut(to *ui.Streams, list []table.Exceptions) {
 	for _, e := range list {
 		count := Count(e.Count, "exception", "")
@@ -26,7 +28,8 @@ func NoteLeftOut(to *ui.Streams, list []table.Exceptions) {
 	}
 }
 
-// NoteStale warns of stale results of formulas, once for each column.
+// NoteStale warns, once for each column, of formula results whose inputs have changed since they were
+// calculated.
 func NoteStale(to *ui.Streams, list []repo.StaleResults) {
 	said := map[string]bool{}
 	for _, s := range list {
@@ -38,8 +41,8 @@ func NoteStale(to *ui.Streams, list []repo.StaleResults) {
 	}
 }
 
-// NoteGrown says which columns have changed their type to hold new values.
-func NoteGrown(to *ui.Streams, grown []repo.WidenedColumn) {
+// NoteWidened prints a note for each column whose type was widened to hold new values.
+func NoteWidened(to *ui.Streams, grown []repo.WidenedColumn) {
 	for _, g := range grown {
 		to.Note("column %s of %s is now of type %s instead of %s", g.Column, g.Table, g.To, g.From)
 	}

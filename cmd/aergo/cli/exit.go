@@ -17,16 +17,17 @@ import (
 type errorClass struct {
 	Exit    problem.Exit
 	Problem ui.Problem
-	Silent  bool // the answer is on stdout already
+	Silent  bool // print nothing: the answer is already on stdout
 }
 
-// ErrNo ends a command whose answer, already given, is no.
+// ErrNo is returned by a command that has printed a negative answer. It sets the exit code and prints no
+// message.
 var ErrNo = errors.New("no")
 
-// Usagef returns an error about a command line that makes no sense, with a hint.
+// Usagef returns an error for an invalid command line, with a hint.
 func Usagef(hint, format string, args ...any) error { return problem.Usagef(hint, format, args...) }
 
-// WithHint gives an error a better hint than its kind has.
+// WithHint attaches a hint to err, overriding the default hint for its kind.
 func WithHint(hint string, err error) error { return problem.WithHint(hint, err) }
 
 // WithDefaultHint gives an error a hint, unless it has one already, as an error from a server may.
@@ -40,7 +41,7 @@ func WithDefaultHint(hint string, err error) error {
 // LacksKey reports whether an error is about a missing signing key.
 func LacksKey(err error) bool { return errors.Is(err, key.ErrNoKey) }
 
-// Classify turns an error into an exit code, a word for scripts and a hint, by the table of
+// Classify maps an error to an exit code, an error code for scripts and a hint, using the table in
 // internal/problem.
 func Classify(ctx context.Context, err error) errorClass {
 	if errors.Is(err, ErrNo) {
@@ -49,8 +50,9 @@ func Classify(ctx context.Context, err error) errorClass {
 	k := problem.Of(ctx, err)
 	message := k.Message(err)
 	if k.Exit == problem.ExitInterrupted {
-		message = strings.ReplaceAll(message, context.Canceled.Error(), "interrupted") // as people call it
-		// Which object was being read at that moment is of no use to the user.
+		message = strings.ReplaceAll(message, context.Canceled.Error(), "interrupted") // the word that users know
+		// Remove the kind and hash of the object that was being read at the interrupt, which are of no use to
+		// the user.
 		message = regexp.MustCompile(`\b[a-z ]+ [0-9a-f]{8}: `).ReplaceAllString(message, "")
 	}
 	p := ui.Problem{

@@ -31,7 +31,8 @@ func TestInterruptionIsTold(t *testing.T) {
 	}
 }
 
-// What is wrong with a block is reported to scripts in one word, wherever it was found.
+// The fault of an invalid block is reported to scripts as one word, whether it was found locally or by a
+// remote.
 func TestFaultsAreTold(t *testing.T) {
 	for _, err := range []error{
 		fmt.Errorf("block: %w: height 9", branch.FaultHeight),
@@ -74,7 +75,7 @@ func TestExitCodes(t *testing.T) {
 		{context.Canceled, 130, "interrupted"},
 		{errors.New("never seen"), 70, "bug"},
 	} {
-		// A file error in the way is the machine's doing, whatever it is wrapped in.
+		// Wrapping an error must not change its classification.
 		v := Classify(ctx, fmt.Errorf("wrapped: %w", c.err))
 		if v.Exit != c.exit || v.Problem.Code != c.code {
 			t.Errorf("%v: exit code %d, %q, want %d, %q", c.err, v.Exit, v.Problem.Code, c.exit, c.code)

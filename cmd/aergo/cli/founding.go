@@ -5,7 +5,8 @@ import (
 	"aergo/repo/object"
 )
 
-// FoundingFileJSON is the text of a founding file.
+// FoundingFileJSON is the text of a founding file, the TOML file from which a new ledger and its network are
+// set up.
 type FoundingFileJSON struct {
 	Hash object.Hash `json:"hash"`
 	Text string      `json:"text"`

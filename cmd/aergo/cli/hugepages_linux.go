@@ -17,32 +17,34 @@ import (
 )
 
 const (
-	// hugeBytes is how much of the heap gets huge pages.
+	// hugeBytes is the size of the heap range that gets huge pages.
 	hugeBytes = 512 << 20
-	// largeBytes is how much memory of its own a command has when it works on much data; every command has
-	// half as much.
+	// largeBytes is the private memory above which a process counts as large. Even the smallest command uses
+	// half of this amount.
 	largeBytes = 4 << 20
-	// firstLook and lastLook are the first and the last pause between two checks of its size. A process that
-	// stays small for some seconds is a server, and will stay small.
-	firstLook, lastLook = 2 * time.Millisecond, 500 * time.Millisecond
+	// firstPollDelay and maxPollDelay bound the growing pause between checks of the process's size. Polling
+	// stops at maxPollDelay: a process that stays small for some seconds is a server, and will stay small.
+	firstPollDelay, maxPollDelay = 2 * time.Millisecond, 500 * time.Millisecond
 )
 
-// WatchMemory bounds the memory of a process that has become large, and asks for huge pages. In pages of 4
-// KiB a heap that fills up within seconds costs a fault for each of them, and their addresses do not fit the
-// processor's tables: on a virtual machine that can be more than half of the time of a merge. Linux usually
-// gives pages of 2 MiB to programs that ask for them, and Go does not.
+// WatchMemory polls the size of the process in the background. Once the process is large, it sets a memory
+// limit and requests huge pages.
+//
+// With 4 KiB pages, a heap that fills up within seconds takes a fault for each page and overflows the TLB. On
+// a virtual machine that can be more than half of the time of a merge. Linux usually gives 2 MiB pages to
+// programs that ask for them, but the Go runtime does not ask.
 func WatchMemory() *Memory {
 	m := &Memory{}
-	m.large = sync.OnceFunc(func() {
+	m.tuneForLarge = sync.OnceFunc(func() {
 		m.useHugePages()
 		boundMemory()
 	})
-	m.largeFrom.Store(largeBytes)
+	m.largeThreshold.Store(largeBytes)
 	go func() {
-		for wait := firstLook; wait < lastLook; wait += wait / 8 {
+		for wait := firstPollDelay; wait < maxPollDelay; wait += wait / 8 {
 			time.Sleep(wait)
-			if ownBytes() > int(m.largeFrom.Load()) {
-				m.large()
+			if privateBytes() > int(m.largeThreshold.Load()) {
+				m.tuneForLarge()
 				return
 			}
 		}
@@ -50,8 +52,9 @@ func WatchMemory() *Memory {
 	return m
 }
 
-// ownBytes returns how much memory this process has that is not mapped from files.
-func ownBytes() int {
+// privateBytes returns the resident memory of this process that is not mapped from files, or 0 if it is
+// unknown.
+func privateBytes() int {
 	sizes, err := os.ReadFile("/proc/self/statm")
 	fields := bytes.Fields(sizes)
 	if err != nil || len(fields) < 3 {
@@ -69,19 +72,19 @@ func (m *Memory) useHugePages() {
 	if err != nil || !bytes.Contains(asks, []byte("[madvise]")) || !canOvercommit() {
 		return
 	}
-	m.pace.Lock()
-	defer m.pace.Unlock()
+	m.gcMu.Lock()
+	defer m.gcMu.Unlock()
 	percent := debug.SetGCPercent(-1) // the reserve counts as garbage, which would be collected twice
-	var reserve strings.Builder       // which does not clear it, unlike a slice where something lay before
+	var reserve strings.Builder       // unlike make, a Builder does not zero reused memory
 	reserve.Grow(hugeBytes)
 	_ = reserve.WriteByte(0)
-	_ = syscall.Madvise(unsafe.Slice(unsafe.StringData(reserve.String()), hugeBytes), syscall.MADV_HUGEPAGE) // else it is as without
+	_ = syscall.Madvise(unsafe.Slice(unsafe.StringData(reserve.String()), hugeBytes), syscall.MADV_HUGEPAGE) // best effort
 	runtime.KeepAlive(&reserve)
 	debug.FreeOSMemory()
 	debug.SetGCPercent(percent)
 }
 
-// canOvercommit reports whether memory that is not used counts for nothing: no limit is set, and the system
+// canOvercommit reports whether reserving untouched memory is free: no limit is set, and the system
 // overcommits memory.
 func canOvercommit() bool {
 	var limit syscall.Rlimit

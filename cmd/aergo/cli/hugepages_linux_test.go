@@ -12,8 +12,9 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestHugePagesKeepToLimits wants no room to be reserved where somebody has set a limit, room that takes no
-// memory where something lay before, and a heap that works after it.
+// TestHugePagesKeepToLimits checks that no memory is reserved for huge pages when a memory limit is set, that
+// the reservation does not become resident even where the heap was used before, and that the heap works
+// afterwards.
 func TestHugePagesKeepToLimits(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(1 << 30))
 	if canOvercommit() {
@@ -28,7 +29,7 @@ func TestHugePagesKeepToLimits(t *testing.T) {
 	runtime.GC()
 	before := peakBytes(t)
 	new(Memory).useHugePages()
-	if more := peakBytes(t) - before; more > hugeBytes/2 { // the race detector takes some
+	if more := peakBytes(t) - before; more > hugeBytes/2 { // the race detector uses some memory
 		t.Errorf("room for later takes %d bytes now", more)
 	}
 	all := make([][]byte, 64)
@@ -41,12 +42,12 @@ func TestHugePagesKeepToLimits(t *testing.T) {
 			all[i][at] = byte(i + 1)
 		}
 	}
-	if ownBytes() < len(all)<<20 {
-		t.Errorf("%d bytes are resident, and %d in use", ownBytes(), len(all)<<20)
+	if privateBytes() < len(all)<<20 {
+		t.Errorf("%d bytes are resident, and %d in use", privateBytes(), len(all)<<20)
 	}
 }
 
-// peakBytes returns the most memory that this process has had so far.
+// peakBytes returns the peak resident memory of this process.
 func peakBytes(t *testing.T) int64 {
 	var usage syscall.Rusage
 	must.Do(t, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))

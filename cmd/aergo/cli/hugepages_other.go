@@ -5,5 +5,5 @@ package cli
 // WatchMemory bounds the memory of the process.
 func WatchMemory() *Memory {
 	boundMemory()
-	return &Memory{large: func() {}}
+	return &Memory{tuneForLarge: func() {}}
 }

@@ -11,83 +11,85 @@ import (
 	"sync/atomic"
 )
 
-// How far memory grows, in percent of what is in use, before it is collected. An import
-// holds much for long that has no pointers: collecting soon keeps it small, and takes some
-// 3 % more time than the usual pace. Merging and its like allocate much, keep most of it, and end within
-// seconds: collecting would find little. More memory than that costs more than it saves, since the system
-// clears each page.
+// GC percentages for App.SetGCPercent.
+//
+// ThriftyGCPercent suits an import, which holds much long-lived data without pointers: collecting early keeps
+// it small, and takes about 3% more time than the default. LavishGCPercent suits merges and similar commands,
+// which allocate much, keep most of it, and end within seconds, so that collections would free little. A
+// higher value costs more than it saves, since the system zeroes each new page.
 const (
 	ThriftyGCPercent = 30
 	LavishGCPercent  = 250
 )
 
-// Memory is how this process uses its memory. A nil Memory is for programs that manage it themselves, such as
-// tests.
+// Memory tunes the garbage collector and the memory limit of this process. Programs that manage memory
+// themselves, such as tests, use a nil Memory.
 type Memory struct {
-	pace      sync.Mutex   // held while setting the pace of collection
-	large     func()       // does once what is good for a process that needs much
-	largeFrom atomic.Int64 // at how many bytes it is called
+	gcMu           sync.Mutex   // held while setting the GC percentage
+	tuneForLarge   func()       // tunes, once, for a process that needs much memory
+	largeThreshold atomic.Int64 // the size in bytes that triggers tuneForLarge
 }
 
-func (m *Memory) setPace(percent int) {
-	m.pace.Lock()
-	defer m.pace.Unlock()
+func (m *Memory) setGCPercent(percent int) {
+	m.gcMu.Lock()
+	defer m.gcMu.Unlock()
 	debug.SetGCPercent(percent)
 }
 
-// CollectAt sets the pace of collection, unless the user has set one.
-func (a *App) CollectAt(percent int) {
+// SetGCPercent sets the garbage collection target percentage, unless the user has set GOGC.
+func (a *App) SetGCPercent(percent int) {
 	if a.Env.Memory != nil && a.Env.Getenv("GOGC") == "" {
-		a.Env.Memory.setPace(percent)
+		a.Env.Memory.setGCPercent(percent)
 	}
 }
 
-// ExpectInput readies the memory for an input that a command is going to read, if that is a large file.
+// ExpectInput tunes the memory for a large process in advance, if in is a file of at least largeInputBytes.
 func (a *App) ExpectInput(in io.Reader) {
 	f, ok := in.(*os.File)
 	if !ok || a.Env.Memory == nil {
 		return
 	}
 	if info, err := f.Stat(); err == nil && info.Size() >= largeInputBytes {
-		a.Env.Memory.large()
+		a.Env.Memory.tuneForLarge()
 	}
 }
 
-// largeInputBytes is the size of input from which a command needs more memory than it starts with.
+// largeInputBytes is the input size from which a command needs more memory than it starts with.
 const largeInputBytes = 32 << 10
 
-// largeServerBytes is how much memory a server has that is large from the start.
+// largeServerBytes replaces largeBytes for servers: it is the private memory above which a server counts as
+// large.
 const largeServerBytes = 24 << 20
 
-// steadyBytes is the heap at which a server's memory is collected for the first time, and later on, too, for
-// as long as half of it is enough for what is in use.
+// steadyBytes is the heap size at which a server collects garbage, as long as the live heap is less than half
+// of it.
 const steadyBytes = 32 << 20
 
-// CollectSteadily collects a server's garbage when its heap reaches steadyBytes, unless the user has set a
-// pace. The usual pace follows what is in use: that is little in the beginning, so memory would be collected
-// all the time, and grow for as long as caches fill.
+// CollectSteadily makes a server collect garbage when its heap reaches steadyBytes, unless the user has set
+// GOGC. The default target is proportional to the live heap, which is small at first, so the server would
+// collect constantly, and its memory would keep growing while caches fill.
 func (a *App) CollectSteadily() {
 	if a.Env.Memory == nil {
 		return
 	}
-	a.Env.Memory.largeFrom.Store(largeServerBytes)
+	a.Env.Memory.largeThreshold.Store(largeServerBytes)
 	if a.Env.Getenv("GOGC") != "" {
 		return
 	}
 	percent := 0
 	adapt := func() {
-		if next := steadyPercent(liveBytes(), rootBytes()); next != percent { // setting one stops the world
+		if next := steadyPercent(liveBytes(), rootBytes()); next != percent { // setting the percentage stops the world
 			percent = next
-			a.Env.Memory.setPace(percent)
+			a.Env.Memory.setGCPercent(percent)
 		}
 	}
 	adapt()
 	afterCollection(adapt)
 }
 
-// steadyPercent returns the pace at which a heap of which so much is in use is collected at steadyBytes. Go
-// counts roots, which are stacks and globals, to what may double, and lets any heap grow to 4 MiB at the
-// usual pace.
+// steadyPercent returns the GC percentage at which a heap with the given live bytes is collected at
+// steadyBytes. Go applies the percentage to the live heap plus the roots (stacks and globals), and at 100%
+// lets any heap grow to 4 MiB.
 func steadyPercent(live, roots uint64) int {
 	const usual, most, step = 100, 100 * steadyBytes / (4 << 20), 20
 	if live >= steadyBytes/2 {
@@ -96,13 +98,12 @@ func steadyPercent(live, roots uint64) int {
 	return min(most, max(usual, int((steadyBytes-live)*100/max(live+roots, 1)/step*step)))
 }
 
-// softLimitBytes is how much memory Go may use before it collects at any pace. With what it does not count, a
-// process stays below 512 MiB.
+// softLimitBytes is the Go runtime's soft memory limit. Together with the memory that the runtime does not
+// count, a process stays below 512 MiB.
 const softLimitBytes = 424 << 20
 
-// boundMemory collects garbage, and gives memory back, when the process reaches softLimitBytes, unless a
-// limit is set. The limit grows with the live heap: close to the limit, the process would do nothing but
-// collect.
+// boundMemory sets the runtime's soft memory limit to softLimitBytes, unless a limit is already set. The
+// limit grows with the live heap, because a process close to its limit would do nothing but collect garbage.
 func boundMemory() {
 	if debug.SetMemoryLimit(-1) != math.MaxInt64 {
 		return
@@ -110,15 +111,15 @@ func boundMemory() {
 	limit := int64(softLimitBytes)
 	debug.SetMemoryLimit(limit)
 	afterCollection(func() {
-		if next := limitFor(liveBytes()); next != limit { // setting one stops the world
+		if next := limitFor(liveBytes()); next != limit { // setting the limit stops the world
 			limit = next
 			debug.SetMemoryLimit(limit)
 		}
 	})
 }
 
-// limitFor returns the limit for a process that has so many bytes in use. One that needs more than
-// softLimitBytes anyway is collected when it has grown by half, so that it does other things, too.
+// limitFor returns the memory limit for a live heap of the given size. A heap that already exceeds
+// softLimitBytes may grow by half, so that the process does not spend all its time collecting.
 func limitFor(live uint64) int64 {
 	if live > softLimitBytes {
 		return int64(live + live/2)
@@ -126,7 +127,7 @@ func limitFor(live uint64) int64 {
 	return max(softLimitBytes, int64(live+live/4))
 }
 
-// liveBytes returns what the last collection has left.
+// liveBytes returns the size of the live heap after the last garbage collection.
 func liveBytes() uint64 { return readMetric("/gc/heap/live:bytes") }
 
 // rootBytes returns the size of stacks and globals.
@@ -140,9 +141,9 @@ func readMetric(name string) uint64 {
 	return sample[0].Value.Uint64()
 }
 
-// afterCollection calls fn after each collection of memory.
+// afterCollection arranges for fn to be called after each garbage collection.
 func afterCollection(fn func()) {
-	type garbage struct{ _ *byte } // with a pointer, it shares its place with nothing
+	type garbage struct{ _ *byte } // the pointer keeps it out of the tiny allocator's shared blocks
 	runtime.SetFinalizer(&garbage{}, func(*garbage) {
 		fn()
 		afterCollection(fn)

@@ -10,8 +10,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// TestMemoryIsBounded wants a process to have a limit that leaves it room beside what it uses, and one that
-// is set to stay.
+// TestMemoryIsBounded checks that an existing memory limit is kept, and that the computed limit leaves
+// headroom above the live heap.
 func TestMemoryIsBounded(t *testing.T) {
 	before := debug.SetMemoryLimit(1 << 30)
 	defer debug.SetMemoryLimit(before)
@@ -29,8 +29,8 @@ func TestMemoryIsBounded(t *testing.T) {
 	}
 }
 
-// TestSteadyPercent wants a heap to be collected at about steadyBytes, whatever part of the first half of it
-// is in use.
+// TestSteadyPercent checks that garbage is collected when the heap reaches about steadyBytes, for any live
+// heap of up to half that size.
 func TestSteadyPercent(t *testing.T) {
 	const roots = 1 << 20
 	for live := uint64(5 << 20); live <= steadyBytes/2; live += 1 << 20 {
@@ -45,7 +45,8 @@ func TestSteadyPercent(t *testing.T) {
 	}
 }
 
-// TestAfterCollection wants to be called after later collections, too.
+// TestAfterCollection checks that the callback runs after later garbage collections too, not only after the
+// first.
 func TestAfterCollection(t *testing.T) {
 	var calls atomic.Int32
 	afterCollection(func() { calls.Add(1) })
@@ -61,14 +62,14 @@ func TestOnlyAProcessOfItsOwnSetsThePace(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(initial))
 	a := &App{Env: Environment{Getenv: func(string) string { return "" }}}
 
-	a.CollectAt(ThriftyGCPercent)
+	a.SetGCPercent(ThriftyGCPercent)
 	a.CollectSteadily()
 	if percent := debug.SetGCPercent(initial); percent != initial {
 		t.Errorf("without a Memory the pace became %d %%", percent)
 	}
 
 	a.Env.Memory = &Memory{}
-	a.CollectAt(ThriftyGCPercent)
+	a.SetGCPercent(ThriftyGCPercent)
 	if percent := debug.SetGCPercent(initial); percent != ThriftyGCPercent {
 		t.Errorf("with a Memory the pace is %d %%, want %d", percent, ThriftyGCPercent)
 	}

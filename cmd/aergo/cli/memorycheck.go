@@ -11,16 +11,16 @@ import (
 	"aergo/cmd/aergo/ui"
 )
 
-// importBytes returns how much memory an import takes at least: three times its file or, of a large one,
-// whose rows lie in a temporary file, 256 MiB and half of it.
+// importBytes returns the minimum memory that importing a file needs: three times its size or, for a large
+// file, whose rows spill to a temporary file, 256 MiB plus half its size.
 func importBytes(fileBytes int64) int64 { return min(3*fileBytes, 256<<20+fileBytes/2) }
 
-// reservedBytes is what Go reserves of a process's addresses, 64 MiB at a time, before it needs them. They
-// count where addresses are limited, as do those of the file, which is mapped.
+// reservedBytes is the address space that Go reserves, 64 MiB at a time, before it needs it. It counts
+// against an address space limit, as does the mapped input file.
 const reservedBytes = 128 << 20
 
-// CheckFitsMemory fails with ENOMEM if files of so many bytes are too large to be imported in the memory that
-// is free. Running out of memory later would end the process without any advice.
+// CheckFitsMemory fails with ENOMEM if there is too little free memory to import files of the given total
+// size. Running out of memory later would end the process without any advice.
 func CheckFitsMemory(fileBytes int64) error {
 	needed, free := importBytes(fileBytes), memoryFree("/")
 	if addresses := addressesFree("/"); addresses < math.MaxInt64 {
@@ -33,8 +33,8 @@ func CheckFitsMemory(fileBytes int64) error {
 		ui.Bytes(fileBytes), ui.Bytes(needed), ui.Bytes(free), syscall.ENOMEM)
 }
 
-// memoryFree returns how many bytes this process may still take, by what Linux says below a folder about the
-// machine and the group of processes. Where it says nothing there is no bound.
+// memoryFree returns the number of bytes that this process may still allocate, according to Linux's meminfo
+// and cgroup files under root. It returns math.MaxInt64 if they give no bound.
 func memoryFree(root string) int64 {
 	read := func(name string) string { return readText(root + name) }
 	free := int64(math.MaxInt64)
@@ -51,8 +51,8 @@ func memoryFree(root string) int64 {
 	return free
 }
 
-// addressesFree returns how many further addresses this process may have, as ulimit -v says it: memoryFree
-// for them.
+// addressesFree returns the address space that remains under ulimit -v, according to the proc files under
+// root. It returns math.MaxInt64 if there is no limit.
 func addressesFree(root string) int64 {
 	_, line, _ := strings.Cut(readText(root+"proc/self/limits"), "Max address space")
 	if limit := strings.Fields(line); len(limit) > 0 {
@@ -63,7 +63,7 @@ func addressesFree(root string) int64 {
 	return math.MaxInt64
 }
 
-// readText returns what a file holds, nothing if it is not there, as on other systems.
+// readText returns the content of a file, or "" if it cannot be read, as on systems without /proc.
 func readText(name string) string {
 	text, _ := os.ReadFile(name)
 	return string(text)

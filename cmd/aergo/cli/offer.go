@@ -11,7 +11,7 @@ import (
 	"aergo/repo/shape"
 )
 
-// AddOfferFlags gives a command that signs a batch the options for a network with fees.
+// AddOfferFlags adds the options for network fees to a command that signs a batch.
 func AddOfferFlags(c *cobra.Command, offer *repo.Offer, showsPrice *bool) {
 	f := c.Flags()
 	f.BoolVar(showsPrice, "price", false, "only show the fee that a network would charge")
@@ -22,7 +22,7 @@ func AddOfferFlags(c *cobra.Command, offer *repo.Offer, showsPrice *bool) {
 	f.Uint64Var(&offer.MaxSent, "max-sent", 0, "pay for at most `N` sent bytes")
 }
 
-// CheckOffer refuses an offer that no network accepts.
+// CheckOffer returns a usage error if no network would accept the fee, tip and limits in o.
 func CheckOffer(o repo.Offer) error {
 	if max(o.MaxFee, o.Tip, o.MaxSteps, o.MaxStored, o.MaxSent) > object.MaxAmount {
 		return Usagef("give a smaller number", "a tip or limit is at most %d", uint64(object.MaxAmount))

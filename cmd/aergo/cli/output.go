@@ -14,8 +14,8 @@ import (
 	"aergo/cmd/aergo/ui"
 )
 
-// WriteFile writes a file that appears whole or not at all. It follows symbolic links, and writes directly
-// into anything that is not a regular file, such as a pipe or a device.
+// WriteFile writes a file atomically, with the content that fn produces. It follows symbolic links, and
+// writes directly into anything that is not a regular file, such as a pipe or a device.
 func WriteFile(path string, fn func(io.Writer) error) error {
 	info, err := os.Stat(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -34,7 +34,7 @@ func WriteFile(path string, fn func(io.Writer) error) error {
 	temp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
 	var at *fs.PathError
 	if errors.As(err, &at) {
-		at.Path = path // nobody knows the other name
+		at.Path = path // the user does not know the temporary name
 	}
 	if err != nil {
 		return err
@@ -53,8 +53,8 @@ func WriteFile(path string, fn func(io.Writer) error) error {
 	return err
 }
 
-// Replaceable reports whether WriteFile may fail and be called again without a trace: not with a pipe or a
-// device.
+// Replaceable reports whether WriteFile replaces path atomically, so that a failed write can be retried. It
+// is false for a pipe or a device.
 func Replaceable(path string) bool {
 	info, err := os.Stat(path)
 	return (err != nil || info.Mode().IsRegular()) && !isDescriptor(path)
@@ -69,7 +69,7 @@ func withBuffer(f *os.File, fn func(io.Writer) error) error {
 	return w.Flush()
 }
 
-// writeThrough writes into what is there.
+// writeThrough appends directly to an existing file, such as a pipe or a device.
 func writeThrough(path string, fn func(io.Writer) error) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
@@ -85,10 +85,10 @@ func isDescriptor(path string) bool {
 	return strings.HasPrefix(path, "/dev/") && !strings.HasPrefix(path, "/dev/shm/") || strings.HasPrefix(path, "/proc/")
 }
 
-// maxLinks is how many links may lead to each other.
+// maxLinks is the maximum length of a chain of symbolic links.
 const maxLinks = 40
 
-// resolveLinks follows the links that a path names, to a file that need not be there yet.
+// resolveLinks follows symbolic links from path, and returns the final target, which need not exist.
 func resolveLinks(path string) (string, error) {
 	for range maxLinks {
 		info, err := os.Lstat(path)
@@ -110,7 +110,7 @@ func resolveLinks(path string) (string, error) {
 	return "", &fs.PathError{Op: "open", Path: path, Err: errors.New("too many links")}
 }
 
-// Paged runs fn with what it prints going through the pager, unless the command was interrupted before.
+// Paged runs fn with its output going through the pager, unless ctx is already canceled.
 func (a *App) Paged(ctx context.Context, fn func() error) error {
 	if err := ctx.Err(); err != nil {
 		return err

@@ -26,7 +26,7 @@ func askSecret(ctx context.Context, prompt string) (string, error) {
 		name = "CONIN$"
 	}
 	noTerminal := fmt.Errorf("%w: there is no terminal to ask for the passphrase", crypt.ErrPassphrase)
-	if !term.IsTerminal(os.Stderr.Fd()) { // nobody would see the question
+	if !term.IsTerminal(os.Stderr.Fd()) { // the prompt would not be visible
 		return "", noTerminal
 	}
 	tty, err := os.OpenFile(name, os.O_RDWR, 0)
@@ -52,7 +52,7 @@ func askSecret(ctx context.Context, prompt string) (string, error) {
 	select {
 	case err := <-done:
 		return string(line), err
-	case <-ctx.Done(): // the read cannot be interrupted, but the echo must come back
+	case <-ctx.Done(): // the read cannot be interrupted, but echo must be restored
 		_ = term.Restore(fd, before)
 		return "", ctx.Err()
 	}

@@ -2,8 +2,8 @@ package cli
 
 import "testing"
 
-// TestSharedMemoryHoldsOrdinaryFiles tells files in /dev/shm, which are made and replaced like any other,
-// from the names of open files beside it, which are appended to.
+// TestSharedMemoryHoldsOrdinaryFiles distinguishes files in /dev/shm, which are created and replaced like any
+// other, from paths that name open file descriptors, which are appended to.
 func TestSharedMemoryHoldsOrdinaryFiles(t *testing.T) {
 	for path, want := range map[string]bool{
 		"/dev/shm/prices.csv": false, "/tmp/prices.csv": false,

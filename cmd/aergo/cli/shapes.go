@@ -7,10 +7,10 @@ import (
 	"aergo/repo/shape"
 )
 
-// The shapes of JSON results that several commands share. All of them are part of the
-// interface, are documented in docs/reference/json.md, and grow only.
+// The JSON results that several commands share. They are a public interface, documented in
+// docs/reference/json.md, so fields may only be added.
 
-// InitialisedJSON is what init and clone made.
+// InitialisedJSON describes the repository that init or clone has created.
 type InitialisedJSON struct {
 	Path   string      `json:"path"`
 	Branch string      `json:"branch"`
@@ -40,10 +40,10 @@ type ClonedJSON struct {
 	Branches []shape.Name `json:"branches"`
 	Tags     []shape.Name `json:"tags"`
 	Transfer TransferJSON `json:"transfer"`
-	From     string       `json:"from"` // where it was
-	// Lacking is what was left out; not there for nothing.
+	From     string       `json:"from"` // the source of the clone
+	// Lacking describes the data that a partial clone omits. It is nil for a full clone.
 	Lacking *shape.PartialClone `json:"lacking,omitempty"`
-	// Unexecuted is there if the blocks are executed later.
+	// Unexecuted is set if the execution of the blocks was deferred.
 	Unexecuted *shape.UnexecutedBlocks `json:"unexecuted,omitempty"`
 }
 
@@ -60,7 +60,7 @@ func ClonedShape(path string, made repo.CloneResult) ClonedJSON {
 	return out
 }
 
-// TransferJSON is what went from one repository to another.
+// TransferJSON is the size of a transfer between two repositories.
 type TransferJSON struct {
 	Objects uint64 `json:"objects"`
 	Bytes   uint64 `json:"bytes"`

@@ -6,7 +6,7 @@ import (
 	"aergo/internal/dates"
 )
 
-// Now is the time by the clock of the process.
+// Now returns the current time by the environment's clock.
 func (a *App) Now() time.Time {
 	if a.Env.Clock != nil {
 		return a.Env.Clock()

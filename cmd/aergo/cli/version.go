@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// nextVersion is the version that is being made. It rises with the first commit after its tag.
+// nextVersion is the version under development. The first commit after a release's tag increases it.
 const nextVersion = "0.4.0"
 
-// Version returns the number of this program, which packages have as well.
+// Version returns the version of this program, which is also the version of its release packages.
 func Version() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
@@ -17,8 +17,9 @@ func Version() string {
 	return releaseTag(info)
 }
 
-// releaseTag returns the tag of a release. Other builds come before the next version, by the rules of
-// semantic versioning, in the order of their commits: package managers then take a later one for an upgrade.
+// releaseTag returns the version of a build: the tag for a release, and otherwise a pre-release of
+// nextVersion. Under semantic versioning, pre-releases sort by commit time, so package managers treat a later
+// build as an upgrade.
 func releaseTag(info *debug.BuildInfo) string {
 	if tag, ok := strings.CutPrefix(info.Main.Version, "v"); ok && !strings.ContainsAny(tag, "-+") {
 		return tag

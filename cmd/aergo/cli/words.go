@@ -26,26 +26,27 @@ func Transactions(n uint64) string { return Count(n, "transaction", "") }
 // Number returns a count with separators: "1,000".
 func Number[N int | uint64](n N) string { return words.Number(int64(min(uint64(n), 1<<62))) }
 
-// RowName is a row as people write it: accounts/ada.
+// RowName formats the name of a row, such as accounts/ada.
 func RowName(table string, key []rowkey.Component) string { return table + "/" + keytext.Format(key) }
 
 // Plain returns an encoded value as text, without escapes.
 func Plain(enc []byte) string { return string(value.AppendPlain(nil, enc)) }
 
-// FormatTime is a time in the user's own zone.
+// FormatTime formats t in the user's time zone.
 func FormatTime(t time.Time) string { return t.Local().Format("2006-01-02 15:04") }
 
 // FirstLine returns the subject of a message.
 func FirstLine(message string) string { return words.FirstLine(message) }
 
-// FormatIdentity is an identity for people: the name, and enough of the key to tell namesakes apart.
+// FormatIdentity formats an identity for display: the name, and enough of the key to distinguish identities
+// with the same name.
 func FormatIdentity(id object.Identity) string { return fmt.Sprintf("%s (%x)", id.Name, id.Key[:4]) }
 
-// ExclusionRowsMax bounds the table of exclusions that a command shows unasked.
+// ExclusionRowsMax is how many transactions that a merge has excluded a command shows by default.
 const ExclusionRowsMax = 20
 
-// PrintExclusions writes a table of transactions that were left out, at most limit of them
-// if limit is above 0, and says how many more there are.
+// PrintExclusions prints a table of excluded transactions. If limit is positive, it prints at most limit rows
+// and notes how many remain.
 func PrintExclusions(s *ui.Streams, list []repo.Exclusion, limit int) {
 	t := s.Table(ui.Column{Title: "CHANGE"}, ui.Column{Title: "REASON"},
 		ui.Column{Title: "TABLE"}, ui.Column{Title: "KEY"}, ui.Column{Title: "FIELD"})
@@ -66,8 +67,8 @@ func PrintExclusions(s *ui.Streams, list []repo.Exclusion, limit int) {
 	}
 }
 
-// ReasonText is why a transaction was left out, whether that is about a part of it, and whether
-// somebody has decided since.
+// ReasonText returns the reason for an exclusion, and adds whether the exclusion is partial and whether it
+// has been resolved.
 func ReasonText(x repo.Exclusion) string {
 	text := x.Reason.String()
 	if x.Words != "" {
@@ -82,7 +83,7 @@ func ReasonText(x repo.Exclusion) string {
 	return text
 }
 
-// InFile names the file that an error is about.
+// InFile prefixes err with the name of a file, or with "standard input" for "-".
 func InFile(name string, err error) error {
 	if name == "-" {
 		name = "standard input"
@@ -90,7 +91,7 @@ func InFile(name string, err error) error {
 	return fmt.Errorf("%s: %w", name, err)
 }
 
-// PrintSigned prints what somebody signed, with the message below.
+// PrintSigned prints a heading with the signer and time of a signed record, followed by its indented message.
 func (a *App) PrintSigned(what string, by object.Identity, at time.Time, message string) {
 	a.UI.Printf("\n%s by %s, %s\n", what, ui.Clean(FormatIdentity(by)), FormatTime(at))
 	for line := range strings.Lines(message) {
@@ -98,11 +99,11 @@ func (a *App) PrintSigned(what string, by object.Identity, at time.Time, message
 	}
 }
 
-// Changes counts transactions by the word that everyday commands use for them: "3 changes".
+// Changes formats a number of transactions with the word that everyday commands use for them: "3 changes".
 func Changes(n uint64) string { return Count(n, "change", "") }
 
-// UncommittedTotal is Uncommitted after the report of a command, where it must not pass for the number of
-// changes that the command made.
+// UncommittedTotal is like Uncommitted but adds "in total" if n is above 1, so that in a command's report n
+// is not mistaken for the number of changes that the command made.
 func UncommittedTotal(n uint64) string {
 	if n > 1 {
 		return Uncommitted(n) + " in total"

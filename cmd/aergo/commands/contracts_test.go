@@ -19,17 +19,17 @@ import (
 	"aergo/table/value"
 )
 
-// contractsAPI answers every call alike, and has one event.
+// contractsAPI is a fake API that returns the same result for every call, and has one event.
 type contractsAPI struct {
 	terminal.API
-	called repo.CallResult
-	asked  []repo.CallRequest
-	polled func() // is called each time that the head is looked at
+	result   repo.CallResult
+	requests []repo.CallRequest
+	onPoll   func() // called each time the command resolves the head
 }
 
 func (d *contractsAPI) Call(_ context.Context, req repo.CallRequest) (repo.CallResult, error) {
-	d.asked = append(d.asked, req)
-	return d.called, nil
+	d.requests = append(d.requests, req)
+	return d.result, nil
 }
 
 func (d *contractsAPI) Contract(context.Context, string, string) (repo.Contract, error) {
@@ -37,7 +37,7 @@ func (d *contractsAPI) Contract(context.Context, string, string) (repo.Contract,
 }
 
 func (d *contractsAPI) Resolve(context.Context, string) (branch.Block, error) {
-	d.polled()
+	d.onPoll()
 	return branch.Block{}, nil
 }
 
@@ -61,31 +61,32 @@ func TestUsageErrorsOfContractsNeedNoRepository(t *testing.T) {
 }
 
 func TestCall(t *testing.T) {
-	d := &contractsAPI{called: repo.CallResult{Result: value.AppendInt(nil, 95), Events: []execution.Event{{Contract: "bank", Name: "paid"}}}}
-	d.called.Branch, d.called.Pending = "master", 2
+	d := &contractsAPI{result: repo.CallResult{Result: value.AppendInt(nil, 95), Events: []execution.Event{{Contract: "bank", Name: "paid"}}}}
+	d.result.Branch, d.result.Pending = "master", 2
 	m := contractsTerminal(t, d)
 
 	m.Prints("Called bank.pay on master (2 uncommitted changes in total): it returns 95\nbank.paid()\n", "call bank.pay a 5 --steps 70")
-	if req := d.asked[0]; req.Contract != "bank" || req.Function != "pay" ||
+	if req := d.requests[0]; req.Contract != "bank" || req.Function != "pay" ||
 		req.Steps != 70 || req.DryRun || !slices.Equal(req.Words, []string{"a", "5"}) {
 		t.Errorf("asked for %+v", req)
 	}
 
 	m.Prints("bank.pay would be called: it returns 95\nbank.paid()\n", "call bank.pay a 5 --dry-run")
-	if !d.asked[1].DryRun {
+	if !d.requests[1].DryRun {
 		t.Error("a dry run was made pending")
 	}
 
-	d.called.IsAnswer = true
+	d.result.IsAnswer = true
 	m.Prints("95\n", "call bank.balance a")
 
 	m.Ends(problem.ExitUsage, "so it cannot make changes", "call bank.pay a 5 --at v1")
-	if len(d.asked) != 3 {
+	if len(d.requests) != 3 {
 		t.Error("a call that may write was run in the past")
 	}
 }
 
-// TestFollowedEventsAreShownAtOnce has a reader see an event while the command waits for the next.
+// TestFollowedEventsAreShownAtOnce checks that an event is flushed to the output while the command waits for
+// the next one.
 func TestFollowedEventsAreShownAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &contractsAPI{}
@@ -94,7 +95,7 @@ func TestFollowedEventsAreShownAtOnce(t *testing.T) {
 		defer cancel()
 
 		var shown []string
-		m.Context, d.polled = ctx, func() {
+		m.Context, d.onPoll = ctx, func() {
 			if shown = append(shown, m.Out.String()); len(shown) == 3 {
 				cancel()
 			}

@@ -72,7 +72,7 @@ repositories are not touched. For a folder named like a demo, write ./network.`,
 				if script.command != networkDemo {
 					return cli.Usagef("run aergo demo network --stakes", "--stakes is only for the demo of a network")
 				}
-				script.command, script.begins, script.play = networkDemo+" --stakes", demo.StakesBegins, playStakes
+				script.command, script.intro, script.play = networkDemo+" --stakes", demo.StakesIntro, playStakes
 			}
 
 			a.UI.MuteIfQuiet()
@@ -88,42 +88,43 @@ repositories are not touched. For a folder named like a demo, write ./network.`,
 
 // demoScript is a demo with its introduction and its files.
 type demoScript struct {
-	command, begins string
-	files           map[string][]byte
-	play            func(ctx context.Context, p demoPlayer) error
+	command, intro string
+	files          map[string][]byte
+	play           func(ctx context.Context, p demoPlayer) error
 
-	// For a folder that is kept: as whom and where the user goes on, and with which commands.
+	// If the demo's folder is kept, the user can continue as this identity, in this subfolder, with the
+	// commands in next.
 	identity, folder, next string
 }
 
-// demoScripts returns the demos by name. The tour has none.
+// demoScripts returns the demos by name. The tour has the empty name.
 func demoScripts() map[string]demoScript {
 	fixed := func(scenes func() []demo.Scene) func(context.Context, demoPlayer) error {
 		return func(ctx context.Context, p demoPlayer) error { return p.playScenes(ctx, scenes()) }
 	}
 	return map[string]demoScript{
 		"": {
-			command: "aergo demo", begins: demo.TourBegins, files: demo.TourFiles(), play: fixed(demo.Tour),
+			command: "aergo demo", intro: demo.TourIntro, files: demo.TourFiles(), play: fixed(demo.Tour),
 			identity: "ann", folder: "shop", next: "  aergo log --graph\n  aergo blame stock pen\n  aergo web\n",
 		},
 		"network": {
-			command: networkDemo, begins: demo.NetworkBegins, play: playNetwork,
+			command: networkDemo, intro: demo.NetworkIntro, play: playNetwork,
 			identity: "ann", folder: ".", next: "  aergo network local " + demo.NetworkFolder + "\n",
 		},
 		"ledgers": {
-			command: "aergo demo ledgers", begins: demo.LedgersBegins, play: fixed(demo.Ledgers),
+			command: "aergo demo ledgers", intro: demo.LedgersIntro, play: fixed(demo.Ledgers),
 			files:    map[string][]byte{"mill.sql": []byte(demo.Farm), "orders.sql": []byte(demo.Bakery)},
 			identity: "bea", folder: "bakery", next: "  aergo messages\n  aergo contract show orders\n  aergo link\n",
 		},
 		"codecs": {
-			command: "aergo demo codecs", begins: demo.CodecsBegins, play: fixed(demo.Codecs),
+			command: "aergo demo codecs", intro: demo.CodecsIntro, play: fixed(demo.Codecs),
 			files:    map[string][]byte{"before.csv": multicodec.Before, "after.csv": multicodec.After},
 			identity: "keeper", folder: "codecs", next: "  aergo show HEAD\n  aergo diff HEAD~1 HEAD\n  aergo revert HEAD\n",
 		},
 	}
 }
 
-// playInTemp plays in a temporary folder, and removes it.
+// playInTemp plays a demo in a temporary folder, and then removes the folder.
 func playInTemp(ctx context.Context, a *cli.App, script demoScript) error {
 	dir, err := os.MkdirTemp("", "aergo-demo-")
 	if err != nil {
@@ -136,7 +137,7 @@ func playInTemp(ctx context.Context, a *cli.App, script demoScript) error {
 	return nil
 }
 
-// playInFolder plays in a folder that is kept.
+// playInFolder plays a demo in a folder that is not removed afterwards.
 func playInFolder(ctx context.Context, a *cli.App, script demoScript, typed string) error {
 	dir, err := a.Path(typed)
 	if err != nil {
@@ -171,7 +172,7 @@ func playNetwork(ctx context.Context, p demoPlayer) error {
 	})
 }
 
-// playStakes founds a public ledger, and plays the demo of its stakes.
+// playStakes creates a public ledger, and plays the demo of its stakes.
 func playStakes(ctx context.Context, p demoPlayer) error {
 	preset, err := p.LoadFoundingFile(demo.StakesPreset)
 	if err != nil {
@@ -209,11 +210,11 @@ func (p demoPlayer) play(ctx context.Context, script demoScript) error {
 			return err
 		}
 	}
-	p.narrate("%s", script.begins)
+	p.narrate("%s", script.intro)
 	return script.play(ctx, p)
 }
 
-// narrate prints text for people at once, since the next step may take a while.
+// narrate prints text, except with --json, and flushes it, since the next step may take a while.
 func (p demoPlayer) narrate(format string, args ...any) {
 	if !p.UI.JSON {
 		p.UI.Printf(format, args...)
@@ -257,8 +258,8 @@ func (p demoPlayer) playCommand(ctx context.Context, c demo.Command) error {
 	}
 	p.narrate("  %s\n", p.UI.Paint(ui.Bold, c.String()))
 
-	said, err := p.run(ctx, c)
-	for began := time.Now(); err == nil && len(c.Meanwhile) > 0 && said == "0\n"; said, err = p.run(ctx, c) {
+	output, err := p.run(ctx, c)
+	for began := time.Now(); err == nil && len(c.Meanwhile) > 0 && output == "0\n"; output, err = p.run(ctx, c) {
 		if time.Since(began) > maxDemoWait {
 			return fmt.Errorf("%s still prints 0 after %s", c, maxDemoWait)
 		}
@@ -276,7 +277,7 @@ func (p demoPlayer) playCommand(ctx context.Context, c demo.Command) error {
 	}
 
 	// The folder differs in every run, so paths are shown relative to it.
-	lines := slices.Collect(strings.Lines(strings.ReplaceAll(said, p.dir+string(filepath.Separator), "")))
+	lines := slices.Collect(strings.Lines(strings.ReplaceAll(output, p.dir+string(filepath.Separator), "")))
 	if c.Lines > 0 {
 		lines = lines[:min(len(lines), c.Lines)]
 	}
@@ -288,9 +289,9 @@ func (p demoPlayer) playCommand(ctx context.Context, c demo.Command) error {
 
 // run runs a command as if it had been typed, and returns its output.
 func (p demoPlayer) run(ctx context.Context, c demo.Command) (string, error) {
-	var said bytes.Buffer
+	var output bytes.Buffer
 	streams := &ui.Streams{
-		In: strings.NewReader(""), Out: &said, Err: &said,
+		In: strings.NewReader(""), Out: &output, Err: &output,
 		IsTerminal: p.UI.IsTerminal, Width: max(0, p.UI.Width-len(demoIndent)), Color: p.UI.Color, ErrColor: p.UI.Color,
 	}
 	exit := Run(ctx, c.Args, streams, p.environment(c.Identity, c.Folder))
@@ -298,7 +299,7 @@ func (p demoPlayer) run(ctx context.Context, c demo.Command) (string, error) {
 		return "", ctx.Err()
 	}
 	if exit != c.Exit {
-		return "", fmt.Errorf("%s exited with %d: %s", c, exit, strings.TrimSpace(said.String()))
+		return "", fmt.Errorf("%s exited with %d: %s", c, exit, strings.TrimSpace(output.String()))
 	}
-	return said.String(), nil
+	return output.String(), nil
 }

@@ -15,7 +15,8 @@ import (
 	"aergo/server/daemon"
 )
 
-// hostTerminal returns a terminal beside a host's root: the folder "root", unless --root names another.
+// hostTerminal returns a terminal with the host commands. The host's root is the subfolder "root", unless
+// --root names another.
 func hostTerminal(t *testing.T) (m *terminal.Terminal) {
 	m = terminal.New(t, nil, func(a *cli.App) []*cobra.Command {
 		return hostcmd.Commands(a, func(_, root string) (hostcmd.HostLocation, error) {

@@ -17,8 +17,8 @@ import (
 	"aergo/cmd/aergo/cli"
 )
 
-// manual returns the command that writes what packages have beside the program. Only a build with the tag
-// manual has it: contrib/package/build makes one.
+// manual returns the command that writes the man pages and shell completions for release packages. It exists
+// only under the build tag manual, which contrib/package/build sets.
 func manual() []*cobra.Command {
 	return []*cobra.Command{{
 		Use:    "manual DIR",
@@ -49,13 +49,13 @@ func writeManual(root *cobra.Command, dir string) error {
 	return writePages(root, dir)
 }
 
-// writePages writes the page of a command, and those of all below it. Topics of the help are in section 7.
+// writePages writes the man pages of a command and of all its subcommands. Help topics go into section 7.
 func writePages(c *cobra.Command, dir string) error {
 	if !c.IsAvailableCommand() && !c.IsAdditionalHelpTopicCommand() {
 		return nil
 	}
-	for _, below := range c.Commands() {
-		if err := writePages(below, dir); err != nil {
+	for _, child := range c.Commands() {
+		if err := writePages(child, dir); err != nil {
 			return err
 		}
 	}
@@ -73,7 +73,7 @@ func writePages(c *cobra.Command, dir string) error {
 		return err
 	}
 	name := strings.ReplaceAll(c.CommandPath(), " ", "-") + "." + section
-	text := bytes.ReplaceAll(page.Bytes(), []byte("aergo(7)"), []byte("aergo(1)")) // of a topic the parent is a command
+	text := bytes.ReplaceAll(page.Bytes(), []byte("aergo(7)"), []byte("aergo(1)")) // a topic's parent is a command, in section 1
 	return os.WriteFile(filepath.Join(dir, "man"+section, name), text, 0o644)
 }
 

@@ -22,7 +22,7 @@ func peopleTerminal(t *testing.T) *terminal.Terminal {
 	})
 }
 
-// servedHostTerminal is open for a folder that a daemon has served.
+// servedHostTerminal returns a peopleTerminal whose folder looks as if a daemon has served it.
 func servedHostTerminal(t *testing.T) *terminal.Terminal {
 	m := peopleTerminal(t)
 	must.Do(t, os.Mkdir(m.Path(".daemon"), 0o700))

@@ -18,7 +18,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// proposalsAPI has one proposal, and notes what it is asked to do.
+// proposalsAPI is a fake API that has one proposal and records the requests it receives.
 type proposalsAPI struct {
 	terminal.API
 	remotes  []repo.RemoteInfo
@@ -30,7 +30,7 @@ type proposalsAPI struct {
 	rule    proposal.RuleRequest
 }
 
-func newFakeAPI() *proposalsAPI {
+func newProposalsAPI() *proposalsAPI {
 	d := &proposalsAPI{remotes: []repo.RemoteInfo{{Name: "origin"}, {Name: "ben"}}}
 	d.details.Proposal = proposal.Proposal{Number: 3, State: proposal.IsOpen, Head: object.Hash{1}}
 	d.details.Events = make([]proposal.Event, 1)
@@ -93,7 +93,7 @@ func TestWhoseProposalsAreMeant(t *testing.T) {
 		{"proposals", false, "origin"}, {"proposals", true, ""}, {"proposals --here", false, ""},
 		{"proposals --remote ben", true, "ben"}, {"proposals --offline", false, ""},
 	} {
-		d := newFakeAPI()
+		d := newProposalsAPI()
 		if c.hasOwn {
 			d.branches = []ref.Branch{{Name: proposal.Branch}}
 		}
@@ -102,12 +102,12 @@ func TestWhoseProposalsAreMeant(t *testing.T) {
 			t.Errorf("%+v fetches from %q", c, got)
 		}
 	}
-	proposalsTerminal(t, newFakeAPI()).Prints("", "proposals --json")
-	proposalsTerminal(t, newFakeAPI()).Ends(problem.ExitUsage, `there is no remote "cyd"`, "proposals --remote cyd")
+	proposalsTerminal(t, newProposalsAPI()).Prints("", "proposals --json")
+	proposalsTerminal(t, newProposalsAPI()).Ends(problem.ExitUsage, `there is no remote "cyd"`, "proposals --remote cyd")
 }
 
 func TestAnApprovalIsForTheHeadThatWasSeen(t *testing.T) {
-	d := newFakeAPI()
+	d := newProposalsAPI()
 	m := proposalsTerminal(t, d)
 	m.Ends(problem.ExitDone, "Approved proposal 3", "proposals approve #3")
 	if len(d.fetched) > 0 || d.acts[0].Head != d.details.Head.String() {
@@ -123,7 +123,7 @@ func TestAnApprovalIsForTheHeadThatWasSeen(t *testing.T) {
 }
 
 func TestArgumentsBecomeRequests(t *testing.T) {
-	d := newFakeAPI()
+	d := newProposalsAPI()
 	m := proposalsTerminal(t, d)
 	m.Prints("Commented on proposal 3\n", "proposals comment 3 prices bolt -m Net?")
 	if got := d.acts[0]; got.Cell != (proposal.Cell{Table: "prices", Row: "bolt"}) || got.Text != "Net?" || got.Remote != "origin" {

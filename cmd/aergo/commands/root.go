@@ -27,7 +27,7 @@ import (
 	"aergo/cmd/aergo/workers"
 )
 
-// welcome is what aergo prints without arguments.
+// welcome is the text that aergo prints without arguments.
 const welcome = `aergo is version control for tables that several people change.
 
   aergo init                               create a repository here
@@ -109,7 +109,8 @@ func NewRoot(a *cli.App) *cobra.Command {
 	}
 	root.SetVersionTemplate("aergo {{.Version}}\n")
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
-		// A word that is no command leaves its options to the root, which knows none of them.
+		// After an unknown command, the root parses the options and fails on them. Report the command
+		// instead.
 		if word := firstWord(a.Args); c == root && word != "" {
 			return cli.UnknownCommand(root, word)
 		}
@@ -126,7 +127,7 @@ func NewRoot(a *cli.App) *cobra.Command {
 	flags.BoolVarP(&a.UI.Quiet, "quiet", "q", a.UI.Quiet, "print only requested data, conflicts and errors")
 	flags.BoolVarP(&a.UI.Verbose, "verbose", "v", a.UI.Verbose, "print more detail")
 	flags.DurationVar(&a.Wait, "wait", -1, "wait at most `DURATION` for a locked repository")
-	flags.Lookup("wait").DefValue = "0s" // which help leaves out
+	flags.Lookup("wait").DefValue = "0s" // help omits this default
 	root.AddGroup(commandGroups()...)
 	addCommands(root, a)
 	root.AddCommand(append(topicsFor(skipFolderFlags(a.Args)), manual()...)...)
@@ -134,7 +135,8 @@ func NewRoot(a *cli.App) *cobra.Command {
 	return root
 }
 
-// A commandFactory makes a command. Its options take time, so only what a process may need is made.
+// A commandFactory constructs a command. Defining options takes time, so a process constructs only the
+// commands that it may need.
 type commandFactory struct {
 	name, group string
 	make        func() *cobra.Command
@@ -238,14 +240,16 @@ func operatingFactories(a *cli.App) []commandFactory {
 	}
 }
 
-// addCommands adds the commands that the arguments of the process name, or all of them if something else
-// comes first: help, completion and what is misspelt are about all.
+// addCommands adds the commands that the arguments name. If the first argument is neither a command nor
+// --version, it adds all commands, since help, completion and spelling suggestions need them all.
 func addCommands(root *cobra.Command, a *cli.App) {
 	all := commandFactories(a)
 	first := skipFolderFlags(a.Args)
-	some := len(first) > 0 && (first[0] == "--version" || slices.ContainsFunc(all, func(m commandFactory) bool { return m.name == first[0] }))
+	onlyNamed := len(first) > 0 && (first[0] == "--version" || slices.ContainsFunc(all, func(m commandFactory) bool {
+		return m.name == first[0]
+	}))
 	for _, m := range all {
-		if some && !slices.Contains(first, m.name) {
+		if onlyNamed && !slices.Contains(first, m.name) {
 			continue
 		}
 		c := m.make()
@@ -265,12 +269,12 @@ func skipFolderFlags(args []string) []string {
 	return args
 }
 
-// commandName returns the words of a command behind "aergo".
+// commandName returns the path of a command without the leading "aergo".
 func commandName(c *cobra.Command) string {
 	return strings.TrimPrefix(c.CommandPath(), c.Root().Name()+" ")
 }
 
-// firstWord returns the first argument that is no option, "" if an option comes first.
+// firstWord returns the first argument, or "" if it is missing or an option.
 func firstWord(args []string) string {
 	if len(args) == 0 || strings.HasPrefix(args[0], "-") {
 		return ""

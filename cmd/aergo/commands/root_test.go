@@ -8,8 +8,8 @@ import (
 	"aergo/cmd/aergo/ui"
 )
 
-// TestMakersKnowTheirCommands finds each command by the name under which it is made, alone and behind a
-// folder.
+// TestMakersKnowTheirCommands checks that each factory creates the command that it is registered for, with
+// and without a preceding -C option.
 func TestMakersKnowTheirCommands(t *testing.T) {
 	for _, m := range commandFactories(&cli.App{UI: &ui.Streams{}}) {
 		for _, args := range [][]string{{m.name}, {"-C", "dir", m.name}} {
@@ -21,7 +21,7 @@ func TestMakersKnowTheirCommands(t *testing.T) {
 	}
 }
 
-// TestListsNameCommands keeps the lists of command names and the commands together.
+// TestListsNameCommands checks that every name in the lists of command names belongs to an existing command.
 func TestListsNameCommands(t *testing.T) {
 	root := NewRoot(&cli.App{UI: &ui.Streams{}})
 	names := reportingCommandNames()

@@ -20,7 +20,7 @@ func Run(ctx context.Context, args []string, streams *ui.Streams, env cli.Enviro
 	a := &cli.App{UI: streams, Env: env, Args: args}
 	a.After = tables.New(a).WriteFiles
 	root := NewRoot(a)
-	root.SetArgs(expandCountFlags(args)) // of nil, cobra would take the process's own
+	root.SetArgs(expandCountFlags(args)) // never nil, or cobra would use os.Args
 	root.SetIn(streams.In)
 	root.SetOut(streams.Out)
 	root.SetErr(streams.Err)
@@ -35,13 +35,14 @@ func Run(ctx context.Context, args []string, streams *ui.Streams, env cli.Enviro
 	if v.Exit == problem.ExitUsage || v.Exit == problem.ExitNotFound {
 		v.Problem.Hint = cmp.Or(suggest.OfWords(commandWords(args)), v.Problem.Hint)
 	}
-	// A flag before the mistake was not read yet, but the user has asked for JSON.
+	// Parsing may have failed before it reached --json.
 	streams.JSON = streams.JSON || wantsJSON(args)
 	streams.Error(v.Problem)
 	return int(v.Exit)
 }
 
-// commandWords returns the arguments from the name of the command on, also of one that help is asked about.
+// commandWords returns the arguments starting at the command's name, skipping -C options and a leading
+// "help".
 func commandWords(args []string) []string {
 	words := skipFolderFlags(args)
 	if len(words) > 0 && words[0] == "help" {
@@ -50,8 +51,8 @@ func commandWords(args []string) []string {
 	return words
 }
 
-// expandCountFlags returns arguments in which a number of blocks, as in log -3, is what cobra can read: log
-// -n3.
+// expandCountFlags returns a copy of args in which a count after "log", such as -3, is rewritten to -n3,
+// which cobra can parse.
 func expandCountFlags(args []string) []string {
 	out := append([]string{}, args...)
 	if !slices.Contains(out, "log") {

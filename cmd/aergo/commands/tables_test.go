@@ -21,8 +21,8 @@ import (
 	"aergo/table/value"
 )
 
-// tablesAPI has the table accounts with the row ada, and the revisions HEAD, v1 and v2. It notes what it is
-// asked to do.
+// tablesAPI is a fake API that has the table accounts with the row ada, and the revisions HEAD, v1 and v2. It
+// records the requests it receives.
 type tablesAPI struct {
 	terminal.API
 	applied []table.Spec
@@ -140,7 +140,7 @@ func TestFieldsComeFromArgumentsAndFiles(t *testing.T) {
 func TestGetAndLs(t *testing.T) {
 	m := tablesTerminal(t, &tablesAPI{})
 	m.Prints("note  a\\tb\n", "get accounts ada")
-	m.Prints("a\tb\n", "get accounts ada note") // unescaped, for scripts
+	m.Prints("a\tb\n", "get accounts ada note") // a single field is printed unescaped, for scripts
 	m.Ends(problem.ExitNotFound, "accounts/ada has no field n", "get accounts ada n")
 	m.Ends(problem.ExitNotFound, "did you mean accounts?", "get acounts ada")
 

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// topics are pages of help that belong to no command.
+// topics returns the help pages that belong to no command.
 func topics() []*cobra.Command {
 	return []*cobra.Command{
 		{Use: "revisions", Short: "How to name a commit", Long: aboutRevisions},
@@ -18,8 +18,8 @@ func topics() []*cobra.Command {
 	}
 }
 
-// topicsFor returns the topics, except one that the arguments use as a command, as in "environment set":
-// showing its page would look like success.
+// topicsFor returns the help topics. It omits a topic whose name args use as if it were a command, as in
+// "aergo environment set", because showing the topic's page would suggest that the command had succeeded.
 func topicsFor(args []string) []*cobra.Command {
 	return slices.DeleteFunc(topics(), func(topic *cobra.Command) bool {
 		return len(args) > 1 && args[0] == topic.Name() && !strings.HasPrefix(args[1], "-")

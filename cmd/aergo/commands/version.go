@@ -12,7 +12,7 @@ import (
 // VersionJSON is the output of aergo version.
 type VersionJSON struct {
 	Version string `json:"version"`
-	Format  int    `json:"format"` // of repositories
+	Format  int    `json:"format"` // the version of the repository format
 	Go      string `json:"go"`
 }
 

@@ -53,8 +53,8 @@ parameter of type FILE, write @PATH; the file's content is stored with the call.
 
 func (a Commands) call(ctx context.Context, req repo.CallRequest, quotes bool) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
-		asksThePast := req.At != "" && !req.DryRun
-		if asksThePast && !isReadOnly(ctx, r, req) {
+		isHistorical := req.At != "" && !req.DryRun
+		if isHistorical && !isReadOnly(ctx, r, req) {
 			return errPast()
 		}
 		if err := a.storeFiles(ctx, r, &req); err != nil {
@@ -65,14 +65,14 @@ func (a Commands) call(ctx context.Context, req repo.CallRequest, quotes bool) e
 				return err
 			}
 		}
-		asked := req
-		asked.DryRun = req.DryRun || req.At != ""
-		asked.Trace = req.DryRun
-		done, err := r.Call(ctx, asked)
+		effective := req
+		effective.DryRun = req.DryRun || req.At != ""
+		effective.Trace = req.DryRun
+		done, err := r.Call(ctx, effective)
 		if done.Refusal != "" {
 			return a.printRefusal(ctx, r, req, done)
 		}
-		if asksThePast && err == nil && !done.IsAnswer { // a contract that it calls writes
+		if isHistorical && err == nil && !done.IsAnswer { // the function called another contract, which writes
 			return errPast()
 		}
 		if err != nil {
@@ -82,7 +82,8 @@ func (a Commands) call(ctx context.Context, req repo.CallRequest, quotes bool) e
 	})
 }
 
-// printCalled prints the answer of a call, or what it has done or would do.
+// printCalled prints the result of a read-only call, or the effects that a call has had or, with --dry-run,
+// would have.
 func (a Commands) printCalled(req repo.CallRequest, done repo.CallResult) error {
 	if a.UI.JSON || done.IsAnswer && !req.DryRun {
 		return a.UI.Result(shape.OfCallResult(done), "%s\n", ui.Clean(cli.Plain(done.Result)))
@@ -118,7 +119,8 @@ func errPast() error {
 		"call: a call with --at runs on an earlier commit, so it cannot make changes")
 }
 
-// isReadOnly reports whether a call is of a function that is there and writes nothing by itself.
+// isReadOnly reports whether the called function exists and writes nothing itself. Other contracts that it
+// calls may still write.
 func isReadOnly(ctx context.Context, r repo.API, req repo.CallRequest) bool {
 	c, err := r.Contract(ctx, req.Contract, req.At)
 	if err != nil || req.Record || c.Language == languages.First {

@@ -14,7 +14,8 @@ import (
 	"aergo/table"
 )
 
-// closeCommand returns the command that closes a contract, or the one that opens it again.
+// closeCommand returns the command "aergo contract close" if closed is true, and "aergo contract open"
+// otherwise.
 func (a Commands) closeCommand(closed bool) *cobra.Command {
 	c := &cobra.Command{
 		Use: "open NAME", Short: "Let every writer change a contract again", Args: cli.ExpectArgs(1, 1),
@@ -64,7 +65,7 @@ func (a Commands) close(ctx context.Context, r repo.API, name string, closed boo
 	return nil
 }
 
-// describeKind returns what a list says of a contract.
+// describeKind returns a contract's kind and status, as aergo contract list shows them.
 func describeKind(c repo.Contract) string {
 	kind := c.Kind
 	if c.IsProgram() && c.Language == languages.First {
@@ -93,7 +94,8 @@ func closedNames(ctx context.Context, r repo.API) (names []string, err error) {
 	return names, err
 }
 
-// noteClosed says which contracts have been closed along with one that calls them.
+// noteClosed prints a note for each contract that has just been closed, so that only an administrator can
+// change it, because the contract named caller calls it. before lists the contracts that were already closed.
 func (a Commands) noteClosed(ctx context.Context, r repo.API, caller string, before []string) error {
 	now, err := closedNames(ctx, r)
 	for _, name := range now {

@@ -117,7 +117,7 @@ func (a Commands) setContract(ctx context.Context, name, file, message string) e
 			return err
 		}
 		var p repo.PendingSummary
-		if message == "" { // which daemons of earlier versions know
+		if message == "" { // older daemons know only SetContract
 			p, err = r.SetContract(ctx, name, []byte(source.Text))
 		} else {
 			p, err = r.SetContractWith(ctx, name, []byte(source.Text), message)

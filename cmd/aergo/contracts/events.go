@@ -57,7 +57,7 @@ func (a Commands) events(ctx context.Context, r repo.API, req repo.EventsRequest
 				return err
 			}
 		}
-		if err := a.UI.Flush(); err != nil || !follow { // a reader gets each event before the next one is awaited
+		if err := a.UI.Flush(); err != nil || !follow { // deliver the events before waiting for more
 			return err
 		}
 		if err := backoff.Sleep(ctx, followEvery); err != nil {
@@ -66,8 +66,8 @@ func (a Commands) events(ctx context.Context, r repo.API, req repo.EventsRequest
 	}
 }
 
-// printEvents prints the events that are asked for, and advances the request past them. A caller who has
-// named a place must miss none after it; without a place, a shallow clone prints those that it has.
+// printEvents prints the requested events, and advances req.After past them. If req.After is set, events that
+// a shallow clone lacks are an error. Otherwise the clone prints the events that it has, with a note.
 func (a Commands) printEvents(ctx context.Context, r repo.API, req *repo.EventsRequest) error {
 	each := func(e repo.TracedEvent) error {
 		req.After = e.Place

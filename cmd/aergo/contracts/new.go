@@ -13,7 +13,7 @@ import (
 	"aergo/contract/templates"
 )
 
-// WrittenJSON is a file that was written.
+// WrittenJSON names the file that aergo contract new has written.
 type WrittenJSON struct {
 	File string `json:"file"`
 }

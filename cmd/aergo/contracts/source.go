@@ -15,9 +15,9 @@ import (
 	"aergo/repo"
 )
 
-// readSource reads a contract from a file, or from standard input if it is -, with all that it includes.
+// readSource reads a contract from a file, or from standard input for "-", and expands its includes.
 func (a Commands) readSource(file string) (include.Source, error) {
-	text, err := a.readRules(file)
+	text, err := a.readContractFile(file)
 	if err != nil {
 		return include.Source{}, err
 	}
@@ -30,8 +30,8 @@ func (a Commands) readSource(file string) (include.Source, error) {
 	}
 
 	source, err := include.Expand(filepath.Base(file), string(text), func(path string) ([]byte, error) {
-		// With the folder before it, no name stands for standard input.
-		text, err := a.readRules(filepath.Dir(file) + string(filepath.Separator) + filepath.FromSlash(path))
+		// The folder prefix keeps an included name "-" from meaning standard input.
+		text, err := a.readContractFile(filepath.Dir(file) + string(filepath.Separator) + filepath.FromSlash(path))
 		if about := new(fs.PathError); errors.As(err, &about) {
 			err = about.Err
 		}
@@ -63,8 +63,9 @@ func moduleHint(file string) string {
 	return ""
 }
 
-// readRules reads a file, or standard input if it is -, as far as rules or a module may go.
-func (a Commands) readRules(file string) ([]byte, error) {
+// readContractFile reads a file, or standard input for "-". It stops one byte past the size limit for
+// contract source or, if the input is a WebAssembly module, for modules.
+func (a Commands) readContractFile(file string) ([]byte, error) {
 	in, err := a.Input(file)
 	if err != nil {
 		return nil, err

@@ -18,7 +18,7 @@ import (
 	"aergo/repo"
 )
 
-// TriedJSON is one line of a case of a contract.
+// TriedJSON is the result of one line of a contract's test case.
 type TriedJSON struct {
 	Line  int    `json:"line"`
 	Case  string `json:"case"`
@@ -54,7 +54,7 @@ A test case for a resolver:
 	return c
 }
 
-// contractName returns the name of the contract that a file has.
+// contractName derives a contract's name from the name of its file.
 func contractName(file string) string {
 	name, _, _ := strings.Cut(filepath.Base(file), ".")
 	if name == "" || name == "-" {
@@ -101,7 +101,7 @@ func (a Commands) testContract(ctx context.Context, file string, with []string) 
 
 func (a Commands) printTested(source include.Source, tested contracts.TestResult) error {
 	wrong := 0
-	hasSteps := slices.ContainsFunc(tested.Tried, func(c cases.LineResult) bool { return c.IsCall }) // a resolver has none
+	hasSteps := slices.ContainsFunc(tested.Tried, func(c cases.LineResult) bool { return c.IsCall }) // a resolver has no calls
 	columns := []ui.Column{{}, {}, {}}
 	if hasSteps {
 		columns = slices.Insert(columns, 2, ui.Column{Right: true})
@@ -138,7 +138,7 @@ func (a Commands) printTested(source include.Source, tested contracts.TestResult
 	return nil
 }
 
-// namedLines is how many of the lines that no case reaches are named.
+// namedLines is the maximum number of uncovered lines that the coverage note lists.
 const namedLines = 20
 
 func (a Commands) noteCoverage(source include.Source, tested contracts.TestResult) {

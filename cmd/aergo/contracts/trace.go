@@ -14,15 +14,15 @@ import (
 // shownSteps is how many lines of a trace are printed without --verbose.
 const shownSteps = 100
 
-// printTrace prints what a call has done, each with the line that did it; with --verbose all lines that it
-// has reached.
+// printTrace prints each action of a call with the source line that performed it. With --verbose it also
+// prints every line that the call reached.
 func (a Commands) printTrace(done repo.CallResult) {
 	if len(done.Trace) == 0 || a.UI.JSON {
 		return
 	}
 
 	var out []string
-	lines := map[int]int{} // reached last, by depth
+	lines := map[int]int{} // the last line reached at each call depth
 	for _, s := range done.Trace {
 		depth, text := s.Depth+1, string(s.Kind)+" "+s.Text
 		switch s.Kind {
@@ -49,11 +49,12 @@ func (a Commands) printTrace(done repo.CallResult) {
 	a.UI.Printf("Trace:\n%s\n", strings.Join(out, "\n"))
 }
 
-// printRefusal prints the trace of a dry run that is refused, and returns the error that the call would meet.
+// printRefusal prints the trace of a refused dry run, and repeats the call without tracing to return its
+// error.
 func (a Commands) printRefusal(ctx context.Context, r repo.API, req repo.CallRequest, done repo.CallResult) error {
 	a.printTrace(done)
 	if _, err := r.Call(ctx, req); err != nil {
 		return err
 	}
-	return fmt.Errorf("%w: %s", repo.ErrRefused, done.Refusal) // the time has moved on between the two
+	return fmt.Errorf("%w: %s", repo.ErrRefused, done.Refusal) // the time differed between the two calls
 }

@@ -1,13 +1,13 @@
 package demo
 
-// CodecsBegins introduces Codecs.
-const CodecsBegins = `Three people change one public table and merge their work: real data, three
+// CodecsIntro is the text that is printed before the scenes of Codecs.
+const CodecsIntro = `Three people change one public table and merge their work: real data, three
 pull requests, one real conflict. Each command is run as shown.
 `
 
-// Codecs replays a part of the history of the multicodec table: its rows and dates, the merges at which git
-// stopped, and their resolutions. Authors are numbered, as in the data; the keeper stands for
-// the maintainers.
+// Codecs returns a demo that replays a part of the history of the multicodec table: its rows and dates, the
+// merges that conflicted in git, and their resolutions. Authors are numbered, as in the data; the identity
+// "keeper" represents the maintainers.
 func Codecs() []Scene {
 	keeper, a012, a004 := typistIn("keeper", "codecs"), typistIn("a012", "zeronet"), typistIn("a004", "formats")
 	return []Scene{

@@ -14,8 +14,7 @@ type Scene struct {
 	Commands []Command
 }
 
-// Command is a step of a script: a command line of aergo with its user and folder, or an action besides
-// aergo.
+// Command is a step of a script: either an aergo command line with its user and folder, or an Action.
 type Command struct {
 	Identity string
 	Folder   string // below the demo's folder
@@ -23,15 +22,17 @@ type Command struct {
 	Exit     int // the expected exit code
 	Lines    int // lines of output to show; 0 for all
 
-	// Meanwhile are run again and again, without being shown, for as long as the command prints 0.
+	// Meanwhile lists commands that are run repeatedly, without being shown, as long as this command prints
+	// 0.
 	Meanwhile []Command
 
-	// Action, if set, is run in the folder instead of aergo. Description says what it does.
+	// Action, if set, is run in the folder instead of aergo. Description is shown in place of the command
+	// line.
 	Action      func(ctx context.Context, folder string) error
 	Description string
 }
 
-// typist returns the commands of one person in one folder.
+// typist builds the commands of one person in one folder.
 type typist func(args ...string) Command
 
 func typistIn(identity, folder string) typist {

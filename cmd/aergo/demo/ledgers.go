@@ -2,12 +2,12 @@ package demo
 
 import "slices"
 
-// LedgersBegins introduces Ledgers.
-const LedgersBegins = `Three ledgers trade: a farm, a bakery, and a market between them. Each has an owner of its own, and
+// LedgersIntro is the text that is printed before the scenes of Ledgers.
+const LedgersIntro = `Three ledgers trade: a farm, a bakery, and a market between them. Each has an owner of its own, and
 believes the others by proofs alone. Each command below is run as it is shown.
 `
 
-// Files of Ledgers.
+// The contracts that the Ledgers demo uses.
 const (
 	Farm = `-- Sells sacks of flour for 10 coins each, out of what the buyer has moved to contract:mill.
 CREATE TABLE stock (item TEXT PRIMARY KEY, sacks INTEGER, sold INTEGER) CLOSED;
@@ -37,7 +37,7 @@ END;
 `
 )
 
-// Ledgers is the story of three ledgers that trade.
+// Ledgers returns a demo of three ledgers that trade.
 func Ledgers() []Scene {
 	farm, market, bakery := typistIn("fay", "farm"), typistIn("max", "market"), typistIn("bea", "bakery")
 	coin := func(at typist) []Command {

@@ -2,16 +2,16 @@ package demo
 
 import "context"
 
-// NetworkBegins introduces Network.
-const NetworkBegins = `Four delegates, d1 to d4, run one repository by delegated proof of stake. Each
+// NetworkIntro is the text that is printed before the scenes of Network.
+const NetworkIntro = `Four delegates, d1 to d4, run one repository by delegated proof of stake. Each
 has its own daemon, and they talk over libp2p on this machine's loopback.
 `
 
 // NetworkFolder is the folder of the delegates, below the demo's folder.
 const NetworkFolder = "network"
 
-// Network shows that four running delegates survive the loss of one. address is the repository at d1, and
-// stop stops a delegate.
+// Network returns a demo in which a network of four delegates keeps working after one of them stops. address
+// is the address of the repository at the delegate d1, and stop stops the named delegate.
 func Network(address string, stop func(ctx context.Context, name string) error) []Scene {
 	ann, d2 := typistIn("ann", "mine"), typistIn("d2", NetworkFolder+"/nodes/d2/sample")
 	stopD4 := Command{Folder: ".", Description: "d4 is stopped", Action: func(ctx context.Context, _ string) error { return stop(ctx, "d4") }}

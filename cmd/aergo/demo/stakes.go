@@ -1,14 +1,14 @@
 package demo
 
-// StakesBegins introduces Stakes.
-const StakesBegins = `Four delegates, d1 to d4, run a ledger that Ann has founded from the preset
+// StakesIntro is the text that is printed before the scenes of Stakes.
+const StakesIntro = `Four delegates, d1 to d4, run a ledger that Ann has founded from the preset
 public. They are elected by locked stakes, and every change costs a fee.
 `
 
-// StakesPreset is the founding file of the ledger in Stakes.
+// StakesPreset names the built-in founding file from which the ledger of the [Stakes] demo is created.
 const StakesPreset = "public"
 
-// StakesAddition is appended to the preset.
+// StakesAddition is text that is appended to the founding file that [StakesPreset] names.
 const StakesAddition = `
 # On one busy machine a delegate can miss its turns, and the demo is not about that.
 [[call]]
@@ -16,7 +16,8 @@ function = "treasury.configure"
 args = ["absence_slots", 0]
 `
 
-// Stakes shows a backer's way to a first reward, and the same token in a linked ledger.
+// Stakes returns a demo in which a user backs a delegate, earns a first reward, and moves tokens to a linked
+// ledger.
 func Stakes() []Scene {
 	const node = NetworkFolder + "/nodes/d1/sample"
 	ann, shop := typistIn("ann", node), typistIn("ann", "shop")

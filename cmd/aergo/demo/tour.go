@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// TourBegins introduces Tour.
-const TourBegins = "Two people share a stock list. Each command is run as shown.\n"
+// TourIntro is the text that is printed before the scenes of Tour.
+const TourIntro = "Two people share a stock list. Each command is run as shown.\n"
 
 // TourFiles returns the files that Tour starts with.
 func TourFiles() map[string][]byte {

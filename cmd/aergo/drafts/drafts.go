@@ -22,7 +22,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// DroppedJSON is a draft that is forgotten.
+// DroppedJSON describes a draft that was discarded.
 type DroppedJSON struct {
 	Name string `json:"name"`
 	Rows int    `json:"rows"`
@@ -70,16 +70,16 @@ func (a *commands) withSession(ctx context.Context, fn func(d *sheet.Session, al
 		if err != nil {
 			return err
 		}
-		seat := sheet.Viewer{Branch: ref.Name(a.branch), Who: me.Identity, Local: true}
-		if seat.Branch == "" {
+		viewer := sheet.Viewer{Branch: ref.Name(a.branch), Who: me.Identity, Local: true}
+		if viewer.Branch == "" {
 			b, err := in.CurrentBranch(ctx)
 			if err != nil {
 				return err
 			}
-			seat.Branch = b.Name
+			viewer.Branch = b.Name
 		}
 
-		d, err := sheet.Open(ctx, in, &a.cache, seat)
+		d, err := sheet.Open(ctx, in, &a.cache, viewer)
 		if err != nil {
 			return err
 		}
@@ -106,8 +106,8 @@ func (a *commands) withDraft(ctx context.Context, name string, fn func(context.C
 	})
 }
 
-// Mention says in one line who has a draft, if anybody has. A repository without drafts pays for one look at
-// a folder.
+// Mention prints one line that names the people who have a draft, if any do. In a repository without drafts
+// it costs only one directory listing.
 func Mention(ctx context.Context, app *cli.App) error {
 	path, err := app.Find()
 	if err != nil {
@@ -125,7 +125,7 @@ func Mention(ctx context.Context, app *cli.App) error {
 		return nil
 	})
 	if err != nil {
-		app.UI.Detail("the drafts cannot be read: %v", err) // as where a tag is checked out
+		app.UI.Detail("the drafts cannot be read: %v", err) // for example if a tag is checked out
 	}
 	if len(who) == 0 {
 		return nil

@@ -24,7 +24,7 @@ import (
 
 type commands struct {
 	*cli.App
-	root string // of a host; empty for the current repository
+	root string // a host's root; empty for the current repository
 }
 
 const about = `Encrypt what a repository stores: history, uncommitted changes, stored files,
@@ -231,7 +231,7 @@ func (a *commands) apply(ctx context.Context, change repo.EncryptionChange, need
 		})
 	} else {
 		err = a.withFiles(func(path string, files billy.Filesystem, opts repo.Options) error {
-			if len(change.Add) == 0 && rpc.IsServed(path) { // only the key file changes otherwise
+			if len(change.Add) == 0 && rpc.IsServed(path) { // adding a recipient changes only the key file
 				return cli.WithHint("stop the daemon or aergo web first", fmt.Errorf("%w: %w", rpc.ErrServed, lock.ErrBusy))
 			}
 			_, err := repo.Encrypt(ctx, files, opts, change)

@@ -15,7 +15,7 @@ import (
 // KeyJSON describes the user's encryption key.
 type KeyJSON struct {
 	Recipient string `json:"recipient"`
-	Protected bool   `json:"protected"` // by a passphrase
+	Protected bool   `json:"protected"` // the key needs a passphrase
 }
 
 // PassphraseJSON says whether the user's keys need a passphrase.

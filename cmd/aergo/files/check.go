@@ -20,7 +20,7 @@ import (
 
 var errDiffers = problem.New("filetable.differs", "the content differs from the stored file")
 
-// CheckedJSON is a stored file of which a copy was checked.
+// CheckedJSON describes a stored file whose content matches the copy that aergo file check was given.
 type CheckedJSON struct {
 	shape.File
 	Salt string `json:"salt,omitempty"`
@@ -77,7 +77,7 @@ func (a Commands) checkCopy(ctx context.Context, r repo.API, req filetable.ListR
 	switch {
 	case err != nil:
 		return err
-	case !isSame && !f.Here && f.Readers == "": // only its head would show that it is private
+	case !isSame && !f.Here && f.Readers == "": // without its first object, the file may yet be private
 		return fmt.Errorf("%s: %w", f.Path, blobstore.ErrNotHere)
 	case !isSame:
 		return fmt.Errorf("%s: %w", name, errDiffers)
@@ -87,7 +87,8 @@ func (a Commands) checkCopy(ctx context.Context, r repo.API, req filetable.ListR
 	return a.UI.Result(CheckedJSON{shape.OfFile(&f), f.Salt}, "%s has the content of %s, whose salt is %s\n", name, f.Path, f.Salt)
 }
 
-// hasContent reports whether a stream has the content of a stored file. A private file needs its salt.
+// hasContent reports whether a stream has the content of the stored file f. For a private file, f must
+// include the salt with which the content was hashed.
 func hasContent(from io.Reader, f *filetable.File) (bool, error) {
 	if f.Readers == "" {
 		ref, err := object.CutFile(from, nil)

@@ -24,14 +24,14 @@ type Commands struct{ *cli.App }
 // New returns the commands of this package for an app.
 func New(a *cli.App) Commands { return Commands{a} }
 
-// ChangedJSON is what has become of files.
+// ChangedJSON is the result of a command that stores, copies or removes files.
 type ChangedJSON struct {
 	shape.PendingSummary
 	Files   uint64 `json:"files"`
 	Bytes   uint64 `json:"bytes"`
 	Removed uint64 `json:"removed"`
-	Private uint64 `json:"private,omitempty"` // of the files
-	Readers string `json:"readers,omitempty"` // of these, if all have the same
+	Private uint64 `json:"private,omitempty"` // how many of Files are private
+	Readers string `json:"readers,omitempty"` // their readers, if the same for all
 }
 
 // FileJSON is a file, and whether this repository has its content.
@@ -40,7 +40,7 @@ type FileJSON struct {
 	Here bool `json:"here"`
 }
 
-// File returns the family of commands.
+// File returns the command aergo file, with its subcommands.
 func (a Commands) File() *cobra.Command {
 	c := cli.NewGroup("file",
 		"Store documents and pictures beside the tables", `Store pictures, documents and other files in the same branches and commits as
@@ -162,17 +162,17 @@ readers; TO can then be FROM.`,
 	return c
 }
 
-// printChanged says what has become of files.
-func (a Commands) printChanged(done filetable.ChangeResult, what string) error {
+// printChanged prints the result of storing, copying or removing files, after summary.
+func (a Commands) printChanged(done filetable.ChangeResult, summary string) error {
 	out := ChangedJSON{shape.OfPendingSummary(done.Prepared), done.Files, done.SizeBytes, done.Removed, done.Private, done.Readers}
 	switch {
 	case done.Private == done.Files && done.Readers != "":
-		what += " for " + words.Clean(done.Readers)
+		summary += " for " + words.Clean(done.Readers)
 	case done.Private > 0:
-		what += " (" + cli.Number(done.Private) + " private)"
+		summary += " (" + cli.Number(done.Private) + " private)"
 	}
 	if done.Transactions == 0 {
-		return a.UI.Result(out, "%s, nothing changed\n", what)
+		return a.UI.Result(out, "%s, nothing changed\n", summary)
 	}
-	return a.UI.Result(out, "%s on %s (%s)\n", what, done.Branch, cli.UncommittedTotal(done.Pending))
+	return a.UI.Result(out, "%s on %s (%s)\n", summary, done.Branch, cli.UncommittedTotal(done.Pending))
 }

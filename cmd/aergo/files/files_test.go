@@ -17,7 +17,7 @@ import (
 	"aergo/repo/object"
 )
 
-// fakeAPI has files by their paths. Each holds its own path.
+// fakeAPI serves a stored file for each of paths. The content of each file is its own path.
 type fakeAPI struct {
 	terminal.API
 	paths []string
@@ -44,12 +44,13 @@ func (d fakeAPI) ReadFile(_ context.Context, req filetable.ReadRequest, fn func(
 	return fn([]byte(d.paths[at]))
 }
 
-func open(t *testing.T, paths ...string) *terminal.Terminal {
+func newTerminal(t *testing.T, paths ...string) *terminal.Terminal {
 	return terminal.New(t, fakeAPI{paths: paths}, func(a *cli.App) []*cobra.Command { return []*cobra.Command{New(a).File()} })
 }
 
-// holds says what a file in the terminal's folder has to hold; "" for a file that must not exist.
-func holds(t *testing.T, m *terminal.Terminal, name, want string) {
+// wantContent checks the content of a file in the terminal's folder. An empty want means that the file must
+// be missing or empty.
+func wantContent(t *testing.T, m *terminal.Terminal, name, want string) {
 	t.Helper()
 	if got, _ := os.ReadFile(m.Path(name)); string(got) != want {
 		t.Errorf("%s holds %q, want %q", name, got, want)
@@ -57,7 +58,7 @@ func holds(t *testing.T, m *terminal.Terminal, name, want string) {
 }
 
 func TestUsageErrors(t *testing.T) {
-	m := open(t, "a", "b")
+	m := newTerminal(t, "a", "b")
 	m.Write("one", "1")
 	m.Refuses(map[string]string{
 		"file put -":            "needs a file name",
@@ -69,9 +70,9 @@ func TestUsageErrors(t *testing.T) {
 }
 
 func TestLs(t *testing.T) {
-	open(t, "p/a").Prints("BYTES  TYPE        PATH\n    3  text/plain  p/a\n", "file ls")
-	open(t, "p/a").Ends(problem.ExitDone, `"here":true}`, "file ls --json")
-	open(t).Ends(problem.ExitDone, "no files yet", "file ls")
+	newTerminal(t, "p/a").Prints("BYTES  TYPE        PATH\n    3  text/plain  p/a\n", "file ls")
+	newTerminal(t, "p/a").Ends(problem.ExitDone, `"here":true}`, "file ls --json")
+	newTerminal(t).Ends(problem.ExitDone, "no files yet", "file ls")
 }
 
 func TestGetPlacesFiles(t *testing.T) {
@@ -81,33 +82,33 @@ func TestGetPlacesFiles(t *testing.T) {
 		"file get p/a --to out/": "out/a",
 		"file get p --to out":    "out/a",
 	} {
-		m := open(t, "p/a")
+		m := newTerminal(t, "p/a")
 		m.Prints("Wrote 1 file, 3 bytes\n", line)
-		holds(t, m, name, "p/a")
+		wantContent(t, m, name, "p/a")
 		m.Prints("1 file is already up to date\n", line)
 	}
-	open(t, "p/a").Prints("p/a", "file get p/a --to -")
+	newTerminal(t, "p/a").Prints("p/a", "file get p/a --to -")
 }
 
 func TestGetWritesNothingIfAFileDiffers(t *testing.T) {
-	m := open(t, "a", "b")
+	m := newTerminal(t, "a", "b")
 	m.Write("b", "x")
 	m.Ends(problem.ExitNo, "--force", "file get .")
-	holds(t, m, "a", "")
-	holds(t, m, "b", "x")
+	wantContent(t, m, "a", "")
+	wantContent(t, m, "b", "x")
 
 	m.Prints("Wrote 2 files, 2 bytes\n", "file get . --force")
-	holds(t, m, "b", "b")
+	wantContent(t, m, "b", "b")
 }
 
 func TestGetStaysInItsFolder(t *testing.T) {
-	m := open(t, "../a")
+	m := newTerminal(t, "../a")
 	m.Ends(problem.ExitUsage, "not a valid file name", "file get . --to out")
-	holds(t, m, "a", "")
+	wantContent(t, m, "a", "")
 }
 
 func TestPutNamesFiles(t *testing.T) {
-	m := open(t)
+	m := newTerminal(t)
 	m.Write("p/a", "1")
 	m.Write("b", "2")
 	a := New(&cli.App{Folder: m.Folder})

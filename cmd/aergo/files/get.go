@@ -69,10 +69,10 @@ files of which you are no reader are skipped, unless no other file matches.`,
 	return c
 }
 
-// target is a file that is to be written.
+// target is a stored file and its destination on disk.
 type target struct {
 	filetable.File
-	name string // below the root, as the system has it
+	name string // OS path, relative to the destination folder
 }
 
 // listTargets returns the files that a request names.
@@ -115,8 +115,8 @@ func (a Commands) getAll(ctx context.Context, r repo.API, o getOptions) error {
 // isMissing reports whether the content has to be fetched.
 func (t *target) isMissing() bool { return !t.Here && !t.Withheld }
 
-// listFetched fetches the contents that are not here, and returns the files. It lists them again afterwards,
-// since only the first object of a file shows that it is private.
+// listFetched fetches the contents that are missing locally, and returns the files. It lists them again after
+// fetching, since only the first object of a file shows that it is private.
 func listFetched(ctx context.Context, r repo.API, o getOptions) ([]target, error) {
 	all, err := listTargets(ctx, r, o.req)
 	req := remote.FilesRequest{Remote: o.from, Volumes: o.volumes}
@@ -150,7 +150,7 @@ func listFetched(ctx context.Context, r repo.API, o getOptions) ([]target, error
 	return all, nil
 }
 
-// skipWithheld leaves out the private files of which the user is no reader. It fails if no others remain.
+// skipWithheld removes the private files that the user may not read. It fails if no other files remain.
 func (a Commands) skipWithheld(all []target) ([]target, error) {
 	readable := slices.DeleteFunc(slices.Clone(all), func(t target) bool { return t.Withheld })
 	switch {
@@ -163,7 +163,7 @@ func (a Commands) skipWithheld(all []target) ([]target, error) {
 	return readable, nil
 }
 
-// assignTargets returns the folder that files are written below, and gives each its name there.
+// assignTargets returns the destination folder, and sets each target's name relative to it.
 func (a Commands) assignTargets(all []target, o getOptions) (string, error) {
 	folder, err := a.Path(cmp.Or(o.to, "."))
 	if err != nil {
@@ -194,7 +194,7 @@ func (a Commands) writeAll(ctx context.Context, r repo.API, folder string, all [
 	if err := os.MkdirAll(folder, 0o755); err != nil {
 		return err
 	}
-	root, err := os.OpenRoot(folder) // whatever links there are below it lead nowhere else
+	root, err := os.OpenRoot(folder) // keeps symbolic links from leading outside the folder
 	if err != nil {
 		return err
 	}
@@ -228,15 +228,15 @@ func (a Commands) writeAll(ctx context.Context, r repo.API, folder string, all [
 	return a.UI.Result(out, "Wrote %s, %s bytes\n", cli.Count(len(missing), "file", "files"), cli.Number(bytes))
 }
 
-// WrittenJSON says what was written to the disk.
+// WrittenJSON is the result of aergo file get.
 type WrittenJSON struct {
 	Folder    string `json:"folder"`
 	Files     uint64 `json:"files"`
-	Unchanged uint64 `json:"unchanged"` // files that were there and equal
+	Unchanged uint64 `json:"unchanged"` // files that were already up to date
 	Bytes     uint64 `json:"bytes"`
 }
 
-// isUpToDate reports whether a file on the disk holds what it should.
+// isUpToDate reports whether the file on disk already has the target's content and executable bit.
 func isUpToDate(root *os.Root, t *target) (bool, error) {
 	info, err := root.Lstat(t.name)
 	if err != nil || !info.Mode().IsRegular() || uint64(info.Size()) != t.SizeBytes || info.Mode().Perm()&0o100 != 0 != t.Executable {
@@ -250,7 +250,7 @@ func isUpToDate(root *os.Root, t *target) (bool, error) {
 	return hasContent(f, &t.File)
 }
 
-// writeFile writes a file, which appears whole or not at all.
+// writeFile writes a target to disk atomically.
 func writeFile(ctx context.Context, r repo.API, root *os.Root, t *target) (err error) {
 	if dir := filepath.Dir(t.name); dir != "." {
 		if err := root.MkdirAll(dir, 0o755); err != nil {

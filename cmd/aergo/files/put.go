@@ -56,14 +56,14 @@ Without --readers, a file keeps the readers of the one that it replaces.`,
 	return c
 }
 
-// source is a file or a folder, and the path that it gets.
+// source is a local file or folder, and the path under which it is stored.
 type source struct {
-	from   string // as the system has it; "-" is standard input
-	to     string // "" for the top
+	from   string // OS path; "-" is standard input
+	to     string // stored path; "" for the top level
 	folder bool
 }
 
-// listSources finds out what goes where.
+// listSources resolves the arguments to local paths, and chooses the stored path of each.
 func (a Commands) listSources(args []string, o putOptions) ([]source, error) {
 	var all []source
 	for _, typed := range args {

@@ -100,7 +100,7 @@ func (a Commands) foundBranch(ctx context.Context, r repo.API, name ref.Name, at
 		"Created branch %s at %s, with merge logic %s (%s)\n", b.Name, b.Head.Short(), logic, fixed.Hash.Short())
 }
 
-// renameBranch renames the first of two branches to the second, or the one that is checked out.
+// renameBranch renames a branch. args is either OLD NEW, or only NEW for the current branch.
 func (a Commands) renameBranch(ctx context.Context, args []string) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
 		names := make([]ref.Name, len(args))
@@ -166,7 +166,7 @@ func (a Commands) listBranches(ctx context.Context, own, remotes bool) error {
 func ownBranches(ctx context.Context, r repo.API) ([]shape.Name, error) {
 	all, current, err := r.Branches(ctx)
 	if err == nil {
-		if _, statusErr := r.Status(ctx); errors.Is(statusErr, repo.ErrVanished) { // some would be missing in the list
+		if _, statusErr := r.Status(ctx); errors.Is(statusErr, repo.ErrVanished) { // the list would be incomplete
 			err = statusErr
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// CheckoutJSON is what is checked out after checkout or switch.
+// CheckoutJSON is the result of aergo checkout and aergo switch.
 type CheckoutJSON struct {
 	Branch  string      `json:"branch"` // empty for a tag
 	Tag     string      `json:"tag,omitempty"`
@@ -83,7 +83,7 @@ func (a Commands) checkout(ctx context.Context, name string) error {
 			done, err = r.Checkout(ctx, parsed)
 		}
 		if errors.Is(err, repo.ErrNoRevision) {
-			done, err = a.checkoutOfRemote(ctx, r, parsed, err)
+			done, err = a.checkoutFromRemote(ctx, r, parsed, err)
 		}
 		if err == nil {
 			return a.printCheckout(done)
@@ -103,29 +103,29 @@ func (a Commands) checkout(ctx context.Context, name string) error {
 	})
 }
 
-// checkoutOfRemote makes a branch here that a remote has, and checks it out. If none has it, or several do,
-// it fails as before.
-func (a Commands) checkoutOfRemote(ctx context.Context, r repo.API, name ref.Name, before error) (repo.Checkout, error) {
+// checkoutFromRemote creates a local branch from a remote's branch of the same name, and checks it out. It
+// fails with notFound unless exactly one remote has such a branch.
+func (a Commands) checkoutFromRemote(ctx context.Context, r repo.API, name ref.Name, notFound error) (repo.Checkout, error) {
 	remotes, err := r.Remotes(ctx)
 	if err != nil {
 		return repo.Checkout{}, err
 	}
-	var there []string
+	var matches []string
 	for _, remote := range remotes {
 		for _, b := range remote.Branches {
 			if b.Name == name {
-				there = append(there, string(remote.Name+"/"+name))
+				matches = append(matches, string(remote.Name+"/"+name))
 			}
 		}
 	}
-	switch len(there) {
+	switch len(matches) {
 	case 0:
-		return repo.Checkout{}, before
+		return repo.Checkout{}, notFound
 	case 1:
-		a.UI.Note("creating %s from %s", name, there[0])
-		return r.CheckoutNew(ctx, name, there[0])
+		a.UI.Note("creating %s from %s", name, matches[0])
+		return r.CheckoutNew(ctx, name, matches[0])
 	}
-	return repo.Checkout{}, cli.WithHint("several remotes have this branch; choose one, as in aergo checkout -b "+string(name)+" "+there[0], before)
+	return repo.Checkout{}, cli.WithHint("several remotes have this branch; choose one, as in aergo checkout -b "+string(name)+" "+matches[0], notFound)
 }
 
 func (a Commands) checkoutNew(ctx context.Context, name, at string) error {

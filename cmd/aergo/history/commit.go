@@ -49,7 +49,7 @@ func (a Commands) Commit() *cobra.Command {
 				return a.WithRepository(c.Context(), func(r repo.API) error { return a.PrintPrice(c.Context(), r, repo.PriceRequest{Commit: req}) })
 			}
 			if !c.Flags().Changed("message") && !amend {
-				if !a.AsksMessage() {
+				if !a.CanAskMessage() {
 					return cli.Usagef(`run aergo commit -m MESSAGE`, "commit: the message is missing")
 				}
 				var err error
@@ -57,7 +57,7 @@ func (a Commands) Commit() *cobra.Command {
 					return err
 				}
 			}
-			if c.Flags().Changed("message") && strings.TrimSpace(req.Message) == "" && a.AsksMessage() {
+			if c.Flags().Changed("message") && strings.TrimSpace(req.Message) == "" && a.CanAskMessage() {
 				return cli.Usagef(`run aergo commit -m MESSAGE`, "commit: the message is empty, so nothing was committed")
 			}
 			var err error
@@ -118,8 +118,9 @@ func (a Commands) commit(ctx context.Context, all, skipEmpty bool, seal func(con
 	})
 }
 
-// nothingToCommit returns the result of a commit that found no changes and failed with err. Even with
-// --skip-empty it fails if only -a was missing, since a script would otherwise never commit its edits.
+// nothingToCommit returns the result of a commit that found no changes and failed with err. If working files
+// have edits but -a was not given, it fails even with --skip-empty, since a script would otherwise never
+// commit these edits.
 func (a Commands) nothingToCommit(ctx context.Context, r repo.API, all, skipEmpty bool, err error) error {
 	if !all {
 		report, fault := tables.New(a.App).ReportFiles(ctx, r)

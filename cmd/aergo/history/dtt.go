@@ -101,7 +101,7 @@ func (a Commands) printSchedule(s repo.Schedule) {
 	t.Close()
 }
 
-// printFigures says what a tree is good for.
+// printFigures prints the statistics of a block's transaction tree: its size, critical path and speed-up.
 func (a Commands) printFigures(s repo.Schedule) {
 	t := a.UI.Table(ui.Column{}, ui.Column{})
 	t.Row("commit", s.Block.Short()+" (#"+cli.Number(s.Height)+")")
@@ -126,7 +126,7 @@ func (a Commands) printFigures(s repo.Schedule) {
 	t.Close()
 }
 
-// singleLeafReason says why a block is not shared.
+// singleLeafReason explains why a block's transactions do not run in parallel.
 func singleLeafReason(s repo.Schedule) string {
 	if s.Transactions == 1 {
 		return "There is only one transaction, so nothing runs in parallel."

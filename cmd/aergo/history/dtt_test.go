@@ -14,13 +14,14 @@ import (
 	"aergo/repo"
 )
 
-// TestTreeFitsTheTerminal prints trees of any kind, whose rows have names of any kind.
+// TestTreeFitsTheTerminal prints random transaction trees with arbitrary row names. The output must respect
+// the terminal's width, stay short, and contain no escape or bidirectional override characters.
 func TestTreeFitsTheTerminal(t *testing.T) {
 	g := trees.NewRandom(t)
 	for range 50 {
 		s := g.Schedule(g.Rand.IntN(6))
 		for _, width := range []int{80, 140} {
-			text := printed(t, s, width)
+			text := renderSchedule(t, s, width)
 			if n := strings.Count(text, "\n"); n > 100 {
 				t.Errorf("%d lines:\n%s", n, text)
 			}
@@ -37,7 +38,7 @@ func TestTreeFitsTheTerminal(t *testing.T) {
 	}
 }
 
-// TestTreeInText is how a small tree looks.
+// TestTreeInText checks the exact output for a small tree.
 func TestTreeInText(t *testing.T) {
 	row := &repo.ScheduleRow{Table: "accounts", Key: []rowkey.Component{rowkey.Text("ada")}, Fields: []string{"balance"}}
 	hot := func(n int) repo.HotRow { return repo.HotRow{ScheduleRow: row, Transactions: n} }
@@ -71,12 +72,12 @@ SUBTREE                    SIZE   WORK  PATH  SHARED ROWS
 ├─ 60–89                     30    300   300
 └─ 90–99                     10    100   100
 `
-	if got := printed(t, s, 80); got != want {
+	if got := renderSchedule(t, s, 80); got != want {
 		t.Errorf("it looks like this:\n%s", got)
 	}
 }
 
-// TestSmallBlocksAreOneSentence checks what is said of a block of one leaf.
+// TestSmallBlocksAreOneSentence checks the sentence that is printed for a block whose tree is a single leaf.
 func TestSmallBlocksAreOneSentence(t *testing.T) {
 	row := &repo.ScheduleRow{Table: "t", Key: []rowkey.Component{rowkey.Text("a")}, Fields: []string{"n"}}
 	for want, s := range map[string]repo.Schedule{
@@ -96,14 +97,14 @@ func TestSmallBlocksAreOneSentence(t *testing.T) {
 		},
 	} {
 		s.Root = trees.Leaf(0, s.Transactions, 10)
-		if got := printed(t, s, 80); !strings.HasSuffix(got, "\n\n"+want+"\n") {
+		if got := renderSchedule(t, s, 80); !strings.HasSuffix(got, "\n\n"+want+"\n") {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
 }
 
-// printed returns a tree in text.
-func printed(t *testing.T, s repo.Schedule, width int) string {
+// renderSchedule returns the text that is printed for s on a terminal of the given width.
+func renderSchedule(t *testing.T, s repo.Schedule, width int) string {
 	t.Helper()
 	var out bytes.Buffer
 	a := &cli.App{UI: &ui.Streams{Out: &out, IsTerminal: width > 0, Width: width}}

@@ -77,10 +77,10 @@ func (a Commands) importGit(ctx context.Context, req gitimport.Request) error {
 	})
 }
 
-// leftOutLines bounds the files that are named as left out.
+// leftOutLines is the maximum number of skipped files that the notes list.
 const leftOutLines = 20
 
-// noteLeftOut says what git has that was not imported.
+// noteLeftOut prints notes about the revisions and files that were not imported.
 func (a Commands) noteLeftOut(done *gitimport.Result) {
 	for _, s := range done.Skipped {
 		a.UI.Note("%s: skipped %s that cannot be read; the first is commit %.8s: %s",
@@ -107,8 +107,8 @@ func (a Commands) noteLeftOut(done *gitimport.Result) {
 	}
 }
 
-// renameLines returns the lines about tables that are not called like their files, and files that were
-// renamed.
+// renameLines returns the output lines for tables whose name differs from their file's, and for files that
+// were renamed.
 func renameLines(done *gitimport.Result) string {
 	var lines strings.Builder
 	for _, k := range done.Keys {

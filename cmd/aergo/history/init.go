@@ -78,8 +78,8 @@ it, so that several machines can work in it. See aergo help object-stores.`,
 	return c
 }
 
-// init makes a repository for a folder: in the folder, or in an object store if one is named. file is
-// the founding file, or nil.
+// init creates a repository for dir: in dir itself, or in the object store at the address store. file is the
+// founding file, or nil.
 func (a Commands) init(ctx context.Context, dir, store string, bare bool, file *founding.File) error {
 	user, done, err := a.User()
 	if err != nil {
@@ -121,7 +121,8 @@ func (a Commands) init(ctx context.Context, dir, store string, bare bool, file *
 	return errors.Join(err, r.Close())
 }
 
-// checkEncrypted fails for an existing repository that is plain, so that --encrypt never goes unheeded.
+// checkEncrypted fails if an existing repository is not encrypted, so that --encrypt is never silently
+// ignored.
 func checkEncrypted(ctx context.Context, r repo.API) error {
 	cipher, err := repo.CipherOf(ctx, r)
 	if err == nil && cipher == nil {
@@ -144,8 +145,8 @@ func (a Commands) makeBare(r repo.API, dir string) error {
 	return errors.Join(t.Forget(), t.Close())
 }
 
-// printInitialised says what a folder has become. store is where the files of the repository lie, if not
-// there.
+// printInitialised prints the result of aergo init. made is false if dir was connected to an existing
+// repository. store is the repository's address in an object store, or "".
 func (a Commands) printInitialised(ctx context.Context, r repo.API, dir string, made bool, store string, file *founding.File) error {
 	st, err := r.Status(ctx)
 	if err != nil {

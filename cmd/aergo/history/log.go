@@ -23,7 +23,7 @@ type logOptions struct {
 	search repo.LogRequest
 	graph  bool
 	all    bool // start at every branch and tag
-	// excluded lists the blocks that excluded something, with what.
+	// excluded lists only the blocks that excluded transactions, with their exclusions.
 	excluded             bool
 	patch, stat, oneline bool
 	reverse, noMerges    bool
@@ -154,7 +154,7 @@ func (o *logOptions) parseArgs(ctx context.Context, r repo.API, args []string) e
 	return nil
 }
 
-// logChain lists the blocks of one chain, and says where it ends if that is not the root.
+// logChain lists the selected blocks, and notes where the history of a shallow clone ends.
 func (a Commands) logChain(ctx context.Context, r repo.API, o logOptions) error {
 	var seen share.Boundary
 	var t *ui.Table
@@ -181,7 +181,7 @@ func (a Commands) logChain(ctx context.Context, r repo.API, o logOptions) error 
 	return err
 }
 
-// logChanges lists blocks, each with the rows that it has changed or with their number.
+// logChanges lists blocks, each with the rows that it changed or, with --stat, their counts.
 func (a Commands) logChanges(ctx context.Context, r repo.API, o logOptions) error {
 	n := 0
 	return o.each(ctx, r, func(b repo.Block) error {
@@ -204,7 +204,7 @@ func (a Commands) logChanges(ctx context.Context, r repo.API, o logOptions) erro
 	})
 }
 
-// logExcluded lists the blocks that excluded something, each with what.
+// logExcluded lists the blocks that excluded transactions, each with its exclusions.
 func (a Commands) logExcluded(ctx context.Context, r repo.API, o logOptions) error {
 	n := 0
 	var seen share.Boundary
@@ -220,7 +220,7 @@ func (a Commands) logExcluded(ctx context.Context, r repo.API, o logOptions) err
 		if a.UI.JSON {
 			return a.UI.PrintJSON(shape.OfBlockExclusions(b))
 		}
-		a.printLeftOutBy(b, o, n > 1)
+		a.printBlockExclusions(b, o, n > 1)
 		return a.UI.Failed()
 	})
 	if errors.Is(err, errListed) {
@@ -235,11 +235,12 @@ func (a Commands) logExcluded(ctx context.Context, r repo.API, o logOptions) err
 	return err
 }
 
-// errListed ends a walk that has listed as many blocks as were asked for.
+// errListed stops a walk once the limit of -n is reached.
 var errListed = errors.New("listed")
 
-// printLeftOutBy prints a block, and below it a line for each transaction that it excluded.
-func (a Commands) printLeftOutBy(b repo.Block, o logOptions, apart bool) {
+// printBlockExclusions prints a block, and below it a line for each transaction that it excluded. If apart is
+// set, an empty line comes first.
+func (a Commands) printBlockExclusions(b repo.Block, o logOptions, apart bool) {
 	a.printHeadline(b, o, apart)
 	authors := map[object.Hash]string{}
 	for _, x := range b.Batches {

@@ -19,9 +19,10 @@ type label struct {
 	style ui.Style
 }
 
-// isOfHistory reports whether a label names a commit of data. The tag of an erasure names a block of the
-// Directory.
-func (l label) isOfHistory() bool { return !strings.HasPrefix(l.text, "tag: "+erasure.Prefix) }
+// namesDataCommit reports whether a label points to a commit of table data. It is false for a tag that
+// records the erasure of values, since such a tag points to a block of the Directory (the record of
+// identities and permissions).
+func (l label) namesDataCommit() bool { return !strings.HasPrefix(l.text, "tag: "+erasure.Prefix) }
 
 // loadLabels returns the branches, tags and remote branches by the commits that they point to, in git's
 // colours.
@@ -58,7 +59,7 @@ func loadLabels(ctx context.Context, r repo.API) (map[object.Hash][]label, error
 	return labels, nil
 }
 
-// formatLabels returns "(master, tag: v1)", or nothing without labels.
+// formatLabels formats labels as in "(master, tag: v1)". It returns "" if there are none.
 func (a Commands) formatLabels(labels []label) ui.Styled {
 	if len(labels) == 0 {
 		return ""
@@ -73,7 +74,7 @@ func (a Commands) formatLabels(labels []label) ui.Styled {
 // isCompact reports whether the log leaves out heights and counts, to have room for messages on a terminal.
 func (a Commands) isCompact() bool { return a.UI.IsTerminal && !a.UI.Verbose }
 
-// logColumns returns the columns for commits like b. In a network, one of them says which commits are final.
+// logColumns returns the columns of the log. If b is a block of a network, they include the column FINAL.
 func (a Commands) logColumns(b repo.Block) []ui.Column {
 	columns := []ui.Column{
 		{Title: "COMMIT", Whole: true}, {Title: "#", Right: true}, {Title: "TIME", Whole: true}, {Title: "AUTHOR"},
@@ -93,7 +94,7 @@ func (a Commands) logRow(b repo.Block, o logOptions) []ui.Styled {
 	author, message := o.summarize(b)
 	text := paint(ui.Plain, message)
 	if labels := o.labels[b.ID]; len(labels) > 0 {
-		text += " " + a.formatLabels(labels) // last, since a narrow terminal cuts the end
+		text += " " + a.formatLabels(labels) // labels come last, since a narrow terminal truncates the line
 	}
 
 	id, date := paint(ui.Yellow, b.ID.Short()), paint(ui.Faint, cli.FormatTime(b.Authored()))

@@ -131,6 +131,6 @@ func (o *logOptions) otherHeads(ctx context.Context, r repo.API) ([]object.Hash,
 		return nil, nil
 	}
 	labels, err := loadLabels(ctx, r)
-	maps.DeleteFunc(labels, func(_ object.Hash, names []label) bool { return !slices.ContainsFunc(names, label.isOfHistory) })
+	maps.DeleteFunc(labels, func(_ object.Hash, names []label) bool { return !slices.ContainsFunc(names, label.namesDataCommit) })
 	return slices.Collect(maps.Keys(labels)), err
 }

@@ -12,7 +12,7 @@ import (
 	"aergo/repo/object"
 )
 
-// RestoredJSON is what restore has dropped.
+// RestoredJSON is the result of aergo restore.
 type RestoredJSON struct {
 	Branch  string `json:"branch"`
 	Dropped uint64 `json:"dropped"`
@@ -37,7 +37,7 @@ changed too.`,
 		ValidArgsFunction: a.CompleteRow(0, ""),
 		RunE: a.InRepository(func(ctx context.Context, r repo.API, args []string) error {
 			req := repo.RestoreRequest{Table: cli.Arg(args, 0), Key: cli.Arg(args, 1)}
-			if req.Table == "." { // everything, as in git
+			if req.Table == "." { // "." means all tables, as in git
 				req.Table = ""
 			}
 			return a.restore(ctx, r, req)
@@ -54,28 +54,29 @@ func (a Commands) restore(ctx context.Context, r repo.API, req repo.RestoreReque
 		"Discarded %s on %s (%s)\n", cli.Changes(done.Dropped), done.Branch, cli.UncommittedTotal(done.Pending))
 }
 
-// dropEditedInFile is dropEdited for each table that a name stands for. A workbook may have several.
+// dropEditedInFile calls dropEdited for each table that req.Table refers to, since it may name a workbook
+// with several tables.
 func (a Commands) dropEditedInFile(ctx context.Context, r repo.API, req repo.RestoreRequest) (repo.RestoreResult, error) {
 	others, err := tables.New(a.App).OtherTablesOf(ctx, r, req.Table)
 	if err != nil {
 		return repo.RestoreResult{}, err
 	}
-	all, nothing := a.dropEdited(ctx, r, req)
+	all, allErr := a.dropEdited(ctx, r, req)
 	for _, req.Table = range others {
-		if req.Key != "" || nothing != nil && !errors.Is(nothing, repo.ErrNothing) {
+		if req.Key != "" || allErr != nil && !errors.Is(allErr, repo.ErrNothing) {
 			break
 		}
 		done, err := a.dropEdited(ctx, r, req)
 		if !errors.Is(err, repo.ErrNothing) {
 			done.Dropped += all.Dropped
-			all, nothing = done, err
+			all, allErr = done, err
 		}
 	}
-	return all, nothing
+	return all, allErr
 }
 
-// dropEdited drops pending transactions, and with them what was edited in the working files of the same
-// tables: that becomes pending first, so that an undo finds it.
+// dropEdited discards pending transactions, along with the edits in the working files of the same tables. It
+// stages those edits first, so that aergo undo can bring them back.
 func (a Commands) dropEdited(ctx context.Context, r repo.API, req repo.RestoreRequest) (repo.RestoreResult, error) {
 	files := tables.New(a.App)
 	wasRenamed, err := files.RestoreName(ctx, r, req.Table)
@@ -95,7 +96,7 @@ func (a Commands) dropEdited(ctx context.Context, r repo.API, req repo.RestoreRe
 	done, err := r.Restore(ctx, req)
 	switch {
 	case err == nil:
-	case edits.Taken: // an undo would have the next command write over them
+	case edits.Taken: // not undone: the next command would overwrite the files' edits
 		a.UI.Note("nothing was discarded; your edits to files are now uncommitted changes")
 	case (edits.Anew || wasRenamed) && errors.Is(err, repo.ErrNothing):
 		st, err := r.Status(ctx)
@@ -104,12 +105,12 @@ func (a Commands) dropEdited(ctx context.Context, r repo.API, req repo.RestoreRe
 	return done, err
 }
 
-// ResetJSON is where reset has moved a branch.
+// ResetJSON is the result of aergo reset.
 type ResetJSON struct {
 	Branch  string      `json:"branch"`
 	Block   object.Hash `json:"block"`
 	Height  uint64      `json:"height"`
-	Dropped uint64      `json:"dropped"` // blocks
+	Dropped uint64      `json:"dropped"` // the number of blocks removed
 	Pending uint64      `json:"pending"`
 }
 

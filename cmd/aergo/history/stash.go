@@ -17,11 +17,11 @@ import (
 	"aergo/repo/object"
 )
 
-// StashJSON is a set of transactions that are kept aside.
+// StashJSON describes a stash: a set of uncommitted transactions that were set aside.
 type StashJSON struct {
 	N            uint64      `json:"n"`
 	Transactions uint64      `json:"transactions"`
-	Base         object.Hash `json:"base"`           // block that they were pending on
+	Base         object.Hash `json:"base"`           // the block on which they were made
 	Left         uint64      `json:"left,omitempty"` // transactions that stay in the stash, since they do not apply
 }
 
@@ -44,7 +44,8 @@ branch is current. Stashes are never pushed.`,
 	c.Example = "  aergo stash\n  aergo stash pop"
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return a.changeStash(c.Context(), "Stashed", func(ctx context.Context, r repo.API) (repo.Stash, error) {
-			// What no longer applies goes aside without what was edited in files, which stays there.
+			// If the pending transactions no longer apply (ErrStale), stash only these transactions. The
+			// edits in working files stay in the files.
 			if err := tables.New(a.App).StageAll(ctx, r); err != nil && !errors.Is(err, repo.ErrStale) {
 				return repo.Stash{}, err
 			}
@@ -54,7 +55,7 @@ branch is current. Stashes are never pushed.`,
 	return c
 }
 
-// popStash is PopStash with a way out for what no longer applies.
+// popStash calls PopStash. If the stash no longer applies, the error has a hint on how to merge it.
 func popStash(r repo.API, ctx context.Context, n uint64) (repo.Stash, error) {
 	s, err := r.PopStash(ctx, n)
 	if !errors.Is(err, repo.ErrStale) {
@@ -73,7 +74,7 @@ func mergeStashHint(s repo.Stash) string {
 	return fmt.Sprintf("to merge it, run aergo checkout -b stashed %s && aergo stash pop %d && aergo commit, switch back, and run aergo merge stashed; to discard it, run aergo stash drop %d", s.Base.Short(), s.N, s.N)
 }
 
-// stashCommand is a command on one stash.
+// stashCommand returns a subcommand that applies call to one stash. done is the verb of its report.
 func (a Commands) stashCommand(use, short, done string, call func(repo.API, context.Context, uint64) (repo.Stash, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:   use,

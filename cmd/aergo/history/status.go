@@ -39,27 +39,27 @@ func (a Commands) Status() *cobra.Command {
 type StatusJSON struct {
 	shape.Status
 	Files   []worktree.FileStatus `json:"files,omitempty"`
-	Behind  []worktree.StaleFile  `json:"files_behind,omitempty"` // that do not show yet what others have changed
-	Tables  []shape.DiffStat      `json:"tables,omitempty"`       // that pending transactions change
+	Behind  []worktree.StaleFile  `json:"files_behind,omitempty"` // files that lack others' changes
+	Tables  []shape.DiffStat      `json:"tables,omitempty"`       // tables with pending changes
 	Stale   string                `json:"stale,omitempty"`        // why the pending transactions no longer apply
-	Remotes []repo.Distance       `json:"remotes,omitempty"`      // whose branch of this name is elsewhere, as last seen
-	Missing bool                  `json:"missing,omitempty"`      // the block at head is not here, and no more than its name is known
+	Remotes []repo.Distance       `json:"remotes,omitempty"`      // remotes that were ahead or behind when last fetched
+	Missing bool                  `json:"missing,omitempty"`      // the head block is absent; only its hash is known
 	// files in which a spreadsheet has damaged values
 	Damaged []worktree.DamagedFile `json:"files_damaged,omitempty"`
-	// new files and conflicted copies
+	// new files, and the copies of working files that file sync clients create on a conflict
 	Untracked []worktree.UntrackedFile `json:"untracked,omitempty"`
 	// where file contents are stored, if not in the repository's own folder alone
 	Volumes []string `json:"volumes,omitempty"`
-	Away    []string `json:"volumes_away,omitempty"` // of these, those on this machine that are not there
+	Away    []string `json:"volumes_away,omitempty"` // the local volumes that are missing
 	Values  bool     `json:"values_in_volumes,omitempty"`
 }
 
-// statusTransactions is how many pending transactions status looks at to count the rows that they change.
+// statusTransactions is the maximum number of pending transactions for which status counts the changed rows.
 const statusTransactions = 10_000
 
 func (a Commands) status(ctx context.Context, r repo.API, _ []string) error {
 	st, err := r.Status(ctx)
-	if errors.Is(err, repo.ErrNewest) && !st.Head.IsZero() { // a daemon that is asked says the error alone
+	if errors.Is(err, repo.ErrNewest) && !st.Head.IsZero() { // through a daemon, only the error is returned
 		return a.printMissing(st)
 	}
 	if err != nil {
@@ -80,7 +80,7 @@ func (a Commands) status(ctx context.Context, r repo.API, _ []string) error {
 		return err
 	}
 	out.Untracked, err = tables.New(a.App).UntrackedFiles(ctx, r)
-	if err != nil && stale == nil && !errors.Is(err, repo.ErrStale) { // that is reported below
+	if err != nil && stale == nil && !errors.Is(err, repo.ErrStale) { // staleness is reported below
 		return err
 	}
 	if stale == nil && st.Pending > 0 && st.Pending <= statusTransactions {
@@ -122,7 +122,8 @@ func (a Commands) printParagraph(paragraph string) {
 	}
 }
 
-// printOutdated says what an earlier edition lacks, and who can upgrade it.
+// printOutdated explains, for a repository of an earlier edition, that edition's limits and who can upgrade
+// it.
 func (a Commands) printOutdated(st repo.Status) {
 	o := st.Outdated
 	if o == nil {
@@ -145,8 +146,8 @@ func (a Commands) printOutdated(st repo.Status) {
 	a.UI.PrintWrapped("", ui.Plain, how)
 }
 
-// printMissing reports a missing head, as in a folder that was copied during a commit. For status that is an
-// answer, not an error; commands that need the block fail.
+// printMissing reports a missing head block, as in a folder that was copied during a commit. For status this
+// is a result, not an error; commands that need the block fail.
 func (a Commands) printMissing(st repo.Status) error {
 	return a.UI.Result(StatusJSON{Status: shape.OfStatus(st), Missing: true}, `On %s, whose newest commit %s is missing
 Was this folder copied while it was in use?
@@ -155,8 +156,8 @@ To make complete copies, use aergo backup
 `, st.Branch+st.Tag, st.Head.Short())
 }
 
-// networkStatusOf returns where the delegates of a repository have the branch that is checked out; nil if it
-// has none.
+// networkStatusOf returns the block that the delegates have accepted for the current branch, or nil if the
+// repository has no network.
 func networkStatusOf(ctx context.Context, r repo.API, st repo.Status) (*shape.FinalityStatus, error) {
 	n, err := r.Network(ctx)
 	if errors.Is(err, directory.ErrNoNetwork) {
@@ -178,17 +179,17 @@ func (a Commands) printNetworkStatus(st repo.Status, s *shape.FinalityStatus) {
 	if s == nil {
 		return
 	}
-	said := "This repository is run by delegates; the commit above is final"
+	text := "This repository is run by delegates; the commit above is final"
 	if s.Height > st.Height {
-		said += "; accepted but not yet final: " + s.Accepted.Short() + ", commit #" + cli.Number(s.Height)
+		text += "; accepted but not yet final: " + s.Accepted.Short() + ", commit #" + cli.Number(s.Height)
 	}
-	a.UI.PrintWrapped("", ui.Plain, said)
+	a.UI.PrintWrapped("", ui.Plain, text)
 	if !s.Running {
 		a.UI.Advise(ui.Yellow, "No daemon is running here, so this copy does not receive new commits", "run aergo daemon")
 	}
 }
 
-// printDistance says how far a remote is, and how to catch up.
+// printDistance prints how many commits the branch is ahead of and behind a remote, and how to catch up.
 func (a Commands) printDistance(d repo.Distance) {
 	commits := func(n uint64) string {
 		if n == repo.DistanceBlocks {
@@ -227,12 +228,12 @@ func (a Commands) printStatus(st repo.Status, more StatusJSON) {
 		merges.New(a.App).PrintUnresolved(st.Open)
 	}
 	a.printVolumes(st)
-	a.pendingElsewhere(st.Others)
+	a.printPendingElsewhere(st.Others)
 }
 
 func (a Commands) printUncommitted(st repo.Status, more StatusJSON) {
 	switch {
-	case more.Stale != "": // a submission waits for nobody's pending work
+	case more.Stale != "": // submissions move the branch despite pending changes
 		a.UI.PrintWrapped("", ui.Red, cli.Uncommitted(st.Pending)+", but the branch has changed since: "+more.Stale)
 		a.UI.Printf("To set them aside, run aergo stash. To discard them, run aergo restore\n")
 	case st.Pending > 0:
@@ -246,7 +247,7 @@ func (a Commands) printUncommitted(st repo.Status, more StatusJSON) {
 	var items []ui.Item
 	for _, t := range more.Tables {
 		text := tables.RowsChanged(t)
-		if t.Schema && t.Added+t.Changed+t.Removed > 0 { // it counts among the changes, too
+		if t.Schema && t.Added+t.Changed+t.Removed > 0 { // a schema change counts as a change too
 			text += ", schema changed"
 		}
 		items = append(items, ui.Item{Name: t.Table, Text: text})
@@ -271,7 +272,7 @@ func (a Commands) printVolumes(st repo.Status) {
 	}
 }
 
-func (a Commands) pendingElsewhere(others map[ref.Name]uint64) {
+func (a Commands) printPendingElsewhere(others map[ref.Name]uint64) {
 	if len(others) == 0 {
 		return
 	}

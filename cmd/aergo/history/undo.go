@@ -27,11 +27,11 @@ type OperationJSON struct {
 	Refs []ChangeJSON `json:"refs"`
 }
 
-// ChangeJSON is what became of a ref.
+// ChangeJSON is the old and new value of a ref.
 type ChangeJSON struct {
 	Name   string  `json:"name"`
-	Before *string `json:"before"` // a block; for HEAD a branch or tag; null if there was none
-	After  *string `json:"after"`  // null if there is none
+	Before *string `json:"before"` // a block hash, or for HEAD a branch or tag; null for a new ref
+	After  *string `json:"after"`  // null for a deleted ref
 }
 
 func operationShape(e oplog.Entry) OperationJSON {
@@ -42,7 +42,8 @@ func operationShape(e oplog.Entry) OperationJSON {
 	return out
 }
 
-// refValue is what a recorded ref stood at, nil for none.
+// refValue returns the block, branch or tag that a ref's record points to, or nil if there is no valid
+// record.
 func refValue(record json.RawMessage) *string {
 	var r struct{ Head, Block, Branch, Tag string }
 	if len(record) == 0 || json.Unmarshal(record, &r) != nil {
@@ -170,7 +171,7 @@ func (a Commands) operations(ctx context.Context, limit uint64) error {
 	})
 }
 
-// commandLine is what was typed, as far as it was recorded.
+// commandLine returns the shell-quoted arguments of an operation, or its verb if no arguments were recorded.
 func commandLine(e oplog.Entry) string {
 	if len(e.Args) == 0 {
 		return e.Verb

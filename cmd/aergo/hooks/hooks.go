@@ -22,13 +22,13 @@ import (
 	"aergo/server/people"
 )
 
-// WatchJSON is how much mail a person gets about a repository.
+// WatchJSON is a person's level of mail notifications for a repository.
 type WatchJSON struct {
 	Level  string `json:"level"`
 	Person string `json:"person"`
 }
 
-// commands are those below aergo hooks, for one process.
+// commands holds the state that the subcommands of aergo hooks share.
 type commands struct {
 	*cli.App
 	findRoot     peoplecmd.RootFinder
@@ -53,7 +53,7 @@ setting hook_allow lists that address.`,
 		RunE:    func(c *cobra.Command, args []string) error { return a.list(c.Context(), args[0]) },
 	}
 
-	below := []*cobra.Command{
+	subcommands := []*cobra.Command{
 		{Use: "list REPOSITORY", Short: "List webhooks with their last deliveries", Args: c.Args, RunE: c.RunE},
 		a.add(),
 		a.hookCommand(outbox.Remove, "remove REPOSITORY ID", "Remove a webhook and its queued deliveries", 2),
@@ -68,8 +68,8 @@ setting hook_allow lists that address.`,
 			},
 		},
 	}
-	cli.HostFlags(&a.config, &a.root, append(below, c)...)
-	c.AddCommand(below...)
+	cli.HostFlags(&a.config, &a.root, append(subcommands, c)...)
+	c.AddCommand(subcommands...)
 	return c
 }
 
@@ -88,7 +88,8 @@ func (a *commands) add() *cobra.Command {
 	return c
 }
 
-// hookCommand returns the command for an action that needs a webhook, and perhaps an event.
+// hookCommand returns the subcommand for an action on a webhook. Its arguments include the webhook's ID and,
+// for a redelivery, the event.
 func (a *commands) hookCommand(action outbox.HookAction, use, short string, words int) *cobra.Command {
 	return &cobra.Command{
 		Use: use, Short: short, Args: cli.ExpectArgs(words, words),
@@ -110,7 +111,7 @@ func (a *commands) hookCommand(action outbox.HookAction, use, short string, word
 type hostedRepo struct {
 	root, name string
 	box        *outbox.Box
-	follow     func(*outbox.State) // makes a state that of the repository as it stands
+	follow     func(*outbox.State) // brings an outbox state up to date with the repository
 }
 
 func (a *commands) find(ctx context.Context, name string) (*hostedRepo, error) {
@@ -149,7 +150,7 @@ func (a *commands) find(ctx context.Context, name string) (*hostedRepo, error) {
 	}}, err
 }
 
-// update changes the repository's state, and lets the daemon know.
+// update applies fn to the repository's outbox state, and signals the daemon.
 func (r *hostedRepo) update(ctx context.Context, fn func(*outbox.State) error) error {
 	_, err := r.box.Change(ctx, r.name, func(s *outbox.State) error {
 		r.follow(s)
@@ -161,7 +162,7 @@ func (r *hostedRepo) update(ctx context.Context, fn func(*outbox.State) error) e
 	return r.box.Signal(r.name)
 }
 
-// updateHook does something with a webhook, and says what has happened.
+// updateHook applies req to a webhook, records the action in the audit log, and prints the result.
 func (a *commands) updateHook(ctx context.Context, repository string, req outbox.Request) error {
 	at, err := a.find(ctx, repository)
 	if err != nil {

@@ -25,17 +25,17 @@ type HostLocation struct {
 	Settings []string // the file of settings, if there is one, and the files that it names
 }
 
-// Finder returns the location of a host by the options --config and --root, which may be empty.
+// Finder locates a host from the values of the options --config and --root, which may be empty.
 type Finder func(config, root string) (HostLocation, error)
 
-// commands are those of this package, for one process.
+// commands holds the state that the commands of this package share.
 type commands struct {
 	*cli.App
 	find         Finder
 	config, root string
 }
 
-// Commands returns the commands.
+// Commands returns the subcommands audit, search, backup and restore.
 func Commands(app *cli.App, find Finder) []*cobra.Command {
 	a := &commands{App: app, find: find}
 	all := []*cobra.Command{a.audit(), a.search(), a.backup(), a.restore()}
@@ -43,20 +43,20 @@ func Commands(app *cli.App, find Finder) []*cobra.Command {
 	return all
 }
 
-// host is one that a command works with. It keeps no repository open between two uses.
+// host gives a command access to the repositories of a host. It closes each repository after use.
 type host struct {
 	HostLocation
 	*daemon.Repositories
 	user local.User
 }
 
-// Peek runs fn with a repository.
+// Peek runs fn with the named repository.
 func (h host) Peek(ctx context.Context, name string, fn func(*repo.Repo) error) error {
 	return h.Use(ctx, name, fn)
 }
 
-// open returns the host that the options mean. A user who is in the wrong folder must not get a backup of
-// that folder.
+// open returns the host that --config and --root select. It fails if no daemon has served the root, so that a
+// user in the wrong folder does not back up that folder.
 func (a *commands) open() (host, error) {
 	location, err := a.find(a.config, a.root)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"aergo/repo/object"
 )
 
-// trustFlags say whom a link is to believe.
+// trustFlags are the options that choose the keys that a link trusts.
 type trustFlags struct {
 	key, delegates string
 	writers        bool
@@ -29,7 +29,7 @@ func (f *trustFlags) add(c *cobra.Command) {
 	c.MarkFlagsMutuallyExclusive("writers", "delegates")
 }
 
-// trust returns whom the options name, and the zero Trust if there are none.
+// trust returns the Trust that the options specify, or the zero Trust if none is set.
 func (f *trustFlags) trust() (t link.Trust, err error) {
 	if f.key != "" {
 		if t.Key, err = key.ParsePublic(f.key); err != nil {
@@ -47,7 +47,8 @@ func (f *trustFlags) trust() (t link.Trust, err error) {
 	return t, nil
 }
 
-// policyFlags say when a link follows, and for how long its quotes count.
+// policyFlags are the options for a link's policy: when the link accepts a new block of the other ledger, and
+// how long its quotes (copies of that ledger's rows) stay valid.
 type policyFlags struct {
 	depth         uint64
 	delay, maxAge time.Duration
@@ -59,7 +60,7 @@ func (f *policyFlags) add(c *cobra.Command) {
 	c.Flags().DurationVar(&f.maxAge, "max-age", 0, "make calls refuse quotes that were not renewed within `DURATION`")
 }
 
-// apply gives a policy what the options of a command say.
+// apply validates the options, and copies those that were given on the command line into p.
 func (f *policyFlags) apply(c *cobra.Command, p *link.Policy) error {
 	if f.depth > link.MaxDepth || f.delay < 0 || f.maxAge < 0 {
 		return cli.Usagef("use values such as --depth 6 or --delay 10m",
@@ -85,8 +86,8 @@ type addOptions struct {
 	tree      treeFlags
 	proof     string
 	witnesses witnessFlags
-	ticket    *links.Ticket // in place of an address; may be nil
-	founders  object.Hash   // of a network, as it says itself: unlike the link's delegates, people can compare them
+	ticket    *links.Ticket // given instead of an address; may be nil
+	founders  object.Hash   // a network's own claim; unlike the link's delegates, users can compare it
 }
 
 func (a Commands) add() *cobra.Command {
@@ -171,7 +172,7 @@ func (a Commands) addLink(ctx context.Context, c *links.Client, req *addOptions)
 	return a.printLink(ctx, c, l, "Linked %s%s", l.Name, formatPosition(l))
 }
 
-// fillTrust fills in whom a new link trusts.
+// fillTrust sets the trust of a new link, from the options, a proof or the other ledger itself.
 func (a Commands) fillTrust(ctx context.Context, c *links.Client, req *addOptions) error {
 	if is, err := a.fillWitnessTrust(ctx, c, req); is || err != nil {
 		return err
@@ -213,7 +214,8 @@ func describeTrust(owner key.Public, founders object.Hash) string {
 	return "its owner has the key " + owner.String()
 }
 
-// formatPosition returns the words for where a link stands.
+// formatPosition returns a phrase for the end of a message, which names the latest block of the other ledger
+// that the link has accepted.
 func formatPosition(l *link.Link) string {
 	if l.ID.IsZero() {
 		return "; no block is followed yet"
@@ -221,7 +223,7 @@ func formatPosition(l *link.Link) string {
 	return fmt.Sprintf(" at height %s, block %s", cli.Number(l.Height), l.ID.Short())
 }
 
-// readProof reads a file of aergo prove.
+// readProof reads a proof file written by aergo prove.
 func (a Commands) readProof(file string) (*lightclient.Proof, error) {
 	data, err := a.ReadInput(file, lightclient.MaxProofBytes)
 	if err != nil {

@@ -46,7 +46,7 @@ but promises less. The command fails if a test does.`,
 	return c
 }
 
-// fillCheckAddress fills in the address that is typed, or that of the link of this name.
+// fillCheckAddress sets req.Address from typed, which is the name of a link or an address.
 func (a Commands) fillCheckAddress(ctx context.Context, c *links.Client, typed string, req *linkcheck.Request) error {
 	l, err := c.Link(ctx, typed)
 	switch {
@@ -57,7 +57,7 @@ func (a Commands) fillCheckAddress(ctx context.Context, c *links.Client, typed s
 		}
 	case !errors.Is(err, links.ErrNoLink):
 		return err
-	case attestor.HasPassword(typed): // which is stored nowhere
+	case attestor.HasPassword(typed): // allowed, since a check stores nothing
 		req.Address = typed
 	default:
 		req.Address, err = a.resolveAddress(typed)

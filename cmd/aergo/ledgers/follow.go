@@ -28,8 +28,8 @@ aergo daemon --links REPOSITORY follows links automatically.`,
 	}
 }
 
-// followAll follows the links of some names, or all that can be. One that is stuck does not hold the others
-// up.
+// followAll advances the named links to newer blocks of their ledgers. If names is empty, it advances all
+// links for which that is possible. It continues after a failure, and returns the first error.
 func (a Commands) followAll(ctx context.Context, c *links.Client, names []string) (first error) {
 	if len(names) == 0 {
 		all, err := c.Links(ctx)
@@ -114,7 +114,8 @@ sends one of them again, relays do not deliver it.`,
 	return c
 }
 
-// missingHeightError returns the error that asks for a height, and proposes one if it can.
+// missingHeightError returns the usage error for aergo link resume without --height. Its hint suggests a
+// height if a suitable height can be found.
 func missingHeightError(ctx context.Context, c *links.Client, l *link.Link) error {
 	hint := fmt.Sprintf("run aergo link resume %s --height HEIGHT, at most %d: the number of the other ledger's last unchanged commit",
 		l.Name, l.Height)

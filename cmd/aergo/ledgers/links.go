@@ -24,7 +24,7 @@ import (
 	"aergo/repo/shape"
 )
 
-// Commands are those of this package, for one process.
+// Commands are the commands of this package, for one process.
 type Commands struct{ *cli.App }
 
 // New returns the commands of this package for an app.
@@ -63,7 +63,7 @@ once.`,
 	return c
 }
 
-// WithClient runs fn with a client for the links of the repository that the command is about.
+// WithClient runs fn with a client for the links of the current repository.
 func (a Commands) WithClient(ctx context.Context, fn func(*links.Client) error) error {
 	return a.WithRepository(ctx, func(r repo.API) error { return a.withClientOf(r, fn) })
 }
@@ -84,7 +84,7 @@ func (a Commands) withClientOf(r repo.API, fn func(*links.Client) error) error {
 	return errors.Join(fn(c), c.Close())
 }
 
-// withLink runs fn with a client and one link.
+// withLink runs fn with a client and the named link.
 func (a Commands) withLink(ctx context.Context, name string, fn func(*links.Client, *link.Link) error) error {
 	return a.WithClient(ctx, func(c *links.Client) error {
 		l, err := c.Link(ctx, name)
@@ -95,7 +95,7 @@ func (a Commands) withLink(ctx context.Context, name string, fn func(*links.Clie
 	})
 }
 
-// LinkJSON is a link, and how it stands.
+// LinkJSON describes a link and its status.
 type LinkJSON struct {
 	Name     string       `json:"name"`
 	Kind     string       `json:"kind"`
@@ -118,7 +118,7 @@ type LinkJSON struct {
 	Dropped  uint64       `json:"dropped,omitempty"`
 }
 
-// linkShape returns a link that stands in some way.
+// linkShape returns the JSON form of a link with the status s.
 func linkShape(ctx context.Context, c *links.Client, l *link.Link, s links.Status) (LinkJSON, error) {
 	out := LinkJSON{
 		Name: l.Name, Kind: l.Kind, Address: l.Address, Lineage: shape.Optional(l.Lineage), Branch: l.Branch, Trust: l.Trust,
@@ -142,7 +142,7 @@ func timeFromMillis(millis uint64) time.Time {
 	return time.UnixMilli(int64(millis)).UTC()
 }
 
-// formatDuration returns a duration as options take it, and nothing for 0.
+// formatDuration formats a duration in the syntax of options, such as 1h or 10m. It returns "" for 0.
 func formatDuration(millis uint64) string {
 	if millis == 0 {
 		return ""
@@ -239,7 +239,8 @@ func formatPolicy(l LinkJSON) string {
 	return "after " + strings.Join(waits, " and ")
 }
 
-// printLink prints a link that a command has changed: as JSON, or as some words.
+// printLink prints the result of a command that changed a link: the link with --json, and otherwise the
+// formatted message.
 func (a Commands) printLink(ctx context.Context, c *links.Client, l *link.Link, format string, args ...any) error {
 	if !a.UI.JSON {
 		a.UI.Printf(format+"\n", args...)

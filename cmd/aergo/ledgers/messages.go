@@ -19,7 +19,7 @@ import (
 	"aergo/table/value"
 )
 
-// MessageJSON is a message, as one ledger on its way has it.
+// MessageJSON is a message between ledgers, as recorded by one ledger on its route.
 type MessageJSON struct {
 	ID         string          `json:"id"`
 	Incoming   bool            `json:"incoming"`
@@ -40,7 +40,7 @@ type MessageJSON struct {
 	Carrier    string          `json:"carrier,omitempty"`
 }
 
-// messageShape returns the message in a row, which goes or has come by a link.
+// messageShape returns the JSON form of the message in row r, which is sent or received over the named link.
 func messageShape(link string, r message.Row, isIncoming bool) MessageJSON {
 	e := message.EnvelopeOf(r)
 	m := MessageJSON{
@@ -67,11 +67,11 @@ func messageShape(link string, r message.Row, isIncoming bool) MessageJSON {
 }
 
 func jsonOf(v lang.Value) json.RawMessage {
-	enc, _ := v.Append(nil) // which a row has held
+	enc, _ := v.Append(nil) // cannot fail: v came from a row
 	return value.AppendJSON(nil, enc)
 }
 
-// shownBytes bounds the arguments and the answer in a line.
+// shownBytes is the length at which a message's arguments and answer are truncated in a list.
 const shownBytes = 40
 
 func truncate(text string) string {
@@ -87,7 +87,8 @@ func (m *MessageJSON) call() string {
 
 func (m *MessageJSON) title() string { return fmt.Sprintf("%.8s %s -> %s", m.ID, m.From, m.call()) }
 
-// outcome returns the state of the message, with where, by whom and why it has come to it.
+// outcome returns the state of the message, followed by its answer or else by where, by whom and why the
+// message was decided.
 func (m *MessageJSON) outcome() string {
 	if m.State == message.Answered {
 		return strings.TrimSuffix(m.State+" "+truncate(string(m.Answer)), " null")

@@ -24,7 +24,7 @@ import (
 type quoteOptions struct {
 	link, table, sql string
 	keys             []string
-	first, last      string // of a range
+	first, last      string // the key range of --from and --to
 	noRows           bool
 	proof            string
 }
@@ -69,7 +69,7 @@ A proof reveals some neighbouring rows to everyone who can read this repository.
 	return c
 }
 
-// parseArgs takes in the arguments.
+// parseArgs fills q from the positional arguments, and validates them against the options.
 func (q *quoteOptions) parseArgs(args []string) error {
 	const usage = "usage: aergo quote LINK TABLE KEY..., or aergo quote LINK 'SELECT ... FROM TABLE ...'"
 	q.link, args = args[0], args[1:]
@@ -108,7 +108,7 @@ func (a Commands) quote(ctx context.Context, c *links.Client, req quoteOptions) 
 	case req.sql != "":
 		return c.QuoteChosen(ctx, req.link, func(s links.Source) (keys map[string]links.Selection, err error) {
 			err = a.WithFolder(ctx, func(r *repo.Repo) (err error) {
-				r.Inside().Opts.DerivedPath = "" // nothing of the other ledger is to stay here
+				r.Inside().Opts.DerivedPath = "" // keep no derived data of the other ledger on disk
 				keys, err = links.ChooseByQuery(ctx, r, req.table, req.sql)(s)
 				return err
 			})
@@ -126,7 +126,8 @@ func (a Commands) quote(ctx context.Context, c *links.Client, req quoteOptions) 
 	return c.QuoteChosen(ctx, req.link, c.ChooseNamed(ctx, req.link, req.table, req.keys...))
 }
 
-// QuotedJSON is what was quoted of one table.
+// QuotedJSON is the result of quoting one table, that is, of copying its rows with proofs from a linked
+// ledger.
 type QuotedJSON struct {
 	Link       string         `json:"link"`
 	Table      string         `json:"table"`
@@ -142,13 +143,14 @@ type QuotedJSON struct {
 	Splits     []SplitOffJSON `json:"splits,omitempty"`
 }
 
-// SplitOffJSON is the rows of a quoted table that another ledger has.
+// SplitOffJSON describes rows of a quoted table that a split has moved to another ledger.
 type SplitOffJSON struct {
 	Ledger    string `json:"ledger"`
 	Condition string `json:"condition,omitempty"`
 }
 
-// quotedShape returns what has become of the rows that were asked for.
+// quotedShape returns the JSON form of q. It reports whether each requested key was quoted, is absent from
+// the other ledger, or already had a quote from a newer block.
 func quotedShape(ctx context.Context, c *links.Client, q links.QuoteResult) (QuotedJSON, error) {
 	out := QuotedJSON{
 		Link: q.Link, Table: q.Table, Height: q.Height, Block: q.ID, Time: timeFromMillis(q.TimeMillis), Neighbours: q.Neighbours,
@@ -203,10 +205,11 @@ func formatQuoted(q QuotedJSON) string {
 		cli.Count(q.Rows, "row", ""), q.Link, ui.Clean(q.Table), cli.Number(q.Height), q.Block.Short())
 }
 
-// maxNamed bounds the keys that a note names.
+// maxNamed is the maximum number of keys that a note lists.
 const maxNamed = 5
 
-// noteQuoted says what else somebody should know about a quote.
+// noteQuoted prints the caveats of a quote: absent, moved and superseded rows, omitted fields, and
+// neighbouring rows that the proof reveals.
 func (a Commands) noteQuoted(q QuotedJSON) {
 	if n := len(q.Absent); n > 0 {
 		keys := strings.Join(q.Absent[:min(n, maxNamed)], ", ")

@@ -16,7 +16,7 @@ import (
 	"aergo/contract/link"
 )
 
-// RelayedJSON is what a relay says of a message, or of a link that carries none.
+// RelayedJSON is a relay's report on a message or, if Message is nil, on a link.
 type RelayedJSON struct {
 	Ledger  string       `json:"ledger,omitempty"`
 	Link    string       `json:"link"`
@@ -88,8 +88,8 @@ Your own commits stay where they are.`,
 	return c
 }
 
-// chooseOrigin makes a client in a clone work on its origin, and tells the user whether it does. Senders see
-// only what has reached the origin.
+// chooseOrigin makes the client of a clone push to the clone's origin, unless noPush is set, and prints a
+// note in either case. Senders see only the deliveries that have reached the origin.
 func (a Commands) chooseOrigin(ctx context.Context, c *links.Client, noPush bool) error {
 	origin, err := c.FindOrigin(ctx)
 	if err != nil || origin == "" {
@@ -109,8 +109,8 @@ func (a Commands) chooseOrigin(ctx context.Context, c *links.Client, noPush bool
 	return nil
 }
 
-// withClients runs fn with some clients and those of more folders; without any, with that of the command's
-// repository.
+// withClients opens a client for each of folders, appends these clients to the list open, and runs fn with
+// the whole list. If folders and open are both empty, it uses the current repository.
 func (a Commands) withClients(ctx context.Context, folders []string, open []*links.Client, fn func([]*links.Client) error) (err error) {
 	if len(folders) == 0 && len(open) > 0 {
 		return fn(open)
@@ -196,7 +196,8 @@ func (a Commands) printRelayed(ledger string, r relay.Report, isDry bool) error 
 	return a.UI.Flush()
 }
 
-// relayLoop relays for a link, or for all, until it is interrupted, which is no failure.
+// relayLoop relays for the named link, or for all links if name is empty, until ctx is canceled. Cancellation
+// is not an error.
 func (a Commands) relayLoop(ctx context.Context, own *links.Client, name string) error {
 	var only []string
 	if name != "" {

@@ -108,7 +108,8 @@ func (a Commands) split(ctx context.Context, old *links.Client, req split.Reques
 	})
 }
 
-// withParts runs fn while a request can open the other ledgers of a split.
+// withParts sets req.Open, with which a split opens the other ledgers, runs fn, and closes the ledgers that
+// were opened.
 func (a Commands) withParts(ctx context.Context, old *links.Client, req *split.Request, fn func() error) (err error) {
 	path, err := a.Find()
 	if err != nil {
@@ -124,7 +125,7 @@ func (a Commands) withParts(ctx context.Context, old *links.Client, req *split.R
 	if err != nil {
 		return err
 	}
-	user.Encrypt = cipher != nil // the new ledgers get its rows
+	user.Encrypt = cipher != nil // the new ledgers receive this one's rows
 
 	var opened []*links.Client
 	defer func() {
@@ -144,7 +145,8 @@ func (a Commands) withParts(ctx context.Context, old *links.Client, req *split.R
 	return fn()
 }
 
-// FollowedJSON is an edit of moved rows, and what has become of it.
+// FollowedJSON describes a transaction that edits rows which a split has moved to another ledger, and says
+// whether the transaction was applied in that ledger.
 type FollowedJSON struct {
 	Tx       string `json:"tx"`
 	Rows     string `json:"rows"`
@@ -188,7 +190,8 @@ func (a Commands) followSplit(ctx context.Context, old *links.Client, req split.
 	return nil
 }
 
-// openAt opens the repository in a folder, and none above it. It makes one if that is asked for.
+// openAt opens the repository in folder, without searching parent folders. If there is none and create is
+// set, it creates one.
 func (a Commands) openAt(ctx context.Context, folder string, user local.User, create bool) (api repo.API, err error) {
 	if _, err = os.Stat(filepath.Join(folder, cli.RepositoryFolder)); err == nil {
 		api, err = a.Open(ctx, folder, user)
@@ -201,7 +204,7 @@ func (a Commands) openAt(ctx context.Context, folder string, user local.User, cr
 	return api, err
 }
 
-// SplitJSON is what a split has moved, or would.
+// SplitJSON describes the rows that a split has moved or, in a dry run, would move.
 type SplitJSON struct {
 	Table  string     `json:"table"`
 	Parts  []PartJSON `json:"parts"`
@@ -210,7 +213,7 @@ type SplitJSON struct {
 	DryRun bool       `json:"dry_run,omitempty"`
 }
 
-// PartJSON is the rows that one ledger gets.
+// PartJSON describes the rows that a split moves to one ledger.
 type PartJSON struct {
 	Link      string `json:"link"`
 	Path      string `json:"path"`

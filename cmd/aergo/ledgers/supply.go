@@ -17,14 +17,14 @@ import (
 // maxDryRuns bounds how often a call is tried to learn which quotes it needs.
 const maxDryRuns = 1000
 
-// Supply makes the quotes that a call reads current: it fetches the missing ones, and renews those whose rows
-// have changed. A new quote can lead the call to other rows, so it repeats a dry run until that reads nothing
-// new. The quotes are pending.
+// Supply updates the quotes (copies of linked ledgers' rows) that a contract call reads: it fetches missing
+// quotes, and renews quotes whose rows have changed. A new quote can make the call read other rows, so Supply
+// repeats a dry run until the call reads nothing new. The new quotes are left uncommitted.
 func (a Commands) Supply(ctx context.Context, r repo.API, call repo.CallRequest) error {
 	call.DryRun, call.Trace = true, true
 	return a.withClientOf(r, func(c *links.Client) error {
 		c.Pending = true
-		s := supplier{Commands: a, client: c, isDone: map[string]bool{}}
+		s := supplier{Commands: a, client: c, seen: map[string]bool{}}
 		for range maxDryRuns {
 			done, err := r.Call(ctx, call)
 			if err != nil {
@@ -38,22 +38,22 @@ func (a Commands) Supply(ctx context.Context, r repo.API, call repo.CallRequest)
 	})
 }
 
-// supplier quotes for one call.
+// supplier fetches the quotes that one call needs.
 type supplier struct {
 	Commands
 	client *links.Client
-	isDone map[string]bool // the reads and refusals that it has seen to
+	seen   map[string]bool // the reads and refusals that were already handled
 }
 
-// isNew reports whether the supplier meets a read or a refusal for the first time.
+// isNew marks a read or refusal as seen, and reports whether this is its first occurrence.
 func (s *supplier) isNew(need any) bool {
 	id := fmt.Sprintf("%#v", need)
-	wasDone := s.isDone[id]
-	s.isDone[id] = true
+	wasDone := s.seen[id]
+	s.seen[id] = true
 	return !wasDone
 }
 
-// supply quotes what one dry run has needed, and reports whether there was anything.
+// supply quotes the rows that one dry run needed, and reports whether it quoted any.
 func (s *supplier) supply(ctx context.Context, done repo.CallResult) (hasQuoted bool, err error) {
 	reads, isExplained := map[string][]vm.GuardedRead{}, false
 	for _, read := range done.Reads {
@@ -66,7 +66,7 @@ func (s *supplier) supply(ctx context.Context, done repo.CallResult) (hasQuoted 
 		all, err := s.client.QuoteChosen(ctx, name, s.client.ChooseForCall(ctx, name, reads[name]))
 		isNeeded := slices.ContainsFunc(reads[name], func(r vm.GuardedRead) bool { return r.IsRefused })
 		switch {
-		case errors.Is(err, links.ErrNoLink): // the table has a dot in its name for another reason
+		case errors.Is(err, links.ErrNoLink): // the dot in the table's name does not denote a link
 		case !isNeeded && (errors.Is(err, links.ErrNoAddress) || errors.Is(err, errors.ErrUnsupported)):
 			s.UI.Note("the quotes from %s are used as they are: %v", name, err)
 		case err != nil:
@@ -76,7 +76,8 @@ func (s *supplier) supply(ctx context.Context, done repo.CallResult) (hasQuoted 
 		s.noteSupplied(ctx, all)
 	}
 
-	// No read shows a missing table, or a reference that an inner call has made.
+	// The dry run's list of reads omits a missing table, and a row that a nested call referred to. Such a
+	// table or row is named only in the text of the refusal.
 	need, isNeeded := link.NeedOf(done.Refusal)
 	if hasQuoted || isExplained || !isNeeded || !s.isNew(need) {
 		return hasQuoted, nil

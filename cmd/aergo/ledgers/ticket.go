@@ -79,7 +79,8 @@ func addressOfNode(node *directory.Identity, folder string) (string, error) {
 	return "", cli.Usagef("add --address aergo://HOST:PORT/REPOSITORY", "the Directory has no address for this node")
 }
 
-// parseTicket reads a ticket, and refuses the options that say the same.
+// parseTicket parses a ticket, the line that aergo link ticket prints in the other ledger. It rejects the
+// options whose values the ticket already determines, such as whom to trust.
 func (o *addOptions) parseTicket(text string) (*links.Ticket, error) {
 	t, ok := links.ParseTicket(text)
 	if !ok || attestor.HasPassword(t.Address) {

@@ -11,7 +11,7 @@ import (
 	"aergo/contract/link"
 )
 
-// treeFlags say where a new link stands among other ledgers.
+// treeFlags are the options that place a new link in a tree of ledgers: --via, --called and --index.
 type treeFlags struct {
 	via           []string
 	called, index string
@@ -30,7 +30,8 @@ func (f *treeFlags) add(c *cobra.Command) {
 	}
 }
 
-// routes returns the routes to the ledger of a link, with its own name at their ends.
+// routes returns the --via routes, each extended by the ledger's name: the value of --called, or name by
+// default.
 func (f *treeFlags) routes(name string) (all []string) {
 	for _, route := range f.via {
 		all = append(all, strings.TrimSuffix(route, "/")+"/"+cmp.Or(f.called, name))
@@ -38,7 +39,7 @@ func (f *treeFlags) routes(name string) (all []string) {
 	return all
 }
 
-// applyToIndex asks an index to keep a link.
+// applyToIndex submits an application to an index contract, whose voters can then admit the link.
 func (a Commands) applyToIndex(ctx context.Context, c *links.Client, index string, l *link.Link) error {
 	if err := c.Submit(ctx, "Apply for "+l.Name, links.ApplyCall(index, l)); err != nil {
 		return err

@@ -21,7 +21,7 @@ import (
 	"aergo/repo/object"
 )
 
-// witnessFlags say who the witnesses of a link are.
+// witnessFlags are the options that choose the witnesses of a link.
 type witnessFlags struct {
 	named    []string
 	registry string
@@ -51,8 +51,8 @@ func (f *witnessFlags) trust() (*witness.Trust, error) {
 	return t, nil
 }
 
-// resolveAddress returns an address that is typed as a link holds it, with a whole path. It refuses one with
-// a password.
+// resolveAddress converts a typed address to the form that a link stores, with an absolute path. It rejects
+// an address that contains a password.
 func (a Commands) resolveAddress(typed string) (string, error) {
 	if path, ok := strings.CutPrefix(typed, attestor.SQLite); ok {
 		whole, err := a.Path(path)
@@ -68,8 +68,8 @@ func (a Commands) resolveAddress(typed string) (string, error) {
 	return a.Address(typed)
 }
 
-// fillWitnessTrust fills in whom a new link trusts, if it is to a database or to another chain, and reports
-// whether it is.
+// fillWitnessTrust reports whether a new link is to a database or another blockchain, and if so sets its
+// trust.
 func (a Commands) fillWitnessTrust(ctx context.Context, c *links.Client, req *addOptions) (bool, error) {
 	var gateway wire.Address
 	t, err := req.witnesses.trust()
@@ -155,7 +155,8 @@ either job.`,
 	return c
 }
 
-// VoteJSON is a keeper's yes to a message at a hub.
+// VoteJSON is a vote for a message that passes through a hub (a ledger that forwards messages), cast by one
+// of the hub's keepers.
 type VoteJSON struct {
 	Link    string `json:"link"`
 	Message string `json:"message"`
@@ -163,7 +164,8 @@ type VoteJSON struct {
 	Refusal string `json:"refusal,omitempty"`
 }
 
-// attest votes as a keeper of a hub.
+// attest votes for the messages that a linked repository sends through this hub (a ledger that forwards
+// messages). The user votes as one of the hub's keepers.
 func (a Commands) attest(ctx context.Context, c *links.Client, l *link.Link, req attestor.Request) error {
 	if req.Table != "" || req.Messages {
 		return cli.Usagef("run aergo link witness "+l.Name, "the keeper of a hub takes neither a table nor --messages")
@@ -191,7 +193,8 @@ func (a Commands) attest(ctx context.Context, c *links.Client, l *link.Link, req
 	return nil
 }
 
-// withDatabaseHint replaces the hints that are meant for a repository.
+// withDatabaseHint gives an error about a missing table or key a hint that suits a linked database. The
+// error's usual hint assumes a linked repository.
 func withDatabaseHint(err error) error {
 	if errors.Is(err, repo.ErrNoTable) || errors.Is(err, links.ErrNoKey) {
 		return cli.WithHint("name a table of the database that has a PRIMARY KEY", err)
@@ -199,7 +202,7 @@ func withDatabaseHint(err error) error {
 	return err
 }
 
-// StatementJSON is a statement of witnesses, and how it stands.
+// StatementJSON describes a statement of witnesses and the state of its vote.
 type StatementJSON struct {
 	Link   string      `json:"link"`
 	Number uint64      `json:"number"`

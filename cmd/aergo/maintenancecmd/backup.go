@@ -22,13 +22,13 @@ import (
 	"aergo/server/hostbackup"
 )
 
-// BackupJSON is a backup that was made.
+// BackupJSON is the result of aergo backup.
 type BackupJSON struct {
 	Path        string `json:"path"`
 	Files       int    `json:"files"`
 	Bytes       int64  `json:"bytes"`
-	CopiedBytes int64  `json:"copied_bytes"` // that earlier backups did not have
-	Removed     int    `json:"removed"`      // older backups
+	CopiedBytes int64  `json:"copied_bytes"` // bytes that earlier backups lacked
+	Removed     int    `json:"removed"`      // older backups that were deleted
 }
 
 // Backup returns the command aergo backup.
@@ -99,7 +99,7 @@ func (a Commands) backup(ctx context.Context, typed string, keep int) error {
 // RestoredJSON is a repository that was restored from a backup.
 type RestoredJSON struct {
 	Path string    `json:"path"`
-	Made time.Time `json:"made"` // when the backup was
+	Made time.Time `json:"made"` // when the backup was made
 }
 
 func (a Commands) restoreCommand() *cobra.Command {

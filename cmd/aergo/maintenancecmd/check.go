@@ -14,7 +14,7 @@ import (
 	"aergo/repo/store"
 )
 
-// VerifiedJSON counts what verify has checked.
+// VerifiedJSON is the result of aergo verify.
 type VerifiedJSON struct {
 	Blocks       uint64 `json:"blocks"`
 	Foreign      uint64 `json:"foreign"`
@@ -22,10 +22,11 @@ type VerifiedJSON struct {
 	Signatures   uint64 `json:"signatures"`
 	Excluded     uint64 `json:"excluded"`
 	Tags         uint64 `json:"tags"`
-	// Beyond and Proved are not there in a clone of all there is.
+	// Beyond counts the blocks before a shallow boundary, and Proved the blocks that were checked by proofs.
+	// Both are omitted in a full clone.
 	Beyond uint64 `json:"beyond,omitempty"`
 	Proved uint64 `json:"proved,omitempty"`
-	// Erased is there if blocks were made with values that are erased.
+	// Erased counts the blocks that contained values that have since been erased.
 	Erased uint64 `json:"erased,omitempty"`
 }
 
@@ -157,7 +158,7 @@ func (a Commands) fsck(ctx context.Context) error {
 	})
 }
 
-// damagedError says that fsck found something.
+// damagedError is the error of a check that found damage.
 type damagedError struct{ problems int }
 
 func (e *damagedError) Error() string {

@@ -25,10 +25,10 @@ import (
 type FindingJSON struct {
 	Check string `json:"check"`
 	Sound bool   `json:"sound"`
-	What  string `json:"what,omitempty"` // what is wrong
-	Hint  string `json:"hint,omitempty"` // what to type
+	What  string `json:"what,omitempty"` // the problem
+	Hint  string `json:"hint,omitempty"` // how to fix the problem
 
-	Warnings []string `json:"warnings,omitempty"` // of a network or a link
+	Warnings []string `json:"warnings,omitempty"` // warnings about a network or a link
 }
 
 // Doctor returns the command aergo doctor.
@@ -45,19 +45,19 @@ stuck link is only a warning.`,
 	}
 }
 
-// check is what doctor looks at; its error says what is wrong.
+// check is one test of aergo doctor. run returns the problem as an error.
 type check struct {
 	name string
 	run  func(context.Context) error
 }
 
 func (a Commands) doctor(ctx context.Context) error {
-	sick := false
+	failed := false
 	report := func(f FindingJSON) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		sick = sick || !f.Sound
+		failed = failed || !f.Sound
 		return a.printFinding(f)
 	}
 
@@ -77,13 +77,13 @@ func (a Commands) doctor(ctx context.Context) error {
 		}
 	}
 
-	if sick {
+	if failed {
 		return cli.ErrNo
 	}
 	return nil
 }
 
-// findingOf returns the finding of a check that has ended with an error, or with nil.
+// findingOf converts the result of a check to a finding. A nil err means that the check passed.
 func findingOf(ctx context.Context, check string, err error) FindingJSON {
 	if err == nil {
 		return FindingJSON{Check: check, Sound: true}
@@ -183,8 +183,8 @@ func (a Commands) checkFolder(context.Context) error {
 	return errors.Join(err, f.Close(), os.Remove(f.Name()))
 }
 
-// checkRepository is fsck with its first problem as the error, or else a volume that is lost or lacks
-// something.
+// checkRepository runs fsck and returns its first problem as an error. If there is none, it checks for
+// missing or incomplete volumes.
 func (a Commands) checkRepository(ctx context.Context) error {
 	return a.WithFolder(ctx, func(r *repo.Repo) error {
 		f, err := a.fsckWithCopies(ctx, r)
@@ -204,7 +204,8 @@ func (a Commands) checkRepository(ctx context.Context) error {
 	})
 }
 
-// volumeFault says which volume is not there, or else which one lacks something, and what to type.
+// volumeFault returns an error, with a hint, for the first missing volume or, if none is missing, for the
+// first incomplete one.
 func volumeFault(all []blobstore.Volume) error {
 	for _, v := range all {
 		if !v.There {

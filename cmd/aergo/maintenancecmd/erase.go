@@ -11,12 +11,12 @@ import (
 	"aergo/repo"
 )
 
-// ErasedJSON is what erase has removed.
+// ErasedJSON is the result of aergo erase.
 type ErasedJSON struct {
-	Tags   []string `json:"tags"` // the signed records
+	Tags   []string `json:"tags"` // the signed records of the erasure
 	Values uint64   `json:"values"`
-	Blocks uint64   `json:"blocks"`               // that can no longer be executed
-	Here   bool     `json:"here_alone,omitempty"` // the network that runs the repository has the values still
+	Blocks uint64   `json:"blocks"`               // blocks that can no longer be executed
+	Here   bool     `json:"here_alone,omitempty"` // erased only locally; the network still has the values
 }
 
 // Erase returns the command aergo erase.

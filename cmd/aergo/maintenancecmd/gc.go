@@ -29,7 +29,8 @@ type PrunedJSON struct {
 	Held       []HeldJSON    `json:"held"`
 }
 
-// HeldJSON is old history that is kept for a merge.
+// HeldJSON describes old commits that gc --keep has not removed, because a merge of Source into Target would
+// need them.
 type HeldJSON struct {
 	Source  string `json:"source"`
 	Target  string `json:"target"`

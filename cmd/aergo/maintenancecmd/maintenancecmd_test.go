@@ -17,7 +17,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// fakeAPI answers with what a test has put into it.
+// fakeAPI returns the results that a test has stored in its fields.
 type fakeAPI struct {
 	terminal.API
 	report   repo.FsckReport
@@ -39,7 +39,7 @@ func (d fakeAPI) Upgrade(_ context.Context, req repo.UpgradeRequest) (repo.Upgra
 	return d.upgraded, nil
 }
 
-func open(t *testing.T, d repo.API) *terminal.Terminal {
+func newTerminal(t *testing.T, d repo.API) *terminal.Terminal {
 	return terminal.New(t, d, func(app *cli.App) []*cobra.Command {
 		a := New(app)
 		return []*cobra.Command{a.Verify(), a.Fsck(), a.Erase(), a.Upgrade(), a.Backup(), a.Store()}
@@ -47,7 +47,7 @@ func open(t *testing.T, d repo.API) *terminal.Terminal {
 }
 
 func TestUsageErrorsNeedNoRepository(t *testing.T) {
-	open(t, nil).Refuses(map[string]string{
+	newTerminal(t, nil).Refuses(map[string]string{
 		"verify v1 --all":           "--all takes no revision",
 		"fsck --from other":         "aergo fsck --repair --from other",
 		"erase t a":                 "--reason is missing",
@@ -60,10 +60,10 @@ func TestUsageErrorsNeedNoRepository(t *testing.T) {
 
 func TestFsckFailsOnDamageInBothForms(t *testing.T) {
 	report := repo.FsckReport{Packs: 1, Objects: 1200, Bytes: 2500, Refs: 2, Operations: 1}
-	open(t, fakeAPI{report: report}).Prints("No damage: 1,200 objects in 1 pack, 2.5 kB; 2 refs, 1 operation\n", "fsck")
+	newTerminal(t, fakeAPI{report: report}).Prints("No damage: 1,200 objects in 1 pack, 2.5 kB; 2 refs, 1 operation\n", "fsck")
 
 	report.Problems = []maintenance.Problem{{File: "packs/1", Offset: 7, What: "bad hash"}, {File: "HEAD", Offset: -1, What: "gone"}}
-	m := open(t, fakeAPI{report: report})
+	m := newTerminal(t, fakeAPI{report: report})
 	m.Ends(problem.ExitIntegrity, "packs/1       7  bad hash\nHEAD             gone\nChecked: ", "fsck")
 	m.Ends(problem.ExitIntegrity, `{"file":"packs/1","offset":7,"what":"bad hash"}`, "fsck --json")
 }
@@ -77,24 +77,24 @@ func TestVerifyClaimsNoMoreThanItDid(t *testing.T) {
 			Proved: 4, Signatures: 4, Beyond: 9,
 		},
 	} {
-		open(t, fakeAPI{verified: verified}).Prints(want, "verify")
+		newTerminal(t, fakeAPI{verified: verified}).Prints(want, "verify")
 	}
 }
 
 func TestUpgradeSaysWhatHappened(t *testing.T) {
-	m := open(t, fakeAPI{upgraded: repo.UpgradeResult{From: 1, To: 2, Branches: []ref.Name{"a", "b", "c", "d", "e", "f", "g"}}})
+	m := newTerminal(t, fakeAPI{upgraded: repo.UpgradeResult{From: 1, To: 2, Branches: []ref.Name{"a", "b", "c", "d", "e", "f", "g"}}})
 	m.Ends(problem.ExitDone, "empty commit on a, b, c, d, e and 2 more\n", "upgrade")
 	m.Ends(problem.ExitDone, "nothing was changed", "upgrade --dry-run")
 
-	open(t, fakeAPI{upgraded: repo.UpgradeResult{From: 2, To: 2}}).Prints("This repository already uses edition 2\n", "upgrade")
+	newTerminal(t, fakeAPI{upgraded: repo.UpgradeResult{From: 2, To: 2}}).Prints("This repository already uses edition 2\n", "upgrade")
 
-	m = open(t, fakeAPI{upgraded: repo.UpgradeResult{From: 1, To: 2, Network: true, Voter: "ada", Missing: []string{"ben", "cyd"}}})
+	m = newTerminal(t, fakeAPI{upgraded: repo.UpgradeResult{From: 1, To: 2, Network: true, Voter: "ada", Missing: []string{"ben", "cyd"}}})
 	m.Ends(problem.ExitDone, "too: ben, cyd\n", "upgrade")
 }
 
 func TestVolumes(t *testing.T) {
 	all := []blobstore.Volume{{Place: "own", There: true, Objects: 3}, {Place: "/b", There: true, Objects: 1, Lacking: 2}, {Place: "/c"}}
-	open(t, fakeAPI{volumes: all}).Prints(`PLACE  OBJECTS  SIZE  STATE
+	newTerminal(t, fakeAPI{volumes: all}).Prints(`PLACE  OBJECTS  SIZE  STATE
 own          3   0 B  complete
 /b           1   0 B  lacks 2 objects
 /c           0   0 B  missing

@@ -14,14 +14,14 @@ import (
 
 // RepairedJSON is the report of fsck --repair.
 type RepairedJSON struct {
-	Done     []string `json:"done"`     // a line for each thing that was repaired, or is lost
+	Done     []string `json:"done"`     // a line for each repair or loss
 	Received uint64   `json:"received"` // objects that came from remotes and backups
-	Left     FsckJSON `json:"left"`     // what fsck finds afterwards
+	Left     FsckJSON `json:"left"`     // the damage that remains
 }
 
 func (a Commands) repair(ctx context.Context, from []string) error {
 	for i, typed := range from {
-		if _, err := a.Stat(typed); err == nil { // else it is the name of a remote or an address
+		if _, err := a.Stat(typed); err == nil { // otherwise it is a remote's name or an address
 			path, err := a.Path(typed)
 			if err != nil {
 				return err
@@ -62,8 +62,8 @@ func (a Commands) repair(ctx context.Context, from []string) error {
 	})
 }
 
-// repairSettings brings back a lost configuration, without which no repository can be opened. It returns a
-// line for people if it did.
+// repairSettings restores a lost configuration, without which the repository cannot be opened. It returns a
+// report line if it restored one.
 func (a Commands) repairSettings(ctx context.Context, from []string) ([]string, error) {
 	path, err := a.Find()
 	if err != nil {

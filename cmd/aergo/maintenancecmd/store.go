@@ -10,12 +10,12 @@ import (
 	"aergo/repo/store/backend"
 )
 
-// StoreJSON is what a check of an object store has done.
+// StoreJSON is the result of aergo store check.
 type StoreJSON struct {
 	Store    string `json:"store"`
-	Writers  int    `json:"writers"` // at the same time
-	Rounds   int    `json:"rounds"`  // in each of which one has won
-	Changes  int    `json:"changes"` // of one number, none of which was lost
+	Writers  int    `json:"writers"` // concurrent writers
+	Rounds   int    `json:"rounds"`  // races, each with exactly one winner
+	Changes  int    `json:"changes"` // increments of one number; none was lost
 	Requests int64  `json:"requests"`
 }
 
@@ -50,7 +50,7 @@ shorter check before it creates a repository.`,
 
 // LocationsJSON lists the locations in object stores that hold a repository.
 type LocationsJSON struct {
-	Places []string `json:"places"` // new objects go to the last
+	Places []string `json:"places"` // new objects go to the last location
 }
 
 func (a Commands) extendStore() *cobra.Command {

@@ -19,7 +19,7 @@ type UpgradedJSON struct {
 	To       uint64     `json:"to"`
 	Already  bool       `json:"already"`
 	DryRun   bool       `json:"dry_run"`
-	Branches []ref.Name `json:"branches"` // that have got a block
+	Branches []ref.Name `json:"branches"` // branches that received an upgrade block
 	Voter    string     `json:"voter,omitempty"`
 	Missing  []string   `json:"votes_missing,omitempty"`
 }
@@ -72,10 +72,10 @@ func (a Commands) upgrade(ctx context.Context, req repo.UpgradeRequest) error {
 	})
 }
 
-// gainWords say what the newest edition offers.
-const gainWords = "schemas merge like rows and an unresolved conflict never loses a value"
+// editionBenefits describes the advantages of the newest edition.
+const editionBenefits = "schemas merge like rows and an unresolved conflict never loses a value"
 
-// describeUpgrade says what an upgrade by the owner has done, or would do.
+// describeUpgrade returns the output lines for an upgrade by the owner, or for its dry run.
 func describeUpgrade(u repo.UpgradeResult) []string {
 	did, has, reads := "Upgraded",
 		"Recorded it with an empty commit on ", "Versions up to 0.3 can no longer read this repository; its clones must upgrade before they pull again"
@@ -83,7 +83,7 @@ func describeUpgrade(u repo.UpgradeResult) []string {
 		did, has, reads = "Would upgrade",
 			"Would record it with an empty commit on ", "Versions up to 0.3 could no longer read this repository; nothing was changed"
 	}
-	lines := []string{fmt.Sprintf("%s from edition %d to %d, in which %s", did, u.From, u.To, gainWords)}
+	lines := []string{fmt.Sprintf("%s from edition %d to %d, in which %s", did, u.From, u.To, editionBenefits)}
 	if len(u.Branches) > 0 {
 		lines = append(lines, has+listFirstFew(u.Branches))
 	}
@@ -93,7 +93,7 @@ func describeUpgrade(u repo.UpgradeResult) []string {
 	return append(lines, reads)
 }
 
-// describeVote says what a vote has done, or would do.
+// describeVote returns the output lines for a node's vote to upgrade, or for its dry run.
 func describeVote(u repo.UpgradeResult) []string {
 	did, goes := "has voted", "That was the last vote: new commits use that edition"
 	switch {
@@ -106,12 +106,12 @@ func describeVote(u repo.UpgradeResult) []string {
 		goes = "The network upgrades once these have run aergo upgrade, too: " + strings.Join(u.Missing, ", ")
 	}
 	return []string{
-		fmt.Sprintf("%s %s for edition %d, in which %s", u.Voter, did, u.To, gainWords), goes,
+		fmt.Sprintf("%s %s for edition %d, in which %s", u.Voter, did, u.To, editionBenefits), goes,
 		"From then on versions up to 0.3 cannot read this repository, nor follow the network",
 	}
 }
 
-// listFirstFew lists the first few of some names.
+// listFirstFew joins the first five names, and adds the number of the remaining ones.
 func listFirstFew(names []ref.Name) string {
 	const few = 5
 	var words []string

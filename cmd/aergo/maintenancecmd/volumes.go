@@ -19,8 +19,8 @@ type VolumeJSON struct {
 	Objects uint64 `json:"objects"`
 	Lacking uint64 `json:"lacking"`
 	Bytes   uint64 `json:"bytes"`
-	Shared  bool   `json:"shared,omitempty"` // with copies of the repository: nothing is removed there
-	Values  bool   `json:"values,omitempty"` // long values of tables lie there, too
+	Shared  bool   `json:"shared,omitempty"` // copies of the repository use it too, so nothing is removed
+	Values  bool   `json:"values,omitempty"` // it also stores long values of tables
 }
 
 func (a Commands) volumes() *cobra.Command {
@@ -92,8 +92,8 @@ are in volumes.`,
 	}
 }
 
-// resolveLocation returns the place that was typed: an absolute path, one in an object store with its server,
-// or the repository's own folder.
+// resolveLocation normalizes a typed volume location to an absolute path, an object store address with its
+// server, or the name for the repository's own folder.
 func (a Commands) resolveLocation(typed string) (string, error) {
 	if typed == blobstore.OwnLocation {
 		return typed, nil
@@ -127,7 +127,8 @@ not deleted.`,
 	}, repo.API.RemoveVolume)
 }
 
-// changeVolumes completes a command that changes the volumes by one place, and lists them then.
+// changeVolumes sets the Args and RunE of c so that it applies change to one location and then lists the
+// volumes.
 func (a Commands) changeVolumes(c *cobra.Command, change func(r repo.API, ctx context.Context, place string) error) *cobra.Command {
 	c.Args = cli.ExpectArgs(1, 1)
 	c.RunE = func(c *cobra.Command, args []string) error {

@@ -16,7 +16,8 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// ruleIn is shape.Rule with the resolver's own words.
+// ruleIn explains in words why a transaction was excluded. If a resolver gave its own explanation, that
+// explanation is appended.
 func ruleIn(x repo.Exclusion) string {
 	if x.Words == "" {
 		return shape.Rule(x.Reason)
@@ -24,7 +25,8 @@ func ruleIn(x repo.Exclusion) string {
 	return shape.Rule(x.Reason) + ": " + ui.Clean(x.Words)
 }
 
-// RowOf is a row as people write it; a table's name alone is its schema.
+// RowOf formats the name of a row, such as accounts/ada. An empty key denotes the table's schema, and gives
+// the table's name alone.
 func RowOf(tableName string, comps []rowkey.Component) string {
 	if len(comps) == 0 {
 		return tableName
@@ -32,10 +34,10 @@ func RowOf(tableName string, comps []rowkey.Component) string {
 	return cli.RowName(tableName, comps)
 }
 
-// shownMax bounds the operations, and the cells, that are shown to people of one transaction.
+// shownMax is the maximum number of operations, and of cells, that are shown for one transaction.
 const shownMax = 20
 
-// operationLines writes operations for people, one on each line.
+// operationLines formats operations for display, one per line.
 func operationLines(ops []repo.Operation) string {
 	var text strings.Builder
 	for i, o := range ops {
@@ -68,8 +70,8 @@ func operationLines(ops []repo.Operation) string {
 	return text.String()
 }
 
-// printCells writes what stood in the way of a transaction: for each cell the three sides, each with who
-// wrote it.
+// printCells prints the conflicting cells of a transaction, each with its base, ours and theirs values and
+// their writers.
 func printCells(s *ui.Streams, cells []repo.Cell) {
 	for i, c := range cells {
 		if i == shownMax {
@@ -93,7 +95,7 @@ func printCells(s *ui.Streams, cells []repo.Cell) {
 	}
 }
 
-// writerCells are a writer's name, time and transaction in words, empty for nobody.
+// writerCells formats a writer's name, time and transaction. All are empty if w is nil.
 func writerCells(w *repo.Writer) (author, at, tx string) {
 	if w == nil {
 		return "", "", ""
@@ -104,7 +106,7 @@ func writerCells(w *repo.Writer) (author, at, tx string) {
 	return w.Author.Name, cli.FormatTime(w.Time), tx
 }
 
-// valueText is a value in the report of a conflict: bytes by their size, and anything else cut.
+// valueText formats a value for a conflict report: bytes as their size, and any other value truncated.
 func valueText(enc []byte) string {
 	if data, ok := value.AsBytes(enc); ok {
 		return "(" + cli.Count(len(data), "byte", "") + ")"
@@ -112,7 +114,7 @@ func valueText(enc []byte) string {
 	return truncate(cli.Plain(enc))
 }
 
-// versionText is what one side has, for people. Text that is not a value is in parentheses.
+// versionText formats one side of a conflict for display. Text that is not a value is in parentheses.
 func versionText(v repo.Version, field string) string {
 	switch {
 	case !v.Known:
@@ -158,7 +160,8 @@ func editedText(fields []value.Field) string {
 	return "(row edited) " + strings.Join(parts, ", ")
 }
 
-// listConflicts lists what is excluded with what stood in its way; with all also what has been decided since.
+// listConflicts lists the unresolved excluded transactions with their conflicting cells. If all is set, it
+// includes the resolved ones.
 func (a Commands) listConflicts(ctx context.Context, r repo.API, at string, all bool) error {
 	n := 0
 	err := r.Conflicts(ctx, at, func(c repo.Conflict) error {
@@ -192,8 +195,8 @@ func (a Commands) listConflicts(ctx context.Context, r repo.API, at string, all 
 	return err
 }
 
-// printLeftOut writes, for people at a terminal, what a merge left out: each transaction with
-// its author, the row, the reason, and whose work stood in the way.
+// printLeftOut prints a table of the transactions that a merge excluded: each with its author, the row, the
+// reason, and the writer of the conflicting value.
 func printLeftOut(s *ui.Streams, list []repo.Conflict, total int) {
 	t := s.Table(ui.Column{Title: "CHANGE"}, ui.Column{Title: "AUTHOR"}, ui.Column{Title: "ROW"}, ui.Column{Title: "FIELD"},
 		ui.Column{Title: "REASON"}, ui.Column{Title: "OURS BY"})

@@ -16,7 +16,8 @@ import (
 	"aergo/table/value"
 )
 
-// TestLeftOutIsCut writes the table of a merge where nobody is known, and hostile names.
+// TestLeftOutIsCut prints the table of a merge's excluded transactions, with an author whose name contains an
+// escape sequence. The sequence must not reach the terminal.
 func TestLeftOutIsCut(t *testing.T) {
 	var out bytes.Buffer
 	s := &ui.Streams{Out: &out, IsTerminal: true, Width: 60}
@@ -27,7 +28,8 @@ func TestLeftOutIsCut(t *testing.T) {
 	}
 }
 
-// TestCellsInWords writes what each side may have.
+// TestCellsInWords checks the text for each kind of value that a side of a conflict can have, and that a long
+// list of conflicts is truncated.
 func TestCellsInWords(t *testing.T) {
 	one := value.AppendInt(nil, 1)
 	by := &repo.Writer{Author: object.Identity{Name: "bob"}, Time: time.Date(2026, 1, 2, 3, 4, 5, 0, time.Local)}
@@ -67,7 +69,7 @@ func TestCellsInWords(t *testing.T) {
 	}
 }
 
-// TestRulesHaveWords finds a sentence for every reason.
+// TestRulesHaveWords checks that every exclusion reason has a sentence of its own.
 func TestRulesHaveWords(t *testing.T) {
 	seen := map[string]bool{}
 	for r := object.ReasonNone + 1; r.Valid(); r++ {
@@ -79,7 +81,8 @@ func TestRulesHaveWords(t *testing.T) {
 	}
 }
 
-// TestLongValuesAreBrief writes a workbook and a letter as a cell, in a row and in an operation.
+// TestLongValuesAreBrief checks that long bytes and long text are abbreviated, whether shown as a cell, in a
+// row or in an operation.
 func TestLongValuesAreBrief(t *testing.T) {
 	letter := strings.Repeat("x", 5000)
 	for want, enc := range map[string][]byte{

@@ -15,12 +15,13 @@ import (
 // contextRunes is the number of characters that an excerpt shows before the first difference.
 const contextRunes = 20
 
-// contrastText returns x, a value of the open cell c, in about the given columns and so that it can be told
-// from the cell's other values. It reports false if x is not the value of a field, or is one of bytes.
+// contrastText formats x, one of the conflicting values of the cell c, in about the given number of terminal
+// columns, so that x is distinguishable from the cell's other values. It returns false if x is not the value
+// of a field, or is of type bytes.
 //
-// Cutting two long values at the end would often leave the same beginning twice, so the excerpt starts near
-// their first difference. A text is quoted if it has white space at an end, or reads like another value, as
-// the text "7" does beside the number 7.
+// Truncating two long values at the end would often leave the same beginning twice, so the excerpt starts
+// near their first difference. A text is quoted if it has white space at an end, or reads like another value,
+// as the text "7" does beside the number 7.
 func contrastText(c repo.OpenCell, x repo.Claim, columns int) (string, bool) {
 	if x.Words != "" {
 		return ui.Truncate(x.Words, walkTextMax), true
@@ -58,7 +59,8 @@ func isFieldValue(c repo.OpenCell, x repo.Claim) bool {
 	return c.Field != "" && !x.Waits && x.Known && x.Exists && len(x.Edited) == 0 && x.Delta == table.Put && !isBytes
 }
 
-// commonPrefixLen returns the bytes of the whole characters with which both texts begin.
+// commonPrefixLen returns the length in bytes of the common prefix of a and b, rounded down to a character
+// boundary.
 func commonPrefixLen(a, b string) int {
 	n := 0
 	for n < len(a) && n < len(b) && a[n] == b[n] {

@@ -62,7 +62,7 @@ func newDrop(a Commands) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			about := mergeReport{what: cmp.Or(what, "the excluded changes"), action: dropWords()}
+			about := mergeReport{source: cmp.Or(what, "the excluded changes"), action: dropWords()}
 			return a.runOrder(c.Context(), about, func(ctx context.Context, r repo.API) (repo.MergeResult, error) {
 				return r.DropExcluded(ctx, what, message)
 			})
@@ -73,7 +73,8 @@ func newDrop(a Commands) *cobra.Command {
 	return c
 }
 
-// namedOrAll returns the name of the excluded transactions that a command is about, empty for all.
+// namedOrAll returns the transaction or batch that args names, or "" for --all. Exactly one of the two must
+// be given.
 func namedOrAll(c *cobra.Command, args []string, all bool) (string, error) {
 	switch {
 	case all == (len(args) == 1):

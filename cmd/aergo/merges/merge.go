@@ -21,7 +21,7 @@ import (
 // MergedJSON is the report of a merge.
 type MergedJSON struct {
 	Block       object.Hash       `json:"block"`
-	Applied     uint64            `json:"applied"` // no-ops and resolved ones included
+	Applied     uint64            `json:"applied"` // includes no-ops and resolved transactions
 	Excluded    []shape.Exclusion `json:"excluded"`
 	Already     uint64            `json:"already"`
 	Inherited   uint64            `json:"inherited"`
@@ -37,8 +37,8 @@ type MergedJSON struct {
 	DryRun      bool              `json:"dry_run"`
 	Overruled   []shape.Exclusion `json:"overruled"`
 	Needs       []NeedJSON        `json:"needs,omitempty"`
-	Open        uint64            `json:"open,omitempty"` // left out afterwards, and not decided
-	// Doubled are rows that came though the target has them, under keys that are written differently.
+	Open        uint64            `json:"open,omitempty"` // exclusions that remain unresolved afterwards
+	// Doubled lists incoming rows that the target already has under a differently spelled key.
 	Doubled []shape.RowKey `json:"doubled,omitempty"`
 	CellReportJSON
 
@@ -142,12 +142,12 @@ func (a Commands) merge(ctx context.Context, r repo.API, req repo.MergeRequest, 
 		}
 		req.Into = name
 	}
-	a.CollectAt(cli.LavishGCPercent)
+	a.SetGCPercent(cli.LavishGCPercent)
 	m, err := r.Merge(ctx, req)
 	if err != nil && !errors.Is(err, repo.ErrConflict) {
 		return cli.SuggestName(ctx, r, req.Source, cli.RevisionNames, err)
 	}
-	about := mergeReport{what: req.Source, action: mergeWords(), refused: err != nil, into: into}
+	about := mergeReport{source: req.Source, action: mergeWords(), refused: err != nil, into: into}
 	if !a.UI.JSON {
 		a.printIncoming(m)
 	}
@@ -155,7 +155,7 @@ func (a Commands) merge(ctx context.Context, r repo.API, req repo.MergeRequest, 
 		return cmp.Or(a.printMergedWithConflicts(ctx, r, m, about), withStrictMergeHint(m, into, err))
 	}
 	shape.NameFields(ctx, r, m.Excluded)
-	// A merge that is refused for its conflicts has a report all the same.
+	// A merge that is refused because of its conflicts still has a report.
 	return cmp.Or(a.printMerged(m, about), withStrictMergeHint(m, into, err))
 }
 
@@ -180,11 +180,11 @@ func (a Commands) printIncoming(m repo.MergeResult) {
 
 // mergeReport describes the operation whose result is being printed.
 type mergeReport struct {
-	what     string // where they come from, as typed
+	source   string // the origin of the changes, as typed
 	action   actionWords
-	refused  bool   // nothing was changed
-	into     string // the branch, if it is named and not what is checked out
-	followed bool   // the branch here is at the answer of a push
+	refused  bool   // the operation was refused and changed nothing
+	into     string // the target branch, if named explicitly
+	followed bool   // after a push, the local branch moved to the result
 }
 
 // actionWords holds the words with which a report describes a merge, push, pick, replay or drop.
@@ -208,8 +208,8 @@ func (a Commands) printMerged(m repo.MergeResult, about mergeReport) error {
 	return nil
 }
 
-// withoutShownCells drops the conflicts from list if the report of m shows their cells, so that none is
-// printed twice.
+// withoutShownCells removes from list the conflicts whose cells the report of the merge m already shows, so
+// that no conflict is printed twice.
 func withoutShownCells(list []repo.Exclusion, m repo.MergeResult) []repo.Exclusion {
 	if len(m.Cells) == 0 {
 		return list
@@ -217,7 +217,8 @@ func withoutShownCells(list []repo.Exclusion, m repo.MergeResult) []repo.Exclusi
 	return slices.DeleteFunc(slices.Clone(list), func(x repo.Exclusion) bool { return x.Reason.Conflict() })
 }
 
-// printDecidedAndOpen ends the report of a merge: what was decided, and what is still open.
+// printDecidedAndOpen prints the end of a merge's report: the values that were discarded or reverted, and the
+// conflicts that remain.
 func (a Commands) printDecidedAndOpen(m repo.MergeResult, about mergeReport) {
 	a.noteDoubled(m)
 	a.printOverruled(m, about)
@@ -229,7 +230,8 @@ func (a Commands) printDecidedAndOpen(m repo.MergeResult, about mergeReport) {
 	}
 }
 
-// noteDoubled names rows that came though the target has them, under keys that are written differently.
+// noteDoubled prints a note for each incoming row that the target already has under a differently spelled
+// key.
 func (a Commands) noteDoubled(m repo.MergeResult) {
 	for _, d := range m.Doubled {
 		a.UI.Note("%s exists twice, with keys that are spelled differently; to combine them, run aergo schema %s --merge-keys",
@@ -237,7 +239,8 @@ func (a Commands) noteDoubled(m repo.MergeResult) {
 	}
 }
 
-// printOpen counts the unresolved conflicts of the target, if it has more than the report has named.
+// printOpen prints the number of the target's unresolved conflicts, if it has more than the report has
+// listed.
 func (a Commands) printOpen(m repo.MergeResult, about mergeReport) {
 	switch {
 	case m.Open <= countOpen(m):
@@ -261,7 +264,7 @@ func countOpen(m repo.MergeResult) uint64 {
 	return n
 }
 
-// isOpen reports whether a merge leaves it to people to decide about what it has excluded.
+// isOpen reports whether an exclusion still needs a person's decision.
 func isOpen(x repo.Exclusion) bool {
 	return !x.Decided && x.Reason != object.ReasonOurs && x.Reason != object.ReasonSuperseded
 }
@@ -284,8 +287,8 @@ func (a Commands) WarnIfMuted(n uint64) {
 	}
 }
 
-// printMergedWithConflicts is printMerged for people at a terminal when something was left out: it says
-// whose work stood in the way, and what to type next.
+// printMergedWithConflicts is the terminal variant of printMerged for a merge with exclusions. It names the
+// writer of each conflicting value, and suggests the next command.
 func (a Commands) printMergedWithConflicts(ctx context.Context, r repo.API, m repo.MergeResult, about mergeReport) error {
 	a.UI.Printf("%s\n\n", mergedLine(m, about))
 	list, err := r.InTheWay(ctx, m, cli.ExclusionRowsMax)
@@ -298,26 +301,26 @@ func (a Commands) printMergedWithConflicts(ctx context.Context, r repo.API, m re
 	return nil
 }
 
-// nextStepHint is what to type after a merge that left something out.
+// nextStepHint suggests the command to run after a merge with exclusions.
 func nextStepHint(m repo.MergeResult, about mergeReport) string {
 	if m.DryRun || about.refused {
 		into := about.into
 		if into != "" {
 			into = " --into " + into
 		}
-		return "To merge now and resolve the conflicts later, run aergo merge " + ui.Clean(about.what) + into
+		return "To merge now and resolve the conflicts later, run aergo merge " + ui.Clean(about.source) + into
 	}
 	return "For details, run aergo excluded show " + m.Excluded[0].Transaction.String()
 }
 
-// mergedLine is the report in one line.
+// mergedLine returns the one-line summary of a merge.
 func mergedLine(m repo.MergeResult, about mergeReport) string {
 	overruled := overruledPart(m, about)
 	switch {
 	case m.UpToDate && overruled != "":
-		return fmt.Sprintf("Already up to date: %s has merged %s, %s", m.Target, about.what, overruled)
+		return fmt.Sprintf("Already up to date: %s has merged %s, %s", m.Target, about.source, overruled)
 	case m.UpToDate:
-		return fmt.Sprintf("Already up to date: %s has all of %s", m.Target, about.what)
+		return fmt.Sprintf("Already up to date: %s has all of %s", m.Target, about.source)
 	}
 
 	nothingDone := m.DryRun || about.refused

@@ -14,7 +14,8 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// cellTitle names a cell for people, with the name that its row has.
+// cellTitle formats the name of a cell for display: its row, the row's display name if it has one, and the
+// field.
 func cellTitle(c repo.OpenCell) string {
 	if c.Table == "" {
 		return "a waiting transaction"
@@ -26,12 +27,13 @@ func cellTitle(c repo.OpenCell) string {
 	return strings.TrimSpace(title + " " + c.Field)
 }
 
-// briefMax bounds the columns of a value in the report of a merge.
+// briefMax is the maximum width of a value in the report of a merge.
 const briefMax = 60
 
 func truncate(text string) string { return ui.Truncate(text, briefMax) }
 
-// claimText is a value that is not shown, or what a transaction does, in one line.
+// claimText formats one alternative of a conflict in one line: the competing value, or the operations of a
+// transaction that the branch has not applied.
 func claimText(c repo.Claim, field string) string {
 	if !c.Waits {
 		return versionText(c.Version, field)
@@ -42,7 +44,8 @@ func claimText(c repo.Claim, field string) string {
 	return strings.ReplaceAll(strings.TrimSpace(operationLines(c.Operations)), "\n  ", "; ")
 }
 
-// resolveCommand is the command that decides a cell in one way.
+// resolveCommand returns the aergo resolve command line for a cell. The argument how is the option that
+// chooses the outcome, such as --theirs.
 func resolveCommand(tableName string, key []rowkey.Component, field, how string) string {
 	words := []string{tableName}
 	if len(key) > 0 {
@@ -63,13 +66,13 @@ func resolveCommand(tableName string, key []rowkey.Component, field, how string)
 	return ui.Clean("aergo resolve " + strings.Join(words, " ") + " " + how)
 }
 
-// sameClaim reports whether two claims come to the same, whoever has made them.
+// sameClaim reports whether two alternatives of a conflict are equal apart from their writers.
 func sameClaim(a, b repo.Claim) bool {
 	a.By, b.By = nil, nil
 	return reflect.DeepEqual(a, b)
 }
 
-// resolveChoices is what decides a cell, with the choices that there are.
+// resolveChoices returns the command that resolves a cell, followed by its alternative options.
 func resolveChoices(c repo.OpenCell) string {
 	if c.Table == "" {
 		tx := "TX"
@@ -102,13 +105,14 @@ func resolveChoices(c repo.OpenCell) string {
 	return text + ", " + theirs + " or " + ui.Clean(cli.ShellWord(c.Field)) + "=VALUE"
 }
 
-// printOpenCells writes the cells that a merge leaves open: each value with who wrote it, and what to type.
+// printOpenCells prints the cells that a merge leaves in conflict: each value with its writer, and the
+// command that resolves it.
 func (a Commands) printOpenCells(m repo.MergeResult, about mergeReport) {
 	shown, listed, before := "ours", "theirs", ""
 	switch {
 	case about.action == pushWords() && !about.followed:
 		shown, listed = "remote", "yours"
-		before = strings.TrimSuffix("aergo pull "+about.what, " origin") + ", then "
+		before = strings.TrimSuffix("aergo pull "+about.source, " origin") + ", then "
 	case about.into != "":
 		before = "aergo checkout " + about.into + ", then "
 	}
@@ -130,7 +134,8 @@ func (a Commands) printOpenCells(m repo.MergeResult, about mergeReport) {
 	}
 }
 
-// printSides writes the values of a cell, each with its author. shown and listed are the names of the sides.
+// printSides prints the conflicting values of a cell, each with its author. The argument shown is the label
+// for the branch's own value, and the argument listed is the label for the competing values.
 func printSides(s *ui.Streams, c repo.OpenCell, shown, listed string) {
 	if c.Summary != "" {
 		s.PrintWrapped("  ", ui.Plain, c.Summary)
@@ -194,8 +199,8 @@ func fitsTable(s *ui.Streams, sides []side) bool {
 	return s.Columns() == 0 || sideNameColumns+text+author+rest <= s.Columns()
 }
 
-// briefClaim is claimText of bounded length. The edits of a row are the point of their conflict, so only
-// their single values are cut. So it is with whole rows, which may differ in any field.
+// briefClaim is like claimText, but limits the length. For an edited row or a whole row it truncates only the
+// individual values, since the conflict may be in any field.
 func briefClaim(c repo.OpenCell, x repo.Claim) string {
 	if text, ok := contrastText(c, x, briefMax); ok {
 		return text
@@ -206,13 +211,14 @@ func briefClaim(c repo.OpenCell, x repo.Claim) string {
 	return truncate(claimText(x, c.Field))
 }
 
-// printClaims writes transactions below a line that says what has become of them.
+// printClaims prints the transactions in list under a title.
 func (a Commands) printClaims(title string, list []repo.Claim) {
-	a.printGivenUp(title, []repo.OpenCell{{Others: list}})
+	a.printLosingClaims(title, []repo.OpenCell{{Others: list}})
 }
 
-// printGivenUp writes each value and transaction that stood against what some cells show, with its author.
-func (a Commands) printGivenUp(title string, cells []repo.OpenCell) {
+// printLosingClaims prints, under a title, the values and transactions that competed with the values of
+// cells, each with its author. It prints nothing if there are none.
+func (a Commands) printLosingClaims(title string, cells []repo.OpenCell) {
 	if !slices.ContainsFunc(cells, func(c repo.OpenCell) bool { return len(c.Others) > 0 }) {
 		return
 	}
@@ -238,23 +244,24 @@ func (a Commands) printGivenUp(title string, cells []repo.OpenCell) {
 	t.Close()
 }
 
-// givenUpMax bounds the cells whose lost values the report of a merge prints.
+// givenUpMax is the maximum number of cells whose discarded values the report of a merge prints.
 const givenUpMax = 100
 
-// printDecided writes what an order has given up, and what a merge has made of what others gave up.
+// printDecided prints the values that an operation discarded. It also prints the changes that the other side
+// of the merge had discarded, and says whether the operation reverted or had to keep them.
 func (a Commands) printDecided(m repo.MergeResult, about mergeReport) {
 	title := "Reverted"
 	if m.DryRun || about.refused {
 		title = "Would be reverted"
 	}
 	givenUp := m.GivenUp
-	if about.action == mergeWords() || about.action == pushWords() { // a chosen side may decide any number of cells
+	if about.action == mergeWords() || about.action == pushWords() { // --ours or --theirs may decide any number of cells
 		givenUp = givenUp[:min(len(givenUp), givenUpMax)]
 	}
 	if m.DryRun {
-		a.printGivenUp("Would be discarded", givenUp)
+		a.printLosingClaims("Would be discarded", givenUp)
 	} else {
-		a.printGivenUp("Discarded", givenUp)
+		a.printLosingClaims("Discarded", givenUp)
 	}
 	if more := len(m.GivenUp) - len(givenUp); more > 0 {
 		a.UI.Printf("  and values in %s; see aergo excluded --all\n", cli.Count(more, "more cell", ""))
@@ -265,7 +272,7 @@ func (a Commands) printDecided(m repo.MergeResult, about mergeReport) {
 
 // CellReportJSON holds the fields that the report of a merge has from edition 2 on.
 type CellReportJSON struct {
-	Cells     []shape.OpenCell `json:"cells,omitempty"` // the first that are open afterwards
+	Cells     []shape.OpenCell `json:"cells,omitempty"` // the first cells that remain in conflict
 	CellCount uint64           `json:"cell_count,omitempty"`
 	GivenUp   []shape.OpenCell `json:"given_up,omitempty"`
 	TakenBack []shape.Claim    `json:"taken_back,omitempty"`

@@ -11,16 +11,16 @@ import (
 	"aergo/repo/shape"
 )
 
-// NeedJSON is a transaction that another one builds on.
+// NeedJSON says that the transaction Transaction depends on the transaction On.
 type NeedJSON struct {
 	Transaction string          `json:"tx"`
 	On          string          `json:"on"`
 	Author      string          `json:"author"`
-	Batch       object.Hash     `json:"batch"` // of On
+	Batch       object.Hash     `json:"batch"` // the batch of On
 	Message     string          `json:"message"`
 	Table       string          `json:"table"`
 	Key         json.RawMessage `json:"key"`
-	Field       string          `json:"field"` // empty if it is about the row
+	Field       string          `json:"field"` // empty for a dependency on the whole row
 }
 
 func needShapes(list []repo.Need) []NeedJSON {
@@ -34,7 +34,7 @@ func needShapes(list []repo.Need) []NeedJSON {
 	return out
 }
 
-// replayCommand is the command that tries excluded transactions again.
+// replayCommand returns the command line that retries the excluded transactions.
 func replayCommand(list []repo.Exclusion) string {
 	if len(list) == 1 {
 		return "aergo excluded replay " + list[0].Transaction.String()
@@ -42,7 +42,7 @@ func replayCommand(list []repo.Exclusion) string {
 	return "aergo excluded replay --all"
 }
 
-// decideCommands are the commands that decide what was left out, one way or the other.
+// decideCommands returns a hint with the commands that drop or replay the excluded transactions.
 func decideCommands(list []repo.Exclusion, into string) string {
 	what, first := "--all", "TX"
 	if len(list) == 1 {
@@ -57,7 +57,7 @@ func decideCommands(list []repo.Exclusion, into string) string {
 		before, what, first)
 }
 
-// showCommand is the command that shows what was left out, and how to decide it.
+// showCommand returns the command line that shows the excluded transactions.
 func showCommand(list []repo.Exclusion, into string) string {
 	switch {
 	case len(list) == 1:
@@ -68,7 +68,8 @@ func showCommand(list []repo.Exclusion, into string) string {
 	return "aergo excluded"
 }
 
-// overruledPart says in mergedLine what stays excluded on the target; empty if nothing does.
+// overruledPart returns the part of mergedLine that counts the transactions that remain excluded on the
+// target, or "" if there are none.
 func overruledPart(m repo.MergeResult, about mergeReport) string {
 	n := cli.Number(len(m.Overruled))
 	switch {
@@ -80,12 +81,12 @@ func overruledPart(m repo.MergeResult, about mergeReport) string {
 	return fmt.Sprintf("%s still in conflict; run %s", n, showCommand(m.Overruled, about.into))
 }
 
-// printOverruled lists what stays excluded on the target although the source applied it.
+// printOverruled lists the transactions that remain excluded on the target although the source applied them.
 func (a Commands) printOverruled(m repo.MergeResult, about mergeReport) {
 	if len(m.Overruled) == 0 {
 		return
 	}
-	why := fmt.Sprintf("%s has these changes, but they conflicted on %s earlier:", ui.Clean(about.what), m.Target)
+	why := fmt.Sprintf("%s has these changes, but they conflicted on %s earlier:", ui.Clean(about.source), m.Target)
 	switch about.action {
 	case pickWords():
 		why = fmt.Sprintf("These changes conflicted on %s earlier:", m.Target)
@@ -96,7 +97,7 @@ func (a Commands) printOverruled(m repo.MergeResult, about mergeReport) {
 	cli.PrintExclusions(a.UI, m.Overruled, cli.ExclusionRowsMax)
 }
 
-// printNeeds names the transactions that those of a pick build on.
+// printNeeds prints the transactions on which the cherry-picked transactions depend.
 func (a Commands) printNeeds(list []repo.Need) {
 	for _, n := range list {
 		what := cli.RowName(n.Table, n.Key)
@@ -108,7 +109,7 @@ func (a Commands) printNeeds(list []repo.Need) {
 	}
 }
 
-// orderHint is the next command after an order that came to nothing.
+// orderHint suggests the command to run after a cherry-pick, replay or drop that changed nothing.
 func orderHint(m repo.MergeResult) string {
 	switch {
 	case len(m.Overruled) > 0:
@@ -123,8 +124,8 @@ func orderHint(m repo.MergeResult) string {
 	return "aergo get TABLE KEY shows the current row"
 }
 
-// withStrictMergeHint gives a strict merge that was refused for what earlier decisions left out the
-// next command to type.
+// withStrictMergeHint adds a hint to the error of a strict merge that was refused because of earlier
+// conflicts rather than new ones.
 func withStrictMergeHint(m repo.MergeResult, into string, err error) error {
 	switch {
 	case len(m.Excluded) > 0:

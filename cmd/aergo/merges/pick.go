@@ -34,7 +34,7 @@ is applied.
 		Example: "  aergo cherry-pick 3f2a9c1e.17\n  aergo cherry-pick feature~1",
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.runOrder(c.Context(), mergeReport{what: args[0], action: pickWords()},
+			return a.runOrder(c.Context(), mergeReport{source: args[0], action: pickWords()},
 				func(ctx context.Context, r repo.API) (repo.MergeResult, error) {
 					return r.CherryPick(ctx, args[0], message)
 				})
@@ -56,17 +56,17 @@ func (a Commands) runOrder(ctx context.Context, about mergeReport, call func(con
 	})
 }
 
-// RevertedJSON is what revert prints.
+// RevertedJSON is the result of aergo revert.
 type RevertedJSON struct {
 	cli.CommittedJSON
 	Kept []KeptJSON `json:"kept,omitempty"`
 }
 
-// KeptJSON is a transaction that a revert has left alone.
+// KeptJSON is a transaction that a revert has skipped.
 type KeptJSON struct {
 	Transaction string          `json:"tx"`
 	Reason      string          `json:"reason"`
-	Table       string          `json:"table"` // empty, as key and field, where no row has changed since
+	Table       string          `json:"table"` // Table, Key and Field are empty if no row has changed since
 	Key         json.RawMessage `json:"key"`
 	Field       string          `json:"field"`
 }

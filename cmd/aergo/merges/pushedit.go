@@ -15,7 +15,7 @@ import (
 // EditedBranchJSON is a branch of a remote that was deleted or renamed.
 type EditedBranchJSON struct {
 	Branch  string      `json:"branch"`
-	NewName string      `json:"new_name,omitempty"` // none if it was deleted
+	NewName string      `json:"new_name,omitempty"` // empty if the branch was deleted
 	Head    object.Hash `json:"head"`
 }
 

@@ -21,17 +21,18 @@ type ReplayedJSON struct {
 	Calls []RenewalJSON `json:"calls,omitempty"`
 }
 
-// RenewalJSON is a call that could not run as it was signed.
+// RenewalJSON describes an excluded contract call that could not be replayed in its originally signed form,
+// and so has to be signed again.
 type RenewalJSON struct {
 	Original string            `json:"original"`
 	Author   shape.Person      `json:"author"`
 	Call     string            `json:"call"`
 	Args     []json.RawMessage `json:"args"`
-	Why      string            `json:"why,omitempty"` // it stays excluded
+	Why      string            `json:"why,omitempty"` // why the call stays excluded
 	*SignedAnewJSON
 }
 
-// SignedAnewJSON is what a call does that stands in for another one.
+// SignedAnewJSON is the outcome of a newly signed call that replaces an excluded call.
 type SignedAnewJSON struct {
 	Transaction string             `json:"tx"`
 	Result      json.RawMessage    `json:"result"`
@@ -66,7 +67,7 @@ func (a Commands) replay(ctx context.Context, req repo.ReplayRequest) error {
 		if err != nil && !errors.Is(err, repo.ErrConflict) {
 			return err
 		}
-		about := mergeReport{what: cmp.Or(req.Name, "the excluded changes"), action: replayWords(), refused: err != nil}
+		about := mergeReport{source: cmp.Or(req.Name, "the excluded changes"), action: replayWords(), refused: err != nil}
 		return cmp.Or(a.printReplayed(done, about), cli.WithHint(replayHint(done), err))
 	})
 }
@@ -86,7 +87,8 @@ func (a Commands) printReplayed(done repo.ReplayResult, about mergeReport) error
 	return nil
 }
 
-// printRenewal says what a call that is signed anew answers, emits and changes, or who can sign it.
+// printRenewal prints the result, events and changes of a call that was signed again. If the call was not
+// signed again, it prints that fact, or the name of the person who must sign it.
 func (a Commands) printRenewal(c *repo.Renewal, dryRun bool) error {
 	call, who := formatCall(c), ui.Clean(c.Author.Name)
 	switch {
@@ -122,7 +124,7 @@ func formatCall(c *repo.Renewal) string {
 	return ui.Clean((&repo.Operation{Call: &c.Call}).CallText())
 }
 
-// replayHint says what to type after a replay that has applied nothing.
+// replayHint suggests the command to run after a replay that applied nothing.
 func replayHint(done repo.ReplayResult) string {
 	at := slices.IndexFunc(done.Calls, func(c repo.Renewal) bool { return c.Why != "" })
 	if at < 0 {

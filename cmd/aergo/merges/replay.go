@@ -15,11 +15,11 @@ import (
 	"aergo/repo/shape"
 )
 
-// RepairedJSON is what excluded replay --set did.
+// RepairedJSON is the result of aergo excluded replay --set.
 type RepairedJSON struct {
 	cli.CommittedJSON
 	Replaces string `json:"replaces"`
-	Author   string `json:"author"` // of what it replaces
+	Author   string `json:"author"` // the author of the replaced transaction
 }
 
 func newReplay(a Commands) *cobra.Command {
@@ -99,8 +99,8 @@ func (a Commands) repair(ctx context.Context, what string, set []string, message
 	})
 }
 
-// readChanges reads FIELD=VALUE, or TABLE/KEY:FIELD=VALUE, by the rows that the transaction
-// changes: so neither keys nor names need quotes.
+// readChanges parses arguments of the form FIELD=VALUE or TABLE/KEY:FIELD=VALUE. It matches them against the
+// rows that the transaction changes, so neither keys nor names need quotes.
 func (a Commands) readChanges(ctx context.Context, r repo.API, story repo.Story, set []string) ([]repo.RowChange, error) {
 	rows := changedRows(story.Operations)
 	var out []repo.RowChange
@@ -154,8 +154,8 @@ func changedRows(ops []repo.Operation) []changedRow {
 	return out
 }
 
-// matchRow returns the row that an argument of --set is about, below 0 if that is not
-// clear, and the argument without it.
+// matchRow returns the index of the row that an argument of --set refers to, and the argument without the
+// row's prefix. The index is -1 if the row is unknown or ambiguous.
 func matchRow(rows []changedRow, arg string) (int, string) {
 	at, longest := -1, 0
 	for i, row := range rows {

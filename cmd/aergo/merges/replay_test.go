@@ -8,7 +8,8 @@ import (
 	"aergo/repo"
 )
 
-// TestRowsThatSetMeans tells rows apart whose names hold what the syntax uses.
+// TestRowsThatSetMeans checks which row an assignment refers to, including rows whose keys contain the
+// separators ":" and "=".
 func TestRowsThatSetMeans(t *testing.T) {
 	rows := func(keys ...string) []changedRow {
 		var ops []repo.Operation

@@ -17,12 +17,12 @@ import (
 	"aergo/repo/shape"
 )
 
-// ResolvedJSON is what resolve prints.
+// ResolvedJSON is the result of aergo resolve.
 type ResolvedJSON struct {
 	Branch string           `json:"branch"`
 	Block  object.Hash      `json:"block"`
 	Height uint64           `json:"height"`
-	Cells  []shape.OpenCell `json:"cells"` // with what they show now, and what is given up
+	Cells  []shape.OpenCell `json:"cells"` // with their chosen and discarded values
 	Done   []shape.Claim    `json:"done"`
 	Open   uint64           `json:"open"`
 	Moved  []MovedRowJSON   `json:"moved,omitempty"`
@@ -90,7 +90,7 @@ With --schema there is no KEY, and FIELD is a column or a rule of the table.`,
 	return c
 }
 
-// parseResolveArgs puts the arguments into a request, and returns those that set fields.
+// parseResolveArgs fills req from the arguments, and returns the FIELD=VALUE arguments.
 func parseResolveArgs(c *cobra.Command, args []string, req *repo.ResolveRequest) (set []string, err error) {
 	usage := func(text string) error { return cli.Usagef("usage: "+c.UseLine(), "%s: %s", c.CommandPath(), text) }
 	switch {
@@ -168,7 +168,7 @@ func (a Commands) printResolved(done repo.Decision) {
 		a.UI.Printf("%s\n", ui.Clean(text))
 	}
 	a.printClaims("Applied", done.Done)
-	a.printGivenUp("Discarded", done.Cells)
+	a.printLosingClaims("Discarded", done.Cells)
 	if done.Open > 0 {
 		a.PrintUnresolved(done.Open)
 	}

@@ -19,7 +19,7 @@ import (
 	"aergo/worktree"
 )
 
-// SyncedJSON is what one round of aergo sync did.
+// SyncedJSON is the result of one round of aergo sync.
 type SyncedJSON struct {
 	Taken     []worktree.StageResult `json:"taken,omitempty"`
 	Committed *cli.CommittedJSON     `json:"committed,omitempty"`
@@ -27,7 +27,7 @@ type SyncedJSON struct {
 	Pushed    *MergedJSON            `json:"pushed,omitempty"`
 	Written   []string               `json:"written,omitempty"` // working files
 	Open      uint64                 `json:"open"`              // changes that wait for a decision
-	// Untracked are new files and conflicted copies, which sync does not take in.
+	// Untracked lists new files and conflicted copies, which sync does not add.
 	Untracked []worktree.UntrackedFile `json:"untracked,omitempty"`
 }
 
@@ -37,10 +37,10 @@ type syncer struct {
 	args    []string
 	message string
 
-	done     SyncedJSON // in this round
+	done     SyncedJSON // the result of this round
 	busy     bool       // this round has done something
-	troubles []error    // of this round
-	reported []string   // the troubles of the last one
+	problems []error    // the non-fatal errors of this round
+	reported []string   // the problems of the previous round
 }
 
 // Sync returns the command aergo sync.
@@ -81,42 +81,42 @@ you stop it, and retries the steps that it skipped.`,
 	return c
 }
 
-// runOnce makes one round. It ends with the last of its troubles, and says the others before.
+// runOnce runs one round. It returns the round's last problem as its error, and prints the others.
 func (s *syncer) runOnce(ctx context.Context) error {
 	if err := s.runRound(ctx); err != nil {
 		return err
 	}
-	if len(s.troubles) == 0 && !s.busy && !s.UI.JSON {
+	if len(s.problems) == 0 && !s.busy && !s.UI.JSON {
 		s.UI.Printf("Already up to date\n")
 	}
 	if err := s.printRound(true, 0); err != nil {
 		return err
 	}
-	// That a colleague has a file open is the usual thing, and no failure.
-	failed := slices.DeleteFunc(slices.Clone(s.troubles), func(err error) bool { return errors.Is(err, worktree.ErrOpen) })
+	// A file that is open in another program is routine, and not a failure.
+	failed := slices.DeleteFunc(slices.Clone(s.problems), func(err error) bool { return errors.Is(err, worktree.ErrOpen) })
 	var last error
 	if len(failed) > 0 {
 		last = failed[len(failed)-1]
-		s.troubles = slices.DeleteFunc(s.troubles, func(err error) bool { return err.Error() == last.Error() })
+		s.problems = slices.DeleteFunc(s.problems, func(err error) bool { return err.Error() == last.Error() })
 	}
 	s.reportNewProblems(ctx)
 	return last
 }
 
-// saveTime is how long files have to stay as they are before a watch takes them for saved.
+// saveTime is how long working files must stay unchanged before --watch treats them as fully saved.
 const saveTime = time.Second
 
-// watch makes rounds until it is interrupted, or cannot print any more.
+// watch runs rounds until ctx is canceled or printing fails.
 func (s *syncer) watch(ctx context.Context, every time.Duration) error {
 	if _, err := s.Find(); err != nil {
 		return err
 	}
 	s.UI.Note("syncing every %s; Ctrl-C stops it", every)
 	for {
-		if s.isQuiet(ctx, min(every, saveTime)) {
+		if s.filesAreStable(ctx, min(every, saveTime)) {
 			open := s.done.Open
 			if err := s.runRound(ctx); err != nil {
-				s.troubles = append(s.troubles, err)
+				s.problems = append(s.problems, err)
 			}
 			if ctx.Err() != nil {
 				return nil
@@ -132,11 +132,12 @@ func (s *syncer) watch(ctx context.Context, every time.Duration) error {
 	}
 }
 
-// isQuiet reports whether nobody is saving a working file: half of one would look as if rows were deleted.
-func (s *syncer) isQuiet(ctx context.Context, d time.Duration) bool {
+// filesAreStable reports whether the touched working files stay unchanged for d. A half-saved file would look
+// as if rows had been deleted.
+func (s *syncer) filesAreStable(ctx context.Context, d time.Duration) bool {
 	before, err := tables.New(s.App).TouchedFiles()
 	if err != nil || len(before) == 0 {
-		return true // the round says what is wrong
+		return true // the round will report any error
 	}
 	if backoff.Sleep(ctx, d) != nil {
 		return false
@@ -145,9 +146,10 @@ func (s *syncer) isQuiet(ctx context.Context, d time.Duration) bool {
 	return err != nil || maps.Equal(before, after)
 }
 
-// runRound does all that can be done now. It fails if there is no branch to do it on; all else is a trouble.
+// runRound runs every step that is possible now. It fails only if the repository or its branch is
+// unavailable, and collects other errors in s.problems.
 func (s *syncer) runRound(ctx context.Context) error {
-	s.done, s.busy, s.troubles = SyncedJSON{Open: s.done.Open}, false, nil
+	s.done, s.busy, s.problems = SyncedJSON{Open: s.done.Open}, false, nil
 	folder, err := s.Find()
 	if err != nil {
 		return err
@@ -156,12 +158,12 @@ func (s *syncer) runRound(ctx context.Context) error {
 	return s.WithRepository(ctx, func(r repo.API) (err error) {
 		round := worktree.SyncRound{API: r, Repository: folder, Message: s.message, Describe: tables.DescribeUncommitted, Listener: s}
 		round.Remote, round.Branch = share.New(s.App).RemoteAndBranch(s.args)
-		if s.troubles, err = round.Run(ctx); err != nil {
+		if s.problems, err = round.Run(ctx); err != nil {
 			return err
 		}
 		s.done.Untracked, _ = tables.New(s.App).UntrackedFiles(ctx, r) // the round has reported the error
-		for i, trouble := range s.troubles {
-			s.troubles[i] = cli.WithCompleted(ctx, r, hintOrigin(round.Remote, tables.ExplainFile(trouble)))
+		for i, trouble := range s.problems {
+			s.problems[i] = cli.WithCompleted(ctx, r, hintOrigin(round.Remote, tables.ExplainFile(trouble)))
 		}
 
 		st, err := r.Status(ctx)
@@ -175,7 +177,7 @@ func (s *syncer) runRound(ctx context.Context) error {
 // Staged implements worktree.SyncListener.
 func (s *syncer) Staged(file *worktree.StageResult) error {
 	if file.Transactions == 0 {
-		for _, note := range file.Notes { // such as that the file gets rows back
+		for _, note := range file.Notes { // for example, that rows are restored to the file
 			s.UI.Note("%s: %s", ui.Clean(file.Path), note)
 		}
 		return nil
@@ -185,7 +187,7 @@ func (s *syncer) Staged(file *worktree.StageResult) error {
 	if s.UI.JSON {
 		return nil
 	}
-	return tables.New(s.App).PrintTaken(file)
+	return tables.New(s.App).PrintStaged(file)
 }
 
 // Committed implements worktree.SyncListener.
@@ -205,8 +207,8 @@ func (s *syncer) Pulled(pulled repo.PullResult) error {
 	if s.UI.JSON || s.UI.IsMuted() {
 		return nil
 	}
-	pulled.Open = 0 // the round ends with that
-	return s.printMerged(pulled.Merged, mergeReport{what: formatTarget(s.args), action: mergeWords()})
+	pulled.Open = 0 // printRound reports the count at the end
+	return s.printMerged(pulled.Merged, mergeReport{source: formatTarget(s.args), action: mergeWords()})
 }
 
 // Pushed implements worktree.SyncListener.
@@ -220,7 +222,7 @@ func (s *syncer) Pushed(pushed repo.PushResult) error {
 		return nil
 	}
 
-	reported := 0 // the pull has named its conflicts
+	reported := 0 // the pull has already listed its conflicts
 	if s.done.Pulled != nil {
 		reported = len(s.done.Pulled.Excluded)
 	}
@@ -237,22 +239,23 @@ func (s *syncer) Written(file *worktree.WriteResult) {
 	tables.New(s.App).NoteWritten(file)
 }
 
-// printRound ends a round that is worth a word. open is how many changes were known to be open before it.
-func (s *syncer) printRound(worth bool, open uint64) error {
+// printRound prints the end of a round, if it is notable. openBefore is the number of unresolved changes
+// before the round.
+func (s *syncer) printRound(notable bool, openBefore uint64) error {
 	switch {
-	case worth && s.UI.JSON:
+	case notable && s.UI.JSON:
 		return s.UI.PrintJSON(s.done)
-	case worth && s.done.Open > 0 && s.done.Open != open:
+	case notable && s.done.Open > 0 && s.done.Open != openBefore:
 		s.PrintUnresolved(s.done.Open)
 		s.WarnIfMuted(s.done.Open)
 	}
 	return nil
 }
 
-// reportNewProblems says the troubles that the last round did not have.
+// reportNewProblems prints the problems and untracked files that the previous round did not have.
 func (s *syncer) reportNewProblems(ctx context.Context) {
 	var now []string
-	for _, err := range s.troubles {
+	for _, err := range s.problems {
 		switch now = append(now, err.Error()); {
 		case slices.Contains(s.reported, err.Error()):
 		case errors.Is(err, worktree.ErrOpen):

@@ -19,21 +19,21 @@ import (
 	"aergo/repo/shape"
 )
 
-// FetchedJSON is what a fetch did.
+// FetchedJSON is the result of a fetch.
 type FetchedJSON struct {
-	Remote    string               `json:"remote"` // empty if it was named by its path
+	Remote    string               `json:"remote"` // empty if the remote was given by its path
 	Branches  []FetchedBranchJSON  `json:"branches"`
 	Tags      []shape.Name         `json:"tags"`
 	Conflicts []share.ConflictJSON `json:"conflicts"`
 	Transfer  cli.TransferJSON     `json:"transfer"`
-	// Repaired is there if stored objects were damaged here and came from the remote.
+	// Repaired lists locally damaged objects that were replaced with the remote's copies.
 	Repaired []string `json:"repaired,omitempty"`
 }
 
 // FetchedBranchJSON is a branch of a remote after a fetch.
 type FetchedBranchJSON struct {
 	Name   string       `json:"name"`
-	Before *object.Hash `json:"before"` // null if it was not known
+	Before *object.Hash `json:"before"` // null for a new branch
 	Block  object.Hash  `json:"block"`
 }
 
@@ -120,7 +120,7 @@ func (a Commands) fetch(ctx context.Context, fetch func(context.Context, repo.AP
 	})
 }
 
-// noteRepaired says what was damaged here, and is no more.
+// noteRepaired prints a note for each local damage that the fetch repaired.
 func (a Commands) noteRepaired(f repo.FetchResult) {
 	for _, line := range f.Repaired {
 		a.UI.Note("repaired %s", line)
@@ -167,7 +167,7 @@ defaults to the name of the current branch.`,
 }
 
 func (a Commands) pull(ctx context.Context, r repo.API, args []string, req repo.PullRequest) error {
-	a.CollectAt(cli.LavishGCPercent)
+	a.SetGCPercent(cli.LavishGCPercent)
 	p, err := r.Pull(ctx, req)
 	if err != nil && !errors.Is(err, repo.ErrConflict) {
 		return hintOrigin(req.Remote, err)
@@ -178,11 +178,12 @@ func (a Commands) pull(ctx context.Context, r repo.API, args []string, req repo.
 	shape.NameFields(ctx, r, p.Excluded)
 	a.noteRepaired(p.Fetched)
 	a.noteConflicts(p.Fetched.Conflicts)
-	return cmp.Or(a.printMerged(p.Merged, mergeReport{what: formatTarget(args), action: mergeWords(), refused: err != nil}),
+	return cmp.Or(a.printMerged(p.Merged, mergeReport{source: formatTarget(args), action: mergeWords(), refused: err != nil}),
 		withStrictMergeHint(p.Merged, "", err))
 }
 
-// hintOrigin says how a repository gets the remote that is meant when none is named.
+// hintOrigin adds a hint on how to add the remote origin, if err says that this default remote does not
+// exist.
 func hintOrigin(remote string, err error) error {
 	if (remote == "" || remote == "origin") && errors.Is(err, repo.ErrNoRepository) {
 		return cli.WithDefaultHint("aergo remote lists the remotes; to add one, run aergo remote add origin REPOSITORY", err)
@@ -190,19 +191,20 @@ func hintOrigin(remote string, err error) error {
 	return err
 }
 
-// formatTarget is a repository and branch as typed.
+// formatTarget returns the repository and branch as the user typed them, or "origin" if there are no
+// arguments.
 func formatTarget(args []string) string { return ui.Clean(cmp.Or(strings.Join(args, " "), "origin")) }
 
 // PushedJSON is the report of a push.
 type PushedJSON struct {
 	MergedJSON
-	Remote     string               `json:"remote"` // empty if it was named by its path
+	Remote     string               `json:"remote"` // empty if the remote was given by its path
 	Created    bool                 `json:"created"`
 	LocalMoved bool                 `json:"local_moved"`
 	Tags       []shape.Name         `json:"tags"`
 	Conflicts  []share.ConflictJSON `json:"conflicts"`
 	Transfer   cli.TransferJSON     `json:"transfer"`
-	Left       string               `json:"left,omitempty"` // where it waits there for the owner to merge it
+	Left       string               `json:"left,omitempty"` // the remote ref where the push waits for the owner to merge it
 }
 
 // Push returns the command aergo push.
@@ -257,13 +259,13 @@ func (a Commands) push(ctx context.Context, r repo.API, args []string, dryRun bo
 	if dryRun {
 		push = r.PreviewPush
 	}
-	done := a.UI.Waiting("waiting for " + formatTarget(args)) // which merges it; where delegates run it, they have to agree
+	done := a.UI.Waiting("waiting for " + formatTarget(args)) // merging, or the delegates' vote, takes time
 	p, err := push(ctx, req)
 	done()
 	if errors.Is(err, context.Canceled) && !dryRun {
 		return cli.WithHint("the remote may have merged your commits; check with aergo fetch, or push again, which is safe", err)
 	}
-	if errors.Is(err, repo.ErrNotPermitted) && cli.LacksKey(err) { // the owner's, which only the owner has
+	if errors.Is(err, repo.ErrNotPermitted) && cli.LacksKey(err) { // the missing key is the owner's
 		return cli.WithHint("send the output of aergo directory key to the owner, who then runs aergo directory add NAME --key KEY --grant write", err)
 	}
 	if errors.Is(err, branch.ErrForeign) {
@@ -289,8 +291,8 @@ func (a Commands) push(ctx context.Context, r repo.API, args []string, dryRun bo
 	return cmp.Or(a.printPushed(p, formatTarget(args), err != nil), err)
 }
 
-// pushWaitingError returns the error of a push that has arrived in a folder and not on its branch; nil for
-// any other.
+// pushWaitingError returns an error if a push has arrived in a shared folder but was not merged into its
+// branch, and nil otherwise.
 func pushWaitingError(p repo.PushResult, where string) error {
 	if p.Left == "" {
 		return nil
@@ -302,14 +304,14 @@ func pushWaitingError(p repo.PushResult, where string) error {
 }
 
 func (a Commands) printPushed(p repo.PushResult, where string, refused bool) error {
-	about := mergeReport{what: where, action: pushWords(), refused: refused, followed: !refused && (p.LocalMoved || p.Block == p.Source)}
+	about := mergeReport{source: where, action: pushWords(), refused: refused, followed: !refused && (p.LocalMoved || p.Block == p.Source)}
 	created, pushed := "Created", "Pushed"
 	if p.DryRun {
 		created, pushed = "Would create", "Would push"
 	}
 	switch {
 	case p.Created && !refused:
-		if p.Remote != "" { // of which nothing else may have been typed
+		if p.Remote != "" { // the user may have omitted the branch
 			where = string(p.Remote + ":" + p.Branch)
 		}
 		if p.LocalMoved {

@@ -19,7 +19,8 @@ import (
 	"aergo/table/keytext"
 )
 
-// conflictWalk asks the user about each open cell in turn, and commits each decision at once.
+// conflictWalk asks the user about each cell with an unresolved conflict in turn, and commits each decision
+// immediately.
 type conflictWalk struct {
 	Commands
 	ctx     context.Context
@@ -33,7 +34,7 @@ type conflictWalk struct {
 	reports []func()        // print the decisions, once the menu has left the screen
 }
 
-// walkConflicts is aergo resolve without arguments.
+// walkConflicts implements aergo resolve without arguments.
 func (a Commands) walkConflicts(ctx context.Context, message string) error {
 	if _, _, ok := a.UI.Terminal(); !ok || a.UI.JSON || a.Env.Getenv("TERM") == "dumb" {
 		return cli.Usagef("aergo conflicts lists the conflicts; aergo resolve TABLE KEY --ours or --theirs resolves a row",
@@ -98,9 +99,10 @@ func (w *conflictWalk) nextQuestion() (*prompt.Question, error) {
 	return &prompt.Question{Progress: progress, Title: title, Options: options}, nil
 }
 
-// unlessChanged guards an answer about c. A question may stay on the screen for hours, while a pull or a sync
-// changes the cell: "theirs" would then take a value that the user has never seen. Such an answer is not
-// carried out, and the cell is asked about again if it is still open.
+// unlessChanged wraps choose, which carries out the user's answer about the cell c, so that the answer is
+// ignored if c has changed. A question may stay on the screen for hours while a pull or a sync changes the
+// cell, and "theirs" would then take a value that the user has never seen. The user is asked again if the
+// cell is still in conflict.
 func (w *conflictWalk) unlessChanged(c repo.OpenCell, choose func(text string) error) func(string) error {
 	return func(text string) error {
 		id, isSame := cellID(c), false
@@ -128,13 +130,13 @@ func (w *conflictWalk) unlessChanged(c repo.OpenCell, choose func(text string) e
 	}
 }
 
-// aheadMax bounds the cells that the walk reads at once.
+// aheadMax is the maximum number of cells that the walk reads in one batch.
 const aheadMax = 100
 
 // errEnough ends a listing early.
 var errEnough = errors.New("enough cells")
 
-// readAhead reads the next cells that have not been asked about, unless some are left.
+// readAhead refills w.ahead, if it is empty, with cells that have not been asked about.
 func (w *conflictWalk) readAhead() error {
 	if len(w.ahead) > 0 {
 		return nil
@@ -154,7 +156,8 @@ func (w *conflictWalk) readAhead() error {
 	return err
 }
 
-// cellID returns a string that identifies a cell, or a transaction that waits without one.
+// cellID returns a string that identifies a cell in conflict. For an unapplied transaction that has no
+// conflicting cell, the string identifies the transaction.
 func cellID(c repo.OpenCell) string {
 	if c.Table == "" && c.Others[0].By != nil {
 		return shape.TxID(c.Others[0].By.Transaction)
@@ -201,7 +204,7 @@ func (w *conflictWalk) options(c repo.OpenCell) []prompt.Option {
 			Choose: func(string) error { return w.decide(both) },
 		})
 	}
-	// A name with "=" or a final ":" cannot be told from its value in FIELD=VALUE.
+	// In FIELD=VALUE, a name that contains "=" or ends in ":" would be ambiguous.
 	if c.Field != "" && !cell.Schema && !strings.Contains(c.Field, "=") && !strings.HasSuffix(c.Field, ":") {
 		options = append(options, prompt.Option{
 			Key: "e", Label: "edit", Text: "type another value", TakesText: true,
@@ -217,16 +220,16 @@ func (w *conflictWalk) claimOption(key, label string, c repo.OpenCell, x repo.Cl
 	if x.Waits {
 		note += "  (waiting; applies as a whole)"
 	}
-	if len(key) > 1 { // there is no such key
+	if len(key) > 1 { // options from 10 on have no shortcut key
 		key = ""
 	}
 	return prompt.Option{Key: key, Label: label, Text: walkText(c, x), Note: note, Choose: func(string) error { return w.decide(req) }}
 }
 
-// walkTextMax bounds the columns of a value that the walk shows.
+// walkTextMax is the maximum width of a value that the walk shows.
 const walkTextMax = 400
 
-// walkText is claimText for a screen of its own, which has room for more of a long value.
+// walkText is like claimText, for the interactive menu, which has room for more of a long value.
 func walkText(c repo.OpenCell, x repo.Claim) string {
 	if text, ok := contrastText(c, x, walkTextMax); ok {
 		return text
@@ -245,13 +248,14 @@ func (w *conflictWalk) decide(req repo.ResolveRequest) error {
 	done, err := w.repo.Decide(w.ctx, req)
 	if err == nil {
 		w.ahead = nil
-		done.Open = 0 // printRest says it once
+		done.Open = 0 // printRest prints the count once, at the end
 		w.reports = append(w.reports, func() { w.printResolved(done) })
 	}
 	return err
 }
 
-// transactionOptions returns the ways to decide a transaction that waits though no cell is in its way.
+// transactionOptions returns the menu options, drop and replay, for an unapplied transaction that has no
+// conflicting cell.
 func (w *conflictWalk) transactionOptions(x repo.Claim) []prompt.Option {
 	order := func(action actionWords, do func(ctx context.Context, name, message string) (repo.MergeResult, error)) func(string) error {
 		return func(string) error {
@@ -261,7 +265,7 @@ func (w *conflictWalk) transactionOptions(x repo.Claim) []prompt.Option {
 			m, err := do(w.ctx, shape.TxID(x.By.Transaction), w.message)
 			if err == nil {
 				w.ahead = nil
-				about := mergeReport{what: x.By.Transaction.String(), action: action}
+				about := mergeReport{source: x.By.Transaction.String(), action: action}
 				w.reports = append(w.reports, func() {
 					w.UI.Printf("%s\n", mergedLine(m, about))
 					w.printDecided(m, about)

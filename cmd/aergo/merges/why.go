@@ -28,8 +28,8 @@ values.`,
 	}
 }
 
-// why prints the history of a transaction; with sides, where it is excluded, what it does and what each side
-// has in every cell.
+// why prints a transaction and its outcome on each branch. If sides is set, it prints every side's value of
+// each conflicting cell.
 func (a Commands) why(ctx context.Context, what string, sides bool) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
 		s, err := r.Why(ctx, what)
@@ -46,7 +46,8 @@ func (a Commands) why(ctx context.Context, what string, sides bool) error {
 	})
 }
 
-// hintTransaction says how transactions are named, unless a partial clone lacks the one that is meant.
+// hintTransaction adds a hint about transaction IDs to err, unless err says that a partial clone lacks the
+// transaction.
 func hintTransaction(hint string, err error) error {
 	if errors.Is(err, repo.ErrLeftOut) || errors.Is(err, repo.ErrBeyond) {
 		return err
@@ -89,8 +90,8 @@ func (a Commands) printFates(s repo.Story, sides bool) {
 	}
 }
 
-// fateText says what became of a transaction on a branch, in which block, by whose order, and for what
-// reason.
+// fateText describes the outcome of a transaction on a branch: the block that decided it, the reason, the
+// signed instruction ([repo.Order]) that brought it to the branch, and any later resolution.
 func fateText(f repo.Fate) string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "\nOn %s it is %s, by commit %s (#%s)", f.Branch, f.Verdict, f.Block.Short(), cli.Number(f.Height))
@@ -119,7 +120,8 @@ func fateText(f repo.Fate) string {
 	return text.String()
 }
 
-// describeConflict says by which rule a transaction was excluded, and who wrote what it met.
+// describeConflict describes the rule that excluded a transaction, and the conflicting values with their
+// writers.
 func describeConflict(c repo.Conflict) string {
 	var text strings.Builder
 	if len(c.Cells) == 0 {

@@ -75,7 +75,7 @@ the others still verify.`,
 	return c
 }
 
-// VerifierKeyJSON is the key by which witnesses know a node.
+// VerifierKeyJSON is the public key with which witnesses verify a node's checkpoints.
 type VerifierKeyJSON struct {
 	Key string `json:"key"`
 }
@@ -230,7 +230,7 @@ func (a Commands) verifyCheckpoint(file, against string, known lightclient.Known
 		trust = claim.Claim
 		known.Trust = trust
 	}
-	// A key here is a node's, which signs for itself and not for a network that it may have founded.
+	// Here --key is a node's key. The node signs only for itself, not for a network that it may have founded.
 	if !known.Trust.Owner.IsZero() {
 		known.Nodes = []key.Public{known.Trust.Owner}
 		known.Trust.Owner = key.Public{}

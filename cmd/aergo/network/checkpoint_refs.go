@@ -12,7 +12,7 @@ import (
 	"aergo/repo/shape"
 )
 
-// CheckedRefsJSON is an owner's checkpoint that was verified.
+// CheckedRefsJSON describes a verified checkpoint of branches and tags, signed by the repository's owner.
 type CheckedRefsJSON struct {
 	Trust   TrustJSON       `json:"trust"`
 	Lineage object.Hash     `json:"lineage"`
@@ -70,7 +70,7 @@ func (a Commands) verifyRefsCheckpoint(file string, data []byte, trust lightclie
 		return err
 	}
 
-	trust.Delegates = object.Hash{} // the result does not rely on them
+	trust.Delegates = object.Hash{} // the check did not use the delegates
 	out := CheckedRefsJSON{
 		Trust: trustShape(trust, given), Lineage: c.Lineage, Size: c.Size, Root: c.Tree,
 		Time: time.UnixMilli(int64(min(c.TimeMillis, 1<<47))).UTC(), Refs: []ProvenRefJSON{},

@@ -26,10 +26,10 @@ import (
 	"aergo/server/hostbackup"
 )
 
-// daemonFile, in the home, is the daemon's configuration unless another one is named.
+// daemonFile is the name of the daemon's default configuration file in AERGO_HOME.
 const daemonFile = "daemon.toml"
 
-// DaemonJSON is what a daemon says when it is ready.
+// DaemonJSON is the announcement that a daemon prints when it is ready.
 type DaemonJSON struct {
 	Peer         string   `json:"peer"`
 	Addresses    []string `json:"addresses"`
@@ -41,7 +41,7 @@ type DaemonJSON struct {
 	Ethereum     string   `json:"ethereum,omitempty"` // URL for Ethereum's tools, without repository and branch
 }
 
-// PeerJSON is the name of a daemon's key.
+// PeerJSON holds a daemon's peer ID.
 type PeerJSON struct {
 	Peer string `json:"peer"`
 }
@@ -97,7 +97,7 @@ AERGO_HOME. The root defaults to the current folder.`,
 		},
 	}
 	for _, s := range daemon.List() {
-		f := c.Flags().VarPF(&typedValue{setting: s, all: typed}, s.Option(), "", s.Help)
+		f := c.Flags().VarPF(&settingFlag{setting: s, all: typed}, s.Option(), "", s.Help)
 		if s.IsSwitch() {
 			f.NoOptDefVal = "true"
 		}
@@ -110,30 +110,31 @@ AERGO_HOME. The root defaults to the current folder.`,
 	return c
 }
 
-// typedValue gathers what was typed for a setting of the daemon. It is a pflag.Value.
-type typedValue struct {
+// settingFlag is a pflag.Value that collects the command-line values of one daemon setting.
+type settingFlag struct {
 	setting setting.Setting
-	all     map[string][]string // by option
+	all     map[string][]string // the values of all settings, by option name
 }
 
 // Set implements pflag.Value.
-func (v *typedValue) Set(s string) error {
+func (v *settingFlag) Set(s string) error {
 	v.all[v.setting.Option()] = append(v.all[v.setting.Option()], s)
 	return nil
 }
 
 // String implements pflag.Value: defaults are shown by --show-config.
-func (v *typedValue) String() string { return "" }
+func (v *settingFlag) String() string { return "" }
 
 // Type implements pflag.Value.
-func (v *typedValue) Type() string {
+func (v *settingFlag) Type() string {
 	if v.setting.IsSwitch() {
 		return "bool"
 	}
 	return "string"
 }
 
-// daemonSettings returns the settings that hold.
+// daemonSettings returns the effective settings, merged from the file, the environment and the options, and a
+// list of all settings with their sources.
 func (a Commands) daemonSettings(config string, typed map[string][]string) (daemon.Settings, []setting.Setting, error) {
 	var none daemon.Settings
 	path, stated, err := a.settingsFile(config)
@@ -156,7 +157,8 @@ func (a Commands) daemonSettings(config string, typed map[string][]string) (daem
 	return settings, all, nil
 }
 
-// settingsFile returns the absolute path of the daemon's settings, and whether somebody has named it.
+// settingsFile returns the absolute path of the daemon's settings file, and whether --config or
+// AERGO_DAEMON_CONFIG named it.
 func (a Commands) settingsFile(config string) (path string, stated bool, err error) {
 	if config = cmp.Or(config, a.Env.Getenv("AERGO_DAEMON_CONFIG")); config != "" {
 		path, err = a.Path(config)
@@ -166,7 +168,7 @@ func (a Commands) settingsFile(config string) (path string, stated bool, err err
 	return filepath.Join(home, daemonFile), false, err
 }
 
-// findHost is an hostcmd.Finder.
+// findHost implements hostcmd.Finder.
 func (a Commands) findHost(config, root string) (hostcmd.HostLocation, error) {
 	options := map[string][]string{}
 	if root != "" {
@@ -178,7 +180,7 @@ func (a Commands) findHost(config, root string) (hostcmd.HostLocation, error) {
 	}
 
 	out := hostcmd.HostLocation{Root: settings.Root, Settings: namedFiles(settings)}
-	if file, stated, _ := a.settingsFile(config); stated { // else it is among the files of the home
+	if file, stated, _ := a.settingsFile(config); stated { // the default file is backed up with AERGO_HOME
 		out.Settings = slices.Insert(out.Settings, 0, file)
 	}
 	return out, nil
@@ -209,7 +211,7 @@ func (a Commands) recordForBackups(ctx context.Context, settings daemon.Settings
 	return hostbackup.RecordDaemon(ctx, hostbackup.Host{Root: settings.Root, Home: user.Home, Identity: user.Identity, Settings: files})
 }
 
-// daemonPeer returns the name of the key that the daemon of a root has, and makes the key if there is none.
+// daemonPeer returns the peer ID of the daemon that serves root, and creates its key if there is none.
 func (a Commands) daemonPeer(root string) (peer.ID, error) {
 	user, err := a.SilentUser()
 	if err != nil {
@@ -218,7 +220,7 @@ func (a Commands) daemonPeer(root string) (peer.ID, error) {
 	return daemon.IdentityOf(root, user.Keys())
 }
 
-// showPeer prints the name of the key that the daemon of a root has.
+// showPeer prints the peer ID of the daemon that serves root.
 func (a Commands) showPeer(root string) error {
 	id, err := a.daemonPeer(root)
 	if err != nil {
@@ -237,7 +239,7 @@ func (a Commands) showSettings(all []setting.Setting) error {
 	return nil
 }
 
-// serve runs a daemon until ctx ends, which is no failure.
+// serve runs a daemon until ctx is canceled. Cancellation is not an error.
 func (a Commands) serve(ctx context.Context, settings daemon.Settings, config string) error {
 	if err := hostbackup.CheckRestored(settings.Root); err != nil {
 		return err
@@ -270,7 +272,8 @@ func (a Commands) serve(ctx context.Context, settings daemon.Settings, config st
 	return errors.Join(err, d.Stop(context.WithoutCancel(ctx)))
 }
 
-// unlockKeys asks for the passphrase now, if the user's keys have one. Later nobody may be watching.
+// unlockKeys asks for the passphrase at startup if the user's keys have one, since the daemon may be
+// unattended later.
 func (a Commands) unlockKeys() error {
 	user, err := a.SilentUser()
 	if keys := user.Keys(); err == nil && keys.IsProtected() {
@@ -323,7 +326,7 @@ func (a Commands) servedOptions(settings daemon.Settings) func(folder string) (r
 	}
 }
 
-// announce says where a daemon is.
+// announce prints the addresses of a daemon, and writes its ready file if one is configured.
 func (a Commands) announce(d *daemon.Daemon, settings daemon.Settings) error {
 	names, err := d.Repositories().Names()
 	if err != nil {
@@ -367,8 +370,7 @@ func (a Commands) announce(d *daemon.Daemon, settings daemon.Settings) error {
 	return a.UI.Flush()
 }
 
-// writeReady writes the file that tells a waiting script that a daemon is ready. It
-// appears as a whole.
+// writeReady atomically writes the file by which a waiting script learns that a daemon is ready.
 func writeReady(path string, out DaemonJSON) error {
 	text, err := json.Marshal(out)
 	if err != nil {

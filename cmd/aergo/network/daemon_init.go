@@ -20,10 +20,10 @@ import (
 	"aergo/server/hostcrypt"
 )
 
-// maxKeyFileBytes bounds a key file that is copied.
+// maxKeyFileBytes is the size limit for a key file that is copied.
 const maxKeyFileBytes = 64 << 10
 
-// DaemonKeysJSON is the keys with which a daemon runs.
+// DaemonKeysJSON describes the keys with which a daemon runs.
 type DaemonKeysJSON struct {
 	Peer     string     `json:"peer"`
 	Identity string     `json:"identity"`
@@ -71,7 +71,7 @@ func (a Commands) initDaemon(ctx context.Context, root, signingFile, peerFile st
 		return err
 	}
 
-	// Reading a key is what checks it, so a copy is taken back if anything fails.
+	// A key is validated only when it is loaded, so remove the copies if anything fails.
 	var copies []string
 	defer func() {
 		for _, path := range copies {
@@ -107,11 +107,11 @@ func (a Commands) initDaemon(ctx context.Context, root, signingFile, peerFile st
 // keyCopy is a key file to install.
 type keyCopy struct {
 	from, to string
-	cipher   *crypt.Cipher // of the copy; may be nil
+	cipher   *crypt.Cipher // encrypts the copy; may be nil
 }
 
-// installKey copies a key file to a path that only its owner may read, unless from is empty or the same key
-// is there.
+// installKey copies a key file to a path that only its owner may read, and reports whether it did. It does
+// nothing if file.from is empty or the same key is already installed, and fails if another key is.
 func (a Commands) installKey(file keyCopy) (copied bool, err error) {
 	from, to := file.from, file.to
 	if from == "" {
@@ -122,11 +122,11 @@ func (a Commands) installKey(file keyCopy) (copied bool, err error) {
 		return false, err
 	}
 
-	there, err := os.ReadFile(to)
+	existing, err := os.ReadFile(to)
 	if err == nil {
-		there, err = file.cipher.Decrypt(there)
+		existing, err = file.cipher.Decrypt(existing)
 	}
-	if err == nil && !bytes.Equal(there, text) {
+	if err == nil && !bytes.Equal(existing, text) {
 		return false, cli.WithHint("omit the option to keep that key, or move the file away first",
 			fmt.Errorf("%s: %w, and differs from %s", to, key.ErrExists, from))
 	}

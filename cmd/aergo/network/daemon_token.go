@@ -12,7 +12,7 @@ import (
 	"aergo/server/daemon"
 )
 
-// TokenJSON is a token that was made, or how many were revoked.
+// TokenJSON is the result of aergo daemon token: a new token, or the number of revoked tokens.
 type TokenJSON struct {
 	Name    string `json:"name"`
 	Token   string `json:"token,omitempty"`
@@ -62,7 +62,7 @@ func (a Commands) DaemonRoot(config, root string) (string, error) {
 	return location.Root, err
 }
 
-// recordIdentityChange notes among the changes of a host's people what has happened to an identity.
+// recordIdentityChange adds an entry about an identity to the log of changes to a host's people.
 func (a Commands) recordIdentityChange(ctx context.Context, root, name, words string) error {
 	users, by, err := peoplecmd.Open(a.App, root)
 	if err != nil {

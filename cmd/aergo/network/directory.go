@@ -19,7 +19,7 @@ import (
 	"aergo/repo/shape"
 )
 
-// DirectoryChangedJSON is what a change of the Directory made.
+// DirectoryChangedJSON describes the block that a change of the Directory has made.
 type DirectoryChangedJSON struct {
 	Block  object.Hash `json:"block"`
 	Height uint64      `json:"height"`
@@ -290,7 +290,8 @@ func keyWord(i directory.Identity) string {
 	return hex.EncodeToString(i.Key[:4])
 }
 
-// describeIdentity are the words about an identity.
+// describeIdentity returns the attributes of an identity for display: its kind, roles, addresses and
+// validity.
 func describeIdentity(i directory.Identity, owner object.Identity) []string {
 	var out []string
 	if i.Key == owner.Key {
@@ -322,7 +323,7 @@ func (a Commands) exportDirectory(ctx context.Context) error {
 	})
 }
 
-// changeDirectory makes a change and says what happened.
+// changeDirectory applies req to the selected Directory, and prints done with the resulting commit.
 func (a Commands) changeDirectory(ctx context.Context, req repo.DirectoryChange, done string) error {
 	return a.withDirectory(ctx, func(r directoryAPI) error { return a.changeDirectoryOf(ctx, r, req, done) })
 }
@@ -368,8 +369,8 @@ func (a Commands) rotate(ctx context.Context, name, publicKey, to string, grace 
 	})
 }
 
-// printKey prints the public key of an identity, which is made if it is the usual one and is
-// not there yet.
+// printKey prints the public key of the named identity, or of the signing identity if name is empty. It
+// creates the key if there is none.
 func (a Commands) printKey(ctx context.Context, name string) error {
 	name, private, err := a.ownIdentity(ctx, name)
 	if err != nil {
@@ -379,7 +380,7 @@ func (a Commands) printKey(ctx context.Context, name string) error {
 	return a.UI.Result(shape.Person{Name: name, Key: hex.EncodeToString(k[:])}, "%x\n", k[:])
 }
 
-// ownKey returns the public key of an identity, as ownIdentity does.
+// ownKey returns the public key of the identity that ownIdentity finds or creates.
 func (a Commands) ownKey(ctx context.Context, name string) (directory.Key, error) {
 	_, private, err := a.ownIdentity(ctx, name)
 	if err != nil {
@@ -388,7 +389,7 @@ func (a Commands) ownKey(ctx context.Context, name string) (directory.Key, error
 	return private.Public(), nil
 }
 
-// publicKey reads a key as it was typed; nothing is the zero key.
+// publicKey parses a public key that the user typed. The empty string gives the zero key.
 func (a Commands) publicKey(typed string) (directory.Key, error) {
 	if typed == "" {
 		return directory.Key{}, nil
@@ -408,7 +409,8 @@ func parseGrant(who, may, pattern string) (directory.Grant, error) {
 	return directory.Grant{Subject: who, Pattern: pattern, May: p}, nil
 }
 
-// parseDateOrTime reads a date, which stands for its beginning, or a time.
+// parseDateOrTime parses a date or a time, and returns Unix milliseconds. A date means its beginning, and ""
+// gives 0.
 func parseDateOrTime(typed string) (uint64, error) {
 	if typed == "" {
 		return 0, nil

@@ -37,7 +37,8 @@ replaces a lost repository.`,
 	}
 }
 
-// formerNames are the identities in changes, or who else is granted something.
+// formerNames lists the names of the identities that the given Directory changes add. If the changes add no
+// identity, it lists the subjects to which they grant permissions.
 func formerNames(changes []directory.Change) string {
 	var names []string
 	for _, ch := range changes {
@@ -53,7 +54,8 @@ func formerNames(changes []directory.Change) string {
 	return strings.Join(names, ", ")
 }
 
-// printFormer names those who may do nothing here, and could in the repository that was cloned.
+// printFormer names the identities that had access in the clone's origin but have none here, and says how to
+// adopt them.
 func (a Commands) printFormer(changes []directory.Change) {
 	if len(changes) == 0 {
 		return

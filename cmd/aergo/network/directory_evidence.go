@@ -12,7 +12,7 @@ import (
 	"aergo/repo/object"
 )
 
-// ContradictionJSON is what convicts a delegate.
+// ContradictionJSON is the evidence against a delegate: two conflicting headers that it signed.
 type ContradictionJSON struct {
 	Name    string             `json:"name"`
 	Key     string             `json:"key"`
@@ -24,7 +24,7 @@ type SealedHeaderJSON struct {
 	ID     object.Hash `json:"id"`
 	Height uint64      `json:"height"`
 	Slot   uint64      `json:"slot"`
-	Header string      `json:"header"` // in hex, as it is hashed
+	Header string      `json:"header"` // the bytes that are hashed, in hex
 	Seal   string      `json:"seal"`
 }
 

@@ -45,7 +45,8 @@ aergo directory shows the limits, and aergo show shows the steps of a block.`,
 	return c
 }
 
-// formatLimit names a new limit of something.
+// formatLimit describes a new limit on execution steps. The last argument names the thing that is limited,
+// such as "a call". Zero steps means the default limit.
 func formatLimit(steps uint64, of string) string {
 	if steps == 0 {
 		return "the default limit for " + of

@@ -21,14 +21,14 @@ type directoryAPI interface {
 	ChangeDirectory(ctx context.Context, req repo.DirectoryChange) (repo.DirectoryChangeResult, error)
 }
 
-// addOfFlag gives commands the option to be about the Directory of another repository.
+// addOfFlag adds the option --of, which selects the Directory of another repository, to the given commands.
 func (a Commands) addOfFlag(all ...*cobra.Command) {
 	for _, c := range all {
 		c.Flags().StringVar(&a.DirectoryOf, "of", "", "act on the Directory of `REMOTE`, a remote's name or an address")
 	}
 }
 
-// withDirectory runs fn on the Directory that the command is about.
+// withDirectory runs fn on the Directory of the current repository, or of the repository that --of names.
 func (a Commands) withDirectory(ctx context.Context, fn func(d directoryAPI) error) error {
 	if a.DirectoryOf == "" {
 		return a.WithRepository(ctx, func(r repo.API) error { return withCloneHint(ctx, r, fn(r)) })
@@ -50,8 +50,8 @@ func (a Commands) withDirectory(ctx context.Context, fn func(d directoryAPI) err
 	})
 }
 
-// subjectOf returns the Directory's name for the subject of a grant. @NAME is a role, unless an identity is
-// called so.
+// subjectOf returns the Directory's name for the subject of a grant. @NAME is a role, unless an identity has
+// exactly that name.
 func subjectOf(ctx context.Context, r directoryAPI, typed string) (string, error) {
 	team, isTeam := strings.CutPrefix(typed, "@")
 	if !isTeam {
@@ -65,7 +65,8 @@ func subjectOf(ctx context.Context, r directoryAPI, typed string) (string, error
 	return directory.RolePrefix + team, err
 }
 
-// withCloneHint adds a hint if a network was asked for in a clone: the network is at the remote.
+// withCloneHint adds a hint to ErrNoNetwork if the repository has a remote, since a network may run that
+// remote.
 func withCloneHint(ctx context.Context, r repo.API, err error) error {
 	if !errors.Is(err, directory.ErrNoNetwork) {
 		return err
@@ -77,8 +78,8 @@ func withCloneHint(ctx context.Context, r repo.API, err error) error {
 	return err
 }
 
-// remoteAddress returns where a repository is that is given as a remote of the one here, as a network that
-// is known by name, by its address or by its path.
+// remoteAddress resolves typed to the location of a repository. typed may be the name of a remote, the name
+// of a known network, an address or a path.
 func (a Commands) remoteAddress(ctx context.Context, typed string) (string, error) {
 	if _, err := a.Find(); err == nil {
 		found := ""

@@ -123,10 +123,10 @@ daemons for it. To reuse the name for another repository, first release it with
 	return c
 }
 
-// setName gives a repository a name in the Directory, or takes one without addresses back.
+// setName registers a repository's name in the Directory, or releases the name if n has no addresses.
 func (a Commands) setName(ctx context.Context, n directory.Name) error {
 	return a.withDirectory(ctx, func(r directoryAPI) error {
-		if _, err := networkIn(ctx, r); err != nil {
+		if _, err := readNetworkDirectory(ctx, r); err != nil {
 			return err
 		}
 		done := "Your " + n.Name + " is no longer registered"
@@ -151,7 +151,7 @@ func parseAmount(typed string) (uint64, error) {
 // vote changes the vote of the user.
 func (a Commands) vote(ctx context.Context, change func(v *directory.Vote, tokens uint64) error) error {
 	return a.withDirectory(ctx, func(r directoryAPI) error {
-		d, err := networkIn(ctx, r)
+		d, err := readNetworkDirectory(ctx, r)
 		if err != nil {
 			return err
 		}
@@ -193,7 +193,8 @@ func (a Commands) vote(ctx context.Context, change func(v *directory.Vote, token
 	})
 }
 
-// printNetwork shows who is elected by whom, and the repositories that have names.
+// printNetwork prints a network's candidates, stakes and registered repository names. It prints nothing
+// without a network.
 func (a Commands) printNetwork(d repo.DirectoryInfo) {
 	n := shape.OfNetwork(d)
 	if n == nil {

@@ -36,8 +36,8 @@ To try it on this machine, run aergo demo network or aergo network local DIR.`,
 	return c
 }
 
-// ownIdentity returns the name and the key of an identity in the user's keyring; without a name it
-// is the one that signs. The key is made if there is none.
+// ownIdentity returns the name and private key of an identity in the user's keyring. An empty name means the
+// signing identity. The key is created if there is none.
 func (a Commands) ownIdentity(ctx context.Context, name string) (string, key.Private, error) {
 	user, done, err := a.User()
 	if err != nil {
@@ -49,16 +49,18 @@ func (a Commands) ownIdentity(ctx context.Context, name string) (string, key.Pri
 	return user.Identity, private, err
 }
 
-// describeTrust say how the proofs of a network are checked, by the hash of its founding delegates.
+// describeTrust returns the lines that say how to check a network's proofs with the hash of its founding
+// delegates.
 func describeTrust(founders object.Hash) string {
 	return fmt.Sprintf("Proofs are checked with this hash, which never changes:\n  aergo verify-proof FILE --delegates %s\n", founders)
 }
 
-// pollEvery is how often a command looks whether what it waits for has come.
+// pollEvery is the interval at which await checks its condition.
 const pollEvery = 25 * time.Millisecond
 
-// await calls fn until it says that something has come, no longer than --wait says.
-func (a Commands) await(ctx context.Context, what string, fn func() (bool, error)) error {
+// await polls fn until it returns true or an error, for at most the duration of --wait. condition describes
+// the wait in the timeout error.
+func (a Commands) await(ctx context.Context, condition string, fn func() (bool, error)) error {
 	if a.Wait >= 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, a.Wait)
@@ -72,7 +74,7 @@ func (a Commands) await(ctx context.Context, what string, fn func() (bool, error
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("waiting until %s: %w", what, ctx.Err())
+			return fmt.Errorf("waiting until %s: %w", condition, ctx.Err())
 		case <-tick.C:
 		}
 	}

@@ -19,7 +19,7 @@ import (
 	"aergo/repo/shape"
 )
 
-// voteWithin is how long the delegates have for a change unless its author says otherwise.
+// voteWithin is the default time that the delegates have to approve a change.
 const voteWithin = 7 * 24 * time.Hour
 
 // ChangeVotedJSON is a change of a network's settings after a proposal or a vote.
@@ -75,8 +75,8 @@ that it calls and the tables that it reads. To remove the governor, give
 	return c
 }
 
-// networkIn returns the Directory of a repository that a network runs.
-func networkIn(ctx context.Context, r directoryAPI) (repo.DirectoryInfo, error) {
+// readNetworkDirectory reads the Directory, and fails with ErrNoNetwork unless a network runs the repository.
+func readNetworkDirectory(ctx context.Context, r directoryAPI) (repo.DirectoryInfo, error) {
 	d, err := r.Directory(ctx)
 	if err == nil && d.Network == nil {
 		err = directory.ErrNoNetwork
@@ -84,9 +84,9 @@ func networkIn(ctx context.Context, r directoryAPI) (repo.DirectoryInfo, error) 
 	return d, err
 }
 
-// propose proposes those of some settings that are not in force already.
+// propose proposes the amendment p, without the settings that are already in force.
 func (a Commands) propose(ctx context.Context, r directoryAPI, p directory.Amendment, message string) error {
-	d, err := networkIn(ctx, r)
+	d, err := readNetworkDirectory(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -139,7 +139,7 @@ func (a Commands) voteOn(ctx context.Context, typed string, yes bool) error {
 	}
 
 	return a.withDirectory(ctx, func(r directoryAPI) error {
-		d, err := networkIn(ctx, r)
+		d, err := readNetworkDirectory(ctx, r)
 		if err != nil {
 			return err
 		}
@@ -166,10 +166,11 @@ func (a Commands) voteOn(ctx context.Context, typed string, yes bool) error {
 	})
 }
 
-// checkCanApprove refuses a vote that comes too late, and one for what this program could not follow.
+// checkCanApprove refuses to approve a change that has expired or been rejected, or that has a setting
+// unknown to this version.
 func (a Commands) checkCanApprove(d repo.DirectoryInfo, number uint64) error {
 	if number == 0 || number > uint64(len(d.Amendments)) {
-		return nil // the Directory refuses it
+		return nil // the Directory rejects an unknown number
 	}
 
 	m := d.Amendments[number-1]
@@ -214,7 +215,7 @@ func newNetworkChanges(a Commands) *cobra.Command {
 		Use: "changes", Short: "List the proposed changes of the settings, with their votes", Args: cli.ExpectArgs(0, 0),
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.withDirectory(c.Context(), func(r directoryAPI) error {
-				d, err := networkIn(c.Context(), r)
+				d, err := readNetworkDirectory(c.Context(), r)
 				if err != nil {
 					return err
 				}

@@ -74,12 +74,13 @@ settings of that file, and its lines with $founder apply to each delegate.`,
 	f.StringVar(&req.root, "root", "", rootHelp)
 	f.Uint64Var(&req.Tokens, "tokens", foundTokens, "give each delegate `N` tokens, which it stakes for itself")
 	f.StringVarP(&req.Message, "message", "m", "", "describe the change with `MESSAGE`")
-	// Tickets have commas.
+	// A ticket contains commas, so this cannot be a StringSlice.
 	f.StringArrayVar(&req.tickets, "delegate", nil, "add a founding delegate by its `TICKET` (repeatable)")
 	return c
 }
 
-// foundNetwork hands the repository over. params gets the settings of the ledger's founding file.
+// foundNetwork hands the repository over to delegates. params derives the network's parameters from the
+// settings in the ledger's founding file.
 func (a Commands) foundNetwork(ctx context.Context, req foundOptions, params func([]directory.Setting) (directory.Network, error)) error {
 	path, err := a.Find()
 	if err != nil {
@@ -103,7 +104,7 @@ func (a Commands) foundNetwork(ctx context.Context, req foundOptions, params fun
 			return err
 		}
 		file := &founding.File{}
-		if d.Upstream.IsZero() { // the founding file is about the original's network
+		if d.Upstream.IsZero() { // a clone's founding file describes its origin's network
 			if file, err = founding.Parse(d.FoundingFile); err != nil {
 				return err
 			}
@@ -142,10 +143,10 @@ func (a Commands) foundNetwork(ctx context.Context, req foundOptions, params fun
 	})
 }
 
-// completeAddresses completes the addresses of the owner and of the tickets for the repository in a folder,
-// and finds its daemon's root.
+// completeAddresses fills in req's daemon root, and the full addresses of the owner and of the other
+// delegates, for the repository in dir.
 func (a Commands) completeAddresses(req *foundOptions, dir string) (err error) {
-	for _, text := range req.reach.addresses { // the name in a whole address determines the root
+	for _, text := range req.reach.addresses { // the repository name in a full address determines the root
 		at, _ := peer.ParseAddress(text)
 		if root, named := strings.CutSuffix(dir, string(filepath.Separator)+filepath.FromSlash(at.Repository)); named && req.root == "" {
 			req.root = root
@@ -174,25 +175,27 @@ func (a Commands) completeAddresses(req *foundOptions, dir string) (err error) {
 	return checkDaemons(req.Addresses, req.Delegates)
 }
 
-// checkDaemons refuses delegates who would share a daemon's key, as two tickets from one folder do.
+// checkDaemons returns an error if two delegates would use the same daemon key, which happens if their
+// tickets (from aergo network ticket) were created in the same folder.
 func checkDaemons(own []string, others []repo.Ticket) error {
-	whose := map[peer.ID]string{}
+	ownerByPeer := map[peer.ID]string{}
 	for _, text := range own {
 		at, _ := peer.ParseAddress(text)
-		whose[at.Peer] = "you"
+		ownerByPeer[at.Peer] = "you"
 	}
 	for _, t := range others {
 		at, _ := peer.ParseAddress(t.Address)
-		if other, taken := whose[at.Peer]; taken {
+		if other, taken := ownerByPeer[at.Peer]; taken {
 			return cli.Usagef("each delegate needs its own daemon; get a new ticket for one of them: aergo network ticket --root DIR",
 				"network init: %s and %s have the same daemon", other, t.Name)
 		}
-		whose[at.Peer] = t.Name
+		ownerByPeer[at.Peer] = t.Name
 	}
 	return nil
 }
 
-// foundersOf returns the names of the first delegates. New machines often have users of the same name.
+// foundersOf returns the names of the founding delegates. It rejects duplicate keys and names, since new
+// machines often have the same user name.
 func foundersOf(owner directory.Identity, others []repo.Ticket) ([]string, error) {
 	names, keys := []string{owner.Name}, []directory.Key{owner.Key}
 	for _, t := range others {
@@ -208,8 +211,8 @@ func foundersOf(owner directory.Identity, others []repo.Ticket) ([]string, error
 	return names, nil
 }
 
-// delegatesWithoutGrants are those of the delegates to whom nothing is granted: to make blocks is no
-// permission to change rows.
+// delegatesWithoutGrants returns the delegates that have no permission beyond reading. Being a delegate does
+// not permit changing rows.
 func delegatesWithoutGrants(d repo.DirectoryInfo, delegates []string) []string {
 	return slices.DeleteFunc(slices.Clone(delegates), func(name string) bool {
 		return slices.ContainsFunc(d.Grants, func(g directory.Grant) bool {

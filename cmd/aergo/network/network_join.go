@@ -96,24 +96,24 @@ func (a Commands) joinNetwork(ctx context.Context, typed, dir string, depth uint
 	if err := a.printJoined(path, self); err != nil {
 		return err
 	}
-	if !self.stands {
+	if !self.isCandidate {
 		a.UI.Printf("To become a delegate, stand for election and ask others to vote for you:\n  aergo directory candidate\n  aergo directory vote %s\n",
 			self.name)
 	}
-	if !self.stands && governor != "" {
+	if !self.isCandidate && governor != "" {
 		a.UI.Printf("The contract %[1]s governs this network, and may elect by other rules:\n  aergo contract show %[1]s\n", governor)
 	}
 	a.UI.Printf("%s", describeTrust(trust))
 	return nil
 }
 
-// member is who joins a network, as its Directory has it.
+// member is the user who joins a network, as its Directory records them.
 type member struct {
-	name      string
-	key       directory.Key
-	known     bool     // by this key
-	addresses []string // of the daemon
-	stands    bool     // for election
+	name        string
+	key         directory.Key
+	known       bool     // the Directory has this key
+	addresses   []string // the addresses of the user's daemon
+	isCandidate bool     // the user stands for election
 }
 
 func memberOf(d repo.DirectoryInfo, name string, k directory.Key) member {
@@ -123,14 +123,14 @@ func memberOf(d repo.DirectoryInfo, name string, k directory.Key) member {
 			continue
 		}
 		m.name, m.known = i.Name, true
-		m.addresses, m.stands = i.Addresses, slices.ContainsFunc(d.Candidates, func(c directory.Candidate) bool {
+		m.addresses, m.isCandidate = i.Addresses, slices.ContainsFunc(d.Candidates, func(c directory.Candidate) bool {
 			return c.Name == i.Name && !c.Resigned
 		})
 	}
 	return m
 }
 
-// printJoined says what is left to do until the daemon runs.
+// printJoined prints the remaining steps until the new node's daemon runs.
 func (a Commands) printJoined(path string, self member) error {
 	for _, text := range self.addresses {
 		if at, err := peer.ParseAddress(text); err == nil && at.Peer != "" {
@@ -143,19 +143,20 @@ func (a Commands) printJoined(path string, self member) error {
 	if err != nil {
 		return err
 	}
-	stranger := "" // what makes somebody known, who may then read
+	keyOptions := "" // the options that register an unknown user with read access
 	if !self.known {
-		stranger = fmt.Sprintf(" --key %x --grant read", self.key)
+		keyOptions = fmt.Sprintf(" --key %x --grant read", self.key)
 	}
 	a.UI.Printf(`Ask an administrator to register the HOST:PORT at which others reach you:
   aergo directory add %[2]s --server --address aergo://%[3]s@HOST:PORT/%[4]s%[5]s
 Then start your daemon, which follows the delegates:
   aergo daemon --root %[1]s --listen HOST:PORT --public
-`, root, self.name, id, filepath.Base(filepath.Dir(path)), stranger)
+`, root, self.name, id, filepath.Base(filepath.Dir(path)), keyOptions)
 	return nil
 }
 
-// printDelegate says how a delegate starts its daemon, or why the others would not find its copy in a folder.
+// printDelegate prints the command that starts a delegate's daemon. If the other nodes would not find the
+// copy of the repository in dir, it also says where the copy must be moved.
 func (a Commands) printDelegate(dir string, at peer.Address, addresses []string) error {
 	name := filepath.FromSlash(cmp.Or(at.Repository, filepath.Base(dir)))
 	root, named := strings.CutSuffix(dir, string(filepath.Separator)+name)

@@ -15,7 +15,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// KnownNetworkJSON is a network that has a name.
+// KnownNetworkJSON is a network with the user's name for it.
 type KnownNetworkJSON struct {
 	Name    string `json:"name"`
 	Address string `json:"address"`
@@ -58,7 +58,8 @@ func (a Commands) knownNetworks() (*local.Networks, error) {
 	return n, err
 }
 
-// unknownNetworkError is the error for a name that no network has, with the one that was probably meant.
+// unknownNetworkError returns the error for an unknown network name. Its hint suggests a similar name, if
+// there is one.
 func unknownNetworkError(k *local.Networks, name string) error {
 	hint := "give the network's address, or name it first with aergo network known add NAME ADDRESS"
 	if meant, ok := ui.Suggest(name, k.Names()); ok {
@@ -70,7 +71,7 @@ func unknownNetworkError(k *local.Networks, name string) error {
 func (a Commands) knownNetworkNames() []string {
 	k, err := a.knownNetworks()
 	if err != nil {
-		return nil // a shell has no use for the error
+		return nil // completion cannot report errors
 	}
 	return k.Names()
 }

@@ -19,11 +19,11 @@ import (
 	"aergo/server/localnet"
 )
 
-// What a local network is founded with: rounds are short, so that elections are soon.
+// The parameters of a local network. Slots are short, so that elections come soon.
 const (
-	localNodes = 4
-	localMost  = 16 // nodes; all of them share one machine
-	localSlot  = 150 * time.Millisecond
+	localNodes    = 4
+	maxLocalNodes = 16 // all nodes share one machine
+	localSlot     = 150 * time.Millisecond
 )
 
 type localRequest struct {
@@ -32,7 +32,7 @@ type localRequest struct {
 	network directory.Network
 	data    string
 	without []string
-	file    *founding.File // nil for none
+	file    *founding.File // may be nil
 }
 
 // LocalJSON is a local network that is running.
@@ -69,8 +69,8 @@ AERGO_HOME=$PWD/.home aergo daemon`,
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			req.folder = args[0]
-			if req.nodes < 1 || req.nodes > localMost {
-				return cli.Usagef(fmt.Sprintf("use 1 to %d nodes", localMost), "network local: cannot run %d nodes", req.nodes)
+			if req.nodes < 1 || req.nodes > maxLocalNodes {
+				return cli.Usagef(fmt.Sprintf("use 1 to %d nodes", maxLocalNodes), "network local: cannot run %d nodes", req.nodes)
 			}
 			if req.data != localnet.Repository && req.data != "none" {
 				return cli.Usagef("use --data sample or --data none", "network local: --data takes sample or none, not %q", req.data)
@@ -97,7 +97,7 @@ AERGO_HOME=$PWD/.home aergo daemon`,
 	return c
 }
 
-// runLocal runs a local network until ctx ends, which is no failure.
+// runLocal runs a local network until ctx is canceled. Cancellation is not an error.
 func (a Commands) runLocal(ctx context.Context, req localRequest) error {
 	dir, err := a.Path(req.folder)
 	if err != nil {
@@ -112,8 +112,9 @@ func (a Commands) runLocal(ctx context.Context, req localRequest) error {
 	})
 }
 
-// WithTrialNetwork runs fn while four delegates run a repository in a folder, which the user administers. It
-// is founded from a file, or empty for nil. fn may stop some of the delegates.
+// WithTrialNetwork runs fn while four delegates run a repository in folder, with the user as its
+// administrator. The repository is founded from file, or is empty if file is nil. fn may stop some of the
+// delegates.
 func (a Commands) WithTrialNetwork(ctx context.Context, folder string, file *founding.File, fn func([]*localnet.Node) error) (err error) {
 	req := localRequest{folder: folder, nodes: localNodes, file: file}
 	var settings []directory.Setting
@@ -167,8 +168,8 @@ func (a Commands) withLocal(ctx context.Context, req localRequest, fn func(nodes
 	return errors.Join(err, localnet.Stop(context.WithoutCancel(ctx), nodes))
 }
 
-// awaitConnected waits until each node is in touch with the others, as far as there are enough of them. It
-// returns the hash of the founding delegates.
+// awaitConnected waits until each node is ready or, if too few nodes were started for a quorum, until each is
+// running. It returns the hash of the founding delegates.
 func (a Commands) awaitConnected(ctx context.Context, by localnet.Program, nodes []*localnet.Node) (trust object.Hash, err error) {
 	for _, n := range nodes {
 		r, err := a.Open(ctx, filepath.Join(n.Path(), cli.RepositoryFolder), n.User(by))
@@ -187,7 +188,7 @@ func (a Commands) awaitConnected(ctx context.Context, by localnet.Program, nodes
 	return trust, nil
 }
 
-// countSeated returns how many delegates there are.
+// countSeated returns the number of delegates that hold a seat.
 func countSeated(n repo.NetworkInfo) int {
 	seats := 0
 	for _, d := range n.Delegates {
@@ -198,7 +199,7 @@ func countSeated(n repo.NetworkInfo) int {
 	return seats
 }
 
-// announceLocal says where the nodes are, and what can be tried.
+// announceLocal prints the addresses of the nodes, and some commands to try.
 func (a Commands) announceLocal(dir string, nodes []*localnet.Node, trust object.Hash) error {
 	out := LocalJSON{Folder: dir, Nodes: []LocalNodeJSON{}, Trust: trust}
 	for _, n := range nodes {

@@ -20,18 +20,19 @@ import (
 // networkName is a repository as a network's Directory names it: IDENTITY/NAME@NETWORK.
 type networkName struct {
 	identity, Name string
-	network        string // its name here, its address or its path
+	network        string // a known network's name, an address or a path
 }
 
-// parseNetworkName reads a repository's name, and reports whether it is one. Whatever has a scheme is not.
+// parseNetworkName parses IDENTITY/NAME@NETWORK, and reports whether typed has that form. A URL with a scheme
+// does not.
 func parseNetworkName(typed string) (n networkName, ok bool) {
 	n.identity, n.Name, _ = strings.Cut(typed, "/")
 	n.Name, n.network, _ = strings.Cut(n.Name, "@")
 	return n, n.network != "" && directory.CheckIdentity(n.identity) == nil && key.CheckName(n.Name) == nil
 }
 
-// NetworkName reads IDENTITY/NAME@NETWORK, and reports whether typed is such a name. The path of an existing
-// file is not.
+// NetworkName parses IDENTITY/NAME@NETWORK, and reports whether typed is such a name. It returns false if
+// typed is also the path of an existing file.
 func (a Commands) NetworkName(typed string) (networkName, bool) {
 	n, ok := parseNetworkName(typed)
 	if !ok {
@@ -45,7 +46,7 @@ func (a Commands) NetworkName(typed string) (networkName, bool) {
 	return n, err != nil
 }
 
-// daemonAddress reads where a daemon has a repository. The scheme may be left out.
+// daemonAddress parses the address of a repository at a daemon. The scheme may be omitted.
 func daemonAddress(typed string) (peer.Address, error) {
 	full := typed
 	if !strings.Contains(typed, "://") {
@@ -59,7 +60,8 @@ func daemonAddress(typed string) (peer.Address, error) {
 	return at, err
 }
 
-// normalizeAddress is what is kept of a network's location: its address with a scheme, or an absolute path.
+// normalizeAddress returns a network's location in the form in which it is stored: an address with a scheme,
+// or an absolute path.
 func (a Commands) normalizeAddress(typed string) (string, error) {
 	if strings.HasPrefix(typed, peer.Scheme) {
 		at, err := daemonAddress(typed)
@@ -71,7 +73,7 @@ func (a Commands) normalizeAddress(typed string) (string, error) {
 	return a.Address(typed)
 }
 
-// networkAddress returns where a network is: a name that it has here, an address or a path.
+// networkAddress returns the location of a network that is given by its known name, its address or its path.
 func (a Commands) networkAddress(typed string) (string, error) {
 	k, err := a.knownNetworks()
 	if err != nil {
@@ -90,7 +92,8 @@ func (a Commands) networkAddress(typed string) (string, error) {
 	return at, nil
 }
 
-// Resolve asks a network where a repository is.
+// Resolve asks a network for the addresses of a registered repository, and for its lineage, the genesis hash
+// that identifies the ledger.
 func (a Commands) Resolve(ctx context.Context, n networkName) (*directory.Name, error) {
 	network, err := a.networkAddress(n.network)
 	if err != nil {
@@ -116,7 +119,8 @@ func (a Commands) Resolve(ctx context.Context, n networkName) (*directory.Name, 
 	if !found.Certified {
 		a.UI.Detail("the delegates have not certified the address of %s yet, so it comes from a single node", n)
 	}
-	// A registered name must not point others at files on their own machines.
+	// Accept only addresses of daemons, so that a registered name cannot make a user open a path on the
+	// user's own machine.
 	var addresses []string
 	for _, typed := range found.Addresses {
 		if at, err := daemonAddress(typed); err == nil {
@@ -127,10 +131,11 @@ func (a Commands) Resolve(ctx context.Context, n networkName) (*directory.Name, 
 	return &found.Name, nil
 }
 
-// String writes the name as the network has it.
+// String returns IDENTITY/NAME, the form that the network's Directory stores.
 func (n networkName) String() string { return n.identity + "/" + n.Name }
 
-// withTempFolder lends a folder to a command that asks repositories elsewhere, and needs none of its own.
+// withTempFolder runs fn with a temporary folder and options for it, for a command that only queries remote
+// repositories.
 func (a Commands) withTempFolder(fn func(folder string, opts repo.Options) error) error {
 	folder, err := os.MkdirTemp("", "aergo-asks-")
 	if err != nil {
@@ -145,8 +150,9 @@ func (a Commands) withTempFolder(fn func(folder string, opts repo.Options) error
 	return fn(folder, opts)
 }
 
-// completeName completes a name that a repository is to get: its addresses are written in full, and
-// unless a lineage is stated, the repositories there are asked for theirs.
+// completeName prepares a repository name for registration. It expands the addresses in n to their full form.
+// If n has no lineage (the genesis hash that identifies the ledger), it gets the lineage from the
+// repositories at these addresses.
 func (a Commands) completeName(ctx context.Context, n *directory.Name) error {
 	for i, typed := range n.Addresses {
 		at, err := daemonAddress(typed)
@@ -174,7 +180,8 @@ func (a Commands) completeName(ctx context.Context, n *directory.Name) error {
 	})
 }
 
-// CompleteNetworkName completes the network behind IDENTITY/NAME@, and otherwise leaves it to the shell.
+// CompleteNetworkName completes the names of known networks after IDENTITY/NAME@. For other input it uses the
+// shell's default completion.
 func (a Commands) CompleteNetworkName(_ *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
 	who, _, named := strings.Cut(typed, "@")
 	if len(args) > 0 || !named || strings.Contains(typed, "://") {

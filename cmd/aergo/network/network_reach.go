@@ -29,15 +29,16 @@ func (r *reachFlags) add(c *cobra.Command) {
 
 func (r reachFlags) isEmpty() bool { return len(r.addresses)+len(r.relays) == 0 && !r.mdns }
 
-// parse returns the typed addresses. Only a whole one has the daemon's key and a repository.
+// parse returns the addresses that the options give. Only an address that was typed in full has the daemon's
+// peer ID and a repository.
 func (r reachFlags) parse() (all []peer.Address, err error) {
 	for _, text := range r.addresses {
-		whole := strings.HasPrefix(text, peer.Scheme)
+		isFull := strings.HasPrefix(text, peer.Scheme)
 		at, err := peer.ParseAddress(peer.Scheme + strings.TrimPrefix(text, peer.Scheme))
 		switch ip, _ := netip.ParseAddrPort(at.HostPort); {
-		case whole && err != nil:
+		case isFull && err != nil:
 			return nil, err
-		case whole && (at.Peer == "" || at.HostPort == "" || at.Repository == ""):
+		case isFull && (at.Peer == "" || at.HostPort == "" || at.Repository == ""):
 			return nil, cli.Usagef("aergo daemon --root DIR --show-peer prints PEER; or give HOST:PORT alone",
 				"%s: the address must have all parts of aergo://PEER@HOST:PORT/NAME", text)
 		case err != nil, at.HostPort == "", strings.HasSuffix(at.HostPort, ":0"), ip.Addr().IsUnspecified():
@@ -60,9 +61,9 @@ func (r reachFlags) parse() (all []peer.Address, err error) {
 	return all, nil
 }
 
-// nodeAddresses returns the addresses by which others find a repository at the daemon of a root. A whole
-// address stays as it is. The others get the daemon's key, which is made if there is none, and the name,
-// which may be empty.
+// nodeAddresses returns the addresses at which other nodes find a repository on the daemon that serves root.
+// A full address is unchanged. Any other address gets the daemon's peer ID, whose key is created if needed,
+// and the repository name, which may be empty.
 func (a Commands) nodeAddresses(r reachFlags, root, name string) ([]string, error) {
 	all, err := r.parse()
 	if err != nil {
@@ -89,7 +90,7 @@ func (a Commands) nodeAddresses(r reachFlags, root, name string) ([]string, erro
 	return out, nil
 }
 
-// daemonCommand returns the command that starts the daemon of a root for its addresses.
+// daemonCommand returns the command line that starts a daemon for root, reachable at the given addresses.
 func daemonCommand(root string, addresses []string) string {
 	var listen, indirect []string
 	public := ""
@@ -142,7 +143,7 @@ func joinCommand(address string) string {
 	return "aergo network join " + address
 }
 
-// describePlace says where a daemon is, after a verb.
+// describePlace returns a phrase for a daemon's location, such as "on the LAN" or "at HOST:PORT".
 func describePlace(at peer.Address) string {
 	switch {
 	case at.HostPort == "":

@@ -17,7 +17,7 @@ import (
 	"aergo/repo/shape"
 )
 
-// foundTokens is the stake of each founder in the Directory, by default.
+// foundTokens is the default stake that the Directory records for each founder.
 const foundTokens = 1000
 
 const settingsHelp = "read settings from `FILE`, as aergo network settings prints them; other options override it"
@@ -31,11 +31,12 @@ type settingOptions struct {
 	engine, governor, file string
 	slot                   time.Duration
 	seats                  int
-	base                   []directory.Setting // of the founding file, which the file and the options override
+	base                   []directory.Setting // the founding file's settings; --settings and the options override them
 }
 
-// settings returns those of the files and of the options that were typed, by name. A slot length brings its
-// tolerance, unless a file has both.
+// settings merges the founding file's settings, the --settings file and the options, and returns them sorted
+// by name. A new slot length discards any earlier setting of the tolerance (how early a block may arrive),
+// unless the same file sets both.
 func (o *settingOptions) settings(a Commands, c *cobra.Command) ([]directory.Setting, error) {
 	read, err := a.readSettings(o.file)
 	if err != nil {
@@ -44,7 +45,7 @@ func (o *settingOptions) settings(a Commands, c *cobra.Command) ([]directory.Set
 	values := map[string]string{}
 	for _, s := range slices.Concat(o.base, read) {
 		if s.Name == directory.SettingSlot {
-			delete(values, directory.SettingTolerance) // which comes later in a file that has both
+			delete(values, directory.SettingTolerance) // a file that sets both lists the tolerance later
 		}
 		values[s.Name] = s.Value
 	}
@@ -54,7 +55,7 @@ func (o *settingOptions) settings(a Commands, c *cobra.Command) ([]directory.Set
 		values[directory.SettingSlot] = strconv.FormatInt(max(o.slot.Milliseconds(), 0), 10)
 		delete(values, directory.SettingTolerance)
 	}
-	if typed("seats") && (o.seats != 0 || c.Name() == "change") { // at a founding 0 is the default
+	if typed("seats") && (o.seats != 0 || c.Name() == "change") { // when founding, 0 means the default
 		values[directory.SettingSeats] = strconv.Itoa(o.seats)
 	}
 	if typed("engine") {
@@ -71,7 +72,7 @@ func (o *settingOptions) settings(a Commands, c *cobra.Command) ([]directory.Set
 	return founding.WithTolerance(all), nil
 }
 
-// readSettings returns the settings in a file of TOML by name, and none for no file.
+// readSettings returns the network settings in a TOML file, or nil if file is empty.
 func (a Commands) readSettings(file string) ([]directory.Setting, error) {
 	if file == "" {
 		return nil, nil
@@ -96,8 +97,8 @@ func (a Commands) readSettings(file string) ([]directory.Setting, error) {
 	return f.Network, nil
 }
 
-// foundingParams returns the parameters of a new network of so many delegates. slot is the usual length for
-// most engines.
+// foundingParams returns the parameters of a new network with the given number of delegates. slot is the
+// default slot length for most engines.
 func (o *settingOptions) foundingParams(a Commands, c *cobra.Command, slot time.Duration, delegates int) (directory.Network, error) {
 	settings, err := o.settings(a, c)
 	if err != nil {
@@ -107,7 +108,7 @@ func (o *settingOptions) foundingParams(a Commands, c *cobra.Command, slot time.
 	return n, withKnownSettings(err)
 }
 
-// withKnownSettings gives an error of Network.With its hint.
+// withKnownSettings adds a hint to an error from Network.With.
 func withKnownSettings(err error) error {
 	if errors.Is(err, directory.ErrBadChange) {
 		return cli.WithHint("give a value within these bounds", err)
@@ -124,7 +125,7 @@ func newNetworkSettings(a Commands) *cobra.Command {
 		Example: "  aergo network settings >next.toml\n  aergo network change --settings next.toml",
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.withDirectory(c.Context(), func(r directoryAPI) error {
-				d, err := networkIn(c.Context(), r)
+				d, err := readNetworkDirectory(c.Context(), r)
 				if err != nil {
 					return err
 				}

@@ -18,7 +18,8 @@ import (
 	"aergo/table/value"
 )
 
-// puzzlesContract is the name under which the template stake expects the template puzzles.
+// puzzlesContract is the name under which the template "stake" expects a contract made from the template
+// "puzzles".
 const puzzlesContract = "puzzles"
 
 func newNetworkSolve(a Commands) *cobra.Command {

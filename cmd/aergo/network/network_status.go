@@ -20,7 +20,7 @@ import (
 
 const (
 	watchEvery   = 250 * time.Millisecond
-	comingMost   = 8 // slots that status shows
+	maxNextSlots = 8 // the upcoming slots that status shows
 	untilReady   = "ready"
 	untilRunning = "running"
 )
@@ -62,8 +62,8 @@ here. --wait limits the wait.`,
 	return c
 }
 
-// fetchNetworkStatus asks where the network stands. It opens the repository each time: a daemon may have come
-// or gone.
+// fetchNetworkStatus returns the status of the network. It opens the repository each time, since a daemon may
+// have started or stopped.
 func (a Commands) fetchNetworkStatus(ctx context.Context) (n repo.NetworkInfo, err error) {
 	err = a.WithRepository(ctx, func(r repo.API) error {
 		n, err = r.Network(ctx)
@@ -84,7 +84,7 @@ func (a Commands) awaitNetwork(ctx context.Context, until string) error {
 		err = a.WithRepository(ctx, func(r repo.API) error {
 			b, err := r.Show(ctx, until)
 			if errors.Is(err, repo.ErrNoRevision) {
-				return nil // it has not come yet
+				return nil // the revision has not arrived yet
 			}
 			if err == nil && b.Final == nil {
 				return directory.ErrNoNetwork
@@ -96,7 +96,7 @@ func (a Commands) awaitNetwork(ctx context.Context, until string) error {
 	})
 }
 
-// watchNetwork shows the status again and again until ctx ends, which is no failure.
+// watchNetwork refreshes the status until ctx is canceled. Cancellation is not an error.
 func (a Commands) watchNetwork(ctx context.Context) error {
 	live := a.UI.Live()
 	tick := time.NewTicker(watchEvery)
@@ -126,7 +126,7 @@ func (a Commands) watchNetwork(ctx context.Context) error {
 	}
 }
 
-// printNetwork says where a network stands, to people or to scripts.
+// printNetwork prints the status of a network, as text or as JSON.
 func printNetwork(s *ui.Streams, n repo.NetworkInfo) error {
 	if s.JSON {
 		return s.PrintJSON(shape.OfNetworkStatus(n))
@@ -135,7 +135,7 @@ func printNetwork(s *ui.Streams, n repo.NetworkInfo) error {
 	return nil
 }
 
-// printNetworkStatus says how a network is, and then where it stands.
+// printNetworkStatus prints a network's health, branches, nodes and trust hash as text.
 func printNetworkStatus(s *ui.Streams, n repo.NetworkInfo) {
 	s.Printf("%s\n", heading(s, n))
 	printNetworkBranches(s, n)
@@ -146,7 +146,8 @@ func printNetworkStatus(s *ui.Streams, n repo.NetworkInfo) {
 	s.Printf("\nThe hash to trust, as in aergo verify-proof FILE --delegates HASH:\n%s\n", n.Trust)
 }
 
-// heading returns the lines with the verdict, and with what the node here is.
+// heading returns the first lines of the status: the network's health and, if a daemon runs, this node's role
+// and the current slot.
 func heading(s *ui.Streams, n repo.NetworkInfo) string {
 	v := health.Of(n)
 	lines := []string{s.Strong(v.Summary)}
@@ -176,7 +177,7 @@ func heading(s *ui.Streams, n repo.NetworkInfo) string {
 	return text + "\n"
 }
 
-// describeLocalNode says what the node here is.
+// describeLocalNode says whether this node produces blocks or only follows the delegates.
 func describeLocalNode(n repo.NetworkInfo) string {
 	switch {
 	case n.Self == "":
@@ -200,7 +201,8 @@ func printNetworkBranches(s *ui.Streams, n repo.NetworkInfo) {
 	}
 }
 
-// printNodes lists delegates, candidates and other nodes, how each is reached, and whose turns come.
+// printNodes lists the delegates, candidates and other nodes with their reachability, and the producers of
+// the next slots.
 func printNodes(s *ui.Streams, n repo.NetworkInfo) {
 	s.Printf("\n")
 
@@ -211,6 +213,6 @@ func printNodes(s *ui.Streams, n repo.NetworkInfo) {
 	}
 	t.Close()
 
-	coming := n.Coming[:min(len(n.Coming), comingMost)]
+	coming := n.Coming[:min(len(n.Coming), maxNextSlots)]
 	s.Printf("\nNext slots: %s\n", ui.Clean(strings.Join(coming, ", ")))
 }

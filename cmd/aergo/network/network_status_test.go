@@ -15,7 +15,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// TestNetworkStatusInWords has words for each way in which a network stands.
+// TestNetworkStatusInWords checks the text that is printed for each state of a network.
 func TestNetworkStatusInWords(t *testing.T) {
 	seats := []repo.NetworkDelegate{
 		{Name: "ada", Sits: true, Weight: 5}, {Name: "ben", Sits: true, Lost: 3, Excluded: 9},
@@ -78,8 +78,8 @@ func TestNetworkStatusOfAnElection(t *testing.T) {
 	}
 }
 
-// TestNetworkStatusOfManyBranches shows those that something happens on, and says how many there are
-// besides.
+// TestNetworkStatusOfManyBranches checks that the status lists the active branches and gives only the number
+// of the omitted ones.
 func TestNetworkStatusOfManyBranches(t *testing.T) {
 	n := repo.NetworkInfo{Settings: directory.Network{SlotMillis: 250}}
 	for i := range 1000 {

@@ -18,7 +18,7 @@ import (
 	"aergo/server/daemon/setting"
 )
 
-// TicketJSON is what a newcomer sends to an administrator.
+// TicketJSON holds the ticket that a new node's operator sends to an administrator.
 type TicketJSON struct {
 	Ticket string `json:"ticket"`
 }
@@ -79,8 +79,9 @@ func (a Commands) ticket(ctx context.Context, name, root string, reach reachFlag
 	return a.UI.Result(TicketJSON{t.String()}, "%s\n", t)
 }
 
-// daemonRoot returns the folder that this machine's daemon serves: the one that was typed, or that its
-// settings name, or else the one around the repository here, or the working folder.
+// daemonRoot returns the folder that this machine's daemon serves. In order of preference, it uses the path
+// that the user typed, the root in the daemon's settings, the parent of the current repository, or the
+// working directory.
 func (a Commands) daemonRoot(typed string) (string, error) {
 	if typed != "" {
 		return a.Path(typed)
@@ -97,8 +98,8 @@ func (a Commands) daemonRoot(typed string) (string, error) {
 	return settings.Root, nil
 }
 
-// readTicket reads a ticket. Its addresses get the name of a repository unless they have one: the one that
-// aergo network join gives its copy.
+// readTicket parses a new node's ticket. It fills in name as the repository of each address that has none,
+// since aergo network join will give the node's copy that name.
 func readTicket(typed, name string) (repo.Ticket, error) {
 	t, err := repo.ParseTicket(typed)
 	if err != nil {
@@ -137,7 +138,7 @@ elected. You must be an administrator.`,
 }
 
 func (a Commands) admit(ctx context.Context, r directoryAPI, ticket, message string) error {
-	d, err := networkIn(ctx, r)
+	d, err := readNetworkDirectory(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -164,7 +165,8 @@ func (a Commands) admit(ctx context.Context, r directoryAPI, ticket, message str
 	return a.admitMachine(ctx, r, repo.DirectoryChange{Changes: changes, Message: message}, "Admitted "+t.Name, from)
 }
 
-// admitMachine makes a change for a new machine, and says how that joins by another node.
+// admitMachine applies a Directory change for a new machine, and prints the command with which the machine
+// joins the network. The argument from is the address of the node that the command contacts.
 func (a Commands) admitMachine(ctx context.Context, r directoryAPI, req repo.DirectoryChange, done string, from peer.Address) error {
 	if err := a.changeDirectoryOf(ctx, r, req, done); err != nil || a.UI.JSON {
 		return err
@@ -198,7 +200,7 @@ a block final.`,
 }
 
 func (a Commands) replace(ctx context.Context, r directoryAPI, name, ticket, message string) error {
-	d, err := networkIn(ctx, r)
+	d, err := readNetworkDirectory(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -218,10 +220,10 @@ func (a Commands) replace(ctx context.Context, r directoryAPI, name, ticket, mes
 	}}, fmt.Sprintf("%s has the key %s", name, t.Key.Short()), from)
 }
 
-// otherNode returns the address of a candidate other than one.
-func otherNode(d repo.DirectoryInfo, than string) peer.Address {
+// otherNode returns the address of a candidate whose name is not except, or a placeholder if there is none.
+func otherNode(d repo.DirectoryInfo, except string) peer.Address {
 	for _, i := range d.Identities {
-		if i.Name == than || !slices.ContainsFunc(d.Candidates, func(c directory.Candidate) bool { return c.Name == i.Name && !c.Resigned }) {
+		if i.Name == except || !slices.ContainsFunc(d.Candidates, func(c directory.Candidate) bool { return c.Name == i.Name && !c.Resigned }) {
 			continue
 		}
 		for _, text := range i.Addresses {

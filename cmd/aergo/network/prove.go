@@ -29,8 +29,8 @@ type ProvedJSON struct {
 	Bytes int    `json:"bytes"`
 	// Neighbours has the keys of the other rows that the proof shows, by their tables.
 	Neighbours map[string][]json.RawMessage `json:"neighbours,omitempty"`
-	Signatures int                          `json:"signatures,omitempty"` // that its statement has
-	Quorum     int                          `json:"quorum,omitempty"`     // how many it needs
+	Signatures int                          `json:"signatures,omitempty"` // signatures that the statement has
+	Quorum     int                          `json:"quorum,omitempty"`     // signatures that it needs
 }
 
 // proveOptions holds the flags of aergo prove.
@@ -95,7 +95,7 @@ sign, one after the other, with --sign.`,
 	return c
 }
 
-// makeProof returns the proof that the arguments ask for, and their name for it.
+// makeProof returns the proof that the arguments ask for, and a description of its subject.
 func (a Commands) makeProof(ctx context.Context, r repo.API, o proveOptions, args []string) (proof []byte, about string, err error) {
 	if o.sign != "" {
 		if proof, err = a.ReadInput(o.sign, lightclient.MaxProofBytes); err != nil {
@@ -124,7 +124,7 @@ func (a Commands) makeProof(ctx context.Context, r repo.API, o proveOptions, arg
 		req.Tx = args[1]
 	}
 
-	switch { // the first two work with a daemon of an earlier release
+	switch { // older daemons support only the first two calls
 	case req == repo.ProofRequest{Rev: req.Rev, Tx: args[1]}:
 		proof, err = r.ProveCall(ctx, req.Rev, req.Tx)
 	case req == repo.ProofRequest{Rev: req.Rev, Table: req.Table, Key: req.Key}:
@@ -138,7 +138,7 @@ func (a Commands) makeProof(ctx context.Context, r repo.API, o proveOptions, arg
 	return proof, strings.Join(args[1:], "/"), nil
 }
 
-// writeProof writes a proof, and says what else it shows or lacks.
+// writeProof writes a proof, with notes on the neighbouring rows that it reveals and on missing signatures.
 func (a Commands) writeProof(proof []byte, about, output string) error {
 	p, err := lightclient.DecodeProof(proof)
 	if err != nil {
@@ -163,11 +163,11 @@ func (a Commands) writeProof(proof []byte, about, output string) error {
 	return a.UI.Result(out, "Wrote a proof of %s to %s, %s\n", ui.Clean(about), output, ui.Bytes(int64(len(proof))))
 }
 
-// maxNamedKeys bounds the keys of one table that a note names.
+// maxNamedKeys is the maximum number of keys that a note lists for one table.
 const maxNamedKeys = 5
 
-// noteNeighbours names what a proof shows besides, given its state keys, and returns the keys of the rows
-// among that.
+// noteNeighbours prints a note about the other entries that a proof reveals, given their state keys. It
+// returns the keys of the revealed rows, by table.
 func (a Commands) noteNeighbours(stateKeys [][]byte) map[string][]json.RawMessage {
 	keys, names := map[string][]json.RawMessage{}, map[string][]string{}
 	var schemas, shown []string
@@ -205,7 +205,8 @@ func (a Commands) noteNeighbours(stateKeys [][]byte) map[string][]json.RawMessag
 	return keys
 }
 
-// writeOutput writes what others are to have to a file, whose path it returns, or to standard output.
+// writeOutput writes data to the file output and returns its absolute path. If output is "" or "-", it writes
+// to standard output and returns "".
 func (a Commands) writeOutput(output string, data []byte) (path string, err error) {
 	if output == "-" || output == "" {
 		_, err := a.UI.Out.Write(data)
@@ -348,9 +349,10 @@ type RangeRowJSON struct {
 	Fields json.RawMessage `json:"fields"`
 }
 
-// boundShape returns one end of a range: in front of the keys that begin with some values, or behind them.
-// Both are nil at the end of the table.
-func boundShape(bound []byte, isEnd bool) (inFront, behind json.RawMessage) {
+// boundShape decodes one end of a key range. If the bound lies just before all keys with some prefix, that
+// prefix is returned as before; if it lies just after them, the prefix is returned as after. Both results are
+// nil for an unbounded end.
+func boundShape(bound []byte, isEnd bool) (before, after json.RawMessage) {
 	if len(bound) == 0 || isEnd && string(bound) == "\xff" {
 		return nil, nil
 	}

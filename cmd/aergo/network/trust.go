@@ -15,7 +15,7 @@ import (
 	"aergo/repo/shape"
 )
 
-// trustFlags say whom to trust when checking a file.
+// trustFlags are the options that choose the trusted signers when a file is verified.
 type trustFlags struct{ delegates, lineage, key string }
 
 func (f *trustFlags) add(c *cobra.Command, key string) {
@@ -24,7 +24,7 @@ func (f *trustFlags) add(c *cobra.Command, key string) {
 	c.Flags().StringVar(&f.key, "key", "", key)
 }
 
-// trust returns whom the options name, and the zero Trust if there are none.
+// trust returns the Trust that the options specify, or the zero Trust if none is set.
 func (f *trustFlags) trust() (t lightclient.Trust, err error) {
 	read := func(typed string, to *object.Hash) {
 		if typed == "" || err != nil {
@@ -44,8 +44,8 @@ func (f *trustFlags) trust() (t lightclient.Trust, err error) {
 	return t, err
 }
 
-// TrustJSON is whom a result relies on. Given says that the command line named them, and not the
-// file itself.
+// TrustJSON identifies the signers on which a result relies. Given is true if the command line named them,
+// and false if the file itself did.
 type TrustJSON struct {
 	Given     bool         `json:"given"`
 	Lineage   *object.Hash `json:"lineage,omitempty"`
@@ -61,7 +61,7 @@ func trustShape(t lightclient.Trust, given bool) TrustJSON {
 	return out
 }
 
-// printTrust says whom the result relies on.
+// printTrust adds a row to t that names the signers on which the result relies.
 func printTrust(t *ui.Table, trust lightclient.Trust, given bool) {
 	of := " (named by the file itself)"
 	if given {
@@ -77,14 +77,14 @@ func printTrust(t *ui.Table, trust lightclient.Trust, given bool) {
 	}
 }
 
-// noteTrust warns a user who has not said whom to trust.
+// noteTrust prints a warning if the user has not named a trusted signer.
 func (a Commands) noteTrust(given bool) {
 	if !given {
 		a.UI.Note("the file names its own signer, so anyone could have made it; compare the signer with one that you know, or pass --lineage, --delegates or --key")
 	}
 }
 
-// FinalJSON is the block that delegates vouch for.
+// FinalJSON is a block that delegates have certified as final.
 type FinalJSON struct {
 	Block     object.Hash `json:"block"`
 	Height    uint64      `json:"height"`
@@ -104,7 +104,7 @@ func unreadableFileError(file string, err error) error {
 	return cli.WithHint("ask for "+ui.Clean(file)+" again: it was damaged in transit, or is a different kind of file", err)
 }
 
-// ProvenJSON is what a valid proof shows.
+// ProvenJSON is the content of a valid proof.
 type ProvenJSON struct {
 	Trust      TrustJSON         `json:"trust"`
 	Lineage    object.Hash       `json:"lineage"`
@@ -114,7 +114,7 @@ type ProvenJSON struct {
 	Fields     json.RawMessage   `json:"fields,omitempty"`
 	Call       *shape.CallOutput `json:"call,omitempty"`       // in place of a row
 	Range      *RangeJSON        `json:"range,omitempty"`      // in place of a row
-	Signatures int               `json:"signatures,omitempty"` // of the statement that has the rows
+	Signatures int               `json:"signatures,omitempty"` // the number of signatures on a statement
 	Branch     string            `json:"branch,omitempty"`
 	Block      object.Hash       `json:"block"`
 	Height     uint64            `json:"height"`
@@ -130,7 +130,7 @@ type EvidenceJSON struct {
 	Split   []FinalJSON `json:"split"`
 }
 
-// verifyEvidence says whom a file convicts.
+// verifyEvidence verifies evidence that delegates certified two conflicting blocks, and prints the blocks.
 func (a Commands) verifyEvidence(file string, data []byte, trust lightclient.Trust) error {
 	e, err := lightclient.DecodeEvidence(data)
 	if err != nil {

@@ -10,7 +10,8 @@ import (
 	"aergo/server/people/dirsync"
 )
 
-// changeCommand returns the command of a change that needs a person, and perhaps teams.
+// changeCommand returns a subcommand that applies action to a person, with any further arguments as teams.
+// least and most bound the number of arguments.
 func (a *commands) changeCommand(action people.ChangeKind, use, short string, least, most int) *cobra.Command {
 	req := people.Request{Verb: action}
 	c := &cobra.Command{
@@ -102,7 +103,7 @@ the host stores only its hash. People can also do this on their Account page.`,
 	return c
 }
 
-// RevokedJSON is a revocation, and how far the repositories have followed it.
+// RevokedJSON is the result of a revocation, with the progress of updating the repositories.
 type RevokedJSON struct {
 	people.Result
 	Ledgers dirsync.Report `json:"ledgers"`
@@ -121,14 +122,14 @@ commits stay.`,
 		Args:    cli.ExpectArgs(1, 1),
 		RunE: func(c *cobra.Command, args []string) error {
 			req.Person = args[0]
-			return a.putOut(c.Context(), req)
+			return a.revokeAndWait(c.Context(), req)
 		},
 	}
 	c.Flags().StringVarP(&req.Label, "message", "m", "", "record `REASON` with the change")
 	return c
 }
 
-func (a *commands) putOut(ctx context.Context, req people.Request) error {
+func (a *commands) revokeAndWait(ctx context.Context, req people.Request) error {
 	users, by, err := a.open()
 	if err != nil {
 		return err
@@ -139,7 +140,7 @@ func (a *commands) putOut(ctx context.Context, req people.Request) error {
 	}
 	if !a.UI.JSON {
 		a.UI.Printf("%s\n", done.Words())
-		_ = a.UI.Flush() // what has happened is seen while the rest is awaited
+		_ = a.UI.Flush() // show the result before waiting for the daemon
 	}
 
 	report, err := dirsync.Await(ctx, users, done.N)
@@ -152,11 +153,11 @@ func (a *commands) putOut(ctx context.Context, req people.Request) error {
 		a.UI.Printf("Updated the users and permissions of all repositories\n")
 		return nil
 	}
-	a.noteLedgers(report, done.N)
+	a.noteSyncProblems(report, done.N)
 	return nil
 }
 
-// ProofJSON is a key with the proof that it is a person's.
+// ProofJSON is a public key with a signature that proves that the named person holds it.
 type ProofJSON struct {
 	Name string `json:"name"`
 	Key  string `json:"key"`

@@ -21,7 +21,7 @@ import (
 // empty.
 type RootFinder func(config, root string) (string, error)
 
-// commands are those below aergo people, for one process.
+// commands holds the state that the subcommands of aergo people share.
 type commands struct {
 	*cli.App
 	findRoot     RootFinder
@@ -76,7 +76,8 @@ web pages.`,
 	return c
 }
 
-// Open returns the user store of the host with a root, and the name under which it records changes made here.
+// Open returns the user store of the host at root, and the operator name under which this process records its
+// changes.
 func Open(a *cli.App, root string) (users *people.Registry, by string, err error) {
 	user, done, err := a.User()
 	if err != nil {
@@ -88,8 +89,8 @@ func Open(a *cli.App, root string) (users *people.Registry, by string, err error
 	return people.Open(root, people.Options{Own: own, Clock: a.Env.Clock}), "operator:" + user.Identity, nil
 }
 
-// open is Open for the root that the options mean. The working folder counts as the root only if a daemon has
-// served it: a user who is in the wrong folder must not add people there.
+// open calls Open for the root that --config and --root select. The working directory counts as the root only
+// if a daemon has served it, so that a user in the wrong folder does not add people there.
 func (a *commands) open() (users *people.Registry, by string, err error) {
 	root, err := a.findRoot(a.config, a.root)
 	if err != nil {
@@ -110,7 +111,7 @@ func (a *commands) open() (users *people.Registry, by string, err error) {
 	return Open(a.App, root)
 }
 
-// applyChange makes a change, and says what has happened.
+// applyChange applies req to the user store, and prints the result.
 func (a *commands) applyChange(ctx context.Context, req people.Request) error {
 	users, by, err := a.open()
 	if err != nil {

@@ -36,12 +36,13 @@ func (a *commands) list() error {
 	t.Close()
 
 	report, err := dirsync.ReadReport(users)
-	a.noteLedgers(report, roll.Last)
+	a.noteSyncProblems(report, roll.Last)
 	return err
 }
 
-// noteLedgers says where the repositories are behind the last change of the user store.
-func (a *commands) noteLedgers(report dirsync.Report, last uint64) {
+// noteSyncProblems prints notes if the repositories' Directories have not caught up with last, the newest
+// change of the user store, or could not be updated.
+func (a *commands) noteSyncProblems(report dirsync.Report, last uint64) {
 	if report.Followed < last {
 		a.UI.Note("some Directories are not updated yet; the daemon updates them while it runs")
 	}
@@ -50,7 +51,7 @@ func (a *commands) noteLedgers(report dirsync.Report, last uint64) {
 	}
 }
 
-// formatTeams writes teams as people do.
+// formatTeams formats team names as in "@finance @jobs".
 func formatTeams(teams []string) string {
 	if len(teams) == 0 {
 		return ""

@@ -15,7 +15,7 @@ import (
 	"aergo/repo/shape"
 )
 
-// Propose makes the command propose.
+// Propose returns the command aergo propose.
 func (a Commands) Propose() *cobra.Command {
 	w, req := remoteFlags{offline: true}, proposal.Request{Kind: proposal.Open}
 	c := &cobra.Command{
@@ -45,9 +45,10 @@ In the repository itself, it proposes the current branch, or an existing BRANCH.
 	return c
 }
 
-// actCommand makes the command for a kind of act.
+// actCommand returns the subcommand for one kind of action on a proposal, such as comment or approve.
 func (a Commands) actCommand(kind proposal.Kind, short string) *cobra.Command {
-	// A verdict is about the head that its signer has seen, so no fetch may come in between.
+	// An approval or a request for changes applies to the head that its signer has reviewed, so the command
+	// must not fetch a newer head first.
 	isVerdict := kind == proposal.Approve || kind == proposal.RequestChanges
 	w, req := remoteFlags{offline: isVerdict}, proposal.Request{Kind: kind}
 	c := &cobra.Command{
@@ -71,7 +72,7 @@ func (a Commands) actCommand(kind proposal.Kind, short string) *cobra.Command {
 		c.Use, c.Args = c.Use+" [TABLE [KEY [FIELD]]]", cli.ExpectArgs(1, 4)
 	}
 	if kind == proposal.Comment || kind == proposal.RequestChanges {
-		_ = c.MarkFlagRequired("message") // the option is there
+		_ = c.MarkFlagRequired("message") // cannot fail: the flag is defined above
 	}
 	return c
 }
@@ -96,8 +97,9 @@ func (a Commands) review(ctx context.Context, w remoteFlags, req proposal.Reques
 	})
 }
 
-// onlyHead returns the head of a proposal that has had no other. If it has had several, nobody can tell which
-// one a reviewer has seen: any fetch since, even that of their comment, may have brought the next.
+// onlyHead returns the head of a proposal. It fails if the proposal is open and its head has changed since it
+// was opened. In that case it is unknown which head the user reviewed: any fetch, even the fetch before the
+// user's own comment, may have brought a newer head.
 func onlyHead(ctx context.Context, r repo.API, req proposal.Request) (string, error) {
 	d, err := r.Proposal(ctx, req.Remote, req.Number)
 	if err != nil {
@@ -112,14 +114,14 @@ func onlyHead(ctx context.Context, r repo.API, req proposal.Request) (string, er
 	return d.Head.String(), nil
 }
 
-// notePending says that what is not committed stays here.
+// notePending warns that uncommitted changes, if there are any, are not part of the proposal.
 func (a Commands) notePending(ctx context.Context, r repo.API) {
 	if s, err := r.Status(ctx); err == nil && s.Pending > 0 {
 		a.UI.Note("your uncommitted changes are not part of the proposal; run aergo commit first")
 	}
 }
 
-// describeOutcome says what an act has done.
+// describeOutcome returns the message that reports the result of req.
 func describeOutcome(req proposal.Request, p *proposal.Proposal) string {
 	switch req.Kind {
 	case proposal.Open:

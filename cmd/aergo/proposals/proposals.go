@@ -17,7 +17,7 @@ import (
 	"aergo/repo/shape"
 )
 
-// Commands are those of this package in one process.
+// Commands are the commands of this package, for one process.
 type Commands struct{ *cli.App }
 
 // New returns the commands of this package for an app.
@@ -41,8 +41,8 @@ func (f *remoteFlags) readFlags(c *cobra.Command) {
 	c.Flags().BoolVar(&f.offline, "offline", false, "do not fetch first")
 }
 
-// resolve returns the remote that has the proposals, and nothing for this repository: that is meant if it has
-// some, or no origin.
+// resolve returns the name of the remote that has the proposals, or "" for this repository. This repository
+// is the default if it has proposals of its own, or no origin.
 func (f *remoteFlags) resolve(ctx context.Context, r repo.API) (string, error) {
 	remotes, err := r.Remotes(ctx)
 	if err != nil || f.here {
@@ -58,8 +58,8 @@ func (f *remoteFlags) resolve(ctx context.Context, r repo.API) (string, error) {
 	return f.remote, nil
 }
 
-// withProposals calls fn with the repository and the remote that has the proposals, from which it has fetched
-// unless that is not wanted.
+// withProposals calls fn with the repository and the remote that has the proposals. It first fetches from
+// that remote, unless w.offline is set.
 func (a Commands) withProposals(ctx context.Context, w remoteFlags, fn func(r repo.API, remote string) error) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
 		remote, err := w.resolve(ctx, r)
@@ -82,7 +82,7 @@ func parseNumber(arg string) (uint64, error) {
 	return n, nil
 }
 
-// Proposals makes the command proposals.
+// Proposals returns the command aergo proposals.
 func (a Commands) Proposals() *cobra.Command {
 	c := a.list("proposals")
 	c.Short = "List, review and merge proposals"

@@ -16,7 +16,8 @@ import (
 	"aergo/table/keytext"
 )
 
-// proposalCommand makes a command that prints something of one proposal.
+// proposalCommand returns a subcommand that loads the proposal whose number is the first argument, and calls
+// show with it and the remaining arguments.
 func (a Commands) proposalCommand(
 	use, short string, most int, show func(ctx context.Context, r repo.API, d *proposal.Details, more []string) error,
 ) *cobra.Command {
@@ -137,7 +138,7 @@ func eventLines(d *proposal.Details) (lines []string) {
 	return lines
 }
 
-// nextLines says what to type next.
+// nextLines returns the lines that suggest the next commands for an open proposal.
 func nextLines(d *proposal.Details) []string {
 	switch {
 	case d.State != proposal.IsOpen || len(d.Commits) == 0:

@@ -16,8 +16,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// copyFromBytes is the size from which a history is copied first and executed later: a smaller one is
-// executed in the time that somebody waits for a clone anyway.
+// copyFromBytes is the size of history at or above which a clone copies the blocks and executes them only
+// later. Executing a smaller history right away adds no noticeable wait.
 const copyFromBytes = 8 << 20
 
 const aboutClone = `Copy a repository with its branches and tags, and remember it as the remote
@@ -99,7 +99,7 @@ func (a Commands) Clone() *cobra.Command {
 	return c
 }
 
-// defaultCloneName returns what the clone of a repository is called if nobody says so.
+// defaultCloneName returns the folder name of a clone if the user gives none.
 func (a Commands) defaultCloneName(repository string) string {
 	if n, ok := network.New(a.App).NetworkName(repository); ok {
 		return n.Name
@@ -162,7 +162,7 @@ func (a Commands) clone(ctx context.Context, from, dir string, req repo.CloneReq
 	if a.UI.JSON {
 		return a.UI.PrintJSON(cli.ClonedShape(path, made))
 	}
-	branches := max(1, uint64(len(made.Branches))) // one that ends at a block is none of the remote's
+	branches := max(1, uint64(len(made.Branches))) // a clone made with --at may list no remote branch
 	a.UI.Printf("Cloned %s and %s into %s, on branch %s at %s\n", cli.Count(branches, "branch", "branches"),
 		cli.Count(len(made.Tags), "tag", ""), path, made.Branch, made.Head.Short())
 	a.PrintUnexecuted(made.Unexecuted)

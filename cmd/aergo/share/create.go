@@ -14,10 +14,10 @@ import (
 	"aergo/repo/ref"
 )
 
-// CreatedJSON is a repository that a host has made.
+// CreatedJSON describes a repository that was created on a host.
 type CreatedJSON struct {
 	Address string `json:"address"`
-	Remote  string `json:"remote,omitempty"` // what it is called here; none if it is empty
+	Remote  string `json:"remote,omitempty"` // the remote's name; omitted with --empty
 }
 
 const aboutCreate = `Create a repository on a host with the branches, tags and stored files of this
@@ -84,7 +84,7 @@ func (a Commands) createFromHere(ctx context.Context, address string, origin ref
 	}
 
 	err := a.WithFolder(ctx, func(r *repo.Repo) error {
-		// The name is taken first, so that nothing is made on the host if it cannot be had.
+		// Add the remote first, so that nothing is created on the host if its name is taken.
 		err := r.AddRemote(ctx, origin, address)
 		if errors.Is(err, repo.ErrRemoteExists) {
 			return cli.WithDefaultHint("give the new remote another name: aergo create --origin NAME "+address, err)

@@ -16,7 +16,7 @@ import (
 // MovedJSON is a repository that a host has deleted or renamed.
 type MovedJSON struct {
 	Address string `json:"address"`
-	NewName string `json:"new_name,omitempty"` // none if it was deleted
+	NewName string `json:"new_name,omitempty"` // empty if the repository was deleted
 }
 
 // Host returns the command aergo host.

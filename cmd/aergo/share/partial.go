@@ -10,7 +10,7 @@ import (
 	"aergo/repo/object"
 )
 
-// PrintLacking says what a partial clone does not have.
+// PrintLacking describes the limits of a pruned, shallow or filtered clone. It prints nothing if p is nil.
 func (a Commands) PrintLacking(p *repo.Partial) {
 	if p == nil {
 		return
@@ -26,7 +26,8 @@ func (a Commands) PrintLacking(p *repo.Partial) {
 	}
 }
 
-// PrintUnexecuted says that a clone has not executed its history yet, and whom it trusts meanwhile.
+// PrintUnexecuted says that a clone has not executed its history yet, and names the source that it trusts
+// meanwhile. It prints nothing if u is nil.
 func (a Commands) PrintUnexecuted(u *repo.UnexecutedBlocks) {
 	if u == nil {
 		return
@@ -38,7 +39,7 @@ func (a Commands) PrintUnexecuted(u *repo.UnexecutedBlocks) {
 	a.UI.Printf("Not verified yet: the history of this clone relies on %s; run aergo verify\n", word)
 }
 
-// formatBlocks names some blocks, and as many as a line has room for.
+// formatBlocks lists the first three blocks by their short hashes, and counts the rest.
 func formatBlocks(all []object.Hash) string {
 	const most = 3
 	if len(all) == 1 {
@@ -55,8 +56,8 @@ func formatBlocks(all []object.Hash) string {
 	return text
 }
 
-// Boundary notices where a log ends before the root, as it does in a clone of the newest
-// blocks.
+// Boundary tracks the blocks that a log has listed, to detect a log that ends before the root block, as in a
+// shallow clone.
 type Boundary struct {
 	last   repo.Block
 	listed int
@@ -68,8 +69,8 @@ func (b *Boundary) Pass(at repo.Block) {
 	b.listed++
 }
 
-// NoteBoundary says so if a log has ended before the root. limit is how many blocks were asked for, 0 for
-// all.
+// NoteBoundary prints a note if a log has ended before the root block. limit is the number of blocks that
+// were requested, or 0 for all.
 func (a Commands) NoteBoundary(b Boundary, limit int) {
 	if b.listed == 0 || len(b.last.Parents) == 0 || limit > 0 && b.listed >= limit {
 		return

@@ -76,7 +76,8 @@ in its Unix group.`,
 	}
 }
 
-// withPeople runs fn on those who may use the place that a remote names, or the usual one.
+// withPeople runs fn on the people who have access to the shared folder of the named remote. An empty name
+// means this repository if it is shared in place, and origin otherwise.
 func (a Commands) withPeople(ctx context.Context, remote ref.Name, fn func(p *sharedfolder.People) error) error {
 	return a.WithFolder(ctx, func(r *repo.Repo) error {
 		p, err := sharedfolder.Open(ctx, r.Inside(), remote)
@@ -87,7 +88,7 @@ func (a Commands) withPeople(ctx context.Context, remote ref.Name, fn func(p *sh
 	})
 }
 
-// changePeople makes a change, and says that it is done.
+// changePeople applies change to the people of a shared folder, and prints done.
 func (a Commands) changePeople(
 	ctx context.Context, remote, done string, change func(p *sharedfolder.People) (repo.DirectoryChangeResult, error),
 ) error {
@@ -123,7 +124,7 @@ func (a Commands) showPeople(ctx context.Context, remote ref.Name) error {
 	})
 }
 
-// grantsOf lists what is granted to somebody: by name, by a role, or to anyone.
+// grantsOf lists the permissions that an identity has by name, through a role, or through a grant to anyone.
 func grantsOf(who directory.Identity, grants []directory.Grant) string {
 	var all []string
 	for _, g := range grants {

@@ -22,7 +22,7 @@ type RemoteJSON struct {
 	Removed  bool         `json:"removed,omitempty"`
 }
 
-// ConflictJSON is a tag that names something else on the other side.
+// ConflictJSON is a tag that points to different blocks in two repositories.
 type ConflictJSON struct {
 	Tag    string      `json:"tag"`
 	Ours   object.Hash `json:"ours"`
@@ -38,8 +38,8 @@ func ConflictShapes(list []repo.TagConflict) []ConflictJSON {
 	return out
 }
 
-// RemoteAndBranch splits REPOSITORY:BRANCH. Either may be missing; a colon inside of a
-// path or an address is part of the repository. They may be two arguments, as in git.
+// RemoteAndBranch splits REPOSITORY:BRANCH. Either part may be missing, and a colon inside a path or an
+// address belongs to the repository. The two may also be separate arguments, as in git.
 func (a Commands) RemoteAndBranch(args []string) (remote string, branch ref.Name) {
 	return remoteAndBranch(args, func(path string) bool {
 		info, err := a.Stat(path)
@@ -56,7 +56,7 @@ func remoteAndBranch(args []string, isFolder func(path string) bool) (remote str
 	}
 	typed, first := args[0], 0
 	if _, rest, found := strings.Cut(typed, "://"); found {
-		path := strings.IndexByte(rest, '/') // the colon before is that of the port
+		path := strings.IndexByte(rest, '/') // a colon before the path introduces the port
 		if path < 0 {
 			return typed, ""
 		}
@@ -70,7 +70,7 @@ func remoteAndBranch(args []string, isFolder func(path string) bool) (remote str
 		if err != nil {
 			continue
 		}
-		// In a path, what goes on behind the colon may be folders: the file system decides.
+		// In a path, the text after the colon may be a branch or more folders. Ask the file system.
 		isPath := first == 0 && strings.ContainsAny(typed[:at], `/\`) && strings.Contains(string(name), "/")
 		if !isPath || isFolder(typed[:at]) && !isFolder(typed) {
 			return typed[:at], name

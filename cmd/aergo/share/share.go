@@ -42,11 +42,11 @@ Without FOLDER, list the people who have access.`
 // LocationJSON describes the shared location that aergo share has created.
 type LocationJSON struct {
 	Place  string `json:"place"`
-	Remote string `json:"remote,omitempty"` // missing if the repository is shared where it is
-	Group  string `json:"group,omitempty"`  // missing where files have none
+	Remote string `json:"remote,omitempty"` // omitted if the repository is shared in place
+	Group  string `json:"group,omitempty"`  // omitted if files have no Unix group there
 }
 
-// Share returns the command that makes a shared folder, with those that let people in and out.
+// Share returns the command aergo share, with its subcommands add and remove.
 func (a Commands) Share() *cobra.Command {
 	var name, group string
 	c := &cobra.Command{
@@ -94,7 +94,7 @@ func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupN
 
 	made, to := LocationJSON{Place: address, Remote: string(name)}, sharedfolder.Destination{Address: address, Remote: name}
 	err = a.WithFolder(ctx, func(r *repo.Repo) (err error) {
-		if isSame(own, filepath.Join(address, cli.RepositoryFolder)) {
+		if isSameFile(own, filepath.Join(address, cli.RepositoryFolder)) {
 			made, err = shareInPlace(ctx, r, own, group)
 			return err
 		}
@@ -117,7 +117,8 @@ func (a Commands) share(ctx context.Context, typed string, name ref.Name, groupN
 	return a.printDestination(made)
 }
 
-// checkDestination refuses an argument that is unlikely to mean a place.
+// checkDestination rejects an argument that is unlikely to be a folder or an object store, and --group for an
+// object store.
 func (a Commands) checkDestination(typed, groupName string) error {
 	_, missing := a.Stat(typed)
 	switch isStore := backend.IsStore(typed); {
@@ -125,14 +126,14 @@ func (a Commands) checkDestination(typed, groupName string) error {
 		return cli.Usagef("leave out --group", "share: files in an object store have no group")
 	case !isStore && strings.Contains(typed, "://"):
 		return cli.Usagef("name a folder, or s3://BUCKET/PATH; to serve this repository: aergo daemon", "share: %q is not a folder", typed)
-	case typed == "" || missing != nil && !strings.ContainsAny(typed, `/\`): // such as list, or somebody's name
+	case typed == "" || missing != nil && !strings.ContainsAny(typed, `/\`): // a bare word, such as "list" or a person's name
 		hint := "aergo share lists the people, and aergo share add NAME KEY adds one; to share through a new folder, write " + cli.ShellWord("./"+typed)
 		return cli.Usagef(hint, "share: %q is neither a command nor a folder", typed)
 	}
 	return nil
 }
 
-// shareInPlace shares a repository, whose own folder is at a path, where its files are.
+// shareInPlace shares a repository without moving it. own is the path of its repository folder.
 func shareInPlace(ctx context.Context, r *repo.Repo, own string, group int) (LocationJSON, error) {
 	if err := sharedfolder.InPlace(ctx, r.Inside()); err != nil {
 		return LocationJSON{}, err
@@ -162,7 +163,7 @@ func moveToStore(ctx context.Context, r *repo.Repo, to sharedfolder.Destination)
 	return errors.Join(sharedfolder.Move(ctx, r.Inside(), to), files.Close())
 }
 
-// move moves the repository to a place.
+// move moves the repository to a shared folder or an object store.
 func (a Commands) move(ctx context.Context, r *repo.Repo, to sharedfolder.Destination, group int) error {
 	if err := sharedfolder.CheckMove(ctx, r.Inside(), to.Remote); err != nil {
 		return err
@@ -184,8 +185,8 @@ func (a Commands) move(ctx context.Context, r *repo.Repo, to sharedfolder.Destin
 	return err
 }
 
-// moveToFolder makes the folder of a place, and moves the repository there. If that fails, the new folder is
-// removed.
+// moveToFolder creates the destination folder, and moves the repository there. If that fails, the new folder
+// is removed.
 func (a Commands) moveToFolder(ctx context.Context, r *repo.Repo, to sharedfolder.Destination, group int) error {
 	_, err := os.Stat(to.Address)
 	isNew := errors.Is(err, fs.ErrNotExist)
@@ -231,7 +232,7 @@ func giveToGroup(folder string, group int) error {
 	return err
 }
 
-func isSame(one, other string) bool {
+func isSameFile(one, other string) bool {
 	a, err := os.Stat(one)
 	if err != nil {
 		return false

@@ -19,29 +19,29 @@ import (
 	"aergo/repo/shape"
 )
 
-// SubmittedJSON is what a submission was, and what became of it.
+// SubmittedJSON describes a submission and its outcome.
 type SubmittedJSON = shape.SubmittedLines
 
 // submitFlags are the options of submit.
 type submitFlags struct {
 	repo.SubmitRequest
 	branch string
-	until  string   // what to wait for
+	until  string   // --wait: receipt, block or final
 	above  []string // thresholds, as TABLE.COLUMN=AMOUNT
-	status string   // the batch to ask after
+	status string   // --status: the batch whose outcome to show
 	strict bool
 	each   bool
 	price  bool
 }
 
-// What submit waits for.
+// The values of submit --wait.
 const (
 	untilReceipt = "receipt"
 	untilBlock   = "block"
 	untilFinal   = "final"
 )
 
-// add gives a command the options.
+// add registers the options with c.
 func (f *submitFlags) add(c *cobra.Command) {
 	flags := c.Flags()
 	flags.StringVar(&f.Remote, "to", "", "submit to a branch of `REMOTE`, a remote's name or its address")
@@ -192,7 +192,7 @@ func (a Commands) submitAll(ctx context.Context, r repo.API, in io.Reader, file 
 	if a.UI.JSON {
 		return cmp.Or(a.UI.PrintJSON(shape.OfSubmittedLines(out)), f.exitError(out.Submitted))
 	}
-	cli.NoteGrown(a.UI, out.Grown)
+	cli.NoteWidened(a.UI, out.Grown)
 	cli.NoteExceptions(a.UI, out.Exceptions)
 	if out.Unchanged > 0 {
 		a.UI.Note("skipped %s that would change nothing", cli.Transactions(out.Unchanged))
@@ -202,7 +202,7 @@ func (a Commands) submitAll(ctx context.Context, r repo.API, in io.Reader, file 
 	return f.exitError(out.Submitted)
 }
 
-// followCommand is the command that says what became of a batch.
+// followCommand returns the command line that shows the outcome of a batch.
 func (f *submitFlags) followCommand(batch object.Hash) string {
 	command := "aergo submit --status " + batch.String()
 	if f.Remote != "" {
@@ -214,7 +214,7 @@ func (f *submitFlags) followCommand(batch object.Hash) string {
 	return command
 }
 
-// withFetchHint gives an error a better hint if the branch is not known here.
+// withFetchHint adds the hint to run aergo fetch if err says that the remote's branch is unknown locally.
 func withFetchHint(f submitFlags, err error) error {
 	if f.Remote != "" && errors.Is(err, ref.ErrNotFound) {
 		return cli.WithHint("aergo fetch "+f.Remote, err)
@@ -240,7 +240,8 @@ func (a Commands) followSubmission(ctx context.Context, f submitFlags) error {
 	})
 }
 
-// exitError is no if a promise was not kept or, when that matters, something is left out.
+// exitError returns ErrNo if the submission's final outcome differs from the outcome that its receipt
+// promised or, with --strict, if a transaction was excluded.
 func (f *submitFlags) exitError(out repo.SubmitResult) error {
 	if out.Changed || f.strict && len(out.Exclusions()) > 0 {
 		return cli.ErrNo

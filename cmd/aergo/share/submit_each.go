@@ -17,21 +17,23 @@ import (
 	"aergo/repo/shape"
 )
 
-// LineJSON is what became of a line of submit --each. The first line of each batch has what all of them
-// share.
+// LineJSON is the outcome of one line of submit --each. Only the first line of each batch has the batch's
+// summary.
 type LineJSON struct {
 	shape.Line
 	shape.BatchSummary
 }
 
-// These bound what is read and not answered yet: enough to fill the next batch while one is under way.
+// The limits on input that has been read but not yet answered. They allow the next batch to fill while one is
+// in flight.
 const (
-	aheadLines = 16 << 10
-	aheadBytes = 16 << 20
-	aheadShare = aheadBytes / aheadLines // a line takes one place for each so many bytes
+	aheadLines   = 16 << 10
+	aheadBytes   = 16 << 20
+	bytesPerSlot = aheadBytes / aheadLines // a line takes one slot, and one more for each this many bytes
 )
 
-// queuedLine is a line that waits for its answer, or what has ended the reading.
+// queuedLine is a submitted input line that waits for its outcome. The last queuedLine marks the end of the
+// input: its ticket is nil, and it holds the error that ended the reading, if any.
 type queuedLine struct {
 	number int
 	slots  int
@@ -39,7 +41,7 @@ type queuedLine struct {
 	err    error
 }
 
-// submitEach submits lines as they come, and answers each in their order.
+// submitEach submits lines as they are read, and prints their outcomes in input order.
 func (a Commands) submitEach(ctx context.Context, r repo.API, in io.Reader, f submitFlags) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -96,8 +98,9 @@ func (a Commands) submitEach(ctx context.Context, r repo.API, in io.Reader, f su
 
 func atLine(number int, err error) error { return fmt.Errorf("from line %d on: %w", number, err) }
 
-// queueLines hands the lines that are not blank to a client, while there are free slots. The last that it
-// queues has no ticket.
+// queueLines submits each non-blank input line to client, and sends the line to the channel queued. It blocks
+// while the channel slots, which limits the unanswered input, is full. At the end it sends a queuedLine whose
+// ticket is nil.
 func queueLines(ctx context.Context, in io.Reader, client *gather.Client, queued chan<- queuedLine, slots chan<- struct{}) {
 	lines := bufio.NewScanner(in)
 	lines.Buffer(make([]byte, 64<<10), repo.MaxSubmissionBytes)
@@ -108,7 +111,7 @@ func queueLines(ctx context.Context, in io.Reader, client *gather.Client, queued
 			continue
 		}
 
-		line := queuedLine{number: number, slots: 1 + len(lines.Bytes())/aheadShare}
+		line := queuedLine{number: number, slots: 1 + len(lines.Bytes())/bytesPerSlot}
 		for range line.slots {
 			select {
 			case slots <- struct{}{}:
@@ -138,14 +141,14 @@ func (a Commands) printLine(number int, out gather.Outcome, isFirst bool) error 
 	}
 
 	if isFirst {
-		cli.NoteGrown(a.UI, out.Batch.Grown)
+		cli.NoteWidened(a.UI, out.Batch.Grown)
 		cli.NoteExceptions(a.UI, out.Batch.Exceptions)
 	}
 	a.UI.Printf("Line %d %s\n", number, describeLine(out))
 	return a.UI.Failed()
 }
 
-// describeLine says what has become of a line.
+// describeLine describes the outcome of a submitted line.
 func describeLine(out gather.Outcome) string {
 	switch out.State {
 	case gather.Unchanged:

@@ -17,10 +17,11 @@ import (
 	"aergo/table/value"
 )
 
-// run runs a script and prints its results as table, csv or jsonl; an empty format is what suits the streams.
+// run runs a script and prints its results as table, csv or jsonl. An empty format selects the default for
+// the streams.
 //
-// Procedures are called from here, and not by Execute, so that they take the way of the commands of the same
-// names: on a delegate that way leads through the network.
+// Procedures are called from here rather than by Execute, so that they use the same code path as the commands
+// of the same names. On a delegate, that path goes through the network.
 func run(ctx context.Context, r repo.API, to *ui.Streams, format string, req repo.ExecuteRequest) error {
 	parts, err := procedure.Split(req.SQL, req.Params)
 	if err != nil {
@@ -50,7 +51,7 @@ func run(ctx context.Context, r repo.API, to *ui.Streams, format string, req rep
 	return nil
 }
 
-// onlyReads reports whether a script changes nothing, as far as that can be told before it runs.
+// onlyReads reports whether a script is known, before it runs, to change nothing.
 func onlyReads(req repo.ExecuteRequest) bool {
 	parts, _ := procedure.Split(req.SQL, req.Params) // run reports the error
 	return parts == nil && repo.IsQuery(req.SQL)
@@ -79,7 +80,7 @@ func runCall(ctx context.Context, r repo.API, to *ui.Streams, format string, par
 	return cmp.Or(printRow(repo.QueryRow{Columns: part.Call.Columns}), printRow(repo.QueryRow{Values: row}))
 }
 
-// runStatements runs a script without calls of procedures, all or nothing.
+// runStatements atomically runs a script that calls no procedures.
 func runStatements(ctx context.Context, r repo.API, to *ui.Streams, format string, req repo.ExecuteRequest) error {
 	out, err := openResults(to, format)
 	if err != nil {
@@ -109,14 +110,15 @@ func runStatements(ctx context.Context, r repo.API, to *ui.Streams, format strin
 	}
 	cli.NoteExceptions(to, done.Exceptions)
 	if format == "csv" {
-		return nil // what reads it counts on lines of a table
+		return nil // CSV output must contain only rows
 	}
 	printEffects(to, done, req.DryRun)
 	return nil
 }
 
-// warnings are the exceptions that statements have left out, and the stale results and unproven quotes that
-// they have read.
+// warnings collects the doubtful data that statements met: values that were skipped because they do not fit
+// their column's type, outdated formula results, and reads of a linked ledger's table that its proofs do not
+// cover.
 type warnings struct {
 	leftOut  []table.Exceptions
 	stale    []repo.StaleResults
@@ -131,7 +133,7 @@ func (w *warnings) print(to *ui.Streams) {
 	}
 }
 
-// printer prints rows, and gathers the warnings of their statements.
+// printer returns a callback that prints rows to out, and collects the warnings of their statements in found.
 func printer(out *ui.Results, found *warnings) func(repo.QueryRow) error {
 	var cells []ui.Cell
 	return func(row repo.QueryRow) error {
@@ -163,12 +165,13 @@ func (c *cell) IsNull() bool                 { return value.KindOf(*c) == value.
 func (c *cell) AppendText(dst []byte) []byte { return value.AppendPlain(dst, *c) }
 func (c *cell) AppendJSON(dst []byte) []byte { return value.AppendJSON(dst, *c) }
 
-// printEffects says what has changed, a line for each statement, and how much is pending after the last.
+// printEffects prints a line for each statement's changes. The last line also has the number of uncommitted
+// changes.
 func printEffects(to *ui.Streams, done repo.ExecuteResult, dryRun bool) {
 	if to.Quiet {
 		return
 	}
-	cli.NoteGrown(to, done.Grown)
+	cli.NoteWidened(to, done.Grown)
 	end := ""
 	if !dryRun && done.Branch != "" {
 		end = fmt.Sprintf(" on %s (%s)", done.Branch, cli.UncommittedTotal(done.Pending))
@@ -191,8 +194,8 @@ func printEffects(to *ui.Streams, done repo.ExecuteResult, dryRun bool) {
 	to.Printf("%s", cli.CounterLines(done.Counters))
 }
 
-// mergeEffects makes one effect of consecutive statements that do the same to a table, as a file of INSERTs
-// does.
+// mergeEffects combines the effects of consecutive statements of the same kind on the same table, as in a
+// file of INSERTs.
 func mergeEffects(all []repo.Effect) []repo.Effect {
 	var out []repo.Effect
 	for _, e := range all {

@@ -15,13 +15,14 @@ import (
 	"aergo/server/postgres"
 )
 
-// ServeJSON is what aergo sql --serve says when it is ready.
+// ServeJSON is the announcement that aergo sql --serve prints when it is ready.
 type ServeJSON struct {
 	URL        string `json:"url"` // with the password
 	Repository string `json:"repository"`
 }
 
-// serve answers clients of Postgres until ctx ends. typed is where; if it is empty, any port will do.
+// serve answers Postgres clients at the address typed until ctx is canceled. An empty address selects a free
+// port.
 func serve(ctx context.Context, a *cli.App, typed string) error {
 	at, err := parseLoopback(typed)
 	if err != nil {
@@ -52,7 +53,7 @@ func serve(ctx context.Context, a *cli.App, typed string) error {
 		name = "ledger"
 	}
 	own := postgres.LocalRepository{Name: name, User: opts.Identity, Open: func(ctx context.Context) (*repo.Repo, func(), error) {
-		as, err := r.As(ctx, user.Options(path)) // with a lock of its own, and what other commands have changed
+		as, err := r.As(ctx, user.Options(path)) // has its own lock, and sees other commands' changes
 		return as, func() { _ = as.Close() }, err
 	}}
 	return listen(ctx, a, own, at, filepath.Dir(path))
@@ -83,7 +84,7 @@ func listen(ctx context.Context, a *cli.App, own postgres.LocalRepository, at ne
 	if err != nil {
 		return cli.Usagef("without an address, aergo sql --serve picks a free port", "%v", err)
 	}
-	defer func() { _ = l.Close() }() // serving closes it, too
+	defer func() { _ = l.Close() }() // Serve also closes the listener
 
 	server, address, err := postgres.NewLocalServer(own, l.Addr())
 	if err != nil {

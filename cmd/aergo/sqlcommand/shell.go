@@ -19,7 +19,7 @@ import (
 	"aergo/repo"
 )
 
-// runShell asks for statements on the terminal until somebody leaves.
+// runShell runs the interactive prompt on the terminal until the user quits.
 func runShell(ctx context.Context, a *cli.App, r repo.API) error {
 	if err := a.UI.Flush(); err != nil {
 		return err
@@ -30,7 +30,7 @@ func runShell(ctx context.Context, a *cli.App, r repo.API) error {
 		return err
 	}
 	history := ""
-	if cipher == nil { // statements quote cells
+	if cipher == nil { // the history would leak encrypted values
 		history = historyFile(a.Env)
 	}
 
@@ -65,13 +65,13 @@ func runShell(ctx context.Context, a *cli.App, r repo.API) error {
 			width, height, _ = term.GetSize(in.Fd())
 			return width, height
 		}
-		a.UI.Err = crlfWriter{at.Err} // notes and progress of what runs go there
+		a.UI.Err = crlfWriter{at.Err} // notes and progress bars use a.UI.Err
 		defer func() { a.UI.Err = at.Err }()
 	}
 	return sqlshell.Run(ctx, o)
 }
 
-// flushWriter writes to Out what the terminal has to show at once.
+// flushWriter writes to the Out of its streams, and flushes after each write.
 type flushWriter struct{ to *ui.Streams }
 
 func (f flushWriter) Write(b []byte) (int, error) {
@@ -94,7 +94,7 @@ func streamsTo(s *ui.Streams, out io.Writer) *ui.Streams {
 	return &to
 }
 
-// listTables returns the tables with the columns that they state, those of the key among them.
+// listTables returns the tables with their declared columns, including the key columns.
 func listTables(ctx context.Context, r repo.API) ([]sqlshell.Table, error) {
 	all, err := r.Tables(ctx, "")
 	out := make([]sqlshell.Table, 0, len(all))
@@ -120,8 +120,8 @@ func listTables(ctx context.Context, r repo.API) ([]sqlshell.Table, error) {
 	return out, err
 }
 
-// historyFile returns where the statements of a user are kept: in the folder for what programs remember. It
-// is empty if there is no such folder.
+// historyFile returns the path of the user's SQL history, in the folder for application state, or "" if there
+// is no such folder.
 func historyFile(env cli.Environment) string {
 	const name = "sql-history"
 	if state := env.Getenv("XDG_STATE_HOME"); filepath.IsAbs(state) {

@@ -15,7 +15,7 @@ import (
 	"aergo/table/value"
 )
 
-// fakeAPI answers every query with one row, and every other script with some effects.
+// fakeAPI answers every query with one row, and every other script with the configured effects.
 type fakeAPI struct {
 	terminal.API
 	effects []repo.Effect
@@ -33,12 +33,12 @@ func (d *fakeAPI) Execute(context.Context, repo.ExecuteRequest, func(repo.QueryR
 	return repo.ExecuteResult{Prepared: repo.PendingSummary{Branch: "master", Transactions: 3, Pending: 4}, Effects: d.effects}, nil
 }
 
-func open(t *testing.T, d repo.API) *terminal.Terminal {
+func newTerminal(t *testing.T, d repo.API) *terminal.Terminal {
 	return terminal.New(t, d, func(a *cli.App) []*cobra.Command { return []*cobra.Command{Command(a)} })
 }
 
 func TestUsageErrors(t *testing.T) {
-	open(t, &fakeAPI{}).Refuses(map[string]string{
+	newTerminal(t, &fakeAPI{}).Refuses(map[string]string{
 		"sql --serve --at v1":     "cannot be combined with other options",
 		"sql --param id SELECT":   "--param id=5",
 		"sql --format xml SELECT": `unknown format "xml"`,
@@ -46,7 +46,7 @@ func TestUsageErrors(t *testing.T) {
 }
 
 func TestFormatsOfAnAnswer(t *testing.T) {
-	m := open(t, &fakeAPI{})
+	m := newTerminal(t, &fakeAPI{})
 	m.Prints(" n  n\n10  a,b\n", "sql", "SELECT 1")
 	m.Prints("n,n:2\n10,\"a,b\"\n", "sql --format csv", "SELECT 1")
 	m.Prints(`{"n":10,"n:2":"a,b"}`+"\n", "sql --json", "SELECT 1")
@@ -54,7 +54,7 @@ func TestFormatsOfAnAnswer(t *testing.T) {
 
 func TestAStatementComesFromStandardInput(t *testing.T) {
 	d := &fakeAPI{}
-	m := open(t, d)
+	m := newTerminal(t, d)
 	m.In = "SELECT :id"
 	m.Ends(problem.ExitDone, "a,b", "sql --at v1 --param id=5")
 	if d.query.SQL != m.In || d.query.At != "v1" || len(d.query.Params) != 1 {
@@ -64,7 +64,7 @@ func TestAStatementComesFromStandardInput(t *testing.T) {
 
 func TestChangesAreSummedUp(t *testing.T) {
 	insert := repo.Effect{Statement: "INSERT", Table: "t", Rows: 1}
-	m := open(t, &fakeAPI{effects: []repo.Effect{insert, insert, {Statement: "UPDATE", Table: "t", Rows: 2, Unchanged: 1}}})
+	m := newTerminal(t, &fakeAPI{effects: []repo.Effect{insert, insert, {Statement: "UPDATE", Table: "t", Rows: 2, Unchanged: 1}}})
 	const script, done = "DELETE FROM t", "Inserted 2 rows into t\nUpdated 2 rows of t (1 unchanged)"
 	m.Prints(done+" on master (4 uncommitted changes in total)\n", "sql", script)
 	m.Prints(done+"\n", "sql --dry-run", script)

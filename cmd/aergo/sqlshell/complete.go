@@ -21,8 +21,8 @@ func isNamePart(c byte) bool {
 	return c == '_' || c == '"' || c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= 0x80
 }
 
-// complete completes the word before the cursor when Tab is pressed. If there are several ways it goes as far
-// as they agree, and shows them.
+// complete completes the word before the cursor when Tab is pressed. With several candidates, it extends the
+// word to their common prefix, or lists them if that adds nothing.
 func (s *shell) complete(line string, pos int, key rune) (string, int, bool) {
 	if key != '\t' {
 		return "", 0, false
@@ -50,7 +50,8 @@ func (s *shell) complete(line string, pos int, key rune) (string, int, bool) {
 	return line[:from] + next + line[pos:], from + len(next), true
 }
 
-// candidates returns what a word may become, given the statement and what is before the word on its line.
+// candidates returns the completions of word. statement is the text of the statement so far, and before is
+// the text that precedes word on its line.
 func (s *shell) candidates(statement, before, word string) []string {
 	tables := s.cachedTables()
 	var found []string
@@ -113,7 +114,7 @@ func hasPrefix(name, word string) bool {
 	return len(name) >= len(word) && strings.EqualFold(name[:len(word)], word)
 }
 
-// commonPrefix returns what two names begin with, as the first writes it.
+// commonPrefix returns the case-insensitive common prefix of a and b, as a spells it.
 func commonPrefix(a, b string) string {
 	n := 0
 	for n < len(a) && n < len(b) && strings.EqualFold(a[:n+1], b[:n+1]) {
@@ -122,7 +123,7 @@ func commonPrefix(a, b string) string {
 	return strings.ToValidUTF8(a[:n], "")
 }
 
-// quoteName returns a name as a statement can have it. Nested fields have points in them.
+// quoteName quotes a name for SQL if necessary. Dots need no quotes, since they separate nested fields.
 func quoteName(name string) string {
 	for i := range len(name) {
 		if !isNamePart(name[i]) && name[i] != '.' || name[i] == '"' {

@@ -9,11 +9,11 @@ import (
 // maxHistory bounds the statements that are kept.
 const maxHistory = 1000
 
-// history is a term.History of whole statements, in a file with one on each line. Failures to write the file
-// are ignored.
+// history is a term.History of whole statements, stored in a file with one statement per line. Failures to
+// write the file are ignored.
 type history struct {
 	file    string
-	entries []string // the latest last
+	entries []string // oldest first
 }
 
 func readHistory(file string) *history {
@@ -37,8 +37,8 @@ func readHistory(file string) *history {
 	return h
 }
 
-// remember adds a statement. One with a line feed inside a text is not kept, since the file has one on each
-// line.
+// remember adds a statement. It skips a statement with a newline in a string literal, since the file has one
+// statement per line.
 func (h *history) remember(statement string) {
 	if statement == "" || strings.Contains(statement, "\n") || len(h.entries) > 0 && h.entries[len(h.entries)-1] == statement {
 		return

@@ -8,14 +8,14 @@ import (
 
 const ctrlC = 3
 
-// eraseLine are the keys that replace Ctrl-C: go to the end of the line, erase it, enter.
+// eraseLine is the key sequence that replaces Ctrl-C: end of line, erase line, enter.
 const eraseLine = "\x05\x15\r"
 
-// keyReader reads what is typed, while a statement runs as well. It is an io.Reader for one goroutine.
+// keyReader reads keystrokes, even while a statement runs. It is an io.Reader for a single goroutine.
 type keyReader struct {
 	ctx         context.Context
 	typed       chan []byte
-	failed      error // why typed was closed
+	failed      error // the read error that closed the channel typed
 	rest        []byte
 	interrupted bool
 }
@@ -69,14 +69,15 @@ func (k *keyReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// tookInterrupt reports whether Ctrl-C has ended the line.
+// tookInterrupt reports whether Ctrl-C ended the last line, and clears that flag.
 func (k *keyReader) tookInterrupt() bool {
 	was := k.interrupted
 	k.interrupted = false
 	return was
 }
 
-// runInterruptible runs fn, whose context Ctrl-C ends. What else is typed meanwhile is for the next line.
+// runInterruptible runs fn with a context that Ctrl-C cancels. Other input that is typed meanwhile is
+// buffered for the next line.
 func (k *keyReader) runInterruptible(ctx context.Context, fn func(ctx context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -89,7 +90,7 @@ func (k *keyReader) runInterruptible(ctx context.Context, fn func(ctx context.Co
 			return err
 		case more, ok := <-typed:
 			if !ok {
-				typed = nil // the terminal has gone: the next line will say so
+				typed = nil // the terminal was closed; the next Read reports it
 				continue
 			}
 			if at := bytes.LastIndexByte(more, ctrlC); at >= 0 {

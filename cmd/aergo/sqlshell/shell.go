@@ -16,29 +16,29 @@ import (
 	"golang.org/x/term"
 )
 
-// Options are what a shell gets from outside.
+// Options configures a shell.
 type Options struct {
-	In  io.Reader // of a terminal in raw mode
+	In  io.Reader // a terminal in raw mode
 	Out io.Writer
-	// Size returns the columns and lines of the terminal; nil if they are not known.
+	// Size returns the columns and lines of the terminal. It is nil if they are unknown.
 	Size func() (width, height int)
-	// Run runs a statement and writes what it answers.
+	// Run runs a statement and writes its results to out.
 	Run func(ctx context.Context, out io.Writer, s Statement) error
-	// Problem writes an error of Run.
+	// Problem writes an error from Run or Tables to out.
 	Problem func(out io.Writer, err error)
-	// Tables returns the tables that there are, with their columns.
+	// Tables returns the existing tables with their columns.
 	Tables func(ctx context.Context) ([]Table, error)
-	// HistoryFile keeps the statements; none if it is empty.
+	// HistoryFile is the file that stores past statements. If it is empty, they are not saved.
 	HistoryFile string
 }
 
-// Statement is what Run runs.
+// Statement is a statement that the shell passes to Options.Run.
 type Statement struct {
 	SQL string
-	// Before is the open transaction so far: a script that begins with BEGIN. What it answers is known
-	// already.
+	// Before is the open transaction so far: a script that begins with BEGIN. Its results have already been
+	// printed.
 	Before string
-	// Open says that the transaction goes on behind the statement: nothing is to be kept yet.
+	// Open is true if the transaction continues after this statement, so that no change may be stored yet.
 	Open bool
 }
 
@@ -58,20 +58,20 @@ BEGIN, COMMIT and ROLLBACK group changes into one transaction.
 Tab completes a word, and Ctrl-C cancels a statement.
 `
 
-// shell is a prompt at work.
+// shell is the state of a running prompt.
 type shell struct {
 	Options
 	ctx     context.Context
 	keys    *keyReader
 	term    *term.Terminal
 	history *history
-	known   []Table  // nil until somebody asks
-	text    string   // of a statement that has not ended
+	tables  []Table  // cache for cachedTables; nil until first used
+	text    string   // the unfinished statement
 	open    []string // statements of the open transaction, from BEGIN on
 }
 
-// Run reads and runs statements until somebody leaves. It returns nil then, and an error if the terminal has
-// gone.
+// Run reads and runs statements until the user quits, and then returns nil. It returns an error if reading
+// from the terminal fails.
 func Run(ctx context.Context, o Options) error {
 	s := &shell{Options: o, ctx: ctx, keys: newKeyReader(ctx, o.In), history: readHistory(o.HistoryFile)}
 	s.term = term.NewTerminal(struct {
@@ -99,7 +99,7 @@ func Run(ctx context.Context, o Options) error {
 
 func (s *shell) printf(format string, args ...any) { _, _ = fmt.Fprintf(s.term, format, args...) }
 
-// readLine reads a line. Ctrl-C drops it, and the lines before.
+// readLine reads a line. Ctrl-C discards it, along with the earlier lines of the unfinished statement.
 func (s *shell) readLine() (string, error) {
 	if s.Size != nil {
 		if width, height := s.Size(); width > 0 {
@@ -125,8 +125,8 @@ func (s *shell) readLine() (string, error) {
 	return line, err
 }
 
-// handleLine takes a line in, and reports whether somebody wants to leave.
-func (s *shell) handleLine(line string) (leaves bool) {
+// handleLine processes a line of input, and reports whether the user wants to quit.
+func (s *shell) handleLine(line string) (quit bool) {
 	if s.text == "" {
 		switch word := strings.TrimSuffix(strings.TrimSpace(line), ";"); strings.ToLower(word) {
 		case ".quit", ".exit", "quit", "exit":
@@ -154,7 +154,7 @@ func (s *shell) handleLine(line string) (leaves bool) {
 	for _, statement := range statements {
 		s.history.remember(oneLine(statement))
 		if !s.run(statement) {
-			s.text = "" // those behind it may have counted on it
+			s.text = "" // later statements may depend on the failed one
 			break
 		}
 	}
@@ -183,10 +183,10 @@ func (s *shell) run(statement string) bool {
 	switch {
 	case !out.Open:
 		s.open = nil
-	case word != "select" && word != "values" && word != "explain": // WITH can stand before a change
+	case word != "select" && word != "values" && word != "explain": // WITH may precede a write, so it is kept
 		s.open = append(s.open, statement)
 	}
-	s.known = nil
+	s.tables = nil
 	return true
 }
 
@@ -200,17 +200,17 @@ func (s *shell) printTables() {
 	}
 }
 
-// cachedTables returns the tables, which are asked for again after each statement.
+// cachedTables returns the tables. The cache is cleared after each successful statement.
 func (s *shell) cachedTables() []Table {
-	if s.known != nil {
-		return s.known
+	if s.tables != nil {
+		return s.tables
 	}
 	err := s.keys.runInterruptible(s.ctx, func(ctx context.Context) (err error) {
-		s.known, err = s.Tables(ctx)
+		s.tables, err = s.Tables(ctx)
 		return err
 	})
 	if err != nil {
 		s.Problem(s.term, err)
 	}
-	return s.known
+	return s.tables
 }

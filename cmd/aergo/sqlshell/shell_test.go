@@ -14,7 +14,8 @@ import (
 	"testing/synctest"
 )
 
-// session types at a shell and returns what the terminal shows, and the statements that were run.
+// session configures a scripted run of the shell. Its play method types the input, and returns the terminal's
+// output and the statements that were run.
 type session struct {
 	run     func(ctx context.Context, s Statement) error
 	history string
@@ -45,7 +46,7 @@ func (s session) play(t *testing.T, typed ...string) (shown string, ran []Statem
 		}()
 		for _, text := range typed {
 			_, _ = io.WriteString(keyboard, text)
-			synctest.Wait() // until all of it has been taken in
+			synctest.Wait() // wait until the shell has consumed the text
 		}
 		keyboard.Close()
 		if err := <-done; err != nil {
@@ -89,7 +90,8 @@ func TestStatementsRun(t *testing.T) {
 	}
 }
 
-// TestTransactions has the statements of a transaction run behind those before, and only COMMIT keeps them.
+// TestTransactions checks that each statement of a transaction runs after the transaction's earlier changes,
+// and that only COMMIT makes the changes permanent.
 func TestTransactions(t *testing.T) {
 	_, ran := session{run: func(_ context.Context, s Statement) error {
 		if strings.HasPrefix(s.SQL, "BAD") {
@@ -109,7 +111,8 @@ func TestTransactions(t *testing.T) {
 	}
 }
 
-// TestInterrupt ends a statement that would run for ever. What was typed behind Ctrl-C counts.
+// TestInterrupt checks that Ctrl-C cancels a statement that would never end. Input typed ahead of Ctrl-C is
+// discarded, and input typed after it is run.
 func TestInterrupt(t *testing.T) {
 	shown, ran := session{run: func(ctx context.Context, s Statement) error {
 		if s.SQL == "SELECT 1;" {
@@ -159,7 +162,7 @@ func TestCommands(t *testing.T) {
 	}
 }
 
-// TestHistoryStays has statements come back in another shell.
+// TestHistoryStays checks that a later shell can recall the statements of an earlier one.
 func TestHistoryStays(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "state", "history")
 	session{history: file}.play(t, "SELECT 1 -- one\r", "  FROM t;\r", "SELECT 2;\r", "SELECT 2;\r", "SELECT 'a\r", "b';\r")

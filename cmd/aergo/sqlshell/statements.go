@@ -25,7 +25,7 @@ func splitStatements(text string) (statements []string, rest string) {
 	return statements, text[from:]
 }
 
-// oneLine returns a statement without comments, on one line unless a string in it has several.
+// oneLine returns a statement without comments, on one line unless a string literal in it contains a newline.
 func oneLine(statement string) string {
 	var out strings.Builder
 	after := 0

@@ -11,13 +11,14 @@ import (
 
 // A Habit is a command of another program, and its counterpart here.
 type Habit struct {
-	// Typed has the ways to type it, with ", " between them: words, or a command of aergo and an option.
+	// Typed lists the spellings of the command, separated by ", ". Each is a sequence of words, or an aergo
+	// command and an option.
 	Typed string
-	// Hint names the command that does it.
+	// Hint names the equivalent aergo command.
 	Hint string
 }
 
-// Ways returns the words of each way to type it.
+// Ways returns the spellings in h.Typed, each split into words.
 func (h Habit) Ways() [][]string {
 	var ways [][]string
 	for way := range strings.SplitSeq(h.Typed, ", ") {
@@ -26,7 +27,8 @@ func (h Habit) Ways() [][]string {
 	return ways
 }
 
-// OfWords returns the hint for the most words with which the arguments of a failed command begin, or "".
+// OfWords returns the hint of the longest spelling that is a prefix of args, the arguments of a failed
+// command, or "" if none is.
 func OfWords(args []string) string {
 	hint, most := "", 0
 	for _, h := range Words() {
@@ -52,7 +54,7 @@ func OfOption(command, option string) string {
 
 // Hints that several habits share.
 const (
-	// OldFile does what git checkout REV -- FILE does.
+	// OldFile is the hint for git checkout REV -- FILE.
 	OldFile = "aergo export TABLE --at REV -o FILE writes an earlier version, and aergo add --as-is FILE adds it"
 
 	decide   = "aergo resolve TABLE KEY --ours or --theirs resolves a row; aergo conflicts lists the conflicts"

@@ -2,7 +2,7 @@ package suggest
 
 import "slices"
 
-// Options returns the options that commands of the same name have elsewhere, and not here.
+// Options returns the options that other programs' commands have and aergo's commands of the same name lack.
 func Options() []Habit {
 	return slices.Concat(inspectOptions(), editOptions(), branchOptions(), remoteOptions())
 }

@@ -16,7 +16,8 @@ func explainFile(err error) error {
 	return explainRead(err)
 }
 
-// fileAdvice returns how to decide about a file that aergo has stopped using, and "" for other errors.
+// fileAdvice returns a hint for an error that keeps aergo from using a working file: this clone may not use
+// the file, or the file has edits to a dropped table or column. It returns "" for other errors.
 func fileAdvice(err error) string {
 	var refusal *worktree.OwnerError
 	var conflict *worktree.DroppedError

@@ -39,7 +39,7 @@ func (a Commands) apply(ctx context.Context, file string) error {
 			return err
 		}
 		defer in.Close()
-		a.CollectAt(cli.LavishGCPercent)
+		a.SetGCPercent(cli.LavishGCPercent)
 		a.ExpectInput(in)
 		p, err := r.ApplyLines(ctx, in)
 		if err != nil {
@@ -48,7 +48,7 @@ func (a Commands) apply(ctx context.Context, file string) error {
 		if a.UI.JSON {
 			return a.UI.PrintJSON(shape.OfPendingSummary(p))
 		}
-		cli.NoteGrown(a.UI, p.Grown)
+		cli.NoteWidened(a.UI, p.Grown)
 		cli.NoteExceptions(a.UI, p.Exceptions)
 		unchanged := ""
 		if p.Unchanged > 0 {

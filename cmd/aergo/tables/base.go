@@ -12,8 +12,8 @@ import (
 	"aergo/worktree"
 )
 
-// recordExport remembers the block from which a file was written, so that importing it later does not undo
-// what others have changed meanwhile. It is no failure if this user may not write there.
+// recordExport records the block from which a file was exported, so that importing the file later does not
+// undo others' changes. Failing to record it, as without write permission, is not an error.
 func (a Commands) recordExport(ctx context.Context, r repo.API, path string, o exportOptions) {
 	st, err := r.Status(ctx)
 	if err != nil || o.at == "" && st.Pending > 0 {
@@ -28,8 +28,8 @@ func (a Commands) recordExport(ctx context.Context, r repo.API, path string, o e
 	}
 }
 
-// importSince imports the differences between a file and the revision that it was written from, and reports
-// whether that revision is known.
+// importSince imports only the differences between a file and the revision from which it was exported. If
+// that revision is unknown, it imports nothing and known is false.
 func (a Commands) importSince(
 	ctx context.Context, r repo.API, in io.Reader, o importOptions,
 ) (done repo.ImportResult, known bool, err error) {
@@ -48,7 +48,7 @@ func (a Commands) importSince(
 			return nil
 		}
 		if _, err := r.Resolve(ctx, base); err != nil && o.base == "" {
-			known = false // its block is gone
+			known = false // the recorded block no longer exists
 			return nil
 		}
 		if copied, ok := in.(snapshot); ok {

@@ -14,7 +14,7 @@ import (
 	"aergo/repo"
 )
 
-// updateDatabase writes tables into the database at a path, and returns how many rows each has.
+// updateDatabase writes the named tables into the database at path, and returns the number of rows of each.
 func (a Commands) updateDatabase(
 	ctx context.Context, r repo.API, db formats.Database, path string, names []string, o exportOptions,
 ) ([]uint64, error) {
@@ -22,7 +22,7 @@ func (a Commands) updateDatabase(
 		var tables []format.Output
 		for _, o.table = range names {
 			_, t := a.outputOf(ctx, r, o)
-			// What is wrong with a table is found before the database is locked.
+			// Read the columns now, so that errors in a table surface before the database is locked.
 			columns, err := t.Columns()
 			if err != nil {
 				return nil, err
@@ -34,13 +34,13 @@ func (a Commands) updateDatabase(
 	}
 	var all []formats.UpdateResult
 	var err error
-	if o.stated = cli.Replaceable(path); !o.stated {
+	if o.schemaColumnsOnly = cli.Replaceable(path); !o.schemaColumnsOnly {
 		err = writeViaTempFile(path, func(scratch string) (err error) {
 			all, err = update(scratch)
 			return err
 		})
 	} else if all, err = update(path); errors.Is(err, format.ErrNoColumn) {
-		o.stated = false
+		o.schemaColumnsOnly = false
 		all, err = update(path)
 	}
 	if err != nil {
@@ -83,10 +83,10 @@ func writeViaTempFile(path string, fn func(scratch string) error) error {
 	})
 }
 
-// openCommitted opens a file that is imported. Of a database that is in use, or whose program has crashed, it
-// opens a copy of what is committed.
+// openCommitted opens a file for import. For a database that is in use, or whose program has crashed, it
+// opens a temporary copy of the committed data.
 func (a Commands) openCommitted(ctx context.Context, name, formatName string) (io.ReadCloser, error) {
-	db := formats.DatabaseByName(cmp.Or(formatName, "sqlite")) // a database may have any name
+	db := formats.DatabaseByName(cmp.Or(formatName, "sqlite")) // any file may be a database, whatever its name
 	if db == nil || name == "-" {
 		return a.Input(name)
 	}
@@ -108,7 +108,7 @@ func (a Commands) openCommitted(ctx context.Context, name, formatName string) (i
 	return snapshot{f}, nil
 }
 
-// snapshot is a temporary file, which goes when it is closed.
+// snapshot is a temporary file that is removed when it is closed.
 type snapshot struct{ *os.File }
 
 func (s snapshot) Close() error { return errors.Join(s.File.Close(), os.Remove(s.Name())) }

@@ -79,8 +79,8 @@ func (a Commands) diff(ctx context.Context, r repo.API, o diffOptions) error {
 	return err
 }
 
-// parseArgs separates revisions from a table name: the last argument is a table if there are three, or if it
-// is no revision but a table's name.
+// parseArgs separates the revisions from a table name. The last argument is a table if there are three
+// arguments, or if it names a table and no revision.
 func (o *diffOptions) parseArgs(ctx context.Context, r repo.API) (from, to string, err error) {
 	revs := o.args
 	if len(revs) > 0 {
@@ -117,7 +117,7 @@ func (o *diffOptions) parseArgs(ctx context.Context, r repo.API) (from, to strin
 	return from, to, nil
 }
 
-// isTable reports whether what is pending or the head has a table of this name.
+// isTable reports whether the named table exists at HEAD or with the uncommitted changes.
 func isTable(ctx context.Context, r repo.API, name string) bool {
 	return checkTableExists(ctx, r, name, "") == nil || checkTableExists(ctx, r, name, "HEAD") == nil
 }
@@ -169,21 +169,21 @@ func RowsChanged(c shape.DiffStat) string {
 	return cmp.Or(formatCounts(c.Added, c.Changed, c.Removed, cli.Number), "columns changed")
 }
 
-// formatCounts lists those of three counts that are not 0, each as count writes it.
-func formatCounts(added, changed, removed uint64, count func(uint64) string) string {
+// formatCounts lists the non-zero counts, each formatted by formatCount, as in "2 added, 1 removed".
+func formatCounts(added, changed, removed uint64, formatCount func(uint64) string) string {
 	var parts []string
 	for _, p := range []struct {
 		n    uint64
 		what string
 	}{{added, "added"}, {changed, "changed"}, {removed, "removed"}} {
 		if p.n > 0 {
-			parts = append(parts, count(p.n)+" "+p.what)
+			parts = append(parts, formatCount(p.n)+" "+p.what)
 		}
 	}
 	return strings.Join(parts, ", ")
 }
 
-// DiffStat prints what CountChanges has counted.
+// DiffStat prints the result of CountChanges as a table, and reports whether anything differs.
 func (a Commands) DiffStat(ctx context.Context, r repo.API, from, to, tableName string) (differ bool, err error) {
 	counts, err := CountChanges(ctx, r, from, to, tableName)
 	if err != nil {

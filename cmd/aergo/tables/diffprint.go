@@ -13,8 +13,8 @@ import (
 	"aergo/table/value"
 )
 
-// DiffPrinter returns a function that prints differences which lead to a revision. On a terminal it labels
-// rows with their names at that revision, and lists fields in the order of the table's columns.
+// DiffPrinter returns a function that prints differences whose new side is the revision rev. On a terminal it
+// labels rows with their names at that revision, and lists fields in the order of the table's columns.
 func (a Commands) DiffPrinter(ctx context.Context, r repo.API, rev string) func(repo.Difference) error {
 	if !a.UI.IsTerminal || a.UI.JSON {
 		return a.PrintDifference
@@ -102,7 +102,7 @@ func rowDiffOf(d repo.Difference) ui.RowDiff {
 	return row
 }
 
-// plainTexts returns two values as a difference shows them. They share one string, to save allocations.
+// plainTexts formats an old and a new value for a diff. The results share one string, to save allocations.
 func plainTexts(old, new []byte) *[2]string {
 	both := value.AppendPlain(make([]byte, 0, 64), old)
 	split := len(both)

@@ -12,7 +12,8 @@ import (
 	"aergo/worktree"
 )
 
-// filesAt returns the working file at an absolute path, or what there is to take in of a folder.
+// filesAt returns the name of the working file at an absolute path or, for a folder, the names of its files
+// that aergo add would add.
 func filesAt(ctx context.Context, t *worktree.Tree, at string) ([]string, error) {
 	if info, err := os.Stat(at); err == nil && info.IsDir() {
 		return t.FilesIn(ctx, at)
@@ -21,7 +22,7 @@ func filesAt(ctx context.Context, t *worktree.Tree, at string) ([]string, error)
 	return []string{name}, err
 }
 
-// TableOf returns the table that a working file shows, and any other name as it was typed.
+// TableOf returns the table of the working file that typed names. Any other name is returned unchanged.
 func (a Commands) TableOf(ctx context.Context, r repo.API, typed string) (name string, err error) {
 	if typed == "" {
 		return "", nil
@@ -37,14 +38,14 @@ func (a Commands) TableOf(ctx context.Context, r repo.API, typed string) (name s
 	return cmp.Or(name, typed), err
 }
 
-// Edits says what StageToDrop has found.
+// Edits is the result of StageToDrop.
 type Edits struct {
-	Taken bool // edits are pending now
-	Anew  bool // a file is written anew though nothing of it is pending: it is not there, or had edits in dispute
+	Taken bool // some edits became pending transactions
+	Anew  bool // a file must be rewritten: it is missing, or edits were discarded unstaged
 }
 
-// StageToDrop makes what was edited in the working files of a table pending, to be dropped; of all tables if
-// the name is empty.
+// StageToDrop turns the edits in a table's working files into pending transactions, for the caller to drop.
+// An empty tableName means all tables.
 func (a Commands) StageToDrop(ctx context.Context, r repo.API, tableName string) (found Edits, err error) {
 	err = a.withFiles(r, func(t *worktree.Tree) error {
 		edited, err := t.Status(ctx)
@@ -64,7 +65,7 @@ func (a Commands) StageToDrop(ctx context.Context, r repo.API, tableName string)
 		}
 		taken, err := t.Stage(ctx, names, worktree.Request{AsIs: true, Drops: true})
 		for i := range taken {
-			if n := taken[i].Dropped; n > 0 { // an undo would take back what others have changed
+			if n := taken[i].Dropped; n > 0 { // undoing these would revert others' changes
 				a.UI.Note("%s now has the table's value in %s that others also changed; aergo undo will not restore your edits there",
 					taken[i].Path, cli.Count(n, "cell", ""))
 			}
@@ -82,7 +83,7 @@ func (a Commands) StageToDrop(ctx context.Context, r repo.API, tableName string)
 	return found, err
 }
 
-// LeaveOut drops what is pending on one row. What was edited of it in a working file stays there.
+// LeaveOut drops the pending changes to one row. Edits to that row in a working file stay in the file.
 func (a Commands) LeaveOut(ctx context.Context, r repo.API, req repo.RestoreRequest) (done repo.RestoreResult, err error) {
 	drop := func() (err error) {
 		done, err = r.Restore(ctx, req)
@@ -91,7 +92,7 @@ func (a Commands) LeaveOut(ctx context.Context, r repo.API, req repo.RestoreRequ
 	err = a.withFiles(r, func(t *worktree.Tree) error {
 		row, err := r.ParseKey(ctx, req.Table, req.Key)
 		if err != nil || !t.HasFiles() {
-			return drop() // which says what is wrong with the key
+			return drop() // Restore reports an invalid key
 		}
 		return t.Unstage(ctx, req.Table, row, drop)
 	})

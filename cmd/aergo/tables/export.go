@@ -28,9 +28,9 @@ type exportOptions struct {
 	table, at, format, output, sheet string
 	null                             *string
 	forSpreadsheet                   bool
-	// stated takes the columns that the schema states for all there are. If a row has others, the export
+	// schemaColumnsOnly assumes that the schema declares all columns. If a row has another field, the export
 	// fails with format.ErrNoColumn.
-	stated bool
+	schemaColumnsOnly bool
 }
 
 // ExportedJSON is a table that was written to a file.
@@ -39,7 +39,7 @@ type ExportedJSON struct {
 	File   string `json:"file"`
 	Format string `json:"format"`
 	Rows   uint64 `json:"rows"`
-	// Stale are the results of formulas among them whose inputs have changed since they were calculated.
+	// Stale lists the exported formula results whose inputs have changed since they were calculated.
 	Stale []shape.Stale `json:"stale,omitempty"`
 }
 
@@ -94,7 +94,8 @@ func formatNames() string {
 	return strings.Join(names[:len(names)-1], ", ") + " or " + names[len(names)-1]
 }
 
-// fileFormat is the format that was asked for, or that a file's name implies.
+// fileFormat returns the format that the user asked for. If asked is empty, it returns the format that the
+// file's name implies or, failing that, the default given in the last argument.
 func fileFormat(asked, file, otherwise string) (string, error) {
 	if asked == "" {
 		if f := formats.ByFileName(file); f != nil {
@@ -143,7 +144,7 @@ func (a Commands) export(ctx context.Context, o exportOptions) error {
 // noteStale warns of the stale results of formulas in a table that has been exported, and returns them.
 func (a Commands) noteStale(ctx context.Context, r repo.API, tableName, at string) []shape.Stale {
 	stale, err := r.StaleResults(ctx, tableName, at)
-	if err != nil { // as from the daemon of an earlier release; the export is done all the same
+	if err != nil { // an older daemon lacks this call; the export still stands
 		a.UI.Detail("%v", err)
 	}
 	cli.NoteStale(a.UI, stale)
@@ -170,23 +171,24 @@ func (a Commands) exportFile(ctx context.Context, r repo.API, path string, o exp
 		n, err = a.exportTo(ctx, r, w, before, o)
 		return err
 	}
-	o.stated = cli.Replaceable(path)
-	if err = cli.WriteFile(path, write); o.stated && errors.Is(err, format.ErrNoColumn) {
-		o.stated = false
+	o.schemaColumnsOnly = cli.Replaceable(path)
+	if err = cli.WriteFile(path, write); o.schemaColumnsOnly && errors.Is(err, format.ErrNoColumn) {
+		o.schemaColumnsOnly = false
 		err = cli.WriteFile(path, write)
 	}
 	return n, err
 }
 
-// openExisting opens the file that will be written anew, nil if there is none.
+// openExisting opens the file that an export will replace. It returns nil if there is no such file, or it is
+// empty or not regular.
 func openExisting(path string) (*os.File, error) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
-		return nil, nil // writeFile will say what is wrong
+		return nil, nil // cli.WriteFile reports any error
 	}
 	return os.Open(path)
 }
 
-// exportTo writes the table to out. before is the file that was there, nil if there was none.
+// exportTo writes the table to out. before is the file that is being replaced, or nil.
 func (a Commands) exportTo(ctx context.Context, r repo.API, out io.Writer, before *os.File, o exportOptions) (n uint64, err error) {
 	f, err := formats.ByName(o.format)
 	if err != nil {
@@ -199,7 +201,7 @@ func (a Commands) exportTo(ctx context.Context, r repo.API, out io.Writer, befor
 		}
 	}
 	schema, err := r.Schema(ctx, o.table, o.at)
-	if err != nil && !errors.Is(err, repo.ErrNoTable) { // the rows determine that
+	if err != nil && !errors.Is(err, repo.ErrNoTable) { // reading the rows reports a missing table
 		return 0, err
 	}
 	w, err := keyless.NewWriter(f, out, target)
@@ -228,7 +230,7 @@ func (a Commands) exportTo(ctx context.Context, r repo.API, out io.Writer, befor
 	for _, note := range formats.NotesOf(w) {
 		a.UI.Note("%s", ui.Clean(note))
 	}
-	if o.format != "parquet" && o.format != "sqlite" { // whose notes say what becomes of them
+	if o.format != "parquet" && o.format != "sqlite" { // these formats report exceptions in their own notes
 		for _, e := range seen.exceptions.Found {
 			a.UI.Note("column %s has %s, written as text: %s",
 				ui.Clean(e.Column), cli.Count(e.Count, "exception", ""), shape.ExceptionWords(e, namedCells))
@@ -245,7 +247,7 @@ type rowInspector struct {
 	formulas       int // rows with a text that a spreadsheet may run
 }
 
-// inspect looks at a row, and reports whether it has a long value.
+// inspect records a row's exceptions and formulas, and reports whether the row has a long value.
 func (in *rowInspector) inspect(tuple, row []byte) (hasLong bool) {
 	hasFormula := in.countsFormulas && keyHasFormula(tuple)
 	for field := rowcodec.CursorOf(row); field.Next(); {
@@ -269,28 +271,30 @@ func (in *rowInspector) inspect(tuple, row []byte) (hasLong bool) {
 }
 
 func keyHasFormula(tuple []byte) bool {
-	if !formulaguard.HasSign(tuple) { // which spares decoding most keys
+	if !formulaguard.HasSign(tuple) { // avoids decoding most keys
 		return false
 	}
 	comps, _ := key.Decode(tuple) // the writer reports a key that is damaged
 	return slices.ContainsFunc(comps, func(c key.Component) bool { return formulaguard.IsFormula([]byte(c.String())) })
 }
 
-// namedCells is how many exceptions of a column an export names.
+// namedCells is the maximum number of values that an export lists, for one column, as not fitting the
+// column's type.
 const namedCells = 3
 
-// outputOf returns the rows of a table, and what a format asks of it.
-func (a Commands) outputOf(ctx context.Context, r repo.API, o exportOptions) (eachRow, format.Output) {
+// outputOf returns an iterator over a table's rows, and the description of the table that a format's writer
+// needs.
+func (a Commands) outputOf(ctx context.Context, r repo.API, o exportOptions) (rowIterator, format.Output) {
 	rows := a.withProgress(ctx, r, o, rowsOf(ctx, r, o.table, o.at, 0))
 	return rows, format.Output{
 		Table: o.table, Null: o.null, Sheet: o.sheet, Guarded: o.forSpreadsheet,
 		Columns: func() ([]format.Column, error) {
-			if o.stated {
+			if o.schemaColumnsOnly {
 				schema, err := r.Schema(ctx, o.table, o.at)
 				if err != nil {
 					return nil, err
 				}
-				if statesColumns(schema) {
+				if declaresColumns(schema) {
 					return format.SchemaColumns(schema), nil
 				}
 			}
@@ -307,7 +311,7 @@ const progressRows = 1 << 10
 
 // withProgress makes each pass over the rows of an export show a progress bar, unless the rows themselves go
 // to the terminal.
-func (a Commands) withProgress(ctx context.Context, r repo.API, o exportOptions, rows eachRow) eachRow {
+func (a Commands) withProgress(ctx context.Context, r repo.API, o exportOptions, rows rowIterator) rowIterator {
 	if !a.UI.ErrIsTerminal || a.UI.IsTerminal && (o.output == "" || o.output == "-") {
 		return rows
 	}

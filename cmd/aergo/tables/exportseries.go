@@ -36,7 +36,7 @@ func (a Commands) exportSeries(ctx context.Context, names []string, o exportOpti
 				return err
 			}
 			for _, t := range all {
-				if t.Name != repo.TrackedFilesTable { // which is about files here
+				if t.Name != repo.TrackedFilesTable { // this table only describes the working files
 					names = append(names, t.Name)
 				}
 			}

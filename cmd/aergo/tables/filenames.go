@@ -13,9 +13,9 @@ import (
 	"aergo/worktree"
 )
 
-// ReplaceFileNames lets a working file's name stand for its table in any command. It runs before each one,
-// and changes in place the option --table and the arguments that the usage line calls TABLE. A table that has
-// such a name itself comes first.
+// ReplaceFileNames lets users name a table by its working file in any command. It runs before each command,
+// and rewrites in place the option --table and the arguments that the usage line calls TABLE. An existing
+// table of that name takes precedence.
 func (a Commands) ReplaceFileNames(c *cobra.Command, args []string) error {
 	first, last, isList := findTableArgument(c.Use)
 	option := c.Flags().Lookup("table")
@@ -57,9 +57,9 @@ func (a Commands) openSilently(ctx context.Context) (repo.API, error) {
 	return a.Open(ctx, folder, user)
 }
 
-// findTableArgument returns the first and the last position at which a usage line can have its table: they
-// differ if optional revisions precede it. first is -1 if there is none. isList is set for TABLE....
-// A command whose usage says TABLE|FILE tells the two apart itself.
+// findTableArgument returns the first and last argument positions at which a usage line can have its table.
+// They differ if optional revisions precede it, and first is -1 if there is no table. isList is true for
+// "TABLE...". "TABLE|FILE" does not count, since such a command distinguishes the two itself.
 func findTableArgument(use string) (first, last int, isList bool) {
 	for i, word := range strings.Fields(use)[1:] {
 		switch name := strings.Trim(word, "[]"); {
@@ -82,7 +82,8 @@ func isRevision(ctx context.Context, r repo.API, arg string) bool {
 	return err == nil
 }
 
-// tableFor is TableOf for a name that may also be that of a table. The command meets any error again.
+// tableFor is like TableOf, but if the typed name is that of an existing table, it returns that table. It
+// ignores errors, which the command will encounter and report itself.
 func (a Commands) tableFor(ctx context.Context, r repo.API, typed string) string {
 	if !worktree.IsFileName(typed) {
 		return typed
@@ -95,7 +96,8 @@ func (a Commands) tableFor(ctx context.Context, r repo.API, typed string) string
 	return cmp.Or(name, typed)
 }
 
-// RestoreName writes a working file again that was renamed, if typed is its former name.
+// RestoreName writes a working file that the user has renamed back under its former name, which the argument
+// typed gives. It reports whether the file had been renamed.
 func (a Commands) RestoreName(ctx context.Context, r repo.API, typed string) (restored bool, err error) {
 	if !worktree.IsFileName(typed) {
 		return false, nil

@@ -99,7 +99,7 @@ func (a Commands) withFiles(r repo.API, fn func(t *worktree.Tree) error) error {
 	return errors.Join(explainFile(fn(t)), t.Close())
 }
 
-// explainRead says how a value that does not fit its column can be taken in.
+// explainRead adds a hint to an error about a value in a file that does not fit its column's type.
 func explainRead(err error) error {
 	var file *worktree.ReadError
 	var at *format.Error
@@ -109,7 +109,7 @@ func explainRead(err error) error {
 	return cli.WithHint(otherTypeHint(file.Table, at.Name, err), err)
 }
 
-// otherTypeHint is what to do about a value that does not fit a column.
+// otherTypeHint returns the hint for a value that does not fit a column's type.
 func otherTypeHint(tableName, column string, err error) string {
 	return "correct the input, or change the column's type: aergo schema " +
 		tableName + " " + column + "=" + format.WiderType(err).String()
@@ -138,7 +138,7 @@ func (a Commands) add(ctx context.Context, files []string, req worktree.Request)
 				return err
 			}
 			for i := range taken {
-				if err := a.printTaken(&taken[i], taken[i+1:]); err != nil {
+				if err := a.printStageResult(&taken[i], taken[i+1:]); err != nil {
 					return err
 				}
 			}
@@ -147,7 +147,7 @@ func (a Commands) add(ctx context.Context, files []string, req worktree.Request)
 	})
 }
 
-// StageAll takes in all files that somebody has edited.
+// StageAll turns the edits in all usable working files into pending transactions.
 func (a Commands) StageAll(ctx context.Context, r repo.API) error {
 	return a.withFiles(r, func(t *worktree.Tree) error {
 		edited, err := t.Status(ctx)
@@ -174,7 +174,7 @@ func (a Commands) StageAll(ctx context.Context, r repo.API) error {
 	})
 }
 
-// noteColumns says which columns of a table have followed its file to another type or another name.
+// noteColumns prints a note for each column that was widened or renamed to match its file.
 func (a Commands) noteColumns(done *worktree.StageResult) {
 	for _, g := range done.Grown {
 		a.UI.Note("column %s of %s is now of type %s instead of %s", g.Column, g.Table, g.To, g.From)
@@ -190,7 +190,7 @@ func rowsChanged(added, changed, removed uint64) string {
 	return cmp.Or(formatCounts(added, changed, removed, rows), "no rows changed")
 }
 
-// writesFiles are the commands after which tables may have other rows than their files.
+// writesFiles is the set of commands after which the working files may need updating.
 var writesFiles = map[string]bool{
 	"add": true, "commit": true, "checkout": true, "pull": true, "push": true, "merge": true, "undo": true, "restore": true,
 	"reset": true, "stash": true, "stash pop": true, "switch": true, "cherry-pick": true, "revert": true,
@@ -223,7 +223,7 @@ func (a Commands) write(ctx context.Context, t *worktree.Tree) error {
 	return err
 }
 
-// noteWritten says what has become of a file when its table had changed.
+// noteWritten prints notes on the result of updating a working file from its table.
 func (a Commands) noteWritten(f *worktree.WriteResult) {
 	if f.Recoded != "" {
 		a.UI.Note("converted %s to UTF-8, because %s lacks some characters of the table", f.Path, f.Recoded)
@@ -257,12 +257,12 @@ func (a Commands) noteWritten(f *worktree.WriteResult) {
 	}
 }
 
-// moreDisputed stands for the cells in dispute that are not named.
+// moreDisputed returns the last line of a truncated list of conflicting cells, of which n are omitted.
 func moreDisputed(n int) string {
 	return "and " + cli.Number(n) + " more; aergo status --json lists them all"
 }
 
-// PrintBehind lists the files that do not yet show what others have changed on a branch.
+// PrintBehind lists the working files that do not yet show other people's changes to a branch.
 func (a Commands) PrintBehind(behind []worktree.StaleFile, branch string) {
 	if len(behind) == 0 {
 		return
@@ -280,7 +280,7 @@ func (a Commands) PrintBehind(behind []worktree.StaleFile, branch string) {
 	a.UI.PrintItems(ui.Yellow, items)
 }
 
-// PrintFiles says what has been edited in working files.
+// PrintFiles lists the edited working files with a summary of their edits.
 func (a Commands) PrintFiles(edited []worktree.FileStatus) {
 	if len(edited) == 0 {
 		return
@@ -335,7 +335,8 @@ func describeEdits(e *worktree.FileStatus) ui.Item {
 	return item
 }
 
-// describeFileChanges lists the changes of a file besides its rows, each after a comma.
+// describeFileChanges lists a file's changes other than changes to rows: a rename, a new order, or a new
+// layout. Each item is preceded by a comma.
 func describeFileChanges(renamedFrom string, isReordered, hasNewForm bool) (text string) {
 	if renamedFrom != "" {
 		text += ", renamed from " + ui.Clean(renamedFrom)
@@ -349,7 +350,7 @@ func describeFileChanges(renamedFrom string, isReordered, hasNewForm bool) (text
 	return text
 }
 
-// diffFiles shows what somebody has edited in the working files, and returns whether there is anything.
+// diffFiles prints the edits in the working files, and reports whether there are any.
 func (a Commands) diffFiles(ctx context.Context, r repo.API, tableName string) (differ bool, err error) {
 	err = a.withFiles(r, func(t *worktree.Tree) error {
 		edited, err := t.Status(ctx)
@@ -396,8 +397,8 @@ func differenceOf(tableName string, c *format.Change) repo.Difference {
 	return d
 }
 
-// CloneFiles writes the working files of a new clone, the folder at path, or turns working files off if none
-// is set.
+// CloneFiles writes the working files of the new clone whose repository folder is at path. If the argument
+// none is true, it turns working files off instead.
 func (a Commands) CloneFiles(ctx context.Context, path string, none bool) error {
 	user, done, err := a.User()
 	if err != nil {

@@ -9,7 +9,8 @@ import (
 	"aergo/worktree"
 )
 
-// diffForm shows the user's changes to a workbook besides its tables, and reports whether there are any.
+// diffForm prints the user's changes to a workbook's form (everything except its tables' values), and reports
+// whether there are any.
 func (a Commands) diffForm(ctx context.Context, t *worktree.Tree, name string) (bool, error) {
 	changes, err := t.FormChanges(ctx, name)
 	if err != nil || len(changes) == 0 {
@@ -29,7 +30,8 @@ func (a Commands) diffForm(ctx context.Context, t *worktree.Tree, name string) (
 	return true, a.PrintDifference(d)
 }
 
-// OtherTablesOf returns the tables that a workbook shows besides its main one, and none for another name.
+// OtherTablesOf returns the tables of the workbook whose name the user typed, except the workbook's main
+// table. It returns nil if the name is not that of a workbook.
 func (a Commands) OtherTablesOf(ctx context.Context, r repo.API, typed string) (names []string, err error) {
 	if !worktree.IsFileName(typed) {
 		return nil, nil

@@ -37,7 +37,7 @@ FIELD, print only that field's value.`,
 
 func (a Commands) get(ctx context.Context, r repo.API, tableName, key, field, at string) error {
 	row, err := r.Get(ctx, tableName, key, at)
-	if errors.Is(err, repo.ErrNoRow) && problem.HintOf(err) == "" { // the table of a split has a better hint
+	if errors.Is(err, repo.ErrNoRow) && problem.HintOf(err) == "" { // keep the better hint for a table that was split
 		return cli.WithHint("aergo ls "+ui.Clean(tableName)+" shows the rows", err)
 	}
 	if err != nil {
@@ -69,7 +69,7 @@ func (a Commands) get(ctx context.Context, r repo.API, tableName, key, field, at
 	return nil
 }
 
-// printField prints a value as it is, for scripts: nothing is escaped.
+// printField prints the value of one field. It is unescaped, for scripts, unless the output is a terminal.
 func (a Commands) printField(ctx context.Context, r repo.API, row repo.Row, name string) error {
 	for _, f := range row.Fields {
 		if f.Name != name {
@@ -103,5 +103,5 @@ func (e noFieldError) Error() string {
 	return "row " + cli.RowName(e.row.Table, e.row.Key) + " has no field " + e.name
 }
 
-// Is makes it a kind of row that is not there.
+// Is makes a missing field match repo.ErrNoRow.
 func (e noFieldError) Is(target error) bool { return target == repo.ErrNoRow }

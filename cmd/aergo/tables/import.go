@@ -29,7 +29,7 @@ type importOptions struct {
 	base  string // revision that the file was written from
 }
 
-// ImportedJSON is what an import has changed, or would change.
+// ImportedJSON is the result of aergo import, or of its dry run.
 type ImportedJSON struct {
 	shape.PendingSummary
 	Table   string         `json:"table"`
@@ -39,7 +39,7 @@ type ImportedJSON struct {
 	Removed uint64         `json:"removed"`
 	Columns []shape.Column `json:"columns"`
 	Notes   []string       `json:"notes,omitempty"`
-	// KeyFound says that nobody has named the key.
+	// KeyFound is true if the key was detected rather than given.
 	KeyFound bool `json:"key_found,omitempty"`
 }
 
@@ -106,10 +106,11 @@ as by aergo add, unless you give --key.`,
 	return c
 }
 
-// noTableError says that an import has no table, and what takes in a file without one.
+// noTableError returns the error for an import without --table. For a single file, its hint suggests aergo
+// add.
 func noTableError(c *cobra.Command, files []string) error {
 	hint := "usage: " + c.UseLine()
-	// a shell reads it as it is
+	// Put the file's name into the hint only if it needs no quoting in a shell.
 	if plain := regexp.MustCompile(`^[\w./-]+$`); len(files) == 1 && files[0] != "-" && plain.MatchString(files[0]) {
 		hint = "aergo add " + files[0] + " tracks the file as a table of the same name; or name a table with --table"
 	}
@@ -149,7 +150,7 @@ func (a Commands) importFile(ctx context.Context, o importOptions) error {
 			return err
 		}
 		defer in.Close()
-		a.CollectAt(cli.ThriftyGCPercent)
+		a.SetGCPercent(cli.ThriftyGCPercent)
 		done, known, err := a.importSince(ctx, r, in, o)
 		if err == nil && !known {
 			done, err = r.Import(ctx, in, o.ImportRequest)
@@ -160,13 +161,14 @@ func (a Commands) importFile(ctx context.Context, o importOptions) error {
 		if err != nil {
 			return explainImport(o, err)
 		}
-		cli.NoteGrown(a.UI, done.Prepared.Grown)
+		cli.NoteWidened(a.UI, done.Prepared.Grown)
 		return a.showImported(o, done)
 	})
 }
 
-// convertDates makes dates of columns that have waited for their order. unchanged is the import's error,
-// which holds unless that changes something.
+// convertDates converts columns to the type date if their order of day and month was unknown until --dates
+// gave it. The argument unchanged is the result of the import itself, nil or ErrUnchanged. It is returned if
+// the conversion changes nothing.
 func convertDates(ctx context.Context, r repo.API, o importOptions, done *repo.ImportResult, unchanged error) error {
 	before := done.Changed
 	err := importer.ConvertDates(ctx, r, o.ImportRequest, done)
@@ -188,7 +190,7 @@ func (a Commands) checkFitsMemory(files []string) error {
 	return cli.CheckFitsMemory(total)
 }
 
-// importInput opens the file, or all of them one after the other.
+// importInput opens the input of an import. Several files are concatenated, and described in o.Parts.
 func (a Commands) importInput(ctx context.Context, o *importOptions) (io.ReadCloser, error) {
 	if len(o.files) == 1 {
 		var err error
@@ -268,7 +270,7 @@ func (a Commands) showImported(o importOptions, done repo.ImportResult) error {
 	return nil
 }
 
-// explainImport says where in the file, or in the schema, it went wrong.
+// explainImport adds the file's name, or a hint about the schema, to an import error.
 func explainImport(o importOptions, err error) error {
 	var unknown *repo.UnknownColumnsError
 	switch {
@@ -299,8 +301,8 @@ func explainImport(o importOptions, err error) error {
 	return err
 }
 
-// inputFormat is the format that was asked for, or that a file's name implies; empty if its content is to
-// tell.
+// inputFormat returns the format that the user asked for, or else the format that the file's name implies. It
+// returns "" if the format must be detected from the content.
 func inputFormat(asked, file string) (string, error) {
 	if err := formats.CheckFileName(file); err != nil && asked == "" {
 		hint := "convert it to CSV or JSON; if its extension is wrong, give --format " + formatNames()

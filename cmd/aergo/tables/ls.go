@@ -80,11 +80,11 @@ func (a Commands) listTables(ctx context.Context, r repo.API, at string) error {
 // errEnough ends a walk over rows.
 var errEnough = errors.New("enough")
 
-// eachRow calls a function for every row.
-type eachRow func(fn func(repo.Row) error) error
+// rowIterator calls fn for each row, and stops at the first error.
+type rowIterator func(fn func(repo.Row) error) error
 
-// rowsOf is a walk over a table, or its first rows if limit is above 0.
-func rowsOf(ctx context.Context, r repo.API, tableName, at string, limit uint64) eachRow {
+// rowsOf returns an iterator over a table's rows, or over its first limit rows if limit is positive.
+func rowsOf(ctx context.Context, r repo.API, tableName, at string, limit uint64) rowIterator {
 	return func(fn func(repo.Row) error) error {
 		n := uint64(0)
 		err := r.Rows(ctx, tableName, at, func(row repo.Row) error {
@@ -114,19 +114,19 @@ func (a Commands) listRows(ctx context.Context, r repo.API, tableName, at string
 	})
 }
 
-func writeRows(ctx context.Context, r repo.API, w format.RowWriter, rows eachRow) error {
+func writeRows(ctx context.Context, r repo.API, w format.RowWriter, rows rowIterator) error {
 	err := rows(repo.WholeRows(ctx, r, func(row repo.Row) error { return w.WriteRow(row.Tuple, row.Data) }))
 	return cmp.Or(err, w.Close())
 }
 
-// columnsOf returns a table's columns, those of the key first: what the schema states, or else what the rows
-// have.
-func columnsOf(ctx context.Context, r repo.API, tableName, at string, rows eachRow) ([]format.Column, error) {
+// columnsOf returns a table's columns, key columns first. They come from the schema, if it declares them, and
+// from the fields of the rows.
+func columnsOf(ctx context.Context, r repo.API, tableName, at string, rows rowIterator) ([]format.Column, error) {
 	schema, err := r.Schema(ctx, tableName, at)
 	if err != nil {
 		return nil, err
 	}
-	if statesColumns(schema) {
+	if declaresColumns(schema) {
 		return shape.OtherColumns(format.SchemaColumns(schema), rows)
 	}
 	var scan format.ColumnScan
@@ -140,9 +140,9 @@ func columnsOf(ctx context.Context, r repo.API, tableName, at string, rows eachR
 	return scan.Columns(key), nil
 }
 
-func statesColumns(s *table.Schema) bool { return s != nil && len(s.Columns) > 0 && len(s.Key) > 0 }
+func declaresColumns(s *table.Schema) bool { return s != nil && len(s.Columns) > 0 && len(s.Key) > 0 }
 
-func (a Commands) printRows(columns []format.Column, rows eachRow) error {
+func (a Commands) printRows(columns []format.Column, rows rowIterator) error {
 	var titles []ui.Column
 	position := map[string]int{}
 	keys := 0
@@ -160,7 +160,7 @@ func (a Commands) printRows(columns []format.Column, rows eachRow) error {
 		if err != nil {
 			return err
 		}
-		if len(comps) > keys { // made when the table had another key
+		if len(comps) > keys { // the row was written under an earlier key
 			comps = []rowkey.Component{rowkey.Text(keytext.Format(comps))}
 		}
 		cells := make([]string, len(columns))

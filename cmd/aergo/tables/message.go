@@ -16,18 +16,18 @@ import (
 const (
 	subjectColumns     = 72
 	messageRows        = 10     // rows that the body lists
-	messageFields      = 3      // fields that it lists of a row
-	messageKeyWidth    = 40     // columns of a key
-	messageCountedRows = 10_000 // a larger change is not read a second time, only to count it
+	messageFields      = 3      // fields listed for each row
+	messageKeyWidth    = 40     // the maximum width of a key
+	messageCountedRows = 10_000 // counting stops here, to avoid reading a large change twice
 )
 
 // DescribeUncommitted returns a commit message for the uncommitted changes, which include the files that were
-// just added. A single changed row is its subject:
+// just added. If only one row has changed, the subject line describes that row:
 //
 //	Update price of stock/pen
 //
-// Otherwise the subject counts the rows by table, and the body lists the first of them. The message has no
-// values besides keys: it is signed, so aergo erase could not remove them from it.
+// Otherwise the subject counts the rows by table, and the body lists the first rows. The message contains
+// keys but no other values: it is signed, so aergo erase could not remove values from it.
 func DescribeUncommitted(ctx context.Context, r repo.API, files []worktree.StageResult) string {
 	var lines []string
 	var counter changeCounter
@@ -50,7 +50,7 @@ func DescribeUncommitted(ctx context.Context, r repo.API, files []worktree.Stage
 
 	var parts []string
 	switch {
-	case err != nil && !errors.Is(err, errEnough), rows == 0: // the commit reports the error, if it has any
+	case err != nil && !errors.Is(err, errEnough), rows == 0: // the commit will report any error
 		return "Update " + describeFiles(files)
 	case rows == 1:
 		return lines[0]
@@ -71,7 +71,8 @@ func DescribeUncommitted(ctx context.Context, r repo.API, files []worktree.Stage
 	return ui.Clean(subject) + "\n\n" + strings.Join(lines, "\n")
 }
 
-// describeFiles names files with their changes besides rows, or says "tables" if there are no files.
+// describeFiles lists the files' paths, each with any rename, new order or new layout. It returns "tables" if
+// there are no files.
 func describeFiles(files []worktree.StageResult) string {
 	if len(files) == 0 {
 		return "tables"

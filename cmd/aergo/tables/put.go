@@ -92,7 +92,7 @@ func (a Commands) put(ctx context.Context, o putOptions) error {
 	return a.changeRow(ctx, o.table, o.key, o.fields, spec)
 }
 
-// changeRow adds one transaction of one operation.
+// changeRow adds a pending transaction with a single operation on one row, and prints the result.
 func (a Commands) changeRow(ctx context.Context, tableName, key string, fields []string, spec table.Spec) error {
 	return a.WithRepository(ctx, func(r repo.API) error {
 		var err error
@@ -116,7 +116,7 @@ func (a Commands) changeRow(ctx context.Context, tableName, key string, fields [
 		if a.UI.JSON {
 			return a.UI.PrintJSON(shape.OfPendingSummary(p))
 		}
-		cli.NoteGrown(a.UI, p.Grown)
+		cli.NoteWidened(a.UI, p.Grown)
 		cli.NoteExceptions(a.UI, p.Exceptions)
 		if p.Transactions == 0 {
 			a.UI.Printf("%s is unchanged\n", cleanRow(tableName, spec.Key))
@@ -128,7 +128,7 @@ func (a Commands) changeRow(ctx context.Context, tableName, key string, fields [
 	})
 }
 
-// ReadFields reads what was typed, or the file that was named.
+// ReadFields parses the field arguments of aergo put: FIELD=VALUE, FIELD:=JSON, FIELD:=@FILE and @FILE.
 func (a Commands) ReadFields(ctx context.Context, r repo.API, tableName string, args []string) ([]value.Field, error) {
 	schema, err := r.Schema(ctx, tableName, "")
 	if err != nil {
@@ -139,7 +139,8 @@ func (a Commands) ReadFields(ctx context.Context, r repo.API, tableName string, 
 			return 0, false
 		}
 		c, ok := schema.Column(name)
-		// A type that was found in the data may grow, so the value says what it is.
+		// If the column's type was inferred rather than declared, it may be widened. So the value is parsed
+		// without regard to that type, unless the type is text.
 		return c.Type, ok && (!c.Found || c.Type == value.TypeText)
 	}
 	var all []value.Field
@@ -171,7 +172,8 @@ func (a Commands) ReadFields(ctx context.Context, r repo.API, tableName string, 
 	return all, nil
 }
 
-// readField returns the field that holds what was read. For a column of type file it is stored by itself.
+// readField returns a field with the content of in. For a column of type file, it stores the content
+// separately and the field refers to it.
 func readField(ctx context.Context, r repo.API, name string, in io.Reader, typeOf func(string) (value.Type, bool)) ([]value.Field, error) {
 	if t, _ := typeOf(name); t != value.TypeFile {
 		return fieldargs.ReadField(name, in, typeOf)
@@ -193,10 +195,11 @@ func (a Commands) fieldsFrom(name string) ([]value.Field, error) {
 	return fields, nil
 }
 
-// nearRows is how many rows are looked at for a key that may have been meant.
+// nearRows is the maximum number of rows that are searched for a similar key to suggest.
 const nearRows = 500
 
-// noteNew tells a person that a table or row is new, with the one that may have been meant.
+// noteNew prints a note if a change creates a table or a row, and suggests a similar existing name in case of
+// a typo.
 func (a Commands) noteNew(ctx context.Context, r repo.API, spec table.Spec, key string) {
 	names := cli.TableNames(ctx, r)
 	what, word, near := "new table "+spec.Table, spec.Table, names
@@ -205,7 +208,7 @@ func (a Commands) noteNew(ctx context.Context, r repo.API, spec table.Spec, key 
 			return
 		}
 		what, word, near = "new row "+cleanRow(spec.Table, spec.Key), keytext.Format(spec.Key), nil
-		_ = rowsOf(ctx, r, spec.Table, "", nearRows)(func(row repo.Row) error { // without them there is no suggestion
+		_ = rowsOf(ctx, r, spec.Table, "", nearRows)(func(row repo.Row) error { // on error there is simply no suggestion
 			near = append(near, keytext.Format(row.Key))
 			return nil
 		})

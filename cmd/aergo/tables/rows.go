@@ -13,7 +13,7 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// titleOf says what was done to a row.
+// titleOf returns the past-tense verb that reports an operation on a row.
 func titleOf(c table.Code) string {
 	switch c {
 	case table.Insert:
@@ -32,7 +32,8 @@ func cleanRow(tableName string, key []rowkey.Component) string {
 	return ui.Clean(cli.RowName(tableName, key))
 }
 
-// unwrapSingle takes "transaction 1:" off an error where there is only one.
+// unwrapSingle removes the prefix "transaction 1:" from the error of a command that applies only one
+// transaction.
 func unwrapSingle(err error) error {
 	var at *repo.ApplyError
 	if errors.As(err, &at) {

@@ -11,7 +11,7 @@ import (
 	"aergo/table/value"
 )
 
-// ruleOptions are rules to add to a table, and to take away.
+// ruleOptions are the options of aergo schema that add rules to a table or drop them.
 type ruleOptions struct {
 	check, unique, required, references, defaults, drop []string
 }
@@ -30,7 +30,7 @@ func (o *ruleOptions) isEmpty() bool {
 	return len(o.check)+len(o.unique)+len(o.required)+len(o.references)+len(o.defaults)+len(o.drop) == 0
 }
 
-// rules returns the rules to add. A default is read as the column's type says.
+// rules returns the rules to add. A default value is parsed as its column's type.
 func (o *ruleOptions) rules(ctx context.Context, r repo.API, change schemaOptions) ([]repo.Rule, error) {
 	var out []repo.Rule
 	for _, text := range o.check {

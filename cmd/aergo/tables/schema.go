@@ -23,12 +23,12 @@ type schemaOptions struct {
 	key     []string
 	drop    []string
 	rename  []string // OLD=NEW
-	name    string   // the table's new one
+	name    string   // the table's new name
 	order   []string
 	merge   bool
 	dates   string
 	counter []string
-	plain   []string // columns that are to be no counters
+	plain   []string // columns that stop being counters
 	at      string
 	rules   ruleOptions
 }
@@ -104,7 +104,8 @@ func columnType(word string) (value.Type, error) {
 	return t, nil
 }
 
-// listedExceptions is how many exceptions of a column people are shown.
+// listedExceptions is the maximum number of values that aergo schema lists, for one column, as not fitting
+// the column's type.
 const listedExceptions = 10
 
 func (a Commands) showSchema(ctx context.Context, tableName, at string) error {
@@ -159,7 +160,7 @@ func (a Commands) showSchema(ctx context.Context, tableName, at string) error {
 	})
 }
 
-// checkTableExists is an error if a table has neither rows nor a schema.
+// checkTableExists returns an error if a table has neither rows nor a schema.
 func checkTableExists(ctx context.Context, r repo.API, name, at string) error {
 	tables, err := r.Tables(ctx, at)
 	if err != nil {

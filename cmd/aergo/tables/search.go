@@ -15,12 +15,12 @@ import (
 	"aergo/table/value"
 )
 
-// FoundJSON is a cell that has the text which is searched for.
+// FoundJSON is a cell or key that contains the search text.
 type FoundJSON struct {
 	Table string          `json:"table"`
-	Key   string          `json:"key"`             // as it is typed
-	Field string          `json:"field"`           // empty if the key has the text
-	Value json.RawMessage `json:"value,omitempty"` // missing then
+	Key   string          `json:"key"`             // in command-line syntax
+	Field string          `json:"field"`           // empty if the match is in the key
+	Value json.RawMessage `json:"value,omitempty"` // omitted if the match is in the key
 }
 
 // Search returns the command aergo search.

@@ -10,14 +10,15 @@ import (
 	"aergo/worktree"
 )
 
-// TakenJSON is what has become of a file.
+// TakenJSON is the result of aergo add for one file.
 type TakenJSON struct {
 	worktree.StageResult
 	Counters []shape.Counter `json:"counters,omitempty"`
 }
 
-// printTaken says what has become of a file. later are those that the command has taken after it.
-func (a Commands) printTaken(done *worktree.StageResult, later []worktree.StageResult) error {
+// printStageResult prints the result of adding a file. later holds the results for the files that the command
+// added after it.
+func (a Commands) printStageResult(done *worktree.StageResult, later []worktree.StageResult) error {
 	if a.UI.JSON {
 		return a.UI.PrintJSON(TakenJSON{*done, shape.OfCounters(done.Counters)})
 	}
@@ -40,8 +41,8 @@ func (a Commands) printTaken(done *worktree.StageResult, later []worktree.StageR
 	return nil
 }
 
-// detectedKeyLine returns a further line that names the key which was found, if one was, and the command that
-// takes another.
+// detectedKeyLine returns an extra output line that names the detected key column and how to choose another,
+// or "" if column is empty. again is the command to repeat with --key.
 func detectedKeyLine(column, again string) string {
 	switch column {
 	case "":
@@ -52,8 +53,8 @@ func detectedKeyLine(column, again string) string {
 	return "\n  its key is " + ui.Clean(column) + "; to choose another, run " + again + " --key COLUMN"
 }
 
-// undoCommand returns the command that takes back a new working file, and those that came after it: each is
-// an operation.
+// undoCommand returns the command that undoes the addition of a new working file. Each new file in later is a
+// separate operation, and must be undone too.
 func undoCommand(later []worktree.StageResult) string {
 	n := 1
 	for i := range later {

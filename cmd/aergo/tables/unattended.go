@@ -4,8 +4,8 @@ import "aergo/worktree"
 
 // The parts of this package that aergo sync needs.
 
-// TouchedFiles returns the working files that are not as aergo has left them. It does not need an open
-// repository.
+// TouchedFiles returns the working files that were modified since aergo last read or wrote them. It does not
+// need an open repository.
 func (a Commands) TouchedFiles() (touched map[string]worktree.Stamp, err error) {
 	err = a.withFiles(nil, func(t *worktree.Tree) error {
 		touched = t.Touched()
@@ -14,10 +14,10 @@ func (a Commands) TouchedFiles() (touched map[string]worktree.Stamp, err error) 
 	return touched, err
 }
 
-// PrintTaken says what has become of a file that was a working file already.
-func (a Commands) PrintTaken(done *worktree.StageResult) error { return a.printTaken(done, nil) }
+// PrintStaged prints the result of adding the edits of an existing working file.
+func (a Commands) PrintStaged(done *worktree.StageResult) error { return a.printStageResult(done, nil) }
 
-// NoteWritten says what has become of a file when its table had changed.
+// NoteWritten prints notes on the result of updating a working file from its table.
 func (a Commands) NoteWritten(f *worktree.WriteResult) { a.noteWritten(f) }
 
 // ExplainFile adds a hint to an error about a working file.

@@ -12,10 +12,11 @@ import (
 	"aergo/worktree"
 )
 
-// newNamed is how many new files are named.
-const newNamed = 10
+// maxListedUntracked is the maximum number of new files that are listed.
+const maxListedUntracked = 10
 
-// UntrackedFiles returns the new files and the conflicted copies beside the repository.
+// UntrackedFiles returns the new files beside the repository, and the conflicted copies, which file sync
+// clients create when two people change a working file.
 func (a Commands) UntrackedFiles(ctx context.Context, r repo.API) (files []worktree.UntrackedFile, err error) {
 	err = a.withFiles(r, func(t *worktree.Tree) error {
 		files, err = t.Untracked(ctx)
@@ -42,8 +43,8 @@ func DescribeUntracked(files []worktree.UntrackedFile) (paragraphs []string) {
 	if slices.ContainsFunc(names, func(name string) bool { return !worktree.IsAddedWithFolder(name) || strings.Contains(name, "/") }) {
 		command = "aergo add FILE"
 	}
-	if more := len(names) - newNamed; more > 0 {
-		names = append(names[:newNamed], "and "+cli.Number(more)+" more")
+	if more := len(names) - maxListedUntracked; more > 0 {
+		names = append(names[:maxListedUntracked], "and "+cli.Number(more)+" more")
 	}
 	return append(paragraphs, "Untracked files; run "+command+"\n  "+strings.Join(names, "\n  "))
 }

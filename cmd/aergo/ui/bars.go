@@ -15,7 +15,7 @@ type Bars struct {
 // Bars returns the progress bars of these streams.
 func (s *Streams) Bars() *Bars { return &Bars{streams: s} }
 
-// Show says how much of a phase is done; total is 0 if that is not known.
+// Show updates the progress of a phase. total is 0 if it is unknown.
 func (b *Bars) Show(phase string, done, total uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -46,7 +46,7 @@ func unitOf(phase string) Unit {
 	return "objects"
 }
 
-// Done takes the last bar away.
+// Done removes the current bar.
 func (b *Bars) Done() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

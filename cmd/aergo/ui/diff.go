@@ -2,10 +2,10 @@ package ui
 
 import "strings"
 
-// ChangeKind says what became of a row.
+// ChangeKind says whether a row was added, removed or changed.
 type ChangeKind string
 
-// The kinds of change, in the words that scripts see.
+// The kinds of change. The values appear in JSON output.
 const (
 	Added   ChangeKind = "added"
 	Removed ChangeKind = "removed"
@@ -69,8 +69,8 @@ func (s *Streams) PrintRowDiff(d RowDiff) {
 	s.write(text)
 }
 
-// appendPainted appends what Paint returns for the parts of a text. Without colours it allocates nothing,
-// which counts in a diff of many rows.
+// appendPainted appends the result of Paint for the concatenated parts to dst. Without colours it allocates
+// nothing, which matters in a diff of many rows.
 func (s *Streams) appendPainted(dst []byte, style Style, parts ...string) []byte {
 	if s.Color {
 		return append(dst, s.Paint(style, strings.Join(parts, ""))...)
@@ -81,7 +81,7 @@ func (s *Streams) appendPainted(dst []byte, style Style, parts ...string) []byte
 	return dst
 }
 
-// The widths up to which a row's name is shown, and up to which the names of fields are aligned.
+// The maximum width of a row's name, and the maximum width to which field names are padded.
 const (
 	rowNameMax   = 40
 	fieldNameMax = 30
@@ -113,7 +113,8 @@ func (s *Streams) printAligned(d RowDiff) {
 	}
 }
 
-// displayValue makes a missing value, an empty text and spaces at its ends visible.
+// displayValue formats a value so that a missing value, an empty text, and leading or trailing spaces are
+// visible.
 func displayValue(text *string) string {
 	switch {
 	case text == nil:

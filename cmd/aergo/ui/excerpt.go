@@ -9,12 +9,13 @@ import (
 )
 
 const (
-	excerptFrom  = 4 << 10 // the length from which on a text is shown in part
+	excerptFrom  = 4 << 10 // texts of this length or more are excerpted
 	excerptBytes = 200
 	beforeBytes  = 60
 )
 
-// Excerpts returns two texts as a difference shows them: of long ones the place where they begin to differ.
+// Excerpts returns two texts for display in a diff. If either is long, it returns excerpts from near their
+// first difference.
 func Excerpts(a, b string) (string, string) {
 	if max(len(a), len(b)) < excerptFrom {
 		return a, b
@@ -27,7 +28,7 @@ func Excerpts(a, b string) (string, string) {
 	return excerpt(a, at), excerpt(b, at)
 }
 
-// excerpt returns a part of a text, and says how long the text is.
+// excerpt returns up to excerptBytes of text from the offset from, followed by the text's full length.
 func excerpt(text string, from int) string {
 	for from < len(text) && !utf8.RuneStart(text[from]) {
 		from--

@@ -6,7 +6,7 @@ import (
 	"aergo/repo/words"
 )
 
-// Clean is words.Clean.
+// Clean escapes the control characters in untrusted text. It forwards to words.Clean.
 func Clean(text string) string { return words.Clean(text) }
 
 // Bytes returns a size with three digits or so, in units of 1000: "61.7 MB".

@@ -5,18 +5,18 @@ import (
 	"strings"
 )
 
-// Live shows a text that changes. On a terminal each version replaces the one before; elsewhere it follows
-// it.
+// Live shows a text that changes. On a terminal each version replaces the previous one; elsewhere it is
+// appended.
 type Live struct {
 	streams *Streams
 	shown   string
 }
 
-// Live returns one that writes to Out.
+// Live returns a Live that writes to Out.
 func (s *Streams) Live() *Live { return &Live{streams: s} }
 
-// Show shows a text, unless it is the one that was shown last. Its lines have to fit the
-// terminal, and end with a line feed each.
+// Show displays text, unless it is unchanged. Each of its lines must fit the terminal's width and end with a
+// line feed.
 func (l *Live) Show(text string) error {
 	if text == l.shown {
 		return nil
@@ -26,7 +26,7 @@ func (l *Live) Show(text string) error {
 	case lines == 0:
 	case l.streams.JSON: // one object on each line
 	case l.streams.IsTerminal:
-		before = fmt.Sprintf("\x1b[%dA\x1b[J", lines) // up to the first line, and clear what is below
+		before = fmt.Sprintf("\x1b[%dA\x1b[J", lines) // move up to the first line, and clear below
 	default:
 		before = "\n"
 	}

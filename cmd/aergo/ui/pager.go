@@ -13,8 +13,8 @@ import (
 	"syscall"
 )
 
-// ErrPagerClosed is wrapped by errors of Out after the reader has left the pager: the
-// rest of the output is not wanted, and the command ends well.
+// ErrPagerClosed is wrapped by write errors of Out after the user has quit the pager. The rest of the output
+// is not wanted, and the command succeeds.
 var ErrPagerClosed = errors.New("pager is closed")
 
 // pagerCommand chooses the pager: AERGO_PAGER, then PAGER, then less. "cat" means none,
@@ -32,15 +32,15 @@ func pagerCommand(getenv func(string) string) string {
 	return command
 }
 
-// shellCharacters are what a pager's command has that only a shell understands.
+// shellCharacters are the characters that make a pager's command line need a shell.
 const shellCharacters = "|&;<>()$`\\\"'*?[#~=%"
 
-// Page sends Out through the pager until the returned function is called, which waits for
-// the reader to leave. Without a terminal, with JSON, or if the pager cannot be started,
-// it does nothing.
+// Page sends Out through the pager until the returned function is called, which waits for the user to quit
+// the pager. It does nothing without a terminal, with JSON, or if the pager cannot be started.
 //
-// Ctrl-C reaches the pager as well as this process, and the pager stays: killed, it would leave the
-// terminal without echo. So this process, too, stays until the reader leaves, however often it is typed.
+// Ctrl-C reaches the pager as well as this process. The pager keeps running, since killing it would leave the
+// terminal without echo. So this process also outlasts any number of interrupts, until the user quits the
+// pager.
 func (s *Streams) Page() (stop func() error) {
 	words := strings.Fields(s.Pager)
 	if !s.IsTerminal || s.JSON || len(words) == 0 || s.Flush() != nil {
@@ -57,7 +57,7 @@ func (s *Streams) Page() (stop func() error) {
 	}
 	cmd.Env = os.Environ()
 	if os.Getenv("LESS") == "" {
-		// Leave at once if it fits one screen, show colours, keep what was shown.
+		// Make less exit if the output fits one screen, show colours, and leave the output on the screen.
 		cmd.Env = append(cmd.Env, "LESS=FRX")
 	}
 	pipe, err := cmd.StdinPipe()
@@ -86,7 +86,7 @@ func (s *Streams) Page() (stop func() error) {
 	}
 }
 
-// pagerPipe is the way to the pager.
+// pagerPipe writes to the pager's input, and wraps a broken pipe in ErrPagerClosed.
 type pagerPipe struct{ io.Writer }
 
 func (p pagerPipe) Write(b []byte) (int, error) {

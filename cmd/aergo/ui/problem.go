@@ -2,22 +2,22 @@ package ui
 
 import "strings"
 
-// Problem is why a command failed, for people and for scripts.
+// Problem describes why a command failed, for users and for scripts.
 type Problem struct {
 	Code    string `json:"code"`            // a word that scripts branch on
 	Fault   string `json:"fault,omitempty"` // the rule that a block breaks; empty for most problems
 	Message string `json:"message"`         // reason, lower case, without a full stop
-	Hint    string `json:"hint"`            // what to do next; may be empty
+	Hint    string `json:"hint"`            // the suggested next step; may be empty
 
 	// Done lists the changes that the command made before it failed. They stay in effect.
 	Done []string `json:"done,omitempty"`
 
-	RetryAfterMillis int64 `json:"retry_after_millis,omitempty"` // that a busy network asks to wait
+	RetryAfterMillis int64 `json:"retry_after_millis,omitempty"` // the wait that a busy network requests
 }
 
-// Error writes a problem to Err, also if Quiet: "error: ..." and "hint: ...", or with
-// JSON the one line {"error":{"code","fault","message","hint"}}. It goes to Err in both forms, so
-// that a file that takes the results never ends in something else.
+// Error writes a problem to Err, even if Quiet is set: "error: ..." and "hint: ...", or with JSON the single
+// line {"error":{"code","fault","message","hint"}}. Both forms go to Err, so that redirected results never
+// contain an error message.
 func (s *Streams) Error(p Problem) {
 	if s.JSON {
 		_ = s.Flush()

@@ -13,10 +13,9 @@ import (
 	"aergo/repo/words"
 )
 
-// Progress shows how far a long operation has come: one line on Err, drawn over and over,
-// only on a terminal, not if Quiet or JSON, and not in the first moments, so that short
-// operations show nothing. Add may be called by many goroutines at once; one call costs
-// an atomic addition and a look at the clock.
+// Progress shows the progress of a long operation as one line on Err that is redrawn in place. It draws only
+// on a terminal, not with Quiet or JSON, and only after a short delay, so that short operations show nothing.
+// Add is safe for concurrent use; a call costs an atomic addition and a clock read.
 type Progress struct {
 	streams *Streams // nil for a progress that shows nothing
 	label   string
@@ -31,13 +30,13 @@ type Progress struct {
 	ended bool
 }
 
-// Unit says what a Progress counts, in the plural: "rows".
+// Unit is the plural name of the things that a Progress counts, such as "rows".
 type Unit string
 
 // UnitBytes counts bytes, which are shown as kB, MB and so on.
 const UnitBytes Unit = "bytes"
 
-// unitTime counts nothing but the seconds that go by.
+// unitTime makes a Progress show only the elapsed seconds.
 const unitTime Unit = "s"
 
 const (
@@ -46,8 +45,8 @@ const (
 	eraseLine        = "\r\x1b[K"
 )
 
-// Progress starts to show an operation, for example ("importing", "rows", 1000000). A
-// total of 0 is not known. The caller must call Done.
+// Progress starts to show an operation, for example ("importing", "rows", 1000000). A total of 0 means
+// unknown. The caller must call Done.
 func (s *Streams) Progress(label string, unit Unit, total int64) *Progress {
 	if !s.ErrIsTerminal || s.Quiet || s.JSON {
 		return &Progress{}
@@ -59,7 +58,7 @@ func (s *Streams) Progress(label string, unit Unit, total int64) *Progress {
 	return p
 }
 
-// Add counts n more.
+// Add adds n to the count, and redraws the line if that is due.
 func (p *Progress) Add(n int64) {
 	if p.streams == nil {
 		return
@@ -67,7 +66,7 @@ func (p *Progress) Add(n int64) {
 	done := p.done.Add(n)
 	elapsed := p.streams.now().Sub(p.start)
 	due := p.next.Load()
-	// The goroutine that wins the exchange draws; the others go on.
+	// Only the goroutine that wins the compare-and-swap draws.
 	if int64(elapsed) < due || !p.next.CompareAndSwap(due, int64(elapsed+progressInterval)) {
 		return
 	}
@@ -84,8 +83,7 @@ func (p *Progress) Add(n int64) {
 	_, _ = io.WriteString(p.streams.Err, eraseLine+line)
 }
 
-// hide takes the line away before results are written to the same terminal. It comes back if
-// the operation goes on.
+// hide erases the line before results are written to the same terminal. A later Add draws it again.
 func (p *Progress) hide() {
 	if p == nil {
 		return

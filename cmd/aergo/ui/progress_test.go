@@ -24,7 +24,7 @@ func TestProgress(t *testing.T) {
 	if err.String() != want {
 		t.Errorf("line is %q, want %q", err, want)
 	}
-	p.Add(1) // too soon
+	p.Add(1) // too soon for a redraw
 	if err.String() != want {
 		t.Errorf("it is drawn too often: %q", err)
 	}
@@ -121,7 +121,7 @@ func TestPager(t *testing.T) {
 			t.Errorf("%s: Out is not given back", name)
 		}
 	}
-	// The reader leaves at once, before far more than a pipe holds is written.
+	// The pager exits immediately, while the output is far larger than a pipe's buffer.
 	s, _, _ := terminal(80)
 	s.Pager = "true"
 	if err := page(s, 1_000_000); err != nil {
@@ -129,7 +129,8 @@ func TestPager(t *testing.T) {
 	}
 }
 
-// TestResultsTakeTheProgressAway writes results while a line is drawn on the same terminal.
+// TestResultsTakeTheProgressAway checks that the progress line is erased before results are written to the
+// same terminal.
 func TestResultsTakeTheProgressAway(t *testing.T) {
 	for name, write := range map[string]func(*Streams){
 		"text": func(s *Streams) { s.Printf("done\n") },

@@ -7,27 +7,27 @@ import (
 	"slices"
 )
 
-// Results prints the answers to queries, one after the other: as a table, as CSV or as lines of JSON.
+// Results prints a sequence of query results as tables, CSV or JSON lines.
 type Results struct {
 	streams *Streams
 	format  string
 	columns []Column
-	table   *Table // of the answer at hand
+	table   *Table // the current result, in the format table
 	names   [][]byte
 	line    []byte
-	text    []byte // of a cell
+	text    []byte // scratch buffer for a cell's text
 	begun   bool
 }
 
-// Cell is a value of an answer.
+// Cell is one value in a query result.
 type Cell interface {
 	IsNull() bool
 	AppendText(dst []byte) []byte
 	AppendJSON(dst []byte) []byte
 }
 
-// Results returns a printer to Out. The format is table, csv or jsonl; an empty one is jsonl with JSON, else
-// table.
+// Results returns a Results that writes to Out. The format is table, csv or jsonl. An empty format means
+// jsonl if JSON is set, and table otherwise.
 func (s *Streams) Results(format string) (*Results, error) {
 	if format == "" {
 		if format = "table"; s.JSON {
@@ -41,12 +41,12 @@ func (s *Streams) Results(format string) (*Results, error) {
 	return &Results{streams: s, format: format}, nil
 }
 
-// Begin begins an answer with its columns.
+// Begin starts a new result with the given columns.
 func (r *Results) Begin(columns []Column) error {
 	r.Close()
 	r.line = r.line[:0]
 	if r.begun && r.format != "jsonl" {
-		r.line = append(r.line, '\n') // between two answers
+		r.line = append(r.line, '\n') // a blank line separates results
 	}
 	r.begun, r.columns, r.names = true, columns, nil
 	names := uniqueNames(columns)
@@ -74,8 +74,8 @@ func (r *Results) Begin(columns []Column) error {
 	return nil
 }
 
-// uniqueNames returns the names of columns with a number after each repeated one: a program finds a value by
-// its name.
+// uniqueNames returns the titles of columns, with a number appended to each repeated title, since programs
+// look values up by name.
 func uniqueNames(columns []Column) []string {
 	var names []string
 	for _, c := range columns {
@@ -88,7 +88,7 @@ func uniqueNames(columns []Column) []string {
 	return names
 }
 
-// Row adds a row to the answer. It keeps none of the cells.
+// Row adds a row to the current result. It does not retain cells.
 func (r *Results) Row(cells []Cell) error {
 	if r.table != nil {
 		texts := make([]string, len(cells))
@@ -96,7 +96,7 @@ func (r *Results) Row(cells []Cell) error {
 			if texts[i] = "NULL"; !c.IsNull() {
 				texts[i] = string(c.AppendText(nil))
 			}
-			if len(texts[i]) >= excerptFrom { // nobody reads all of it in a table
+			if len(texts[i]) >= excerptFrom { // too long to be readable in a table
 				texts[i] = excerpt(texts[i], 0)
 			}
 		}
@@ -129,7 +129,7 @@ func (r *Results) appendCSV(i int, text []byte) {
 	if i > 0 {
 		r.line = append(r.line, ',')
 	}
-	if !slices.ContainsFunc(text, needsQuotes) && (len(text) > 0 || len(r.columns) > 1) { // an empty line would be no row
+	if !slices.ContainsFunc(text, needsQuotes) && (len(text) > 0 || len(r.columns) > 1) { // an empty line would not be read as a row
 		r.line = append(r.line, text...)
 		return
 	}
@@ -140,13 +140,13 @@ func (r *Results) appendCSV(i int, text []byte) {
 
 func needsQuotes(b byte) bool { return b == '"' || b == ',' || b == '\n' || b == '\r' }
 
-// Close writes what is left of the answer at hand.
+// Close flushes the current result.
 func (r *Results) Close() {
 	if r.table == nil {
 		return
 	}
 	if len(r.table.sample) == 0 && r.table.widths == nil {
-		r.table.fixWidths() // the names of the columns are an answer, too
+		r.table.fixWidths() // print the header even without rows
 	}
 	r.table.Close()
 	r.table = nil

@@ -11,7 +11,7 @@
 // error.
 //
 // The package takes only strings and numbers. It never queries the terminal, which would mean waiting for a
-// reply, and starts no goroutine.
+// reply.
 package ui
 
 import (
@@ -25,9 +25,9 @@ import (
 	"github.com/charmbracelet/x/term"
 )
 
-// Streams is where a command reads and writes, and how. Commands get it from their
-// caller; nothing else in them touches a stream, a terminal or the environment. It is not
-// safe for concurrent use, except for the counting methods of Progress.
+// Streams holds a command's input and output, and their formatting options. Commands get it from their
+// caller, and use it instead of the process's streams, terminal and environment. It is not safe for
+// concurrent use, except for the counting methods of Progress.
 type Streams struct {
 	In  io.Reader
 	Out io.Writer // results; buffered if it came from System, see Flush
@@ -36,30 +36,29 @@ type Streams struct {
 	InIsTerminal  bool   // In is a terminal
 	IsTerminal    bool   // Out is a terminal
 	ErrIsTerminal bool   // Err is a terminal
-	Width         int    // columns of the terminal; 0 if there is none or it does not say
+	Width         int    // terminal columns; 0 if there is no terminal or its size is unknown
 	Color         bool   // Out may have colours
 	ErrColor      bool   // Err may have colours
 	Pager         string // command and arguments of the pager; empty for none
 
 	Quiet   bool // no notes and no progress; see also MuteIfQuiet
-	Verbose bool // notes in detail
+	Verbose bool // print the notes of Detail too
 	JSON    bool // results and errors as JSON
 
 	// Now is the clock of Progress; nil means time.Now.
 	Now func() time.Time
 
-	stdout *os.File  // what Out buffers, if it came from System: a pager needs the terminal itself
-	bar    *Progress // the last one that was begun
-	buffer []byte    // for a result that is put together before it is written
+	stdout *os.File  // the file behind Out, if from System; a pager needs the terminal itself
+	bar    *Progress // the most recent progress bar
+	buffer []byte    // scratch space for assembling a result
 	muted  bool      // text results are discarded
 	failed error     // the first error in writing a result
 }
 
 const outBufferBytes = 64 << 10
 
-// System returns the streams of the process. getenv is os.Getenv, or a test's own; of
-// the environment, NO_COLOR, TERM, AERGO_PAGER and PAGER count. The caller must Flush
-// before the process ends.
+// System returns the streams of the process. getenv is os.Getenv or a test's substitute, and is asked for
+// NO_COLOR, TERM, AERGO_PAGER and PAGER. The caller must call Flush before the process ends.
 func System(getenv func(string) string) *Streams {
 	s := &Streams{In: os.Stdin, Out: bufio.NewWriterSize(os.Stdout, outBufferBytes), Err: os.Stderr, stdout: os.Stdout}
 	s.InIsTerminal = term.IsTerminal(os.Stdin.Fd())
@@ -93,7 +92,7 @@ func (s *Streams) Terminal() (in, out *os.File, ok bool) {
 	return in, s.stdout, isFile && s.stdout != nil && s.InIsTerminal && s.IsTerminal
 }
 
-// Flush writes out what is buffered, and returns the first error in writing a result.
+// Flush writes any buffered output, and returns the first error in writing a result.
 func (s *Streams) Flush() error {
 	if f, ok := s.Out.(interface{ Flush() error }); ok {
 		s.recordError(f.Flush())
@@ -121,7 +120,7 @@ func (s *Streams) Printf(format string, args ...any) {
 	s.recordError(err)
 }
 
-// write is Printf for a text that is ready.
+// write is like Printf for text that is already formatted.
 func (s *Streams) write(text []byte) {
 	if s.muted {
 		return
@@ -138,13 +137,14 @@ func (s *Streams) MuteIfQuiet() { s.muted = s.Quiet && !s.JSON }
 // IsMuted reports whether text results are discarded.
 func (s *Streams) IsMuted() bool { return s.muted }
 
-// PrintJSON writes v as one line of JSON, and returns Failed.
+// PrintJSON writes v as one line of JSON, and returns the same error as [Streams.Failed].
 func (s *Streams) PrintJSON(v any) error {
 	s.recordError(writeJSON(s.Out, v))
 	return s.failed
 }
 
-// Result writes v as JSON if that is asked for, and else the text, as Printf does. It returns Failed.
+// Result writes v as JSON if s.JSON is set, and otherwise writes the formatted text as Printf does. It
+// returns the same error as [Streams.Failed].
 func (s *Streams) Result(v any, format string, args ...any) error {
 	if s.JSON {
 		return s.PrintJSON(v)
@@ -178,8 +178,8 @@ func (s *Streams) Detail(format string, args ...any) {
 	}
 }
 
-// errLine writes to Err, after what was written to Out before. An error stream that is
-// gone is nothing to fail for.
+// errLine flushes Out and then writes a line to Err. It ignores write errors: a closed error stream does not
+// fail a command.
 func (s *Streams) errLine(line string) {
 	s.bar.hide()
 	_ = s.Flush()

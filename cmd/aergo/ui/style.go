@@ -41,7 +41,8 @@ func paint(hasColor bool, style Style, text string) string {
 	}
 
 	r := lipgloss.NewRenderer(io.Discard)
-	// Both are fixed here, because the library would ask the terminal and wait.
+	// Set the profile and background explicitly, or the library would query the terminal and wait for its
+	// reply.
 	r.SetColorProfile(termenv.ANSI)
 	r.SetHasDarkBackground(true)
 
@@ -70,7 +71,8 @@ func (s *Streams) Advise(style Style, fact, advice string) {
 	s.Printf("%s%s\n", s.Paint(style, fact), s.Paint(Faint, "; "+advice))
 }
 
-// PrintWrapped prints a prefix and a text. On a terminal, a long text continues below its own beginning.
+// PrintWrapped prints a prefix and a text. On a terminal, a long text is wrapped, with further lines indented
+// by the prefix's width.
 func (s *Streams) PrintWrapped(prefix Styled, style Style, text string) {
 	indent := displayWidth(string(prefix))
 	for _, line := range wrap(Clean(text), s.Columns()-indent) {
@@ -87,7 +89,7 @@ func (s *Streams) PrintCut(line Styled) {
 	s.Printf("%s\n", line)
 }
 
-// Hang returns a prefix and a text in lines of a width, with further lines indented as far as the text.
+// Hang wraps a prefix and a text to the given width, with a hanging indent as wide as the prefix.
 func Hang(prefix, text string, width int) string {
 	indent := displayWidth(prefix)
 	return prefix + strings.Join(wrap(text, width-indent), "\n"+strings.Repeat(" ", indent))
@@ -111,7 +113,7 @@ func wrap(text string, width int) (lines []string) {
 	return append(lines, text)
 }
 
-// Pad adds spaces to a text until it has a width.
+// Pad appends spaces to text until it has the given display width.
 func Pad(text string, width int) string {
 	return text + strings.Repeat(" ", max(0, width-displayWidth(text)))
 }

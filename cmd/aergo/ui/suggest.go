@@ -2,12 +2,13 @@ package ui
 
 import "strings"
 
-// suggestMaxRunes bounds the words that are compared, as the cost is their product.
+// suggestMaxRunes is the maximum length of the words that are compared, since the cost is the product of
+// their lengths.
 const suggestMaxRunes = 64
 
-// Suggest returns the candidate that was probably meant by word, and false if none is
-// near. Near is an edit distance of a third of the word, at least 1; failing that, a candidate that begins
-// with word is taken. The first one wins a tie.
+// Suggest returns the candidate that word is most likely a misspelling of, or false if there is none. It
+// picks the closest candidate within an edit distance of a third of the word's length, at least 1; failing
+// that, a candidate that begins with word. The first candidate wins a tie.
 func Suggest(word string, candidates []string) (string, bool) {
 	w := []rune(strings.ToLower(word))
 	if len(w) == 0 || len(w) > suggestMaxRunes {

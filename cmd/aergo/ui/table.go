@@ -14,7 +14,7 @@ import (
 type Table struct {
 	streams *Streams
 	columns []Column
-	sample  [][]string // rows that wait for the widths
+	sample  [][]string // rows buffered until the widths are fixed
 	widths  []int      // nil until they are fixed
 	out     *bufio.Writer
 }
@@ -23,8 +23,8 @@ type Table struct {
 type Column struct {
 	Title string
 	Right bool  // aligned to the right, for numbers
-	Style Style // of its cells
-	Whole bool  // never cut, as a hash that users copy
+	Style Style // the style of the column's cells
+	Whole bool  // never truncated, as for a hash that users copy
 }
 
 const (
@@ -77,7 +77,7 @@ func (t *Table) Item(v any, cells ...string) {
 	t.Row(cells...)
 }
 
-// Close writes the rows that are left. A table without rows writes nothing.
+// Close writes the buffered rows. A table without rows writes nothing.
 func (t *Table) Close() {
 	if t.widths == nil && len(t.sample) > 0 {
 		t.fixWidths()
@@ -111,19 +111,19 @@ func (t *Table) fixWidths() {
 	t.sample = nil
 }
 
-// fit narrows the columns that may be cut, until a row has at most a width.
+// fit narrows the columns that may be truncated, until a row fits the given width.
 func (t *Table) fit(width int) {
-	room := width - len(columnGap)*(len(t.widths)-1)
+	available := width - len(columnGap)*(len(t.widths)-1)
 	var flexible []int
 	for i, c := range t.columns {
 		if c.Whole {
-			room -= t.widths[i]
+			available -= t.widths[i]
 		} else {
 			flexible = append(flexible, t.widths[i])
 		}
 	}
 
-	shrink(flexible, room)
+	shrink(flexible, available)
 	for i, c := range t.columns {
 		if !c.Whole {
 			t.widths[i], flexible = flexible[0], flexible[1:]
@@ -131,8 +131,7 @@ func (t *Table) fit(width int) {
 	}
 }
 
-// shrink takes columns off the widest until the sum is at most total, or all are as
-// narrow as may be.
+// shrink reduces the largest widths until their sum is at most total, or none exceeds columnMinWidth.
 func shrink(widths []int, total int) {
 	for {
 		sum, widest := 0, 0
@@ -145,7 +144,7 @@ func shrink(widths []int, total int) {
 		if sum <= total || len(widths) == 0 || widths[widest] <= columnMinWidth {
 			return
 		}
-		// Down to the next widest at once, not one by one.
+		// Shrink the widest columns to the width of the next widest column in one step.
 		next := columnMinWidth
 		for i, w := range widths {
 			if i != widest && w < widths[widest] {

@@ -140,7 +140,7 @@ func TestTables(t *testing.T) {
 	}
 	columns := []Column{{Title: "NAME"}, {Title: "ROWS", Right: true}, {Title: "NOTE"}}
 	s, out, _ := capture()
-	s.Width = 10 // not a terminal: it does not matter
+	s.Width = 10 // the width is ignored without a terminal
 	fill(s.Table(columns...))
 	want := "NAME                   ROWS  NOTE\n" +
 		"a                         1  x\n" +
@@ -177,7 +177,7 @@ func TestTables(t *testing.T) {
 	}
 }
 
-// A long table streams: what it holds back does not grow with it.
+// A long table is streamed: the number of buffered rows does not grow with its length.
 func TestLongTable(t *testing.T) {
 	s, out, _ := capture()
 	table := s.Table(Column{Title: "N", Right: true}, Column{Title: "WORD"})
@@ -202,7 +202,7 @@ var errGone = errors.New("gone")
 
 func (failingWriter) Write([]byte) (int, error) { return 0, errGone }
 
-// TestWriteErrorsAreKept has Flush report a failed write of any kind, even if later ones succeed.
+// TestWriteErrorsAreKept checks that Flush reports a failed write of any kind, even if later writes succeed.
 func TestWriteErrorsAreKept(t *testing.T) {
 	for name, write := range map[string]func(*Streams){
 		"text": func(s *Streams) { s.Printf("x") },
@@ -283,7 +283,8 @@ func BenchmarkTable(b *testing.B) {
 	table.Close()
 }
 
-// TestLive shows a text in the place of the one before on a terminal, and apart elsewhere.
+// TestLive checks that each new text replaces the previous one on a terminal, and is printed after it
+// elsewhere.
 func TestLive(t *testing.T) {
 	for _, c := range []struct {
 		streams Streams

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// waitingEvery is how often a waiting line says how long it has been.
+// waitingEvery is the interval at which Waiting updates the elapsed time.
 const waitingEvery = time.Second
 
-// Waiting shows, as a Progress does, that something goes on elsewhere, and for how long: "waiting for origin
-// 12 s". The caller must call done, once.
+// Waiting shows a progress line with the time spent waiting for another party, as in "waiting for origin 12
+// s". The caller must call done exactly once.
 func (s *Streams) Waiting(label string) (done func()) {
 	p := s.Progress(label, unitTime, 0)
 	if p.streams == nil {

@@ -23,20 +23,20 @@ import (
 	"aergo/server/workspace"
 )
 
-// Commands are those of this package in one process.
+// Commands builds the commands of this package for one process.
 type Commands struct{ *cli.App }
 
 // New returns the commands of this package for an app.
 func New(a *cli.App) Commands { return Commands{a} }
 
-// ReadyJSON is what aergo web says when it is ready.
+// ReadyJSON is the JSON output of aergo web once its server is listening.
 type ReadyJSON struct {
 	URL        string           `json:"url"` // signs in the first person who opens it
 	Repository string           `json:"repository"`
 	Guests     []localweb.Guest `json:"guests,omitempty"`
 }
 
-// Web opens the repository in a browser.
+// Web returns the command that opens the repository in a browser.
 func (a Commands) Web() *cobra.Command {
 	var o webOptions
 	c := &cobra.Command{
@@ -69,10 +69,11 @@ type webOptions struct {
 	listen    string
 }
 
-// guestsHint is a command line with an address that this machine has in its network.
+// guestsHint returns an example command line for inviting guests, with a private IP address of this machine
+// if it has one.
 func guestsHint() string {
 	ip := "IP"
-	addresses, _ := net.InterfaceAddrs() // without any, the hint stays general
+	addresses, _ := net.InterfaceAddrs() // on failure the hint keeps the placeholder
 	for _, at := range addresses {
 		if own, ok := at.(*net.IPNet); ok && own.IP.IsPrivate() && ip == "IP" {
 			ip = own.IP.String()
@@ -102,7 +103,7 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 	if ref.Name(name).CheckPart() != nil {
 		name = "ledger"
 	}
-	// Working files follow a change, and not each time that a page calls the API.
+	// Working files are rewritten after a committed change, not after every API call from a page.
 	writeFiles := a.After
 	a.After = nil
 	a.Interactive = true
@@ -144,7 +145,8 @@ func (a Commands) web(ctx context.Context, o webOptions) error {
 	return server.Serve(ctx)
 }
 
-// edit opens the repository for a change on a page. With a command, the change is recorded as one run of it.
+// edit opens the repository as identity and calls fn, for a change made on a page. If command is not empty,
+// the change is recorded as one run of that command.
 func (a Commands) edit(ctx context.Context, identity, command string, fn func(repo.API) error) error {
 	app := *a.App
 	app.Env.Getenv = func(name string) string {
@@ -159,7 +161,7 @@ func (a Commands) edit(ctx context.Context, identity, command string, fn func(re
 	return app.WithRepository(ctx, fn)
 }
 
-// browse opens an address in the user's browser: the command in BROWSER, or the one that the system has.
+// browse opens url with the command in $BROWSER, or with the system's default browser.
 func (a Commands) browse(url string) error {
 	command := []string{"xdg-open"}
 	switch own := a.Env.Getenv("BROWSER"); {
@@ -174,6 +176,6 @@ func (a Commands) browse(url string) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	go func() { _ = cmd.Wait() }() // it may stay as long as the window
+	go func() { _ = cmd.Wait() }() // the process may live as long as the browser window
 	return nil
 }

@@ -27,7 +27,7 @@ Workers see the rows that they work on, and daemons trust their results. So
 both must have the same secret, and be the same version of aergo. Connections
 are encrypted. See docs/operating/workers.md.`
 
-// ReadyJSON is what a worker prints when it is ready.
+// ReadyJSON is the JSON output of a worker once it is listening.
 type ReadyJSON struct {
 	Address string `json:"address"`
 }
@@ -38,7 +38,7 @@ type command struct {
 	isPublic              bool
 }
 
-// Command returns aergo worker.
+// Command returns the command aergo worker.
 func Command(app *cli.App) *cobra.Command {
 	a := &command{App: app}
 	c := &cobra.Command{

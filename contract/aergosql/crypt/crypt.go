@@ -18,8 +18,8 @@ func Keccak256(b []byte) [32]byte {
 	return [32]byte(h.Sum(nil))
 }
 
-// VerifyEd25519 checks a signature by the rules that hold for those of blocks: ZIP-215, less keys of small
-// order.
+// VerifyEd25519 reports whether signature is valid by the rules for the signatures of blocks: ZIP-215, except
+// that keys of small order are rejected.
 func VerifyEd25519(key, message, signature []byte) bool {
 	rules := &ed25519.VerifyOptions{AllowSmallOrderR: true, AllowNonCanonicalA: true, AllowNonCanonicalR: true}
 	return len(key) == ed25519.PublicKeySize && ed25519.VerifyWithOptions(key, message, signature, &ed25519.Options{Verify: rules})
@@ -32,11 +32,12 @@ const (
 	pointBytes  = 64 // x and y
 )
 
-// uncompressed stands before x and y in a key of SEC 1.
+// uncompressed is the prefix byte of an uncompressed key in the SEC 1 encoding.
 const uncompressed = 4
 
-// VerifySecp256k1 checks an ECDSA signature of a hash. The key is x and y, or as SEC 1 writes it. The
-// signature is r and s, with s in the lower half, so that nobody makes a second one of it.
+// VerifySecp256k1 reports whether signature is a valid ECDSA signature of hash. The key is x followed by y,
+// or in the SEC 1 encoding. The signature is r followed by s, and s must be in the lower half of its range,
+// so that signatures are not malleable.
 func VerifySecp256k1(key, hash, signature []byte) bool {
 	if len(key) == pointBytes {
 		key = append([]byte{uncompressed}, key...)
@@ -46,12 +47,13 @@ func VerifySecp256k1(key, hash, signature []byte) bool {
 		return false
 	}
 
-	r, s, ok := scalars(signature)
+	r, s, ok := parseScalars(signature)
 	return ok && ecdsa.NewSignature(&r, &s).Verify(hash, public)
 }
 
-// RecoverSecp256k1 returns x and y of the key that has signed a hash, nil if none has. The signature is r, s
-// and v, as Ethereum has it: s is in the lower half, and v is 0, 1, 27 or 28.
+// RecoverSecp256k1 returns the coordinates x and y of the key that signed hash, or nil if the signature is
+// invalid. The signature is r, s and v, as in Ethereum: s is in the lower half of its range, and v is 0, 1,
+// 27 or 28.
 func RecoverSecp256k1(hash, signature []byte) []byte {
 	const firstV = 27
 	if len(hash) != hashBytes || len(signature) != 2*scalarBytes+1 {
@@ -61,7 +63,7 @@ func RecoverSecp256k1(hash, signature []byte) []byte {
 	if v < firstV {
 		v += firstV
 	}
-	if _, _, ok := scalars(rs); !ok || v > firstV+1 {
+	if _, _, ok := parseScalars(rs); !ok || v > firstV+1 {
 		return nil
 	}
 
@@ -72,8 +74,8 @@ func RecoverSecp256k1(hash, signature []byte) []byte {
 	return public.SerializeUncompressed()[1:]
 }
 
-// scalars reads r and s, and says whether they are in their ranges.
-func scalars(signature []byte) (r, s secp256k1.ModNScalar, ok bool) {
+// parseScalars decodes r and s from a signature, and reports whether they are in range.
+func parseScalars(signature []byte) (r, s secp256k1.ModNScalar, ok bool) {
 	if len(signature) != 2*scalarBytes {
 		return r, s, false
 	}

@@ -22,7 +22,8 @@ func unhex(t *testing.T, digits string) []byte {
 	return b
 }
 
-// TestATransactionOfEthereum has the example of EIP-155, which the key 0x4646...46 has signed.
+// TestATransactionOfEthereum verifies the example transaction of EIP-155, which is signed with the key
+// 0x4646...46.
 func TestATransactionOfEthereum(t *testing.T) {
 	sum := crypt.Keccak256(unhex(t, "ec098504a817c800825208943535353535353535353535353535353535353535880de0b6b3a764000080018080"))
 	hash := sum[:]
@@ -55,8 +56,8 @@ func TestATransactionOfEthereum(t *testing.T) {
 	}
 }
 
-// TestEd25519ByTheRulesOfBlocks has a key of small order, with a signature that holds for every message by
-// laxer rules.
+// TestEd25519ByTheRulesOfBlocks checks that a key of small order is refused. Its signature would be valid for
+// every message under laxer rules.
 func TestEd25519ByTheRulesOfBlocks(t *testing.T) {
 	var identity key.Public
 	var signature key.Signature

@@ -23,16 +23,17 @@ import (
 // maxFiles bounds how many files a source includes.
 const maxFiles = 64
 
-// How the comments end that stand for INCLUDE.
+// Suffixes of the marker comments that replace an INCLUDE line.
 const (
-	begins = "' begins"
-	ends   = "' ends"
-	above  = "' stands above"
+	beginSuffix  = "' begins"
+	endSuffix    = "' ends"
+	repeatSuffix = "' stands above"
 )
 
-// Expand returns a source with all that it includes, each file once. name is that of the source's own file,
-// without a folder. read returns a file by its path from that folder, with slashes; it need not read more
-// than syntax.MaxSourceBytes and one. The error is an *Error.
+// Expand returns source with its INCLUDE lines expanded. Each file is included only once. name is the
+// source's own file name, without a folder. read returns the contents of a file, given its slash-separated
+// path relative to that folder; it need not read more than syntax.MaxSourceBytes+1 bytes. The error is an
+// *Error.
 func Expand(name, source string, read func(path string) ([]byte, error)) (Source, error) {
 	e := &expansion{read: read, open: []string{name}}
 	err := e.add(source)
@@ -41,12 +42,12 @@ func Expand(name, source string, read func(path string) ([]byte, error)) (Source
 
 type expansion struct {
 	read func(path string) ([]byte, error)
-	open []string // the files that are being added, the outermost first
+	open []string // stack of the files being expanded, outermost first
 	done []string
 	out  strings.Builder
 }
 
-// add adds the text of the innermost file.
+// add appends text, the contents of the file on top of the stack, and expands its INCLUDE lines.
 func (e *expansion) add(text string) error {
 	all, err := syntax.Inclusions(text)
 	if err != nil {
@@ -74,7 +75,7 @@ func (e *expansion) add(text string) error {
 // limitError says that a source includes too much.
 type limitError struct{ error }
 
-// include adds a file that the innermost one names.
+// include appends the named file. The name is relative to the file that is being expanded.
 func (e *expansion) include(name string) error {
 	file := path.Join(path.Dir(e.open[len(e.open)-1]), name)
 	switch {
@@ -83,7 +84,7 @@ func (e *expansion) include(name string) error {
 	case slices.Contains(e.open, file):
 		return fmt.Errorf("%s includes itself: %s", file, strings.Join(append(e.open, file), " includes "))
 	case slices.Contains(e.done, file):
-		e.out.WriteString(syntax.IncludeMark + file + above)
+		e.out.WriteString(syntax.IncludeMark + file + repeatSuffix)
 		return nil
 	case len(e.done) == maxFiles:
 		return limitError{fmt.Errorf("a contract can include at most %d files", maxFiles)}
@@ -97,20 +98,20 @@ func (e *expansion) include(name string) error {
 		return limitError{fmt.Errorf("including %s makes the source larger than %d bytes", file, syntax.MaxSourceBytes)}
 	}
 
-	e.out.WriteString(syntax.IncludeMark + file + begins + "\n")
+	e.out.WriteString(syntax.IncludeMark + file + beginSuffix + "\n")
 	e.open, e.done = append(e.open, file), append(e.done, file)
-	if err := syntax.CheckTokens(string(text)); err != nil { // a text or a comment without an end would go on in the next file
+	if err := syntax.CheckTokens(string(text)); err != nil { // an unterminated string or comment would continue in the next file
 		return e.wrapError(err)
 	}
 	if err := e.add(strings.TrimSuffix(string(text), "\n")); err != nil {
 		return err
 	}
 	e.open = e.open[:len(e.open)-1]
-	e.out.WriteString("\n" + syntax.IncludeMark + file + ends)
+	e.out.WriteString("\n" + syntax.IncludeMark + file + endSuffix)
 	return nil
 }
 
-// wrapError names the innermost file in an error about it.
+// wrapError returns err as an *Error that names the file being expanded.
 func (e *expansion) wrapError(err error) error {
 	out := &Error{}
 	if len(e.open) > 1 {
@@ -120,9 +121,9 @@ func (e *expansion) wrapError(err error) error {
 	return out
 }
 
-// Error says what is wrong with one of the files of a source.
+// Error is an error in a source or in a file that it includes.
 type Error struct {
-	File string // empty for the source's own
+	File string // empty for the top-level source
 	At   *lang.Error
 }
 
@@ -133,5 +134,5 @@ func (e *Error) Error() string {
 	return e.File + ", " + e.At.Error()
 }
 
-// Unwrap returns where in the file it is wrong.
+// Unwrap returns the underlying error, which has the position within the file.
 func (e *Error) Unwrap() error { return e.At }

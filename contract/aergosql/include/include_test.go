@@ -80,7 +80,7 @@ func TestWhatIsRefused(t *testing.T) {
 	}
 }
 
-// FuzzExpand expands what it is given. What comes of it includes nothing more.
+// FuzzExpand expands arbitrary sources. Expanding a result that parses must not change it.
 func FuzzExpand(f *testing.F) {
 	f.Add("INCLUDE 'a';\nCREATE FUNCTION f() AS END;", "CREATE TABLE t (id TEXT PRIMARY KEY);")
 	f.Fuzz(func(t *testing.T, source, a string) {

@@ -8,15 +8,16 @@ import (
 	"aergo/contract/aergosql/syntax"
 )
 
-// Source is a source with all that it includes.
+// Source is a contract's source with its INCLUDE lines expanded.
 type Source struct {
 	Text string
-	// isExpanded says that files were read for it. The lines of one that came whole are those of its one
-	// file.
+	// isExpanded is set if Expand has included any file. Otherwise line numbers refer to Text itself, even if
+	// it contains markers from an earlier expansion.
 	isExpanded bool
 }
 
-// Locate is the function of this name for the files that the source was read from.
+// Locate maps a line of s.Text to the file and line that it was read from. The file is empty for the
+// top-level source.
 func (s Source) Locate(line int) (file string, within int) {
 	if !s.isExpanded {
 		return "", line
@@ -24,7 +25,7 @@ func (s Source) Locate(line int) (file string, within int) {
 	return Locate(s.Text, line)
 }
 
-// DescribeLine says for people where a line of the text comes from: "line 3", or "safe.sql, line 3".
+// DescribeLine formats the origin of a line of s.Text for a message: "line 3", or "safe.sql, line 3".
 func (s Source) DescribeLine(line int) string {
 	file, within := s.Locate(line)
 	if file == "" {
@@ -33,8 +34,8 @@ func (s Source) DescribeLine(line int) string {
 	return fmt.Sprintf("%s, line %d", file, within)
 }
 
-// Explain returns an error about the text, with the file and its line in place of the line that it names. It
-// goes by the words, for the error may have come from a daemon.
+// Explain rewrites the line number in an error about s.Text to the original file and line. It parses the
+// error's message, because an error from a daemon has lost its type.
 func (s Source) Explain(err error) error {
 	before, rest, _ := strings.Cut(err.Error(), "line ")
 	digits, after, found := strings.Cut(rest, ", column ")
@@ -47,14 +48,14 @@ func (s Source) Explain(err error) error {
 
 type locatedError struct {
 	error
-	words string
+	message string
 }
 
-func (e locatedError) Error() string { return e.words }
+func (e locatedError) Error() string { return e.message }
 func (e locatedError) Unwrap() error { return e.error }
 
-// Locate returns in which included file a line of an expanded source stands, and which line of it that is.
-// The file is empty for the source's own lines.
+// Locate maps a line of an expanded source to the included file that contains it, and to the line within that
+// file. The file is empty for lines of the top-level source.
 func Locate(source string, line int) (file string, within int) {
 	type pos struct {
 		file string
@@ -63,7 +64,7 @@ func Locate(source string, line int) (file string, within int) {
 	open := []pos{{}}
 	for text := range strings.Lines(source) {
 		rest, isMark := strings.CutPrefix(strings.TrimSpace(text), syntax.IncludeMark)
-		if isMark && len(open) > 1 && rest == open[len(open)-1].file+ends {
+		if isMark && len(open) > 1 && rest == open[len(open)-1].file+endSuffix {
 			open = open[:len(open)-1]
 		} else {
 			open[len(open)-1].line++
@@ -71,7 +72,7 @@ func Locate(source string, line int) (file string, within int) {
 		if line--; line <= 0 {
 			break
 		}
-		if name, ok := strings.CutSuffix(rest, begins); isMark && ok {
+		if name, ok := strings.CutSuffix(rest, beginSuffix); isMark && ok {
 			open = append(open, pos{file: name})
 		}
 	}

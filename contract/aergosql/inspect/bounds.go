@@ -7,14 +7,14 @@ import (
 	"aergo/contract/lang"
 )
 
-// checkRecursion warns of a function that calls itself until the call is refused for its depth.
+// checkRecursion warns of a function that recurses until it exceeds the limit on call depth.
 func (w *warner) checkRecursion(f *syntax.Function) {
 	if w.alwaysCalls(f.Body, f, map[*syntax.Function]bool{}) {
 		w.warn("recursion", f.Offset, "add a case in which it returns without that call", "%s always calls itself again", f.Head.Name)
 		return
 	}
 
-	// With equal arguments and rows, the next call takes the same way.
+	// With equal arguments and unchanged rows, the recursive call takes the same path.
 	hasProgress := false
 	syntax.EachStatement(f.Body, func(s syntax.Statement) {
 		let, isLet := s.(*syntax.Let)
@@ -29,8 +29,8 @@ func (w *warner) checkRecursion(f *syntax.Function) {
 	})
 }
 
-// alwaysCalls reports whether statements call target on every way, before they can return. known has the
-// answer for the functions that were entered: false while they are being looked at.
+// alwaysCalls reports whether every path through body calls target before it can return. known caches the
+// result for each visited function; the entry is false while that function is being analyzed.
 func (w *warner) alwaysCalls(body []syntax.Statement, target *syntax.Function, known map[*syntax.Function]bool) bool {
 	for _, s := range body {
 		if c := syntax.CallOf(s); c != nil && c.IsOwn() {
@@ -78,13 +78,14 @@ func isOutsideCall(s syntax.Statement) bool {
 	return c != nil && !c.IsOwn()
 }
 
-// checkLoops warns of loops that others can make longer than a call may take.
+// checkLoops warns of loops whose length users control, and which they can make exceed the step limit.
 func (w *warner) checkLoops(f *syntax.Function) {
 	if f.Head.Upgrade {
 		return
 	}
 
-	// Parameters of a public function are free until a condition has looked at them, or LET has set them.
+	// A parameter of a public function is free, that is unbounded, until a condition tests it or a LET
+	// assigns to it.
 	isFree := make([]bool, len(f.Variables))
 	for i := range f.Head.Parameters {
 		isFree[i] = !f.Head.Private
@@ -113,7 +114,7 @@ func (w *warner) checkLoops(f *syntax.Function) {
 	})
 }
 
-// freeVariable returns a free variable with which an expression grows, or nil.
+// freeVariable returns an unbounded variable that can make x arbitrarily large, or nil.
 func freeVariable(x syntax.Expr, isFree []bool) *syntax.Variable {
 	switch x := x.(type) {
 	case *syntax.Variable:
@@ -131,8 +132,8 @@ func freeVariable(x syntax.Expr, isFree []bool) *syntax.Variable {
 	return nil
 }
 
-// growingTable returns the first table of a query if anyone can make the answer longer by adding rows to it,
-// and otherwise "".
+// growingTable returns the first table of q if any user can make the result longer by adding rows to that
+// table, and otherwise "".
 func (w *warner) growingTable(q *syntax.Query) string {
 	isOneRow := len(q.Aggregates) > 0 && len(q.Group) == 0
 	if len(q.From) == 0 || q.Limit != nil || isOneRow || selectsRange(q.Where) {
@@ -147,8 +148,8 @@ func (w *warner) growingTable(q *syntax.Query) string {
 	return ""
 }
 
-// letsAnyoneInsert reports whether a public function inserts into a table without asking who calls, or
-// counting rows.
+// letsAnyoneInsert reports whether entry is a public function that inserts into table without checking the
+// caller or counting rows.
 func (w *warner) letsAnyoneInsert(entry *syntax.Function, table string) bool {
 	if entry.Head.Private || entry.Head.Upgrade {
 		return false
@@ -169,8 +170,8 @@ func (w *warner) letsAnyoneInsert(entry *syntax.Function, table string) bool {
 	return inserts && !isGuarded
 }
 
-// selectsRange reports whether conditions have an equality, or bounds on both sides. They are taken to select
-// few rows.
+// selectsRange reports whether conditions contain an equality, or both a lower and an upper bound. Such
+// conditions are assumed to select few rows.
 func selectsRange(conditions []syntax.Expr) bool {
 	hasLower, hasUpper := false, false
 	for _, x := range conditions {

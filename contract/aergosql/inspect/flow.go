@@ -6,8 +6,8 @@ import (
 	"aergo/contract/aergosql/syntax"
 )
 
-// checkFlow warns of statements that never run, and of ways on which a function gives no answer though it
-// declares one.
+// checkFlow warns of unreachable statements, and of paths on which a function that declares a result returns
+// no value.
 func (w *warner) checkFlow(f *syntax.Function) {
 	w.checkUnreachable(f.Body)
 	if f.Head.Returns == "" {
@@ -44,7 +44,8 @@ func (w *warner) checkUnreachable(body []syntax.Statement) {
 	}
 }
 
-// isNeverChosen reports whether literals keep IF from a body, by its index.
+// isNeverChosen reports whether s is an IF whose literal conditions make the body with the given index
+// unreachable.
 func isNeverChosen(s syntax.Statement, body int) bool {
 	choice, ok := s.(*syntax.If)
 	if !ok {
@@ -54,13 +55,13 @@ func isNeverChosen(s syntax.Statement, body int) bool {
 		slices.ContainsFunc(choice.Conditions[:body], func(x syntax.Expr) bool { return isAlways(x, true) })
 }
 
-// isAlways reports whether a condition is a literal that holds, or one that does not.
+// isAlways reports whether condition is a literal, and its truth value equals the argument holds.
 func isAlways(condition syntax.Expr, holds bool) bool {
 	l, ok := condition.(*syntax.Literal)
 	return ok && l.Value.IsTrue() == holds
 }
 
-// alwaysReturns reports whether statements return or refuse on every way through them.
+// alwaysReturns reports whether every path through body returns or refuses the call.
 func alwaysReturns(body []syntax.Statement) bool {
 	return slices.ContainsFunc(body, func(s syntax.Statement) bool {
 		switch s := s.(type) {

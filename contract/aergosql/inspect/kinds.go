@@ -10,13 +10,13 @@ import (
 // kindInferrer infers the kinds of a function's values, where these are the same in every run.
 type kindInferrer struct {
 	*warner
-	variables []lang.Kind // by slot; Null for one that nothing has set yet
-	isSigned  []bool      // by slot: it is computed from signed_at()
-	at        int         // where the statement begins that is looked at
+	variables []lang.Kind // by slot; Null if not assigned yet
+	isSigned  []bool      // by slot: whether the value derives from signed_at()
+	at        int         // source offset of the current statement
 }
 
-// checkComparisons warns of values that can never be compared, and of the caller's clock in place of the
-// block's.
+// checkComparisons warns of comparisons between values of different kinds, and of comparisons that use
+// signed_at() where block_time() would be safe.
 func (w *warner) checkComparisons(f *syntax.Function) {
 	k := &kindInferrer{warner: w, variables: make([]lang.Kind, len(f.Variables)), isSigned: make([]bool, len(f.Variables))}
 	for i, p := range f.Head.Parameters {
@@ -37,7 +37,7 @@ func (w *warner) checkComparisons(f *syntax.Function) {
 	})
 }
 
-// noteStatement takes into account what a statement sets.
+// noteStatement records the kind of the variable that s assigns, if any.
 func (k *kindInferrer) noteStatement(s syntax.Statement) {
 	switch s := s.(type) {
 	case *syntax.Let:
@@ -46,7 +46,7 @@ func (k *kindInferrer) noteStatement(s syntax.Statement) {
 			return
 		}
 		k.set(s.Slot, k.kindOf(s.X, nil))
-		k.isSigned[s.Slot] = k.isSigned[s.Slot] || k.isClock(s.X)
+		k.isSigned[s.Slot] = k.isSigned[s.Slot] || k.dependsOnSignedAt(s.X)
 	case *syntax.ForValues:
 		if s.Last != nil {
 			k.set(s.Slot, lang.Number)
@@ -77,7 +77,7 @@ func (k *kindInferrer) kindOfCall(c *syntax.Call) lang.Kind {
 	return kind
 }
 
-// checkComparison looks at an expression that may compare.
+// checkComparison checks the operands of x if x is a comparison, BETWEEN, IN or CASE.
 func (k *kindInferrer) checkComparison(x syntax.Expr, tables []syntax.Source) {
 	var a syntax.Expr
 	var others []syntax.Expr
@@ -102,7 +102,7 @@ func (k *kindInferrer) checkComparison(x syntax.Expr, tables []syntax.Source) {
 		if one, other := k.kindOf(a, tables), k.kindOf(b, tables); kindsDiffer(one, other) {
 			k.warn("kinds", k.at, "convert one of them with CAST(... AS type)", "comparing %s with %s makes the call fail", one, other)
 		}
-		if k.Edition >= syntax.Second && (k.isClock(a) && !isBlockTime(b) || k.isClock(b) && !isBlockTime(a)) {
+		if k.Edition >= syntax.Second && (k.dependsOnSignedAt(a) && !isBlockTime(b) || k.dependsOnSignedAt(b) && !isBlockTime(a)) {
 			k.warn("signed-at", k.at, "use block_time() instead", "signed_at() is compared, but the caller can set it to any time")
 		}
 	}
@@ -114,9 +114,8 @@ func kindsDiffer(a, b lang.Kind) bool {
 	return isKnown(a) && isKnown(b) && a != b
 }
 
-// isClock reports whether an expression is computed from signed_at(), and not from its distance to the
-// block's time.
-func (k *kindInferrer) isClock(x syntax.Expr) bool {
+// dependsOnSignedAt reports whether x derives from signed_at() without also using block_time().
+func (k *kindInferrer) dependsOnSignedAt(x syntax.Expr) bool {
 	return !isBlockTime(x) && contains(x, func(x syntax.Expr) bool {
 		v, isVariable := x.(*syntax.Variable)
 		return isVariable && k.isSigned[v.Slot] || isBuiltin(x, "signed_at")
@@ -138,7 +137,7 @@ func contains(x syntax.Expr, is func(syntax.Expr) bool) bool {
 	return found
 }
 
-// kindOf returns the kind of an expression that stands beside tables.
+// kindOf returns the kind of x, or lang.Unknown. tables are the tables in scope.
 func (k *kindInferrer) kindOf(x syntax.Expr, tables []syntax.Source) lang.Kind {
 	switch x := x.(type) {
 	case *syntax.Literal:
@@ -194,7 +193,8 @@ func (k *kindInferrer) kindOfBinary(x *syntax.Binary, tables []syntax.Source) la
 	return lang.Bool
 }
 
-// kindOfColumn knows the columns of the tables that the program makes itself.
+// kindOfColumn returns the kind of a column of a table that the program defines, and lang.Unknown for other
+// columns.
 func (k *kindInferrer) kindOfColumn(c *syntax.Column, tables []syntax.Source) lang.Kind {
 	for _, s := range slices.Backward(tables) {
 		if c.Table != "" && c.Table != s.Alias {

@@ -12,9 +12,10 @@ import (
 	"aergo/contract/lang"
 )
 
-// Names refuses names that stand for nothing, and variables that have the name of a column of a table beside
-// them: a reader of the program would confuse them. table returns the columns of a table, nil if
-// there is none yet: of its columns nothing is said. The error is an *lang.Error, or that of table.
+// Names returns an error for an undefined name, and for a variable that has the same name as a column of a
+// table in scope, because a reader would confuse the two. table returns the columns of a table, or nil if the
+// table does not exist yet, in which case its columns are not checked. The error is a *lang.Error or comes
+// from table.
 func Names(p *syntax.Program, table func(name string) ([]string, error)) error {
 	for _, f := range p.Functions {
 		c := nameChecker{source: p.Source, edition: p.Edition, table: table, loops: map[string][]string{}}
@@ -30,13 +31,13 @@ func Names(p *syntax.Program, table func(name string) ([]string, error)) error {
 	return nil
 }
 
-// nameChecker looks for what the names in a function stand for.
+// nameChecker resolves the names in one function.
 type nameChecker struct {
 	source  string
 	edition syntax.Edition
 	table   func(name string) ([]string, error)
-	loops   map[string][]string // the columns of the rows that FOR names, nil if they are not known
-	seen    []syntax.Source     // the tables around an expression
+	loops   map[string][]string // columns of each FOR loop's row; nil if unknown
+	inScope []syntax.Source     // tables in scope for the current expression
 	err     error
 }
 
@@ -55,7 +56,7 @@ func (c *nameChecker) columns(name string) []string {
 	return names
 }
 
-// checkColumnsExist refuses names that are no columns of a table.
+// checkColumnsExist fails if the named table lacks any of the wanted columns.
 func (c *nameChecker) checkColumnsExist(name string, at int, wanted ...string) {
 	columns := c.columns(name)
 	for _, w := range wanted {
@@ -65,11 +66,11 @@ func (c *nameChecker) checkColumnsExist(name string, at int, wanted ...string) {
 	}
 }
 
-// checkExpressions checks expressions that look at rows of tables, and the queries inside them.
+// checkExpressions checks the expressions in list, and their subqueries, with tables added to the scope.
 func (c *nameChecker) checkExpressions(tables []syntax.Source, list ...syntax.Expr) {
-	before := c.seen
-	defer func() { c.seen = before }()
-	c.seen = slices.Concat(before, tables)
+	before := c.inScope
+	defer func() { c.inScope = before }()
+	c.inScope = slices.Concat(before, tables)
 	var walk func(syntax.Expr)
 	walk = func(x syntax.Expr) {
 		switch x := x.(type) {
@@ -92,7 +93,7 @@ func (c *nameChecker) checkExpressions(tables []syntax.Source, list ...syntax.Ex
 // checkColumn checks a name that is not a variable.
 func (c *nameChecker) checkColumn(x *syntax.Column) {
 	if x.Table == "" {
-		for _, s := range c.seen {
+		for _, s := range c.inScope {
 			if columns := c.columns(s.Table); columns == nil || slices.Contains(columns, x.Name) {
 				return
 			}
@@ -112,7 +113,7 @@ func (c *nameChecker) checkColumn(x *syntax.Column) {
 		c.fail(x.At, help, "there is no variable or column %s here", x.Name)
 		return
 	}
-	for _, s := range slices.Backward(c.seen) {
+	for _, s := range slices.Backward(c.inScope) {
 		if s.Alias == x.Table {
 			c.checkColumnsExist(s.Table, x.At, x.Name)
 			return
@@ -169,7 +170,7 @@ func (c *nameChecker) checkStatement(s syntax.Statement) {
 	}
 }
 
-// noteLoopColumns notes the columns of the rows that FOR goes over.
+// noteLoopColumns records the columns of the row variable of a FOR loop.
 func (c *nameChecker) noteLoopColumns(s *syntax.ForRows) {
 	columns, again := c.loops[s.Name]
 	known := !again || columns != nil

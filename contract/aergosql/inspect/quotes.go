@@ -8,8 +8,9 @@ import (
 	"aergo/contract/lang"
 )
 
-// checkQuotedSearches warns of queries that read a quoted table other than by its whole key. A quote of some
-// rows does not prove that there are no others.
+// checkQuotedSearches warns of queries that search a quoted table (a local copy of rows from another ledger)
+// other than by its full key. Copies of individual rows do not prove that the other ledger has no further
+// rows.
 func (w *warner) checkQuotedSearches(f *syntax.Function) {
 	syntax.EachStatement(f.Body, func(s syntax.Statement) {
 		eachQuery(s, func(q *syntax.Query) {
@@ -28,14 +29,14 @@ func (w *warner) checkQuotedSearches(f *syntax.Function) {
 	})
 }
 
-// isQuoted reports whether a name has the form LINK.TABLE, and is neither built in nor made by the program.
+// isQuoted reports whether table has the form LINK.TABLE, and is neither built in nor defined by the program.
 func (w *warner) isQuoted(table string) bool {
 	return strings.Contains(table, ".") && !strings.HasPrefix(table, "aergo.") &&
 		!slices.ContainsFunc(w.Tables, func(t *lang.Table) bool { return t.Name == table })
 }
 
-// fixesKey reports whether conditions set each column of a table's key equal to something. If the key is not
-// known, any equality counts.
+// fixesKey reports whether conditions contain an equality for each key column of source. If the key is not
+// known, an equality on any column counts.
 func (w *warner) fixesKey(source syntax.Source, conditions []syntax.Expr) bool {
 	var fixed []string
 	for _, x := range conditions {

@@ -7,11 +7,11 @@ import (
 	"aergo/contract/lang"
 )
 
-// CheckUses refuses a program in which a function reaches more than its USES clause lists, by itself or
+// CheckUses rejects a program in which a function accesses more than its USES clause lists, directly or
 // through the functions that it calls. A source names all its tables and built-in functions, so nothing is
-// left to check at run time. Unlike a warning, the outcome is part of what blocks mean.
+// left to check at run time. Unlike a warning, the outcome affects the validity of blocks.
 //
-// The functions that the program calls must exist. The error is an *lang.Error.
+// The functions that the program calls must exist. The error is a *lang.Error.
 func CheckUses(p *syntax.Program) error {
 	byName := map[string]*syntax.Function{}
 	for _, f := range p.Functions {
@@ -54,7 +54,7 @@ func permits(clause []syntax.Use, u syntax.Use) bool {
 	})
 }
 
-// usesOf returns the uses of a statement, without those of the statements inside it.
+// usesOf returns the USES entries that s needs, not counting its nested statements.
 func usesOf(s syntax.Statement) (uses []syntax.Use) {
 	if table := writtenTable(s); table != "" {
 		uses = append(uses, syntax.Use{Kind: "WRITE", Name: table})
@@ -64,7 +64,7 @@ func usesOf(s syntax.Statement) (uses []syntax.Use) {
 	}
 	if c := syntax.CallOf(s); c != nil && !c.IsOwn() {
 		u := syntax.Use{Kind: "CALL", Name: c.Contract}
-		if u.Name == syntax.Calls { // which calls any contract
+		if u.Name == syntax.Calls { // this built-in contract can call any contract
 			u.Name = ""
 		}
 		uses = append(uses, u)

@@ -6,8 +6,8 @@ import (
 	"aergo/contract/aergosql/syntax"
 )
 
-// QueriedTables returns the tables of all queries of a statement, however deep, but not those of the
-// statements inside it. A table can appear more than once.
+// QueriedTables returns the tables that the queries and subqueries of s read, not counting its nested
+// statements. A table can appear more than once.
 func QueriedTables(s syntax.Statement) []string {
 	var names []string
 	eachQuery(s, func(q *syntax.Query) {
@@ -18,7 +18,7 @@ func QueriedTables(s syntax.Statement) []string {
 	return names
 }
 
-// eachQuery calls fn for each SELECT of a statement, however deep, but not for those of statements inside it.
+// eachQuery calls fn for each SELECT in s, including subqueries. It does not descend into nested statements.
 func eachQuery(s syntax.Statement, fn func(*syntax.Query)) {
 	add := func(q *syntax.Query) {
 		for ; q != nil; q = q.Union {
@@ -35,11 +35,11 @@ func eachQuery(s syntax.Statement, fn func(*syntax.Query)) {
 	eachExpression(s, func(x syntax.Expr, _ []syntax.Source) { add(syntax.QueryOf(x)) })
 }
 
-// visitor is called for an expression, with the tables around it, the innermost last.
+// visitor is called for an expression with the tables in scope, innermost last.
 type visitor func(x syntax.Expr, tables []syntax.Source)
 
-// eachExpression calls fn for all expressions of a statement, however deep, but not for those of statements
-// inside it.
+// eachExpression calls fn for each expression and subexpression of s. It does not descend into nested
+// statements.
 func eachExpression(s syntax.Statement, fn visitor) {
 	if c := syntax.CallOf(s); c != nil {
 		if c.Through != nil {

@@ -10,8 +10,8 @@ import (
 	"aergo/contract/lang"
 )
 
-// Warnings returns what compiles and is probably wrong, in the order of the source. keyOf returns the key of
-// a table that the program does not make, or nil if it is unknown. It may be nil itself.
+// Warnings returns the likely mistakes in a valid program, in source order. keyOf returns the key columns of
+// a table that the program does not define, or nil if they are unknown. keyOf may be nil.
 func Warnings(p *syntax.Program, keyOf func(table string) []string) []lang.Warning {
 	w := &warner{Program: p, keyOf: keyOf}
 	w.checkUnusedFunctions()
@@ -43,12 +43,13 @@ func (w *warner) warn(kind string, at int, help, format string, args ...any) {
 	w.found = append(w.found, lang.Warning{Kind: kind, Line: e.Line, Column: e.Column, Message: e.Message, Help: e.Help})
 }
 
-// filterFunctions returns the functions of a sort.
+// filterFunctions returns the program's functions that satisfy the predicate is.
 func (w *warner) filterFunctions(is func(*syntax.Function) bool) []*syntax.Function {
 	return slices.DeleteFunc(slices.Clone(w.Functions), func(f *syntax.Function) bool { return !is(f) })
 }
 
-// reachableFrom returns some functions and all that they run, also when a message of theirs ends.
+// reachableFrom returns the given functions and all functions that they call directly or indirectly,
+// including the handlers of the messages that they send.
 func (w *warner) reachableFrom(from ...*syntax.Function) []*syntax.Function {
 	all := slices.Clone(from)
 	for i := 0; i < len(all); i++ {
@@ -68,12 +69,12 @@ func (w *warner) reachableFrom(from ...*syntax.Function) []*syntax.Function {
 }
 
 func (w *warner) checkUnusedFunctions() {
-	isHub := strings.Contains(w.Source, `"`+syntax.Links+`".forward`) // whose functions that contract calls
+	isHub := strings.Contains(w.Source, `"`+syntax.Links+`".forward`) // aergo.links calls a hub's private functions
 	used := w.reachableFrom(w.filterFunctions(func(f *syntax.Function) bool {
 		return !f.Head.Private || isHub && (f.Head.Name == "arrived" || f.Head.Name == "ended")
 	})...)
 	for _, f := range w.Functions {
-		// A file that is included has functions for many contracts.
+		// An included file serves many contracts, so its functions may be unused here.
 		if file, _ := include.Locate(w.Source, f.Line); file == "" && !slices.Contains(used, f) {
 			w.warn("unused", f.Offset, "call it, or remove it", "private function %s is never called", f.Head.Name)
 		}
@@ -83,7 +84,7 @@ func (w *warner) checkUnusedFunctions() {
 func (w *warner) checkUnusedVariables(f *syntax.Function) {
 	isUsed := make([]bool, len(f.Variables))
 	syntax.EachStatement(f.Body, func(s syntax.Statement) {
-		if loop, ok := s.(*syntax.ForValues); ok && loop.Last != nil { // it may only count the rounds
+		if loop, ok := s.(*syntax.ForValues); ok && loop.Last != nil { // the loop may only count iterations
 			isUsed[loop.Slot] = true
 		}
 		eachExpression(s, func(x syntax.Expr, _ []syntax.Source) {
@@ -104,9 +105,9 @@ func (w *warner) checkUnusedVariables(f *syntax.Function) {
 	}
 }
 
-// checkWritesAfterCalls warns of changes that follow a call of a contract which the caller has chosen: that
-// one may call the function again, and finds the rows as they were. It says whether there may have been such
-// a call behind the statements.
+// checkWritesAfterCalls warns of writes that follow a call to a contract named by a variable: the callee
+// could reenter the function and see the rows before those writes. hasCalled says whether such a call may
+// precede body. The result says whether such a call may have happened by the end of body.
 func (w *warner) checkWritesAfterCalls(body []syntax.Statement, hasCalled bool) bool {
 	for _, s := range body {
 		if hasCalled && w.mayExecute(s, isWrite) {
@@ -117,18 +118,18 @@ func (w *warner) checkWritesAfterCalls(body []syntax.Statement, hasCalled bool) 
 		before := hasCalled
 		for _, inner := range syntax.Bodies(s) {
 			calls := w.checkWritesAfterCalls(inner, before)
-			if calls && !before && isLoop(s) { // the next round comes after the call
+			if calls && !before && isLoop(s) { // the next iteration runs after the call
 				w.checkWritesAfterCalls(inner, true)
 			}
 			hasCalled = hasCalled || calls && !alwaysReturns(inner)
 		}
-		hasCalled = hasCalled || w.mayExecute(s, isCallOfAny)
+		hasCalled = hasCalled || w.mayExecute(s, isDynamicCall)
 	}
 	return hasCalled
 }
 
-// mayExecute reports whether a statement is of a sort, or calls a function of the program that runs such a
-// one.
+// mayExecute reports whether s satisfies the predicate is, or calls a function of the program that can reach
+// a statement that does.
 func (w *warner) mayExecute(s syntax.Statement, is func(syntax.Statement) bool) bool {
 	found := is(s)
 	if c := syntax.CallOf(s); c != nil && c.IsOwn() {
@@ -149,7 +150,7 @@ func isLoop(s syntax.Statement) bool {
 	return false
 }
 
-func isCallOfAny(s syntax.Statement) bool {
+func isDynamicCall(s syntax.Statement) bool {
 	c := syntax.CallOf(s)
 	return c != nil && c.Through != nil
 }

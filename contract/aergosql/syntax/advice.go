@@ -2,9 +2,9 @@ package syntax
 
 import "strings"
 
-// Advice for those who write another dialect at first: what to write here instead.
+// This file holds advice for authors who use another SQL dialect by mistake.
 
-// statements of other dialects, by their first word.
+// otherStatements holds the advice for statements of other dialects, by their first word.
 var otherStatements = map[string]string{
 	"declare":  "write LET NAME = ...; the type comes from the value",
 	"set":      "write LET NAME = ...;",
@@ -24,7 +24,7 @@ var otherStatements = map[string]string{
 	"create":   "create tables outside of functions",
 }
 
-// newerStatements replace that advice from the second edition on.
+// newerStatements overrides otherStatements from the second edition on.
 var newerStatements = map[string]string{
 	"while":     "loops must be bounded: write FOR i IN 1..n, FOR x IN list or FOR row IN (SELECT ...), then LOOP ... END LOOP;",
 	"loop":      "loops must be bounded: write FOR i IN 1..n, FOR x IN list or FOR row IN (SELECT ...), then LOOP ... END LOOP;",
@@ -37,10 +37,10 @@ var newerStatements = map[string]string{
 	"include":   "put INCLUDE outside of functions",
 }
 
-// needsSecond is the advice on what the first edition lacks.
+// needsSecond is the advice for a feature that the first edition lacks.
 const needsSecond = "this needs the second edition of the language; run aergo upgrade in the repository"
 
-// signs of other dialects.
+// otherSigns holds the advice for symbols of other dialects.
 var otherSigns = map[string]string{
 	":": "to name a value, write LET NAME = ...; to convert it, write CAST(x AS TEXT)",
 	"&": "write AND", "|": "write OR, or || between texts", "!": "write NOT",
@@ -48,7 +48,7 @@ var otherSigns = map[string]string{
 	"[": "lists are allowed only in functions, and need the second edition of the language",
 }
 
-// functions of other dialects.
+// otherFunctions holds the advice for functions of other dialects.
 var otherFunctions = map[string]string{
 	"now": "use signed_at(), the time of the call in milliseconds", "date": "use signed_at(), the time of the call in milliseconds",
 	"current_timestamp": "use signed_at(), the time of the call in milliseconds",
@@ -59,7 +59,7 @@ var otherFunctions = map[string]string{
 	"to_char": "write CAST(x AS TEXT)", "to_number": "write CAST(x AS DECIMAL)", "mod": "write a % b", "trunc": "write floor(x)",
 }
 
-// newerFunctions replace that advice from the second edition on.
+// newerFunctions overrides otherFunctions from the second edition on.
 var newerFunctions = map[string]string{
 	"now": blockTime, "date": blockTime, "current_timestamp": blockTime,
 	"array": "write [a, b], or [SELECT ...]", "list": "write [a, b], or [SELECT ...]", "array_agg": "write [SELECT ...]",
@@ -71,8 +71,8 @@ var newerFunctions = map[string]string{
 
 const blockTime = "use block_time(), the time of the block in milliseconds"
 
-// AdviceForFunction returns what to write in place of a function, in small letters, that an edition lacks; it
-// may be empty.
+// AdviceForFunction suggests a replacement for a function that the edition lacks, or returns "". The name
+// must be in lower case.
 func AdviceForFunction(function string, edition Edition) string {
 	switch {
 	case signatures[function].Since > edition:
@@ -83,7 +83,7 @@ func AdviceForFunction(function string, edition Edition) string {
 	return otherFunctions[function]
 }
 
-// adviceOn returns what to write in place of the present token, where something else is wanted.
+// adviceOn suggests a correction when the current token is not the wanted one, or returns "".
 func (p *parser) adviceOn(wanted string) string {
 	t, next := p.current(), p.peek(1)
 	word := strings.ToLower(t.text)

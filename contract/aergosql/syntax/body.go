@@ -2,11 +2,11 @@ package syntax
 
 // Statement is a statement of a function.
 type Statement interface {
-	// Begins returns where it stands.
+	// Begins returns the position of the statement in the source.
 	Begins() *Position
 }
 
-// Position is where something begins in a source.
+// Position is a location in a source.
 type Position struct {
 	Offset int // in bytes
 	Line   int // from 1
@@ -15,13 +15,14 @@ type Position struct {
 // Begins implements Statement for the types that embed a Position.
 func (p *Position) Begins() *Position { return p }
 
-// The statements. Assigns are the slots of the variables that the statements inside one set.
+// The statement types. Where a type has a field Assigns, that field lists the slots of the variables that its
+// nested statements set.
 type (
 	// Require refuses a call unless a condition holds.
 	Require struct {
 		Position
 		Condition, Words Expr
-		Text             string // of the condition, where it has no words
+		Text             string // source of the condition, for the default message
 	}
 
 	// Let sets a variable.
@@ -29,21 +30,21 @@ type (
 		Position
 		Slot int
 		X    Expr
-		Call *Call // in place of X
+		Call *Call // set instead of X for LET ... = CALL
 	}
 
 	// If runs the body of the first condition that holds.
 	If struct {
 		Position
 		Conditions []Expr
-		Bodies     [][]Statement // one more than conditions, which may be empty
+		Bodies     [][]Statement // one per condition, then the ELSE body, which may be empty
 		Assigns    []int
 	}
 
 	// ForRows is a loop over the rows of a query.
 	ForRows struct {
 		Position
-		Name    string // of the row
+		Name    string // name of the row variable
 		Query   *Query
 		Body    []Statement
 		Assigns []int
@@ -58,15 +59,15 @@ type (
 		Assigns    []int
 	}
 
-	// Try runs its handler in place of a body that is refused.
+	// Try runs Body, and runs Handler if Body is refused.
 	Try struct {
 		Position
 		Body, Handler []Statement
-		Slot          int // of the words of the refusal; -1 for none
+		Slot          int // variable for the refusal's message, or -1
 		Assigns       []int
 	}
 
-	// Insert adds rows: those that are written out, or those of a query.
+	// Insert adds the rows of a VALUES list or of a query.
 	Insert struct {
 		Position
 		Table   string
@@ -98,24 +99,24 @@ type (
 		Args []Expr
 	}
 
-	// Call calls a function: of the contract that it names, of the one whose name a variable has, or of its
-	// own.
+	// Call calls a function of the contract Contract, of the contract named by the variable Through or, if
+	// neither is set, of the caller's own contract.
 	Call struct {
 		Position
 		Contract string
 		Through  *Variable
 		Name     string
 		Args     []Expr
-		// Handlers are the functions that a SEND names behind ON. Args has their arguments, too.
+		// Handlers are the functions in the ON clauses of a SEND. Their arguments are also part of Args.
 		Handlers []*Call
 	}
 
-	// Return ends a function. X is nil if it gives no answer.
+	// Return ends a function. X is nil if it returns no value.
 	Return struct {
 		Position
 		X Expr
 	}
 )
 
-// IsOwn reports whether the function is one of the caller's contract.
+// IsOwn reports whether the callee belongs to the caller's contract.
 func (c *Call) IsOwn() bool { return c.Contract == "" && c.Through == nil }

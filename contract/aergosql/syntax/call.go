@@ -2,8 +2,8 @@ package syntax
 
 import "aergo/contract/lang"
 
-// ParseCall reads NAME(LITERAL, ...) and returns what stands behind it, which may be any words. The error is
-// an *lang.Error.
+// ParseCall parses NAME(LITERAL, ...) at the start of text, and returns the arbitrary text that follows as
+// rest. The error is a *lang.Error.
 func ParseCall(text string) (name string, args []lang.Value, rest string, err error) {
 	end, open := 0, 0
 	for closed := false; !closed; {

@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// commentAbove returns the comment that stands directly above a token, by its number.
+// commentAbove returns the comment directly above the token with the given index.
 func (p *parser) commentAbove(token int) string {
 	all := p.paragraphsBefore(token)
 	return all[len(all)-1]
 }
 
-// topComment returns the comments before the first statement, but for that of a function, and those of an
-// included file.
+// topComment returns the comments before the first statement, excluding the doc comment of a function and the
+// comments of included files.
 func (p *parser) topComment() string {
 	own, _, includes := strings.Cut(p.source[:p.tokens[0].from], IncludeMark)
 	all := paragraphs(own)
@@ -22,7 +22,8 @@ func (p *parser) topComment() string {
 	return strings.Join(slices.DeleteFunc(all, func(text string) bool { return text == "" }), "\n\n")
 }
 
-// paragraphsBefore returns the comments between a token and the line of the one before it.
+// paragraphsBefore returns the comments that precede a token, excluding a comment on the line of the previous
+// token.
 func (p *parser) paragraphsBefore(token int) []string {
 	if token == 0 {
 		return paragraphs(p.source[:p.tokens[0].from])
@@ -35,8 +36,9 @@ func (p *parser) paragraphsBefore(token int) []string {
 	return paragraphs(gap)
 }
 
-// paragraphs returns the texts of comments that have only space between them. An empty line begins another
-// one, so the last is empty unless a comment stands directly before the end.
+// paragraphs returns the text of the comments in gap, which consists of comments and white space. A blank
+// line starts a new paragraph, so the last paragraph is empty unless a comment directly precedes the end of
+// gap.
 func paragraphs(gap string) []string {
 	var all, lines []string
 	end := func() { all, lines = append(all, strings.TrimSpace(strings.Join(lines, "\n"))), nil }
@@ -66,8 +68,8 @@ func paragraphs(gap string) []string {
 	}
 }
 
-// isCaseLine reports whether the text of a comment is for contract test: it begins by a word in small letters
-// and a colon.
+// isCaseLine reports whether a line of a comment is a directive for "aergo contract test": it begins with a
+// lower-case word and a colon.
 func isCaseLine(text string) bool {
 	word, rest, found := strings.Cut(text, ":")
 	return found && word != "" && strings.Trim(word, "abcdefghijklmnopqrstuvwxyz") == "" && (rest == "" || rest[0] == ' ')

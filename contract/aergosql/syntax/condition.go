@@ -14,7 +14,7 @@ type Condition struct {
 	columns []*Column
 }
 
-// ParseCondition reads a condition on the columns of one row. The error is an *lang.Error.
+// ParseCondition parses a condition on the columns of one row. The error is a *lang.Error.
 func ParseCondition(text string) (*Condition, error) {
 	p, err := newParser(text, First)
 	if err != nil {
@@ -42,7 +42,7 @@ func ParseCondition(text string) (*Condition, error) {
 					"a row condition cannot depend on the caller or the time")
 			}
 		case *Column:
-			if x.Table != "" { // a field inside another one
+			if x.Table != "" { // a.b is a nested field, not a table's column
 				x.Name, x.Table = x.Table+"."+x.Name, ""
 			}
 			c.columns = append(c.columns, x)
@@ -63,7 +63,7 @@ func ParseCondition(text string) (*Condition, error) {
 	return c, nil
 }
 
-// NeverBool reports whether an expression surely comes to something else than true, false or NULL.
+// NeverBool reports whether the form of x suggests that it yields a number or a text, and not a bool.
 func NeverBool(x Expr) bool {
 	switch x := x.(type) {
 	case *Literal:
@@ -80,7 +80,7 @@ func NeverBool(x Expr) bool {
 	return false
 }
 
-// Column returns the name of the column that the condition is, if it is nothing else.
+// Column returns the column's name if the condition consists of a single column and nothing else.
 func (c *Condition) Column() (name string, alone bool) {
 	x, alone := c.X.(*Column)
 	if !alone {
@@ -89,7 +89,7 @@ func (c *Condition) Column() (name string, alone bool) {
 	return x.Name, true
 }
 
-// Columns returns the names of the columns that the condition looks at, each once.
+// Columns returns the distinct names of the columns that the condition reads.
 func (c *Condition) Columns() []string {
 	var names []string
 	for _, x := range c.columns {
@@ -100,7 +100,7 @@ func (c *Condition) Columns() []string {
 	return names
 }
 
-// Renamed returns the condition with other names of columns.
+// Renamed returns the text of the condition with each column name replaced by to(name).
 func (c *Condition) Renamed(to func(name string) string) string {
 	out, from := "", 0
 	for _, x := range c.columns {
@@ -110,7 +110,7 @@ func (c *Condition) Renamed(to func(name string) string) string {
 	return out + c.text[from:]
 }
 
-// QuoteName returns a name as a program writes it.
+// QuoteName returns name as an identifier, in double quotes if necessary.
 func QuoteName(name string) string {
 	if t, err := lex(name, 0, First); err == nil && len(t) == 2 && t[0].kind == tokenWord && !isReserved(t[0]) {
 		return name

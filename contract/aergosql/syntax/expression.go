@@ -7,7 +7,7 @@ import (
 	"aergo/table/decimal"
 )
 
-// parseList parses expressions up to a closing round bracket.
+// parseList parses comma-separated expressions, and the closing parenthesis.
 func (p *parser) parseList() ([]Expr, error) { return p.parseListUntil(")") }
 
 func (p *parser) parseListUntil(bracket string) ([]Expr, error) {
@@ -27,7 +27,7 @@ func (p *parser) parseListUntil(bracket string) ([]Expr, error) {
 	}
 }
 
-// maxNested bounds how deep expressions and queries lie in each other.
+// maxNested is the maximum nesting depth of expressions, queries and statements.
 const maxNested = 64
 
 // parseExpr parses an expression.
@@ -40,10 +40,11 @@ func (p *parser) parseExpr() (Expr, error) {
 	return p.parseBinary(0)
 }
 
-// levels are the binary operators, the weakest first. NOT stands between AND and the comparisons.
+// levels lists the binary operators by precedence, lowest first. NOT binds tighter than AND and looser than
+// the comparisons.
 var levels = [...][]string{{"OR"}, {"AND"}, {"=", "<>"}, {"<", "<=", ">", ">="}, {"+", "-"}, {"*", "/", "%"}, {"||"}}
 
-const comparisons = 2 // the level of = and what stands beside it
+const comparisons = 2 // index in levels of = and <>
 
 func (p *parser) parseBinary(level int) (Expr, error) {
 	if level == len(levels) {
@@ -76,7 +77,8 @@ func (p *parser) parseBinary(level int) (Expr, error) {
 	return nil, err
 }
 
-// parsePredicate parses what may stand behind x as = does.
+// parsePredicate parses an IS, IN, BETWEEN or LIKE whose left operand is x. found is false if none of them
+// follows.
 func (p *parser) parsePredicate(x Expr) (out Expr, found bool, err error) {
 	if p.accept("IS") {
 		not := p.accept("NOT")
@@ -164,7 +166,7 @@ func (p *parser) parseUnary() (Expr, error) {
 	return x, err
 }
 
-// parseListLiteral parses what follows [. A list of literals is one itself.
+// parseListLiteral parses a list after its opening bracket. A list of literals is folded into one literal.
 func (p *parser) parseListLiteral(at int) (Expr, error) {
 	if p.current().is("SELECT") {
 		q, err := p.parseQuery()
@@ -250,7 +252,7 @@ func (p *parser) parsePrimary() (Expr, error) {
 	return p.parseNameExpr()
 }
 
-// parseSubquery parses a query up to a closing bracket.
+// parseSubquery parses a query and its closing parenthesis.
 func (p *parser) parseSubquery() (*Query, error) {
 	q, err := p.parseQuery()
 	if err != nil {

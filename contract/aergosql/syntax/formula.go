@@ -1,17 +1,17 @@
 package syntax
 
-// Vocabulary is what a formula may say besides the language.
+// Vocabulary defines the names and functions that a formula may use in addition to those of the language.
 type Vocabulary struct {
-	// Slot returns the slot of a value, such as price or ours.price; or what to write instead, and false.
+	// Slot returns the slot of a named value, such as price or ours.price. For an unknown name, ok is false
+	// and help may suggest a replacement.
 	Slot func(of, name string) (slot int, help string, ok bool)
-	// Arguments returns how many a function of the formula's own takes, and whether there is one of the name.
+	// Arguments returns the number of arguments of an additional function, and whether that function exists.
 	Arguments func(function string) (int, bool)
-	// Instead says what to write in place of functions that there are none of.
+	// Instead maps the names of functions that do not exist to advice on replacing them.
 	Instead map[string]string
 }
 
-// ParseFormula reads the expression that stands in a source between two offsets. The error is an
-// *lang.Error.
+// ParseFormula parses the expression in source[from:to]. The error is a *lang.Error.
 func ParseFormula(source string, from, to int, v Vocabulary) (Expr, error) {
 	tokens, err := lex(source[:to], from, First)
 	if err != nil {
@@ -28,7 +28,7 @@ func ParseFormula(source string, from, to int, v Vocabulary) (Expr, error) {
 	return x, p.checkConditions(x, from)
 }
 
-// parseFormulaValue parses a name of a formula.
+// parseFormulaValue resolves the name of a value in a formula.
 func (p *parser) parseFormulaValue(of, name string, t token) (Expr, error) {
 	slot, help, ok := p.formula.Slot(of, name)
 	if !ok {
@@ -37,7 +37,8 @@ func (p *parser) parseFormulaValue(of, name string, t token) (Expr, error) {
 	return &Variable{Slot: slot, Name: name, At: t.from}, nil
 }
 
-// parseFormulaFunction parses a function of the formula's own, nil if it has none of the name.
+// parseFormulaFunction resolves a call to a function of the formula's vocabulary. It returns nil if the
+// vocabulary has no such function.
 func (p *parser) parseFormulaFunction(name string, args []Expr, t token) (Expr, error) {
 	if help, ok := p.formula.Instead[name]; ok {
 		return nil, p.errorAt(t.from, help, "a rule may not use %s", t.text)
@@ -52,8 +53,8 @@ func (p *parser) parseFormulaFunction(name string, args []Expr, t token) (Expr, 
 	return &OwnFunction{name, args}, nil
 }
 
-// checkConditions refuses a condition that is certainly not a bool: it would be found when the formula
-// runs.
+// checkConditions rejects conditions in x that cannot be bools, which would otherwise fail only when the
+// formula runs.
 func (p *parser) checkConditions(x Expr, at int) (err error) {
 	conditions := func(list ...Expr) {
 		for _, c := range list {
@@ -85,8 +86,8 @@ func (p *parser) checkConditions(x Expr, at int) (err error) {
 	return err
 }
 
-// expandDecimalFunction returns what a function stands for that computes with decimals, of the time when
-// operators could not; nil for any other.
+// expandDecimalFunction rewrites a legacy function for decimal arithmetic, such as decimal_add, to the
+// equivalent expression. It returns nil for other functions.
 func expandDecimalFunction(name string, args []Expr) Expr {
 	if len(args) != 2 {
 		return nil

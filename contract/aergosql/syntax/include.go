@@ -12,11 +12,11 @@ const IncludeMark = "-- INCLUDE '"
 // Inclusion is a line INCLUDE 'file';.
 type Inclusion struct {
 	File     string
-	From, To int // in the source: the whole line, without its end
+	From, To int // offsets of the whole line, without the newline
 }
 
-// Inclusions returns those of a source that stand where a table or a function could begin. It ends at what is
-// no token, which is for Parse to refuse. The error is an *lang.Error.
+// Inclusions returns the INCLUDE lines of source that appear where a table or a function could begin. It
+// stops at the first invalid token, and leaves that error to Parse. The error is a *lang.Error.
 func Inclusions(source string) ([]Inclusion, error) {
 	var tokens []token
 	for at := skipSpace(source, 0); at >= 0 && at < len(source); at = skipSpace(source, tokens[len(tokens)-1].to) {
@@ -45,10 +45,10 @@ func Inclusions(source string) ([]Inclusion, error) {
 	return all, nil
 }
 
-// isSpace reports whether a text has only space and whole comments.
+// isSpace reports whether text consists of white space and complete comments.
 func isSpace(text string) bool { return skipSpace(text, 0) == len(text) }
 
-// CheckTokens refuses a source that cannot be cut into tokens. The error is an *lang.Error.
+// CheckTokens returns a *lang.Error if source cannot be split into tokens.
 func CheckTokens(source string) error {
 	_, err := lex(source, 0, Second)
 	return err

@@ -21,23 +21,22 @@ const (
 	tokenSymbol           // an operator, or punctuation
 )
 
-// token is a word of a source. text is its content, without quotes.
+// token is a lexical token. text is its content, without quotes.
 type token struct {
 	kind     tokenKind
 	text     string
-	from, to int // in the source
+	from, to int // offsets in the source
 }
 
-// is reports whether the token is a keyword, in any capitals, or a symbol.
+// is reports whether the token is the given keyword, ignoring case, or the given symbol.
 func (t token) is(word string) bool {
 	return t.kind == tokenWord && strings.EqualFold(t.text, word) || t.kind == tokenSymbol && t.text == word
 }
 
-// MaxSourceBytes is the length of the longest source.
+// MaxSourceBytes is the maximum length of a source.
 const MaxSourceBytes = 48 << 10
 
-// lex cuts what stands behind an offset of a source into tokens, the last of which is its end. Comments are
-// passed over.
+// lex splits source[at:] into tokens, skipping comments. The last token has the kind tokenEnd.
 func lex(source string, at int, edition Edition) ([]token, error) {
 	if len(source) > MaxSourceBytes {
 		return nil, &lang.Error{Line: 1, Column: 1,
@@ -73,7 +72,7 @@ func invalidAt(s string) int {
 	return -1
 }
 
-// skipSpace returns where the next token begins, -1 if a comment has no end.
+// skipSpace returns the offset of the next token, or -1 if a comment is unterminated.
 func skipSpace(s string, at int) int {
 	for at < len(s) {
 		switch {
@@ -98,7 +97,7 @@ func skipSpace(s string, at int) int {
 	return at
 }
 
-// symbols of two characters; all others have one.
+// symbols lists the two-character symbols, apart from the ".." of a range.
 var symbols = [...]string{"<=", ">=", "<>", "!=", "==", "||"}
 
 // scanToken reads the token that begins at an offset.
@@ -164,7 +163,7 @@ func scanToken(s string, at int, edition Edition) (token, error) {
 	return t, nil
 }
 
-// scanQuoted reads a text in quotes, which stand twice for one inside.
+// scanQuoted reads a quoted string, in which a doubled quote character denotes one quote.
 func scanQuoted(s string, at int) (text string, end int, ok bool) {
 	quote := s[at]
 	var b strings.Builder

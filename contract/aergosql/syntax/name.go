@@ -35,8 +35,8 @@ func (p *parser) parseNameExpr() (Expr, error) {
 	return &Column{Name: first, At: t.from, End: t.to}, nil
 }
 
-// parseTableName parses the name of a table, which may have dots as acme.orders has, and returns its last
-// part, too.
+// parseTableName parses a table name, which may contain dots, as in acme.orders. It returns the full name and
+// its last component.
 func (p *parser) parseTableName() (whole, last string, err error) {
 	whole, err = p.parseName("a table")
 	for last = whole; err == nil && (p.isTable || p.edition >= Second) && p.accept("."); whole += "." + last {
@@ -45,7 +45,7 @@ func (p *parser) parseTableName() (whole, last string, err error) {
 	return whole, last, err
 }
 
-// parseNameAfterDot parses the name of a column behind a dot, where no word has another meaning.
+// parseNameAfterDot parses the name after a dot, where keywords are allowed as names.
 func (p *parser) parseNameAfterDot() (string, error) {
 	if t := p.current(); t.kind == tokenWord {
 		p.advance()
@@ -54,9 +54,9 @@ func (p *parser) parseNameAfterDot() (string, error) {
 	return p.parseName("a column")
 }
 
-// lookupVariable returns the slot of a variable, -1 if there is none of the name.
+// lookupVariable returns the slot of the named variable, or -1 if no such variable is in scope.
 func (p *parser) lookupVariable(name string) int {
-	for i, v := range slices.Backward(p.inSight) {
+	for i, v := range slices.Backward(p.inScope) {
 		if v == name {
 			return i
 		}
@@ -64,10 +64,10 @@ func (p *parser) lookupVariable(name string) int {
 	return -1
 }
 
-// declare makes a variable that is named at an offset, and returns its slot.
+// declare adds a variable, declared at the source offset at, and returns its slot.
 func (p *parser) declare(name string, at int) int {
 	slot := len(p.variables)
-	p.inSight, p.variables = append(p.inSight, name), append(p.variables, Variable{Slot: slot, Name: name, At: at})
+	p.inScope, p.variables = append(p.inScope, name), append(p.variables, Variable{Slot: slot, Name: name, At: at})
 	return slot
 }
 
@@ -117,11 +117,12 @@ func isAggregate(name string) bool {
 	return slices.Contains([]string{"count", "sum", "avg", "min", "max"}, name)
 }
 
-// parseAggregate parses a function of all rows; nil if min or max has several arguments, which it compares.
+// parseAggregate parses the arguments of an aggregate function. It returns nil for the scalar forms of min
+// and max, which compare their arguments.
 func (p *parser) parseAggregate(name string, t token) (Expr, error) {
 	from := p.at
 	a := &Aggregate{Name: name}
-	if len(p.queries) == 0 || p.inside > 0 {
+	if len(p.queries) == 0 || p.aggregateDepth > 0 {
 		if name == "min" || name == "max" {
 			return nil, nil
 		}
@@ -131,8 +132,8 @@ func (p *parser) parseAggregate(name string, t token) (Expr, error) {
 		return p.registerAggregate(a), nil
 	}
 	a.Distinct = p.accept("DISTINCT")
-	p.inside++
-	defer func() { p.inside-- }()
+	p.aggregateDepth++
+	defer func() { p.aggregateDepth-- }()
 	var err error
 	if a.Arg, err = p.parseExpr(); err != nil {
 		return nil, err

@@ -11,7 +11,7 @@ import (
 // Edition is an edition of the language.
 type Edition int
 
-// The editions. Conditions on rows and formulas are always of the first.
+// The editions of the language. Row conditions and formulas always use the first.
 const (
 	First Edition = 1 + iota
 	Second
@@ -20,30 +20,30 @@ const (
 
 // parser reads a source by recursive descent: a method for each rule of the grammar.
 type parser struct {
-	isTable bool // the source is the definition of one table, and no program
-	source  string
-	edition Edition
-	tokens  []token
-	at      int
-	depth   int
-	last    Position // the latest that was asked for
+	isTable      bool // the source is a single table definition, not a program
+	source       string
+	edition      Edition
+	tokens       []token
+	at           int
+	depth        int
+	lastPosition Position // the most recent result of position
 
-	inSight   []string   // names of the function's variables by slot, empty once they are out of sight
-	variables []Variable // where each of them is named first
-	queries   []*Query   // that the parser is in
-	inside    int        // aggregates that it is in
-	formula   *Vocabulary
+	inScope        []string   // variable names by slot; empty once out of scope
+	variables      []Variable // the first mention of each variable
+	queries        []*Query   // the enclosing queries, innermost last
+	aggregateDepth int        // number of enclosing aggregates
+	formula        *Vocabulary
 }
 
-// reserved are the keywords that name neither a table, a column nor a variable, unless they stand in quotes.
+// reserved lists the keywords that must be quoted to name a table, a column or a variable.
 const reserved = ` all and as asc between by call case cast check create delete desc distinct else end exists false for from function group having if in inner insert into is join let like limit loop not null offset on or order outer primary references require return select set then true union unique update values when where `
 
 func isReserved(t token) bool {
 	return t.kind == tokenWord && strings.Contains(reserved, " "+strings.ToLower(t.text)+" ")
 }
 
-// atReserved reports whether the present token names nothing: LEFT does, unless it begins a join, and so does
-// CROSS.
+// atReserved reports whether t, the current token, cannot be a name. LEFT and CROSS are reserved only where
+// they begin a join.
 func (p *parser) atReserved(t token) bool {
 	return isReserved(t) || (t.is("LEFT") || t.is("CROSS")) && (p.peek(1).is("JOIN") || p.peek(1).is("OUTER"))
 }
@@ -57,16 +57,17 @@ func (p *parser) errorAt(at int, help, format string, args ...any) *lang.Error {
 	return lang.ErrorAt(p.source, at, help, format, args...)
 }
 
-// position returns where the present token begins. It is asked in the order of the source.
+// position returns the position of the current token. Calls must follow source order, because lines are
+// counted incrementally.
 func (p *parser) position() Position {
 	at := p.current().from
-	p.last = Position{Offset: at, Line: max(p.last.Line, 1) + strings.Count(p.source[p.last.Offset:at], "\n")}
-	return p.last
+	p.lastPosition = Position{Offset: at, Line: max(p.lastPosition.Line, 1) + strings.Count(p.source[p.lastPosition.Offset:at], "\n")}
+	return p.lastPosition
 }
 
 func (p *parser) current() token { return p.tokens[p.at] }
 
-// peek returns a token behind the present one.
+// peek returns the token n places after the current one.
 func (p *parser) peek(n int) token { return p.tokens[min(p.at+n, len(p.tokens)-1)] }
 
 func (p *parser) advance() {
@@ -75,7 +76,7 @@ func (p *parser) advance() {
 	}
 }
 
-// accept takes the words, if they stand here one after another.
+// accept consumes the given sequence of keywords or symbols if it comes next, and reports whether it did.
 func (p *parser) accept(words ...string) bool {
 	for i, w := range words {
 		if !p.peek(i).is(w) {
@@ -98,7 +99,7 @@ func (p *parser) expect(word string) error {
 	return p.expected("%s", word)
 }
 
-// expected returns the error that the current token is not the one that format describes.
+// expected returns a syntax error for the current token. format describes the token that was expected.
 func (p *parser) expected(format string, args ...any) *lang.Error {
 	t := p.current()
 	if t.kind == tokenEnd {
@@ -108,10 +109,10 @@ func (p *parser) expected(format string, args ...any) *lang.Error {
 	return p.errorAt(t.from, p.adviceOn(wanted), "%.40q stands where %s is wanted", p.source[t.from:t.to], wanted)
 }
 
-// parseName parses a name of what.
+// parseName parses an identifier. what describes it in errors, as in "a table".
 func (p *parser) parseName(what string) (string, error) {
 	t := p.current()
-	// A name is wanted, so LEFT is one even before JOIN.
+	// From the second edition on, LEFT is accepted as a name here even before JOIN.
 	if t.kind != tokenQuoted && t.kind != tokenWord || isReserved(t) || p.edition == First && p.atReserved(t) || t.text == "" {
 		err := p.expected("%s", what)
 		if isReserved(t) && what != "an expression" {
@@ -126,7 +127,7 @@ func (p *parser) parseName(what string) (string, error) {
 	return t.text, nil
 }
 
-// parseNames parses names of columns in brackets.
+// parseNames parses a parenthesized list of distinct column names.
 func (p *parser) parseNames() ([]string, error) {
 	if err := p.expect("("); err != nil {
 		return nil, err

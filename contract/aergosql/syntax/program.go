@@ -11,7 +11,7 @@ import (
 type Program struct {
 	Source    string
 	Edition   Edition
-	Comment   string // at its top
+	Comment   string // the comment at the top of the source
 	Tables    []*lang.Table
 	Functions []*Function
 }
@@ -19,13 +19,13 @@ type Program struct {
 // Function is a function with its statements.
 type Function struct {
 	Position
-	// Head has what the source says before AS, and the comment above it.
+	// Head holds the function's declaration up to AS, and its doc comment.
 	Head      lang.Function
 	Uses      []Use      // nil without the clause
 	Variables []Variable // by slot, the parameters first
 	Body      []Statement
 	EndLine   int
-	Text      string // its tokens, with a space between them
+	Text      string // the function's tokens, separated by single spaces
 }
 
 // Function returns a function by its name, nil if there is none.
@@ -37,7 +37,7 @@ func (p *Program) Function(name string) *Function {
 	return p.Functions[at]
 }
 
-// IsProgram reports whether a source is meant to be a program: it begins by CREATE, or by INCLUDE.
+// IsProgram reports whether source looks like a program: it begins with CREATE or INCLUDE.
 func IsProgram(source string) bool {
 	at := skipSpace(source, 0)
 	begins := func(word string) bool {
@@ -46,7 +46,7 @@ func IsProgram(source string) bool {
 	return at >= 0 && (begins("CREATE") || begins("INCLUDE"))
 }
 
-// Parse reads the source of a contract. The error is an *lang.Error.
+// Parse parses the source of a contract. The error is a *lang.Error.
 func Parse(source string, edition Edition) (*Program, error) {
 	p, err := newParser(source, edition)
 	if err != nil {
@@ -113,9 +113,9 @@ func (p *parser) parseCreate(to *Program) error {
 	return nil
 }
 
-// parseFunction parses what follows FUNCTION.
+// parseFunction parses a function definition after the keyword FUNCTION.
 func (p *parser) parseFunction(f *Function) (err error) {
-	p.inSight, p.variables = nil, nil
+	p.inScope, p.variables = nil, nil
 	if f.Head.Name, err = p.parseName("a function"); err != nil {
 		return err
 	}
@@ -153,7 +153,8 @@ func (p *parser) parseFunction(f *Function) (err error) {
 	return p.expect("END")
 }
 
-// parseParameters parses those of a function, in brackets, and makes them its first variables.
+// parseParameters parses a parenthesized parameter list, and declares the parameters as the function's first
+// variables.
 func (p *parser) parseParameters() (all []lang.Column, err error) {
 	if err := p.expect("("); err != nil {
 		return nil, err

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// ParseQuery reads a SELECT that stands alone. The error is an *lang.Error.
+// ParseQuery parses text as a single query. The error is a *lang.Error.
 func ParseQuery(text string, edition Edition) (*Query, error) {
 	p, err := newParser(text, edition)
 	if err != nil {
@@ -18,7 +18,7 @@ func ParseQuery(text string, edition Edition) (*Query, error) {
 	return q, err
 }
 
-// parseQuery parses a SELECT with what UNION adds to it.
+// parseQuery parses a SELECT with its UNION, ORDER BY and LIMIT clauses.
 func (p *parser) parseQuery() (*Query, error) {
 	if p.formula != nil {
 		return nil, p.errorAt(p.current().from, "refer to the value directly, as in ours.price; to merge lists, use union",
@@ -41,9 +41,9 @@ func (p *parser) parseSelect() (*Query, error) {
 	q := &Query{At: p.current().from}
 	p.depth++
 	p.queries = append(p.queries, q)
-	inside := p.inside
-	p.inside = 0
-	defer func() { p.depth, p.queries, p.inside = p.depth-1, p.queries[:len(p.queries)-1], inside }()
+	inside := p.aggregateDepth
+	p.aggregateDepth = 0
+	defer func() { p.depth, p.queries, p.aggregateDepth = p.depth-1, p.queries[:len(p.queries)-1], inside }()
 	if p.depth > maxNested {
 		return nil, p.errorAt(q.At, "", "the query is nested deeper than %d", maxNested)
 	}
@@ -94,10 +94,11 @@ func (p *parser) parseSelect() (*Query, error) {
 	return q, p.checkGroups(q)
 }
 
-// sourceSince returns the source from an offset on to the present token.
+// sourceSince returns the source from the offset from to the end of the last consumed token, on one line.
 func (p *parser) sourceSince(from int) string { return oneLine(p.source[from:p.tokens[p.at-1].to]) }
 
-// checkGroups refuses columns in the answer to groups that may differ within a group.
+// checkGroups rejects a grouped query whose select list or HAVING uses a column that may differ within a
+// group.
 func (p *parser) checkGroups(q *Query) error {
 	if len(q.Group)+len(q.Aggregates) == 0 {
 		if q.Having != nil {
@@ -120,7 +121,8 @@ func (p *parser) checkGroups(q *Query) error {
 	return nil
 }
 
-// ungroupedColumn returns a column outside aggregates that no group has one value for, nil for none.
+// ungroupedColumn returns the first column in the item that is neither inside an aggregate nor listed in
+// GROUP BY, or nil.
 func (q *Query) ungroupedColumn(it Item) (found *Column) {
 	if slices.ContainsFunc(q.Group, func(g Item) bool { return g.Text == it.Text && it.Text != "" }) {
 		return nil
@@ -147,7 +149,7 @@ func (q *Query) ungroupedColumn(it Item) (found *Column) {
 	return found
 }
 
-// parseOrderAndLimit parses how the rows of a query are sorted and cut.
+// parseOrderAndLimit parses the optional ORDER BY, LIMIT and OFFSET clauses.
 func (p *parser) parseOrderAndLimit(q *Query) (err error) {
 	p.queries = append(p.queries, q)
 	defer func() { p.queries = p.queries[:len(p.queries)-1] }()
@@ -186,8 +188,8 @@ func (p *parser) parseOrderAndLimit(q *Query) (err error) {
 	return err
 }
 
-// itemOf returns the index of the item that ORDER BY names, or counts from 1, and -1 for an expression of its
-// own.
+// itemOf returns the index of the select item that the ORDER BY term x refers to, by name or by 1-based
+// number. It returns -1 if x is an independent expression.
 func (q *Query) itemOf(x Expr) int {
 	switch x := x.(type) {
 	case *Literal:
@@ -226,7 +228,7 @@ func (p *parser) parseItem() (Item, error) {
 	return it, err
 }
 
-// atAlias reports whether a name follows for what stands before it.
+// atAlias reports whether an alias follows. It consumes the keyword AS, if present.
 func (p *parser) atAlias() (bool, error) {
 	t := p.current()
 	if p.accept("AS") {
@@ -241,8 +243,8 @@ func (p *parser) atAlias() (bool, error) {
 	return !p.atReserved(t), nil
 }
 
-// adviceForKeyword returns what to write in place of a word that SQL knows and AERGOSQL does not: to take it
-// for a name would give other answers than SQL does. It is empty for all others.
+// adviceForKeyword suggests a replacement for an SQL keyword that AERGOSQL does not support, and returns ""
+// for other words. Parsing such a keyword as an alias would silently give other results than SQL.
 func adviceForKeyword(t token) string {
 	switch strings.ToLower(t.text) {
 	case "right":
@@ -306,7 +308,7 @@ func (p *parser) parseSources(q *Query) error {
 	}
 }
 
-// parseTableRef parses the name of a table, and what a query calls it.
+// parseTableRef parses a table name and its optional alias.
 func (p *parser) parseTableRef(others []Source) (Source, error) {
 	s := Source{At: p.current().from}
 	var err error
@@ -326,7 +328,7 @@ func (p *parser) parseTableRef(others []Source) (Source, error) {
 	return s, nil
 }
 
-// parseConjuncts parses a condition, as the parts that AND joins.
+// parseConjuncts parses a condition and splits it at its top-level ANDs.
 func (p *parser) parseConjuncts() ([]Expr, error) {
 	x, err := p.parseExpr()
 	if err != nil {

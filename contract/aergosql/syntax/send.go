@@ -12,7 +12,7 @@ const (
 	Calls = "aergo.calls" // calls functions by name
 )
 
-// parseSend parses what follows SEND, and returns the call of Links that it stands for.
+// parseSend parses a statement after the keyword SEND, and returns the equivalent call of the contract Links.
 func (p *parser) parseSend() (*Call, error) {
 	args, err := p.parseAddressee()
 	if err != nil {
@@ -52,7 +52,8 @@ func (p *parser) parseSend() (*Call, error) {
 	return c, nil
 }
 
-// parseAddressee parses LINK.CONTRACT.FUNCTION(...), and returns these four.
+// parseAddressee parses LINK.CONTRACT.FUNCTION(...), and returns four expressions: the link, the contract,
+// the function and the list of arguments.
 func (p *parser) parseAddressee() (parts []Expr, err error) {
 	for _, what := range [...]string{"a link", "a contract"} {
 		first := p.current()
@@ -79,8 +80,8 @@ func (p *parser) parseAddressee() (parts []Expr, err error) {
 	return append(parts, textOf(function.Name), &List{Elements: function.Args}), nil
 }
 
-// parseSendOptions parses WITHIN, IN ORDER and FEE, and returns the number, its unit, whether there is an
-// order, and the fee.
+// parseSendOptions parses the clauses WITHIN, IN ORDER and FEE. It returns four expressions: the timeout, its
+// unit, whether delivery is ordered, and the fee.
 func (p *parser) parseSendOptions() ([]Expr, error) {
 	if !p.accept("WITHIN") {
 		return nil, p.errorAt(p.current().from, "add WITHIN 100 BLOCKS, or WITHIN 10 MINUTES", "a message needs a deadline")
@@ -116,7 +117,7 @@ func (p *parser) parseInvocation() (c *Call, err error) {
 	return c, err
 }
 
-// expectOneOf takes one of some words.
+// expectOneOf consumes and returns the current token if it is one of words.
 func (p *parser) expectOneOf(words ...string) (string, bool) {
 	for _, w := range words {
 		if p.accept(w) {

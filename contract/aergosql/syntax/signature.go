@@ -2,15 +2,16 @@ package syntax
 
 import "aergo/contract/lang"
 
-// Signature is what a function of the language takes and gives.
+// Signature describes the arguments and the result of a built-in function.
 type Signature struct {
-	Least, Most int       // arguments
-	Gives       lang.Kind // unless it gives NULL; Unknown if that depends on the arguments
+	Least, Most int       // minimum and maximum number of arguments
+	Gives       lang.Kind // kind of a non-NULL result; Unknown if that depends on the arguments
 	Since       Edition
-	AsksLedger  bool // its answer does not follow from its arguments
+	AsksLedger  bool // the result depends on more than the arguments
 }
 
-// SignatureOf returns that of a function by its name in small letters, and whether an edition has one.
+// SignatureOf returns the signature of the built-in function with the given lower-case name, and whether it
+// exists in any edition.
 func SignatureOf(name string) (Signature, bool) {
 	s, ok := signatures[name]
 	return s, ok

@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// parseStatements parses statements up to one of the words, which it leaves.
+// parseStatements parses statements up to any of the keywords in until, which it does not consume.
 func (p *parser) parseStatements(until ...string) ([]Statement, error) {
 	p.depth++
 	defer func() { p.depth-- }()
 	if p.depth > maxNested {
 		return nil, p.errorAt(p.current().from, "", "statements are nested deeper than %d", maxNested)
 	}
-	seen := len(p.inSight)
+	seen := len(p.inScope)
 	var out []Statement
 	for !slices.ContainsFunc(until, p.current().is) {
 		at := p.position()
@@ -26,7 +26,7 @@ func (p *parser) parseStatements(until ...string) ([]Statement, error) {
 			return nil, err
 		}
 	}
-	clear(p.inSight[seen:]) // what a block names is out of sight behind it
+	clear(p.inScope[seen:]) // the block's variables go out of scope
 	return out, nil
 }
 
@@ -100,7 +100,7 @@ func (p *parser) parseRequire() (Statement, error) {
 	return r, err
 }
 
-// oneLine returns a text with single spaces.
+// oneLine collapses each run of white space in s to a single space.
 func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
 
 func (p *parser) parseLet() (Statement, error) {
@@ -162,7 +162,7 @@ func (p *parser) parseIf() (Statement, error) {
 	}
 }
 
-// parseFor parses what follows FOR.
+// parseFor parses a loop after the keyword FOR.
 func (p *parser) parseFor() (Statement, error) {
 	at := p.current().from
 	name, err := p.parseName("a name for each row")
@@ -188,21 +188,21 @@ func (p *parser) parseFor() (Statement, error) {
 	return s, err
 }
 
-// isLoopOverRows reports whether a query in brackets follows that is not part of a longer expression.
+// isLoopOverRows reports whether a parenthesized query follows that is not part of a longer expression.
 func (p *parser) isLoopOverRows() bool {
 	if !p.current().is("(") || !p.peek(1).is("SELECT") {
 		return false
 	}
 
-	behind := 1
-	for open := 1; open > 0 && p.peek(behind).kind != tokenEnd; behind++ {
-		if t := p.peek(behind); t.is("(") {
+	ahead := 1
+	for open := 1; open > 0 && p.peek(ahead).kind != tokenEnd; ahead++ {
+		if t := p.peek(ahead); t.is("(") {
 			open++
 		} else if t.is(")") {
 			open--
 		}
 	}
-	return p.peek(behind).kind != tokenSymbol
+	return p.peek(ahead).kind != tokenSymbol
 }
 
 func (p *parser) parseForValues(name string, at int) (Statement, error) {
@@ -219,7 +219,7 @@ func (p *parser) parseForValues(name string, at int) (Statement, error) {
 
 	s.Slot = p.declare(name, at)
 	s.Body, err = p.parseLoopBody()
-	s.Assigns, p.inSight[s.Slot] = assignedSlots(s.Body), ""
+	s.Assigns, p.inScope[s.Slot] = assignedSlots(s.Body), ""
 	return s, err
 }
 
@@ -231,7 +231,7 @@ func (p *parser) parseLoopBody() ([]Statement, error) {
 	return p.parseBlock("LOOP")
 }
 
-// parseBlock parses statements, END and a word.
+// parseBlock parses statements followed by END and the given keyword.
 func (p *parser) parseBlock(word string) ([]Statement, error) {
 	body, err := p.parseStatements("END")
 	if err != nil {
@@ -241,7 +241,7 @@ func (p *parser) parseBlock(word string) ([]Statement, error) {
 	return body, p.expect(word)
 }
 
-// parseTry parses what follows TRY.
+// parseTry parses a statement after the keyword TRY.
 func (p *parser) parseTry() (Statement, error) {
 	s := &Try{Slot: -1}
 	var err error
@@ -262,7 +262,7 @@ func (p *parser) parseTry() (Statement, error) {
 			return nil, err
 		}
 		s.Slot = p.declare(name, at)
-		defer func() { p.inSight[s.Slot] = "" }()
+		defer func() { p.inScope[s.Slot] = "" }()
 	}
 	s.Handler, err = p.parseBlock("TRY")
 	s.Assigns = assignedSlots(s.Body, s.Handler)
@@ -350,7 +350,7 @@ func (p *parser) parseUpdate() (Statement, error) {
 	return s, err
 }
 
-// parseCall parses what follows CALL.
+// parseCall parses a call after the keyword CALL.
 func (p *parser) parseCall() (*Call, error) {
 	c, first := &Call{}, p.current()
 	var err error

@@ -12,17 +12,17 @@ import (
 	"aergo/internal/test/must"
 )
 
-// bracketed writes an expression with each operator in brackets.
-func bracketed(x syntax.Expr) string {
+// parenthesize formats x with parentheses around every operation, to show how its operators bind.
+func parenthesize(x syntax.Expr) string {
 	switch x := x.(type) {
 	case *syntax.Column:
 		return x.Name
 	case *syntax.Unary:
-		return "(" + x.Op + " " + bracketed(x.X) + ")"
+		return "(" + x.Op + " " + parenthesize(x.X) + ")"
 	case *syntax.Binary:
-		return "(" + bracketed(x.X) + " " + x.Op + " " + bracketed(x.Y) + ")"
+		return "(" + parenthesize(x.X) + " " + x.Op + " " + parenthesize(x.Y) + ")"
 	case *syntax.Between:
-		return "(" + bracketed(x.X) + " BETWEEN " + bracketed(x.Low) + " AND " + bracketed(x.High) + ")"
+		return "(" + parenthesize(x.X) + " BETWEEN " + parenthesize(x.Low) + " AND " + parenthesize(x.High) + ")"
 	}
 	return "?"
 }
@@ -39,7 +39,7 @@ func TestOperatorsBindAsInSQL(t *testing.T) {
 	} {
 		c, err := syntax.ParseCondition(text)
 		must.Do(t, err)
-		if got := bracketed(c.X); got != want {
+		if got := parenthesize(c.X); got != want {
 			t.Errorf("%s is read as %s, want %s", text, got, want)
 		}
 	}
@@ -50,7 +50,7 @@ func function(body string) string { return "CREATE FUNCTION f(x INTEGER) AS\n" +
 func TestEachEditionTakesItsOwnAndAllEarlierSources(t *testing.T) {
 	for body, since := range map[string]syntax.Edition{
 		"require x > 0 else 'it''s small';":       syntax.First,
-		"LET try = 1; LET send = try;":            syntax.First, // later words are still names
+		"LET try = 1; LET send = try;":            syntax.First, // keywords of later editions are valid names
 		"IF x > 0 THEN RETURN 1; END IF;":         syntax.First,
 		"RETURN;":                                 syntax.Second,
 		"RETURN [1, 2];":                          syntax.Second,
@@ -94,7 +94,8 @@ func TestASourceHasABound(t *testing.T) {
 	}
 }
 
-// Of the 64 levels the function's body takes one, and each pair of brackets two, as does the value inside.
+// Nesting is limited to 64 levels. The function's body uses one level, each pair of brackets uses two, and so
+// does the innermost value.
 func TestNestingHasABound(t *testing.T) {
 	for brackets, isTaken := range map[int]bool{30: true, 31: false} {
 		body := "RETURN " + strings.Repeat("(", brackets) + "x" + strings.Repeat(")", brackets) + ";"

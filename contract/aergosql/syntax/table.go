@@ -8,7 +8,7 @@ import (
 	"aergo/contract/lang"
 )
 
-// ParseTable reads what stands behind CREATE TABLE. The error is an *lang.Error.
+// ParseTable parses the text that follows CREATE TABLE. The error is a *lang.Error.
 func ParseTable(text string) (*lang.Table, error) {
 	p, err := newParser(text, First)
 	if err != nil {
@@ -22,7 +22,7 @@ func ParseTable(text string) (*lang.Table, error) {
 	return t, err
 }
 
-// parseTableDefinition parses what follows CREATE TABLE.
+// parseTableDefinition parses a table definition after the keywords CREATE TABLE.
 func (p *parser) parseTableDefinition() (*lang.Table, error) {
 	t := &lang.Table{}
 	at := p.current().from
@@ -55,10 +55,10 @@ func (p *parser) parseTableDefinition() (*lang.Table, error) {
 		}
 	}
 
-	looking := slices.DeleteFunc(slices.Clone(t.Rules), func(r lang.Rule) bool {
+	valueRules := slices.DeleteFunc(slices.Clone(t.Rules), func(r lang.Rule) bool {
 		return r.Kind == lang.RuleRequired || r.Kind == lang.RuleDefault
 	})
-	for _, name := range append(columnsOf(looking), t.Key...) {
+	for _, name := range append(columnsOf(valueRules), t.Key...) {
 		if t.Columns[t.ColumnIndex(name)].Type == "file" {
 			return nil, p.errorAt(at, "add a BYTES column for file_hash(...), and use that instead",
 				"column %s holds files, which no key or rule but NOT NULL looks at", name)
@@ -79,7 +79,7 @@ func columnsOf(rules []lang.Rule) (names []string) {
 	return names
 }
 
-// parseTableElement parses a column of a table, or a rule of it.
+// parseTableElement parses a column definition or a table constraint.
 func (p *parser) parseTableElement(t *lang.Table) error {
 	name := ""
 	if p.accept("CONSTRAINT") {

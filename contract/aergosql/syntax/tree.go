@@ -4,23 +4,23 @@ import "aergo/contract/lang"
 
 // Expr is an expression.
 type Expr interface {
-	// Parts calls fn for the expressions inside, but not for those of queries.
+	// Parts calls fn for each direct subexpression. It does not descend into subqueries.
 	Parts(fn func(Expr))
 }
 
 // The expressions.
 type (
-	// Literal is a value as it is written.
+	// Literal is a constant value.
 	Literal struct{ Value lang.Value }
 
-	// Variable is a parameter, or what LET, FOR or CATCH has named.
+	// Variable is a parameter, or a variable that LET, FOR or CATCH has declared.
 	Variable struct {
 		Slot int
 		Name string
 		At   int
 	}
 
-	// Column is a field of a row of a query. Table, which may be empty, is what the query calls its table.
+	// Column refers to a column of a row. Table is the qualifying table name or alias, and may be empty.
 	Column struct {
 		Table, Name string
 		At, End     int
@@ -32,7 +32,8 @@ type (
 		X  Expr
 	}
 
-	// Binary has the operators of SQL, IS [NOT] among them, where = and <> take NULL for a value.
+	// Binary is a binary operator of SQL. The operators include IS and IS NOT, which are like = and <> but
+	// treat NULL as an ordinary value.
 	Binary struct {
 		Op   string
 		X, Y Expr
@@ -50,7 +51,7 @@ type (
 		Not          bool
 	}
 
-	// In is X [NOT] IN (List), IN (Query), or IN Among, which comes to a list.
+	// In is X [NOT] IN (List), IN (Query), or IN Among, where Among evaluates to a list.
 	In struct {
 		X     Expr
 		List  []Expr
@@ -65,7 +66,8 @@ type (
 		Not        bool
 	}
 
-	// Case is CASE. Without an operand each condition is one.
+	// Case is a CASE expression. If Operand is nil, each When is a condition; otherwise each is compared with
+	// Operand.
 	Case struct {
 		Operand    Expr
 		When, Then []Expr
@@ -79,7 +81,7 @@ type (
 		Size *Size
 	}
 
-	// Builtin is a function of the language, by its name in small letters.
+	// Builtin is a call of a built-in function. Name is in lower case.
 	Builtin struct {
 		Name string
 		Args []Expr
@@ -91,10 +93,10 @@ type (
 		Name     string
 		Arg      Expr // nil for count(*)
 		Distinct bool
-		Number   int // in its query
+		Number   int // index in the query's Aggregates
 	}
 
-	// Scalar is a query for one value.
+	// Scalar is a subquery that yields one value.
 	Scalar struct {
 		Query *Query
 		At    int
@@ -130,30 +132,30 @@ type Query struct {
 	Order         []Ordering
 	Limit, Offset Expr
 	Aggregates    []*Aggregate
-	Union         *Query // that follows, without an order of its own
-	All           bool   // by UNION ALL
+	Union         *Query // the next SELECT of a UNION, which has no ORDER BY of its own
+	All           bool   // the next SELECT is joined by UNION ALL
 	At            int
 }
 
-// Item is a column of a query's answer, or all columns of a table, or of all tables.
+// Item is an entry of a select list: an expression, table.* or *.
 type Item struct {
 	X    Expr // nil for *
 	Text string
 	Name string
-	Star string // whose columns; empty for all
+	Star string // the table of table.*; empty for a plain *
 }
 
-// Source is a table that a query reads, joined to those before it.
+// Source is a table in a FROM clause, joined to the preceding tables.
 type Source struct {
 	Table, Alias string
 	On           []Expr // joined by AND
-	Left         bool   // LEFT JOIN: also without a row that fits
+	Left         bool   // the join is a LEFT JOIN
 	At           int
 }
 
-// Ordering is what rows are sorted by: an expression, or an item of the answer.
+// Ordering is a term of ORDER BY: an expression, or a reference to a select item.
 type Ordering struct {
 	X          Expr
-	Item       int // -1 for none
+	Item       int // index of the select item, or -1
 	Descending bool
 }

@@ -8,7 +8,7 @@ import (
 	"aergo/contract/lang"
 )
 
-// types are the names of each type, of which the last is its own.
+// types lists the accepted names of each type. The last name is the canonical one.
 var types = [...][]string{
 	{"varchar", "char", "character", "nvarchar", "nchar", "clob", "string", "date", "time", "datetime", "timestamp", "uuid", "text"},
 	{"int", "bigint", "smallint", "tinyint", "mediumint", "int2", "int4", "int8", "integer"},
@@ -16,23 +16,23 @@ var types = [...][]string{
 	{"boolean", "bool"}, {"blob", "bytea", "binary", "varbinary", "bytes"}, {"json", "list"}, {"any"}, {"file"},
 }
 
-// Size is how many digits a DECIMAL(digits, scale) has, and how many of them behind the point.
+// Size is the precision and scale of a DECIMAL(digits, scale).
 type Size struct{ Digits, Scale int }
 
 const maxSize = 100 // digits
 
-// Bound returns the smallest number that has more digits before the point.
+// Bound returns the smallest positive number that has too many digits before the point.
 func (s *Size) Bound() string { return "1" + strings.Repeat("0", s.Digits-s.Scale) }
 
-// rule returns what the rows of a table keep to that has a column of a size. Nothing is rounded there:
-// whoever computes an amount says what becomes of the rest.
+// rule returns the CHECK condition that enforces the size on a column. The check refuses excess digits and
+// does not round, so that the code that computes an amount must decide what happens to the remainder.
 func (s *Size) rule(column string) string {
 	c := QuoteName(column)
 	return fmt.Sprintf("round(%s, %d) = %s AND abs(%s) < %s", c, s.Scale, c, c, s.Bound())
 }
 
-// parseType parses a type. Of decimals it returns the size, if it has one; how many letters a text has is
-// passed over.
+// parseType parses a type, and returns its canonical name and, for a decimal, its optional size. The length
+// of a text type is ignored.
 func (p *parser) parseType() (string, *Size, error) {
 	t := p.current()
 	i := slices.IndexFunc(types[:], func(names []string) bool { return slices.Contains(names, strings.ToLower(t.text)) })
@@ -55,15 +55,15 @@ func (p *parser) parseType() (string, *Size, error) {
 		return typ, nil, err
 	}
 	s := &Size{}
-	sound := len(list) == 1 || len(list) == 2
+	valid := len(list) == 1 || len(list) == 2
 	for i, to := range []*int{&s.Digits, &s.Scale}[:min(len(list), 2)] {
 		l, ok := list[i].(*Literal)
 		if ok {
 			*to, ok = l.Value.Int(1-i, maxSize)
 		}
-		sound = sound && ok
+		valid = valid && ok
 	}
-	if !sound || s.Scale > s.Digits {
+	if !valid || s.Scale > s.Digits {
 		return "", nil, p.errorAt(t.from, "write DECIMAL(12, 2) for twelve digits, two of them after the point", "invalid precision or scale")
 	}
 	return typ, s, nil

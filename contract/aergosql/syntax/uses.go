@@ -3,7 +3,7 @@ package syntax
 // Use is an entry of a function's USES clause.
 type Use struct {
 	Kind string // TIME, CALLER, MEMBERS, READ, WRITE or CALL
-	Name string // of the table or the contract; empty for CALL *
+	Name string // the table or the contract; empty for CALL *
 }
 
 // String returns the entry as a source writes it.
@@ -17,7 +17,7 @@ func (u Use) String() string {
 	return u.Kind
 }
 
-// parseUses parses what follows USES. The result is not nil, even if the list is empty.
+// parseUses parses the list after the keyword USES. The result is not nil, even if the list is empty.
 func (p *parser) parseUses() ([]Use, error) {
 	if p.edition < Third {
 		return nil, p.errorAt(p.tokens[p.at-1].from, "run aergo upgrade, or remove the clause", "USES needs edition 3")

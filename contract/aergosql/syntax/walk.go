@@ -2,7 +2,7 @@ package syntax
 
 import "slices"
 
-// Each calls fn for the expressions of a list that are there.
+// Each calls fn for each non-nil expression in list.
 func Each(fn func(Expr), list ...Expr) {
 	for _, x := range list {
 		if x != nil {
@@ -67,7 +67,7 @@ func (x *List) Parts(fn func(Expr)) { Each(fn, x.Elements...) }
 // Parts implements Expr.
 func (x *Element) Parts(fn func(Expr)) { Each(fn, x.List, x.Index) }
 
-// QueryOf returns the query that an expression itself asks, nil for none.
+// QueryOf returns the subquery that x directly contains, or nil.
 func QueryOf(x Expr) *Query {
 	switch x := x.(type) {
 	case *Scalar:
@@ -82,7 +82,7 @@ func QueryOf(x Expr) *Query {
 	return nil
 }
 
-// Parts calls fn for the expressions of one SELECT that look at its rows: all but LIMIT and OFFSET.
+// Parts calls fn for the expressions of one SELECT that can refer to its rows: all but LIMIT and OFFSET.
 func (q *Query) Parts(fn func(Expr)) {
 	Each(fn, q.Where...)
 	Each(fn, q.Having)
@@ -102,7 +102,7 @@ func (q *Query) Parts(fn func(Expr)) {
 	}
 }
 
-// Bodies returns the lists of statements that stand directly in a statement.
+// Bodies returns the statement lists that are nested directly in s.
 func Bodies(s Statement) [][]Statement {
 	switch s := s.(type) {
 	case *If:
@@ -117,7 +117,7 @@ func Bodies(s Statement) [][]Statement {
 	return nil
 }
 
-// EachStatement calls fn for statements and those inside them, in the order of the source.
+// EachStatement calls fn for each statement in body, including nested statements, in source order.
 func EachStatement(body []Statement, fn func(Statement)) {
 	for _, s := range body {
 		fn(s)
@@ -127,7 +127,7 @@ func EachStatement(body []Statement, fn func(Statement)) {
 	}
 }
 
-// CallOf returns the call that a statement makes, alone or behind LET; nil for none.
+// CallOf returns the call if s is a CALL or a LET ... = CALL, and otherwise nil.
 func CallOf(s Statement) *Call {
 	switch s := s.(type) {
 	case *Call:

@@ -23,7 +23,8 @@ func valuesOf(t *testing.T, json string) []lang.Value {
 	return values
 }
 
-// words returns hexadecimal numbers as words; one that ends with a dash stands at the beginning of its word.
+// words pads each of the space-separated hexadecimal numbers to a 32-byte word and concatenates the words. A
+// number is right-aligned, unless it ends with a dash.
 func words(numbers string) (all string) {
 	for n := range strings.FieldsSeq(numbers) {
 		if digits, isLeft := strings.CutSuffix(n, "-"); isLeft {
@@ -35,7 +36,7 @@ func words(numbers string) (all string) {
 	return all
 }
 
-// The first four are the examples of Solidity's specification.
+// examples lists calls with their encodings. The first four come from Solidity's ABI specification.
 var examples = []struct{ signature, values, selector, words string }{
 	{"baz(uint32, bool) returns (bool)", "[69,true]", "cdcd77c0", "45 1"},
 	{"bar(bytes3[2])", `[["0x616263","0x646566"]]`, "fce353f6", "616263- 646566-"},
@@ -106,7 +107,8 @@ func TestReasons(t *testing.T) {
 	}
 }
 
-// FuzzDecode holds that whatever is read can be written, and is the same when it is read again.
+// FuzzDecode checks that any values that decode can be encoded again, and that this encoding decodes to the
+// same values.
 func FuzzDecode(f *testing.F) {
 	for _, e := range examples {
 		data, _ := hex.DecodeString(words(e.words))

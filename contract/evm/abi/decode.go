@@ -11,44 +11,46 @@ import (
 	"aergo/table/decimal"
 )
 
-// Decode returns the values of a tuple. Addresses become texts in lower case, tuples and arrays inside it
-// lists. Bytes behind the values are passed over, as Solidity does.
+// Decode decodes the values of a tuple. Addresses become lower-case texts, and nested tuples and arrays
+// become lists. Trailing bytes are ignored, as in Solidity.
 func (t *Type) Decode(data []byte) ([]lang.Value, error) {
 	d := decoder{left: len(data)}
 	values := d.decodeParts(t, t.count(), data)
-	if d.isWrong {
+	if d.failed {
 		return nil, lang.Refuse("%d bytes cannot be decoded as %s", len(data), t.name)
 	}
 	return values, nil
 }
 
 type decoder struct {
-	left    int // bytes that may still be read: offsets that lead to the same ones again would multiply the work
-	isWrong bool
+	left   int // budget of bytes to read, so that overlapping offsets cannot multiply the work
+	failed bool
 }
 
-// take returns the first n bytes, or a word of zeros if they are not to be had.
+// take returns the first n bytes of data, and deducts n from d.left, the number of bytes that may still be
+// decoded. If data is too short or d.left is exceeded, it sets d.failed and returns a word of zeros.
 func (d *decoder) take(data []byte, n int) []byte {
 	if d.left -= n; d.left < 0 || n > len(data) {
-		d.isWrong = true
+		d.failed = true
 		return make([]byte, wordBytes)
 	}
 	return data[:n]
 }
 
-// readOffset reads an offset or a length, and returns it with what follows.
+// readOffset reads an offset or a length, and returns it with the remaining data. The argument most is the
+// largest valid value.
 func (d *decoder) readOffset(data []byte, most int) (int, []byte) {
 	n := new(big.Int).SetBytes(d.take(data, wordBytes))
-	if d.isWrong = d.isWrong || n.Cmp(big.NewInt(int64(most))) > 0; d.isWrong {
+	if d.failed = d.failed || n.Cmp(big.NewInt(int64(most))) > 0; d.failed {
 		return 0, nil
 	}
 	return int(n.Int64()), data[wordBytes:]
 }
 
-// decodeParts reads n parts of a type.
+// decodeParts decodes n components of a tuple, or n elements of an array.
 func (d *decoder) decodeParts(t *Type, n int, data []byte) (values []lang.Value) {
 	head := data
-	for i := 0; i < n && !d.isWrong; i++ {
+	for i := 0; i < n && !d.failed; i++ {
 		part, at := t.part(i), head
 		if part.isDynamic {
 			offset, _ := d.readOffset(head, len(data))
@@ -70,19 +72,19 @@ func (d *decoder) decodeValue(t *Type, data []byte) lang.Value {
 		return lang.OfBytes(string(d.take(data, n)))
 	case text:
 		b := d.take(data, n)
-		d.isWrong = d.isWrong || !utf8.Valid(b)
+		d.failed = d.failed || !utf8.Valid(b)
 		return lang.OfText(string(b))
 	case tuple, array, slice:
 		list, err := lang.OfList(d.decodeParts(t, n, data))
-		d.isWrong = d.isWrong || err != nil
+		d.failed = d.failed || err != nil
 		return list
 	}
 	v, ok := t.valueOf(d.take(data, wordBytes))
-	d.isWrong = d.isWrong || !ok
+	d.failed = d.failed || !ok
 	return v
 }
 
-// valueOf returns the value in a word, and whether the type has it.
+// valueOf decodes a word, and reports whether the value is valid for the type.
 func (t *Type) valueOf(word []byte) (lang.Value, bool) {
 	n := new(big.Int).SetBytes(word)
 	switch t.kind {
@@ -107,13 +109,13 @@ const (
 
 func tupleOf(name string) *Type { return &Type{kind: tuple, parts: []Type{elementaryType(name)}} }
 
-// Revert returns what a contract reverts with to give a reason.
+// Revert returns the revert data, an encoded Error(string), for the given reason.
 func Revert(reason string) []byte {
-	encoded, _ := tupleOf("string").Encode([]lang.Value{lang.OfText(reason)}) // which takes every text
+	encoded, _ := tupleOf("string").Encode([]lang.Value{lang.OfText(reason)}) // every text is a valid string
 	return append([]byte(errorSelector), encoded...)
 }
 
-// Reason returns in words what a contract has reverted with. A custom error is shown as its first bytes.
+// Reason describes revert data for a message. A custom error is shown as its first bytes in hexadecimal.
 func Reason(output []byte) string {
 	if data, ok := bytes.CutPrefix(output, []byte(errorSelector)); ok {
 		if values, err := tupleOf("string").Decode(data); err == nil {

@@ -10,7 +10,7 @@ import (
 	"aergo/contract/lang"
 )
 
-// Encode returns values as a tuple has them.
+// Encode returns the ABI encoding of values as the components of t, a tuple or an array.
 func (t *Type) Encode(values []lang.Value) ([]byte, error) {
 	if t.kind != slice && len(values) != t.count() {
 		return nil, lang.Refuse("%s takes %d values, not %d", t.name, t.count(), len(values))
@@ -111,8 +111,8 @@ func padToWord(b []byte) []byte {
 	return append(slices.Clip(b), make([]byte, -len(b)&(wordBytes-1))...)
 }
 
-// Bytes returns the content of bytes, or of a text of 0x and hexadecimal digits, and whether v is one of the
-// two.
+// Bytes returns the content of a bytes value, or decodes a text of 0x and hexadecimal digits. It reports
+// whether v has one of these forms.
 func Bytes(v lang.Value) ([]byte, bool) {
 	if v.Kind() == lang.Bytes {
 		return []byte(v.Text()), true
@@ -125,7 +125,7 @@ func Bytes(v lang.Value) ([]byte, bool) {
 	return b, err == nil
 }
 
-// Integer returns a whole number, which the caller must not change, and whether v is one.
+// Integer returns v as an integer, which the caller must not modify, and reports whether v is an integer.
 func Integer(v lang.Value) (*big.Int, bool) {
 	whole, ok := v.Whole()
 	if !ok {
@@ -134,7 +134,7 @@ func Integer(v lang.Value) (*big.Int, bool) {
 	return whole.Number().Coefficient(), true
 }
 
-// Elements returns those of a list. NULL has none.
+// Elements returns the elements of a list. NULL counts as an empty list.
 func Elements(list lang.Value) (all []lang.Value, err error) {
 	if list.Kind() == lang.Null {
 		return nil, nil

@@ -16,16 +16,16 @@ import (
 // Bounds of a signature.
 const (
 	maxSignatureBytes = 1024
-	maxDepth          = 6        // of arrays and tuples inside each other
-	maxHeadBytes      = 64 << 10 // of a type
+	maxDepth          = 6        // nesting of arrays and tuples
+	maxHeadBytes      = 64 << 10 // the head of one type
 )
 
 const wordBytes = 32
 
-// Signature is a function with its types.
+// Signature is a function's name with its parameter and result types.
 type Signature struct {
 	Name           string
-	Takes, Returns Type // tuples
+	Takes, Returns Type // both are tuples
 }
 
 type kind uint8
@@ -39,26 +39,26 @@ const (
 	anyBytes
 	text
 	tuple
-	array // of a fixed length
+	array // a fixed-length array
 	slice
 )
 
-// Type is a type of Solidity.
+// Type is a Solidity type.
 type Type struct {
-	name      string // as selectors have it
+	name      string // canonical name, as used in selectors
 	kind      kind
 	size      int    // bits of a number, bytes of fixedBytes, elements of an array
-	parts     []Type // of a tuple; the one type of the elements of an array or a slice
+	parts     []Type // a tuple's components, or the element type of an array or slice
 	depth     int
-	isDynamic bool // it lies behind the others, and its place among them has an offset
-	headBytes int  // that it takes among the others
+	isDynamic bool // the value is encoded in the tail, with an offset in the head
+	headBytes int  // size in the head of the enclosing tuple or array
 }
 
-// Len returns how many parts a tuple has.
+// Len returns the number of components of a tuple.
 func (t *Type) Len() int { return len(t.parts) }
 
-// Parse reads a signature such as "balanceOf(address)(uint256)". "returns" may stand between the two lists,
-// and the second one may be left out.
+// Parse parses a signature such as "balanceOf(address)(uint256)". The word "returns" may separate the two
+// lists, and the second list may be omitted.
 func Parse(signature string) (*Signature, error) {
 	if len(signature) > maxSignatureBytes {
 		return nil, lang.Refuse("a signature has at most %d bytes", maxSignatureBytes)
@@ -70,24 +70,24 @@ func Parse(signature string) (*Signature, error) {
 	if p.accept("returns") || p.rest != "" {
 		s.Returns = p.parseTuple()
 	}
-	if p.isWrong || p.rest != "" {
+	if p.failed || p.rest != "" {
 		return nil, lang.Refuse("%.100q is not a signature such as transfer(address,uint256)(bool)", signature)
 	}
 	return s, nil
 }
 
-// Selector returns the four bytes by which a contract knows the function.
+// Selector returns the four bytes that identify the function in call data.
 func (s *Signature) Selector() []byte {
 	hash := crypt.Keccak256([]byte(s.Name + s.Takes.name))
 	return hash[:4]
 }
 
 type parser struct {
-	rest    string
-	isWrong bool
+	rest   string
+	failed bool
 }
 
-// accept takes a token if it comes next, and the spaces around it.
+// accept consumes token and the spaces around it if token comes next, and reports whether it did.
 func (p *parser) accept(token string) bool {
 	rest, ok := strings.CutPrefix(strings.TrimLeft(p.rest, " "), token)
 	p.rest = strings.TrimLeft(rest, " ")
@@ -104,9 +104,9 @@ func (p *parser) parseWord() string {
 func (p *parser) parseTuple() Type {
 	t := Type{kind: tuple}
 	var names []string
-	p.isWrong = p.isWrong || !p.accept("(")
-	for !p.isWrong && !p.accept(")") {
-		p.isWrong = len(names) > 0 && !p.accept(",")
+	p.failed = p.failed || !p.accept("(")
+	for !p.failed && !p.accept(")") {
+		p.failed = len(names) > 0 && !p.accept(",")
 		part := p.parseType()
 		t.parts, names = append(t.parts, part), append(names, part.name)
 		t.depth, t.isDynamic, t.headBytes = max(t.depth, part.depth+1), t.isDynamic || part.isDynamic, t.headBytes+part.headBytes
@@ -115,7 +115,7 @@ func (p *parser) parseTuple() Type {
 	return t
 }
 
-// parseType reads the type of a parameter or of a part.
+// parseType parses the type of a parameter or of a tuple's component.
 func (p *parser) parseType() Type {
 	var t Type
 	if strings.HasPrefix(p.rest, "(") {
@@ -124,29 +124,29 @@ func (p *parser) parseType() Type {
 		t = p.checkType(elementaryType(p.parseWord()))
 	}
 
-	for !p.isWrong && p.accept("[") {
+	for !p.failed && p.accept("[") {
 		length := p.parseWord()
 		outer := Type{name: t.name + "[" + length + "]", kind: slice, parts: []Type{t}, depth: t.depth + 1, isDynamic: true}
 		if length != "" {
 			outer.kind, outer.size, outer.isDynamic = array, parseSize(length, maxHeadBytes/t.headBytes), t.isDynamic
 			outer.headBytes = outer.size * t.headBytes
 		}
-		p.isWrong = !p.accept("]") || length != "" && outer.size == 0
+		p.failed = !p.accept("]") || length != "" && outer.size == 0
 		t = p.checkType(outer)
 	}
 	return t
 }
 
-// checkType finishes a type, and notes if it is none, is empty, or is too large.
+// checkType sets the head size of a dynamic type, and fails the parse if t is invalid, empty or too large.
 func (p *parser) checkType(t Type) Type {
 	if t.isDynamic {
 		t.headBytes = wordBytes
 	}
-	p.isWrong = p.isWrong || t.headBytes == 0 || t.headBytes > maxHeadBytes || t.depth > maxDepth
+	p.failed = p.failed || t.headBytes == 0 || t.headBytes > maxHeadBytes || t.depth > maxDepth
 	return t
 }
 
-// elementaryType returns the type of a name; one of no size if there is none.
+// elementaryType returns the elementary type with the given name, or the zero Type if there is none.
 func elementaryType(name string) Type {
 	t := Type{name: name, headBytes: wordBytes}
 	stem := strings.TrimRight(name, "0123456789")
@@ -173,7 +173,8 @@ func elementaryType(name string) Type {
 	return t
 }
 
-// parseSize returns what digits say, and 0 if they are none, begin with a zero, or say more than most.
+// parseSize parses a decimal size. It returns 0 if digits is not a number, has a leading zero, or exceeds
+// most.
 func parseSize(digits string, most int) int {
 	n, err := strconv.Atoi(digits)
 	if err != nil || n < 0 || n > most || strconv.Itoa(n) != digits {

@@ -7,14 +7,14 @@ import (
 	"io"
 )
 
-// frameKind begins a frame.
+// frameKind is the first byte of a frame, and identifies its message.
 type frameKind byte
 
 const (
-	kindJob    frameKind = iota + 1 // from the host, also in place of the answer to kindCall
+	kindJob    frameKind = iota + 1 // from the host; may also precede the answer to kindCall
 	kindAnswer                      // from the host
-	kindAbort                       // from the host, in place of an answer: the job ends without a result
-	kindResult                      // this and the following are from the machine
+	kindAbort                       // from the host, instead of an answer: the job ends without a result
+	kindResult                      // this and the following kinds are from the machine
 	kindAdmit
 	kindAccount
 	kindCode
@@ -23,14 +23,15 @@ const (
 	kindUndo
 )
 
-var errGarbled = errors.New("malformed message")
+var errMalformed = errors.New("malformed message")
 
-// conn carries frames: a kind, the length of the rest in four bytes, and the fields of a message.
+// conn sends and receives frames. A frame is a kind byte, the four-byte length of the payload, and the fields
+// of a message.
 type conn struct {
 	in  *bufio.Reader
 	out io.Writer
 
-	buf [1024]byte // for a frame that is sent, if that is enough
+	buf [1024]byte // avoids an allocation when sending a small frame
 }
 
 func newConn(in io.Reader, out io.Writer) conn {
@@ -40,7 +41,7 @@ func newConn(in io.Reader, out io.Writer) conn {
 
 const headBytes = 5
 
-// send writes a frame in one piece. Each of the fields is one that codec.all takes.
+// send writes a frame with a single Write. Each field must be a pointer of a type that codec.all supports.
 func (l *conn) send(k frameKind, fields ...any) error {
 	c := codec{data: l.buf[:headBytes]}
 	c.all(fields...)
@@ -51,7 +52,7 @@ func (l *conn) send(k frameKind, fields ...any) error {
 	return err
 }
 
-// frame is a message that has come.
+// frame is a received message.
 type frame struct {
 	kind frameKind
 	data []byte
@@ -67,22 +68,22 @@ func (l *conn) receive() (frame, error) {
 	return f, err
 }
 
-// read fills the fields, which may keep the frame's bytes.
+// read decodes the frame into fields, which may alias the frame's bytes.
 func (f frame) read(fields ...any) error {
 	c := codec{data: f.data, isReading: true}
 	if c.all(fields...); c.isShort || len(c.data) != 0 {
-		return errGarbled
+		return errMalformed
 	}
 	return nil
 }
 
-// codec writes fields, or reads them: so each message lists its fields once.
+// codec either encodes or decodes fields, so that each message needs to list its fields only once.
 type codec struct {
-	data               []byte // what is written, or is left to read
+	data               []byte // the output so far, or the remaining input
 	isReading, isShort bool
 }
 
-// all takes pointers to fields and messages.
+// all encodes or decodes each of fields, which are pointers to values or messages.
 func (c *codec) all(fields ...any) {
 	for _, field := range fields {
 		switch f := field.(type) {
@@ -151,7 +152,8 @@ func list[T any](c *codec, elements *[]T) {
 	}
 }
 
-// length writes n, or reads a count of things that each take a byte at least.
+// length encodes the count n, or decodes a count. A decoded count must not exceed the remaining bytes, since
+// each element takes at least one.
 func (c *codec) length(n int) int {
 	u := uint64(n)
 	if c.number(&u); c.isReading && u > uint64(len(c.data)) {

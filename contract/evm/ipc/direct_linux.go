@@ -8,15 +8,15 @@ import (
 	"unsafe"
 )
 
-// Two processes that take turns wait for some microseconds each time. If Go's scheduler learns of that, it
-// wakes threads to look for other work, which costs more than the messages. So short waits go past it, and
-// count as computing.
+// The host and the machine take turns, and each wait lasts only microseconds. When Go's scheduler sees a
+// blocking system call, it wakes threads to look for other work, which costs more than the messages do. So
+// short waits use raw system calls, which the scheduler treats as computation.
 const (
 	shortWait  = 5 * time.Millisecond
-	shortFrame = 4096 // bytes that an empty pipe takes at once
+	shortFrame = 4096 // bytes that an empty pipe accepts without blocking
 )
 
-// bypassScheduler returns the ends of a line, with short waits going past the scheduler if they are files.
+// bypassScheduler wraps in and out, if they are files, so that short waits on them bypass the scheduler.
 func bypassScheduler(in io.Reader, out io.Writer) (io.Reader, io.Writer) {
 	if f := directFileOf(in); f != nil {
 		in = f
@@ -27,7 +27,8 @@ func bypassScheduler(in io.Reader, out io.Writer) (io.Reader, io.Writer) {
 	return in, out
 }
 
-// directFile leaves whatever does not succeed at once to the file, which knows what to make of it.
+// directFile reads and writes with raw system calls. If a call fails or would take long, it falls back to the
+// os.File, which handles blocking and errors.
 type directFile struct {
 	file *os.File
 	raw  syscall.RawConn
@@ -43,7 +44,7 @@ func directFileOf(end any) *directFile {
 }
 
 func (f *directFile) Read(b []byte) (n int, err error) {
-	_ = f.raw.Control(func(descriptor uintptr) { // which fails if the file is closed
+	_ = f.raw.Control(func(descriptor uintptr) { // Control fails if the file is closed
 		if waitReadable(descriptor) {
 			n = transfer(syscall.SYS_READ, descriptor, b)
 		}
@@ -65,8 +66,8 @@ func (f *directFile) Write(b []byte) (n int, err error) {
 	return n + more, err
 }
 
-// waitReadable waits for shortWait at most, or until a signal comes: that is how the scheduler takes its
-// turn back.
+// waitReadable reports whether the descriptor becomes readable within shortWait. A signal ends the wait
+// early, so the scheduler can still preempt the goroutine.
 func waitReadable(descriptor uintptr) bool {
 	const pollIn = 1
 	asked := struct {
@@ -79,7 +80,8 @@ func waitReadable(descriptor uintptr) bool {
 	return failure == 0 && ready == 1
 }
 
-// transfer reads or writes, and returns how many bytes; 0 if it has failed.
+// transfer makes a raw read or write system call, and returns the number of bytes transferred, or 0 on
+// failure.
 func transfer(call, descriptor uintptr, b []byte) int {
 	n, _, failure := syscall.RawSyscall(call, descriptor, uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)))
 	if failure != 0 {

@@ -7,7 +7,7 @@ import (
 	"aergo/internal/problem"
 )
 
-// Failures to execute. None is ever a verdict.
+// Errors that prevent a call from executing. They never become a transaction's verdict.
 var (
 	ErrMissing = problem.New("evm.no-program", "a call needs the Ethereum virtual machine, but the program "+Program+" is not installed")
 	ErrVersion = problem.New("evm.other-version",
@@ -19,16 +19,16 @@ var (
 type Machine struct {
 	conn
 	process
-	jobs   int       // that are under way
-	broken error     // why the line cannot be used any more
-	rests  time.Time // since when, while it is idle
+	jobs      int       // number of jobs in progress
+	broken    error     // the error that has made the connection unusable
+	idleSince time.Time // when the machine last became idle
 }
 
-// Run runs a job. The host's Call may run another one. The error is the host's, or wraps ErrEnded.
+// Run runs a job. The host's Call may run a nested job. The error comes from the host, or wraps ErrEnded.
 func (m *Machine) Run(job *Job, h Host) (*Result, error) {
 	m.jobs++
 	result, err := m.exchange(job, h)
-	m.jobs-- // which a panic leaves out, so that the pool does not keep a machine that waits for an answer
+	m.jobs-- // not deferred, so that after a panic the pool discards the machine
 
 	if m.broken != nil {
 		return nil, m.failure()
@@ -56,8 +56,8 @@ func (m *Machine) exchange(job *Job, h Host) (*Result, error) {
 		fields, err := answerRequest(f, h)
 		m.watchdog.arm(job)
 		switch {
-		case m.broken != nil: // in an inner job
-		case errors.Is(err, errGarbled):
+		case m.broken != nil: // the connection broke during an inner job
+		case errors.Is(err, errMalformed):
 			m.broken = err
 		case err != nil:
 			m.broken = m.send(kindAbort)
@@ -69,7 +69,7 @@ func (m *Machine) exchange(job *Job, h Host) (*Result, error) {
 	return nil, m.broken
 }
 
-// answerRequest puts the machine's question to the host.
+// answerRequest passes the machine's request to the host, and returns the fields of the answer.
 func answerRequest(f frame, h Host) ([]any, error) {
 	var address Address
 	var word Word
@@ -94,10 +94,11 @@ func answerRequest(f frame, h Host) ([]any, error) {
 	case kindUndo:
 		return nil, h.Undo()
 	}
-	return nil, errGarbled
+	return nil, errMalformed
 }
 
-// reply returns the answer to a question, unless reading that has failed.
+// reply calls ask, and returns its result as the only field of the answer to a request. err is the error from
+// decoding the request; if it is not nil, reply returns it without calling ask.
 func reply[T any](err error, ask func() (T, error)) ([]any, error) {
 	if err != nil {
 		return nil, err

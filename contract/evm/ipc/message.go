@@ -8,57 +8,59 @@
 // The package neither interprets bytecode nor stores accounts.
 package ipc
 
-// Program is the name of the program that has the machine.
+// Program is the name of the executable that contains the virtual machine.
 const Program = "aergo-evm"
 
-// greeting is the first thing that the machine says. Its number changes with the messages, and with whatever
-// a job comes to.
+// greeting is the first line that the machine writes. Its version number must change whenever the protocol or
+// the result of any job does.
 const greeting = Program + " 1\n"
 
 type (
 	// Address is an account's address.
 	Address = [20]byte
-	// Word is a hash, or a number with its highest byte first.
+	// Word is a hash or a big-endian number.
 	Word = [32]byte
 )
 
-// Host is what a running job can ask of the ledger. An error ends the job.
+// Host is the ledger as a running job sees it. An error from any method ends the job.
 type Host interface {
-	// Admit comes first. It returns the accounts of the sender and of the recipient, if the message may run.
+	// Admit is the first call of every job. If the message may run, it returns the accounts of the sender and
+	// the recipient.
 	Admit(m *Admission) ([2]Account, error)
-	// Account returns an account; zeros if there is none.
+	// Account returns an account, or the zero Account if it does not exist.
 	Account(a Address) (Account, error)
 	// Code returns the code of an account that has been read.
 	Code(hash Word) ([]byte, error)
 	// Slot returns a word of an account's storage.
 	Slot(a Address, key Word) (Word, error)
-	// Call makes changes, and then calls a contract of another language.
+	// Call applies the changes in c, and then calls a contract in another language.
 	Call(c *Outcall) (CallResult, error)
-	// Undo takes back the last Call that is not taken back yet, with its changes.
+	// Undo rolls back the most recent Call that has not been undone yet, including its changes.
 	Undo() error
 }
 
 // Job is a message to run.
 type Job struct {
 	Chain
-	// Signed is a transaction as Ethereum encodes it. If there is none, the job runs Message and charges no
-	// fee.
+	// Signed is a signed transaction in Ethereum's encoding. If it is empty, the job runs Message and charges
+	// no fee.
 	Signed []byte
 	Message
-	// IsCall says that the message is no transaction: it uses no nonce, and it creates by Salt, as CREATE2
-	// does.
+	// IsCall is set if the message is not a transaction. It then uses no nonce, and the address of a new
+	// contract is derived from Salt, as with CREATE2.
 	IsCall bool
 	Salt   Word
-	// IsInner says that another job waits for this one. Transient is its transient storage, in any order.
+	// IsInner is set if an outer job is waiting for this job. Transient is then the outer job's transient
+	// storage, in any order.
 	IsInner   bool
 	Transient []Slot
 }
 
-// Chain is the rules and the block of a job.
+// Chain holds the chain parameters and the block context in which a [Job] runs.
 type Chain struct {
 	Fork         string
 	ID, GasLimit uint64
-	HasFees      bool // else gas is free, whatever a transaction offers
+	HasFees      bool // if false, gas is free, whatever a transaction offers
 	BaseFee      uint64
 	Coinbase     Address
 	Number       uint64
@@ -66,13 +68,13 @@ type Chain struct {
 	Parent       Word
 }
 
-// Route is who sends a message to whom.
+// Route is the sender and the recipient of a message.
 type Route struct {
 	Sender, To Address
-	Creates    bool // a contract, so that there is no recipient
+	Creates    bool // the message creates a contract, and has no recipient
 }
 
-// Message is what a sender asks for.
+// Message is an unsigned call or contract creation.
 type Message struct {
 	Route
 	Value Word
@@ -80,33 +82,33 @@ type Message struct {
 	Data  []byte
 }
 
-// Admission is what a host has to know of a message before it runs.
+// Admission describes a message to the host before it runs.
 type Admission struct {
 	Route
 	Gas   uint64
-	Nonce uint64 // of a signed transaction
+	Nonce uint64 // set only for a signed transaction
 }
 
 // Account is an account without its code and its storage.
 type Account struct {
 	Balance  Word
 	Nonce    uint64
-	CodeHash Word // zeros without code
+	CodeHash Word // zero if the account has no code
 }
 
-// Changes is what a job has done since it began, or since its last Outcall.
+// Changes holds the changes that a job has made since it began, or since its last Outcall.
 type Changes struct {
 	Accounts []AccountChange
 	Slots    []Slot
 	Logs     []Log
 }
 
-// AccountChange is what has become of an account.
+// AccountChange is the new state of an account.
 type AccountChange struct {
 	Address Address
 	Account
-	Code        []byte // if it is new
-	IsDestroyed bool   // with its storage
+	Code        []byte // set if the code is new
+	IsDestroyed bool   // the account and its storage are deleted
 }
 
 // Slot is a word of an account's storage.
@@ -122,27 +124,27 @@ type Log struct {
 	Data    []byte
 }
 
-// Outcall is a call of the bridge, the account by which contracts of other languages are reached.
+// Outcall is a call of the bridge, the account through which the EVM reaches contracts in other languages.
 type Outcall struct {
 	Changes
 	Transient []Slot
 	Caller    Address
 	Input     []byte
-	Gas       uint64 // that it may use
+	Gas       uint64 // gas available to the call
 }
 
-// CallResult is how a call has ended.
+// CallResult is the outcome of a call.
 type CallResult struct {
-	Failure string // empty if it has succeeded
-	Output  []byte // what it has returned, or reverted with
-	Gas     uint64 // that it has used, before refunds
+	Failure string // empty on success
+	Output  []byte // return data or revert data
+	Gas     uint64 // gas used, before refunds
 }
 
-// Result is what a job has come to.
+// Result is the outcome of a job.
 type Result struct {
-	Refusal string // why the message is invalid, so that only its gas counts; empty if it is valid
+	Refusal string // why the message is invalid, in which case only Gas is meaningful
 	CallResult
-	Refund  uint64 // of the gas
+	Refund  uint64 // gas to refund
 	Created Address
 	Changes
 }
@@ -154,8 +156,7 @@ const (
 	Collision = "contract address collision"
 )
 
-// The bridge's functions, by the first four bytes of their input. Both take (string signature, bytes
-// arguments).
+// The selectors of the bridge's functions. Both take (string signature, bytes arguments).
 const (
 	RunSelector  = "\xb5\x3a\xd8\x0f"
 	ReadSelector = "\x84\x1d\x0e\xd7"

@@ -14,7 +14,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// fill gives all fields values that differ from each other and from zero.
+// fill sets every field of v, recursively, to a non-zero value. The counter n makes the numbers and strings
+// distinct.
 func fill(v reflect.Value, n *uint64) {
 	switch *n++; v.Kind() {
 	case reflect.Struct:
@@ -53,20 +54,21 @@ func TestEveryFieldTravels(t *testing.T) {
 	}
 }
 
-// caller is a host that answers calls by a function.
-type caller struct {
+// funcHost is a Host that answers every outgoing call by running its call function.
+type funcHost struct {
 	Host
 	call func() (CallResult, error)
 }
 
-func (c caller) Call(*Outcall) (CallResult, error) { return c.call() }
+func (c funcHost) Call(*Outcall) (CallResult, error) { return c.call() }
 
-// TestMain has machines make one call, and return its gas and their own.
+// TestMain installs a stub machine. For each job the stub makes one call to the host, and returns the sum of
+// that call's gas and the job's gas.
 func TestMain(m *testing.M) {
 	evmtest.Main(m, func(in io.Reader, out io.Writer) error {
 		return Serve(in, out, func(job *Job, h Host) (*Result, error) {
 			if job.Fork == "silent" {
-				_, _ = io.Copy(io.Discard, in) // until it is killed
+				_, _ = io.Copy(io.Discard, in) // hang until the process is killed
 			}
 			if job.Fork != "" {
 				return nil, errors.New("there is no such fork")
@@ -78,9 +80,10 @@ func TestMain(m *testing.M) {
 	})
 }
 
-// nest runs jobs inside each other, the innermost of which fails with an error that the others catch.
+// nest runs depth+1 nested jobs on m. The host fails the innermost job with failure, and the enclosing jobs
+// ignore that error.
 func nest(m *Machine, depth uint64, failure error) (CallResult, error) {
-	result, err := m.Run(&Job{Message: Message{Gas: depth}}, caller{call: func() (CallResult, error) {
+	result, err := m.Run(&Job{Message: Message{Gas: depth}}, funcHost{call: func() (CallResult, error) {
 		if depth == 0 {
 			return CallResult{}, failure
 		}
@@ -115,7 +118,7 @@ func TestAMachineThatEndsIsReplaced(t *testing.T) {
 		m, err := pool.Open()
 		must.Do(t, err)
 		defer pool.Close(m)
-		_, err = m.Run(&Job{Chain: Chain{Fork: fork}}, caller{call: func() (CallResult, error) { return CallResult{}, nil }})
+		_, err = m.Run(&Job{Chain: Chain{Fork: fork}}, funcHost{call: func() (CallResult, error) { return CallResult{}, nil }})
 		return m, err
 	}
 
@@ -125,7 +128,7 @@ func TestAMachineThatEndsIsReplaced(t *testing.T) {
 	idle, err := run("")
 	must.Do(t, err)
 
-	// That is what happens when aergo ends.
+	// Closing the machine's input simulates the exit of aergo.
 	must.Do(t, idle.input.Close())
 	<-idle.ended
 	_, err = run("")
@@ -144,8 +147,8 @@ func TestOnlyASilentMachineIsStopped(t *testing.T) {
 		return CallResult{}, nil
 	}
 
-	_, _ = wait() // while it is idle
-	_, err = m.Run(&Job{}, caller{call: wait})
+	_, _ = wait() // time passes while the machine is idle
+	_, err = m.Run(&Job{}, funcHost{call: wait})
 	must.Do(t, err)
 
 	go func() {
@@ -173,7 +176,7 @@ func TestIdleMachinesEnd(t *testing.T) {
 	}
 
 	pool.mu.Lock()
-	both[0].rests, both[1].rests = time.Now().Add(-idleTime), time.Now().Add(time.Hour)
+	both[0].idleSince, both[1].idleSince = time.Now().Add(-idleTime), time.Now().Add(time.Hour)
 	pool.mu.Unlock()
 	if pool.expire(); both[0].isRunning() || !both[1].isRunning() {
 		t.Error("not just the machine that has waited long enough has ended")

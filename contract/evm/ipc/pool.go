@@ -7,17 +7,17 @@ import (
 	"time"
 )
 
-// idleTime is how long a machine waits for another call before it is ended.
+// idleTime is how long an idle machine is kept before it is stopped.
 const idleTime = 10 * time.Second
 
-// Pool starts machines when calls need them, and keeps them for a while. They end with this process at the
-// latest, since that closes their input. It is safe for concurrent use.
+// Pool starts machines on demand, and keeps idle ones for reuse. The machines exit with this process at the
+// latest, because that closes their input. A Pool is safe for concurrent use.
 type Pool struct {
-	semaphore chan struct{} // has an element for each machine that is open
+	semaphore chan struct{} // one element for each machine in use
 
 	mu         sync.Mutex
-	idle       []*Machine // the one that has worked last at the end
-	willExpire bool       // a timer runs; one for each call would wake a thread for each
+	idle       []*Machine // most recently used last
+	willExpire bool       // the expiry timer is set; a timer per call would wake a thread each time
 }
 
 // NewPool returns a pool of at most four machines for each processor. It starts none yet.
@@ -38,7 +38,7 @@ func (p *Pool) Open() (*Machine, error) {
 	return m, err
 }
 
-// takeIdle returns the machine that has worked last and has not ended since, nil if there is none.
+// takeIdle removes and returns the most recently used idle machine that is still running, or nil.
 func (p *Pool) takeIdle() *Machine {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -53,7 +53,7 @@ func (p *Pool) takeIdle() *Machine {
 	return nil
 }
 
-// Close takes a machine back. It is kept for another call if it is sound.
+// Close returns a machine to the pool. It stops the machine instead if that is broken or still in a job.
 func (p *Pool) Close(m *Machine) {
 	defer func() { <-p.semaphore }()
 	if m.broken != nil || m.jobs > 0 {
@@ -63,23 +63,23 @@ func (p *Pool) Close(m *Machine) {
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	m.rests, p.idle = time.Now(), append(p.idle, m)
+	m.idleSince, p.idle = time.Now(), append(p.idle, m)
 	if !p.willExpire {
 		p.willExpire = true
 		time.AfterFunc(idleTime, p.expire)
 	}
 }
 
-// expire ends the machines that have waited long enough.
+// expire stops the machines that have been idle for idleTime.
 func (p *Pool) expire() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	for len(p.idle) > 0 && time.Since(p.idle[0].rests) >= idleTime {
+	for len(p.idle) > 0 && time.Since(p.idle[0].idleSince) >= idleTime {
 		p.idle[0].stop()
 		p.idle = p.idle[1:]
 	}
 	if p.willExpire = len(p.idle) > 0; p.willExpire {
-		time.AfterFunc(idleTime-time.Since(p.idle[0].rests), p.expire)
+		time.AfterFunc(idleTime-time.Since(p.idle[0].idleSince), p.expire)
 	}
 }

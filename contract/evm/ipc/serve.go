@@ -8,8 +8,9 @@ import (
 // errAborted ends a job whose host has failed, or has refused it.
 var errAborted = errors.New("the host has ended the job")
 
-// Serve runs the jobs that come in, until there are no more. run has to return the errors of its host. It is
-// called again while it waits for Host.Call if the called contract calls back.
+// Serve implements the machine's end of the protocol: it passes each job from in to run, until in is closed.
+// run must return the errors of its Host. If a contract that is called through Host.Call calls back, run is
+// called reentrantly.
 func Serve(in io.Reader, out io.Writer, run func(*Job, Host) (*Result, error)) error {
 	if _, err := io.WriteString(out, greeting); err != nil {
 		return err
@@ -19,20 +20,20 @@ func Serve(in io.Reader, out io.Writer, run func(*Job, Host) (*Result, error)) e
 	_, err := h.await()
 	switch {
 	case err == nil:
-		return errGarbled
+		return errMalformed
 	case errors.Is(err, io.EOF):
 		return nil
 	}
 	return err
 }
 
-// remoteHost is the host at the other end of a line.
+// remoteHost implements Host by sending requests over the connection.
 type remoteHost struct {
 	conn
 	run func(*Job, Host) (*Result, error)
 }
 
-// await runs jobs until something else comes.
+// await runs incoming jobs until a frame of another kind arrives, and returns that frame.
 func (h *remoteHost) await() (frame, error) {
 	for {
 		f, err := h.receive()
@@ -54,7 +55,7 @@ func (h *remoteHost) await() (frame, error) {
 	}
 }
 
-// ask sends a question, and reads the answer into the fields.
+// ask sends a request, and decodes the reply into answer.
 func (h *remoteHost) ask(k frameKind, question []any, answer ...any) error {
 	if err := h.send(k, question...); err != nil {
 		return err

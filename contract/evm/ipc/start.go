@@ -13,10 +13,11 @@ import (
 	"time"
 )
 
-// greetingTime is how long a program may take to say what it is.
+// greetingTime is how long a new process may take to write its greeting.
 const greetingTime = time.Minute
 
-// Find returns the path of the program: beside this one, or else on the PATH. The error is ErrMissing.
+// Find returns the path of Program. It looks beside the running executable, and then on the PATH. The error
+// is ErrMissing.
 func Find() (string, error) {
 	if self, err := os.Executable(); err == nil {
 		if path, err := exec.LookPath(filepath.Join(filepath.Dir(self), Program)); err == nil {
@@ -30,14 +31,14 @@ func Find() (string, error) {
 	return path, nil
 }
 
-// process is the program while it runs.
+// process is a running instance of Program.
 type process struct {
-	program   *exec.Cmd
-	input     io.WriteCloser
-	output    *os.File
-	complaint bytes.Buffer  // what it has written to its standard error
-	ended     chan struct{} // is closed when it has ended
-	watchdog  watchdog
+	program  *exec.Cmd
+	input    io.WriteCloser
+	output   *os.File
+	stderr   bytes.Buffer  // the process's standard error
+	ended    chan struct{} // closed when the process has exited
+	watchdog watchdog
 }
 
 // start starts a machine, and checks its version.
@@ -47,7 +48,7 @@ func start() (*Machine, error) {
 		return nil, err
 	}
 	m := &Machine{process: process{program: exec.Command(path, "serve"), ended: make(chan struct{})}}
-	if err := m.begin(); err != nil {
+	if err := m.launch(); err != nil {
 		return nil, fmt.Errorf("%w: %s", ErrEnded, err.Error()) // not wrapped: no file of the repository is at fault
 	}
 	m.conn = newConn(m.output, m.input)
@@ -63,15 +64,15 @@ func start() (*Machine, error) {
 	return nil, fmt.Errorf("%w: %s", ErrVersion, path)
 }
 
-// begin starts the program.
-func (p *process) begin() (err error) {
-	var itsEnd *os.File // StdoutPipe would drop what the program has said last
-	if p.output, itsEnd, err = os.Pipe(); err != nil {
+// launch starts the process, with pipes for its input and output.
+func (p *process) launch() (err error) {
+	var childEnd *os.File // StdoutPipe would drop the last output when the process exits
+	if p.output, childEnd, err = os.Pipe(); err != nil {
 		return err
 	}
-	defer func() { _ = itsEnd.Close() }() // the program has its own
+	defer func() { _ = childEnd.Close() }() // the child has its own copy
 
-	p.program.Stdout, p.program.Stderr, p.program.WaitDelay = itsEnd, &p.complaint, time.Second
+	p.program.Stdout, p.program.Stderr, p.program.WaitDelay = childEnd, &p.stderr, time.Second
 	if p.input, err = p.program.StdinPipe(); err == nil {
 		err = p.program.Start()
 	}
@@ -79,13 +80,13 @@ func (p *process) begin() (err error) {
 		return errors.Join(err, p.output.Close())
 	}
 	go func() {
-		_ = p.program.Wait() // it has said why
+		_ = p.program.Wait() // failure reports the exit status and stderr
 		close(p.ended)
 	}()
 	go p.watch()
 
-	// Asking for its descriptor makes reads of the pipe block in the kernel, which hands the processor from
-	// one process to the other sooner than Go's poller does.
+	// Calling Fd puts the pipe in blocking mode. A read then blocks in the kernel, which switches between the
+	// two processes faster than Go's poller does.
 	p.output.Fd()
 	return nil
 }
@@ -99,19 +100,19 @@ func (p *process) isRunning() bool {
 	}
 }
 
-// stop ends the process, and waits for that.
+// stop kills the process, and waits for it to exit.
 func (p *process) stop() {
-	_ = p.program.Process.Kill() // which fails if it has ended
+	_ = p.program.Process.Kill() // Kill fails if the process has already exited
 	<-p.ended
-	_ = p.output.Close() // which fails the second time
+	_ = p.output.Close() // Close fails on a second call
 }
 
-// failure ends the process, and returns why it is of no use any more.
+// failure stops the process, and returns an error that wraps ErrEnded and describes why the process failed.
 func (p *process) failure() error {
 	p.stop()
 	if p.watchdog.expired.Load() {
 		return fmt.Errorf("%w: it did not answer in time, and was stopped", ErrEnded)
 	}
-	said, _, _ := strings.Cut(p.complaint.String(), "\n")
+	said, _, _ := strings.Cut(p.stderr.String(), "\n")
 	return fmt.Errorf("%w: %s", ErrEnded, cmp.Or(said, p.program.ProcessState.String()))
 }

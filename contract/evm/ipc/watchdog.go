@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// A machine may be silent for a minute, and a second more for each million gas that its job may use. Ordinary
-// code runs a hundred times as fast, so only a process that hangs gets there. Like every failure of the
-// machine that is never a verdict, so blocks depend on no clock.
+// A machine may be silent for a minute, plus a second for each million gas that its job may use. Ordinary
+// code runs a hundred times as fast, so only a hung process reaches the limit. Like every failure of the
+// machine, a timeout is never a verdict, so blocks do not depend on a clock.
 const (
 	silentSeconds = 60
 	gasPerSecond  = 1_000_000
@@ -16,19 +16,19 @@ const (
 // watchdog counts down the seconds for which a machine may still be silent. It is a counter and not a timer,
 // because setting a timer for each message would wake a thread for each.
 type watchdog struct {
-	left    atomic.Int64 // not above zero while nobody waits for the machine
+	left    atomic.Int64 // zero or negative while the watchdog is disarmed
 	expired atomic.Bool
 }
 
-// arm starts the wait for the machine's next message about a job.
+// arm starts the countdown to the machine's next message about job.
 func (w *watchdog) arm(job *Job) {
 	w.left.Store(silentSeconds + int64(max(job.Gas, job.GasLimit)/gasPerSecond))
 }
 
-// disarm ends the wait. The time that the host takes does not count.
+// disarm stops the countdown, so that the time that the host takes does not count.
 func (w *watchdog) disarm() { w.left.Store(0) }
 
-// watch counts seconds until the process ends.
+// watch calls tick every second until the process exits.
 func (p *process) watch() {
 	seconds := time.NewTicker(time.Second)
 	defer seconds.Stop()
@@ -42,10 +42,10 @@ func (p *process) watch() {
 	}
 }
 
-// tick counts a second, and kills the process if it was the last one.
+// tick counts down one second, and kills the process when the countdown reaches zero.
 func (p *process) tick() {
 	if p.watchdog.left.Add(-1) == 0 {
 		p.watchdog.expired.Store(true)
-		_ = p.program.Process.Kill() // which fails if it has ended
+		_ = p.program.Process.Kill() // Kill fails if the process has already exited
 	}
 }

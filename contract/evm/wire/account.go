@@ -27,7 +27,8 @@ func (a Account) Sign(digest Hash) Signature {
 	return Signature(slices.Concat(vrs[1:], vrs[:1]))
 }
 
-// HasSigned reports whether a signature of a hash is by this address, in the form that Sign returns.
+// HasSigned reports whether signature, in the form that Account.Sign returns, is a signature of digest by the
+// address a.
 func (a Address) HasSigned(digest Hash, signature []byte) bool {
 	key := crypt.RecoverSecp256k1(digest[:], signature)
 	return key != nil && signature[len(signature)-1] >= unprotectedV && AddressOf(key) == a

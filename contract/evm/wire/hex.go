@@ -19,7 +19,7 @@ type Address [20]byte
 // Hash is a hash, a topic or a word of storage.
 type Hash [32]byte
 
-// Bytes are any number of bytes.
+// Bytes is a byte string, which is written as 0x and hexadecimal digits.
 type Bytes []byte
 
 // Uint is a quantity of up to 64 bits.
@@ -28,7 +28,7 @@ type Uint uint64
 // Big is a quantity of up to 256 bits, with its most significant byte first.
 type Big [32]byte
 
-// Keccak returns the hash of some parts, concatenated.
+// Keccak returns the Keccak-256 hash of the concatenation of parts.
 func Keccak(parts ...[]byte) Hash { return crypt.Keccak256(slices.Concat(parts...)) }
 
 // BigOf returns a number as a Big.
@@ -37,7 +37,7 @@ func BigOf(n uint64) (b Big) {
 	return b
 }
 
-// Int returns the quantity as a number of its own.
+// Int returns b as a newly allocated big.Int.
 func (b Big) Int() *big.Int { return new(big.Int).SetBytes(b[:]) }
 
 func (a Address) String() string { return Bytes(a[:]).String() }
@@ -86,10 +86,10 @@ func decodeHex(into, text []byte) error {
 	return nil
 }
 
-// UnmarshalJSON implements json.Unmarshaler. Like that of Big, it takes decimal digits too, as some tools
-// send them.
+// UnmarshalJSON implements json.Unmarshaler. Like Big.UnmarshalJSON, it also accepts decimal digits, which
+// some tools send.
 func (n *Uint) UnmarshalJSON(text []byte) error {
-	read, err := quantity(text, 64)
+	read, err := parseQuantity(text, 64)
 	if read != nil {
 		*n = Uint(read.Uint64())
 	}
@@ -98,15 +98,16 @@ func (n *Uint) UnmarshalJSON(text []byte) error {
 
 // UnmarshalJSON implements json.Unmarshaler.
 func (b *Big) UnmarshalJSON(text []byte) error {
-	read, err := quantity(text, 256)
+	read, err := parseQuantity(text, 256)
 	if read != nil {
 		read.FillBytes(b[:])
 	}
 	return err
 }
 
-// quantity reads a number that is not negative. Null is nil.
-func quantity(text []byte, bits int) (*big.Int, error) {
+// parseQuantity parses a non-negative JSON number or string of at most the given number of bits. It returns
+// nil for null.
+func parseQuantity(text []byte, bits int) (*big.Int, error) {
 	if string(text) == "null" {
 		return nil, nil
 	}
@@ -117,7 +118,7 @@ func quantity(text []byte, bits int) (*big.Int, error) {
 	return n, nil
 }
 
-// Integer reads a number or a string of JSON that has decimal digits, or 0x and up to 64 hexadecimal ones.
+// Integer parses a JSON number or string that has decimal digits, or 0x and up to 64 hexadecimal digits.
 func Integer(text []byte) (*big.Int, error) {
 	base, most := 10, 79
 	digits, isHex := strings.CutPrefix(strings.Trim(string(text), `"`), "0x")

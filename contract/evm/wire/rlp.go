@@ -6,20 +6,22 @@ import (
 	"errors"
 )
 
-// The first bytes of RLP's items. One below that of strings stands for itself. Lengths up to maxShort are
-// added to them; of a greater one its own length is added to that, and it follows.
+// The prefix bytes of RLP items. A single byte below rlpString encodes itself. An item of up to maxShort
+// bytes begins with the prefix plus its length. A longer item begins with the prefix plus maxShort plus the
+// number of bytes needed to write its length, and the length follows.
 const (
 	rlpString = 0x80
 	rlpList   = 0xc0
 	maxShort  = 55
 )
 
-// ErrMalformed says that bytes are not a transaction.
+// ErrMalformed is returned for bytes that are not the canonical encoding of a transaction.
 var ErrMalformed = errors.New("malformed transaction")
 
-// codec reads or writes the items of a list, so that one function says what the list has for both.
+// codec either decodes or encodes the items of a list, so that one function can define the list's fields for
+// both directions.
 type codec struct {
-	data    []byte // what is left to read, or what is written
+	data    []byte // the remaining input, or the output so far
 	reading bool
 	failed  bool
 }
@@ -71,7 +73,7 @@ func (c *codec) fail() []byte {
 	return nil
 }
 
-// list reads or writes a list, whose items fn names.
+// list decodes or encodes a list. fn must decode or encode the list's items with the codec that it receives.
 func (c *codec) list(fn func(inner *codec)) {
 	inner := &codec{reading: c.reading}
 	if !c.reading {
@@ -108,7 +110,7 @@ func (c *codec) fixed(b []byte) {
 	copy(b, content)
 }
 
-// number reads or writes a number whose most significant byte comes first.
+// number decodes into b, or encodes from b, a big-endian number.
 func (c *codec) number(b []byte) {
 	content := c.item(rlpString, bytes.TrimLeft(b, "\x00"))
 	if len(content) > len(b) {

@@ -17,8 +17,8 @@ const (
 	SetCode    Uint = 4 // EIP-7702
 )
 
-// The v of a legacy transaction has the parity of the signature, and from EIP-155 on twice the id of the
-// chain.
+// In a legacy transaction, V is the parity of the signature plus unprotectedV or, from EIP-155 on, plus
+// protectedV and twice the chain ID.
 const (
 	unprotectedV = 27
 	protectedV   = 35
@@ -29,13 +29,13 @@ type Transaction struct {
 	Type       Uint
 	ChainID    Uint // 0 in a legacy transaction that is for any chain
 	Nonce, Gas Uint
-	Tip        Big      // from DynamicFee on
-	Price      Big      // of gas; from DynamicFee on the greatest one
-	To         *Address // nil to make a contract
+	Tip        Big      // priority fee per gas, from DynamicFee on
+	Price      Big      // gas price; from DynamicFee on, the maximum fee per gas
+	To         *Address // nil to create a contract
 	Value      Big
 	Data       Bytes
 	Access     []Access
-	Grants     []Authorization // of SetCode
+	Grants     []Authorization // only in a SetCode transaction
 	V          Uint
 	R, S       Big
 }
@@ -56,7 +56,7 @@ type Authorization struct {
 	S       Big     `json:"s"`
 }
 
-// Decode reads a transaction in its one encoding. Its Data is part of raw.
+// Decode decodes a transaction, and accepts only its canonical encoding. The result's Data aliases raw.
 func Decode(raw []byte) (*Transaction, error) {
 	tx := &Transaction{}
 	c := &codec{data: raw, reading: true}
@@ -76,7 +76,7 @@ func Decode(raw []byte) (*Transaction, error) {
 	return tx, nil
 }
 
-// Encode returns the bytes that are sent, and whose hash names the transaction.
+// Encode returns the transaction's encoding, whose hash identifies the transaction.
 func (tx *Transaction) Encode() []byte { return tx.envelope(tx.signed) }
 
 func (tx *Transaction) envelope(fields func(*codec)) []byte {
@@ -135,7 +135,7 @@ func (a *Authorization) fields(c *codec) {
 
 func (a *Access) fields(c *codec) {
 	if c.fixed(a.Address[:]); a.Keys == nil {
-		a.Keys = []Hash{} // which JSON shows as a list
+		a.Keys = []Hash{} // so that JSON shows [] and not null
 	}
 	codeList(c, &a.Keys, func(c *codec, key *Hash) { c.fixed(key[:]) })
 }
@@ -162,15 +162,15 @@ func (tx *Transaction) evenV() Uint {
 	return protectedV + 2*tx.ChainID
 }
 
-// Signature is r, s and v, which is 27 or 28.
+// Signature is r, s and v, concatenated. v is 27 or 28.
 type Signature [65]byte
 
-// SetSignature gives the transaction the signature of its Digest.
+// SetSignature sets V, R and S from s, a signature of the transaction's Digest.
 func (tx *Transaction) SetSignature(s Signature) {
 	tx.R, tx.S, tx.V = Big(s[:32]), Big(s[32:64]), tx.evenV()+Uint(s[64]-unprotectedV)
 }
 
-// Sender returns who has signed the transaction.
+// Sender recovers the address that has signed the transaction.
 func (tx *Transaction) Sender() (Address, error) {
 	digest, parity := tx.Digest(), tx.V-tx.evenV()
 	key := crypt.RecoverSecp256k1(digest[:], slices.Concat(tx.R[:], tx.S[:], []byte{byte(parity)}))

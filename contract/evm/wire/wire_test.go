@@ -11,8 +11,9 @@ import (
 	"aergo/internal/test/must"
 )
 
-// signed calls fn for the transactions that another library has made.
-func signed(t testing.TB, fn func(chainID Uint, raw Bytes)) {
+// forEachSigned calls fn for each transaction in testdata/signed.txt. Another library has signed these
+// transactions.
+func forEachSigned(t testing.TB, fn func(chainID Uint, raw Bytes)) {
 	text, err := os.ReadFile("testdata/signed.txt")
 	must.Do(t, err)
 	for _, line := range strings.Split(strings.TrimSpace(string(text)), "\n")[1:] {
@@ -25,7 +26,7 @@ func signed(t testing.TB, fn func(chainID Uint, raw Bytes)) {
 }
 
 func TestTransactionsOfAnotherLibrary(t *testing.T) {
-	signed(t, func(chainID Uint, raw Bytes) {
+	forEachSigned(t, func(chainID Uint, raw Bytes) {
 		tx, err := Decode(raw)
 		must.Do(t, err)
 		from, err := tx.Sender()
@@ -52,7 +53,7 @@ func TestTransactionsOfAnotherLibrary(t *testing.T) {
 }
 
 func FuzzDecode(f *testing.F) {
-	signed(f, func(_ Uint, raw Bytes) { f.Add([]byte(raw)) })
+	forEachSigned(f, func(_ Uint, raw Bytes) { f.Add([]byte(raw)) })
 	f.Add([]byte("\x02\xff\xff\xff\xff\xff\xff\xff\xff\xff"))
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		given := bytes.Clone(raw)

@@ -17,14 +17,15 @@ import (
 	"aergo/repo/key"
 )
 
-// The first block of Bitcoin.
+// The hash and the header of Bitcoin's genesis block.
 const (
 	mainLineage = "000000000019d6689c085ae165831e934ff763ae46a2a6c172b3f1b60a8ce26f"
 	mainGenesis = "0100000000000000000000000000000000000000000000000000000000000000000000003ba3edfd7a7b12b27ac72c3e" +
 		"67768f617fc81bc3888a51323a9fb8aa4b1e5e4a29ab5f49ffff001d1dac2b7c"
 )
 
-// fixture is a regtest chain of 12 blocks after the first, and a ledger that has no link to it yet.
+// fixture is a regtest chain with 12 blocks after its genesis block, and a ledger that has no link to the
+// chain yet.
 type fixture struct {
 	*contracttest.Ledger
 	node    *miner.Node
@@ -52,7 +53,7 @@ func (f *fixture) add() error {
 
 func (f *fixture) follow() error { return f.Run("follow", "btc", f.proof.Encode()) }
 
-// followNode brings all headers of the node to the link.
+// followNode submits all headers of the node's chain to the link.
 func (f *fixture) followNode() {
 	var p bitcoin.Proof
 	for _, b := range f.node.Chain()[1:] {
@@ -61,7 +62,8 @@ func (f *fixture) followNode() {
 	f.Do("follow", "btc", p.Encode())
 }
 
-// mine makes the proof a child of block 12, so many seconds after it.
+// mine sets the proof to the header of a child of block 12 whose time is the given number of seconds after
+// its parent's.
 func (f *fixture) mine(seconds int64, bits uint32) {
 	parent := f.header(12)
 	f.proof.Headers = miner.Header(parent, make([]byte, 32), uint32(block.Header(parent).Time()+seconds), bits)
@@ -149,7 +151,7 @@ func TestOnlyAHeavierForkFreezesTheLink(t *testing.T) {
 	f.node.Mine(2)
 	f.followNode()
 	f.node.Mine(1)
-	f.followNode() // which a frozen link would refuse
+	f.followNode() // a frozen link would refuse this call
 	contracttest.Expect(t, f.follow(), "replaced its confirmed blocks above height 10")
 
 	contracttest.Expect(t, f.Run("resume", "btc", 11), "must resume at a height before the chains forked")

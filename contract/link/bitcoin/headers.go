@@ -16,8 +16,8 @@ import (
 
 // The tables.
 const (
-	Headers   = "aergo.headers"   // of all forks, by link and hash
-	Confirmed = "aergo.confirmed" // the hashes of those that count, by link and height; up to the link's own
+	Headers   = "aergo.headers"   // headers of all forks, by link and hash
+	Confirmed = "aergo.confirmed" // confirmed hashes by link and height, up to the link's height
 )
 
 // Part returns the tables of the kind.
@@ -32,8 +32,8 @@ func Part() builtin.Part {
 
 // Bitcoin's rules for the time of a header.
 const (
-	medianOf     = 11          // it is above the median of so many before
-	aheadSeconds = 2 * 60 * 60 // and at most so far ahead of the clock
+	medianWindow = 11          // the time must exceed the median of this many ancestors
+	aheadSeconds = 2 * 60 * 60 // and may be at most this far ahead of the clock
 )
 
 const stepsRead = 20
@@ -42,12 +42,12 @@ const stepsRead = 20
 type Entry struct {
 	block.Header
 	Height        uint64
-	Sum           *big.Int // of the work since the start, this header's included
-	PeriodSeconds int64    // the time of the first block of its period
-	ArrivedMillis uint64   // the time of the block that has brought it
+	Sum           *big.Int // cumulative work since the start, including this header
+	PeriodSeconds int64    // time of the first block of the difficulty period
+	ArrivedMillis uint64   // time of the aergo block that stored the header
 }
 
-// EntryOf returns the entry in a row, nil for no row.
+// EntryOf converts a row of aergo.headers to an Entry. It returns nil for a nil row.
 func EntryOf(r link.Record) *Entry {
 	if r == nil {
 		return nil
@@ -58,18 +58,18 @@ func EntryOf(r link.Record) *Entry {
 	return e
 }
 
-// Block returns the header as a link follows it.
+// Block converts the entry to a link.Block.
 func (e *Entry) Block() link.Block {
 	return link.Block{Height: e.Height, ID: e.Hash().Reversed(), TimeMillis: uint64(e.Time()) * 1000}
 }
 
-// IsOldEnough reports whether a header has waited out the delay of a link. Miners choose its time, so the
-// delay counts from its arrival as well.
+// IsOldEnough reports whether the link's delay has passed for the header e. Miners choose a header's time, so
+// the delay must have passed both since that time and since the header arrived.
 func (e *Entry) IsOldEnough(l *link.Link, nowMillis uint64) bool {
 	return l.DelayMillis == 0 || max(e.ArrivedMillis, e.Block().TimeMillis)+l.DelayMillis <= nowMillis
 }
 
-// headerStore is those of one link, during a call.
+// headerStore gives access to the headers of one link during a call.
 type headerStore struct {
 	call  *builtin.Call
 	link  *link.Link
@@ -78,7 +78,7 @@ type headerStore struct {
 	rules block.Rules
 }
 
-func open(c *builtin.Call, l *link.Link) (h *headerStore, err error) {
+func openHeaders(c *builtin.Call, l *link.Link) (h *headerStore, err error) {
 	rules, ok := block.RulesOf(block.Hash(l.Lineage).Reversed())
 	if !ok {
 		return nil, lang.Refuse("the chain is neither Bitcoin nor its regtest")
@@ -88,7 +88,7 @@ func open(c *builtin.Call, l *link.Link) (h *headerStore, err error) {
 	return h, err
 }
 
-// entry returns the header of a hash, nil if the link does not have it.
+// entry returns the stored header with the given hash, or nil if there is none.
 func (h *headerStore) entry(hash string) (*Entry, error) {
 	if err := h.call.Pay(stepsRead); err != nil {
 		return nil, err
@@ -102,7 +102,8 @@ func (h *headerStore) put(e *Entry) error {
 		lang.OfInt(e.PeriodSeconds), link.Number(e.ArrivedMillis), lang.OfBytes(string(e.Header[:])))
 }
 
-// ancestors returns a header and those before it, down to a height or the start.
+// ancestors returns the header with the given hash and its ancestors, newest first, down to height or to the
+// link's first header.
 func (h *headerStore) ancestors(hash string, height uint64) (line []*Entry, err error) {
 	for {
 		e, err := h.entry(hash)
@@ -115,7 +116,7 @@ func (h *headerStore) ancestors(hash string, height uint64) (line []*Entry, err 
 	}
 }
 
-// isConfirmed reports whether a header, which may be nil, counts.
+// isConfirmed reports whether e, which may be nil, is on the link's confirmed chain.
 func (h *headerStore) isConfirmed(e *Entry) (bool, error) {
 	if e == nil || e.Height > h.link.Height {
 		return false, nil
@@ -128,7 +129,8 @@ func (h *headerStore) setConfirmed(e *Entry) error {
 	return link.Write(h.call, Confirmed, link.Text(h.link.Name), link.Number(e.Height), link.Text(e.Hash().String()))
 }
 
-// start makes the trusted header the only one. Others may be left of a link of the same name.
+// start stores the trusted first header, after deleting any headers that a removed link of the same name has
+// left.
 func (h *headerStore) start() error {
 	raw, err := hex.DecodeString(h.chain.Start)
 	if err != nil || len(raw) != block.HeaderBytes || h.rules.CheckWork(block.Header(raw)) != nil || h.chain.Height > math.MaxInt32 {
@@ -150,8 +152,8 @@ func (h *headerStore) start() error {
 	return h.setConfirmed(e)
 }
 
-// resume puts the link on the heaviest chain at its height, and refuses unless that block was confirmed
-// before.
+// resume sets the link's block to the block of the heaviest chain at the link's height. It refuses unless
+// that block was already confirmed.
 func (h *headerStore) resume() error {
 	line, err := h.ancestors(h.chain.Tip, h.link.Height)
 	if err != nil {
@@ -168,8 +170,8 @@ func (h *headerStore) resume() error {
 	return lang.Refuse("link %s must resume at a height before the chains forked, and not below %d", h.link.Name, h.chain.Height)
 }
 
-// add checks and stores headers, and moves the tip if they have more work. Of two chains with the same, the
-// first stays.
+// add validates and stores concatenated headers, and moves the tip if their chain has more work. If two
+// chains have equal work, the earlier one stays the tip.
 func (h *headerStore) add(all []byte) error {
 	if len(all)%block.HeaderBytes != 0 || len(all) > MaxHeaders*block.HeaderBytes {
 		return lang.Refuse("a proof has up to %d headers of %d bytes", MaxHeaders, block.HeaderBytes)
@@ -186,7 +188,7 @@ func (h *headerStore) add(all []byte) error {
 	if parent == nil {
 		return lang.Refuse("link %s does not have the block before %s", h.link.Name, first.Hash())
 	}
-	recent, err := h.ancestors(parent.Hash().String(), parent.Height-min(parent.Height, medianOf-1))
+	recent, err := h.ancestors(parent.Hash().String(), parent.Height-min(parent.Height, medianWindow-1))
 	if err != nil {
 		return err
 	}
@@ -196,7 +198,7 @@ func (h *headerStore) add(all []byte) error {
 		if err != nil {
 			return err
 		}
-		recent = append([]*Entry{e}, recent[:min(len(recent), medianOf-1)]...)
+		recent = append([]*Entry{e}, recent[:min(len(recent), medianWindow-1)]...)
 	}
 
 	tip, err := h.entry(h.chain.Tip)
@@ -206,8 +208,8 @@ func (h *headerStore) add(all []byte) error {
 	return err
 }
 
-// extend stores a header behind some, of which its parent is the first. One that is there keeps its time of
-// arrival.
+// extend validates and stores the header next. recent holds its ancestors, parent first. A header that is
+// already stored keeps its time of arrival.
 func (h *headerStore) extend(recent []*Entry, next block.Header) (*Entry, error) {
 	parent, now := recent[0], witness.NowMillis(h.call)
 	e := &Entry{Header: next, Height: parent.Height + 1, PeriodSeconds: parent.PeriodSeconds, ArrivedMillis: now}
@@ -225,7 +227,7 @@ func (h *headerStore) extend(recent []*Entry, next block.Header) (*Entry, error)
 	return e, h.put(e)
 }
 
-// rejectReason says why a header cannot come behind some, and nothing if it can.
+// rejectReason returns why e cannot follow its ancestors in recent, or "" if it is valid.
 func (h *headerStore) rejectReason(e *Entry, recent []*Entry) string {
 	var times []int64
 	for _, before := range recent {
@@ -240,7 +242,7 @@ func (h *headerStore) rejectReason(e *Entry, recent []*Entry) string {
 		return "it is not a child of the previous header"
 	case e.Bits() != h.rules.NextBits(int64(e.Height), parent.Header, parent.PeriodSeconds):
 		return "its target is not the expected one"
-	case len(times) == medianOf && e.Time() <= times[medianOf/2]: // near the start the median is not known
+	case len(times) == medianWindow && e.Time() <= times[medianWindow/2]: // near the start the median is not known
 		return "its time is not above the median of those before"
 	case e.Time() > int64(e.ArrivedMillis/1000)+aheadSeconds:
 		return "its time is more than two hours ahead"
@@ -248,8 +250,8 @@ func (h *headerStore) rejectReason(e *Entry, recent []*Entry) string {
 	return ""
 }
 
-// confirm notes the blocks of the heaviest chain that are deep and old enough, and returns the last one. If
-// that chain does not have the link's block, it says so.
+// confirm records the blocks of the heaviest chain that are deep and old enough, and returns the facts of the
+// last one. If that chain does not contain the link's block, the facts report a contradiction.
 func (h *headerStore) confirm() (*link.Facts, error) {
 	l := h.link
 	line, err := h.ancestors(h.chain.Tip, l.Height)
@@ -263,11 +265,11 @@ func (h *headerStore) confirm() (*link.Facts, error) {
 		return f, err
 	}
 
-	for behind := len(line) - 2; behind >= int(l.Depth) && line[behind].IsOldEnough(l, h.signedMillis()); behind-- {
-		if err := h.setConfirmed(line[behind]); err != nil {
+	for i := len(line) - 2; i >= int(l.Depth) && line[i].IsOldEnough(l, h.signedMillis()); i-- {
+		if err := h.setConfirmed(line[i]); err != nil {
 			return nil, err
 		}
-		f.Block = line[behind].Block()
+		f.Block = line[i].Block()
 	}
 	return f, nil
 }
@@ -278,7 +280,7 @@ func (h *headerStore) signedMillis() uint64 {
 	return uint64(signed)
 }
 
-// describeFork says where the chain of a header has left the confirmed one.
+// describeFork describes the height at which the chain of e has forked from the confirmed chain.
 func (h *headerStore) describeFork(e *Entry) (string, error) {
 	for {
 		is, err := h.isConfirmed(e)

@@ -28,25 +28,26 @@ const Outputs = "outputs"
 
 // Kind implements link.Kind. The lineage of its links is the hash of the chain's first block.
 type Kind struct {
-	// TakesUnspent lets a statement about unspent outputs serve as a proof.
+	// TakesUnspent is set if a statement by the link's witnesses about unspent outputs is accepted as a
+	// proof.
 	TakesUnspent bool
 }
 
-// Chain is what a link keeps of its chain, within its witness.Trust.
+// Chain is the state of a link's Bitcoin chain, which is stored in its witness.Trust.
 type Chain struct {
-	Start  string `json:"start"`         // the header that is trusted, in hexadecimal digits
-	Height uint64 `json:"height"`        // of that header
-	Tip    string `json:"tip,omitempty"` // the hash of the header with the most work behind it; empty for a new link
+	Start  string `json:"start"`         // the trusted first header, in hexadecimal
+	Height uint64 `json:"height"`        // height of Start
+	Tip    string `json:"tip,omitempty"` // hash of the header with the most cumulative work; empty for a new link
 }
 
-// ChainOf returns the trust of a link, and the chain in it.
+// ChainOf decodes l.Trust, and returns it with the [Chain] that is stored in it.
 func ChainOf(l *link.Link) (*witness.Trust, Chain, error) {
 	return witness.ChainOf[Chain](l, "header to start from")
 }
 
 // CheckTrust implements link.Kind.
 func (Kind) CheckTrust(c *builtin.Call, l *link.Link) error {
-	h, err := open(c, l)
+	h, err := openHeaders(c, l)
 	if err != nil {
 		return err
 	}
@@ -93,7 +94,7 @@ func (k Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, e
 	if err != nil {
 		return nil, err
 	}
-	h, err := open(c, l)
+	h, err := openHeaders(c, l)
 	if err != nil {
 		return nil, err
 	}
@@ -115,13 +116,14 @@ func (k Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, e
 	if err != nil || f.Contradiction != "" || p.Inclusion == nil {
 		return f, err
 	}
-	if f.Block != l.Block { // the link moves on, though the transaction is of an earlier block
+	if f.Block != l.Block { // the link advances, though the transaction may be in an earlier block
 		l.Block, l.FollowedMillis = f.Block, h.signedMillis()
 	}
 	return h.outputs(p)
 }
 
-// outputs returns those of a transaction in a confirmed block.
+// outputs verifies the transaction in p, which must be in a confirmed block, and returns its outputs as
+// facts.
 func (h *headerStore) outputs(p *Proof) (*link.Facts, error) {
 	e, err := h.entry(p.Block.String())
 	if err != nil {
@@ -157,14 +159,15 @@ const proofMark = "aergo/bitcoin/v1"
 // MaxHeaders bounds the headers of one proof.
 const MaxHeaders = 2000
 
-// Proof brings headers, and may show a transaction.
+// Proof supplies headers to a link, and may prove a transaction.
 type Proof struct {
-	// Headers stand one behind the other, each the child of the one before. If the link has witnesses, this
-	// is their statement with such a body. Without any, the link confirms what has become old enough.
+	// Headers is a concatenation of headers, each the child of the header before. If the link has witnesses,
+	// Headers is instead an encoded statement of the witnesses, whose body is that concatenation. If Headers
+	// is empty, the link only confirms stored headers that have become old enough.
 	Headers []byte
 
 	Block     block.Hash
-	Inclusion *block.Inclusion // of a transaction in that block; may be nil
+	Inclusion *block.Inclusion // proves a transaction in Block; may be nil
 }
 
 // Encode returns the canonical encoding of p.
@@ -184,7 +187,7 @@ func (p *Proof) Encode() []byte {
 	return b
 }
 
-// DecodeProof reads what Encode returns, and refuses all else. It keeps data.
+// DecodeProof decodes the output of Proof.Encode, and refuses any other input. The result aliases data.
 func DecodeProof(data []byte) (*Proof, error) {
 	const mostLevels = 30
 	r, p := object.NewReader(data), &Proof{}

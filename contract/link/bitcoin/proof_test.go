@@ -8,7 +8,7 @@ import (
 	"aergo/contract/link/bitcoin/block"
 )
 
-// Chains are tested on whole repositories, in bridge/attestor.
+// Tests that follow chains use whole repositories, and are in bridge/attestor.
 
 func FuzzDecodeProof(f *testing.F) {
 	branch := block.Branch{Transaction: []byte{1}, Beside: []block.Hash{{2}}}

@@ -22,7 +22,7 @@ func UnspentTable() *lang.Table {
 
 // checkUnspent returns the rows of a statement about unspent outputs in a confirmed block.
 func checkUnspent(c *builtin.Call, l *link.Link, statement []byte) (*link.Facts, error) {
-	h, err := open(c, l)
+	h, err := openHeaders(c, l)
 	if err != nil {
 		return nil, err
 	}

@@ -33,24 +33,24 @@ func LogsTable() *lang.Table {
 	)}
 }
 
-// Chain is what a link keeps of its chain, within its witness.Trust.
+// Chain is the state of a link's Ethereum chain, which is stored in its witness.Trust.
 type Chain struct {
 	ID      uint64       `json:"id"`
 	Gateway wire.Address `json:"gateway,omitzero"`
-	Start   uint64       `json:"start"`   // the link carries the messages of later blocks
+	Start   uint64       `json:"start"`   // the link carries only messages from above this height
 	Scanned uint64       `json:"scanned"` // the inbox has all messages up to this height
 }
 
 // HasGateway reports whether the link moves tokens through a gateway.
 func (c Chain) HasGateway() bool { return c.Gateway != wire.Address{} }
 
-// Lineage returns the lineage of a link to the chain. It is the same if the link is removed and added again,
-// and so are the ids of the messages: none is delivered twice.
+// Lineage returns the lineage of a link to the chain. It stays the same if the link is removed and added
+// again, and so do the IDs of messages, so no message is delivered twice.
 func (c Chain) Lineage() object.Hash {
 	return object.Sum(fmt.Appendf(nil, "aergo/ethereum/%d/%s", c.ID, c.Gateway))
 }
 
-// ChainOf returns the trust of a link, and the chain in it.
+// ChainOf decodes l.Trust, and returns it with the [Chain] that is stored in it.
 func ChainOf(l *link.Link) (*witness.Trust, Chain, error) {
 	const expected = "Ethereum chain"
 	t, chain, err := witness.ChainOf[Chain](l, expected)
@@ -60,9 +60,10 @@ func ChainOf(l *link.Link) (*witness.Trust, Chain, error) {
 	return t, chain, err
 }
 
-// Kind implements link.Kind. A proof is a statement whose body is a witness.Observation. A complete
-// observation without rows says that the inbox has all messages up to its block. One with logs has all logs
-// of its transaction.
+// Kind implements link.Kind. A proof is a statement of the link's witnesses, whose body is a
+// witness.Observation. If the observation has IsComplete set and no rows, it asserts that this ledger's inbox
+// has all messages up to the observed block. If it has IsComplete set and holds logs, these are all logs of
+// their transaction.
 type Kind struct{}
 
 // CheckTrust implements link.Kind. A link that resumes at a height scans the later blocks again.
@@ -81,7 +82,7 @@ func (Kind) CheckTrust(c *builtin.Call, l *link.Link) error {
 		return lang.Refuse("link %s has the lineage of another chain or gateway", l.Name)
 	}
 
-	t.Statements = before.Statements // Begin raises it to the height, as a database needs
+	t.Statements = before.Statements // undo Begin, which raises the count to the height for databases
 	chain.Scanned = max(chain.Start, min(chain.Scanned, l.Height))
 	l.Trust = t.WithChain(chain)
 	return nil
@@ -108,7 +109,9 @@ func (Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, err
 		return &link.Facts{Block: o.Block}, nil
 	}
 
-	// A timeout has to be a row: settle would judge an absence by heights, which the gateway ignores.
+	// The witnesses must state a message's timeout as a row. If they could state that the row is absent, the
+	// contract's function settle would judge the deadline by block heights, which the gateway contract on
+	// Ethereum ignores.
 	name := o.Rows.Table.Name
 	lacksRow := slices.ContainsFunc(o.Rows.Rows, func(r link.Row) bool { return r.Values == nil })
 	if lacksRow || !slices.Contains([]string{Logs, message.Inbox, message.Outbox}, name) {

@@ -92,7 +92,7 @@ func TestOnlyACompleteBlockMovesTheScan(t *testing.T) {
 	}
 	expect("0 10 0")
 
-	f.observation.IsComplete = true // of its logs
+	f.observation.IsComplete = true // only for its logs, so the scan stays
 	must.Do(t, f.follow())
 	expect("50 10 1")
 	f.observation = witness.Observation{Block: link.Block{Height: 45, ID: object.Hash{2}}, Depth: 3}

@@ -9,20 +9,20 @@ import (
 	"aergo/table/value"
 )
 
-// namedBytes is the size from which on a value may be stored by itself in one ledger, and in its row in
-// another.
-const namedBytes = 96
+// minLongValueBytes is the smallest size at which a value may be stored outside its row in one ledger, and
+// inside its row in another.
+const minLongValueBytes = 96
 
-// Digest is the hash of some rows. It is the same in each ledger that shows them alike. The zero Digest has
-// no rows.
+// Digest is a running hash of rows. It is the same in every ledger whose rows have the same visible contents,
+// however they are stored. The zero Digest has no rows.
 type Digest struct {
 	Rows   uint64
 	hash   hash.Hash
 	record []byte
 }
 
-// Add adds a row, by its encoded key and its fields as table.Schema.Show has them. Rows come in the order of
-// keys.
+// Add adds a row, given its encoded key and its fields as returned by table.Schema.Show. Rows must be added
+// in key order.
 func (d *Digest) Add(tuple, shown []byte) {
 	if d.hash == nil {
 		d.hash = sha256.New()
@@ -36,9 +36,10 @@ func (d *Digest) Add(tuple, shown []byte) {
 	d.Rows++
 }
 
-// longValueName returns the name that a value has, or would have, as a long one. Others stay as they are.
+// longValueName returns the reference that would replace enc if it were stored as a long value. Short values
+// and existing references are returned unchanged.
 func longValueName(enc []byte) []byte {
-	if len(enc) < namedBytes || value.IsLong(enc) {
+	if len(enc) < minLongValueBytes || value.IsLong(enc) {
 		return enc
 	}
 	if name, err := value.AppendLong(nil, enc, func(object.Hash, []byte) error { return nil }); err == nil {

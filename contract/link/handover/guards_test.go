@@ -19,9 +19,9 @@ type cells = contracttest.Cells
 // fixture is a ledger with one order, and a link to acme.
 type fixture struct {
 	*contracttest.Ledger
-	kind   *contracttest.Kind
-	digest object.Hash // of the order
-	there  link.Record // the handover that proofs show in acme
+	kind           *contracttest.Kind
+	digest         object.Hash // digest of the order
+	remoteHandover link.Record // acme's handover row, as proofs show it
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -36,11 +36,11 @@ func newFixture(t *testing.T) *fixture {
 	d.Add(order.Tuple, order.Data)
 	f.digest = d.Sum()
 
-	f.there = link.Record{
+	f.remoteHandover = link.Record{
 		"table_name": link.Text("orders"), "state": link.Text(handover.Sent),
 		"lineage": link.Hex(contracttest.Lineage), "digest": link.Hex(f.digest),
 	}
-	f.kind.Show(handover.Table, f.there)
+	f.kind.Show(handover.Table, f.remoteHandover)
 	return f
 }
 
@@ -77,9 +77,9 @@ func TestReceiveRowsRefuses(t *testing.T) {
 	check("second time", "have been received by link acme already", func(f *fixture) { must.Do(f.T, f.receive()) })
 	check("table made by hand", unproven, func(f *fixture) { f.kind.Facts.IsBuiltIn = false })
 	check("proof of another table", unproven, func(f *fixture) { f.kind.Facts.Table.Name = link.Table })
-	check("handover of another table", unproven, func(f *fixture) { f.there["table_name"] = link.Text("people") })
-	check("another state", unproven, func(f *fixture) { f.there["state"] = link.Text(handover.Received) })
-	check("another recipient", unproven, func(f *fixture) { f.there["lineage"] = link.Hex(object.Hash{9}) })
+	check("handover of another table", unproven, func(f *fixture) { f.remoteHandover["table_name"] = link.Text("people") })
+	check("another state", unproven, func(f *fixture) { f.remoteHandover["state"] = link.Text(handover.Received) })
+	check("another recipient", unproven, func(f *fixture) { f.remoteHandover["lineage"] = link.Hex(object.Hash{9}) })
 	check("other rows", handover.HaveChanged, func(f *fixture) { f.addOrder("8") })
 }
 
@@ -87,13 +87,13 @@ func TestConfirmRowsRefuses(t *testing.T) {
 	setUp := func(t *testing.T) *fixture {
 		f := newFixture(t)
 		must.Do(t, f.send())
-		f.there["state"] = link.Text(handover.Received)
+		f.remoteHandover["state"] = link.Text(handover.Received)
 		return f
 	}
 	const notSent = "no such rows of orders have been sent"
 	check := contracttest.Refusals(t, setUp, (*fixture).confirm)
-	check("not received", "does not show that acme has received", func(f *fixture) { f.there["state"] = link.Text(handover.Sent) })
+	check("not received", "does not show that acme has received", func(f *fixture) { f.remoteHandover["state"] = link.Text(handover.Sent) })
 	check("second time", notSent, func(f *fixture) { must.Do(f.T, f.confirm()) })
 	check("link leads elsewhere now", notSent, func(f *fixture) { f.setLineage(object.Hash{9}) })
-	check("other rows", notSent, func(f *fixture) { f.there["digest"] = link.Hex(object.Hash{9}) })
+	check("other rows", notSent, func(f *fixture) { f.remoteHandover["digest"] = link.Hex(object.Hash{9}) })
 }

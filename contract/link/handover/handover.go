@@ -22,31 +22,31 @@ const Table = "aergo.handovers"
 // The states of a handover.
 const (
 	Sent      = "sent"      // the rows have left the old ledger
-	Received  = "received"  // the new one has them
-	Confirmed = "confirmed" // the old one has a proof of that
+	Received  = "received"  // the new ledger has the rows
+	Confirmed = "confirmed" // the old ledger has a proof of their receipt
 )
 
-// HaveChanged is part of the words about rows that are not those of a digest.
+// HaveChanged is part of the refusal of rows that do not match a digest.
 const HaveChanged = "do not match the digest"
 
-// What a row costs besides its deletion: to look at it, and to hash it.
+// Costs of reading and hashing a row, in addition to the cost of deleting it.
 const (
 	stepsRow     = 20
 	bytesPerStep = 64
 )
 
-// Handover is a row of the table.
+// Handover is a row of the table aergo.handovers.
 type Handover struct {
 	Table, Link string
 	State       string
-	Lineage     object.Hash // of the other ledger
-	Condition   string      // that the rows meet
+	Lineage     object.Hash // the other ledger's lineage
+	Condition   string      // selects the rows that move
 	Rows        uint64
-	Digest      object.Hash // of the rows: see Digest
-	Block       object.Hash // of the old ledger, in which the sender has read them; nothing that is checked depends on it
+	Digest      object.Hash // hash of the rows: see Digest
+	Block       object.Hash // the old ledger's block at which the rows were read; informational
 }
 
-// Of returns the handover that a row says, of this ledger or of another one.
+// Of converts a row of aergo.handovers, from this ledger or another, to a Handover.
 func Of(r link.Record) Handover {
 	return Handover{
 		Table: r["table_name"].Text(), Link: r["link"].Text(), State: r["state"].Text(), Lineage: r.Hash("lineage"),
@@ -63,8 +63,8 @@ func (h *Handover) write(c *builtin.Call) error {
 	return c.Emit("rows_"+h.State, []lang.Value{link.Text(h.Table), link.Text(h.Link), link.Number(h.Rows)})
 }
 
-// Part returns the functions of handovers. Their table is made by the first of them, so that other ledgers do
-// without it.
+// Part returns the functions for handovers. The first call of any of them creates their table, so that
+// ledgers without handovers do not have it.
 func Part(kinds link.Kinds) builtin.Part {
 	p := handoverPart{kinds}
 	functions := []builtin.Function{
@@ -88,8 +88,8 @@ func Part(kinds link.Kinds) builtin.Part {
 
 type handoverPart struct{ kinds link.Kinds }
 
-// openTable returns the table that a call names. It refuses all but an administrator, and a second handover
-// of that table by the same link.
+// openTable returns the table that the call's first argument names. It refuses unless the caller is an
+// administrator, and refuses a second handover of that table over the same link.
 func openTable(c *builtin.Call) (*lang.Table, error) {
 	if !c.Administers() {
 		return nil, lang.Refuse("%s can move rows between ledgers", link.OnlyAdministrators)
@@ -104,7 +104,7 @@ func openTable(c *builtin.Call) (*lang.Table, error) {
 	return c.Open(c.Args[0].Text())
 }
 
-// addToDigest adds a row to a digest, and pays for that.
+// addToDigest adds a row to d, and charges for it.
 func addToDigest(c *builtin.Call, d *Digest, r lang.Row) error {
 	row := r.(*relation.Row)
 	d.Add(row.Tuple, row.Table.Schema.Show(row.Data))
@@ -146,8 +146,9 @@ func handOver(c *builtin.Call) error {
 	return h.write(c)
 }
 
-// verifyCounterpart returns the other side of a handover, by the proof of a call, with the link and the
-// lineage of this side.
+// verifyCounterpart verifies the proof in the call's arguments, and returns the other ledger's record of the
+// handover, which must be in the given state. Link and Lineage in the result are rewritten to this ledger's
+// point of view.
 func (p handoverPart) verifyCounterpart(c *builtin.Call, state string) (Handover, error) {
 	l, f, err := p.kinds.Verify(c, c.Args[1].Text(), []byte(c.Args[2].Text()))
 	if err != nil {
@@ -187,7 +188,7 @@ func (p handoverPart) takeOver(c *builtin.Call) error {
 }
 
 func (p handoverPart) confirm(c *builtin.Call) error {
-	there, err := p.verifyCounterpart(c, Received)
+	counterpart, err := p.verifyCounterpart(c, Received)
 	if err != nil {
 		return err
 	}
@@ -197,8 +198,8 @@ func (p handoverPart) confirm(c *builtin.Call) error {
 	}
 
 	h := Of(row)
-	if h.State != Sent || h.Lineage != there.Lineage || h.Digest != there.Digest {
-		return lang.Refuse("no such rows of %s have been sent to %s", there.Table, there.Link)
+	if h.State != Sent || h.Lineage != counterpart.Lineage || h.Digest != counterpart.Digest {
+		return lang.Refuse("no such rows of %s have been sent to %s", counterpart.Table, counterpart.Link)
 	}
 	h.State = Confirmed
 	return h.write(c)

@@ -5,18 +5,20 @@ import (
 	"aergo/contract/link"
 )
 
-// channel returns a link that can carry messages, with its row of Channels, which may not be stored yet.
+// channel returns the named link if it can carry messages, with its row of Channels, which may not be stored
+// yet.
 //
-// Contracts know other ledgers by the names of links. So a name that has carried messages never stands for
-// another ledger, and a ledger has only one such name; otherwise a relay could choose a name that a function
-// refuses.
+// Contracts identify other ledgers by the names of links. So a name that has carried messages never refers to
+// another ledger, and a ledger has only one such name; otherwise a relay could deliver a message under a name
+// that the receiving function refuses.
 //
-// The first link to carry a message therefore takes its lineage for ever. A keeper can add a link with any
-// lineage and a trust of their own choice, so such a link carries nothing until an administrator has approved
-// it.
+// The first link that carries a message for a ledger therefore claims that ledger's lineage permanently. A
+// non-administrator who may manage links can add a link with any lineage and any trusted signers, so such a
+// link carries nothing until an administrator has approved it.
 func (c call) channel(name string) (*link.Link, Row, error) { return c.openChannel(name, false) }
 
-// openChannel is channel for a call that may approve the link.
+// openChannel is like channel. If approves is set, it also accepts a link that a non-administrator has added
+// and that is not approved yet.
 func (c call) openChannel(name string, approves bool) (*link.Link, Row, error) {
 	l, err := link.Get(c, name)
 	switch {
@@ -50,8 +52,8 @@ func (c call) openChannel(name string, approves bool) (*link.Link, Row, error) {
 	return l, Row{"link": text(name), "lineage": lineage, "sent": integer(0), "under_way": integer(0)}, err
 }
 
-// setRelay notes whether daemons relay for a link by themselves. An administrator's call also approves the
-// link.
+// setRelay records whether daemons relay the messages of a link automatically. An administrator's call also
+// approves the link.
 func (c call) setRelay(args Row) (string, error) {
 	if _, err := link.GetManaged(c.Call, args.Text("link")); err != nil {
 		return "", err

@@ -7,11 +7,11 @@ import (
 	"aergo/contract/lang"
 )
 
-// stepsAfter is kept for what follows the function of a message.
-const stepsAfter = 50_000
+// stepsAfterFunction is the number of steps reserved for the work that follows a message's function.
+const stepsAfterFunction = 50_000
 
-// deliver takes a message from the outbox of a linked ledger, and returns its state. A second copy does
-// nothing.
+// deliver accepts a message that is proven to be in the outbox of a linked ledger, and returns its state. A
+// duplicate delivery has no effect.
 func (c call) deliver(args Row) (string, error) {
 	from, channel, err := c.channel(args.Text("link"))
 	if err != nil {
@@ -32,7 +32,7 @@ func (c call) deliver(args Row) (string, error) {
 	switch stated := sent.Text("id"); {
 	case err != nil:
 		return "", err
-	case stated != "" && stated != row.Text("id"): // the sender would look for the outcome under the one that is stated
+	case stated != "" && stated != row.Text("id"): // the sender would look for the outcome under the stated ID
 		return "", lang.Refuse("the message does not match its id")
 	case !isNew:
 		return row.Text("state"), nil
@@ -48,8 +48,8 @@ func (c call) deliver(args Row) (string, error) {
 	return c.accept(&e, row)
 }
 
-// expire notes that a message has come too late, and returns its state. That needs no proof, and so no link:
-// no block from now on would run it.
+// expire records that a message has missed its deadline, and returns its state. That needs no proof, and so
+// no link, because no later block could run the message.
 func (c call) expire(args Row) (string, error) {
 	e, err := decode(args["envelope"])
 	if err != nil {
@@ -69,8 +69,8 @@ func (c call) expire(args Row) (string, error) {
 	return c.storeOutcome(row, timeoutOutcome())
 }
 
-// inboxRow returns the row of a message in the inbox, or a new one that is not stored yet. It refuses a
-// message for another ledger, and one whose turn has not come.
+// inboxRow returns the message's row in the inbox, or a new row that is not stored yet. It refuses a message
+// for another ledger, and an ordered message whose predecessor is still undecided.
 func (c call) inboxRow(e *Envelope) (row Row, isNew bool, err error) {
 	if e.Target != c.lineage() {
 		return nil, false, lang.Refuse("the message is for another ledger")
@@ -101,11 +101,13 @@ func (c call) inboxRow(e *Envelope) (row Row, isNew bool, err error) {
 	return e.Row().with(Row{"id": text(id), "carrier": carrier, "received_at": integer(now)}), true, err
 }
 
-// accept runs the function of a message that is in time, or hands it to the hub, and returns its state.
+// accept runs the function of a message that has met its deadline, or passes the message to the hub, and
+// returns its state.
 func (c call) accept(e *Envelope, row Row) (string, error) {
-	// With fewer steps a relay could have the function refuse.
-	if c.StepsLeft() < Steps+stepsAfter {
-		return "", lang.Refuse("a message needs %d steps after its proof, and the call has %d left", Steps+stepsAfter, c.StepsLeft())
+	// Require enough remaining steps, or a relay could make the message's function fail by choosing a low
+	// step limit.
+	if c.StepsLeft() < Steps+stepsAfterFunction {
+		return "", lang.Refuse("a message needs %d steps after its proof, and the call has %d left", Steps+stepsAfterFunction, c.StepsLeft())
 	}
 	caller := e.Caller(row.Text("link"))
 	if err := c.Emit("received", []lang.Value{row["id"], text(caller)}); err != nil {
@@ -132,7 +134,7 @@ func (c call) accept(e *Envelope, row Row) (string, error) {
 	return row.Text("state"), err
 }
 
-// invoke calls the function of a message, and refuses an answer that cannot go back.
+// invoke calls the function of a message, and refuses a result that cannot be sent back.
 func (c call) invoke(e *Envelope, caller string) (lang.Value, error) {
 	args, err := elements(e.Arguments)
 	if err != nil {
@@ -146,11 +148,12 @@ func (c call) invoke(e *Envelope, caller string) (lang.Value, error) {
 	if answer.Kind() == lang.File || len(answer.Text()) > MaxBytes {
 		return answer, lang.Refuse("an answer cannot be a file or exceed %d bytes", MaxBytes)
 	}
-	_, err = answer.Append(nil) // which refuses a number that no row holds
+	_, err = answer.Append(nil) // Append refuses a number that a row cannot store
 	return answer, err
 }
 
-// attempt does something, or else nothing of it, and then returns the words of its refusal.
+// attempt runs do atomically. If do is refused, attempt reverts its changes and returns the refusal's message
+// with a nil error.
 func (c call) attempt(do func() error) (words string, err error) {
 	mark := c.Mark()
 	if err = do(); err == nil {
@@ -167,9 +170,10 @@ func (c call) attempt(do func() error) (words string, err error) {
 	return "", err
 }
 
-// truncateReason returns words as a row keeps them: bounded, and never empty.
+// truncateReason returns a refusal's message in the form that a row stores: of bounded length, and never
+// empty.
 func truncateReason(words string) string {
-	if words = strings.ToValidUTF8(words[:min(len(words), maxWordsBytes)], ""); words == "" {
+	if words = strings.ToValidUTF8(words[:min(len(words), maxReasonBytes)], ""); words == "" {
 		return "no reason was given"
 	}
 	return words

@@ -13,27 +13,27 @@ import (
 // Envelope is a message on its way between two ledgers.
 type Envelope struct {
 	Source, Target string // lineages, in hexadecimal digits
-	Number         int    // among those from the source to the target, from 1
+	Number         int    // 1-based sequence number among messages from Source to Target
 
-	Origin string     // the links from the source back to the ledger of the sender; empty if that is the source
-	Sender string     // the contract
-	Passed lang.Value // a list of the lineages before the source
-	Route  string     // the links from the target on; empty if the function is the target's
+	Origin string     // path of links from Source back to the sender's ledger; empty if that is Source
+	Sender string     // the sending contract
+	Passed lang.Value // list of the lineages passed before Source
+	Route  string     // remaining links after Target; empty if Target runs the function
 
 	Contract, Function string
 	Arguments          lang.Value // a list
 	Fee                int        // the most that a hub may charge
 
-	Blocks     int // that each ledger on the way is given; 0 for any number
-	LastHeight int // of the last block of the target that takes it; 0 for any
-	LastTime   int // of that block, in milliseconds since the Unix epoch
+	Blocks     int // blocks allowed per hop; 0 for no limit
+	LastHeight int // last height at which Target accepts the message; 0 for no limit
+	LastTime   int // last block time, in milliseconds since the Unix epoch
 
 	InOrder bool
-	After   string // the id of the message that the target has to decide first; may be empty
+	After   string // ID of the message that Target must decide first; may be empty
 }
 
-// mark begins the encoding of an envelope.
-const mark = "aergo/message/1"
+// envelopeMark is the first element of an encoded envelope.
+const envelopeMark = "aergo/message/1"
 
 // field is a column of an envelope.
 type field struct {
@@ -52,7 +52,7 @@ func (e *Envelope) fields() []field {
 	}
 }
 
-// get returns the content of the field, and its type as a column has it.
+// get returns the field's value and its column type.
 func (f field) get() (v lang.Value, typ string) {
 	switch at := f.at.(type) {
 	case *string:
@@ -64,13 +64,13 @@ func (f field) get() (v lang.Value, typ string) {
 	}
 
 	if v = *f.at.(*lang.Value); !v.HasElements() {
-		v, _ = lang.OfList(nil) // which refuses no empty one
+		v, _ = lang.OfList(nil) // an empty list is always valid
 	}
 	return v, "list"
 }
 
-// EnvelopeOf returns the envelope in a row of an outbox or inbox. What is NULL or of another type counts as
-// empty.
+// EnvelopeOf returns the envelope in a row of an outbox or inbox. A column that is NULL or has the wrong type
+// gives the zero value.
 func EnvelopeOf(r Row) Envelope {
 	var e Envelope
 	for _, f := range e.fields() {
@@ -99,7 +99,7 @@ func (e *Envelope) Row() Row {
 
 // Encode returns the envelope as one list. It refuses arguments that are nested too deep for that.
 func (e *Envelope) Encode() (lang.Value, error) {
-	values := []lang.Value{lang.OfText(mark)}
+	values := []lang.Value{lang.OfText(envelopeMark)}
 	for _, f := range e.fields() {
 		v, _ := f.get()
 		values = append(values, v)
@@ -107,7 +107,7 @@ func (e *Envelope) Encode() (lang.Value, error) {
 	return lang.OfList(values)
 }
 
-// decode reads what Encode returns, and refuses anything else.
+// decode decodes the output of Envelope.Encode, and refuses any other input.
 func decode(list lang.Value) (Envelope, error) {
 	values, err := elements(list)
 	if err != nil {
@@ -127,27 +127,28 @@ func decode(list lang.Value) (Envelope, error) {
 	return e, nil
 }
 
-// ID returns the name of the message: the SHA-256 of its encoding, in hexadecimal digits.
+// ID returns the message's ID: the SHA-256 of its encoding, in hexadecimal.
 func (e *Envelope) ID() (string, error) {
 	list, err := e.Encode()
 	sum := sha256.Sum256([]byte(list.Text()))
 	return hex.EncodeToString(sum[:]), err
 }
 
-// IsLate reports whether a block of the target comes too late for the message. So do all blocks behind it.
+// IsLate reports whether a block of the target with the given height and time is past the message's deadline.
+// If so, all later blocks are too.
 func (e *Envelope) IsLate(height, timeMillis int) bool {
 	return e.LastHeight > 0 && height > e.LastHeight || timeMillis > e.LastTime
 }
 
-// IsOver reports whether all blocks of the target come too late that are behind one.
+// IsOver reports whether every block of the target after b is past the message's deadline.
 func (e *Envelope) IsOver(b link.Block) bool {
 	return e.IsLate(int(min(b.Height, math.MaxInt-1))+1, int(b.TimeMillis))
 }
 
-// Caller returns what caller() is for the message where it arrives by the link of a name.
+// Caller returns the value of caller() for the message when it arrives over the named link.
 func (e *Envelope) Caller(name string) string { return Path(name, e.Origin) + ":" + e.Sender }
 
-// Path joins names of links, of which any may be empty.
+// Path joins two paths of link names, either of which may be empty.
 func Path(first, rest string) string {
 	if first == "" || rest == "" {
 		return first + rest
@@ -155,13 +156,13 @@ func Path(first, rest string) string {
 	return first + "/" + rest
 }
 
-// cutPath splits a path behind its first link.
+// cutPath splits a path after its first link.
 func cutPath(path string) (first, rest string) {
 	first, rest, _ = strings.Cut(path, "/")
 	return first, rest
 }
 
-// elements returns those of a list; none of anything else.
+// elements returns the elements of a list, and nil for any other value.
 func elements(list lang.Value) (all []lang.Value, err error) {
 	if !list.HasElements() {
 		return nil, nil

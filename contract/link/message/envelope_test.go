@@ -22,7 +22,8 @@ func sample(t *testing.T) *Envelope {
 	}
 }
 
-// TestEncodingIsFixed fails when the bytes of an envelope change: blocks hold the ids.
+// TestEncodingIsFixed pins the encoding of an envelope. It must not change, because blocks contain the IDs
+// that are derived from it.
 func TestEncodingIsFixed(t *testing.T) {
 	e := sample(t)
 	list, err := e.Encode()
@@ -43,7 +44,8 @@ func TestEncodingIsFixed(t *testing.T) {
 	}
 }
 
-// TestEveryBitCounts flips each bit of an envelope: what comes of it is refused, or is another message.
+// TestEveryBitCounts flips each bit of an encoded envelope, and checks that the result is either refused or
+// has another ID.
 func TestEveryBitCounts(t *testing.T) {
 	list, err := sample(t).Encode()
 	must.Do(t, err)
@@ -56,7 +58,7 @@ func TestEveryBitCounts(t *testing.T) {
 		flipped := []byte(list.Text())
 		flipped[bit/8] ^= 1 << (bit % 8)
 		if value.Check(flipped) != nil {
-			continue // no call has it as an argument
+			continue // an invalid value cannot be a call's argument
 		}
 		v, err := lang.Of(flipped)
 		if err != nil {

@@ -7,8 +7,8 @@ import (
 	"aergo/contract/link"
 )
 
-// finalize ends a message by what is proven of its target's inbox, and returns the state. For one that is not
-// under way it does nothing: another relay was first.
+// finalize completes a message, given a proof of its target's inbox, and returns its state. It does nothing
+// if the message is not in the outbox, as when another relay has completed it first.
 func (c call) finalize(args Row) (string, error) {
 	row, err := c.get(Outbox, args["link"], args["number"])
 	if err != nil || row == nil || row.Text("id") != args.Text("id") {
@@ -22,42 +22,42 @@ func (c call) finalize(args Row) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	there, err := facts.Row(Inbox, row["id"])
+	inboxRow, err := facts.Row(Inbox, row["id"])
 	if err != nil {
 		return "", err
 	}
-	if !facts.IsBuiltIn { // somebody has made it by hand, and it keeps every message out
-		there = nil
+	if !facts.IsBuiltIn { // a hand-made inbox table can never receive a message
+		inboxRow = nil
 	}
 
 	switch e := EnvelopeOf(row); {
-	case there == nil && e.IsOver(facts.Block):
+	case inboxRow == nil && e.IsOver(facts.Block):
 		return c.complete(row, timeoutOutcome().with(Row{"place": row["link"]}))
-	case there == nil:
+	case inboxRow == nil:
 		return "", lang.Refuse("%s may still take the message", to.Name)
-	case !HasEnded(Row(there).Text("state")):
+	case !HasEnded(Row(inboxRow).Text("state")):
 		return "", lang.Refuse("%s has received the message but has no outcome yet", to.Name)
 	}
-	return c.complete(row, outcomeOf(Row(there), to.Name))
+	return c.complete(row, outcomeOf(Row(inboxRow), to.Name))
 }
 
-// outcomeOf returns the outcome in a row of another ledger's inbox, within the bounds that hold here.
-func outcomeOf(there Row, name string) Row {
-	outcome := Row{"state": there["state"], "place": text(truncateReason(Path(name, there.Text("place"))))}
-	if there.Text("decider") != "" {
-		outcome["decider"] = text(truncateReason(there.Text("decider")))
+// outcomeOf returns the outcome in a row of another ledger's inbox, cut to this ledger's size limits.
+func outcomeOf(inboxRow Row, name string) Row {
+	outcome := Row{"state": inboxRow["state"], "place": text(truncateReason(Path(name, inboxRow.Text("place"))))}
+	if inboxRow.Text("decider") != "" {
+		outcome["decider"] = text(truncateReason(inboxRow.Text("decider")))
 	}
 
-	if there.Text("state") != Answered {
-		outcome["words"] = text(truncateReason(there.Text("words")))
-	} else if answer := there["answer"]; answer.Kind() != lang.File && len(answer.Text()) <= MaxBytes {
+	if inboxRow.Text("state") != Answered {
+		outcome["words"] = text(truncateReason(inboxRow.Text("words")))
+	} else if answer := inboxRow["answer"]; answer.Kind() != lang.File && len(answer.Text()) <= MaxBytes {
 		outcome["answer"] = answer
 	}
 	return outcome
 }
 
-// abandon ends a message that no proof can end. The target may have run it, so an administrator has to decide
-// that.
+// abandon gives up a message that no proof can complete. The target may have run the message, so only an
+// administrator can decide that.
 func (c call) abandon(args Row) (string, error) {
 	if !c.Administers() {
 		return "", lang.Refuse("only an administrator can give up a message")
@@ -85,8 +85,8 @@ func (c call) abandon(args Row) (string, error) {
 }
 
 // complete moves a message out of the outbox, passes the outcome to its sender, and returns the state. If the
-// handler refuses, so does the whole call: the message stays under way, and its proof serves again once the
-// contract is fixed.
+// handler refuses, so does the whole call: the message stays in the outbox, and the same proof can be used
+// again once the contract is fixed.
 func (c call) complete(row, outcome Row) (string, error) {
 	carrier, err := c.Caller()
 	if err != nil {
@@ -121,7 +121,7 @@ func (c call) complete(row, outcome Row) (string, error) {
 	return c.leaveHub(received, outcome)
 }
 
-// callHandler calls the function that the sender has named for an outcome, if it has.
+// callHandler calls the handler that the sender has named for the outcome, if any.
 func (c call) callHandler(row, outcome Row) error {
 	handler, last := row["on_timeout"], outcome["words"]
 	switch state := outcome.Text("state"); {

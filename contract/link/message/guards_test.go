@@ -27,7 +27,7 @@ type fixture struct {
 	kind     *contracttest.Kind
 	incoming Envelope
 	outgoing cells  // the arguments of send
-	id       string // of the message that has been sent, or that the hub holds
+	id       string // ID of the message that was sent, or that the hub holds
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -105,7 +105,7 @@ func TestDeliverRefusesMessages(t *testing.T) {
 	check("call from a contract", "only a transaction can call deliver", func(f *fixture) { f.Depth = 1 })
 	check("bad proof", "forged", func(f *fixture) { f.kind.Failure = lang.Refuse("forged") })
 	check("long arguments", "have at most", func(f *fixture) { f.incoming.Arguments = contracttest.Value([]any{tooLong}) })
-	check("few steps", "steps after its proof", func(f *fixture) { f.Steps = Steps + stepsAfter })
+	check("few steps", "steps after its proof", func(f *fixture) { f.Steps = Steps + stepsAfterFunction })
 	check("predecessor is missing", "must wait for first", func(f *fixture) { f.incoming.After = "first" })
 	for state, want := range map[string]string{Received: "must wait for first", Forwarded: "", Refused: ""} {
 		check("predecessor is "+state, want, func(f *fixture) {
@@ -185,10 +185,10 @@ func TestExpireRefuses(t *testing.T) {
 	check := contracttest.Refusals(t, setUp, (*fixture).expire)
 	check("in time", "has not passed", func(f *fixture) { f.Millis-- })
 	check("another target", "for another ledger", func(f *fixture) { f.incoming.Target = betaLineage.String() })
-	contracttest.Expect(t, setUp(t).Run(Expire, []any{mark}), "not a message envelope")
+	contracttest.Expect(t, setUp(t).Run(Expire, []any{envelopeMark}), "not a message envelope")
 }
 
-// newSender returns a fixture in which the contract orders calls.
+// newSender returns a fixture whose caller is the contract named orders.
 func newSender(t *testing.T) *fixture {
 	f := newFixture(t)
 	f.SignIn("contract:orders")
@@ -306,7 +306,7 @@ func TestAnOutcomeIsCutToItsBounds(t *testing.T) {
 	answered := outcomeOf(Row{"state": text(Answered), "answer": text(tooLong)}, "acme")
 	contracttest.Equal(t, "the kind of a long answer", answered["answer"].Kind(), lang.Null)
 	refused := outcomeOf(Row{"state": text(Refused), "words": text(tooLong)}, "acme")
-	contracttest.Equal(t, "the size of a long reason", len(refused.Text("words")), maxWordsBytes)
+	contracttest.Equal(t, "the size of a long reason", len(refused.Text("words")), maxReasonBytes)
 }
 
 func TestGiveUpRefuses(t *testing.T) {
@@ -321,7 +321,8 @@ func TestGiveUpRefuses(t *testing.T) {
 	check("working link", "neither frozen nor gone", func(f *fixture) { f.Do("resume", "acme", 0) })
 }
 
-// newHub returns a fixture whose hub holds a message for beta that has passed some ledgers before acme.
+// newHub returns a fixture whose hub holds a message for beta. Before acme, the message has gone through the
+// ledgers in passed.
 func newHub(t *testing.T, passed ...any) *fixture {
 	f := newFixture(t)
 	f.incoming.Route = "beta"

@@ -2,13 +2,14 @@ package message
 
 import "aergo/contract/lang"
 
-// Hub is the contract that decides about messages for other ledgers. A ledger without it forwards none.
+// Hub is the name of the contract that decides whether to forward messages that are addressed to other
+// ledgers. A ledger without this contract forwards no messages. The hub has two functions, which may be
+// private:
 //
-//	arrived(id, sender, route, fee, carrier)   is called for each; refusing the call refuses the message
-//	ended(id, state, carrier)                  is called with the outcome, unless the hub rejected it
+//	arrived(id, sender, route, fee, carrier)   is called for each message; refusing the call refuses the message
+//	ended(id, state, carrier)                  is called with the outcome, unless the hub rejected the message
 //
-// Both may be private. The contract calls forward or reject, in arrived or at any later time before the
-// deadline.
+// The hub calls forward or reject, in arrived or at any later time before the deadline.
 const Hub = "hub"
 
 // enterHub stores a message in the inbox, and notifies the hub.
@@ -32,7 +33,7 @@ func (c call) leaveHub(row, outcome Row) (string, error) {
 	return state, c.callBack(Hub, "ended", c.StepsLeft(), row["id"], text(state), carrier)
 }
 
-// forward sends a received message on, and returns the id of the onward one.
+// forward sends a received message to its next hop, and returns the ID of the new message.
 func (c call) forward(args Row) (string, error) {
 	row, err := c.heldByHub(args)
 	if err != nil {
@@ -66,7 +67,8 @@ func (c call) reject(args Row) (string, error) {
 	return c.storeOutcome(row, Row{"state": text(Refused), "words": text(truncateReason(args.Text("words")))})
 }
 
-// heldByHub returns the row of a message that the hub is deciding about, with who decides.
+// heldByHub returns the inbox row of a message that awaits the hub's decision, with the column decider copied
+// from args if it is set there. It refuses callers other than the hub.
 func (c call) heldByHub(args Row) (Row, error) {
 	caller, err := c.Caller()
 	if err != nil {

@@ -12,14 +12,14 @@ import (
 // Limits of messages.
 const (
 	MaxHops     = 4
-	MaxUnderWay = 1000     // by one link
-	MaxBytes    = 32 << 10 // of the arguments, of an answer, and of the arguments of each handler
-	MaxDays     = 30       // that a message is given
-	// Steps is how many a function may take for a message, whatever the relay has stated.
+	MaxUnderWay = 1000     // pending messages per link
+	MaxBytes    = 32 << 10 // size of the arguments, of a result, and of each handler's arguments
+	MaxDays     = 30       // the longest deadline
+	// Steps is the step limit of a message's function, regardless of the limit that the relay has set.
 	Steps = 250_000
 
-	maxNameBytes  = 256
-	maxWordsBytes = 1 << 10
+	maxNameBytes   = 256
+	maxReasonBytes = 1 << 10
 )
 
 // The functions that relays call.
@@ -39,8 +39,8 @@ func Part(kinds link.Kinds) builtin.Part {
 			Reentrant: byContracts, Writes: all, Tells: true, CallsAny: !byContracts,
 		}
 		return builtin.Function{Function: f, Run: func(c *builtin.Call) (lang.Value, error) {
-			// From inside a contract, a relay could have the function find that one running, or the calls
-			// nested too deep.
+			// If a contract could deliver a message, a relay could make its function fail: by having that
+			// function's contract already running, or by nesting calls too deeply.
 			if !byContracts && c.Depth > 0 {
 				return lang.Value{}, lang.Refuse("only a transaction can call %s", name)
 			}
@@ -88,7 +88,7 @@ func (c call) lineage() string {
 	return hex.EncodeToString(lineage[:])
 }
 
-// run calls a function for a caller, and pays for it.
+// run calls a function on behalf of caller, and charges for its steps.
 func (c call) run(caller, contract, function string, args []lang.Value, limit int) (lang.Value, error) {
 	answer, steps, err := c.CallAs(caller, contract, function, args, limit)
 	if unpaid := c.Pay(min(steps, limit)); err == nil {
@@ -97,11 +97,12 @@ func (c call) run(caller, contract, function string, args []lang.Value, limit in
 	return answer, err
 }
 
-// callBack calls a function of a contract in its own name, so that the function may be private.
+// callBack calls a function of a contract with that contract as the caller, so that the function may be
+// private.
 func (c call) callBack(contract, function string, limit int, args ...lang.Value) error {
 	_, err := c.run(contractPrefix+contract, contract, function, args, limit)
 	return err
 }
 
-// contractPrefix begins what caller() is for a contract.
+// contractPrefix is the prefix of caller() when the caller is a contract.
 const contractPrefix = "contract:"

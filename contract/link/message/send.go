@@ -29,13 +29,13 @@ func (c call) send(args Row) (string, error) {
 		Arguments: args["arguments"], Fee: args.Int("fee"), InOrder: args["in_order"].IsTrue(),
 	}
 	_, now := c.now()
-	if e.Blocks, e.LastTime, err = deadline(now, args["within"], args.Text("unit")); err != nil {
+	if e.Blocks, e.LastTime, err = parseDeadline(now, args["within"], args.Text("unit")); err != nil {
 		return "", err
 	}
 	return c.post(e, Row{"on_answer": args["on_answer"], "on_refusal": args["on_refusal"], "on_timeout": args["on_timeout"]})
 }
 
-// checkSendArguments refuses arguments of send that make no message.
+// checkSendArguments validates the arguments of send.
 func checkSendArguments(args Row) error {
 	for _, what := range [...]string{"route", "contract", "function"} {
 		if n := len(args.Text(what)); n == 0 || n > maxNameBytes {
@@ -63,15 +63,17 @@ func checkSendArguments(args Row) error {
 	return nil
 }
 
-// deadline returns how many blocks a message is given, 0 for any number, and its last time.
-func deadline(now int, within lang.Value, unit string) (blocks, lastTime int, err error) {
+// parseDeadline converts a WITHIN clause to the number of blocks that a message is allowed, 0 for no limit,
+// and the latest time of its arrival.
+func parseDeadline(now int, within lang.Value, unit string) (blocks, lastTime int, err error) {
 	if unit == "blocks" {
 		blocks, ok := within.Int(1, math.MaxInt32)
 		if !ok {
 			return 0, 0, lang.Refuse("a deadline must be 1 to %d blocks, not %.40s", math.MaxInt32, within)
 		}
-		// A target that rests never reaches the height, so there is a time as well. That it is the end of a
-		// day lets a merge that runs the call again come to the same message, as a rule.
+		// A target ledger that makes no blocks never reaches the deadline's height, so there is a time limit
+		// as well. That limit is rounded to the end of a day, so that a merge that runs the call again
+		// usually produces the same message.
 		return blocks, (now/dayMillis+MaxDays+1)*dayMillis - 1, nil
 	}
 
@@ -86,8 +88,8 @@ func deadline(now int, within lang.Value, unit string) (blocks, lastTime int, er
 	return 0, now + n*millis, nil
 }
 
-// post addresses an envelope to the first link of its route, puts it into the outbox with some more columns,
-// and returns its id.
+// post addresses e to the first link of its route, stores it in the outbox with the extra columns in more,
+// and returns its ID.
 func (c call) post(e Envelope, more Row) (string, error) {
 	name, rest := cutPath(e.Route)
 	to, channel, err := c.channel(name)
@@ -129,8 +131,9 @@ func (c call) post(e Envelope, more Row) (string, error) {
 	return id, c.Emit("sent", []lang.Value{text(id), text(name), integer(e.Number)})
 }
 
-// predecessor returns the id of the message that one has to wait for: the last one in order of the same
-// sender that is under way by the link. One that has ended runs no more.
+// predecessor returns the ID of the message that e must wait for, or "". That is the last ordered message of
+// the same sender that is still in the outbox of the named link. A completed message can no longer run, so it
+// need not be waited for.
 func (c call) predecessor(name string, e *Envelope) (string, error) {
 	if !e.InOrder {
 		return "", nil

@@ -13,23 +13,23 @@ import (
 
 // The tables.
 const (
-	Outbox   = "aergo.outbox"   // messages under way, by link and number
-	Sent     = "aergo.sent"     // those that have ended, likewise
-	Inbox    = "aergo.inbox"    // messages that have arrived, by id
-	Channels = "aergo.channels" // the links that have carried any, by name
+	Outbox   = "aergo.outbox"   // pending messages, by link and number
+	Sent     = "aergo.sent"     // completed messages, by link and number
+	Inbox    = "aergo.inbox"    // received messages, by ID
+	Channels = "aergo.channels" // links that have carried a message, by name
 )
 
-// The states of a message in the inbox. One that has ended has one of the last four.
+// The states of a message in the inbox. The last four are final.
 const (
 	Received  = "received"  // a hub has yet to decide
-	Forwarded = "forwarded" // a hub waits for its outcome
+	Forwarded = "forwarded" // a hub is waiting for the outcome
 	Answered  = "answered"
 	Refused   = "refused"
 	TimedOut  = "timed out"
 	GivenUp   = "given up" // by an administrator, without a proof
 )
 
-// HasEnded reports whether a state is an outcome.
+// HasEnded reports whether state is final.
 func HasEnded(state string) bool {
 	return slices.Contains([]string{Answered, Refused, TimedOut, GivenUp}, state)
 }
@@ -52,13 +52,13 @@ func tables() []*lang.Table {
 	}
 }
 
-// parseColumns reads names with their types.
+// parseColumns parses a list of the form "name type, ...".
 func parseColumns(list string) []lang.Column { return link.Columns(strings.Split(list, ", ")...) }
 
-// Row is a row by the names of its columns; nil for none.
+// Row maps the column names of a row to their values. It is nil for a missing row.
 type Row link.Record
 
-// Text returns the text in a column, and the empty one for anything else.
+// Text returns a column's value if it is a text, and otherwise "".
 func (r Row) Text(column string) string {
 	if r[column].Kind() != lang.Text {
 		return ""
@@ -66,7 +66,7 @@ func (r Row) Text(column string) string {
 	return r[column].Text()
 }
 
-// Int returns the natural number in a column, and 0 for anything else.
+// Int returns a column's value if it is a non-negative integer, and otherwise 0.
 func (r Row) Int(column string) int {
 	if n, ok := r[column].Int(0, math.MaxInt); ok {
 		return n
@@ -74,14 +74,14 @@ func (r Row) Int(column string) int {
 	return 0
 }
 
-// with returns the row with other content in some columns.
+// with returns a copy of r with the columns in changes replaced.
 func (r Row) with(changes Row) Row {
 	out := maps.Clone(r)
 	maps.Copy(out, changes)
 	return out
 }
 
-// call is a call of one of the functions here.
+// call is a running call of one of this package's contract functions.
 type call struct {
 	*builtin.Call
 	kinds link.Kinds
@@ -92,7 +92,7 @@ func (c call) get(table string, key ...lang.Value) (Row, error) {
 	return Row(r), err
 }
 
-// put stores a row, in place of the one with its key.
+// put inserts or replaces a row, and charges for its size.
 func (c call) put(table string, r Row) error {
 	t, err := c.Open(table)
 	if err != nil {

@@ -25,7 +25,7 @@ var childLineage, leafLineage = object.Hash{2}, object.Hash{3}
 type fixture struct {
 	*contracttest.Ledger
 	main        *contracttest.Kind
-	childInMain link.Record // the link of main to child
+	childInMain link.Record // main's row for its link to child
 	child       *object.Header
 	childProof  link.Proof
 	leaf        *object.Header

@@ -7,12 +7,12 @@ import (
 
 const proofMark = "aergo/via/v1"
 
-// Proof is a proof for a link of this kind.
+// Proof is a proof for a link of the kind via.
 type Proof struct {
 	Route string // as Route.String writes it
-	// Hops has a proof for each link of the route, all but the last of the row of the next link. The first is
-	// for the kind of the first link. The others are encoded link.Proofs, whose headers begin at the block
-	// that the row before names; who has sealed them does not count.
+	// Hops has a proof for each link of the route. Each but the last proves the row of the next link. The
+	// first has the format of the first link's kind. The others are encoded link.Proofs, whose headers begin
+	// at the block that the previous hop's row names; their seals are ignored.
 	Hops [][]byte
 }
 
@@ -26,7 +26,8 @@ func (p *Proof) Encode() []byte {
 	return b
 }
 
-// DecodeProof decodes a proof without checking it. It keeps data. The error wraps object.ErrMalformed.
+// DecodeProof decodes a proof without verifying it. The result aliases data. The error wraps
+// object.ErrMalformed.
 func DecodeProof(data []byte) (*Proof, error) {
 	r, p := object.NewReader(data), &Proof{}
 	r.ArrayOf(3)

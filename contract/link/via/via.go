@@ -23,26 +23,27 @@ import (
 // Name is the name of the kind.
 const Name = "via"
 
-// Bounds of a link of this kind.
+// Limits for a link of the kind via.
 const (
 	MaxHops   = 4 // links on a route, this ledger's own included
 	MaxRoutes = 4
 )
 
-// Route is one way to a ledger. A link's trust is its routes with spaces between them, each written as
-// main/child/leaf@SINCE, or main/child/leaf@SINCE@PIN.
+// Route is one path of links to a ledger. A link's trust is a space-separated list of its routes, each
+// written as main/child/leaf@SINCE, or main/child/leaf@SINCE@PIN.
 type Route struct {
-	// Links are the names of the links on the way: the first is one of this ledger, and each other is one of
-	// the ledger that the one before leads to.
+	// Links are the names of the links along the route. The first is a link of this ledger, and each later
+	// one is a link of the ledger that the previous link leads to.
 	Links []string
-	// SinceMillis is the time of the oldest block of the first ledger that vouches. That keeps out a side
-	// which was dropped before the link was added or resumed.
+	// SinceMillis is the time of the oldest block of the first ledger that is accepted. That keeps out a fork
+	// which was abandoned before the link was added or resumed.
 	SinceMillis uint64
-	// Pin is the block at which the first frozen link of the route may stand; zero if none may be frozen.
+	// Pin is the ID of the block at which the first frozen link of the route must have stopped. If Pin is
+	// zero, no link of the route may be frozen.
 	Pin object.Hash
 }
 
-// Trust returns routes as a link's trust has them.
+// Trust formats routes for storage in link.Link.Trust.
 func Trust(routes []Route) string {
 	texts := make([]string, len(routes))
 	for i, r := range routes {
@@ -53,20 +54,21 @@ func Trust(routes []Route) string {
 	return strings.Join(texts, " ")
 }
 
-// Stopped says why a frozen link of a ledger on a route vouches for no later block.
+// Stopped returns a message which says that the named ledger on a route has frozen its link l, and so vouches
+// for no later block.
 func Stopped(ledger string, l *link.Link) string {
 	return fmt.Sprintf("%s has stopped following %s at height %d: %.200s", ledger, l.Name, l.Height, l.Frozen)
 }
 
 func (r Route) String() string { return strings.Join(r.Links, "/") }
 
-// Routes returns the routes of a link's trust, or refuses.
+// Routes parses the routes in a link's trust. The error is a refusal.
 func Routes(trust string) (all []Route, err error) {
 	for text := range strings.FieldsSeq(trust) {
 		names, since, _ := strings.Cut(text, "@")
 		r := Route{Links: strings.Split(names, "/")}
 		since, pin, _ := strings.Cut(since, "@")
-		r.SinceMillis, _ = strconv.ParseUint(since, 10, 64) // which CheckTrust writes
+		r.SinceMillis, _ = strconv.ParseUint(since, 10, 64) // CheckTrust writes this part
 		if id, err := object.ParseHash(pin); err == nil {
 			r.Pin = id
 		}
@@ -86,7 +88,8 @@ func Routes(trust string) (all []Route, err error) {
 	return all, nil
 }
 
-// Kind implements link.Kind. It checks the first link of a route by the Kinds that it is one of.
+// Kind implements link.Kind for links that reach a ledger through other ledgers. It verifies the first hop of
+// a route with the field Kinds, the registry of all kinds of link, including this kind.
 type Kind struct {
 	Kinds  link.Kinds
 	Ledger link.Ledger // reads the proofs of the further hops
@@ -103,7 +106,7 @@ func (Kind) CheckTrust(c *builtin.Call, l *link.Link) error {
 	}
 
 	for i, r := range routes {
-		first, err := firstOf(c, r)
+		first, err := firstLink(c, r)
 		if err != nil {
 			return err
 		}
@@ -116,9 +119,9 @@ func (Kind) CheckTrust(c *builtin.Call, l *link.Link) error {
 	return nil
 }
 
-// firstOf returns the link with which a route begins. It refuses one of this kind, behind which more hops
-// would hide.
-func firstOf(c *builtin.Call, r Route) (*link.Link, error) {
+// firstLink returns the link with which a route begins. It refuses a link of the kind via, which would hide
+// further hops.
+func firstLink(c *builtin.Call, r Route) (*link.Link, error) {
 	first, err := link.Get(c, r.Links[0])
 	if err == nil && first.Kind == Name {
 		err = lang.Refuse("route %s begins with a link that itself goes via other links", r)
@@ -164,7 +167,7 @@ func (k Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, e
 	if err != nil {
 		return nil, err
 	}
-	if _, err := firstOf(c, r); err != nil {
+	if _, err := firstLink(c, r); err != nil {
 		return nil, err
 	}
 	_, f, err := k.Kinds.Verify(c, r.Links[0], p.Hops[0])
@@ -205,7 +208,7 @@ func (k Kind) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, e
 	return f, nil
 }
 
-// routeOf decodes a proof, and returns the route of a link that it goes.
+// routeOf decodes a proof, and returns it with the route of l that it follows.
 func routeOf(l *link.Link, proof []byte) (*Proof, Route, error) {
 	routes, err := Routes(l.Trust)
 	if err != nil {
@@ -220,7 +223,7 @@ func routeOf(l *link.Link, proof []byte) (*Proof, Route, error) {
 	return nil, Route{}, lang.Refuse("this is not a proof for link %s", l.Name)
 }
 
-// linkIn returns a link of the ledger that some facts are about.
+// linkIn returns the named link of the ledger that f is about.
 func linkIn(f *link.Facts, ledger, name string) (*link.Link, error) {
 	row, err := f.Row(link.Table, lang.OfText(name))
 	if err == nil && (row == nil || !f.IsBuiltIn) {
@@ -229,7 +232,7 @@ func linkIn(f *link.Facts, ledger, name string) (*link.Link, error) {
 	return link.Of(row), err
 }
 
-// open returns what a proof shows of the block that a link has followed, or of one before it.
+// open verifies a proof of the block that l has accepted, or of an ancestor, and returns its facts.
 func (k Kind) open(c *builtin.Call, l *link.Link, proof []byte) (*link.Facts, error) {
 	p, err := k.Ledger.DecodeProof(proof)
 	if err != nil || len(p.Headers) == 0 || object.Sum(p.Headers[0]) != l.ID {

@@ -15,14 +15,14 @@ import (
 // DatabaseKind is the name of the kind Database.
 const DatabaseKind = "database"
 
-// Database is the kind of a link to anything that has rows and no blocks. A proof is a statement whose body
-// is Rows. Its number serves as the height, and its id as that of the block.
+// Database is the kind of a link to a source that has rows but no blocks. A proof is a statement whose body
+// is Rows. The statement's number serves as the block's height, and its ID as the block's ID.
 type Database struct {
 	// TakesRanges is set from edition 3 on, whose statements may be about all rows in a range.
 	TakesRanges bool
 }
 
-// decode is DecodeRows by the rules of the edition.
+// decode is like DecodeRows, but refuses a range unless k.TakesRanges is set.
 func (k Database) decode(body []byte) (*Rows, error) {
 	rows, err := DecodeRows(body)
 	if err == nil && rows.Range != nil && !k.TakesRanges {
@@ -61,7 +61,7 @@ func (k Database) Table(proof []byte) *lang.Table {
 	return rows.Table
 }
 
-// The tables by which a database takes part in messages.
+// The tables through which a database sends and receives messages.
 const (
 	inbox  = "aergo.inbox"
 	outbox = "aergo.outbox"
@@ -82,7 +82,8 @@ func (k Database) Check(c *builtin.Call, l *link.Link, proof []byte) (*link.Fact
 		return nil, err
 	}
 
-	// Nothing keeps a database from taking a message later. So that one has timed out has to be a row, too.
+	// Nothing keeps a database from accepting a message later, so an absent row proves nothing. A timeout
+	// must be stated as a row.
 	if rows.Table.Name == inbox && slices.ContainsFunc(rows.Rows, func(r link.Row) bool { return r.Values == nil }) {
 		return nil, lang.Refuse("a database cannot prove that a message is missing from its inbox")
 	}
@@ -98,14 +99,14 @@ const (
 	maxColumns = 1000
 )
 
-// Rows says what a table has for some keys.
+// Rows is the body of a statement that lists the rows, or their absence, for some keys of a table.
 type Rows struct {
 	Table *lang.Table
 	Rows  []link.Row
-	Range *link.Range // in which the table has no other rows; may be nil
+	Range *link.Range // a range in which the table has no other rows; may be nil
 }
 
-// Encode returns the body of a statement. It refuses a number that no row can hold.
+// Encode returns r as the body of a statement. It refuses a number that a row cannot store.
 func (r *Rows) Encode() ([]byte, error) {
 	t, elements := r.Table, 4
 	if r.Range != nil {
@@ -149,7 +150,7 @@ func namesOf(t *lang.Table) (names []string) {
 	return names
 }
 
-// DecodeRows reads what Encode returns, and refuses all else.
+// DecodeRows decodes the output of Rows.Encode, and refuses any other input.
 func DecodeRows(body []byte) (*Rows, error) {
 	r := object.NewReader(body)
 	elements := r.Array(5)
@@ -189,7 +190,7 @@ func readTable(r *object.Reader) *lang.Table {
 	return t
 }
 
-// readRow reads a key, and behind it a value for each column if there is such a row.
+// readRow reads a key, followed by a value for each column if the row exists.
 func readRow(r *object.Reader, t *lang.Table) link.Row {
 	values := make([]lang.Value, r.Array(len(t.Key)+len(t.Columns)))
 	for i := range values {

@@ -22,19 +22,20 @@ type cells = contracttest.Cells
 
 func keyOf(name string) key.Private { return key.FromSeed(object.Sum([]byte(name))) }
 
-// fixture is a ledger with a link to a database. Its witnesses are ada, ben and cem, and all must say yes.
+// fixture is a ledger with a link to a database. Its witnesses are ada, ben and cem, and a statement needs
+// all three votes to pass.
 type fixture struct {
 	*contracttest.Ledger
 	trust     witness.Trust
-	statement witness.Statement // the first about the link; it is not proposed yet
+	statement witness.Statement // the link's first statement, not yet proposed
 	signer    string
-	word      witness.VoteKind
-	lineage   object.Hash // for which the signer signs
+	voteKind  witness.VoteKind
+	lineage   object.Hash // the ledger for which votes are signed
 }
 
 func newFixture(t *testing.T) *fixture {
 	kinds := link.Kinds{witness.DatabaseKind: witness.Database{}}
-	f := &fixture{signer: "ada", word: witness.Yes, lineage: contracttest.Lineage}
+	f := &fixture{signer: "ada", voteKind: witness.Yes, lineage: contracttest.Lineage}
 	f.Ledger = contracttest.New(t, builtin.New(link.Contract, "", kinds.Part(), witness.Part()))
 	f.Members = map[string]lang.Member{}
 	for _, name := range []string{"ada", "ben", "cem"} {
@@ -45,7 +46,7 @@ func newFixture(t *testing.T) *fixture {
 
 	f.Do("add", "erp", witness.DatabaseKind, nil, nil, nil, &f.trust)
 	f.statement = witness.Statement{Link: "erp", SinceMillis: uint64(f.Millis), Number: 1, TimeMillis: uint64(f.Millis)}
-	f.state(newRows(t))
+	f.setBody(newRows(t))
 	return f
 }
 
@@ -57,8 +58,8 @@ func newRows(*testing.T) *witness.Rows {
 	}
 }
 
-// state makes some rows the body of the statement.
-func (f *fixture) state(rows *witness.Rows) {
+// setBody encodes rows as the body of the statement.
+func (f *fixture) setBody(rows *witness.Rows) {
 	body, err := rows.Encode()
 	must.Do(f.T, err)
 	f.statement.Body = body
@@ -77,7 +78,7 @@ func (f *fixture) vote(signer string, word witness.VoteKind) error {
 	return f.Run("vote", "erp", f.statement.ID(), keyOf(signer).Public(), string(word), f.sign(signer, word))
 }
 
-func (f *fixture) sayYes(signers ...string) {
+func (f *fixture) voteYes(signers ...string) {
 	for _, signer := range signers {
 		must.Do(f.T, f.vote(signer, witness.Yes))
 	}
@@ -170,14 +171,14 @@ func TestProposeRefuses(t *testing.T) {
 }
 
 func TestVoteRefuses(t *testing.T) {
-	check := contracttest.Refusals(t, newProposed, func(f *fixture) error { return f.vote(f.signer, f.word) })
+	check := contracttest.Refusals(t, newProposed, func(f *fixture) error { return f.vote(f.signer, f.voteKind) })
 	check("unknown statement", "has no such statement", func(f *fixture) { f.statement.Number++ })
-	check("another word", "must be yes or no", func(f *fixture) { f.word = witness.Proposed })
+	check("another word", "must be yes or no", func(f *fixture) { f.voteKind = witness.Proposed })
 	check("a stranger", "is not a witness", func(f *fixture) { f.signer = "eve" })
 	check("signed for another ledger", "is not valid", func(f *fixture) { f.lineage = object.Hash{9} })
 	check("before the delay", "only once the statement is 5 ms old", func(f *fixture) { f.Do("change", "erp", nil, 0, 5) })
 	check("has signed both ways", "is not a witness", func(f *fixture) {
-		f.sayYes("ada")
+		f.voteYes("ada")
 		must.Do(f.T, f.vote("ada", witness.No))
 	})
 	for _, column := range []string{"votes", "witnesses"} {
@@ -190,28 +191,28 @@ func TestVoteRefuses(t *testing.T) {
 func TestOnlyAQuorumInTimePassesAStatement(t *testing.T) {
 	for _, c := range []struct {
 		name, want string
-		before     func(*fixture) // the last yes
+		before     func(*fixture) // runs before the last yes vote
 	}{
-		{"all agree", witness.Passed, func(f *fixture) { f.sayYes("ben") }},
-		{"one votes twice", "no row", func(f *fixture) { f.sayYes("ada") }},
+		{"all agree", witness.Passed, func(f *fixture) { f.voteYes("ben") }},
+		{"one votes twice", "no row", func(f *fixture) { f.voteYes("ada") }},
 		{"one says no", witness.Rejected, func(f *fixture) { must.Do(t, f.vote("ben", witness.No)) }},
 		{"one is struck off", witness.Rejected, func(f *fixture) {
-			f.sayYes("ben")
+			f.voteYes("ben")
 			must.Do(t, f.vote("ben", witness.No))
 		}},
 		{"time is over", witness.Rejected, func(f *fixture) {
-			f.sayYes("ben")
+			f.voteYes("ben")
 			f.Millis += 24*3_600_000 + 1
 		}},
 		{"other witnesses", witness.Rejected, func(f *fixture) {
-			f.sayYes("ben")
+			f.voteYes("ben")
 			f.Do("appoint", "erp", []any{[]any{"cem", 1}})
 		}},
 	} {
 		f := newProposed(t)
-		f.sayYes("ada")
+		f.voteYes("ada")
 		c.before(f)
-		f.sayYes("cem")
+		f.voteYes("cem")
 		contracttest.Equal(t, c.name+": the certificate", f.Cell(witness.Certificates, "state", "erp", f.statement.ID()), c.want)
 		contracttest.Equal(t, c.name+": certified", f.Do("certified", "erp", f.statement.ID()).IsTrue(), c.want == witness.Passed)
 	}
@@ -221,7 +222,7 @@ func TestQuoteRefusesStatements(t *testing.T) {
 	quote := func(f *fixture) error { return f.Run("quote", "erp", f.statement.Encode()) }
 	f := newProposed(t)
 	contracttest.Expect(t, quote(f), "have not passed")
-	f.sayYes("ada", "ben", "cem")
+	f.voteYes("ada", "ben", "cem")
 	contracttest.Expect(t, quote(f), "")
 	f.Do("resume", "erp", 0)
 	contracttest.Expect(t, quote(f), "from before link erp")
@@ -235,9 +236,9 @@ func TestQuoteRefusesStatements(t *testing.T) {
 		absent.Table.Name = table
 		absent.Rows[0].Values = nil
 		f = newFixture(t)
-		f.state(absent)
+		f.setBody(absent)
 		must.Do(t, f.propose())
-		f.sayYes("ada", "ben", "cem")
+		f.voteYes("ada", "ben", "cem")
 		contracttest.Expect(t, quote(f), want)
 	}
 }

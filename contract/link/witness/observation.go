@@ -14,13 +14,13 @@ const observationMark = "aergo/observation/v1"
 // Observation is the body of a statement about a block of another chain, and about rows as of that block.
 type Observation struct {
 	link.Block
-	Depth uint64 // at least so many blocks follow it
-	// IsComplete says that the statement leaves nothing out. Each kind of link defines its scope.
+	Depth uint64 // minimum number of blocks that follow Block
+	// IsComplete is set if the statement omits nothing within its scope, which each kind of link defines.
 	IsComplete bool
 	Rows       *Rows // nil for none
 }
 
-// Encode returns the body of a statement. It refuses a number that no row can hold.
+// Encode returns o as the body of a statement. It refuses a number that a row cannot store.
 func (o *Observation) Encode() (b []byte, err error) {
 	var rows []byte
 	if o.Rows != nil {
@@ -75,7 +75,7 @@ func ObservedTable(statement []byte) *lang.Table {
 }
 
 // CertifiedObservation returns the observation in an encoded statement. It refuses unless the statement has
-// passed, and its block is as deep as the link demands now.
+// passed, and its block is at least as deep as the link's current policy demands.
 func CertifiedObservation(c *builtin.Call, l *link.Link, t *Trust, statement []byte) (*Observation, error) {
 	s, err := Certified(c, l, t, statement)
 	if err != nil {

@@ -14,23 +14,23 @@ import (
 
 // The tables.
 const (
-	Statements   = "aergo.statements"   // those that are voted on, by link and id
-	Certificates = "aergo.certificates" // those that have passed or are rejected, likewise
-	Evidence     = "aergo.evidence"     // of witnesses who have signed both ways, by link and key
+	Statements   = "aergo.statements"   // statements open for voting, by link and ID
+	Certificates = "aergo.certificates" // passed and rejected statements, by link and ID
+	Evidence     = "aergo.evidence"     // proofs of double signing, by link and key
 )
 
-// MaxBodyBytes bounds what a statement says.
+// MaxBodyBytes is the maximum size of a statement's body.
 const MaxBodyBytes = 192 << 10
 
 const statementMark = "aergo/statement/v1"
 
-// Statement is what witnesses vote on.
+// Statement is a claim about another ledger, on which witnesses vote.
 type Statement struct {
 	Link        string
-	SinceMillis uint64 // as the trust of the link has it
-	Number      uint64 // one more than that of the link's statement before
-	TimeMillis  uint64 // when the proposer looked
-	Body        []byte // what was there, as the kind of the link writes it
+	SinceMillis uint64 // equals Trust.SinceMillis of the link
+	Number      uint64 // one more than the number of the link's previous statement
+	TimeMillis  uint64 // when the proposer read the other ledger
+	Body        []byte // the observed data, in the format of the link's kind
 }
 
 // Encode returns the canonical encoding of s.
@@ -42,10 +42,11 @@ func (s *Statement) Encode() []byte {
 	return object.AppendBytes(b, s.Body)
 }
 
-// ID returns the hash of the encoding.
+// ID returns the hash of the statement's encoding.
 func (s *Statement) ID() object.Hash { return object.Sum(s.Encode()) }
 
-// DecodeStatement reads what Encode returns, and refuses all else. It keeps data.
+// DecodeStatement decodes the output of Statement.Encode, and refuses any other input. The result aliases
+// data.
 func DecodeStatement(data []byte) (*Statement, error) {
 	r := object.NewReader(data)
 	r.ArrayOf(6)
@@ -63,7 +64,8 @@ func DecodeStatement(data []byte) (*Statement, error) {
 // VoteKind is the position that a witness signs about a statement.
 type VoteKind string
 
-// The kinds of vote. Proposed does not count as a vote: the witness may have to look again later.
+// The kinds of vote. Proposed does not count as a yes, because the proposer may have to read the other ledger
+// again later.
 const (
 	Proposed VoteKind = "proposed"
 	Yes      VoteKind = "yes"
@@ -73,17 +75,20 @@ const (
 // Domain is the signing domain of witnesses. They sign with the lineage of the ledger that has the link.
 const Domain key.Domain = "aergo/witness/v1"
 
-// SigningHash returns the hash that is signed to say a word about the statement of an id.
-func (w VoteKind) SigningHash(id object.Hash) object.Hash { return object.Sum(append(id[:], w...)) }
+// SigningHash returns the hash that a witness signs to cast this kind of vote on the statement with the given
+// ID.
+func (kind VoteKind) SigningHash(id object.Hash) object.Hash {
+	return object.Sum(append(id[:], kind...))
+}
 
-// Vote is the signed word of a witness.
+// Vote is a witness's signed position on a statement.
 type Vote struct {
 	Key       key.Public `json:"key"`
 	Word      VoteKind   `json:"word"`
 	Signature []byte     `json:"signature"`
 }
 
-// isValid reports whether v is signed for a statement in a ledger.
+// isValid reports whether v has a valid signature for the statement id in the ledger with the given lineage.
 func (v Vote) isValid(lineage, id object.Hash) bool {
 	return len(v.Signature) == key.SignatureSize &&
 		key.Verify(v.Key, Domain, lineage, v.Word.SigningHash(id), key.Signature(v.Signature)) == nil
@@ -100,8 +105,8 @@ const (
 type Ballot struct {
 	*Statement
 	State        string
-	OpenedMillis uint64 // the time of the block that has its proposal
-	Witnesses    Panel  // of that time
+	OpenedMillis uint64 // time of the block that contains the proposal
+	Witnesses    Panel  // the witnesses when the ballot was opened
 	Votes        []Vote // the proposal first
 }
 
@@ -126,7 +131,7 @@ func BallotOf(r link.Record) (*Ballot, error) {
 	return b, nil
 }
 
-// write stores a ballot in the table of its state.
+// write stores the ballot in Statements if it is open, and otherwise moves it to Certificates.
 func (b *Ballot) write(c *builtin.Call) error {
 	table, id := Statements, link.Hex(b.ID())
 	if b.State != Open {
@@ -139,7 +144,7 @@ func (b *Ballot) write(c *builtin.Call) error {
 		link.Text(b.Votes[0].Key.String()), link.Text(asJSON(b.Witnesses)), link.Text(asJSON(b.Votes)), lang.OfBytes(string(b.Encode())))
 }
 
-// Signers returns the keys that have signed a word, but for some that do not count.
+// Signers returns the keys that have cast the given kind of vote, excluding the keys in struck.
 func (b *Ballot) Signers(word VoteKind, struck ...key.Public) (keys []key.Public) {
 	for _, v := range b.Votes {
 		if v.Word == word && !slices.Contains(struck, v.Key) {
@@ -149,8 +154,8 @@ func (b *Ballot) Signers(word VoteKind, struck ...key.Public) (keys []key.Public
 	return keys
 }
 
-// Certifies reports whether the signatures of a ballot hold in a ledger, and make a quorum of its witnesses
-// say yes.
+// Certifies reports whether all signatures of the ballot are valid for the given lineage, and its yes votes
+// reach a quorum of its witnesses.
 func (b *Ballot) Certifies(lineage object.Hash) bool {
 	id := b.ID()
 	forged := slices.ContainsFunc(b.Votes, func(v Vote) bool { return !v.isValid(lineage, id) })
@@ -160,8 +165,8 @@ func (b *Ballot) Certifies(lineage object.Hash) bool {
 // votingMillis is how long witnesses have to vote.
 const votingMillis = 24 * 60 * 60 * 1000
 
-// EffectiveMillis returns the time from which a yes counts. A database has no blocks, so it is the statement
-// that waits out the delay of the link.
+// EffectiveMillis returns the time from which yes votes are accepted. A database has no blocks, so the link's
+// delay applies to the statement instead.
 func (b *Ballot) EffectiveMillis(l *link.Link) uint64 {
 	if l.Kind == DatabaseKind {
 		return b.OpenedMillis + l.DelayMillis
@@ -169,11 +174,11 @@ func (b *Ballot) EffectiveMillis(l *link.Link) uint64 {
 	return b.OpenedMillis
 }
 
-// ExpiresMillis returns the last time at which the ballot takes votes.
+// ExpiresMillis returns the last time at which the ballot accepts votes.
 func (b *Ballot) ExpiresMillis(l *link.Link) uint64 { return b.EffectiveMillis(l) + votingMillis }
 
-// IsVoid reports whether an open ballot takes no more votes: its time is over, or the link has other
-// witnesses.
+// IsVoid reports whether an open ballot accepts no more votes: it has expired, the link was resumed, or the
+// link's witnesses have changed.
 func (b *Ballot) IsVoid(l *link.Link, t *Trust, nowMillis uint64) bool {
 	return b.SinceMillis != t.SinceMillis || asJSON(b.Witnesses) != asJSON(t.Witnesses) || nowMillis > b.ExpiresMillis(l)
 }

@@ -15,13 +15,13 @@ import (
 // MaxWitnesses bounds the witnesses of a link.
 const MaxWitnesses = 64
 
-// registrySteps is how many a contract may take to say who the witnesses are.
+// registrySteps is the step limit for the registry contract's function that lists the witnesses.
 const registrySteps = 20_000
 
-// Witness is somebody whose word has a weight.
+// Witness is a voter with a weight.
 type Witness struct {
-	Name   string     `json:"name"`         // in the Directory, or else the key
-	Key    key.Public `json:"key,omitzero"` // zero if there is none, so that this weight never says yes
+	Name   string     `json:"name"`         // a name in the Directory, or the key as text
+	Key    key.Public `json:"key,omitzero"` // zero if unknown, so that this weight never votes yes
 	Weight *big.Int   `json:"weight"`
 }
 
@@ -33,7 +33,7 @@ func (p Panel) Has(k key.Public) bool {
 	return slices.ContainsFunc(p, func(w Witness) bool { return w.Key == k })
 }
 
-// Weight adds up the weights of those whose keys are among some. Each counts once.
+// Weight returns the total weight of the witnesses whose keys are in keys. Each witness counts once.
 func (p Panel) Weight(keys []key.Public) *big.Int {
 	sum := new(big.Int)
 	for _, w := range p {
@@ -44,7 +44,7 @@ func (p Panel) Weight(keys []key.Public) *big.Int {
 	return sum
 }
 
-// Total returns the weight of all.
+// Total returns the total weight of all witnesses.
 func (p Panel) Total() *big.Int {
 	sum := new(big.Int)
 	for _, w := range p {
@@ -53,26 +53,26 @@ func (p Panel) Total() *big.Int {
 	return sum
 }
 
-// Quorum returns the least weight that is more than two thirds.
+// Quorum returns the least weight that is more than two thirds of the total.
 func (p Panel) Quorum() *big.Int {
 	q := p.Total()
 	return q.Add(q.Div(q.Lsh(q, 1), big.NewInt(3)), big.NewInt(1))
 }
 
-// Trust is whom a link with witnesses believes.
+// Trust is the state that a link with witnesses stores in link.Link.Trust.
 type Trust struct {
 	Witnesses Panel `json:"witnesses,omitempty"`
-	// Registry is the contract whose function witnesses(link) says who they are; empty if an administrator
-	// does.
+	// Registry is the contract whose function witnesses(link) lists the witnesses. It is empty if an
+	// administrator appoints them.
 	Registry string       `json:"registry,omitempty"`
-	Struck   []key.Public `json:"struck,omitempty"` // who have signed both ways
+	Struck   []key.Public `json:"struck,omitempty"` // witnesses who have signed both yes and no
 
 	SinceMillis uint64          `json:"since,omitzero"`      // when the link was added or resumed; earlier statements are void
-	Statements  uint64          `json:"statements,omitzero"` // the number of the last one
-	Kind        json.RawMessage `json:"kind,omitempty"`      // what the kind of the link keeps besides
+	Statements  uint64          `json:"statements,omitzero"` // number of the latest statement
+	Kind        json.RawMessage `json:"kind,omitempty"`      // additional state of the link's kind
 }
 
-// NeedsWitnesses reports whether the link takes nothing without them.
+// NeedsWitnesses reports whether the link accepts only facts that witnesses have certified.
 func (t *Trust) NeedsWitnesses() bool { return len(t.Witnesses) > 0 || t.Registry != "" }
 
 // IsActive reports whether k belongs to a witness that has not been struck off for double signing.
@@ -80,17 +80,17 @@ func (t *Trust) IsActive(k key.Public) bool {
 	return t.Witnesses.Has(k) && !slices.Contains(t.Struck, k)
 }
 
-// String returns t as a link holds it.
+// String returns the form in which t is stored in a link.
 func (t *Trust) String() string { return asJSON(t) }
 
-// WithChain makes chain the trust's Kind, and returns the trust as a link holds it.
+// WithChain stores chain in t.Kind, and returns t.String().
 func (t *Trust) WithChain(chain any) string {
 	t.Kind = json.RawMessage(asJSON(chain))
 	return t.String()
 }
 
-// ChainOf returns the trust of a link to another chain, and the value that WithChain has put into it. Any
-// other encoding is refused with the words that the link names no such thing as expected.
+// ChainOf decodes the [Trust] of a link to another chain, and the value that WithChain has stored in it. It
+// refuses any other encoding; the argument expected describes the missing value in the refusal's message.
 func ChainOf[Chain any](l *link.Link, expected string) (t *Trust, chain Chain, err error) {
 	if t, err = TrustOf(l); err != nil {
 		return nil, chain, err
@@ -102,14 +102,15 @@ func ChainOf[Chain any](l *link.Link, expected string) (t *Trust, chain Chain, e
 }
 
 func asJSON(v any) string {
-	text, _ := json.Marshal(v) // which fails for no value that this package stores
+	text, _ := json.Marshal(v) // the types that this package stores always marshal
 	return string(text)
 }
 
-// maxTrustBytes bounds a trust, and with it the digits of weights.
+// maxTrustBytes is the maximum size of an encoded [Trust]. It thereby also bounds the number of digits in the
+// witnesses' weights.
 const maxTrustBytes = 32 << 10
 
-// TrustOf returns the trust of a link. It refuses all that Trust.String has not written.
+// TrustOf parses the trust of a link. It refuses any text that Trust.String would not produce.
 func TrustOf(l *link.Link) (*Trust, error) {
 	t := &Trust{}
 	if len(l.Trust) > maxTrustBytes || json.Unmarshal([]byte(l.Trust), t) != nil || t.String() != l.Trust {
@@ -118,8 +119,8 @@ func TrustOf(l *link.Link) (*Trust, error) {
 	return t, nil
 }
 
-// Begin returns the trust of a link that is added or resumed, with the keys of its witnesses. All statements
-// so far are void. The caller stores it in the link.
+// Begin returns the trust for a link that is being added or resumed, with the keys of its witnesses resolved.
+// The new trust voids all earlier statements. The caller stores it in the link.
 func Begin(c *builtin.Call, l *link.Link) (*Trust, error) {
 	t, err := TrustOf(l)
 	if err != nil {
@@ -136,7 +137,8 @@ func Begin(c *builtin.Call, l *link.Link) (*Trust, error) {
 	return t, err
 }
 
-// assignKeys gives the witnesses that an administrator has named their keys, and refuses unless all differ.
+// assignKeys resolves the keys of witnesses that an administrator has named. It refuses unless every witness
+// has a distinct key.
 func (p Panel) assignKeys(c *builtin.Call) error {
 	if err := p.resolve(c); err != nil {
 		return err
@@ -152,7 +154,8 @@ func (p Panel) assignKeys(c *builtin.Call) error {
 	return nil
 }
 
-// resolve looks up the keys that are missing, and refuses what is out of bounds.
+// resolve looks up the missing keys of the witnesses, and refuses a panel, a name or a weight that exceeds
+// its limit.
 func (p Panel) resolve(c *builtin.Call) error {
 	const maxNameBytes, maxWeightBits = 128, 256
 	if len(p) > MaxWitnesses {
@@ -166,7 +169,8 @@ func (p Panel) resolve(c *builtin.Call) error {
 		if !w.Key.IsZero() {
 			continue
 		}
-		// A key comes first, so that nobody gets its weight by taking its digits for a name.
+		// Try to parse the name as a public key first. Otherwise a member could take a key's hexadecimal
+		// digits as their name, and so get that key's voting weight.
 		if k, err := key.ParsePublic(strings.TrimPrefix(w.Name, "key:")); err == nil {
 			p[i].Key = k
 		} else {
@@ -176,8 +180,8 @@ func (p Panel) resolve(c *builtin.Call) error {
 	return c.Pay(len(p) * link.StepsRow)
 }
 
-// panelOf reads a list of witnesses, each a list of a name and a weight.
-func panelOf(list lang.Value) (p Panel, err error) {
+// parsePanel parses a list of witnesses, each a list of a name and a weight.
+func parsePanel(list lang.Value) (p Panel, err error) {
 	malformed := lang.Refuse("witnesses must be a list like [['ada', 2], ['ben', 1]]")
 	if !list.HasElements() {
 		return nil, malformed
@@ -201,7 +205,7 @@ func panelOf(list lang.Value) (p Panel, err error) {
 	return p, err
 }
 
-// refresh asks the registry, if there is one, who the witnesses are now.
+// refresh reloads the witnesses from the registry contract, if the link has one.
 func (t *Trust) refresh(c *builtin.Call, name string) error {
 	if t.Registry == "" {
 		return nil
@@ -217,13 +221,13 @@ func (t *Trust) refresh(c *builtin.Call, name string) error {
 	if err := link.CheckClosed(c, t.Registry); err != nil {
 		return err
 	}
-	if t.Witnesses, err = panelOf(answer); err != nil {
+	if t.Witnesses, err = parsePanel(answer); err != nil {
 		return err
 	}
 	return t.Witnesses.resolve(c)
 }
 
-// activeLink returns a link that is not frozen, and its trust with the witnesses of now.
+// activeLink returns the named link and its trust with the current witnesses. It refuses a frozen link.
 func activeLink(c *builtin.Call, name string) (*link.Link, *Trust, error) {
 	l, err := link.Get(c, name)
 	if err != nil {
@@ -260,7 +264,7 @@ func appoint(c *builtin.Call) error {
 	if t.Witnesses, t.Registry = nil, ""; c.Args[1].Kind() == lang.Text {
 		t.Registry = c.Args[1].Text()
 		err = t.refresh(c, l.Name)
-	} else if t.Witnesses, err = panelOf(c.Args[1]); err == nil {
+	} else if t.Witnesses, err = parsePanel(c.Args[1]); err == nil {
 		err = t.Witnesses.assignKeys(c)
 	}
 	if err != nil {

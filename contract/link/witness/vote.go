@@ -10,10 +10,10 @@ import (
 	"aergo/repo/object"
 )
 
-// MaxOpen bounds the statements of one witness that are voted on.
+// MaxOpen is the maximum number of open statements that one witness may have proposed for a link.
 const MaxOpen = 16
 
-// A proposal reaches its block within these times of when its witness has looked.
+// A proposal's time may be at most earlyMillis after the time of its block, and at most lateMillis before it.
 const (
 	earlyMillis = 10 * 1000
 	lateMillis  = 60 * 60 * 1000
@@ -66,8 +66,8 @@ func certified(c *builtin.Call) (lang.Value, error) {
 	return lang.OfBool(b.State == Passed && b.Certifies(c.Lineage())), nil
 }
 
-// Certified returns the statement that some bytes encode, and refuses unless it has passed since the link was
-// last added or resumed.
+// Certified returns the statement with the given encoding. It refuses unless the statement has passed since
+// the link was last added or resumed.
 func Certified(c *builtin.Call, l *link.Link, t *Trust, encoded []byte) (*Statement, error) {
 	b, err := findBallot(c, Certificates, link.Text(l.Name), link.Hex(object.Sum(encoded)))
 	switch {
@@ -81,7 +81,7 @@ func Certified(c *builtin.Call, l *link.Link, t *Trust, encoded []byte) (*Statem
 	return b.Statement, nil
 }
 
-// findBallot returns the ballot of a key, nil if there is none.
+// findBallot returns the ballot with the given key in table, or nil if there is none.
 func findBallot(c *builtin.Call, table string, key ...lang.Value) (*Ballot, error) {
 	r, err := link.Read(c, table, key...)
 	if err != nil || r == nil {
@@ -104,8 +104,8 @@ func NowMillis(c *builtin.Call) uint64 {
 	return uint64(millis)
 }
 
-// verifyVote returns a vote, and refuses unless a witness who counts has signed it for the statement of an
-// id.
+// verifyVote returns the vote of the key who on the statement id. It refuses unless who is an active witness
+// and the signature is valid.
 func (t *Trust) verifyVote(c *builtin.Call, id object.Hash, who lang.Value, word VoteKind, signature lang.Value) (Vote, error) {
 	k, err := key.ParsePublic(who.Text())
 	v := Vote{Key: k, Word: word, Signature: []byte(signature.Text())}
@@ -157,8 +157,8 @@ func propose(c *builtin.Call) error {
 	return b.setState(c, Open)
 }
 
-// pruneStatements rejects the statements of a witness that are void, and refuses if too many are left. It
-// leaves those of other witnesses, so that none of them can make this one's proposals dear.
+// pruneStatements rejects the proposer's void statements, and refuses if too many remain open. It ignores the
+// statements of other witnesses, so that they cannot make this witness's proposals expensive.
 func pruneStatements(c *builtin.Call, l *link.Link, t *Trust, proposer key.Public) error {
 	table, err := c.Open(Statements)
 	if err != nil {
@@ -227,7 +227,7 @@ func vote(c *builtin.Call) error {
 	switch now := NowMillis(c); {
 	case before >= 0 && b.Votes[before].Word != word:
 		return t.strikeOff(c, l, b.ID(), b.Votes[before], v)
-	case before >= 0 || b.State != Open: // a copy, or not needed any more
+	case before >= 0 || b.State != Open: // a duplicate vote, or the ballot is closed
 		return nil
 	case b.IsVoid(l, t, now):
 		return b.setState(c, Rejected)
@@ -238,7 +238,7 @@ func vote(c *builtin.Call) error {
 	return b.tally(c, t.Struck)
 }
 
-// tally ends a ballot that has a quorum or can get none, and stores it.
+// tally stores the ballot, and closes it if it has reached a quorum or can no longer reach one.
 func (b *Ballot) tally(c *builtin.Call, struck []key.Public) error {
 	p := b.Witnesses
 	possible := p.Total()
@@ -253,8 +253,8 @@ func (b *Ballot) tally(c *builtin.Call, struck []key.Public) error {
 	return b.write(c)
 }
 
-// strikeOff keeps the two votes of a witness who has signed both ways, whose votes count no more. That weight
-// stays in the total, so that the others need no less.
+// strikeOff records two contradictory votes of a witness as evidence, and stops counting that witness's
+// votes. The witness's weight stays in the total, so that the quorum does not shrink.
 func (t *Trust) strikeOff(c *builtin.Call, l *link.Link, id object.Hash, first, second Vote) error {
 	t.Struck = append(t.Struck, first.Key)
 	if err := t.store(c, l); err != nil {

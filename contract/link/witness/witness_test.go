@@ -11,7 +11,7 @@ import (
 	"aergo/internal/test/must"
 )
 
-// Votes are tested on whole repositories, in bridge/attestor.
+// Tests of voting that use whole repositories are in bridge/attestor.
 
 func TestAQuorumIsTheLeastAboveTwoThirds(t *testing.T) {
 	for total := int64(1); total < 100; total++ {

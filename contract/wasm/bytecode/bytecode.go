@@ -15,7 +15,7 @@ package bytecode
 
 import "aergo/contract/wasm/meter"
 
-// MaxFrame bounds the slots that a function's instructions name.
+// MaxFrame is the maximum number of slots in a function's frame.
 const MaxFrame = 2048
 
 // Program is a translated module. It is immutable.
@@ -30,7 +30,7 @@ type Program struct {
 	Data    []Segment
 }
 
-// Function is the place of a function in Program.Code, and its type.
+// Function is a function's offset in Program.Code, and its type.
 type Function struct {
 	Entry uint32
 	meter.Signature
@@ -62,28 +62,28 @@ type Op byte
 
 // The operations that differ from WebAssembly's.
 const (
-	Stop         Op = iota // returns to the host
-	Trap                   // ends the call
+	Stop         Op = iota // Stop returns to the host.
+	Trap                   // Trap ends the call with a trap.
 	Move                   // To = y
-	Clear                  // sets B slots from To on to 0
-	Select                 // To = x if slot Value is not 0, and else y
-	Jump                   // copies B slots from A to To, and goes to Value
-	JumpIf                 // goes to Value if x is not 0
-	JumpUnless             // goes to Value if x is 0
-	JumpTable              // skips min(x, Value) of the Jumps that follow
-	Call                   // calls the entry Value, with its frame at To and its link at B
-	CallIndirect           // likewise calls element x of the table, whose type must be Value
-	Return                 // follows the link x
-	Import                 // runs import number Value on the first B slots
-	Check                  // calls the meter's host function if x is negative
+	Clear                  // Clear zeroes B slots, starting at To.
+	Select                 // To = x if slot Value is not 0, and y otherwise
+	Jump                   // Jump copies B slots from A to To, and jumps to Value.
+	JumpIf                 // JumpIf jumps to Value if x is not 0.
+	JumpUnless             // JumpUnless jumps to Value if x is 0.
+	JumpTable              // JumpTable skips min(x, Value) of the Jumps that follow it.
+	Call                   // Call calls the entry Value, with the callee's frame at To and its link at B.
+	CallIndirect           // CallIndirect is like Call for element x of the table, whose type must be Value.
+	Return                 // Return returns through the link x.
+	Import                 // Import runs import number Value on the first B slots.
+	Check                  // Check calls the meter's host function if x is negative.
 	GetGlobal              // To = global Value
 	SetGlobal              // global Value = x
 	AddToGlobal            // global B += Value
-	MemoryCopy             // copies y bytes from x to the address in To
-	MemoryFill             // sets y bytes at the address in To to x
+	MemoryCopy             // MemoryCopy copies y bytes from address x to the address in To.
+	MemoryFill             // MemoryFill sets y bytes at the address in To to x.
 )
 
-// The saturating conversions, which WebAssembly writes behind a prefix.
+// The saturating conversions, which have prefixed opcodes in WebAssembly.
 const (
 	I32TruncSatF32S Op = iota + 0x20
 	I32TruncSatF32U

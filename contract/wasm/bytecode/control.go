@@ -1,14 +1,16 @@
 package bytecode
 
-// block is an open block, loop or if, or the function itself. Wherever paths join, all operands are at home.
+// block is a WebAssembly block, loop or if whose end has not been reached yet, or the function itself.
+// Wherever control paths join, every operand is in its home slot: the slot that belongs to its height on the
+// stack.
 type block struct {
-	height              int // of the operands below it
+	height              int // height of the operand stack below the block
 	parameters, results int
 
 	isLoop bool
-	start  int   // of a loop
-	toElse int   // the jump of an if to its else branch; 0 if there is none to resolve
-	toEnd  []int // the jumps to its end
+	start  int   // first instruction, for branches to a loop
+	toElse int   // the jump from an if to its else branch; 0 if none is left to patch
+	toEnd  []int // jumps to patch when the block ends
 }
 
 // arity returns the number of values that a branch to the block carries.
@@ -21,20 +23,20 @@ func (b *block) arity() int {
 
 func (t *translator) innermost() *block { return &t.blocks[len(t.blocks)-1] }
 
-// target reads a label, and returns its block.
-func (t *translator) target() *block { return &t.blocks[len(t.blocks)-1-t.index()] }
+// readTarget reads a label, and returns its block.
+func (t *translator) readTarget() *block { return &t.blocks[len(t.blocks)-1-t.index()] }
 
-// label returns the place of the next instruction, for a jump to it.
+// label returns the offset of the next instruction, and marks it as a jump target.
 func (t *translator) label() int {
 	t.canRedirect = false
 	return len(t.Code)
 }
 
-// resolve lets an earlier jump lead to the next instruction.
-func (t *translator) resolve(jump int) { t.Code[jump].Value = uint64(t.label()) }
+// patchJump points an earlier jump at the next instruction.
+func (t *translator) patchJump(jump int) { t.Code[jump].Value = uint64(t.label()) }
 
-// dropBlockOperands follows an instruction that leaves the block. An else or an end comes next, since the
-// meter writes no unreachable code.
+// dropBlockOperands discards the innermost block's operands after an unconditional branch or a trap. An else
+// or an end comes next, since the meter writes no unreachable code.
 func (t *translator) dropBlockOperands() { t.operands = t.operands[:t.innermost().height] }
 
 func (t *translator) beginBlock(op byte) {
@@ -50,7 +52,7 @@ func (t *translator) beginBlock(op byte) {
 	if op == wasmIf {
 		condition = t.popSlot()
 	}
-	t.settleTop(maxDeferred)
+	t.materializeTop(maxDeferred)
 	b.height, b.start = len(t.operands)-b.parameters, t.label()
 	if op == wasmIf {
 		b.toElse = len(t.Code)
@@ -61,25 +63,25 @@ func (t *translator) beginBlock(op byte) {
 
 func (t *translator) beginElse() {
 	b := t.innermost()
-	t.settleTop(b.results)
+	t.materializeTop(b.results)
 	t.emitJump(Instruction{Op: Jump}, b)
 
-	t.resolve(b.toElse)
+	t.patchJump(b.toElse)
 	b.toElse = 0
-	t.replace(b.height, b.parameters)
+	t.replaceOperands(b.height, b.parameters)
 }
 
 func (t *translator) endBlock() {
 	b := t.innermost()
-	t.settleTop(b.results)
+	t.materializeTop(b.results)
 	if b.toElse != 0 {
-		t.resolve(b.toElse)
+		t.patchJump(b.toElse)
 	}
 	for _, jump := range b.toEnd {
-		t.resolve(jump)
+		t.patchJump(jump)
 	}
 
-	t.replace(b.height, b.results)
+	t.replaceOperands(b.height, b.results)
 	t.blocks = t.blocks[:len(t.blocks)-1]
 }
 
@@ -92,15 +94,17 @@ func (t *translator) emitJump(jump Instruction, to *block) {
 	t.emit(jump)
 }
 
-// isInPlace reports whether the values that a branch carries have the same homes at its target.
+// isInPlace reports whether the values that a branch carries are already in the slots where its target
+// expects them.
 func (t *translator) isInPlace(to *block) bool {
 	return to.arity() == 0 || len(t.operands)-to.arity() == to.height
 }
 
-// emitBranch emits one Jump, however many values it carries, unless some of them must be settled first.
+// emitBranch emits a single Jump, however many values the branch passes to its target. Values that have not
+// been copied to their stack slots yet are moved there first.
 func (t *translator) emitBranch(to *block) {
 	n, jump := to.arity(), Instruction{Op: Jump}
-	t.settleTop(n)
+	t.materializeTop(n)
 	if !t.isInPlace(to) {
 		jump.To, jump.A, jump.B = t.home(to.height), t.home(len(t.operands)-n), uint16(n)
 	}
@@ -108,8 +112,8 @@ func (t *translator) emitBranch(to *block) {
 }
 
 func (t *translator) translateBranchIf() {
-	condition, to := t.popSlot(), t.target()
-	t.settleTop(to.arity())
+	condition, to := t.popSlot(), t.readTarget()
+	t.materializeTop(to.arity())
 	if t.isInPlace(to) {
 		t.emitJump(Instruction{Op: JumpIf, A: condition}, to)
 		return
@@ -118,15 +122,15 @@ func (t *translator) translateBranchIf() {
 	skip := len(t.Code)
 	t.emit(Instruction{Op: JumpUnless, A: condition})
 	t.emitBranch(to)
-	t.resolve(skip)
+	t.patchJump(skip)
 }
 
 func (t *translator) translateBranchTable() {
 	index, last := t.popSlot(), t.unsigned()
-	t.settleTop(maxDeferred)
+	t.materializeTop(maxDeferred)
 	t.emit(Instruction{Op: JumpTable, A: index, Value: last})
 	for range last + 1 {
-		t.emitBranch(t.target())
+		t.emitBranch(t.readTarget())
 	}
 	t.dropBlockOperands()
 }

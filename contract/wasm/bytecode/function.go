@@ -2,7 +2,7 @@ package bytecode
 
 import "aergo/contract/wasm/meter"
 
-// The opcodes of WebAssembly that are no Op.
+// The WebAssembly opcodes that have no Op with the same number.
 const (
 	wasmUnreachable  = 0x00
 	wasmBlock        = 0x02
@@ -32,24 +32,26 @@ const (
 	prefixedMemoryFill = 11
 )
 
-// checkCode follows an i64.const in the meter's check: 0, i64.lt_s, if, call 0, end.
+// checkCode is the code with which package meter calls the host if the fuel or the stack is used up. It omits
+// the opcode of the initial i64.const, and so consists of the constant 0, i64.lt_s, if, call 0, end.
 const checkCode = "\x00\x53\x04\x40\x10\x00\x0b"
 
 // body is the function that is being translated.
 type body struct {
 	parameters   int
 	link         int
-	firstOperand int // slot
+	firstOperand int // slot of the bottom of the operand stack
 	operands     []operand
 	blocks       []block
-	// canRedirect is set if the last instruction computes a result, and no jump leads to the place behind
-	// it. It may then write to a local instead of its result's home.
+	// canRedirect is set if the last instruction computes a result and no jump targets the next instruction.
+	// The last instruction may then be changed to write directly to a local instead of to its result's home
+	// slot.
 	canRedirect bool
 }
 
 func (t *translator) translateFunction(s meter.Signature) {
 	locals := t.index()
-	t.bytes(2 * locals) // each is a group of its own
+	t.bytes(2 * locals) // the meter declares each local as its own two-byte group
 	link := Link(s)
 	t.body = body{
 		parameters: len(s.Parameters), link: link, firstOperand: link + 1 + locals,
@@ -81,7 +83,7 @@ func (t *translator) translateInstruction(op byte) {
 	case wasmEnd:
 		t.endBlock()
 	case wasmBr:
-		t.emitBranch(t.target())
+		t.emitBranch(t.readTarget())
 		t.dropBlockOperands()
 	case wasmBrIf:
 		t.translateBranchIf()
@@ -92,7 +94,7 @@ func (t *translator) translateInstruction(op byte) {
 		t.emitCall(Instruction{Op: Call, Value: uint64(function)}, t.types[t.functions[function]])
 	case wasmCallIndirect:
 		typ := t.index()
-		t.byte() // the table
+		t.byte() // table index
 		t.emitCall(Instruction{Op: CallIndirect, A: t.popSlot(), Value: uint64(t.typeIDs[typ])}, t.types[typ])
 	case wasmDrop:
 		t.pop()
@@ -133,8 +135,9 @@ func (t *translator) local() uint16 {
 	return toSlot(t.link + 1 + index - t.parameters)
 }
 
-// translateGlobalGet makes one instruction of "global.get g, i64.const n, i64.sub, global.set g" and of the
-// same with i64.add, since the meter puts that before each run.
+// translateGlobalGet translates a global.get. It fuses "global.get g, i64.const n, i64.sub, global.set g",
+// and the same with i64.add, into one instruction, since the meter puts that sequence before each run of
+// instructions.
 func (t *translator) translateGlobalGet() {
 	global, ahead := t.index(), t.reader
 	if ahead.byte() == wasmI64Const {
@@ -152,11 +155,11 @@ func (t *translator) translateGlobalGet() {
 }
 
 func (t *translator) emitCall(call Instruction, s meter.Signature) {
-	t.settleTop(len(s.Parameters))
+	t.materializeTop(len(s.Parameters))
 	height := len(t.operands) - len(s.Parameters)
 	call.To, call.B = t.home(height), t.home(height+Link(s))
 	t.emit(call)
-	t.replace(height, len(s.Results))
+	t.replaceOperands(height, len(s.Results))
 }
 
 func (t *translator) translatePrefixed(op byte) {
@@ -164,7 +167,7 @@ func (t *translator) translatePrefixed(op byte) {
 	switch op {
 	case prefixedMemoryCopy:
 		in.Op = MemoryCopy
-		t.bytes(2) // the memories
+		t.bytes(2) // memory indexes
 	case prefixedMemoryFill:
 		t.byte()
 	default:
@@ -180,20 +183,20 @@ func (t *translator) translatePrefixed(op byte) {
 func (t *translator) translateOperation(op Op) {
 	switch {
 	case op < I32Store:
-		t.byte() // the alignment
+		t.byte() // alignment hint
 		t.emitResult(Instruction{Op: op, A: t.popSlot(), Value: t.unsigned()})
 	case op < MemorySize:
 		t.byte()
 		y, x := t.popSlot(), t.popSlot()
 		t.emit(Instruction{Op: op, A: x, B: y, Value: t.unsigned()})
 	case op == MemorySize:
-		t.byte() // the memory
+		t.byte() // memory index
 		t.emitResult(Instruction{Op: op})
 	case op == MemoryGrow:
 		t.byte()
 		t.emitResult(Instruction{Op: op, A: t.popSlot()})
 	case op == I64ExtendI32U, op >= I32ReinterpretF32 && op <= F64ReinterpretI64:
-		// The slot has the right bits already.
+		// These conversions change no bits of the operand's slot, so they need no instruction.
 	case op.IsBinary():
 		y := t.pop()
 		t.emitResult(Instruction{Op: op, A: t.popSlot(), B: y.slot, IsConstant: y.isConstant, Value: y.value})

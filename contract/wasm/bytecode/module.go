@@ -21,17 +21,17 @@ const (
 	sectionData     = 11
 )
 
-// translator is a module that is being translated. Until resolveEntries, calls, exports and elements have
-// the index of a function in place of its entry.
+// translator holds the state of translating one module. Until resolveEntries has run, calls, exports and
+// table elements refer to a function by its index, and not by the offset of its code.
 type translator struct {
 	reader
 	*Program
 
 	types     []meter.Signature
-	typeIDs   []uint32          // for Element.Type, by the index of a type
-	idsByText map[string]uint32 // the same, by the encoding of a type
+	typeIDs   []uint32          // Element.Type for each type index
+	idsByText map[string]uint32 // Element.Type for each encoded signature
 	functions []int             // the type of each function, imports first
-	entries   []uint32          // of the functions that have been translated
+	entries   []uint32          // entry offsets of the functions translated so far
 
 	body
 }
@@ -43,7 +43,7 @@ func Translate(m *meter.Module) *Program {
 	t := &translator{reader: m.Code[headerBytes:], Program: p, idsByText: map[string]uint32{}}
 	for len(t.reader) > 0 {
 		section := t.byte()
-		t.index() // its size
+		t.index() // section size
 		for range t.index() {
 			t.readEntry(section)
 		}
@@ -62,16 +62,16 @@ func (t *translator) readEntry(section byte) {
 	case sectionFunction:
 		t.functions = append(t.functions, t.index())
 	case sectionTable:
-		t.byte() // the type of its elements
+		t.byte() // element type
 		t.Table = make([]Element, t.limits().Min)
 	case sectionMemory:
 		t.Memory = t.limits()
 	case sectionGlobal:
-		t.bytes(2) // its type, and whether it is mutable
+		t.bytes(2) // value type and mutability
 		t.Globals = append(t.Globals, t.expression())
 	case sectionExport:
 		name, isFunction := strings.CutPrefix(string(t.sized()), meter.Exported)
-		t.byte() // its kind
+		t.byte() // export kind
 		index := t.index()
 		if isFunction {
 			t.Exports[name] = Function{uint32(index), t.types[t.functions[index]]}
@@ -83,7 +83,7 @@ func (t *translator) readEntry(section byte) {
 			elements[i] = Element{t.typeIDs[t.functions[function]], uint32(function)}
 		}
 	case sectionCode:
-		t.index() // its size
+		t.index() // body size
 		t.translateFunction(t.types[t.functions[len(t.entries)]])
 	case sectionData:
 		t.Data = append(t.Data, Segment{t.segmentOffset(), t.sized()})
@@ -92,7 +92,7 @@ func (t *translator) readEntry(section byte) {
 
 func (t *translator) readType() {
 	start := t.reader
-	t.byte() // it is the type of a function
+	t.byte() // function type marker
 	t.types = append(t.types, meter.Signature{Parameters: t.valueTypes(), Results: t.valueTypes()})
 
 	text := string(start[:len(start)-len(t.reader)])
@@ -102,12 +102,12 @@ func (t *translator) readType() {
 	t.typeIDs = append(t.typeIDs, t.idsByText[text])
 }
 
-// readImport makes a function of an import, so that calls and the table treat all functions alike. The first
-// import is the meter's own, which only Check calls.
+// readImport wraps an import in a function, so that calls and the table treat all functions alike. The first
+// import is the meter's host function, which only Check calls.
 func (t *translator) readImport() {
 	t.sized() // the module's name
 	t.sized() // the function's name
-	t.byte()  // its kind
+	t.byte()  // import kind
 	typ := t.index()
 	t.functions = append(t.functions, typ)
 
@@ -118,7 +118,7 @@ func (t *translator) readImport() {
 	}
 }
 
-// resolveEntries replaces the indexes of functions by their entries.
+// resolveEntries replaces the index of each referenced function by the offset of its first instruction.
 func (t *translator) resolveEntries() {
 	for pc := range t.Code {
 		if in := &t.Code[pc]; in.Op == Call {
@@ -146,7 +146,7 @@ func (r *reader) byte() byte    { return r.bytes(1)[0] }
 func (r *reader) index() int    { return int(r.unsigned()) }
 func (r *reader) sized() []byte { return r.bytes(r.index()) }
 
-// skip reads a prefix if it comes next, and reports whether it did.
+// skip consumes prefix if the input begins with it, and reports whether it did.
 func (r *reader) skip(prefix string) bool {
 	found := len(*r) >= len(prefix) && string((*r)[:len(prefix)]) == prefix
 	if found {
@@ -204,6 +204,6 @@ func (r *reader) expression() uint64 {
 }
 
 func (r *reader) segmentOffset() uint32 {
-	r.byte() // the segment is active
+	r.byte() // flags: always an active segment
 	return uint32(r.expression())
 }

@@ -1,26 +1,27 @@
 package bytecode
 
-// operand is a value on WebAssembly's stack. Each height of the stack has a slot, its home. But a constant
-// or a local is not copied there until that is needed, so that the four instructions of "a = b + 1" become
-// one. Such an operand is deferred.
+// operand is a value on WebAssembly's stack. Each height of the stack has a slot, its home. A constant or a
+// local is not copied there until necessary, so that the four instructions of "a = b + 1" become one. Such an
+// operand is deferred.
 //
-// A deferred local must be settled, that is copied home, before the local changes. All operands must be
-// settled where a block begins, because only some of the paths through the block would do so later.
+// A deferred local must be materialized, that is, copied to its home, before the local changes. All operands
+// must be materialized where a block begins, because only some of the paths through the block would do so
+// later.
 type operand struct {
 	slot       uint16
 	isConstant bool
 	value      uint64
 }
 
-// maxDeferred is how many operands on top of the stack may be deferred. It bounds the search for those that
-// must be settled, and so keeps the translation linear.
+// maxDeferred is how many operands on top of the stack may be deferred. It bounds the search for operands to
+// materialize, and so keeps the translation linear.
 const maxDeferred = 8
 
 // home returns the slot of the operand at a height.
 func (t *translator) home(height int) uint16 { return toSlot(t.firstOperand + height) }
 
-// toSlot checks the bound that compiled code relies on. The limits of package meter keep frames well below
-// it.
+// toSlot converts n to a slot number, and panics unless it is below MaxFrame, a bound that compiled code
+// relies on. The limits of package meter keep frames well below MaxFrame.
 func toSlot(n int) uint16 {
 	if n >= MaxFrame {
 		panic("a frame is too large")
@@ -49,7 +50,7 @@ func (t *translator) emitMove(to uint16, from operand) {
 
 func (t *translator) push(o operand) {
 	if deepest := len(t.operands) - maxDeferred; deepest >= 0 {
-		t.settle(deepest)
+		t.materialize(deepest)
 	}
 	t.operands = append(t.operands, o)
 }
@@ -63,28 +64,28 @@ func (t *translator) pop() operand {
 // popSlot pops an operand for an instruction that takes no constant.
 func (t *translator) popSlot() uint16 {
 	if top := len(t.operands) - 1; t.operands[top].isConstant {
-		t.settle(top)
+		t.materialize(top)
 	}
 	return t.pop().slot
 }
 
-// replace replaces the operands above a height by n that are at home.
-func (t *translator) replace(height, n int) {
+// replaceOperands replaces the operands above height with n operands that are in their home slots.
+func (t *translator) replaceOperands(height, n int) {
 	t.operands = t.operands[:height]
 	for i := range n {
 		t.push(operand{slot: t.home(height + i)})
 	}
 }
 
-func (t *translator) settle(height int) {
+func (t *translator) materialize(height int) {
 	t.emitMove(t.home(height), t.operands[height])
 	t.operands[height] = operand{slot: t.home(height)}
 }
 
-// settleTop settles the n operands on top, or as many as there are.
-func (t *translator) settleTop(n int) {
+// materializeTop copies the top n operands, or all if there are fewer, to their home slots.
+func (t *translator) materializeTop(n int) {
 	for height := max(len(t.operands)-min(n, maxDeferred), 0); height < len(t.operands); height++ {
-		t.settle(height)
+		t.materialize(height)
 	}
 }
 
@@ -93,7 +94,7 @@ func (t *translator) setLocal(slot uint16) {
 	value := t.pop()
 	for height := max(len(t.operands)-maxDeferred, 0); height < len(t.operands); height++ {
 		if t.operands[height] == (operand{slot: slot}) {
-			t.settle(height)
+			t.materialize(height)
 		}
 	}
 

@@ -19,7 +19,7 @@ import (
 
 const f32, f64 = modules.F32, modules.F64
 
-// trio is an instance of one module in each mode, and on the oracle.
+// trio holds three instances of one module: an interpreted one, a compiled one and the oracle.
 type trio struct {
 	t         *testing.T
 	oracle    *oracle
@@ -34,21 +34,22 @@ func newTrio(t *testing.T, m *meter.Module) *trio {
 	return all
 }
 
-// call requires the same results, error and fuel of all three.
+// call calls a function on all three instances, and checks that the results, the error and the remaining fuel
+// are equal.
 func (all *trio) call(name string, args ...uint64) {
 	const fuel = 1 << 24
 	want, wantLeft, wantErr := all.oracle.call(name, fuel, args...)
 	for i, in := range all.instances {
-		*in.left = fuel
+		*in.ownerFuel = fuel
 		got, err := in.Call(name, args...)
-		if !slices.Equal(got, want) || !errors.Is(err, wantErr) || *in.left != wantLeft && !errors.Is(err, ErrFuel) {
+		if !slices.Equal(got, want) || !errors.Is(err, wantErr) || *in.ownerFuel != wantLeft && !errors.Is(err, ErrFuel) {
 			all.t.Fatalf("%s%x gives %x, %v and leaves %d in mode %d; the oracle has %x, %v, %d",
-				name, args, got, err, *in.left, machines[i].Mode, want, wantErr, wantLeft)
+				name, args, got, err, *in.ownerFuel, machines[i].Mode, want, wantErr, wantLeft)
 		}
 	}
 }
 
-// close requires the same memory of all three.
+// close checks that all three instances have the same memory, and closes the engine's two.
 func (all *trio) close() {
 	for i, in := range all.instances {
 		if !bytes.Equal(in.Memory(), all.oracle.memory()) {
@@ -58,8 +59,9 @@ func (all *trio) close() {
 	}
 }
 
-// edges returns the bits of the values of a type at which operations change their behaviour.
-func edges(typ string) (all []uint64) {
+// edgeValues returns the bit patterns of a type's boundary values, at which instructions change their
+// behaviour.
+func edgeValues(typ string) (all []uint64) {
 	if typ == i32 || typ == i64 {
 		for _, n := range []uint64{
 			0, 1, 2, 7, 31, 32, 33, 63, 64, 65, 0x80, 0x8000, 1<<24 + 1, 1<<31 - 1, 1 << 31, 1 << 32, 1<<53 + 1, 1<<62 + 1<<38 + 1,
@@ -115,7 +117,8 @@ func typeOf(t *testing.T, op string) (from string, operands int, to string) {
 	return "", 0, ""
 }
 
-// widen has the code that makes an i64 of all the bits in a value's slot.
+// widen maps each type to the code that converts a value to an i64 with all the bits of the value's stack
+// slot.
 var widen = map[string]string{i32: "\xad", i64: "", f32: "\xbc\xad", f64: "\xbd"}
 
 func TestEveryNumericInstructionAtItsEdges(t *testing.T) {
@@ -129,7 +132,7 @@ func TestEveryNumericInstructionAtItsEdges(t *testing.T) {
 
 	for _, op := range ops {
 		from, operands, to := typeOf(t, op)
-		values, name := edges(from), fmt.Sprintf("%x", op)
+		values, name := edgeValues(from), fmt.Sprintf("%x", op)
 		function := func(name, second string) modules.Function {
 			return modules.Function{Name: name, Parameters: from + from, Results: i64, Code: "\x20\x00" + second + op + widen[to]}
 		}
@@ -181,7 +184,7 @@ func TestEveryAccessAtTheEndOfMemory(t *testing.T) {
 		}
 
 		all := newTrio(t, rewrite(t, m.String()))
-		for range 3 { // the last time there was no room to grow
+		for range 3 { // the third grow fails at the maximum
 			for _, f := range m.Functions[1:] {
 				for _, address := range addresses {
 					all.call(f.Name, address)
@@ -216,7 +219,7 @@ func TestIndirectCallsCheckTheElementAndItsType(t *testing.T) {
 		Imports: functions{{Name: "host", Results: i32}},
 		Functions: functions{
 			{Results: i32, Code: modules.Const(7)}, {Results: i64, Code: modules.Const64(8)},
-			{Name: "f", Parameters: i32, Results: i32, Code: "\x20\x00\x11\x00\x00"}, // an equal type with another index
+			{Name: "f", Parameters: i32, Results: i32, Code: "\x20\x00\x11\x00\x00"}, // an equal type, at another index
 		},
 		Table: "\x00\x05", Elements: []string{"\x00" + modules.Const(1) + "\x0b" + modules.Sized("\x00\x02\x01")},
 	}.String()))
@@ -244,13 +247,14 @@ func TestARemainderAmongManyLiveValues(t *testing.T) {
 	all.close()
 }
 
-// stackCode generates code on a deep stack of i64s, with blocks, branches and calls that take and leave
-// several values. It aims at deferred operands, which expressions from a compiler hardly stress.
+// stackCode generates random code that works on a deep stack of i64s, with blocks, branches and calls that
+// take and leave several values. It targets the engine's deferred operands, which compiler output rarely
+// stresses.
 type stackCode struct {
 	*rand.Rand
 	strings.Builder
-	height int   // above the innermost block's base
-	labels []int // how many values each takes, the innermost last
+	height int   // stack height above the innermost block's base
+	labels []int // arity of each enclosing label, innermost last
 }
 
 // arities are the numbers of values that blocks take and leave. Function len(arities)*i+j has the type that
@@ -266,16 +270,16 @@ func (g *stackCode) write(change int, code ...string) {
 
 func (g *stackCode) local() string { return modules.Number(g.IntN(stackLocals)) }
 
-// need pushes values until there are n.
-func (g *stackCode) need(n int) {
+// fillTo pushes values until the stack height is at least n.
+func (g *stackCode) fillTo(n int) {
 	for g.height < n {
 		g.write(1, []string{"\x20" + g.local(), modules.Const64(g.Int64() >> g.IntN(64)), "\x23\x00"}[g.IntN(5)%3])
 	}
 }
 
-// leave mixes values together until there are n.
-func (g *stackCode) leave(n int) {
-	for g.need(n); g.height > max(n, 1); {
+// reduceTo pushes or combines values until the stack height is exactly n.
+func (g *stackCode) reduceTo(n int) {
+	for g.fillTo(n); g.height > max(n, 1); {
 		g.write(-1, []string{"\x7c", "\x7d", "\x85"}[g.IntN(3)])
 	}
 	if g.height > n {
@@ -283,11 +287,11 @@ func (g *stackCode) leave(n int) {
 	}
 }
 
-// condition pushes an i32 that is not counted, since the next instruction takes it.
+// condition pushes an i32. It does not add to g.height, because the next instruction consumes the value.
 func (g *stackCode) condition() {
 	g.write(0, []string{
 		modules.Const(g.Int32N(3)), "\x20" + g.local() + "\xa7" + modules.Const(3) + "\x71",
-		"\x23\x00" + modules.Const64(7) + "\x7c\x24\x00\x23\x00" + modules.Const64(3) + "\x82\xa7", // differs each time
+		"\x23\x00" + modules.Const64(7) + "\x7c\x24\x00\x23\x00" + modules.Const64(3) + "\x82\xa7", // a different value each time it runs
 	}[g.IntN(3)])
 }
 
@@ -296,7 +300,7 @@ func (g *stackCode) sequence(depth, results int) {
 		g.instruction(depth)
 	}
 	if g.IntN(6) > 0 {
-		g.leave(results)
+		g.reduceTo(results)
 		return
 	}
 
@@ -307,7 +311,7 @@ func (g *stackCode) sequence(depth, results int) {
 			targets = append(targets, modules.Number(len(g.labels)-1-i))
 		}
 	}
-	if g.need(carried); g.IntN(2) == 0 {
+	if g.fillTo(carried); g.IntN(2) == 0 {
 		g.write(0, "\x0c", targets[0])
 		return
 	}
@@ -320,27 +324,27 @@ func (g *stackCode) instruction(depth int) {
 	takes, leaves := arities[typ/len(arities)], arities[typ%len(arities)]
 	switch choice := g.IntN(12); {
 	case choice < 2:
-		g.need(min(g.height+1+g.IntN(10), 40))
+		g.fillTo(min(g.height+1+g.IntN(10), 40))
 	case choice < 4:
-		g.need(2)
+		g.fillTo(2)
 		g.write(-1, string([]byte{"\x7c\x7d\x7e\x85\x89\x1a"[g.IntN(6)]}))
 	case choice == 4:
-		g.need(1)
+		g.fillTo(1)
 		g.write(-1, "\x21", g.local())
 	case choice == 5:
-		g.need(1)
+		g.fillTo(1)
 		g.write(0, "\x22", g.local())
 	case choice == 6:
-		g.need(2)
+		g.fillTo(2)
 		g.condition()
 		g.write(-1, "\x1b")
 	case choice == 7:
-		g.need(takes)
+		g.fillTo(takes)
 		direct, indirect := "\x10"+modules.Number(typ), modules.Const(int32(typ))+"\x11"+modules.Number(typ)+"\x00"
 		g.write(leaves-takes, []string{direct, indirect}[g.IntN(2)])
 	case choice == 8:
 		label := g.IntN(len(g.labels))
-		g.need(g.labels[len(g.labels)-1-label])
+		g.fillTo(g.labels[len(g.labels)-1-label])
 		g.condition()
 		g.write(0, "\x0d", modules.Number(label))
 	case depth > 0:
@@ -350,7 +354,7 @@ func (g *stackCode) instruction(depth int) {
 
 func (g *stackCode) block(depth, typ, takes, leaves int) {
 	const opBlock, opLoop, opIf = "\x02", "\x03", "\x04"
-	g.need(takes)
+	g.fillTo(takes)
 	op, below, label := []string{opBlock, opLoop, opIf}[g.IntN(3)], g.height-takes, leaves
 	switch op {
 	case opLoop:
@@ -379,7 +383,7 @@ func randomStackModule(r *rand.Rand) string {
 			for i := range takes {
 				g.write(1, "\x20", modules.Number(i))
 			}
-			g.leave(leaves)
+			g.reduceTo(leaves)
 			elements += modules.Number(len(m.Functions))
 			m.Functions = append(m.Functions, modules.Function{
 				Parameters: strings.Repeat(i64, takes), Results: strings.Repeat(i64, leaves),
@@ -407,9 +411,9 @@ func TestRandomStackCode(t *testing.T) {
 	r, finished := random.New(t), 0
 	for range 4 * *programs {
 		m := rewrite(t, randomStackModule(r))
-		if got := onAll(t, m, 1<<13); got.err == nil {
+		if got := runOnAll(t, m, 1<<13); got.err == nil {
 			finished++
-			onAll(t, m, r.Int64N(got.fuel))
+			runOnAll(t, m, r.Int64N(got.fuel))
 		}
 	}
 	if finished < 2**programs {
@@ -417,13 +421,15 @@ func TestRandomStackCode(t *testing.T) {
 	}
 }
 
-// A loan of fuel ends in the middle of a loop or of a recursion, which must not show.
+// The engine hands out fuel in loans of at most maxLoan. When a loan runs out in the middle of a loop or a
+// recursion, the total fuel that the call uses must not be affected.
 func TestLongCallsBurnTheSameFuel(t *testing.T) {
 	c := modules.Const
 	countDown := modules.Function{Parameters: i32, Code: "\x20\x00\x04\x40\x20\x00" + c(1) + "\x6b\x10\x01\x0b"}
-	m := rewrite(t, doing("\x03\x40"+c(300)+"\x10\x01\x20\x00"+c(1)+"\x6a\x22\x00"+c(100)+"\x48\x0d\x00\x0b", countDown))
-	needed := onAll(t, m, 1<<30).fuel
-	if exact, short := onAll(t, m, needed), onAll(t, m, needed-1); needed < 4*maxLoan || exact.err != nil || !errors.Is(short.err, ErrFuel) {
+	m := rewrite(t, moduleWithCode("\x03\x40"+c(300)+"\x10\x01\x20\x00"+c(1)+"\x6a\x22\x00"+c(100)+"\x48\x0d\x00\x0b", countDown))
+	needed := runOnAll(t, m, 1<<30).fuel
+	exact, short := runOnAll(t, m, needed), runOnAll(t, m, needed-1)
+	if needed < 4*maxLoan || exact.err != nil || !errors.Is(short.err, ErrFuel) {
 		t.Errorf("it needs %d; with that it gives %v, and with less %v", needed, exact.err, short.err)
 	}
 }
@@ -434,14 +440,16 @@ func TestTheLargestFramesFillTheStack(t *testing.T) {
 		Parameters: strings.Repeat(i32, most), Locals: strings.Repeat(i64, most),
 		Code: strings.Repeat("\x20\x00", 1024) + "\x10\x01" + strings.Repeat("\x1a", 1024-most),
 	}
-	if got := onAll(t, rewrite(t, doing(strings.Repeat("\x20\x00", most)+"\x10\x01", deep)), 1<<30); !errors.Is(got.err, ErrStack) {
+	got := runOnAll(t, rewrite(t, moduleWithCode(strings.Repeat("\x20\x00", most)+"\x10\x01", deep)), 1<<30)
+	if !errors.Is(got.err, ErrStack) {
 		t.Errorf("it gives %v", got)
 	}
 }
 
 func TestTheHostCallsBack(t *testing.T) {
 	c := modules.Const
-	// The inner call grows the memory, which moves it. The outer one goes on with its operand and its local.
+	// The inner call grows the memory, and thereby moves it. The outer call must continue with its operand
+	// and its local intact.
 	m := rewrite(t, modules.Module{Memory: "\x00\x01", Imports: functions{{Name: "host", Parameters: i32, Results: i32}}, Functions: functions{
 		{Name: "f", Parameters: i32, Results: i64, Code: c(1) + "\x20\x00\x6c" + c(5) + "\x10\x00\x28\x00\x00\x6a\x20\x00\x6a\xad"},
 		{Name: "inner", Parameters: i32, Results: i32, Code: c(200) + "\x40\x00\x1a" + c(1<<20) + "\x20\x00\x36\x00\x00" + c(1<<20)},

@@ -11,56 +11,58 @@ import (
 	"aergo/contract/wasm/native"
 )
 
-// How a module ends without an answer. Blocks do not record the kind of a trap.
+// Errors that end a call without a result. Blocks do not record the kind of a trap.
 var (
 	ErrFuel  = errors.New("out of fuel")
 	ErrStack = errors.New("the stack is full")
 	ErrTrap  = errors.New("trap")
 )
 
-// The stack, in slots. The first portion comes with the instance, and each other one is paid once.
+// Stack sizes, in slots. The price of an instance includes the first portion. Each further portion is charged
+// once, when it is first needed.
 const (
 	MaxSlots     = 1024 * meter.FrameSlots
 	portionSlots = MaxSlots / 8
 	portionFuel  = 16 * portionSlots
 
-	// stackSlots is the real size. The meter counts more slots for a function than its frame has, but notices
-	// that the stack is full only within the frame that does not fit.
+	// stackSlots is the allocated size of the stack. Package meter charges a function for more slots than its
+	// frame has, but detects an overflow only after the frame that does not fit has been entered. So the
+	// stack needs room beyond MaxSlots.
 	stackSlots = MaxSlots + 2*bytecode.MaxFrame
 )
 
-// The price of an instance, in fuel, beside that of its pages.
+// The price of an instance, in fuel, in addition to the price of its memory pages.
 const (
 	instanceFuel = 8000
-	bytesPerFuel = 8 // of its module
+	bytesPerFuel = 8 // bytes of the module per unit of fuel
 	entryFuel    = 8 // for each of the module's entries
 )
 
-// maxLoan is the most fuel that a module gets at a time. Machine code holds up the garbage collector until it
-// returns for more, which takes a fraction of a millisecond.
+// maxLoan is the most fuel that a module gets at a time. Machine code blocks the garbage collector until it
+// returns for more fuel, which it does within a fraction of a millisecond.
 const maxLoan = 1 << 18
 
-// Host runs an import of a module, by its index among them. The arguments are at the beginning of the stack,
-// and the results go there. An error ends the call.
+// Host runs the module's import with the given index. The arguments are at the start of stack, and the
+// results must be written there. An error ends the call.
 type Host func(imported int, stack []uint64) error
 
-// Instance is a module with a memory of its own. It is for one goroutine.
+// Instance is a module with its own memory. It is not safe for concurrent use.
 type Instance struct {
 	code    *executable
 	imports []meter.Import
 	host    Host
 	state   *native.State
-	pool    *sync.Pool // to which the state returns
+	pool    *sync.Pool // receives the state on Close
 
-	left        *int64  // the owner's fuel, without what is lent
+	ownerFuel   *int64  // the owner's fuel, excluding the loan to the module
 	fuel, stack *uint64 // the meter's globals
-	slots       int64   // that are paid
+	paidSlots   int64   // stack slots paid for so far
 	nextFrame   int     // where a call by the host begins on the stack; 0 unless an import is running
 }
 
-// Start makes an instance, which has to be closed. It takes the price of loading, its own and that of all
-// calls from *fuel, which the host may do, too. After ErrFuel that is below zero, by an amount that means
-// nothing.
+// Start creates an instance, which the caller must close. The prices of loading the module, of the instance
+// and of all its calls are deducted from *fuel, and the host may deduct from it too. After ErrFuel, *fuel is
+// negative by an unspecified amount.
 func (m *Machine) Start(s *Session, module *meter.Module, fuel *int64, host Host) (*Instance, error) {
 	*fuel -= instanceFuel + int64(module.Bytes/bytesPerFuel+entryFuel*module.Entries)
 	if module.Memory != nil {
@@ -82,7 +84,7 @@ func (m *Machine) Start(s *Session, module *meter.Module, fuel *int64, host Host
 	}
 	state.Globals, state.Memory = slices.Clone(code.Globals), state.Memory[:0]
 	in := &Instance{
-		code: code, imports: module.Imports, host: host, state: state, pool: &m.states, left: fuel, slots: portionSlots,
+		code: code, imports: module.Imports, host: host, state: state, pool: &m.states, ownerFuel: fuel, paidSlots: portionSlots,
 		fuel: &state.Globals[len(state.Globals)-2], stack: &state.Globals[len(state.Globals)-1],
 	}
 
@@ -93,17 +95,18 @@ func (m *Machine) Start(s *Session, module *meter.Module, fuel *int64, host Host
 	return in, nil
 }
 
-// Close ends the instance. What Memory has returned is another one's from then on.
+// Close releases the instance. Slices returned by Memory must not be used afterwards, because another
+// instance may reuse them.
 func (in *Instance) Close() {
 	in.pool.Put(in.state)
 	in.state = nil
 }
 
-// Memory returns the memory, until the module runs again.
+// Memory returns the instance's memory. The slice is valid until the module runs again.
 func (in *Instance) Memory() []byte { return in.state.Memory }
 
-// Call runs a function that the module exports. The host may call one meanwhile. The error is ErrFuel,
-// ErrStack, ErrTrap or that of the host; any other one is a failure of the engine.
+// Call runs an exported function. The host may use Call again while it serves an import. The error is
+// ErrFuel, ErrStack, ErrTrap or an error from the host; any other error is a failure of the engine.
 func (in *Instance) Call(name string, args ...uint64) (results []uint64, err error) {
 	defer recoverFailure(&err)
 	f, ok := in.code.Exports[name]
@@ -111,7 +114,7 @@ func (in *Instance) Call(name string, args ...uint64) (results []uint64, err err
 		return nil, fmt.Errorf("the module has no function %q with %d parameters", name, len(args))
 	}
 	if in.nextFrame == 0 {
-		*in.stack = uint64(in.slots)
+		*in.stack = uint64(in.paidSlots)
 	}
 
 	frame := in.state.Stack[in.nextFrame:]
@@ -128,7 +131,7 @@ func (in *Instance) Call(name string, args ...uint64) (results []uint64, err err
 	return slices.Clone(frame[:len(f.Results)]), nil
 }
 
-// clearHighBits clears what the host has left above values of 32 bits.
+// clearHighBits clears the upper halves of 32-bit values, which the host may have left nonzero.
 func clearHighBits(values []uint64, types []meter.Type) {
 	for i, t := range types {
 		if t == meter.I32 || t == meter.F32 {
@@ -137,22 +140,24 @@ func clearHighBits(values []uint64, types []meter.Type) {
 	}
 }
 
-// lendFuel hands some of the owner's fuel to the module, which counts it down in a global.
+// lendFuel moves up to maxLoan fuel from the caller's counter, *in.ownerFuel, to the global that the module
+// counts down.
 func (in *Instance) lendFuel() {
-	loan := min(*in.left, maxLoan)
+	loan := min(*in.ownerFuel, maxLoan)
 	*in.fuel = uint64(loan)
-	*in.left -= loan
+	*in.ownerFuel -= loan
 }
 
-// reclaimFuel takes back what is left of the fuel that is lent, or the debt. It reports whether the owner had
-// enough.
+// reclaimFuel adds the fuel that is left in the module's global, which is negative if the module has
+// overspent, back to *in.ownerFuel. It reports whether *in.ownerFuel is still non-negative.
 func (in *Instance) reclaimFuel() bool {
-	*in.left += int64(*in.fuel)
+	*in.ownerFuel += int64(*in.fuel)
 	*in.fuel = 0
-	return *in.left >= 0
+	return *in.ownerFuel >= 0
 }
 
-// trap returns the error of a trap. A run is paid before it begins, so a lack of fuel comes first.
+// trap returns the error for a trap. Instructions are charged before they run, so ErrFuel takes precedence
+// over ErrTrap.
 func (in *Instance) trap() error {
 	if !in.reclaimFuel() {
 		return ErrFuel
@@ -160,7 +165,8 @@ func (in *Instance) trap() error {
 	return ErrTrap
 }
 
-// serveImport runs an import on the frame that begins at base, and has its link at base+link.
+// serveImport runs an imported function. Its frame begins at the stack slot base, and the slot base+link
+// holds its return address.
 func (in *Instance) serveImport(imported, base, link int) error {
 	if !in.reclaimFuel() {
 		return ErrFuel
@@ -176,20 +182,21 @@ func (in *Instance) serveImport(imported, base, link int) error {
 	return err
 }
 
-// refill answers a module that has used up its loan of fuel, or the slots that are paid.
+// refill handles a module that has used up the fuel from lendFuel or the stack slots that are paid for, and
+// grants more if the limits allow.
 func (in *Instance) refill() error {
 	if !in.reclaimFuel() {
 		return ErrFuel
 	}
 
 	for int64(*in.stack) < 0 {
-		if in.slots == MaxSlots {
+		if in.paidSlots == MaxSlots {
 			return ErrStack
 		}
-		if *in.left -= portionFuel; *in.left < 0 {
+		if *in.ownerFuel -= portionFuel; *in.ownerFuel < 0 {
 			return ErrFuel
 		}
-		in.slots += portionSlots
+		in.paidSlots += portionSlots
 		*in.stack += portionSlots
 	}
 	in.lendFuel()

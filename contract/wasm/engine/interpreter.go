@@ -2,7 +2,7 @@ package engine
 
 import "aergo/contract/wasm/bytecode"
 
-// frame is the slots that a function can name. Indexing it modulo its length saves the bounds checks.
+// frame holds the slots that a function can address. Indexing it modulo its length avoids bounds checks.
 type frame [bytecode.MaxFrame]uint64
 
 func (f *frame) at(slot uint16) *uint64 { return &f[slot%bytecode.MaxFrame] }
@@ -71,7 +71,8 @@ func (in *Instance) run(pc, base int) (err error) {
 	return err
 }
 
-// findCallee returns the entry of the function that a call names. x is the element of an indirect call.
+// findCallee returns the offset of the first instruction of the function that is called. For an indirect
+// call, x is the function's index in the module's table.
 func (in *Instance) findCallee(call *bytecode.Instruction, x uint64) (int, error) {
 	if call.Op == bytecode.Call {
 		return int(call.Value), nil
@@ -84,7 +85,8 @@ func (in *Instance) findCallee(call *bytecode.Instruction, x uint64) (int, error
 	return int(table[x].Entry), nil
 }
 
-// execute runs an instruction that is followed by the next one. It returns false if the instruction traps.
+// execute runs an instruction that does not change the control flow. It returns false if the instruction
+// traps.
 func (in *Instance) execute(i *bytecode.Instruction, f *frame, x, y uint64) (ok bool) {
 	to := f.at(i.To)
 	switch op := i.Op; {

@@ -20,21 +20,21 @@ type Mode uint8
 
 // The modes.
 const (
-	Compiled    Mode = iota // where the system allows it, and else interpreted
-	Interpreted             // everywhere
+	Compiled    Mode = iota // machine code where the system supports it, otherwise the interpreter
+	Interpreted             // always the interpreter
 )
 
-// keptWeight bounds the modules that a Machine keeps loaded.
-const keptWeight = 4 * meter.MaxInstructions
+// cacheWeight limits the total weight of the modules in a Machine's cache.
+const cacheWeight = 4 * meter.MaxInstructions
 
-// Machine keeps the modules that were used last, by their hashes. The zero Machine is ready, and safe for
+// Machine caches the most recently used modules by hash. The zero Machine is ready to use, and is safe for
 // concurrent use.
 type Machine struct {
 	Mode Mode
 
 	mu     sync.Mutex
-	kept   []*loadedModule // the most recently used last
-	states sync.Pool       // of *native.State; clearing used memory takes a tenth of the time of new pages
+	cache  []*loadedModule // the most recently used last
+	states sync.Pool       // of *native.State; clearing used memory is ten times faster than getting new pages
 }
 
 // loadedModule is a module that is translated at its first use.
@@ -48,23 +48,24 @@ type executable struct {
 	native *native.Code // nil if the program is only interpreted
 }
 
-// load returns a module as it is kept, and forgets others if it is new.
+// load returns the cache entry of a module. If the module is new, load adds it and evicts the least recently
+// used modules as needed.
 func (m *Machine) load(module *meter.Module) *loadedModule {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if at := slices.IndexFunc(m.kept, func(l *loadedModule) bool { return l.Hash == module.Hash }); at >= 0 {
-		l := m.kept[at]
-		m.kept = append(slices.Delete(m.kept, at, at+1), l)
+	if at := slices.IndexFunc(m.cache, func(l *loadedModule) bool { return l.Hash == module.Hash }); at >= 0 {
+		l := m.cache[at]
+		m.cache = append(slices.Delete(m.cache, at, at+1), l)
 		return l
 	}
 
 	l := &loadedModule{Module: module, ready: sync.OnceValues(func() (*executable, error) { return prepare(module, m.Mode) })}
-	m.kept = append(m.kept, l)
+	m.cache = append(m.cache, l)
 
 	total := 0
-	for i, other := range slices.Backward(m.kept) {
-		if total += weightOf(other.Module); total > keptWeight {
-			m.kept = slices.Delete(m.kept, 0, i+1)
+	for i, other := range slices.Backward(m.cache) {
+		if total += weightOf(other.Module); total > cacheWeight {
+			m.cache = slices.Delete(m.cache, 0, i+1)
 			break
 		}
 	}
@@ -82,7 +83,8 @@ func prepare(module *meter.Module, mode Mode) (e *executable, err error) {
 	return e, nil
 }
 
-// recoverFailure turns a bug into an error, so that the call gets no verdict and the process goes on.
+// recoverFailure turns a panic into an error, so that a bug in the engine gives the call no verdict and does
+// not crash the process.
 func recoverFailure(err *error) {
 	if cause := recover(); cause != nil {
 		*err = fmt.Errorf("the WebAssembly engine failed: %v", cause)

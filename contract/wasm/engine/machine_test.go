@@ -32,11 +32,11 @@ func rewrite(t testing.TB, module string) *meter.Module {
 	return m
 }
 
-// outcome is all that a call of a module's function f comes to.
+// outcome is everything observable about a call of a module's function f.
 type outcome struct {
 	results string
 	err     error
-	fuel    int64 // that the call has burnt; 0 if that was more than it had
+	fuel    int64 // fuel used; 0 if the call ran out of fuel
 	memory  [sha256.Size]byte
 }
 
@@ -47,10 +47,11 @@ func outcomeOf(results []uint64, err error, fuel int64, memory []byte) outcome {
 	return outcome{fmt.Sprint(results), err, fuel, sha256.Sum256(memory)}
 }
 
-// machines has a machine for each mode. Tests share them, so that instances get used stacks and memories.
+// machines holds one machine for each mode. Tests share them, so that instances reuse the stacks and memories
+// of earlier instances.
 var machines = [...]*Machine{{Mode: Interpreted}, {Mode: Compiled}}
 
-// start returns an instance, and its fuel. Its imports trap.
+// start returns a new instance of m, and a pointer to its remaining fuel. All its imports trap.
 func start(t testing.TB, machine *Machine, m *meter.Module) (*Instance, *int64) {
 	t.Helper()
 	left := int64(1 << 40)
@@ -72,8 +73,9 @@ func run(t testing.TB, machine *Machine, m *meter.Module, fuel int64) outcome {
 	return outcomeOf(results, err, fuel-*left, in.Memory())
 }
 
-// onAll returns the outcome of a call, which must be the same interpreted, compiled and on the oracle.
-func onAll(t testing.TB, m *meter.Module, fuel int64) outcome {
+// runOnAll calls the function f of m in the interpreter, as compiled code and on the oracle. It checks that
+// the three outcomes are equal, and returns the outcome.
+func runOnAll(t testing.TB, m *meter.Module, fuel int64) outcome {
 	t.Helper()
 	want := newOracle(t, m).run(fuel)
 	for _, machine := range machines {
@@ -84,11 +86,11 @@ func onAll(t testing.TB, m *meter.Module, fuel int64) outcome {
 	return want
 }
 
-func doing(code string, others ...modules.Function) string {
+func moduleWithCode(code string, others ...modules.Function) string {
 	return modules.Module{Memory: "\x00\x01", Functions: append(functions{{Name: "f", Locals: i32, Code: code}}, others...)}.String()
 }
 
-// The prices are counted by hand, from the specification.
+// The expected fuel costs were computed by hand from the specification.
 func TestFuel(t *testing.T) {
 	const entry, run = 32 + 1, 4
 	c := modules.Const
@@ -110,11 +112,11 @@ func TestFuel(t *testing.T) {
 		"filling":             {c(0) + c(1) + c(807) + "\xfc\x0b\x00", 3 + 16 + 100, nil},
 		"a trap pays its run": {c(1) + c(0) + "\x6d\x1a", 4, ErrTrap},
 	} {
-		m := rewrite(t, doing(want.code, modules.Function{Parameters: i32, Locals: i64}))
-		if got := onAll(t, m, entry+want.fuel); got.fuel != entry+want.fuel || !errors.Is(got.err, want.err) {
+		m := rewrite(t, moduleWithCode(want.code, modules.Function{Parameters: i32, Locals: i64}))
+		if got := runOnAll(t, m, entry+want.fuel); got.fuel != entry+want.fuel || !errors.Is(got.err, want.err) {
 			t.Errorf("%s burns %d, want %d: %v", name, got.fuel-entry, want.fuel, got.err)
 		}
-		if got := onAll(t, m, entry+want.fuel-1); !errors.Is(got.err, ErrFuel) {
+		if got := runOnAll(t, m, entry+want.fuel-1); !errors.Is(got.err, ErrFuel) {
 			t.Errorf("%s with too little comes to %v", name, got.err)
 		}
 	}
@@ -122,7 +124,7 @@ func TestFuel(t *testing.T) {
 
 func TestNothingRunsWithoutEnd(t *testing.T) {
 	c := modules.Const
-	deep := onAll(t, rewrite(t, doing("\x10\x00")), 1<<30)
+	deep := runOnAll(t, rewrite(t, moduleWithCode("\x10\x00")), 1<<30)
 	const frames = MaxSlots/(meter.FrameSlots+2) + 1
 	if !errors.Is(deep.err, ErrStack) || deep.fuel != 34*frames+7*portionFuel {
 		t.Errorf("a recursion comes to %v", deep)
@@ -134,7 +136,7 @@ func TestNothingRunsWithoutEnd(t *testing.T) {
 		"copying 4 GiB":  c(0) + c(0) + c(-1) + "\xfc\x0a\x00\x00",
 		"copying again":  "\x03\x40" + c(0) + c(1) + c(60000) + "\xfc\x0a\x00\x00\x0c\x00\x0b",
 	} {
-		if got := onAll(t, rewrite(t, doing(code)), 1<<20); !errors.Is(got.err, ErrFuel) {
+		if got := runOnAll(t, rewrite(t, moduleWithCode(code)), 1<<20); !errors.Is(got.err, ErrFuel) {
 			t.Errorf("%s comes to %v", name, got)
 		}
 	}
@@ -145,10 +147,10 @@ func TestNaNsAreCanonical(t *testing.T) {
 	zero := modules.Const(0) + "\xb7"
 	for code, want := range map[string]uint64{
 		quiet + signalling + "\xa0\xbd": 0x7ff8 << 48, zero + zero + "\xa3\xbd": 0x7ff8 << 48, signalling + "\xb6\xbc\xad": 0x7fc00000,
-		signalling + "\x9a\xbd": 0x7ff0<<48 | 0x456, // a negation computes nothing
+		signalling + "\x9a\xbd": 0x7ff0<<48 | 0x456, // negation keeps the NaN's payload
 	} {
 		m := modules.Module{Functions: functions{{Name: "f", Results: i64, Code: code}}}
-		if got := onAll(t, rewrite(t, m.String()), 100); got.results != fmt.Sprint([]uint64{want}) {
+		if got := runOnAll(t, rewrite(t, m.String()), 100); got.results != fmt.Sprint([]uint64{want}) {
 			t.Errorf("%x comes to %v, want %d", code, got, want)
 		}
 	}
@@ -156,7 +158,8 @@ func TestNaNsAreCanonical(t *testing.T) {
 
 func TestInstancesShareNothing(t *testing.T) {
 	c := modules.Const
-	// It grows its memory, answers the sum of two places and of a global, and changes all three.
+	// The function grows its memory, returns the sum of two memory words and a global, and then changes all
+	// three.
 	m := rewrite(t, modules.Module{Memory: "\x00\x01", Globals: []string{i32 + "\x01" + c(0) + "\x0b"}, Functions: functions{{
 		Name: "f", Results: i32, Code: c(1) + "\x40\x00\x1a" + c(8) + "\x28\x00\x00" + c(70000) + "\x28\x00\x00\x6a\x23\x00\x6a" +
 			c(8) + c(1) + "\x36\x00\x00" + c(70000) + c(1) + "\x36\x00\x00" + c(1) + "\x24\x00",
@@ -179,10 +182,10 @@ func TestTheModulesThatWereUsedLastAreKept(t *testing.T) {
 		machine.load(of(name))
 	}
 	var kept []byte
-	for _, l := range machine.kept {
+	for _, l := range machine.cache {
 		kept = append(kept, l.Hash[0])
 	}
-	if string(kept) != "dae" || !slices.Contains(machine.kept, first) {
+	if string(kept) != "dae" || !slices.Contains(machine.cache, first) {
 		t.Errorf("it keeps %s", kept)
 	}
 }
@@ -203,7 +206,7 @@ func TestASessionPaysForLoadingOnce(t *testing.T) {
 		}
 		return which
 	}
-	for range 2 { // whatever the machine has kept
+	for range 2 { // the machine's cache must not affect the cost
 		if got := paid("ababcca"); got != "abca" {
 			t.Errorf("it pays for %s", got)
 		}
@@ -221,11 +224,11 @@ func TestASessionPaysForLoadingOnce(t *testing.T) {
 	}
 }
 
-// compare holds a metered module to the plain one, on an engine that nothing of ours has a hand in. It is
-// false if they cannot be compared.
-func compare(t *testing.T, plain []byte, m *meter.Module) bool {
+// compareWithPlain checks that the metered module m gives the same outcome as the original module plain does
+// on wazero, without any of aergo's code. It reports whether the two could be compared.
+func compareWithPlain(t *testing.T, plain []byte, m *meter.Module) bool {
 	const fuel = 1 << 19
-	got := onAll(t, m, fuel)
+	got := runOnAll(t, m, fuel)
 	if errors.Is(got.err, ErrFuel) || errors.Is(got.err, ErrStack) {
 		return false
 	}
@@ -233,13 +236,13 @@ func compare(t *testing.T, plain []byte, m *meter.Module) bool {
 		t.Fatalf("with less than its %d fuel it comes to %v", got.fuel, short)
 	}
 	if bytes.Contains(m.Code, []byte("\x00\x00\xc0\x7f\x20")) || bytes.Contains(m.Code, []byte("\x00\x00\xf8\x7f\x20")) {
-		return false // it may compute a NaN, whose bits are the engine's choice in the plain one
+		return false // unmetered, a NaN's bits depend on the engine
 	}
 
 	runtime := wazero.NewRuntimeWithConfig(t.Context(), wazero.NewRuntimeConfigInterpreter().WithMemoryLimitPages(meter.MaxPages))
 	defer func() { _ = runtime.Close(t.Context()) }()
 	in, err := runtime.InstantiateWithConfig(t.Context(), plain, wazero.NewModuleConfig().WithStartFunctions())
-	if err != nil { // it looks into custom sections, and wants its imports
+	if err != nil { // wazero also checks custom sections and imports
 		return false
 	}
 	results, err := in.ExportedFunction("f").Call(t.Context())
@@ -261,18 +264,18 @@ func TestRandomModulesDoWhatThePlainOnesDo(t *testing.T) {
 	for i := range *programs {
 		withFloats := i%2 == 1
 		plain := modules.Random(r, withFloats)
-		if !compare(t, []byte(plain), rewrite(t, plain)) && !withFloats {
+		if !compareWithPlain(t, []byte(plain), rewrite(t, plain)) && !withFloats {
 			t.Fatalf("module %d was not compared: %x", i, plain)
 		}
 	}
 }
 
-// What modules come to is part of what blocks mean: this digest is the same on every processor, and never
-// changes.
+// The outcomes of modules are part of a block's meaning, so this digest must be the same on every processor
+// and must never change.
 func TestOutcomesAreFixed(t *testing.T) {
 	r, all := rand.New(rand.NewPCG(1, 2)), sha256.New()
 	for range 40 {
-		o := onAll(t, rewrite(t, modules.Random(r, true)), 1<<19)
+		o := runOnAll(t, rewrite(t, modules.Random(r, true)), 1<<19)
 		_, _ = fmt.Fprintln(all, o.results, o.err, o.fuel, o.memory)
 	}
 	if got := fmt.Sprintf("%x", all.Sum(nil)); got != "be83b1317ad7ed16d8ffeb9152a994310488c41fda72c5ba5302868bad328f6c" {
@@ -285,7 +288,7 @@ func FuzzRewrite(f *testing.F) {
 	for i := range 8 {
 		f.Add([]byte(modules.Random(r, i == 0)))
 	}
-	f.Add([]byte(doing(strings.Repeat("\x02\x40", 3) + "\x10\x00\x0b\x0b\x0b")))
+	f.Add([]byte(moduleWithCode(strings.Repeat("\x02\x40", 3) + "\x10\x00\x0b\x0b\x0b")))
 
 	f.Fuzz(func(t *testing.T, plain []byte) {
 		m, err := meter.Rewrite(plain)
@@ -293,7 +296,7 @@ func FuzzRewrite(f *testing.F) {
 			return
 		}
 		if s, has := m.Exports["f"]; has && len(s.Parameters) == 0 {
-			compare(t, plain, m)
+			compareWithPlain(t, plain, m)
 		} else if _, err := prepare(m, Compiled); err != nil {
 			t.Fatal(err)
 		}

@@ -13,7 +13,8 @@ import (
 
 func (in *Instance) pages() uint64 { return uint64(len(in.state.Memory) / meter.PageBytes) }
 
-// growMemory adds pages of zeros. It returns the number of pages before, or -1 as an i32 if there is no room.
+// growMemory adds zeroed pages. It returns the previous number of pages, or -1 as an i32 if the memory would
+// exceed its maximum.
 func (in *Instance) growMemory(pages uint64) uint64 {
 	before := in.pages()
 	if before+pages > uint64(in.code.Memory.Max) {

@@ -125,7 +125,8 @@ func convert(op bytecode.Op, x uint64) (uint64, bool) {
 }
 
 // truncate returns the result of a saturating conversion, and whether the float is within the integer's
-// range. Go converts only such floats: its result for others depends on the processor.
+// range. Floats outside the range never reach Go's conversion, whose result for them depends on the
+// processor.
 func truncate(op bytecode.Op, x uint64) (n uint64, fits bool) {
 	variant := op - bytecode.I32TruncSatF32S
 	isUnsigned, isFromF64, isToI64 := variant&1 != 0, variant&2 != 0, variant&4 != 0

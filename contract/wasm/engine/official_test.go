@@ -19,7 +19,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// command is one of a script of WebAssembly's official tests, as wast2json writes it.
+// command is one command in a script of WebAssembly's official test suite, in the format that wast2json
+// writes.
 type command struct {
 	Type, Filename, Name string
 	Line                 int
@@ -40,21 +41,22 @@ func (l literal) bits() uint64 {
 	return n
 }
 
-// is reports whether a result is the literal. Where several NaNs are allowed, metering leaves one.
-func (l literal) is(got uint64) bool {
+// matches reports whether the result got equals the literal. Where the suite allows several NaNs, only the
+// canonical NaN matches, because metering produces no other.
+func (l literal) matches(got uint64) bool {
 	if !strings.HasPrefix(fmt.Sprint(l.Value), "nan:") {
 		return got == l.bits()
 	}
 	return l.Type == "f32" && got == 0x7fc00000 || l.Type == "f64" && got == 0x7ff8<<48
 }
 
-// script is a file of the tests under way.
+// script is the state of one file of the test suite while it runs.
 type script struct {
 	t       *testing.T
 	file    string
 	machine *Machine
 	fuel    int64
-	modules map[string]*Instance // by name, and the last one by none; nil for one that is not run
+	modules map[string]*Instance // by name, "" for the latest; nil if the module is not run
 	counts  map[string]int
 	trace   *[]string
 }
@@ -90,14 +92,14 @@ func TestOfficial(t *testing.T) {
 			t.Errorf("the interpreter has %s, and the compiler %s", line, traces[1][i])
 		}
 	}
-	const want = "e71e8c3fd4b2f59c6719ade491eaac1d8f7a4a9336eb45eb11b0b87030ddc35b" // as on wazero's interpreter
+	const want = "e71e8c3fd4b2f59c6719ade491eaac1d8f7a4a9336eb45eb11b0b87030ddc35b" // same as with wazero's interpreter
 	digest := fmt.Sprintf("%x", sha256.Sum256([]byte(strings.Join(traces[0], "\n"))))
 	if t.Logf("digest of %d calls: %s", len(traces[0]), digest); digest != want {
 		t.Errorf("the digest should be %s", want)
 	}
 }
 
-// do runs a command, and says what it was.
+// do runs a command, and returns the category under which the summary counts it.
 func (s *script) do(c command) string {
 	s.fuel = 1 << 40
 	switch {
@@ -135,14 +137,15 @@ func (s *script) load(c command) string {
 		return "good modules that import from others"
 	}
 
-	in, err := s.machine.Start(&Session{}, m, &s.fuel, func(int, []uint64) error { return nil }) // which would print
+	in, err := s.machine.Start(&Session{}, m, &s.fuel, func(int, []uint64) error { return nil }) // the imports of spectest only print
 	must.Do(s.t, err)
 	s.modules[""], s.modules[c.Name] = in, in
 	return "good modules run"
 }
 
-// notAlone are the calls whose results take more than MaxPages, or another module that has changed theirs.
-var notAlone = map[string][]int{
+// expectedMismatches lists, by file and line, the calls whose expected results need more than MaxPages of
+// memory, or depend on changes that another module makes.
+var expectedMismatches = map[string][]int{
 	"memory_grow.json": {45, 48}, "elem.json": {598, 599, 611, 612, 613}, "linking.json": {209, 215, 275, 288, 349, 406, 407, 419, 452, 453},
 }
 
@@ -159,11 +162,11 @@ func (s *script) call(c command) string {
 	*s.trace = append(*s.trace, fmt.Sprint(filepath.Base(s.file), c.Line, results, err, s.fuel))
 
 	want := map[string]error{"assert_trap": ErrTrap, "assert_exhaustion": ErrStack}[c.Type]
-	isRight := errors.Is(err, want) && (c.Type != "assert_return" || slices.EqualFunc(c.Expected, results, literal.is))
+	isRight := errors.Is(err, want) && (c.Type != "assert_return" || slices.EqualFunc(c.Expected, results, literal.matches))
 	switch {
 	case isRight:
 		return "calls right"
-	case slices.Contains(notAlone[filepath.Base(s.file)], c.Line):
+	case slices.Contains(expectedMismatches[filepath.Base(s.file)], c.Line):
 		return "calls that need more memory, or another module"
 	}
 	s.t.Errorf("%s:%d: %s%v comes to %x, %v; want %v", filepath.Base(s.file), c.Line, c.Action.Field, args, results, err, c.Expected)

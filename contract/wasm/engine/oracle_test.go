@@ -51,7 +51,8 @@ func typesOf(types []meter.Type) (out []api.ValueType) {
 	return out
 }
 
-// growStack ends a call by a panic, as wazero asks.
+// growStack is the host function that a metered module calls for more stack. It aborts the call by panicking,
+// which is wazero's convention.
 func (o *oracle) growStack() {
 	for int64(o.fuel.Get()) >= 0 {
 		if int64(o.stack.Get()) >= 0 {

@@ -6,27 +6,31 @@ import (
 	"aergo/contract/wasm/meter"
 )
 
-// loadingFuel is the price of loading a module, for each of its weight.
+// loadingFuel is the price of loading a module, per unit of its weight.
 const loadingFuel = 8
 
-// sessionWeight bounds the modules of a Session. One that would pass it has all others forgotten.
+// sessionWeight limits the total weight of a Session's modules. If a new module would exceed it, the session
+// forgets all earlier modules.
 const sessionWeight = 2 * meter.MaxInstructions
 
-// weightOf returns how many instructions take as much time to load as a module, and as much memory.
+// weightOf estimates the time and memory that loading a module takes, as an equivalent number of
+// instructions.
 func weightOf(module *meter.Module) int {
 	const forRuntime, bytesForOne = 4000, 32
 	return forRuntime + module.Instructions + module.Entries + module.Bytes/bytesForOne
 }
 
-// Session is the modules that one transaction has paid for loading. It pays whether the Machine had them or
-// not, for its fuel must not depend on what a process has run before. In return they stay loaded for it,
-// whatever others load. The zero Session has none. It is for one goroutine.
+// Session records the modules that one transaction has paid to load. The transaction pays even if the Machine
+// has a module cached, because fuel must not depend on the history of the process. In return, the session's
+// modules stay loaded even if the Machine evicts them. The zero Session is empty. A Session is not safe for
+// concurrent use.
 type Session struct {
 	paid   map[[sha256.Size]byte]*loadedModule
 	weight int
 }
 
-// load returns a module, and takes its price from *fuel unless that is paid. The error is ErrFuel.
+// load returns a loaded module, and deducts the price of loading from *fuel unless the session has already
+// paid it. The only error is ErrFuel.
 func (s *Session) load(m *Machine, module *meter.Module, fuel *int64) (*loadedModule, error) {
 	l, weight := s.paid[module.Hash], weightOf(module)
 	if l == nil {

@@ -62,7 +62,7 @@ func TestModulesRunWithoutExecutableMemory(t *testing.T) {
 		t.Errorf("the outcome is %v, and with executable memory %v", got, want)
 	}
 	for machine, isCompiled := range map[*Machine]bool{allowed: true, refused: false} {
-		if code, _ := machine.kept[0].ready(); (code.native != nil) != isCompiled {
+		if code, _ := machine.cache[0].ready(); (code.native != nil) != isCompiled {
 			t.Errorf("the module is compiled: %t, want %t", !isCompiled, isCompiled)
 		}
 	}

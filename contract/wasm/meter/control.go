@@ -13,7 +13,7 @@ func (w *rewriter) readBlockStart(op byte) {
 
 	isDropped := !b.isReachable()
 	b.blocks = append(b.blocks, block{op: op, Signature: s, height: len(b.operands), isDropped: isDropped})
-	w.limit(uint64(len(b.blocks)-1), maxNesting, "nested blocks")
+	w.checkLimit(uint64(len(b.blocks)-1), maxNesting, "nested blocks")
 	w.push(s.Parameters...)
 	if isDropped {
 		return
@@ -28,7 +28,7 @@ func (w *rewriter) readBlockStart(op byte) {
 	}
 }
 
-// readBlockType reads the type of a block, and returns it also as the number that is written for it.
+// readBlockType reads a block's type. It returns the signature and the signed number that encodes it.
 func (w *rewriter) readBlockType() (Signature, int64) {
 	from := w.at
 	n := w.signed(33)
@@ -37,7 +37,7 @@ func (w *rewriter) readBlockType() (Signature, int64) {
 	case n >= int64(len(w.Types)) || n < 0 && w.at > from+1:
 		w.invalid("there is no type %d", n)
 	case n >= 0:
-		w.limit(uint64(len(w.Types[n].Parameters)), maxResults, "parameters of a block")
+		w.checkLimit(uint64(len(w.Types[n].Parameters)), maxResults, "parameters of a block")
 		return w.Types[n], n
 	case Type(w.data[from]) != noType:
 		w.at = from
@@ -61,7 +61,7 @@ func (w *rewriter) readElse() {
 		w.invalid("an else has no if")
 	}
 	w.checkBlockResults()
-	top.op, top.isLeft = opElse, false
+	top.op, top.isUnreachable = opElse, false
 	w.push(top.Parameters...)
 
 	if !top.isDropped {
@@ -88,12 +88,13 @@ func (w *rewriter) readEnd() {
 	if isJoin {
 		b.joins++
 	}
-	if isJoin || top.isLeft {
+	if isJoin || top.isUnreachable {
 		w.endRun()
 	}
 }
 
-// target returns the block that a branch goes to, by how many others it leaves.
+// target returns the block that a branch of the given depth goes to, and marks it as a target if the branch
+// is reachable.
 func (b *body) target(depth int) *block {
 	to := &b.blocks[len(b.blocks)-1-depth]
 	if b.isReachable() {

@@ -8,13 +8,13 @@
 // The package runs nothing, and gives no meaning to imports and exports.
 package meter
 
-// Limits of a module. Those that cosmwasm-check has, too, are the same.
+// Limits of a module. Where cosmwasm-check has a corresponding limit, the values are equal.
 const (
 	MaxBytes     = 2 << 20
-	MaxPages     = 512 // of memory, 64 KiB each
+	MaxPages     = 512 // pages of memory, 64 KiB each
 	MaxElements  = 2500
 	MaxImports   = 100
-	MaxFunctions = 20_000 // and as many types, exports, and segments of either kind
+	MaxFunctions = 20_000 // also the limit for types, exports, and segments of each kind
 	MaxGlobals   = 1000
 	// MaxInstructions bounds Module.Instructions, and so the memory and the time that an engine takes to load
 	// a module.
@@ -22,10 +22,10 @@ const (
 	// MaxEntries bounds Module.Entries, for the same reason.
 	MaxEntries = 1 << 17
 
-	maxParameters = 100    // of a function, and as many other locals
-	maxTogether   = 10_000 // parameters of all functions, and as many other locals
-	maxResults    = 32     // of a function, and what a block takes or leaves
-	maxNesting    = 2048   // of blocks
+	maxParameters = 100    // per function; also the limit for its other locals
+	maxTogether   = 10_000 // parameters of all functions together; also the limit for their other locals
+	maxResults    = 32     // per function; also the limit for a block's parameters and results
+	maxNesting    = 2048   // depth of nested blocks
 	maxOperands   = 1024
 )
 
@@ -36,16 +36,17 @@ const PageBytes = 64 << 10
 const (
 	PageFuel = 2048 // for a page of memory
 
-	entryFuel    = 32 // to enter a function, and 1 for each parameter and local
-	runFuel      = 4  // to enter a run, but for the first of a function and those that cost nothing
-	roundFuel    = 4  // to begin a round of a loop
+	entryFuel    = 32 // to enter a function, plus 1 for each parameter and local
+	runFuel      = 4  // to enter a run, unless it is a function's first run or costs nothing
+	roundFuel    = 4  // to begin an iteration of a loop
 	floatFuel    = 4  // for an instruction that may compute a NaN
 	bulkFuel     = 16 // to grow, copy or fill memory
-	bytesPerFuel = 8  // that are copied or filled
+	bytesPerFuel = 8  // bytes copied or filled per unit of fuel
 )
 
-// A function that runs takes FrameSlots of the stack, one for each local and operand, and one for each
-// sizePerSlot of its size: a compiler may keep any of its values in the frame.
+// A running function occupies FrameSlots slots of the stack, plus one for each local and operand, plus one
+// for each sizePerSlot units of its size, since a compiler may keep any of the function's values in the
+// frame.
 const (
 	FrameSlots  = 128
 	sizePerSlot = 32
@@ -53,12 +54,13 @@ const (
 
 // Names in the metered module.
 const (
-	// HostModule is what it imports from, by numbers in decimal digits. Function 0 takes and returns nothing,
-	// and is called when Fuel or Stack is below zero. The module's own imports follow.
+	// HostModule is the module name of all imports. Their field names are decimal numbers. Function 0 has no
+	// parameters or results, and is called when Fuel or Stack is negative. The original module's imports
+	// follow.
 	HostModule = "host"
-	// Fuel and Stack are mutable globals of type i64: what is left of each.
+	// Fuel and Stack are mutable i64 globals that hold the remaining fuel and stack slots.
 	Fuel  = "fuel"
 	Stack = "stack"
-	// Exported stands before the name of each function that the module exports.
+	// Exported is the prefix of the name of each exported function.
 	Exported = "export "
 )

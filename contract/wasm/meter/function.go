@@ -2,37 +2,37 @@ package meter
 
 import "slices"
 
-// body is a function that is being validated and written, in one pass.
+// body is a function that is being validated and rewritten in a single pass.
 //
-// It is paid by runs: instructions that are entered at the first one alone, and left at the last one or by a
-// trap. Each run takes its price from the fuel before it begins. Whether any is left is asked only where time
-// could otherwise pass without bounds: at the head of a loop, on the way into a function and out of it, and
-// before work on much memory.
+// Fuel is charged per run: a sequence of instructions that is entered only at its start, and left only at its
+// end or by a trap. Each run deducts its price from the fuel before it begins. The remaining fuel is checked
+// only where execution could otherwise take unbounded time: at the head of a loop, on entering and leaving a
+// function, and before bulk memory operations.
 type body struct {
 	locals   []Type
 	operands []Type
 	blocks   []block
 
-	done       code // the runs so far
-	run        code // the present one, without its payment
-	price      int  // of that
-	isLoopHead bool // it begins a loop
-	entryPrice int  // of the first run, which is paid with the function; -1 during it
+	done       code // code of the finished runs
+	run        code // code of the current run, without its fuel charge
+	price      int  // price of the current run
+	isLoopHead bool // the current run begins a loop
+	entryPrice int  // price of the first run, charged on function entry; -1 until that run ends
 
-	instructions, joins, mostOperands int
-	needsScratch                      bool
+	instructions, joins, maxHeight int
+	needsScratch                   bool
 }
 
-// block is a block, loop or branch of an if that is open, or the function itself.
+// block is an open block, loop or arm of an if, or the function itself.
 type block struct {
 	op byte
 	Signature
-	height int // of the operands below it
+	height int // height of the operand stack below the block
 
-	isLeft    bool // what follows in it is unreachable, and takes operands of any type
-	isDropped bool // all of it is unreachable
-	isTarget  bool // of a branch that is written
-	checkedAt int  // where the br_table stands that has looked at it last
+	isUnreachable bool // the rest of the block is unreachable, so operands may have any type
+	isDropped     bool // the whole block is unreachable
+	isTarget      bool // a reachable branch goes to the block
+	checkedAt     int  // offset of the last br_table that checked the block's types
 }
 
 // labelTypes returns the types that a branch to the block carries.
@@ -64,7 +64,7 @@ func (w *rewriter) readFunction() {
 
 	b.entryPrice, b.instructions = b.entryPrice+entryFuel+len(b.locals), b.instructions+entryFuel+len(b.locals)
 	w.Instructions, w.bodies = w.Instructions+b.instructions, w.bodies+1
-	w.limit(uint64(w.Instructions), MaxInstructions, "instructions")
+	w.checkLimit(uint64(w.Instructions), MaxInstructions, "instructions")
 	w.out[sectionCode].add(appendSized(nil, w.wrapFunction(w.functions[index])))
 }
 
@@ -75,25 +75,26 @@ func (w *rewriter) declareLocals(parameters int) {
 	w.each(MaxBytes, "groups of locals", func() {
 		n, t := uint64(w.u32()), w.valueType()
 		w.locals += n
-		w.limit(uint64(len(b.locals)-parameters)+n, maxParameters, "locals of a function")
-		w.limit(w.locals, maxTogether, "locals of all functions")
+		w.checkLimit(uint64(len(b.locals)-parameters)+n, maxParameters, "locals of a function")
+		w.checkLimit(w.locals, maxTogether, "locals of all functions")
 		if w.err == nil {
 			b.locals = append(b.locals, slices.Repeat([]Type{t}, int(n))...)
 		}
 	})
 }
 
-// scratchTypes are those of the locals that metering adds to a function that needs any.
+// scratchTypes lists the types of the scratch locals that metering adds to a function when it needs them.
 var scratchTypes = []Type{I32, F32, F64}
 
-// scratch returns the local of a type that metering keeps a value in.
+// scratch returns the index of the scratch local of type t.
 func (b *body) scratch(t Type) int {
 	b.needsScratch = true
 	return len(b.locals) + slices.Index(scratchTypes, t)
 }
 
-// wrapFunction returns the function as the metered module has it: its body is a block, which every return
-// leaves, between what takes its slots of the stack and what gives them back.
+// wrapFunction returns the metered code of the function. The original body becomes a block, and each return a
+// branch out of that block. The code before the block reserves the function's stack slots, and the code after
+// it releases them.
 func (w *rewriter) wrapFunction(typ int) code {
 	b, s := &w.body, w.Types[typ]
 	locals := b.locals[len(s.Parameters):]
@@ -106,7 +107,7 @@ func (w *rewriter) wrapFunction(typ int) code {
 	}
 
 	fuel, stack := w.fuelGlobal(), w.stackGlobal()
-	slots := FrameSlots + len(b.locals) + b.mostOperands + b.size()/sizePerSlot
+	slots := FrameSlots + len(b.locals) + b.maxHeight + b.size()/sizePerSlot
 	c = c.adjustGlobal(stack, opI64Sub, slots).adjustGlobal(fuel, opI64Sub, b.entryPrice)
 	c = c.with(opGlobalGet, fuel).with(opGlobalGet, stack).op(opI64Or).callHostIfNegative()
 
@@ -114,8 +115,7 @@ func (w *rewriter) wrapFunction(typ int) code {
 	return c.adjustGlobal(stack, opI64Add, slots).with(opGlobalGet, fuel).callHostIfNegative().op(opEnd)
 }
 
-// appendResultType appends the type of a block that takes nothing, and leaves the results of a function's
-// type.
+// appendResultType appends a block type with no parameters and with the results of the function type typ.
 func (w *rewriter) appendResultType(c code, typ int) code {
 	results := w.Types[typ].Results
 	switch len(results) {
@@ -131,7 +131,7 @@ func (w *rewriter) appendResultType(c code, typ int) code {
 	return appendSigned(c, int64(w.resultType[typ]))
 }
 
-// endRun writes the present run behind its payment, and begins another.
+// endRun writes the fuel charge for the current run, followed by the run itself, and begins a new run.
 func (w *rewriter) endRun() {
 	b := &w.body
 	if b.entryPrice < 0 {
@@ -149,19 +149,21 @@ func (w *rewriter) endRun() {
 
 func (b *body) top() *block { return &b.blocks[len(b.blocks)-1] }
 
-func (b *body) isReachable() bool { return !b.top().isLeft && !b.top().isDropped }
+func (b *body) isReachable() bool { return !b.top().isUnreachable && !b.top().isDropped }
 
 // markUnreachable notes that nothing reaches the rest of the innermost block.
-func (b *body) markUnreachable() { b.operands, b.top().isLeft = b.operands[:b.top().height], true }
+func (b *body) markUnreachable() {
+	b.operands, b.top().isUnreachable = b.operands[:b.top().height], true
+}
 
 func (w *rewriter) push(types ...Type) {
 	b := &w.body
 	b.operands = append(b.operands, types...)
-	b.mostOperands = max(b.mostOperands, len(b.operands))
-	w.limit(uint64(len(b.operands)), maxOperands, "operands of a function at a time")
+	b.maxHeight = max(b.maxHeight, len(b.operands))
+	w.checkLimit(uint64(len(b.operands)), maxOperands, "operands of a function at a time")
 }
 
-// pop takes an operand of a type, which may be anyType, and returns what is known of its type.
+// pop pops an operand of type want, which may be anyType, and returns the most specific type known for it.
 func (w *rewriter) pop(want Type) Type {
 	b := &w.body
 	w.peek(want)
@@ -171,14 +173,14 @@ func (w *rewriter) pop(want Type) Type {
 
 	got := b.operands[len(b.operands)-1]
 	b.operands = b.operands[:len(b.operands)-1]
-	return max(got, want) // anyType is the least
+	return max(got, want) // anyType is smaller than every real type
 }
 
-// peek fails unless the operands on top have some types.
+// peek records an error unless the operands on top of the stack have the given types.
 func (w *rewriter) peek(types ...Type) {
 	b := &w.body
 	own := b.operands[b.top().height:]
-	if len(own) < len(types) && !b.top().isLeft {
+	if len(own) < len(types) && !b.top().isUnreachable {
 		w.invalid("an instruction lacks an operand")
 	}
 	for i := 1; i <= min(len(own), len(types)); i++ {
@@ -188,7 +190,7 @@ func (w *rewriter) peek(types ...Type) {
 	}
 }
 
-// apply takes operands of some types, and leaves results of others.
+// apply checks and pops operands of the given types, then pushes the results.
 func (w *rewriter) apply(operands []Type, results ...Type) {
 	b := &w.body
 	w.peek(operands...)

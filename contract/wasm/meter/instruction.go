@@ -2,7 +2,8 @@ package meter
 
 import "encoding/binary"
 
-// readInstruction reads what follows an opcode, checks its operands, and writes it unless it is unreachable.
+// readInstruction reads the immediates that follow op, checks the operand types, and writes the instruction
+// unless it is unreachable.
 func (w *rewriter) readInstruction(op byte) {
 	b := &w.body
 	switch op {
@@ -136,7 +137,8 @@ func (w *rewriter) readMemoryAccess(op byte) {
 	}
 }
 
-// readMemoryIndex reads the byte that names the memory. It is false if there is an error.
+// readMemoryIndex reads and validates an instruction's memory index. It returns false if the reader has an
+// error.
 func (w *rewriter) readMemoryIndex() bool {
 	if w.byte() != 0 || w.Memory == nil {
 		w.invalid("an instruction names a memory that is not there")
@@ -144,7 +146,8 @@ func (w *rewriter) readMemoryIndex() bool {
 	return w.err == nil
 }
 
-// readMemoryGrow reads a memory.grow. Pages are paid before they are made, unless there is no room for them.
+// readMemoryGrow reads a memory.grow and returns its price. The metered code charges for pages before it
+// allocates them, and charges for none if they would exceed the maximum.
 func (w *rewriter) readMemoryGrow() int {
 	b := &w.body
 	if !w.readMemoryIndex() {
@@ -158,14 +161,15 @@ func (w *rewriter) readMemoryGrow() int {
 	return bulkFuel
 }
 
-// appendPayment appends what pays for the amount in the scratch local, multiplied or divided by a number.
+// appendPayment appends code that deducts fuel for the amount in the i32 scratch local. To get the fuel, the
+// code applies op, a multiplication or a division, to that amount and the argument by.
 func (w *rewriter) appendPayment(c code, op byte, by int) code {
 	fuel := w.fuelGlobal()
 	c = c.with(opGlobalGet, fuel).with(opLocalGet, w.body.scratch(I32)).op(opI64ExtendU).i64(by).op(op, opI64Sub)
 	return c.with(opGlobalSet, fuel).with(opGlobalGet, fuel).callHostIfNegative()
 }
 
-// readPrefixed reads an instruction behind opPrefix, and returns its price.
+// readPrefixed reads an instruction that follows opPrefix, and returns its price.
 func (w *rewriter) readPrefixed(op uint32) int {
 	b := &w.body
 	switch {

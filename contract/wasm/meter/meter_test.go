@@ -14,8 +14,9 @@ const i32, i64 = modules.I32, modules.I64
 
 type functions = []modules.Function
 
-// doing returns a module with a memory, a constant global, and a function with one local.
-func doing(code string) string {
+// moduleWithCode returns a module with a memory, a constant global, and one function that has one local and
+// runs code.
+func moduleWithCode(code string) string {
 	return modules.Module{
 		Memory: "\x00\x01", Globals: []string{i32 + "\x00\x41\x00\x0b"}, Functions: functions{{Locals: i32, Code: code}},
 	}.String()
@@ -32,26 +33,26 @@ func wantError(t *testing.T, name, module, words string, isUnsupported bool) {
 func TestWhatIsInvalidIsRefused(t *testing.T) {
 	for name, c := range map[string][2]string{
 		"a text":                 {"CREATE TABLE", "not a module"},
-		"a section twice":        {doing("") + modules.Section(10, "\x00"), "out of its place"},
-		"the fuel":               {doing("\x42\x7f\x24\x01"), "no global 1"},
-		"the stack":              {doing("\x42\x7f\x24\x02"), "no global 2"},
-		"a scratch local":        {doing("\x41\x00\x40\x00\x21\x01"), "no local 1"},
-		"the wrapping block":     {doing("\x0c\x01"), "no label 1"},
-		"the host's type":        {doing("\x02\x01\x0b"), "no type 1"},
-		"a shifted function":     {doing("\x10\x01"), "no function 1"},
-		"a constant global":      {doing("\x41\x00\x24\x00"), "is constant"},
-		"a wrong operand":        {doing("\x42\x00\x21\x00"), "wrong type"},
-		"one that nothing runs":  {doing("\x00\x42\x00\x21\x00"), "wrong type"},
-		"an operand from below":  {doing("\x41\x00\x02\x40\x1a\x0b\x1a"), "lacks an operand"},
-		"a value that is left":   {doing("\x41\x00"), "more than its results"},
-		"an if without an else":  {doing("\x41\x00\x04\x7f\x41\x00\x0b\x1a"), "without an else"},
-		"an else without an if":  {doing("\x05"), "no if"},
-		"labels that differ":     {doing("\x02\x7f\x41\x00\x41\x00\x0e\x01\x00\x01\x0b\x1a"), "different numbers"},
-		"code behind the end":    {doing("\x0b\x01"), "longer than its content"},
-		"no end":                 {doing("\x02\x40"), "too early"},
-		"a long number":          {doing("\x41\x80\x80\x80\x80\x10\x1a"), "more than 32 bits"},
-		"a large alignment":      {doing("\x41\x00\x28\x03\x00\x1a"), "alignment"},
-		"no table":               {doing("\x41\x00\x11\x00\x00"), "no table"},
+		"a section twice":        {moduleWithCode("") + modules.Section(10, "\x00"), "out of its place"},
+		"the fuel":               {moduleWithCode("\x42\x7f\x24\x01"), "no global 1"},
+		"the stack":              {moduleWithCode("\x42\x7f\x24\x02"), "no global 2"},
+		"a scratch local":        {moduleWithCode("\x41\x00\x40\x00\x21\x01"), "no local 1"},
+		"the wrapping block":     {moduleWithCode("\x0c\x01"), "no label 1"},
+		"the host's type":        {moduleWithCode("\x02\x01\x0b"), "no type 1"},
+		"a shifted function":     {moduleWithCode("\x10\x01"), "no function 1"},
+		"a constant global":      {moduleWithCode("\x41\x00\x24\x00"), "is constant"},
+		"a wrong operand":        {moduleWithCode("\x42\x00\x21\x00"), "wrong type"},
+		"one that nothing runs":  {moduleWithCode("\x00\x42\x00\x21\x00"), "wrong type"},
+		"an operand from below":  {moduleWithCode("\x41\x00\x02\x40\x1a\x0b\x1a"), "lacks an operand"},
+		"a value that is left":   {moduleWithCode("\x41\x00"), "more than its results"},
+		"an if without an else":  {moduleWithCode("\x41\x00\x04\x7f\x41\x00\x0b\x1a"), "without an else"},
+		"an else without an if":  {moduleWithCode("\x05"), "no if"},
+		"labels that differ":     {moduleWithCode("\x02\x7f\x41\x00\x41\x00\x0e\x01\x00\x01\x0b\x1a"), "different numbers"},
+		"code behind the end":    {moduleWithCode("\x0b\x01"), "longer than its content"},
+		"no end":                 {moduleWithCode("\x02\x40"), "too early"},
+		"a long number":          {moduleWithCode("\x41\x80\x80\x80\x80\x10\x1a"), "more than 32 bits"},
+		"a large alignment":      {moduleWithCode("\x41\x00\x28\x03\x00\x1a"), "alignment"},
+		"no table":               {moduleWithCode("\x41\x00\x11\x00\x00"), "no table"},
 		"data beyond the memory": {modules.Module{Memory: "\x00\x01", Data: []string{"\x00\x41\x7f\x0b\x01a"}}.String(), "does not fit"},
 		"a name twice":           {modules.Module{Functions: functions{{Name: "f"}, {Name: "f"}}}.String(), "twice"},
 	} {
@@ -61,14 +62,15 @@ func TestWhatIsInvalidIsRefused(t *testing.T) {
 
 func TestWhatIsLeftOutIsRefused(t *testing.T) {
 	for name, c := range map[string][2]string{
-		"vectors":       {doing("\xfd\x0c"), "0xfd"},
-		"threads":       {modules.Module{Memory: "\x03\x01\x01"}.String(), "shared"},
-		"tail calls":    {doing("\x12\x00"), "0x12"},
-		"table.grow":    {doing("\xfc\x0f\x00"), "0xfc 15"},
-		"references":    {modules.Module{Functions: functions{{Locals: "\x6f"}}}.String(), "reference"},
-		"a start":       {modules.Module{}.String() + modules.Section(8, "\x00"), "start"},
-		"passive data":  {modules.Module{Data: []string{"\x01\x00"}}.String(), "passive"},
-		"2^32-1 locals": {strings.Replace(doing("\x01\x01\x01\x01"), "\x01\x7f\x01\x01\x01\x01", "\xff\xff\xff\xff\x0f\x7f", 1), "locals"},
+		"vectors":      {moduleWithCode("\xfd\x0c"), "0xfd"},
+		"threads":      {modules.Module{Memory: "\x03\x01\x01"}.String(), "shared"},
+		"tail calls":   {moduleWithCode("\x12\x00"), "0x12"},
+		"table.grow":   {moduleWithCode("\xfc\x0f\x00"), "0xfc 15"},
+		"references":   {modules.Module{Functions: functions{{Locals: "\x6f"}}}.String(), "reference"},
+		"a start":      {modules.Module{}.String() + modules.Section(8, "\x00"), "start"},
+		"passive data": {modules.Module{Data: []string{"\x01\x00"}}.String(), "passive"},
+		"2^32-1 locals": {strings.Replace(moduleWithCode("\x01\x01\x01\x01"), "\x01\x7f\x01\x01\x01\x01", "\xff\xff\xff\xff\x0f\x7f", 1),
+			"locals"},
 	} {
 		wantError(t, name, c[0], c[1], true)
 	}
@@ -124,10 +126,10 @@ func TestEachLimitHolds(t *testing.T) {
 		}
 		wantError(t, words, c.of(c.most+1).String(), words, true)
 	}
-	wantError(t, "bytes", modules.Version(doing(""), times("x", MaxBytes)), "bytes", true)
+	wantError(t, "bytes", modules.Version(moduleWithCode(""), times("x", MaxBytes)), "bytes", true)
 }
 
-// What is cut short or bent is refused or taken, and nothing panics.
+// Rewrite may accept or refuse a truncated or corrupted module, but must not panic.
 func TestDamagedModules(t *testing.T) {
 	r := random.New(t)
 	for n := range len(modules.Puppet) {

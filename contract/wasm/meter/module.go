@@ -6,28 +6,28 @@ import (
 	"strings"
 )
 
-// Magic is what a module begins with.
+// Magic is the prefix of every WebAssembly module.
 const Magic = "\x00asm"
 
 const header = Magic + "\x01\x00\x00\x00"
 
 // Module is a valid module. It is immutable.
 type Module struct {
-	Hash  [sha256.Size]byte // of the module as it was given
-	Bytes int               // likewise
+	Hash  [sha256.Size]byte // hash of the original module
+	Bytes int               // size of the original module
 	Code  []byte            // the metered module
 
 	Types   []Signature
 	Imports []Import
-	Exports map[string]Signature // of functions
+	Exports map[string]Signature // exported functions only
 	// Memory is in pages, and Table in elements. Each is nil if there is none.
 	Memory, Table *Limits
-	// Instructions is what entering each function and each run once would cost, and one for each label of a
-	// br_table.
+	// Instructions measures the size of the module's code. It is the fuel needed to enter each function once
+	// and to execute each straight-line sequence of instructions once, plus 1 for each label of a br_table.
 	Instructions int
 	// Entries counts types with their parameters and results, imports, functions and their bodies, groups of
-	// locals, the table, the memory, globals, exports, segments and elements. An engine works for each,
-	// however few bytes it has.
+	// locals, the table, the memory, globals, exports, segments and elements. Each entry costs an engine time
+	// to load, however short its encoding is.
 	Entries int
 }
 
@@ -45,7 +45,7 @@ type Import struct {
 	Signature
 }
 
-// Limits is how large a memory or a table is at first, and may become.
+// Limits holds the initial and the maximum size of a memory or a table.
 type Limits struct {
 	Min, Max uint32
 	HasMax   bool
@@ -70,7 +70,7 @@ const (
 	sectionOrder = "\x01\x02\x03\x04\x05\x06\x07\x08\x09\x0c\x0a\x0b"
 )
 
-// The kinds of what is imported and exported.
+// The kinds of imports and exports.
 const (
 	kindFunction = iota
 	kindTable
@@ -78,19 +78,19 @@ const (
 	kindGlobal
 )
 
-// rewriter reads a module, and writes the sections of the metered one meanwhile.
+// rewriter reads a module and writes the sections of the metered module in the same pass.
 type rewriter struct {
 	reader
 	*Module
 	out [sectionDataCount]section
 
-	functions  []int // the type of each, imported ones first
+	functions  []int // type index of each function, imports first
 	globals    []global
-	resultType map[int]int // by a type of several results, one that has those and no parameters
-	dataCount  int64       // as its section says; -1 without one
-	bodies     int         // of functions, that have been read
-	locals     uint64      // of all functions so far, without parameters
-	body       body        // that is being read; its buffers serve the next one
+	resultType map[int]int // maps a type with several results to a type with those results and no parameters
+	dataCount  int64       // value of the data count section; -1 if there is none
+	bodies     int         // number of function bodies read so far
+	locals     uint64      // number of locals in all functions so far, excluding parameters
+	body       body        // the current function; its buffers are reused for the next
 }
 
 type global struct {
@@ -191,7 +191,7 @@ func (w *rewriter) readDeclarations() {
 			w.out[sectionFunction].add(appendIndex(nil, t))
 		}
 	})
-	w.limit(uint64(parameters), maxTogether, "parameters of all functions")
+	w.checkLimit(uint64(parameters), maxTogether, "parameters of all functions")
 }
 
 func (w *rewriter) readLimits() *Limits {
@@ -214,8 +214,8 @@ func (w *rewriter) readTable() {
 		w.unsupported("a table holds something other than functions")
 	}
 	w.Table = w.readLimits()
-	w.limit(uint64(w.Table.Min), MaxElements, "elements of a table")
-	w.out[sectionTable].add(appendLimits([]byte{byte(funcRef)}, w.Table.Min, w.Table.Min)) // nothing grows it
+	w.checkLimit(uint64(w.Table.Min), MaxElements, "elements of a table")
+	w.out[sectionTable].add(appendLimits([]byte{byte(funcRef)}, w.Table.Min, w.Table.Min)) // no supported instruction grows a table
 }
 
 func (w *rewriter) readMemory() {
@@ -223,11 +223,11 @@ func (w *rewriter) readMemory() {
 	if w.Memory = w.readLimits(); w.Memory.Max > addressable {
 		w.invalid("a memory may become larger than 4 GiB")
 	}
-	w.limit(uint64(w.Memory.Min), MaxPages, "pages of memory")
+	w.checkLimit(uint64(w.Memory.Min), MaxPages, "pages of memory")
 	w.out[sectionMemory].add(appendLimits(nil, w.Memory.Min, w.maxPages()))
 }
 
-// maxPages returns how large the memory may become.
+// maxPages returns the maximum size of the memory, in pages.
 func (w *rewriter) maxPages() uint32 {
 	if w.Memory.HasMax {
 		return min(w.Memory.Max, MaxPages)
@@ -248,8 +248,8 @@ func (w *rewriter) readGlobal() {
 	w.out[sectionGlobal].add(append(entry, opEnd))
 }
 
-// expect reads an opcode of a constant expression. No global is imported, so that only a constant can be
-// valid.
+// expect reads an opcode of a constant expression and checks that it is op. Globals cannot be imported, so
+// the only valid expression is a constant.
 func (w *rewriter) expect(op byte) {
 	if w.byte() != op {
 		w.invalid("a global or a segment is not initialized by a constant of its type")
@@ -283,22 +283,22 @@ func (w *rewriter) readExport(names map[string]bool) {
 	}
 }
 
-// readSegmentOffset reads where a segment goes in the table or the memory. namesIt says that it has the form
-// that names which.
-func (w *rewriter) readSegmentOffset(of *Limits, what string) (offset uint32, namesIt bool) {
+// readSegmentOffset reads a segment's offset in the table or the memory. hasIndex reports whether the segment
+// is in the form with an explicit table or memory index.
+func (w *rewriter) readSegmentOffset(of *Limits, what string) (offset uint32, hasIndex bool) {
 	const formWithIndex = 2
 	form := w.u32()
 	if form != 0 && form != formWithIndex {
 		w.unsupported("a segment is passive, or holds expressions")
 	}
-	if namesIt = form == formWithIndex; namesIt && w.u32() != 0 || of == nil {
+	if hasIndex = form == formWithIndex; hasIndex && w.u32() != 0 || of == nil {
 		w.invalid("a segment is for a %s that is not there", what)
 	}
 
 	w.expect(opI32Const)
 	offset = uint32(w.signed(32))
 	w.expect(opEnd)
-	return offset, namesIt
+	return offset, hasIndex
 }
 
 func (w *rewriter) readElementSegment() {

@@ -1,6 +1,6 @@
 package meter
 
-// Type is the type of a value, as the binary format writes it.
+// Type is a value type, encoded as in the binary format.
 type Type byte
 
 // The types of values.
@@ -13,11 +13,11 @@ const (
 	vector    Type = 0x7b
 	funcRef   Type = 0x70
 	externRef Type = 0x6f
-	noType    Type = 0x40 // of a block that leaves nothing
-	anyType   Type = 0    // of an operand in unreachable code
+	noType    Type = 0x40 // type of a block without results
+	anyType   Type = 0    // type of an operand in unreachable code
 )
 
-// The instructions that are written, or have rules of their own.
+// Opcodes that the rewriter emits or handles specially.
 const (
 	opUnreachable  = 0x00
 	opNop          = 0x01
@@ -60,42 +60,42 @@ const (
 	opI64Or        = 0x84
 	opI64ExtendU   = 0xad
 	opLastNumeric  = 0xc4
-	opPrefix       = 0xfc // of those below
+	opPrefix       = 0xfc // precedes the opcodes below
 
 	lastSaturating = 7
 	opMemoryCopy   = 10
 	opMemoryFill   = 11
 )
 
-// constOf returns the opcode of the constants of a type.
+// constOf returns the opcode of the const instruction for type t.
 func constOf(t Type) byte { return opI32Const + byte(I32-t) }
 
-// accesses are the loads and stores from opFirstLoad on.
+// accesses describes the loads and stores, indexed by opcode minus opFirstLoad.
 var accesses = [...]struct {
 	value     Type
-	alignment uint32 // the greatest, as a power of 2
+	alignment uint32 // log2 of the maximum alignment
 }{
 	{I32, 2}, {I64, 3}, {F32, 2}, {F64, 3}, {I32, 0}, {I32, 0}, {I32, 1}, {I32, 1}, {I64, 0}, {I64, 0}, {I64, 1}, {I64, 1},
 	{I64, 2}, {I64, 2},
 	{I32, 2}, {I64, 3}, {F32, 2}, {F64, 3}, {I32, 0}, {I32, 1}, {I64, 0}, {I64, 1}, {I64, 2},
 }
 
-// numericOp is what some instructions with consecutive opcodes take and leave.
+// numericOp describes the operand and result types of a range of consecutive opcodes.
 type numericOp struct {
-	last     byte // opcode
+	last     byte // last opcode of the range
 	operands int
 	from, to Type
-	// computesNaN says that the bits of a NaN which they leave are the processor's choice.
+	// computesNaN is set if the result may be a NaN whose bits depend on the processor.
 	computesNaN bool
 }
 
-// numerics are the instructions behind opF64Const, ascending.
+// numerics describes the instructions after opF64Const, in order of opcode.
 var numerics = [...]numericOp{
 	{0x45, 1, I32, I32, false}, {0x4f, 2, I32, I32, false}, // comparisons
 	{0x50, 1, I64, I32, false}, {0x5a, 2, I64, I32, false},
 	{0x60, 2, F32, I32, false}, {0x66, 2, F64, I32, false},
 
-	{0x69, 1, I32, I32, false}, {0x78, 2, I32, I32, false}, // arithmetic; abs, neg and copysign change one bit alone
+	{0x69, 1, I32, I32, false}, {0x78, 2, I32, I32, false}, // arithmetic; abs, neg and copysign change only the sign bit
 	{0x7b, 1, I64, I64, false}, {0x8a, 2, I64, I64, false},
 	{0x8c, 1, F32, F32, false}, {0x91, 1, F32, F32, true}, {0x97, 2, F32, F32, true}, {0x98, 2, F32, F32, false},
 	{0x9a, 1, F64, F64, false}, {0x9f, 1, F64, F64, true}, {0xa5, 2, F64, F64, true}, {0xa6, 2, F64, F64, false},
@@ -105,11 +105,11 @@ var numerics = [...]numericOp{
 	{0xb3, 1, I32, F32, false}, {0xb5, 1, I64, F32, false}, {0xb6, 1, F64, F32, true},
 	{0xb8, 1, I32, F64, false}, {0xba, 1, I64, F64, false}, {0xbb, 1, F32, F64, true},
 
-	{0xbc, 1, F32, I32, false}, {0xbd, 1, F64, I64, false}, {0xbe, 1, I32, F32, false}, {0xbf, 1, I64, F64, false}, // the same bits
-	{0xc1, 1, I32, I32, false}, {opLastNumeric, 1, I64, I64, false}, // extensions of the sign
+	{0xbc, 1, F32, I32, false}, {0xbd, 1, F64, I64, false}, {0xbe, 1, I32, F32, false}, {0xbf, 1, I64, F64, false}, // reinterprets
+	{0xc1, 1, I32, I32, false}, {opLastNumeric, 1, I64, I64, false}, // sign extensions
 }
 
-// numericOf returns what an instruction behind opF64Const and up to opLastNumeric takes and leaves.
+// numericOf returns the description of an opcode in (opF64Const, opLastNumeric].
 func numericOf(op byte) *numericOp {
 	i := 0
 	for numerics[i].last < op {
@@ -118,7 +118,7 @@ func numericOf(op byte) *numericOp {
 	return &numerics[i]
 }
 
-// The NaNs that arithmetic leaves, as constants.
+// The const instructions for the canonical NaNs, which replace every NaN that arithmetic produces.
 const (
 	canonical32 = "\x43\x00\x00\xc0\x7f"
 	canonical64 = "\x44\x00\x00\x00\x00\x00\x00\xf8\x7f"

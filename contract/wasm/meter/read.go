@@ -7,10 +7,10 @@ import (
 
 // Error says why a module is not accepted.
 type Error struct {
-	Offset int // in the module
+	Offset int // byte offset in the module
 	Words  string
-	// IsUnsupported says that it may be valid WebAssembly, but has a feature that is left out, or passes a
-	// limit.
+	// IsUnsupported is set if the module may be valid WebAssembly, but uses an unsupported feature or exceeds
+	// a limit.
 	IsUnsupported bool
 }
 
@@ -19,8 +19,8 @@ func (e *Error) Error() string { return fmt.Sprintf("byte %d: %s", e.Offset, e.W
 // reader reads a module. After its first error it reads zeros.
 type reader struct {
 	data    []byte
-	at, end int // end is that of the part which is being read
-	entries int // of all lists so far
+	at, end int // end is the end of the section or function being read
+	entries int // total number of list entries read so far
 	err     *Error
 }
 
@@ -36,10 +36,10 @@ func (r *reader) unsupported(format string, args ...any) {
 	}
 }
 
-// limit fails if there are more of something than there may be.
-func (r *reader) limit(n uint64, most int, what string) {
-	if n > uint64(most) {
-		r.unsupported("%d %s, and the limit is %d", n, what, most)
+// checkLimit records an error if n exceeds limit.
+func (r *reader) checkLimit(n uint64, limit int, what string) {
+	if n > uint64(limit) {
+		r.unsupported("%d %s, and the limit is %d", n, what, limit)
 	}
 }
 
@@ -54,7 +54,7 @@ func (r *reader) byte() byte {
 	return r.data[r.at-1]
 }
 
-// bytes returns the next bytes, which stay the module's.
+// bytes returns the next n bytes without copying them.
 func (r *reader) bytes(n uint32) []byte {
 	if uint64(n) > uint64(r.end-r.at) {
 		r.invalid("the module, a section or a function ends too early")
@@ -66,7 +66,7 @@ func (r *reader) bytes(n uint32) []byte {
 	return r.data[r.at-int(n) : r.at]
 }
 
-// sized reads a size, and has read take exactly so many bytes.
+// sized reads a size, then calls read, which must consume exactly that many bytes.
 func (r *reader) sized(read func()) {
 	size, outer := len(r.bytes(r.u32())), r.end
 	r.at, r.end = r.at-size, r.at
@@ -89,7 +89,7 @@ func (r *reader) u32() (n uint32) {
 	}
 }
 
-// signed reads a number of so many bits.
+// signed reads a signed LEB128 number of at most the given number of bits.
 func (r *reader) signed(bits int) (n int64) {
 	for shift := 0; ; shift += 7 {
 		b := r.byte()
@@ -105,18 +105,18 @@ func (r *reader) signed(bits int) (n int64) {
 	}
 }
 
-// each reads a count, and calls read so many times, or until there is an error.
-func (r *reader) each(most int, what string, read func()) {
+// each reads a count and calls read that many times. It stops at the first error.
+func (r *reader) each(limit int, what string, read func()) {
 	n := r.u32()
-	r.limit(uint64(n), most, what)
+	r.checkLimit(uint64(n), limit, what)
 	for ; n > 0 && r.err == nil; n-- {
 		r.entries++
-		r.limit(uint64(r.entries), MaxEntries, "entries of all lists")
+		r.checkLimit(uint64(r.entries), MaxEntries, "entries of all lists")
 		read()
 	}
 }
 
-// index reads the index of one among so many things. It is false if there is an error.
+// index reads an index that must be less than count. It returns false if the reader has an error.
 func (r *reader) index(count int, what string) (int, bool) {
 	i := r.u32()
 	if uint64(i) >= uint64(count) {
@@ -148,7 +148,7 @@ func (r *reader) valueType() Type {
 	return t
 }
 
-// literal reads what follows the opcode of a constant of a type, and appends it in its shortest form.
+// literal reads the immediate of a const instruction of type t, and appends it to dst in its shortest form.
 func (r *reader) literal(dst []byte, t Type) []byte {
 	switch t {
 	case I32:

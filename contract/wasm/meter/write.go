@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// functionType stands before a signature.
+// functionType is the marker that precedes a signature.
 const functionType = 0x60
 
 // section is a list of encoded entries.
@@ -18,8 +18,9 @@ func (s *section) add(entry []byte) { s.count, s.entries = s.count+1, append(s.e
 
 func (s *section) appendTo(dst []byte) []byte { return append(appendIndex(dst, s.count), s.entries...) }
 
-// meteredIndex returns the index that a function has in the metered module, whose first import is new. All
-// else that is new stands behind the module's own, where no index of valid code reaches it.
+// meteredIndex returns a function's index in the metered module, where the meter's host function is inserted
+// as import 0. All other additions come after the module's own entries, where no index in valid code can
+// reach them.
 func meteredIndex(function int) int { return function + 1 }
 
 func (w *rewriter) fuelGlobal() int  { return len(w.globals) }
@@ -84,19 +85,19 @@ func appendSegmentOffset(dst []byte, offset uint32) []byte {
 	return append(appendSigned(append(dst, 0, opI32Const), int64(int32(offset))), opEnd)
 }
 
-// code is instructions.
+// code is a sequence of encoded instructions.
 type code []byte
 
 func (c code) op(ops ...byte) code          { return append(c, ops...) }
 func (c code) with(op byte, index int) code { return appendIndex(append(c, op), index) }
 func (c code) i64(n int) code               { return appendSigned(append(c, opI64Const), int64(n)) }
 
-// adjustGlobal appends what adds a number to a global, or takes it away.
+// adjustGlobal appends code that adds n to a global or subtracts it, depending on op.
 func (c code) adjustGlobal(global int, op byte, n int) code {
 	return c.with(opGlobalGet, global).i64(n).op(op).with(opGlobalSet, global)
 }
 
-// callHostIfNegative appends what calls the host if the i64 on top is below zero.
+// callHostIfNegative appends code that calls the host if the i64 on top of the stack is negative.
 func (c code) callHostIfNegative() code {
 	return c.i64(0).op(opI64LtS, opIf, byte(noType), opCall, 0, opEnd)
 }

@@ -19,21 +19,21 @@ const (
 // noSlot is the value of assembler.inRAX if rax is not a copy of a slot.
 const noSlot = -1
 
-// assembler is machine code that is being written.
+// assembler accumulates machine code.
 type assembler struct {
 	text []byte
-	pc   int // of the instruction that is being compiled
+	pc   int // index of the instruction being compiled
 	// inRAX is the slot of which rax is a copy. It saves a load if an instruction uses the previous result,
 	// and is the only knowledge that passes from one template to the next.
 	inRAX int
 
-	jumps []reference // to instructions
-	exits []reference // to the interpreter
+	jumps []reference // jumps to other instructions
+	exits []reference // jumps that exit to the interpreter
 }
 
 // reference is a jump whose distance is not written yet.
 type reference struct {
-	end int32 // of the jump in the text
+	end int32 // offset in text just after the jump
 	pc  int32
 }
 
@@ -95,8 +95,8 @@ func (a *assembler) jumpIf(c condition, pc uint64) {
 	a.jumps = append(a.jumps, a.emitBranch(c, int(pc)))
 }
 
-// exitIf leaves the present instruction to the interpreter on a condition. Until then the template must have
-// changed nothing but rax, rcx and rdx.
+// exitIf emits a conditional exit, after which the interpreter runs the current instruction from its start.
+// Before the exit, the template must change nothing but rax, rcx and rdx.
 func (a *assembler) exitIf(c condition) { a.exits = append(a.exits, a.emitBranch(c, a.pc)) }
 
 func (a *assembler) emitBranch(c condition, pc int) reference {
@@ -104,20 +104,20 @@ func (a *assembler) emitBranch(c condition, pc int) reference {
 	return reference{int32(len(a.text)), int32(pc)}
 }
 
-// exit leaves an instruction to the interpreter.
+// exit emits code that hands instruction pc over to the interpreter.
 func (a *assembler) exit(pc int) {
 	a.loadConstant(rax, uint64(pc))
 	a.emit("\xc3") // ret
 }
 
-// dispatch goes to the instruction whose number is in rax.
+// dispatch emits a jump to the instruction whose number is in rax.
 func (a *assembler) dispatch() {
 	a.emit(dispatch)
 	a.inRAX = noSlot
 }
 
-// link writes the distances of all jumps, given the offset of each instruction. Conditional exits get their
-// code behind all instructions, out of the usual way.
+// link patches the distances of all jumps, given the offset of each instruction. It appends the code of
+// conditional exits after all instructions, off the hot path.
 func (a *assembler) link(offsets []uint32) {
 	resolve := func(r reference, offset int32) { binary.LittleEndian.PutUint32(a.text[r.end-4:], uint32(offset-r.end)) }
 	for _, r := range a.jumps {

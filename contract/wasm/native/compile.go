@@ -7,12 +7,12 @@ import (
 )
 
 // shortRun is how many instructions the interpreter runs in the time that it takes to enter and leave machine
-// code. So there is no entry that close to an exit.
+// code. The last shortRun instructions before an exit therefore get no entry points.
 const shortRun = 3
 
 // assemble returns the machine code of a program, and Code.entries.
 func assemble(p *bytecode.Program) (text []byte, entries []uint32) {
-	const typicalBytes = 16 // of an instruction
+	const typicalBytes = 16 // machine code per instruction
 	isTarget := make([]bool, len(p.Code))
 	for _, in := range p.Code {
 		if in.Op == bytecode.Jump || in.Op == bytecode.JumpIf || in.Op == bytecode.JumpUnless {
@@ -20,7 +20,8 @@ func assemble(p *bytecode.Program) (text []byte, entries []uint32) {
 		}
 	}
 
-	// A function begins behind a Return, and a Return leads behind a call. Nothing is known of rax there.
+	// Functions begin after a Return, and returns land after a call. inRAX is already noSlot at both, so they
+	// need no mark in isTarget.
 	a := &assembler{text: make([]byte, 0, typicalBytes*len(p.Code)), inRAX: noSlot}
 	offsets, entries := make([]uint32, len(p.Code)), make([]uint32, len(p.Code))
 	for a.pc = range p.Code {
@@ -46,7 +47,7 @@ func assemble(p *bytecode.Program) (text []byte, entries []uint32) {
 func (a *assembler) compileControl(in *bytecode.Instruction, elements int) bool {
 	switch in.Op {
 	case bytecode.Jump:
-		if in.B > 1 { // so that no template is long
+		if in.B > 1 { // The interpreter copies several values, so that templates stay short.
 			return false
 		}
 		if in.B == 1 {
@@ -106,7 +107,7 @@ func (a *assembler) pushFrame(call *bytecode.Instruction) {
 	a.emit(wide + "\x89\xd7")            // mov rdi, rdx
 }
 
-// compileOperation compiles an instruction that is followed by the next one, and reports whether it did.
+// compileOperation compiles an instruction that does not change the control flow, and reports whether it did.
 func (a *assembler) compileOperation(in *bytecode.Instruction) bool {
 	switch op := in.Op; {
 	case op == bytecode.Move:
@@ -195,8 +196,8 @@ func (a *assembler) compileDivision(in *bytecode.Instruction) {
 	a.emit(divisions[in.Op])
 }
 
-// compileAccess compiles a load or a store, and reports whether it did. It checks the bounds of every access:
-// the end of the bytes is computed in 64 bits, where it cannot wrap, and the access goes back from there.
+// compileAccess compiles a load or a store, and reports whether it did. Every access is bounds-checked: its
+// end address is computed in 64 bits, where it cannot wrap, and the bytes are addressed relative to that end.
 func (a *assembler) compileAccess(in *bytecode.Instruction) bool {
 	width, isStore := in.Op.Width(), in.Op >= bytecode.I32Store
 	if in.Value+width > math.MaxInt32 {

@@ -1,9 +1,10 @@
 // Package native compiles bytecode to machine code, on Linux on amd64.
 //
-// One wrong result would split a network, so the compiler is as plain as it can be. It replaces each
-// instruction by a fixed template, in one pass, and allocates no registers: all values stay in the slots that
-// the interpreter uses. So the two can take turns at any instruction, and machine code leaves all that is
-// rare or subtle to the interpreter: traps, imports, floats, and growing or copying memory.
+// One wrong result would split a network, so the compiler is as simple as possible. It replaces each
+// instruction with a fixed template, in one pass, and allocates no registers: all values stay in the slots
+// that the interpreter uses. Machine code and the interpreter can therefore alternate at any instruction, and
+// the rare or subtle cases are left to the interpreter: traps, imports, floats, and growing or copying
+// memory.
 package native
 
 import (
@@ -15,8 +16,9 @@ import (
 
 // Code is a compiled program. It is safe for concurrent use, and the garbage collector frees it.
 type Code struct {
-	text []byte // executable
-	// entries has the offset in text for each instruction at which machine code can take over, and else 0.
+	text []byte // machine code, in executable pages
+	// entries holds each instruction's offset in text, or 0 if machine code cannot be entered at that
+	// instruction.
 	entries []uint32
 	table   []bytecode.Element
 }
@@ -28,11 +30,11 @@ type State struct {
 	Memory  []byte
 }
 
-// registers is what machine code finds in the processor's registers; see enter.
+// registers holds the values that enter loads into the processor's registers.
 type registers struct {
 	target      unsafe.Pointer
 	frame       *uint64
-	lastFrame   *uint64 // behind which the stack has room for just bytecode.MaxFrame slots
+	lastFrame   *uint64 // the highest frame that still has bytecode.MaxFrame slots of stack
 	memory      *byte
 	memoryBytes uint64
 	globals     *uint64
@@ -60,10 +62,12 @@ func Compile(p *bytecode.Program) *Code {
 // CanRun reports whether machine code can take over at an instruction.
 func (c *Code) CanRun(pc int) bool { return c != nil && c.entries[pc] != 0 }
 
-// Run runs from an instruction for which CanRun is true, with the frame that begins at a slot of the stack.
-// It returns the next instruction, which the interpreter must run, and the frame of that instruction.
+// Run executes machine code from instruction pc, for which CanRun must be true. frame is the stack slot at
+// which the current frame begins. Run returns the next instruction, which the interpreter must run, and that
+// instruction's frame.
 //
-// Go cannot preempt machine code. The caller bounds its time by the fuel that it puts into the globals.
+// Go cannot preempt machine code. The caller bounds its running time by the fuel that it puts into the
+// globals.
 func (c *Code) Run(s *State, pc, frame int) (int, int) {
 	r := registers{
 		target: unsafe.Pointer(&c.text[c.entries[pc]]), text: &c.text[0], entries: &c.entries[0], table: unsafe.SliceData(c.table),

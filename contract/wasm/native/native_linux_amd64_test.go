@@ -11,7 +11,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// Package engine compares the results of machine code with those of two interpreters.
+// The results of machine code are tested in package engine, which compares them with the results of two
+// interpreters.
 
 func translate(t *testing.T, functions ...modules.Function) (*meter.Module, *bytecode.Program) {
 	t.Helper()
@@ -62,9 +63,10 @@ func TestCodeIsNotWritable(t *testing.T) {
 	}
 }
 
-// Loading is paid by meter.Module.Instructions. Each of these modules asks for much code at a low price.
+// Loading is charged by meter.Module.Instructions, so the size of the generated code must be proportional to
+// that count. Each of these modules tries to produce a lot of code at a low price.
 func TestCodeGrowsWithThePriceOfLoading(t *testing.T) {
-	const n, maxInstructions, maxBytes = 2000, 2, 48 // for each instruction that is paid
+	const n, maxInstructions, maxBytes = 2000, 2, 48 // limits per charged instruction
 	const get, drop = "\x20\x00", "\x1a"
 	values := strings.Repeat(get, 32)
 	for name, code := range map[string]string{

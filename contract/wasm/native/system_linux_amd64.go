@@ -10,8 +10,8 @@ const IsSupported = true
 //go:noescape
 func enter(r *registers) uint32
 
-// mapExecutable returns an executable copy of text, or nil. The copy is never writable and executable at
-// once.
+// mapExecutable returns an executable copy of text, or nil if the system refuses. The copy is never writable
+// and executable at the same time.
 func mapExecutable(text []byte) []byte {
 	mapped, err := syscall.Mmap(-1, 0, len(text), syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_PRIVATE|syscall.MAP_ANON)
 	if err != nil {

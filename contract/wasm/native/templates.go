@@ -19,7 +19,8 @@ const (
 	truncateX = "\x89\xc0" // mov eax, eax
 	remainder = "\x89\xd0" // mov eax, edx
 
-	// dispatch goes to the instruction whose number is in rax, or returns if it has no entry.
+	// dispatch jumps to the machine code of the bytecode instruction whose number is in rax. It returns to
+	// the interpreter if machine code cannot be entered at that instruction.
 	dispatch = "\x41\x8b\x0c\x83" + // mov ecx, [r11+4*rax]
 		testY + "\x75\x01" + "\xc3" + // jnz +1; ret
 		"\x4c\x01\xe1" + "\xff\xe1" // add rcx, r12; jmp rcx
@@ -42,7 +43,7 @@ const (
 	greater        condition = 0xf
 )
 
-// comparisons has the conditions of the operations from I32Eqz on, and likewise from I64Eqz on.
+// comparisons holds the condition code of each comparison, indexed by its distance from I32Eqz or I64Eqz.
 var comparisons = [...]condition{
 	equal, equal, notEqual, less, below, greater, above, lessOrEqual, belowOrEqual, greaterOrEqual, aboveOrEqual,
 }
@@ -75,7 +76,7 @@ const (
 	divideSigned64   = wide + "\x99" + wide + "\xf7\xf9" // cqo; idiv rcx
 )
 
-// divisions has the operations that the processor refuses for some divisors.
+// divisions holds the templates of the operations that fault for some divisors.
 var divisions = [256]string{
 	bytecode.I32DivU: divideUnsigned32, bytecode.I32RemU: divideUnsigned32 + remainder,
 	bytecode.I32DivS: divideSigned32, bytecode.I32RemS: divideSigned32 + remainder,

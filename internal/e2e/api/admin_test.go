@@ -11,8 +11,8 @@ import (
 	"aergo/repo/object"
 )
 
-// A Directory goes where its repository goes: with clones, fetches, verification, clean-up
-// and undo.
+// The Directory travels with its repository: it survives cloning, fetching, verification and garbage
+// collection.
 func TestDirectoryGoesAlong(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
@@ -28,7 +28,7 @@ func TestDirectoryGoesAlong(t *testing.T) {
 	if before.Upstream != info.Block || before.Height != 0 || before.Owner.Name != "bob" || info.Height != 1 || len(info.Identities) != 1 {
 		t.Errorf("the origin's is %+v, the clone's %+v", info, before)
 	}
-	// What comes later cites later blocks.
+	// Commits made after this change cite a newer Directory block.
 	w.Change(origin, repotest.Granted(directory.Anyone, "*", directory.Read))
 	repotest.Apply(t, origin, `{"op":"put","table":"t","key":"b","fields":{"n":2}}`)
 	repotest.Commit(t, origin, "second")
@@ -115,7 +115,7 @@ func TestWhoMayChangeTheDirectory(t *testing.T) {
 	}
 }
 
-// The rights that a host asks for on behalf of who comes over a network.
+// TestRightsOfPeers checks the read and push permissions that a host looks up for a remote peer's key.
 func TestRightsOfPeers(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
@@ -145,8 +145,8 @@ func TestRightsOfPeers(t *testing.T) {
 	}
 }
 
-// The work of somebody whose key is revoked is left out of later merges, with the reason, and
-// what was merged before stays.
+// After a key is revoked, later merges exclude its transactions and give the reason. Its transactions that
+// were already on the branch stay.
 func TestRevokedWorkIsLeftOut(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
@@ -185,7 +185,7 @@ func TestRevokedWorkIsLeftOut(t *testing.T) {
 	}
 }
 
-// The owner's key is rotated: the new one seals from then on, and history holds.
+// After the owner's key is rotated, the new key seals blocks and the earlier history still verifies.
 func TestOwnersKeyIsRotated(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)

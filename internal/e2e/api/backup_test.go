@@ -23,8 +23,8 @@ import (
 	"aergo/repo/store"
 )
 
-// restored opens what a backup brings back, and checks all of it.
-func restored(t *testing.T, opts repo.Options, from *archive.Folder) *repo.Repo {
+// restoreAndCheck restores a backup into a new file system, opens the repository and checks its integrity.
+func restoreAndCheck(t *testing.T, opts repo.Options, from *archive.Folder) *repo.Repo {
 	t.Helper()
 	to := faultfs.New()
 	must.Do(t, backup.Restore(t.Context(), from, to))
@@ -39,8 +39,8 @@ func restored(t *testing.T, opts repo.Options, from *archive.Folder) *repo.Repo 
 	return r
 }
 
-// TestBackupHasAllOfIt takes a backup of a repository with people, grants, pending and accepted work, and
-// finds all of it again.
+// TestBackupHasAllOfIt backs up a repository with identities, grants, uncommitted transactions and accepted
+// submissions, and checks that all of them are restored.
 func TestBackupHasAllOfIt(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
@@ -54,7 +54,7 @@ func TestBackupHasAllOfIt(t *testing.T) {
 	must.Do(t, err)
 	from, err := archive.Open(to, made.Archive)
 	must.Do(t, err)
-	again := restored(t, w.Options("ada"), from)
+	again := restoreAndCheck(t, w.Options("ada"), from)
 	repotest.WantField(t, again, "pending", "n", "2")
 	people, err := again.Directory(t.Context())
 	must.Do(t, err)
@@ -72,8 +72,8 @@ func TestBackupHasAllOfIt(t *testing.T) {
 	must.Do(t, errors.Join(r.Close(), again.Close()))
 }
 
-// TestBackupsWhileInUse takes backups into one folder while commits, imports and garbage collections go on.
-// Each holds a state that there was, and copies no more than what is new.
+// TestBackupsWhileInUse takes backups into one folder while commits and garbage collections run. Each backup
+// must hold a consistent state, and unchanged packs must not be copied again.
 func TestBackupsWhileInUse(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorldOnDisk(t)
@@ -107,7 +107,7 @@ func TestBackupsWhileInUse(t *testing.T) {
 	for _, n := range numbers {
 		from, err := archive.Open(to, archive.SeriesName(n))
 		must.Do(t, err)
-		again := restored(t, w.Options("ada"), from)
+		again := restoreAndCheck(t, w.Options("ada"), from)
 		if archive.SeriesName(n) == last.Archive {
 			repotest.WantField(t, again, fmt.Sprint("row ", rounds-1), "n", fmt.Sprint(rounds-1))
 		}
@@ -129,7 +129,8 @@ func TestBackupsWhileInUse(t *testing.T) {
 	must.Do(t, errors.Join(other.Close(), r.Close()))
 }
 
-// TestStoppedBackups stops a backup at every write: the one before can be restored, and the next one works.
+// TestStoppedBackups crashes a backup at each write in turn. The newest complete backup must be restorable,
+// and the next backup must succeed.
 func TestStoppedBackups(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
@@ -147,7 +148,7 @@ func TestStoppedBackups(t *testing.T) {
 		after := to.SyncedClone()
 		newest, err := archive.OpenNewest(after)
 		must.Do(t, err)
-		again := restored(t, w.Options("ada"), newest)
+		again := restoreAndCheck(t, w.Options("ada"), newest)
 		repotest.WantField(t, again, "first", "n", "1")
 		must.Do(t, again.Close())
 		_, err = backup.ToFolder(t.Context(), r.Inside(), after, 1)
@@ -156,7 +157,8 @@ func TestStoppedBackups(t *testing.T) {
 	must.Do(t, r.Close())
 }
 
-// TestDamagedBackups changes each byte of a backup in turn: nothing wrong is restored.
+// TestDamagedBackups flips a bit in every 37th byte of a backup in turn. A restore must either fail or
+// produce the original contents.
 func TestDamagedBackups(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
@@ -188,7 +190,7 @@ func TestDamagedBackups(t *testing.T) {
 
 func contents(t *testing.T, fs billy.Filesystem) string { return repotest.Snapshot(t, fs) }
 
-// TestBundles moves one branch with its tag by file, and clones and fetches from there.
+// TestBundles writes one branch and its tag to a bundle file, then clones and pulls from the bundle.
 func TestBundles(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
@@ -234,7 +236,8 @@ func (readOnlyLock) Acquire(context.Context, func(string)) (func(), error) {
 	return nil, os.ErrPermission
 }
 
-// TestBackupByReader wants who may only read to be told what he can do.
+// TestBackupByReader checks that a user without write access gets a hint to clone instead, and that no
+// partial backup is left behind.
 func TestBackupByReader(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
@@ -254,7 +257,7 @@ func TestBackupByReader(t *testing.T) {
 	}
 }
 
-// TestNamesMayLookLikeLeftovers has branches whose names end as temporary files do.
+// TestNamesMayLookLikeLeftovers backs up and bundles a branch whose name has the suffix of a temporary file.
 func TestNamesMayLookLikeLeftovers(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
@@ -268,7 +271,7 @@ func TestNamesMayLookLikeLeftovers(t *testing.T) {
 	must.Do(t, err)
 	from, err := archive.Open(to, "a.backup")
 	must.Do(t, err)
-	again := restored(t, w.Options("ada"), from)
+	again := restoreAndCheck(t, w.Options("ada"), from)
 	defer again.Close()
 	repotest.WantField(t, again, "committed", "n", "1")
 	repotest.WantField(t, again, "pending", "n", "2")
@@ -280,7 +283,7 @@ func TestNamesMayLookLikeLeftovers(t *testing.T) {
 	repotest.WantField(t, w.Clone("a.bundle", "c", "bob"), "committed", "n", "1")
 }
 
-// damagePack changes a byte of the first pack that a backup of a folder refers to.
+// damagePack flips a bit in the first shared pack of the backup with the given number in a backup folder.
 func damagePack(t *testing.T, fs billy.Filesystem, number uint64) {
 	t.Helper()
 	a, err := archive.Open(fs, archive.SeriesName(number))
@@ -307,7 +310,7 @@ func TestBackupRepairsTheSharedPacks(t *testing.T) {
 	for _, n := range []uint64{1, 2} {
 		from, err := archive.Open(to, archive.SeriesName(n))
 		must.Do(t, err)
-		must.Do(t, restored(t, w.Options("ada"), from).Close())
+		must.Do(t, restoreAndCheck(t, w.Options("ada"), from).Close())
 	}
 	must.Do(t, r.Close())
 }

@@ -15,7 +15,8 @@ import (
 	"aergo/repo/object"
 )
 
-// payroll looks up whom it pays, so that nobody can tell beforehand which row that is.
+// payroll is a contract whose function pay looks up the payee, so the row that a call writes cannot be
+// predicted.
 const payroll = `CREATE TABLE staff (id TEXT PRIMARY KEY, payee TEXT);
 CREATE TABLE paid (payee TEXT PRIMARY KEY, total INTEGER NOT NULL);
 CREATE FUNCTION pay(who TEXT, amount INTEGER) AS
@@ -29,8 +30,9 @@ END;`
 
 const staff = 300
 
-// lines returns a line for each number from first to last-1, which stands in place of each #.
-func lines(pattern string, first, last int) (all []string) {
+// numberedLines returns one copy of pattern for each number from first to last-1, with every # replaced by
+// the number.
+func numberedLines(pattern string, first, last int) (all []string) {
 	for i := first; i < last; i++ {
 		all = append(all, strings.ReplaceAll(pattern, "#", fmt.Sprint(i)))
 	}
@@ -38,25 +40,26 @@ func lines(pattern string, first, last int) (all []string) {
 }
 
 func payments(first, last int) []string {
-	return lines(`{"call":"payroll.pay","args":["s#",5]}`, first, last)
+	return numberedLines(`{"call":"payroll.pay","args":["s#",5]}`, first, last)
 }
 
-// employer makes a repository with the payroll and its people.
-func employer(t *testing.T, w *repotest.World) *repo.Repo {
+// newPayrollRepo creates a repository with the payroll contract and the rows of its staff and payees.
+func newPayrollRepo(t *testing.T, w *repotest.World) *repo.Repo {
 	t.Helper()
 	r := w.Init("firm", "ada")
 	_, err := r.SetContract(t.Context(), "payroll", []byte(payroll))
 	must.Do(t, err)
 	repotest.Commit(t, r, "Payroll")
 	repotest.Apply(t, r, slices.Concat(
-		lines(`{"op":"insert","table":"staff","key":"s#","fields":{"payee":"p#"}}`, 0, staff),
-		lines(`{"op":"insert","table":"paid","key":"p#","fields":{"total":0}}`, 0, staff))...)
+		numberedLines(`{"op":"insert","table":"staff","key":"s#","fields":{"payee":"p#"}}`, 0, staff),
+		numberedLines(`{"op":"insert","table":"paid","key":"p#","fields":{"total":0}}`, 0, staff))...)
 	repotest.Commit(t, r, "People")
 	return r
 }
 
-// wantLists fails the test unless the head has so many access lists, and runs its calls side by side.
-func wantLists(t *testing.T, r *repo.Repo, want int) {
+// wantAccessLists fails the test unless the head block has want access lists and a schedule that runs its
+// calls in parallel.
+func wantAccessLists(t *testing.T, r *repo.Repo, want int) {
 	t.Helper()
 	head, err := r.Resolve(t.Context(), "HEAD")
 	must.Do(t, err)
@@ -72,11 +75,12 @@ func wantLists(t *testing.T, r *repo.Repo, want int) {
 	}
 }
 
-// Lists are kept with what is pending, and go wherever their block goes.
+// Access lists of uncommitted calls survive reopening the repository. Once committed, the lists travel with
+// their block to clones and bundles.
 func TestAccessListsTravel(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
-	r := employer(t, w)
+	r := newPayrollRepo(t, w)
 	early := w.Clone("firm", "early", "bob")
 	repotest.Apply(t, r, payments(0, staff)...)
 	must.Do(t, r.Close())
@@ -85,7 +89,7 @@ func TestAccessListsTravel(t *testing.T) {
 	defer func() { _ = r.Close() }()
 	repotest.Apply(t, r, payments(0, 200)...)
 	repotest.Commit(t, r, "Wages")
-	wantLists(t, r, staff+200)
+	wantAccessLists(t, r, staff+200)
 
 	_, err = r.GC(t.Context())
 	must.Do(t, err)
@@ -99,7 +103,7 @@ func TestAccessListsTravel(t *testing.T) {
 	must.Do(t, err)
 	shallow, _ := w.CloneOf("shallow", "bob", repo.CloneRequest{From: "firm", Depth: 1})
 	for _, other := range []*repo.Repo{early, shallow, w.Clone("bundle", "moved", "bob")} {
-		wantLists(t, other, staff+200)
+		wantAccessLists(t, other, staff+200)
 		repotest.Sound(t, other)
 	}
 
@@ -119,22 +123,22 @@ func TestAccessListsTravel(t *testing.T) {
 	}
 }
 
-// What follows a new version of a contract, or a new rule, is ordered as validators want it, however the pool
-// has grown.
+// Transactions that follow a new contract version or a new rule in the pool are scheduled in an order that
+// validators accept, in whatever steps the pool has grown.
 func TestPendingBehindItsPremise(t *testing.T) {
 	t.Parallel()
-	r := employer(t, repotest.NewWorld(t))
+	r := newPayrollRepo(t, repotest.NewWorld(t))
 	set := func(source string) {
 		_, err := r.SetContract(t.Context(), "payroll", []byte(source))
 		must.Do(t, err)
 	}
-	tip := func() { repotest.Apply(t, r, lines(`{"call":"payroll.tip","args":["p#"]}`, 0, staff)...) }
+	tip := func() { repotest.Apply(t, r, numberedLines(`{"call":"payroll.tip","args":["p#"]}`, 0, staff)...) }
 
 	set(strings.Replace(payroll, "total + 1", "total + 2", 1))
 	tip()
 	tip()
 	repotest.Commit(t, r, "Behind a new version")
-	wantLists(t, r, 2*staff)
+	wantAccessLists(t, r, 2*staff)
 
 	set(payroll)
 	tip()
@@ -142,28 +146,28 @@ func TestPendingBehindItsPremise(t *testing.T) {
 	tip()
 	tip()
 	repotest.Commit(t, r, "Behind a version that is set back")
-	wantLists(t, r, 3*staff)
+	wantAccessLists(t, r, 3*staff)
 
 	set("CREATE TABLE ruled (id TEXT PRIMARY KEY, n INTEGER CHECK (n > 0));")
 	for _, first := range []int{0, staff} {
-		repotest.Apply(t, r, lines(`{"op":"insert","table":"ruled","key":"r#","fields":{"n":1}}`, first, first+staff)...)
+		repotest.Apply(t, r, numberedLines(`{"op":"insert","table":"ruled","key":"r#","fields":{"n":1}}`, first, first+staff)...)
 	}
 	repotest.Commit(t, r, "Behind a new rule")
 	repotest.Sound(t, r)
 }
 
-// A call has made a key of a value that is erased later.
+// Erasing a value also removes it from the access list of a call that used the value as a row key.
 func TestErasedValuesLeaveAccessLists(t *testing.T) {
 	t.Parallel()
 	const secret = "hunter2-hunter2"
 	w := repotest.NewWorld(t)
-	r := employer(t, w)
+	r := newPayrollRepo(t, w)
 	repotest.Apply(t, r, `{"op":"put","table":"staff","key":"s7","fields":{"payee":"`+secret+`"}}`)
 	repotest.Commit(t, r, "Pasted")
 	repotest.Submit(t, r, repotest.DraftCalls(t, r, "master", payments(0, staff)...))
 	_, err := r.SealSubmissions(t.Context(), "master")
 	must.Do(t, err)
-	wantLists(t, r, staff)
+	wantAccessLists(t, r, staff)
 	repotest.Apply(t, r, `{"op":"put","table":"staff","key":"s7","fields":{"payee":"p7"}}`)
 	repotest.Commit(t, r, "Mended")
 	old := w.Clone("firm", "old", "bob")
@@ -186,17 +190,17 @@ func TestErasedValuesLeaveAccessLists(t *testing.T) {
 		_, err = other.Schedule(t.Context(), "HEAD~1")
 		must.Do(t, err)
 
-		// It is executed, and does not count merely because the owner has signed the erasure.
+		// The block must pass validation by execution, not merely because the owner signed the erasure.
 		wages, err := other.Resolve(t.Context(), "HEAD~1")
 		must.Do(t, err)
 		must.Do(t, other.Inside().Loaded().Validate(t.Context(), wages))
 	}
 }
 
-// Blame names the batch whose call has changed a row, with lists and without.
+// Blame names the batch whose call changed a row, whether or not the block has access lists.
 func TestBlameOfCallsThatCannotTell(t *testing.T) {
 	t.Parallel()
-	r := employer(t, repotest.NewWorld(t))
+	r := newPayrollRepo(t, repotest.NewWorld(t))
 	for _, each := range []int{2, staff / 2} {
 		first := repotest.DraftCalls(t, r, "master", payments(0, each)...)
 		second := repotest.DraftCalls(t, r, "master", payments(each, 2*each)...)
@@ -215,10 +219,10 @@ func TestBlameOfCallsThatCannotTell(t *testing.T) {
 	}
 }
 
-// A conflict names the call that has written the base of a cell, though that could not tell its rows.
+// A conflict names the call that wrote a cell's base value, even though the call could not declare its rows.
 func TestConflictsNameCallsThatCannotTell(t *testing.T) {
 	t.Parallel()
-	r := employer(t, repotest.NewWorld(t))
+	r := newPayrollRepo(t, repotest.NewWorld(t))
 	repotest.Apply(t, r, payments(0, 3)...)
 	repotest.Commit(t, r, "Wages")
 	repotest.CheckoutNew(t, r, "side")
@@ -237,7 +241,8 @@ func TestConflictsNameCallsThatCannotTell(t *testing.T) {
 	}
 }
 
-// Calls that meet where a rule counts the rows that refer to one do not meet at the whole state.
+// When calls contend on the entry in which a reference rule counts referring rows, the schedule names that
+// entry and not the whole state.
 func TestScheduleNamesEntriesOfRules(t *testing.T) {
 	t.Parallel()
 	r := repotest.New(t)
@@ -247,7 +252,7 @@ CREATE UPGRADE FUNCTION found() AS INSERT INTO people (id) VALUES ('ada'); END;
 CREATE FUNCTION adopt(pet TEXT) AS INSERT INTO pets (id, owner) VALUES (pet, 'ada'); END;`))
 	must.Do(t, err)
 	repotest.Commit(t, r, "A zoo")
-	repotest.Apply(t, r, lines(`{"call":"zoo.adopt","args":["p#"]}`, 0, 3)...)
+	repotest.Apply(t, r, numberedLines(`{"call":"zoo.adopt","args":["p#"]}`, 0, 3)...)
 	repotest.Commit(t, r, "Pets")
 
 	s, err := r.Schedule(t.Context(), "HEAD")
@@ -257,7 +262,7 @@ CREATE FUNCTION adopt(pet TEXT) AS INSERT INTO pets (id, owner) VALUES (pet, 'ad
 	}
 }
 
-// Of the batches of a merge, blame names the one that has set a field, and none that is left out.
+// Among the batches of a merge, blame names the batch that set each field, and never an excluded batch.
 func TestBlameOfEditsInOneBlock(t *testing.T) {
 	t.Parallel()
 	r := repotest.New(t)
@@ -283,12 +288,13 @@ func TestBlameOfEditsInOneBlock(t *testing.T) {
 	}
 }
 
-// mergeBeside merges edits beside some calls. Of cells that the target has changed too, one conflicts, one is
-// set back and one is set alike; one is of a row in which the target has changed another. It returns what is
-// left out, and the cells.
-func mergeBeside(t *testing.T, calls []string) (r *repo.Repo, result string) {
+// mergeEditsWithCalls merges a branch that has the given calls between plain edits. Of the edited cells that
+// the target has also changed, one conflicts, one is set back to its base value, and one gets the same value
+// on both sides. Another edit is in a row where the target has changed a different field. The result lists
+// the exclusions and the merged values.
+func mergeEditsWithCalls(t *testing.T, calls []string) (r *repo.Repo, result string) {
 	t.Helper()
-	r = employer(t, repotest.NewWorld(t))
+	r = newPayrollRepo(t, repotest.NewWorld(t))
 	edit := func(key, field string, n int) string {
 		return fmt.Sprintf(`{"op":"put","table":"t","key":%q,"fields":{%q:%d}}`, key, field, n)
 	}
@@ -320,15 +326,15 @@ func mergeBeside(t *testing.T, calls []string) (r *repo.Repo, result string) {
 	return r, result
 }
 
-// Calls that cannot tell what they touch change nothing in how a merge compares the edits beside them.
+// Calls that cannot declare their rows do not affect how a merge compares the plain edits around them.
 func TestMergesCompareCellsBesideCalls(t *testing.T) {
 	t.Parallel()
-	_, want := mergeBeside(t, nil)
+	_, want := mergeEditsWithCalls(t, nil)
 	if strings.Count(want, ";") != 1 {
 		t.Fatalf("without calls: %s", want)
 	}
 	for _, calls := range []int{1, 256} {
-		r, got := mergeBeside(t, payments(0, calls))
+		r, got := mergeEditsWithCalls(t, payments(0, calls))
 		if got != want {
 			t.Errorf("beside %d calls: %s, want %s", calls, got, want)
 		}

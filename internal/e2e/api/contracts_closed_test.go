@@ -14,7 +14,8 @@ import (
 const closedBank = `CREATE TABLE a (id TEXT PRIMARY KEY, n INTEGER) CLOSED;
 CREATE FUNCTION open(who TEXT) AS INSERT INTO a (id, n) VALUES (who, 1); END;`
 
-// TestClosedContracts has others than administrators try to get at a closed table, in each way that there is.
+// TestClosedContracts checks that each way of changing a closed table is refused, except for an
+// administrator's new version of its contract.
 func TestClosedContracts(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
@@ -29,8 +30,8 @@ func TestClosedContracts(t *testing.T) {
 	evil := strings.Replace(closedBank, "1)", "1000000)", 1)
 	open := repo.SchemaChange{Table: "a", DropRules: []string{"closed"}}
 
-	// Nobody closes what another contract has closed, and who may only write changes neither the table nor
-	// its contract.
+	// No contract may close a table that another contract has closed, and a mere writer can change neither
+	// the table nor its contract.
 	bob, err := repo.Open(w.Paths["town"], w.Options("bob", "town"))
 	must.Do(t, err)
 	defer func() { _ = bob.Close() }()
@@ -55,7 +56,8 @@ func TestClosedContracts(t *testing.T) {
 	must.Do(t, set(bob, "shop", "CREATE TABLE orders (id TEXT PRIMARY KEY, who TEXT REFERENCES a);"))
 	repotest.Commit(t, bob, "Orders of people in a closed table")
 
-	// In his own clone Bob is the owner. What he does there is left out elsewhere, by everybody who verifies.
+	// Bob owns his clone, so he can change the closed table there. These changes are excluded when they are
+	// merged into the original repository.
 	clone := w.Clone("town", "his", "bob")
 	_, err = clone.ChangeSchema(t.Context(), open)
 	must.Do(t, err)
@@ -67,12 +69,12 @@ func TestClosedContracts(t *testing.T) {
 	must.Do(t, err)
 	pulled, err := ada.Pull(t.Context(), repo.PullRequest{Remote: "bob"})
 	must.Do(t, err)
-	// He has opened the table, and his contract has closed it again: that is no change.
+	// Bob opened the table and his contract closed it again, so these two steps add up to no change.
 	if len(pulled.Merged.Excluded) != 2 || repotest.Field(t, ada, "a", "bob", "n") != "" || repotest.Field(t, ada, "t", "x", "n") != "1" {
 		t.Errorf("%d are excluded: %+v", len(pulled.Merged.Excluded), pulled.Merged)
 	}
 
-	// The contract's own new version opens the table, for an administrator.
+	// An administrator can open the table with a new version of its contract.
 	must.Do(t, set(ada, "bank", strings.Replace(closedBank, " CLOSED", "", 1)))
 	repotest.Apply(t, ada, `{"op":"put","table":"a","key":"x","fields":{"n":5}}`)
 	repotest.Commit(t, ada, "Open")

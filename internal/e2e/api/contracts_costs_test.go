@@ -66,7 +66,8 @@ func newWorkLedger(t *testing.T, sizes []int) *repo.Repo {
 	return r
 }
 
-// runWork commits one call for each size. It returns the block's tree, and the steps of each call.
+// runWork commits one call of function for each size. It returns the block's transaction tree, and the
+// predicted and counted steps of each call.
 func runWork(t *testing.T, r *repo.Repo, function string, sizes []int) (tree dtt.Tree, predicted, counted []uint32) {
 	ctx, chain, runtime := t.Context(), repotest.Chain(r), vm.New()
 	head, err := r.Resolve(ctx, "HEAD")

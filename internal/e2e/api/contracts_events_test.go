@@ -15,7 +15,8 @@ import (
 	"aergo/table/value"
 )
 
-// setBell sets a version of a contract whose calls emit their number twice.
+// setBell installs the given version of the contract bell, whose function ring emits two events with its
+// argument.
 func setBell(t *testing.T, r *repo.Repo, version int) {
 	t.Helper()
 	_, err := r.SetContract(t.Context(), "bell", fmt.Appendf(nil, `
@@ -27,7 +28,7 @@ END;`, version))
 	must.Do(t, err)
 }
 
-// ring calls the bell, and returns what the call has emitted.
+// ring calls bell.ring with n, and returns the emitted events as text.
 func ring(t *testing.T, r *repo.Repo, n int) (emitted []string) {
 	t.Helper()
 	did, err := r.Call(t.Context(), repo.CallRequest{Call: table.Call{Contract: "bell", Function: "ring", Args: [][]byte{number(n)}}})
@@ -40,7 +41,7 @@ func ring(t *testing.T, r *repo.Repo, n int) (emitted []string) {
 
 func eventText(e repo.Event) string { return e.Name + string(value.AppendPlain(nil, e.Values[0])) }
 
-// eventsAfter returns the events behind a position, and their positions.
+// eventsAfter returns the events after a position, and the position of each.
 func eventsAfter(t *testing.T, r *repo.Repo, place string) (emitted, positions []string) {
 	t.Helper()
 	must.Do(t, r.Events(t.Context(), repo.EventsRequest{After: place}, func(e repo.TracedEvent) error {
@@ -50,8 +51,9 @@ func eventsAfter(t *testing.T, r *repo.Repo, place string) (emitted, positions [
 	return emitted, positions
 }
 
-// TestEventsLeaveOutNone does random work, and compares what is listed with what the calls have emitted: all
-// at once, from a random place on, and as somebody gets it who follows the branch one event at a time.
+// TestEventsLeaveOutNone builds a random history and compares the listed events with the events that the
+// calls emitted. It lists them all at once, from a random position, and one at a time as a follower of the
+// branch would.
 func TestEventsLeaveOutNone(t *testing.T) {
 	t.Parallel()
 	rng, r, ctx := random.New(t), repotest.New(t), t.Context()
@@ -86,14 +88,14 @@ func TestEventsLeaveOutNone(t *testing.T) {
 	}
 
 	setBell(t, r, version)
-	rings() // in the block that sets the first contract
+	rings() // these calls share the block that sets the first contract
 	for round, kind := range slices.Concat(rng.Perm(5), rng.Perm(5)) {
 		switch kind {
 		case 0: // a merge
 			side := aside(round)
 			rings()
 			merge(side)
-		case 1: // a replay that signs anew
+		case 1: // a replay that signs the calls again
 			side := aside(round)
 			version++
 			setBell(t, r, version)
@@ -101,7 +103,7 @@ func TestEventsLeaveOutNone(t *testing.T) {
 			merge(side)
 			_, err := r.ReplayExcluded(ctx, "", "")
 			must.Do(t, err)
-		case 2: // a time without contracts
+		case 2: // a period without any contract
 			_, err := r.Apply(ctx, "del", [][]table.Spec{{{Code: table.Del, Table: "aergo.contracts", Key: repotest.RowKey("bell")}}})
 			must.Do(t, err)
 			repotest.Commit(t, r, "None")
@@ -110,7 +112,7 @@ func TestEventsLeaveOutNone(t *testing.T) {
 		case 3: // a revert
 			_, err := r.Revert(ctx, repotest.Put(t, r, "k", "n", round).String(), "")
 			must.Do(t, err)
-		case 4: // the branch moves to a merge that has absorbed its head
+		case 4: // a fast-forward to a merge that has the old head as its source
 			side := aside(round)
 			rings()
 			follow(len(emitted) - len(followed) - 4 - rng.IntN(2))

@@ -111,7 +111,7 @@ func playClub(t *testing.T, seed uint64, derived string) (heads []object.Hash) {
 		commit(8)
 		switch step {
 		case 0: // enough calls for access lists
-			repotest.Apply(t, r, lines(`{"call":"club.reward","args":["m5#"]}`, 0, 130)...)
+			repotest.Apply(t, r, numberedLines(`{"call":"club.reward","args":["m5#"]}`, 0, 130)...)
 			heads = append(heads, repotest.Commit(t, r, "Rewards").Block)
 		case 1, 4: // the calls run again on other rows
 			side := ref.Name(fmt.Sprint("side", step))
@@ -219,7 +219,7 @@ func TestIndexesFollowRenamedTables(t *testing.T) {
 			Table: name, Key: []string{"id"}, Columns: []table.Column{{Name: "id", Type: value.TypeInteger}, {Name: "email", Type: value.TypeText}},
 			Indexes: []table.Index{{Name: "by_email", Columns: []string{"email"}}},
 		})
-		repotest.Apply(t, r, lines(`{"op":"insert","table":"`+name+`","key":#,"fields":{"email":"`+name+`#"}}`, 0, 10)...)
+		repotest.Apply(t, r, numberedLines(`{"op":"insert","table":"`+name+`","key":#,"fields":{"email":"`+name+`#"}}`, 0, 10)...)
 	}
 
 	for _, name := range []string{"a", "b"} {

@@ -19,8 +19,8 @@ import (
 	"aergo/table/value"
 )
 
-// withPuppet makes a repository with a module, a.
-func withPuppet(t *testing.T, w *repotest.World, module string) *repo.Repo {
+// newModuleRepo creates a repository in which module is installed as the contract "a".
+func newModuleRepo(t *testing.T, w *repotest.World, module string) *repo.Repo {
 	t.Helper()
 	r := w.Init("firm", "ada")
 	_, err := r.SetContract(t.Context(), "a", []byte(module))
@@ -45,24 +45,24 @@ func wantAnswer(t *testing.T, r *repo.Repo, message, want string) {
 	}
 }
 
-// Calls that touch keys of their own get access lists and run side by side, scans included.
+// Module calls that touch disjoint keys get access lists and run in parallel, even if they scan ranges.
 func TestCallsOfAModuleRunInParallel(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
-	r := withPuppet(t, w, modules.Puppet)
-	repotest.Apply(t, r, lines(`{"call":"a.execute","args":["inc #/n;back #/a #/z;keep #/seen"]}`, 0, staff)...)
+	r := newModuleRepo(t, w, modules.Puppet)
+	repotest.Apply(t, r, numberedLines(`{"call":"a.execute","args":["inc #/n;back #/a #/z;keep #/seen"]}`, 0, staff)...)
 	repotest.Commit(t, r, "Strangers")
-	wantLists(t, r, staff)
+	wantAccessLists(t, r, staff)
 	other := w.Clone("firm", "other", "bob")
 	repotest.Sound(t, other)
 	wantAnswer(t, other, "get 17/seen", "17/n=x,")
 }
 
-// A merge runs calls again, leaves out those that are refused then, and compares edits of other tables by
-// cell.
+// A merge runs module calls again, excludes the calls that are then refused, and still merges edits of other
+// tables cell by cell.
 func TestCallsOfAModuleMerge(t *testing.T) {
 	t.Parallel()
-	r := withPuppet(t, repotest.NewWorld(t), modules.Puppet)
+	r := newModuleRepo(t, repotest.NewWorld(t), modules.Puppet)
 	_, err := r.SetContract(t.Context(), "seats", []byte(`CREATE TABLE seats (id INTEGER PRIMARY KEY) CLOSED;
 		CREATE FUNCTION take(seat INTEGER) AS INSERT INTO seats (id) VALUES (seat); END;`))
 	must.Do(t, err)
@@ -91,7 +91,7 @@ func TestCallsOfAModuleMerge(t *testing.T) {
 
 func TestAModuleIsMigratedOnce(t *testing.T) {
 	t.Parallel()
-	r := withPuppet(t, repotest.NewWorld(t), modules.Puppet)
+	r := newModuleRepo(t, repotest.NewWorld(t), modules.Puppet)
 	set := func(module, message string) error {
 		_, err := r.SetContractWith(t.Context(), "a", []byte(module), message)
 		return err
@@ -129,7 +129,7 @@ func TestALargeModule(t *testing.T) {
 	}
 	large := modules.Version(modules.Puppet, string(noise))
 	w := repotest.NewWorld(t)
-	r := withPuppet(t, w, large)
+	r := newModuleRepo(t, w, large)
 	callModule(t, r, "execute", "inc n")
 	repotest.Commit(t, r, "A call")
 	_, err := r.SetContract(t.Context(), "a", []byte(modules.Puppet))
@@ -145,11 +145,11 @@ func TestALargeModule(t *testing.T) {
 	}
 }
 
-// Scans find what a sorted map has: in blocks, among what is pending, and among the changes of the call
-// itself.
+// A module's range scans must agree with a sorted map, whether the keys are committed, uncommitted, or
+// changed by the scanning call itself.
 func TestScansOfAModuleAgreeWithAMap(t *testing.T) {
 	t.Parallel()
-	r, rng, model := withPuppet(t, repotest.NewWorld(t), modules.Puppet), random.New(t), map[string]int{}
+	r, rng, model := newModuleRepo(t, repotest.NewWorld(t), modules.Puppet), random.New(t), map[string]int{}
 	key := func() (k string) {
 		for range 1 + rng.IntN(3) {
 			k += []string{"\x01", "%", "&", "a", "}", "~", "é"}[rng.IntN(7)]

@@ -36,19 +36,19 @@ func newBank(t *testing.T, fs billy.Filesystem, opts repo.Options, accounts int)
 	_, err = r.SetContract(t.Context(), "bank", source)
 	must.Do(t, err)
 	for i := range accounts {
-		call(t, r, "open", text(name(i)), text(fmt.Sprintf("%d@x", i)), number(100))
+		callBank(t, r, "open", text(accountName(i)), text(fmt.Sprintf("%d@x", i)), number(100))
 	}
 	repotest.Commit(t, r, "Bank")
 	return r
 }
 
-func name(i int) string { return fmt.Sprintf("a%d", i) }
+func accountName(i int) string { return fmt.Sprintf("a%d", i) }
 
 func text(s string) []byte { return value.AppendText(nil, s) }
 func number(n int) []byte  { return value.AppendInt(nil, int64(n)) }
 
-// call calls the bank, which may refuse it.
-func call(t *testing.T, r *repo.Repo, function string, args ...[]byte) {
+// callBank calls a function of the bank contract. A refusal does not fail the test.
+func callBank(t *testing.T, r *repo.Repo, function string, args ...[]byte) {
 	t.Helper()
 	_, err := r.Call(t.Context(), repo.CallRequest{Call: table.Call{Contract: "bank", Function: function, Args: args}})
 	if !errors.Is(err, repo.ErrRefused) {
@@ -56,16 +56,17 @@ func call(t *testing.T, r *repo.Repo, function string, args ...[]byte) {
 	}
 }
 
-// anyCall returns a call about some of the accounts.
-func anyCall(rng *rand.Rand, accounts int) (string, [][]byte) {
-	a, b := text(name(rng.IntN(accounts))), text(name(rng.IntN(accounts)))
+// randomBankCall returns the function and arguments of a random call to a bank with the given number of
+// accounts.
+func randomBankCall(rng *rand.Rand, accounts int) (string, [][]byte) {
+	a, b := text(accountName(rng.IntN(accounts))), text(accountName(rng.IntN(accounts)))
 	switch n := rng.IntN(100); {
 	case n < 60:
 		return "transfer", [][]byte{a, b, number(rng.IntN(60) - 2)}
 	case n < 75:
 		return "pay", [][]byte{a, number(rng.IntN(30)), number(rng.IntN(500))}
 	case n < 84:
-		return "open", [][]byte{text(name(rng.IntN(2 * accounts))), text(fmt.Sprintf("%d@x", rng.IntN(2*accounts))), number(rng.IntN(50))}
+		return "open", [][]byte{text(accountName(rng.IntN(2 * accounts))), text(fmt.Sprintf("%d@x", rng.IntN(2*accounts))), number(rng.IntN(50))}
 	case n < 89:
 		return "write_to", [][]byte{a, text(fmt.Sprintf("%d@x", rng.IntN(2*accounts)))}
 	case n < 94:
@@ -76,9 +77,9 @@ func anyCall(rng *rand.Rand, accounts int) (string, [][]byte) {
 	return "interest", [][]byte{number(3)}
 }
 
-// TestCallsTouchWhatIsForeseen runs random calls in the order and side by side that a proposer finds, as they
-// come, and then one after another and by other numbers of workers: each is confined to what was declared,
-// and all come to the same.
+// TestCallsTouchWhatIsForeseen submits random calls and runs them in parallel, as the proposer schedules
+// them. It then verifies the history with 1, 2 and 16 workers. Each call must stay within its declared rows,
+// and every run must give the same result.
 func TestCallsTouchWhatIsForeseen(t *testing.T) {
 	t.Parallel()
 	rng := random.New(t)
@@ -89,7 +90,7 @@ func TestCallsTouchWhatIsForeseen(t *testing.T) {
 	for left := callCount.For(t); left > 0; left -= 400 {
 		var lines []string
 		for range min(left, 400) {
-			function, args := anyCall(rng, 40)
+			function, args := randomBankCall(rng, 40)
 			var list []string
 			for _, a := range args {
 				list = append(list, string(value.AppendJSON(nil, a)))
@@ -112,7 +113,7 @@ func TestCallsTouchWhatIsForeseen(t *testing.T) {
 		repotest.Verify(t, other)
 		must.Do(t, other.Close())
 	}
-	keepsRules(t, r)
+	checkBankRules(t, r)
 }
 
 // TestMergesKeepRules merges random pairs of branches, each of which keeps to the rules.
@@ -126,12 +127,12 @@ func TestMergesKeepRules(t *testing.T) {
 		repotest.CheckoutNew(t, r, side)
 		work := func() {
 			for range 1 + rng.IntN(12) {
-				function, args := anyCall(rng, 12)
-				call(t, r, function, args...)
+				function, args := randomBankCall(rng, 12)
+				callBank(t, r, function, args...)
 			}
 			if rng.IntN(3) == 0 {
 				_, err := r.Apply(t.Context(), "put", [][]table.Spec{{{
-					Code: table.Put, Table: "accounts", Key: repotest.RowKey(name(rng.IntN(12))),
+					Code: table.Put, Table: "accounts", Key: repotest.RowKey(accountName(rng.IntN(12))),
 					Fields: []value.Field{{Name: "owner", Enc: text("ada")}, {Name: "moves", Enc: number(rng.IntN(9))}},
 				}}})
 				if !errors.Is(err, repo.ErrRefused) {
@@ -147,7 +148,7 @@ func TestMergesKeepRules(t *testing.T) {
 		merged, err := r.Merge(t.Context(), repo.MergeRequest{Source: string(side)})
 		must.Do(t, err)
 		excluded += len(merged.Excluded)
-		keepsRules(t, r)
+		checkBankRules(t, r)
 	}
 	repotest.Verify(t, r)
 	if excluded == 0 {
@@ -155,12 +156,12 @@ func TestMergesKeepRules(t *testing.T) {
 	}
 }
 
-// keepsRules looks at all rows of the bank.
-func keepsRules(t *testing.T, r *repo.Repo) {
+// checkBankRules checks that every account and payment satisfies the rules of the bank contract.
+func checkBankRules(t *testing.T, r *repo.Repo) {
 	t.Helper()
 	mails, accounts := map[string]string{}, map[string]bool{}
 	must.Do(t, r.Rows(t.Context(), "accounts", "", func(row repo.Row) error {
-		id := first(t, row)
+		id := firstKeyPart(t, row)
 		accounts[id] = true
 		balance, _ := table.Lookup(row.Data, "balance")
 		if n, ok := value.AsNumber(balance); !ok || n.Coefficient.Sign() < 0 {
@@ -177,8 +178,8 @@ func keepsRules(t *testing.T, r *repo.Repo) {
 		return nil
 	}))
 	err := r.Rows(t.Context(), "payments", "", func(row repo.Row) error {
-		if !accounts[first(t, row)] {
-			t.Errorf("payment %s is of no account", first(t, row))
+		if !accounts[firstKeyPart(t, row)] {
+			t.Errorf("payment %s is of no account", firstKeyPart(t, row))
 		}
 		return nil
 	})
@@ -187,8 +188,8 @@ func keepsRules(t *testing.T, r *repo.Repo) {
 	}
 }
 
-// first returns the first component of a row's key.
-func first(t *testing.T, row repo.Row) string {
+// firstKeyPart returns the first component of a row's key.
+func firstKeyPart(t *testing.T, row repo.Row) string {
 	t.Helper()
 	key, err := rowkey.Decode(row.Tuple)
 	must.Do(t, err)

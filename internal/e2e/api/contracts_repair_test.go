@@ -15,9 +15,9 @@ import (
 	"aergo/table/value"
 )
 
-// anyEdit returns a random edit of the bank by hand, which may break a rule.
-func anyEdit(rng *rand.Rand) table.Spec {
-	spec := table.Spec{Code: table.Put, Table: "accounts", Key: repotest.RowKey(name(rng.IntN(16)))}
+// randomBankEdit returns a random direct edit of the bank's tables, which may break a rule.
+func randomBankEdit(rng *rand.Rand) table.Spec {
+	spec := table.Spec{Code: table.Put, Table: "accounts", Key: repotest.RowKey(accountName(rng.IntN(16)))}
 	field := func(name string, enc []byte) { spec.Fields = append(spec.Fields, value.Field{Name: name, Enc: enc}) }
 	switch rng.IntN(6) {
 	case 0, 1:
@@ -32,14 +32,15 @@ func anyEdit(rng *rand.Rand) table.Spec {
 		field("mail", text(fmt.Sprintf("%d@x", rng.IntN(20))))
 		field("balance", number(5))
 	default:
-		spec.Table, spec.Key = "payments", append(repotest.RowKey(name(rng.IntN(16))), repotest.RowKey(fmt.Sprint(rng.IntN(9)))...)
+		spec.Table, spec.Key = "payments", append(repotest.RowKey(accountName(rng.IntN(16))), repotest.RowKey(fmt.Sprint(rng.IntN(9)))...)
 		field("amount", number(1))
 	}
 	return spec
 }
 
-// TestMergeLogicKeepsRules merges random pairs of branches that each keep to the rules into one whose merge
-// logic says what rows get that break one, by several workers; others come to the same.
+// TestMergeLogicKeepsRules merges random branches, each valid on its own, into a branch whose merge logic
+// repairs rows that break a rule. The merges run on four workers, and must verify with other numbers of
+// workers.
 func TestMergeLogicKeepsRules(t *testing.T) {
 	t.Parallel()
 	rng := random.New(t)
@@ -57,7 +58,7 @@ on *: ours;`))
 	must.Do(t, err)
 	work := func() {
 		for range 1 + rng.IntN(20) {
-			_, err := r.Apply(t.Context(), "put", [][]table.Spec{{anyEdit(rng)}})
+			_, err := r.Apply(t.Context(), "put", [][]table.Spec{{randomBankEdit(rng)}})
 			if !errors.Is(err, repo.ErrRefused) {
 				must.Do(t, err)
 			}
@@ -76,7 +77,7 @@ on *: ours;`))
 		merged, err := r.Merge(t.Context(), repo.MergeRequest{Source: string(side)})
 		must.Do(t, err)
 		resolved += merged.Resolved
-		keepsRules(t, r)
+		checkBankRules(t, r)
 	}
 	if resolved == 0 {
 		t.Error("merge logic has decided nothing")

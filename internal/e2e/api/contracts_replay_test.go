@@ -11,8 +11,9 @@ import (
 	"aergo/repo"
 )
 
-// outdated returns a repository of ada's in which a call is excluded because its function has changed.
-func outdated(t *testing.T, w *repotest.World) (r *repo.Repo, emitted []string) {
+// newRepoWithOutdatedCall returns a repository, owned by ada, in which a merge has excluded a call because
+// its function has changed. It also returns the events that the call originally emitted.
+func newRepoWithOutdatedCall(t *testing.T, w *repotest.World) (r *repo.Repo, emitted []string) {
 	t.Helper()
 	r = w.Init("town", "ada")
 	setBell(t, r, 1)
@@ -28,11 +29,12 @@ func outdated(t *testing.T, w *repotest.World) (r *repo.Repo, emitted []string) 
 	return r, emitted
 }
 
-// Two clones sign one call anew for two versions of its function, which makes two transactions.
+// Two clones replay the same call against different versions of its function, which produces two
+// transactions. When the clones merge, only one of the transactions is applied.
 func TestASecondStandInWaits(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
-	r, want := outdated(t, w)
+	r, want := newRepoWithOutdatedCall(t, w)
 	laptop := w.Clone("town", "laptop", "ada")
 	setBell(t, laptop, 3)
 	repotest.Commit(t, laptop, "Mended again")
@@ -49,11 +51,12 @@ func TestASecondStandInWaits(t *testing.T) {
 	repotest.Verify(t, r)
 }
 
-// What a stolen key has signed is not signed anew along with all the rest.
+// A call signed by a key that has since been rotated, and may have been stolen, is replayed only if the
+// request names the call.
 func TestACallOfAnEarlierKeyHasToBeNamed(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
-	r, want := outdated(t, w)
+	r, want := newRepoWithOutdatedCall(t, w)
 	w.Change(r, directory.Change{Rotate: &directory.Rotation{Name: "ada", Key: repotest.Identity("bob").Key}})
 	laptop := w.Clone("town", "laptop", "bob")
 

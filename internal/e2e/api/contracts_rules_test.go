@@ -13,8 +13,9 @@ import (
 
 const sale = `{"tx":[{"op":"incr","table":"stock","key":"a","fields":{"n":-1}},%s]}`
 
-// stocked returns a repository of an edition with the table stock, which has a rule, and t, which has none.
-func stocked(t *testing.T, edition uint64) *repo.Repo {
+// newStockRepo returns a repository of the given edition with two tables: stock, which has a rule, and t,
+// which has none.
+func newStockRepo(t *testing.T, edition uint64) *repo.Repo {
 	w := repotest.NewWorld(t)
 	w.Opts.Edition = &edition
 	r := w.Init("shop", "ada")
@@ -29,7 +30,7 @@ func stocked(t *testing.T, edition uint64) *repo.Repo {
 
 func TestEdition1TakesNoTransactionThatItsReleaseCannotExecute(t *testing.T) {
 	t.Parallel()
-	r := stocked(t, 1)
+	r := newStockRepo(t, 1)
 	_, err := r.ApplyLines(t.Context(), repotest.Lines(fmt.Sprintf(sale, repotest.PutLine("old", 1))))
 	if !errors.Is(err, branch.ErrUpgrade) {
 		t.Errorf("got %v", err)
@@ -39,7 +40,7 @@ func TestEdition1TakesNoTransactionThatItsReleaseCannotExecute(t *testing.T) {
 
 func TestOneTransactionChangesTablesWithAndWithoutRules(t *testing.T) {
 	t.Parallel()
-	r := stocked(t, 2)
+	r := newStockRepo(t, 2)
 	repotest.Apply(t, r, fmt.Sprintf(sale, repotest.PutLine("old", 1)))
 	repotest.Apply(t, r, fmt.Sprintf(sale, `{"op":"incr","table":"t","key":"new","fields":{"n":1},"create":true}`))
 	repotest.Commit(t, r, "Two sales")

@@ -15,8 +15,8 @@ import (
 	"aergo/repo/store"
 )
 
-// oneRing commits a bell and a call of it, and returns the steps of the call.
-func oneRing(t *testing.T, r *repo.Repo) uint64 {
+// commitOneRing commits the contract bell and one call of it, and returns the steps that the call took.
+func commitOneRing(t *testing.T, r *repo.Repo) uint64 {
 	t.Helper()
 	setBell(t, r, 1)
 	ring(t, r, 1)
@@ -41,7 +41,7 @@ func TestABlockWithTooManyStepsIsInvalid(t *testing.T) {
 	t.Parallel()
 	fs := repotest.NewWorld(t).Folder()
 	r := repotest.Init(t, fs, repotest.Options(t))
-	steps := oneRing(t, r)
+	steps := commitOneRing(t, r)
 	head, err := r.Resolve(t.Context(), "master")
 	must.Do(t, err)
 
@@ -64,7 +64,7 @@ func TestABlockWithTooManyStepsIsInvalid(t *testing.T) {
 func TestSubmissionsTakeAsManyBlocksAsTheirStepsNeed(t *testing.T) {
 	t.Parallel()
 	r, n := repotest.New(t), 1
-	steps := oneRing(t, r)
+	steps := commitOneRing(t, r)
 	submit := func(calls int) error {
 		var lines []string
 		for range calls {
@@ -75,7 +75,7 @@ func TestSubmissionsTakeAsManyBlocksAsTheirStepsNeed(t *testing.T) {
 		return err
 	}
 
-	must.Do(t, submit(3)) // it fits until the limit is set
+	must.Do(t, submit(3)) // accepted, since no limit is set yet
 	limitBlocks(t, r, 2*steps)
 	if err := submit(3); !errors.Is(err, branch.ErrSteps) {
 		t.Errorf("a batch that fits no block: error is %v", err)

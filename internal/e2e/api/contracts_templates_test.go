@@ -15,8 +15,8 @@ import (
 	"aergo/table/execution"
 )
 
-// TestTokenTransfersAreApart looks at what two transfers of the token template declare: all access is
-// predicted, and neither touches a row that the other writes.
+// TestTokenTransfersAreApart checks the rows that two transfers of the token template declare. All accesses
+// must be predicted, and neither transfer may touch a row that the other writes.
 func TestTokenTransfersAreApart(t *testing.T) {
 	t.Parallel()
 	fs, objects := faultfs.New(), store.NewMemory()
@@ -35,7 +35,7 @@ func TestTokenTransfersAreApart(t *testing.T) {
 	rt := vm.New()
 	view := branch.NewOverlay(t.Context(), rt, repotest.Ledger(t, r, objects).State(head))
 
-	// writes says of each row that a transfer touches whether it writes it.
+	// writes returns the rows that a transfer declares, mapped to true if the row is written.
 	writes := func(sender, receiver string) map[string]bool {
 		names, rows := object.NewChunkBuilder(), map[string]bool{}
 		c := &table.Call{Contract: "coin", Function: "transfer", Args: [][]byte{text(receiver), number(5)}}

@@ -32,7 +32,8 @@ const (
 	benchRuns = 5
 )
 
-// coinSource has the transfer of an ERC-20 token, and one to whoever has a nickname.
+// coinSource is a token contract with the transfer function of ERC-20, and a second function that looks up
+// the receiver by nickname.
 const coinSource = `CREATE TABLE balances (account TEXT PRIMARY KEY, amount INTEGER NOT NULL DEFAULT 0 CHECK (amount >= 0)) CLOSED;
 CREATE TABLE nicknames (nickname TEXT PRIMARY KEY, account TEXT NOT NULL) CLOSED;
 
@@ -61,7 +62,7 @@ CREATE FUNCTION send(receiver TEXT, value INTEGER) AS
   RETURN true;
 END;`
 
-// market is a ledger in memory in which strangers have coins.
+// market is an in-memory ledger in which many strangers hold coins.
 type market struct {
 	*branch.Ledger
 	objects *store.Memory
@@ -111,8 +112,9 @@ func (m *market) write(b *testing.B, fn func(w store.Writer)) {
 	must.Do(b, w.Commit(b.Context()))
 }
 
-// calls has each stranger sign a call as a batch of their own, and the owner the orders that let them in.
-func (m *market) calls(b *testing.B, function string, receiver func(i int) string) (spans []branch.Span, orders []object.Hash) {
+// signCalls makes each stranger sign one call as a separate batch, and the owner sign the orders that admit
+// these batches.
+func (m *market) signCalls(b *testing.B, function string, receiver func(i int) string) (spans []branch.Span, orders []object.Hash) {
 	b.Helper()
 	mark, view := object.Mark{Block: m.head.ID, Height: m.head.Height}, branch.NewOverlay(b.Context(), m.Runtime, m.State(m.head))
 	m.write(b, func(w store.Writer) {
@@ -156,9 +158,10 @@ func (m *market) propose(b *testing.B, l *branch.Ledger, w store.Writer, spans [
 	return block
 }
 
-// on returns how long some work takes on so many processors, by a ledger that knows no signature and no node.
-// With several copies each does all of it, at the same time, with its share of the processors.
-func (m *market) on(processors, copies int, work func(l *branch.Ledger)) time.Duration {
+// timeWork returns how long work takes on the given number of processors, starting with an empty signature
+// cache. If copies is above 1, that many ledgers each do all the work concurrently, with an equal share of
+// the processors.
+func (m *market) timeWork(processors, copies int, work func(l *branch.Ledger)) time.Duration {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(processors))
 	ledgers := make([]branch.Ledger, copies)
 	for i := range ledgers {
@@ -180,13 +183,13 @@ func (m *market) on(processors, copies int, work func(l *branch.Ledger)) time.Du
 // BenchmarkTransfersOfStrangers proposes and validates a block of transfers, on one processor and on two:
 // once by a function whose rows are predicted, and once by one that has to find them by running.
 func BenchmarkTransfersOfStrangers(b *testing.B) {
-	defer debug.SetGCPercent(debug.SetGCPercent(400)) // as a process that has the memory would
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // collect rarely, like a process with ample memory
 	m, table := newMarket(b), ""
 	for _, token := range []struct {
 		rows, function string
 		receiver       func(i int) string
 	}{{"foreseen", "transfer", payee}, {"found", "send", func(i int) string { return fmt.Sprint("n", i) }}} {
-		spans, orders := m.calls(b, token.function, token.receiver)
+		spans, orders := m.signCalls(b, token.function, token.receiver)
 		var block branch.Block
 		m.write(b, func(w store.Writer) { block = m.propose(b, m.Ledger, w, spans, orders) })
 		if block.Header.Access.IsZero() != (token.rows == "foreseen") {
@@ -208,7 +211,7 @@ func BenchmarkTransfersOfStrangers(b *testing.B) {
 			b.Run(token.rows+"/"+job.name, func(b *testing.B) {
 				one, two, both := time.Hour, time.Hour, time.Hour
 				for range benchRuns {
-					one, two, both = min(one, m.on(1, 1, job.work)), min(two, m.on(2, 1, job.work)), min(both, m.on(2, 2, job.work))
+					one, two, both = min(one, m.timeWork(1, 1, job.work)), min(two, m.timeWork(2, 1, job.work)), min(both, m.timeWork(2, 2, job.work))
 				}
 				b.ReportMetric(float64(one.Milliseconds()), "ms-on-1")
 				b.ReportMetric(float64(two.Milliseconds()), "ms-on-2")

@@ -10,18 +10,18 @@ import (
 	"aergo/internal/test/stories"
 )
 
-// TestMergesKeepTheirPromises lets branches merge each other that each have something of their own, and
-// something in dispute. What only the target changed is never changed, nor what is the same on both sides;
-// what only the source changed always arrives.
+// TestMergesKeepTheirPromises merges branches into each other at random. Each branch has cells that it alone
+// edits, and one cell that all of them edit. A merge must not change a value that only the target has changed
+// or that is equal on both sides, and must bring every change that only the source has made.
 func TestMergesKeepTheirPromises(t *testing.T) {
 	t.Parallel()
 	first := random.Seed(t)
 	for seed := first; seed < first+12; seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { keepPromises(t, rand.New(rand.NewPCG(seed, 11))) })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { checkMergePromises(t, rand.New(rand.NewPCG(seed, 11))) })
 	}
 }
 
-func keepPromises(t *testing.T, rng *rand.Rand) {
+func checkMergePromises(t *testing.T, rng *rand.Rand) {
 	p := stories.NewPlayer(t, 1)
 	do := func(line string) {
 		t.Log(line)
@@ -29,15 +29,15 @@ func keepPromises(t *testing.T, rng *rand.Rand) {
 			t.Fatal(err)
 		}
 	}
-	// Only its owner changes a row and a field of row a that have the name of a branch. So there is one
-	// newest version of these, and every branch has that or an older one.
+	// Each branch owns the row, and the field of row a, that are named after it. Only the owner changes them,
+	// so their versions form a single sequence, and every branch has one of these versions.
 	owned := func(on, owner string) string {
 		rows := p.Rows(on)
 		return fmt.Sprintf("a.%s=%s %s=%v", owner, rows["a"][owner], owner, rows[owner])
 	}
 	branches := []string{"master", "p", "q"}[:2+rng.IntN(2)]
-	versions := map[string][]string{} // by owner
-	at := map[[2]string]int{}         // the version that a branch has of what an owner has
+	versions := map[string][]string{} // the successive versions of each owner's data
+	at := map[[2]string]int{}         // index into versions, by branch and owner
 	do("master: put a v=x")
 	for _, name := range branches {
 		if name != "master" {
@@ -71,7 +71,8 @@ func keepPromises(t *testing.T, rng *rand.Rand) {
 	p.Verify()
 }
 
-// randomWrite changes what is a branch's own, or field v of row a, which is everybody's.
+// randomWrite returns a story step that changes the row or field owned by the branch own, or the shared field
+// v of row a.
 func randomWrite(rng *rand.Rand, own string, hasRow bool) string {
 	writes := []string{"put a v=?", "put a v=?", "put a v=?", "put a @=?", "put a @=?", "put @ v=?", "put @ w=?"}
 	if hasRow {

@@ -8,8 +8,8 @@ import (
 	"aergo/internal/test/stories"
 )
 
-// TestStoriesOfEdition1 plays stories in which merges went wrong once. The edition is frozen, and so are the
-// results in testdata: where they differ from what comes out, the code is wrong.
+// TestStoriesOfEdition1 plays the regression stories for merges of edition 1. The edition is frozen, and so
+// are the expected results in testdata: if they differ from the output, the code is wrong.
 func TestStoriesOfEdition1(t *testing.T) {
 	t.Parallel()
 	stories.Each(t, "../../../merge/edition1/testdata", func(t *testing.T, steps []stories.Step) {
@@ -20,7 +20,7 @@ func TestStoriesOfEdition1(t *testing.T) {
 			}
 			want := s.Want
 			got := p.Result()
-			if want == nil { // a write where nothing is in dispute
+			if want == nil { // the step is a write, and no conflict may be open
 				got, want = got[len(got)-1:], []string{"nothing open"}
 			}
 			if !slices.Equal(got, want) {

@@ -21,8 +21,9 @@ import (
 
 const secretCell = "Qx7-secret-cell-Zk9"
 
-// withSecrets returns a closed repository that has secretCell in a block, a pool, an inbox and a draft.
-func withSecrets(t *testing.T, opts repo.Options) (fs *faultfs.FS, head object.Hash) {
+// newFolderWithSecrets returns the files and the head of a repository that has secretCell in a block, a pool,
+// a submission and a draft.
+func newFolderWithSecrets(t *testing.T, opts repo.Options) (fs *faultfs.FS, head object.Hash) {
 	t.Helper()
 	fs = faultfs.New()
 	r, err := repo.Init(t.Context(), fs, opts)
@@ -38,7 +39,8 @@ func withSecrets(t *testing.T, opts repo.Options) (fs *faultfs.FS, head object.H
 
 func secretDraft() draft.Name { return draft.NameOf(object.Hash{1}, repotest.Identity("ada")) }
 
-// checkSecrets opens a result of withSecrets, finds all of it, and changes it.
+// checkSecrets opens a folder made by newFolderWithSecrets, checks that all its data is readable, and commits
+// to it. It returns the repository's cipher, or nil if the repository is not encrypted.
 func checkSecrets(t *testing.T, fs billy.Filesystem, opts repo.Options, head object.Hash) (cipher *crypt.Cipher) {
 	t.Helper()
 	r, err := repo.Open(fs, opts)
@@ -68,14 +70,14 @@ func wantNoLeaks(t *testing.T, fs billy.Filesystem) {
 
 func TestEncryptionChangesNoHash(t *testing.T) {
 	t.Parallel()
-	plain, plainHead := withSecrets(t, repotest.Options(t))
+	plain, plainHead := newFolderWithSecrets(t, repotest.Options(t))
 	if leaks, _ := repotest.Leaks(plain, secretCell); !bytes.Contains(fmt.Append(nil, leaks), []byte(secretCell)) {
 		t.Fatal("the search does not find the cell in a plain repository")
 	}
 
 	opts := repotest.Options(t)
 	opts.Encrypt = true
-	fs, _ := withSecrets(t, opts)
+	fs, _ := newFolderWithSecrets(t, opts)
 	checkSecrets(t, fs, opts, plainHead)
 	wantNoLeaks(t, fs)
 	if _, err := repo.Open(fs, repotest.Options(t)); !errors.Is(err, crypt.ErrNoKey) {
@@ -91,7 +93,7 @@ func TestEncryptingAndRotatingSurviveACrashAtEveryWrite(t *testing.T) {
 	for _, rotates := range []bool{false, true} {
 		rng, opts := random.New(t), repotest.Options(t)
 		opts.Encrypt = rotates
-		start, head := withSecrets(t, opts)
+		start, head := newFolderWithSecrets(t, opts)
 		for n, isDone := 0, false; !isDone; n++ {
 			fs := start.Clone()
 			fs.SetPlan(faultfs.CrashAt(n))
@@ -145,7 +147,7 @@ func TestOpenHandleDoesNotWriteAfterANewKey(t *testing.T) {
 	for _, rotates := range []bool{false, true} {
 		opts := repotest.Options(t)
 		opts.Encrypt = rotates
-		fs, head := withSecrets(t, opts)
+		fs, head := newFolderWithSecrets(t, opts)
 		stale, err := repo.Open(fs, opts)
 		must.Do(t, err)
 		repotest.Sound(t, stale)
@@ -166,7 +168,7 @@ func TestOpenHandleDoesNotWriteAfterANewKey(t *testing.T) {
 func TestDamagedRepositoryIsNotEncrypted(t *testing.T) {
 	t.Parallel()
 	opts := repotest.Options(t)
-	fs, _ := withSecrets(t, opts)
+	fs, _ := newFolderWithSecrets(t, opts)
 	repotest.Bend(t, fs, "packs/pack-00000001.aergo", 60)
 	if _, err := repo.Encrypt(t.Context(), fs, opts, repo.EncryptionChange{}); err == nil {
 		t.Error("the damage went unnoticed")

@@ -8,20 +8,21 @@ import (
 	"aergo/repo"
 )
 
-// An erased value leaves the records of open cells and hidden rows, too: in every state, and in every clone.
+// An erased value is also removed from the records of open conflicts and hidden rows, in every state and
+// every clone.
 func TestEraseWhatIsOpen(t *testing.T) {
 	t.Parallel()
 	const deletion, edit = `{"op":"del","table":"t","key":"x"}`, `{"op":"put","table":"t","key":"x","fields":{"n":2}}`
 	both := func(a, b string) string { return `{"tx":[` + a + `,` + b + `]}` }
 	for _, c := range []struct {
 		name, first, ours, theirs string
-		left                      int // transactions on the list afterwards
+		left                      int // transactions still listed as conflicts after the erasure
 	}{
-		{"listed", "hello", note("x", "call back"), note("x", secret), 1},
-		{"all of a cell", "hello", note("x", secret+" too"), note("x", secret), 0},
-		{"written to a hidden row", "hello", deletion, note("x", secret), 1},
+		{"listed", "hello", noteLine("x", "call back"), noteLine("x", secret), 1},
+		{"all of a cell", "hello", noteLine("x", secret+" too"), noteLine("x", secret), 0},
+		{"written to a hidden row", "hello", deletion, noteLine("x", secret), 1},
 		{"older than a hidden row", secret, deletion, edit, 1},
-		{"waiting", "hello", note("x", "call back"), both(note("x", secret), note("y", "with it")), 1},
+		{"waiting", "hello", noteLine("x", "call back"), both(noteLine("x", secret), noteLine("y", "with it")), 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w, ctx := repotest.NewWorld(t), t.Context()
@@ -34,19 +35,19 @@ func TestEraseWhatIsOpen(t *testing.T) {
 				_, err := r.Merge(ctx, repo.MergeRequest{Source: source})
 				must.Do(t, err)
 			}
-			commit(note("x", c.first))
+			commit(noteLine("x", c.first))
 			repotest.CheckoutNew(t, a, "feature")
 			commit(c.theirs)
 			repotest.Checkout(t, a, "master")
 			commit(c.ours)
 			merge(a, "feature")
-			commit(note("z", "later"))
+			commit(noteLine("z", "later"))
 			repotest.Checkout(t, a, "feature")
-			commit(note("w", "beside it"))
+			commit(noteLine("w", "beside it"))
 			merge(a, "master")
 			repotest.Checkout(t, a, "master")
 			if c.left == 0 {
-				commit(note("x", "call back"))
+				commit(noteLine("x", "call back"))
 			}
 			w.Clone("a", "before", "bob")
 			w.CloneOf("shallow before", "bob", repo.CloneRequest{From: "a", Depth: 1})
@@ -54,7 +55,7 @@ func TestEraseWhatIsOpen(t *testing.T) {
 			erase(t, a)
 			w.Clone("a", "after", "bob")
 			w.CloneOf("shallow after", "bob", repo.CloneRequest{From: "a", Depth: 1})
-			commit(note("z", "after it"))
+			commit(noteLine("z", "after it"))
 			merge(a, "feature")
 			for _, path := range []string{"a", "after", "shallow after", "before", "shallow before"} {
 				fs := w.Paths[path]
@@ -86,8 +87,8 @@ func TestEraseWhatIsOpen(t *testing.T) {
 	}
 }
 
-// An erasure that comes with a push counts before the push is merged: the receiver's head has the value on
-// its list still.
+// An erasure that arrives with a push takes effect before the push is merged, although the receiver's head
+// still lists the value in a conflict.
 func TestErasureComesWithAPush(t *testing.T) {
 	t.Parallel()
 	w, ctx := repotest.NewWorld(t), t.Context()
@@ -96,18 +97,18 @@ func TestErasureComesWithAPush(t *testing.T) {
 		repotest.Apply(t, r, line)
 		repotest.Commit(t, r, "c")
 	}
-	commit(hub, note("x", "hello"))
+	commit(hub, noteLine("x", "hello"))
 	mine := w.Clone("hub", "mine", "ada")
-	commit(hub, note("x", "call back"))
-	commit(mine, note("x", secret))
+	commit(hub, noteLine("x", "call back"))
+	commit(mine, noteLine("x", secret))
 	_, err := mine.Push(ctx, repo.PushRequest{})
 	must.Do(t, err)
 	_, err = mine.Pull(ctx, repo.PullRequest{})
 	must.Do(t, err)
 	other := w.Clone("hub", "other", "ada")
-	commit(hub, note("y", "at the hub"))
+	commit(hub, noteLine("y", "at the hub"))
 	erase(t, other)
-	commit(other, note("z", "after it"))
+	commit(other, noteLine("z", "after it"))
 	_, err = other.Push(ctx, repo.PushRequest{})
 	must.Do(t, err)
 	for path, r := range map[string]*repo.Repo{"hub": hub, "mine": mine, "other": other} {

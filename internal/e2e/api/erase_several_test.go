@@ -9,76 +9,77 @@ import (
 	"aergo/repo"
 )
 
-// eraseRow erases all that a row of table t has had.
+// eraseRow erases the past values of a row of table t.
 func eraseRow(t *testing.T, r *repo.Repo, key string) {
 	t.Helper()
 	_, err := r.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: key, Reason: "asked for " + key})
 	must.Do(t, err)
 }
 
-// TestErasuresThatComeTogether has somebody with work of his own pull after two rows were erased, of which
-// the same states had values.
+// TestErasuresThatComeTogether erases two rows whose values appear in the same states. Clones with and
+// without commits of their own then pull both erasures at once.
 func TestErasuresThatComeTogether(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
-	a := leaked(t, w)
-	repotest.Apply(t, a, note("y", secret+"-y"))
+	a := newRepoWithLeak(t, w)
+	repotest.Apply(t, a, noteLine("y", secret+"-y"))
 	repotest.Commit(t, a, "another")
 	w.Change(a, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Write))
 	idle := w.Clone("a", "idle", "carol")
 	b := w.Clone("a", "b", "bob")
-	repotest.Apply(t, b, note("w", "mine"))
+	repotest.Apply(t, b, noteLine("w", "mine"))
 	repotest.Commit(t, b, "mine")
-	repotest.Apply(t, a, note("y", "nothing"))
+	repotest.Apply(t, a, noteLine("y", "nothing"))
 	repotest.Commit(t, a, "taken back")
 	eraseRow(t, a, "x")
 	eraseRow(t, a, "y")
-	soundAfterErasing(t, a, w.Paths["a"])
+	checkErased(t, a, w.Paths["a"])
 
 	for name, r := range map[string]*repo.Repo{"idle": idle, "b": b} {
 		_, err := r.Pull(t.Context(), repo.PullRequest{})
 		must.Do(t, err)
-		soundAfterErasing(t, r, w.Paths[name])
+		checkErased(t, r, w.Paths[name])
 	}
 	_, err := b.Push(t.Context(), repo.PushRequest{})
 	must.Do(t, err)
-	soundAfterErasing(t, a, w.Paths["a"])
-	soundAfterErasing(t, w.Clone("b", "c", "carol"), w.Paths["c"])
+	checkErased(t, a, w.Paths["a"])
+	checkErased(t, w.Clone("b", "c", "carol"), w.Paths["c"])
 }
 
-// TestErasuresThatCross has an administrator erase a row in a clone, while another row is erased in the
-// original.
+// TestErasuresThatCross erases one row in an administrator's clone and another in the original, and then
+// synchronizes the two.
 func TestErasuresThatCross(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
-	a := leaked(t, w)
-	repotest.Apply(t, a, note("y", secret+"-y"))
+	a := newRepoWithLeak(t, w)
+	repotest.Apply(t, a, noteLine("y", secret+"-y"))
 	repotest.Commit(t, a, "another")
-	repotest.Apply(t, a, note("y", "nothing"))
+	repotest.Apply(t, a, noteLine("y", "nothing"))
 	repotest.Commit(t, a, "taken back")
 	b := w.Clone("a", "b", "ada")
 	eraseRow(t, b, "x")
 	eraseRow(t, a, "y")
 	_, err := b.Pull(t.Context(), repo.PullRequest{})
 	must.Do(t, err)
-	soundAfterErasing(t, b, w.Paths["b"])
+	checkErased(t, b, w.Paths["b"])
 	_, err = b.Push(t.Context(), repo.PushRequest{})
 	must.Do(t, err)
-	soundAfterErasing(t, a, w.Paths["a"])
-	soundAfterErasing(t, w.Clone("a", "c", "carol"), w.Paths["c"])
+	checkErased(t, a, w.Paths["a"])
+	checkErased(t, w.Clone("a", "c", "carol"), w.Paths["c"])
 }
 
-// TestEraseWhereSomebodyIsBehind has others commit before the value is erased, and somebody pull all at once.
+// TestEraseWhereSomebodyIsBehind adds commits and then erases a value. Clones that pull the commits and the
+// erasure together must not need a repair.
 func TestEraseWhereSomebodyIsBehind(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
 	a := w.Init("a", "ada")
 	for _, text := range []string{"hello", secret} {
-		repotest.Apply(t, a, note("x", text))
+		repotest.Apply(t, a, noteLine("x", text))
 		repotest.Commit(t, a, "c")
 	}
 	named, unnamed := w.Clone("a", "named", "bob"), w.Clone("a", "unnamed", "carol")
-	for _, line := range []string{note("y", "later"), note("x", "call back")} {
+	for _, line := range []string{noteLine("y", "later"), noteLine("x", "call back")} {
 		repotest.Apply(t, a, line)
 		repotest.Commit(t, a, "c")
 	}
@@ -89,11 +90,11 @@ func TestEraseWhereSomebodyIsBehind(t *testing.T) {
 	if len(got.Fetched.Repaired) > 0 {
 		t.Errorf("the pull had to repair %q", got.Fetched.Repaired)
 	}
-	soundAfterErasing(t, named, w.Paths["named"])
-	got, err = unnamed.Pull(t.Context(), repo.PullRequest{Remote: "elsewhere", Branch: "master"}) // which no ref remembers
+	checkErased(t, named, w.Paths["named"])
+	got, err = unnamed.Pull(t.Context(), repo.PullRequest{Remote: "elsewhere", Branch: "master"}) // no ref tracks this remote
 	must.Do(t, err)
 	if len(got.Fetched.Repaired) > 0 {
 		t.Errorf("the pull by address had to repair %q", got.Fetched.Repaired)
 	}
-	soundAfterErasing(t, unnamed, w.Paths["unnamed"])
+	checkErased(t, unnamed, w.Paths["unnamed"])
 }

@@ -24,27 +24,27 @@ import (
 
 const secret = "hunter2-hunter2"
 
-func note(key, text string) string {
+func noteLine(key, text string) string {
 	return `{"op":"put","table":"t","key":"` + key + `","fields":{"note":"` + text + `"}}`
 }
 
-// leaked makes a repository in which a secret was committed, on master and on a branch, and taken back on
-// master.
-func leaked(t *testing.T, w *repotest.World) *repo.Repo {
+// newRepoWithLeak creates a repository in which secret was committed on master, inherited by the branch
+// feature, and later overwritten on master.
+func newRepoWithLeak(t *testing.T, w *repotest.World) *repo.Repo {
 	t.Helper()
 	a := w.Init("a", "ada")
 	commit := func(lines ...string) {
 		repotest.Apply(t, a, lines...)
 		repotest.Commit(t, a, "c")
 	}
-	commit(note("x", "hello"), note("y", "other"))
-	commit(note("x", secret))
+	commit(noteLine("x", "hello"), noteLine("y", "other"))
+	commit(noteLine("x", secret))
 	repotest.CheckoutNew(t, a, "feature")
-	commit(note("y", "on feature"))
+	commit(noteLine("y", "on feature"))
 	repotest.Checkout(t, a, "master")
-	commit(note("z", "beside it"))
-	commit(note("x", "call back"))
-	commit(note("z", "later"))
+	commit(noteLine("z", "beside it"))
+	commit(noteLine("x", "call back"))
+	commit(noteLine("z", "later"))
 	return a
 }
 
@@ -70,7 +70,9 @@ func wantNote(t *testing.T, r repo.API, at, want string) {
 	}
 }
 
-func soundAfterErasing(t *testing.T, r *repo.Repo, fs billy.Filesystem) {
+// checkErased checks that r is intact before and after garbage collection, and that no object or file in fs
+// contains secret.
+func checkErased(t *testing.T, r *repo.Repo, fs billy.Filesystem) {
 	t.Helper()
 	repotest.Sound(t, r)
 	_, err := r.GC(t.Context())
@@ -81,11 +83,11 @@ func soundAfterErasing(t *testing.T, r *repo.Repo, fs billy.Filesystem) {
 	}
 }
 
-// TestErase erases a secret, and has others clone, pull, push and merge.
+// TestErase erases a secret, and checks that it stays erased through clones, pulls and a merge.
 func TestErase(t *testing.T) {
 	t.Parallel()
 	repotest.Everywhere(t, func(t *testing.T, w *repotest.World) {
-		a := leaked(t, w)
+		a := newRepoWithLeak(t, w)
 		old := w.Clone("a", "old", "bob")
 		if len(repotest.Holders(t, w.Paths["a"], secret)) == 0 {
 			t.Fatal("the secret is nowhere")
@@ -97,35 +99,35 @@ func TestErase(t *testing.T) {
 		wantNote(t, a, "", "call back")
 		wantNote(t, a, "feature", "erased: pasted")
 		wantNote(t, a, "HEAD~3", "erased: pasted")
-		soundAfterErasing(t, a, w.Paths["a"])
+		checkErased(t, a, w.Paths["a"])
 
 		fresh := w.Clone("a", "fresh", "carol")
 		wantNote(t, fresh, "origin/feature", "erased: pasted")
-		soundAfterErasing(t, fresh, w.Paths["fresh"])
+		checkErased(t, fresh, w.Paths["fresh"])
 
 		_, err := old.Pull(t.Context(), repo.PullRequest{})
 		must.Do(t, err)
 		wantNote(t, old, "origin/feature", "erased: pasted")
-		soundAfterErasing(t, old, w.Paths["old"])
+		checkErased(t, old, w.Paths["old"])
 
 		_, err = a.Merge(t.Context(), repo.MergeRequest{Source: "feature"})
 		must.Do(t, err)
 		wantNote(t, a, "", "call back")
-		soundAfterErasing(t, a, w.Paths["a"])
+		checkErased(t, a, w.Paths["a"])
 		_, err = old.Pull(t.Context(), repo.PullRequest{})
 		must.Do(t, err)
-		soundAfterErasing(t, old, w.Paths["old"])
+		checkErased(t, old, w.Paths["old"])
 	})
 }
 
-// TestEraseIsFinal tries to take it back.
+// TestEraseIsFinal checks that neither undo nor deleting its tag reverses an erasure.
 func TestEraseIsFinal(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
-	a := leaked(t, w)
+	a := newRepoWithLeak(t, w)
 	tag := erase(t, a).Tags[0]
 	must.Do(t, a.Close())
-	a, err := repo.Open(w.Paths["a"], w.Options("ada", "a")) // which has read nothing yet
+	a, err := repo.Open(w.Paths["a"], w.Options("ada", "a")) // a new handle, with nothing cached
 	must.Do(t, err)
 	if _, err := a.DeleteTag(t.Context(), tag); !errors.Is(err, redact.ErrFinal) {
 		t.Errorf("deleting the tag gives %v", err)
@@ -139,19 +141,19 @@ func TestEraseIsFinal(t *testing.T) {
 	if _, err := a.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "x", Reason: "again"}); !errors.Is(err, repo.ErrNothing) {
 		t.Errorf("erasing again gives %v", err)
 	}
-	soundAfterErasing(t, a, w.Paths["a"])
+	checkErased(t, a, w.Paths["a"])
 }
 
-// TestEraseWhereOthersWork has somebody work on the erased value meanwhile. He has to pull before he can
-// push, and then can.
+// TestEraseWhereOthersWork erases a value while a clone has commits built on it. The clone's push is refused
+// until it has pulled the erasure.
 func TestEraseWhereOthersWork(t *testing.T) {
 	t.Parallel()
 	for name, line := range map[string]string{
-		"another row": note("w", "mine"), "the same field": note("x", "mine"), "the whole row": `{"op":"del","table":"t","key":"x"}`,
+		"another row": noteLine("w", "mine"), "the same field": noteLine("x", "mine"), "the whole row": `{"op":"del","table":"t","key":"x"}`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := repotest.NewWorld(t)
-			a := leaked(t, w)
+			a := newRepoWithLeak(t, w)
 			w.Change(a, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Write))
 			b, _ := w.CloneOf("b", "bob", repo.CloneRequest{From: "a", Branch: "feature"})
 			repotest.Apply(t, b, line)
@@ -161,25 +163,26 @@ func TestEraseWhereOthersWork(t *testing.T) {
 			if !errors.Is(err, redact.ErrErased) {
 				t.Errorf("a push before the pull gives %v", err)
 			}
-			soundAfterErasing(t, a, w.Paths["a"])
+			checkErased(t, a, w.Paths["a"])
 			_, err = b.Pull(t.Context(), repo.PullRequest{})
 			must.Do(t, err)
-			soundAfterErasing(t, b, w.Paths["b"])
+			checkErased(t, b, w.Paths["b"])
 			_, err = b.Push(t.Context(), repo.PushRequest{})
 			must.Do(t, err)
-			soundAfterErasing(t, a, w.Paths["a"])
-			soundAfterErasing(t, b, w.Paths["b"])
+			checkErased(t, a, w.Paths["a"])
+			checkErased(t, b, w.Paths["b"])
 			c := w.Clone("a", "c", "carol")
-			soundAfterErasing(t, c, w.Paths["c"])
+			checkErased(t, c, w.Paths["c"])
 		})
 	}
 }
 
-// TestEraseAsksForRights has somebody erase what the repository has made from which his own is cloned.
+// TestEraseAsksForRights checks that a clone cannot erase history made in the original repository unless its
+// user has the right to do so there.
 func TestEraseAsksForRights(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
-	a := leaked(t, w)
+	a := newRepoWithLeak(t, w)
 	b := w.Clone("a", "b", "bob")
 	req := repo.EraseRequest{Table: "t", Key: "x", Reason: "mine"}
 	if _, err := b.Erase(t.Context(), req); !errors.Is(err, redact.ErrNotYours) {
@@ -193,19 +196,21 @@ func TestEraseAsksForRights(t *testing.T) {
 	must.Do(t, err)
 	_, err = a2.Push(t.Context(), repo.PushRequest{})
 	must.Do(t, err)
-	soundAfterErasing(t, a, w.Paths["a"])
+	checkErased(t, a, w.Paths["a"])
 }
 
-// TestErasuresFollowChangesOfAdministrators has bob erase as an administrator, and again once he is none.
+// TestErasuresFollowChangesOfAdministrators lets bob erase a value as an administrator, and again after he
+// has lost that right. The first erasure stays valid, and the push of the second is refused.
 func TestErasuresFollowChangesOfAdministrators(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
 	a := w.Init("a", "ada")
-	// The text of the erasure breaks the rule, so its blocks count only by the signature.
+	// The text that replaces the erased value breaks this rule, so the affected blocks are valid only through
+	// the erasure's signature.
 	_, err := a.SetContract(t.Context(), "c", []byte("CREATE TABLE t (id TEXT PRIMARY KEY, note TEXT CHECK (note NOT LIKE 'erased%'));"))
 	must.Do(t, err)
 	repotest.Commit(t, a, "c")
-	for _, line := range []string{note("x", secret), note("x", "call back"), note("z", "beside it"), note("z", "later")} {
+	for _, line := range []string{noteLine("x", secret), noteLine("x", "call back"), noteLine("z", "beside it"), noteLine("z", "later")} {
 		repotest.Apply(t, a, line)
 		repotest.Commit(t, a, "c")
 	}
@@ -218,33 +223,34 @@ func TestErasuresFollowChangesOfAdministrators(t *testing.T) {
 
 	_, err = older.Pull(t.Context(), repo.PullRequest{})
 	must.Do(t, err)
-	soundAfterErasing(t, older, w.Paths["older"])
+	checkErased(t, older, w.Paths["older"])
 
 	w.Change(a, repotest.Granted("bob", "*", directory.Write))
-	soundAfterErasing(t, a, w.Paths["a"])
-	soundAfterErasing(t, w.Clone("a", "newer", "carol"), w.Paths["newer"])
+	checkErased(t, a, w.Paths["a"])
+	checkErased(t, w.Clone("a", "newer", "carol"), w.Paths["newer"])
 
 	_, err = b.Erase(t.Context(), repo.EraseRequest{Table: "t", Key: "z", Reason: "too late"})
-	must.Do(t, err) // the clone does not know yet
+	must.Do(t, err) // the clone has not learned of the demotion
 	if _, err := b.Push(t.Context(), repo.PushRequest{}); !errors.Is(err, redact.ErrNotYours) {
 		t.Errorf("the push of a former administrator's erasure gives %v", err)
 	}
 }
 
-// TestEraseInEveryKindOfClone clones a part, and moves the history by file.
+// TestEraseInEveryKindOfClone checks that an erasure holds in shallow and filtered clones, in bundles and in
+// backups.
 func TestEraseInEveryKindOfClone(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
-	a := leaked(t, w)
+	a := newRepoWithLeak(t, w)
 	shallow, _ := w.CloneOf("before", "bob", repo.CloneRequest{From: "a", Depth: 4})
 	erase(t, a)
 	_, err := shallow.Pull(t.Context(), repo.PullRequest{})
 	must.Do(t, err)
-	soundAfterErasing(t, shallow, w.Paths["before"])
-	// A branch goes on from where the secret was, and merges the transaction that took it back.
+	checkErased(t, shallow, w.Paths["before"])
+	// This branch starts at a commit that had the secret, and merges the transaction that overwrote it.
 	_, err = a.CheckoutNew(t.Context(), "older", "master~2")
 	must.Do(t, err)
-	repotest.Apply(t, a, note("v", "older"))
+	repotest.Apply(t, a, noteLine("v", "older"))
 	repotest.Commit(t, a, "older")
 	_, err = a.Merge(t.Context(), repo.MergeRequest{Source: "master"})
 	must.Do(t, err)
@@ -256,11 +262,11 @@ func TestEraseInEveryKindOfClone(t *testing.T) {
 	} {
 		req.From = "a"
 		r, _ := w.CloneOf(name, "bob", req)
-		soundAfterErasing(t, r, w.Paths[name])
+		checkErased(t, r, w.Paths[name])
 		if name == "shallow" {
 			_, err := r.Deepen(t.Context(), repo.DeepenRequest{Depth: repo.Unshallow})
 			must.Do(t, err)
-			soundAfterErasing(t, r, w.Paths[name])
+			checkErased(t, r, w.Paths[name])
 		}
 	}
 	files := w.Folder()
@@ -270,7 +276,7 @@ func TestEraseInEveryKindOfClone(t *testing.T) {
 	must.Do(t, err)
 	w.Paths["bundle"] = bundle
 	r := w.Clone("bundle", "moved", "bob")
-	soundAfterErasing(t, r, w.Paths["moved"])
+	checkErased(t, r, w.Paths["moved"])
 	_, err = backup.ToFile(t.Context(), a.Inside(), files, "backup")
 	must.Do(t, err)
 	saved, err := archive.Open(files, "backup")
@@ -279,11 +285,11 @@ func TestEraseInEveryKindOfClone(t *testing.T) {
 	must.Do(t, backup.Restore(t.Context(), saved, w.Paths["restored"]))
 	r, err = repo.Open(w.Paths["restored"], w.Options("ada"))
 	must.Do(t, err)
-	soundAfterErasing(t, r, w.Paths["restored"])
+	checkErased(t, r, w.Paths["restored"])
 }
 
-// TestEraseEveryKindOfValue erases whole rows: texts, numbers in typed columns, lists, long values, and what
-// was counted.
+// TestEraseEveryKindOfValue erases whole rows that held texts, numbers in typed columns, lists, long values
+// and increments.
 func TestEraseEveryKindOfValue(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
@@ -307,21 +313,21 @@ func TestEraseEveryKindOfValue(t *testing.T) {
 		_, err := a.Erase(t.Context(), repo.EraseRequest{Table: name, Key: "x", Reason: "asked for"})
 		must.Do(t, err)
 	}
-	soundAfterErasing(t, a, w.Paths["a"])
+	checkErased(t, a, w.Paths["a"])
 	for _, at := range []string{"HEAD~1", "HEAD~4", "HEAD~7"} {
 		must.Do(t, a.Rows(t.Context(), "t", at, func(repo.Row) error { return nil }))
 		must.Do(t, a.Query(t.Context(), repo.QueryRequest{SQL: "SELECT * FROM t", At: at}, func(repo.QueryRow) error { return nil }))
 	}
 	must.Do(t, a.Diff(t.Context(), "HEAD~8", "HEAD~2", "", func(repo.Difference) error { return nil }))
-	soundAfterErasing(t, w.Clone("a", "b", "bob"), w.Paths["b"])
+	checkErased(t, w.Clone("a", "b", "bob"), w.Paths["b"])
 }
 
-// TestForgedErasures pushes the tag of an erasure by somebody who has replaced what another repository has
-// made, and has another one clone it.
+// TestForgedErasures forges an erasure tag by which a mere writer replaces a chunk made in another
+// repository. Both pushing and cloning the forged history must fail.
 func TestForgedErasures(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
-	a := leaked(t, w)
+	a := newRepoWithLeak(t, w)
 	w.Change(a, repotest.Added("bob"), repotest.Granted("bob", "*", directory.Write))
 	b := w.Clone("a", "b", "bob")
 	repotest.Put(t, b, "mine", "n", 1)
@@ -366,12 +372,12 @@ func TestForgedErasures(t *testing.T) {
 	}
 }
 
-// TestEraseIsFinishedLater stops an erasure at every write. The repository is as before, or says what is to
-// be finished.
+// TestEraseIsFinishedLater crashes an erasure at each write in turn. Afterwards the repository is either
+// intact, or fsck reports an unfinished erasure that gc or a repair completes.
 func TestEraseIsFinishedLater(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
-	must.Do(t, leaked(t, w).Close())
+	must.Do(t, newRepoWithLeak(t, w).Close())
 	finished := map[string]int{}
 	for crash := 1; ; crash++ {
 		image := w.Paths["a"].(*faultfs.FS).Clone()
@@ -394,7 +400,7 @@ func TestEraseIsFinishedLater(t *testing.T) {
 			}
 		}
 		must.Do(t, r.Close())
-		r, err = repo.Open(after, w.Options("ada")) // which has read nothing yet
+		r, err = repo.Open(after, w.Options("ada")) // a new handle, with nothing cached
 		must.Do(t, err)
 		how := "nothing to do"
 		switch {
@@ -411,7 +417,7 @@ func TestEraseIsFinishedLater(t *testing.T) {
 		tags, err := r.Tags(t.Context())
 		must.Do(t, err)
 		if len(tags) > 0 {
-			soundAfterErasing(t, r, after)
+			checkErased(t, r, after)
 		}
 		must.Do(t, r.Close())
 	}
@@ -420,13 +426,14 @@ func TestEraseIsFinishedLater(t *testing.T) {
 	}
 }
 
-// TestARepeatedEraseForgetsNoInterruptedOne types the command again after a crash, as anybody would.
+// TestARepeatedEraseForgetsNoInterruptedOne repeats an erasure after a crash, as a user would. The repeated
+// command must keep the marker of the interrupted erasure, so that gc still removes the value.
 func TestARepeatedEraseForgetsNoInterruptedOne(t *testing.T) {
 	t.Parallel()
 	fs := faultfs.New()
 	r := repotest.Init(t, fs, repotest.Options(t))
 	for _, text := range []string{secret, "call back"} {
-		repotest.Apply(t, r, note("x", text))
+		repotest.Apply(t, r, noteLine("x", text))
 		repotest.Commit(t, r, "c")
 	}
 	recorded := false
@@ -451,13 +458,14 @@ func TestARepeatedEraseForgetsNoInterruptedOne(t *testing.T) {
 	}
 	_, err = r.GC(t.Context())
 	must.Do(t, err)
-	soundAfterErasing(t, r, after)
+	checkErased(t, r, after)
 }
 
-// TestErasingKeepsBranchesOfAnyName has a branch whose name ends as the files do that a repair keeps.
+// TestErasingKeepsBranchesOfAnyName checks that an erasure keeps a branch whose name has the suffix of the
+// damaged files that a repair sets aside.
 func TestErasingKeepsBranchesOfAnyName(t *testing.T) {
 	t.Parallel()
-	r := leaked(t, repotest.NewWorld(t))
+	r := newRepoWithLeak(t, repotest.NewWorld(t))
 	_, err := r.CreateBranch(t.Context(), "goods.damaged", "")
 	must.Do(t, err)
 	erase(t, r)

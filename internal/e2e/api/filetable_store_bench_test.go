@@ -22,9 +22,9 @@ import (
 	"aergo/repo/store/bucket/s3"
 )
 
-// BenchmarkStore puts files into a repository in an object store and gets them back, in turns with the client
-// alone, which moves the same bytes to and from the same server. Of each it tells the median in MB a second,
-// and what share of the client's the repository reaches.
+// BenchmarkStore puts files into a repository in an object store and reads them back. As a baseline, the bare
+// S3 client moves the same bytes to and from the same server. The benchmark reports each median throughput in
+// MB/s, and the repository's throughput as a percentage of the client's.
 func BenchmarkStore(b *testing.B) {
 	for _, c := range []struct {
 		name      string
@@ -42,9 +42,9 @@ func BenchmarkStore(b *testing.B) {
 				at := bucket.Address{Bucket: objectstore.Bucket, Path: c.name + strconv.Itoa(round), Endpoint: url}
 				client := s3.Open(at)
 				for i, fn := range [...]func(){
-					func() { putAlone(b, client, files) },
+					func() { putWithClient(b, client, files) },
 					func() { putFiles(b, at, files) },
-					func() { getAlone(b, client, files) },
+					func() { getWithClient(b, client, files) },
 					func() { getFiles(b, at, len(data)) },
 				} {
 					begun := time.Now()
@@ -65,15 +65,16 @@ func BenchmarkStore(b *testing.B) {
 }
 
 const (
-	objectBytes = 16 << 20 // as the client cuts what is large
-	requests    = 16       // at the same time
+	objectBytes        = 16 << 20 // the baseline splits large files into pieces of this size
+	concurrentRequests = 16
 )
 
-// alone runs fn for each piece of some files, many at a time.
-func alone(b *testing.B, files [][]byte, fn func(name string, piece []byte) error) {
+// forEachPiece splits files into pieces of at most objectBytes, and calls fn for up to concurrentRequests of
+// them at a time.
+func forEachPiece(b *testing.B, files [][]byte, fn func(name string, piece []byte) error) {
 	b.Helper()
 	var working sync.WaitGroup
-	free := make(chan struct{}, requests)
+	free := make(chan struct{}, concurrentRequests)
 	n := 0
 	for _, data := range files {
 		for piece := range slices.Chunk(data, objectBytes) {
@@ -91,24 +92,24 @@ func alone(b *testing.B, files [][]byte, fn func(name string, piece []byte) erro
 	working.Wait()
 }
 
-func putAlone(b *testing.B, client *s3.Client, files [][]byte) {
+func putWithClient(b *testing.B, client *s3.Client, files [][]byte) {
 	b.Helper()
-	alone(b, files, func(name string, piece []byte) error {
+	forEachPiece(b, files, func(name string, piece []byte) error {
 		_, err := client.Create(b.Context(), name, piece)
 		return err
 	})
 }
 
-func getAlone(b *testing.B, client *s3.Client, files [][]byte) {
+func getWithClient(b *testing.B, client *s3.Client, files [][]byte) {
 	b.Helper()
-	alone(b, files, func(name string, piece []byte) error {
+	forEachPiece(b, files, func(name string, piece []byte) error {
 		_, err := client.Range(b.Context(), name, 0, int64(len(piece)))
 		return err
 	})
 }
 
-// machine opens a place in a store with an empty cache.
-func machine(b *testing.B, at bucket.Address, open func(fs *bucket.FS) (*repo.Repo, error)) *repo.Repo {
+// openInBucket opens or creates a repository in an object store with an empty cache, as a new machine would.
+func openInBucket(b *testing.B, at bucket.Address, open func(fs *bucket.FS) (*repo.Repo, error)) *repo.Repo {
 	b.Helper()
 	at.Path += "/repository"
 	r, err := open(backend.OpenBucket(at, b.TempDir(), nil))
@@ -118,7 +119,7 @@ func machine(b *testing.B, at bucket.Address, open func(fs *bucket.FS) (*repo.Re
 
 func putFiles(b *testing.B, at bucket.Address, files [][]byte) {
 	b.Helper()
-	r := machine(b, at, func(fs *bucket.FS) (*repo.Repo, error) { return repo.Init(b.Context(), fs, repotest.Options(b)) })
+	r := openInBucket(b, at, func(fs *bucket.FS) (*repo.Repo, error) { return repo.Init(b.Context(), fs, repotest.Options(b)) })
 	in, out := io.Pipe()
 	go func() {
 		p := filetable.NewPacker(out)
@@ -135,7 +136,8 @@ func putFiles(b *testing.B, at bucket.Address, files [][]byte) {
 	must.Do(b, r.Close())
 }
 
-// reader reads bytes as a file does.
+// reader is a plain io.Reader over a byte slice. Like a stream from a file, it offers no shortcut to its
+// bytes.
 type reader struct{ left []byte }
 
 func (r *reader) Read(p []byte) (int, error) {
@@ -149,7 +151,7 @@ func (r *reader) Read(p []byte) (int, error) {
 
 func getFiles(b *testing.B, at bucket.Address, want int) {
 	b.Helper()
-	r := machine(b, at, func(fs *bucket.FS) (*repo.Repo, error) { return repo.Open(fs, repotest.Options(b)) })
+	r := openInBucket(b, at, func(fs *bucket.FS) (*repo.Repo, error) { return repo.Open(fs, repotest.Options(b)) })
 	ctx, got := context.WithoutCancel(b.Context()), 0
 	var files []filetable.File
 	must.Do(b, r.ListFiles(ctx, filetable.ListRequest{}, func(f filetable.File) error {

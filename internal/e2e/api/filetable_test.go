@@ -21,7 +21,7 @@ import (
 	"aergo/repo/lock"
 )
 
-func put(t *testing.T, r *repo.Repo, req filetable.PutRequest, files map[string]string) filetable.ChangeResult {
+func putFileContents(t *testing.T, r *repo.Repo, req filetable.PutRequest, files map[string]string) filetable.ChangeResult {
 	t.Helper()
 	var in bytes.Buffer
 	p := filetable.NewPacker(&in)
@@ -34,7 +34,7 @@ func put(t *testing.T, r *repo.Repo, req filetable.PutRequest, files map[string]
 	return out
 }
 
-// contentsOf returns what the files of a repository hold.
+// contentsOf returns the contents of a repository's stored files at a revision, by path.
 func contentsOf(t *testing.T, r *repo.Repo, at string) map[string]string {
 	t.Helper()
 	var all []filetable.File
@@ -55,8 +55,8 @@ func contentsOf(t *testing.T, r *repo.Repo, at string) map[string]string {
 	return out
 }
 
-// TestManyFilesAreAsFewFiles puts files at once, which executes them in portions, and one by one: the state
-// is the same.
+// TestManyFilesAreAsFewFiles puts many files in one request, which is executed in portions, and the same
+// files in small requests. Both must lead to the same state.
 func TestManyFilesAreAsFewFiles(t *testing.T) {
 	t.Parallel()
 	files := map[string]string{}
@@ -64,10 +64,10 @@ func TestManyFilesAreAsFewFiles(t *testing.T) {
 		files[fmt.Sprintf("a/%d/%d.txt", i%7, i)] = strings.Repeat("x", i%50)
 	}
 	many, few := repotest.New(t), repotest.New(t)
-	if out := put(t, many, filetable.PutRequest{}, files); out.Files != 3000 || out.Transactions != 3001 {
+	if out := putFileContents(t, many, filetable.PutRequest{}, files); out.Files != 3000 || out.Transactions != 3001 {
 		t.Errorf("put %+v", out)
 	}
-	if out := put(t, many, filetable.PutRequest{}, files); out.Transactions != 0 || out.Unchanged != 3000 {
+	if out := putFileContents(t, many, filetable.PutRequest{}, files); out.Transactions != 0 || out.Unchanged != 3000 {
 		t.Errorf("put again: %+v", out)
 	}
 	for part := range slices.Chunk(slices.Sorted(maps.Keys(files)), 200) {
@@ -75,7 +75,7 @@ func TestManyFilesAreAsFewFiles(t *testing.T) {
 		for _, name := range part {
 			some[name] = files[name]
 		}
-		put(t, few, filetable.PutRequest{}, some)
+		putFileContents(t, few, filetable.PutRequest{}, some)
 	}
 	repotest.Commit(t, many, "many")
 	repotest.Commit(t, few, "few")
@@ -91,12 +91,13 @@ func TestManyFilesAreAsFewFiles(t *testing.T) {
 	}
 	repotest.Sound(t, many)
 	everything := ""
-	if out := put(t, many, filetable.PutRequest{Mirror: &everything}, map[string]string{"only": "one"}); out.Removed != 3000 {
+	if out := putFileContents(t, many, filetable.PutRequest{Mirror: &everything}, map[string]string{"only": "one"}); out.Removed != 3000 {
 		t.Errorf("mirrored: %+v", out)
 	}
 }
 
-// TestSlowFile comes to a halt while what has come is written: others change the repository meanwhile.
+// TestSlowFile stalls the input in the middle of a large file. Another handle must be able to change the
+// repository meanwhile.
 func TestSlowFile(t *testing.T) {
 	t.Parallel()
 	fs, opts := faultfs.New(), repotest.Options(t)
@@ -126,19 +127,20 @@ func TestSlowFile(t *testing.T) {
 	must.Do(t, errors.Join(other.Close(), r.Close()))
 }
 
-// hookReader is a reader with nothing to read, that does something else first.
+// hookReader is an empty reader that calls fn before it reports EOF.
 type hookReader struct{ fn func() error }
 
 func (h *hookReader) Read([]byte) (int, error) { return 0, cmp.Or(h.fn(), io.EOF) }
 
-// TestCollectionKeepsWhatIsNamed collects what neither blocks, pending transactions nor undo lead to.
+// TestCollectionKeepsWhatIsNamed checks that garbage collection removes only file contents that are
+// unreachable from blocks, uncommitted transactions and the undo history.
 func TestCollectionKeepsWhatIsNamed(t *testing.T) {
 	t.Parallel()
 	fs := faultfs.New()
 	r := repotest.Init(t, fs, repotest.Options(t))
-	put(t, r, filetable.PutRequest{}, map[string]string{"old": "old", "kept": "kept"})
+	putFileContents(t, r, filetable.PutRequest{}, map[string]string{"old": "old", "kept": "kept"})
 	repotest.Commit(t, r, "first")
-	put(t, r, filetable.PutRequest{}, map[string]string{"old": "new"})
+	putFileContents(t, r, filetable.PutRequest{}, map[string]string{"old": "new"})
 	lost, err := r.StoreFile(t.Context(), strings.NewReader("nobody names this"))
 	must.Do(t, err)
 	_, err = r.GC(t.Context())
@@ -161,7 +163,8 @@ func TestCollectionKeepsWhatIsNamed(t *testing.T) {
 	}
 }
 
-// TestCollectionBetweenStoreAndRow removes what was stored before a row names it: the row is refused then.
+// TestCollectionBetweenStoreAndRow collects garbage after part of a file is stored but before a row refers to
+// it. The row must then be refused.
 func TestCollectionBetweenStoreAndRow(t *testing.T) {
 	t.Parallel()
 	r := repotest.New(t)
@@ -171,7 +174,7 @@ func TestCollectionBetweenStoreAndRow(t *testing.T) {
 	must.Do(t, p.Close())
 	_, err := r.StoreFile(t.Context(), strings.NewReader("garbage"))
 	must.Do(t, err)
-	big := strings.NewReader(strings.Repeat("0123456789abcdef", 8<<20)) // more than is gathered before it is written
+	big := strings.NewReader(strings.Repeat("0123456789abcdef", 8<<20)) // larger than the write buffer
 	var more bytes.Buffer
 	p = filetable.NewPacker(&more)
 	must.Do(t, p.Add(filetable.Header{Path: "big"}, big))
@@ -182,7 +185,7 @@ func TestCollectionBetweenStoreAndRow(t *testing.T) {
 	}
 }
 
-// gcReader is a reader in the middle of which garbage is collected.
+// gcReader is a reader that runs a garbage collection once, in the middle of its input.
 type gcReader struct {
 	t     *testing.T
 	repo  *repo.Repo

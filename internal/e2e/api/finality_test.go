@@ -19,7 +19,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// node is a repository, and the chain of its network.
+// node pairs a repository with the consensus chain of its network.
 type node struct {
 	*chains.Chain
 	t    *testing.T
@@ -34,20 +34,21 @@ func newNode(t *testing.T) *node {
 	n.r = repotest.Init(t, n.disk, repotest.Options(t)).Inside()
 	n.Chain = chains.New(n.r.Config().Directory, repotest.Key("ada"))
 	n.Skip(2)
-	must.Do(t, n.set(add(n.Chain), n.Blocks))
+	must.Do(t, n.setFinality(addFinalBlock(n.Chain), n.Blocks))
 	return n
 }
 
-func add(c *chains.Chain) *lightclient.Finality {
+func addFinalBlock(c *chains.Chain) *lightclient.Finality {
 	return c.Add(directorytree.NewTree(object.Hash{1}, "master", []ref.Branch{{Name: "master"}}, nil))
 }
 
-func (n *node) set(f *lightclient.Finality, blocks []object.Hash) error {
+func (n *node) setFinality(f *lightclient.Finality, blocks []object.Hash) error {
 	return finality.Set(n.t.Context(), n.r, f, blocks)
 }
 
-// want checks that the files have the first blocks of the chain, and the proof of the last of them.
-func (n *node) want(height int, when string) {
+// wantHeight checks that the node has stored the ids of the chain's first height blocks, and the finality
+// proof of the last of them.
+func (n *node) wantHeight(height int, when string) {
 	n.t.Helper()
 	f, err := finality.Read(n.disk, finality.File)
 	must.Do(n.t, err)
@@ -75,33 +76,33 @@ func TestWhatIsFinalIsNeverTakenBack(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
 	other := chains.New(n.Lineage, repotest.Key("ada"))
-	older := add(other)
-	if err := n.set(older, other.Blocks); !errors.Is(err, lightclient.ErrRolledBack) {
+	older := addFinalBlock(other)
+	if err := n.setFinality(older, other.Blocks); !errors.Is(err, lightclient.ErrRolledBack) {
 		t.Errorf("an older proof: %v", err)
 	}
 	other.Skip(2)
-	if err := n.set(add(other), other.Blocks); !errors.Is(err, lightclient.ErrSplit) {
+	if err := n.setFinality(addFinalBlock(other), other.Blocks); !errors.Is(err, lightclient.ErrSplit) {
 		t.Errorf("another history: %v", err)
 	}
 
 	n.Skip(1)
-	next := add(n.Chain)
+	next := addFinalBlock(n.Chain)
 	for name, blocks := range map[string][]object.Hash{"none": nil, "a gap": n.Blocks[4:], "another end": {n.Blocks[3], {9}}} {
-		if n.set(next, blocks) == nil {
+		if n.setFinality(next, blocks) == nil {
 			t.Errorf("blocks with %s are taken", name)
 		}
 	}
-	n.want(3, "after refusals")
+	n.wantHeight(3, "after refusals")
 }
 
 func TestATornIDIsWrittenAgain(t *testing.T) {
 	t.Parallel()
 	n := newNode(t)
 	repotest.WriteFile(t, n.disk, finality.BlocksFile, append(repotest.ReadFile(t, n.disk, finality.BlocksFile), "torn"...))
-	n.want(3, "with a torn id")
+	n.wantHeight(3, "with a torn id")
 
-	must.Do(t, n.set(add(n.Chain), n.Blocks[1:]))
-	n.want(4, "afterwards")
+	must.Do(t, n.setFinality(addFinalBlock(n.Chain), n.Blocks[1:]))
+	n.wantHeight(4, "afterwards")
 }
 
 // Whichever write fails, the stored proof never names a block that the list lacks, and the same call can be
@@ -111,9 +112,9 @@ func TestEveryWriteMayFail(t *testing.T) {
 	for write, done := 0, false; !done; write++ {
 		n := newNode(t)
 		n.Skip(1)
-		next, at := add(n.Chain), n.disk.Ops()+write
+		next, at := addFinalBlock(n.Chain), n.disk.Ops()+write
 		n.disk.SetPlan(faultfs.FailAt(at, syscall.EIO, 7))
-		err := n.set(next, n.Blocks[3:])
+		err := n.setFinality(next, n.Blocks[3:])
 		done = n.disk.Ops() <= at
 		n.disk.SetPlan(nil)
 
@@ -125,8 +126,8 @@ func TestEveryWriteMayFail(t *testing.T) {
 			t.Errorf("a fault at write %d: %v; a proof of height %d, and %d blocks", write, err, stored.Height(), len(ids))
 		}
 
-		must.Do(t, n.set(next, n.Blocks[3:]))
-		n.want(5, "repeated")
+		must.Do(t, n.setFinality(next, n.Blocks[3:]))
+		n.wantHeight(5, "repeated")
 	}
 }
 
@@ -136,7 +137,7 @@ func TestAttestProvesThatTheLogHasOnlyGrown(t *testing.T) {
 	first, err := finality.Newest(t.Context(), n.r)
 	must.Do(t, err)
 	n.Skip(3)
-	must.Do(t, n.set(add(n.Chain), n.Blocks))
+	must.Do(t, n.setFinality(addFinalBlock(n.Chain), n.Blocks))
 
 	got, err := finality.Attest(t.Context(), n.r, finality.AttestRequest{Size: first.Height()})
 	must.Do(t, err)

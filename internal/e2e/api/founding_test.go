@@ -47,7 +47,8 @@ func TestEveryPresetFoundsANetwork(t *testing.T) {
 	}
 }
 
-// TestFoundingIsAllOrNothing crashes at every write of the founding of a ledger, and of its network.
+// TestFoundingIsAllOrNothing crashes at successive writes while a ledger and its network are founded.
+// Repeating the steps must complete the founding exactly once.
 func TestFoundingIsAllOrNothing(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()

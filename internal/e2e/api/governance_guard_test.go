@@ -35,7 +35,8 @@ const (
 	barsAda     = `{"op":"put","table":"barred","key":["ada"],"fields":{}}` + "\n"
 )
 
-// checkVote returns the answer of a node to a signed vote.
+// checkVote signs the Directory change c as the identity as, and returns the error with which a node would
+// refuse it, or nil.
 func (n network) checkVote(as string, c directory.Change) error {
 	signed, err := admin.SignDirectory(n.t.Context(), n.Inside(), admin.DirectoryChange{As: as, Changes: []directory.Change{c}})
 	must.Do(n.t, err)
@@ -60,10 +61,10 @@ func TestOnlyClosedGovernorsGetVotes(t *testing.T) {
 		{"CREATE PRIVATE FUNCTION rows_in() RETURNS INTEGER AS RETURN (SELECT count(*) FROM barred); END;" +
 			"CREATE FUNCTION priority(who TEXT) RETURNS INTEGER AS LET n = CALL rows_in(); RETURN n; END;", "reads table barred"},
 	} {
-		n := found(t, "", c.source)
+		n := newNetwork(t, "", c.source)
 		settings := []directory.Setting{{Name: directory.SettingGovernor, Value: "council"}}
 		proposal := n.checkVote("ada", directory.Change{Propose: &directory.Amendment{Settings: settings, Until: math.MaxInt64}})
-		number := n.propose(0, "governor=council") // as a node of version 0.3 takes it
+		number := n.propose(0, "governor=council") // unchecked, as a node of version 0.3 accepts it
 		approval := n.checkVote("bob", directory.Change{Ballot: &directory.Ballot{Number: number, Yes: true}})
 		must.Do(t, n.checkVote("bob", directory.Change{Ballot: &directory.Ballot{Number: number}}))
 
@@ -76,31 +77,31 @@ func TestOnlyClosedGovernorsGetVotes(t *testing.T) {
 	}
 }
 
-// step is some work of one author, which is committed.
+// step is a change that one author makes and commits.
 type step struct {
 	author string
 	work   func(t *testing.T, r *repo.Repo)
 }
 
-func sets(author, name, source string) step {
+func setContractStep(author, name, source string) step {
 	return step{author, func(t *testing.T, r *repo.Repo) {
 		_, err := r.SetContract(t.Context(), name, []byte(source))
 		must.Do(t, err)
 	}}
 }
 
-func closes(author string, isClosed bool) step {
+func closeCouncilStep(author string, isClosed bool) step {
 	return step{author, func(t *testing.T, r *repo.Repo) { setClosed(t, r, "council", isClosed) }}
 }
 
-func runs(author, statement string) step {
+func sqlStep(author, statement string) step {
 	return step{author, func(t *testing.T, r *repo.Repo) {
 		_, err := r.Execute(t.Context(), repo.ExecuteRequest{SQL: statement}, func(repo.QueryRow) error { return nil })
 		must.Do(t, err)
 	}}
 }
 
-func calls(author, contract, function string) step {
+func callStep(author, contract, function string) step {
 	return step{author, func(t *testing.T, r *repo.Repo) {
 		var req repo.CallRequest
 		req.Contract, req.Function = contract, function
@@ -115,7 +116,7 @@ func (n network) addWriter(name string) {
 	n.change("ada", repotest.Granted(name, "*", directory.Write))
 }
 
-// sandbox returns the sandbox of ada's turn.
+// sandbox returns the sandbox in which ada would prepare the next block.
 func (n network) sandbox() *statemachine.Sandbox {
 	machine := statemachine.Machine{Repo: n.Repo}
 	tree, err := machine.Tree(n.t.Context())
@@ -125,8 +126,8 @@ func (n network) sandbox() *statemachine.Sandbox {
 	return sandbox
 }
 
-// execute commits some steps as one operation in a turn, as a merge would bring them, and returns the
-// refusal.
+// execute commits the steps as one operation in a delegate's sandbox, as a merge would bring them. It returns
+// the refusal, or nil if they are accepted.
 func (n network) execute(steps ...step) error {
 	refusal, err := n.sandbox().Execute(n.t.Context(), n.Repo, func(r *repo.Repo) error {
 		for _, s := range steps {
@@ -153,27 +154,28 @@ func TestWritersCannotChangeAGovernor(t *testing.T) {
 		steps     []step
 		isAllowed bool
 	}{
-		"replace":                  {source: staysOpen + allowsAll, steps: []step{sets("mallory", "council", allowsBob)}},
-		"close":                    {source: staysOpen + allowsAll, steps: []step{closes("mallory", true)}},
-		"create":                   {steps: []step{sets("mallory", "council", allowsBob)}},
-		"create a called contract": {source: callsHelper, steps: []step{sets("mallory", "helper", allowsBob)}},
-		"insert a row":             {source: openRows, steps: []step{runs("mallory", "INSERT INTO barred VALUES ('ada')")}},
-		"change the columns":       {source: openRows, steps: []step{runs("mallory", "ALTER TABLE barred ADD COLUMN note TEXT")}},
-		"create a table":           {source: readsBarred, steps: []step{runs("mallory", barredTable)}},
-		"write through a call":     {source: openRows, steps: []step{sets("mallory", "tool", bars), calls("mallory", "tool", "bar")}},
+		"replace":                  {source: staysOpen + allowsAll, steps: []step{setContractStep("mallory", "council", allowsBob)}},
+		"close":                    {source: staysOpen + allowsAll, steps: []step{closeCouncilStep("mallory", true)}},
+		"create":                   {steps: []step{setContractStep("mallory", "council", allowsBob)}},
+		"create a called contract": {source: callsHelper, steps: []step{setContractStep("mallory", "helper", allowsBob)}},
+		"insert a row":             {source: openRows, steps: []step{sqlStep("mallory", "INSERT INTO barred VALUES ('ada')")}},
+		"change the columns":       {source: openRows, steps: []step{sqlStep("mallory", "ALTER TABLE barred ADD COLUMN note TEXT")}},
+		"create a table":           {source: readsBarred, steps: []step{sqlStep("mallory", barredTable)}},
+		"write through a call": {source: openRows, steps: []step{setContractStep("mallory", "tool", bars),
+			callStep("mallory", "tool", "bar")}},
 		"replace after an opening": {
 			source: allowsAll,
-			steps:  []step{closes("ada", false), sets("mallory", "council", allowsBob), closes("mallory", true)},
+			steps:  []step{closeCouncilStep("ada", false), setContractStep("mallory", "council", allowsBob), closeCouncilStep("mallory", true)},
 		},
 
-		"other rows": {openRows, []step{runs("mallory", "CREATE TABLE notes (id TEXT PRIMARY KEY)")}, true},
+		"other rows": {openRows, []step{sqlStep("mallory", "CREATE TABLE notes (id TEXT PRIMARY KEY)")}, true},
 		"administrator": {
-			staysOpen + allowsAll, []step{sets("mallory", "tool", allowsBob), sets("ada", "council", allowsBob)}, true,
+			staysOpen + allowsAll, []step{setContractStep("mallory", "tool", allowsBob), setContractStep("ada", "council", allowsBob)}, true,
 		},
-		"call of the closed governor": {barredTable + " CLOSED;" + readsBarred + bars, []step{calls("mallory", "council", "bar")}, true},
+		"call of the closed governor": {barredTable + " CLOSED;" + readsBarred + bars, []step{callStep("mallory", "council", "bar")}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			n := governed(t, "", c.source)
+			n := newGovernedNetwork(t, "", c.source)
 			n.addWriter("mallory")
 			err := n.execute(c.steps...)
 			if c.isAllowed && err != nil || !c.isAllowed && !errors.Is(err, governance.ErrGovernorInput) {
@@ -185,9 +187,9 @@ func TestWritersCannotChangeAGovernor(t *testing.T) {
 
 func TestAGovernorIsGuardedWhileItIsProposed(t *testing.T) {
 	t.Parallel()
-	n := found(t, "", staysOpen+allowsAll)
+	n := newNetwork(t, "", staysOpen+allowsAll)
 	n.addWriter("mallory")
-	replace := sets("mallory", "council", allowsBob)
+	replace := setContractStep("mallory", "council", allowsBob)
 	must.Do(t, n.execute(replace))
 
 	number := n.propose(0, "governor=council")
@@ -200,7 +202,7 @@ func TestAGovernorIsGuardedWhileItIsProposed(t *testing.T) {
 
 func TestAnOpenGovernorStillDecides(t *testing.T) {
 	t.Parallel()
-	c := governed(t, "", staysOpen+allowsBob).charter()
+	c := newGovernedNetwork(t, "", staysOpen+allowsBob).charter()
 	if len(c.Denied) != 2 || !hasNotice(c, "council is open") {
 		t.Errorf("%d are denied; %q", len(c.Denied), c.Notices)
 	}
@@ -208,7 +210,7 @@ func TestAnOpenGovernorStillDecides(t *testing.T) {
 
 func TestSubmissionsCannotChangeAGovernor(t *testing.T) {
 	t.Parallel()
-	n := found(t, "", barredTable+";"+readsBarred)
+	n := newNetwork(t, "", barredTable+";"+readsBarred)
 	n.addWriter("mallory")
 	defer statemachine.Machine{Repo: n.Repo}.SuspendSealing()()
 	submit := func(line string) error {

@@ -28,11 +28,12 @@ type network struct {
 	t *testing.T
 }
 
-// staysOpen begins the source of a council that found does not close.
+// staysOpen is a prefix for the source of a council contract. It stops newNetwork from closing the contract.
 const staysOpen = "-- open\n"
 
-// found founds a network whose default branch has the contract council, unless its source is empty.
-func found(t *testing.T, engine, council string) network {
+// newNetwork founds a network whose default branch has the contract council with the given source. An empty
+// source means no contract.
+func newNetwork(t *testing.T, engine, council string) network {
 	t.Helper()
 	w := repotest.NewWorld(t)
 	r := w.Init("origin", "ada")
@@ -45,11 +46,11 @@ func found(t *testing.T, engine, council string) network {
 		}
 	}
 	repotest.Commit(t, r, "First")
-	return foundOn(t, w, r, engine)
+	return foundNetwork(t, w, r, engine)
 }
 
-// foundOn hands a repository over to the delegates.
-func foundOn(t *testing.T, w *repotest.World, r *repo.Repo, engine string) network {
+// foundNetwork founds a network on r, which hands the repository over to the three delegates.
+func foundNetwork(t *testing.T, w *repotest.World, r *repo.Repo, engine string) network {
 	t.Helper()
 	settings := directory.Network{Engine: engine, SlotMillis: 1000, Seats: 3, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}
 	changes := []directory.Change{{Found: &directory.NetworkSpec{Network: settings, Anchor: object.Hash{1}, Tokens: 9}}}
@@ -65,10 +66,10 @@ func foundOn(t *testing.T, w *repotest.World, r *repo.Repo, engine string) netwo
 	return network{r, t}
 }
 
-// governed is found with the contract as the governor.
-func governed(t *testing.T, engine, council string) network {
+// newGovernedNetwork is like newNetwork, but also makes the council contract the network's governor.
+func newGovernedNetwork(t *testing.T, engine, council string) network {
 	t.Helper()
-	n := found(t, engine, council)
+	n := newNetwork(t, engine, council)
 	n.change("ada", directory.Change{Enact: n.adopt(0, "governor=council")})
 	return n
 }
@@ -97,7 +98,7 @@ func (n network) propose(at uint64, setting string) uint64 {
 	return uint64(len(n.charter().Directory.Amendments()))
 }
 
-// adopt is propose with the votes of all.
+// adopt is like propose, but the other delegates also vote for the amendment.
 func (n network) adopt(at uint64, setting string) uint64 {
 	n.t.Helper()
 	number := n.propose(at, setting)
@@ -120,16 +121,17 @@ func hasNotice(c *governance.Charter, words string) bool {
 	return slices.ContainsFunc(c.Notices, func(notice string) bool { return strings.Contains(notice, words) })
 }
 
-// Releases before edition 3 let the delegates adopt such an amendment, and never enacted it.
+// Releases before edition 3 let the delegates adopt an amendment for more than 64 seats, but never enacted
+// it.
 func TestMoreThan64SeatsAreNotDueInEdition2(t *testing.T) {
 	t.Parallel()
 	w := repotest.NewWorld(t)
 	w.Opts.Edition = new(uint64(editions.Edition2))
 	r := w.Init("origin", "ada")
 	old := repotest.Put(t, r, "a", "n", 1)
-	_, err := r.Upgrade(t.Context(), repo.UpgradeRequest{}) // this program would refuse the proposal otherwise
+	_, err := r.Upgrade(t.Context(), repo.UpgradeRequest{}) // without the upgrade, the proposal would be refused
 	must.Do(t, err)
-	n := foundOn(t, w, r, "")
+	n := foundNetwork(t, w, r, "")
 	n.adopt(0, "seats=99")
 
 	c, err := governance.At(t.Context(), n.Inside(), n.Inside().Config().DirectoryHead(), old)
@@ -144,7 +146,7 @@ func TestMoreThan64SeatsAreNotDueInEdition2(t *testing.T) {
 
 func TestTheFirstAdoptedAmendmentThatHasItsHeightIsDue(t *testing.T) {
 	t.Parallel()
-	n := found(t, "", "")
+	n := newNetwork(t, "", "")
 	n.propose(0, "seats=4")
 	n.adopt(2, "seats=5")
 	n.adopt(0, "seats=199")
@@ -164,7 +166,7 @@ func TestTheFirstAdoptedAmendmentThatHasItsHeightIsDue(t *testing.T) {
 	}
 }
 
-const strict = `
+const strictGovernor = `
 CREATE FUNCTION may_sit(who TEXT) RETURNS BOOLEAN AS RETURN who <> 'carol'; END;
 CREATE FUNCTION may_produce(who TEXT, at_height INTEGER) RETURNS BOOLEAN AS RETURN who = 'bob' OR at_height <> 2; END;
 CREATE FUNCTION priority(who TEXT) RETURNS INTEGER AS RETURN length(who); END;
@@ -173,7 +175,7 @@ CREATE FUNCTION may_change(which TEXT, proposed TEXT) RETURNS BOOLEAN AS RETURN 
 
 func TestTheGovernorDecides(t *testing.T) {
 	t.Parallel()
-	ctx, n := t.Context(), governed(t, "", strict)
+	ctx, n := t.Context(), newGovernedNetwork(t, "", strictGovernor)
 	c := n.charter()
 	if len(c.Denied) != 1 || c.Denied[0] != keyOf("carol") || len(c.Electorate().Elect(3)) != 2 || len(c.Notices) > 0 {
 		t.Errorf("%d are denied; %q", len(c.Denied), c.Notices)
@@ -193,7 +195,7 @@ func TestTheGovernorDecides(t *testing.T) {
 
 func TestAGovernorHoldsUpEveryChangeButItsOwnRemoval(t *testing.T) {
 	t.Parallel()
-	n := governed(t, "", strict)
+	n := newGovernedNetwork(t, "", strictGovernor)
 	n.adopt(0, "seats=5")
 	if c := n.charter(); c.Due != nil || !hasNotice(c, "does not allow seats=5") {
 		t.Fatalf("%+v is due; %q", c.Due, c.Notices)
@@ -205,7 +207,7 @@ func TestAGovernorHoldsUpEveryChangeButItsOwnRemoval(t *testing.T) {
 	}
 }
 
-// No contract can stop a network.
+// A governor that is missing or gives no usable answer is ignored, so that no contract can halt a network.
 func TestAGovernorWithoutAnAnswerDecidesNothing(t *testing.T) {
 	t.Parallel()
 	for notice, c := range map[string]struct{ engine, source string }{
@@ -220,7 +222,7 @@ func TestAGovernorWithoutAnAnswerDecidesNothing(t *testing.T) {
 			directory.Raft, `CREATE FUNCTION may_produce(who TEXT, h INTEGER) RETURNS BOOLEAN AS RETURN who = 'bob'; END;`,
 		},
 	} {
-		got := governed(t, c.engine, c.source).charter()
+		got := newGovernedNetwork(t, c.engine, c.source).charter()
 		err := got.MayProduce(t.Context(), keyOf("ada"), 2)
 		if err != nil || len(got.Denied)+len(got.Producers) > 0 || len(got.Notices) != 1 || !hasNotice(got, notice) {
 			t.Errorf("%s: %d are denied, %v produce: %v; %q", notice, len(got.Denied), got.Producers, err, got.Notices)

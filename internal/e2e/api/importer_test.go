@@ -27,32 +27,35 @@ type ledger struct {
 	base string // the block with the first import
 }
 
-// begin commits a CSV file as the table.
-func begin(t *testing.T, file string) ledger {
+// newImportLedger returns a ledger whose table is imported from the CSV text file and committed.
+func newImportLedger(t *testing.T, file string) ledger {
 	t.Helper()
 	l := ledger{Repo: repotest.New(t), t: t}
-	_, err := l.run(file, imports.Request{})
+	_, err := l.importFile(file, imports.Request{})
 	must.Do(t, err)
 	l.base = repotest.Commit(t, l, "begin").Block.String()
 	return l
 }
 
-// run imports a file without a base.
-func (l ledger) run(file string, req imports.Request) (imports.Result, error) {
+// importFile imports CSV text without a base revision.
+func (l ledger) importFile(file string, req imports.Request) (imports.Result, error) {
 	req.Table, req.Format = "t", "csv"
 	return l.Import(l.t.Context(), strings.NewReader(file), req)
 }
 
-// since imports a file that was exported after the first import.
-func (l ledger) since(file string, req imports.Request) (imports.Result, error) {
+// importWithBase imports CSV text as an edited export of the first commit.
+func (l ledger) importWithBase(file string, req imports.Request) (imports.Result, error) {
 	req.Table, req.Format = "t", "csv"
 	return imports.RunSince(l.t.Context(), l, imports.Export{Name: "t.csv", Data: []byte(file), Revision: l.base}, req)
 }
 
-// bothWays has a test import without a base and with one. While the table is as it began, they have to agree.
-func bothWays(t *testing.T, file string, test func(t *testing.T, l ledger, take func(string, imports.Request) (imports.Result, error))) {
-	t.Run("without a base", func(t *testing.T) { l := begin(t, file); test(t, l, l.run) })
-	t.Run("with a base", func(t *testing.T) { l := begin(t, file); test(t, l, l.since) })
+// withAndWithoutBase runs test twice, importing without a base revision and with one. As long as nobody else
+// has changed the table, both must give the same results.
+func withAndWithoutBase(
+	t *testing.T, file string, test func(t *testing.T, l ledger, take func(string, imports.Request) (imports.Result, error)),
+) {
+	t.Run("without a base", func(t *testing.T) { l := newImportLedger(t, file); test(t, l, l.importFile) })
+	t.Run("with a base", func(t *testing.T) { l := newImportLedger(t, file); test(t, l, l.importWithBase) })
 }
 
 func (l ledger) table() *imports.Table {
@@ -62,7 +65,7 @@ func (l ledger) table() *imports.Table {
 	return shown
 }
 
-// want fails unless the table, with what is pending, is exported as this CSV file.
+// want fails the test unless the table, including uncommitted changes, exports as the given CSV text.
 func (l ledger) want(file string) {
 	l.t.Helper()
 	got, _, err := l.table().Show(l.t.Context(), "csv", form.Form{})
@@ -78,7 +81,7 @@ func counts(done imports.Result) string {
 func TestOnlyRowsThatDifferBecomeTransactions(t *testing.T) {
 	t.Parallel()
 	const edited = "id,name,n\n4,pin,40\n2,bolt,21\n1,nut,10.0\n"
-	bothWays(t, stock, func(t *testing.T, l ledger, take func(string, imports.Request) (imports.Result, error)) {
+	withAndWithoutBase(t, stock, func(t *testing.T, l ledger, take func(string, imports.Request) (imports.Result, error)) {
 		done, err := take(edited, imports.Request{DryRun: true, DeleteMissing: true})
 		if err != nil || counts(done) != "+1 ~1 -1 =1" {
 			t.Errorf("dry run: %s, %v", counts(done), err)
@@ -103,7 +106,7 @@ func TestOnlyRowsThatDifferBecomeTransactions(t *testing.T) {
 func TestColumnsAreAddedOnRequestAndNeverDropped(t *testing.T) {
 	t.Parallel()
 	const other = "id,n,shelf\n1,11,A\n2,20,B\n3,30,C\n"
-	bothWays(t, stock, func(t *testing.T, l ledger, take func(string, imports.Request) (imports.Result, error)) {
+	withAndWithoutBase(t, stock, func(t *testing.T, l ledger, take func(string, imports.Request) (imports.Result, error)) {
 		_, err := take(other, imports.Request{})
 		if unknown := new(imports.UnknownColumnsError); !errors.As(err, &unknown) || !slices.Equal(unknown.Columns, []string{"shelf"}) {
 			t.Errorf("unasked: %v", err)
@@ -118,7 +121,7 @@ func TestColumnsAreAddedOnRequestAndNeverDropped(t *testing.T) {
 
 func TestARefusedFileChangesNothing(t *testing.T) {
 	t.Parallel()
-	bothWays(t, stock, func(t *testing.T, l ledger, take func(string, imports.Request) (imports.Result, error)) {
+	withAndWithoutBase(t, stock, func(t *testing.T, l ledger, take func(string, imports.Request) (imports.Result, error)) {
 		for _, c := range []struct {
 			file string
 			req  imports.Request
@@ -139,47 +142,48 @@ func TestARefusedFileChangesNothing(t *testing.T) {
 
 func TestAKeyInAnotherSpellingNamesTheSameRow(t *testing.T) {
 	t.Parallel()
-	bothWays(t, "id,n\nRen\u00e9,1\nZo\u00eb,2\n", func(t *testing.T, l ledger, take func(string, imports.Request) (imports.Result, error)) {
-		_, err := take("id,n\nRene\u0301,5\n", imports.Request{})
-		must.Do(t, err)
-		l.want("id,n\nRen\u00e9,5\nZo\u00eb,2\n")
-	})
+	withAndWithoutBase(t, "id,n\nRen\u00e9,1\nZo\u00eb,2\n",
+		func(t *testing.T, l ledger, take func(string, imports.Request) (imports.Result, error)) {
+			_, err := take("id,n\nRene\u0301,5\n", imports.Request{})
+			must.Do(t, err)
+			l.want("id,n\nRen\u00e9,5\nZo\u00eb,2\n")
+		})
 }
 
 func TestABaseKeepsWhatOthersHaveChanged(t *testing.T) {
 	t.Parallel()
-	l := begin(t, stock)
-	_, err := l.run("id,name,n\n1,nut,15\n2,screw,20\n5,hook,50\n", imports.Request{})
+	l := newImportLedger(t, stock)
+	_, err := l.importFile("id,name,n\n1,nut,15\n2,screw,20\n5,hook,50\n", imports.Request{})
 	must.Do(t, err)
 	const theirs = "id,name,n\n1,nut,15\n2,screw,20\n3,nail,30\n5,hook,50\n"
 
-	if _, err := l.since("id,name,n\n1,nut,11\n2,bolt,21\n", imports.Request{}); !errors.Is(err, change.ErrDisputed) {
+	if _, err := l.importWithBase("id,name,n\n1,nut,11\n2,bolt,21\n", imports.Request{}); !errors.Is(err, change.ErrDisputed) {
 		t.Errorf("both have changed one cell: %v", err)
 	}
 	l.want(theirs)
 
-	_, err = l.since("id,name,n\n1,nut,10\n2,bolt,21\n", imports.Request{DeleteMissing: true})
+	_, err = l.importWithBase("id,name,n\n1,nut,10\n2,bolt,21\n", imports.Request{DeleteMissing: true})
 	must.Do(t, err)
 	l.want("id,name,n\n1,nut,15\n2,screw,21\n5,hook,50\n")
 }
 
-// A spreadsheet drops leading zeros. With a base that is known to be no edit; without one the keys are
-// refused.
+// A spreadsheet drops leading zeros. An import with a base recognizes that this is not an edit; an import
+// without one refuses the keys.
 func TestLostZerosMakeNoNewRows(t *testing.T) {
 	t.Parallel()
 	const codes, saved = "id,zip,n\n001,01234,1\n002,04321,2\n003,00999,3\n", "id,zip,n\n1,1234,1\n2,4321,7\n3,999,3\n"
-	l := begin(t, codes)
-	if _, err := l.run(saved, imports.Request{}); !errors.Is(err, normalize.ErrZeros) {
+	l := newImportLedger(t, codes)
+	if _, err := l.importFile(saved, imports.Request{}); !errors.Is(err, normalize.ErrZeros) {
 		t.Errorf("without a base: %v", err)
 	}
 	l.want(codes)
 
-	_, err := l.since(saved, imports.Request{})
+	_, err := l.importWithBase(saved, imports.Request{})
 	must.Do(t, err)
 	l.want("id,zip,n\n001,01234,1\n002,04321,7\n003,00999,3\n")
 }
 
-// editsOf returns the edits that lead from stock, as a working file's copy, to another file.
+// editsOf returns the edits that turn a working file with the content stock into file.
 func editsOf(t *testing.T, l ledger, file string) *imports.Edits {
 	t.Helper()
 	e := &imports.Edits{Table: l.table()}
@@ -193,7 +197,7 @@ func editsOf(t *testing.T, l ledger, file string) *imports.Edits {
 
 func TestAColumnIsRenamedOnlyIfItKeepsItsValues(t *testing.T) {
 	t.Parallel()
-	l := begin(t, stock)
+	l := newImportLedger(t, stock)
 	e := editsOf(t, l, "id,part,n\n1,nut,10\n2,bolt,20\n3,nail,30\n")
 	if !slices.Equal(e.Renamed, []imports.ColumnRename{{From: "name", To: "part"}}) || len(e.Fresh)+len(e.Changes) > 0 {
 		t.Errorf("same values: renamed %v, new %v, changes %v", e.Renamed, e.Fresh, e.Changes)
@@ -206,7 +210,7 @@ func TestAColumnIsRenamedOnlyIfItKeepsItsValues(t *testing.T) {
 
 func TestLosingMostRowsNeedsConfirmation(t *testing.T) {
 	t.Parallel()
-	l := begin(t, stock)
+	l := newImportLedger(t, stock)
 	for file, want := range map[string]error{"id,name,n\n1,nut,10\n2,bolt,20\n": nil, "id,name,n\n1,nut,10\n": imports.ErrMostRows} {
 		if err := editsOf(t, l, file).CheckNeedsConfirmation(); !errors.Is(err, want) {
 			t.Errorf("%q: %v, want %v", file, err, want)

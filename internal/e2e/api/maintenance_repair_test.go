@@ -8,11 +8,12 @@ import (
 	"aergo/internal/test/repotest"
 )
 
-// The file of a branch with a slash has another name than the operation log has for the branch.
+// If a branch's name has a slash, its ref file is named differently from the branch in the operation log. A
+// repair must still match the two.
 func TestMendFindsRefsWithSlashes(t *testing.T) {
 	t.Parallel()
 	const file = "refs/branches/ada~prices"
-	w := newWork(t)
+	w := newRepairFixture(t)
 	made, err := w.CreateBranch(t.Context(), "ada/prices", "")
 	must.Do(t, err)
 
@@ -21,7 +22,7 @@ func TestMendFindsRefsWithSlashes(t *testing.T) {
 		t.Errorf("in a sound repository: %q, %v", report.Done, err)
 	}
 
-	w.edit(file, smear)
+	w.edit(file, overwriteData)
 	report, err = w.RepairStorage(t.Context())
 	if want := []string{file + ": restored to its value after operation 3"}; err != nil || !slices.Equal(report.Done, want) {
 		t.Errorf("with a damaged ref: %q, %v", report.Done, err)

@@ -21,61 +21,63 @@ import (
 	"aergo/repo/ref"
 )
 
-// work is a repository with one commit.
-type work struct {
+// repairFixture is a repository with one commit, whose files a test damages and repairs.
+type repairFixture struct {
 	*testing.T
 	*repo.Repo
 	fs billy.Filesystem
 }
 
-func newWork(t *testing.T) *work {
+func newRepairFixture(t *testing.T) *repairFixture {
 	fs := memfs.New()
-	w := &work{t, repotest.Init(t, fs, repotest.Options(t)), fs}
+	w := &repairFixture{t, repotest.Init(t, fs, repotest.Options(t)), fs}
 	repotest.Put(t, w.Repo, "committed", "n", 1)
 	return w
 }
 
-func (w *work) put(keys ...string) {
+func (w *repairFixture) put(keys ...string) {
 	for _, key := range keys {
 		repotest.Apply(w.T, w.Repo, repotest.PutLine(key, 1))
 	}
 }
 
-func (w *work) backup() string {
+func (w *repairFixture) backup() string {
 	folder := w.TempDir()
 	_, err := backup.ToFile(w.Context(), w.Inside(), osfs.New(folder), "b")
 	must.Do(w.T, err)
 	return filepath.Join(folder, "b")
 }
 
-// file returns the current file of a pool.
-func (w *work) file(pool ref.Name) string {
+// poolFile returns the name of a pool's current file.
+func (w *repairFixture) poolFile(pool ref.Name) string {
 	j := w.Inside().PendingJournal(pool)
 	n, err := j.Current()
 	must.Do(w.T, err)
 	return j.Name(n)
 }
 
-func (w *work) edit(name string, fn func(data []byte) []byte) {
+func (w *repairFixture) edit(name string, fn func(data []byte) []byte) {
 	repotest.WriteFile(w.T, w.fs, name, fn(repotest.ReadFile(w.T, w.fs, name)))
 }
 
-func cut(data []byte) []byte   { return data[:20] }
-func smear(data []byte) []byte { copy(data[10:], "no single bit"); return data }
+func truncateData(data []byte) []byte  { return data[:20] }
+func overwriteData(data []byte) []byte { copy(data[10:], "no single bit"); return data }
 
-// damages are what may happen to a pool.
-func damages() map[string]func(w *work, pool ref.Name) {
-	return map[string]func(*work, ref.Name){
-		"cut":         func(w *work, pool ref.Name) { w.edit(w.file(pool), cut) },
-		"overwritten": func(w *work, pool ref.Name) { w.edit(w.file(pool), smear) },
-		"file gone":   func(w *work, pool ref.Name) { must.Do(w.T, w.fs.Remove(w.file(pool))) },
-		"folder gone": func(w *work, pool ref.Name) { must.Do(w.T, util.RemoveAll(w.fs, filepath.Dir(w.file(pool)))) },
+// damages returns functions that each damage a pool in a different way, by name.
+func damages() map[string]func(w *repairFixture, pool ref.Name) {
+	return map[string]func(*repairFixture, ref.Name){
+		"cut":         func(w *repairFixture, pool ref.Name) { w.edit(w.poolFile(pool), truncateData) },
+		"overwritten": func(w *repairFixture, pool ref.Name) { w.edit(w.poolFile(pool), overwriteData) },
+		"file gone":   func(w *repairFixture, pool ref.Name) { must.Do(w.T, w.fs.Remove(w.poolFile(pool))) },
+		"folder gone": func(w *repairFixture, pool ref.Name) {
+			must.Do(w.T, util.RemoveAll(w.fs, filepath.Dir(w.poolFile(pool))))
+		},
 	}
 }
 
-// repair runs a repair, and wants a sound repository and a report that has some words, or none about a
-// backup.
-func (w *work) repair(words string, from ...string) {
+// repair repairs the repository from the given backups. It checks that no problem is left and that the report
+// contains words. If words is empty, the report must not mention a backup.
+func (w *repairFixture) repair(words string, from ...string) {
 	w.Helper()
 	m, err := w.RepairStorage(w.Context(), from...)
 	must.Do(w.T, err)
@@ -85,8 +87,9 @@ func (w *work) repair(words string, from ...string) {
 	}
 }
 
-// want checks which rows are pending, and that work can go on.
-func (w *work) want(keys ...string) {
+// wantPending checks that exactly the given rows are uncommitted, and that the repository accepts further
+// changes.
+func (w *repairFixture) wantPending(keys ...string) {
 	w.Helper()
 	for _, key := range []string{"a", "b", "c"} {
 		if got := repotest.Field(w.T, w.Repo, "t", key, "n"); (got == "1") != slices.Contains(keys, key) {
@@ -105,7 +108,7 @@ func TestABackupGivesBackPendingWorkAndStashes(t *testing.T) {
 	for name, damage := range damages() {
 		for _, givenUp := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ", given up before: ", givenUp), func(t *testing.T) {
-				w := newWork(t)
+				w := newRepairFixture(t)
 				w.put("a")
 				_, err := w.StashPending(t.Context())
 				must.Do(t, err)
@@ -120,7 +123,7 @@ func TestABackupGivesBackPendingWorkAndStashes(t *testing.T) {
 				w.repair("", from)
 				_, err = w.PopStash(t.Context(), 1)
 				must.Do(t, err)
-				w.want("a", "b", "c")
+				w.wantPending("a", "b", "c")
 			})
 		}
 	}
@@ -130,41 +133,41 @@ func TestAnOlderBackupGivesBackWhatItHas(t *testing.T) {
 	t.Parallel()
 	for name, damage := range damages() {
 		t.Run(name, func(t *testing.T) {
-			w := newWork(t)
+			w := newRepairFixture(t)
 			w.put("a")
 			from := w.backup()
 			w.put("b")
 			damage(w, "master")
-			if name == "overwritten" { // what came later can still be read
+			if name == "overwritten" { // the frames after the damage are still readable
 				w.repair("pools/master: fully restored", from)
-				w.want("a", "b")
+				w.wantPending("a", "b")
 				return
 			}
 			w.repair("pools/master: partly restored", from)
-			w.want("a")
+			w.wantPending("a")
 		})
 	}
 }
 
 func TestTheBackupThatHasMostCounts(t *testing.T) {
 	t.Parallel()
-	w := newWork(t)
+	w := newRepairFixture(t)
 	w.put("a")
 	older := w.backup()
 	w.put("b")
 	newer := w.backup()
 	w.put("c")
-	w.edit(w.file("master"), cut)
+	w.edit(w.poolFile("master"), truncateData)
 	w.repair("with 1 transaction;", older)
 	w.repair("with 2 transactions;", older, newer, older)
 	w.repair("has none of the lost changes", older)
-	w.want("a", "b")
+	w.wantPending("a", "b")
 }
 
 func TestABackupDoesNotUndoWhatWasDoneSince(t *testing.T) {
 	t.Parallel()
 	t.Run("sound work stays", func(t *testing.T) {
-		w := newWork(t)
+		w := newRepairFixture(t)
 		w.put("a")
 		from := w.backup()
 		_, err := w.Undo(t.Context())
@@ -175,33 +178,33 @@ func TestABackupDoesNotUndoWhatWasDoneSince(t *testing.T) {
 		if repotest.Snapshot(t, w.fs) != before {
 			t.Error("the repair has changed a sound repository")
 		}
-		w.want("b")
+		w.wantPending("b")
 	})
 	t.Run("other work is lost", func(t *testing.T) {
-		w := newWork(t)
+		w := newRepairFixture(t)
 		w.put("a")
 		from := w.backup()
 		_, err := w.Undo(t.Context())
 		must.Do(t, err)
 		w.put("b")
-		w.edit(w.file("master"), cut)
+		w.edit(w.poolFile("master"), truncateData)
 		w.repair("has none of the lost changes; run aergo backup restore "+from, from)
-		w.want()
+		w.wantPending()
 	})
 	for name, damage := range damages() {
 		t.Run("newer work after a loss, "+name, func(t *testing.T) {
-			w := newWork(t)
+			w := newRepairFixture(t)
 			w.put("a", "c")
 			from := w.backup()
 			damage(w, "master")
 			w.repair("")
 			w.put("b")
 			w.repair("not restored, because newer changes have replaced it; run aergo backup restore", from)
-			w.want("b")
+			w.wantPending("b")
 		})
 	}
 	t.Run("the log has lost a commit", func(t *testing.T) {
-		w := newWork(t)
+		w := newRepairFixture(t)
 		w.put("a")
 		from := w.backup()
 		log := repotest.ReadFile(t, w.fs, plumbing.OperationsFile)
@@ -216,30 +219,30 @@ func TestABackupDoesNotUndoWhatWasDoneSince(t *testing.T) {
 
 func TestOnlyASoundBackupOfThisRepositoryCounts(t *testing.T) {
 	t.Parallel()
-	w, other := newWork(t), newWork(t)
-	other.Inside().Opts.Clock() // its operations are at other times
+	w, other := newRepairFixture(t), newRepairFixture(t)
+	other.Inside().Opts.Clock() // advance the clock, so that the operations' times differ
 	w.put("a")
 	other.put("b")
 	spoiled := w.backup()
 	data, err := os.ReadFile(spoiled)
 	must.Do(t, err)
-	pool := string(repotest.ReadFile(t, w.fs, w.file("master")))
-	must.Do(t, os.WriteFile(spoiled, []byte(strings.Replace(string(data), pool, string(smear([]byte(pool))), 1)), 0o644))
-	must.Do(t, w.fs.Remove(w.file("master")))
+	pool := string(repotest.ReadFile(t, w.fs, w.poolFile("master")))
+	must.Do(t, os.WriteFile(spoiled, []byte(strings.Replace(string(data), pool, string(overwriteData([]byte(pool))), 1)), 0o644))
+	must.Do(t, w.fs.Remove(w.poolFile("master")))
 	w.repair("has none of the lost changes", other.backup(), spoiled)
-	w.want()
+	w.wantPending()
 }
 
 func TestABackupGivesBackWhatUndoNeeds(t *testing.T) {
 	t.Parallel()
-	w := newWork(t)
+	w := newRepairFixture(t)
 	w.put("a")
-	earlier := w.file("master")
+	earlier := w.poolFile("master")
 	repotest.Commit(t, w.Repo, "a")
 	from := w.backup()
-	w.edit(earlier, smear)
+	w.edit(earlier, overwriteData)
 	w.repair(earlier+": fully restored", from)
 	_, err := w.Undo(t.Context())
 	must.Do(t, err)
-	w.want("a")
+	w.wantPending("a")
 }

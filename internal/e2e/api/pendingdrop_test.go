@@ -14,12 +14,12 @@ import (
 func TestSubmittedValueSurvivesPendingDrop(t *testing.T) {
 	t.Parallel()
 	r := repotest.New(t)
-	repotest.Apply(t, r, note("x", "old"), repotest.PutLine("x", 1))
+	repotest.Apply(t, r, noteLine("x", "old"), repotest.PutLine("x", 1))
 	repotest.Commit(t, r, "first")
 	_, err := r.ChangeSchema(t.Context(), repo.SchemaChange{Table: "t", Drop: []string{"note"}})
 	must.Do(t, err)
 
-	repotest.Submit(t, r, repotest.Draft(t, r, "master", note("x", "important")))
+	repotest.Submit(t, r, repotest.Draft(t, r, "master", noteLine("x", "important")))
 	_, err = r.SealSubmissions(t.Context(), "master")
 	must.Do(t, err)
 

@@ -13,9 +13,9 @@ import (
 	"aergo/table/value"
 )
 
-// edited returns a repository with three blocks: the first makes rows a and b, the second changes a.n, and
-// the third replaces b by c.
-func edited(t *testing.T) *repo.Repo {
+// newEditedRepo returns a repository with three blocks: the first creates rows a and b, the second changes
+// a.n, and the third replaces b by c.
+func newEditedRepo(t *testing.T) *repo.Repo {
 	t.Helper()
 	r := repotest.New(t)
 	for i, lines := range [][]string{
@@ -31,7 +31,7 @@ func edited(t *testing.T) *repo.Repo {
 
 func TestDiffNamesOnlyWhatDiffers(t *testing.T) {
 	t.Parallel()
-	r := edited(t)
+	r := newEditedRepo(t)
 	for _, c := range [][3]string{
 		{"master@1", "master@3", "[a changed n:1>2 b removed n:1> c added n:>3]"},
 		{"master@2", "master@1", "[a changed n:2>1]"},
@@ -53,7 +53,7 @@ func TestDiffNamesOnlyWhatDiffers(t *testing.T) {
 
 func TestBlameNamesTheLastChangeOfEachField(t *testing.T) {
 	t.Parallel()
-	r := edited(t)
+	r := newEditedRepo(t)
 	for at, want := range map[string]string{"master": "[m block 1 n block 2]", "master@1": "[m block 1 n block 1]"} {
 		all, err := r.Blame(t.Context(), "t", "a", at)
 		must.Do(t, err)
@@ -70,7 +70,7 @@ func TestBlameNamesTheLastChangeOfEachField(t *testing.T) {
 
 func TestOnlyTheEmptyRevisionShowsWhatIsPending(t *testing.T) {
 	t.Parallel()
-	r := edited(t)
+	r := newEditedRepo(t)
 	repotest.Apply(t, r, repotest.PutLine("d", 4))
 	for _, c := range []struct {
 		table, key, at string

@@ -10,7 +10,7 @@ import (
 	"aergo/table/keytext"
 )
 
-// checkScheduleNode checks that a node is what its children make it, and returns the cost of
+// checkScheduleNode checks recursively that a node's totals agree with its children. It returns the cost of
 // the leaves on the critical path.
 func checkScheduleNode(t *testing.T, n *repo.ScheduleNode) uint64 {
 	t.Helper()
@@ -62,8 +62,8 @@ func cutsOf(n *repo.ScheduleNode) int {
 	return cuts
 }
 
-// TestScheduleSaysWhereTransactionsMeet makes a block of which every second transaction changes
-// the same field, and the others rows of their own.
+// TestScheduleSaysWhereTransactionsMeet checks the schedule of a block in which every second transaction
+// changes the same field, and the rest change distinct rows.
 func TestScheduleSaysWhereTransactionsMeet(t *testing.T) {
 	t.Parallel()
 	r := repotest.New(t)
@@ -93,8 +93,8 @@ func TestScheduleSaysWhereTransactionsMeet(t *testing.T) {
 	}
 }
 
-// Adding to one number commutes: nobody meets, however many add. Adding to a list does, too,
-// unless so many add that the row might become too long. Such a list is stored anew now and then.
+// Increments of one number commute, so they never contend. Appends to a list commute too, unless there are so
+// many that the row might grow too large. Such a list is rewritten from time to time.
 func TestScheduleOfSums(t *testing.T) {
 	t.Parallel()
 	r := repotest.New(t)

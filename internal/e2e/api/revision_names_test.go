@@ -24,7 +24,8 @@ func TestANameNeverHidesABlock(t *testing.T) {
 		}
 	}
 
-	// Digits that begin no hash are a name. A name that a clone has brought along yields to the block.
+	// Digits that are not a prefix of any block's hash are a valid name. If such a prefix does become a name,
+	// as it can through a clone, the block takes precedence.
 	tag, err := r.CreateTag(t.Context(), "20260131", later.String(), "")
 	must.Do(t, err)
 	tag.Name = ref.Name(approved.Short())

@@ -106,7 +106,8 @@ func (h *history) exchange(name, peer string, push bool) error {
 	}
 }
 
-// mergeEverything commits and merges all branches of all repositories into a new one.
+// mergeEverything commits the changes on every branch of every repository, merges them into the hub's branch
+// "all", and checks the result.
 func (h *history) mergeEverything() {
 	ctx, hub := h.t.Context(), h.repos["hub"]
 	for _, name := range []string{"hub", "one", "two"} {
@@ -114,7 +115,7 @@ func (h *history) mergeEverything() {
 		must.Do(h.t, err)
 		for _, b := range branches {
 			repotest.Checkout(h.t, h.repos[name], b.Name)
-			_, _ = h.repos[name].Commit(ctx, repo.CommitRequest{Message: "the rest"}) // most branches have nothing pending
+			_, _ = h.repos[name].Commit(ctx, repo.CommitRequest{Message: "the rest"}) // most branches have nothing to commit
 			if b.Name != "all" {
 				must.Do(h.t, failure(h.repos[name].Push(ctx, repo.PushRequest{Remote: "hub", Branch: "all"})))
 			}

@@ -10,8 +10,8 @@ import (
 	"aergo/repo"
 )
 
-// rows returns field n of the rows a, b and c, with what is pending.
-func rows(t *testing.T, r *repo.Repo) string {
+// rowValues returns field n of the rows a, b and c, separated by commas. It includes uncommitted changes.
+func rowValues(t *testing.T, r *repo.Repo) string {
 	t.Helper()
 	return repotest.Field(t, r, "t", "a", "n") + "," + repotest.Field(t, r, "t", "b", "n") + "," + repotest.Field(t, r, "t", "c", "n")
 }
@@ -41,12 +41,12 @@ func TestEachVerbTakesBackWhatItNamesAndIsUndone(t *testing.T) {
 		must.Do(t, c.do())
 		status, err := r.Status(ctx)
 		must.Do(t, err)
-		if got := rows(t, r); got != c.rows || status.Pending != c.pending {
+		if got := rowValues(t, r); got != c.rows || status.Pending != c.pending {
 			t.Errorf("%s leaves %s with %d pending, want %s with %d", c.verb, got, status.Pending, c.rows, c.pending)
 		}
 
 		must.Do(t, failure(r.Undo(ctx)))
-		if got := rows(t, r); got != "2,3,4" || repotest.Head(t, r) != head {
+		if got := rowValues(t, r); got != "2,3,4" || repotest.Head(t, r) != head {
 			t.Fatalf("the undo of %s leaves %s, or another head", c.verb, got)
 		}
 	}

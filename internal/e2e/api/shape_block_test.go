@@ -8,8 +8,8 @@ import (
 	"aergo/repo/shape"
 )
 
-// TestListsOutliveTheirBranches asks for the merge logic of a branch that somebody deletes after it was
-// listed.
+// TestListsOutliveTheirBranches asks for the merge logic of a branch that was deleted after it was listed.
+// That must not be an error.
 func TestListsOutliveTheirBranches(t *testing.T) {
 	t.Parallel()
 	ctx, r := t.Context(), repotest.New(t)

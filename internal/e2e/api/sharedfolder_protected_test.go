@@ -18,8 +18,8 @@ import (
 
 func errorOf[T any](_ T, err error) error { return err }
 
-// newReviewers returns a team in whose place master takes one approval, and bob's clone with a commit that he
-// has proposed.
+// newReviewers returns a team whose shared branch master needs one approval, and bob's clone with a commit
+// that bob has proposed.
 func newReviewers(t *testing.T) (*team, *repo.Repo) {
 	w := newTeam(t, "bob", "carol")
 	must.Do(t, errorOf(w.open("place", "ada").SetRule(t.Context(), proposal.RuleRequest{Branch: "master", Approvals: 1})))
@@ -83,7 +83,8 @@ func TestProposalsMoveToThePlace(t *testing.T) {
 	repotest.Sound(t, w.ada)
 }
 
-// A writer can write the folder's files, so those who read it have to hold him to the rule.
+// A writer can modify the shared folder's files directly, so every reader of the folder must enforce the
+// protection itself.
 func TestNobodyTakesAWritersBlockThatLacksTheApprovals(t *testing.T) {
 	t.Parallel()
 	w, _ := newReviewers(t)

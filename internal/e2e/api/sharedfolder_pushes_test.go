@@ -11,7 +11,8 @@ import (
 	"aergo/repo/lock"
 )
 
-// Both have seen the same head by the time that either may change it.
+// The test holds the shared folder's lock until both pushes wait for it, so both have seen the same head
+// before either can change it.
 func TestTwoPushesAtOnceBothArrive(t *testing.T) {
 	t.Parallel()
 	w := newTeam(t, "bob", "carol")
@@ -20,7 +21,7 @@ func TestTwoPushesAtOnceBothArrive(t *testing.T) {
 	repotest.Put(t, clones[1], "c", "n", 3)
 
 	waits := make(chan string, 100)
-	w.lock, w.waiting = lock.NewMemory("the test"), func(holder string) { waits <- holder }
+	w.lock, w.onWait = lock.NewMemory("the test"), func(holder string) { waits <- holder }
 	unlock, err := w.lock.Acquire(t.Context(), nil)
 	must.Do(t, err)
 
@@ -45,7 +46,8 @@ func TestTwoPushesAtOnceBothArrive(t *testing.T) {
 	repotest.Sound(t, place)
 }
 
-// bob's push has to be merged, and stops at each operation on the place's files in turn.
+// Bob's push needs a merge, and is crashed at each operation on the shared folder's files in turn. Later
+// pushes must still succeed.
 func TestAPushThatIsKilledHoldsNobodyUp(t *testing.T) {
 	t.Parallel()
 	w := newTeam(t, "bob", "carol")

@@ -17,17 +17,17 @@ import (
 	"aergo/repo/object"
 )
 
-// team is ada's repository, shared at "place". Each person has their own key alone.
+// team is ada's repository, shared through the folder "place". Each member has only their own key.
 type team struct {
 	*repotest.World
 	t   *testing.T
 	ada *repo.Repo
 
-	lock    lock.Lock           // of the place, for those who push at once
-	waiting func(holder string) // hears that one of them waits for it
+	lock   lock.Lock           // the shared folder's lock, for concurrent pushes
+	onWait func(holder string) // called when a push waits for the lock
 }
 
-// newOwner returns a team whose place is an empty folder.
+// newOwner returns a team whose shared folder is still empty.
 func newOwner(t *testing.T) *team {
 	t.Helper()
 	w := &team{World: repotest.NewWorld(t), t: t}
@@ -35,7 +35,7 @@ func newOwner(t *testing.T) *team {
 	return w
 }
 
-// duplicate does the first half of a move.
+// duplicate copies ada's repository to the shared folder, which is the first half of a move.
 func (w *team) duplicate() {
 	copied, _, err := remote.Duplicate(w.t.Context(), w.Paths["place"], w.ada.Inside().Opts, w.ada.Inside())
 	must.Do(w.t, err)
@@ -75,20 +75,20 @@ func (w *team) remove(name string) {
 	must.Do(w.t, err)
 }
 
-// open opens the repository at a path for somebody who has no other key.
+// open opens the repository at path as the identity who, with only that identity's key.
 func (w *team) open(path, who string) *repo.Repo {
-	r, err := repo.Open(w.Paths[path], w.alone(who))
+	r, err := repo.Open(w.Paths[path], w.optionsFor(who))
 	must.Do(w.t, err)
 	w.t.Cleanup(func() { _ = r.Close() })
 	return r
 }
 
-func (w *team) alone(who string) repo.Options {
+func (w *team) optionsFor(who string) repo.Options {
 	opts := w.Options(who)
 	opts.Keys = repotest.Keyring(w.t, who)
 	opts.OpenPath = func(_ context.Context, path string) (*repo.Repo, error) {
-		there := w.alone(who)
-		there.Lock, there.Waiting = w.lock, w.waiting
+		there := w.optionsFor(who)
+		there.Lock, there.Waiting = w.lock, w.onWait
 		return repo.Open(w.Paths[path], there)
 	}
 	return opts
@@ -112,7 +112,8 @@ func (w *team) ledger(r *repo.Repo) *branch.Ledger {
 	return l
 }
 
-// sealUnder returns the verdict on an empty block of bob's on the place's head that cites a Directory.
+// sealUnder makes bob seal an empty block that cites the Directory d, on top of the shared folder's head. It
+// returns the result of validating the block.
 func (w *team) sealUnder(d *directory.Directory) error {
 	ctx, place := w.t.Context(), w.open("place", "ada")
 	head, err := place.Resolve(ctx, "master")
@@ -176,7 +177,7 @@ func TestWhoMayNotWriteEverywhereSealsNothing(t *testing.T) {
 		t.Errorf("his block: %v", err)
 	}
 
-	// Neither a new branch nor a tag takes a seal.
+	// Creating a tag or a branch needs no sealed block, but must be refused too.
 	_, err := bob.CreateTag(t.Context(), "v1", before.String(), "")
 	must.Do(t, err)
 	if pushed := w.push(bob); len(pushed.Tags) > 0 || len(pushed.Conflicts) != 1 {
@@ -230,7 +231,8 @@ func TestAFormerWriterCannotCiteTheDirectoryFromBefore(t *testing.T) {
 				t.Errorf("under the old one: %v", err)
 			}
 
-			// A block from the owner's clone cites another chain, and hides nothing.
+			// A block from the owner's clone cites another Directory chain. It must not hide the newer
+			// citation in the blocks before it.
 			_, err := w.ada.Pull(t.Context(), repo.PullRequest{})
 			must.Do(t, err)
 			repotest.Put(t, w.ada, "a", "n", 2)
@@ -245,7 +247,8 @@ func TestAFormerWriterCannotCiteTheDirectoryFromBefore(t *testing.T) {
 	}
 }
 
-// Where no empty block follows a revocation, a late block is valid. It is merged, and so excluded.
+// If no empty block follows a revocation, a block that the revoked writer seals later is valid. Such a block
+// is merged instead of fast-forwarded, so that its transactions are excluded.
 func TestNoBranchMovesForwardOverALateBlock(t *testing.T) {
 	t.Parallel()
 	w := newOwner(t)

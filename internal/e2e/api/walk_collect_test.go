@@ -16,7 +16,7 @@ import (
 	"aergo/repo/store"
 )
 
-// forgetOperations removes the operation log, and what knows that there was one.
+// forgetOperations removes the operation log, and the file that records how much of it is durable.
 func forgetOperations(t testing.TB, fs billy.Filesystem) {
 	t.Helper()
 	must.Do(t, errors.Join(fs.Remove("oplog"), fs.Remove("oplog.durable")))
@@ -47,7 +47,7 @@ func TestGCRemovesWhatNothingLeadsTo(t *testing.T) {
 	must.Do(t, err)
 	repotest.Apply(t, r, `{"op":"put","table":"t","key":"p","fields":{"n":7}}`)
 
-	// The deletion can still be undone, so nothing of it goes.
+	// The deletion can still be undone, so the branch's objects are kept.
 	collect(t, r)
 	if b, err := r.Resolve(ctx, tip.String()); err != nil || b.ID != tip {
 		t.Fatalf("the head of a branch that can come back is %s, %v", b.ID.Short(), err)
@@ -89,7 +89,7 @@ func TestGCKeepsWhatUndoNeeds(t *testing.T) {
 		t.Errorf("status %+v, %v", st, err)
 	}
 	collect(t, r)
-	_, err = r.Undo(ctx) // do it again
+	_, err = r.Undo(ctx) // undoing the undo restores the commit
 	must.Do(t, err)
 	if st, err := r.Status(ctx); err != nil || st.Pending != 0 || st.Height != 2 {
 		t.Errorf("status %+v, %v", st, err)

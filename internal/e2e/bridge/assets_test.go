@@ -21,7 +21,8 @@ import (
 
 func holders(l *ledger) string { return l.Cells("art_items", "id", "holder") }
 
-// TestAnItemIsInOneLedgerAtATime moves items around three ledgers, and has them refused and come too late.
+// TestAnItemIsInOneLedgerAtATime moves items between three ledgers, including moves that are refused or time
+// out.
 func TestAnItemIsInOneLedgerAtATime(t *testing.T) {
 	t.Parallel()
 	w := linktest.New(t)
@@ -43,9 +44,9 @@ func TestAnItemIsInOneLedgerAtATime(t *testing.T) {
 	doAll(t, sale, "art.move vault ada owl", "art.move vault ben elk")
 	want(t, everywhere(), "elk NULL, owl NULL; elk ada; ")
 	want(t, carry(t, all...)+everywhere(), "elk ada, owl NULL; elk ada, owl ada; ")
-	says(t, sale.Cells(message.Sent, "words"), "the name elk is taken")
+	wantText(t, sale.Cells(message.Sent, "words"), "the name elk is taken")
 
-	// The file follows by its hash.
+	// The item's file can be attached in the new ledger only if its hash matches.
 	wantError(t, callWithFile(t, vault, "attach", "an elk", "owl"), "no item owl with that file")
 	must.Do(t, callWithFile(t, vault, "attach", "an owl", "owl"))
 	want(t, do(t, vault, "art.tokenFile owl"), minted)
@@ -54,7 +55,8 @@ func TestAnItemIsInOneLedgerAtATime(t *testing.T) {
 	pass(vault, time.Hour)
 	want(t, carry(t, all...)+holders(vault)+holders(fair), "elk ada, owl ada")
 
-	// It comes home by another way, and before the vault has heard that it has arrived.
+	// The item returns to its home ledger by another route, before the vault has learned that it reached the
+	// fair.
 	do(t, vault, "art.move fair ada owl")
 	carry(t, fair)
 	do(t, fair, "art.move sale cy owl")
@@ -63,7 +65,8 @@ func TestAnItemIsInOneLedgerAtATime(t *testing.T) {
 	repotest.Verify(t, vault)
 }
 
-// callWithFile calls a function of art with some texts and then a file, and commits the call.
+// callWithFile calls a function of the contract art with texts and then a stored file as its arguments, and
+// commits the call.
 func callWithFile(t *testing.T, l *ledger, function, content string, texts ...string) error {
 	file, err := l.StoreFile(t.Context(), strings.NewReader(content))
 	must.Do(t, err)
@@ -85,7 +88,8 @@ func mint(t *testing.T, l *ledger, item, content string) {
 	must.Do(t, callWithFile(t, l, "mint", content, "ada", item))
 }
 
-// TestAGuaranteeIsSpentAndRepaidOnce has bob advance payments from a ledger whose blocks count after a day.
+// TestAGuaranteeIsSpentAndRepaidOnce lets bob advance payments that come from a ledger whose blocks the link
+// accepts only after a day.
 func TestAGuaranteeIsSpentAndRepaidOnce(t *testing.T) {
 	t.Parallel()
 	w := linktest.New(t)
@@ -107,7 +111,8 @@ func TestAGuaranteeIsSpentAndRepaidOnce(t *testing.T) {
 	carry(t, main, slow)
 	want(t, balances(slow)+"; "+balances(main), "ada 70; ada 0, bob 50, cy 30")
 
-	// This payment fails, so the guarantor bears it. It is paid again much later, and only he gets that.
+	// This payment times out, so the guarantor bears the loss. When the payment is repeated much later, it
+	// goes to the guarantor and not to the payee.
 	do(t, slow, "coin.pay main tax ada 20")
 	do(t, bob, "coin.guarantee slow ada tax ada 20")
 	pass(main, 7*24*time.Hour)
@@ -119,7 +124,7 @@ func TestAGuaranteeIsSpentAndRepaidOnce(t *testing.T) {
 	want(t, balances(slow)+"; "+balances(main), "ada 50; ada 20, bob 50, cy 30")
 }
 
-// newIndex returns a ledger with the index ledgers, whose token cash ada has 100 of.
+// newIndex returns a ledger with the index contract "ledgers" and its token "cash", of which ada holds 100.
 func newIndex(t *testing.T, w *linktest.World) *ledger {
 	main := w.Ledger("main")
 	setTemplate(main, "token", "cash")
@@ -134,7 +139,8 @@ func admit(t *testing.T, main *ledger, l *link.Link) {
 	do(t, main, "ledgers.vote admit "+l.Name)
 }
 
-// newSide returns a ledger that the index of main lists, and that has a coin for the tokens of the index.
+// newSide returns a ledger that is listed in main's index, and has a coin contract that receives the index's
+// tokens.
 func newSide(t *testing.T, w *linktest.World, main *ledger, name string) *ledger {
 	side := w.Ledger(name)
 	setTemplate(side, "coin", "ledgers")
@@ -162,17 +168,18 @@ func TestLockedTokensAreSpentInTheListedLedger(t *testing.T) {
 	doAll(t, eu, "ledgers.transfer ben 15", "ledgers.move main cy 25")
 	want(t, carry(t, main, eu)+eu.Cells("ledgers_balances", "holder", "balance")+"; "+held(), "ada 20, ben 15; 0 35, 0 10; cy 25")
 
-	// What a listed ledger mints by itself does not reach the tokens of another one.
+	// Coins that a listed ledger mints itself cannot claim the tokens that back another ledger.
 	doAll(t, eu, "ledgers.mint ada 100", "ledgers.move main ada 36")
 	want(t, carry(t, main, eu)+held(), "0 35, 0 10; cy 25")
-	wantError(t, second(main.Do("ledgers.leave", "eu")), "35 tokens still circulate")
+	wantError(t, errorOf(main.Do("ledgers.leave", "eu")), "35 tokens still circulate")
 
 	doAll(t, main, "ledgers.vote treasurer tom", "ledgers.vote drop eu")
 	want(t, held()+" of "+do(t, main, "cash.balanceOf contract:ledgers"), "0 0, 0 10; cy 25, tom 35 of 70")
 }
 
-// heir pays the holders of the ledger eu what they had in the last block that the index has followed.
-const heir = `
+// heirSource is a contract that pays each holder of the ledger eu their balance at the last block that the
+// index followed.
+const heirSource = `
 CREATE TABLE claimed (holder TEXT PRIMARY KEY) CLOSED;
 CREATE FUNCTION claim(who TEXT) AS
   REQUIRE (SELECT block FROM "aergo.quotes" WHERE link = 'eu' AND table_name = 'ledgers_balances' AND row_key = who)
@@ -181,8 +188,8 @@ CREATE FUNCTION claim(who TEXT) AS
   CALL ledgers.transfer(who, (SELECT balance FROM eu.ledgers_balances WHERE holder = who));
 END;`
 
-// TestHoldersFollowALedgerThatIsReplaced needs nothing of the old ledger but its blocks. What that does after
-// the vote counts no more.
+// TestHoldersFollowALedgerThatIsReplaced checks that holders can claim their balances in the replacement
+// ledger with nothing but the old ledger's blocks. Transfers in the old ledger after the vote do not count.
 func TestHoldersFollowALedgerThatIsReplaced(t *testing.T) {
 	t.Parallel()
 	w := linktest.New(t)
@@ -193,12 +200,12 @@ func TestHoldersFollowALedgerThatIsReplaced(t *testing.T) {
 	do(t, eu, "ledgers.transfer ben 15")
 	follow(t, main, "eu")
 
-	must.Do(t, second(main.Do("ledgers.vote", "replace", "eu us")))
+	must.Do(t, errorOf(main.Do("ledgers.vote", "replace", "eu us")))
 	do(t, eu, "ledgers.transfer mallory 45")
 	carry(t, us, main)
 	must.Do(t, linkVia(t, us, "eu", "main/eu"))
 	us.Quote("eu", "ledgers_balances")
-	us.Set("eu", heir)
+	us.Set("eu", heirSource)
 	doAll(t, us, "eu.claim ada", "eu.claim ben")
 	for _, who := range []string{"ben", "mallory"} {
 		if _, err := us.Do("eu.claim", who); err == nil {
@@ -212,7 +219,8 @@ func TestHoldersFollowALedgerThatIsReplaced(t *testing.T) {
 	want(t, do(t, main, "ledgers.withdraw cash")+" "+main.Cells("ledgers_members", "standing", "issued"), "45 dropped 0, listed 15")
 }
 
-// TestAnIndexListsTheRootsOfAllKinds also opens the repository again.
+// TestAnIndexListsTheRootsOfAllKinds checks that an index lists the roots of a database, a Bitcoin chain and
+// an aergo ledger, after the repository is reopened.
 func TestAnIndexListsTheRootsOfAllKinds(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
@@ -227,8 +235,8 @@ func TestAnIndexListsTheRootsOfAllKinds(t *testing.T) {
 
 	node.Mine(3)
 	follow(t, main, "eu")
-	must.Do(t, second(attestor.Witness(t.Context(), main.Client, attestor.Request{Link: "btc"})))
-	must.Do(t, second(attestor.Witness(t.Context(), main.Client, attestor.Request{Link: "bank", Table: "accounts"})))
+	must.Do(t, errorOf(attestor.Witness(t.Context(), main.Client, attestor.Request{Link: "btc"})))
+	must.Do(t, errorOf(attestor.Witness(t.Context(), main.Client, attestor.Request{Link: "bank", Table: "accounts"})))
 	bank, btc, eu := main.Linked("bank"), main.Linked("btc"), main.Linked("eu")
 
 	again, err := repo.Open(s.world.Paths["main"], s.world.Options("ada", "main"))

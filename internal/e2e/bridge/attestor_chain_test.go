@@ -26,7 +26,7 @@ func (s *shop) follow() *link.Link {
 	return l
 }
 
-func (s *shop) bring(headers ...[]byte) error {
+func (s *shop) submitHeaders(headers ...[]byte) error {
 	return s.Client.Submit(s.t.Context(), "Headers",
 		links.CallOf("follow", "btc", (&bitcoin.Proof{Headers: slices.Concat(headers...)}).Encode()))
 }
@@ -80,12 +80,12 @@ func TestAReorganisationCountsFromTheDepthOn(t *testing.T) {
 	must.Do(t, quote())
 	want(t, s.Cells("btc.outputs", "n", "satoshis", "data", "height")+s.Linked("btc").Frozen, "0 500 686921 4")
 
-	// A chain that is only as heavy changes nothing.
+	// A fork with no more work than the confirmed chain changes nothing.
 	node.Drop(4)
 	node.Mine(4)
 	want(t, s.follow().Frozen, "")
 	node.Mine(1)
-	wantError(t, second(s.Follow("btc")), "link is frozen: a heavier chain has replaced its confirmed blocks above height 3")
+	wantError(t, errorOf(s.Follow("btc")), "link is frozen: a heavier chain has replaced its confirmed blocks above height 3")
 
 	wantError(t, s.resume("btc", 4), "before the chains forked")
 	must.Do(t, s.resume("btc", 3))
@@ -95,8 +95,8 @@ func TestAReorganisationCountsFromTheDepthOn(t *testing.T) {
 	repotest.Verify(t, s)
 }
 
-// TestNoOrphanIsConfirmed lets forks replace fewer blocks than the link waits for, by their number or by
-// their age.
+// TestNoOrphanIsConfirmed creates random forks that stay within the link's confirmation depth or delay. Only
+// blocks of the best chain may be confirmed.
 func TestNoOrphanIsConfirmed(t *testing.T) {
 	t.Parallel()
 	const depth = 4
@@ -150,9 +150,9 @@ func TestBadHeadersAreRefused(t *testing.T) {
 		"headers of 80":      {good[:79]},
 		"up to 2000 headers": slices.Repeat([][]byte{good}, bitcoin.MaxHeaders+1),
 	} {
-		wantError(t, s.bring(headers...), words)
+		wantError(t, s.submitHeaders(headers...), words)
 	}
-	must.Do(t, s.bring(good))
+	must.Do(t, s.submitHeaders(good))
 }
 
 func TestWitnessesVouchForHeaders(t *testing.T) {
@@ -160,7 +160,7 @@ func TestWitnessesVouchForHeaders(t *testing.T) {
 	s := newShop(t)
 	node := s.linkChain(link.Policy{Depth: 1}, 1, 1)
 	node.Mine(3)
-	wantError(t, s.bring(node.Chain()[1].Header), "have not passed")
+	wantError(t, s.submitHeaders(node.Chain()[1].Header), "have not passed")
 	want(t, s.witness("ada", "btc"), "1 open")
 
 	// Bob's node is behind, and then it is on another chain.

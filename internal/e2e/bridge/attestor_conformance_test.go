@@ -19,18 +19,18 @@ import (
 	"aergo/table/value"
 )
 
-// other is a ledger behind a link of some kind.
-type other struct {
+// linkedSource is the ledger or database at the far end of a link of any kind.
+type linkedSource struct {
 	link, table, key, column string
-	// quote has the ledger state an amount in a new row, and quotes that as a user would. It returns the
-	// row's value in the column key.
+	// quote adds a row with amount to the source, and quotes the row as a user would. It returns the row's
+	// value in the key column.
 	quote func(amount byte) string
 }
 
-func repository(s *shop, acme *linktest.Ledger) other {
+func repositorySource(s *shop, acme *linktest.Ledger) linkedSource {
 	acme.SQL("CREATE TABLE orders (id INTEGER PRIMARY KEY)")
 	s.Link(acme)
-	return other{"acme", "orders", "id", "id", func(amount byte) string {
+	return linkedSource{"acme", "orders", "id", "id", func(amount byte) string {
 		id := lang.OfInt(int64(amount)).Plain()
 		acme.SQL("INSERT INTO orders VALUES (" + id + ")")
 		s.Quote("acme", "orders", id)
@@ -38,9 +38,9 @@ func repository(s *shop, acme *linktest.Ledger) other {
 	}}
 }
 
-func chain(s *shop, weights ...int64) other {
+func bitcoinSource(s *shop, weights ...int64) linkedSource {
 	node := s.linkChain(link.Policy{Depth: 1}, weights...)
-	return other{"btc", "outputs", "txid", "satoshis", func(amount byte) string {
+	return linkedSource{"btc", "outputs", "txid", "satoshis", func(amount byte) string {
 		payment := miner.Pay(amount, uint64(amount), []byte{0x51})
 		if node.Mine(2, payment); len(weights) > 0 {
 			s.witness("ada", "btc")
@@ -50,17 +50,17 @@ func chain(s *shop, weights ...int64) other {
 	}}
 }
 
-// TestEveryKindConforms holds all kinds of link to the same promises.
+// TestEveryKindConforms runs the same checks on every kind of link.
 func TestEveryKindConforms(t *testing.T) {
 	t.Parallel()
-	for name, add := range map[string]func(s *shop) other{
-		"owner":             func(s *shop) other { return repository(s, s.world.Ledger("acme")) },
-		"network":           func(s *shop) other { return repository(s, s.world.Network("acme", 4)) },
-		"bitcoin":           func(s *shop) other { return chain(s) },
-		"witnessed bitcoin": func(s *shop) other { return chain(s, 1) },
-		"database": func(s *shop) other {
+	for name, add := range map[string]func(s *shop) linkedSource{
+		"owner":             func(s *shop) linkedSource { return repositorySource(s, s.world.Ledger("acme")) },
+		"network":           func(s *shop) linkedSource { return repositorySource(s, s.world.Network("acme", 4)) },
+		"bitcoin":           func(s *shop) linkedSource { return bitcoinSource(s) },
+		"witnessed bitcoin": func(s *shop) linkedSource { return bitcoinSource(s, 1) },
+		"database": func(s *shop) linkedSource {
 			db := s.linkBank(link.Policy{}, 1)
-			return other{"bank", "accounts", "id", "id", func(amount byte) string {
+			return linkedSource{"bank", "accounts", "id", "id", func(amount byte) string {
 				id := lang.OfInt(int64(amount)).Plain()
 				db.run("INSERT INTO accounts (id) VALUES (" + id + ")")
 				s.witness("ada", "bank", "accounts", id)
@@ -70,7 +70,7 @@ func TestEveryKindConforms(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newShop(t)
-			conform(t, s, add(s))
+			checkConformance(t, s, add(s))
 		})
 	}
 }
@@ -88,14 +88,15 @@ func (d *proofRecorder) SubmitLines(ctx context.Context, in io.Reader, req repo.
 	return d.API.SubmitLines(ctx, in, req)
 }
 
-func conform(t *testing.T, s *shop, o other) {
+func checkConformance(t *testing.T, s *shop, o linkedSource) {
 	api, quoted := &proofRecorder{API: s.Client.API}, o.link+"."+o.table
 	s.Client.API = api
 	again := func(proof []byte) error {
 		return s.Client.Submit(t.Context(), "Again", links.CallOf("quote", o.link, proof))
 	}
 
-	// A row lands in a table that contracts read and nobody writes, with the block that it is from.
+	// A quoted row is stored, together with its source block, in a table that contracts can read but nobody
+	// can edit.
 	seven := o.quote(7)
 	first, proof := s.Linked(o.link), api.proof
 	keyType := map[string]string{"id": "INTEGER", "txid": "TEXT"}[o.key]
@@ -112,7 +113,7 @@ func conform(t *testing.T, s *shop, o other) {
 		t.Error("a quote is deleted by hand")
 	}
 
-	// A proof that is bent or cut is refused, or proves the same.
+	// A corrupted or truncated proof must either be refused or leave the quoted table unchanged.
 	for at := 0; at < len(proof); at += 1 + len(proof)/40 {
 		bent := slices.Clone(proof)
 		bent[at] ^= 1
@@ -127,7 +128,7 @@ func conform(t *testing.T, s *shop, o other) {
 		}
 	}
 
-	// The link moves forward, and an old proof does not take it back.
+	// The link moves forward, and an old proof does not move it back.
 	nine := o.quote(9)
 	later := s.Linked(o.link)
 	must.Do(t, again(proof))
@@ -135,8 +136,9 @@ func conform(t *testing.T, s *shop, o other) {
 		t.Errorf("the link was at %d and %d, and is at %d", first.Height, later.Height, now.Height)
 	}
 
-	// A frozen link takes nothing. Resumed below a quote, it marks that, and goes on.
-	must.Do(t, second(s.Do("aergo.links.freeze", o.link, "a test")))
+	// A frozen link refuses proofs. When it is resumed below a quote's height, it marks that quote as dropped
+	// and accepts new quotes.
+	must.Do(t, errorOf(s.Do("aergo.links.freeze", o.link, "a test")))
 	wantError(t, again(proof), link.IsFrozen)
 	must.Do(t, s.resume(o.link, first.Height))
 	if marks := s.Cells(link.QuotesTable, "dropped"); marks != "false, true" && marks != "true, false" {

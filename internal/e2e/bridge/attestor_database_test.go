@@ -27,13 +27,13 @@ func TestATableIsKeptAlike(t *testing.T) {
 	want(t, s.Cells("bank.accounts", "id", "owner", "balance"), "2 bob 20, 3 NULL -1")
 	want(t, s.Cells(link.QuotesTable, "row_key", "present", "height"), "1 false 2, 2 true 1, 3 true 2")
 
-	// More rows than a statement takes, and then more bytes.
+	// These changes exceed the row limit of one witness statement, and then its byte limit.
 	db.run(fmt.Sprintf("WITH RECURSIVE n(i) AS (SELECT 4 UNION ALL SELECT i + 1 FROM n WHERE i < %d) INSERT INTO accounts SELECT i, 'x', i FROM n", witness.MaxRows+4))
 	want(t, s.witness("ada", "bank", "accounts"), "3 passed, 4 passed")
 	db.run("UPDATE accounts SET owner = '" + strings.Repeat("x", witness.MaxBodyBytes/2) + "' WHERE id < 4")
 	want(t, s.witness("ada", "bank", "accounts"), "5 passed, 6 passed")
 	db.run("UPDATE accounts SET owner = owner || owner WHERE id = 2")
-	wantError(t, second(s.try("ada", attestor.Request{Link: "bank", Table: "accounts"})), "row 2 of accounts")
+	wantError(t, errorOf(s.tryWitness("ada", attestor.Request{Link: "bank", Table: "accounts"})), "row 2 of accounts")
 }
 
 func TestNamesAndKeysStayText(t *testing.T) {
@@ -53,7 +53,7 @@ func TestNamesAndKeysStayText(t *testing.T) {
 		"not found":                   {Table: "accounts; DROP TABLE notes"},
 	} {
 		req.Link = "bank"
-		wantError(t, second(s.try("ada", req)), words)
+		wantError(t, errorOf(s.tryWitness("ada", req)), words)
 	}
 }
 
@@ -70,11 +70,12 @@ const till = `CREATE TABLE log (n INTEGER PRIMARY KEY, what TEXT) CLOSED;
 		INSERT INTO log (n, what) VALUES ((SELECT count(*) FROM log), how || ': ' || said);
 	END;`
 
-// carry has ada carry messages and bob look at them, twice, so that what is done twice would show.
+// carry lets ada carry the bank's messages and bob witness them. It runs two rounds, so that a duplicated
+// effect would show.
 func (s *shop) carry() {
 	s.t.Helper()
 	for range 2 {
-		must.Do(s.t, second(s.try("ada", attestor.Request{Link: "bank", Messages: true})))
+		must.Do(s.t, errorOf(s.tryWitness("ada", attestor.Request{Link: "bank", Messages: true})))
 		s.witness("bob", "bank")
 	}
 }
@@ -85,7 +86,7 @@ func TestMessagesToADatabase(t *testing.T) {
 	db := s.linkBank(link.Policy{}, 1, 1)
 	s.Set("till", till)
 	for _, amount := range []string{"1", "2", "3"} {
-		must.Do(t, second(s.Do("till.pay", amount)))
+		must.Do(t, errorOf(s.Do("till.pay", amount)))
 	}
 	s.carry()
 	want(t, db.cells("SELECT sender, function, arguments, state FROM aergo_inbox ORDER BY number"),
@@ -96,8 +97,8 @@ func TestMessagesToADatabase(t *testing.T) {
 	s.carry()
 	want(t, s.Cells("log", "what"), "answer: done, refusal: too much")
 
-	// One has waited too long in the database, and one on its way there.
-	must.Do(t, second(s.Do("till.pay", "4")))
+	// Two messages time out: one in the database's inbox, and one before it is delivered.
+	must.Do(t, errorOf(s.Do("till.pay", "4")))
 	s.pass(61 * time.Minute)
 	s.carry()
 	want(t, s.Cells(message.Sent, "state")+s.Cells(message.Outbox, "id"), "answered, refused, timed out, timed out")
@@ -119,7 +120,7 @@ func TestMessagesFromADatabase(t *testing.T) {
 	want(t, db.cells("SELECT state, answer FROM aergo_outbox ORDER BY number"), "[[answered 10] [refused not above zero] "+
 		"[refused the arguments are no JSON array, or too long] [timed out the deadline has passed] [<nil> <nil>]]")
 
-	// The witness has died before writing the outcome down.
+	// Simulate a witness that crashed before it recorded the outcomes in the database.
 	db.run("UPDATE aergo_outbox SET state = NULL")
 	s.carry()
 	want(t, s.Cells("log", "what")+db.cells("SELECT state FROM aergo_outbox WHERE number = 1"), "bank:teller: 5[[answered]]")

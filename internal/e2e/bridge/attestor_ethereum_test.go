@@ -37,7 +37,7 @@ type exchange struct {
 	token, gateway string
 	lineage        wire.Hash
 	witnesses      []string
-	notes          string // of the last round
+	notes          string // the notes that the last witness round logged
 }
 
 func newExchange(t *testing.T) *exchange {
@@ -61,7 +61,7 @@ func (x *exchange) link(policy link.Policy, weights ...int64) error {
 			return err
 		}
 	}
-	return second(x.Client.Add(x.t.Context(), l))
+	return errorOf(x.Client.Add(x.t.Context(), l))
 }
 
 // newGateway returns an exchange whose coin trusts a gateway with up to 500 tokens. The gateway starts with
@@ -84,12 +84,12 @@ func newGateway(t *testing.T, weights ...int64) *exchange {
 func setCoin(t *testing.T, l *linktest.Ledger, peer string) {
 	source, _ := templates.Source("coin", "coin")
 	l.Set("coin", source)
-	must.Do(t, second(l.Do("coin.trust", peer, "500", "0")))
+	must.Do(t, errorOf(l.Do("coin.trust", peer, "500", "0")))
 }
 
 func (x *exchange) tryRound(who string) (string, error) {
 	x.notes = ""
-	said, err := x.try(who, attestor.Request{Link: "eth", Messages: who == "ada", Note: func(format string, args ...any) {
+	said, err := x.tryWitness(who, attestor.Request{Link: "eth", Messages: who == "ada", Note: func(format string, args ...any) {
 		x.notes += fmt.Sprintf(format, args...) + "\n"
 	}})
 	for _, hash := range regexp.MustCompile("in transaction (0x.{64})").FindAllStringSubmatch(x.notes, -1) {
@@ -173,7 +173,7 @@ func TestEthereumTokensCrossTwoLedgersAndReturn(t *testing.T) {
 	x.do("coin.move", "acme", "ada", "60")
 	relayAll(t, x.Ledger, acme)
 	expect("60 40 100 900 0")
-	must.Do(t, second(acme.Do("coin.move", "shop", "ada", "50")))
+	must.Do(t, errorOf(acme.Do("coin.move", "shop", "ada", "50")))
 	relayAll(t, x.Ledger, acme)
 
 	x.do("coin.move", "eth", ethchain.Ben, "70")
@@ -217,7 +217,7 @@ func TestEthereumTokensComeBackUnlessTheyArrive(t *testing.T) {
 	x.settle()
 	want(t, x.holdings()+" "+x.Cells(message.Sent, "state"), "70 80 910 10 answered, refused, answered")
 
-	// A late block decides only once it is confirmed.
+	// A block past the deadline times the message out only once that block is confirmed.
 	x.chain.Pass(2 * time.Hour)
 	x.chain.Mine(ethereumDepth)
 	want(t, x.round("ada"), "")
@@ -232,7 +232,7 @@ func TestEthereumTokensComeBackUnlessTheyArrive(t *testing.T) {
 	wantError(t, fmt.Errorf("%s", x.Cells(message.Sent, "words")), "only from the contract coin")
 }
 
-// A merge gives a message another id, so paying it before would pay it twice.
+// A merge gives a message a new id, so paying the message before the merge would pay it twice.
 func TestEthereumGatewayPaysOnlyAfterTheMerge(t *testing.T) {
 	t.Parallel()
 	x := newGateway(t, 1)
@@ -246,7 +246,7 @@ func TestEthereumGatewayPaysOnlyAfterTheMerge(t *testing.T) {
 	repotest.Checkout(t, x, "master")
 
 	clone := x.world.Serve("clone", "ada", x.world.Clone("shop", "clone", "ada"))
-	must.Do(t, second(clone.Do("coin.move", "eth", ethchain.Ben, "20")))
+	must.Do(t, errorOf(clone.Do("coin.move", "eth", ethchain.Ben, "20")))
 	x.do("coin.move", "eth", ethchain.Ben, "40")
 	x.Client, clone.Client = clone.Client, x.Client
 	x.settle()
@@ -264,7 +264,8 @@ func TestEthereumGatewayFollowsTheWitnesses(t *testing.T) {
 	x.deposit("ada", 100)
 	x.settle()
 
-	// Ada and Bob leave together. Only their votes can hand the gateway over, and then they count no more.
+	// Ada and Bob are both replaced as witnesses. Only their votes can hand the gateway over to Carol, and
+	// afterwards their votes have no weight.
 	x.do("aergo.links.appoint", "eth", `[["carol", 3]]`)
 	x.round("carol")
 	x.round("ada")
@@ -272,10 +273,10 @@ func TestEthereumGatewayFollowsTheWitnesses(t *testing.T) {
 	x.round("bob")
 	x.round("ada")
 	want(t, witnesses(), "3 [w] [3] 3")
-	wantError(t, second(x.tryRound("bob")), "bob is not a witness")
+	wantError(t, errorOf(x.tryRound("bob")), "bob is not a witness")
 
 	x.do("coin.move", "eth", ethchain.Ben, "70")
-	carry := func() error { return second(x.try("carol", attestor.Request{Link: "eth", Messages: true})) }
+	carry := func() error { return errorOf(x.tryWitness("carol", attestor.Request{Link: "eth", Messages: true})) }
 	wantError(t, carry(), "eth_sendRawTransaction")
 	x.do("aergo.links.appoint", "eth", `[["carol", 3], ["ada", 1]]`)
 	x.witnesses = []string{"carol", "ada"}
@@ -313,7 +314,7 @@ func TestEthereumTaggedTransactionsAreMessages(t *testing.T) {
 	must.Do(t, err)
 	want(t, fmt.Sprint(chain.Scanned, len(strings.Split(x.Cells(message.Inbox, "id"), ","))), "64 3")
 
-	// A route goes on through the ledger's hub.
+	// A routed message continues to another ledger through this ledger's hub contract.
 	acme := x.world.Ledger("acme")
 	x.Link(acme)
 	acme.Link(x.Ledger)
@@ -336,7 +337,7 @@ func TestEthereumLogsAreQuotedFromTheDepthOn(t *testing.T) {
 		return x.chain.Send(ethchain.Ann, x.token, "transfer(address,uint256)", ethchain.Ben, amount).TransactionHash
 	}
 	tryLogs := func(words ...string) error {
-		return second(x.try("ada", attestor.Request{Link: "eth", Table: "logs", Keys: words}))
+		return errorOf(x.tryWitness("ada", attestor.Request{Link: "eth", Table: "logs", Keys: words}))
 	}
 
 	// A reorganization within the depth leaves no trace.
@@ -354,7 +355,7 @@ func TestEthereumLogsAreQuotedFromTheDepthOn(t *testing.T) {
 
 	x.Set("audit", `CREATE FUNCTION logsOf(hash TEXT) AS RETURN (SELECT count(*) FROM eth.logs WHERE tx = hash); END;`)
 	want(t, x.do("audit.logsOf", first), "1")
-	wantError(t, second(x.Do("audit.logsOf", orphan)), "not quoted")
+	wantError(t, errorOf(x.Do("audit.logsOf", orphan)), "not quoted")
 
 	pay(8)
 	x.chain.Mine(ethereumDepth)
@@ -383,11 +384,11 @@ func TestEthereumWitnessesRejectLies(t *testing.T) {
 	x.deposit("ada", 5)
 	x.chain.Mine(ethereumDepth)
 	x.witness("bob", "eth", "logs", x.gateway)
-	x.round("ada") // which also sends the release
+	x.round("ada") // this round also sends the release
 	x.chain.Mine(ethereumDepth)
 	x.round("ada")
 
-	// Ada changes one value in each of her true statements, and proposes that as well.
+	// Ada changes one value in each of her true statements, and also proposes the false copies.
 	rows, err := x.Client.Records(t.Context(), witness.Statements)
 	must.Do(t, err)
 	ada, err := x.Client.Options.Keys.Load(t.Context(), "ada")
@@ -428,13 +429,13 @@ func TestEthereumReorganizationBeyondTheDepthFreezes(t *testing.T) {
 	announce("once")
 	x.settle()
 	revert()
-	wantError(t, second(x.tryRound("ada")), "the node is at height 1")
+	wantError(t, errorOf(x.tryRound("ada")), "the node is at height 1")
 	x.chain.Mine(1)
 	want(t, x.round("ada")+x.Linked("eth").Frozen, "")
 	announce("once")
 	announce("later")
 	x.chain.Mine(ethereumDepth)
-	wantError(t, second(x.tryRound("ada")), "link is frozen: it has two blocks at height 2")
+	wantError(t, errorOf(x.tryRound("ada")), "link is frozen: it has two blocks at height 2")
 
 	// The transaction that was mined again is the same message.
 	must.Do(t, x.resume("eth", 1))
@@ -468,6 +469,6 @@ func TestEthereumLinkRefusesForeignGateways(t *testing.T) {
 	other := ethereum.Chain{ID: 1}
 	l := &link.Link{Name: "eth", Kind: ethereum.Name, Address: ethereumnode.Prefix + x.chain.URL, Lineage: other.Lineage()}
 	l.Trust = panel(1).WithChain(other)
-	must.Do(t, second(x.Client.Add(t.Context(), l)))
-	wantError(t, second(x.tryRound("ada")), "the node is on chain 31337")
+	must.Do(t, errorOf(x.Client.Add(t.Context(), l)))
+	wantError(t, errorOf(x.tryRound("ada")), "the node is on chain 31337")
 }

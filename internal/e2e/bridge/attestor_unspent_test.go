@@ -35,8 +35,8 @@ func TestWitnessesStateUnspentOutputs(t *testing.T) {
 		return s.Cells("btc.unspent", "script", "satoshis", "count", "height")
 	}
 
-	// At the node's tip the first output is spent, and the script has got and spent others. None of that is
-	// confirmed.
+	// At the node's tip the first output is spent, and the script has received and spent other outputs. None
+	// of these changes is confirmed yet.
 	node.Mine(1, first, second)
 	passing := miner.Pay(3, 500, mine)
 	node.Mine(1, miner.Spend(first, 150_000_000, theirs), passing)
@@ -69,7 +69,7 @@ func TestWitnessesStateUnspentOutputs(t *testing.T) {
 	renewed, err := s.Client.QuoteChosen(t.Context(), "btc", s.Client.ChooseQuoted(t.Context(), "btc"))
 	want(t, fmt.Sprint(len(renewed), err), "1 <nil>")
 
-	_, err = s.try("ada", attestor.Request{Link: "btc", Table: "unspent", Keys: []string{"nonsense"}})
+	_, err = s.tryWitness("ada", attestor.Request{Link: "btc", Table: "unspent", Keys: []string{"nonsense"}})
 	wantError(t, err, "not a Bitcoin address")
 	repotest.Verify(t, s)
 }
@@ -86,7 +86,7 @@ func TestAWitnessOnAnotherForkRejectsUnspentOutputs(t *testing.T) {
 	node.Drop(1)
 	want(t, s.witness("bob", "btc"), "2 open")
 	node.Mine(1)
-	said, err := s.try("bob", attestor.Request{Link: "btc"})
+	said, err := s.tryWitness("bob", attestor.Request{Link: "btc"})
 	must.Do(t, err)
 	want(t, said+s.Cells("btc.unspent", "script"), "2 rejected, 3 open")
 }
@@ -133,7 +133,7 @@ func TestBadScansAreErrors(t *testing.T) {
 		t.Cleanup(server.Close)
 		node, err := bitcoinnode.New(bitcoinnode.Prefix + server.URL)
 		must.Do(t, err)
-		wantError(t, second(node.Unspent(t.Context(), link.Block{}, []string{"52"})), c.want)
+		wantError(t, errorOf(node.Unspent(t.Context(), link.Block{}, []string{"52"})), c.want)
 	}
 }
 
@@ -146,5 +146,5 @@ func TestEdition2NamesTheUpgradeForWitnessedChains(t *testing.T) {
 
 	wantError(t, s.tryLink("eth", "ethereum:"+ethchain.New(t, time.Unix(1, 0), "").URL, link.Policy{}, panel(1)), advice)
 	s.linkChain(link.Policy{}, 1)
-	wantError(t, second(s.try("ada", attestor.Request{Link: "btc", Table: "unspent", Keys: []string{"52"}})), advice)
+	wantError(t, errorOf(s.tryWitness("ada", attestor.Request{Link: "btc", Table: "unspent", Keys: []string{"52"}})), advice)
 }

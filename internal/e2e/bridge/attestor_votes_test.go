@@ -17,7 +17,7 @@ import (
 	"aergo/repo/object"
 )
 
-// ballot returns the first row of a table of statements.
+// ballot decodes the first row of a table of statements or certificates.
 func (s *shop) ballot(table string) *witness.Ballot {
 	s.t.Helper()
 	rows, err := s.Client.Records(s.t.Context(), table)
@@ -33,14 +33,14 @@ func (s *shop) lineage() object.Hash {
 	return info.Lineage
 }
 
-// sign returns the key of somebody, and their signature of a word.
+// sign returns the public key of the identity who, and its signature of a vote on the statement about.
 func (s *shop) sign(who string, word witness.VoteKind, about *witness.Statement) (key, signature lang.Value) {
 	signed := repotest.Key(who).Sign(witness.Domain, s.lineage(), word.SigningHash(about.ID()))
 	return link.Text(repotest.Key(who).Public().String()), lang.OfBytes(string(signed[:]))
 }
 
-// say hands in a word without a look.
-func (s *shop) say(who string, word witness.VoteKind, about *witness.Statement) error {
+// submitVote signs and submits a vote or a proposal, without checking the statement against the source.
+func (s *shop) submitVote(who string, word witness.VoteKind, about *witness.Statement) error {
 	key, signature := s.sign(who, word, about)
 	call := links.Call{
 		Function: "vote", Args: []lang.Value{link.Text(about.Link), link.Hex(about.ID()), key, link.Text(string(word)), signature},
@@ -59,8 +59,8 @@ func TestTwoThirdsAreNotEnough(t *testing.T) {
 	want(t, s.witness("bob", "bank"), "1 open")
 
 	b := s.ballot(witness.Statements)
-	must.Do(t, s.say("ada", witness.Yes, b.Statement))
-	wantError(t, s.say("mallory", witness.Yes, b.Statement), "not a witness")
+	must.Do(t, s.submitVote("ada", witness.Yes, b.Statement))
+	wantError(t, s.submitVote("mallory", witness.Yes, b.Statement), "not a witness")
 	wantError(t, s.Client.Submit(t.Context(), "Early", links.CallOf("quote", "bank", b.Encode())), "have not passed")
 	carol, _ := s.sign("carol", witness.Yes, b.Statement)
 	for who, word := range map[string]witness.VoteKind{"ada": witness.Yes, "carol": witness.No} {
@@ -80,8 +80,8 @@ func TestACertificateHoldsWhenItsWitnessesHaveGone(t *testing.T) {
 	s := newShop(t)
 	s.linkBank(link.Policy{}, 1)
 	s.witness("ada", "bank", "accounts", "1")
-	must.Do(t, second(s.Do("aergo.links.appoint", "bank", `[["bob",1],["carol",1]]`)))
-	wantError(t, second(s.try("ada", attestor.Request{Link: "bank"})), "ada is not a witness")
+	must.Do(t, errorOf(s.Do("aergo.links.appoint", "bank", `[["bob",1],["carol",1]]`)))
+	wantError(t, errorOf(s.tryWitness("ada", attestor.Request{Link: "bank"})), "ada is not a witness")
 
 	b := s.ballot(witness.Certificates)
 	answer, err := s.Do("aergo.links.certified", "bank", b.ID().String())
@@ -90,10 +90,10 @@ func TestACertificateHoldsWhenItsWitnessesHaveGone(t *testing.T) {
 	b.Body[len(b.Body)-1]++
 	want(t, fmt.Sprint(b.Certifies(s.lineage())), "false")
 
-	// What was open when the witnesses changed is void.
+	// A statement that was open when the witnesses changed is void.
 	want(t, s.witness("bob", "bank", "accounts", "2"), "2 open")
-	must.Do(t, second(s.Do("aergo.links.appoint", "bank", `[["bob",1],["carol",9]]`)))
-	must.Do(t, s.say("carol", witness.Yes, s.ballot(witness.Statements).Statement))
+	must.Do(t, errorOf(s.Do("aergo.links.appoint", "bank", `[["bob",1],["carol",9]]`)))
+	must.Do(t, s.submitVote("carol", witness.Yes, s.ballot(witness.Statements).Statement))
 	want(t, s.Cells(witness.Statements, "id")+s.Cells("bank.accounts", "id"), "1")
 }
 
@@ -102,7 +102,7 @@ func TestWhatChangesWithinTheDelayHasNoEffect(t *testing.T) {
 	s := newShop(t)
 	db := s.linkBank(link.Policy{DelayMillis: 60_000}, 1)
 	want(t, s.witness("ada", "bank", "accounts", "1"), "1 open")
-	wantError(t, s.say("ada", witness.Yes, s.ballot(witness.Statements).Statement), "60000 ms old")
+	wantError(t, s.submitVote("ada", witness.Yes, s.ballot(witness.Statements).Statement), "60000 ms old")
 
 	s.pass(50 * time.Second)
 	db.run("UPDATE accounts SET balance = 11 WHERE id = 1")
@@ -122,7 +122,7 @@ func TestALieIsRejected(t *testing.T) {
 	liars.run("UPDATE accounts SET balance = 1000")
 	s.Client.From = map[string]string{"bank": liars.address}
 	s.witness("carol", "bank", "accounts", "1")
-	liars.run("UPDATE accounts SET balance = 10.5") // which matters if it is the same server
+	liars.run("UPDATE accounts SET balance = 10.5") // needed if both banks share a Postgres server
 
 	s.Client.From = nil
 	want(t, s.witness("ada", "bank")+s.Cells("bank.accounts", "id"), "1 rejected")
@@ -131,7 +131,7 @@ func TestALieIsRejected(t *testing.T) {
 
 	nonsense := *s.ballot(witness.Certificates).Statement
 	nonsense.Number, nonsense.Body = 2, []byte("nonsense")
-	must.Do(t, s.say("carol", witness.Proposed, &nonsense))
+	must.Do(t, s.submitVote("carol", witness.Proposed, &nonsense))
 	want(t, s.witness("ada", "bank"), "2 rejected")
 }
 
@@ -141,12 +141,12 @@ func TestWhoSignsBothWaysIsStruck(t *testing.T) {
 	s.linkBank(link.Policy{}, 2, 1, 1)
 	s.witness("bob", "bank", "accounts", "1")
 	about := s.ballot(witness.Statements).Statement
-	must.Do(t, s.say("bob", witness.No, about))
+	must.Do(t, s.submitVote("bob", witness.No, about))
 	want(t, s.Cells(witness.Evidence, "witness", "statement"), fmt.Sprint(repotest.Key("bob").Public(), " ", about.ID()))
-	wantError(t, second(s.try("bob", attestor.Request{Link: "bank"})), "bob is not a witness")
-	wantError(t, s.say("bob", witness.Yes, about), "not a witness")
+	wantError(t, errorOf(s.tryWitness("bob", attestor.Request{Link: "bank"})), "bob is not a witness")
+	wantError(t, s.submitVote("bob", witness.Yes, about), "not a witness")
 
-	// That yes no longer counts, and the others need as much as before.
+	// Bob's earlier yes is discounted, but the threshold for the other witnesses stays the same.
 	want(t, s.witness("ada", "bank"), "1 open")
 	want(t, s.witness("carol", "bank"), "1 passed")
 }
@@ -157,16 +157,16 @@ func TestProposalsAreBounded(t *testing.T) {
 	s.linkBank(link.Policy{}, 1, 1)
 	s.witness("ada", "bank", "accounts", "0")
 	next := *s.ballot(witness.Statements).Statement
-	wantError(t, s.say("bob", witness.Proposed, &next), "has come first")
+	wantError(t, s.submitVote("bob", witness.Proposed, &next), "has come first")
 	for next.Number = 2; next.Number <= witness.MaxOpen; next.Number++ {
-		must.Do(t, s.say("ada", witness.Proposed, &next))
+		must.Do(t, s.submitVote("ada", witness.Proposed, &next))
 	}
-	wantError(t, s.say("ada", witness.Proposed, &next), "open statements is reached")
-	must.Do(t, s.say("bob", witness.Proposed, &next))
+	wantError(t, s.submitVote("ada", witness.Proposed, &next), "open statements is reached")
+	must.Do(t, s.submitVote("bob", witness.Proposed, &next))
 
 	s.pass(25 * time.Hour)
 	next.Number++
-	wantError(t, s.say("ada", witness.Proposed, &next), "too far")
+	wantError(t, s.submitVote("ada", witness.Proposed, &next), "too far")
 	want(t, s.witness("ada", "bank", "accounts", "1"), strconv.Itoa(witness.MaxOpen+2)+" open")
 	if left, err := s.Client.Records(t.Context(), witness.Statements); err != nil || len(left) != 2 {
 		t.Errorf("%d statements are open: %v", len(left), err)
@@ -196,7 +196,7 @@ func TestARegistryNamesTheWitnesses(t *testing.T) {
 	}
 	do := func(calls ...[]string) {
 		for _, c := range calls {
-			must.Do(t, second(s.Do(c[0], c[1:]...)))
+			must.Do(t, errorOf(s.Do(c[0], c[1:]...)))
 		}
 	}
 	do([]string{"coin.mint", "ada", "9"}, []string{"coin.approve", "contract:bridges", "9"},
@@ -205,17 +205,19 @@ func TestARegistryNamesTheWitnesses(t *testing.T) {
 	request := attestor.Request{Link: "bank", Table: "accounts"}
 
 	do([]string{"bridges.pledge", "bank", "coin", "4"}, []string{"bridges.elect", "bank"})
-	wantError(t, second(s.try("ada", request)), "not a witness")
+	wantError(t, errorOf(s.tryWitness("ada", request)), "not a witness")
 	do([]string{"bridges.pledge", "bank", "coin", "1"}, []string{"bridges.elect", "bank"})
 	want(t, s.witness("ada", "bank", "accounts"), "1 passed")
 
 	do([]string{"bridges.leave", "bank"}, []string{"bridges.elect", "bank"})
 	next := *s.ballot(witness.Certificates).Statement
 	next.Number++
-	wantError(t, s.say("ada", witness.Proposed, &next), "not a witness")
+	wantError(t, s.submitVote("ada", witness.Proposed, &next), "not a witness")
 }
 
-// TestAProposerNeverVotesNo has a proposal arrive without the yes that was signed with it.
+// TestAProposerNeverVotesNo submits a proposal without the yes vote that its proposer signed with it, and
+// then changes the row. The proposer must not vote no, since the two votes would be evidence of double
+// signing.
 func TestAProposerNeverVotesNo(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
@@ -224,10 +226,10 @@ func TestAProposerNeverVotesNo(t *testing.T) {
 	next := *s.ballot(witness.Statements).Statement
 	s.witness("bob", "bank")
 	next.Number++
-	must.Do(t, s.say("ada", witness.Proposed, &next))
+	must.Do(t, s.submitVote("ada", witness.Proposed, &next))
 
 	db.run("UPDATE accounts SET balance = 0")
 	want(t, s.witness("ada", "bank"), "2 open")
-	must.Do(t, s.say("bob", witness.Yes, &next))
+	must.Do(t, s.submitVote("bob", witness.Yes, &next))
 	want(t, s.Cells(witness.Evidence, "witness"), "")
 }

@@ -22,12 +22,12 @@ import (
 	"aergo/internal/test/repotest"
 )
 
-// shop is a ledger with links that need witnesses. Ada hands in what all of them sign.
+// shop is a ledger with links that need witnesses. Ada submits the votes that any of the witnesses signs.
 type shop struct {
 	*linktest.Ledger
 	t      *testing.T
 	world  *linktest.World
-	millis atomic.Int64 // its clock, which ticks one with every look
+	millis atomic.Int64 // the ledger's clock, which advances by 1 ms on every read
 }
 
 func newShop(t *testing.T) *shop {
@@ -41,7 +41,7 @@ func newShop(t *testing.T) *shop {
 
 func (s *shop) pass(d time.Duration) { s.millis.Add(d.Milliseconds()) }
 
-// panel returns a trust in ada, bob and carol, or in the first of them, with these weights.
+// panel returns a trust with one witness for each weight, taken in order from ada, bob and carol.
 func panel(weights ...int64) *witness.Trust {
 	t := &witness.Trust{}
 	for i, w := range weights {
@@ -64,8 +64,8 @@ type bank struct {
 	address string
 }
 
-// newBank makes a file of SQLite. With AERGO_TEST_POSTGRES it takes the database at that address, and empties
-// it.
+// newBank creates a SQLite database. If AERGO_TEST_POSTGRES is set, it uses the database at that address
+// instead, and drops the tests' tables there.
 func newBank(t *testing.T) *bank {
 	path, server := filepath.Join(t.TempDir(), "bank.db"), os.Getenv("AERGO_TEST_POSTGRES")
 	must.Do(t, os.WriteFile(path, nil, 0o600))
@@ -113,8 +113,9 @@ func (s *shop) linkChain(policy link.Policy, weights ...int64) *miner.Node {
 	return node
 }
 
-// try has somebody witness, and returns the number and the state of each statement that is reported.
-func (s *shop) try(who string, req attestor.Request) (string, error) {
+// tryWitness runs one witness round as the identity who. It returns the number and state of each reported
+// statement.
+func (s *shop) tryWitness(who string, req attestor.Request) (string, error) {
 	client := *s.Client
 	client.Options.Identity = who
 	reports, err := attestor.Witness(s.t.Context(), &client, req)
@@ -126,14 +127,15 @@ func (s *shop) try(who string, req attestor.Request) (string, error) {
 	return strings.Join(said, ", "), err
 }
 
-// witness is try for a link, and perhaps a table and keys.
+// witness is like tryWitness, but fails the test on an error. words is the link, optionally followed by a
+// table and keys.
 func (s *shop) witness(who string, words ...string) string {
 	s.t.Helper()
 	req := attestor.Request{Link: words[0]}
 	if len(words) > 1 {
 		req.Table, req.Keys = words[1], words[2:]
 	}
-	said, err := s.try(who, req)
+	said, err := s.tryWitness(who, req)
 	must.Do(s.t, err)
 	return said
 }
@@ -145,4 +147,4 @@ func wantError(t *testing.T, err error, words string) {
 	}
 }
 
-func second[T any](_ T, err error) error { return err }
+func errorOf[T any](_ T, err error) error { return err }

@@ -21,15 +21,16 @@ import (
 
 const password = "hunter2"
 
-// serveWithPassword returns the address of a server on the loopback, with a user and a password in it.
+// serveWithPassword starts a server on the loopback interface, and returns its address with a user name and
+// password embedded.
 func serveWithPassword(t *testing.T, handler http.Handler) string {
 	server := httptest.NewServer(handler)
 	t.Cleanup(server.Close)
 	return bitcoinnode.Prefix + strings.Replace(server.URL, "//", "//ada:"+password+"@", 1)
 }
 
-// linked returns a ledger with the link btc to a node.
-func linked(t *testing.T, node *miner.Node, depth uint64) *linktest.Ledger {
+// newBitcoinLedger returns a ledger whose link btc points to node.
+func newBitcoinLedger(t *testing.T, node *miner.Node, depth uint64) *linktest.Ledger {
 	shop := linktest.New(t).Ledger("shop")
 	shop.Client.From = map[string]string{"btc": serveWithPassword(t, node)}
 	at, err := bitcoinnode.New(shop.Client.From["btc"])
@@ -103,7 +104,7 @@ func TestAnAddressWithoutAScriptIsTheNodesFault(t *testing.T) {
 func TestNewsBeginsWhereTheChainsDiverge(t *testing.T) {
 	t.Parallel()
 	node := miner.New()
-	shop := linked(t, node, 20)
+	shop := newBitcoinLedger(t, node, 20)
 	node.Mine(9)
 
 	for _, dropped := range []int{0, 1, 4, 9} {
@@ -132,7 +133,7 @@ func TestNewsBeginsWhereTheChainsDiverge(t *testing.T) {
 func TestAProofIsOfOneConfirmedTransaction(t *testing.T) {
 	t.Parallel()
 	node := miner.New()
-	s := dial(t, linked(t, node, 2))
+	s := dial(t, newBitcoinLedger(t, node, 2))
 	first, second := miner.Pay(1, 500, []byte{0x51}), miner.Pay(2, 700, []byte{0x51})
 	node.Mine(2, first, second)
 
@@ -155,7 +156,7 @@ func TestAProofIsOfOneConfirmedTransaction(t *testing.T) {
 
 func TestANodeOfAnotherChainIsRefused(t *testing.T) {
 	t.Parallel()
-	shop := linked(t, miner.New(), 0)
+	shop := newBitcoinLedger(t, miner.New(), 0)
 	l := shop.Linked("btc")
 	l.Lineage[0]++
 

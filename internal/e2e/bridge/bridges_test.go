@@ -25,7 +25,8 @@ import (
 	"aergo/repo"
 )
 
-// town is the ledgers shop and acme with a coin, of which ada has 100 in shop, and hubs between them.
+// town has two ledgers, shop and acme, each with a coin contract. Ada holds 100 coins in shop. Tests add hubs
+// between the two.
 type town struct {
 	*linktest.World
 	t          *testing.T
@@ -41,7 +42,8 @@ func newTown(t *testing.T) *town {
 	return n
 }
 
-// hub adds a hub with a price, which ada has prepaid for both coins. Bob, carol and mallory are its writers.
+// hub adds a hub that charges price for each message. Ada prepays the fees of both coin contracts. Bob, carol
+// and mallory are the hub's writers.
 func (n *town) hub(name string, price int) *ledger {
 	hub := n.Ledger(name)
 	setTemplate(hub, "hub", "hub")
@@ -59,7 +61,7 @@ func (n *town) hub(name string, price int) *ledger {
 	return hub
 }
 
-// as returns a ledger as another of its writers uses it.
+// as returns a handle on l that acts as the identity who.
 func as(t *testing.T, w *linktest.World, l *ledger, who string) *ledger {
 	r, err := l.As(t.Context(), w.Options(who, l.Name))
 	must.Do(t, err)
@@ -75,7 +77,8 @@ func doAll(t *testing.T, l *ledger, calls ...string) {
 	}
 }
 
-// attest has somebody witness the messages of a link, and returns how many votes the hub has taken.
+// attest lets the identity who witness the messages on the hub's link to source. It returns the number of
+// votes that the hub accepted.
 func (n *town) attest(hub *ledger, who, source string) int {
 	n.t.Helper()
 	votes, err := attestor.Attest(n.t.Context(), as(n.t, n.World, hub, who).Client, hub.Linked(source))
@@ -83,8 +86,8 @@ func (n *town) attest(hub *ledger, who, source string) int {
 	return len(slices.DeleteFunc(votes, func(v attestor.Vote) bool { return v.Refusal != "" }))
 }
 
-// found makes a bridge for one direction of a hub, with stakes that are written as NAME=AMOUNT.
-func (n *town) found(hub *ledger, bridge, source, target string, stakes ...string) {
+// foundBridge creates a bridge for one direction of a hub. Each stake is written as NAME=AMOUNT.
+func (n *town) foundBridge(hub *ledger, bridge, source, target string, stakes ...string) {
 	do(n.t, hub, "stakes.found "+bridge+" cash 1 4 100")
 	for _, stake := range stakes {
 		who, amount, _ := strings.Cut(stake, "=")
@@ -102,13 +105,13 @@ func TestEachDirectionHasItsOwnWitnesses(t *testing.T) {
 	n := newTown(t)
 	hub := n.hub("hub", 0)
 	setTemplate(hub, "bridges", "stakes")
-	n.found(hub, "out", "shop", "acme", "bob=30", "carol=20")
-	n.found(hub, "back", "acme", "shop", "mallory=5")
+	n.foundBridge(hub, "out", "shop", "acme", "bob=30", "carol=20")
+	n.foundBridge(hub, "back", "acme", "shop", "mallory=5")
 	all := []*ledger{n.shop, hub, n.acme}
 
 	do(t, n.shop, "coin.move hub/acme ada 30")
 	want(t, fmt.Sprint(n.attest(hub, "mallory", "shop"), n.attest(hub, "bob", "shop"), n.attest(hub, "bob", "shop")), "0 1 0")
-	says(t, carry(t, all...), "waits for the hub to decide")
+	wantText(t, carry(t, all...), "waits for the hub to decide")
 	n.attest(hub, "carol", "shop")
 	want(t, carry(t, all...)+balances(n.shop)+", "+balances(n.acme), "ada 70, ada 30")
 
@@ -119,7 +122,7 @@ func TestEachDirectionHasItsOwnWitnesses(t *testing.T) {
 	repotest.Verify(t, hub)
 }
 
-// heldBatches is an API that signs submissions, and keeps them in place of submitting them.
+// heldBatches is an API that signs submissions and stores them instead of submitting them.
 type heldBatches struct {
 	repo.API
 	signed []*repo.Submission
@@ -132,8 +135,9 @@ func (h *heldBatches) SubmitLines(ctx context.Context, in io.Reader, req repo.Su
 	return repo.SubmittedLines{}, fmt.Errorf("%w%.0w", io.EOF, err)
 }
 
-// TestWitnessesAgreeInOneRound has three of four witnesses sign before the hub has the message or any vote.
-// Wherever the message falls among their batches, the last of them forwards it, whatever the fourth says.
+// TestWitnessesAgreeInOneRound lets three of four witnesses sign before the hub has the message or any vote.
+// The message is delivered at each possible position among their batches. The last of the four to arrive must
+// forward it, although the fourth witness votes no.
 func TestWitnessesAgreeInOneRound(t *testing.T) {
 	t.Parallel()
 	n := newTown(t)
@@ -152,7 +156,7 @@ func TestWitnessesAgreeInOneRound(t *testing.T) {
 		}
 
 		for i := range 4 {
-			says(t, "["+hub.Cells(message.Outbox, "forwards")+"]", "[]")
+			wantText(t, "["+hub.Cells(message.Outbox, "forwards")+"]", "[]")
 			if i == place {
 				carry(t, hub)
 				do(t, as(t, n.World, hub, "mallory"), "hub.vote "+id+" false")
@@ -168,8 +172,9 @@ func TestWitnessesAgreeInOneRound(t *testing.T) {
 	want(t, balances(n.acme), "ben 4")
 }
 
-// TestWitnessesVoteOnlyForWhatTheySee shows the hub another history of the shop than its witnesses. The
-// dishonest witness has less than a third, so that message goes nowhere.
+// TestWitnessesVoteOnlyForWhatTheySee shows the hub one history of the shop, and the honest witnesses
+// another. The dishonest witness has less than a third of the weight, so the hub's message is never
+// forwarded.
 func TestWitnessesVoteOnlyForWhatTheySee(t *testing.T) {
 	t.Parallel()
 	n := newTown(t)
@@ -193,15 +198,15 @@ func TestWitnessesVoteOnlyForWhatTheySee(t *testing.T) {
 	for _, who := range []string{"ada", "bob", "carol"} {
 		c := as(t, n.World, hub, who).Client
 		c.From = map[string]string{"shop": honest.Address}
-		must.Do(t, second(attestor.Attest(t.Context(), c, hub.Linked("shop"))))
+		must.Do(t, errorOf(attestor.Attest(t.Context(), c, hub.Linked("shop"))))
 	}
 	want(t, fmt.Sprint(n.attest(hub, "mallory", "shop")), "1")
-	says(t, carry(t, n.shop, hub, n.acme), "waits for the hub to decide")
+	wantText(t, carry(t, n.shop, hub, n.acme), "waits for the hub to decide")
 	want(t, hub.Cells(message.Outbox, "id")+balances(n.acme), "")
 }
 
-// TestAWitnessRepeatsAVoteThatMayStillArrive has the row change while bob's yes is delayed. Only files
-// carry over from one round to the next, as after a restart.
+// TestAWitnessRepeatsAVoteThatMayStillArrive changes the row while bob's yes vote is delayed. Bob must repeat
+// that vote and not contradict it. Only the vote log on disk carries over between rounds, as after a restart.
 func TestAWitnessRepeatsAVoteThatMayStillArrive(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
@@ -211,23 +216,23 @@ func TestAWitnessRepeatsAVoteThatMayStillArrive(t *testing.T) {
 	req := attestor.Request{Link: "bank", VoteFolder: memfs.New()}
 	held := &heldBatches{API: s.Client.API}
 	s.Client.API = held
-	wantError(t, second(s.try("bob", req)), io.EOF.Error())
+	wantError(t, errorOf(s.tryWitness("bob", req)), io.EOF.Error())
 	s.Client.API = held.API
 	db.run("UPDATE accounts SET balance = 0")
-	must.Do(t, second(s.try("bob", req)))
+	must.Do(t, errorOf(s.tryWitness("bob", req)))
 
-	must.Do(t, second(s.SubmitLines(t.Context(), strings.NewReader(""), repo.SubmitRequest{Signed: held.signed[0], Wait: repo.UntilFinal})))
-	must.Do(t, second(s.try("bob", req)))
+	must.Do(t, errorOf(s.SubmitLines(t.Context(), strings.NewReader(""), repo.SubmitRequest{Signed: held.signed[0], Wait: repo.UntilFinal})))
+	must.Do(t, errorOf(s.tryWitness("bob", req)))
 	want(t, fmt.Sprint(s.Cells(witness.Certificates, "state"), s.Cells(witness.Evidence, "witness")), "passed")
 
-	// A decided statement leaves the log, and a witness with a damaged log does not vote.
+	// A decided statement is removed from the vote log, and a witness with a damaged log does not vote.
 	files, err := req.VoteFolder.ReadDir("")
 	must.Do(t, err)
 	kept, err := util.ReadFile(req.VoteFolder, files[0].Name())
 	must.Do(t, err)
 	want(t, string(kept), "{}")
 	must.Do(t, util.WriteFile(req.VoteFolder, files[0].Name(), []byte("{"), 0o600))
-	wantError(t, second(s.try("bob", req)), "the witness's votes in")
+	wantError(t, errorOf(s.tryWitness("bob", req)), "the witness's votes in")
 }
 
 // TestTwoHubsCompete sends over the hub that the sender names, and compares both by proven quotes.
@@ -258,13 +263,14 @@ func TestTwoHubsCompete(t *testing.T) {
 	want(t, strings.Join(listed, " "), "2 acme 1 1 9 acme 1 0")
 }
 
-// TestFeesAreSharedExactly pays a price of 100 to three witnesses. Ada is the owner and carries everything.
+// TestFeesAreSharedExactly checks how a fee of 100 is divided among three witnesses and ada, who owns the hub
+// and relays every message.
 func TestFeesAreSharedExactly(t *testing.T) {
 	t.Parallel()
 	n := newTown(t)
 	hub := n.hub("hub", 100)
 	setTemplate(hub, "bridges", "stakes")
-	n.found(hub, "out", "shop", "acme", "bob=4", "carol=2", "mallory=1")
+	n.foundBridge(hub, "out", "shop", "acme", "bob=4", "carol=2", "mallory=1")
 	do(t, hub, "hub.sponsor shop:coin 400")
 	send := func() string {
 		t.Helper()
@@ -276,7 +282,7 @@ func TestFeesAreSharedExactly(t *testing.T) {
 
 		owed := debts(hub)
 		for _, who := range []string{"ada", "bob", "carol", "mallory"} {
-			_, _ = as(t, n.World, hub, who).Do("hub.withdraw", "cash") // which refuses if nothing is owed
+			_, _ = as(t, n.World, hub, who).Do("hub.withdraw", "cash") // refused if nothing is owed
 		}
 		return owed
 	}
@@ -295,11 +301,12 @@ func TestFeesAreSharedExactly(t *testing.T) {
 	do(t, n.shop, "coin.split hub 11 79 10")
 	carry(t, hub, n.shop)
 	want(t, send()+balances(n.shop), "ada 96")
-	says(t, n.shop.Cells(message.Sent, "words"), "at least 80 for its keepers and 10 for its owner")
+	wantText(t, n.shop.Cells(message.Sent, "words"), "at least 80 for its keepers and 10 for its owner")
 	want(t, hub.Cells("hub_credits", "credit")+" "+do(t, hub, "cash.balanceOf contract:hub"), "300, 300 600")
 }
 
-// TestOldContractsWorkWithNewOnes moves coins between the templates of 0.3 and today's, over a hub of either.
+// TestOldContractsWorkWithNewOnes moves coins between the coin template of release 0.3 and the current one,
+// through a hub of each version.
 func TestOldContractsWorkWithNewOnes(t *testing.T) {
 	t.Parallel()
 	setOld := func(l *ledger, name string) {
@@ -323,5 +330,5 @@ func TestOldContractsWorkWithNewOnes(t *testing.T) {
 
 	do(t, all[1], "hub.appoint ada 1")
 	do(t, shop, "coin.move east/west/acme ada 1")
-	wantError(t, second(attestor.Attest(t.Context(), all[1].Client, all[1].Linked("shop"))), "no function attest")
+	wantError(t, errorOf(attestor.Attest(t.Context(), all[1].Client, all[1].Linked("shop"))), "no function attest")
 }

@@ -74,7 +74,7 @@ func TestCheckTellsWhetherALedgerCanBeLinked(t *testing.T) {
 		if got := strings.Join(others, ", "); got != c.want || (err != nil) != strings.HasSuffix(got, "failed") {
 			t.Errorf("%s: got %v and %v, want %q", c.address, findings, err, c.want)
 		}
-		says(t, findings, c.detail)
+		wantText(t, findings, c.detail)
 	}
 	if repotest.Head(t, s) != before {
 		t.Error("a check has changed the repository")

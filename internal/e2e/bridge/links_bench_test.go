@@ -12,9 +12,9 @@ import (
 	"aergo/repo/key"
 )
 
-// BenchmarkQuote is all that a validator does for a block of quotes. Each is of one row among 100,000, at a
-// block that the link has not followed yet, so that each has signatures of its own. Delegates sign with as
-// many as make a quorum.
+// BenchmarkQuote measures the validation of a block of quotes. Each quote is of one row among 100,000, at a
+// block that the link has not followed yet, so each has its own signatures to check. Exactly a quorum of the
+// delegates signs.
 func BenchmarkQuote(b *testing.B) {
 	const quotes = 10
 	w := linktest.New(b)
@@ -47,7 +47,7 @@ func BenchmarkQuote(b *testing.B) {
 	}
 }
 
-// validate validates the newest block of a ledger again and again, and returns the mean time and the least.
+// validate validates the newest block of a ledger repeatedly, and returns the mean and the minimum time.
 func validate(b *testing.B, of *linktest.Ledger) (mean, least time.Duration) {
 	shared, err := of.Inside().Ledger(b.Context())
 	must.Do(b, err)
@@ -57,7 +57,7 @@ func validate(b *testing.B, of *linktest.Ledger) (mean, least time.Duration) {
 
 	least = time.Hour
 	for b.Loop() {
-		l.Keys = key.NewCache(16) // which knows no signature
+		l.Keys = key.NewCache(16) // an empty cache, so every signature is checked
 		start := time.Now()
 		must.Do(b, l.Validate(b.Context(), block))
 		least = min(least, time.Since(start))

@@ -26,7 +26,8 @@ func total(t *testing.T, shop *linktest.Ledger) string {
 	return answer
 }
 
-// ledgerOfEdition2 returns a ledger whose blocks have no shortcuts, and whose links take no ranges.
+// ledgerOfEdition2 returns a ledger of edition 2, whose headers have no ancestry shortcuts and whose links
+// accept no range proofs.
 func ledgerOfEdition2(t *testing.T, w *linktest.World, name string) *linktest.Ledger {
 	opts := w.Options("ada", name)
 	opts.Edition = new(uint64(editions.Edition2))
@@ -51,7 +52,7 @@ func TestALargeTableIsQuotedCompletelyInParts(t *testing.T) {
 
 func TestQuotesOfTwoBranchesMerge(t *testing.T) {
 	t.Parallel()
-	everyKind(t, func(t *testing.T, _ *linktest.World, acme, shop *linktest.Ledger) {
+	forOwnerAndNetwork(t, func(t *testing.T, _ *linktest.World, acme, shop *linktest.Ledger) {
 		shop.Link(acme)
 		order := func(id int) { acme.SQL(fmt.Sprintf("INSERT INTO orders VALUES (%d, 'open')", id)) }
 		repotest.CheckoutNew(t, shop, "side")
@@ -103,7 +104,7 @@ func TestAMergeBringsNoQuoteOfADroppedBlock(t *testing.T) {
 
 func TestARewrittenHistoryThatHasGrownLongerFreezesALink(t *testing.T) {
 	t.Parallel()
-	everyKind(t, func(t *testing.T, _ *linktest.World, acme, shop *linktest.Ledger) {
+	forOwnerAndNetwork(t, func(t *testing.T, _ *linktest.World, acme, shop *linktest.Ledger) {
 		acme.SQL("INSERT INTO orders VALUES (3, 'open')")
 		shop.Link(acme)
 		takeBack(t, acme, "HEAD~1")
@@ -111,7 +112,7 @@ func TestARewrittenHistoryThatHasGrownLongerFreezesALink(t *testing.T) {
 			acme.SQL(fmt.Sprintf("INSERT INTO orders VALUES (%d, 'open')", id))
 		}
 
-		// A relay that knows nothing of the link's block gets no further either.
+		// A relay that ignores the link's current block is refused too.
 		unaware := *shop.Linked("acme")
 		unaware.Block = link.Block{}
 		proof, _, err := shop.Client.Prove(t.Context(), &unaware, "")
@@ -149,7 +150,7 @@ func TestEdition2QuotesATableByItsKeys(t *testing.T) {
 
 	_, err := shop.Upgrade(t.Context(), repo.UpgradeRequest{})
 	must.Do(t, err)
-	refuses(t, second(shop.Do("counter.total")), link.Incomplete)
+	refuses(t, errorOf(shop.Do("counter.total")), link.Incomplete)
 	acme.SQL("INSERT INTO orders VALUES (5, 'open')")
 	acme.SQL("INSERT INTO orders VALUES (6, 'open')")
 	shop.Quote("acme", "orders")
@@ -188,18 +189,18 @@ func TestWitnessesStateThatATableIsComplete(t *testing.T) {
 	db := s.linkBank(link.Policy{}, 1)
 	s.witness("ada", "bank", "accounts")
 	s.Set("counter", strings.Replace(counter, "acme.orders", "bank.accounts", 1))
-	refuses(t, second(s.Do("counter.total")), link.Incomplete)
+	refuses(t, errorOf(s.Do("counter.total")), link.Incomplete)
 
 	db.run("DELETE FROM accounts WHERE id = 1")
 	db.run("WITH RECURSIVE n(i) AS (SELECT 3 UNION ALL SELECT i + 1 FROM n WHERE i < 600) INSERT INTO accounts SELECT i, 'x', i FROM n")
-	said, err := s.try("ada", attestor.Request{Link: "bank", Table: "accounts", IsComplete: true})
+	said, err := s.tryWitness("ada", attestor.Request{Link: "bank", Table: "accounts", IsComplete: true})
 	must.Do(t, err)
 	want(t, said+": "+total(t, s.Ledger), "2 passed, 3 passed: 599")
 }
 
 func TestRenewingQuotesOnlyWhatIsDue(t *testing.T) {
 	t.Parallel()
-	const maxAge = 10_000_000 // the clock ticks a second with every look
+	const maxAge = 10_000_000 // the clock advances by a second on every read
 	w := linktest.New(t)
 	acme, shop := withOrders(w.Ledger("acme")), w.Ledger("shop")
 	shop.Link(acme, link.Policy{MaxAgeMillis: maxAge})
@@ -234,12 +235,12 @@ func TestAReferenceToAQuoteAgesAndRunsBesideOtherChanges(t *testing.T) {
 	shop.SQL("INSERT INTO deliveries VALUES (1, 1, NULL), (2, 2, NULL)", `INSERT INTO "own.parts" VALUES (1)`, "INSERT INTO uses VALUES (1)")
 	shop.Set("desk", `CREATE FUNCTION deliver(n INTEGER) AS INSERT INTO deliveries (id, ord) VALUES (n, 1); END;
 		CREATE FUNCTION use(n INTEGER) AS INSERT INTO "own.parts" (id) VALUES (n); INSERT INTO uses (id) VALUES (n); END;`)
-	must.Do(t, second(shop.Do("desk.deliver", "3")))
-	must.Do(t, second(shop.Do("desk.use", "2")))
+	must.Do(t, errorOf(shop.Do("desk.deliver", "3")))
+	must.Do(t, errorOf(shop.Do("desk.use", "2")))
 
 	for until := shop.Client.NowMillis() + maxAge; shop.Client.NowMillis() < until; {
 	}
-	refuses(t, second(shop.Do("desk.deliver", "4")), link.TooOld)
+	refuses(t, errorOf(shop.Do("desk.deliver", "4")), link.TooOld)
 	shop.SQL("UPDATE deliveries SET note = 'an old reference stays' WHERE id = 1")
 	repotest.Sound(t, shop)
 }

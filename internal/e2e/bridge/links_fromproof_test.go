@@ -28,7 +28,8 @@ func TestACallOfAnotherLedgerIsConfirmed(t *testing.T) {
 	p, err := lightclient.DecodeProof(file)
 	must.Do(t, err)
 
-	// The link begins behind the call's block, so a later one has to lead there.
+	// The link starts after the call's block, so the proof needs a path of headers from a later block back to
+	// the call.
 	withOrders(acme)
 	shop.Link(acme)
 	later, _, err := shop.Client.Prove(t.Context(), shop.Linked("acme"), "")

@@ -22,9 +22,9 @@ import (
 	"aergo/repo/ref"
 )
 
-// everyKind runs a test with a customer that its owner runs, and with one that delegates do. Both have two
-// orders.
-func everyKind(t *testing.T, test func(t *testing.T, w *linktest.World, acme, shop *linktest.Ledger)) {
+// forOwnerAndNetwork runs test twice: with acme run by its owner, and with acme run by delegates. In both
+// cases acme has two orders.
+func forOwnerAndNetwork(t *testing.T, test func(t *testing.T, w *linktest.World, acme, shop *linktest.Ledger)) {
 	for name, found := range map[string]func(*linktest.World) *linktest.Ledger{
 		"owner":   func(w *linktest.World) *linktest.Ledger { return w.Ledger("acme") },
 		"network": func(w *linktest.World) *linktest.Ledger { return w.Network("acme", 4) },
@@ -43,7 +43,7 @@ func withOrders(acme *linktest.Ledger) *linktest.Ledger {
 
 func TestQuotesFollowTheirSource(t *testing.T) {
 	t.Parallel()
-	everyKind(t, func(t *testing.T, _ *linktest.World, acme, shop *linktest.Ledger) {
+	forOwnerAndNetwork(t, func(t *testing.T, _ *linktest.World, acme, shop *linktest.Ledger) {
 		shop.Link(acme)
 		shop.Quote("acme", "orders", "1", "2", "3")
 		want(t, shop.Cells("acme.orders", "id", "state"), "1 open, 2 confirmed")
@@ -60,7 +60,7 @@ const deliver = `CREATE TABLE deliveries (id INTEGER PRIMARY KEY);
 CREATE FUNCTION state(n INTEGER) AS RETURN (SELECT state FROM acme.orders WHERE id = n); END;
 CREATE FUNCTION total() AS RETURN (SELECT count(*) FROM acme.orders); END;`
 
-// answers checks what a call answers, or that its refusal has some words.
+// answers checks that a call returns wanted, or is refused with an error that contains wanted.
 func answers(t *testing.T, l *linktest.Ledger, wanted, function string, words ...string) {
 	t.Helper()
 	got, err := l.Do(function, words...)
@@ -122,7 +122,7 @@ func TestCallsReadOnlyWhatTheyCanRelyOn(t *testing.T) {
 
 func TestBranchesThatBothQuoteMergeToTheLaterHeight(t *testing.T) {
 	t.Parallel()
-	everyKind(t, func(t *testing.T, _ *linktest.World, acme, shop *linktest.Ledger) {
+	forOwnerAndNetwork(t, func(t *testing.T, _ *linktest.World, acme, shop *linktest.Ledger) {
 		shop.Link(acme)
 		for _, name := range []ref.Name{"side", "late"} {
 			_, err := shop.CreateBranch(t.Context(), name, "master")
@@ -148,7 +148,7 @@ func TestBranchesThatBothQuoteMergeToTheLaterHeight(t *testing.T) {
 
 func TestAContradictionFreezesUntilItIsResumed(t *testing.T) {
 	t.Parallel()
-	everyKind(t, func(t *testing.T, _ *linktest.World, acme, shop *linktest.Ledger) {
+	forOwnerAndNetwork(t, func(t *testing.T, _ *linktest.World, acme, shop *linktest.Ledger) {
 		shop.Link(acme)
 		shop.Quote("acme", "orders", "1")
 		shop.Set("shop", deliver)
@@ -189,7 +189,8 @@ func TestAContradictionFreezesUntilItIsResumed(t *testing.T) {
 	})
 }
 
-// TestNoOrphanIsFollowed has an owner take back blocks at random, but never more than the link waits for.
+// TestNoOrphanIsFollowed lets an owner drop blocks at random, but never more than the link's confirmation
+// depth. The link must never follow a block that can still be dropped.
 func TestNoOrphanIsFollowed(t *testing.T) {
 	t.Parallel()
 	const depth = 2
@@ -227,7 +228,7 @@ func TestNoOrphanIsFollowed(t *testing.T) {
 
 func TestALinkWaitsForItsDelay(t *testing.T) {
 	t.Parallel()
-	everyKind(t, func(t *testing.T, w *linktest.World, acme, shop *linktest.Ledger) {
+	forOwnerAndNetwork(t, func(t *testing.T, w *linktest.World, acme, shop *linktest.Ledger) {
 		eager := *shop.Link(acme, link.Policy{DelayMillis: 600_000})
 		eager.DelayMillis = 0
 		proof, _, err := shop.Client.Prove(t.Context(), &eager, "")
@@ -247,13 +248,13 @@ func TestALinkWaitsForItsDelay(t *testing.T) {
 
 func TestNoChangedProofIsTaken(t *testing.T) {
 	t.Parallel()
-	everyKind(t, func(t *testing.T, _ *linktest.World, acme, shop *linktest.Ledger) {
+	forOwnerAndNetwork(t, func(t *testing.T, _ *linktest.World, acme, shop *linktest.Ledger) {
 		shop.Link(acme)
 		acme.SQL("UPDATE orders SET state = 'paid'")
 		proof := proofOf(t, shop, 1)
 		p, err := link.DecodeProof(proof)
 		must.Do(t, err)
-		key := bytes.LastIndex(proof[:bytes.Index(proof, p.State.Append(nil))], p.Keys[0]) // another key is another question
+		key := bytes.LastIndex(proof[:bytes.Index(proof, p.State.Append(nil))], p.Keys[0]) // a changed key proves another row
 
 		for at := 0; at < len(proof); at += 7 {
 			bent := bytes.Clone(proof)
@@ -313,8 +314,8 @@ func TestAContractActsOnTwoLedgers(t *testing.T) {
 	repotest.Verify(t, hub)
 }
 
-// followedBytes returns how many bytes of calls it takes to follow a network over some blocks, among which
-// its delegates change.
+// followedBytes returns the bytes of call arguments needed to follow a network over the given number of
+// blocks and changes of delegates.
 func followedBytes(t *testing.T, blocks, changes int) (size int) {
 	w := linktest.New(t)
 	acme, shop := withOrders(w.Network("acme", 4)), w.Ledger("shop")
@@ -332,7 +333,7 @@ func followedBytes(t *testing.T, blocks, changes int) (size int) {
 	return size
 }
 
-// argumentCounter is an API that adds up the arguments of the calls that are submitted.
+// argumentCounter is an API that adds up the sizes of the arguments of submitted calls.
 type argumentCounter struct {
 	repo.API
 	size *int

@@ -15,8 +15,8 @@ import (
 	"aergo/repo"
 )
 
-// family is a main ledger with two children, one of which has a child with orders. All have followed each
-// other.
+// family is a tree of linked ledgers. main links to child, and child to leaf, which has the orders. uncle
+// links to main, and reaches leaf by the route through main and child.
 type family struct{ main, child, leaf, uncle *linktest.Ledger }
 
 func newFamily(t *testing.T, w *linktest.World, main *linktest.Ledger) family {
@@ -43,7 +43,7 @@ func follow(t *testing.T, at *linktest.Ledger, name string) {
 	must.Do(t, err)
 }
 
-// pay changes order 1, and has the main ledger learn of it.
+// pay sets the state of order 1 in leaf, and lets child and then main follow the change.
 func (f family) pay(t *testing.T, state string) {
 	f.leaf.SQL("UPDATE orders SET state = '" + state + "' WHERE id = 1")
 	follow(t, f.child, "leaf")
@@ -69,7 +69,7 @@ func (f family) refuses(t *testing.T, p *via.Proof, words string) {
 
 func TestAnUncleQuotesAGrandchildThroughTheMainLedger(t *testing.T) {
 	t.Parallel()
-	everyKind(t, func(t *testing.T, w *linktest.World, main, _ *linktest.Ledger) {
+	forOwnerAndNetwork(t, func(t *testing.T, w *linktest.World, main, _ *linktest.Ledger) {
 		f := newFamily(t, w, main)
 		f.leaf.SQL("UPDATE orders SET state = 'unseen'")
 		f.uncle.Quote("leaf", "orders", "1", "3")
@@ -101,7 +101,7 @@ func TestNoHopOfAProofCanBeExchanged(t *testing.T) {
 	f.refuses(t, &via.Proof{Route: "main/child", Hops: p.Hops[:2]}, "not a proof for link leaf")
 	f.refuses(t, &via.Proof{Route: p.Route, Hops: p.Hops[:2]}, "not a proof for link leaf")
 
-	// The child gives the name to another ledger.
+	// The child reuses the link name "leaf" for another ledger.
 	_, err := f.child.Do("aergo.links.remove", "leaf")
 	must.Do(t, err)
 	other := withOrders(w.Ledger("other"))
@@ -177,7 +177,7 @@ func TestEitherParentVouches(t *testing.T) {
 		want(t, reader.Cells("leaf.orders", "state"), "by "+parent.Name)
 	}
 
-	// The parent that is left is behind, and takes nothing back.
+	// The remaining parent is behind, but its older proof must not roll back the quoted row.
 	_, err := west.Do("aergo.links.remove", "leaf")
 	must.Do(t, err)
 	reader.Quote("leaf", "orders", "1", "2")

@@ -14,8 +14,8 @@ import (
 	"aergo/table"
 )
 
-// twoHubs returns the ledgers shop, east, west and acme in a row. Those in the middle are hubs, and those at
-// the ends have a coin that trusts the other one; shop has 100 of it.
+// twoHubs returns the ledgers shop, east, west and acme, linked in a row. east and west are hubs. shop and
+// acme each have a coin contract that trusts the other, and ada holds 100 coins in shop.
 func twoHubs(t *testing.T) (w *linktest.World, all []*ledger) {
 	w = linktest.New(t)
 	all = ledgerChain(w, "shop", "east", "west", "acme")
@@ -46,14 +46,14 @@ func TestThroughTwoHubs(t *testing.T) {
 	want(t, log(acme)+", "+log(shop), "west/east/bank:post 21, east/bank:post 4")
 	want(t, bank.Cells(message.Sent, "answer", "place"), "42 east/west/acme, 8 east/shop")
 
-	// What only the ends can read arrives as it was sent.
+	// Opaque bytes, such as an encrypted payload, pass through the hubs unchanged.
 	bank.Set("secret", `CREATE FUNCTION tell() AS SEND "east/west/acme".secret.hear(x'ff00c328') WITHIN 1 DAY; END;`)
 	acme.Set("secret", `CREATE FUNCTION hear(sealed BYTES) AS REQUIRE sealed = x'ff00c328'; RETURN 'same'; END;`)
 	do(t, bank, "secret.tell")
 	want(t, carry(t, bank, east, west, acme), "")
-	says(t, bank.Cells(message.Sent, "answer"), "same")
+	wantText(t, bank.Cells(message.Sent, "answer"), "same")
 
-	// A hub can do nothing for a route that is wrong, or that comes back.
+	// A hub refuses a route with an unknown link, or a route that loops.
 	for _, route := range []string{"east/acme", "east/west/east/shop", "east/bank"} {
 		do(t, bank, "post.ask "+route+" 1 50")
 	}
@@ -62,12 +62,12 @@ func TestThroughTwoHubs(t *testing.T) {
 		"NULL east/west/acme, NULL east/shop, NULL east/west/acme, there is no link acme east, "+
 			"link east leads to a ledger that the message has already passed through east/west, link bank leads to a ledger that the message has already passed through east")
 	_, err := east.Do("aergo.links.forward", "x", "ada")
-	says(t, err, "only the contract hub")
+	wantText(t, err, "only the contract hub")
 	repotest.Verify(t, east)
 }
 
-// TestValueComesBackFromEveryHop has each hub refuse, by a vote and by having none in time, and then the
-// target.
+// TestValueComesBackFromEveryHop checks that coins return to the sender wherever a message fails: at either
+// hub, for lack of a fee, by a vote or by a timeout, or at the target.
 func TestValueComesBackFromEveryHop(t *testing.T) {
 	t.Parallel()
 	_, all := twoHubs(t)
@@ -80,7 +80,7 @@ func TestValueComesBackFromEveryHop(t *testing.T) {
 	}
 	vote := func(hub *ledger, yes string) {
 		t.Helper()
-		says(t, carry(t, all...), "waits for the hub to decide")
+		wantText(t, carry(t, all...), "waits for the hub to decide")
 		do(t, hub, "hub.vote "+hub.Cells("hub_open", "message")+" "+yes)
 	}
 
@@ -102,7 +102,7 @@ func TestValueComesBackFromEveryHop(t *testing.T) {
 		do(t, shop, "coin.move east/west/acme ben "+c.amount)
 		c.act()
 		want(t, carry(t, all...)+balances(shop)+balances(all[3]), "ada 100")
-		says(t, shop.Cells(message.Sent, "state", "place", "decider", "words"), c.want)
+		wantText(t, shop.Cells(message.Sent, "state", "place", "decider", "words"), c.want)
 	}
 	want(t, all[1].Cells("hub_credits", "credit")+" "+all[2].Cells("hub_credits", "credit")+all[1].Cells("hub_debts", "due"), "25 25")
 
@@ -114,10 +114,11 @@ func TestValueComesBackFromEveryHop(t *testing.T) {
 	want(t, do(t, all[1], "hub.withdraw cash")+" "+do(t, all[1], "cash.balanceOf contract:hub"), "10 15")
 }
 
-// TestStatesAtAHub tries every event in every state. Of the keepers kim has more than two thirds.
+// TestStatesAtAHub checks the transition for every event in every state of a message at a hub. The keeper kim
+// has more than two thirds of the weight.
 func TestStatesAtAHub(t *testing.T) {
 	t.Parallel()
-	s := &simulation{world: found(t), t: t}
+	s := &simulation{world: newSimulatedWorld(t), t: t}
 	a, hub := s.chain("a"), s.chain("h")
 	s.submit = func(at *simChain, calls []*table.Call) error {
 		defer at.certify()
@@ -143,7 +144,7 @@ func TestStatesAtAHub(t *testing.T) {
 	first := []mockBlock{*a.head, *s.chain("b").head, *s.chain("c").head, *hub.head}
 	for state, c := range map[string]struct {
 		by    []int
-		after string // each of the events
+		after string // the state after each of the events
 	}{
 		"":          {nil, "received, , , timed out, received"},
 		"received":  {[]int{bring}, "received, forwarded, refused, timed out, received"},

@@ -32,7 +32,7 @@ func TestRepeatNeitherRunsNorTimesOut(t *testing.T) {
 
 	carry(t, shop, acme)
 	pass(shop, 6*time.Minute)
-	rest(acme, 1)
+	addBlocks(acme, 1)
 	carry(t, shop, acme)
 	want(t, log(acme), "shop:post 4")
 	want(t, log(shop), "")
@@ -42,8 +42,8 @@ func TestNoTimeoutWhileTheTargetFollowsADroppedBlock(t *testing.T) {
 	t.Parallel()
 	shop, acme, _ := sendTwice(t)
 	pass(shop, 6*time.Minute)
-	rest(acme, 1)
-	says(t, carry(t, shop), relay.ErrFollowsDropped.Error())
+	addBlocks(acme, 1)
+	wantText(t, carry(t, shop), relay.ErrFollowsDropped.Error())
 	want(t, log(shop), "")
 }
 

@@ -28,15 +28,18 @@ import (
 
 var seeds = flag.Int("seeds", 10, "how many worlds are simulated")
 
-// What each ledger mints, and what the hub is paid in advance for each sender.
+// minted is the number of coins that each ledger mints, and prepaid is the fee credit of each sender at the
+// hub.
 const minted, prepaid = 1000, 60
 
-// routes has, for the ledgers a, b and c, the ways to the other two. The hub h lies between a and c.
+// routes returns, for each of the ledgers a, b and c, its routes to the other two. The hub h lies between a
+// and c.
 func routes() map[string][]string {
 	return map[string][]string{"a": {"b", "h/c"}, "b": {"a", "c"}, "c": {"b", "h/a"}}
 }
 
-// callOf returns a call that is written as on the command line. Words are numbers, truths, or else texts.
+// callOf parses a call that is written as on the command line. Each argument is read as JSON, or as text if
+// it is not valid JSON.
 func callOf(format string, args ...any) *table.Call {
 	words := strings.Fields(fmt.Sprintf(format, args...))
 	dot := strings.LastIndex(words[0], ".")
@@ -51,8 +54,8 @@ func callOf(format string, args ...any) *table.Call {
 	return call
 }
 
-// found makes the ledgers that all seeds begin with.
-func found(t *testing.T) *world {
+// newSimulatedWorld creates the ledgers with which every seed begins.
+func newSimulatedWorld(t *testing.T) *world {
 	w := newWorld()
 	for _, name := range []string{"a", "b", "c", "h"} {
 		first := &mockBlock{rows: new(btree.Map[string, []byte]), at: execution.Block{Lineage: object.Sum([]byte(name))}}
@@ -99,8 +102,8 @@ type simulation struct {
 	*world
 	*rand.Rand
 	t        *testing.T
-	sent     int          // messages
-	recorded []submission // by relays, whether they have arrived or not
+	sent     int          // the number of messages sent
+	recorded []submission // all calls that relays made, executed or not
 	seen     map[string]int
 }
 
@@ -111,12 +114,13 @@ type submission struct {
 
 var errCrash = errors.New("the relay has died")
 
-// TestRelaySimulation has relays crash, double, delay and lie, ledgers fork, targets and handlers refuse, and
-// links freeze. At every step no token has doubled or vanished. In the end every message has had one outcome,
-// which is the true one.
+// TestRelaySimulation runs random histories in which relays crash, duplicate, delay and falsify calls,
+// ledgers fork, targets and handlers refuse, and links freeze. After every step the number of tokens must be
+// unchanged. In the end every message must have exactly one outcome, which agrees with the calls that its
+// target ran.
 func TestRelaySimulation(t *testing.T) {
 	t.Parallel()
-	w, seen := found(t), map[string]int{}
+	w, seen := newSimulatedWorld(t), map[string]int{}
 	var first []*mockBlock
 	for _, c := range w.chains {
 		first = append(first, c.head)
@@ -141,10 +145,10 @@ func TestRelaySimulation(t *testing.T) {
 		s.millis += uint64(s.IntN(2)) * 3_600_000
 		for _, c := range w.chains {
 			for _, row := range c.final.all(message.Outbox) {
-				s.meddle(c, row)
+				s.submitDishonestCalls(c, row)
 			}
 		}
-		s.calmDown()
+		s.drainMessages()
 		s.checkOutcomes()
 	})
 	t.Logf("in %d worlds: %v", *seeds, seen)
@@ -152,7 +156,7 @@ func TestRelaySimulation(t *testing.T) {
 
 func pick[T any](s *simulation, from []T) T { return from[s.IntN(len(from))] }
 
-// try makes a block of a call that may be refused.
+// try executes call in a new block. A refusal does not fail the test.
 func (s *simulation) try(at *simChain, caller string, call *table.Call) {
 	if err := at.next(caller, call); !errors.Is(err, repo.ErrRefused) {
 		must.Do(s.t, err)
@@ -169,7 +173,7 @@ func (s *simulation) step() {
 	case n < 58 && len(s.recorded) > 0:
 		s.replay()
 	case n < 70 && len(c.final.all(message.Outbox)) > 0:
-		s.meddle(c, pick(s, c.final.all(message.Outbox)))
+		s.submitDishonestCalls(c, pick(s, c.final.all(message.Outbox)))
 	case n < 76:
 		c.certify()
 	case n < 80:
@@ -195,7 +199,7 @@ func (s *simulation) step() {
 	}
 }
 
-// send sends a message with a number of its own. Those of post below zero are refused.
+// send sends a message with a unique number. The contract post refuses messages with negative numbers.
 func (s *simulation) send(from *simChain) {
 	s.sent++
 	route, n := pick(s, routes()[from.name]), s.sent*pick(s, []int{1, 1, 1, -1})
@@ -203,7 +207,7 @@ func (s *simulation) send(from *simChain) {
 	case 0:
 		s.try(from, "ada", callOf("post.ask %s %d %d", route, n, 1+s.IntN(6)))
 	case 1:
-		from, route = s.chains[0], pick(s, routes()["a"]) // so that they meet
+		from, route = s.chains[0], pick(s, routes()["a"]) // so that ordered messages share a channel
 		s.try(from, "ada", callOf("post.queue %s %d %d", route, n, 1+s.IntN(90)))
 	default:
 		s.try(from, "ada", callOf("coin.move %s r%d %d", route, s.sent, 1+s.IntN(120)))
@@ -211,7 +215,8 @@ func (s *simulation) send(from *simChain) {
 	from.certify()
 }
 
-// relay runs a relay that may take blocks that are not final, and may die before or after what it submits.
+// relay runs a relay that may read blocks that are not final, and may crash before or after submitting its
+// calls.
 func (s *simulation) relay(at *simChain) {
 	s.submit = func(at *simChain, calls []*table.Call) error {
 		for _, call := range calls {
@@ -236,7 +241,8 @@ func (s *simulation) run(clients ...*links.Client) error {
 	return r.Run(s.t.Context())
 }
 
-// replay submits again what a relay has, as it was or with a lie.
+// replay resubmits a recorded relay call, either unchanged or with another ledger, step limit or last
+// argument.
 func (s *simulation) replay() {
 	old := pick(s, s.recorded[max(len(s.recorded)-12, 0)*s.IntN(2):])
 	at, call := old.at, *old.call
@@ -253,9 +259,9 @@ func (s *simulation) replay() {
 	s.try(at, "eve", &call)
 }
 
-// meddle makes the calls about a message under way that no honest relay would make now: it has the message
-// expire, or ends it and delivers it behind that, perhaps to another ledger.
-func (s *simulation) meddle(from *simChain, row message.Row) {
+// submitDishonestCalls makes calls for a message in transit that no honest relay would make at this point. It
+// either expires the message, or settles it and only then delivers it, possibly to the wrong ledger.
+func (s *simulation) submitDishonestCalls(from *simChain, row message.Row) {
 	to, e := s.chain(row.Text("link")), message.EnvelopeOf(row)
 	prove := func(of *simChain, table string, key ...lang.Value) lang.Value {
 		proof, _ := source{mockBlock: of.final}.Prove(s.t.Context(), table, key)
@@ -277,9 +283,9 @@ func (s *simulation) meddle(from *simChain, row message.Row) {
 	try(pick(s, []*simChain{to, to, pick(s, s.chains)}), message.Deliver, lang.OfText(from.name), sent)
 }
 
-// calmDown mends everything, and has an honest relay work until no message is under way. Nobody votes any
-// more.
-func (s *simulation) calmDown() {
+// drainMessages resumes frozen links, repairs broken handlers, and runs an honest relay until no message is
+// in transit. The hub's keepers cast no further votes.
+func (s *simulation) drainMessages() {
 	s.submit = func(at *simChain, calls []*table.Call) error {
 		defer at.certify()
 		return at.next("rita", calls...)
@@ -304,8 +310,8 @@ func (s *simulation) calmDown() {
 	s.checkSums()
 }
 
-// checkSums holds the final blocks to what was minted: each token is in a balance, or in an outbox and
-// nowhere else.
+// checkSums checks that the final blocks conserve the minted tokens and prepaid fees. Each token is either in
+// a balance or in an undelivered message.
 func (s *simulation) checkSums() {
 	sum, hasArrived := 0, map[string]bool{}
 	for _, c := range s.chains[:3] {
@@ -334,10 +340,10 @@ func (s *simulation) checkSums() {
 	}
 }
 
-// checkOutcomes compares what senders have been told with what targets have done.
+// checkOutcomes compares the outcomes reported to senders with the calls that their targets ran.
 func (s *simulation) checkOutcomes() {
 	ran, told := map[int]int{}, map[int]int{}
-	var order []int // in which the messages of post have run, ledger by ledger
+	var order []int // numbers of post's messages as they ran, ledger by ledger
 	for _, c := range s.chains {
 		if left := len(c.final.all(message.Outbox)) + len(c.final.all("hub_open")); left > 0 {
 			s.t.Fatalf("%s has %d messages that never end", c.name, left)
@@ -353,7 +359,7 @@ func (s *simulation) checkOutcomes() {
 		}
 	}
 
-	last := map[string]int{} // place in order of the last message in order, by route
+	last := map[string]int{} // by route, the index in order of the last IN ORDER message
 	for _, c := range s.chains[:3] {
 		for _, m := range c.final.all(message.Sent) {
 			state, n := m.Text("state"), 0

@@ -19,7 +19,8 @@ import (
 	"aergo/repo/ref"
 )
 
-// post sends numbers, takes those above zero, and notes all that happens.
+// post is a contract that sends numbers to other ledgers, accepts only positive numbers, and logs every
+// delivery and outcome.
 const post = `
 CREATE TABLE log (place INTEGER PRIMARY KEY, what TEXT) CLOSED;
 CREATE TABLE broken (id INTEGER PRIMARY KEY);
@@ -44,7 +45,7 @@ END;`
 
 type ledger = linktest.Ledger
 
-// ledgerChain makes ledgers with the contract post, of which each is linked with the next one, both ways.
+// ledgerChain creates ledgers with the contract post, and links each to the next in both directions.
 func ledgerChain(w *linktest.World, names ...string) (all []*ledger) {
 	for i, name := range names {
 		l := w.Ledger(name)
@@ -81,7 +82,8 @@ func do(t *testing.T, l *ledger, call string) string {
 	return answer
 }
 
-// carry relays for some ledgers, and returns what is left.
+// carry runs a relay for the ledgers. It returns the reasons why messages remain undelivered or unsettled, or
+// "" if none remains.
 func carry(t *testing.T, ledgers ...*ledger) string {
 	t.Helper()
 	var left []string
@@ -100,14 +102,14 @@ func carry(t *testing.T, ledgers ...*ledger) string {
 	return strings.Join(left, ", ")
 }
 
-// pass lets time pass: the clock of a world ticks a second with every look.
+// pass advances the world's clock by d. The clock ticks one second on every read.
 func pass(l *ledger, d time.Duration) {
 	for range d / time.Second {
 		l.Client.NowMillis()
 	}
 }
 
-func rest(l *ledger, blocks int) {
+func addBlocks(l *ledger, blocks int) {
 	for range blocks {
 		l.SQL(fmt.Sprintf("INSERT INTO broken VALUES (%d)", l.Client.NowMillis()), "DELETE FROM broken")
 	}
@@ -115,14 +117,14 @@ func rest(l *ledger, blocks int) {
 
 func log(l *ledger) string { return l.Cells("log", "what") }
 
-func says(t *testing.T, got any, words string) {
+func wantText(t *testing.T, got any, words string) {
 	t.Helper()
 	if !strings.Contains(fmt.Sprint(got), words) {
 		t.Errorf("got %q, want %q in it", got, words)
 	}
 }
 
-// proof returns one of a row of the ledger of a link.
+// proof returns a proof of a row in the ledger that at links under the given name.
 func proof(t *testing.T, at *ledger, name, table string, key ...lang.Value) []byte {
 	t.Helper()
 	p, _, err := at.Client.Prove(t.Context(), at.Linked(name), table, key)
@@ -130,15 +132,16 @@ func proof(t *testing.T, at *ledger, name, table string, key ...lang.Value) []by
 	return p
 }
 
-// delivery returns the call that brings a message of a linked ledger, which has it by the link of another
-// name.
-func delivery(t *testing.T, at *ledger, from, to string, number int64) links.Call {
+// deliverCall returns the call that delivers a message to at. from is at's link to the sender, and to is the
+// sender's link to the target.
+func deliverCall(t *testing.T, at *ledger, from, to string, number int64) links.Call {
 	t.Helper()
 	return links.CallOf(message.Deliver, from, proof(t, at, from, message.Outbox, lang.OfText(to), lang.OfInt(number)))
 }
 
-// settling returns the call that ends the first message under way by what its target has now.
-func settling(t *testing.T, at *ledger) links.Call {
+// settleCall returns the call that settles the first message in at's outbox, with a proof of the target's
+// current inbox.
+func settleCall(t *testing.T, at *ledger) links.Call {
 	t.Helper()
 	rows, err := at.Client.Records(t.Context(), message.Outbox)
 	must.Do(t, err)
@@ -162,7 +165,7 @@ func TestOutcomesComeBack(t *testing.T) {
 	do(t, shop, "post.ask acme 0 10")
 	do(t, shop, "post.queue acme -1 60")
 	want(t, carry(t, shop), "waits for a relay of acme, waits for a relay of acme, waits for a relay of acme")
-	again := delivery(t, acme, "shop", "acme", 1)
+	again := deliverCall(t, acme, "shop", "acme", 1)
 	want(t, carry(t, shop, acme), "")
 	must.Do(t, submit(t, acme, again))
 
@@ -181,11 +184,11 @@ func TestTheLastBlockOfAMessage(t *testing.T) {
 		_, err := shop.Follow("acme")
 		must.Do(t, err)
 		do(t, shop, "post.ask acme 1 3")
-		late := delivery(t, acme, "shop", "acme", 1)
+		late := deliverCall(t, acme, "shop", "acme", 1)
 
-		rest(acme, blocks)
-		if err := submit(t, shop, settling(t, shop)); blocks == 2 {
-			says(t, err, "acme may still take the message")
+		addBlocks(acme, blocks)
+		if err := submit(t, shop, settleCall(t, shop)); blocks == 2 {
+			wantText(t, err, "acme may still take the message")
 		}
 		must.Do(t, submit(t, acme, late))
 		want(t, carry(t, shop), "")
@@ -201,12 +204,12 @@ func TestATargetThatRestsAndHasNoLink(t *testing.T) {
 	shop, acme := ledgerChain(w, "shop")[0], ledgerChain(w, "acme")[0]
 	shop.Link(acme)
 	do(t, shop, "post.ask acme 2 1")
-	rest(acme, 1)
+	addBlocks(acme, 1)
 	do(t, shop, "post.queue acme 1 10")
-	says(t, carry(t, shop, acme), "it has no link back to this ledger")
+	wantText(t, carry(t, shop, acme), "it has no link back to this ledger")
 
 	pass(shop, 10*time.Minute)
-	want(t, carry(t, shop), relay.ErrRests.Error())
+	want(t, carry(t, shop), relay.ErrTargetIdle.Error())
 	want(t, carry(t, shop, acme), "")
 	want(t, log(shop), "2 failed: the deadline has passed, 1 late: the deadline has passed")
 }
@@ -217,30 +220,30 @@ func TestARelayCannotChooseTheOutcome(t *testing.T) {
 	other := ledgerChain(w, "other")[0]
 	connect(shop, other)
 	do(t, shop, "post.ask acme 1 100")
-	call := delivery(t, acme, "shop", "acme", 1)
+	call := deliverCall(t, acme, "shop", "acme", 1)
 
-	says(t, submit(t, other, delivery(t, other, "shop", "acme", 1)), "for another ledger")
-	says(t, submit(t, acme, delivery(t, acme, "shop", "acme", 2)), "not show exactly one message")
-	says(t, submit(t, acme, links.Call{Function: call.Function, Args: call.Args, Steps: message.Steps}), "steps")
+	wantText(t, submit(t, other, deliverCall(t, other, "shop", "acme", 1)), "for another ledger")
+	wantText(t, submit(t, acme, deliverCall(t, acme, "shop", "acme", 2)), "not show exactly one message")
+	wantText(t, submit(t, acme, links.Call{Function: call.Function, Args: call.Args, Steps: message.Steps}), "steps")
 	rows, err := shop.Client.Records(t.Context(), message.Outbox)
 	must.Do(t, err)
 	e := message.EnvelopeOf(message.Row(rows[0]))
 	list, err := e.Encode()
 	must.Do(t, err)
-	says(t, submit(t, acme, links.Call{Function: message.Expire, Args: []lang.Value{list}}), "has not passed")
+	wantText(t, submit(t, acme, links.Call{Function: message.Expire, Args: []lang.Value{list}}), "has not passed")
 
 	acme.Set("inside", `CREATE FUNCTION f() AS CALL "aergo.links".deliver('shop', x'00'); END;`)
 	_, err = acme.Do("inside.f")
-	says(t, err, "only a transaction can call deliver")
+	wantText(t, err, "only a transaction can call deliver")
 	_, err = shop.Do("aergo.links.send", "acme", "post", "take", "[1]", "1", "blocks", "false", "0", "[]", "[]", "[]")
-	says(t, err, "only a contract can send")
+	wantText(t, err, "only a contract can send")
 	_, err = shop.Do("post.ended", "1", "answered", "2")
-	says(t, err, "no function")
+	wantText(t, err, "no function")
 
 	want(t, carry(t, shop, acme, other)+log(shop), "1 answered: 2")
 	_, err = acme.Client.Add(t.Context(), &link.Link{Name: "twin", Address: shop.Address})
 	must.Do(t, err)
-	says(t, submit(t, acme, links.CallOf(message.Deliver, "twin", nil)), "already use link shop")
+	wantText(t, submit(t, acme, links.CallOf(message.Deliver, "twin", nil)), "already use link shop")
 }
 
 func TestAKeeperCannotOccupyTheChannelOfALedger(t *testing.T) {
@@ -261,10 +264,10 @@ func TestAKeeperCannotOccupyTheChannelOfALedger(t *testing.T) {
 
 	keep("twin", acme)
 	_, err := shop.Do("post.ask", "twin", "1", "100")
-	says(t, err, link.NotApproved)
-	says(t, submit(t, shop, links.CallOf(message.Deliver, "twin", nil)), link.NotApproved)
+	wantText(t, err, link.NotApproved)
+	wantText(t, submit(t, shop, links.CallOf(message.Deliver, "twin", nil)), link.NotApproved)
 	do(t, shop, "post.ask acme 1 100")
-	says(t, relay.SetAlways(t.Context(), shop.Client, "twin", false), "already use link acme")
+	wantText(t, relay.SetAlways(t.Context(), shop.Client, "twin", false), "already use link acme")
 
 	keep("approved", other)
 	must.Do(t, relay.SetAlways(t.Context(), shop.Client, "approved", false))
@@ -282,7 +285,7 @@ func TestAnOutboxByHandSendsNothing(t *testing.T) {
 	shop.SQL(fmt.Sprintf(`INSERT INTO "aergo.outbox" VALUES ('acme', 1, '%s', 'post')`, info.Lineage))
 
 	acme.Link(shop)
-	says(t, carry(t, acme), "not show exactly one message")
+	wantText(t, carry(t, acme), "not show exactly one message")
 }
 
 func TestAHandlerThatRefusesIsTriedAgain(t *testing.T) {
@@ -292,7 +295,7 @@ func TestAHandlerThatRefusesIsTriedAgain(t *testing.T) {
 	shop.SQL("INSERT INTO broken VALUES (1)")
 	do(t, acme, "post.ask shop 2 100")
 
-	says(t, carry(t, shop, acme), "the handler post.ended refuses: out of order")
+	wantText(t, carry(t, shop, acme), "the handler post.ended refuses: out of order")
 	want(t, log(shop), "acme:post 2")
 	shop.SQL("DELETE FROM broken")
 	want(t, carry(t, shop)+log(shop), "acme:post 2, 1 answered: 2")
@@ -304,19 +307,19 @@ func TestFrozenAndRemovedLinks(t *testing.T) {
 	do(t, shop, "post.ask acme 1 100")
 	do(t, shop, "post.ask acme 2 100")
 	_, err := shop.Do("aergo.links.give_up", "acme", "2")
-	says(t, err, "neither frozen nor gone")
+	wantText(t, err, "neither frozen nor gone")
 
 	do(t, shop, "aergo.links.freeze acme doubts")
-	says(t, carry(t, shop, acme), "frozen: doubts")
+	wantText(t, carry(t, shop, acme), "frozen: doubts")
 	_, err = shop.Do("post.ask", "acme", "3", "100")
-	says(t, err, "frozen")
+	wantText(t, err, "frozen")
 
 	do(t, shop, "aergo.links.remove acme")
-	says(t, carry(t, shop), "no such link")
+	wantText(t, carry(t, shop), "no such link")
 	_, err = shop.Client.Add(t.Context(), &link.Link{Name: "acme", Address: ledgerChain(w, "other")[0].Address})
 	must.Do(t, err)
 	_, err = shop.Do("post.ask", "acme", "3", "100")
-	says(t, err, "has carried the messages of another ledger")
+	wantText(t, err, "has carried the messages of another ledger")
 	do(t, shop, "aergo.links.give_up acme 2")
 
 	do(t, shop, "aergo.links.remove acme")
@@ -332,19 +335,19 @@ func TestMessagesInOrder(t *testing.T) {
 	do(t, shop, "post.queue acme 2 10")
 	do(t, shop, "post.queue acme 3 1000")
 	do(t, shop, "post.ask acme 4 100")
-	says(t, submit(t, acme, delivery(t, acme, "shop", "acme", 3)), "IN ORDER and must wait")
-	must.Do(t, submit(t, acme, delivery(t, acme, "shop", "acme", 4)))
+	wantText(t, submit(t, acme, deliverCall(t, acme, "shop", "acme", 3)), "IN ORDER and must wait")
+	must.Do(t, submit(t, acme, deliverCall(t, acme, "shop", "acme", 4)))
 
-	// The second one times out without ever arriving, which holds up no other.
+	// The second message times out without ever arriving, and does not block the later ones.
 	pass(shop, 10*time.Minute)
-	rest(acme, 1)
+	addBlocks(acme, 1)
 	carry(t, shop)
 	want(t, carry(t, acme, shop)+log(acme), "shop:post 4, shop:post 1, shop:post 3")
 	want(t, log(shop), "2 late: the deadline has passed, 4 answered: 8, 1 answered: 2, 3 answered: 6")
 }
 
-// TestRelayBetweenBranches sends on two branches, and delivers on one whose merge comes too late.
-// Each branch has merged the other before, so that git would only move it forward.
+// TestRelayBetweenBranches sends messages on two branches, and delivers one on a branch that is merged after
+// its deadline. The side branch merges master first, so that git would only fast-forward master.
 func TestRelayBetweenBranches(t *testing.T) {
 	t.Parallel()
 	_, shop, acme := pair(t)
@@ -368,16 +371,17 @@ func TestRelayBetweenBranches(t *testing.T) {
 	do(t, shop, "post.ask acme 3 3")
 	repotest.CheckoutNew(t, acme, "side")
 	carry(t, acme)
-	says(t, log(acme), "shop:post 3")
+	wantText(t, log(acme), "shop:post 3")
 	repotest.Checkout(t, acme, "master")
-	rest(acme, 3)
+	addBlocks(acme, 3)
 	carry(t, shop)
 	mergeBothWays(acme)
 	want(t, log(acme), "shop:post 2, shop:post 1")
 	want(t, log(shop), "2 answered: 4, 1 answered: 2, 3 failed: the deadline has passed")
 }
 
-// TestAPushOfAClone has a clone run a message again under another number, and push what it has then.
+// TestAPushOfAClone sends a message in a clone, whose pull runs the call again and renumbers the message.
+// After the clone pushes, each message is delivered once.
 func TestAPushOfAClone(t *testing.T) {
 	t.Parallel()
 	w, shop, acme := pair(t)
@@ -397,7 +401,8 @@ func TestAPushOfAClone(t *testing.T) {
 	want(t, fmt.Sprint(pulled.Merged.FastForward, " ", log(mine)), "true 2 answered: 4, 1 answered: 2")
 }
 
-// TestWhatIsNotFinalStaysHome takes a block back before it is as deep as the link wants.
+// TestWhatIsNotFinalStaysHome drops a block before it reaches the link's confirmation depth. Its message must
+// never be delivered.
 func TestWhatIsNotFinalStaysHome(t *testing.T) {
 	t.Parallel()
 	w := linktest.New(t)
@@ -410,7 +415,7 @@ func TestWhatIsNotFinalStaysHome(t *testing.T) {
 	_, err := shop.Reset(t.Context(), repo.ResetRequest{To: "HEAD~1", Hard: true, Force: true})
 	must.Do(t, err)
 	do(t, shop, "post.ask acme 2 100")
-	rest(shop, 1)
+	addBlocks(shop, 1)
 	want(t, carry(t, acme, shop)+log(acme), "shop:post 2")
 }
 
@@ -440,6 +445,6 @@ func TestRelayBounds(t *testing.T) {
 		"post.ask bank 1 1": "there is no link bank",
 	} {
 		_, err := shop.Do(strings.Fields(call)[0], strings.Fields(call)[1:]...)
-		says(t, err, words)
+		wantText(t, err, words)
 	}
 }

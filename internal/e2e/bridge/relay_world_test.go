@@ -28,19 +28,20 @@ import (
 	"aergo/table/execution"
 )
 
-// The simulation runs the real contracts and the real relay on ledgers that are maps. Hashes and signatures
-// are left out: a proof names a block, and holds if that block is final. What forged proofs come to is tested
+// The simulation runs the real contracts and the real relay on ledgers that are in-memory maps. It has no
+// hashes or signatures: a proof names a block, and is valid if that block is final. Forged proofs are tested
 // with package link.
 
-// world is ledgers with one clock. It is the kind of their links, too.
+// world is a set of simulated ledgers that share a clock. It also implements link.Kind for the links between
+// them.
 type world struct {
 	runtime *vm.Runtime
 	chains  []*simChain
 	millis  uint64
-	blocks  map[uint64]*mockBlock // that are final, by serial number
+	blocks  map[uint64]*mockBlock // the final blocks, by serial number
 	serial  uint64
-	tables  map[string]*relation.Table // by the row of the schema
-	// submit is what becomes of the calls of a relay.
+	tables  map[string]*relation.Table // cached by table name and schema row
+	// submit decides the fate of the calls that a relay submits.
 	submit func(at *simChain, calls []*table.Call) error
 }
 
@@ -55,16 +56,16 @@ func newWorld() *world {
 	return w
 }
 
-// mockBlock is a state, and implements execution.View for the block that makes it.
+// mockBlock is the state after a block. It implements execution.View while the block is executed.
 type mockBlock struct {
-	execution.View // what no call asks
+	execution.View // nil: no call uses the other methods
 
 	w       *world
 	serial  uint64
 	at      execution.Block
 	rows    *btree.Map[string, []byte]
 	caller  string
-	records map[string][]message.Row // of whole tables, as far as they have been read
+	records map[string][]message.Row // cache of whole tables, filled by all
 }
 
 func (b *mockBlock) Row(k []byte) ([]byte, bool, error) {
@@ -113,7 +114,7 @@ func (b *mockBlock) Administers() bool                               { return b.
 func (b *mockBlock) Block() execution.Block                          { return b.at }
 func (b *mockBlock) CallSteps() uint64                               { return 0 }
 
-// run makes a call, and keeps what it does. The error wraps repo.ErrRefused if it is refused.
+// run executes a call and applies its effects. The error wraps repo.ErrRefused if the call is refused.
 func (b *mockBlock) run(call *table.Call) error {
 	rt, names, out := b.w.runtime, object.NewChunkBuilder(), &execution.Outcome{}
 	tx, err := rt.Draft(b, call, [object.PublicSize]byte{}, b.at.TimeMillis, names)
@@ -150,7 +151,7 @@ func (b *mockBlock) table(name string) *relation.Table {
 	return b.w.tables[name+string(row)]
 }
 
-// each calls fn for the rows of a table whose keys begin with some values.
+// each calls fn for every row of a table whose key has the prefix key.
 func (b *mockBlock) each(name string, key []lang.Value, fn func(t *relation.Table, tuple, data []byte) error) error {
 	t := b.table(name)
 	if t == nil {
@@ -188,7 +189,7 @@ func (b *mockBlock) all(name string) []message.Row {
 
 // source is a block as a relay reads it. It implements relay.Reader.
 type source struct {
-	links.Source // what no relay asks
+	links.Source // nil: relays do not use the other methods
 	*mockBlock
 }
 
@@ -198,8 +199,8 @@ func (s source) Block() link.Block {
 
 func (s source) Close() error { return nil }
 
-// claim is a proof.
-type claim struct {
+// mockProof stands in for a proof. It names a row and the serial number of a block.
+type mockProof struct {
 	Serial uint64
 	Table  string
 	Tuple  []byte
@@ -207,7 +208,7 @@ type claim struct {
 
 func (s source) Prove(_ context.Context, name string, keys ...[]lang.Value) ([]byte, error) {
 	tuple, _, _ := s.table(name).Tuple(keys[0])
-	return json.Marshal(claim{s.serial, name, tuple})
+	return json.Marshal(mockProof{s.serial, name, tuple})
 }
 
 func (*world) CheckTrust(*builtin.Call, *link.Link) error { return nil }
@@ -215,8 +216,8 @@ func (*world) Table([]byte) *lang.Table                   { return nil }
 
 // Check implements link.Kind.
 func (w *world) Check(_ *builtin.Call, l *link.Link, proof []byte) (*link.Facts, error) {
-	var c claim
-	_ = json.Unmarshal(proof, &c) // what is no claim names no block
+	var c mockProof
+	_ = json.Unmarshal(proof, &c) // a malformed proof names no block
 	b := w.blocks[c.Serial]
 	if b == nil || b.at.Lineage != l.Lineage {
 		return nil, lang.Refuse("that is no final block of %s", l.Name)
@@ -234,16 +235,17 @@ func (w *world) Check(_ *builtin.Call, l *link.Link, proof []byte) (*link.Facts,
 	})
 }
 
-// simChain is a ledger whose blocks behind the final one may still be dropped. It is the API of its relays.
+// simChain is a simulated ledger, whose blocks after the final one may still be dropped. It implements the
+// part of repo.API that relays use.
 type simChain struct {
-	repo.API // what no relay asks
+	repo.API // nil: relays do not use the other methods
 
 	w           *world
 	name        string
 	final, head *mockBlock
 }
 
-// next makes a block of some calls, unless one is refused.
+// next appends a block with the given calls. If a call is refused, it returns the refusal and adds no block.
 func (c *simChain) next(caller string, calls ...*table.Call) error {
 	w := c.w
 	w.serial, w.millis = w.serial+1, w.millis+1
@@ -260,7 +262,7 @@ func (c *simChain) next(caller string, calls ...*table.Call) error {
 
 func (c *simChain) certify() { c.final, c.w.blocks[c.head.serial] = c.head, c.head }
 
-// client returns one that reads the final blocks of other ledgers, or those that are not.
+// client returns a client that reads the final blocks of other ledgers, or their heads if isHasty is set.
 func (c *simChain) client(isHasty bool) *links.Client {
 	open := func(_ context.Context, _ *links.Client, l *link.Link) (links.Source, error) {
 		if isHasty {
@@ -300,7 +302,8 @@ func (c *simChain) Rows(_ context.Context, name, _ string, fn func(repo.Row) err
 	return c.head.each(name, nil, func(_ *relation.Table, tuple, data []byte) error { return fn(repo.Row{Tuple: tuple, Data: data}) })
 }
 
-// Get finds the rows of the inbox, and none that only a report wants.
+// Get finds only rows with a single text key, as the inbox has. Relays look up other rows only for their
+// reports.
 func (c *simChain) Get(_ context.Context, name, key, _ string) (repo.Row, error) {
 	tuple := rowkey.Append(nil, rowkey.Text(key))
 	if data, ok := c.head.rows.Get(string(rowkey.RowFromEncoded(name, tuple))); ok {

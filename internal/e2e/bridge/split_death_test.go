@@ -11,7 +11,7 @@ import (
 	"aergo/internal/test/random"
 )
 
-// restarted returns the machine as it is when the power has come back.
+// restarted returns a copy of the machine as it would be after a power failure.
 func (m *machine) restarted(rng *rand.Rand) *machine {
 	next := newMachine(m.T)
 	next.Opts = m.Opts
@@ -21,7 +21,8 @@ func (m *machine) restarted(rng *rand.Rand) *machine {
 	return next
 }
 
-// dieAt has all file systems of a machine fail from their n-th change on, which they count together.
+// dieAt makes all file systems of the machine crash after n changes, counted across all of them. It returns
+// the counter.
 func (m *machine) dieAt(n int64) (changes *atomic.Int64) {
 	changes = new(atomic.Int64)
 	m.plan = func(int, faultfs.Op, string) faultfs.Fault {
@@ -36,7 +37,8 @@ func (m *machine) dieAt(n int64) (changes *atomic.Int64) {
 	return changes
 }
 
-// testDeaths cuts the power at every so many changes of a file that a split makes, and runs it again.
+// testDeaths simulates a power failure at every stride-th file change of a split. No row may be duplicated,
+// and running the split again must complete it.
 func testDeaths(t *testing.T, stride int64, index string) {
 	start, _ := machineWithOrders(t)
 	before := start.rows("orders", "shop")
@@ -67,7 +69,7 @@ func testDeaths(t *testing.T, stride int64, index string) {
 		if err := run(m); err != nil {
 			t.Fatalf("after a death at change %d: %v", n, err)
 		}
-		m.holds("orders", before, "shop", "eu", "us")
+		m.wantRows("orders", before, "shop", "eu", "us")
 		want(t, m.at("shop").Cells(handover.Table, "state"), "confirmed, confirmed")
 		if index != "" {
 			want(t, m.at("shop").Cells(index+"_members", "name", "standing"), "eu listed, us listed")

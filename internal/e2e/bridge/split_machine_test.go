@@ -18,18 +18,18 @@ import (
 	"aergo/table/value"
 )
 
-// machine has ledgers by their names, each on a file system that can crash.
+// machine holds ledgers by name, each on a file system that can crash.
 type machine struct {
 	*linktest.World
 	open map[string]*linktest.Ledger
-	plan faultfs.Plan // of the file systems that it makes
+	plan faultfs.Plan // the fault plan for new file systems
 }
 
 func newMachine(t testing.TB) *machine {
 	return &machine{World: linktest.New(t), open: map[string]*linktest.Ledger{}}
 }
 
-// at returns a ledger, which it makes if there is none.
+// at returns the named ledger, creating it if necessary.
 func (m *machine) at(name string) *linktest.Ledger {
 	m.T.Helper()
 	_, err := m.client(m.T.Context(), name, true)
@@ -80,7 +80,8 @@ func (m *machine) split(from, table, by string, into ...string) split.Result {
 	return result
 }
 
-// rows returns the committed rows of a table in some ledgers together, with their values whole, sorted.
+// rows returns the committed rows of a table in all the given ledgers, sorted and with long values read in
+// full.
 func (m *machine) rows(table string, ledgers ...string) (all []string) {
 	m.T.Helper()
 	for _, name := range ledgers {
@@ -109,8 +110,9 @@ func (m *machine) line(r repo.API, row repo.Row) string {
 	return line
 }
 
-// holds fails the test unless some ledgers have just these rows between them, and all their blocks are valid.
-func (m *machine) holds(table string, rows []string, ledgers ...string) {
+// wantRows fails the test unless the ledgers together have exactly these rows, and all their blocks are
+// valid.
+func (m *machine) wantRows(table string, rows []string, ledgers ...string) {
 	m.T.Helper()
 	if got := m.rows(table, ledgers...); !slices.Equal(got, rows) {
 		m.T.Errorf("the ledgers have\n%.2000q, want\n%.2000q", got, rows)

@@ -31,7 +31,7 @@ func TestRowsLeaveInOneBlockAndStayAway(t *testing.T) {
 	before := m.rows("orders", "shop")
 	result := m.split("shop", "orders", "region", "eu=eu,ch", "us=us")
 
-	m.holds("orders", before, "shop", "eu", "us")
+	m.wantRows("orders", before, "shop", "eu", "us")
 	want(t, m.at("eu").Cells("orders", "id"), "1, 3")
 	want(t, fmt.Sprint(result.Stay, result.Parts[0].Count), "2 2")
 	want(t, shop.Cells(handover.Table, "link", "state", "row_count"), "eu confirmed 2, us confirmed 1")
@@ -80,7 +80,8 @@ func TestABranchFromBeforeBringsNoRowBack(t *testing.T) {
 	repotest.Sound(t, shop)
 }
 
-// TestRangesHaveTheRowsThatAModelGivesThem splits a part again, so that there is a grandchild.
+// TestRangesHaveTheRowsThatAModelGivesThem splits a table by key ranges, splits one of the new ledgers again,
+// and compares each ledger's rows with a model.
 func TestRangesHaveTheRowsThatAModelGivesThem(t *testing.T) {
 	t.Parallel()
 	random.Each(t, 3, func(t *testing.T, seed uint64) {
@@ -98,7 +99,7 @@ func TestRangesHaveTheRowsThatAModelGivesThem(t *testing.T) {
 
 		m.split("bank", "accounts", "", fmt.Sprint("low=..", cut), "high=600..")
 		m.split("high", "accounts", "", "top=800..")
-		m.holds("accounts", before, "bank", "low", "high", "top")
+		m.wantRows("accounts", before, "bank", "low", "high", "top")
 		for name, ids := range model {
 			want(t, m.at(name).Cells("accounts", "id"), strings.Join(ids, ", "))
 		}
@@ -130,7 +131,7 @@ func TestValuesArriveAsTheyAre(t *testing.T) {
 	before := m.rows("t", "old")
 	m.split("old", "t", "the price", "cheap=..2")
 	m.split("old", "t", "day", "late=2026-01-02..")
-	m.holds("t", before, "old", "cheap", "late")
+	m.wantRows("t", before, "old", "cheap", "late")
 	var got bytes.Buffer
 	must.Do(t, m.at("cheap").ReadFile(t.Context(), filetable.ReadRequest{SizeBytes: file.SizeBytes, Hash: file.Hash, Count: 100},
 		func(part []byte) error {
@@ -226,7 +227,8 @@ func TestWhatCannotBeSplitChangesNothing(t *testing.T) {
 	refused(t, err, "uncommitted changes")
 }
 
-// TestVerifiersHoldBothSidesToTheRows makes the calls by hand.
+// TestVerifiersHoldBothSidesToTheRows makes the calls of a handover directly. Both ledgers must refuse rows
+// that differ from the digest, and repeated or unauthorized calls.
 func TestVerifiersHoldBothSidesToTheRows(t *testing.T) {
 	t.Parallel()
 	m, shop := machineWithOrders(t)

@@ -84,7 +84,7 @@ func TestAudit(t *testing.T) {
 	}
 }
 
-// damagedRepos are the repositories of a host, of which none can be opened.
+// damagedRepos is a host whose repositories all fail to open.
 type damagedRepos struct{ *hosttest.Host }
 
 func (damagedRepos) Peek(context.Context, string, func(*repo.Repo) error) error {

@@ -35,7 +35,7 @@ func (n *network) set(t testing.TB, name, source string) {
 	n.push(t)
 }
 
-// submit returns how long it takes until some lines are final.
+// submit submits JSON lines and returns how long they take to become final.
 func (n *network) submit(t testing.TB, lines ...string) time.Duration {
 	began := time.Now()
 	req := repo.SubmitRequest{Wait: repo.UntilFinal, Patience: time.Minute}
@@ -48,7 +48,7 @@ func (n *network) submit(t testing.TB, lines ...string) time.Duration {
 
 // link links another network once its delegates have certified a block.
 func (n *network) link(t testing.TB, name string, to *network) {
-	to.until(t, func() bool {
+	to.waitUntil(t, func() bool {
 		l := &link.Link{Address: to.node.Address()}
 		return to.client.Discover(t.Context(), l, link.Trust{}) == nil && strings.Contains(l.Trust, "delegates")
 	})
@@ -57,8 +57,8 @@ func (n *network) link(t testing.TB, name string, to *network) {
 	n.submit(t, `{"call":"aergo.links.relay","args":["`+name+`",true]}`)
 }
 
-// BenchmarkBridgeVote measures the time from when a message is final at its source until a hub of four nodes
-// has forwarded it, without keepers and with each node's daemon as one.
+// BenchmarkBridgeVote measures the time from a message becoming final at its source until a hub of four nodes
+// has forwarded it. It runs without keepers, and with each node's daemon as a keeper.
 func BenchmarkBridgeVote(b *testing.B) {
 	for _, keepers := range []int{0, 4} {
 		b.Run(fmt.Sprint(keepers, " keepers"), func(b *testing.B) {
@@ -85,7 +85,7 @@ func BenchmarkBridgeVote(b *testing.B) {
 				blocks = append(blocks, hub.submit(b, repotest.PutLine("row", int(i))))
 				shop.submit(b, `{"call":"far.ask"}`)
 				began := time.Now()
-				hub.until(b, func() bool {
+				hub.waitUntil(b, func() bool {
 					onward, err := hub.client.Record(b.Context(), message.Outbox, lang.OfText("acme"), lang.OfInt(i))
 					return onward != nil || err != nil
 				})
@@ -97,9 +97,9 @@ func BenchmarkBridgeVote(b *testing.B) {
 	}
 }
 
-// BenchmarkBridgeSale measures how long an item takes to change hands in the ledger of its owners: at rest,
-// and while a sale saturates an unrelated ledger, a linked one, or the same one. All run in one process, so
-// the unrelated ledger shows what it costs only to share the processors.
+// BenchmarkBridgeSale measures how long an item takes to change hands in its owners' ledger: when idle, and
+// while a sale saturates an unrelated ledger, a linked one, or the same one. All ledgers run in one process,
+// so the unrelated case shows the cost of merely sharing the processors.
 func BenchmarkBridgeSale(b *testing.B) {
 	const buyers, batch = 4, 200
 	for _, place := range []string{"nowhere", "unrelated", "linked", "same"} {
@@ -114,7 +114,7 @@ func BenchmarkBridgeSale(b *testing.B) {
 			owners.submit(b, `{"call":"art.trust","args":["sale",1,0]}`)
 			sale.submit(b, `{"call":"art.trust","args":["owners",0,0]}`, `{"call":"art.buy","args":["owl"]}`,
 				`{"call":"art.move","args":["owners","ada","owl"]}`)
-			owners.until(b, func() bool {
+			owners.waitUntil(b, func() bool {
 				owl, err := owners.client.Record(b.Context(), "art_items", lang.OfText("owl"))
 				return owl != nil || err != nil
 			})
@@ -139,7 +139,7 @@ func BenchmarkBridgeSale(b *testing.B) {
 			}
 
 			if at != nil {
-				at.until(b, func() bool { return sold.Load() > 0 })
+				at.waitUntil(b, func() bool { return sold.Load() > 0 })
 			}
 
 			sold.Store(0)

@@ -25,15 +25,16 @@ func addMachine(h *hosttest.Host, name, machine string) key.Public {
 	return repotest.Key(machine).Public()
 }
 
-func keptKey(t *testing.T, h *hosttest.Host, name string) key.Public {
+func hostedKey(t *testing.T, h *hosttest.Host, name string) key.Public {
 	t.Helper()
 	p, err := h.People.ByName(name)
 	must.Do(t, err)
 	return p.Key
 }
 
-// repoState is the Follower's state for one repository.
-func followed(t *testing.T, h *hosttest.Host) *directory.Directory {
+// syncedDirectory waits until the host has brought the Directories in line with its people, and returns the
+// Directory of shop. Any reported trouble fails the test.
+func syncedDirectory(t *testing.T, h *hosttest.Host) *directory.Directory {
 	t.Helper()
 	if troubles := hosttest.Followed(t, h.People); len(troubles) > 0 {
 		t.Fatalf("the troubles are %v", troubles)
@@ -46,9 +47,9 @@ func TestADirectoryFollowsAPersonFromHiringToReturn(t *testing.T) {
 	h := hosttest.NewShop(t)
 	h.Hire("ben", "finance", "choir")
 	h.Hire("cyd", "sales")
-	machine, first := addMachine(h, "ben", "laptop"), keptKey(t, h, "ben")
+	machine, first := addMachine(h, "ben", "laptop"), hostedKey(t, h, "ben")
 
-	d := followed(t, h)
+	d := syncedDirectory(t, h)
 	if roles := d.Identity("ben").Roles; !slices.Equal(roles, []string{"choir", "everyone", "finance"}) {
 		t.Errorf("ben's roles are %v", roles)
 	}
@@ -57,13 +58,13 @@ func TestADirectoryFollowsAPersonFromHiringToReturn(t *testing.T) {
 	}
 
 	h.Do(people.Request{Verb: people.Revoke, Person: "ben"})
-	if d = followed(t, h); d.KeyState(machine) != directory.Revoked || d.KeyState(first) != directory.Revoked {
+	if d = syncedDirectory(t, h); d.KeyState(machine) != directory.Revoked || d.KeyState(first) != directory.Revoked {
 		t.Errorf("after leaving the keys are %v", d.Keys("ben"))
 	}
 
 	h.Do(people.Request{Verb: people.Restore, Person: "ben"})
 	h.Do(people.Request{Verb: people.Join, Person: "ben", Teams: []string{"finance"}})
-	if d = followed(t, h); d.Identity("ben").Key != keptKey(t, h, "ben") || d.KeyState(machine) != directory.Revoked {
+	if d = syncedDirectory(t, h); d.Identity("ben").Key != hostedKey(t, h, "ben") || d.KeyState(machine) != directory.Revoked {
 		t.Errorf("after returning the keys are %v", d.Keys("ben"))
 	}
 }
@@ -75,16 +76,16 @@ func (failingHost) Govern(context.Context, object.Identity, string, repo.Directo
 	return repo.DirectoryChangeResult{}, errors.New("the delegates are away")
 }
 
-// The registry counts at once, even while a Directory is behind.
+// Changes to the host's people take effect immediately, even while a repository's Directory lags behind.
 func TestAdmitRefusesWhatTheBookHasTakenAway(t *testing.T) {
 	t.Parallel()
 	h := hosttest.NewShop(t)
 	keys := map[string]key.Public{}
 	for _, name := range []string{"ben", "cyd", "dan"} {
 		h.Hire(name, "finance")
-		keys[name] = keptKey(t, h, name)
+		keys[name] = hostedKey(t, h, name)
 	}
-	followed(t, h)
+	syncedDirectory(t, h)
 	h.Stop()
 
 	h.Do(people.Request{Verb: people.Leave, Person: "ben", Teams: []string{"finance"}})
@@ -109,7 +110,7 @@ func TestPeopleWhomADirectoryKnewBefore(t *testing.T) {
 	h.Change("shop", directory.Change{Revoke: "eve"})
 	pia, eve, dan := h.Hire("pia", "finance"), h.Hire("eve", "finance"), h.Hire("dan", "finance")
 
-	// A name is not enough, nor is a key that the repository has revoked.
+	// A matching name does not identify a person, and neither does a key that the repository has revoked.
 	addMachine(h, "eve", "eve")
 	for _, v := range []*hosttest.Visitor{pia, eve, dan} {
 		v.Wants(404, "", status, nil)
@@ -125,10 +126,10 @@ func TestPeopleWhomADirectoryKnewBefore(t *testing.T) {
 		t.Errorf("pia's roles are %v", roles)
 	}
 
-	// The machine is lost, with the first of pia's keys.
+	// Pia loses her machine, which held the key that the Directory first knew her by.
 	pia.Wants(200, "", "/api/v1/people/remove-key", people.Request{Key: machine.Short()})
 	pia.Wants(200, "", status, nil)
-	if d := h.Directory("shop"); d.KeyState(machine) != directory.Revoked || d.Identity("pia").Key != keptKey(t, h, "pia") {
+	if d := h.Directory("shop"); d.KeyState(machine) != directory.Revoked || d.Identity("pia").Key != hostedKey(t, h, "pia") {
 		t.Errorf("pia's keys are %v", d.Keys("pia"))
 	}
 

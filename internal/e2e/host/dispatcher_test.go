@@ -30,10 +30,12 @@ import (
 	"aergo/server/people"
 )
 
-// toThisMachine returns a service whose webhooks may reach the receivers of a test.
-func toThisMachine() *dispatcher.Service { return &dispatcher.Service{Allowed: []string{"127.0.0.1"}} }
+// newLocalDispatcher returns a service whose webhooks may reach the test's receivers on the loopback address.
+func newLocalDispatcher() *dispatcher.Service {
+	return &dispatcher.Service{Allowed: []string{"127.0.0.1"}}
+}
 
-// receiver is the other end of a webhook.
+// receiver is an HTTP server that records the posts of one webhook.
 type receiver struct {
 	t     *testing.T
 	hook  outbox.HookJSON
@@ -62,8 +64,8 @@ func newReceiver(t *testing.T, admin *hosttest.Visitor, events ...string) *recei
 	return r
 }
 
-// gets waits for the next event, which has to be signed and of a type.
-func (r *receiver) gets(want notify.Type) (e notify.Event) {
+// wantEvent waits for the next event, and checks its type and signature.
+func (r *receiver) wantEvent(want notify.Type) (e notify.Event) {
 	r.t.Helper()
 	must.Become(r.t, "a post of "+string(want), func() bool { return len(r.posts) > 0 })
 	p := <-r.posts
@@ -79,7 +81,7 @@ func (r *receiver) gets(want notify.Type) (e notify.Event) {
 
 func TestWebhooksOutlastADeadReceiverAndARestart(t *testing.T) {
 	t.Parallel()
-	h := hosttest.NewShop(t, toThisMachine())
+	h := hosttest.NewShop(t, newLocalDispatcher())
 	h.Grant("shop", "role:leads", directory.Admin)
 	lea := h.Hire("lea", "leads")
 	dead, live := newReceiver(t, lea), newReceiver(t, lea, "branch")
@@ -88,30 +90,30 @@ func TestWebhooksOutlastADeadReceiverAndARestart(t *testing.T) {
 	var events []notify.Event
 	for _, row := range []string{"a", "b", "c"} {
 		head := repotest.Put(t, h.Repository("shop"), row, "n", 1)
-		if events = append(events, live.gets(notify.BranchMoved)); events[len(events)-1].Data.After != head {
+		if events = append(events, live.wantEvent(notify.BranchMoved)); events[len(events)-1].Data.After != head {
 			t.Errorf("%s is told as %+v", head, events)
 		}
 	}
-	dead.gets(notify.BranchMoved)
+	dead.wantEvent(notify.BranchMoved)
 
 	must.Become(t, "all is noted", func() bool { return strings.Contains(lea.Wants(200, "", hosttest.ShopAPI+"hooks", nil), `"waiting":0`) })
 	dead.hangs.Store(false)
-	h.Start(toThisMachine())
+	h.Start(newLocalDispatcher())
 	service.Report(h, service.Trouble{Kind: service.ScheduleFailed, Repository: "shop", Err: errors.New("no such branch")})
 	for _, e := range events {
-		if again := dead.gets(notify.BranchMoved); again.ID != e.ID {
+		if again := dead.wantEvent(notify.BranchMoved); again.ID != e.ID {
 			t.Errorf("want %s, got %s", e.ID, again.ID)
 		}
 	}
-	dead.gets(notify.ScheduleFailed)
+	dead.wantEvent(notify.ScheduleFailed)
 
 	id := strconv.Itoa(live.hook.ID)
 	lea.Wants(200, "Redeliver", "/r/shop/-/hooks/redeliver", url.Values{"id": {id}, "event": {events[1].ID}})
 	lea.Wants(200, "", hosttest.ShopAPI+"hooks/test", outbox.Request{Hook: live.hook.ID})
-	if again := live.gets(notify.BranchMoved); again.ID != events[1].ID {
+	if again := live.wantEvent(notify.BranchMoved); again.ID != events[1].ID {
 		t.Errorf("%s is delivered again", again.ID)
 	}
-	live.gets(notify.Test)
+	live.wantEvent(notify.Test)
 
 	ben := h.Hire("ben", "finance")
 	ben.Wants(403, "is not an administrator of this repository", hosttest.ShopAPI+"hooks", nil)
@@ -123,7 +125,8 @@ func TestWebhooksOutlastADeadReceiverAndARestart(t *testing.T) {
 	}
 }
 
-// mailServer takes all messages, and returns them with its address.
+// mailServer starts an SMTP server that accepts every message. It returns the server's address and a channel
+// of the messages.
 func mailServer(t *testing.T) (address string, letters chan string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must.Do(t, err)
@@ -153,7 +156,7 @@ func mailServer(t *testing.T) (address string, letters chan string) {
 func TestProposalsAndRefusalsAreTold(t *testing.T) {
 	t.Parallel()
 	address, letters := mailServer(t)
-	s := toThisMachine()
+	s := newLocalDispatcher()
 	s.SMTP.URL, s.SMTP.Clear, s.From = address, true, "aergo@example.org"
 	h := hosttest.NewShop(t, s)
 	h.Grant("shop", "role:leads", directory.Admin)
@@ -163,7 +166,8 @@ func TestProposalsAndRefusalsAreTold(t *testing.T) {
 	}
 	hook := newReceiver(t, lea, "proposal", "rule")
 
-	// ben watches, and then may read no more; fay is asked for her approval; lea has nothing to do with it.
+	// Only fay, whose approval is required, must get mail. Ben watches the repository but then loses read
+	// access, and lea is not involved.
 	ben.Wants(200, `value="all" checked`, "/r/shop/-/watch", url.Values{"level": {"all"}})
 	ben.Wants(400, "unknown notification level", hosttest.ShopAPI+"watch", map[string]string{"level": "some"})
 	h.Do(people.Request{Verb: people.Leave, Person: "ben", Teams: []string{"finance"}})
@@ -182,7 +186,7 @@ func TestProposalsAndRefusalsAreTold(t *testing.T) {
 	}
 	repotest.Checkout(t, r, "master")
 	for _, want := range []notify.Type{notify.ProposalOpened, notify.ProposalCommented} {
-		e := hook.gets(want)
+		e := hook.wantEvent(want)
 		must.Become(t, "a letter", func() bool { return len(letters) > 0 })
 		got := <-letters
 		if !strings.Contains(got, fmt.Sprintf("To: <fay@example.org>\nSubject: [shop] %s\n", e.Data.Summary)) ||
@@ -191,11 +195,12 @@ func TestProposalsAndRefusalsAreTold(t *testing.T) {
 		}
 	}
 
-	// One person's refusals are reported once a minute.
+	// Refusals are reported at most once a minute for each person.
 	for _, who := range []string{"ben", "ben", "fay"} {
 		service.Report(h, service.Trouble{Kind: service.Refused, Repository: "shop", Who: who, Err: plumbing.ErrProtected})
 	}
-	if first, second := hook.gets(notify.RuleRefused), hook.gets(notify.RuleRefused); first.Data.By != "ben" || second.Data.By != "fay" {
+	first, second := hook.wantEvent(notify.RuleRefused), hook.wantEvent(notify.RuleRefused)
+	if first.Data.By != "ben" || second.Data.By != "fay" {
 		t.Errorf("the refusals are told as %+v and %+v", first, second)
 	}
 	fay.Wants(200, `"level":"own"`, hosttest.ShopAPI+"watch", nil)

@@ -23,7 +23,7 @@ func addKey(t *testing.T, home, name string, private key.Private) {
 	must.Do(t, key.NewKeyring(durable.Disk(filepath.Join(home, "keys"))).Add(t.Context(), name, private))
 }
 
-// startDaemon leaves the files in a root that a daemon writes when it starts.
+// startDaemon writes the files into the host's root that a daemon writes when it starts. It starts no daemon.
 func startDaemon(t *testing.T, h hostbackup.Host) {
 	t.Helper()
 	_, err := peer.LoadIdentity(durable.Disk(filepath.Join(h.Root, ".daemon")), "identity")

@@ -21,7 +21,7 @@ import (
 	"aergo/server/people"
 )
 
-// newHost returns a host with two repositories and a person, and what a backup is told about it.
+// newHost returns a host with two repositories and a person, and its description for a backup.
 func newHost(t *testing.T) (*hosttest.Host, hostbackup.Host) {
 	t.Helper()
 	h, home := hosttest.New(t), t.TempDir()
@@ -42,7 +42,7 @@ func backUp(t *testing.T, h hostbackup.Host, into string, keep int) hostbackup.B
 	return made
 }
 
-// restore returns the root and the home of a restored host.
+// restore restores a host backup into new folders, and returns the host's root and home.
 func restore(t *testing.T, from string) (root, home string) {
 	t.Helper()
 	root, home = t.TempDir(), t.TempDir()
@@ -51,7 +51,7 @@ func restore(t *testing.T, from string) (root, home string) {
 	return root, home
 }
 
-// headIn returns the head of a restored repository, which has to be sound.
+// headIn checks the integrity of a restored repository, and returns its head.
 func headIn(t *testing.T, root, name string) object.Hash {
 	t.Helper()
 	r, err := repo.Open(durable.Disk(filepath.Join(root, name, ".aergo")), repotest.Options(t))
@@ -108,10 +108,10 @@ func TestTheBackupsThatAreKeptStayWhole(t *testing.T) {
 	}
 }
 
-// withDamage are the repositories of a host, of which shop cannot be opened.
-type withDamage struct{ *hosttest.Host }
+// damagedShopHost is a host whose repository shop fails to open.
+type damagedShopHost struct{ *hosttest.Host }
 
-func (h withDamage) Peek(ctx context.Context, name string, fn func(*repo.Repo) error) error {
+func (h damagedShopHost) Peek(ctx context.Context, name string, fn func(*repo.Repo) error) error {
 	if name == "shop" {
 		return errors.New("a pack is missing")
 	}
@@ -125,7 +125,7 @@ func TestADamagedRepositoryKeepsItsLastCopy(t *testing.T) {
 	backUp(t, copied, backups, 1)
 	stock := repotest.Put(t, h.Repository("team/stock"), "a", "n", 1)
 
-	copied.Repositories = withDamage{h}
+	copied.Repositories = damagedShopHost{h}
 	made, err := hostbackup.Make(t.Context(), copied, backups, 1, time.Now())
 	if err == nil || !strings.HasPrefix(err.Error(), "cannot back up shop: ") || made.Removed != 0 {
 		t.Fatalf("the backup is %+v: %v", made, err)
@@ -159,7 +159,7 @@ func TestOnlyRestorableBackupsCountAsKept(t *testing.T) {
 	t.Parallel()
 	for name, makeBad := range map[string]func(*testing.T, *hosttest.Host, hostbackup.Host, string){
 		"incomplete": func(t *testing.T, h *hosttest.Host, host hostbackup.Host, backups string) {
-			host.Repositories = withDamage{h}
+			host.Repositories = damagedShopHost{h}
 			if made, err := hostbackup.Make(t.Context(), host, backups, 2, time.Now()); err == nil || made.Path == "" {
 				t.Fatalf("the backup is %+v: %v", made, err)
 			}
@@ -188,9 +188,9 @@ func TestOnlyRestorableBackupsCountAsKept(t *testing.T) {
 	}
 }
 
-// rot changes a byte of the pack that a backup has of a repository. If there are several, it takes the
-// longest, which is the newest.
-func rot(t *testing.T, backups, repository string) {
+// corruptBackupPack flips a bit in a repository's pack in the backups folder. If there are several packs, it
+// chooses the longest, which is the newest.
+func corruptBackupPack(t *testing.T, backups, repository string) {
 	t.Helper()
 	packs, _ := filepath.Glob(filepath.Join(backups, "repositories", repository, ".backups", "packs", "*"))
 	var newest string
@@ -211,7 +211,7 @@ func TestDamageCostsOnlyItsRepository(t *testing.T) {
 	backUp(t, host, backups, 0)
 	repotest.Put(t, h.Repository("shop"), "a", "n", 1)
 	backUp(t, host, backups, 0)
-	rot(t, backups, "shop")
+	corruptBackupPack(t, backups, "shop")
 
 	verdicts, err := hostbackup.Verify(t.Context(), backups, nil)
 	if err != nil || len(verdicts) != 2 || len(verdicts[0].Problems) != 0 || len(verdicts[1].Problems) != 1 {
@@ -226,7 +226,7 @@ func TestDamageCostsOnlyItsRepository(t *testing.T) {
 	headIn(t, root, "team/stock")
 
 	// While shop cannot be read, new backups refer to its last intact copy.
-	host.Repositories = withDamage{h}
+	host.Repositories = damagedShopHost{h}
 	if made, err := hostbackup.Make(t.Context(), host, backups, 0, time.Now()); err == nil || made.Path == "" {
 		t.Fatalf("the backup is %+v: %v", made, err)
 	}
@@ -234,13 +234,13 @@ func TestDamageCostsOnlyItsRepository(t *testing.T) {
 	headIn(t, root, "shop")
 }
 
-// stopAt is a context that ends when it has been asked so many times.
-type stopAt struct {
+// countdownContext is a context whose Err reports cancellation once it has been called left times.
+type countdownContext struct {
 	context.Context
 	left int
 }
 
-func (s *stopAt) Err() error {
+func (s *countdownContext) Err() error {
 	if s.left--; s.left < 0 {
 		return context.Canceled
 	}
@@ -261,13 +261,13 @@ func TestAnInterruptedRestoreContinues(t *testing.T) {
 		}
 	}
 	for files := range 5 {
-		interrupt(&stopAt{t.Context(), files}, first.Path)
+		interrupt(&countdownContext{t.Context(), files}, first.Path)
 	}
-	interrupt(&stopAt{t.Context(), 2}, backups)
+	interrupt(&countdownContext{t.Context(), 2}, backups)
 
-	// A folder in the way stops it between two moves.
+	// A folder in the way stops the restore between two moves.
 	obstacle := filepath.Join(root, "team", "obstacle")
-	interrupt(onCheck{t.Context(), func() { must.Do(t, os.MkdirAll(obstacle, 0o700)) }}, backups)
+	interrupt(hookContext{t.Context(), func() { must.Do(t, os.MkdirAll(obstacle, 0o700)) }}, backups)
 	must.Do(t, os.RemoveAll(filepath.Dir(obstacle)))
 	interrupt(t.Context(), first.Path) // parts of the other backup are in place
 
@@ -278,13 +278,13 @@ func TestAnInterruptedRestoreContinues(t *testing.T) {
 	}
 }
 
-// onCheck is a context that calls a function whenever it is asked.
-type onCheck struct {
+// hookContext is a context that calls a function on every call of Err.
+type hookContext struct {
 	context.Context
 	call func()
 }
 
-func (c onCheck) Err() error {
+func (c hookContext) Err() error {
 	c.call()
 	return nil
 }

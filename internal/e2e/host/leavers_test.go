@@ -177,7 +177,7 @@ func TestSCIM(t *testing.T) {
 
 func TestWebhooksThatAreDisabledAndRotated(t *testing.T) {
 	t.Parallel()
-	h := hosttest.NewShop(t, toThisMachine())
+	h := hosttest.NewShop(t, newLocalDispatcher())
 	h.Grant("shop", "role:leads", directory.Admin)
 	lea, kim := h.Hire("lea", "leads"), h.Hire("kim", "leads")
 	shows := func(what string) {

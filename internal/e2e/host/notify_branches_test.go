@@ -11,7 +11,8 @@ import (
 	"aergo/server/notify"
 )
 
-// TestWhatBranchesTell does one thing after another to a repository, and asks after each for the events.
+// TestWhatBranchesTell commits, branches, merges, resets and deletes a branch, and checks the notification
+// events after each step.
 func TestWhatBranchesTell(t *testing.T) {
 	r := repotest.New(t)
 	ctx := t.Context()

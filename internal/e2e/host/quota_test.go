@@ -21,7 +21,7 @@ import (
 	"aergo/server/quota"
 )
 
-// fill gives a repository's folder a file of some size.
+// fill writes a file of the given size into a repository's folder.
 func fill(t *testing.T, h *hosttest.Host, repository, name string, sizeBytes int) {
 	t.Helper()
 	at := filepath.Join(h.Root(), repository, ".aergo", name)
@@ -65,8 +65,8 @@ func TestRepositoriesShareTheQuotaOfTheHost(t *testing.T) {
 	wantRefusal(t, s.SpaceCheckForNew("new", t.TempDir())(100_000), "1 MB in total")
 }
 
-// SpaceCheck reuses a measurement, but small requests must not add up to more than the quota without a new
-// one.
+// SpaceCheck caches its measurement of the used space. It must measure again before many small requests add
+// up to more than the quota.
 func TestSmallRequestsAreMeasuredAgain(t *testing.T) {
 	t.Parallel()
 	const piece, limit, slack = 10_000, 100_000, 64 << 10

@@ -30,14 +30,14 @@ import (
 const echo = `CREATE FUNCTION ask(n INTEGER) AS SEND other.echo.answer(n) WITHIN 1 HOUR; END;
 	CREATE FUNCTION answer(n INTEGER) AS RETURN n; END;`
 
-// network is one on this machine whose first node relays, with a clone of it.
+// network is a local network whose first node relays messages, together with a clone of its repository.
 type network struct {
 	node   *localnet.Node
-	client *links.Client // of the node's repository
+	client *links.Client // a client for the first node's repository
 	clone  repo.API
 }
 
-// newNetwork starts a network, all of whose nodes have some more lines of settings.
+// newNetwork starts a local network. The lines in more are appended to the settings of every node.
 func newNetwork(t testing.TB, nodes int, parameters directory.Network, more ...string) *network {
 	ctx, dir := t.Context(), t.TempDir()
 	ada := local.User{Home: t.TempDir(), Identity: "ada", Folder: dir}
@@ -81,7 +81,7 @@ func newNetwork(t testing.TB, nodes int, parameters directory.Network, more ...s
 	return n
 }
 
-// push returns how long it takes from a push of the clone until that is final.
+// push pushes the clone, and returns how long the push takes to become final.
 func (n *network) push(t testing.TB) time.Duration {
 	began := time.Now()
 	_, err := n.clone.Push(t.Context(), repo.PushRequest{})
@@ -89,8 +89,8 @@ func (n *network) push(t testing.TB) time.Duration {
 	return time.Since(began)
 }
 
-// until waits for something to hold, and looks whenever a network has changed.
-func (n *network) until(t testing.TB, holds func() bool) {
+// waitUntil blocks until holds returns true. It checks again whenever n's repository changes.
+func (n *network) waitUntil(t testing.TB, holds func() bool) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	remote, _, err := n.client.Dial(ctx, n.node.Address())
@@ -102,7 +102,7 @@ func (n *network) until(t testing.TB, holds func() bool) {
 
 // follow links another network, which n's daemon then follows.
 func (n *network) follow(t testing.TB, name string, other *network) {
-	other.until(t, func() bool { // its delegates have certified a block
+	other.waitUntil(t, func() bool { // wait until its delegates have certified a block
 		l := &link.Link{Address: other.node.Address()}
 		return other.client.Discover(t.Context(), l, link.Trust{}) == nil && strings.Contains(l.Trust, "delegates")
 	})
@@ -110,7 +110,8 @@ func (n *network) follow(t testing.TB, name string, other *network) {
 	must.Do(t, err)
 }
 
-// linkedNetworks returns two networks that link each other as other, and relay for that.
+// linkedNetworks starts two networks that link each other under the name "other" and relay each other's
+// messages. It returns the first.
 func linkedNetworks(t testing.TB, nodes int, parameters directory.Network) *network {
 	both := []*network{newNetwork(t, nodes, parameters), newNetwork(t, nodes, parameters)}
 	for i, n := range both {
@@ -120,7 +121,7 @@ func linkedNetworks(t testing.TB, nodes int, parameters directory.Network) *netw
 	return both[0]
 }
 
-// ask sends the message of a number, and returns how long it takes until its answer is final.
+// ask sends a message with the given number, and returns how long its answer takes to become final.
 func (n *network) ask(t testing.TB, number int) time.Duration {
 	began := time.Now()
 	_, err := n.client.API.SubmitLines(t.Context(),
@@ -128,7 +129,7 @@ func (n *network) ask(t testing.TB, number int) time.Duration {
 	must.Do(t, err)
 
 	var sent link.Record
-	n.until(t, func() bool {
+	n.waitUntil(t, func() bool {
 		sent, err = n.client.Record(t.Context(), message.Sent, lang.OfText("other"), lang.OfInt(int64(number)))
 		return sent != nil || err != nil
 	})
@@ -138,7 +139,7 @@ func (n *network) ask(t testing.TB, number int) time.Duration {
 	return time.Since(began)
 }
 
-// parametersOf returns those of aergo network local.
+// parametersOf returns the network parameters that the command aergo network local uses.
 func parametersOf(engine string, slotMillis uint64) directory.Network {
 	if engine == directory.DPoS {
 		engine = ""
@@ -153,7 +154,8 @@ func TestDaemonsRelay(t *testing.T) {
 	linkedNetworks(t, 1, parametersOf(directory.Instant, 300)).ask(t, 1)
 }
 
-// BenchmarkMessage compares a message that is answered with a push that is final, by their medians.
+// BenchmarkMessage compares the median time for a message to be answered with the median time for a push to
+// become final.
 func BenchmarkMessage(b *testing.B) {
 	for engine, slot := range map[string]uint64{directory.DPoS: 150, directory.Instant: 300, directory.Raft: 150} {
 		b.Run(engine, func(b *testing.B) {

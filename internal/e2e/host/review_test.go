@@ -19,8 +19,8 @@ const (
 
 type fields = map[string]any
 
-// newShop returns a host whose repository has the branch dearer, which adds some rows, and that branch's
-// head.
+// newShop returns a host whose repository has a branch "dearer" that adds the given number of rows. It also
+// returns that branch's head.
 func newShop(t *testing.T, rows int) (h *hosttest.Host, head string) {
 	t.Helper()
 	h = hosttest.NewShop(t, review.Service{})
@@ -51,7 +51,7 @@ func TestAProposalFromOpeningToMerge(t *testing.T) {
 	}
 	lea.Wants(200, `value="approve"`, page, nil)
 
-	// A comment is kept even if its page was stale, and a verdict is not.
+	// A comment from a stale page is accepted, but an approval from a stale page is refused.
 	lea.Wants(200, "Why?", page, url.Values{"kind": {"comment"}, "text": {"Why?"}, "head": {"0000000"}, "table": {"t"}, "row": {"row000"}})
 	lea.Wants(409, "review it again", proposals+"/1", fields{"kind": "approve", "head": "0000000"})
 	lea.Wants(400, "head is missing", proposals+"/1", fields{"kind": "approve"})

@@ -32,7 +32,7 @@ func TestWhoManagesWhat(t *testing.T) {
 	ben.Wants(400, "cannot be read", change+"add-key", map[string]any{"ByOperator": true})
 	root.Wants(400, "unknown action", change+"sign-in", people.Request{Person: "ben"})
 
-	// The daemon's own key is the operator's to give.
+	// Only the operator may give a person one of the daemon's own identities.
 	root.Wants(403, "the daemon's own identities", change+"add", people.Request{Person: "ada", Invite: true})
 	h.Do(people.Request{Verb: people.Add, Person: "ada", ByOperator: true})
 	root.Wants(403, "the daemon's own identities", change+"invite", people.Request{Person: "ada"})
@@ -41,7 +41,7 @@ func TestWhoManagesWhat(t *testing.T) {
 	owner.Token = h.Do(people.Request{Verb: people.AddToken, Person: "ada"}).Secret
 	owner.Wants(200, `"admin":true`, hosttest.ShopAPI+"grants", nil)
 
-	// By the pages.
+	// The web pages manage people by the same rules as the API.
 	root.Wants(200, "@sales", "/people/add", url.Values{"person": {"cyd"}, "teams": {"@sales, choir"}, "invite": {"on"}})
 	root.Wants(403, "only cyd", "/people/add-token", url.Values{"person": {"cyd"}})
 	root.Wants(200, "cyd", "/people?team=sales", nil)
@@ -49,7 +49,7 @@ func TestWhoManagesWhat(t *testing.T) {
 	ben.Token = regexp.MustCompile(`aergo-[\w-]{43}`).FindString(page)
 	ben.Wants(200, `{"name":"sales","members":["cyd"]}`, "/api/v1/teams", nil)
 
-	// Grants are the repository's business.
+	// Grants are managed by a repository's administrators, not by the host's.
 	ben.Wants(403, "is not an administrator of this repository", hosttest.ShopAPI+"grants", map[string]string{"who": "ben", "may": "admin"})
 	h.Grant("shop", "ben", directory.Admin)
 	ben.Wants(200, "@sales", "/r/shop/-/access", url.Values{"who": {"@sales"}, "may": {"propose"}})

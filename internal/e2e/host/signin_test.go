@@ -55,7 +55,8 @@ func TestAnswersOfAProviderThatProveNothing(t *testing.T) {
 	provider.Say(accounts.Claims{"sub": "id of ben"}, claimsOf("eve"))
 	h.Visitor().Wants(403, "a different user", "/signin-oidc", nil)
 
-	// The way back is taken by the browser that began it, with its own code.
+	// The callback is accepted only from the browser that began the sign-in, and only with that browser's
+	// authorization code.
 	provider.Say(claimsOf("ben"), nil)
 	begin := func(v *hosttest.Visitor) (back *url.URL) {
 		v.Client.CheckRedirect = func(r *http.Request, _ []*http.Request) error {
@@ -91,7 +92,7 @@ func TestASessionIsTheHostsOwn(t *testing.T) {
 	ben := here.Visitor()
 	ben.Wants(200, "", "/signin-oidc", nil)
 
-	ben.Wants(401, "", there.URL()+accountAPI, nil) // cookies know no ports
+	ben.Wants(401, "", there.URL()+accountAPI, nil) // cookies are shared between ports
 	ben.Header.Set("Sec-Fetch-Site", "cross-site")
 	ben.Wants(403, "another site", "/people/add-token", url.Values{})
 	ben.Wants(403, "another site", "/api/v1/people/add-token", people.Request{})
@@ -106,7 +107,7 @@ func TestASessionEnds(t *testing.T) {
 	provider := accounts.NewProvider(t)
 	provider.Say(claimsOf("ben"), nil)
 	s := withProvider(t, provider)
-	s.Lasts = time.Nanosecond // so short that the browser is not told, and keeps the cookie
+	s.Lasts = time.Nanosecond // too short for a cookie expiry, so the browser keeps the cookie
 	h := hosttest.NewShop(t, s)
 	h.Visitor().Wants(401, "", "/signin-oidc?next="+accountAPI, nil)
 }

@@ -21,7 +21,7 @@ import (
 func (n *network) catchUp(t testing.TB, name string, other *network) {
 	status, err := other.client.API.Status(t.Context())
 	must.Do(t, err)
-	n.until(t, func() bool {
+	n.waitUntil(t, func() bool {
 		l, err := n.client.Link(t.Context(), name)
 		must.Do(t, err)
 		return l.Height >= status.Height

@@ -25,7 +25,8 @@ func uploadFile(t *testing.T, v *hosttest.Visitor, branch, content string) {
 	v.Wants(http.StatusOK, `"commit"`, route+"&head="+preview.Head, content)
 }
 
-// Bob may write, and dan may read.
+// Bob may write and dan may only read, so every request of dan's that would change the repository must be
+// refused.
 func TestReadersChangeNothingInTheWorkspace(t *testing.T) {
 	t.Parallel()
 	h := hosttest.NewShop(t, workspace.Service{})

@@ -22,7 +22,7 @@ import (
 
 func TestChart(t *testing.T) {
 	if os.Getenv(folderVariable) == "" {
-		runApart(t)
+		runInNamespaces(t)
 		return
 	}
 	startCluster(t)
@@ -62,7 +62,7 @@ func push(t *testing.T, address, row string) {
 	run(t, "aergo", "-C", work, "push")
 }
 
-// wantRows clones a repository, which must have some rows.
+// wantRows clones a repository, and checks that its table parts has the given rows.
 func wantRows(t *testing.T, address string, rows ...string) {
 	t.Helper()
 	work := t.TempDir()
@@ -102,7 +102,8 @@ settings:
 	address := "aergo://" + p.servedAt(t, "host", "peers") + "/stock"
 	push(t, address, "bolt")
 
-	// The gateway answers only to its names, such as that of the Service. The mount is this test's own.
+	// The gateway answers only requests for its own host names, such as the Service's. The mount over
+	// /etc/hosts is visible only in this test's namespace.
 	write(t, inFolder("hosts"), p.ip+" host.ledgers.svc\n", 0o644)
 	must.Do(t, syscall.Mount(inFolder("hosts"), "/etc/hosts", "", syscall.MS_BIND, ""))
 	push(t, "http://host.ledgers.svc:7848/stock", "nut")
@@ -132,7 +133,7 @@ settings:
 	}
 	p.stop(t)
 
-	// Other settings make another revision of the pod, and change nothing that is immutable.
+	// Changed settings must produce a new revision of the pod without touching any immutable field.
 	const checksum = `jsonpath={.spec.template.metadata.annotations.checksum/settings}`
 	before := run(t, "kubectl", "get", "statefulset", "host", "-o", checksum)
 	run(t, "helm", "upgrade", "host", inContrib(t, "helm/aergo"), "--reuse-values", "--set", "settings.log_level=debug,image.tag=next")
@@ -169,7 +170,7 @@ env: {AWS_ENDPOINT_URL: "`+endpoint+`"}
 settings: {store_cache: 100MB}
 `)
 
-	// A client knows one key, whichever pod the Service leads it to.
+	// All pods share one peer key, so a client can trust whichever pod the Service routes it to.
 	peer := run(t, "aergo", "daemon", "--root", "seed/root", "--show-peer")
 	address := func(p *pod) string { return "aergo://" + peer + "@" + p.servedAt(t, "stateless", "peers") + "/prices" }
 	pods := startPods(t, "stateless", 3)
@@ -189,11 +190,12 @@ func testNetwork(t *testing.T) {
 	install(t, "net", "mode: network\ngateway: {enabled: true}\n")
 	pods := startPods(t, "net", 4)
 
-	// kubectl exec -n NAMESPACE -c CONTAINER POD -- COMMAND goes to the entrance, since there is no kubelet.
+	// There is no kubelet, so a wrapper redirects "kubectl exec -n NAMESPACE -c CONTAINER POD -- COMMAND" to
+	// the container's exec script.
 	kubectl, err := exec.LookPath("kubectl")
 	must.Do(t, err)
 	write(t, inFolder("bin", "kubectl"), fmt.Sprintf("#!/bin/bash\n[ \"$1\" = exec ] || exec %s \"$@\"\nexec %s \"${@:8}\"\n",
-		kubectl, entrance("$6", "$5")), 0o755)
+		kubectl, execScript("$6", "$5")), 0o755)
 	t.Setenv("PATH", inFolder("bin")+":"+os.Getenv("PATH"))
 	found := inContrib(t, "helm/found-network")
 	for range 2 {
@@ -208,7 +210,7 @@ func testNetwork(t *testing.T) {
 	address := func(p *pod) string { return "aergo://" + p.servedAt(t, "net-peers", "peers") + "/stock" }
 	push(t, address(pods[0]), "bolt")
 
-	// The disruption budget lets one delegate go, and the network goes on without it.
+	// The disruption budget allows one delegate to stop, and the network keeps working without it.
 	await(t, func() error {
 		if allowed := run(t, "kubectl", "get", "pdb", "net", "-o", "jsonpath={.status.disruptionsAllowed}"); allowed != "1" {
 			return fmt.Errorf("%s disruptions are allowed", allowed)
@@ -218,7 +220,8 @@ func testNetwork(t *testing.T) {
 	pods[3].stop(t)
 	push(t, address(pods[1]), "nut")
 
-	// Without two, the others are not ready, but must not be restarted.
+	// With two delegates down, the others must fail their readiness probes but pass their liveness probes, so
+	// that they are not restarted.
 	pods[2].stop(t)
 	probes := pods[0].Spec.Containers[0]
 	await(t, func() error {

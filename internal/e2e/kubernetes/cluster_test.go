@@ -23,7 +23,8 @@ import (
 )
 
 const (
-	// folderVariable tells the test that it is alone in its namespaces, and where it may write.
+	// folderVariable is set when the test runs in its own Linux namespaces. Its value is the folder in which
+	// the test may write.
 	folderVariable = "AERGO_CLUSTER_FOLDER"
 
 	contrib   = "../../../contrib"
@@ -31,9 +32,9 @@ const (
 	nodeIP    = "10.88.0.1"
 )
 
-// runApart runs the test again, as the first process in namespaces of its own. No packet can leave them, and
-// when that process ends, the kernel ends all that it has started.
-func runApart(t *testing.T) {
+// runInNamespaces runs the test again as the first process of new mount, PID and network namespaces. No
+// packet can leave them, and when that process exits, the kernel kills every process that it started.
+func runInNamespaces(t *testing.T) {
 	for _, program := range []string{"aergo", "etcd", "kube-apiserver", "kube-controller-manager", "kubectl", "helm", "ip", "chroot"} {
 		if _, err := exec.LookPath(program); err != nil || os.Geteuid() != 0 {
 			t.Fatalf("this test needs root, and the programs that docs/operating/kubernetes.md names (user %d; %v)", os.Geteuid(), err)
@@ -42,7 +43,7 @@ func runApart(t *testing.T) {
 	self, err := os.Executable()
 	must.Do(t, err)
 
-	runtime.LockOSThread() // whose end is what the child hears of
+	runtime.LockOSThread() // Pdeathsig fires when this thread exits
 	defer runtime.UnlockOSThread()
 	cmd := exec.CommandContext(t.Context(), self, os.Args[1:]...)
 	folder := t.TempDir()
@@ -68,7 +69,7 @@ func try(program string, args ...string) (string, error) {
 	return strings.TrimSpace(out.String()), nil
 }
 
-// run is try for a program that has to succeed.
+// run is like try, but fails the test if the program fails.
 func run(t *testing.T, program string, args ...string) string {
 	t.Helper()
 	out, err := try(program, args...)

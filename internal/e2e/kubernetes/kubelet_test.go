@@ -21,7 +21,7 @@ import (
 	"aergo/internal/test/must"
 )
 
-// pod is the part of a Pod that the tests carry out.
+// pod holds the fields of a Kubernetes Pod that the tests implement in place of a kubelet.
 type pod struct {
 	Metadata struct{ Name string }
 	Spec     struct {
@@ -68,7 +68,7 @@ type volume struct {
 	PersistentVolumeClaim *struct{ ClaimName string }
 }
 
-// addresses counts the pods that have had an address.
+// addresses is the last byte of the most recently assigned IP address.
 var addresses = 1
 
 // startPods waits until the controllers have made the pods of a release, and starts them.
@@ -96,7 +96,8 @@ func startPods(t *testing.T, release string, count int) []*pod {
 		p.report(t, false)
 	}
 
-	// Cluster DNS names a pod once its headless Service has it, which must be before the pod is ready.
+	// Cluster DNS resolves a pod's name once its headless Service lists the pod. That must happen before the
+	// pod is ready.
 	for _, p := range list.Items {
 		if p.Spec.Subdomain != "" {
 			p.servedAt(t, p.Spec.Subdomain, "peers")
@@ -115,14 +116,14 @@ func startPods(t *testing.T, release string, count int) []*pod {
 	return list.Items
 }
 
-// report tells the API server the pod's address, and whether it is ready.
+// report sends the pod's address and readiness to the API server.
 func (p *pod) report(t *testing.T, ready bool) {
 	run(t, "kubectl", "patch", "pod", p.Metadata.Name, "--subresource=status", "--type=merge", "-p",
 		fmt.Sprintf(`{"status":{"phase":"Running","podIP":%q,"podIPs":[{"ip":%[1]q}],"conditions":[{"type":"Ready","status":%q}]}}`,
 			p.ip, map[bool]string{true: "True", false: "False"}[ready]))
 }
 
-// servedAt waits until a port of a Service leads to the pod, and returns where.
+// servedAt waits until a port of a Service routes to the pod, and returns the pod's address for that port.
 func (p *pod) servedAt(t *testing.T, service, port string) (hostPort string) {
 	await(t, func() error {
 		found, err := try("kubectl", "get", "endpoints", service, "-o", fmt.Sprintf(
@@ -170,10 +171,11 @@ func secret(t *testing.T, name string) map[string][]byte {
 	return found.Data
 }
 
-// entrance returns the script that runs a command in a container of a pod.
-func entrance(pod, container string) string { return inFolder("containers", pod, container+".sh") }
+// execScript returns the path of the script that runs a command in a container of a pod.
+func execScript(pod, container string) string { return inFolder("containers", pod, container+".sh") }
 
-// makeContainer makes a root folder that holds only the program and the volumes, and its entrance.
+// makeContainer creates a container's root folder, which holds only the program and the volumes, and its exec
+// script.
 func (p *pod) makeContainer(t *testing.T, c container, hosts string) {
 	root := inFolder("containers", p.Metadata.Name, c.Name)
 	write(t, root+"/etc/hosts", hosts, 0o644)
@@ -208,17 +210,17 @@ func (p *pod) makeContainer(t *testing.T, c container, hosts string) {
 	chroot, err := exec.LookPath("chroot")
 	must.Do(t, err)
 	user := p.Spec.SecurityContext
-	write(t, entrance(p.Metadata.Name, c.Name), fmt.Sprintf("#!/bin/sh\nexec ip netns exec %s env -i '%s' %s --userspec=%d:%d --groups=%d %s \"$@\"\n",
+	write(t, execScript(p.Metadata.Name, c.Name), fmt.Sprintf("#!/bin/sh\nexec ip netns exec %s env -i '%s' %s --userspec=%d:%d --groups=%d %s \"$@\"\n",
 		p.Metadata.Name, strings.Join(env, "' '"), chroot, user.RunAsUser, user.RunAsGroup, user.FSGroup, root), 0o755)
 }
 
 // start runs the pod's init containers, and starts its daemon.
 func (p *pod) start(t *testing.T) {
 	for _, c := range p.Spec.InitContainers {
-		run(t, entrance(p.Metadata.Name, c.Name), slices.Concat(c.Command, c.Args)...)
+		run(t, execScript(p.Metadata.Name, c.Name), slices.Concat(c.Command, c.Args)...)
 	}
 	c := p.Spec.Containers[0]
-	p.daemon = background(t, p.Metadata.Name, entrance(p.Metadata.Name, c.Name), slices.Concat(c.Command, c.Args)...)
+	p.daemon = background(t, p.Metadata.Name, execScript(p.Metadata.Name, c.Name), slices.Concat(c.Command, c.Args)...)
 	await(t, func() error { return p.probe(c.StartupProbe) })
 }
 
@@ -259,7 +261,7 @@ func (p *pod) awaitReady(t *testing.T) {
 // aergo runs a command in the daemon's container, as kubectl exec does.
 func (p *pod) aergo(t *testing.T, args ...string) string {
 	t.Helper()
-	return run(t, entrance(p.Metadata.Name, "aergo"), append([]string{"/aergo"}, args...)...)
+	return run(t, execScript(p.Metadata.Name, "aergo"), append([]string{"/aergo"}, args...)...)
 }
 
 // stop stops the daemon, which must have stayed below its memory limit, and must end in its grace period.

@@ -21,10 +21,11 @@ import (
 	"aergo/internal/test/must"
 )
 
-// Entry is one of a directory: its attributes, with its DN as "dn" and its password as "userPassword".
+// Entry holds the attributes of an LDAP entry, with its DN under "dn" and its password under "userPassword".
 type Entry map[string][]string
 
-// Certificate makes one for 127.0.0.1 that vouches for itself, and returns the paths of it and of its key.
+// Certificate creates a self-signed certificate for 127.0.0.1, and returns the paths of the certificate and
+// of its key.
 func Certificate(t testing.TB) (certificate, key string) {
 	t.Helper()
 	private := newKey(t)
@@ -51,8 +52,8 @@ func writePEM(t testing.TB, kind string, der []byte) string {
 	return path
 }
 
-// NewDirectory starts an LDAP server, and returns its address and the path of its certificate. Like many real
-// ones it says yes to a bind without a password. It takes no password before StartTLS.
+// NewDirectory starts an LDAP server, and returns its URL and the path of its certificate. Like many real
+// servers, it accepts a bind with an empty password. It refuses every bind before StartTLS.
 func NewDirectory(t testing.TB, entries ...Entry) (url, certificate string) {
 	t.Helper()
 	certificate, key := Certificate(t)
@@ -114,7 +115,8 @@ func bind(entries []Entry, request *ber.Packet, secure bool) int {
 	return ldap.LDAPResultInvalidCredentials
 }
 
-// matches knows equality, presence, "and", "or", and beginnings, which a name that is not escaped comes to.
+// matches reports whether e matches an LDAP filter. It supports equality, presence, "and", "or", and prefix
+// matches, which an unescaped user name can turn into.
 func (e Entry) matches(filter *ber.Packet) bool {
 	if filter.Tag == ldap.FilterOr {
 		return slices.ContainsFunc(filter.Children, e.matches)
@@ -156,13 +158,15 @@ func text(s string) *ber.Packet {
 	return ber.NewString(ber.ClassUniversal, ber.TypePrimitive, ber.TagOctetString, s, "")
 }
 
-func sequence(children ...*ber.Packet) *ber.Packet { return filled(ber.NewSequence(""), children) }
-
-func application(kind ber.Tag, children ...*ber.Packet) *ber.Packet {
-	return filled(ber.Encode(ber.ClassApplication, ber.TypeConstructed, kind, nil, ""), children)
+func sequence(children ...*ber.Packet) *ber.Packet {
+	return withChildren(ber.NewSequence(""), children)
 }
 
-func filled(p *ber.Packet, children []*ber.Packet) *ber.Packet {
+func application(kind ber.Tag, children ...*ber.Packet) *ber.Packet {
+	return withChildren(ber.Encode(ber.ClassApplication, ber.TypeConstructed, kind, nil, ""), children)
+}
+
+func withChildren(p *ber.Packet, children []*ber.Packet) *ber.Packet {
 	for _, child := range children {
 		p.AppendChild(child)
 	}

@@ -1,6 +1,6 @@
-// Package accounts has a provider of OpenID Connect and an LDAP server that run in a test's process, on the
-// loopback, and can be told to misbehave. They know as much of their protocols as a sign-in takes;
-// `make interop SUITE=signin` has the real ones.
+// Package accounts provides an OpenID Connect provider and an LDAP server that run inside a test process, on
+// the loopback interface, and can be made to misbehave. They implement only as much of their protocols as
+// signing in needs; `make interop SUITE=signin` tests against real servers.
 package accounts
 
 import (
@@ -23,34 +23,35 @@ import (
 	"aergo/internal/test/must"
 )
 
-// What the provider knows the host by.
+// The client ID and secret with which the host authenticates to the provider.
 const (
 	Client = "aergo"
 	Secret = "the client's secret"
 )
 
-// Claims are what a provider says of somebody.
+// Claims are the provider's assertions about a user.
 type Claims = map[string]any
 
-// Provider signs in whoever it was last told to, without asking.
+// Provider is an OpenID Connect provider that signs in, without a prompt, the user most recently set with
+// Say.
 type Provider struct {
 	URL string
 
-	mu       sync.Mutex
-	key      *ecdsa.PrivateKey // that it publishes
-	signer   *ecdsa.PrivateKey
-	claims   Claims
-	userInfo Claims
-	asked    map[string]url.Values // by the code
+	mu           sync.Mutex
+	key          *ecdsa.PrivateKey // the key that the provider publishes
+	signer       *ecdsa.PrivateKey
+	claims       Claims
+	userInfo     Claims
+	authRequests map[string]url.Values // authorization requests by code
 }
 
-// NewProvider starts one.
+// NewProvider starts a Provider that stops when the test ends.
 func NewProvider(t testing.TB) *Provider {
 	t.Helper()
-	p := &Provider{key: newKey(t), asked: map[string]url.Values{}}
+	p := &Provider{key: newKey(t), authRequests: map[string]url.Values{}}
 	p.signer = p.key
 
-	server := httptest.NewServer(http.HandlerFunc(p.answer))
+	server := httptest.NewServer(http.HandlerFunc(p.serveHTTP))
 	t.Cleanup(server.Close)
 	p.URL = server.URL
 	return p
@@ -63,7 +64,8 @@ func newKey(t testing.TB) *ecdsa.PrivateKey {
 	return k
 }
 
-// Say sets what tokens say, in the place of what they would, and what is told beside them.
+// Say sets the claims of future ID tokens, which override the default claims, and the response of the
+// userinfo endpoint.
 func (p *Provider) Say(claims, userInfo Claims) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -71,7 +73,7 @@ func (p *Provider) Say(claims, userInfo Claims) {
 	maps.Copy(p.userInfo, userInfo)
 }
 
-// Forge has tokens signed by a key that is not the provider's.
+// Forge makes the provider sign tokens with a key other than the one it publishes.
 func (p *Provider) Forge(t testing.TB) {
 	t.Helper()
 	p.mu.Lock()
@@ -79,7 +81,7 @@ func (p *Provider) Forge(t testing.TB) {
 	p.signer = newKey(t)
 }
 
-func (p *Provider) answer(w http.ResponseWriter, r *http.Request) {
+func (p *Provider) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	w.Header().Set("Content-Type", "application/json")
@@ -96,28 +98,29 @@ func (p *Provider) answer(w http.ResponseWriter, r *http.Request) {
 	case "/me":
 		out = p.userInfo
 	case "/auth":
-		code, asked := rand.Text(), r.URL.Query()
-		p.asked[code] = asked
-		http.Redirect(w, r, asked.Get("redirect_uri")+"?"+url.Values{"code": {code}, "state": asked["state"]}.Encode(), http.StatusFound)
+		code, query := rand.Text(), r.URL.Query()
+		p.authRequests[code] = query
+		http.Redirect(w, r, query.Get("redirect_uri")+"?"+url.Values{"code": {code}, "state": query["state"]}.Encode(), http.StatusFound)
 		return
 	case "/token":
-		out = p.tokens(w, r)
+		out = p.exchangeCode(w, r)
 	}
 	_ = json.NewEncoder(w).Encode(out)
 }
 
-// tokens takes a code once, from the client, with the verifier that belongs to it.
-func (p *Provider) tokens(w http.ResponseWriter, r *http.Request) Claims {
-	asked := p.asked[r.FormValue("code")]
-	delete(p.asked, r.FormValue("code"))
+// exchangeCode redeems an authorization code for tokens. The code is valid once, and only with the client's
+// secret and the matching PKCE verifier.
+func (p *Provider) exchangeCode(w http.ResponseWriter, r *http.Request) Claims {
+	authRequest := p.authRequests[r.FormValue("code")]
+	delete(p.authRequests, r.FormValue("code"))
 	challenge := sha256.Sum256([]byte(r.FormValue("code_verifier")))
 	if _, secret, _ := r.BasicAuth(); secret != url.QueryEscape(Secret) ||
-		asked.Get("code_challenge") != base64.RawURLEncoding.EncodeToString(challenge[:]) {
+		authRequest.Get("code_challenge") != base64.RawURLEncoding.EncodeToString(challenge[:]) {
 		w.WriteHeader(http.StatusBadRequest)
 		return Claims{"error": "invalid_grant"}
 	}
 
-	claims := Claims{"iss": p.URL, "aud": Client, "nonce": asked.Get("nonce"), "exp": time.Now().Add(time.Hour).Unix()}
+	claims := Claims{"iss": p.URL, "aud": Client, "nonce": authRequest.Get("nonce"), "exp": time.Now().Add(time.Hour).Unix()}
 	maps.Copy(claims, p.claims)
 	payload, _ := json.Marshal(claims)
 	signer, _ := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: p.signer}, nil)

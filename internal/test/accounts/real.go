@@ -15,27 +15,28 @@ import (
 	"aergo/internal/test/must"
 )
 
-// RunServer starts a program, and waits until it answers at an address.
-func RunServer(t *testing.T, at string, program *exec.Cmd) {
+// RunServer starts program and waits until it accepts connections at address. The program is killed when the
+// test ends.
+func RunServer(t *testing.T, address string, program *exec.Cmd) {
 	t.Helper()
-	var said strings.Builder // which is read when the program has ended
-	program.Stdout, program.Stderr = &said, &said
+	var output strings.Builder // read only after the program has exited
+	program.Stdout, program.Stderr = &output, &output
 	must.Do(t, program.Start())
 	t.Cleanup(func() {
 		_ = program.Process.Kill()
 		_ = program.Wait()
 		if t.Failed() {
-			t.Log(said.String())
+			t.Log(output.String())
 		}
 	})
 
 	must.Become(t, program.Path+" answers", func() bool {
-		conn, err := net.Dial("tcp", at)
+		conn, err := net.Dial("tcp", address)
 		return err == nil && conn.Close() == nil
 	})
 }
 
-// ldif writes entries as OpenLDAP's schemas want them.
+// ldif returns entries in LDIF, with the object classes that OpenLDAP's schemas require.
 func ldif(entries []Entry) string {
 	var text strings.Builder
 	text.WriteString("dn: dc=example\nobjectClass: dcObject\nobjectClass: organization\no: example\n")
@@ -56,7 +57,7 @@ func ldif(entries []Entry) string {
 	return text.String()
 }
 
-// slapdSettings let nobody in without TLS, and take a bind without a password for one of anybody.
+// slapdSettings configures slapd to require TLS, and to treat a bind without a password as anonymous.
 const slapdSettings = `include %[1]s/etc/ldap/schema/core.schema
 include %[1]s/etc/ldap/schema/cosine.schema
 include %[1]s/etc/ldap/schema/inetorgperson.schema
@@ -73,8 +74,8 @@ access to attrs=userPassword by anonymous auth
 access to * by dn.exact="cn=search,dc=example" read by anonymous auth
 `
 
-// RunSlapd starts a server with entries below dc=example, and returns its addresses, and the files of its
-// certificate.
+// RunSlapd starts OpenLDAP with the given entries below dc=example. It returns the server's plain and TLS
+// addresses, and the paths of its certificate and key.
 func RunSlapd(t *testing.T, entries ...Entry) (plain, secure, certificate, key string) {
 	slapd, err := exec.LookPath("slapd")
 	if err != nil {
@@ -95,8 +96,9 @@ func RunSlapd(t *testing.T, entries ...Entry) (plain, secure, certificate, key s
 	return plain, secure, certificate, key
 }
 
-// ProviderProgram is a provider that insists on PKCE, and tells names and groups only when it is asked for
-// them. Its arguments are its address, the client's secret, and the way back to the host.
+// ProviderProgram is the JavaScript source of an OpenID Connect provider that requires PKCE, and returns
+// names and groups only if their scopes are requested. Its arguments are its address, the client secret, and
+// the host's callback URL.
 const ProviderProgram = `
 import Provider from 'oidc-provider';
 const [at, secret, callback] = process.argv.slice(1);

@@ -1,5 +1,4 @@
-// Package chains makes chains of final blocks, as delegates would, without running any. It is for
-// tests alone.
+// Package chains builds chains of final blocks for tests, as delegates would, but without running any nodes.
 package chains
 
 import (
@@ -13,7 +12,8 @@ import (
 	"aergo/repo/object"
 )
 
-// Chain is a chain of the Tree of Life, all of whose blocks are final.
+// Chain is a chain of blocks as a network's delegates make them. Each block records a state of the directory
+// tree (package directorytree), also called the Tree of Life. All blocks of a Chain are final.
 type Chain struct {
 	Lineage object.Hash
 	Branch  object.Hash
@@ -31,14 +31,14 @@ func New(lineage object.Hash, delegates ...key.Private) *Chain {
 	return &Chain{Lineage: lineage, delegates: delegates, tree: &directorytree.Tree{}}
 }
 
-// Fork returns a chain that begins like c and goes its own way.
+// Fork returns a copy of c that can be extended independently.
 func (c *Chain) Fork() *Chain {
 	fork := *c
 	fork.Blocks, fork.changes = slices.Clone(c.Blocks), slices.Clone(c.changes)
 	return &fork
 }
 
-// Keys returns the public keys of delegates, ascending.
+// Keys returns the public keys of delegates in ascending order.
 func Keys(delegates []key.Private) []key.Public {
 	var all []key.Public
 	for _, d := range delegates {
@@ -48,10 +48,10 @@ func Keys(delegates []key.Private) []key.Public {
 	return all
 }
 
-// Idle adds a block that says nothing.
+// Idle adds a block without content.
 func (c *Chain) Idle() { c.add(object.Hash{}, c.delegates) }
 
-// Skip adds so many blocks of which nobody will see more than the ids.
+// Skip adds the given number of placeholder blocks, which have IDs but no headers.
 func (c *Chain) Skip(blocks int) {
 	for range blocks {
 		id := object.Sum(object.AppendUint(nil, c.history.Size()))
@@ -59,8 +59,8 @@ func (c *Chain) Skip(blocks int) {
 	}
 }
 
-// Add adds a block that makes the tree what it says, after which other delegates count if there
-// are any, and returns what shows that it is final.
+// Add adds a block that changes the directory tree to tree, and returns the proof that the block is final. If
+// next is not empty, it replaces the delegates after this block.
 func (c *Chain) Add(tree *directorytree.Tree, next ...key.Private) *lightclient.Finality {
 	if len(next) == 0 {
 		next = c.delegates
@@ -92,11 +92,12 @@ func (c *Chain) add(content object.Hash, next []key.Private) lightclient.Certifi
 	return out
 }
 
-// certify signs with as many delegates as it takes, as consensus/FORMAT.md says.
+// certify returns a certificate for h that a quorum of the delegates has signed, in the format of
+// consensus/FORMAT.md.
 func (c *Chain) certify(h *consensus.Header, id object.Hash) *consensus.Certificate {
 	b := object.AppendUint(object.AppendArray(nil, 5), 1)
 	b = object.AppendUint(object.AppendHash(b, h.Branch), h.Height)
-	what := object.Sum(object.AppendHash(object.AppendHash(b, id), h.Delegates))
+	digest := object.Sum(object.AppendHash(object.AppendHash(b, id), h.Delegates))
 	out := &consensus.Certificate{Branch: h.Branch, Height: h.Height, ID: id, Delegates: h.Delegates}
 	signers := slices.Clone(c.delegates)
 	slices.SortFunc(signers, func(a, b key.Private) int {
@@ -105,7 +106,7 @@ func (c *Chain) certify(h *consensus.Header, id object.Hash) *consensus.Certific
 	})
 	for _, s := range signers[:consensus.Quorum(len(signers))] {
 		out.Signed = append(out.Signed,
-			consensus.DelegateSignature{Key: s.Public(), Signature: s.Sign(consensus.DomainCertificate, h.Lineage, what)})
+			consensus.DelegateSignature{Key: s.Public(), Signature: s.Sign(consensus.DomainCertificate, h.Lineage, digest)})
 	}
 	return out
 }

@@ -1,9 +1,9 @@
 //go:build browser
 
-// Package chromium starts a real browser for tests that read pages as people see them:
-// `make interop SUITE=browser`.
+// Package chromium starts a real browser for tests that check pages as users see them: `make interop
+// SUITE=browser`.
 //
-// It refuses to go on without one.
+// A test fails if no browser is installed.
 package chromium
 
 import (
@@ -15,13 +15,13 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// Start returns the context of a browser, which ends with the test: the program that AERGO_CHROMIUM names, or
-// else Debian's chromium or its like.
+// Start starts a browser that exits when the test ends, and returns its context. It runs the program named,
+// which callers take from AERGO_CHROMIUM, or else an installed Chromium or Chrome.
 func Start(t *testing.T, named string) context.Context {
 	t.Helper()
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(find(t, named)), chromedp.UserDataDir(t.TempDir()))
 	if os.Geteuid() == 0 {
-		options = append(options, chromedp.NoSandbox) // it refuses to have one for root
+		options = append(options, chromedp.NoSandbox) // Chromium has no sandbox for root
 	}
 	allocator, stop := chromedp.NewExecAllocator(context.Background(), options...)
 	t.Cleanup(stop)

@@ -1,10 +1,16 @@
-// Package conformance is the test suite that every consensus engine passes, whatever its rules: the
-// same inputs give the same outputs; promises are synced before they are sent; no block is built on
-// invalid content; a node that crashes never makes a second block in a turn; final blocks stay final;
-// invalid messages are ignored; connected nodes agree and make progress; and a driver can replace an
-// engine's records, let a node join, and check blocks by the interfaces of package consensus alone.
+// Package conformance is the test suite that every consensus engine must pass. It checks that:
 //
-// The package runs clusters in lockstep, without faults of the network. internal/test/simulator has those.
+//   - the same inputs give the same outputs;
+//   - binding messages are synced to disk before they are sent;
+//   - no block is built on invalid content;
+//   - a node that crashes never makes a second block in one turn;
+//   - final blocks stay final;
+//   - invalid messages are ignored;
+//   - connected nodes agree and make progress;
+//   - a driver can replace an engine's records, let a node join, and check blocks through the interfaces of
+//     package consensus alone.
+//
+// The package runs clusters in lockstep, without network faults. For those, see internal/test/simulator.
 package conformance
 
 import (
@@ -18,11 +24,11 @@ import (
 	"aergo/repo/object"
 )
 
-// Cluster is the nodes of one chain.
+// Cluster describes the nodes of one chain.
 type Cluster struct {
 	Protocol consensus.Protocol
-	Signers  []consensus.Signer // of each node; nil for one that only follows
-	Slots    int                // after which every node must have final blocks
+	Signers  []consensus.Signer // one per node; nil for a node that only follows
+	Slots    int                // slots after which every node must have a final block
 }
 
 // Run runs the suite.
@@ -33,33 +39,35 @@ func Run(t *testing.T, c Cluster) {
 	t.Run("executes before it builds", c.executesBeforeItBuilds)
 	t.Run("survives a crash at any write", func(t *testing.T) { c.survivesCrashes(t, false) })
 	t.Run("survives a crash after it was condensed", func(t *testing.T) { c.survivesCrashes(t, true) })
-	t.Run("ignores rubbish", c.ignoresRubbish)
+	t.Run("ignores rubbish", c.ignoresInvalidMessages)
 	t.Run("joins from a state", c.joins)
 	t.Run("tells a driver what it needs", c.checkDriverMethods)
 }
 
 // node is one engine with its disk.
 type node struct {
-	t       *testing.T
-	engine  consensus.Engine
-	trace   []string // of all outputs
-	disk    []consensus.Record
-	writes  uint64
-	status  consensus.Status
-	blocks  map[object.Hash]*consensus.Block // that went out or were executed
-	sent    map[turn]object.Hash             // own blocks that went out
-	prompt  bool                             // see consensus.Genesis
-	hasWork bool                             // of a prompt engine, which would go on for ever if it always had some
-	own     map[object.Hash]bool             // blocks that this node built
-	mute    bool                             // never says Synced once it has built a block; an election may come before
-	blind   bool                             // never says Executed
-	crashAt uint64                           // write after which nothing reaches the disk; 0 for never
-	// condense says that Engine.Records replaces all records at that write.
+	t                  *testing.T
+	engine             consensus.Engine
+	trace              []string // every output of the engine
+	disk               []consensus.Record
+	writes             uint64
+	status             consensus.Status
+	blocks             map[object.Hash]*consensus.Block // blocks that were sent or executed
+	sent               map[turn]object.Hash             // this node's own blocks that were sent
+	prompt             bool                             // see consensus.Genesis
+	hasWork            bool                             // a prompt engine has work; if it always had, it would never stop
+	own                map[object.Hash]bool             // blocks that this node built
+	withholdsSync      bool                             // send no SyncResult once the node has built a block, so an election can finish first
+	withholdsExecution bool                             // send no ExecuteResult
+	crashAt            uint64                           // write after which nothing reaches the disk; 0 for never
+	// If condense is set, the write numbered crashAt replaces all records on disk with the result of
+	// Engine.Records.
 	condense bool
 	outbox   []consensus.Send
 }
 
-// turn is an occasion for one block: a slot or, with a prompt engine, a height and what its extra says.
+// turn identifies an opportunity to make one block. It is a slot or, for an engine that makes a block as soon
+// as it has work (consensus.Genesis.Prompt), a height together with the header's field Extra.
 type turn struct {
 	slot, height uint64
 	extra        string
@@ -72,14 +80,14 @@ func (n *node) turnOf(b *consensus.Block) turn {
 	return turn{slot: b.Slot}
 }
 
-type lab struct {
+type testNetwork struct {
 	cluster Cluster
 	nodes   []*node
 }
 
-func (c Cluster) start(t *testing.T) *lab {
+func (c Cluster) start(t *testing.T) *testNetwork {
 	t.Helper()
-	l := &lab{cluster: c}
+	l := &testNetwork{cluster: c}
 	for i := range c.Signers {
 		n := &node{t: t, blocks: map[object.Hash]*consensus.Block{}, sent: map[turn]object.Hash{}, own: map[object.Hash]bool{}}
 		n.prompt = c.Protocol.Genesis().Prompt
@@ -97,20 +105,21 @@ func (n *node) boot(c Cluster, i int) {
 	n.engine, n.writes, n.status = engine, 0, engine.Status()
 }
 
-// step gives one input and does what follows from it, but sending.
+// step feeds one input to the engine and handles all resulting outputs. Messages are only queued, not
+// delivered.
 func (n *node) step(in consensus.Input) {
 	for queue := []consensus.Input{in}; len(queue) > 0; queue = queue[1:] {
 		for _, out := range n.engine.Step(queue[0]) {
 			n.trace = append(n.trace, fmt.Sprintf("%T%+v", out, out))
-			if answer := n.do(out); answer != nil {
+			if answer := n.handleOutput(out); answer != nil {
 				queue = append(queue, answer)
 			}
 		}
 	}
-	n.check()
+	n.checkInvariants()
 }
 
-func (n *node) do(out consensus.Output) consensus.Input {
+func (n *node) handleOutput(out consensus.Output) consensus.Input {
 	switch out := out.(type) {
 	case consensus.Write:
 		n.writes++
@@ -123,7 +132,7 @@ func (n *node) do(out consensus.Output) consensus.Input {
 		if n.disk = append(n.disk, out.Record); n.writes == n.crashAt && n.condense {
 			n.disk = n.engine.Records()
 		}
-		if !n.mute || len(n.own) == 0 {
+		if !n.withholdsSync || len(n.own) == 0 {
 			return consensus.SyncResult{Write: out.Number}
 		}
 	case consensus.Send:
@@ -141,14 +150,15 @@ func (n *node) do(out consensus.Output) consensus.Input {
 		return consensus.BuildResult{Raw: raw, Body: out.Body}
 	case consensus.Execute:
 		n.blocks[out.Block.ID] = out.Block
-		if !n.blind {
+		if !n.withholdsExecution {
 			return consensus.ExecuteResult{ID: out.Block.ID, Valid: true}
 		}
 	}
 	return nil
 }
 
-// send keeps a message for delivery, and holds the node to its word: one block a turn.
+// send queues a message for delivery, and fails the test if the node sends two of its own blocks for one
+// turn.
 func (n *node) send(s consensus.Send) {
 	n.outbox = append(n.outbox, s)
 	for _, b := range consensus.BlocksIn(s.Message) {
@@ -163,8 +173,9 @@ func (n *node) send(s consensus.Send) {
 	}
 }
 
-// check looks at what must hold between any two steps.
-func (n *node) check() {
+// checkInvariants checks that finality never goes back, and that the head descends from the final block
+// through blocks that the node has made or executed.
+func (n *node) checkInvariants() {
 	now := n.engine.Status()
 	if now.FinalHeight < n.status.FinalHeight || now.FinalHeight == n.status.FinalHeight && now.Final != n.status.Final {
 		n.t.Fatalf("what was final at height %d is not any more", n.status.FinalHeight)
@@ -183,8 +194,9 @@ func (n *node) check() {
 	n.status = now
 }
 
-// slots lets time pass, four ticks a slot; every message arrives at once.
-func (l *lab) slots(from, to int) {
+// runSlots advances the clock through the slots in [from, to), with four ticks per slot. Messages arrive
+// without delay.
+func (l *testNetwork) runSlots(from, to int) {
 	g := l.cluster.Protocol.Genesis()
 	for quarter := from * 4; quarter < to*4; quarter++ {
 		now := g.TimeMillis + uint64(quarter)*g.SlotMillis/4
@@ -198,8 +210,9 @@ func (l *lab) slots(from, to int) {
 	}
 }
 
-// giveWork tells prompt engines of work that all have, and that one of them has work of its own.
-func (l *lab) giveWork(now uint64, own int) {
+// giveWork notifies all engines that make blocks on demand (consensus.Genesis.Prompt) that work is waiting.
+// The argument own is the index of the node that is told that the work is its own.
+func (l *testNetwork) giveWork(now uint64, own int) {
 	for i, n := range l.nodes {
 		n.hasWork = true
 		n.step(consensus.Work{NowMillis: now, Waits: true, Own: i == own})
@@ -207,8 +220,8 @@ func (l *lab) giveWork(now uint64, own int) {
 	l.deliver()
 }
 
-// deliver carries messages until there are no more.
-func (l *lab) deliver() {
+// deliver delivers queued messages until none are left.
+func (l *testNetwork) deliver() {
 	for busy := true; busy; {
 		busy = false
 		for i, n := range l.nodes {
@@ -228,14 +241,14 @@ func (l *lab) deliver() {
 
 func (c Cluster) agrees(t *testing.T) {
 	l := c.start(t)
-	l.slots(0, c.Slots)
+	l.runSlots(0, c.Slots)
 	first := l.nodes[0].status
 	for i, n := range l.nodes {
 		if n.status.FinalHeight == 0 || n.status != first {
 			t.Errorf("node %d stands at %+v, node 0 at %+v", i, n.status, first)
 		}
 	}
-	l.slots(c.Slots, 2*c.Slots)
+	l.runSlots(c.Slots, 2*c.Slots)
 	if l.nodes[0].status.FinalHeight <= first.FinalHeight {
 		t.Errorf("nothing became final between slots %d and %d", c.Slots, 2*c.Slots)
 	}
@@ -243,8 +256,8 @@ func (c Cluster) agrees(t *testing.T) {
 
 func (c Cluster) isDeterministic(t *testing.T) {
 	a, b := c.start(t), c.start(t)
-	a.slots(0, c.Slots)
-	b.slots(0, c.Slots)
+	a.runSlots(0, c.Slots)
+	b.runSlots(0, c.Slots)
 	for i := range a.nodes {
 		if len(a.nodes[i].trace) == 0 || !reflect.DeepEqual(a.nodes[i].disk, b.nodes[i].disk) || len(a.nodes[i].trace) != len(b.nodes[i].trace) {
 			t.Fatalf("node %d: %d outputs in one run, %d in the other", i, len(a.nodes[i].trace), len(b.nodes[i].trace))
@@ -255,16 +268,16 @@ func (c Cluster) isDeterministic(t *testing.T) {
 func (c Cluster) syncsBeforeItSends(t *testing.T) {
 	l := c.start(t)
 	for _, n := range l.nodes {
-		n.mute = true
+		n.withholdsSync = true
 	}
-	l.slots(0, c.Slots)
+	l.runSlots(0, c.Slots)
 	built := 0
 	for i, n := range l.nodes {
 		built += len(n.own)
 		if len(n.sent) > 0 {
 			t.Errorf("node %d sent blocks that a crash would have made it forget", i)
 		}
-		n.mute = false
+		n.withholdsSync = false
 		n.step(consensus.SyncResult{Write: n.writes})
 	}
 	if built == 0 {
@@ -282,9 +295,9 @@ func (c Cluster) syncsBeforeItSends(t *testing.T) {
 func (c Cluster) executesBeforeItBuilds(t *testing.T) {
 	l := c.start(t)
 	for _, n := range l.nodes {
-		n.blind = true
+		n.withholdsExecution = true
 	}
-	l.slots(0, c.Slots)
+	l.runSlots(0, c.Slots)
 	for i, n := range l.nodes {
 		if !n.own[n.status.Head] && n.status.HeadHeight > 0 {
 			t.Errorf("node %d builds on %s, whose content it never checked", i, n.status.Head.Short())
@@ -292,9 +305,9 @@ func (c Cluster) executesBeforeItBuilds(t *testing.T) {
 	}
 }
 
-// survivesCrashes stops each node at each of its first writes, loses what was not synced
-// by then, and starts it again, in the slot in which it stopped; or lets the last write
-// find its records condensed.
+// survivesCrashes crashes each node at each of its first writes, drops the later writes, and restarts the
+// node in the slot in which it stopped. The node must then finalize more blocks. If condensed is set,
+// Engine.Records replaces the node's records at the last write before the crash.
 func (c Cluster) survivesCrashes(t *testing.T, condensed bool) {
 	writes := uint64(2 * c.Slots)
 	if condensed {
@@ -307,12 +320,12 @@ func (c Cluster) survivesCrashes(t *testing.T, condensed bool) {
 			n.crashAt, n.condense = crashAt+1, condensed
 			at := 0
 			for ; at < 2*c.Slots && n.writes <= n.crashAt; at++ {
-				l.slots(at, at+1)
+				l.runSlots(at, at+1)
 			}
 			n.crashAt, n.outbox = 0, nil
 			final := n.status.Final
 			n.boot(c, i)
-			l.slots(at-1, at+c.Slots)
+			l.runSlots(at-1, at+c.Slots)
 			if last := n.status; last.FinalHeight == 0 || last.Final == final {
 				t.Fatalf("node %d, crashed at write %d, does not go on", i, crashAt+1)
 			}
@@ -320,10 +333,11 @@ func (c Cluster) survivesCrashes(t *testing.T, condensed bool) {
 	}
 }
 
-// ignoresRubbish feeds a node what no honest node sends.
-func (c Cluster) ignoresRubbish(t *testing.T) {
+// ignoresInvalidMessages feeds a node messages and results that no honest peer or driver sends, and checks
+// that its status does not change. It then checks that the node catches up after losing its disk.
+func (c Cluster) ignoresInvalidMessages(t *testing.T) {
 	l := c.start(t)
-	l.slots(0, c.Slots)
+	l.runSlots(0, c.Slots)
 	n := l.nodes[0]
 	before := n.status
 	var rubbish []consensus.Message
@@ -359,17 +373,18 @@ func (c Cluster) ignoresRubbish(t *testing.T) {
 	n.disk = n.disk[:0:0]
 	n.blocks, n.sent = map[object.Hash]*consensus.Block{}, map[turn]object.Hash{}
 	n.boot(c, 0)
-	l.slots(c.Slots, 2*c.Slots+1)
+	l.runSlots(c.Slots, 2*c.Slots+1)
 	if n.status.FinalHeight <= before.FinalHeight {
 		t.Error("a node that lost its disk does not catch up")
 	}
 }
 
-// joins starts each node from nothing but another one's state, in a slot in which it may have made a block.
+// joins restarts each node from only another node's final state, in a slot in which it may already have made
+// a block, and checks that it finalizes more blocks.
 func (c Cluster) joins(t *testing.T) {
 	for i := range c.Signers {
 		l := c.start(t)
-		l.slots(0, c.Slots)
+		l.runSlots(0, c.Slots)
 		n, other := l.nodes[i], l.nodes[(i+1)%len(l.nodes)]
 		state, known := other.engine.State(other.status.Final)
 		if !known {
@@ -381,17 +396,17 @@ func (c Cluster) joins(t *testing.T) {
 		if n.status.Final != other.status.Final {
 			t.Errorf("node %d begins at height %d, with a state of height %d", i, n.status.FinalHeight, final)
 		}
-		l.slots(c.Slots-1, 3*c.Slots)
+		l.runSlots(c.Slots-1, 3*c.Slots)
 		if n.status.FinalHeight <= final {
 			t.Errorf("node %d does not go on from a state of height %d", i, final)
 		}
 	}
 }
 
-// checkDriverMethods calls the methods of engines that drivers need beside Step.
+// checkDriverMethods checks the Engine methods that drivers need besides Step.
 func (c Cluster) checkDriverMethods(t *testing.T) {
 	l := c.start(t)
-	l.slots(0, c.Slots)
+	l.runSlots(0, c.Slots)
 	first, g := l.nodes[0], c.Protocol.Genesis()
 	head := first.status.Head
 	state, _ := first.engine.State(head)

@@ -71,7 +71,8 @@ func (l *Ledger) RowsBetween(t *lang.Table, from, to []byte, fn func(lang.Row) (
 	return nil
 }
 
-// SourceRow implements builtin.Host. There is no source.
+// SourceRow implements builtin.Host. It always returns nil, because no call here comes from the source branch
+// of a merge.
 func (*Ledger) SourceRow(*lang.Table, []lang.Value) (lang.Row, error) { return nil, nil }
 
 // Insert implements builtin.Host.

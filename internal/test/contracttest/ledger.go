@@ -20,10 +20,10 @@ var Lineage = object.Hash{0xaa}
 
 // Ledger implements builtin.Host. Its exported fields describe the next call, and tests change them freely.
 type Ledger struct {
-	builtin.Host // for the methods that no built-in contract calls
+	builtin.Host // nil; supplies the methods that no built-in contract calls
 
 	T              *testing.T
-	Edition        uint64 // of the block
+	Edition        uint64 // the edition of the current block
 	CallerName     string
 	IsAdmin        bool
 	Height, Millis int // of the block; the call is signed at the same time
@@ -127,7 +127,7 @@ func Value(v any) lang.Value {
 		return lang.OfText(v.String())
 	}
 
-	list, _ := lang.OfList(values(v.([]any))) // which refuses only lists that are too deep or too long
+	list, _ := lang.OfList(values(v.([]any))) // fails only for lists that are too deep or too long
 	return list
 }
 
@@ -138,7 +138,7 @@ func values(all []any) (out []lang.Value) {
 	return out
 }
 
-// Cells is some columns of a row. Value converts their content.
+// Cells maps column names to values, which Value converts.
 type Cells = map[string]any
 
 // Put sets some columns of a row, and adds the row if it is missing. The cells must include the key.
@@ -158,7 +158,8 @@ func (l *Ledger) Put(table string, cells Cells) {
 	l.rows[idOf(t, key)] = row
 }
 
-// PutRow stores a row of any type. Only a search for all rows of the table may meet it.
+// PutRow stores a row of any type under a raw key. The row is usable only in a search over all rows of the
+// table.
 func (l *Ledger) PutRow(table, key string, row lang.Row) { l.rows[rowID{table, key}] = row }
 
 // Cell returns a column of a row as plain text, or "no row".

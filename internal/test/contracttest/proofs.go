@@ -16,20 +16,20 @@ import (
 	"aergo/table/value"
 )
 
-// RemoteTable is the only table of another ledger.
+// RemoteTable describes the table of a simulated linked ledger that has only this one table.
 type RemoteTable struct {
 	Name     string
 	Columns  []string          // the first is the key
 	KeyType  value.Type        // the other columns take any value
-	ClosedBy string            // a contract; empty if the table is open
-	NewName  string            // if the table has been renamed, which takes edition 3
+	ClosedBy string            // the contract that closes the table; empty if it is open
+	NewName  string            // set if the table has been renamed, which needs edition 3
 	Rows     map[string][]byte // encoded rows by their encoded keys
 }
 
-// Tuple returns an encoded key of one text.
+// Tuple returns the encoding of a key that consists of a single text.
 func Tuple(key string) []byte { return rowkey.Append(nil, rowkey.Text(key)) }
 
-// EncodeRow returns a row as a state stores it.
+// EncodeRow encodes cells as a row of the state tree.
 func EncodeRow(t *testing.T, cells Cells) []byte {
 	var fields []value.Field
 	for name, v := range cells {

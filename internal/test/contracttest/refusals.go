@@ -50,7 +50,7 @@ func Equal[T comparable](t *testing.T, what string, got, want T) {
 // Kind is a link.Kind for which every proof shows the same facts.
 type Kind struct {
 	Facts   link.Facts
-	Failure error // refuses every trust and every proof, if it is set
+	Failure error // if set, CheckTrust and Check return this error
 }
 
 // CheckTrust implements link.Kind.
@@ -65,7 +65,8 @@ func (k *Kind) Check(*builtin.Call, *link.Link, []byte) (*link.Facts, error) {
 	return &facts, k.Failure
 }
 
-// Show makes the facts one row of a built-in table. If row is nil, they show that the key has no row.
+// Show sets the facts to a single row of a built-in table. If row is nil, the facts show that the key has no
+// row.
 func (k *Kind) Show(table string, row link.Record, key ...any) {
 	k.Facts.IsBuiltIn = true
 	k.Facts.Table = &lang.Table{Name: table, Key: []string{"id"}, Columns: link.Columns("id text")}

@@ -11,12 +11,13 @@ import (
 
 func witnessKey() key.Private { return key.FromSeed([key.SeedSize]byte{7}) }
 
-// OneWitness returns a panel whose statements Certify can pass.
+// OneWitness returns a panel of one witness, whose key Certify signs with.
 func OneWitness() witness.Panel {
 	return witness.Panel{{Name: witnessKey().Public().String(), Weight: big.NewInt(1)}}
 }
 
-// Certify passes an observation about a link that trusts OneWitness, and returns the encoded statement.
+// Certify proposes o as a statement about the named link, which must trust OneWitness, and votes for it. It
+// returns the encoded statement.
 func (l *Ledger) Certify(name string, o *witness.Observation) []byte {
 	l.T.Helper()
 	linked, err := link.Get(l, name)

@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-// change returns an INSERT, an UPDATE or a DELETE. Each can break its table's constraints in one way at most,
-// or else writes its rows in a defined order: Postgres reports the first row that fails.
+// change returns an INSERT, UPDATE or DELETE statement. Postgres reports the first row that fails, so each
+// statement either can violate at most one of its table's constraints, or writes its rows in a defined order.
 func (g *generator) change() Statement {
 	with := g.with()
 	table := pick(g, g.tables[:3])
 	sc := scope{depth: 2}
 	for _, c := range table.columns {
-		sc.columns = append(sc.columns, column{"r." + c.name, c.of})
+		sc.columns = append(sc.columns, column{"r." + c.name, c.typ})
 	}
 
 	var text string
@@ -41,7 +41,8 @@ func (g *generator) change() Statement {
 	return Statement{SQL: with + text, Family: verb, Changed: table.source}
 }
 
-// changedRows returns the WHERE of an UPDATE or a DELETE, perhaps after other tables.
+// changedRows returns the WHERE clause of an UPDATE or DELETE, which may be empty. Sometimes it first joins
+// other tables, introduced by keyword.
 func (g *generator) changedRows(keyword string, sc scope) string {
 	if g.chance(25) {
 		from := g.from(2, nil)
@@ -53,23 +54,23 @@ func (g *generator) changedRows(keyword string, sc scope) string {
 	return " WHERE " + g.condition(sc)
 }
 
-// assigned returns a value for a column, which may have to be converted. It is about as large as the values
-// that the table began with, so that expressions over it still cannot fail.
+// assigned returns a value to assign to column c, which may need an implicit conversion. The value is about
+// as large as the table's initial values, so that expressions over it still cannot fail.
 func (g *generator) assigned(c column, sc scope) string {
 	switch n := g.IntN(10); {
 	case n == 0:
 		return g.oneOf("DEFAULT", "NULL")
 	case n < 4:
-		return g.fill(c.of, "?", sc)
+		return g.fill(c.typ, "?", sc)
 	}
 	return g.stored(c, sc)
 }
 
 func (g *generator) stored(c column, sc scope) string {
-	if forms := c.of.lists["stored"]; forms != nil {
-		return g.expand(pick(g, forms), c.of, sc.below())
+	if forms := c.typ.lists["stored"]; forms != nil {
+		return g.expand(pick(g, forms), c.typ, sc.below())
 	}
-	return g.expression(c.of, sc)
+	return g.expression(c.typ, sc)
 }
 
 func (g *generator) insert(table relation, sc scope) string {
@@ -118,7 +119,7 @@ func (g *generator) onConflict(table relation, sc scope) string {
 		return " ON CONFLICT (" + arbiter + ") DO NOTHING"
 	}
 	for _, c := range table.columns {
-		sc.columns = append(sc.columns, column{"excluded." + c.name, c.of})
+		sc.columns = append(sc.columns, column{"excluded." + c.name, c.typ})
 	}
 	sc.isFlat = true
 	text := " ON CONFLICT (" + arbiter + ") DO UPDATE SET " + g.assignments(table, sc)
@@ -144,7 +145,7 @@ func (g *generator) update(table relation, sc scope) string {
 	return start + g.assignments(table, sc) + g.changedRows("FROM", sc)
 }
 
-// assignments sets some columns that have no constraints.
+// assignments returns a SET list for one or two columns that have no constraints.
 func (g *generator) assignments(table relation, sc scope) string {
 	free := slices.DeleteFunc(slices.Clone(table.columns[1:]), func(c column) bool {
 		return c.name == "day" || c.name == "code" || c.name == "n"
@@ -153,8 +154,8 @@ func (g *generator) assignments(table relation, sc scope) string {
 	for _, at := range g.Perm(len(free))[:1+g.IntN(2)] {
 		c := free[at]
 		value := g.assigned(c, sc)
-		if slices.Contains(c.of.lists["kin"], "small") && g.chance(40) { // which aergo records as an addition
-			value = "r." + c.name + g.oneOf(" + ", " - ") + g.literal(c.of, sc)
+		if slices.Contains(c.typ.lists["kin"], "small") && g.chance(40) { // aergo records this form as an addition
+			value = "r." + c.name + g.oneOf(" + ", " - ") + g.literal(c.typ, sc)
 		}
 		columns, values, pairs = append(columns, c.name), append(values, value), append(pairs, c.name+" = "+value)
 	}

@@ -13,10 +13,10 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 )
 
-// Answer is what a server has said to a statement.
+// Answer is a server's response to a statement.
 type Answer struct {
-	Code, Message string // of an error
-	Columns       string // with their types, and the types of the parameters
+	Code, Message string // set if the statement failed
+	Columns       string // column names and types, and parameter types
 	Tag           string
 	Rows          []string
 }
@@ -30,7 +30,7 @@ func (a Answer) String() string {
 	return a.Tag + " (" + a.Columns + ") " + strings.Join(a.Rows, " ; ")
 }
 
-func failure(err error) Answer {
+func errorAnswer(err error) Answer {
 	var coded *pgconn.PgError
 	if errors.As(err, &coded) {
 		return Answer{Code: coded.Code, Message: coded.Message}
@@ -38,7 +38,7 @@ func failure(err error) Answer {
 	return Answer{Code: err.Error()}
 }
 
-// Ask runs a statement by the extended protocol.
+// Ask runs st on conn with the extended query protocol, and returns the response.
 func Ask(ctx context.Context, conn *pgconn.PgConn, st Statement) (a Answer) {
 	var params [][]byte
 	for _, p := range st.Params {
@@ -47,7 +47,7 @@ func Ask(ctx context.Context, conn *pgconn.PgConn, st Statement) (a Answer) {
 	if st.IsPrepared {
 		described, err := conn.Prepare(ctx, "", st.SQL, nil)
 		if err != nil {
-			return failure(err)
+			return errorAnswer(err)
 		}
 		for _, f := range described.Fields {
 			a.Columns += fmt.Sprint(f.TypeModifier, " ")
@@ -68,7 +68,7 @@ func Ask(ctx context.Context, conn *pgconn.PgConn, st Statement) (a Answer) {
 	}
 	tag, err := reader.Close()
 	if err != nil {
-		return failure(err)
+		return errorAnswer(err)
 	}
 
 	a.Tag = tag.String()
@@ -78,8 +78,9 @@ func Ask(ctx context.Context, conn *pgconn.PgConn, st Statement) (a Answer) {
 	return a
 }
 
-// hasNullFlag reports whether the binary format of a type is that of an array. Its second word says that the
-// array may hold NULL, which Postgres also says of some that hold none. The elements tell whether it does.
+// hasNullFlag reports whether oid is an array type. In binary format, the second word of an array is a flag
+// for "may contain NULL". Postgres also sets it for some arrays without NULLs, so the comparison ignores the
+// flag and relies on the elements.
 func hasNullFlag(oid uint32) bool {
 	return slices.Contains([]uint32{pgtype.Int4ArrayOID, pgtype.Int8ArrayOID, pgtype.NumericArrayOID, pgtype.TextArrayOID}, oid)
 }
@@ -116,19 +117,19 @@ type Outcome int
 
 // The outcomes.
 const (
-	SameRows  Outcome = iota // at least one
-	SameEmpty                // no rows, returned or changed
+	SameRows  Outcome = iota // the same rows, and at least one
+	SameEmpty                // no rows were returned or changed
 	SameError
-	Refused // with 0A000
+	Refused // aergo answered with SQLSTATE 0A000
 	Different
 )
 
 // Pair is a connection to aergo and one to Postgres, whose tables have the same rows.
 type Pair struct{ Aergo, Postgres *pgconn.PgConn }
 
-// Compare runs a statement on both servers. It runs a change in a transaction and compares the table too; the
-// change stays only if the statement commits and both servers agree. The report describes both answers if
-// they are not the same.
+// Compare runs st on both servers. A statement that changes a table runs in a transaction, and the table's
+// contents are compared too. The change is committed only if st.Commits is set and both servers agree. If the
+// answers differ, report describes both.
 func (p Pair) Compare(ctx context.Context, st Statement) (outcome Outcome, report string) {
 	if st.Changed == "" {
 		return p.compareAnswers(ctx, st)
@@ -170,7 +171,7 @@ func (p Pair) compareAnswers(ctx context.Context, st Statement) (Outcome, string
 		outcome = Refused
 	}
 
-	// Rows that both answers begin with would only hide the difference.
+	// Drop the leading rows that both answers share, so that the report shows the difference.
 	for len(want.Rows) > 1 && len(got.Rows) > 1 && want.Rows[0] == got.Rows[0] {
 		want.Rows, got.Rows = want.Rows[1:], got.Rows[1:]
 	}

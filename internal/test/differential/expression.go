@@ -12,29 +12,29 @@ import (
 type generator struct {
 	*grammar
 	*rand.Rand
-	tables []relation // and views
+	tables []relation // includes views
 
-	// Of the current statement:
-	params      []string
-	takesParams bool
-	common      []relation // that WITH has defined
-	aliases     int
-	subqueries  int // that it may still have
+	// The state of the current statement:
+	params       []string
+	takesParams  bool
+	commonTables []relation // tables defined by WITH
+	aliases      int
+	subqueries   int // how many more subqueries are allowed
 }
 
 // column is a value that an expression can read.
 type column struct {
 	name string
-	of   *symbol
+	typ  *symbol
 }
 
-// scope says what an expression may be made of.
+// scope lists the columns and constructs that an expression may use.
 type scope struct {
-	columns, outer []column // of the query itself, and of those around it
-	depth          int
-	takesEdges     bool // literals may be extreme or invalid
-	isFlat         bool // there are no subqueries
-	isGrouped      bool // some of the columns are aggregates
+	columns, outer   []column // columns of this query, and of the enclosing queries
+	depth            int
+	allowsEdgeValues bool // literals may be extreme or invalid
+	isFlat           bool // subqueries are not allowed
+	isGrouped        bool // some of the columns are aggregates
 }
 
 func (sc scope) below() scope {
@@ -48,7 +48,7 @@ func (g *generator) oneOf(all ...string) string { return pick(g, all) }
 
 func (g *generator) chance(percent int) bool { return g.IntN(100) < percent }
 
-// maybe returns a text in so many percent of the calls, and otherwise nothing.
+// maybe returns text with a probability of percent in 100, and otherwise "".
 func (g *generator) maybe(percent int, text string) string {
 	if g.chance(percent) {
 		return text
@@ -56,7 +56,8 @@ func (g *generator) maybe(percent int, text string) string {
 	return ""
 }
 
-// expand fills in the placeholders of a form. self is the type that T stands for.
+// expand fills in the placeholders of form, a template from grammar.txt. The placeholder T stands for the
+// type self.
 func (g *generator) expand(form string, self *symbol, sc scope) string {
 	variables := map[string]*symbol{"T": self, "U": pick(g, g.comparable), "A": pick(g, g.types)}
 	numbered := map[string]string{}
@@ -97,10 +98,10 @@ func (g *generator) fill(s *symbol, suffix string, sc scope) string {
 	return g.expression(s, sc)
 }
 
-// text returns the text format of a value.
+// text returns a random value of type t in Postgres' text format.
 func (g *generator) text(t *symbol, sc scope) string {
 	values := t.lists["value"]
-	if sc.takesEdges && t.lists["edge"] != nil && g.chance(35) {
+	if sc.allowsEdgeValues && t.lists["edge"] != nil && g.chance(35) {
 		values = t.lists["edge"]
 	}
 	return g.expand(pick(g, values), t, sc)
@@ -114,7 +115,7 @@ func (g *generator) garble(text string) string {
 	return string(runes[:at]) + g.maybe(70, string(pick(g, []rune(`0019 -+.,:/"\{}[]eTa`)))) + string(runes[end:])
 }
 
-// quote returns a literal or a parameter without a type.
+// quote returns text as an untyped literal, or as an untyped parameter.
 func (g *generator) quote(text string) string {
 	if g.takesParams && g.chance(50) {
 		g.params = append(g.params, text)
@@ -123,7 +124,8 @@ func (g *generator) quote(text string) string {
 	return "'" + strings.ReplaceAll(text, "'", "''") + "'"
 }
 
-// numberParams numbers the parameters that a statement has kept: some were in texts that were dropped.
+// numberParams renumbers the marked parameters in sql from $1, and returns their values. This is needed
+// because some parameters were generated for fragments that were later discarded.
 func (g *generator) numberParams(sql string) (numbered string, params []string) {
 	numbers := map[string]int{}
 	numbered = g.markedParam.ReplaceAllStringFunc(sql, func(mark string) string {
@@ -149,7 +151,7 @@ func (g *generator) literal(t *symbol, sc scope) string {
 	return "(" + g.quote(text) + "::" + t.sqlType + ")"
 }
 
-// expression returns an expression of a type. It cannot fail unless the scope takes edges.
+// expression returns a random expression of type t. Its evaluation cannot fail unless sc allows edge values.
 func (g *generator) expression(t *symbol, sc scope) string {
 	if sc.depth <= 0 || g.chance(25) {
 		return g.leaf(t, sc)
@@ -181,14 +183,14 @@ func (g *generator) leaf(t *symbol, sc scope) string {
 
 func ofType(all []column, t *symbol) (some []column) {
 	for _, c := range all {
-		if c.of == t {
+		if c.typ == t {
 			some = append(some, c)
 		}
 	}
 	return some
 }
 
-// key returns an expression whose equal values are also spelled alike.
+// key returns an expression of type t whose equal values also have the same text form.
 func (g *generator) key(t *symbol, sc scope) string { return t.asKey(g.expression(t, sc)) }
 
 func (s *symbol) asKey(expression string) string {
@@ -214,7 +216,7 @@ func (g *generator) aggregate(sc scope, over string) column {
 	return column{"(" + strings.ReplaceAll(g.expand(strings.ReplaceAll(pick(g, forms), "@", "¤"), t, sc), "¤", filter+over) + ")", t}
 }
 
-// commonType returns a comparable type, and most often one of those that most columns have.
+// commonType returns a random comparable type, with a bias toward the types that most columns have.
 func (g *generator) commonType() *symbol {
 	if g.chance(60) {
 		return g.symbols[g.oneOf("int", "int", "big", "big", "num", "num", "float", "text", "text", "date", "bool")]
@@ -232,12 +234,12 @@ func (g *generator) condition(sc scope) string {
 	if ids := ofType(sc.columns, g.symbols["big"]); ids != nil && g.chance(40) {
 		c = pick(g, ids)
 	}
-	if !c.of.isComparable() {
+	if !c.typ.isComparable() {
 		return c.name + " IS NOT NULL"
 	}
 
-	other := c.of
-	if kin := c.of.lists["kin"]; kin != nil && g.chance(30) {
+	other := c.typ
+	if kin := c.typ.lists["kin"]; kin != nil && g.chance(30) {
 		other = g.symbols[pick(g, kin)]
 	}
 	sc.columns, sc.depth = nil, g.IntN(2)

@@ -1,10 +1,9 @@
 // Package differential generates typed SQL statements, runs them on aergo and on a real PostgreSQL, and
 // compares the answers: rows, names and types of columns and parameters, command tags, and SQLSTATE codes.
 //
-// SQL leaves some things to the plan, and the generator asks for none of them. Rows are compared in order
-// only if ORDER BY is total. Where DISTINCT or min picks one of several equal values, the values are
-// first given one spelling, so that 1.0 never meets 1.00. An expression that can fail stands only where every
-// plan evaluates it.
+// The generator avoids behavior that SQL leaves to the query plan. Rows are compared in order only if ORDER
+// BY is total. Where DISTINCT or min picks one of several equal values, the values are first normalized, so
+// that 1.0 never competes with 1.00. An expression that can fail appears only where every plan evaluates it.
 package differential
 
 import (
@@ -19,7 +18,7 @@ var grammarText string
 // symbol is a type or another part of an expression. grammar.txt explains its lists.
 type symbol struct {
 	name    string
-	sqlType string // empty if the symbol is no type
+	sqlType string // empty if the symbol is not a type
 	lists   map[string][]string
 }
 

@@ -8,13 +8,13 @@ import (
 
 // relation is a table, a view or a query.
 type relation struct {
-	source  string // as FROM names it
+	source  string // its name or definition in a FROM clause
 	columns []column
-	keys    []string // the columns that tell its rows apart, unless the rows are alike in all
+	keys    []string // columns that distinguish any two rows that are not identical
 }
 
-// joined is the FROM of a query.
-type joined struct {
+// fromClause is the FROM clause of a query, or a part of it.
+type fromClause struct {
 	relation
 	aliases []string
 }
@@ -29,14 +29,14 @@ func names(columns []column) (all []string) {
 func list(texts []string) string { return strings.Join(texts, ", ") }
 
 func (g *generator) someTypes() (types []*symbol) {
-	types = append(types, g.symbols["big"]) // to join by
+	types = append(types, g.symbols["big"]) // a column for joins
 	for range g.IntN(4) {
 		types = append(types, g.commonType())
 	}
 	return types
 }
 
-// outputs returns the relation with the columns c1, c2 and so on of some types.
+// outputs returns a relation whose columns have the given types and are named c1, c2 and so on.
 func outputs(source string, types []*symbol) relation {
 	r := relation{source: source}
 	for i, t := range types {
@@ -46,9 +46,9 @@ func outputs(source string, types []*symbol) relation {
 	return r
 }
 
-// source returns one item of a FROM. before are the columns that LATERAL may read.
-func (g *generator) source(before, outer []column) joined {
-	r := pick(g, slices.Concat(g.tables, g.common, g.common, g.common))
+// source returns one item of a FROM clause. before lists the columns that a LATERAL subquery may read.
+func (g *generator) source(before, outer []column) fromClause {
+	r := pick(g, slices.Concat(g.tables, g.commonTables, g.commonTables, g.commonTables))
 	renames := ""
 	if g.subqueries > 0 && g.chance(35) {
 		g.subqueries--
@@ -58,9 +58,9 @@ func (g *generator) source(before, outer []column) joined {
 
 	g.aliases++
 	alias := fmt.Sprint("t", g.aliases)
-	j := joined{relation{source: r.source + " " + alias + renames}, []string{alias}}
+	j := fromClause{relation{source: r.source + " " + alias + renames}, []string{alias}}
 	for _, c := range r.columns {
-		j.columns = append(j.columns, column{alias + "." + c.name, c.of})
+		j.columns = append(j.columns, column{alias + "." + c.name, c.typ})
 	}
 	for _, key := range r.keys {
 		j.keys = append(j.keys, alias+"."+key)
@@ -96,14 +96,15 @@ func (g *generator) keys(types []*symbol, sc scope) (all []string) {
 	return all
 }
 
-// equation returns an equation between two relations. Each has a column of integers.
+// equation returns an equality condition between a column of left and a column of right. Both must include a
+// bigint column.
 func (g *generator) equation(left, right []column) string {
 	a := pick(g, left)
-	if !a.of.isComparable() || ofType(right, a.of) == nil || g.chance(60) {
+	if !a.typ.isComparable() || ofType(right, a.typ) == nil || g.chance(60) {
 		a = pick(g, ofType(left, g.symbols["big"]))
 	}
-	others := ofType(right, a.of)
-	if kin := a.of.lists["kin"]; kin != nil {
+	others := ofType(right, a.typ)
+	if kin := a.typ.lists["kin"]; kin != nil {
 		others = append(others, ofType(right, g.symbols[pick(g, kin)])...)
 	}
 	if others == nil {
@@ -112,14 +113,14 @@ func (g *generator) equation(left, right []column) string {
 	return a.name + " = " + pick(g, others).name
 }
 
-// from returns a join of up to so many relations.
-func (g *generator) from(most int, outer []column) joined {
+// from returns a join of at most maxRelations relations.
+func (g *generator) from(maxRelations int, outer []column) fromClause {
 	left := g.source(nil, outer)
-	for len(left.aliases) < most && g.chance(40) {
+	for len(left.aliases) < maxRelations && g.chance(40) {
 		kind := g.oneOf("JOIN", "JOIN", "LEFT JOIN", "LEFT JOIN", "RIGHT JOIN", "FULL JOIN")
-		var right joined
+		var right fromClause
 		switch {
-		case most-len(left.aliases) > 1 && g.chance(20):
+		case maxRelations-len(left.aliases) > 1 && g.chance(20):
 			if right = g.from(2, outer); len(right.aliases) > 1 {
 				right.source = "(" + right.source + ")"
 			}
@@ -132,7 +133,7 @@ func (g *generator) from(most int, outer []column) joined {
 		on := g.equation(left.columns, right.columns)
 		left.columns = append(left.columns, right.columns...)
 		sc := scope{columns: left.columns, outer: outer, depth: 1}
-		if kind != "FULL JOIN" && g.chance(35) { // Postgres plans a FULL JOIN only by an equation
+		if kind != "FULL JOIN" && g.chance(35) { // Postgres can plan a FULL JOIN only on an equality
 			on += g.oneOf(" AND ", " AND ", " OR ") + g.condition(sc)
 		}
 		left.source += " " + kind + " " + right.source + " ON " + on
@@ -141,7 +142,7 @@ func (g *generator) from(most int, outer []column) joined {
 	return left
 }
 
-// filtered returns a FROM with its WHERE.
+// filtered returns a FROM clause with an optional WHERE clause, the scope of its rows, and their key columns.
 func (g *generator) filtered(outer []column) (clauses string, sc scope, keys []string) {
 	most := 3
 	if outer != nil {
@@ -163,7 +164,7 @@ func (g *generator) filtered(outer []column) (clauses string, sc scope, keys []s
 	return clauses, sc, from.keys
 }
 
-// query returns a query whose columns have some types, and are keys in the sense of generator.key.
+// query returns a query whose columns have the given types, and are normalized as by generator.key.
 func (g *generator) query(types []*symbol, outer []column) string {
 	terms := []string{g.selection(types, outer)}
 	for g.subqueries > 0 && g.chance(15) {
@@ -202,7 +203,7 @@ func (g *generator) selection(types []*symbol, outer []column) string {
 		clauses, computed = clauses+grouping, sc.columns
 	}
 	if keys != nil && g.chance(25) {
-		// All calls share one order, which is total: rows that it leaves tied cannot be told apart.
+		// All window calls share one total order: any rows that tie in it are indistinguishable.
 		window, over := g.window(sc, keys)
 		clauses, computed = clauses+" WINDOW w AS ("+window+")", nil
 		for range 1 + g.IntN(4) {
@@ -228,18 +229,18 @@ func (g *generator) selection(types []*symbol, outer []column) string {
 	return "SELECT " + g.maybe(15, "DISTINCT ") + list(items) + clauses
 }
 
-// group returns GROUP BY and HAVING, the keys of the groups, and the scope of the items.
+// group returns GROUP BY and HAVING clauses, the grouping keys, and the scope of the select list.
 func (g *generator) group(rows scope) (clauses string, keys []string, groups scope) {
 	groups = scope{outer: rows.outer, depth: 1, isFlat: true, isGrouped: true}
 	for range g.IntN(3) {
 		c := pick(g, rows.columns)
-		if !c.of.isComparable() {
+		if !c.typ.isComparable() {
 			continue
 		}
 		if g.chance(30) {
-			c.name = "coalesce(" + c.name + ", " + g.expression(c.of, rows.below()) + ")"
+			c.name = "coalesce(" + c.name + ", " + g.expression(c.typ, rows.below()) + ")"
 		}
-		c.name = "(" + c.of.asKey(c.name) + ")"
+		c.name = "(" + c.typ.asKey(c.name) + ")"
 		groups.columns, keys = append(groups.columns, c), append(keys, c.name)
 	}
 
@@ -277,7 +278,8 @@ func (g *generator) window(sc scope, keys []string) (definition string, over fun
 	}
 }
 
-// tiedWindow returns a window function whose order leaves ties, and whose result does not depend on them.
+// tiedWindow returns a call of a window function whose ORDER BY may leave rows tied, and whose result does
+// not depend on the order of tied rows.
 func (g *generator) tiedWindow(sc scope) string {
 	sc.depth, sc.isFlat = 1, true
 	t := g.commonType()
@@ -287,7 +289,7 @@ func (g *generator) tiedWindow(sc scope) string {
 	return g.expand("<tied>", nil, sc) + over
 }
 
-// subquery returns an expression of a type that has a query in it.
+// subquery returns an expression of type t that contains a subquery.
 func (g *generator) subquery(t *symbol, sc scope) string {
 	g.subqueries--
 	outer := slices.Concat(sc.columns, sc.outer)
@@ -310,7 +312,7 @@ func (g *generator) subquery(t *symbol, sc scope) string {
 	return "(SELECT * FROM " + first(t) + " s ORDER BY 1" + g.direction() + " LIMIT 1)"
 }
 
-// with returns a WITH clause or nothing, and makes its tables available.
+// with returns a WITH clause, or "". It makes the clause's tables available to the rest of the statement.
 func (g *generator) with() string {
 	var all []string
 	isRecursive := false
@@ -324,7 +326,7 @@ func (g *generator) with() string {
 			body = g.recursion(r, body)
 		}
 		all = append(all, r.source+" AS "+g.maybe(20, g.oneOf("MATERIALIZED ", "NOT MATERIALIZED "))+"("+body+")")
-		g.common = append(g.common, r)
+		g.commonTables = append(g.commonTables, r)
 	}
 
 	switch {

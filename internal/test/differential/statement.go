@@ -7,33 +7,34 @@ import (
 	"strings"
 )
 
-// Statement is a statement and the way to compare its answers.
+// Statement is a SQL statement, with options for running it and comparing its answers.
 type Statement struct {
 	SQL    string
 	Params []string // in text format
-	Family string   // the part of the generator that has made it
+	Family string   // the part of the generator that produced the statement
 
-	IsOrdered  bool // the order of its rows is defined
-	IsBinary   bool // its rows come in binary format
-	IsPrepared bool // it is described before it runs, which also shows the types of parameters and the modifiers
-	// IsRough says that Postgres computes the result with its C library, whose last digit differs between
+	IsOrdered  bool // the order of the result rows is defined
+	IsBinary   bool // request the rows in binary format
+	IsPrepared bool // describe it first, to compare parameter types and type modifiers too
+	// IsRough is set if Postgres computes the result with its C library, whose last digit differs between
 	// systems. Floats are then compared to 14 digits.
 	IsRough bool
 
-	Changed string // the table that it changes
-	Commits bool   // the change stays
+	Changed string // the table that the statement changes, if any
+	Commits bool   // commit the change instead of rolling it back
 }
 
-// Round returns the statements that create some tables with random rows, and so many random statements.
+// Round returns the setup statements, which create some tables with random rows, and count random statements
+// to compare.
 func Round(seed uint64, count int) (setup []string, statements []Statement) {
 	g := &generator{grammar: loadGrammar(), Rand: rand.New(rand.NewPCG(seed, 0))}
 	setup = g.setup()
 	for i := range count {
-		g.params, g.common, g.aliases, g.subqueries = nil, nil, 0, 3
+		g.params, g.commonTables, g.aliases, g.subqueries = nil, nil, 0, 3
 		g.takesParams = g.chance(15)
 
 		var st Statement
-		mayCommit := i > count*3/4 // only late, since changes soon empty the tables
+		mayCommit := i > count*3/4 // commit only late, since changes soon empty the tables
 		switch n := g.IntN(100); {
 		case n < 30:
 			st = g.call(!mayCommit)
@@ -83,7 +84,7 @@ func (g *generator) setup() []string {
 		"CREATE TABLE notes (id bigint PRIMARY KEY, item bigint, body text DEFAULT 'none', size bigint)",
 	}
 	for _, c := range items.columns[1:] {
-		if c.of.isComparable() && g.chance(25) {
+		if c.typ.isComparable() && g.chance(25) {
 			all = append(all, "CREATE INDEX ON items ("+c.name+g.maybe(30, ", id")+")")
 		}
 	}
@@ -107,14 +108,15 @@ func (g *generator) values(columns []column) string {
 		if g.chance(15) {
 			all = append(all, "NULL")
 		} else {
-			all = append(all, g.fill(c.of, "?", scope{}))
+			all = append(all, g.fill(c.typ, "?", scope{}))
 		}
 	}
 	return list(all)
 }
 
-// call applies one function, operator or cast to values that may be extreme or invalid.
-// It reads a row only if that surely exists: without rows, the plan decides whether constants are evaluated.
+// call returns a statement that applies one function, operator or cast to values that may be extreme or
+// invalid. It reads a row only if hasRows guarantees that the row exists: without rows, the plan decides
+// whether constants are evaluated.
 func (g *generator) call(hasRows bool) Statement {
 	// Symbols are picked by the number of their forms, so that each form is equally likely.
 	var forms []string
@@ -128,12 +130,12 @@ func (g *generator) call(hasRows bool) Statement {
 	}
 
 	form := pick(g, forms)
-	sc, from := scope{takesEdges: true}, ""
+	sc, from := scope{allowsEdgeValues: true}, ""
 	if hasRows && g.chance(25) {
 		sc.columns, from = g.tables[0].columns, fmt.Sprint(" FROM items WHERE id = ", g.IntN(10))
 	}
 	if kind == "form" && strings.Count(form, "(") > 1 {
-		sc.takesEdges = false // of several failures, SQL does not say which is reported
+		sc.allowsEdgeValues = false // SQL does not define which of several errors is reported
 	}
 	return Statement{SQL: "SELECT " + g.expand(form, t, sc) + from, Family: form, IsRough: kind == "rough", IsOrdered: true}
 }

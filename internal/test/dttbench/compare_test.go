@@ -15,16 +15,17 @@ import (
 )
 
 const (
-	// dataVariable names the folder of real data; ethereumFolder is in it.
+	// dataVariable is the environment variable that names the folder of real data. ethereumFolder is a
+	// subfolder of it.
 	dataVariable   = "AERGO_REPLAY_DATA"
 	ethereumFolder = "eth-transfers"
-	// reportVariable names the document whose table is written anew.
+	// reportVariable is the environment variable that names the document whose table is regenerated.
 	reportVariable = "AERGO_DTT_REPORT"
-	// mark stands before and behind the table in the document.
+	// mark delimits the table in the document, at both ends.
 	mark = "<!-- measured -->\n"
 )
 
-// BenchmarkCompare measures every load by every engine and prints one table.
+// BenchmarkCompare measures every workload on every engine and prints one table.
 func BenchmarkCompare(b *testing.B) {
 	for b.Loop() {
 		var results []Result
@@ -48,7 +49,7 @@ func BenchmarkCompare(b *testing.B) {
 	}
 }
 
-// loads returns the standard loads and, where the folder of real data is known, those.
+// loads returns the standard workloads, plus the Ethereum workloads if the folder of real data is set.
 func loads(t testing.TB, n int) []workload.Load {
 	t.Helper()
 	loads, err := workload.Standard(n)
@@ -61,7 +62,7 @@ func loads(t testing.TB, n int) []workload.Load {
 	return loads
 }
 
-// Every engine ends as the serial one, on every load.
+// On every workload, every engine must reach the same state as the serial engine.
 func TestEngines(t *testing.T) {
 	for _, n := range []int{0, 1, 100} {
 		var results []Result
@@ -85,11 +86,11 @@ func TestEngines(t *testing.T) {
 	}
 }
 
-// A run that leaves something out is not measured.
+// A run that skips transactions ends in the wrong state, and must be an error instead of a measurement.
 func TestWrongStateIsRefused(t *testing.T) {
-	b, err := newBed(t.Context(), loads(t, 10)[0].Blocks[0], 1)
+	b, err := newFixture(t.Context(), loads(t, 10)[0].Blocks[0], 1)
 	must.Do(t, err)
-	if _, err := b.time(func() error { b.Run(3); return nil }); !errors.Is(err, ErrState) {
+	if _, err := b.timeRun(func() error { b.Run(3); return nil }); !errors.Is(err, ErrState) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -1,7 +1,6 @@
-// Package dttbench measures ways to run a block: one transaction after another, by a tree of
-// package dtt, and by the engine of package optimistic. All run the same toy transactions on the
-// same slots in one process, in turns, and a run that does not end in the state of the serial
-// one is an error.
+// Package dttbench benchmarks ways to execute a block: serially, with a tree from package dtt, and with the
+// engine of package optimistic. All engines take turns at the same toy transactions on the same slots in one
+// process. A run that does not end in the same state as the serial run is an error.
 //
 //	go test -run '^$' -bench Compare ./internal/test/dttbench
 package dttbench

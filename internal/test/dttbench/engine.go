@@ -10,7 +10,7 @@ import (
 	"aergo/internal/test/workload"
 )
 
-// ErrState is wrapped by the error of a run that does not end as the serial one does.
+// ErrState is wrapped by the error of a run whose final state differs from that of the serial run.
 var ErrState = errors.New("another state than that of the serial run")
 
 // Engine is a way to run a block.
@@ -24,7 +24,7 @@ const (
 	Tree Engine = "tree"
 	// Published checks and runs a tree with checkpoints: the work of a validator.
 	Published Engine = "published tree"
-	// Optimistic runs speculatively, with no knowledge of what transactions access.
+	// Optimistic runs transactions speculatively, without their access lists.
 	Optimistic Engine = "optimistic"
 )
 
@@ -32,22 +32,22 @@ const (
 func Engines() []Engine { return []Engine{Serial, Tree, Published, Optimistic} }
 
 const (
-	workers             = 2  // of each engine but Serial
-	workMicroseconds    = 10 // of each transaction
-	minLeafMicroseconds = 20 // that are worth a leaf
+	workers             = 2  // for every engine except Serial
+	workMicroseconds    = 10 // the cost of each transaction
+	minLeafMicroseconds = 20 // the least work that is worth a leaf of the tree
 )
 
-// fixture is a block on a machine, and what is known of it beforehand.
+// fixture is a block with the machine that runs it, and the data computed before the measurements.
 type fixture struct {
 	*workload.Machine
 	lists     *dtt.Lists
 	costs     []uint32 // in microseconds
 	options   dtt.Options
 	published dtt.Tree
-	digest    uint64 // of the serial run
+	digest    uint64 // the state digest after the serial run
 }
 
-func newBed(ctx context.Context, lists *dtt.Lists, roundsPerMicrosecond int) (*fixture, error) {
+func newFixture(ctx context.Context, lists *dtt.Lists, roundsPerMicrosecond int) (*fixture, error) {
 	b := &fixture{
 		Machine: workload.NewMachine(lists, workMicroseconds*roundsPerMicrosecond),
 		lists:   lists, costs: make([]uint32, lists.Len()),
@@ -56,7 +56,7 @@ func newBed(ctx context.Context, lists *dtt.Lists, roundsPerMicrosecond int) (*f
 	for i := range b.costs {
 		b.costs[i] = workMicroseconds
 	}
-	b.span(0, lists.Len())
+	b.runRange(0, lists.Len())
 	b.digest = b.Digest()
 	tree := dtt.Checkpoint(dtt.Build(lists, b.costs, b.options), lists, b.costs, b.options)
 	pool := dtt.NewPool(1)
@@ -67,15 +67,16 @@ func newBed(ctx context.Context, lists *dtt.Lists, roundsPerMicrosecond int) (*f
 	return b, err
 }
 
-// span runs transactions one after another.
-func (b *fixture) span(first, count int) {
+// runRange runs count transactions serially, starting at first.
+func (b *fixture) runRange(first, count int) {
 	for tx := first; tx < first+count; tx++ {
 		b.Run(tx)
 	}
 }
 
-// time resets the machine, runs a block on it and returns how long the run took.
-func (b *fixture) time(run func() error) (time.Duration, error) {
+// timeRun resets the machine, calls run, and returns the elapsed time. It returns ErrState if the final state
+// is wrong.
+func (b *fixture) timeRun(run func() error) (time.Duration, error) {
 	b.Reset()
 	start := time.Now()
 	err := run()
@@ -86,7 +87,7 @@ func (b *fixture) time(run func() error) (time.Duration, error) {
 	return took, err
 }
 
-// engineCache is what engines keep from one run to the next.
+// engineCache holds the buffers and goroutines that engines reuse between runs.
 type engineCache struct {
 	pool    *dtt.Pool
 	planner dtt.Planner
@@ -94,15 +95,15 @@ type engineCache struct {
 	engine  *optimistic.Engine[uint64]
 }
 
-func newWorkshop() *engineCache {
-	return &engineCache{pool: dtt.NewPool(workers), engine: optimistic.New[uint64](ledger{})}
+func newEngineCache() *engineCache {
+	return &engineCache{pool: dtt.NewPool(workers), engine: optimistic.New[uint64](initialState{})}
 }
 
-// run runs a block by an engine.
+// run executes the block b with engine e.
 func (w *engineCache) run(ctx context.Context, e Engine, b *fixture) error {
 	switch e {
 	case Serial:
-		b.span(0, b.lists.Len())
+		b.runRange(0, b.lists.Len())
 		return nil
 	case Optimistic:
 		err := w.engine.Run(ctx, w.pool, b.lists.Len(), func(_ context.Context, tx int, v *optimistic.View[uint64]) error {
@@ -127,14 +128,14 @@ func (w *engineCache) run(ctx context.Context, e Engine, b *fixture) error {
 		return w.pool.RunCheckpoints(ctx, tree, workload.NewSpaces(b.Machine, nil, tree))
 	}
 	return w.pool.Run(ctx, tree, func(_ context.Context, _, first, count int) error {
-		b.span(first, count)
+		b.runRange(first, count)
 		return nil
 	})
 }
 
-// ledger is the first state of a machine.
-type ledger struct{}
+// initialState supplies the optimistic engine with a machine's initial values.
+type initialState struct{}
 
-func (ledger) Load(u dtt.Unit) (uint64, error) { return workload.Opening(u), nil }
-func (ledger) Add(a, b uint64) uint64          { return a + b }
-func (ledger) Equal(a, b uint64) bool          { return a == b }
+func (initialState) Load(u dtt.Unit) (uint64, error) { return workload.Opening(u), nil }
+func (initialState) Add(a, b uint64) uint64          { return a + b }
+func (initialState) Equal(a, b uint64) bool          { return a == b }

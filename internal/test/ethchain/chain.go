@@ -26,10 +26,11 @@ import (
 	"aergo/table/value"
 )
 
-// ID is the id of every chain.
+// ID is the chain ID of every test chain.
 const ID = 31337
 
-// The accounts that send transactions: the first two of anvil.
+// The accounts that send transactions. They are the first two default accounts of anvil, a local Ethereum
+// node.
 const (
 	Ann = "0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266"
 	Ben = "0x70997970c51812dc3a010c7d01b50e0d17dc79c8"
@@ -47,8 +48,8 @@ type Chain struct {
 	folder string
 }
 
-// New starts a chain whose first block has a time. folder has the program anvil, and the code of each
-// contract in NAME.hex. Without a folder, the chain is the mock.
+// New starts a chain whose first block has the time start. folder contains the program anvil, and each
+// contract's bytecode in NAME.hex. If folder is empty, New starts the mock instead.
 func New(t testing.TB, start time.Time, folder string) *Chain {
 	c := &Chain{t: t, folder: folder}
 	if folder != "" {
@@ -80,7 +81,7 @@ func startAnvil(t testing.TB, program string, start time.Time) string {
 	return ""
 }
 
-// Ask makes a request. result may be nil.
+// Ask makes a JSON-RPC call that must succeed, and decodes the response into result, which may be nil.
 func (c *Chain) Ask(result any, method string, params ...any) {
 	c.t.Helper()
 	must.Do(c.t, c.rpc.Call(c.t.Context(), result, method, params...))
@@ -89,7 +90,7 @@ func (c *Chain) Ask(result any, method string, params ...any) {
 // Mine adds empty blocks.
 func (c *Chain) Mine(blocks int) { c.Ask(nil, "anvil_mine", wire.Uint(blocks)) }
 
-// Pass adds to the time of the next block.
+// Pass advances the timestamp of the next block by d.
 func (c *Chain) Pass(d time.Duration) { c.Ask(nil, "evm_increaseTime", wire.Uint(d.Seconds())) }
 
 // Fund gives an address one ether.
@@ -102,7 +103,8 @@ func (c *Chain) Snapshot() (revert func()) {
 	return func() { c.Ask(nil, "evm_revert", id) }
 }
 
-// Input returns the encoding of a call. The arguments are values, or anything that JSON can write.
+// Input returns the ABI encoding of a call. Each argument is a lang.Value, or any value that can be marshaled
+// to JSON.
 func Input(t testing.TB, signature string, args ...any) []byte {
 	t.Helper()
 	var values []lang.Value
@@ -148,7 +150,7 @@ func (c *Chain) SendData(from, to string, data []byte) (r Receipt) {
 	return c.Wait(hash)
 }
 
-// Wait returns the receipt of a transaction. anvil answers a moment before it has mined the block.
+// Wait polls for the receipt of a transaction, because anvil responds shortly before it has mined the block.
 func (c *Chain) Wait(hash string) (r Receipt) {
 	c.t.Helper()
 	for deadline := time.Now().Add(time.Minute); r.TransactionHash == ""; {
@@ -181,12 +183,12 @@ func (c *Chain) Send(from, to, signature string, args ...any) Receipt {
 	return r
 }
 
-// Read returns the results of a function, with spaces between them.
+// Read calls a contract function without a transaction, and returns its results separated by spaces.
 func (c *Chain) Read(to, signature string, args ...any) string {
 	c.t.Helper()
 	var output wire.Bytes
 	c.Ask(&output, "eth_call", map[string]any{"to": to, "data": wire.Bytes(Input(c.t, signature, args...))}, "latest")
-	s, _ := abi.Parse(signature) // as Input has
+	s, _ := abi.Parse(signature) // Input has already checked the signature
 	values, err := s.Returns.Decode(output)
 	must.Do(c.t, err)
 
@@ -197,8 +199,8 @@ func (c *Chain) Read(to, signature string, args ...any) string {
 	return strings.Join(words, " ")
 }
 
-// Deploy has Ann create a Gateway, or a contract of testdata/Token.sol, and returns its address. The mock
-// knows only Gateway and Token.
+// Deploy creates a Gateway, or a contract of testdata/Token.sol, from Ann's account and returns its address.
+// The mock supports only Gateway and Token.
 func (c *Chain) Deploy(name, types string, args ...any) string {
 	c.t.Helper()
 	code := wire.Bytes(name + "\n")

@@ -67,23 +67,24 @@ func encode(types string, values ...lang.Value) []byte {
 
 var errReverted = errors.New("execution reverted")
 
-// run is one transaction in a block.
-type run struct {
+// execution is the execution of one transaction in a block.
+type execution struct {
 	*state
 	block *block
 	tx    *transaction
-	err   error // the first failure
+	err   error // set once the transaction has failed
 }
 
-func (r *run) require(ok bool) {
+func (r *execution) require(ok bool) {
 	if !ok {
 		r.err = errReverted
 	}
 }
 
-// execute changes the block's state, which is worthless if there is an error.
+// execute applies tx to the state of b, and returns the call's output. After an error the state must be
+// discarded.
 func execute(b *block, tx *transaction) ([]byte, error) {
-	r := &run{state: b.state, block: b, tx: tx}
+	r := &execution{state: b.state, block: b, tx: tx}
 	if tx.To == nil {
 		r.create()
 		return nil, r.err
@@ -105,7 +106,7 @@ func execute(b *block, tx *transaction) ([]byte, error) {
 	return nil, errReverted
 }
 
-func (r *run) create() {
+func (r *execution) create() {
 	r.tx.ContractAddress = wire.Address(r.tx.Hash[:20])
 	name, args, _ := bytes.Cut(r.tx.Data, []byte("\n"))
 	if string(name) == "Token" {
@@ -120,7 +121,7 @@ func (r *run) create() {
 
 type values = []lang.Value
 
-func (r *run) functions() map[string]func(values) values {
+func (r *execution) functions() map[string]func(values) values {
 	from, gateway := r.tx.From.String(), r.gateway.String()
 	does := func(action func(values)) func(values) values {
 		return func(args values) values { action(args); return nil }
@@ -157,7 +158,7 @@ func (r *run) functions() map[string]func(values) values {
 	}
 }
 
-func (r *run) emit(contract wire.Address, event string, data []byte, addresses ...string) {
+func (r *execution) emit(contract wire.Address, event string, data []byte, addresses ...string) {
 	l := log{Address: contract, Topics: []wire.Hash{wire.Keccak([]byte(event))}, Data: data, TransactionHash: r.tx.Hash}
 	for _, a := range addresses {
 		l.Topics = append(l.Topics, wire.Hash(encode("(address)", lang.OfText(a))))
@@ -165,14 +166,14 @@ func (r *run) emit(contract wire.Address, event string, data []byte, addresses .
 	r.tx.Logs = append(r.tx.Logs, l)
 }
 
-func (r *run) transfer(from, to string, amount lang.Value) {
+func (r *execution) transfer(from, to string, amount lang.Value) {
 	r.balances[from] -= asInt(amount)
 	r.balances[to] += asInt(amount)
 	r.require(r.balances[from] >= 0 && to != Barred)
 	r.emit(r.token, "Transfer(address,address,uint256)", encode("(uint256)", amount), from, to)
 }
 
-func (r *run) release(args values) {
+func (r *execution) release(args values) {
 	r.checkVotes("release", "(bytes32,address,uint256,uint256)[]", args[2], args[0])
 	for i, release := range elements(args[0]) {
 		if fields := elements(release); asInt(args[1])>>i&1 == 1 {
@@ -183,7 +184,7 @@ func (r *run) release(args values) {
 	}
 }
 
-func (r *run) checkVotes(kind, types string, votes lang.Value, content ...lang.Value) {
+func (r *execution) checkVotes(kind, types string, votes lang.Value, content ...lang.Value) {
 	domain := values{lang.OfText(fmt.Sprintf("aergo/%s/v1", kind)), number(ID), lang.OfText(r.gateway.String())}
 	digest := wire.Keccak(encode("(string,uint256,address,"+types+")", append(domain, content...)...))
 

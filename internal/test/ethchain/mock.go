@@ -12,12 +12,12 @@ import (
 	"aergo/contract/evm/wire"
 )
 
-// mock answers the requests of witnesses and of Chain.
+// mock is an in-memory Ethereum node that serves the JSON-RPC requests of witnesses and of Chain.
 type mock struct {
 	mu     sync.Mutex
 	blocks []block
-	mined  int       // including dropped blocks, so that no hash comes twice
-	ahead  wire.Uint // seconds that the next block skips
+	mined  int       // counts dropped blocks too, so that no hash repeats
+	ahead  wire.Uint // seconds to add to the next block's timestamp
 	funded map[wire.Address]bool
 }
 
@@ -76,7 +76,7 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(map[string]any{"result": result})
 }
 
-// decode returns a parameter, or the zero value if it is none of that type.
+// decode unmarshals a JSON-RPC parameter. It returns the zero value if the parameter is not a T.
 func decode[T any](param json.RawMessage) (v T) {
 	_ = json.Unmarshal(param, &v)
 	return v
@@ -200,7 +200,8 @@ func (m *mock) sendRaw(raw []byte) (any, error) {
 	return m.mine(&transaction{From: from, To: signed.To, Data: signed.Data}), nil
 }
 
-// mine adds a block with a transaction, which may be nil, and returns the hash of that.
+// mine adds a block that contains tx, and returns the transaction's hash. If tx is nil, the block is empty
+// and the hash is zero.
 func (m *mock) mine(tx *transaction) wire.Hash {
 	m.mined++
 	parent := m.head()

@@ -11,7 +11,7 @@ import (
 	"syscall"
 )
 
-// file is a handle.
+// file is an open file or folder.
 type file struct {
 	*disk
 	node             *node
@@ -23,8 +23,9 @@ type file struct {
 
 func (f *file) Name() string { return f.name }
 
-// usable checks that the handle can be used. The caller holds the lock.
-func (f *file) usable(write bool) error {
+// checkUsable returns an error if the handle cannot be used, or if write is set and the handle is read-only.
+// The caller must hold the lock.
+func (f *file) checkUsable(write bool) error {
 	switch {
 	case f.crashed:
 		return ErrCrashed
@@ -54,7 +55,7 @@ func (f *file) ReadAt(b []byte, offset int64) (int, error) {
 }
 
 func (f *file) readAt(b []byte, offset int64) (int, error) {
-	if err := f.usable(false); err != nil {
+	if err := f.checkUsable(false); err != nil {
 		return 0, err
 	}
 	if offset < 0 || offset >= int64(len(f.node.data)) {
@@ -70,7 +71,7 @@ func (f *file) readAt(b []byte, offset int64) (int, error) {
 func (f *file) Write(b []byte) (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if err := f.usable(true); err != nil {
+	if err := f.checkUsable(true); err != nil {
 		return 0, err
 	}
 	if f.append {
@@ -82,7 +83,7 @@ func (f *file) Write(b []byte) (int, error) {
 		b = b[:min(fault.Short, len(b))]
 	}
 	if f.capacity > 0 {
-		if room := f.capacity - f.root.bytes(); f.offset+int64(len(b)) > int64(len(f.node.data))+room {
+		if room := f.capacity - f.root.totalSize(); f.offset+int64(len(b)) > int64(len(f.node.data))+room {
 			b = b[:max(0, min(int64(len(b)), int64(len(f.node.data))+room-f.offset))]
 			err = ErrNoSpace
 		}
@@ -98,7 +99,7 @@ func (f *file) Write(b []byte) (int, error) {
 func (f *file) Seek(offset int64, whence int) (int64, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if err := f.usable(false); err != nil {
+	if err := f.checkUsable(false); err != nil {
 		return 0, err
 	}
 	switch whence {
@@ -117,7 +118,7 @@ func (f *file) Seek(offset int64, whence int) (int64, error) {
 func (f *file) Truncate(size int64) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if err := f.usable(true); err != nil {
+	if err := f.checkUsable(true); err != nil {
 		return err
 	}
 	fault := f.begin(OpTruncate, f.path)
@@ -127,11 +128,11 @@ func (f *file) Truncate(size int64) error {
 	return fault.Err
 }
 
-// Sync makes the contents of a file durable, or the names in a folder.
+// Sync makes a file's contents, or a folder's entries, durable.
 func (f *file) Sync() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if err := f.usable(false); err != nil {
+	if err := f.checkUsable(false); err != nil {
 		return err
 	}
 	fault := f.begin(OpSync, f.path)
@@ -140,7 +141,7 @@ func (f *file) Sync() error {
 	}
 	n := f.node
 	if n.dir {
-		n.durable, n.renames = maps.Clone(n.names), nil
+		n.durable, n.pendingEntries = maps.Clone(n.names), nil
 	} else {
 		n.synced, n.pending = bytes.Clone(n.data), nil
 	}
@@ -188,10 +189,10 @@ func resize(data []byte, size int64) []byte {
 	return append(data, make([]byte, size-int64(len(data)))...)
 }
 
-func (n *node) bytes() int64 {
+func (n *node) totalSize() int64 {
 	total := int64(len(n.data))
 	for _, child := range n.names {
-		total += child.bytes()
+		total += child.totalSize()
 	}
 	return total
 }
@@ -208,13 +209,14 @@ func (n *node) copy() *node {
 	return c
 }
 
-// afterCrash copies what a crash leaves. seen keeps a file with two names one file.
+// afterCrash returns a copy of n as a crash might leave it. seen maps nodes to their copies, so that a file
+// with two names remains one file.
 func (n *node) afterCrash(rng *rand.Rand, seen map[*node]*node) *node {
 	if c, ok := seen[n]; ok {
 		return c
 	}
 	if !n.dir {
-		data := n.torn(rng)
+		data := n.tornContents(rng)
 		c := &node{mode: n.mode, data: data, synced: bytes.Clone(data)}
 		seen[n] = c
 		return c
@@ -222,10 +224,10 @@ func (n *node) afterCrash(rng *rand.Rand, seen map[*node]*node) *node {
 	names := maps.Clone(n.durable)
 	reached := 0
 	if rng != nil {
-		reached = rng.IntN(len(n.renames) + 1)
+		reached = rng.IntN(len(n.pendingEntries) + 1)
 	}
-	for _, r := range n.renames[:reached] {
-		delete(names, r.gone)
+	for _, r := range n.pendingEntries[:reached] {
+		delete(names, r.oldName)
 		if r.node == nil {
 			delete(names, r.name)
 		} else {
@@ -243,8 +245,9 @@ func (n *node) afterCrash(rng *rand.Rand, seen map[*node]*node) *node {
 
 const sectorBytes = 512
 
-// torn returns the synced contents and a random part of the changes since.
-func (n *node) torn(rng *rand.Rand) []byte {
+// tornContents returns the file's synced contents with a random part of its unsynced changes applied. If rng
+// is nil, it applies none.
+func (n *node) tornContents(rng *rand.Rand) []byte {
 	data := bytes.Clone(n.synced)
 	if rng == nil || len(n.pending) == 0 {
 		return data

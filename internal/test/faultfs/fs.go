@@ -1,11 +1,10 @@
-// Package faultfs is a go-billy filesystem in memory for crash tests. It keeps apart what
-// a program has written and what it has synced, fails or loses operations on demand, and
-// makes clones as a crash would leave them: what was synced is there, of the rest any part
-// may be.
+// Package faultfs is an in-memory go-billy filesystem for crash tests. It tracks written and synced data
+// separately, fails or drops operations on demand, and can clone itself as a crash would leave it: synced
+// data survives, and so may any part of the unsynced data.
 //
-// It is strict where systems differ: the contents of a file are durable after Sync on a
-// handle of it, its name only after Sync on a handle of its folder. It does not know
-// symbolic links, keeps permissions without heeding them, and is for tests only.
+// Where real systems differ, it is strict: a file's contents are durable after Sync on the file, but its name
+// is durable only after Sync on its folder. It does not support symbolic links, and stores permissions
+// without enforcing them. It is for tests only.
 package faultfs
 
 import (
@@ -30,7 +29,7 @@ var ErrCrashed = errors.New("faultfs: crashed")
 // ErrNoSpace is the error of writes to a full disk. It matches syscall.ENOSPC.
 var ErrNoSpace = fmt.Errorf("faultfs: %w", syscall.ENOSPC)
 
-// Op names an operation that changes something.
+// Op names an operation that modifies the filesystem.
 type Op string
 
 // The operations that faults can hit.
@@ -44,10 +43,10 @@ const (
 	OpMkdir    Op = "mkdir"
 )
 
-// Fault says what happens to one operation.
+// Fault describes the fault to inject into one operation. The zero value injects none.
 type Fault struct {
 	Err error // returned, if not nil
-	// Short bytes of a write happen all the same.
+	// Short is the number of bytes that a dropped write still writes.
 	Short int
 	// Drop makes the operation do nothing; without Err it pretends to have succeeded.
 	Drop bool
@@ -55,10 +54,10 @@ type Fault struct {
 	Crash bool
 }
 
-// Plan decides about the n-th changing operation, counted from 0, on the named file.
+// Plan returns the fault for the n-th modifying operation, counted from 0, which acts on the named file.
 type Plan func(n int, op Op, name string) Fault
 
-// CrashAt crashes in place of the n-th changing operation.
+// CrashAt returns a plan that crashes instead of performing the n-th modifying operation.
 func CrashAt(n int) Plan {
 	return func(i int, _ Op, _ string) Fault {
 		if i != n {
@@ -68,8 +67,8 @@ func CrashAt(n int) Plan {
 	}
 }
 
-// FailAt makes the n-th changing operation fail with err and do nothing, but for the first
-// short bytes of a write.
+// FailAt returns a plan that makes the n-th modifying operation fail with err. The operation has no effect,
+// except that a write still writes its first short bytes.
 func FailAt(n int, err error, short int) Plan {
 	return func(i int, _ Op, _ string) Fault {
 		if i != n {
@@ -79,7 +78,7 @@ func FailAt(n int, err error, short int) Plan {
 	}
 }
 
-// FailOp makes every operation op fail with err.
+// FailOp returns a plan that makes every operation of the kind op fail with err.
 func FailOp(op Op, err error) Plan {
 	return func(_ int, o Op, _ string) Fault {
 		if o != op {
@@ -92,42 +91,42 @@ func FailOp(op Op, err error) Plan {
 // node is a file or a folder.
 type node struct {
 	dir     bool
-	mode    fs.FileMode // of a file
+	mode    fs.FileMode // files only
 	data    []byte
 	synced  []byte
-	pending []change // since the last sync, in order
+	pending []change // changes since the last sync, in order
 
-	names   map[string]*node // of a folder
-	durable map[string]*node
-	renames []rename
+	names          map[string]*node // a folder's entries
+	durable        map[string]*node
+	pendingEntries []entryChange
 }
 
-// change is a write or a truncation that is not synced.
+// change is an unsynced write or truncation.
 type change struct {
 	offset   int64
 	data     []byte
-	truncate bool // to offset
+	truncate bool // truncate the file to offset
 }
 
-// rename is a change of a folder's names that is not synced: name becomes node, or goes
-// if that is nil. A rename within a folder takes away and gives at once.
-type rename struct {
-	name, gone string
-	node       *node
+// entryChange is an unsynced change of a folder's entries: name refers to node, or is removed if node is nil.
+// A rename within one folder also removes oldName, atomically.
+type entryChange struct {
+	name, oldName string
+	node          *node
 }
 
 func newDir() *node {
 	return &node{dir: true, names: map[string]*node{}, durable: map[string]*node{}}
 }
 
-// disk is what all handles and sub-filesystems of an FS share.
+// disk is the state that all handles and sub-filesystems of an FS share.
 type disk struct {
 	mu       sync.Mutex
 	root     *node
 	ops      int
 	plan     Plan
 	crashed  bool
-	capacity int64 // in bytes of all files together; none if 0
+	capacity int64 // limit on the total size of all files, in bytes; 0 for none
 	temps    int
 }
 
@@ -140,22 +139,22 @@ type FS struct {
 // New returns an empty filesystem without faults.
 func New() *FS { return &FS{disk: &disk{root: newDir()}, base: "/"} }
 
-// SetPlan replaces the plan of faults; nil means none. It does not reset the count.
+// SetPlan replaces the fault plan; nil means no faults. It does not reset the operation count.
 func (f *FS) SetPlan(p Plan) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.plan = p
 }
 
-// SetCapacity bounds the bytes of all files together: writes beyond it are short and fail
-// with ErrNoSpace. 0 means no bound.
+// SetCapacity limits the total size of all files. A write beyond the limit is cut short and fails with
+// ErrNoSpace. 0 means no limit.
 func (f *FS) SetCapacity(bytes int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.capacity = bytes
 }
 
-// Ops returns the number of changing operations so far.
+// Ops returns the number of modifying operations so far.
 func (f *FS) Ops() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -169,7 +168,7 @@ func (f *FS) Crash() {
 	f.crashed = true
 }
 
-// begin counts a changing operation and returns its fault. The caller holds the lock.
+// begin counts a modifying operation and returns its fault. The caller must hold the lock.
 func (d *disk) begin(op Op, name string) Fault {
 	if d.crashed {
 		return Fault{Err: ErrCrashed, Drop: true}
@@ -201,7 +200,8 @@ func (d *disk) lookup(p string) *node {
 	return at
 }
 
-// mkdirs returns the folder at p, made if need be. Made folders are durable at once.
+// mkdirs returns the folder at p, creating it and its parents if necessary. New folders are durable
+// immediately.
 func (d *disk) mkdirs(p string) (*node, error) {
 	at := d.root
 	for part := range strings.SplitSeq(strings.Trim(p, "/"), "/") {
@@ -229,7 +229,7 @@ func (f *FS) Create(name string) (billy.File, error) {
 // Open implements billy.Basic. Folders can be opened, to be synced.
 func (f *FS) Open(name string) (billy.File, error) { return f.OpenFile(name, os.O_RDONLY, 0) }
 
-// OpenFile implements billy.Basic. Making a file, and emptying one, count as operations.
+// OpenFile implements billy.Basic. Creating a file and truncating a file each count as a modifying operation.
 func (f *FS) OpenFile(name string, flag int, perm os.FileMode) (billy.File, error) {
 	p := f.path(name)
 	f.mu.Lock()
@@ -268,17 +268,18 @@ func (f *FS) OpenFile(name string, flag int, perm os.FileMode) (billy.File, erro
 	return &file{disk: f.disk, node: n, name: name, path: p, append: flag&os.O_APPEND != 0, writable: flag&(os.O_WRONLY|os.O_RDWR) != 0}, nil
 }
 
-// link notes a change of names.
-func (n *node) link(name, gone string, child *node) {
-	if gone != "" {
-		delete(n.names, gone)
+// link makes name refer to child in the folder n, or removes name if child is nil. It also removes oldName,
+// unless that is empty. The change is recorded as unsynced.
+func (n *node) link(name, oldName string, child *node) {
+	if oldName != "" {
+		delete(n.names, oldName)
 	}
 	if child == nil {
 		delete(n.names, name)
 	} else {
 		n.names[name] = child
 	}
-	n.renames = append(n.renames, rename{name, gone, child})
+	n.pendingEntries = append(n.pendingEntries, entryChange{name, oldName, child})
 }
 
 // Rename implements billy.Basic.
@@ -406,10 +407,11 @@ func (f *FS) Chroot(name string) (billy.Filesystem, error) {
 // Root implements billy.Chroot.
 func (f *FS) Root() string { return f.base }
 
-// CrashClone returns the filesystem as a crash at this moment may leave it, without faults:
-// all that was synced, and a random part of what was not. Of the unsynced changes of a
-// file, a prefix reaches the disk, the last one in part; or any selection of them, torn in
-// sectors; or all; or none. Of the unsynced names of a folder a prefix does.
+// CrashClone returns a copy of the filesystem as a crash at this moment might leave it. The copy has no fault
+// plan. It contains all synced data and a random part of the unsynced data.
+//
+// Of a file's unsynced changes, the copy has none, all, a prefix whose last write may be partial, or a random
+// selection of sectors. Of a folder's unsynced entry changes, it has a prefix.
 func (f *FS) CrashClone(rng *rand.Rand) *FS {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -417,10 +419,10 @@ func (f *FS) CrashClone(rng *rand.Rand) *FS {
 	return &FS{disk: &disk{root: f.root.afterCrash(rng, seen)}, base: f.base}
 }
 
-// SyncedClone is CrashClone where nothing that was not synced reaches the disk.
+// SyncedClone is like CrashClone, but the copy contains only synced data.
 func (f *FS) SyncedClone() *FS { return f.CrashClone(nil) }
 
-// Clone returns a copy of the filesystem as it is, all of it synced, without faults.
+// Clone returns a copy of the filesystem's current contents, fully synced and without a fault plan.
 func (f *FS) Clone() *FS {
 	f.mu.Lock()
 	defer f.mu.Unlock()

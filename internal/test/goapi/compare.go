@@ -24,11 +24,12 @@ func Compare(old, current Description) []string {
 	return c.breaks
 }
 
-// comparison pairs the types of two descriptions while it compares them.
+// comparison pairs the types of two API descriptions while it compares the descriptions.
 //
-// Two facts agree if they are equal apart from the names of the module's types. The types at the same
-// position then form a pair, whose members are compared in turn. An old type must have the same successor
-// everywhere: if Open returned the type that Close took, a program passes the result of Open to Close.
+// Two facts (declarations, fields or methods) agree if they are equal apart from the names of the module's
+// types. The old and the new type at the same position then form a pair, whose members are compared in turn.
+// An old type must be paired with the same new type everywhere: if Open returned the type that Close took, a
+// program may pass the result of Open to Close.
 type comparison struct {
 	old, current Description
 	successors   map[string]string // the current name of each old type that has been paired

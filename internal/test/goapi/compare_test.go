@@ -29,7 +29,8 @@ type Result struct{ Rows int }
 type Engine int`
 )
 
-// describe returns the API of a module with one file in each package, as it is read back from its text.
+// describe returns the API of a module with one file in each package, after a round trip through its text
+// form.
 func describe(t *testing.T, packages map[string]string) goapi.Description {
 	t.Helper()
 	dir := t.TempDir()

@@ -101,7 +101,8 @@ func (d *describer) describeType(name string, t *types.Named) {
 			facts[fieldName] = directField + d.format(field.Type())
 		}
 	}
-	// The methods of the value come last, and replace the same methods of the pointer.
+	// Record the method set of t after that of *t, so that a method in both sets is recorded as a value
+	// method.
 	for i, receiver := range []types.Type{types.NewPointer(t), t} {
 		for method := range types.NewMethodSet(receiver).Methods() {
 			if isPromised(method.Obj()) {

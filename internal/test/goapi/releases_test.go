@@ -26,7 +26,8 @@ var promise = goapi.Promise{
 		"repo/lock", "repo/object", "repo/oplog", "repo/ref", "repo/shape", "repo/sqlquery/param", "repo/state", "repo/state/key",
 		"repo/store", "repo/words",
 	},
-	// These serve only daemons and delegates, as docs/reference/go.md says.
+	// These names are exempt from the promise, since only daemons and delegates use them; see
+	// docs/reference/go.md.
 	Except: []string{"repo.Over", "repo.Repo.Inside", "repo/local.UserOf"},
 }
 

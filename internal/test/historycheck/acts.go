@@ -1,8 +1,8 @@
-// Package historycheck judges merges by who has seen and written what. It plays random histories of several
-// people on a Subject, writes down every act with all that its author had, and says after each merge what may
-// not be missing and what may not be back.
+// Package historycheck checks merges against a model of who has seen and written each value. It plays random
+// histories of several people on a Subject, and logs every act together with the acts that its author had
+// seen. After each merge it derives from the log which values must be present, and which must not reappear.
 //
-// The package refuses to know how anything is merged: it imports nothing of the product.
+// The package deliberately knows nothing about how merging is implemented: it imports no product code.
 package historycheck
 
 import (
@@ -11,12 +11,12 @@ import (
 	"slices"
 )
 
-// A history has two rows of three fields. The one in the middle is a number, to which people add.
+// A history has two rows of three fields each. The middle field is a number, to which people add.
 const (
 	Rows   = 2
 	Fields = 3
 	Number = 1
-	// Existence is the field that says whether a row is there: There or Gone.
+	// Existence is the pseudo-field that records whether a row exists. Its value is There or Gone.
 	Existence = -1
 
 	Gone  = 0
@@ -25,20 +25,20 @@ const (
 	Absent = 0
 )
 
-// First returns what a field has when a history begins.
+// First returns the value of a field at the start of a history.
 func First(field int) int { return 10 * (field + 1) }
 
-// Kind is what a person does to a cell.
+// Kind is the kind of an act on a cell.
 type Kind int
 
 // The kinds of act.
 const (
 	Put     Kind = iota // write a value
 	Add                 // add to the number
-	Choose              // write one of the values that are open
+	Choose              // resolve a conflict by writing one of its values
 	Delete              // delete the row
-	Keep                // say that the row stays
-	Replace             // write a field as part of writing the whole row; only PlayRivals does
+	Keep                // resolve a conflict by keeping the row
+	Replace             // write a field as part of a whole row; used only by PlayRivals
 )
 
 // Act is one operation of a transaction.
@@ -55,65 +55,69 @@ func (a Act) String() string {
 // entry is an act in the act log.
 type entry struct {
 	Act
-	tx    int
-	seen  set  // what its author had
-	makes bool // the row was deleted for all that its author knew
-	whole bool // its transaction belongs together
+	tx         int
+	seen       entrySet // the entries that the author's branch had
+	createsRow bool     // the row was deleted on the author's branch
+	isAtomic   bool     // the act belongs to an atomic transaction
 }
 
-// set is some entries, by their numbers.
-type set uint64
+// entrySet is a bit set of indexes into an actLog.
+type entrySet uint64
 
-// capacity is how many entries a act log holds.
+// capacity is the maximum number of entries in an actLog.
 const capacity = 64
 
-// start is the number of the entry that has written the first values, which everybody has seen.
-const start = -1
+// initialWrite is the index of an imaginary entry that wrote the initial values. Every entrySet contains it.
+const initialWrite = -1
 
-func (s set) has(n int) bool { return n == start || s>>n&1 == 1 }
+func (s entrySet) has(n int) bool { return n == initialWrite || s>>n&1 == 1 }
 
-// actLog is all that anybody has done in a history.
+// actLog lists all acts of all people in a history.
 type actLog []entry
 
-// find returns the numbers of those entries of a set of which is says so, ascending.
-func (b actLog) find(in set, is func(e *entry) bool) (found []int) {
+// find returns, in ascending order, the indexes of the log entries that belong to the given set and satisfy
+// match.
+func (b actLog) find(in entrySet, match func(e *entry) bool) (found []int) {
 	for ; in != 0; in &= in - 1 {
-		if n := bits.TrailingZeros64(uint64(in)); is(&b[n]) {
+		if n := bits.TrailingZeros64(uint64(in)); match(&b[n]) {
 			found = append(found, n)
 		}
 	}
 	return found
 }
 
-// on returns the entries of some kinds on a cell.
-func (b actLog) on(in set, row, field int, kinds ...Kind) []int {
+// findOnCell returns the indexes of the log entries that belong to the given set, act on the given cell, and
+// have one of the given kinds.
+func (b actLog) findOnCell(in entrySet, row, field int, kinds ...Kind) []int {
 	return b.find(in, func(e *entry) bool { return e.Row == row && e.Field == field && slices.Contains(kinds, e.Kind) })
 }
 
-// touches says whether an entry of a set is about a cell. Each says whether its row is there.
-func (b actLog) touches(in set, row, field int) bool {
+// touches reports whether any log entry of the given set acts on the given cell. Every act on a row touches
+// the row's Existence.
+func (b actLog) touches(in entrySet, row, field int) bool {
 	return b.find(in, func(e *entry) bool { return e.Row == row && (field == Existence || e.Field == field) }) != nil
 }
 
-// saw says whether the author of one entry had another one.
-func (b actLog) saw(by, n int) bool { return by != start && b[by].seen.has(n) }
+// saw reports whether entry n had been seen by the author of the entry with the index "by".
+func (b actLog) saw(by, n int) bool { return by != initialWrite && b[by].seen.has(n) }
 
-// worth returns what the value of a write comes to for somebody who has a set: with all additions that its
-// author had not seen. A choice is worth what the value is that it chose, unless that had an addition in it
-// which does not count any more.
-func (b actLog) worth(write, row, field int, in set) int {
+// effectiveValue returns the value that results from the entry with the index write, on a branch that has the
+// given set of entries. That is the written value plus all additions that its author had not seen. An entry
+// that chooses among conflicting values yields the effective value of the chosen write, unless the chosen
+// value included an addition that the branch does not have.
+func (b actLog) effectiveValue(write, row, field int, in entrySet) int {
 	v := First(field)
-	if write != start {
+	if write != initialWrite {
 		e := &b[write]
-		if v = e.Value; e.Kind == Choose && b.on(e.seen&^in, row, field, Add) == nil {
-			for _, w := range slices.Backward(append([]int{start}, b.on(e.seen, row, field, Put)...)) {
-				if b.worth(w, row, field, e.seen) == v && in.has(w) {
-					return b.worth(w, row, field, in)
+		if v = e.Value; e.Kind == Choose && b.findOnCell(e.seen&^in, row, field, Add) == nil {
+			for _, w := range slices.Backward(append([]int{initialWrite}, b.findOnCell(e.seen, row, field, Put)...)) {
+				if b.effectiveValue(w, row, field, e.seen) == v && in.has(w) {
+					return b.effectiveValue(w, row, field, in)
 				}
 			}
 		}
 	}
-	for _, n := range b.on(in, row, field, Add) {
+	for _, n := range b.findOnCell(in, row, field, Add) {
 		if !b.saw(write, n) {
 			v += b[n].Value
 		}
@@ -121,67 +125,75 @@ func (b actLog) worth(write, row, field int, in set) int {
 	return v
 }
 
-// verdict is what somebody who has a set of entries has to have in a cell, and what they may have there.
-type verdict struct {
+// expectation lists the values that a cell must have, and the values that it may have, on a branch with a
+// given set of entries.
+type expectation struct {
 	must, may []int
-	isLoose   bool // the act log has no objection to other values either
+	isLoose   bool // values outside may are acceptable too
 }
 
-// judge returns the verdict on a field. A value may be there until somebody who has seen it replaces it. It
-// has to be there unless somebody has replaced the same value as they had it from elsewhere: equal values are
-// one. Choices have to be there only if no written value has, and until somebody writes a new one in place of
-// the value that they chose.
-func (b actLog) judge(in set, row, field int) (v verdict) {
+// judge returns the expectation for a cell on a branch that has the given set of entries.
+//
+// A written value may be present until an author who has seen the write replaces it. Until then the value
+// also must be present, unless an author has replaced an equal value from another write, because equal values
+// count as one.
+//
+// A value that was chosen in a conflict must be present only if no written value must be present, and only
+// until an author replaces the chosen value with a new write.
+func (b actLog) judge(in entrySet, row, field int) (v expectation) {
 	if field == Existence {
 		return b.judgeRow(in, row)
 	}
-	if b.isMadeInVain(in, row) {
-		return verdict{isLoose: true}
+	if b.isRecreationVoided(in, row) {
+		return expectation{isLoose: true}
 	}
-	writes := append([]int{start}, b.on(in, row, field, Put, Choose)...)
-	worth := map[int]int{}
+	writes := append([]int{initialWrite}, b.findOnCell(in, row, field, Put, Choose)...)
+	values := map[int]int{}
 	for _, w := range writes {
-		worth[w] = b.worth(w, row, field, in)
+		values[w] = b.effectiveValue(w, row, field, in)
 	}
 
 	var chosen []int
 	for _, w := range writes {
-		isChoice := w != start && b[w].Kind == Choose
-		replaces := func(x int) bool { return b.saw(x, w) && (b[x].Kind == Put || isChoice || worth[x] != worth[w]) }
+		isChoice := w != initialWrite && b[w].Kind == Choose
+		replaces := func(x int) bool { return b.saw(x, w) && (b[x].Kind == Put || isChoice || values[x] != values[w]) }
 		if slices.ContainsFunc(writes, replaces) {
 			continue
 		}
-		v.may = append(v.may, worth[w])
+		v.may = append(v.may, values[w])
 		rivals := slices.DeleteFunc(slices.Clone(writes[1:]), func(x int) bool {
-			sawEqual := slices.ContainsFunc(writes, func(y int) bool { return b.saw(x, y) && worth[y] == worth[w] })
-			if isChoice && !sawEqual { // the value that it chose may have been given up since
-				sawEqual = slices.ContainsFunc(b.on(b[x].seen&b[w].seen&^in, row, field, Put), func(y int) bool { return b[y].Value == b[w].Value })
+			sawEqual := slices.ContainsFunc(writes, func(y int) bool { return b.saw(x, y) && values[y] == values[w] })
+			if isChoice && !sawEqual { // the chosen value may have been dropped since
+				sawEqual = slices.ContainsFunc(b.findOnCell(b[x].seen&b[w].seen&^in, row, field, Put), func(y int) bool {
+					return b[y].Value == b[w].Value
+				})
 			}
-			return !sawEqual || worth[x] == worth[w] || b.saw(w, x)
+			return !sawEqual || values[x] == values[w] || b.saw(w, x)
 		})
-		isSetBack := func(e *entry) bool { return e.Row == row && e.makes && !e.seen.has(w) }
+		isSetBack := func(e *entry) bool { return e.Row == row && e.createsRow && !e.seen.has(w) }
 		switch {
-		case worth[w] == Absent && b.find(in&^b[w].seen, isSetBack) != nil: // to what another's new row had before
+		case values[w] == Absent && b.find(in&^b[w].seen, isSetBack) != nil: // reset to the state before another author recreated the row
 		case !isChoice && len(rivals) == 0:
-			v.must = append(v.must, worth[w])
+			v.must = append(v.must, values[w])
 		case isChoice && !slices.ContainsFunc(rivals, func(x int) bool { return b[x].Kind == Put }):
-			chosen = append(chosen, worth[w])
+			chosen = append(chosen, values[w])
 		}
 	}
-	if v.must == nil { // each has turned down what others chose
-		return verdict{must: chosen, may: v.may, isLoose: true}
+	if v.must == nil { // each author has rejected the others' choices
+		return expectation{must: chosen, may: v.may, isLoose: true}
 	}
 	return v
 }
 
-// isMadeInVain says whether two have made a deleted row anew, and one has deleted theirs again without
-// knowing of the other. Whether anything is left of theirs depends on who has merged it meanwhile.
-func (b actLog) isMadeInVain(in set, row int) bool {
-	deletions := b.on(in, row, Existence, Delete)
+// isRecreationVoided reports whether two people have independently recreated a deleted row, and one of them
+// has deleted their row again without seeing the other's. Whether any of the deleted row's values survive
+// then depends on who has merged it in the meantime.
+func (b actLog) isRecreationVoided(in entrySet, row int) bool {
+	deletions := b.findOnCell(in, row, Existence, Delete)
 	if len(deletions) < 2 {
 		return false
 	}
-	made := b.find(in, func(e *entry) bool { return e.Row == row && e.makes })
+	made := b.find(in, func(e *entry) bool { return e.Row == row && e.createsRow })
 	for _, d := range deletions {
 		isApart := func(x int) bool { return !b.saw(d, x) && !b.saw(x, d) }
 		if slices.ContainsFunc(made, func(x int) bool { return b.saw(d, x) }) && slices.ContainsFunc(made, isApart) {
@@ -191,30 +203,30 @@ func (b actLog) isMadeInVain(in set, row int) bool {
 	return false
 }
 
-// judgeRow returns the verdict on whether a row is there. Every act but a deletion says that it is, and that
-// has to be asked about as long as the act makes a difference. Whoever has overruled one deletion has
-// overruled all that they could not know of.
-func (b actLog) judgeRow(in set, row int) (v verdict) {
+// judgeRow returns the expectation for a row's existence. Every act except a deletion asserts that the row
+// exists, and that assertion must be kept for as long as the act still has an effect. An author who overrules
+// one deletion also overrules all deletions that the author could not have seen.
+func (b actLog) judgeRow(in entrySet, row int) (v expectation) {
 	acts := b.find(in, func(e *entry) bool { return e.Row == row })
-	deletes := func(n int) bool { return n != start && b[n].Kind == Delete }
-	for _, w := range append([]int{start}, acts...) {
+	deletes := func(n int) bool { return n != initialWrite && b[n].Kind == Delete }
+	for _, w := range append([]int{initialWrite}, acts...) {
 		against := func(x int) bool { return deletes(x) != deletes(w) }
 		if slices.ContainsFunc(acts, func(x int) bool { return against(x) && b.saw(x, w) }) {
-			// It is worth a question if the deletion that has seen it may have been overruled.
-			if w != start && b.counts(w, in) && slices.ContainsFunc(acts, func(x int) bool { return deletes(x) && !b.saw(x, w) }) {
+			// The row may be in conflict if the deletion that saw this act may itself have been overruled.
+			if w != initialWrite && b.hasEffect(w, in) && slices.ContainsFunc(acts, func(x int) bool { return deletes(x) && !b.saw(x, w) }) {
 				v.may = append(v.may, There)
 			}
 			continue
 		}
 		if !deletes(w) {
-			if v.may = append(v.may, There); w == start || b.counts(w, in) {
+			if v.may = append(v.may, There); w == initialWrite || b.hasEffect(w, in) {
 				v.must = append(v.must, There)
 			}
 			continue
 		}
 		v.may = append(v.may, Gone)
 		overrules := func(x int) bool {
-			isSameEnd := func(d int) bool { // the row has not come back from it, as far as the author of w knew
+			isSameEnd := func(d int) bool { // as far as w's author knew, the row was not restored after d
 				return deletes(d) && b.saw(x, d) && !slices.ContainsFunc(acts, func(e int) bool { return against(e) && b.saw(e, d) && b.saw(w, e) })
 			}
 			return against(x) && !b.saw(w, x) && (slices.ContainsFunc(acts, isSameEnd) || slices.Contains(b.judgeRow(b[x].seen, row).may, Gone))
@@ -226,19 +238,20 @@ func (b actLog) judgeRow(in set, row int) (v verdict) {
 	return v
 }
 
-// counts says whether an edit still makes a difference to its field.
-func (b actLog) counts(n int, in set) bool {
+// hasEffect reports whether entry n still affects the value of its field, on a branch that has the given set
+// of entries.
+func (b actLog) hasEffect(n int, in entrySet) bool {
 	e := &b[n]
-	if slices.ContainsFunc(b.on(in, e.Row, e.Field, Put), func(x int) bool { return b.saw(x, n) }) {
+	if slices.ContainsFunc(b.findOnCell(in, e.Row, e.Field, Put), func(x int) bool { return b.saw(x, n) }) {
 		return false
 	}
 	if e.Kind != Put {
 		return e.Kind == Add
 	}
-	if !slices.Contains(b.judge(in, e.Row, e.Field).must, b.worth(n, e.Row, e.Field, in)) {
+	if !slices.Contains(b.judge(in, e.Row, e.Field).must, b.effectiveValue(n, e.Row, e.Field, in)) {
 		return false
 	}
-	return !slices.ContainsFunc(b.on(in, e.Row, Existence, Delete), func(d int) bool { // which had that value
-		return slices.Contains(b.judge(b[d].seen, e.Row, e.Field).may, b.worth(n, e.Row, e.Field, b[d].seen))
+	return !slices.ContainsFunc(b.findOnCell(in, e.Row, Existence, Delete), func(d int) bool { // a deletion whose author saw that value
+		return slices.Contains(b.judge(b[d].seen, e.Row, e.Field).may, b.effectiveValue(n, e.Row, e.Field, b[d].seen))
 	})
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// fault is what a subject has done against the act log.
-type fault struct{ kind, words string }
+// fault is a disagreement between the subject and the act log.
+type fault struct{ kind, message string }
 
 func faultAt(kind string, row, field int, format string, args ...any) *fault {
 	return &fault{kind, fmt.Sprintf("row %d, field %d: ", row, field) + fmt.Sprintf(format, args...)}
@@ -30,8 +30,9 @@ func hasAll(a, b []int) bool {
 
 func sameValues(a, b []int) bool { return hasAll(a, b) && hasAll(b, a) }
 
-// unlessAsked returns a fault, but only notes one that is no more than a value too many in an open cell.
-func (h *history) unlessAsked(isOpen bool, f *fault) *fault {
+// tolerateExtraValue returns nil and sets AsksTooMuch if the history is not strict and isOpen is set, which
+// means that f is only a superfluous value in a cell that is in conflict. Otherwise it returns f.
+func (h *history) tolerateExtraValue(isOpen bool, f *fault) *fault {
 	if !isOpen || h.Strict {
 		return f
 	}
@@ -39,14 +40,15 @@ func (h *history) unlessAsked(isOpen bool, f *fault) *fault {
 	return nil
 }
 
-// cellHistory is a cell with those entries about it that a branch has.
+// cellHistory identifies a cell, together with the entries about it that a branch has. It is the key of a
+// cache.
 type cellHistory struct {
-	has        set
+	has        entrySet
 	row, field int
 }
 
-// judge is actLog.judge, which it asks once for each cell and entries.
-func (h *history) judge(has set, row, field int) verdict {
+// judge calls actLog.judge, and caches the result by cell and relevant entries.
+func (h *history) judge(has entrySet, row, field int) expectation {
 	for n := range h.log {
 		if e := &h.log[n]; e.Row != row || field != Existence && e.Field != field && e.Kind != Delete {
 			has &^= 1 << n
@@ -60,7 +62,7 @@ func (h *history) judge(has set, row, field int) verdict {
 	return v
 }
 
-// checkValues says whether a branch has lost a value, or has one back.
+// checkValues returns a fault if b has lost a required value, or if a replaced value has reappeared.
 func (h *history) checkValues(b *branch) *fault {
 	if b.Fault != nil {
 		return &fault{"own", b.Fault.Error()}
@@ -74,24 +76,24 @@ func (h *history) checkValues(b *branch) *fault {
 		}
 		for _, v := range got {
 			if !want.isLoose && want.may != nil && !slices.Contains(want.may, v) {
-				return h.unlessAsked(len(got) > 1, faultAt("back", row, field, "%d is back, %v may be there", v, want.may))
+				return h.tolerateExtraValue(len(got) > 1, faultAt("back", row, field, "%d is back, %v may be there", v, want.may))
 			}
 		}
 		return nil
 	})
 }
 
-// checkSides says whether a merge goes on showing the target's own value, and leaves to each side what the
-// other one has not touched.
+// checkSides checks that a merge keeps showing the target's own value, and that a cell that only one side has
+// touched keeps that side's values.
 func (h *history) checkSides(merged, ours, theirs *branch) *fault {
 	return eachCell(merged, func(row, field int) *fault {
 		got, was := merged.Cell(row, field), ours.Cell(row, field)
-		isPaid := h.log.on(merged.has^ours.has, row, field, Add) != nil
+		isPaid := h.log.findOnCell(merged.has^ours.has, row, field, Add) != nil
 		isReplaced := h.log.find(merged.has&^ours.has, func(e *entry) bool {
 			if field == Existence {
 				return e.Row == row && !h.log.touches(ours.has&^e.seen, row, field)
 			}
-			return e.Row == row && e.Field == field && e.Kind != Add && h.log.on(ours.has&^e.seen, row, field, Put, Choose) == nil
+			return e.Row == row && e.Field == field && e.Kind != Add && h.log.findOnCell(ours.has&^e.seen, row, field, Put, Choose) == nil
 		}) != nil
 		if was != nil && slices.Contains(got, was[0]) && got[0] != was[0] && !isPaid &&
 			!isReplaced && !h.log.touches(ours.has&^merged.has, row, field) {
@@ -103,17 +105,18 @@ func (h *history) checkSides(merged, ours, theirs *branch) *fault {
 		}
 		for _, side := range []*branch{ours, theirs} {
 			had := side.Cell(row, field)
-			isAlone := had != nil && !h.log.touches(merged.has^side.has, row, field) && !h.log.isMadeInVain(side.has, row)
+			isAlone := had != nil && !h.log.touches(merged.has^side.has, row, field) && !h.log.isRecreationVoided(side.has, row)
 			if isAlone && !sameValues(needed(got), needed(had)) {
 				f := faultAt("undone", row, field, "one side alone has had a hand in it and has %v, the merge %v", had, got)
-				return h.unlessAsked(len(got) > 1 && hasAll(got, had), f)
+				return h.tolerateExtraValue(len(got) > 1 && hasAll(got, had), f)
 			}
 		}
 		return nil
 	})
 }
 
-// checkWaiting says whether a merge has kept all that the target had, and has a cause for all that waits.
+// checkWaiting checks that a merge has kept all of the target's transactions, and that each waiting or
+// dropped transaction has a reason.
 func (h *history) checkWaiting(merged, ours, theirs *branch) *fault {
 	for _, n := range h.log.find((ours.has|theirs.has)&^merged.has, func(*entry) bool { return true }) {
 		e := &h.log[n]
@@ -125,7 +128,7 @@ func (h *history) checkWaiting(merged, ours, theirs *branch) *fault {
 			}
 		case ours.has.has(n):
 			return &fault{"waits", fmt.Sprintf("the merge has taken transaction %d from the target", e.tx)}
-		case !e.whole && !isChoice:
+		case !e.isAtomic && !isChoice:
 			return &fault{"waits", fmt.Sprintf("transaction %d waits, and does not belong together", e.tx)}
 		case ours.has&^e.seen == 0 && theirs.knows == theirs.has && merged.GivenUp == nil && len(merged.Waiting) == 1 && !theirs.hasOpen():
 			return &fault{"waits", fmt.Sprintf("transaction %d waits, and its author had seen all of the target", e.tx)}
@@ -134,24 +137,24 @@ func (h *history) checkWaiting(merged, ours, theirs *branch) *fault {
 	return nil
 }
 
-// checkWhole looks for a transaction that belongs together, and of which a branch shows a part. What somebody
-// has knowingly replaced, deleted or turned down since is no part of it any more.
-func (h *history) checkWhole(b *branch) *fault {
+// checkAtomicity returns a fault if b shows only a part of an atomic transaction. It ignores acts that a
+// later author has knowingly replaced, deleted or rejected.
+func (h *history) checkAtomicity(b *branch) *fault {
 	shown, hidden := map[int]bool{}, map[int]bool{}
-	for _, n := range h.log.find(b.has, func(e *entry) bool { return e.whole }) {
+	for _, n := range h.log.find(b.has, func(e *entry) bool { return e.isAtomic }) {
 		e := &h.log[n]
 		overrules := func(x *entry) bool {
 			return x.Row == e.Row && x.seen.has(n) && (x.Kind == Delete || x.Kind == Choose && x.Field == e.Field && e.Kind == Put)
 		}
-		if b.Cell(e.Row, 0) == nil || h.log.find(b.knows, overrules) != nil || !h.log.counts(n, b.has) ||
-			h.log.isMadeInVain(b.has, e.Row) {
+		if b.Cell(e.Row, 0) == nil || h.log.find(b.knows, overrules) != nil || !h.log.hasEffect(n, b.has) ||
+			h.log.isRecreationVoided(b.has, e.Row) {
 			continue
 		}
 		got := b.Cell(e.Row, e.Field)[0]
-		is := got == h.log.worth(n, e.Row, e.Field, b.has)
-		if e.Kind == Add { // it is in every value whose author had not seen it
-			is = slices.ContainsFunc(append([]int{start}, h.log.on(b.has, e.Row, e.Field, Put, Choose)...), func(w int) bool {
-				return !h.log.saw(w, n) && h.log.worth(w, e.Row, e.Field, b.has) == got
+		is := got == h.log.effectiveValue(n, e.Row, e.Field, b.has)
+		if e.Kind == Add { // an addition is included in every write whose author had not seen it
+			is = slices.ContainsFunc(append([]int{initialWrite}, h.log.findOnCell(b.has, e.Row, e.Field, Put, Choose)...), func(w int) bool {
+				return !h.log.saw(w, n) && h.log.effectiveValue(w, e.Row, e.Field, b.has) == got
 			})
 		}
 		if is && b.Cell(e.Row, Existence)[0] == There {
@@ -166,7 +169,8 @@ func (h *history) checkWhole(b *branch) *fault {
 	return nil
 }
 
-// checkSame says whether two branches that know of the same acts have the same values, where nothing waits.
+// checkSame checks that two branches that know the same acts have the same values, in all cells that no
+// waiting transaction touches.
 func (h *history) checkSame(kind string, a, b *branch) *fault {
 	waits := a.knows&^a.has | b.knows&^b.has
 	for _, n := range h.log.find(waits, func(e *entry) bool { return slices.Contains(a.GivenUp, e.tx) && slices.Contains(b.GivenUp, e.tx) }) {
@@ -174,10 +178,12 @@ func (h *history) checkSame(kind string, a, b *branch) *fault {
 	}
 	return eachCell(a, func(row, field int) *fault {
 		x, y := a.Cell(row, field), b.Cell(row, field)
-		// A deletion that has made a new row void touches all of its fields.
-		isTouched := h.log.touches(waits, row, field) || h.log.on(waits, row, Existence, Delete) != nil && h.log.isMadeInVain(a.knows, row)
+		// If a waiting transaction deletes a row for which isRecreationVoided holds, it counts as touching
+		// all of the row's fields.
+		isTouched := h.log.touches(waits, row, field) || h.log.findOnCell(waits, row, Existence, Delete) != nil &&
+			h.log.isRecreationVoided(a.knows, row)
 		if y != nil && !sameValues(x, y) && !isTouched {
-			return h.unlessAsked(hasAll(x, y) || hasAll(y, x) || h.MayDiffer, faultAt(kind, row, field, "one has %v, the other %v", x, y))
+			return h.tolerateExtraValue(hasAll(x, y) || hasAll(y, x) || h.MayDiffer, faultAt(kind, row, field, "one has %v, the other %v", x, y))
 		}
 		return nil
 	})

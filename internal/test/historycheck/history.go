@@ -8,33 +8,35 @@ import (
 	"strings"
 )
 
-// Subject is what is judged. Each method returns a new View, and leaves those that there are as they are.
+// Subject is the merge implementation under test. Each method returns a new View, and leaves existing views
+// unchanged.
 type Subject interface {
-	// Start returns a branch on which every row is there, and each field has its First value.
+	// Start returns a branch on which every row exists, and each field has its First value.
 	Start() *View
-	// Do commits a transaction, which belongs together if it has several operations. To put all fields of
-	// a row is one operation, which makes the row or, if the last is Absent, replaces it.
+	// Do commits a transaction, which is atomic if it has several operations. Acts that put all fields of a
+	// row form one operation, which creates the row or, if the last value is Absent, replaces it.
 	// Transactions are numbered from 1.
 	Do(on *View, tx int, acts []Act) *View
 	Merge(ours, theirs *View) *View
-	// Decide does a transaction that waits, or gives it up.
+	// Decide applies a waiting transaction if do is set, and otherwise drops it.
 	Decide(on *View, tx int, do bool) *View
 }
 
-// View is a branch of a subject at one time.
+// View is a snapshot of one branch of a Subject.
 type View struct {
-	Head any // the subject's own
-	// Cells has for each row whether it is there, and its fields: the value that is shown, and then those
-	// that are open. A row that is Gone and nothing else has no fields.
+	Head any // for the subject's own use
+	// Cells holds, for each row, its existence followed by its fields. Each cell lists the shown value first,
+	// and then any conflicting values. A row whose only existence value is Gone has no fields.
 	Cells            [Rows][1 + Fields][]int
-	Waiting, GivenUp []int // transactions, ascending
-	// Rivals are the whole rows that are listed under the key of the first row.
+	Waiting, GivenUp []int // transaction numbers, in ascending order
+	// Rivals are the whole rows that were created independently under the key of the first row, and are
+	// listed as conflicting with that row.
 	Rivals [][Fields]int
-	// Chosen are the transactions that Decide has added, the next ones by number: the choices of whoever has
-	// done one that waited, against what was in its way.
+	// Chosen lists the transactions that Decide has added, which take the next transaction numbers. They
+	// resolve the conflicts that blocked a waiting transaction, by choosing that transaction's values.
 	Chosen [][]Act
-	// Fault is what the subject itself has found wrong with a merge. The history is shortened as for any
-	// other.
+	// Fault is an error that the subject itself has detected in a merge. The history is then minimized as for
+	// any other fault.
 	Fault error
 }
 
@@ -45,7 +47,8 @@ func (v *View) hasOpen() bool {
 	return slices.ContainsFunc(slices.Concat(v.Cells[0][:], v.Cells[1][:]), func(cell []int) bool { return len(cell) > 1 })
 }
 
-// String has the cells of each row, with a bar before what is open, and the transactions that are not there.
+// String formats the cells of each row, with "|" before each conflicting value, followed by the rivals and by
+// the waiting and dropped transactions.
 func (v *View) String() string {
 	var words []string
 	for _, row := range v.Cells {
@@ -66,36 +69,37 @@ func (v *View) String() string {
 	return strings.Join(words, " ")
 }
 
-// Options say what people do besides writing, adding, deleting, choosing and merging.
+// Options selects the actions that people take besides writing, adding, deleting, choosing and merging, and
+// how strictly the results are checked.
 type Options struct {
-	Back     bool // every second value that they write has been there before
-	Groups   bool // some transactions have several operations, and people decide about those that wait
-	Mirrored bool // each merge is made the other way round, too, and has to come to the same
-	Strict   bool // a question too many is a fault
-	// MayDiffer counts it as a question too many if branches with the same acts have other values, each by
-	// the act log.
+	Back     bool // half of the written values are values that occurred before
+	Groups   bool // use atomic transactions, and decide about the waiting ones
+	Mirrored bool // also merge in the opposite direction, and expect the same values
+	Strict   bool // a superfluous value in an open cell is a fault
+	// If MayDiffer is set and two branches with the same acts have different values, the difference counts
+	// only as a superfluous conflict, as long as the act log allows the values of each branch.
 	MayDiffer bool
-	// NoRivals keeps people from making a row anew unless they have all that others have made under its key.
-	// From edition 3 on such rows do not merge by cell, and PlayRivals judges them.
+	// NoRivals lets a person recreate a row only after seeing all other recreations under its key. From
+	// edition 3 on, independently created rows do not merge cell by cell; PlayRivals checks them.
 	NoRivals bool
 }
 
-// Result is what a history has come to.
+// Result is the outcome of a history.
 type Result struct {
-	Merges int // that were checked
-	// AsksTooMuch says that an open cell has had a value that could have gone. Nothing is lost by that.
+	Merges int // the number of merges that were checked
+	// AsksTooMuch is set if an open cell had a superfluous value. Such a value loses no data.
 	AsksTooMuch bool
 }
 
-// step is what a person is going to do. What it means depends on what they find, so that any list of steps is
-// a history, and one with a fault can be shortened.
-type step struct{ person, what, row, field, value int }
+// step is a planned action of one person. Its meaning depends on the state of that person's branch, so any
+// list of steps is a valid history, and a failing history can be minimized by removing steps.
+type step struct{ person, action, row, field, value int }
 
 // steps is the length of a history.
 const steps = 30
 
-// Play plays the history of a seed, of three to five people. The error tells a shortest part of it in
-// which the subject differs from the act log.
+// Play plays the random history of seed, with three to five people. If the subject disagrees with the act
+// log, the error contains a minimized history that shows the disagreement.
 func Play(subject func() Subject, seed uint64, opts Options) (Result, error) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	people, plan := 3+random.IntN(3), make([]step, steps)
@@ -117,21 +121,21 @@ func Play(subject func() Subject, seed uint64, opts Options) (Result, error) {
 			plan, h, f, i = shorter, other, same, len(shorter)
 		}
 	}
-	var told []string
+	var lines []string
 	for _, step := range h.transcript {
-		told = append(told, step())
+		lines = append(lines, step())
 	}
-	return h.Result, fmt.Errorf("history %d, %+v: %s: %s\n%s", seed, opts, f.kind, f.words, strings.Join(told, "\n"))
+	return h.Result, fmt.Errorf("history %d, %+v: %s: %s\n%s", seed, opts, f.kind, f.message, strings.Join(lines, "\n"))
 }
 
-// branch is a view with what the act log knows of it.
+// branch is a View with the log entries that it contains.
 type branch struct {
 	*View
-	knows set // all that was committed to it or merged into it
-	has   set // the same without what waits or is given up
+	knows entrySet // all entries committed to the branch or merged into it
+	has   entrySet // knows, without waiting and dropped transactions
 }
 
-// history is one that is being played.
+// history is the state of a history that is being played.
 type history struct {
 	Options
 	Result
@@ -139,58 +143,58 @@ type history struct {
 	log        actLog
 	heads      []*branch // by person
 	txs        int
-	givenUp    map[int]bool    // by anybody
-	choices    map[int]bool    // that choose whether a row is there
-	transcript []func() string // the steps, in words
-	judged     map[cellHistory]verdict
+	givenUp    map[int]bool    // transactions that any person has dropped
+	choices    map[int]bool    // transactions that resolve a conflict about a row's existence
+	transcript []func() string // formats each step for a failure message
+	judged     map[cellHistory]expectation
 }
 
 func play(subject Subject, people int, plan []step, opts Options) (*history, *fault) {
-	h := &history{Options: opts, subject: subject, givenUp: map[int]bool{}, choices: map[int]bool{}, judged: map[cellHistory]verdict{}}
+	h := &history{Options: opts, subject: subject, givenUp: map[int]bool{}, choices: map[int]bool{}, judged: map[cellHistory]expectation{}}
 	h.heads = slices.Repeat([]*branch{{View: subject.Start()}}, people)
 	for _, s := range plan {
 		if len(h.log) > capacity-4*Fields {
 			break
 		}
-		if f := h.take(s); f != nil {
+		if f := h.takeStep(s); f != nil {
 			return h, f
 		}
 	}
 	return h, h.converge()
 }
 
-// take has a person take a step, if it makes sense on their branch.
-func (h *history) take(s step) *fault {
+// takeStep performs s, if it makes sense on its person's branch, and checks the result.
+func (h *history) takeStep(s step) *fault {
 	b := h.heads[s.person]
 	there, cell := b.Cell(s.row, Existence), b.Cell(s.row, s.field)
 	switch {
-	case s.what < 40:
-		return h.merge(s.person, (s.person+1+s.what%(len(h.heads)-1))%len(h.heads))
-	case h.Groups && s.what >= 92:
+	case s.action < 40:
+		return h.merge(s.person, (s.person+1+s.action%(len(h.heads)-1))%len(h.heads))
+	case h.Groups && s.action >= 92:
 		if b.Cell(0, Existence)[0] == There && b.Cell(1, Existence)[0] == There {
-			h.do(s.person, true, group(s)...)
+			h.commit(s.person, true, atomicActs(s)...)
 		}
-	case h.Groups && s.what >= 85 && b.Waiting != nil:
+	case h.Groups && s.action >= 85 && b.Waiting != nil:
 		return h.decide(s.person, b.Waiting[0], s.value%2 == 0)
 	case cell == nil:
-		isUnseen := func(e *entry) bool { return e.Row == s.row && e.makes }
-		if s.what < 46 && (!h.NoRivals || h.log.find((1<<len(h.log)-1)&^b.has, isUnseen) == nil) { // the row is made anew
-			h.do(s.person, false, wholeRow(s, s.value)...)
+		isUnseen := func(e *entry) bool { return e.Row == s.row && e.createsRow }
+		if s.action < 46 && (!h.NoRivals || h.log.find((1<<len(h.log)-1)&^b.has, isUnseen) == nil) { // recreate the row
+			h.commit(s.person, false, wholeRow(s, s.value)...)
 		}
-	case s.what < 46:
-		h.do(s.person, false, Act{Delete, s.row, Existence, 0})
-	case len(there) > 1 && (s.what < 50 || there[0] == Gone):
-		h.do(s.person, false, Act{Keep, s.row, Existence, 0})
-	case s.what < 65 && len(cell) > 1:
-		h.do(s.person, false, Act{Choose, s.row, s.field, slices.Sorted(slices.Values(cell))[s.value%len(cell)]})
-	case s.what == 80 || s.what == 81:
+	case s.action < 46:
+		h.commit(s.person, false, Act{Delete, s.row, Existence, 0})
+	case len(there) > 1 && (s.action < 50 || there[0] == Gone):
+		h.commit(s.person, false, Act{Keep, s.row, Existence, 0})
+	case s.action < 65 && len(cell) > 1:
+		h.commit(s.person, false, Act{Choose, s.row, s.field, slices.Sorted(slices.Values(cell))[s.value%len(cell)]})
+	case s.action == 80 || s.action == 81:
 		if b.Cell(s.row, Fields-1)[0] != Absent {
-			h.do(s.person, false, wholeRow(s, Absent)...)
+			h.commit(s.person, false, wholeRow(s, Absent)...)
 		}
-	case s.what < 80 && s.field == Number:
-		h.do(s.person, false, Act{Add, s.row, Number, 1000 * s.value})
+	case s.action < 80 && s.field == Number:
+		h.commit(s.person, false, Act{Add, s.row, Number, 1000 * s.value})
 	case len(cell) > 1 || cell[0] != s.value:
-		h.do(s.person, false, Act{Put, s.row, s.field, s.value})
+		h.commit(s.person, false, Act{Put, s.row, s.field, s.value})
 	}
 	return h.checkValues(h.heads[s.person])
 }
@@ -200,9 +204,9 @@ func wholeRow(s step, last int) []Act {
 	return []Act{{Put, s.row, 0, s.value}, {Put, s.row, 1, s.value}, {Put, s.row, 2, last}}
 }
 
-// group returns the operations of a transaction on both rows: a move, a transfer, a payment with a note, or
-// two notes.
-func group(s step) []Act {
+// atomicActs returns the operations of a transaction on both rows: a move, a transfer, a payment with a note,
+// or two notes.
+func atomicActs(s step) []Act {
 	here, other := s.row, 1-s.row
 	switch {
 	case s.value%4 == 0:
@@ -215,23 +219,25 @@ func group(s step) []Act {
 	return []Act{{Put, here, 2, s.value}, {Put, other, 0, s.value + 500}}
 }
 
-// note writes down an act of somebody who has a set, and returns the set with it.
-func (h *history) note(has set, e entry) set {
+// logAct appends e to the log, as the act of an author who has seen the entries in has. It returns has with
+// the new entry added.
+func (h *history) logAct(has entrySet, e entry) entrySet {
 	e.seen = has
 	h.log = append(h.log, e)
 	return has | 1<<(len(h.log)-1)
 }
 
-// do has a person commit a transaction.
-func (h *history) do(person int, whole bool, acts ...Act) {
+// commit commits acts as one transaction on the branch of person.
+func (h *history) commit(person int, isAtomic bool, acts ...Act) {
 	b := h.heads[person]
 	h.txs++
-	h.move(person, h.subject.Do(b.View, h.txs, acts), b.knows|h.noteAll(b, whole, acts), "does %d: %v", h.txs, acts)
+	h.move(person, h.subject.Do(b.View, h.txs, acts), b.knows|h.logTransaction(b, isAtomic, acts), "does %d: %v", h.txs, acts)
 }
 
-// noteAll writes down the acts of the newest transaction, and returns what its branch has with them. Whoever
-// deletes a row has chosen what its open cells show, and whoever writes a value that is open has chosen it.
-func (h *history) noteAll(b *branch, whole bool, acts []Act) set {
+// logTransaction logs the acts of the newest transaction, and returns the entries of b with those acts added.
+// Deleting a row implicitly chooses the shown values of its open cells, and writing one of a cell's
+// conflicting values chooses that value.
+func (h *history) logTransaction(b *branch, isAtomic bool, acts []Act) entrySet {
 	has := b.has
 	for _, a := range acts {
 		if a.Kind == Delete && len(b.Cell(a.Row, Existence)) > 1 {
@@ -239,19 +245,19 @@ func (h *history) noteAll(b *branch, whole bool, acts []Act) set {
 		}
 		for field := range Fields {
 			if cell := b.Cell(a.Row, field); a.Kind == Delete && len(cell) > 1 {
-				has = h.note(has, entry{Act: Act{Choose, a.Row, field, cell[0]}, tx: h.txs})
+				has = h.logAct(has, entry{Act: Act{Choose, a.Row, field, cell[0]}, tx: h.txs})
 			}
 		}
 		if cell := b.Cell(a.Row, a.Field); a.Kind == Put && len(cell) > 1 && slices.Contains(cell, a.Value) {
 			a.Kind = Choose
 		}
-		has = h.note(has, entry{Act: a, tx: h.txs, makes: a.Kind == Put && b.Cell(a.Row, 0) == nil, whole: whole})
+		has = h.logAct(has, entry{Act: a, tx: h.txs, createsRow: a.Kind == Put && b.Cell(a.Row, 0) == nil, isAtomic: isAtomic})
 	}
 	return has
 }
 
-// branchOf returns a view with what it knows of.
-func (h *history) branchOf(v *View, knows set) *branch {
+// branchOf returns the branch for the view v, which knows the given entries.
+func (h *history) branchOf(v *View, knows entrySet) *branch {
 	b := &branch{View: v, knows: knows, has: knows}
 	for _, n := range h.log.find(knows, func(e *entry) bool { return slices.Contains(v.Waiting, e.tx) || slices.Contains(v.GivenUp, e.tx) }) {
 		b.has &^= 1 << n
@@ -259,13 +265,13 @@ func (h *history) branchOf(v *View, knows set) *branch {
 	return b
 }
 
-func (h *history) move(person int, to *View, knows set, format string, args ...any) *branch {
+func (h *history) move(person int, to *View, knows entrySet, format string, args ...any) *branch {
 	h.heads[person] = h.branchOf(to, knows)
 	h.transcript = append(h.transcript, func() string { return fmt.Sprintf("%d %-44s %v", person, fmt.Sprintf(format, args...), to) })
 	return h.heads[person]
 }
 
-// merge has a person merge the branch of another one.
+// merge merges the branch of from into the branch of person, and checks the result.
 func (h *history) merge(person, from int) *fault {
 	ours, theirs := h.heads[person], h.heads[from]
 	if ours == theirs || theirs.knows == 0 {
@@ -274,7 +280,7 @@ func (h *history) merge(person, from int) *fault {
 	merged := h.move(person, h.subject.Merge(ours.View, theirs.View), ours.knows|theirs.knows, "merges %d", from)
 	h.Merges++
 	for _, f := range []*fault{
-		h.checkWaiting(merged, ours, theirs), h.checkValues(merged), h.checkSides(merged, ours, theirs), h.checkWhole(merged),
+		h.checkWaiting(merged, ours, theirs), h.checkValues(merged), h.checkSides(merged, ours, theirs), h.checkAtomicity(merged),
 	} {
 		if f != nil {
 			return f
@@ -287,7 +293,8 @@ func (h *history) merge(person, from int) *fault {
 	return cmp.Or(h.checkValues(mirror), h.checkSame("direction", merged, mirror))
 }
 
-// decide has a person do a transaction that waits, which is to choose all that it wrote, or give it up.
+// decide applies or drops the waiting transaction tx on the branch of person. Applying it counts as choosing
+// every value that it wrote.
 func (h *history) decide(person, tx int, do bool) *fault {
 	b := h.heads[person]
 	after := h.subject.Decide(b.View, tx, do)
@@ -300,17 +307,17 @@ func (h *history) decide(person, tx int, do bool) *fault {
 	has := done.has
 	for _, acts := range after.Chosen {
 		h.txs++
-		has, h.choices[h.txs] = h.noteAll(&branch{View: b.View, has: has}, false, acts), true
+		has, h.choices[h.txs] = h.logTransaction(&branch{View: b.View, has: has}, false, acts), true
 	}
 	done = h.move(person, after, b.knows|has, "does %d after all, and %v", tx, after.Chosen)
 	if slices.Contains(after.Waiting, tx) {
 		return &fault{"waits", fmt.Sprintf("transaction %d still waits", tx)}
 	}
-	return cmp.Or(h.checkValues(done), h.checkWhole(done))
+	return cmp.Or(h.checkValues(done), h.checkAtomicity(done))
 }
 
-// converge has the first person merge everything and decide what waits, and all others merge that. Then all
-// have the same.
+// converge lets the first person merge all branches and decide all waiting transactions, and then lets
+// everyone else merge that branch. It checks that all branches end with the same values.
 func (h *history) converge() *fault {
 	for from := 1; from < len(h.heads); from++ {
 		if f := h.merge(0, from); f != nil {

@@ -9,17 +9,17 @@ import (
 )
 
 // PlayRivals is like Play for a history in which people keep creating different rows under one key, edit and
-// delete them, and choose between them. With Options.Groups, some transactions also change a second row.
-// With Options.Back, people also create a row after deleting one. It then continues the deleted row, so only
-// mixtures of unrelated rows count as faults.
+// delete them, and choose between them. With Options.Groups, some transactions also change a second row. With
+// Options.Back, people also create a row after deleting one. The new row then continues the deleted row, so
+// only mixtures of unrelated rows count as faults.
 //
-// Each act writes or adds a bit of its own, so any value tells which acts it comes from. The model is a set
-// of independent rows: a row is there as long as it has an act that no deletion of it has seen.
+// Each act writes or adds a unique bit, so every value identifies the acts that produced it. The model is a
+// set of independent rows: a row exists as long as it has an act that no deletion of the row has seen.
 func PlayRivals(subject func() Subject, seed uint64, opts Options) (Result, error) {
 	random := rand.New(rand.NewPCG(seed, 1))
 	people, plan := 3+random.IntN(3), make([]step, steps)
 	for i := range plan {
-		plan[i] = step{person: random.IntN(people), what: random.IntN(100), value: random.IntN(1000)}
+		plan[i] = step{person: random.IntN(people), action: random.IntN(100), value: random.IntN(1000)}
 	}
 
 	h, f := playRivals(subject(), people, plan, opts)
@@ -32,19 +32,20 @@ func PlayRivals(subject func() Subject, seed uint64, opts Options) (Result, erro
 			plan, h, f, i = shorter, other, same, len(shorter)
 		}
 	}
-	return h.Result, fmt.Errorf("history %d of rivals, %+v: %s: %s\n%s", seed, opts, f.kind, f.words, strings.Join(h.lines, "\n"))
+	return h.Result, fmt.Errorf("history %d of rivals, %+v: %s: %s\n%s", seed, opts, f.kind, f.message, strings.Join(h.lines, "\n"))
 }
 
-// rivalTx is a transaction on the contested key. Its number is its bit.
+// rivalTx is a transaction on the contested key. Transaction n writes or adds the value 1<<n.
 type rivalTx struct {
-	row     int   // the transaction that created the row which it keeps or changes; 0 for a deletion
-	removes []int // rows
-	// earlier are the rows that the creator of a row had, all deleted. It may continue any of them.
-	earlier set
-	writes  [Fields]int
-	adds    bool
-	isGroup bool
-	seen    set
+	row     int   // the row that it keeps or changes, as the number of the creating transaction; 0 for a deletion
+	removes []int // the rows that it deletes or rejects
+	// earlier holds the rows, all deleted, that the creator of this row had seen. The new row may continue
+	// any of them.
+	earlier  entrySet
+	writes   [Fields]int
+	adds     bool
+	isAtomic bool
+	seen     entrySet
 }
 
 // rivalHistory is a history that PlayRivals plays.
@@ -52,7 +53,7 @@ type rivalHistory struct {
 	Options
 	Result
 	subject Subject
-	txs     []rivalTx // by number; the first two stand for the start
+	txs     []rivalTx // by number; the first two represent the initial state
 	heads   []*branch
 	lines   []string
 }
@@ -61,7 +62,7 @@ func playRivals(subject Subject, people int, plan []step, opts Options) (*rivalH
 	h := &rivalHistory{Options: opts, subject: subject, txs: make([]rivalTx, 2)}
 	h.heads = slices.Repeat([]*branch{{View: subject.Do(subject.Start(), 1, []Act{{Delete, 0, Existence, 0}})}}, people)
 	for _, s := range plan {
-		if f := h.take(s); f != nil {
+		if f := h.takeStep(s); f != nil {
 			return h, f
 		}
 	}
@@ -79,18 +80,18 @@ func playRivals(subject Subject, people int, plan []step, opts Options) (*rivalH
 	return h, nil
 }
 
-// take has a person take a step, if it makes sense on their branch.
-func (h *rivalHistory) take(s step) *fault {
+// takeStep performs s, if it makes sense on its person's branch, and checks the result.
+func (h *rivalHistory) takeStep(s step) *fault {
 	b, number := h.heads[s.person], len(h.txs)
 	bit, shown := 1<<number, h.shownRow(b)
 	tx := rivalTx{row: shown, seen: b.has}
 	var acts []Act
 	switch {
-	case s.what < 40:
-		return h.merge(s.person, (s.person+1+s.what%(len(h.heads)-1))%len(h.heads))
-	case s.what < 48 && b.Waiting != nil:
+	case s.action < 40:
+		return h.merge(s.person, (s.person+1+s.action%(len(h.heads)-1))%len(h.heads))
+	case s.action < 48 && b.Waiting != nil:
 		return h.decide(s.person, b.Waiting[0], s.value%2 == 0)
-	case s.what < 60 && b.Rivals != nil:
+	case s.action < 60 && b.Rivals != nil:
 		acts = h.choose(b, s.value, &tx)
 	case b.Cell(0, 0) == nil && b.Rivals == nil:
 		if !h.Back && b.knows != 0 {
@@ -100,10 +101,10 @@ func (h *rivalHistory) take(s step) *fault {
 		acts = []Act{{Put, 0, s.value % 2 * 2, bit}, {Put, 0, Number, bit}}
 	case shown == 0:
 		return nil
-	case s.what < 66:
+	case s.action < 66:
 		tx.row, tx.removes = 0, []int{shown}
 		acts = []Act{{Delete, 0, Existence, 0}}
-	case s.what < 80:
+	case s.action < 80:
 		tx.adds = true
 		acts = []Act{{Add, 0, Number, bit}}
 	default:
@@ -115,15 +116,16 @@ func (h *rivalHistory) take(s step) *fault {
 			tx.writes[a.Field] = a.Value
 		}
 	}
-	tx.isGroup = h.Groups && s.value%3 == 0 && (tx.row == number || tx.adds)
-	if tx.isGroup {
+	tx.isAtomic = h.Groups && s.value%3 == 0 && (tx.row == number || tx.adds)
+	if tx.isAtomic {
 		acts = append(acts, Act{Add, 1, Number, bit << 8})
 	}
 	h.txs = append(h.txs, tx)
-	return h.check(h.move(s.person, h.subject.Do(b.View, number, acts), b.knows|set(bit), fmt.Sprint("does ", number, acts)))
+	return h.check(h.move(s.person, h.subject.Do(b.View, number, acts), b.knows|entrySet(bit), fmt.Sprint("does ", number, acts)))
 }
 
-// choose returns the acts that keep the shown row or one of the listed ones, and describes them in tx.
+// choose returns the acts that keep either the shown row or one of its rivals, and records their effect in
+// tx.
 func (h *rivalHistory) choose(b *branch, which int, tx *rivalTx) (acts []Act) {
 	versions := b.Rivals
 	if b.Cell(0, 0) != nil {
@@ -148,7 +150,8 @@ func (h *rivalHistory) choose(b *branch, which int, tx *rivalTx) (acts []Act) {
 	return acts
 }
 
-// rowOf returns the row to which all bits of some values belong, 0 if they have none, and -1 for a mixture.
+// rowOf returns the row to which all set bits of values belong, 0 if no bit is set, or -1 for a mixture of
+// rows.
 func (h *rivalHistory) rowOf(values []int) (row int) {
 	for _, v := range values {
 		for n, tx := range h.txs {
@@ -172,7 +175,7 @@ func (h *rivalHistory) shownRow(b *branch) int {
 	return h.rowOf(slices.Concat(b.Cells[0][1:]...))
 }
 
-func (h *rivalHistory) move(person int, to *View, knows set, what string) *branch {
+func (h *rivalHistory) move(person int, to *View, knows entrySet, what string) *branch {
 	b := &branch{View: to, knows: knows, has: knows}
 	for _, tx := range slices.Concat(to.Waiting, to.GivenUp) {
 		b.has &^= 1 << tx
@@ -221,7 +224,7 @@ func (h *rivalHistory) merge(person, from int) *fault {
 	return nil
 }
 
-func (h *rivalHistory) numbers(in set) (out []int) {
+func (h *rivalHistory) numbers(in entrySet) (out []int) {
 	for n := 2; n < len(h.txs); n++ {
 		if in.has(n) {
 			out = append(out, n)
@@ -261,7 +264,7 @@ func (h *rivalHistory) check(b *branch) *fault {
 	}
 	sum := First(Number)
 	for _, n := range h.numbers(b.has) {
-		if h.txs[n].isGroup {
+		if h.txs[n].isAtomic {
 			sum += 1 << (n + 8)
 		}
 	}
@@ -271,8 +274,9 @@ func (h *rivalHistory) check(b *branch) *fault {
 	return nil
 }
 
-// checkRow compares the values that a branch has of one row, nil if it has none, with the model.
-func (h *rivalHistory) checkRow(has set, row int, got *[Fields][]int) *fault {
+// checkRow compares got, a branch's values for one row, with the model. got is nil if the branch does not
+// have the row.
+func (h *rivalHistory) checkRow(has entrySet, row int, got *[Fields][]int) *fault {
 	all := h.numbers(has)
 	own := slices.DeleteFunc(slices.Clone(all), func(n int) bool { return h.txs[n].row != row })
 	isSeenBy := func(n int, is func(tx *rivalTx) bool) bool {
@@ -280,7 +284,8 @@ func (h *rivalHistory) checkRow(has set, row int, got *[Fields][]int) *fault {
 	}
 	removes := func(tx *rivalTx) bool { return slices.Contains(tx.removes, row) }
 	isThere := slices.ContainsFunc(own, func(n int) bool { return !isSeenBy(n, removes) })
-	// A choice or a forced transaction only confirms a row, so a deletion of the same values may win.
+	// Choosing a row in a conflict, or forcing a transaction, does not count as an edit of the row. So a
+	// deletion whose author saw the same values may still remove the row.
 	isEdited := slices.ContainsFunc(own, func(n int) bool {
 		return !isSeenBy(n, removes) && (h.txs[n].adds || slices.Max(h.txs[n].writes[:]) > 0)
 	})
@@ -301,7 +306,7 @@ func (h *rivalHistory) checkRow(has set, row int, got *[Fields][]int) *fault {
 			sum += 1 << n
 		}
 		for _, field := range []int{0, 2} {
-			// Removing a row chooses among its open values.
+			// Removing a row also counts as replacing each of its values that was in conflict.
 			replaces := func(tx *rivalTx) bool {
 				return tx.row == row && tx.writes[field] != 0 || removes(tx) && h.isDisputed(tx.seen, n, field)
 			}
@@ -316,8 +321,9 @@ func (h *rivalHistory) checkRow(has set, row int, got *[Fields][]int) *fault {
 	return nil
 }
 
-// isDisputed reports whether a set has a write to a field of the same row that is concurrent with write n.
-func (h *rivalHistory) isDisputed(in set, n, field int) bool {
+// isDisputed reports whether the given set contains a write that is concurrent with write n, and affects the
+// same row and field.
+func (h *rivalHistory) isDisputed(in entrySet, n, field int) bool {
 	return slices.ContainsFunc(h.numbers(in), func(x int) bool {
 		tx := &h.txs[x]
 		return x != n && tx.row == h.txs[n].row && tx.writes[field] != 0 && !tx.seen.has(n) && !h.txs[n].seen.has(x)

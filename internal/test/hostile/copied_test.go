@@ -15,7 +15,7 @@ import (
 	"aergo/repo/store"
 )
 
-// packedForger is the forger's objects as they lie in packs.
+// packedForger serves the forger's objects as pack frames.
 type packedForger struct {
 	source
 	t    *testing.T
@@ -43,7 +43,7 @@ func (p packedForger) Frames(ctx context.Context, _ []object.Hash, _ int64, fn f
 	return disk.Frames(ctx, func(object.Hash) bool { return true }, fn)
 }
 
-// forgedRemote offers a forged head, and the packs that lead to it.
+// forgedRemote offers a forged head, and the packs that hold its history.
 type forgedRemote struct {
 	offer
 	t *testing.T
@@ -52,7 +52,8 @@ type forgedRemote struct {
 func (r forgedRemote) Objects() repo.Source { return packedForger{source{r.f}, r.t, r.head} }
 func (r forgedRemote) Close() error         { return nil }
 
-// A clone that executes nothing takes some forgeries. It finds each before others get anything of it.
+// A clone that copies packs without executing them accepts some forgeries. It must detect each of them before
+// it offers anything to others.
 func TestForgeriesInACopiedClone(t *testing.T) {
 	v := newVictims(t)
 	found := map[string]int{}

@@ -14,7 +14,7 @@ import (
 	"aergo/table/value"
 )
 
-// grant is a row of a Directory that grants something on every branch.
+// grant returns the Directory row that gives subject a permission on every branch.
 func grant(subject, may string) table.Spec { return row("grants", []string{subject, "*"}, "may", may) }
 
 func row(name string, keys []string, fields ...string) table.Spec {
@@ -28,21 +28,21 @@ func row(name string, keys []string, fields ...string) table.Spec {
 	return s
 }
 
-// directoryBlock is a block of the Directory, whether it may be or not.
+// directoryBlock builds a Directory block from specs, without checking that the block is valid.
 func (f *forger) directoryBlock(by branch.Signer, scope object.Hash, specs ...table.Spec) branch.Block {
 	f.t.Helper()
 	head, err := f.Block(f.t.Context(), f.Directory.ID)
 	must.Do(f.t, err)
 	batch := f.batch(by, head, func(b *object.Batch) { b.Scope = scope }, specs)
 	block := f.make(plan{parent: head, branch: object.Hash{}, spans: []branch.Span{{Batch: batch, Count: batch.Count}}})
-	d := f.take(block)
+	d := f.disassemble(block)
 	d.header.Branch, d.header.NextDelegates = object.Hash{}, directory.Delegates(f.Directory.Owner)
 	d.header.Directory = head.ID
 	return f.seal(d, f.ada)
 }
 
-// change makes a block of the Directory that may be, which is cited from then on.
-func (f *forger) change(specs ...table.Spec) branch.Block {
+// changeDirectory appends a valid block to the Directory. Blocks that the forger makes afterwards cite it.
+func (f *forger) changeDirectory(specs ...table.Spec) branch.Block {
 	f.t.Helper()
 	block := f.directoryBlock(f.ada, f.Directory.Genesis, specs...)
 	var err error
@@ -51,8 +51,8 @@ func (f *forger) change(specs ...table.Spec) branch.Block {
 	return block
 }
 
-// found makes the Directory that of a network, which bob may read.
-func (f *forger) found() {
+// foundNetwork turns the Directory into a network's, and adds bob as a reader.
+func (f *forger) foundNetwork() {
 	f.t.Helper()
 	n := directory.Network{SlotMillis: 1000, Seats: 3, TermRounds: 1, WindowRounds: 1, CertifyEvery: 1}
 	transactions, err := f.Directory.Specs(
@@ -60,30 +60,30 @@ func (f *forger) found() {
 		directory.Change{Add: &directory.Identity{Name: "bob", Kind: directory.Client, Key: f.bob.Identity.Key}},
 		directory.Change{Grant: &directory.Grant{Subject: "bob", Pattern: "*", May: directory.Read}})
 	must.Do(f.t, err)
-	f.change(slices.Concat(transactions...)...)
+	f.changeDirectory(slices.Concat(transactions...)...)
 }
 
-// citing is a sound block of a branch that cites another Directory.
-func (f *forger) citing(id object.Hash) object.Hash {
+// blockCiting returns a branch block that cites the Directory block id, and is otherwise valid.
+func (f *forger) blockCiting(id object.Hash) object.Hash {
 	f.t.Helper()
 	block, _ := f.commit(f.branch, f.head, f.ada, set("citing", 1))
-	return f.header(block, func(b *object.Header) { b.Directory = id })
+	return f.alterHeader(block, func(b *object.Header) { b.Directory = id })
 }
 
 func forgedDirectories() []forgery {
-	// on is a block that cites a Directory's block which is forged.
+	// on returns a forgery of a branch block that cites a forged Directory block.
 	on := func(name string, fault branch.Fault, make func(f *forger, h *history) object.Hash) forgery {
 		return forgery{name, transfer.CodeInvalid, fault, func(f *forger, h *history) object.Hash {
 			home := f.Directory
 			defer func() { f.Directory = home }()
 			id := make(f, h)
 			f.Directory = home
-			return f.citing(id)
+			return f.blockCiting(id)
 		}}
 	}
 	header := func(name string, fault branch.Fault, change func(f *forger, b *object.Header)) forgery {
 		return on(name, fault, func(f *forger, _ *history) object.Hash {
-			return f.header(f.directoryBlock(f.ada, f.Directory.Genesis, grant("bob", "read")), func(b *object.Header) { change(f, b) })
+			return f.alterHeader(f.directoryBlock(f.ada, f.Directory.Genesis, grant("bob", "read")), func(b *object.Header) { change(f, b) })
 		})
 	}
 	rows := func(name string, fault branch.Fault, specs ...table.Spec) forgery {
@@ -91,16 +91,17 @@ func forgedDirectories() []forgery {
 			return f.directoryBlock(f.ada, f.Directory.Genesis, specs...).ID
 		})
 	}
-	// oversteps is a batch of bob's, who may read, and write rows of his own in a network.
+	// oversteps returns a forgery in which bob exceeds his rights. He is a reader, who in a network may write
+	// only his own Directory rows.
 	oversteps := func(name string, spec func(f *forger) table.Spec) forgery {
 		return on("in a network, "+name, branch.FaultDirectoryAuthor, func(f *forger, _ *history) object.Hash {
-			f.found()
+			f.foundNetwork()
 			own := row("votes", []string{"bob"}, "for", "ada")
 			return f.directoryBlock(f.bob, f.Directory.Genesis, own, spec(f)).ID
 		})
 	}
 	plain := func(s table.Spec) func(*forger) table.Spec { return func(*forger) table.Spec { return s } }
-	foreign := header("Directory's lineage", branch.FaultLineage, func(_ *forger, b *object.Header) { b.Lineage = stray() })
+	foreign := header("Directory's lineage", branch.FaultLineage, func(_ *forger, b *object.Header) { b.Lineage = strayHash() })
 	foreign.code = transfer.CodeForeign
 	return []forgery{
 		foreign,
@@ -110,9 +111,9 @@ func forgedDirectories() []forgery {
 		header("Directory that merges", branch.FaultDirectoryForm, func(_ *forger, b *object.Header) { b.MergeMode = object.ModeTheirs }),
 		header("Directory's producer", branch.FaultDirectoryProducer, func(f *forger, b *object.Header) {
 			b.Producer = f.mallory.Identity
-		}).sealedBelow(func(f *forger) branch.Signer { return f.mallory }),
-		header("Directory's delegates", branch.FaultDelegates, func(_ *forger, b *object.Header) { b.Delegates = stray() }),
-		header("Directory's next delegates", branch.FaultNextDelegates, func(_ *forger, b *object.Header) { b.NextDelegates = stray() }),
+		}).directorySealedBy(func(f *forger) branch.Signer { return f.mallory }),
+		header("Directory's delegates", branch.FaultDelegates, func(_ *forger, b *object.Header) { b.Delegates = strayHash() }),
+		header("Directory's next delegates", branch.FaultNextDelegates, func(_ *forger, b *object.Header) { b.NextDelegates = strayHash() }),
 		header("Directory's height", branch.FaultHeight, func(_ *forger, b *object.Header) { b.Height += 2 }),
 		header("Directory's time", branch.FaultTime, func(_ *forger, b *object.Header) { b.TimeMillis = 1 }),
 		header("Directory's state", branch.FaultStateRoot, func(f *forger, b *object.Header) { b.State = f.directoryState() }),
@@ -147,31 +148,32 @@ func forgedDirectories() []forgery {
 		oversteps("a setting", plain(row("settings", []string{"seats"}, "value", "1"))),
 		oversteps("a schema", plain(table.Spec{Code: table.Define, Table: "votes"})),
 		on("vote of a stranger", branch.FaultDirectoryAuthor, func(f *forger, _ *history) object.Hash {
-			f.found()
+			f.foundNetwork()
 			return f.directoryBlock(f.mallory, f.Directory.Genesis, row("votes", []string{"mallory"}, "for", "ada")).ID
 		}),
 		on("vote without tokens", branch.FaultDirectoryRows, func(f *forger, _ *history) object.Hash {
-			f.found()
+			f.foundNetwork()
 			vote := row("votes", []string{"bob"}, "for", "ada")
 			vote.Fields = append(vote.Fields, value.Field{Name: "stake", Enc: value.AppendUint(nil, 1)})
 			return f.directoryBlock(f.bob, f.Directory.Genesis, vote).ID
 		}),
 		on("second founding", branch.FaultDirectoryRule, func(f *forger, _ *history) object.Hash {
-			f.found()
+			f.foundNetwork()
 			seats := row("settings", []string{"seats"})
 			seats.Fields = []value.Field{{Name: "value", Enc: value.AppendUint(nil, 1)}}
 			return f.directoryBlock(f.ada, f.Directory.Genesis, seats).ID
 		}),
 		on("genesis of nobody", branch.FaultCitation, func(f *forger, _ *history) object.Hash {
-			d := f.take(f.genesis(f.mallory))
-			d.header.Delegates = stray()
+			d := f.disassemble(f.genesis(f.mallory))
+			d.header.Delegates = strayHash()
 			return f.sealHeader(&d.header, f.mallory).ID
 		}),
 	}
 }
 
-// sealedBelow has somebody else seal the Directory that a forged block cites.
-func (x forgery) sealedBelow(who func(f *forger) branch.Signer) forgery {
+// directorySealedBy returns a copy of x in which the cited Directory block is sealed by the signer that who
+// returns.
+func (x forgery) directorySealedBy(who func(f *forger) branch.Signer) forgery {
 	inner := x.make
 	x.make = func(f *forger, h *history) object.Hash {
 		id := inner(f, h)
@@ -184,13 +186,13 @@ func (x forgery) sealedBelow(who func(f *forger) branch.Signer) forgery {
 	return x
 }
 
-// directoryState is a state of another Directory that holds.
+// directoryState returns the state root of a different, valid Directory block.
 func (f *forger) directoryState() object.Hash {
 	f.t.Helper()
 	return f.directoryBlock(f.ada, f.Directory.Genesis, grant("carol", "read")).Header.State
 }
 
-// genesis is the first block of a fork of the Directory.
+// genesis returns the first block of a fork of the Directory.
 func (f *forger) genesis(of branch.Signer) (block branch.Block) {
 	f.t.Helper()
 	f.write(func(w store.Writer) {
@@ -201,7 +203,7 @@ func (f *forger) genesis(of branch.Signer) (block branch.Block) {
 	return block
 }
 
-// forgedKey is a block of the Directory that adds bob, and says something else of his key.
+// forgedKey returns a Directory block that adds bob, with one field of his key's row replaced by enc.
 func (f *forger) forgedKey(field string, enc []byte) branch.Block {
 	f.t.Helper()
 	specs, err := f.Directory.Specs(directory.Change{Add: &directory.Identity{Name: "bob", Kind: directory.Client, Key: f.bob.Identity.Key}})

@@ -1,4 +1,5 @@
-// Package hostile holds tests of what hostile peers do: blocks and batches that break one rule each,
-// signatures that are used again elsewhere, every right by every key, floods, and sources that send without
-// end. They go in by the doors that peers have: a fetch, a push, a stream. The package itself is empty.
+// Package hostile tests the defenses against hostile peers: blocks and batches that each break one rule,
+// signatures replayed in another context, every combination of permission and key, floods, and sources that
+// never stop sending. The tests use only the entry points that peers have: fetches, pushes and streams. The
+// package has no code of its own.
 package hostile

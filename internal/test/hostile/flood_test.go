@@ -15,8 +15,8 @@ import (
 	"aergo/net/transfer"
 )
 
-// host starts a host of an own identity.
-func host(t *testing.T, limits peer.Limits, listen ...string) *peer.Host {
+// newHost starts a peer host with a new identity.
+func newHost(t *testing.T, limits peer.Limits, listen ...string) *peer.Host {
 	t.Helper()
 	id, err := peer.NewIdentity(nil)
 	must.Do(t, err)
@@ -28,18 +28,18 @@ func host(t *testing.T, limits peer.Limits, listen ...string) *peer.Host {
 	return h
 }
 
-// served has the world's server answer at a host of the loopback.
-func (w *world) served(t *testing.T, limits peer.Limits) *peer.Host {
+// serveOnLoopback starts a host on the loopback interface that passes transfer streams to the world's server.
+func (w *world) serveOnLoopback(t *testing.T, limits peer.Limits) *peer.Host {
 	t.Helper()
-	server := host(t, limits, "127.0.0.1:0")
+	server := newHost(t, limits, "127.0.0.1:0")
 	server.Handle(transfer.Protocol, func(ctx context.Context, from peer.ID, s peer.Stream) {
 		_ = w.server.Serve(ctx, s, string(from))
 	})
 	return server
 }
 
-// over begins conversations from a host to another one.
-func over(from, to *peer.Host) transfer.Dialer {
+// dialerBetween returns a dialer that opens transfer streams from one host to another.
+func dialerBetween(from, to *peer.Host) transfer.Dialer {
 	at := peer.Address{HostPort: to.Addresses()[0].HostPort}
 	return func(ctx context.Context) (transfer.Stream, error) {
 		s, _, err := from.Open(ctx, at, transfer.Protocol)
@@ -47,28 +47,28 @@ func over(from, to *peer.Host) transfer.Dialer {
 	}
 }
 
-func converse(t *testing.T, dial transfer.Dialer) (*transfer.Client, error) {
+func openClient(t *testing.T, dial transfer.Dialer) (*transfer.Client, error) {
 	t.Helper()
 	return transfer.Open(t.Context(), dial, "up", transfer.ClientOptions{Spool: faultfs.New(), Attempts: -1, Wait: noWait})
 }
 
-// Many peers, each with a key of its own, connect and hold on. No more of them get in than may,
-// who is connected already is served all the while, and who comes later is when they have gone.
+// Many peers, each with its own key, connect and stay connected. The server must enforce its connection
+// limit, keep serving a peer that connected earlier, and accept new peers once the crowd has left.
 func TestManyPeersHoldConnections(t *testing.T) {
 	const limit = 12
 	w := newWorld(t)
 	apply(t, w.init("up", "ada"), repotest.PutLine("a", 1))
-	server := w.served(t, peer.Limits{Conns: limit})
-	friend := host(t, peer.Limits{})
-	c, err := converse(t, over(friend, server))
+	server := w.serveOnLoopback(t, peer.Limits{Conns: limit})
+	friend := newHost(t, peer.Limits{})
+	c, err := openClient(t, dialerBetween(friend, server))
 	must.Do(t, err)
 	defer c.Close()
 	var crowd []*peer.Host
 	var held []*transfer.Client
 	for range 2 * limit {
-		h := host(t, peer.Limits{})
+		h := newHost(t, peer.Limits{})
 		crowd = append(crowd, h)
-		if in, err := converse(t, over(h, server)); err == nil {
+		if in, err := openClient(t, dialerBetween(h, server)); err == nil {
 			held = append(held, in)
 		}
 		if _, err := c.Refs(t.Context()); err != nil {
@@ -82,26 +82,26 @@ func TestManyPeersHoldConnections(t *testing.T) {
 		must.Do(t, h.Close())
 	}
 	must.Become(t, "no more than one is connected", func() bool { return len(server.Peers()) <= 1 })
-	late, err := converse(t, over(host(t, peer.Limits{}), server))
+	late, err := openClient(t, dialerBetween(newHost(t, peer.Limits{}), server))
 	if err != nil {
 		t.Fatalf("after the crowd has gone: %v", err)
 	}
 	must.Do(t, late.Close())
 }
 
-// A peer that opens streams without end gets its share, and another one its own.
+// A peer that opens too many streams is held to its per-peer limit, and another peer is still served.
 func TestStreamsWithoutEnd(t *testing.T) {
 	const perPeer = 16
 	w := newWorld(t)
 	apply(t, w.init("up", "ada"), repotest.PutLine("a", 1))
-	server := w.served(t, peer.Limits{StreamsPerPeer: perPeer, Streams: 4 * perPeer})
-	mallory, bob := host(t, peer.Limits{}), host(t, peer.Limits{})
+	server := w.serveOnLoopback(t, peer.Limits{StreamsPerPeer: perPeer, Streams: 4 * perPeer})
+	mallory, bob := newHost(t, peer.Limits{}), newHost(t, peer.Limits{})
 	var mu sync.Mutex
 	in := 0
 	var all sync.WaitGroup
 	for range 8 * perPeer {
 		all.Go(func() {
-			if c, err := converse(t, over(mallory, server)); err == nil {
+			if c, err := openClient(t, dialerBetween(mallory, server)); err == nil {
 				t.Cleanup(func() { _ = c.Close() })
 				mu.Lock()
 				defer mu.Unlock()
@@ -113,7 +113,7 @@ func TestStreamsWithoutEnd(t *testing.T) {
 	if in == 0 || in > perPeer {
 		t.Errorf("%d of a peer's streams are conversations, at most %d may be", in, perPeer)
 	}
-	c, err := converse(t, over(bob, server))
+	c, err := openClient(t, dialerBetween(bob, server))
 	if err != nil {
 		t.Fatalf("another peer: %v", err)
 	}
@@ -122,13 +122,13 @@ func TestStreamsWithoutEnd(t *testing.T) {
 	must.Do(t, c.Close())
 }
 
-// Connections that never say who they are cost little, and nobody is kept out by them who is
+// Connections that never authenticate must use little memory, and must not disturb a peer that is already
 // connected.
 func TestConnectionsOfNobody(t *testing.T) {
 	w := newWorld(t)
 	apply(t, w.init("up", "ada"), repotest.PutLine("a", 1))
-	server := w.served(t, peer.Limits{Conns: 16})
-	c, err := converse(t, over(host(t, peer.Limits{}), server))
+	server := w.serveOnLoopback(t, peer.Limits{Conns: 16})
+	c, err := openClient(t, dialerBetween(newHost(t, peer.Limits{}), server))
 	must.Do(t, err)
 	defer c.Close()
 	runtime.GC()
@@ -138,7 +138,7 @@ func TestConnectionsOfNobody(t *testing.T) {
 	for range 400 {
 		conn, err := net.Dial("tcp", server.Addresses()[0].HostPort)
 		if err != nil {
-			break // the system has had enough of it
+			break // the operating system refuses more connections
 		}
 		conns = append(conns, conn)
 		if len(conns)%100 == 0 {

@@ -23,24 +23,24 @@ import (
 	"aergo/table/value"
 )
 
-// forger has a copy of an honest repository, and its owner's key: whatever it makes is sealed
-// as it should be, unless it is the seal that is wrong. It makes blocks by the rules of
-// encoding alone.
+// forger has a copy of an honest repository and its owner's key, so its blocks are correctly sealed unless
+// the seal itself is the forgery. The blocks that it makes need only be well encoded.
 type forger struct {
 	*branch.Ledger
 	t                 testing.TB
 	w                 *world
 	mem               *store.Memory
-	refs              repo.RemoteRefs // of the honest repository
+	refs              repo.RemoteRefs // the honest repository's refs
 	ada, bob, mallory branch.Signer
 	branch            object.Hash
-	head              branch.Block // of the honest repository
+	head              branch.Block // the head of the honest repository's master
 
-	// What the source says about single objects.
+	// seals overrides the seals of single objects, and withheld lists the objects that the source claims not
+	// to have.
 	seals    map[object.Hash][]byte
 	withheld map[object.Hash]bool
 
-	elsewhere *branch.Batch // of scoped
+	scopedBatch *branch.Batch // the cached result of scoped
 }
 
 func newForger(w *world, name string) *forger {
@@ -63,7 +63,7 @@ func newForger(w *world, name string) *forger {
 	return f
 }
 
-// write stores what fn puts.
+// write calls fn with a writer to the forger's store, and commits the writer.
 func (f *forger) write(fn func(w store.Writer)) {
 	f.t.Helper()
 	w, err := f.mem.Begin(context.Background())
@@ -75,7 +75,7 @@ func (f *forger) write(fn func(w store.Writer)) {
 
 func (f *forger) tick() uint64 { return uint64(f.w.Opts.Clock().UnixMilli()) }
 
-// source is the forger's objects, with its lies about single ones.
+// source serves the forger's objects, with its false seals and without its withheld objects.
 type source struct{ f *forger }
 
 // Get implements repo.Source.
@@ -94,7 +94,8 @@ func (s source) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 	return s.f.mem.Seal(ctx, h)
 }
 
-// offer is a repository that offers a forged head, and tags, to those who fetch.
+// offer is a repository that advertises a forged head for master, and optionally forged tags, to clients that
+// fetch.
 type offer struct {
 	transfer.Repository
 	f    *forger
@@ -116,7 +117,7 @@ func (o offer) Refs(context.Context) (repo.RemoteRefs, error) {
 	return refs, nil
 }
 
-// draft is a block taken apart, to be put together differently.
+// draft is a disassembled block, which a test alters and seals again.
 type draft struct {
 	header   object.Header
 	body     object.Body
@@ -124,7 +125,7 @@ type draft struct {
 	receipts object.Receipts
 }
 
-func (f *forger) take(block branch.Block) *draft {
+func (f *forger) disassemble(block branch.Block) *draft {
 	f.t.Helper()
 	ctx := f.t.Context()
 	body, err := f.Body(ctx, block)
@@ -140,7 +141,7 @@ func (f *forger) take(block branch.Block) *draft {
 	return &draft{*header, *body, tree, *receipts}
 }
 
-// put puts a record of any size, and returns its name.
+// put stores a record of any size, split into pieces if necessary, and returns its hash.
 func (f *forger) put(w store.Writer, kind object.Kind, data []byte) object.Hash {
 	f.t.Helper()
 	pieces, err := object.Split(kind, data)
@@ -151,7 +152,7 @@ func (f *forger) put(w store.Writer, kind object.Kind, data []byte) object.Hash 
 	return pieces[len(pieces)-1].Hash
 }
 
-// record stores bytes, whatever they are.
+// record stores data as an object of the given kind without validating it, and returns its hash.
 func (f *forger) record(kind object.Kind, data []byte) object.Hash {
 	f.t.Helper()
 	id := object.Sum(data)
@@ -159,7 +160,7 @@ func (f *forger) record(kind object.Kind, data []byte) object.Hash {
 	return id
 }
 
-// seal puts a draft together.
+// seal stores the parts of a draft, and seals its header.
 func (f *forger) seal(d *draft, by branch.Signer) branch.Block {
 	f.t.Helper()
 	f.write(func(w store.Writer) {
@@ -178,34 +179,35 @@ func (f *forger) sealHeader(h *object.Header, by branch.Signer) branch.Block {
 	return branch.Block{ID: id, Header: h}
 }
 
-// header is a block with another header, sealed by its producer.
-func (f *forger) header(of branch.Block, change func(h *object.Header)) object.Hash {
+// alterHeader returns the id of a copy of a block whose header is changed and sealed again by the owner.
+func (f *forger) alterHeader(of branch.Block, change func(h *object.Header)) object.Hash {
 	f.t.Helper()
-	d := f.take(of)
+	d := f.disassemble(of)
 	change(&d.header)
 	return f.sealHeader(&d.header, f.ada).ID
 }
 
-// body is a block that says something else of what it did.
-func (f *forger) body(of branch.Block, change func(d *draft)) object.Hash {
+// alterBody returns the id of a copy of a block whose body, tree or receipts are changed, sealed again by the
+// owner.
+func (f *forger) alterBody(of branch.Block, change func(d *draft)) object.Hash {
 	f.t.Helper()
-	d := f.take(of)
+	d := f.disassemble(of)
 	change(d)
 	return f.seal(d, f.ada).ID
 }
 
-// plan is a block to be made of spans, whether that is allowed or not.
+// plan describes a block to build from spans. The block need not be valid.
 type plan struct {
 	parent   branch.Block
-	branch   object.Hash // zero is master
+	branch   object.Hash // zero means master
 	absorbed *branch.Block
 	mode     object.Mode
 	orders   []object.Hash
 	spans    []branch.Span
-	found    *branch.Reconciliation // nil is what the merger finds, if the block absorbs anything
+	found    *branch.Reconciliation // if nil and absorbed is set, the merger computes it
 }
 
-// reconcile asks the merger of the repository's edition.
+// reconcile runs the merger of the repository's edition on the two sides.
 func (f *forger) reconcile(m branch.Sides) *branch.Reconciliation {
 	f.t.Helper()
 	m.Nodes, m.Directory = f.mem, f.Directory
@@ -214,14 +216,14 @@ func (f *forger) reconcile(m branch.Sides) *branch.Reconciliation {
 	return found
 }
 
-// say makes a header say one thing more, or something else of what it says.
-func say(b *object.Header, e object.Extension) {
+// setExtension adds e to a header, replacing any extension with the same id.
+func setExtension(b *object.Header, e object.Extension) {
 	all := slices.DeleteFunc(slices.Clone(b.Extensions), func(x object.Extension) bool { return x.ID == e.ID })
 	b.Extensions = append(all, e)
 	slices.SortFunc(b.Extensions, func(x, y object.Extension) int { return cmp.Compare(x.ID, y.ID) })
 }
 
-// make executes and seals a plan. Everything in the block fits together.
+// make executes and seals a plan. The block's body, receipts and roots are consistent with each other.
 func (f *forger) make(p plan) (block branch.Block) {
 	f.t.Helper()
 	ctx := f.t.Context()
@@ -249,7 +251,7 @@ func (f *forger) make(p plan) (block branch.Block) {
 	return block
 }
 
-// pending is transactions as an author sees them on top of a block.
+// pending returns an unsigned batch of the transactions, prepared against the state of head.
 func (f *forger) pending(head branch.Block, transactions ...[]table.Spec) *branch.PendingBatch {
 	f.t.Helper()
 	p := branch.NewPendingBatch(head)
@@ -267,7 +269,8 @@ func (f *forger) pending(head branch.Block, transactions ...[]table.Spec) *branc
 	return p
 }
 
-// batch signs transactions that no block takes yet.
+// batch signs transactions as a batch that is in no block yet. change, if not nil, alters the batch before it
+// is signed.
 func (f *forger) batch(by branch.Signer, mark branch.Block, change func(*object.Batch), transactions ...[]table.Spec) (batch branch.Batch) {
 	f.t.Helper()
 	p := f.pending(mark, transactions...)
@@ -287,7 +290,7 @@ func (f *forger) batch(by branch.Signer, mark branch.Block, change func(*object.
 	return batch
 }
 
-// commit adds a block of an author's work.
+// commit adds a valid block with an author's transactions to the branch with the id on.
 func (f *forger) commit(
 	on object.Hash, head branch.Block, author branch.Signer, transactions ...[]table.Spec,
 ) (block branch.Block, batch branch.Batch) {
@@ -334,8 +337,8 @@ func set(k string, n uint64) []table.Spec {
 	}
 }
 
-// mergeSpans is what a merge takes: the blocks of the source's chain, oldest first, that the
-// target's does not have, transaction by transaction.
+// mergeSpans returns the spans that a merge of from into target includes: one for each transaction that the
+// source has decided and the target has not, in the order of the source's chain.
 func (f *forger) mergeSpans(target, from branch.Block) []branch.Span {
 	f.t.Helper()
 	ctx := f.t.Context()
@@ -364,7 +367,8 @@ func (f *forger) mergeSpans(target, from branch.Block) []branch.Span {
 	return spans
 }
 
-// spansOf takes the transactions of an entry that are open, and closes them.
+// spansOf returns a span for each transaction of e that is listed in open, and removes these transactions
+// from open.
 func (f *forger) spansOf(at branch.Block, e *object.Entry, open map[object.Hash]map[uint64]bool) (spans []branch.Span) {
 	f.t.Helper()
 	batch, err := f.Batch(f.t.Context(), e.Batch)
@@ -392,7 +396,7 @@ func (f *forger) spansOf(at branch.Block, e *object.Entry, open map[object.Hash]
 	return spans
 }
 
-// mergePlan is a merge of a block into master.
+// mergePlan returns the plan for a valid merge of the block of into target, on master.
 func (f *forger) mergePlan(target, of branch.Block) plan {
 	f.t.Helper()
 	p := plan{parent: target, absorbed: &of, orders: []object.Hash{f.order(target, object.OrderMerge, f.ada, from(of))}}
@@ -405,18 +409,18 @@ func (f *forger) mergePlan(target, of branch.Block) plan {
 	return p
 }
 
-// history is a history on top of the honest one in which everything happened once, all of it
-// sound:
+// history is a valid history on top of the honest head, with one example of each kind of block and verdict.
+// The branch feature (theirs) merges a third branch, drops one transaction, and is then merged into master:
 //
-//	head - ours ------------ merged      master
-//	    \__ theirs - dropped __/         merged from a third branch, then dropped one
+//	head - ours ------------ merged
+//	    \__ theirs - dropped __/
 //	    \__ third _/
 type history struct {
 	ours, third, theirs, dropped, merged branch.Block
 	oursBatch                            branch.Batch
 	thirdBatch                           branch.Batch // 0 applied, 1 and 2 excluded on theirs; 2 dropped there
-	theirsBatch                          branch.Batch // 1 excluded by the merge
-	pickBatch                            branch.Batch // bob's: not on the branch
+	theirsBatch                          branch.Batch // transaction 1 is excluded by the merge
+	pickBatch                            branch.Batch // signed by bob, and in no block
 }
 
 func (f *forger) history() *history {

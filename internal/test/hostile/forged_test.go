@@ -15,17 +15,17 @@ import (
 	"aergo/repo/ref"
 )
 
-// forgery is something that breaks one rule, and the words with which it is refused: the code
-// of a refusal of a push, and the rule.
+// forgery is a history that breaks one rule. code is the error code with which a push of it must be refused,
+// and fault names the broken rule.
 type forgery struct {
 	name  string
 	code  transfer.Code
 	fault branch.Fault
-	make  func(f *forger, h *history) object.Hash // the head that is offered or pushed
+	make  func(f *forger, h *history) object.Hash // returns the head to offer or push
 }
 
-// tagForger is one that offers tags, too.
-type tagForger struct {
+// tagForgery is a forgery that may also offer tags.
+type tagForgery struct {
 	forgery
 	tags func(f *forger, h *history) []ref.Tag
 }
@@ -43,7 +43,7 @@ func newVictims(t *testing.T) *victims {
 	return newVictimsIn(newWorld(t))
 }
 
-// inEditions runs a test with victims of each edition whose merges have rules of their own.
+// inEditions runs test with new victims for each edition from 1 on.
 func inEditions(t *testing.T, test func(t *testing.T, v *victims)) {
 	for edition := uint64(1); edition <= branch.Edition; edition++ {
 		t.Run(fmt.Sprint("edition ", edition), func(t *testing.T) {
@@ -66,16 +66,17 @@ func newVictimsIn(w *world) *victims {
 	return v
 }
 
-// fetch has bob fetch what the forger offers by the name of the honest repository.
+// fetch makes bob's clone fetch the forged head and tags, which are served under the honest repository's
+// name.
 func (v *victims) fetch(head object.Hash, tags []ref.Tag) error {
-	v.lies["up"] = offer{repo.AsRemote(v.up), v.f, head, tags}
-	defer delete(v.lies, "up")
+	v.impostors["up"] = offer{repo.AsRemote(v.up), v.f, head, tags}
+	defer delete(v.impostors, "up")
 	_, err := v.bobs.Fetch(v.T.Context(), "", "")
-	v.serving.Wait() // folders in memory do not bear two at once
+	v.serving.Wait() // in-memory folders do not allow concurrent use
 	return err
 }
 
-// push has the forger push to the honest repository.
+// push pushes the forged head and tags to the honest repository.
 func (v *victims) push(head object.Hash, tags []ref.Tag) error {
 	c, err := v.open(v.T.Context(), "mallory", "up")
 	must.Do(v.T, err)
@@ -88,11 +89,11 @@ func (v *victims) push(head object.Hash, tags []ref.Tag) error {
 	return err
 }
 
-// run tries forgeries by fetch and by push. Each is refused in its own words, and changes
-// nothing.
-func (v *victims) run(t *testing.T, forgeries []tagForger) {
+// run tries each forgery by fetch and by push. It must be refused with its expected fault, and must change
+// neither repository.
+func (v *victims) run(t *testing.T, forgeries []tagForgery) {
 	t.Helper()
-	words := map[branch.Fault]bool{}
+	faults := map[branch.Fault]bool{}
 	for _, x := range forgeries {
 		t.Run(x.name, func(t *testing.T) {
 			clear(v.f.seals)
@@ -101,7 +102,7 @@ func (v *victims) run(t *testing.T, forgeries []tagForger) {
 			if x.tags != nil {
 				tags = x.tags(v.f, v.h)
 			}
-			words[x.fault] = true
+			faults[x.fault] = true
 			for way, attempt := range map[string]func(object.Hash, []ref.Tag) error{"fetch": v.fetch, "push": v.push} {
 				bobs, up := takeSnapshot(t, v.bobs), takeSnapshot(t, v.up)
 				err := attempt(head, tags)
@@ -124,11 +125,12 @@ func (v *victims) run(t *testing.T, forgeries []tagForger) {
 			}
 		})
 	}
-	t.Logf("%d forgeries, refused by %d words", len(forgeries), len(words))
+	t.Logf("%d forgeries, refused by %d words", len(forgeries), len(faults))
 }
 
-// sound checks that both go on working, and take the history that was forged from.
-func (v *victims) sound(t *testing.T) {
+// checkStillWorking checks that both repositories still work, and accept the valid history that the forgeries
+// were derived from.
+func (v *victims) checkStillWorking(t *testing.T) {
 	t.Helper()
 	clear(v.f.seals)
 	clear(v.f.withheld)
@@ -144,51 +146,51 @@ func (v *victims) sound(t *testing.T) {
 	}
 }
 
-func plain(forgeries []forgery) (all []tagForger) {
+func withoutTags(forgeries []forgery) (all []tagForgery) {
 	for _, x := range forgeries {
-		all = append(all, tagForger{forgery: x})
+		all = append(all, tagForgery{forgery: x})
 	}
 	return all
 }
 
 func TestForgedHeaders(t *testing.T) {
 	v := newVictims(t)
-	v.run(t, plain(forgedHeaders()))
-	v.sound(t)
+	v.run(t, withoutTags(forgedHeaders()))
+	v.checkStillWorking(t)
 }
 
 func TestForgedBodies(t *testing.T) {
 	inEditions(t, func(t *testing.T, v *victims) {
-		v.run(t, plain(forgedBodies(v.f.Edition)))
-		v.sound(t)
+		v.run(t, withoutTags(forgedBodies(v.f.Edition)))
+		v.checkStillWorking(t)
 	})
 }
 
 func TestForgedRights(t *testing.T) {
 	inEditions(t, func(t *testing.T, v *victims) {
-		v.run(t, plain(forgedRights()))
-		v.sound(t)
+		v.run(t, withoutTags(forgedRights()))
+		v.checkStillWorking(t)
 	})
 }
 
 func TestForgedDirectories(t *testing.T) {
 	v := newVictims(t)
-	v.run(t, plain(forgedDirectories()))
-	v.sound(t)
+	v.run(t, withoutTags(forgedDirectories()))
+	v.checkStillWorking(t)
 }
 
 func TestForgedObjects(t *testing.T) {
 	v := newVictims(t)
 	v.run(t, forgedObjects())
-	v.sound(t)
+	v.checkStillWorking(t)
 }
 
-// What is wrong with a block is told apart: so many words are for so many rules.
+// The forgeries must be refused with many distinct faults, so that an error identifies the broken rule.
 func TestForgeriesHaveWordsOfTheirOwn(t *testing.T) {
 	words := map[branch.Fault]int{}
 	all := forgedObjects()
 	for _, some := range [][]forgery{forgedHeaders(), forgedBodies(1), forgedRights(), forgedDirectories()} {
-		all = append(all, plain(some)...)
+		all = append(all, withoutTags(some)...)
 	}
 	for _, x := range all {
 		words[x.fault]++

@@ -13,8 +13,8 @@ import (
 	"aergo/repo/object"
 )
 
-// A batch, and an order, whose marks are further back than the window is long. The chain in
-// between is sound.
+// A batch or an order is refused if its mark is further back than the window allows. The chain in between is
+// valid.
 func TestLongReplaysOutsideTheWindow(t *testing.T) {
 	const window = 4096
 	v := newVictims(t)
@@ -25,14 +25,14 @@ func TestLongReplaysOutsideTheWindow(t *testing.T) {
 		head = v.f.make(plan{parent: head})
 	}
 	last := v.f.make(plan{
-		parent: head, spans: append(all(early, 0), branch.Span{Batch: v.h.pickBatch, Order: 1, Count: 1}), orders: []object.Hash{order},
+		parent: head, spans: append(wholeBatch(early, 0), branch.Span{Batch: v.h.pickBatch, Order: 1, Count: 1}), orders: []object.Hash{order},
 	})
-	must.Do(t, v.push(last.ID, nil)) // they are in time
+	must.Do(t, v.push(last.ID, nil)) // both marks are just inside the window
 	must.Do(t, v.fetch(last.ID, nil))
 	head = v.f.make(plan{parent: head})
-	v.run(t, plain([]forgery{
+	v.run(t, withoutTags([]forgery{
 		{"batch", transfer.CodeInvalid, branch.FaultBatchWindow, func(f *forger, _ *history) object.Hash {
-			return f.make(plan{parent: head, spans: all(early, 0)}).ID
+			return f.make(plan{parent: head, spans: wholeBatch(early, 0)}).ID
 		}},
 		{"order", transfer.CodeInvalid, branch.FaultOrderWindow, func(f *forger, h *history) object.Hash {
 			return f.make(plan{parent: head, spans: []branch.Span{{Batch: h.pickBatch, Order: 1, Count: 1}}, orders: []object.Hash{order}}).ID
@@ -40,14 +40,14 @@ func TestLongReplaysOutsideTheWindow(t *testing.T) {
 	}))
 }
 
-// Large objects that come to nothing go by the memory of who receives them, and of who sends
-// them, here in one process; they are in neither repository afterwards, nor in a spool.
+// A flood of large invalid objects is streamed: neither the receiver nor the sender, which share this
+// process, may hold it in memory. Afterwards no repository and no spool contains any of it.
 func TestLongFloodsOfBytes(t *testing.T) {
 	const chunks, bound = 80, 40 << 20
 	w := newWorld(t)
 	w.OnDisk = true
 	v := newVictimsIn(w)
-	head, out := v.f.flooding(v.h, chunks)
+	head, out := v.f.floodBlock(v.h, chunks)
 	for way, attempt := range map[string]func() error{
 		"push": func() error {
 			c, err := v.open(t.Context(), "mallory", "up")
@@ -57,21 +57,21 @@ func TestLongFloodsOfBytes(t *testing.T) {
 			return err
 		},
 		"fetch": func() error {
-			v.lies["up"] = flooder{offer{repo.AsRemote(v.up), v.f, head, nil}, out}
-			defer delete(v.lies, "up")
+			v.impostors["up"] = flooder{offer{repo.AsRemote(v.up), v.f, head, nil}, out}
+			defer delete(v.impostors, "up")
 			_, err := v.bobs.Fetch(t.Context(), "", "")
 			return err
 		},
 	} {
 		up, bobs := takeSnapshot(t, v.up), takeSnapshot(t, v.bobs)
-		out.asked, out.peak = 0, 0
+		out.served, out.peak = 0, 0
 		before := heap()
 		err := attempt()
 		v.serving.Wait()
 		grown := max(out.peak, before) - before
 		t.Logf("%s: %d MiB in use while %d MiB went by", way, grown>>20, chunks*floodChunkBytes>>20)
-		if out.asked < chunks || !errors.Is(err, object.ErrMalformed) || branch.FaultOf(err) != branch.FaultChunkRecord {
-			t.Errorf("%s: asked for %d chunks: %v", way, out.asked, err)
+		if out.served < chunks || !errors.Is(err, object.ErrMalformed) || branch.FaultOf(err) != branch.FaultChunkRecord {
+			t.Errorf("%s: asked for %d chunks: %v", way, out.served, err)
 		}
 		if grown > bound {
 			t.Errorf("%s: %d MiB in use", way, grown>>20)
@@ -86,5 +86,5 @@ func TestLongFloodsOfBytes(t *testing.T) {
 	if left, err := v.spools["up"].ReadDir(""); err == nil && len(left) > 0 {
 		t.Errorf("%d files are left in the spool", len(left))
 	}
-	v.sound(t)
+	v.checkStillWorking(t)
 }

@@ -17,17 +17,18 @@ import (
 	"aergo/table/value"
 )
 
-// A merge that does not follow the law is refused, though it is executed as it says and all in it fits
-// together.
+// A merge that does not follow the merge rules is refused, even though it is executed as its body says and is
+// internally consistent.
 func TestForgedMergesByLaw(t *testing.T) {
 	v := newVictims(t)
-	v.run(t, plain(slices.Concat(horizonForgeries(), takingForgeries(), recordForgeries())))
-	v.sound(t)
+	v.run(t, withoutTags(slices.Concat(horizonForgeries(), takingForgeries(), recordForgeries())))
+	v.checkStillWorking(t)
 }
 
-// unlawful is the merge of the history, made of something else than the law has found.
-func unlawful(name string, fault branch.Fault, change func(f *forger, h *history, found *branch.Reconciliation)) forgery {
-	return planned(name, fault, func(f *forger, h *history) plan {
+// forgeMerge returns a forgery of the history's merge, in which change alters the merger's result before the
+// block is executed.
+func forgeMerge(name string, fault branch.Fault, change func(f *forger, h *history, found *branch.Reconciliation)) forgery {
+	return forgePlan(name, fault, func(f *forger, h *history) plan {
 		p := f.mergePlan(h.ours, h.dropped)
 		change(f, h, p.found)
 		p.spans = p.found.Spans
@@ -41,37 +42,41 @@ func horizonForgeries() []forgery {
 	}
 	form := branch.FaultExtensionForm
 	return []forgery{
-		unlawful("horizon too late", form, func(_ *forger, _ *history, r *branch.Reconciliation) { r.HorizonMillis++ }),
-		unlawful("horizon too early", form, func(_ *forger, _ *history, r *branch.Reconciliation) { r.HorizonMillis-- }),
-		unlawful("horizon left out", form, func(_ *forger, _ *history, r *branch.Reconciliation) { r.HorizonMillis = 0 }),
-		merged("horizon that is no time", form, func(_ *forger, _ *history, b *object.Header) { say(b, horizon(object.AppendText(nil, "x"))) }),
-		merged("horizon of 0", form, func(_ *forger, _ *history, b *object.Header) { say(b, horizon(object.AppendUint(nil, 0))) }),
-		ours("horizon without a merge", form, func(_ *forger, _ *history, b *object.Header) { say(b, horizon(object.AppendUint(nil, 1))) }),
-		ours("opaque or not, against what it does", form, func(_ *forger, _ *history, b *object.Header) {
+		forgeMerge("horizon too late", form, func(_ *forger, _ *history, r *branch.Reconciliation) { r.HorizonMillis++ }),
+		forgeMerge("horizon too early", form, func(_ *forger, _ *history, r *branch.Reconciliation) { r.HorizonMillis-- }),
+		forgeMerge("horizon left out", form, func(_ *forger, _ *history, r *branch.Reconciliation) { r.HorizonMillis = 0 }),
+		forgeMergeHeader("horizon that is no time", form, func(_ *forger, _ *history, b *object.Header) { setExtension(b, horizon(object.AppendText(nil, "x"))) }),
+		forgeMergeHeader("horizon of 0", form, func(_ *forger, _ *history, b *object.Header) {
+			setExtension(b, horizon(object.AppendUint(nil, 0)))
+		}),
+		forgeHeader("horizon without a merge", form, func(_ *forger, _ *history, b *object.Header) {
+			setExtension(b, horizon(object.AppendUint(nil, 1)))
+		}),
+		forgeHeader("opaque or not, against what it does", form, func(_ *forger, _ *history, b *object.Header) {
 			if at := slices.IndexFunc(b.Extensions, func(e object.Extension) bool { return e.ID == object.ExtensionOpaque }); at >= 0 {
 				b.Extensions = slices.Delete(b.Extensions, at, at+1)
 			} else {
-				say(b, object.Extension{ID: object.ExtensionOpaque, Critical: true})
+				setExtension(b, object.Extension{ID: object.ExtensionOpaque, Critical: true})
 			}
 		}),
 	}
 }
 
-// takingForgeries are about which transactions a merge takes, and what they do.
+// takingForgeries returns merges that include the wrong transactions, or give them wrong outcomes.
 func takingForgeries() []forgery {
 	return []forgery{
-		unlawful("another order", branch.FaultEntryForm, func(_ *forger, _ *history, r *branch.Reconciliation) { slices.Reverse(r.Spans) }),
-		unlawful("transaction left out", branch.FaultUndecided, func(_ *forger, _ *history, r *branch.Reconciliation) { r.Spans[0].Count-- }),
-		unlawful("transaction that waits without cause", branch.FaultVerdict, func(_ *forger, h *history, r *branch.Reconciliation) {
+		forgeMerge("another order", branch.FaultEntryForm, func(_ *forger, _ *history, r *branch.Reconciliation) { slices.Reverse(r.Spans) }),
+		forgeMerge("transaction left out", branch.FaultUndecided, func(_ *forger, _ *history, r *branch.Reconciliation) { r.Spans[0].Count-- }),
+		forgeMerge("transaction that waits without cause", branch.FaultVerdict, func(_ *forger, h *history, r *branch.Reconciliation) {
 			x := &object.Exclusion{Reason: object.ReasonFieldChanged, Key: []byte(rowOf("d")), Field: "n"}
 			r.Rulings[branch.TxID{Batch: h.theirsBatch.ID, Index: 3}] = &execution.Ruling{Exclusion: x}
 		}),
-		unlawful("conflict that is not said", branch.FaultVerdict, func(_ *forger, h *history, r *branch.Reconciliation) {
+		forgeMerge("conflict that is not said", branch.FaultVerdict, func(_ *forger, h *history, r *branch.Reconciliation) {
 			r.Rulings[branch.TxID{Batch: h.theirsBatch.ID, Index: 1}].Exclusion = nil
 		}),
 		{"work before the merge", transfer.CodeInvalid, branch.FaultEntryForm, func(f *forger, h *history) object.Hash {
 			p := f.mergePlan(h.ours, h.dropped)
-			p.spans = append(all(f.batch(f.ada, h.ours, nil, set("new", 1)), 0), p.spans...)
+			p.spans = append(wholeBatch(f.batch(f.ada, h.ours, nil, set("new", 1)), 0), p.spans...)
 			return f.make(p).ID
 		}},
 	}
@@ -81,10 +86,11 @@ func rowOf(k string) string {
 	return string(rowkey.RowFromEncoded("t", rowkey.Append(nil, rowkey.Text(k))))
 }
 
-// recordForgeries leave other things open than the law does. The merge has row a open, between 5 and 7.
+// recordForgeries returns merges whose conflict records differ from the result of the merge rules. The valid
+// merge has one conflict, between 5 and 7 in row a.
 func recordForgeries() []forgery {
 	tampered := func(name string, change func(h *history, k *conflicts.Set, a cellmerge.Cell)) forgery {
-		return unlawful(name, branch.FaultStateRoot, func(f *forger, h *history, r *branch.Reconciliation) {
+		return forgeMerge(name, branch.FaultStateRoot, func(f *forger, h *history, r *branch.Reconciliation) {
 			k, err := conflicts.Open(f.t.Context(), f.State(h.merged))
 			must.Do(f.t, err)
 			change(h, k, slices.Clone(k.Row(rowOf("a")).Open["n"]))

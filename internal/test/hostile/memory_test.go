@@ -14,19 +14,19 @@ import (
 	"aergo/repo/store"
 )
 
-// flood is a forger's objects, and chunks of noise that are made when they are asked for: there
-// is far more of it than anybody should hold in memory.
+// flood serves a forger's objects, plus chunks of noise that it generates on demand. There is far more noise
+// than a receiver should hold in memory.
 type flood struct {
 	source
 	mu     sync.Mutex
 	chunks map[object.Hash]uint32
-	asked  int
-	peak   uint64 // of what was in use while nobody got anything more
+	served int
+	peak   uint64 // the largest heap size, sampled while serving was paused
 }
 
 const floodChunkBytes = 900 << 10
 
-// noise does not compress.
+// noise returns the n-th chunk of noise, which does not compress.
 func noise(n uint32) []byte {
 	b := make([]byte, floodChunkBytes)
 	_, _ = rand.NewChaCha8([32]byte{byte(n), byte(n >> 8), 1}).Read(b)
@@ -41,13 +41,13 @@ func (f *flood) Get(ctx context.Context, h object.Hash) ([]byte, error) {
 	if !ok {
 		return f.source.Get(ctx, h)
 	}
-	if f.asked++; f.asked%16 == 0 {
+	if f.served++; f.served%16 == 0 {
 		f.peak = max(f.peak, heap())
 	}
 	return noise(n), nil
 }
 
-// heap returns what is in use.
+// heap returns the size of the live heap after a garbage collection.
 func heap() uint64 {
 	var now runtime.MemStats
 	runtime.GC()
@@ -63,8 +63,8 @@ func (f *flood) Seal(ctx context.Context, h object.Hash) ([]byte, error) {
 	return f.source.Seal(ctx, h)
 }
 
-// flooding is a block whose one batch is made of noise.
-func (f *forger) flooding(h *history, chunks uint32) (head object.Hash, out *flood) {
+// floodBlock returns a block whose only batch consists of noise chunks, and the source that serves them.
+func (f *forger) floodBlock(h *history, chunks uint32) (head object.Hash, out *flood) {
 	f.t.Helper()
 	out = &flood{source: source{f}, chunks: map[object.Hash]uint32{}}
 	record := *h.oursBatch.Batch
@@ -80,10 +80,10 @@ func (f *forger) flooding(h *history, chunks uint32) (head object.Hash, out *flo
 		batch, err = branch.PutBatch(w, &record, f.ada)
 		must.Do(f.t, err)
 	})
-	return f.body(h.ours, func(d *draft) { d.body.Entries[0].Batch = batch.ID }), out
+	return f.alterBody(h.ours, func(d *draft) { d.body.Entries[0].Batch = batch.ID }), out
 }
 
-// flooder offers the flood to who fetches.
+// flooder offers the flood to clients that fetch.
 type flooder struct {
 	offer
 	flood *flood

@@ -14,7 +14,7 @@ import (
 	"aergo/table"
 )
 
-// changeBy makes a block of the Directory by what a person would ask for.
+// changeBy appends a valid Directory block with the given changes.
 func (f *forger) changeBy(changes ...directory.Change) {
 	f.t.Helper()
 	transactions, err := f.Directory.Specs(changes...)
@@ -23,7 +23,7 @@ func (f *forger) changeBy(changes ...directory.Change) {
 	for _, specs := range transactions {
 		all = append(all, specs...)
 	}
-	f.change(all...)
+	f.changeDirectory(all...)
 }
 
 func addBob(f *forger) directory.Change {
@@ -32,29 +32,29 @@ func addBob(f *forger) directory.Change {
 
 func revokeBob() directory.Change { return directory.Change{Revoke: "bob"} }
 
-// bent is bytes of a record of the same kind that keep the rules of no record.
-func bent(data []byte) []byte { return append(slices.Clone(data), 0) }
+// corruptRecord returns a copy of data with a trailing byte. The copy has the same kind, but does not decode.
+func corruptRecord(data []byte) []byte { return append(slices.Clone(data), 0) }
 
-// forgedObjects are about objects whose hashes are right, and whose bytes are not what they
-// are taken for.
-func forgedObjects() []tagForger {
+// forgedObjects returns forgeries whose objects have correct hashes, but are malformed, of the wrong kind, or
+// withheld.
+func forgedObjects() []tagForgery {
 	header := func(name string, code transfer.Code, fault branch.Fault, change func(f *forger, h *history, b *object.Header)) forgery {
 		return forgery{name, code, fault, func(f *forger, h *history) object.Hash {
-			return f.header(h.ours, func(b *object.Header) { change(f, h, b) })
+			return f.alterHeader(h.ours, func(b *object.Header) { change(f, h, b) })
 		}}
 	}
 	body := func(name string, code transfer.Code, fault branch.Fault, change func(f *forger, h *history, d *draft)) forgery {
 		return forgery{name, code, fault, func(f *forger, h *history) object.Hash {
-			return f.body(h.merged, func(d *draft) { change(f, h, d) })
+			return f.alterBody(h.merged, func(d *draft) { change(f, h, d) })
 		}}
 	}
 	bend := func(f *forger, kind object.Kind, h object.Hash) object.Hash {
 		data, err := f.mem.Get(f.t.Context(), h)
 		must.Do(f.t, err)
-		return f.record(kind, bent(data))
+		return f.record(kind, corruptRecord(data))
 	}
 	const malformed = transfer.CodeMalformed
-	all := plain([]forgery{
+	all := withoutTags([]forgery{
 		{"header", malformed, branch.FaultHeader, func(f *forger, h *history) object.Hash { return bend(f, object.KindHeader, h.ours.ID) }},
 		{"body for a block", malformed, branch.FaultHeader, func(_ *forger, h *history) object.Hash { return h.ours.Entries }},
 		header("body", malformed, branch.FaultBody, func(f *forger, h *history, b *object.Header) {
@@ -95,10 +95,10 @@ func forgedObjects() []tagForger {
 			entryOf(d, h.thirdBatch).Batch = h.thirdBatch.Chunks[0].Hash
 		}),
 		{"chunk", malformed, branch.FaultChunkRecord, func(f *forger, h *history) object.Hash {
-			return f.chunked(h, bend(f, object.KindChunk, h.oursBatch.Chunks[0].Hash))
+			return f.blockWithChunk(h, bend(f, object.KindChunk, h.oursBatch.Chunks[0].Hash))
 		}},
 		{"body for a chunk", transfer.CodeInvalid, branch.FaultKind, func(f *forger, h *history) object.Hash {
-			return f.chunked(h, h.ours.Entries)
+			return f.blockWithChunk(h, h.ours.Entries)
 		}},
 	})
 	for name, what := range map[string]func(h *history) object.Hash{
@@ -108,7 +108,7 @@ func forgedObjects() []tagForger {
 		"receipts":         func(h *history) object.Hash { return h.ours.Receipts },
 		"chunk of a batch": func(h *history) object.Hash { return h.oursBatch.Chunks[0].Hash },
 	} {
-		all = append(all, tagForger{forgery: forgery{name + " that is withheld",
+		all = append(all, tagForgery{forgery: forgery{name + " that is withheld",
 			transfer.CodeDamaged, branch.FaultMissing, func(f *forger, h *history) object.Hash {
 				f.withheld[what(h)] = true
 				return h.ours.ID
@@ -117,8 +117,8 @@ func forgedObjects() []tagForger {
 	return append(all, tagForgeries()...)
 }
 
-// chunked is a block whose batch names another chunk, of two transactions.
-func (f *forger) chunked(h *history, chunk object.Hash) object.Hash {
+// blockWithChunk returns a block whose batch names chunk in place of its own chunk of two transactions.
+func (f *forger) blockWithChunk(h *history, chunk object.Hash) object.Hash {
 	f.t.Helper()
 	record := *h.oursBatch.Batch
 	record.Chunks = []object.ChunkRef{{Hash: chunk, Count: h.oursBatch.Count}}
@@ -128,17 +128,17 @@ func (f *forger) chunked(h *history, chunk object.Hash) object.Hash {
 		batch, err = branch.PutBatch(w, &record, f.ada)
 		must.Do(f.t, err)
 	})
-	return f.body(h.ours, func(d *draft) { d.body.Entries[0].Batch = batch.ID })
+	return f.alterBody(h.ours, func(d *draft) { d.body.Entries[0].Batch = batch.ID })
 }
 
-// tagForgeries are tags at an honest block.
-func tagForgeries() []tagForger {
+// tagForgeries returns forged tags on a valid block.
+func tagForgeries() []tagForgery {
 	tag := func(
 		name string, code transfer.Code, fault branch.Fault, by func(f *forger) branch.Signer, change func(
 			f *forger, h *history, t *object.Tag,
 		), bend func([]byte) []byte,
-	) tagForger {
-		return tagForger{forgery{name, code, fault, func(_ *forger, h *history) object.Hash { return h.merged.ID }},
+	) tagForgery {
+		return tagForgery{forgery{name, code, fault, func(_ *forger, h *history) object.Hash { return h.merged.ID }},
 			func(f *forger, h *history) []ref.Tag {
 				record := object.Tag{Lineage: f.Directory.Lineage, Name: "v1", Block: h.merged.ID, Tagger: f.ada.Identity, TimeMillis: f.tick()}
 				if change != nil {
@@ -155,13 +155,13 @@ func tagForgeries() []tagForger {
 			}}
 	}
 	mallory := func(f *forger) branch.Signer { return f.mallory }
-	return []tagForger{
+	return []tagForgery{
 		tag("tag of who pretends", transfer.CodeSignature, branch.FaultTagSeal, mallory, nil, nil),
 		tag("tag of another name", transfer.CodeInvalid, branch.FaultTag, ada, func(_ *forger, _ *history, t *object.Tag) { t.Name = "v2" }, nil),
 		tag("tag of another block",
 			transfer.CodeInvalid, branch.FaultTag, ada, func(_ *forger, h *history, t *object.Tag) { t.Block = h.ours.ID }, nil),
 		tag("tag of another lineage",
-			transfer.CodeForeign, branch.FaultTag, ada, func(_ *forger, _ *history, t *object.Tag) { t.Lineage = stray() }, nil),
-		tag("tag that is none", transfer.CodeMalformed, branch.FaultTagRecord, ada, nil, bent),
+			transfer.CodeForeign, branch.FaultTag, ada, func(_ *forger, _ *history, t *object.Tag) { t.Lineage = strayHash() }, nil),
+		tag("tag that is none", transfer.CodeMalformed, branch.FaultTagRecord, ada, nil, corruptRecord),
 	}
 }

@@ -9,14 +9,14 @@ import (
 	"aergo/repo/object"
 )
 
-// Who clones a part takes states that it does not make itself. They are looked at, node by
-// node, and a clone that fails leaves an empty folder.
+// A partial clone receives states that it does not compute itself, so it must check them node by node. A
+// failed clone leaves an empty folder.
 func TestForgedPartsOfHistory(t *testing.T) {
 	v := newVictims(t)
 	bend := func(f *forger, h object.Hash) object.Hash {
 		data, err := f.mem.Get(f.t.Context(), h)
 		must.Do(f.t, err)
-		return f.record(object.KindStateNode, bent(data))
+		return f.record(object.KindStateNode, corruptRecord(data))
 	}
 	for _, x := range []struct {
 		name  string
@@ -24,13 +24,13 @@ func TestForgedPartsOfHistory(t *testing.T) {
 		make  func(f *forger, h *history) object.Hash
 	}{
 		{"node of the state", branch.FaultNode, func(f *forger, h *history) object.Hash {
-			return f.header(h.ours, func(b *object.Header) { b.State = bend(f, h.ours.Header.State) })
+			return f.alterHeader(h.ours, func(b *object.Header) { b.State = bend(f, h.ours.Header.State) })
 		}},
 		{"node of the account", branch.FaultNode, func(f *forger, h *history) object.Hash {
-			return f.header(h.ours, func(b *object.Header) { b.Account = bend(f, h.ours.Header.Account) })
+			return f.alterHeader(h.ours, func(b *object.Header) { b.Account = bend(f, h.ours.Header.Account) })
 		}},
 		{"body for a state", branch.FaultNode, func(f *forger, h *history) object.Hash {
-			return f.header(h.ours, func(b *object.Header) { b.State = h.ours.Entries })
+			return f.alterHeader(h.ours, func(b *object.Header) { b.State = h.ours.Entries })
 		}},
 		{"state that is withheld", branch.FaultMissing, func(f *forger, h *history) object.Hash {
 			f.withheld[h.ours.Header.State] = true
@@ -52,8 +52,8 @@ func TestForgedPartsOfHistory(t *testing.T) {
 			t.Run(x.name+", "+part, func(t *testing.T) {
 				clear(v.f.seals)
 				clear(v.f.withheld)
-				v.lies["up"] = offer{repo.AsRemote(v.up), v.f, x.make(v.f, v.h), nil}
-				defer delete(v.lies, "up")
+				v.impostors["up"] = offer{repo.AsRemote(v.up), v.f, x.make(v.f, v.h), nil}
+				defer delete(v.impostors, "up")
 				fs := v.Folder()
 				req.From = "test://up"
 				r, _, err := repo.Clone(t.Context(), fs, v.Options("bob"), req)

@@ -7,21 +7,21 @@ import (
 	"aergo/repo/object"
 )
 
-// Something that was signed once, in full honour, is used a second time, or elsewhere: the
-// signatures hold, and it is refused for where, when and how often it is used.
+// TestReplays reuses honestly signed batches and orders, a second time or in another place. Their signatures
+// are valid, so they must be refused for where, when or how often they are used.
 func TestReplays(t *testing.T) {
 	inEditions(t, func(t *testing.T, v *victims) {
-		v.run(t, plain(replays()))
-		v.sound(t)
+		v.run(t, withoutTags(replays()))
+		v.checkStillWorking(t)
 	})
 }
 
 func replays() []forgery {
-	// again is a block on the merge that takes what was signed before.
+	// again returns a forgery of a block on top of the merge that reuses signed batches.
 	again := func(
 		name string, fault branch.Fault, spans func(f *forger, h *history) []branch.Span, orders func(f *forger, h *history) []object.Hash,
 	) forgery {
-		return planned(name, fault, func(f *forger, h *history) plan {
+		return forgePlan(name, fault, func(f *forger, h *history) plan {
 			p := plan{parent: h.merged, spans: spans(f, h)}
 			if orders != nil {
 				p.orders = orders(f, h)
@@ -40,8 +40,9 @@ func replays() []forgery {
 	done := func(h *history) branch.Batch { return h.oursBatch }
 	left := func(h *history) branch.Batch { return h.theirsBatch }
 	return []forgery{
-		// A batch after its verdict.
-		again("batch that applied, directly", branch.FaultDecided, func(_ *forger, h *history) []branch.Span { return all(h.oursBatch, 0) }, nil),
+		// A batch is included again after it has a verdict.
+		again("batch that applied, directly", branch.FaultDecided,
+			func(_ *forger, h *history) []branch.Span { return wholeBatch(h.oursBatch, 0) }, nil),
 		again("batch that applied, by a pick", branch.FaultDecided, func(_ *forger, h *history) []branch.Span {
 			return one(h.oursBatch, 1, 0)
 		}, about(object.OrderPick, done, 0)),
@@ -59,17 +60,17 @@ func replays() []forgery {
 		}, func(f *forger, h *history) []object.Hash {
 			return []object.Hash{f.order(h.merged, object.OrderMerge, f.ada, from(h.theirs))}
 		}),
-		// Twice in one block.
+		// A transaction is included twice in one block.
 		again("batch twice in a block", branch.FaultTwice, func(f *forger, h *history) []branch.Span {
 			b := f.batch(f.ada, h.merged, nil, set("new", 1))
-			return append(all(b, 0), append(one(h.theirsBatch, 1, 1), all(b, 0)...)...)
+			return append(wholeBatch(b, 0), append(one(h.theirsBatch, 1, 1), wholeBatch(b, 0)...)...)
 		}, about(object.OrderReplay, left, 1)),
 		again("replayed twice in a block", branch.FaultTwice, func(_ *forger, h *history) []branch.Span {
 			return append(one(h.theirsBatch, 1, 1), one(h.theirsBatch, 2, 1)...)
 		}, func(f *forger, h *history) []object.Hash {
 			return append(about(object.OrderReplay, left, 1)(f, h), about(object.OrderReplay, left, 1)(f, h)...)
 		}),
-		// Outside of its scope and its lineage, even under an order.
+		// A batch is included outside its scope, with or without an order.
 		again("batch of another branch's scope, by a pick", branch.FaultBatchScope, func(f *forger, h *history) []branch.Span {
 			return one(f.scoped(h), 1, 0)
 		},
@@ -77,9 +78,9 @@ func replays() []forgery {
 				return []object.Hash{f.order(h.merged, object.OrderPick, f.ada, items(object.Selection{Batch: f.scoped(h).ID, Count: 1}))}
 			}),
 		again("batch of the Directory, on a branch", branch.FaultBatchScope, func(f *forger, h *history) []branch.Span {
-			return all(f.batch(f.ada, h.merged, func(b *object.Batch) { b.Scope = f.Directory.Genesis }, set("new", 1)), 0)
+			return wholeBatch(f.batch(f.ada, h.merged, func(b *object.Batch) { b.Scope = f.Directory.Genesis }, set("new", 1)), 0)
 		}, nil),
-		// Under an order for something else.
+		// An order is used for something that it does not authorize.
 		again("order to pick, for another transaction", branch.FaultOrderItems, func(_ *forger, h *history) []branch.Span {
 			return one(h.pickBatch, 1, 1)
 		},
@@ -106,12 +107,12 @@ func replays() []forgery {
 	}
 }
 
-// scoped is a batch of bob's that is for another branch only, always the same one.
+// scoped returns a batch of bob's that is valid only on another branch. Every call returns the same batch.
 func (f *forger) scoped(h *history) branch.Batch {
 	f.t.Helper()
-	if f.elsewhere == nil {
+	if f.scopedBatch == nil {
 		b := f.batch(f.bob, h.merged, func(b *object.Batch) { b.Scope = object.Hash{1} }, set("new", 1))
-		f.elsewhere = &b
+		f.scopedBatch = &b
 	}
-	return *f.elsewhere
+	return *f.scopedBatch
 }

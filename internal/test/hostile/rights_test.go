@@ -22,19 +22,18 @@ import (
 	"aergo/server/daemon"
 )
 
-// keyState is what is to be said of the key with which somebody comes.
+// keyState is the state of a guest's key in the Directory.
 type keyState string
 
-// keyStates lists all of them.
 func keyStates() []keyState {
 	return []keyState{"unknown", "current", "rotated", "revoked", "expired", "early"}
 }
 
-// grantKind is how somebody was permitted something.
+// grantKind says how a permission was granted: by name, by role, to anyone, or by ownership.
 type grantKind string
 
-// guests serves the repositories of a world to peers that are named by their keys, by what the
-// Directories say.
+// guests serves the repositories of a world to peers that are identified by their keys, and enforces each
+// repository's Directory.
 type guests struct {
 	*world
 	keys map[string]key.Public
@@ -63,7 +62,7 @@ type submittable struct {
 	repo.Submitter
 }
 
-// guest is somebody who was permitted something in a manner, and comes with a key in a state.
+// guest is a peer with a permission, granted in a certain way, and a key in a certain state.
 type guest struct {
 	name  string
 	may   directory.Permission
@@ -71,8 +70,8 @@ type guest struct {
 	state keyState
 }
 
-// counts is what the guest's key stands for.
-func (g guest) counts() directory.Permission {
+// effectivePermission returns the permission that the guest has, given the state of its key.
+func (g guest) effectivePermission() directory.Permission {
 	switch {
 	case g.how == "owner", g.state == "current", g.how == "anyone" && g.state != "revoked":
 		return g.may
@@ -80,8 +79,8 @@ func (g guest) counts() directory.Permission {
 	return directory.None
 }
 
-// Every permission, granted in every manner, with a key in every state, and everything that can
-// be asked for. Who may not read hears the same as of a repository that is not there.
+// TestRights tries every operation for every combination of permission, kind of grant and key state. A peer
+// that may not read must get the same response as for a repository that does not exist.
 func TestRights(t *testing.T) {
 	w := newWorld(t)
 	g := guests{w, map[string]key.Public{}}
@@ -92,7 +91,7 @@ func TestRights(t *testing.T) {
 	for _, how := range []grantKind{"name", "role", "anyone"} {
 		for _, may := range []directory.Permission{directory.None, directory.Read, directory.Propose, directory.Write, directory.Admin} {
 			if how == "anyone" && (may == directory.Propose || may == directory.Admin) {
-				continue // nobody can be permitted that
+				continue // these permissions cannot be granted to anyone
 			}
 			name := fmt.Sprintf("%s-%s", how, may)
 			r := w.init(name, "ada")
@@ -100,10 +99,10 @@ func TestRights(t *testing.T) {
 			for _, state := range keyStates() {
 				who := guest{fmt.Sprintf("%s-%s", state, name), may, how, state}
 				g.enlist(t, r, who)
-				tried += g.try(t, r, name, head, who)
+				tried += g.checkRights(t, r, name, head, who)
 			}
 			g.keys["ada"] = repotest.Key("ada").Public()
-			tried += g.try(t, r, name, head, guest{"ada", directory.Admin, "owner", "current"})
+			tried += g.checkRights(t, r, name, head, guest{"ada", directory.Admin, "owner", "current"})
 		}
 	}
 	t.Logf("%d things were tried", tried)
@@ -112,7 +111,7 @@ func TestRights(t *testing.T) {
 	}
 }
 
-// enlist makes a key, and has the Directory say of it what the guest is.
+// enlist creates the guest's key, and records its identity, grant and key state in the Directory.
 func (g guests) enlist(t *testing.T, r *repo.Repo, who guest) {
 	t.Helper()
 	must.Do(t, g.Opts.Keys.Add(t.Context(), who.name, repotest.Key(who.name)))
@@ -146,7 +145,8 @@ func (g guests) enlist(t *testing.T, r *repo.Repo, who guest) {
 	}
 }
 
-// dial begins a conversation in somebody's name.
+// dial returns a dialer that connects to the server as the peer who. between wraps the client's end of the
+// stream.
 func (g guests) dial(who string, between func(transfer.Stream) transfer.Stream) transfer.Dialer {
 	return func(ctx context.Context) (transfer.Stream, error) {
 		here, there := net.Pipe()
@@ -155,9 +155,9 @@ func (g guests) dial(who string, between func(transfer.Stream) transfer.Stream) 
 	}
 }
 
-func plainly(s transfer.Stream) transfer.Stream { return s }
+func unwrappedStream(s transfer.Stream) transfer.Stream { return s }
 
-// streamRecorder keeps what comes by a stream.
+// streamRecorder records the bytes that are read from a stream.
 type streamRecorder struct {
 	transfer.Stream
 	got *bytes.Buffer
@@ -169,7 +169,8 @@ func (r streamRecorder) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// responseBytes returns the bytes that somebody hears who may not know of a repository.
+// responseBytes returns the server's raw response to a peer that must not learn whether the repository
+// exists.
 func (g guests) responseBytes(t *testing.T, who, name string) string {
 	t.Helper()
 	var got bytes.Buffer
@@ -187,44 +188,45 @@ func (g guests) responseBytes(t *testing.T, who, name string) string {
 
 func noWait(ctx context.Context, _ time.Duration) error { return ctx.Err() }
 
-// try does what can be done, and compares it with what may be. It returns how much it tried.
-func (g guests) try(t *testing.T, r *repo.Repo, name string, head object.Hash, who guest) int {
+// checkRights tries every operation as the guest, and checks that exactly the permitted ones succeed. It
+// returns the number of operations tried.
+func (g guests) checkRights(t *testing.T, r *repo.Repo, name string, head object.Hash, who guest) int {
 	t.Helper()
-	counts := who.counts()
-	denied := func(what string, least bool, err error, want ...error) {
+	permission := who.effectivePermission()
+	check := func(what string, isAllowed bool, err error, want ...error) {
 		t.Helper()
-		if least && err != nil {
+		if isAllowed && err != nil {
 			t.Errorf("%s in %s: %s: %v", who.name, name, what, err)
 		}
 		refused := false
 		for _, w := range want {
 			refused = refused || errors.Is(err, w)
 		}
-		if !least && !refused {
+		if !isAllowed && !refused {
 			t.Errorf("%s in %s: %s, which it may not: %v", who.name, name, what, err)
 		}
 	}
 	_, err := r.ChangeDirectory(t.Context(), repo.DirectoryChange{As: who.name, Changes: []directory.Change{
 		{Grant: &directory.Grant{Subject: "role:" + who.name, Pattern: "x*", May: directory.Propose}},
 	}})
-	denied("change the Directory", counts >= directory.Admin, err, repo.ErrNotPermitted)
+	check("change the Directory", permission >= directory.Admin, err, repo.ErrNotPermitted)
 	_, err = r.Submit(t.Context(), g.submission(t, r, name, who))
-	denied("submit", counts >= directory.Write, err, repo.ErrNotPermitted)
-	if counts < directory.Read {
-		nothing := strings.Repeat("x", len(name)) // lengths tell nothing apart either
+	check("submit", permission >= directory.Write, err, repo.ErrNotPermitted)
+	if permission < directory.Read {
+		nothing := strings.Repeat("x", len(name)) // same length, so that sizes reveal nothing
 		got, want := g.responseBytes(t, who.name, name), g.responseBytes(t, who.name, nothing)
 		if strings.ReplaceAll(got, name, nothing) != want || !strings.Contains(got, name) {
 			t.Errorf("%s hears %q, and %q where there is nothing", who.name, got, want)
 		}
 		return 3
 	}
-	c, err := transfer.Open(t.Context(), g.dial(who.name, plainly), name,
+	c, err := transfer.Open(t.Context(), g.dial(who.name, unwrappedStream), name,
 		transfer.ClientOptions{Spool: faultfs.New(), Attempts: -1, Wait: noWait})
 	must.Do(t, err)
 	_, err = c.Refs(t.Context())
-	denied("list", true, err)
+	check("list", true, err)
 	_, err = c.Objects().Get(t.Context(), head)
-	denied("fetch", true, err)
+	check("fetch", true, err)
 	must.Do(t, c.Close())
 	g.serving.Wait()
 	holder := who.how == "owner" || who.state == "current"
@@ -232,24 +234,24 @@ func (g guests) try(t *testing.T, r *repo.Repo, name string, head object.Hash, w
 		to ref.Name
 		ok bool
 	}{
-		{"master", counts >= directory.Write},
-		{ref.Name(who.name), counts >= directory.Write || counts == directory.Propose && holder},
-		{ref.Name(who.name + "+fix"), counts >= directory.Write || counts == directory.Propose && holder},
-		{ref.Name(who.name + "x"), counts >= directory.Write},
-		{"other+fix", counts >= directory.Write},
+		{"master", permission >= directory.Write},
+		{ref.Name(who.name), permission >= directory.Write || permission == directory.Propose && holder},
+		{ref.Name(who.name + "+fix"), permission >= directory.Write || permission == directory.Propose && holder},
+		{ref.Name(who.name + "x"), permission >= directory.Write},
+		{"other+fix", permission >= directory.Write},
 	} {
-		c, err := transfer.Open(t.Context(), g.dial(who.name, plainly), name,
+		c, err := transfer.Open(t.Context(), g.dial(who.name, unwrappedStream), name,
 			transfer.ClientOptions{Spool: faultfs.New(), Attempts: -1, Wait: noWait})
 		must.Do(t, err)
 		_, err = c.Merge(t.Context(), repo.AsRemote(r).Objects(), repo.RemoteMerge{Branch: push.to, Head: head})
-		denied("push to "+string(push.to), push.ok, err, transfer.ErrDenied)
+		check("push to "+string(push.to), push.ok, err, transfer.ErrDenied)
 		must.Do(t, c.Close())
 		g.serving.Wait()
 	}
 	return 9
 }
 
-// submission is a batch of a guest's for master.
+// submission returns a batch for master, signed by the guest.
 func (g guests) submission(t *testing.T, r *repo.Repo, name string, who guest) repo.Submission {
 	t.Helper()
 	f := newForger(g.world, name)

@@ -20,24 +20,24 @@ import (
 	"aergo/repo/ref"
 )
 
-// world is a server for repositories, which is reached through pipes.
+// world is a transfer server for test repositories. Clients reach it through in-memory pipes.
 type world struct {
 	*repotest.World
 	repos map[string]*repo.Repo
 
-	// lies are what answers by a name instead of the repository.
-	lies    map[string]transfer.Repository
-	server  *transfer.Server
-	mu      sync.Mutex
-	spools  map[string]billy.Filesystem
-	serving sync.WaitGroup
+	// impostors holds, by name, forged repositories that are served in place of the real ones.
+	impostors map[string]transfer.Repository
+	server    *transfer.Server
+	mu        sync.Mutex
+	spools    map[string]billy.Filesystem
+	serving   sync.WaitGroup
 }
 
 func newWorld(t testing.TB) *world {
 	t.Helper()
 	w := &world{
 		World: repotest.NewWorld(t), repos: map[string]*repo.Repo{},
-		lies: map[string]transfer.Repository{}, spools: map[string]billy.Filesystem{},
+		impostors: map[string]transfer.Repository{}, spools: map[string]billy.Filesystem{},
 	}
 	w.Dial, w.Opts.Edition = w.reach, new(uint64(repo.NewEdition))
 	var err error
@@ -58,7 +58,7 @@ func (w *world) spool(name string) (billy.Filesystem, error) {
 
 // Repository implements transfer.Host.
 func (w *world) Repository(_ context.Context, name string) (transfer.Repository, error) {
-	if lie := w.lies[name]; lie != nil {
+	if lie := w.impostors[name]; lie != nil {
 		return lie, nil
 	}
 	if r := w.repos[name]; r != nil {
@@ -70,7 +70,7 @@ func (w *world) Repository(_ context.Context, name string) (transfer.Repository,
 // Allow implements transfer.Host.
 func (w *world) Allow(context.Context, string, string, transfer.Action, ref.Name) error { return nil }
 
-// open begins a conversation with the server about a repository.
+// open connects to the server as peer, and opens the named repository.
 func (w *world) open(ctx context.Context, peer, name string) (*transfer.Client, error) {
 	dial := func(ctx context.Context) (transfer.Stream, error) {
 		here, there := net.Pipe()
@@ -91,34 +91,34 @@ func (w *world) reach(ctx context.Context, who, address string) (repo.Remote, er
 	return w.open(ctx, who, name)
 }
 
-// init makes a repository that the server has.
+// init creates a repository and adds it to the server.
 func (w *world) init(name, who string) *repo.Repo {
 	w.T.Helper()
 	w.repos[name] = w.Init(name, who)
 	return w.repos[name]
 }
 
-// clone makes a clone that the server has, too.
+// clone clones a repository through the server, and adds the clone to the server too.
 func (w *world) clone(from, name, who string) *repo.Repo {
 	w.T.Helper()
 	w.repos[name] = w.Clone("test://"+from, name, who)
 	return w.repos[name]
 }
 
-// apply does operations and commits them.
+// apply applies the operations in lines and commits them.
 func apply(t testing.TB, r *repo.Repo, lines ...string) object.Hash {
 	t.Helper()
 	repotest.Apply(t, r, lines...)
 	return repotest.Commit(t, r, "work").Block
 }
 
-// repoSnapshot is what a repository holds and where its branches and tags stand.
+// repoSnapshot is a repository's object count and the targets of its branches and tags.
 type repoSnapshot struct {
 	objects uint64
 	refs    string
 }
 
-// takeSnapshot checks that nothing in a repository is broken.
+// takeSnapshot checks a repository with fsck, and returns its snapshot.
 func takeSnapshot(t testing.TB, r *repo.Repo) repoSnapshot {
 	t.Helper()
 	report, err := r.Fsck(t.Context())

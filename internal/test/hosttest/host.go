@@ -1,5 +1,6 @@
-// Package hosttest runs the services of a daemon without one: repositories in a folder, the book of people,
-// and a gateway on the loopback. It has no peers, delegates or sockets, and seals no submissions.
+// Package hosttest runs a daemon's services without the daemon: repositories in a folder, the registry of
+// people, and a gateway on the loopback interface. It has no peers, delegates or sockets, and seals no
+// submissions.
 package hosttest
 
 import (
@@ -39,12 +40,12 @@ const Owner = "ada"
 
 // Host implements service.Host.
 type Host struct {
-	// Room is repo.Options.Room of the repositories that are made from now on.
+	// Room is passed as repo.Options.Room to the repositories that are created after it is set.
 	Room func(moreBytes int64) error
 
-	// People is the people, as a command on the host's machine sees them.
+	// People is the registry of people, as a command on the host's machine would open it.
 	People *people.Registry
-	// Edition is that of new repositories; nil is the newest.
+	// Edition is the edition of new repositories; nil means the newest.
 	Edition *uint64
 
 	t    testing.TB
@@ -52,7 +53,7 @@ type Host struct {
 	ring *key.Keyring
 	log  *slog.Logger
 
-	// These belong to the last Start.
+	// These fields are replaced by each call of Start.
 	services []service.Service
 	people   *signin.Service
 	parts    []gateway.Part
@@ -95,8 +96,8 @@ func NewShop(t testing.TB, services ...service.Service) *Host {
 	return h
 }
 
-// Start stops the services that run, and starts new ones. Unless the first is a reception, one is put before
-// it.
+// Start stops the running services and starts the given ones. If they include no sign-in service, Start adds
+// one in front.
 func (h *Host) Start(services ...service.Service) {
 	h.t.Helper()
 	h.Stop()
@@ -145,7 +146,7 @@ func (w logWriter) Write(b []byte) (int, error) {
 	return w.h.logged.Write(b)
 }
 
-// Logged returns all that the services have logged.
+// Logged returns the log output of all services so far.
 func (h *Host) Logged() string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -189,8 +190,8 @@ func (h *Host) Go(work func(ctx context.Context)) {
 }
 
 // OnChange implements service.Host.
-func (h *Host) OnChange(hear func(ctx context.Context, repository string)) {
-	changed := make(chan string, 4096) // more than any test makes
+func (h *Host) OnChange(notify func(ctx context.Context, repository string)) {
+	changed := make(chan string, 4096) // more changes than any test makes
 	h.mu.Lock()
 	h.listeners = append(h.listeners, changed)
 	h.mu.Unlock()
@@ -199,7 +200,7 @@ func (h *Host) OnChange(hear func(ctx context.Context, repository string)) {
 		for {
 			select {
 			case name := <-changed:
-				hear(ctx, name)
+				notify(ctx, name)
 			case <-ctx.Done():
 				return
 			}
@@ -207,7 +208,7 @@ func (h *Host) OnChange(hear func(ctx context.Context, repository string)) {
 	})
 }
 
-// options returns those of a repository that signs as its owner.
+// options returns the options for opening the named repository as its owner.
 func (h *Host) options(name string) repo.Options {
 	changed := func() {
 		h.mu.Lock()
@@ -216,8 +217,10 @@ func (h *Host) options(name string) repo.Options {
 			l <- name
 		}
 	}
-	held := lock.NewFile(filepath.Join(h.root, name, ".aergo", "lock"), "test")
-	return repo.Options{Keys: h.ring, Identity: Owner, Who: Owner, Workers: 1, Edition: h.Edition, Lock: held, Changed: changed, Room: h.Room}
+	fileLock := lock.NewFile(filepath.Join(h.root, name, ".aergo", "lock"), "test")
+	return repo.Options{
+		Keys: h.ring, Identity: Owner, Who: Owner, Workers: 1, Edition: h.Edition, Lock: fileLock, Changed: changed, Room: h.Room,
+	}
 }
 
 // Create implements service.Host.
@@ -276,7 +279,7 @@ func (h *Host) Names() ([]string, error) {
 	return slices.Sorted(maps.Keys(h.open)), nil
 }
 
-// Repository returns a repository that signs as its owner, or nil.
+// Repository returns the named repository, opened as its owner, or nil if there is none.
 func (h *Host) Repository(name string) *repo.Repo {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -296,7 +299,7 @@ func (h *Host) Peek(ctx context.Context, name string, fn func(*repo.Repo) error)
 	return h.Use(ctx, name, fn)
 }
 
-// UseAs implements service.Host. It signs for the people whose keys the book keeps.
+// UseAs implements service.Host. It signs on behalf of people whose private keys the registry stores.
 func (h *Host) UseAs(ctx context.Context, who object.Identity, name, verb string, fn func(*repo.Repo) error) error {
 	p, err := h.People.ByKey(who.Key)
 	if err != nil || p == nil {

@@ -17,7 +17,7 @@ import (
 	"aergo/server/people/dirsync"
 )
 
-// What the operator does on the host's machine. Each step ends the test if it fails.
+// This file has the actions of an operator on the host's machine. Each ends the test if it fails.
 
 // Init makes a repository with one row in the table t.
 func (h *Host) Init(name string) *repo.Repo {
@@ -54,7 +54,7 @@ func (h *Host) Directory(name string) *directory.Directory {
 	return d
 }
 
-// Do changes the book.
+// Do applies req to the registry of people, as the operator.
 func (h *Host) Do(req people.Request) people.Result {
 	h.t.Helper()
 	done, err := h.People.Do(h.t.Context(), "operator:"+Owner, req)
@@ -74,15 +74,16 @@ func (h *Host) Hire(name string, teams ...string) *Visitor {
 	return v
 }
 
-// Followed waits until all repositories have followed a book, and returns what they could not follow.
-func Followed(t testing.TB, book *people.Registry) []dirsync.Trouble {
+// Followed waits until all repositories have been synchronized with the registry, and returns the changes
+// that could not be applied.
+func Followed(t testing.TB, registry *people.Registry) []dirsync.Trouble {
 	t.Helper()
-	last, err := book.Last()
+	last, err := registry.Last()
 	must.Do(t, err)
 
 	var report dirsync.Report
 	must.Become(t, "the repositories follow", func() bool {
-		report, err = dirsync.ReadReport(book)
+		report, err = dirsync.ReadReport(registry)
 		return err == nil && report.Followed == last
 	})
 	return report.Troubles

@@ -12,7 +12,7 @@ import (
 	"aergo/server/gateway"
 )
 
-// gatewayHost is the host as its gateway sees it.
+// gatewayHost adapts a Host to the interfaces that the gateway needs.
 type gatewayHost struct{ h *Host }
 
 func (s gatewayHost) Names(context.Context) ([]string, error) { return s.h.Names() }
@@ -40,7 +40,7 @@ func (s gatewayHost) session(r *http.Request) (object.Identity, error) {
 	return p.Identity(), nil
 }
 
-// Allow asks the book, and then the repository's Directory.
+// Allow checks access against the registry of people, and then against the repository's Directory.
 func (s gatewayHost) Allow(ctx context.Context, who object.Identity, name string, verb gateway.Action, branch ref.Name) error {
 	err := s.h.Use(ctx, name, func(r *repo.Repo) error {
 		if err := s.h.people.Follower().Admit(ctx, name, r, who.Key, verb != gateway.Read); err != nil {

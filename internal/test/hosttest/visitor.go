@@ -12,15 +12,15 @@ import (
 	"aergo/internal/test/must"
 )
 
-// ShopAPI is the path before the routes of the repository shop.
+// ShopAPI is the path prefix of the API routes of the repository shop.
 const ShopAPI = "/api/v1/repositories/shop/-/"
 
-// Visitor is a browser, or a program with a token.
+// Visitor is an HTTP client that acts as a browser, or as a program with a token.
 type Visitor struct {
 	Client *http.Client
 	Token  string
 	Header http.Header
-	At     *url.URL // where the last request has led
+	At     *url.URL // the URL of the last response, after redirects
 
 	t    testing.TB
 	home func() string
@@ -37,7 +37,8 @@ func NewVisitor(t testing.TB, home func() string) *Visitor {
 	return &Visitor{Client: &http.Client{Jar: jar, Transport: transport}, Header: http.Header{}, t: t, home: home}
 }
 
-// Send sends a request to a path of the gateway, or to an address.
+// Send sends a request and returns the response's status and body. to is a path on the gateway, or a full
+// URL.
 func (v *Visitor) Send(method, to, contentType, body string) (status int, answer string) {
 	t := v.t
 	t.Helper()
@@ -61,9 +62,10 @@ func (v *Visitor) Send(method, to, contentType, body string) (status int, answer
 	return res.StatusCode, string(text)
 }
 
-// Wants sends a request whose answer has to have a status, and to say something. Without a body it is a GET;
-// a text is posted as it is, url.Values as a form, and anything else as JSON.
-func (v *Visitor) Wants(status int, says, to string, body any) string {
+// Wants sends a request and returns the response body. It ends the test unless the response has the given
+// status and contains substring. A nil body makes a GET request. A string is posted verbatim, url.Values as a
+// form, and any other value as JSON.
+func (v *Visitor) Wants(status int, substring, to string, body any) string {
 	t := v.t
 	t.Helper()
 	method, contentType, text := http.MethodPost, "application/json", ""
@@ -81,8 +83,8 @@ func (v *Visitor) Wants(status int, says, to string, body any) string {
 	}
 
 	got, answer := v.Send(method, to, contentType, text)
-	if got != status || !strings.Contains(answer, says) {
-		t.Fatalf("%s %s: want %d with %q, got %d: %s", method, to, status, says, got, answer)
+	if got != status || !strings.Contains(answer, substring) {
+		t.Fatalf("%s %s: want %d with %q, got %d: %s", method, to, status, substring, got, answer)
 	}
 	return answer
 }

@@ -10,13 +10,14 @@ import (
 	"aergo/table/decimal"
 )
 
-// builtin is a function of the language. syntax.SignatureOf says what it takes.
+// builtin implements a built-in function of the language. syntax.SignatureOf describes its parameters.
 type builtin func(m *machine, args []lang.Value) (lang.Value, error)
 
-// takesNull reports whether a function looks at NULL. The answer of the others to NULL is NULL.
+// takesNull reports whether the named function handles NULL arguments itself. All other functions return NULL
+// for them.
 func takesNull(name string) bool { return name == "coalesce" || name == "ifnull" || name == "nullif" }
 
-// builtinOf returns the function of a name, in small letters.
+// builtinOf returns the function with the given lowercase name.
 func builtinOf(name string) builtin {
 	switch name {
 	case "caller", "signed_at", "self", "block_height", "block_time":
@@ -85,7 +86,7 @@ func (m *machine) evalBuiltin(x *syntax.Builtin) (lang.Value, error) {
 		args[i] = v
 		missing, uncertain = missing || v.Kind() == lang.Null, uncertain || v.Kind() == lang.Unknown
 		if x.Name == "coalesce" && !uncertain && v.Kind() != lang.Null {
-			return v, nil // what stands behind it is not looked at
+			return v, nil // the remaining arguments are not evaluated
 		}
 	}
 	switch {
@@ -168,7 +169,7 @@ func length(m *machine, args []lang.Value) (lang.Value, error) {
 	case lang.List:
 		n := v.Len()
 		if m.isSecondEdition() {
-			return lang.OfInt(int64(n)), m.charge(n / partsForAStep)
+			return lang.OfInt(int64(n)), m.charge(n / partsPerStep)
 		}
 		return lang.OfInt(int64(n)), nil
 	}
@@ -196,13 +197,14 @@ func textBuiltin(fn func([]string) string) builtin {
 	}
 }
 
-// trimBuiltin takes characters off the ends of a text: spaces, or those of a second one.
+// trimBuiltin returns a function that trims a text with fn. It trims spaces, or the characters of the second
+// argument.
 func trimBuiltin(fn func(s, set string) string) builtin {
 	return func(m *machine, args []lang.Value) (lang.Value, error) {
 		set := " "
 		if len(args) > 1 {
 			set = args[1].Text()
-			if err := m.charge(len(args[0].Text()) * len(set) / bytesForAStep); err != nil {
+			if err := m.charge(len(args[0].Text()) * len(set) / bytesPerStep); err != nil {
 				return lang.Value{}, err
 			}
 		}
@@ -210,7 +212,7 @@ func trimBuiltin(fn func(s, set string) string) builtin {
 	}
 }
 
-// fromCodePoints returns the text of characters by their numbers in Unicode.
+// fromCodePoints returns the text that consists of the given Unicode code points.
 func fromCodePoints(_ *machine, args []lang.Value) (lang.Value, error) {
 	text := make([]rune, len(args))
 	for i, v := range args {
@@ -234,7 +236,7 @@ func replace(m *machine, args []lang.Value) (lang.Value, error) {
 	return m.chargeLongText(lang.OfText(strings.ReplaceAll(s[0], s[1], s[2])))
 }
 
-// position returns where a text stands in another one, from 1, and 0 if it does not.
+// position returns the 1-based position of the second text in the first, or 0 if it does not occur.
 func position(_ *machine, args []lang.Value) (lang.Value, error) {
 	s, err := textArguments(args)
 	if err != nil {
@@ -247,8 +249,8 @@ func position(_ *machine, args []lang.Value) (lang.Value, error) {
 	return lang.OfInt(int64(utf8.RuneCountInString(s[0][:at])) + 1), nil
 }
 
-// substring returns characters of a text, or some of bytes: from a position on, which counts from 1, or from
-// the end if it is negative.
+// substring returns a part of a text or of bytes. The start position counts from 1, or from the end if it is
+// negative.
 func substring(m *machine, args []lang.Value) (lang.Value, error) {
 	isBytes := m.isSecondEdition() && args[0].Kind() == lang.Bytes
 	if _, err := textArguments(args[:1]); err != nil && !isBytes {
@@ -271,7 +273,7 @@ func substring(m *machine, args []lang.Value) (lang.Value, error) {
 
 func sliceRange[T any](all []T, from, count int) []T {
 	if from < 0 {
-		if from += len(all); from < 0 { // as if it began before the text
+		if from += len(all); from < 0 { // the range starts before the text
 			count, from = max(0, count+from), 0
 		}
 	} else {

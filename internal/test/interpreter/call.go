@@ -8,7 +8,7 @@ import (
 	"aergo/contract/lang"
 )
 
-// call runs a function that a statement names.
+// call runs the function that s names, in this contract or in another one.
 func (m *machine) call(s *syntax.Call) (answer lang.Value, err error) {
 	args, err := m.evalList(s.Args)
 	if err != nil {
@@ -18,7 +18,7 @@ func (m *machine) call(s *syntax.Call) (answer lang.Value, err error) {
 	if s.IsOwn() {
 		answer, err = m.enterFunction(m.program.tree.Function(s.Name), args)
 	} else {
-		answer, err = m.callOutside(s, args)
+		answer, err = m.callExternal(s, args)
 	}
 	if m.predicting {
 		answer = lang.OfUnknown()
@@ -26,8 +26,8 @@ func (m *machine) call(s *syntax.Call) (answer lang.Value, err error) {
 	return answer, m.unlessIgnored(err)
 }
 
-// callOutside runs a function of another contract.
-func (m *machine) callOutside(s *syntax.Call, args []lang.Value) (lang.Value, error) {
+// callExternal runs a function of another contract.
+func (m *machine) callExternal(s *syntax.Call, args []lang.Value) (lang.Value, error) {
 	if m.isSecondEdition() {
 		if err := m.charge(stepsCall); err != nil {
 			return lang.Value{}, err
@@ -40,7 +40,7 @@ func (m *machine) callOutside(s *syntax.Call, args []lang.Value) (lang.Value, er
 
 	answer, steps, err := m.ledger.Call(contract, s.Name, args, m.limit-m.steps)
 	if m.steps += steps; m.isSecondEdition() && m.steps > m.limit && refusalOf(err) != nil {
-		err = m.charge(0) // the other one knows only what was left of the steps
+		err = m.charge(0) // report this call's limit; the callee knows only the remainder
 	}
 	return answer, err
 }
@@ -64,14 +64,14 @@ func (m *machine) contractOf(s *syntax.Call) (string, error) {
 	}
 }
 
-// enterFunction runs a function of the program, which sees nothing of what has called it.
+// enterFunction runs a function of the program in a new frame, without access to the caller's variables.
 func (m *machine) enterFunction(f *syntax.Function, args []lang.Value) (lang.Value, error) {
 	if m.calls >= maxCalls {
 		return lang.Value{}, lang.Refuse("functions call each other more than %d deep", maxCalls)
 	}
 	variables, err := bindArguments(f, args)
 	if err == nil && m.isSecondEdition() {
-		err = m.charge(len(variables) / partsForAStep)
+		err = m.charge(len(variables) / partsPerStep)
 	}
 	if err != nil {
 		return lang.Value{}, err
@@ -87,7 +87,7 @@ func (m *machine) enterFunction(f *syntax.Function, args []lang.Value) (lang.Val
 	return m.result, err
 }
 
-// bindArguments returns the variables of a function, with arguments as its parameters take them.
+// bindArguments returns the initial variables of f, with args coerced to the types of its parameters.
 func bindArguments(f *syntax.Function, args []lang.Value) ([]lang.Value, error) {
 	head := &f.Head
 	if len(args) != len(head.Parameters) {
@@ -105,7 +105,7 @@ func bindArguments(f *syntax.Function, args []lang.Value) ([]lang.Value, error) 
 	return variables, nil
 }
 
-// setResult sets the answer of the function that runs, and holds it to the type that the function declares.
+// setResult sets the result of the running function, and coerces it to the declared return type.
 func (m *machine) setResult(s *syntax.Return) (err error) {
 	head := &m.function.Head
 	if s.X == nil && head.Returns != "" {
@@ -126,8 +126,7 @@ func (m *machine) setResult(s *syntax.Return) (err error) {
 	return nil
 }
 
-// coerce returns a value as a type has it, or a refusal whose words say what is wanted in its place. NULL is
-// of every type.
+// coerce converts v to the type typ, or returns a refusal that names the expected type. NULL has every type.
 func coerce(typ string, v lang.Value) (lang.Value, *lang.Refusal) {
 	kind, isTyped := syntax.KindOf(typ)
 	switch {

@@ -13,7 +13,7 @@ func (m *machine) evalCast(x *syntax.Cast) (lang.Value, error) {
 	if err != nil || v.Kind() == lang.Null || v.Kind() == lang.Unknown {
 		return v, err
 	}
-	if err := m.charge(1 + len(v.Text())/bytesForAStep); err != nil {
+	if err := m.charge(1 + len(v.Text())/bytesPerStep); err != nil {
 		return v, err
 	}
 	switch x.To {
@@ -64,8 +64,8 @@ func (m *machine) evalCast(x *syntax.Cast) (lang.Value, error) {
 	return v, lang.Refuse("%.40s cannot be made %s", v, x.To)
 }
 
-// roundToSize rounds a number to a size, as PostgreSQL does, and refuses one that has more digits. Without a
-// size it is as it is.
+// roundToSize rounds v to the scale of s, as PostgreSQL does, and refuses a number with too many digits. If s
+// is nil, it returns v unchanged.
 func roundToSize(s *syntax.Size, v lang.Value) (lang.Value, error) {
 	if s == nil {
 		return v, nil

@@ -6,10 +6,10 @@ import (
 	"aergo/contract/lang"
 )
 
-// stepsMember is what it costs to ask the Directory.
+// stepsMember is the cost of a lookup in the Directory.
 const stepsMember = stepsRow
 
-// evalContext returns what a function without arguments says of the call.
+// evalContext evaluates a function without arguments that describes the current call, such as caller().
 func (m *machine) evalContext(function string) (lang.Value, error) {
 	switch function {
 	case "caller":
@@ -27,7 +27,7 @@ func (m *machine) evalContext(function string) (lang.Value, error) {
 	return time, nil
 }
 
-// lookupMember returns what the Directory says of the name that is the first of some texts.
+// lookupMember returns the Directory's entry for the name in args[0]. All arguments must be texts.
 func (m *machine) lookupMember(args []lang.Value) (lang.Member, error) {
 	s, err := textArguments(args)
 	if err == nil {
@@ -63,7 +63,7 @@ func hasRole(m *machine, args []lang.Value) (lang.Value, error) {
 	return lang.OfBool(has), err
 }
 
-// permissions are what a member may do, each with all before it.
+// permissions lists the permission levels in ascending order. Each level includes the lower ones.
 var permissions = [...]string{"read", "propose", "write", "admin"}
 
 func hasPermission(m *machine, args []lang.Value) (lang.Value, error) {

@@ -124,7 +124,8 @@ func (m *machine) evalBinary(x *syntax.Binary) (lang.Value, error) {
 	return lang.OfBool(satisfiesOperator(x.Op, c)), nil
 }
 
-// satisfiesOperator reports whether two values that compare as c are in a relation.
+// satisfiesOperator reports whether the comparison operator op holds for two values whose comparison result
+// is c.
 func satisfiesOperator(op string, c int) bool {
 	switch op {
 	case "=":
@@ -149,7 +150,7 @@ func compare(a, b lang.Value) (int, error) {
 	return lang.Compare(a, b), nil
 }
 
-// checkOrdered refuses a file, which is equal to another one or not, and no more.
+// checkOrdered refuses a file value, because files can be compared only for equality.
 func checkOrdered(v lang.Value) error {
 	if v.Kind() == lang.File {
 		return lang.Refuse("files have no order: compare them by = or <>, or compare their sizes")
@@ -165,7 +166,8 @@ func (m *machine) compare(a, b lang.Value) (int, error) {
 	return compare(a, b)
 }
 
-// evalLogic has three values, as in SQL. What stands behind FALSE AND, and behind TRUE OR, is not looked at.
+// evalLogic evaluates AND and OR with SQL's three-valued logic. It short-circuits after FALSE AND and after
+// TRUE OR.
 func (m *machine) evalLogic(x *syntax.Binary) (lang.Value, error) {
 	a, err := m.evalCondition(x.X, false)
 	if err != nil {
@@ -189,7 +191,7 @@ func (m *machine) evalLogic(x *syntax.Binary) (lang.Value, error) {
 	return lang.OfBool(!decides), nil
 }
 
-// evalCondition evaluates what has to be a bool, or NULL.
+// evalCondition evaluates an expression that must yield a bool or NULL.
 func (m *machine) evalCondition(x syntax.Expr, uncertain bool) (lang.Value, error) {
 	v, err := m.evalSpeculative(x, uncertain)
 	if err == nil && v.Kind() != lang.Bool && v.Kind() != lang.Null && v.Kind() != lang.Unknown && !uncertain {
@@ -198,7 +200,7 @@ func (m *machine) evalCondition(x syntax.Expr, uncertain bool) (lang.Value, erro
 	return v, err
 }
 
-// evalConjuncts reports whether conditions that AND joins all hold: yes, no, or unknown.
+// evalConjuncts evaluates the conjunction of the conditions in list. The result is true, false, or unknown.
 func (m *machine) evalConjuncts(list []syntax.Expr) (lang.Value, error) {
 	all := lang.OfBool(true)
 	for _, x := range list {
@@ -245,7 +247,7 @@ func (m *machine) evalIsNull(x *syntax.IsNull) (lang.Value, error) {
 	return lang.OfBool((v.Kind() == lang.Null) != x.Not), m.charge(1)
 }
 
-// negateIf is a result of three values, or its opposite.
+// negateIf returns the three-valued negation of v if not is set, and otherwise v.
 func negateIf(v lang.Value, not bool) lang.Value {
 	if v.Kind() != lang.Bool || !not {
 		return v
@@ -265,7 +267,7 @@ func (m *machine) evalIn(x *syntax.In) (lang.Value, error) {
 		return v, err
 	}
 	out := lang.OfBool(false)
-	// look returns false where the answer is known.
+	// look compares v with one candidate, and returns false once the result is decided.
 	look := func(other lang.Value) (bool, error) {
 		switch {
 		case v.Kind() == lang.Unknown || other.Kind() == lang.Unknown:

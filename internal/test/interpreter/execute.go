@@ -25,7 +25,7 @@ func (m *machine) runAll(body []syntax.Statement) (returns bool, err error) {
 	return false, nil
 }
 
-// attachLine notes at which line a call is refused, unless a statement inside has done so.
+// attachLine records line in a refusal, unless a nested statement has already recorded its own line.
 func attachLine(err error, line int) error {
 	if refused := refusalOf(err); refused != nil && refused.Line == 0 {
 		refused.Line = line
@@ -33,7 +33,7 @@ func attachLine(err error, line int) error {
 	return err
 }
 
-// run runs a statement, and says whether the function returns.
+// run runs a statement, and reports whether it has returned from the function.
 func (m *machine) run(s syntax.Statement) (returns bool, err error) {
 	switch s := s.(type) {
 	case *syntax.Require:
@@ -133,7 +133,7 @@ func (m *machine) runForRows(s *syntax.ForRows) (returns bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	// The rows are known before the first of them is worked on: what that changes does not come back.
+	// Collect all rows before running the body, so that the body's changes do not affect the iteration.
 	var rows [][]lang.Value
 	err = m.eachResult(s.Query, 0, func(values []lang.Value) (bool, error) {
 		if len(rows) == maxSorted {
@@ -146,7 +146,7 @@ func (m *machine) runForRows(s *syntax.ForRows) (returns bool, err error) {
 		return false, err
 	}
 	at, level := len(m.scopes), m.queryLevel()
-	m.scopes = append(m.scopes, scope{name: s.Name, table: &lang.Table{Name: s.Name, Columns: columns}, level: level, partial: true})
+	m.scopes = append(m.scopes, scope{name: s.Name, table: &lang.Table{Name: s.Name, Columns: columns}, level: level, needsQualifier: true})
 	defer func() { m.scopes = m.scopes[:at] }()
 	if m.predicting {
 		_ = m.markUnknown(nil, s.Assigns)
@@ -198,7 +198,7 @@ func (m *machine) runForValues(s *syntax.ForValues) (returns bool, err error) {
 	return returns, err
 }
 
-// countRange calls fn for the integers from one to another, until it returns false.
+// countRange calls fn for each integer from first to last inclusive, until fn returns false.
 func countRange(first, last lang.Value, fn func(lang.Value) (bool, error)) error {
 	from, isWhole := first.Whole()
 	if _, ok := last.Whole(); !ok || !isWhole {
@@ -214,7 +214,7 @@ func countRange(first, last lang.Value, fn func(lang.Value) (bool, error)) error
 }
 
 func (m *machine) runTry(s *syntax.Try) (returns bool, err error) {
-	if err := m.charge(stepsTry + len(m.variables)/partsForAStep); err != nil {
+	if err := m.charge(stepsTry + len(m.variables)/partsPerStep); err != nil {
 		return false, err
 	}
 	if m.predicting {
@@ -236,7 +236,7 @@ func (m *machine) runTry(s *syntax.Try) (returns bool, err error) {
 	if refused == nil {
 		return false, err
 	}
-	if err := m.charge(catchCost(refused)); err != nil { // so no body is caught that has run out of steps
+	if err := m.charge(catchCost(refused)); err != nil { // fails if the body ran out of steps, so that cannot be caught
 		return false, err
 	}
 	copy(m.variables, variables)
@@ -245,10 +245,11 @@ func (m *machine) runTry(s *syntax.Try) (returns bool, err error) {
 	return m.runAll(s.Handler)
 }
 
-// catchCost returns what it costs to go on after a refusal, whose words nobody has paid for yet.
-func catchCost(r *lang.Refusal) int { return 1 + (len(r.Words)+r.ShownBytes)/partsForAStep }
+// catchCost returns the steps for catching a refusal. They pay for its message, which has not been charged
+// yet.
+func catchCost(r *lang.Refusal) int { return 1 + (len(r.Words)+r.ShownBytes)/partsPerStep }
 
-// setVariable sets the variable of a slot, unless that is -1.
+// setVariable sets the variable in slot. It does nothing if slot is -1.
 func (m *machine) setVariable(slot int, v lang.Value) {
 	if slot >= 0 {
 		m.variables[slot] = v

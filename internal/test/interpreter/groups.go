@@ -8,11 +8,11 @@ import (
 	"aergo/table/decimal"
 )
 
-// group is rows of a query that have the same in GROUP BY.
+// group represents the rows of a query that have the same GROUP BY values.
 type group struct {
 	by     []lang.Value
-	scopes []scope       // at the first of its rows
-	sums   []accumulator // by aggregate
+	scopes []scope       // positioned at the group's first row
+	sums   []accumulator // one per aggregate
 }
 
 // accumulator holds the running state of an aggregate function.
@@ -20,7 +20,7 @@ type accumulator struct {
 	rows   int64
 	number decimal.Number
 	best   lang.Value
-	seen   map[string]bool // with DISTINCT
+	seen   map[string]bool // the values seen so far, for DISTINCT
 }
 
 // groupSet holds the groups that a query has found so far.
@@ -29,7 +29,8 @@ type groupSet struct {
 	all   []*group
 }
 
-// groupFor returns the group of some values, which begins at the present rows if it is new.
+// groupFor returns the group for the given GROUP BY values. If there is no such group, it creates the group,
+// and records the query's current rows as the group's first rows.
 func (g *groupSet) groupFor(m *machine, q *syntax.Query, by []lang.Value) *group {
 	var key []byte
 	for _, v := range by {
@@ -75,7 +76,7 @@ func (m *machine) collectGroups(q selectRun) (_ []*group, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(q.Group) == 0 && len(g.all) == 0 { // there is one group, without rows
+	if len(q.Group) == 0 && len(g.all) == 0 { // without GROUP BY, no rows still form one group
 		for _, s := range q.From {
 			t, err := m.openTable(s.Table)
 			if err != nil {
@@ -90,7 +91,8 @@ func (m *machine) collectGroups(q selectRun) (_ []*group, err error) {
 	return g.all, nil
 }
 
-// eachGroup calls fn for each group of a query, at the first of its rows.
+// eachGroup calls fn for each group that satisfies HAVING, with the scopes positioned at the group's first
+// row.
 func (m *machine) eachGroup(q selectRun, fn func() (bool, error)) error {
 	all, err := m.collectGroups(q)
 	if err != nil {
@@ -121,7 +123,7 @@ func (m *machine) eachGroup(q selectRun, fn func() (bool, error)) error {
 	return nil
 }
 
-// add takes a row into account.
+// add adds the current row to the aggregate a.
 func (s *accumulator) add(m *machine, a *syntax.Aggregate) error {
 	if a.Arg == nil {
 		s.rows++

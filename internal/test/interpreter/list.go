@@ -18,7 +18,7 @@ func (m *machine) evalListLiteral(x *syntax.List) (lang.Value, error) {
 	size := 0
 	add := func(v lang.Value) (bool, error) {
 		elements = append(elements, v)
-		if size += 1 + len(v.Text()); size > value.MaxBytes { // before it is all in memory
+		if size += 1 + len(v.Text()); size > value.MaxBytes { // refuse before the whole list is in memory
 			return false, lang.Refuse("a list has more than %d bytes", value.MaxBytes)
 		}
 		return true, m.charge(stepsElement)
@@ -44,16 +44,17 @@ func (m *machine) evalListLiteral(x *syntax.List) (lang.Value, error) {
 	return m.chargeList(lang.OfList(elements))
 }
 
-// stepsElement is what it costs to put a value into a list.
+// stepsElement is the cost of adding a value to a list.
 const stepsElement = 2
 
-// chargeList counts the steps that it has taken to make a list, which goes through all that is nested in it.
+// chargeList charges for building list, in proportion to its size with all nested values. It passes err
+// through.
 func (m *machine) chargeList(list lang.Value, err error) (lang.Value, error) {
 	size := len(list.Text())
-	if err != nil { // it may be caught
+	if err != nil { // charge the maximum, since the error may be caught
 		size = value.MaxBytes
 	}
-	return list, cmp.Or(m.charge(1+size/partsForAStep), err)
+	return list, cmp.Or(m.charge(1+size/partsPerStep), err)
 }
 
 func (m *machine) evalElement(x *syntax.Element) (lang.Value, error) {
@@ -82,9 +83,9 @@ func (m *machine) evalElement(x *syntax.Element) (lang.Value, error) {
 	return *found, nil
 }
 
-// eachElement calls fn for those of a list from an index on, which counts from 0, until it returns false.
+// eachElement calls fn for each element of list, starting at the given 0-based index, until fn returns false.
 func (m *machine) eachElement(list lang.Value, from int, fn func(lang.Value) (bool, error)) error {
-	if err := m.charge(1 + min(from, len(list.Text()))/partsForAStep + len(list.Text())/bytesForAStep); err != nil {
+	if err := m.charge(1 + min(from, len(list.Text()))/partsPerStep + len(list.Text())/bytesPerStep); err != nil {
 		return err
 	}
 	if !list.HasElements() {

@@ -5,18 +5,18 @@ import (
 	"aergo/contract/lang"
 )
 
-// Steps are what a run costs: one for each part of an expression, and more for what takes longer.
-// docs/reference/aergosql.md has all.
+// A run's cost is counted in steps: one for each node of an expression, and more for slower operations.
+// docs/reference/aergosql.md has the full list.
 const (
-	stepsRow      = 20 // to look at a row
-	stepsWrite    = 40
-	stepsTry      = 10
-	stepsCall     = 20 // of another contract, in the second edition
-	bytesForAStep = 64 // of a text that is made
-	partsForAStep = 8  // elements, variables or parts of a condition that are passed over
+	stepsRow     = 20 // to read a row
+	stepsWrite   = 40
+	stepsTry     = 10
+	stepsCall    = 20 // to call another contract, in the second edition
+	bytesPerStep = 64 // bytes of text that are processed
+	partsPerStep = 8  // list elements, variables or nodes of a condition that are visited
 )
 
-// maxCalls bounds how deep functions call each other.
+// maxCalls limits the depth of nested function calls.
 const maxCalls = 16
 
 // machine runs a function.
@@ -32,31 +32,31 @@ type machine struct {
 	cautious   bool // prediction does not assume that a search finds a row
 
 	frame
-	aggregates []lang.Value // of the group that is answered
+	aggregates []lang.Value // the results for the current group
 }
 
-// frame is what a function that runs has for itself.
+// frame holds the state of one running function.
 type frame struct {
 	function  *syntax.Function
-	calls     int // how deep it is
+	calls     int // the call depth
 	variables []lang.Value
 	scopes    []scope
 	result    lang.Value
 }
 
-// scope is a table that a query reads, at one of its rows.
+// scope is a table that a query reads, positioned at one of its rows.
 type scope struct {
-	name    string
-	table   *lang.Table
-	row     lang.Row
-	level   int  // of the query
-	partial bool // its columns are found by the scope's name alone
+	name           string
+	table          *lang.Table
+	row            lang.Row
+	level          int  // the nesting level of the query
+	needsQualifier bool // its columns must be qualified with the scope's name
 }
 
 // isSecondEdition reports whether the machine runs by the rules of the second edition.
 func (m *machine) isSecondEdition() bool { return m.edition >= syntax.Second }
 
-// queryLevel returns that of a query that begins here.
+// queryLevel returns the nesting level for a new query.
 func (m *machine) queryLevel() int {
 	if n := len(m.scopes); n > 0 {
 		return m.scopes[n-1].level + 1
@@ -64,7 +64,7 @@ func (m *machine) queryLevel() int {
 	return 1
 }
 
-// charge counts steps.
+// charge adds steps to the count, and returns a refusal if the count exceeds the limit.
 func (m *machine) charge(steps int) error {
 	if m.steps += steps; m.steps > m.limit {
 		return lang.Refuse(lang.TooManySteps+" %d steps", m.limit)
@@ -83,10 +83,10 @@ func (m *machine) evalColumn(x *syntax.Column) (lang.Value, error) {
 	return m.field(s, pos)
 }
 
-// field returns the content of a column, by its index, at the row of a scope.
+// field returns the value of the column with index pos in the current row of s.
 func (m *machine) field(s *scope, pos int) (lang.Value, error) {
 	if s.row == nil {
-		return lang.Value{}, nil // of a LEFT JOIN
+		return lang.Value{}, nil // the NULL row of a LEFT JOIN
 	}
 	v, err := s.row.Value(pos)
 	if err != nil {
@@ -95,7 +95,7 @@ func (m *machine) field(s *scope, pos int) (lang.Value, error) {
 	return v, m.chargeValues(v)
 }
 
-// findColumn returns the table that a column is of, and the column's index.
+// findColumn returns the scope that x refers to, and the column's index in its table.
 func (m *machine) findColumn(x *syntax.Column) (*scope, int, error) {
 	var found *scope
 	pos := -1
@@ -104,7 +104,7 @@ func (m *machine) findColumn(x *syntax.Column) (*scope, int, error) {
 		if found != nil && s.level != found.level {
 			break
 		}
-		if x.Table == "" && s.partial || x.Table != "" && x.Table != s.name {
+		if x.Table == "" && s.needsQualifier || x.Table != "" && x.Table != s.name {
 			continue
 		}
 		at := s.table.ColumnIndex(x.Name)
@@ -136,7 +136,7 @@ func (m *machine) openTable(name string) (*lang.Table, error) {
 	return t, err
 }
 
-// resultRow is what a query is about to give, as a row for FOR and for what is found by its columns.
+// resultRow presents a row of a query's result as a lang.Row, for FOR loops.
 type resultRow struct {
 	values []lang.Value
 }

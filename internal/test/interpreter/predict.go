@@ -24,7 +24,7 @@ func (p *Program) Predict(l lang.Ledger, in lang.Invocation) (known bool, steps 
 	if m.steps > m.limit || errors.Is(err, errAnyContract) {
 		return false, m.steps, nil
 	}
-	if in.Depth > 0 && m.ignoresRefusal(err) { // the function may have returned before, and its caller goes on
+	if in.Depth > 0 && m.ignoresRefusal(err) { // the function may have returned earlier, so its caller continues
 		err = nil
 	}
 	return true, m.steps, err
@@ -86,7 +86,7 @@ func (m *machine) speculate(body []syntax.Statement, variables []lang.Value) err
 	return err
 }
 
-// markUnknown makes variables unknown that statements may have set, if there is no error.
+// markUnknown marks the variables in slots as unknown, and returns err unchanged.
 func (m *machine) markUnknown(err error, slots []int) error {
 	for _, at := range slots {
 		m.variables[at] = lang.OfUnknown()
@@ -94,7 +94,8 @@ func (m *machine) markUnknown(err error, slots []int) error {
 	return err
 }
 
-// speculateAll runs bodies of which any may run, however often, and leaves unknown what they set.
+// speculateAll predicts bodies that may each run any number of times. The variables in assigns become
+// unknown.
 func (m *machine) speculateAll(assigns []int, bodies ...[]syntax.Statement) error {
 	_ = m.markUnknown(nil, assigns)
 	for _, body := range bodies {

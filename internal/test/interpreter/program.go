@@ -16,10 +16,11 @@ type Program struct {
 	tree *syntax.Program
 }
 
-// New returns the program of a tree, which the compiler has described already.
+// New returns a Program for tree. described is the interface that the compiler has derived from the same
+// tree.
 func New(tree *syntax.Program, described *lang.Interface) *Program { return &Program{described, tree} }
 
-// callsOfContract is how many calls it counts for, in the first edition, that a contract calls another one.
+// callsOfContract is how many levels a call of another contract adds to the call depth in the first edition.
 const callsOfContract = 4
 
 func (p *Program) machine(l lang.Ledger, in lang.Invocation) *machine {

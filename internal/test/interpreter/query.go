@@ -7,15 +7,14 @@ import (
 	"aergo/contract/lang"
 )
 
-// A query reads the tables in the order in which they are written; search.go says which rows of each. Groups,
-// and what DISTINCT and UNION leave, come in the order of their values; rows that ORDER BY finds equal stay
-// as they came.
+// A query reads its tables in the order in which they are written; search.go selects the rows of each.
+// Groups, and the results of DISTINCT and UNION, are ordered by value. ORDER BY is a stable sort.
 
-// maxSorted bounds the rows that a query keeps, to sort or to group them.
+// maxSorted limits the number of rows that a query holds in memory for sorting or grouping.
 const maxSorted = 1 << 20
 
-// eachResult calls fn for the rows of an answer, until it returns false. want is how many columns there have
-// to be, 0 for any.
+// eachResult calls fn for each result row of q, until fn returns false. want is the required number of
+// columns, or 0 for any number.
 func (m *machine) eachResult(q *syntax.Query, want int, fn func([]lang.Value) (bool, error)) error {
 	emit := func(values []lang.Value) (bool, error) {
 		if want > 0 && len(values) != want {
@@ -45,7 +44,7 @@ func (m *machine) eachResult(q *syntax.Query, want int, fn func([]lang.Value) (b
 	return m.unlessIgnored(m.eachSortedResult(q, cut))
 }
 
-// eachSortedResult calls fn for all rows of an answer in their order, until it returns false.
+// eachSortedResult is like eachResult, but ignores LIMIT and OFFSET and does not check the number of columns.
 func (m *machine) eachSortedResult(q *syntax.Query, fn func([]lang.Value) (bool, error)) error {
 	order, err := m.searchOrder(q)
 	if err != nil {
@@ -67,7 +66,7 @@ func (m *machine) eachSortedResult(q *syntax.Query, fn func([]lang.Value) (bool,
 	return nil
 }
 
-// evalLimits returns how many rows of an answer are passed over, and how many follow: -1 for all.
+// evalLimits returns the OFFSET and the LIMIT of q. count is -1 if there is no limit.
 func (m *machine) evalLimits(q *syntax.Query) (first, count int, err error) {
 	count = -1
 	for _, b := range [...]struct {
@@ -93,10 +92,10 @@ func (m *machine) evalLimits(q *syntax.Query) (first, count int, err error) {
 	return first, count, nil
 }
 
-// sortedRow is a row of an answer with what it is sorted by.
+// sortedRow is a result row with its sort key.
 type sortedRow struct{ values, by []lang.Value }
 
-// collectSorted returns the rows of an answer, sorted.
+// collectSorted returns the result rows of q, sorted.
 func (m *machine) collectSorted(q *syntax.Query, level int) ([]sortedRow, error) {
 	var rows []sortedRow
 	for part, last := q, (*syntax.Query)(nil); part != nil; part, last = part.Union, part {
@@ -146,14 +145,14 @@ func (m *machine) orderOf(q *syntax.Query, values []lang.Value) []lang.Value {
 	return by
 }
 
-// selectRun is one SELECT that runs.
+// selectRun is one execution of a SELECT.
 type selectRun struct {
 	*syntax.Query
 	level int
-	order []lang.SortKey // in which the ledger gives the rows of its one table; nil for that of their keys
+	order []lang.SortKey // the order in which the ledger returns the only table's rows; nil for key order
 }
 
-// runSelect calls fn for the rows of one SELECT, each with what it is to be sorted by.
+// runSelect calls fn for each row of one SELECT, with the row's sort key.
 func (m *machine) runSelect(q selectRun, fn func(values, by []lang.Value) (bool, error)) error {
 	seen := len(m.scopes)
 	defer func() { m.scopes = m.scopes[:seen] }()
@@ -189,7 +188,7 @@ func (m *machine) runSelect(q selectRun, fn func(values, by []lang.Value) (bool,
 	return err
 }
 
-// evalItems evaluates the columns of an answer at the present rows.
+// evalItems evaluates the select list of q at the current rows.
 func (m *machine) evalItems(q *syntax.Query) ([]lang.Value, error) {
 	values := make([]lang.Value, 0, len(q.Items))
 	for i := range q.Items {
@@ -215,7 +214,7 @@ func (m *machine) evalItems(q *syntax.Query) ([]lang.Value, error) {
 	return values, nil
 }
 
-// expandStar returns the tables whose columns an item stands for.
+// expandStar returns an iterator over the scopes whose columns the item * or TABLE.* selects.
 func (m *machine) expandStar(q *syntax.Query, it *syntax.Item) func(func(*scope) bool) {
 	return func(yield func(*scope) bool) {
 		for i := len(m.scopes) - len(q.From); i < len(m.scopes); i++ {
@@ -226,7 +225,8 @@ func (m *machine) expandStar(q *syntax.Query, it *syntax.Item) func(func(*scope)
 	}
 }
 
-// resultNames returns the names of an answer's columns. The tables of the query are there.
+// resultNames returns the result columns of q. It returns a refusal if a table that a * selects does not
+// exist.
 func (m *machine) resultNames(q *syntax.Query) ([]lang.Column, error) {
 	var out []lang.Column
 	for i := range q.Items {
@@ -249,8 +249,8 @@ func (m *machine) resultNames(q *syntax.Query) ([]lang.Column, error) {
 	return out, nil
 }
 
-// join calls fn for each combination of rows of the tables from the i-th on that meets their ON, and what is
-// left of WHERE.
+// join calls fn for each combination of rows from the tables q.From[i:] that satisfies their ON conditions
+// and the remaining WHERE conditions.
 func (m *machine) join(q selectRun, i int, where []syntax.Expr, fn func() (bool, error)) (more bool, err error) {
 	if i == len(q.From) {
 		fits, err := m.evalConjuncts(where)

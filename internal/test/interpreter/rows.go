@@ -10,14 +10,14 @@ import (
 // tableScan describes how a statement reads one of its tables.
 type tableScan struct {
 	*syntax.Source
-	table  *lang.Table
-	search lang.Search
-	isVain bool // no row can meet the conditions
-	// on and where are the conditions that the search does not see to.
+	table   *lang.Table
+	search  lang.Search
+	isEmpty bool // no row can satisfy the conditions
+	// on and where are the conditions that the search does not enforce, which are checked for each row.
 	on, where []syntax.Expr
 }
 
-// prepareScan finds out how the i-th of some tables is read, at the present rows of those before it.
+// prepareScan plans the scan of from[i], given the current rows of the tables before it.
 func (m *machine) prepareScan(from []syntax.Source, i int, where []syntax.Expr) (*tableScan, error) {
 	t, err := m.openTable(from[i].Table)
 	if err != nil {
@@ -32,11 +32,12 @@ func (m *machine) prepareScan(from []syntax.Source, i int, where []syntax.Expr) 
 	if !r.Left {
 		conditions = slices.Concat(r.on, where)
 	}
-	r.search.Key, r.isVain, err = m.keyOf(t, r.Alias, conditions)
+	r.search.Key, r.isEmpty, err = m.keyOf(t, r.Alias, conditions)
 	return r, err
 }
 
-// scanRows calls fn at each row that a search finds, as the last of the scopes, until it returns false.
+// scanRows calls fn for each row that the search finds, until fn returns false. During each call the row is
+// the last scope.
 func (m *machine) scanRows(r *tableScan, level int, fn func() (bool, error)) error {
 	at, isFound := len(m.scopes), false
 	m.scopes = append(m.scopes, scope{name: r.Alias, table: r.table, level: level})
@@ -52,27 +53,27 @@ func (m *machine) scanRows(r *tableScan, level int, fn func() (bool, error)) err
 	isByKey := len(r.search.Key) == len(r.table.Key)
 	var err error
 	switch {
-	case r.isVain:
+	case r.isEmpty:
 	case isByKey:
 		err = m.rowByKey(r, visit)
 	default:
 		err = m.ledger.Rows(r.table, r.search, visit)
 	}
-	if err == nil && m.predicting && !r.isVain {
+	if err == nil && m.predicting && !r.isEmpty {
 		_, err = visit(m.placeholderRow(r))
 	}
 
-	if err == nil && !isFound && (m.isSecondEdition() || isByKey && !r.isVain) {
+	if err == nil && !isFound && (m.isSecondEdition() || isByKey && !r.isEmpty) {
 		err = m.charge(stepsRow)
 	}
 	return m.unlessIgnored(err)
 }
 
-// rowByKey is Ledger.Rows for a search that has the whole key.
+// rowByKey is like Ledger.Rows for a search that specifies the full key.
 func (m *machine) rowByKey(r *tableScan, fn func(lang.Row) (bool, error)) error {
 	row, err := m.ledger.Row(r.table, r.search.Key)
 	if err != nil && !m.isSecondEdition() {
-		_ = m.charge(stepsRow) // the error comes first
+		_ = m.charge(stepsRow) // the row's error takes precedence
 	}
 	if err != nil || row == nil || m.predicting {
 		return err
@@ -83,7 +84,7 @@ func (m *machine) rowByKey(r *tableScan, fn func(lang.Row) (bool, error)) error 
 		if err != nil && refusalOf(err) == nil {
 			return err
 		}
-		if err != nil || !c.IsMetBy(v) { // as in a search, what no program can look at meets no condition
+		if err != nil || !c.IsMetBy(v) { // as in a search, an unreadable value satisfies no condition
 			return nil
 		}
 	}
@@ -93,13 +94,13 @@ func (m *machine) rowByKey(r *tableScan, fn func(lang.Row) (bool, error)) error 
 
 // placeholderRow returns the row that represents, during prediction, every row that a search may find.
 func (m *machine) placeholderRow(r *tableScan) lang.Row {
-	if m.cautious && r.Left { // and for none, where all is NULL
+	if m.cautious && r.Left { // the row may also be the all-NULL row of a LEFT JOIN
 		return lang.PredictedRow{Table: r.table}
 	}
 	return lang.PredictedRow{Table: r.table, Key: r.search.Key}
 }
 
-// checkComparable refuses a value that a column has none to compare with.
+// checkComparable refuses v if its kind differs from the declared type of column c.
 func checkComparable(c *lang.Column, v lang.Value) error {
 	if kind, typed := syntax.KindOf(c.Type); typed && v.Kind() != kind {
 		return lang.Refuse("column %s holds %s, which cannot be compared with %s: %.40s", c.Name, kind, v.Kind(), v)

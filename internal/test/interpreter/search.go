@@ -7,24 +7,24 @@ import (
 	"aergo/contract/lang"
 )
 
-// The second edition reads a table as if it had every index: it hands the ledger the conditions that compare
-// a column with something known, and an order of plain columns, and pays for the rows that are found.
-// docs/reference/aergosql.md has the rules.
+// The second edition reads a table as if it had every index. It passes to the ledger the conditions that
+// compare a column with a known value, and any ordering by plain columns, and is charged only for the rows
+// found. docs/reference/aergosql.md has the rules.
 
 // planner finds the search for one table of a statement.
 type planner struct {
 	*machine
 	*tableScan
-	tables []scope // of the statement
-	own    int     // the index of this one among them
-	// unread are the tables whose rows are not known yet: this one, and for WHERE those behind it.
+	tables []scope // the tables of the statement
+	index  int     // the position of this table in tables
+	// unread are the tables whose rows are not known yet: this table and, for WHERE, the tables after it.
 	unread []scope
-	parts  int // of conditions, that it has looked at
+	parts  int // the number of expression nodes visited, for charging
 }
 
-// planSearch moves what it can of the conditions of the i-th of some tables into its search.
+// planSearch moves as many conditions on from[i] as possible into the search of r.
 func (m *machine) planSearch(r *tableScan, from []syntax.Source, i int) error {
-	p := &planner{machine: m, tableScan: r, own: i}
+	p := &planner{machine: m, tableScan: r, index: i}
 	tables, err := p.scopesOf(from)
 	if err != nil {
 		return err
@@ -34,7 +34,7 @@ func (m *machine) planSearch(r *tableScan, from []syntax.Source, i int) error {
 	if r.on, err = p.pushDownAll(r.on); err != nil {
 		return err
 	}
-	if !r.Left { // else WHERE also sees the row of NULLs that stands for none
+	if !r.Left { // for a LEFT JOIN, WHERE must also see the all-NULL row
 		p.tables, p.unread = tables, tables[i:]
 		if r.where, err = p.pushDownAll(r.where); err != nil {
 			return err
@@ -42,7 +42,7 @@ func (m *machine) planSearch(r *tableScan, from []syntax.Source, i int) error {
 	}
 
 	p.extractKey()
-	return m.charge(p.parts / (4 * partsForAStep))
+	return m.charge(p.parts / (4 * partsPerStep))
 }
 
 func (p *planner) scopesOf(from []syntax.Source) ([]scope, error) {
@@ -58,10 +58,10 @@ func (p *planner) scopesOf(from []syntax.Source) ([]scope, error) {
 	return scopes, nil
 }
 
-// pushDownAll takes conditions in their order, and returns those that have to be asked of each row.
+// pushDownAll pushes down conditions in order, and returns the rest, which must be checked for each row.
 func (p *planner) pushDownAll(conditions []syntax.Expr) (left []syntax.Expr, err error) {
 	for _, x := range conditions {
-		if p.isVain {
+		if p.isEmpty {
 			break
 		}
 		isTaken, err := p.pushDown(x)
@@ -75,11 +75,12 @@ func (p *planner) pushDownAll(conditions []syntax.Expr) (left []syntax.Expr, err
 	return left, nil
 }
 
-// pushDown sees to a condition if it can: it decides one that is known, and adds a comparison to the search.
+// pushDown handles the condition x if it can, and reports whether it did. It evaluates a condition that does
+// not depend on the row, and adds a comparison to the search.
 func (p *planner) pushDown(x syntax.Expr) (isTaken bool, err error) {
 	if p.isKnown(x, nil) {
 		v, err := p.evalCondition(x, p.predicting)
-		p.isVain = v.IsKnown() && !v.IsTrue()
+		p.isEmpty = v.IsKnown() && !v.IsTrue()
 		return true, err
 	}
 
@@ -103,7 +104,7 @@ func (p *planner) pushDown(x syntax.Expr) (isTaken bool, err error) {
 	return false, nil
 }
 
-// relationOf returns the relation that an operator is, and the one that it is with its sides changed.
+// relationOf returns the relation for a comparison operator, and the relation with the operands swapped.
 func relationOf(op string) (relation, mirrored lang.Relation, ok bool) {
 	switch op {
 	case "=":
@@ -127,7 +128,7 @@ func (p *planner) add(column int, relation lang.Relation, x syntax.Expr) error {
 	case err != nil:
 		return err
 	case v.Kind() == lang.Null:
-		p.isVain = true
+		p.isEmpty = true
 		return nil
 	case v.IsKnown():
 		if err = checkComparable(&p.tableScan.table.Columns[column], v); err == nil && relation != lang.Equal {
@@ -145,8 +146,7 @@ func (p *planner) add(column int, relation lang.Relation, x syntax.Expr) error {
 	return p.chargeText(v)
 }
 
-// extractKey moves the first equality of each of the first columns of the key from the conditions to the key
-// of the search.
+// extractKey moves the first equality on each leading key column from the search's conditions to its key.
 func (p *planner) extractKey() {
 	s, t := &p.search, p.tableScan.table
 	for _, name := range t.Key {
@@ -157,7 +157,7 @@ func (p *planner) extractKey() {
 		}
 
 		v := s.Where[at].Value
-		if whole, ok := v.Whole(); ok && t.Columns[column].Type != "decimal" { // as the row has it
+		if whole, ok := v.Whole(); ok && t.Columns[column].Type != "decimal" { // use the form in which the row stores it
 			v = whole
 		}
 		s.Key, s.Where = append(s.Key, v), slices.Delete(s.Where, at, at+1)
@@ -165,8 +165,8 @@ func (p *planner) extractKey() {
 	s.Where = slices.DeleteFunc(s.Where, func(c lang.Condition) bool { return !c.Value.IsKnown() })
 }
 
-// columnOf returns the index of the column of this table that an expression is, and -1 if it is none, or may
-// be one of another table.
+// columnOf returns the index of the column of this table that x refers to. It returns -1 if x is not such a
+// column, or if x could refer to another table.
 func (p *planner) columnOf(x syntax.Expr) int {
 	c, ok := x.(*syntax.Column)
 	if !ok {
@@ -174,15 +174,15 @@ func (p *planner) columnOf(x syntax.Expr) int {
 	}
 	p.parts += len(p.tables)
 	for i := range p.tables {
-		if p.tables[i].has(c) != (i == p.own) {
+		if p.tables[i].has(c) != (i == p.index) {
 			return -1
 		}
 	}
 	return p.tableScan.table.ColumnIndex(c.Name)
 }
 
-// isKnown reports whether an expression has a value before the rows of this table are read. inner are the
-// tables of the queries in the condition that stand around it.
+// isKnown reports whether x can be evaluated before the rows of this table are read. If x is inside
+// subqueries of the condition, inner lists the tables of these subqueries.
 func (p *planner) isKnown(x syntax.Expr, inner []scope) bool {
 	p.parts++
 	switch x := x.(type) {
@@ -208,7 +208,7 @@ func (p *planner) isKnown(x syntax.Expr, inner []scope) bool {
 func (p *planner) isKnownQuery(q *syntax.Query, inner []scope) bool {
 	own, err := p.scopesOf(q.From)
 	if err != nil {
-		return false // it comes again where the query runs
+		return false // the error recurs when the query runs
 	}
 
 	known := true
@@ -218,13 +218,13 @@ func (p *planner) isKnownQuery(q *syntax.Query, inner []scope) bool {
 	return known
 }
 
-// has reports whether a name is one of a column of the table, or at least says so.
+// has reports whether c is qualified with the name of s, or is unqualified and names a column of its table.
 func (s *scope) has(c *syntax.Column) bool {
 	return c.Table == s.name || c.Table == "" && s.table.ColumnIndex(c.Name) >= 0
 }
 
-// searchOrder returns the order in which the ledger is to give the rows of a query so that its answer needs
-// no sorting; nil if there is none.
+// searchOrder returns the order in which the ledger must return rows so that the result of q needs no
+// sorting. It returns nil if there is no such order.
 func (m *machine) searchOrder(q *syntax.Query) ([]lang.SortKey, error) {
 	isPlain := len(q.From) == 1 && !q.Distinct && q.Union == nil && len(q.Group)+len(q.Aggregates) == 0
 	if !m.isSecondEdition() || !isPlain || len(q.Order) == 0 {
@@ -246,8 +246,8 @@ func (m *machine) searchOrder(q *syntax.Query) ([]lang.SortKey, error) {
 	return order, m.charge(len(order))
 }
 
-// extremeOrder returns the order in which the first row that has a value answers a query for the min or max
-// of a column; nil for other queries.
+// extremeOrder returns, for a query for the min or max of a column, the order in which the first non-NULL row
+// gives the result. It returns nil for other queries.
 func (m *machine) extremeOrder(q *syntax.Query) ([]lang.SortKey, error) {
 	if !m.isSecondEdition() || len(q.From) != 1 || len(q.Group) > 0 || len(q.Aggregates) != 1 {
 		return nil, nil
@@ -265,8 +265,7 @@ func (m *machine) extremeOrder(q *syntax.Query) ([]lang.SortKey, error) {
 	return []lang.SortKey{*column}, nil
 }
 
-// plainColumn returns the sorting by the column of a query's one table that an expression is; nil if it is
-// none.
+// plainColumn returns the sort key for x if x is a column of the only table of q, and otherwise nil.
 func (m *machine) plainColumn(q *syntax.Query, x syntax.Expr) (*lang.SortKey, error) {
 	c, ok := x.(*syntax.Column)
 	if !ok || c.Table != "" && c.Table != q.From[0].Alias {

@@ -8,17 +8,16 @@ import (
 	"aergo/contract/lang"
 )
 
-// chargeText counts the steps that it takes to go through texts.
+// chargeText charges the steps for scanning the texts of values.
 func (m *machine) chargeText(values ...lang.Value) error {
 	size := 0
 	for _, v := range values {
 		size += len(v.Text())
 	}
-	return m.charge(size / bytesForAStep)
+	return m.charge(size / bytesPerStep)
 }
 
-// chargeValues counts the steps that it takes to read values from a row or to write them. The first edition
-// counts none.
+// chargeValues charges the steps for reading or writing values in a row. The first edition charges nothing.
 func (m *machine) chargeValues(values ...lang.Value) error {
 	if !m.isSecondEdition() {
 		return nil
@@ -41,7 +40,7 @@ func (m *machine) concatenate(a, b lang.Value) (lang.Value, error) {
 	return m.chargeLongText(lang.OfText(a.Plain() + b.Plain()))
 }
 
-// chargeLongText counts the steps that a text takes, and refuses one that no row could hold.
+// chargeLongText charges for creating v, and refuses a text that is too long for a row.
 func (m *machine) chargeLongText(v lang.Value) (lang.Value, error) {
 	if len(v.Text()) > maxTextBytes {
 		return v, lang.Refuse("a text is longer than %d bytes", maxTextBytes)
@@ -75,16 +74,16 @@ func (m *machine) evalLike(x *syntax.Like) (lang.Value, error) {
 	return lang.OfBool(fits != x.Not), err
 }
 
-// matchLike reports whether a text is of a pattern, in which % stands for any text and _ for one character.
-// It may look at each character of the text as often as the pattern is long, so that each look counts.
+// matchLike reports whether text matches pattern, in which % matches any text and _ matches one character.
+// Backtracking can visit each character up to len(pattern) times, so every visit is charged.
 func (m *machine) matchLike(text, pattern string) (bool, error) {
-	behind, again := -1, 0 // of the last %, and where in text it ends at least
+	afterPercent, retryAt := -1, 0 // where to resume in pattern and text when backtracking to the last %
 	i, j := 0, 0
 	if err := m.charge(1); err != nil {
 		return false, err
 	}
 	for looks := 1; i < len(text); looks++ {
-		if looks%bytesForAStep == 0 {
+		if looks%bytesPerStep == 0 {
 			if err := m.charge(1); err != nil {
 				return false, err
 			}
@@ -92,16 +91,16 @@ func (m *machine) matchLike(text, pattern string) (bool, error) {
 		_, size := utf8.DecodeRuneInString(text[i:])
 		switch {
 		case j < len(pattern) && pattern[j] == '%':
-			behind, again = j+1, i
+			afterPercent, retryAt = j+1, i
 			j++
 		case j < len(pattern) && pattern[j] == '_':
 			i, j = i+size, j+1
 		case j < len(pattern) && pattern[j] == text[i]:
 			i, j = i+1, j+1
-		case behind >= 0:
-			_, size := utf8.DecodeRuneInString(text[again:])
-			again += size
-			i, j = again, behind
+		case afterPercent >= 0:
+			_, size := utf8.DecodeRuneInString(text[retryAt:])
+			retryAt += size
+			i, j = retryAt, afterPercent
 		default:
 			return false, nil
 		}
@@ -109,8 +108,8 @@ func (m *machine) matchLike(text, pattern string) (bool, error) {
 	return strings.Trim(pattern[j:], "%") == "", nil
 }
 
-// lowerASCII makes the letters A to Z small: what others come to changes from one version of Unicode to the
-// next.
+// lowerASCII converts only the letters A to Z to lower case, because the mapping of other letters changes
+// between versions of Unicode.
 func lowerASCII(s string) string { return shiftLetters(s, 'A', 'Z', 'a'-'A') }
 
 func shiftLetters(s string, from, to byte, by int) string {

@@ -45,7 +45,8 @@ func (m *machine) runInsert(s *syntax.Insert) error {
 	return nil
 }
 
-// eachMatchingRow calls fn at each row that a statement is about. What it changes comes behind that.
+// eachMatchingRow calls fn for each row of s that satisfies where. Callers apply their changes only after it
+// returns.
 func (m *machine) eachMatchingRow(s *syntax.Source, where []syntax.Expr, fn func(t *lang.Table, row lang.Row) error) error {
 	r, err := m.prepareScan([]syntax.Source{*s}, 0, where)
 	if err != nil {

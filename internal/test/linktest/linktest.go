@@ -1,4 +1,4 @@
-// Package linktest makes ledgers in memory that link each other. It is for tests alone.
+// Package linktest creates in-memory ledgers that link to each other, for tests.
 package linktest
 
 import (
@@ -23,10 +23,11 @@ import (
 	"aergo/table/value"
 )
 
-// World is ledgers with one clock, which ticks a second with every look. Ada owns them all.
+// World is a set of ledgers that share a clock, which advances by a second on every read. Ada owns all the
+// ledgers.
 type World struct {
 	*repotest.World
-	ledgers map[string]*Ledger // by their addresses
+	ledgers map[string]*Ledger // by address
 }
 
 // New returns a world without ledgers.
@@ -47,7 +48,7 @@ type Ledger struct {
 	*repo.Repo
 	Client        *links.Client
 	Name, Address string
-	// Chain is that of its delegates, nil if its owner vouches for it.
+	// Chain is the chain of the ledger's delegates, or nil if its owner signs for it.
 	Chain *chains.Chain
 
 	t     testing.TB
@@ -57,29 +58,29 @@ type Ledger struct {
 // Ledger makes a ledger that its owner runs.
 func (w *World) Ledger(name string) *Ledger { return w.Serve(name, "ada", w.Init(name, "ada")) }
 
-// Serve gives a repository that somebody has open an address and a client.
+// Serve gives the open repository r an address, and a link client that acts as the identity who.
 func (w *World) Serve(name, who string, r *repo.Repo) *Ledger {
 	l := &Ledger{Repo: r, Client: fetchers.Client(r, w.Options(who)), Name: name, Address: "aergo://world/" + name, t: w.T}
 	w.ledgers[l.Address] = l
 	return l
 }
 
-// Network makes a ledger whose delegates certify its branches whenever another ledger asks. None of them
-// runs.
+// Network creates a ledger whose delegates certify its branches whenever another ledger asks. No delegate
+// actually runs.
 func (w *World) Network(name string, delegates int) *Ledger {
 	l := w.Ledger(name)
 	l.Found(Delegates(name, delegates)...)
 	return l
 }
 
-// Found gives a ledger a new chain of some delegates.
+// Found gives the ledger a new chain with the given delegates.
 func (l *Ledger) Found(delegates ...key.Private) {
 	home, err := l.Home(l.t.Context())
 	must.Do(l.t, err)
 	l.Chain, l.final = chains.New(home.Lineage, delegates...), nil
 }
 
-// Delegates returns so many keys, which follow from a name.
+// Delegates returns n keys that are derived deterministically from name.
 func Delegates(name string, n int) (all []key.Private) {
 	for i := range n {
 		all = append(all, repotest.Key(fmt.Sprint(name, i)))
@@ -87,7 +88,8 @@ func Delegates(name string, n int) (all []key.Private) {
 	return all
 }
 
-// Certify has the delegates certify the branches as they stand, and hand over to others if there are any.
+// Certify lets the delegates certify the current branch heads. If next is not empty, they hand over to those
+// delegates.
 func (l *Ledger) Certify(next ...key.Private) *lightclient.Finality {
 	l.final = l.Chain.Add(l.tree(), next...)
 	return l.final
@@ -99,7 +101,7 @@ func (l *Ledger) tree() *directorytree.Tree {
 	return directorytree.NewTree(refs.Directory, "master", refs.Branches, nil)
 }
 
-// ledgerRemote is a ledger as others reach it.
+// ledgerRemote is a Ledger as a remote of other ledgers.
 type ledgerRemote struct {
 	repo.Remote
 	l *Ledger
@@ -129,7 +131,8 @@ func (s ledgerRemote) Attest(_ context.Context, known repo.AttestRequest) (a rep
 	return a, err
 }
 
-// Link links another ledger under its name, and follows it.
+// Link adds a link to another ledger, named after that ledger, and advances the link to that ledger's current
+// block.
 func (l *Ledger) Link(to *Ledger, policy ...link.Policy) *link.Link {
 	l.t.Helper()
 	added, err := l.Client.Add(l.t.Context(), &link.Link{Name: to.Name, Address: to.Address, Policy: append(policy, link.Policy{})[0]})
@@ -137,7 +140,7 @@ func (l *Ledger) Link(to *Ledger, policy ...link.Policy) *link.Link {
 	return added
 }
 
-// Linked returns a link as it stands.
+// Linked returns the current state of the named link.
 func (l *Ledger) Linked(name string) *link.Link {
 	l.t.Helper()
 	found, err := l.Client.Link(l.t.Context(), name)
@@ -145,12 +148,13 @@ func (l *Ledger) Linked(name string) *link.Link {
 	return found
 }
 
-// Follow follows a link.
+// Follow advances a link to a newer block of the other ledger.
 func (l *Ledger) Follow(name string) (*link.Link, error) {
 	return l.Client.Follow(l.t.Context(), l.Linked(name))
 }
 
-// Quote quotes rows of a table; without keys, all.
+// Quote copies rows of a linked ledger's table into this ledger, with proofs: the rows that have the given
+// keys, or all rows if no keys are given.
 func (l *Ledger) Quote(name, table string, keys ...string) {
 	l.t.Helper()
 	must.Do(l.t, l.Client.Quote(l.t.Context(), name, table, keys...))
@@ -174,8 +178,8 @@ func (l *Ledger) Set(name, source string) {
 	repotest.Commit(l.t, l.Repo, "Set "+name)
 }
 
-// Do calls CONTRACT.FUNCTION with arguments as people write them, commits the call, and returns its answer as
-// a text.
+// Do calls CONTRACT.FUNCTION with arguments as a user would type them, commits the call, and returns its
+// result as text.
 func (l *Ledger) Do(function string, words ...string) (string, error) {
 	l.t.Helper()
 	dot := strings.LastIndex(function, ".")

@@ -1,4 +1,4 @@
-// Package loopback finds tests a place on this machine's own network.
+// Package loopback finds free ports on the loopback interface for tests.
 package loopback
 
 import (
@@ -10,8 +10,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// FreePort returns an address that nobody listens at. It is below the ports that connections are given when
-// they go out, and that listeners are given who want any, so that none takes it meanwhile.
+// FreePort returns a loopback address on which no process is listening. The port is below the ephemeral
+// range, so that no outgoing connection and no listener on port 0 takes it before the caller does.
 func FreePort(t testing.TB) string {
 	t.Helper()
 	for range 100 {

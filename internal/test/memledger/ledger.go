@@ -25,12 +25,12 @@ import (
 // Ledger is the state of one branch. Tests change its exported fields between calls. Only Clone is safe for
 // concurrent use.
 type Ledger struct {
-	Block   execution.Block             // in which the next call runs
+	Block   execution.Block             // the block in which the next call runs
 	Members map[string]execution.Member // the Directory, as contracts see it
-	Steps   uint64                      // the limit of a call; 0 is the default
+	Steps   uint64                      // the step limit of a call; 0 means the default
 
 	runtime *vm.Runtime // shared with clones, so that a contract is compiled once
-	cloning sync.Mutex  // copying a tree changes it
+	cloning sync.Mutex  // copying a B-tree modifies the original
 	rows    *btree.Map[string, []byte]
 }
 
@@ -53,7 +53,7 @@ func (l *Ledger) Clone() *Ledger {
 	return &Ledger{Block: l.Block, Members: maps.Clone(l.Members), Steps: l.Steps, runtime: l.runtime, rows: l.rows.Copy()}
 }
 
-// Install makes a member an administrator, who then sets templates under their own names.
+// Install makes a member an administrator, and then sets each named template as a contract of the same name.
 func (l *Ledger) Install(administrator string, names ...string) error {
 	for _, name := range names {
 		source, ok := templates.Source(name, name)
@@ -67,7 +67,8 @@ func (l *Ledger) Install(administrator string, names ...string) error {
 	return nil
 }
 
-// Set makes a member an administrator, who then stores a closed contract and runs its upgrade functions.
+// Set makes a member an administrator. As that member, it then stores a contract that only administrators may
+// change, and runs the contract's upgrade functions.
 func (l *Ledger) Set(administrator, name, source string) error {
 	member := l.Members[administrator]
 	member.Permission = "admin"
@@ -94,8 +95,9 @@ func (l *Ledger) Set(administrator, name, source string) error {
 	return nil
 }
 
-// Call calls CONTRACT.FUNCTION, for which caller() is any text, such as ada, contract:stake or network:.
-// Value converts the arguments. A refused call changes nothing, and its error is a *lang.Refusal.
+// Call calls CONTRACT.FUNCTION. caller is the value of caller(), and may be any text, such as ada,
+// contract:stake or network:. Value converts the arguments. A refused call changes nothing, and its error is
+// a *lang.Refusal.
 func (l *Ledger) Call(caller, function string, args ...any) (Result, error) {
 	call := &table.Call{Steps: l.Steps, Args: make([][]byte, len(args))}
 	call.Contract, call.Function, _ = strings.Cut(function, ".")
@@ -109,7 +111,7 @@ func (l *Ledger) Call(caller, function string, args ...any) (Result, error) {
 	state, names := view{l, caller}, object.NewChunkBuilder()
 	tx, err := l.runtime.Draft(state, call, callerKey, l.Block.TimeMillis, names)
 	if err != nil {
-		return Result{}, errors.New(err.Error()) // not a refusal: the test has named no function
+		return Result{}, errors.New(err.Error()) // not a refusal: the test has named an unknown function
 	}
 	var out execution.Outcome
 	if err := l.runtime.Run(&tx, l.runtime.Prepare(names.Names()), state, nil, &out); err != nil {

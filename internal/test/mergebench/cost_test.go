@@ -21,8 +21,9 @@ import (
 	"aergo/repo/store"
 )
 
-// The cost of a command has to follow its change: not the number of open cells elsewhere, and not the age of
-// the branch that it merges. The tests count the objects that are read, and the benchmark also times it.
+// The cost of a command must depend on the size of its change, and not on the number of open cells elsewhere
+// or the age of the merged branch. The tests count the objects that are read, and the benchmark also measures
+// time.
 
 // countingStore counts the objects that are read from a store and through its writers.
 type countingStore struct {
@@ -69,18 +70,18 @@ func (l *ledgers) measure(folder string, c command) (objects int64, took time.Du
 
 	l.onCopy(folder, func(copied string) {
 		runtime.GC()
-		start := l.used()
+		start := l.processorTime()
 		inside, err := plumbing.Open(osfs.New(copied, osfs.WithBoundOS()), options)
 		l.must(err)
 		r := repo.Over(inside)
 		l.must(c.run(context.Background(), r))
 		l.must(r.Close())
-		took = l.used() - start
+		took = l.processorTime() - start
 	})
 	return reads.Load(), took
 }
 
-// setRows returns operations that set the field n of the rows from first to before end.
+// setRows returns operations that set the field n in the rows first to end-1.
 func setRows(first, end, n int) []byte {
 	var ops bytes.Buffer
 	for i := first; i < end; i++ {
@@ -97,14 +98,15 @@ func (l *ledgers) branchOff(r *repo.Repo, name ref.Name, ops []byte) {
 	l.apply(r, name, ops)
 }
 
-// withOpenCells makes a repository in which two branches have changed rows rows each, and were merged into
-// master with open cells in the first open of them. The branches earlier and later were made before and after
-// that, and each changes one other row.
+// withOpenCells creates a repository in which master and a side branch have each changed the given number of
+// rows, and are merged with conflicts in the first open rows. The branches "earlier" and "later" start before
+// and after that merge, and each changes one other row.
 func (l *ledgers) withOpenCells(table string, rows, open int) (folder string) {
 	return l.withConflicts(table, rows, open, setRows(0, open, 1))
 }
 
-// withConflicts is withOpenCells with the side's operations on the first open rows.
+// withConflicts is like withOpenCells, but clashing holds the side branch's operations on the first open
+// rows.
 func (l *ledgers) withConflicts(table string, rows, open int, clashing []byte) (folder string) {
 	l.b.Helper()
 	folder = l.copyOf(table)
@@ -126,8 +128,8 @@ func (l *ledgers) withConflicts(table string, rows, open int, clashing []byte) (
 	return folder
 }
 
-// withWaiting is like withOpenCells, but the side's changes are exact. So open-1 of them wait, beside one
-// open cell.
+// withWaiting is like withOpenCells, but all of the side branch's conflicting changes except the first are
+// exact. The merge therefore leaves one open cell and open-1 waiting transactions.
 func (l *ledgers) withWaiting(table string, rows, open int) (folder string) {
 	exact := bytes.ReplaceAll(setRows(1, open, 1), []byte(`"op":"put"`), []byte(`"op":"put","exact":true`))
 	return l.withConflicts(table, rows, open, append(setRows(0, 1, 1), exact...))
@@ -153,7 +155,7 @@ func mergeOneConflict(source string) command {
 	}}
 }
 
-// besideOpenCells returns the commands that must not notice open cells.
+// besideOpenCells returns the commands whose cost must not depend on the number of open cells.
 func besideOpenCells() []command {
 	put := func(ctx context.Context, r *repo.Repo) error {
 		_, err := r.ApplyLines(ctx, bytes.NewReader(setRows(-1, 0, 1)))
@@ -181,9 +183,10 @@ func besideOpenCells() []command {
 	}
 }
 
-// withOldBranch makes a repository whose master is commits ahead of the branch old, and one ahead of fresh.
-// Each of the two sets one row. Their twins NAME-delete delete that row, and NAME-counter and NAME-conflict
-// add to and set a row that master changes, too. Every commit on master is the result of change.
+// withOldBranch creates a repository whose master is the given number of commits ahead of the branch "old",
+// and one commit ahead of "fresh". Each of the two branches sets one row. Each has three variants:
+// NAME-delete deletes that row, NAME-counter increments a row that master also changes, and NAME-conflict
+// sets such a row. change returns the operations of each commit on master.
 func (l *ledgers) withOldBranch(table string, commits int, change func(i int) []byte) (folder string) {
 	l.b.Helper()
 	folder = l.copyOf(table)
@@ -212,7 +215,8 @@ func addToOneRow(i int) []byte {
 	return bytes.Replace(setOneRow(i), []byte(`"put"`), []byte(`"incr"`), 1)
 }
 
-// mixChanges adds to a row, makes another and deletes that, in turns.
+// mixChanges returns the operations of commit i. The commits take turns to increment a row, insert another
+// row, and delete the inserted row.
 func mixChanges(i int) []byte {
 	switch i % 3 {
 	case 0:
@@ -229,11 +233,11 @@ func deleteRow(i int) []byte {
 
 func TestOpenCellsCostOtherCommandsNothing(t *testing.T) {
 	t.Parallel()
-	const rows = 2000 // their records fill some 300 nodes
+	const rows = 2000 // the conflict records fill about 300 nodes
 	l := newLedgers(t)
 	table := l.table(1)
 	one, many := l.withOpenCells(table, rows, 1), l.withOpenCells(table, rows, rows)
-	// An index costs some lookups of its own, so both of these have one.
+	// The index of waiting transactions costs a few lookups, so both repositories have one.
 	some, waiting := l.withWaiting(table, rows, rows/5), l.withWaiting(table, rows, rows)
 	for _, c := range besideOpenCells() {
 		few, _ := l.measure(one, c)
@@ -260,10 +264,10 @@ func TestAMergeSkipsTheCommitsSinceAnOldBranch(t *testing.T) {
 	}
 }
 
-// costRuns is how often a command is measured each time.
+// costRuns is the number of times that a command is measured in each benchmark iteration.
 const costRuns = 7
 
-// compare measures two commands in turns, and returns a line of the report.
+// compare measures two commands alternately, and returns a row of the report's table.
 func (l *ledgers) compare(name string, folders [2]string, commands [2]command) string {
 	var objects [2]int64
 	var took [2][]time.Duration
@@ -319,7 +323,7 @@ func BenchmarkMergeCost(b *testing.B) {
 	reportCost(b, rows, commits, beside, old)
 }
 
-// reportCost writes what BenchmarkMergeCost has measured.
+// reportCost writes the results of BenchmarkMergeCost to the report.
 func reportCost(b *testing.B, rows, commits int, beside, old []string) {
 	writeSection(b, "Beside open cells", fmt.Sprintf(`Two branches have each changed %d rows, and were merged. That has left one cell open, or all %[1]d. In the lines marked
 *waiting*, all but one are transactions that wait instead. Each command opens a copy of

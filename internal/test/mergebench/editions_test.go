@@ -17,7 +17,7 @@ import (
 	"aergo/repo/ref"
 )
 
-// updateMode says when a branch was updated from the other one, before both are merged.
+// updateMode says when the source branch was updated from the target, before the measured merge.
 type updateMode string
 
 const (
@@ -26,10 +26,10 @@ const (
 	between updateMode = "ten times between its changes"
 )
 
-// updates is how often a branch is updated.
+// updates is the number of times that a branch is updated.
 const updates = 10
 
-// apply does operations on a branch in one commit.
+// apply commits the operations to a branch as one commit.
 func (l *ledgers) apply(r *repo.Repo, on ref.Name, ops []byte) {
 	l.b.Helper()
 	ctx := context.Background()
@@ -41,7 +41,7 @@ func (l *ledgers) apply(r *repo.Repo, on ref.Name, ops []byte) {
 	l.must(err)
 }
 
-// update merges ours into theirs.
+// update merges the branch "ours" into the branch "theirs".
 func (l *ledgers) update(r *repo.Repo) {
 	l.b.Helper()
 	m, err := r.Merge(context.Background(), repo.MergeRequest{Source: "ours", Into: "theirs"})
@@ -51,8 +51,8 @@ func (l *ledgers) update(r *repo.Repo) {
 	}
 }
 
-// pullRequest makes a copy of a repository with two branches that change so many scattered rows each,
-// of which theirs has been updated from ours.
+// pullRequest copies a repository of n rows, and adds the branches "ours" and "theirs", which each change
+// count scattered rows. "theirs" is updated from "ours" as when says.
 func (l *ledgers) pullRequest(table string, when updateMode, n, count int) (folder string) {
 	l.b.Helper()
 	folder = l.copyOf(table)
@@ -62,7 +62,7 @@ func (l *ledgers) pullRequest(table string, when updateMode, n, count int) (fold
 		_, err := r.Upgrade(ctx, repo.UpgradeRequest{})
 		l.must(err)
 	}
-	var parts [2][][]byte // of each side's changes, a commit each
+	var parts [2][][]byte // each side's changes, one element for each commit
 	for i, change := range scattered.sides(n, count) {
 		_, err := r.CheckoutNew(ctx, sideNames()[i], "master")
 		l.must(err)
@@ -97,23 +97,23 @@ func (l *ledgers) pullRequest(table string, when updateMode, n, count int) (fold
 	return folder
 }
 
-// used returns the time that processors have spent on this process.
-func (l *ledgers) used() time.Duration {
+// processorTime returns the user and system time that this process has used.
+func (l *ledgers) processorTime() time.Duration {
 	l.b.Helper()
 	var usage syscall.Rusage
 	l.must(syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
-// mergeCost merges theirs into ours in a repository just opened, and returns the processor time.
+// mergeCost merges "theirs" into "ours" in a newly opened repository, and returns the processor time.
 func (l *ledgers) mergeCost(folder string, count int) time.Duration {
 	l.b.Helper()
 	r := l.open(folder)
 	defer func() { l.must(r.Close()) }()
 	runtime.GC()
-	start := l.used()
+	start := l.processorTime()
 	m, err := r.Merge(context.Background(), repo.MergeRequest{Source: "theirs", Into: "ours"})
-	took := l.used() - start
+	took := l.processorTime() - start
 	l.must(err)
 	head, err := r.Resolve(context.Background(), "ours")
 	l.must(err)
@@ -126,7 +126,7 @@ func (l *ledgers) mergeCost(folder string, count int) time.Duration {
 	return took
 }
 
-// editionRuns is how often a merge is measured each time.
+// editionRuns is the number of times that a merge is measured in each benchmark iteration.
 const editionRuns = 5
 
 // BenchmarkMergeEditions compares merges by each edition of the rules.
@@ -137,7 +137,7 @@ func BenchmarkMergeEditions(b *testing.B) {
 		n, count = 100_000, 1_000
 	}
 	l := newLedgers(b)
-	l.edition = 0 // later ones go on from it, but not the other way round
+	l.edition = 0 // a repository can be upgraded but not downgraded
 	table := l.table(n)
 	var report []string
 	for _, when := range []updateMode{never, before, between} {

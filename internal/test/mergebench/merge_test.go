@@ -1,14 +1,16 @@
-// Package mergebench measures merges of a large table beside a limit: a three-way merge of the
-// two state trees, which knows neither transactions nor signatures.
+// Package mergebench compares merges of a large table with a lower bound: a three-way merge of the two state
+// trees, which knows neither transactions nor signatures.
 //
 //	go test ./internal/test/mergebench -run '^$' -bench Merge -benchtime 5x -timeout 60m
 //
-// With -short the table has 10,000 rows and the sides change a tenth of them at most. The
-// metrics are medians, in milliseconds. raw is the three-way merge with its new nodes in
-// memory, kept the same with them committed to the store, merge the product's own, durable
-// and signed; all three on repositories just opened. warm-raw and warm-merge are the same
-// once more, with what they read in memory: for the product, after a dry run. The ratios are
-// of the product to the three-way merge.
+// With -short the table has 10,000 rows, and each side changes at most a tenth of them. The metrics are
+// medians, in milliseconds:
+//   - raw is the three-way merge, with its new nodes in memory.
+//   - kept is the three-way merge, with its new nodes committed to the store.
+//   - merge is aergo's own merge, durable and signed.
+//
+// These three run on newly opened repositories. warm-raw and warm-merge repeat raw and merge with warm
+// caches, which a dry run fills for aergo's merge. The ratios divide aergo's time by the three-way merge's.
 package mergebench
 
 import (
@@ -39,7 +41,7 @@ import (
 
 const workers = 2
 
-// shape is how the changes of the two sides lie.
+// shape is the distribution of the two sides' changes over the table.
 type shape string
 
 const (
@@ -55,16 +57,16 @@ func (s shape) sides(n, count int) [2]rows.Changes {
 	return [2]rows.Changes{ours, theirs}
 }
 
-// sideNames are the branches of the two sides: the target and the source of the merge.
+// sideNames returns the branches of the two sides: the target and the source of the merge.
 func sideNames() [2]ref.Name { return [2]ref.Name{"ours", "theirs"} }
 
-// ledgers makes repositories of one owner in folders of a benchmark.
+// ledgers creates repositories with one owner in a benchmark's temporary folder.
 type ledgers struct {
 	b      testing.TB
 	folder string
 	keys   *key.Keyring
 	copies int
-	// edition is that of the rules by which new blocks are made.
+	// edition is the edition of the rules by which new blocks are made.
 	edition uint64
 }
 
@@ -101,7 +103,7 @@ func (l *ledgers) copyOf(folder string) string {
 	return to
 }
 
-// table makes a repository of n rows, of one commit.
+// table creates a repository with one commit of n rows, and returns its folder.
 func (l *ledgers) table(n int) string {
 	l.b.Helper()
 	folder := filepath.Join(l.folder, "table")
@@ -119,8 +121,8 @@ func (l *ledgers) table(n int) string {
 	return folder
 }
 
-// sides makes a copy of a repository with a branch for each side's changes, and returns it
-// and the state roots of the base and of both.
+// sides copies a repository and adds a branch with each side's changes. It returns the copy's folder, and the
+// state roots of the base and of both sides.
 func (l *ledgers) sides(table string, s shape, n, count int) (folder string, roots [3]object.Hash) {
 	l.b.Helper()
 	folder = l.copyOf(table)
@@ -148,8 +150,8 @@ func (l *ledgers) sides(table string, s shape, n, count int) (folder string, roo
 	return folder, roots
 }
 
-// merge merges theirs into ours in a repository just opened, or warmed by a dry run, and
-// checks the account.
+// merge merges "theirs" into "ours" in a newly opened repository, after a dry run if warm is set. It checks
+// the numbers of applied and excluded transactions, and returns the time and the root of the merged rows.
 func (l *ledgers) merge(folder string, s shape, count int, warm bool) (time.Duration, object.Hash) {
 	l.b.Helper()
 	r := l.open(folder)
@@ -178,7 +180,7 @@ func (l *ledgers) merge(folder string, s shape, count int, warm bool) (time.Dura
 	return took, l.rowsOf(folder, head.Header.State)
 }
 
-// rowsOf returns the root of a state without what is no row: the records of open disputes.
+// rowsOf returns the root of a state after removing its system records, such as open conflicts.
 func (l *ledgers) rowsOf(folder string, root object.Hash) object.Hash {
 	l.b.Helper()
 	disk := l.store(folder)
@@ -195,7 +197,7 @@ func (l *ledgers) rowsOf(folder string, root object.Hash) object.Hash {
 	return tree.Root()
 }
 
-// onCopy does something with a copy of a repository, which goes afterwards.
+// onCopy calls do with a temporary copy of a repository.
 func (l *ledgers) onCopy(folder string, do func(copied string)) {
 	l.b.Helper()
 	copied := l.copyOf(folder)
@@ -211,7 +213,7 @@ func median(all []time.Duration) time.Duration {
 func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
 func BenchmarkMerge(b *testing.B) {
-	// As the command does: merging allocates much, and ends within seconds.
+	// Collect garbage as rarely as the merge command does: a merge allocates a lot and ends within seconds.
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	n := 1_000_000
 	if testing.Short() {
@@ -232,7 +234,7 @@ func BenchmarkMerge(b *testing.B) {
 				took := map[string][]time.Duration{}
 				note := func(what string, d time.Duration) { took[what] = append(took[what], d) }
 				for b.Loop() {
-					// In turns, so that a busy moment of the machine meets them all.
+					// Alternate the variants, so that a busy period on the machine affects them all.
 					cold, warm, root := l.threeWay(folder, roots, s, count)
 					note("raw", cold)
 					note("warm-raw", warm)

@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// mergeReport names the file that the benchmarks write their tables to, each to a section of its own.
+// mergeReport is the environment variable that names the report file. Each benchmark writes its table to its
+// own section.
 const mergeReport = "AERGO_MERGE_REPORT"
 
 const reportTitle = `# How fast merges are
@@ -18,7 +19,7 @@ const reportTitle = `# How fast merges are
 Written by ` + "`make bench`" + `.
 `
 
-// writeSection writes one section of the report, in place of what it says.
+// writeSection replaces one section of the report, or appends it. It does nothing if no report file is set.
 func writeSection(b *testing.B, heading, text string) {
 	b.Helper()
 	path := os.Getenv(mergeReport)
@@ -37,7 +38,8 @@ func writeSection(b *testing.B, heading, text string) {
 	}
 }
 
-// withSection returns a document with a section in place of the one of that heading, or at its end.
+// withSection returns document with the section under heading replaced by text. A missing section is
+// appended.
 func withSection(document, heading, text string) string {
 	const mark = "\n## "
 	sections := strings.Split(strings.TrimRight(document, "\n"), mark)
@@ -65,7 +67,8 @@ func TestSectionsAreReplacedOneByOne(t *testing.T) {
 	}
 }
 
-// reportLimits writes what BenchmarkMerge has measured on a table of so many rows.
+// reportLimits writes the results of BenchmarkMerge, for a table with the given number of rows, to the
+// report.
 func reportLimits(b *testing.B, rows int, lines []string) {
 	writeSection(b, "Beside their limits",
 		fmt.Sprintf(`Two branches of a table of %d rows, each with so many rows changed: scattered, next to each other, or all of
@@ -80,7 +83,8 @@ ones have in memory what they read. [commands.md](commands.md) has whole process
 %s`, rows, strings.Join(lines, "\n")))
 }
 
-// reportEditions writes what BenchmarkMergeEditions has measured on a table of so many rows.
+// reportEditions writes the results of BenchmarkMergeEditions, for a table with the given number of rows, to
+// the report.
 func reportEditions(b *testing.B, rows, count int, lines []string) {
 	writeSection(b, "By edition",
 		fmt.Sprintf(`Merges of edition 0 look at each transaction by itself. Later ones compare both sides with what they have in

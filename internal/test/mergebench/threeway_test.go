@@ -14,10 +14,10 @@ import (
 	"aergo/repo/store"
 )
 
-// delta is a row that one side changed; a nil value is no row.
+// delta is a row that one side changed. A nil value means that the row was deleted.
 type delta struct{ key, value []byte }
 
-// changesOf returns what a side changed, by key.
+// changesOf returns the rows in which side differs from base, in key order.
 func changesOf(ctx context.Context, base, side state.Tree) ([]delta, error) {
 	var out []delta
 	err := state.Diff(ctx, base, side, func(key, _, value []byte) error {
@@ -27,9 +27,9 @@ func changesOf(ctx context.Context, base, side state.Tree) ([]delta, error) {
 	return out, err
 }
 
-// mergeTrees is a three-way merge of trees by row: what only theirs changed is taken, what
-// both changed is left as ours has it, and counted unless they changed it alike. It is what
-// is left of a merge without transactions, signatures, verdicts and schedules.
+// mergeTrees is a three-way merge of state trees by row. It takes the rows that only theirs changed. A row
+// that both changed keeps its value from ours, and counts as a conflict unless both made the same change.
+// This is the work that remains of a merge without transactions, signatures, verdicts and schedules.
 func mergeTrees(ctx context.Context, base, ours, theirs state.Tree, w state.NodeWriter) (merged state.Tree, conflicts int, err error) {
 	var sides [2][]delta
 	var failed error
@@ -64,12 +64,12 @@ func mergeTrees(ctx context.Context, base, ours, theirs state.Tree, w state.Node
 	return merged, conflicts, err
 }
 
-// nodesBytes holds all nodes of the three trees.
+// nodesBytes is a cache size that holds all nodes of the three trees.
 const nodesBytes = 1 << 30
 
-// threeWay merges the trees of a repository, with their new nodes in memory, and says how
-// long that took: the first time, when the nodes come from the store, and the second time,
-// when those that the merge reads are in memory, decoded.
+// threeWay merges the trees of a repository twice, keeping the new nodes in memory. cold is the time of the
+// first merge, which reads nodes from the store. warm is the time of the second, which finds them decoded in
+// the cache.
 func (l *ledgers) threeWay(folder string, roots [3]object.Hash, s shape, count int) (cold, warm time.Duration, root object.Hash) {
 	l.b.Helper()
 	disk := l.store(folder)
@@ -80,7 +80,7 @@ func (l *ledgers) threeWay(folder string, roots [3]object.Hash, s shape, count i
 	return cold, warm, root
 }
 
-// threeWayKept is threeWay, the first time, with the new nodes committed to the store.
+// threeWayKept is like the cold merge of threeWay, but also commits the new nodes to the store.
 func (l *ledgers) threeWayKept(folder string, roots [3]object.Hash, s shape, count int) time.Duration {
 	l.b.Helper()
 	disk := l.store(folder)
@@ -116,8 +116,8 @@ func (l *ledgers) mergeOnce(
 	return took, merged.Root()
 }
 
-// What is measured is right: on a small table the trees merge to the root of the merge that
-// replays the transactions.
+// The benchmark's baseline must be correct: on a small table, the three-way merge gives the same root as the
+// merge that replays the transactions.
 func TestThreeWayLeadsWhereTheMergeLeads(t *testing.T) {
 	l := newLedgers(t)
 	table := l.table(2000)

@@ -1,5 +1,5 @@
-// Package miner makes chains in the format of Bitcoin's regtest, and serves them as a node does. It shares no
-// code with what reads them, and refuses to check anything.
+// Package miner builds chains in the format of Bitcoin's regtest, and serves them as a node does. It shares
+// no code with the product's Bitcoin reader, and deliberately validates nothing.
 package miner
 
 import (
@@ -12,7 +12,7 @@ import (
 	"sync"
 )
 
-// Easy is the target of regtest, which every second hash meets.
+// Easy is the difficulty target of regtest, which about half of all hashes meet.
 const Easy = 0x207fffff
 
 const genesis = "0100000000000000000000000000000000000000000000000000000000000000000000003ba3edfd7a7b12b27ac72c3e" +
@@ -36,29 +36,30 @@ func Sum(b []byte) []byte {
 	return twice[:]
 }
 
-// ID returns that hash as nodes show it.
+// ID returns the hash of a header or transaction as nodes display it: in hexadecimal, with the bytes
+// reversed.
 func ID(b []byte) string {
 	h := Sum(b)
 	slices.Reverse(h)
 	return hex.EncodeToString(h)
 }
 
-// Pay returns a transaction with one output. It spends what has an id that begins with from, and is a
-// coinbase if that is zero.
+// Pay returns a transaction with one output. Its input refers to a transaction whose ID begins with the byte
+// from; if from is zero, it is a coinbase.
 func Pay(from byte, satoshis uint64, script []byte) []byte {
 	input := append([]byte{from}, make([]byte, 36+1+4-1)...)
 	amount := binary.LittleEndian.AppendUint64(nil, satoshis)
 	return slices.Concat([]byte{1, 0, 0, 0, 1}, input, []byte{1}, amount, []byte{byte(len(script))}, script, make([]byte, 4))
 }
 
-// Spend is Pay for a transaction that spends the output of another one from Pay or Spend.
+// Spend is like Pay, but the transaction spends the output of previous, which must come from Pay or Spend.
 func Spend(previous []byte, satoshis uint64, script []byte) []byte {
 	t := Pay(1, satoshis, script)
 	copy(t[5:], Sum(previous))
 	return t
 }
 
-// Root returns that of the Merkle tree of some transactions.
+// Root returns the Merkle root of transactions.
 func Root(transactions [][]byte) []byte {
 	var node func(level, at int) []byte
 	node = func(level, at int) []byte {
@@ -90,7 +91,7 @@ func Header(parent, root []byte, time, bits uint32) []byte {
 	return h
 }
 
-// Node has one chain. It is safe for concurrent use.
+// Node is a mock Bitcoin node with a single chain. It is safe for concurrent use.
 type Node struct {
 	mu    sync.Mutex
 	chain []Block
@@ -124,14 +125,14 @@ func (n *Node) Mine(blocks int, transactions ...[]byte) {
 	}
 }
 
-// Drop forgets the last blocks, so that others can take their place.
+// Drop removes the last blocks, to simulate a reorganization.
 func (n *Node) Drop(blocks int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.chain = n.chain[:len(n.chain)-blocks]
 }
 
-// ServeHTTP answers the few calls of JSON-RPC that read blocks.
+// ServeHTTP serves the few JSON-RPC methods that read blocks and outputs.
 func (n *Node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var call struct {
 		Method string

@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// AddressPrefix makes an address of a script in hexadecimal digits. Real addresses have a checksum.
+// AddressPrefix, followed by a script in hexadecimal, forms a mock address. Unlike a real address, it has no
+// checksum.
 const AddressPrefix = "bcrt1-"
 
 // coin is a Bitcoin output. Each transaction that Pay makes has exactly one.
@@ -54,7 +55,8 @@ func scan(chain []Block, descriptors []any) any {
 	return map[string]any{"success": true, "height": len(chain) - 1, "bestblock": ID(chain[len(chain)-1].Header), "unspents": found}
 }
 
-// describeInputs returns a block with the outputs that it spends. An unknown input passes for a coinbase.
+// describeInputs returns the block at height with the outputs that it spends. An unknown input is reported as
+// a coinbase.
 func describeInputs(chain []Block, height int) any {
 	coins := unspent(chain[:height])
 	var transactions []any

@@ -1,5 +1,6 @@
-// Package modules makes WebAssembly modules for tests: a contract that does what it is told, modules from
-// their parts, and random ones. It knows the binary format by itself, and nothing of how aergo reads it.
+// Package modules builds WebAssembly modules for tests: a contract that obeys scripted messages, modules
+// assembled from parts, and random modules. It has its own encoder for the binary format, independent of
+// aergo's reader.
 package modules
 
 import (
@@ -11,30 +12,30 @@ import (
 	"strings"
 )
 
-// Puppet is the contract of puppet.wat, which says what its messages are.
+// Puppet is the contract compiled from puppet.wat, which documents the messages that it obeys.
 //
 //go:embed puppet.wasm
 var Puppet string
 
-// Version returns a module that does what another one does, and has another checksum for each name.
+// Version returns a module that behaves like module, but has a different checksum for each name.
 func Version(module, name string) string { return module + Section(0, Sized(name)) }
 
-// Send returns the message for a puppet that has it send messages, each with the rest of its submessage.
+// Send returns the message that makes a Puppet send the given submessages.
 func Send(submessages ...string) string {
 	return `say {"ok":{"messages":[` + strings.Join(submessages, ",") + `]}}`
 }
 
-// Execute returns a submessage that gives a contract a message. more are further members, each behind a
-// comma.
+// Execute returns a submessage that sends message to contract. more holds additional JSON members, each
+// preceded by a comma.
 func Execute(contract, message, replyOn, more string) string {
 	return fmt.Sprintf(`{"id":7,"reply_on":%q,"msg":{"wasm":{"execute":{"contract_addr":"contract:%s","msg":%q,"funds":[]}}}%s}`,
 		replyOn, contract, Base64(message), more)
 }
 
-// Base64 returns a text as CosmWasm's Binary is written.
+// Base64 encodes text as CosmWasm encodes its type Binary.
 func Base64(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
 
-// The types of values.
+// The value types of WebAssembly, in the binary format.
 const (
 	I32 = "\x7f"
 	I64 = "\x7e"
@@ -42,22 +43,22 @@ const (
 	F64 = "\x7c"
 )
 
-// Module is a module by its parts, each in the binary format.
+// Module holds the parts of a module, each in the binary format.
 type Module struct {
-	Imports       []Function // from env, without code
+	Imports       []Function // imported from env; their Code is unused
 	Functions     []Function
 	Table, Memory string // their limits; empty for none
 	Globals       []string
 	Elements      []string
 	Data          []string
-	Exports       []string // beside the functions that have names
+	Exports       []string // in addition to the named functions
 }
 
-// Function has a type of its own, whose index is the same as its own.
+// Function is a function of a Module. Each has its own type, whose index equals the function's index.
 type Function struct {
 	Name                        string
-	Parameters, Results, Locals string // one byte for each
-	Code                        string // without the last end
+	Parameters, Results, Locals string // one type byte per value
+	Code                        string // without the final end instruction
 }
 
 // String returns the binary format.
@@ -97,13 +98,13 @@ func (m Module) String() string {
 	return out.String()
 }
 
-// Section returns a section.
+// Section encodes a section with the given ID.
 func Section(id byte, content string) string { return string(id) + Sized(content) }
 
-// Sized returns bytes behind their count.
+// Sized returns content prefixed with its length.
 func Sized(content string) string { return Number(len(content)) + content }
 
-// Number returns a count or an index.
+// Number encodes a count or an index as unsigned LEB128.
 func Number(n int) string { return string(binary.AppendUvarint(nil, uint64(n))) }
 
 // Const returns an i32.const.

@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// Random returns a valid module that ends or traps soon. It exports a memory m, and a function f that takes
-// nothing and returns an i64. Without floats it computes no NaN, so that WebAssembly leaves an engine no
-// choice.
+// Random returns a valid module that soon returns or traps. It exports a memory m, and a function f that has
+// no parameters and returns an i64. Without floats it computes no NaN, so its result is fully determined by
+// the specification.
 func Random(r *rand.Rand, withFloats bool) string {
 	g := &generator{Rand: r, types: I32 + I64}
 	if withFloats {
@@ -22,7 +22,7 @@ func Random(r *rand.Rand, withFloats bool) string {
 	for _, t := range []byte(g.types) {
 		m.Globals = append(m.Globals, string(t)+"\x01"+g.constant(t)+"\x0b")
 	}
-	m.Globals = append(m.Globals, I32+"\x01"+Const(40)+"\x0b") // the rounds that all loops have left
+	m.Globals = append(m.Globals, I32+"\x01"+Const(40)+"\x0b") // the remaining iterations, shared by all loops
 
 	var table strings.Builder
 	for i := range 1 + r.IntN(4) {
@@ -37,17 +37,18 @@ func Random(r *rand.Rand, withFloats bool) string {
 
 type generator struct {
 	*rand.Rand
-	types     string // that it uses, each also that of the global at its place
+	types     string // the value types in use; global i has the type types[i]
 	functions []Function
 	locals    string
-	labels    []byte // what a branch to each carries, the innermost last
+	labels    []byte // the value type of each enclosing label, innermost last
 }
 
-// What labels carry beside values.
-const nothing, aLoop = 0x40, 0
+// Label types other than value types: a block without a result, and a loop.
+const emptyLabel, loopLabel = 0x40, 0
 
-// add gives a function its code. It has up to 48 locals that are set first and stored last, so that a
-// compiler runs out of registers: that is where compilers go wrong.
+// add generates the code of f and adds it to the module. The function has up to 48 locals that are set at the
+// start and stored at the end, so that a compiler runs out of registers: register spilling is where compilers
+// have bugs.
 func (g *generator) add(f Function) {
 	f.Locals = strings.Repeat(g.types, 1+g.IntN(12))
 	g.locals, g.labels = f.Parameters+f.Locals, []byte(f.Results)
@@ -74,13 +75,13 @@ func (g *generator) local(t byte) string {
 	}
 }
 
-// Loads and stores of all widths, by the place of their type.
+// Opcodes of the loads and stores of all widths, indexed by the position of their type.
 var (
 	loads  = [...]string{"\x28\x2c\x2d\x2e\x2f", "\x29\x30\x31\x32\x33\x34\x35", "\x2a", "\x2b"}
 	stores = [...]string{"\x36\x3a\x3b", "\x37\x3c\x3d\x3e", "\x38", "\x39"}
 )
 
-// access returns one of some loads or stores.
+// access returns a memory instruction with one of the given opcodes and a small random offset.
 func (g *generator) access(opcodes string) string {
 	return string([]byte{opcodes[g.IntN(len(opcodes))], 0, byte(g.IntN(8))})
 }
@@ -95,7 +96,7 @@ func (g *generator) constant(t byte) string {
 		return Const64(n)
 	case F32:
 		bits := math.Float32bits(float32(x))
-		if math.IsNaN(x) { // whose conversion is the processor's choice
+		if math.IsNaN(x) { // converting a NaN gives processor-dependent bits
 			bits = 0xffa00001
 		}
 		return "\x43" + string(binary.LittleEndian.AppendUint32(nil, bits))
@@ -103,7 +104,7 @@ func (g *generator) constant(t byte) string {
 	return "\x44" + string(binary.LittleEndian.AppendUint64(nil, math.Float64bits(x)))
 }
 
-// operators are the numeric instructions: their opcodes, what they take, and what they leave.
+// operators lists the numeric instructions by ranges of opcodes, with their operand and result types.
 var operators = []struct {
 	first, last  byte
 	takes, gives string
@@ -126,19 +127,20 @@ func (g *generator) values(types string, depth int) string {
 	return code.String()
 }
 
-// small returns code that leaves an i32 within a mask.
+// small returns code that pushes a random i32, ANDed with mask.
 func (g *generator) small(mask int32, depth int) string {
 	return g.values(I32, depth) + Const(mask) + "\x71"
 }
 
-// within returns some code of a block whose label carries something.
+// within calls code while a new label is in scope, and returns the generated code. The argument carries is
+// the label's type.
 func (g *generator) within(carries byte, code func() string) string {
 	g.labels = append(g.labels, carries)
 	defer func() { g.labels = g.labels[:len(g.labels)-1] }()
 	return code()
 }
 
-// value returns code that leaves a value of a type.
+// value returns code that pushes a value of type t.
 func (g *generator) value(t byte, depth int) string {
 	place, choice := strings.IndexByte(g.types, t), g.IntN(16)
 	if depth--; depth < 0 {
@@ -177,8 +179,8 @@ func (g *generator) value(t byte, depth int) string {
 	}
 }
 
-// guard returns what mostly keeps an instruction from trapping, which would end a module before it has done
-// much.
+// guard returns code that adjusts the last operand of op so that op does not trap, since a trap would end the
+// module early. Occasionally it returns no guard.
 func (g *generator) guard(op byte) string {
 	switch {
 	case g.IntN(50) == 0:
@@ -202,7 +204,7 @@ func (g *generator) statements(depth int) string {
 	return code.String()
 }
 
-// statement returns code that leaves nothing.
+// statement returns code that leaves the stack unchanged.
 func (g *generator) statement(depth int) string {
 	t := g.anyType()
 	place, rounds := strings.IndexByte(g.types, t), Number(len(g.types))
@@ -214,11 +216,11 @@ func (g *generator) statement(depth int) string {
 	case 1, 2:
 		return g.small(0xff, 1) + g.value(t, 2) + g.access(stores[place])
 	case 3:
-		return "\x02\x40" + block(nothing) + "\x0b"
+		return "\x02\x40" + block(emptyLabel) + "\x0b"
 	case 4:
-		return g.values(I32, 2) + "\x04\x40" + block(nothing) + "\x0b"
+		return g.values(I32, 2) + "\x04\x40" + block(emptyLabel) + "\x0b"
 	case 5:
-		return "\x03\x40" + block(aLoop) + "\x23" + rounds + Const(1) + "\x6b\x24" + rounds + "\x23" + rounds + Const(0) + "\x4a\x0d\x00\x0b"
+		return "\x03\x40" + block(loopLabel) + "\x23" + rounds + Const(1) + "\x6b\x24" + rounds + "\x23" + rounds + Const(0) + "\x4a\x0d\x00\x0b"
 	case 6, 7:
 		return g.branch()
 	case 8:
@@ -229,14 +231,14 @@ func (g *generator) statement(depth int) string {
 	return g.value(t, 3) + "\x21" + g.local(t)
 }
 
-// branch returns code that may leave some blocks. What follows it may be unreachable.
+// branch returns code that may branch out of enclosing blocks. The code after it may be unreachable.
 func (g *generator) branch() string {
 	depth := g.IntN(len(g.labels))
 	carried, dropped := string(g.labels[len(g.labels)-1-depth]), "\x1a"
 	switch carried[0] {
-	case aLoop:
+	case loopLabel:
 		return "\x01"
-	case nothing:
+	case emptyLabel:
 		carried, dropped = "", ""
 	}
 
@@ -245,7 +247,7 @@ func (g *generator) branch() string {
 		return g.values(carried, 1) + "\x0c" + Number(depth)
 	case 1:
 		return g.value(g.labels[0], 1) + "\x0f"
-	case 2, 3: // to the end of a new block, or on
+	case 2, 3: // br_table to the end of a new block, or further out
 		inner := g.within(g.labels[len(g.labels)-1-depth], func() string { return g.values(carried, 1) + g.small(3, 1) })
 		if carried == "" {
 			carried = "\x40"

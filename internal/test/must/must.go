@@ -1,4 +1,4 @@
-// Package must ends a test that cannot go on.
+// Package must has assertions that end a test when they fail.
 package must
 
 import (
@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Do ends the test if what it had to do has failed.
+// Do ends the test if err is not nil.
 func Do(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
@@ -14,21 +14,22 @@ func Do(t testing.TB, err error) {
 	}
 }
 
-// longest is longer than the slowest machine needs.
-const longest = 10 * time.Minute
+// timeout is longer than any wait should take, even on the slowest machine.
+const timeout = 10 * time.Minute
 
-// Become waits until something holds that nothing announces, and ends the test if it never does.
+// Become polls until holds returns true, and ends the test on timeout. It is for conditions that cannot be
+// waited for in any other way. what describes the condition in the failure message.
 func Become(t testing.TB, what string, holds func() bool) {
 	t.Helper()
 	again := time.NewTicker(5 * time.Millisecond)
 	defer again.Stop()
-	limit := time.NewTimer(longest)
+	limit := time.NewTimer(timeout)
 	defer limit.Stop()
 	for !holds() {
 		select {
 		case <-again.C:
 		case <-limit.C:
-			t.Fatalf("not within %s: %s", longest, what)
+			t.Fatalf("not within %s: %s", timeout, what)
 		}
 	}
 }

@@ -12,7 +12,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// Each runs a test on a Server, and on versitygw where that is installed. url is where the store listens.
+// Each runs test against a Server, and also against versitygw if that is installed. url is the store's
+// address.
 func Each(t *testing.T, test func(t *testing.T, url string)) {
 	t.Helper()
 	t.Setenv("AWS_ACCESS_KEY_ID", KeyID)
@@ -23,8 +24,8 @@ func Each(t *testing.T, test func(t *testing.T, url string)) {
 	}
 }
 
-// Real returns where versitygw listens, which ends with the test. Where it is not installed, the test is
-// about a Server.
+// Real starts versitygw for the duration of the test, and returns its URL. If versitygw is not installed,
+// Real starts a Server instead.
 func Real(t testing.TB) (url string) {
 	t.Helper()
 	t.Setenv("AWS_ACCESS_KEY_ID", KeyID)
@@ -36,7 +37,8 @@ func Real(t testing.TB) (url string) {
 	return versitygw(t, program)
 }
 
-// versitygw starts one over a folder, which ends with the test.
+// versitygw starts the S3 server program over a temporary folder, and returns its URL. The server stops when
+// the test ends.
 func versitygw(t testing.TB, program string) string {
 	t.Helper()
 	root, at := t.TempDir(), loopback.FreePort(t)
@@ -46,7 +48,7 @@ func versitygw(t testing.TB, program string) string {
 	must.Do(t, c.Start())
 	t.Cleanup(func() {
 		cancel()
-		_ = c.Wait() // it was killed
+		_ = c.Wait() // the error only reports the kill
 	})
 	must.Become(t, "versitygw listens", func() bool {
 		conn, err := net.Dial("tcp", at)

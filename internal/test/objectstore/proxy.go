@@ -11,16 +11,16 @@ import (
 	"time"
 )
 
-// Fault says what happens to a request on its way.
+// Fault describes the fault that a Proxy injects into one request.
 type Fault struct {
-	Delay  time.Duration // before it goes on
-	Lost   bool          // it does not arrive
-	Mute   bool          // it arrives, and its answer is lost
-	Repeat bool          // it arrives twice, and the second answer counts
-	Busy   bool          // it does not arrive, and is answered with 409
+	Delay  time.Duration // wait this long before forwarding the request
+	Lost   bool          // drop the request
+	Mute   bool          // forward the request, but drop the response
+	Repeat bool          // forward the request twice, and return the second response
+	Busy   bool          // drop the request, and respond with 409
 }
 
-// Proxy stands before an object store.
+// Proxy is an HTTP proxy that injects faults into the requests to an object store.
 type Proxy struct {
 	URL string
 
@@ -30,7 +30,8 @@ type Proxy struct {
 	plan  func(n int, r *http.Request) Fault
 }
 
-// NewProxy starts a proxy that ends with the test. plan decides about the n-th request, counted from 0.
+// NewProxy starts a proxy that stops when the test ends. plan returns the fault for the n-th request, counted
+// from 0.
 func NewProxy(t testing.TB, store string, plan func(n int, r *http.Request) Fault) *Proxy {
 	t.Helper()
 	p := &Proxy{store: store, plan: plan}
@@ -40,7 +41,7 @@ func NewProxy(t testing.TB, store string, plan func(n int, r *http.Request) Faul
 	return p
 }
 
-// Seen returns how many requests there have been.
+// Seen returns the number of requests so far.
 func (p *Proxy) Seen() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -74,11 +75,11 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if fault.Repeat {
-		if resp, err := p.pass(r, body); err == nil {
+		if resp, err := p.forward(r, body); err == nil {
 			_ = resp.Body.Close()
 		}
 	}
-	resp, err := p.pass(r, body)
+	resp, err := p.forward(r, body)
 	if err != nil || fault.Mute {
 		panic(http.ErrAbortHandler)
 	}
@@ -88,8 +89,9 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.Copy(w, resp.Body)
 }
 
-// pass sends a request on as it came: the name of the host is signed.
-func (p *Proxy) pass(r *http.Request, body []byte) (*http.Response, error) {
+// forward sends a request to the store unchanged. It keeps the Host header, which the request's signature
+// covers.
+func (p *Proxy) forward(r *http.Request, body []byte) (*http.Response, error) {
 	out, err := http.NewRequest(r.Method, p.store+r.URL.RequestURI(), bytes.NewReader(body))
 	if err != nil {
 		return nil, err

@@ -1,10 +1,10 @@
-// Package objectstore gives tests an object store, and faults on the way to it.
+// Package objectstore provides an object store for tests, and a proxy that injects faults into its requests.
 //
-// Server speaks as much of the protocol of Amazon S3 as aergo needs, in memory, and keeps the promises that
-// versitygw was seen to keep: conditions of writes hold, also between many writers, while an answer may come
-// with the tag of another version than its bytes. Like a bucket with Object Lock it takes no object without a
-// checksum, and it lists pageNames at a time. It checks no signatures. Where versitygw is installed, Each
-// runs a test on it as well.
+// Server implements, in memory, as much of the Amazon S3 protocol as aergo needs. It gives the guarantees
+// that versitygw was observed to give: conditional writes are atomic even with many writers, but a response
+// may carry the ETag of a different version than its body. Like a bucket with Object Lock, it rejects uploads
+// without a checksum. It lists listPageSize objects per page, and checks no signatures. If versitygw is
+// installed, Each runs a test against that as well.
 package objectstore
 
 import (
@@ -28,7 +28,7 @@ import (
 // Bucket is the one bucket of a server.
 const Bucket = "ledgers"
 
-// Keys are those that servers take. KeyID is in every request, Secret in none.
+// The credentials that the servers accept. KeyID appears in every request; Secret must never appear in one.
 const (
 	KeyID  = "test-key"
 	Secret = "test-secret-that-nobody-may-see"
@@ -36,13 +36,13 @@ const (
 
 // Server is an object store in memory.
 type Server struct {
-	// URL is where it listens, on this machine alone.
+	// URL is the server's address on the loopback interface.
 	URL string
-	// Loose has it forget the conditions of writes, as some servers do.
+	// Loose makes the server ignore the conditions of writes, as some servers do.
 	Loose bool
-	// Strict has it permit nothing but to put and to get.
+	// Strict makes the server deny all requests except getting and putting objects.
 	Strict bool
-	// Torn has every third answer come with the tag of the version before.
+	// Torn makes every third download carry the ETag of the object's previous version.
 	Torn bool
 
 	mu      sync.Mutex
@@ -66,7 +66,7 @@ func New(t testing.TB) *Server {
 	return s
 }
 
-// Count returns how many requests there have been of a method, and forgets them.
+// Count returns the number of requests by HTTP method, and resets the counts.
 func (s *Server) Count() map[string]int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -188,7 +188,7 @@ func (s *Server) put(w http.ResponseWriter, r *http.Request, name string, data [
 	w.Header().Set("ETag", `"`+v.tag+`"`)
 }
 
-const pageNames = 5
+const listPageSize = 5
 
 func (s *Server) list(w http.ResponseWriter, prefix, after string) {
 	type entry struct {
@@ -205,7 +205,7 @@ func (s *Server) list(w http.ResponseWriter, prefix, after string) {
 		if !strings.HasPrefix(name, prefix) || name <= after {
 			continue
 		}
-		if out.IsTruncated = len(out.Contents) == pageNames; out.IsTruncated {
+		if out.IsTruncated = len(out.Contents) == listPageSize; out.IsTruncated {
 			break
 		}
 		out.Contents, out.NextContinuationToken = append(out.Contents, entry{name, len(s.objects[name].data)}), name

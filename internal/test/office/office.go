@@ -1,4 +1,4 @@
-// Package office stands in for a person with a spreadsheet program. It edits and prints XLSX files with
+// Package office simulates a person who uses a spreadsheet program. It edits and prints XLSX files with
 // excelize, which shares no code with aergo's own handling of workbooks.
 package office
 
@@ -41,7 +41,7 @@ func Edit(path string, commands ...string) error {
 	return errors.Join(f.SaveAs(path), f.Close())
 }
 
-// Run carries out one command of Edit.
+// Run executes one command on an open workbook. See Edit for the commands.
 func Run(f *excelize.File, command string) error {
 	words := append(strings.Fields(command), "", "", "")
 	sheet, first, second := words[0], words[2], words[3]
@@ -83,7 +83,7 @@ func setRows(f *excelize.File, sheet, corner string, rows []string) error {
 	left, top, err := excelize.CellNameToCoordinates(corner)
 	for i, row := range rows {
 		for j, text := range strings.Split(row, "|") {
-			cell, _ := excelize.CoordinatesToCellName(left+j, top+i) // without it, the next call fails
+			cell, _ := excelize.CoordinatesToCellName(left+j, top+i) // on failure cell is empty, and the next call fails
 			number, notNumber := strconv.Atoi(text)
 			switch {
 			case strings.HasPrefix(text, "="):
@@ -128,7 +128,7 @@ func Describe(f *excelize.File) (string, error) {
 			line, columns = line+" "+strings.TrimRight(strings.Join(row, "|"), "|"), max(columns, len(row))
 		}
 		line = strings.TrimSpace(line)
-		usual, _ := f.GetColWidth(sheet, "XFD") // the sheet is there
+		usual, _ := f.GetColWidth(sheet, "XFD") // cannot fail, since the sheet exists
 		for column := range columns {
 			name, _ := excelize.ColumnNumberToName(column + 1)
 			if width, err := f.GetColWidth(sheet, name); err == nil && width != usual {
@@ -143,7 +143,7 @@ func Describe(f *excelize.File) (string, error) {
 	return out.String(), nil
 }
 
-// describeCell cannot fail for a cell that has been read.
+// describeCell returns a cell's formula, or else its text, followed by any link.
 func describeCell(f *excelize.File, sheet string, column, row int, text string) string {
 	cell, _ := excelize.CoordinatesToCellName(column, row)
 	if formula, err := f.GetCellFormula(sheet, cell); err == nil && formula != "" {

@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// Two branches that did one thing each to a row, and merge each other's heads with nothing
-// left out, end with the same row; but where one set a field to the sum that the other came
-// to by adding, or one put an element in a set that the other took out.
+// Two branches each apply one operation to a row, and then merge each other without exclusions. They end with
+// the same row, with two exceptions: one side sets a field to the sum that the other reached by adding, or
+// one side adds an element to a set and the other removes it.
 func TestWhereTwoSidesEndApart(t *testing.T) {
 	const seed = 1
 	rng := rand.New(rand.NewPCG(seed, 3))
@@ -36,7 +36,8 @@ func TestWhereTwoSidesEndApart(t *testing.T) {
 	}
 }
 
-// randomStep commits one random operation on the row, if it can be done and changes anything.
+// randomStep commits one random operation on the row "r". The new block is empty if the operation changes
+// nothing, and head itself is returned if the operation is refused.
 func randomStep(rng *rand.Rand, head *Block, name string) *Block {
 	kinds := []Kind{Put, Put, Insert, Replace, Delete, Add, Append, Remove}
 	op := Op{Kind: kinds[rng.IntN(len(kinds))], Key: "r", Fields: map[string]Value{}}

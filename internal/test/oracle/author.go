@@ -5,24 +5,24 @@ import (
 	"maps"
 )
 
-// ErrRefused says that what an author wants cannot be done to the rows as they are.
+// ErrRefused means that the requested operations cannot be applied to the current rows.
 var ErrRefused = errors.New("refused")
 
-// Author returns the transaction of an author who wants operations done and sees a state:
-// each with what the author sees after the ones before it. A replace where there is no row
-// is an insert, and a delta where there is none may create it; but a remove needs a row.
-// It fails with ErrRefused if they cannot be done.
+// Author returns a transaction with the requested operations, as written by an author who sees the state s.
+// The preconditions of each operation reflect the operations before it. A replace of a missing row becomes an
+// insert, and an add or append may create its row, but a remove needs an existing row. Author returns
+// ErrRefused if an operation cannot be applied.
 func Author(s State, wants []Op) (*Tx, error) {
 	s = s.clone()
 	tx := &Tx{}
 	for _, op := range wants {
 		if !op.Force {
-			see(&op, s[op.Key])
+			recordPreconditions(&op, s[op.Key])
 		}
 		if op.Kind == Remove && s[op.Key] == nil && !op.Create {
 			return nil, ErrRefused
 		}
-		if step(s, &op, true) != nil {
+		if applyOp(s, &op, true) != nil {
 			return nil, ErrRefused
 		}
 		tx.Ops = append(tx.Ops, op)
@@ -30,8 +30,8 @@ func Author(s State, wants []Op) (*Tx, error) {
 	return tx, nil
 }
 
-// see notes in an operation what its author sees.
-func see(op *Op, row Row) {
+// recordPreconditions records in op the author's view of the row.
+func recordPreconditions(op *Op, row Row) {
 	switch {
 	case op.Kind == Replace && row == nil:
 		op.Kind = Insert
@@ -47,7 +47,7 @@ func see(op *Op, row Row) {
 	}
 }
 
-// Draft is transactions that an author gathers on top of a state before they are signed.
+// Draft is a list of unsigned transactions that an author builds on top of a state.
 type Draft struct {
 	On  State
 	Txs []*Tx
@@ -56,17 +56,17 @@ type Draft struct {
 // NewDraft returns an empty draft on a state.
 func NewDraft(on State) *Draft { return &Draft{On: on.clone()} }
 
-// Do adds one transaction, and says whether it was kept: one that changes nothing is left
-// out. It fails with ErrRefused as Author does.
+// Do adds one transaction, and reports whether it was kept: a transaction that changes nothing is dropped.
+// Like Author, it may return ErrRefused.
 func (d *Draft) Do(wants []Op) (kept bool, err error) {
 	tx, err := Author(d.On, wants)
 	if err != nil {
 		return false, err
 	}
-	return d.take(tx)
+	return d.add(tx)
 }
 
-func (d *Draft) take(tx *Tx) (kept bool, err error) {
+func (d *Draft) add(tx *Tx) (kept bool, err error) {
 	got := decide(d.On, tx, nil)
 	if got.Failure != nil {
 		return false, ErrRefused
@@ -80,7 +80,7 @@ func (d *Draft) take(tx *Tx) (kept bool, err error) {
 	return true, nil
 }
 
-// forced returns the operation that does the same without preconditions.
+// forced returns a copy of op without preconditions.
 func forced(op Op) Op {
 	op.Fields = maps.Clone(op.Fields)
 	op.SawRow, op.Saw, op.SawAll = false, nil, nil

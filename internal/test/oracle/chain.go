@@ -2,12 +2,12 @@ package oracle
 
 import "slices"
 
-// Block is one block of a chain: what was decided, and the state that it led to.
+// Block is one block of a chain, with its verdicts and the resulting state.
 type Block struct {
-	Name     string // as the caller calls it
+	Name     string // chosen by the caller
 	Producer string
 	Parent   *Block // nil at the root
-	Absorbed *Block // the head that a merge took in, else nil
+	Absorbed *Block // the source head of a merge; nil in other blocks
 	Entries  []*Entry
 	State    State
 }
@@ -15,18 +15,18 @@ type Block struct {
 // Entry is the verdict on one transaction in one block.
 type Entry struct {
 	Tx      *Tx
-	Merged  bool // a merge brought it here; else it was made, picked, replayed or dropped here
+	Merged  bool // brought by a merge, rather than committed, picked, replayed or dropped here
 	Verdict Verdict
 	Failure *Failure // if excluded
-	// By is, if the source of a merge had excluded the transaction already, the block that
-	// excluded it first; Failure is that block's then, and its Reason here is Inherited.
+	// By is set if the source of a merge had already excluded the transaction, and is the block that first
+	// excluded the transaction. Failure then comes from that block, and Reason returns Inherited.
 	By *Block
 
 	ran           []Op
-	before, after State // if it applied
+	before, after State // set if the transaction was applied
 }
 
-// Reason is why an entry is excluded.
+// Reason returns why the entry is excluded, or "" if it is not.
 func (e *Entry) Reason() Reason {
 	switch {
 	case e.Failure == nil:
@@ -37,12 +37,12 @@ func (e *Entry) Reason() Reason {
 	return e.Failure.Reason
 }
 
-// Root returns the first block of all, which is empty.
+// Root returns the empty first block of a chain.
 func Root(name, producer string) *Block {
 	return &Block{Name: name, Producer: producer, State: State{}}
 }
 
-// next returns an empty block on top of another one.
+// next returns a new, empty child of b.
 func (b *Block) next(producer string) *Block {
 	return &Block{Producer: producer, Parent: b, State: b.State}
 }
@@ -66,8 +66,7 @@ func (b *Block) Decided() []*Entry {
 	return out
 }
 
-// Account returns the verdict that stands on every transaction that the chain decided: the
-// last one. It is found by going through all of the chain.
+// Account returns the latest entry of every transaction on the chain. It scans the whole chain.
 func (b *Block) Account() map[ID]*Entry {
 	out := map[ID]*Entry{}
 	for _, e := range b.Decided() {
@@ -76,13 +75,13 @@ func (b *Block) Account() map[ID]*Entry {
 	return out
 }
 
-// CurrentEntries returns the entries whose verdict stands, in the order of the chain.
+// CurrentEntries returns the latest entry of every transaction, in chain order.
 func (b *Block) CurrentEntries() []*Entry {
 	account := b.Account()
 	return slices.DeleteFunc(b.Decided(), func(e *Entry) bool { return account[e.Tx.ID] != e })
 }
 
-// ancestors returns b and all before it, over parents and absorbed heads.
+// ancestors returns b and all blocks that it reaches through parents and merged source heads.
 func (b *Block) ancestors() map[*Block]bool {
 	out := map[*Block]bool{}
 	todo := []*Block{b}
@@ -98,7 +97,7 @@ func (b *Block) ancestors() map[*Block]bool {
 	return out
 }
 
-// Contains says whether a is b or an ancestor of b, over parents and absorbed heads.
+// Contains reports whether a is b, or is reachable from b through parents and merged source heads.
 func (b *Block) Contains(a *Block) bool { return b.ancestors()[a] }
 
 // run decides a transaction on top of the block and adds the entry.
@@ -113,8 +112,8 @@ func (b *Block) run(tx *Tx, merged bool, settled settlement) *Entry {
 	return e
 }
 
-// Commit returns the block that a batch makes on a head. The caller names the batch by its
-// transactions' IDs.
+// Commit returns the block that results from running a batch on head. The caller names the batch through the
+// IDs of its transactions.
 func Commit(head *Block, producer string, txs []*Tx) *Block {
 	b := head.next(producer)
 	for _, tx := range txs {

@@ -1,6 +1,6 @@
 package oracle
 
-// Verdict is what became of a transaction on a branch, as the product words it.
+// Verdict is the outcome of a transaction on a branch, spelled as in the product.
 type Verdict string
 
 // The verdicts.
@@ -11,25 +11,25 @@ const (
 	Dropped  Verdict = "dropped"
 )
 
-// isApplied says whether a verdict counts as applied.
+// isApplied reports whether v counts as applied.
 func (v Verdict) isApplied() bool { return v == Applied || v == Noop }
 
-// decision is what becomes of a transaction on a state.
+// decision is the outcome of running a transaction on a state.
 type decision struct {
 	Verdict Verdict
 	Failure *Failure // if excluded
 	After   State
-	Ran     []Op // what was done, without what is settled
+	Ran     []Op // the operations that ran, without the settled parts
 }
 
-// decide runs a transaction on a state. What is settled is left out first; a transaction
-// of which nothing is left is a no-op.
+// decide runs a transaction on a state. It first removes the parts of the operations that a merge can skip
+// (see [settlement]); if nothing remains, the transaction is a no-op.
 //
-// If all preconditions hold, in the order of the operations, it applies. Else, if all that
-// it would leave behind is there already, it is a no-op. Else it is excluded for the first
-// failure.
+// If all preconditions hold, checked in the order of the operations, the transaction is applied. Otherwise it
+// is a no-op if the state already contains its result. In all other cases it is excluded, with its first
+// failure as the reason.
 func decide(s State, tx *Tx, settled settlement) decision {
-	ops, places := settled.leave(tx.Ops)
+	ops, indexes := settled.removeSettled(tx.Ops)
 	d := decision{After: s, Ran: ops}
 	if len(ops) == 0 {
 		d.Verdict = Noop
@@ -37,12 +37,12 @@ func decide(s State, tx *Tx, settled settlement) decision {
 	}
 	if len(ops) == 1 && ops[0].Kind == Put && !ops[0].Exact && !ops[0].Force {
 		d.Verdict, d.Failure, d.After = converge(s, &ops[0])
-		d.renumber(places)
+		d.renumber(indexes)
 		return d
 	}
 	after := s.clone()
 	for i := range ops {
-		if d.Failure = step(after, &ops[i], true); d.Failure != nil {
+		if d.Failure = applyOp(after, &ops[i], true); d.Failure != nil {
 			d.Failure.Op = i
 			break
 		}
@@ -50,25 +50,25 @@ func decide(s State, tx *Tx, settled settlement) decision {
 	switch {
 	case d.Failure == nil:
 		d.Verdict, d.After = Applied, after
-	case canConverge(ops, d.Failure) && leavesNothing(s, ops):
+	case canConverge(ops, d.Failure) && changesNothing(s, ops):
 		d.Verdict, d.Failure = Noop, nil
 	default:
 		d.Verdict = Excluded
 	}
-	d.renumber(places)
+	d.renumber(indexes)
 	return d
 }
 
-// renumber turns the number of the failing operation into that of the signed transaction.
-func (d *decision) renumber(places []int) {
+// renumber converts the index of the failing operation to its index in the original transaction.
+func (d *decision) renumber(indexes []int) {
 	if d.Failure != nil {
-		d.Failure.Op = places[d.Failure.Op]
+		d.Failure.Op = indexes[d.Failure.Op]
 	}
 }
 
-// converge decides a transaction of a single put, part by part: existence and every field
-// hold what the author saw or what the author wrote. If they hold what was written, and not
-// all of them what was seen, it is a no-op.
+// converge decides a transaction that consists of a single put. The row's existence and each field must match
+// either the author's view or the written value. If all match the written value, but not all match the
+// author's view, the transaction is a no-op.
 func converge(s State, op *Op) (Verdict, *Failure, State) {
 	row := s[op.Key]
 	if op.SawRow && row == nil {
@@ -90,8 +90,9 @@ func converge(s State, op *Op) (Verdict, *Failure, State) {
 	return Applied, nil, after
 }
 
-// canConverge says whether a transaction may be a no-op at all. What can never be done, an
-// exact operation, a number that is added and a delta that may create its row never are.
+// canConverge reports whether a transaction that failed with f may still count as a no-op. That requires f to
+// be a conflict other than a missing row. It also requires that no operation is an addition, has Exact set,
+// or is a delta that may create its row.
 func canConverge(ops []Op, f *Failure) bool {
 	if !f.Reason.isConflict() || f.Reason == RowMissing {
 		return false
@@ -104,23 +105,23 @@ func canConverge(ops []Op, f *Failure) bool {
 	return true
 }
 
-// leavesNothing says whether a state is already what operations would make of it, were
-// there no preconditions. An element that is first put in a set and then taken out leaves a
-// set behind where there was none, so that is never so, unless the operations say themselves
-// what the set is.
-func leavesNothing(s State, ops []Op) bool {
+// changesNothing reports whether applying ops without preconditions would leave s unchanged. It is always
+// false if ops add an element to a set and then remove it, unless they also assign the whole set, because
+// that would create an empty set where there was none.
+func changesNothing(s State, ops []Op) bool {
 	after := s.clone()
 	for i := range ops {
-		if step(after, &ops[i], false) != nil || leavesSet(ops[:i+1], ops[i+1:]) {
+		if applyOp(after, &ops[i], false) != nil || leavesEmptySet(ops[:i+1], ops[i+1:]) {
 			return false
 		}
 	}
 	return after.Equal(s)
 }
 
-// leavesSet says whether the last of some operations takes an element out that one of them
-// has put in, into a set that neither they nor those after them make.
-func leavesSet(ops, later []Op) bool {
+// leavesEmptySet reports whether the last operation in ops removes an element from a set, after another
+// operation in ops has appended that element. It ignores a set that is assigned as a whole by an operation in
+// ops or in the list later.
+func leavesEmptySet(ops, later []Op) bool {
 	last := &ops[len(ops)-1]
 	if last.Kind != Remove {
 		return false
@@ -141,7 +142,7 @@ func leavesSet(ops, later []Op) bool {
 	return false
 }
 
-// sets says whether an operation says what a field holds, whatever was there.
+// sets reports whether op assigns the named field of the row key, regardless of its previous value.
 func (op *Op) sets(key, name string) bool {
 	_, named := op.Fields[name]
 	return op.Key == key && (op.isWhole() || op.Kind == Put && named)

@@ -1,24 +1,26 @@
-// Package oracle is a plain model of the ledger, to test the product against: rows are maps
-// from names to values, a branch is a list of entries, and every rule is written down as
-// the documents state it, in the slowest way that is easy to believe.
+// Package oracle is a simple reference model of the ledger, against which the product is tested. Rows are
+// maps from names to values, a branch is a list of entries, and every rule is implemented as the
+// documentation states it, in the most obviously correct way, however slow.
 //
-// A state is copied for every block and an account is found by going through a whole chain.
-// A precondition is the value that the author saw, not a hash of it. What a source took back
-// is found by looking at one row at a time. Nothing is shared between steps, run in
-// parallel, cached or encoded.
+// The state is copied for every block, and verdicts are found by scanning the whole chain. A precondition is
+// the value that the author saw, not its hash. Changes that the source of a merge has undone are found one
+// row at a time. Nothing is shared between steps, run in parallel, cached or encoded.
 //
-// Values are JSON texts of null, integers, texts without escapes and lists of texts of one
-// length; so two values are equal if their texts are, and a list that is a set is in the
-// order of its texts. Keys name a row of the only table there is. Schemas, decimals, blobs
-// and limits of size are not modelled.
+// Values are JSON texts: null, integers, strings without escapes, and lists of strings of equal length. So
+// two values are equal if their texts are, and a set is a list sorted by its texts. There is only one table,
+// so a key alone identifies a row. Schemas, decimals, blobs and size limits are not modeled.
 //
-// Where the documents are silent it follows what the packages promise in words: only a row
-// that puts alone have touched settles field by field, and a row that was made anew settles
-// as a whole or not at all; a transaction that was decided twice on a source counts where it
-// was decided last; what is excluded is tried again the oldest block first; picks and replays
-// settle nothing; a fast-forward never takes the source's verdict over one that the target had.
+// A row or field is "settled" if a merge skips the changes to it, because they cancel out or end at the
+// target's value. Where the documentation is silent, the model follows the comments of the product's
+// packages:
 //
-// The package imports nothing but the standard library, and a test holds it to that: what
-// it shares with the product is what the documents say. It refuses to know hashes and
-// signatures, and to be fast.
+//   - Only a row that nothing but puts has touched is settled field by field. A recreated row is settled as a
+//     whole or not at all.
+//   - A transaction that was decided twice on a source takes the position of its last verdict.
+//   - Excluded transactions are retried oldest block first.
+//   - Picks and replays settle nothing.
+//   - A fast-forward never replaces a verdict of the target with that of the source.
+//
+// The package imports only the standard library, which a test enforces, so it shares nothing with the product
+// but the documentation. It has no hashes or signatures, and makes no attempt to be fast.
 package oracle

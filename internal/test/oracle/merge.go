@@ -2,7 +2,7 @@ package oracle
 
 import "slices"
 
-// Mode is what a merge does with conflicts.
+// Mode selects how a merge handles conflicts.
 type Mode string
 
 // The modes.
@@ -12,27 +12,27 @@ const (
 	Theirs  Mode = "theirs"
 )
 
-// Answer is the account of a merge or of an order.
+// Answer is the result of a merge, pick, replay or drop.
 type Answer struct {
 	Block       *Block // the head afterwards
 	UpToDate    bool
 	FastForward bool
-	Applied     int // no-ops among them
+	Applied     int // includes no-ops
 	Noop        int
-	Excluded    []*Entry // in block order, without those inherited
+	Excluded    []*Entry // in block order, without inherited exclusions
 	Inherited   int
 	Dropped     int
 	Already     int
-	Overruled   []*Entry // of the target: excluded, though the source applied them; oldest first
-	Forced      []*Tx    // what Theirs added, in order; the caller names their batch
-	ForcedDone  int      // how many of them applied; the others are among Excluded
+	Overruled   []*Entry // excluded on the target but applied on the source; oldest first
+	Forced      []*Tx    // the transactions that Theirs added, in order; the caller names their batch
+	ForcedDone  int      // how many of Forced were applied; the rest are in Excluded
 }
 
-// LeavesOut says whether anything is left out that the source had, now or before: a strict
-// merge refuses that.
+// LeavesOut reports whether any transaction of the source is excluded, by this merge or an earlier one. A
+// strict merge refuses that.
 func (a *Answer) LeavesOut() bool { return len(a.Excluded)+a.Inherited+len(a.Overruled) > 0 }
 
-// count notes an entry in the answer.
+// count adds e to the totals of a.
 func (a *Answer) count(e *Entry) {
 	switch {
 	case e.Verdict == Dropped:
@@ -49,65 +49,65 @@ func (a *Answer) count(e *Entry) {
 	}
 }
 
-// MergeOptions is who merges, and how.
+// MergeOptions sets the mode of a merge and the producer of its block.
 type MergeOptions struct {
 	Mode     Mode
 	Producer string
-	// MayStand says whether a block of a producer may stand in the target's own chain. Without
-	// it all may.
+	// MayStand reports whether a block by the given producer may join the target's own chain. If it is nil,
+	// every block may.
 	MayStand func(producer string) bool
 }
 
-// Merge returns what becomes of a target when a source is merged into it. Neither changes.
+// Merge returns the result of merging source into target. It modifies neither.
 //
-// The source's transactions are those that stand decided on its chain and are not decided
-// on the target's, in the order of the source's chain, where each was decided last. What
-// the source excluded is inherited and what it dropped stays dropped; the rest is settled
-// among itself and run again.
+// The merge brings the transactions that have a verdict on the source's chain and none on the target's, in
+// the order of their last verdicts on the source. Transactions that the source has excluded or dropped stay
+// excluded or dropped. The remaining transactions are run again, without the changes that cancel out or end
+// at the target's value (see [settlement]).
 //
-// A source that goes on from the target becomes its head, unless it decides otherwise what
-// the target has decided: then it is merged like any other, if there is anything to bring.
-func Merge(target, source *Block, how MergeOptions) Answer {
+// If the source descends from the target, the merge fast-forwards, unless the two disagree on a verdict. In
+// that case the source is merged like any other branch, if it has any transactions to bring.
+func Merge(target, source *Block, opts MergeOptions) Answer {
 	overruled, disputed := disputes(target, source)
 	if target.Contains(source) {
 		return Answer{Block: target, UpToDate: true, Overruled: overruled}
 	}
-	here := target.Account()
-	var take []*Entry
+	targetVerdicts := target.Account()
+	var incoming []*Entry
 	for _, e := range source.CurrentEntries() {
-		if here[e.Tx.ID] == nil {
-			take = append(take, e)
+		if targetVerdicts[e.Tx.ID] == nil {
+			incoming = append(incoming, e)
 		}
 	}
 	switch {
 	case !source.Contains(target):
-	case disputed && len(take) == 0:
+	case disputed && len(incoming) == 0:
 		return Answer{Block: target, UpToDate: true, Overruled: overruled}
-	case !disputed && how.Mode == Exclude && how.mayStand(target, source):
+	case !disputed && opts.Mode == Exclude && opts.mayStand(target, source):
 		a := Answer{Block: source, FastForward: true}
-		for _, e := range take {
+		for _, e := range incoming {
 			taken := *e
 			if taken.Verdict == Excluded {
-				taken.By = source // whoever excluded it: here it is inherited
+				taken.By = source // any exclusion counts as inherited here
 			}
 			a.count(&taken)
 		}
-		a.Noop = 0 // nothing is run, so nobody looks
+		a.Noop = 0 // a fast-forward runs nothing, so it counts no no-ops
 		return a
 	}
-	b := target.next(how.Producer)
+	b := target.next(opts.Producer)
 	b.Absorbed = source
-	a := Answer{Block: b, Already: already(target, source), Overruled: overruled}
-	settled := settle(target.State, toRun(take))
+	a := Answer{Block: b, Already: countAlreadyDecided(target, source), Overruled: overruled}
+	settled := settle(target.State, toRun(incoming))
 	var superseded []*Tx
-	for _, e := range take {
+	for _, e := range incoming {
 		if !e.Verdict.isApplied() {
 			a.count(b.inherit(e, source))
 			continue
 		}
 		got := b.run(e.Tx, true, settled)
 		if got.Failure != nil && got.Failure.Reason.isConflict() {
-			switch how.Mode {
+			switch opts.Mode {
 			case Ours:
 				got.Failure.Reason = KeptOurs
 			case Theirs:
@@ -130,15 +130,15 @@ func Merge(target, source *Block, how MergeOptions) Answer {
 	return a
 }
 
-// Disputed says whether two heads decide anything differently: one applied it, excluded it
-// or dropped it, and the other did not.
+// Disputed reports whether two heads disagree on a transaction that both have decided: one has applied,
+// excluded or dropped it, and the other has not.
 func Disputed(a, b *Block) bool {
 	_, disputed := disputes(a, b)
 	return disputed
 }
 
-// disputes returns what the source applied and the target holds as excluded, in the order
-// of the target's chain, and whether the two are Disputed.
+// disputes returns the target's excluded entries that the source has applied, in the order of the target's
+// chain, and whether the two heads are Disputed.
 func disputes(target, source *Block) (overruled []*Entry, disputed bool) {
 	there := source.Account()
 	for _, e := range target.CurrentEntries() {
@@ -154,7 +154,7 @@ func disputes(target, source *Block) (overruled []*Entry, disputed bool) {
 	return overruled, disputed
 }
 
-// mayStand says whether all blocks of the source's chain may stand in the target's.
+// mayStand reports whether all blocks of the source's chain may join the target's chain.
 func (how *MergeOptions) mayStand(target, source *Block) bool {
 	ours := map[*Block]bool{}
 	for _, b := range target.Chain() {
@@ -177,9 +177,10 @@ func toRun(entries []*Entry) (txs []*Tx) {
 	return txs
 }
 
-// already counts what was made on the source, in blocks that the target does not know, and
-// is decided on the target, but for what it overruled.
-func already(target, source *Block) int {
+// countAlreadyDecided counts the transactions that were made on the source, in blocks unknown to the target,
+// and that already have a verdict on the target. It omits the transactions that the source has applied but
+// the target has excluded.
+func countAlreadyDecided(target, source *Block) int {
 	known, here, there := target.ancestors(), target.Account(), source.Account()
 	made := map[ID]bool{}
 	for _, b := range source.Chain() {
@@ -194,21 +195,21 @@ func already(target, source *Block) int {
 	return len(made)
 }
 
-// inherit takes over a verdict that the source gave without applying.
+// inherit copies an exclusion or a drop from the source into b, and returns the new entry.
 func (b *Block) inherit(e *Entry, source *Block) *Entry {
 	got := &Entry{Tx: e.Tx, Merged: true, Verdict: e.Verdict}
 	if e.Verdict == Excluded {
 		got.Failure, got.By = e.Failure, e.By
 		if got.By == nil {
-			got.By = source.where(e)
+			got.By = source.findBlockOf(e)
 		}
 	}
 	b.Entries = append(b.Entries, got)
 	return got
 }
 
-// where returns the block of a chain that an entry stands in.
-func (b *Block) where(e *Entry) *Block {
+// findBlockOf returns the block on the chain of b that contains e, or nil.
+func (b *Block) findBlockOf(e *Entry) *Block {
 	for _, at := range b.Chain() {
 		if slices.Contains(at.Entries, e) {
 			return at
@@ -217,11 +218,11 @@ func (b *Block) where(e *Entry) *Block {
 	return nil
 }
 
-// force returns the transaction that does the same without preconditions, as far as it is
-// not settled.
+// force returns a copy of tx without its preconditions, and without the parts that the merge skips (see
+// [settlement]).
 func force(tx *Tx, settled settlement) *Tx {
 	out := &Tx{}
-	left, _ := settled.leave(tx.Ops)
+	left, _ := settled.removeSettled(tx.Ops)
 	for _, op := range left {
 		out.Ops = append(out.Ops, forced(op))
 	}

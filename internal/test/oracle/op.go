@@ -4,53 +4,53 @@ import (
 	"maps"
 )
 
-// Kind is what an operation does.
+// Kind is the kind of an operation.
 type Kind string
 
 // The kinds of operation.
 const (
-	Put     Kind = "put"     // set fields, make the row if there is none
-	Insert  Kind = "insert"  // make the row
-	Replace Kind = "replace" // the row becomes these fields
-	Delete  Kind = "del"     // the row goes
+	Put     Kind = "put"     // set fields, creating the row if necessary
+	Insert  Kind = "insert"  // create the row
+	Replace Kind = "replace" // replace the whole row with these fields
+	Delete  Kind = "del"     // delete the row
 	Add     Kind = "incr"    // add a number to each field
-	Append  Kind = "append"  // put an element in the set in each field
-	Remove  Kind = "remove"  // take an element out of it
+	Append  Kind = "append"  // add an element to the set in each field
+	Remove  Kind = "remove"  // remove an element from the set in each field
 )
 
-// Op is one operation on one row, with what its author saw.
+// Op is one operation on one row, with its author's view of that row as a precondition.
 type Op struct {
 	Kind   Kind
 	Key    string
-	Fields map[string]Value // with Put, an Absent value takes the field away
+	Fields map[string]Value // for Put, an Absent value removes the field
 
 	Create, Exact, Force bool
 
-	SawRow bool             // whether the author saw a row; with Put, Replace and Delete
-	Saw    map[string]Value // what the author saw in each of Fields; with Put
-	SawAll Row              // the whole row that the author saw; with Replace and Delete
+	SawRow bool             // the author saw a row; for Put, Replace and Delete
+	Saw    map[string]Value // the values that the author saw in Fields; for Put
+	SawAll Row              // the whole row that the author saw; for Replace and Delete
 }
 
-// isDelta says whether an operation changes fields without a precondition on their values.
+// isDelta reports whether op changes fields without a precondition on their values.
 func (op *Op) isDelta() bool { return op.Kind == Add || op.Kind == Append || op.Kind == Remove }
 
-// isWhole says whether an operation makes or takes a row as a whole.
+// isWhole reports whether op creates, replaces or deletes a whole row.
 func (op *Op) isWhole() bool { return op.Kind == Insert || op.Kind == Replace || op.Kind == Delete }
 
-// ID names a transaction: its batch, as the caller calls it, and its place in it.
+// ID identifies a transaction by the name of its batch, which the caller chooses, and its index in the batch.
 type ID struct {
 	Batch string
 	Index int
 }
 
-// Tx is one transaction. It is never changed once it is on a chain, but for its ID, which
-// the caller fills in when it knows how the batch is called.
+// Tx is one transaction. It is immutable once it is on a chain, except for its ID, which the caller fills in
+// when the batch's name is known.
 type Tx struct {
 	ID  ID
 	Ops []Op
 }
 
-// Reason is why a transaction is left out, as the product words it.
+// Reason is the reason for excluding a transaction, spelled as in the product.
 type Reason string
 
 // The reasons that the model knows.
@@ -66,7 +66,7 @@ const (
 	Inherited    Reason = "inherited"
 )
 
-// isConflict says whether a reason is a disagreement with what others did.
+// isConflict reports whether r is a conflict with another author's change.
 func (r Reason) isConflict() bool {
 	switch r {
 	case FieldChanged, RowGone, RowExists, RowChanged, RowMissing:
@@ -75,17 +75,17 @@ func (r Reason) isConflict() bool {
 	return false
 }
 
-// Failure says what stood in a transaction's way first.
+// Failure describes the first check that a transaction failed.
 type Failure struct {
 	Reason Reason
-	Op     int // which operation, from 0
+	Op     int // the index of the failing operation
 	Key    string
-	Field  string // empty if it was the row as a whole
+	Field  string // empty if the failure concerns the whole row
 }
 
-// step does one operation on a state, or says why not and leaves the state as it is.
-// Unguarded, no precondition is looked at.
-func step(s State, op *Op, guarded bool) *Failure {
+// applyOp applies op to s, or returns the failure and leaves s unchanged. It checks preconditions only if
+// guarded is set.
+func applyOp(s State, op *Op, guarded bool) *Failure {
 	guarded = guarded && !op.Force
 	row := s[op.Key]
 	fail := func(r Reason, field string) *Failure { return &Failure{Reason: r, Key: op.Key, Field: field} }
@@ -134,7 +134,7 @@ func step(s State, op *Op, guarded bool) *Failure {
 	return nil
 }
 
-// putFields returns a row, made if there is none, with fields set.
+// putFields returns a copy of row with fields set. A nil row is treated as empty.
 func putFields(row Row, fields map[string]Value) Row {
 	out := Row{}
 	maps.Copy(out, row)
@@ -144,7 +144,8 @@ func putFields(row Row, fields map[string]Value) Row {
 	return out
 }
 
-// delta returns what a delta makes of a field's value, or why it cannot.
+// delta returns the result of applying the delta op with arg to the value current, or the reason why it
+// fails.
 func delta(op *Op, current, arg Value) (Value, Reason) {
 	if op.Kind == Add {
 		n, isNumber := current.number()

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// The model is worth something only as long as it shares no code with what it judges.
+// The model is an independent check only as long as it shares no code with the implementation.
 func TestOracleImportsTheStandardLibraryOnly(t *testing.T) {
 	files, err := filepath.Glob("*.go")
 	if err != nil || len(files) < 5 {
@@ -56,7 +56,7 @@ func commit(t *testing.T, head *Block, batch string, wants ...[]Op) *Block {
 	return Commit(head, "ada", d.Txs)
 }
 
-// The words of docs/guides/conflicts.md, one by one.
+// TestRulesAsTheDocumentsStateThem checks the model against each rule in docs/guides/conflicts.md.
 func TestRulesAsTheDocumentsStateThem(t *testing.T) {
 	base := commit(t, Root("root", "ada"), "base", put("r", "a", "1", "n", "0"))
 	incr := func(n string) []Op { return []Op{{Kind: Add, Key: "r", Fields: map[string]Value{"n": Value(n)}}} }
@@ -107,7 +107,8 @@ func TestRulesAsTheDocumentsStateThem(t *testing.T) {
 	}
 }
 
-// A source that goes on from the target, and has decided otherwise, is merged like any other.
+// A source that descends from the target but has overturned one of its verdicts gets an ordinary merge, not a
+// fast-forward.
 func TestNothingIsOverturned(t *testing.T) {
 	put := func(v Value) []Op { return []Op{{Kind: Put, Key: "r", Fields: map[string]Value{"a": v}}} }
 	root := Root("root", "ada")

@@ -5,15 +5,15 @@ import (
 	"slices"
 )
 
-// Errors of orders. None of them has changed anything.
+// Errors of picks, replays and reverts. An operation that returns one of them has changed nothing.
 var (
 	ErrConflict = errors.New("conflict")
 	ErrNothing  = errors.New("nothing to do")
 	ErrNotHere  = errors.New("not on this branch")
 )
 
-// Pick takes transactions that have no verdict on a head, and no others. If one of them
-// conflicts, or one that it names is excluded there, nothing is taken, with ErrConflict.
+// Pick runs the transactions of txs that have no verdict on head. If one of them conflicts, or if any of txs
+// is excluded on head, Pick changes nothing and returns ErrConflict.
 func Pick(head *Block, producer string, txs []*Tx) (Answer, error) {
 	here := head.Account()
 	b := head.next(producer)
@@ -50,9 +50,8 @@ func Pick(head *Block, producer string, txs []*Tx) (Answer, error) {
 	return a, nil
 }
 
-// ExcludedHere returns the transactions that are excluded on a head: the latest block first,
-// and those of one block in its order. That is how people read it; a replay of all goes by
-// OpenHere.
+// ExcludedHere returns the entries that are excluded on head, in the order shown to users: newest block
+// first, and in block order within a block. For the order of a replay, see OpenHere.
 func ExcludedHere(head *Block) []*Entry {
 	var out []*Entry
 	account := head.Account()
@@ -68,8 +67,8 @@ func ExcludedHere(head *Block) []*Entry {
 	return out
 }
 
-// OpenHere returns the transactions that are excluded on a head in the order in which a
-// replay of all tries them: that of the chain.
+// OpenHere returns the transactions that are excluded on head in chain order, which is the order in which a
+// replay of all of them runs.
 func OpenHere(head *Block) (txs []*Tx) {
 	for _, e := range head.CurrentEntries() {
 		if e.Verdict == Excluded {
@@ -79,10 +78,10 @@ func OpenHere(head *Block) (txs []*Tx) {
 	return txs
 }
 
-// Replay tries transactions again that are excluded on a head, in the order given. If none
-// applies nothing happens, with ErrConflict.
+// Replay retries transactions that are excluded on head, in the given order. If none applies, it changes
+// nothing and returns ErrConflict.
 func Replay(head *Block, producer string, txs []*Tx) (Answer, error) {
-	b, a := order(head, producer, txs, func(b *Block, tx *Tx) *Entry { return b.run(tx, false, nil) })
+	b, a := decideAgain(head, producer, txs, func(b *Block, tx *Tx) *Entry { return b.run(tx, false, nil) })
 	switch {
 	case a.UpToDate:
 		return a, nil
@@ -94,9 +93,9 @@ func Replay(head *Block, producer string, txs []*Tx) (Answer, error) {
 	return a, nil
 }
 
-// Drop gives transactions up that are excluded on a head.
+// Drop marks transactions that are excluded on head as dropped.
 func Drop(head *Block, producer string, txs []*Tx) Answer {
-	_, a := order(head, producer, txs, func(b *Block, tx *Tx) *Entry {
+	_, a := decideAgain(head, producer, txs, func(b *Block, tx *Tx) *Entry {
 		e := &Entry{Tx: tx, Verdict: Dropped}
 		b.Entries = append(b.Entries, e)
 		return e
@@ -104,8 +103,9 @@ func Drop(head *Block, producer string, txs []*Tx) Answer {
 	return a
 }
 
-// order decides what is excluded of transactions once more. The others count as already.
-func order(head *Block, producer string, txs []*Tx, decide func(*Block, *Tx) *Entry) (*Block, Answer) {
+// decideAgain calls decide, in a new block, for each of txs that is excluded on head. The other transactions
+// count as Already.
+func decideAgain(head *Block, producer string, txs []*Tx, decide func(*Block, *Tx) *Entry) (*Block, Answer) {
 	account := head.Account()
 	b := head.next(producer)
 	a := Answer{Block: b}

@@ -4,11 +4,10 @@ import (
 	"slices"
 )
 
-// Revert returns the transactions that take back on a head what others did there, the last
-// one first: numbers that were added are subtracted, elements that joined a set leave it,
-// and fields and rows that were set become what they were. It fails with ErrConflict if one
-// of those is something else by now, ErrNotHere if one of the transactions is not on the
-// chain, and ErrNothing if there is nothing to take back.
+// Revert returns the transactions that undo txs on head, last first. Additions are subtracted, appended
+// elements are removed, and assigned fields and rows get their old values back. It returns ErrConflict if
+// such a field or row has changed since, ErrNotHere if a transaction is not on the chain, and ErrNothing if
+// there is nothing to undo.
 func Revert(head *Block, txs []*Tx) (*Draft, error) {
 	chosen := map[ID]bool{}
 	account := head.Account()
@@ -18,14 +17,14 @@ func Revert(head *Block, txs []*Tx) (*Draft, error) {
 		}
 		chosen[tx.ID] = true
 	}
-	standing := head.CurrentEntries()
-	slices.Reverse(standing)
+	entries := head.CurrentEntries()
+	slices.Reverse(entries)
 	d := NewDraft(head.State)
-	for _, e := range standing {
+	for _, e := range entries {
 		if !chosen[e.Tx.ID] || e.Verdict != Applied {
 			continue
 		}
-		back, err := opposite(d.On, e)
+		back, err := inverse(d.On, e)
 		if err != nil {
 			return nil, err
 		}
@@ -46,9 +45,9 @@ func Revert(head *Block, txs []*Tx) (*Draft, error) {
 	return d, nil
 }
 
-// opposite returns the operations that take back what an entry did, the last row first.
-func opposite(now State, e *Entry) ([]Op, error) {
-	var keys []string // as the transaction came to them
+// inverse returns the operations that undo e on the state now, last row first.
+func inverse(now State, e *Entry) ([]Op, error) {
+	var keys []string // in the order in which the transaction first touched them
 	for i := range e.ran {
 		if !slices.Contains(keys, e.ran[i].Key) {
 			keys = append(keys, e.ran[i].Key)
@@ -73,7 +72,7 @@ func opposite(now State, e *Entry) ([]Op, error) {
 		case whole || current == nil:
 			return nil, ErrConflict
 		default:
-			back, err := oppositeFields(key, ops, before, after, current)
+			back, err := inverseFields(key, ops, before, after, current)
 			if err != nil {
 				return nil, err
 			}
@@ -83,7 +82,7 @@ func opposite(now State, e *Entry) ([]Op, error) {
 	return out, nil
 }
 
-// difference returns the operation that makes one row of another.
+// difference returns the operation that turns the row from into the row to.
 func difference(key string, from, to Row) Op {
 	if to == nil {
 		return Op{Kind: Delete, Key: key, SawRow: true, SawAll: from}
@@ -99,16 +98,16 @@ func difference(key string, from, to Row) Op {
 	return op
 }
 
-// change is what the operations of one transaction did to a field.
+// change summarizes the effect of one transaction's operations on a field.
 type change struct {
 	isSet             bool
 	isSum             bool
 	sum               int
-	appended, removed map[string]bool // by element; one may be both
+	appended, removed map[string]bool // by element; an element may be in both
 }
 
-// changes sums up what operations did, by field. What is set is set, whatever else was
-// done to it.
+// changes summarizes the effect of ops on each field. A field that any operation assigns counts as assigned,
+// whatever the others do to it.
 func changes(ops []Op) map[string]*change {
 	out := map[string]*change{}
 	for i := range ops {
@@ -134,10 +133,10 @@ func changes(ops []Op) map[string]*change {
 	return out
 }
 
-// oppositeFields takes changes of single fields back: deltas by their opposite, one
-// operation each, whatever the field holds now, and values by one put, if nobody has
-// changed them since.
-func oppositeFields(key string, ops []Op, before, after, current Row) ([]Op, error) {
+// inverseFields returns the operations that undo changes of individual fields. Each delta is undone by its
+// inverse, whatever the field's current value. Assignments are undone by a single put, provided that the
+// fields have not changed since.
+func inverseFields(key string, ops []Op, before, after, current Row) ([]Op, error) {
 	did := changes(ops)
 	var out []Op
 	put := Op{Kind: Put, Key: key, SawRow: true, Fields: map[string]Value{}, Saw: map[string]Value{}}
@@ -185,7 +184,7 @@ func sortedNames(did map[string]*change) []string {
 	return out
 }
 
-// elementsOf returns the elements that a change is about, in order.
+// elementsOf returns the elements that c appends or removes, sorted.
 func elementsOf(c *change) []string {
 	var out []string
 	for _, set := range []map[string]bool{c.appended, c.removed} {

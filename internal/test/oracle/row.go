@@ -7,23 +7,23 @@ import (
 	"strconv"
 )
 
-// Value is what a field holds, as JSON; the empty Value is no value at all.
+// Value is the content of a field, as JSON. The empty Value means that the field is absent.
 type Value string
 
-// Absent is the value of a field that is not there.
+// Absent is the value of a missing field.
 const Absent Value = ""
 
 // Integer returns the value of a number.
 func Integer(n int) Value { return Value(strconv.Itoa(n)) }
 
-// number returns the number that v is, and whether it is one.
+// number returns v as an integer, and reports whether it is one.
 func (v Value) number() (int, bool) {
 	n, err := strconv.Atoi(string(v))
 	return n, err == nil
 }
 
-// elements returns the texts in the list that v is, and whether it is one. A field that is
-// not there is a list without elements.
+// elements returns the strings in the list v, and reports whether v is a list. An absent field is an empty
+// list.
 func (v Value) elements() ([]string, bool) {
 	if v == Absent {
 		return nil, true
@@ -35,24 +35,24 @@ func (v Value) elements() ([]string, bool) {
 	return list, true
 }
 
-// element returns the text that v is.
+// element returns v as a string.
 func (v Value) element() string {
 	var s string
-	_ = json.Unmarshal([]byte(v), &s) // what is no text is taken for the empty one
+	_ = json.Unmarshal([]byte(v), &s) // any other value yields ""
 	return s
 }
 
-// set returns the list of elements, ascending and each once.
+// set returns elements as a sorted list without duplicates.
 func set(elements []string) Value {
 	elements = slices.Sorted(slices.Values(elements))
 	out, _ := json.Marshal(append([]string{}, slices.Compact(elements)...)) // texts always encode
 	return Value(out)
 }
 
-// Row is the fields of a row by name. The nil Row is no row; a row may have no fields.
+// Row maps field names to values. A nil Row does not exist; an existing row may be empty.
 type Row map[string]Value
 
-// with returns the row, made if there is none, with one field set or taken away.
+// with returns a copy of r with one field set, or removed if v is Absent. A nil row is treated as empty.
 func (r Row) with(name string, v Value) Row {
 	out := Row{}
 	maps.Copy(out, r)
@@ -64,23 +64,23 @@ func (r Row) with(name string, v Value) Row {
 	return out
 }
 
-// equal says whether two rows are the same. No row equals no row only.
+// equal reports whether two rows are the same. A nil row equals only a nil row.
 func (r Row) equal(other Row) bool {
 	return (r == nil) == (other == nil) && maps.Equal(r, other)
 }
 
-// State is every row by its key.
+// State maps keys to rows.
 type State map[string]Row
 
 // clone returns a copy. Rows are never changed, so the copy may share them.
 func (s State) clone() State { return maps.Clone(s) }
 
-// Equal says whether two states have the same rows.
+// Equal reports whether two states have the same rows.
 func (s State) Equal(other State) bool {
 	return maps.EqualFunc(s, other, Row.equal)
 }
 
-// put sets or takes away a row.
+// put sets the row at key, or deletes it if r is nil.
 func (s State) put(key string, r Row) {
 	if r == nil {
 		delete(s, key)

@@ -2,8 +2,8 @@ package oracle
 
 import "maps"
 
-// settlement says, by row, what the transactions of a merge settle among themselves: the
-// names of fields, or all of the row.
+// settlement records, by key, the fields or whole rows that a merge can skip, because the merged
+// transactions' changes to them cancel out or end at the target's value.
 type settlement map[string]settledRow
 
 type settledRow struct {
@@ -11,10 +11,10 @@ type settledRow struct {
 	fields map[string]bool
 }
 
-// leave returns the operations without what is settled, and the place of each among ops.
-// Only puts leave out single fields. A put that has no fields left and saw the row has
-// nothing left at all; one that saw none still makes it.
-func (s settlement) leave(ops []Op) (left []Op, places []int) {
+// removeSettled returns ops without the rows and fields that s lets the merge skip, and the original index of
+// each remaining operation. Only puts lose individual fields. A put that loses all its fields is removed if
+// its author saw the row; otherwise the put still creates the row.
+func (s settlement) removeSettled(ops []Op) (left []Op, indexes []int) {
 	for i, op := range ops {
 		row, known := s[op.Key]
 		if row.all {
@@ -28,12 +28,12 @@ func (s settlement) leave(ops []Op) (left []Op, places []int) {
 				continue
 			}
 		}
-		left, places = append(left, op), append(places, i)
+		left, indexes = append(left, op), append(indexes, i)
 	}
-	return left, places
+	return left, indexes
 }
 
-// settle finds what transactions settle on a target's state.
+// settle returns the rows and fields whose changes in txs a merge can skip, given the target's state.
 func settle(target State, txs []*Tx) settlement {
 	byRow := map[string][]Op{}
 	for _, tx := range txs {
@@ -50,14 +50,15 @@ func settle(target State, txs []*Tx) settlement {
 	return out
 }
 
-// settleRow finds what operations on one row settle, given the target's row.
+// settleRow returns the parts of one row whose changes in ops a merge can skip, given the target's version of
+// the row.
 func settleRow(target Row, ops []Op) settledRow {
 	if len(ops) < 2 {
 		return settledRow{}
 	}
 	for i := range ops {
 		if ops[i].isDelta() || ops[i].Exact || ops[i].Force {
-			return settledRow{} // those mean what they say
+			return settledRow{} // deltas, exact and forced operations always run as written
 		}
 	}
 	first, last := &ops[0], &ops[len(ops)-1]
@@ -65,7 +66,7 @@ func settleRow(target Row, ops []Op) settledRow {
 	if !isThere {
 		return settledRow{all: !wasThere || target == nil}
 	}
-	// The source's last version is known if it made the row, or made it anew.
+	// The source's final version of the row is known if the source created or recreated the row.
 	version, known := Row(nil), !wasThere
 	onlyPuts := true
 	for i := range ops {
@@ -87,8 +88,9 @@ func settleRow(target Row, ops []Op) settledRow {
 	return settleFields(target, ops, wasThere)
 }
 
-// settleFields finds the fields whose last value is what was seen at first, or what the
-// target holds. If they are all that there is, the row is settled as a whole.
+// settleFields returns the fields that a merge can skip, because the last value that puts write to them
+// equals either the value that the first writer saw or the target's value. If the row already existed and all
+// its written fields can be skipped, the whole row is skipped.
 func settleFields(target Row, puts []Op, wasThere bool) settledRow {
 	seen, last := map[string]Value{}, map[string]Value{}
 	for i := range puts {

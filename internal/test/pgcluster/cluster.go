@@ -18,7 +18,8 @@ import (
 // Programs is the folder of the server and its clients.
 const Programs = "/usr/lib/postgresql/15/bin"
 
-// nobody runs the server if the test runs as root, which Postgres refuses.
+// nobody is the user and group ID that runs the server if the test runs as root, because Postgres refuses to
+// run as root.
 const nobody = 65534
 
 // Start starts an empty server on loopback until the test ends, and returns the address of its database. Like
@@ -50,7 +51,7 @@ func Start(t testing.TB) string {
 	server := command("postgres", "-D", "data", "-h", host, "-p", port, "-k", "", "-F", "-c", "jit=off")
 	must.Do(t, server.Start())
 	t.Cleanup(func() {
-		_ = server.Process.Signal(syscall.SIGQUIT) // which also ends the server's other processes
+		_ = server.Process.Signal(syscall.SIGQUIT) // SIGQUIT also ends the server's child processes
 		_ = server.Wait()
 	})
 	must.Become(t, "Postgres is ready", func() bool { return command("pg_isready", "-h", host, "-p", port, "-U", "ada").Run() == nil })

@@ -1,6 +1,6 @@
-// Package programs writes random contracts in AERGOSQL, and has a ledger in memory for them to run on.
+// Package programs generates random AERGOSQL contracts, and provides an in-memory ledger to run them on.
 //
-// It refuses to import more than the seam, so that its tests are quickly compiled for other machines.
+// It depends only on the interface between languages and ledgers, so that its tests cross-compile quickly.
 package programs
 
 import (
@@ -12,12 +12,12 @@ import (
 	"aergo/contract/lang"
 )
 
-// Ledger is an lang.Ledger of plain rows. Its one member is ada, its one contract is self, and its one rule
-// is that no column called stock is negative.
+// Ledger implements lang.Ledger with rows in memory. Its only member is ada, its only contract is self, and
+// its only rule is that a column named stock must not be negative.
 type Ledger struct {
-	By     string // who calls
+	By     string // the caller's name
 	Events []string
-	// Touched notes what is asked for. With IsPredicting nothing else is done.
+	// Touched records every access. If IsPredicting is set, accesses are only recorded, not performed.
 	Touched      []Touch
 	IsPredicting bool
 	Reached      func(line int) // may be nil
@@ -25,30 +25,30 @@ type Ledger struct {
 	self   lang.Program
 	tables []*lang.Table
 	rows   map[string][]memoryRow // by table, sorted by key
-	marks  []Ledger               // as it was at each
+	marks  []Ledger               // a snapshot for each Mark
 	depth  int
 }
 
-// Touch is a use of the rows whose key begins with some values.
+// Touch is an access to the rows whose key has a given prefix.
 type Touch struct {
-	Mode, Table string // read or write
+	Mode, Table string // Mode is "read" or "write"
 	Key         []lang.Value
 }
 
 func (t Touch) String() string { return fmt.Sprint(t.Mode, " ", t.Table, t.Key) }
 
-// Covers says whether another touch is a part of this one.
+// Covers reports whether t includes every access of other.
 func (t Touch) Covers(other Touch) bool {
 	return t.Mode == other.Mode && t.Table == other.Table && len(t.Key) <= len(other.Key) &&
 		lang.CompareAll(t.Key, other.Key[:len(t.Key)]) == 0
 }
 
-// NewLedger returns the tables of a program, without rows.
+// NewLedger returns a ledger with the empty tables of p.
 func NewLedger(p lang.Program) *Ledger {
 	return &Ledger{By: "ada", self: p, tables: p.Describe().Tables, rows: map[string][]memoryRow{}}
 }
 
-// Run calls a function of the program, and undoes what it has done if it is refused.
+// Run calls a function of the program, and reverts its changes if it fails.
 func (m *Ledger) Run(function string, args []lang.Value, steps int) (lang.Value, int, error) {
 	m.Events, m.Touched = nil, nil
 	before := m.Mark()
@@ -60,19 +60,20 @@ func (m *Ledger) Run(function string, args []lang.Value, steps int) (lang.Value,
 	return answer, steps, err
 }
 
-// Predict leaves in Touched what a function of the program may touch.
+// Predict records in Touched the rows that a function of the program may access. known is false if they
+// cannot be predicted.
 func (m *Ledger) Predict(function string, args []lang.Value) (known bool, steps int, err error) {
 	m.IsPredicting, m.Touched = true, nil
 	defer func() { m.IsPredicting = false }()
 	in := lang.Invocation{Function: m.self.Describe().Function(function), Args: args, Steps: lang.PredictionSteps}
 	known, steps, err = m.self.(lang.Predictor).Predict(m, in)
-	if errors.Is(err, errAnything) {
+	if errors.Is(err, errUnpredictable) {
 		return false, steps, nil
 	}
 	return known, steps, err
 }
 
-var errAnything = errors.New("only running it tells")
+var errUnpredictable = errors.New("only running it tells")
 
 type memoryRow struct {
 	key, values []lang.Value
@@ -91,13 +92,13 @@ func (m *Ledger) Table(name string) (*lang.Table, error) {
 	return nil, nil
 }
 
-func (m *Ledger) note(mode string, t *lang.Table, key []lang.Value) {
+func (m *Ledger) recordTouch(mode string, t *lang.Table, key []lang.Value) {
 	m.Touched = append(m.Touched, Touch{mode, t.Name, key})
 }
 
 // Row implements lang.Ledger.
 func (m *Ledger) Row(t *lang.Table, key []lang.Value) (lang.Row, error) {
-	m.note("read", t, key)
+	m.recordTouch("read", t, key)
 	i, ok := m.find(t, key)
 	if !ok {
 		return nil, nil
@@ -111,7 +112,7 @@ func (m *Ledger) find(t *lang.Table, key []lang.Value) (int, bool) {
 
 // Rows implements lang.Ledger.
 func (m *Ledger) Rows(t *lang.Table, s lang.Search, fn func(lang.Row) (bool, error)) error {
-	m.note("read", t, s.Key)
+	m.recordTouch("read", t, s.Key)
 	found := slices.DeleteFunc(slices.Clone(m.rows[t.Name]), func(r memoryRow) bool {
 		return m.IsPredicting || lang.CompareAll(r.key[:len(s.Key)], s.Key) != 0 ||
 			slices.ContainsFunc(s.Where, func(c lang.Condition) bool { return !c.IsMetBy(r.values[c.Column]) })
@@ -149,7 +150,7 @@ func (m *Ledger) Insert(t *lang.Table, columns []string, values []lang.Value) er
 			break
 		}
 	}
-	m.note("write", t, r.key)
+	m.recordTouch("write", t, r.key)
 	if m.IsPredicting {
 		return nil
 	}
@@ -171,7 +172,7 @@ func (m *Ledger) keyOf(row lang.Row) []lang.Value {
 // Update implements lang.Ledger.
 func (m *Ledger) Update(t *lang.Table, row lang.Row, columns []string, values []lang.Value) error {
 	key := m.keyOf(row)
-	m.note("write", t, key)
+	m.recordTouch("write", t, key)
 	if m.IsPredicting {
 		return nil
 	}
@@ -187,7 +188,7 @@ func (m *Ledger) Update(t *lang.Table, row lang.Row, columns []string, values []
 // Delete implements lang.Ledger.
 func (m *Ledger) Delete(t *lang.Table, row lang.Row) error {
 	key := m.keyOf(row)
-	m.note("write", t, key)
+	m.recordTouch("write", t, key)
 	if m.IsPredicting {
 		return nil
 	}
@@ -216,7 +217,7 @@ func (m *Ledger) Call(contract, function string, args []lang.Value, limit int) (
 	}
 	known, steps, err := m.self.(lang.Predictor).Predict(m, in)
 	if !known {
-		err = errAnything
+		err = errUnpredictable
 	}
 	return lang.Value{}, steps, err
 }

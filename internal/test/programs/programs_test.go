@@ -19,14 +19,14 @@ import (
 
 var many = flag.Int("programs", 80, "how many random programs each test runs")
 
-// call is one that a test makes.
+// call is a function call that a test makes.
 type call struct {
 	function string
 	args     []lang.Value
 }
 
-// draw returns a random source, and calls for it.
-func draw(rng *rand.Rand, edition int) (source string, calls []call) {
+// randomProgram returns the source of a random program, and random calls of its functions.
+func randomProgram(rng *rand.Rand, edition int) (source string, calls []call) {
 	w := &programs.Writer{Rand: rng, Edition: edition}
 	source = w.Program()
 	for range 8 {
@@ -35,8 +35,9 @@ func draw(rng *rand.Rand, edition int) (source string, calls []call) {
 	return source, calls
 }
 
-// filled returns the ledger of a source, with some rows.
-func filled(t *testing.T, edition int, source string) *programs.Ledger {
+// newFilledLedger compiles source, and returns a ledger whose tables the program's function fill has
+// populated.
+func newFilledLedger(t *testing.T, edition int, source string) *programs.Ledger {
 	t.Helper()
 	p, err := aergosql.Edition(edition).Compile(source)
 	if err != nil {
@@ -49,10 +50,10 @@ func filled(t *testing.T, edition int, source string) *programs.Ledger {
 }
 
 func TestForeseeCoversAllThatRunTouches(t *testing.T) {
-	rng, told := random.New(t), 0
+	rng, predicted := random.New(t), 0
 	for range *many {
-		source, calls := draw(rng, 2)
-		l := filled(t, 2, source)
+		source, calls := randomProgram(rng, 2)
+		l := newFilledLedger(t, 2, source)
 		for _, c := range calls {
 			known, _, _ := l.Predict(c.function, c.args)
 			foreseen := l.Touched
@@ -64,7 +65,7 @@ func TestForeseeCoversAllThatRunTouches(t *testing.T) {
 				continue
 			}
 
-			told++
+			predicted++
 			for _, touch := range l.Touched {
 				if !slices.ContainsFunc(foreseen, func(f programs.Touch) bool { return f.Covers(touch) }) {
 					t.Fatalf("%v does %v, and only %v is foreseen\n%s", c, touch, foreseen, source)
@@ -72,18 +73,19 @@ func TestForeseeCoversAllThatRunTouches(t *testing.T) {
 			}
 		}
 	}
-	if told < 6**many {
-		t.Errorf("only %d calls are foreseen", told)
+	if predicted < 6**many {
+		t.Errorf("only %d calls are foreseen", predicted)
 	}
 }
 
-// TestSearchesAgreeWithScans runs programs of the first edition, which scans, by the second. That one
-// evaluates what is known before it reads rows, so one may refuse where the other does not get to it.
+// TestSearchesAgreeWithScans runs the same programs in edition 1, which scans tables, and in edition 2, which
+// searches them. Edition 2 evaluates known expressions before it reads rows, so one edition may fail on an
+// expression that the other never reaches. The comparison of a program stops there.
 func TestSearchesAgreeWithScans(t *testing.T) {
 	rng, compared := random.New(t), 0
 	for range *many {
-		source, calls := draw(rng, 1)
-		first, second := filled(t, 1, source), filled(t, 2, source)
+		source, calls := randomProgram(rng, 1)
+		first, second := newFilledLedger(t, 1, source), newFilledLedger(t, 2, source)
 		for _, c := range calls {
 			want, _, wanted := first.Run(c.function, c.args, lang.DefaultSteps)
 			got, _, err := second.Run(c.function, c.args, lang.DefaultSteps)
@@ -102,7 +104,8 @@ func TestSearchesAgreeWithScans(t *testing.T) {
 	}
 }
 
-// isArithmetic says whether a call is refused for an expression.
+// isArithmetic reports whether err is a failure to evaluate an expression: a division by zero, or a subquery
+// with several rows.
 func isArithmetic(err error) bool {
 	return err != nil && (strings.Contains(err.Error(), "divided by zero") || strings.Contains(err.Error(), "several rows"))
 }
@@ -114,14 +117,14 @@ func outcome(l *programs.Ledger, answer lang.Value, err error) string {
 	return fmt.Sprintln(answer, err, l.Events, l.Dump())
 }
 
-// transcripts returns a line for each of some random programs of both editions, with a hash of all that its
-// calls come to.
+// transcripts runs count random programs of both editions. It returns a line for each, with a hash of all
+// predictions, steps and results of its calls.
 func transcripts(t *testing.T, count int) (lines []string) {
 	t.Helper()
 	rng := random.New(t)
 	for i := range count {
-		source, calls := draw(rng, 1+i%2)
-		l, h := filled(t, 1+i%2, source), sha256.New()
+		source, calls := randomProgram(rng, 1+i%2)
+		l, h := newFilledLedger(t, 1+i%2, source), sha256.New()
 		for _, c := range calls {
 			known, foreseen, refusal := l.Predict(c.function, c.args)
 			fmt.Fprintln(h, known, foreseen, refusal, l.Touched)
@@ -133,7 +136,8 @@ func transcripts(t *testing.T, count int) (lines []string) {
 	return lines
 }
 
-// TestProgramsComeToTheSameAgain also logs what TestWasmAgrees compares.
+// TestProgramsComeToTheSameAgain checks that running programs is deterministic. It also logs the transcripts
+// that TestWasmAgrees compares.
 func TestProgramsComeToTheSameAgain(t *testing.T) {
 	lines := transcripts(t, *many)
 	if again := transcripts(t, *many/10); !slices.Equal(again, lines[:len(again)]) {

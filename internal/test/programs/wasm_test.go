@@ -15,8 +15,8 @@ import (
 	"aergo/internal/test/random"
 )
 
-// TestWasmAgrees runs random programs here and as WebAssembly under Node.js: state, steps and words are the
-// same.
+// TestWasmAgrees runs random programs natively and as WebAssembly under Node.js. The states, steps and
+// messages must be the same.
 func TestWasmAgrees(t *testing.T) {
 	const count = 400
 	binary := filepath.Join(t.TempDir(), "programs.wasm")
@@ -30,7 +30,7 @@ func TestWasmAgrees(t *testing.T) {
 	must.Do(t, err)
 	runner := filepath.Join(strings.TrimSpace(string(root)), "lib", "wasm", "go_js_wasm_exec")
 	run := exec.CommandContext(t.Context(), "bash", runner, binary, "-test.v", "-test.run=TheSameAgain", fmt.Sprint("-programs=", count))
-	run.Env = []string{"PATH=" + os.Getenv("PATH"), fmt.Sprint("AERGO_SEED=", random.Seed(t))} // it has room for little
+	run.Env = []string{"PATH=" + os.Getenv("PATH"), fmt.Sprint("AERGO_SEED=", random.Seed(t))} // Wasm limits the environment's size
 	said, err := run.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, said)

@@ -5,12 +5,13 @@ import (
 	"strings"
 )
 
-// Wild forms use all of the language, and mix the kinds of values, so that many of them are refused. Besides
-// the letters of Writer.form they have $E for an expression of any kind, $Y for bytes, $V for a variable to
-// set, $H for a huge number, and $F for a function. $a and $b bring the columns of a table into sight for the
-// rest of the form.
+// Wild forms are templates for program text that use the whole language and mix kinds of values, so many of
+// them are refused at run time. In addition to the placeholders of Writer.form, they use $E for an expression
+// of any kind, $Y for bytes, $V for a variable to assign, $H for a huge number, and $F for a function. $a and
+// $b bring the columns of the table a or b into scope for the rest of the template.
 
-// forms holds the forms of the first edition, and those that the second adds.
+// forms holds the templates that are valid in the first edition, and the templates that the second edition
+// adds.
 type forms struct{ first, second []string }
 
 var wildNumbers = forms{[]string{
@@ -60,10 +61,10 @@ var wildStatements = forms{[]string{
 	"SEND shop.c.f($E) WITHIN $N BLOCKS",
 }}
 
-// isWildNow reports whether the next form is a wild one.
+// isWildNow randomly decides whether the next form is a wild form.
 func (w *Writer) isWildNow() bool { return w.IsWild && w.IntN(2) == 0 }
 
-// wildExpr returns a wild expression of a kind, and now and then one of any kind.
+// wildExpr returns a wild expression from the forms f, or occasionally an expression of any kind.
 func (w *Writer) wildExpr(depth int, f forms) string {
 	if w.IntN(25) == 0 {
 		return w.anyExpr(depth)

@@ -9,7 +9,8 @@ import (
 	"aergo/contract/lang"
 )
 
-// Functions is how many a program has: f0 and so on, each with the parameters x INTEGER and y TEXT.
+// Functions is the number of random functions in a program. They are named f0, f1 and so on, and have the
+// parameters x INTEGER and y TEXT.
 const Functions = 4
 
 const tables = `CREATE TABLE a (id INTEGER PRIMARY KEY, n INTEGER, s TEXT, stock INTEGER);
@@ -20,19 +21,20 @@ CREATE FUNCTION fill() AS
 END;
 `
 
-// Writer writes random programs, most of whose calls get far. Their function fill adds some rows.
+// Writer generates random programs, most of whose calls run a long way before any refusal. Each program has a
+// function fill that inserts some rows.
 type Writer struct {
 	*rand.Rand
 	Edition int
-	IsWild  bool // half of the forms are those of wild.go
+	IsWild  bool // take half of the forms from wild.go
 
-	function int      // that is being written
-	numbers  []string // the variables and columns in sight
+	function int      // the index of the function being written
+	numbers  []string // the numeric variables and columns in scope
 	texts    []string
-	names    int // given so far
+	names    int // the number of names generated so far
 }
 
-// Program returns a source.
+// Program returns the source of a random program.
 func (w *Writer) Program() string {
 	source := []string{tables}
 	for w.function = range Functions {
@@ -50,7 +52,7 @@ func (w *Writer) Program() string {
 	return strings.Join(source, "")
 }
 
-// Arguments returns some for a function.
+// Arguments returns random arguments for any of the generated functions.
 func (w *Writer) Arguments() []lang.Value {
 	return []lang.Value{lang.OfInt(int64(w.IntN(6))), lang.OfText(w.pick("p", "q", "self"))}
 }
@@ -62,8 +64,9 @@ func (w *Writer) name() string {
 	return fmt.Sprint("v", w.names)
 }
 
-// form returns one of some forms, or of some more in the second edition, with what stands for its letters
-// behind $: Number, Key, Text, Condition, List, Body, Operator.
+// form picks a template from first or, in the second edition, also from second, and fills in its
+// placeholders: $N for a number, $K for a key, $T for a text, $C for a condition, $L for a list, $B for a
+// body, and $O for an operator.
 func (w *Writer) form(depth int, first []string, second ...string) string {
 	if w.Edition > 1 {
 		first = slices.Concat(first, second)
@@ -176,7 +179,8 @@ func (w *Writer) statement(depth int) string {
 	})
 }
 
-// let sets a variable, old or new, to a number or the answer of an earlier function.
+// let returns a LET statement that sets a new or existing variable to a number, or to the result of calling
+// an earlier function.
 func (w *Writer) let() string {
 	name, to := w.pick("x", w.name()), w.number(2)
 	if w.function > 0 && w.IntN(2) == 0 {

@@ -1,5 +1,5 @@
-// Package random gives tests their random numbers. They follow from the number in AERGO_SEED alone, which a
-// test that fails has in its log: set to that, it does the same again.
+// Package random provides reproducible random numbers for tests. They depend only on AERGO_SEED, which every
+// test logs: setting it to the logged value repeats a failure.
 package random
 
 import (
@@ -11,29 +11,29 @@ import (
 	"testing"
 )
 
-// fresh is one number for all of a process, so that a test which asks several times can be given it back.
-// Each run has another number of its process, and go test another folder.
-func fresh() uint64 {
+// freshSeed returns a seed that differs between runs, because it hashes the process IDs and the arguments. It
+// is constant within a process, so that one logged seed reproduces a test that asks several times.
+func freshSeed() uint64 {
 	h := fnv.New64a()
 	fmt.Fprint(h, os.Getpid(), os.Getppid(), os.Args)
 	return h.Sum64()
 }
 
-// New returns the random numbers of a test.
+// New returns a random number generator that is seeded with Seed.
 func New(t testing.TB) *rand.Rand {
 	t.Helper()
 	return rand.New(rand.NewPCG(Seed(t), 0))
 }
 
-// Seed returns the number in AERGO_SEED, one by the clock if that is "fresh", and without it 1: whoever has
-// changed nothing sees the same as yesterday.
+// Seed logs and returns the number in AERGO_SEED. If the variable is "fresh", the seed differs for each
+// process. If it is unset, the seed is 1, so that unchanged code always gives the same result.
 func Seed(t testing.TB) uint64 {
 	t.Helper()
 	seed := uint64(1)
 	switch given := os.Getenv("AERGO_SEED"); given {
 	case "":
 	case "fresh":
-		seed = fresh()
+		seed = freshSeed()
 	default:
 		var err error
 		if seed, err = strconv.ParseUint(given, 10, 64); err != nil {
@@ -44,7 +44,8 @@ func Seed(t testing.TB) uint64 {
 	return seed
 }
 
-// Each runs a test for so many seeds, from that of AERGO_SEED on, and says how to run one of them alone.
+// Each runs test as a subtest for the given number of consecutive seeds, starting at Seed. Each subtest logs
+// the command that runs it alone.
 func Each(t *testing.T, seeds int, test func(t *testing.T, seed uint64)) {
 	t.Helper()
 	first := Seed(t)

@@ -8,8 +8,8 @@ import (
 	"math/bits"
 )
 
-// Digest stands for a set of rows, whatever their order: the sum of the SHA-256 of each,
-// as big-endian integers, modulo 2^256. Its words are the least significant first.
+// Digest is an order-independent hash of a set of rows: the sum of their SHA-256 hashes, as big-endian
+// integers, modulo 2^256. The least significant word comes first.
 type Digest [4]uint64
 
 // Add puts a row into the set.

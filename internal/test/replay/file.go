@@ -10,10 +10,10 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// maxFileBytes bounds a file of a case, decompressed.
+// maxFileBytes limits the decompressed size of a file in a test case.
 const maxFileBytes = 256 << 20
 
-// readFile reads a file of a case, decompressed if its name says so.
+// readFile reads a file of a test case, and decompresses it if its name ends in .zst.
 func readFile(folder fs.FS, name string) ([]byte, error) {
 	f, err := folder.Open(name)
 	if err != nil {
@@ -24,23 +24,23 @@ func readFile(folder fs.FS, name string) ([]byte, error) {
 	if strings.HasSuffix(name, ".zst") {
 		z, err := zstd.NewReader(f, zstd.WithDecoderConcurrency(1))
 		if err != nil {
-			return nil, bad("%w", err)
+			return nil, badCasef("%w", err)
 		}
 		defer z.Close()
 		in = z
 	}
 	data, err := io.ReadAll(io.LimitReader(in, maxFileBytes+1))
 	if err != nil {
-		return nil, bad("%w", err)
+		return nil, badCasef("%w", err)
 	}
 	if len(data) > maxFileBytes {
-		return nil, bad("above the limit of %d bytes", maxFileBytes)
+		return nil, badCasef("above the limit of %d bytes", maxFileBytes)
 	}
 	return data, nil
 }
 
-// lines makes of a reader of one line a reader of a file of them.
-func lines(read func(line []byte) error) func(data []byte) error {
+// eachLine returns a function that calls read for each non-empty line of its input.
+func eachLine(read func(line []byte) error) func(data []byte) error {
 	return func(data []byte) error {
 		n := 0
 		for line := range bytes.Lines(data) {

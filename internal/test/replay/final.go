@@ -8,8 +8,8 @@ import (
 	"aergo/repo"
 )
 
-// CheckFinal compares a table of what is checked out with the history's last state, row
-// for row. It fails with ErrDiffers at the first that differs.
+// CheckFinal compares a table on the checked-out branch with the history's final state, row by row. It
+// returns ErrDiffers for the first row that differs.
 func CheckFinal(ctx context.Context, r *repo.Repo, h *History, t *Table) error {
 	var want []byte
 	if t.Final != nil {
@@ -38,7 +38,7 @@ func CheckFinal(ctx context.Context, r *repo.Repo, h *History, t *Table) error {
 		return fmt.Errorf("%w: rows are missing from row %d on", ErrDiffers, facts.Rows+1)
 	}
 	if t.Final != nil && facts != *t.Final {
-		return differs(t.Name, facts, *t.Final)
+		return mismatchError(t.Name, facts, *t.Final)
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 	"aergo/table/value"
 )
 
-// ErrBadCase is wrapped when a folder does not hold a case in the form expected.
+// ErrBadCase is wrapped by the errors for a folder that does not hold a valid test case.
 var ErrBadCase = errors.New("bad case")
 
 // History is the history of a few tables.
@@ -26,7 +26,7 @@ type History struct {
 	folder fs.FS
 }
 
-// Table says how a table's rows are made of keys and fields.
+// Table describes the key and format of a table in a history.
 type Table struct {
 	Name   string
 	Format string   // "sep" and "lines", where every column is text, or "json"
@@ -34,7 +34,7 @@ type Table struct {
 	Final  *Facts   // at the last commit; nil if the table is empty then
 }
 
-// Facts are what a table comes to.
+// Facts summarize the contents of a table.
 type Facts struct {
 	Rows   uint64 `json:"n"`
 	Digest Digest `json:"digest"`
@@ -42,31 +42,32 @@ type Facts struct {
 
 // Commit is one commit.
 type Commit struct {
-	ID      string // in the version control that it came from
-	Parents []int  // commits, at most two
+	ID      string // the ID in the original version control system
+	Parents []int  // at most two indexes into History.Commits
 	Author  string
 	Date    time.Time
 	Message string
-	Tables  map[string]Facts // of every table after the commit
-	Changes []Change         // against the first parent
+	Tables  map[string]Facts // the facts of every table after the commit
+	Changes []Change         // relative to the first parent
 }
 
-// Change is what a commit did to one table.
+// Change is a commit's change to one table.
 type Change struct {
 	Table *Table
 	Put   []Row
 	Del   []Key
 }
 
-// MergeFacts is what others make of a merge: a three-way merge by cell, and git's by lines.
+// MergeFacts records how two other methods handle a merge: a three-way merge by cell, and git's merge by
+// lines.
 type MergeFacts struct {
 	Bases        []int
 	Conflicts    int  // rows in conflict by cell
-	EqualsActual bool // what people committed is what it comes to; false with conflicts
-	LinesClash   bool // git found a conflict of lines and left the merge to people
+	EqualsActual bool // the merge by cell equals the actual commit; false if it has conflicts
+	LinesClash   bool // git reported a conflict, which people had to resolve
 }
 
-// Authors returns the authors, sorted, each once.
+// Authors returns the distinct authors, sorted.
 func (h *History) Authors() []string {
 	var names []string
 	for i := range h.Commits {
@@ -81,8 +82,8 @@ func (h *History) Final(table string) ([]byte, error) {
 	return readFile(h.folder, path.Join("final", table+".canon.jsonl"))
 }
 
-// LoadHistory reads a case from its folder. It fails with ErrBadCase or with the folder's
-// error.
+// LoadHistory reads a test case from its folder. It returns ErrBadCase for invalid contents, or the error
+// from reading the folder.
 func LoadHistory(folder fs.FS) (*History, error) {
 	h := &History{folder: folder, Merges: map[int]MergeFacts{}}
 	for _, part := range []struct {
@@ -90,9 +91,9 @@ func LoadHistory(folder fs.FS) (*History, error) {
 		read func(data []byte) error
 	}{
 		{"case.json", h.readCase},
-		{"commits.jsonl", lines(h.readCommit)},
-		{"deltas.jsonl.zst", lines(h.readDelta)},
-		{"merges.jsonl", lines(h.readMerge)},
+		{"commits.jsonl", eachLine(h.readCommit)},
+		{"deltas.jsonl.zst", eachLine(h.readDelta)},
+		{"merges.jsonl", eachLine(h.readMerge)},
 	} {
 		data, err := readFile(folder, part.file)
 		if err == nil {
@@ -108,7 +109,7 @@ func LoadHistory(folder fs.FS) (*History, error) {
 	return h, nil
 }
 
-func bad(format string, args ...any) error {
+func badCasef(format string, args ...any) error {
 	return fmt.Errorf("%w: %w", ErrBadCase, fmt.Errorf(format, args...))
 }
 
@@ -125,12 +126,12 @@ func (h *History) readCase(data []byte) error {
 		}
 	}
 	if err := json.Unmarshal(data, &c); err != nil {
-		return bad("%w", err)
+		return badCasef("%w", err)
 	}
 	h.Name = c.Case
 	for _, t := range c.Tables {
 		if len(t.Key) == 0 {
-			return bad("table %q has no key", t.Name)
+			return badCasef("table %q has no key", t.Name)
 		}
 		table := Table{Name: t.Name, Format: t.Format, Key: t.Key}
 		if t.Final != nil {
@@ -147,7 +148,7 @@ func (h *History) table(name string) (*Table, error) {
 			return &h.Tables[i], nil
 		}
 	}
-	return nil, bad("unknown table %q", name)
+	return nil, badCasef("unknown table %q", name)
 }
 
 func (h *History) readCommit(line []byte) error {
@@ -162,16 +163,16 @@ func (h *History) readCommit(line []byte) error {
 		Dropped []string
 	}
 	if err := json.Unmarshal(line, &in); err != nil {
-		return bad("%w", err)
+		return badCasef("%w", err)
 	}
 	at := len(h.Commits)
 	if in.C != at || (at == 0) != (len(in.Parents) == 0) || len(in.Parents) > 2 || in.Author == "" {
-		return bad("commit %d is out of place", in.C)
+		return badCasef("commit %d is out of place", in.C)
 	}
 	c := Commit{ID: in.ID, Parents: in.Parents, Author: in.Author, Date: in.Date, Message: in.Msg, Tables: map[string]Facts{}}
 	for i, p := range in.Parents {
 		if p < 0 || p >= at {
-			return bad("commit %d stands before its parent %d", at, p)
+			return badCasef("commit %d stands before its parent %d", at, p)
 		}
 		if i == 0 {
 			maps.Copy(c.Tables, h.Commits[p].Tables)
@@ -199,10 +200,10 @@ func (h *History) readDelta(line []byte) error {
 		Del  [][]string
 	}
 	if err := json.Unmarshal(line, &in); err != nil {
-		return bad("%w", err)
+		return badCasef("%w", err)
 	}
 	if in.C < 0 || in.C >= len(h.Commits) {
-		return bad("unknown commit %d", in.C)
+		return badCasef("unknown commit %d", in.C)
 	}
 	t, err := h.table(in.T)
 	if err != nil {
@@ -218,7 +219,7 @@ func (h *History) readDelta(line []byte) error {
 	}
 	for _, words := range in.Del {
 		if len(words) != len(t.Key) {
-			return bad("commit %d: key of %d columns", in.C, len(words))
+			return badCasef("commit %d: key of %d columns", in.C, len(words))
 		}
 		ch.Del = append(ch.Del, textKey(words))
 	}
@@ -227,14 +228,14 @@ func (h *History) readDelta(line []byte) error {
 	return nil
 }
 
-// parse reads a row: an array of texts if cols names them, else an object. A key column
-// that an object lacks is the empty text.
+// parse decodes a row: an array of strings if cols names the columns, and otherwise an object. A key column
+// that is missing from an object is the empty string.
 func (t *Table) parse(cols []string, raw []byte) (Row, error) {
 	var fields []value.Field
 	if len(cols) > 0 {
 		var cells []string
 		if err := json.Unmarshal(raw, &cells); err != nil || len(cells) != len(cols) {
-			return Row{}, bad("row %.80s: want %d texts", raw, len(cols))
+			return Row{}, badCasef("row %.80s: want %d texts", raw, len(cols))
 		}
 		for i, c := range cells {
 			fields = append(fields, value.Field{Name: value.JoinPath(cols[i]), Enc: value.AppendText(nil, c)})
@@ -243,7 +244,7 @@ func (t *Table) parse(cols []string, raw []byte) (Row, error) {
 	} else {
 		var err error
 		if fields, err = value.ParseJSONObject(raw); err != nil {
-			return Row{}, bad("row %.80s: %w", raw, err)
+			return Row{}, badCasef("row %.80s: %w", raw, err)
 		}
 	}
 	words := make([]string, len(t.Key))
@@ -254,7 +255,7 @@ func (t *Table) parse(cols []string, raw []byte) (Row, error) {
 		}
 		word, ok := value.AsText(fields[at].Enc)
 		if !ok {
-			return Row{}, bad("row %.80s: key column %q is no text", raw, name)
+			return Row{}, badCasef("row %.80s: key column %q is no text", raw, name)
 		}
 		words[i] = string(word)
 		fields = slices.Delete(fields, at, at+1)
@@ -273,14 +274,14 @@ func (h *History) readMerge(line []byte) error {
 		}
 	}
 	if err := json.Unmarshal(line, &in); err != nil {
-		return bad("%w", err)
+		return badCasef("%w", err)
 	}
 	if in.C < 0 || in.C >= len(h.Commits) || len(h.Commits[in.C].Parents) != 2 {
-		return bad("commit %d is no merge", in.C)
+		return badCasef("commit %d is no merge", in.C)
 	}
 	for _, b := range in.Bases {
 		if b < 0 || b >= in.C {
-			return bad("merge %d has the base %d", in.C, b)
+			return badCasef("merge %d has the base %d", in.C, b)
 		}
 	}
 	h.Merges[in.C] = MergeFacts{

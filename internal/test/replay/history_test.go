@@ -13,9 +13,9 @@ import (
 	"aergo/internal/test/must"
 )
 
-// smallCase has a conflict, an edit by hand, a commit of nothing and an empty table.
-func smallCase() *writer {
-	w := &writer{}
+// smallCase returns a history with a conflict, a manual edit in a merge, an empty commit and an empty table.
+func smallCase() *caseWriter {
+	w := &caseWriter{}
 	w.commit(model{"a": {"x": "1", "y": "1"}, "b": {}})
 	w.commit(model{"a": {"x": "2", "y": "1"}}, 0)
 	w.commit(model{"a": {"x": "3", "y": "2"}, "b": {"z": "1"}}, 0)
@@ -27,10 +27,10 @@ func smallCase() *writer {
 }
 
 func TestSmallCase(t *testing.T) {
-	got := replayed(t, faultfs.New(), smallCase().history(t), 1)
+	got := replayHistory(t, faultfs.New(), smallCase().history(t), 1)
 	m := &got.Merges[0]
-	// The source's first transaction, on row a, conflicts in x, and brings y; its second, on b, meets
-	// a row that the target deleted. People made a row of their own.
+	// The source's first transaction, on row a, conflicts in x and brings y. Its second, on row b, finds that
+	// the target deleted the row. The recorded merge also adds row c by hand.
 	if len(m.Account.Excluded) != 2 || m.Account.Applied != 1 || len(m.HandEdits) != 1 || m.Cells.Conflicts != 2 || len(m.Cells.Differ) != 0 {
 		t.Errorf("%s\n%+v", got, m)
 	}
@@ -39,11 +39,11 @@ func TestSmallCase(t *testing.T) {
 	}
 }
 
-// TestRunTells changes what a case says of its states: the replay stops where the
-// repository says otherwise.
+// TestRunTells falsifies the states that a case records. The replay must stop at the commit where the
+// repository differs.
 func TestRunTells(t *testing.T) {
 	for name, c := range map[string]struct {
-		commits int // played before
+		commits int // commits replayed before the error
 		change  func(h *History)
 	}{
 		"digest": {3, func(h *History) {
@@ -146,7 +146,7 @@ func TestDigest(t *testing.T) {
 	if err := same.UnmarshalText([]byte(d.String())); err != nil || same != d {
 		t.Errorf("%s came back as %s, %v", d, same, err)
 	}
-	// The sum of the five, by other means: big integers, modulo 2^256.
+	// The expected sum was computed independently, with big integers modulo 2^256.
 	if want := "8f5e8f1afaf0adb2b6db6052011806ff528df6eb461629c9d9a9f66826de9fec"; d.String() != want {
 		t.Errorf("digest is %s, want %s", d, want)
 	}

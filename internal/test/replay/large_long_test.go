@@ -12,14 +12,14 @@ import (
 	"aergo/repo"
 )
 
-// TestLongSameEverywhere replays on disk and in memory, with one worker and with several, and
-// opens what is on disk again.
+// TestLongSameEverywhere checks that a replay on disk with several workers matches one in memory with one
+// worker, and that the repository on disk verifies after it is reopened.
 func TestLongSameEverywhere(t *testing.T) {
 	h := load(t, shipped)
 	memory := faultfs.New()
-	want := replayed(t, memory, h, 1)
+	want := replayHistory(t, memory, h, 1)
 	disk := osfs.New(t.TempDir(), osfs.WithBoundOS())
-	got := replayed(t, disk, h, 3)
+	got := replayHistory(t, disk, h, 3)
 	if got.Head != want.Head || got.String() != want.String() {
 		t.Fatalf("on disk with 3 workers it ends in %s, in memory with one in %s\n%s\n%s", got.Head, want.Head, got, want)
 	}
@@ -31,7 +31,7 @@ func TestLongSameEverywhere(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if a, b := verified(t, disk), verified(t, memory); a != b {
+	if a, b := verifyRepository(t, disk), verifyRepository(t, memory); a != b {
 		t.Errorf("on disk it verifies as %+v, in memory as %+v", a, b)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"aergo/table/value"
 )
 
-// merge brings the second parent into the first, compares the outcome with a three-way
-// merge, and commits what people did beyond it. It returns the new head.
+// merge replays commit i by merging its second parent into its first, compares the result with a three-way
+// merge, and commits the manual changes of the original merge. It returns the new head.
 func (p *player) merge(ctx context.Context, i int, ours object.Hash) (object.Hash, error) {
 	c := &p.history.Commits[i]
 	theirs := p.blocks[c.Parents[1]]
@@ -20,26 +20,26 @@ func (p *player) merge(ctx context.Context, i int, ours object.Hash) (object.Has
 	if name, ok := p.tips[c.Parents[1]]; ok {
 		source = string(name)
 	}
-	account, err := p.repo.Merge(ctx, repo.MergeRequest{Source: source, Message: c.Message})
+	result, err := p.repo.Merge(ctx, repo.MergeRequest{Source: source, Message: c.Message})
 	if err != nil {
 		return ours, fmt.Errorf("merge: %w", err)
 	}
-	p.disputed = p.disputed || len(account.Excluded) > 0
-	m := Merge{Commit: i, Account: account, KnownAs: p.history.Merges[i], BasesAgree: true}
+	p.disputed = p.disputed || len(result.Excluded) > 0
+	m := Merge{Commit: i, Account: result, KnownAs: p.history.Merges[i], BasesAgree: true}
 	if facts, known := p.history.Merges[i]; known {
 		var bases []object.Hash
 		for _, b := range facts.Bases {
 			bases = append(bases, p.blocks[b])
 		}
-		m.BasesAgree = sameSet(bases, account.Bases) || account.UpToDate
+		m.BasesAgree = sameSet(bases, result.Bases) || result.UpToDate
 		if len(bases) == 1 {
-			if m.Cells, err = p.threeWay(ctx, bases[0], ours, theirs, account); err != nil {
+			if m.Cells, err = p.threeWay(ctx, bases[0], ours, theirs, result); err != nil {
 				return ours, fmt.Errorf("merge: %w", err)
 			}
 		}
 	}
 	p.report.Merges = append(p.report.Merges, m)
-	return p.commit(ctx, i, account.Block, true)
+	return p.commit(ctx, i, result.Block, true)
 }
 
 func sameSet(a, b []object.Hash) bool {
@@ -50,9 +50,9 @@ func sameSet(a, b []object.Hash) bool {
 	return slices.Equal(slices.Compact(a), slices.Compact(b))
 }
 
-// undone returns the operations that take back what a merge changed although the commit,
-// as people made it, has it as its first parent did, and each of them in words.
-func (p *player) undone(ctx context.Context, i int, head object.Hash) (steps []table.Spec, edits []string, err error) {
+// undoMergeChanges returns the operations that restore the rows that the automatic merge changed, but that
+// the original commit i left as in its first parent. edits describes each operation in words.
+func (p *player) undoMergeChanges(ctx context.Context, i int, head object.Hash) (steps []table.Spec, edits []string, err error) {
 	c := &p.history.Commits[i]
 	named := map[string]bool{}
 	for _, ch := range c.Changes {
@@ -62,7 +62,7 @@ func (p *player) undone(ctx context.Context, i int, head object.Hash) (steps []t
 	}
 	err = p.changed(ctx, p.history, p.blocks[c.Parents[0]], head, func(t *Table, before, after Row) error {
 		if s, differs := t.step(&after, &before); differs && !named[t.Name+"\x00"+after.Key.String()] {
-			steps, edits = append(steps, s), append(edits, edit(t, &after, &before)+" (as it was before the merge)")
+			steps, edits = append(steps, s), append(edits, describeEdit(t, &after, &before)+" (as it was before the merge)")
 		}
 		return nil
 	})
@@ -73,9 +73,9 @@ func (p *player) undone(ctx context.Context, i int, head object.Hash) (steps []t
 type rowID struct{ table, key string }
 
 // threeWay compares the outcome of a merge with a three-way merge by cell.
-func (p *player) threeWay(ctx context.Context, base, ours, theirs object.Hash, account repo.MergeResult) (Cells, error) {
+func (p *player) threeWay(ctx context.Context, base, ours, theirs object.Hash, result repo.MergeResult) (Cells, error) {
 	var cells Cells
-	merged := account.Block
+	merged := result.Block
 	want := map[rowID]Row{}
 	conflict := map[rowID]bool{}
 	err := p.changed(ctx, p.history, base, theirs, func(t *Table, b, th Row) error {
@@ -89,9 +89,9 @@ func (p *player) threeWay(ctx context.Context, base, ours, theirs object.Hash, a
 		if err != nil {
 			return err
 		}
-		// Two new rows merge by cell only if they were created alike, which these states do not show.
-		// Otherwise they conflict as wholes, and ours stays.
-		isExcluded := slices.ContainsFunc(account.Excluded, func(x repo.Exclusion) bool {
+		// Two new rows merge by cell only if they were created identically, which these states do not reveal.
+		// Otherwise they conflict as whole rows, and the target's row stays.
+		isExcluded := slices.ContainsFunc(result.Excluded, func(x repo.Exclusion) bool {
 			return x.Table == t.Name && slices.Equal(x.Key, b.Key)
 		})
 		areRivals := !b.Exists && o.Exists && !o.equal(&th) && got.equal(&o) && isExcluded
@@ -119,8 +119,8 @@ func (p *player) threeWay(ctx context.Context, base, ours, theirs object.Hash, a
 	return cells, err
 }
 
-// mergeCells merges a row by cell, and reports whether that is free of conflicts. It takes a change that one
-// side made, or both alike.
+// mergeCells merges a row cell by cell, and reports whether it is free of conflicts. It accepts a change that
+// only one side made, or that both sides made identically.
 func mergeCells(base, ours, theirs *Row) (Row, bool) {
 	switch {
 	case theirs.equal(base), theirs.equal(ours):

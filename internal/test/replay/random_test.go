@@ -19,7 +19,7 @@ import (
 	"aergo/internal/test/random"
 )
 
-// model is one table's rows by key: fields by name, all texts.
+// model holds one table's rows by key. Each row maps field names to text values.
 type model map[string]map[string]string
 
 func (m model) canonical(key string) []byte {
@@ -27,7 +27,7 @@ func (m model) canonical(key string) []byte {
 	maps.Copy(row, m[key])
 	data, err := json.Marshal(row)
 	if err != nil {
-		panic(err) // texts of letters
+		panic(err) // a map of strings always marshals
 	}
 	return data
 }
@@ -49,8 +49,8 @@ func (m model) clone() model {
 	return out
 }
 
-// edit changes a few rows of few keys, so that branches meet. It notes in gone, if that is
-// not nil, which rows it deletes, and does not make those again.
+// edit changes a few rows among a small set of keys, so that branches conflict. If gone is not nil, edit
+// records the deleted rows there and never recreates them.
 func (m model) edit(r *rand.Rand, gone map[string]bool) {
 	letter := func(n int) string { return string(rune('a' + r.IntN(n))) }
 	for range r.IntN(4) {
@@ -76,24 +76,24 @@ func (m model) edit(r *rand.Rand, gone map[string]bool) {
 	}
 }
 
-// writer writes a case.
-type writer struct {
+// caseWriter builds the files of a replay case.
+type caseWriter struct {
 	commits, deltas, merges strings.Builder
 	states                  []model
-	ancestors               []map[int]bool // of each commit, itself too
+	ancestors               []map[int]bool // by commit; each set includes the commit itself
 	merged                  int
 }
 
-func line(b *strings.Builder, v any) {
+func writeJSONLine(b *strings.Builder, v any) {
 	data, err := json.Marshal(v)
 	if err != nil {
-		panic(err) // maps of texts and numbers
+		panic(err) // maps of strings and numbers always marshal
 	}
 	b.Write(append(data, '\n'))
 }
 
-// commit writes a commit in a state.
-func (w *writer) commit(state model, parents ...int) {
+// commit appends a commit with the given state and parents.
+func (w *caseWriter) commit(state model, parents ...int) {
 	at, before := len(w.states), model{}
 	up := map[int]bool{at: true}
 	for i, p := range parents {
@@ -102,7 +102,7 @@ func (w *writer) commit(state model, parents ...int) {
 		}
 		maps.Copy(up, w.ancestors[p])
 	}
-	line(&w.commits, map[string]any{
+	writeJSONLine(&w.commits, map[string]any{
 		"c": at, "id": fmt.Sprintf("%08d", at), "parents": append([]int{}, parents...), "author": fmt.Sprintf("a%d", at%3),
 		"date": time.Unix(int64(at), 0).UTC(), "msg": fmt.Sprint("commit ", at), "tables": map[string]any{"t": state.facts()},
 	})
@@ -118,13 +118,14 @@ func (w *writer) commit(state model, parents ...int) {
 		}
 	}
 	if len(put)+len(del) > 0 {
-		line(&w.deltas, map[string]any{"c": at, "t": "t", "put": put, "del": del})
+		writeJSONLine(&w.deltas, map[string]any{"c": at, "t": "t", "put": put, "del": del})
 	}
 	w.states, w.ancestors = append(w.states, state), append(w.ancestors, up)
 }
 
-// bases returns the common ancestors of two commits that no other common one descends from.
-func (w *writer) bases(a, b int) []int {
+// bases returns the best common ancestors of two commits: the common ancestors from which no other common
+// ancestor descends.
+func (w *caseWriter) bases(a, b int) []int {
 	var all, best []int
 	for c := range w.ancestors[a] {
 		if w.ancestors[b][c] {
@@ -140,23 +141,24 @@ func (w *writer) bases(a, b int) []int {
 	return best
 }
 
-// merge writes the merge of two commits, with whatever state people left it in.
-func (w *writer) merge(state model, ours, theirs int) {
+// merge appends a merge of two commits. state is the committed result, which may include manual edits.
+func (w *caseWriter) merge(state model, ours, theirs int) {
 	at := len(w.states)
 	w.commit(state, ours, theirs)
-	line(&w.merges, map[string]any{"c": at, "bases": w.bases(ours, theirs), "cell": map[string]any{"conflicts": 0, "equals_actual": false}})
+	writeJSONLine(&w.merges, map[string]any{"c": at, "bases": w.bases(ours, theirs),
+		"cell": map[string]any{"conflicts": 0, "equals_actual": false}})
 	w.merged++
 }
 
-// history returns the case, read back.
-func (w *writer) history(t testing.TB) *History {
+// history writes the case and loads it as a History.
+func (w *caseWriter) history(t testing.TB) *History {
 	t.Helper()
 	h, err := LoadHistory(w.folder(t))
 	must.Do(t, err)
 	return h
 }
 
-func (w *writer) folder(t testing.TB) fstest.MapFS {
+func (w *caseWriter) folder(t testing.TB) fstest.MapFS {
 	t.Helper()
 	z, err := zstd.NewWriter(nil)
 	must.Do(t, err)
@@ -180,9 +182,9 @@ func (w *writer) folder(t testing.TB) fstest.MapFS {
 	}
 }
 
-// randomHistory forks, edits and merges.
-func randomHistory(r *rand.Rand, commits int) *writer {
-	w := &writer{}
+// randomHistory returns a case of random forks, edits and merges with the given number of commits.
+func randomHistory(r *rand.Rand, commits int) *caseWriter {
+	w := &caseWriter{}
 	root := model{}
 	for range 6 {
 		root.edit(r, nil)
@@ -195,7 +197,7 @@ func randomHistory(r *rand.Rand, commits int) *writer {
 			state.edit(r, nil)
 		}
 		if w.ancestors[tips[i]][tips[j]] || w.ancestors[tips[j]][tips[i]] {
-			return // nothing that a merge would be needed for
+			return // one tip already contains the other
 		}
 		w.merge(state, tips[i], tips[j])
 		tips[i] = len(w.states) - 1
@@ -217,16 +219,16 @@ func randomHistory(r *rand.Rand, commits int) *writer {
 	return w
 }
 
-// TestRandomHistories replays histories that nobody made, with far more conflicts than
-// people have, and with merges whose outcome was thrown away. Every state is as it was,
-// every base is found, and every block is valid.
+// TestRandomHistories replays generated histories, which have far more conflicts than real ones, and merges
+// whose result was discarded. Every state must match its record, every merge must find its bases, and every
+// block must be valid.
 func TestRandomHistories(t *testing.T) {
 	r := random.New(t)
 	var excluded, edited int
 	for range rounds(3) {
 		w := randomHistory(r, 60)
 		fs := faultfs.New()
-		got := replayed(t, fs, w.history(t), 1+r.IntN(3))
+		got := replayHistory(t, fs, w.history(t), 1+r.IntN(3))
 		if len(got.Merges) != w.merged {
 			t.Fatalf("%d merges, want %d", len(got.Merges), w.merged)
 		}
@@ -236,7 +238,7 @@ func TestRandomHistories(t *testing.T) {
 			}
 		}
 		totals := got.Totals()
-		if v := verified(t, fs); v.Blocks <= 60 || v.Excluded < uint64(totals.Excluded) {
+		if v := verifyRepository(t, fs); v.Blocks <= 60 || v.Excluded < uint64(totals.Excluded) {
 			t.Errorf("it verifies as %+v", v)
 		}
 		excluded, edited = excluded+totals.Excluded, edited+totals.HandEdits
@@ -246,16 +248,15 @@ func TestRandomHistories(t *testing.T) {
 	}
 }
 
-// TestTwoBranches merges two branches that have not met before. What a merge by cell can
-// decide, the product decides alike; and of what that cannot, it may decide more, since it
-// sees the steps: a row that both sides first changed alike may then be deleted by one.
-// The source makes no row again that it deleted: of what such a row was its transactions
-// know the version only, so that more is excluded there.
+// TestTwoBranches merges two branches that have never been merged before. Wherever a three-way merge by cell
+// has a result, aergo must have the same one. Aergo may resolve more, because it sees the individual steps:
+// for example, both sides change a row alike and one then deletes it. The source never recreates a deleted
+// row, because its transactions know only the version of the old row, which would cause more exclusions.
 func TestTwoBranches(t *testing.T) {
 	r := random.New(t)
 	clean, excluded := 0, 0
 	for range rounds(40) {
-		w := &writer{}
+		w := &caseWriter{}
 		root, gone := model{}, map[string]bool{}
 		for range 4 {
 			root.edit(r, nil)
@@ -271,7 +272,7 @@ func TestTwoBranches(t *testing.T) {
 			}
 		}
 		w.merge(w.states[tips[0]].clone(), tips[0], tips[1])
-		got := replayed(t, faultfs.New(), w.history(t), 1)
+		got := replayHistory(t, faultfs.New(), w.history(t), 1)
 		m := &got.Merges[0]
 		if len(m.Cells.Differ) > 0 || m.Cells.Conflicts == 0 && !m.Clean() {
 			t.Errorf("%s\n%s%s", got, w.commits.String(), w.deltas.String())
@@ -286,7 +287,7 @@ func TestTwoBranches(t *testing.T) {
 	}
 }
 
-// rounds returns how often to try what is random: more where time is no matter.
+// rounds returns the number of random trials: n, or 20 times as many when the full set of cases is replayed.
 func rounds(n int) int {
 	if os.Getenv(casesVariable) != "" {
 		return 20 * n

@@ -23,8 +23,7 @@ func (r reader) row(ctx context.Context, t *Table, k Key, at object.Hash) (Row, 
 	return Row{Key: k, Exists: true, Fields: got.Fields}, nil
 }
 
-// changed calls fn for every row that differs between two blocks, with what it was and
-// what it is.
+// changed calls fn with the old and new version of every row that differs between two blocks.
 func (r reader) changed(ctx context.Context, h *History, from, to object.Hash, fn func(t *Table, before, after Row) error) error {
 	if from == to {
 		return nil

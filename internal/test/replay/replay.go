@@ -13,34 +13,34 @@ import (
 	"aergo/table"
 )
 
-// ErrDiffers is wrapped when the repository does not say what the history says.
+// ErrDiffers is wrapped by the errors for a repository whose state differs from the history.
 var ErrDiffers = errors.New("state differs from the history's")
 
 // player replays one history.
 type player struct {
 	reader
-	history *History
-	report  *Report
-	blocks  []object.Hash      // of each commit played
-	tips    map[int]ref.Name   // branches whose head is a commit that no child has continued
-	waiting []int              // children of each commit that have not been played
-	found   []map[string]Facts // tables at each commit played, by the repository
-	here    ref.Name           // what is checked out
-	// disputed says that a merge has left something open.
+	history          *History
+	report           *Report
+	blocks           []object.Hash      // the block of each replayed commit
+	tips             map[int]ref.Name   // by commit, the branch that still has it as its head
+	unplayedChildren []int              // by commit
+	found            []map[string]Facts // the repository's tables at each replayed commit
+	current          ref.Name           // the checked-out branch
+	// disputed is set once a merge has excluded a transaction.
 	disputed bool
 }
 
-// Run replays a history in a new repository that has the keys of its authors (see
-// NewRepository). It stops with ErrDiffers at the first commit whose tables are not as
-// they were; the report says how far it came in any case.
+// Run replays a history in a new repository that has the keys of its authors (see NewRepository). It stops
+// with ErrDiffers at the first commit whose tables differ from the history. Even after an error, the report
+// covers the commits replayed so far.
 func Run(ctx context.Context, r *repo.Repo, h *History) (*Report, error) {
 	p := &player{
 		reader: reader{r}, history: h, report: &Report{Name: h.Name}, tips: map[int]ref.Name{},
-		waiting: make([]int, len(h.Commits)), here: repo.DefaultBranch,
+		unplayedChildren: make([]int, len(h.Commits)), current: repo.DefaultBranch,
 	}
 	for i := range h.Commits {
 		for _, parent := range h.Commits[i].Parents {
-			p.waiting[parent]++
+			p.unplayedChildren[parent]++
 		}
 	}
 	for i := range h.Commits {
@@ -51,10 +51,10 @@ func Run(ctx context.Context, r *repo.Repo, h *History) (*Report, error) {
 	return p.report, p.checkFinal(ctx)
 }
 
-// play does one commit and checks what it came to.
+// play replays commit i and checks the result.
 func (p *player) play(ctx context.Context, i int) error {
 	c := &p.history.Commits[i]
-	before, err := p.goTo(ctx, i)
+	before, err := p.checkoutParent(ctx, i)
 	if err != nil {
 		return err
 	}
@@ -68,18 +68,18 @@ func (p *player) play(ctx context.Context, i int) error {
 		return err
 	}
 	p.blocks = append(p.blocks, after)
-	p.tips[i] = p.here
+	p.tips[i] = p.current
 	p.report.Commits++
 	p.report.Head = after
 	if err := p.check(ctx, i, before); err != nil {
 		return err
 	}
-	return p.clean(ctx, c.Parents)
+	return p.deleteFinishedBranches(ctx, c.Parents)
 }
 
-// goTo checks out a branch whose head is the first parent: the parent's own if no other
-// child has continued it, else a new one. It returns the head.
-func (p *player) goTo(ctx context.Context, i int) (object.Hash, error) {
+// checkoutParent checks out a branch whose head is the first parent of commit i, and returns that head. It
+// reuses the parent's branch if no other child has advanced it, and otherwise creates a branch.
+func (p *player) checkoutParent(ctx context.Context, i int) (object.Hash, error) {
 	c := &p.history.Commits[i]
 	if len(c.Parents) == 0 {
 		b, err := p.repo.Resolve(ctx, "HEAD")
@@ -90,22 +90,22 @@ func (p *player) goTo(ctx context.Context, i int) (object.Hash, error) {
 	if !free {
 		name = ref.Name(fmt.Sprintf("c%d", i))
 		_, err := p.repo.CheckoutNew(ctx, name, p.blocks[parent].String())
-		p.here = name
+		p.current = name
 		p.report.Branches++
 		return p.blocks[parent], err
 	}
 	delete(p.tips, parent)
-	if name != p.here {
+	if name != p.current {
 		if _, err := p.repo.Checkout(ctx, name); err != nil {
 			return object.Hash{}, err
 		}
-		p.here = name
+		p.current = name
 	}
 	return p.blocks[parent], nil
 }
 
-// commit makes of the rows that differ from the first parent, or from what a merge came
-// to, a commit of its author. It returns the new head.
+// commit commits the rows of commit i that differ from head, in the name of its author, and returns the new
+// head. byHand means that head is the result of an automatic merge, so the differences are manual changes.
 func (p *player) commit(ctx context.Context, i int, head object.Hash, byHand bool) (object.Hash, error) {
 	c := &p.history.Commits[i]
 	var steps []table.Spec
@@ -117,12 +117,12 @@ func (p *player) commit(ctx context.Context, i int, head object.Hash, byHand boo
 				return head, err
 			}
 			if s, differs := ch.Table.step(&now, &want); differs {
-				steps, edits = append(steps, s), append(edits, edit(ch.Table, &now, &want))
+				steps, edits = append(steps, s), append(edits, describeEdit(ch.Table, &now, &want))
 			}
 		}
 	}
 	if byHand {
-		undone, undoings, err := p.undone(ctx, i, head)
+		undone, undoings, err := p.undoMergeChanges(ctx, i, head)
 		if err != nil {
 			return head, err
 		}
@@ -134,7 +134,7 @@ func (p *player) commit(ctx context.Context, i int, head object.Hash, byHand boo
 	return p.sign(ctx, c, steps)
 }
 
-// rows returns every row that a change names, as it is to be.
+// rows returns the new version of every row that ch puts or deletes.
 func (ch *Change) rows() []Row {
 	rows := slices.Clip(ch.Put)
 	for _, k := range ch.Del {
@@ -157,7 +157,7 @@ func (p *player) sign(ctx context.Context, c *Commit, steps []table.Spec) (objec
 		if did.Unchanged > 0 {
 			return object.Hash{}, fmt.Errorf("%w: %d of %d transactions would change nothing", ErrDiffers, did.Unchanged, len(steps))
 		}
-		if err := p.trim(ctx, steps); err != nil {
+		if err := p.removeRestoredFields(ctx, steps); err != nil {
 			return object.Hash{}, err
 		}
 	}
@@ -166,9 +166,10 @@ func (p *player) sign(ctx context.Context, c *Commit, steps []table.Spec) (objec
 	return made.Block, err
 }
 
-// trim takes those fields from the rows that some steps have made which have come back with them: a row whose
-// deletion was open has all that it had.
-func (p *player) trim(ctx context.Context, steps []table.Spec) error {
+// removeRestoredFields unsets the old fields that reappeared when the operations in steps recreated a row. If
+// the deletion of a row is in conflict, the repository retains the row's fields without showing them, and a
+// put restores them all.
+func (p *player) removeRestoredFields(ctx context.Context, steps []table.Spec) error {
 	for _, s := range steps {
 		if !p.disputed || s.Code != table.Put {
 			continue
@@ -196,8 +197,8 @@ func (p *player) trim(ctx context.Context, steps []table.Spec) error {
 	return nil
 }
 
-// check compares the tables at a commit with the history, going on from what the first
-// parent came to by what the repository says has changed.
+// check compares the tables at commit i with the history. It computes their row counts and digests by
+// applying the differences that the repository reports to the first parent's counts and digests.
 func (p *player) check(ctx context.Context, i int, before object.Hash) error {
 	c := &p.history.Commits[i]
 	found := map[string]Facts{}
@@ -226,17 +227,17 @@ func (p *player) check(ctx context.Context, i int, before object.Hash) error {
 	p.found = append(p.found, found)
 	for _, t := range p.history.Tables {
 		if found[t.Name] != c.Tables[t.Name] {
-			return differs(t.Name, found[t.Name], c.Tables[t.Name])
+			return mismatchError(t.Name, found[t.Name], c.Tables[t.Name])
 		}
 	}
 	return p.checkCounts(ctx, c)
 }
 
-func differs(table string, got, want Facts) error {
+func mismatchError(table string, got, want Facts) error {
 	return fmt.Errorf("table %s: %w: %d rows of digest %s, want %d of %s", table, ErrDiffers, got.Rows, got.Digest, want.Rows, want.Digest)
 }
 
-// checkCounts compares the numbers of rows that the repository counts itself.
+// checkCounts compares the repository's own row counts with the history.
 func (p *player) checkCounts(ctx context.Context, c *Commit) error {
 	tables, err := p.repo.Tables(ctx, "HEAD")
 	if err != nil {
@@ -254,13 +255,13 @@ func (p *player) checkCounts(ctx context.Context, c *Commit) error {
 	return nil
 }
 
-// clean deletes the branches of parents that no further child will continue. The
-// repository refuses if it does not find them merged.
-func (p *player) clean(ctx context.Context, parents []int) error {
+// deleteFinishedBranches deletes the branches of the parents that have no children left to replay. The
+// repository refuses to delete a branch that it does not consider merged.
+func (p *player) deleteFinishedBranches(ctx context.Context, parents []int) error {
 	for _, parent := range parents {
-		p.waiting[parent]--
+		p.unplayedChildren[parent]--
 		name, free := p.tips[parent]
-		if p.waiting[parent] > 0 || !free || name == p.here {
+		if p.unplayedChildren[parent] > 0 || !free || name == p.current {
 			continue
 		}
 		delete(p.tips, parent)

@@ -15,8 +15,8 @@ import (
 
 const shipped = "../../../testdata/multicodec"
 
-// casesVariable names the folder of the cases that are not shipped. They are replayed
-// only when it is set, see make stress SUITE=replay.
+// casesVariable is the environment variable that names the folder of the cases that are not shipped. They are
+// replayed only if it is set; see make stress SUITE=replay.
 const casesVariable = "AERGO_REPLAY_DATA"
 
 func load(t testing.TB, folder string) *History {
@@ -34,8 +34,8 @@ func newRepository(t testing.TB, fs billy.Filesystem, h *History, workers int) *
 	return r
 }
 
-// replayed replays a history and closes the repository.
-func replayed(t testing.TB, fs billy.Filesystem, h *History, workers int) *Report {
+// replayHistory replays a history into a new repository on fs, and closes the repository.
+func replayHistory(t testing.TB, fs billy.Filesystem, h *History, workers int) *Report {
 	t.Helper()
 	r := newRepository(t, fs, h, workers)
 	report, err := Run(t.Context(), r, h)
@@ -46,9 +46,8 @@ func replayed(t testing.TB, fs billy.Filesystem, h *History, workers int) *Repor
 	return report
 }
 
-// verified opens a repository as somebody who has no key of it would, and executes all its
-// blocks again.
-func verified(t testing.TB, fs billy.Filesystem) repo.VerifyResult {
+// verifyRepository opens a repository without any of its keys, and executes all its blocks again.
+func verifyRepository(t testing.TB, fs billy.Filesystem) repo.VerifyResult {
 	t.Helper()
 	r, err := repo.Open(fs, repo.Options{Workers: 2})
 	must.Do(t, err)
@@ -58,15 +57,15 @@ func verified(t testing.TB, fs billy.Filesystem) repo.VerifyResult {
 	return v
 }
 
-// expectation is what is known of a case beforehand.
+// expectation holds the expected results of replaying a case.
 type expectation struct {
 	folder       string
 	commits      int
 	branches     int
 	transactions uint64
 	totals       Totals
-	excluded     map[int]int // by merge
-	edited       map[int]int // transactions by hand, by merge
+	excluded     map[int]int // excluded transactions, by merge commit
+	edited       map[int]int // manual edits, by merge commit
 }
 
 // histories returns the expected results of each case. A no-op is a change that the target has already, or a
@@ -95,23 +94,23 @@ func histories() map[string]expectation {
 	return all
 }
 
-// TestHistories replays what people did. After every commit the state is as it was; every
-// merge finds the bases that git finds and decides what a merge by cell decides, row for
-// row; and executed again, every block is valid.
+// TestHistories replays real git histories. The state must match the record after every commit. Every merge
+// must find the same bases as git, and agree row for row with a three-way merge by cell. Every block must be
+// valid when it is executed again.
 func TestHistories(t *testing.T) {
 	for name, want := range histories() {
 		t.Run(name, func(t *testing.T) {
 			fs, h := faultfs.New(), load(t, want.folder)
-			got := replayed(t, fs, h, 2)
+			got := replayHistory(t, fs, h, 2)
 			t.Logf("\n%s", got)
 			want.check(t, got)
-			sealed := got.Commits + 1 // the root
+			sealed := got.Commits + 1 // plus the root block
 			for i := range got.Merges {
 				if len(got.Merges[i].HandEdits) > 0 {
 					sealed++
 				}
 			}
-			found := verified(t, fs)
+			found := verifyRepository(t, fs)
 			if found.Blocks != uint64(sealed) || found.Foreign != 0 || found.Excluded != uint64(want.totals.Excluded) {
 				t.Errorf("it verifies as %+v, want %d blocks", found, sealed)
 			}
@@ -140,7 +139,7 @@ func (want *expectation) check(t *testing.T, got *Report) {
 	}
 }
 
-// checkMerge checks what holds of every merge.
+// checkMerge checks the properties that every replayed merge must have.
 func checkMerge(t *testing.T, m *Merge) {
 	t.Helper()
 	if !m.BasesAgree {

@@ -13,41 +13,40 @@ import (
 	"aergo/table/value"
 )
 
-// Report says what a replay came to.
+// Report is the result of replaying a history.
 type Report struct {
 	Name         string
 	Commits      int
-	Branches     int // beside the first
+	Branches     int // in addition to the default branch
 	Transactions uint64
 	Merges       []Merge
-	Head         object.Hash // of the last commit
+	Head         object.Hash // the block of the last commit
 }
 
-// Merge says what became of one merge.
+// Merge is the result of one merge.
 type Merge struct {
 	Commit     int
 	Account    repo.MergeResult
-	KnownAs    MergeFacts // what the history says of it
-	BasesAgree bool       // the repository finds the bases that the history names
+	KnownAs    MergeFacts // the history's facts about the merge
+	BasesAgree bool       // the repository found the same merge bases as the history
 	Cells      Cells
-	HandEdits  []string // the transactions that people's own work beyond the merge comes to, in words
+	HandEdits  []string // a description of each manual change beyond the automatic merge
 }
 
 // Cells compares a merge with a three-way merge by cell.
 type Cells struct {
 	Conflicts int      // rows that the three-way merge cannot decide
-	Differ    []string // rows decided by both, and differently: table and key
+	Differ    []string // table and key of each row that both merged, but differently
 }
 
-// Clean says whether nothing was excluded. What the source had excluded already is not
-// counted.
+// Clean reports whether the merge excluded no transaction. Exclusions inherited from the source do not count.
 func (m *Merge) Clean() bool { return len(m.Account.Excluded) == 0 }
 
 // Totals sums up the merges of a report.
 type Totals struct {
 	Merges, Clean, FastForward int
-	LinesClash                 int // merges that git's merge by lines left to people
-	CellsClash                 int // merges that a merge by cell leaves to people
+	LinesClash                 int // merges with conflicts in git's merge by lines
+	CellsClash                 int // merges with conflicts in a merge by cell
 	Applied, Noop, Inherited   uint64
 	Excluded, HandEdits        int
 }
@@ -78,8 +77,8 @@ func (r *Report) Totals() Totals {
 	return t
 }
 
-// String returns a table of the totals, and of the merges that were not clean, that people
-// went beyond, or that conflict by lines.
+// String returns a table of the totals, followed by the merges that were not clean, had manual changes, or
+// conflict by lines.
 func (r *Report) String() string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
@@ -87,18 +86,18 @@ func (r *Report) String() string {
 	fmt.Fprintln(w, "case\tcommits\tbranches\ttransactions\tmerges\tclash by lines\tclash by cell\tclean\tfast-forward\tapplied\tno-op\texcluded\tinherited\thand edits")
 	fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%d\n", r.Name, r.Commits, r.Branches, r.Transactions,
 		t.Merges, t.LinesClash, t.CellsClash, t.Clean, t.FastForward, t.Applied, t.Noop, t.Excluded, t.Inherited, t.HandEdits)
-	_ = w.Flush() // to memory
+	_ = w.Flush() // writing to memory cannot fail
 	for i := range r.Merges {
 		r.Merges[i].describe(&b)
 	}
 	return strings.TrimRight(b.String(), "\n")
 }
 
-// maxEdits is how many edits by hand a report lists for a merge.
+// maxEdits is the maximum number of manual edits that a report lists for one merge.
 const maxEdits = 8
 
-// edit says in words what makes one row of another.
-func edit(t *Table, now, want *Row) string {
+// describeEdit describes the change from the row now to the row want.
+func describeEdit(t *Table, now, want *Row) string {
 	at := t.Name + " " + want.Key.String()
 	switch {
 	case !now.Exists:
@@ -112,20 +111,20 @@ func edit(t *Table, now, want *Row) string {
 	}
 	for _, name := range slices.Sorted(maps.Keys(names)) {
 		if from, to := now.field(name), want.field(name); !bytes.Equal(from, to) {
-			at += fmt.Sprintf(", %s: %s -> %s", name, inWords(from), inWords(to))
+			at += fmt.Sprintf(", %s: %s -> %s", name, formatValue(from), formatValue(to))
 		}
 	}
 	return at
 }
 
-func inWords(v []byte) string {
+func formatValue(v []byte) string {
 	if len(v) == 0 {
 		return "nothing"
 	}
 	return string(value.AppendJSON(nil, v))
 }
 
-// describe writes a line of what is worth a look, or nothing.
+// describe writes the details of m to b, unless the merge was unremarkable.
 func (m *Merge) describe(b *strings.Builder) {
 	if m.Clean() && len(m.HandEdits) == 0 && len(m.Cells.Differ) == 0 && m.BasesAgree && !m.KnownAs.LinesClash {
 		return

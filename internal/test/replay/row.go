@@ -23,7 +23,7 @@ func textKey(words []string) Key {
 	return k
 }
 
-// String writes the key as ParseKey reads it, whatever is in it.
+// String formats k as a JSON array, so that any key can be parsed back unambiguously.
 func (k Key) String() string {
 	if len(k) == 1 {
 		return "[" + string(keytext.AppendJSON(nil, k)) + "]"
@@ -31,7 +31,7 @@ func (k Key) String() string {
 	return string(keytext.AppendJSON(nil, k))
 }
 
-// Row is what a key stands for: a row, or none.
+// Row is the row at a key, or its absence.
 type Row struct {
 	Key    Key
 	Exists bool
@@ -57,8 +57,8 @@ func sortFields(fields []value.Field) {
 	slices.SortFunc(fields, func(a, b value.Field) int { return strings.Compare(a.Name, b.Name) })
 }
 
-// appendCanonical appends the row as a JSON object: its members, those of the key among
-// them, sorted, without spaces.
+// appendCanonical appends r to dst as a JSON object without spaces. Its members, which include the key
+// columns, are sorted.
 func (t *Table) appendCanonical(dst []byte, r *Row) []byte {
 	fields := slices.Clone(r.Fields)
 	for i, name := range t.Key {
@@ -72,8 +72,8 @@ func (t *Table) appendCanonical(dst []byte, r *Row) []byte {
 	return value.AppendJSONObject(dst, fields)
 }
 
-// step returns the operation that makes of the row before the row after, with only the
-// fields that differ, and false if they are equal.
+// step returns the operation that turns the row before into the row after, with only the fields that differ.
+// It returns false if the rows are equal.
 func (t *Table) step(before, after *Row) (table.Spec, bool) {
 	s := table.Spec{Code: table.Put, Table: t.Name, Key: after.Key}
 	if before.equal(after) {
@@ -96,7 +96,7 @@ func (t *Table) step(before, after *Row) (table.Spec, bool) {
 	return s, true
 }
 
-// decodeRow reads what the API's Rows gives.
+// decodeRow converts a row from the API's method Rows.
 func decodeRow(r repo.Row) (Row, error) {
 	k, err := rowkey.Decode(r.Tuple)
 	return Row{Key: k, Exists: true, Fields: table.FieldList(r.Data)}, err

@@ -17,10 +17,9 @@ import (
 // Owner is the identity that owns the repositories made here and seals their blocks.
 const Owner = "keeper"
 
-// NewRepository makes a repository in fs. All that it depends on follows from the seed,
-// the keys of the owner and the authors too, so that the same history ends in the same
-// block wherever and with however many workers it is replayed. The keys are in memory
-// only. The caller closes it.
+// NewRepository creates a repository in fs. Its keys and random numbers are derived from seed, and its clock
+// is simulated, so a history ends in the same block on any machine and with any number of workers. The keys
+// exist only in memory. The caller must close the repository.
 func NewRepository(ctx context.Context, fs billy.Filesystem, seed string, authors []string, workers int) (*repo.Repo, error) {
 	opts, err := options(ctx, seed, authors, workers)
 	if err != nil {
@@ -41,7 +40,7 @@ func options(ctx context.Context, seed string, authors []string, workers int) (r
 	}, nil
 }
 
-// newClock returns a clock that goes on by a second with every look.
+// newClock returns a clock that advances by one second on every call.
 func newClock() func() time.Time {
 	var mu sync.Mutex
 	now := time.Date(2026, 9, 1, 0, 0, 0, 0, time.UTC)

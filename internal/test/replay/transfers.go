@@ -17,18 +17,17 @@ import (
 // Transfers is a series of payments between accounts, in blocks.
 type Transfers struct {
 	Opening []Balance
-	Blocks  []TransferBlock // those with transfers, in order
+	Blocks  []TransferBlock // only the blocks that have transfers, in order
 	Final   []Balance
 }
 
-// Balance is what an account holds of an asset.
+// Balance is the amount of an asset that an account holds.
 type Balance struct {
 	Asset, Account string
 	Balance        json.Number
 }
 
-// TransferBlock is a block of transfers, and the digest of all balances after it that are
-// not zero.
+// TransferBlock is a block of transfers, with the digest and number of all non-zero balances after it.
 type TransferBlock struct {
 	Number    uint64
 	Transfers []Transfer
@@ -39,14 +38,14 @@ type TransferBlock struct {
 // Transfer moves an amount of an asset.
 type Transfer struct{ Asset, From, To, Amount string }
 
-// balances is the table that transfers are replayed in.
+// The table in which transfers are replayed, and its only field.
 const (
 	balances     = "balances"
 	balanceField = "balance"
 )
 
-// LoadTransfers reads transfers from their folder. It fails with ErrBadCase or with the
-// folder's error.
+// LoadTransfers reads transfers from their folder. It returns ErrBadCase for invalid contents, or the error
+// from reading the folder.
 func LoadTransfers(folder fs.FS) (*Transfers, error) {
 	t := &Transfers{}
 	byNumber := map[uint64][]Transfer{}
@@ -62,10 +61,10 @@ func LoadTransfers(folder fs.FS) (*Transfers, error) {
 				Transfer
 			}
 			if err := json.Unmarshal(line, &in); err != nil {
-				return bad("%w", err)
+				return badCasef("%w", err)
 			}
 			if !isAmount(in.Amount) {
-				return bad("amount %.80q", in.Amount)
+				return badCasef("amount %.80q", in.Amount)
 			}
 			byNumber[in.Block] = append(byNumber[in.Block], in.Transfer)
 			return nil
@@ -74,14 +73,14 @@ func LoadTransfers(folder fs.FS) (*Transfers, error) {
 	} {
 		data, err := readFile(folder, part.file)
 		if err == nil {
-			err = lines(part.read)(data)
+			err = eachLine(part.read)(data)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", part.file, err)
 		}
 	}
 	if len(byNumber) > 0 {
-		return nil, fmt.Errorf("transfers.jsonl.zst: %w", bad("%d blocks are not in blocks.jsonl", len(byNumber)))
+		return nil, fmt.Errorf("transfers.jsonl.zst: %w", badCasef("%d blocks are not in blocks.jsonl", len(byNumber)))
 	}
 	return t, nil
 }
@@ -90,17 +89,17 @@ func readBalance(to *[]Balance) func(line []byte) error {
 	return func(line []byte) error {
 		var b Balance
 		if err := json.Unmarshal(line, &b); err != nil {
-			return bad("%w", err)
+			return badCasef("%w", err)
 		}
 		if !isAmount(string(b.Balance)) {
-			return bad("balance %.80q", b.Balance)
+			return badCasef("balance %.80q", b.Balance)
 		}
 		*to = append(*to, b)
 		return nil
 	}
 }
 
-// isAmount says whether s is an integer in plain form that is not negative.
+// isAmount reports whether s is a non-negative integer in plain form.
 func isAmount(s string) bool { return !strings.HasPrefix(s, "-") && value.IsInteger([]byte(s)) }
 
 func (t *Transfers) readBlock(line []byte, transfers map[uint64][]Transfer) error {
@@ -110,12 +109,12 @@ func (t *Transfers) readBlock(line []byte, transfers map[uint64][]Transfer) erro
 		NonZero uint64 `json:"nonzero_balances"`
 	}
 	if err := json.Unmarshal(line, &in); err != nil {
-		return bad("%w", err)
+		return badCasef("%w", err)
 	}
 	moved := transfers[in.Block]
 	delete(transfers, in.Block)
 	if (in.Digest == nil) != (len(moved) == 0) {
-		return bad("block %d has %d transfers, and a digest that does not fit", in.Block, len(moved))
+		return badCasef("block %d has %d transfers, and a digest that does not fit", in.Block, len(moved))
 	}
 	if len(moved) > 0 {
 		t.Blocks = append(t.Blocks, TransferBlock{Number: in.Block, Transfers: moved, Digest: *in.Digest, NonZero: in.NonZero})
@@ -123,22 +122,22 @@ func (t *Transfers) readBlock(line []byte, transfers map[uint64][]Transfer) erro
 	return nil
 }
 
-// TransferReport says what a replay of transfers came to.
+// TransferReport is the result of replaying transfers.
 type TransferReport struct {
 	Blocks    int
 	Transfers uint64
-	Unchanged uint64 // transfers of nothing, or to oneself, which no transaction is made for
+	Unchanged uint64 // transfers of zero or to the same account, which make no transaction
 	Merged    uint64 // transactions that merges applied
-	Excluded  uint64 // and that they did not
-	Accounts  uint64 // rows at the end, those that hold nothing too
+	Excluded  uint64 // transactions that merges excluded
+	Accounts  uint64 // rows at the end, including zero balances
 }
 
-// RunTransfers replays transfers in a new repository, each as one transaction that takes
-// the amount from one row and adds it to another, and checks the balances after every
-// block and at the end. With sides above 1 each block's transfers are dealt out to as many
-// branches, which are then merged: sums commute, so that the balances must be the same.
+// RunTransfers replays transfers in a new repository, and checks the balances after every block and at the
+// end. Each transfer is one transaction that subtracts the amount from one row and adds it to another. If
+// sides is above 1, each block's transfers are distributed over that many branches, which are then merged.
+// Additions commute, so the balances must be the same.
 func RunTransfers(ctx context.Context, r *repo.Repo, t *Transfers, sides int) (*TransferReport, error) {
-	p := &payer{repo: r, report: &TransferReport{}}
+	p := &transferPlayer{repo: r, report: &TransferReport{}}
 	if err := p.open(ctx, t.Opening); err != nil {
 		return p.report, fmt.Errorf("opening balances: %w", err)
 	}
@@ -152,8 +151,8 @@ func RunTransfers(ctx context.Context, r *repo.Repo, t *Transfers, sides int) (*
 	return p.report, p.checkFinal(ctx, t.Final)
 }
 
-// payer replays transfers.
-type payer struct {
+// transferPlayer replays transfers.
+type transferPlayer struct {
 	repo   *repo.Repo
 	report *TransferReport
 	digest Digest
@@ -162,7 +161,7 @@ type payer struct {
 }
 
 // open makes the rows of the opening balances.
-func (p *payer) open(ctx context.Context, opening []Balance) error {
+func (p *transferPlayer) open(ctx context.Context, opening []Balance) error {
 	root, err := p.repo.Resolve(ctx, "HEAD")
 	if err != nil {
 		return err
@@ -178,11 +177,11 @@ func (p *payer) open(ctx context.Context, opening []Balance) error {
 	if _, err := p.repo.Commit(ctx, repo.CommitRequest{Message: "Opening balances"}); err != nil {
 		return err
 	}
-	return p.follow(ctx)
+	return p.updateDigest(ctx)
 }
 
 // block replays one block.
-func (p *payer) block(ctx context.Context, b *TransferBlock, sides int) error {
+func (p *transferPlayer) block(ctx context.Context, b *TransferBlock, sides int) error {
 	for side := range sides {
 		if side > 0 {
 			if _, err := p.repo.CheckoutNew(ctx, sideName(b, side), p.head.String()); err != nil {
@@ -204,11 +203,11 @@ func (p *payer) block(ctx context.Context, b *TransferBlock, sides int) error {
 		p.report.Merged += m.Applied
 		p.report.Excluded += uint64(len(m.Excluded))
 	}
-	if err := p.follow(ctx); err != nil {
+	if err := p.updateDigest(ctx); err != nil {
 		return err
 	}
 	if p.digest != b.Digest || p.count != b.NonZero {
-		return differs(balances, Facts{p.count, p.digest}, Facts{b.NonZero, b.Digest})
+		return mismatchError(balances, Facts{p.count, p.digest}, Facts{b.NonZero, b.Digest})
 	}
 	return nil
 }
@@ -217,8 +216,9 @@ func sideName(b *TransferBlock, side int) ref.Name {
 	return ref.Name(fmt.Sprintf("block-%d-side-%d", b.Number, side))
 }
 
-// pay commits every sides-th transfer of a block, from the side-th on.
-func (p *payer) pay(ctx context.Context, b *TransferBlock, side, sides int) error {
+// pay commits one branch's share of a block's transfers: the transfers at the indexes side, side+sides,
+// side+2*sides and so on.
+func (p *transferPlayer) pay(ctx context.Context, b *TransferBlock, side, sides int) error {
 	const incr = `{"op":"incr","table":%q,"key":[%q,%q],"fields":{%q:%s}}`
 	var ops bytes.Buffer
 	for i := side; i < len(b.Transfers); i += sides {
@@ -241,9 +241,9 @@ func (p *payer) pay(ctx context.Context, b *TransferBlock, side, sides int) erro
 	return err
 }
 
-// follow brings the digest up to the head of what is checked out, by what the repository
-// says has changed.
-func (p *payer) follow(ctx context.Context) error {
+// updateDigest advances the digest to the checked-out head, using the differences that the repository
+// reports.
+func (p *transferPlayer) updateDigest(ctx context.Context) error {
 	head, err := p.repo.Resolve(ctx, "HEAD")
 	if err != nil {
 		return err
@@ -254,8 +254,8 @@ func (p *payer) follow(ctx context.Context) error {
 				continue
 			}
 			k := Key(d.Key)
-			p.count -= p.note(k, f.Old, (*Digest).Remove)
-			p.count += p.note(k, f.New, (*Digest).Add)
+			p.count -= p.applyBalance(k, f.Old, (*Digest).Remove)
+			p.count += p.applyBalance(k, f.New, (*Digest).Add)
 		}
 		return nil
 	})
@@ -263,8 +263,9 @@ func (p *payer) follow(ctx context.Context) error {
 	return err
 }
 
-// note changes the digest by a balance, and returns 1 if it counts.
-func (p *payer) note(k Key, balance []byte, change func(*Digest, []byte)) uint64 {
+// applyBalance calls change on the digest for a non-zero balance, and returns 1. For a zero or missing
+// balance it returns 0.
+func (p *transferPlayer) applyBalance(k Key, balance []byte, change func(*Digest, []byte)) uint64 {
 	n, ok := value.AsNumber(balance)
 	if !ok || n.Coefficient.Sign() == 0 || len(k) != 2 {
 		return 0
@@ -273,16 +274,16 @@ func (p *payer) note(k Key, balance []byte, change func(*Digest, []byte)) uint64
 	return 1
 }
 
-// balanceLine is what stands in the digest for a balance.
+// balanceLine returns the line that represents a balance in the digest.
 func balanceLine(k Key, balance []byte) []byte {
 	asset, _ := k[0].Text()
 	account, _ := k[1].Text()
 	return value.AppendPlain([]byte(asset+"\t"+account+"\t"), balance)
 }
 
-// checkFinal compares every row with the final balances. A row that they do not name
-// holds nothing.
-func (p *payer) checkFinal(ctx context.Context, final []Balance) error {
+// checkFinal compares every row with the final balances. A row that final does not list must have a zero
+// balance.
+func (p *transferPlayer) checkFinal(ctx context.Context, final []Balance) error {
 	want := map[string]bool{}
 	for _, b := range final {
 		want[b.Asset+"\t"+b.Account+"\t"+string(b.Balance)] = true

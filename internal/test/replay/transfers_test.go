@@ -18,9 +18,8 @@ import (
 	"aergo/internal/test/random"
 )
 
-// madeTransfers returns the folder of a few blocks of random payments, and how many
-// transfers change nothing when all go one after another.
-func madeTransfers(t testing.TB, r *rand.Rand) fstest.MapFS {
+// randomTransfers returns the files of a case with a few blocks of random payments.
+func randomTransfers(t testing.TB, r *rand.Rand) fstest.MapFS {
 	t.Helper()
 	var files [4]strings.Builder // opening, transfers, blocks, final
 	held := map[string]int{}
@@ -75,10 +74,10 @@ func loadTransfers(t testing.TB, folder fstest.MapFS) *Transfers {
 	return tr
 }
 
-// TestTransfers replays payments in a line, and dealt out to branches that are merged:
-// the balances are the same after every block, and nothing is excluded.
+// TestTransfers replays payments on one branch, and spread over several branches that are merged. The
+// balances must match the record after every block, and nothing may be excluded.
 func TestTransfers(t *testing.T) {
-	all := map[string]*Transfers{"made": loadTransfers(t, madeTransfers(t, random.New(t)))}
+	all := map[string]*Transfers{"made": loadTransfers(t, randomTransfers(t, random.New(t)))}
 	if folder := os.Getenv(casesVariable); folder != "" {
 		real, err := LoadTransfers(os.DirFS(filepath.Join(folder, "eth-transfers")))
 		must.Do(t, err)
@@ -102,7 +101,7 @@ func TestTransfers(t *testing.T) {
 					t.Errorf("%+v of %d transfers in %d blocks", got, total, len(tr.Blocks))
 				}
 				must.Do(t, r.Close())
-				if v := verified(t, fs); v.Transactions != got.Transfers+got.Merged+uint64(len(tr.Opening)) {
+				if v := verifyRepository(t, fs); v.Transactions != got.Transfers+got.Merged+uint64(len(tr.Opening)) {
 					t.Errorf("it verifies as %+v", v)
 				}
 			})
@@ -119,7 +118,7 @@ func TestRunTransfersTells(t *testing.T) {
 		"more than final": func(tr *Transfers) { tr.Final = append(tr.Final, Balance{"gold", "z", "1"}) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			tr := loadTransfers(t, madeTransfers(t, rand.New(rand.NewPCG(1, 2))))
+			tr := loadTransfers(t, randomTransfers(t, rand.New(rand.NewPCG(1, 2))))
 			change(tr)
 			r, err := NewRepository(t.Context(), faultfs.New(), name, nil, 1)
 			must.Do(t, err)
@@ -146,7 +145,7 @@ func TestLoadTransfersRefuses(t *testing.T) {
 		"digest of nothing": {"blocks.jsonl", `{"block":99,"digest":"` + strings.Repeat("0", 64) + `"}`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			folder := madeTransfers(t, rand.New(rand.NewPCG(1, 2)))
+			folder := randomTransfers(t, rand.New(rand.NewPCG(1, 2)))
 			data := []byte(c.data)
 			if strings.HasSuffix(c.file, ".zst") {
 				data = z.EncodeAll(data, nil)

@@ -23,7 +23,7 @@ import (
 	"aergo/table"
 )
 
-// Branch returns what a repository says of a branch.
+// Branch returns the named branch of r, and ends the test if there is none.
 func Branch(t testing.TB, r repo.API, name ref.Name) ref.Branch {
 	t.Helper()
 	all, _, err := r.Branches(t.Context())
@@ -37,16 +37,16 @@ func Branch(t testing.TB, r repo.API, name ref.Name) ref.Branch {
 	return ref.Branch{}
 }
 
-// Chain reads the blocks of a repository as another one does.
+// Chain returns a reader of the blocks of r, which goes through the interface that remotes use.
 func Chain(r *repo.Repo) branch.Chain {
-	return branch.Chain{Objects: objects{repo.AsRemote(r).Objects()}}
+	return branch.Chain{Objects: remoteObjects{repo.AsRemote(r).Objects()}}
 }
 
-// objects makes a store of what a remote offers.
-type objects struct{ repo.Source }
+// remoteObjects adapts the objects of a remote to store.Reader.
+type remoteObjects struct{ repo.Source }
 
 // Has implements store.Reader.
-func (o objects) Has(ctx context.Context, h object.Hash) (bool, error) {
+func (o remoteObjects) Has(ctx context.Context, h object.Hash) (bool, error) {
 	_, err := o.Get(ctx, h)
 	if errors.Is(err, store.ErrNotFound) {
 		return false, nil
@@ -54,8 +54,8 @@ func (o objects) Has(ctx context.Context, h object.Hash) (bool, error) {
 	return err == nil, err
 }
 
-// Ledger makes blocks of a repository past its API: what it seals is what its caller wants, be it right or
-// not.
+// Ledger returns a branch.Ledger that builds blocks for r directly, bypassing the checks of the API. It seals
+// whatever the caller asks for, valid or not.
 func Ledger(t testing.TB, r repo.API, objects store.Reader) *branch.Ledger {
 	t.Helper()
 	info, err := r.Directory(t.Context())
@@ -78,7 +78,8 @@ func Ledger(t testing.TB, r repo.API, objects store.Reader) *branch.Ledger {
 	}
 }
 
-// Pending writes operations on a head, each on top of the ones before it, and their chunks to w.
+// Pending returns a pending batch on head with the operations in lines, each applied on top of the previous
+// ones. It writes the batch's chunks to w.
 func Pending(t testing.TB, w store.Writer, head branch.Block, lines ...string) *branch.PendingBatch {
 	t.Helper()
 	runtime := table.NewRuntime()
@@ -103,8 +104,8 @@ func Pending(t testing.TB, w store.Writer, head branch.Block, lines ...string) *
 	return p
 }
 
-// Draft signs operations as ada does who submits them to a branch. The same lines on the same head make
-// the same batch.
+// Draft returns a submission of the operations in lines to the named branch, signed by ada. The same lines on
+// the same head give the same batch.
 func Draft(t testing.TB, r *repo.Repo, name ref.Name, lines ...string) repo.Submission {
 	t.Helper()
 	ctx, chain := t.Context(), Chain(r)
@@ -126,7 +127,7 @@ func Draft(t testing.TB, r *repo.Repo, name ref.Name, lines ...string) repo.Subm
 	})
 }
 
-// Resign changes the batch of a submission, and has somebody sign it again.
+// Resign applies change to the batch of s, and signs it again as the identity who.
 func Resign(t testing.TB, who string, s repo.Submission, change func(b *object.Batch)) repo.Submission {
 	t.Helper()
 	b, err := object.DecodeBatch(s.Batch)
@@ -143,7 +144,7 @@ func signed(t testing.TB, who string, s repo.Submission, b *object.Batch) repo.S
 	return s
 }
 
-// Submit has a repository accept a submission, and checks its receipt.
+// Submit submits s to r, and ends the test unless it is accepted with a valid receipt.
 func Submit(t testing.TB, r *repo.Repo, s repo.Submission) repo.SubmitResult {
 	t.Helper()
 	out, err := r.Submit(t.Context(), s)
@@ -154,7 +155,7 @@ func Submit(t testing.TB, r *repo.Repo, s repo.Submission) repo.SubmitResult {
 	return out
 }
 
-// DraftCalls signs calls of contracts as ada does who submits them to a branch, whether or not they apply.
+// DraftCalls is like Draft for contract calls. It signs them whether or not they would apply.
 func DraftCalls(t testing.TB, r *repo.Repo, name ref.Name, lines ...string) repo.Submission {
 	t.Helper()
 	ctx, chain := t.Context(), Chain(r)
@@ -174,5 +175,5 @@ func DraftCalls(t testing.TB, r *repo.Repo, name ref.Name, lines ...string) repo
 	})
 }
 
-// RowKey returns the key of a row of one text.
+// RowKey returns a row key that consists of a single text.
 func RowKey(text string) []rowkey.Component { return []rowkey.Component{rowkey.Text(text)} }

@@ -17,7 +17,7 @@ import (
 	"aergo/repo/store"
 )
 
-// ReadFile returns a file.
+// ReadFile returns the contents of a file, and ends the test on an error.
 func ReadFile(t testing.TB, fs billy.Filesystem, name string) []byte {
 	t.Helper()
 	data, err := util.ReadFile(fs, name)
@@ -31,7 +31,7 @@ func WriteFile(t testing.TB, fs billy.Filesystem, name string, data []byte) {
 	must.Do(t, util.WriteFile(fs, name, data, 0o644))
 }
 
-// Bend changes a byte of a file.
+// Bend corrupts the byte at offset at of a file.
 func Bend(t testing.TB, fs billy.Filesystem, name string, at int) {
 	t.Helper()
 	data := ReadFile(t, fs, name)
@@ -39,7 +39,7 @@ func Bend(t testing.TB, fs billy.Filesystem, name string, at int) {
 	WriteFile(t, fs, name, data)
 }
 
-// Snapshot returns every file of a folder, by name and hash.
+// Snapshot returns a sorted listing of all files in fs, with their hashes.
 func Snapshot(t testing.TB, fs billy.Filesystem) string {
 	t.Helper()
 	var lines []string
@@ -53,7 +53,8 @@ func Snapshot(t testing.TB, fs billy.Filesystem) string {
 	return strings.Join(lines, "\n")
 }
 
-// Refs returns the refs in a repository's folder, which can be changed behind its back.
+// Refs opens the refs in a repository's folder directly, so that a test can change them without the
+// repository's knowledge.
 func Refs(t testing.TB, fs billy.Filesystem) *ref.Store {
 	t.Helper()
 	folder, err := fs.Chroot("refs")
@@ -61,7 +62,7 @@ func Refs(t testing.TB, fs billy.Filesystem) *ref.Store {
 	return ref.NewStore(folder)
 }
 
-// Store opens the objects in a repository's folder behind its back, and closes them after fn.
+// Store opens the object store in a repository's folder directly, calls fn, and closes the store.
 func Store(t testing.TB, fs billy.Filesystem, fn func(s *store.Disk)) {
 	t.Helper()
 	packs, err := fs.Chroot("packs")
@@ -72,7 +73,7 @@ func Store(t testing.TB, fs billy.Filesystem, fn func(s *store.Disk)) {
 	must.Do(t, disk.Close())
 }
 
-// Holders returns the objects and files in a repository's folder that hold a text.
+// Holders returns the objects and files in a repository's folder that contain text.
 func Holders(t testing.TB, fs billy.Filesystem, text string) (in []string) {
 	t.Helper()
 	Store(t, fs, func(s *store.Disk) {
@@ -93,7 +94,7 @@ func Holders(t testing.TB, fs billy.Filesystem, text string) (in []string) {
 	return in
 }
 
-// Forge stores objects in a repository's folder that nobody has checked.
+// Forge lets fn write objects into a repository's folder without any validation.
 func Forge(t testing.TB, fs billy.Filesystem, fn func(w store.Writer)) {
 	t.Helper()
 	Store(t, fs, func(s *store.Disk) {
@@ -104,7 +105,7 @@ func Forge(t testing.TB, fs billy.Filesystem, fn func(w store.Writer)) {
 	})
 }
 
-// CopyObjects stores all objects that a repository's folder has elsewhere, unchecked.
+// CopyObjects copies all objects from a repository's folder to the writer to, without validating them.
 func CopyObjects(t testing.TB, from billy.Filesystem, to store.Writer) {
 	t.Helper()
 	Store(t, from, func(s *store.Disk) {

@@ -1,8 +1,7 @@
-// Package repotest makes repositories for tests, and works in them. It knows of package repo what any
-// program knows, so tests that need no more than this stand while the inside is rebuilt.
+// Package repotest creates repositories for tests, and has helpers to work in them. It uses only the public
+// API of package repo, so tests that rely on it alone survive changes to the internals.
 //
-// Keys, clocks and random bytes are the same in every run: a repository that a test makes has the
-// same hashes tomorrow.
+// Keys, clocks and random bytes are the same in every run, so a test's repository always has the same hashes.
 package repotest
 
 import (
@@ -21,7 +20,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Key returns the key of an identity, which is the same everywhere.
+// Key returns the private key of an identity, which is derived from its name.
 func Key(name string) key.Private { return key.FromSeed(object.Sum([]byte(name))) }
 
 // Identity returns an identity with its public key.
@@ -44,7 +43,7 @@ func Keyring(t testing.TB, names ...string) *key.Keyring {
 	return ring
 }
 
-// Clock returns a clock that ticks one second with every look.
+// Clock returns a clock that advances by one second on every call.
 func Clock() func() time.Time {
 	var mu sync.Mutex
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
@@ -62,7 +61,7 @@ type Random struct {
 	rng *rand.Rand
 }
 
-// NewRandom returns the bytes of a seed.
+// NewRandom returns a Random for the given seed.
 func NewRandom(seed uint64) *Random { return &Random{rng: rand.New(rand.NewPCG(seed, 2))} }
 
 // Read implements io.Reader.
@@ -75,7 +74,7 @@ func (r *Random) Read(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Options returns those of ada, who has the keys of others, too.
+// Options returns repository options for the identity ada, whose keyring also holds the keys of others.
 func Options(t testing.TB, others ...string) repo.Options {
 	t.Helper()
 	return repo.Options{
@@ -83,13 +82,13 @@ func Options(t testing.TB, others ...string) repo.Options {
 	}
 }
 
-// New makes a repository of ada's in memory, which is closed after the test.
+// New creates an in-memory repository that ada owns. It is closed when the test ends.
 func New(t testing.TB, others ...string) *repo.Repo {
 	t.Helper()
 	return Init(t, faultfs.New(), Options(t, others...))
 }
 
-// Init makes a repository in a folder, which is closed after the test.
+// Init creates a repository in fs. It is closed when the test ends.
 func Init(t testing.TB, fs billy.Filesystem, opts repo.Options) *repo.Repo {
 	t.Helper()
 	r, err := repo.Init(t.Context(), fs, opts)
@@ -98,7 +97,7 @@ func Init(t testing.TB, fs billy.Filesystem, opts repo.Options) *repo.Repo {
 	return r
 }
 
-// LogContract has the function note, which adds a row with the time at which it was signed.
+// LogContract is a contract whose function note adds a row with the time at which the call was signed.
 const LogContract = `CREATE TABLE notes (id TEXT PRIMARY KEY, signed INTEGER);
 CREATE FUNCTION note(name TEXT) AS
   INSERT INTO notes (id, signed) VALUES (name, signed_at());

@@ -15,7 +15,8 @@ import (
 	"aergo/repo/crypt"
 )
 
-// mayBePlain matches the files of repositories, volumes and backups that hold no data.
+// mayBePlain matches the files of repositories, volumes and backups that hold no user data, and so need not
+// be encrypted.
 const mayBePlain = `(^|/)(config\.json|keys\.json|manifest\.json|lock|intake|maker|store|volume|volumes/\w+|[^/]*\.lock|` +
 	`derived/(CURRENT|CURRENT\.bak|LOG|LOG\.old|sequences/.*))$`
 
@@ -31,7 +32,7 @@ func Leaks(folder billy.Filesystem, text string) (leaks []string, err error) {
 
 		archive, isArchive := tar.NewReader(bytes.NewReader(data)), false
 		for head, err := archive.Next(); err == nil; head, err = archive.Next() {
-			inner, _ := io.ReadAll(archive) // from memory
+			inner, _ := io.ReadAll(archive) // reading from memory cannot fail
 			check(path.Join(name, head.Name), inner)
 			isArchive = true
 		}

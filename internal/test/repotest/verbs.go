@@ -13,7 +13,7 @@ import (
 	"aergo/table/value"
 )
 
-// Lines returns operations as the API reads them.
+// Lines joins lines of operations into a reader, as the API takes them.
 func Lines(lines ...string) io.Reader { return strings.NewReader(strings.Join(lines, "\n")) }
 
 // PutLine returns the operation that sets field n of a row of table t.
@@ -21,7 +21,7 @@ func PutLine(key string, n int) string {
 	return fmt.Sprintf(`{"op":"put","table":"t","key":%q,"fields":{"n":%d}}`, key, n)
 }
 
-// Apply prepares operations.
+// Apply applies the operations in lines as uncommitted changes.
 func Apply(t testing.TB, r repo.API, lines ...string) repo.PendingSummary {
 	t.Helper()
 	p, err := r.ApplyLines(t.Context(), Lines(lines...))
@@ -29,7 +29,7 @@ func Apply(t testing.TB, r repo.API, lines ...string) repo.PendingSummary {
 	return p
 }
 
-// Commit signs what is prepared.
+// Commit commits the uncommitted changes.
 func Commit(t testing.TB, r repo.API, message string) repo.CommitResult {
 	t.Helper()
 	c, err := r.Commit(t.Context(), repo.CommitRequest{Message: message})
@@ -37,14 +37,14 @@ func Commit(t testing.TB, r repo.API, message string) repo.CommitResult {
 	return c
 }
 
-// Put sets a field of a row of table t in a block of its own, which it returns.
+// Put sets a field of a row of table t, commits the change, and returns the new block's hash.
 func Put(t testing.TB, r repo.API, key, field string, n int) object.Hash {
 	t.Helper()
 	Apply(t, r, fmt.Sprintf(`{"op":"put","table":"t","key":%q,"fields":{%q:%d}}`, key, field, n))
 	return Commit(t, r, fmt.Sprintf("%s.%s = %d", key, field, n)).Block
 }
 
-// Field returns a field of a row in JSON, "" if the row or the field is not there.
+// Field returns a field of a row as JSON, or "" if the row or the field does not exist.
 func Field(t testing.TB, r repo.API, table, key, name string) string {
 	t.Helper()
 	row, err := r.Get(t.Context(), table, key, "")
@@ -59,7 +59,7 @@ func Field(t testing.TB, r repo.API, table, key, name string) string {
 	return ""
 }
 
-// WantField fails the test unless a field of a row of table t is as wanted, in JSON.
+// WantField fails the test unless the named field of a row of table t, as JSON, equals want.
 func WantField(t testing.TB, r repo.API, key, name, want string) {
 	t.Helper()
 	if got := Field(t, r, "t", key, name); got != want {
@@ -67,21 +67,21 @@ func WantField(t testing.TB, r repo.API, key, name, want string) {
 	}
 }
 
-// Checkout goes to a branch.
+// Checkout checks out the named branch.
 func Checkout(t testing.TB, r repo.API, name ref.Name) {
 	t.Helper()
 	_, err := r.Checkout(t.Context(), name)
 	must.Do(t, err)
 }
 
-// CheckoutNew makes a branch of what is checked out, and goes there.
+// CheckoutNew creates a branch at the current head, and checks it out.
 func CheckoutNew(t testing.TB, r repo.API, name ref.Name) {
 	t.Helper()
 	_, err := r.CheckoutNew(t.Context(), name, "")
 	must.Do(t, err)
 }
 
-// Head returns the newest block of what is checked out.
+// Head returns the head of the checked-out branch.
 func Head(t testing.TB, r repo.API) object.Hash {
 	t.Helper()
 	s, err := r.Status(t.Context())
@@ -89,14 +89,14 @@ func Head(t testing.TB, r repo.API) object.Hash {
 	return s.Head
 }
 
-// Verify executes every block again to which what is checked out leads.
+// Verify re-executes every block in the history of the checked-out branch, and ends the test on a failure.
 func Verify(t testing.TB, r repo.API) {
 	t.Helper()
 	_, err := r.Verify(t.Context(), repo.VerifyRequest{})
 	must.Do(t, err)
 }
 
-// Sound executes every block again, and fails the test if a check finds a fault.
+// Sound re-executes the blocks of all branches and runs fsck. It fails the test if either finds a problem.
 func Sound(t testing.TB, r repo.API) repo.VerifyResult {
 	t.Helper()
 	v, err := r.Verify(t.Context(), repo.VerifyRequest{All: true})

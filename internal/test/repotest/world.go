@@ -18,12 +18,12 @@ import (
 // World is several repositories on one machine, with one clock, and the keys of ada, bob, carol and mallory.
 type World struct {
 	T     testing.TB
-	Opts  repo.Options                // of everybody
+	Opts  repo.Options                // the options that all identities share
 	Paths map[string]billy.Filesystem // the repositories' folders
-	// OnDisk has repositories lie in folders that go with the test: several may use one at once there, and
-	// they may be larger than memory.
+	// OnDisk stores repositories in the test's temporary folders. There, several handles can use one
+	// repository concurrently, and a repository may be larger than memory.
 	OnDisk bool
-	// Dial opens a repository elsewhere for somebody; nil is nobody who can.
+	// Dial opens the remote at address for the identity who. If it is nil, no address can be dialed.
 	Dial func(ctx context.Context, who, address string) (repo.Remote, error)
 
 	locks map[string]lock.Lock
@@ -49,7 +49,8 @@ func Everywhere(t *testing.T, test func(t *testing.T, w *World)) {
 	t.Run("disk", func(t *testing.T) { test(t, NewWorldOnDisk(t)) })
 }
 
-// Options are those of somebody at work in the repository at a path, or anywhere.
+// Options returns the repository options for the identity who. If a path is given, they include the lock of
+// the repository at that path.
 func (w *World) Options(who string, path ...string) repo.Options {
 	o := w.Opts
 	o.Identity, o.Who = who, who
@@ -87,14 +88,14 @@ func (w *World) Init(path, who string) *repo.Repo {
 	return r
 }
 
-// Clone makes a clone at a path of the repository at another one.
+// Clone clones the repository at from to path, as the identity who.
 func (w *World) Clone(from, path, who string) *repo.Repo {
 	w.T.Helper()
 	r, _ := w.CloneOf(path, who, repo.CloneRequest{From: from})
 	return r
 }
 
-// CloneOf makes any clone at a path.
+// CloneOf is like Clone, with a full clone request.
 func (w *World) CloneOf(path, who string, req repo.CloneRequest) (*repo.Repo, repo.CloneResult) {
 	w.T.Helper()
 	r, c, err := w.TryClone(path, who, req)
@@ -102,7 +103,7 @@ func (w *World) CloneOf(path, who string, req repo.CloneRequest) (*repo.Repo, re
 	return r, c
 }
 
-// TryClone is CloneOf for what may fail.
+// TryClone is like CloneOf, but returns the error instead of ending the test.
 func (w *World) TryClone(path, who string, req repo.CloneRequest) (*repo.Repo, repo.CloneResult, error) {
 	fs := w.Folder()
 	w.locks[path] = lock.NewMemory(path)
@@ -122,12 +123,12 @@ func (w *World) Change(r repo.API, changes ...directory.Change) repo.DirectoryCh
 	return out
 }
 
-// Added is the change that lets a Directory know an identity.
+// Added returns the change that adds the named identity to a Directory.
 func Added(name string) directory.Change {
 	return directory.Change{Add: &directory.Identity{Name: name, Kind: directory.Client, Key: Key(name).Public()}}
 }
 
-// Granted is the change that gives a permission.
+// Granted returns the change that grants a permission on the branches that match pattern.
 func Granted(subject, pattern string, may directory.Permission) directory.Change {
 	return directory.Change{Grant: &directory.Grant{Subject: subject, Pattern: pattern, May: may}}
 }

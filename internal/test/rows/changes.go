@@ -8,8 +8,8 @@ import (
 	"strconv"
 )
 
-// Side says which of two branches makes changes. What Left and Right change is disjoint,
-// and never on neighbouring rows, so that line-based tools can merge it as well.
+// Side identifies one of two branches that make changes. Left and Right change disjoint rows that are never
+// adjacent, so that line-based tools can merge the changes too.
 type Side int
 
 // The sides.
@@ -18,20 +18,20 @@ const (
 	Right
 )
 
-// Changes are new amounts for Count of Rows rows. The zero Side is Left.
+// Changes describes new amounts for Count rows of a table with Rows rows. The zero Side is Left.
 type Changes struct {
-	Rows  int // in the table
-	Count int // that change
-	// Contiguous changes one run of neighbours; otherwise they lie all over the table.
+	Rows  int // the number of rows in the table
+	Count int // the number of rows that change
+	// Contiguous changes one run of adjacent rows. Otherwise the changed rows are spread over the table.
 	Contiguous bool
 	Side       Side
 	// Conflict makes both sides change the same rows, each to a value of its own.
 	Conflict bool
-	// Round makes changes of the same rows differ from those of other rounds.
+	// Round varies the new amounts, so that each round changes the same rows to different values.
 	Round int
 }
 
-// row returns the i-th row that changes, ascending in i.
+// row returns the number of the i-th changed row. It increases with i.
 func (c Changes) row(i int) int {
 	side := c.Side
 	if c.Conflict {
@@ -40,8 +40,8 @@ func (c Changes) row(i int) int {
 	if c.Contiguous {
 		return c.Rows/8 + int(side)*(c.Rows/2) + i
 	}
-	// The table falls in Count strata, and each stratum in a half for either side. The last
-	// row of a half stays as it is.
+	// The table is divided into Count strata, and each stratum into one half per side. The last row of each
+	// half is never changed.
 	from, to := c.Rows*i/c.Count, c.Rows*(i+1)/c.Count
 	half := (to - from) / 2
 	if half < 2 {
@@ -50,8 +50,8 @@ func (c Changes) row(i int) int {
 	return from + int(side)*half + int(mix(uint64(i)<<1|uint64(side))%uint64(half-1))
 }
 
-// amount returns what a row changes to, which is neither its first value nor that of
-// another side or round.
+// amount returns the new amount of a row. It differs from the initial amount, and from the amounts of other
+// sides and rounds.
 func (c Changes) amount(row int) int64 {
 	return 10_000_000 + int64(mix(uint64(row))%1_000_000)*1000 + int64(c.Round%400)*2 + int64(c.Side)
 }
@@ -74,8 +74,7 @@ func (c Changes) WriteUpdates(f *os.File) error {
 	return out.Flush()
 }
 
-// WriteOps writes the changes as operations on a table, one transaction a line, in an
-// order that is not the key's.
+// WriteOps writes the changes as operations on a table, one transaction per line, not in key order.
 func (c Changes) WriteOps(w io.Writer, table string) error {
 	out := bufio.NewWriterSize(w, 1<<16)
 	step := coprime(c.Count)

@@ -1,14 +1,13 @@
-// Package rows makes the table that aergo is measured with: any number of rows of about
-// sixty bytes, as CSV or as the sorted lines that git would keep, and changes of some of
-// them, as operations for `aergo apply` or as the lines after them.
+// Package rows generates the table for aergo's benchmarks: any number of rows of about sixty bytes, as CSV or
+// as the sorted lines that git would store. It also generates changes to some rows, as operations for `aergo
+// apply` or as the resulting lines.
 //
-// Snappy leaves 0.57 of 4 KiB of the rows. That is chosen after Dolt's figures in the
-// benchmarks, 35.7 MB after its gc for 61.7 MB of CSV; the rows behind those figures are
-// not known, so this is an estimate of how compressible they were.
+// Snappy compresses 4 KiB of rows to 0.57 of their size. That ratio is modeled on Dolt's figures in the
+// benchmarks: 35.7 MB after its gc, for 61.7 MB of CSV. The rows behind those figures are unknown, so their
+// compressibility is an estimate.
 //
-// Everything follows from a row's number by a fixed mix of bits, so two runs, two machines
-// and two formats speak of the same rows. The package refuses to know how they are
-// stored or how long that takes.
+// Each row is derived from its number by a fixed hash, so the rows are the same in every run, on every
+// machine and in every format. The package neither stores rows nor measures time.
 package rows
 
 import (
@@ -30,7 +29,7 @@ const (
 // ID returns the key of a row.
 func ID(row int) int { return FirstID + KeyStep*row }
 
-// Row is the content of one row but its key.
+// Row is the content of one row, without its key.
 type Row struct {
 	Name, City  string
 	AmountCents int64
@@ -83,14 +82,14 @@ func WriteCSV(w io.Writer, n int) error {
 	return write(w, n, Header, func(i int) int { return i }, nil)
 }
 
-// WriteShuffled writes the same rows in an order that is not the key's.
+// WriteShuffled is like WriteCSV, but does not write the rows in key order.
 func WriteShuffled(w io.Writer, n int) error {
 	step := coprime(n)
 	return write(w, n, Header, func(i int) int { return i * step % n }, nil)
 }
 
-// WriteLines writes rows 0 to n-1 as sorted lines without a header, after changes. Where
-// two changes meet on a row the later one holds.
+// WriteLines writes rows 0 to n-1, with changes applied, as sorted lines without a header. If two changes
+// affect the same row, the later one wins.
 func WriteLines(w io.Writer, n int, changes ...Changes) error {
 	changed := map[int]int64{}
 	for _, c := range changes {
@@ -134,7 +133,7 @@ func mix(x uint64) uint64 {
 	return x ^ x>>31
 }
 
-// coprime returns a step that visits each of n places once before it comes round.
+// coprime returns a step that is coprime with n, so that its multiples modulo n visit every index once.
 func coprime(n int) int {
 	if n < 3 {
 		return 1

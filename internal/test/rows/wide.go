@@ -12,8 +12,8 @@ import (
 const WideColumns = `code varchar(20) NOT NULL PRIMARY KEY, title varchar(300), maker varchar(60), shelf varchar(120), about varchar(2000),
 	advice varchar(600), page varchar(300), price decimal(12,2), kilos decimal(9,3), stock int, since date, land varchar(2)`
 
-// WriteWideCSV writes a catalogue of n rows of about 600 bytes. Unlike the narrow table, it has text keys in
-// no order, prose that needs quotes, dates and empty cells.
+// WriteWideCSV writes a product catalog of n rows of about 600 bytes. Unlike the narrow table, it has
+// unordered text keys, prose that needs quoting, dates and empty cells.
 func WriteWideCSV(w io.Writer, n int) error {
 	rng := rand.New(rand.NewPCG(7, 7))
 	words := inventWords(rng, 5000)

@@ -9,35 +9,35 @@ import (
 	"aergo/repo"
 )
 
-// actor is a person during one step. Operations are its methods.
+// actor is one person acting at one site during one step. The operations of a history are its methods.
 type actor struct {
 	*world
 	*site
 	random *rand.Rand
 
-	before *view   // of the site, before the last command
-	last   outcome // of the last command
+	before *view   // the site's view before the last command
+	last   outcome // the outcome of the last command
 }
 
-// effect changes the model as a command, or one of its steps, promises to change the repository. It is called
-// after the command, when the views are up to date.
+// effect changes the model in the way that a command, or one of its steps, promises to change the repository.
+// It is called after the command, when the views are up to date.
 type effect func()
 
-// run runs a line of aergo's arguments, and reports whether the command has succeeded.
+// run runs aergo with the arguments in line, and reports whether the command succeeded.
 //
-// A command that succeeds has all of its effects. One that fails has none, unless it says that it has
-// completed some steps or is cut short by a crash: then it may have the first few. In each case the actor's
-// repository and the hub must pass all invariants.
+// A command that succeeds has all of its effects. A command that fails has none, unless it reports completed
+// steps or is interrupted by a crash, in which case it may have a prefix of them. In every case the actor's
+// repository and the hub must satisfy all invariants.
 func (a *actor) run(line string, effects ...effect) bool {
 	return a.perform(line, func() outcome { return a.executeOrCrash(line) }, effects)
 }
 
-// call is run for a method of the API that no command calls. The script gets a line that does the same.
+// call is like run for an API method that no command calls. line is the equivalent command, for the script.
 func (a *actor) call(line string, method func(r repo.API) error, effects ...effect) bool {
 	return a.perform(line, func() outcome { return a.outcomeOf(method) }, effects)
 }
 
-// outcomeOf calls a function with the actor's repository, and returns how a command would have ended.
+// outcomeOf calls method with the actor's repository, and converts its error to the outcome of a command.
 func (a *actor) outcomeOf(method func(r repo.API) error) outcome {
 	err := a.application(a.site).WithRepository(a.ctx, method)
 	if err == nil {
@@ -47,7 +47,7 @@ func (a *actor) outcomeOf(method func(r repo.API) error) outcome {
 	return outcome{exit: class.Exit, problem: class.Problem}
 }
 
-// must is run for a command that has no reason to fail. Crashes spare it.
+// must is like run for a command that must succeed. It never injects a crash.
 func (a *actor) must(line string, effects ...effect) bool {
 	succeeded := a.perform(line, func() outcome { return a.execute(line) }, effects)
 	if !succeeded {
@@ -56,7 +56,8 @@ func (a *actor) must(line string, effects ...effect) bool {
 	return succeeded
 }
 
-// prepare runs a command that has no reason to fail, while the folder has no repository to check.
+// prepare runs a setup command that must succeed. It checks no invariants, so the folder need not have a
+// repository yet.
 func (a *actor) prepare(line string) {
 	if a.violation != nil {
 		return
@@ -68,7 +69,8 @@ func (a *actor) prepare(line string) {
 	}
 }
 
-// reportFailure reports that the last command should have succeeded. That command is the script's probe.
+// reportFailure reports a violation because the last command should have succeeded. The script that
+// reproduces the violation then ends by testing whether that command fails.
 func (a *actor) reportFailure(promise, line string) {
 	if a.violation == nil {
 		a.script.dropLast()
@@ -77,12 +79,13 @@ func (a *actor) reportFailure(promise, line string) {
 	}
 }
 
-// perform executes a command, records it in the script, and compares what it has left with the model.
+// perform executes a command, records it in the script, applies its effects, and compares the resulting state
+// with the model.
 func (a *actor) perform(line string, execute func() outcome, effects []effect) bool {
 	if a.violation != nil {
 		return false
 	}
-	hubStamp := a.stamp(a.hub)
+	hubStamp := a.oplogSize(a.hub)
 	a.before = a.view
 	stateBefore := a.state()
 
@@ -95,7 +98,7 @@ func (a *actor) perform(line string, execute func() outcome, effects []effect) b
 	}
 
 	a.observe(a.site)
-	if a.site != a.hub && a.stamp(a.hub) != hubStamp {
+	if a.site != a.hub && a.oplogSize(a.hub) != hubStamp {
 		a.observe(a.hub)
 	}
 	if a.violation != nil {
@@ -119,13 +122,13 @@ func (a *actor) perform(line string, execute func() outcome, effects []effect) b
 		a.undoLog = append(a.undoLog, modelBefore)
 	}
 	a.report(a.checkPublished(modelBefore))
-	a.accept(a.site)
-	a.accept(a.hub)
+	a.checkAndRecord(a.site)
+	a.checkAndRecord(a.hub)
 	return succeeded && a.violation == nil
 }
 
-// applySome applies as many of the effects as agree with what the command has left. If no number does, it
-// applies all, and the invariants say what is wrong.
+// applySome applies the longest prefix of effects that agrees with the actual state after the command. If no
+// prefix agrees, it applies all effects, so that the invariants report the difference.
 func (a *actor) applySome(effects []effect) {
 	var own, hub *repository
 	remember := func() {
@@ -143,13 +146,13 @@ func (a *actor) applySome(effects []effect) {
 	}
 }
 
-// state returns all that a failed command has to leave as it was.
+// state returns a description of all state that a failed command must leave unchanged.
 func (a *actor) state() string { return a.view.state() + "and in the hub\n" + a.hub.view.state() }
 
-// versionAt returns the edits that a revision of the actor's repository stands for. known is false if there
-// is no such revision, or if it was never the head of a branch after a command.
+// versionAt returns the edits at a revision of the actor's repository. known is false if there is no such
+// revision, or if it was never the head of a branch after a command.
 func (a *actor) versionAt(revision string) (edits set, known bool) {
-	_ = a.inspect(a.site, func(r *repo.Repo) error { // known reports the failure
+	_ = a.inspect(a.site, func(r *repo.Repo) error { // on an error, known stays false
 		block, err := r.Resolve(a.ctx, revision)
 		if err == nil {
 			edits, known = a.model.versions[block.ID.String()]

@@ -42,13 +42,13 @@ func TestEveryChangingMethodIsCalled(t *testing.T) {
 	}
 }
 
-// playTour plays a short history in which each operation of a family is carried out. If an operation finds
-// nothing to do, the ones before it and some edits prepare the ground.
+// playTour plays a short history in which each operation of a family takes effect. If an operation finds
+// nothing to do, earlier operations and random edits are played to give it work.
 func playTour(t *testing.T, f family, opts Options) Result {
 	t.Helper()
 	const attempts = 30
 	plan := Plan{Edition: editions.Latest, StaysOpen: true, Steps: []Step{{Person: people[1], Operation: f.operations[0].name}}}
-	opts.TryKnownFaults = true // which take more than a tour to show
+	opts.TryKnownFaults = true // a tour is too short to trigger these faults
 	w, err := newWorld(t.Context(), plan, opts)
 	must.Do(t, err)
 
@@ -60,8 +60,8 @@ func playTour(t *testing.T, f family, opts Options) Result {
 				t.Errorf("%s was never carried out; the commands were\n%s", op.name, strings.Join(w.script.lines, "\n"))
 				break
 			}
-			if !w.take(Step{people[attempt%2], op.name, random.Uint64()}) && attempt%2 == 1 {
-				w.take(Step{people[0], pick(random, helpers...), random.Uint64()})
+			if !w.takeStep(Step{people[attempt%2], op.name, random.Uint64()}) && attempt%2 == 1 {
+				w.takeStep(Step{people[0], pick(random, helpers...), random.Uint64()})
 			}
 		}
 		helpers = append(helpers, op.name)

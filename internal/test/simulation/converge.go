@@ -8,8 +8,8 @@ import (
 	"aergo/repo/editions"
 )
 
-// converge ends a history: everybody upgrades and syncs, the owner decides what is open, and everybody syncs
-// again. Then all must have the same tables and files, with nothing open.
+// converge ends a history: everybody upgrades and syncs, the owner resolves all conflicts, and everybody
+// syncs again. Then all sites must have the same tables and files, and no conflicts.
 func (w *world) converge() {
 	var team []*actor
 	for _, s := range w.team {
@@ -34,11 +34,11 @@ func (w *world) converge() {
 		}
 	}
 	owner.catchUp()
-	owner.catchUp() // the hub's merge of the push may have asked more than the pull's
+	owner.catchUp() // merging the push at the hub may have opened more conflicts than the pull did
 	owner.decideForAll(team)
 
-	// Two kinds of conflict can outlive the owner's decisions. A call that was given up stays on a branch
-	// where it has run, and a cell of a schema is opened again by an objection that the owner did not have.
+	// Two kinds of conflict can outlive the owner's decisions. A dropped call stays applied on a branch where
+	// it has run, and a schema cell is reopened by a conflicting edit that the owner did not have.
 	ofSchema := func(c conflict) bool { return len(c.rows) > 0 && c.rows[0].row == "" }
 	for _, a := range team {
 		if a.view.isOpen(cell{table: accounts}) || slices.ContainsFunc(a.view.conflicts, ofSchema) {
@@ -60,11 +60,11 @@ func (a *actor) returnToMaster() {
 		a.must("checkout "+master, func() { a.repo.current = master })
 	}
 	if a.view.pending > 0 && !a.commit() {
-		a.must("restore", a.dropPending) // it no longer applies
+		a.must("restore", a.dropPending) // the pending work no longer applies
 	}
 }
 
-// catchUp syncs, and follows the hints with which a sync may be refused.
+// catchUp syncs. If the sync is refused, it follows the error's hint and syncs again.
 func (a *actor) catchUp() {
 	if a.sync() {
 		return
@@ -84,7 +84,7 @@ func (a *actor) catchUp() {
 	a.must("sync origin:master", a.syncEffects()...)
 }
 
-// decideForAll decides all conflicts, and has the team sync.
+// decideForAll resolves all conflicts, and then syncs every member of team.
 func (a *actor) decideForAll(team []*actor) {
 	a.decideEverything()
 	for _, member := range team {
@@ -92,7 +92,8 @@ func (a *actor) decideForAll(team []*actor) {
 	}
 }
 
-// decideEverything decides all conflicts. Giving up one transaction can bring the next one to light.
+// decideEverything resolves all conflicts. It loops, because dropping one transaction can reveal another
+// conflict.
 func (a *actor) decideEverything() {
 	for range 10 {
 		if len(a.view.conflicts) > 0 && !a.resolveRow() {

@@ -2,16 +2,16 @@ package simulation
 
 import "slices"
 
-// fate is what a branch owes an edit.
+// fate says whether a branch must, may or must not show an edit.
 type fate int
 
 const (
-	due      fate = iota // it is shown, or listed as a conflict
-	optional             // people have disagreed about it, or have removed its row; it may be shown
-	void                 // it was knowingly replaced or taken back; only a conflict may still mention it
+	due      fate = iota // must be shown, or listed as a conflict
+	optional             // may be shown: the edit is disputed, or its row was removed
+	void                 // knowingly replaced or reverted; may appear only in a conflict
 )
 
-// branchEdits is the edits that one branch has, oldest first.
+// branchEdits lists the edits on one branch, oldest first.
 type branchEdits []*edit
 
 func (all branchEdits) any(match func(*edit) bool) bool { return slices.ContainsFunc(all, match) }
@@ -20,12 +20,13 @@ func (all branchEdits) filter(match func(*edit) bool) branchEdits {
 	return slices.DeleteFunc(slices.Clone(all), func(e *edit) bool { return !match(e) })
 }
 
-// fateOf returns the fate of an edit on a branch that has it.
+// fateOf returns the fate of an edit on a branch that has it: due (must be shown or listed as a conflict),
+// optional (may be shown), or void (replaced or reverted).
 //
-// An edit is due until the branch has another one whose author saw it and acted against it. If ann writes v1
-// and ben writes v2 into the same cell, a branch with both owes both. Once cyd has merged them and written
-// v3, both are void wherever v3 arrives. If dan has meanwhile chosen v1, then v1 is optional on a branch with
-// all four edits: whether a choice outlives a newer value is for the merge rules to say, not for the model.
+// An edit is due until the branch has another edit whose author saw it and acted against it. If ann writes v1
+// and ben writes v2 into the same cell, both are due on a branch that has both. Once cyd has merged them and
+// written v3, both are void wherever v3 arrives. If dan has meanwhile chosen v1, then v1 is optional on a
+// branch with all four edits: the merge rules, not the model, decide whether a choice outlives a newer value.
 func (all branchEdits) fateOf(e *edit) fate {
 	result := max(all.fateByReversals(e), all.fateByDecisions(e), all.fateByWrites(e))
 	switch {
@@ -37,7 +38,8 @@ func (all branchEdits) fateOf(e *edit) fate {
 	return result
 }
 
-// isRevived reports whether a decision or a revert may have put an edit on show, and was not overwritten.
+// isRevived reports whether a decision or a revert may have made e visible again, and was not overwritten
+// since.
 func (all branchEdits) isRevived(e *edit) bool {
 	return all.any(func(reviver *edit) bool {
 		return reviver.revives.has(e) && !all.any(func(later *edit) bool {
@@ -46,21 +48,22 @@ func (all branchEdits) isRevived(e *edit) bool {
 	})
 }
 
-// isRemoved reports whether a person who saw an edit has deleted its row, column or table. That does not
-// count for an addition: a row that is kept after all has every one of them.
+// isRemoved reports whether a person who saw e has deleted its row, column or table. It is always false for
+// an addition, because a row that survives its deletion keeps all additions.
 func (all branchEdits) isRemoved(e *edit) bool {
 	return e.kind != addition && all.any(func(other *edit) bool {
 		return other.kind == removal && other.contains(e.cell) && other.seen.has(e)
 	})
 }
 
-// isUndisputed reports whether an edit was neither taken back nor turned down.
+// isUndisputed reports whether e was neither reverted nor rejected by a decision.
 func (all branchEdits) isUndisputed(e *edit) bool {
 	return !all.any(func(other *edit) bool { return other.cancels.has(e) || other.givesUp.has(e) })
 }
 
-// fateByReversals voids an edit that was taken back. Two reversals of one edit count as one, so it is open
-// what reverting just one of them means.
+// fateByReversals returns the fate of e as far as reverts determine it: normally [void] if e was reverted.
+// Two reverts of the same edit count as one, so the model leaves the result undefined if only one of the two
+// is itself reverted.
 func (all branchEdits) fateByReversals(e *edit) fate {
 	reversals := all.filter(func(other *edit) bool { return other.cancels.has(e) })
 	switch {
@@ -76,8 +79,9 @@ func (all branchEdits) fateByReversals(e *edit) fate {
 	return optional
 }
 
-// fateByDecisions voids a value that lost a conflict. An amount may stay where it has already been counted,
-// and the value of a deleted row comes back with the row.
+// fateByDecisions returns the fate of e as far as conflict resolutions determine it: [void] for a value that
+// lost a conflict. A rejected amount is [optional], because it may remain on a branch that has already
+// counted it. A rejected value of a deleted row is optional too, because it reappears if the row does.
 func (all branchEdits) fateByDecisions(e *edit) fate {
 	switch {
 	case !all.any(func(other *edit) bool { return other.givesUp.has(e) }):
@@ -88,8 +92,8 @@ func (all branchEdits) fateByDecisions(e *edit) fate {
 	return void
 }
 
-// fateByWrites voids a value that was overwritten, unless the newer value was taken back or turned down, or
-// may have gone to another row with the same key.
+// fateByWrites returns the fate of e as far as later writes determine it. An overwritten value is [void],
+// unless the newer value was reverted or rejected, or may belong to another row with the same key.
 func (all branchEdits) fateByWrites(e *edit) fate {
 	if e.kind != write && e.kind != insertion {
 		return due
@@ -107,9 +111,10 @@ func (all branchEdits) fateByWrites(e *edit) fate {
 	return result
 }
 
-// isContested reports whether a merge has a reason to ask about an edit: it depends on other rows, its column
-// was dropped without sight of it, or its cell has an edit whose author neither saw it nor was seen by its
-// author. A decision to leave its row deleted is such an edit too.
+// isContested reports whether a merge could legitimately report a conflict about e. That is the case if e
+// depends on other rows, if its row was created twice, if its column was dropped by an author who had not
+// seen it, or if its cell has a concurrent edit. A concurrent decision to leave its row deleted counts as
+// such an edit.
 func (all branchEdits) isContested(e *edit) bool {
 	return e.dependent || all.wasMadeTwice(e.wholeRow()) || all.any(func(other *edit) bool {
 		isConcurrent := other != e && !other.seen.has(e) && !e.seen.has(other)
@@ -121,15 +126,15 @@ func (all branchEdits) isContested(e *edit) bool {
 	})
 }
 
-// keepsDeleted reports whether d is a decision that gave up an edit of a row in favour of the row's deletion.
+// keepsDeleted reports whether d is a decision that rejected an edit of row in favor of the row's deletion.
 func (all branchEdits) keepsDeleted(d *edit, row cell) bool {
 	return d.kind == decision &&
 		all.any(func(e *edit) bool { return e.kind == removal && e.cell == row && d.seen.has(e) && !d.givesUp.has(e) }) &&
 		all.any(func(e *edit) bool { return e.kind != removal && e.wholeRow() == row && d.givesUp.has(e) })
 }
 
-// isOverruled reports whether a row was edited or kept by a person who knew of a deletion. That also
-// overrules the deletions that the person could not know of.
+// isOverruled reports whether a person who knew of a deletion of row has edited or kept the row. Such an act
+// overrules that deletion, and also any deletions of the row that the person had not seen.
 func (all branchEdits) isOverruled(row cell) bool {
 	return all.any(func(deletion *edit) bool {
 		return deletion.kind == removal && deletion.cell == row && all.any(func(e *edit) bool {
@@ -138,7 +143,7 @@ func (all branchEdits) isOverruled(row cell) bool {
 	})
 }
 
-// hasRivals reports whether two people have made a row without knowing of each other.
+// hasRivals reports whether two people have created row independently.
 func (all branchEdits) hasRivals(row cell) bool {
 	insertions := all.filter(func(e *edit) bool { return e.kind == insertion && e.wholeRow() == row })
 	return insertions.any(func(e *edit) bool {
@@ -146,8 +151,8 @@ func (all branchEdits) hasRivals(row cell) bool {
 	})
 }
 
-// wasMadeTwice reports whether a row has several beginnings, so that an addition may belong to a row that is
-// no longer the one under this key.
+// wasMadeTwice reports whether row was created or restored more than once, so that an addition may belong to
+// an earlier row with the same key.
 func (all branchEdits) wasMadeTwice(row cell) bool {
 	insertions := all.filter(func(e *edit) bool { return e.kind == insertion && e.wholeRow() == row })
 	return len(insertions) > 1 || all.any(func(e *edit) bool {

@@ -98,7 +98,7 @@ func TestFailureShrinksToAScript(t *testing.T) {
 	}
 }
 
-// runScript runs a script in a shell that finds this test's program as aergo.
+// runScript runs a shell script in which the command aergo is this test binary, with the named fault planted.
 func runScript(t *testing.T, script, plantedFault string) (exit int, output []byte) {
 	t.Helper()
 	self, err := os.Executable()

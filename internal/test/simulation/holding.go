@@ -23,34 +23,34 @@ import (
 // holding is the content of a ledger's master at one head, as far as the invariants need it. It is immutable.
 type holding struct {
 	head   object.Hash
-	frozen string // why a link is, if any
+	frozen string // the reasons why links are frozen; empty if none is
 
-	tokens   int64             // in all balances of the coin
+	tokens   int64             // the sum of all coin balances
 	balances map[string]int64  // by holder
-	items    map[string]string // their holders
-	books    books
+	items    map[string]string // the holder of each item
+	totals   tokenTotals
 
 	accounts accountRows
-	leaving  map[string]accountRows // that are handed over and not confirmed, by the receiving ledger
-	isFilled bool                   // it has received the rows of a split
+	leaving  map[string]accountRows // rows of unconfirmed handovers, by the receiving ledger
+	isFilled bool                   // the ledger has received the rows of a split
 
 	outbox    []envelope
 	undecided []string        // the links of the messages that wait for this hub's keepers
-	ran       map[string]bool // the ids of the messages whose functions have run here, or behind this hub
+	ran       map[string]bool // the IDs of the messages whose functions have run here, or beyond this hub
 
 	permits permitTable
 	quotes  map[string]quotedTable // by source
 }
 
-// books has the amounts that the templates keep about tokens.
-type books struct {
-	supply, away int64 // of the coin
+// tokenTotals holds the token amounts that the templates coin and hub record.
+type tokenTotals struct {
+	supply, away int64 // the coin's total supply, and the amount in other ledgers
 	prepaid      int64 // credits of senders, including locked fees
-	owed         int64 // shares of fees that are not withdrawn
+	owed         int64 // fee shares that have not been withdrawn
 	forwarded    int64 // messages that have been answered through this hub
 }
 
-// accountRows sums up some rows of the table accounts.
+// accountRows holds the IDs and sums of some rows of the table accounts.
 type accountRows struct {
 	ids            []int
 	balance, tally int64
@@ -65,15 +65,15 @@ func (a *accountRows) add(row link.Record) {
 // envelope is a message in an outbox. It carries an amount or an item.
 type envelope struct {
 	id       string
-	link     string // the next ledger on its way
-	forwards string // the id of the message that a hub passes on with it
+	link     string // the next ledger on the message's route
+	forwards string // for a hub, the ID of the message that this one forwards
 	amount   int64
 	item     string
 }
 
 func envelopeOf(row link.Record) envelope {
 	e := envelope{id: row["id"].Text(), link: row["link"].Text(), forwards: row["forwards"].Text()}
-	list, _ := row["arguments"].Append(nil) // a message without its asset changes the supply
+	list, _ := row["arguments"].Append(nil) // a failure here shows up as a change of the supply
 	if arguments := slices.Collect(value.Elements(list)); len(arguments) > 1 {
 		amount, _ := value.AsUint(arguments[1])
 		item, _ := value.AsText(arguments[1])
@@ -90,7 +90,7 @@ func (h *holding) itemsOf(person string) []string {
 // tableReader returns the rows of a table at some revision, or none if the table does not exist.
 type tableReader func(table string) ([]link.Record, error)
 
-// each passes the rows of some tables to their functions.
+// each reads each of the named tables, and passes its rows to the table's function.
 func (read tableReader) each(tables map[string]func(link.Record)) error {
 	for name, visit := range tables {
 		rows, err := read(name)
@@ -110,8 +110,8 @@ type storedTable struct {
 	digest [sha256.Size]byte
 }
 
-// readerAt returns a reader of the tables at a revision; the empty one includes uncommitted changes. Most
-// tables are the same after a command, so it decodes only rows that the history has not seen yet.
+// readerAt returns a reader of the tables at a revision; an empty revision includes uncommitted changes. Most
+// commands leave most tables unchanged, so the reader caches decoded tables by their digest.
 func (w *world) readerAt(r *repo.Repo, revision string) tableReader {
 	client := &links.Client{API: r, Branch: ref.Name(revision), Pending: revision == ""}
 	stateAt := sync.OnceValues(func() (query.Snapshot, error) { return query.StateAt(w.ctx, r.Inside(), revision) })
@@ -143,7 +143,7 @@ func (w *world) readerAt(r *repo.Repo, revision string) tableReader {
 	}
 }
 
-// updateHolding reads a ledger's master, if that has moved.
+// updateHolding rereads a ledger's master if its head has moved.
 func (w *world) updateHolding(at *site, r *repo.Repo) error {
 	head, err := r.Resolve(w.ctx, master)
 	if was := w.holdings[at]; err != nil || was != nil && was.head == head.ID {
@@ -179,7 +179,8 @@ func (w *world) updateHolding(at *site, r *repo.Repo) error {
 	return err
 }
 
-// readLeaving reads the rows of an unconfirmed handover, at the last block that has them.
+// readLeaving reads the rows that a split is moving to another ledger, and whose arrival has not been
+// confirmed. It reads them at the last block that has them.
 func (w *world) readLeaving(h *holding, r *repo.Repo, rows handover.Handover) error {
 	s := w.splits[slices.IndexFunc(w.splits, func(s tableSplit) bool { return s.part == rows.Link })]
 	var leaving accountRows
@@ -198,11 +199,11 @@ func (h *holding) readAssets(read tableReader) error {
 		return func(row link.Record) { *total += int64(row.Number(column)) }
 	}
 	return read.each(map[string]func(link.Record){
-		"coin_about":  sum(&h.books.supply, "supply"),
-		"coin_peers":  sum(&h.books.away, "away"),
-		"hub_credits": sum(&h.books.prepaid, "credit"),
-		"hub_open":    sum(&h.books.prepaid, "locked"),
-		"hub_debts":   sum(&h.books.owed, "due"),
+		"coin_about":  sum(&h.totals.supply, "supply"),
+		"coin_peers":  sum(&h.totals.away, "away"),
+		"hub_credits": sum(&h.totals.prepaid, "credit"),
+		"hub_open":    sum(&h.totals.prepaid, "locked"),
+		"hub_debts":   sum(&h.totals.owed, "due"),
 		"coin_balances": func(row link.Record) {
 			h.tokens += int64(row.Number("balance"))
 			h.balances[row["holder"].Text()] = int64(row.Number("balance"))
@@ -220,16 +221,16 @@ func (h *holding) readAssets(read tableReader) error {
 			case message.Answered:
 				h.ran[row["id"].Text()] = true
 				if row["route"].Text() != "" {
-					h.books.forwarded++
+					h.totals.forwarded++
 				}
 			}
 		},
 	})
 }
 
-// readPermits reads a ledger's own permits, and its quotes of the others.
+// readPermits reads a ledger's own permits, and its quotes of the other ledgers' permits.
 func (h *holding) readPermits(read tableReader, ledger string) (err error) {
-	for _, source := range ledgersBeside(ledger) {
+	for _, source := range otherLedgers(ledger) {
 		if h.quotes[source], err = readQuotes(read, source); err != nil {
 			return err
 		}

@@ -9,21 +9,21 @@ import (
 
 // violation is a broken promise of the product.
 type violation struct {
-	promise string // a short name; shrinking keeps it the same
+	promise string // a short name, which shrinking preserves
 	detail  string
-	probe   string // a shell command that fails while the fault is there; empty if there is none
+	probe   string // a shell command that fails while the bug is present; may be empty
 }
 
 func violationf(promise, probe, format string, args ...any) *violation {
 	return &violation{promise: promise, detail: fmt.Sprintf(format, args...), probe: probe}
 }
 
-// audit compares what one repository shows with its model.
+// audit compares the view of one repository with its model.
 type audit struct {
 	*view
 	site  *site
 	model *model
-	edits branchEdits // on the branch that is checked out, with those that are pending
+	edits branchEdits // the edits on the checked-out branch, including pending edits
 }
 
 // invariants returns the checks that every repository passes after every command.
@@ -46,7 +46,8 @@ func checkInvariants(m *model, s *site) *violation {
 	return nil
 }
 
-// checkBranches checks that a block stands for the same edits wherever it is a head.
+// checkBranches checks that a block corresponds to the same edits wherever it is a head. It also checks the
+// checked-out branch, its merge logic, and whether it has pending edits.
 func checkBranches(a audit) *violation {
 	r := a.site.repo
 	for _, name := range slices.Sorted(maps.Keys(r.branches)) {
@@ -109,7 +110,8 @@ func checkNothingElse(a audit) *violation {
 	return nil
 }
 
-// checkRemovals checks that a deleted row stays deleted, or is in dispute, until a person knowingly keeps it.
+// checkRemovals checks that a deleted row stays deleted, or is in conflict, until a person knowingly keeps
+// it.
 func checkRemovals(a audit) *violation {
 	for _, e := range a.edits {
 		if e.kind != removal || e.row == "" || !a.exists(e.cell) || a.isOpen(e.cell) {
@@ -123,7 +125,8 @@ func checkRemovals(a audit) *violation {
 	return nil
 }
 
-// checkRivalRows checks that no row shows values of two rows that were made under its key independently.
+// checkRivalRows checks that no row mixes the values of two rows that were created independently under its
+// key.
 func checkRivalRows(a audit) *violation {
 	insertions := a.edits.filter(func(e *edit) bool { return e.kind == insertion && e.word != "" })
 	for _, own := range insertions {
@@ -162,8 +165,8 @@ func checkCounters(a audit) *violation {
 	return nil
 }
 
-// expectedCount returns the sum of a counter's additions. Those that may or may not count are taken as in
-// got.
+// expectedCount returns the sum of a counter's additions. An optional addition is included if the actual
+// value got includes it.
 func (a audit) expectedCount(counter cell, got int64) int64 {
 	var sum int64
 	for _, e := range a.edits {
@@ -197,8 +200,9 @@ func checkAccounts(a audit) *violation {
 
 	var doubtful branchEdits
 	for _, e := range a.edits.filter(func(e *edit) bool { return e.kind == transfer }) {
-		// The amount of a transfer that waits is also that of its revert. The revert of a call has no amount:
-		// it waits with the balances that it puts.
+		// A transfer and its revert have the same amount, so a waiting transaction with that amount may be
+		// either. The revert of a contract call has no amount: it is listed as a waiting put of the old
+		// balances.
 		isReverted := a.edits.any(func(other *edit) bool { return other.cancels.has(e) })
 		mayWait := a.waiting[e.amount] || e.isCall && a.waitingPuts[e.wholeRow()]
 		switch fate := a.edits.fateOf(e); {
@@ -222,7 +226,7 @@ func checkAccounts(a audit) *violation {
 	return nil
 }
 
-// explains reports whether some of the transfers together make the given differences of balances.
+// explains reports whether some subset of transfers accounts exactly for the given differences in balances.
 func explains(transfers branchEdits, differences map[string]int64) bool {
 	if len(transfers) == 0 {
 		return !slices.ContainsFunc(slices.Collect(maps.Values(differences)), func(d int64) bool { return d != 0 })
@@ -233,7 +237,8 @@ func explains(transfers branchEdits, differences map[string]int64) bool {
 	return explains(transfers[1:], differences) || explains(transfers[1:], rest)
 }
 
-// checkReferences checks that every order has its supplier, where a rule says so.
+// checkReferences checks that every order refers to an existing supplier, if the table has a rule that
+// requires it.
 func checkReferences(a audit) *violation {
 	t := a.table(orders)
 	for _, key := range t.keys() {

@@ -8,7 +8,7 @@ type knownFault struct {
 	fixedIn uint64 // the first edition that gets it right
 }
 
-// Faults that frozen editions keep.
+// Bugs that remain in older editions, whose rules can no longer be changed.
 var (
 	// Two reverts of one addition on different branches both count.
 	doubleRevert = knownFault{editions.Edition3}
@@ -16,18 +16,18 @@ var (
 	reorderedList = knownFault{editions.Edition3}
 	// A table is dropped although another branch has given it a rule that refers to it.
 	droppedTable = knownFault{editions.Edition3}
-	// A column is dropped together with a listed value that its remover never saw, or the push of the drop is
-	// refused for good.
+	// A column is dropped together with a conflicting value that the author of the drop never saw, or the
+	// push of the drop is refused permanently.
 	droppedColumn = knownFault{editions.Edition3}
 	// Two new rows with the same key become one row, with values of both.
 	mixedRows = knownFault{editions.Edition3}
-	// A merge undoes a call that waits on its source, and does not list it.
+	// A merge undoes a call that waits on the source branch, and does not list it as a conflict.
 	undoneCall = knownFault{editions.Edition3}
-	// The revert of a call is lost, and not listed, in a merge that brings both.
+	// A merge that brings both a call and its revert loses the revert, and does not list it as a conflict.
 	revertedCall = knownFault{editions.Edition3}
 )
 
-// avoids reports whether the history has to stay clear of a fault.
+// avoids reports whether the history must not trigger fault.
 func (w *world) avoids(fault knownFault) bool {
 	return w.plan.Edition < fault.fixedIn && !w.TryKnownFaults
 }

@@ -15,13 +15,13 @@ import (
 	"aergo/repo/object"
 )
 
-// A linked history has three ledgers that link each other. They move tokens and unique items with the
+// A linked history has three ledgers that link to each other. They move tokens and unique items with the
 // templates coin, items and hub, and quote each other's permits. North and east are run by their owners, who
 // also work in a clone. South is a shared folder with two writers. Each ledger also has a table of accounts,
 // which it may split over further ledgers.
 //
-// There is no model of who has seen what: nobody forces anything, so whatever a command does or refuses, the
-// supply must stay the same and all quotes must be true. See supply.go and quotes.go.
+// There is no model of edits. No command is forced, so whether a command succeeds or is refused, the supply
+// must stay the same and all quotes must be correct. See supply.go and quotes.go.
 
 // linkedSite is a folder of a linked history.
 type linkedSite struct{ name, identity, origin string }
@@ -41,17 +41,17 @@ var (
 
 const (
 	sharedLedger = "south"
-	keptHub      = "south" // forwards by the votes of its keepers; north forwards at once
+	keptHub      = "south" // forwards after its keepers' votes; north forwards immediately
 )
 
-// ledgersBeside returns the other two ledgers.
-func ledgersBeside(name string) []string {
+// otherLedgers returns the names of the two ledgers other than name.
+func otherLedgers(name string) []string {
 	return slices.DeleteFunc(slices.Clone(ledgerNames), func(other string) bool { return other == name })
 }
 
 // hubRoutes returns the routes from a ledger through a hub to the third ledger.
 func hubRoutes(from string) (routes []string) {
-	others := ledgersBeside(from)
+	others := otherLedgers(from)
 	for i, hub := range others {
 		if slices.Contains(hubLedgers, hub) {
 			routes = append(routes, hub+"/"+others[1-i])
@@ -68,18 +68,18 @@ type ledgerBlock struct {
 
 // linkedState is the part of a world that only linked histories use.
 type linkedState struct {
-	holdings  map[*site]*holding // of each ledger, after the last command
+	holdings  map[*site]*holding // each ledger's contents after the last command
 	permitsAt map[ledgerBlock]permitTable
 	decoded   map[storedTable][]link.Record
 
-	transfers    int             // between accounts, so far
-	grants       int             // of permits, so far
-	hasStatement map[string]bool // the ledger's owner has written a statement
-	hasWorked    map[*site]bool  // a command has run there since the set-up
+	transfers    int             // the number of transfers between accounts so far
+	grants       int             // the number of permits granted so far
+	hasStatement map[string]bool // by ledger, whether its owner has written a statement
+	hasWorked    map[*site]bool  // by site, whether a command has run there since the setup
 
-	splits      []tableSplit  // that were tried
-	interrupted []tableSplit  // by a crash, and not finished since
-	waited      time.Duration // by which the clock is ahead of the commands
+	splits      []tableSplit  // all attempted splits
+	interrupted []tableSplit  // splits that a crash interrupted, and that are not finished yet
+	waited      time.Duration // extra time added to the clock
 }
 
 // playLinked plays a linked history.
@@ -95,7 +95,7 @@ func playLinked(ctx context.Context, plan Plan, opts Options) (_ Result, err err
 	}
 
 	for _, step := range plan.Steps {
-		w.take(step)
+		w.takeStep(step)
 	}
 	if w.violation == nil && isSettled(plan.Seed) {
 		w.settleLinked()
@@ -107,9 +107,9 @@ func playLinked(ctx context.Context, plan Plan, opts Options) (_ Result, err err
 	return result, stage.clear()
 }
 
-// settleLinked ends a history: everybody brings their work to master and pushes it, interrupted splits are
-// run again, and relays carry all remaining messages. Then none may be under way, and one of the ledgers has
-// to pass verify.
+// settleLinked ends a linked history: everybody merges their work into master and pushes it, interrupted
+// splits are run again, and relays deliver all remaining messages. Afterwards no message may be in transit,
+// and one of the ledgers must pass verify.
 func (w *world) settleLinked() {
 	for _, at := range slices.DeleteFunc(w.sites(), w.awaitsRows) {
 		if !w.hasWorked[at] {
@@ -137,7 +137,7 @@ func (w *world) settleLinked() {
 	}
 }
 
-// deliverAll relays until no message is under way.
+// deliverAll relays until no message is in transit.
 func (w *world) deliverAll() {
 	const rounds = 5 // to the hub, to the target, a proof of a timeout, and back on both hops
 	for range rounds {
@@ -149,7 +149,7 @@ func (w *world) deliverAll() {
 			if w.hasMessagesToRelay(name) {
 				a.try("relay")
 			}
-			for _, source := range ledgersBeside(name) {
+			for _, source := range otherLedgers(name) {
 				if name == keptHub && slices.Contains(w.holdings[a.site].undecided, source) {
 					a.try("link witness " + source)
 				}
@@ -207,7 +207,7 @@ func (a *actor) try(line string) bool {
 	return a.last.exit == problem.ExitDone && a.violation == nil
 }
 
-// adoptNewLedger makes a site of the repository that the last split has made, even if it has then failed.
+// adoptNewLedger adds a site for the repository that the last split created, even if the split then failed.
 func (w *world) adoptNewLedger() {
 	if len(w.splits) == 0 {
 		return
@@ -221,7 +221,7 @@ func (w *world) adoptNewLedger() {
 	}
 }
 
-// ledgers returns the sites that are no clones.
+// ledgers returns the sites that are not clones.
 func (w *world) ledgers() []*site {
 	return slices.DeleteFunc(w.sites(), func(s *site) bool { return s.remote != "" })
 }
@@ -242,7 +242,7 @@ func (w *world) openLinked(ctx context.Context, path string, by local.User) (rep
 	return r, nil
 }
 
-// openPath opens a further repository for a command: an origin, or a linked ledger.
+// openPath opens an additional repository for a command: an origin, or a linked ledger.
 func (w *world) openPath(ctx context.Context, path string, by local.User) (*repo.Repo, error) {
 	if s := w.managedSiteAt(path); s != nil {
 		return w.openFolder(s, by.Options(w.repositoryPath(s)))
@@ -250,8 +250,8 @@ func (w *world) openPath(ctx context.Context, path string, by local.User) (*repo
 	return by.Options(path).OpenPath(ctx, path)
 }
 
-// managedSiteAt returns the site at a path, if the simulation has to open it: because it stays open, or may
-// be on the faulty disk. Otherwise it returns nil.
+// managedSiteAt returns the site at path if the simulation must open its repository itself, because
+// repositories stay open or may be on the faulty disk. Otherwise it returns nil.
 func (w *world) managedSiteAt(path string) *site {
 	if !w.plan.StaysOpen && w.disk == nil {
 		return nil

@@ -6,11 +6,11 @@ import (
 	"slices"
 )
 
-// This file and fate.go are the model. They import nothing of the product, and know nothing of transactions,
-// blocks or merge bases: a branch is a set of edits, a merge is the union of two sets, and each edit records
-// the set that its author had.
+// This file and fate.go are the model. They import no product code, and know nothing of transactions, blocks
+// or merge bases: a branch is a set of edits, a merge is the union of two sets, and each edit records the set
+// that its author had seen.
 
-// kind is what an edit does.
+// kind is the kind of an edit.
 type kind int
 
 const (
@@ -18,15 +18,15 @@ const (
 	insertion             // makes a row that contains a word
 	element               // appends a word to a list
 	addition              // adds an amount to a counter
-	transfer              // moves an amount from one account to another, as a whole or not at all
+	transfer              // atomically moves an amount from one account to another
 	removal               // deletes a row, a column or a table
 	reversal              // cancels another edit: a revert, or the removal of an element
-	decision              // keeps some edits of a conflict, and gives up others
-	remark                // changes something that the model makes no claim about
+	decision              // keeps some edits of a conflict, and rejects others
+	remark                // makes a change that the model does not check
 )
 
-// cell is the target of an edit. Without a column it is a whole row, and without a row a part of the schema.
-// Tables and columns go by their first names, which renames do not change.
+// cell is the target of an edit. Without a column it is a whole row, and without a row it is a part of the
+// schema. Tables and columns are identified by their original names, so renames do not affect a cell.
 type cell struct{ table, row, column string }
 
 // contains reports whether other is c or a part of it.
@@ -41,27 +41,27 @@ func (c cell) overlaps(other cell) bool {
 
 func (c cell) wholeRow() cell { return cell{table: c.table, row: c.row} }
 
-// edit is one thing that a person did. Its word or amount occurs nowhere else in the history, so a table or a
-// conflict that contains it identifies the edit, whatever has been renamed since.
+// edit is one change that a person made. Its word or amount is unique in the history, so a table or a
+// conflict that contains the word or amount identifies the edit, regardless of renames.
 type edit struct {
 	number int
 	kind   kind
 	cell
 	word   string
 	amount int64
-	payee  string // the row that a transfer pays; its cell is the payer's
-	isCall bool   // a contract has made the transfer
-	// dependent marks an edit that a rule may hold back because of other rows.
+	payee  string // the row that a transfer credits; cell is the debited row
+	isCall bool   // the transfer is a contract call
+	// dependent marks an edit that a rule may exclude because of other rows.
 	dependent bool
-	// isDoubtful marks an edit that may have no effect: its value was erased, or its revert was to skip rows
-	// that have changed.
+	// isDoubtful marks an edit that may have no effect: either its value was erased, or it is a revert that
+	// skips changed rows.
 	isDoubtful bool
 
 	seen    set     // the edits on the author's branch
-	origin  *origin // where it was committed
-	cancels set     // the edit that it takes back
-	givesUp set     // the edits that a decision turned down
-	revives set     // older edits that it may have put on show again
+	origin  *origin // where the edit was committed
+	cancels set     // the edit that this one reverts
+	givesUp set     // the edits that this decision rejected
+	revives set     // older edits that this one may have made visible again
 }
 
 // origin is a branch of one clone.
@@ -85,17 +85,17 @@ func (e *edit) String() string {
 // branch is the model of a branch.
 type branch struct {
 	committed, pending set
-	logic              string // its merge logic, if it has any
+	logic              string // the branch's merge logic, if any
 }
 
 func (b *branch) all() set { return b.committed.union(b.pending) }
 
 // repository is the model of a clone or of the hub.
 type repository struct {
-	clone    int // differs after each clone or restore into the same folder
+	clone    int // changes with each clone or restore into the same folder
 	branches map[string]*branch
 	current  string
-	stashes  []set // the newest last
+	stashes  []set // newest last
 }
 
 func (r *repository) copy() *repository {
@@ -129,10 +129,10 @@ func (r *repository) committed() set {
 // model records every edit of a history, and the edits that each head has had.
 type model struct {
 	edits    []*edit
-	versions map[string]set // by the name of a block, which means nothing else to the model
+	versions map[string]set // by block ID, which is opaque to the model
 }
 
-// record gives an edit its number.
+// record numbers e, adds it to the model, and returns the stored edit.
 func (m *model) record(e edit) *edit {
 	e.number = len(m.edits)
 	m.edits = append(m.edits, &e)
@@ -149,13 +149,13 @@ func (m *model) list(s set) []*edit {
 }
 
 // differOnlyInDecisions reports whether two sets have the same edits apart from decisions. A merge that was
-// free to decide may have had no need to, and then its decision is in no block.
+// allowed to resolve conflicts may have found none, and then its decision is in no block.
 func (m *model) differOnlyInDecisions(a, b set) bool {
 	differences := m.list(a.minus(b).union(b.minus(a)))
 	return !slices.ContainsFunc(differences, func(e *edit) bool { return e.kind != decision })
 }
 
-// stage makes edits pending on a branch. Their author sees everything there that is not newer than they are.
+// stage makes edits pending on b. The author of each edit has seen the branch's earlier edits.
 func (m *model) stage(b *branch, edits set) {
 	for _, e := range m.list(edits) {
 		e.seen = e.seen.union(b.all())

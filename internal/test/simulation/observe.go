@@ -9,9 +9,9 @@ import (
 	"aergo/repo"
 )
 
-// stamp changes with every operation at a site. It saves reading the hub after commands that have not
-// reached it.
-func (w *world) stamp(s *site) int64 {
+// oplogSize returns the size of a site's operation log, which changes with every operation. Comparing it
+// avoids rereading the hub after a command that did not change the hub.
+func (w *world) oplogSize(s *site) int64 {
 	info, err := os.Stat(filepath.Join(w.repositoryPath(s), "oplog"))
 	if err != nil {
 		return 0
@@ -73,8 +73,8 @@ func (w *world) verify(s *site) {
 	}
 }
 
-// accept checks the invariants at a site, and remembers the edits that its heads stand for.
-func (w *world) accept(s *site) {
+// checkAndRecord checks the invariants at a site, and records the edits that correspond to each of its heads.
+func (w *world) checkAndRecord(s *site) {
 	if w.violation != nil {
 		return
 	}
@@ -84,8 +84,8 @@ func (w *world) accept(s *site) {
 	}
 }
 
-// checkPublished checks that the last command has not taken an edit off the branch where it was committed,
-// if another repository has it: committed again, it would count twice.
+// checkPublished checks that the last command has not removed an edit from the branch where it was committed
+// while another repository has it. If that edit were committed again, it would count twice.
 func (a *actor) checkPublished(before *repository) *violation {
 	if a.violation != nil {
 		return nil

@@ -60,7 +60,7 @@ func (a *actor) payByTransaction() bool {
 	return a.change("apply ../change.jsonl", e)
 }
 
-// extendContract gives the contract another function, while others go on calling the old version.
+// extendContract adds a function to the contract, while other people keep calling the old version.
 func (a *actor) extendContract(withMessage bool) bool {
 	source := bankSource + fmt.Sprintf(" CREATE FUNCTION %s() AS DELETE FROM accounts; END;", a.newWord("close"))
 	a.writeFile("../bank.sql", source)

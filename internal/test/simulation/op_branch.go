@@ -60,7 +60,8 @@ func (a *actor) checkOutBranch(name string) bool {
 
 func (a *actor) merge() bool { return a.mergeBranch(a.pickOtherBranch()) }
 
-// mergeBothWays merges another branch, checks it out, and merges the first one there.
+// mergeBothWays merges another branch into the current branch. It then checks out the other branch, and
+// merges the original branch into it.
 func (a *actor) mergeBothWays() bool {
 	first, other := a.repo.current, a.pickOtherBranch()
 	return a.mergeBranch(other) && a.checkOutBranch(other) && a.mergeBranch(first)
@@ -75,7 +76,7 @@ func (a *actor) mergeBranch(name string) bool {
 
 func (a *actor) mergeInto() bool {
 	name := a.pickOtherBranch()
-	if name == "" || a.repo.branches[name].logic != "" { // whose decisions could not be read from the view
+	if name == "" || a.repo.branches[name].logic != "" { // decisions by merge logic could not be read from the view
 		return false
 	}
 	return a.run(fmt.Sprintf("merge %s --into %s", a.repo.current, name), func() {
@@ -98,7 +99,7 @@ func (a *actor) deleteBranch() bool {
 	return name != "" && name != master && a.run(line, func() { delete(a.repo.branches, name) })
 }
 
-// editHubBranch renames and deletes a branch of the hub, which has no commits of its own.
+// editHubBranch creates a branch without commits in the hub, and then renames and deletes it by pushing.
 func (a *actor) editHubBranch() bool {
 	name, newName := a.newWord("b"), a.newWord("b")
 	return a.actor(a.hub, 0).run("branch "+name) && a.run("fetch "+a.remote) &&

@@ -11,7 +11,7 @@ func cloneFamily() family {
 	}}
 }
 
-// cloneAgain throws the actor's clone away, with all that was not pushed, and makes a new one.
+// cloneAgain discards the actor's clone, including all unpushed work, and clones the hub again.
 func (a *actor) cloneAgain(options string) bool {
 	a.emptyFolder()
 	a.prepare("clone ../" + hubFolder + " . " + options)
@@ -30,7 +30,7 @@ func (a *actor) emptyFolder() {
 	a.makeFolder(a.folder)
 }
 
-// replaceRepository checks a repository that is new in the actor's folder.
+// replaceRepository makes r the model of the new repository in the actor's folder, and checks the repository.
 func (a *actor) replaceRepository(r *repository) {
 	if a.violation != nil {
 		return
@@ -38,5 +38,5 @@ func (a *actor) replaceRepository(r *repository) {
 	a.repo = r
 	a.undoLog = nil
 	a.observe(a.site)
-	a.accept(a.site)
+	a.checkAndRecord(a.site)
 }

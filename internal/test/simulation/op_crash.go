@@ -16,7 +16,8 @@ import (
 	"aergo/repo"
 )
 
-// crashFamily cuts the power in the middle of a later command, whichever that is.
+// crashFamily schedules a power failure after a random number of writes, during whichever later command makes
+// them.
 func crashFamily() family {
 	return family{operations: []operation{
 		{"crash", 8, func(a *actor) bool {
@@ -26,17 +27,18 @@ func crashFamily() family {
 	}}
 }
 
-// sparePower puts off a crash until its result is called.
-func (w *world) sparePower() (resume func()) {
+// suspendCrash postpones a scheduled crash until resume is called.
+func (w *world) suspendCrash() (resume func()) {
 	writesLeft := w.writesLeft
 	w.writesLeft = 0
 	return func() { w.writesLeft = writesLeft }
 }
 
-// executeOrCrash is execute on a disk that loses power when the world has no writes left.
+// executeOrCrash is like execute, but runs the command on a disk that loses power when writesLeft reaches
+// zero.
 func (a *actor) executeOrCrash(line string) outcome {
 	verb, _, _ := strings.Cut(line, " ")
-	bypassesDisk := verb == "bundle" || verb == "store" // they open folders by themselves
+	bypassesDisk := verb == "bundle" || verb == "store" // these commands open folders themselves
 	mayApplyLater := verb == "submit"                   // the model has no batches that are accepted and not yet in a block
 	if a.writesLeft == 0 || a.site == a.hub || bypassesDisk || mayApplyLater {
 		return a.execute(line)
@@ -71,12 +73,12 @@ func (a *actor) executeOnFaultyDisk(line string, sites []*site) outcome {
 	return out
 }
 
-// faultyDisk holds repositories in a faultfs while one command runs. Afterwards their folders get what that
-// has left: after a crash, all that was synced and a random part of the rest.
+// faultyDisk holds repositories in a faultfs while one command runs. Afterwards the resulting files are
+// copied back to the real folders: after a crash, all synced data and a random part of the rest.
 //
-// Working files and their records are not in the faultfs, since the program reaches them through the
-// operating system. They are put back as they were at the moment of the crash, before the command could clean
-// up.
+// Working files and their records are not in the faultfs, since the program accesses them through the
+// operating system. They are restored to their state at the moment of the crash, before the command could
+// clean up.
 type faultyDisk struct {
 	*actor
 	fs      *faultfs.FS
@@ -103,7 +105,7 @@ func (d *faultyDisk) mount(s *site) error {
 }
 
 func (d *faultyDisk) failAfter(writes int) {
-	d.fs = d.fs.Clone() // in which all files are synced
+	d.fs = d.fs.Clone() // the clone has all files synced
 	crash := faultfs.CrashAt(writes - 1)
 	d.fs.SetPlan(func(n int, op faultfs.Op, name string) faultfs.Fault {
 		fault := crash(n, op, name)
@@ -141,7 +143,7 @@ func (d *faultyDisk) open(s *site, opts repo.Options) (*repo.Repo, error) {
 	return repo.Open(folder, opts)
 }
 
-// folderCopy has the contents of files by their paths below a folder.
+// folderCopy holds the contents of files, by path relative to a folder.
 type folderCopy map[string][]byte
 
 // copyFolder reads the regular files below a folder that match.
@@ -155,8 +157,8 @@ func copyFolder(folder string, match func(name string) bool) (folderCopy, error)
 	})
 }
 
-// replace makes the matching files below a folder equal to the copy. It leaves equal files untouched, since
-// the program tells by their times whether working files were edited.
+// replace makes the matching files below a folder equal to the copy. It leaves equal files untouched, because
+// the program uses modification times to detect edited working files.
 func (c folderCopy) replace(folder string, match func(name string) bool) error {
 	present, err := copyFolder(folder, match)
 	for name := range present {

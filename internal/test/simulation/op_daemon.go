@@ -12,7 +12,7 @@ import (
 	"aergo/cmd/aergo/ui"
 )
 
-// daemonFamily lets people reach the hub through a daemon, while others go on using its folder.
+// daemonFamily lets some people reach the hub through a daemon, while others keep using its folder.
 func daemonFamily() family {
 	return family{operations: []operation{
 		{"use-daemon", 6, (*actor).useDaemon},
@@ -38,7 +38,8 @@ type daemon struct {
 	ended chan struct{}
 }
 
-// startDaemon serves the hub on the loopback unless that is done already, and puts its address into $address.
+// startDaemon starts a daemon for the hub on the loopback interface, unless one is running, and stores its
+// address in $address.
 func (w *world) startDaemon() {
 	if w.daemon != nil || w.violation != nil {
 		return
@@ -55,7 +56,7 @@ func (w *world) startDaemon() {
 	go func() {
 		defer close(w.daemon.ended)
 		commands.Run(ctx, args, &ui.Streams{Out: stdout, Err: io.Discard, JSON: true}, env)
-		_ = stdout.Close() // a pipe always closes
+		_ = stdout.Close() // closing a pipe cannot fail
 	}()
 
 	var ready network.DaemonJSON

@@ -18,7 +18,7 @@ func decisionFamily() family {
 	}}
 }
 
-// disagree has the actor and a colleague write the same cell, and brings both values to the actor.
+// disagree makes the actor and a colleague write the same cell, and brings both values to the actor.
 func (a *actor) disagree() bool {
 	other := a.colleague()
 	c, found := a.pickTextCell()
@@ -28,7 +28,7 @@ func (a *actor) disagree() bool {
 	return other.stageWrite(c) && other.sync() && a.stageWrite(c) && a.commit() && a.pull()
 }
 
-// resolveRow takes a side in all that is open in a row, or in the schema of a table.
+// resolveRow chooses one side for all conflicts in a row, or in the schema of a table.
 func (a *actor) resolveRow() bool {
 	open := pick(a.random, a.view.conflicts...)
 	if len(open.rows) == 0 {
@@ -64,7 +64,7 @@ func (a *actor) replayFirst() bool {
 	return a.call("excluded replay $tx", replay, a.decide(everywhere))
 }
 
-// replayChanged replaces a listed value of the stock by a new one.
+// replayChanged replays the only excluded write of the table stock, with a new value.
 func (a *actor) replayChanged() bool {
 	if len(a.view.excluded) != 1 {
 		return false
@@ -80,14 +80,16 @@ func (a *actor) replayChanged() bool {
 	return a.run(line, func() { a.commitAlone(e) })
 }
 
-// nameFirstConflict puts the transaction of the first conflict into $tx, and returns it.
+// nameFirstConflict stores the ID of the first excluded transaction in the script variable $tx, and returns
+// the ID.
 func (a *actor) nameFirstConflict() string {
 	id := a.view.excluded[0]
 	a.setVariable("tx", a.name+` excluded --json | head -n 1 | cut -d '"' -f 4`, id)
 	return id
 }
 
-// commitAlone is for commands that commit edits of their own, and leave others pending.
+// commitAlone commits edits in the model while other pending edits stay pending, as commands that make their
+// own commit do.
 func (a *actor) commitAlone(edits ...edit) {
 	b := a.branch()
 	pending := b.pending
@@ -99,17 +101,18 @@ func (a *actor) commitAlone(edits ...edit) {
 
 func everywhere(*edit) bool { return true }
 
-// decide is the effect of a command that decides the open conflicts among some edits.
+// decide returns the effect of a command that resolves the conflicts among the edits that inScope selects.
 func (a *actor) decide(inScope func(*edit) bool) effect {
 	return func() {
 		a.recordDecision(a.site, func(e *edit) bool { return inScope(e) && a.before.isOpen(e.cell) })
 	}
 }
 
-// recordDecision commits a decision to the model of the branch that a site has checked out.
+// recordDecision commits a conflict resolution to the model of the branch that a site has checked out.
 //
-// The model does not predict which side wins, since that takes the merge rules. It reads the winner from the
-// view, and allows only contested edits to lose: any other value that has vanished is still due.
+// The model does not predict which side wins, since that would require the merge rules. It reads the winner
+// from the site's actual tables, and allows only edits that could legitimately conflict to lose. Any other
+// value that has vanished is still expected to be shown.
 func (w *world) recordDecision(s *site, inScope func(*edit) bool) {
 	if _, isOld := w.model.versions[s.view.head()]; isOld {
 		return // no block was made
@@ -127,7 +130,7 @@ func (w *world) recordDecision(s *site, inScope func(*edit) bool) {
 		case e.word == "":
 		case shows.shown[e.word] > 0:
 			revives = append(revives, e)
-		case shows.listed[e.word] || shows.isHidden(e.cell): // still open
+		case shows.listed[e.word] || shows.isHidden(e.cell): // the conflict is still open
 		case all.isContested(e) && all.fateOf(e) != void:
 			givesUp = append(givesUp, e)
 		}

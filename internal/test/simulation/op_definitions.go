@@ -13,9 +13,9 @@ const (
 	replies = "replies"
 )
 
-// definitionFamily plays with what only the Postgres port can define: sequences, cascades, deferred
-// references, enum types and other declared types. Before edition 3 the tables are plain, and much of this is
-// refused.
+// definitionFamily exercises the features that only the Postgres port can define: sequences, cascades,
+// deferred references, enum types and other declared types. Before edition 3 the tables are plain, and many
+// of these operations are refused.
 func definitionFamily() family {
 	return family{setup: (*actor).createTickets, operations: []operation{
 		{"open-ticket", 5, (*actor).openTicket},
@@ -40,7 +40,7 @@ func (a *actor) createTickets() {
 	a.prepare(portLine("CREATE TABLE replies (id text PRIMARY KEY, ticket varchar(9) NOT NULL REFERENCES tickets%s)", options))
 }
 
-// newRowIn returns the insertion of a row whose key is a new word. A reference can hold it back.
+// newRowIn returns the insertion of a row whose key is a new word. A reference may cause its exclusion.
 func (a *actor) newRowIn(table string) edit {
 	key := a.newWord(table[:1])
 	return edit{kind: insertion, cell: cell{table: table, row: key}, word: key, dependent: true}
@@ -73,7 +73,8 @@ func (a *actor) replyToTicket() bool {
 	return ticket != "" && a.change(a.sqlLine("INSERT INTO replies (id, ticket) VALUES ('%s', '%s')", reply.row, ticket), reply)
 }
 
-// replyBeforeTicket breaks the reference until its transaction ends.
+// replyBeforeTicket inserts a reply before its ticket, which violates the deferred reference until the
+// transaction ends.
 func (a *actor) replyBeforeTicket() bool {
 	ticket, reply := a.newRowIn(tickets), a.newRowIn(replies)
 	line := portLine("INSERT INTO replies (id, ticket) VALUES ('%[1]s', '%[2]s'); INSERT INTO tickets (id) VALUES ('%[2]s')",
@@ -94,7 +95,7 @@ func (a *actor) closeTicket() bool {
 	return ticket != "" && a.change(portLine("DELETE FROM tickets WHERE id = '%s'", ticket), removals...)
 }
 
-// alterTickets changes a definition, as others may do in another way at the same time.
+// alterTickets changes the definition of the table tickets, possibly in conflict with other people's changes.
 func (a *actor) alterTickets() bool {
 	statement := a.oneOf(
 		"ALTER TABLE tickets ADD IF NOT EXISTS urgency "+a.oneOf("smallint", "integer")+" NOT NULL DEFAULT 1",
@@ -105,7 +106,7 @@ func (a *actor) alterTickets() bool {
 	return a.change(portLine("%s", statement), edit{kind: remark, cell: cell{table: tickets}})
 }
 
-// addState gives the enum type a label, as others may do at the same time.
+// addState adds a label to the enum type, possibly concurrently with other people.
 func (a *actor) addState() bool {
 	line := portLine("ALTER TYPE state ADD VALUE '%s'%s", a.newWord("s"), a.oneOf("", " BEFORE 'held'"))
 	return a.view.table(tickets).columns["state"] != "" && a.change(line, edit{kind: remark, cell: cell{table: pgschema.ObjectTable}})

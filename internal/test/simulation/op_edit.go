@@ -55,7 +55,8 @@ func (a *actor) importCell() bool {
 	})
 }
 
-// writeCell writes a new word into a random cell, with the line that command returns for the present names.
+// writeCell writes a new word into a random cell. command builds the command line from the current table and
+// column names.
 func (a *actor) writeCell(command func(table, key, column, word string) string) bool {
 	c, found := a.pickTextCell()
 	if !found {
@@ -65,7 +66,7 @@ func (a *actor) writeCell(command func(table, key, column, word string) string) 
 	return a.change(command(t.name, c.row, t.columns[c.column], e.word), e)
 }
 
-// increment adds to a counter, with one of the commands that can.
+// increment adds to a counter, with either incr or SQL.
 func (a *actor) increment() bool {
 	t := a.view.table(stock)
 	e, found := a.newAddition(stock)
@@ -92,7 +93,7 @@ func (a *actor) commit() bool {
 	return a.view.pending > 0 && a.run(a.orCall("commit -m work", "commit", "work"), a.commitPending)
 }
 
-// change runs a command that makes edits pending. Mostly they are committed at once.
+// change runs a command that makes edits pending, and usually commits them immediately.
 func (a *actor) change(line string, edits ...edit) bool {
 	if !a.run(line, a.stage(edits...)) {
 		return false
@@ -103,7 +104,8 @@ func (a *actor) change(line string, edits ...edit) bool {
 	return true
 }
 
-// stage is the effect of a command that makes edits pending. A remark may turn out to change nothing.
+// stage returns the effect of a command that makes edits pending. An edit of the kind remark, whose content
+// the model does not check, is recorded only if the command added a pending transaction.
 func (a *actor) stage(edits ...edit) effect {
 	return func() {
 		for _, e := range edits {
@@ -116,8 +118,8 @@ func (a *actor) stage(edits ...edit) effect {
 
 func (a *actor) commitPending() { a.model.commit(a.repo) }
 
-// pickKey returns the key of a row, or "" if there is none. The first row is the favourite, so that people
-// get in each other's way.
+// pickKey returns the key of a random row, or "" if there is none. It favors the first row, so that edits
+// often conflict.
 func (a *actor) pickKey(t *tableView) string {
 	keys := t.keys()
 	if len(keys) > 0 && a.chance(2) {
@@ -126,7 +128,7 @@ func (a *actor) pickKey(t *tableView) string {
 	return a.oneOf(keys...)
 }
 
-// pickTextCell returns a cell of the stock that holds words.
+// pickTextCell returns a random text cell of the table stock.
 func (a *actor) pickTextCell() (c cell, found bool) {
 	t := a.view.table(stock)
 	columns := slices.DeleteFunc(slices.Sorted(maps.Keys(t.columns)), func(name string) bool { return name == "id" || name == sold })
@@ -139,8 +141,8 @@ func (a *actor) pickTextCell() (c cell, found bool) {
 
 func (w *world) newWrite(c cell) edit { return edit{kind: write, cell: c, word: w.newWord("v")} }
 
-// newAddition returns an addition to the counter of a random row. Its amount is the next power of three, of
-// which an int64 has only so many.
+// newAddition returns an addition to the counter of a random row. Its amount is the next power of three.
+// found is false if the table is empty, or if the next amount could overflow an int64.
 func (a *actor) newAddition(table string) (e edit, found bool) {
 	key := a.pickKey(a.view.table(table))
 	if key == "" || a.lastAmount > 1<<60 {

@@ -9,8 +9,8 @@ func eraseFamily() family {
 	}}
 }
 
-// erase erases the earlier values of a cell in the hub. That reaches others with any fetch, and cannot be
-// undone, so from then on no branch owes them.
+// erase erases the earlier values of a cell in the hub. An erasure spreads with any fetch and cannot be
+// undone, so from then on the values are optional on every branch.
 func (a *actor) erase() bool {
 	a = a.actor(a.hub, a.random.Uint64())
 	c, found := a.pickTextCell()

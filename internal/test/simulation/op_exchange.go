@@ -1,6 +1,6 @@
 package simulation
 
-// exchangeFamily brings commits to the hub and from it.
+// exchangeFamily exchanges commits with the hub.
 func exchangeFamily() family {
 	return family{isCommon: true, operations: []operation{
 		{"sync", 4, (*actor).sync},
@@ -30,8 +30,8 @@ func (a *actor) push() bool {
 
 func (a *actor) fetch() bool { return a.run("fetch " + a.remote) }
 
-// pickMergeOption returns an option of merge, pull and push, or mostly none. decides reports whether it
-// chooses a side in conflicts.
+// pickMergeOption returns a random option for merge, pull or push, usually none. decides reports whether the
+// option chooses a side in conflicts.
 func (a *actor) pickMergeOption() (option string, decides bool) {
 	if a.chance(8) {
 		return a.oneOf(" --ours", " --theirs"), true
@@ -44,7 +44,7 @@ func (a *actor) pickMergeOption() (option string, decides bool) {
 
 func (w *world) hubMaster() set { return w.hub.repo.branches[master].committed }
 
-// mergeFrom is the effect of a merge into the branch that is checked out.
+// mergeFrom returns the effect of a merge into the checked-out branch.
 func (a *actor) mergeFrom(source func() set, decides bool) effect {
 	return func() {
 		b := a.branch()
@@ -55,7 +55,8 @@ func (a *actor) mergeFrom(source func() set, decides bool) effect {
 	}
 }
 
-// pushTo is the effect of a push to a branch of the hub. The actor's branch may follow the merge there.
+// pushTo returns the effect of a push to a branch of the hub. The actor's branch may fast-forward to the
+// hub's merge.
 func (a *actor) pushTo(name string, decides bool) effect {
 	return func() {
 		target := a.hub.repo.branches[name]

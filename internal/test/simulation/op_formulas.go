@@ -13,8 +13,8 @@ import (
 // items is a table whose working file is a workbook, in which a formula calculates total from qty and price.
 const items = "items"
 
-// formulaFamily changes the inputs of a formula, in a spreadsheet and outside of it. The model makes no claim
-// about these numbers: checkResults holds the totals against the inputs that a branch shows.
+// formulaFamily changes the inputs of a formula, both in a spreadsheet and with commands. The model does not
+// track these numbers; checkResults compares the totals with the inputs that a branch shows.
 func formulaFamily() family {
 	return family{setup: (*actor).createItems, operations: []operation{
 		{"save-workbook", 10, (*actor).saveWorkbook},
@@ -43,7 +43,7 @@ func (a *actor) writeWorkbook(b *spreadsheet.Book) {
 
 // saveWorkbook opens the workbook, perhaps changes an input, and saves it. A pull may come in between.
 func (a *actor) saveWorkbook() bool {
-	if !a.must("checkout " + a.repo.current) { // which brings the file up to date
+	if !a.must("checkout " + a.repo.current) { // the checkout brings the file up to date
 		return false
 	}
 	data, err := os.ReadFile(a.path(a.folder, a.workbookFile()))
@@ -62,11 +62,11 @@ func (a *actor) saveWorkbook() bool {
 	a.writeWorkbook(book)
 
 	line, saved := "add "+a.workbookFile(), edit{kind: remark, cell: cell{table: items}}
-	isTaken := a.change(line, saved)
-	if !isTaken { // a second add takes the side of the file
-		isTaken = a.change(line, saved)
+	isAdded := a.change(line, saved)
+	if !isAdded { // a second add resolves in favor of the file
+		isAdded = a.change(line, saved)
 	}
-	if !isTaken {
+	if !isAdded {
 		a.must("restore "+a.workbookFile(), a.dropPendingIn(saved.cell))
 		return false
 	}
@@ -80,7 +80,7 @@ func (a *actor) putInput() bool {
 }
 
 // checkResults checks that no total is in conflict, and that each wrong total is reported as stale. isSaved
-// says that a spreadsheet has just calculated them all, so that none may be stale.
+// means that a spreadsheet has just recalculated all totals, so none may be stale.
 func (a *actor) checkResults(isSaved bool) bool {
 	if a.violation != nil {
 		return false

@@ -15,7 +15,7 @@ func layoutFamily() family {
 	}}
 }
 
-// moveRows sorts the file anew, or takes its last row out and inserts it in the middle.
+// moveRows shuffles the rows of the working file, or moves its last row to the middle.
 func (a *actor) moveRows() bool {
 	file := parseCSV(a.readFile(stockFile))
 	rows, n := file.rows, len(file.rows)
@@ -39,7 +39,7 @@ func (a *actor) moveRows() bool {
 
 // checkSameFile compares the actor's working file with the owner's, byte for byte.
 func (a *actor) checkSameFile(owner *actor) *violation {
-	if a.violation != nil || !editions.Of(a.plan.Edition).LongValues { // else the file has no shared layout
+	if a.violation != nil || !editions.Of(a.plan.Edition).LongValues { // earlier editions do not share a file's layout
 		return nil
 	}
 	got, want := strings.Join(a.readFile(stockFile), "\n"), strings.Join(owner.readFile(stockFile), "\n")

@@ -19,8 +19,9 @@ const (
 	longLinkedLength  = 40
 )
 
-// isSettled reports whether the history of a seed goes on until all messages have ended. That is costly,
-// and the invariants are checked after every command anyway. So only a quarter do, including the long ones.
+// isSettled reports whether the history of a seed continues until all messages have ended. That is costly,
+// and the invariants are checked after every command anyway, so only a quarter of the histories do, including
+// all long ones.
 func isSettled(seed uint64) bool { return seed%4 == 1 }
 
 func isLong(seed uint64) bool { return seed%16 == 1 }
@@ -34,10 +35,10 @@ func linkedFamilies() []family {
 // only some families.
 func NewLinkedPlan(seed uint64) Plan {
 	random := rand.New(rand.NewPCG(seed, 1))
-	var lots []string
+	var names []string
 	for _, f := range linkedFamilies() {
 		if f.isCommon || random.IntN(2) == 0 {
-			lots = append(lots, lotsOf(f.operations)...)
+			names = append(names, weightedNames(f.operations)...)
 		}
 	}
 
@@ -53,7 +54,7 @@ func NewLinkedPlan(seed uint64) Plan {
 		if random.IntN(2) == 0 {
 			at = pick(random, linkedSites()...)
 		}
-		plan.Steps = append(plan.Steps, Step{at.name, pick(random, lots...), random.Uint64()})
+		plan.Steps = append(plan.Steps, Step{at.name, pick(random, names...), random.Uint64()})
 	}
 	return plan
 }
@@ -61,7 +62,7 @@ func NewLinkedPlan(seed uint64) Plan {
 // paymentFamily pays between ledgers, splits their accounts, and exchanges and rewrites their commits.
 func paymentFamily() family {
 	anywhere := func(lines ...string) func(*actor) bool {
-		return func(a *actor) bool { return a.orInAPart().try(a.oneOf(lines...)) }
+		return func(a *actor) bool { return a.maybeInSplitLedger().try(a.oneOf(lines...)) }
 	}
 	rewrite := func(lines ...string) func(*actor) bool {
 		return func(a *actor) bool {
@@ -70,7 +71,7 @@ func paymentFamily() family {
 		}
 	}
 	inAClone := func(lines ...string) func(*actor) bool {
-		return func(a *actor) bool { return a.inAClone().try(a.oneOf(lines...)) }
+		return func(a *actor) bool { return a.inClone().try(a.oneOf(lines...)) }
 	}
 	return family{isCommon: true, operations: []operation{
 		{"move", 10, (*actor).moveTokens},
@@ -107,8 +108,9 @@ func itemFamily() family {
 	return family{operations: []operation{{"move-item", 8, (*actor).moveItem}}}
 }
 
-// linkedCrashFamily cuts the power during a command. The numbers are about as many writes as the commands
-// make. An operation counts as carried out if the power has failed before its end.
+// linkedCrashFamily simulates a power failure during a command. The limit passed to crashDuring is roughly
+// the number of writes that the command makes. An operation counts as performed only if the power fails
+// before it ends.
 func linkedCrashFamily() family {
 	return family{operations: []operation{
 		{"crash-in-relay", 5, func(a *actor) bool {
@@ -119,14 +121,14 @@ func linkedCrashFamily() family {
 			return a.crashDuring(20, func() { a.relay() })
 		}},
 		{"crash-in-sync", 2, func(a *actor) bool {
-			clone := a.inAClone()
+			clone := a.inClone()
 			return clone.moveTokens() && clone.crashDuring(50, func() { clone.try("sync") })
 		}},
 		{"crash-in-split", 2, func(a *actor) bool { return a.owner().crashInSplit() }},
 	}}
 }
 
-// ledger returns the name of the ledger that the site is, or is a clone of.
+// ledger returns the name of the site's ledger: its own name or, for a clone, its origin's.
 func (s *site) ledger() string {
 	if s.remote != "" {
 		return s.remote
@@ -134,21 +136,21 @@ func (s *site) ledger() string {
 	return s.name
 }
 
-// owner returns the actor or, in a clone, the owner in its origin.
+// owner returns the actor at the ledger itself: a, or the origin's owner if a is in a clone.
 func (a *actor) owner() *actor { return a.actor(a.world.site(a.ledger()), a.random.Uint64()) }
 
-// inAClone returns the actor or, in a ledger, its owner in their clone.
-func (a *actor) inAClone() *actor { return a.actor(a.world.site(a.identity), a.random.Uint64()) }
+// inClone returns the same person at their clone.
+func (a *actor) inClone() *actor { return a.actor(a.world.site(a.identity), a.random.Uint64()) }
 
 // otherLedger returns one of the two ledgers that the actor's ledger links.
-func (a *actor) otherLedger() string { return a.oneOf(ledgersBeside(a.ledger())...) }
+func (a *actor) otherLedger() string { return a.oneOf(otherLedgers(a.ledger())...) }
 
 func (a *actor) hubRoute() string { return a.oneOf(hubRoutes(a.ledger())...) }
 
 func (a *actor) newAmount() string { return fmt.Sprint(10 + a.random.IntN(60)) }
 
-// orInAPart returns the actor or, at times, the owner of a ledger that a split has made.
-func (a *actor) orInAPart() *actor {
+// maybeInSplitLedger usually returns a, and sometimes the owner of a ledger that a split has created.
+func (a *actor) maybeInSplitLedger() *actor {
 	parts := slices.DeleteFunc(a.ledgers()[len(ledgerNames):], a.awaitsRows)
 	if len(parts) == 0 || !a.chance(4) {
 		return a
@@ -156,17 +158,17 @@ func (a *actor) orInAPart() *actor {
 	return a.actor(pick(a.random, parts...), a.random.Uint64())
 }
 
-// mostlyCommit commits what the last command has left pending, or leaves that to a later step.
-func (a *actor) mostlyCommit() bool { return a.chance(5) || a.try("commit -m work") }
+// usuallyCommit usually commits the pending changes, and sometimes leaves them to a later step.
+func (a *actor) usuallyCommit() bool { return a.chance(5) || a.try("commit -m work") }
 
-// moveTokens pays somebody in another ledger. Two payments by one person may overdraw their account.
+// moveTokens pays a person in another ledger. Two payments by one person may overdraw their account.
 func (a *actor) moveTokens() bool { return a.send("coin", a.otherLedger(), a.newAmount()) }
 
-// spendTwice has an owner give away the same item, or most of their tokens, in a ledger and in its clone. The
-// sync must exclude the second payment, and the owner then drops it or tries it again.
+// spendTwice makes an owner give away the same item, or most of their tokens, both in a ledger and in its
+// clone. The sync must exclude the second payment, and the owner then drops or retries it.
 func (a *actor) spendTwice() bool {
 	owner := a.owner()
-	clone := owner.inAClone()
+	clone := owner.inClone()
 	held := a.holdings[owner.site]
 	contract, asset := "coin", fmt.Sprint(held.balances[owner.identity]/2+1)
 	if item := a.oneOf(held.itemsOf(owner.identity)...); item != "" && a.chance(2) {
@@ -180,8 +182,8 @@ func (a *actor) spendTwice() bool {
 	return clone.try(a.oneOf("excluded drop --all", "excluded replay --all")) || clone.last.problem.Code == "conflict"
 }
 
-// payThroughHub takes a payment all the way through a hub and back, so that the hub earns a fee, and has the
-// hub's owner withdraw it. Independent steps seldom come in that order.
+// payThroughHub relays a payment through a hub and its answer back, so that the hub earns a fee, which the
+// hub's owner then withdraws. Independent random steps seldom occur in that order.
 func (a *actor) payThroughHub() bool {
 	route := a.hubRoute()
 	if !a.send("coin", route, a.newAmount()) || a.remote != "" && !a.try("push") {
@@ -191,11 +193,11 @@ func (a *actor) payThroughHub() bool {
 	hub := a.actor(a.world.site(hubName), a.random.Uint64())
 	return hub.try("relay") && (hubName != keptHub || hub.try("link witness "+a.ledger())) &&
 		a.actor(a.world.site(target), 0).try("relay") && hub.try("relay") &&
-		hub.try("call hub.withdraw coin") && hub.mostlyCommit()
+		hub.try("call hub.withdraw coin") && hub.usuallyCommit()
 }
 
-// moveItem gives away an item that the actor has in the ledger. A clone may not know that yet, or may have
-// given the item to somebody else.
+// moveItem gives away an item that the actor holds in the ledger. The actor's clone may not know of the item
+// yet, or may already have given it away.
 func (a *actor) moveItem() bool {
 	item := a.oneOf(a.holdings[a.world.site(a.ledger())].itemsOf(a.identity)...)
 	return item != "" && a.send("items", a.oneOf(a.otherLedger(), a.hubRoute()), item)
@@ -205,7 +207,7 @@ func (a *actor) moveItem() bool {
 func (a *actor) send(contract, route, asset string) bool {
 	target := route[strings.LastIndex(route, "/")+1:]
 	payee := pick(a.random, slices.DeleteFunc(linkedSites(), func(s linkedSite) bool { return s.origin != target })...)
-	return a.try(fmt.Sprintf("call %s.move %s %s %s", contract, route, payee.identity, asset)) && a.mostlyCommit()
+	return a.try(fmt.Sprintf("call %s.move %s %s %s", contract, route, payee.identity, asset)) && a.usuallyCommit()
 }
 
 func (a *actor) relay() bool {
@@ -215,8 +217,8 @@ func (a *actor) relay() bool {
 	return a.try("relay")
 }
 
-// workBeforeRewrite usually makes a commit for an undo, amend or reset to take back, since the older commits
-// are published. A transfer may be taken back unless it is pushed first; a message never may.
+// workBeforeRewrite usually makes a commit for an undo, amend or reset to remove, since the older commits are
+// published. A transfer may be removed unless it was pushed; a message may never be removed.
 func (a *actor) workBeforeRewrite() {
 	work := a.transferBetweenAccounts
 	if a.chance(3) {
@@ -232,11 +234,11 @@ func (a *actor) workBeforeRewrite() {
 	a.actor(a.world.site(a.otherLedger()), a.random.Uint64()).relay()
 }
 
-// undoLinked undoes some commands. It takes that back if it has reached aergo share: the owner's clone would
-// be a second ledger with the same tokens, which nobody links.
+// undoLinked undoes some commands. If that also undoes aergo share, it reverses the undo: otherwise the
+// owner's clone would become a second, unlinked ledger with the same tokens.
 func (a *actor) undoLinked() bool {
 	a.workBeforeRewrite()
-	at := a.orInAPart()
+	at := a.maybeInSplitLedger()
 	if !at.try(a.oneOf("undo", "undo", "undo 2", "undo 3")) || at.remote == "" {
 		return at.last.exit == problem.ExitDone
 	}
@@ -258,7 +260,7 @@ func (a *actor) waitPastDeadlines() bool {
 }
 
 func (a *actor) transferBetweenAccounts() bool {
-	at := a.orInAPart()
+	at := a.maybeInSplitLedger()
 	payer := a.random.IntN(accountsEach)
 	if h := a.holdings[at.site]; h != nil && len(h.accounts.ids) > 0 {
 		payer = pick(a.random, h.accounts.ids...)
@@ -266,10 +268,11 @@ func (a *actor) transferBetweenAccounts() bool {
 	return at.transferFrom(payer)
 }
 
-// transferFrom pays the neighbouring account, and adds a power of four to its tally. So the sum of all
-// tallies has a digit for each transfer, which says how often that has counted.
+// transferFrom pays from the account payer to its neighbour, and adds a new power of four to the neighbour's
+// column tally. Written in base four, the sum of all tallies thus has one digit for each transfer, which says
+// how often that transfer has been applied.
 func (a *actor) transferFrom(payer int) bool {
-	const digits = 31 // that a tally has room for
+	const digits = 31 // the number of base-4 digits that fit in a tally
 	if a.transfers == digits {
 		return false
 	}
@@ -279,10 +282,10 @@ func (a *actor) transferFrom(payer int) bool {
 	const incr = `{"op":"incr","table":"accounts","key":"%d","fields":{"balance":%d,"tally":%d}}`
 	amount := 10 + a.random.IntN(60)
 	a.writeFile("../change.jsonl", fmt.Sprintf(`{"tx":[`+incr+","+incr+"]}", payer, -amount, 0, payer^1, amount, mark))
-	return a.try("apply ../change.jsonl") && a.mostlyCommit()
+	return a.try("apply ../change.jsonl") && a.usuallyCommit()
 }
 
-// tableSplit is a request to move the accounts from one key up to another to a new ledger.
+// tableSplit is a request to move the accounts with keys in [from, to) to a new ledger.
 type tableSplit struct {
 	parent   *site
 	part     string
@@ -293,8 +296,8 @@ func (s tableSplit) command() string {
 	return fmt.Sprintf("split accounts --into ../%s=%d..%d", s.part, s.from, s.to)
 }
 
-// planSplit chooses one or two accounts. Transfers are between the accounts 2n and 2n+1, so some can follow
-// their rows, and some would be divided.
+// planSplit chooses one or two accounts to split off. Transfers are between the accounts 2n and 2n+1, so some
+// transfers can follow their rows, while others would span two ledgers.
 func (a *actor) planSplit() tableSplit {
 	s := tableSplit{parent: a.site, part: a.newWord("part"), from: 2 * a.random.IntN(accountsEach/2)}
 	s.to = s.from + 2
@@ -306,15 +309,16 @@ func (a *actor) planSplit() tableSplit {
 }
 
 func (a *actor) splitAccounts() bool {
-	at := a.orInAPart()
-	if !a.chance(8) { // a clone refuses
+	at := a.maybeInSplitLedger()
+	if !a.chance(8) { // otherwise stay, since a clone must refuse to split
 		at = at.owner()
 	}
 	return at.try(at.planSplit().command())
 }
 
-// followSplit leaves a transfer on a side branch while master splits off its accounts. The merge excludes the
-// transfer, which then follows the rows. It may also follow whatever earlier steps have left excluded.
+// followSplit commits a transfer on a side branch, while master moves the transfer's accounts to another
+// ledger with a split. The merge excludes the transfer. Then split --follow applies it in the ledger that now
+// has the accounts, along with any transfers that earlier steps left excluded.
 func (a *actor) followSplit() bool {
 	owner := a.owner()
 	if !a.chance(4) && string(owner.status().Branch) == master {
@@ -330,7 +334,7 @@ func (a *actor) followSplit() bool {
 }
 
 // crashInSplit interrupts a split, and finishes it now or at the end of the history. It creates the new
-// repository first, so that the power can also fail while that is written.
+// repository first, so that the power can also fail during writes to that repository.
 func (a *actor) crashInSplit() bool {
 	s := a.planSplit()
 	if !a.try("init ../"+s.part) || !a.crashDuring(100, func() { a.try(s.command()) }, a.world.site(s.part)) {
@@ -343,8 +347,8 @@ func (a *actor) crashInSplit() bool {
 	return true
 }
 
-// crashDuring does some work on a disk that loses power after up to so many writes, and reports whether it
-// has. The disk has the actor's repository, its origin, and the other given sites.
+// crashDuring calls work on a disk that loses power after at most the given number of writes, and reports
+// whether it did. The disk holds the actor's repository, its origin, and the sites in others.
 func (a *actor) crashDuring(writes int, work func(), others ...*site) bool {
 	a.onDisk = append(others, a.site)
 	if a.remote != "" {

@@ -29,7 +29,8 @@ func putList(elements []string) string {
 	return fmt.Sprintf(`put %s %s '%s:=["%s"]'`, keyList.table, keyList.row, keyList.column, strings.Join(elements, `","`))
 }
 
-// elements returns the list as the actor sees it. To change an open list would decide it, so then it is nil.
+// elements returns the list as the actor sees it. It returns nil if the list is in conflict, because changing
+// it would resolve the conflict.
 func (a *actor) elements() []string {
 	if a.view.isOpen(keyList) {
 		return nil
@@ -57,7 +58,8 @@ func (a *actor) removeElement() bool {
 	return a.change(a.changeList("remove", word, append(elements[:i], elements[i+1:]...)), e)
 }
 
-// changeList returns a command that either applies an operation to the list, or writes its result.
+// changeList returns a command that changes the list in one of two ways, chosen at random: it applies the
+// operation op, or it overwrites the list with result.
 func (a *actor) changeList(op, word string, result []string) string {
 	if a.chance(2) {
 		return putList(result)

@@ -2,7 +2,7 @@ package simulation
 
 import "aergo/net/rpc"
 
-// maintenanceFamily collects garbage, repairs damage, and goes back to backups.
+// maintenanceFamily collects garbage, repairs damage, and restores backups.
 func maintenanceFamily() family {
 	return family{operations: []operation{
 		{"gc", 3, (*actor).collectGarbage},
@@ -15,7 +15,7 @@ func maintenanceFamily() family {
 
 func (a *actor) collectGarbage() bool { return a.run("gc") && a.must("fsck") }
 
-// loseAndRepairBranch deletes the file of the branch that is checked out.
+// loseAndRepairBranch deletes the ref file of the checked-out branch, and repairs the repository.
 func (a *actor) loseAndRepairBranch() bool {
 	a.remove(a.folder + "/" + rpc.RepositoryFolder + "/refs/branches/" + a.repo.current)
 	return a.must("fsck --repair")
@@ -23,7 +23,7 @@ func (a *actor) loseAndRepairBranch() bool {
 
 func (a *actor) backupFile() string { return a.name + ".backup" }
 
-// makeBackup makes a backup, and sometimes moves to it at once, as to a new computer.
+// makeBackup makes a backup, and sometimes restores it immediately, as when moving to a new computer.
 func (a *actor) makeBackup() bool {
 	a.remove(a.backupFile())
 	if !a.must("backup ../" + a.backupFile()) {
@@ -36,10 +36,10 @@ func (a *actor) makeBackup() bool {
 	return true
 }
 
-// restoreOldBackup goes back to the last backup.
+// restoreOldBackup restores the last backup.
 //
-// A backup cannot know what was pushed after it was made. So the actor would count an edit twice by
-// committing what is pending in it, or by rewriting its commits. Operations do neither.
+// A backup cannot know which commits were pushed after it was made. Committing its pending edits or rewriting
+// its commits would therefore count an edit twice, so the operations do neither.
 func (a *actor) restoreOldBackup() bool {
 	if a.backup == nil || len(a.backup.stashes) > 0 {
 		return false
@@ -60,5 +60,5 @@ func (a *actor) restoreBackup() {
 	restored := a.backup.copy()
 	restored.clone = a.nextSerial()
 	a.replaceRepository(restored)
-	a.must("checkout " + restored.current) // which writes the working file
+	a.must("checkout " + restored.current) // the checkout writes the working file
 }

@@ -8,8 +8,8 @@ import (
 	"aergo/repo/editions"
 )
 
-// paidFamily has the operations of a paid history. Each begins on a fresh branch at the network's master, so
-// nobody pushes, and so pays for, a commit of an earlier step.
+// paidFamily has the operations of a paid history. Each starts on a new branch at the network's master, so
+// that no step pushes, and pays for, a commit of an earlier step.
 func paidFamily() family {
 	return family{operations: []operation{
 		{"pay-push", 3, (*actor).pushPaidRow},
@@ -25,15 +25,16 @@ func paidFamily() family {
 
 // NewPaidPlan returns the plan of a seed for a network with fees.
 func NewPaidPlan(seed uint64) Plan {
-	random, lots := rand.New(rand.NewPCG(seed, 1)), lotsOf(paidFamily().operations)
+	random, names := rand.New(rand.NewPCG(seed, 1)), weightedNames(paidFamily().operations)
 	plan := Plan{Seed: seed, Edition: editions.Latest, IsPaid: true}
 	for range paidPlanLength {
-		plan.Steps = append(plan.Steps, Step{pick(random, payers()...), pick(random, lots...), random.Uint64()})
+		plan.Steps = append(plan.Steps, Step{pick(random, payers()...), pick(random, names...), random.Uint64()})
 	}
 	return plan
 }
 
-// startFrom checks out a new branch at one of the network's, and returns its name.
+// startFrom creates and checks out a branch at the head of the network's branch that the argument theirs
+// names. It returns the new branch's name.
 func (a *actor) startFrom(theirs, options string) string {
 	name := a.newWord("b")
 	a.prepare("fetch")
@@ -47,7 +48,7 @@ func (a *actor) commitNewRow(offer string) {
 	a.prepare("commit -m note" + offer)
 }
 
-// drawOffer returns options for the fee, and the codes of the refusals that they can cause.
+// drawOffer returns random fee options, and the error codes that they can cause.
 func (a *actor) drawOffer() (options string, refusals []string) {
 	if a.chance(4) {
 		return a.oneOf(" --max-fee 5", " --max-sent 5", " --tip 2000000"), []string{"over-limit", "no-funds"}
@@ -92,7 +93,7 @@ func (a *actor) pushPaidBranch() bool {
 	return true
 }
 
-// mergePaidBranch pushes the commits of anybody's branch to master, and deletes the branch.
+// mergePaidBranch pushes the commits of a random side branch to master, and deletes the branch.
 func (a *actor) mergePaidBranch() bool {
 	theirs := a.oneOf(a.sideBranches...)
 	if theirs == "" {
@@ -127,14 +128,14 @@ func (a *actor) proposePaid() bool {
 	return true
 }
 
-// reviewPaid comments on a proposal or approves it, and may then end it.
+// reviewPaid comments on a proposal or approves it, and may then merge or close it.
 func (a *actor) reviewPaid() bool {
 	p := pick(a.random, a.proposals...)
 	if p.number == "" {
 		return false
 	}
 	a.prepare("fetch")
-	a.pay("proposals "+a.oneOf("comment", "approve")+" "+p.number+" -m "+a.newWord("w"), "proposal") // nobody approves their own
+	a.pay("proposals "+a.oneOf("comment", "approve")+" "+p.number+" -m "+a.newWord("w"), "proposal") // refused for the author
 	if a.chance(3) || !a.pay("proposals "+a.oneOf("merge", "merge", "close")+" "+p.number) {
 		return false
 	}

@@ -1,6 +1,6 @@
 package simulation
 
-// peerFamily exchanges commits without the hub, so that they reach a branch by several ways.
+// peerFamily exchanges commits without the hub, so that a commit can reach a branch along several paths.
 func peerFamily() family {
 	return family{operations: []operation{
 		{"pull-from-peer", 10, (*actor).pullFromPeer},
@@ -18,7 +18,7 @@ func (a *actor) pullFromBundle() bool {
 	return peer != nil && peer.run("bundle create "+bundle) && a.pullBranchOf(peer, bundle)
 }
 
-// pullBranchOf merges the branch that a peer has checked out, from a path that has it.
+// pullBranchOf pulls the peer's checked-out branch from path, which is the peer's folder or a bundle.
 func (a *actor) pullBranchOf(peer *actor, path string) bool {
 	option, decides := a.pickMergeOption()
 	source := func() set { return peer.branch().committed }

@@ -46,7 +46,8 @@ func (a *actor) getPrivateFile() bool {
 	return true
 }
 
-// checkPrivateFiles fails if a site stores the content of a file of which its person is no reader.
+// checkPrivateFiles returns an error if a site stores the content of a private file that its person may not
+// read.
 func (w *world) checkPrivateFiles(s *site, r *repo.Repo) error {
 	if !w.plan.uses(privateFileFamily()) {
 		return nil

@@ -22,7 +22,7 @@ func proposalFamily() family {
 }
 
 func (a *actor) propose() bool {
-	defer a.sparePower()() // only its answer says which branch of the hub it has pushed to
+	defer a.suspendCrash()() // only the command's output names the branch that it pushed to
 	line, from := a.orCall("propose -m Review", "propose", "Review"), "from"
 	if strings.HasPrefix(line, "sql") {
 		from = "source"
@@ -41,7 +41,7 @@ func (a *actor) propose() bool {
 	return true
 }
 
-// mergeProposal approves a proposal, which its author cannot, and merges it.
+// mergeProposal tries to approve a proposal, which fails for its author, and then merges it.
 func (a *actor) mergeProposal() bool {
 	if len(a.proposals) == 0 || !a.run("proposals list") {
 		return false
@@ -61,7 +61,7 @@ func (a *actor) mergeProposal() bool {
 	})
 }
 
-// toggleProtection lets the hub's master take only approved proposals, or lifts that rule.
+// toggleProtection makes the hub's master accept only approved proposals, or removes that rule.
 func (a *actor) toggleProtection() bool {
 	approvals := "1"
 	if a.isProtected {

@@ -17,7 +17,7 @@ func pruneFamily() family {
 
 // prune keeps the last few commits. A repository that has its whole history is first backed up as an archive.
 func (a *actor) prune() bool {
-	switch lacking := a.lacking(); {
+	switch lacking := a.partialState(); {
 	case lacking == nil:
 		archive := a.newWord("archive") + ".backup"
 		if !a.must("backup ../" + archive) {
@@ -32,9 +32,10 @@ func (a *actor) prune() bool {
 	return a.run("gc --keep "+a.oneOf("1", "2", "4")) && a.must("fsck") && a.must("verify --all")
 }
 
-// unprune gets the whole history back. After a return to a backup, an older archive is the one that fits.
+// unprune fetches the full history from an archive. It tries older archives too, because after a backup is
+// restored only an older archive fits.
 func (a *actor) unprune() bool {
-	if lacking := a.lacking(); lacking == nil || !lacking.Pruned {
+	if lacking := a.partialState(); lacking == nil || !lacking.Pruned {
 		return false
 	}
 	a.writesLeft = 0
@@ -47,8 +48,9 @@ func (a *actor) unprune() bool {
 	return false
 }
 
-// lacking returns what the actor's repository lacks, or nil.
-func (a *actor) lacking() (p *repo.Partial) {
+// partialState returns the description of the actor's partial repository, or nil if the repository is
+// complete.
+func (a *actor) partialState() (p *repo.Partial) {
 	a.check(a.inspect(a.site, func(r *repo.Repo) error {
 		p = r.Inside().Partial()
 		return nil

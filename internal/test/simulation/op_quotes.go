@@ -36,11 +36,11 @@ func auditSource(ledgers []string) []string {
 	return lines
 }
 
-// selection is some keys of another ledger's permits.
+// selection is a range of keys in another ledger's table permits.
 type selection struct {
 	source    string
 	kind      string // row, range or table
-	low, high int    // both included
+	low, high int    // both inclusive
 }
 
 func (a *actor) selectPermits(source string) selection {
@@ -56,7 +56,8 @@ func (a *actor) selectPermits(source string) selection {
 	return s
 }
 
-// arguments returns the selection as aergo quote and aergo prove take it, which differ for a whole table.
+// arguments formats s as arguments for aergo quote or aergo prove. The two commands select a whole table
+// differently, so wholeTable gives the option for that.
 func (s selection) arguments(wholeTable string) string {
 	switch s.kind {
 	case "row":
@@ -67,22 +68,22 @@ func (s selection) arguments(wholeTable string) string {
 	return strings.TrimSpace("permits " + wholeTable)
 }
 
-// changePermit grants, changes or revokes a permit. Each worth is another power of two, so a sum of permits
-// shows which rows it has counted.
+// changePermit grants, changes or revokes a permit. Each permit's worth is a distinct power of two, so a sum
+// of permits shows which rows it includes.
 func (a *actor) changePermit() bool {
 	key := a.random.IntN(permitKeys)
 	if a.chance(3) {
-		return a.try(fmt.Sprint("del permits ", key)) && a.mostlyCommit()
+		return a.try(fmt.Sprint("del permits ", key)) && a.usuallyCommit()
 	}
 	a.grants++
-	return a.try(fmt.Sprintf("put permits %d worth=%d", key, 1<<(permitKeys+a.grants))) && a.mostlyCommit()
+	return a.try(fmt.Sprintf("put permits %d worth=%d", key, 1<<(permitKeys+a.grants))) && a.usuallyCommit()
 }
 
 // quotePermits quotes a selection, or renews all quotes. Afterwards they must be current.
 func (a *actor) quotePermits() bool {
 	s := a.selectPermits(a.otherLedger())
 	if !a.chance(4) {
-		return a.try("quote "+s.source+" "+s.arguments("")) && a.checkCurrent(s) && a.mostlyCommit()
+		return a.try("quote "+s.source+" "+s.arguments("")) && a.checkCurrent(s) && a.usuallyCommit()
 	}
 
 	before := a.quotesOf(s.source)
@@ -95,11 +96,12 @@ func (a *actor) quotePermits() bool {
 			a.report(a.compareWithSource(after, selection{s.source, "row", key, key}))
 		}
 	}
-	return a.mostlyCommit()
+	return a.usuallyCommit()
 }
 
-// quoteStatement has the owner of another ledger sign some rows, and quotes that file. At times it quotes the
-// owner's last file instead, which may be of an old block. A link to a shared folder takes no files.
+// quoteStatement makes the owner of another ledger sign some rows, and quotes the resulting file. Sometimes
+// it quotes the owner's previous file instead, which may be from an old block. A link to a shared folder
+// accepts no such files.
 func (a *actor) quoteStatement() bool {
 	source := a.otherLedger()
 	if source == sharedLedger {
@@ -107,7 +109,7 @@ func (a *actor) quoteStatement() bool {
 	}
 	quote := fmt.Sprintf("quote %s --proof ../%[1]s.proof", source)
 	if a.hasStatement[source] && a.chance(2) {
-		return a.try(quote) && a.checkQuotes(source) && a.mostlyCommit()
+		return a.try(quote) && a.checkQuotes(source) && a.usuallyCommit()
 	}
 
 	var followed *link.Link
@@ -115,7 +117,7 @@ func (a *actor) quoteStatement() bool {
 		followed, err = (&links.Client{API: r, Pending: true}).Link(a.ctx, source)
 		return err
 	})
-	if errors.Is(err, links.ErrNoLink) { // a clone has undone the pull that brought it
+	if errors.Is(err, links.ErrNoLink) { // a clone has undone the pull that brought the link
 		return false
 	}
 	a.check(err)
@@ -128,14 +130,14 @@ func (a *actor) quoteStatement() bool {
 		return false
 	}
 	a.hasStatement[source] = true
-	return a.try(quote) && a.checkCurrent(s) && a.mostlyCommit()
+	return a.try(quote) && a.checkCurrent(s) && a.usuallyCommit()
 }
 
-// searchQuotes calls a function on the quotes that happen to be there. If the call is answered, each key that
-// it has searched must be proven, and the answer must be the sum of the proven rows.
+// searchQuotes calls a function on whichever quotes already exist. If the call succeeds, each key that it
+// searched must be proven, and the result must be the sum of the proven rows.
 func (a *actor) searchQuotes() bool {
 	s := a.selectPermits(a.otherLedger())
-	if a.chance(2) { // else few searches would find any quotes
+	if a.chance(2) { // otherwise few searches would find any quotes
 		a.try("quote " + s.source + " " + a.selectPermits(s.source).arguments(""))
 	}
 
@@ -150,7 +152,7 @@ func (a *actor) searchQuotes() bool {
 		}
 		want += quotes[key].worth
 	}
-	return a.checkAnswer(want) && a.mostlyCommit()
+	return a.checkAnswer(want) && a.usuallyCommit()
 }
 
 // searchAndRenew calls a function with --quote, which must answer as the other ledger would now.
@@ -167,7 +169,7 @@ func (a *actor) searchAndRenew() bool {
 	for key := s.low; key <= s.high; key++ {
 		want += a.holdings[a.world.site(s.source)].permits[key]
 	}
-	return a.checkAnswer(want) && a.checkCurrent(s) && a.mostlyCommit()
+	return a.checkAnswer(want) && a.checkCurrent(s) && a.usuallyCommit()
 }
 
 func (a *actor) search(options string, s selection) bool {

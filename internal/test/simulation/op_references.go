@@ -7,7 +7,7 @@ const (
 	suppliers = "suppliers"
 )
 
-// referenceFamily plays with a rule that spans two tables.
+// referenceFamily exercises a rule that spans two tables.
 func referenceFamily() family {
 	return family{setup: (*actor).createOrders, operations: []operation{
 		{"add-reference", 3, (*actor).addReference},

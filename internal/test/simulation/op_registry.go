@@ -13,7 +13,8 @@ const (
 	registryFile = "staff.yaml"
 )
 
-// registryFamily edits a YAML file. Its rows are insertions to the model, and clones end with equal bytes.
+// registryFamily edits a YAML file. The model treats its rows as insertions, and all clones must end with
+// identical files.
 func registryFamily() family {
 	return family{setup: (*actor).addRegistry, operations: []operation{
 		{"registry-insert", 3, (*actor).insertIntoRegistry},
@@ -21,13 +22,13 @@ func registryFamily() family {
 }
 
 func (a *actor) addRegistry() {
-	if editions.Of(a.plan.Edition).LongValues { // else no template is shared
+	if editions.Of(a.plan.Edition).LongValues { // earlier editions do not share a file's template
 		a.writeFile(registryFile, "# Who works here", "- {id: zed, desk: 1}", "- {id: amy, desk: 2}")
 		a.prepare("add " + registryFile)
 	}
 }
 
-// insertIntoRegistry saves a new row at a random place.
+// insertIntoRegistry inserts a new row at a random position in the file, and adds the file.
 func (a *actor) insertIntoRegistry() bool {
 	if !editions.Of(a.plan.Edition).LongValues {
 		return false

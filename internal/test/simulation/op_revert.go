@@ -16,8 +16,9 @@ func revertFamily() family {
 	}}
 }
 
-// editsOf returns the edits that some blocks have made, of which the newest is skip blocks behind a head. It
-// returns nil unless all blocks are commits of rows: only the merge rules can say what a merge has taken.
+// editsOf returns the edits of count consecutive blocks, the newest of which is skip blocks behind head. It
+// returns nil unless all of them are ordinary commits of rows, because only the merge rules determine which
+// edits a merge has applied.
 func (a *actor) editsOf(head string, skip, count int) branchEdits {
 	areCommits := true
 	err := a.inspect(a.site, func(r *repo.Repo) error {
@@ -40,7 +41,7 @@ func (a *actor) editsOf(head string, skip, count int) branchEdits {
 	return edits
 }
 
-// revert reverses one or more of the last commits, which may be those of others.
+// revert reverts count recent commits, which may be other people's.
 func (a *actor) revert(count int, keepChanged bool) bool {
 	skip := a.random.IntN(3)
 	targets := a.editsOf("HEAD", skip, count)
@@ -75,20 +76,21 @@ func (a *actor) isRevertedElsewhere(targets branchEdits) bool {
 	return branchEdits(a.model.edits).any(func(e *edit) bool { return targets.any(e.cancels.has) })
 }
 
-// newReversal returns the edit that takes back another one. It may put any older value of the cell on show.
+// newReversal returns the edit that reverts target. The reversal may make any older value of the cell
+// visible.
 func (a *actor) newReversal(target *edit, isDoubtful bool) edit {
 	e := edit{kind: reversal, cell: target.cell, dependent: target.dependent, isDoubtful: isDoubtful, cancels: setOf(target)}
 	if target.kind == insertion || target.kind == reversal && target.column == "" {
 		e.kind = removal
 		e.cell = target.wholeRow()
 	}
-	if target.kind == remark { // the model makes no claim about it, and so none about its reversal
+	if target.kind == remark { // the model checks neither a remark nor its reversal
 		e.kind = remark
 	}
 	older := a.edits().filter(func(old *edit) bool { return old != target && old.word != "" && e.contains(old.cell) })
 	if target.kind != element {
 		e.revives = setOf(older...)
-		// Like any write, it decides a cell that is open.
+		// Like any write, a reversal resolves a conflict in its cell.
 		e.givesUp = setOf(older.filter(func(old *edit) bool { return a.before.listed[old.word] })...)
 	}
 	return e
@@ -114,7 +116,7 @@ func (a *actor) cherryPick() bool {
 	return a.run(fmt.Sprintf("cherry-pick %s~%d", source, skip), func() {
 		b := a.branch()
 		b.committed = b.committed.union(setOf(edits...))
-		// Like any write, the pick decides a cell that is open.
+		// Like any write, the pick resolves a conflict in its cell.
 		a.decide(func(e *edit) bool {
 			return !e.dependent && edits.any(func(picked *edit) bool { return picked.overlaps(e.cell) })
 		})()

@@ -2,7 +2,8 @@ package simulation
 
 import "fmt"
 
-// rewriteFamily takes commands and commits back. None of them may drop what others have.
+// rewriteFamily undoes commands and rewrites commits. No such operation may drop a commit that another
+// repository has.
 func rewriteFamily() family {
 	return family{operations: []operation{
 		{"undo", 5, func(a *actor) bool { return a.undo(1) }},

@@ -7,7 +7,7 @@ const (
 	visits = "visits"
 )
 
-// rivalFamily has two people make different rows under one key, and keeps both.
+// rivalFamily makes two people create different rows under one key, and then keeps both rows.
 func rivalFamily() family {
 	return family{setup: (*actor).createGuests, operations: []operation{{"keep-both", 3, (*actor).keepBoth}}}
 }
@@ -17,7 +17,8 @@ func (a *actor) createGuests() {
 	a.prepare(`sql "CREATE TABLE visits (id TEXT PRIMARY KEY, guest TEXT REFERENCES guests)"`)
 }
 
-// addGuest makes a guest and a visit pending, and notes the guest's name under the visit's key.
+// addGuest adds a guest and a visit as pending edits, and records the guest's name in names under the visit's
+// key.
 func (a *actor) addGuest(key string, names map[string]string) bool {
 	guest := edit{kind: insertion, cell: cell{guests, key, "name"}, word: a.newWord("v")}
 	id := a.newWord("s")
@@ -27,7 +28,8 @@ func (a *actor) addGuest(key string, names map[string]string) bool {
 		a.run(fmt.Sprintf("put %s %s guest=%s", visits, id, key), a.stage(visit))
 }
 
-// keepBoth checks that each visit still leads to the guest that its author meant.
+// keepBoth resolves two rival guests by keeping both, and checks that each visit still refers to the guest
+// that its author meant.
 func (a *actor) keepBoth() bool {
 	other, key, names := a.colleague(), a.newWord("g"), map[string]string{}
 	if a.avoids(mixedRows) {

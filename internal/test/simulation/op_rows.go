@@ -13,7 +13,8 @@ func rowFamily() family {
 	}}
 }
 
-// insertRow makes a row under the next key that the actor has never seen, as others may do at the same time.
+// insertRow creates a row under the next key that the actor has never seen. Other people may concurrently
+// choose the same key.
 func (a *actor) insertRow() bool {
 	seen := a.edits()
 	if a.avoids(mixedRows) {

@@ -2,7 +2,7 @@ package simulation
 
 import "fmt"
 
-// schemaFamily changes the columns and the name of the stock.
+// schemaFamily changes the columns and the name of the table stock.
 func schemaFamily() family {
 	return family{operations: []operation{
 		{"add-column", 2, (*actor).addColumn},
@@ -13,13 +13,13 @@ func schemaFamily() family {
 	}}
 }
 
-// pickColumn returns a column of the stock that holds words, and its present name.
+// pickColumn returns a random text column of the table stock, and its current name.
 func (a *actor) pickColumn() (column cell, name string) {
 	c, _ := a.pickTextCell()
 	return cell{table: stock, column: c.column}, a.view.table(stock).columns[c.column]
 }
 
-// addColumn adds a column that the actor has never seen, as others may do at the same time.
+// addColumn adds a column that the actor has never seen. Other people may concurrently add the same column.
 func (a *actor) addColumn() bool {
 	column := cell{table: stock, column: a.oneOf("size", "colour")}
 	if a.edits().any(func(e *edit) bool { return column.contains(e.cell) }) {
@@ -46,7 +46,7 @@ func (a *actor) renameColumn() bool {
 
 func (a *actor) dropColumn() bool {
 	column, name := a.pickColumn()
-	isNeeded := column.column == "name" // by new rows
+	isNeeded := column.column == "name" // insertRow needs this column
 	if name == "" || isNeeded || a.avoids(droppedColumn) {
 		return false
 	}

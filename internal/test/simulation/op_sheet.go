@@ -10,7 +10,8 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// sheetFamily commits without the pending changes of the command line: from sheets, and by submissions.
+// sheetFamily commits from sheets and by submissions, both of which bypass the command line's pending
+// changes.
 func sheetFamily() family {
 	return family{operations: []operation{
 		{"sheet", 5, (*actor).editSheet},
@@ -20,7 +21,7 @@ func sheetFamily() family {
 }
 
 // editSheet types into a cell as the pages of aergo web do, and commits the draft. The script submits the
-// same write, which is what the commit of a draft does.
+// same write instead, which is equivalent to committing a draft.
 func (a *actor) editSheet() bool {
 	c, found := a.pickTextCell()
 	if !found || a.view.pending > 0 {
@@ -51,8 +52,8 @@ func (a *actor) editSheet() bool {
 	return a.call(a.submission(e, a.view), commitDraft, func() { a.commitAlone(e) })
 }
 
-// submission returns a command that submits a write or an addition. It names the table and the column as the
-// receiving repository does, which target shows.
+// submission returns a command that submits a write or an addition. It uses the table and column names of
+// target, the view of the receiving repository.
 func (a *actor) submission(e edit, target *view) string {
 	t := target.table(e.table)
 	op, value := "put", fmt.Sprintf("%q", e.word)

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// orCall returns a command's line or, one time in four, a call of the SQL procedure that does the same. An
-// empty argument is NULL.
+// orCall returns line or, one time in four, a call of the equivalent SQL procedure. An empty argument becomes
+// NULL.
 func (a *actor) orCall(line, procedure string, args ...string) string {
 	if !a.chance(4) {
 		return line

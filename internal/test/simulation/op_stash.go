@@ -10,7 +10,7 @@ func stashFamily() family {
 	}}
 }
 
-// makePending reports whether something is pending, after an edit if nothing was.
+// makePending makes an edit if none is pending, and reports whether any edit is pending afterwards.
 func (a *actor) makePending() bool {
 	if c, found := a.pickTextCell(); found && a.view.pending == 0 {
 		a.stageWrite(c)
@@ -45,7 +45,7 @@ func (a *actor) restore() bool {
 
 func (a *actor) dropPending() { a.branch().pending = set{} }
 
-// dropPendingIn is the effect of dropping the pending edits of a table.
+// dropPendingIn returns the effect of dropping the pending edits of a table.
 func (a *actor) dropPendingIn(table cell) effect {
 	return func() {
 		b := a.branch()

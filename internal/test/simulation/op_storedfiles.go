@@ -53,7 +53,7 @@ func (a *actor) removeFile() bool {
 	return name != "" && a.change("file rm "+name, edit{kind: removal, cell: cell{table: storedFiles, row: name}})
 }
 
-// getFile reads a file. In a clone without contents that fetches it.
+// getFile reads a stored file. In a clone without file contents, that fetches the file.
 func (a *actor) getFile() bool {
 	name := a.pickFile()
 	if name == "" || !a.run("file get --force --to ../content "+name) {
@@ -65,7 +65,7 @@ func (a *actor) getFile() bool {
 	return true
 }
 
-// useVolume moves long values to a second volume and back, and then loses that volume.
+// useVolume moves long values to a second volume and back, and then removes that volume.
 func (a *actor) useVolume() bool {
 	volume := a.newWord("volume")
 	a.makeFolder(volume)

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// strayFileFamily does what file managers and sync clients do to a folder.
+// strayFileFamily changes a folder as file managers and sync clients do.
 func strayFileFamily() family {
 	return family{operations: []operation{
 		{"rename-file", 3, (*actor).renameFile},
@@ -14,8 +14,8 @@ func strayFileFamily() family {
 	}}
 }
 
-// renameFile works with the stock's file under another name. The name comes back by an undo or by hand, since
-// the other operations rely on it.
+// renameFile renames the working file of the table stock. It then restores the name, by undo or by hand,
+// since the other operations rely on it.
 func (a *actor) renameFile() bool {
 	const renamed = "stock-renamed.csv"
 	if len(a.readFile(stockFile)) < 2 {

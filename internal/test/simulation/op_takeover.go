@@ -1,6 +1,6 @@
 package simulation
 
-// The till is a table whose working file lies outside all clones.
+// The table named till (a cash register) has a working file that lies outside all clones.
 const (
 	till     = "till"
 	tillFile = "../till.csv"
@@ -18,8 +18,8 @@ func (a *actor) createTill() {
 	a.prepare("schema till --counter " + sold)
 }
 
-// handOverTill syncs a sale from the file, saves a second one, and lets a colleague take the file over. The
-// second sale has to count once, though both clones can read it.
+// handOverTill syncs a sale from the file, saves a second sale, and lets a colleague take the file over. The
+// second sale must count once, although both clones can read it.
 func (a *actor) handOverTill() bool {
 	heir := a.colleague()
 	first, _ := a.newAddition(till)
@@ -28,7 +28,7 @@ func (a *actor) handOverTill() bool {
 		return false
 	}
 	defer a.remove("till.csv", ".till.csv.aergo")
-	defer a.sparePower()()
+	defer a.suspendCrash()()
 
 	a.writeFile(tillFile, "id,"+sold, "day,"+a.view.table(till).rows["day"][sold])
 	a.must("add " + tillFile)

@@ -1,6 +1,7 @@
 package simulation
 
-// upgradeFamily moves to the newest edition. A plan that uses it begins with an earlier one.
+// upgradeFamily upgrades repositories to the newest edition. A plan that uses it starts with an earlier
+// edition.
 func upgradeFamily() family {
 	return family{operations: []operation{
 		{"upgrade", 3, (*actor).upgrade},

@@ -17,8 +17,8 @@ import (
 	"aergo/internal/problem"
 )
 
-// uploadFamily downloads the stock from the pages of aergo web, and uploads it with edits. The script exports
-// and imports it instead.
+// uploadFamily downloads the table stock from the pages of aergo web, and uploads it with edits. The script
+// uses export and import instead.
 func uploadFamily() family {
 	return family{operations: []operation{
 		{"upload", 8, (*actor).uploadDownload},
@@ -26,8 +26,8 @@ func uploadFamily() family {
 	}}
 }
 
-// uploadDownload edits a download, and uploads it as CSV or as TSV. The table may have changed in between:
-// the upload has to keep those changes, and is refused if they include the edited cell.
+// uploadDownload edits a downloaded table, and uploads it as CSV or TSV. The table may have changed in
+// between: the upload must keep those changes, and must be refused if they include the edited cell.
 func (a *actor) uploadDownload() bool {
 	c, found := a.pickTextCell()
 	if !found || a.view.pending > 0 {
@@ -68,7 +68,7 @@ func (a *actor) uploadDownload() bool {
 	return succeeded
 }
 
-// download returns the stock as a file, and checks that it has the table's cells.
+// download downloads the table stock, and checks that the file matches the table.
 func (a *actor) download() (file csvFile, ok bool) {
 	t := a.view.table(stock)
 	get := func(b *browser) error {
@@ -96,7 +96,7 @@ func (a *actor) download() (file csvFile, ok bool) {
 	return file, isEqual
 }
 
-// uploadWorkingFile saves a value in the working file, and drops that very file on the page.
+// uploadWorkingFile saves a value in the working file, and uploads that same file on the page.
 func (a *actor) uploadWorkingFile() bool {
 	file := parseCSV(a.readFile(stockFile))
 	c, _ := a.pickTextCell()
@@ -106,18 +106,19 @@ func (a *actor) uploadWorkingFile() bool {
 	}
 	a.writeFile(stockFile, file.lines()...)
 	if !a.upload("add "+stockFile, stockFile, file.lines(), saved.stageEdits, a.commitPending) {
-		a.takeInSaved(saved.edits)
+		a.addSavedEdits(saved.edits)
 		return false
 	}
 
 	// An undo of the commit leaves the edit pending, so that the file keeps it.
 	b := a.undoLog[len(a.undoLog)-1].checkedOut()
-	b.pending = b.pending.union(saved.taken)
+	b.pending = b.pending.union(saved.staged)
 	return true
 }
 
-// upload previews a file of the stock, and then commits it. The script gets a line that stages the same
-// changes, and a commit.
+// upload previews an upload to the table stock, and then commits it. In place of the upload, the script that
+// reproduces the history records the command in line, which makes the same changes pending, followed by a
+// commit.
 func (a *actor) upload(line, name string, lines []string, effects ...effect) bool {
 	query := url.Values{"name": {name}, "table": {a.view.table(stock).name}, "message": {"work"}}
 	body := strings.Join(lines, "\n") + "\n"
@@ -142,19 +143,19 @@ func (a *actor) upload(line, name string, lines []string, effects ...effect) boo
 	return succeeded
 }
 
-// browser is signed in to aergo web.
+// browser is an HTTP client that is signed in to aergo web.
 type browser struct {
 	ctx    context.Context
 	client http.Client
-	route  string // the URL of table-file
+	route  string // the URL of the route table-file
 
-	refusal ui.Problem // of the last request
+	refusal ui.Problem // the server's reason for refusing the last request
 }
 
-// errRefused means that the server has answered with browser.refusal.
+// errRefused means that the server has refused a request. The details are in browser.refusal.
 var errRefused = errors.New("refused")
 
-// browse runs aergo web in the actor's folder for as long as visit takes.
+// browse runs aergo web in the actor's folder while it calls visit.
 func (a *actor) browse(visit func(*browser) error) outcome {
 	ctx, stop := context.WithCancel(a.ctx)
 	output, stdout := io.Pipe()

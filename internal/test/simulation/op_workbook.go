@@ -11,13 +11,14 @@ import (
 	"aergo/repo/editions"
 )
 
-// The plan is a workbook with a table, and a sheet of notes whose last row begins with totalLabel.
+// The file plan.xlsx is a workbook with a table, and with a sheet of notes whose last row begins with
+// totalLabel.
 const (
 	planFile   = "plan.xlsx"
 	totalLabel = "total"
 )
 
-// workbookFamily edits a sheet that is no table.
+// workbookFamily edits a worksheet that is not a table.
 func workbookFamily() family {
 	return family{setup: (*actor).createPlan, operations: []operation{
 		{"edit-other-sheet", 2, (*actor).editOtherSheet},
@@ -25,13 +26,14 @@ func workbookFamily() family {
 }
 
 func (a *actor) createPlan() {
-	if editions.Of(a.plan.Edition).LongValues { // else no form is shared
+	if editions.Of(a.plan.Edition).LongValues { // earlier editions do not share a file's form
 		a.editWorkbook("Plan set A1 id|goal north|more", "Notes set A1 title "+totalLabel)
 		a.prepare("add " + planFile + " --sheet Plan")
 	}
 }
 
-// editWorkbook edits the plan as a spreadsheet would. The script has none, so it gets the saved file.
+// editWorkbook edits the workbook as a spreadsheet program would. The shell script that reproduces the
+// history cannot edit a workbook, so it writes a copy of the saved file instead.
 func (a *actor) editWorkbook(commands ...string) {
 	if a.violation != nil {
 		return
@@ -43,7 +45,7 @@ func (a *actor) editWorkbook(commands ...string) {
 	a.script.addBinaryFile(a.folder+"/"+planFile, data)
 }
 
-// readNotes returns the rows of the sheet, followed by its widths.
+// readNotes returns the rows of the sheet Notes, followed by its column widths.
 func (a *actor) readNotes() []string {
 	text, err := office.Print(a.path(a.folder, planFile))
 	a.check(err)
@@ -54,7 +56,8 @@ func (a *actor) readNotes() []string {
 func isTotalRow(row string) bool { return strings.HasPrefix(row, totalLabel) }
 
 // editOtherSheet inserts a row above the total, while a colleague writes beside the total and widens that
-// column. The column is new each time, so nothing conflicts, and both must get both edits in their rows.
+// column. The column is new each time, so nothing conflicts, and both people must end up with both edits in
+// the right rows.
 func (a *actor) editOtherSheet() bool {
 	other, column := a.colleague(), 2+a.nextSerial()
 	if other == nil || column > 250 || !editions.Of(a.plan.Edition).LongValues || !a.sync() || !other.sync() {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// workingFileFamily edits the stock in its file.
+// workingFileFamily edits the table stock through its working file.
 func workingFileFamily() family {
 	return family{operations: []operation{
 		{"edit-file", 12, (*actor).editFile},
@@ -39,7 +39,7 @@ func (f csvFile) lines() []string {
 
 // find returns the text of a cell, or nil if the file lacks it.
 func (f csvFile) find(c cell) *string {
-	column := slices.IndexFunc(f.header, func(name string) bool { return firstName(name) == c.column })
+	column := slices.IndexFunc(f.header, func(name string) bool { return originalName(name) == c.column })
 	for _, row := range f.rows {
 		if column >= 0 && row[slices.Index(f.header, "id")] == c.row {
 			return &row[column]
@@ -65,8 +65,8 @@ func (f csvFile) apply(e edit) bool {
 	return err == nil
 }
 
-// editFile saves a new value and perhaps a sale, and takes them in. The file may be behind its table, and a
-// pull may come between the two.
+// editFile saves a new value and perhaps a sale in the working file, and adds them to the table. The file may
+// be behind its table, and a pull may come between saving and adding.
 func (a *actor) editFile() bool {
 	file := parseCSV(a.readFile(stockFile))
 	c, _ := a.pickTextCell()
@@ -82,10 +82,10 @@ func (a *actor) editFile() bool {
 		a.pull()
 	}
 
-	return a.takeInSaved(edits)
+	return a.addSavedEdits(edits)
 }
 
-// saveOverNewerRows plays an editor without a lock file. It opens the file, and saves it with a new value
+// saveOverNewerRows simulates an editor without a lock file. It opens the file, and saves it with a new value
 // after a pull has written other people's changes into it.
 func (a *actor) saveOverNewerRows() bool {
 	file := parseCSV(a.readFile(stockFile))
@@ -98,39 +98,40 @@ func (a *actor) saveOverNewerRows() bool {
 		return false
 	}
 	a.writeFile(stockFile, file.lines()...)
-	return a.takeInSaved([]edit{e})
+	return a.addSavedEdits([]edit{e})
 }
 
-// takeInSaved takes in the edits that have been saved in the file, by one of the commands that do so.
-func (a *actor) takeInSaved(edits []edit) bool {
+// addSavedEdits adds the edits that were saved in the working file to the table, with commit -a, sync or add.
+// It reports whether they were added.
+func (a *actor) addSavedEdits(edits []edit) bool {
 	saved := &savedEdits{actor: a, edits: edits}
 	switch a.random.IntN(3) {
 	case 0:
-		saved.takeIn("commit -a -m work", a.commitPending)
+		saved.runAdding("commit -a -m work", a.commitPending)
 	case 1:
-		saved.takeIn("sync "+a.upstream(), a.syncEffects()...)
+		saved.runAdding("sync "+a.upstream(), a.syncEffects()...)
 	}
-	// After a crash, this also has to find that the edits were taken in already.
-	if (saved.taken.isEmpty() || a.last.hasCrashed) && !saved.add() && !saved.add() {
+	// After a crash, add runs again, and must detect any edits that were already added.
+	if (saved.staged.isEmpty() || a.last.hasCrashed) && !saved.add() && !saved.add() {
 		a.must("restore "+stockFile, a.dropPendingIn(cell{table: stock}))
 	}
-	return !saved.taken.isEmpty()
+	return !saved.staged.isEmpty()
 }
 
 // savedEdits are the edits in a working file. The first one is a write.
 type savedEdits struct {
 	*actor
-	edits []edit
-	taken set // once they are in the table
+	edits  []edit
+	staged set // the edits, once they are in the table
 
-	wasRefused bool // a command has left them out
+	wasRefused bool // the last command skipped the edits
 }
 
-// takeIn runs a command that takes in the edits before its other effects, unless it skips the file.
-func (s *savedEdits) takeIn(line string, then ...effect) bool {
-	word, wasTaken := s.edits[0].word, !s.taken.isEmpty()
+// runAdding runs a command that adds the saved edits before its other effects, unless it skips the file.
+func (s *savedEdits) runAdding(line string, then ...effect) bool {
+	word, wasStaged := s.edits[0].word, !s.staged.isEmpty()
 	stage := func() {
-		if !wasTaken && (s.last.exit == 0 || s.view.shown[word] > 0 || s.view.listed[word]) {
+		if !wasStaged && (s.last.exit == 0 || s.view.shown[word] > 0 || s.view.listed[word]) {
 			s.stageEdits()
 		}
 	}
@@ -139,30 +140,31 @@ func (s *savedEdits) takeIn(line string, then ...effect) bool {
 		return false
 	}
 
-	s.wasRefused = s.taken.isEmpty()
+	s.wasRefused = s.staged.isEmpty()
 
 	// An undo of the commit leaves the edits pending, so that the file keeps them.
-	if len(then) > 0 && !wasTaken && !s.taken.isEmpty() {
+	if len(then) > 0 && !wasStaged && !s.staged.isEmpty() {
 		b := s.undoLog[len(s.undoLog)-1].checkedOut()
-		b.pending = b.pending.union(s.taken)
+		b.pending = b.pending.union(s.staged)
 	}
-	if s.taken.isEmpty() && !slices.Contains(words(strings.Join(s.readFile(stockFile), " ")), word) {
+	if s.staged.isEmpty() && !slices.Contains(words(strings.Join(s.readFile(stockFile), " ")), word) {
 		probe := fmt.Sprintf("grep -w %s %s/%s", word, s.folder, stockFile)
 		s.report(violationf("value lost", probe, "%s: %s is neither in the file nor in the table", s.name, word))
 	}
 	return succeeded
 }
 
-// add adds the file. After a refusal, that takes the file's side in all conflicts. These may include old
-// values if there was an erasure, and the person then gives up.
+// add runs aergo add on the file. If an earlier command has refused the file, aergo add resolves all
+// conflicts in favor of the file. If values have also been erased, the file may still contain them, so add
+// then runs nothing and returns false.
 func (s *savedEdits) add() bool {
-	return !(s.wasRefused && s.hasErased) && s.takeIn("add "+stockFile)
+	return !(s.wasRefused && s.hasErased) && s.runAdding("add "+stockFile)
 }
 
 func (s *savedEdits) stageEdits() {
 	pending := s.branch().pending
 	for _, e := range s.edits {
-		// A row or a column that is gone from the table comes back as the file has it.
+		// A row or column that was removed from the table is restored from the file.
 		for _, gone := range []cell{e.wholeRow(), {table: e.table, column: e.column}} {
 			if !s.before.exists(gone) {
 				revives := s.actor.edits().filter(func(old *edit) bool { return gone.contains(old.cell) })
@@ -171,5 +173,5 @@ func (s *savedEdits) stageEdits() {
 		}
 		s.stage(e)()
 	}
-	s.taken = s.branch().pending.minus(pending)
+	s.staged = s.branch().pending.minus(pending)
 }

@@ -21,7 +21,7 @@ func (w *world) open(ctx context.Context, s *site, env cli.Environment, by local
 	switch {
 	case w.disk != nil:
 		return w.openWithHub(s, by.Options(path), by)
-	case s.repo == nil || s == w.hub && w.daemon != nil: // aergo share replaces it, or the daemon serves it
+	case s.repo == nil || s == w.hub && w.daemon != nil: // aergo share replaces the repository, or the daemon serves it
 		return local.Open(ctx, path, by)
 	case w.Called != nil:
 		return w.openThroughServer(ctx, s, env, by)
@@ -29,7 +29,8 @@ func (w *world) open(ctx context.Context, s *site, env cli.Environment, by local
 	return w.openWithHub(s, by.Options(path), by)
 }
 
-// openWithHub opens a site's repository so that it reaches the hub through openFolder, too.
+// openWithHub opens a site's repository with openFolder, and makes that repository use openFolder too when it
+// opens the hub.
 func (w *world) openWithHub(s *site, opts repo.Options, by local.User) (repo.API, error) {
 	openOther := opts.OpenPath
 	opts.OpenPath = func(ctx context.Context, typed string) (*repo.Repo, error) {
@@ -45,7 +46,7 @@ func (w *world) openWithHub(s *site, opts repo.Options, by local.User) (repo.API
 	return r, nil
 }
 
-// openFolder opens a site's repository. If the plan says so, all callers share its objects and caches.
+// openFolder opens a site's repository. If the plan has StaysOpen, all callers share its objects and caches.
 func (w *world) openFolder(s *site, opts repo.Options) (*repo.Repo, error) {
 	opts = w.withWorkers(opts)
 	if w.disk != nil && slices.Contains(w.disk.mounted, s) {
@@ -88,7 +89,7 @@ func (w *world) inspect(s *site, read func(r *repo.Repo) error) error {
 	return errors.Join(read(r), r.Close())
 }
 
-// servedAPI is a client whose server ends with it.
+// servedAPI is an API client that also stops its server when it is closed.
 type servedAPI struct {
 	repo.API
 	stop func() error
@@ -97,8 +98,8 @@ type servedAPI struct {
 // Close implements io.Closer.
 func (s servedAPI) Close() error { return errors.Join(s.API.Close(), s.stop()) }
 
-// openThroughServer puts the server of a daemon's socket in front of a repository. The server dispatches by
-// reflection, so it names the calls of any method, including those that are added to the API later.
+// openThroughServer opens a repository through the RPC server of a daemon's socket. The server dispatches by
+// reflection, so it reports the calls of every method, including methods that are added to the API later.
 func (w *world) openThroughServer(ctx context.Context, s *site, env cli.Environment, by local.User) (repo.API, error) {
 	path := w.repositoryPath(s)
 	listener, err := rpc.Listen(path)

@@ -2,18 +2,18 @@ package simulation
 
 import "slices"
 
-// family is the operations of one feature. Each has a file of its own.
+// family groups the operations of one feature. Each family has its own file.
 type family struct {
 	operations []operation
 	isCommon   bool         // every plan uses it
-	setup      func(*actor) // if not nil, prepares the tables that it needs, before the first commit
+	setup      func(*actor) // if not nil, creates the family's tables before the first commit
 }
 
-// operation is something that a person can do, in one command or in several.
+// operation is one action of a person, which may take several commands.
 type operation struct {
 	name   string
-	weight int               // how often it is drawn, compared with other operations
-	play   func(*actor) bool // reports whether it was carried out
+	weight int               // its relative frequency
+	play   func(*actor) bool // reports whether the operation was performed
 }
 
 // families returns every operation that the simulation knows.
@@ -40,10 +40,10 @@ func operationsByName(families []family) map[string]operation {
 	return all
 }
 
-// lotsOf returns the name of each operation as often as its weight says.
-func lotsOf(operations []operation) (lots []string) {
+// weightedNames returns the names of operations, each repeated according to its weight.
+func weightedNames(operations []operation) (names []string) {
 	for _, op := range operations {
-		lots = append(lots, slices.Repeat([]string{op.name}, op.weight)...)
+		names = append(names, slices.Repeat([]string{op.name}, op.weight)...)
 	}
-	return lots
+	return names
 }

@@ -12,29 +12,29 @@ import (
 	"aergo/internal/problem"
 )
 
-// In a paid history, people work in clones of a network that was founded from the preset consortium. Its one
+// In a paid history, people work in clones of a network that was founded from the preset consortium. Its only
 // delegate runs in the hub's daemon. The last person may write like the others, but has no tokens.
 //
-// There is no model of the tables. Whatever a command does or refuses, its author and nobody else pays for
-// each change of the network, and the supply stays the same.
+// There is no model of the tables. Whether a command succeeds or is refused, each change of the network must
+// be paid for by its author and by nobody else, and the supply must stay the same.
 
 const (
 	paidPlanLength = 12
 	pauper         = "eve"
 )
 
-// payers are the people of a paid history. The delegate is not among them, because she earns their fees.
+// payers returns the people of a paid history. The delegate is not among them, because she earns their fees.
 func payers() []string { return []string{"ben", "cyd", pauper} }
 
 // paidState is the part of a world that only paid histories use.
 type paidState struct {
 	network      networkView // after the last command
-	sideBranches []string    // of the network, that master has not merged
+	sideBranches []string    // the network's branches that master has not merged
 }
 
 // networkView is the state of a network that the invariants of a paid history compare.
 type networkView struct {
-	master string // its branch, as JSON
+	master string // the branch master, as JSON
 	others string // the other branches, and the tags
 	term   string
 	tokens map[string]int
@@ -53,13 +53,13 @@ func playPaid(ctx context.Context, plan Plan, opts Options) (Result, error) {
 
 	w.foundNetwork()
 	for _, step := range plan.Steps {
-		w.take(step)
+		w.takeStep(step)
 	}
 	w.actor(w.hub, 0).prepare("verify --all")
 	return w.close()
 }
 
-// foundNetwork founds the ledger and its network, lets the people in, and has them clone it.
+// foundNetwork founds the ledger and its network, adds the people to it, and clones it for each of them.
 func (w *world) foundNetwork() {
 	w.hub = &site{name: "hub", identity: people[0], folder: hubFolder}
 	w.script.add("mkdir -p " + hubFolder)
@@ -111,13 +111,14 @@ func (w *world) readNetwork() networkView {
 	return b
 }
 
-// pay runs a command that may change the network, and reports whether it has succeeded. It has to succeed
-// unless the person has no tokens, or it is refused with one of some codes.
+// pay runs a command that may change the network, checks who has paid, and reports whether the command
+// succeeded. The command may fail only with one of the codes in refusals, or because the person has no
+// tokens.
 func (a *actor) pay(line string, refusals ...string) bool {
 	return a.changeNetwork(line, false, refusals)
 }
 
-// changeNetwork is pay for a command that may also be free.
+// changeNetwork is like pay. If isFree is set, nobody may pay for the command.
 func (a *actor) changeNetwork(line string, isFree bool, refusals []string) bool {
 	if a.violation != nil {
 		return false
@@ -138,7 +139,7 @@ func (a *actor) changeNetwork(line string, isFree bool, refusals []string) bool 
 	hasChanged := a.network.others != before.others
 	if a.network.term == before.term {
 		hasChanged = hasChanged || a.network.master != before.master
-	} else { // any request can wake the network, which then ends a term on master by itself
+	} else { // any request can wake the network, which then ends a term with a block on master
 		hasChanged = hasChanged || succeeded && paidBy(a.name) > 0
 	}
 

@@ -9,8 +9,9 @@ import (
 	"aergo/ops/plumbing"
 )
 
-// comparePaths validates a site's head with and without the executor's short path for plain rows, which
-// commands take whenever they can. A head that a partial clone cannot execute must fail alike on both.
+// comparePaths validates a site's head with and without the executor's fast path for plain rows, which
+// commands use whenever they can. If a partial clone cannot execute the head, both paths must fail with the
+// same error.
 func (w *world) comparePaths(s *site) (err error) {
 	opts := plumbing.Options{Keys: w.keys(), Clock: w.now, Workers: 1, Objects: blobstore.OpenObjects}
 	r, err := plumbing.Open(rpc.Folder(w.repositoryPath(s)), opts)

@@ -10,17 +10,18 @@ import (
 // planLength is the number of steps in a history.
 const planLength = 40
 
-// people are those who can take part. The first one owns the hub.
+// people lists the names of all possible participants. The first owns the hub.
 var people = []string{"ann", "ben", "cyd", "dan", "eve"}
 
 // Plan is a history before it is played.
 type Plan struct {
 	Seed    uint64
-	Edition uint64 // with which the hub begins
+	Edition uint64 // the hub's initial edition
 	// StaysOpen keeps repositories open between commands, as a daemon does. That is cheaper, and tests
 	// caches.
 	StaysOpen bool
-	// IsLinked is set for a history of three linked ledgers. The Person of its steps is a folder.
+	// IsLinked is set for a history of three linked ledgers. In such a history, Step.Person identifies the
+	// folder of a ledger or clone rather than a person.
 	IsLinked bool
 	// IsPaid is set for a history of a network with fees.
 	IsPaid bool
@@ -29,9 +30,9 @@ type Plan struct {
 	Steps      []Step
 }
 
-// Step is one operation by one person. The operation draws its rows and options from Seed and from what the
-// person finds, and does nothing if it makes no sense there. So every list of steps is a valid history, which
-// lets Shrink leave out any of them.
+// Step is one operation by one person. The operation draws its rows and options from Seed and from the state
+// of the person's repository, and does nothing if it makes no sense there. So every list of steps is a valid
+// history, which lets Shrink remove any step.
 type Step struct {
 	Person    string
 	Operation string
@@ -63,10 +64,10 @@ func NewPlan(seed uint64) Plan {
 
 // drawPlan returns a plan in which three to five people draw operations by their weights.
 func drawPlan(seed uint64, operations []operation) Plan {
-	lots := lotsOf(operations)
+	names := weightedNames(operations)
 	random := rand.New(rand.NewPCG(seed, 1))
 	plan := Plan{Seed: seed, Edition: editions.Latest, StaysOpen: random.IntN(8) > 0}
-	if slices.Contains(lots, "upgrade") {
+	if slices.Contains(names, "upgrade") {
 		plan.Edition = editions.Edition2 // earlier editions lose values by design
 	}
 
@@ -76,7 +77,7 @@ func drawPlan(seed uint64, operations []operation) Plan {
 		if random.IntN(3) == 0 { // people take several steps in a row, as between two syncs
 			person = pick(random, team...)
 		}
-		plan.Steps = append(plan.Steps, Step{person, pick(random, lots...), random.Uint64()})
+		plan.Steps = append(plan.Steps, Step{person, pick(random, names...), random.Uint64()})
 	}
 	return plan
 }

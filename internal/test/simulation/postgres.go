@@ -16,11 +16,12 @@ import (
 	"aergo/sql/pgschema"
 )
 
-// portMark begins a statement that the simulation sends over the Postgres port. A script gives it to aergo
-// sql, which makes the same changes and needs no client.
+// portMark is the prefix of a statement that the simulation sends over the Postgres port. A script passes the
+// statement to aergo sql instead, which makes the same changes and needs no client.
 const portMark = "/* Postgres */ "
 
-// sqlLine returns the line for a statement that is valid in both dialects. Every other one goes to the port.
+// sqlLine returns the command line for a statement that is valid in both SQL dialects. Half of these
+// statements are marked for the Postgres port.
 func (a *actor) sqlLine(format string, args ...any) string {
 	if a.chance(2) {
 		format = portMark + format
@@ -28,11 +29,11 @@ func (a *actor) sqlLine(format string, args ...any) string {
 	return `sql "` + fmt.Sprintf(format, args...) + `"`
 }
 
-// portCommand begins the line for statements that only the port can run. A script gives them to psql, with
-// portFunction.
+// portCommand is the prefix of a line with statements that only the Postgres port can run. A script passes
+// them to psql, with portFunction.
 const portCommand = "port "
 
-// portFunction takes an identity, a folder and statements.
+// portFunction defines the shell function port, whose arguments are an identity, a folder and the statements.
 const portFunction = `port() {
 	: >url; AERGO_IDENTITY=$1 aergo -C "$2" sql --serve >url & server=$!
 	until [ -s url ] || ! kill -0 $server; do sleep 0.05; done
@@ -45,9 +46,9 @@ func portLine(format string, args ...any) string {
 	return portCommand + `"` + fmt.Sprintf(format, args...) + `"`
 }
 
-// executeOverPort runs a line as a client of aergo sql --serve, and reports whether it has. The server needs
-// the repository itself. Where a test has put something in front of that, a statement goes to aergo sql if it
-// can, and otherwise to a repository that is opened for it.
+// executeOverPort runs line as a client of aergo sql --serve, and reports whether it did. The server needs
+// direct access to the repository. If a test has wrapped the API, a statement is left to aergo sql where
+// possible, and otherwise runs on a separately opened repository.
 func (a *actor) executeOverPort(line string) (out outcome, ok bool) {
 	sql, needsPort := strings.CutPrefix(line, portCommand+`"`)
 	sql, isMarked := strings.CutPrefix(sql, `sql "`+portMark)
@@ -66,14 +67,14 @@ func (a *actor) executeOverPort(line string) (out outcome, ok bool) {
 		}
 		return err
 	})
-	if violated := new(pgschema.Error); errors.As(err, &violated) { // which no command reports
+	if violated := new(pgschema.Error); errors.As(err, &violated) { // no command reports this type of error
 		out.exit, out.problem.Code = problem.ExitNo, violated.Code
 	}
 	return out, true
 }
 
-// serveStatement serves a repository for one statement. It returns the server's own error, which says more
-// than the client hears.
+// serveStatement serves a repository for one statement, and sends that statement. It returns the server's own
+// error, which has more detail than the client receives.
 func serveStatement(ctx context.Context, r *repo.Repo, user, sql string) error {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -112,6 +113,6 @@ func sendStatement(ctx context.Context, address, sql string) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = conn.Close(ctx) }() // the statement has its outcome by then
+	defer func() { _ = conn.Close(ctx) }() // the statement's outcome is already known
 	return conn.Exec(ctx, sql).Close()
 }

@@ -21,11 +21,11 @@ import (
 
 // This file runs the program in the simulation's own process, with a simulated clock and seeded randomness.
 
-// outcome is how a command has ended.
+// outcome is the result of a command.
 type outcome struct {
 	exit       problem.Exit
 	output     string
-	problem    ui.Problem // if it has failed
+	problem    ui.Problem // set if the command failed
 	hasCrashed bool
 }
 
@@ -34,12 +34,12 @@ func (o outcome) field(name string) string {
 	var object map[string]any
 	decoder := json.NewDecoder(strings.NewReader(o.output))
 	decoder.UseNumber()
-	_ = decoder.Decode(&object) // the command that gets the missing value fails
+	_ = decoder.Decode(&object) // on an error, the command that uses the value fails
 	return fmt.Sprint(object[name])
 }
 
-// arguments splits a line as a shell would. A word is quoted as a whole or not at all, and a variable is a
-// word of its own.
+// arguments splits a line as a shell would. A word must be quoted entirely or not at all, and a variable must
+// be a separate word.
 func (w *world) arguments(line string) []string {
 	args := regexp.MustCompile(`'[^']*'|"[^"]*"|\S+`).FindAllString(line, -1)
 	for i, word := range args {
@@ -53,8 +53,9 @@ func (w *world) arguments(line string) []string {
 	return args
 }
 
-// execute runs a line of aergo's arguments in the actor's folder. It neither records nor checks anything.
-// Results and errors come as JSON, except for the key that a script reads as text.
+// execute runs aergo with the arguments in line, in the actor's folder. It neither records nor checks
+// anything. It asks for results and errors as JSON, except from aergo directory key, whose output a script
+// reads as text.
 func (a *actor) execute(line string) outcome {
 	a.findWorkers()
 	if out, ok := a.executeOverPort(line); ok {
@@ -76,7 +77,7 @@ func (a *actor) execute(line string) outcome {
 	return out
 }
 
-// environment returns the surroundings of the next process at a site.
+// environment returns the environment for the next command at a site, and advances the clock.
 func (w *world) environment(s *site) cli.Environment {
 	variables := map[string]string{"AERGO_HOME": w.path("home", s.home), "AERGO_IDENTITY": s.identity}
 	number := uint64(w.commands.Add(1))
@@ -113,7 +114,7 @@ func (w *world) now() time.Time {
 	return time.Date(2026, time.January, 1, 0, 0, int(w.commands.Load()), 0, time.UTC).Add(w.waited)
 }
 
-// application returns the program at a site, for work that no command line does.
+// application returns a cli.App for a site, for API calls that have no command line.
 func (w *world) application(s *site) *cli.App {
 	streams := &ui.Streams{Out: io.Discard, Err: io.Discard}
 	return &cli.App{UI: streams, Env: w.environment(s), Wait: -1}

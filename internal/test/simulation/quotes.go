@@ -8,22 +8,23 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// The model of quotes is the permits of each ledger at each block that has been the head of its master. A
-// quote names its block, so its truth does not depend on the merges and undos that it has come through.
+// The model of quotes records the permits of each ledger at each block that has been the head of its master.
+// A quote names its block, so its correctness does not depend on the merges and undos that it has passed
+// through.
 
 const permitKeys = 8
 
-// permitTable has the worth of each permit by its key, and 0 where there is none.
+// permitTable holds the worth of each permit by key, or 0 if there is no such permit.
 type permitTable [permitKeys]int64
 
 // quotedPermit is one key of another ledger's permits, as a repository has quoted it.
 type quotedPermit struct {
 	worth    int64      // 0 if there is no row
-	isProven bool       // by a quote of the key or of a range
-	block    link.Block // of the newest such quote
+	isProven bool       // a quote of the key, or of a range, covers it
+	block    link.Block // the block of the newest such quote
 }
 
-// quotedTable has the quotes of one ledger's permits by their keys.
+// quotedTable holds the quotes of one ledger's permits, by key.
 type quotedTable [permitKeys]quotedPermit
 
 // readQuotes returns the quotes of a source's permits.
@@ -40,7 +41,7 @@ func readQuotes(read tableReader, source string) (table quotedTable, err error) 
 		link.RangesTable: func(row link.Record) {
 			q := link.RangeOf(row)
 			for key := range permitKeys {
-				if tuple, _ := rowkey.Encode(rowkey.Int(int64(key))); q.Has(tuple) { // an integer always has an encoding
+				if tuple, _ := rowkey.Encode(rowkey.Int(int64(key))); q.Has(tuple) { // encoding an integer cannot fail
 					prove(q.Quote, key)
 				}
 			}
@@ -49,8 +50,8 @@ func readQuotes(read tableReader, source string) (table quotedTable, err error) 
 	return table, err
 }
 
-// checkTruth checks that each key is quoted as the source had it at the block of its newest proof. So a range
-// lacks no row, and an old proof has not replaced a newer one.
+// checkTruth checks that each quoted key matches the source at the block of its newest proof. This shows that
+// no range lacks a row, and that no old proof has replaced a newer one.
 func (w *world) checkTruth(at *site, source string, quotes quotedTable) *violation {
 	for key, q := range quotes {
 		var want int64
@@ -82,13 +83,13 @@ func (a *actor) quotesOf(source string) (quotes quotedTable) {
 	return quotes
 }
 
-// checkQuotes reports whether the actor's quotes of a source are true.
+// checkQuotes reports whether the actor's quotes of a source are correct.
 func (a *actor) checkQuotes(source string) bool {
 	a.quotesOf(source)
 	return a.violation == nil
 }
 
-// checkCurrent reports whether the actor has quoted a selection as its source has it now.
+// checkCurrent reports whether the actor's quotes of s match the source's current rows.
 func (a *actor) checkCurrent(s selection) bool {
 	a.report(a.compareWithSource(a.quotesOf(s.source), s))
 	return a.violation == nil

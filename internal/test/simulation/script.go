@@ -50,8 +50,8 @@ func (s *script) dropLast() string {
 	return last
 }
 
-// render returns the whole script. It exits with 1 if it shows the violation, and with 2 if an earlier
-// command has ended otherwise than in the simulation.
+// render returns the whole script. The script exits with 1 if it reproduces the violation, and with 2 if an
+// earlier command ends differently than in the simulation.
 func (s *script) render(w *world) string {
 	var text strings.Builder
 	text.WriteString("#!/bin/sh\n")

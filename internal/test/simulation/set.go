@@ -5,7 +5,8 @@ import (
 	"math/bits"
 )
 
-// set holds edits by their numbers. It is a value, so a copy of a branch shares nothing with the original.
+// set is a bit set of edits, indexed by their numbers. It is a value type, so a copy of a branch shares
+// nothing with the original.
 type set [8]uint64
 
 func setOf(edits ...*edit) set {

@@ -7,8 +7,8 @@ import (
 	"aergo/repo/editions"
 )
 
-// Shrink returns a history that violates the same promise as a failed one, and from which no single step can
-// be left out. It tries long runs of steps first, since most steps have nothing to do with a fault.
+// Shrink returns a history that violates the same promise as failed, and from which no single step can be
+// removed. It tries to remove long runs of steps first, since most steps are unrelated to the failure.
 func Shrink(ctx context.Context, failed Result, opts Options) (Result, error) {
 	var err error
 	try := func(plan Plan) bool {

@@ -19,7 +19,7 @@ import (
 
 var histories = tier.Flag("histories", 14, "how many histories to play")
 
-// TestMain is the program aergo if a script has called it by that name.
+// TestMain acts as the aergo program if a script has invoked the test binary under that name.
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == "aergo" {
 		os.Exit(runProgram())

@@ -15,11 +15,11 @@ import (
 
 // The opening state of a linked history.
 const (
-	minted        = 100 // tokens of each of the four people, in their ledger
-	credit        = 80  // tokens that may come in by a route; payments beyond it come back
+	minted        = 100 // the tokens of each of the four people, in their own ledger
+	credit        = 80  // the limit on tokens that arrive by one route; larger payments are returned
 	hubPrice      = 10
-	prepaidEach   = 25              // at a hub, for the coin and for the items of each other ledger
-	sponsored     = 4 * prepaidEach // at each hub
+	prepaidEach   = 25              // paid to a hub for each other ledger's coin, and for its items
+	sponsored     = 4 * prepaidEach // the total that is prepaid at each hub
 	accountsEach  = 6
 	openingSupply = 4*minted + 2*sponsored + 3*accountsEach*openingBalance
 )
@@ -32,12 +32,12 @@ func openingItems() []string {
 	return slices.Concat(itemsOf("ann"), itemsOf("ben"), itemsOf("cyd"), itemsOf("dan"))
 }
 
-// Stage keeps the folders with which every linked history begins, because making them costs more than a
-// history does. Links and remotes have absolute paths, so each history is played in the same place, one after
-// the other. The zero Stage is ready for use.
+// Stage caches the folders with which every linked history starts, because creating them takes longer than
+// playing a history. Links and remotes have absolute paths, so all histories must be played in the same
+// folder, one after the other. The zero Stage is ready for use.
 type Stage struct {
 	root  string
-	start *world // after the set-up
+	start *world // the world after the setup
 }
 
 // Close removes the stage's folder.
@@ -109,7 +109,7 @@ func (s *Stage) newEmptyWorld(ctx context.Context, plan Plan, opts Options) *wor
 		w.team = append(w.team, &site{name: at.name, identity: at.identity, folder: at.name, remote: at.origin})
 	}
 	w.hub, w.team = w.team[0], w.team[1:]
-	w.site("cyd").home = "cyd" // without the owner's key at hand, a writer seals their own pushes
+	w.site("cyd").home = "cyd" // without access to the owner's key, a writer seals their own pushes
 	return w
 }
 
@@ -130,17 +130,17 @@ func (w *world) setUpLinked() {
 
 	for _, name := range ledgerNames {
 		a := by(name)
-		for _, other := range ledgersBeside(name) {
+		for _, other := range otherLedgers(name) {
 			a.prepare(fmt.Sprintf("link add %s ../%[1]s", other))
 		}
-		for _, other := range ledgersBeside(name) {
+		for _, other := range otherLedgers(name) {
 			a.prepare(fmt.Sprintf("quote %s permits --no-rows", other))
 		}
-		a.writeFile("../audit.sql", auditSource(ledgersBeside(name))...)
+		a.writeFile("../audit.sql", auditSource(otherLedgers(name))...)
 		a.prepare("contract set audit ../audit.sql")
 		a.prepare("commit -m audit")
 	}
-	for _, name := range ledgerNames { // which publishes the set-up, so that no history takes it back
+	for _, name := range ledgerNames { // publish the setup, so that no history can undo it
 		by(name).prepare("link follow")
 	}
 
@@ -155,7 +155,7 @@ func (a *actor) foundLedger(people ...string) {
 	a.prepare("init")
 	a.setTemplate("coin")
 	a.setTemplate("items")
-	for _, route := range append(ledgersBeside(a.ledger()), hubRoutes(a.ledger())...) {
+	for _, route := range append(otherLedgers(a.ledger()), hubRoutes(a.ledger())...) {
 		a.prepare(fmt.Sprintf("call coin.trust %s %d %d", route, credit, hubPrice))
 		a.prepare(fmt.Sprintf("call items.trust %s 1 %d", route, hubPrice))
 	}
@@ -185,7 +185,7 @@ func (a *actor) openHub() {
 	a.prepare(fmt.Sprint("call hub.charge coin ", hubPrice))
 	a.prepare(fmt.Sprintf("call coin.mint %s %d", a.identity, sponsored))
 	a.prepare(fmt.Sprint("call coin.approve contract:hub ", sponsored))
-	for _, sender := range ledgersBeside(a.ledger()) {
+	for _, sender := range otherLedgers(a.ledger()) {
 		a.prepare(fmt.Sprintf("call hub.sponsor %s:coin %d", sender, prepaidEach))
 		a.prepare(fmt.Sprintf("call hub.sponsor %s:items %d", sender, prepaidEach))
 	}

@@ -34,11 +34,11 @@ func (w *world) checkLedgers() *violation {
 			}
 		}
 	}
-	return cmp.Or(w.checkSupply(), w.checkItems(), w.checkBooks())
+	return cmp.Or(w.checkSupply(), w.checkItems(), w.checkAccounting())
 }
 
-// checkSupply checks that the ledgers have each account once, that no transfer has counted twice, and that
-// all balances, with the tokens and rows on their way between ledgers, add up to the opening supply.
+// checkSupply checks that each account exists in exactly one ledger, that no transfer has counted twice, and
+// that all balances, including the tokens and rows in transit between ledgers, add up to the opening supply.
 func (w *world) checkSupply() *violation {
 	var sum, tally int64
 	var count int
@@ -64,8 +64,8 @@ func (w *world) checkSupply() *violation {
 	return nil
 }
 
-// allAccounts returns the accounts of all ledgers, and the accounts that an interrupted split has left in
-// neither.
+// allAccounts returns the accounts of all ledgers, and the accounts that an interrupted split has removed
+// from one ledger but not yet added to the other.
 func (w *world) allAccounts() (all []accountRows) {
 	for _, h := range w.holdings {
 		all = append(all, h.accounts)
@@ -78,7 +78,7 @@ func (w *world) allAccounts() (all []accountRows) {
 	return all
 }
 
-// awaitsRows reports whether a site is the new ledger of a split that has not filled it.
+// awaitsRows reports whether s is the new ledger of a split, and has not received its rows yet.
 func (w *world) awaitsRows(s *site) bool {
 	return !slices.Contains(ledgerNames, s.ledger()) && (w.holdings[s] == nil || !w.holdings[s].isFilled)
 }
@@ -111,7 +111,7 @@ func (w *world) inTransit() (all []envelope) {
 	return all
 }
 
-// checkItems checks that each item has a holder in one ledger, or else is in one message.
+// checkItems checks that each item is either held in exactly one ledger, or in exactly one message.
 func (w *world) checkItems() *violation {
 	var found []string
 	for _, h := range w.holdings {
@@ -130,12 +130,12 @@ func (w *world) checkItems() *violation {
 	return nil
 }
 
-// checkBooks checks the accounting of the templates. A hub holds exactly the tokens that it owes, and has
-// charged once for each message that was answered.
-func (w *world) checkBooks() *violation {
+// checkAccounting checks the totals that the templates record. A hub must hold exactly the tokens that it
+// owes, and must have charged once for each answered message.
+func (w *world) checkAccounting() *violation {
 	for _, name := range ledgerNames {
 		h := w.holdings[w.site(name)]
-		want := h.books
+		want := h.totals
 		want.supply, want.away = h.tokens, 0
 		for _, e := range h.outbox {
 			if e.forwards == "" {
@@ -143,13 +143,13 @@ func (w *world) checkBooks() *violation {
 			}
 		}
 		if slices.Contains(hubLedgers, name) {
-			want.prepaid = sponsored - hubPrice*h.books.forwarded
+			want.prepaid = sponsored - hubPrice*h.totals.forwarded
 		}
 
-		if h.books != want {
-			return violationf("books", "", "%s has %+v, want %+v", name, h.books, want)
+		if h.totals != want {
+			return violationf("books", "", "%s has %+v, want %+v", name, h.totals, want)
 		}
-		if has, owes := h.balances["contract:hub"], h.books.prepaid+h.books.owed; has != owes {
+		if has, owes := h.balances["contract:hub"], h.totals.prepaid+h.totals.owed; has != owes {
 			return violationf("books", "", "the hub of %s has %d tokens, and owes %d", name, has, owes)
 		}
 	}
@@ -160,7 +160,7 @@ func (w *world) hasMessagesUnderWay() bool {
 	return slices.ContainsFunc(w.ledgers(), func(s *site) bool { return len(w.holdings[s].outbox) > 0 })
 }
 
-// hasMessagesToRelay reports whether a ledger is the sender or the next receiver of a message under way.
+// hasMessagesToRelay reports whether a ledger is the sender or the next receiver of a message in transit.
 func (w *world) hasMessagesToRelay(ledger string) bool {
 	return slices.ContainsFunc(w.ledgers(), func(s *site) bool {
 		return slices.ContainsFunc(w.holdings[s].outbox, func(e envelope) bool { return s.name == ledger || e.link == ledger })

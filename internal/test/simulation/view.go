@@ -17,14 +17,14 @@ import (
 	"aergo/table/value"
 )
 
-// view is what a person sees of a repository at one moment, with what is pending.
+// view is a snapshot of a repository as its user sees it, including pending changes.
 type view struct {
 	operation uint64 // the newest number in the operation log
 	branch    string
 	logic     string
 	heads     map[string]string // by branch
 	pending   uint64
-	tables    map[string]*tableView // by first name
+	tables    map[string]*tableView // by original name
 	conflicts []conflict
 	excluded  []string // the transactions that aergo excluded lists
 
@@ -32,25 +32,26 @@ type view struct {
 	listed  map[string]bool // the words in open conflicts
 	waiting map[int64]bool  // the amounts in open conflicts, without their signs
 
-	waitingPuts map[cell]bool // the rows that waiting transactions put values into
+	waitingPuts map[cell]bool // the rows into which waiting transactions put values
 }
 
 // tableView is a table with its cells as text.
 type tableView struct {
 	name     string
-	columns  map[string]string            // the present names, by first name
-	rows     map[string]map[string]string // by key and first name of the column
-	refersTo string                       // the table that a rule says its rows refer to
+	columns  map[string]string            // current names, by original name
+	rows     map[string]map[string]string // by key and original column name
+	refersTo string                       // the table that a reference rule names, if any
 }
 
 // conflict is an open cell, or a transaction that waits.
 type conflict struct {
-	drop cell   // the column, if it is open whether that is dropped
-	rows []cell // its own row, if it has one, and the rows that waiting transactions change
+	drop cell   // the column, if its removal is in conflict
+	rows []cell // the conflict's own row, if any, and the rows that waiting transactions change
 }
 
-// firstName returns the name that a table or column had before it was renamed: renames append a number.
-func firstName(name string) string { return strings.TrimRight(name, "0123456789") }
+// originalName returns the name of a table or column before any rename. The simulation renames by appending a
+// number.
+func originalName(name string) string { return strings.TrimRight(name, "0123456789") }
 
 func words(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
@@ -74,9 +75,9 @@ func readView(ctx context.Context, r repo.API, withPending bool) (*view, error) 
 		return nil, err
 	}
 
-	at := "" // with what is pending
+	at := "" // the empty revision includes pending changes
 	if v.pending == 0 || !withPending {
-		at = v.head() // which spares each read the refs and the pool
+		at = v.head() // a hash saves each read from loading the refs and the pool
 	}
 	tables, err := r.Tables(ctx, at)
 	if err != nil {
@@ -130,7 +131,7 @@ func (v *view) readRefs(ctx context.Context, r repo.API) error {
 
 func (v *view) readTable(ctx context.Context, r repo.API, name, at string) error {
 	t := &tableView{name: name, columns: map[string]string{}, rows: map[string]map[string]string{}}
-	v.tables[firstName(name)] = t
+	v.tables[originalName(name)] = t
 	v.shown[name]++
 
 	schema, err := r.Schema(ctx, name, at)
@@ -141,7 +142,7 @@ func (v *view) readTable(ctx context.Context, r repo.API, name, at string) error
 		schema = &table.Schema{}
 	}
 	for _, c := range schema.Columns {
-		t.columns[firstName(c.Name)] = c.Name
+		t.columns[originalName(c.Name)] = c.Name
 		v.shown[c.Name]++
 	}
 	for _, field := range schema.Rules {
@@ -150,7 +151,7 @@ func (v *view) readTable(ctx context.Context, r repo.API, name, at string) error
 			return err
 		}
 		if parsed.Kind == "references" {
-			t.refersTo = firstName(parsed.Table)
+			t.refersTo = originalName(parsed.Table)
 		}
 	}
 
@@ -164,7 +165,7 @@ func (v *view) readTable(ctx context.Context, r repo.API, name, at string) error
 		t.rows[key] = cells
 		v.shown[key]++
 		for _, field := range table.FieldList(row.Data) {
-			cells[firstName(field.Name)] = plain(field.Enc)
+			cells[originalName(field.Name)] = plain(field.Enc)
 			for _, word := range words(plain(field.Enc)) {
 				v.shown[word]++
 			}
@@ -179,9 +180,9 @@ func (v *view) addConflict(c repo.OpenCell) error {
 		open.rows = append(open.rows, rowOf(c.Table, c.Key))
 	}
 	if part, id, _ := table.SplitPartField(c.Field); part == table.DroppedPart && len(c.Key) == 0 {
-		open.drop = cell{table: firstName(c.Table), column: strings.TrimSuffix(firstName(id), "~")}
+		open.drop = cell{table: originalName(c.Table), column: strings.TrimSuffix(originalName(id), "~")}
 	}
-	if table.IsColumnField(c.Field) && len(c.Key) == 0 { // a later name can hide the name in our definition
+	if table.IsColumnField(c.Field) && len(c.Key) == 0 { // a later rename can hide the name in the target's definition
 		v.addListed(c.Ours.Value)
 	}
 	for _, claim := range c.Others {
@@ -204,7 +205,7 @@ func (v *view) addExclusion(x repo.Exclusion) error {
 	return nil
 }
 
-// addOperation lists the words and amounts of an operation, and returns its row.
+// addOperation records the words and amounts of a waiting operation, and returns its row.
 func (v *view) addOperation(op exchange.Operation) cell {
 	if op.Call != nil {
 		for _, argument := range op.Call.Args {
@@ -241,14 +242,14 @@ func (v *view) addWaiting(encoded []byte) {
 
 // rowOf returns the cell of a whole row. Every table of the simulation has one key column, of text.
 func rowOf(tableName string, key []rowkey.Component) cell {
-	row := cell{table: firstName(tableName)}
+	row := cell{table: originalName(tableName)}
 	if len(key) > 0 {
 		row.row, _ = key[0].Text()
 	}
 	return row
 }
 
-// table returns a table by its first name. A table that is not there has no columns and no rows.
+// table returns a table by its original name. For a missing table it returns an empty tableView.
 func (v *view) table(name string) *tableView {
 	if t := v.tables[name]; t != nil {
 		return t
@@ -276,7 +277,7 @@ func (v *view) isOpen(c cell) bool {
 	return slices.ContainsFunc(v.conflicts, func(open conflict) bool { return slices.ContainsFunc(open.rows, c.overlaps) })
 }
 
-// isHidden reports whether it is open that the row or the column of a cell is there. A value that the branch
+// isHidden reports whether the existence of the cell's row or column is in conflict. A value that the branch
 // does not show for that reason is not lost.
 func (v *view) isHidden(c cell) bool {
 	row, column := cell{table: c.table, row: c.row}, cell{table: c.table, column: c.column}
@@ -293,7 +294,7 @@ func (v *view) content() string {
 	return text.String()
 }
 
-// state returns all that a failed command has to leave as it was.
+// state returns a description of all state that a failed command must leave unchanged.
 func (v *view) state() string {
 	return fmt.Sprintf("operation %d, on %s of %v, %d pending\n%s", v.operation, v.branch, v.heads, v.pending, v.content())
 }

@@ -23,23 +23,24 @@ const (
 type Options struct {
 	// Called, if not nil, receives the name of each method of the API that a command calls.
 	Called func(method string)
-	// Wrap, if not nil, replaces the API that commands see. Tests plant faults with it.
+	// Wrap, if not nil, wraps the API that commands use. Tests inject bugs with it.
 	Wrap func(repo.API) repo.API
 	// TryKnownFaults also generates the combinations that are known to fail.
 	TryKnownFaults bool
-	// Stage, if not nil, saves linked histories their set-up.
+	// Stage, if not nil, caches the setup of linked histories.
 	Stage *Stage
 }
 
-// Result is a history that has been played.
+// Result is the outcome of playing a history.
 type Result struct {
 	Plan Plan
-	// Promise names the invariant that was violated, and Violation says how. Both are empty if all held.
+	// Promise names the violated invariant, and Violation gives the details. Both are empty if all invariants
+	// held.
 	Promise, Violation string
 	// Script is a shell script that plays the history again, up to the violation.
 	Script   string
-	Commands int            // how many were run
-	Played   map[string]int // how often each operation was carried out
+	Commands int            // the number of commands that ran
+	Played   map[string]int // how often each operation was performed
 	// Messages counts the messages of a linked history, by their contract, route and outcome.
 	Messages map[string]int
 	// Jobs counts the jobs of a history with workers, by kind and outcome.
@@ -50,21 +51,21 @@ type Result struct {
 
 // site is a folder with a repository, and the person who works there.
 type site struct {
-	name     string // of the shell function that runs aergo there
+	name     string // also the name of the script's shell function that runs aergo there
 	identity string
 	folder   string // relative to the world's root
-	remote   string // by which the person reaches the hub; in a linked history, the name of the origin
-	home     string // the folder of the person's keys within that of everybody's; empty for that itself
+	remote   string // the remote for reaching the hub; in a linked history, the name of the origin
+	home     string // a private subfolder of the shared home, for the person's keys; usually empty
 
 	shared *repo.Repo  // the open repository, if it stays open
 	repo   *repository // the model; nil while the folder has no repository
 	view   *view       // after the last command
-	// undoLog has the model before each command that the operation log has recorded, the newest last.
+	// undoLog holds the model's state before each command in the operation log, newest last.
 	undoLog []*repository
 
 	backup     *repository // the model at the last backup
-	isRestored bool        // the repository has come from a backup
-	archives   []string    // backups of the whole history, made before it was pruned
+	isRestored bool        // the repository was restored from an old backup
+	archives   []string    // backups of the full history, made before pruning
 }
 
 // world is the state of one history.
@@ -83,30 +84,30 @@ type world struct {
 
 	workers *workertest.Group // nil unless the plan has workers
 
-	ticketNumbers map[string]bool // that a sequence has handed out
+	ticketNumbers map[string]bool // the numbers that the sequence has issued
 
 	hasErased bool // a value has been erased in the hub
 
-	writesLeft int         // until the power fails; 0 if it will not
-	onDisk     []*site     // in a linked history, the repositories that then lose power
-	disk       *faultyDisk // of the command that is running, if the power may fail during it
+	writesLeft int         // writes until the power fails; 0 if no failure is scheduled
+	onDisk     []*site     // in a linked history, the sites that lose power in a crash
+	disk       *faultyDisk // the running command's disk, if the power may fail
 
-	proposals   []proposal // that are open
+	proposals   []proposal // the open proposals
 	isProtected bool       // the hub's master takes only approved proposals
 	serial      int        // the last number given to a word, a branch or a clone
-	lastAmount  int64      // of an addition
+	lastAmount  int64      // the amount of the last addition
 
 	linkedState
 	paidState
 
-	commands  atomic.Int64 // so far; it is also the clock, which the daemon reads
+	commands  atomic.Int64 // the number of commands so far; also the clock, which the daemon reads
 	variables map[string]string
 	script    script
-	violation *violation // after the first one, commands are no longer run
+	violation *violation // the first violation; no commands run after it
 }
 
-// Play plays a plan in a temporary folder. Its error is about that folder; faults of the product are in the
-// result.
+// Play plays a plan in a temporary folder. Its error concerns only that folder; bugs in the product are
+// reported in the result.
 func Play(ctx context.Context, plan Plan, opts Options) (Result, error) {
 	if plan.IsLinked {
 		return playLinked(ctx, plan, opts)
@@ -114,7 +115,7 @@ func Play(ctx context.Context, plan Plan, opts Options) (Result, error) {
 	if plan.IsPaid {
 		return playPaid(ctx, plan, opts)
 	}
-	if plan.Seed%2 == 1 { // the small working files are then read in excerpts, as large ones are
+	if plan.Seed%2 == 1 { // make the small working files be read in pieces, as large files are
 		ctx = pieces.WithScale(ctx, pieces.Scale{Size: 8, LeadRows: 1})
 	}
 	w, err := newWorld(ctx, plan, opts)
@@ -122,7 +123,7 @@ func Play(ctx context.Context, plan Plan, opts Options) (Result, error) {
 		return Result{}, err
 	}
 	for _, step := range plan.Steps {
-		w.take(step)
+		w.takeStep(step)
 	}
 	if w.violation == nil {
 		w.converge()
@@ -144,8 +145,8 @@ func newWorld(ctx context.Context, plan Plan, opts Options) (*world, error) {
 	return w, nil
 }
 
-// take takes a step, and reports whether its operation was carried out.
-func (w *world) take(step Step) bool {
+// takeStep plays one step, and reports whether its operation was performed.
+func (w *world) takeStep(step Step) bool {
 	if w.violation != nil || !w.operations[step.Operation].play(w.actor(w.site(step.Person), step.Seed)) {
 		return false
 	}
@@ -173,7 +174,7 @@ func (w *world) finish() Result {
 	return result
 }
 
-// memoryFolder returns a folder in which syncing a file costs nothing, or "" if the system has none.
+// memoryFolder returns a folder in memory, where syncing a file is free, or "" if the system has none.
 func memoryFolder() string {
 	const sharedMemory = "/dev/shm"
 	if info, err := os.Stat(sharedMemory); err == nil && info.IsDir() {
@@ -182,7 +183,8 @@ func memoryFolder() string {
 	return ""
 }
 
-// setUp has the owner make the tables that the plan needs and share them, and has the others clone them.
+// setUp makes the owner create and share the tables that the plan needs, and makes the other people clone the
+// hub.
 func (w *world) setUp() {
 	for _, name := range w.plan.team() {
 		w.team = append(w.team, &site{name: name, identity: name, folder: name, remote: "origin"})
@@ -213,7 +215,7 @@ func (w *world) setUp() {
 	for _, s := range w.sites() {
 		s.repo = w.newRepository(first)
 		w.observe(s)
-		w.accept(s)
+		w.checkAndRecord(s)
 	}
 }
 
@@ -251,7 +253,8 @@ func (w *world) report(v *violation) {
 	}
 }
 
-// check ends the history if the simulation could not handle its own files.
+// check ends the history if err is not nil. It is for errors of the simulation itself, such as in handling
+// its files.
 func (w *world) check(err error) {
 	if err != nil {
 		w.report(violationf("simulation", "", "%v", err))

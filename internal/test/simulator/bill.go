@@ -16,9 +16,9 @@ import (
 // batchBytes is the size of every batch.
 const batchBytes = 20
 
-// execute returns the books after a block. Like a delegate, it runs the block again without the batches that
-// package fees refuses, until none is left.
-func (e *economy) execute(w *world, before *books, timeMillis uint64, due term.Calls, batches []batch) *books {
+// execute returns the contract state after a block. Like a delegate, it reruns the block without the batches
+// that package fees refuses, until no batch is refused.
+func (e *economy) execute(w *world, before *contractState, timeMillis uint64, due term.Calls, batches []batch) *contractState {
 	items := make([]fees.Item, len(batches))
 	for i, batch := range batches {
 		items[i] = fees.Item{Payer: batch.author, Batch: object.Hash{byte(i)}, Offer: batch.offer, IsInSystemBlock: true}
@@ -48,8 +48,9 @@ func (e *economy) execute(w *world, before *books, timeMillis uint64, due term.C
 	}
 }
 
-// tryBlock runs a system block with the batches of some items, or returns the batches that it must leave out.
-func (e *economy) tryBlock(w *world, b *books, due term.Calls, batches []batch, items []fees.Item) map[object.Hash]error {
+// tryBlock runs a system block with the batches of items. It returns the batches that must be left out, if
+// there are any.
+func (e *economy) tryBlock(w *world, b *contractState, due term.Calls, batches []batch, items []fees.Item) map[object.Hash]error {
 	opened := fees.MakeBill(items)
 	opening := callBill(w, b, opened.Opening())
 	opened.ReadOpening(opening)
@@ -76,23 +77,24 @@ func (e *economy) tryBlock(w *world, b *books, due term.Calls, batches []batch, 
 	return refusals
 }
 
-// runBatch returns the steps of a batch's call. The simulated ledger counts none for a refused call.
-func runBatch(w *world, b *books, batch batch) uint64 {
+// runBatch runs a batch's call, and returns its cost in steps. The simulated ledger counts no steps for a
+// refused call.
+func runBatch(w *world, b *contractState, batch batch) uint64 {
 	result, err := b.ledger.Call(batch.author, batch.function, batch.args...)
 	if _, isRefusal := errors.AsType[*lang.Refusal](err); err == nil {
 		b.done = append(b.done, batch.function)
 	} else if !isRefusal {
-		w.wrong("%+v: %v", batch, err)
+		w.failf("%+v: %v", batch, err)
 	}
 	return result.Steps
 }
 
-// callBill makes the calls of a bill, and returns their verdicts.
-func callBill(w *world, b *books, calls []governance.SystemCall) (verdicts []object.Run) {
+// callBill makes the calls of the governor contract that charge a block's fees, and returns their verdicts.
+func callBill(w *world, b *contractState, calls []governance.SystemCall) (verdicts []object.Run) {
 	for i, call := range calls {
 		lines, err := lang.OfAny(call.Args[0])
 		if err != nil {
-			w.wrong("the bill cannot be read: %v", err)
+			w.failf("the bill cannot be read: %v", err)
 		}
 		verdict := object.VerdictApplied
 		if _, err := b.ledger.Call(network, "governor."+call.Function, lines); err != nil {
@@ -103,20 +105,21 @@ func callBill(w *world, b *books, calls []governance.SystemCall) (verdicts []obj
 	return verdicts
 }
 
-// findUnpaid returns the batches whose authors have made the governor refuse a group for lack of funds.
-func (e *economy) findUnpaid(w *world, b *books, groups []fees.Group, items []fees.Item, isLate bool) map[object.Hash]error {
-	short, _ := fees.FindShortfalls(groups, func(payer string) (uint64, error) { // which never fails
+// findUnpaid is called when the governor contract has refused to charge a group of fees for lack of funds. It
+// returns the batches that must be left out because their authors cannot pay.
+func (e *economy) findUnpaid(w *world, b *contractState, groups []fees.Group, items []fees.Item, isLate bool) map[object.Hash]error {
+	short, _ := fees.FindShortfalls(groups, func(payer string) (uint64, error) { // the callback never fails
 		return askAmount(b, object.MaxAmount, governance.AskFunds, payer), nil
 	})
 	refusals, err := fees.ChooseRefusals(short, items, isLate)
 	if err != nil {
-		w.wrong("no batch can be left out: %v", err)
+		w.failf("no batch can be left out: %v", err)
 	}
 	return refusals
 }
 
-// askAmount returns the governor's answer to a question, or else a default.
-func askAmount(b *books, otherwise uint64, question string, args ...any) uint64 {
+// askAmount calls the governor's function question, and returns its result, or otherwise if the call fails.
+func askAmount(b *contractState, otherwise uint64, question string, args ...any) uint64 {
 	answer, err := b.ledger.Clone().Call(network, "governor."+question, args...)
 	if n, ok := answer.Value.Int(0, math.MaxInt); ok && err == nil {
 		return uint64(n)
@@ -124,13 +127,14 @@ func askAmount(b *books, otherwise uint64, question string, args ...any) uint64 
 	return otherwise
 }
 
-// sumPaid returns the fees of this term, and all fees that allowances have paid.
-func sumPaid(w *world, b *books) int {
+// sumPaid returns the fees of the current term, plus all fees that allowances have paid.
+func sumPaid(w *world, b *contractState) int {
 	return sumColumns(w, b, "treasury_about", "fees") + sumColumns(w, b, "treasury_accounts", "allowance_used")
 }
 
-// checkBill checks that a governor with sound hooks has taken exactly the fees of a bill, and holds nothing.
-func (e *economy) checkBill(w *world, b *books, bill fees.Bill, paid int) {
+// checkBill checks that a governor with working hooks has charged exactly the fees of a bill, and has
+// released all reserved tokens.
+func (e *economy) checkBill(w *world, b *contractState, bill fees.Bill, paid int) {
 	if e.flaw.failing == governance.HookReserve || e.flaw.failing == governance.HookCharge {
 		return
 	}
@@ -143,6 +147,6 @@ func (e *economy) checkBill(w *world, b *books, bill fees.Bill, paid int) {
 		}
 	}
 	if held := sumColumns(w, b, "treasury_accounts", "held", "allowance_held"); paid != owed || held != 0 {
-		w.wrong("%d was paid for the bill %+v, and %d is still held", paid, bill, held)
+		w.failf("%d was paid for the bill %+v, and %d is still held", paid, bill, held)
 	}
 }

@@ -25,27 +25,28 @@ var absentees = []string{"gone0", "gone1", "gone2", "gone3"}
 // backers hold tokens and run no node.
 var backers = []string{"ada", "ben", "cy"}
 
-// economy is the contracts of a governed cluster, and the people who use them.
+// economy holds the contracts of a governed cluster, and simulates their users.
 type economy struct {
 	flaw       flaw
 	candidates []string
 	names      map[key.Public]string
-	directory  term.Election // without the governor's answers
-	issued     int           // tokens at the founding
+	directory  term.Election // the election without the governor's answers
+	issued     int           // the tokens minted at the founding
 }
 
-// books is the state of the contracts after a block. It is immutable once that block has been executed.
-type books struct {
+// contractState is the state of the contracts after a block. It is immutable once that block has been
+// executed.
+type contractState struct {
 	ledger   *memledger.Ledger
-	terms    int      // calls of end_term so far
-	reported uint64   // blocks in the reports of these calls
-	rewarded uint64   // blocks for which the treasury has had to mint a reward
-	done     []string // the calls that have succeeded in the last block with content
-	unseated []string // the governor's answer after that block
+	terms    int      // the number of end_term calls so far
+	reported uint64   // the number of blocks in the reports of these calls
+	rewarded uint64   // the number of blocks for which the treasury had to mint a reward
+	done     []string // the calls that succeeded in the last block with content
+	unseated []string // the result of governor.unseat after that block
 }
 
-// foundEconomy draws a governor and its settings, and returns the books of the genesis.
-func foundEconomy(p *plan, governors *Governors) (*economy, *books, error) {
+// foundEconomy draws a governor and its settings, and returns the contract state at genesis.
+func foundEconomy(p *plan, governors *Governors) (*economy, *contractState, error) {
 	rng, seats := p.rng, p.genesis.Params.Seats
 	e := &economy{flaw: drawFlaw(rng), names: map[key.Public]string{}}
 	e.directory = term.Election{Candidates: map[string]key.Public{}, MaxSeats: seats}
@@ -87,7 +88,7 @@ func foundEconomy(p *plan, governors *Governors) (*economy, *books, error) {
 			call("stake.seat", name, 100+rng.IntN(900))
 		}
 	}
-	return e, &books{ledger: l}, errors.Join(errs...)
+	return e, &contractState{ledger: l}, errors.Join(errs...)
 }
 
 func (e *economy) addCandidate(name string, k key.Public) {
@@ -95,9 +96,9 @@ func (e *economy) addCandidate(name string, k key.Public) {
 	e.directory.Candidates[name], e.names[k] = k, name
 }
 
-// askGovernor returns the election with the governor's answers. An answer that fails, or has another type,
-// counts as none.
-func (e *economy) askGovernor(b *books) *term.Election {
+// askGovernor returns the election with the governor's answers. An answer that fails or has the wrong type is
+// ignored.
+func (e *economy) askGovernor(b *contractState) *term.Election {
 	l, election := b.ledger.Clone(), e.directory
 	election.Ranking = election.Rank(askNames(l, "governor.delegates"))
 	if answer, err := l.Call(network, "governor.seats"); err == nil {
@@ -108,7 +109,7 @@ func (e *economy) askGovernor(b *books) *term.Election {
 	return &election
 }
 
-// askNames returns the answer of a function that lists names, and nil if it fails.
+// askNames calls a function that returns a list of names. It returns nil if the call fails.
 func askNames(l *memledger.Ledger, function string, args ...any) (names []string) {
 	if answer, err := l.Call(network, function, args...); err == nil && answer.Value.Kind() == lang.List {
 		_ = answer.Value.Elements(0, func(name lang.Value) (bool, error) { // the list is well formed
@@ -127,8 +128,8 @@ func (e *economy) listRecords(records []term.Record) []any {
 	return lines
 }
 
-// callTermHooks tells the governor of convictions and of the end of a term.
-func (e *economy) callTermHooks(w *world, b *books, due term.Calls) {
+// callTermHooks notifies the governor of convictions and of the end of a term.
+func (e *economy) callTermHooks(w *world, b *contractState, due term.Calls) {
 	for _, k := range due.Convict {
 		e.callHook(w, b, "convict", e.names[k])
 	}
@@ -137,16 +138,17 @@ func (e *economy) callTermHooks(w *world, b *books, due term.Calls) {
 	}
 }
 
-// callHook calls the governor as the network, and reports whether it has succeeded, as a sound governor must.
-func (e *economy) callHook(w *world, b *books, hook string, args ...any) bool {
+// callHook calls a hook of the governor as the network, and reports whether it succeeded. A failure is a
+// violation unless the governor's flaw explains it.
+func (e *economy) callHook(w *world, b *contractState, hook string, args ...any) bool {
 	result, err := b.ledger.Call(network, "governor."+hook, args...)
 	if err != nil && hook != e.flaw.failing {
-		w.wrong("%s%v: %v", hook, args, err)
+		w.failf("%s%v: %v", hook, args, err)
 	}
 	for _, event := range result.Events {
 		switch event.Name {
 		case "Skipped":
-			w.wrong("%s%v has skipped a part: %q", hook, args, event.Values)
+			w.failf("%s%v has skipped a part: %q", hook, args, event.Values)
 		case "Demoted", "Left", "Returned":
 			b.done = append(b.done, "event "+event.Name)
 		}
@@ -154,7 +156,7 @@ func (e *economy) callHook(w *world, b *books, hook string, args ...any) bool {
 	return err == nil
 }
 
-func (e *economy) endTerm(w *world, b *books, report *term.Report) {
+func (e *economy) endTerm(w *world, b *contractState, report *term.Report) {
 	rewarded := uint64(0)
 	for _, r := range report.Records {
 		b.reported += r.Made
@@ -169,7 +171,7 @@ func (e *economy) endTerm(w *world, b *books, report *term.Report) {
 	}
 }
 
-// batch is a call, with the terms on which its author pays for it.
+// batch is a contract call, with its author's fee offer.
 type batch struct {
 	author   string
 	function string
@@ -177,8 +179,9 @@ type batch struct {
 	offer    object.Offer
 }
 
-// drawBatches returns the batches of a block. They aim at the ranking, also for candidates without a node.
-func (e *economy) drawBatches(w *world, b *books) []batch {
+// drawBatches returns random batches for a block. They are chosen to change the ranking, including that of
+// candidates without a node.
+func (e *economy) drawBatches(w *world, b *contractState) []batch {
 	rng := w.rng
 	pick := func(names []string) string { return names[rng.IntN(len(names))] }
 	var batches []batch
@@ -188,7 +191,7 @@ func (e *economy) drawBatches(w *world, b *books) []batch {
 		if rng.IntN(2) == 0 {
 			backed = pick(e.candidates)
 		}
-		owner, owned := backer, backed // of a stake that exists, if there is any
+		owner, owned := backer, backed // replaced by an existing stake, if there is one
 		if stakes := readRows(w, b, "stake_stakes", "backer", "candidate"); len(stakes) > 0 {
 			stake := stakes[rng.IntN(len(stakes))]
 			owner, owned = stake[0].Text(), stake[1].Text()
@@ -212,7 +215,7 @@ func (e *economy) drawBatches(w *world, b *books) []batch {
 		}
 		chosen := choices[rng.IntN(len(choices))]
 		chosen.offer.MaxFee = rng.Uint64N(2) * rng.Uint64N(600)
-		if rng.IntN(16) == 0 { // more than some authors have
+		if rng.IntN(16) == 0 { // offer more than some authors can pay
 			chosen.offer = object.Offer{Tip: rng.Uint64N(30_000), MaxFee: rng.Uint64N(2) * 31_000}
 		}
 		batches = append(batches, chosen)

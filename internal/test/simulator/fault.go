@@ -10,15 +10,16 @@ import (
 	"aergo/repo/object"
 )
 
-// cluster is the protocol of a plan: engines of consensus/dpos, some of them in bad hands.
+// cluster implements the interface [protocol] for consensus/dpos. It runs the engines of a plan's delegates,
+// including the faulty delegates.
 type cluster struct {
 	*plan
-	falsehoods   map[object.Hash]bool              // contents that no honest node may build on
-	certificates map[uint64]*consensus.Certificate // by height
-	convicted    map[key.Public]bool
-	digests      map[object.Hash]object.Hash // of the state after each block that was a head
-	errands      map[int]bool                // hosts that had something to do since the network healed
-	built        int
+	invalidContents map[object.Hash]bool              // contents that no honest node may build on
+	certificates    map[uint64]*consensus.Certificate // by height
+	convicted       map[key.Public]bool
+	digests         map[object.Hash]object.Hash // the hash of the state after each block that was a head
+	hadWork         map[int]bool                // hosts that have had work since the network healed
+	built           int
 }
 
 func (c *cluster) of(host int) *delegate { return &c.delegates[c.hosts[host]] }
@@ -28,7 +29,7 @@ func (c *cluster) honest(host int) bool {
 	return f == sound || f == skewed
 }
 
-func (c *cluster) valid(b *consensus.Block) bool { return !c.falsehoods[b.Content] }
+func (c *cluster) valid(b *consensus.Block) bool { return !c.invalidContents[b.Content] }
 
 func (c *cluster) validate(_ *world, _ int, b *consensus.Block) bool { return c.valid(b) }
 
@@ -39,7 +40,7 @@ func (c *cluster) start(host int, records []consensus.Record) (consensus.Engine,
 	}, records)
 }
 
-// filter lets a silent host say nothing.
+// filter drops all messages of a silent host.
 func (c *cluster) filter(_ *world, host int, s consensus.Send) []consensus.Send {
 	if c.of(host).fault == silent {
 		return nil
@@ -47,7 +48,7 @@ func (c *cluster) filter(_ *world, host int, s consensus.Send) []consensus.Send 
 	return []consensus.Send{s}
 }
 
-// build makes the block that an engine asks for. Faulty hosts make another, or none.
+// build makes the block that an engine asks for. A faulty host may send an invalid block instead, or none.
 func (c *cluster) build(w *world, host int, p consensus.Produce) *consensus.BuildResult {
 	switch c.of(host).fault {
 	case withholding:
@@ -60,7 +61,7 @@ func (c *cluster) build(w *world, host int, p consensus.Produce) *consensus.Buil
 			return nil
 		}
 	}
-	if !c.busy(w, host) {
+	if !c.drawWork(w, host) {
 		if p.Rests {
 			return nil
 		}
@@ -76,25 +77,25 @@ func (c *cluster) build(w *world, host int, p consensus.Produce) *consensus.Buil
 	return &consensus.BuildResult{Raw: h.Encode(), Body: body}
 }
 
-// busy says whether a host has something to put into a block. Once the network has healed
-// every host has at least one thing.
-func (c *cluster) busy(w *world, host int) bool {
-	if w.rng.Float64() < c.work || w.now >= w.healAt && !c.errands[host] {
-		c.errands[host] = w.now >= w.healAt
+// drawWork randomly decides whether a host has content for a block. After the network has healed, every host
+// has content at least once.
+func (c *cluster) drawWork(w *world, host int) bool {
+	if w.rng.Float64() < c.work || w.now >= w.healAt && !c.hadWork[host] {
+		c.hadWork[host] = w.now >= w.healAt
 		return true
 	}
 	return false
 }
 
-// operations adds now and then some stake or a vote to what a block does to the ledger, so
-// that elections have something to decide. Nobody votes for a faulty delegate.
+// operations occasionally adds a stake or a vote to a block's body, so that elections have an effect. Votes
+// never go to a faulty delegate.
 func (c *cluster) operations(w *world, body []byte) []byte {
 	if w.rng.IntN(4) > 0 {
 		return body
 	}
 	ops, err := dpos.DecodeOperations(body)
 	if err != nil {
-		w.wrong("an engine asked for a body that cannot be read: %v", err)
+		w.failf("an engine asked for a body that cannot be read: %v", err)
 		return body
 	}
 	who := newSigner(1000 + w.rng.IntN(3)).public
@@ -108,12 +109,12 @@ func (c *cluster) operations(w *world, body []byte) []byte {
 	return dpos.EncodeOperations(ops)
 }
 
-// lie sends what no honest delegate sends, instead of the block that is due.
+// lie sends an invalid block or message instead of the block that is due.
 func (c *cluster) lie(w *world, host int, p consensus.Produce) {
 	h := p.Header
 	x, err := dpos.DecodeExtra(h.Extra)
 	if err != nil {
-		w.wrong("an engine asked for a header that cannot be read: %v", err)
+		w.failf("an engine asked for a header that cannot be read: %v", err)
 		return
 	}
 	all := object.Hash{} // the xor of all signatures of the last round
@@ -123,37 +124,37 @@ func (c *cluster) lie(w *world, host int, p consensus.Produce) {
 	body := p.Body
 	h.Content = object.Sum(fmt.Appendf(nil, "lie %d of host %d", w.sequence, host))
 	switch w.rng.IntN(11) {
-	case 0: // content that does not hold
-		c.falsehoods[h.Content] = true
-	case 1: // more prevotes than there are
+	case 0: // invalid content
+		c.invalidContents[h.Content] = true
+	case 1: // overstate the prevotes
 		x.MaxPrevoted += 1 + w.rng.Uint64N(5)
-	case 2: // an in-value of its own choice
+	case 2: // an in-value that was not committed to
 		for i := range x.In {
 			x.In[i] = byte(w.rng.IntN(256))
 			x.Signature[i] = x.In[i] ^ all[i]
 		}
-	case 3: // a place of its own choice
+	case 3: // a forged signature, to choose its position in the next round
 		x.Signature[31] ^= byte(1 + w.rng.IntN(255))
-	case 4: // it never made a block before
+	case 4: // deny having made any earlier block
 		x.MaxProduced = 0
-	case 5: // other delegates
+	case 5: // the wrong next delegates
 		h.NextDelegates = object.Sum([]byte("my friends"))
-	case 6: // nothing revealed
+	case 6: // reveal no in-value
 		x.In, x.Signature = object.Hash{}, object.Hash{}
-	case 7: // not its turn
+	case 7: // a slot that is not its turn
 		h.Slot += 1 + w.rng.Uint64N(3)
 		h.TimeMillis += (h.Slot - p.Header.Slot) * slotMillis
-	case 8, 9: // a conviction of somebody honest
-		victim, evidence := c.frame(w)
+	case 8, 9: // convict a delegate on false evidence
+		victim, evidence := c.forgeEvidence(w)
 		if evidence == nil {
 			return
 		}
-		w.carry(host, consensus.Send{Message: consensus.Accuse{Evidence: *evidence}})
+		w.transmit(host, consensus.Send{Message: consensus.Accuse{Evidence: *evidence}})
 		body = dpos.EncodeOperations([]dpos.Operation{dpos.Convict(victim, *evidence)})
-	case 10: // a signature under a block that does not exist
+	case 10: // attest a block that does not exist
 		d := c.of(host).signer
 		a := consensus.Attestation{Height: h.Height - min(h.Height, 1), ID: h.Content, Delegates: h.Delegates, Signer: d.public}
-		w.carry(host, consensus.Send{Message: a})
+		w.transmit(host, consensus.Send{Message: a})
 		return
 	}
 	h.Extra, h.Operations = x.Encode(), consensus.HashBody(body)
@@ -162,12 +163,13 @@ func (c *cluster) lie(w *world, host int, p consensus.Produce) {
 	b := &consensus.Block{Header: h, ID: object.Sum(raw), Raw: raw, Body: body}
 	b.Seal = d.Sign(key.DomainBlock, h.Lineage, b.ID)
 	w.blocks[b.ID] = b
-	w.note('l', host, h.Slot)
-	w.carry(host, consensus.Send{Message: consensus.Announce{Blocks: []*consensus.Block{b}}})
+	w.addTrace('l', host, h.Slot)
+	w.transmit(host, consensus.Send{Message: consensus.Announce{Blocks: []*consensus.Block{b}}})
 }
 
-// frame makes up evidence against an honest delegate out of a block that it made.
-func (c *cluster) frame(w *world) (key.Public, *consensus.Evidence) {
+// forgeEvidence returns false evidence against the producer of the highest final block, or nil if there is no
+// such block.
+func (c *cluster) forgeEvidence(w *world) (key.Public, *consensus.Evidence) {
 	id, ok := w.finals[w.top]
 	if !ok {
 		return key.Public{}, nil
@@ -182,33 +184,33 @@ func (c *cluster) frame(w *world) (key.Public, *consensus.Evidence) {
 	return b.Producer, &consensus.Evidence{A: a, B: consensus.SealedHeader{Raw: forged.Encode(), Seal: b.Seal}}
 }
 
-// found hears of convictions and certificates.
-func (c *cluster) found(w *world, host int, out consensus.Output) {
+// observe checks the new heads, convictions and certificates that an engine reports.
+func (c *cluster) observe(w *world, host int, out consensus.Output) {
 	switch out := out.(type) {
 	case consensus.HeadEvent:
-		c.compare(w, host, out.ID)
+		c.checkSameState(w, host, out.ID)
 	case consensus.ConvictionEvent:
 		h, err := consensus.DecodeHeader(out.Evidence.A.Raw)
 		if err != nil {
-			w.wrong("host %d: evidence that cannot be read: %v", host, err)
+			w.failf("host %d: evidence that cannot be read: %v", host, err)
 			return
 		}
-		w.note('c', host)
+		w.addTrace('c', host)
 		if !c.honest(host) {
 			return
 		}
 		c.convicted[h.Producer] = true
 		for i, d := range c.delegates {
 			if d.signer.public == h.Producer && (d.fault == sound || d.fault == skewed) {
-				w.wrong("host %d: convicts delegate %d, who is honest", host, i)
+				w.failf("host %d: convicts delegate %d, who is honest", host, i)
 			}
 		}
 	case consensus.CertificateEvent:
 		cert := out.Certificate
-		w.noteHash('z', host, cert.ID)
+		w.addTraceHash('z', host, cert.ID)
 		if c.honest(host) {
 			if w.finals[cert.Height] != cert.ID {
-				w.wrong("host %d: a certificate for %s, which is not final at height %d", host, cert.ID.Short(), cert.Height)
+				w.failf("host %d: a certificate for %s, which is not final at height %d", host, cert.ID.Short(), cert.Height)
 			}
 			c.certificates[cert.Height] = cert
 		}

@@ -12,7 +12,7 @@ import (
 // flaw is a way in which a governor is broken.
 type flaw struct {
 	name      string
-	functions string // replace those of the template, which get the prefix sound_
+	functions string // replacements for the template's functions, which get the prefix sound_
 	failing   string // the hook that may refuse, if any
 }
 
@@ -56,8 +56,8 @@ func drawFlaw(rng *rand.Rand) flaw {
 	return flaws[rng.IntN(len(flaws))]
 }
 
-// Governors keeps a ledger for each flaw, since compiling the contracts takes as long as a seed. The zero
-// value is ready for use.
+// Governors caches a ledger for each flaw, since compiling the contracts takes as long as running a seed. The
+// zero value is ready for use.
 type Governors struct{ installed sync.Map }
 
 // install returns a new ledger with all contracts.

@@ -11,11 +11,12 @@ import (
 	"aergo/repo/object"
 )
 
-// governed is the protocol of a cluster whose delegates a contract elects. It drives package term as a node
-// does, on top of the protocol of an engine, which still decides when blocks are made and how delegates lie.
+// governed implements protocol for a cluster whose delegates a contract elects. It drives package term as a
+// node does, on top of an engine's protocol, which still decides when blocks are made and how faulty
+// delegates behave.
 //
-// Every host checks every block with its own engine, but contracts run only once for each block, because they
-// are most of the cost. That contracts are deterministic is for other tests to show.
+// Every host checks every block with its own engine, but contracts run only once per block, because they are
+// most of the cost. Other tests check that contracts are deterministic.
 type governed struct {
 	protocol
 	cluster  *cluster
@@ -24,22 +25,22 @@ type governed struct {
 	schedule term.Schedule
 	electors consensus.Electorate
 
-	states  map[object.Hash]*governedState // after each valid block
-	refused map[object.Hash]bool
-	batches map[object.Hash][]batch // by the content of a block
-	sincere map[object.Hash]bool    // blocks that were made by the rules
-	pools   map[[2]int]*term.Pool   // by host and life, since a crash empties a pool
+	states    map[object.Hash]*governedState // the state after each valid block
+	refused   map[object.Hash]bool
+	batches   map[object.Hash][]batch // by the content of a block
+	isByRules map[object.Hash]bool    // whether each block was built by the rules
+	pools     map[[2]int]*term.Pool   // by host and incarnation, since a crash empties a pool
 }
 
 // governedState is the state after a block.
 type governedState struct {
-	roll     *term.Roll
-	election *term.Election
-	books    *books
+	roll      *term.Roll
+	election  *term.Election
+	contracts *contractState
 }
 
 func (g *governed) pool(h *host) *term.Pool {
-	at := [2]int{h.index, h.life}
+	at := [2]int{h.index, h.incarnation}
 	if g.pools[at] == nil {
 		g.pools[at] = term.NewPool(g.chain, verifier{})
 	}
@@ -54,7 +55,8 @@ func (g *governed) hasWork(h *host) bool {
 	return g.pool(h).HasWork(s.roll, s.election, h.clock())
 }
 
-// announce sends a host's presence to all hosts, now and at each interval from now on.
+// announce sends a host's signed heartbeat ([term.Presence]) to all hosts, now and at each interval from now
+// on.
 func (g *governed) announce(h *host) {
 	w := h.w
 	w.schedule(term.PresenceSlots*slotMillis, h.index, 0, g.announce)
@@ -78,18 +80,18 @@ func (g *governed) announce(h *host) {
 	}
 }
 
-func (g *governed) found(w *world, host int, out consensus.Output) {
+func (g *governed) observe(w *world, host int, out consensus.Output) {
 	if conviction, ok := out.(consensus.ConvictionEvent); ok {
 		g.pool(w.hosts[host]).AddEvidence(conviction.Evidence)
 	}
-	g.protocol.found(w, host, out)
+	g.protocol.observe(w, host, out)
 }
 
 func (g *governed) valid(b *consensus.Block) bool { return !g.refused[b.ID] && g.protocol.valid(b) }
 
-// count returns the state of a block's parent, with the block's header counted. It returns false if the host
-// can no longer build on that parent.
-func (g *governed) count(h *host, header *consensus.Header) (governedState, bool) {
+// countHeader returns the state after a block's parent, with the block's header added to the record of terms
+// and seats ([term.Roll]). It returns false if the host can no longer build on that parent.
+func (g *governed) countHeader(h *host, header *consensus.Header) (governedState, bool) {
 	turn, ok := h.engine.Turn(header)
 	if !ok {
 		return governedState{}, false
@@ -103,7 +105,8 @@ func (g *governed) count(h *host, header *consensus.Header) (governedState, bool
 	return s, true
 }
 
-// build adds batches, the governor's calls and a rider to the block that the engine's protocol makes.
+// build lets the engine's protocol make a block, and adds batches, the governor's calls, and the data that
+// package term puts into the block's body (the rider).
 func (g *governed) build(w *world, host int, p consensus.Produce) *consensus.BuildResult {
 	h := w.hosts[host]
 	hasWork := g.hasWork(h)
@@ -114,63 +117,64 @@ func (g *governed) build(w *world, host int, p consensus.Produce) *consensus.Bui
 	}
 
 	header, _ := consensus.DecodeHeader(built.Raw) // build has just encoded it
-	s, ok := g.count(h, header)
+	s, ok := g.countHeader(h, header)
 	if !ok {
-		w.wrong("host %d: is asked for a block on %s, whose turn it cannot describe", host, header.Parent.Short())
+		w.failf("host %d: is asked for a block on %s, whose turn it cannot describe", host, header.Parent.Short())
 		return nil
 	}
 	if hasWork && header.Content.IsZero() {
 		header.Content = object.Sum(fmt.Appendf(nil, "chore %d of host %d", w.sequence, host))
 	}
 
-	body, isSincere := p.Body, true
+	body, isByRules := p.Body, true
 	if !header.Content.IsZero() {
-		g.batches[header.Content] = g.economy.drawBatches(w, s.books)
+		g.batches[header.Content] = g.economy.drawBatches(w, s.contracts)
 		outcome := g.runContracts(w, &s, header)
 		var rider []byte
 		s.roll, rider = g.pool(h).Propose(s.roll, header, outcome)
 
 		seated := s.roll.Seated
 		if g.cluster.of(host).fault == lying && w.rng.IntN(2) == 0 {
-			seated, isSincere = []key.Public{header.Producer}, false
+			seated, isByRules = []key.Public{header.Producer}, false
 		}
 		body = consensus.JoinBody(rider, h.engine.Body(header.Parent, p.Body, consensus.Change{After: g.electors, Seated: seated}))
 	}
 
 	header.Operations = consensus.HashBody(body)
 	raw := header.Encode()
-	g.states[object.Sum(raw)], g.sincere[object.Sum(raw)] = &s, isSincere
+	g.states[object.Sum(raw)], g.isByRules[object.Sum(raw)] = &s, isByRules
 	return &consensus.BuildResult{Raw: raw, Body: body}
 }
 
-// runContracts executes a block with content, and leaves the resulting books and election in s.
+// runContracts executes a block with content, and stores the resulting contract state and election in s.
 func (g *governed) runContracts(w *world, s *governedState, h *consensus.Header) term.Outcome {
 	batches := g.batches[h.Content]
-	s.books = g.economy.execute(w, s.books, h.TimeMillis, s.roll.Due(), batches)
-	s.books.unseated = askNames(s.books.ledger.Clone(), "governor.unseat", g.economy.listRecords(s.roll.Records))
+	s.contracts = g.economy.execute(w, s.contracts, h.TimeMillis, s.roll.Due(), batches)
+	s.contracts.unseated = askNames(s.contracts.ledger.Clone(), "governor.unseat", g.economy.listRecords(s.roll.Records))
 	if s.roll.Due().EndTerm != nil || !s.roll.Elected {
-		s.election = g.economy.askGovernor(s.books)
+		s.election = g.economy.askGovernor(s.contracts)
 	}
 	return g.outcome(s, h)
 }
 
 func (g *governed) outcome(s *governedState, h *consensus.Header) term.Outcome {
 	originated := map[key.Public]uint64{h.Producer: uint64(len(g.batches[h.Content]))}
-	return term.Outcome{Election: s.election, Called: true, Originated: originated, Unseated: s.books.unseated}
+	return term.Outcome{Election: s.election, Called: true, Originated: originated, Unseated: s.contracts.unseated}
 }
 
-// validate recomputes the roll after a block with a host's own engine, and holds all hosts to one result.
+// validate recomputes the record of terms and seats ([term.Roll]) after a block with a host's own engine, and
+// checks that all hosts get the same result.
 func (g *governed) validate(w *world, host int, b *consensus.Block) bool {
 	h := w.hosts[host]
-	s, ok := g.count(h, &b.Header)
+	s, ok := g.countHeader(h, &b.Header)
 	if !ok || !g.protocol.valid(b) {
 		return false
 	}
 
 	known := g.states[b.ID]
 	if !g.apply(w, h, b, &s, known) {
-		if g.sincere[b.ID] {
-			w.wrong("host %d: refuses %s at height %d, which was made by the rules", host, b.ID.Short(), b.Height)
+		if g.isByRules[b.ID] {
+			w.failf("host %d: refuses %s at height %d, which was made by the rules", host, b.ID.Short(), b.Height)
 		}
 		g.refused[b.ID] = true
 		return false
@@ -178,16 +182,17 @@ func (g *governed) validate(w *world, host int, b *consensus.Block) bool {
 
 	switch {
 	case g.refused[b.ID]:
-		w.wrong("host %d: accepts %s at height %d, which another host has refused", host, b.ID.Short(), b.Height)
+		w.failf("host %d: accepts %s at height %d, which another host has refused", host, b.ID.Short(), b.Height)
 	case known == nil:
 		g.states[b.ID] = &s
 	case !bytes.Equal(known.roll.Encode(), s.roll.Encode()):
-		w.wrong("host %d: the roll after %s is %+v, and at another host %+v", host, b.ID.Short(), s.roll, known.roll)
+		w.failf("host %d: the roll after %s is %+v, and at another host %+v", host, b.ID.Short(), s.roll, known.roll)
 	}
 	return true
 }
 
-// apply takes s past the content and the rider of a block, and reports whether the block's body agrees.
+// apply advances s by the content of b and by the data of package term in b's body (the rider). It reports
+// whether the body of b matches the result.
 func (g *governed) apply(w *world, h *host, b *consensus.Block, s, known *governedState) bool {
 	rider, operations := consensus.SplitBody(b.Body)
 	if b.Content.IsZero() {
@@ -201,7 +206,7 @@ func (g *governed) apply(w *world, h *host, b *consensus.Block, s, known *govern
 	if known == nil {
 		g.runContracts(w, s, &b.Header)
 	} else {
-		s.books, s.election = known.books, known.election
+		s.contracts, s.election = known.contracts, known.election
 	}
 	s.roll = s.roll.Apply(g.outcome(s, &b.Header), claims)
 	return bytes.Equal(operations, h.engine.Body(b.Parent, operations, consensus.Change{After: g.electors, Seated: s.roll.Seated}))
@@ -215,8 +220,8 @@ func (g *governed) final(w *world) *governedState {
 	return g.states[w.finals[w.top]]
 }
 
-// isSettled reports whether the final state has seated the delegates that it should: no convicted one, and
-// every sound candidate that ranks high enough.
+// isSettled reports whether the right delegates have seats in the final state: no delegate that was convicted
+// of misbehaving, and every fault-free candidate that ranks high enough.
 func (g *governed) isSettled(w *world) bool {
 	s := g.final(w)
 	if len(s.roll.Untold) > 0 || slices.ContainsFunc(s.roll.Seated, s.roll.IsConvicted) {

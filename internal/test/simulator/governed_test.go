@@ -13,7 +13,7 @@ import (
 var economies = tier.Flag("economies", 10, "clusters that TestEconomies runs")
 
 // TestEconomies runs networks with stakes, fees and rewards through crashes, partitions, double signing and
-// broken governors. Even seeds have dpos, and odd ones instant.
+// broken governors. Even seeds use the engine dpos, and odd seeds use instant.
 func TestEconomies(t *testing.T) {
 	first, total, failed := random.Seed(t), simulator.Tally{}, 0
 	var governors simulator.Governors

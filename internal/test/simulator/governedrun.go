@@ -10,14 +10,15 @@ import (
 	"aergo/repo/object"
 )
 
-// calmTerms is the number of terms that have to end after the storm. A governor answers once a term, so the
-// second term is the first that runs on an answer given in calm weather.
+// calmTerms is the number of terms that must end after the period of network faults. The governor contract is
+// asked for its delegates once per term, so the second term is the first whose delegates were chosen after
+// the network healed.
 const calmTerms = 2
 
-// RunGoverned runs the cluster of a seed under a governor, which half of the seeds break in some way. The
-// engine is "dpos" or "instant". After the storm, terms have to go on, and the seats have to settle.
+// RunGoverned runs the cluster of a seed under a governor, which is flawed for half of the seeds. engine is
+// "dpos" or "instant". After the storm, terms must keep ending, and the seats must settle.
 func RunGoverned(seed uint64, engine string, governors *Governors) (Report, Tally) {
-	// A governor may shrink the delegates to four, who can bear only one faulty member.
+	// A governor may reduce the delegates to four, which tolerate only one faulty member.
 	c := newCluster(newPlan(seed, Options{Engine: engine, Delegates: 4 + int(seed/2%3), Faults: 1}))
 	g, err := newGoverned(c, engine, governors)
 	if err != nil {
@@ -47,7 +48,7 @@ func RunGoverned(seed uint64, engine string, governors *Governors) (Report, Tall
 func newGoverned(c *cluster, engine string, governors *Governors) (*governed, error) {
 	g := &governed{
 		cluster: c, states: map[object.Hash]*governedState{}, refused: map[object.Hash]bool{},
-		batches: map[object.Hash][]batch{}, sincere: map[object.Hash]bool{}, pools: map[[2]int]*term.Pool{},
+		batches: map[object.Hash][]batch{}, isByRules: map[object.Hash]bool{}, pools: map[[2]int]*term.Pool{},
 	}
 	for _, d := range c.delegates {
 		g.electors.Candidates = append(g.electors.Candidates, consensus.EligibleCandidate{Key: d.signer.public, Anchor: d.chain.Anchor()})
@@ -64,11 +65,11 @@ func newGoverned(c *cluster, engine string, governors *Governors) (*governed, er
 		return nil, err
 	}
 
-	var first *books
+	var first *contractState
 	if g.economy, first, err = foundEconomy(c.plan, governors); err != nil {
 		return nil, err
 	}
-	g.states[c.genesis.ID] = &governedState{books: first, election: g.economy.askGovernor(first)}
+	g.states[c.genesis.ID] = &governedState{contracts: first, election: g.economy.askGovernor(first)}
 	return g, nil
 }
 
@@ -101,8 +102,8 @@ func (p simulatedDPoS) VerifyEvidence(e consensus.Evidence) (key.Public, error) 
 	return dpos.VerifyEvidence(e, p.genesis, consensus.DecodeHeader, verifier{})
 }
 
-// awaitTerms keeps a cluster busy in calm weather, until more terms have ended for every sound host and the
-// seats have settled.
+// awaitTerms keeps the cluster busy after the network has healed, until more terms have ended, the right
+// delegates have seats, and every fault-free host has finalized another block.
 func (g *governed) awaitTerms(w *world) {
 	c := g.cluster
 	c.work = max(c.work, 0.3)
@@ -115,15 +116,15 @@ func (g *governed) awaitTerms(w *world) {
 		}
 	}
 
-	// The bound has room for a handover in each term, each of which takes dpos four rounds.
+	// The bound allows for a handover in each term, which takes dpos four rounds.
 	round := uint64(c.genesis.Params.Seats + 1)
 	slots := 12 * round
 	if isPrompt {
 		slots = 2 * p.rules.allowance(w)
 	}
 	for range calmTerms {
-		before := g.final(w).books.terms
-		w.await("the end of a term", slots, func() bool { keepBusy(); return g.final(w).books.terms > before })
+		before := g.final(w).contracts.terms
+		w.await("the end of a term", slots, func() bool { keepBusy(); return g.final(w).contracts.terms > before })
 	}
 	w.await("the seats to settle", 2*slots, func() bool { keepBusy(); return g.isSettled(w) })
 
@@ -131,12 +132,12 @@ func (g *governed) awaitTerms(w *world) {
 	w.await("a higher final block at every host", slots, func() bool { keepBusy(); return c.laggard(w, height) < 0 })
 }
 
-// Tally counts the things that took effect in the final chain of a run, by their names.
+// Tally counts, by name, the calls and events that took effect in the final chain of a run.
 type Tally map[string]int
 
 func (g *governed) tally(w *world) Tally {
 	s := g.final(w)
-	t := Tally{"governor: " + g.economy.flaw.name: 1, "terms": s.books.terms, "refused blocks": len(g.refused)}
+	t := Tally{"governor: " + g.economy.flaw.name: 1, "terms": s.contracts.terms, "refused blocks": len(g.refused)}
 	if s.roll != nil {
 		t["convictions"] = len(s.roll.Convicted)
 	}
@@ -145,7 +146,7 @@ func (g *governed) tally(w *world) Tally {
 			t["blocks of handovers"]++
 		}
 		if !b.Content.IsZero() {
-			for _, name := range g.states[b.ID].books.done {
+			for _, name := range g.states[b.ID].contracts.done {
 				t[name]++
 			}
 		}

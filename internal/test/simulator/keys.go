@@ -8,7 +8,7 @@ import (
 	"aergo/repo/object"
 )
 
-// signer signs with a hash of its public key: fast, and safe from nobody who tries.
+// signer signs by hashing the message with its public key. That is fast, and offers no security.
 type signer struct{ public key.Public }
 
 func newSigner(i int) signer {

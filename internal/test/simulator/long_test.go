@@ -9,11 +9,11 @@ import (
 	"aergo/internal/test/simulator"
 )
 
-// TestMoreSeeds runs more clusters than anybody waits for who changes a line.
+// TestMoreSeeds runs more clusters than the ordinary test run has time for.
 func TestMoreSeeds(t *testing.T) {
 	*replay = 10
 	eachEngine(t, func(t *testing.T, engine string) {
-		clusters := 40 // engines that wait for no slot send several times as many messages
+		clusters := 40 // engines without slots send several times as many messages
 		if engine == "dpos" {
 			clusters = 400
 		}

@@ -13,43 +13,42 @@ import (
 	"aergo/repo/object"
 )
 
-// oracle computes a chain again from its blocks, slot by slot, in the plainest way: sets
-// of keys instead of bits, numbers instead of hashes, everything kept. What it finds
-// different from what the blocks say is wrong. It shares no code with package dpos but
-// encodings.
+// oracle recomputes a dpos chain from its blocks, slot by slot, in the simplest possible way: with sets of
+// keys instead of bit sets, big integers instead of hashes, and no pruning. Any difference from the blocks is
+// a fault. It shares only the encodings with package dpos.
 type oracle struct {
 	g      *dpos.Genesis
 	faults []string
-	votes  count
+	votes  voteCounter
 
-	people  map[key.Public]*person // who sits
-	sitting []key.Public
-	turn    []key.Public // who takes over after the first block of this round
-	term    uint64
-	due     uint64 // the term that the first block of this round begins
-	now     uint64 // round
-	work    uint64 // height of the last block that did more than vote
+	seats        map[key.Public]*seat // the state of each seated delegate
+	seated       []key.Public
+	successors   []key.Public // the delegates who take over after the first block of this round
+	term         uint64
+	due          uint64 // the term that the first block of this round starts
+	currentRound uint64
+	work         uint64 // the height of the last block with content or operations
 
 	election  electionState
-	elections []electionState // at the end of each round
+	elections []electionState // the election state at the end of each round
 	all       *big.Int
 	order     []key.Public
 	extra     key.Public
 	blocks    []*consensus.Block
-	deciders  map[uint64][]key.Public // by height
+	deciders  map[uint64][]key.Public // the deciding delegates, by height
 }
 
-// person is a delegate that sits.
-type person struct {
+// seat is the state of a seated delegate.
+type seat struct {
 	in        object.Hash
-	signature *big.Int // of the last round
-	fresh     *big.Int // of this one; nil until revealed
+	signature *big.Int // the signature of the previous round
+	fresh     *big.Int // the signature of this round; nil until it is revealed
 	missed    int
 	times     int
 	outUntil  uint64
 }
 
-// electionState is stakes, votes and candidates.
+// electionState holds the candidates, stakes, votes and convictions.
 type electionState struct {
 	anchors map[key.Public]object.Hash
 	stakes  map[key.Public]uint64
@@ -62,21 +61,21 @@ func (b electionState) copy() electionState {
 }
 
 func newOracle(g *dpos.Genesis) *oracle {
-	o := &oracle{g: g, people: map[key.Public]*person{}, deciders: map[uint64][]key.Public{}, election: electionState{
+	o := &oracle{g: g, seats: map[key.Public]*seat{}, deciders: map[uint64][]key.Public{}, election: electionState{
 		anchors: map[key.Public]object.Hash{}, stakes: map[key.Public]uint64{}, votes: map[key.Public]key.Public{}, jailed: map[key.Public]bool{},
 	}}
 	for _, c := range g.Candidates {
 		o.election.anchors[c.Key], o.election.stakes[c.Key], o.election.votes[c.Key] = c.Anchor, c.Stake, c.Key
 	}
-	o.sitting = ascending(o.rank(o.election)[:min(g.Params.Seats, len(g.Candidates))])
+	o.seated = ascending(o.rank(o.election)[:min(g.Params.Seats, len(g.Candidates))])
 	o.all = new(big.Int)
-	for _, k := range o.sitting {
+	for _, k := range o.seated {
 		seed := number(object.Sum(slices.Concat(g.Lineage[:], g.Branch[:], k[:])))
-		o.people[k] = &person{in: o.election.anchors[k], signature: seed}
+		o.seats[k] = &seat{in: o.election.anchors[k], signature: seed}
 		o.all.Xor(o.all, seed)
 	}
-	o.votes = newCount(o.sitting)
-	o.arrange(o.sitting, o.sitting)
+	o.votes = newVoteCounter(o.seated)
+	o.arrange(o.seated, o.seated)
 	return o
 }
 
@@ -90,37 +89,37 @@ func (o *oracle) fault(format string, args ...any) {
 	o.faults = append(o.faults, fmt.Sprintf(format, args...))
 }
 
-// follow goes through a chain, lowest block first.
+// follow checks a chain, lowest block first.
 func (o *oracle) follow(chain []*consensus.Block) {
 	slot := uint64(0)
 	for _, b := range chain {
 		for slot++; slot < b.Slot; slot++ {
-			if round := o.round(slot); round != o.now && round != o.round(b.Slot) {
-				continue // nobody made a block in all of this round
+			if round := o.round(slot); round != o.currentRound && round != o.round(b.Slot) {
+				continue // the whole round has no block
 			}
-			o.begin(slot)
-			if o.blameless() {
+			o.beginRound(slot)
+			if o.excusesMisses() {
 				continue
 			}
-			p := o.people[o.turnOf(slot)]
+			p := o.seats[o.turnOf(slot)]
 			if p.missed++; p.missed == 2 {
 				p.missed = 0
 				p.times++
 				p.outUntil = o.round(slot) + 1 + o.g.Params.WindowRounds*(1<<p.times)
 			}
 		}
-		o.begin(slot)
-		o.take(b)
+		o.beginRound(slot)
+		o.checkBlock(b)
 		if len(o.faults) > 0 {
 			return
 		}
 	}
 }
 
-// blameless says whether slots may pass: there is nothing to do, or nothing became final
-// for eight rounds.
-func (o *oracle) blameless() bool {
-	return o.work <= o.votes.final && o.turn == nil && o.votes.coming == nil || o.now > o.finalRound()+8
+// excusesMisses reports whether delegates may miss slots without penalty: there is no work to finalize, or no
+// block has become final for eight rounds.
+func (o *oracle) excusesMisses() bool {
+	return o.work <= o.votes.final && o.successors == nil && o.votes.coming == nil || o.currentRound > o.finalRound()+8
 }
 
 func (o *oracle) finalRound() uint64 {
@@ -140,15 +139,15 @@ func (o *oracle) turnOf(slot uint64) key.Public {
 	return o.order[place%len(o.order)]
 }
 
-// take checks one block against what is due in its slot.
-func (o *oracle) take(b *consensus.Block) {
+// checkBlock checks a block against the expected values for its slot, and applies it.
+func (o *oracle) checkBlock(b *consensus.Block) {
 	x, err := dpos.DecodeExtra(b.Extra)
 	if err != nil {
 		o.fault("height %d: %v", b.Height, err)
 		return
 	}
 	k := o.turnOf(b.Slot)
-	p := o.people[k]
+	p := o.seats[k]
 	if b.Producer != k {
 		o.fault("height %d, slot %d: made by %s, whose turn it is not", b.Height, b.Slot, b.Producer.Short())
 		return
@@ -167,8 +166,8 @@ func (o *oracle) take(b *consensus.Block) {
 	}
 	p.missed = 0
 	next := o.votes.next()
-	if o.turn != nil {
-		next = o.turn
+	if o.successors != nil {
+		next = o.successors
 	}
 	voters := o.votes.voters(b.Height)
 	if b.Delegates != consensus.HashKeys(voters) || b.NextDelegates != consensus.HashKeys(next) {
@@ -194,8 +193,8 @@ func (o *oracle) take(b *consensus.Block) {
 			o.fault("height %d: operation %d", b.Height, op.Kind)
 		}
 	}
-	if o.turn != nil {
-		o.votes.coming, o.votes.barrier, o.turn = o.turn, b.Height, nil
+	if o.successors != nil {
+		o.votes.coming, o.votes.barrier, o.successors = o.successors, b.Height, nil
 	}
 	o.term = o.due
 	if b.Content != (object.Hash{}) || len(b.Body) > 0 {
@@ -206,17 +205,17 @@ func (o *oracle) take(b *consensus.Block) {
 	o.votes.add(o.blocks, x.MaxProduced)
 }
 
-// begin begins a round, if a slot does.
-func (o *oracle) begin(slot uint64) {
+// beginRound starts a new round if slot is the first slot of a round.
+func (o *oracle) beginRound(slot uint64) {
 	if slot == 1 || (slot-1)%uint64(o.g.Params.Seats+1) != 0 {
 		return
 	}
-	last, round := o.now, o.round(slot)
-	o.now = round
+	last, round := o.currentRound, o.round(slot)
+	o.currentRound = round
 	active, sum := 0, new(big.Int)
-	for _, k := range o.sitting {
-		p := o.people[k]
-		p.signature = new(big.Int).Xor(number(p.in), o.all) // of the last value revealed, this round's or an older one
+	for _, k := range o.seated {
+		p := o.seats[k]
+		p.signature = new(big.Int).Xor(number(p.in), o.all) // from the last value revealed, in this round or an earlier one
 		if p.fresh != nil {
 			active++
 		}
@@ -231,47 +230,48 @@ func (o *oracle) begin(slot uint64) {
 		active = 0
 	}
 	before := o.order
-	if !slices.Equal(o.sitting, o.votes.deciding) {
+	if !slices.Equal(o.seated, o.votes.deciding) {
 		before = o.reseat()
 	}
 	if round/o.g.Params.TermRounds != last/o.g.Params.TermRounds {
-		for _, p := range o.people {
+		for _, p := range o.seats {
 			p.times = 0
 		}
 	}
-	o.turn, o.due = nil, o.term
+	o.successors, o.due = nil, o.term
 	if o.votes.coming == nil {
 		o.due = round / o.g.Params.TermRounds
-		if chosen := o.elect(o.due > o.term, o.elections[max(int(round)-2, 0)], round); !slices.Equal(chosen, o.sitting) {
-			o.turn = chosen
+		if chosen := o.elect(o.due > o.term, o.elections[max(int(round)-2, 0)], round); !slices.Equal(chosen, o.seated) {
+			o.successors = chosen
 		}
 	}
-	o.arrange(o.taking(round, active), before)
+	o.arrange(o.producers(round, active), before)
 }
 
-// reseat seats those whose votes decide now.
+// reseat seats the delegates whose votes now decide. It returns the delegates that keep their seats, in their
+// previous order.
 func (o *oracle) reseat() (before []key.Public) {
-	people := map[key.Public]*person{}
+	seats := map[key.Public]*seat{}
 	sum := new(big.Int)
 	for _, k := range o.votes.deciding {
-		p := o.people[k]
+		p := o.seats[k]
 		if p == nil {
 			anchor := o.election.anchors[k]
-			p = &person{in: anchor, signature: new(big.Int).Xor(number(anchor), o.all)}
+			p = &seat{in: anchor, signature: new(big.Int).Xor(number(anchor), o.all)}
 		}
-		people[k] = p
+		seats[k] = p
 		sum.Xor(sum, p.signature)
 	}
 	for _, k := range o.order {
-		if people[k] != nil {
+		if seats[k] != nil {
 			before = append(before, k)
 		}
 	}
-	o.sitting, o.people, o.all = o.votes.deciding, people, sum
+	o.seated, o.seats, o.all = o.votes.deciding, seats, sum
 	return before
 }
 
-// elect returns who should sit, by the stakes two rounds back.
+// elect returns the delegates that should be seated, according to the stakes of two rounds earlier.
 func (o *oracle) elect(newTerm bool, old electionState, round uint64) []key.Public {
 	if round < 2 {
 		old = o.elections[0]
@@ -282,8 +282,8 @@ func (o *oracle) elect(newTerm bool, old electionState, round uint64) []key.Publ
 	var chosen []key.Public
 	seats := o.g.Params.Seats
 	if !newTerm {
-		seats = len(o.sitting)
-		for _, k := range o.sitting {
+		seats = len(o.seated)
+		for _, k := range o.seated {
 			if !o.election.jailed[k] {
 				chosen = append(chosen, k)
 			}
@@ -324,40 +324,40 @@ func (o *oracle) rank(b electionState) []key.Public {
 	return list
 }
 
-// taking returns who takes turns in a round.
-func (o *oracle) taking(round uint64, active int) []key.Public {
-	n := len(o.sitting)
+// producers returns the seated delegates that get slots in a round.
+func (o *oracle) producers(round uint64, active int) []key.Public {
+	n := len(o.seated)
 	spare := n - (2*n/3 + 1)
 	out := map[key.Public]bool{}
-	for _, k := range o.sitting {
+	for _, k := range o.seated {
 		if o.election.jailed[k] {
 			out[k] = true
 			spare--
 		}
 	}
-	waiting := slices.DeleteFunc(slices.Clone(o.sitting), func(k key.Public) bool { return o.people[k].outUntil <= round || out[k] })
-	slices.SortStableFunc(waiting, func(a, b key.Public) int { return int(o.people[b].outUntil) - int(o.people[a].outUntil) })
+	waiting := slices.DeleteFunc(slices.Clone(o.seated), func(k key.Public) bool { return o.seats[k].outUntil <= round || out[k] })
+	slices.SortStableFunc(waiting, func(a, b key.Public) int { return int(o.seats[b].outUntil) - int(o.seats[a].outUntil) })
 	if 3*active > 2*n && round-min(o.finalRound(), round) <= 2 {
 		for _, k := range waiting[:min(len(waiting), max(spare, 0))] {
 			out[k] = true
 		}
 	}
 	if len(out) == n {
-		return o.sitting
+		return o.seated
 	}
-	return slices.DeleteFunc(slices.Clone(o.sitting), func(k key.Public) bool { return out[k] })
+	return slices.DeleteFunc(slices.Clone(o.seated), func(k key.Public) bool { return out[k] })
 }
 
-// arrange makes the order of a round.
-func (o *oracle) arrange(taking, before []key.Public) {
-	n := len(taking)
+// arrange computes the order of the producers in a round, and the producer of the extra slot.
+func (o *oracle) arrange(producers, before []key.Public) {
+	n := len(producers)
 	place := func(k key.Public) int {
-		return int(new(big.Int).Mod(o.people[k].signature, big.NewInt(int64(n))).Int64())
+		return int(new(big.Int).Mod(o.seats[k].signature, big.NewInt(int64(n))).Int64())
 	}
 	places := make([]*key.Public, n)
 	var queue []key.Public
-	for _, k := range append(slices.Clone(before), taking...) {
-		if slices.Contains(taking, k) && !slices.Contains(queue, k) {
+	for _, k := range append(slices.Clone(before), producers...) {
+		if slices.Contains(producers, k) && !slices.Contains(queue, k) {
 			queue = append(queue, k)
 		}
 	}
@@ -372,7 +372,7 @@ func (o *oracle) arrange(taking, before []key.Public) {
 	for _, k := range places {
 		o.order = append(o.order, *k)
 	}
-	first := taking[0]
+	first := producers[0]
 	if len(before) > 0 {
 		first = before[0]
 	}

@@ -13,16 +13,16 @@ import (
 	"aergo/repo/object"
 )
 
-// fault is what is wrong with a delegate.
+// fault is the way in which a delegate misbehaves.
 type fault int
 
 const (
 	sound       fault = iota
-	silent            // receives, and says nothing
-	withholding       // lets every second turn pass, and its in-value with it
-	twins             // runs twice with one key, each half with its own friends
-	lying             // says what is not so: see fault.go
-	skewed            // does as it should, by a clock that is up to an hour off
+	silent            // receives messages, but sends none
+	withholding       // skips half of its turns, and withholds their in-values
+	twins             // runs as two hosts with one key, each with its own peers
+	lying             // sends invalid blocks and messages; see fault.go
+	skewed            // is honest, but its clock is wrong by up to an hour
 )
 
 func (f fault) String() string {
@@ -32,30 +32,30 @@ func (f fault) String() string {
 const (
 	slotMillis = 1000
 	genesisAt  = 10_000_000
-	layers     = 128 // values of each hash chain: more than any run has rounds
+	layers     = 128 // the length of each hash chain; more than the rounds of any run
 )
 
-// Options narrow what is drawn from a seed.
+// Options restrict the clusters that are drawn from a seed.
 type Options struct {
 	Engine     string // "dpos", which is the default, "instant" or "raft"
-	Delegates  int    // 0 draws 4 to 7, now and then up to 21; with raft two fewer
-	Faults     int    // 0 draws up to f; negative for none
-	StormSlots uint64 // 0 draws 3 to 12 rounds, now and then four times as many
-	AllSilent  bool   // the faulty delegates have all stopped
-	// WithoutOracle leaves out what is computed again at the end: only what must hold of
-	// every engine is watched.
+	Delegates  int    // 0 draws 4 to 7, occasionally up to 21; two fewer for raft
+	Faults     int    // 0 draws up to the tolerated number; negative means none
+	StormSlots uint64 // 0 draws 3 to 12 rounds, occasionally four times as many
+	AllSilent  bool   // all faulty delegates are silent
+	// WithoutOracle skips the oracle's recomputation at the end, so that only the invariants of every engine
+	// are checked.
 	WithoutOracle bool
 }
 
-// plan is a cluster, its faults and its weather.
+// plan describes a cluster, its faulty delegates and its network faults.
 type plan struct {
 	seed      uint64
 	genesis   *dpos.Genesis
-	delegates []delegate // seats first, then standby candidates
-	hosts     []int      // delegate of each host
-	stormEnds uint64     // slot
-	work      float64    // probability that there is something to do when a host is asked for a block
-	joiner    int        // host that starts from another's snapshot instead of its own blocks; -1 for none
+	delegates []delegate // seated delegates first, then standby candidates
+	hosts     []int      // the index of each host's delegate
+	stormEnds uint64     // the slot in which the network heals
+	work      float64    // the probability that a host has content when it is asked for a block
+	joiner    int        // the host that restarts from another host's state; -1 for none
 	rng       *rand.Rand
 	weather   weather
 }
@@ -114,7 +114,7 @@ func newPlan(seed uint64, o Options) *plan {
 	}
 	p.stormEnds = uint64(n+1)*(3+rng.Uint64N(9)) + rng.Uint64N(uint64(n+1))
 	if rng.IntN(10) == 0 {
-		p.stormEnds *= 4 // so long that delegates give up
+		p.stormEnds *= 4 // long enough for delegates to give up
 	}
 	p.stormEnds = cmp.Or(o.StormSlots, p.stormEnds)
 	p.weather = weather{
@@ -122,15 +122,15 @@ func newPlan(seed uint64, o Options) *plan {
 		delay: slotMillis/20 + rng.Uint64N(slotMillis), calmDelay: slotMillis / 5,
 	}
 	if rng.IntN(4) == 0 {
-		p.weather = weather{delay: slotMillis / 5, calmDelay: slotMillis / 5} // no storm but partitions and crashes
+		p.weather = weather{delay: slotMillis / 5, calmDelay: slotMillis / 5} // only partitions and crashes
 	}
 	return p
 }
 
-// drawFaults makes at most as many delegates faulty as the rest can bear.
+// drawFaults makes some delegates faulty, but no more than the engine tolerates.
 func (p *plan) drawFaults(n int, o Options) {
 	most, kinds := n-consensus.Quorum(n), []fault{silent, withholding, twins, lying, skewed}
-	if o.Engine == "raft" { // it bears more that fail, and none that lies
+	if o.Engine == "raft" { // Raft tolerates more stopped delegates, but no lying ones
 		most, kinds = n-consensus.Majority(n), []fault{silent, withholding, skewed}
 	}
 
@@ -161,7 +161,7 @@ func (p *plan) drawFaults(n int, o Options) {
 	}
 }
 
-// partitions draws when the network falls apart, and how.
+// partitions draws the times and sides of network partitions.
 func (p *plan) partitions() []partition {
 	var list []partition
 	for range p.rng.IntN(4) {
@@ -175,7 +175,7 @@ func (p *plan) partitions() []partition {
 	return list
 }
 
-// String says what was drawn, in a line.
+// String summarizes the plan in one line.
 func (p *plan) String() string {
 	var faults []string
 	for i, d := range p.delegates {

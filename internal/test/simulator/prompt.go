@@ -8,34 +8,34 @@ import (
 	"aergo/repo/object"
 )
 
-// rules is what a prompt cluster has to know of its engine.
+// rules is the engine-specific part of a promptCluster.
 type rules interface {
-	// start makes a host's engine from what is left of its records.
+	// start creates a host's engine from the records on its disk.
 	start(host int, records []consensus.Record) (consensus.Engine, error)
-	// filter returns what really goes out when a host's engine sends something. It sees every message, so it
-	// is also where faulty delegates act and where honest ones are held to the rules.
+	// filter returns the messages that are actually sent when a host's engine sends s. It sees every message,
+	// so it also implements faulty delegates, and checks the messages of honest ones.
 	filter(w *world, host int, s consensus.Send) []consensus.Send
-	// final hears that an honest host takes a block for final.
+	// final checks a block that an honest host has finalized.
 	final(w *world, host int, b *consensus.Block)
-	// allowance returns the slots within which the chain has to go on in calm weather.
+	// allowance returns the number of slots within which the chain must make progress after the storm.
 	allowance(w *world) uint64
 }
 
-// promptCluster is the protocol of a plan with engines that are told of work (consensus.Genesis.Prompt). It
-// does for them what a driver does, and holds them to getting every job done.
+// promptCluster implements protocol for engines that are notified of work (consensus.Genesis.Prompt). It acts
+// as their driver, and checks that they finalize every job.
 type promptCluster struct {
 	*cluster
 	rules    rules
-	jobs     []*job                 // that some host may still wait for
+	jobs     []*job                 // jobs that some host may still be waiting for
 	contents map[object.Hash][]*job // by the content of a block
-	enough   uint64                 // height that a cluster without faults does not need for its last jobs; 0 in the storm
+	enough   uint64                 // a height that a fault-free cluster must not reach for its last jobs; 0 in the storm
 }
 
-// job is something that waits for a block.
+// job is a unit of work that waits to be included in a block.
 type job struct {
-	host  int    // where it has arrived
-	knows []bool // by host; nil if only that host can put it into a block
-	final uint64 // height of the first final block with it; 0 if there is none
+	host  int    // the host at which the job arrived
+	knows []bool // the hosts that know of it; nil if only host can include it
+	final uint64 // the height of the first final block that includes it; 0 if none
 }
 
 func (c *promptCluster) start(host int, records []consensus.Record) (consensus.Engine, error) {
@@ -60,7 +60,7 @@ func (c *promptCluster) waiting(h *host) (jobs []*job, own bool) {
 	return jobs, own
 }
 
-// notifyEngine tells a host's engine what waits.
+// notifyEngine notifies a host's engine of its waiting jobs.
 func (c *promptCluster) notifyEngine(h *host) {
 	if h.engine != nil {
 		jobs, own := c.waiting(h)
@@ -68,7 +68,7 @@ func (c *promptCluster) notifyEngine(h *host) {
 	}
 }
 
-// arrive gives a host a job. Most other hosts hear of one that is not its own.
+// arrive gives a host a new job. Unless own is set, most other hosts learn of the job too.
 func (c *promptCluster) arrive(h *host, own bool) {
 	j := &job{host: h.index}
 	if !own {
@@ -80,7 +80,8 @@ func (c *promptCluster) arrive(h *host, own bool) {
 	c.notifyEngine(h)
 }
 
-// sweep tells a host of its work twice a slot, for ever. In the storm new jobs arrive, too.
+// sweep notifies a host of its work, and reschedules itself every half slot. During the storm it also creates
+// new jobs.
 func (c *promptCluster) sweep(h *host) {
 	w := h.w
 	if w.now < w.healAt && w.rng.Float64()*float64(len(c.hosts)) < c.work {
@@ -91,8 +92,8 @@ func (c *promptCluster) sweep(h *host) {
 	w.schedule(slotMillis/2, h.index, 0, c.sweep)
 }
 
-// build makes a block of the jobs that wait, now and then with an election. A withholding host often makes
-// none.
+// build makes a block of the waiting jobs, occasionally with an election. A withholding host often makes no
+// block.
 func (c *promptCluster) build(w *world, host int, p consensus.Produce) *consensus.BuildResult {
 	if c.of(host).fault == withholding && w.rng.IntN(2) == 0 {
 		return nil
@@ -115,7 +116,7 @@ func (c *promptCluster) build(w *world, host int, p consensus.Produce) *consensu
 	return &consensus.BuildResult{Raw: h.Encode(), Body: body}
 }
 
-// electorate returns the electorate in which delegates rank in an order.
+// electorate returns an electorate in which the delegates rank in the given order.
 func (p *plan) electorate(order []int) consensus.Electorate {
 	var e consensus.Electorate
 	for rank, i := range order {
@@ -126,13 +127,13 @@ func (p *plan) electorate(order []int) consensus.Electorate {
 	return e
 }
 
-func (c *promptCluster) found(w *world, host int, out consensus.Output) {
+func (c *promptCluster) observe(w *world, host int, out consensus.Output) {
 	if out, ok := out.(consensus.CertificateEvent); ok && c.honest(host) {
 		if err := out.Certificate.Verify(c.genesis.Lineage, out.Delegates, verifier{}); err != nil {
-			w.wrong("host %d: %v", host, err)
+			w.failf("host %d: %v", host, err)
 		}
 	}
-	c.cluster.found(w, host, out)
+	c.cluster.observe(w, host, out)
 
 	head, ok := out.(consensus.HeadEvent)
 	if !ok {
@@ -141,7 +142,7 @@ func (c *promptCluster) found(w *world, host int, out consensus.Output) {
 	b := w.blocks[head.ID]
 	c.rules.final(w, host, b)
 	if c.enough > 0 && b.Height >= c.enough {
-		w.wrong("host %d: a few jobs have taken the chain to height %d", host, b.Height)
+		w.failf("host %d: a few jobs have taken the chain to height %d", host, b.Height)
 	}
 	for _, j := range c.contents[b.Content] {
 		if j.final == 0 {
@@ -152,8 +153,8 @@ func (c *promptCluster) found(w *world, host int, out consensus.Output) {
 	w.schedule(1, host, 0, c.notifyEngine)
 }
 
-// runPrompt runs a storm, then calm, in which the chain has to go on, get all jobs done, certify them and
-// rest.
+// runPrompt runs a storm followed by calm, in which the chain must make progress, finalize all jobs, certify
+// them, and become idle.
 func (c *cluster) runPrompt(r rules) Report {
 	p := &promptCluster{cluster: c, rules: r, contents: map[object.Hash][]*job{}}
 	w := c.world(p)
@@ -184,16 +185,17 @@ func (c *cluster) runPrompt(r rules) Report {
 	return report
 }
 
-// await lets time pass until something is so, for at most so many slots.
-func (w *world) await(what string, slots uint64, isSo func() bool) {
-	for until := w.now + slots*slotMillis; !isSo() && len(w.violations) == 0; w.run(w.now + slotMillis/2) {
+// await advances time until done returns true. It records a violation if that takes more than the given
+// number of slots.
+func (w *world) await(what string, slots uint64, done func() bool) {
+	for until := w.now + slots*slotMillis; !done() && len(w.violations) == 0; w.run(w.now + slotMillis/2) {
 		if w.now >= until {
-			w.wrong("waited %d slots for %s; %d is final", slots, what, w.top)
+			w.failf("waited %d slots for %s; %d is final", slots, what, w.top)
 		}
 	}
 }
 
-// areJobsDone says whether every job is final that has arrived at a sound host with a seat.
+// areJobsDone reports whether all jobs that arrived at fault-free delegates with a seat are in final blocks.
 func (c *promptCluster) areJobsDone(w *world) bool {
 	return !slices.ContainsFunc(c.jobs, func(j *job) bool {
 		if d := c.of(j.host); j.final == 0 && d.fault == sound {
@@ -204,7 +206,8 @@ func (c *promptCluster) areJobsDone(w *world) bool {
 	})
 }
 
-// awaitCertificates has a light client follow the chain up to its newest block with content.
+// awaitCertificates waits for the certificates that a light client needs: for every change of delegates, and
+// for the newest block with content.
 func (c *promptCluster) awaitCertificates(w *world) {
 	var needed []*consensus.Block
 	for _, b := range w.chainTo(w.finals[w.top]) {
@@ -224,7 +227,7 @@ func (c *promptCluster) awaitCertificates(w *world) {
 	})
 }
 
-// isSound says whether no delegate is faulty.
+// isSound reports whether no delegate is faulty.
 func (p *plan) isSound() bool {
 	return !slices.ContainsFunc(p.delegates, func(d delegate) bool { return d.fault != sound })
 }

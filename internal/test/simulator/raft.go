@@ -9,7 +9,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Kinds of letter, as consensus/raft/PROTOCOL.md numbers them.
+// The kinds of Raft message, numbered as in consensus/raft/PROTOCOL.md.
 const (
 	letterAppend    = 3
 	letterAskVote   = 5
@@ -17,7 +17,8 @@ const (
 	letterHeartbeat = 8
 )
 
-// raftTerm is a term of Raft, which begins anew in each era.
+// raftTerm identifies a Raft term. Term numbers restart in each era, that is, whenever new delegates take
+// over.
 type raftTerm struct{ era, number uint64 }
 
 // ballot is a host's vote in a term.
@@ -26,14 +27,15 @@ type ballot struct {
 	host int
 }
 
-// raftRules is the rules of consensus/raft. No delegate breaks them, since the engine would not bear it.
+// raftRules checks the rules of consensus/raft. No delegate breaks them, since the engine does not tolerate
+// Byzantine faults.
 type raftRules struct {
 	*cluster
 	protocol *raft.Protocol
-	leaders  map[raftTerm]int  // host
-	votes    map[ballot]uint64 // number of the delegate; 0 for the host's own
-	checked  uint64            // highest final block that final has looked at
-	sets     [2][]key.Public   // of the two heights after it
+	leaders  map[raftTerm]int  // the host that leads each term
+	votes    map[ballot]uint64 // the number of the delegate voted for; 0 for the host itself
+	checked  uint64            // the height of the last block that final has checked
+	sets     [2][]key.Public   // the delegates of the next two heights
 }
 
 func newRaftRules(c *cluster) (*raftRules, error) {
@@ -60,14 +62,15 @@ func (r *raftRules) start(host int, records []consensus.Record) (consensus.Engin
 	return r.protocol.NewEngine(r.of(host).signer, records)
 }
 
-// allowance has room for the longest timeout and a wasted term for each faulty delegate, and for three more.
+// allowance returns the number of slots within which the chain must make progress after the network heals. It
+// allows the longest timeout and a wasted term once for each faulty delegate, and three more times.
 func (r *raftRules) allowance(*world) uint64 {
 	n := r.genesis.Params.Seats
 	return catchUpSlots + uint64((n-consensus.Majority(n)+3)*(6+n/4))
 }
 
-// filter holds every letter against all that were sent before, over all crashes: a term has one leader, and a
-// delegate one vote in it.
+// filter checks every message against all earlier messages, including those from before a crash: a term has
+// at most one leader, and each delegate votes at most once per term.
 func (r *raftRules) filter(w *world, host int, s consensus.Send) []consensus.Send {
 	n, isNote := s.Message.(consensus.Note)
 	if !isNote || n.Signer.IsZero() {
@@ -83,20 +86,20 @@ func (r *raftRules) filter(w *world, host int, s consensus.Send) []consensus.Sen
 
 	switch t := (raftTerm{era, number}); {
 	case in.Err() != nil:
-		w.wrong("host %d: sends a letter that cannot be read: %v", host, in.Err())
+		w.failf("host %d: sends a letter that cannot be read: %v", host, in.Err())
 	case kind == letterAppend || kind == letterHeartbeat:
-		if !isOnly(r.leaders, t, host) {
-			w.wrong("host %d: leads term %v, as host %d has", host, t, r.leaders[t])
+		if !matchesFirst(r.leaders, t, host) {
+			w.failf("host %d: leads term %v, as host %d has", host, t, r.leaders[t])
 		}
-	case kind == letterAskVote && !isOnly(r.votes, ballot{t, host}, 0),
-		kind == letterVote && refuses == 0 && !isOnly(r.votes, ballot{t, host}, to):
-		w.wrong("host %d: votes twice in term %v", host, t)
+	case kind == letterAskVote && !matchesFirst(r.votes, ballot{t, host}, 0),
+		kind == letterVote && refuses == 0 && !matchesFirst(r.votes, ballot{t, host}, to):
+		w.failf("host %d: votes twice in term %v", host, t)
 	}
 	return []consensus.Send{s}
 }
 
-// isOnly notes the first value for a key, and says whether this one is the same.
-func isOnly[K, V comparable](first map[K]V, k K, v V) bool {
+// matchesFirst records v if it is the first value for k, and reports whether v equals the first value.
+func matchesFirst[K, V comparable](first map[K]V, k K, v V) bool {
 	if _, known := first[k]; !known {
 		first[k] = v
 	}
@@ -112,17 +115,17 @@ func (r *raftRules) final(w *world, host int, b *consensus.Block) {
 	quorum := len(delegates)/2 + 1
 	if b.Height != r.checked+1 || b.Delegates != consensus.HashSet(delegates, quorum) ||
 		b.NextDelegates != consensus.HashSet(next, len(next)/2+1) {
-		w.wrong("host %d: block %s at height %d names other delegates than were elected", host, b.ID.Short(), b.Height)
+		w.failf("host %d: block %s at height %d names other delegates than were elected", host, b.ID.Short(), b.Height)
 	}
 
 	keepers := 0
 	for i, h := range w.hosts {
-		if slices.Contains(delegates, r.of(i).signer.public) && keeps(h.disk, b) {
+		if slices.Contains(delegates, r.of(i).signer.public) && diskHasBlock(h.disk, b) {
 			keepers++
 		}
 	}
 	if keepers < quorum {
-		w.wrong("host %d: block %s at height %d is final, and on %d disks of %d", host, b.ID.Short(), b.Height, keepers, len(delegates))
+		w.failf("host %d: block %s at height %d is final, and on %d disks of %d", host, b.ID.Short(), b.Height, keepers, len(delegates))
 	}
 
 	r.checked, r.sets = b.Height, [2][]key.Public{next, next}
@@ -134,12 +137,13 @@ func (r *raftRules) final(w *world, host int, b *consensus.Block) {
 	}
 }
 
-// keeps says whether a disk has a block in its last promise, as a final one, or behind its state.
-func keeps(disk []consensus.Record, b *consensus.Block) bool {
+// diskHasBlock reports whether a disk has b: in its last vote record, as a final block, or covered by its
+// state record.
+func diskHasBlock(disk []consensus.Record, b *consensus.Block) bool {
 	promised := false
 	for _, record := range slices.Backward(disk) {
 		if record.Kind == consensus.RecordState {
-			_, height, _ := consensus.StateOf(record.Data) // 0 with an error
+			_, height, _ := consensus.StateOf(record.Data) // height is 0 on an error
 			return height >= b.Height
 		}
 		if record.Kind == consensus.RecordVoteState && promised {
@@ -147,7 +151,7 @@ func keeps(disk []consensus.Record, b *consensus.Block) bool {
 		}
 		promised = promised || record.Kind == consensus.RecordVoteState
 
-		data, _ := record.Block() // nil with an error
+		data, _ := record.Block() // data is nil on an error
 		if kept, err := consensus.DecodeBlock(consensus.DecodeHeader, data); err == nil && kept.ID == b.ID {
 			return true
 		}

@@ -9,9 +9,9 @@ import (
 	"aergo/repo/object"
 )
 
-// quiet is a cluster without faults, whose network only delays messages. Nothing crashes
-// but what a test stops.
-func quiet(n int, healAt uint64) (*cluster, *world) {
+// newFaultlessCluster returns a cluster without faulty delegates, whose network only delays messages. A host
+// crashes only if the test stops it.
+func newFaultlessCluster(n int, healAt uint64) (*cluster, *world) {
 	c := newCluster(newPlan(uint64(n), Options{Delegates: n, Faults: -1}))
 	c.work, c.joiner, c.stormEnds = 1, -1, healAt
 	w := c.world(c)
@@ -26,14 +26,14 @@ func (w *world) engine(t *testing.T, host int) *dpos.Engine {
 	for _, v := range w.violations {
 		t.Fatal(v)
 	}
-	return running(w, host).(*dpos.Engine)
+	return engineOf(w, host).(*dpos.Engine)
 }
 
-// TestRest looks at clusters that have nothing to do for long: nobody makes blocks or is
-// blamed for that, and the next work is final as soon as ever.
+// TestRest leaves clusters idle for a long time. No delegate may produce blocks or be charged with missed
+// slots, and the next work must become final as quickly as usual.
 func TestRest(t *testing.T) {
 	for _, n := range []int{1, 2, 4, 7} {
-		c, w := quiet(n, 1_000_000)
+		c, w := newFaultlessCluster(n, 1_000_000)
 		round := uint64(n + 1)
 		w.runTo(10 * round)
 		c.work = 0
@@ -63,14 +63,14 @@ func TestRest(t *testing.T) {
 		w.runTo(504 * round)
 		w.engine(t, 0)
 		for i := range w.hosts {
-			if s := running(w, i).Status(); s.FinalHeight < c.lastWork(w, s.Head) || s.FinalHeight <= last.HeadHeight {
+			if s := engineOf(w, i).Status(); s.FinalHeight < c.lastWork(w, s.Head) || s.FinalHeight <= last.HeadHeight {
 				t.Errorf("n=%d: host %d takes height %d for final, with work at height %d", n, i, s.FinalHeight, c.lastWork(w, s.Head))
 			}
 		}
 	}
 }
 
-// lastWork returns the height of the last block up to one that is not idle.
+// lastWork returns the height of the newest block at or below head that is not idle, or 0 if there is none.
 func (c *cluster) lastWork(w *world, head object.Hash) uint64 {
 	for b := w.blocks[head]; b != nil; b = w.blocks[b.Parent] {
 		if !b.Content.IsZero() || !b.Operations.IsZero() {
@@ -80,12 +80,12 @@ func (c *cluster) lastWork(w *world, head object.Hash) uint64 {
 	return 0
 }
 
-// TestWaiting stops so many delegates that the others can make nothing final. They try for
-// a while, and then seldom; and when all are back the last work becomes final without more.
+// TestWaiting stops so many delegates that the rest have no quorum. The remaining delegates produce blocks
+// for a while, and then only rarely. When all are back, the last work must become final without any new work.
 func TestWaiting(t *testing.T) {
 	for _, n := range []int{4, 2, 7}[:tier.Rounds(t, 3)] {
 		round := uint64(n + 1)
-		c, w := quiet(n, 1000*round)
+		c, w := newFaultlessCluster(n, 1000*round)
 		w.runTo(10 * round)
 		for i := range n - consensus.Quorum(n) + 1 {
 			w.hosts[i].crash(590 * round * slotMillis)
@@ -106,7 +106,7 @@ func TestWaiting(t *testing.T) {
 		w.runTo(605 * round)
 		w.engine(t, 0)
 		for i := range w.hosts {
-			if s, v := running(w, i).Status(), running(w, i).View(); s.FinalHeight < c.lastWork(w, s.Head) || !v.Rests {
+			if s, v := engineOf(w, i).Status(), engineOf(w, i).View(); s.FinalHeight < c.lastWork(w, s.Head) || !v.Rests {
 				t.Errorf("n=%d: host %d takes height %d of %d for final, rests %v", n, i, s.FinalHeight, s.HeadHeight, v.Rests)
 			}
 		}

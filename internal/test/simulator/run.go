@@ -11,32 +11,33 @@ import (
 	"aergo/repo/object"
 )
 
-// Report is what came out of a run.
+// Report is the result of a run.
 type Report struct {
 	Seed       uint64
 	Plan       string
-	Trace      string   // hash of all that happened
-	Violations []string // of what must always hold; empty if all is well
+	Trace      string   // a hash of all events
+	Violations []string // violated invariants; empty if the run passed
 	Slots      uint64
-	Final      uint64 // height
+	Final      uint64 // the highest final height
 	Events     int
 	Messages   int
 	Restarts   int
 	Convicted  int
 	Certified  int
-	// ResumedSlots is how many slots after the network healed every honest host took more
-	// for final than any did then; RoundSlots is how many slots a round has.
+	// ResumedSlots is the number of slots from the healing of the network until every honest host had
+	// finalized a block above the highest final block of that time. RoundSlots is the number of slots in a
+	// round.
 	ResumedSlots float64
 	RoundSlots   int
-	Excuse       int  // rounds beyond two that it may take: see excuse
-	Late         bool // it took more than two whole rounds
+	Excuse       int  // the rounds beyond two that resuming may take; see extraRounds
+	Late         bool // resuming took more than two whole rounds
 }
 
-// catchUpSlots is what it takes to fetch the blocks of a storm, and to execute them one
-// after the other.
+// catchUpSlots is the time for fetching the blocks made during a storm, and executing them in sequence.
 const catchUpSlots = 2
 
-// Run runs the cluster of a seed: a storm, then calm.
+// Run runs the cluster that a seed determines: first with network faults and crashes, and then with a healed
+// network.
 func Run(seed uint64, o Options) Report {
 	c := newCluster(newPlan(seed, o))
 	switch o.Engine {
@@ -64,7 +65,7 @@ func (c *cluster) runDPoS(o Options) Report {
 	c.drawCondensations(w)
 	w.run(w.healAt)
 	round := uint64(c.genesis.Params.Seats) + 1
-	// Two whole rounds after the one in which the last node has caught up.
+	// Wait for two whole rounds after the round in which the last node has caught up.
 	last := ((w.slotNow()+catchUpSlots-1)/round + 3) * round
 	resumed, late, excuse := c.awaitProgress(w, last)
 	if len(w.violations) == 0 && !o.WithoutOracle {
@@ -85,12 +86,12 @@ func (c *cluster) report(w *world) Report {
 
 func newCluster(p *plan) *cluster {
 	return &cluster{
-		plan: p, falsehoods: map[object.Hash]bool{}, certificates: map[uint64]*consensus.Certificate{}, convicted: map[key.Public]bool{},
-		digests: map[object.Hash]object.Hash{}, errands: map[int]bool{},
+		plan: p, invalidContents: map[object.Hash]bool{}, certificates: map[uint64]*consensus.Certificate{}, convicted: map[key.Public]bool{},
+		digests: map[object.Hash]object.Hash{}, hadWork: map[int]bool{},
 	}
 }
 
-// world makes the hosts of a plan.
+// world creates the world and its hosts for the plan of c.
 func (c *cluster) world(p protocol) *world {
 	w := newWorld(c.seed, p)
 	w.now, w.slotMillis, w.genesisAt, w.genesis = genesisAt-slotMillis, slotMillis, genesisAt, c.genesis.ID
@@ -103,7 +104,8 @@ func (c *cluster) world(p protocol) *world {
 		w.hosts = append(w.hosts, h)
 		w.schedule(0, i, 0, bootEvent{})
 	}
-	// Each twin has friends of its own, some of them in common.
+	// A delegate with the fault twins runs as two hosts with one key. Each of the two has its own set of
+	// peers, and the two sets overlap.
 	for i := 1; i < len(c.hosts); i++ {
 		if c.hosts[i] != c.hosts[i-1] {
 			continue
@@ -118,8 +120,8 @@ func (c *cluster) world(p protocol) *world {
 	return w
 }
 
-// drawCrashes draws which hosts stop: at a moment, at the n-th write from the start, or
-// when what goes with that has gone out. Half of them are back before the slot is over.
+// drawCrashes draws which hosts crash, and when: at a given time, at their n-th write, or after sending the
+// messages that accompany that write. Half of them restart within a quarter of a slot.
 func (c *cluster) drawCrashes(w *world) {
 	for range c.rng.IntN(8) {
 		h := w.hosts[c.rng.IntN(len(w.hosts))]
@@ -128,35 +130,35 @@ func (c *cluster) drawCrashes(w *world) {
 			down = c.rng.Uint64N(slotMillis / 4)
 		}
 		if c.rng.IntN(3) > 0 {
-			h.crashIn, h.down, h.sent = c.rng.IntN(60), down, c.rng.IntN(2) == 0
+			h.crashIn, h.down, h.crashesAfterSend = c.rng.IntN(60), down, c.rng.IntN(2) == 0
 			continue
 		}
 		w.sequence++
 		heap.Push(&w.queue, event{
-			at: genesisAt + c.rng.Uint64N(c.stormEnds*slotMillis), sequence: w.sequence, host: h.index, life: 1, what: crashEvent{down},
+			at: genesisAt + c.rng.Uint64N(c.stormEnds*slotMillis), sequence: w.sequence, host: h.index, incarnation: 1, payload: crashEvent{down},
 		})
 	}
 }
 
-// drawCondensations draws when hosts write their disks anew, in the storm and after it.
+// drawCondensations draws when hosts compact their records, during and after the storm.
 func (c *cluster) drawCondensations(w *world) {
 	for range c.rng.IntN(2 * len(w.hosts)) {
 		w.sequence++
 		at := genesisAt + c.rng.Uint64N((c.stormEnds+uint64(c.genesis.Params.Seats))*slotMillis)
-		heap.Push(&w.queue, event{at: at, sequence: w.sequence, host: c.rng.IntN(len(w.hosts)), what: condenseEvent{}})
+		heap.Push(&w.queue, event{at: at, sequence: w.sequence, host: c.rng.IntN(len(w.hosts)), payload: condenseEvent{}})
 	}
 }
 
-// awaitProgress lets calm weather pass, up to the end of a slot. One slot lets the hosts
-// tell each other what they know; then every honest one with a right clock must take more
-// for final than anyone did. It returns after how many slots that was so, whether it took
-// more than two whole rounds, and how many more it might have taken.
+// awaitProgress runs the healed network up to the end of the slot numbered last. The hosts get one slot to
+// exchange their state. After that, every fault-free host must finalize a block above the highest block that
+// was final at that time. It returns the number of slots that this took, whether it took more than two whole
+// rounds, and how many extra rounds were allowed.
 func (c *cluster) awaitProgress(w *world, last uint64) (resumed float64, late bool, excuse int) {
 	w.run(w.now + slotMillis)
 	stuck := w.top
 	round := uint64(c.genesis.Params.Seats) + 1
 	resumed = -1.0
-	excuse = c.excuse(w)
+	excuse = c.extraRounds(w)
 	for extra := excuse; ; late, extra = true, extra-1 {
 		for at := w.now; at < genesisAt+last*slotMillis && len(w.violations) == 0; {
 			at += slotMillis / 2
@@ -169,7 +171,7 @@ func (c *cluster) awaitProgress(w *world, last uint64) (resumed float64, late bo
 		case resumed >= 0 || len(w.violations) > 0:
 			return resumed, late, excuse
 		case extra == 0:
-			w.wrong("host %d: still at final height %d, where the network healed at height %d in slot %d",
+			w.failf("host %d: still at final height %d, where the network healed at height %d in slot %d",
 				i, w.hosts[i].final, stuck, (w.healAt-genesisAt)/slotMillis)
 			return resumed, late, excuse
 		}
@@ -177,11 +179,11 @@ func (c *cluster) awaitProgress(w *world, last uint64) (resumed float64, late bo
 	}
 }
 
-// excuse returns how many rounds more than two it may take until something is final. A
-// faulty delegate that makes blocks may show one late, with a vote that nobody else has
-// seen, and so call for a reorganisation in which honest blocks of a round are lost. A
-// handover takes two rounds to end the old delegates' time, and two for the new ones.
-func (c *cluster) excuse(w *world) int {
+// extraRounds returns how many rounds beyond two it may take until a new block is final. A faulty delegate
+// that makes blocks may reveal a block late, with a vote that no other host has seen, and so cause a
+// reorganization that loses a round of honest blocks. A handover takes two rounds for the old delegates to
+// finish, and two for the new delegates.
+func (c *cluster) extraRounds(w *world) int {
 	rounds := 0
 	for _, d := range c.delegates {
 		if d.fault == twins || d.fault == lying || d.fault == skewed {
@@ -202,7 +204,7 @@ func (c *cluster) excuse(w *world) int {
 	return rounds
 }
 
-// laggard returns a sound host that takes nothing above a height for final, or -1.
+// laggard returns a fault-free host that has finalized no block above height, or -1 if there is none.
 func (c *cluster) laggard(w *world, height uint64) int {
 	for i, h := range w.hosts {
 		if c.of(i).fault == sound && h.final <= height {
@@ -212,7 +214,7 @@ func (c *cluster) laggard(w *world, height uint64) int {
 	return -1
 }
 
-// String is the report in a line.
+// String summarizes the report in one line, followed by a line for each violation.
 func (r Report) String() string {
 	s := fmt.Sprintf("seed %d: %s: %d slots, %d final, %d messages, %d restarts, %d convicted, %d certificates, resumed after %.1f slots",
 		r.Seed, r.Plan, r.Slots, r.Final, r.Messages, r.Restarts, r.Convicted, r.Certified, r.ResumedSlots)

@@ -19,10 +19,10 @@ var (
 	replay    = flag.Int("replay", 3, "every how many seeds one is run twice and compared")
 )
 
-// maxFailures ends a run that has found enough.
+// maxFailures is the number of failed seeds after which a run stops.
 const maxFailures = 5
 
-// eachEngine runs a test for every engine, or for the one that was asked for.
+// eachEngine runs test for every engine, or only for the engine that the -engine flag names.
 func eachEngine(t *testing.T, test func(t *testing.T, engine string)) {
 	t.Helper()
 	for _, name := range []string{"dpos", "instant", "raft"} {
@@ -83,7 +83,7 @@ func runSeeds(t *testing.T, engine string, clusters int) {
 		late, active, worst)
 }
 
-// TestRareSeeds runs clusters that broke a rule which thousands of others did not.
+// TestRareSeeds runs the seeds that once exposed a violation which thousands of other seeds missed.
 func TestRareSeeds(t *testing.T) {
 	for seed, rule := range map[uint64]string{
 		4000: "equal heads, one of them late to some, are chosen between without another block",
@@ -94,8 +94,8 @@ func TestRareSeeds(t *testing.T) {
 	}
 }
 
-// TestSizes runs one cluster of every third size with as many faulty delegates as it can bear;
-// TestLongSizes runs the others.
+// TestSizes runs clusters of 4, 7, 10 and 21 delegates, each with as many faulty delegates as it tolerates.
+// TestLongSizes runs the sizes in between.
 func TestSizes(t *testing.T) { runSizes(t, 4, 7, 10, 21) }
 
 func runSizes(t *testing.T, sizes ...int) {
@@ -108,8 +108,8 @@ func runSizes(t *testing.T, sizes ...int) {
 	}
 }
 
-// TestWithoutFaults runs clusters in which only the network, the clocks and the disks are
-// at fault.
+// TestWithoutFaults runs clusters in which all delegates are honest, and only the network, the clocks and the
+// disks misbehave.
 func TestWithoutFaults(t *testing.T) {
 	eachEngine(t, func(t *testing.T, engine string) {
 		clusters := 3

@@ -34,12 +34,12 @@ func (p soloRules) filter(_ *world, _ int, s consensus.Send) []consensus.Send {
 func (p soloRules) valid(*consensus.Block) bool                             { return true }
 func (p soloRules) validate(*world, int, *consensus.Block) bool             { return true }
 func (p soloRules) honest(int) bool                                         { return true }
-func (p soloRules) found(*world, int, consensus.Output)                     {}
+func (p soloRules) observe(*world, int, consensus.Output)                   {}
 func (p soloRules) condense(*world, int) []consensus.Record                 { return nil }
 func (p soloRules) join(*world, int, []consensus.Record) []consensus.Record { return nil }
 
-// TestSolo runs another engine in the same world: the weather, the crashes and what is
-// watched are the same.
+// TestSolo runs the solo engine in the same simulated world as the other engines, with network faults,
+// crashes and the same safety checks.
 func TestSolo(t *testing.T) {
 	for seed := range uint64(50) {
 		w := newWorld(seed, soloRules{owner: newSigner(0)})

@@ -12,35 +12,34 @@ import (
 	"aergo/repo/object"
 )
 
-// protocol is what the world has to know of the engines in it.
+// protocol is the engine-specific part of a world.
 type protocol interface {
-	// start makes a host's engine from what is left of its records.
+	// start creates a host's engine from the records on its disk.
 	start(host int, records []consensus.Record) (consensus.Engine, error)
-	// build answers an engine that asks for a block; nil for no block.
+	// build answers an engine's request for a block. It returns nil to make no block.
 	build(w *world, host int, p consensus.Produce) *consensus.BuildResult
-	// filter returns what really goes out when a host's engine sends something.
+	// filter returns the messages that are actually sent when a host's engine sends s.
 	filter(w *world, host int, s consensus.Send) []consensus.Send
-	// valid says whether a block's content is right.
+	// valid reports whether a block's content is valid.
 	valid(b *consensus.Block) bool
-	// validate is a host's own verdict on a block that its engine asks about.
+	// validate returns a host's own verdict on a block that its engine asks it to execute.
 	validate(w *world, host int, b *consensus.Block) bool
-	// honest says whether a host does as it should.
+	// honest reports whether a host follows the protocol.
 	honest(host int) bool
-	// found hears of outputs that the world itself does not look at, and of new heads.
-	found(w *world, host int, out consensus.Output)
-	// condense returns what may take the place of all that a running host's disk holds; nil
-	// if nothing may.
+	// observe receives new heads, and the outputs that the world does not handle itself.
+	observe(w *world, host int, out consensus.Output)
+	// condense returns compacted records that can replace all records on a running host's disk, or nil if
+	// there are none.
 	condense(w *world, host int) []consensus.Record
-	// join returns what a host that starts puts in the place of what its disk holds; nil to
-	// go on from that.
+	// join returns the records with which a starting host replaces its disk, or nil to keep the disk.
 	join(w *world, host int, disk []consensus.Record) []consensus.Record
 }
 
-// world is one run.
+// world is the state of one run.
 type world struct {
 	protocol
 	rng        *rand.Rand
-	now        uint64 // milliseconds of true time
+	now        uint64 // the true time, in milliseconds
 	queue      events
 	sequence   uint64
 	hosts      []*host
@@ -56,11 +55,11 @@ type world struct {
 	messages int
 	restarts int
 
-	blocks     map[object.Hash]*consensus.Block // all that were ever seen
-	finals     map[uint64]object.Hash           // by height, of any honest host
-	top        uint64                           // the highest of them
-	moments    []moment                         // at which something was first final anywhere
-	violations []string
+	blocks         map[object.Hash]*consensus.Block // every block that has been seen
+	finals         map[uint64]object.Hash           // the blocks that honest hosts have finalized, by height
+	top            uint64                           // the highest final height
+	finalityPoints []finalityPoint                  // the points at which top increased
+	violations     []string
 }
 
 func newWorld(seed uint64, p protocol) *world {
@@ -70,20 +69,20 @@ func newWorld(seed uint64, p protocol) *world {
 	}
 }
 
-// event is something that happens to a host at a time.
+// event is a scheduled occurrence at a host.
 type event struct {
-	at       uint64
-	sequence uint64 // in the order of scheduling, among those of one time
-	host     int
-	life     int // of the host; events of an earlier life are void
-	what     any // consensus.Input, a func(*host), or one of those below
+	at          uint64
+	sequence    uint64 // orders simultaneous events by when they were scheduled
+	host        int
+	incarnation int // most events for an earlier incarnation of the host are ignored
+	payload     any // a consensus.Input, a func(*host), or one of the types below
 }
 
 type (
-	tickEvent     struct{} // the host looks at its clock
+	tickEvent     struct{} // the host reads its clock
 	bootEvent     struct{} // the host starts
 	crashEvent    struct{ downMillis uint64 }
-	condenseEvent struct{} // the host writes its disk anew
+	condenseEvent struct{} // the host compacts its records
 )
 
 type events []event
@@ -101,52 +100,52 @@ func (q *events) Pop() any {
 	return last
 }
 
-func (w *world) schedule(after uint64, host, life int, what any) {
+func (w *world) schedule(after uint64, host, incarnation int, payload any) {
 	w.sequence++
-	heap.Push(&w.queue, event{at: w.now + after, sequence: w.sequence, host: host, life: life, what: what})
+	heap.Push(&w.queue, event{at: w.now + after, sequence: w.sequence, host: host, incarnation: incarnation, payload: payload})
 }
 
-// run lets time pass up to a moment, or until something is wrong.
+// run processes events up to the time until, or until the first violation.
 func (w *world) run(until uint64) {
 	for len(w.queue) > 0 && w.queue[0].at <= until && len(w.violations) == 0 {
 		ev := heap.Pop(&w.queue).(event)
 		w.now = ev.at
 		w.events++
 		h := w.hosts[ev.host]
-		switch what := ev.what.(type) {
+		switch payload := ev.payload.(type) {
 		case bootEvent:
 			h.boot()
 		case crashEvent:
-			if h.life == ev.life && w.now < w.healAt {
-				h.crash(what.downMillis)
+			if h.incarnation == ev.incarnation && w.now < w.healAt {
+				h.crash(payload.downMillis)
 			}
 		case func(*host):
-			what(h)
+			payload(h)
 		case condenseEvent:
 			h.condense()
 		case tickEvent:
-			if h.life == ev.life && h.engine != nil {
+			if h.incarnation == ev.incarnation && h.engine != nil {
 				h.step(consensus.Tick{NowMillis: h.clock()})
-				w.schedule(w.slotMillis/4, h.index, h.life, tickEvent{})
+				w.schedule(w.slotMillis/4, h.index, h.incarnation, tickEvent{})
 			}
 		case syncEvent:
-			if h.life == ev.life && h.engine != nil {
-				h.sync(what.upTo)
+			if h.incarnation == ev.incarnation && h.engine != nil {
+				h.sync(payload.upTo)
 			}
-		case consensus.Delivery: // reaches whoever lives at that address now
+		case consensus.Delivery: // messages also reach a host that has restarted since
 			if h.engine != nil {
-				h.step(what)
+				h.step(payload)
 			}
 		case consensus.Input:
-			if h.life == ev.life && h.engine != nil {
-				h.step(what)
+			if h.incarnation == ev.incarnation && h.engine != nil {
+				h.step(payload)
 			}
 		}
 	}
 	w.now = max(w.now, until)
 }
 
-// slotNow is the slot that true time lies in.
+// slotNow returns the current slot by the true time.
 func (w *world) slotNow() uint64 {
 	if w.now < w.genesisAt {
 		return 0
@@ -154,21 +153,21 @@ func (w *world) slotNow() uint64 {
 	return (w.now-w.genesisAt)/w.slotMillis + 1
 }
 
-// carry brings a message to those it is for.
-func (w *world) carry(from int, s consensus.Send) {
+// transmit schedules the delivery of a message to its recipients.
+func (w *world) transmit(from int, s consensus.Send) {
 	for to, h := range w.hosts {
 		if to == from || s.To != consensus.Everyone && int(s.To) != to+1 || !w.hosts[from].linked(to) || !h.linked(from) {
 			continue
 		}
 		for _, delay := range w.delays(from, to) {
 			w.messages++
-			w.schedule(delay, to, h.life, consensus.Delivery{From: consensus.Peer(from + 1), Message: s.Message})
+			w.schedule(delay, to, h.incarnation, consensus.Delivery{From: consensus.Peer(from + 1), Message: s.Message})
 		}
 	}
 }
 
-// note adds to the trace.
-func (w *world) note(kind byte, host int, numbers ...uint64) {
+// addTrace adds an event to the run's trace hash.
+func (w *world) addTrace(kind byte, host int, numbers ...uint64) {
 	b := binary.BigEndian.AppendUint64([]byte{kind, byte(host)}, w.now)
 	for _, n := range numbers {
 		b = binary.BigEndian.AppendUint64(b, n)
@@ -176,35 +175,36 @@ func (w *world) note(kind byte, host int, numbers ...uint64) {
 	w.trace.Write(b)
 }
 
-func (w *world) noteHash(kind byte, host int, h object.Hash) {
-	w.note(kind, host, binary.BigEndian.Uint64(h[:]))
+func (w *world) addTraceHash(kind byte, host int, h object.Hash) {
+	w.addTrace(kind, host, binary.BigEndian.Uint64(h[:]))
 }
 
-// wrong records that something is not as it must be; the run ends.
-func (w *world) wrong(format string, args ...any) {
+// failf records a violation, which ends the run.
+func (w *world) failf(format string, args ...any) {
 	w.violations = append(w.violations, fmt.Sprintf("slot %d: ", w.slotNow())+fmt.Sprintf(format, args...))
 }
 
-// finalised hears that an honest host takes a block for final, and holds all of them to it.
-func (w *world) finalised(h *host, id object.Hash, height uint64) {
+// recordFinal records that an honest host has finalized a block, and checks that this is consistent with all
+// blocks that were finalized before.
+func (w *world) recordFinal(h *host, id object.Hash, height uint64) {
 	if height <= h.final {
-		w.wrong("host %d: final height went from %d to %d", h.index, h.final, height)
+		w.failf("host %d: final height went from %d to %d", h.index, h.final, height)
 		return
 	}
 	for at, i := id, height; i > h.final; i-- {
 		b := w.blocks[at]
 		switch known, ok := w.finals[i]; {
 		case b == nil || b.Height != i:
-			w.wrong("host %d: %s, final at height %d, does not grow on the genesis", h.index, id.Short(), height)
+			w.failf("host %d: %s, final at height %d, does not grow on the genesis", h.index, id.Short(), height)
 			return
 		case ok && known != at:
-			w.wrong("host %d: %s is final at height %d, where %s was final before", h.index, at.Short(), i, known.Short())
+			w.failf("host %d: %s is final at height %d, where %s was final before", h.index, at.Short(), i, known.Short())
 			return
 		case !w.valid(b):
-			w.wrong("host %d: %s became final with false content", h.index, at.Short())
+			w.failf("host %d: %s became final with false content", h.index, at.Short())
 			return
 		case b.TimeMillis > w.now+w.slotMillis && !h.wrongClock:
-			w.wrong("host %d: %s of slot %d became final before its time", h.index, at.Short(), b.Slot)
+			w.failf("host %d: %s of slot %d became final before its time", h.index, at.Short(), b.Slot)
 			return
 		case !ok:
 			w.finals[i] = at
@@ -212,29 +212,30 @@ func (w *world) finalised(h *host, id object.Hash, height uint64) {
 		at = b.Parent
 	}
 	if height > w.top && h.headID != (object.Hash{}) {
-		w.moments = append(w.moments, moment{host: h.index, head: h.headID, height: height})
+		w.finalityPoints = append(w.finalityPoints, finalityPoint{host: h.index, head: h.headID, height: height})
 	}
 	w.top = max(w.top, height)
 	h.final, h.finalID = height, id
 }
 
-// headed hears of a host's new head, which must grow on what the host takes for final.
-func (w *world) headed(h *host, id object.Hash, height uint64) {
+// recordHead records a host's new head, and checks that it descends from the host's final block through valid
+// blocks.
+func (w *world) recordHead(h *host, id object.Hash, height uint64) {
 	h.headID = id
 	for at, i := id, height; ; i-- {
 		if i == h.final {
 			if at != h.finalID {
-				w.wrong("host %d: head %s at height %d does not grow on final block %s", h.index, id.Short(), height, h.finalID.Short())
+				w.failf("host %d: head %s at height %d does not grow on final block %s", h.index, id.Short(), height, h.finalID.Short())
 			}
 			return
 		}
 		b := w.blocks[at]
 		if b == nil || i < h.final {
-			w.wrong("host %d: head %s at height %d lies below the final height %d", h.index, id.Short(), height, h.final)
+			w.failf("host %d: head %s at height %d lies below the final height %d", h.index, id.Short(), height, h.final)
 			return
 		}
 		if !w.valid(b) {
-			w.wrong("host %d: builds on the false content of %s", h.index, at.Short())
+			w.failf("host %d: builds on the false content of %s", h.index, at.Short())
 			return
 		}
 		at = b.Parent

@@ -1,6 +1,6 @@
-// Package spreadsheet stands in for a spreadsheet program in tests. It knows one kind of workbook, a list of
-// items whose total is a formula. Like a real program it calculates when it saves, writes the whole file
-// anew, and keeps the document's properties. It drops the notes on cells.
+// Package spreadsheet simulates a spreadsheet program for tests. It supports one kind of workbook, a list of
+// items whose total is a formula. Like a real program, it recalculates when it saves, rewrites the whole
+// file, and keeps the document's properties. It drops the notes on cells.
 package spreadsheet
 
 import (
@@ -35,7 +35,7 @@ type Book struct {
 
 var propertiesPart = map[string]string{"xlsx": "docProps/custom.xml", "ods": "meta.xml"}
 
-// Open reads a workbook of a format.
+// Open reads a workbook in the given format, "xlsx" or "ods".
 func Open(format string, data []byte) (*Book, error) {
 	kind := map[string]workbook.Kind{"xlsx": xlsx.Kind{}, "ods": ods.Kind{}}[format]
 	file, err := workbook.Format{Kind: kind}.OpenBytes(data)
@@ -68,7 +68,8 @@ func (b *Book) Item(id string) *Item {
 	return nil
 }
 
-// markup has the formats of a row and of its cells. A formula's format takes its row and its result.
+// markup holds the format strings for a row and for its cells. The format for a formula takes the row number
+// and the result.
 type markup struct{ row, text, number, formula string }
 
 func (b *Book) rows(m markup) string {
@@ -98,7 +99,7 @@ func (b *Book) Save() []byte {
 	var out bytes.Buffer
 	archive := zip.NewWriter(&out)
 	names := slices.Sorted(maps.Keys(parts))
-	if b.Format == "ods" { // whose first file names its type
+	if b.Format == "ods" { // the first file of an ODS archive names its type
 		names = append([]string{"mimetype"}, names...)
 		parts["mimetype"] = "application/vnd.oasis.opendocument.spreadsheet"
 	}

@@ -9,13 +9,13 @@ import (
 	"github.com/ncruces/go-sqlite3"
 )
 
-// Ask returns the answer of a plain SQLite in the form of Answer.
+// Ask runs a query on plain SQLite, and returns its result in the format of Answer.
 func Ask(c *sqlite3.Conn, sql string) (string, error) {
 	st, _, err := c.Prepare(sql)
 	if err != nil {
 		return "", err
 	}
-	defer func() { _ = st.Close() }() // it has said what was wrong already
+	defer func() { _ = st.Close() }() // st.Err reports any failure
 	var rows [][]string
 	for st.Step() {
 		var cells []string
@@ -38,8 +38,8 @@ func Ask(c *sqlite3.Conn, sql string) (string, error) {
 	return Answer(rows), st.Err()
 }
 
-// Answer joins the rows of an answer, whose cells are JSON, in an order of their own. Numbers are written in
-// one way, and true is 1.
+// Answer formats result rows, whose cells are JSON, for comparison: the rows are sorted, numbers are
+// normalized, and booleans become 1 and 0.
 func Answer(rows [][]string) string {
 	lines := make([]string, len(rows))
 	for i, cells := range rows {

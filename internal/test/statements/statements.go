@@ -1,9 +1,9 @@
-// Package statements writes random SQL that means the same to aergo and to a plain SQLite, for tests that
+// Package statements generates random SQL that means the same to aergo and to plain SQLite, for tests that
 // compare the two.
 //
-// There are two tables, t and u, of the columns id, a, b, c (integers), d (quarters, which floats have
-// exactly) and s (texts). What is known to differ is left out: the division of integers, remainders of
-// decimals, and rows in no order with a limit.
+// There are two tables, t and u, with the columns id, a, b and c (integers), d (multiples of 0.25, which
+// floats represent exactly) and s (text). Known differences are avoided: integer division, remainders of
+// decimals, and LIMIT on unordered rows.
 package statements
 
 import (
@@ -13,17 +13,17 @@ import (
 	"strings"
 )
 
-// Columns are those of both tables, as CREATE TABLE has them.
+// Columns is the column list of both tables, for CREATE TABLE.
 const Columns = "id INTEGER PRIMARY KEY, a INTEGER, b INTEGER, c INTEGER, d DECIMAL, s TEXT"
 
-// Writer writes statements.
+// Writer generates random statements.
 type Writer struct {
 	*rand.Rand
-	tables []string // by which names columns can be called
-	flat   bool     // there are no queries in expressions
+	tables []string // the table names and aliases in scope
+	flat   bool     // subqueries are not allowed
 }
 
-// Row returns the values of a random row behind its id.
+// Row returns the comma-separated values of a random row with the given id.
 func (w *Writer) Row(id int) string {
 	cells := []string{strconv.Itoa(id)}
 	for range 3 {
@@ -40,17 +40,19 @@ func (w *Writer) orNull(value string) string {
 }
 
 func (w *Writer) quarter() string {
-	return fmt.Sprintf("%d.%s", w.IntN(9), w.one("00", "25", "5", "75"))
+	return fmt.Sprintf("%d.%s", w.IntN(9), w.oneOf("00", "25", "5", "75"))
 }
 func (w *Writer) word() string {
-	return "'" + w.one("", "a", "A", "ab", "b", "ba", "é", "x y", "%", "10", "9") + "'"
+	return "'" + w.oneOf("", "a", "A", "ab", "b", "ba", "é", "x y", "%", "10", "9") + "'"
 }
 
-func (w *Writer) one(of ...string) string { return of[w.IntN(len(of))] }
+func (w *Writer) oneOf(of ...string) string { return of[w.IntN(len(of))] }
 
-func (w *Writer) column(names ...string) string { return w.one(w.tables...) + "." + w.one(names...) }
+func (w *Writer) column(names ...string) string {
+	return w.oneOf(w.tables...) + "." + w.oneOf(names...)
+}
 
-// integer writes an expression of integers; depth bounds it.
+// integer returns an integer expression, nested at most depth deep.
 func (w *Writer) integer(depth int) string {
 	if depth == 0 || w.IntN(3) == 0 {
 		if w.IntN(4) == 0 {
@@ -71,20 +73,20 @@ func (w *Writer) integer(depth int) string {
 	case 2:
 		return "abs(" + a + ")"
 	case 3:
-		return w.one("max(", "min(") + a + ", " + b + ")"
+		return w.oneOf("max(", "min(") + a + ", " + b + ")"
 	case 4:
 		return "-" + w.column("a", "b")
 	case 5:
-		return "(SELECT " + w.one("max", "min", "count", "sum") + "(q.a) FROM u q WHERE q.b = " + a + ")"
+		return "(SELECT " + w.oneOf("max", "min", "count", "sum") + "(q.a) FROM u q WHERE q.b = " + a + ")"
 	case 6:
 		return "length(" + w.text(depth-1) + ")"
 	case 7:
 		return "nullif(" + a + ", " + b + ")"
 	}
-	return "(" + a + " " + w.one("+", "-", "*", "%", "+", "-", "&", "|") + " " + b + ")"
+	return "(" + a + " " + w.oneOf("+", "-", "*", "%", "+", "-", "&", "|") + " " + b + ")"
 }
 
-// decimal writes an expression of quarters and what they are multiplied to.
+// decimal returns a decimal expression whose value floats represent exactly.
 func (w *Writer) decimal(depth int) string {
 	if depth == 0 || w.IntN(3) == 0 {
 		if w.IntN(4) == 0 {
@@ -98,17 +100,17 @@ func (w *Writer) decimal(depth int) string {
 	case 1:
 		return "CASE WHEN " + w.condition(depth-1) + " THEN " + a + " ELSE " + b + " END"
 	case 2:
-		return w.one("max(", "min(") + a + ", " + b + ")"
+		return w.oneOf("max(", "min(") + a + ", " + b + ")"
 	case 3:
 		return "abs(" + a + ")"
 	case 4:
-		return "(" + a + w.one(" + ", " - ", " * ") + w.integer(0) + ")"
+		return "(" + a + w.oneOf(" + ", " - ", " * ") + w.integer(0) + ")"
 	default:
-		return "(" + a + w.one(" + ", " - ", " * ") + b + ")"
+		return "(" + a + w.oneOf(" + ", " - ", " * ") + b + ")"
 	}
 }
 
-// text writes an expression of texts.
+// text returns a text expression.
 func (w *Writer) text(depth int) string {
 	if depth == 0 || w.IntN(2) == 0 {
 		if w.IntN(4) == 0 {
@@ -120,9 +122,9 @@ func (w *Writer) text(depth int) string {
 	case 0:
 		return "coalesce(" + a + ", " + b + ")"
 	case 1:
-		return w.one("upper(", "lower(", "trim(") + a + ")"
+		return w.oneOf("upper(", "lower(", "trim(") + a + ")"
 	case 2:
-		return "substr(" + a + ", " + w.one("1", "2", "-1") + ", 1)"
+		return "substr(" + a + ", " + w.oneOf("1", "2", "-1") + ", 1)"
 	case 3:
 		return "replace(" + a + ", 'a', " + b + ")"
 	case 4:
@@ -132,7 +134,7 @@ func (w *Writer) text(depth int) string {
 	}
 }
 
-// value writes an expression of any kind.
+// value returns an expression of any type.
 func (w *Writer) value(depth int) string {
 	switch w.IntN(6) {
 	case 0:
@@ -145,7 +147,7 @@ func (w *Writer) value(depth int) string {
 
 func (w *Writer) condition(depth int) string {
 	if depth > 0 && w.IntN(3) == 0 {
-		return "(" + w.condition(depth-1) + w.one(" AND ", " OR ", " AND NOT ") + w.condition(depth-1) + ")"
+		return "(" + w.condition(depth-1) + w.oneOf(" AND ", " OR ", " AND NOT ") + w.condition(depth-1) + ")"
 	}
 	a := w.integer(depth)
 	do := w.IntN(13)
@@ -154,30 +156,31 @@ func (w *Writer) condition(depth int) string {
 	}
 	switch do {
 	case 0:
-		return w.value(depth) + w.one(" IS NULL", " IS NOT NULL", " NOTNULL")
+		return w.value(depth) + w.oneOf(" IS NULL", " IS NOT NULL", " NOTNULL")
 	case 1:
-		return a + w.one(" IN (", " NOT IN (") + w.integer(0) + ", 3, " + w.integer(0) + ")"
+		return a + w.oneOf(" IN (", " NOT IN (") + w.integer(0) + ", 3, " + w.integer(0) + ")"
 	case 2:
 		return a + " BETWEEN " + w.integer(0) + " AND " + w.integer(0)
 	case 3:
-		return a + w.one(" IN ", " NOT IN ") + "(SELECT q.c FROM u q WHERE q.id < " + w.integer(0) + ")"
+		return a + w.oneOf(" IN ", " NOT IN ") + "(SELECT q.c FROM u q WHERE q.id < " + w.integer(0) + ")"
 	case 4, 5:
-		return w.column("id") + w.one(" = ", " < ", " > ", " <= ", " >= ") + w.integer(0)
+		return w.column("id") + w.oneOf(" = ", " < ", " > ", " <= ", " >= ") + w.integer(0)
 	case 6:
-		return w.text(depth) + w.one(" = ", " <> ", " < ", " >= ", " IS ", " IS NOT ") + w.text(0)
+		return w.text(depth) + w.oneOf(" = ", " <> ", " < ", " >= ", " IS ", " IS NOT ") + w.text(0)
 	case 7:
-		return w.text(0) + w.one(" LIKE ", " NOT LIKE ", " GLOB ") + w.one("'a%'", "'%b'", "'_'", "'*a*'", "'A'")
+		return w.text(0) + w.oneOf(" LIKE ", " NOT LIKE ", " GLOB ") + w.oneOf("'a%'", "'%b'", "'_'", "'*a*'", "'A'")
 	case 8:
-		return w.decimal(depth) + w.one(" = ", " <> ", " < ", " >= ", " IS ") + w.one(w.decimal(0), w.integer(0))
+		return w.decimal(depth) + w.oneOf(" = ", " <> ", " < ", " >= ", " IS ") + w.oneOf(w.decimal(0), w.integer(0))
 	case 9:
 		return w.decimal(0) + " IN (" + w.quarter() + ", 2, " + w.decimal(0) + ")"
 	case 10:
-		return "EXISTS (SELECT 1 FROM u q WHERE q.a = " + a + w.one("", " AND q.id > 3") + ")"
+		return "EXISTS (SELECT 1 FROM u q WHERE q.a = " + a + w.oneOf("", " AND q.id > 3") + ")"
 	}
-	return a + w.one(" = ", " <> ", " < ", " >= ", " IS ") + w.integer(depth)
+	return a + w.oneOf(" = ", " <> ", " < ", " >= ", " IS ") + w.integer(depth)
 }
 
-// Query writes a SELECT; depth bounds it. Its rows come in any order unless they are all told.
+// Query returns a SELECT statement, nested at most depth deep. Callers must not rely on the order of its
+// rows.
 func (w *Writer) Query(depth int) string {
 	outer := w.tables
 	defer func() { w.tables = outer }()
@@ -190,42 +193,43 @@ func (w *Writer) Query(depth int) string {
 	case 0:
 		return "SELECT count(*) FROM " + from + where
 	case 1:
-		by := w.one(w.integer(1), w.text(1), w.column("d"))
+		by := w.oneOf(w.integer(1), w.text(1), w.column("d"))
 		return "SELECT " + by + ", count(*), sum(" + w.integer(1) + "), min(" + w.value(0) +
 			"), total(" + w.decimal(0) + ") FROM " + from + where + " GROUP BY " + by +
-			w.one("", " HAVING count(*) > 1")
+			w.oneOf("", " HAVING count(*) > 1")
 	case 2:
-		return "SELECT " + w.integer(1) + " FROM " + from + where + w.one(" UNION ", " UNION ALL ", " EXCEPT ", " INTERSECT ") + "SELECT b FROM u"
+		return "SELECT " + w.integer(1) + " FROM " + from + where + w.oneOf(" UNION ", " UNION ALL ", " EXCEPT ", " INTERSECT ") +
+			"SELECT b FROM u"
 	case 3:
 		return "SELECT " + w.column("a", "s") + ", sum(" + w.column("a",
 			"b", "d") + ") OVER (PARTITION BY " + w.column("a", "c", "s") + ") FROM " + from + where
 	case 4:
-		return "SELECT id, lag(a) OVER (ORDER BY id), rank() OVER (ORDER BY " + w.one("a",
-			"d", "s") + "), sum(d) OVER (ORDER BY id ROWS 2 PRECEDING) FROM " + w.one("t", "u")
+		return "SELECT id, lag(a) OVER (ORDER BY id), rank() OVER (ORDER BY " + w.oneOf("a",
+			"d", "s") + "), sum(d) OVER (ORDER BY id ROWS 2 PRECEDING) FROM " + w.oneOf("t", "u")
 	case 5:
-		return "WITH x AS (SELECT id, a, b, c, d, s FROM " + w.one("t",
+		return "WITH x AS (SELECT id, a, b, c, d, s FROM " + w.oneOf("t",
 			"u") + " WHERE id < " + strconv.Itoa(w.IntN(40)) + ") SELECT count(*), max(x.d), count(DISTINCT x.s) FROM x JOIN t ON " +
-			w.one("t.id = x.a", "t.a = x.id", "t.s = x.s", "t.d = x.d")
+			w.oneOf("t.id = x.a", "t.a = x.id", "t.s = x.s", "t.d = x.d")
 	case 6:
-		return "SELECT id, " + w.one("a", "d", "s") + " AS v FROM " + w.one("t", "u") + " ORDER BY " + w.one("v",
-			"v DESC", "-a", "d * 2") + ", id" + w.one("", " DESC") + " LIMIT 7" + w.one("", " OFFSET 3")
+		return "SELECT id, " + w.oneOf("a", "d", "s") + " AS v FROM " + w.oneOf("t", "u") + " ORDER BY " + w.oneOf("v",
+			"v DESC", "-a", "d * 2") + ", id" + w.oneOf("", " DESC") + " LIMIT 7" + w.oneOf("", " OFFSET 3")
 	}
-	return "SELECT " + w.one("", "DISTINCT ") + w.value(depth) + " AS v, " + w.value(1) + " FROM " + from + where + w.one("",
+	return "SELECT " + w.oneOf("", "DISTINCT ") + w.value(depth) + " AS v, " + w.value(1) + " FROM " + from + where + w.oneOf("",
 		" ORDER BY 1, 2", " ORDER BY v DESC, 2 LIMIT 5")
 }
 
-// from writes what stands behind FROM, and settles by which names its columns can be called.
+// from returns the tables of a FROM clause, and brings their names into scope.
 func (w *Writer) from(depth int) string {
 	w.tables = []string{"t"}
 	switch w.IntN(6) {
 	case 0:
 		w.tables = []string{"t", "u"}
-		return "t" + w.one(" JOIN ", " LEFT JOIN ") + "u ON " + w.one("t.a = u.id",
+		return "t" + w.oneOf(" JOIN ", " LEFT JOIN ") + "u ON " + w.oneOf("t.a = u.id",
 			"t.id = u.id", "t.b = u.b AND u.id > 3", "t.d = u.d", "t.s = u.s")
 	case 1:
 		if depth > 0 {
 			w.tables = []string{"x"}
-			return "(SELECT id, a + 1 AS a, " + w.one("b", "b * 2", "-b") + " AS b, c, d, s FROM " + w.one("t", "u") + ") AS x"
+			return "(SELECT id, a + 1 AS a, " + w.oneOf("b", "b * 2", "-b") + " AS b, c, d, s FROM " + w.oneOf("t", "u") + ") AS x"
 		}
 	case 2:
 		w.tables = []string{"u"}
@@ -234,31 +238,31 @@ func (w *Writer) from(depth int) string {
 	return "t"
 }
 
-// Change writes an INSERT, UPDATE or DELETE.
+// Change returns an INSERT, UPDATE or DELETE statement.
 func (w *Writer) Change() string {
-	name := w.one("t", "u")
+	name := w.oneOf("t", "u")
 	w.tables = []string{name}
-	w.flat = name == "u" // queries are about u, and SQLite's see rows that the statement has changed already
+	w.flat = name == "u" // subqueries read u, and in SQLite they see the statement's own changes
 	defer func() { w.flat = false }()
 	where := " WHERE " + w.condition(1)
 	switch w.IntN(9) {
 	case 0:
-		return "DELETE FROM " + name + " WHERE id = " + strconv.Itoa(w.IntN(80)) + w.one("", " OR "+w.column("a")+" = 7")
+		return "DELETE FROM " + name + " WHERE id = " + strconv.Itoa(w.IntN(80)) + w.oneOf("", " OR "+w.column("a")+" = 7")
 	case 1, 2:
 		rows := "(" + w.Row(w.IntN(90)) + ")"
-		return "INSERT" + w.one("", "", " OR IGNORE", " OR REPLACE") + " INTO " + name + " VALUES " + rows
+		return "INSERT" + w.oneOf("", "", " OR IGNORE", " OR REPLACE") + " INTO " + name + " VALUES " + rows
 	case 3:
 		return "INSERT INTO " + name + " (id, a, d) VALUES (" + strconv.Itoa(w.IntN(90)) +
 			", 2, 0.5) ON CONFLICT (id) DO UPDATE SET a = a + excluded.a, d = excluded.d" +
-			w.one("", " WHERE "+name+".b > 0")
+			w.oneOf("", " WHERE "+name+".b > 0")
 	case 4:
 		return "INSERT OR IGNORE INTO t SELECT id + " + strconv.Itoa(w.IntN(60)) + ", b, a, c, d + 1, s FROM u WHERE id % 5 = 1"
 	case 5:
 		return "UPDATE t SET a = t.a + u.b, s = u.s FROM u WHERE u.id = t.id AND u.b > " + strconv.Itoa(w.IntN(6))
 	case 6:
-		return "UPDATE " + name + " SET " + w.one("a = a + 1",
+		return "UPDATE " + name + " SET " + w.oneOf("a = a + 1",
 			"a = 2 - a", "d = d + 0.25", "d = (0.5 + d) - 1", "a = b, b = a", "(b, c) = (c, 1)") + where
 	}
-	return "UPDATE " + name + " SET " + w.one("a",
-		"b") + " = " + w.integer(1) + ", " + w.one("d = "+w.decimal(1), "s = "+w.text(1), "c = NULL") + where
+	return "UPDATE " + name + " SET " + w.oneOf("a",
+		"b") + " = " + w.integer(1) + ", " + w.oneOf("d = "+w.decimal(1), "s = "+w.text(1), "c = NULL") + where
 }

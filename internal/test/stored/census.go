@@ -15,12 +15,12 @@ import (
 	"aergo/repo/state"
 )
 
-// Census counts kinds of things in blocks: "verdict applied", "reason rule", "call bank.transfer", "opaque"
-// and so on.
+// Census counts the features that occur in blocks, by kind: "verdict applied", "reason rule", "call
+// bank.transfer", "opaque" and so on.
 type Census map[string]int
 
-// Calls returns the kinds for applied calls of a contract's functions, which are given with spaces between
-// them.
+// Calls returns the Census kinds for applied calls of a contract's functions. Each argument may list several
+// functions, separated by spaces.
 func Calls(contract string, functions ...string) (kinds []string) {
 	for name := range strings.FieldsSeq(strings.Join(functions, " ")) {
 		kinds = append(kinds, "call "+contract+"."+name)
@@ -28,7 +28,7 @@ func Calls(contract string, functions ...string) (kinds []string) {
 	return kinds
 }
 
-// Require fails unless each of some kinds has been counted.
+// Require fails the test unless each of kinds has been counted.
 func (c Census) Require(t testing.TB, kinds ...string) {
 	t.Helper()
 	for _, kind := range kinds {
@@ -44,7 +44,8 @@ func (c Census) addIf(kind string, isThere bool) {
 	}
 }
 
-// addRepository counts the blocks that the Directory, the branches and the branches of remotes lead to.
+// addRepository counts the blocks that are reachable from the Directory, the branches and the remote
+// branches.
 func (c Census) addRepository(t testing.TB, r *repo.Repo) {
 	refs, err := r.Offer(t.Context())
 	must.Do(t, err)

@@ -1,5 +1,5 @@
-// Package stored opens and executes the blocks in testdata/editions, and says what kinds of things they hold.
-// It is for tests alone.
+// Package stored opens and re-executes the blocks in testdata/editions for tests, and counts the features
+// that they use.
 package stored
 
 import (
@@ -21,8 +21,8 @@ import (
 	"aergo/repo"
 )
 
-// Open opens the repositories of an archive in memory, by the names of their folders. An archive that has a
-// single repository at its top gives it the name ".".
+// Open opens the repositories of an archive in memory, and returns them by folder name. A single repository
+// at the top level of the archive has the name ".".
 func Open(t testing.TB, archive string) map[string]*repo.Repo {
 	t.Helper()
 	all := map[string]*repo.Repo{}
@@ -67,8 +67,8 @@ func unpack(t testing.TB, archive string) map[string]billy.Filesystem {
 	}
 }
 
-// Execute executes all blocks of some repositories again, fails unless each comes to what it states, and
-// counts what they hold.
+// Execute re-executes all blocks of the repositories, and ends the test unless each block gives its recorded
+// result. It returns a Census of the blocks.
 func Execute(t *testing.T, all map[string]*repo.Repo) Census {
 	census := Census{}
 	for name, r := range all {
@@ -88,7 +88,7 @@ func Execute(t *testing.T, all map[string]*repo.Repo) Census {
 	return census
 }
 
-// RequireRows fails unless each query finds a row. A query is what follows SELECT 1 FROM.
+// RequireRows fails the test unless each query finds a row. A query is the text that follows SELECT 1 FROM.
 func RequireRows(t testing.TB, r *repo.Repo, queries ...string) {
 	t.Helper()
 	for _, query := range queries {

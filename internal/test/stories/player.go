@@ -20,16 +20,16 @@ import (
 	"aergo/table/value"
 )
 
-// ErrNotOpen is the answer to a drop, replay or repair about a cell of which nothing undecided is listed.
+// ErrNotOpen is returned for a drop, replay or repair of a cell that has no undecided exclusion.
 var ErrNotOpen = errors.New("the cell is not open")
 
-// Player does steps in a repository of its own.
+// Player performs the steps of a story in its own repository.
 type Player struct {
 	Repo *repo.Repo
 
 	t        *testing.T
-	begun    map[string]bool  // the branches
-	excluded []repo.Exclusion // by the last step, if that was a plain merge
+	branches map[string]bool  // the branches that exist
+	excluded []repo.Exclusion // the exclusions of the last step, if it was a plain merge
 }
 
 // NewPlayer returns a player with an empty repository of an edition.
@@ -38,10 +38,10 @@ func NewPlayer(t *testing.T, edition uint64) *Player {
 	opts := repotest.Options(t)
 	opts.Edition = &edition
 	r := repotest.Init(t, faultfs.New(), opts)
-	return &Player{Repo: r, t: t, begun: map[string]bool{string(repo.DefaultBranch): true}}
+	return &Player{Repo: r, t: t, branches: map[string]bool{string(repo.DefaultBranch): true}}
 }
 
-// Do does a step, and leaves its branch checked out.
+// Do performs a step, and leaves its branch checked out.
 func (p *Player) Do(line string) error {
 	ctx := p.t.Context()
 	on, what, _ := strings.Cut(line, ": ")
@@ -49,9 +49,9 @@ func (p *Player) Do(line string) error {
 	if len(words) < 2 {
 		return fmt.Errorf("%q is no step", line)
 	}
-	p.begin(on)
+	p.ensureBranch(on)
 	if words[0] == "merge" {
-		p.begin(words[1])
+		p.ensureBranch(words[1])
 	}
 	repotest.Checkout(p.t, p.Repo, ref.Name(on))
 	p.excluded = nil
@@ -77,15 +77,15 @@ func (p *Player) Do(line string) error {
 	return err
 }
 
-func (p *Player) begin(branch string) {
-	if !p.begun[branch] {
+func (p *Player) ensureBranch(branch string) {
+	if !p.branches[branch] {
 		_, err := p.Repo.CreateBranch(p.t.Context(), ref.Name(branch), string(repo.DefaultBranch))
 		must.Do(p.t, err)
-		p.begun[branch] = true
+		p.branches[branch] = true
 	}
 }
 
-// transaction returns the operations of a step as the API reads them.
+// transaction converts the operations of a step to the JSON that the API reads.
 func (p *Player) transaction(what string) string {
 	var all []string
 	for part := range strings.SplitSeq(what, " + ") {
@@ -97,7 +97,7 @@ func (p *Player) transaction(what string) string {
 				unset = append(unset, name)
 				op["unset"] = unset
 			} else {
-				fields[name] = inJSON(v)
+				fields[name] = toJSON(v)
 				op["fields"] = fields
 			}
 		}
@@ -111,20 +111,20 @@ func (p *Player) transaction(what string) string {
 	return `{"tx":[` + strings.Join(all, ",") + `]}`
 }
 
-// inJSON writes numbers and lists as they are, and anything else as a text.
-func inJSON(v string) []byte {
+// toJSON returns numbers and lists unchanged, and quotes any other value as a string.
+func toJSON(v string) []byte {
 	if strings.IndexAny(v, "0123456789-[") == 0 {
 		return []byte(v)
 	}
 	return []byte(`"` + v + `"`)
 }
 
-// decide drops, replays or repairs each transaction that is listed about a cell, or about a field of a row.
+// decide drops, replays or repairs each undecided transaction for a cell, or for any field of a row.
 func (p *Player) decide(how, about string) error {
 	ctx := p.t.Context()
 	cell, v, _ := strings.Cut(about, "=")
 	done := map[repo.TxID]bool{}
-	for _, x := range p.open() {
+	for _, x := range p.undecided() {
 		if at := cellOf(x); done[x.Transaction] || at != cell && !strings.HasPrefix(at, cell+".") {
 			continue
 		}
@@ -137,7 +137,7 @@ func (p *Player) decide(how, about string) error {
 		case "replay":
 			_, err = p.Repo.ReplayExcluded(ctx, id, "")
 		default:
-			enc, bad := value.ParseJSON(inJSON(v))
+			enc, bad := value.ParseJSON(toJSON(v))
 			must.Do(p.t, bad)
 			set := repo.RowChange{Table: "t", Key: x.Key, Fields: []value.Field{{Name: x.Field, Enc: enc}}}
 			_, err = p.Repo.Repair(ctx, repo.RepairRequest{Transaction: id, Set: []repo.RowChange{set}})
@@ -152,8 +152,8 @@ func (p *Player) decide(how, about string) error {
 	return nil
 }
 
-// open returns what is excluded and that nobody has decided since.
-func (p *Player) open() (list []repo.Exclusion) {
+// undecided returns the exclusions that have not been decided.
+func (p *Player) undecided() (list []repo.Exclusion) {
 	must.Do(p.t, p.Repo.Excluded(p.t.Context(), "", func(x repo.Exclusion) error {
 		if !x.Decided {
 			list = append(list, x)
@@ -163,7 +163,7 @@ func (p *Player) open() (list []repo.Exclusion) {
 	return list
 }
 
-// cellOf writes the field that an exclusion names as KEY.FIELD, and a row as KEY.
+// cellOf formats the target of an exclusion: KEY.FIELD for a field, or KEY for a row.
 func cellOf(x repo.Exclusion) string {
 	key := ""
 	if len(x.Key) > 0 {
@@ -192,7 +192,7 @@ func (p *Player) Rows(branch string) map[string]map[string]string {
 		rows[key] = map[string]string{}
 		for _, f := range table.FieldList(r.Data) {
 			v := string(value.AppendJSON(nil, f.Enc))
-			if bare := strings.Trim(v, `"`); string(inJSON(bare)) == v {
+			if bare := strings.Trim(v, `"`); string(toJSON(bare)) == v {
 				v = bare
 			}
 			rows[key][f.Name] = v
@@ -205,7 +205,7 @@ func (p *Player) Rows(branch string) map[string]map[string]string {
 	return rows
 }
 
-// Result returns what the last step has led to, in the lines of a story.
+// Result returns the state after the last step, as the result lines of a story.
 func (p *Player) Result() (lines []string) {
 	rows := p.Rows("")
 	for _, key := range slices.Sorted(maps.Keys(rows)) {
@@ -218,7 +218,7 @@ func (p *Player) Result() (lines []string) {
 	if len(p.excluded) > 0 {
 		lines = append(lines, "excludes "+cellsOf(p.excluded))
 	}
-	if open := p.open(); len(open) > 0 {
+	if open := p.undecided(); len(open) > 0 {
 		return append(lines, "open "+cellsOf(open))
 	}
 	return append(lines, "nothing open")

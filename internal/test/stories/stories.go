@@ -10,18 +10,18 @@
 //		excludes a
 //		open a
 //
-// A step names its branch, which begins at master where it is first named, and does one of these:
+// A step names its branch, which is created from master at its first mention, and has one of these forms:
 //
-//	put a v=x n=10    sets fields of row a of table t; v= takes one away; also del, incr, append and remove
-//	del a + put b v=1 one transaction of two operations
-//	merge q           also with --ours or --theirs
-//	drop a.v          what is listed about a field or a row; or replay a.v, or repair a.v=z
+//	put a v=x n=10     sets fields of row a in table t; v= removes a field; also del, incr, append and remove
+//	del a + put b v=1  one transaction of two operations
+//	merge q            also with --ours or --theirs
+//	drop a.v           drops the exclusions of a field or a row; also replay a.v and repair a.v=z
 //
-// The indented lines after a step are what has to result on its branch: all rows, the cells for which a plain
-// merge says that it excludes something, and the cells that are listed as undecided, or "nothing open". Lines
-// that begin with # are comments.
+// The indented lines after a step are the expected result on its branch: all rows, the cells for which a
+// plain merge reports an exclusion, and the cells that are listed as undecided, or "nothing open". Lines that
+// begin with # are comments.
 //
-// The package knows nothing of what a merge should come to.
+// The package has no merge rules of its own: all expectations come from the stories.
 package stories
 
 import (
@@ -33,7 +33,7 @@ import (
 	"aergo/internal/test/must"
 )
 
-// Step is a line of a story, with the lines that say what has to result, if there are any.
+// Step is a line of a story, with its expected result lines, if any.
 type Step struct {
 	Line string
 	Want []string

@@ -1,5 +1,5 @@
-// Package terminal runs the commands of a package below cmd/aergo, in front of an API that a test supplies.
-// So a test can say what a command asks of the API and what it prints for an answer, without a repository.
+// Package terminal runs the commands of a package below cmd/aergo against an API that a test supplies. A test
+// can thus check a command's API calls and its output without a repository.
 package terminal
 
 import (
@@ -23,8 +23,8 @@ import (
 	"aergo/repo/oplog"
 )
 
-// API is for a test's own API to embed. It can be closed; any other call that the test has not provided for
-// panics.
+// API is a base for a test's fake API to embed. It implements only Close; any other method that the test does
+// not provide panics.
 type API struct{ repo.API }
 
 // Close implements repo.API.
@@ -33,10 +33,10 @@ func (API) Close() error { return nil }
 // Terminal is a folder in which the user ada types commands.
 type Terminal struct {
 	Folder string
-	// Context is that of the next commands, and In is their standard input.
+	// Context is the context of the next commands, and In is their standard input.
 	Context context.Context
 	In      string
-	// Out and Err are what the last command has shown so far. Out is buffered, as in the program.
+	// Out and Err hold the output of the last command so far. Out is buffered, as in the real program.
 	Out, Err strings.Builder
 
 	t        *testing.T
@@ -44,7 +44,7 @@ type Terminal struct {
 	commands func(*cli.App) []*cobra.Command
 }
 
-// New returns a terminal for some commands. If API is nil, its folder has no repository.
+// New returns a terminal for the given commands. If api is nil, its folder has no repository.
 func New(t *testing.T, api repo.API, commands func(*cli.App) []*cobra.Command) *Terminal {
 	t.Helper()
 	m := &Terminal{Folder: t.TempDir(), Context: t.Context(), t: t, api: api, commands: commands}
@@ -64,7 +64,8 @@ func (m *Terminal) Write(name, text string) {
 	must.Do(m.t, os.WriteFile(m.Path(name), []byte(text), 0o644))
 }
 
-// Run runs the words of a line, followed by arguments that may have spaces, and returns the exit code.
+// Run runs the command in line, split at spaces, with the additional arguments more, which may contain
+// spaces. It returns the exit code.
 func (m *Terminal) Run(line string, more ...string) problem.Exit {
 	m.Out.Reset()
 	m.Err.Reset()
@@ -98,7 +99,7 @@ func (m *Terminal) Run(line string, more ...string) problem.Exit {
 	return v.Exit
 }
 
-// Prints runs a command that has to succeed and to print exactly a text.
+// Prints runs a command that must succeed and print exactly want.
 func (m *Terminal) Prints(want, line string, more ...string) {
 	m.t.Helper()
 	if exit := m.Run(line, more...); exit != problem.ExitDone || m.Out.String() != want {
@@ -106,16 +107,17 @@ func (m *Terminal) Prints(want, line string, more ...string) {
 	}
 }
 
-// Ends runs a command that has to end with an exit code, and to say a text on either stream.
-func (m *Terminal) Ends(want problem.Exit, says, line string, more ...string) {
+// Ends runs a command that must exit with the code want, and print substring on either stream.
+func (m *Terminal) Ends(want problem.Exit, substring, line string, more ...string) {
 	m.t.Helper()
 	exit := m.Run(line, more...)
-	if said := m.Out.String() + m.Err.String(); exit != want || !strings.Contains(said, says) {
-		m.t.Errorf("aergo %s: exit code %d, want %d and %q:\n%s", line, exit, want, says, said)
+	if said := m.Out.String() + m.Err.String(); exit != want || !strings.Contains(said, substring) {
+		m.t.Errorf("aergo %s: exit code %d, want %d and %q:\n%s", line, exit, want, substring, said)
 	}
 }
 
-// Refuses runs each line, which has to be a usage error that says the text beside it.
+// Refuses runs each command line in the map's keys. Each must fail with a usage error that contains the
+// corresponding value.
 func (m *Terminal) Refuses(says map[string]string) {
 	m.t.Helper()
 	for line, text := range says {

@@ -31,7 +31,7 @@ func Stride(t testing.TB) int {
 	case testing.Short():
 		return 23
 	default:
-		return 7 // odd, so that a series that alternates is tried in both phases
+		return 7 // odd, so that both phases of an alternating series are tried
 	}
 }
 
@@ -67,7 +67,8 @@ func (c *Count) For(t testing.TB) int {
 	return Rounds(t, c.rounds)
 }
 
-// AtLeast raises the number for the long tier, unless the command line has given one.
+// AtLeast raises the number of rounds that the long tier plays to at least the given number, unless the
+// command line has set the number of rounds.
 func (c *Count) AtLeast(all int) {
 	if !c.given {
 		c.rounds = max(c.rounds, all)

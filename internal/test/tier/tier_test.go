@@ -43,7 +43,7 @@ func TestFlagOverridesTheTier(t *testing.T) {
 	all := flag.CommandLine
 	flag.CommandLine = flag.NewFlagSet("test", flag.ContinueOnError)
 	defer func() { flag.CommandLine = all }()
-	must.Do(t, flag.CommandLine.Parse(nil)) // testing.Short insists on it
+	must.Do(t, flag.CommandLine.Parse(nil)) // testing.Short panics before flags are parsed
 
 	rounds := Flag("rounds", 100, "how many")
 	if got := rounds.For(t); got != 15 {

@@ -1,5 +1,5 @@
-// Package trees makes schedules of any shape, with rows of any name, to test what draws and
-// prints them. It is for tests alone.
+// Package trees generates schedules of arbitrary shape, with arbitrary row names, for tests of the code that
+// draws and prints them.
 package trees
 
 import (
@@ -13,14 +13,14 @@ import (
 	rowkey "aergo/repo/state/key"
 )
 
-// Random makes schedules of any shape, with rows of any name.
+// Random generates random schedules, with awkward row names.
 type Random struct {
-	Rand  *rand.Rand // for what else is random in the test
+	Rand  *rand.Rand // also for the test's other random choices
 	rows  []*repo.ScheduleRow
 	count int
 }
 
-// NewRandom begins from the test's seed.
+// NewRandom returns a generator that is seeded with the test's seed.
 func NewRandom(t *testing.T) *Random {
 	t.Helper()
 	g := &Random{Rand: random.New(t), rows: []*repo.ScheduleRow{{}, {Table: "people"}}}
@@ -64,7 +64,7 @@ func (g *Random) node(depth int) repo.ScheduleNode {
 	return n
 }
 
-// MarkCritical marks the first longest way through a tree, as repo.Schedule does.
+// MarkCritical marks the first critical path through a tree, as repo.Schedule does.
 func MarkCritical(n *repo.ScheduleNode) {
 	n.Critical = true
 	for i := range n.Children {
@@ -77,7 +77,7 @@ func MarkCritical(n *repo.ScheduleNode) {
 	}
 }
 
-// Schedule returns a schedule whose tree is at most so deep.
+// Schedule returns a schedule whose tree has at most the given depth.
 func (g *Random) Schedule(depth int) repo.Schedule {
 	g.count = 0
 	s := repo.Schedule{Height: 7, Makespan: map[int]uint64{}, Root: g.node(depth)}

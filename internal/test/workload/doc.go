@@ -1,11 +1,12 @@
-// Package workload makes blocks to measure engines with: loads that are known from the
-// literature on parallel execution, the access sets of real Ethereum blocks, and a toy
-// machine that runs either.
+// Package workload generates blocks for benchmarking execution engines: standard workloads from the
+// literature on parallel execution, the access sets of real Ethereum blocks, and a toy machine that runs
+// either.
 //
-// A toy transaction is its access list. It reads what it reads or writes, works for a given
-// number of rounds on what it read, and writes results of that; so whoever runs two
-// conflicting transactions in another order, or leaves one out, ends in another state.
+// A toy transaction is defined by its access list, which names the units of state ([dtt.Unit]) that it reads
+// or writes. The transaction loads all of these units, computes on their values for a given number of rounds,
+// and writes the results. So reordering two conflicting transactions, or omitting one, changes the final
+// state.
 //
-// The package refuses to run anything side by side, and to draw from a source of randomness
-// that is not the same everywhere: a load of one size is one load.
+// The package itself runs nothing in parallel, and uses only fixed seeds, so a workload of a given size is
+// the same everywhere.
 package workload

@@ -13,10 +13,10 @@ import (
 	"aergo/dtt"
 )
 
-// ErrBadCase is wrapped by the error of access sets that cannot be read.
+// ErrBadCase is wrapped by the errors for malformed access sets.
 var ErrBadCase = errors.New("bad access sets")
 
-// EthereumFile is the file of a folder of real transfers that Ethereum reads.
+// EthereumFile is the name of the file that Ethereum reads from its folder.
 const EthereumFile = "access.jsonl.zst"
 
 const (
@@ -51,16 +51,16 @@ func Ethereum(folder fs.FS) ([]Load, error) {
 	return loads, nil
 }
 
-// accessSets gathers blocks from lines.
+// accessSets builds blocks from the lines of EthereumFile.
 type accessSets struct {
 	blocks  []*dtt.Lists
-	current *dtt.ListBuilder // of the block being read; nil before the first
-	keys    []dtt.Unit       // of it, by index, as numbered in the joined block
+	current *dtt.ListBuilder // the block being read; nil before the first
+	keys    []dtt.Unit       // the current block's keys, as units of the joined block
 	joined  dtt.ListBuilder
-	units   map[string]dtt.Unit // of the joined block
+	units   map[string]dtt.Unit // the units of the joined block, by key
 }
 
-// accessLine is a line of EthereumFile; one with keys begins a block.
+// accessLine is a line of EthereumFile. A line with keys begins a block.
 type accessLine struct {
 	Keys *[]string `json:"keys"`
 	R    []int     `json:"r"`
@@ -83,7 +83,7 @@ func readEthereum(r io.Reader) ([]Load, error) {
 	if err := lines.Err(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBadCase, err)
 	}
-	if err := s.end(); err != nil {
+	if err := s.finishBlock(); err != nil {
 		return nil, err
 	}
 	joined, err := s.joined.Lists()
@@ -95,7 +95,7 @@ func readEthereum(r io.Reader) ([]Load, error) {
 
 func (s *accessSets) add(in *accessLine) error {
 	if in.Keys != nil {
-		if err := s.end(); err != nil {
+		if err := s.finishBlock(); err != nil {
 			return err
 		}
 		s.current, s.keys = new(dtt.ListBuilder), s.keys[:0]
@@ -129,8 +129,8 @@ func (s *accessSets) add(in *accessLine) error {
 	return nil
 }
 
-// end ends the block being read.
-func (s *accessSets) end() error {
+// finishBlock completes the block being read, if there is one.
+func (s *accessSets) finishBlock() error {
 	if s.current == nil {
 		return nil
 	}

@@ -8,7 +8,7 @@ import (
 	"aergo/dtt"
 )
 
-// Load is blocks that run one after another, each from the first state.
+// Load is a list of blocks that run one after another, each from the initial state.
 type Load struct {
 	Name   string
 	Blocks []*dtt.Lists
@@ -32,10 +32,15 @@ const (
 	maxTransfers = 1 << 22
 )
 
-// Standard returns the standard loads, each a block of n transfers between two accounts,
-// which are written: without conflicts, between 10,000 accounts drawn uniformly and by
-// Zipf's law, between 100 accounts, and between the same 2; and without conflicts but for
-// a fee that each pays to one account, as a delta.
+// Standard returns the standard loads. Each is one block of n transfers, and each transfer writes two
+// accounts. The loads differ in how the accounts are chosen:
+//
+//   - no two transfers share an account;
+//   - likewise, but every transfer also adds a fee to one common account, as a delta;
+//   - uniformly from 10,000 accounts;
+//   - from 10,000 accounts by Zipf's law;
+//   - uniformly from 100 accounts;
+//   - always the same two accounts.
 func Standard(n int) ([]Load, error) {
 	if n < 0 || n > maxTransfers {
 		return nil, fmt.Errorf("loads of %d transfers: %w", n, dtt.ErrAccess)
@@ -78,7 +83,7 @@ func Standard(n int) ([]Load, error) {
 	return loads, nil
 }
 
-// transfer is the accounts of a payment.
+// transfer holds the two accounts of a payment.
 type transfer struct{ from, to int }
 
 // zipfSource returns a source of numbers below n, with probabilities in proportion to

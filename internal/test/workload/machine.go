@@ -7,15 +7,15 @@ import (
 	"aergo/dtt"
 )
 
-// Machine runs the toy transactions of a block on a dense slot for each unit. Transactions
-// that do not conflict may run side by side.
+// Machine runs the toy transactions of a block on an array with one slot per unit. Transactions that do not
+// conflict may run concurrently.
 type Machine struct {
 	lists  *dtt.Lists
 	slots  []uint64
 	rounds int
 }
 
-// NewMachine returns a machine in the first state. Each transaction works for so many
+// NewMachine returns a machine in the initial state. Each transaction computes for the given number of
 // rounds; see PerMicrosecond.
 func NewMachine(lists *dtt.Lists, rounds int) *Machine {
 	m := &Machine{lists: lists, slots: make([]uint64, lists.Units()), rounds: rounds}
@@ -23,17 +23,17 @@ func NewMachine(lists *dtt.Lists, rounds int) *Machine {
 	return m
 }
 
-// Reset returns to the first state.
+// Reset restores the initial state.
 func (m *Machine) Reset() {
 	for u := range m.slots {
 		m.slots[u] = Opening(dtt.Unit(u))
 	}
 }
 
-// Opening returns the value of a unit in the first state.
+// Opening returns the value of a unit in the initial state.
 func Opening(u dtt.Unit) uint64 { return mix(1, uint64(u)) }
 
-// Run runs the transaction at a position of the lists on the slots.
+// Run runs the transaction with index tx on the machine's slots.
 func (m *Machine) Run(tx int) {
 	run := m.lists.At(tx)
 	sum := uint64(tx)
@@ -48,21 +48,20 @@ func (m *Machine) Run(tx int) {
 		case dtt.Write:
 			m.slots[a.Unit()] = mix(sum, uint64(a.Unit()))
 		case dtt.Delta:
-			// Deltas run beside deltas of the same unit.
+			// Deltas of the same unit may run concurrently.
 			atomic.AddUint64(&m.slots[a.Unit()], delta(tx, a.Unit()))
 		}
 	}
 }
 
-// State is another place for the values of units.
+// State is a store for the values of units, as an alternative to a machine's slots.
 type State interface {
 	Read(u dtt.Unit) (uint64, error)
 	Write(u dtt.Unit, value uint64)
 	Delta(u dtt.Unit, delta uint64)
 }
 
-// RunOn runs the transaction at a position of the lists on a state that takes the place
-// of the slots. It fails with the errors of Read.
+// RunOn is like Run, but uses s instead of the machine's slots. It returns any error from s.Read.
 func (m *Machine) RunOn(tx int, s State) error {
 	run := m.lists.At(tx)
 	sum := uint64(tx)
@@ -93,7 +92,7 @@ func (m *Machine) Value(u dtt.Unit) uint64 { return m.slots[u] }
 // SetValue sets the value of a unit of the block.
 func (m *Machine) SetValue(u dtt.Unit, value uint64) { m.slots[u] = value }
 
-// Digest returns a number that stands for the values of all units.
+// Digest returns a hash of the values of all units.
 func (m *Machine) Digest() uint64 {
 	sum := uint64(len(m.slots))
 	for _, v := range m.slots {
@@ -110,9 +109,8 @@ func mix(a, b uint64) uint64 {
 
 func delta(tx int, u dtt.Unit) uint64 { return mix(uint64(tx)+1, uint64(u)) >> 32 }
 
-// Spin works for so many rounds, each of which needs the one before, and returns the
-// outcome. Work is rounds and not time, so that a processor that is taken away in between
-// does not count as work.
+// Spin computes the given number of rounds, each of which depends on the previous one, and returns the
+// result. Work is measured in rounds rather than time, so that time spent descheduled does not count as work.
 func Spin(x uint64, rounds int) uint64 {
 	for range rounds {
 		x = (x ^ x>>31) * 0x9e3779b97f4a7c15
@@ -120,8 +118,8 @@ func Spin(x uint64, rounds int) uint64 {
 	return x
 }
 
-// PerMicrosecond returns how many rounds of Spin take this machine a microsecond: the most
-// that were seen in a few tries.
+// PerMicrosecond returns how many rounds of Spin the current processor computes in a microsecond, as the best
+// of several measurements.
 func PerMicrosecond() int {
 	const rounds, tries = 1_000_000, 20
 	best, sink := time.Duration(1<<62), uint64(1)
@@ -130,7 +128,7 @@ func PerMicrosecond() int {
 		sink = Spin(sink, rounds)
 		best = min(best, time.Since(start))
 	}
-	if sink == 0 { // it never is; but now the rounds cannot be left out
+	if sink == 0 { // never true, but keeps the compiler from removing the rounds
 		return 1
 	}
 	return max(1, int(float64(rounds)/(float64(best)/float64(time.Microsecond))))

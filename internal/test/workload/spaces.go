@@ -10,43 +10,44 @@ import (
 	"aergo/dtt"
 )
 
-// Spaces runs a machine's transactions by a tree with cuts. It is a dtt.Checkpointer; a
-// claim states a value in eight bytes, the most significant first.
+// Spaces runs a machine's transactions according to a tree with cuts. The second half of a cut starts early,
+// from claimed values of some units, which it keeps in its own [dtt.Space]. Spaces implements
+// [dtt.Checkpointer], and encodes each claimed value as eight bytes, big-endian.
 type Spaces struct {
 	machine *Machine
 	order   []uint32
-	claimed []uint64 // a bit for each unit: some cut claims it
-	spaces  []space  // by number; that of 0 is the slots
+	claimed []uint64 // a bit set of the units that any cut claims
+	spaces  []space  // by number; space 0 is the machine's slots
 }
 
-// space is the copies of claimed units in a space.
+// space holds the private copies of the units that a cut claims, for one [dtt.Space].
 type space struct {
 	outer  dtt.Space
 	units  []dtt.Unit // ascending
 	values []uint64
 }
 
-// NewSpaces returns spaces for runs of a tree in which the transaction at position i is
-// the one at position order[i] of the machine's lists, or at position i if the order is nil.
+// NewSpaces returns the spaces for running tree. The tree's transaction i is the machine's transaction
+// order[i], or i if order is nil.
 func NewSpaces(m *Machine, order []uint32, tree dtt.Tree) *Spaces {
 	s := &Spaces{machine: m, order: order, claimed: make([]uint64, len(m.slots)/64+1), spaces: make([]space, tree.Cuts()+1)}
-	s.note(tree.Root())
+	s.markClaimed(tree.Root())
 	return s
 }
 
-// note notes the units that are claimed at a node and below.
-func (s *Spaces) note(n dtt.Node) {
+// markClaimed marks the units that n and its descendants claim.
+func (s *Spaces) markClaimed(n dtt.Node) {
 	for _, c := range n.Claims() {
 		if int(c.Unit) < len(s.machine.slots) {
 			s.claimed[c.Unit/64] |= 1 << (c.Unit % 64)
 		}
 	}
 	for child := range n.Children() {
-		s.note(child)
+		s.markClaimed(child)
 	}
 }
 
-// at returns where a unit's value is for those who run in a space.
+// at returns the location of a unit's value, as seen by transactions in the given space.
 func (s *Spaces) at(in dtt.Space, u dtt.Unit) *uint64 {
 	if s.claimed[u/64]>>(u%64)&1 == 0 {
 		return &s.machine.slots[u]
@@ -68,32 +69,32 @@ func (s *Spaces) RunLeaf(_ context.Context, _ int, in dtt.Space, first, count in
 		if s.order != nil {
 			at = int(s.order[tx])
 		}
-		if err := s.machine.RunOn(at, inside{s, in}); err != nil {
+		if err := s.machine.RunOn(at, spaceState{s, in}); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// inside is the state that transactions in a space see.
-type inside struct {
+// spaceState is the State that transactions in a space see.
+type spaceState struct {
 	spaces *Spaces
 	space  dtt.Space
 }
 
-func (i inside) Read(u dtt.Unit) (uint64, error) { return *i.spaces.at(i.space, u), nil }
-func (i inside) Write(u dtt.Unit, value uint64)  { *i.spaces.at(i.space, u) = value }
-func (i inside) Delta(u dtt.Unit, delta uint64)  { atomic.AddUint64(i.spaces.at(i.space, u), delta) }
+func (i spaceState) Read(u dtt.Unit) (uint64, error) { return *i.spaces.at(i.space, u), nil }
+func (i spaceState) Write(u dtt.Unit, value uint64)  { *i.spaces.at(i.space, u) = value }
+func (i spaceState) Delta(u dtt.Unit, delta uint64)  { atomic.AddUint64(i.spaces.at(i.space, u), delta) }
 
-// apart keeps values of one space out of the cache lines of another's.
-const apart = 8
+// cacheLinePadding is the number of spare values that keep different spaces out of each other's cache lines.
+const cacheLinePadding = 8
 
-// Install gives a space its copies.
+// Install initializes a space with the claimed values.
 func (s *Spaces) Install(in, outer dtt.Space, claims []dtt.Claim) error {
 	x := &s.spaces[in]
 	x.outer = outer
 	x.units = x.units[:0]
-	x.values = make([]uint64, 0, len(claims)+apart)
+	x.values = make([]uint64, 0, len(claims)+cacheLinePadding)
 	for _, c := range claims {
 		if len(c.Value) != 8 || int(c.Unit) >= len(s.machine.slots) {
 			return fmt.Errorf("claim of %d bytes for unit %d of %d", len(c.Value), c.Unit, len(s.machine.slots))
@@ -112,7 +113,7 @@ func (s *Spaces) Snapshot(b []byte, in dtt.Space, u dtt.Unit) ([]byte, error) {
 	return binary.BigEndian.AppendUint64(b, *s.at(in, u)), nil
 }
 
-// Adopt makes the copies in a space the values of the outer one.
+// Adopt copies the values of the claimed units from a space to its outer space.
 func (s *Spaces) Adopt(in, outer dtt.Space, claims []dtt.Claim) error {
 	for _, c := range claims {
 		*s.at(outer, c.Unit) = *s.at(in, c.Unit)

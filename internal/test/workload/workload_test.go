@@ -44,12 +44,13 @@ func TestStandard(t *testing.T) {
 	}
 }
 
-// branches returns how many leaves of one transaction can run side by side.
+// branches returns the number of leaves that can run in parallel, if a leaf may be a single transaction.
 func branches(l *dtt.Lists) int {
 	return dtt.Build(l, nil, dtt.Options{MinLeaf: 1, Workers: l.Len()}).Leaves()
 }
 
-// run runs a block in some order, or as it stands, and returns the digest.
+// run executes a block's transactions in the given order, or in block order if order is nil. It returns the
+// digest of the state.
 func run(l *dtt.Lists, order []int) uint64 {
 	m := NewMachine(l, 3)
 	for i := range l.Len() {
@@ -81,24 +82,24 @@ func TestOrderShows(t *testing.T) {
 	}
 }
 
-// other is a state in a map.
-type other map[dtt.Unit]uint64
+// mapState is a state that is stored in a map.
+type mapState map[dtt.Unit]uint64
 
 var errOther = errors.New("no such unit")
 
-func (o other) Read(u dtt.Unit) (uint64, error) {
+func (o mapState) Read(u dtt.Unit) (uint64, error) {
 	v, ok := o[u]
 	if !ok {
 		return 0, errOther
 	}
 	return v, nil
 }
-func (o other) Write(u dtt.Unit, value uint64) { o[u] = value }
-func (o other) Delta(u dtt.Unit, delta uint64) { o[u] += delta }
+func (o mapState) Write(u dtt.Unit, value uint64) { o[u] = value }
+func (o mapState) Delta(u dtt.Unit, delta uint64) { o[u] += delta }
 
 func TestRunOn(t *testing.T) {
 	for _, l := range standard(t, 500) {
-		m, o := NewMachine(l.Blocks[0], 2), other{}
+		m, o := NewMachine(l.Blocks[0], 2), mapState{}
 		for u := range m.slots {
 			o[dtt.Unit(u)] = Opening(dtt.Unit(u))
 		}
@@ -120,14 +121,14 @@ func TestRunOn(t *testing.T) {
 		if m.Digest() != digest {
 			t.Errorf("%s: another state than that of the slots", l.Name)
 		}
-		if err := m.RunOn(0, other{}); !errors.Is(err, errOther) {
+		if err := m.RunOn(0, mapState{}); !errors.Is(err, errOther) {
 			t.Errorf("%s: a state without units: %v", l.Name, err)
 		}
 	}
 }
 
-// A tree with a cut in the middle of a chain, and one beside it, ends as the serial run, as
-// recorded and as run from the claims.
+// The tree has two independent chains, each with a cut in the middle. It must reach the state of the serial
+// run, both when its claims are recorded and when it is run from the claims.
 func TestSpaces(t *testing.T) {
 	const n = 40
 	var b dtt.ListBuilder
@@ -252,8 +253,8 @@ func TestEthereumRefuses(t *testing.T) {
 	}
 }
 
-// Whatever the lines are, they are refused or make blocks with as many transactions in one
-// load as in the other.
+// Any input must either be refused, or produce separate and joined workloads with the same number of
+// transactions.
 func FuzzEthereum(f *testing.F) {
 	f.Add([]byte("{\"keys\":[\"a\",\"b\"]}\n{\"r\":[0,1],\"w\":[1]}\n{\"keys\":[]}\n{}"))
 	f.Add([]byte("{\"keys\":null}"))

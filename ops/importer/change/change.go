@@ -15,14 +15,15 @@ import (
 	"aergo/table/value"
 )
 
-// List leads from one version of a table to another, with one change for each row that differs. Values and
-// column names are the table's present ones. No method modifies a list.
+// List holds the changes that turn one version of a table into another, one for each row that differs. It
+// uses the table's current column names, and represents values as the table currently does. No method
+// modifies a list.
 type List []format.Change
 
 // HasEffect reports whether a change has any effect on its row.
 func HasEffect(c *format.Change) bool { return c.Added || c.Removed || len(c.Fields) > 0 }
 
-// FieldIn returns what a change does to a column, nil if it does nothing. The change may be nil.
+// FieldIn returns the change that c makes to a column, or nil if it makes none. c may be nil.
 func FieldIn(c *format.Change, column string) *format.FieldChange {
 	for i := 0; c != nil && i < len(c.Fields); i++ {
 		if c.Fields[i].Name == column {
@@ -32,7 +33,7 @@ func FieldIn(c *format.Change, column string) *format.FieldChange {
 	return nil
 }
 
-// PlainText returns a value as a cell of CSV has it.
+// PlainText formats a value as in a CSV cell.
 func PlainText(enc []byte) string { return string(value.AppendPlain(nil, enc)) }
 
 // ByKey returns the changes by their encoded keys.
@@ -44,7 +45,8 @@ func (all List) ByKey() map[string]*format.Change {
 	return byKey
 }
 
-// Where returns the changes with the cells that fn keeps. It may alter the cell that it is given.
+// Where returns the changes with only the cells for which fn returns true. fn may modify the cell that it is
+// given.
 func (all List) Where(fn func(row *format.Change, cell *format.FieldChange) bool) (out List) {
 	for _, c := range all {
 		fields := make([]format.FieldChange, 0, len(c.Fields))
@@ -60,7 +62,7 @@ func (all List) Where(fn func(row *format.Change, cell *format.FieldChange) bool
 	return out
 }
 
-// Named returns the changes under other names of their columns, and without the columns that have none.
+// Named returns the changes with their columns renamed by names. Columns that are not in names are dropped.
 func (all List) Named(names Names) List {
 	return all.Where(func(_ *format.Change, f *format.FieldChange) bool {
 		f.Name = names[f.Name]
@@ -68,7 +70,7 @@ func (all List) Named(names Names) List {
 	})
 }
 
-// Inverse returns the changes that lead back.
+// Inverse returns the changes that undo the list.
 func (all List) Inverse() List {
 	out := all.Where(func(_ *format.Change, f *format.FieldChange) bool {
 		f.Before, f.After = f.After, f.Before
@@ -102,7 +104,7 @@ func (all List) Then(next List) List {
 	return out
 }
 
-// compose returns what two changes of one row come to.
+// compose returns the combined effect of two consecutive changes of one row.
 func compose(a, b *format.Change) format.Change {
 	if a.Added && b.Removed {
 		return format.Change{}
@@ -138,7 +140,7 @@ func (all List) Count() (added, changed, removed uint64) {
 // Names maps names of columns to other names.
 type Names map[string]string
 
-// NamesIn returns the names of a table's columns, by those of their fields in rows.
+// NamesIn maps the stored field names of a schema to its column names.
 func NamesIn(schema *table.Schema) Names {
 	names := Names{}
 	for i := range schema.Columns {
@@ -147,7 +149,7 @@ func NamesIn(schema *table.Schema) Names {
 	return names
 }
 
-// Reversed returns the names the other way round.
+// Reversed returns the inverse map.
 func (names Names) Reversed() Names {
 	out := make(Names, len(names))
 	for from, to := range names {

@@ -12,7 +12,8 @@ import (
 	"aergo/table/value"
 )
 
-// list reads changes such as "a n:1>2, +b n:>3, -c n:4>": row a changes, b is added, and c removed.
+// list parses changes in a notation such as "a n:1>2, +b n:>3, -c n:4>", in which row a is changed, row b is
+// added and row c is removed.
 func list(t *testing.T, text string) (all change.List) {
 	number := func(text string) []byte {
 		if text == "" {

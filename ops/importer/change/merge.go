@@ -14,10 +14,10 @@ import (
 	"aergo/table/value"
 )
 
-// Counters are the columns in which the edits of two people add up.
+// Counters lists the columns in which concurrent edits are summed.
 type Counters struct {
 	Columns map[string]bool
-	Own     bool // the table's changes are the user's own: one that is like an edit in the file is that edit
+	Own     bool // the table's changes are the user's own, so an equal edit in the file is counted once
 }
 
 // CountersOf returns the counters of a table.
@@ -31,7 +31,8 @@ func CountersOf(schema *table.Schema) Counters {
 	return all
 }
 
-// sum returns a counter after two edits of one number, and nil if the cell is none or holds anything else.
+// sum returns the value of a counter after both edits. It returns nil if the column is not a counter, a value
+// is not a number, or both are the same edit by one user.
 func (all Counters) sum(mine, theirs *format.FieldChange) []byte {
 	if !all.Columns[mine.Name] || all.Own && normalize.SamePlain(mine.After, theirs.After) {
 		return nil
@@ -45,7 +46,7 @@ func (all Counters) sum(mine, theirs *format.FieldChange) []byte {
 			sum, err = value.Add(sum, n)
 		}
 	}
-	if err != nil { // too large for a number, so people decide
+	if err != nil { // overflow: report a conflict instead
 		return nil
 	}
 	return sum
@@ -53,9 +54,9 @@ func (all Counters) sum(mine, theirs *format.FieldChange) []byte {
 
 // MergeResult is the result of merging a file and its table that have both changed since a common version.
 type MergeResult struct {
-	ForFile  List  // what the file needs to have the table's changes
-	ForTable List  // what the table needs to have the file's
-	Disputed Cells // have changed in both; the file's values are in ForTable
+	ForFile  List  // the changes that give the file the table's edits
+	ForTable List  // the changes that give the table the file's edits
+	Disputed Cells // cells changed on both sides; ForTable has the file's values
 }
 
 // Merge merges a file's edits, mine, with its table's changes, theirs. Both begin at the same version.
@@ -78,7 +79,7 @@ func Merge(mine, theirs List, add Counters) (m MergeResult) {
 	return m
 }
 
-// mergeCells merges two changes that both leave their row there.
+// mergeCells merges two changes of the same row, neither of which removes it.
 func (m *MergeResult) mergeCells(mine, theirs *format.Change, add Counters) {
 	rest := format.Change{Tuple: theirs.Tuple}
 	for _, f := range theirs.Fields {
@@ -103,13 +104,13 @@ func (m *MergeResult) mergeCells(mine, theirs *format.Change, add Counters) {
 type Cell struct {
 	Key   string `json:"key"`
 	Field string `json:"field,omitempty"` // empty for a whole row
-	// File and Table are the two values. Of a whole row they are words for people, and no values.
+	// File and Table are the two values. For a whole row they are descriptions such as "deleted".
 	File  string `json:"file"`
 	Table string `json:"table"`
 	// Deleted is the side that lacks the whole row, "file" or "table".
 	Deleted string `json:"deleted,omitempty"`
-	// From is set for a counter that has one value on both sides, and may have been changed on both from
-	// this.
+	// From is the earlier value of a counter. It is set only if the file and the table now have the same
+	// value, and both may have changed it.
 	From string `json:"from,omitempty"`
 }
 
@@ -128,7 +129,7 @@ func RowOf(tuple []byte, fileLacks bool, other string) Cell {
 	return Cell{Key: KeyText(tuple), File: other, Table: "deleted", Deleted: "table"}
 }
 
-// KeyText returns an encoded key as people write it.
+// KeyText formats an encoded key for display.
 func KeyText(tuple []byte) string {
 	comps, err := key.Decode(tuple)
 	if err != nil {
@@ -148,7 +149,7 @@ func (c Cell) String() string {
 	return fmt.Sprintf("%s %s is %q in the file and %q in the table", c.Key, c.Field, c.File, c.Table)
 }
 
-// Without returns the changes except those to the given cells and rows.
+// Without returns the changes, omitting the given cells and rows.
 func (all List) Without(cells Cells) List {
 	at := cells.byLocation()
 	rows := slices.DeleteFunc(slices.Clone(all), func(c format.Change) bool { return at[[2]string{KeyText(c.Tuple)}] != nil })
@@ -157,7 +158,7 @@ func (all List) Without(cells Cells) List {
 	})
 }
 
-// Cells has each cell once.
+// Cells is a list of cells without duplicates.
 type Cells []Cell
 
 func (all Cells) byLocation() map[[2]string]*Cell {
@@ -168,7 +169,7 @@ func (all Cells) byLocation() map[[2]string]*Cell {
 	return at
 }
 
-// With returns the cells and later ones, which replace those of the same places.
+// With returns the union of all and later. A cell in later replaces a cell with the same key and field.
 func (all Cells) With(later Cells) Cells {
 	at := later.byLocation()
 	return append(slices.DeleteFunc(slices.Clone(all), func(c Cell) bool { return at[c.location()] != nil }), later...)
@@ -189,7 +190,7 @@ func (all Cells) FirstFew() (some Cells, more int) {
 // ErrDisputed says that cells have changed in the file and in the table.
 var ErrDisputed = problem.New("files.disputed", "the same cells were changed in both the file and the table")
 
-// ConflictError returns the error that the cells of a file are in dispute. It wraps ErrDisputed.
+// ConflictError returns an error that lists the disputed cells of a file. It wraps ErrDisputed.
 func (all Cells) ConflictError(file string) error {
 	var words []string
 	some, more := all.FirstFew()

@@ -66,7 +66,7 @@ func (c *Component) UnmarshalJSON(data []byte) error {
 		}
 		return nil
 	}
-	const maxDigits = 2500 // of MaxIntBytes
+	const maxDigits = 2500 // enough for an integer of MaxIntBytes
 	if len(data) > maxDigits {
 		return fmt.Errorf("%w: number of %d digits", ErrMalformed, len(data))
 	}

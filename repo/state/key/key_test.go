@@ -16,7 +16,7 @@ import (
 	"aergo/internal/test/random"
 )
 
-// compare is the order that the encoding promises, by the components' own values.
+// compare orders two tuples by the values of their components. The encoding must sort in the same order.
 func compare(a, b []Component) int {
 	for i := range min(len(a), len(b)) {
 		x, y := a[i], b[i]
@@ -36,8 +36,8 @@ func compare(a, b []Component) int {
 	return cmp.Compare(len(a), len(b))
 }
 
-// randomComponent favours what lies close together: short strings of few letters among
-// them NUL and 0xff, and integers around powers of two.
+// randomComponent returns a random component. It favours values that sort close together: short strings over
+// a small alphabet that includes NUL and 0xff, and integers near powers of two.
 func randomComponent(r *rand.Rand) Component {
 	str := func(alphabet []string) string {
 		var b strings.Builder

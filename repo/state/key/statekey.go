@@ -14,8 +14,8 @@ type Kind uint8
 
 // The kinds of state key. Numbers are part of the format and never reused.
 const (
-	KindSchema   Kind = 0x01 // a table's schema: the table
-	KindRow      Kind = 0x03 // a row: the table, then the components of its key
+	KindSchema   Kind = 0x01 // a table's schema; followed by the table name
+	KindRow      Kind = 0x03 // a row; followed by the table name and the components of its key
 	KindToken    Kind = 0x10 // reserved for token accounts
 	KindContract Kind = 0x20 // reserved for contract code and storage
 	KindSystem   Kind = 0x30 // reserved for system records
@@ -184,8 +184,9 @@ func appendHead(dst []byte, kind Kind, table string) []byte {
 	return append(append(dst, table...), 0)
 }
 
-// isPlainName reports whether a table's name is valid, and has only lower-case letters, digits and _. Most
-// names do, and keys are made and split too often to decode them.
+// isPlainName reports whether a table name is valid, and has only lower-case letters, digits and _. It is the
+// fast path of CheckTable: most names qualify, and keys are built and split too often to decode their UTF-8
+// each time.
 func isPlainName(name string) bool {
 	for i := range len(name) {
 		if c := name[i]; c-'a' > 'z'-'a' && c != '_' && c-'0' > 9 {

@@ -222,8 +222,8 @@ func Encode(comps ...Component) ([]byte, error) {
 	return append([]byte(nil), tuple...), err
 }
 
-// encodeInto is Encode with memory for the result, if that is enough.
-func encodeInto(memory []byte, comps []Component) ([]byte, error) {
+// encodeInto is like Encode, but builds the result in buf if it fits.
+func encodeInto(buf []byte, comps []Component) ([]byte, error) {
 	for i, c := range comps {
 		switch {
 		case c.typ < TypeBytes || c.typ > TypeInt:
@@ -239,7 +239,7 @@ func encodeInto(memory []byte, comps []Component) ([]byte, error) {
 				fmt.Sprintf("a row's key can have at most %d bytes; shorten it, or choose another column as the key", MaxTupleBytes))
 		}
 	}
-	b := Append(memory[:0], comps...)
+	b := Append(buf[:0], comps...)
 	if len(b) > MaxTupleBytes {
 		return nil, fmt.Errorf("key of %d bytes: %w: at most %d", len(b), ErrTooLong, MaxTupleBytes)
 	}

@@ -22,7 +22,7 @@ import (
 	"aergo/repo/store/bucket/s3"
 )
 
-// Names in the folder of a repository whose files are in an object store.
+// Names of the entries in the local folder of a repository whose files are in an object store.
 const (
 	addressFile = "store"
 	cacheFolder = "cache"
@@ -38,7 +38,7 @@ func ParseAddress(typed string, getenv func(string) string) (bucket.Address, err
 	if err != nil {
 		return at, err
 	}
-	return bucket.ParseAddress(s3.Complete(at, getenv).String()) // the endpoint is checked like one that was typed
+	return bucket.ParseAddress(s3.Complete(at, getenv).String()) // parse again to validate the configured endpoint
 }
 
 // Open returns the files of the repository whose folder is at a path. detail, which may be nil, is called
@@ -59,7 +59,8 @@ func OpenWithCache(path string, cacheBytes int64, detail func(line string)) (bil
 	return openBucket(*at, filepath.Join(path, cacheFolder), cacheBytes, detail), nil
 }
 
-// StoreOf returns the object store that has a repository's files, nil if they are in its own folder.
+// StoreOf returns the address of the object store that holds a repository's files, or nil if they are in the
+// local folder.
 func StoreOf(path string) (*bucket.Address, error) {
 	text, err := os.ReadFile(filepath.Join(path, addressFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -85,7 +86,8 @@ func UnsetStore(path string) error {
 	return errors.Join(os.Remove(filepath.Join(path, addressFile)), os.RemoveAll(filepath.Join(path, cacheFolder)))
 }
 
-// The number of rounds in a server check: on request, and before a repository is created.
+// The number of rounds in a test of a server's conditional writes. ThoroughRounds applies if the user asks
+// for the test, and quickRounds before a repository is created.
 const (
 	ThoroughRounds = 25
 	quickRounds    = 2
@@ -106,7 +108,7 @@ func CheckAddress(ctx context.Context, place string) error {
 	return CheckServer(ctx, at)
 }
 
-// Check tests a server, and returns what it did and what that cost.
+// Check tests a server's conditional writes, and returns the work done and the cost of the requests.
 func Check(ctx context.Context, at bucket.Address, rounds int) (bucket.CheckResult, bucket.Usage, error) {
 	client := s3.Open(at)
 	defer client.Close()
@@ -135,7 +137,7 @@ func openBucket(at bucket.Address, cache string, cacheBytes int64, detail func(l
 		for _, c := range clients {
 			u := c.Usage()
 			all.Requests, all.Sent, all.Received = all.Requests+u.Requests, all.Sent+u.Sent, all.Received+u.Received
-			c.Close() // nothing is under way
+			c.Close() // no request is in flight
 		}
 		if detail != nil {
 			detail(fmt.Sprintf("%d requests to the object store, %d bytes sent, %d bytes received", all.Requests, all.Sent, all.Received))
@@ -175,7 +177,7 @@ func Extend(ctx context.Context, path string, to bucket.Address, detail func(lin
 func IsStore(place string) bool { return strings.HasPrefix(place, StoreScheme) }
 
 // OpenBelow returns the named folder below a location, which is an absolute path or the address of an object
-// store. An object store is cached below caches, or not at all if that is empty.
+// store. Data from an object store is cached below the folder caches, or not at all if caches is empty.
 func OpenBelow(place, name, caches string) (billy.Filesystem, error) {
 	if !IsStore(place) {
 		return durable.Disk(filepath.Join(place, name)), nil

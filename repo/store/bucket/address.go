@@ -18,9 +18,9 @@ var ErrAddress = problem.New("bucket.address", "invalid object store address")
 // Address is a location in an object store, written as s3://BUCKET/PATH?endpoint=URL&region=REGION.
 type Address struct {
 	Bucket   string
-	Path     string // without a slash at its ends
+	Path     string // no leading or trailing slash
 	Endpoint string // URL of the server; empty for Amazon's
-	Region   string // empty for the server's usual one
+	Region   string // empty for the server's default region
 }
 
 // ParseAddress parses an address. Its errors quote nothing that could be a secret.
@@ -60,7 +60,7 @@ func ParseAddress(text string) (Address, error) {
 	return a, nil
 }
 
-// String returns the address as it is kept.
+// String returns the canonical form of the address, in which it is stored.
 func (a Address) String() string {
 	u := url.URL{Scheme: "s3", Host: a.Bucket, Path: "/" + a.Path}
 	q := url.Values{}
@@ -70,6 +70,6 @@ func (a Address) String() string {
 	if a.Region != "" {
 		q.Set("region", a.Region)
 	}
-	u.RawQuery = strings.NewReplacer("%3A", ":", "%2F", "/").Replace(q.Encode()) // which a query may have as they are
+	u.RawQuery = strings.NewReplacer("%3A", ":", "%2F", "/").Replace(q.Encode()) // a query may contain these unescaped
 	return u.String()
 }

@@ -27,23 +27,25 @@ import (
 	"aergo/repo/store/bucket/s3"
 )
 
-// patience is long enough that a busy test machine never loses a lock by being slow.
+// patience is how long a machine waits before it takes a lock over. It is long enough that a holder on a busy
+// test machine never loses its lock.
 const patience = time.Minute
 
-// machine opens a folder as another machine does: with a cache and locks of its own.
-func machine(t testing.TB, url, path string) *bucket.FS {
+// newMachine opens a folder as a separate machine would, with its own cache and locks.
+func newMachine(t testing.TB, url, path string) *bucket.FS {
 	t.Helper()
 	return bucket.New(t.Context(), client(t, url, path), bucket.Options{Cache: t.TempDir(), Patience: patience})
 }
 
-// impatient is a machine that soon takes a lock over. No holder must be alive meanwhile.
-func impatient(t testing.TB, url, path string) *bucket.FS {
+// newImpatientMachine is like newMachine, but takes a lock over after a short wait. Use it only when the
+// holder of the lock is dead or inactive.
+func newImpatientMachine(t testing.TB, url, path string) *bucket.FS {
 	t.Helper()
 	return bucket.New(t.Context(), client(t, url, path), bucket.Options{Cache: t.TempDir(), Patience: 400 * time.Millisecond})
 }
 
-// reaching is machine for a folder with several places.
-func reaching(t testing.TB, place string) *bucket.FS {
+// openAtLocation is like newMachine, for a folder that may span several locations.
+func openAtLocation(t testing.TB, place string) *bucket.FS {
 	t.Helper()
 	open := func(place string) (bucket.Objects, error) {
 		at, err := bucket.ParseAddress(place)
@@ -67,7 +69,7 @@ func write(t testing.TB, on billy.Filesystem, name, text string) {
 	must.Do(t, util.WriteFile(on, name, []byte(text), 0o666))
 }
 
-func sync1(on billy.Filesystem, name string) error {
+func syncFile(on billy.Filesystem, name string) error {
 	f, err := on.Open(name)
 	if err != nil {
 		return err
@@ -85,10 +87,11 @@ func read(t testing.TB, on billy.Filesystem, name string) string {
 	return string(text)
 }
 
-// TestLikeADisk does random things to a folder in a store and to a map, and has other machines look at it.
+// TestLikeADisk applies random file operations to a folder in an object store and to a map, and checks that
+// this machine and a new one see the contents of the map.
 func TestLikeADisk(t *testing.T) {
 	objectstore.Each(t, func(t *testing.T, url string) {
-		rng, here, model := random.New(t), machine(t, url, "disk"), map[string][]byte{}
+		rng, here, model := random.New(t), newMachine(t, url, "disk"), map[string][]byte{}
 		for step := range 400 {
 			name := fmt.Sprintf("folder%d/file%d", rng.IntN(3), rng.IntN(4))
 			change(t, rng, here, model, name)
@@ -96,8 +99,8 @@ func TestLikeADisk(t *testing.T) {
 				continue
 			}
 			must.Do(t, here.MkdirAll("folder0", 0o777))
-			must.Do(t, sync1(here, "folder0"))
-			for _, fs := range []billy.Filesystem{here, machine(t, url, "disk")} {
+			must.Do(t, syncFile(here, "folder0"))
+			for _, fs := range []billy.Filesystem{here, newMachine(t, url, "disk")} {
 				for folder := range 3 {
 					for file := range 4 {
 						name := fmt.Sprintf("folder%d/file%d", folder, file)
@@ -112,7 +115,7 @@ func TestLikeADisk(t *testing.T) {
 	})
 }
 
-// change does one random thing to a file.
+// change applies one random operation to the named file, in fs and in model.
 func change(t *testing.T, rng *rand.Rand, fs billy.Filesystem, model map[string][]byte, name string) {
 	t.Helper()
 	data := bytes.Repeat([]byte{byte('a' + rng.IntN(26))}, 1+rng.IntN(3000))
@@ -184,13 +187,14 @@ func addLine(ctx context.Context, on *bucket.FS, l lock.Lock, line string) error
 
 func changeLock(on *bucket.FS) lock.Lock { return on.Lock("change", lock.NewMemory("test")) }
 
-// TestWritersOnManyMachines has machines write the same files at the same time.
+// TestWritersOnManyMachines checks that no line is lost when several machines append to the same files
+// concurrently.
 func TestWritersOnManyMachines(t *testing.T) {
 	objectstore.Each(t, func(t *testing.T, url string) {
 		const machines, lines = 4, 8
 		var writing sync.WaitGroup
 		for m := range machines {
-			here := machine(t, url, "many")
+			here := newMachine(t, url, "many")
 			l := changeLock(here)
 			writing.Go(func() {
 				for n := range lines {
@@ -201,7 +205,7 @@ func TestWritersOnManyMachines(t *testing.T) {
 			})
 		}
 		writing.Wait()
-		there := machine(t, url, "many")
+		there := newMachine(t, url, "many")
 		one, other := read(t, there, "one"), read(t, there, "other")
 		if one != other || strings.Count(one, "\n") != machines*lines {
 			t.Fatalf("%d and %d lines, want %d", strings.Count(one, "\n"), strings.Count(other, "\n"), machines*lines)
@@ -209,10 +213,11 @@ func TestWritersOnManyMachines(t *testing.T) {
 	})
 }
 
-// TestDeathAtEveryRequest has a writer die before and after each of its requests, and another one write then.
+// TestDeathAtEveryRequest kills a writer before and after each of its requests, and checks that the next
+// writer finds consistent files.
 func TestDeathAtEveryRequest(t *testing.T) {
 	objectstore.Each(t, func(t *testing.T, url string) {
-		var dying sync.WaitGroup // all at the same time, as most of it is waiting
+		var dying sync.WaitGroup // run concurrently, since each case mostly waits
 		for _, arrives := range []bool{false, true} {
 			for n := range 12 {
 				dying.Go(func() { dieAt(t, url, n, arrives) })
@@ -222,10 +227,10 @@ func TestDeathAtEveryRequest(t *testing.T) {
 	})
 }
 
-// dieAt has a writer die at its n-th request, which arrives or does not.
+// dieAt kills a writer at its n-th request. If arrives is set, that request still reaches the server.
 func dieAt(t *testing.T, url string, n int, arrives bool) {
 	path := fmt.Sprint("death", n, arrives)
-	before := machine(t, url, path)
+	before := newMachine(t, url, path)
 	if err := addLine(t.Context(), before, changeLock(before), "first"); err != nil {
 		t.Error(err)
 	}
@@ -240,11 +245,11 @@ func dieAt(t *testing.T, url string, n int, arrives bool) {
 	})
 	dying := bucket.New(ctx, client(t, p.URL, path), bucket.Options{Cache: t.TempDir(), Patience: time.Second})
 	failure := addLine(ctx, dying, changeLock(dying), strings.Repeat("dying", 20000))
-	after := impatient(t, url, path)
+	after := newImpatientMachine(t, url, path)
 	if err := addLine(t.Context(), after, changeLock(after), "last"); err != nil {
 		t.Error(err)
 	}
-	there := machine(t, url, path)
+	there := newMachine(t, url, path)
 	one, other := read(t, there, "one"), read(t, there, "other")
 	if one != other || !strings.HasPrefix(one, "first\n") || !strings.HasSuffix(one, "\nlast\n") {
 		t.Errorf("death at request %d: %.20q (%d) and %.20q (%d)", n, one, len(one), other, len(other))
@@ -254,7 +259,8 @@ func dieAt(t *testing.T, url string, n int, arrives bool) {
 	}
 }
 
-// TestFaultsOnTheWay loses, repeats and delays single requests: every change happens once.
+// TestFaultsOnTheWay loses, repeats and delays single requests, and checks that every change takes effect
+// exactly once.
 func TestFaultsOnTheWay(t *testing.T) {
 	objectstore.Each(t, func(t *testing.T, url string) {
 		faults := map[string]objectstore.Fault{
@@ -268,7 +274,7 @@ func TestFaultsOnTheWay(t *testing.T) {
 	})
 }
 
-// withFault has every third request meet a fault.
+// withFault appends lines while every third request suffers the given fault, and checks the resulting files.
 func withFault(t *testing.T, url, name string, fault objectstore.Fault) {
 	p := objectstore.NewProxy(t, url, func(seen int, _ *http.Request) objectstore.Fault {
 		if seen%3 == 1 {
@@ -277,7 +283,7 @@ func withFault(t *testing.T, url, name string, fault objectstore.Fault) {
 		return objectstore.Fault{}
 	})
 	var want strings.Builder
-	here := machine(t, p.URL, name)
+	here := newMachine(t, p.URL, name)
 	l := changeLock(here)
 	for n := range 12 {
 		line := strings.Repeat(fmt.Sprint(n), 1+n*3000)
@@ -286,58 +292,59 @@ func withFault(t *testing.T, url, name string, fault objectstore.Fault) {
 		}
 		fmt.Fprintln(&want, line)
 	}
-	there := machine(t, url, name)
+	there := newMachine(t, url, name)
 	if one, other := read(t, there, "one"), read(t, there, "other"); one != want.String() || other != want.String() {
 		t.Errorf("%s: %d and %d bytes, want %d", name, len(one), len(other), want.Len())
 	}
 }
 
-// TestTakenOver has a holder of the lock sleep for too long.
+// TestTakenOver checks that a holder that sleeps for too long loses its lock, and that its late write fails.
 func TestTakenOver(t *testing.T) {
-	url := store(t).URL
+	url := startServer(t).URL
 	asleep := bucket.New(t.Context(), client(t, url, "sleep"), bucket.Options{Patience: time.Hour})
 	unlock, err := changeLock(asleep).Acquire(t.Context(), nil)
 	must.Do(t, err)
 	defer unlock()
-	here := impatient(t, url, "sleep")
+	here := newImpatientMachine(t, url, "sleep")
 	must.Do(t, addLine(t.Context(), here, changeLock(here), "line"))
 	err = asleep.Whole(t.Context(), "change", func() error { return util.WriteFile(asleep, "one", []byte("late"), 0o666) })
 	if !errors.Is(err, bucket.ErrLost) {
 		t.Errorf("who has slept: %v", err)
 	}
-	if got := read(t, machine(t, url, "sleep"), "one"); got != "line\n" {
+	if got := read(t, newMachine(t, url, "sleep"), "one"); got != "line\n" {
 		t.Errorf("the file says %q", got)
 	}
 }
 
-// TestSameFileWithoutLock has two machines write to one file: the second one is told, and takes nothing back.
+// TestSameFileWithoutLock checks that when two machines write the same file, the second gets ErrConflict, and
+// cannot undo the write of the first.
 func TestSameFileWithoutLock(t *testing.T) {
-	url := store(t).URL
-	one, other := machine(t, url, "same"), machine(t, url, "same")
+	url := startServer(t).URL
+	one, other := newMachine(t, url, "same"), newMachine(t, url, "same")
 	write(t, one, "file", "first\n")
-	must.Do(t, sync1(one, "file"))
+	must.Do(t, syncFile(one, "file"))
 	must.Do(t, other.Refresh(t.Context()))
 	late, err := other.OpenFile("file", os.O_RDWR|os.O_APPEND, 0)
 	must.Do(t, err)
 	_, err = late.Write([]byte("late\n"))
 	must.Do(t, err)
 	write(t, one, "file", "first\nsecond\n")
-	must.Do(t, sync1(one, "file"))
+	must.Do(t, syncFile(one, "file"))
 	must.Do(t, other.Refresh(t.Context()))
 	if err := late.(interface{ Sync() error }).Sync(); !errors.Is(err, bucket.ErrConflict) {
 		t.Errorf("the other machine: %v", err)
 	}
-	must.Do(t, late.Truncate(int64(len("first\n")))) // as who takes a write back that has failed
+	must.Do(t, late.Truncate(int64(len("first\n")))) // as a writer does to undo a failed append
 	must.Do(t, late.(interface{ Sync() error }).Sync())
-	for _, on := range []billy.Filesystem{other, machine(t, url, "same")} {
+	for _, on := range []billy.Filesystem{other, newMachine(t, url, "same")} {
 		if got := read(t, on, "file"); got != "first\nsecond\n" {
 			t.Errorf("the file says %q", got)
 		}
 	}
 }
 
-// store starts one in memory, and gives this process its keys.
-func store(t *testing.T) *objectstore.Server {
+// startServer starts an in-memory object store, and sets the environment to its access keys.
+func startServer(t *testing.T) *objectstore.Server {
 	t.Helper()
 	t.Setenv("AWS_ACCESS_KEY_ID", objectstore.KeyID)
 	t.Setenv("AWS_SECRET_ACCESS_KEY", objectstore.Secret)
@@ -352,7 +359,7 @@ func TestCheck(t *testing.T) {
 			t.Errorf("checked %+v", done)
 		}
 	})
-	s := store(t)
+	s := startServer(t)
 	s.Loose = true
 	if _, err := bucket.Check(t.Context(), client(t, s.URL, "check"), 5); !errors.Is(err, bucket.ErrUnreliable) {
 		t.Errorf("a server without conditions: %v", err)
@@ -362,28 +369,30 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// TestTagsOfOtherVersions has a server that answers with wrong tags now and then.
+// TestTagsOfOtherVersions checks that no write is lost with a server that sometimes returns the ETag of
+// another version.
 func TestTagsOfOtherVersions(t *testing.T) {
-	s := store(t)
+	s := startServer(t)
 	s.Torn = true
 	_, err := bucket.Check(t.Context(), client(t, s.URL, "torn"), 5)
 	must.Do(t, err)
 	for n := range 10 {
-		here := machine(t, s.URL, "torn")
+		here := newMachine(t, s.URL, "torn")
 		must.Do(t, addLine(t.Context(), here, changeLock(here), fmt.Sprint(n)))
 	}
-	if got := read(t, machine(t, s.URL, "torn"), "one"); strings.Count(got, "\n") != 10 {
+	if got := read(t, newMachine(t, s.URL, "torn"), "one"); strings.Count(got, "\n") != 10 {
 		t.Errorf("the file says %q", got)
 	}
 }
 
-// TestCache reads a large file with a small cache, and from damaged blocks.
+// TestCache checks that a large file is read correctly through a small cache, which stays near its limit, and
+// after the cached blocks are damaged.
 func TestCache(t *testing.T) {
-	s := store(t)
+	s := startServer(t)
 	text := strings.Repeat("0123456789abcdef", 200000)
-	here := machine(t, s.URL, "cache")
+	here := newMachine(t, s.URL, "cache")
 	write(t, here, "large", text)
-	must.Do(t, sync1(here, "large"))
+	must.Do(t, syncFile(here, "large"))
 	folder := t.TempDir()
 	open := func() *bucket.FS {
 		return bucket.New(t.Context(), client(t, s.URL, "cache"), bucket.Options{Cache: folder, CacheBytes: 1 << 20})
@@ -412,19 +421,20 @@ func TestCache(t *testing.T) {
 	}
 }
 
-// TestLongFile reads a file that is passing from its beginning to its end: each part comes once, and whole.
+// TestLongFile reads a file that is marked as Passing from start to end, and checks that each part is fetched
+// by a single request.
 func TestLongFile(t *testing.T) {
 	store := objectstore.New(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", objectstore.KeyID)
 	t.Setenv("AWS_SECRET_ACCESS_KEY", objectstore.Secret)
 	text := make([]byte, 5*partBytes)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(text)
-	first := machine(t, store.URL, "long")
+	first := newMachine(t, store.URL, "long")
 	first.Passing(".")
 	write(t, first, "f", string(text))
-	must.Do(t, sync1(first, "f"))
+	must.Do(t, syncFile(first, "f"))
 
-	other := machine(t, store.URL, "long")
+	other := newMachine(t, store.URL, "long")
 	other.Passing(".")
 	f, err := other.Open("f")
 	must.Do(t, err)
@@ -445,14 +455,14 @@ func TestLongFile(t *testing.T) {
 // partBytes is about the size of a part.
 const partBytes = 16 << 20
 
-// TestSweep deletes what nothing names, and not before its time.
+// TestSweep checks that Sweep deletes unreferenced parts, but only after the grace period.
 func TestSweep(t *testing.T) {
-	s := store(t)
+	s := startServer(t)
 	cache, now := t.TempDir(), time.Now()
 	here := bucket.New(t.Context(), client(t, s.URL, "sweep"), bucket.Options{Cache: cache})
 	for n := range 3 {
 		write(t, here, "file", strings.Repeat(fmt.Sprint(n), 100000))
-		must.Do(t, sync1(here, "file"))
+		must.Do(t, syncFile(here, "file"))
 	}
 	before := len(s.Names())
 	for after, want := range []int{0, 0, 2, 0} {
@@ -462,13 +472,13 @@ func TestSweep(t *testing.T) {
 			t.Errorf("sweep %d: %d parts are gone, want %d", after, n, want)
 		}
 	}
-	if after := len(s.Names()); after != before-2+1 { // and the list
+	if after := len(s.Names()); after != before-2+1 { // two parts are gone, and the sweep's list is new
 		t.Errorf("%d objects, before %d", after, before)
 	}
 	if blocks, err := os.ReadDir(filepath.Join(cache, "parts")); err != nil || len(blocks) != 1 {
 		t.Errorf("%d blocks are left in the cache, want 1: %v", len(blocks), err)
 	}
-	if got := read(t, machine(t, s.URL, "sweep"), "file"); got != strings.Repeat("2", 100000) {
+	if got := read(t, newMachine(t, s.URL, "sweep"), "file"); got != strings.Repeat("2", 100000) {
 		t.Errorf("the file has %d bytes", len(got))
 	}
 }

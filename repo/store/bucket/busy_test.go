@@ -12,7 +12,7 @@ import (
 	"aergo/repo/store/bucket"
 )
 
-// ownStore returns where an object store in memory listens.
+// ownStore starts an in-memory object store, and returns its URL.
 func ownStore(t *testing.T) string {
 	t.Helper()
 	t.Setenv("AWS_ACCESS_KEY_ID", objectstore.KeyID)
@@ -29,10 +29,10 @@ func TestWhatTheStoreWasTooBusyForArrives(t *testing.T) {
 		return objectstore.Fault{Busy: first}
 	})
 	text := strings.Repeat("long enough for a part of its own\n", 10_000)
-	here := machine(t, proxy.URL, "p")
+	here := newMachine(t, proxy.URL, "p")
 	write(t, here, "file", text)
-	must.Do(t, sync1(here, "file"))
-	if got := read(t, machine(t, url, "p"), "file"); got != text {
+	must.Do(t, syncFile(here, "file"))
+	if got := read(t, newMachine(t, url, "p"), "file"); got != text {
 		t.Errorf("another machine reads %d bytes of %d", len(got), len(text))
 	}
 }
@@ -55,10 +55,10 @@ func TestAStoreThatStaysBusyFailsTheChange(t *testing.T) {
 		url := ownStore(t)
 		here := bucket.New(t.Context(), busyFor{client(t, url, "p"), prefix}, bucket.Options{Cache: t.TempDir()})
 		write(t, here, "file", strings.Repeat("long enough for a part of its own\n", 10_000))
-		if err := sync1(here, "file"); !errors.Is(err, bucket.ErrBusy) {
+		if err := syncFile(here, "file"); !errors.Is(err, bucket.ErrBusy) {
 			t.Errorf("%s: error is %v", prefix, err)
 		}
-		if got := read(t, machine(t, url, "p"), "file"); got != "absent" {
+		if got := read(t, newMachine(t, url, "p"), "file"); got != "absent" {
 			t.Errorf("%s: another machine reads %d bytes", prefix, len(got))
 		}
 	}

@@ -18,28 +18,31 @@ import (
 )
 
 const (
-	// blockBytes is the unit in which parts are fetched and cached.
+	// blockBytes is the size of the blocks in which file data is fetched from the object store and cached.
 	blockBytes = 256 << 10
-	// touchAge is how old the time of a block may be that says when it was used last.
+	// touchAge is how stale a block's modification time may get before a read updates it. The time records
+	// the block's last use.
 	touchAge = time.Hour
 )
 
-// cache keeps blocks of parts on the local disk. Several processes may use one folder: a file there is whole
-// or absent, and has a checksum, as a crash of the machine may leave anything.
+// cache keeps blocks of file data from the object store on the local disk. Several processes may share one
+// folder. Each cache file appears atomically. It has a checksum, because it is not synced and a system crash
+// may corrupt it.
 type cache struct {
-	folder string // empty for none
+	folder string // empty if caching is disabled
 	limit  int64  // in bytes
 
 	mu    sync.Mutex
-	added int64 // bytes since the folder was measured
+	added int64 // bytes added since the folder was last measured
 }
 
-// measureShare says how often the folder is measured: after this share of the limit has been added. As much
-// is kept free, so that the limit holds in between.
+// measureShare sets how often the folder's size is measured: after limit/measureShare bytes have been added.
+// The same amount is kept free, so that the limit holds between measurements.
 const measureShare = 16
 
-// newCache returns a cache whose count begins at a random point. Otherwise commands that each add little
-// would never measure the folder, and it would grow without bound.
+// newCache returns a cache whose count of added bytes starts at a random value. That count triggers the
+// measuring of the folder's size. If it started at zero, commands that each add little would never measure
+// the folder, and it would grow without bound.
 func newCache(folder string, limit int64) *cache {
 	return &cache{folder: folder, limit: limit, added: rand.Int64N(limit/measureShare + 1)}
 }
@@ -48,7 +51,7 @@ func blockName(object string, n int64) string { return object + "." + strconv.Fo
 
 func castagnoli(data []byte) uint32 { return crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)) }
 
-// load returns a block of the disk, nil if it is not there or not sound.
+// load returns a block from the disk, or nil if it is missing or damaged.
 func (c *cache) load(name string) []byte {
 	if c.folder == "" {
 		return nil
@@ -60,7 +63,7 @@ func (c *cache) load(name string) []byte {
 	}
 	if info, err := os.Stat(path); err == nil && time.Since(info.ModTime()) > touchAge {
 		now := time.Now()
-		_ = os.Chtimes(path, now, now) // for evict
+		_ = os.Chtimes(path, now, now) // record the use for evict
 	}
 	return data[:len(data)-4]
 }
@@ -83,7 +86,7 @@ func (c *cache) saveAll(object string, n int64, data []byte) {
 	}
 }
 
-// save writes a block to the disk. If that fails, it will be fetched again.
+// save writes a block to the disk. Errors are ignored, since the block can be fetched again.
 func (c *cache) save(name string, data []byte) {
 	if c.folder == "" {
 		return
@@ -104,7 +107,7 @@ func (c *cache) save(name string, data []byte) {
 	}
 }
 
-// writeFile writes a file that appears as a whole. It does not wait for the disk.
+// writeFile writes a file atomically, without syncing it.
 func writeFile(path string, pieces ...[]byte) error {
 	f, err := os.CreateTemp(filepath.Dir(path), ".new-")
 	if errors.Is(err, os.ErrNotExist) {
@@ -123,14 +126,15 @@ func writeFile(path string, pieces ...[]byte) error {
 	return atomicfile.Commit(atomicfile.OS{}, f.Name(), path, errors.Join(err, f.Close()))
 }
 
-// retain removes the blocks of all other objects, which may hold what was erased.
+// retain removes the cached blocks of every object that is not listed in the argument objects, since these
+// blocks may hold erased data.
 func (c *cache) retain(objects map[string]bool) {
 	if c.folder == "" {
 		return
 	}
 	entries, err := os.ReadDir(c.folder)
 	if err != nil {
-		return // there is none yet
+		return // the folder does not exist yet
 	}
 	for _, e := range entries {
 		if object, _, _ := strings.Cut(e.Name(), "."); !objects[object] {

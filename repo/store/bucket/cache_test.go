@@ -5,8 +5,9 @@ import (
 	"testing"
 )
 
-// Each cache stands for a command, which adds half of what makes it measure the folder. The test fails by
-// chance only if the last 32 commands do not measure it, which happens once in four billion runs.
+// Each new cache simulates a short command, which adds so much that it measures the folder with a probability
+// of one half. The test fails by chance only if none of the last 32 commands measures it, which happens once
+// in four billion runs.
 func TestShortCommandsKeepTheCacheSmall(t *testing.T) {
 	const limit, block = 32 << 10, 1 << 10
 	folder := t.TempDir()

@@ -16,14 +16,14 @@ import (
 // ErrUnreliable is wrapped when a server does not enforce the conditions of writes.
 var ErrUnreliable = problem.New("bucket.promise", "the object store does not support conditional writes reliably")
 
-// checkWriters is how many write at the same time in a check.
+// checkWriters is the number of concurrent writers in a check.
 const checkWriters = 8
 
 // CheckResult counts the work of Check.
 type CheckResult struct {
-	Writers int // at the same time
-	Rounds  int // in which one of them could win
-	Added   int // how often they have added to one number together
+	Writers int // concurrent writers
+	Rounds  int // races in which at most one writer may win
+	Added   int // total increments of the shared counter
 }
 
 // Check tests whether a server enforces conditional writes, on which the package relies. In each round many
@@ -48,12 +48,12 @@ func Check(ctx context.Context, objects Objects, rounds int) (out CheckResult, e
 		}
 		out.Rounds++
 	}
-	out.Added, err = count(ctx, objects, name, rounds)
+	out.Added, err = incrementConcurrently(ctx, objects, name, rounds)
 	return out, err
 }
 
-// conditionError returns ErrUnreliable for a write that succeeded against its condition, or else the write's
-// unexpected error.
+// conditionError returns the error for a write that the server should have rejected because its condition was
+// false. That is ErrUnreliable if the write succeeded, and otherwise the write's unexpected error.
 func conditionError(err error, what string) error {
 	if err != nil {
 		return err
@@ -63,8 +63,8 @@ func conditionError(err error, what string) error {
 
 func numbered(n int, by string) []byte { return []byte(strconv.Itoa(n) + " " + by) }
 
-// each runs fn for all writers at the same time.
-func each(fn func(writer int) error) error {
+// forEachWriter runs fn concurrently for all writers.
+func forEachWriter(fn func(writer int) error) error {
 	errs := make([]error, checkWriters)
 	var writing sync.WaitGroup
 	for i := range errs {
@@ -74,11 +74,12 @@ func each(fn func(writer int) error) error {
 	return errors.Join(errs...)
 }
 
-// race makes all writers replace one version, and returns the tag of the next.
+// race makes all writers try to replace the version of an object that has the given entity tag. It checks
+// that only one writer succeeds, and returns the tag of the new version.
 func race(ctx context.Context, objects Objects, name, tag string) (string, error) {
 	round := randomName()
 	var won atomic.Int32
-	err := each(func(writer int) error {
+	err := forEachWriter(func(writer int) error {
 		_, err := objects.Replace(ctx, name, tag, numbered(writer, round))
 		if err == nil {
 			won.Add(1)
@@ -104,8 +105,8 @@ func race(ctx context.Context, objects Objects, name, tag string) (string, error
 	return now, nil
 }
 
-// loadConsistent reads an object until its tag fits it. Tags that are no MD5 sums fit after two equal
-// answers.
+// loadConsistent reads an object until its tag matches its content. A tag that is not an MD5 sum of the
+// content is accepted after two identical responses.
 func loadConsistent(ctx context.Context, objects Objects, name string) (data []byte, tag string, err error) {
 	for range maxRootReads {
 		before, beforeTag := data, tag
@@ -116,8 +117,9 @@ func loadConsistent(ctx context.Context, objects Objects, name string) (data []b
 	return nil, "", fmt.Errorf("%s: %w: the checksum that the server reports (ETag) never matches its content", name, ErrDamaged)
 }
 
-// count makes each writer increment one number so many times, and returns the sum.
-func count(ctx context.Context, objects Objects, name string, times int) (int, error) {
+// incrementConcurrently makes each writer increment a shared counter the given number of times, and returns
+// the counter's final value.
+func incrementConcurrently(ctx context.Context, objects Objects, name string, times int) (int, error) {
 	_, tag, err := loadConsistent(ctx, objects, name)
 	if err == nil {
 		_, err = objects.Replace(ctx, name, tag, numbered(0, "count"))
@@ -125,13 +127,13 @@ func count(ctx context.Context, objects Objects, name string, times int) (int, e
 	if err != nil {
 		return 0, err
 	}
-	err = each(func(writer int) error {
+	err = forEachWriter(func(writer int) error {
 		for added := 0; added < times; {
 			data, tag, err := loadConsistent(ctx, objects, name)
 			if err != nil {
 				return err
 			}
-			n, err := number(data)
+			n, err := parseNumbered(data)
 			if err != nil {
 				return err
 			}
@@ -151,14 +153,14 @@ func count(ctx context.Context, objects Objects, name string, times int) (int, e
 	if err != nil {
 		return 0, err
 	}
-	n, err := number(data)
-	if want := checkWriters * times; err == nil && n < want { // more if an answer was lost
+	n, err := parseNumbered(data)
+	if want := checkWriters * times; err == nil && n < want { // n may exceed want if a response was lost
 		err = fmt.Errorf("%w: %d of %d changes were lost", ErrUnreliable, want-n, want)
 	}
 	return n, err
 }
 
-func number(data []byte) (int, error) {
+func parseNumbered(data []byte) (int, error) {
 	text, _, _ := strings.Cut(string(data), " ")
 	n, err := strconv.Atoi(text)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"sync"
 )
 
-// handle is an open file. Like one of the operating system it follows the file, not its name.
+// handle is an open file. Like an operating system's handle, it follows the file, not its name.
 type handle struct {
 	folder    *Folder
 	name      string
@@ -18,8 +18,8 @@ type handle struct {
 	appends   bool
 	streaming bool // see Passing
 
-	mu     sync.Mutex // guards what follows, and is taken before the folder's
-	at     int64
+	mu     sync.Mutex // guards the fields below; taken before the folder's mu
+	offset int64
 	closed bool
 }
 
@@ -29,11 +29,11 @@ func (h *handle) Name() string { return h.name }
 func (h *handle) content() *file {
 	h.folder.mu.Lock()
 	defer h.folder.mu.Unlock()
-	return h.node.now
+	return h.node.content
 }
 
-// readAt fills b from an offset, as far as the file goes. If streaming is set, the data is unlikely to be
-// read again soon.
+// readAt fills b from offset, up to the end of the file. If streaming is set, the data is unlikely to be read
+// again soon.
 func (f *file) readAt(ctx context.Context, r *reader, b []byte, offset int64, streaming bool) (int, error) {
 	n := 0
 	for i, p := range f.Parts {
@@ -63,7 +63,8 @@ func (h *handle) ReadAt(b []byte, offset int64) (int, error) {
 	}
 	n, err := h.fill(b, offset)
 	if errors.Is(err, ErrNotExist) {
-		// The part was swept away: the file was rewritten long ago.
+		// Sweep has deleted the object that held this data, so the file was rewritten long ago. Retry with
+		// the current root object.
 		if err = h.folder.Refresh(h.folder.ctx); err == nil {
 			n, err = h.fill(b, offset)
 		}
@@ -77,12 +78,12 @@ func (h *handle) ReadAt(b []byte, offset int64) (int, error) {
 	return n, nil
 }
 
-// fill fills b from an offset, as far as the file goes.
+// fill fills b from offset, up to the end of the file.
 func (h *handle) fill(b []byte, offset int64) (n int, err error) {
 	f := h.folder
 	for err == nil && n < len(b) {
 		f.mu.Lock()
-		now, at := h.node.now, offset+int64(n)
+		now, at := h.node.content, offset+int64(n)
 		sealed := now.sealedBytes()
 		if at >= sealed {
 			n += copy(b[n:], now.Tail[min(at-sealed, int64(len(now.Tail))):])
@@ -107,8 +108,8 @@ func (h *handle) Read(b []byte) (int, error) {
 	if len(b) == 0 {
 		return 0, nil
 	}
-	n, err := h.ReadAt(b, h.at)
-	h.at += int64(n)
+	n, err := h.ReadAt(b, h.offset)
+	h.offset += int64(n)
 	if n > 0 && errors.Is(err, io.EOF) {
 		err = nil
 	}
@@ -124,15 +125,15 @@ func (h *handle) Write(b []byte) (int, error) {
 	}
 	f := h.folder
 	f.mu.Lock()
-	now := h.node.now
+	now := h.node.content
 	if h.appends {
-		h.at = now.size()
+		h.offset = now.size()
 	}
-	next, err := now.write(f.ctx, f.reader, b, h.at)
+	next, err := now.write(f.ctx, f.reader, b, h.offset)
 	if err == nil {
-		h.node.now = next
+		h.node.content = next
 		f.markWritten(h.node)
-		h.at += int64(len(b))
+		h.offset += int64(len(b))
 	}
 	f.mu.Unlock()
 	if err == nil {
@@ -161,14 +162,15 @@ func (f *Folder) markWritten(n *inode) {
 	}
 }
 
-// withAppended returns the file with bytes behind its tail. A long tail lies in the memory of a part.
+// withAppended returns the file with b appended to its tail, the bytes at its end that are not uploaded as a
+// part. A long tail is kept in one of the uploader's buffers.
 func (f *file) withAppended(b []byte, s *uploader) *file {
 	next := &file{ID: f.ID, Rev: f.Rev, Parts: f.Parts, buf: f.buf}
 	if n := saltBytes + len(f.Tail) + len(b); n > partMaxBytes/16 && (f.buf == nil || n > cap(f.buf)) {
 		next.buf = append(s.newBuffer(n), f.Tail...)
 	}
 	if next.buf == nil {
-		next.Tail = append(f.Tail, b...) // nobody else appends to the newest content, and older ones end before
+		next.Tail = append(f.Tail, b...) // safe: only the newest version is appended to
 		return next
 	}
 	next.buf = append(next.buf, b...)
@@ -176,14 +178,14 @@ func (f *file) withAppended(b []byte, s *uploader) *file {
 	return next
 }
 
-// write returns the content after a write at an offset. What lies in parts behind the offset moves to the
-// tail.
+// write returns the file's content after writing b at offset. Data after the offset that was stored in
+// uploaded parts moves to the tail, the in-memory end of the file.
 func (f *file) write(ctx context.Context, r *reader, b []byte, offset int64) (*file, error) {
 	sealed, size := f.sealedBytes(), f.size()
 	next := &file{ID: f.ID, Rev: f.Rev, Parts: f.Parts}
 	switch {
 	case offset == size:
-		return f.withAppended(b, r.sender), nil
+		return f.withAppended(b, r.uploader), nil
 	case offset > size:
 		next.Tail = append(slices.Clone(f.Tail), make([]byte, offset-size)...)
 		next.Tail = append(next.Tail, b...)
@@ -212,7 +214,7 @@ func (h *handle) Truncate(size int64) error {
 	f := h.folder
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	now := h.node.now
+	now := h.node.content
 	sealed, before := now.sealedBytes(), now.size()
 	next := &file{ID: now.ID, Rev: now.Rev}
 	switch {
@@ -227,7 +229,7 @@ func (h *handle) Truncate(size int64) error {
 	default:
 		next.Parts, next.Tail = now.Parts, slices.Clone(now.Tail[:size-sealed])
 	}
-	h.node.now = next
+	h.node.content = next
 	f.markWritten(h.node)
 	return nil
 }
@@ -238,18 +240,18 @@ func (h *handle) Seek(offset int64, whence int) (int64, error) {
 	defer h.mu.Unlock()
 	switch whence {
 	case io.SeekCurrent:
-		offset += h.at
+		offset += h.offset
 	case io.SeekEnd:
 		offset += h.content().size()
 	}
 	if offset < 0 {
 		return 0, pathError("seek", h.name, errors.New("negative offset"))
 	}
-	h.at = offset
+	h.offset = offset
 	return offset, nil
 }
 
-// Sync publishes what was written, here and to other files.
+// Sync publishes the pending writes to this file and to other files.
 func (h *handle) Sync() error {
 	if err := h.folder.sync(h.node); err != nil {
 		return pathError("sync", h.name, err)
@@ -268,7 +270,7 @@ func (h *handle) Close() error {
 	return nil
 }
 
-// Lock implements billy.File: locks are those of package lock.
+// Lock implements billy.File. It is unsupported; use package lock.
 func (h *handle) Lock() error { return errors.ErrUnsupported }
 
 // Unlock implements billy.File.

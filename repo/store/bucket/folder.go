@@ -17,25 +17,24 @@ import (
 )
 
 var (
-	// ErrLost says that another process has taken a lock over, since its holder showed no sign of life.
+	// ErrLost means that another process has taken over a lock, because this process stopped renewing it.
 	ErrLost = problem.New("bucket.lost", "another machine took over the repository's lock; nothing was changed")
-	// ErrConflict says that another process has changed a file that this one was about to change.
+	// ErrConflict means that another process has changed a file that this process was about to change.
 	ErrConflict = problem.New("bucket.conflict", "another machine changed the same file; nothing was changed")
-	// ErrUnclear says that the store does not answer, so that nobody knows whether a change has happened. It
-	// has happened as a whole or not at all.
+	// ErrUnclear means that the store did not respond, so it is unknown whether a change was applied. The
+	// change was applied completely or not at all.
 	ErrUnclear = problem.New("bucket.unclear", "the object store did not respond; the change was either applied completely or not at all")
 )
 
-// Options of a Folder. The zero value is good.
+// Options configure a Folder. The zero value gives the defaults.
 type Options struct {
-	// Cache is a folder of the operating system for what was read, which is made when it is needed; empty for
-	// none. Processes that use one folder at the same time exclude each other by the locks that they give to
-	// Lock.
+	// Cache is a local folder that caches data read from the store, or empty for no cache. It is created on
+	// demand. Processes that share the cache exclude each other with the local locks that they pass to Lock.
 	Cache string
-	// CacheBytes bounds what is in it: 1 GiB if it is 0.
+	// CacheBytes bounds the size of the cache. The default is 1 GiB.
 	CacheBytes int64
-	// Patience is how long a lock's holder may show no sign of life: 20 seconds if it is 0. Holders show
-	// one four times as often.
+	// Patience is how long a lock may go without renewal before another process takes it over. The default is
+	// 20 seconds. Holders renew their locks four times per period.
 	Patience time.Duration
 	// Closed is called when the folder is closed; it may be nil.
 	Closed func()
@@ -45,45 +44,47 @@ type Options struct {
 	Open     func(place string) (Objects, error)
 }
 
-// freshness is how old the root may be that a reader sees unless it asks for a newer one.
+// freshness is how long a reader may use its copy of the root object, which lists the files, before that is
+// read again. Refresh reads it at once.
 const freshness = time.Second
 
 // Folder is a folder in an object store; see the package's comment. It is safe for concurrent use.
 type Folder struct {
-	ctx    context.Context // billy has none in its methods
-	stores *stores
-	opts   Options
-	sender *uploader
-	reader *reader
+	ctx      context.Context // stored because billy's methods take no context
+	stores   *stores
+	opts     Options
+	uploader *uploader
+	reader   *reader
 
 	// publishing is held while the root is read or written. It is taken before mu.
 	publishing sync.Mutex
 
-	mu        sync.Mutex
-	view      *view // nil until the root has been read
-	checked   time.Time
-	files     map[string]*inode          // by path
-	folders   map[string]map[string]bool // names in each, by path; "" is the top
-	dirty     map[string]*file           // paths that were written to here, and what the view had there before; nil for nothing
-	whole     int                        // calls of Whole that have not returned
-	apart     string                     // see Apart; with a slash at its end
-	streaming string                     // see Passing
-	held      map[string]*lease          // locks of this process, by name
+	mu         sync.Mutex
+	view       *view // nil until the root has been read
+	checked    time.Time
+	files      map[string]*inode          // by path
+	folders    map[string]map[string]bool // the entry names of each folder, by path; "" is the top
+	dirty      map[string]*file           // paths with unpublished writes, and their earlier file in the view or nil
+	wholeDepth int                        // the number of running calls of Whole
+	apart      string                     // see Apart; ends with a slash
+	streaming  string                     // see Passing
+	held       map[string]*lease          // locks of this process, by name
 
 	apartLock string
 }
 
 // inode is a file that may be open. Its content is replaced by each write.
 type inode struct {
-	path    string // empty when it has been removed
-	now     *file
-	sealing sync.Mutex // held while its tail moves into parts; it is taken before the folder's mu
+	path    string // empty once the file is removed
+	content *file
+	sealing sync.Mutex // held while the tail moves into parts; taken before the folder's mu
 }
 
-// view is a root with its table.
+// view is one version of the folder's content: a [root] object, and the separately stored list of files (its
+// table) that the root refers to.
 type view struct {
 	root   *root
-	packed []byte // root, as it lies in the store
+	packed []byte // the encoded root, as stored
 	table  map[string]*file
 	tag    string // empty if there is no root yet
 }
@@ -119,12 +120,12 @@ func New(ctx context.Context, objects Objects, opts Options) *FS {
 	}
 	from, sender := &stores{open: opts.Open, home: opts.Location, root: objects, opened: map[string]Objects{}}, newUploader()
 	return &FS{Folder: &Folder{
-		ctx: ctx, stores: from, opts: opts, sender: sender, reader: newReader(from, sender, newCache(blocks, opts.CacheBytes)),
+		ctx: ctx, stores: from, opts: opts, uploader: sender, reader: newReader(from, sender, newCache(blocks, opts.CacheBytes)),
 		files: map[string]*inode{}, folders: map[string]map[string]bool{"": {}}, dirty: map[string]*file{}, held: map[string]*lease{},
 	}}
 }
 
-// Close ends the use of the folder. What was not synced is lost, as with a disk that loses its power.
+// Close closes the folder. Unsynced writes are lost, as on a disk that loses power.
 func (f *Folder) Close() error {
 	if f.opts.Closed != nil {
 		f.opts.Closed()
@@ -132,28 +133,29 @@ func (f *Folder) Close() error {
 	return nil
 }
 
-// Apart makes changes of the files below a path happen on their own, under a separate lock: a sync of one
-// publishes them even within Whole, and nothing else with them.
+// Apart makes the files below path independent of the folder's other files. They are guarded by a separate
+// lock with the given name. During a call of [Folder.Whole], syncing such a file publishes the files below
+// path, and no others.
 func (f *Folder) Apart(path, lock string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if path = clean(path) + "/"; f.apart != path { // each caller says so, and others read it meanwhile
+	if path = clean(path) + "/"; f.apart != path { // skip repeated calls, which would race with readers
 		f.apart, f.apartLock = path, lock
 	}
 }
 
-// Passing says that the files below a path, "." for all, are large and rarely read twice, so that little of
-// them is cached on this machine.
+// Passing declares that the files below path ("." for all) are large and rarely read twice, so that little of
+// them is cached locally.
 func (f *Folder) Passing(path string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if path = "/" + clean(path); f.streaming != path { // as with Apart
+	if path = "/" + clean(path); f.streaming != path { // skip repeated calls, as in Apart
 		f.streaming = path
 	}
 }
 
-// ReadOn says that a long file below the path of Passing is about to be read to its end, so that requests are
-// large from the start.
+// ReadOn declares that a long file below the path given to [Folder.Passing] is about to be read to its end,
+// so that requests are large from the start.
 func (f *Folder) ReadOn() { f.reader.readOn() }
 
 // isStreaming reports whether a file is below the path given to Passing. The caller holds mu.
@@ -165,7 +167,7 @@ func (f *Folder) isStreaming(path string) bool {
 func (f *Folder) ensureFresh() error {
 	f.mu.Lock()
 	first := f.view == nil
-	due := first || f.whole == 0 && len(f.held) == 0 && time.Since(f.checked) > freshness
+	due := first || f.wholeDepth == 0 && len(f.held) == 0 && time.Since(f.checked) > freshness
 	f.mu.Unlock()
 	if !due {
 		return nil
@@ -175,12 +177,13 @@ func (f *Folder) ensureFresh() error {
 	}
 	if f.publishing.TryLock() {
 		defer f.publishing.Unlock()
-		_ = f.refreshLocked(f.ctx) // a reader goes on with what it has
+		_ = f.refreshLocked(f.ctx) // on failure, keep using the old view
 	}
 	return nil
 }
 
-// Refresh reads the root if it has changed, so that readers see what others have published until now.
+// Refresh reads the root if it has changed, so that readers see everything that other processes have
+// published so far.
 func (f *Folder) Refresh(ctx context.Context) error {
 	f.publishing.Lock()
 	defer f.publishing.Unlock()
@@ -213,10 +216,11 @@ func (f *Folder) currentView() *view {
 	return f.view
 }
 
-// maxRootReads is how often the root is read again because its tag does not fit.
+// maxRootReads limits the attempts to read a root whose tag does not match its content.
 const maxRootReads = 20
 
-// load reads the root, unless it has the given tag. Without a root the view is empty.
+// load reads the root object, unless its entity tag still equals tag. If the store has no root object, the
+// returned view has no files.
 func (f *Folder) load(ctx context.Context, tag string) (*view, error) {
 	out, err := f.loadHome(ctx, tag)
 	if err != nil || out.root.Home == "" {
@@ -232,7 +236,7 @@ func (f *Folder) load(ctx context.Context, tag string) (*view, error) {
 	return out, err
 }
 
-// loadHome is like load for the location that is known to hold the root.
+// loadHome is like load, but does not follow a redirect to another location.
 func (f *Folder) loadHome(ctx context.Context, tag string) (*view, error) {
 	before, beforeTag := "", ""
 	for range maxRootReads {
@@ -243,8 +247,8 @@ func (f *Folder) loadHome(ctx context.Context, tag string) (*view, error) {
 		if err != nil {
 			return nil, err
 		}
-		// A server that reads while another request writes may send the tag of one version with the bytes of
-		// another. Some tags look like MD5 sums and are none: those stay the same.
+		// During a concurrent write, a server may send the tag of one version with the bytes of another. Some
+		// tags only look like MD5 sums, so a mismatch is accepted if a second read gives the same response.
 		if !tagMatches(now, data) && (now != beforeTag || string(data) != before) {
 			before, beforeTag, tag = string(data), now, ""
 			continue
@@ -254,16 +258,17 @@ func (f *Folder) loadHome(ctx context.Context, tag string) (*view, error) {
 	return nil, fmt.Errorf("%s: %w: the checksum that the server reports (ETag) never matches its content", rootName, ErrDamaged)
 }
 
-// tagMatches reports whether a tag may belong to an object.
+// tagMatches reports whether tag may be the entity tag of data.
 func tagMatches(tag string, data []byte) bool {
 	sum, err := hex.DecodeString(tag)
 	if err != nil || len(sum) != md5.Size {
-		return true // it is no MD5 sum
+		return true // the tag is not an MD5 sum
 	}
 	return md5.Sum(data) == [md5.Size]byte(sum)
 }
 
-// decode makes a view of a root, and reads its table if that is another one than before.
+// decode builds a view from an encoded root. It also reads the separately stored list of files that the root
+// refers to, unless the current view has the same list.
 func (f *Folder) decode(ctx context.Context, data []byte, tag string) (*view, error) {
 	r, err := readRoot(data)
 	if err != nil {
@@ -329,18 +334,18 @@ func (f *Folder) applyView(old, next *view) {
 	}
 }
 
-// set gives a path the content of a view. An open handle sees what is written to it, but not another file
-// that takes its place. The caller holds mu.
+// set gives a path the content that it has in a view. An open handle sees writes to its file, but not a
+// different file that replaces it. The caller holds mu.
 func (f *Folder) set(path string, now *file) {
 	n := f.files[path]
 	switch {
 	case now == nil && n == nil:
 	case now == nil:
 		f.unlink(path)
-	case n != nil && n.now.ID == now.ID:
-		n.now = now
+	case n != nil && n.content.ID == now.ID:
+		n.content = now
 	default:
-		f.link(path, &inode{now: now})
+		f.link(path, &inode{content: now})
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 	"aergo/internal/hint"
 )
 
-// FS is a Folder, or a folder in one, as a billy filesystem.
+// FS is a Folder, or one of its subfolders, as a billy filesystem.
 type FS struct {
 	*Folder
 	base string
@@ -24,7 +24,7 @@ type FS struct {
 
 var _ billy.Filesystem = (*FS)(nil)
 
-// clean returns a path without dots and without a slash at its ends: "" is the top.
+// clean returns a path without dot elements, and without leading or trailing slashes. "" is the top folder.
 func clean(name string) string { return strings.TrimPrefix(path.Clean("/"+name), "/") }
 
 func (s *FS) at(name string) string { return clean(path.Join("/", s.base, clean(name))) }
@@ -36,8 +36,8 @@ func split(name string) (folder, last string) {
 
 func pathError(op, name string, err error) error { return &fs.PathError{Op: op, Path: name, Err: err} }
 
-// link gives a file a path, in the place of what is there, and makes the folders on the way. The caller holds
-// mu.
+// link puts the file n at the path name, replacing any file there, and creates missing parent folders. The
+// caller holds mu.
 func (f *Folder) link(name string, n *inode) {
 	if old := f.files[name]; old != nil && old != n {
 		old.path = ""
@@ -49,7 +49,7 @@ func (f *Folder) link(name string, n *inode) {
 	f.folders[folder][last] = true
 }
 
-// unlink takes a file from its path. The caller holds mu.
+// unlink removes the file at the path name. The caller holds mu.
 func (f *Folder) unlink(name string) {
 	if n := f.files[name]; n != nil {
 		n.path = ""
@@ -59,7 +59,7 @@ func (f *Folder) unlink(name string) {
 	delete(f.folders[folder], last)
 }
 
-// makeFolder makes a folder, and those on the way. The caller holds mu.
+// makeFolder creates a folder and its missing parents. The caller holds mu.
 func (f *Folder) makeFolder(name string) {
 	for f.folders[name] == nil {
 		f.folders[name] = map[string]bool{}
@@ -95,17 +95,17 @@ func (s *FS) OpenFile(name string, flag int, _ os.FileMode) (billy.File, error) 
 	case s.folders[at] != nil && (writes || flag&os.O_CREATE != 0):
 		return nil, pathError("open", name, errIsFolder)
 	case s.folders[at] != nil:
-		return &handle{folder: s.Folder, name: name, node: &inode{path: at, now: &file{}}}, nil
+		return &handle{folder: s.Folder, name: name, node: &inode{path: at, content: &file{}}}, nil
 	case n != nil && flag&(os.O_CREATE|os.O_EXCL) == os.O_CREATE|os.O_EXCL:
 		return nil, pathError("open", name, fs.ErrExist)
 	case n == nil && flag&os.O_CREATE == 0:
 		return nil, pathError("open", name, fs.ErrNotExist)
 	case n == nil:
-		n = &inode{now: &file{ID: newID()}}
+		n = &inode{content: &file{ID: newID()}}
 		s.link(at, n)
 		s.markDirty(at)
-	case flag&os.O_TRUNC != 0 && n.now.size() > 0:
-		n.now = &file{ID: n.now.ID, Rev: n.now.Rev}
+	case flag&os.O_TRUNC != 0 && n.content.size() > 0:
+		n.content = &file{ID: n.content.ID, Rev: n.content.Rev}
 		s.markDirty(at)
 	}
 	return &handle{folder: s.Folder, name: name, node: n, writes: writes, appends: flag&os.O_APPEND != 0, streaming: s.isStreaming(at)}, nil
@@ -113,10 +113,10 @@ func (s *FS) OpenFile(name string, flag int, _ os.FileMode) (billy.File, error) 
 
 var errIsFolder = errors.New("is a folder")
 
-// newID returns a number that no other file has.
+// newID returns a random, nonzero file ID.
 func newID() uint64 {
 	var b [8]byte
-	_, _ = rand.Read(b[:]) // which does not fail
+	_, _ = rand.Read(b[:]) // never fails
 	return binary.BigEndian.Uint64(b[:])>>1 | 1
 }
 
@@ -137,8 +137,8 @@ func (s *FS) Stat(name string) (os.FileInfo, error) {
 // info describes a file or a folder, nil if there is none. The caller holds mu.
 func (f *Folder) info(at string) *info {
 	if n := f.files[at]; n != nil {
-		i := &info{name: path.Base(at), size: n.now.size()}
-		if parts := n.now.Parts; len(parts) > 0 && len(n.now.Tail) == 0 {
+		i := &info{name: path.Base(at), size: n.content.size()}
+		if parts := n.content.Parts; len(parts) > 0 && len(n.content.Tail) == 0 {
 			i.lastPart = parts[len(parts)-1].Object
 		}
 		return i
@@ -172,7 +172,7 @@ func (s *FS) ReadDir(name string) ([]os.FileInfo, error) {
 	return infos, nil
 }
 
-// MkdirAll implements billy.Filesystem. Others see a folder when there is a file in it.
+// MkdirAll implements billy.Filesystem. Other processes see a folder only once it contains a file.
 func (s *FS) MkdirAll(name string, _ os.FileMode) error {
 	if err := s.ensureFresh(); err != nil {
 		return pathError("mkdir", name, err)
@@ -270,10 +270,10 @@ func (s *FS) TempFile(dir, prefix string) (billy.File, error) {
 	return s.OpenFile(path.Join(dir, prefix+randomName()), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 }
 
-// Symlink implements billy.Filesystem: there are none.
+// Symlink implements billy.Filesystem. It is unsupported.
 func (s *FS) Symlink(_, link string) error { return pathError("symlink", link, errors.ErrUnsupported) }
 
-// Readlink implements billy.Filesystem: there are none.
+// Readlink implements billy.Filesystem. It is unsupported.
 func (s *FS) Readlink(link string) (string, error) {
 	return "", pathError("readlink", link, errors.ErrUnsupported)
 }
@@ -302,11 +302,12 @@ func (i *info) Mode() fs.FileMode {
 	return 0o666
 }
 
-// ModTime is the present: nobody may take a file for unchanged because of its time.
+// ModTime returns the current time, so that no caller infers from it that a file is unchanged.
 func (i *info) ModTime() time.Time { return time.Now() }
 func (i *info) IsDir() bool        { return i.folder }
 
-// Sys returns a text that, with the size, identifies the end of the file, or else nil.
+// Sys returns the name of the file's last part, which together with the size identifies the end of the file.
+// It returns nil if the file does not end in a part.
 func (i *info) Sys() any {
 	if i.lastPart == "" {
 		return nil

@@ -14,8 +14,8 @@ import (
 	"aergo/repo/lock"
 )
 
-// Lock returns a lock between all processes that use the folder, on any machine. local is a lock between
-// those that share the cache. It is taken first, which proves that any earlier holder on this machine is
+// Lock returns a lock between all processes that use the folder, on any machine. local is a lock between the
+// processes that share the cache. It is taken first, which proves that any earlier holder on this machine is
 // dead.
 func (f *Folder) Lock(name string, local lock.Lock) lock.Lock {
 	if limited, ok := local.(interface {
@@ -43,7 +43,7 @@ type lockedError struct{ by holder }
 
 func (e *lockedError) Error() string { return "locked by " + e.by.Who }
 
-// errNoEdit is the answer of an edit for which nothing need be published.
+// errNoEdit is returned by a function that edits the root object, if it has no change to publish.
 var errNoEdit = errors.New("nothing to change")
 
 func ignore(err, expected error) error {
@@ -53,7 +53,7 @@ func ignore(err, expected error) error {
 	return err
 }
 
-// The pause between two looks at a lock that somebody else has grows from one to the other.
+// The delay between polls of a lock that another process holds grows from firstPause to lastPause.
 const (
 	firstPause = 50 * time.Millisecond
 	lastPause  = time.Second
@@ -61,17 +61,17 @@ const (
 
 // Acquire implements lock.Lock.
 func (l *storeLock) Acquire(ctx context.Context, wait func(holder string)) (func(), error) {
-	var told sync.Once
-	tell := func(who string) {
+	var notifyOnce sync.Once
+	notify := func(who string) {
 		if wait != nil {
-			told.Do(func() { wait(who) })
+			notifyOnce.Do(func() { wait(who) })
 		}
 	}
-	release, err := l.local.Acquire(ctx, tell)
+	release, err := l.local.Acquire(ctx, notify)
 	if err != nil {
 		return nil, err
 	}
-	id, err := l.reserve(ctx, tell)
+	id, err := l.reserve(ctx, notify)
 	if err != nil {
 		release()
 		return nil, err
@@ -82,11 +82,12 @@ func (l *storeLock) Acquire(ctx context.Context, wait func(holder string)) (func
 	}), nil
 }
 
-// reserve waits until the lock is free, or its holder shows no sign of life, and takes it.
-func (l *storeLock) reserve(ctx context.Context, tell func(string)) (string, error) {
+// reserve waits until the lock is free or its holder has stopped renewing it, takes it, and returns the ID of
+// the lease.
+func (l *storeLock) reserve(ctx context.Context, notify func(string)) (string, error) {
 	f := l.folder
 	mine := holder{ID: randomName(), Who: f.describeProcess(), Place: f.cacheID()}
-	var seen holder // and how it was for how long
+	var seen holder // the last holder seen; since is the time at which it last changed
 	var since time.Time
 	for retries := 0; ; retries++ {
 		err := f.publish(ctx, func(string) bool { return false }, func(next *root) error {
@@ -109,7 +110,7 @@ func (l *storeLock) reserve(ctx context.Context, tell func(string)) (string, err
 		if busy.by != seen {
 			seen, since = busy.by, time.Now()
 		}
-		tell(busy.by.Who)
+		notify(busy.by.Who)
 		if err := backoff.Sleep(ctx, backoff.Delay(firstPause, lastPause, retries)); err != nil {
 			return "", fmt.Errorf("repository: %w: %w", lock.ErrBusy, err)
 		}
@@ -119,7 +120,7 @@ func (l *storeLock) reserve(ctx context.Context, tell func(string)) (string, err
 	}
 }
 
-// keepAlive notes that this process has a lock, and shows signs of life until it gives it back.
+// keepAlive records that this process holds a lock, and renews the lease until the lock is released.
 func (f *Folder) keepAlive(name, id string) {
 	ctx, stop := context.WithCancel(f.ctx)
 	f.mu.Lock()
@@ -134,7 +135,7 @@ func (f *Folder) keepAlive(name, id string) {
 				return
 			case <-beat.C:
 			}
-			// Whether it has worked shows when something is published.
+			// Errors are ignored: a lost lease is detected by the next publication of files.
 			_ = f.publish(ctx, func(string) bool { return false }, func(next *root) error {
 				now := next.Locks[name]
 				if now.ID != id || ctx.Err() != nil {
@@ -148,7 +149,8 @@ func (f *Folder) keepAlive(name, id string) {
 	}()
 }
 
-// releaseEdit returns an edit of the root that releases a lock of this process, or nil if it holds none.
+// releaseEdit returns a function that edits the root object so as to release a lock of this process. It
+// returns nil if this process does not hold the lock.
 func (f *Folder) releaseEdit(name string) func(*root) error {
 	f.mu.Lock()
 	h := f.held[name]
@@ -173,7 +175,7 @@ func (l *storeLock) release(id string) {
 	h := f.held[l.name]
 	f.mu.Unlock()
 	if h == nil || h.id != id {
-		return // it was given back with a change
+		return // the lock was already released with a published change
 	}
 	h.stop()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(f.ctx), f.opts.Patience/4)

@@ -15,39 +15,42 @@ import (
 )
 
 const (
-	// tailsMaxBytes bounds the tails of all files in a root.
+	// tailsMaxBytes bounds the total size of the tails, the ends of files that are stored in the root object
+	// itself.
 	tailsMaxBytes = 48 << 10
-	// tailMaxBytes bounds the tail of a file that is published.
+	// tailMaxBytes bounds the size of one file's tail when the file is published.
 	tailMaxBytes = 24 << 10
-	// partMaxBytes bounds a part, and what a file that is being written holds in memory.
+	// partMaxBytes bounds the size of a part, and the data that a file being written holds in memory.
 	partMaxBytes = 16<<20 - saltBytes
-	// joinMaxBytes bounds the parts at the end of a file that are joined.
+	// joinMaxBytes bounds the size of the part that results from joining the small parts at the end of a
+	// file.
 	joinMaxBytes = 4 << 20
-	// filesMax is how many files a root names before it moves them to its table.
+	// filesMax is the number of files that the root object may list itself. Beyond that, the list moves to a
+	// separate object, the table.
 	filesMax = 256
-	// saltBytes are random bytes at the beginning of each part. So no part is ever written a second time, and
-	// one that Sweep is about to delete cannot come back into use.
+	// saltBytes is the number of random bytes at the start of each part. They make every part unique, so a
+	// part that Sweep is about to delete cannot come back into use.
 	saltBytes = 16
-	// attempts is how often a request is repeated that the store has not answered.
+	// attempts is the maximum number of attempts at a request that the store does not answer.
 	attempts = 5
 )
 
-// randomName returns a name that nobody else gives. Reading random bytes does not fail.
+// randomName returns a unique random name. Reading random bytes never fails.
 func randomName() string {
 	var b [12]byte
 	_, _ = rand.Read(b[:])
 	return hex.EncodeToString(b[:])
 }
 
-// Whole runs fn so that what it changes is published at its end as one change, or not at all if it fails. If
-// a lock is named, it is given back with the same request.
+// Whole runs fn and publishes its changes atomically when it returns, or discards them if it fails. If
+// releases names a lock, the same request releases that lock.
 func (f *Folder) Whole(ctx context.Context, releases string, fn func() error) error {
 	if err := f.ensureFresh(); err != nil {
 		return err
 	}
 	f.mu.Lock()
-	f.whole++
-	outermost := f.whole == 1
+	f.wholeDepth++
+	outermost := f.wholeDepth == 1
 	f.mu.Unlock()
 	err := fn()
 	if outermost {
@@ -61,12 +64,13 @@ func (f *Folder) Whole(ctx context.Context, releases string, fn func() error) er
 		}
 	}
 	f.mu.Lock()
-	f.whole--
+	f.wholeDepth--
 	f.mu.Unlock()
 	return err
 }
 
-// isShared reports whether a file is published together with the others.
+// isShared reports whether a file is published together with the rest of the folder, that is, whether it lies
+// outside the path given to Apart.
 func (f *Folder) isShared(path string) bool {
 	return f.apart == "" || !strings.HasPrefix(path, f.apart)
 }
@@ -74,7 +78,7 @@ func (f *Folder) isShared(path string) bool {
 // isSeparate reports whether a file is published by itself; see Apart.
 func (f *Folder) isSeparate(path string) bool { return !f.isShared(path) }
 
-// revert forgets what was written and not published, but for files that are apart.
+// revert discards the unpublished writes, except to the files below the path given to Apart.
 func (f *Folder) revert() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -86,15 +90,15 @@ func (f *Folder) revert() {
 	}
 }
 
-// sync publishes what was written, if the change of the file is not part of a larger one.
+// sync publishes the pending writes, unless a running call of Whole will publish the file n when it ends.
 func (f *Folder) sync(n *inode) error {
 	f.mu.Lock()
-	path, within := n.path, f.whole > 0
+	path, within := n.path, f.wholeDepth > 0
 	f.mu.Unlock()
 	scope := func(string) bool { return true }
 	if within {
 		if f.isShared(path) {
-			return nil // nobody sees it before the end of Whole, which waits for all of it
+			return nil // Whole publishes the file at its end
 		}
 		scope = f.isSeparate
 	}
@@ -105,8 +109,8 @@ func (f *Folder) sync(n *inode) error {
 	return err
 }
 
-// abandon resets files to what others have published. Open handles write to nothing from then on, since they
-// would undo what others have written.
+// abandon resets the dirty files in scope to their published content. Their open handles are detached, since
+// further writes would undo the writes of other processes.
 func (f *Folder) abandon(scope func(path string) bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -122,8 +126,8 @@ func (f *Folder) abandon(scope func(path string) bool) {
 	}
 }
 
-// publish makes changed files visible to everybody, those for which scope is true, and edits the root
-// meanwhile. It fails with the error of edit as it is.
+// publish makes the changed files for which scope returns true visible to all processes. If edit is not nil,
+// it is applied to the root in the same request, and its error is returned unwrapped.
 func (f *Folder) publish(ctx context.Context, scope func(path string) bool, edit func(*root) error) error {
 	f.publishing.Lock()
 	defer f.publishing.Unlock()
@@ -138,26 +142,26 @@ func (f *Folder) publish(ctx context.Context, scope func(path string) bool, edit
 	change := randomName()
 	unanswered := 0
 	for {
-		next, took, err := f.prepare(change, scope)
+		next, changed, err := f.prepare(change, scope)
 		if err != nil {
 			return err
 		}
-		if len(took) == 0 && edit == nil {
+		if len(changed) == 0 && edit == nil {
 			return nil
 		}
 		if edit != nil {
-			if err := edit(next.root); err != nil && !(errors.Is(err, errNoEdit) && len(took) > 0) {
+			if err := edit(next.root); err != nil && !(errors.Is(err, errNoEdit) && len(changed) > 0) {
 				return ignore(err, errNoEdit)
 			}
 		}
 		if err := f.shrinkRoot(ctx, next); err != nil {
 			return err
 		}
-		if err := f.awaitUploads(ctx, took); err != nil {
+		if err := f.awaitUploads(ctx, changed); err != nil {
 			return err
 		}
 		if err = f.write(ctx, next); err == nil {
-			return f.adopt(next, took)
+			return f.adopt(next, changed)
 		}
 		if errors.Is(err, ErrRefused) {
 			return err
@@ -171,13 +175,13 @@ func (f *Folder) publish(ctx context.Context, scope func(path string) bool, edit
 		switch {
 		case err != nil && errors.Is(err, ErrDamaged), err != nil && ctx.Err() != nil:
 			return err
-		case err != nil: // the condition of the next try tells whether this one has come through
+		case err != nil: // the retry's condition reveals whether this attempt succeeded
 			_ = backoff.Sleep(ctx, time.Duration(unanswered)*100*time.Millisecond)
 			continue
 		case slices.Contains(now.root.Changes, change):
-			return f.adopt(now, took) // the answer was lost, or the request came twice
+			return f.adopt(now, changed) // the response was lost, or the request arrived twice
 		}
-		if len(took) > 0 && !f.checkLeases(now) {
+		if len(changed) > 0 && !f.checkLeases(now) {
 			return ErrLost
 		}
 		if err := f.setView(now); err != nil {
@@ -186,26 +190,27 @@ func (f *Folder) publish(ctx context.Context, scope func(path string) bool, edit
 	}
 }
 
-// awaitUploads waits until the store has all parts of some files. A nil file is one that was removed.
+// awaitUploads waits until the store has all parts of the files. A nil file has been removed.
 func (f *Folder) awaitUploads(ctx context.Context, files map[string]*file) error {
 	for _, changed := range files {
 		if changed == nil {
 			continue
 		}
-		if err := f.sender.await(ctx, changed.Parts...); err != nil {
+		if err := f.uploader.await(ctx, changed.Parts...); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// prepare returns the view that follows, with the files that were changed here, and these. It fails if others
-// have changed one since it was first written to.
+// prepare returns the next view, which includes the locally changed files for which scope returns true, and
+// also returns these files. It fails with ErrConflict if another process has changed any of them since this
+// process began to write to it.
 func (f *Folder) prepare(change string, scope func(string) bool) (*view, map[string]*file, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	next := &view{root: f.view.root.next(change), table: f.view.table, tag: f.view.tag}
-	took := map[string]*file{}
+	changed := map[string]*file{}
 	for path, before := range f.dirty {
 		if !scope(path) {
 			continue
@@ -215,13 +220,13 @@ func (f *Folder) prepare(change string, scope func(string) bool) (*view, map[str
 		}
 		var now *file
 		if n := f.files[path]; n != nil {
-			now = n.now
+			now = n.content
 		}
 		if now == f.view.file(path) {
 			delete(f.dirty, path)
 			continue
 		}
-		took[path] = now
+		changed[path] = now
 		switch {
 		case now != nil:
 			stored := now.snapshot()
@@ -233,10 +238,10 @@ func (f *Folder) prepare(change string, scope func(string) bool) (*view, map[str
 			delete(next.root.Files, path)
 		}
 	}
-	return next, took, nil
+	return next, changed, nil
 }
 
-// write replaces the root, and notes the tag of the new one.
+// write replaces the stored root with the root of next, and records the new tag in next.
 func (f *Folder) write(ctx context.Context, next *view) error {
 	var err error
 	if next.packed, err = next.root.pack(); err != nil {
@@ -250,25 +255,25 @@ func (f *Folder) write(ctx context.Context, next *view) error {
 	return err
 }
 
-// adopt takes a view that has the files that were published.
-func (f *Folder) adopt(next *view, took map[string]*file) error {
+// adopt switches to the view next, in which the files in changed have been published.
+func (f *Folder) adopt(next *view, changed map[string]*file) error {
 	f.mu.Lock()
-	for path, published := range took {
+	for path, published := range changed {
 		var now *file
 		if n := f.files[path]; n != nil {
-			now = n.now
+			now = n.content
 		}
 		if now == published {
 			delete(f.dirty, path)
 		} else {
-			f.dirty[path] = next.file(path) // it was written to meanwhile
+			f.dirty[path] = next.file(path) // the file was written to again in the meantime
 		}
 	}
 	f.mu.Unlock()
 	return f.setView(next)
 }
 
-// checkLeases checks that this process still holds the locks that it has taken.
+// checkLeases reports whether, in the view now, this process still holds all the locks that it has taken.
 func (f *Folder) checkLeases(now *view) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -280,7 +285,8 @@ func (f *Folder) checkLeases(now *view) bool {
 	return true
 }
 
-// sealTails moves long tails of changed files into parts of their own.
+// sealTails uploads the long tails of changed files as separate objects (parts), so that they are not stored
+// in the root object.
 func (f *Folder) sealTails(ctx context.Context, scope func(string) bool) error {
 	f.mu.Lock()
 	var changed []*inode
@@ -298,14 +304,14 @@ func (f *Folder) sealTails(ctx context.Context, scope func(string) bool) error {
 	return nil
 }
 
-// sealLarge moves the tail of a file into parts if it is longer than a limit. What does not fill a part stays
-// while the file is being written to.
+// sealLarge uploads the tail of a file as parts if it is longer than limitBytes. While a file is being
+// written, the limit is partMaxBytes, and a remainder that does not fill a part stays in the tail.
 func (f *Folder) sealLarge(ctx context.Context, n *inode, limitBytes int) error {
 	n.sealing.Lock()
 	defer n.sealing.Unlock()
 	for {
 		f.mu.Lock()
-		before, streaming := n.now, f.isStreaming(n.path)
+		before, streaming := n.content, f.isStreaming(n.path)
 		f.mu.Unlock()
 		if len(before.Tail) <= limitBytes {
 			return nil
@@ -315,8 +321,8 @@ func (f *Folder) sealLarge(ctx context.Context, n *inode, limitBytes int) error 
 			return err
 		}
 		whole, first, isLarge := before.buf, len(parts), len(rest) > joinMaxBytes
-		for len(rest) >= f.sender.partBytes() || limitBytes < partMaxBytes && len(rest) > 0 {
-			piece := rest[:min(len(rest), f.sender.partBytes())]
+		for len(rest) >= f.uploader.partBytes() || limitBytes < partMaxBytes && len(rest) > 0 {
+			piece := rest[:min(len(rest), f.uploader.partBytes())]
 			if whole == nil || len(parts) < len(before.Parts) {
 				whole = withSalt(piece)
 			}
@@ -327,19 +333,19 @@ func (f *Folder) sealLarge(ctx context.Context, n *inode, limitBytes int) error 
 			parts, rest, whole = append(parts, p), rest[len(piece):], nil
 		}
 		f.mu.Lock()
-		if n.now == before {
-			n.now = (&file{ID: before.ID, Rev: before.Rev, Parts: parts}).withAppended(rest, f.sender)
+		if n.content == before {
+			n.content = (&file{ID: before.ID, Rev: before.Rev, Parts: parts}).withAppended(rest, f.uploader)
 			if streaming && before.buf != nil && first == len(before.Parts) && parts[first].Bytes == partMaxBytes {
-				f.sender.reuse(parts[first].Object, before.buf)
+				f.uploader.reuse(parts[first].Object, before.buf)
 			}
 		}
 		f.mu.Unlock()
-		f.sender.awaitBuffer(ctx)
+		f.uploader.awaitBuffer(ctx)
 	}
 }
 
-// join returns the parts of a file that stay as they are, and the bytes behind them: its tail, and small
-// parts before that.
+// join prepares to combine the small parts at the end of a file. It returns the parts that stay as they are,
+// and all the file's bytes after them: the data of the small parts, followed by the tail.
 func (f *Folder) join(ctx context.Context, now *file) ([]part, []byte, error) {
 	parts, rest := slices.Clone(now.Parts), now.Tail
 	for len(parts) > 0 {
@@ -356,8 +362,8 @@ func (f *Folder) join(ctx context.Context, now *file) ([]part, []byte, error) {
 	return parts, rest, nil
 }
 
-// shrinkRoot keeps a root small: it moves the tails of its files into one part, and the files into a table if
-// there are many.
+// shrinkRoot keeps a root object small. It moves the file data that is stored in the root (the tails) into
+// one part. If there are many files, it also moves their list into a separate object, the table.
 func (f *Folder) shrinkRoot(ctx context.Context, next *view) error {
 	tails := 0
 	for _, now := range next.root.Files {

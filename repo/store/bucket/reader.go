@@ -10,51 +10,53 @@ import (
 )
 
 const (
-	// aheadBlocks bounds how many blocks a sequential reader gets with one request, and aheadRuns how many
-	// such requests are under way before it needs their answers.
+	// aheadBlocks is the maximum number of blocks in one request of a sequential reader. aheadRuns is the
+	// number of such requests that are issued ahead of the reader.
 	aheadBlocks = partMaxBytes/blockBytes + 1
 	aheadRuns   = 2
-	// nearRuns replaces aheadRuns for a streaming file, to avoid faulting in fresh memory. If a read waits
-	// longer than nearTime, the store is far away, and aheadRuns applies again.
+	// nearRuns replaces aheadRuns for a file that is read only once (see Folder.Passing), to avoid the page
+	// faults of fresh memory. If a read waits longer than nearTime, the store counts as distant, and
+	// aheadRuns applies again.
 	nearRuns = 1
-	// slowBlocks is the maximum number of blocks in a request for a reader that may not continue. For a
-	// streaming file, only such blocks are cached on disk.
+	// slowBlocks is the maximum number of blocks in a request when it is not yet known whether the reader
+	// will continue sequentially. For a file that is read only once (see Folder.Passing), only the blocks of
+	// such requests are cached on disk.
 	slowBlocks = 4
 	// memoryBlocks is how many blocks stay in memory.
 	memoryBlocks = (aheadRuns + 2) * aheadBlocks
 )
 
-// reader reads parts, in blocks through the memory and a cache.
+// reader reads parts in blocks, through a memory cache and a disk cache.
 type reader struct {
-	stores *stores
-	sender *uploader
-	cache  *cache
+	stores   *stores
+	uploader *uploader
+	cache    *cache
 
-	mu      sync.Mutex
-	memory  map[string]*blockRun     // by the name of each block
-	order   []*blockRun              // oldest first
-	held    int64                    // blocks in memory
-	paces   map[string]accessPattern // by object
-	through int                      // more than 0 for a while after somebody has read on to the end of an object
-	runs    int                      // between nearRuns and aheadRuns
-	free    [][]byte                 // memory of runs that nobody needs any more
+	mu         sync.Mutex
+	memory     map[string]*blockRun     // by the name of each block
+	order      []*blockRun              // oldest first
+	held       int64                    // blocks in memory
+	patterns   map[string]accessPattern // by object
+	scanCredit int                      // positive for a while after an object was read sequentially to its end
+	runs       int                      // read-ahead depth for streaming, from nearRuns to aheadRuns
+	free       [][]byte                 // recycled buffers of unused runs
 }
 
-// throughRequests is how many requests for single blocks may come between two objects that somebody reads one
-// after the other.
-const throughRequests = 8
+// scanRequests is the number of other requests that may come between two objects of a sequential scan without
+// ending the scan.
+const scanRequests = 8
 
 // accessPattern describes how an object is being read: the block after the last request, and the number of
 // blocks in that request.
 type accessPattern struct{ next, blocks int64 }
 
 func newReader(from *stores, s *uploader, c *cache) *reader {
-	return &reader{stores: from, sender: s, cache: c, memory: map[string]*blockRun{}, paces: map[string]accessPattern{}, runs: nearRuns}
+	return &reader{stores: from, uploader: s, cache: c, memory: map[string]*blockRun{}, patterns: map[string]accessPattern{}, runs: nearRuns}
 }
 
-// readAt fills b with bytes of a part. following are the parts that a reader who reads on comes to then.
+// readAt fills b with bytes of a part. following lists the next parts of the file, for read-ahead.
 func (r *reader) readAt(ctx context.Context, p part, b []byte, offset int64, streaming bool, following ...part) error {
-	if r.sender.read(p.Object, b, p.At+offset) {
+	if r.uploader.read(p.Object, b, p.At+offset) {
 		return nil
 	}
 	for len(b) > 0 {
@@ -74,7 +76,8 @@ func (r *reader) readAt(ctx context.Context, p part, b []byte, offset int64, str
 	return nil
 }
 
-// get returns a run with a block of an object, from memory, the disk or the store. The caller releases it.
+// get returns a [blockRun] that contains block n of an object, from memory, the disk or the store. The caller
+// must release the run.
 func (r *reader) get(ctx context.Context, p part, n int64, streaming bool, following []part) (*blockRun, error) {
 	for {
 		got, mine := r.find(p, n, streaming)
@@ -92,11 +95,11 @@ func (r *reader) get(ctx context.Context, p part, n int64, streaming bool, follo
 		r.release(got, false)
 		if mine {
 			return nil, got.err
-		} // else somebody else's request has failed, who may have given up
+		} // otherwise retry: another caller's request failed, perhaps by cancellation
 	}
 }
 
-// await waits for the data of a run.
+// await waits until the data of a [blockRun] has been fetched.
 func (r *reader) await(ctx context.Context, got *blockRun) error {
 	late := time.NewTimer(nearTime)
 	defer late.Stop()
@@ -114,7 +117,8 @@ func (r *reader) await(ctx context.Context, got *blockRun) error {
 	}
 }
 
-// find returns a run with a block of an object, and whether it is the caller's to fetch.
+// find returns a [blockRun] that contains block n of an object. The result mine is set if the caller must
+// fetch the run's data.
 func (r *reader) find(p part, n int64, streaming bool) (got *blockRun, mine bool) {
 	name := blockName(p.Object, n)
 	r.mu.Lock()
@@ -130,20 +134,20 @@ func (r *reader) find(p part, n int64, streaming bool) (got *blockRun, mine bool
 		return got, false
 	}
 	if data != nil {
-		r.paces[p.Object] = accessPattern{n + 1, r.paceAt(p.Object, n)}
+		r.patterns[p.Object] = accessPattern{n + 1, r.paceAt(p.Object, n)}
 		r.addBlock(p.Object, n, data)
 		return r.hold(name), false
 	}
-	got = r.begin(p, n, r.paceAt(p.Object, n), streaming)
+	got = r.startRun(p, n, r.paceAt(p.Object, n), streaming)
 	got.users++
 	return got, true
 }
 
-// paceAt returns how many blocks to ask for from block n on. The caller holds mu.
+// paceAt returns the number of blocks to request, starting at block n. The caller holds mu.
 func (r *reader) paceAt(object string, n int64) int64 {
-	before, known := r.paces[object]
+	before, known := r.patterns[object]
 	switch {
-	case r.through > 0 && (known && before.next == n || !known && n == 0):
+	case r.scanCredit > 0 && (known && before.next == n || !known && n == 0):
 		return aheadBlocks
 	case known && before.next == n:
 		return min(4*before.blocks, aheadBlocks)
@@ -151,19 +155,19 @@ func (r *reader) paceAt(object string, n int64) int64 {
 	return 1
 }
 
-// begin notes that some blocks are asked for. The caller holds mu, and calls fetch.
-func (r *reader) begin(p part, n, blocks int64, streaming bool) *blockRun {
+// startRun registers a run of blocks that is about to be requested. The caller holds mu, and must call fetch.
+func (r *reader) startRun(p part, n, blocks int64, streaming bool) *blockRun {
 	end := (p.ObjectBytes + blockBytes - 1) / blockBytes
 	if n == 1 && blocks == aheadBlocks {
-		n = 0 // servers have less work with all of an object than with all but its beginning
+		n = 0 // a whole object is cheaper to serve than all but its first block
 	}
 	got := &blockRun{
 		object: p.Object, first: n, blocks: max(1, min(blocks, end-n)), pace: blocks, streaming: streaming, done: make(chan struct{}), users: 1,
 	}
-	r.paces[p.Object] = accessPattern{n + got.blocks, blocks}
-	r.through--
+	r.patterns[p.Object] = accessPattern{n + got.blocks, blocks}
+	r.scanCredit--
 	if blocks == aheadBlocks && n+got.blocks == end {
-		r.through = throughRequests
+		r.scanCredit = scanRequests
 	}
 	r.add(got)
 	return got
@@ -171,11 +175,11 @@ func (r *reader) begin(p part, n, blocks int64, streaming bool) *blockRun {
 
 // filler is an object store that can read into the caller's buffer.
 type filler interface {
-	// Fill is Range with memory for the answer.
+	// Fill is like Range, but reads into the buffer to.
 	Fill(ctx context.Context, name string, at int64, to []byte) error
 }
 
-// fetch gets what was asked for.
+// fetch requests the data of a run that startRun has registered.
 func (r *reader) fetch(ctx context.Context, p part, got *blockRun) {
 	defer r.release(got, false)
 	size := min(got.blocks*blockBytes, p.ObjectBytes-got.first*blockBytes)
@@ -203,14 +207,14 @@ func (r *reader) fetch(ctx context.Context, p part, got *blockRun) {
 	}
 }
 
-// readAhead prefetches what follows a run for a sequential reader.
+// readAhead prefetches the blocks after a run, for a sequential reader.
 func (r *reader) readAhead(ctx context.Context, p part, got *blockRun, following []part) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if got.followed || got.pace < aheadBlocks {
+	if got.prefetchedNext || got.pace < aheadBlocks {
 		return
 	}
-	got.followed = true
+	got.prefetchedNext = true
 	next := got.first + got.blocks
 	runs := aheadRuns
 	if got.streaming {
@@ -226,17 +230,17 @@ func (r *reader) readAhead(ctx context.Context, p part, got *blockRun, following
 		}
 		later := r.memory[blockName(p.Object, next)]
 		if later == nil {
-			if r.cache.has(blockName(p.Object, next)) || r.sender.read(p.Object, nil, 0) {
+			if r.cache.has(blockName(p.Object, next)) || r.uploader.read(p.Object, nil, 0) {
 				return
 			}
-			later = r.begin(p, next, aheadBlocks, got.streaming)
+			later = r.startRun(p, next, aheadBlocks, got.streaming)
 			go r.fetch(context.WithoutCancel(ctx), p, later)
 		}
 		next = later.first + later.blocks
 	}
 }
 
-// addBlock takes a block into memory. The caller holds mu.
+// addBlock adds data, which starts at block n of an object, to the memory cache. The caller holds mu.
 func (r *reader) addBlock(object string, n int64, data []byte) {
 	if r.memory[blockName(object, n)] == nil {
 		got := &blockRun{
@@ -259,10 +263,11 @@ func (r *reader) cacheWritten(object string, data []byte) {
 func (r *reader) readOn() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.through = throughRequests
+	r.scanCredit = scanRequests
 }
 
-// retain forgets the blocks of all other objects, which may hold what was erased.
+// retain empties the memory cache. From the disk cache it removes the blocks of every object that is not
+// listed in the argument objects, since these blocks may hold erased data.
 func (r *reader) retain(objects map[string]bool) {
 	r.mu.Lock()
 	r.memory, r.order, r.held = map[string]*blockRun{}, nil, 0

@@ -23,48 +23,49 @@ const (
 )
 
 const (
-	// rootVersion is the newest version. Version 1 knows one place only.
+	// rootVersion is the newest version of the root. Version 1 supports only a single location.
 	rootVersion = 2
 
-	// rootMaxBytes bounds what a root, a table or a list may have when it is unpacked.
+	// rootMaxBytes bounds the uncompressed size of a root, a table or the list of unreferenced parts.
 	rootMaxBytes = 256 << 20
-	// rootChanges is how many of the newest changes a root names. A writer that looks for its own among them
-	// has made it a moment ago.
+	// rootChanges is the number of recent change IDs that a root lists. A few suffice, since a writer looks
+	// for its own change only moments after making it.
 	rootChanges = 32
 )
 
-// ErrDamaged says that an object is not what this package has written.
+// ErrDamaged means that an object's content differs from any that this package would write.
 var ErrDamaged = problem.New("bucket.damaged", "damaged object in the store")
 
-// root is the object that says what the folder holds. Once it is written nothing in it changes.
+// root is the object that lists the content of the folder. A root value is immutable once it has been
+// written.
 type root struct {
 	Version int               `json:"version"`
-	Number  uint64            `json:"number"`  // one more with each change
-	Changes []string          `json:"changes"` // names of the newest ones, the last one last
+	Number  uint64            `json:"number"`  // incremented by each change
+	Changes []string          `json:"changes"` // IDs of the latest changes, oldest first
 	Locks   map[string]holder `json:"locks,omitempty"`
-	Table   *part             `json:"table,omitempty"`  // files that Files does not name
-	Files   map[string]*file  `json:"files"`            // by path; nil for one of the table that is gone
-	Stores  []string          `json:"stores,omitempty"` // further places that have parts; new ones go to the last
-	Home    string            `json:"home,omitempty"`   // the place that has the root; then there is nothing else
+	Table   *part             `json:"table,omitempty"`  // lists the files that are not in Files
+	Files   map[string]*file  `json:"files"`            // by path; nil marks a file of Table as deleted
+	Stores  []string          `json:"stores,omitempty"` // other locations with parts; new parts go to the last
+	Home    string            `json:"home,omitempty"`   // set only in a redirect: the location of the real root
 }
 
-// holder is who has a lock.
+// holder identifies the process that holds a lock.
 type holder struct {
 	ID    string `json:"id"`
-	Who   string `json:"who"`   // for people
-	Place string `json:"place"` // the cache that it uses, which only one process at a time locks
-	Beat  uint64 `json:"beat"`  // grows as long as it lives
+	Who   string `json:"who"`   // a description for messages
+	Place string `json:"place"` // ID of the holder's cache, which one process at a time locks
+	Beat  uint64 `json:"beat"`  // incremented by each renewal of the lease
 }
 
-// file is the content of a file: parts, and behind them a tail. It never changes: a write makes another one.
+// file is the content of a file: its parts, followed by a tail. It is immutable: a write creates a new value.
 type file struct {
-	ID    uint64 `json:"id"`  // the same as long as the file is written to, another one when it is replaced
-	Rev   uint64 `json:"rev"` // the number of the root with which it changed last
+	ID    uint64 `json:"id"`  // unchanged by writes; differs when the file is replaced
+	Rev   uint64 `json:"rev"` // the number of the root in which the file last changed
 	Parts []part `json:"parts,omitempty"`
 	Tail  []byte `json:"tail,omitempty"`
 
-	// buf is the recycled buffer that holds a long tail at the offset of a part's data, or nil. A reader of
-	// such a tail must hold the folder's mu.
+	// buf is the recycled upload buffer that holds Tail if that is long, or nil. Tail begins after the space
+	// for a part's salt. A reader of such a tail must hold the folder's mu.
 	buf []byte
 }
 
@@ -77,13 +78,13 @@ func (f *file) snapshot() *file {
 	return &out
 }
 
-// part is a piece of an object.
+// part is a byte range of an object.
 type part struct {
-	Object      string `json:"object"` // hash
+	Object      string `json:"object"` // the object's hash
 	ObjectBytes int64  `json:"of"`     // size of the whole object
 	At          int64  `json:"at"`
 	Bytes       int64  `json:"bytes"`
-	In          int    `json:"in,omitempty"` // number of its place among root.Stores, from 1; 0 for the one with the root
+	In          int    `json:"in,omitempty"` // position of the location in root.Stores, from 1; 0 for the root's own
 }
 
 // sealedBytes returns how many bytes of the file are in parts.
@@ -97,7 +98,7 @@ func (f *file) sealedBytes() int64 {
 
 func (f *file) size() int64 { return f.sealedBytes() + int64(len(f.Tail)) }
 
-// cut returns the parts of the first n bytes, which lie in parts.
+// cut returns the parts that hold the first n bytes of the file. n must not reach into the tail.
 func (f *file) cut(n int64) []part {
 	var out []part
 	for _, p := range f.Parts {
@@ -111,7 +112,7 @@ func (f *file) cut(n int64) []part {
 	return out
 }
 
-// next returns a root that follows, with a change of its own name.
+// next returns the next version of r, with the argument change added to its list of recent change IDs.
 func (r *root) next(change string) *root {
 	out := &root{Number: r.Number + 1, Locks: maps.Clone(r.Locks), Table: r.Table, Files: maps.Clone(r.Files), Stores: r.Stores}
 	out.Changes = append(slices.Clone(r.Changes[max(0, len(r.Changes)-rootChanges+1):]), change)
@@ -124,7 +125,7 @@ func (r *root) next(change string) *root {
 	return out
 }
 
-// pack encodes the root by the first version that knows all that it says.
+// pack encodes the root, using the lowest version that can represent it.
 func (r *root) pack() ([]byte, error) {
 	r.Version = 1
 	if len(r.Stores) > 0 || r.Home != "" {
@@ -146,7 +147,7 @@ func pack(v any) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// unpack decodes what pack has encoded.
+// unpack is the inverse of pack.
 func unpack(name string, data []byte, v any) error {
 	r, err := gzip.NewReader(bytes.NewReader(data))
 	if err != nil {
@@ -175,14 +176,14 @@ func readRoot(data []byte) (*root, error) {
 		return nil, fmt.Errorf("%s: %w: it has no version or no number", rootName, ErrDamaged)
 	case r.Number == math.MaxUint64:
 		return nil, fmt.Errorf("%s: %w: its change number is too large", rootName, ErrDamaged)
-	case r.Table != nil && r.Table.Bytes > rootMaxBytes: // it is read into memory as a whole
+	case r.Table != nil && r.Table.Bytes > rootMaxBytes: // the table is read into memory whole
 		return nil, fmt.Errorf("%s: %w: a table of %d bytes", rootName, ErrDamaged, r.Table.Bytes)
 	}
 	return r, checkFiles(rootName, r.Files, len(r.Stores))
 }
 
-// checkFiles refuses parts that lie outside of their objects, and sizes that overflow, since everything
-// else relies on that.
+// checkFiles rejects parts that extend outside their objects, and file sizes that overflow. All other code
+// relies on these checks.
 func checkFiles(name string, files map[string]*file, places int) error {
 	for at, f := range files {
 		if f == nil {

@@ -12,8 +12,8 @@ import (
 	"aergo/repo/object"
 )
 
-// FuzzRoot reads any text as a root. What is accepted has files that can be measured and cut, and another
-// root can follow it.
+// FuzzRoot reads arbitrary text as a root. If the root is accepted, its files must have valid sizes and be
+// possible to truncate, and a next root must be able to follow it.
 func FuzzRoot(f *testing.F) {
 	piece := func(bytes int64, in int) string {
 		return fmt.Sprintf(`{"object":"%s","of":%d,"at":0,"bytes":%[2]d,"in":%d}`, object.Hash{7}, bytes, in)
@@ -24,7 +24,7 @@ func FuzzRoot(f *testing.F) {
 		`{"version":2,"number":2,"stores":["s3://more"],"files":{"pack":{"parts":[` + piece(5, 0) + `,` + piece(8, 1) + `]}}}`,
 		`{"version":2,"number":1,"home":"s3://home"}`,
 		`{"version":3,"number":1}`,
-		// Each part is possible, and the file is longer than any number.
+		// Each part has a valid size, but their sum overflows.
 		`{"version":1,"number":1,"files":{"pack":{"parts":[` + piece(math.MaxInt64, 0) + `,` + piece(1, 0) + `]}}}`,
 		`{"version":1,"number":1,"files":{"pack":{"parts":[` + piece(math.MaxInt64, 0) + `],"tail":"YQ=="}}}`,
 		`{"version":1,"number":1,"table":` + piece(1<<62, 0) + `}`,
@@ -34,7 +34,7 @@ func FuzzRoot(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		var packed bytes.Buffer
-		w, err := gzip.NewWriterLevel(&packed, gzip.NoCompression) // changed bytes would only fail the checksum
+		w, err := gzip.NewWriterLevel(&packed, gzip.NoCompression) // fuzzing the compressed bytes would only fail the checksum
 		must.Do(t, err)
 		_, err = w.Write(text)
 		must.Do(t, errors.Join(err, w.Close()))

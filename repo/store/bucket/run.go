@@ -2,22 +2,22 @@ package bucket
 
 // blockRun is a run of an object's blocks that one request fetches.
 type blockRun struct {
-	object        string
-	first, blocks int64
-	pace          int64         // how many there would be in a longer object
-	streaming     bool          // hardly anybody reads it again soon
-	followed      bool          // what is behind it has been asked for
-	done          chan struct{} // closed when there are data, or an error
-	data          []byte
-	err           error
+	object         string
+	first, blocks  int64
+	pace           int64         // blocks wanted, before clipping at the end of the object
+	streaming      bool          // the data is unlikely to be read again soon
+	prefetchedNext bool          // the following runs have been requested
+	done           chan struct{} // closed when data or err is set
+	data           []byte
+	err            error
 
-	// The reader's mu guards what follows.
-	users    int  // who need the data
-	gone     bool // from memory
-	reusable bool // data are memory for others when nobody needs them
+	// The reader's mu guards the fields below.
+	users    int  // reference count
+	evicted  bool // the run has left the memory cache
+	reusable bool // data may be recycled once the run is unused
 }
 
-// add puts a run into memory, in the place of the oldest. The caller holds mu.
+// add puts a run into the memory cache, evicting the oldest runs if necessary. The caller holds mu.
 func (r *reader) add(got *blockRun) {
 	for n := got.first; n < got.first+got.blocks; n++ {
 		r.memory[blockName(got.object, n)] = got
@@ -31,18 +31,18 @@ func (r *reader) add(got *blockRun) {
 	}
 }
 
-// drop takes a run from memory. The caller holds mu.
+// drop removes a run from the memory cache. The caller holds mu.
 func (r *reader) drop(old *blockRun) {
 	for n := old.first; n < old.first+old.blocks; n++ {
 		if name := blockName(old.object, n); r.memory[name] == old {
 			delete(r.memory, name)
 		}
 	}
-	old.gone = true
+	old.evicted = true
 	r.reuse(old)
 }
 
-// hold returns the run that has a block, nil if there is none. The caller holds mu, and releases it.
+// hold returns the run that contains the named block, or nil. The caller holds mu, and must release the run.
 func (r *reader) hold(name string) *blockRun {
 	got := r.memory[name]
 	if got != nil {
@@ -51,22 +51,23 @@ func (r *reader) hold(name string) *blockRun {
 	return got
 }
 
-// release says that the caller needs the data of a run no more, and whether it has read them to their end.
-func (r *reader) release(got *blockRun, read bool) {
+// release drops the caller's reference to a run. readToEnd is set if the caller has read the data to its end,
+// so that a reusable run can be evicted immediately.
+func (r *reader) release(got *blockRun, readToEnd bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	got.users--
-	if read && got.reusable {
+	if readToEnd && got.reusable {
 		r.drop(got)
 	} else {
 		r.reuse(got)
 	}
 }
 
-// reuse keeps the memory of a run that nobody needs any more for others: memory that a process has never
-// touched costs as much time as a transfer. The caller holds mu.
+// reuse recycles the buffer of an evicted, unused run, because faulting in fresh memory takes as long as a
+// transfer. The caller holds mu.
 func (r *reader) reuse(old *blockRun) {
-	if !old.gone || old.users > 0 || !old.reusable {
+	if !old.evicted || old.users > 0 || !old.reusable {
 		return
 	}
 	if len(r.free) <= aheadRuns {

@@ -10,17 +10,18 @@ import (
 	"aergo/internal/problem"
 )
 
-// ErrOccupied is wrapped when a location in an object store cannot hold parts of this folder.
+// ErrOccupied is wrapped when a location in an object store cannot be used as a further location for this
+// folder's data.
 var ErrOccupied = problem.New("bucket.occupied", "the location is already in use")
 
-// stores holds the locations of a folder's objects. One has the root, which lists the others.
+// stores holds the locations of a folder's objects. One location has the root, which lists the others.
 type stores struct {
-	open func(place string) (Objects, error) // nil if there can be no others
+	open func(place string) (Objects, error) // nil if the folder cannot have other locations
 
 	mu     sync.Mutex
-	home   string // the place with the root
+	home   string // address of the location with the root
 	root   Objects
-	others []string // places; a root names all that an earlier one has named, in the same order
+	others []string // addresses of the other locations; later roots only append to this list
 	opened map[string]Objects
 }
 
@@ -31,7 +32,8 @@ func (s *stores) withRoot() Objects {
 	return s.root
 }
 
-// at returns a location by the number that parts record.
+// at returns the location with the given number. Each [part] records the number of the location that stores
+// it.
 func (s *stores) at(n int) (Objects, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -20,7 +20,8 @@ func locationIn(url, path string) string {
 	return bucket.Address{Bucket: objectstore.Bucket, Path: path, Endpoint: url}.String()
 }
 
-// versionAt returns the version of the root in a place: earlier programs refuse a later one than they know.
+// versionAt returns the format version of the root at a location. Older programs refuse a version that they
+// do not know.
 func versionAt(t testing.TB, url, path string) int {
 	t.Helper()
 	data, _, err := client(t, url, path).Load(t.Context(), "root", "")
@@ -32,16 +33,16 @@ func versionAt(t testing.TB, url, path string) int {
 	return root.Version
 }
 
-// TestTwoPlaces has a folder go on in another store. Machines that open it at either place see and write the
-// same.
+// TestTwoPlaces extends a folder into a second object store. Machines that open it at either location must
+// see the same files, and each other's writes.
 func TestTwoPlaces(t *testing.T) {
 	objectstore.Each(t, func(t *testing.T, url string) {
 		ctx, more := t.Context(), objectstore.New(t)
 		first, second := locationIn(url, "one"), locationIn(more.URL, "two")
 		old, long := strings.Repeat("old", 1<<20), strings.Repeat("new", 1<<20)
-		here := reaching(t, first)
+		here := openAtLocation(t, first)
 		write(t, here, "old", old)
-		must.Do(t, sync1(here, "old"))
+		must.Do(t, syncFile(here, "old"))
 		if v := versionAt(t, url, "one"); v != 1 {
 			t.Errorf("a folder in one place has version %d", v)
 		}
@@ -57,20 +58,20 @@ func TestTwoPlaces(t *testing.T) {
 		}
 
 		more.Count()
-		there := reaching(t, second)
+		there := openAtLocation(t, second)
 		write(t, there, "new", long)
-		must.Do(t, sync1(there, "new"))
+		must.Do(t, syncFile(there, "new"))
 		if n := more.Count()[http.MethodPut]; n == 0 {
 			t.Error("nothing was written to the second place")
 		}
 		for _, place := range []string{first, second} {
-			again := reaching(t, place)
+			again := openAtLocation(t, place)
 			if read(t, again, "old") != old || read(t, again, "new") != long {
 				t.Errorf("%s has other files", place)
 			}
 		}
 		write(t, here, "small", "by who was there before")
-		must.Do(t, sync1(here, "small"))
+		must.Do(t, syncFile(here, "small"))
 		must.Do(t, there.Refresh(ctx))
 		if got := read(t, there, "small"); got != "by who was there before" {
 			t.Errorf("the second place has %q", got)
@@ -80,7 +81,7 @@ func TestTwoPlaces(t *testing.T) {
 		must.Do(t, here.Refresh(ctx))
 		must.Do(t, here.Remove("old"))
 		must.Do(t, here.Remove("new"))
-		must.Do(t, sync1(here, "small"))
+		must.Do(t, syncFile(here, "small"))
 		if n, err := here.Sweep(ctx, time.Now()); err != nil || n != 0 {
 			t.Errorf("%d parts are deleted at once, %v", n, err)
 		}
@@ -92,8 +93,8 @@ func TestTwoPlaces(t *testing.T) {
 	})
 }
 
-// TestPlacesThatAreTaken extends a folder to places that hold something, and goes on after it was
-// interrupted.
+// TestPlacesThatAreTaken checks that a folder cannot be extended to an occupied location, and that an
+// interrupted Extend can be repeated.
 func TestPlacesThatAreTaken(t *testing.T) {
 	s := objectstore.New(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", objectstore.KeyID)
@@ -101,19 +102,19 @@ func TestPlacesThatAreTaken(t *testing.T) {
 	ctx := t.Context()
 	var all [2]*bucket.FS
 	for i, path := range []string{"one", "other"} {
-		all[i] = reaching(t, locationIn(s.URL, path))
+		all[i] = openAtLocation(t, locationIn(s.URL, path))
 		write(t, all[i], "file", path)
-		must.Do(t, sync1(all[i], "file"))
+		must.Do(t, syncFile(all[i], "file"))
 	}
 	for _, path := range []string{"one", "other"} {
 		if _, err := all[0].Extend(ctx, locationIn(s.URL, path)); !errors.Is(err, bucket.ErrOccupied) {
 			t.Errorf("%s is taken: %v", path, err)
 		}
 	}
-	if got := read(t, reaching(t, locationIn(s.URL, "other")), "file"); got != "other" {
+	if got := read(t, openAtLocation(t, locationIn(s.URL, "other")), "file"); got != "other" {
 		t.Errorf("the other folder has %q", got)
 	}
-	if _, err := reaching(t, locationIn(s.URL, "absent")).Extend(ctx, locationIn(s.URL, "more")); !errors.Is(err, bucket.ErrAddress) {
+	if _, err := openAtLocation(t, locationIn(s.URL, "absent")).Extend(ctx, locationIn(s.URL, "more")); !errors.Is(err, bucket.ErrAddress) {
 		t.Errorf("a folder that is not there: %v", err)
 	}
 
@@ -122,17 +123,17 @@ func TestPlacesThatAreTaken(t *testing.T) {
 	way := objectstore.NewProxy(t, s.URL, func(_ int, r *http.Request) objectstore.Fault {
 		return objectstore.Fault{Lost: deaf.Load() && r.Method == http.MethodPut}
 	})
-	one := reaching(t, locationIn(way.URL, "one"))
+	one := openAtLocation(t, locationIn(way.URL, "one"))
 	must.Do(t, one.Refresh(ctx))
 	deaf.Store(true)
 	if _, err := one.Extend(ctx, locationIn(s.URL, "more")); !errors.Is(err, bucket.ErrUnclear) {
 		t.Errorf("without an answer: %v", err)
 	}
 	deaf.Store(false)
-	if places, err := reaching(t, locationIn(way.URL, "one")).Extend(ctx, locationIn(s.URL, "more")); err != nil || len(places) != 2 {
+	if places, err := openAtLocation(t, locationIn(way.URL, "one")).Extend(ctx, locationIn(s.URL, "more")); err != nil || len(places) != 2 {
 		t.Errorf("again: %v, %v", places, err)
 	}
-	if got := read(t, reaching(t, locationIn(s.URL, "more")), "file"); got != "one" {
+	if got := read(t, openAtLocation(t, locationIn(s.URL, "more")), "file"); got != "one" {
 		t.Errorf("the new place leads to a folder with %q", got)
 	}
 }

@@ -8,20 +8,21 @@ import (
 	"time"
 )
 
-// Grace is how long a part stays after a sweep has found that nothing names it: a reader may still be at an
-// older root, and a writer about to name it.
+// Grace is how long a part is kept after a sweep has found it unreferenced. A reader may still use an older
+// root, and a writer may be about to refer to the part.
 const Grace = 24 * time.Hour
 
-// Sweep deletes the parts that nothing has named for a while, and returns how many. It needs the rights to
-// list and to delete, and fails with fs.ErrPermission without them. The caller holds the lock under which
-// files change, and tells the time. The cache of this machine keeps none of them.
+// Sweep deletes the parts that have been unreferenced for Grace, and returns their number. It also removes
+// all unreferenced parts from the local cache. It needs permission to list and to delete, and fails with
+// fs.ErrPermission otherwise. The caller holds the lock under which files change, and passes the current
+// time.
 func (f *Folder) Sweep(ctx context.Context, now time.Time) (int, error) {
 	if err := f.Refresh(ctx); err != nil {
 		return 0, err
 	}
 	named := f.referencedObjects()
 	f.reader.retain(named)
-	found := map[string]int64{} // parts that nobody names, and since when that is known, in seconds since 1970
+	found := map[string]int64{} // for each unreferenced part, the Unix time at which a sweep first found it
 	home := f.stores.withRoot()
 	packed, tag, err := home.Load(ctx, unnamedName, "")
 	if err == nil {
@@ -70,7 +71,7 @@ func (f *Folder) Sweep(ctx context.Context, now time.Time) (int, error) {
 		_, err = home.Replace(ctx, unnamedName, tag, packed)
 	}
 	if errors.Is(err, ErrRaced) {
-		err = nil // an answer was lost, or another sweep has written what it has found
+		err = nil // a response was lost, or another sweep has stored its own list
 	}
 	return deleted, err
 }

@@ -11,11 +11,11 @@ import (
 	"aergo/repo/object"
 )
 
-// uploadsMax is how many new parts are on their way to the store at the same time. Each is in memory.
+// uploadsMax is the maximum number of concurrent uploads. Each holds its part in memory.
 const uploadsMax = 4
 
-// A part that is cut off is sent again as a whole, so parts are as large as the line carries in partTime.
-// Until one has shown how fast that is, they have firstPartBytes.
+// An interrupted upload must resend the whole part, so a part is as large as the connection can carry in
+// partTime. Until an upload has measured the speed, parts have firstPartBytes.
 const (
 	partTime       = 10 * time.Second
 	firstPartBytes = 2 << 20
@@ -25,37 +25,40 @@ const (
 // uploader uploads new parts while their files are still being written. Publishing a file waits for its
 // parts.
 type uploader struct {
-	free chan struct{} // holds one for each part on its way
+	inFlight chan struct{} // semaphore with a token for each running upload
 
-	mu     sync.Mutex
-	size   int                // of the next parts, in bytes
-	parts  map[string]*upload // by name, until they have arrived
-	spares [][]byte           // memory of parts that have arrived
-	made   int                // rooms until now
-	freed  chan struct{}      // gets one when there is a room again
+	mu        sync.Mutex
+	size      int                // size of the next parts, in bytes
+	parts     map[string]*upload // parts that are not yet stored, by name
+	spares    [][]byte           // recycled buffers of stored parts
+	allocated int                // the number of buffers allocated so far
+	freed     chan struct{}      // signaled when a buffer is recycled
 }
 
 const (
-	// nearBuffers is the number of parts in memory if the store is near.
+	// nearBuffers is the number of parts that are kept in memory if transfers to the store are fast; see
+	// nearTime.
 	nearBuffers = 3
-	// nearTime is how long a part takes at most if the store is near.
+	// nearTime is the longest that the transfer of one part may take for the store to count as near.
 	nearTime = 100 * time.Millisecond
 )
 
-// upload is a part on its way, or one that has not arrived.
+// upload is a part whose upload is running or has failed.
 type upload struct {
-	to   Objects
-	data []byte
-	done chan struct{} // closed when the store has answered, or does not
-	lost bool          // it has not arrived; set before done is closed
-	buf  []byte        // to be used again when it has arrived; nil if somebody else may need it
+	to     Objects
+	data   []byte
+	done   chan struct{} // closed when the upload has succeeded or failed
+	failed bool          // set before done is closed
+	buf    []byte        // recycled once the part is stored; nil if still in use elsewhere
 }
 
 // bufferBytes is the size of the buffer of a part that is being written.
 const bufferBytes = saltBytes + partMaxBytes + 2<<20
 
 func newUploader() *uploader {
-	return &uploader{free: make(chan struct{}, uploadsMax), size: firstPartBytes, parts: map[string]*upload{}, freed: make(chan struct{}, 1)}
+	return &uploader{
+		inFlight: make(chan struct{}, uploadsMax), size: firstPartBytes, parts: map[string]*upload{}, freed: make(chan struct{}, 1),
+	}
 }
 
 // partBytes returns how large the next part is to be.
@@ -65,8 +68,8 @@ func (s *uploader) partBytes() int {
 	return s.size
 }
 
-// recordDuration adapts the size of parts to the time that one took. Small parts measure latency rather than
-// bandwidth.
+// recordDuration adapts the size of later parts to the time that an upload took. It ignores small parts,
+// which measure latency rather than bandwidth.
 func (s *uploader) recordDuration(sizeBytes int, took time.Duration) {
 	if sizeBytes < partMinBytes {
 		return
@@ -78,7 +81,7 @@ func (s *uploader) recordDuration(sizeBytes int, took time.Duration) {
 	s.size = int(max(partMinBytes, min(carried, partMaxBytes)))
 }
 
-// read fills b with bytes of a part that has not arrived, and reports whether it is such a one.
+// read fills b from a part that is not yet stored, and reports whether name is such a part.
 func (s *uploader) read(name string, b []byte, at int64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -96,10 +99,10 @@ func (s *uploader) newBuffer(sizeBytes int) []byte {
 	if n := len(s.spares); n > 0 && sizeBytes <= bufferBytes {
 		buf := s.spares[n-1][:saltBytes]
 		s.spares = s.spares[:n-1]
-		_, _ = rand.Read(buf) // which does not fail
+		_, _ = rand.Read(buf) // never fails
 		return buf
 	}
-	s.made++
+	s.allocated++
 	return newBuffer(max(sizeBytes, bufferBytes))
 }
 
@@ -110,7 +113,7 @@ func (s *uploader) awaitBuffer(ctx context.Context) {
 	defer end.Stop()
 	for {
 		s.mu.Lock()
-		wait := len(s.spares) == 0 && s.made >= nearBuffers && s.made <= uploadsMax
+		wait := len(s.spares) == 0 && s.allocated >= nearBuffers && s.allocated <= uploadsMax
 		s.mu.Unlock()
 		if !wait {
 			return
@@ -125,7 +128,8 @@ func (s *uploader) awaitBuffer(ctx context.Context) {
 	}
 }
 
-// reuse gives back the memory of a part, of which nobody needs more than the sender.
+// reuse recycles the buffer of a part once its upload has finished. Only the uploader may still be using the
+// buffer.
 func (s *uploader) reuse(name string, buf []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -147,15 +151,15 @@ func (s *uploader) addSpare(buf []byte) {
 	}
 }
 
-// send begins to put a part. It fails if an earlier one does not arrive.
+// send starts the upload of a part. It first retries earlier failed uploads, and fails if they fail again.
 func (s *uploader) send(ctx context.Context, to Objects, name string, data []byte) error {
 	select {
-	case s.free <- struct{}{}:
+	case s.inFlight <- struct{}{}:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 	if err := s.retryFailed(ctx); err != nil {
-		<-s.free
+		<-s.inFlight
 		return err
 	}
 	u := &upload{to: to, data: data, done: make(chan struct{})}
@@ -167,10 +171,10 @@ func (s *uploader) send(ctx context.Context, to Objects, name string, data []byt
 			s.recordDuration(len(data), time.Since(began))
 			s.forget(name)
 		} else {
-			u.lost = true
+			u.failed = true
 		}
 		close(u.done)
-		<-s.free
+		<-s.inFlight
 	}()
 	return nil
 }
@@ -184,11 +188,11 @@ func (s *uploader) forget(name string) {
 	}
 }
 
-// create puts a part, and repeats what the store has not answered.
+// create uploads a part, retrying unless the store refuses it.
 func (u *upload) create(ctx context.Context, name string) error {
 	var err error
 	for range attempts {
-		// It is ours if it is there: the request came twice.
+		// Part names are unique, so ErrRaced means that this request arrived twice.
 		if _, err = u.to.Create(ctx, partsPrefix+name, u.data); err == nil || errors.Is(err, ErrRaced) {
 			return nil
 		}
@@ -199,14 +203,14 @@ func (u *upload) create(ctx context.Context, name string) error {
 	return err
 }
 
-// retryFailed uploads again the parts that have not arrived.
+// retryFailed retries the uploads that have failed.
 func (s *uploader) retryFailed(ctx context.Context) error {
 	lost := map[string]*upload{}
 	s.mu.Lock()
 	for name, u := range s.parts {
 		select {
 		case <-u.done:
-			if u.lost {
+			if u.failed {
 				lost[name] = u
 			}
 		default:
@@ -235,16 +239,16 @@ func (s *uploader) await(ctx context.Context, parts ...part) error {
 	return s.retryFailed(ctx)
 }
 
-// put writes a new part, and returns where the bytes are in it.
+// put uploads data as a new part, waits until it is stored, and returns its position.
 func (f *Folder) put(ctx context.Context, data []byte) (part, error) {
 	p, err := f.send(ctx, withSalt(data), false)
 	if err == nil {
-		err = f.sender.await(ctx, p)
+		err = f.uploader.await(ctx, p)
 	}
 	return p, err
 }
 
-// withSalt returns the object that is a new part with some bytes.
+// withSalt returns the bytes of a new part: a random salt, followed by data.
 func withSalt(data []byte) []byte {
 	return append(newBuffer(saltBytes+len(data)), data...)
 }
@@ -252,24 +256,24 @@ func withSalt(data []byte) []byte {
 // newBuffer returns a buffer for a new part, starting with its random salt.
 func newBuffer(sizeBytes int) []byte {
 	buf := make([]byte, saltBytes, sizeBytes)
-	_, _ = rand.Read(buf) // which does not fail
+	_, _ = rand.Read(buf) // never fails
 	return buf
 }
 
-// send starts the upload of a new part, and returns the position of the bytes in it. Little of a streaming
-// part is cached locally.
+// send starts the upload of a new part, and returns the position of the file's data within the uploaded
+// object. If streaming is set, only the beginning of the part is cached locally.
 func (f *Folder) send(ctx context.Context, whole []byte, streaming bool) (part, error) {
 	name := object.Sum(whole).String()
 	in, to, err := f.stores.newest()
 	if err == nil {
-		err = f.sender.send(ctx, to, name, whole)
+		err = f.uploader.send(ctx, to, name, whole)
 	}
 	if err != nil {
 		return part{}, err
 	}
 	kept := whole
 	if streaming && len(whole) > blockBytes {
-		kept = bytes.Clone(whole[:min(len(whole), blockBytes)]) // where a pack says which one it is
+		kept = bytes.Clone(whole[:min(len(whole), blockBytes)]) // the first block holds a pack's header
 	}
 	f.reader.cacheWritten(name, kept)
 	return part{Object: name, ObjectBytes: int64(len(whole)), At: saltBytes, Bytes: int64(len(whole) - saltBytes), In: in}, nil

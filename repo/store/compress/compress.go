@@ -15,20 +15,19 @@ import (
 	"aergo/repo/store/compress/columns"
 )
 
-// How a payload is stored.
+// The encodings of a stored payload.
 const (
 	Raw  = 0
 	Zstd = 1
 	S2   = 2
-	// Columns is what package columns makes of a payload, behind columnsMark as one zstd frame after the
-	// other.
+	// Columns is the result of columns.Split, stored as columnsMark followed by a sequence of zstd frames.
 	Columns = 3
 )
 
-// columnsMark tells a payload in columns from a zstd frame, which begins with another byte.
+// columnsMark distinguishes a payload in columns from a zstd frame, which begins with another byte.
 const columnsMark = 'C'
 
-// HowPacked returns how a payload is compressed that is Zstd or Columns.
+// HowPacked returns the encoding of a stored payload that is known to be either Zstd or Columns.
 func HowPacked(stored []byte) byte {
 	if len(stored) > 0 && stored[0] == columnsMark {
 		return Columns
@@ -36,16 +35,16 @@ func HowPacked(stored []byte) byte {
 	return Zstd
 }
 
-// Codec compresses and decompresses payloads. Its halves are made when first needed, as
+// Codec compresses and decompresses payloads. Its encoders and its decoder are created on first use, since
 // many commands only read, or neither read nor write. It is safe for concurrent use.
 type Codec struct {
-	encoder  *encoders // of small frames
-	thorough *encoders // of large ones
-	light    *encoders // of large ones, for CompressLightly
-	decoder  func() (*zstd.Decoder, error)
-	quick    bool         // S2 instead of any
-	columns  bool         // for large payloads that have some
-	dense    *atomic.Bool // whether the last payload that S2 was given did not become smaller
+	encoder        *encoders // for small frames
+	thorough       *encoders // for large frames
+	light          *encoders // for large frames in CompressLightly
+	decoder        func() (*zstd.Decoder, error)
+	quick          bool         // always use S2
+	columns        bool         // split large payloads into columns where possible
+	incompressible *atomic.Bool // S2 did not shrink the last payload
 }
 
 // ThoroughBytes is the plain size from which a frame is compressed at a higher level. Such a frame is a
@@ -56,15 +55,15 @@ const ThoroughBytes = 64 << 10
 // Concurrency is the number of payloads that can be compressed at the same time.
 const Concurrency = 2
 
-// New returns a codec for payloads of so many plain bytes at most. A quick one compresses at a gigabyte a
-// second, and half as well. One with columns makes two thirds of what others make of large records, which
-// programs before these cannot read.
+// New returns a codec for payloads of at most maxBytes plain bytes. If quick is set, it compresses at a
+// gigabyte a second, but half as well. If columns is set, large records compress to two thirds of their usual
+// size, in a form that older releases cannot read.
 //
-// The fastest level is within 2% of the ratio of the default one on small frames; on large ones the better
-// level saves 4 to 5%.
+// On small frames, the fastest zstd level is within 2% of the default level's ratio. On large frames, the
+// better level saves 4 to 5%.
 func New(quick, columns bool, maxBytes uint64) Codec {
 	return Codec{
-		quick: quick, columns: columns, dense: new(atomic.Bool),
+		quick: quick, columns: columns, incompressible: new(atomic.Bool),
 		encoder:  newEncoders(zstd.SpeedFastest, false),
 		thorough: newEncoders(zstd.SpeedBetterCompression, false),
 		light:    newEncoders(zstd.SpeedFastest, true),
@@ -75,8 +74,8 @@ func New(quick, columns bool, maxBytes uint64) Codec {
 	}
 }
 
-// encoders are Concurrency encoders, of which most processes need one: they compress a frame or two, and each
-// takes a quarter of a megabyte.
+// encoders is a pool of Concurrency encoders, each created on first use. Most processes compress only a frame
+// or two and need a single encoder, which takes a quarter of a megabyte.
 type encoders [Concurrency]struct {
 	busy atomic.Bool
 	get  func() (*zstd.Encoder, error)
@@ -86,7 +85,7 @@ func newEncoders(level zstd.EncoderLevel, withChecksum bool) *encoders {
 	all := &encoders{}
 	for i := range all {
 		all[i].get = sync.OnceValues(func() (*zstd.Encoder, error) {
-			// With less memory means buffers that grow.
+			// WithLowerEncoderMem makes the buffers grow on demand.
 			return zstd.NewWriter(nil, zstd.WithEncoderLevel(level), zstd.WithEncoderConcurrency(1), zstd.WithLowerEncoderMem(true),
 				zstd.WithEncoderCRC(withChecksum), zstd.WithSingleSegment(true), zstd.WithAllLitEntropyCompression(true),
 				zstd.WithWindowSize(1<<20))
@@ -97,7 +96,7 @@ func newEncoders(level zstd.EncoderLevel, withChecksum bool) *encoders {
 
 // encode appends the compressed payload to out.
 func (all *encoders) encode(plain, out []byte) ([]byte, error) {
-	free := &all[0] // where there is none, this one is waited for
+	free := &all[0] // if all are busy, wait for the first
 	for i := range all {
 		if all[i].busy.CompareAndSwap(false, true) {
 			free = &all[i]
@@ -112,8 +111,8 @@ func (all *encoders) encode(plain, out []byte) ([]byte, error) {
 	return encoder.EncodeAll(plain, out), nil
 }
 
-// Compress returns the payload as it is to be stored: compressed into scratch, or plain
-// itself if that is not smaller.
+// Compress returns the encoding and the stored form of a payload: the compressed bytes, built in scratch, or
+// plain itself if compression does not make it smaller.
 func (c Codec) Compress(plain, scratch []byte) (byte, []byte, error) {
 	return c.compress(c.thorough, plain, scratch)
 }
@@ -127,8 +126,9 @@ func (c Codec) CompressLightly(plain, scratch []byte) (byte, []byte, error) {
 // LightPrefixBytes is how much of a stored payload IsLight needs.
 const LightPrefixBytes = 6
 
-// IsLight reports whether a payload that begins with stored would become smaller with Compress. A zstd frame
-// does not record its level, so CompressLightly marks its frames by giving them a checksum.
+// IsLight reports whether a compressed payload came from CompressLightly, so that Compress would make it
+// smaller. stored is the beginning of the payload. A zstd frame does not record its level, so CompressLightly
+// marks its frames by giving them a checksum.
 func IsLight(how byte, stored []byte) bool {
 	const descriptorAt, checksumFlag = 4, 1 << 2 // RFC 8878, section 3.1.1.1.1
 	if how != Zstd && how != Columns || len(stored) < LightPrefixBytes {
@@ -165,8 +165,8 @@ func (c Codec) compress(large *encoders, plain, scratch []byte) (byte, []byte, e
 	return Raw, plain, nil
 }
 
-// encodeColumns appends the payload to out, compressed column by column. It returns nil if it has none, or
-// does not become smaller.
+// encodeColumns appends the payload to out, compressed column by column. It returns nil if the payload has no
+// columns, or does not become smaller.
 func (all *encoders) encodeColumns(plain, out []byte) ([]byte, error) {
 	memory := splits.Get().(*[]byte)
 	defer splits.Put(memory)
@@ -193,18 +193,18 @@ func (all *encoders) encodeColumns(plain, out []byte) ([]byte, error) {
 	return out, nil
 }
 
-// splits has memory for payloads in columns.
+// splits recycles the buffers for payloads that are split into columns.
 var splits = sync.Pool{New: func() any { return new([]byte) }}
 
 // CompressFast is like Compress, but runs at a gigabyte a second and compresses half as well.
 func (c Codec) CompressFast(plain, scratch []byte) (byte, []byte) {
-	// What does not compress comes many times in a row, as the pieces of a film do. An estimate copies
-	// nothing.
-	if c.dense.Load() && s2.EstimateBlockSize(plain) < 0 {
+	// Incompressible payloads, such as the pieces of a video, tend to follow one another. So after such a
+	// payload, first estimate whether the next is compressible, since the estimate copies nothing.
+	if c.incompressible.Load() && s2.EstimateBlockSize(plain) < 0 {
 		return Raw, plain
 	}
 	stored := s2.Encode(scratch[:cap(scratch)], plain)
-	c.dense.Store(len(stored) >= len(plain))
+	c.incompressible.Store(len(stored) >= len(plain))
 	if len(stored) < len(plain) {
 		return S2, stored
 	}
@@ -215,7 +215,8 @@ func (c Codec) CompressFast(plain, scratch []byte) (byte, []byte) {
 // lengths, which is faster.
 const zstdSlackBytes = 32
 
-// Decompress returns the plain payload, in memory if that is enough. It fails if that has another size.
+// Decompress returns the plain payload, using memory if it is large enough. It fails unless the payload has
+// exactly plainBytes.
 func (c Codec) Decompress(memory []byte, how byte, plainBytes int, stored []byte) ([]byte, error) {
 	capacity := plainBytes
 	if how == Zstd {
@@ -246,7 +247,7 @@ func (c Codec) Decompress(memory []byte, how byte, plainBytes int, stored []byte
 	return plain, nil
 }
 
-// joinColumns fills the capacity of plain with a payload that is stored in columns.
+// joinColumns decompresses a payload that is stored column by column into plain, filling its whole capacity.
 func (c Codec) joinColumns(plain, stored []byte) ([]byte, error) {
 	memory := splits.Get().(*[]byte)
 	defer splits.Put(memory)
@@ -269,7 +270,8 @@ func (c Codec) decompressZstd(plain, stored []byte) ([]byte, error) {
 	return decoder.DecodeAll(stored, plain)
 }
 
-// decompressS2 fills the capacity of plain, and takes no more memory than that.
+// decompressS2 decompresses stored into plain. It fails, without allocating, unless the result exactly fills
+// the capacity of plain.
 func decompressS2(plain, stored []byte) ([]byte, error) {
 	if n, err := s2.DecodedLen(stored); err != nil || n != cap(plain) {
 		return nil, fmt.Errorf("it is of %d bytes: %w", n, errors.Join(err, s2.ErrCorrupt))

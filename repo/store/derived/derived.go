@@ -29,15 +29,15 @@ import (
 
 // Errors that callers branch on.
 var (
-	// ErrLost says that the index was damaged and has been wiped. The owner starts from an
-	// empty one, without a watermark.
+	// ErrLost says that the index was damaged and has been wiped. The code that maintains the index must
+	// rebuild it: it is now empty and has no watermark.
 	ErrLost = hint.With(errors.New("a local index was damaged and must be rebuilt"),
 		"run the command again, which rebuilds it; no data was lost")
 	// ErrInUse says that another process has the index open.
 	ErrInUse = hint.With(errors.New("a local index is in use by another process"), "try again once that process has finished")
 )
 
-// The first byte of a key in the database tells the watermark from the owner's keys.
+// The first byte of a key in the database distinguishes the watermark from the keys that callers store.
 const (
 	prefixWatermark = 'w'
 	prefixEntry     = 'e'
@@ -50,7 +50,7 @@ type Index struct {
 
 	mu    sync.RWMutex
 	db    *leveldb.DB     // replaced when damaged
-	files storage.Storage // of db
+	files storage.Storage // the storage of db
 }
 
 func options() *opt.Options {
@@ -63,17 +63,17 @@ func options() *opt.Options {
 	}
 }
 
-// Open opens the index in the folder at path, and makes it if need be. A damaged one is
-// replaced by an empty one.
+// Open opens the index in the folder at path, creating it if necessary. A damaged index is replaced by an
+// empty index.
 func Open(path string) (*Index, error) { return OpenEncrypted(path, nil) }
 
-// OpenEncrypted is like Open, but encrypts the files if cipher is not nil. An index that was written without
-// its keys counts as damaged.
+// OpenEncrypted is like Open, but encrypts the files if cipher is not nil. An existing index that was not
+// encrypted with the cipher's keys counts as damaged.
 func OpenEncrypted(path string, cipher *crypt.Cipher) (*Index, error) {
 	x := &Index{path: path, cipher: cipher}
 	err := x.open()
 	if isDamage(err) {
-		err = x.remake()
+		err = x.recreate()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open derived index: %w", err)
@@ -95,7 +95,7 @@ func (x *Index) open() error {
 
 	db, err := leveldb.Open(files, options())
 	if err != nil {
-		_ = files.Close() // it only releases the lock
+		_ = files.Close() // Close only releases the lock
 		return err
 	}
 	x.db, x.files = db, files
@@ -113,8 +113,8 @@ func (x *Index) close() error {
 	return errors.Join(err, x.files.Close())
 }
 
-// isDamage reports whether err means that the files are not what they should be. Files that
-// a damaged database lacks or cuts short show as errors of reading.
+// isDamage reports whether err means that the database's files are damaged. Missing or truncated files show
+// up as read errors.
 func isDamage(err error) bool {
 	var corrupted *ldberrors.ErrCorrupted
 	var badStorage *storage.ErrCorrupted
@@ -123,10 +123,10 @@ func isDamage(err error) bool {
 		errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, leveldb.ErrReadOnly) || errors.Is(err, crypt.ErrChanged))
 }
 
-// with runs fn on the database, and replaces it by an empty one if fn meets damage. The
-// lock is not held meanwhile, so fn may use the index; what fn meets when another goroutine
-// replaces the database is the loss of it.
-func (x *Index) with(fn func(*leveldb.DB) error) error {
+// withDB runs fn on the database. If fn encounters damage, it replaces the database by an empty one and
+// returns ErrLost. The lock is not held during fn, so fn may use the index. If fn fails after another
+// goroutine has replaced the database, the error is ErrLost too.
+func (x *Index) withDB(fn func(*leveldb.DB) error) error {
 	x.mu.RLock()
 	db := x.db
 	x.mu.RUnlock()
@@ -142,15 +142,15 @@ func (x *Index) with(fn func(*leveldb.DB) error) error {
 	if !isDamage(err) {
 		return fmt.Errorf("derived index: %w", err)
 	}
-	if remakeErr := x.remake(); remakeErr != nil {
+	if remakeErr := x.recreate(); remakeErr != nil {
 		return hint.With(fmt.Errorf("cannot rebuild a damaged local index: %w", remakeErr),
 			"check the disk's free space and permissions, and run the command again; no data was lost")
 	}
 	return fmt.Errorf("%w: %w", ErrLost, err)
 }
 
-// remake replaces the database by an empty one. The caller holds the lock.
-func (x *Index) remake() error {
+// recreate replaces the database by an empty one. The caller holds the lock.
+func (x *Index) recreate() error {
 	_ = x.close()
 	if err := os.RemoveAll(x.path); err != nil {
 		return err
@@ -158,7 +158,7 @@ func (x *Index) remake() error {
 	return x.open()
 }
 
-// errOwner marks errors of the owner's functions, which say nothing about the database.
+// errOwner marks errors that come from a caller's callback, and so say nothing about the database.
 var errOwner = errors.New("stopped by the caller")
 
 type ownerError struct{ err error }
@@ -169,20 +169,20 @@ func (e ownerError) Is(target error) bool { return target == errOwner }
 
 func entryKey(key []byte) []byte { return append([]byte{prefixEntry}, key...) }
 
-// Get returns the value of key, and whether there is one. The value is the caller's own.
+// Get returns the value of key, and whether it exists. The caller owns the value.
 func (x *Index) Get(key []byte) (value []byte, ok bool, err error) {
 	return x.get(entryKey(key))
 }
 
-// Watermark returns what the last batch set, or nil if the index is new or was lost: then
-// the owner builds it from the beginning.
+// Watermark returns the value that the last Write stored to record how far the index is built. It returns nil
+// if the index is new or was lost, and the caller must then build the index from the beginning.
 func (x *Index) Watermark() ([]byte, error) {
 	value, _, err := x.get([]byte{prefixWatermark})
 	return value, err
 }
 
 func (x *Index) get(key []byte) (value []byte, ok bool, err error) {
-	err = x.with(func(db *leveldb.DB) error {
+	err = x.withDB(func(db *leveldb.DB) error {
 		var err error
 		if value, err = db.Get(key, nil); errors.Is(err, leveldb.ErrNotFound) {
 			return nil
@@ -193,7 +193,7 @@ func (x *Index) get(key []byte) (value []byte, ok bool, err error) {
 	return value, ok, err
 }
 
-// Batch gathers changes that are made at once. The zero value is empty.
+// Batch collects changes that are applied atomically. The zero value is empty.
 type Batch struct{ batch leveldb.Batch }
 
 // Put sets the value of key. Both are copied.
@@ -202,26 +202,26 @@ func (b *Batch) Put(key, value []byte) { b.batch.Put(entryKey(key), value) }
 // Delete removes key.
 func (b *Batch) Delete(key []byte) { b.batch.Delete(entryKey(key)) }
 
-// SizeBytes is about what the batch takes in memory.
+// SizeBytes returns the approximate memory that the batch takes.
 func (b *Batch) SizeBytes() int { return len(b.batch.Dump()) }
 
-// Write applies the batch and sets the watermark to a value that is not empty, both or
-// neither. The batch is empty afterwards.
+// Write atomically applies the batch and sets the watermark, which must not be empty. The batch is empty
+// afterwards.
 func (x *Index) Write(b *Batch, watermark []byte) error {
 	if len(watermark) == 0 {
 		return errors.New("derived index: write without a watermark")
 	}
 	b.batch.Put([]byte{prefixWatermark}, watermark)
-	err := x.with(func(db *leveldb.DB) error { return db.Write(&b.batch, nil) })
+	err := x.withDB(func(db *leveldb.DB) error { return db.Write(&b.batch, nil) })
 	b.batch.Reset()
 	return err
 }
 
-// Range calls fn for the keys that begin with prefix and are not below from, in ascending
-// order, until fn returns an error, and returns that error as it is. A nil from means all.
-// The slices are valid only during the call. What is written meanwhile is not seen.
+// Range calls fn, in ascending order, for the keys that begin with prefix and are not below from. A nil from
+// means no lower bound. If fn fails, Range stops and returns that error unwrapped. The slices are valid only
+// during the call. Concurrent writes are not seen.
 func (x *Index) Range(ctx context.Context, prefix, from []byte, fn func(key, value []byte) error) error {
-	err := x.with(func(db *leveldb.DB) error {
+	err := x.withDB(func(db *leveldb.DB) error {
 		bounds := util.BytesPrefix(entryKey(prefix))
 		if start := entryKey(from); string(start) > string(bounds.Start) {
 			bounds.Start = start
@@ -249,15 +249,15 @@ func (x *Index) Range(ctx context.Context, prefix, from []byte, fn func(key, val
 func (x *Index) Reset() error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if err := x.remake(); err != nil {
+	if err := x.recreate(); err != nil {
 		return fmt.Errorf("reset derived index: %w", err)
 	}
 	return nil
 }
 
-// Use runs read, after build has brought the index up to date. If either meets damage, the
-// index is wiped and both run once more: build finds no watermark then. Their other errors
-// are returned as they are.
+// Use calls build to bring the index up to date, and then calls read. If either function meets damage, the
+// index is wiped and both run once more, so that build starts from the beginning. Their other errors are
+// returned as they are.
 func (x *Index) Use(ctx context.Context, build, read func(context.Context, *Index) error) error {
 	var err error
 	for range 2 {
@@ -271,7 +271,7 @@ func (x *Index) Use(ctx context.Context, build, read func(context.Context, *Inde
 	return err
 }
 
-// Close closes the index. What was written is handed to the operating system before.
+// Close hands all writes to the operating system, and closes the index.
 func (x *Index) Close() error {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -27,8 +27,8 @@ func open(t testing.TB, path string) *Index {
 	return x
 }
 
-// build fills x with squares from the watermark up to n.
-func build(n uint64) func(context.Context, *Index) error {
+// buildSquares returns a function that adds the squares from an index's watermark up to n.
+func buildSquares(n uint64) func(context.Context, *Index) error {
 	return func(_ context.Context, x *Index) error {
 		mark, err := x.Watermark()
 		if err != nil {
@@ -47,8 +47,8 @@ func build(n uint64) func(context.Context, *Index) error {
 	}
 }
 
-// squares checks that x holds the squares up to n.
-func squares(n uint64) func(context.Context, *Index) error {
+// checkSquares returns a function that checks that an index holds exactly the squares of the numbers below n.
+func checkSquares(n uint64) func(context.Context, *Index) error {
 	return func(ctx context.Context, x *Index) error {
 		next := uint64(0)
 		err := x.Range(ctx, nil, nil, func(key, value []byte) error {
@@ -71,11 +71,11 @@ func TestRoundTrip(t *testing.T) {
 	if mark, err := x.Watermark(); mark != nil || err != nil {
 		t.Fatalf("watermark of a new index: %x, %v", mark, err)
 	}
-	must.Do(t, x.Use(bg, build(500), squares(500)))
-	must.Do(t, x.Use(bg, build(900), squares(900)))
+	must.Do(t, x.Use(bg, buildSquares(500), checkSquares(500)))
+	must.Do(t, x.Use(bg, buildSquares(900), checkSquares(900)))
 	must.Do(t, x.Close())
 	x = open(t, path)
-	must.Do(t, squares(900)(bg, x))
+	must.Do(t, checkSquares(900)(bg, x))
 	key := binary.BigEndian.AppendUint64(nil, 30)
 	if value, ok, err := x.Get(key); string(value) != "900" || !ok || err != nil {
 		t.Fatalf("Get = %q, %v, %v", value, ok, err)
@@ -90,7 +90,7 @@ func TestRoundTrip(t *testing.T) {
 		t.Fatal("Write without a watermark succeeds")
 	}
 	must.Do(t, x.Reset())
-	must.Do(t, squares(0)(bg, x))
+	must.Do(t, checkSquares(0)(bg, x))
 	if mark, err := x.Watermark(); mark != nil || err != nil {
 		t.Fatalf("watermark after Reset: %x, %v", mark, err)
 	}
@@ -149,19 +149,19 @@ func TestInUse(t *testing.T) {
 	must.Do(t, x.Close())
 }
 
-// TestDamage: whatever happens to the files, the owner gets its data.
+// TestDamage checks that Use ends up with complete data, however the files of the index were damaged.
 func TestDamage(t *testing.T) {
 	rng := random.New(t)
 	path := filepath.Join(t.TempDir(), "index")
 	for range 12 {
 		x := open(t, path)
-		must.Do(t, x.Use(bg, build(1500), squares(1500)))
+		must.Do(t, x.Use(bg, buildSquares(1500), checkSquares(1500)))
 		must.Do(t, x.db.CompactRange(everything()))
 		must.Do(t, x.Close())
 		damage(t, rng, path)
 		x = open(t, path)
-		must.Do(t, x.Use(bg, build(1600), func(ctx context.Context, x *Index) error {
-			// What was lost without a trace shows in the watermark only.
+		must.Do(t, x.Use(bg, buildSquares(1600), func(ctx context.Context, x *Index) error {
+			// Data that is lost without causing an error shows only in the watermark.
 			mark, err := x.Watermark()
 			if err != nil {
 				return err
@@ -169,7 +169,7 @@ func TestDamage(t *testing.T) {
 			if !bytes.Equal(mark, binary.BigEndian.AppendUint64(nil, 1600)) {
 				t.Fatalf("watermark %x", mark)
 			}
-			return squares(1600)(ctx, x)
+			return checkSquares(1600)(ctx, x)
 		}))
 		must.Do(t, x.Reset())
 		must.Do(t, x.Close())

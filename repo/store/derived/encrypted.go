@@ -15,7 +15,7 @@ type encryptedStorage struct {
 	cipher *crypt.Cipher
 }
 
-// diskFile is what goleveldb's files on disk can do.
+// diskFile is the set of methods that goleveldb's files on disk have.
 type diskFile interface {
 	io.ReadWriteSeeker
 	io.ReaderAt
@@ -24,7 +24,7 @@ type diskFile interface {
 	Truncate(size int64) error
 }
 
-// billyFile completes a diskFile to a billy.File.
+// billyFile adapts a diskFile to billy.File by adding the missing methods.
 type billyFile struct{ diskFile }
 
 func (billyFile) Lock() error   { return errors.ErrUnsupported }
@@ -49,5 +49,5 @@ func (s encryptedStorage) Create(fd storage.FileDesc) (storage.Writer, error) {
 	}{s.cipher.WrapFile(billyFile{f.(diskFile)}), f}, nil
 }
 
-// Log drops goleveldb's messages, which quote keys.
+// Log discards goleveldb's log messages, because they contain keys of the database.
 func (encryptedStorage) Log(string) {}

@@ -8,14 +8,13 @@ import (
 	"aergo/repo/object"
 )
 
-// filter says of most hashes that a pack does not hold that it does not, at the price of
-// one look into memory. It is a Bloom filter (B. H. Bloom, 1970) whose bits for one hash lie
-// in one word, chosen and set by bits of the hash itself: 16 bits for each object, three of
-// them set. Writing looks for every new object in every pack, and would otherwise pay for
-// a binary search in each.
+// filter rules out most hashes that a pack does not hold, with a single memory access. It is a Bloom filter
+// (B. H. Bloom, 1970) in which the bits for one hash are in one word. The hash itself selects the word and
+// three bits in it, and the filter has 16 bits per object. A writer looks up every new object in every pack,
+// and would otherwise pay for a binary search in each.
 //
-// A process that asks for little is spared the making of it: the filter is made after
-// filterMisses searches that found nothing.
+// The filter is built only after filterMisses failed searches, so that a process with few lookups does not
+// pay for it.
 type filter struct {
 	misses atomic.Int32
 	once   sync.Once
@@ -24,7 +23,7 @@ type filter struct {
 
 const filterMisses = 2 << 10
 
-// excludes says that the hash is certainly not among those of t.
+// excludes reports whether h is certainly not in t.
 func (f *filter) excludes(t *Table, h object.Hash) bool {
 	words := f.words.Load()
 	if words == nil {

@@ -7,7 +7,7 @@ import (
 	"aergo/repo/object"
 )
 
-// The filter never hides an object, and spares most searches for what is not there.
+// The filter never excludes a stored object, and excludes most absent ones without a search.
 func TestFilter(t *testing.T) {
 	rng := random.New(t)
 	random := func() (h object.Hash) {
@@ -42,7 +42,7 @@ func TestFilter(t *testing.T) {
 	}
 }
 
-// TestFindAmongUnevenHashes has hashes that defeat the prediction of their positions.
+// TestFindAmongUnevenHashes checks Find on clustered hashes, whose positions cannot be predicted.
 func TestFindAmongUnevenHashes(t *testing.T) {
 	rng := random.New(t)
 	hash := func() object.Hash {

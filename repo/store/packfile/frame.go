@@ -35,7 +35,7 @@ const (
 	CommitMagic = "AgCm"
 )
 
-// Versions of packs. A frame of CodecColumns is in packs of version 2 alone.
+// Versions of packs. Only packs of version 2 may have frames of CodecColumns.
 const (
 	PackVersion        = 1
 	PackVersionColumns = 2
@@ -52,15 +52,14 @@ const (
 // Checksum returns the CRC-32C of b.
 func Checksum(b []byte) uint32 { return crc32.Checksum(b, Castagnoli()) }
 
-// Castagnoli returns the table of CRC-32C. The library builds it once and gives the same
-// one every time.
+// Castagnoli returns the table of CRC-32C, which hash/crc32 builds only once.
 func Castagnoli() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) }
 
-// Salt is a random number in the header of a pack. The checksum of a commit record covers
-// it, so that no bytes a stranger puts in an object pass for a commit.
+// Salt is a random number in the header of a pack. The checksum of a commit record covers it, so that an
+// attacker cannot put bytes in an object that pass for a commit record.
 type Salt [8]byte
 
-// PackHeader is what a pack says of itself, beside its number.
+// PackHeader holds the fields of a pack's header, other than the pack's number.
 type PackHeader struct {
 	Version byte
 	Salt    Salt
@@ -145,7 +144,8 @@ func AppendDirectory(b []byte, entries []DirEntry) []byte {
 	return b
 }
 
-// HeadChecksum covers the header and the directory, without the checksum's own field.
+// HeadChecksum returns the checksum of a frame's header and directory, leaving out the field that stores this
+// checksum.
 func HeadChecksum(head []byte) uint32 {
 	sum := Checksum(head[:16])
 	return crc32.Update(sum, Castagnoli(), head[FrameHeaderBytes:])
@@ -180,8 +180,8 @@ func DecodeFrameHeader(b []byte) (FrameHeader, error) {
 	return f, nil
 }
 
-// DecodeDirectory checks the header and the directory of a frame, which are head, and
-// returns the entries of the directory.
+// DecodeDirectory checks the header and the directory of a frame, and returns the entries of the directory.
+// head holds the bytes of both.
 func DecodeDirectory(f FrameHeader, head []byte) ([]DirEntry, error) {
 	d, err := DirectoryOf(f, head)
 	if err != nil {
@@ -194,7 +194,7 @@ func DecodeDirectory(f FrameHeader, head []byte) ([]DirEntry, error) {
 	return entries, nil
 }
 
-// DirectoryOf is DecodeDirectory that returns the directory as it lies in head.
+// DirectoryOf is like DecodeDirectory, but returns the encoded directory as a slice of head.
 func DirectoryOf(f FrameHeader, head []byte) (Directory, error) {
 	if len(head) != f.HeadBytes() {
 		return nil, errors.New("file ends inside the directory of a frame")
@@ -246,7 +246,7 @@ func NewFrame(entries []DirEntry, plain []byte) *Frame {
 	return f
 }
 
-// MemoryBytes is what the frame costs the cache.
+// MemoryBytes returns the approximate memory that the frame takes in a cache.
 func (f *Frame) MemoryBytes() int64 { return int64(cap(f.Plain) + 64*len(f.Objects) + 64) }
 
 // Data returns the bytes of object i.
@@ -266,8 +266,8 @@ func (f *Frame) Seal(i int) []byte {
 	return f.Plain[o.sealOffset:end:end]
 }
 
-// Verify checks the bytes of object i against its stated hash, once. It returns the hash
-// found.
+// Verify returns the actual hash of object i, and reports whether it equals the stated hash. A successful
+// check is cached.
 func (f *Frame) Verify(i int) (object.Hash, bool) {
 	o := &f.Objects[i]
 	if o.verified.Load() {
@@ -281,7 +281,7 @@ func (f *Frame) Verify(i int) (object.Hash, bool) {
 	return actual, true
 }
 
-// CommitRecord ends a group of frames: what one append made durable.
+// CommitRecord ends a group of frames that were appended and made durable together.
 type CommitRecord struct {
 	Frames     uint32
 	GroupStart int64  // offset of the first frame of the group
@@ -327,7 +327,7 @@ func DecodeCommit(b []byte, offset int64, s Salt) (CommitRecord, error) {
 	return c, nil
 }
 
-// FrameChecksumMatches checks the checksum that ends a whole frame.
+// FrameChecksumMatches reports whether the checksum at the end of the whole frame b is correct.
 func FrameChecksumMatches(b []byte) bool {
 	body := len(b) - ChecksumBytes
 	return body >= 0 && Checksum(b[:body]) == binary.BigEndian.Uint32(b[body:])

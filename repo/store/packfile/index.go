@@ -13,7 +13,7 @@ import (
 	"aergo/repo/object"
 )
 
-// Entry says where in its pack an object lies, and what Stat tells about it.
+// Entry holds the position of an object in its pack, and its kind and sizes.
 type Entry struct {
 	Frame     uint32 // number of the frame in the pack
 	Pos       uint16 // position in the frame
@@ -22,7 +22,7 @@ type Entry struct {
 	SealBytes uint16
 }
 
-// Extent is where in its pack a frame lies.
+// Extent is the position and size of a frame in its pack.
 type Extent struct {
 	Offset uint32
 	Bytes  uint32
@@ -64,7 +64,7 @@ const (
 	EntryBytes       = 12
 )
 
-// Table is a sorted index as it lies in an index file, without being taken apart.
+// Table is a sorted index in the encoding of an index file, which it searches in place.
 type Table struct {
 	Raw      []byte // the whole file
 	Number   uint32
@@ -85,7 +85,7 @@ type IndexedObject struct {
 	Entry Entry
 }
 
-// All returns what a growing index holds.
+// All returns all objects of the index, in no particular order.
 func (g MapIndex) All() []IndexedObject {
 	out := make([]IndexedObject, 0, len(g))
 	for h, e := range g {
@@ -94,11 +94,11 @@ func (g MapIndex) All() []IndexedObject {
 	return out
 }
 
-// NewTable builds the index of a pack of packSize bytes with the given frames. It puts the
-// objects in order.
+// NewTable builds the index of a pack of packSize bytes with the given frames. It sorts objects in place.
 func NewTable(number uint32, s Salt, packSize int64, extents []Extent, objects []IndexedObject) *Table {
 	slices.SortFunc(objects, func(a, b IndexedObject) int {
-		// The first bytes nearly always tell, and are compared at once.
+		// The first eight bytes of two hashes nearly always decide their order, and can be compared as one
+		// word.
 		if x, y := binary.BigEndian.Uint64(a.Hash[:8]), binary.BigEndian.Uint64(b.Hash[:8]); x != y {
 			return cmp.Compare(x, y)
 		}
@@ -131,7 +131,7 @@ func NewTable(number uint32, s Salt, packSize int64, extents []Extent, objects [
 	return t
 }
 
-// appendFanout appends, for each first byte, the number of hashes up to and with it.
+// appendFanout appends, for each byte value, the number of hashes whose first byte is at most that value.
 func appendFanout(b []byte, sorted []IndexedObject) []byte {
 	i := 0
 	for first := range 256 {
@@ -161,8 +161,8 @@ func splitTable(b []byte) (*Table, error) {
 	return t, nil
 }
 
-// SplitHead reads the beginning of an index file of sizeBytes, with the fan-out and those of the extents that
-// are in b.
+// SplitHead parses b, the beginning of an index file that is sizeBytes long. The result has the header, the
+// fan-out table, and as many frame extents as b holds.
 func SplitHead(b []byte, sizeBytes int64) (*Table, error) {
 	if len(b) < IndexHeaderBytes || string(b[:8]) != indexMagic {
 		return nil, errors.New("not an index of version 1")
@@ -181,8 +181,8 @@ func SplitHead(b []byte, sizeBytes int64) (*Table, error) {
 	return t, nil
 }
 
-// DecodeTable reads an index file, which it keeps. What it accepts is exactly what NewTable writes for the
-// same objects.
+// DecodeTable parses an index file, and retains b. It accepts only the bytes that NewTable would write for
+// the same objects.
 func DecodeTable(b []byte) (*Table, error) {
 	t, err := splitTable(b)
 	if err != nil {
@@ -223,7 +223,7 @@ func (t *Table) checkExtents() error {
 	return nil
 }
 
-// Fits implements extents.
+// Fits reports whether x is a possible extent of a frame in the pack.
 func (t *Table) Fits(x Extent) bool {
 	return x.Offset >= PackHeaderBytes && int64(x.Offset)+int64(x.Bytes) <= t.PackSize &&
 		x.Bytes > FrameHeaderBytes+DirEntryBytes+ChecksumBytes &&
@@ -260,7 +260,7 @@ func (t *Table) Frames() int { return t.nFrames }
 // Extent returns the position of frame i in the pack.
 func (t *Table) Extent(i int) Extent { return ExtentAt(t.Extents, i) }
 
-// ExtentsOf implements extents.
+// ExtentsOf returns n encoded extents, starting at frame from.
 func (t *Table) ExtentsOf(from, n int) []byte {
 	return t.Extents[from*ExtentBytes : (from+n)*ExtentBytes]
 }
@@ -293,8 +293,8 @@ func (t *Table) lowerBound(h object.Hash) int {
 		return p < prefix || p == prefix && bytes.Compare(at, h[:]) < 0
 	}
 
-	// Hashes are spread evenly, so the second and third byte predict the position closely. Steps that double
-	// from there touch less memory than a bisection, and at worst twice as much.
+	// Hashes are spread evenly, so the second and third byte predict the position closely. Searching from
+	// there with doubling steps usually touches less memory than a binary search, and at worst twice as much.
 	at := low + (high-low)*int(binary.BigEndian.Uint16(h[1:]))>>16
 	for step := 2; low < high; step *= 2 {
 		if isBelow(at) {
@@ -332,7 +332,7 @@ func (t *Table) Scan(low, high object.Hash, fn func(object.Hash, Entry) bool) {
 	}
 }
 
-// Bounds returns the positions between which the hashes with a first byte lie.
+// Bounds returns the range of positions of the hashes that begin with the byte first.
 func (t *Table) Bounds(first byte) (low, high int) {
 	if first > 0 {
 		low = int(binary.BigEndian.Uint32(t.fanout[4*int(first)-4:]))

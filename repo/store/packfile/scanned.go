@@ -10,19 +10,20 @@ import (
 )
 
 // LazyIndex finds the objects of a pack that is still being appended to. The first few lookups search the
-// frames' directories, so that a short command costs little; after those it builds a map. The zero value is
-// empty.
+// frames' directories, so that a short command costs little. Later lookups build and use a map. The zero
+// value is empty.
 type LazyIndex struct {
-	frames  []Directory // of frames, until there is a map
+	frames  []Directory // the frames' directories, used until the map is built
 	finds   atomic.Int32
 	buildMu sync.Mutex
 	all     atomic.Pointer[MapIndex]
 }
 
-// scannedFinds is how many objects are looked for in the directories before a map is made.
+// scannedFinds is how many lookups search the frames' directories before a LazyIndex builds its map.
 const scannedFinds = 64
 
-// Add adds the frame with this number, whose directory it keeps. Nobody may read meanwhile.
+// Add adds the frame with the given number, and retains its directory. It must not run concurrently with
+// readers.
 func (s *LazyIndex) Add(number int, d Directory) {
 	if all := s.all.Load(); all != nil {
 		all.add(number, d)
@@ -40,7 +41,8 @@ func (g MapIndex) add(number int, d Directory) {
 	}
 }
 
-// Whole returns all objects. Nobody may read while a caller adds to it.
+// Whole returns the map of all objects, building it if necessary. The map must not be read concurrently with
+// Add.
 func (s *LazyIndex) Whole() MapIndex {
 	if all := s.all.Load(); all != nil {
 		return *all

@@ -7,8 +7,8 @@ import (
 	"aergo/repo/object"
 )
 
-// What a scan has found is the same before there is a map and with it, and a hash that occurs twice is where
-// it occurs first.
+// A LazyIndex gives the same results before and after it builds its map. For a hash that occurs twice, it
+// returns the first occurrence.
 func TestScanned(t *testing.T) {
 	hash := func(i int) object.Hash { return object.Sum(binary.BigEndian.AppendUint32(nil, uint32(i))) }
 	directory := func(from, n int) Directory {

@@ -2,7 +2,7 @@ package service
 
 import "context"
 
-// MoveListener is a service that keeps something under the name of a repository.
+// MoveListener is a service that stores data under a repository's name.
 type MoveListener interface {
 	// OnMove is called after a repository has been renamed, or deleted if newName is empty.
 	OnMove(ctx context.Context, name, newName string)

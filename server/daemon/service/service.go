@@ -27,20 +27,22 @@ type Service interface {
 	Start(host Host) error
 }
 
-// Configurable is a service with settings. A new one holds their defaults.
+// Configurable is a service with settings. A new instance holds their defaults.
 type Configurable interface {
-	// Settings lists the settings, which point into the service. Their names share a prefix of their own.
+	// Settings lists the settings, whose Into fields point into the service. Their names share a prefix that
+	// is unique to the service.
 	Settings() []setting.Setting
 	// Check returns an error that wraps setting.ErrBad if the settings are invalid. It reads no file and
 	// contacts no server.
 	Check() error
 }
 
-// Repositories are those of a host, for code that goes through all of them.
+// Repositories gives access to a host's repositories, for code that iterates over all of them.
 type Repositories interface {
 	// Names returns the names of all repositories, sorted.
 	Names() ([]string, error)
-	// Peek is like Host.Use, but does not evict the repositories that others keep open.
+	// Peek is like Host.Use, but does not push other repositories out of the daemon's limited set of open
+	// repositories.
 	Peek(ctx context.Context, repository string, fn func(*repo.Repo) error) error
 }
 
@@ -50,27 +52,26 @@ type Host interface {
 
 	// Log returns the daemon's log.
 	Log() *slog.Logger
-	// Root returns the absolute path of the folder around the repositories.
+	// Root returns the absolute path of the folder that contains the repositories.
 	Root() string
-	// Folder returns the path of a folder for the files of a service, among those of the daemon, and makes
-	// it.
+	// Folder returns the path of a service's folder within the daemon's own folder, creating it if necessary.
 	Folder(name string) (string, error)
-	// Services returns all services of the daemon, in the order of their start.
+	// Services returns all services of the daemon, in the order in which they start.
 	Services() []Service
 	// Keys returns the keys of the daemon's user.
 	Keys() (*key.Keyring, error)
 
-	// Use runs fn with a repository, which acts as its owner. It checks no rights. The error wraps
-	// repo.ErrNoRepository if there is none of this name.
+	// Use runs fn with a repository that signs as the repository's owner. It checks no rights. The error
+	// wraps repo.ErrNoRepository if there is no repository of this name.
 	Use(ctx context.Context, repository string, fn func(*repo.Repo) error) error
 	// MayRead reports whether an identity may read all of a repository that Use or Peek has opened. The zero
 	// identity is an anonymous caller.
 	MayRead(ctx context.Context, who object.Identity, repository string, r *repo.Repo) (bool, error)
-	// Govern changes a repository's Directory, by its delegates if it has any. who signs, as with UseAs; the
-	// zero identity is the owner, or in a network the daemon's own.
+	// Govern changes a repository's Directory, through its delegates if it has any. The change is signed by
+	// who, as with UseAs. The zero identity means the owner or, in a network, the daemon's own identity.
 	Govern(ctx context.Context, who object.Identity, repository string, req repo.DirectoryChange) (repo.DirectoryChangeResult, error)
-	// UseAs is Use with a repository that signs as somebody, and records operation in its operation log.
-	// It checks no rights. The error wraps repo.ErrNotPermitted if the daemon does not hold that key.
+	// UseAs is like Use, but the repository signs as who, and records operation in its operation log. It
+	// checks no rights. The error wraps repo.ErrNotPermitted if the daemon does not hold that identity's key.
 	UseAs(ctx context.Context, who object.Identity, repository, operation string, fn func(*repo.Repo) error) error
 
 	// Owner returns the daemon's own identity, which owns the repositories that it makes. The error wraps
@@ -80,10 +81,11 @@ type Host interface {
 	// name. It checks no rights. If it fails, nothing is left. The error wraps transfer.ErrTaken if the name
 	// is not available.
 	Create(ctx context.Context, repository string, fill func(billy.Filesystem, repo.Options) error) error
-	// Move renames a repository, or deletes it if newName is empty, once its users have left. It checks no
-	// rights. announce is called last before the change, which an error prevents.
+	// Move renames a repository, or deletes it if newName is empty, once it is no longer in use. It checks no
+	// rights. announce is called immediately before the change, and cancels it by returning an error.
 	Move(ctx context.Context, repository, newName string, announce func() error) error
-	// EditBranch deletes or renames a branch if who may, by its delegates if the repository has any.
+	// EditBranch deletes or renames a branch, if who has the right to. It goes through the delegates if the
+	// repository has any.
 	EditBranch(ctx context.Context, who object.Identity, repository string, req repo.BranchEdit) (ref.Branch, error)
 	// UseAPIAs is like UseAs, and also passes an API that can move branches even if delegates run the
 	// repository.

@@ -2,21 +2,21 @@ package service
 
 import "aergo/repo/ref"
 
-// TroubleKind is what has gone wrong.
+// TroubleKind classifies a Trouble.
 type TroubleKind int
 
 // The kinds of trouble.
 const (
-	Refused        TroubleKind = iota // a rule of a table, a contract or a branch has kept a change out
-	ScheduleFailed                    // for the first time since it has last worked
+	Refused        TroubleKind = iota // a rule of a table, contract or branch has refused a change
+	ScheduleFailed                    // a schedule has failed for the first time since it last worked
 )
 
-// Trouble is something that has gone wrong with a repository, and that its ledger does not show.
+// Trouble describes a problem with a repository that leaves no trace in its ledger.
 type Trouble struct {
 	Kind       TroubleKind
 	Repository string
-	Branch     ref.Name // empty if it is not known, or all are meant
-	Who        string   // whose change was refused
+	Branch     ref.Name // empty if unknown, or if all branches are affected
+	Who        string   // the author of the refused change
 	Err        error
 }
 

@@ -18,7 +18,7 @@ import (
 // ErrBad means that a setting is unknown or invalid.
 var ErrBad = problem.Usagef("run aergo daemon --help to see the settings, or add --show-config to see where each comes from", "invalid setting")
 
-// Invalidf returns an error that wraps ErrBad, and says what is wrong with the setting of a name.
+// Invalidf returns an error that wraps ErrBad and explains why the named setting is invalid.
 func Invalidf(name, format string, args ...any) error {
 	return fmt.Errorf("%s: %w: %s", name, ErrBad, fmt.Sprintf(format, args...))
 }
@@ -26,8 +26,8 @@ func Invalidf(name, format string, args ...any) error {
 // Setting is one setting. Its value is printed, and visible to other users of the machine, so a secret is
 // given as the path of a file that holds it.
 type Setting struct {
-	Name   string // "stop_wait": in the environment AERGO_DAEMON_STOP_WAIT, as an option --stop-wait
-	Help   string // with the word for the value in backquotes
+	Name   string // such as "stop_wait", for AERGO_DAEMON_STOP_WAIT and --stop-wait
+	Help   string // help text, with the value's name in backquotes
 	Into   any    // points to a string, []string, bool, int, int64 or time.Duration, which holds the default
 	IsPath bool   // the string names a file; the command line makes it absolute
 
@@ -40,10 +40,11 @@ func (s Setting) Option() string { return strings.ReplaceAll(s.Name, "_", "-") }
 // Variable returns the name of a setting in the environment.
 func (s Setting) Variable() string { return "AERGO_DAEMON_" + strings.ToUpper(s.Name) }
 
-// IsSwitch reports whether a setting is true or false.
+// IsSwitch reports whether the setting is a boolean.
 func (s Setting) IsSwitch() bool { _, ok := s.Into.(*bool); return ok }
 
-// Value returns a string, a list of strings, a bool, an int or an int64.
+// Value returns the current value as a string, []string, bool, int or int64. A duration is returned as a
+// string.
 func (s Setting) Value() any {
 	switch v := s.Into.(type) {
 	case *string:
@@ -62,7 +63,7 @@ func (s Setting) Value() any {
 	return nil
 }
 
-// String writes the value as a file has it.
+// String returns the value in the syntax of the settings file.
 func (s Setting) String() string {
 	switch v := s.Value().(type) {
 	case string:
@@ -78,7 +79,7 @@ func (s Setting) String() string {
 	}
 }
 
-// set reads values that were typed.
+// set parses and stores values given as text. Unless the setting is a list, only the last value counts.
 func (s Setting) set(typed ...string) error {
 	last := ""
 	if len(typed) > 0 {
@@ -122,14 +123,14 @@ func (s Setting) expected() string {
 
 // Sources are where settings come from. Later fields override earlier ones.
 type Sources struct {
-	File        string // in TOML
-	FileName    string // for errors
+	File        string // the TOML text of the settings file
+	FileName    string // the file's name, for error messages
 	Environment func(name string) string
-	Options     map[string][]string // by Setting.Option
+	Options     map[string][]string // keyed by Setting.Option
 }
 
-// Load gives each setting its value: that of the options, else of the environment, else of the file. A
-// setting in the file that is not among them is refused. The error wraps ErrBad.
+// Load sets each setting's value. Options override the environment, which overrides the file. A name in the
+// file that is not in all is an error. The error wraps ErrBad.
 func Load(all []Setting, from Sources) error {
 	inFile := map[string]any{}
 	if _, err := toml.Decode(from.File, &inFile); err != nil {
@@ -169,7 +170,7 @@ func Load(all []Setting, from Sources) error {
 	return nil
 }
 
-// split cuts what the environment says at commas, if it is a list.
+// split splits the value of an environment variable at commas, if the setting is a list.
 func (s Setting) split(v string) []string {
 	if _, ok := s.Into.(*[]string); ok {
 		return strings.Split(v, ",")
@@ -177,7 +178,8 @@ func (s Setting) split(v string) []string {
 	return []string{v}
 }
 
-// formatFileValue returns a value of a file as it would have been typed, if its type is right.
+// formatFileValue converts a value from the file to its command-line form, and reports whether it has the
+// right type.
 func (s Setting) formatFileValue(v any) ([]string, bool) {
 	switch s.Into.(type) {
 	case *string, *time.Duration:

@@ -11,7 +11,7 @@ import (
 	"sync"
 )
 
-// Bounds of one message.
+// Limits for one message.
 const (
 	MaxRequestBytes = 5 << 20
 	MaxBatch        = 1000
@@ -19,7 +19,7 @@ const (
 	MaxAnswerBytes = 25 << 20
 )
 
-// The codes of errors: those of JSON-RPC, and those that EIP-1474 adds.
+// Error codes from JSON-RPC 2.0 and EIP-1474.
 const (
 	CodeParse    = -32700
 	CodeRequest  = -32600
@@ -29,7 +29,7 @@ const (
 	CodeLimit    = -32005
 )
 
-// Error is an error as a client gets it. Other errors get CodeRefused and their text.
+// Error is a JSON-RPC error object. Errors of other types are sent with CodeRefused and their text.
 type Error struct {
 	Code    int    `json:"code"`
 	Message string `json:"message"`
@@ -46,8 +46,8 @@ func Errorf(code int, format string, args ...any) error {
 // Params are the parameters of a request.
 type Params []json.RawMessage
 
-// Read decodes the parameters, of which the first ones are required. A place whose parameter is missing or
-// null keeps its value.
+// Read decodes the parameters into the destinations in into. The first required parameters must be present. A
+// destination is left unchanged if its parameter is missing or null.
 func (p Params) Read(required int, into ...any) error {
 	if len(p) > len(into) {
 		return Errorf(CodeParams, "too many arguments: it takes at most %d", len(into))
@@ -64,7 +64,7 @@ func (p Params) Read(required int, into ...any) error {
 	return nil
 }
 
-// Handler answers one request with what encodes as JSON.
+// Handler handles one request, and returns a result to encode as JSON.
 type Handler func(method string, p Params) (any, error)
 
 type request struct {
@@ -80,9 +80,9 @@ type response struct {
 	Error   *Error          `json:"error,omitempty"`
 }
 
-// Answer returns the message that answers another one: nil if that has notifications only. The requests of a
-// batch are handled in their order, except for the waiting methods, which run concurrently and so can wait
-// for the others.
+// Answer returns the response to a message, or nil if the message has only notifications. The requests of a
+// batch are handled in order. The exception is requests for the methods listed in the parameter waiting,
+// which run concurrently and so can wait for other requests.
 func Answer(message []byte, handle Handler, waiting ...string) []byte {
 	if !json.Valid(message) {
 		return Failure(Errorf(CodeParse, "the request is not JSON"))
@@ -95,20 +95,20 @@ func Answer(message []byte, handle Handler, waiting ...string) []byte {
 		return Failure(Errorf(CodeRequest, "a batch must have 1 to %d requests, not %d", MaxBatch, len(batch)))
 	}
 
-	var aside sync.WaitGroup
+	var concurrent sync.WaitGroup
 	answers, sizeBytes := make([][]byte, len(batch)), 0
 	for i, each := range batch {
 		switch req := parseRequest(each); {
 		case sizeBytes > MaxAnswerBytes:
 			answers[i] = req.answer(refuseLarge)
 		case slices.Contains(waiting, req.Method):
-			aside.Go(func() { answers[i] = req.answer(handle) })
+			concurrent.Go(func() { answers[i] = req.answer(handle) })
 		default:
 			answers[i] = req.answer(handle)
 			sizeBytes += len(answers[i])
 		}
 	}
-	aside.Wait()
+	concurrent.Wait()
 
 	if answers = slices.DeleteFunc(answers, func(a []byte) bool { return a == nil }); len(answers) == 0 {
 		return nil
@@ -120,7 +120,7 @@ func refuseLarge(string, Params) (any, error) {
 	return nil, Errorf(CodeLimit, "the batch's responses exceed %d bytes: send smaller batches", MaxAnswerBytes)
 }
 
-// parseRequest returns a request. It has no method if the message is malformed.
+// parseRequest parses a request. Its Method is empty if the message is malformed.
 func parseRequest(message []byte) (req request) {
 	if json.Unmarshal(message, &req) != nil {
 		req.Method = ""
@@ -144,7 +144,7 @@ func (req request) answer(handle Handler) []byte {
 	return respond(req.ID, result, err)
 }
 
-// Failure returns the message that refuses another one as a whole.
+// Failure returns the response that rejects a whole message.
 func Failure(err error) []byte { return respond(nil, nil, err) }
 
 func respond(id json.RawMessage, result any, err error) []byte {
@@ -155,6 +155,6 @@ func respond(id json.RawMessage, result any, err error) []byte {
 	if err != nil && !errors.As(err, &out.Error) {
 		out.Error = &Error{Code: CodeRefused, Message: err.Error()}
 	}
-	message, _ := json.Marshal(out) // its parts are JSON already
+	message, _ := json.Marshal(out) // all parts are valid JSON
 	return message
 }

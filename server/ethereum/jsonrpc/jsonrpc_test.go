@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// repeat has one method, which answers with so many x.
+// repeat is a handler with one method, "repeat", which returns a string of n times "x".
 func repeat(method string, p Params) (any, error) {
 	var n int
 	if method != "repeat" {

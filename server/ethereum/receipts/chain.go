@@ -13,33 +13,33 @@ import (
 	"aergo/repo/store/derived"
 )
 
-// Chain is a head and the blocks that it follows, by their parents. It is used during Index.Use, by one
-// goroutine.
+// Chain is a head block and its first-parent ancestors. It is valid only during Index.Use, and is not safe
+// for concurrent use.
 type Chain struct {
 	ctx  context.Context
 	db   *derived.Index
 	head branch.Block
 }
 
-// step is a block with its height.
-type step struct {
+// blockRef is a block's ID and height.
+type blockRef struct {
 	ID     object.Hash
 	Height uint64
 }
 
-// link leads from a block to earlier ones. The jumps are those of Myers' random-access stack: with them, the
-// way to any height takes a logarithmic number of links.
-type link struct {
+// skipLink points from a block to its parent and to an earlier ancestor. The jumps follow Myers'
+// random-access stack, so any height is reached in a logarithmic number of links.
+type skipLink struct {
 	Height uint64
 	Parent object.Hash
-	Jump   step
-	// Lacking is the height above the newest block up to this one whose receipts could not be made, because
-	// the repository has pruned it. It is 0 if there is none.
+	Jump   blockRef
+	// Lacking is one more than the height of the newest block, up to and including this block, that has no
+	// receipts because the repository has pruned it. It is 0 if there is no such block.
 	Lacking uint64
 }
 
-// link returns a block's link. The error is derived.ErrLost if it has none.
-func (c *Chain) link(id object.Hash) (l link, err error) {
+// readLink returns a block's link. The error is derived.ErrLost if the index has none.
+func (c *Chain) readLink(id object.Hash) (l skipLink, err error) {
 	record, has, err := c.db.Get(keyOf(keyLink, id[:]))
 	if err != nil {
 		return l, err
@@ -52,42 +52,42 @@ func (c *Chain) link(id object.Hash) (l link, err error) {
 }
 
 // linkFor returns the link of a block whose parent is indexed.
-func (c *Chain) linkFor(b branch.Block) (link, error) {
-	own := link{Height: b.Height, Parent: b.Parent, Jump: step{b.ID, b.Height}}
+func (c *Chain) linkFor(b branch.Block) (skipLink, error) {
+	own := skipLink{Height: b.Height, Parent: b.Parent, Jump: blockRef{b.ID, b.Height}}
 	if b.Parent.IsZero() {
 		return own, nil
 	}
-	parent, err := c.link(b.Parent)
+	parent, err := c.readLink(b.Parent)
 	if err != nil {
 		return own, err
 	}
 	own.Lacking = parent.Lacking
-	far, err := c.link(parent.Jump.ID)
+	far, err := c.readLink(parent.Jump.ID)
 
-	if own.Jump = (step{b.Parent, parent.Height}); parent.Height-far.Height == far.Height-far.Jump.Height {
+	if own.Jump = (blockRef{b.Parent, parent.Height}); parent.Height-far.Height == far.Height-far.Jump.Height {
 		own.Jump = far.Jump
 	}
 	return own, err
 }
 
-// ancestorAt returns the block at a height among those that a block follows; the block itself if it is not
-// higher.
-func (c *Chain) ancestorAt(at step, height uint64) (step, error) {
+// ancestorAt returns a block's ancestor at the given height, or the block itself if it is not above that
+// height.
+func (c *Chain) ancestorAt(at blockRef, height uint64) (blockRef, error) {
 	for at.Height > height {
-		l, err := c.link(at.ID)
+		l, err := c.readLink(at.ID)
 		if err != nil {
 			return at, err
 		}
 		if at = l.Jump; at.Height < height {
-			at = step{l.Parent, l.Height - 1}
+			at = blockRef{l.Parent, l.Height - 1}
 		}
 	}
 	return at, nil
 }
 
-// At returns the block at a height, which is not above the head's.
+// At returns the block at a height, which must not be above the head's.
 func (c *Chain) At(height uint64) (object.Hash, error) {
-	at, err := c.ancestorAt(step{c.head.ID, c.head.Height}, height)
+	at, err := c.ancestorAt(blockRef{c.head.ID, c.head.Height}, height)
 	return at.ID, err
 }
 
@@ -96,15 +96,16 @@ func (c *Chain) Has(id object.Hash) (bool, error) {
 	if _, has, err := c.db.Get(keyOf(keyLink, id[:])); !has || err != nil {
 		return false, err
 	}
-	l, err := c.link(id)
+	l, err := c.readLink(id)
 	if err != nil {
 		return false, err
 	}
-	there, err := c.At(l.Height)
-	return there == id, err
+	found, err := c.At(l.Height)
+	return found == id, err
 }
 
-// ErrPruned says that the receipts of a block cannot be made, because the repository lacks its transactions.
+// ErrPruned is returned when a block's receipts cannot be computed, because the repository lacks its
+// transactions.
 var ErrPruned = errors.New("pruned history unavailable")
 
 // checkBlock fails with ErrPruned if an indexed block lacks its receipts.
@@ -112,20 +113,20 @@ func (c *Chain) checkBlock(id object.Hash) error {
 	if _, has, err := c.db.Get(keyOf(keyLink, id[:])); !has || err != nil {
 		return err
 	}
-	l, err := c.link(id)
+	l, err := c.readLink(id)
 	if err == nil && l.Lacking > l.Height {
 		err = fmt.Errorf("%w: block %d", ErrPruned, l.Height)
 	}
 	return err
 }
 
-// checkHeights fails with ErrPruned if a block from one height up to another lacks its receipts.
+// checkHeights fails with ErrPruned if a block with a height from first to last lacks its receipts.
 func (c *Chain) checkHeights(first, last uint64) error {
 	id, err := c.At(min(last, c.head.Height))
 	if err != nil {
 		return err
 	}
-	l, err := c.link(id)
+	l, err := c.readLink(id)
 	if err == nil && l.Lacking > first {
 		err = fmt.Errorf("%w: logs begin at block %d", ErrPruned, l.Lacking)
 	}
@@ -144,7 +145,7 @@ func (c *Chain) Receipts(block object.Hash) (all []*Receipt, err error) {
 	return all, err
 }
 
-// Receipt returns a transaction's receipt by its place, nil if there is none.
+// Receipt returns the receipt of the transaction at index in a block, or nil if there is none.
 func (c *Chain) Receipt(block object.Hash, index uint64) (r *Receipt, err error) {
 	record, has, err := c.db.Get(keyOf(keyReceipt, block[:], encodeNumber(index)))
 	if has {
@@ -156,7 +157,7 @@ func (c *Chain) Receipt(block object.Hash, index uint64) (r *Receipt, err error)
 	return r, err
 }
 
-// Find returns the receipt of a transaction on the chain, nil if it has none.
+// Find returns the receipt of the transaction with the given hash, or nil if it is not on the chain.
 func (c *Chain) Find(hash wire.Hash) (r *Receipt, err error) {
 	prefix := keyOf(keyHash, hash[:])
 	err = c.db.Range(c.ctx, prefix, nil, func(key, _ []byte) error {
@@ -170,7 +171,7 @@ func (c *Chain) Find(hash wire.Hash) (r *Receipt, err error) {
 	return r, err
 }
 
-// parseLocation reads the end of a key.
+// parseLocation decodes the block ID and transaction index at the end of a key.
 func parseLocation(end []byte) (block object.Hash, index uint64) {
 	return object.Hash(end), binary.BigEndian.Uint64(end[len(block):])
 }

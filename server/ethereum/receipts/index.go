@@ -23,16 +23,16 @@ import (
 	"aergo/repo/store/derived"
 )
 
-// Receipt is a transaction with what it has come to.
+// Receipt is a transaction with its outcome.
 type Receipt struct {
 	Location
-	Transaction wire.Transaction // without a signature if a call of aergo has made it
+	Transaction wire.Transaction // unsigned if an aergo call made it
 	From        wire.Address
 	Failed      bool
-	Price       wire.Big // that it has paid for gas
+	Price       wire.Big // the effective gas price
 	GasUsed     wire.Uint
-	GasSoFar    wire.Uint     // in its block, with its own
-	Created     *wire.Address // nil unless it is to make a contract
+	GasSoFar    wire.Uint     // cumulative gas in the block, including this transaction
+	Created     *wire.Address // nil unless the transaction creates a contract
 	Logs        []Log
 }
 
@@ -45,33 +45,34 @@ type Location struct {
 	Index   wire.Uint `json:"transactionIndex"`
 }
 
-// Log is a log as clients get it.
+// Log is an Ethereum log in its JSON-RPC form.
 type Log struct {
 	Address wire.Address `json:"address"`
 	Topics  []wire.Hash  `json:"topics"`
 	Data    wire.Bytes   `json:"data"`
 	Location
-	LogIndex wire.Uint `json:"logIndex"` // in its block
+	LogIndex wire.Uint `json:"logIndex"` // position among the block's logs
 	Removed  bool      `json:"removed"`
 }
 
-// Source has the blocks of a repository.
+// Source supplies the blocks of a repository and their receipts.
 type Source interface {
 	Block(ctx context.Context, id object.Hash) (branch.Block, error)
-	// Receipts returns a block's receipts in their order. The index fills in what follows from the order, and
-	// the block. The error wraps ErrPruned if the repository lacks what it takes to execute the block.
+	// Receipts returns a block's receipts in order. The index fills in the block, and the fields that depend
+	// on the order. The error wraps ErrPruned if the repository lacks the data needed to execute the block.
 	Receipts(ctx context.Context, b branch.Block) ([]Receipt, error)
 }
 
-// The kinds of the index's keys. Numbers in keys have eight bytes, the most significant one first.
+// The first bytes of the index's keys. Numbers in keys are big-endian uint64s.
 const (
-	keyLink    = 'b' // block: its link; a block that has one is indexed, and so are those before it
-	keyReceipt = 'r' // block, index: the receipt in JSON
-	keyHash    = 'h' // hash of a transaction, block, index
+	keyLink    = 'b' // block -> skipLink; a block with a link is indexed, as are its ancestors
+	keyReceipt = 'r' // block, index -> receipt as JSON
+	keyHash    = 'h' // transaction hash, block, index
 	keyTerm    = 't' // lineage, term, height, block, index: the transaction has a log with this term
 )
 
-// format is the index's watermark. An index with another one is made anew.
+// format is the version of the index's format, which is stored with the index. An index with another version
+// is rebuilt.
 const format = "2"
 
 // Index is the index of any number of repositories. It is safe for concurrent use.
@@ -80,7 +81,7 @@ type Index struct {
 	addLocks sync.Map // a semaphore for each lineage, held while adding blocks
 }
 
-// Open opens the index in a folder, and makes it if need be. cipher may be nil.
+// Open opens the index in a folder, creating it if necessary. cipher may be nil.
 func Open(path string, cipher *crypt.Cipher) (*Index, error) {
 	db, err := derived.OpenEncrypted(path, cipher)
 	if err != nil {
@@ -95,8 +96,8 @@ func Open(path string, cipher *crypt.Cipher) (*Index, error) {
 // Close implements io.Closer.
 func (x *Index) Close() error { return x.db.Close() }
 
-// Use adds the blocks up to a head that the index lacks, and runs fn with their chain: twice if the index
-// turns out to be damaged. What was added stays when ctx ends.
+// Use indexes any missing blocks up to head, and calls fn with their chain. fn is called twice if the index
+// turns out to be damaged. Blocks that were indexed stay indexed if ctx ends.
 func (x *Index) Use(ctx context.Context, from Source, head branch.Block, fn func(*Chain) error) error {
 	c := &Chain{ctx: ctx, db: x.db, head: head}
 	return x.db.Use(ctx,
@@ -109,19 +110,19 @@ func (x *Index) catchUp(c *Chain, from Source) error {
 		return err
 	}
 	found, _ := x.addLocks.LoadOrStore(c.head.Lineage, make(chan struct{}, 1))
-	turn, _ := found.(chan struct{})
+	addLock, _ := found.(chan struct{})
 	select {
-	case turn <- struct{}{}:
-		defer func() { <-turn }()
+	case addLock <- struct{}{}:
+		defer func() { <-addLock }()
 	case <-c.ctx.Done():
 		return c.ctx.Err()
 	}
 
-	lacking, err := c.unindexed(from)
+	missing, err := c.unindexed(from)
 	if err != nil {
 		return err
 	}
-	for _, id := range slices.Backward(lacking) {
+	for _, id := range slices.Backward(missing) {
 		if err := c.add(from, id); err != nil {
 			return err
 		}
@@ -144,7 +145,7 @@ func (c *Chain) unindexed(from Source) (all []object.Hash, err error) {
 	return all, nil
 }
 
-// add indexes a block whose parent is indexed, as a whole or not at all.
+// add atomically indexes a block whose parent is indexed.
 func (c *Chain) add(from Source, id object.Hash) error {
 	b, err := from.Block(c.ctx, id)
 	if err != nil {
@@ -177,12 +178,12 @@ func (c *Chain) add(from Source, id object.Hash) error {
 			}
 		}
 
-		record, _ := json.Marshal(r) // each of its types can be written
+		record, _ := json.Marshal(r) // cannot fail for these types
 		batch.Put(keyOf(keyReceipt, at), record)
 		batch.Put(keyOf(keyHash, r.Hash[:], at), nil)
 	}
 
-	record, _ := binary.Append(nil, binary.BigEndian, own) // its size is fixed
+	record, _ := binary.Append(nil, binary.BigEndian, own) // cannot fail for a fixed-size struct
 	batch.Put(keyOf(keyLink, id[:]), record)
 	return c.db.Write(&batch, []byte(format))
 }

@@ -12,19 +12,19 @@ import (
 	"aergo/repo/store/derived"
 )
 
-// MaxLogs bounds the logs of one answer.
+// MaxLogs is the maximum number of logs in one response.
 const MaxLogs = 10_000
 
-// ErrTooMany says that more than MaxLogs logs match.
+// ErrTooMany is returned when more than MaxLogs logs match.
 var ErrTooMany = errors.New("query returned more than 10000 results")
 
-// Filter picks logs. An empty list matches anything; another list matches its elements.
+// Filter selects logs. An empty list matches anything; any other list matches its elements.
 type Filter struct {
 	Addresses []wire.Address
-	Topics    [][]wire.Hash // by position; a log has at least as many
+	Topics    [][]wire.Hash // choices for each position; a log needs at least this many topics
 }
 
-// Matches reports whether the filter picks a log.
+// Matches reports whether l matches the filter.
 func (f Filter) Matches(l *Log) bool {
 	if len(f.Topics) > len(l.Topics) || len(f.Addresses) > 0 && !slices.Contains(f.Addresses, l.Address) {
 		return false
@@ -37,7 +37,8 @@ func (f Filter) Matches(l *Log) bool {
 	return true
 }
 
-// A term is what logs are found by: one of these, or the position of a topic, followed by the value.
+// Logs are indexed by terms. A term begins with one of these bytes, or with the position of a topic, followed
+// by the value.
 const (
 	termAny     = '*'
 	termAddress = 'a'
@@ -51,7 +52,7 @@ func termsOf(l *Log) [][]byte {
 	return all
 }
 
-// conditions returns lists of terms. A log that the filter picks has a term of each list.
+// conditions returns lists of terms, such that a matching log has at least one term from each list.
 func (f Filter) conditions() (all [][][]byte) {
 	var addresses [][]byte
 	for _, a := range f.Addresses {
@@ -75,12 +76,12 @@ func (f Filter) conditions() (all [][][]byte) {
 
 // candidate is a transaction that may have a log for a filter, on any chain.
 type candidate struct {
-	block step
+	block blockRef
 	index uint64
 }
 
-// Logs returns the logs that a filter picks from one height up to another, in their order. Its cost follows
-// the number of transactions that meet the filter's rarest condition.
+// Logs returns the matching logs in the blocks with heights from first to last, in order. Its cost is
+// proportional to the number of transactions that meet the filter's rarest condition.
 func (c *Chain) Logs(f Filter, first, last uint64) ([]Log, error) {
 	if err := c.checkHeights(first, last); err != nil {
 		return nil, err
@@ -93,8 +94,8 @@ func (c *Chain) Logs(f Filter, first, last uint64) ([]Log, error) {
 		return cmp.Or(cmp.Compare(b.block.Height, a.block.Height), slices.Compare(a.block.ID[:], b.block.ID[:]), cmp.Compare(b.index, a.index))
 	})
 
-	// From the head downwards, so that each way is as short as the gap between two candidates.
-	logs, at := []Log{}, step{c.head.ID, c.head.Height}
+	// Walk down from the head, so that each search covers only the gap between two candidates.
+	logs, at := []Log{}, blockRef{c.head.ID, c.head.Height}
 	for _, each := range slices.Compact(all) {
 		if at, err = c.ancestorAt(at, each.block.Height); err != nil {
 			return nil, err
@@ -121,23 +122,24 @@ func (c *Chain) Logs(f Filter, first, last uint64) ([]Log, error) {
 }
 
 var (
-	errBeyond = errors.New("beyond the last height")
-	errCommon = errors.New("more candidates than were asked for")
+	errBeyond            = errors.New("beyond the last height")
+	errTooManyCandidates = errors.New("more candidates than were asked for")
 )
 
-// rarest returns the candidates of the condition that has about the fewest. It reads all conditions up to a
-// bound, which grows until one of them ends.
+// rarest finds the condition that matches roughly the fewest transactions, and returns these transactions. It
+// reads the matches of each condition up to a limit, and raises the limit until all matches of some condition
+// fit.
 func (c *Chain) rarest(conditions [][][]byte, first, last uint64) ([]candidate, error) {
-	for most := 64; ; most *= 4 {
+	for limit := 64; ; limit *= 4 {
 		for _, terms := range conditions {
-			if all, err := c.candidates(terms, first, last, most); !errors.Is(err, errCommon) {
+			if all, err := c.candidates(terms, first, last, limit); !errors.Is(err, errTooManyCandidates) {
 				return all, err
 			}
 		}
 	}
 }
 
-func (c *Chain) candidates(terms [][]byte, first, last uint64, most int) (all []candidate, err error) {
+func (c *Chain) candidates(terms [][]byte, first, last uint64, limit int) (all []candidate, err error) {
 	for _, term := range terms {
 		prefix := keyOf(keyTerm, c.head.Lineage[:], term)
 		err := c.db.Range(c.ctx, prefix, slices.Concat(prefix, encodeNumber(first)), func(key, _ []byte) error {
@@ -145,12 +147,12 @@ func (c *Chain) candidates(terms [][]byte, first, last uint64, most int) (all []
 			switch {
 			case height > last:
 				return errBeyond
-			case len(all) == most:
-				return errCommon
+			case len(all) == limit:
+				return errTooManyCandidates
 			}
 
 			block, index := parseLocation(key[len(prefix)+8:])
-			all = append(all, candidate{step{block, height}, index})
+			all = append(all, candidate{blockRef{block, height}, index})
 			return nil
 		})
 		if err != nil && !errors.Is(err, errBeyond) {
@@ -160,15 +162,15 @@ func (c *Chain) candidates(terms [][]byte, first, last uint64, most int) (all []
 	return all, nil
 }
 
-// Since returns how the chain differs from that of an earlier head: the logs that a filter has picked there
-// and that are gone, marked as removed, and the first height whose block is new.
+// Since compares the chain with the chain of an earlier head. It returns the matching logs of the blocks that
+// were dropped, marked as removed, and the height of the first new block.
 func (c *Chain) Since(f Filter, earlier object.Hash) (removed []Log, firstNew uint64, err error) {
 	for id := earlier; !id.IsZero(); {
-		l, err := c.link(id)
+		l, err := c.readLink(id)
 		if err != nil {
 			return nil, 0, err
 		}
-		if there, err := c.At(l.Height); there == id || err != nil {
+		if found, err := c.At(l.Height); found == id || err != nil {
 			return removed, l.Height + 1, err
 		}
 

@@ -16,12 +16,12 @@ import (
 	"aergo/repo/object"
 )
 
-// tree is blocks with their receipts, and the model of the index: it finds things by walking through all of
-// them.
+// tree is a tree of blocks with their receipts. It is also the reference model for the index, and answers
+// queries by scanning all blocks.
 type tree struct {
 	blocks   map[object.Hash]branch.Block
 	receipts map[object.Hash][]Receipt
-	read     int // how often receipts were asked for
+	reads    int // number of calls to Receipts
 }
 
 func newTree() *tree {
@@ -33,15 +33,15 @@ func (w *tree) Block(_ context.Context, id object.Hash) (branch.Block, error) {
 }
 
 func (w *tree) Receipts(_ context.Context, b branch.Block) ([]Receipt, error) {
-	w.read++
+	w.reads++
 	if _, isHere := w.receipts[b.ID]; !isHere {
 		return nil, ErrPruned
 	}
-	return w.receipts[b.ID], nil // which the index completes for the model, too
+	return w.receipts[b.ID], nil // not a copy: the index fills in fields that the model needs
 }
 
-// grow adds a block to a parent, which is zero for the first one.
-func (w *tree) grow(parent branch.Block, all ...Receipt) branch.Block {
+// addBlock adds a child of parent with the given receipts. The first block has a zero parent.
+func (w *tree) addBlock(parent branch.Block, all ...Receipt) branch.Block {
 	b := branch.Block{ID: object.Sum(fmt.Append(nil, len(w.blocks))), Header: &object.Header{Parent: parent.ID}}
 	if parent.Header != nil {
 		b.Height = parent.Height + 1
@@ -50,7 +50,7 @@ func (w *tree) grow(parent branch.Block, all ...Receipt) branch.Block {
 	return b
 }
 
-// chain returns the blocks up to a head, by height.
+// chain returns the IDs of the blocks from the first block to head.
 func (w *tree) chain(head object.Hash) []object.Hash {
 	if head.IsZero() {
 		return nil
@@ -74,7 +74,7 @@ func (w *tree) logs(blocks []object.Hash, f Filter) []Log {
 	})
 }
 
-func some[T any](rng *rand.Rand, most int, one func() T) (all []T) {
+func randomList[T any](rng *rand.Rand, most int, one func() T) (all []T) {
 	for range rng.IntN(most + 1) {
 		all = append(all, one())
 	}
@@ -88,14 +88,15 @@ func open(t *testing.T) *Index {
 	return x
 }
 
-// Heads grow, fork and go back, and the same transactions are on several chains.
+// The index gives the same answers as a scan while the head advances, forks and rewinds, with the same
+// transactions on several chains.
 func TestIndexAnswersAsAWalk(t *testing.T) {
 	rng, w, x := random.New(t), newTree(), open(t)
 	address := func() wire.Address { return wire.Address{byte(rng.IntN(3))} }
 	topic := func() wire.Hash { return wire.Hash{byte(rng.IntN(3))} }
-	log := func() Log { return Log{Address: address(), Topics: some(rng, 4, topic), Data: wire.Bytes{}} }
+	log := func() Log { return Log{Address: address(), Topics: randomList(rng, 4, topic), Data: wire.Bytes{}} }
 
-	heads := []branch.Block{w.grow(branch.Block{})}
+	heads := []branch.Block{w.addBlock(branch.Block{})}
 	for round := range 120 {
 		earlier := heads[len(heads)-1]
 		head := earlier
@@ -103,15 +104,15 @@ func TestIndexAnswersAsAWalk(t *testing.T) {
 			head = heads[max(0, len(heads)-1-rng.IntN(10))]
 		}
 		for range rng.IntN(3) {
-			all := some(rng, 2, func() Receipt { return Receipt{Logs: some(rng, 2, log)} })
+			all := randomList(rng, 2, func() Receipt { return Receipt{Logs: randomList(rng, 2, log)} })
 			for i := range all {
 				all[i].Hash = wire.Hash{byte(head.Height), byte(i)}
 			}
-			head = w.grow(head, all...)
+			head = w.addBlock(head, all...)
 		}
 		heads = append(heads, head)
 
-		f := Filter{some(rng, 2, address), some(rng, 2, func() []wire.Hash { return some(rng, 2, topic) })}
+		f := Filter{randomList(rng, 2, address), randomList(rng, 2, func() []wire.Hash { return randomList(rng, 2, topic) })}
 		must.Do(t, x.Use(t.Context(), w, head, func(c *Chain) error {
 			w.checkChain(t, rng, c, f)
 			if round > 0 {
@@ -120,8 +121,8 @@ func TestIndexAnswersAsAWalk(t *testing.T) {
 			return nil
 		}))
 	}
-	if w.read != len(w.blocks) {
-		t.Errorf("%d blocks were read %d times", len(w.blocks), w.read)
+	if w.reads != len(w.blocks) {
+		t.Errorf("%d blocks were read %d times", len(w.blocks), w.reads)
 	}
 }
 
@@ -161,14 +162,15 @@ func (w *tree) checkSince(t *testing.T, c *Chain, f Filter, earlier object.Hash)
 	}
 }
 
-// A rare topic beside a common address costs what the topic does, and an old block a few links.
+// A filter with a rare topic and a common address reads only the topic's entries, and an old block is reached
+// in a few links.
 func TestCostFollowsTheAnswer(t *testing.T) {
 	w, x := newTree(), open(t)
-	head := w.grow(branch.Block{})
+	head := w.addBlock(branch.Block{})
 	for i := range 1000 {
-		head = w.grow(head, Receipt{Logs: []Log{{Topics: []wire.Hash{wire.Hash(wire.BigOf(uint64(i)))}}}})
+		head = w.addBlock(head, Receipt{Logs: []Log{{Topics: []wire.Hash{wire.Hash(wire.BigOf(uint64(i)))}}}})
 	}
-	head = w.grow(head, Receipt{Logs: make([]Log, MaxLogs)})
+	head = w.addBlock(head, Receipt{Logs: make([]Log, MaxLogs)})
 
 	must.Do(t, x.Use(t.Context(), w, head, func(c *Chain) error {
 		f := Filter{Addresses: []wire.Address{{}}, Topics: [][]wire.Hash{{wire.Hash(wire.BigOf(3))}}}
@@ -177,8 +179,8 @@ func TestCostFollowsTheAnswer(t *testing.T) {
 		}
 
 		links := 0
-		for at := (step{head.ID, head.Height}); at.Height > 0; links++ {
-			l, err := c.link(at.ID)
+		for at := (blockRef{head.ID, head.Height}); at.Height > 0; links++ {
+			l, err := c.readLink(at.ID)
 			must.Do(t, err)
 			at = l.Jump
 		}
@@ -195,9 +197,9 @@ func TestCostFollowsTheAnswer(t *testing.T) {
 
 func TestPrunedBlocksAreNotTakenForEmpty(t *testing.T) {
 	w := newTree()
-	pruned := w.grow(w.grow(branch.Block{}))
+	pruned := w.addBlock(w.addBlock(branch.Block{}))
 	delete(w.receipts, pruned.ID)
-	head := w.grow(pruned, Receipt{Logs: []Log{{Topics: []wire.Hash{}, Data: wire.Bytes{}}}})
+	head := w.addBlock(pruned, Receipt{Logs: []Log{{Topics: []wire.Hash{}, Data: wire.Bytes{}}}})
 
 	must.Do(t, open(t).Use(t.Context(), w, head, func(c *Chain) error {
 		_, ofBlock := c.Receipts(pruned.ID)

@@ -21,10 +21,10 @@ type TypedData struct {
 	Message     json.RawMessage
 }
 
-// maxDepth bounds how deep structs and arrays lie in each other.
+// maxDepth limits the nesting of structs and arrays.
 const maxDepth = 32
 
-// Digest returns the hash by which the message is signed.
+// Digest returns the hash to sign for the message.
 func (d *TypedData) Digest() (wire.Hash, error) {
 	domain, err := d.encode("EIP712Domain", d.Domain, 0)
 	if err != nil {
@@ -37,7 +37,7 @@ func (d *TypedData) Digest() (wire.Hash, error) {
 	return wire.Keccak([]byte{0x19, 1}, domain[:], message[:]), nil
 }
 
-// encode returns the word that stands for a value.
+// encode returns the 32-byte EIP-712 encoding of a value.
 func (d *TypedData) encode(typ string, value json.RawMessage, depth int) (wire.Hash, error) {
 	if depth > maxDepth {
 		return wire.Hash{}, fmt.Errorf("it is more than %d levels deep", maxDepth)

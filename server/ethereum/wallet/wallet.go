@@ -14,12 +14,12 @@ import (
 	"aergo/contract/evm/wire"
 )
 
-// Mnemonic is the phrase from which the accounts follow.
+// Mnemonic is the phrase from which the accounts are derived.
 const Mnemonic = "test test test test test test test test test test test junk"
 
 // Accounts returns the first accounts of Mnemonic, by BIP-39 and the path m/44'/60'/0'/0/N of BIP-32.
 func Accounts(count int) []wire.Account {
-	seed, _ := pbkdf2.Key(sha512.New, Mnemonic, []byte("mnemonic"), 2048, sha512.Size) // only other sizes fail
+	seed, _ := pbkdf2.Key(sha512.New, Mnemonic, []byte("mnemonic"), 2048, sha512.Size) // these sizes are valid
 	parent := newExtendedKey([]byte("Bitcoin seed"), seed)
 	for _, step := range [...]uint32{hardened + 44, hardened + 60, hardened, 0} {
 		parent = parent.child(step)
@@ -64,7 +64,7 @@ func (e extendedKey) child(step uint32) extendedKey {
 	return child
 }
 
-// MessageDigest returns the hash by which a message is signed (EIP-191).
+// MessageDigest returns the hash to sign for a message (EIP-191).
 func MessageDigest(message []byte) wire.Hash {
 	return wire.Keccak(fmt.Appendf(nil, "\x19Ethereum Signed Message:\n%d", len(message)), message)
 }

@@ -9,7 +9,7 @@ import (
 	"aergo/internal/test/must"
 )
 
-// What these tests want is what ethers 6.17 has answered.
+// The expected values in these tests come from ethers 6.17.
 
 func TestAccountsAreThoseOfOtherTools(t *testing.T) {
 	all := Accounts(20)

@@ -11,38 +11,39 @@ import (
 	"aergo/repo/shape"
 )
 
-// History is as much of a repository as events are read from.
+// History is the part of the repository API that is needed to read events.
 type History interface {
 	Resolve(ctx context.Context, rev string) (branch.Block, error)
 	Events(ctx context.Context, req repo.EventsRequest, fn func(repo.TracedEvent) error) error
 }
 
-// Position is where a page of events begins: in a block, of whose events the first ones are still to be
-// shown.
+// Position is the start of a page of events. Pages go from newer to older events, so the position is a block
+// and the number of its events, counted from its first, that remain to be shown.
 type Position struct {
 	Block object.Hash
-	Left  int // 0 for all
+	Left  int // 0 means all events of the block
 }
 
-// Request asks for a page of a contract's events. Its cost follows Blocks, and not the length of the history.
+// Request asks for a page of a contract's events. Its cost depends on the field Blocks, and not on the length
+// of the history.
 type Request struct {
 	Contract shape.Interface
 	From     Position
-	Events   int // at most
-	Blocks   int // that are looked at, at most
+	Events   int // maximum number of events in the page
+	Blocks   int // maximum number of blocks to scan
 }
 
-// Page is some events, the newest first.
+// Page is one page of a contract's events, newest first.
 type Page struct {
 	Events  []Event
 	Next    *Position // nil at the beginning of the history
-	Lacking bool      // a partial clone does not have what comes before
+	Lacking bool      // the earlier events are missing from this partial clone
 }
 
 // Event is an event with the names of its values.
 type Event struct {
 	repo.TracedEvent
-	Names []string // one for each value; empty where the present source gives none
+	Names []string // one per value; empty if the contract's current source does not name it
 }
 
 // NewestEvents returns a page of events. A page can be empty and still have a next one.
@@ -73,16 +74,16 @@ func NewestEvents(ctx context.Context, h History, req Request) (Page, error) {
 	return page, nil
 }
 
-// lastEvents returns the last ones among a block's first events, the newest first, and how many stand before
-// them.
+// lastEvents considers the first prefixLen events of the contract in block b, or all of them if prefixLen is
+// 0. It returns the last limit of these events, newest first, and the number of events that precede them.
 func lastEvents(
-	ctx context.Context, h History, b branch.Block, c shape.Interface, first, most int,
+	ctx context.Context, h History, b branch.Block, c shape.Interface, prefixLen, limit int,
 ) (events []Event, before int, err error) {
 	err = h.Events(ctx, repo.EventsRequest{At: b.ID.String(), After: b.Parent.String(), Contract: c.Name}, func(e repo.TracedEvent) error {
-		if first > 0 && before+len(events) == first {
+		if prefixLen > 0 && before+len(events) == prefixLen {
 			return nil
 		}
-		if events = append(events, Event{e, valueNames(c, e)}); len(events) > most {
+		if events = append(events, Event{e, valueNames(c, e)}); len(events) > limit {
 			events, before = events[1:], before+1
 		}
 		return nil

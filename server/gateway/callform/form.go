@@ -1,5 +1,5 @@
-// Package callform prepares a contract for display: forms for its functions, the calls that they stand for,
-// and its events, newest first. It does not know the caller, and signs and changes nothing.
+// Package callform prepares a contract for display: forms for its functions, the calls that filled forms
+// make, and its events, newest first. It does not know the caller, and signs and changes nothing.
 package callform
 
 import (
@@ -18,12 +18,12 @@ import (
 	"aergo/table/value"
 )
 
-// Form is a function with what has been typed for its parameters.
+// Form is a contract function together with the text entered for each parameter.
 type Form struct {
 	shape.Function
 	Contract string
 	Inputs   []Input
-	ID       string // names this showing of the form, so that it calls once; empty if it only tries
+	ID       string // identifies this rendering, so that it is submitted only once; empty for a dry run
 }
 
 // Input is a parameter in a form.
@@ -32,7 +32,7 @@ type Input struct {
 	Text string
 }
 
-// ErrArguments says that a form does not have one text for each parameter.
+// ErrArguments is returned if a posted form does not have exactly one text for each parameter.
 var ErrArguments = hint.With(errors.New("the form is incomplete"), "fill in the marked fields, and send it again")
 
 // NewForm returns the empty form of a function.
@@ -44,15 +44,15 @@ func NewForm(contract string, f shape.Function) Form {
 	return out
 }
 
-// Help says how a value of the parameter's type is written, where the type does not.
+// Help returns a hint on the syntax of the parameter's type, or "" if the type needs none.
 func (in Input) Help() string {
 	return map[string]string{
 		"list": `as JSON: [1, "a"]`, "bytes": "in lower-case hexadecimal digits", "file": "HASH/SIZE of a stored one",
 	}[in.Type]
 }
 
-// Fill puts texts into the form, and returns the call that they stand for. An empty one is NULL, except for a
-// text.
+// Fill stores the posted texts in the form, and parses them into a call. An empty input and the word "null"
+// mean NULL, except for a parameter of type text.
 func (f *Form) Fill(texts []string) (table.Call, error) {
 	call := table.Call{Contract: f.Contract, Function: f.Name, Digest: f.Digest}
 	if len(texts) != len(f.Inputs) {
@@ -83,14 +83,14 @@ func (in Input) value() ([]byte, error) {
 	return value.ParsePlain(nil, typ, []byte(in.Text))
 }
 
-// Line returns a call as aergo apply and aergo submit read it. Characters that a page would not show are
-// escaped.
+// Line formats a call as a JSON line for aergo apply and aergo submit. Characters that a page would not show
+// are escaped.
 func Line(c table.Call) string {
 	args := make([]json.RawMessage, len(c.Args))
 	for i, arg := range c.Args {
 		args[i] = shape.Value(arg)
 	}
-	text, _ := json.Marshal(struct { // texts, and JSON that has been made here
+	text, _ := json.Marshal(struct { // cannot fail on strings and valid JSON
 		Call   string            `json:"call"`
 		Digest string            `json:"digest"`
 		Args   []json.RawMessage `json:"args"`
@@ -109,8 +109,8 @@ func Line(c table.Call) string {
 	return line.String()
 }
 
-// Command returns the command that makes a call, quoted for a shell; nothing if a page could not show it as
-// it is.
+// Command returns the shell command that makes a call. It returns "" if the call contains characters that a
+// page cannot show unchanged.
 func Command(c table.Call) string {
 	parts, separator := []string{c.Contract + "." + c.Function}, ""
 	for _, arg := range c.Args {

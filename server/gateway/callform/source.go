@@ -14,7 +14,7 @@ type SourceLine struct {
 	Text     string
 }
 
-// Source returns the lines of a source as pages show them.
+// Source splits a contract's source into numbered lines that are safe to display.
 func Source(contract string, source []byte) []SourceLine {
 	var lines []SourceLine
 	for text := range strings.Lines(string(source)) {
@@ -23,8 +23,8 @@ func Source(contract string, source []byte) []SourceLine {
 	return lines
 }
 
-// FailedLine returns the line whose statement has refused a call; nil if the error names none. source returns
-// the source of a contract, or nil.
+// FailedLine returns the source line of the statement that refused a call, or nil if err names no line. The
+// source function looks up a contract's source by name, and may return nil.
 func FailedLine(err error, source func(contract string) []byte) *SourceLine {
 	var refusal interface{ Statement() (string, int) }
 	if !errors.As(err, &refusal) {

@@ -9,13 +9,14 @@ import (
 	"aergo/table/value"
 )
 
-// Cell is a value on a page. Kind is what it is: "none" if there is nothing.
+// Cell is a value prepared for display. Kind names the kind of the value, and is "none" if the value is
+// absent.
 type Cell struct {
 	Text string
 	Kind string
 
 	Exact     string // with all digits, if Text is rounded
-	IsChecked bool   // it is true
+	IsChecked bool   // the value is the boolean true
 }
 
 // Of returns the cell of an encoded value, on one line.
@@ -34,7 +35,7 @@ func Of(enc []byte) Cell {
 	return Cell{Text: Line(string(value.AppendPlain(nil, enc))), Kind: kind.String(), IsChecked: isTrue}
 }
 
-// Full is a value with its lines, of which pages show the first ones.
+// Full is like Of, but keeps line breaks. The text is truncated at MaxTextBytes.
 func Full(enc []byte) Cell {
 	c := Of(enc)
 	if c.Kind == "null" || c.Kind == "none" {

@@ -13,43 +13,44 @@ import (
 	"aergo/table/value"
 )
 
-// TableDiff is what differs in a table: rows, with the fields that differ as columns.
+// TableDiff is the diff of one table, laid out as a grid: a row for each changed row, and a column for each
+// changed field.
 type TableDiff struct {
 	Table   string
 	Columns []string
 	Rows    []RowDiff
 	Schema  []string // changes of its columns and rules, in words
 	Wide    bool     // there are more columns than are shown
-	// Notes replace all of the above for an internal table.
+	// Notes describe changes to internal tables. If there are any, the other fields are empty.
 	Notes []Note
 }
 
 // RowDiff is a row that differs.
 type RowDiff struct {
-	Key      string // as people write it
+	Key      string // formatted for display
 	Name     string // see display.RowName
 	HidesKey bool   // the table's file has no key, so Key means nothing to people
 	Kind     repo.DifferenceKind
 	Cells    []FieldDiff // one for each column
 }
 
-// FieldDiff is a field before and after.
+// FieldDiff holds the old and the new value of a field.
 type FieldDiff struct {
 	Name     string
 	Old, New Cell
 	Differs  bool
 }
 
-// Source has the names and the formats of the rows at the later revision of a diff.
+// Source provides the rows and the display formats at the later revision of a diff.
 type Source struct {
 	Formats *display.Revision
 	Get     func(table, key string) (repo.Row, error)
 }
 
-// Diffs lays differences out by table, with at most so many columns each. Internal tables come last. It
-// reorders the list.
+// Diffs groups differences by table, and limits each table to the given number of columns. Internal tables
+// come last. Diffs sorts list in place.
 func (s Source) Diffs(ctx context.Context, list []repo.Difference, columns int) (tables []TableDiff, err error) {
-	// Schemas come after all rows, so that a table may come twice.
+	// Schema differences follow all row differences, so the entries of a table may not be adjacent.
 	slices.SortStableFunc(list, func(a, b repo.Difference) int { return strings.Compare(a.Table, b.Table) })
 	var notes []Note
 	for len(list) > 0 {
@@ -76,7 +77,7 @@ func (s Source) Diffs(ctx context.Context, list []repo.Difference, columns int) 
 	return tables, nil
 }
 
-// tableDiff lays differences of one table out as rows and at most so many columns.
+// tableDiff lays out the differences of one table as a grid with at most maxColumns columns.
 func (s Source) tableDiff(formats *display.Table, list []repo.Difference, maxColumns int) TableDiff {
 	out := TableDiff{Table: list[0].Table}
 	out.Columns, out.Wide = changedColumns(list, maxColumns)
@@ -102,12 +103,12 @@ func (s Source) tableDiff(formats *display.Table, list []repo.Difference, maxCol
 	return out
 }
 
-func changedColumns(list []repo.Difference, most int) (columns []string, isCut bool) {
+func changedColumns(list []repo.Difference, limit int) (columns []string, isTruncated bool) {
 	for _, d := range list {
 		for _, f := range d.Fields {
 			switch {
 			case d.Schema || slices.Contains(columns, f.Name):
-			case len(columns) == most:
+			case len(columns) == limit:
 				return columns, true
 			default:
 				columns = append(columns, f.Name)
@@ -117,8 +118,8 @@ func changedColumns(list []repo.Difference, most int) (columns []string, isCut b
 	return columns, false
 }
 
-// nameRow returns a row without cells. A row that has neither a name nor a key of its own is called by its
-// first cell, as in a sheet.
+// nameRow returns a RowDiff with its key and name, but no cells. In a keyless table, a row without a name is
+// labeled by its first cell, as in a sheet.
 func (s Source) nameRow(formats *display.Table, d repo.Difference) RowDiff {
 	row := RowDiff{Key: keytext.Format(d.Key), Kind: d.Kind}
 	fields := display.FieldsOf(d, func(key string) (repo.Row, error) { return s.Get(d.Table, key) })
@@ -135,13 +136,14 @@ func (s Source) nameRow(formats *display.Table, d repo.Difference) RowDiff {
 	return row
 }
 
-// FieldDiffOf returns a changed field in a format. It shows all digits if rounding would hide the change.
+// FieldDiffOf formats the old and new values of a changed field. It shows all digits if rounding would hide
+// the change.
 func FieldDiffOf(format display.Format, f repo.FieldDifference) FieldDiff {
 	texts := format.Contrast(f.Old, f.New)
 	return FieldDiff{Name: f.Name, Old: formatted(format, f.Old, texts[0]), New: formatted(format, f.New, texts[1]), Differs: true}
 }
 
-// InFormat is like Of, but shows the value as its file does.
+// InFormat is like Of, but formats the value as its working file does.
 func InFormat(format display.Format, enc []byte) Cell {
 	return formatted(format, enc, format.Shown(enc))
 }

@@ -17,7 +17,7 @@ type Note struct {
 	Fields []FieldDiff // for a reviewer who wants the details
 }
 
-// maxNoteFields bounds the details of a note.
+// maxNoteFields is the maximum number of fields in a Note.
 const maxNoteFields = 100
 
 func notesOf(list []repo.Difference) (notes []Note) {
@@ -56,7 +56,7 @@ func describeChange(d repo.Difference) string {
 // title or a cell outside the table.
 func isFileContent(kind repo.DifferenceKind, f repo.FieldDifference) bool {
 	if f.Name == form.WorkbookField {
-		return kind == repo.Changed && value.KindOf(f.New) == value.KindText // it has been put into words
+		return kind == repo.Changed && value.KindOf(f.New) == value.KindText // DescribeForms has replaced the value with a description
 	}
 	return kind == repo.Changed && f.Name != form.LayoutField && f.Name != form.TemplateField
 }

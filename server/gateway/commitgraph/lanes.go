@@ -19,15 +19,16 @@ const (
 	foldedHeight = 16
 	laneWidth    = 16
 	margin       = 12
-	maxLanes     = 12 // drawn side by side; what is beyond runs together
+	maxLanes     = 12 // lanes drawn side by side; further lanes overlap
 
 	laneColors = 8
 )
 
-// Line is a line of the graph: from the edge of a row to its middle, or on to the other edge.
+// Line is a line segment in one row of the graph. It joins the row's top or bottom edge to the block in the
+// middle, or passes from edge to edge.
 type Line struct {
 	Path string
-	Lane int // which colour
+	Lane int // index of the line's colour
 }
 
 // Step is a block in the graph.
@@ -39,10 +40,10 @@ type Step struct {
 	Width  int
 	Height int
 	Merge  bool
-	Folded bool // only its lines are drawn
+	Folded bool // the block has no entry; only its lines are drawn
 	Labels []Label
 
-	right int // of all that it draws
+	right int // rightmost x coordinate of the dot and the lines
 }
 
 // Label is the name of a branch or tag at its block.
@@ -51,11 +52,12 @@ type Label struct {
 	Tag  bool
 }
 
-// graph lays blocks out in lanes. A lane leads down to the block that it holds; one that holds
-// none is free.
+// graph assigns blocks to lanes. Each lane holds the ID of the block that it leads down to, or the zero hash
+// if it is free.
 type graph struct{ lanes []object.Hash }
 
-// drawStep draws a block: lines from above that lead to it or pass by, and lines to its parents.
+// drawStep draws the row of a block: the lines from above that end at the block or pass it, and the lines to
+// its parents.
 func (g *graph) drawStep(b repo.Block, folded bool) Step {
 	height := rowHeight
 	if folded {
@@ -98,7 +100,7 @@ func (g *graph) drawStep(b repo.Block, folded bool) Step {
 	return s
 }
 
-// freeLane returns a lane that holds nothing.
+// freeLane returns the index of an unused lane, and adds a lane if all are in use.
 func (g *graph) freeLane() int {
 	if at := slices.Index(g.lanes, object.Hash{}); at >= 0 {
 		return at
@@ -131,17 +133,17 @@ func equalizeWidths(steps []Step) []Step {
 	return steps
 }
 
-// History is what a graph has to draw: lanes that lead down from above, and heads, whose lanes
-// begin with them.
+// History is the part of a graph that remains to be drawn. Lanes continue from the previous page, and each of
+// Heads starts a new lane.
 type History struct {
 	Lanes, Heads []object.Hash
-	Left         int // of either that are left out
+	Left         int // number of lanes and heads that Cut has dropped
 }
 
-// Cut leaves out what is beyond so many lanes and heads.
-func (h History) Cut(most int) History {
-	lanes := min(len(h.Lanes), most)
-	heads := min(len(h.Heads), most-lanes)
+// Cut limits the total number of lanes and heads. It drops heads before lanes.
+func (h History) Cut(limit int) History {
+	lanes := min(len(h.Lanes), limit)
+	heads := min(len(h.Heads), limit-lanes)
 	out := History{h.Lanes[:lanes], h.Heads[:heads], h.Left}
 	for _, id := range slices.Concat(h.Lanes[lanes:], h.Heads[heads:]) {
 		if !id.IsZero() {
@@ -151,7 +153,7 @@ func (h History) Cut(most int) History {
 	return out
 }
 
-// String is what the address of the next page says. It is short: addresses may not be long.
+// String encodes h for the URL of the next page. The encoding is compact, since URLs are limited in length.
 func (h History) String() string {
 	b := binary.AppendUvarint(nil, uint64(len(h.Lanes)))
 	for _, id := range slices.Concat(h.Lanes, h.Heads) {
@@ -160,7 +162,7 @@ func (h History) String() string {
 	return base64.RawURLEncoding.EncodeToString(b)
 }
 
-// Parse reads what String has written.
+// Parse decodes the result of [History.String], and reports whether text is valid.
 func Parse(text string) (h History, ok bool) {
 	b, err := base64.RawURLEncoding.DecodeString(text)
 	lanes, n := binary.Uvarint(b)
@@ -174,23 +176,23 @@ func Parse(text string) (h History, ok bool) {
 	return History{Lanes: all[:lanes], Heads: all[lanes:]}, true
 }
 
-// Draw draws a history, at most so many blocks, and returns what is left; ok is false if
-// that is nothing. show reads a block; one that it does not find ends its lane. folds chooses the
-// blocks that get no entry.
+// Draw lays out at most limit blocks of a history, and returns the rest of the history as below; ok is false
+// if no blocks remain. The load function reads a block, and a block that it does not find ends its lane. The
+// isFolded function selects the blocks of which only the lines are drawn.
 func Draw(
-	h History, most int, show func(object.Hash) (b repo.Block, found bool, err error), folds func(repo.Block) bool,
+	h History, limit int, load func(object.Hash) (b repo.Block, found bool, err error), isFolded func(repo.Block) bool,
 ) (steps []Step, below History, ok bool, err error) {
 	g := graph{lanes: slices.Clone(h.Lanes)}
 	seen := map[object.Hash]bool{}
-	var open diagram.LatestFirst
+	var frontier diagram.LatestFirst
 	add := func(id object.Hash) error {
 		if id.IsZero() || seen[id] {
 			return nil
 		}
 		seen[id] = true
-		b, found, err := show(id)
+		b, found, err := load(id)
 		if found {
-			heap.Push(&open, b)
+			heap.Push(&frontier, b)
 		}
 		return err
 	}
@@ -199,9 +201,9 @@ func Draw(
 			return nil, below, false, err
 		}
 	}
-	for open.Len() > 0 && len(steps) < most {
-		b := heap.Pop(&open).(repo.Block)
-		steps = append(steps, g.drawStep(b, folds(b)))
+	for frontier.Len() > 0 && len(steps) < limit {
+		b := heap.Pop(&frontier).(repo.Block)
+		steps = append(steps, g.drawStep(b, isFolded(b)))
 		for _, p := range b.Parents {
 			if err := add(p); err != nil {
 				return nil, below, false, err
@@ -209,10 +211,10 @@ func Draw(
 		}
 	}
 	below.Lanes = g.lanes
-	for _, b := range open {
+	for _, b := range frontier {
 		if !slices.Contains(g.lanes, b.ID) {
 			below.Heads = append(below.Heads, b.ID)
 		}
 	}
-	return equalizeWidths(steps), below, open.Len() > 0, nil
+	return equalizeWidths(steps), below, frontier.Len() > 0, nil
 }

@@ -1,8 +1,8 @@
-// Package cors lets the pages of other sites use an API, if its operator has named those sites.
+// Package cors lets the pages of other sites use an API, if its operator has listed the sites.
 //
-// It allows no credentials that a browser would add by itself, so such a page acts with the token that it
-// sends, or anonymously. It has no wildcard: a host inside a company's network is not to be read by every
-// site that somebody there visits.
+// It does not allow credentials that a browser adds by itself, such as cookies, so a page acts with the token
+// that it sends, or anonymously. There is no wildcard, because a host inside a company's network must not be
+// readable by every site that an employee visits.
 package cors
 
 import (
@@ -15,10 +15,11 @@ import (
 	"aergo/internal/hint"
 )
 
-// Origins are the allowed sites, each as browsers write it in the header Origin.
+// Origins lists the allowed sites, in the form that browsers send in the Origin header.
 type Origins []string
 
-// Parse reads sites that are written as https://HOST or https://HOST:PORT, or with http.
+// Parse validates and normalizes sites of the form https://HOST or https://HOST:PORT. The scheme may also be
+// http.
 func Parse(typed []string) (Origins, error) {
 	var all Origins
 	for _, site := range typed {
@@ -36,11 +37,11 @@ func Parse(typed []string) (Origins, error) {
 	return all, nil
 }
 
-// Has reports whether a request comes from a page of one of them.
+// Has reports whether the request's Origin header is an allowed origin.
 func (o Origins) Has(r *http.Request) bool { return slices.Contains(o, r.Header.Get("Origin")) }
 
-// Admit lets the page that has sent a request read its answer, if that page is of one of them. If the request
-// is a preflight request, it answers it, and returns true.
+// Admit sets the CORS headers of the response if the request comes from an allowed origin. It also answers
+// preflight requests from such an origin, and reports whether it has done so.
 func (o Origins) Admit(w http.ResponseWriter, r *http.Request) (answered bool) {
 	if !o.Has(r) {
 		return false

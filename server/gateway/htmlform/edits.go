@@ -11,16 +11,19 @@ import (
 	"aergo/table/value"
 )
 
-// ErrChanged is wrapped when a field no longer holds what its form has shown.
+// ErrChanged is wrapped if a field's value has changed since its form was rendered.
 var ErrChanged = hint.With(errors.New("has been changed since the page was opened"),
 	"reload the page to see the new value, and make your change again")
 
 // PostedText returns the text of a form's field, with the browser's CRLF turned into LF.
 func PostedText(text string) string { return strings.ReplaceAll(text, "\r\n", "\n") }
 
-// Edits returns the fields that were changed in the form of a row, and what the page showed in the counters
-// among them. Those may have changed since; for others the error wraps ErrChanged. The form has a "was" and a
-// "value" for each "field".
+// Edits returns the fields that the user changed in a row's form. For each "field", the form has the text
+// that the page showed ("was") and the text that the user submitted ("value").
+//
+// For the counters among the changed fields, saw holds the values that the page showed. A counter is allowed
+// to have changed in the table since the page was rendered. If any other edited field has changed in the
+// table, the error wraps ErrChanged.
 func Edits(f url.Values, schema *table.Schema, row []byte) (fields, saw []value.Field, err error) {
 	for i, field := range f["field"] {
 		was, text := PostedText(f["was"][i]), PostedText(f["value"][i])
@@ -33,7 +36,7 @@ func Edits(f url.Values, schema *table.Schema, row []byte) (fields, saw []value.
 			return nil, nil, fmt.Errorf("field %.100q: %w", field, err)
 		}
 		column, _ := schema.Column(field)
-		shown, _ := ParseInput(schema, field, current, was) // nil for an exception, which does not count
+		shown, _ := ParseInput(schema, field, current, was) // nil if the text does not fit the column
 		if _, counts := table.Difference(column, shown, current, next); counts {
 			saw = append(saw, value.Field{Name: field, Enc: shown})
 		} else if Text(current) != was {

@@ -16,14 +16,15 @@ import (
 // Field is a field in a form.
 type Field struct {
 	Name, Text string
-	Lines      bool // it has several
-	Counts     bool // an edit adds its difference
+	Lines      bool // Text has several lines
+	Counts     bool // the field is a counter, so an edit is applied as a difference
 }
 
 // maxInputBytes bounds a value that is edited in a form.
 const maxInputBytes = 64 << 10
 
-// Input returns a field as a form has it, and false for what cannot be typed.
+// Input returns the form field for an encoded value. It returns false if the value is too long for a form, or
+// would not survive the round trip through text.
 func Input(name string, enc []byte) (Field, bool) {
 	text := Text(enc)
 	if isEmpty(enc) {
@@ -41,7 +42,7 @@ func isEmpty(enc []byte) bool {
 	return len(enc) == 0 || kind == value.KindNull || kind == value.KindAbsent
 }
 
-// Text is what a form shows of a value: nothing for null, and for a field that the row does not have.
+// Text returns the text that a form shows for a value. It is empty for a null or absent value.
 func Text(enc []byte) string {
 	if isEmpty(enc) {
 		return ""
@@ -49,9 +50,9 @@ func Text(enc []byte) string {
 	return string(value.AppendPlain(nil, enc))
 }
 
-// ParseInput returns the value of a text that was typed into a column of a table. A value that does not fit
-// is refused, since it would change the column's type for all rows. An empty text is null, unless the column
-// holds texts.
+// ParseInput parses the text that was entered for a column; before is the field's previous value. A value
+// that does not fit the column's type is refused, since it would change the type for all rows. An empty text
+// is null, unless the column holds texts.
 func ParseInput(schema *table.Schema, column string, before []byte, text string) ([]byte, error) {
 	t := value.TypeAny
 	if schema != nil {
@@ -74,8 +75,8 @@ func ParseInput(schema *table.Schema, column string, before []byte, text string)
 	return enc, value.CheckGiven(enc)
 }
 
-// parseLike returns the value of a text that was typed in place of another: a text stays one, whatever it
-// looks like.
+// parseLike parses text that replaces the value before. If before is a string, so is the result, even if it
+// looks like a number.
 func parseLike(before []byte, text string) ([]byte, error) {
 	t := value.TypeAny
 	if value.KindOf(before) == value.KindText {
@@ -88,18 +89,18 @@ func parseLike(before []byte, text string) ([]byte, error) {
 	return enc, err
 }
 
-// ColumnOrder returns the order of a table's columns by their names. The numbers are negative, so that
-// unknown fields sort last.
+// ColumnOrder maps each column name to its sort position. The positions are negative, so that unknown fields
+// sort last.
 func ColumnOrder(schema *table.Schema) map[string]int {
-	place := map[string]int{}
+	positions := map[string]int{}
 	for i := range schema.Columns {
-		place[schema.Columns[i].Name] = i - len(schema.Columns)
+		positions[schema.Columns[i].Name] = i - len(schema.Columns)
 	}
-	return place
+	return positions
 }
 
-// RowFields returns the fields of a row's form in the order of the columns, with those that the row does not
-// have yet.
+// RowFields completes the fields of a row's form: it adds an empty field for each non-key column that the row
+// lacks, marks the counters, and sorts the fields in column order.
 func RowFields(inputs []Field, schema *table.Schema, row []value.Field) []Field {
 	for i := range schema.Columns {
 		name := schema.Columns[i].Name
@@ -112,7 +113,7 @@ func RowFields(inputs []Field, schema *table.Schema, row []value.Field) []Field 
 		at := slices.IndexFunc(row, func(f value.Field) bool { return f.Name == column.Name })
 		inputs[i].Counts = column.Counter && at >= 0 && value.IsNumber(row[at].Enc)
 	}
-	place := ColumnOrder(schema)
-	slices.SortStableFunc(inputs, func(a, b Field) int { return place[a.Name] - place[b.Name] })
+	positions := ColumnOrder(schema)
+	slices.SortStableFunc(inputs, func(a, b Field) int { return positions[a.Name] - positions[b.Name] })
 	return inputs
 }

@@ -7,7 +7,7 @@ import (
 	"aergo/table/value"
 )
 
-// What is typed has the type of its column, so that a slip in one cell changes no other.
+// Input is parsed as the type of its column, so that a typing error in one cell affects no other cell.
 func TestTypedValuesFitTheirColumns(t *testing.T) {
 	schema := &table.Schema{
 		Columns: []table.Column{
@@ -18,7 +18,7 @@ func TestTypedValuesFitTheirColumns(t *testing.T) {
 	for _, c := range []struct {
 		column, text string
 		before       []byte
-		want         string // as JSON; empty if it is refused
+		want         string // as JSON; empty if the input is refused
 	}{
 		{"price", "12.50", null, "12.50"},
 		{"price", "", value.AppendInt(nil, 5), "null"},

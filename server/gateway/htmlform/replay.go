@@ -14,16 +14,17 @@ type ReplayGuard struct {
 	ids []string
 }
 
-// Bounds of what a ReplayGuard holds.
+// Limits on the number and length of the IDs in a ReplayGuard.
 const (
-	sentForms  = 4096
-	maxIDBytes = 64
+	maxRememberedForms = 4096
+	maxIDBytes         = 64
 )
 
-// NewID returns a name for one showing of a form.
+// NewID returns a random ID for one rendering of a form.
 func NewID() string { return rand.Text() }
 
-// Take notes a form, and says whether it comes for the first time. One without an id always does.
+// Take records a form's ID, and reports whether the ID is new. An empty ID is always accepted, and an
+// overlong ID never is.
 func (s *ReplayGuard) Take(id string) bool {
 	if id == "" || len(id) > maxIDBytes {
 		return id == ""
@@ -33,7 +34,7 @@ func (s *ReplayGuard) Take(id string) bool {
 	if slices.Contains(s.ids, id) {
 		return false
 	}
-	s.ids = append(s.ids[max(0, len(s.ids)+1-sentForms):], string([]byte(id))) // a copy, lest it keep the request
+	s.ids = append(s.ids[max(0, len(s.ids)+1-maxRememberedForms):], string([]byte(id))) // copy, so as not to retain the request's memory
 	return true
 }
 

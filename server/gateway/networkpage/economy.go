@@ -17,12 +17,14 @@ import (
 	"aergo/table/value"
 )
 
-// The page reads the tables of the templates treasury, stake and reputation, and only if the template
-// governor is in force: otherwise any writer could have made tables of these names.
+// The page reads the tables of the contract templates "treasury", "stake" and "reputation". It does so only
+// if the contract from the template "governor" governs the network: otherwise any writer could have made
+// tables of these names.
 const governorName = "governor"
 
 const (
-	// maxRows bounds the rows read from a table. The templates keep 100 terms of at most 100 seats.
+	// maxRows bounds the rows read from a table. The contract templates keep records for 100 election terms,
+	// each with at most 100 delegate seats.
 	maxRows = 20_000
 	// chartTerms is the number of terms in a chart, and chartHeight its height in the units of its picture.
 	chartTerms  = 100
@@ -32,8 +34,8 @@ const (
 // economy is the stakes, rewards and reputation of a network.
 type economy struct {
 	Term, Supply  string
-	First, Last   int64 // of the terms in the charts
-	Paid          chart // to all delegates and their backers
+	First, Last   int64 // first and last term in the charts
+	Paid          chart // rewards paid to all delegates and their backers
 	Fees          chart
 	Candidates    []*candidate // best first
 	HasReputation bool
@@ -48,7 +50,7 @@ type candidate struct {
 	IsConvicted                           bool
 }
 
-// chart is a bar for each term that has an amount.
+// chart is a bar chart with one bar for each term that has a positive amount.
 type chart struct {
 	Width int64
 	Bars  []bar
@@ -61,7 +63,7 @@ type bar struct {
 	Amount       string
 }
 
-// series is an amount for each term.
+// series maps terms to amounts.
 type series map[int64]*big.Int
 
 // record is a row of a template's table.
@@ -79,7 +81,8 @@ type tableReader struct {
 
 var errEnough = errors.New("enough rows")
 
-// read returns the rows whose keys have so many values. A missing table has none.
+// read returns up to maxRows rows of a table whose keys have keyLength components. A missing table has no
+// rows.
 func (t *tableReader) read(name string, keyLength int) (all []record) {
 	err := t.visit.Repository().RowsFrom(t.visit.Context(), name, t.at, nil, func(row repo.Row) error {
 		if key, err := rowkey.Decode(row.Tuple); err == nil && len(key) == keyLength {
@@ -96,7 +99,7 @@ func (t *tableReader) read(name string, keyLength int) (all []record) {
 	return all
 }
 
-// integer returns a field, and 0 if it is no integer.
+// integer returns the value of a field, or 0 if it is not an integer.
 func (r record) integer(field string) *big.Int {
 	enc, _ := table.Lookup(r.data, field)
 	if n, ok := value.AsNumber(enc); ok && n.Scale == 0 {
@@ -126,7 +129,8 @@ func (r record) term() int64 {
 	return term
 }
 
-// readEconomy returns nil unless the network has stakes, and the caller may read them.
+// readEconomy reads the network's economy from the default branch. It returns nil if the network has no
+// stakes, or the caller may not read them.
 func readEconomy(v gateway.Visit, n repo.NetworkInfo) (*economy, error) {
 	home, may := v.Branch("")
 	if n.Settings.Governor != governorName || !may {
@@ -161,7 +165,7 @@ func readEconomy(v gateway.Visit, n repo.NetworkInfo) (*economy, error) {
 	return e, tables.err
 }
 
-// readCandidates adds those who run now, and those who have earned something in the terms of the charts.
+// readCandidates adds the current candidates, and the former candidates that still have a record of rewards.
 func (e *economy) readCandidates(tables *tableReader) {
 	byName := map[string]*candidate{}
 	for _, r := range tables.read("stake_ranks", 1) {
@@ -190,7 +194,7 @@ func (e *economy) readCandidates(tables *tableReader) {
 		c.Rewards = e.newChart(rewards[name], topReward)
 	}
 	e.Candidates = slices.SortedFunc(maps.Values(byName), func(a, b *candidate) int {
-		return cmp.Or(cmp.Compare(uint64(a.Rank-1), uint64(b.Rank-1)), cmp.Compare(a.Name, b.Name)) // rank 0 is none, and comes last
+		return cmp.Or(cmp.Compare(uint64(a.Rank-1), uint64(b.Rank-1)), cmp.Compare(a.Name, b.Name)) // rank 0 (unranked) sorts last
 	})
 }
 
@@ -216,9 +220,9 @@ func (e *economy) readReputation(tables *tableReader) {
 	}
 }
 
-// newChart draws a series, in which top reaches the full height.
+// newChart draws a series, scaled so that the amount top has the full height.
 func (e *economy) newChart(s series, top *big.Int) chart {
-	const leastWidth = 20 // so that the first terms are bars, and not slabs
+	const leastWidth = 20 // keeps the bars narrow while there are few terms
 	c := chart{Width: max(e.Last-e.First+1, leastWidth)}
 	total := new(big.Int)
 	for _, term := range slices.Sorted(maps.Keys(s)) {
@@ -228,7 +232,7 @@ func (e *economy) newChart(s series, top *big.Int) chart {
 		}
 		total.Add(total, amount)
 		scaled := new(big.Int).Mul(amount, big.NewInt(chartHeight))
-		height := max(scaled.Div(scaled, top).Int64(), 2) // any amount is visible
+		height := max(scaled.Div(scaled, top).Int64(), 2) // keep small amounts visible
 		c.Bars = append(c.Bars, bar{X: term - e.First, Y: chartHeight - height, Height: height, Term: term, Amount: formatAmount(amount)})
 	}
 	c.Total = formatAmount(total)

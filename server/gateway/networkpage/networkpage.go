@@ -35,7 +35,8 @@ func isDelegated(v gateway.Visit) bool {
 	return r != nil && r.Inside().Config().Network
 }
 
-// visibleInfo returns as much of the network as the caller may know.
+// visibleInfo returns the network's status without the branches and error details that the caller may not
+// see.
 func (ask InfoFunc) visibleInfo(v gateway.Visit) (repo.NetworkInfo, error) {
 	n, err := ask(v)
 
@@ -57,7 +58,7 @@ func (ask InfoFunc) route(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(shape.OfNetworkStatus(n)), nil
 }
 
-// view is what the template shows.
+// view is the data for the template of the Network page.
 type view struct {
 	repo.NetworkInfo
 	Verdict      health.Verdict

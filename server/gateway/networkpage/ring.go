@@ -21,7 +21,7 @@ const (
 // ring is the picture of the delegates that have a seat.
 type ring struct {
 	Seats          []seat
-	Radius         float64 // of a seat
+	Radius         float64 // radius of one seat's circle
 	Online, Quorum int
 }
 
@@ -30,7 +30,7 @@ type seat struct {
 	X, Y         float64
 	NameX, NameY float64
 	ShortName    string // empty if there are too many seats to name
-	Anchor       string // of the name, as in SVG's text-anchor
+	Anchor       string // SVG text-anchor of the name
 	IsSelf       bool
 }
 

@@ -13,7 +13,7 @@ import (
 	"aergo/server/gateway/txview"
 )
 
-// templateFuncs are what templates may call.
+// templateFuncs returns the functions that all templates can call.
 func templateFuncs() template.FuncMap {
 	return template.FuncMap{
 		"short":   func(h object.Hash) string { return h.Short() },
@@ -33,7 +33,8 @@ func templateFuncs() template.FuncMap {
 	}
 }
 
-// namedArgs are what a part of a page is given, by name.
+// namedArgs turns alternating names and values into a map, so that a template can pass several arguments to
+// another.
 func namedArgs(pairs ...any) (map[string]any, error) {
 	out := map[string]any{"Table": ""}
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -46,8 +47,8 @@ func namedArgs(pairs ...any) (map[string]any, error) {
 	return out, nil
 }
 
-// rowAt is the block at which a row of a difference can be looked at: one that was removed,
-// before.
+// rowAt returns the revision at which a row of a diff can be viewed: the earlier revision for a removed row,
+// and the later one otherwise.
 func rowAt(part map[string]any, kind repo.DifferenceKind) any {
 	if kind == repo.Removed {
 		return part["Before"]

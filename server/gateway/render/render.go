@@ -12,10 +12,10 @@ import (
 	"strings"
 )
 
-// layout is the template that every page stands in.
+// layout is the template that wraps every page.
 const layout = "layout.html"
 
-// Pages are templates, ready, and static files. They are safe for concurrent use.
+// Pages holds parsed templates and static files. It is safe for concurrent use.
 type Pages struct {
 	Static map[string][]byte // by name
 	Digest string            // changes when any file does
@@ -23,10 +23,12 @@ type Pages struct {
 	templates map[string]*template.Template
 }
 
-// New reads the files of trees, in whichever folder they lie. NAME.html is a page, NAME.part.html has
-// templates for all pages, and anything else is static. No name may come twice. Templates call own beside the
-// package's functions, and asset for the address of a static file, which begins with prefix.
-func New(trees []fs.FS, prefix string, own template.FuncMap) (*Pages, error) {
+// New loads all files in trees. Files are known by their base names, which must be unique. NAME.html is a
+// page, NAME.part.html has templates for all pages, and any other file is static.
+//
+// Templates can call the package's functions, the functions in funcs, and "asset", which returns the URL of a
+// static file below prefix.
+func New(trees []fs.FS, prefix string, funcs template.FuncMap) (*Pages, error) {
 	files, digest, err := readFiles(trees)
 	if err != nil {
 		return nil, err
@@ -34,7 +36,7 @@ func New(trees []fs.FS, prefix string, own template.FuncMap) (*Pages, error) {
 	p := &Pages{Static: map[string][]byte{}, Digest: digest, templates: map[string]*template.Template{}}
 
 	asset := func(name string) string { return prefix + digest + "/" + name }
-	common := template.New("").Funcs(templateFuncs()).Funcs(own).Funcs(template.FuncMap{"asset": asset})
+	common := template.New("").Funcs(templateFuncs()).Funcs(funcs).Funcs(template.FuncMap{"asset": asset})
 	pages := map[string]string{}
 	for name, data := range files {
 		switch {
@@ -62,7 +64,7 @@ func New(trees []fs.FS, prefix string, own template.FuncMap) (*Pages, error) {
 	return p, nil
 }
 
-// readFiles returns the files of trees by their names, and a digest of all.
+// readFiles returns the contents of the files in trees by base name, and a digest of all the files.
 func readFiles(trees []fs.FS) (files map[string][]byte, digest string, err error) {
 	files = map[string][]byte{}
 	sum := sha256.New()
@@ -87,7 +89,7 @@ func readFiles(trees []fs.FS) (files map[string][]byte, digest string, err error
 	return files, hex.EncodeToString(sum.Sum(nil)[:6]), nil
 }
 
-// Render fills the page NAME.html in, within the layout.
+// Render executes the page NAME.html inside the layout.
 func (p *Pages) Render(name string, data any) ([]byte, error) {
 	t, known := p.templates[name]
 	if !known {

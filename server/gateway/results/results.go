@@ -15,19 +15,20 @@ import (
 	"aergo/table/value"
 )
 
-// Answer is the answer to a query on its way: its columns and first row, and what follows.
+// Answer streams the result of a query. It holds the columns and the current row, and fetches further rows on
+// demand.
 type Answer struct {
-	Columns  []repo.QueryColumn
-	row      [][]byte      // nil if there is none
-	left     int           // rows that are still to be given, the present one among them
-	Warnings repo.QueryRow // the LeftOut, Stale and Unproven of the answer, once its last row was given
-	next     func() (repo.QueryRow, error, bool)
+	Columns   []repo.QueryColumn
+	row       [][]byte      // current row; nil after the last
+	remaining int           // number of rows that may still be returned, including the current one
+	Warnings  repo.QueryRow // holds LeftOut, Stale and Unproven once the last row has been read
+	next      func() (repo.QueryRow, error, bool)
 }
 
-// Begin reads the columns and the first row of an answer, of which at most so many rows are given. next
-// returns the rows of one statement, and false behind the last.
-func Begin(next func() (repo.QueryRow, error, bool), most int) (*Answer, error) {
-	q := &Answer{next: next, left: most + 1}
+// Begin reads the columns and the first row of a result, and returns an Answer that yields at most maxRows
+// rows. The next function returns the rows of one statement, and false after the last.
+func Begin(next func() (repo.QueryRow, error, bool), maxRows int) (*Answer, error) {
+	q := &Answer{next: next, remaining: maxRows + 1}
 	head, err, _ := next()
 	if err != nil {
 		return nil, err
@@ -36,11 +37,11 @@ func Begin(next func() (repo.QueryRow, error, bool), most int) (*Answer, error) 
 	return q, q.advance()
 }
 
-// aheadBytes bounds what ReadAhead keeps.
+// aheadBytes limits the size of the rows that ReadAhead buffers.
 const aheadBytes = 256 << 10
 
-// ReadAhead computes the beginning of an answer before any of it is written. If that is all of it, it returns
-// the answer's warnings.
+// ReadAhead buffers the first rows of the result before any is written. If the whole result fits in the
+// buffer, it returns the result's warnings.
 func (q *Answer) ReadAhead() repo.QueryRow {
 	type result struct {
 		row repo.QueryRow
@@ -50,14 +51,14 @@ func (q *Answer) ReadAhead() repo.QueryRow {
 	var ahead []result
 	next, size := q.next, 0
 	warnings := q.Warnings
-	keep := func(values [][]byte) (own [][]byte) { // the next row may take their place
+	keep := func(values [][]byte) (own [][]byte) { // copy, since the next row may reuse the buffers
 		for _, enc := range values {
 			own, size = append(own, bytes.Clone(enc)), size+len(enc)+24
 		}
 		return own
 	}
 	q.row = keep(q.row)
-	for more := q.row != nil; more && size < aheadBytes && len(ahead) < q.left; {
+	for more := q.row != nil; more && size < aheadBytes && len(ahead) < q.remaining; {
 		row, err, ok := next()
 		row.Values = keep(row.Values)
 		warnings = row
@@ -81,13 +82,13 @@ func (q *Answer) advance() error {
 	if !ok || err != nil {
 		q.row = nil
 	}
-	q.left--
+	q.remaining--
 	return err
 }
 
-// Each calls fn for the rows, and says whether there are more than may be given.
+// Each calls fn for each row up to the limit, and reports whether the result has more rows than that.
 func (q *Answer) Each(fn func(row [][]byte) error) (more bool, err error) {
-	for q.row != nil && q.left > 0 {
+	for q.row != nil && q.remaining > 0 {
 		if err := fn(q.row); err != nil {
 			return false, err
 		}
@@ -104,7 +105,8 @@ type columnJSON struct {
 	Type string `json:"type"`
 }
 
-// WriteJSON writes an object with columns and rows. Whether there are more rows stands at its end.
+// WriteJSON writes the result as a JSON object with "columns" and "rows". The member "more", after the rows,
+// says whether the result was truncated.
 func WriteJSON(w io.Writer, q *Answer) error {
 	columns := make([]columnJSON, len(q.Columns))
 	for i, c := range q.Columns {
@@ -203,11 +205,11 @@ func writeCSV(w io.Writer, q *Answer, escape func(text []byte) []byte) error {
 	return out.Error()
 }
 
-// encodeLine returns JSON without a line end, and with <, > and & as they are.
+// encodeLine encodes v as JSON, without a trailing newline and without escaping <, > and &.
 func encodeLine(v any) []byte {
 	var out bytes.Buffer
 	enc := json.NewEncoder(&out)
 	enc.SetEscapeHTML(false)
-	_ = enc.Encode(v) // texts and numbers have no errors
+	_ = enc.Encode(v) // cannot fail on strings and numbers
 	return bytes.TrimSuffix(out.Bytes(), []byte("\n"))
 }

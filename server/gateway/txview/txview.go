@@ -18,15 +18,15 @@ import (
 	"aergo/table/value"
 )
 
-// How much pages show of conflicts.
+// Limits on the number of cells and operations that a page shows for one conflict.
 const (
 	MaxCells      = 20
 	MaxOperations = 50
 )
 
-// Conflict is a conflict on a page.
+// Conflict is a conflict prepared for display.
 type Conflict struct {
-	Transaction string // its whole id
+	Transaction string // full transaction ID
 	Short       string
 	Author      string
 	Written     time.Time
@@ -36,7 +36,7 @@ type Conflict struct {
 	Decided     time.Time
 	Reason      string
 	Rule        string
-	Words       string // of the resolver
+	Words       string // the resolver's explanation
 	Operations  []Operation
 	Cells       []Dispute
 	MoreCells   int
@@ -49,7 +49,7 @@ type Dispute struct {
 	Sides             []Side // base, ours, theirs
 }
 
-// Side is what one side has in a cell, and who wrote it.
+// Side is one side's value in a disputed cell, and the author of that value.
 type Side struct {
 	Name, Means string
 	Cell        cells.Cell
@@ -72,7 +72,7 @@ type Field struct {
 	Cell cells.Cell
 }
 
-// ConflictOf returns a conflict as pages show it.
+// ConflictOf prepares a conflict for display.
 func ConflictOf(c repo.Conflict) Conflict {
 	item := Conflict{
 		Transaction: shape.TxID(c.Transaction), Short: c.Transaction.String(), Author: c.Author.Name, Written: c.Written, Message: c.Message,
@@ -91,7 +91,8 @@ func ConflictOf(c repo.Conflict) Conflict {
 	return item
 }
 
-// FormatValues shows the values of a conflict, which ConflictOf has made of c, as their files do.
+// FormatValues formats the values of item as their working files do. item must be the result of
+// ConflictOf(c).
 func (item Conflict) FormatValues(ctx context.Context, c repo.Conflict, formats *display.Revision) error {
 	for i, dispute := range item.Cells {
 		x := c.Cells[i]
@@ -111,7 +112,7 @@ func (item Conflict) FormatValues(ctx context.Context, c repo.Conflict, formats 
 	return nil
 }
 
-// KeyText returns a key as people write it, and nothing for none.
+// KeyText formats a row key for display. It returns "" for an empty key.
 func KeyText(comps []rowkey.Component) string {
 	if len(comps) == 0 {
 		return ""
@@ -147,7 +148,7 @@ func sideOf(name, means string, side repo.Version, field string) Side {
 	return item
 }
 
-// Operations returns the first MaxOperations of a transaction as pages show them.
+// Operations prepares the first MaxOperations operations of a transaction for display.
 func Operations(ops []repo.Operation) []Operation {
 	var out []Operation
 	for _, o := range ops[:min(len(ops), MaxOperations)] {

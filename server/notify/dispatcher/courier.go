@@ -16,16 +16,17 @@ import (
 	"aergo/server/notify/webhook"
 )
 
-// afterError is how long a courier waits whose outbox cannot be read or written.
-const afterError = 30 * time.Second
+// errorPause is how long a courier waits after it fails to read or write its outbox.
+const errorPause = 30 * time.Second
 
-// route is what one courier delivers: a webhook of a repository, or its mail.
+// route identifies the queue of one courier, a goroutine that delivers either one webhook of a repository or
+// all of the repository's mail.
 type route struct {
 	repository string
 	hook       int // 0 for mail
 }
 
-// dispatch wakes or starts a courier for each queue of a state that is not empty.
+// dispatch wakes or starts a courier for each non-empty queue in state.
 func (s *Service) dispatch(state *outbox.State) {
 	for _, h := range state.Hooks {
 		if len(h.Waiting) > 0 && h.Disabled == "" {
@@ -37,7 +38,8 @@ func (s *Service) dispatch(state *outbox.State) {
 	}
 }
 
-// deliver makes the next delivery on a route if that is due. It is the step of s.couriers.
+// deliver makes the next delivery from the queue r, if that delivery is due. It is the Step function of
+// s.couriers, a jobs.Drainer.
 func (s *Service) deliver(ctx context.Context, r route) (pause time.Duration, more bool, err error) {
 	step := s.post
 	if r.hook == 0 {
@@ -48,19 +50,19 @@ func (s *Service) deliver(ctx context.Context, r route) (pause time.Duration, mo
 	return pause, more, err
 }
 
-// post tries the first event of a webhook, if that is due. It returns when to look again, and false if
-// nothing waits.
-func (s *Service) post(ctx context.Context, r route) (pause time.Duration, waits bool, err error) {
+// post tries to deliver the first queued event of a webhook, if it is due. It returns the pause until the
+// next call, and whether more events may be queued.
+func (s *Service) post(ctx context.Context, r route) (pause time.Duration, more bool, err error) {
 	state, err := s.box.Read(r.repository)
 	if err != nil {
 		return 0, false, err
 	}
 	h, err := state.Hook(r.hook)
 	if err != nil || h.Disabled != "" {
-		return 0, false, nil // it was removed or disabled meanwhile
+		return 0, false, nil // the webhook was removed or disabled meanwhile
 	}
-	if pause, waits = h.Due(time.Now()); pause > 0 || !waits {
-		return pause, waits, nil
+	if pause, more = h.Due(time.Now()); pause > 0 || !more {
+		return pause, more, nil
 	}
 
 	if may, err := s.mayStillRead(ctx, h.By, r.repository); err != nil {
@@ -79,7 +81,7 @@ func (s *Service) post(ctx context.Context, r route) (pause time.Duration, waits
 		return a.Status == http.StatusGone, err
 	})
 	if a.Outcome == outbox.Failed && ctx.Err() != nil {
-		return 0, true, nil // the receiver is not to blame
+		return 0, true, nil // the daemon is stopping, so do not count the failure
 	}
 
 	if a.Status == http.StatusGone {
@@ -96,8 +98,8 @@ func (s *Service) post(ctx context.Context, r route) (pause time.Duration, waits
 	})
 }
 
-// mayStillRead reports whether the author of a webhook may read its repository. The operator always may, and
-// so does anybody else who is not one of the host's people.
+// mayStillRead reports whether the author of a webhook may read its repository. An author who is not one of
+// the host's people, such as the operator, always may.
 func (s *Service) mayStillRead(ctx context.Context, name, repository string) (may bool, err error) {
 	p, err := s.people.Registry().ByName(name)
 	if p == nil || !p.IsActive() {
@@ -115,7 +117,7 @@ func (s *Service) disable(ctx context.Context, r route, why string) error {
 	return s.change(ctx, r.repository, func(state *outbox.State) error {
 		h, err := state.Hook(r.hook)
 		if err != nil {
-			return nil // it was removed
+			return nil // the webhook was removed
 		}
 		h.Disabled = why
 		s.host.Log().Warn("webhook disabled", "repository", r.repository, "hook", r.hook, "reason", why)
@@ -138,9 +140,9 @@ func (s *Service) attempt(
 		return a
 	}
 
-	const maxErrorBytes = 300 // a part of it is the receiver's
-	said := err.Error()
-	if a.Outcome, a.Error = outbox.Failed, words.Clean(said[:min(len(said), maxErrorBytes)]); isFinal {
+	const maxErrorBytes = 300 // the receiver controls part of the text
+	message := err.Error()
+	if a.Outcome, a.Error = outbox.Failed, words.Clean(message[:min(len(message), maxErrorBytes)]); isFinal {
 		a.Outcome = outbox.GivenUp
 	}
 	return a

@@ -23,8 +23,8 @@ import (
 )
 
 const (
-	// knockEvery is how often the service looks whether a command has changed something.
-	knockEvery = 250 * time.Millisecond
+	// signalPollInterval is how often the service checks whether a command has changed an outbox.
+	signalPollInterval = 250 * time.Millisecond
 	// maxSessions bounds the connections to the mail server.
 	maxSessions = 4
 )
@@ -40,7 +40,7 @@ type Service struct {
 	host     service.Host
 	box      *outbox.Box
 	people   *signin.Service
-	url      string // at which browsers reach the gateway; empty if that is not known
+	url      string // the gateway's URL for browsers; empty if unknown
 	poster   *webhook.Poster
 	from     mail.Address
 	sessions chan struct{}
@@ -118,7 +118,7 @@ func (s *Service) Start(host service.Host) error {
 	s.host, s.url = host, strings.TrimSuffix(s.people.URL, "/")
 	s.poster = webhook.NewPoster(allowed, s.Redirects)
 	s.sessions, s.troubles = make(chan struct{}, maxSessions), make(chan service.Trouble, maxTroubles)
-	s.couriers = &jobs.Drainer[route]{Go: host.Go, Step: s.deliver, ErrorPause: afterError}
+	s.couriers = &jobs.Drainer[route]{Go: host.Go, Step: s.deliver, ErrorPause: errorPause}
 
 	host.Show(s.part())
 	host.OnChange(func(ctx context.Context, repository string) { s.scan(ctx, repository, host.Use) })
@@ -148,7 +148,8 @@ func (s *Service) readMailSettings() error {
 	return nil
 }
 
-// catchUp takes up what waited when the daemon stopped, and finds what has happened since.
+// catchUp resumes the deliveries that were queued when the daemon stopped, and scans for events that have
+// happened since.
 func (s *Service) catchUp(ctx context.Context) {
 	names, err := s.host.Names()
 	s.logError(ctx, "", err)
@@ -161,20 +162,20 @@ func (s *Service) catchUp(ctx context.Context) {
 	}
 }
 
-// pollSignals takes up what commands have queued, until ctx ends.
+// pollSignals resumes the deliveries that commands have queued, until ctx is done.
 func (s *Service) pollSignals(ctx context.Context) {
 	defer s.poster.Close()
-	jobs.Every(ctx, knockEvery, func() {
+	jobs.Every(ctx, signalPollInterval, func() {
 		names, err := s.box.Signaled()
 		s.logError(ctx, "", err)
 		for _, name := range names {
 			s.resume(ctx, name)
-			s.scan(ctx, name, s.host.Use) // a branch may have moved between the command's look and its change
+			s.scan(ctx, name, s.host.Use) // a branch may have moved since the command read the heads
 		}
 	})
 }
 
-// resume starts to deliver all that waits in a repository's outbox.
+// resume starts to deliver the queued events in a repository's outbox.
 func (s *Service) resume(ctx context.Context, repository string) {
 	state, err := s.box.Read(repository)
 	if s.logError(ctx, repository, err); err == nil {
@@ -183,7 +184,8 @@ func (s *Service) resume(ctx context.Context, repository string) {
 	}
 }
 
-// OnMove implements service.MoveListener. Webhooks and readers follow the repository, or end with it.
+// OnMove implements service.MoveListener. Webhooks and mail subscriptions move with a renamed repository, and
+// are removed with a deleted one.
 func (s *Service) OnMove(ctx context.Context, name, newName string) {
 	s.logError(ctx, name, s.box.Move(ctx, name, newName))
 	s.metrics.setQueued(&outbox.State{Repository: name})
@@ -192,12 +194,13 @@ func (s *Service) OnMove(ctx context.Context, name, newName string) {
 	}
 }
 
-// change changes the state of a repository, and starts to deliver what then waits.
+// change applies fn to the outbox state of a repository, and starts to deliver the events that are then
+// queued.
 func (s *Service) change(ctx context.Context, repository string, fn func(*outbox.State) error) error {
 	state, err := s.box.Change(ctx, repository, func(state *outbox.State) error {
 		err := fn(state)
 		if err == nil {
-			s.metrics.setQueued(state) // under the lock, so that no older count overtakes it
+			s.metrics.setQueued(state) // under the lock, so that an older count cannot overwrite this one
 		}
 		return err
 	})
@@ -207,7 +210,7 @@ func (s *Service) change(ctx context.Context, repository string, fn func(*outbox
 	return err
 }
 
-// logError logs an error, if there is one and the daemon does not stop.
+// logError logs err, unless it is nil or the daemon is stopping.
 func (s *Service) logError(ctx context.Context, repository string, err error) {
 	if err != nil && ctx.Err() == nil {
 		s.host.Log().Error("notifications", "repository", repository, "error", err.Error())

@@ -21,22 +21,23 @@ import (
 )
 
 const (
-	// maxTroubles bounds those that wait to be queued.
+	// maxTroubles is the capacity of the channel for failures that are not yet in an outbox.
 	maxTroubles = 256
-	// refusalEvery is how often the refusals of one person in one repository are reported.
-	refusalEvery = time.Minute
+	// refusalInterval is the minimum time between two reported refusals of one person in one repository.
+	refusalInterval = time.Minute
 )
 
-// errOvertaken says that somebody else has changed the heads of a state meanwhile.
-var errOvertaken = errors.New("the heads have changed")
+// errHeadsChanged means that the heads in an outbox state were changed concurrently, so the scan must be
+// repeated.
+var errHeadsChanged = errors.New("the heads have changed")
 
 // opener is Host.Use or Host.Peek.
 type opener func(ctx context.Context, repository string, fn func(*repo.Repo) error) error
 
 // scan queues the events of a repository since the last scan. If that fails, the next scan finds them again.
 func (s *Service) scan(ctx context.Context, repository string, open opener) {
-	err := errOvertaken
-	for errors.Is(err, errOvertaken) {
+	err := errHeadsChanged
+	for errors.Is(err, errHeadsChanged) {
 		var known *outbox.State
 		if known, err = s.box.Read(repository); err == nil && (known.HasAudience() || s.isMailEnabled()) {
 			err = open(ctx, repository, func(r *repo.Repo) error { return s.advance(ctx, r, known) })
@@ -47,7 +48,8 @@ func (s *Service) scan(ctx context.Context, repository string, open opener) {
 	}
 }
 
-// advance brings a state up to its repository.
+// advance queues the events between the heads in known and the repository's current heads, and saves the new
+// heads.
 func (s *Service) advance(ctx context.Context, r *repo.Repo, known *outbox.State) error {
 	genesis, heads, err := readHeads(ctx, r)
 	if err != nil {
@@ -60,7 +62,7 @@ func (s *Service) advance(ctx context.Context, r *repo.Repo, known *outbox.State
 		})
 	}
 
-	if !known.HasAudience() { // then a commit costs no write here
+	if !known.HasAudience() { // track only proposals, so that a commit causes no write to the outbox
 		heads = known.Heads.WithProposalsFrom(heads)
 	}
 	if maps.Equal(heads, known.Heads) {
@@ -73,14 +75,15 @@ func (s *Service) advance(ctx context.Context, r *repo.Repo, known *outbox.State
 
 	return s.enqueue(ctx, known.Repository, events, func(state *outbox.State) error {
 		if !maps.Equal(state.Heads, known.Heads) {
-			return errOvertaken
+			return errHeadsChanged
 		}
 		state.Heads = heads
 		return nil
 	})
 }
 
-// readHeads returns the arguments of State.Follow.
+// readHeads returns the repository's genesis hash and the current heads of its branches, as
+// outbox.State.Follow needs them.
 func readHeads(ctx context.Context, r *repo.Repo) (genesis object.Hash, heads notify.Heads, err error) {
 	d, err := admin.CurrentDirectory(ctx, r.Inside())
 	if err != nil {
@@ -90,24 +93,25 @@ func readHeads(ctx context.Context, r *repo.Repo) (genesis object.Hash, heads no
 	return d.Genesis, heads, err
 }
 
-// enqueue queues events for all who ask for them, in one change with what first does.
-func (s *Service) enqueue(ctx context.Context, repository string, events []notify.Event, first func(*outbox.State) error) error {
-	var roll people.Snapshot
+// enqueue queues events for all their subscribers. It calls prepare first, within the same atomic change of
+// the state.
+func (s *Service) enqueue(ctx context.Context, repository string, events []notify.Event, prepare func(*outbox.State) error) error {
+	var snapshot people.Snapshot
 	if s.isMailEnabled() {
 		var err error
-		if roll, err = s.people.Registry().Snapshot(); err != nil {
+		if snapshot, err = s.people.Registry().Snapshot(); err != nil {
 			return err
 		}
 	}
 
 	var dropped outbox.DropCounts
 	err := s.change(ctx, repository, func(state *outbox.State) error {
-		if err := first(state); err != nil {
+		if err := prepare(state); err != nil {
 			return err
 		}
 		for _, e := range events {
 			e.Data.URL = s.pageOf(repository, e)
-			d := state.Add(e, readersOf(e, state, roll))
+			d := state.Add(e, readersOf(e, state, snapshot))
 			dropped.Hooks, dropped.Readers = dropped.Hooks+d.Hooks, dropped.Readers+d.Readers
 		}
 		return nil
@@ -122,9 +126,10 @@ func (s *Service) enqueue(ctx context.Context, repository string, events []notif
 	return err
 }
 
-// readersOf returns who is to get mail about an event. Whether they may read is asked when it is sent.
-func readersOf(e notify.Event, state *outbox.State, roll people.Snapshot) (names []string) {
-	for _, p := range roll.People {
+// readersOf returns the names of the people who get mail about an event. Their read access is checked when
+// the mail is sent.
+func readersOf(e notify.Event, state *outbox.State, snapshot people.Snapshot) (names []string) {
+	for _, p := range snapshot.People {
 		isConcerned := slices.ContainsFunc(e.Concerned, func(subject string) bool {
 			team, isTeam := strings.CutPrefix(subject, directory.RolePrefix)
 			return subject == p.Name || isTeam && p.In(team)
@@ -162,7 +167,8 @@ func (s *Service) OnTrouble(t service.Trouble) {
 	}
 }
 
-// queueTroubles queues the events that no ledger has, until ctx ends.
+// queueTroubles queues events for refused changes and failed schedules, which no ledger records. It runs
+// until ctx is done.
 func (s *Service) queueTroubles(ctx context.Context) {
 	type troubleKey struct{ repository, who string }
 	lastReported := map[troubleKey]time.Time{}
@@ -178,7 +184,7 @@ func (s *Service) queueTroubles(ctx context.Context) {
 		now := time.Now()
 		e := notify.FailureEvent(now.UTC(), t.Branch, t.Err.Error())
 		if t.Kind == service.Refused {
-			maps.DeleteFunc(lastReported, func(_ troubleKey, at time.Time) bool { return now.Sub(at) >= refusalEvery })
+			maps.DeleteFunc(lastReported, func(_ troubleKey, at time.Time) bool { return now.Sub(at) >= refusalInterval })
 			if _, has := lastReported[troubleKey{t.Repository, t.Who}]; has {
 				continue
 			}
@@ -189,7 +195,7 @@ func (s *Service) queueTroubles(ctx context.Context) {
 	}
 }
 
-// enqueueAfterScan queues an event behind all that has happened before it.
+// enqueueAfterScan scans the repository before it queues e, so that e follows all earlier events.
 func (s *Service) enqueueAfterScan(ctx context.Context, repository string, e notify.Event) error {
 	s.scan(ctx, repository, s.host.Use)
 	known, err := s.box.Read(repository)

@@ -19,11 +19,13 @@ import (
 	"aergo/server/notify/outbox"
 )
 
-// maxRound bounds the messages that are sent before they are noted, and so those that a crash has sent twice.
+// maxRound limits the messages that are sent before their attempts are recorded, and thus the messages that a
+// crash can duplicate.
 const maxRound = 50
 
-// mail tries the first message of each reader to whom one is due. It returns what post does.
-func (s *Service) mail(ctx context.Context, r route) (pause time.Duration, waits bool, err error) {
+// mail tries to send the first queued message of each mail recipient (outbox.Reader) whose message is due. It
+// returns the pause until the next call, and whether more messages may be queued.
+func (s *Service) mail(ctx context.Context, r route) (pause time.Duration, more bool, err error) {
 	select {
 	case s.sessions <- struct{}{}:
 		defer func() { <-s.sessions }()
@@ -35,9 +37,9 @@ func (s *Service) mail(ctx context.Context, r route) (pause time.Duration, waits
 	if err != nil {
 		return 0, false, err
 	}
-	due, pause, waits := dueReaders(state, time.Now())
+	due, pause, more := dueReaders(state, time.Now())
 	if len(due) == 0 {
-		return pause, waits, nil
+		return pause, more, nil
 	}
 
 	sent := s.sendRound(ctx, r.repository, due)
@@ -56,8 +58,8 @@ func (s *Service) mail(ctx context.Context, r route) (pause time.Duration, waits
 	})
 }
 
-// dueReaders returns the readers of the next round; or how long it is until there is one, and false if
-// nothing waits.
+// dueReaders returns up to maxRound readers whose first message is due. If there are none, waits reports
+// whether any message is queued, and pause is the time until the first is due.
 func dueReaders(state *outbox.State, now time.Time) (due []outbox.Reader, pause time.Duration, waits bool) {
 	for _, reader := range state.Readers {
 		switch in, has := reader.Due(now); {
@@ -71,15 +73,15 @@ func dueReaders(state *outbox.State, now time.Time) (due []outbox.Reader, pause 
 	return due, pause, waits
 }
 
-// errBarred says that somebody gets no mail about a repository.
-var errBarred = hint.With(errors.New("the person has no mail address, or no read access to the repository"),
+// errNoRecipient means that a person cannot be sent mail about a repository.
+var errNoRecipient = hint.With(errors.New("the person has no mail address, or no read access to the repository"),
 	"add a mail address to the account, or give the person read access")
 
-// sendRound returns the attempts by the names of readers: nil for a reader who is barred, and none where ctx
-// has ended.
+// sendRound sends each reader's first message, and returns the attempts by reader name. The entry is nil for
+// a reader who cannot be sent mail, and missing if ctx ended first.
 func (s *Service) sendRound(ctx context.Context, repository string, due []outbox.Reader) map[string]*outbox.Attempt {
-	line := mailConn{server: &s.SMTP}
-	defer line.close()
+	conn := mailConn{server: &s.SMTP}
+	defer conn.close()
 
 	sent := map[string]*outbox.Attempt{}
 	for _, reader := range due {
@@ -87,7 +89,7 @@ func (s *Service) sendRound(ctx context.Context, repository string, due []outbox
 		var err error
 		a := s.attempt(repository, reader.Waiting[0], func(e notify.Event, _ *outbox.Attempt) (bool, error) {
 			if to, err = s.addressOf(ctx, reader.Name, repository); err == nil {
-				err = line.send(ctx, s.composeMail(e, to))
+				err = conn.send(ctx, s.composeMail(e, to))
 			}
 			return errors.Is(err, mailer.ErrRejected), err
 		})
@@ -95,7 +97,7 @@ func (s *Service) sendRound(ctx context.Context, repository string, due []outbox
 		switch {
 		case err != nil && ctx.Err() != nil:
 			return sent
-		case errors.Is(err, errBarred):
+		case errors.Is(err, errNoRecipient):
 			sent[reader.Name] = nil
 		default:
 			sent[reader.Name] = &a
@@ -104,45 +106,46 @@ func (s *Service) sendRound(ctx context.Context, repository string, due []outbox
 	return sent
 }
 
-// addressOf returns where a person gets mail about a repository now, or errBarred.
+// addressOf returns the current mail address of a person. It returns errNoRecipient if the person has none,
+// is inactive, or may not read the repository.
 func (s *Service) addressOf(ctx context.Context, name, repository string) (string, error) {
 	p, err := s.people.Registry().ByName(name)
 	if err != nil {
 		return "", err
 	}
 	if p == nil || !p.IsActive() || p.Email == "" {
-		return "", errBarred
+		return "", errNoRecipient
 	}
 
 	err = s.host.Use(ctx, repository, func(r *repo.Repo) error {
 		may, err := s.host.MayRead(ctx, p.Identity(), repository, r)
 		if err == nil && !may {
-			return errBarred
+			return errNoRecipient
 		}
 		return err
 	})
 	if errors.Is(err, repo.ErrNoRepository) {
-		err = errBarred
+		err = errNoRecipient
 	}
 	return p.Email, err
 }
 
-// mailConn is the connection of a round, which is made when it is needed.
+// mailConn is the SMTP connection for one round of messages. It connects on first use.
 type mailConn struct {
 	server  *mailer.Server
 	session *mailer.Session
-	down    error // why there is none; the round does not ask twice
+	dialErr error // set if connecting failed; the round does not retry
 }
 
-func (l *mailConn) send(ctx context.Context, what *mailer.Message) error {
-	if l.session == nil && l.down == nil {
-		l.session, l.down = l.server.Dial(ctx)
+func (l *mailConn) send(ctx context.Context, msg *mailer.Message) error {
+	if l.session == nil && l.dialErr == nil {
+		l.session, l.dialErr = l.server.Dial(ctx)
 	}
-	if l.down != nil {
-		return l.down
+	if l.dialErr != nil {
+		return l.dialErr
 	}
 
-	err := l.session.Send(what)
+	err := l.session.Send(msg)
 	if err != nil {
 		l.close()
 	}
@@ -158,20 +161,20 @@ func (l *mailConn) close() {
 
 func (s *Service) composeMail(e notify.Event, to string) *mailer.Message {
 	d := e.Data
-	l := &mailer.Message{From: s.from, To: to, ID: e.ID, Time: e.Time, Subject: "[" + d.Repository + "] " + d.Summary, Text: mailText(e)}
+	msg := &mailer.Message{From: s.from, To: to, ID: e.ID, Time: e.Time, Subject: "[" + d.Repository + "] " + d.Summary, Text: mailText(e)}
 	if d.Proposal != nil {
-		l.Thread = fmt.Sprintf("proposal.%d.%.16s", d.Proposal.Number, object.Sum([]byte(d.Repository)).String())
+		msg.Thread = fmt.Sprintf("proposal.%d.%.16s", d.Proposal.Number, object.Sum([]byte(d.Repository)).String())
 	}
 
-	l.Text += "\n-- \nYou received this mail because you watch " + d.Repository + " or are involved. To change that, open its Watch page.\n"
+	msg.Text += "\n-- \nYou received this mail because you watch " + d.Repository + " or are involved. To change that, open its Watch page.\n"
 	if s.url != "" {
-		l.Text += s.url + gateway.Link(d.Repository, "watch") + "\n"
+		msg.Text += s.url + gateway.Link(d.Repository, "watch") + "\n"
 	}
-	return l
+	return msg
 }
 
-// mailText writes an event for people. What users have written is indented or quoted, so that it cannot pass
-// for the host's.
+// mailText returns the body of the mail about an event. Text written by users is indented or quoted, so that
+// it cannot be mistaken for the host's.
 func mailText(e notify.Event) string {
 	d := e.Data
 	var details []string
@@ -187,7 +190,7 @@ func mailText(e notify.Event) string {
 	for line := range strings.Lines(d.Text) {
 		details = append(details, "> "+words.Clean(strings.TrimRight(line, "\r\n")))
 	}
-	if e.Type == notify.RuleRefused { // the error of a schedule reveals other hosts, and is not for all who may read
+	if e.Type == notify.RuleRefused { // a schedule's error reveals other hosts, so it is not mailed
 		details = append(details, "  "+words.Clean(d.Error))
 	}
 

@@ -8,13 +8,13 @@ import (
 	"aergo/server/notify/outbox"
 )
 
-// The channels.
+// The ways in which a notification can be delivered.
 const (
 	byWebhook = "webhook"
 	byMail    = "mail"
 )
 
-// metrics are what the service counts. The zero value has counted nothing.
+// metrics holds the service's counters. The zero value is ready to use.
 type metrics struct {
 	mu       sync.Mutex
 	attempts map[attemptKind]int
@@ -35,7 +35,7 @@ func (m *metrics) countAttempts(channel string, outcome outbox.Outcome, n int) {
 	m.attempts[attemptKind{channel, outcome}] += n
 }
 
-// setQueued takes in what waits in a repository now.
+// setQueued records the current number of queued events in a repository.
 func (m *metrics) setQueued(state *outbox.State) {
 	now := map[string]int{}
 	for _, h := range state.Hooks {
@@ -56,8 +56,8 @@ func (m *metrics) setQueued(state *outbox.State) {
 // Describe implements prometheus.Collector.
 func (s *Service) Describe(to chan<- *prometheus.Desc) { prometheus.DescribeByCollect(s, to) }
 
-// Collect implements prometheus.Collector. Each series is always there, so that a rule sees the first
-// failure.
+// Collect implements prometheus.Collector. It reports every series even when it is zero, so that an alerting
+// rule sees the first failure.
 func (s *Service) Collect(to chan<- prometheus.Metric) {
 	attempts := prometheus.NewDesc("aergo_deliveries_total",
 		"Attempts to deliver an event, by channel and outcome.", []string{"channel", "outcome"}, nil)

@@ -39,7 +39,8 @@ func (s *Service) part() gateway.Part {
 	}
 }
 
-// syncToHeads returns what makes a state that of a visit's repository as it stands.
+// syncToHeads reads the current heads of the visited repository, and returns a function that passes them to
+// State.Follow.
 func (s *Service) syncToHeads(v gateway.Visit) (follow func(*outbox.State), err error) {
 	err = s.host.Use(v.Context(), v.Name(), func(r *repo.Repo) error {
 		genesis, heads, err := readHeads(v.Context(), r)
@@ -49,7 +50,7 @@ func (s *Service) syncToHeads(v gateway.Visit) (follow func(*outbox.State), err 
 	return follow, err
 }
 
-// read returns the state of a visit's repository.
+// read returns the outbox state of the visited repository.
 func (s *Service) read(v gateway.Visit) (*outbox.State, error) {
 	follow, err := s.syncToHeads(v)
 	if err != nil {
@@ -62,7 +63,7 @@ func (s *Service) read(v gateway.Visit) (*outbox.State, error) {
 	return state, err
 }
 
-// edit changes it.
+// edit applies fn to the outbox state of the visited repository.
 func (s *Service) edit(v gateway.Visit, fn func(*outbox.State) error) error {
 	follow, err := s.syncToHeads(v)
 	if err != nil {
@@ -78,10 +79,10 @@ func (s *Service) edit(v gateway.Visit, fn func(*outbox.State) error) error {
 	return err
 }
 
-// hooksJSON is the webhooks of a repository.
+// hooksJSON lists the webhooks of a repository.
 type hooksJSON struct {
 	Items []outbox.HookJSON `json:"items"`
-	Next  *string           `json:"next"` // as in all lists; this one is never cut
+	Next  *string           `json:"next"` // always null, since this list is never paginated
 }
 
 func (s *Service) hooksOf(v gateway.Visit) (hooksJSON, error) {
@@ -105,7 +106,7 @@ func (s *Service) hooks(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(all), err
 }
 
-// hooksPage shows the webhooks, and the secret of one that is new.
+// hooksPage shows the webhooks. If added is not nil, it also shows that webhook's new secret.
 func (s *Service) hooksPage(v gateway.Visit, added *outbox.HookJSON) (gateway.Answer, error) {
 	all, err := s.hooksOf(v)
 	if err != nil {
@@ -159,19 +160,19 @@ func (s *Service) changeHooksByForm(v gateway.Visit) (gateway.Answer, error) {
 	switch {
 	case err != nil:
 		return gateway.Answer{}, err
-	case h.Secret != "": // no address can show it again
+	case h.Secret != "": // do not redirect, since the secret can be shown only once
 		return s.hooksPage(v, &h)
 	}
 	return gateway.SeeOther(gateway.Link(v.Name(), "hooks")), nil
 }
 
-// watchJSON is how somebody watches a repository.
+// watchJSON describes a person's mail subscription to a repository.
 type watchJSON struct {
 	Level   outbox.Level `json:"level"`
-	Address string       `json:"address"` // empty if the host knows none
+	Address string       `json:"address"` // the mail address; empty if the host knows none
 	Sends   bool         `json:"sends"`   // the host has a mail server
 	Waiting int          `json:"waiting"`
-	Failing bool         `json:"failing"` // the last message was not taken
+	Failing bool         `json:"failing"` // the last message could not be delivered
 }
 
 func (s *Service) watchOf(v gateway.Visit) (watchJSON, error) {

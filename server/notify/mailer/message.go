@@ -20,7 +20,8 @@ import (
 const (
 	maxSubjectRunes = 200
 	maxAddressBytes = 254
-	// wordBytes is how much of a text an encoded word holds, so that its line has at most 76 characters.
+	// wordBytes is the number of bytes of text in one encoded word, chosen so that its line has at most 76
+	// characters.
 	wordBytes = 39
 )
 
@@ -28,14 +29,15 @@ const (
 type Message struct {
 	From    mail.Address
 	To      string
-	ID      string // of letters, digits and _ . -; the sender's domain is added
+	ID      string // letters, digits and _ . - only; the sender's domain is appended
 	Thread  string // like ID, and the same in messages that belong together; may be empty
 	Time    time.Time
 	Subject string
 	Text    string
 }
 
-// CheckAddress returns an error unless a text is one address of ASCII, without a name or brackets.
+// CheckAddress returns an error unless typed is a single ASCII mail address, without a display name or angle
+// brackets.
 func CheckAddress(typed string) error {
 	a, err := mail.ParseAddress(typed)
 	if err != nil || a.Address != typed || len(typed) > maxAddressBytes || !isPlain(typed) {
@@ -45,7 +47,7 @@ func CheckAddress(typed string) error {
 	return nil
 }
 
-// Bytes returns the message as it is sent. The error is that of CheckAddress.
+// Bytes returns the message in wire format. It fails if CheckAddress rejects the recipient.
 func (l *Message) Bytes() ([]byte, error) {
 	if err := CheckAddress(l.To); err != nil {
 		return nil, err
@@ -77,8 +79,8 @@ func (l *Message) Bytes() ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// encodeHeader returns the beginning of a text as the value of a header. Package mime would leave a text as
-// it is that looks like an encoded word, and would not fold a long one.
+// encodeHeader truncates text to maxSubjectRunes, and encodes it as a header value. Package mime is not used,
+// because it would leave text that looks like an encoded word unchanged, and would not fold long text.
 func encodeHeader(text string) string {
 	if runes := []rune(text); len(runes) > maxSubjectRunes {
 		text = string(runes[:maxSubjectRunes]) + "..."

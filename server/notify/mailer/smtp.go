@@ -19,24 +19,24 @@ import (
 	"aergo/internal/hint"
 )
 
-// timeout bounds the making of a connection, and the sending of each message.
+// timeout limits the time for connecting, and for sending each message.
 const timeout = time.Minute
 
 var (
-	// ErrRejected says that a message will never be taken.
+	// ErrRejected is wrapped if a message is rejected permanently.
 	ErrRejected = hint.With(errors.New("the mail server rejected the message"),
 		"check the recipient's address, and the daemon's smtp settings with aergo daemon --show-config")
-	// ErrClear says that a server could only be spoken to in the clear.
+	// ErrClear is wrapped if the server offers no encryption, and Server.Clear is not set.
 	ErrClear = hint.With(errors.New("the server does not offer STARTTLS, and the daemon's setting smtp_clear is off"),
 		"use an smtps:// address, or turn smtp_clear on if the network is trusted")
 )
 
-// Server is a mail server that takes messages.
+// Server describes an SMTP server and how to log in to it.
 type Server struct {
 	URL            string // smtps://HOST[:465] for TLS, smtp://HOST[:587] for STARTTLS
-	Clear          bool   // smtp:// does without STARTTLS
+	Clear          bool   // skip STARTTLS for smtp://
 	User, Password string
-	Roots          *x509.CertPool // nil for the system's
+	Roots          *x509.CertPool // nil means the system's root certificates
 }
 
 // Check returns an error unless the URL is that of a mail server.
@@ -55,14 +55,14 @@ func (s *Server) address() (*url.URL, error) {
 	return u, nil
 }
 
-// Session is a connection to a server. It is for one goroutine.
+// Session is a connection to a mail server. It is not safe for concurrent use.
 type Session struct {
-	conn   net.Conn
-	client *smtp.Client
-	forget func() bool // the end of the context
+	conn         net.Conn
+	client       *smtp.Client
+	stopWatching func() bool // stops closing conn when the context is done
 }
 
-// Dial connects and logs in. The session is cut when ctx ends.
+// Dial connects and logs in. The connection is closed when ctx is done.
 func (s *Server) Dial(ctx context.Context) (*Session, error) {
 	u, err := s.address()
 	if err != nil {
@@ -73,9 +73,9 @@ func (s *Server) Dial(ctx context.Context) (*Session, error) {
 		return nil, err
 	}
 
-	session := &Session{conn: conn, forget: context.AfterFunc(ctx, func() { _ = conn.Close() })}
+	session := &Session{conn: conn, stopWatching: context.AfterFunc(ctx, func() { _ = conn.Close() })}
 	if session.client, err = s.greet(conn, u); err != nil {
-		session.forget()
+		session.stopWatching()
 		_ = conn.Close()
 		return nil, fmt.Errorf("%s: %w", u.Host, err)
 	}
@@ -118,7 +118,7 @@ func (s *Server) greet(conn net.Conn, u *url.URL) (*smtp.Client, error) {
 	return c, c.Auth(auth)
 }
 
-// loginAuth is the mechanism LOGIN, which some servers have in the place of PLAIN.
+// loginAuth implements the LOGIN mechanism, which some servers offer instead of PLAIN.
 type loginAuth struct{ answers []string }
 
 // Start implements smtp.Auth.
@@ -144,22 +144,22 @@ func (l *loginAuth) Next(_ []byte, more bool) ([]byte, error) {
 	return []byte(answer), nil
 }
 
-// Send hands a message over. The error wraps ErrRejected if trying again is of no use. After an error the
-// session is only to be closed.
-func (s *Session) Send(l *Message) error {
-	message, err := l.Bytes()
+// Send sends a message. The error wraps ErrRejected if retrying is pointless. After an error, the caller must
+// close the session.
+func (s *Session) Send(msg *Message) error {
+	message, err := msg.Bytes()
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrRejected, err)
 	}
 	if err := s.conn.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return err
 	}
-	if err := s.client.Mail(l.From.Address); err != nil {
+	if err := s.client.Mail(msg.From.Address); err != nil {
 		return markPermanent(err)
 	}
 
-	const tooManyRecipients = 552 // RFC 5321, 4.5.3.1.10, has a client take it for temporary here
-	if err := s.client.Rcpt(l.To); err != nil {
+	const tooManyRecipients = 552 // temporary as a reply to RCPT; see RFC 5321, 4.5.3.1.10
+	if err := s.client.Rcpt(msg.To); err != nil {
 		return markPermanent(err, tooManyRecipients)
 	}
 	return markPermanent(s.transmit(message))
@@ -169,8 +169,8 @@ func (s *Session) Send(l *Message) error {
 // login, which the operator can correct while the message waits. Class 4 and broken connections are
 // temporary.
 func markPermanent(err error, exceptions ...int) error {
-	said := new(textproto.Error)
-	if errors.As(err, &said) && said.Code/100 == 5 && !slices.Contains(append(exceptions, 530, 534, 535, 538), said.Code) {
+	reply := new(textproto.Error)
+	if errors.As(err, &reply) && reply.Code/100 == 5 && !slices.Contains(append(exceptions, 530, 534, 535, 538), reply.Code) {
 		return fmt.Errorf("%w: %w", ErrRejected, err)
 	}
 	return err
@@ -189,7 +189,7 @@ func (s *Session) transmit(message []byte) error {
 
 // Close ends the session.
 func (s *Session) Close() {
-	_ = s.client.Quit() // what was sent has been acknowledged
-	s.forget()
+	_ = s.client.Quit() // sent messages are already acknowledged
+	s.stopWatching()
 	_ = s.conn.Close()
 }

@@ -24,14 +24,14 @@ type HookConfig struct {
 
 // Hook is a webhook.
 type Hook struct {
-	ID int `json:"id"` // no later one of the repository has it
+	ID int `json:"id"` // never reused within the repository
 	HookConfig
 	By     string    `json:"by"`
 	Added  time.Time `json:"added"`
 	Secret string    `json:"secret"`
 	Queue
 
-	Disabled  string    `json:"disabled,omitempty"`   // why nothing is sent; events still queue
+	Disabled  string    `json:"disabled,omitempty"`   // why the webhook is disabled; events still queue
 	OldSecret string    `json:"old_secret,omitempty"` // signs too, for rotationOverlap after Rotated
 	Rotated   time.Time `json:"rotated,omitzero"`
 }
@@ -39,7 +39,7 @@ type Hook struct {
 // rotationOverlap is how long a receiver has to change to a new secret.
 const rotationOverlap = 24 * time.Hour
 
-// Secrets returns the secrets that sign at some time.
+// Secrets returns the secrets with which a delivery is signed at the time now.
 func (h *Hook) Secrets(now time.Time) []string {
 	if h.OldSecret != "" && now.Before(h.Rotated.Add(rotationOverlap)) {
 		return []string{h.Secret, h.OldSecret}
@@ -47,8 +47,8 @@ func (h *Hook) Secrets(now time.Time) []string {
 	return []string{h.Secret}
 }
 
-// Describe says what an action has done, for the audit. Of the address it has only the host, since many
-// receivers have a token in the rest.
+// Describe describes a completed action for the audit log. It includes only the scheme and host of the URL,
+// since many receivers have a token in the rest.
 func (h HookJSON) Describe(action HookAction) string {
 	u, err := url.Parse(h.URL)
 	if err != nil {
@@ -66,7 +66,7 @@ func (h *Hook) wants(e notify.Event) bool {
 	return ofBranch && (len(h.Events) == 0 || slices.ContainsFunc(h.Events, e.Type.Is))
 }
 
-// RecordAttempt records an attempt of the first event that waits, and returns what has become of it.
+// RecordAttempt records an attempt to deliver the first queued event, and returns its final outcome.
 func (h *Hook) RecordAttempt(a Attempt) Outcome { return h.recordAttempt(a, maxRecent) }
 
 // HookJSON is a webhook as commands, routes and pages show it.
@@ -75,10 +75,10 @@ type HookJSON struct {
 	HookConfig
 	By     string    `json:"by"`
 	Added  time.Time `json:"added"`
-	Secret string    `json:"secret,omitempty"` // only when it is new
+	Secret string    `json:"secret,omitempty"` // set only after Add and Rotate
 
-	State      string    `json:"state"`              // "disabled", or by the last attempt "new", "ok" or "failing"
-	Disabled   string    `json:"disabled,omitempty"` // why
+	State      string    `json:"state"`              // "new", "ok", "failing" or "disabled"
+	Disabled   string    `json:"disabled,omitempty"` // why the webhook is disabled
 	Waiting    int       `json:"waiting"`
 	Next       time.Time `json:"next,omitzero"`
 	Dropped    uint64    `json:"dropped"`
@@ -117,16 +117,17 @@ const (
 	Disable   HookAction = "disable" // only the daemon does it
 )
 
-// Request asks for something to be done with webhooks.
+// Request describes an action on a repository's webhooks.
 type Request struct {
 	Verb       HookAction `json:"-"`
-	HookConfig            // with Add
-	Hook       int        `json:"id"`    // with the others
-	Event      string     `json:"event"` // with Redeliver: the ID of one of the last deliveries
+	HookConfig            // for Add
+	Hook       int        `json:"id"`    // for all other actions
+	Event      string     `json:"event"` // for Redeliver: the ID of a recent delivery
 }
 
-// Do does what somebody asks for, and returns the webhook; a new one with its secret. The error wraps
-// problem.ErrUsage, or fs.ErrNotExist if the webhook or the event is not there.
+// Do performs req for the identity named by, and returns the affected webhook. After Add and Rotate, the
+// result includes the secret. The error wraps problem.ErrUsage, or fs.ErrNotExist if the webhook or the event
+// does not exist.
 func (s *State) Do(req Request, by string, now time.Time) (HookJSON, error) {
 	if req.Verb == Add {
 		return s.addHook(req.HookConfig, by, now)
@@ -143,7 +144,7 @@ func (s *State) Do(req Request, by string, now time.Time) (HookJSON, error) {
 
 	var number uint64
 	switch req.Verb {
-	case Enable: // the caller answers for it from now on
+	case Enable: // the caller becomes responsible for the webhook
 		h.Disabled, h.By, h.Next = "", by, time.Time{}
 		return h.JSON(), nil
 	case Rotate:
@@ -203,7 +204,7 @@ func (s *State) addHook(w HookConfig, by string, now time.Time) (HookJSON, error
 	return out, nil
 }
 
-// ParseID reads the ID of a webhook. The error wraps problem.ErrUsage.
+// ParseID parses the ID of a webhook. The error wraps problem.ErrUsage.
 func ParseID(typed string) (int, error) {
 	id, err := strconv.Atoi(typed)
 	if err != nil {
@@ -212,7 +213,8 @@ func ParseID(typed string) (int, error) {
 	return id, nil
 }
 
-// Hook returns the webhook with an ID, until one is added or removed. The error wraps fs.ErrNotExist.
+// Hook returns the webhook with the given ID. The pointer is valid until a webhook is added or removed. The
+// error wraps fs.ErrNotExist.
 func (s *State) Hook(id int) (*Hook, error) {
 	if at := slices.IndexFunc(s.Hooks, func(h Hook) bool { return h.ID == id }); at >= 0 {
 		return &s.Hooks[at], nil
@@ -224,7 +226,7 @@ func (s *State) errMissing(what string) error {
 	return problem.WithHint("aergo hooks "+s.Repository+" lists webhooks and their deliveries", missingError(what))
 }
 
-// missingError is an fs.ErrNotExist in other words.
+// missingError is an error with its own message that wraps fs.ErrNotExist.
 type missingError string
 
 func (e missingError) Error() string { return string(e) }

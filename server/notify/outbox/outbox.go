@@ -1,10 +1,10 @@
-// Package outbox stores, for each repository of a host, who subscribes to its events, and what each
-// subscriber has yet to receive.
+// Package outbox stores, for each repository of a host, the subscribers to its events, and the events that
+// each subscriber has yet to receive.
 //
 // A repository has a folder with a file for each event, and one state file, which is replaced as a whole
-// under a lock. The state holds both the heads up to which events were found and the queues of those events,
-// so a crash neither loses an event nor gives it a second ID. Commands and the daemon may change it at the
-// same time.
+// under a lock. The state holds both the heads up to which events were found and the queues of these events,
+// so a crash neither loses an event nor gives it a second ID. Commands and the daemon may change the state
+// concurrently.
 //
 // The package sends nothing and checks no rights.
 package outbox
@@ -28,22 +28,22 @@ import (
 	"aergo/server/notify"
 )
 
-// Folder is the name of the box's folder among the daemon's own.
+// Folder is the name of the outbox's folder inside the daemon's folder.
 const Folder = "news"
 
 const (
-	version     = 1
-	stateFile   = "state.json"
-	knockFolder = "knocks" // has an empty file for each repository whose state a command has changed
+	version      = 1
+	stateFile    = "state.json"
+	signalFolder = "knocks" // has an empty file for each repository whose state a command has changed
 )
 
-// Box is the states of all repositories. It is safe for concurrent use.
+// Box stores the outbox states of all repositories of a host. It is safe for concurrent use.
 type Box struct {
 	folder string
 	cipher *crypt.Cipher // may be nil
 }
 
-// Open returns the box in a folder, which need not be there.
+// Open returns the box in a folder, which need not exist.
 func Open(folder string) *Box { return &Box{folder: folder} }
 
 // OpenOn is like Open for a host that may be encrypted, in which case it needs keys.
@@ -52,7 +52,8 @@ func OpenOn(root, folder string, keys *key.Keyring) (*Box, error) {
 	return &Box{folder, cipher}, err
 }
 
-// folderName returns the name of a repository's folder. Its own name may be too long for that.
+// folderName returns the name of a repository's folder. It is a hash, because the repository's name may be
+// too long for a file name.
 func folderName(repository string) string { return object.Sum([]byte(repository)).String()[:32] }
 
 func eventFile(number uint64) string { return strconv.FormatUint(number, 10) + ".json" }
@@ -66,8 +67,8 @@ func (b *Box) Read(repository string) (*State, error) {
 	return s, err
 }
 
-func (b *Box) read(place string) (*State, error) {
-	s, path := new(State), filepath.Join(b.folder, place, stateFile)
+func (b *Box) read(name string) (*State, error) {
+	s, path := new(State), filepath.Join(b.folder, name, stateFile)
 	if err := b.readJSON(path, s); err != nil {
 		return nil, err
 	}
@@ -77,7 +78,7 @@ func (b *Box) read(place string) (*State, error) {
 	return s, nil
 }
 
-// Event returns the event with a number, as long as a queue names it.
+// Event returns the event with the given number. An event is stored only as long as a queue refers to it.
 func (b *Box) Event(repository string, number uint64) (e notify.Event, err error) {
 	err = b.readJSON(filepath.Join(b.folder, folderName(repository), eventFile(number)), &e)
 	return e, err
@@ -119,9 +120,9 @@ func (b *Box) Change(ctx context.Context, repository string, fn func(*State) err
 		return nil, err
 	}
 
-	// Until the state names them, the files of events count for nothing, and are written over.
+	// Write the event files first. Until the state refers to them, they are ignored and can be overwritten.
 	after := s.referencedEvents()
-	for number, e := range s.fresh {
+	for number, e := range s.unsaved {
 		if after[number] {
 			err = errors.Join(err, b.writeJSON(folder, eventFile(number), e))
 		}
@@ -138,14 +139,14 @@ func (b *Box) Change(ctx context.Context, repository string, fn func(*State) err
 
 	for number := range before {
 		if !after[number] {
-			_ = os.Remove(filepath.Join(folder, eventFile(number))) // one that stays only takes space
+			_ = os.Remove(filepath.Join(folder, eventFile(number))) // a leftover file only wastes space
 		}
 	}
 	return s, nil
 }
 
-// Move gives a repository's state another name, or removes it if newName is empty. It replaces what an
-// earlier repository of that name has left.
+// Move renames a repository's state, or removes it if newName is empty. It replaces any state left by an
+// earlier repository named newName.
 func (b *Box) Move(ctx context.Context, repository, newName string) error {
 	from, to := filepath.Join(b.folder, folderName(repository)), filepath.Join(b.folder, folderName(newName))
 	if _, err := os.Stat(from); err != nil || newName == "" {
@@ -165,35 +166,35 @@ func (b *Box) Move(ctx context.Context, repository, newName string) error {
 	return durable.Folder(durable.Disk(b.folder), ".")
 }
 
-func (b *Box) writeJSON(folder, name string, what any) error {
-	text, err := json.Marshal(what)
+func (b *Box) writeJSON(folder, name string, v any) error {
+	text, err := json.Marshal(v)
 	if err != nil {
 		return err
 	}
 	return durable.Replace(durable.Disk(folder), name, b.cipher.Encrypt(text), 0o600)
 }
 
-// Signal notes for the daemon that another process has changed the state of a repository.
+// Signal notifies the daemon that another process has changed the state of a repository.
 func (b *Box) Signal(repository string) error {
-	folder := filepath.Join(b.folder, knockFolder)
+	folder := filepath.Join(b.folder, signalFolder)
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return err
 	}
 	return os.WriteFile(filepath.Join(folder, folderName(repository)), nil, 0o600)
 }
 
-// Signaled returns the repositories that were signaled since its last call, even if it returns an error about
-// others.
+// Signaled returns the repositories that were signaled since its last call. If some signals cannot be read,
+// it returns the other repositories along with the error.
 func (b *Box) Signaled() (repositories []string, err error) {
-	knocks, err := os.ReadDir(filepath.Join(b.folder, knockFolder))
+	signals, err := os.ReadDir(filepath.Join(b.folder, signalFolder))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 
-	for _, knock := range knocks {
-		removed := os.Remove(filepath.Join(b.folder, knockFolder, knock.Name()))
-		s, read := b.read(knock.Name())
-		if err = errors.Join(err, removed, read); read == nil {
+	for _, signal := range signals {
+		removeErr := os.Remove(filepath.Join(b.folder, signalFolder, signal.Name()))
+		s, read := b.read(signal.Name())
+		if err = errors.Join(err, removeErr, read); read == nil {
 			repositories = append(repositories, s.Repository)
 		}
 	}

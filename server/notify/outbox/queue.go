@@ -9,56 +9,57 @@ import (
 	"aergo/server/notify/webhook"
 )
 
-// A queue is tried again after firstRetry, then after twice as long each time, up to lastRetry. So
-// MaxAttempts of one event take about three days.
+// A failed delivery is retried after firstRetry, and the delay doubles up to lastRetry. MaxAttempts attempts
+// of one event thus take about three days.
 const (
 	firstRetry  = 5 * time.Second
 	lastRetry   = time.Hour
 	MaxAttempts = 80
 )
 
-// Outcome is what has become of an attempt.
+// Outcome is the result of a delivery attempt.
 type Outcome string
 
 // The outcomes.
 const (
 	Delivered Outcome = "delivered"
-	Failed    Outcome = "failed" // and will be tried again
+	Failed    Outcome = "failed" // the delivery will be retried
 	GivenUp   Outcome = "given-up"
 )
 
 // Attempt is one try to deliver an event.
 type Attempt struct {
-	Event   uint64      `json:"event"` // its number in the repository's outbox
+	Event   uint64      `json:"event"` // the event's number in the repository's outbox
 	ID      string      `json:"id"`
 	Type    notify.Type `json:"type"`
 	Time    time.Time   `json:"time"`
 	Outcome Outcome     `json:"outcome"`
-	Tries   int         `json:"tries"`            // with this one
-	Status  int         `json:"status,omitempty"` // of HTTP
+	Tries   int         `json:"tries"`            // number of attempts, including this one
+	Status  int         `json:"status,omitempty"` // HTTP status code
 	Error   string      `json:"error,omitempty"`
 
-	RetryAfter time.Duration `json:"-"` // the least pause that the receiver has asked for
+	RetryAfter time.Duration `json:"-"` // minimum delay requested by the receiver
 }
 
-// Queue is what one receiver has yet to get, and what it has got last.
+// Queue holds the undelivered events of one receiver, and its recent delivery attempts.
 type Queue struct {
 	Waiting  []uint64  `json:"waiting,omitempty"`  // numbers of events, in the order of delivery
-	Failures int       `json:"failures,omitempty"` // of the first of them
-	Next     time.Time `json:"next,omitzero"`      // when that is due; zero for at once
+	Failures int       `json:"failures,omitempty"` // failed attempts of the first event
+	Next     time.Time `json:"next,omitzero"`      // when the first event is due; zero means now
 	Dropped  uint64    `json:"dropped,omitempty"`  // events dropped because the queue was full
-	Recent   []Attempt `json:"recent,omitempty"`   // the newest first; of tries in a row the last
+	Recent   []Attempt `json:"recent,omitempty"`   // newest first; a retry replaces the previous attempt
 }
 
-// Due returns how long it is until the first event is to be tried, and false if none waits.
+// Due returns the time until the first event is due, and whether any event is queued.
 func (q *Queue) Due(now time.Time) (in time.Duration, waits bool) {
-	if in = q.Next.Sub(now); in < 0 || in > webhook.MaxRetryAfter { // the clock was set back
+	if in = q.Next.Sub(now); in < 0 || in > webhook.MaxRetryAfter { // overdue, or the clock was set back
 		in = 0
 	}
 	return in, len(q.Waiting) > 0
 }
 
-// push adds an event, and returns false if the oldest that is not being tried has had to go for it.
+// push appends an event to the queue. If the queue is full, it drops the oldest event after the first, which
+// may be in flight, and returns false.
 func (q *Queue) push(number uint64, capacity int) bool {
 	if q.Waiting = append(q.Waiting, number); len(q.Waiting) <= capacity {
 		return true
@@ -68,8 +69,8 @@ func (q *Queue) push(number uint64, capacity int) bool {
 	return false
 }
 
-// recordAttempt records an attempt of the first event, keeps a number of attempts, and returns the outcome,
-// which is GivenUp for the last failure.
+// recordAttempt records an attempt to deliver the first event, and retains at most keep recent attempts. It
+// returns the outcome, which becomes GivenUp after MaxAttempts failures.
 func (q *Queue) recordAttempt(a Attempt, keep int) Outcome {
 	if len(q.Waiting) == 0 || q.Waiting[0] != a.Event {
 		return a.Outcome // the queue was emptied meanwhile

@@ -9,31 +9,32 @@ import (
 	"aergo/server/notify"
 )
 
-// Bounds of a state.
+// Limits on the size of a State.
 const (
 	MaxHooks         = 20
 	MaxHookWaiting   = 1000
 	MaxReaderWaiting = 100
-	maxRecent        = 20 // attempts of a webhook
+	maxRecent        = 20 // recent attempts kept per webhook
 )
 
 // State holds the subscribers to a repository's events, and their queues.
 type State struct {
 	Version    int          `json:"version"`
 	Repository string       `json:"repository"`
-	Genesis    object.Hash  `json:"genesis"` // of its Directory
-	Heads      notify.Heads `json:"heads"`   // up to which events were found; nil before Follow
+	Genesis    object.Hash  `json:"genesis"` // genesis of the repository's Directory
+	Heads      notify.Heads `json:"heads"`   // the heads of the last scan; nil before Follow
 	LastEvent  uint64       `json:"last_event"`
 	LastHook   int          `json:"last_hook"`
 
 	Hooks   []Hook   `json:"hooks"`
 	Readers []Reader `json:"readers"`
 
-	fresh map[uint64]notify.Event // that are not in files yet
+	unsaved map[uint64]notify.Event // new events that are not in files yet
 }
 
-// Follow makes the state that of a repository with some heads, before somebody is added. What has happened
-// while nobody listened is no news, and a new repository has nothing of an earlier one of its name.
+// Follow synchronizes the state with a repository's genesis and heads, and must be called before a subscriber
+// is added. If there are no subscribers, it skips to heads, so that earlier events are not reported. If the
+// genesis differs, the subscribers belong to an earlier repository of the same name, and are dropped.
 func (s *State) Follow(genesis object.Hash, heads notify.Heads) {
 	if s.Genesis != genesis {
 		s.Genesis, s.Hooks, s.Readers = genesis, nil, nil
@@ -43,7 +44,8 @@ func (s *State) Follow(genesis object.Hash, heads notify.Heads) {
 	}
 }
 
-// HasAudience reports whether anybody asks for more than the proposals that concern them.
+// HasAudience reports whether there is a webhook, or a person who has subscribed to more events than the
+// proposals that concern them personally.
 func (s *State) HasAudience() bool {
 	return len(s.Hooks) > 0 || slices.ContainsFunc(s.Readers, func(r Reader) bool { return r.Level.Watches() })
 }
@@ -51,8 +53,8 @@ func (s *State) HasAudience() bool {
 // DropCounts counts the events that were dropped to make space for a new event.
 type DropCounts struct{ Hooks, Readers int }
 
-// Add gives an event its ID, and queues it for the webhooks that ask for it, and for the people with some
-// names.
+// Add assigns an ID to an event, and queues it for the webhooks that subscribe to it and for the named
+// readers.
 func (s *State) Add(e notify.Event, readers []string) (dropped DropCounts) {
 	number := s.store(e)
 	for i := range s.Hooks {
@@ -69,17 +71,17 @@ func (s *State) Add(e notify.Event, readers []string) (dropped DropCounts) {
 }
 
 func (s *State) store(e notify.Event) (number uint64) {
-	if s.fresh == nil {
-		s.fresh = map[uint64]notify.Event{}
+	if s.unsaved == nil {
+		s.unsaved = map[uint64]notify.Event{}
 	}
 	s.LastEvent++
 	e.ID, e.Data.Repository = "msg_"+rand.Text(), s.Repository
-	s.fresh[s.LastEvent] = e
+	s.unsaved[s.LastEvent] = e
 	return s.LastEvent
 }
 
-// referencedEvents returns the numbers of the events that have to be kept: those that wait, and those that
-// can be delivered again.
+// referencedEvents returns the numbers of the events that must be kept: queued events, and recent events that
+// can be redelivered.
 func (s *State) referencedEvents() map[uint64]bool {
 	numbers := map[uint64]bool{}
 	for _, h := range s.Hooks {
@@ -104,30 +106,32 @@ type Level string
 // The levels.
 const (
 	All       Level = "all"
-	Important Level = "important" // all but what is about branches
+	Important Level = "important" // all events except branch events
 	Own       Level = "own"       // the proposals that concern the person; the default
 	None      Level = "none"
 )
 
-// Watches reports whether a level has events that do not concern the person.
+// Watches reports whether the level includes events that do not concern the person.
 func (l Level) Watches() bool { return l == All || l == Important }
 
-// Has reports whether a level has an event.
+// Has reports whether the level includes an event of type t. isConcerned says whether the event concerns the
+// person.
 func (l Level) Has(t notify.Type, isConcerned bool) bool {
 	return l == All || l == Important && t.Topic() != notify.BranchMoved.Topic() || l == Own && isConcerned
 }
 
-// Reader is one of the host's people who gets mail, or has chosen a level.
+// Reader is a person in the host's registry who gets mail about a repository, or has chosen a [Level] for
+// such mail.
 type Reader struct {
 	Name  string `json:"name"`
 	Level Level  `json:"level"`
 	Queue
 }
 
-// RecordAttempt records an attempt of the first event that waits, and returns what has become of it.
+// RecordAttempt records an attempt to deliver the first queued event, and returns its final outcome.
 func (r *Reader) RecordAttempt(a Attempt) Outcome { return r.recordAttempt(a, 1) }
 
-// Reader returns the person with a name, or nil. The pointer holds until somebody is added.
+// Reader returns the reader with the given name, or nil. The pointer is valid until a reader is added.
 func (s *State) Reader(name string) *Reader {
 	if at := slices.IndexFunc(s.Readers, func(r Reader) bool { return r.Name == name }); at >= 0 {
 		return &s.Readers[at]
@@ -135,7 +139,7 @@ func (s *State) Reader(name string) *Reader {
 	return nil
 }
 
-// reader is like Reader, but adds a person who is missing.
+// reader is like Reader, but adds the reader if there is none.
 func (s *State) reader(name string) *Reader {
 	if s.Reader(name) == nil {
 		s.Readers = append(s.Readers, Reader{Name: name, Level: Own})
@@ -151,7 +155,7 @@ func (s *State) LevelOf(name string) Level {
 	return Own
 }
 
-// Watch sets the level of a person. None takes back what waits, too.
+// Watch sets the level of a person. None also discards the person's queued mail.
 func (s *State) Watch(name string, level Level) error {
 	if !slices.Contains([]Level{All, Important, Own, None}, level) {
 		return problem.Usagef("the levels are all, important, own and none", "unknown notification level %.40q", level)

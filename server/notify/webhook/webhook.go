@@ -31,15 +31,15 @@ const (
 	secretBytes  = 32
 
 	maxURLBytes    = 2000
-	maxAnswerBytes = 64 << 10 // of the header, and of what is read of the body
+	maxAnswerBytes = 64 << 10 // limits the response's header, and how much of its body is read
 	maxRedirects   = 3
 	timeout        = 15 * time.Second
 )
 
-// NewSecret returns a secret in the form that the scheme's libraries take.
+// NewSecret returns a random secret in the format that Standard Webhooks libraries expect.
 func NewSecret() string {
 	raw := make([]byte, secretBytes)
-	_, _ = rand.Read(raw) // it never fails
+	_, _ = rand.Read(raw) // rand.Read never fails
 	return secretPrefix + base64.StdEncoding.EncodeToString(raw)
 }
 
@@ -55,7 +55,7 @@ func Sign(secret, id string, at time.Time, body []byte) (string, error) {
 	return "v1," + base64.StdEncoding.EncodeToString(mac.Sum(nil)), nil
 }
 
-// CheckURL returns an error if nothing can be posted to an address. It looks no name up.
+// CheckURL returns an error unless typed is a valid webhook URL. It does not resolve the host name.
 func CheckURL(typed string) error {
 	u, err := url.Parse(typed)
 	switch {
@@ -72,9 +72,9 @@ func CheckURL(typed string) error {
 // Poster posts messages. It is safe for concurrent use.
 type Poster struct{ client http.Client }
 
-// NewPoster returns a poster that may also connect to some ranges of addresses that are not public.
+// NewPoster returns a Poster that may connect to public addresses and to the allowed ranges.
 func NewPoster(allowed []netip.Prefix, followsRedirects bool) *Poster {
-	// Each address is judged as it is connected to, since a name can mean another one each time.
+	// Check the address of each connection, since a host name can resolve to a different address each time.
 	dialer := &net.Dialer{Control: func(_, address string, _ syscall.RawConn) error {
 		to, err := netip.ParseAddrPort(address)
 		if err != nil || !MayReach(to.Addr(), allowed) {
@@ -99,24 +99,24 @@ func NewPoster(allowed []netip.Prefix, followsRedirects bool) *Poster {
 	}}
 }
 
-// Close closes the connections that are kept for later messages.
+// Close closes idle connections.
 func (p *Poster) Close() { p.client.CloseIdleConnections() }
 
-// Reply is what a receiver has answered.
+// Reply is a receiver's response.
 type Reply struct {
 	Status     int           // 0 if there was no answer
-	RetryAfter time.Duration // for which it has asked to be left alone, at most MaxRetryAfter
+	RetryAfter time.Duration // the delay that the receiver asked for, at most MaxRetryAfter
 }
 
 // MaxRetryAfter bounds the pause that a receiver can ask for.
 const MaxRetryAfter = 24 * time.Hour
 
-// retryAfter reads the header Retry-After, which has seconds or a date.
+// retryAfter parses a Retry-After header, which holds either seconds or a date.
 func retryAfter(header string, now time.Time) time.Duration {
 	if seconds, err := strconv.ParseUint(header, 10, 32); err == nil || errors.Is(err, strconv.ErrRange) {
 		return min(time.Duration(seconds)*time.Second, MaxRetryAfter)
 	}
-	at, _ := http.ParseTime(header) // anything else is long ago
+	at, _ := http.ParseTime(header) // an invalid date gives the zero time, and so no delay
 	return min(max(at.Sub(now), 0), MaxRetryAfter)
 }
 
@@ -157,10 +157,10 @@ func (p *Poster) Post(ctx context.Context, to string, secrets []string, id strin
 	return reply, fmt.Errorf("the receiver returned %d %s", res.StatusCode, http.StatusText(res.StatusCode))
 }
 
-// withoutURL takes the address out of an error: many receivers have a token in theirs.
+// withoutURL removes the URL from an error, since many receivers have a token in their URL.
 func withoutURL(err error) error {
 	if errors.Is(err, ErrPrivate) {
-		return ErrPrivate // what a name means in the host's network is none of the caller's business
+		return ErrPrivate // do not reveal the private address that the name resolves to
 	}
 	if wrapped := new(url.Error); errors.As(err, &wrapped) {
 		return wrapped.Err

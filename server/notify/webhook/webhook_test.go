@@ -13,7 +13,7 @@ import (
 	"aergo/internal/test/must"
 )
 
-// The example that the scheme's libraries are tested with.
+// The expected signature is the example with which the Standard Webhooks libraries are tested.
 func TestSign(t *testing.T) {
 	got, err := Sign("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw",
 		"msg_p5jXN8AQM9LWM0D4loKWxJek", time.Unix(1614265330, 0), []byte(`{"test": 2432232314}`))
@@ -22,7 +22,7 @@ func TestSign(t *testing.T) {
 	}
 }
 
-// Nothing here connects anywhere.
+// This test only classifies addresses, and opens no connection.
 func TestMayReach(t *testing.T) {
 	allowed, err := ParseRanges([]string{"10.1.0.0/16", "fd00::7"})
 	must.Do(t, err)

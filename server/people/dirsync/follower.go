@@ -22,64 +22,68 @@ import (
 )
 
 const (
-	// maxBlockChanges stays below the transactions that a block of a Directory may have.
+	// maxBlockChanges limits the changes in one block. It is below a Directory's limit on the transactions of
+	// a block.
 	maxBlockChanges = 1000
-	// maxRounds is more than the steps that one person can need: one for each key, and a few.
+	// maxRounds exceeds the number of steps that one person can need: one for each key, and a few more.
 	maxRounds = 2*people.MaxMachines + 8
-	// patience is how long one repository may take, whose lock may be held, or whose delegates may be away.
-	patience = 10 * time.Second
-	// retryAfter is when a repository is tried again that has not taken all changes.
+	// syncTimeout limits the time spent on one repository, whose lock may be held, or whose delegates may be
+	// offline.
+	syncTimeout = 10 * time.Second
+	// retryAfter is the delay before a repository that has not accepted all changes is tried again.
 	retryAfter = 30 * time.Second
 )
 
-// Follower keeps the Directories of a host in step with its book. It is safe for concurrent use.
+// Follower keeps the Directories of a host in step with its registry of people. It is safe for concurrent
+// use.
 type Follower struct {
 	registry *people.Registry
 	host     service.Host
 
 	mu    sync.Mutex
-	known map[string]*repoState // by the repository's name
+	repos map[string]*repoState // by the repository's name
 }
 
-// repoState is what is known of one repository.
+// repoState is the synchronization state of one repository.
 type repoState struct {
-	turn *lock.Memory // held while its Directory is changed
+	lock *lock.Memory // held while the repository's Directory is changed
 	syncResult
 }
 
 // syncResult is the result of the last synchronization of a repository.
 type syncResult struct {
-	entry    uint64      // last one of the registry
-	block    object.Hash // of the Directory
+	entry    uint64      // number of the last registry entry applied
+	block    object.Hash // the Directory's head
 	granted  []string
-	troubles []string
-	failed   time.Time // when a change was not made that may be made later; zero if all were
+	problems []string
+	failed   time.Time // time of the last retryable failure; zero if there was none
 }
 
-// New returns a follower. It works when it is asked to, and in the background from Run on.
+// New returns a Follower. It synchronizes on demand, and also in the background once Run is called.
 func New(registry *people.Registry, host service.Host) *Follower {
-	return &Follower{registry: registry, host: host, known: map[string]*repoState{}}
+	return &Follower{registry: registry, host: host, repos: map[string]*repoState{}}
 }
 
-// lookup returns the lock of a repository, and how it was followed last.
+// lookup returns the lock of a repository and the result of its last synchronization. It creates the
+// repository's state if needed.
 func (f *Follower) lookup(name string) (*lock.Memory, syncResult) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.known[name] == nil {
-		f.known[name] = &repoState{turn: lock.NewMemory("people")}
+	if f.repos[name] == nil {
+		f.repos[name] = &repoState{lock: lock.NewMemory("people")}
 	}
-	return f.known[name].turn, f.known[name].syncResult
+	return f.repos[name].lock, f.repos[name].syncResult
 }
 
 func (f *Follower) recordResult(name string, o syncResult) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if known := f.known[name]; known != nil {
+	if known := f.repos[name]; known != nil {
 		known.syncResult = o
 	}
 }
 
-func (f *Follower) planner(ctx context.Context, r *repo.Repo) (*planner, error) {
+func (f *Follower) newPlanner(ctx context.Context, r *repo.Repo) (*planner, error) {
 	l, err := admin.RefreshedLedger(ctx, r.Inside())
 	if err != nil {
 		return nil, err
@@ -87,7 +91,7 @@ func (f *Follower) planner(ctx context.Context, r *repo.Repo) (*planner, error) 
 	return &planner{l.Directory, l.Edition, grantedTeams(l.Directory), f.registry.IsTeam}, nil
 }
 
-// Admit is called before a repository's Directory judges a key. It returns an error that wraps
+// Admit must be called before a repository's Directory authorizes a key. It returns an error that wraps
 // repo.ErrNotPermitted if the registry refuses the key. A reader waits only if the Directory is out of date
 // about that reader. A writer may bring work signed by others, and so waits until the Directory is fully up
 // to date.
@@ -96,7 +100,7 @@ func (f *Follower) Admit(ctx context.Context, name string, r *repo.Repo, k key.P
 	if err != nil || p == nil && (!writes || f.registry.IsEmpty()) {
 		return err
 	}
-	d, err := f.planner(ctx, r)
+	d, err := f.newPlanner(ctx, r)
 	if err != nil {
 		return err
 	}
@@ -122,18 +126,18 @@ func (f *Follower) Admit(ctx context.Context, name string, r *repo.Repo, k key.P
 	return nil
 }
 
-// Sync returns once a repository's Directory has taken all that it can from the book. Call it before
-// accepting or counting the signatures of others in a request that needs only the right to read: a
-// submission, or the merge of a proposal.
+// Sync brings a repository's Directory up to date with the registry, as far as the Directory accepts the
+// changes. Call it before accepting or counting other people's signatures in a request that needs only read
+// access: a submission, or the merge of a proposal.
 func (f *Follower) Sync(ctx context.Context, name string, r *repo.Repo) error {
 	_, err := f.follow(ctx, name, r)
 	return err
 }
 
-// Introduce returns the changes of a Directory, preceded by ones that add the people who are granted
-// something by name and are not listed yet.
+// Introduce returns changes, preceded by an Add change for each person who is granted a right by name and is
+// not yet in the Directory.
 func (f *Follower) Introduce(ctx context.Context, r *repo.Repo, changes []directory.Change) ([]directory.Change, error) {
-	d, err := f.planner(ctx, r)
+	d, err := f.newPlanner(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -160,10 +164,11 @@ func (f *Follower) Introduce(ctx context.Context, r *repo.Repo, changes []direct
 	return all, nil
 }
 
-// follow brings a repository's Directory up to the registry, as far as it takes the changes, and returns it.
+// follow brings a repository's Directory up to date with the registry, as far as the Directory accepts the
+// changes. It returns a planner for the resulting Directory.
 func (f *Follower) follow(ctx context.Context, name string, r *repo.Repo) (*planner, error) {
-	turn, _ := f.lookup(name)
-	unlock, err := turn.Acquire(ctx, nil)
+	repoLock, _ := f.lookup(name)
+	unlock, err := repoLock.Acquire(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -174,61 +179,63 @@ func (f *Follower) follow(ctx context.Context, name string, r *repo.Repo) (*plan
 	if err != nil {
 		return nil, err
 	}
-	d, err := f.planner(ctx, r)
+	d, err := f.newPlanner(ctx, r)
 	if err != nil || f.registry.IsEmpty() || before.entry == last && before.block == d.ID && !before.isDue() {
 		return d, err
 	}
 
-	roll, err := f.registry.Snapshot()
+	snapshot, err := f.registry.Snapshot()
 	if err != nil {
 		return nil, err
 	}
-	d, after, err := f.catchUp(ctx, name, r, roll)
+	d, after, err := f.catchUp(ctx, name, r, snapshot)
 	if err != nil {
 		return nil, err
 	}
 
 	f.recordResult(name, after)
-	for _, trouble := range after.troubles {
-		if !slices.Contains(before.troubles, trouble) {
+	for _, trouble := range after.problems {
+		if !slices.Contains(before.problems, trouble) {
 			f.host.Log().Warn("cannot update a repository's people and teams", "repository", name, "reason", trouble)
 		}
 	}
 	return d, nil
 }
 
-// isDue reports whether it is time to try again what has failed.
+// isDue reports whether a failed synchronization should be retried now.
 func (o syncResult) isDue() bool { return !o.failed.IsZero() && time.Since(o.failed) > retryAfter }
 
-// catchUp makes blocks until no step is left. It fails only if the Directory cannot be read, or ctx ends.
-func (f *Follower) catchUp(ctx context.Context, name string, r *repo.Repo, roll people.Snapshot) (*planner, syncResult, error) {
-	limited, cancel := context.WithTimeout(ctx, patience)
+// catchUp adds blocks to the Directory until no step is left. It fails only if the Directory cannot be read,
+// or ctx ends.
+func (f *Follower) catchUp(ctx context.Context, name string, r *repo.Repo, snapshot people.Snapshot) (*planner, syncResult, error) {
+	limited, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
-	refused := map[string]error{} // by the person; for all under the empty name
+	refused := map[string]error{} // by person; the key "" is for a failure that affects everyone
 
 	for round := 0; ; round++ {
-		d, err := f.planner(ctx, r)
+		d, err := f.newPlanner(ctx, r)
 		if err != nil {
 			return nil, syncResult{}, err
 		}
-		steps, troubles := d.plan(roll, refused)
+		steps, troubles := d.plan(snapshot, refused)
 		if len(steps) > 0 && round < maxRounds && refused[""] == nil {
-			f.applySteps(limited, name, steps, roll.Last, refused)
+			f.applySteps(limited, name, steps, snapshot.Last, refused)
 			continue
 		}
 
-		o := syncResult{entry: roll.Last, block: d.ID, granted: d.granted, troubles: troubles}
+		o := syncResult{entry: snapshot.Last, block: d.ID, granted: d.granted, problems: troubles}
 		if len(steps) > 0 {
 			o.failed = time.Now()
-			o.troubles = append(o.troubles, fmt.Sprintf("its users and permissions cannot be changed now: %v", refused[""]))
+			o.problems = append(o.problems, fmt.Sprintf("its users and permissions cannot be changed now: %v", refused[""]))
 		}
 		return d, o, ctx.Err()
 	}
 }
 
-// plan returns the steps that have changes, and what cannot be done.
-func (d *planner) plan(roll people.Snapshot, refused map[string]error) (steps []step, troubles []string) {
-	for _, p := range roll.People {
+// plan returns the next step for each person who needs changes, and descriptions of the changes that cannot
+// be made.
+func (d *planner) plan(snapshot people.Snapshot, refused map[string]error) (steps []step, troubles []string) {
+	for _, p := range snapshot.People {
 		s := d.next(p)
 		if err := refused[p.Name]; err != nil {
 			s = step{trouble: fmt.Sprintf("%s: %v", p.Name, err)}
@@ -242,15 +249,15 @@ func (d *planner) plan(roll people.Snapshot, refused map[string]error) (steps []
 		}
 	}
 
-	if !editions.Of(d.edition).AdditionalKeys && len(troubles) > 0 { // it would be said of everybody
+	if !editions.Of(d.edition).AdditionalKeys && len(troubles) > 0 { // report the old edition once, not for each person
 		troubles = slices.DeleteFunc(troubles, func(t string) bool { return strings.HasSuffix(t, directory.ErrEdition.Error()) })
 		troubles = append(troubles, "its edition does not support keys stored by a host; run aergo upgrade")
 	}
 	return steps, troubles
 }
 
-// applySteps makes steps in as few blocks as will do. Those that the Directory refuses are found by halving,
-// so that they hold up no others.
+// applySteps applies steps in as few blocks as possible. It bisects to find the steps that the Directory
+// refuses, so that they do not block the others, and records them in refused.
 func (f *Follower) applySteps(ctx context.Context, name string, steps []step, entry uint64, refused map[string]error) {
 	if refused[""] != nil {
 		return
@@ -279,7 +286,8 @@ func (f *Follower) applySteps(ctx context.Context, name string, steps []step, en
 	f.applySteps(ctx, name, steps[len(steps)/2:], entry, refused)
 }
 
-// isChangeRejected reports whether a Directory has refused what a change says, and might take another one.
+// isChangeRejected reports whether the Directory has rejected the content of a change, so that other changes
+// might still succeed.
 func isChangeRejected(err error) bool {
 	kinds := []error{directory.ErrBadChange, directory.ErrInvalid, directory.ErrKeyTaken, directory.ErrNameTaken, repo.ErrRefused}
 	return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })

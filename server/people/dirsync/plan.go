@@ -16,22 +16,22 @@ import (
 	"aergo/server/people"
 )
 
-// planner finds what a Directory lacks.
+// planner computes the changes that bring a Directory up to date with the registry.
 type planner struct {
 	*directory.Directory
-	edition uint64 // of its next block
+	edition uint64 // edition of the Directory's next block
 	granted []string
 	isTeam  func(role string) bool
 }
 
-// step is what is to be done next for one person. Some steps make another one possible.
+// step holds the next Directory changes for one person. Applying a step may make another step possible.
 type step struct {
 	person  string
 	changes []directory.Change
-	trouble string // what cannot be done; empty for nothing
+	trouble string // describes a change that cannot be made; empty if there is none
 }
 
-// grantedTeams returns the roles that a Directory grants anything.
+// grantedTeams returns the roles to which a Directory grants any right.
 func grantedTeams(d *directory.Directory) []string {
 	var teams []string
 	for _, g := range d.Grants() {
@@ -42,7 +42,8 @@ func grantedTeams(d *directory.Directory) []string {
 	return teams
 }
 
-// next returns the step for a person, which has no changes if the Directory says all that it can.
+// next returns the next step for a person. The step has no changes if the Directory is as up to date about
+// the person as it can be.
 func (d *planner) next(p *people.Person) step {
 	s := step{person: p.Name}
 	if c, found := d.retire(p); found {
@@ -59,7 +60,7 @@ func (d *planner) next(p *people.Person) step {
 		if known != nil && known.Key != (directory.Key{}) {
 			s.trouble = fmt.Sprintf("%s is revoked, but its Directory has this name with another key; run aergo directory revoke %[1]s", p.Name)
 		}
-	case known != nil && d.isSame(p):
+	case known != nil && d.isSamePerson(p):
 		return d.update(s, p, *known)
 	case known != nil && known.Key == (directory.Key{}):
 		return d.restore(s, p)
@@ -78,9 +79,10 @@ func admissionChange(p *people.Person) directory.Change {
 	return directory.Change{Add: who, Kept: p.Kept}
 }
 
-// rolesOf returns the roles of a person in a Directory that has given them some of its own, ascending.
-func rolesOf(p *people.Person, own []string) []string {
-	roles := slices.Concat(own, p.Teams(), p.HolderRoles())
+// rolesOf returns a person's sorted roles for a Directory. localRoles are roles that the Directory has
+// assigned by itself, which are kept.
+func rolesOf(p *people.Person, localRoles []string) []string {
+	roles := slices.Concat(localRoles, p.Teams(), p.HolderRoles())
 	if p.IsActive() {
 		roles = append(roles, people.Everyone)
 	}
@@ -89,11 +91,12 @@ func rolesOf(p *people.Person, own []string) []string {
 }
 
 // suspensionMillis is 4,400 years. A suspension postpones the start of an identity's validity by that much,
-// so that no grant or approval counts for it, also in clones. Unlike a revocation this can be taken back, and
-// the start that an administrator has set is not lost.
+// so that no grant or approval counts for it, even in clones. Unlike a revocation this can be undone, and it
+// preserves a start time that an administrator has set.
 const suspensionMillis = 1 << 47
 
-// sinceOf returns the start of a person's validity in a Directory that has the given one.
+// sinceOf returns sinceMillis, the time from which an identity is valid, with suspensionMillis added if the
+// person is not active and removed if the person is active.
 func sinceOf(p *people.Person, sinceMillis uint64) uint64 {
 	if p.IsActive() {
 		return sinceMillis &^ suspensionMillis
@@ -101,7 +104,8 @@ func sinceOf(p *people.Person, sinceMillis uint64) uint64 {
 	return sinceMillis | suspensionMillis
 }
 
-// addIfAllowed adds a change to a step, or why the Directory does not take it.
+// addIfAllowed adds a change to a step. If the Directory does not allow the change, it records the reason in
+// the step instead.
 func (d *planner) addIfAllowed(s step, c directory.Change) step {
 	if err := d.Allows(d.edition, c); err != nil {
 		s.trouble = fmt.Sprintf("%s: %v", s.person, err)
@@ -111,15 +115,17 @@ func (d *planner) addIfAllowed(s step, c directory.Change) step {
 	return s
 }
 
-// retire returns the change that ends one of a person's former keys, under whatever name the Directory has
-// it.
+// retire returns a change that revokes or detaches one of a person's former keys, under whatever name the
+// Directory lists it. It returns false if no such change is needed.
 func (d *planner) retire(p *people.Person) (directory.Change, bool) {
 	for _, k := range p.Former {
 		record, known := d.Record(k)
 		if !known || record.Identity == d.Owner.Name {
 			continue
 		}
-		// If an administrator of the repository has replaced a kept key, the name is still this person's.
+		// Skip keys that are no longer current in the Directory, with one exception. If the person has left,
+		// and a repository administrator has replaced a key that the host kept for them, the identity is
+		// still this person's.
 		if record.State != directory.Current && !(p.Left && record.Kept && record.State == directory.Rotated) {
 			continue
 		}
@@ -135,8 +141,9 @@ func (d *planner) retire(p *people.Person) (directory.Change, bool) {
 	return directory.Change{}, false
 }
 
-// isSame reports whether the identity with a person's name is that person: one key counts for both.
-func (d *planner) isSame(p *people.Person) bool {
+// isSamePerson reports whether the Directory's identity with p's name is really p, meaning that they share a
+// current key.
+func (d *planner) isSamePerson(p *people.Person) bool {
 	return slices.ContainsFunc(p.Keys(), func(k key.Public) bool {
 		record, _ := d.Record(k)
 		return record.Identity == p.Name && record.State == directory.Current
@@ -154,7 +161,7 @@ func (d *planner) update(s step, p *people.Person, known directory.Identity) ste
 	if !slices.Equal(roles, known.Roles) || since != known.Since {
 		known.Roles = roles
 		known.Since = since
-		return d.addIfAllowed(s, directory.Change{Add: &known}) // by itself, so that no key which is refused holds it up
+		return d.addIfAllowed(s, directory.Change{Add: &known}) // in its own step, so that a refused key cannot block it
 	}
 
 	for _, k := range p.Keys() {
@@ -168,8 +175,8 @@ func (d *planner) update(s step, p *people.Person, known directory.Identity) ste
 	return s
 }
 
-// restore gives a revoked identity the new key of a person who was restored. Anybody whom the repository's
-// administrators have revoked stays out, as does somebody else of that name.
+// restore gives a revoked identity the new key of a person who was restored. An identity that the
+// repository's administrators revoked stays revoked, as does a different identity of the same name.
 func (d *planner) restore(s step, p *people.Person) step {
 	wasKept := func(k key.Public) bool {
 		record, _ := d.Record(k)
@@ -186,7 +193,7 @@ func (d *planner) restore(s step, p *people.Person) step {
 	return s
 }
 
-// grantsMore reports whether the Directory has a person's key in a team that the person is not in.
+// grantsMore reports whether the Directory grants rights to k through a team that p is not in.
 func (d *planner) grantsMore(p *people.Person, k key.Public) bool {
 	record, _ := d.Record(k)
 	known := d.Identity(record.Identity)

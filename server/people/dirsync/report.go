@@ -17,19 +17,19 @@ import (
 	"aergo/server/people"
 )
 
-// Files in the folder of the book.
+// Files in the registry's folder.
 const (
 	reportFile  = "ledgers.json"
 	runningFile = "following" // locked while a daemon follows the registry
 )
 
-// Report says how far the repositories have followed the book.
+// Report says how far the repositories' Directories are up to date with the registry.
 type Report struct {
-	Followed uint64    `json:"followed"` // the last change that all have taken, but for the troubles
+	Followed uint64    `json:"followed"` // number of the last change applied everywhere, except for Troubles
 	Troubles []Trouble `json:"troubles"`
 }
 
-// Trouble is something that a repository does not follow.
+// Trouble describes a change that could not be applied to a repository.
 type Trouble struct {
 	Repository string `json:"repository"`
 	What       string `json:"what"`
@@ -39,7 +39,7 @@ func runningLock(registry *people.Registry) *lock.File {
 	return lock.NewFile(filepath.Join(registry.Folder(), runningFile), "aergo daemon")
 }
 
-// announce tells other processes that the registry is followed.
+// announce takes the lock that shows other processes that a daemon follows the registry.
 func (s *sweeper) announce(ctx context.Context) (err error) {
 	if s.release == nil {
 		s.release, err = runningLock(s.registry).Acquire(ctx, nil)
@@ -47,7 +47,7 @@ func (s *sweeper) announce(ctx context.Context) (err error) {
 	return err
 }
 
-func (s *sweeper) resign() {
+func (s *sweeper) releaseLock() {
 	if s.release != nil {
 		s.release()
 	}
@@ -55,10 +55,10 @@ func (s *sweeper) resign() {
 
 // publish writes the report, if it has changed.
 func (s *sweeper) publish() error {
-	report := Report{Followed: s.roll.Last, Troubles: []Trouble{}}
+	report := Report{Followed: s.snapshot.Last, Troubles: []Trouble{}}
 	s.mu.Lock()
-	for name, known := range s.known {
-		for _, what := range known.troubles {
+	for name, known := range s.repos {
+		for _, what := range known.problems {
 			report.Troubles = append(report.Troubles, Trouble{name, what})
 		}
 	}
@@ -82,7 +82,8 @@ func (s *sweeper) publish() error {
 	return nil
 }
 
-// ReadReport returns what the daemon of a registry has reported last, and an empty report if none has.
+// ReadReport returns the last report that a daemon has written for the registry, or an empty report if there
+// is none.
 func ReadReport(registry *people.Registry) (Report, error) {
 	report := Report{Troubles: []Trouble{}}
 	text, err := os.ReadFile(filepath.Join(registry.Folder(), reportFile))
@@ -95,16 +96,17 @@ func ReadReport(registry *people.Registry) (Report, error) {
 	return report, err
 }
 
-// Await returns the report as soon as it includes a change, or an earlier one as soon as no daemon follows
-// the book, or the disk is too full for a report.
+// Await waits until the report covers the registry's change number entry, and returns the report. It returns
+// an older report if no daemon is applying the registry's changes, or the disk is too full for a new report.
 func Await(ctx context.Context, registry *people.Registry, entry uint64) (Report, error) {
-	tick := time.NewTicker(lookEvery / 10)
+	tick := time.NewTicker(pollInterval / 10)
 	defer tick.Stop()
 
-	// A daemon takes the lock when it finds the registry's first entry, which may be this very moment.
+	// A daemon takes the lock only when it sees the registry's first entry, which may have just been written.
+	// So allow it some time.
 	for absent, began := 0, time.Now(); ; {
 		report, err := ReadReport(registry)
-		if err != nil || report.Followed >= entry || absent > 20 || time.Since(began) > lookEvery && isDiskFull(registry) {
+		if err != nil || report.Followed >= entry || absent > 20 || time.Since(began) > pollInterval && isDiskFull(registry) {
 			return report, err
 		}
 		if release, _, err := runningLock(registry).Try(); err == nil {

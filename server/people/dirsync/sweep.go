@@ -12,33 +12,35 @@ import (
 	"aergo/server/people"
 )
 
-// lookEvery is how often the registry is looked at. No request waits for that: see Admit.
-const lookEvery = 200 * time.Millisecond
+// pollInterval is how often the registry is checked for changes. Requests do not wait for the next check; see
+// Admit.
+const pollInterval = 200 * time.Millisecond
 
-// Run follows the registry until ctx ends, one repository after the other, and keeps the report.
+// Run synchronizes the repositories with the registry, one at a time, and keeps the report up to date until
+// ctx is done.
 func (f *Follower) Run(ctx context.Context) {
 	s := sweeper{Follower: f}
-	defer s.resign()
-	complaint := ""
+	defer s.releaseLock()
+	lastErr := ""
 	sweep := func() {
-		if err := s.sweep(ctx); err != nil && ctx.Err() == nil && err.Error() != complaint {
-			complaint = err.Error()
-			f.host.Log().Error("people", "error", complaint)
+		if err := s.sweep(ctx); err != nil && ctx.Err() == nil && err.Error() != lastErr {
+			lastErr = err.Error()
+			f.host.Log().Error("people", "error", lastErr)
 		}
 	}
 	sweep()
-	jobs.Every(ctx, lookEvery, sweep)
+	jobs.Every(ctx, pollInterval, sweep)
 }
 
-// Changed follows the registry in a repository that has changed: its Directory may grant a team something
-// now.
+// Changed synchronizes a repository after it has changed, since its Directory may have granted a right to
+// another team.
 func (f *Follower) Changed(ctx context.Context, name string) {
 	if _, err := f.registry.Last(); err == nil && !f.registry.IsEmpty() {
 		f.syncRepository(ctx, name)
 	}
 }
 
-// syncRepository follows the registry in one repository, and notes if that fails.
+// syncRepository synchronizes one repository, and records and logs a failure.
 func (f *Follower) syncRepository(ctx context.Context, name string) {
 	err := f.host.Peek(ctx, name, func(r *repo.Repo) error {
 		_, err := f.follow(ctx, name, r)
@@ -46,21 +48,21 @@ func (f *Follower) syncRepository(ctx context.Context, name string) {
 	})
 	if err != nil && ctx.Err() == nil && !errors.Is(err, repo.ErrNoRepository) {
 		f.lookup(name)
-		f.recordResult(name, syncResult{failed: time.Now(), troubles: []string{err.Error()}})
+		f.recordResult(name, syncResult{failed: time.Now(), problems: []string{err.Error()}})
 		f.host.Log().Error("cannot update a repository's people and teams", "repository", name, "reason", err.Error())
 	}
 }
 
-// sweeper is the work in the background.
+// sweeper holds the state of Run.
 type sweeper struct {
 	*Follower
-	roll    people.Snapshot // that was followed last
-	report  Report          // that was written last
-	release func()          // of the lock that says that it runs
+	snapshot people.Snapshot // the snapshot of the last sweep
+	report   Report          // the last report written
+	release  func()          // releases the lock taken by announce
 }
 
-// sweep visits the repositories that the registry's changes may affect, and those that are due for another
-// try.
+// sweep synchronizes the repositories that the registry's changes may affect, and the repositories that are
+// due for a retry.
 func (s *sweeper) sweep(ctx context.Context) error {
 	if err := s.registry.RemoveOrphans(ctx); err != nil {
 		return err
@@ -74,12 +76,12 @@ func (s *sweeper) sweep(ctx context.Context) error {
 	}
 
 	names := s.due()
-	roll := s.roll
-	if last != roll.Last {
-		if roll, err = s.registry.Snapshot(); err != nil {
+	snapshot := s.snapshot
+	if last != snapshot.Last {
+		if snapshot, err = s.registry.Snapshot(); err != nil {
 			return err
 		}
-		if names, err = s.affected(roll); err != nil {
+		if names, err = s.affected(snapshot); err != nil {
 			return err
 		}
 	}
@@ -89,64 +91,66 @@ func (s *sweeper) sweep(ctx context.Context) error {
 			return ctx.Err()
 		}
 	}
-	s.roll = roll
+	s.snapshot = snapshot
 	return s.publish()
 }
 
 func (s *sweeper) due() (names []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for name, known := range s.known {
+	for name, known := range s.repos {
 		if known.isDue() {
 			names = append(names, name)
-			known.failed = time.Time{} // its visit says anew, unless it is gone
+			known.failed = time.Time{} // the retry sets it again if it fails
 			known.entry = 0
 		}
 	}
 	return names
 }
 
-// affected returns the repositories that grant something to a team of somebody who has changed, or that are
-// not known yet. If a key has ended, all others follow: they may know it by itself.
-func (s *sweeper) affected(now people.Snapshot) ([]string, error) {
+// affected returns the repositories to synchronize. First come the repositories that are not known yet, or
+// that grant a right to a team of a changed person. If a key has ended, all other repositories follow, since
+// they may list the key without a team.
+func (s *sweeper) affected(current people.Snapshot) ([]string, error) {
 	names, err := s.host.Names()
 	if err != nil {
 		return nil, err
 	}
-	teams, ended := changedTeams(s.roll, now)
+	teams, ended := changedTeams(s.snapshot, current)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.known, func(name string, _ *repoState) bool {
+	maps.DeleteFunc(s.repos, func(name string, _ *repoState) bool {
 		_, there := slices.BinarySearch(names, name)
 		return !there
 	})
 
 	var first, others []string
 	for _, name := range names {
-		known := s.known[name]
+		known := s.repos[name]
 		switch {
 		case known == nil, known.entry == 0, slices.ContainsFunc(known.granted, func(team string) bool { return teams[team] }):
 			first = append(first, name)
-		case known.entry > s.roll.Last && known.entry < now.Last: // a request has brought it a change that may be undone now
+		case known.entry > s.snapshot.Last && known.entry < current.Last: // a request synced it to a change that may since be undone
 			first = append(first, name)
-		case ended, len(known.troubles) > 0:
+		case ended, len(known.problems) > 0:
 			others = append(others, name)
 		}
 	}
 	return append(first, others...), nil
 }
 
-// changedTeams returns the teams, before and after, of those whose teams or keys have changed, and whether a
-// key has ended or has changed in another way that matters to grants by name.
-func changedTeams(before, now people.Snapshot) (teams map[string]bool, ended bool) {
+// changedTeams returns the old and new teams of all people whose teams or keys have changed. ended reports
+// whether a key was revoked or removed, or a person's holders or suspensions have changed. These changes also
+// affect repositories that grant rights to the person directly, without a team.
+func changedTeams(before, after people.Snapshot) (teams map[string]bool, ended bool) {
 	earlier := map[string]*people.Person{}
 	for _, p := range before.People {
 		earlier[p.Name] = p
 	}
 
 	teams = map[string]bool{}
-	for _, p := range now.People {
+	for _, p := range after.People {
 		was := earlier[p.Name]
 		if was == nil {
 			was = &people.Person{Left: true}

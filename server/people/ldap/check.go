@@ -13,9 +13,9 @@ import (
 	"aergo/server/people"
 )
 
-// Check looks accounts up by their IDs, and calls fn with each as it is now. An account that is deleted,
-// disabled or no longer found by the filter has only its ID, and isGone. A failure of the server ends the
-// check, and is never taken for a missing account.
+// Check looks up accounts by their IDs, and calls fn with the current state of each. For an account that is
+// deleted, disabled or not matched by the filter, fn gets only the ID, and isGone is true. A server failure
+// ends the check, and is never mistaken for a missing account.
 func (s Server) Check(ctx context.Context, ids []string, fn func(a people.Account, isGone bool) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -29,7 +29,7 @@ func (s Server) Check(ctx context.Context, ids []string, fn func(a people.Accoun
 		return err
 	}
 
-	// A server answers a searcher who has lost its rights as if the directory were empty.
+	// If the search account has lost its rights, the server answers as if the directory were empty.
 	anybody := strings.NewReplacer("{name}", "*", "{dn}", "*").Replace(s.Filter)
 	if !s.findsAny(conn, anybody) {
 		return errors.New("the filter " + anybody + " finds nobody; check the search account's rights")
@@ -59,13 +59,14 @@ func (s Server) Check(ctx context.Context, ids []string, fn func(a people.Accoun
 }
 
 func (s Server) findsAny(conn *client.Conn, filter string) bool {
-	found, _ := conn.Search(&client.SearchRequest{ // it fails if there are more than one
+	found, _ := conn.Search(&client.SearchRequest{ // the size limit causes an error if several entries match
 		BaseDN: s.Base, Scope: client.ScopeWholeSubtree, SizeLimit: 1, Filter: filter, Attributes: []string{"1.1"},
 	})
 	return found != nil && len(found.Entries) > 0
 }
 
-// findAccount returns the entry of an account that a filter finds and that is not disabled, or nil.
+// findAccount returns the entry of the account with the given ID, or nil if the account does not match filter
+// or is disabled.
 func (s Server) findAccount(conn *client.Conn, filter, id string) (*client.Entry, error) {
 	stable := strings.TrimPrefix(id, AccountPrefix)
 	if strings.Contains(stable, "=") {

@@ -10,21 +10,21 @@ import (
 	"aergo/internal/hint"
 )
 
-// ErrSearch says that a filter makes no sense, or finds too much.
+// ErrSearch is wrapped if a filter is invalid, or matches too many entries.
 var ErrSearch = hint.With(errors.New("the LDAP server refused the search"),
 	"check the base, the filter and the rights of the bind account in the LDAP settings")
 
-// Escape returns a text as a value in a filter.
+// Escape escapes text for use as a value in a filter.
 func Escape(text string) string { return client.EscapeFilter(text) }
 
-// IsFilter reports whether a text is a filter.
+// IsFilter reports whether text is a valid LDAP filter.
 func IsFilter(text string) bool {
 	_, err := client.CompileFilter(text)
 	return err == nil
 }
 
-// Find returns the entries that a filter finds, each with its "dn" and the values of some attributes. The
-// error wraps ErrSearch if there are more than limit.
+// Find returns the entries that match filter, each with its "dn" and the requested attributes. The error
+// wraps ErrSearch if there are more than limit.
 func (s Server) Find(ctx context.Context, filter string, attributes []string, limit int) ([]map[string][]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

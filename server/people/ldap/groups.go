@@ -9,11 +9,12 @@ import (
 	"aergo/server/people"
 )
 
-// anyGroup finds groups, also empty ones.
+// anyGroup is a filter that matches all groups, including empty ones.
 const anyGroup = "(|(member=*)(uniqueMember=*)(memberUid=*)(objectClass=group)(objectClass=posixGroup))"
 
-// readGroups fills in the groups of an account. Names are unique only within a folder of the directory, so a
-// name counts only if the account is in every group that has it. namesakes caches those groups' DNs by name.
+// readGroups fills in the groups of an account. Group names are unique only within a folder of the directory,
+// so a name counts only if the account is in every group with that name. namesakes caches the DNs of all
+// groups by name.
 func (s Server) readGroups(conn *client.Conn, a *people.Account, dn string, namesakes map[string][]string) error {
 	if s.GroupFilter == "" {
 		return nil
@@ -48,7 +49,7 @@ func (s Server) readGroups(conn *client.Conn, a *people.Account, dn string, name
 	return nil
 }
 
-// HasDN reports whether a DN is in a list, whatever its case and spaces.
+// HasDN reports whether dn is in list, ignoring case and spaces.
 func HasDN(list []string, dn string) bool {
 	want, err := client.ParseDN(dn)
 	return err == nil && slices.ContainsFunc(list, func(each string) bool {

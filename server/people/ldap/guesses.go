@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// How many passwords may be tried for one name, and in what time.
+// At most maxGuesses passwords may be tried for one name within guessWindow.
 const (
-	maxGuesses    = 10
-	guessesWithin = 5 * time.Minute
-	maxGuessed    = 1 << 16 // names that are remembered
+	maxGuesses      = 10
+	guessWindow     = 5 * time.Minute
+	maxTrackedNames = 1 << 16
 )
 
-// GuessLimiter counts the passwords that were tried, so that a service that checks them for others cannot be
-// used to guess one. The zero value is ready.
+// GuessLimiter limits password attempts per name, so that a service that checks passwords cannot be used to
+// guess them. The zero value is ready to use.
 type GuessLimiter struct {
 	mu    sync.Mutex
 	names map[string]guessCount
@@ -25,8 +25,8 @@ type guessCount struct {
 	count int
 }
 
-// foldName returns one form for the spellings of a name that LDAP takes for the same. Beyond ASCII it has too
-// many of them to follow, so all such names count as one.
+// foldName maps the spellings of a name that LDAP treats as equal to one key. LDAP's rules outside ASCII are
+// too complex to follow, so all non-ASCII names share one key.
 func foldName(name string) string {
 	if strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || r > '~' }) {
 		return ""
@@ -34,17 +34,17 @@ func foldName(name string) string {
 	return strings.ToLower(strings.ReplaceAll(name, " ", ""))
 }
 
-// Try counts a password before it is checked, and says whether it may be.
+// Try counts a password attempt before it is checked, and reports whether the attempt is allowed.
 func (g *GuessLimiter) Try(name string, now time.Time) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.names == nil || len(g.names) >= maxGuessed { // refusing instead would let anybody keep all others out
+	if g.names == nil || len(g.names) >= maxTrackedNames { // refusing instead would let an attacker lock everyone out
 		g.names = map[string]guessCount{}
 	}
 
 	name = foldName(name)
 	n := g.names[name]
-	if now.Sub(n.first) >= guessesWithin {
+	if now.Sub(n.first) >= guessWindow {
 		n = guessCount{first: now}
 	}
 	n.count++
@@ -52,8 +52,9 @@ func (g *GuessLimiter) Try(name string, now time.Time) bool {
 	return n.count <= maxGuesses
 }
 
-// Forget resets the count of a name whose password was right. For names that share one count it takes back
-// only this try, or else a user with an account could make room for guesses at another's password.
+// Forget resets the count of a name after a correct password. For the names that share one count, it
+// subtracts only this attempt. Otherwise a user with an account could reset the count while guessing another
+// user's password.
 func (g *GuessLimiter) Forget(name string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

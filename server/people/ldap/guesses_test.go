@@ -9,7 +9,7 @@ func TestOnesOwnPasswordMakesNoRoomForGuesses(t *testing.T) {
 	var g GuessLimiter
 	now, tried := time.Now(), 0
 	for range 3 * maxGuesses {
-		if g.Try("\uff42en", now) { // ben, with a wide b
+		if g.Try("\uff42en", now) { // "ben" with a full-width b
 			tried++
 		}
 		if g.Try("\uff45ve", now) {

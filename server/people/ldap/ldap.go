@@ -24,34 +24,34 @@ import (
 )
 
 const (
-	timeout       = 10 * time.Second // of a whole sign-in
+	timeout       = 10 * time.Second // for a whole sign-in
 	maxTypedBytes = 256
 )
 
-// AccountPrefix begins the IDs of accounts.
+// AccountPrefix is the prefix of the IDs of LDAP accounts.
 const AccountPrefix = "ldap "
 
 var (
-	// ErrPassword says that there is no such name, or that the password is not its own.
+	// ErrPassword is returned if the name is unknown or the password is wrong.
 	ErrPassword = hint.With(errors.New("wrong name or password"), "check both, and sign in again")
-	// ErrServer says that the server does not answer, or not as the settings expect.
+	// ErrServer is wrapped if the server does not answer, or does not behave as the settings expect.
 	ErrServer = hint.With(errors.New("the request to the LDAP server failed"),
 		"check that the LDAP server is running at the configured address, and try again")
 )
 
-// Server says where people are, and how to find them.
+// Server describes an LDAP server, and how to find people and groups in it.
 type Server struct {
 	URL            string // ldaps://, or ldap:// for StartTLS
-	Bind, Password string // of the account that searches; empty to search as anybody
-	Base           string // people and groups are below it
+	Bind, Password string // the search account; empty to search anonymously
+	Base           string // base DN of people and groups
 	Filter         string // finds a person; {name} is what was typed
 	NameAttribute  string
 	GroupFilter    string      // finds the groups of a person, with {dn} and {name}; empty for none
-	GroupBase      string      // groups are below it; empty for Base
-	TLS            *tls.Config // nil is the system's, and none for ldap:// on this machine
+	GroupBase      string      // base DN of groups; empty for Base
+	TLS            *tls.Config // nil for the defaults, and no TLS for ldap:// on loopback
 }
 
-// CheckURL returns an error unless a text is the address of a server.
+// CheckURL returns an error unless typed is a valid ldap:// or ldaps:// URL.
 func CheckURL(typed string) error {
 	u, err := url.Parse(typed)
 	if err != nil || u.Scheme != "ldap" && u.Scheme != "ldaps" || u.Hostname() == "" || u.User != nil || strings.Trim(u.Path, "/") != "" {
@@ -69,7 +69,8 @@ func CheckFilter(filter string) error {
 	return nil
 }
 
-// fillFilter writes values into a filter, so that nothing in them is read as a part of it.
+// fillFilter replaces {name} and {dn} in a filter. It escapes the values, so that they cannot inject filter
+// syntax.
 func fillFilter(filter, name, dn string) string {
 	return strings.NewReplacer("{name}", client.EscapeFilter(name), "{dn}", client.EscapeFilter(dn)).Replace(filter)
 }
@@ -104,7 +105,7 @@ func (s Server) authenticate(ctx context.Context, name, password string) (people
 	if err != nil {
 		return people.Account{}, err
 	}
-	if len(found) != 1 { // of two, nobody knows who is meant
+	if len(found) != 1 { // no match, or an ambiguous name
 		return people.Account{}, ErrPassword
 	}
 	person := found[0]
@@ -118,7 +119,7 @@ func (s Server) authenticate(ctx context.Context, name, password string) (people
 	}
 
 	a := s.accountOf(person)
-	if err := s.bindSearcher(conn); err != nil { // without an account that searches, the person asks
+	if err := s.bindSearcher(conn); err != nil { // without a search account, stay bound as the person
 		return a, err
 	}
 	err = s.readGroups(conn, &a, person.DN, map[string][]string{})
@@ -126,7 +127,7 @@ func (s Server) authenticate(ctx context.Context, name, password string) (people
 }
 
 func (s Server) accountOf(person *client.Entry) people.Account {
-	// A DN is given again to the next one of that name, so it is the last choice.
+	// A DN can be reused for a later person of the same name, so it is the last choice.
 	id := cmp.Or(person.GetEqualFoldAttributeValue("entryUUID"),
 		hex.EncodeToString(person.GetEqualFoldRawAttributeValue("objectGUID")), person.DN)
 	return people.Account{
@@ -134,7 +135,7 @@ func (s Server) accountOf(person *client.Entry) people.Account {
 	}
 }
 
-// connect returns a connection that ends with ctx.
+// connect returns a connection that is closed when ctx is done.
 func (s Server) connect(ctx context.Context) (*client.Conn, error) {
 	u, err := url.Parse(s.URL)
 	if err != nil {

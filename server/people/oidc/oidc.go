@@ -27,7 +27,7 @@ import (
 	"aergo/server/people"
 )
 
-const timeout = 10 * time.Second // of one request to the provider
+const timeout = 10 * time.Second // for one request to the provider
 
 var (
 	// ErrRefused means that the provider's answer, as the browser has relayed it, does not prove a sign-in.
@@ -38,23 +38,23 @@ var (
 		"try again later; if it keeps failing, ask the operator to check the provider's address")
 )
 
-// Config says where the provider is, and what it knows the host by.
+// Config holds the provider's address and the host's client credentials.
 type Config struct {
 	Issuer         string
 	Client, Secret string
 	NameClaim      string
 	GroupsClaim    string
-	TLS            *tls.Config // nil is the system's
+	TLS            *tls.Config // nil for the default configuration
 }
 
-// Provider is one that people sign in at. It is safe for concurrent use.
+// Provider is a client of an OpenID Connect provider. It is safe for concurrent use.
 type Provider struct {
-	config Config
-	client *http.Client
-	found  atomic.Pointer[openid.Provider] // at the first sign-in, so that the daemon starts without it
+	config     Config
+	client     *http.Client
+	discovered atomic.Pointer[openid.Provider] // set at the first sign-in, so the daemon can start without the provider
 }
 
-// New returns a provider, which is not asked yet.
+// New returns a Provider. It does not contact the provider yet.
 func New(c Config) *Provider {
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: c.TLS, IdleConnTimeout: time.Minute}
 	return &Provider{config: c, client: &http.Client{Transport: safeTransport{transport}, Timeout: timeout}}
@@ -66,7 +66,7 @@ func IsSafe(u *url.URL) bool {
 	return u.Scheme == "https" && u.Host != "" || u.Scheme == "http" && (u.Hostname() == "localhost" || err == nil && at.IsLoopback())
 }
 
-// safeTransport sends nothing to an address that is not safe, even if the provider has named it.
+// safeTransport refuses requests to URLs that fail IsSafe, even if the provider has named them.
 type safeTransport struct{ next http.RoundTripper }
 
 // RoundTrip implements http.RoundTripper.
@@ -78,13 +78,14 @@ func (g safeTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return g.next.RoundTrip(r)
 }
 
-// Attempt binds the end of a sign-in to its beginning. It is a secret of the browser that began it.
+// Attempt links the end of a sign-in to its beginning. Only the browser that began the sign-in may hold it.
 type Attempt struct {
 	State, Nonce, Verifier string
 	Callback               string // where the provider sends the browser back to
 }
 
-// Begin returns where to send a browser, and what to keep for when it is back at callback.
+// Begin starts a sign-in. It returns the URL to redirect the browser to, and the Attempt to pass to Finish
+// when the browser returns to callback.
 func (p *Provider) Begin(ctx context.Context, callback string) (to string, a Attempt, err error) {
 	_, flow, err := p.flow(ctx, callback)
 	if err != nil {
@@ -95,15 +96,16 @@ func (p *Provider) Begin(ctx context.Context, callback string) (to string, a Att
 	return flow.AuthCodeURL(a.State, openid.Nonce(a.Nonce), oauth2.S256ChallengeOption(a.Verifier)), a, nil
 }
 
-// flow finds the provider's addresses, once.
+// flow returns the provider and the OAuth 2 configuration for callback. It discovers the provider's endpoints
+// on first use.
 func (p *Provider) flow(ctx context.Context, callback string) (*openid.Provider, *oauth2.Config, error) {
-	found := p.found.Load()
+	found := p.discovered.Load()
 	if found == nil {
 		var err error
 		if found, err = openid.NewProvider(openid.ClientContext(ctx, p.client), p.config.Issuer); err != nil {
 			return nil, nil, fmt.Errorf("%w: %w", ErrProvider, err)
 		}
-		p.found.Store(found)
+		p.discovered.Store(found)
 	}
 
 	// Some providers send groups only when asked, and others refuse a scope that they do not know.
@@ -121,8 +123,8 @@ func (p *Provider) flow(ctx context.Context, callback string) (*openid.Provider,
 	return found, flow, nil
 }
 
-// Finish returns who has signed in, by the parameters with which the browser has come back. The error wraps
-// ErrRefused or ErrProvider.
+// Finish completes a sign-in with the query parameters of the callback, and returns the account. The error
+// wraps ErrRefused or ErrProvider.
 func (p *Provider) Finish(ctx context.Context, a Attempt, answer url.Values) (people.Account, error) {
 	switch {
 	case a.State == "" || !equalSecrets(answer.Get("state"), a.State):
@@ -156,26 +158,27 @@ func (p *Provider) Finish(ctx context.Context, a Attempt, answer url.Values) (pe
 		return people.Account{}, fmt.Errorf("%w: the provider's token is for another sign-in", ErrRefused)
 	}
 
-	said, err := p.claims(ctx, found, id, tokens)
+	claims, err := p.claims(ctx, found, id, tokens)
 	if err != nil {
 		return people.Account{}, err
 	}
-	return p.account(id.Subject, said)
+	return p.account(id.Subject, claims)
 }
 
 func equalSecrets(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
-// claims returns what the token says of a person. If that is not all, the provider is asked for the rest.
+// claims returns the claims of the ID token. If the name or the groups are missing, it adds the claims from
+// the UserInfo endpoint.
 func (p *Provider) claims(ctx context.Context, found *openid.Provider, id *openid.IDToken, tokens *oauth2.Token) (map[string]any, error) {
-	var said map[string]any
-	if err := id.Claims(&said); err != nil {
+	var claims map[string]any
+	if err := id.Claims(&claims); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrProvider, err)
 	}
-	if party, named := said["azp"]; (named || len(id.Audience) > 1) && party != any(p.config.Client) {
+	if party, named := claims["azp"]; (named || len(id.Audience) > 1) && party != any(p.config.Client) {
 		return nil, fmt.Errorf("%w: the provider's token is for another client", ErrRefused)
 	}
-	if said[p.config.NameClaim] != nil && said[p.config.GroupsClaim] != nil || found.UserInfoEndpoint() == "" {
-		return said, nil
+	if claims[p.config.NameClaim] != nil && claims[p.config.GroupsClaim] != nil || found.UserInfoEndpoint() == "" {
+		return claims, nil
 	}
 
 	var more map[string]any
@@ -191,29 +194,29 @@ func (p *Provider) claims(ctx context.Context, found *openid.Provider, id *openi
 	}
 
 	for claim, v := range more {
-		if said[claim] == nil {
-			said[claim] = v
+		if claims[claim] == nil {
+			claims[claim] = v
 		}
 	}
-	return said, nil
+	return claims, nil
 }
 
-// account reads claims.
-func (p *Provider) account(subject string, said map[string]any) (people.Account, error) {
-	if verified := said["email_verified"]; verified == any(false) || verified == any("false") {
-		delete(said, "email") // anybody can type another's address
+// account builds an account from a subject's claims.
+func (p *Provider) account(subject string, claims map[string]any) (people.Account, error) {
+	if verified := claims["email_verified"]; verified == any(false) || verified == any("false") {
+		delete(claims, "email") // an unverified address may be another person's
 	}
 
 	a := people.Account{ID: "oidc " + p.config.Issuer + " " + subject}
-	a.Email, _ = said["email"].(string)
-	if a.Name, _ = said[p.config.NameClaim].(string); a.Name == "" {
+	a.Email, _ = claims["email"].(string)
+	if a.Name, _ = claims[p.config.NameClaim].(string); a.Name == "" {
 		return a, hint.With(
 			fmt.Errorf("%w: the provider did not send the claim %s, which oidc_name requires", ErrRefused, p.config.NameClaim),
 			"ask the operator to set oidc_name to a claim that the provider sends")
 	}
 
-	switch groups := said[p.config.GroupsClaim].(type) {
-	case nil: // as from Microsoft Entra for somebody in more than 200 groups
+	switch groups := claims[p.config.GroupsClaim].(type) {
+	case nil: // Microsoft Entra omits the claim for users in more than 200 groups
 		a.GroupsUnknown = true
 	case string:
 		a.Groups = []string{groups}

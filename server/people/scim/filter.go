@@ -10,8 +10,9 @@ import (
 	syntax "github.com/scim2/filter-parser/v2"
 )
 
-// passes reports whether a resource passes a filter. The library cannot compare a part of a list's elements,
-// as in emails.value eq "x", so such a filter is first put into its other form, emails[value eq "x"].
+// passes reports whether a resource passes a filter. The library cannot compare a sub-attribute of a list's
+// elements, as in emails.value eq "x", so such a filter is first rewritten to the equivalent emails[value eq
+// "x"].
 func passes(v filter.Validator, of schema.Schema, resource object) bool {
 	var rewrite func(e *syntax.Expression)
 	rewrite = func(e *syntax.Expression) {
@@ -36,7 +37,7 @@ func passes(v filter.Validator, of schema.Schema, resource object) bool {
 	return filter.NewFilterValidator(expression, of).PassesFilter(resource) == nil
 }
 
-// keyOf returns the key under which an object has an attribute, whose case does not matter.
+// keyOf returns the key of o that equals name, ignoring case, or name if there is none.
 func keyOf(o object, name string) string {
 	keys := slices.Collect(maps.Keys(o))
 	if at := slices.IndexFunc(keys, func(key string) bool { return strings.EqualFold(key, name) }); at >= 0 {
@@ -45,7 +46,7 @@ func keyOf(o object, name string) string {
 	return name
 }
 
-// equalTo returns the text of a filter of the form NAME eq "TEXT".
+// equalTo returns TEXT and true if e is a filter of the form NAME eq "TEXT" for the given name.
 func equalTo(e syntax.Expression, name string) (string, bool) {
 	x, ok := e.(*syntax.AttributeExpression)
 	if !ok || x.Operator != syntax.EQ || x.AttributePath.SubAttribute != nil || !strings.EqualFold(x.AttributePath.AttributeName, name) {

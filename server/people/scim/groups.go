@@ -16,7 +16,8 @@ import (
 
 const maxGroupNameBytes = 256
 
-// groups serves /Groups: those that a client has created, not the teams of other origins.
+// groups serves /Groups. It shows only the groups that a SCIM client has created, not teams from other
+// sources.
 type groups struct{ Options }
 
 // list returns all groups with their members.
@@ -62,7 +63,7 @@ func (g groups) change(r *http.Request, id string, edit func(*people.GroupChange
 	return id, g.explain(err)
 }
 
-// setMembers adds or removes the members of a list.
+// setMembers adds the listed members to the group, or removes them if isMember is false.
 func setMembers(c *people.GroupChange, members any, isMember bool) error {
 	list, isList := members.([]any)
 	if !isList && members != nil {
@@ -96,8 +97,8 @@ func (g groups) Replace(r *http.Request, id string, group protocol.ResourceAttri
 // Patch implements protocol.ResourceHandler. It answers without content, since a group can be large.
 func (g groups) Patch(r *http.Request, id string, operations []protocol.PatchOperation) (protocol.Resource, error) {
 	_, err := g.change(r, id, func(c *people.GroupChange) error {
-		for _, whole := range operations {
-			parts, err := expand(whole, "", "")
+		for _, operation := range operations {
+			parts, err := expand(operation, "", "")
 			for i := 0; i < len(parts) && err == nil; i++ {
 				err = patchGroup(c, parts[i])
 			}

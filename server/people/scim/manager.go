@@ -8,8 +8,9 @@ import (
 	"strings"
 )
 
-// acceptPlainManager lets a PATCH name a user's manager by a text, as Microsoft Entra does, where RFC 7643
-// has an object. The library would refuse the whole request, and with it a deactivation that it carries.
+// acceptPlainManager lets a PATCH give a user's manager as a string, as Microsoft Entra does, although RFC
+// 7643 requires an object. Otherwise the library would refuse the whole request, including any deactivation
+// in it.
 func acceptPlainManager(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPatch {
@@ -24,8 +25,8 @@ func acceptPlainManager(next http.Handler) http.Handler {
 	})
 }
 
-// wrapManagers returns the body of a PATCH with each plain manager as an object. It leaves a body that it
-// does not understand to the library.
+// wrapManagers rewrites the body of a PATCH so that each manager given as a string becomes an object. It
+// returns a body that it cannot parse unchanged, for the library to handle.
 func wrapManagers(body []byte) []byte {
 	var request object
 	if json.Unmarshal(body, &request) != nil {

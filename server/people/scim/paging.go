@@ -7,27 +7,28 @@ import (
 	"strconv"
 )
 
-// countItems makes a list's itemsPerPage the number of its resources, as RFC 7644 has it in section 3.4.2.4.
-// The library gives the number that was asked for.
+// countItems corrects the itemsPerPage of a list response to the number of resources in it, as RFC 7644,
+// section 3.4.2.4, requires. The library reports the requested page size instead.
 func countItems(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		held := &heldResponse{ResponseWriter: w}
-		next.ServeHTTP(held, r)
-		if held.body.Len() > 0 {
-			_, _ = w.Write(withCount(held.body.Bytes())) // the client has left
+		buffered := &bufferedResponse{ResponseWriter: w}
+		next.ServeHTTP(buffered, r)
+		if buffered.body.Len() > 0 {
+			_, _ = w.Write(withCount(buffered.body.Bytes())) // fails only if the client has left
 		}
 	})
 }
 
-// heldResponse keeps the body of a response back.
-type heldResponse struct {
+// bufferedResponse buffers the body of a response instead of sending it.
+type bufferedResponse struct {
 	http.ResponseWriter
 	body bytes.Buffer
 }
 
-func (h *heldResponse) Write(p []byte) (int, error) { return h.body.Write(p) }
+func (h *bufferedResponse) Write(p []byte) (int, error) { return h.body.Write(p) }
 
-// withCount returns a body with the right itemsPerPage, or unchanged if it is no list.
+// withCount returns body with the correct itemsPerPage. A body that is not a list response is returned
+// unchanged.
 func withCount(body []byte) []byte {
 	var list map[string]json.RawMessage
 	var resources []json.RawMessage

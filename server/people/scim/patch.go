@@ -16,7 +16,8 @@ import (
 // values against the schemas.
 type patcher struct{ core, extension schema.Schema }
 
-// expand returns an operation without a path as one operation for each of its attributes.
+// expand splits an operation without a path into one operation for each attribute of its value. An operation
+// with a path is returned as it is.
 func expand(op protocol.PatchOperation, prefix, extension string) (all []protocol.PatchOperation, err error) {
 	if op.Path != nil {
 		return []protocol.PatchOperation{op}, nil
@@ -53,7 +54,7 @@ func (p patcher) apply(resource object, op protocol.PatchOperation) error {
 	attribute, isKnown := of.Attributes.ContainsAttribute(path.AttributeName)
 	name, part := attribute.Name(), path.SubAttributeName()+op.Path.SubAttributeName()
 	if !isKnown {
-		name = schema.CommonAttributeExternalID // the only other one that the library lets through
+		name = schema.CommonAttributeExternalID // the only attribute outside the schema that the library accepts
 	}
 	if sub, ok := attribute.SubAttributes().ContainsAttribute(part); ok {
 		part = sub.Name()
@@ -69,10 +70,10 @@ func (p patcher) apply(resource object, op protocol.PatchOperation) error {
 	case op.Op == protocol.PatchOperationRemove && part == "":
 		delete(resource, name)
 	case attribute.MultiValued() && op.Op == protocol.PatchOperationAdd:
-		isThere := func(v any) bool {
+		isPresent := func(v any) bool {
 			return slices.ContainsFunc(list, func(old any) bool { return reflect.DeepEqual(old, v) })
 		}
-		resource[name] = append(list, slices.DeleteFunc(added, isThere)...)
+		resource[name] = append(list, slices.DeleteFunc(added, isPresent)...)
 	case attribute.HasSubAttributes() && !attribute.MultiValued():
 		inner, _ := resource[name].(object)
 		resource[name] = patchObject(inner, part, op)
@@ -82,7 +83,8 @@ func (p patcher) apply(resource object, op protocol.PatchOperation) error {
 	return nil
 }
 
-// patchObject changes one part of a complex value, or those that the operation has.
+// patchObject applies op to the sub-attribute part of a complex value. If part is empty, it sets the
+// sub-attributes in op's value.
 func patchObject(o object, part string, op protocol.PatchOperation) object {
 	if o == nil {
 		o = object{}
@@ -103,8 +105,8 @@ func selects(op protocol.PatchOperation, list schema.CoreAttribute, element obje
 		filter.NewFilterValidator(op.Path.ValueExpression, schema.Schema{Attributes: list.SubAttributes()}).PassesFilter(element) == nil
 }
 
-// patchElements changes the elements that an operation selects. If none has the type that it names, as in
-// emails[type eq "work"].value, it adds one.
+// patchElements applies op to the elements of list that it selects. If op selects by type, as in emails[type
+// eq "work"].value, and no element has that type, it adds such an element.
 func patchElements(list []any, attribute schema.CoreAttribute, part string, op protocol.PatchOperation) ([]any, error) {
 	out, isFound := []any{}, false
 	for _, each := range list {

@@ -27,12 +27,12 @@ const maxResults = 1000
 // object is a resource, or a complex attribute.
 type object = map[string]any
 
-// Options say how a host takes groups.
+// Options configure a SCIM handler.
 type Options struct {
 	Registry   *people.Registry
-	Author     func(r *http.Request) string // under which the changes of a request are recorded
+	Author     func(r *http.Request) string // returns the author to record for a request's changes
 	TeamsOf    func(group string) []string
-	IsRequired func(group string) bool // who is removed from the group is suspended
+	IsRequired func(group string) bool // reports whether removal from the group suspends a person
 	BaseURL    string
 	Log        *slog.Logger
 }
@@ -60,7 +60,7 @@ func New(o Options) (http.Handler, error) {
 	return countItems(acceptPlainManager(server)), err
 }
 
-// explain returns an error as a client gets it. Failures of this machine go to the log only.
+// explain converts err to a SCIM error for the client. Details of internal failures go to the log only.
 func (o Options) explain(err error) error {
 	is := func(kinds ...error) bool {
 		return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })
@@ -88,7 +88,7 @@ func text(o object, name string) string {
 	return s
 }
 
-// listed reports whether a parameter that is a list of attributes has a name, or a part of it.
+// listed reports whether a query parameter that lists attributes includes name or one of its sub-attributes.
 func listed(r *http.Request, parameter, name string) bool {
 	return slices.ContainsFunc(strings.Split(r.URL.Query().Get(parameter), ","), func(each string) bool {
 		each = strings.TrimSpace(each)
@@ -109,11 +109,12 @@ func resourceOf(r *http.Request, id string, all object) protocol.Resource {
 	return out
 }
 
-// pageOf returns the part of a list that a request asks for. describe returns an item's attributes and id.
+// pageOf filters items, and returns the page that the request asks for. describe returns an item's attributes
+// and id.
 func pageOf[T any](
 	r *http.Request, params protocol.ListRequestParams, of schema.Schema, items []T, describe func(T) object,
 ) (page protocol.Page) {
-	page.Resources = []protocol.Resource{} // not null, which clients take for a broken list
+	page.Resources = []protocol.Resource{} // clients reject a null list
 	of.Attributes = slices.Concat(of.Attributes, schema.CommonAttributes())
 	for _, item := range items {
 		if params.FilterValidator != nil && !passes(*params.FilterValidator, of, describe(item)) {

@@ -13,8 +13,8 @@ import (
 
 const maxProfileBytes = 16 << 10
 
-// users serves /Users: everybody who has not been revoked, so that a provider can take over those who have
-// signed in before it began.
+// users serves /Users. It lists all people who are not revoked, so that a provider can take over the people
+// who signed in before provisioning was set up.
 type users struct {
 	Options
 	patcher
@@ -23,7 +23,7 @@ type users struct {
 func describeUser(p *people.Person) object {
 	user := object{"userName": p.Name}
 	if p.Profile != nil {
-		_ = json.Unmarshal(p.Profile.Attributes, &user) // the journal is JSON
+		_ = json.Unmarshal(p.Profile.Attributes, &user) // valid JSON, since it comes from the journal
 	} else if p.Email != "" {
 		user["emails"] = []any{object{"value": p.Email, "primary": true}}
 	}
@@ -37,8 +37,8 @@ func (u users) profileOf(user object, p *people.Person) (profile people.Profile,
 			return profile, invalid(attribute.Name() + " must be a list")
 		}
 	}
-	isActive, isSaid := user["active"].(bool)
-	profile.UserName, profile.Active = text(user, "userName"), isActive || !isSaid && !slices.Contains(p.Suspensions, people.ByProfile)
+	isActive, isSet := user["active"].(bool)
+	profile.UserName, profile.Active = text(user, "userName"), isActive || !isSet && !slices.Contains(p.Suspensions, people.ByProfile)
 
 	emails, _ := user["emails"].([]any)
 	for _, each := range emails {
@@ -91,8 +91,8 @@ func (u users) Patch(r *http.Request, id string, operations []protocol.PatchOper
 		return protocol.Resource{}, err
 	}
 	return u.write(r, id, func(user object) (object, error) {
-		for _, whole := range operations {
-			parts, err := expand(whole, "", u.extension.ID)
+		for _, operation := range operations {
+			parts, err := expand(operation, "", u.extension.ID)
 			for i := 0; i < len(parts) && err == nil; i++ {
 				err = u.apply(user, parts[i])
 			}
@@ -123,7 +123,8 @@ func (u users) GetAll(r *http.Request, params protocol.ListRequestParams) (proto
 	return pageOf(r, params, u.core, found, describeUser), u.explain(err)
 }
 
-// candidates returns everybody, or only the person whom a provider looks up before each change.
+// candidates returns the people who may match the request's filter. It avoids a full scan for a filter on
+// userName, which providers send before each change.
 func (u users) candidates(params protocol.ListRequestParams) ([]*people.Person, error) {
 	if params.FilterValidator != nil {
 		if name, ok := equalTo(params.FilterValidator.GetFilter(), "userName"); ok {
@@ -131,8 +132,8 @@ func (u users) candidates(params protocol.ListRequestParams) ([]*people.Person, 
 			return []*people.Person{p}, err
 		}
 	}
-	roll, err := u.Registry.Snapshot()
-	return slices.Clone(roll.People), err
+	snapshot, err := u.Registry.Snapshot()
+	return slices.Clone(snapshot.People), err
 }
 
 // Delete implements protocol.ResourceHandler. It revokes the person.

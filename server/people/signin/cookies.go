@@ -30,11 +30,12 @@ const (
 // survive a restart.
 type cookieCodec struct {
 	secret []byte
-	secure bool // browsers come by HTTPS
+	secure bool // browsers connect by HTTPS
 	now    func() time.Time
 }
 
-// openCookies reads the secret in a folder, or makes it. cipher is nil unless the host is encrypted.
+// openCookies returns a cookieCodec with the secret in folder, which it creates if needed. cipher is nil
+// unless the host is encrypted.
 func openCookies(folder, publicURL string, cipher *crypt.Cipher) (*cookieCodec, error) {
 	c := &cookieCodec{secure: strings.HasPrefix(strings.ToLower(publicURL), "https:"), now: time.Now}
 	path := filepath.Join(folder, secretFile)
@@ -49,7 +50,7 @@ func openCookies(folder, publicURL string, cipher *crypt.Cipher) (*cookieCodec, 
 	}
 
 	c.secret = make([]byte, secretBytes)
-	_, _ = rand.Read(c.secret) // it never fails
+	_, _ = rand.Read(c.secret) // rand.Read never fails
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return nil, err
 	}
@@ -58,11 +59,12 @@ func openCookies(folder, publicURL string, cipher *crypt.Cipher) (*cookieCodec, 
 
 // cookiePayload is the content of a cookie.
 type cookiePayload[T any] struct {
-	Until int64 // seconds since 1970
+	Until int64 // expiry, in Unix seconds
 	Value T
 }
 
-// name returns what a cookie is called. With the prefix no other host of the domain can set it.
+// name returns the name of the cookie of a kind. The prefix __Host- keeps other hosts of the domain from
+// setting it.
 func (c *cookieCodec) name(kind string) string {
 	if c.secure {
 		return "__Host-" + kind
@@ -76,19 +78,20 @@ func (c *cookieCodec) sign(kind, content string) string {
 	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
 }
 
-// set returns the header that stores a value in a browser for some time, or deletes it if the time is
+// set returns a Set-Cookie header that stores value for lifetime, or deletes the cookie if lifetime is
 // negative.
-func (c *cookieCodec) set(kind string, value any, lasts time.Duration) [2]string {
-	text, _ := json.Marshal(cookiePayload[any]{c.now().Add(lasts).Unix(), value}) // ours are of texts and numbers
+func (c *cookieCodec) set(kind string, value any, lifetime time.Duration) [2]string {
+	text, _ := json.Marshal(cookiePayload[any]{c.now().Add(lifetime).Unix(), value}) // cannot fail on strings and numbers
 	content := base64.RawURLEncoding.EncodeToString(text)
 	cookie := http.Cookie{
-		Name: c.name(kind), Value: content + "." + c.sign(kind, content), Path: "/", MaxAge: int(lasts.Seconds()),
+		Name: c.name(kind), Value: content + "." + c.sign(kind, content), Path: "/", MaxAge: int(lifetime.Seconds()),
 		HttpOnly: true, Secure: c.secure, SameSite: http.SameSiteLaxMode,
 	}
 	return [2]string{"Set-Cookie", cookie.String()}
 }
 
-// readCookie returns the value of a cookie that was set here, and whose time is not over.
+// readCookie returns the value of a cookie. ok is false unless the cookie has a valid signature and has not
+// expired.
 func readCookie[T any](c *cookieCodec, r *http.Request, kind string) (value T, ok bool) {
 	cookie, err := r.Cookie(c.name(kind))
 	if err != nil {
@@ -107,11 +110,11 @@ func readCookie[T any](c *cookieCodec, r *http.Request, kind string) (value T, o
 	return s.Value, true
 }
 
-// session is who a browser has signed in as.
+// session is the content of a session cookie. It identifies the signed-in person.
 type session struct {
-	Key      string // that is kept for the person
+	Key      string // the person's Key at sign-in
 	Name     string
-	Sessions uint64 // as people.Person had it
+	Sessions uint64 // Person.Sessions at sign-in
 }
 
 // Session returns the person who is signed in with the browser that sent a request, or nil.
@@ -119,13 +122,13 @@ func (s *Service) Session(r *http.Request) (*people.Person, error) {
 	if s.cookies == nil {
 		return nil, nil
 	}
-	said, ok := readCookie[session](s.cookies, r, sessionCookie)
+	claimed, ok := readCookie[session](s.cookies, r, sessionCookie)
 	if !ok {
 		return nil, nil
 	}
 
-	p, err := s.registry.ByName(said.Name)
-	if err != nil || p == nil || !p.IsActive() || p.Sessions != said.Sessions || p.Key.String() != said.Key {
+	p, err := s.registry.ByName(claimed.Name)
+	if err != nil || p == nil || !p.IsActive() || p.Sessions != claimed.Sessions || p.Key.String() != claimed.Key {
 		return nil, err
 	}
 	return p, nil

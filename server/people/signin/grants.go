@@ -15,16 +15,16 @@ import (
 
 // grantJSON is a grant of a repository's Directory.
 type grantJSON struct {
-	Who      string `json:"who"` // a name, anyone, or @ and a team
+	Who      string `json:"who"` // a name, "anyone", or @TEAM
 	May      string `json:"may"`
 	Branches string `json:"branches"`
 }
 
-// grantsJSON is who may do what in a repository.
+// grantsJSON lists the owner and the grants of a repository.
 type grantsJSON struct {
 	Owner  string      `json:"owner"`
 	Grants []grantJSON `json:"grants"`
-	Admin  bool        `json:"admin"` // the caller may change them
+	Admin  bool        `json:"admin"` // the caller may change the grants
 }
 
 func (s *Service) grantRoutes() []gateway.Route {
@@ -36,7 +36,8 @@ func (s *Service) grantRoutes() []gateway.Route {
 	}
 }
 
-// directoryOf returns the Directory of a visit's repository, if the caller is signed in.
+// directoryOf returns the Directory of the visited repository, and whether the caller administers it. It
+// fails if the caller is not signed in.
 func (s *Service) directoryOf(v gateway.Visit) (d *directory.Directory, isAdmin bool, err error) {
 	if err := v.RequireSignIn(); err != nil {
 		return nil, false, err
@@ -89,7 +90,7 @@ func (s *Service) grants(v gateway.Visit) (gateway.Answer, error) {
 func (s *Service) accessPage(v gateway.Visit) (gateway.Answer, error) {
 	var view struct {
 		grantsJSON
-		Teams []people.TeamJSON // to choose from
+		Teams []people.TeamJSON // the teams that an administrator can choose from
 	}
 	var err error
 	if view.grantsJSON, err = s.grantsOf(v); err != nil {
@@ -97,11 +98,11 @@ func (s *Service) accessPage(v gateway.Visit) (gateway.Answer, error) {
 	}
 
 	if _, refused := s.Caller(v); refused == nil && view.Admin {
-		roll, err := s.registry.Snapshot()
+		snapshot, err := s.registry.Snapshot()
 		if err != nil {
 			return gateway.Answer{}, err
 		}
-		view.Teams = roll.TeamsJSON()
+		view.Teams = snapshot.TeamsJSON()
 	}
 	return v.Render(gateway.Page{Template: "access", Title: "Access", Main: view})
 }
@@ -122,7 +123,7 @@ func (s *Service) grantByForm(v gateway.Visit) (gateway.Answer, error) {
 }
 
 // applyGrant makes a grant, signed by the caller, and returns the block of the Directory that has it.
-func (s *Service) applyGrant(v gateway.Visit, asked grantJSON) (object.Hash, error) {
+func (s *Service) applyGrant(v gateway.Visit, req grantJSON) (object.Hash, error) {
 	d, isAdmin, err := s.directoryOf(v)
 	if err != nil {
 		return object.Hash{}, err
@@ -130,14 +131,14 @@ func (s *Service) applyGrant(v gateway.Visit, asked grantJSON) (object.Hash, err
 	if !isAdmin {
 		return object.Hash{}, errNotRepositoryAdmin(v.Who().Name)
 	}
-	may, ok := directory.ParsePermission(asked.May)
-	if !ok && asked.May != directory.None.String() {
+	may, ok := directory.ParsePermission(req.May)
+	if !ok && req.May != directory.None.String() {
 		return object.Hash{}, gateway.NewError(http.StatusBadRequest, "usage",
 			"unknown permission", "use read, propose, write, admin or none")
 	}
 
-	g := directory.Grant{Subject: asked.Who, Pattern: cmp.Or(asked.Branches, "*"), May: may}
-	if team, isTeam := strings.CutPrefix(asked.Who, "@"); isTeam && d.Identity(asked.Who) == nil {
+	g := directory.Grant{Subject: req.Who, Pattern: cmp.Or(req.Branches, "*"), May: may}
+	if team, isTeam := strings.CutPrefix(req.Who, "@"); isTeam && d.Identity(req.Who) == nil {
 		g.Subject = directory.RolePrefix + team
 	}
 

@@ -13,7 +13,7 @@ import (
 	"aergo/server/people/dirsync"
 )
 
-// maxHistory is how many changes one answer has.
+// maxHistory is the maximum number of changes in one response.
 const maxHistory = 1000
 
 func (s *Service) peopleRoutes() []gateway.Route {
@@ -41,20 +41,20 @@ func (s *Service) requireSignIn(page func(gateway.Visit) (gateway.Answer, error)
 	}
 }
 
-// targetPerson returns the caller, and the person who is named: the caller, if none is. Only administrators
-// name others.
-func (s *Service) targetPerson(v gateway.Visit, name string) (asker, p *people.Person, err error) {
-	if asker, err = s.Caller(v); err != nil || name == "" || strings.EqualFold(name, asker.Name) {
-		return asker, asker, err
+// targetPerson returns the caller and the named person. An empty name means the caller. Only administrators
+// may name another person.
+func (s *Service) targetPerson(v gateway.Visit, name string) (caller, p *people.Person, err error) {
+	if caller, err = s.Caller(v); err != nil || name == "" || strings.EqualFold(name, caller.Name) {
+		return caller, caller, err
 	}
-	if !asker.In(people.Admins) {
-		return nil, nil, errNotAdmin(asker)
+	if !caller.In(people.Admins) {
+		return nil, nil, errNotAdmin(caller)
 	}
 
 	if p, err = s.registry.ByName(name); err == nil && p == nil {
 		err = people.UnknownError(name)
 	}
-	return asker, p, err
+	return caller, p, err
 }
 
 func (s *Service) account(v gateway.Visit) (gateway.Answer, error) {
@@ -65,7 +65,7 @@ func (s *Service) account(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(p.JSON()), nil
 }
 
-// listJSON is everybody, and how far the repositories have followed.
+// listJSON lists all people and teams, and how far the repositories are up to date with them.
 type listJSON struct {
 	People  []people.PersonJSON `json:"people"`
 	Teams   []people.TeamJSON   `json:"teams"`
@@ -77,13 +77,13 @@ func (s *Service) listPeople(v gateway.Visit) (listJSON, error) {
 	if err := s.checkAdmin(v); err != nil {
 		return listJSON{}, err
 	}
-	roll, err := s.registry.Snapshot()
+	snapshot, err := s.registry.Snapshot()
 	if err != nil {
 		return listJSON{}, err
 	}
 
-	out := listJSON{Teams: roll.TeamsJSON(), Last: roll.Last}
-	for _, p := range roll.People {
+	out := listJSON{Teams: snapshot.TeamsJSON(), Last: snapshot.Last}
+	for _, p := range snapshot.People {
 		out.People = append(out.People, p.JSON())
 	}
 	out.Ledgers, err = dirsync.ReadReport(s.registry)
@@ -95,13 +95,14 @@ func (s *Service) list(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(all), err
 }
 
-// teams is for all people: they grant to teams.
+// teams lists the teams. Every person may call it, since anyone may need to grant a team access to a
+// repository.
 func (s *Service) teams(v gateway.Visit) (gateway.Answer, error) {
 	if _, err := s.Caller(v); err != nil {
 		return gateway.Answer{}, err
 	}
-	roll, err := s.registry.Snapshot()
-	return gateway.JSON(map[string]any{"teams": roll.TeamsJSON()}), err
+	snapshot, err := s.registry.Snapshot()
+	return gateway.JSON(map[string]any{"teams": snapshot.TeamsJSON()}), err
 }
 
 func (s *Service) history(v gateway.Visit) (gateway.Answer, error) {
@@ -123,7 +124,7 @@ func (s *Service) history(v gateway.Visit) (gateway.Answer, error) {
 	return gateway.JSON(map[string]any{"changes": changes}), err
 }
 
-// parseNumber reads a number that is not negative; nothing is 0.
+// parseNumber parses a non-negative number. An empty string is 0.
 func parseNumber(name, typed string) (int, error) {
 	n, err := strconv.ParseUint(typed, 10, 31)
 	if err != nil && typed != "" {
@@ -132,37 +133,37 @@ func parseNumber(name, typed string) (int, error) {
 	return int(n), nil
 }
 
-// applyChange makes a change, if the caller may: everybody looks after their own keys, tokens and sessions,
-// and administrators after all else. Administrators cannot make a token for a person with an account, since
-// they could then sign as that person.
+// applyChange makes a change if the caller is authorized. Everyone manages their own keys, tokens and
+// sessions, and administrators manage everything else. Administrators cannot create a token for a person with
+// an account, since they could then sign as that person.
 func (s *Service) applyChange(v gateway.Visit, req people.Request) (people.Result, error) {
 	req.Verb, req.WithToken = people.ChangeKind(v.Rest()), v.Token()
-	asker, err := s.Caller(v)
+	caller, err := s.Caller(v)
 	if err != nil {
 		return people.Result{}, err
 	}
 
-	isOwn := []people.ChangeKind{people.AddKey, people.RemoveKey, people.AddToken, people.RemoveToken, people.SignOut}
-	if !slices.Contains(isOwn, req.Verb) {
-		if !asker.In(people.Admins) {
-			return people.Result{}, errNotAdmin(asker)
+	selfService := []people.ChangeKind{people.AddKey, people.RemoveKey, people.AddToken, people.RemoveToken, people.SignOut}
+	if !slices.Contains(selfService, req.Verb) {
+		if !caller.In(people.Admins) {
+			return people.Result{}, errNotAdmin(caller)
 		}
-		return s.registry.Do(v.Context(), asker.Name, req)
+		return s.registry.Do(v.Context(), caller.Name, req)
 	}
 
 	_, p, err := s.targetPerson(v, req.Person)
 	if err != nil {
 		return people.Result{}, err
 	}
-	if gives := req.Verb == people.AddToken || req.Verb == people.AddKey; gives && p.Name != asker.Name && !isProgram(p) {
+	if gives := req.Verb == people.AddToken || req.Verb == people.AddKey; gives && p.Name != caller.Name && !isProgram(p) {
 		return people.Result{}, forbidden("only "+p.Name+" can add tokens and keys of "+p.Name,
 			"ask the operator to run aergo people token "+p.Name)
 	}
 	req.Person = p.Name
-	return s.registry.Do(v.Context(), asker.Name, req)
+	return s.registry.Do(v.Context(), caller.Name, req)
 }
 
-// isProgram reports whether somebody has no way in but the tokens that administrators make.
+// isProgram reports whether p can authenticate only with the tokens that administrators create.
 func isProgram(p *people.Person) bool { return len(p.Accounts) == 0 && !p.Invited && p.Kept }
 
 func (s *Service) change(v gateway.Visit) (gateway.Answer, error) {

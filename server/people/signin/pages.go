@@ -9,10 +9,10 @@ import (
 	"aergo/server/people"
 )
 
-// listView is what the page of all people shows.
+// listView is the data for the page that lists people.
 type listView struct {
 	listJSON
-	Team string // only its members are listed; empty for all
+	Team string // list only this team's members; empty for everyone
 }
 
 func (s *Service) listPage(v gateway.Visit) (gateway.Answer, error) {
@@ -28,11 +28,11 @@ func (s *Service) listPage(v gateway.Visit) (gateway.Answer, error) {
 	return v.Render(gateway.Page{Template: "people", Title: "People", Main: view})
 }
 
-// accountView is what the page of one person shows.
+// accountView is the data for the account page of one person.
 type accountView struct {
 	*people.Person
-	IsOwn, IsAdmin bool // who looks
-	MayAdd         bool // tokens and keys
+	IsOwn, IsAdmin bool // the viewer is this person; the viewer is an administrator
+	MayAdd         bool // the viewer may add tokens and keys
 	Secret         string
 }
 
@@ -40,14 +40,14 @@ func (s *Service) accountPage(v gateway.Visit) (gateway.Answer, error) {
 	return s.renderAccount(v, v.Param("name"), "")
 }
 
-// renderAccount shows a person, with the token that has just been made, if one has.
+// renderAccount renders a person's account page. secret is a newly created token to show, or empty.
 func (s *Service) renderAccount(v gateway.Visit, name, secret string) (gateway.Answer, error) {
-	asker, p, err := s.targetPerson(v, name)
+	caller, p, err := s.targetPerson(v, name)
 	if err != nil {
 		return gateway.Answer{}, err
 	}
 
-	view := accountView{Person: p, IsOwn: p.Name == asker.Name, IsAdmin: asker.In(people.Admins), Secret: secret}
+	view := accountView{Person: p, IsOwn: p.Name == caller.Name, IsAdmin: caller.In(people.Admins), Secret: secret}
 	view.MayAdd = view.IsOwn || isProgram(p)
 	page := gateway.Page{Template: "account", Title: p.Name, Main: view}
 	if !view.IsOwn {
@@ -70,7 +70,7 @@ func (s *Service) changeByForm(v gateway.Visit) (gateway.Answer, error) {
 	switch {
 	case err != nil:
 		return gateway.Answer{}, err
-	case done.Secret != "": // no address can show it again
+	case done.Secret != "": // do not redirect, since the secret can be shown only once
 		return s.renderAccount(v, done.Person, done.Secret)
 	case done.Person == v.Who().Name && (done.Verb == people.SignOut || done.Verb == people.Revoke):
 		return gateway.SeeOther("/"), nil

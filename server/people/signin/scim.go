@@ -13,7 +13,7 @@ import (
 
 const scimPath = "/api/v1/scim"
 
-// authorKey is the key of a request's context under which the caller's name is.
+// authorKey is the context key for the caller's name.
 type authorKey struct{}
 
 // scimRoute serves SCIM to administrators.
@@ -49,7 +49,7 @@ func (s *Service) scimRoute() gateway.Route {
 	return gateway.Route{Name: "scim", Host: true, Rest: true, AnyParams: true, AnyMethod: true, Handle: handle}
 }
 
-// answerWriter collects what an http.Handler writes.
+// answerWriter is an http.ResponseWriter that records the response in memory.
 type answerWriter struct {
 	bytes.Buffer
 	header http.Header

@@ -31,8 +31,8 @@ type Service struct {
 	host     service.Host
 	registry *people.Registry
 	follower *dirsync.Follower
-	provider *oidc.Provider // nil for none
-	cookies  *cookieCodec   // nil if nobody can sign in
+	provider *oidc.Provider // nil without OpenID Connect
+	cookies  *cookieCodec   // nil if sign-in is not configured
 	guesses  ldap.GuessLimiter
 }
 
@@ -106,11 +106,11 @@ func (s *Service) tabs() []gateway.Tab {
 // Registry returns the people of the host.
 func (s *Service) Registry() *people.Registry { return s.registry }
 
-// Follower returns what keeps the repositories up to the book.
+// Follower returns the follower that keeps the repositories' Directories in step with the registry.
 func (s *Service) Follower() *dirsync.Follower { return s.follower }
 
-// Creator returns the name of a key's holder, and whether they may make repositories, as all may who have not
-// left. The name is empty if the registry does not know the key.
+// Creator returns the name of the person who has or had the key k, and whether k may create repositories. Any
+// current key of an active person may. The name is empty if the registry does not know the key.
 func (s *Service) Creator(_ context.Context, k key.Public) (name string, may bool) {
 	p, err := s.registry.ByKey(k)
 	if err != nil || p == nil {
@@ -119,7 +119,7 @@ func (s *Service) Creator(_ context.Context, k key.Public) (name string, may boo
 	return p.Name, p.Has(k)
 }
 
-// HoldsKey reports whether a key is one that the host keeps for a person.
+// HoldsKey reports whether the host stores the private key of k for a person.
 func (s *Service) HoldsKey(k key.Public) bool {
 	p, _ := s.registry.ByKey(k)
 	return p != nil && p.Kept && p.Key == k
@@ -130,7 +130,8 @@ func (s *Service) RecordRepository(ctx context.Context, by, repository, verb, wo
 	return s.registry.RecordRepository(ctx, by, repository, verb, words)
 }
 
-// Caller returns the person who sends a request, and refuses everybody else.
+// Caller returns the person who sent a request. It fails if the sender is anonymous, or is not an active
+// person in the registry.
 func (s *Service) Caller(v gateway.Visit) (*people.Person, error) {
 	if err := v.RequireSignIn(); err != nil {
 		return nil, err

@@ -152,7 +152,8 @@ func (c *Config) readFiles() (err error) {
 	return nil
 }
 
-// readSecret returns the text of a file without the end of its line, and nothing if no file is named.
+// readSecret returns the content of file without trailing newlines, or "" if file is empty. name is the
+// setting to blame in errors.
 func readSecret(name, file string) (string, error) {
 	if file == "" {
 		return "", nil
@@ -169,7 +170,8 @@ func readSecret(name, file string) (string, error) {
 	return secret, nil
 }
 
-// cutRule reads GROUP=TEAM. The name of a group may have = in it, that of a team not.
+// cutRule splits a rule of the form GROUP=TEAM at the last "=", since only group names may contain one. maps
+// is false for a rule without "=".
 func cutRule(rule string) (group, team string, maps bool) {
 	at := strings.LastIndexByte(rule, '=')
 	if at < 0 {
@@ -178,11 +180,11 @@ func cutRule(rule string) (group, team string, maps bool) {
 	return rule[:at], rule[at+1:], true
 }
 
-// teamsOf returns the teams that groups stand for. A name that cannot be a team's is skipped, not repaired:
-// two groups would come to one team.
+// teamsOf maps groups to teams. A group whose name is not a valid team name is skipped rather than sanitized,
+// since two groups could otherwise map to one team.
 func (c *Config) teamsOf(groups []string) (teams []string) {
 	for _, g := range groups {
-		plain := strings.TrimPrefix(g, "/") // as Keycloak writes a group at the top
+		plain := strings.TrimPrefix(g, "/") // Keycloak prefixes top-level groups with a slash
 		if len(c.Groups) == 0 && people.IsTeamName(plain) {
 			teams = append(teams, plain)
 		}

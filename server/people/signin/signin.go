@@ -16,23 +16,23 @@ import (
 )
 
 const (
-	attemptLasts  = 15 * time.Minute // from the host to the provider and back
-	maxNextBytes  = 1 << 10
-	maxTypedBytes = 256
+	attemptLifetime = 15 * time.Minute // time allowed for signing in at the provider
+	maxNextBytes    = 1 << 10
+	maxTypedBytes   = 256
 )
 
-// attempt is a sign-in that is under way at the provider.
+// attempt is a sign-in that is in progress at the provider. Next is the path to return to afterwards.
 type attempt struct {
 	oidc.Attempt
 	Next string
 }
 
-// signInPage is what the page to sign in shows.
-type signInPage struct {
-	Provider string // its host; empty for none
+// signInView is the data for the sign-in page.
+type signInView struct {
+	Provider string // the OpenID provider's host name; empty for none
 	LDAP     bool
 	Next     string
-	Name     string // as it was typed
+	Name     string // the name from a failed attempt
 	Problem  string
 }
 
@@ -53,8 +53,8 @@ func (s *Service) signInRoutes() []gateway.Route {
 	return routes
 }
 
-// localPath returns a path of this host that a browser is to go on to: the one that was asked for, if it is
-// one.
+// localPath returns next if it is a path on this host, and "/" otherwise, so that a sign-in cannot redirect
+// to another site.
 func localPath(next string) string {
 	u, err := url.Parse(next)
 	if err != nil || len(next) > maxNextBytes || !strings.HasPrefix(next, "/") || strings.HasPrefix(u.Path, "//") || u.Host != "" ||
@@ -64,8 +64,8 @@ func localPath(next string) string {
 	return next
 }
 
-// origin returns how the browser of a request reaches the host. Without signin_url that has to be on this
-// machine, since nothing says that passwords and cookies are safe on their way.
+// origin returns the URL by which the request's browser reaches the host. Without signin_url the browser must
+// be on this machine, since passwords and cookies might otherwise travel unencrypted.
 func (s *Service) origin(v gateway.Visit) (string, error) {
 	if s.URL != "" {
 		return strings.TrimRight(s.URL, "/"), nil
@@ -80,10 +80,10 @@ func (s *Service) origin(v gateway.Visit) (string, error) {
 }
 
 func (s *Service) showSignIn(v gateway.Visit) (gateway.Answer, error) {
-	return s.renderSignIn(v, http.StatusOK, signInPage{Next: localPath(v.Param("next"))})
+	return s.renderSignIn(v, http.StatusOK, signInView{Next: localPath(v.Param("next"))})
 }
 
-func (s *Service) renderSignIn(v gateway.Visit, status int, page signInPage) (gateway.Answer, error) {
+func (s *Service) renderSignIn(v gateway.Visit, status int, page signInView) (gateway.Answer, error) {
 	if _, err := s.origin(v); err != nil {
 		return gateway.Answer{}, err
 	}
@@ -116,12 +116,12 @@ func (s *Service) redirectToProvider(v gateway.Visit) (gateway.Answer, error) {
 	}
 
 	a := gateway.SeeOther(to)
-	a.Header = append(a.Header, s.cookies.set(attemptCookie, attempt{begun, localPath(v.Param("next"))}, attemptLasts))
+	a.Header = append(a.Header, s.cookies.set(attemptCookie, attempt{begun, localPath(v.Param("next"))}, attemptLifetime))
 	return a, nil
 }
 
 func (s *Service) handleCallback(v gateway.Visit) (gateway.Answer, error) {
-	begun, _ := readCookie[attempt](s.cookies, v.Request(), attemptCookie) // without one, no state is right
+	begun, _ := readCookie[attempt](s.cookies, v.Request(), attemptCookie) // without the cookie, Finish rejects any state
 	account, err := s.provider.Finish(v.Context(), begun.Attempt, v.Request().URL.Query())
 	if err != nil {
 		return gateway.Answer{}, s.reportFailure(err)
@@ -134,7 +134,7 @@ func (s *Service) checkPassword(v gateway.Visit) (gateway.Answer, error) {
 		return gateway.Answer{}, err
 	}
 	form := v.Request().PostForm
-	page := signInPage{
+	page := signInView{
 		Next: localPath(form.Get("next")), Name: strings.TrimSpace(form.Get("name")), Problem: "Wrong name or password.",
 	}
 	if len(page.Name) > maxTypedBytes {
@@ -147,7 +147,7 @@ func (s *Service) checkPassword(v gateway.Visit) (gateway.Answer, error) {
 
 	account, err := s.LDAP.SignIn(v.Context(), page.Name, form.Get("password"))
 	if errors.Is(err, ldap.ErrPassword) {
-		s.host.Log().Warn("sign-in refused", "reason", err.Error()) // without the name, for which people type their passwords
+		s.host.Log().Warn("sign-in refused", "reason", err.Error()) // omit the name: it may be a mistyped password
 		return s.renderSignIn(v, http.StatusForbidden, page)
 	}
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"aergo/server/people/ldap"
 )
 
-// withTeams returns an account with teams in the place of its groups.
+// withTeams returns a copy of a with its groups mapped to teams.
 func (c *Config) withTeams(a people.Account) people.Account {
 	a.Groups, a.Ambiguous = c.teamsOf(a.Groups), c.teamsOf(a.Ambiguous)
 	for _, rule := range c.Groups {
@@ -26,7 +26,8 @@ func (c *Config) isRequired(group string) bool {
 	return c.Require != "" && (group == c.Require || group == "/"+c.Require)
 }
 
-// checkRequired says whether an account is in the required group, and whether that is known at all.
+// checkRequired reports whether an account is in the required group, and whether the provider's answer is
+// conclusive.
 func (c *Config) checkRequired(a people.Account) (isIn, isKnown bool) {
 	if c.Require == "" || slices.ContainsFunc(a.Groups, c.isRequired) || ldap.HasDN(a.MemberOf, c.Require) {
 		return true, true
@@ -34,7 +35,8 @@ func (c *Config) checkRequired(a people.Account) (isIn, isKnown bool) {
 	return false, !a.GroupsUnknown && !slices.ContainsFunc(a.Ambiguous, c.isRequired)
 }
 
-// applyAccount applies what a provider says of an account that is not signing in, or is refused.
+// applyAccount updates the registry from an account outside a successful sign-in. It suspends the holder if
+// the account has left the required group.
 func (s *Service) applyAccount(ctx context.Context, a people.Account) error {
 	isIn, isKnown := s.checkRequired(a)
 	refusal := ""
@@ -43,14 +45,14 @@ func (s *Service) applyAccount(ctx context.Context, a people.Account) error {
 		if err != nil || p == nil {
 			return err
 		}
-		if isKnown || slices.Contains(p.Suspensions, people.ByProvider) { // doubt changes nothing
+		if isKnown || slices.Contains(p.Suspensions, people.ByProvider) { // if unknown, keep the current state
 			refusal = "not in the group " + s.Require
 		}
 	}
 	return s.registry.Update(ctx, s.withTeams(a), refusal)
 }
 
-// warnOfGroups logs what a provider has left open about an account's groups.
+// warnOfGroups logs a warning if an account's groups are unknown or ambiguous.
 func (s *Service) warnOfGroups(a people.Account) {
 	if a.GroupsUnknown {
 		s.host.Log().Warn("the provider has sent no groups, so the teams stay as they were", "account", a.ID, "claim", s.OIDC.GroupsClaim)
@@ -61,7 +63,7 @@ func (s *Service) warnOfGroups(a people.Account) {
 	}
 }
 
-// watchDirectory checks the accounts of the LDAP server now and then, until ctx ends.
+// watchDirectory checks the accounts at the LDAP server every LDAPCheck, until ctx is done.
 func (s *Service) watchDirectory(ctx context.Context) {
 	jobs.Repeat(ctx, 0, func() time.Duration {
 		if err := s.CheckDirectory(ctx); err != nil && ctx.Err() == nil {
@@ -71,11 +73,11 @@ func (s *Service) watchDirectory(ctx context.Context) {
 	})
 }
 
-// CheckDirectory brings the people who have last signed in by LDAP up to date with its server.
+// CheckDirectory updates the people whose last sign-in was by LDAP from the LDAP server.
 func (s *Service) CheckDirectory(ctx context.Context) error {
-	roll, err := s.registry.Snapshot()
+	snapshot, err := s.registry.Snapshot()
 	var ids []string
-	for _, p := range roll.People {
+	for _, p := range snapshot.People {
 		if !p.Left && strings.HasPrefix(p.Account, ldap.AccountPrefix) {
 			ids = append(ids, p.Account)
 		}

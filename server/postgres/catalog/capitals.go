@@ -10,12 +10,12 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// A table that was not defined over the Postgres port answers to its names in any capitals, so a check may
-// say Price > 0 of the column "Price". Postgres would read that as "price". The catalog therefore spells
-// such names as they are stored.
+// Names in a table that was not defined over the Postgres port are case-insensitive, so a check may say Price
+// > 0 for the column "Price". Postgres would read that as "price". The catalog therefore spells such names as
+// they are stored.
 
-// spellings maps names in lower case to their stored forms. It has "" for a name that is to stay as
-// it is written: it has several forms, or answers only to its own capitals.
+// spellings maps lower-case names to their stored spellings. It has "" for a name that must be left as
+// written, because it has several spellings or is case-sensitive.
 type spellings map[string]string
 
 func (s spellings) add(name string, ignoresCase bool) {
@@ -27,7 +27,8 @@ func (s spellings) add(name string, ignoresCase bool) {
 	s[lower] = name
 }
 
-// spellingsOf returns the names of a table and its columns, or of all tables behind a view.
+// spellingsOf returns the spellings of a table's columns, or for a view, of all the tables and columns behind
+// it.
 func (d *Database) spellingsOf(first *relation) spellings {
 	s, pending := spellings{}, []*relation{first}
 	for i := 0; i < len(pending); i++ {
@@ -40,7 +41,7 @@ func (d *Database) spellingsOf(first *relation) spellings {
 		for _, name := range (pgschema.View{Query: r.query}).Tables() {
 			other := d.findIgnoringCase(name)
 			if other != nil && !slices.Contains(pending, other) {
-				s.add(other.name, d.taken[name] == nil)
+				s.add(other.name, d.byStoredName[name] == nil)
 				pending = append(pending, other)
 			}
 		}
@@ -48,9 +49,10 @@ func (d *Database) spellingsOf(first *relation) spellings {
 	return s
 }
 
-// findIgnoringCase returns the relation of a stored name, or else one of that name in other capitals, or nil.
+// findIgnoringCase returns the relation with the given stored name, or nil. It prefers an exact match to a
+// case-insensitive one.
 func (d *Database) findIgnoringCase(name string) *relation {
-	if r := d.taken[name]; r != nil {
+	if r := d.byStoredName[name]; r != nil {
 		return r
 	}
 	if at := slices.IndexFunc(d.tables, func(r *relation) bool { return strings.EqualFold(r.stored, name) }); at >= 0 {
@@ -59,7 +61,7 @@ func (d *Database) findIgnoringCase(name string) *relation {
 	return nil
 }
 
-// respell returns a check or a query of a relation as Postgres has to read it.
+// respell rewrites the names in a relation's check or query so that Postgres would resolve them correctly.
 func (d *Database) respell(r *relation, text string) string {
 	names := d.spellingsOf(r)
 	c, _ := lexer.Postgres.Cursor(text)
@@ -80,8 +82,8 @@ func (d *Database) respell(r *relation, text string) string {
 	return d.qualifyTypes(out.String() + text[copied:])
 }
 
-// isKeyword reports whether the next word is no name of a table or a column: it is reserved, or a function, a
-// type or the field of EXTRACT.
+// isKeyword reports whether the next word cannot be a table or column name, because it is a reserved word, a
+// function, a type or the field of EXTRACT.
 func isKeyword(c lexer.Cursor) bool {
 	word, before, after := c.Next().Word, c.Peek(-1).Word, c.Peek(1)
 	switch {

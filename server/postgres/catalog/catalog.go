@@ -15,14 +15,16 @@ import (
 	"aergo/sql/sqledit"
 )
 
-// Session is what the catalog knows of a connection.
+// Session describes the connection that a Catalog serves.
 type Session struct {
 	User, Database string
 	PID            uint32
 	ReadOnly       bool
-	// Databases returns those that the user may open. If it is nil, there is only this one.
+	// Databases lists the databases that the user may open. If it is nil, only the current database is
+	// listed.
 	Databases func(ctx context.Context) ([]string, error)
-	// MayWrite fails if the session may not move a sequence now. If it is nil, ReadOnly decides.
+	// MayWrite returns an error if the session may not advance a sequence now. If it is nil, ReadOnly
+	// decides.
 	MayWrite func(ctx context.Context) error
 	// Notice sends the client a notice. It may be nil.
 	Notice func(message string)
@@ -32,13 +34,13 @@ type Session struct {
 	SetSetting func(name, value string, local bool) error
 }
 
-// Catalog serves one connection, in one goroutine.
+// Catalog serves one connection. It is not safe for concurrent use.
 type Catalog struct {
 	session Session
-	system  []*relation // nil until a query needs them
+	system  []*relation // the catalog's own relations; nil until needed
 
 	current     map[string]int64 // the session's last value of each sequence, by its counter
-	lastCounter string           // from which the session has last drawn a value
+	lastCounter string           // counter of the sequence that the session used last
 }
 
 // New returns the catalog of a connection. It reads nothing yet.
@@ -51,27 +53,27 @@ type Database struct {
 	workspace   *sqledit.Workspace
 	definitions *pgschema.Database
 
-	functions map[string]*pgtype.Function // nil until one is looked for
-	procs     []procedure                 // likewise
-	callable  []function                  // likewise
-	spaces    []namespace                 // likewise
-	made      map[*relation][][]any
-	counted   map[int64]pgschema.OwnedSequence // the sequences that were found by name, by OID
+	functions      map[string]*pgtype.Function // nil until first use
+	procs          []procedure                 // nil until first use
+	contractFuncs  []function                  // nil until first use
+	namespaceCache []namespace                 // nil until first use
+	rowCache       map[*relation][][]any
+	sequences      map[int64]pgschema.OwnedSequence // the sequences looked up so far, by OID
 
-	isRead  bool
-	tables  []*relation          // the user's tables, views and sequences
-	objects map[int64]any        // relations and constraints, by their OIDs
-	taken   map[string]*relation // the user's relations, by their stored names
-	failed  error                // the first error in reading the repository
+	isLoaded     bool
+	tables       []*relation          // the user's tables, views and sequences
+	objects      map[int64]any        // relations and constraints, by their OIDs
+	byStoredName map[string]*relation // the user's relations, by their stored names
+	err          error                // the first error in reading the repository
 }
 
-// Open returns the catalog of the state that a workspace has in ctx. It reads nothing yet.
+// Open returns the catalog for one statement in a workspace. It reads the repository only on demand.
 func (c *Catalog) Open(ctx context.Context, w *sqledit.Workspace) *Database {
 	return &Database{
 		Catalog: c, ctx: ctx, workspace: w, definitions: pgschema.Open(ctx, w.Source),
-		made: map[*relation][][]any{}, counted: map[int64]pgschema.OwnedSequence{},
+		rowCache: map[*relation][][]any{}, sequences: map[int64]pgschema.OwnedSequence{},
 	}
 }
 
-// fail remembers an error, with which the statement ends.
-func (d *Database) fail(err error) { d.failed = cmp.Or(d.failed, err) }
+// fail records the first non-nil error, which later fails the statement.
+func (d *Database) fail(err error) { d.err = cmp.Or(d.err, err) }

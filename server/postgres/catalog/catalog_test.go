@@ -22,15 +22,15 @@ import (
 	"aergo/sql/sqledit"
 )
 
-// client asks a repository as a connection does.
+// client runs statements on a repository as a Postgres session does.
 type client struct {
 	catalog.Session
 	repo *repo.Repo
-	plan *pgtable.Plan // of the last statement
+	plan *pgtable.Plan // plan of the last statement
 }
 
-// shop returns a client of a repository with the tables of testdata/shop.sql.
-func shop(t testing.TB) *client {
+// newShopClient returns a client of a repository with the tables of testdata/shop.sql.
+func newShopClient(t testing.TB) *client {
 	r := repotest.New(t)
 	script, err := os.ReadFile("testdata/shop.sql")
 	must.Do(t, err)
@@ -46,9 +46,9 @@ func shop(t testing.TB) *client {
 	}}
 }
 
-// ask runs a statement in a transaction, and returns the heading and the rows of its answer, as psql
-// --no-align writes them.
-func (c *client) ask(ctx context.Context, sql string, params ...string) (lines []string, err error) {
+// query runs a statement in a transaction, and returns the header and the rows of its result in the format of
+// psql --no-align.
+func (c *client) query(ctx context.Context, sql string, params ...string) (lines []string, err error) {
 	st, err := pgparse.Parse(sql)
 	if err != nil {
 		return nil, err
@@ -111,10 +111,10 @@ func (c *client) define(t *testing.T, sql string) {
 	must.Do(t, err)
 }
 
-// want checks the rows of an answer, which are written with "; " between them.
+// want runs sql and checks that its rows, joined by "; ", equal want.
 func (c *client) want(t *testing.T, sql, want string, params ...string) {
 	t.Helper()
-	lines, err := c.ask(t.Context(), sql, params...)
+	lines, err := c.query(t.Context(), sql, params...)
 	if got := strings.Join(lines[min(1, len(lines)):], "; "); err != nil || got != want {
 		t.Errorf("%s\n got %s (%v)\nwant %s", sql, got, err, want)
 	}
@@ -127,7 +127,7 @@ func codeOf(err error) string {
 	return fmt.Sprint(err)
 }
 
-// recordedQuery is a query of a file in testdata, with its answer.
+// recordedQuery is a query from a file in testdata, with its expected result.
 type recordedQuery struct {
 	sql    string
 	answer []string
@@ -144,10 +144,10 @@ func recordings(t testing.TB, name string) (all []recordedQuery) {
 }
 
 func TestAnswersAreThoseOfPostgres(t *testing.T) {
-	c := shop(t)
+	c := newShopClient(t)
 	for _, name := range []string{"tools", "values", "tables"} {
 		for _, r := range recordings(t, name) {
-			got, err := c.ask(t.Context(), r.sql)
+			got, err := c.query(t.Context(), r.sql)
 			if err != nil {
 				got = []string{"error " + codeOf(err)}
 			}
@@ -159,7 +159,7 @@ func TestAnswersAreThoseOfPostgres(t *testing.T) {
 }
 
 func TestWhatIsUnknownIsRefusedByName(t *testing.T) {
-	c := shop(t)
+	c := newShopClient(t)
 	for sql, name := range map[string]string{
 		"SELECT * FROM pg_catalog.pg_locks":           "pg_locks",
 		"SELECT * FROM information_schema.attributes": "attributes",
@@ -167,14 +167,14 @@ func TestWhatIsUnknownIsRefusedByName(t *testing.T) {
 		"SELECT 'a'::tsvector":                        "tsvector",
 		"SELECT amname COLLATE \"de_DE\" FROM pg_am":  "de_DE",
 	} {
-		if _, err := c.ask(t.Context(), sql); codeOf(err) != pgparse.CodeUnsupported || !strings.Contains(err.Error(), name) {
+		if _, err := c.query(t.Context(), sql); codeOf(err) != pgparse.CodeUnsupported || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s: %v", sql, err)
 		}
 	}
 }
 
 func TestRevisionsCanBeRead(t *testing.T) {
-	c := shop(t)
+	c := newShopClient(t)
 	repotest.Commit(t, c.repo, "first")
 	c.want(t, "DELETE FROM public.\"Order Lines\" WHERE line = 2::int", "")
 	c.want(t, `SELECT count(*) FROM public."Order Lines" AS OF master l WHERE l."Item" ILIKE 'ä%'`, "1")
@@ -183,7 +183,7 @@ func TestRevisionsCanBeRead(t *testing.T) {
 }
 
 func TestChangesFollowTheRulesOfPostgres(t *testing.T) {
-	c := shop(t)
+	c := newShopClient(t)
 	c.want(t, "UPDATE public.orders SET day = day + 1, note = c.name || id::text FROM (SELECT id AS n, name FROM public.customers) c WHERE c.n = customer AND note ILIKE 'R%'", "")
 	c.want(t, "INSERT INTO customers (id, name) VALUES (2, 'x') ON CONFLICT (id) DO UPDATE SET name = excluded.name || 1::text", "")
 	c.want(t, "DELETE FROM customers WHERE vip = 't' AND id = ANY('{7}')", "")
@@ -191,7 +191,7 @@ func TestChangesFollowTheRulesOfPostgres(t *testing.T) {
 }
 
 func TestStringsGetTheTypesOfTheirColumns(t *testing.T) {
-	c := shop(t)
+	c := newShopClient(t)
 	c.define(t, "CREATE TABLE v (id INT PRIMARY KEY, ok BOOL, data BYTEA, day DATE, clock TIMESTAMP, at TIMESTAMPTZ, note TEXT)")
 	c.want(t, `INSERT INTO v (id, ok, data, day, clock, at, note)
 		VALUES (1, 't', '\x00ff', '2026-01-31 +01', '2026-01-31 10:00:00+02', '2026-01-31 10:00', 't')`, "")
@@ -204,7 +204,7 @@ func TestStringsGetTheTypesOfTheirColumns(t *testing.T) {
 }
 
 func TestParametersGetTypes(t *testing.T) {
-	c := shop(t)
+	c := newShopClient(t)
 	for _, each := range []struct {
 		sql, types, want string
 		params           []string
@@ -223,8 +223,8 @@ func TestParametersGetTypes(t *testing.T) {
 }
 
 func TestColumnsHaveTheTypesOfPostgres(t *testing.T) {
-	c := shop(t)
-	_, err := c.ask(t.Context(), `SELECT oid, conname, contype, convalidated, conkey, conkey[1] + 1,
+	c := newShopClient(t)
+	_, err := c.query(t.Context(), `SELECT oid, conname, contype, convalidated, conkey, conkey[1] + 1,
 		conrelid::regclass, ARRAY[conrelid::regclass], NULL, 1.5, json_build_object(), row_number() OVER () FROM pg_constraint`)
 	must.Do(t, err)
 	var types []pgtype.Type
@@ -237,11 +237,11 @@ func TestColumnsHaveTheTypesOfPostgres(t *testing.T) {
 }
 
 func TestTheColumnsOfAnIndexAreAVector(t *testing.T) {
-	shop(t).want(t, "SELECT indkey, pg_typeof(indkey), indkey[0] FROM pg_index WHERE indnatts = 2", "1 2|int2vector|1")
+	newShopClient(t).want(t, "SELECT indkey, pg_typeof(indkey), indkey[0] FROM pg_index WHERE indnatts = 2", "1 2|int2vector|1")
 }
 
 func TestViewsAndFunctionsAreListed(t *testing.T) {
-	c := shop(t)
+	c := newShopClient(t)
 	_, err := c.repo.SetContract(t.Context(), "tax", []byte(`-- Adds the tax.
 CREATE FUNCTION gross(net DECIMAL, percent INTEGER) RETURNS DECIMAL AS RETURN net * (100 + percent) / 100; END;`))
 	must.Do(t, err)
@@ -259,7 +259,7 @@ CREATE FUNCTION gross(net DECIMAL, percent INTEGER) RETURNS DECIMAL AS RETURN ne
 }
 
 func TestDefinitionsSpellNamesAsTheyAreStored(t *testing.T) {
-	c := shop(t)
+	c := newShopClient(t)
 	c.define(t, `CREATE TABLE Stock (id INT PRIMARY KEY, Price INT CONSTRAINT positive CHECK (Price > 0), Date DATE, Count INT);
 		CREATE VIEW a AS SELECT stock.PRICE AS price, CAST(Date AS date) AS d, count(Count) AS n FROM stock GROUP BY 1, 2;
 		CREATE VIEW b AS SELECT price, 'price' AS word FROM a`)
@@ -270,9 +270,9 @@ func TestDefinitionsSpellNamesAsTheyAreStored(t *testing.T) {
 }
 
 func TestTheCatalogShowsWhatTheSessionSees(t *testing.T) {
-	c := shop(t)
+	c := newShopClient(t)
 	repotest.Apply(t, c.repo, repotest.PutLine("a", 1))
-	oid, err := c.ask(t.Context(), "SELECT 'orders'::regclass::oid")
+	oid, err := c.query(t.Context(), "SELECT 'orders'::regclass::oid")
 	must.Do(t, err)
 
 	c.ReadOnly = true
@@ -283,18 +283,18 @@ func TestTheCatalogShowsWhatTheSessionSees(t *testing.T) {
 }
 
 func TestAQueryEndsWithItsContext(t *testing.T) {
-	c := shop(t)
+	c := newShopClient(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	c.SetSetting = func(string, string, bool) error { cancel(); return nil }
 	const endless = "SELECT 1 FROM pg_type a, pg_type b, pg_type c, pg_type d, pg_type e, pg_type f WHERE set_config('a', '', true) || a.oid || f.oid = ''"
-	if _, err := c.ask(ctx, endless); !errors.Is(err, context.Canceled) {
+	if _, err := c.query(ctx, endless); !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
 }
 
-// FuzzStatements has no statement panic, in the parser, in the engine or in the catalog.
+// FuzzStatements checks that no statement makes the parser, the engine or the catalog panic.
 func FuzzStatements(f *testing.F) {
-	c := shop(f)
+	c := newShopClient(f)
 	for _, name := range []string{"values", "tables"} {
 		for _, r := range recordings(f, name) {
 			f.Add(r.sql)
@@ -305,6 +305,6 @@ func FuzzStatements(f *testing.F) {
 	f.Fuzz(func(t *testing.T, sql string) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		c.ask(ctx, sql, "1", "1")
+		c.query(ctx, sql, "1", "1")
 	})
 }

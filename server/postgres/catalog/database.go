@@ -13,7 +13,7 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// The kinds of relations, as relkind has them.
+// The kinds of relations, as in pg_class.relkind.
 const (
 	tableKind    = "r"
 	viewKind     = "v"
@@ -26,7 +26,7 @@ type relation struct {
 	oid     int64
 	schema  namespace
 	name    string
-	stored  string // its name in the repository
+	stored  string // the name in the repository
 	kind    string
 	columns []column
 	rows    int64
@@ -37,10 +37,10 @@ type relation struct {
 	definition  *pgschema.Table // of a table
 	constraints []*constraint
 	indexes     []*relation
-	isLinked    bool // it refers to a table, or one refers to it
+	isLinked    bool // a foreign key leads to or from the table
 
 	table     *relation // of an index, or of a sequence that a column owns
-	keys      []int64   // the numbers of their columns there, from 1; 0 for an expression
+	keys      []int64   // column numbers in table, from 1; 0 for an expression
 	index     pgschema.IndexRecord
 	isPrimary bool
 
@@ -48,32 +48,32 @@ type relation struct {
 }
 
 type column struct {
-	name     string
-	typ      pgtype.Type
-	mod      pgtype.Mod
-	required bool
-	initial  string // its default or, if it is generated, its expression; may be empty
-	comment  string
+	name        string
+	typ         pgtype.Type
+	mod         pgtype.Mod
+	required    bool
+	defaultExpr string // the default or the generation expression; may be empty
+	comment     string
 
 	isGenerated bool
 	identity    pgschema.Identity
-	sequence    *relation // that it owns
+	sequence    *relation // the sequence that the column owns
 }
 
 // constraint is a constraint of a table.
 type constraint struct {
 	*pgschema.Constraint
-	oid   int64
-	table *relation
-	keys  []int64
-	index *relation // that serves it; of a foreign key, that of the other table
-	to    []int64   // of a foreign key, the columns of the other table
+	oid     int64
+	table   *relation
+	keys    []int64
+	index   *relation // the backing index; for a foreign key, the referenced table's
+	refKeys []int64   // for a foreign key, the referenced columns
 }
 
-// firstOID is the first that Postgres gives to what users make.
+// firstOID is the first OID that Postgres assigns to user objects.
 const firstOID = 1 << 14
 
-// hashOID returns an OID that follows from some names.
+// hashOID derives an OID from a list of names.
 func hashOID(names ...string) int64 {
 	h := fnv.New64a()
 	for _, name := range names {
@@ -82,8 +82,8 @@ func hashOID(names ...string) int64 {
 	return firstOID + int64(h.Sum64()%(math.MaxInt32/2))
 }
 
-// register gives an object its OID. That follows from its name, since tools ask for an OID in one query and
-// by it in the next, while tables come and go.
+// register assigns an OID to an object. The OID is derived from the object's names, so that it is stable:
+// tools fetch an OID in one query and use it in the next, while tables are created and dropped.
 func (d *Database) register(object any, names ...string) int64 {
 	oid := hashOID(names...)
 	for d.objects[oid] != nil {
@@ -93,25 +93,25 @@ func (d *Database) register(object any, names ...string) int64 {
 	return oid
 }
 
-// addRelation gives a relation its schema, its name and its OID. It appends a number to a name that is taken,
-// which a merge can bring about.
+// addRelation gives a relation its schema, its name and its OID. It appends a number to a name that is
+// already taken, which can happen after a merge.
 func (d *Database) addRelation(wanted string, r *relation) *relation {
 	r.stored = wanted
-	for n := 1; d.taken[r.stored] != nil; n++ {
+	for n := 1; d.byStoredName[r.stored] != nil; n++ {
 		r.stored = wanted + strconv.Itoa(n)
 	}
 	r.schema, r.name = d.splitName(r.stored)
 	r.oid = d.register(r, r.stored)
-	d.taken[r.stored] = r
+	d.byStoredName[r.stored] = r
 	return r
 }
 
 // userTables returns the tables, views and sequences of the repository.
 func (d *Database) userTables() []*relation {
-	if d.isRead {
+	if d.isLoaded {
 		return d.tables
 	}
-	d.isRead, d.objects, d.taken = true, map[int64]any{}, map[string]*relation{}
+	d.isLoaded, d.objects, d.byStoredName = true, map[int64]any{}, map[string]*relation{}
 	for _, r := range d.systemRelations() {
 		d.objects[r.oid] = r
 	}
@@ -121,7 +121,7 @@ func (d *Database) userTables() []*relation {
 	for _, t := range listed {
 		definition, err := d.definitions.Table(t.Name)
 		d.fail(err)
-		if definition != nil && !display.IsInternal(t.Name) { // a migration tool would offer to drop aergo's own
+		if definition != nil && !display.IsInternal(t.Name) { // hide aergo's own tables, which migration tools would offer to drop
 			d.tables = append(d.tables, d.addRelation(t.Name, &relation{kind: tableKind, rows: int64(t.Rows), definition: definition}))
 		}
 	}
@@ -138,12 +138,12 @@ func (d *Database) userTables() []*relation {
 		d.linkReferences(r, tables)
 	}
 	for _, r := range ofKind(d.tables, viewKind) {
-		r.columns, _ = d.inferColumns(r.stored) // a view whose table has gone has no columns
+		r.columns, _ = d.inferColumns(r.stored) // a view of a dropped table has no columns
 	}
 	return d.tables
 }
 
-// relations returns all that pg_class has.
+// relations returns all relations in pg_class.
 func (d *Database) relations() []*relation {
 	all := slices.Clone(d.systemRelations())
 	for _, r := range d.userTables() {
@@ -152,7 +152,7 @@ func (d *Database) relations() []*relation {
 	return all
 }
 
-// object returns what has an OID, nil if that is nothing of the type.
+// object returns the object with the given OID, or nil if there is no such object of type T.
 func object[T any](d *Database, oid any) *T {
 	d.userTables()
 	found, _ := d.objects[oid.(int64)].(*T)
@@ -180,8 +180,8 @@ func (d *Database) addSequences() {
 	for _, s := range all {
 		r := &relation{kind: sequenceKind, sequence: s.Sequence, rows: 1, columns: sequenceColumns()}
 		r.comment = d.commentOf(pgschema.SequenceObject, s.Name)
-		if s.Table != nil && d.taken[s.Table.Name] != nil {
-			r.table = d.taken[s.Table.Name]
+		if s.Table != nil && d.byStoredName[s.Table.Name] != nil {
+			r.table = d.byStoredName[s.Table.Name]
 			r.keys = r.table.numbers([]int{s.Column})
 			r.table.columns[r.keys[0]-1].sequence = r
 		}
@@ -201,15 +201,15 @@ func (d *Database) describeColumns(r *relation) {
 		shown := column{name: c.Name, typ: c.Type, mod: c.Mod, required: c.NotNull, comment: c.Comment, identity: c.Identity}
 		switch {
 		case c.Generated != "":
-			shown.initial, shown.isGenerated = "("+c.Generated+")", true
+			shown.defaultExpr, shown.isGenerated = "("+c.Generated+")", true
 		case c.Identity == pgschema.NoIdentity:
-			shown.initial = c.Default
+			shown.defaultExpr = c.Default
 		}
 		r.columns = append(r.columns, shown)
 	}
 }
 
-// describeOpenTable gives a table that states no columns those that a query finds in its rows.
+// describeOpenTable infers the columns of a table without declared columns from its rows.
 func (d *Database) describeOpenTable(r *relation) {
 	found, err := d.inferColumns(r.stored)
 	d.fail(err)
@@ -231,17 +231,17 @@ func (d *Database) describeOpenTable(r *relation) {
 	r.definition = described
 }
 
-// numbers returns the numbers in the catalog of some columns of a table's definition, and 0 for one that the
-// catalog does not show.
+// numbers maps column indexes in a table's definition to the catalog's column numbers. A column that the
+// catalog does not show maps to 0.
 func (r *relation) numbers(columns []int) (keys []int64) {
 	for _, at := range columns {
-		isIt := func(c column) bool { return at >= 0 && c.name == r.definition.Columns[at].Name }
-		keys = append(keys, int64(1+slices.IndexFunc(r.columns, isIt)))
+		matches := func(c column) bool { return at >= 0 && c.name == r.definition.Columns[at].Name }
+		keys = append(keys, int64(1+slices.IndexFunc(r.columns, matches)))
 	}
 	return keys
 }
 
-// names returns the names of columns that have some numbers.
+// names returns the names of the columns with the given numbers.
 func (r *relation) names(keys []int64) (names []string) {
 	for _, n := range keys {
 		names = append(names, r.columns[n-1].name)
@@ -296,8 +296,8 @@ func (d *Database) addIndex(r *relation, name string, keys []int64, record pgsch
 	return d.addRelation(pgschema.StoredName(r.schema.name, name), added)
 }
 
-// linkReferences gives the foreign keys of a table the columns that they refer to. It drops those to tables
-// that cannot be seen.
+// linkReferences resolves the referenced columns of a table's foreign keys. It drops foreign keys to tables
+// that are not visible.
 func (d *Database) linkReferences(r *relation, tables []*relation) {
 	r.constraints = slices.DeleteFunc(r.constraints, func(c *constraint) bool {
 		if c.Kind != pgschema.ForeignKey {
@@ -312,15 +312,16 @@ func (d *Database) linkReferences(r *relation, tables []*relation) {
 	})
 }
 
-// link makes a foreign key refer to a table, and reports whether that has a unique index on its columns.
+// link resolves a foreign key against the referenced table, and reports whether that table has a unique index
+// on the referenced columns.
 func (c *constraint) link(other *relation) bool {
 	to, ok := other.definition.ReferencedColumns(c.Constraint)
 	if !ok {
 		return false
 	}
-	c.to = other.numbers(to)
+	c.refKeys = other.numbers(to)
 	for _, x := range other.indexes {
-		if x.index.IsUnique && slices.Equal(slices.Sorted(slices.Values(x.keys)), slices.Sorted(slices.Values(c.to))) {
+		if x.index.IsUnique && slices.Equal(slices.Sorted(slices.Values(x.keys)), slices.Sorted(slices.Values(c.refKeys))) {
 			c.index, c.table.isLinked, other.isLinked = x, true, true
 			return true
 		}

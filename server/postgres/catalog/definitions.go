@@ -13,7 +13,7 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// formatType returns a type with its size, as a statement would name it.
+// formatType returns the SQL name of a type, with its modifier.
 func (d *Database) formatType(t pgtype.Type, mod pgtype.Mod) string {
 	switch {
 	case t == 0:
@@ -28,8 +28,8 @@ func (d *Database) formatType(t pgtype.Type, mod pgtype.Mod) string {
 	return t.Format(mod)
 }
 
-// list returns the names of some columns for a statement.
-func (r *relation) list(keys []int64) string {
+// columnList returns the names of the numbered columns as a comma-separated list of SQL identifiers.
+func (r *relation) columnList(keys []int64) string {
 	names := r.names(keys)
 	for i, name := range names {
 		names[i] = pgparse.Identifier(name)
@@ -37,10 +37,10 @@ func (r *relation) list(keys []int64) string {
 	return strings.Join(names, ", ")
 }
 
-// showConstraint is pg_get_constraintdef.
+// showConstraint implements pg_get_constraintdef.
 func (d *Database) showConstraint(c *constraint, isPretty bool) string {
 	var text string
-	switch columns := c.table.list(c.keys); c.Kind {
+	switch columns := c.table.columnList(c.keys); c.Kind {
 	case pgschema.Check:
 		if isPretty {
 			return "CHECK (" + d.respell(c.table, c.Check) + ")"
@@ -52,7 +52,7 @@ func (d *Database) showConstraint(c *constraint, isPretty bool) string {
 		text = "UNIQUE (" + columns + ")"
 	case pgschema.ForeignKey:
 		other := c.index.table
-		text = fmt.Sprintf("FOREIGN KEY (%s) REFERENCES %s(%s)", columns, d.qualify(other.schema, other.name), other.list(c.to))
+		text = fmt.Sprintf("FOREIGN KEY (%s) REFERENCES %s(%s)", columns, d.qualify(other.schema, other.name), other.columnList(c.refKeys))
 	}
 
 	if c.OnUpdate != pgschema.NoAction {
@@ -88,21 +88,22 @@ func (r *relation) showIndex(tableName string) string {
 	return text
 }
 
-// showDefault returns the default of a column, with the name of its sequence as this session has to write it.
+// showDefault returns the default of a column. A sequence name in it is qualified as the session's search
+// path requires.
 func (d *Database) showDefault(c column) string {
-	if r := d.taken[pgschema.SequenceOf(c.initial)]; r != nil {
+	if r := d.byStoredName[pgschema.SequenceOf(c.defaultExpr)]; r != nil {
 		return "nextval(" + lexer.Literal(d.qualify(r.schema, r.name)) + "::regclass)"
 	}
-	return d.qualifyTypes(c.initial)
+	return d.qualifyTypes(c.defaultExpr)
 }
 
-// showView is pg_get_viewdef.
+// showView implements pg_get_viewdef.
 func (d *Database) showView(r *relation) string {
 	if r.kind != viewKind || r.query == "" {
 		return ""
 	}
 	return " " + pgschema.View{Query: d.respell(r, r.query)}.ReplaceTables(func(name string) string {
-		if other := d.taken[name]; other != nil && !d.isOnPath(other.schema) {
+		if other := d.byStoredName[name]; other != nil && !d.isOnPath(other.schema) {
 			return other.schema.qualify(other.name)
 		}
 		return ""
@@ -118,7 +119,7 @@ func (d *Database) Name(t pgtype.Type, oid int64) string {
 		return d.formatType(pgtype.Type(oid), pgtype.NoMod)
 	case t == pgtype.RegNamespace:
 		if at := slices.IndexFunc(d.namespaces(), func(n namespace) bool { return n.oid == oid }); at >= 0 {
-			return pgparse.Identifier(d.spaces[at].name)
+			return pgparse.Identifier(d.namespaceCache[at].name)
 		}
 	case t == pgtype.RegRole && d.roleName(oid) != "":
 		return pgparse.Identifier(d.roleName(oid))
@@ -137,8 +138,8 @@ func (d *Database) Name(t pgtype.Type, oid int64) string {
 // Find implements pgtype.Catalog.
 func (d *Database) Find(t pgtype.Type, text string) (int64, error) {
 	switch oid := d.lookUp(t, text); {
-	case d.failed != nil:
-		return 0, d.failed
+	case d.err != nil:
+		return 0, d.err
 	case oid != 0 || text == "-":
 		return oid, nil
 	case t == pgtype.RegClass:
@@ -149,7 +150,7 @@ func (d *Database) Find(t pgtype.Type, text string) (int64, error) {
 	return 0, pgparse.Errorf(pgparse.CodeUndefinedObject, "%s does not exist as a %s", text, t)
 }
 
-// lookUp returns the OID of what a text names, 0 if there is no such thing.
+// lookUp returns the OID of the object of type t that text names, or 0 if there is none.
 func (d *Database) lookUp(t pgtype.Type, text string) int64 {
 	switch t {
 	case pgtype.RegType:
@@ -169,7 +170,7 @@ func (d *Database) lookUp(t pgtype.Type, text string) int64 {
 	switch t {
 	case pgtype.RegNamespace:
 		if at := slices.IndexFunc(d.namespaces(), func(n namespace) bool { return n.name == name }); at >= 0 {
-			return d.spaces[at].oid
+			return d.namespaceCache[at].oid
 		}
 	case pgtype.RegRole:
 		if name == d.session.User {
@@ -191,17 +192,18 @@ func (d *Database) findRelationOID(schema, name string) int64 {
 	}
 	stored := pgschema.StoredName(schema, name)
 
-	// An INSERT names a sequence, and should not pay for describing all tables.
-	if !d.isRead && strings.HasSuffix(name, "_seq") {
+	// Look up a likely sequence name directly, so that an INSERT that uses a sequence does not have to load
+	// the descriptions of all tables.
+	if !d.isLoaded && strings.HasSuffix(name, "_seq") {
 		s, err := d.definitions.Sequence(stored)
 		d.fail(err)
 		if s.Sequence != nil {
-			d.counted[hashOID(stored)] = s
+			d.sequences[hashOID(stored)] = s
 			return hashOID(stored)
 		}
 	}
 	d.userTables()
-	if r := d.taken[stored]; r != nil {
+	if r := d.byStoredName[stored]; r != nil {
 		return r.oid
 	}
 	return 0

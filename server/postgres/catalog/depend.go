@@ -32,10 +32,10 @@ func (d *Database) dependencyRows(add func(row)) {
 			if e := d.enumOf(c.typ); e != nil {
 				add(row{"classid": classesOID, "objid": r.oid, "objsubid": i + 1, "refclassid": typesOID, "refobjid": e.Type, "deptype": "n"})
 			}
-			if c.initial != "" {
+			if c.defaultExpr != "" {
 				depends(defaultsOID, r.defaultOID(c), r, int64(i+1), "a")
 			}
-			if s := d.taken[pgschema.SequenceOf(c.initial)]; s != nil {
+			if s := d.byStoredName[pgschema.SequenceOf(c.defaultExpr)]; s != nil {
 				depends(defaultsOID, r.defaultOID(c), s, 0, "n")
 			}
 		}
@@ -61,7 +61,8 @@ func (d *Database) dependencyRows(add func(row)) {
 		add(row{"classid": typesOID, "objid": e.Type, "refclassid": namespacesOID, "refobjid": schema, "deptype": "n"})
 	}
 
-	// The functions of contracts are a part of their language, so pg_dump leaves them out.
+	// Declare each contract function as an internal dependency of the language for contracts, so that pg_dump
+	// leaves the functions out.
 	for _, f := range d.contractFunctions() {
 		add(row{"classid": proceduresOID, "objid": f.oid, "refclassid": languagesOID, "refobjid": contractsOID, "deptype": "i"})
 	}

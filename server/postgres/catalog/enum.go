@@ -66,7 +66,7 @@ func (d *Database) findType(text string) pgtype.Type {
 	return 0
 }
 
-// qualifyTypes returns an expression or a query with its enum types named as this session has to write them.
+// qualifyTypes qualifies the enum types in an expression or query as the session's search path requires.
 func (d *Database) qualifyTypes(text string) string {
 	return pgschema.ReplaceTypes(text, func(name string) string {
 		if e := d.enumOf(pgtype.EnumType(name)); e != nil {

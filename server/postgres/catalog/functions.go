@@ -34,15 +34,15 @@ func (d *Database) Functions(name string) []*pgtype.Function {
 	if found.Eval != nil {
 		f.Eval = func(c *pgtype.Call, args []any) (any, error) {
 			v, err := found.Eval(c, args)
-			if d.failed != nil { // what the function has made of missing tables says nothing
-				return nil, d.failed
+			if d.err != nil { // the result is meaningless after a read error
+				return nil, d.err
 			}
 			return v, err
 		}
 	}
 	all := []*pgtype.Function{&f}
 	if len(f.Args) > 0 && f.Args[0] == pgtype.RegClass && f.Eval != nil {
-		all = append(all, d.takingName(f))
+		all = append(all, d.withNameArgument(f))
 	}
 	if strings.HasPrefix(name, "has_") || name == "pg_has_role" {
 		return withOIDs(f)
@@ -50,7 +50,8 @@ func (d *Database) Functions(name string) []*pgtype.Function {
 	return all
 }
 
-// mayBeFunction spares ordinary statements the making of the catalog's functions.
+// mayBeFunction reports whether name could be a catalog function. It lets ordinary statements skip building
+// the function table.
 func mayBeFunction(name string) bool {
 	for _, prefix := range [...]string{"pg_", "_pg_", "current_", "has_", "to_reg"} {
 		if strings.HasPrefix(name, prefix) {
@@ -61,12 +62,12 @@ func mayBeFunction(name string) bool {
 		slices.Contains([]string{"user", "session_user", "version", "set_config", "format_type", "getdatabaseencoding", "acldefault"}, name)
 }
 
-// takingName returns a function of a relation in the form that takes the relation's name as a text.
-func (d *Database) takingName(f pgtype.Function) *pgtype.Function {
+// withNameArgument returns an overload of f that takes the relation's name as text instead of regclass.
+func (d *Database) withNameArgument(f pgtype.Function) *pgtype.Function {
 	eval := f.Eval
 	f.Args = append([]pgtype.Type{pgtype.Text}, f.Args[1:]...)
 	f.Eval = func(c *pgtype.Call, args []any) (any, error) {
-		oid, err := pgtype.Parse(&pgtype.Env{Catalog: d}, pgtype.RegClass, args[0].(string)) // it may be an OID in quotes
+		oid, err := pgtype.Parse(&pgtype.Env{Catalog: d}, pgtype.RegClass, args[0].(string)) // the text may also be a quoted OID
 		if err != nil {
 			return nil, err
 		}
@@ -75,7 +76,8 @@ func (d *Database) takingName(f pgtype.Function) *pgtype.Function {
 	return &f
 }
 
-// withOIDs returns the forms of a function about rights. Each argument before the last is a name or an OID.
+// withOIDs returns all overloads of a privilege function. Each argument before the last can be a name or an
+// OID.
 func withOIDs(f pgtype.Function) (all []*pgtype.Function) {
 	for count := 1; count < len(f.Args); count++ {
 		for choice := range 1 << count {
@@ -103,7 +105,7 @@ func newFunction(result pgtype.Type, eval func(v []any) any, args ...pgtype.Type
 	}}
 }
 
-// optional lets calls of a function leave out some arguments at the end.
+// optional marks the last count arguments of f as optional, and returns f.
 func optional(count int, f *pgtype.Function) *pgtype.Function {
 	f.Optional = count
 	return f
@@ -124,7 +126,7 @@ func setFunction(columns []pgtype.Field, rows func() [][]any, args ...pgtype.Typ
 	return f
 }
 
-// constantFunction returns a function that has one answer.
+// constantFunction returns a function that always returns answer.
 func constantFunction(result pgtype.Type, answer any, args ...pgtype.Type) *pgtype.Function {
 	return newFunction(result, func([]any) any { return answer }, args...)
 }
@@ -137,7 +139,7 @@ func fields(t pgtype.Type, names ...string) (all []pgtype.Field) {
 	return all
 }
 
-// settings returns those of the session, and the limits that drivers ask for.
+// settings returns the session's settings, and the limits that drivers ask for.
 func (d *Database) settings() map[string]string {
 	all := map[string]string{"max_index_keys": "32", "max_identifier_length": "63", "max_function_args": "100"}
 	maps.Copy(all, d.session.Settings())
@@ -246,8 +248,8 @@ func (d *Database) objectFunctions() map[string]*pgtype.Function {
 	return all
 }
 
-// absentFunctions are those about what aergo lacks: sizes of files, partitions, triggers
-// and the like.
+// absentFunctions returns stubs for the functions about features that aergo lacks, such as file sizes,
+// partitions and triggers.
 func absentFunctions() map[string]*pgtype.Function {
 	all := map[string]*pgtype.Function{
 		"pg_is_in_recovery":          constantFunction(pgtype.Bool, false),
@@ -281,7 +283,7 @@ func (d *Database) constraintDefinition(v []any) any {
 	return nil
 }
 
-// indexDefinition is pg_get_indexdef: of a whole index, or of the column with a number.
+// indexDefinition implements pg_get_indexdef, for a whole index or for one numbered column.
 func (d *Database) indexDefinition(v []any) any {
 	r := object[relation](d, v[0])
 	switch {
@@ -317,8 +319,8 @@ func (d *Database) isTypeVisible(v []any) any {
 	return d.isOnPath(schema)
 }
 
-// hasPrivilege answers has_table_privilege and the like, whose last argument lists rights of which one is
-// enough. What is in the catalog may be read.
+// hasPrivilege implements has_table_privilege and similar functions. The last argument lists privileges, any
+// one of which is enough. Every object in the catalog is readable.
 func (d *Database) hasPrivilege(v []any) any {
 	for right := range strings.SplitSeq(strings.ToLower(v[len(v)-1].(string)), ",") {
 		switch strings.TrimSpace(right) {

@@ -11,7 +11,7 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// informationRows adds the rows of a view of information_schema. Those that it does not name are empty.
+// informationRows adds the rows of a view of information_schema. Views that are not listed here are empty.
 func (d *Database) informationRows(name string, add func(row)) {
 	switch db := d.session.Database; name {
 	case "schemata":
@@ -56,7 +56,7 @@ func yesNo(is bool) string {
 	return "NO"
 }
 
-// addTableColumns adds to a row the table that it is about.
+// addTableColumns sets the columns of out that identify the table r, and returns out.
 func (d *Database) addTableColumns(r *relation, out row) row {
 	out["table_catalog"], out["table_schema"], out["table_name"] = d.session.Database, r.schema.name, r.name
 	return out
@@ -91,8 +91,8 @@ func (d *Database) relationRows(view string, r *relation, add func(row)) {
 	}
 }
 
-// sizeBytes is what Postgres adds to the size of a type in its modifier.
-const sizeBytes = 4
+// modifierOffset is the amount that Postgres adds to a type's size to form its modifier.
+const modifierOffset = 4
 
 func (d *Database) columnRow(c column, position int) row {
 	out := row{
@@ -105,7 +105,7 @@ func (d *Database) columnRow(c column, position int) row {
 		maps.Copy(out, row{"data_type": "USER-DEFINED", "udt_schema": schema.name, "udt_name": name})
 	}
 	if c.isGenerated {
-		maps.Copy(out, row{"is_generated": "ALWAYS", "generation_expression": c.initial, "column_default": nil})
+		maps.Copy(out, row{"is_generated": "ALWAYS", "generation_expression": c.defaultExpr, "column_default": nil})
 	}
 	if c.identity != pgschema.NoIdentity {
 		s := c.sequence.sequence
@@ -121,7 +121,7 @@ func (d *Database) columnRow(c column, position int) row {
 
 // sizeColumns returns the columns of information_schema.columns that depend on the type.
 func sizeColumns(c column) row {
-	size := int(c.mod) - sizeBytes
+	size := int(c.mod) - modifierOffset
 	switch c.typ {
 	case pgtype.Int2, pgtype.Int4, pgtype.Int8:
 		return row{"numeric_precision": 8 * c.typ.Info().Bytes, "numeric_precision_radix": 2, "numeric_scale": 0}
@@ -186,7 +186,7 @@ func (d *Database) constraintRows(view string, c *constraint, add func(row)) {
 	case view == "constraint_column_usage":
 		used, keys := c.table, c.keys
 		if c.Kind == pgschema.ForeignKey {
-			used, keys = c.index.table, c.to
+			used, keys = c.index.table, c.refKeys
 		}
 		for _, name := range used.names(keys) {
 			of(used, row{"column_name": name})

@@ -24,35 +24,36 @@ var (
 func (n namespace) isSystem() bool { return n == system || n == information }
 
 func (d *Database) namespaces() []namespace {
-	if d.spaces == nil {
-		d.spaces = []namespace{system, public, information}
+	if d.namespaceCache == nil {
+		d.namespaceCache = []namespace{system, public, information}
 		created, err := d.definitions.Objects(pgschema.SchemaObject)
 		d.fail(err)
 		for _, o := range created {
-			d.spaces = append(d.spaces, namespace{hashOID(o.Name, "."), o.Name})
+			d.namespaceCache = append(d.namespaceCache, namespace{hashOID(o.Name, "."), o.Name})
 		}
 	}
-	return d.spaces
+	return d.namespaceCache
 }
 
 // splitName returns the schema and the name of an object, given its name in the repository.
 func (d *Database) splitName(stored string) (namespace, string) {
 	schema, name, ok := strings.Cut(stored, ".")
 	at := slices.IndexFunc(d.namespaces(), func(n namespace) bool { return n.name == schema })
-	if !ok || at < 0 || d.spaces[at].isSystem() || d.spaces[at] == public {
+	if !ok || at < 0 || d.namespaceCache[at].isSystem() || d.namespaceCache[at] == public {
 		return public, stored
 	}
-	return d.spaces[at], name
+	return d.namespaceCache[at], name
 }
 
-// isOnPath reports whether the objects of a schema can be named without it. pg_dump empties the search path,
-// and counts on names being written out then.
+// isOnPath reports whether the objects of a schema can be named without qualification. pg_dump empties the
+// search path, and relies on getting qualified names.
 func (d *Database) isOnPath(n namespace) bool {
 	path, isSet := d.session.Setting("search_path")
 	return n == system || n == public && (!isSet || strings.Contains(path, public.name))
 }
 
-// qualify returns the name of an object as a statement of this session has to write it.
+// qualify returns an object's name, qualified with its schema unless the schema is on the session's search
+// path.
 func (d *Database) qualify(n namespace, name string) string {
 	if d.isOnPath(n) {
 		return pgparse.Identifier(name)

@@ -11,8 +11,8 @@ import (
 	"aergo/sql/pgtype"
 )
 
-// systemRows adds the rows of a table of pg_catalog. Those that it does not name are about what aergo lacks,
-// and empty.
+// systemRows adds the rows of a table of pg_catalog. Tables that are not listed here describe features that
+// aergo lacks, and are empty.
 func (d *Database) systemRows(name string, add func(row)) {
 	switch name {
 	case "pg_class":
@@ -20,7 +20,7 @@ func (d *Database) systemRows(name string, add func(row)) {
 	case "pg_attribute", "pg_attrdef":
 		for _, r := range d.relations() {
 			for i, c := range r.columns {
-				if name == "pg_attribute" || c.initial != "" {
+				if name == "pg_attribute" || c.defaultExpr != "" {
 					add(d.attributeRow(r, i))
 				}
 			}
@@ -64,7 +64,7 @@ func (d *Database) systemRows(name string, add func(row)) {
 	}
 }
 
-// serverRows is systemRows for the tables that do not depend on those of the repository.
+// serverRows is like systemRows for the catalog tables that do not depend on the repository's tables.
 func (d *Database) serverRows(name string, add func(row)) {
 	switch user := d.session.User; name {
 	case "pg_namespace":
@@ -121,7 +121,7 @@ const (
 	internalOID  = 12
 	contractsOID = 14
 
-	procedureLanguageOID = 13500 // of the extension that every database of Postgres has
+	procedureLanguageOID = 13500 // the extension plpgsql, which every Postgres database has
 )
 
 // roleName returns the name of a role, or "" if there is none with that OID.
@@ -146,7 +146,7 @@ func (d *Database) databases() []string {
 		all, err = d.session.Databases(d.ctx)
 		d.fail(err)
 	}
-	if !slices.Contains(all, d.session.Database) { // a revision is not listed
+	if !slices.Contains(all, d.session.Database) { // a database name with a revision is not in the list
 		all = append(slices.Clone(all), d.session.Database)
 	}
 	return all
@@ -181,7 +181,7 @@ func classRow(r *relation) row {
 	return out
 }
 
-// tableRow is a row of pg_tables, of pg_views or of the statistics.
+// tableRow returns a row for pg_tables, pg_views and the statistics views.
 func (d *Database) tableRow(r *relation) row {
 	return row{
 		"schemaname": r.schema.name, "tablename": r.name, "tableowner": d.session.User, "hasindexes": r.indexes != nil,
@@ -191,15 +191,15 @@ func (d *Database) tableRow(r *relation) row {
 	}
 }
 
-// attributeRow is a row of pg_attribute or of pg_attrdef.
+// attributeRow returns a row for pg_attribute and pg_attrdef.
 func (d *Database) attributeRow(r *relation, at int) row {
 	c, info := r.columns[at], r.columns[at].typ.Info()
 	out := row{
 		"attrelid": r.oid, "attname": c.name, "atttypid": c.typ, "attstattarget": -1, "attlen": info.Bytes, "attnum": at + 1,
 		"attcacheoff": -1, "atttypmod": c.mod, "attbyval": isByValue(info), "attalign": "i", "attstorage": storage(info),
-		"attnotnull": c.required, "atthasdef": c.initial != "", "attislocal": true, "attcollation": collation(info),
+		"attnotnull": c.required, "atthasdef": c.defaultExpr != "", "attislocal": true, "attcollation": collation(info),
 	}
-	if c.initial != "" {
+	if c.defaultExpr != "" {
 		maps.Copy(out, row{"oid": r.defaultOID(c), "adrelid": r.oid, "adnum": at + 1, "adbin": d.showDefault(c)})
 	}
 	if c.isGenerated {
@@ -250,7 +250,7 @@ func constraintRow(c *constraint) row {
 	}
 	if c.Kind == pgschema.ForeignKey {
 		maps.Copy(out, row{
-			"confrelid": c.index.table.oid, "confkey": pgtype.ArrayOf(c.to...),
+			"confrelid": c.index.table.oid, "confkey": pgtype.ArrayOf(c.refKeys...),
 			"confupdtype": actionCode(c.OnUpdate), "confdeltype": actionCode(c.OnDelete), "confmatchtype": "s",
 		})
 	}
@@ -276,8 +276,8 @@ func methodOID(method string) int64 {
 	return cmp.Or(map[string]int64{"hash": 405, "gist": 783, "gin": 2742, "spgist": 4000, "brin": 3580}[method], btreeOID)
 }
 
-// operatorClass is the class of operators of a column of an index. It has no effect, but tools copy its name
-// into the definitions that they write.
+// operatorClass is the operator class of an index column. It has no effect, but tools copy its name into the
+// definitions that they write.
 type operatorClass struct {
 	name, method string
 	isDefault    bool
@@ -300,7 +300,7 @@ func (r *relation) operatorClass(at int) operatorClass {
 	return c
 }
 
-// operatorClassRows adds the classes that some index has.
+// operatorClassRows adds a row for each operator class that an index uses.
 func (d *Database) operatorClassRows(add func(row)) {
 	isAdded := map[int64]bool{}
 	for _, r := range ofKind(d.relations(), indexKind) {
@@ -317,7 +317,7 @@ func (d *Database) operatorClassRows(add func(row)) {
 	}
 }
 
-// orderFlags returns the order of an element of an index, as indoption has it.
+// orderFlags returns the sort order of an index element, encoded as in pg_index.indoption.
 func orderFlags(e pgschema.IndexElement) (flags int64) {
 	const descending, nullsFirst = 1, 2
 	if strings.Contains(e.Options, "DESC") {
@@ -329,7 +329,7 @@ func orderFlags(e pgschema.IndexElement) (flags int64) {
 	return flags
 }
 
-// indexRow is a row of pg_index, of pg_indexes or of the statistics.
+// indexRow returns a row for pg_index, pg_indexes and the statistics views.
 func indexRow(r *relation) row {
 	vector := func(of func(at int) int64) pgtype.Array {
 		var v pgtype.Array
@@ -382,13 +382,14 @@ type procedure struct {
 	name string
 }
 
-// The functions that read the values of all enum types.
+// The input functions that all enum types share.
 var (
 	enumInput    = procedure{3506, "enum_in"}
 	enumReceiver = procedure{3532, "enum_recv"}
 )
 
-// inputOf and receiverOf return the functions that read the values of a type. Drivers know arrays by them.
+// inputOf and receiverOf return a type's text and binary input functions. Drivers recognize array types by
+// these functions.
 func inputOf(t pgtype.Info) procedure {
 	if t.Name[0] == '_' {
 		return procedure{750, "array_in"}

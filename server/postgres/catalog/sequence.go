@@ -57,7 +57,7 @@ func (d *Database) sequenceFunctions() map[string]*pgtype.Function {
 }
 
 func (d *Database) findSequence(oid int64) (pgschema.OwnedSequence, error) {
-	if s, ok := d.counted[oid]; ok {
+	if s, ok := d.sequences[oid]; ok {
 		return s, nil
 	}
 	r := object[relation](d, oid)
@@ -65,7 +65,7 @@ func (d *Database) findSequence(oid int64) (pgschema.OwnedSequence, error) {
 		return pgschema.OwnedSequence{}, pgparse.Errorf(codeWrongKind, "%q is not a sequence", d.Name(pgtype.RegClass, oid))
 	}
 	s, err := d.definitions.Sequence(r.sequence.Name)
-	d.counted[oid] = s
+	d.sequences[oid] = s
 	return s, err
 }
 
@@ -73,7 +73,7 @@ func (d *Database) counters() *sequence.Counters {
 	return sequence.Of(d.definitions.Reader().Repository())
 }
 
-func (d *Database) checkMayCount() error {
+func (d *Database) checkMayAdvance() error {
 	switch {
 	case d.workspace.Script != nil:
 		return nil
@@ -86,7 +86,7 @@ func (d *Database) checkMayCount() error {
 }
 
 func (d *Database) nextValue(s pgschema.OwnedSequence, _ []any) any {
-	if err := d.checkMayCount(); err != nil {
+	if err := d.checkMayAdvance(); err != nil {
 		return err
 	}
 	n, err := d.workspace.Draw(func() (int64, error) { return d.definitions.NextValue(s, d.workspace.Script) })
@@ -98,7 +98,7 @@ func (d *Database) nextValue(s pgschema.OwnedSequence, _ []any) any {
 }
 
 func (d *Database) setValue(s pgschema.OwnedSequence, v []any) any {
-	if err := d.checkMayCount(); err != nil {
+	if err := d.checkMayAdvance(); err != nil {
 		return err
 	}
 	to := sequence.Position{Last: v[1].(int64), IsCalled: len(v) < 3 || v[2] == true}
@@ -118,7 +118,9 @@ func (d *Database) setValue(s pgschema.OwnedSequence, v []any) any {
 	return to.Last
 }
 
-// moveSequence sets a sequence, unless setval(max(id)) would make it count along with a clone.
+// moveSequence sets a sequence's position. The exception is a position at an existing row whose key another
+// clone has probably generated, as in setval(max(id)). The sequence may then continue elsewhere, since both
+// clones would otherwise generate the same values.
 func (d *Database) moveSequence(s pgschema.OwnedSequence, to sequence.Position) error {
 	last := to.Last
 	if !to.IsCalled {
@@ -156,9 +158,9 @@ func (d *Database) currentValue(counter, what string) any {
 	return pgparse.Errorf(codeNotYet, "%s is not yet defined in this session", what)
 }
 
-// position returns where a sequence stands. If it gives the keys of a table, that is not before the highest
-// key: other clones count elsewhere, and a database that is restored from a dump must not run into their
-// rows.
+// position returns a sequence's current position. If the sequence has no position in this clone, and supplies
+// the keys of a table, it returns the table's highest key. The reason is that other clones generate keys in
+// other ranges, and a database restored from a dump must not collide with their rows.
 func (d *Database) position(s pgschema.OwnedSequence) sequence.Position {
 	at, isCounted, err := d.counters().Position(s.Definition)
 	d.fail(err)
@@ -197,7 +199,7 @@ func (d *Database) lastValue(s pgschema.OwnedSequence) any {
 	return nil
 }
 
-// serialSequence is pg_get_serial_sequence.
+// serialSequence implements pg_get_serial_sequence.
 func (d *Database) serialSequence(v []any) any {
 	oid, err := d.Find(pgtype.RegClass, v[0].(string))
 	if err != nil {
@@ -214,7 +216,7 @@ func (d *Database) serialSequence(v []any) any {
 	return pgparse.Errorf(pgparse.CodeUndefinedColumn, "column %q of relation %q does not exist", v[1], r.name)
 }
 
-// sequenceRow is a row of pg_sequence, pg_sequences or information_schema.sequences.
+// sequenceRow returns a row for pg_sequence and pg_sequences.
 func (d *Database) sequenceRow(r *relation) row {
 	s := r.sequence
 	typ, _, _ := pgtype.ParseType(s.Type)

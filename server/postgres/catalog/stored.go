@@ -14,7 +14,7 @@ import (
 	"aergo/table/value"
 )
 
-// inferColumns returns the columns that a query finds in a view, or in a table which does not state them.
+// inferColumns returns the columns that a query finds in a view, or in a table without declared columns.
 func (d *Database) inferColumns(name string) (columns []column, err error) {
 	st, err := pgparse.Parse("SELECT * FROM " + lexer.Quote(name))
 	if err != nil {
@@ -35,13 +35,13 @@ func (d *Database) inferColumns(name string) (columns []column, err error) {
 	return columns, nil
 }
 
-// text returns an encoded text, and "" for NULL.
+// text decodes an encoded string. It returns "" for NULL.
 func text(enc []byte) string {
 	s, _ := value.AsText(enc)
 	return string(s)
 }
 
-// function is one of a contract that queries may call. Its name has the contract's before it, with a dot.
+// function is a contract function that queries may call. Its name has the form CONTRACT.FUNCTION.
 type function struct {
 	oid           int64
 	name, comment string
@@ -51,15 +51,15 @@ type function struct {
 
 // typeByName returns the Postgres type for a type name of a contract.
 func typeByName(name string) pgtype.Type {
-	typ, _ := value.ParseType(name) // what is not known is any
+	typ, _ := value.ParseType(name) // an unknown name gives TypeAny
 	return pgtype.Of(typ)
 }
 
 func (d *Database) contractFunctions() []function {
-	if d.callable != nil {
-		return d.callable
+	if d.contractFuncs != nil {
+		return d.contractFuncs
 	}
-	d.callable = []function{}
+	d.contractFuncs = []function{}
 	const sql = "SELECT contract || '.' || name, comment, returns, parameters FROM aergo_functions"
 	d.fail(d.workspace.Query(d.ctx, sql, func(found sqlquery.Row) error {
 		if found.Values == nil {
@@ -69,14 +69,14 @@ func (d *Database) contractFunctions() []function {
 		f.oid = hashOID(f.name, "()")
 
 		var parameters [][2]string
-		_ = json.Unmarshal(value.AppendPlain(nil, found.Values[3]), &parameters) // NULL for none
+		_ = json.Unmarshal(value.AppendPlain(nil, found.Values[3]), &parameters) // NULL if there are no parameters
 		for _, p := range parameters {
 			f.parameters = append(f.parameters, column{name: p[0], typ: typeByName(p[1])})
 		}
-		d.callable = append(d.callable, f)
+		d.contractFuncs = append(d.contractFuncs, f)
 		return nil
 	}))
-	return d.callable
+	return d.contractFuncs
 }
 
 // functionProperty returns a function of the catalog that returns a property of the function with an OID.

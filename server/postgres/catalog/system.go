@@ -16,7 +16,8 @@ import (
 //go:embed relations.txt
 var systemText string
 
-// OIDs that Postgres has for what there is only one of here.
+// Postgres's OIDs for the kinds of object of which aergo has a single instance, such as its only user,
+// tablespace and collation.
 const (
 	userOID       = 10
 	ownerOID      = 6171 // of ownerRole
@@ -27,7 +28,8 @@ const (
 	utf8OID       = 6
 )
 
-// ownerRole owns the schema public. pg_dump writes statements for any other owner or rights.
+// ownerRole owns the schema public. With any other owner or privileges, pg_dump would write statements to
+// restore them.
 const ownerRole = "pg_database_owner"
 
 // systemRelations returns the tables and views of the catalog itself.
@@ -55,8 +57,8 @@ func (c *Catalog) systemRelations() []*relation {
 	return c.system
 }
 
-// systemRelation returns a table of the catalog, or nil. As in Postgres, those of pg_catalog hide the user's
-// tables of their names.
+// systemRelation returns a table of the catalog, or nil. As in Postgres, the tables of pg_catalog shadow user
+// tables of the same name.
 func (c *Catalog) systemRelation(schema, name string) *relation {
 	if schema == "" && strings.HasPrefix(name, "pg_") {
 		schema = system.name
@@ -71,8 +73,8 @@ func (c *Catalog) systemRelation(schema, name string) *relation {
 	return nil
 }
 
-// row is a row of a table of the catalog, by the names of its columns. Those that it lacks are NULL where
-// they may be, and else false, 0 or empty.
+// row is a row of a catalog table, keyed by column name. Missing columns are NULL if they are nullable, and
+// otherwise false, 0 or empty.
 type row map[string]any
 
 // Relation implements pgquery.Catalog.
@@ -81,7 +83,7 @@ func (d *Database) Relation(schema, name string) (*pgquery.Relation, error) {
 		columns := append(queryColumns(r.columns), pgquery.Column{Name: "tableoid", Type: pgtype.OID, Mod: pgtype.NoMod, IsHidden: true})
 		return &pgquery.Relation{Columns: columns, Rows: func() ([][]any, error) {
 			rows := d.rowsOf(r)
-			return rows, d.failed
+			return rows, d.err
 		}}, nil
 	}
 	if schema == system.name || schema == information.name {
@@ -98,7 +100,7 @@ func (d *Database) Relation(schema, name string) (*pgquery.Relation, error) {
 	}
 	return &pgquery.Relation{Columns: queryColumns(sequenceColumns()), Rows: func() ([][]any, error) {
 		at := d.position(s)
-		return [][]any{{at.Last, int64(0), at.IsCalled}}, d.failed
+		return [][]any{{at.Last, int64(0), at.IsCalled}}, d.err
 	}}, nil
 }
 
@@ -109,16 +111,16 @@ func queryColumns(columns []column) (all []pgquery.Column) {
 	return all
 }
 
-// rowsOf returns the rows of a table of the catalog, and keeps them for the other places of the query that
-// name it.
+// rowsOf returns the rows of a catalog table. It caches them for other references to the table in the same
+// query.
 func (d *Database) rowsOf(r *relation) [][]any {
-	if rows, ok := d.made[r]; ok {
+	if rows, ok := d.rowCache[r]; ok {
 		return rows
 	}
 
-	blank, places := append(make([]any, len(r.columns)), r.oid), map[string]int{}
+	blank, positions := append(make([]any, len(r.columns)), r.oid), map[string]int{}
 	for i, c := range r.columns {
-		if places[c.name] = i; c.required {
+		if positions[c.name] = i; c.required {
 			blank[i] = zero(c.typ)
 		}
 	}
@@ -126,7 +128,7 @@ func (d *Database) rowsOf(r *relation) [][]any {
 	add := func(given row) {
 		values := slices.Clone(blank)
 		for name, v := range given {
-			if at, ok := places[name]; ok { // similar views share their rows
+			if at, ok := positions[name]; ok { // similar views share one row, so skip other columns
 				values[at] = toValue(v)
 			}
 		}
@@ -138,7 +140,7 @@ func (d *Database) rowsOf(r *relation) [][]any {
 	} else {
 		d.systemRows(r.name, add)
 	}
-	d.made[r] = rows
+	d.rowCache[r] = rows
 	return rows
 }
 
@@ -156,7 +158,7 @@ func zero(t pgtype.Type) any {
 	return ""
 }
 
-// toValue returns a value of a row as package pgtype holds it.
+// toValue converts a value of a row to its representation in package pgtype.
 func toValue(v any) any {
 	switch v := v.(type) {
 	case int:

@@ -27,31 +27,33 @@ type (
 		IsLocal     bool
 		Tag         string // SET or RESET
 	}
-	// SetModes is SET TRANSACTION, or the same for all later transactions of the session.
+	// SetModes sets transaction modes: for the current transaction (SET TRANSACTION) or, with ForSession, for
+	// all later transactions of the session.
 	SetModes struct {
 		Modes      Modes
 		ForSession bool
 	}
 	// Show asks for a setting, or for all if Name is empty.
 	Show struct{ Name string }
-	// Discard forgets what a session has: ALL, PLANS, SEQUENCES or TEMP.
+	// Discard is the DISCARD statement. Its field holds the keyword that follows: ALL, PLANS, SEQUENCES or
+	// TEMP.
 	Discard struct{ What string }
 	// Prepare prepares a query or a change under a name.
 	Prepare struct {
 		Name, Statement string
-		Types           []string // of the first parameters, as they are written
+		Types           []string // types of the first parameters, as written
 	}
 	// Execute runs a prepared statement.
 	Execute struct {
 		Name      string
-		Arguments []string // expressions, as they are written
+		Arguments []string // expressions, as written
 	}
 	// Deallocate drops a prepared statement, or all if Name is empty.
 	Deallocate struct{ Name string }
 	// Nothing is a statement that has no effect here, such as UNLISTEN.
 	Nothing struct {
 		Tag    string
-		Tables []string // that must exist
+		Tables []string // tables that must exist
 	}
 	// Constraints is SET CONSTRAINTS.
 	Constraints struct {
@@ -73,7 +75,7 @@ type (
 		Name, Query string
 		WithHold    bool
 	}
-	// Fetch asks for rows of a cursor, or skips them.
+	// Fetch is FETCH, which returns rows of a cursor, or MOVE, which skips them.
 	Fetch struct {
 		Name  string
 		Count uint64 // 0 for all
@@ -82,13 +84,13 @@ type (
 	// Close closes a cursor, or all if Name is empty.
 	Close struct{ Name string }
 
-	// Copy takes rows from the client or gives it some.
+	// Copy is COPY FROM STDIN or COPY TO STDOUT.
 	Copy struct {
 		IsFrom  bool
-		Table   string // as it is written in SQL; empty if there is a query
-		Columns string // likewise, with commas between them; empty for all
+		Table   string // as written; empty if there is a query
+		Columns string // comma-separated, as written; empty for all
 		Query   string
-		Options map[string]string // by names in lower case
+		Options map[string]string // keyed by lower-case name
 	}
 )
 

@@ -71,7 +71,8 @@ func TestEveryVerbBeginsACommand(t *testing.T) {
 	}
 }
 
-// FuzzParse wants each statement of a script to be one statement again, and no panic.
+// FuzzParse checks that each statement cut from a script is cut again into only itself, and that Parse does
+// not panic.
 func FuzzParse(f *testing.F) {
 	for sql := range commands {
 		f.Add(sql)

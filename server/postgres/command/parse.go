@@ -11,9 +11,10 @@ import (
 	"aergo/sql/procedure"
 )
 
-// Cut returns the first statement of a script at or after an offset, and where it begins. It skips empty
-// statements, and returns "" at the end. It accepts any text, since the statements may be in aergo's SQL too.
-// A statement that is a small part of the script is a copy, so that keeping it does not keep the script.
+// Cut returns the first statement of a script at or after the offset from, and the statement's offset. It
+// skips empty statements, and returns "" at the end. It accepts any text, since the statements may be in
+// aergo's SQL too. A statement that is a small part of the script is copied, so that it does not retain the
+// whole script.
 func Cut(script string, from int) (sql string, at int) {
 	for from < len(script) {
 		o := lexer.Postgres.Outline(script, from)
@@ -37,8 +38,8 @@ var verbs = [...]string{
 	"lock", "vacuum", "analyze", "analyse", "checkpoint",
 }
 
-// Parse parses one statement. It returns nil if that is not a command. Errors are of type *pgparse.Error, or
-// *dialect.Error for a procedure.
+// Parse parses one statement. It returns nil if the statement is not a command. Errors are of type
+// *pgparse.Error, or *dialect.Error for a procedure.
 func Parse(sql string) (_ Command, err error) {
 	defer pgparse.Catch(&err)
 	call, err := procedure.Parse(lexer.Postgres, sql, lexer.Span{To: len(sql)})
@@ -63,7 +64,7 @@ func Parse(sql string) (_ Command, err error) {
 // parser reads tokens. At the first error it panics, for pgparse.Catch.
 type parser struct{ lexer.Cursor }
 
-// oneOf takes one of the words and returns it, or returns "" if none comes next.
+// oneOf consumes and returns the next token if it is one of words, and returns "" otherwise.
 func (p *parser) oneOf(words ...string) string {
 	if !p.Is(words...) {
 		return ""
@@ -100,7 +101,7 @@ func (p *parser) name() string {
 	return strings.Clone(p.Take().Unquoted())
 }
 
-// nameOrAll reads a name, or ALL, for which it returns nothing.
+// nameOrAll reads a name or ALL. It returns "" for ALL.
 func (p *parser) nameOrAll() string {
 	if p.Accept("all") {
 		return ""
@@ -198,7 +199,7 @@ func (p *parser) end(commits bool) Command {
 	return End{Commits: commits, Chains: p.Accept("and", "chain")}
 }
 
-// setting reads the name of a setting, or ALL, for which it returns nothing.
+// setting reads the name of a setting or ALL. It returns "" for ALL.
 func (p *parser) setting() string {
 	switch {
 	case p.Accept("time", "zone"):
@@ -361,14 +362,14 @@ func (p *parser) prepare() Command {
 	return c
 }
 
-// rest takes all that is left of the statement, and returns it as it is written.
+// rest consumes the remainder of the statement, and returns its source text.
 func (p *parser) rest() string {
 	text := strings.Clone(p.Source[p.Next().At:])
 	p.Pos = len(p.Tokens) - 1
 	return text
 }
 
-// bracketedList returns the items of a list in brackets as they are written, or nil if no list follows.
+// bracketedList returns the source text of each item of a parenthesized list, or nil if no list follows.
 func (p *parser) bracketedList() []string {
 	if !p.Accept("(") {
 		return nil
@@ -445,7 +446,7 @@ func (p *parser) copy() Command {
 	return c
 }
 
-// brackets returns the text in brackets, as it is written.
+// brackets reads a parenthesized text, and returns it without the parentheses.
 func (p *parser) brackets() string {
 	p.expect("(")
 	inside := p.balanced(")")
@@ -453,7 +454,7 @@ func (p *parser) brackets() string {
 	return inside
 }
 
-// balanced returns the text up to the first of some signs that stands outside of brackets.
+// balanced returns the source text up to the first token in ends that is outside all brackets.
 func (p *parser) balanced(ends ...string) string {
 	from := p.Pos
 	for depth := 0; p.Next().Kind != lexer.End && (depth > 0 || !p.Is(ends...)); p.Take() {
@@ -471,7 +472,7 @@ func (p *parser) balanced(ends ...string) string {
 	return inside
 }
 
-// options reads those of COPY up to their closing bracket.
+// options reads the options of COPY, up to and including the closing parenthesis.
 func (p *parser) options(into map[string]string) {
 	for more := true; more; more = p.Accept(",") {
 		switch name := p.name(); p.Next().Word {
@@ -488,7 +489,7 @@ func (p *parser) options(into map[string]string) {
 	p.expect(")")
 }
 
-// oldOptions reads those of COPY without brackets.
+// oldOptions reads the options of COPY in the legacy syntax, without parentheses.
 func (p *parser) oldOptions(into map[string]string) {
 	for {
 		switch word := p.oneOf("binary", "csv", "header", "delimiter", "null", "quote", "escape", "encoding"); word {

@@ -10,17 +10,17 @@ import (
 	"aergo/internal/hint"
 )
 
-// The format binary begins with a signature, 32 bits of flags and the length of an extension, which are zero.
-// A row is the count of its cells in 16 bits, and each cell its length in 32 bits and its bytes. All bits are
-// set in the length of NULL, and in the count after the last row.
-const binaryBeginning = "PGCOPY\n\xff\r\n\x00" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00"
+// binaryHeader starts the binary format: a signature, 32 bits of flags and the length of an extension, both
+// zero. Each row is a 16-bit cell count, followed by each cell's 32-bit length and bytes. A length of -1
+// means NULL, and a count of -1 ends the data.
+const binaryHeader = "PGCOPY\n\xff\r\n\x00" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00"
 
 // Frame returns the bytes before the first row and after the last.
-func (f Format) Frame() (before, behind []byte) {
+func (f Format) Frame() (header, trailer []byte) {
 	if !f.IsBinary {
 		return nil, nil
 	}
-	return []byte(binaryBeginning), binary.BigEndian.AppendUint16(nil, math.MaxUint16)
+	return []byte(binaryHeader), binary.BigEndian.AppendUint16(nil, math.MaxUint16)
 }
 
 func appendBinary(dst []byte, cells [][]byte) []byte {
@@ -37,16 +37,16 @@ func appendBinary(dst []byte, cells [][]byte) []byte {
 
 func (r *Reader) readBinary() ([][]byte, error) {
 	if r.Line == 1 {
-		beginning, err := r.take(len(binaryBeginning))
+		beginning, err := r.take(len(binaryHeader))
 		if err != nil {
 			return nil, err
 		}
-		if string(beginning) != binaryBeginning {
+		if string(beginning) != binaryHeader {
 			return nil, hint.With(fmt.Errorf("%w: the data lacks the header of the binary format", ErrRow),
 				"send data that COPY ... TO wrote with FORMAT binary, or use FORMAT csv or text")
 		}
 	}
-	if _, err := r.in.Peek(1); err != nil { // pgx sends nothing after its last row
+	if _, err := r.in.Peek(1); err != nil { // pgx sends no trailer after its last row
 		return nil, err
 	}
 
@@ -60,14 +60,14 @@ func (r *Reader) readBinary() ([][]byte, error) {
 	}
 
 	var cells [][]byte
-	for left := r.mostBytes; len(cells) < count; {
+	for left := r.maxRowBytes; len(cells) < count; {
 		if head, err = r.take(4); err != nil {
 			return nil, err
 		}
 		var cell []byte
 		if length := binary.BigEndian.Uint32(head); length != math.MaxUint32 {
 			if int64(length) > int64(left) {
-				return nil, hint.With(fmt.Errorf("%w: it has more than %d bytes", ErrRow, r.mostBytes),
+				return nil, hint.With(fmt.Errorf("%w: it has more than %d bytes", ErrRow, r.maxRowBytes),
 					"shorten or leave out the longest values of that row, and run COPY again")
 			}
 			if cell, err = r.take(int(length)); err != nil {

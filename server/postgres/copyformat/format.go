@@ -20,7 +20,7 @@ var (
 	ErrRow = hint.With(errors.New("invalid row"), "correct that row of the data, and run COPY again")
 )
 
-// Format is how rows are written.
+// Format describes how the rows of a COPY are encoded.
 type Format struct {
 	IsBinary    bool
 	HasHeader   bool
@@ -31,7 +31,7 @@ type Format struct {
 	null                     string
 }
 
-// FormatOf returns the format that options of COPY state, by their names in lower case.
+// FormatOf returns the format for the options of a COPY, which are keyed by lower-case name.
 func FormatOf(options map[string]string) (Format, error) {
 	if strings.EqualFold(options["format"], "binary") {
 		if len(options) > 1 {
@@ -79,13 +79,13 @@ func FormatOf(options map[string]string) (Format, error) {
 // endOfData, alone in a line, ends the rows.
 const endOfData = `\.`
 
-// The characters that the format text writes as a backslash and a letter, and these letters.
+// The control characters that the text format escapes with a backslash, and the corresponding escape letters.
 const (
 	controls = "\b\f\n\r\t\v"
 	letters  = "bfnrtv"
 )
 
-// AppendRow appends a row, with the end of its line if it has one.
+// AppendRow appends an encoded row to dst. In the text and CSV formats, the row ends with a newline.
 func (f Format) AppendRow(dst []byte, cells [][]byte) []byte {
 	if f.IsBinary {
 		return appendBinary(dst, cells)

@@ -68,7 +68,7 @@ func TestBadOptions(t *testing.T) {
 	}
 }
 
-// FuzzRows wants what is written to be read again, and no input to make the reader panic.
+// FuzzRows checks that a written row reads back unchanged, and that no input makes the reader panic.
 func FuzzRows(f *testing.F) {
 	for i := range formats {
 		f.Add(uint8(i), []byte("a\"'\\N,;|\t\r\n"))
@@ -80,7 +80,7 @@ func FuzzRows(f *testing.F) {
 		_, _ = readAll(format, string(cell))
 
 		row := [][]byte{append(bytes.Clone(cell), 'x'), nil, append([]byte{}, cell...)}
-		if len(cell) == 0 && format.delimiter == '|' { // as in Postgres, that format cannot tell them apart
+		if len(cell) == 0 && format.delimiter == '|' { // as in Postgres, "" is NULL in this format
 			row[2] = nil
 		}
 		before, _ := format.Frame()

@@ -11,23 +11,24 @@ import (
 	"aergo/internal/hint"
 )
 
-// maxCells is more than a table has columns in a query.
+// maxCells limits the cells of a row. It exceeds the number of columns that a query can have.
 const maxCells = 2000
 
 // Reader reads rows.
 type Reader struct {
-	// Line is that of the last row, from 1. A row counts as one line.
+	// Line is the number of the last row read, from 1. A row counts as one line, even if it contains
+	// newlines.
 	Line int
 
-	format    Format
-	in        *bufio.Reader
-	mostBytes int
-	ended     bool
+	format      Format
+	in          *bufio.Reader
+	maxRowBytes int
+	ended       bool
 }
 
-// NewReader returns a reader of rows that have up to mostBytes each.
-func NewReader(in io.Reader, f Format, mostBytes int) *Reader {
-	return &Reader{format: f, in: bufio.NewReader(in), mostBytes: mostBytes}
+// NewReader returns a Reader for rows of at most maxRowBytes bytes each.
+func NewReader(in io.Reader, f Format, maxRowBytes int) *Reader {
+	return &Reader{format: f, in: bufio.NewReader(in), maxRowBytes: maxRowBytes}
 }
 
 // Read returns the next row, which the caller owns, or io.EOF after the last.
@@ -60,7 +61,7 @@ func (r *Reader) Read() ([][]byte, error) {
 	return written, nil
 }
 
-// split returns the cells of a row as they are written.
+// split reads a row, and returns its cells without unquoting or unescaping them.
 func (r *Reader) split() ([][]byte, error) {
 	f := r.format
 	var cells [][]byte
@@ -76,8 +77,8 @@ func (r *Reader) split() ([][]byte, error) {
 			return append(cells, cell), nil
 		case err != nil:
 			return nil, err
-		case size >= r.mostBytes || len(cells) >= maxCells:
-			return nil, hint.With(fmt.Errorf("%w: it has more than %d bytes, or more than %d cells", ErrRow, r.mostBytes, maxCells),
+		case size >= r.maxRowBytes || len(cells) >= maxCells:
+			return nil, hint.With(fmt.Errorf("%w: it has more than %d bytes, or more than %d cells", ErrRow, r.maxRowBytes, maxCells),
 				"check that row for a missing closing quote or line break, or shorten it, and run COPY again")
 		}
 
@@ -144,7 +145,8 @@ func unescape(written []byte) []byte {
 	return cell
 }
 
-// escapedByte returns what s means after a backslash, and how many of its bytes say so.
+// escapedByte decodes the escape sequence at the start of s, which follows a backslash. It returns the byte
+// and the length of the sequence.
 func escapedByte(s []byte) (c byte, n int) {
 	if i := strings.IndexByte(letters, s[0]); i >= 0 {
 		return controls[i], 1

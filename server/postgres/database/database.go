@@ -22,17 +22,17 @@ import (
 )
 
 var (
-	// ErrReadOnly is wrapped by errors about changes where a connection only reads.
+	// ErrReadOnly is wrapped by errors about changes on a read-only connection.
 	ErrReadOnly = errors.New("the connection is read-only")
-	// ErrUnknown is wrapped when a transaction has been submitted, and nobody knows yet what becomes of it.
+	// ErrUnknown is wrapped when a transaction has been submitted, and its outcome is not known yet.
 	ErrUnknown = errors.New("the transaction was submitted, and may still be committed")
 )
 
 // Name is a repository, with the branch or revision that a database name selects.
 type Name struct {
 	Repository string
-	Branch     ref.Name // after a slash
-	Revision   string   // after an @
+	Branch     ref.Name // from REPOSITORY/BRANCH
+	Revision   string   // from REPOSITORY@REVISION
 }
 
 // ParseName returns the possible meanings of a database name, longest repository name first. Both
@@ -42,8 +42,8 @@ func ParseName(name string) []Name {
 		return []Name{{Repository: repository, Revision: revision}}
 	}
 
-	const mostParts = 16
-	parts := strings.SplitN(name, "/", mostParts)
+	const maxParts = 16
+	parts := strings.SplitN(name, "/", maxParts)
 	all := make([]Name, 0, len(parts))
 	for n := len(parts); n > 0; n-- {
 		all = append(all, Name{Repository: strings.Join(parts[:n], "/"), Branch: ref.Name(strings.Join(parts[n:], "/"))})
@@ -57,39 +57,38 @@ type Database struct {
 	User string
 	// Open opens the repository for a transaction, as the user, and fails if the user may no longer read it.
 	Open func(ctx context.Context) (r *repo.Repo, release func(), err error)
-	// Allow fails if the user may no longer read a repository that Open has returned. It is nil if that
-	// cannot happen.
+	// Allow returns an error if the user has lost read access to a repository that Open has returned. It is
+	// nil if that cannot happen.
 	Allow func(ctx context.Context, r *repo.Repo) error
-	// Others returns the repositories that the user may read, this one among them.
+	// Others lists all repositories that the user may read, including this one.
 	Others func(ctx context.Context) ([]string, error)
 	Writer Writer
 	// Log is shared by all connections of a server. If it is nil, the connection has its own.
 	Log *WriteLog
-	// IsOwn says that the user owns the repository, and so also sees pending changes, earlier operations
-	// and remote branches.
+	// IsOwn is set if the user owns the repository. Such a user also sees uncommitted changes, the states
+	// before earlier operations, and remote branches.
 	IsOwn bool
 
 	MemoryBytes, WriteBytes int64         // see sqledit.Options
-	MaxTime                 time.Duration // of a statement; 0 for no limit
+	MaxTime                 time.Duration // time limit of a statement; 0 for none
 
 	// Reserve is passed on to transactions: see sqledit.Options.
 	Reserve func(moreBytes int64) error
 
 	spare sqlquery.SessionCache
-	// hasSwitched says that aergo_switch has chosen the branch. The owner then works on it as if it were
-	// checked out.
+	// hasSwitched is set if the client has chosen the branch with the procedure aergo_switch. A user who owns
+	// the repository then works on that branch as if it were checked out.
 	hasSwitched bool
 }
 
-// Close frees what is kept between transactions.
+// Close frees the resources that are cached between transactions.
 func (db *Database) Close() { db.spare.Close() }
 
-// Writer takes the changes of transactions. It is safe for concurrent use.
+// Writer writes the changes of transactions to a repository. It is safe for concurrent use.
 type Writer interface {
-	// May reports whether changes can go to a branch. If not, the error wraps ErrReadOnly.
+	// May returns nil if the branch can be written, and otherwise an error that wraps ErrReadOnly.
 	May(ctx context.Context, r *repo.Repo, branch ref.Name) error
-	// Write calls fn with a script on the current state of the branch, and keeps all that fn writes or
-	// nothing.
+	// Write calls fn with a script on the current state of the branch, and applies fn's changes atomically.
 	Write(ctx context.Context, r *repo.Repo, branch ref.Name, message string, fn func(s *edit.Script) error) (CommitResult, error)
 	// Operate runs an operation that is signed by the user, if the user may write the branch or tag that it
 	// changes. name is empty if the operation checks the rights itself. fn may run several times.
@@ -103,12 +102,12 @@ type Transaction struct {
 	repo      *repo.Repo
 	revisions *revisionResolver
 	release   func()
-	retained  int      // Close calls that do not end it yet
+	retained  int      // number of extra Close calls that Retain requires
 	branch    ref.Name // empty for a revision
-	began     uint64   // by the clock of the WriteLog
+	began     uint64   // the WriteLog's clock when the state was read
 }
 
-// Begin begins a transaction on the current state of the database. ctx bounds all of it.
+// Begin begins a transaction on the current state of the database. ctx governs the whole transaction.
 func (db *Database) Begin(ctx context.Context) (*Transaction, error) {
 	r, release, err := db.Open(ctx)
 	if err != nil {
@@ -137,8 +136,8 @@ func (db *Database) Begin(ctx context.Context) (*Transaction, error) {
 	return t, nil
 }
 
-// resolveBase sets the branch of the transaction and the HEAD of its revisions, and returns what it begins
-// on.
+// resolveBase sets the transaction's branch and the block that HEAD means in its revisions. It returns the
+// state that the transaction starts from.
 func (t *Transaction) resolveBase(ctx context.Context) (on edit.Base, err error) {
 	in, at := t.repo.Inside(), t.revisions
 	at.head, at.blocks = "", map[string]string{}
@@ -149,18 +148,18 @@ func (t *Transaction) resolveBase(ctx context.Context) (on edit.Base, err error)
 	if on.Ledger, err = in.Ledger(ctx); err != nil {
 		return on, err
 	}
-	now, err := in.CheckoutState(ctx)
+	checkout, err := in.CheckoutState(ctx)
 	if err != nil {
 		return on, err
 	}
 
 	switch name := t.db.Name; {
-	case name.Revision != "" || name.Branch == "" && now.Head.Tag != "":
+	case name.Revision != "" || name.Branch == "" && checkout.Head.Tag != "":
 		at.head, err = at.resolve(ctx, cmp.Or(name.Revision, "HEAD"))
-	case name.Branch == "" || name.Branch == now.Branch.Name:
-		t.branch, at.head = now.Branch.Name, now.Branch.Head.String()
+	case name.Branch == "" || name.Branch == checkout.Branch.Name:
+		t.branch, at.head = checkout.Branch.Name, checkout.Branch.Head.String()
 		if t.db.IsOwn {
-			on.Pending = now.Pending
+			on.Pending = checkout.Pending
 		}
 	default:
 		var b ref.Branch
@@ -179,23 +178,23 @@ func (t *Transaction) resolveBase(ctx context.Context) (on edit.Base, err error)
 
 // Advance moves the transaction to the current state of its branch: see sqledit.Transaction.Rebase.
 func (t *Transaction) Advance(ctx context.Context, upTo sqledit.Savepoint) error {
-	was := t.branch
+	oldBranch := t.branch
 	on, err := t.resolveBase(ctx)
 	if err != nil {
 		return err
 	}
-	if t.branch != was {
-		t.branch = was
+	if t.branch != oldBranch {
+		t.branch = oldBranch
 		return fmt.Errorf("%w: another branch has been checked out", sqledit.ErrOvertaken)
 	}
 	return t.Rebase(on, upTo)
 }
 
-// Scope names the transaction's branch among those of all repositories.
+// Scope returns a name for the transaction's branch that is unique across repositories.
 func (t *Transaction) Scope() string { return t.db.Repository + "@" + string(t.branch) }
 
-// IsWrittenSince reports whether another transaction of the server has written one of some rows since this
-// transaction's state.
+// IsWrittenSince reports whether another transaction of the server has written any row in keys since this
+// transaction read its state.
 func (t *Transaction) IsWrittenSince(keys [][]byte) bool {
 	return t.db.Log.isWrittenSince(t.began, t.Scope(), keys)
 }
@@ -211,8 +210,8 @@ func (t *Transaction) MayRead(ctx context.Context) error {
 	return t.db.Allow(ctx, t.repo)
 }
 
-// MayWrite reports whether the transaction can change something. If not, the error wraps ErrReadOnly and says
-// why.
+// MayWrite returns nil if the transaction may make changes. Otherwise the error wraps ErrReadOnly and gives
+// the reason.
 func (t *Transaction) MayWrite(ctx context.Context) error {
 	if t.branch == "" {
 		return ReadOnlyError("connect to "+t.db.Repository+"/BRANCH", "a revision cannot be changed")
@@ -241,16 +240,16 @@ func (t *Transaction) Schema(ctx context.Context, name string) (*table.Schema, e
 // CommitResult is the outcome of a commit.
 type CommitResult struct {
 	repo.PendingSummary
-	Block object.Hash // that holds the changes; zero if they are pending
-	Split bool        // they were too many for one transaction of aergo's
+	Block object.Hash // the block with the changes; zero if they are pending
+	Split bool        // the changes were split into several ledger transactions
 }
 
 // CommitOptions say how a transaction is committed.
 type CommitOptions struct {
 	sqledit.WriteOptions
 	Message string // used if the Writer makes a block
-	// Redo, if not nil, is called when others have overtaken the transaction. It runs the statements again,
-	// after the transaction has begun anew on a state that nobody else can change.
+	// Redo, if not nil, is called when the transaction conflicts with a concurrent commit. It runs the
+	// statements again, after the transaction has restarted on a state that no other writer can change.
 	Redo func() error
 }
 
@@ -263,20 +262,20 @@ func (t *Transaction) Commit(ctx context.Context, opts CommitOptions) (out Commi
 		return out, err
 	}
 
-	how := opts.WriteOptions
-	how.AsOne = how.AsOne || !t.db.IsOwn
-	how.Guarded = !t.db.IsOwn && t.repo.IsDelegated() // other nodes accept transactions at the same time
+	writeOpts := opts.WriteOptions
+	writeOpts.AsOne = writeOpts.AsOne || !t.db.IsOwn
+	writeOpts.Guarded = !t.db.IsOwn && t.repo.IsDelegated() // other nodes accept transactions at the same time
 
 	log, commit, split := t.db.Log, new(loggedCommit), false
 	defer log.finish(commit)
 	attempts := 0
 	write := func(s *edit.Script) (err error) {
 		if attempts == 1 {
-			how.Serializable = how.Serializable || t.IsWrittenSince(t.WrittenKeys())
-			split, err = t.WriteTo(ctx, s, how)
+			writeOpts.Serializable = writeOpts.Serializable || t.IsWrittenSince(t.WrittenKeys())
+			split, err = t.WriteTo(ctx, s, writeOpts)
 		}
 		if attempts > 1 || errors.Is(err, sqledit.ErrOvertaken) && opts.Redo != nil {
-			split, err = t.redo(ctx, s, how, opts.Redo)
+			split, err = t.redo(ctx, s, writeOpts, opts.Redo)
 		}
 		if err != nil {
 			return err
@@ -294,18 +293,20 @@ func (t *Transaction) Commit(ctx context.Context, opts CommitOptions) (out Commi
 	}
 }
 
-// maxAttempts bounds how often a transaction is submitted, when other submitters keep overtaking it.
+// maxAttempts limits how often a transaction is submitted when concurrent submissions keep conflicting with
+// it.
 const maxAttempts = 16
 
-// redo begins the transaction anew on the state of a script, has run repeat its work, and writes the result.
-func (t *Transaction) redo(ctx context.Context, s *edit.Script, how sqledit.WriteOptions, run func() error) (split bool, err error) {
+// redo restarts the transaction on the script's state, calls run to repeat its statements, and writes the
+// result.
+func (t *Transaction) redo(ctx context.Context, s *edit.Script, writeOpts sqledit.WriteOptions, run func() error) (split bool, err error) {
 	if err := t.Rebase(s.Base(), sqledit.Savepoint{}); err != nil {
 		return false, err
 	}
 	if err := run(); err != nil || !t.HasChanges() {
 		return false, err
 	}
-	return t.WriteTo(ctx, s, how)
+	return t.WriteTo(ctx, s, writeOpts)
 }
 
 // Retain keeps the transaction's state readable until one more call of Close.
@@ -314,7 +315,7 @@ func (t *Transaction) Retain() *Transaction {
 	return t
 }
 
-// Close ends the transaction. What was not committed is lost.
+// Close ends the transaction, unless it is still retained. Uncommitted changes are discarded.
 func (t *Transaction) Close() {
 	t.retained--
 	if t.retained < 0 {

@@ -16,12 +16,12 @@ import (
 	"aergo/table/value"
 )
 
-// shop is a repository whose table has one row at the tag v1 and on the branch team/old, two on master, and a
-// third that is pending.
+// shop is a repository with one table. The table has one row at the tag v1 and on the branch team/old, two
+// rows on master, and a third row that is uncommitted.
 type shop struct {
 	t    *testing.T
 	repo *repo.Repo
-	open int // how many transactions have it open
+	open int // number of transactions that have the repository open
 }
 
 func newShop(t *testing.T) *shop {
@@ -72,7 +72,7 @@ func (s *shop) begin(name Name, isOwn bool) *Transaction {
 	return tx
 }
 
-// run returns the values of an answer with spaces between them.
+// run runs sql in tx, and returns the values of all rows, separated by spaces.
 func (s *shop) run(tx *Transaction, sql string) (string, error) {
 	var all []string
 	_, err := tx.Run(s.t.Context(), sql, nil, func(row repo.QueryRow) error {
@@ -109,7 +109,7 @@ func TestNameSaysWhatIsSeen(t *testing.T) {
 	const sql = `SELECT (SELECT count(*) FROM t), (SELECT count(*) FROM t AS OF 'HEAD'), (SELECT count(*) FROM t AS OF '2999-01-01'),
 		(SELECT row_count FROM aergo_tables), (SELECT max(height) FROM aergo_log), (SELECT name FROM aergo_branches WHERE current)`
 	s.want(s.begin(Name{}, true), sql, "3 2 2 3 2 master")
-	s.want(s.begin(Name{}, false), sql, "2 2 2 2 2 master") // others do not see what is pending
+	s.want(s.begin(Name{}, false), sql, "2 2 2 2 2 master") // only the owner sees uncommitted rows
 	s.want(s.begin(Name{Branch: "team/old"}, true), sql, "1 1 1 1 1 team/old")
 	s.want(s.begin(Name{Revision: "v1"}, true), sql, "1 1 1 1 1 null")
 
@@ -155,7 +155,8 @@ func TestChangesGoToTheBranchThatIsCheckedOut(t *testing.T) {
 		}
 	}
 
-	// The owner gets a transaction for each row unless they ask for one; others always get one.
+	// The owner's changes become one ledger transaction for each row, unless AsOne is set. Other users'
+	// changes always become a single transaction.
 	for i, c := range []struct {
 		isOwn, asOne bool
 		want         uint64

@@ -27,7 +27,7 @@ func (p PendingWriter) Write(
 	ctx context.Context, r *repo.Repo, branch ref.Name, _ string, fn func(s *edit.Script) error,
 ) (CommitResult, error) {
 	out, err := edit.RunScript(ctx, r.Inside(), "sql", false, func(s *edit.Script) error {
-		if err := p.May(ctx, r, branch); err != nil { // now that nobody can check out another one
+		if err := p.May(ctx, r, branch); err != nil { // check again, under the repository's lock
 			return fmt.Errorf("%w: %w", sqledit.ErrOvertaken, err)
 		}
 		s.ExpectMore()

@@ -15,8 +15,9 @@ import (
 	"aergo/table"
 )
 
-// Call runs a procedure on the database, and returns its row. committed is the connection's commit just
-// before the call, which is the answer of aergo_commit where each commit makes a block.
+// Call runs a procedure on the database, and returns its row. committed is the result of the SQL commit that
+// the connection made just before the call. On connections where each SQL commit makes a block, the procedure
+// aergo_commit returns that result.
 func (db *Database) Call(ctx context.Context, c *procedure.Call, params map[string]string, committed CommitResult) ([][]byte, error) {
 	t, err := db.Begin(ctx)
 	if err != nil {
@@ -26,22 +27,23 @@ func (db *Database) Call(ctx context.Context, c *procedure.Call, params map[stri
 	return c.Run(ctx, operator{t, committed}, params)
 }
 
-// operator is a repository as the procedures of one connection see it: its current branch is that of the
-// database, revisions mean what they do in a query, and each change needs the right to write what it moves.
+// operator is a repository as the procedures of one connection see it. Its current branch is the database's
+// branch, revisions resolve as in a query, and each change requires write access to the branch or tag that it
+// moves.
 type operator struct {
 	t         *Transaction
 	committed CommitResult
 }
 
-// operate has the Writer run an operation that changes a branch or a tag.
+// operate runs an operation that changes a branch or a tag through the Writer.
 func operate[T any](ctx context.Context, o operator, name ref.Name, op func(r *repo.Repo) (T, error)) (T, error) {
 	out, err := o.t.db.Writer.Operate(ctx, o.t.repo, name, func(r *repo.Repo) (any, error) { return op(r) })
-	result, _ := out.(T) // nil if it has not run
+	result, _ := out.(T) // out is nil if op has not run
 	return result, err
 }
 
-// operateHere is operate for an operation on the branch of the database.
-func operateHere[T any](ctx context.Context, o operator, op func(r *repo.Repo) (T, error)) (T, error) {
+// operateOnCurrentBranch is like operate for an operation on the database's branch.
+func operateOnCurrentBranch[T any](ctx context.Context, o operator, op func(r *repo.Repo) (T, error)) (T, error) {
 	if err := o.t.MayWrite(ctx); err != nil {
 		var nothing T
 		return nothing, err
@@ -78,7 +80,7 @@ func (o operator) DeleteBranch(ctx context.Context, name ref.Name, force bool) (
 	if name == o.t.branch {
 		return ref.Branch{}, hint.With(fmt.Errorf("branch %s: %w", name, repo.ErrCurrent), "call aergo_switch first")
 	}
-	if force && !o.t.db.IsOwn { // no push can drop commits either
+	if force && !o.t.db.IsOwn { // a push cannot drop commits either
 		err := fmt.Errorf("branch %s: %w: only the operator can delete a branch by force", name, repo.ErrNotPermitted)
 		return ref.Branch{}, hint.With(err, "merge the branch, and then delete it without force")
 	}
@@ -93,7 +95,8 @@ func (o operator) CreateTag(ctx context.Context, name ref.Name, at, message stri
 	return operate(ctx, o, name, func(r *repo.Repo) (ref.Tag, error) { return r.CreateTag(ctx, name, block, message) })
 }
 
-// Checkout moves this connection alone. The repository's HEAD belongs to all of them, and to the commands.
+// Checkout switches only this connection. It leaves the repository's HEAD alone, which all connections and
+// commands share.
 func (o operator) Checkout(ctx context.Context, name ref.Name) (repo.Checkout, error) {
 	db, refs := o.t.db, o.t.repo.Inside().Refs
 	b, err := refs.Branch(ctx, name)
@@ -117,10 +120,11 @@ func (o operator) Checkout(ctx context.Context, name ref.Name) (repo.Checkout, e
 	return repo.Checkout{Tag: name, Block: tag.Block}, nil
 }
 
-// Commit never signs what is pending in another's repository.
+// Commit commits the pending changes if the user owns the repository. For any other user it signs nothing,
+// and reports the connection's preceding commit.
 func (o operator) Commit(ctx context.Context, req repo.CommitRequest) (repo.CommitResult, error) {
 	if o.t.db.IsOwn {
-		return operateHere(ctx, o, func(r *repo.Repo) (repo.CommitResult, error) { return r.Commit(ctx, req) })
+		return operateOnCurrentBranch(ctx, o, func(r *repo.Repo) (repo.CommitResult, error) { return r.Commit(ctx, req) })
 	}
 	if err := o.t.MayWrite(ctx); err != nil {
 		return repo.CommitResult{}, err
@@ -137,11 +141,12 @@ func (o operator) Merge(ctx context.Context, req repo.MergeRequest) (out repo.Me
 	if err != nil {
 		return out, err
 	}
-	return operateHere(ctx, o, func(r *repo.Repo) (repo.MergeResult, error) { return r.Merge(ctx, req) })
+	return operateOnCurrentBranch(ctx, o, func(r *repo.Repo) (repo.MergeResult, error) { return r.Merge(ctx, req) })
 }
 
 func (o operator) Revert(ctx context.Context, name, message string) (repo.CommitResult, error) {
-	// The name may be that of a transaction, so it is passed on as it is. Only these forms can be hidden.
+	// The name may identify a transaction rather than a revision, so it is passed on unresolved. Only
+	// revisions that contain "/" or "{" can be hidden from the user, so only such revisions are checked.
 	for end := range strings.SplitSeq(name, "..") {
 		if !strings.ContainsAny(end, "/{") {
 			continue
@@ -150,7 +155,7 @@ func (o operator) Revert(ctx context.Context, name, message string) (repo.Commit
 			return repo.CommitResult{}, err
 		}
 	}
-	return operateHere(ctx, o, func(r *repo.Repo) (repo.CommitResult, error) { return r.Revert(ctx, name, message) })
+	return operateOnCurrentBranch(ctx, o, func(r *repo.Repo) (repo.CommitResult, error) { return r.Revert(ctx, name, message) })
 }
 
 func (o operator) Decide(ctx context.Context, req repo.ResolveRequest) (repo.Decision, error) {
@@ -158,10 +163,10 @@ func (o operator) Decide(ctx context.Context, req repo.ResolveRequest) (repo.Dec
 		subject := strings.TrimSpace(req.Table + "/" + req.Key + " " + req.Field)
 		req.Message = fmt.Sprintf("%s, as %s has chosen", cmp.Or(req.Message, "Resolve "+subject), o.t.db.User)
 	}
-	return operateHere(ctx, o, func(r *repo.Repo) (repo.Decision, error) { return r.Decide(ctx, req) })
+	return operateOnCurrentBranch(ctx, o, func(r *repo.Repo) (repo.Decision, error) { return r.Decide(ctx, req) })
 }
 
-// Review leaves the rights to the repository that accepts the signed act.
+// Review acts on a proposal. The rights are checked by the repository that accepts the signed action.
 func (o operator) Review(ctx context.Context, req proposal.Request) (proposal.Proposal, error) {
 	if o.t.branch == "" {
 		return proposal.Proposal{}, o.t.MayWrite(ctx)

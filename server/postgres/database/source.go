@@ -13,8 +13,8 @@ import (
 	"aergo/sql/sqlquery"
 )
 
-// revisionResolver resolves revisions for one transaction. Each stays the block that it was when first named,
-// and HEAD is the block of the database.
+// revisionResolver resolves revisions for one transaction. A revision keeps the block that it first resolved
+// to, and HEAD is the block that the database name selects.
 type revisionResolver struct {
 	repo   *repo.Repo
 	isOwn  bool
@@ -38,9 +38,9 @@ func (s *revisionResolver) resolve(ctx context.Context, rev string) (string, err
 		return "", fmt.Errorf("%q: %w", rev, repo.ErrNoRevision)
 	case (name == "" || name == "HEAD") && s.head != "" && !isOperation:
 		name = s.head
-	case beginsWithDate(name) && s.head != "" && !s.hasRef(ctx, ref.Name(name)): // on the branch of the database
+	case beginsWithDate(name) && s.head != "" && !s.hasRef(ctx, ref.Name(name)): // a date is relative to the database's branch
 		name = s.head + "@" + name
-	case strings.Contains(name, "/") && !s.isOwn && !s.hasRef(ctx, ref.Name(name)): // it may be a branch of a remote
+	case strings.Contains(name, "/") && !s.isOwn && !s.hasRef(ctx, ref.Name(name)): // hide the branches of remotes
 		return "", fmt.Errorf("%q: %w", rev, repo.ErrNoRevision)
 	}
 
@@ -71,7 +71,8 @@ func (s *revisionResolver) hasRef(ctx context.Context, name ref.Name) bool {
 	return err == nil
 }
 
-// state is resolve, but the empty revision stays: it is what the transaction sees.
+// state is like resolve, but does not turn the empty revision into HEAD. It returns "", which stands for the
+// data as the transaction itself sees it.
 func (s *revisionResolver) state(ctx context.Context, rev string) (string, error) {
 	if rev == "" {
 		return "", nil

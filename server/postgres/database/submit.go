@@ -19,8 +19,9 @@ import (
 	"aergo/sql/sqledit"
 )
 
-// Sign calls fn with a script on a branch, including the submissions that the branch has accepted, and
-// signs what fn writes as the repository's user. The submission has no batch if nothing changes.
+// Sign calls fn with an [edit.Script] for editing a branch, and signs fn's changes as the repository's user.
+// The script's state includes the submissions that the branch has accepted but not yet put in a block. The
+// returned submission has no batch if nothing changes.
 func Sign(
 	ctx context.Context, r *repo.Repo, name ref.Name, message string, fn func(s *edit.Script) error,
 ) (repo.Submission, repo.PendingSummary, error) {
@@ -30,11 +31,11 @@ func Sign(
 			hint.With(fmt.Errorf("%w: a commit message can have at most %d bytes", repo.ErrTooLarge, object.MaxMessageBytes),
 				"shorten the commit message, and commit again")
 	}
-	ground, err := mempool.BaseStateOf(ctx, in, name)
+	base, err := mempool.BaseStateOf(ctx, in, name)
 	if err != nil {
 		return s, repo.PendingSummary{}, err
 	}
-	on, err := baseOf(ctx, in, ground)
+	on, err := baseOf(ctx, in, base)
 	if err != nil {
 		return s, repo.PendingSummary{}, err
 	}
@@ -61,37 +62,37 @@ func Sign(
 	}
 	_, record, seal, err := branch.SignBatch(&object.Batch{
 		Lineage: on.Ledger.Directory.Lineage, Message: message, TimeMillis: in.Now(), Count: p.Count(), Chunks: p.Closed,
-		Mark: object.Mark{Block: ground.Mark.ID, Height: ground.Mark.Height}, Extensions: ground.AppendOrigin(p.Extensions()),
+		Mark: object.Mark{Block: base.Mark.ID, Height: base.Mark.Height}, Extensions: base.AppendOrigin(p.Extensions()),
 	}, signer)
 	s.Batch, s.Seal, s.Chunks = record, seal[:], chunks
 	out.Branch, out.Transactions = name, p.Count()
 	return s, out, err
 }
 
-// baseOf returns the head of a ground with the state that the accepted batches lead to. That state is in
-// memory alone.
-func baseOf(ctx context.Context, r *plumbing.Repository, ground mempool.BaseState) (edit.Base, error) {
+// baseOf returns the head of base, with the state that results from the accepted batches. That state exists
+// only in memory.
+func baseOf(ctx context.Context, r *plumbing.Repository, base mempool.BaseState) (edit.Base, error) {
 	l, err := r.Ledger(ctx)
 	if err != nil {
 		return edit.Base{}, err
 	}
 	var edits []state.Edit
-	for _, e := range ground.Changes.Below(nil, nil) {
+	for _, e := range base.Changes.Below(nil, nil) {
 		edits = append(edits, state.Edit{Key: e.Key, Value: e.Data, Delete: !e.Exists})
 	}
 	if len(edits) == 0 {
-		return edit.Base{Ledger: l, Head: ground.Head}, nil
+		return edit.Base{Ledger: l, Head: base.Head}, nil
 	}
 
 	scratch, err := store.NewScratch(ctx, l.Objects)
 	if err != nil {
 		return edit.Base{}, err
 	}
-	own, head := *l, ground.Head
-	own.Objects = scratch
+	ledger, head := *l, base.Head
+	ledger.Objects = scratch
 	tree, err := state.New(scratch, head.Header.State).Update(ctx, scratch, edits, 1)
 	head.Header.State = tree.Root()
-	return edit.Base{Ledger: &own, Head: head}, err
+	return edit.Base{Ledger: &ledger, Head: head}, err
 }
 
 // NotAtomicError is the error for changes that need several transactions where only a single one is applied
@@ -103,11 +104,11 @@ func NotAtomicError(transactions uint64) error {
 			repo.ErrTooLarge, transactions))
 }
 
-// errRejected says that a submission has left no trace.
+// errRejected means that a submission was refused without any effect, so it can be retried.
 var errRejected = errors.New("the transaction was rejected")
 
-// CheckApplied returns nil if a block has applied a submission, and otherwise an error that says what
-// happened. The submission must be a single transaction, or have been sealed as a whole.
+// CheckApplied returns nil if a block has applied a submission, and otherwise an error with the reason. The
+// submission must be a single transaction, or have been sealed as a whole.
 func CheckApplied(s repo.SubmitResult) error {
 	if !s.Held() {
 		return fmt.Errorf("%w: %w: %s", sqledit.ErrOvertaken, errRejected, s.Refusal)

@@ -15,25 +15,27 @@ import (
 type WriteLog struct {
 	mu    sync.Mutex
 	seed  maphash.Seed
-	clock uint64 // commits that have ended
-	// The last commit that wrote a row, by the hash of the row. When recent is full it replaces older.
+	clock uint64 // number of finished commits
+	// Both maps give the last commit that wrote each row, by the hash of the row. When the map recent is
+	// full, it replaces the map older.
 	recent, older map[uint64]*loggedCommit
 }
 
-// writeLogRows is how many rows a WriteLog remembers at least.
+// writeLogRows is the minimum number of rows that a WriteLog remembers.
 const writeLogRows = 1 << 16
 
 // loggedCommit is a commit in a WriteLog. Its end is 0 until new transactions are sure to see its changes.
 type loggedCommit struct{ end uint64 }
 
-// now returns the time of the log. A transaction must call it before it reads its state.
+// now returns the log's logical clock. A transaction must call it before it reads its state.
 func (l *WriteLog) now() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.clock
 }
 
-// isWrittenSince reports whether a commit that had not ended at a time has written one of the rows.
+// isWrittenSince reports whether any row in keys was written by a commit that had not finished at the given
+// clock value.
 func (l *WriteLog) isWrittenSince(time uint64, branch string, keys [][]byte) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -1,5 +1,5 @@
-// Package locks is the lock manager of a server: locks by name, which their owners may
-// take repeatedly, with detection of deadlocks. Locks live in memory, and bind only those who ask for them.
+// Package locks is the lock manager of a server. It provides named, reentrant locks with deadlock detection.
+// Locks live in memory and are advisory: they restrict only the callers that acquire them.
 package locks
 
 import (
@@ -9,24 +9,24 @@ import (
 )
 
 var (
-	// ErrBusy says that a lock is taken, and that the caller did not want to wait.
+	// ErrBusy is returned if a lock is held and the caller did not want to wait.
 	ErrBusy = errors.New("could not obtain lock")
-	// ErrDeadlock says that waiting for a lock would never end.
+	// ErrDeadlock is returned if waiting for a lock would deadlock.
 	ErrDeadlock = errors.New("deadlock detected")
 )
 
 // Owner identifies the holder of locks. It waits for at most one lock at a time.
 type Owner uint32
 
-// Mode says who else may hold a lock. Owners can hold a lock together if they have the same mode, and that is
-// not Exclusive.
+// Mode is the mode of a lock. Several owners can hold a lock together if they have the same mode, and that
+// mode is not Exclusive.
 type Mode uint8
 
 // The modes of a lock.
 const (
 	Exclusive Mode = iota
-	Shared         // of an owner who relies on a thing staying as it is
-	Commit         // of an owner who is changing the thing, and sorts it out with others who do
+	Shared         // the owner relies on the resource not changing
+	Commit         // the owner is changing the resource, and resolves conflicts with other writers itself
 )
 
 // Request names a lock, and the mode in which it is wanted.
@@ -43,7 +43,7 @@ type Manager struct {
 }
 
 type lock struct {
-	holds   map[hold]int // how often each was granted
+	holds   map[hold]int // number of times that each hold was granted
 	waiters []*waiter    // in the order of their arrival
 }
 
@@ -67,16 +67,17 @@ func (l *lock) blockers(h hold) (owners []Owner) {
 	return owners
 }
 
-// IsHeld reports whether somebody holds a lock.
+// IsHeld reports whether any owner holds the named lock.
 func (m *Manager) IsHeld(name string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.locks[name] != nil
 }
 
-// Acquire takes a lock. If others hold it, it fails with ErrBusy, or waits until ctx ends.
-func (m *Manager) Acquire(ctx context.Context, owner Owner, req Request, waits bool) error {
-	w, err := m.enqueue(owner, req, waits)
+// Acquire takes a lock. If other owners hold it in a conflicting mode, Acquire returns ErrBusy, or if wait is
+// set, blocks until it gets the lock or ctx is done. It returns ErrDeadlock rather than wait in a cycle.
+func (m *Manager) Acquire(ctx context.Context, owner Owner, req Request, wait bool) error {
+	w, err := m.enqueue(owner, req, wait)
 	if w == nil {
 		return err
 	}
@@ -88,7 +89,7 @@ func (m *Manager) Acquire(ctx context.Context, owner Owner, req Request, waits b
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if _, ok := m.waiting[owner]; !ok { // granted just now
+	if _, ok := m.waiting[owner]; !ok { // the lock was granted meanwhile
 		return nil
 	}
 	delete(m.waiting, owner)
@@ -96,8 +97,9 @@ func (m *Manager) Acquire(ctx context.Context, owner Owner, req Request, waits b
 	return context.Cause(ctx)
 }
 
-// enqueue grants a lock or refuses it, or else returns the owner's place in its queue.
-func (m *Manager) enqueue(owner Owner, req Request, waits bool) (*waiter, error) {
+// enqueue grants a lock or refuses it. If the owner has to wait, it returns the owner's entry in the lock's
+// queue.
+func (m *Manager) enqueue(owner Owner, req Request, wait bool) (*waiter, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.locks == nil {
@@ -116,7 +118,7 @@ func (m *Manager) enqueue(owner Owner, req Request, waits bool) (*waiter, error)
 	case blockers == nil:
 		l.holds[h]++
 		return nil, nil
-	case !waits:
+	case !wait:
 		return nil, ErrBusy
 	case m.anyWaitsFor(blockers, owner):
 		return nil, ErrDeadlock
@@ -127,10 +129,10 @@ func (m *Manager) enqueue(owner Owner, req Request, waits bool) (*waiter, error)
 	return w, nil
 }
 
-// anyWaitsFor reports whether one of the owners waits for target, directly or through others.
+// anyWaitsFor reports whether any of the owners waits for target, directly or indirectly.
 //
-// It is enough to ask when somebody begins to wait. A grant also adds edges to the graph, but they lead to an
-// owner who is running, and so close no cycle.
+// It is enough to check when an owner begins to wait. A grant also adds edges to the wait-for graph, but they
+// lead to an owner that is running, and so close no cycle.
 func (m *Manager) anyWaitsFor(owners []Owner, target Owner) bool {
 	seen := map[Owner]bool{}
 	for i := 0; i < len(owners); i++ {
@@ -159,7 +161,8 @@ func (m *Manager) Release(owner Owner, req Request) {
 	}
 }
 
-// grantWaiting grants a lock to the waiters who can have it now, and drops those who have given up.
+// grantWaiting grants a lock to the waiters that are not blocked any more, and drops the waiters that have
+// given up.
 func (m *Manager) grantWaiting(name string) {
 	l := m.locks[name]
 	var left []*waiter

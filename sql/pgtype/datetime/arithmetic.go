@@ -16,7 +16,7 @@ func makeInterval(months, days, micros int64) Interval {
 	return Interval{Months: int32(months), Days: int32(days), Micros: micros}
 }
 
-// MakeInterval returns an interval from parts that may be too large for it.
+// MakeInterval builds an interval from its parts, and panics if they are out of range.
 func MakeInterval(months, days, minutes int64, seconds float64) Interval {
 	return makeInterval(months, days, addMicros(toMicros(float64(minutes)*Minute), toMicros(seconds*Second), "interval"))
 }
@@ -36,7 +36,7 @@ func addMicros(a, b int64, what string) int64 {
 	return sum
 }
 
-// AddDays returns the date so many days later.
+// AddDays returns the date the given number of days after d.
 func (d Date) AddDays(days int64) Date {
 	if !d.IsFinite() {
 		return d
@@ -52,14 +52,14 @@ func (d Date) Sub(e Date) int64 {
 	return int64(d) - int64(e)
 }
 
-// Add returns the time of day an interval later.
+// Add returns t + v, wrapping around at midnight.
 func (t Time) Add(v Interval) Time {
-	_, micros := floorDiv(int64(t)+v.Micros, Day) // which wraps around at 2^63, as in Postgres
+	_, micros := floorDiv(int64(t)+v.Micros, Day) // the sum wraps around at 2^63, as in Postgres
 	return Time(micros)
 }
 
-// Add adds the months and then the days on the wall clock of a zone, and then the time. A day that the month
-// lacks becomes the month's last.
+// Add returns t + v. It adds the months and then the days in the wall-clock time of zone, and then the
+// microseconds. A day beyond the end of the resulting month becomes that month's last day.
 func (t Timestamp) Add(v Interval, zone *time.Location) Timestamp {
 	if !t.IsFinite() {
 		return t
@@ -85,8 +85,8 @@ func (t Timestamp) Sub(u Timestamp) Interval {
 	return Interval{Micros: addMicros(int64(t), -int64(u), "interval")}.JustifyHours()
 }
 
-// Age returns the years, months, days and time from u to t, on the wall clock of a zone. A borrowed month has
-// the length of the earlier timestamp's month.
+// Age returns the years, months, days and time from u to t, in the wall-clock time of zone. If the difference
+// in days is negative, a month is converted to days, using the length of the earlier timestamp's month.
 func (t Timestamp) Age(u Timestamp, zone *time.Location) Interval {
 	if !t.IsFinite() || !u.IsFinite() {
 		panic(pgparse.Unsupported("age of an infinite timestamp"))
@@ -109,7 +109,8 @@ func (t Timestamp) Age(u Timestamp, zone *time.Location) Interval {
 	return makeInterval(int64(months), int64(days), micros)
 }
 
-// Bin returns the start of the stride that holds t, where one stride starts at origin.
+// Bin implements date_bin. It divides time into bins of length stride, aligned to origin, and returns the
+// start of the bin that contains t.
 func (t Timestamp) Bin(stride Interval, origin Timestamp) Timestamp {
 	if !t.IsFinite() {
 		return t
@@ -122,7 +123,8 @@ func (t Timestamp) Bin(stride Interval, origin Timestamp) Timestamp {
 	return CheckTimestamp(int64(t) - rest)
 }
 
-// Span returns the length of an interval in days and the rest, with 30 days to a month.
+// Span returns the length of an interval in whole days and remaining microseconds, counting 30 days per
+// month.
 func (v Interval) Span() (days, micros int64) {
 	days, micros = floorDiv(v.Micros, Day)
 	return days + int64(v.Months)*daysPerMonth + int64(v.Days), micros
@@ -220,7 +222,8 @@ func truncationLength(unit, typeName string) Interval {
 	return length
 }
 
-// unsupportedUnit tells units that make no sense for a type from words that are no units.
+// unsupportedUnit returns the error for a unit that a type does not support. It distinguishes known units
+// from unrecognized words.
 func unsupportedUnit(unit, typeName string) error {
 	const others = " quarter dow isodow doy isoyear julian epoch timezone timezone_hour timezone_minute "
 	if unitLength(unitNamed(unit)) != (Interval{}) || strings.Contains(others, " "+unitNamed(unit)+" ") {

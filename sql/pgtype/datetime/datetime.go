@@ -60,13 +60,13 @@ const (
 
 func outOfRange(what string) error { return pgparse.Errorf(codeOverflow, "%s out of range", what) }
 
-// IsFinite reports whether d is no infinity.
+// IsFinite reports whether d is neither infinity nor -infinity.
 func (d Date) IsFinite() bool { return d != DateInfinity && d != DateNegativeInfinity }
 
-// IsFinite reports whether t is no infinity.
+// IsFinite reports whether t is neither infinity nor -infinity.
 func (t Timestamp) IsFinite() bool { return t != Infinity && t != NegativeInfinity }
 
-// CheckDate returns the date so many days after 1 January 2000.
+// CheckDate returns the date the given number of days after 1 January 2000, and panics if it is out of range.
 func CheckDate(days int64) Date {
 	if days < -julianEpoch || days >= endOfDates {
 		panic(outOfRange("date"))
@@ -74,7 +74,8 @@ func CheckDate(days int64) Date {
 	return Date(days)
 }
 
-// CheckTimestamp returns the timestamp so many microseconds after 1 January 2000.
+// CheckTimestamp returns the timestamp the given number of microseconds after 1 January 2000, and panics if
+// it is out of range.
 func CheckTimestamp(micros int64) Timestamp {
 	if micros < -julianEpoch*Day || micros >= endOfTimestamps*Day {
 		panic(outOfRange("timestamp"))
@@ -114,12 +115,12 @@ func (t Timestamp) Go() time.Time {
 	return time.Unix(seconds+unixEpoch, micros*1000).UTC()
 }
 
-// FromGo returns a moment, without its nanoseconds.
+// FromGo converts a time.Time to a Timestamp, truncating it to microseconds.
 func FromGo(at time.Time) Timestamp {
 	return Timestamp((at.Unix()-unixEpoch)*Second + int64(at.Nanosecond()/1000))
 }
 
-// FromUnix returns the moment so many seconds after 1970.
+// FromUnix returns the timestamp for a Unix time in seconds.
 func FromUnix(seconds float64) Timestamp {
 	switch {
 	case math.IsInf(seconds, 1):
@@ -132,7 +133,7 @@ func FromUnix(seconds float64) Timestamp {
 	return CheckTimestamp(int64(math.RoundToEven((seconds - unixEpoch) * Second)))
 }
 
-// At returns a time of day on a date.
+// At combines a date and a time of day into a timestamp.
 func (d Date) At(clock Time) Timestamp {
 	switch {
 	case d == DateInfinity:
@@ -157,7 +158,7 @@ func (t Timestamp) Split() (Date, Time) {
 	return Date(days), Time(micros)
 }
 
-// RoundMicros rounds microseconds to so many digits of a second, half away from zero.
+// RoundMicros rounds microseconds to the given number of fractional digits of a second, half away from zero.
 func RoundMicros(micros int64, digits int) int64 {
 	unit := int64(math.Pow10(6 - min(digits, 6)))
 	if micros < 0 {

@@ -6,7 +6,7 @@ import (
 	"aergo/sql/pgtype/numeric"
 )
 
-// The functions of this file are extract and date_trunc.
+// This file implements extract and date_trunc.
 
 // Extract returns a field of a time.
 func (t Time) Extract(unit string) numeric.Number {
@@ -35,10 +35,11 @@ func clockField(micros int64, unit string) (numeric.Number, bool) {
 	return numeric.Number{}, false
 }
 
-// Extract returns a field of a date, and reports whether it has one: an infinity has only those that grow.
+// Extract returns a field of a date, and reports whether the field has a value. An infinite date has values
+// only for the monotonic fields, such as year and epoch.
 func (d Date) Extract(unit string) (numeric.Number, bool) {
 	if !d.IsFinite() {
-		Date(0).Extract(unit) // refuses a bad unit
+		Date(0).Extract(unit) // panics on an invalid unit
 		return infiniteField(unit, int(d))
 	}
 	if unitNamed(unit) == "epoch" {
@@ -55,7 +56,8 @@ func infiniteField(unit string, sign int) (numeric.Number, bool) {
 	return numeric.Number{}, false
 }
 
-// countFromOne numbers spans of years as historians do: there is no year 0, and 2001 began century 21.
+// countFromOne divides the calendar into periods of the given number of years, such as centuries, and returns
+// the number of the period that contains year. There is no period 0, so the 21st century begins in 2001.
 func countFromOne(year, years int) int {
 	if year > 0 {
 		return (year + years - 1) / years
@@ -98,11 +100,12 @@ func (d Date) field(unit, typeName string) int {
 	panic(unsupportedUnit(unit, typeName))
 }
 
-// Extract returns a field of a timestamp in a zone, and reports whether it has one.
+// Extract returns a field of a timestamp in a zone, and reports whether the field has a value. See
+// Date.Extract for infinities.
 func (t Timestamp) Extract(unit string, zone *time.Location) (numeric.Number, bool) {
 	date, clock := t.ToWall(zone).Split()
 	if !t.IsFinite() {
-		Timestamp(0).Extract(unit, zone) // refuses a bad unit
+		Timestamp(0).Extract(unit, zone) // panics on an invalid unit
 		return infiniteField(unit, int(date))
 	}
 
@@ -146,7 +149,7 @@ func (v Interval) Extract(unit string) numeric.Number {
 	panic(unsupportedUnit(unit, "interval"))
 }
 
-// Trunc returns the start of the unit that holds t, on the wall clock of a zone.
+// Trunc truncates t to the start of a unit, such as a day or a month, in the wall-clock time of zone.
 func (t Timestamp) Trunc(unit string, zone *time.Location) Timestamp {
 	if !t.IsFinite() {
 		return t

@@ -8,8 +8,8 @@ import (
 	"aergo/sql/pgparse"
 )
 
-// This file reads dates and times as the appendix "Date/Time Input Interpretation" of Postgres' manual
-// describes: each token takes its meaning from its shape, and from the parts that earlier tokens have given.
+// This file parses dates and times as described in the appendix "Date/Time Input Interpretation" of Postgres'
+// manual. The meaning of each token depends on its shape, and on the parts that earlier tokens have supplied.
 
 // partSet is a set of the parts of a timestamp. A text may give each part once.
 type partSet uint16
@@ -30,8 +30,8 @@ const (
 // reader collects the parts of a date and a time.
 type reader struct {
 	text, typeName string
-	now            Timestamp // on the session's wall clock
-	isTimeOnly     bool      // the type is time, so that 1230 is no year
+	now            Timestamp // the current time in the session's zone
+	isTimeOnly     bool      // the type is time, so 1230 is not a year
 	isDayFirst     bool
 
 	parts                       partSet
@@ -39,8 +39,8 @@ type reader struct {
 	hour, minute, second        int
 	fraction                    float64
 	isShortYear, isBC, isPM     bool
-	isMonthNamed, isComputed    bool   // isComputed: the date is today's or a Julian day
-	label                       string // "t" or "j", if the last token was that
+	isMonthNamed, isComputed    bool   // isComputed: the date came from "today" etc. or a Julian day
+	label                       string // the previous token, if it was the label "t" or "j"
 	zone                        *time.Location
 
 	date  Date
@@ -117,7 +117,8 @@ func (r *reader) readJulianDay(t token) {
 	r.setDate(CheckDate(int64(day) - julianEpoch))
 }
 
-// readDate reads a token that has a whole date. A month's name counts first, wherever it stands.
+// readDate reads a token that contains a whole date. A month name is applied before the numbers, wherever it
+// appears.
 func (r *reader) readDate(text string) {
 	var numbers []string
 	isMonthNamed := false
@@ -140,11 +141,11 @@ func (r *reader) readDate(text string) {
 	r.require(r.parts&^hasZone == hasDate)
 }
 
-// readDigits reads a number that stands alone. followsT says that it must be a time.
-func (r *reader) readDigits(text string, followsT bool) {
+// readDigits reads a token that is a single number. mustBeTime is set if the number follows the label T.
+func (r *reader) readDigits(text string, mustBeTime bool) {
 	point := strings.IndexByte(text, '.')
 	switch {
-	case followsT || r.isTimeOnly:
+	case mustBeTime || r.isTimeOnly:
 		r.readCompact(text, true)
 	case point >= 0 && r.parts&hasDate == 0:
 		r.readDate(text)
@@ -175,7 +176,8 @@ func (r *reader) readCompact(text string, isClock bool) {
 	r.fraction, _ = parseFraction(text[n:])
 }
 
-// readNumber gives a number to the next part of the date. The year comes first if it has over two digits.
+// readNumber assigns a number to the next missing part of the date. A leading number with more than two
+// digits is the year.
 func (r *reader) readNumber(text string, isMonthNamed bool) {
 	n, rest := cutNumber(text)
 	r.requireRange(n < math.MaxInt32)
@@ -206,7 +208,7 @@ func (r *reader) readNumber(text string, isMonthNamed bool) {
 	}
 }
 
-// readClock reads hours and minutes, those and seconds, or minutes and seconds with a fraction.
+// readClock reads a time in the form hh:mm, hh:mm:ss[.fraction] or mm:ss.fraction.
 func (r *reader) readClock(text string) {
 	r.hour, text = cutNumber(text)
 	r.minute, text = cutNumber(text[1:])
@@ -231,7 +233,8 @@ func (r *reader) isClockInRange() bool {
 	return r.hour <= 24 && r.minute < 60 && r.second <= 60 && r.sumClock() <= Day
 }
 
-// readZoned reads a token that looks like a date but is none: a zone's name, or a time such as 143000-05.
+// readZoned reads a token that only looks like a date: the name of a zone, or a time with an offset such as
+// 143000-05.
 func (r *reader) readZoned(text string, followsT bool) {
 	if isDigit(text[0]) || followsT {
 		at := strings.IndexByte(text, '-')
@@ -327,7 +330,7 @@ func (r *reader) readName(word string) {
 	}
 }
 
-// widenYear returns the year from 1970 to 2069 that two digits stand for.
+// widenYear converts a two-digit year to a year from 1970 to 2069.
 func widenYear(year int) int {
 	if year < 70 {
 		return year + 2000
@@ -370,21 +373,22 @@ func (r *reader) finishClock() {
 	}
 
 	r.requireRange(r.isClockInRange())
-	if r.zone != nil && !r.has(hasDate) { // only a date says which offset a region has
+	if r.zone != nil && !r.has(hasDate) { // without a date, the zone must have a fixed offset
 		_, end := time.Time{}.In(r.zone).ZoneBounds()
 		r.require(end.IsZero())
 	}
 }
 
-// Session is what the meaning of a text depends on.
+// Session holds the settings that determine how dates and times are parsed.
 type Session struct {
 	Zone *time.Location
 	Now  Timestamp
-	// IsDayFirst says that 01/02/2026 is in February.
+	// IsDayFirst is set if 01/02/2026 means 1 February.
 	IsDayFirst bool
 }
 
-// read scans a text. If the text is a word for a whole timestamp, isSpecial is set and at is that timestamp.
+// read parses a text. If the text is a special word such as "now" or "infinity", isSpecial is true and at is
+// its timestamp.
 func (s Session) read(text, typeName string) (r reader, at Timestamp, isSpecial bool) {
 	r = reader{text: text, typeName: typeName, now: s.Now.ToWall(s.Zone), isTimeOnly: typeName == "time", isDayFirst: s.IsDayFirst}
 	switch strings.ToLower(strings.TrimSpace(text)) {
@@ -436,7 +440,7 @@ func (s Session) ParseTimestamp(text string) Timestamp {
 	return r.date.At(r.clock)
 }
 
-// ParseMoment reads a timestamp with a zone, which is the session's unless the text has one.
+// ParseMoment parses a timestamp with time zone. It uses the session's zone unless the text names a zone.
 func (s Session) ParseMoment(text string) Timestamp {
 	r, at, isSpecial := s.read(text, "timestamp with time zone")
 	if !isSpecial {

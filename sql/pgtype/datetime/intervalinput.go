@@ -9,7 +9,7 @@ import (
 	"aergo/sql/pgparse"
 )
 
-// unitNamed returns the standard name of a unit of time, or the word itself if it is no other spelling.
+// unitNamed returns the canonical name of a unit of time. Any other word is returned in lower case.
 func unitNamed(word string) string {
 	switch word = strings.ToLower(word); word {
 	case "us", "usec", "usecs", "usecond", "useconds", "microsecon", "microseconds":
@@ -42,7 +42,8 @@ func unitNamed(word string) string {
 	return word
 }
 
-// unitLength returns the length of a unit, which has only one of an interval's parts. It is zero for others.
+// unitLength returns the length of a unit as an interval with one nonzero part, or the zero interval for an
+// unknown unit.
 func unitLength(unit string) Interval {
 	switch unit {
 	case "microsecond":
@@ -77,7 +78,7 @@ func unitLength(unit string) Interval {
 type intervalReader struct {
 	text                 string
 	months, days, micros int64
-	seen                 []string // units, each of which may be given once
+	seen                 []string // the units read so far; each may appear only once
 }
 
 func (r *intervalReader) invalid() error {
@@ -89,7 +90,7 @@ func (r *intervalReader) overflow() error {
 	return pgparse.Errorf(codeInterval, "interval field value out of range: %.80q", r.text)
 }
 
-// ParseInterval reads an interval. A last number without a unit has the unit lastUnit, such as "second" or
+// ParseInterval parses an interval. If the last number has no unit, it gets lastUnit, such as "second" or
 // "minute to second".
 func ParseInterval(text, lastUnit string) Interval {
 	r := intervalReader{text: text}
@@ -109,7 +110,8 @@ func ParseInterval(text, lastUnit string) Interval {
 	return makeInterval(r.months, r.days, r.micros)
 }
 
-// readTokens goes backwards, since a unit follows its number, and a number before a time counts days.
+// readTokens processes the tokens from last to first, because a unit follows its number, and a number before
+// a time means days.
 func (r *intervalReader) readTokens(tokens []token, unit string) {
 	isAgo := false
 	for _, t := range slices.Backward(tokens) {
@@ -168,7 +170,8 @@ func cutSign(field string) (sign, rest string) {
 	return "", field
 }
 
-// addClock reads 4:05 or 4:05:06.5. As in Postgres, it replaces the time that fractions after it have left.
+// addClock reads a time such as 4:05 or 4:05:06.5. As in Postgres, it overwrites any microseconds that
+// fractional fields later in the text have contributed.
 func (r *intervalReader) addClock(field string, endsWithSeconds bool) {
 	sign, field := cutSign(field)
 	parts := strings.Split(field, ":")
@@ -208,7 +211,8 @@ func (r *intervalReader) addYearsAndMonths(field string) {
 	r.claim("month")
 }
 
-// add adds so many of a unit. A fraction of a year becomes months, and other fractions days and time.
+// add adds a quantity of a unit. A fraction of a year becomes months, and other fractions become days and
+// time.
 func (r *intervalReader) add(number, unit string) {
 	sign, number := cutSign(number + " ")
 	wholeText, fractionText, _ := strings.Cut(strings.TrimSpace(number), ".")
@@ -250,7 +254,7 @@ func (r *intervalReader) add(number, unit string) {
 	}
 }
 
-// readISO reads what follows the P in P1Y2M3DT4H5M6S.
+// readISO reads an ISO 8601 interval such as P1Y2M3DT4H5M6S, without the leading P.
 func (r *intervalReader) readISO(text string) {
 	for part := range strings.SplitSeq(text, "T") {
 		if strings.Contains(part, ":") || part != "" && spanOf(part, "-.") == len(part) {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// appendPadded appends a number that is not negative, with at least so many digits.
+// appendPadded appends the non-negative number n, padded with zeros to the given number of digits.
 func appendPadded(dst []byte, n int64, digits int) []byte {
 	for limit := int64(10); digits > 1; digits, limit = digits-1, limit*10 {
 		if n < limit {
@@ -59,7 +59,7 @@ func appendClock(dst []byte, micros uint64) []byte {
 // Append appends the text of a timestamp, with its offset if there is a zone.
 func (t Timestamp) Append(dst []byte, zone *time.Location) []byte { return t.appendAs(dst, zone, ' ') }
 
-// AppendISO appends a timestamp as JSON has it: with a T, and the minutes of its offset.
+// AppendISO appends a timestamp in the form used in JSON: with a T separator, and with minutes in the offset.
 func (t Timestamp) AppendISO(dst []byte, zone *time.Location) []byte {
 	return t.appendAs(dst, zone, 'T')
 }

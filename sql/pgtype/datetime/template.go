@@ -11,12 +11,12 @@ import (
 	"aergo/sql/pgparse"
 )
 
-// keywords are the patterns of templates, longer ones before those that they begin with. Those in upper case
-// may be written in lower case too.
+// keywords lists the template patterns, each before any shorter pattern that is its prefix. Upper-case
+// patterns may also be written in lower case.
 const keywords = "A.D. A.M. AD AM B.C. BC CC DAY Day DDD DD DY Dy D FF1 FF2 FF3 FF4 FF5 FF6 FX HH24 HH12 HH IDDD ID IW IYYY IYY IY I J " +
 	"MI MM MONTH Month MON Mon MS OF P.M. PM Q RM SSSSS SSSS SS TZH TZM TZ US WW W Y,YYY YYYY YYY YY Y"
 
-// item is a keyword of a template with its modifiers, or one character that stands for itself.
+// item is a keyword of a template with its modifiers, or a single literal character.
 type item struct {
 	text       string // as written
 	keyword    string // in upper case; empty for a character
@@ -134,7 +134,8 @@ func (it item) suffix(n int) string {
 	return inCaseOf(it.ordinal, suffix)
 }
 
-// clockNumber returns the numbers that intervals have too, and their widths. The width is 0 for others.
+// clockNumber returns the value and width of a numeric keyword that also applies to intervals. The width is 0
+// for other keywords.
 func (p parts) clockNumber(keyword string) (n, width int) {
 	switch keyword {
 	case "HH", "HH12":
@@ -204,7 +205,8 @@ func (p parts) dateNumber(keyword string) (n, width int) {
 	return 0, 0
 }
 
-// inCaseOf returns a word in upper or lower case if a keyword is all written so.
+// inCaseOf returns word in upper case if keyword is all upper case, in lower case if keyword is all lower
+// case, and otherwise unchanged.
 func inCaseOf(keyword, word string) string {
 	switch keyword {
 	case strings.ToUpper(keyword):

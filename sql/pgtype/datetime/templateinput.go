@@ -14,10 +14,10 @@ import (
 // templateReader reads a text by a template, for to_date and to_timestamp.
 type templateReader struct {
 	text, rest string
-	values     map[string]int // by the keyword that stands for all spellings of a field
+	values     map[string]int // indexed by the canonical keyword of each field
 	is12Hour   bool
-	// skipped counts the spaces that were skipped beyond those of the template. Letters of the template use
-	// them up before they pass over input.
+	// skipped counts the input spaces that were skipped without a matching space in the template. While it is
+	// positive, a literal letter in the template decrements it instead of consuming a character of the input.
 	skipped int
 }
 
@@ -57,7 +57,7 @@ func readByTemplate(text, template string) *templateReader {
 	return r
 }
 
-// isDigit reports whether an item reads digits, so that a number before it must keep to its width.
+// isDigit reports whether an item reads digits, so that a preceding number must have a fixed width.
 func (it item) isDigit() bool {
 	_, width := fieldOf(it.keyword)
 	return width > 0 || it.keyword == "" && isDigit(it.text[0])
@@ -204,7 +204,8 @@ func ToDate(text, template string) Date {
 	return date
 }
 
-// ToTimestamp reads a moment by a template. It is in the given zone unless the text has an offset.
+// ToTimestamp parses a timestamp with time zone according to a template. It uses zone unless the text has an
+// offset.
 func ToTimestamp(text, template string, zone *time.Location) Timestamp {
 	r := readByTemplate(text, template)
 	date, clock := r.result()

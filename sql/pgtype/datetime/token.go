@@ -24,7 +24,7 @@ func span(text string, passes func(byte) bool) int {
 
 func isNumber(text string) bool { return text != "" && span(text, isDigit) == len(text) }
 
-// monthNamed returns the month with a full or short name in lower case, or 0.
+// monthNamed returns the number of the month with the given full or abbreviated name in lower case, or 0.
 func monthNamed(word string) int {
 	for m := time.January; m <= time.December; m++ {
 		if strings.EqualFold(word, m.String()) || strings.EqualFold(word, m.String()[:3]) || word == "sept" && m == time.September {
@@ -43,7 +43,7 @@ func isWeekday(word string) bool {
 	return word == "tues" || word == "weds" || word == "thur" || word == "thurs"
 }
 
-// tokenKind is what the shape of a token says about it.
+// tokenKind classifies a token by its shape.
 type tokenKind uint8
 
 const (
@@ -59,14 +59,14 @@ type token struct {
 	text string // in lower case
 }
 
-// spanOf returns how many bytes at the start of a text are digits, or one of some others.
+// spanOf returns the length of the longest prefix of text that consists of digits and bytes in others.
 func spanOf(text, others string) int {
 	return span(text, func(c byte) bool { return isDigit(c) || strings.IndexByte(others, c) >= 0 })
 }
 
 const letters = "abcdefghijklmnopqrstuvwxyz"
 
-// tokenize cuts the text of a date or an interval into tokens, and reports whether it can.
+// tokenize splits the text of a date or an interval into tokens, and reports whether it succeeded.
 func tokenize(text string) (tokens []token, ok bool) {
 	if len(text) > maxInputBytes {
 		return nil, false
@@ -118,7 +118,8 @@ func measureDigits(text string) (tokenKind, int) {
 	return dateToken, spanOf(text, separator)
 }
 
-// measureWord lets punctuation continue a word, as in a zone's name. So do digits, unless it is a keyword.
+// measureWord returns the kind and length of a token that starts with a letter. Punctuation continues the
+// token, as in a zone's name. So do digits, unless the word is a keyword.
 func measureWord(text string) (tokenKind, int) {
 	const keywords = " ad allballs am at bc d dow doy epoch h infinity isodow isoyear j jd julian m mm now on pm s t today " +
 		"tomorrow y yesterday "
@@ -131,14 +132,16 @@ func measureWord(text string) (tokenKind, int) {
 	return wordToken, n
 }
 
-// cutNumber returns the number that a text begins with, which is 0 if there is none. It is at most 2^31.
+// cutNumber splits off the number at the start of text. The number is 0 if there are no digits, and is
+// clamped to math.MaxInt32.
 func cutNumber(text string) (n int, rest string) {
 	digits := span(text, isDigit)
 	number, _ := strconv.ParseInt("0"+text[:digits], 10, 32)
 	return int(number), text[digits:]
 }
 
-// parseFraction reads nothing, or a point and any digits, and reports whether the text is that.
+// parseFraction parses a decimal point followed by any number of digits, and reports whether text has that
+// form or is empty.
 func parseFraction(text string) (float64, bool) {
 	digits, hasPoint := strings.CutPrefix(text, ".")
 	fraction, _ := strconv.ParseFloat("0."+digits, 64)

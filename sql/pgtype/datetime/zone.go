@@ -61,7 +61,8 @@ func namedZone(name string) *time.Location {
 	return posixZone(name)
 }
 
-// posixZone reads a zone such as UTC+3 or <+02>-02, whose offset counts westwards.
+// posixZone parses a POSIX zone such as UTC+3 or <+02>-02, in which positive offsets are west of UTC. It
+// returns nil if name is not valid.
 func posixZone(name string) *time.Location {
 	offset := strings.TrimLeftFunc(name, func(r rune) bool { return r < 128 && isLetter(byte(r)) })
 	label := name[:len(name)-len(offset)]
@@ -89,7 +90,7 @@ func posixZone(name string) *time.Location {
 }
 
 func unknownZone(name string) error {
-	if strings.ContainsAny(name, "0123456789") { // Postgres takes almost any such name for a POSIX zone
+	if strings.ContainsAny(name, "0123456789") { // Postgres reads almost any name with a digit as a POSIX zone
 		return pgparse.Unsupported("the time zone %.80q", name).WithHint("name a zone such as UTC or Europe/Berlin")
 	}
 	return pgparse.Errorf(pgparse.CodeInvalidArgument, "time zone %.80q not recognized", name).
@@ -128,7 +129,7 @@ func (t Timestamp) offset(zone *time.Location) int {
 	return seconds
 }
 
-// ToWall returns what clocks in a zone show at the moment t.
+// ToWall converts the instant t to the wall-clock time in zone.
 func (t Timestamp) ToWall(zone *time.Location) Timestamp {
 	if !t.IsFinite() {
 		return t
@@ -136,8 +137,9 @@ func (t Timestamp) ToWall(zone *time.Location) Timestamp {
 	return t + Timestamp(t.offset(zone))*Second
 }
 
-// FromWall returns the moment at which clocks in a zone show t. Where clocks skip t or show it twice, it is
-// the later of the two readings: in Berlin, 02:30 is read as winter time on both days of change.
+// FromWall converts the wall-clock time t in zone to an instant. If a change of offset skips or repeats t, it
+// returns the later of the two possible instants: in Berlin, 02:30 is read as winter time on both days of
+// change.
 func (t Timestamp) FromWall(zone *time.Location) Timestamp {
 	if !t.IsFinite() {
 		return t

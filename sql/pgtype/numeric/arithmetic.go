@@ -71,7 +71,7 @@ func (a Number) Quo(b Number) Number {
 	return a.QuoAt(b, chooseScale(4*weight, a, b))
 }
 
-// chooseScale returns the scale of an inexact result with about so many digits before its point.
+// chooseScale returns the scale for an inexact result that has about wholeDigits digits before the point.
 func chooseScale(wholeDigits int, a, b Number) int {
 	return min(max(significantDigits-wholeDigits, a.Scale(), b.Scale()), maxChosenScale)
 }
@@ -86,7 +86,7 @@ func (a Number) firstGroup() (group, weight int) {
 
 func divisionByZero() error { return pgparse.Errorf(pgparse.CodeDivisionByZero, "division by zero") }
 
-// specialQuotient divides if an operand is not finite, and reports whether it did. It refuses a zero divisor.
+// specialQuotient returns a / b and true if either operand is NaN or infinite. It panics on division by zero.
 func (a Number) specialQuotient(b Number) (Number, bool) {
 	switch {
 	case a.IsNaN() || b.IsNaN() || a.form != finite && b.form != finite:

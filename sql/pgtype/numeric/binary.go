@@ -6,8 +6,8 @@ import (
 	"math/big"
 )
 
-// The binary format is a list of 16-bit numbers: how many digits follow, the power of 10,000 that the first
-// stands for, the sign, the scale, and the digits to the base 10,000.
+// The binary format is a list of 16-bit numbers: the number of digits, the weight of the first digit as a
+// power of 10,000, the sign, the scale, and the digits in base 10,000.
 const (
 	signNegative         = 0x4000
 	signNaN              = 0xc000
@@ -71,7 +71,7 @@ func ParseBinary(data []byte) (Number, bool) {
 	}
 	coefficient, _ := new(big.Int).SetString(string(digits), 10)
 	shift := 4*(weight+1-count) + word(3)
-	if shift < 0 { // digits that the scale hides are cut
+	if shift < 0 { // drop the digits beyond the scale
 		return NewFromBig(coefficient.Quo(coefficient, powerOfTen(-shift)), word(3)), true
 	}
 	return NewFromBig(coefficient.Mul(coefficient, powerOfTen(shift)), word(3)), true

@@ -1,5 +1,5 @@
 // Package numeric implements Postgres' type numeric: decimal numbers that remember their scale, NaN and the
-// infinities. Its rules for the scale of a quotient, root or power are those of PostgreSQL 15.
+// infinities. It chooses the scale of a quotient, root or power as PostgreSQL 15 does.
 //
 // Functions panic with a *pgparse.Error when a result is undefined or too large; see pgparse.Catch.
 package numeric
@@ -21,7 +21,7 @@ type Number struct {
 	form   form
 }
 
-// form is ordered as numbers sort: NaN is the largest.
+// form distinguishes finite numbers, infinities and NaN. Its values are in sort order, with NaN last.
 type form int8
 
 const (
@@ -36,7 +36,7 @@ const (
 	maxScale       = 16383
 	// maxChosenScale bounds the scale that is chosen for an inexact result.
 	maxChosenScale = 1000
-	// significantDigits is how many digits an inexact result has at least.
+	// significantDigits is the minimum number of significant digits in an inexact result.
 	significantDigits = 16
 )
 
@@ -52,7 +52,7 @@ func Int(n int64) Number { return Number{digits: decimal.Int(n)} }
 // New returns coefficient / 10^scale.
 func New(coefficient int64, scale int) Number { return Number{digits: decimal.New(coefficient, scale)} }
 
-// NewFromBig returns coefficient / 10^scale. It keeps the coefficient. The scale may be negative.
+// NewFromBig returns coefficient / 10^scale. It takes ownership of coefficient. The scale may be negative.
 func NewFromBig(coefficient *big.Int, scale int) Number {
 	if scale < 0 {
 		coefficient, scale = new(big.Int).Mul(coefficient, powerOfTen(-scale)), 0
@@ -120,7 +120,8 @@ func Parse(text string) (Number, bool) {
 	return NewFromBig(coefficient, int(scale)), true
 }
 
-// FromFloat returns a float rounded to so many significant digits, or with -1 its shortest form.
+// FromFloat returns f rounded to the given number of significant digits, or in its shortest form if digits is
+// -1.
 func FromFloat(f float64, digits, bits int) Number {
 	n, _ := Parse(strconv.FormatFloat(f, 'g', digits, bits))
 	return n
@@ -153,7 +154,7 @@ func (a Number) Scale() int { return a.digits.Scale() }
 // Coefficient returns a * 10^scale. The caller must not change it.
 func (a Number) Coefficient() *big.Int { return a.digits.Coefficient() }
 
-// Size returns about how many bytes a holds.
+// Size returns the approximate memory size of a number, in bytes.
 func (a Number) Size() int {
 	if a.digits.IsTooLong() {
 		return 64 + a.Coefficient().BitLen()/8
@@ -161,7 +162,7 @@ func (a Number) Size() int {
 	return 64
 }
 
-// Sign returns -1, 0 or 1. That of NaN is 1.
+// Sign returns -1, 0 or 1. The sign of NaN is 1.
 func (a Number) Sign() int { return a.Cmp(Number{}) }
 
 // Cmp orders two numbers.
@@ -172,7 +173,7 @@ func (a Number) Cmp(b Number) int {
 	return a.digits.Cmp(b.digits)
 }
 
-// Int64 returns a rounded to an integer, and reports whether that fits.
+// Int64 rounds the number to an integer, and reports whether the result fits in an int64.
 func (a Number) Int64() (int64, bool) {
 	c := a.Round(0).Coefficient()
 	return c.Int64(), a.form == finite && c.IsInt64()
@@ -190,8 +191,9 @@ func (a Number) wholeDigits() int { return len(a.magnitude()) - a.Scale() }
 // magnitude returns the digits of the coefficient.
 func (a Number) magnitude() string { return strings.TrimPrefix(a.Coefficient().String(), "-") }
 
-// groups returns the digits to the base 10,000 without zeros at either end, and the power of 10,000 that
-// the first stands for. Postgres stores numbers so, and its choices of scale depend on that.
+// groups returns the digits in base 10,000, without leading or trailing zeros, and the weight of the first
+// digit as a power of 10,000. Postgres stores numbers this way, and its choice of scales depends on this
+// representation.
 func (a Number) groups() (groups []int, weight int) {
 	text := a.magnitude()
 	if text == "0" {

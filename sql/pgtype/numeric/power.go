@@ -7,8 +7,8 @@ import (
 	"aergo/sql/pgparse"
 )
 
-// Logarithms and powers are computed in binary floating point, with guardDigits more than the result shows,
-// and then rounded. So they are the correctly rounded results, which Postgres' are too but for rare ties.
+// Logarithms and powers are computed in binary floating point with guardDigits extra digits, and then
+// rounded. The results are therefore correctly rounded, and match Postgres' except in rare ties.
 
 const (
 	codeLogarithm = "2201E"
@@ -17,7 +17,7 @@ const (
 	guardDigits = 30
 	// maxExponent bounds the argument of exp.
 	maxExponent = 6000
-	// maxExactBits bounds the size of an integer power that is multiplied out.
+	// maxExactBits limits the size of an integer power that is computed exactly.
 	maxExactBits = 1 << 19
 	// maxInexactDigits bounds the precision of a logarithm or power, and so its time.
 	maxInexactDigits = 4000
@@ -99,7 +99,8 @@ func (a Number) checkLogarithm() {
 	}
 }
 
-// logarithmDigits estimates the place of the first digit of ln(a).
+// logarithmDigits estimates the decimal exponent of ln(a), that is, the power of ten of its first significant
+// digit.
 func (a Number) logarithmDigits() int {
 	if a.Cmp(New(9, 1)) >= 0 && a.Cmp(New(11, 1)) <= 0 {
 		distance := a.Sub(Int(1))
@@ -152,7 +153,8 @@ func (a Number) Pow(b Number) Number {
 	return result
 }
 
-// inexactPower returns e^(b ln a). A small whole exponent has no say in the scale.
+// inexactPower returns e^(b ln a). isSmall means that b is a 32-bit integer; the scale then depends only on
+// a.
 func (a Number) inexactPower(b Number, isSmall bool) Number {
 	product := func(digits int) *big.Float {
 		digits += max(b.wholeDigits(), 0)
@@ -179,7 +181,7 @@ func (a Number) inexactPower(b Number, isSmall bool) Number {
 	return roundFloat(exponential(product(max(digits, 0)+scale)), scale)
 }
 
-// bigFloat converts a to a precision that serves a result with so many digits.
+// bigFloat converts a to a big.Float with enough precision for a result with the given number of digits.
 func (a Number) bigFloat(digits int) *big.Float {
 	if digits > maxInexactDigits {
 		panic(pgparse.Unsupported("logarithms and powers with more than %d digits", maxInexactDigits))
@@ -189,13 +191,14 @@ func (a Number) bigFloat(digits int) *big.Float {
 }
 
 func roundFloat(x *big.Float, scale int) Number {
-	const more = 10 // so that a tie, which x misses by a hair, is rounded as a tie
+	const more = 10 // round to extra digits first, so that a near miss of a tie counts as a tie
 	x.Mul(x, new(big.Float).SetInt(powerOfTen(scale+more)))
 	whole, _ := x.Add(x, big.NewFloat(float64(x.Sign())/2)).Int(nil)
 	return NewFromBig(whole, scale+more).Round(scale)
 }
 
-// exponential halves x until Taylor's series converges quickly, and squares the sum as often.
+// exponential returns e^x. It halves x until the Taylor series converges quickly, and then squares the sum
+// once per halving.
 func exponential(x *big.Float) *big.Float {
 	halvings := max(x.MantExp(nil)+8, 0)
 	x.SetMantExp(x, -halvings)
@@ -211,7 +214,8 @@ func exponential(x *big.Float) *big.Float {
 	return sum
 }
 
-// logarithm takes square roots until x is near 1, where ln x = 2 (z + z³/3 + ...) with z = (x-1)/(x+1).
+// logarithm returns ln x. It takes square roots until x is near 1, where ln x = 2 (z + z³/3 + ...) with z =
+// (x-1)/(x+1).
 func logarithm(x *big.Float) *big.Float {
 	one, roots := big.NewFloat(1), 0
 	for ; x.Cmp(big.NewFloat(1.01)) > 0 || x.Cmp(big.NewFloat(0.99)) < 0; roots++ {
@@ -227,8 +231,9 @@ func logarithm(x *big.Float) *big.Float {
 	return sum.SetMantExp(sum, roots+1)
 }
 
-// The functions of package math may be off in the last digits, where those of Postgres' C library are nearly
-// always rounded correctly. So the three below take the results of package math only for the special cases.
+// The functions of package math may be off in the last digits, whereas the C library that Postgres uses
+// nearly always rounds correctly. So ExpFloat, LnFloat and PowFloat use the results of package math only for
+// special cases.
 
 func isOrdinary(f float64) bool { return f != 0 && !math.IsInf(f, 0) && !math.IsNaN(f) }
 

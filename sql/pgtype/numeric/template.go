@@ -8,9 +8,9 @@ import (
 
 // template is a parsed template of to_char for numbers.
 type template struct {
-	items      []string // keywords in upper case, and literal texts after a quote
+	items      []string // upper-case keywords, and literals prefixed with a double quote
 	digits     string   // the 9s and 0s
-	whole      int      // how many of them are before the point
+	whole      int      // the number of digits before the point
 	hasPoint   bool
 	isFillMode bool   // FM: no padding
 	sign       string // the keyword that shows the sign, if any
@@ -69,8 +69,8 @@ func (t *template) addKeyword(keyword string) {
 	t.items = append(t.items, keyword)
 }
 
-// cells returns a character for each digit of the template and for its point: a space for a leading zero that
-// is not shown, and an underscore for a trailing one.
+// cells returns one character for each digit position of the template, and for the point. A suppressed
+// leading zero is a space, and a suppressed trailing zero is an underscore.
 func (t *template) cells(rounded Number) []byte {
 	whole, fraction, _ := strings.Cut(rounded.Abs().String(), ".")
 	if len(whole) > t.whole {
@@ -95,8 +95,8 @@ func (t *template) cells(rounded Number) []byte {
 	return cells
 }
 
-// Format is to_char. A number that comes from a float has only so many exact digits, and the template must
-// not ask for more; exactDigits is 0 for other numbers.
+// Format implements to_char. If a came from a float, exactDigits is the number of digits that the float holds
+// exactly, and the template must not ask for more. Otherwise exactDigits is 0.
 func (a Number) Format(text string, exactDigits int) string {
 	t := parseTemplate(text)
 	scale := len(t.digits) - t.whole

@@ -8,19 +8,19 @@ import (
 	"aergo/sql/pgparse"
 )
 
-// AllGroups is like All, and adds the offsets of the groups to each match.
+// AllGroups is like All, but adds the offsets of the groups to each match.
 //
 // Postgres and package regexp find the same match, but may divide it differently among the groups where
 // alternatives or repetitions vary in length. (a|ab)(b?) divides "ab" into "ab" and "" in Postgres, and into
-// "a" and "b" here. Such an expression has a rival, which makes those choices the other way round. If the
-// two disagree, the division is ambiguous and is refused.
+// "a" and "b" here. So such an expression is also compiled with the opposite preferences. If the two versions
+// disagree, the division is ambiguous, and the match is rejected as unsupported.
 func (re *Regexp) AllGroups(text string, from int) iter.Seq[[]int] {
-	if !re.hasStudiedGroups {
-		re.studyGroups()
+	if !re.hasAnalyzedGroups {
+		re.analyzeGroups()
 	}
 	return func(yield func([]int) bool) {
 		for match := range re.matches(text, from) {
-			if re.hasEmptyRepeat || re.rival != nil && !slices.Equal(match, re.rival.find(text, match[0])) {
+			if re.hasEmptyRepeat || re.reversed != nil && !slices.Equal(match, re.reversed.find(text, match[0])) {
 				panic(pgparse.Unsupported("a regular expression whose groups can divide its match in several ways").
 					WithHint("do not repeat a group whose length varies, and let no alternative be the start of another"))
 			}
@@ -31,18 +31,19 @@ func (re *Regexp) AllGroups(text string, from int) iter.Seq[[]int] {
 	}
 }
 
-// studyGroups sets hasEmptyRepeat, and the rival if the expression has doubtful choices.
-func (re *Regexp) studyGroups() {
-	re.hasStudiedGroups = true
+// analyzeGroups sets hasEmptyRepeat. If a match could be divided among the capture groups in several ways, it
+// also compiles re.reversed, the same expression with the opposite preferences (see [Regexp.AllGroups]).
+func (re *Regexp) analyzeGroups() {
+	re.hasAnalyzedGroups = true
 	tree, err := syntax.Parse(string(re.source), syntax.Perl)
 	if err != nil || re.Groups() == 0 {
 		return
 	}
 	re.hasEmptyRepeat = repeatsEmptyGroup(tree)
 	if reverseChoices(tree, false) {
-		re.rival = &Regexp{translation: re.translation}
-		re.rival.source = []byte(tree.String())
-		re.rival.first = re.compile(string(re.rival.source))
+		re.reversed = &Regexp{translation: re.translation}
+		re.reversed.source = []byte(tree.String())
+		re.reversed.first = re.compile(string(re.reversed.source))
 	}
 }
 
@@ -70,8 +71,8 @@ func isQuantifier(node *syntax.Regexp) bool {
 	return node.Op == syntax.OpStar || node.Op == syntax.OpPlus || node.Op == syntax.OpQuest || node.Op == syntax.OpRepeat
 }
 
-// repeatsEmptyGroup reports whether a group is repeated that may match nothing, as in (a*)+. Postgres then
-// adds a last, empty repetition.
+// repeatsEmptyGroup reports whether a repeated group may match the empty string, as in (a*)+. Postgres then
+// adds a final, empty repetition.
 func repeatsEmptyGroup(node *syntax.Regexp) bool {
 	if isQuantifier(node) && node.Op != syntax.OpQuest && node.MaxCap() > 0 {
 		if least, _ := measureLength(node.Sub[0]); least == 0 {

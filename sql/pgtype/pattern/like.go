@@ -1,7 +1,7 @@
 // Package pattern matches texts against Postgres' patterns: LIKE, SIMILAR TO and regular expressions.
 //
-// Regular expressions are translated for package regexp, so matching takes linear time. Back references and
-// lookaround, which that rules out, are unsupported. Functions panic with a *pgparse.Error.
+// Regular expressions are translated for package regexp, so matching takes linear time, but back references
+// and lookaround are unsupported. Functions fail by panicking with a *pgparse.Error.
 package pattern
 
 import (
@@ -19,7 +19,7 @@ const (
 
 // Like reports whether a whole text matches a pattern with %, _ and backslashes.
 func Like(text, pattern string) bool {
-	// After a mismatch, the last % takes one more character. Earlier ones never need to.
+	// After a mismatch, the last % consumes one more character. Earlier % signs never need to backtrack.
 	var retryText, retryPattern string
 	canRetry := false
 	for steps := 0; text != ""; steps++ {
@@ -56,7 +56,7 @@ func checkEscape(escape string) {
 	}
 }
 
-// LikeEscape rewrites a LIKE pattern with another escape character, or none, as one with backslashes.
+// LikeEscape rewrites a LIKE pattern that has a custom escape character, or none, to use backslashes.
 func LikeEscape(pattern, escape string) string {
 	checkEscape(escape)
 	var b strings.Builder

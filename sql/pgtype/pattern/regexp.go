@@ -13,8 +13,8 @@ import (
 
 const (
 	maxPatternBytes = 32 << 10
-	// maxProgram bounds the instructions of a compiled expression, and maxSteps their product with a text's
-	// length, which is the worst case of a match.
+	// maxProgram limits the number of instructions in a compiled expression. maxSteps limits that number
+	// times the length of the text, which is the worst-case cost of a match.
 	maxProgram = 100_000
 	maxSteps   = 1 << 31
 
@@ -24,17 +24,18 @@ const (
 // Regexp is a compiled regular expression.
 type Regexp struct {
 	first *regexp.Regexp
-	// next finds later matches. It begins with any character, which gives ^ and \y their context.
+	// next finds matches after the start of the text. It first consumes the preceding character, so that ^
+	// and \y see their context.
 	next *regexp.Regexp
 	translation
 	instructions int
 
-	hasStudiedGroups bool
-	hasEmptyRepeat   bool
-	rival            *Regexp // see AllGroups
+	hasAnalyzedGroups bool
+	hasEmptyRepeat    bool
+	reversed          *Regexp // the expression with opposite preferences; see AllGroups
 }
 
-// translation is an expression in the syntax of package regexp, and what was seen on the way.
+// translation is an expression in the syntax of package regexp, with the features found while translating it.
 type translation struct {
 	source                             []byte
 	hasGreedy, hasLazy, hasAlternation bool
@@ -82,14 +83,15 @@ func Compile(pattern, flags string) *Regexp {
 	re.ignoresCase = folding != ""
 	re.translate(pattern)
 
-	re.measure()
+	re.checkSize()
 	re.source = []byte("(?" + folding + lines + ":" + string(re.source) + ")")
 	re.first = re.compile(string(re.source))
 	return re
 }
 
-// measure refuses an expression that is invalid or too large. Alone, it cannot close a group around it.
-func (re *Regexp) measure() {
+// checkSize rejects an expression that is invalid or too large. It runs before the expression is wrapped in a
+// group, which an unbalanced parenthesis could otherwise close.
+func (re *Regexp) checkSize() {
 	tree, err := syntax.Parse(string(re.source), syntax.Perl)
 	var bad *syntax.Error
 	if errors.As(err, &bad) {
@@ -226,7 +228,8 @@ func (t *translation) translateClass(text string) (n int) {
 	panic(invalid("brackets [] not balanced"))
 }
 
-// namedClass widens the classes that go beyond ASCII in Postgres.
+// namedClass translates a class such as [:alpha:] to Unicode classes if it matches non-ASCII characters in
+// Postgres.
 func (t *translation) namedClass(name string) string {
 	if t.ignoresCase && (name == "[:upper:]" || name == "[:lower:]") {
 		name = "[:alpha:]"
@@ -266,14 +269,14 @@ func (re *Regexp) checkText(text string) {
 // Groups returns how many groups the expression captures.
 func (re *Regexp) Groups() int { return re.first.NumSubexp() }
 
-// Matches reports whether a text holds a match.
+// Matches reports whether text contains a match.
 func (re *Regexp) Matches(text string) bool {
 	re.checkText(text)
 	return re.first.MatchString(text)
 }
 
-// All yields the matches from a byte offset on, each as its two offsets. Unlike in package regexp, an empty
-// match may follow another match directly.
+// All returns an iterator over the start and end offsets of the matches, beginning at the byte offset from.
+// Unlike in package regexp, an empty match may directly follow another match.
 func (re *Regexp) All(text string, from int) iter.Seq[[]int] {
 	return func(yield func([]int) bool) {
 		re.matches(text, from)(func(match []int) bool { return yield(match[:2]) })
@@ -281,7 +284,7 @@ func (re *Regexp) All(text string, from int) iter.Seq[[]int] {
 }
 
 func (re *Regexp) matches(text string, from int) iter.Seq[[]int] {
-	// Postgres gives a whole expression the preference of its first quantifier.
+	// Postgres makes the whole expression greedy or lazy according to its first quantifier.
 	if re.checkText(text); re.hasLazy && (re.hasGreedy || re.hasAlternation) {
 		panic(pgparse.Unsupported("a regular expression that mixes lazy quantifiers with greedy ones or with |"))
 	}

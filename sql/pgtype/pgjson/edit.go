@@ -8,7 +8,7 @@ import (
 	"aergo/sql/pgparse"
 )
 
-// Field returns the value of a key in an object, or nil. Of repeated keys the last counts.
+// Field returns the value of a key in an object, or nil. If the key is repeated, the last value wins.
 func (n *Node) Field(key string) *Node {
 	if n.Raw == "" {
 		if at, ok := slices.BinarySearchFunc(n.Keys, key, compareKeys); ok {
@@ -55,7 +55,8 @@ func (n *Node) Follow(path []string) *Node {
 	return n
 }
 
-// Has reports whether a text is a key of an object, a string in an array, or the string itself.
+// Has reports whether n is an object with the key text, an array that contains the string text, or a string
+// equal to text.
 func (n *Node) Has(text string) bool {
 	if n.Kind == Object {
 		return n.Field(text) != nil
@@ -102,7 +103,7 @@ func (n *Node) contains(part *Node, steps *int) bool {
 	return true
 }
 
-// Concat merges two objects, or else joins two values as arrays.
+// Concat merges two objects, or concatenates any other two values as arrays.
 func (n *Node) Concat(other *Node) *Node {
 	CheckLimits(0, n.Size()+other.Size())
 	if n.Kind == Object && other.Kind == Object {
@@ -111,14 +112,14 @@ func (n *Node) Concat(other *Node) *Node {
 	return &Node{Kind: Array, Items: slices.Concat(n.asList(), other.asList())}
 }
 
-func refuse(format string, args ...any) error {
+func invalidArgument(format string, args ...any) error {
 	return pgparse.Errorf(pgparse.CodeInvalidArgument, format, args...)
 }
 
 // filter returns a copy of an array or object with the items that pass a test.
 func (n *Node) filter(keeps func(i int) bool) *Node {
 	if n.IsScalar() {
-		panic(refuse("cannot delete from scalar"))
+		panic(invalidArgument("cannot delete from scalar"))
 	}
 	result := &Node{Kind: n.Kind}
 	for i, item := range n.Items {
@@ -149,7 +150,7 @@ func (n *Node) Without(texts []string) *Node {
 // WithoutIndex drops an item from an array.
 func (n *Node) WithoutIndex(index int) *Node {
 	if n.Kind == Object {
-		panic(refuse("cannot delete from object using integer index"))
+		panic(invalidArgument("cannot delete from object using integer index"))
 	}
 	return n.filter(func(i int) bool { return i != index && i != index+len(n.Items) })
 }
@@ -166,10 +167,11 @@ func (n *Node) StripNulls() *Node {
 	return result
 }
 
-// Action is what Edit does at the end of a path.
+// Action selects the change that Edit makes at the end of a path.
 type Action uint8
 
-// The actions. From Set on, they add the value if the last step of the path is missing.
+// The actions of Edit. Set, InsertBefore and InsertAfter add the value even if the last step of the path is
+// missing.
 const (
 	Delete Action = iota
 	Replace
@@ -181,7 +183,7 @@ const (
 // Edit returns a copy of a tree with a change at the end of a path.
 func (n *Node) Edit(path []string, action Action, value *Node) *Node {
 	if n.IsScalar() {
-		panic(refuse("cannot change a path in a scalar"))
+		panic(invalidArgument("cannot change a path in a scalar"))
 	}
 	if len(path) == 0 || len(n.Items) == 0 && action < Set {
 		return n
@@ -218,7 +220,7 @@ func (n *Node) edit(path []string, action Action, value *Node) *Node {
 	case exists && action <= Set:
 		result.Items[at] = value
 	case exists && n.Kind == Object:
-		panic(refuse("cannot replace existing key"))
+		panic(invalidArgument("cannot replace existing key"))
 	default:
 		if exists && action == InsertAfter {
 			at++

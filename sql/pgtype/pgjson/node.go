@@ -34,16 +34,16 @@ func (k Kind) String() string {
 // Node is a JSON value.
 type Node struct {
 	Kind  Kind
-	Text  string   // of a scalar; a string is without quotes and escapes
+	Text  string   // the text of a scalar; strings are unquoted and unescaped
 	Raw   string   // the value as it was written, in a verbatim tree
-	Keys  []string // of an object
-	Items []*Node  // of an array, or the values of Keys
+	Keys  []string // the keys of an object
+	Items []*Node  // the items of an array, or the values of Keys
 }
 
 // compareKeys orders keys as jsonb stores them: shorter ones first.
 func compareKeys(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), strings.Compare(a, b)) }
 
-// NewObject returns a normalized object. Of equal keys the last counts.
+// NewObject returns a normalized object. If a key is repeated, the last value wins.
 func NewObject(keys []string, items []*Node) *Node {
 	order := make([]int, len(keys))
 	for i := range order {
@@ -64,7 +64,7 @@ func NewObject(keys []string, items []*Node) *Node {
 // IsScalar reports whether n is neither an array nor an object.
 func (n *Node) IsScalar() bool { return n.Kind < Array }
 
-// Size returns about how many bytes a tree holds.
+// Size returns the approximate memory size of a tree, in bytes.
 func (n *Node) Size() int {
 	size := 96 + len(n.Text)
 	for _, key := range n.Keys {
@@ -160,7 +160,8 @@ func AppendString(dst []byte, text string) []byte {
 
 // Compare orders normalized trees.
 func Compare(a, b *Node) int {
-	// At the top, Postgres keeps a scalar as an array of one item, and so sorts it after the empty array.
+	// At the top level, Postgres stores a scalar as an array of one item, and so sorts it after the empty
+	// array.
 	isEmptyArray := func(n *Node) bool { return n.Kind == Array && len(n.Items) == 0 }
 	if isEmptyArray(a) && b.IsScalar() {
 		return -1
@@ -192,7 +193,8 @@ func compareNested(a, b *Node) int {
 	return order
 }
 
-// AppendKey appends bytes that two normalized trees share if and only if they are equal.
+// AppendKey appends a hash key for a normalized tree. Two trees have the same key if and only if they are
+// equal.
 func (n *Node) AppendKey(dst []byte) []byte {
 	text := n.Text
 	if n.Kind == Number {

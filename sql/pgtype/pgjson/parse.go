@@ -15,7 +15,7 @@ const (
 	// MaxBytes bounds the memory of a tree.
 	MaxBytes = 64 << 20
 
-	// A backslash and a letter of escapes stand for the character at the same place in escaped.
+	// A backslash followed by escapes[i] denotes the character escaped[i].
 	escapes = `"\bfnrt/`
 	escaped = "\"\\\b\f\n\r\t/"
 )
@@ -32,7 +32,7 @@ type parser struct {
 	text  string
 	at    int
 	mode  mode
-	bytes int // of the tree so far
+	bytes int // the size of the tree so far
 }
 
 // Check panics unless a text is JSON.
@@ -68,7 +68,7 @@ func (p *parser) invalid() error {
 		WithHint("check the JSON near " + strconv.Quote(p.text[max(p.at-20, 0):min(p.at+20, len(p.text))]))
 }
 
-// skip passes over one of some characters, and reports whether one was next.
+// skip consumes the next character if it is in oneOf, and reports whether it did.
 func (p *parser) skip(oneOf string) bool {
 	if p.at == len(p.text) || strings.IndexByte(oneOf, p.text[p.at]) < 0 {
 		return false

@@ -12,8 +12,8 @@ import (
 
 // menu is the bubbletea model of a series of questions.
 //
-// Update carries out an answer itself, not in a tea.Cmd. So keys that are typed ahead apply to the questions
-// in order, and the program never ends in the middle of a change.
+// Update applies an answer synchronously, not in a tea.Cmd. So keys that are typed ahead apply to the
+// questions in order, and the program never ends in the middle of a change.
 type menu struct {
 	next   func() (*Question, error)
 	styles styles
@@ -24,7 +24,7 @@ type menu struct {
 	isTyping bool
 	text     string
 	problem  string // why the last answer has failed
-	hint     string // how to go on then
+	hint     string // the hint for that failure
 	err      error  // why the menu has ended
 }
 

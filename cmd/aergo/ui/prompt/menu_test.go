@@ -37,8 +37,9 @@ func quiz(title string) (*menu, *[]string) {
 	return m, &log
 }
 
-// send presses keys: the named ones, and else each letter of a word.
-func send(m *menu, keys string) {
+// pressKeys sends key presses to m. Each word of keys is the name of a special key, such as ENTER, or is
+// typed letter by letter.
+func pressKeys(m *menu, keys string) {
 	named := map[string]tea.Key{
 		"UP": {Code: tea.KeyUp}, "DOWN": {Code: tea.KeyDown}, "ENTER": {Code: tea.KeyEnter}, "ESC": {Code: tea.KeyEscape},
 		"BACK": {Code: tea.KeyBackspace}, "^C": {Code: 'c', Mod: tea.ModCtrl}, "^U": {Code: 'u', Mod: tea.ModCtrl},
@@ -66,7 +67,7 @@ func TestKeysAnswerQuestionsInOrder(t *testing.T) {
 		"e bad ENTER ^U good ENTER t": "=good theirs",
 	} {
 		m, log := quiz("stock/pen")
-		send(m, keys)
+		pressKeys(m, keys)
 		if got := strings.Join(*log, " "); got != want || m.err != nil {
 			t.Errorf("%s: answers are %q, want %q; %v", keys, got, want, m.err)
 		}
@@ -76,9 +77,9 @@ func TestKeysAnswerQuestionsInOrder(t *testing.T) {
 func TestPastedTextChoosesNothing(t *testing.T) {
 	m, log := quiz("stock/pen")
 	m.Update(tea.PasteMsg{Content: "ot"})
-	send(m, "e")
+	pressKeys(m, "e")
 	m.Update(tea.PasteMsg{Content: "to"})
-	send(m, "ENTER ^C o")
+	pressKeys(m, "ENTER ^C o")
 	if got := strings.Join(*log, " "); got != "=to" || !errors.Is(m.err, ErrInterrupted) {
 		t.Errorf("answers are %q; %v", got, m.err)
 	}
@@ -86,7 +87,7 @@ func TestPastedTextChoosesNothing(t *testing.T) {
 
 func TestTheViewWrapsAndEscapesItsTexts(t *testing.T) {
 	m, _ := quiz("stock/\x1b[2Jpen")
-	send(m, "e bad ENTER")
+	pressKeys(m, "e bad ENTER")
 	var lines []string
 	for line := range strings.Lines(m.View().Content) {
 		lines = append(lines, strings.TrimRight(line, " \n"))

@@ -27,7 +27,7 @@ type Question struct {
 
 // Option is a line of the menu.
 type Option struct {
-	Key   string // chooses the option at once; empty if only the arrows lead to it
+	Key   string // the shortcut; empty if the option is reached only by arrows
 	Label string
 	Text  string
 	Note  string // shown faintly below Text
@@ -37,8 +37,8 @@ type Option struct {
 	Choose func(text string) error
 }
 
-// Ask shows the questions that next returns, until that returns nil or the user quits. The answers are
-// carried out at once, so that quitting loses none. The streams must be a terminal.
+// Ask shows the questions that next returns, until it returns nil or the user quits. Each answer is applied
+// immediately, so that quitting loses none. The streams must be a terminal.
 func Ask(ctx context.Context, s *ui.Streams, next func() (*Question, error)) error {
 	in, out, ok := s.Terminal()
 	if !ok {

@@ -15,7 +15,8 @@ import (
 type styles struct{ plain, strong, faint, chosen, problem lipgloss.Style }
 
 func newStyles(color bool) styles {
-	// Profile and background are fixed here, because the library would ask the terminal and wait.
+	// Set the profile and background explicitly, or the library would query the terminal and wait for its
+	// reply.
 	r := lipgloss.NewRenderer(io.Discard)
 	r.SetHasDarkBackground(true)
 	r.SetColorProfile(termenv.Ascii)

@@ -13,8 +13,8 @@ import (
 	"aergo/internal/test/must"
 )
 
-// first returns the first header of Bitcoin, and the rules that it stands for.
-func first(t *testing.T) (block.Header, block.Rules) {
+// genesis returns Bitcoin's genesis header and the rules of the chain that the header identifies.
+func genesis(t *testing.T) (block.Header, block.Rules) {
 	b, err := hex.DecodeString("01000000" + strings.Repeat("00", 32) +
 		"3ba3edfd7a7b12b27ac72c3e67768f617fc81bc3888a51323a9fb8aa4b1e5e4a" + "29ab5f49" + "ffff001d" + "1dac2b7c")
 	must.Do(t, err)
@@ -25,30 +25,31 @@ func first(t *testing.T) (block.Header, block.Rules) {
 	return block.Header(b), rules
 }
 
-func with(h block.Header, time, bits uint32) block.Header {
+func setTimeAndBits(h block.Header, time, bits uint32) block.Header {
 	binary.LittleEndian.PutUint32(h[68:], time)
 	binary.LittleEndian.PutUint32(h[72:], bits)
 	return h
 }
 
 func TestWork(t *testing.T) {
-	h, rules := first(t)
+	h, rules := genesis(t)
 	if err := rules.CheckWork(h); err != nil || h.Work().Int64() != 0x100010001 {
 		t.Errorf("the first block has the work %x: %v", h.Work(), err)
 	}
-	if rules.CheckWork(with(h, 1, h.Bits())) == nil {
+	if rules.CheckWork(setTimeAndBits(h, 1, h.Bits())) == nil {
 		t.Error("a header is taken without work")
 	}
 	for name, bits := range map[string]uint32{"zero": 0x1d000000, "negative": 0x1d80ffff, "easy": miner.Easy, "overflowing": 0xff123456} {
-		if err := rules.CheckWork(with(h, 1, bits)); err == nil || !strings.Contains(err.Error(), "does not allow") {
+		if err := rules.CheckWork(setTimeAndBits(h, 1, bits)); err == nil || !strings.Contains(err.Error(), "does not allow") {
 			t.Errorf("a target that is %s: %v", name, err)
 		}
 	}
 }
 
-// TestTargets has periods of Bitcoin: the first that got harder, and one at each bound.
+// TestTargets checks the difficulty adjustment against periods of Bitcoin's history: the first that raised
+// the difficulty, and one at each limit of the adjustment.
 func TestTargets(t *testing.T) {
-	h, rules := first(t)
+	h, rules := genesis(t)
 	for _, c := range []struct {
 		height, began    int64
 		time, bits, want uint32
@@ -59,14 +60,15 @@ func TestTargets(t *testing.T) {
 		{68544, 1279008237, 1279297671, 0x1c05a3f4, 0x1c0168fd},
 		{46368, 1263163443, 1269211443, 0x1c387f6f, 0x1d00e1fd},
 	} {
-		if got := rules.NextBits(c.height, with(h, c.time, c.bits), c.began); got != c.want {
+		if got := rules.NextBits(c.height, setTimeAndBits(h, c.time, c.bits), c.began); got != c.want {
 			t.Errorf("height %d needs %x, and not %x", c.height, c.want, got)
 		}
 	}
 }
 
-// mined returns the root and the transactions of a block that has some besides its coinbase.
-func mined(t testing.TB, transactions ...[]byte) (block.Hash, []block.Transaction) {
+// mineBlock mines a block with the given transactions. It returns the block's Merkle root and all its
+// transactions, including the coinbase.
+func mineBlock(t testing.TB, transactions ...[]byte) (block.Hash, []block.Transaction) {
 	node := miner.New()
 	node.Mine(1, transactions...)
 	header, all, err := block.Parse(node.Chain()[1].Bytes())
@@ -77,7 +79,7 @@ func mined(t testing.TB, transactions ...[]byte) (block.Hash, []block.Transactio
 func TestEachTransactionHasOnePosition(t *testing.T) {
 	var payments [][]byte
 	for n := range byte(12) {
-		root, all := mined(t, payments...)
+		root, all := mineBlock(t, payments...)
 		for i := range all {
 			proof := block.Include(all, i)
 			for proof.Position = -2; proof.Position < 40; proof.Position++ {
@@ -92,12 +94,12 @@ func TestEachTransactionHasOnePosition(t *testing.T) {
 
 func TestNodesAndLeavesAreToldApart(t *testing.T) {
 	short := miner.Pay(1, 5, make([]byte, 4))
-	root, all := mined(t, short)
+	root, all := mineBlock(t, short)
 	if _, err := block.Include(all, 1).Check(root); len(short) != 64 || err == nil || !strings.Contains(err.Error(), "64 bytes") {
 		t.Errorf("a transaction of %d bytes: %v", len(short), err)
 	}
 
-	// A miner has put in 64 bytes whose second half is the id of a transaction that no block has.
+	// A miner has included a 64-byte leaf whose second half is the ID of a transaction that is in no block.
 	forged := miner.Pay(2, 1000, []byte{0x51})
 	leaf := slices.Concat(make([]byte, 32), miner.Sum(forged))
 	proof := block.Inclusion{

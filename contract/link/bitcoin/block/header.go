@@ -17,25 +17,25 @@ import (
 // Hash names a block or a transaction. Its bytes are in the order in which they are hashed.
 type Hash [32]byte
 
-// Sum returns SHA-256 of SHA-256.
+// Sum returns the double SHA-256 hash of b.
 func Sum(b []byte) Hash {
 	once := sha256.Sum256(b)
 	return sha256.Sum256(once[:])
 }
 
-// Reversed returns the bytes in the order in which nodes show them, the last one first.
+// Reversed returns the bytes of h in reverse, the order in which Bitcoin nodes display them.
 func (h Hash) Reversed() [32]byte {
 	slices.Reverse(h[:])
 	return h
 }
 
-// String returns the hash as nodes show it.
+// String formats h as Bitcoin nodes display it.
 func (h Hash) String() string {
 	shown := h.Reversed()
 	return hex.EncodeToString(shown[:])
 }
 
-// ParseHash reads a hash as nodes show it.
+// ParseHash parses a hash in the form that Bitcoin nodes display.
 func ParseHash(digits string) (Hash, bool) {
 	b, err := hex.DecodeString(digits)
 	if err != nil || len(b) != len(Hash{}) {
@@ -50,10 +50,10 @@ const HeaderBytes = 80
 // Header is the header of a block.
 type Header [HeaderBytes]byte
 
-// Hash returns the name of the block.
+// Hash returns the block's hash.
 func (h Header) Hash() Hash { return Sum(h[:]) }
 
-// Parent returns the name of the block before.
+// Parent returns the hash of the previous block.
 func (h Header) Parent() Hash { return Hash(h[4:36]) }
 
 // Root returns the root of the Merkle tree of the block's transactions.
@@ -62,22 +62,23 @@ func (h Header) Root() Hash { return Hash(h[36:68]) }
 // Time returns the time that the miner states, in seconds since 1970.
 func (h Header) Time() int64 { return int64(binary.LittleEndian.Uint32(h[68:])) }
 
-// Bits returns the target in its short form.
+// Bits returns the target in its compact form.
 func (h Header) Bits() uint32 { return binary.LittleEndian.Uint32(h[72:]) }
 
-// Work returns how many hashes it takes on average to find a header with this target. Check it first.
+// Work returns the expected number of hashes needed to find a header with this target. Validate the header
+// with Rules.CheckWork first.
 func (h Header) Work() *big.Int {
 	tries := new(big.Int).Lsh(big.NewInt(1), 256)
 	return tries.Div(tries, new(big.Int).Add(target(h.Bits()), big.NewInt(1)))
 }
 
-// The short form of a target is its length in bytes, a sign, and its first 23 bits.
+// The compact form of a target is its length in bytes, a sign bit, and its 23 most significant bits.
 const (
 	signBit  = 0x00800000
 	mantissa = 0x007fffff
 )
 
-// target returns the highest hash that some bits allow, and zero if they are negative.
+// target expands a compact target to the highest hash that it allows. It returns zero for a negative target.
 func target(bits uint32) *big.Int {
 	t := big.NewInt(int64(bits & mantissa))
 	if bits&signBit != 0 {
@@ -86,21 +87,21 @@ func target(bits uint32) *big.Int {
 	return t.Rsh(t.Lsh(t, 8*uint(bits>>24)), 24)
 }
 
-// compactBits returns the bits of a target.
+// compactBits returns the compact form of a target.
 func compactBits(t *big.Int) uint32 {
 	size := uint(t.BitLen()/8 + 1) // with room for the sign
 	first := new(big.Int).Lsh(t, 24)
 	return uint32(size)<<24 | uint32(first.Rsh(first, 8*size).Uint64())
 }
 
-// Rules say how much work the headers of a chain need.
+// Rules are the proof-of-work parameters of a chain.
 type Rules struct {
-	Easiest uint32 // the bits of the highest target
+	Easiest uint32 // the highest allowed target, in compact form
 	Adjusts bool   // whether the target changes after each Period
 }
 
-// RulesOf returns the rules of the chain that begins with a block. It knows Bitcoin and its chain for tests,
-// regtest.
+// RulesOf returns the rules of the chain with the given genesis block. It knows Bitcoin's main chain and
+// regtest, and returns false for others.
 func RulesOf(genesis Hash) (Rules, bool) {
 	switch genesis.String() {
 	case "000000000019d6689c085ae165831e934ff763ae46a2a6c172b3f1b60a8ce26f":
@@ -112,9 +113,9 @@ func RulesOf(genesis Hash) (Rules, bool) {
 }
 
 const (
-	// Period is the number of blocks that have one target.
+	// Period is the number of blocks between adjustments of the target.
 	Period = 2016
-	// periodSeconds is how long they should take.
+	// periodSeconds is the intended duration of a Period.
 	periodSeconds = 14 * 24 * 60 * 60
 )
 
@@ -130,8 +131,8 @@ func (r Rules) CheckWork(h Header) error {
 	return nil
 }
 
-// NextBits returns the bits that the block at a height has to have. began is the time of the first block of
-// its parent's period, in seconds.
+// NextBits returns the compact target that the block at height must have. began is the time of the first
+// block of its parent's period, in seconds.
 func (r Rules) NextBits(height int64, parent Header, began int64) uint32 {
 	if !r.Adjusts || height%Period != 0 {
 		return parent.Bits()

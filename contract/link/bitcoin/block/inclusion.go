@@ -8,24 +8,24 @@ import (
 // maxDepth is the depth of a tree with more transactions than a block has room for.
 const maxDepth = 20
 
-// Inclusion proves that a block has a transaction.
+// Inclusion proves that a block contains a transaction.
 //
 // The tree hashes leaves and inner nodes alike, so 64 bytes can be read as either. An inner node cannot pass
-// for a transaction here, since none of that size is taken. A transaction of that size cannot pass for an
-// inner node with a forged one below it, since the coinbase shows how deep the leaves lie.
+// for a transaction here, since 64-byte transactions are rejected. A 64-byte transaction cannot pass for an
+// inner node with a forged transaction below it, since the coinbase's branch fixes the depth of the leaves.
 type Inclusion struct {
-	Position int // of the transaction in its block, from 0
+	Position int // 0-based index of the transaction in its block
 	Wanted   Branch
 	Coinbase Branch
 }
 
-// Branch is a transaction, and the hashes beside its way to the root, the lowest first.
+// Branch is a transaction with the sibling hashes on its path to the root, lowest first.
 type Branch struct {
 	Transaction []byte
 	Beside      []Hash
 }
 
-// Include returns the proof for the transaction at a position among all those of a block.
+// Include returns the proof for all[position], where all is the transactions of a block.
 func Include(all []Transaction, position int) Inclusion {
 	return Inclusion{Position: position, Wanted: branchOf(all, position), Coinbase: branchOf(all, 0)}
 }
@@ -52,7 +52,7 @@ func branchOf(all []Transaction, position int) Branch {
 
 func parentOf(left, right Hash) Hash { return Sum(slices.Concat(left[:], right[:])) }
 
-// Check returns the transaction that a proof shows to be below a root.
+// Check verifies the proof against a block's Merkle root, and returns the proven transaction.
 func (p Inclusion) Check(root Hash) (Transaction, error) {
 	coinbase, err := p.Coinbase.check(root, 0)
 	if err != nil {
@@ -80,7 +80,8 @@ func (b Branch) check(root Hash, position int) (Transaction, error) {
 	return t, nil
 }
 
-// computeRoot returns the root that a leaf leads to, and false if no leaf can have the position.
+// computeRoot returns the root that the branch yields for the leaf h at position, and false if the position
+// is invalid.
 func (b Branch) computeRoot(h Hash, position int) (Hash, bool) {
 	if len(b.Beside) > maxDepth || position>>len(b.Beside) != 0 {
 		return h, false
@@ -90,7 +91,7 @@ func (b Branch) computeRoot(h Hash, position int) (Hash, bool) {
 		switch {
 		case position%2 == 0:
 			h = parentOf(h, other)
-		case other == h: // the copy that fills an odd level, by which one transaction would have two positions
+		case other == h: // this copy pads an odd level, and would give a transaction two positions
 			return h, false
 		default:
 			h = parentOf(other, h)

@@ -15,12 +15,13 @@ var (
 		"check that the link gets its data from a Bitcoin node, or try another node")
 )
 
-// maxSatoshis is all the money that there can be.
+// maxSatoshis is Bitcoin's maximum supply.
 const maxSatoshis = 21_000_000 * 100_000_000
 
-// Transaction is what the root in a header vouches for: a transaction without its segregated witnesses.
+// Transaction is a transaction without its segregated witnesses, which is the form that a header's Merkle
+// root commits to.
 type Transaction struct {
-	Bytes      []byte // which its id is the hash of
+	Bytes      []byte // the encoding whose hash is the ID
 	Outputs    []Output
 	IsCoinbase bool
 }
@@ -31,10 +32,10 @@ type Output struct {
 	Script   []byte
 }
 
-// ID returns the name of a transaction.
+// ID returns the transaction's ID.
 func (t Transaction) ID() Hash { return Sum(t.Bytes) }
 
-// Data returns what an output carries if its script is OP_RETURN and one push, and nil otherwise.
+// Data returns the payload of an output whose script is OP_RETURN and one push, and nil for other outputs.
 func (o Output) Data() []byte {
 	const opReturn, opPushData1 = 0x6a, 0x4c
 	switch s := o.Script; {
@@ -72,7 +73,7 @@ func ParseTransaction(b []byte) (Transaction, error) {
 	return t, nil
 }
 
-// reader takes bytes from the front. Once it has failed, it gives zeros.
+// reader consumes bytes from the front of a buffer. After a failure it returns zeros.
 type reader struct {
 	rest   []byte
 	failed bool
@@ -88,7 +89,8 @@ func (r *reader) take(n int) []byte {
 	return taken
 }
 
-// count reads how many of something follow, each of which takes a byte at least.
+// count reads a variable-length count of items. It fails if the count exceeds the remaining bytes, since each
+// item takes at least one.
 func (r *reader) count() int {
 	n := uint64(r.take(1)[0])
 	if n >= 0xfd {

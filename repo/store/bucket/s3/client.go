@@ -33,12 +33,12 @@ type Client struct {
 	keys      credentialSource
 	transport *http.Transport
 
-	pause    time.Duration // before a request is first repeated
-	patience time.Duration // for which nothing of a request may move
+	pause    time.Duration // delay before the first retry of a request
+	patience time.Duration // how long a request may make no progress
 
 	requests, sent, received atomic.Int64
-	// What the server does with the checksums of large objects: it has been seen to compare one, or to refuse
-	// one.
+	// comparesCRC is set once the server has been seen to verify the CRC-32C of a large object, and
+	// refusesCRC once it has rejected such a checksum.
 	comparesCRC, refusesCRC atomic.Bool
 }
 
@@ -49,18 +49,17 @@ func Open(at bucket.Address) *Client {
 	return &Client{at: at, keys: credentialSource{getenv: os.Getenv}, transport: newTransport(), pause: firstPause, patience: patience}
 }
 
-// Close ends the connections. Nothing may be under way.
+// Close closes the connections. No request may be in flight.
 func (c *Client) Close() { c.transport.CloseIdleConnections() }
 
-// Usage returns how many requests were made, those included that were repeated, and the bytes of their
-// bodies.
+// Usage returns the number of requests made, including retries, and the bytes of their bodies.
 func (c *Client) Usage() bucket.Usage {
 	return bucket.Usage{Requests: c.requests.Load(), Sent: c.sent.Load(), Received: c.received.Load()}
 }
 
 func (c *Client) key(name string) string { return c.at.Path + "/" + name }
 
-// maxLoadBytes bounds an answer that is read whole.
+// maxLoadBytes bounds the size of a response that is read into memory whole.
 const maxLoadBytes = 1 << 30
 
 // Load implements bucket.Objects.
@@ -89,13 +88,13 @@ func (c *Client) Range(ctx context.Context, name string, at, sizeBytes int64) ([
 	return data, nil
 }
 
-// Fill is Range with memory for the answer. It fails if the object ends before.
+// Fill is like Range, but reads into the buffer to. It fails if the object is too short.
 func (c *Client) Fill(ctx context.Context, name string, at int64, to []byte) error {
 	r := request{method: http.MethodGet, key: c.key(name), headers: http.Header{}}
 	r.headers.Set("Range", fmt.Sprintf("bytes=%d-%d", at, at+int64(len(to))-1))
 
 	return c.do(ctx, r, func(answer *http.Response) error {
-		if answer.StatusCode != http.StatusPartialContent { // all of the object comes
+		if answer.StatusCode != http.StatusPartialContent { // the server ignored the range, and sends the whole object
 			if _, err := io.CopyN(io.Discard, answer.Body, at); err != nil {
 				return err
 			}
@@ -115,8 +114,8 @@ func (c *Client) Replace(ctx context.Context, name, tag string, data []byte) (st
 	return c.put(ctx, name, data, http.Header{"If-Match": {`"` + tag + `"`}})
 }
 
-// Every object carries a checksum: buckets with Object Lock take none without. All servers know MD5. From
-// largeBytes on the client tries CRC-32C first, which takes a thirtieth of the time.
+// Every upload carries a checksum, because buckets with Object Lock require one. All servers support MD5. For
+// objects of at least largeBytes, the client first tries CRC-32C, which takes a thirtieth of the time.
 const (
 	largeBytes = 1 << 20
 	crcHeader  = "X-Amz-Checksum-Crc32c"
@@ -141,7 +140,7 @@ func (c *Client) put(ctx context.Context, name string, data []byte, condition ht
 		}
 		return nil
 	})
-	if no := new(statusError); crc != "" && errors.As(err, &no) && no.isNotUnderstood() {
+	if statusErr := new(statusError); crc != "" && errors.As(err, &statusErr) && statusErr.isNotUnderstood() {
 		c.refusesCRC.Store(true)
 		return c.put(ctx, name, data, condition)
 	}

@@ -22,8 +22,8 @@ import (
 	"aergo/repo/store/bucket"
 )
 
-// behindBusy returns a client whose writes are answered with 409 as long as busy says so.
-func behindBusy(t *testing.T, busy func() bool) *Client {
+// newBusyClient returns a client whose writes are answered with 409 whenever busy returns true.
+func newBusyClient(t *testing.T, busy func() bool) *Client {
 	t.Helper()
 	t.Setenv("AWS_ACCESS_KEY_ID", objectstore.KeyID)
 	t.Setenv("AWS_SECRET_ACCESS_KEY", objectstore.Secret)
@@ -38,7 +38,7 @@ func behindBusy(t *testing.T, busy func() bool) *Client {
 
 func TestBusyWritesAreSentAgainUntilTheServerDecides(t *testing.T) {
 	var writes atomic.Int32
-	c := behindBusy(t, func() bool { return writes.Add(1)%busyTries != 0 })
+	c := newBusyClient(t, func() bool { return writes.Add(1)%busyTries != 0 })
 	first, err := c.Create(t.Context(), "o", []byte("first"))
 	must.Do(t, err)
 	if _, err := c.Create(t.Context(), "o", []byte("again")); !errors.Is(err, bucket.ErrRaced) {
@@ -55,7 +55,7 @@ func TestBusyWritesAreSentAgainUntilTheServerDecides(t *testing.T) {
 }
 
 func TestAServerThatStaysBusyIsNotTakenForAnotherWriter(t *testing.T) {
-	c := behindBusy(t, func() bool { return true })
+	c := newBusyClient(t, func() bool { return true })
 	_, creating := c.Create(t.Context(), "o", []byte("first"))
 	_, replacing := c.Replace(t.Context(), "o", "tag", []byte("second"))
 	for _, err := range []error{creating, replacing} {
@@ -70,15 +70,15 @@ func TestAServerThatStaysBusyIsNotTakenForAnotherWriter(t *testing.T) {
 
 func TestWaitingForABusyServerCanBeInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	c := behindBusy(t, func() bool { cancel(); return true })
+	c := newBusyClient(t, func() bool { cancel(); return true })
 	c.pause = time.Hour
 	if _, err := c.Create(ctx, "o", nil); !errors.Is(err, context.Canceled) {
 		t.Errorf("error is %v", err)
 	}
 }
 
-// A real server checks signatures and checksums: of small and large objects, and of names that have to be
-// escaped.
+// TestAllRequests sends every kind of request, with small and large objects and names that need escaping. A
+// real server checks their signatures and checksums.
 func TestAllRequests(t *testing.T) {
 	objectstore.Each(t, func(t *testing.T, url string) {
 		c := Open(bucket.Address{Bucket: objectstore.Bucket, Path: "a b+c/ü~&=", Endpoint: url})
@@ -108,8 +108,8 @@ func TestAllRequests(t *testing.T) {
 	})
 }
 
-// answering returns a client of a server that is a function.
-func answering(t *testing.T, answer http.HandlerFunc) *Client {
+// newClientFor returns a client of a test server whose handler is answer.
+func newClientFor(t *testing.T, answer http.HandlerFunc) *Client {
 	server := httptest.NewServer(answer)
 	t.Cleanup(server.Close)
 	c := Open(bucket.Address{Bucket: "b", Path: "p", Endpoint: server.URL})
@@ -118,7 +118,7 @@ func answering(t *testing.T, answer http.HandlerFunc) *Client {
 }
 
 func TestAServerThatKnowsMD5Alone(t *testing.T) {
-	c := answering(t, func(w http.ResponseWriter, r *http.Request) {
+	c := newClientFor(t, func(w http.ResponseWriter, r *http.Request) {
 		if _, _ = io.Copy(io.Discard, r.Body); r.Header.Get(crcHeader) != "" || r.Header.Get("Content-Md5") == "" {
 			w.WriteHeader(http.StatusNotImplemented)
 		}
@@ -133,7 +133,7 @@ func TestAServerThatKnowsMD5Alone(t *testing.T) {
 }
 
 func TestAnotherRegionIsNamed(t *testing.T) {
-	c := answering(t, func(w http.ResponseWriter, _ *http.Request) {
+	c := newClientFor(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("X-Amz-Bucket-Region", "eu-west-1")
 		w.WriteHeader(http.StatusMovedPermanently)
 	})
@@ -142,7 +142,7 @@ func TestAnotherRegionIsNamed(t *testing.T) {
 	}
 }
 
-// A request ends when its line stands still, however long it has taken until then.
+// A request times out only when no data arrives for too long, however long it has been running.
 func TestASlowLineIsNoSilentOne(t *testing.T) {
 	const sizeBytes = 20
 	for pause, want := range map[time.Duration]error{patience - time.Second: nil, patience + time.Second: bucket.ErrNoResponse} {
@@ -189,7 +189,7 @@ func TestHintsForTheClockAndTheRegion(t *testing.T) {
 		"<Code>AuthorizationHeaderMalformed</Code><Region>eu-central-1</Region>":          "?region=eu-central-1",
 		"<Code>AuthorizationHeaderMalformed</Code><Message>the region is wrong</Message>": "?region=NAME",
 	} {
-		c := answering(t, func(w http.ResponseWriter, _ *http.Request) {
+		c := newClientFor(t, func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(http.StatusBadRequest)
 			fmt.Fprint(w, "<Error>"+answer+"</Error>")
 		})

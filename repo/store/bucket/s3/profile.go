@@ -18,8 +18,8 @@ import (
 	"aergo/repo/store/bucket"
 )
 
-// Complete returns an address with the server and the region that the tools of Amazon would take where it
-// names none: those of the environment, else of the profile.
+// Complete fills in the endpoint and region of an address if they are missing. Like Amazon's tools, it takes
+// them from the environment, or else from the AWS profile.
 func Complete(at bucket.Address, getenv func(string) string) bucket.Address {
 	p := profileOf(getenv)
 	at.Endpoint = cmp.Or(at.Endpoint, getenv("AWS_ENDPOINT_URL_S3"), getenv("AWS_ENDPOINT_URL"), p["s3.endpoint_url"], p["endpoint_url"])
@@ -36,7 +36,7 @@ func profileOf(getenv func(string) string) map[string]string {
 		if home := cmp.Or(getenv("HOME"), getenv("USERPROFILE")); path == "" && home != "" {
 			path = filepath.Join(home, ".aws", file)
 		}
-		text, _ := os.ReadFile(path) // most people have no such file
+		text, _ := os.ReadFile(path) // the file is optional
 		settings := map[string]string{}
 		for _, section := range sections {
 			maps.Copy(settings, sectionOf(string(text), section))
@@ -49,8 +49,8 @@ func profileOf(getenv func(string) string) map[string]string {
 	return settings
 }
 
-// sectionOf returns the settings of a section of such a file. Those that are indented below one without a
-// value are named by both, as s3.endpoint_url is.
+// sectionOf returns the settings in one section of an AWS configuration file. A setting that is indented
+// below a name without a value gets that name as a prefix, as in s3.endpoint_url.
 func sectionOf(text, section string) map[string]string {
 	settings, isInside, group := map[string]string{}, false, ""
 	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
@@ -76,12 +76,13 @@ func sectionOf(text, section string) map[string]string {
 	return settings
 }
 
-// accessKeys are what requests are signed with. The tags are those of what a credential_process prints.
+// accessKeys are the credentials with which requests are signed. The JSON tags match the output of a
+// credential_process.
 type accessKeys struct {
 	ID     string    `json:"AccessKeyId"` // empty for no keys
 	Secret string    `json:"SecretAccessKey"`
 	Token  string    `json:"SessionToken"`
-	Until  time.Time `json:"Expiration"` // zero if they do not expire
+	Until  time.Time `json:"Expiration"` // zero if the keys do not expire
 }
 
 // credentialSource finds keys when they are first needed, and again when they are about to expire.
@@ -102,7 +103,7 @@ func (r *credentialSource) get(ctx context.Context) (_ accessKeys, err error) {
 	return r.found, err
 }
 
-// find returns the keys of the environment, else of the profile.
+// find returns the keys from the environment, or else from the profile.
 func (r *credentialSource) find(ctx context.Context) (accessKeys, error) {
 	k := accessKeys{
 		ID:     cmp.Or(r.getenv("AWS_ACCESS_KEY_ID"), r.getenv("AWS_ACCESS_KEY")),

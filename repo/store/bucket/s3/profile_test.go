@@ -12,8 +12,9 @@ import (
 	"aergo/repo/store/bucket"
 )
 
-// at returns the environment of somebody who has these files in ~/.aws, with variables by name and value.
-func at(t *testing.T, config, credentials string, variables ...string) func(string) string {
+// fakeEnv returns a getenv function for a user with the given files in ~/.aws. variables holds alternating
+// names and values.
+func fakeEnv(t *testing.T, config, credentials string, variables ...string) func(string) string {
 	all := map[string]string{"HOME": t.TempDir()}
 	folder := filepath.Join(all["HOME"], ".aws")
 	must.Do(t, os.Mkdir(folder, 0o700))
@@ -49,7 +50,7 @@ func TestRegionAndServerOfTheProfile(t *testing.T) {
 		{variables: []string{"AWS_REGION", "said"}, want: bucket.Address{Region: "said"}},
 		{variables: []string{"AWS_REGION", "said"}, typed: bucket.Address{Region: "typed"}, want: bucket.Address{Region: "typed"}},
 	} {
-		if got := Complete(c.typed, at(t, config, "", c.variables...)); got != c.want {
+		if got := Complete(c.typed, fakeEnv(t, config, "", c.variables...)); got != c.want {
 			t.Errorf("with %q: %+v", c.variables, got)
 		}
 	}
@@ -64,19 +65,19 @@ func TestKeys(t *testing.T) {
 		"made s":        {"AWS_PROFILE", "tool"},
 		" ":             {"AWS_PROFILE", "nobody"},
 	} {
-		ring := credentialSource{getenv: at(t, config, credentials, variables...)}
+		ring := credentialSource{getenv: fakeEnv(t, config, credentials, variables...)}
 		if k, err := ring.get(t.Context()); err != nil || k.ID+" "+k.Secret != want {
 			t.Errorf("with %q: %+v, %v", variables, k, err)
 		}
 	}
 
-	ring := credentialSource{getenv: at(t, config, "", "AWS_PROFILE", "broken"), found: accessKeys{ID: "expired", Until: time.Now()}}
+	ring := credentialSource{getenv: fakeEnv(t, config, "", "AWS_PROFILE", "broken"), found: accessKeys{ID: "expired", Until: time.Now()}}
 	if _, err := ring.get(t.Context()); err == nil || strings.Contains(err.Error(), "hunter2") {
 		t.Errorf("a process that prints no keys: %v", err)
 	}
 }
 
-// The figures are those of the example "GET Object" in Amazon's description of the scheme.
+// The values come from the "GET Object" example in Amazon's documentation of the signature scheme.
 func TestSignature(t *testing.T) {
 	r, err := http.NewRequest(http.MethodGet, "https://examplebucket.s3.amazonaws.com/test.txt", nil)
 	must.Do(t, err)

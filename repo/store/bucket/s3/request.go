@@ -22,18 +22,19 @@ import (
 )
 
 const (
-	// tries is how often a request is sent that gets no answer, or a server's failure. The caller repeats it,
-	// too.
+	// tries is the maximum number of attempts at a request that gets no response, or a server error. The
+	// caller retries too.
 	tries = 3
-	// busyTries is how often one is sent that the server is too busy for. The pauses between them double from
-	// firstPause on, and add up to about a second.
+	// busyTries is the maximum number of attempts at a request that the server is too busy for. The delays
+	// between attempts start at firstPause and double, adding up to about a second.
 	busyTries  = 8
 	firstPause = 10 * time.Millisecond
 
-	// A request may take as long as the line needs. It is given up when nothing of it has moved for some
-	// time.
+	// patience is how long a request may make no progress before it is abandoned. There is no limit on a
+	// request's total time.
 	patience = 30 * time.Second
-	// What lies in the buffers on the way moves unseen: so many bytes at most, each of which gets byteTime.
+	// Progress is invisible while data sits in network buffers. So a request gets an extra byteTime for each
+	// byte of its body, up to bufferedBytes.
 	bufferedBytes = 4 << 20
 	byteTime      = 20 * time.Microsecond
 )
@@ -49,7 +50,7 @@ func newTransport() *http.Transport {
 	}
 }
 
-// request is what is asked of a bucket, or of the object of a key in it.
+// request is a request to a bucket, or to the object key in it.
 type request struct {
 	method, key string
 	query       url.Values
@@ -58,9 +59,9 @@ type request struct {
 	isUnhashed  bool // the body is not part of the signature
 }
 
-// do sends a request until the server decides, and has read take an answer that says yes. read may be called
-// again after it has failed. The answer 409 stores nothing and leaves open whether a condition holds, so that
-// is no decision.
+// do sends a request, with retries, until the server gives a definite response, and passes a successful
+// response to the function read. If read fails, it may be called again. Status 409 is not definite: the
+// server has stored nothing, and has not said whether the request's condition holds.
 func (c *Client) do(ctx context.Context, r request, read func(*http.Response) error) error {
 	keys, err := c.keys.get(ctx)
 	if err != nil {
@@ -83,23 +84,24 @@ func (c *Client) do(ctx context.Context, r request, read func(*http.Response) er
 	}
 }
 
-// triesAfter returns how often a request is sent in all that fails in some way.
+// triesAfter returns the maximum number of attempts at a request that fails with err.
 func triesAfter(err error) int {
-	no := new(statusError)
+	statusErr := new(statusError)
 	switch {
 	case errors.Is(err, errStalled):
 		return 1
-	case !errors.As(err, &no):
+	case !errors.As(err, &statusErr):
 		return tries
-	case no.status == http.StatusConflict, no.status == http.StatusTooManyRequests, no.status == http.StatusServiceUnavailable:
+	case statusErr.status == http.StatusConflict, statusErr.status == http.StatusTooManyRequests,
+		statusErr.status == http.StatusServiceUnavailable:
 		return busyTries
-	case no.status >= http.StatusInternalServerError && !no.isNotUnderstood(), no.Code == "RequestTimeout":
+	case statusErr.status >= http.StatusInternalServerError && !statusErr.isNotUnderstood(), statusErr.Code == "RequestTimeout":
 		return tries
 	}
 	return 1
 }
 
-// send sends a request once. The error is a *refusal if the server has answered with one.
+// send sends a request once. The error is a *statusError if the server responds with an unsuccessful status.
 func (c *Client) send(ctx context.Context, r request, keys accessKeys, read func(*http.Response) error) (err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -149,10 +151,10 @@ func (m *progressReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// region returns the one that is in the signatures. Servers that have no regions expect Amazon's first.
+// region returns the region for signatures. Servers without regions expect us-east-1.
 func (c *Client) region() string { return cmp.Or(c.at.Region, "us-east-1") }
 
-// urlOf returns where a request goes.
+// urlOf returns the URL of a request.
 func (c *Client) urlOf(r request) *url.URL {
 	scheme, host, _ := strings.Cut(cmp.Or(c.at.Endpoint, "https://s3.amazonaws.com"), "://")
 	if host == "s3.amazonaws.com" {
@@ -163,84 +165,85 @@ func (c *Client) urlOf(r request) *url.URL {
 	}
 
 	u := &url.URL{Scheme: scheme, Host: host, Path: "/" + c.at.Bucket + "/" + r.key}
-	if wantsBucketInHost(host) && !strings.Contains(c.at.Bucket, ".") { // no certificate covers a name with further dots
+	if wantsBucketInHost(host) && !strings.Contains(c.at.Bucket, ".") { // no certificate covers a host name with extra dots
 		u.Host, u.Path = c.at.Bucket+"."+host, "/"+r.key
 	}
 	u.RawPath, u.RawQuery = strings.ReplaceAll(escape(u.Path), "%2F", "/"), strings.ReplaceAll(r.query.Encode(), "+", "%20")
 	return u
 }
 
-// wantsBucketInHost reports whether a server is one of the clouds that give each bucket a name of its own.
+// wantsBucketInHost reports whether host belongs to a cloud that gives each bucket its own host name.
 func wantsBucketInHost(host string) bool {
 	host = strings.TrimSuffix(host, ".cn")
 	return strings.HasSuffix(host, ".amazonaws.com") || strings.HasSuffix(host, ".aliyuncs.com") || host == "storage.googleapis.com"
 }
 
-// escape leaves the characters that RFC 3986 calls unreserved, as signatures want it.
+// escape percent-encodes all characters that are not unreserved in RFC 3986, as signatures require.
 func escape(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }
 
 // statusError is an unsuccessful response of a server.
 type statusError struct {
 	Code, Message string
-	Region        string // of the bucket, if the server says it
+	Region        string // the bucket's region, if the server reports it
 
 	status int
 }
 
 func newStatusError(answer *http.Response) *statusError {
-	no := &statusError{status: answer.StatusCode, Region: answer.Header.Get("X-Amz-Bucket-Region")}
-	if xml.NewDecoder(io.LimitReader(answer.Body, 64<<10)).Decode(no) != nil {
-		no.Code, no.Message = http.StatusText(no.status), "" // as a proxy answers
+	e := &statusError{status: answer.StatusCode, Region: answer.Header.Get("X-Amz-Bucket-Region")}
+	if xml.NewDecoder(io.LimitReader(answer.Body, 64<<10)).Decode(e) != nil {
+		e.Code, e.Message = http.StatusText(e.status), "" // not an S3 error body; probably from a proxy
 	}
-	return no
+	return e
 }
 
-func (no *statusError) Error() string {
-	line, _, _ := strings.Cut(strings.TrimSuffix(no.Code+": "+strings.TrimSpace(no.Message), ": "), "\n")
+func (e *statusError) Error() string {
+	line, _, _ := strings.Cut(strings.TrimSuffix(e.Code+": "+strings.TrimSpace(e.Message), ": "), "\n")
 	return line
 }
 
 // isNotUnderstood reports whether the server objects to the form of the request.
-func (no *statusError) isNotUnderstood() bool {
-	return no.status == http.StatusBadRequest || no.status == http.StatusNotImplemented || no.status == http.StatusMethodNotAllowed
+func (e *statusError) isNotUnderstood() bool {
+	return e.status == http.StatusBadRequest || e.status == http.StatusNotImplemented || e.status == http.StatusMethodNotAllowed
 }
 
 func (c *Client) addressOf(key string) string { return bucket.Scheme + c.at.Bucket + "/" + key }
 
-// translateError makes one of package bucket's errors of what a request has failed with.
+// translateError converts the error of a request to an error of package bucket.
 func (c *Client) translateError(r request, keys accessKeys, err error) error {
-	at, no := c.addressOf(cmp.Or(r.key, r.query.Get("prefix"))), new(statusError)
-	isDenied := errors.As(err, &no) && (no.status == http.StatusUnauthorized || no.status == http.StatusForbidden)
+	at, statusErr := c.addressOf(cmp.Or(r.key, r.query.Get("prefix"))), new(statusError)
+	isDenied := errors.As(err, &statusErr) && (statusErr.status == http.StatusUnauthorized || statusErr.status == http.StatusForbidden)
 
 	switch {
-	case no.status == 0:
+	case statusErr.status == 0:
 		return fmt.Errorf("%s: %w: %w", at, bucket.ErrNoResponse, err)
-	case no.status == http.StatusNotModified:
+	case statusErr.status == http.StatusNotModified:
 		return fmt.Errorf("%s: %w", at, bucket.ErrUnchanged)
-	case no.status == http.StatusPreconditionFailed:
+	case statusErr.status == http.StatusPreconditionFailed:
 		return fmt.Errorf("%s: %w", at, bucket.ErrRaced)
-	case no.status == http.StatusConflict:
-		return fmt.Errorf("%s: %w: %w", at, bucket.ErrBusy, no)
-	case no.Code == "NoSuchBucket":
+	case statusErr.status == http.StatusConflict:
+		return fmt.Errorf("%s: %w: %w", at, bucket.ErrBusy, statusErr)
+	case statusErr.Code == "NoSuchBucket":
 		return hint.With(fmt.Errorf("%w: bucket %s does not exist", bucket.ErrRefused, c.at.Bucket),
 			"create the bucket first, or correct its name in the address")
-	case no.status == http.StatusNotFound:
+	case statusErr.status == http.StatusNotFound:
 		return fmt.Errorf("%s: %w", at, bucket.ErrNotExist)
-	case no.Code == "RequestTimeTooSkewed":
-		return hint.With(fmt.Errorf("%s: %w: %w", at, bucket.ErrRefused, no),
+	case statusErr.Code == "RequestTimeTooSkewed":
+		return hint.With(fmt.Errorf("%s: %w: %w", at, bucket.ErrRefused, statusErr),
 			"set this machine's clock, which differs too much from the server's; for example, run timedatectl set-ntp true")
-	case no.Region != "" && no.Region != c.region() && no.status <= http.StatusBadRequest:
-		return hint.With(fmt.Errorf("%s: %w: the bucket is in region %q, not %s", at, bucket.ErrRefused, no.Region, c.region()),
-			"add ?region="+escape(no.Region)+" to the address")
-	case no.Code == "AuthorizationHeaderMalformed" && strings.Contains(no.Message, "region"), no.Code == "PermanentRedirect",
-		no.Code == "IllegalLocationConstraintException":
-		return hint.With(fmt.Errorf("%s: %w: %w", at, bucket.ErrRefused, no), "add ?region=NAME to the address, with the bucket's region")
+	case statusErr.Region != "" && statusErr.Region != c.region() && statusErr.status <= http.StatusBadRequest:
+		return hint.With(fmt.Errorf("%s: %w: the bucket is in region %q, not %s", at, bucket.ErrRefused, statusErr.Region, c.region()),
+			"add ?region="+escape(statusErr.Region)+" to the address")
+	case statusErr.Code == "AuthorizationHeaderMalformed" &&
+		strings.Contains(statusErr.Message, "region"), statusErr.Code == "PermanentRedirect",
+		statusErr.Code == "IllegalLocationConstraintException":
+		return hint.With(fmt.Errorf("%s: %w: %w", at, bucket.ErrRefused, statusErr), "add ?region=NAME to the address, with the bucket's region")
 	case isDenied && keys.ID == "":
 		return hint.With(fmt.Errorf("%s: %w: no credentials are configured", at, bucket.ErrRefused),
 			"set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; see aergo help object-stores")
-	case isDenied, no.isNotUnderstood():
-		return fmt.Errorf("%s: %w: %w", at, bucket.ErrRefused, no)
+	case isDenied, statusErr.isNotUnderstood():
+		return fmt.Errorf("%s: %w: %w", at, bucket.ErrRefused, statusErr)
 	}
-	return hint.With(fmt.Errorf("%s: the server returned status %d: %w", at, no.status, no),
+	return hint.With(fmt.Errorf("%s: the server returned status %d: %w", at, statusErr.status, statusErr),
 		"try again later, or test the server with aergo store check ADDRESS")
 }

@@ -12,9 +12,8 @@ import (
 	"time"
 )
 
-// sign signs a request with all its headers, by version 4 of Amazon's scheme ("Authenticating Requests: Using
-// the Authorization Header"). Its path and query have to be written as that wants them. Without keys it signs
-// nothing.
+// sign signs a request and all its headers with AWS Signature Version 4 ("Authenticating Requests: Using the
+// Authorization Header"). The path and query must already be in canonical form. Without keys it does nothing.
 func (k accessKeys) sign(r *http.Request, payloadHash, region string, now time.Time) {
 	if k.ID == "" {
 		return
@@ -51,7 +50,7 @@ func (k accessKeys) sign(r *http.Request, payloadHash, region string, now time.T
 		fmt.Sprintf("%s Credential=%s/%s, SignedHeaders=%s, Signature=%x", algorithm, k.ID, strings.Join(scope, "/"), signed, mac))
 }
 
-// payloadHash returns what stands for the body of a request in its signature.
+// payloadHash returns the value that represents the request's body in its signature.
 func (r request) payloadHash() string {
 	if r.isUnhashed {
 		return "UNSIGNED-PAYLOAD"

@@ -10,13 +10,13 @@ import (
 	"aergo/internal/test/tier"
 )
 
-// TestAnyPayloadComesBack makes payloads as packs hold them, with rows of one shape, rows that differ, and
-// whatever else can be in a record.
+// TestAnyPayloadComesBack checks that Join undoes Split for random payloads like the ones in packs: rows of
+// one shape, irregular rows, and malformed data.
 func TestAnyPayloadComesBack(t *testing.T) {
 	rng := random.New(t)
 	inColumns := 0
 	for range tier.Rounds(t, 500) {
-		payload := records(rng)
+		payload := randomRecords(rng)
 		before := bytes.Clone(payload)
 		split, cuts := Split([]byte("before"), payload)
 		if !bytes.Equal(payload, before) {
@@ -50,8 +50,9 @@ func TestAnyPayloadComesBack(t *testing.T) {
 	}
 }
 
-// records returns a few arrays, each with many of one kind, and perhaps something behind them.
-func records(rng *rand.Rand) []byte {
+// randomRecords returns a few CBOR arrays, each with many items of mostly the same shape. The result may have
+// trailing garbage, or be truncated.
+func randomRecords(rng *rand.Rand) []byte {
 	var b []byte
 	for range 1 + rng.IntN(3) {
 		shape := rng.Uint64()
@@ -60,10 +61,10 @@ func records(rng *rand.Rand) []byte {
 		b = append(b, 1, 6)
 		for range n {
 			if rng.IntN(20) == 0 {
-				b = item(b, rng, rng, 4)
+				b = appendRandomItem(b, rng, rng, 4)
 				continue
 			}
-			b = item(b, rand.New(rand.NewPCG(shape, 0)), rng, 4)
+			b = appendRandomItem(b, rand.New(rand.NewPCG(shape, 0)), rng, 4)
 		}
 	}
 	switch rng.IntN(4) {
@@ -75,10 +76,11 @@ func records(rng *rand.Rand) []byte {
 	return b
 }
 
-// item appends one whose kinds come from shape, and whose values come from rng.
-func item(b []byte, shape, rng *rand.Rand, depth int) []byte {
+// appendRandomItem appends a CBOR item whose structure is drawn from shape, and whose values are drawn from
+// rng.
+func appendRandomItem(b []byte, shape, rng *rand.Rand, depth int) []byte {
 	if shape.IntN(200) == 0 {
-		return append(b, byte(0xa0+shape.IntN(40)), byte(rng.IntN(256))) // not split, or not well-formed
+		return append(b, byte(0xa0+shape.IntN(40)), byte(rng.IntN(256))) // an item that is not split, or is malformed
 	}
 	switch k := shape.IntN(8); {
 	case k == 0:
@@ -96,7 +98,7 @@ func item(b []byte, shape, rng *rand.Rand, depth int) []byte {
 	n := shape.IntN(12)
 	inner := appendHead(nil, kindArray, uint64(n))
 	for range n {
-		inner = item(inner, shape, rng, depth-1)
+		inner = appendRandomItem(inner, shape, rng, depth-1)
 	}
 	if shape.IntN(2) == 0 {
 		return append(b, inner...)
@@ -123,7 +125,7 @@ func appendHead(b []byte, kind byte, arg uint64) []byte {
 func FuzzSplit(f *testing.F) {
 	rng := rand.New(rand.NewPCG(1, 0))
 	for range 20 {
-		f.Add(records(rng))
+		f.Add(randomRecords(rng))
 	}
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		split, _ := Split(nil, payload)
@@ -142,7 +144,7 @@ func FuzzSplit(f *testing.F) {
 func FuzzJoin(f *testing.F) {
 	rng := rand.New(rand.NewPCG(1, 0))
 	for range 20 {
-		if split, _ := Split(nil, records(rng)); split != nil {
+		if split, _ := Split(nil, randomRecords(rng)); split != nil {
 			f.Add(split)
 		}
 	}

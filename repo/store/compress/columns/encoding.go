@@ -7,21 +7,21 @@ import (
 	"slices"
 )
 
-// How the values of a column are written.
+// The encodings of a column's values.
 const (
-	asTheyAre     = 0
+	asPlain       = 0
 	asDifferences = 1
 	asDictionary  = 2
 )
 
 const (
-	fewValues  = 16   // are left as they are
-	maxEntries = 4096 // of a dictionary
+	fewValues  = 16   // shorter columns are not encoded
+	maxEntries = 4096 // maximum size of a dictionary
 	byteValues = 256
 )
 
-// deltaEncode replaces numbers by their differences if most of those are small, as with consecutive keys. It
-// reports whether it did.
+// deltaEncode replaces numbers by their differences if most differences are small, as with consecutive keys.
+// It reports whether it did.
 func deltaEncode(values []byte) bool {
 	if !isNearlySequential(values) {
 		return false
@@ -46,7 +46,7 @@ func deltaDecode(values []byte) {
 	for i := 0; i < len(values); {
 		n, ok := digits(values[i])
 		if !ok || n > len(values)-i-1 {
-			return // it is damaged, which shows when it is joined
+			return // the column is damaged, which Join will detect
 		}
 		at := values[i+1 : i+1+n]
 		if values[i] == first {
@@ -77,8 +77,8 @@ func isNearlySequential(values []byte) bool {
 	return count >= fewValues && 2*near > count
 }
 
-// digits returns how many bytes of a number follow its first one. A number is an integer, or a string of at
-// most 8 bytes.
+// digits returns the number of bytes that follow the first byte of a number. A number is an integer, or a
+// byte string of at most 8 bytes. ok is false for other items.
 func digits(first byte) (n int, ok bool) {
 	arg := first & 31
 	switch first >> 5 {
@@ -108,9 +108,10 @@ func setNumber(b []byte, v uint64) {
 	}
 }
 
-// dictionary sets coded to each value once, followed by which of them comes where, if there are few and that
-// is shorter. It reports whether it has.
-func (s *splitter) dictionary(values []byte) bool {
+// dictionaryEncode sets s.coded to the dictionary encoding of values: the distinct values, followed by their
+// indexes in order. It reports whether that encoding should be used, which requires few distinct values and a
+// saving in size.
+func (s *splitter) dictionaryEncode(values []byte) bool {
 	if len(values) < fewValues {
 		return false
 	}
@@ -119,7 +120,7 @@ func (s *splitter) dictionary(values []byte) bool {
 		s.coded = binary.AppendUvarint(s.coded, uint64(len(values)/n))
 		return true
 	}
-	if len(values) < MinSeparateBytes || !s.enter(values) {
+	if len(values) < MinSeparateBytes || !s.internValues(values) {
 		return false
 	}
 	s.coded = slices.Insert(s.coded, 0, binary.AppendUvarint(nil, uint64(s.entries.len()))...)
@@ -134,8 +135,9 @@ func (s *splitter) dictionary(values []byte) bool {
 	return len(s.coded) < len(values)
 }
 
-// enter sets coded to each value once and indexes to which comes where, unless there are too many.
-func (s *splitter) enter(values []byte) bool {
+// internValues sets s.coded to the distinct values, and s.indexes to the index of each value among them. It
+// returns false if there are too many distinct values.
+func (s *splitter) internValues(values []byte) bool {
 	s.entries.reset()
 	s.indexes, s.coded = s.indexes[:0], s.coded[:0]
 	for len(values) > 0 {

@@ -14,21 +14,21 @@ type joiner struct {
 	tree
 	columns  [maxColumns]columnReader
 	out      []byte
-	end      int // of what out may become
+	end      int // maximum length of out
 	expanded []byte
 }
 
 // columnReader holds the unread values of a column.
 type columnReader struct {
 	values []byte
-	same   []byte // the value, if all are alike; then left says how many
+	same   []byte // set if all values are equal; left then counts them
 	left   int
 }
 
 var joiners = sync.Pool{New: func() any { return &joiner{} }}
 
-// Join appends the payload to out of which Split has made b. It fails if that has more than maxBytes bytes.
-// It changes b.
+// Join is the inverse of Split: it reassembles the payload from b, and appends it to out. It fails if the
+// payload has more than maxBytes bytes. It modifies b.
 func Join(out, b []byte, maxBytes int) ([]byte, error) {
 	j := joiners.Get().(*joiner)
 	defer joiners.Put(j)
@@ -39,7 +39,7 @@ func Join(out, b []byte, maxBytes int) ([]byte, error) {
 		return nil, err
 	}
 	end := len(out) + maxBytes
-	j.out, j.end = out, end+maxDepth // the heads of rows are a byte too long until these are complete
+	j.out, j.end = out, end+maxDepth // a row's head may be a byte too long until the row is complete
 	for j.columns[root].left > 0 || len(j.columns[root].values) > 0 {
 		if !j.element(root, false, maxDepth) {
 			return nil, errDamaged
@@ -57,7 +57,8 @@ func Join(out, b []byte, maxBytes int) ([]byte, error) {
 	return append(out, rest...), nil
 }
 
-// read parses the n columns and the data outside them. Their values may total at most remaining bytes.
+// read parses the n columns, and the data that belongs to no column. The parameter remaining bounds the total
+// size in bytes of the columns' values.
 func (j *joiner) read(b []byte, remaining int) (n int, rest []byte, err error) {
 	if len(b) == 0 || b[0] == 0 || b[0] > maxColumns {
 		return 0, nil, errDamaged
@@ -94,7 +95,7 @@ func (j *joiner) read(b []byte, remaining int) (n int, rest []byte, err error) {
 	return n, b, nil
 }
 
-// element appends the value with which column e goes on.
+// element appends the next value of column e. It returns false if the input is malformed.
 func (j *joiner) element(e column, row bool, depth int) bool {
 	h := &j.columns[e]
 	v := h.same
@@ -123,7 +124,7 @@ func (j *joiner) element(e column, row bool, depth int) bool {
 	return true
 }
 
-// array appends the array v of column c, unless that makes the payload too long.
+// array appends the array v of column c to the output, unless that makes the payload too long.
 func (j *joiner) array(c column, v []byte, row bool, depth int) bool {
 	if depth == 0 || len(j.out) > j.end {
 		return false
@@ -134,11 +135,11 @@ func (j *joiner) array(c column, v []byte, row bool, depth int) bool {
 	for i, mark := range v[n:] {
 		switch mark {
 		case elsewhere:
-			if !j.element(j.below(c, i, int(arg), row, before), row, depth-1) {
+			if !j.element(j.childColumn(c, i, int(arg), row, before), row, depth-1) {
 				return false
 			}
 		case rowInside:
-			if !j.row(j.below(c, i, int(arg), row, before), depth-1) {
+			if !j.row(j.childColumn(c, i, int(arg), row, before), depth-1) {
 				return false
 			}
 		default:
@@ -149,10 +150,11 @@ func (j *joiner) array(c column, v []byte, row bool, depth int) bool {
 	return len(j.out) <= j.end
 }
 
-// row appends a byte string that holds an array. How long its head is shows behind it.
+// row appends a byte string that holds an array. The size of the string's head is known only after the array
+// has been appended.
 func (j *joiner) row(c column, depth int) bool {
 	at := len(j.out)
-	j.out = append(j.out, 0x58, 0) // as most are
+	j.out = append(j.out, 0x58, 0) // assume the usual two-byte head
 	if !j.element(c, true, depth) {
 		return false
 	}

@@ -6,15 +6,15 @@ import (
 	"sync"
 )
 
-// MaxBytes returns how long a payload can become: beside each element of two bytes or more is one that stands
-// for it.
+// MaxBytes returns the maximum size of a payload after Split, which adds a one-byte mark for each element of
+// two or more bytes.
 func MaxBytes(payloadBytes int) int { return payloadBytes + payloadBytes/2 + 1 + 4*maxColumns }
 
 // MinSeparateBytes is the size from which a column is worth compressing separately from its neighbours.
 const MinSeparateBytes = 2 << 10
 
-// usualBytes is how large items are at most, on the average, where columns gain anything: a file has a few
-// large ones.
+// usualBytes is the largest average size of a payload's CBOR items at which splitting it into columns is
+// worthwhile. A piece of a file, for example, has only a few large items.
 const usualBytes = 128
 
 // splitter moves the items of a payload to their columns.
@@ -22,15 +22,16 @@ type splitter struct {
 	tree
 	values  [maxColumns][]byte
 	items   int
-	entries entryTable // of a dictionary
+	entries entryTable // the dictionary being built
 	indexes []uint16
 	coded   []byte
 }
 
 var splitters = sync.Pool{New: func() any { return &splitter{entries: entryTable{seed: maphash.MakeSeed()}} }}
 
-// Split appends a payload to out, column by column, and returns where in that a column begins or ends that is
-// large. It returns nothing if the payload has no columns to speak of. A payload has at most 2 MiB.
+// Split appends a payload of at most 2 MiB to out, column by column. cuts holds the offsets in the appended
+// data at which large columns begin and end. Split returns nil if the payload has too few items for splitting
+// to be worthwhile.
 func Split(out, payload []byte) (split []byte, cuts []int) {
 	s := splitters.Get().(*splitter)
 	defer splitters.Put(s)
@@ -57,8 +58,8 @@ func Split(out, payload []byte) (split []byte, cuts []int) {
 // isArray reports whether b begins with an array that has elements.
 func isArray(b []byte) bool { return len(b) > 1 && b[0]>>5 == kindArray && b[0]&31 > 0 }
 
-// array moves an array to column c, and to columns below what is in it. It returns its size. The array is
-// well-formed, and has at most depth arrays in each other.
+// array moves the array at the start of b to column c, and its elements to the columns below c. It returns
+// the array's size. The array must be well-formed, and nested at most depth deep.
 func (s *splitter) array(c column, b []byte, row bool, depth int) int {
 	count, n := arrayHead(b)
 	s.items += count
@@ -70,10 +71,10 @@ func (s *splitter) array(c column, b []byte, row bool, depth int) int {
 	for i := range count {
 		mark, size := b[n], 1
 		if !isByte(mark) {
-			mark, size = s.element(s.below(c, i, count, row, before), b[n:], row, depth-1)
+			mark, size = s.element(s.childColumn(c, i, count, row, before), b[n:], row, depth-1)
 		}
 		n += size
-		(*values)[at+i] = mark // elements can be in the same column, which moves when it grows
+		(*values)[at+i] = mark // index afresh: nested elements may have reallocated this column
 		before = mark
 	}
 	return n
@@ -88,8 +89,8 @@ func arrayHead(b []byte) (count, n int) {
 	return int(arg), n
 }
 
-// element moves an element to column e. It returns what stands for it in the column of its array, and its
-// size.
+// element moves the element at the start of b to column e. It returns the mark that represents the element in
+// its array's column, and the element's size.
 func (s *splitter) element(e column, b []byte, row bool, depth int) (mark byte, size int) {
 	kind, n := b[0]>>5, shortSize(b[0])
 	if kind == kindArray {
@@ -109,8 +110,8 @@ func (s *splitter) element(e column, b []byte, row bool, depth int) (mark byte, 
 	return elsewhere, n
 }
 
-// itemSize returns the size of the item that b begins with, and 0 if it is none of those that are split. b is
-// not empty.
+// itemSize returns the size of the item at the start of b, or 0 if the item cannot be split. b must not be
+// empty.
 func itemSize(b []byte, depth int) int {
 	kind, arg, n := b[0]>>5, uint64(b[0]&31), 1
 	if arg >= 24 || kind > kindArray {
@@ -142,14 +143,15 @@ func itemSize(b []byte, depth int) int {
 	return n
 }
 
-// write appends the columns, each in its shortest form, and what has none.
+// write appends the columns to out, each in its shortest form, followed by rest, the data that is in no
+// column.
 func (s *splitter) write(out, rest []byte) (split []byte, cuts []int) {
 	var hows [maxColumns]byte
 	for i, v := range s.values[:s.count] {
 		switch {
 		case deltaEncode(v):
 			hows[i] = asDifferences
-		case s.dictionary(v):
+		case s.dictionaryEncode(v):
 			hows[i] = asDictionary
 			s.values[i] = append(v[:0], s.coded...)
 		}

@@ -2,7 +2,7 @@ package columns
 
 import "encoding/binary"
 
-// Kinds of items, which are the major types of CBOR. Those above are not split.
+// Kinds of items, which are the major types of CBOR. Items of higher major types are not split.
 const (
 	kindNegative = 1
 	kindBytes    = 2
@@ -10,11 +10,12 @@ const (
 	kindArray    = 4
 )
 
-// In its column an array is its head, and a byte for each element: an element of one byte itself, or one of
-// these, with which no item of CBOR begins.
+// In its column, an array is stored as its CBOR head, followed by one byte (a mark) for each element. For a
+// one-byte element, the mark is the element itself. Other elements get one of the following marks, which are
+// bytes that no CBOR item begins with.
 const (
-	elsewhere = 0x1c // the element is in a column below
-	rowInside = 0x5c // in a column below is an array, which is all that the element, a byte string, holds
+	elsewhere = 0x1c // the element is in a child column
+	rowInside = 0x5c // the element is a byte string holding one array, which is in a child column
 )
 
 const (
@@ -25,54 +26,55 @@ const (
 
 type column uint8
 
-// Slots are the places below a column.
+// Each child of a column has a number, its slot; see childColumn.
 const (
-	slotBehind  = 0 // behind an element elsewhere, a row, or one of one byte
+	slotAfter   = 0 // first of three slots: after elsewhere, rowInside or a one-byte element
 	slotElement = 3
 	slots       = 128
 	fewElements = 8
 )
 
-// tree says which columns there are. Splitting and joining number them alike, in the order in which they come
-// up.
+// tree maps each column and slot to a child column. Columns are numbered in order of first use, so splitting
+// and joining agree on the numbers.
 type tree struct {
-	count int
-	under [maxColumns][slots]column
+	count    int
+	children [maxColumns][slots]column
 }
 
 func (t *tree) reset() {
-	clear(t.under[:t.count])
+	clear(t.children[:t.count])
 	t.count = 1
 }
 
-// below returns the column of element i of n, before which mark stands for the one in front of it. In a row
-// each element has a meaning of its own, and so it is in a short array. In others it is the one in front that
-// tells: a key comes behind a value. When there are too many columns, the last one takes the rest.
-func (t *tree) below(c column, i, n int, row bool, mark byte) column {
+// childColumn returns the column for element i of an array of n elements in column c. mark is the mark of the
+// previous element. In a row or a short array, each position has its own meaning, and so its own column. In
+// other arrays the previous element determines the column: a key follows a value, for example. When there are
+// too many columns, the last column takes the rest.
+func (t *tree) childColumn(c column, i, n int, row bool, mark byte) column {
 	slot := min(slotElement+i, slots-1)
 	if !row && n > fewElements {
 		switch mark {
 		case elsewhere:
-			slot = slotBehind
+			slot = slotAfter
 		case rowInside:
-			slot = slotBehind + 1
+			slot = slotAfter + 1
 		default:
-			slot = slotBehind + 2
+			slot = slotAfter + 2
 		}
 	}
-	b := t.under[c][slot]
+	b := t.children[c][slot]
 	if b == root {
 		if t.count < maxColumns {
 			t.count++
 		}
 		b = column(t.count - 1)
-		t.under[c][slot] = b
+		t.children[c][slot] = b
 	}
 	return b
 }
 
-// head reads the head of an item, which is n bytes long; 0 if it is not the shortest, or the item none of
-// those that are split.
+// head reads the head of an item, and returns its size as n. n is 0 if the head is not in its shortest form,
+// or the item is of a kind that is not split.
 func head(b []byte) (kind byte, arg uint64, n int) {
 	if len(b) == 0 || b[0]>>5 > kindArray {
 		return 0, 0, 0
@@ -93,8 +95,8 @@ func head(b []byte) (kind byte, arg uint64, n int) {
 	return 0, 0, 0
 }
 
-// shortSizes holds, by its first byte, the size of an item that is an integer below 24 or a string of less
-// than 24 bytes. For other items it holds 0.
+// shortSizes maps the first byte of a CBOR item to the item's size, if the item is an integer below 24 or a
+// string of less than 24 bytes. For other items it holds 0.
 var shortSizes = [256]uint8{
 	0x00: 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1,
 	0x20: 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1,
@@ -104,10 +106,11 @@ var shortSizes = [256]uint8{
 
 func shortSize(first byte) int { return int(shortSizes[first]) }
 
-// isByte reports whether an item that begins so is of one byte: a small integer, or something empty.
+// isByte reports whether an item with the given first byte is one byte long: a small integer, or an empty
+// string or array.
 func isByte(first byte) bool { return shortSizes[first] == 1 || first == kindArray<<5 }
 
-// valueSize returns the size of the value that a column goes on with, and 0 if there is none.
+// valueSize returns the size of the column value at the start of b, or 0 if there is no valid value.
 func valueSize(b []byte) int {
 	if len(b) > 0 {
 		if n := shortSize(b[0]); n > 0 && n <= len(b) {
